@@ -51,13 +51,34 @@ type Kind interface {
 	Form(v Value, version int) Form
 }
 
-// Value is a value as its kind sees it.
+// Value is a value as its kind sees it: a body, with its Env, Encoding and Cuts.
+//
+// It has four words, the most that the compiler keeps in registers. A larger struct is written in words and copied in
+// pairs of words, and each such copy waits until all earlier stores have reached the cache.
 type Value struct {
+	*traits
+	Body []byte // good until the next change of the value; only an Edit changes its length
+}
+
+// traits are shared by many values, and never written to through one.
+type traits struct {
 	*Env
 	Encoding Encoding
-	Body     []byte // good until the next change of the value; only an Edit changes its length
-	Cuts     Cuts   // that go through the value in pieces, or nil: see Piecewise
+	Cuts     Cuts // that go through the value in pieces, or nil: see Piecewise
 }
+
+// traitsTable has the traits of each encoding.
+type traitsTable [encodingEnd]traits
+
+func newTraits(env *Env, cuts Cuts) (t traitsTable) {
+	for enc := range encodingEnd {
+		t[enc] = traits{env, enc, cuts}
+	}
+	return t
+}
+
+// NoValue stands for the value of a missing key. It has an empty body and no Env.
+var NoValue = Value{traits: &traits{}}
 
 // Env is what the values of a store have in common.
 type Env struct {
@@ -69,7 +90,12 @@ type Env struct {
 	// Scratch is room for bytes that a method makes and is done with before it returns: it takes Scratch[:0] and puts
 	// back what has become of it.
 	Scratch []byte
+
+	uncut traitsTable // of values that no cut goes through
 }
+
+// Loose returns a value that belongs to no key, such as one that is being built.
+func (env *Env) Loose(enc Encoding, body []byte) Value { return Value{&env.uncut[enc], body} }
 
 // Limits say up to where a value keeps its small encoding, as the directives of their names do.
 type Limits struct {
@@ -189,7 +215,7 @@ func (e Entry) Kind() Kind { return e.s.kinds.byType[e.Type()] }
 // Value returns the value of an entry whose type has a kind.
 func (e Entry) Value() Value {
 	h := e.header()
-	v := Value{Env: &e.s.env, Encoding: h.encoding()}
+	v := Value{traits: &e.s.env.uncut[h.encoding()]}
 	if h.has(flagOuter) {
 		o := e.outer(h)
 		v.Body = e.s.arena.Bytes(o.ref, o.len)
@@ -198,7 +224,7 @@ func (e Entry) Value() Value {
 	}
 	if len(e.s.opened) != 0 {
 		if o := e.s.opened[e.ref]; o != nil {
-			v.Cuts = o.cuts
+			v.traits = &o.traits[h.encoding()]
 		}
 	}
 	return v

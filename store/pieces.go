@@ -52,13 +52,14 @@ type Sink interface {
 
 // opened is a large value on its way through cuts.
 type opened struct {
-	s     *Store
-	ref   mem.Ref // of its entry
-	cuts  Cuts
-	sinks [CutsMax]Sink
-	using uint8 // a bit for each cut that is not through with it
-	wrote bool  // to the entry or its value, since it was opened
-	gone  bool  // no table has it any more: the last cut leaves it to Reclaim
+	s      *Store
+	ref    mem.Ref // of its entry
+	cuts   Cuts
+	traits traitsTable // with those cuts
+	sinks  [CutsMax]Sink
+	using  uint8 // a bit for each cut that is not through with it
+	wrote  bool  // to the entry or its value, since it was opened
+	gone   bool  // no table has it any more: the last cut leaves it to Reclaim
 }
 
 func (o *opened) save(cut int, e Element) {
@@ -91,7 +92,7 @@ func (c *Cut) open(db int, e Entry) bool {
 		return false
 	}
 	if o.cuts == nil {
-		o.cuts = cuts
+		o.cuts, o.traits = cuts, newTraits(&c.s.env, cuts)
 		if c.s.opened == nil {
 			c.s.opened = make(map[mem.Ref]*opened)
 		}

@@ -93,7 +93,7 @@ func New(o Options) (*Store, error) {
 	if o.Slots || slotsAlways {
 		partitions = slot.Count
 	}
-	return &Store{
+	s := &Store{
 		arena: arena,
 		kinds: kinds, wholeBytes: o.WholeBytes,
 		env: Env{Arena: arena, Hash: key, Limits: DefaultLimits},
@@ -101,7 +101,9 @@ func New(o Options) (*Store, error) {
 		dbs:   make([]*DB, o.Databases),
 		rng:   o.RandomSeed,
 		aging: Aging{LogFactor: 10, DecayMinutes: 1},
-	}, nil
+	}
+	s.env.uncut = newTraits(&s.env, nil)
+	return s, nil
 }
 
 // Close gives the store's memory back to the system; nothing of the store may be used afterwards.

@@ -84,10 +84,17 @@ type Block struct {
 }
 
 // At returns the block in b, which may be longer. A block of no bytes is empty.
-func At(a *mem.Arena, b []byte, shape Shape) Block {
-	k := Block{a: a, b: b, shape: shape}
+func At(a *mem.Arena, b []byte, shape Shape) (k Block) {
+	k.Open(a, b, shape)
+	return k
+}
+
+// Open is At in place, for hot paths: the copy of a Block that was just written stalls (see store.Value).
+func (k *Block) Open(a *mem.Arena, b []byte, shape Shape) {
+	k.a, k.b, k.shape = a, b, shape
 	if len(b) == 0 {
-		return k
+		k.count, k.used, k.head, k.special = 0, 0, 0, false
+		return
 	}
 	h := binary.LittleEndian.Uint32(b)
 	k.head = headBytes
@@ -96,7 +103,6 @@ func At(a *mem.Arena, b []byte, shape Shape) Block {
 		k.count, k.used = int(binary.LittleEndian.Uint32(b[4:])), int(binary.LittleEndian.Uint32(b[8:]))
 		k.head = wideBytes
 	}
-	return k
 }
 
 // TagOf returns the byte of a key's hash that a block keeps.

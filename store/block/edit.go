@@ -132,7 +132,8 @@ func (k *Block) Expire(e *Edit, i int, deadline int64) {
 }
 
 func (e *Edit) reset(k *Block, at, from, to int) {
-	e.k, e.at, e.from, e.to = *k, at, from, to
+	e.k.Open(k.a, k.b, k.shape)
+	e.at, e.from, e.to = at, from, to
 	e.drop, e.add, e.outer = 0, 0, 0
 	e.tag, e.key, e.value = 0, 0, 0
 	e.special = k.special
@@ -142,7 +143,8 @@ func (e *Edit) reset(k *Block, at, from, to int) {
 // Rebase tells that the block's bytes, unchanged, are now at b.
 func (e *Edit) Rebase(b []byte) { e.k.b = b }
 
-func (e *Edit) count() int { return e.k.count - e.drop + e.add }
+// Len returns how many elements the block has with the change made.
+func (e *Edit) Len() int { return e.k.count - e.drop + e.add }
 
 func (e *Edit) written() int { return e.parts[0].n + e.parts[1].n + e.parts[2].n }
 
@@ -158,11 +160,14 @@ func headOf(count, used int) int {
 
 // Need returns the bytes of the block with the change made; of one that is left without elements, 0.
 func (e *Edit) Need() int {
-	if e.count() == 0 {
+	if e.Len() == 0 {
 		return 0
 	}
-	return headOf(e.count(), e.used()) + e.count()*e.k.places() + e.used()
+	return headOf(e.Len(), e.used()) + e.Len()*e.k.places() + e.used()
 }
+
+// Special is Block.Special with the change made.
+func (e *Edit) Special() bool { return e.special }
 
 // OuterChange returns by how many bytes the memory changes that the block's elements take elsewhere.
 func (e *Edit) OuterChange() int { return e.outer }
@@ -171,9 +176,9 @@ func (e *Edit) OuterChange() int { return e.outer }
 type piece struct{ to, from, n int }
 
 // Apply writes the changed block to dst, which has room for Need bytes: the memory that it lies in, or other.
-func (e *Edit) Apply(dst []byte) Block {
+func (e *Edit) Apply(dst []byte) {
 	k := &e.k
-	count, used := e.count(), e.used()
+	count, used := e.Len(), e.used()
 	head := headOf(count, used)
 	same := len(dst) > 0 && len(k.b) > 0 && &dst[0] == &k.b[0]
 	to := head + count*k.places() // of the elements' bytes, as from
@@ -199,7 +204,6 @@ func (e *Edit) Apply(dst []byte) Block {
 			at += copy(dst[at:], e.parts[i].bytes())
 		}
 	}
-	return Block{a: k.a, b: dst, shape: k.shape, count: count, used: used, head: head, special: e.special}
 }
 
 // open moves what there is to make place for an element behind all others, the change that tables see most. It begins

@@ -62,10 +62,11 @@ func (m *machine) apply(elsewhere bool) {
 		dst = make([]byte, need, need+need%40)
 		dst = dst[:cap(dst)]
 	}
-	if k := m.edit.Apply(dst); k.Size() != need {
+	m.edit.Apply(dst)
+	m.b = dst
+	if k := m.block(); k.Size() != need {
 		m.t.Fatalf("a block of %d bytes, told %d", k.Size(), need)
 	}
-	m.b = dst
 }
 
 func (m *machine) find(key string) int {
@@ -259,11 +260,13 @@ func TestNoAllocation(t *testing.T) {
 		for i := range 20 {
 			name[6] = byte('a' + i)
 			k.Append(&e, TagOf(hashOf(name)), name, value, NoDeadline)
-			k = e.Apply(room)
+			e.Apply(room)
+			k = At(a, room, Pairs)
 		}
 		i := k.Find(TagOf(hashOf(name)), name)
 		k.Expire(&e, i, 12345)
-		k = e.Apply(room)
+		e.Apply(room)
+		k = At(a, room, Pairs)
 		k.Delete(&e, i)
 		e.Apply(room)
 	}); n != 0 {
@@ -281,7 +284,8 @@ func BenchmarkBlock(b *testing.B) {
 		for i := range names {
 			names[i] = fmt.Appendf(nil, "field:%03d", i)
 			k.Append(&e, TagOf(hashOf(names[i])), names[i], fmt.Appendf(nil, "value%03d", i), NoDeadline)
-			k = e.Apply(room)
+			e.Apply(room)
+			k = At(a, room, Pairs)
 		}
 		own := float64(k.Size()-n*17) / float64(n)
 		b.Run(fmt.Sprintf("find in %d", n), func(b *testing.B) {
@@ -304,7 +308,8 @@ func BenchmarkBlock(b *testing.B) {
 			name := []byte("another")
 			for b.Loop() {
 				k.Append(&e, 1, name, name, NoDeadline)
-				more := e.Apply(room)
+				e.Apply(room)
+				more := At(a, room, Pairs)
 				more.Delete(&e, n)
 				e.Apply(room)
 			}

@@ -128,7 +128,7 @@ func apply(ed *store.Edit, e *block.Edit, enc store.Encoding, body []byte) {
 // become makes a block a table with room for so many fields.
 func become(ed *store.Edit, h *Hash, fields int) ptable.Table {
 	k := h.block()
-	t := ptable.At(h.Arena, h.Hash, ptable.New(h.Arena, block.Pairs))
+	t := ptable.At(h.Arena, &h.Hash, ptable.New(h.Arena, block.Pairs))
 	t.Reserve(max(fields, k.Len()))
 	for e := range k.Each {
 		t.Put(h.Hash.Sum64(e.Key), e.Key, e.Value, e.Deadline)

@@ -38,7 +38,7 @@ func (h *Hash) table() (t ptable.Table, ok bool) {
 	if len(h.Body) != rootBytes {
 		return t, false
 	}
-	t = ptable.At(h.Arena, h.Hash, h.root())
+	t = ptable.At(h.Arena, &h.Hash, h.root())
 	if c, ok := h.Cuts.(*cuts); ok {
 		t.Cuts = &c.Cuts
 	}

@@ -195,6 +195,14 @@ func (a *Arena) Prefetch(r Ref) {
 	prefetch(unsafe.Add(a.base, uintptr(r)<<3))
 }
 
+// PrefetchRange is Prefetch of all lines that n bytes at r lie in.
+func (a *Arena) PrefetchRange(r Ref, n int) {
+	const lineUnits = 64 / 8
+	for at, end := r&^(lineUnits-1), r+Ref(n+7)/8; at < end; at += lineUnits {
+		a.Prefetch(at)
+	}
+}
+
 // Used returns the bytes handed out, each allocation rounded up to its Cap.
 func (a *Arena) Used() int { return int(a.used) }
 

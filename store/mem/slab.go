@@ -21,6 +21,9 @@ func (a *Arena) takeObject(id uint32, size int) Ref {
 	if sp.free != 0 {
 		at = sp.free - 1
 		sp.free = *At[uint32](a, sp.ref(at))
+		if sp.free != 0 {
+			a.Prefetch(sp.ref(sp.free - 1)) // the next allocation reads it
+		}
 	} else {
 		at = sp.fresh
 		sp.fresh += uint32(size >> 3)

@@ -29,7 +29,7 @@ func BenchmarkTable(b *testing.B) {
 				shape = block.Pairs
 			}
 			a := newArena(b)
-			tab := At(a, testKey, New(a, shape))
+			tab := At(a, &testKey, New(a, shape))
 			room, value := make([]byte, 32), make([]byte, c.value)
 			put := func(i int) {
 				name := benchName(room, i, c.key)

@@ -23,13 +23,16 @@ func (t *Table) Replace(hash uint64, key, value []byte, deadline int64) (was int
 		t.addBucket(rt)
 	}
 	n := rt.home(hash)
-	k := t.block(rt, *t.slot(rt, n))
+	var k block.Block
+	k.Open(t.a, t.memory(*t.slot(rt, n)), rt.shape)
 	t.before(rt, n)
 	var e block.Edit
 	if i := k.Find(block.TagOf(hash), key); i >= 0 {
 		was = k.Deadline(i)
 		if k.Overwrite(i, value, deadline) {
-			t.setDue(rt, n, k)
+			if deadline != was {
+				t.setDue(rt, n, k)
+			}
 			return was
 		}
 		k.Set(&e, i, value, deadline)
@@ -80,19 +83,17 @@ func (t *Table) apply(rt *root, n uint64, e *block.Edit) {
 	need := e.Need()
 	rt.bytes += uint64(e.OuterChange())
 	if old.ref() != 0 && need > 0 && need <= old.size() && old.size()-need < shrinkSlack {
-		k := e.Apply(t.a.Bytes(old.ref(), old.size()))
-		*s = old&^(countMax<<countShift) | slot(min(k.Len(), countMax))<<countShift
-		t.setDue(rt, n, k)
-		return
+		e.Apply(t.memory(old))
+	} else {
+		if dst := t.alloc(rt, s, need); need > 0 {
+			e.Apply(dst)
+		}
+		t.free(rt, old)
 	}
-	dst := t.alloc(rt, s, need)
-	k := block.At(t.a, nil, rt.shape)
-	if need > 0 {
-		k = e.Apply(dst)
+	*s = *s&^(countMax<<countShift) | slot(min(e.Len(), countMax))<<countShift
+	if e.Special() {
+		t.setDue(rt, n, t.block(rt, *s))
 	}
-	*s |= slot(min(k.Len(), countMax)) << countShift
-	t.free(rt, old)
-	t.setDue(rt, n, k)
 }
 
 // alloc makes a slot refer to fresh memory for a block, or to none; marks stay.

@@ -53,7 +53,7 @@ type machine struct {
 func newMachine(t testing.TB, shape block.Shape) *machine {
 	t.Helper()
 	a := newArena(t)
-	m := &machine{t: t, a: a, tab: At(a, testKey, New(a, shape)), model: map[string]record{}}
+	m := &machine{t: t, a: a, tab: At(a, &testKey, New(a, shape)), model: map[string]record{}}
 	m.tab.Cuts = &Cuts{Save: m.save}
 	return m
 }
@@ -329,7 +329,7 @@ func TestFull(t *testing.T) {
 	}
 	// A bucket beyond what its slot can count, as only hashes that are all alike make one.
 	a := newArena(t)
-	tab := At(a, testKey, New(a, block.Keys))
+	tab := At(a, &testKey, New(a, block.Keys))
 	for i := range 700 {
 		rt := tab.root()
 		if i == 0 {
@@ -364,7 +364,7 @@ func TestFull(t *testing.T) {
 // TestRandom: every element has the same chance, in a table that was filled and half emptied.
 func TestRandom(t *testing.T) {
 	a := newArena(t)
-	tab := At(a, testKey, New(a, block.Keys))
+	tab := At(a, &testKey, New(a, block.Keys))
 	for i := range 2000 {
 		key := fmt.Appendf(nil, "k%d", i)
 		tab.Put(tab.Hash(key), key, nil, block.NoDeadline)
@@ -393,7 +393,7 @@ func TestRandom(t *testing.T) {
 // TestReserve: a table that was sized ahead splits nothing, and keeps its buckets while it fills.
 func TestReserve(t *testing.T) {
 	a := newArena(t)
-	tab := At(a, testKey, New(a, block.Keys))
+	tab := At(a, &testKey, New(a, block.Keys))
 	tab.Reserve(20_000)
 	buckets := tab.root().buckets
 	for i := range 20_000 {
@@ -406,7 +406,7 @@ func TestReserve(t *testing.T) {
 	if err := tab.Check(); err != nil {
 		t.Error(err)
 	}
-	tab = At(a, testKey, New(a, block.Keys))
+	tab = At(a, &testKey, New(a, block.Keys))
 	if tab.Reserve(1 << 40); tab.root().buckets > reserveMax {
 		t.Errorf("%d buckets", tab.root().buckets)
 	}
@@ -417,7 +417,7 @@ func TestNoAllocation(t *testing.T) {
 		t.Skip("assertions allocate")
 	}
 	a := newArena(t)
-	tab := At(a, testKey, New(a, block.Pairs))
+	tab := At(a, &testKey, New(a, block.Pairs))
 	i := 0
 	key, value := make([]byte, 0, 32), []byte("some value")
 	if n := testing.AllocsPerRun(5000, func() {

@@ -21,7 +21,9 @@ func (t *Table) grow(rt *root) {
 	depth := bits.Len64(bit)
 	*to = t.ahead(was, fresh, depth)
 	*from = t.ahead(was, old, depth) | was&^(slot(CutsMask)<<markShift)
-	k := t.block(rt, was)
+	t.prefetch(*t.slot(rt, rt.buckets&rt.mask())) // the next one to be split
+	var k block.Block
+	k.Open(t.a, t.memory(was), rt.shape)
 	if k.Len() == 0 {
 		return
 	}
@@ -41,8 +43,10 @@ func (t *Table) grow(rt *root) {
 		}
 		t.free(rt, was)
 	}
-	t.setDue(rt, old, t.block(rt, *from))
-	t.setDue(rt, fresh, t.block(rt, *to))
+	if k.Special() {
+		t.setDue(rt, old, t.block(rt, *from))
+		t.setDue(rt, fresh, t.block(rt, *to))
+	}
 }
 
 // shrink merges the last bucket into the one that it was split from.

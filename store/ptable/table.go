@@ -122,10 +122,10 @@ func sizeOf(need int) (size int, code slot) {
 	return steps << (stepUnit + e), slot(c) << sizeShift
 }
 
-// Table is a view of a table, for as long as nothing else changes it.
+// Table is a view of a table, for as long as nothing else changes it. It has four words: see store.Value.
 type Table struct {
 	a   *mem.Arena
-	key siphash.Key
+	key *siphash.Key
 	ref mem.Ref
 
 	// Cuts are the cuts that are walking over this very table, or nil.
@@ -140,7 +140,7 @@ func New(a *mem.Arena, shape block.Shape) mem.Ref {
 }
 
 // At returns the table that New has made at r. The key hashes elements, the same for the table's whole life.
-func At(a *mem.Arena, key siphash.Key, r mem.Ref) Table { return Table{a: a, key: key, ref: r} }
+func At(a *mem.Arena, key *siphash.Key, r mem.Ref) Table { return Table{a: a, key: key, ref: r} }
 
 // Ref returns where the table is.
 func (t *Table) Ref() mem.Ref { return t.ref }
@@ -182,11 +182,14 @@ func (t *Table) slot(rt *root, n uint64) *slot {
 }
 
 // block returns the block of a slot, with all of its memory.
-func (t *Table) block(rt *root, s slot) block.Block {
+func (t *Table) block(rt *root, s slot) block.Block { return block.At(t.a, t.memory(s), rt.shape) }
+
+// memory returns the allocation of a slot; nil without one.
+func (t *Table) memory(s slot) []byte {
 	if s.ref() == 0 {
-		return block.At(t.a, nil, rt.shape)
+		return nil
 	}
-	return block.At(t.a, t.a.Bytes(s.ref(), s.size()), rt.shape)
+	return t.a.Bytes(s.ref(), s.size())
 }
 
 // Item is an element of a table, good until the next change of it.
@@ -216,9 +219,20 @@ func (t *Table) Find(hash uint64, key []byte) (it Item, ok bool) {
 	if s.ref() == 0 {
 		return Item{}, false
 	}
-	it.Block = t.block(rt, s)
+	it.Open(t.a, t.memory(s), rt.shape)
 	it.Index = it.Find(block.TagOf(hash), key)
 	return it, it.Index >= 0
+}
+
+// Has reports whether there is an element with a key and its hash.
+func (t *Table) Has(hash uint64, key []byte) bool {
+	rt := t.root()
+	if rt.count == 0 {
+		return false
+	}
+	var k block.Block
+	k.Open(t.a, t.memory(*t.slot(rt, rt.home(hash))), rt.shape)
+	return k.Find(block.TagOf(hash), key) >= 0
 }
 
 // Prefetch asks for the slot that a hash belongs to, and once that is at hand, in a second call with found, for the
@@ -236,9 +250,7 @@ func (t *Table) Prefetch(hash uint64, found bool) {
 	}
 }
 
-func (t *Table) prefetch(s slot) {
-	const line = 8 // units
-	for at := range min(s.size()/8, 4*line) / line {
-		t.a.Prefetch(s.ref() + mem.Ref(at*line))
-	}
-}
+// prefetchBytes is how much of a block is requested ahead: all of a usual one.
+const prefetchBytes = 2 * bytesMax
+
+func (t *Table) prefetch(s slot) { t.a.PrefetchRange(s.ref(), min(s.size(), prefetchBytes)) }

@@ -84,8 +84,7 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 	f := sieve{sets: others, in: in}
 	t := s.table()
 	r := t.Pick(f.block)
-	picked := Set{store.Value{Env: s.v.Env, Encoding: store.Hashtable}}
-	picked.v.Body = binary.LittleEndian.AppendUint64(nil, uint64(r))
+	picked := Set{s.v.Loose(store.Hashtable, binary.LittleEndian.AppendUint64(nil, uint64(r)))}
 	if picked.large() {
 		copy(ed.Resize(store.Hashtable, rootBytes).Body, picked.v.Body)
 		return

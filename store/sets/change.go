@@ -228,7 +228,7 @@ func becomePacked(ed *store.Edit) {
 func becomeTable(ed *store.Edit, n int) {
 	s := Set{ed.Value()}
 	r := ptable.New(s.v.Arena, block.Keys)
-	t := ptable.At(s.v.Arena, s.v.Hash, r)
+	t := ptable.At(s.v.Arena, &s.v.Hash, r)
 	t.Reserve(max(n, s.Len()))
 	var room [packed.IntTextMax]byte
 	for m := range s.Each {

@@ -22,13 +22,13 @@ import (
 // rootBytes is the body of a table: where it is.
 const rootBytes = 8
 
-// Set is a view of a set, good until the next change of the store. The zero Set is empty.
+// Set is a view of a set, good until the next change of the store.
 type Set struct{ v store.Value }
 
 // Of returns the set of an entry, which may be missing.
 func Of(e store.Entry) Set {
 	if !e.Exists() {
-		return Set{}
+		return Set{store.NoValue}
 	}
 	return Set{e.Value()}
 }
@@ -38,7 +38,7 @@ func (s Set) ints() packed.Intset { return packed.Intset(s.v.Body) }
 func (s Set) block() block.Block { return block.At(s.v.Arena, s.v.Body, block.Keys) }
 
 func (s Set) table() ptable.Table {
-	t := ptable.At(s.v.Arena, s.v.Hash, mem.Ref(binary.LittleEndian.Uint64(s.v.Body)))
+	t := ptable.At(s.v.Arena, &s.v.Hash, mem.Ref(binary.LittleEndian.Uint64(s.v.Body)))
 	if c, ok := s.v.Cuts.(*cuts); ok {
 		t.Cuts = &c.Cuts
 	}
@@ -77,8 +77,7 @@ func (s Set) Has(text []byte) bool {
 		return k.Find(block.TagOf(s.v.Hash.Sum64(text)), text) >= 0
 	case store.Hashtable:
 		t := s.table()
-		_, ok := t.Find(t.Hash(text), text)
-		return ok
+		return t.Has(t.Hash(text), text)
 	}
 	return false
 }

@@ -76,7 +76,7 @@ func (m *machine) add(score float64, member string) {
 
 func (m *machine) remove(i int) {
 	if last := i == len(m.model)-1; last || i == 0 {
-		if r := m.tree.Pop(last); r != m.model[i].ref {
+		if r, _ := m.tree.Pop(last); r != m.model[i].ref {
 			m.t.Fatalf("popped %d, want %d", r, m.model[i].ref)
 		}
 	} else {

@@ -12,23 +12,26 @@ func (t *Tree) Remove(r mem.Ref) {
 	t.removeAt(&p)
 }
 
-// popAhead is how many entries ahead Pop prefetches, since pops come in rows.
-const popAhead = 2
+// Pops come in rows. Pop requests the entry that is popFar places ahead, and names the one popNear places ahead, which
+// an earlier call has requested.
+const popFar, popNear = 6, 3
 
-// Pop takes out the last entry, or the first, and returns it, which is the caller's now. There must be one.
-func (t *Tree) Pop(last bool) mem.Ref {
+// Pop takes out the last entry, or the first, and returns it, which is the caller's now. There must be one. soon is an
+// entry that a row of pops is about to reach, or 0.
+func (t *Tree) Pop(last bool) (r, soon mem.Ref) {
 	var p path
-	rank, next := 0, popAhead
+	rank, way := 0, 1
 	if last {
-		rank, next = t.Len()-1, -popAhead
+		rank, way = t.Len()-1, -1
 	}
 	t.descend(&p, rank)
-	r := t.at(p.leaf, p.at)
-	if next += p.at; next >= 0 && next < int(t.leaf(p.leaf).count) {
-		t.a.Prefetch(t.at(p.leaf, next))
+	r = t.at(p.leaf, p.at)
+	if t.leaf(p.leaf).count > popFar {
+		t.a.Prefetch(t.at(p.leaf, p.at+way*popFar))
+		soon = t.at(p.leaf, p.at+way*popNear)
 	}
 	t.removeAt(&p)
-	return r
+	return r, soon
 }
 
 // removeAt takes out the entry that a path leads to.

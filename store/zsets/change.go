@@ -92,9 +92,7 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 func grow(ed *store.Edit) Set {
 	s := Set{ed.Value()}
 	ref := newRoot(s.Arena)
-	big := Set{s.Value}
-	big.Encoding = store.Skiplist
-	big.Body = binary.LittleEndian.AppendUint64(nil, uint64(ref))
+	big := Set{s.Loose(store.Skiplist, binary.LittleEndian.AppendUint64(nil, uint64(ref)))}
 	var c Cursor
 	for c.Seek(s, 0, false); c.Next(); {
 		member := c.Member()
@@ -190,7 +188,10 @@ func Pop(ed *store.Edit, n int, high bool, emit func(member []byte, score float6
 	s := Set{ed.Value()}
 	if s.big() {
 		for t := s.order(); n > 0; n-- {
-			r := t.Pop(high)
+			r, soon := t.Pop(high)
+			if soon != 0 {
+				s.members(nil).PrefetchBucket(s.hashOf(soon))
+			}
 			member := tree.Member(s.Arena, r)
 			emit(member, tree.Score(s.Arena, r))
 			s.forget(s.Hash.Sum64(member), r)

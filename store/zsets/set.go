@@ -42,7 +42,7 @@ type Set struct{ store.Value }
 // Of returns the sorted set of an entry, which may be missing.
 func Of(e store.Entry) Set {
 	if !e.Exists() {
-		return Set{}
+		return Set{store.NoValue}
 	}
 	return Set{e.Value()}
 }

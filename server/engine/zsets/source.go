@@ -20,8 +20,7 @@ type source struct {
 func (s *source) open(c *engine.Call, i int) error {
 	s.weight = 1
 	switch en := c.Read(c.Key(i)); {
-	case !en.Exists():
-	case en.Type() == store.ZSet:
+	case !en.Exists(), en.Type() == store.ZSet:
 		s.zset = zsets.Of(en)
 	case en.Type() == store.Set:
 		s.set, s.plain = sets.Of(en), true
