@@ -23,8 +23,16 @@ func Dial(ctx context.Context, address, source string, secured *tls.Config) (net
 		d.LocalAddr = &net.TCPAddr{IP: ip}
 	}
 	conn, err := d.DialContext(ctx, "tcp", address)
-	if err != nil || secured == nil {
-		return conn, err
+	if err != nil {
+		return nil, err
+	}
+	return Secure(ctx, conn, secured)
+}
+
+// Secure makes the client's TLS handshake on a connection, unless secured is nil. An error closes the connection.
+func Secure(ctx context.Context, conn net.Conn, secured *tls.Config) (net.Conn, error) {
+	if secured == nil {
+		return conn, nil
 	}
 	c := tls.Client(conn, secured)
 	if err := c.HandshakeContext(ctx); err != nil {

@@ -21,19 +21,19 @@ func (f *following) Replication() engine.Replication {
 func (f *following) Primary() string { return "primary:6379" }
 func (f *following) Promote()        { f.promoted = true }
 
-// TestPromotionWaitsOnce: a replica is promoted once it has executed what had come when that was ordered, though the
-// stream does not pause.
+// TestPromotionWaitsOnce: a replica is promoted once it has executed what had come when that was ordered, and what
+// the primary's socket can hold, though the stream does not pause.
 func TestPromotionWaitsOnce(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
-	f := &following{Topology: s.Engine.Topology, link: engine.PrimaryLink{Executed: 10, Came: 100}}
+	f := &following{Topology: s.Engine.Topology, link: engine.PrimaryLink{Executed: 1 << 20, Came: 6 << 20}}
 	s.Engine.Topology = f
 	s.Engine.SetGate(engine.GateReplica, true)
 	s.Step("run", "c: REPLICAOF NO ONE")
-	for executed := int64(20); executed <= 200; executed += 20 {
-		f.link.Executed, f.link.Came = executed, executed+90
+	for executed := int64(2); executed <= 20; executed++ {
+		f.link.Executed, f.link.Came = executed<<20, (executed+5)<<20
 		s.Advance(0)
-		if want := executed >= 100; f.promoted != want {
-			t.Fatalf("%d of 100 bytes are executed, promoted: %v", executed, f.promoted)
+		if want := executed >= 10; f.promoted != want {
+			t.Fatalf("%d of 10 MiB are executed, promoted: %v", executed, f.promoted)
 		}
 	}
 }

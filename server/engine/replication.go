@@ -130,19 +130,24 @@ func ReplicaAddress(c *session.Client) string {
 	return strings.Trim(addr, "[]")
 }
 
-// promotionWait is how long an order to become a primary waits for the stream.
-const promotionWait = time.Second
+const (
+	// promotionWait is how long an order to become a primary waits for the stream.
+	promotionWait = time.Second
+	// promotionBytes is how much of the stream it waits for beyond what has arrived, unless the stream pauses before:
+	// what the primary's kernel can hold, with the default of net.ipv4.tcp_wmem.
+	promotionBytes = 4 << 20
+)
 
 // promotion is such an order that waits.
 type promotion struct {
 	untilNs int64 // by Engine.Monotonic; 0: none does
-	came    int64 // PrimaryLink.Came when it arrived
+	sent    int64 // the most that the primary can have sent when it arrived, counted like PrimaryLink.Came
 }
 
-// awaitsStream reports whether a command would make this replica a primary before it has executed what had come of the
-// stream when the command arrived. A replica that hung while its primary ended may be promoted as it wakes up, and has
-// the last writes in its socket alone. Each batch has the command looked at again. A pause may hold the stream back:
-// then nothing waits for it.
+// awaitsStream reports whether a command would make this replica a primary before it has executed what was sent of the
+// stream when the command arrived. A replica that hung while its primary died may be promoted as it wakes up, with the
+// last writes still in the two sockets. Each batch checks the command again. A pause may hold the stream back: then
+// nothing waits for it.
 func (e *Engine) awaitsStream(c *Call) bool {
 	order := isTop(c.Cmd, "replicaof") || isTop(c.Cmd, "slaveof")
 	if !order || len(c.Argv) != 3 || !c.Is(1, "no") || e.pause.actions != 0 {
@@ -153,9 +158,9 @@ func (e *Engine) awaitsStream(c *Call) bool {
 		return false
 	}
 	if w.untilNs == 0 || now > w.untilNs+int64(promotionWait) { // the client of an earlier one has gone
-		*w = promotion{now + int64(promotionWait), p.Came}
+		*w = promotion{now + int64(promotionWait), p.Came + promotionBytes}
 	}
-	if p.Executed < min(w.came, p.Came) && now < w.untilNs {
+	if p.Executed < min(w.sent, p.Came) && now < w.untilNs {
 		return true
 	}
 	w.untilNs = 0

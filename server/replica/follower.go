@@ -154,8 +154,9 @@ func (f *follower) dial() (*link.Link, error) {
 	r.Log.Notef("Connecting to PRIMARY %s", f.name())
 	return link.Dial(f.ctx, link.Options{
 		Dial: func(ctx context.Context) (net.Conn, error) {
-			return shell.Dial(ctx, net.JoinHostPort(f.address.Host, strconv.FormatInt(f.address.Port, 10)), source, secured)
+			return shell.Dial(ctx, net.JoinHostPort(f.address.Host, strconv.FormatInt(f.address.Port, 10)), source, nil)
 		},
+		Secure:  func(ctx context.Context, c net.Conn) (net.Conn, error) { return shell.Secure(ctx, c, secured) },
 		Note:    func(text string) { r.Log.Line(session.LogNotice, text) },
 		Durable: r.Storage.Synced,
 		Claimed: r.Pause.Here,

@@ -15,6 +15,10 @@ const (
 	batchMax = 1024
 	// lifePeriod is the time between two signs of life, and between two looks at the clock for a silent primary.
 	lifePeriod = time.Second
+	// catchUpMax is how long a periodic acknowledgement waits for the stream to be executed, catchUpPoll how often it
+	// checks.
+	catchUpMax  = lifePeriod / 2
+	catchUpPoll = 5 * time.Millisecond
 	// ReserveBlock is the size of a block of the reserve, which may exceed its limit by as much.
 	ReserveBlock = 16 << 10
 	// markBytes is the length of the mark that ends a copy of unknown size.

@@ -7,12 +7,15 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
 // Options are what a link needs of the replica. All functions may be called from any goroutine.
 type Options struct {
 	Dial func(context.Context) (net.Conn, error)
+	// Secure, unless nil, puts TLS on top of what Dial has connected. An error closes the connection.
+	Secure func(context.Context, net.Conn) (net.Conn, error)
 	// Note takes a line for the log.
 	Note func(text string)
 	// Durable is up to which offset the history is safely on disk, NoOffset if that is nowhere.
@@ -120,21 +123,15 @@ func (l *Link) connect() (*wire, error) {
 	l.heardMs.Store(time.Now().UnixMilli())
 	timeout, stop := context.WithTimeout(l.ctx, l.timeout())
 	defer stop()
-	conn, err := l.o.Dial(timeout)
-	if err != nil {
+	w := &wire{heardMs: &l.heardMs}
+	if err := w.dial(timeout, &l.o); err != nil {
 		if timeout.Err() != nil && l.ctx.Err() == nil {
 			err = ErrSilent
 		}
 		return nil, fmt.Errorf("link: connect: %w", err)
 	}
-	if tcp, ok := conn.(*net.TCPConn); ok {
-		if conn, err = newSocket(tcp); err != nil {
-			return nil, err
-		}
-	}
-	w := &wire{conn: conn, heardMs: &l.heardMs}
 	w.in.from = w
-	w.forget = context.AfterFunc(l.ctx, func() { _ = conn.Close() }) // which ends every read and write
+	w.forget = context.AfterFunc(l.ctx, func() { _ = w.conn.Close() }) // which ends every read and write
 	return w, nil
 }
 
@@ -238,6 +235,7 @@ func (l *Link) keep() {
 		case <-l.urgent:
 		case <-t.C:
 			periodic = true
+			l.awaitReader()
 		}
 		now, phase, timeout := time.Now(), l.phase.Load(), l.timeout()
 		if second := l.second.Load(); l.main.isSilent(now, timeout) || second != nil && second.isSilent(now, timeout) {
@@ -256,8 +254,26 @@ func (l *Link) keep() {
 		case phase == phaseLoading && periodic:
 			_, err = l.main.conn.Write([]byte("\n"))
 		}
-		if err != nil {
+		// After a reset the reader ends by itself, once it has executed what the socket holds.
+		if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET) {
 			l.main.close() // the next read says why
+			return
+		}
+	}
+}
+
+// awaitReader delays a periodic acknowledgement until the stream is executed, by catchUpMax at most. If the primary's
+// process has died, its kernel still sends what was written, but discards that as soon as anything arrives.
+func (l *Link) awaitReader() {
+	for end := time.Now().Add(catchUpMax); l.phase.Load() == phaseStreaming && time.Now().Before(end); {
+		if executed, came := l.Progress(); executed == came {
+			return
+		}
+		select {
+		case <-time.After(catchUpPoll):
+		case <-l.urgent:
+			return
+		case <-l.ctx.Done():
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"context"
 	"net"
 	"sync/atomic"
 	"time"
@@ -9,10 +10,28 @@ import (
 // wire is one connection to the primary. One goroutine at a time reads from it.
 type wire struct {
 	conn    net.Conn
+	socket  *socket // conn, or what is below its TLS; nil if that is not TCP
 	in      input
 	heardMs *atomic.Int64 // Link.heardMs
 	waitsMs atomic.Int64  // since when somebody waits for the primary, Unix milliseconds; 0 when nobody does
 	forget  func() bool   // ends the watch over the end of a context
+}
+
+// dial makes the connection.
+func (w *wire) dial(ctx context.Context, o *Options) (err error) {
+	if w.conn, err = o.Dial(ctx); err != nil {
+		return err
+	}
+	if tcp, ok := w.conn.(*net.TCPConn); ok {
+		if w.socket, err = newSocket(tcp); err != nil {
+			return err
+		}
+		w.conn = w.socket
+	}
+	if o.Secure != nil {
+		w.conn, err = o.Secure(ctx, w.conn)
+	}
+	return err
 }
 
 // Read reads from the connection, with a note of when it was last heard of.
@@ -33,16 +52,12 @@ func (w *wire) isSilent(now time.Time, than time.Duration) bool {
 }
 
 // HungUp reports whether the primary has closed the connection and all that it sent has been executed: the goroutine
-// that follows the stream is about to find that out. Any goroutine may ask. Over TLS only that one knows.
-func (l *Link) HungUp() bool {
-	s, ok := l.main.conn.(*socket)
-	return ok && s.hungUp()
-}
+// that follows the stream is about to find that out. Any goroutine may ask.
+func (l *Link) HungUp() bool { return l.main.socket != nil && l.main.socket.hungUp() }
 
 // Progress returns how many bytes have come from the primary, and how many of them are executed. Any goroutine may ask.
-// Over TLS both are 0.
 func (l *Link) Progress() (executed, came int64) {
-	if s, ok := l.main.conn.(*socket); ok {
+	if s := l.main.socket; s != nil {
 		return s.progress()
 	}
 	return 0, 0
