@@ -188,7 +188,7 @@ func (s *Server) run(ctx context.Context) error {
 	}()
 	select { // what loads in no time need not be told as an error to the first clients
 	case <-load:
-	case <-time.After(loadGrace):
+	case <-time.After(engine.LoadGrace):
 	}
 	err := s.loops.Run(ctx)
 	shell.TellStopping(s.log.Logger, &began)
@@ -237,9 +237,6 @@ func (s *Server) loadData(ctx context.Context) bool {
 	close(s.ready)
 	return true
 }
-
-// loadGrace is how long clients wait for the data before they are told that it is being loaded.
-const loadGrace = 50 * time.Millisecond
 
 // Serve listens and serves until ctx ends, a signal comes or a client asks for a shutdown. It raises GOMAXPROCS
 // above the number of loops.

@@ -219,6 +219,10 @@ func (e *Engine) admit(c *Call, known bool) bool {
 		return e.reject(c, err)
 	}
 	if e.gates != 0 {
+		if e.awaitsLoad(all) {
+			e.postpone(c)
+			return false
+		}
 		if err := e.refusedLate(c, command.Flag(flags), all); err != nil {
 			return e.reject(c, err)
 		}

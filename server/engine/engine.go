@@ -56,6 +56,7 @@ type Engine struct {
 	pause       pauseState
 	moving      moving
 	promotion   promotion
+	loadGraceNs int64 // see GraceLoad; by Monotonic
 	tasks       tasks
 	evictable   evictState
 	expiry      expireState

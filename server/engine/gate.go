@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"time"
+
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 )
@@ -31,6 +33,18 @@ func (e *Engine) SetGate(g Gate, on bool) {
 	if g&(GateLoading|GateAsyncLoading) != 0 {
 		e.own = nil // the keys are, or are about to be, those of a primary or a file
 	}
+}
+
+// LoadGrace is how long clients wait for data before they are told that it is being loaded. Valkey serves no client
+// during the first 2 MB of a load, so applications with little data never see that error.
+const LoadGrace = 50 * time.Millisecond
+
+// GraceLoad has the commands that GateLoading refuses wait instead, for LoadGrace from now on.
+func (e *Engine) GraceLoad() { e.loadGraceNs = e.Monotonic() + int64(LoadGrace) }
+
+// awaitsLoad reports whether a command with these flags waits for the data. Each batch checks it again.
+func (e *Engine) awaitsLoad(all command.Flag) bool {
+	return e.Gated(GateLoading) && !all.Has(command.Loading) && e.Monotonic() < e.loadGraceNs
 }
 
 // Gated reports whether any of some gates is set.

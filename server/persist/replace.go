@@ -151,6 +151,7 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 	}
 	o.Begin = func() {
 		r.begun = true
+		s.engine.GraceLoad()
 		if r.aside != nil {
 			s.beginLoading(r.Size, r.SameData)
 			return

@@ -1,0 +1,28 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+
+	"valkey/server/engine"
+	"valkey/server/engine/enginetest"
+	"valkey/server/engine/families"
+)
+
+// TestLoadGrace: a client waits for a short load, and is told of a long one.
+func TestLoadGrace(t *testing.T) {
+	for long, want := range map[bool]string{false: ":0", true: "-LOADING"} {
+		s := enginetest.New(t, families.All()...)
+		s.Engine.SetGate(engine.GateLoading, true)
+		s.Engine.GraceLoad()
+		c := s.Client("c")
+		s.Exec(c, [][]byte{[]byte("EXISTS"), []byte("k")})
+		if s.Advance(engine.LoadGrace / 2); c.Block == nil {
+			t.Fatalf("the client does not wait: %q", c.W.Buf)
+		}
+		s.Engine.SetGate(engine.GateLoading, long)
+		if s.Advance(engine.LoadGrace / 2); !strings.HasPrefix(string(c.W.Buf), want) {
+			t.Errorf("got %q, want %s", c.W.Buf, want)
+		}
+	}
+}
