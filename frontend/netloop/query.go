@@ -1,6 +1,11 @@
 package netloop
 
-import "golang.org/x/sys/unix"
+import (
+	"slices"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+)
 
 // A connection's query buffer, Conn.in, holds what was received and is not executed: the part of a torn request, or
 // what a held connection goes on receiving. A client whose requests arrive whole never has one: they are parsed where
@@ -98,10 +103,41 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 		b = append(make([]byte, 0, size), old...)
 	}
 	if was {
-		_ = unix.Munmap(old[:cap(old)]) // cannot fail: it is ours and whole
+		unmap(old[:cap(old)])
 		c.flags &^= isMapped
 	}
 	return b
+}
+
+// Retain keeps the arguments of the command that was taken last valid until release is called, from any goroutine: the
+// connection gives up its query buffer. size is the command's. Retain returns nil where a copy of the arguments is
+// cheaper. It belongs to the handler's Run.
+func (c *Conn) Retain(size int) (release func()) {
+	l := c.loop
+	if size < mappedMin || c.flags&isMapped == 0 {
+		return nil
+	}
+	t := &l.touched[slices.IndexFunc(l.touched, func(t touch) bool { return t.conn == c })]
+	if !t.own || len(t.data)-c.taken > size {
+		return nil
+	}
+	mapping := c.in[:cap(c.in)]
+	t.own = false // settle copies what follows the command
+	c.in, c.start = nil, 0
+	c.flags &^= isMapped
+	l.resize(c, 0)
+	var released atomic.Bool // by one of the two: the caller and the round
+	release = func() {
+		if released.Swap(true) {
+			go unmap(mapping) // ends by itself, after some 50 µs per MB
+		}
+	}
+	l.done = append(l.done, release)
+	return release
+}
+
+func unmap(mapping []byte) {
+	_ = unix.Munmap(mapping) // cannot fail: it is ours and whole
 }
 
 // publishQuery stores what other goroutines may ask for; mostly nothing has changed. What they see as used is what

@@ -20,7 +20,7 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	if len(p) >= payloadLong && rdb.PayloadType(p) != rdb.TypeString && c.MayDefer() {
 		t := &restoring{e: c.Engine}
 		c.Defer(t)
-		argv := c.Client.Block.Argv // the copy
+		argv := c.Client.Block.Argv // which outlive the batch
 		t.key = KeyName{argv[key], c.Store.Hash(argv[key])}
 		t.next, t.stop = iter.Pull2(rdb.PayloadPieces(argv[i], kinds, c.SkipChecksums()))
 		return rdb.Value{}, false, nil

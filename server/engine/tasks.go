@@ -26,7 +26,20 @@ type tasks struct {
 
 type clientTask struct {
 	Task
-	client *session.Client
+	client  *session.Client
+	release func() // of the command's arguments; nil if they are a copy
+}
+
+func (t clientTask) end() {
+	t.End()
+	if t.release != nil {
+		t.release()
+	}
+}
+
+// retainer is a session.Link that can leave a huge request where it was received: see netloop.Conn.Retain.
+type retainer interface {
+	Retain(size int) (release func())
 }
 
 const (
@@ -45,10 +58,18 @@ func (c *Call) MayDefer() bool {
 
 // Defer blocks the client until a task is done; the command then runs again. The handler returns nil without a reply.
 func (c *Call) Defer(t Task) {
-	argv, n := session.CopyArgv(c.Argv)
-	c.Client.ArgvBytes = n
-	c.Client.Block = &session.Block{Kind: session.BlockTask, Argv: argv, StartedNs: c.StartNs}
-	c.tasks.waiting = append(c.tasks.waiting, clientTask{t, c.Client})
+	cl, b := c.Client, &session.Block{Kind: session.BlockTask, StartedNs: c.StartNs}
+	var release func()
+	if r, ok := cl.Link.(retainer); ok && c.Size > 0 { // a command that has waited has no size, and is a copy already
+		release = r.Retain(c.Size)
+	}
+	if release != nil {
+		b.Argv, cl.ArgvBytes = slices.Clone(c.Argv), c.Size
+	} else {
+		b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	}
+	cl.Block = b
+	c.tasks.waiting = append(c.tasks.waiting, clientTask{t, cl, release})
 }
 
 // Deferred returns the finished task of the command, or nil.
@@ -80,7 +101,7 @@ func (e *Engine) stepTasks() (more bool) {
 	t.done = first
 	e.rerun([]*session.Client{first.client}, session.BlockTask)
 	t.done = clientTask{}
-	first.End()
+	first.end()
 	e.settle()
 	return len(t.waiting) > 0
 }
@@ -89,7 +110,7 @@ func (e *Engine) stepTasks() (more bool) {
 func (e *Engine) dropTask(cl *session.Client) {
 	t := &e.tasks
 	if i := slices.IndexFunc(t.waiting, func(o clientTask) bool { return o.client == cl }); i >= 0 {
-		t.waiting[i].End()
+		t.waiting[i].end()
 		t.waiting = slices.Delete(t.waiting, i, i+1)
 		e.settle()
 	}
