@@ -30,6 +30,8 @@ type Piece struct {
 type Cuts struct {
 	// Save is given each node for a cut. It must not change the spine; the run is good until it returns.
 	Save func(cut int, p Piece)
+	// Unnumbered spares the counting where the order of pieces does not matter. Their Number is 0.
+	Unnumbered bool
 
 	running uint8
 	aborted uint8 // of running: only clears marks
@@ -69,7 +71,7 @@ func (s *Spine) Walk(cut, nodes int) (more bool) {
 		if d := s.descriptor(n); d.place>>(markShift+cut)&1 != 0 {
 			d.place &^= 1 << (markShift + cut)
 		} else {
-			s.save(cut, n, w.take(0))
+			s.save(cut, n)
 		}
 		w.at++
 	}
@@ -91,11 +93,14 @@ func (w *walk) take(j int) int {
 	return number
 }
 
-func (s *Spine) save(cut int, n Node, number int) {
+func (s *Spine) save(cut int, n Node) {
 	if s.Cuts.aborted>>cut&1 != 0 {
 		return
 	}
-	p := Piece{Number: number, Run: s.Run(n), Count: s.Count(n), Plain: s.Plain(n)}
+	p := Piece{Run: s.Run(n), Count: s.Count(n), Plain: s.Plain(n)}
+	if w := &s.Cuts.walks[cut]; !s.Cuts.Unnumbered {
+		p.Number = w.take(s.unmarked(cut, w.at, n))
+	}
 	if s.root().words == wideWords {
 		p.ID = s.ID(n)
 	}
@@ -110,11 +115,10 @@ func (s *Spine) before(n Node) {
 	d, number := s.descriptor(n), s.number(n)
 	for m := s.Cuts.running &^ uint8(d.place>>markShift); m != 0; m &= m - 1 {
 		cut := bits.TrailingZeros8(m)
-		w := &s.Cuts.walks[cut]
-		if number < w.at {
+		if number < s.Cuts.walks[cut].at {
 			continue
 		}
-		s.save(cut, n, w.take(s.unmarked(cut, w.at, n)))
+		s.save(cut, n)
 		d.place |= 1 << (markShift + cut)
 	}
 }

@@ -94,6 +94,9 @@ func New(a *mem.Arena, ids bool) mem.Ref {
 // At returns the spine that New has made at r.
 func At(a *mem.Arena, r mem.Ref) Spine { return Spine{a: a, ref: r} }
 
+// Ref returns where the spine is.
+func (s *Spine) Ref() mem.Ref { return s.ref }
+
 func (s *Spine) root() *root { return mem.At[root](s.a, s.ref) }
 
 // Len returns how many elements there are.

@@ -2,27 +2,44 @@ package streams
 
 import (
 	"encoding/binary"
+	"math"
 
 	"valkey/store"
+	"valkey/store/mem"
 	"valkey/store/packed"
 	"valkey/store/spine"
 )
 
-// cuts follow cuts through a stream, node by node: the order of nodes in a file is free, as each has its ID. What else
-// there is, groups with what is pending, is small beside them and noted when a cut begins.
+// cuts follow cuts through a stream: through its nodes, then through the queues of its groups and consumers. In a file
+// the order of nodes is free, and so is that of the entries of a queue. Names, counts and IDs are noted when a cut
+// begins.
 type cuts struct {
+	nodes  spine.Cuts
+	queues map[mem.Ref]*queueCuts // by the root of the queue
+	rest   [store.CutsMax][]*section
+	s      Stream
+	save   func(cut int, e store.Element)
+	node   []byte
+	id     []byte
+}
+
+// section is a part of what follows the nodes in a file, up to the end of a queue.
+type section struct {
+	noted []recorder // what precedes the queue, then runs that wait for the section's turn
+	queue *queueCuts // nil in the last section
+}
+
+// queueCuts follow cuts through a queue.
+type queueCuts struct {
 	spine.Cuts
-	s    Stream
-	save func(cut int, e store.Element)
-	rest [store.CutsMax]recorder
-	node []byte
-	id   []byte
+	q  queue
+	to [store.CutsMax]*section
 }
 
 // Follow follows every stream that is worth it.
 func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
-	c := &cuts{s: Of(v), save: save}
-	c.Save = c.saveNode
+	c := &cuts{s: Of(v), save: save, queues: map[mem.Ref]*queueCuts{}}
+	c.nodes = spine.Cuts{Save: c.saveNode, Unnumbered: true}
 	return c
 }
 
@@ -32,24 +49,55 @@ func (c *cuts) saveNode(cut int, p spine.Piece) {
 	c.save(cut, store.Element{Tag: tagNode, Key: c.id, Value: c.node})
 }
 
-// Begin begins a cut.
-func (c *cuts) Begin(cut int) {
-	c.Cuts.Begin(cut)
-	c.rest[cut] = nil
-	c.s.writeRest(&c.rest[cut])
+func (c *queueCuts) saveRun(cut int, p spine.Piece) {
+	r := make(recorder, 0, p.Count/c.q.words*pendingBytes)
+	c.q.writeRun(&r, ID{p.ID[0], p.ID[1]}, p.Run)
+	c.to[cut].noted = append(c.to[cut].noted, r)
 }
 
-// Walk takes a cut some nodes further, and hands over the rest at the end.
+// Begin begins a cut.
+func (c *cuts) Begin(cut int) {
+	c.nodes.Begin(cut)
+	var r recorder
+	c.s.writeRest(&r, func(q queue) {
+		qc := c.follow(q)
+		qc.Begin(cut)
+		qc.to[cut] = &section{noted: []recorder{r}, queue: qc}
+		c.rest[cut], r = append(c.rest[cut], qc.to[cut]), nil
+	})
+	c.rest[cut] = append(c.rest[cut], &section{noted: []recorder{r}})
+}
+
+func (c *cuts) follow(q queue) *queueCuts {
+	qc := c.queues[q.Ref()]
+	if qc == nil {
+		qc = &queueCuts{q: q}
+		qc.Save, qc.Unnumbered, qc.q.Cuts = qc.saveRun, true, &qc.Cuts
+		c.queues[q.Ref()] = qc
+	}
+	return qc
+}
+
+// Running reports whether a cut has more to walk.
+func (c *cuts) Running(cut int) bool { return len(c.rest[cut]) > 0 }
+
+// Walk takes a cut some nodes or runs further.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
-	sp := Of(v).spine()
-	if sp.Walk(cut, max(n/walkNodes, 1)) {
+	if sp := Of(v).spine(); sp.Walk(cut, max(n/walkNodes, 1)) {
 		return true
 	}
-	if c.rest[cut] != nil {
-		c.save(cut, store.Element{Tag: tagRest, Value: c.rest[cut]})
-		c.rest[cut] = nil
+	for ; n > 0 && c.Running(cut); n -= walkNodes {
+		switch s := c.rest[cut][0]; {
+		case len(s.noted) > 0:
+			c.save(cut, store.Element{Tag: tagRest, Value: s.noted[0]})
+			s.noted[0], s.noted = nil, s.noted[1:]
+		case s.queue != nil && s.queue.Running(cut):
+			s.queue.q.Walk(cut, 1)
+		default:
+			c.rest[cut] = c.rest[cut][1:]
+		}
 	}
-	return false
+	return c.Running(cut)
 }
 
 // walkNodes is how many elements a node counts for: copying it takes as long.
@@ -57,8 +105,33 @@ const walkNodes = 8
 
 // Abort ends the handing over.
 func (c *cuts) Abort(cut int) {
-	c.Cuts.Abort(cut)
-	c.rest[cut] = nil
+	c.nodes.Abort(cut)
+	for _, s := range c.rest[cut] {
+		if s.noted = nil; s.queue != nil {
+			s.queue.Abort(cut)
+		}
+	}
+}
+
+// queue returns the queue with a root, with the cuts that go through it.
+func (s Stream) queue(root mem.Ref, words int) queue {
+	if s.cuts != nil {
+		if qc := s.cuts.queues[root]; qc != nil {
+			return qc.q
+		}
+	}
+	return queue{spine.At(s.a, root), words}
+}
+
+// finish gives the cuts what they lack of a queue that is about to be freed, in one step.
+func (s Stream) finish(q queue) {
+	if q.Cuts == nil {
+		return
+	}
+	for cut := range store.CutsMax {
+		q.Walk(cut, math.MaxInt)
+	}
+	delete(s.cuts.queues, q.Ref())
 }
 
 // recorder is a store.PartWriter that notes the parts of a value, to be written later.

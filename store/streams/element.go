@@ -22,8 +22,8 @@ const (
 	// tagConsumer is a consumer with some of its pending entries: Key is its name, Value when it was seen and active,
 	// the length of the group's name, that name, and the entries. Num is how many came before.
 	tagConsumer
-	// tagRest is what follows the nodes in a file, for a cut that takes the stream in pieces: Value is the parts, as a
-	// recorder has noted them.
+	// tagRest is some of what follows the nodes in a file, for a cut that takes the stream in pieces: Value is the parts,
+	// as a recorder has noted them.
 	tagRest
 )
 

@@ -38,12 +38,16 @@ func write(w store.PartWriter, v store.Value) {
 	if s.Nodes() > 0 {
 		s.walkNodes(0, math.MaxInt, func(e store.Element) { writePart(w, e) })
 	}
-	s.writeRest(w)
+	s.writeRest(w, func(q queue) {
+		for n, ok := q.First(), true; ok; n, ok = q.Next(n) {
+			q.writeRun(w, nodeID(&q.Spine, n), q.Run(n))
+		}
+	})
 }
 
 func writeHead(w store.PartWriter, v store.Value) { w.Count(Of(v).Nodes()) }
 
-// writePart writes a node, or all that follows the nodes.
+// writePart writes a node, or a part of what follows the nodes.
 func writePart(w store.PartWriter, e store.Element) {
 	if e.Tag == tagRest {
 		replay(e.Value, w)
@@ -53,8 +57,8 @@ func writePart(w store.PartWriter, e store.Element) {
 	w.Text(e.Value)
 }
 
-// writeRest writes what follows the nodes.
-func (s Stream) writeRest(w store.PartWriter) {
+// writeRest writes what follows the nodes. It leaves the entries of each queue that has any to a function.
+func (s Stream) writeRest(w store.PartWriter, entries func(queue)) {
 	r := s.root()
 	w.Count(int(r.length))
 	for _, id := range [...]ID{r.last, r.first, r.deleted} {
@@ -64,36 +68,43 @@ func (s Stream) writeRest(w store.PartWriter) {
 	w.Number(r.added)
 	w.Count(s.Groups())
 	for i := range s.Groups() {
-		s.GroupAt(i).write(w)
+		s.GroupAt(i).write(w, entries)
 	}
 }
 
-func (g Group) write(w store.PartWriter) {
+func (g Group) write(w store.PartWriter, entries func(queue)) {
+	pending := func(q queue) {
+		if w.Count(q.entries()); q.entries() > 0 {
+			entries(q)
+		}
+	}
 	w.Text(g.Name())
 	w.Number(g.LastID().Ms)
 	w.Number(g.LastID().Seq)
 	w.Number(uint64(g.Read()))
-	w.Count(g.Pending())
+	pending(g.queue())
 	var b []byte
-	g.Each(ID{}, func(p Pending) bool {
-		b = binary.LittleEndian.AppendUint64(p.ID.appendBinary(b[:0]), uint64(p.At))
-		w.Raw(b)
-		w.Number(uint64(p.Count))
-		return true
-	})
 	w.Count(g.Consumers())
 	for i := range g.Consumers() {
 		c := g.ConsumerAt(i)
 		w.Text(c.Name())
 		b = binary.LittleEndian.AppendUint64(b[:0], uint64(c.Seen()))
 		w.Raw(binary.LittleEndian.AppendUint64(b, uint64(c.Active())))
-		w.Count(c.Pending())
-		q := c.queue()
-		q.each(ID{}, func(p Pending) bool {
-			b = p.ID.appendBinary(b[:0])
-			w.Raw(b)
-			return true
-		})
+		pending(c.queue())
+	}
+}
+
+// writeRun writes the entries of a run: of a consumer's, the IDs alone.
+func (q *queue) writeRun(w store.PartWriter, base ID, run []byte) {
+	b := make([]byte, 0, idBytes+8)
+	for c := (cursor{run: run}); c.at < len(run); {
+		p := q.read(&c, base)
+		if q.words == consumerWords {
+			w.Raw(p.ID.appendBinary(b))
+			continue
+		}
+		w.Raw(binary.LittleEndian.AppendUint64(p.ID.appendBinary(b), uint64(p.At)))
+		w.Number(uint64(p.Count))
 	}
 }
 

@@ -65,13 +65,8 @@ func (c Consumer) Name() []byte {
 	return c.g.s.a.Bytes(c.ref, consumerBytes+int(c.rec().name))[consumerBytes:]
 }
 
-func (g Group) queue() queue {
-	return queue{spine.At(g.s.a, g.rec().pending), groupWords}
-}
-
-func (c Consumer) queue() queue {
-	return queue{spine.At(c.g.s.a, c.rec().pending), consumerWords}
-}
+func (g Group) queue() queue    { return g.s.queue(g.rec().pending, groupWords) }
+func (c Consumer) queue() queue { return c.g.s.queue(c.rec().pending, consumerWords) }
 
 // search finds a name among those of a vector, which are in order.
 func search(a *mem.Arena, v *vector, name []byte, nameOf func(mem.Ref) []byte) (at int, found bool) {
@@ -131,6 +126,10 @@ func (s Stream) CreateGroup(name []byte, last ID, read int64) (Group, bool) {
 // without entries, which goes as deleted ones do.
 func (g Group) Destroy(ed *store.Edit) {
 	s, bytes := g.s, g.bytes()
+	s.finish(g.queue())
+	for i := range g.Consumers() {
+		s.finish(g.ConsumerAt(i).queue())
+	}
 	i, _ := s.searchGroup(g.Name())
 	used := s.a.Used()
 	s.root().groups.remove(s.a, i)
@@ -242,6 +241,7 @@ func (c Consumer) Delete() (entries int) {
 	all, own := c.g.queue(), c.queue()
 	entries = own.entries()
 	all.removeOf(c.rec().number, &own)
+	c.g.s.finish(own)
 	for own.Drain(drainStep) {
 		continue
 	}

@@ -75,7 +75,7 @@ func (s Stream) root() *root { return mem.At[root](s.a, s.ref) }
 func (s Stream) spine() spine.Spine {
 	sp := spine.At(s.a, s.root().nodes)
 	if s.cuts != nil {
-		sp.Cuts = &s.cuts.Cuts
+		sp.Cuts = &s.cuts.nodes
 	}
 	return sp
 }
