@@ -68,14 +68,14 @@ func (o *opened) save(cut int, e Element) {
 	o.s.saving = false
 }
 
-// Huge reports whether a value is so large that cuts take it in pieces, if its form allows that.
+// Huge reports whether a value is so large that cuts take it in pieces, and has a structure that they can follow.
 func (e Entry) Huge() bool {
 	h := e.header()
 	if h.typ() == String {
 		return false
 	}
 	k, ok := e.s.kinds.byType[h.typ()].(Piecewise)
-	return ok && k.Outside(e.Value()) > e.s.wholeBytes
+	return ok && k.Outside(e.Value()) > e.s.wholeBytes && k.Follow(e.Value(), nil) != nil
 }
 
 // open begins to hand over a value in pieces, if it is one that is worth it.
@@ -86,13 +86,8 @@ func (c *Cut) open(db int, e Entry) bool {
 	o := c.s.opened[e.ref]
 	if o == nil {
 		o = &opened{s: c.s, ref: e.ref}
-	}
-	cuts := e.Kind().(Piecewise).Follow(e.Value(), o.save)
-	if cuts == nil { // also for one that was opened, and has become small since
-		return false
-	}
-	if o.cuts == nil {
-		o.cuts, o.traits = cuts, newTraits(&c.s.env, cuts)
+		o.cuts = e.Kind().(Piecewise).Follow(e.Value(), o.save)
+		o.traits = newTraits(&c.s.env, o.cuts)
 		if c.s.opened == nil {
 			c.s.opened = make(map[mem.Ref]*opened)
 		}

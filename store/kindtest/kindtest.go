@@ -171,6 +171,17 @@ func (s Subject) fill(st *store.Store, key []byte, n int) store.Entry {
 func (s Subject) forms(t *testing.T) {
 	from, to := newStore(t, s.Kind), newStore(t, s.Kind)
 	for _, e := range s.grown(from) {
+		if e.Huge() {
+			p := rdb.NewPayloadParts(e, false)
+			for cut := from.CutValue(e, p); cut.Step(slice); {
+				continue
+			}
+			got := s.read(t, to, bytes.Join(p.Parts(), nil))
+			if s.digest(e.Value()) != s.digest(got.Value()) {
+				t.Fatalf("%q: the digest differs after it was written in pieces", e.Key())
+			}
+			to.DB(0).Remove(got)
+		}
 		for _, compress := range []bool{false, true} {
 			got := s.read(t, to, rdb.DumpPayload(e, compress))
 			if a, b := s.walked(e.Value()), s.walked(got.Value()); !slices.Equal(a, b) {
