@@ -223,10 +223,10 @@ func (g *group) deposed(i *instance) bool {
 
 // demoted tells whether the agreed primary has been made a replica by an order that came late: it is the same process,
 // is not linked to the other one, and that one has not taken over. It has all data still, and loses it when the other
-// comes back.
+// comes back. One that is in a FAILOVER has given its role away itself.
 func (g *group) demoted() bool {
 	p, i, other := g.agreed(), g.primary, g.acting()
-	return p != nil && p.Failover == nil && i.role == roleReplica && !i.linkUp && !i.down() &&
+	return p != nil && p.Failover == nil && i.role == roleReplica && !i.linkUp && !i.down() && !i.failingOver &&
 		i.runID == p.RunID && i.infoAsked >= g.movedAt && g.m.same(i.addr, p.Addr) &&
 		(other == nil || other.down())
 }
