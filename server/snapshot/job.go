@@ -20,6 +20,10 @@ var (
 	ErrBehind = errors.New("snapshot: old values come faster than they can be written")
 	// ErrSpillFull is the end of a job whose old values wait in a file beyond the limit.
 	ErrSpillFull = errors.New("snapshot: the file of old values that wait is at its limit")
+	// ErrFieldDeadlines refuses a job in a version of the format that has no deadlines of fields. A replica would drop
+	// its data for a copy that it then cannot load.
+	ErrFieldDeadlines = errors.New("snapshot: hash fields with a TTL need RDB version 80: " +
+		"upgrade the replica to Valkey 9, or remove the TTLs with HPERSIST")
 )
 
 // Aux is a field of the snapshot's head.
@@ -122,6 +126,11 @@ type Job struct {
 
 // Start cuts the store now. The caller steps the job until Done says that it is over.
 func Start(o Options) (*Job, error) {
+	for db := range o.Store.Each {
+		if o.Version == rdb.V11 && db.Timed() > 0 {
+			return nil, ErrFieldDeadlines
+		}
+	}
 	o.limits.fill()
 	if o.KeyDelay == nil {
 		o.KeyDelay = func() int64 { return 0 }
