@@ -53,7 +53,7 @@ func (h host) Replication() engine.Replication {
 	input, discarded := s.replica.Traffic()
 	return engine.Replication{
 		Primary: s.replica.Link(), Failover: string(s.failover.State()), SentBytes: s.primary.Traffic(),
-		WaitingPSync: s.primary.Claims(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Synced(),
+		WaitingPSync: s.primary.Claims(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
 	}
 }
 

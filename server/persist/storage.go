@@ -106,5 +106,14 @@ func (s *Storage) Commit() { s.appending.log.Commit() }
 // be called from any goroutine.
 func (s *Storage) Synced() int64 { return s.appending.log.Synced() }
 
+// Durable is Synced for WAITAOF, under the engine lock. A file that is being turned on counts once INFO says that its
+// first rewrite is over.
+func (s *Storage) Durable() int64 {
+	if s.appending.waiting {
+		return -1
+	}
+	return s.Synced()
+}
+
 // isReplica reports whether the data is a primary's.
 func (s *Storage) isReplica() bool { return s.engine.Gated(engine.GateReplica) }

@@ -74,7 +74,7 @@ func (p *Primary) Feed(nowMs int64, quiet bool) (nextMs int64) {
 	}
 	h.Trim()
 	p.lookAfterCopies()
-	if at := p.Storage.Synced(); at != p.inFile {
+	if at := p.Storage.Durable(); at != p.inFile {
 		p.inFile, p.progress = at, true
 	}
 	if p.progress {
