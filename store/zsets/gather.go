@@ -51,8 +51,8 @@ type ordered struct {
 // ahead is for how many entries memory is asked before they are looked at.
 const ahead = 8
 
-// End puts the members in order. A set that may be small becomes it.
-func (g *Gathering) End() {
+// End puts the members in order. With pack, a set that may be small becomes it, which turns a score of -0 into 0.
+func (g *Gathering) End(pack bool) {
 	s, all := g.set, make([]ordered, len(g.entries))
 	for i, r := range g.entries {
 		all[i] = ordered{tree.Order(tree.Score(s.Arena, r)), r}
@@ -63,7 +63,7 @@ func (g *Gathering) End() {
 		}
 		return bytes.Compare(tree.Member(s.Arena, a.entry), tree.Member(s.Arena, b.entry))
 	})
-	if len(all) <= s.Limits.ZSet.Entries && g.longest <= s.Limits.ZSet.Value {
+	if pack && len(all) <= s.Limits.ZSet.Entries && g.longest <= s.Limits.ZSet.Value {
 		g.pack(all)
 		return
 	}

@@ -359,7 +359,7 @@ func TestGather(t *testing.T) {
 			*score += float64(r.IntN(5))
 			want[name] = *score
 		}
-		g.End()
+		g.End(true)
 		e := ed.End()
 		s := zsets.Of(e)
 		if small := members <= 128; small != (e.Encoding() == store.Listpack) || s.Len() != members {

@@ -113,7 +113,7 @@ func (s *search) finish(c *engine.Call, set zsets.Set) {
 				*score = f.distance / s.unit
 			}
 		}
-		g.End()
+		g.End(true)
 	}, configs.NotifyZset, s.event)
 	c.Reply.Int(int64(len(list)))
 }

@@ -108,7 +108,7 @@ func combineStore(name, since, complexity, summary string, op *operation) engine
 			Args: append([]command.Arg{command.KeyArg("destination", 0)}, combineArgs(op, 1)...),
 		},
 		Run: func(c *engine.Call) error {
-			var o combineOptions
+			o := combineOptions{stored: true}
 			if err := o.parse(c, 2, op.weighted, asStore); err != nil {
 				return err
 			}
@@ -131,6 +131,7 @@ const (
 
 // combineOptions are the sorted sets that a command names, and the words behind them.
 type combineOptions struct {
+	stored     bool // the result goes to a key
 	sources    []source
 	aggregate  func(a, b float64) float64
 	withScores bool
@@ -245,7 +246,7 @@ func fillUnion(ed *store.Edit, o *combineOptions) {
 			return true
 		})
 	}
-	g.End()
+	g.End(o.stored)
 }
 
 func fillIntersection(ed *store.Edit, o *combineOptions) {
@@ -255,7 +256,7 @@ func fillIntersection(ed *store.Edit, o *combineOptions) {
 		*at = score
 		return true
 	})
-	g.End()
+	g.End(o.stored)
 }
 
 // common yields the members that all sources have, with their scores.
@@ -287,7 +288,7 @@ func fillDifference(ed *store.Edit, o *combineOptions) {
 		*at = score
 		return true
 	})
-	g.End()
+	g.End(o.stored)
 }
 
 func zInterCard(c *engine.Call) error {

@@ -1,0 +1,42 @@
+package engine_test
+
+import (
+	"fmt"
+	"regexp"
+	"testing"
+
+	"valkey/server/engine/enginetest"
+	"valkey/server/engine/families"
+)
+
+// TestFairDraws: every element is drawn equally often, in small and big encodings, after most were removed.
+func TestFairDraws(t *testing.T) {
+	const left, each = 50, 200
+	const chiSquareMax = 100 // at 49 degrees of freedom, chance exceeds it once in 40,000 tries
+	member := regexp.MustCompile(`m\d+`)
+	for _, size := range []int{100, 1000} {
+		s := enginetest.New(t, families.All()...)
+		for i := range size {
+			s.Step("run", fmt.Sprintf("HSET h m%[1]d v\nSADD s m%[1]d\nZADD z %[1]d m%[1]d", i))
+		}
+		for i := left; i < size; i++ {
+			s.Step("run", fmt.Sprintf("HDEL h m%[1]d\nSREM s m%[1]d\nZREM z m%[1]d", i))
+		}
+		for _, draw := range []string{"HRANDFIELD h", "SRANDMEMBER s", "ZRANDMEMBER z"} {
+			for _, count := range []int{-10, 5, 40} {
+				seen, chiSquare := map[string]float64{}, 0.0
+				for range left * each / max(count, -count) {
+					for _, m := range member.FindAllString(s.Step("run", fmt.Sprint(draw, " ", count)), -1) {
+						seen[m]++
+					}
+				}
+				for _, n := range seen {
+					chiSquare += (n - each) * (n - each) / each
+				}
+				if len(seen) != left || chiSquare > chiSquareMax {
+					t.Errorf("%s %d, once of %d: %d elements, chi-square %.0f", draw, count, size, len(seen), chiSquare)
+				}
+			}
+		}
+	}
+}
