@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,7 @@ import (
 )
 
 const (
-	sameDataSeeds = 4
+	sameDataSeeds = 6
 	sameDataCalls = 2000
 	sameDataBatch = 50
 	sameDataProcs = 12
@@ -31,8 +30,11 @@ type condition struct {
 }
 
 var conditions = []condition{
-	{name: "small encodings", args: strings.Fields("--hash-max-listpack-entries 3 --set-max-listpack-entries 3 " +
-		"--zset-max-listpack-entries 3 --list-max-listpack-size 2 --set-max-intset-entries 2 --stream-node-max-entries 2")},
+	{name: "limits of 0", args: limits("0")},
+	{name: "limits of 1", args: limits("1")},
+	{name: "limits of 3", args: limits("3")},
+	{name: "no append-only file", args: strings.Fields("--appendonly no")},
+	{name: "compaction", args: strings.Fields("--activedefrag yes --active-defrag-ignore-bytes 1")},
 	{name: "several loops", args: strings.Fields("--io-threads 2")},
 	{name: "a limit on memory", args: strings.Fields("--maxmemory 1gb --maxmemory-policy allkeys-lru")},
 	{name: "lazy freeing", args: strings.Fields("--lazyfree-lazy-user-del yes --lazyfree-lazy-server-del yes")},
@@ -41,12 +43,20 @@ var conditions = []condition{
 	{name: "reloads", every: 25, say: []any{"DEBUG", "RELOAD"}},
 }
 
+// limits are the arguments for small encodings of so many elements. Streams keep their nodes, which XTRIM ~ shows.
+func limits(n string) []string {
+	return []string{
+		"--hash-max-listpack-entries", n, "--set-max-listpack-entries", n, "--zset-max-listpack-entries", n,
+		"--list-max-listpack-size", n, "--set-max-intset-entries", n,
+	}
+}
+
 // TestSameData makes the same writes under conditions that must not matter, drawn by seed: the data is the same in the
-// end, there, on a replica that came in the middle, and after a restart from the append-only file.
+// end, there, on a replica that came in the middle, and after a restart. Another restart comes in the middle.
 func TestSameData(t *testing.T) {
 	for seed := range uint64(sameDataSeeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			made := calls.New(seed)
+			made := calls.New(seed, calls.Chancy...)
 			writes := make([][]any, sameDataCalls)
 			for i := range writes {
 				writes[i] = made.Next()
@@ -78,8 +88,20 @@ func underConditions(t *testing.T, rng *rand.Rand, writes [][]any, plain *testen
 	replica, stopReplica := onDisk(t, vfs.NewMem(), t.TempDir())
 	defer stopReplica()
 	joins := rng.IntN(len(writes)/sameDataBatch) * sameDataBatch
+	defer func() { stop() }()
+	restart := func() {
+		testenv.Eventually(t, time.Minute, "the data is saved", func() bool {
+			return testenv.Info(t, server, "aof_enabled") == "1" || server.Do("SAVE") == testenv.Simple("OK")
+		})
+		stop()
+		server, stop = onDisk(t, disk, dir, args...)
+		testenv.Eventually(t, time.Minute, "the data is loaded", func() bool {
+			return server.Do("PING") == testenv.Simple("PONG")
+		})
+	}
 	for at := 0; at < len(writes); at += sameDataBatch {
 		if at == joins {
+			restart()
 			testenv.Follow(t, replica, "127.0.0.1:"+port)
 		}
 		server.Pipeline(writes[at : at+sameDataBatch]...)
@@ -92,19 +114,14 @@ func underConditions(t *testing.T, rng *rand.Rand, writes [][]any, plain *testen
 	same := func(what string, c *testenv.Client) {
 		t.Helper()
 		if testenv.Digest(t, c) != testenv.Digest(t, plain) {
-			t.Errorf("%s has other data: %s", what, differing(plain, c, writes))
+			t.Errorf("%s has other data: %s", what, calls.Differing(plain, c, writes))
 		}
 	}
 	same("the server", server)
 	testenv.Linked(t, replica)
 	testenv.SamePlace(t, server, replica)
 	same("its replica", replica)
-	stop()
-	server, stop = onDisk(t, disk, dir, args...)
-	defer stop()
-	testenv.Eventually(t, time.Minute, "the data is loaded", func() bool {
-		return testenv.Info(t, server, "loading") == "0"
-	})
+	restart()
 	same("the server after a restart", server)
 }
 
@@ -132,23 +149,4 @@ func onDisk(t *testing.T, disk *vfs.Mem, dir string, args ...string) (c *testenv
 			t.Error(err)
 		}
 	}
-}
-
-// differing names a key of the first database that two servers have other values at, with the last calls about it.
-func differing(a, b *testenv.Client, writes [][]any) string {
-	names, _ := a.Do("KEYS", "*").([]any)
-	more, _ := b.Do("KEYS", "*").([]any)
-	for _, k := range append(names, more...) {
-		if x, y := fmt.Sprint(a.Do("DEBUG", "DIGEST-VALUE", k)), fmt.Sprint(b.Do("DEBUG", "DIGEST-VALUE", k)); x == y {
-			continue
-		}
-		var about []string
-		for _, w := range writes {
-			if slices.Contains(w, k) {
-				about = append(about, fmt.Sprintf("%.200q", w))
-			}
-		}
-		return fmt.Sprintf("%v, after\n%s", k, strings.Join(about[max(0, len(about)-10):], "\n"))
-	}
-	return "in another database"
 }

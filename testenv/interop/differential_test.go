@@ -5,6 +5,7 @@ package interop
 import (
 	"flag"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,84 +16,145 @@ import (
 
 var (
 	differentialSeed  = flag.Uint64("seed", 7, "of the calls that TestSameRepliesAsValkey makes up")
-	differentialCalls = flag.Int("calls", 200_000, "how many it makes up")
+	differentialCalls = flag.Int("calls", 60_000, "how many it makes up per set of limits")
 )
 
 // differentialBatch is how many calls are sent at once.
 const differentialBatch = 200
 
-// incomparable are commands whose replies or effects depend on chance, on the time of the call, on other servers or on
-// how a server keeps its data. SORT is among them: equal weights have no order, and in Valkey it changes the encoding
-// of a small sorted set. OBJECT ENCODING is, since Valkey converts a value also where a write then finds nothing to
-// change; scripts beside the real server hold the thresholds.
+// incomparable are commands whose replies depend on the time of the call or on how a server keeps its data. OBJECT
+// ENCODING is among them, since Valkey converts a value also where a write then finds nothing to change; scripts beside
+// the real server hold the thresholds.
 var incomparable = strings.Fields(`
-	object|freq object|idletime object|help object|refcount object|encoding dump ttl pttl httl hpttl
-	expiretime pexpiretime hexpiretime hpexpiretime pfdebug pfselftest
-	xinfo|stream xinfo|groups xinfo|consumers xinfo|help xgroup|help`)
+	object|freq object|idletime object|help object|refcount object|encoding ttl pttl httl hpttl
+	expiretime pexpiretime hexpiretime hpexpiretime pfdebug pfselftest xinfo|help xgroup|help`)
 
-// TestSameRepliesAsValkey sends calls made up from the declarations to this server and to Valkey: each must get the
-// same reply, and in the end both must have the same data, also after it went through a file.
-func TestSameRepliesAsValkey(t *testing.T) {
-	args := append([]string{"--hash-max-listpack-entries", "8", "--set-max-listpack-entries", "8",
-		"--zset-max-listpack-entries", "8", "--list-max-listpack-size", "8", "--set-max-intset-entries", "6"}, options...)
-	theirs := testenv.StartValkey(t, args...).Client(t)
-	ours := testenv.Start(t, args...).Client(t)
-	made := calls.New(*differentialSeed, incomparable...)
-	differ := 0
-	before := map[any][]any{} // the last calls on a key
-	for done := 0; done < *differentialCalls; done += differentialBatch {
-		batch := make([][]any, differentialBatch)
-		for i := range batch {
-			batch[i] = made.Next()
+// underLimits runs a test with the arguments for servers whose values leave their small encodings at once, soon, as
+// usual, and never.
+func underLimits(t *testing.T, test func(t *testing.T, seed uint64, args []string)) {
+	t.Helper()
+	for i, l := range []struct{ entries, bytes, node, depth string }{
+		{"0", "64", "1", "1"}, {"8", "64", "8", "2"}, {"128", "64", "-2", "0"}, {"100000", "100000", "-5", "0"},
+	} {
+		args := append([]string{
+			"--list-max-listpack-size", l.node, "--list-compress-depth", l.depth, "--set-max-intset-entries", l.entries,
+			"--stream-node-max-entries", l.entries, "--appendonly", "yes",
+		}, options...)
+		for _, of := range []string{"--hash", "--set", "--zset"} {
+			args = append(args, of+"-max-listpack-entries", l.entries, of+"-max-listpack-value", l.bytes)
 		}
-		a, b := ours.Pipeline(batch...), theirs.Pipeline(batch...)
-		for i, call := range batch {
-			if x, y := plain(call, a[i]), plain(call, b[i]); x != y {
-				t.Errorf("seed %d, call %d: %q\n ours   %.300s\n valkey %.300s", *differentialSeed, done+i, call, x, y)
-				differ++
-				for _, k := range call[1:] {
-					for _, earlier := range before[k] {
-						t.Logf("   before on %v: %q", k, earlier)
-					}
-				}
-			}
-			for _, k := range call[1:] {
-				if strings.Contains(k.(string), ":") {
-					before[k] = append(before[k][max(0, len(before[k])-3):], call)
-				}
-			}
-		}
-		if differ > 20 {
-			t.FailNow()
-		}
+		t.Run(l.entries+" entries", func(t *testing.T) { test(t, *differentialSeed<<2+uint64(i), args) })
 	}
-	sameDigest(t, "after all calls", ours, theirs)
-	for _, c := range []*testenv.Client{ours, theirs} {
-		if v := c.Do("DEBUG", "RELOAD"); v != testenv.Simple("OK") {
-			t.Fatalf("DEBUG RELOAD: %v", v)
-		}
-	}
-	sameDigest(t, "after a reload", ours, theirs)
 }
 
-// sameDigest compares all data but for the milliseconds of deadlines, as the two servers looked at the clock one after
-// the other.
-func sameDigest(t *testing.T, what string, ours, theirs *testenv.Client) {
+func nextBatch(made *calls.Generator) [][]any {
+	batch := make([][]any, differentialBatch)
+	for i := range batch {
+		batch[i] = made.Next()
+	}
+	return batch
+}
+
+// TestSameRepliesAsValkey sends calls made up from the declarations to this server and to Valkey: each must get the
+// same reply, and both must have the same data, also after it went through a file.
+func TestSameRepliesAsValkey(t *testing.T) {
+	underLimits(t, func(t *testing.T, seed uint64, args []string) {
+		t.Helper()
+		theirs, ours := testenv.StartValkey(t, args...).Client(t), testenv.Start(t, args...).Client(t)
+		made := calls.New(seed, slices.Concat(incomparable, calls.Chancy)...)
+		for done := 0; done < *differentialCalls; done += differentialBatch {
+			batch := nextBatch(made)
+			a, b := ours.Pipeline(batch...), theirs.Pipeline(batch...)
+			for i, call := range batch {
+				if x, y := plain(call, a[i]), plain(call, b[i]); x != y {
+					t.Errorf("call %d: %.40q\n ours   %.400s\n valkey %.400s", done+i, call, x, y)
+				}
+			}
+			sameValues(t, fmt.Sprint("after call ", done), ours, theirs, batch)
+		}
+		for _, c := range []*testenv.Client{ours, theirs} {
+			if v := c.Do("DEBUG", "RELOAD"); v != testenv.Simple("OK") {
+				t.Fatalf("DEBUG RELOAD: %v", v)
+			}
+		}
+		sameValues(t, "after a reload", ours, theirs, nil)
+	})
+}
+
+// TestSameCopiesAsValkey sends such calls, and those that chance decides, to a primary of either kind. Replicas of both
+// kinds, which join on the way, must get the same data, and so must a start of either kind from its append-only file.
+func TestSameCopiesAsValkey(t *testing.T) {
+	programs := []testenv.Program{testenv.Valkey, testenv.Ours}
+	underLimits(t, func(t *testing.T, seed uint64, args []string) {
+		t.Helper()
+		for _, program := range programs {
+			dir := t.TempDir()
+			primary := program.StartIn(t, dir, args...)
+			p, made := primary.Client(t), calls.New(seed, "pfselftest")
+			write := func() {
+				for range *differentialCalls / 4 / differentialBatch {
+					p.Pipeline(nextBatch(made)...)
+				}
+			}
+			write()
+			var replicas []*testenv.Client
+			for _, other := range programs {
+				r := other.Start(t, args...).Client(t)
+				testenv.Follow(t, r, primary.Addr)
+				testenv.Linked(t, r)
+				replicas = append(replicas, r)
+			}
+			write()
+			for i, r := range replicas {
+				testenv.SamePlace(t, p, r)
+				sameValues(t, fmt.Sprintf("%v and its replica %v", program, programs[i]), p, r, nil)
+			}
+			primary.Stop(t)
+			for _, other := range programs {
+				if program == testenv.Valkey && other == testenv.Valkey {
+					continue
+				}
+				again := other.StartIn(t, dir, args...)
+				sameValues(t, fmt.Sprintf("%v from the file of %v", other, program), again.Client(t), replicas[0], nil)
+				again.Stop(t)
+			}
+		}
+	})
+}
+
+// sameValues compares the digests of two servers. It names a key that differs, with the last calls about it.
+func sameValues(t *testing.T, what string, a, b *testenv.Client, last [][]any) {
 	t.Helper()
-	if testenv.Digest(t, ours) != testenv.Digest(t, theirs) {
-		testenv.SameContents(t, what, ours, theirs)
-		t.Fatalf("%s: the digests differ", what)
+	if testenv.Digest(t, a) != testenv.Digest(t, b) {
+		t.Fatalf("%s: the data differs: %s", what, calls.Differing(a, b, last))
+	}
+	streams, _ := a.Do("KEYS", "stream:*").([]any)
+	for _, key := range streams { // digests leave groups out
+		if x, y := fmt.Sprint(a.Do("XPENDING", key, "group0")), fmt.Sprint(b.Do("XPENDING", key, "group0")); x != y {
+			t.Fatalf("%s: pending in %s are %s and %s", what, key, x, y)
+		}
 	}
 }
 
 // unordered are commands whose replies have an order that each server is free to choose.
 var unordered = strings.Fields(`keys smembers sunion sinter sdiff hkeys hvals hgetall`)
 
+// timely finds the figures in replies about streams that depend on the clock, or on Valkey's radix tree.
+var timely = map[string]*regexp.Regexp{
+	"xpending": regexp.MustCompile(`consumer\d \d+ `),
+	"xinfo":    regexp.MustCompile(`(idle|inactive|radix-tree-nodes) \d+|\b\d{13}\b`),
+}
+
 // plain is a reply as text, without what may differ.
 func plain(call []any, reply any) string {
-	text := fmt.Sprintf("%q", reply)
-	if slices.Contains(unordered, strings.ToLower(call[0].(string))) {
-		words := strings.Fields(strings.NewReplacer("[", " ", "]", " ").Replace(text))
+	name, text := call[0].(string), fmt.Sprintf("%#v", reply)
+	switch {
+	case name == "dump":
+		return fmt.Sprintf("%T", reply)
+	case timely[name] != nil:
+		return timely[name].ReplaceAllString(fmt.Sprint(reply), "")
+	case slices.Contains(unordered, name):
+		words := strings.Fields(strings.NewReplacer("{", " ", "}", " ", ",", " ").Replace(text))
 		slices.Sort(words)
 		return strings.Join(words, " ")
 	}

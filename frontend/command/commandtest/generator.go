@@ -20,10 +20,15 @@ const (
 )
 
 // A Generator makes up calls. The same seed makes up the same calls.
-type Generator struct{ rand *rand.Rand }
+type Generator struct {
+	// Word, unless nil, may replace the word that was made up for an argument that is no token.
+	Word func(a *command.Arg, word string) string
+
+	rand *rand.Rand
+}
 
 // NewGenerator makes a generator of a seed.
-func NewGenerator(seed uint64) *Generator { return &Generator{rand.New(rand.NewPCG(seed, 0))} }
+func NewGenerator(seed uint64) *Generator { return &Generator{rand: rand.New(rand.NewPCG(seed, 0))} }
 
 // Valid makes up a call inside the command's grammar, its names included. Some grammars allow fewer words than the
 // command takes, as that of GEOSEARCH, whose options need each other.
@@ -171,18 +176,29 @@ func (g *Generator) value(words []string, a *command.Arg) []string {
 		one := a.Args[g.rand.IntN(len(a.Args))]
 		one.Optional = false
 		return g.argument(words, &one)
-	case command.ArgInteger:
-		return append(words, strconv.Itoa(1+g.rand.IntN(9)))
-	case command.ArgDouble:
-		return append(words, strconv.FormatFloat(float64(g.rand.IntN(1000))/8, 'g', -1, 64))
-	case command.ArgUnixTime:
-		return append(words, someday)
-	case command.ArgKey:
-		return append(words, "key:"+strconv.Itoa(g.rand.IntN(4)))
-	case command.ArgPattern:
-		return append(words, "*"+strconv.Itoa(g.rand.IntN(4)))
 	default:
-		return append(words, "word"+strconv.Itoa(g.rand.IntN(4)))
+		word := g.plain(a)
+		if g.Word != nil {
+			word = g.Word(a, word)
+		}
+		return append(words, word)
+	}
+}
+
+func (g *Generator) plain(a *command.Arg) string {
+	switch a.Type {
+	case command.ArgInteger:
+		return strconv.Itoa(1 + g.rand.IntN(9))
+	case command.ArgDouble:
+		return strconv.FormatFloat(float64(g.rand.IntN(1000))/8, 'g', -1, 64)
+	case command.ArgUnixTime:
+		return someday
+	case command.ArgKey:
+		return "key:" + strconv.Itoa(g.rand.IntN(4))
+	case command.ArgPattern:
+		return "*" + strconv.Itoa(g.rand.IntN(4))
+	default:
+		return "word" + strconv.Itoa(g.rand.IntN(4))
 	}
 }
 

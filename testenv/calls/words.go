@@ -1,0 +1,115 @@
+package calls
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"valkey/frontend/command"
+)
+
+// word replaces the plain word for an argument by one that the command can use, and now and then by one at a limit.
+func (g *Generator) word(a *command.Arg, plain string) string {
+	switch {
+	case a.Type == command.ArgKey:
+		return g.key(plain)
+	case a.Name == "min-idle-time": // no reply may depend on the clock
+		return "0"
+	case a.Name == "seconds", a.Name == "milliseconds":
+		return plain + "00000000"
+	case strings.HasPrefix(a.Name, "unix-time"):
+		return pick(g, "1", "4102444800", "4102444801", "4102444802") + strings.Repeat("000", strings.Count(a.Name, "milli"))
+	case a.Type == command.ArgInteger:
+		return g.integer(a, plain)
+	case a.Type == command.ArgDouble:
+		return g.double(plain)
+	case a.Type == command.ArgPattern:
+		return plain
+	case g.decl.Group == command.GroupStream:
+		return g.ofStream(a)
+	case a.Name == "encoding":
+		return pick(g, "i", "u") + pick(g, "1", "5", "8", "31", "63", "64")
+	case g.decl.Group == command.GroupSortedSet && a.Name != "member":
+		return g.bound()
+	}
+	return g.element()
+}
+
+func (g *Generator) key(plain string) string {
+	group := g.decl.Group
+	if group == command.GroupGeneric || g.oneIn(50) {
+		group = pick(g, g.decls...).Group
+	}
+	return fmt.Sprint(group) + strings.TrimPrefix(plain, "key")
+}
+
+func (g *Generator) integer(a *command.Arg, plain string) string {
+	switch {
+	case a.Name == "bit", g.decl.Name == "setbit" && a.Name == "value":
+		return pick(g, "0", "1")
+	case a.Name == "offset" && g.decl.Group == command.GroupSortedSet: // below zero, Valkey's encodings disagree
+		return pick(g, "0", "1", plain)
+	case g.oneIn(3):
+		return pick(g, "0", "-1", "-"+plain, plain+"0")
+	case g.decl.Name == "lset": // Valkey cuts its index to 32 bits
+	case g.oneIn(12) && a.Name != "offset" && !strings.Contains(g.decl.Name, "rand"): // those would take gigabytes
+		return pick(g, "2147483648", "-2147483649", "9223372036854775807", "-9223372036854775807", "9223372036854775808")
+	}
+	return plain
+}
+
+func (g *Generator) double(plain string) string {
+	switch {
+	case g.decl.Group == command.GroupGeo:
+		return plain
+	case g.oneIn(10):
+		return pick(g, "inf", "-inf", "nan", "5e-324", "1e-400", "1e300", "0.1", "(1")
+	}
+	return pick(g, plain, "-1"+plain, "1", "2")
+}
+
+// bound is an end of a range of a sorted set. Ranges by member are defined for equal scores only, so these are open.
+func (g *Generator) bound() string {
+	n := strconv.Itoa(g.rand.IntN(30) - 10)
+	if (g.decl.Name == "zcount" || strings.HasSuffix(g.decl.Name, "score")) && g.oneIn(3) {
+		return "(" + n
+	}
+	return pick(g, n, n, n, "-inf", "+inf", "-", "+")
+}
+
+func (g *Generator) ofStream(a *command.Arg) string {
+	switch {
+	case a.Name == "group", a.Name == "consumer", a.Name == "field":
+		return a.Name + pick(g, "0", "1")
+	case a.Name == "value":
+		return g.element()
+	case a.Name == "threshold":
+		return strconv.Itoa(pick(g, g.rand.IntN(200), g.rand.IntN(g.id+1)))
+	case g.decl.Name == "xadd" && !g.oneIn(4):
+		return g.nextID()
+	case g.decl.Name == "xreadgroup" && !g.oneIn(4):
+		return ">"
+	}
+	ms := strconv.Itoa(max(0, g.id+1-g.rand.IntN(60)))
+	return pick(g, ms, ms, ms+"-0", ms+"-0", ms+"-1", pick(g, "-", "+", "0", "("+ms))
+}
+
+func (g *Generator) nextID() string {
+	g.id++
+	return strconv.Itoa(g.id) + pick(g, "-0", "-*", "-1")
+}
+
+// element is a member, a field or a value. Long ones lie beyond the limits of blocks and nodes, or make a value huge.
+func (g *Generator) element() string {
+	switch n := g.rand.IntN(200); {
+	case n == 0 && g.decl.Group != command.GroupString: // LCS is quadratic
+		return strings.Repeat("x", pick(g, 4100, 8200, 70_000))
+	case n < 10:
+		return strings.Repeat("y", pick(g, 0, 64, 65, 127, 255))
+	case n < 15:
+		return pick(g, "32768", "-2147483649", "9223372036854775807", "007", "1.5")
+	case n < 80:
+		return strconv.Itoa(g.rand.IntN(60) - 20)
+	}
+	return "w" + strconv.Itoa(g.rand.IntN(pick(g, 4, 30)))
+}
