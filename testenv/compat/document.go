@@ -78,6 +78,7 @@ func commandState(f fact, there bool, notes map[string]string) state {
 // document writes docs/compat.md.
 func document(
 	facts []fact, have map[string]bool, notes, waiting map[string]string, directives []*configs.Directive,
+	debugHelp []any,
 ) string {
 	var b strings.Builder
 	b.WriteString("# Compatibility with Valkey 9.1.2\n\n")
@@ -86,12 +87,14 @@ func document(
 
 	writeCommands(&b, facts, have, notes)
 	writeOwnCommands(&b)
+	writeDebug(&b, debugHelp, notes)
 	writeFields(&b, notes)
 	writeDirectives(&b, directives)
 	writeSentinelDirectives(&b)
 	b.WriteString("\n## Replicas of older versions\n\nAs with Valkey 9.1.2, a replica must be Valkey 7.2, Redis 7.2 or " +
 		"later. Redis 7.0 refuses the copy (`Can't handle RDB format version 11`) and asks again for ever; the primary's " +
-		"log names such a replica. A Redis 7.0 can be the primary.\n")
+		"log names such a replica. A Redis 7.0 can be the primary. While a hash field has a TTL, a replica older " +
+		"than Valkey 9 gets no full copy and keeps its data; the primary's log says why.\n")
 
 	fmt.Fprintf(&b, "\n## Tests of Valkey's own suite that wait\n\n")
 	if len(waiting) == 0 {
@@ -137,6 +140,26 @@ func writeOwnCommands(b *strings.Builder) {
 	b.WriteString("\n### Commands that Valkey does not have\n\n| command | for |\n|---|---|\n")
 	for _, name := range slices.Sorted(maps.Keys(ownCommands)) {
 		fmt.Fprintf(b, "| %s | %s |\n", strings.ToUpper(strings.ReplaceAll(name, "|", " ")), cell(ownCommands[name]))
+	}
+}
+
+// debugPrefix is what the name of a missing subcommand of DEBUG has in notes.txt.
+const debugPrefix = "debug:"
+
+// writeDebug lists the subcommands of DEBUG. help is the reply to DEBUG HELP: a title, then two lines for each.
+func writeDebug(b *strings.Builder, help []any, notes map[string]string) {
+	b.WriteString("\n### Subcommands of DEBUG\n\n| subcommand | state | |\n|---|---|---|\n")
+	for pair := range slices.Chunk(help[1:], 2) {
+		s := state{"done", strings.TrimSpace(fmt.Sprint(pair[1]))}
+		if strings.HasPrefix(s.reason, "Accepted for tests") {
+			s.word = "inert"
+		}
+		fmt.Fprintf(b, "| %s | %s | %s |\n", cell(fmt.Sprint(pair[0])), s.word, cell(s.reason))
+	}
+	for _, name := range slices.Sorted(maps.Keys(notes)) {
+		if sub, ok := strings.CutPrefix(name, debugPrefix); ok {
+			fmt.Fprintf(b, "| %s | not | %s |\n", strings.ToUpper(sub), cell(notes[name]))
+		}
 	}
 }
 

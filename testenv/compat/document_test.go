@@ -71,11 +71,12 @@ func TestDocumentIsCurrent(t *testing.T) {
 		}
 	}
 	for name := range notes {
-		if !known[name] && !strings.HasPrefix(name, fieldPrefix) {
+		if !known[name] && !strings.HasPrefix(name, fieldPrefix) && !strings.HasPrefix(name, debugPrefix) {
 			t.Errorf("notes.txt: %s is no command", name)
 		}
 	}
-	want := document(facts, have, notes, waiting, configs.Directives())
+	help, _ := testenv.Start(t, options...).Client(t).Do("DEBUG", "HELP").([]any)
+	want := document(facts, have, notes, waiting, configs.Directives(), help)
 	if *generate {
 		if err := os.WriteFile(documentPath, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
