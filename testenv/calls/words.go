@@ -17,6 +17,8 @@ func (g *Generator) word(a *command.Arg, plain string) string {
 		return "0"
 	case a.Name == "seconds", a.Name == "milliseconds":
 		return plain + "00000000"
+	case a.Type == command.ArgUnixTime && g.decl.Name == "msetex": // a past one would leave keys to active expiry
+		return plain
 	case strings.HasPrefix(a.Name, "unix-time"):
 		return pick(g, "1", "4102444800", "4102444801", "4102444802") + strings.Repeat("000", strings.Count(a.Name, "milli"))
 	case a.Type == command.ArgInteger:
@@ -52,6 +54,7 @@ func (g *Generator) integer(a *command.Arg, plain string) string {
 	case g.oneIn(3):
 		return pick(g, "0", "-1", "-"+plain, plain+"0")
 	case g.decl.Name == "lset": // Valkey cuts its index to 32 bits
+	case g.decl.Name == "bitfield" && a.Name == "value": // Valkey's test for an overflow overflows
 	case g.oneIn(12) && a.Name != "offset" && !strings.Contains(g.decl.Name, "rand"): // those would take gigabytes
 		return pick(g, "2147483648", "-2147483649", "9223372036854775807", "-9223372036854775807", "9223372036854775808")
 	}

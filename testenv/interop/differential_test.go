@@ -111,9 +111,6 @@ func TestSameCopiesAsValkey(t *testing.T) {
 			}
 			primary.Stop(t)
 			for _, other := range programs {
-				if program == testenv.Valkey && other == testenv.Valkey {
-					continue
-				}
 				again := other.StartIn(t, dir, args...)
 				sameValues(t, fmt.Sprintf("%v from the file of %v", other, program), again.Client(t), replicas[0], nil)
 				again.Stop(t)
