@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"valkey/internal/wake"
 	"valkey/quorum/core"
 )
 
@@ -53,10 +54,7 @@ func (l *loop) greeted(a *accepted) {
 	}
 	l.incoming[a.id] = a
 	if k := l.links[a.id]; k != nil && !k.up.Load() {
-		select {
-		case k.wake <- struct{}{}:
-		default: // it has been told already
-		}
+		wake.Up(k.wake)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/configs"
+	"valkey/internal/wake"
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
@@ -181,10 +182,7 @@ func (s *Sentinel) catchUp() {
 
 // lookAtGroup has followGroup look at the place in the group. The log's goroutine calls it, which must not be held up.
 func (s *Sentinel) lookAtGroup() {
-	select {
-	case s.stood <- struct{}{}:
-	default: // it will look
-	}
+	wake.Up(s.stood)
 }
 
 // followGroup tells the monitor of this sentinel's place in the group, and the group whom it has met, until ctx ends.

@@ -50,15 +50,11 @@ func (h *loopHandler) Run(r *netloop.Round) {
 		if r.Take(i) {
 			h.run(r, i, cmd)
 		}
-		if i+1 == len(r.Commands) || r.Commands[i+1].Conn != cmd.Conn {
+		if r.Last(i) {
 			s.conns.Flush(cmd.Conn)
 		}
 	}
-	for _, list := range [][]*netloop.Conn{r.Notified, r.Grown, r.TakeNotified()} {
-		for _, c := range list {
-			s.conns.Flush(c)
-		}
-	}
+	s.conns.FlushAll(r.Notified, r.Grown, r.TakeNotified())
 	s.front.EndCycle(r.Loop.Index, time.Since(start), len(r.Commands))
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/resp"
+	"valkey/internal/wake"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -30,10 +31,7 @@ func (v *saving) init() { v.due = make(chan struct{}, 1) }
 func (s *Sentinel) save() {
 	s.saving.wanted++
 	s.lookAtGroup() // which may have to know of what has changed
-	select {
-	case s.saving.due <- struct{}{}:
-	default: // it has been asked for and not begun
-	}
+	wake.Up(s.saving.due)
 }
 
 // keepFile writes the file whenever it is wanted, until ctx ends; what is wanted then is written yet.

@@ -7,10 +7,10 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/glob"
 	"valkey/internal/hosts"
+	"valkey/internal/integer"
 	"valkey/sentinel/monitor"
 )
 
@@ -46,7 +46,7 @@ var settings = []setting{
 		}},
 	{"announce-port", func(c *configs.Config) string { return strconv.FormatInt(c.Sentinel.AnnouncePort, 10) },
 		func(c *configs.Config, v string) bool {
-			n, ok := resp.ParseInt([]byte(v))
+			n, ok := integer.Parse([]byte(v))
 			ok = ok && n >= 0 && n <= 65535
 			if ok {
 				c.Sentinel.AnnouncePort = n
@@ -221,7 +221,7 @@ func debug(c *call) error {
 		if to == nil || i+1 == len(c.Argv) {
 			return errDebugOption(c.Argv[i])
 		}
-		ms, ok := resp.ParseInt(c.Argv[i+1])
+		ms, ok := integer.Parse(c.Argv[i+1])
 		if !ok || ms <= 0 || ms > periodMax {
 			return errDebugValue(c.Argv[i+1], c.Argv[i])
 		}

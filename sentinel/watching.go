@@ -10,10 +10,10 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/glob"
 	"valkey/internal/hosts"
+	"valkey/internal/integer"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -35,11 +35,11 @@ func watch(c *call) error {
 	if err := clean(c, 2, "SENTINEL MONITOR"); err != nil {
 		return err
 	}
-	quorum, ok := resp.ParseInt(c.Argv[5])
+	quorum, ok := integer.Parse(c.Argv[5])
 	if !ok {
 		return errQuorumNumber
 	}
-	port, ok := resp.ParseInt(c.Argv[4])
+	port, ok := integer.Parse(c.Argv[4])
 	host := string(c.Argv[3])
 	switch {
 	case !ok:

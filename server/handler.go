@@ -47,16 +47,9 @@ func (h *handler) execute(r *netloop.Round) {
 	for at := 0; at < len(r.Commands); {
 		at = h.runWindow(r, at)
 	}
-	for _, c := range r.Notified {
-		h.s.conns.Flush(c)
-	}
-	for _, c := range r.Grown {
-		h.s.conns.Flush(c)
-	}
+	h.s.conns.FlushAll(r.Notified, r.Grown)
 	next, more := h.s.after()
-	for _, c := range r.TakeNotified() {
-		h.s.conns.Flush(c)
-	}
+	h.s.conns.FlushAll(r.TakeNotified())
 	if more || next > 0 && next < h.s.nextTickMs {
 		h.s.nextTickMs = next
 		h.s.loops.Wake()
@@ -84,7 +77,7 @@ func (h *handler) runWindow(r *netloop.Round, at int) int {
 		if r.Take(at + i) {
 			h.run(cmd, p)
 		}
-		if at+i+1 == len(cmds) || cmds[at+i+1].Conn != cmd.Conn {
+		if r.Last(at + i) {
 			h.s.conns.Flush(cmd.Conn)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"valkey/internal/integer"
 	"valkey/store/mem"
 	"valkey/store/packed"
 )
@@ -119,9 +120,9 @@ func (e Entry) Int() (int64, bool) {
 	}
 	if h.has(flagOuter) {
 		o := e.outer(h)
-		return packed.ParseInt(e.s.arena.Bytes(o.ref, o.len))
+		return integer.Parse(e.s.arena.Bytes(o.ref, o.len))
 	}
-	return packed.ParseInt(e.body(h))
+	return integer.Parse(e.body(h))
 }
 
 // Len returns the length of a string value.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"valkey/internal/slot"
+	"valkey/internal/splitmix"
 	"valkey/store/index"
 	"valkey/store/mem"
 	"valkey/store/siphash"
@@ -151,11 +152,5 @@ func (s *Store) Swap(i, j int) {
 // else it may run in another goroutine. It returns how many bytes it had to ready.
 func (s *Store) Prefault(n int) int { return s.arena.Prefault(n) }
 
-// random steps the store's generator (splitmix64).
-func (s *Store) random() uint64 {
-	s.rng += 0x9e3779b97f4a7c15
-	z := s.rng
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
+// random steps the store's generator.
+func (s *Store) random() uint64 { return splitmix.Next(&s.rng) }

@@ -3,8 +3,8 @@ package store
 import (
 	"encoding/binary"
 
+	"valkey/internal/integer"
 	"valkey/store/mem"
-	"valkey/store/packed"
 )
 
 // value is a string value on its way into an entry. It goes by pointer: copied, its parts would be written one way
@@ -23,7 +23,7 @@ func (v *value) setText(text []byte, key int, deadline bool) {
 
 // setString makes v a value of bytes, or the number that they spell.
 func (v *value) setString(text []byte, key int, deadline bool) {
-	if n, ok := packed.ParseInt(text); ok {
+	if n, ok := integer.Parse(text); ok {
 		v.enc, v.num = Int, n
 		return
 	}

@@ -2,7 +2,7 @@ package acl
 
 import (
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // Reason says why something was denied. Where several selectors deny a command for different reasons, the greatest is
@@ -183,7 +183,7 @@ func (c *checking) deniedArgument(s *selector) int {
 	d := &c.Command.Databases
 	valid := true
 	d.Each(c.Argv, func(at int) bool {
-		db, ok := resp.ParseInt(c.Argv[at])
+		db, ok := integer.Parse(c.Argv[at])
 		valid = ok && db >= 0 && db < int64(c.Databases)
 		if valid && denied < 0 && !s.dbAllowed(int(db), c.Databases) {
 			denied = at

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // echo is a handler with a handful of commands. What is guarded by mu may be looked at by tests.
@@ -112,7 +113,7 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 	case "LEN":
 		w.Int(int64(len(args[1])))
 	case "FILL":
-		n, _ := resp.ParseInt(args[1])
+		n, _ := integer.Parse(args[1])
 		w.Bulk(bytes.Repeat([]byte("x"), int(n)))
 	case "HOLD": // until another client says RELEASE
 		w.OK()

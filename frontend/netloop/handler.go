@@ -67,6 +67,11 @@ func (r *Round) Take(i int) bool {
 	return true
 }
 
+// Last reports whether command i is the last one of its connection, whose replies can then be sent.
+func (r *Round) Last(i int) bool {
+	return i+1 == len(r.Commands) || r.Commands[i+1].Conn != r.Commands[i].Conn
+}
+
 // Postpone gives back command i, the last one taken of its connection, and holds the connection: after Release it comes
 // again.
 func (r *Round) Postpone(i int) {

@@ -3,6 +3,8 @@ package resp
 import (
 	"bytes"
 	"math"
+
+	"valkey/internal/integer"
 )
 
 // Counter counts the replies of a stream without keeping them, for those who send many commands and only want to know
@@ -72,7 +74,7 @@ func (c *Counter) head(kind Kind, text []byte) (whole bool, err error) {
 		}
 		return true, nil
 	}
-	n, ok := ParseInt(text)
+	n, ok := integer.Parse(text)
 	if !ok || n < -1 || n > math.MaxInt32 {
 		return false, check(false, "length")
 	}

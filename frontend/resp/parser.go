@@ -3,6 +3,8 @@ package resp
 import (
 	"bytes"
 	"slices"
+
+	"valkey/internal/integer"
 )
 
 // Limits bounds what a Parser accepts. Zero fields mean the defaults of the constants below.
@@ -79,7 +81,7 @@ func (p *Parser) collect(buf []byte, argv [][]byte) [][]byte {
 	argv = slices.Grow(argv, p.count)
 	for at := p.first; at < p.pos; {
 		start := at + bytes.IndexByte(buf[at:], '\n') + 1
-		length, _ := ParseInt(buf[at+1 : start-2])
+		length, _ := integer.Parse(buf[at+1 : start-2])
 		end := start + int(length)
 		argv = append(argv, buf[start:end:end])
 		at = end + 2
@@ -168,7 +170,7 @@ func (p *Parser) arrayHeader(buf []byte, lim *Limits) (n int, err error) {
 	if buf[cr+1] != '\n' {
 		return 0, errCRLF
 	}
-	count, ok := ParseInt(buf[1:cr])
+	count, ok := integer.Parse(buf[1:cr])
 	switch {
 	case !ok || count > int64(lim.argsMax()):
 		return 0, errCount
@@ -217,7 +219,7 @@ func (p *Parser) bulkHeader(buf []byte, cr int, lim *Limits) error {
 	if buf[cr+1] != '\n' {
 		return errCRLF
 	}
-	length, ok := ParseInt(buf[p.pos+1 : cr])
+	length, ok := integer.Parse(buf[p.pos+1 : cr])
 	switch {
 	case !ok || length < 0 || length > int64(lim.bulkMax()):
 		return errLength

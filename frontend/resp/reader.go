@@ -7,6 +7,8 @@ import (
 	"io"
 	"math"
 	"strconv"
+
+	"valkey/internal/integer"
 )
 
 // Kind is the byte that begins a value on the wire.
@@ -125,7 +127,7 @@ func (r *Reader) value(depth int) (Value, error) {
 		v.Double, err = strconv.ParseFloat(v.Str, 64)
 		return v, check(err == nil || math.IsInf(v.Double, 0), "double")
 	}
-	n, ok := ParseInt(line)
+	n, ok := integer.Parse(line)
 	if err := check(ok, "number"); err != nil {
 		return Value{}, err
 	}

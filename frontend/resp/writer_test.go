@@ -99,24 +99,6 @@ func TestWriterAllocatesNothing(t *testing.T) {
 	}
 }
 
-func TestParseInt(t *testing.T) {
-	good := map[string]int64{
-		"0": 0, "7": 7, "-1": -1, "123456": 123456,
-		"9223372036854775807": math.MaxInt64, "-9223372036854775808": math.MinInt64,
-	}
-	for text, want := range good {
-		if got, ok := ParseInt([]byte(text)); !ok || got != want {
-			t.Errorf("%q: got %d, %v", text, got, ok)
-		}
-	}
-	for _, text := range []string{"", "-", "-0", "00", "01", "+1", " 1", "1 ", "1.0", "0x1", "a", "9223372036854775808",
-		"-9223372036854775809", "10000000000000000000", "99999999999999999999", "100000000000000000000000"} {
-		if got, ok := ParseInt([]byte(text)); ok {
-			t.Errorf("%q is taken for %d", text, got)
-		}
-	}
-}
-
 func TestAppendCommand(t *testing.T) {
 	if got := string(AppendCommand(nil, "GET", "k")); got != "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n" {
 		t.Errorf("got %q", got)

@@ -3,6 +3,7 @@ package session
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // Call is one command being executed: what a handler sees. It is valid until the handler returns.
@@ -42,7 +43,7 @@ func (c *Call) Arg(i int) []byte { return c.Argv[i] }
 
 // Int parses argument i as a 64-bit integer.
 func (c *Call) Int(i int) (int64, error) {
-	n, ok := resp.ParseInt(c.Argv[i])
+	n, ok := integer.Parse(c.Argv[i])
 	if !ok {
 		return 0, ErrNotInteger
 	}

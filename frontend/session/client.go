@@ -2,10 +2,10 @@ package session
 
 import (
 	"net/netip"
-	"strings"
 
 	"valkey/frontend/acl"
 	"valkey/frontend/resp"
+	"valkey/internal/hosts"
 )
 
 // Link is the connection below a client. All methods may be called from any goroutine.
@@ -30,11 +30,7 @@ func IsLocal(l Link) bool {
 	if l.IsUnix() {
 		return true
 	}
-	addr := l.Remote()
-	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
-		addr = strings.Trim(addr[:i], "[]")
-	}
-	ip, err := netip.ParseAddr(addr)
+	ip, err := netip.ParseAddr(hosts.Of(l.Remote()))
 	return err == nil && ip.Unmap().IsLoopback()
 }
 

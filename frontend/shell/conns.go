@@ -140,6 +140,15 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	k.Limit(c, cl)
 }
 
+// FlushAll is Flush of several connections.
+func (k *Conns) FlushAll(lists ...[]*netloop.Conn) {
+	for _, list := range lists {
+		for _, c := range list {
+			k.Flush(c)
+		}
+	}
+}
+
 // Send hands a client's replies to its connection.
 func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	n := cl.W.Len()

@@ -2,7 +2,10 @@
 // file or shown to others as a host passes here first.
 package hosts
 
-import "net/netip"
+import (
+	"net/netip"
+	"strings"
+)
 
 // BytesMax is the longest host: DNS has no longer names.
 const BytesMax = 253
@@ -18,6 +21,14 @@ func IsName(s string) bool { return nameBytes(s) && !IsAddress(s) }
 
 // IsHost reports whether s is an address, or a name where names are allowed.
 func IsHost(s string, names bool) bool { return IsAddress(s) || names && IsName(s) }
+
+// Of returns the host of host:port, without the brackets of an IPv6 address.
+func Of(addr string) string {
+	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
+		addr = addr[:i]
+	}
+	return strings.Trim(addr, "[]")
+}
 
 func nameBytes(s string) bool {
 	for i := range len(s) {

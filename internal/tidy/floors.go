@@ -24,7 +24,10 @@ type room struct {
 }
 
 // anyRoom are rooms that everyone may import: they know nothing and do nothing by themselves.
-var anyRoom = []string{"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/slot"}
+var anyRoom = []string{
+	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
+	"internal/splitmix", "internal/wake",
+}
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
 var (
@@ -39,6 +42,9 @@ var rooms = []room{
 	{path: "internal/glob", floor: 0, may: []string{}, pure: true},
 	{path: "internal/hosts", floor: 0, may: []string{}, pure: true},
 	{path: "internal/slot", floor: 0, may: []string{}, pure: true},
+	{path: "internal/integer", floor: 0, may: []string{}, pure: true},
+	{path: "internal/splitmix", floor: 0, may: []string{}, pure: true},
+	{path: "internal/wake", floor: 0, may: []string{}},
 	{path: "internal/vfs", floor: 0, may: []string{}},
 	{path: "internal/memnet", floor: 0, may: []string{}},
 	{path: "internal/sockets", floor: 0, may: []string{}},

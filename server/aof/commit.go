@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/wake"
 )
 
 // Commit makes what has been appended until now as safe as the policy promises. It is called outside of the engine
@@ -204,10 +205,7 @@ func (l *Log) askForSync() {
 }
 
 func (l *Log) wake() {
-	select {
-	case l.kick <- struct{}{}:
-	default: // it is awake
-	}
+	wake.Up(l.kick)
 }
 
 // background syncs, and exchanges parts, until the log is closed.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // Kind is what a part is to the log. Its value is the letter in the manifest.
@@ -118,7 +119,7 @@ func leadingNumber(s string) int64 {
 	for end < len(s) && s[end] >= '0' && s[end] <= '9' {
 		end++
 	}
-	n, ok := resp.ParseInt([]byte(strings.TrimLeft(s[:end], "0")))
+	n, ok := integer.Parse([]byte(strings.TrimLeft(s[:end], "0")))
 	if !ok {
 		return 0
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // Position is a place in a replication history: what the data is that the log makes, up to where it is noted. The zero
@@ -101,7 +101,7 @@ func parseNote(line []byte, last Position) (p Position, ok bool) {
 	switch p = last; {
 	case len(words) == 3:
 		p.ID = words[0]
-		db, ok := resp.ParseInt([]byte(words[2]))
+		db, ok := integer.Parse([]byte(words[2]))
 		if !ok || db < 0 || len(p.ID) != noteIDBytes {
 			return Position{}, false
 		}
@@ -109,7 +109,7 @@ func parseNote(line []byte, last Position) (p Position, ok bool) {
 	case len(words) != 1 || last.ID == "":
 		return Position{}, false
 	}
-	p.Offset, ok = resp.ParseInt([]byte(words[0]))
+	p.Offset, ok = integer.Parse([]byte(words[0]))
 	return p, ok && p.Offset >= 0
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // scanner walks a part word by word, stricter than Reader: every line end has to be there, and every transaction has to
@@ -88,7 +89,7 @@ func (s *scanner) annotation() error {
 	if s.until == 0 || !bytes.HasPrefix(line, []byte(stampPrefix)) {
 		return nil
 	}
-	at, ok := resp.ParseInt(bytes.TrimSuffix(line[len(stampPrefix):], []byte("\r\n")))
+	at, ok := integer.Parse(bytes.TrimSuffix(line[len(stampPrefix):], []byte("\r\n")))
 	if !ok {
 		s.bad(start, "Invalid timestamp annotation")
 		return nil
@@ -140,7 +141,7 @@ func (s *scanner) number(prefix byte) (int64, error) {
 		return 0, nil
 	}
 	digits, ends := bytes.CutSuffix(line[1:], []byte("\r\n"))
-	n, ok := resp.ParseInt(digits)
+	n, ok := integer.Parse(digits)
 	if !ends || !ok || n < 0 {
 		s.bad(start, fmt.Sprintf("Expected a count and \\r\\n, got: %q", line[1:]))
 		return 0, nil

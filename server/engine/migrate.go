@@ -143,8 +143,6 @@ func (m *Migration) Unpack(parcels []Parcel) {
 	}
 }
 
-var wordDelUpper = []byte("DEL")
-
 // Taken deletes keys that are there now. A server that copies a primary since does not: its data is the primary's.
 func (m *Migration) Taken(keys [][]byte) {
 	e := m.e
@@ -155,7 +153,7 @@ func (m *Migration) Taken(keys [][]byte) {
 		m.lost = true
 		return
 	}
-	argv := [][]byte{wordDelUpper}
+	argv := [][]byte{wordDel}
 	for _, k := range keys {
 		if !e.Store.DB(m.from).Unlink(k, e.Store.Hash(k)) {
 			continue

@@ -3,10 +3,10 @@ package engine
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/internal/hosts"
 )
 
 // Replication is how replication stands at a moment, as far as only the shell knows.
@@ -123,11 +123,7 @@ func ReplicaAddress(c *session.Client) string {
 	if c.Link == nil {
 		return ""
 	}
-	addr := c.Link.Remote()
-	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
-		addr = addr[:i]
-	}
-	return strings.Trim(addr, "[]")
+	return hosts.Of(c.Link.Remote())
 }
 
 const (

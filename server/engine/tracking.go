@@ -3,6 +3,7 @@ package engine
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/packed"
 	"valkey/store/sets"
@@ -95,7 +96,7 @@ func (t *readTable) readersOf(en store.Entry) []uint64 {
 	for m := range sets.Of(en).Each {
 		id := m.Num
 		if !m.IsNum {
-			id, _ = packed.ParseInt(m.Text)
+			id, _ = integer.Parse(m.Text)
 		}
 		t.ids = append(t.ids, uint64(id))
 	}

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"valkey/frontend/acl"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 )
 
 // queue keeps a command for EXEC.
@@ -109,7 +109,7 @@ func selected(c *Call) (db int, ok bool) {
 	if c.Cmd.Name != "select" || c.Cmd.Parent != nil {
 		return 0, false
 	}
-	n, ok := resp.ParseInt(c.Argv[1])
+	n, ok := integer.Parse(c.Argv[1])
 	return int(n), ok && n >= 0 && n < int64(c.Store.Databases())
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"valkey/configs"
+	"valkey/internal/wake"
 	"valkey/server/engine"
 )
 
@@ -46,10 +47,7 @@ func (m *Migrator) Migrate(x *engine.Migration) {
 		m.running.Go(c.run) // the Migrator's, see Wait; ends some time after its last migration, or with the context
 	}
 	c.queue = append(c.queue, x)
-	select {
-	case c.wake <- struct{}{}:
-	default: // it will look anyway
-	}
+	wake.Up(c.wake)
 }
 
 // MigrationLinks is how many couriers there are: each has a connection, or is about to.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"valkey/configs"
+	"valkey/internal/wake"
 	"valkey/server/aof"
 	"valkey/server/engine"
 	"valkey/server/snapshot"
@@ -174,10 +175,7 @@ func (s *Storage) RestartLog() {
 }
 
 func (s *Storage) wakeKeeper() {
-	select {
-	case s.appending.wake <- struct{}{}:
-	default: // it is awake
-	}
+	wake.Up(s.appending.wake)
 }
 
 // KeepLog does what blocks: it closes and rewrites the log. It ends with ctx, and with what it has begun.

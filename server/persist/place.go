@@ -8,6 +8,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/server/aof"
 	"valkey/server/engine"
 	"valkey/server/repl"
@@ -155,7 +156,7 @@ func (s *Storage) continuePlace(p place) error {
 func (s *Storage) appendAgain(db int, argv [][]byte) int {
 	switch {
 	case session.EqualFold(argv[0], "select") && len(argv) == 2:
-		n, _ := resp.ParseInt(argv[1]) // it has been run
+		n, _ := integer.Parse(argv[1]) // it has been run
 		return int(n)
 	case session.EqualFold(argv[0], "multi"), session.EqualFold(argv[0], "exec"):
 		s.history.Append(engine.AnyDB, resp.AppendCommand(nil, argv...))

@@ -264,14 +264,7 @@ func (s *Storage) rewriteEnded(request rewriteRequest, err error) {
 // firstBase saves the base of a log that begins with the server.
 func (s *Storage) firstBase(format string) func(folder, name string) error {
 	return func(_, name string) (err error) {
-		s.Locked(func() {
-			o := s.baseOptions(name, format)
-			o.FS, o.Store, o.Spill = s.fs, s.store, s.spillName()
-			var job *snapshot.Job
-			if job, err = snapshot.Start(o); err == nil {
-				err = job.Drain().Err
-			}
-		})
+		s.Locked(func() { err = s.snapshotNow(s.baseOptions(name, format)) })
 		return err
 	}
 }

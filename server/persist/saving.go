@@ -98,17 +98,21 @@ func (s *Storage) fileOptions(temp string) snapshot.Options {
 	return o
 }
 
+// snapshotNow makes a snapshot in one hold of the engine lock.
+func (s *Storage) snapshotNow(o snapshot.Options) error {
+	o.FS, o.Store, o.Spill = s.fs, s.store, s.spillName()
+	job, err := snapshot.Start(o)
+	if err != nil {
+		return err
+	}
+	return job.Drain().Err
+}
+
 // SaveNow saves the data set while everybody waits. A background save goes on beside it only if the caller ended it.
 func (s *Storage) SaveNow() error {
 	v := &s.saving
 	v.saves++
-	o := s.fileOptions(s.foregroundFile())
-	o.FS, o.Store, o.Spill = s.fs, s.store, s.spillName()
-	job, err := snapshot.Start(o)
-	if err == nil {
-		err = job.Drain().Err
-	}
-	if err != nil {
+	if err := s.snapshotNow(s.fileOptions(s.foregroundFile())); err != nil {
 		s.log.Warn().Err(err).Msg("Error saving the DB")
 		return err
 	}

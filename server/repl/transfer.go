@@ -4,6 +4,8 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+
+	"valkey/internal/wake"
 )
 
 // ErrNobody ends a transfer that nobody wants any more.
@@ -70,10 +72,7 @@ func (r *TransferReader) Done() bool { return r.t.over.Load() && r.Offset() == r
 func (r *TransferReader) Waits() bool { return r.Offset() < r.t.end.Load() }
 
 func (t *Transfer) poke() {
-	select {
-	case t.room <- struct{}{}:
-	default:
-	}
+	wake.Up(t.room)
 }
 
 // End takes a reader out and tells how many are left.

@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/wake"
 )
 
 // primaryConn is the connection below the client that executes a primary's stream: session.Link. Its methods are
@@ -22,10 +23,7 @@ func (c *primaryConn) Notify() {
 	if c.client.CloseASAP {
 		_ = c.conn.Close() // which ends the link
 	}
-	select {
-	case c.wake <- struct{}{}:
-	default: // it is woken already
-	}
+	wake.Up(c.wake)
 }
 
 // Unsent is nothing: replies to a primary are thrown away.

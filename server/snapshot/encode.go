@@ -3,6 +3,8 @@ package snapshot
 import (
 	"math/rand/v2"
 	"time"
+
+	"valkey/internal/wake"
 )
 
 // encode is the job's goroutine.
@@ -29,7 +31,7 @@ func (j *Job) encode() {
 
 // notify has the engine lock's side look at the job.
 func (j *Job) notify() {
-	poke(j.progress)
+	wake.Up(j.progress)
 	if j.o.Wake != nil {
 		j.o.Wake()
 	}

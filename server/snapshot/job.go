@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"valkey/internal/vfs"
+	"valkey/internal/wake"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -231,7 +232,7 @@ func (j *Job) spillOver() {
 		j.fail(ErrBehind)
 		return
 	}
-	poke(j.spiller.wake)
+	wake.Up(j.spiller.wake)
 }
 
 func (j *Job) selectDB(d *rdb.Draft, db int) {
@@ -251,15 +252,7 @@ func (j *Job) selectDB(d *rdb.Draft, db int) {
 func (j *Job) hand() {
 	j.queue.push(j.draft, j.draftKeys, nil, false)
 	j.draft, j.draftKeys, j.db = j.queue.empty(), 0, -1
-	poke(j.wake)
-}
-
-// poke leaves a note in a channel that holds one.
-func poke(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	wake.Up(j.wake)
 }
 
 // Step walks on for about as long as told and reports whether it could go on at once. When it is false, Wake is called
@@ -298,7 +291,7 @@ func (j *Job) walk(start time.Time, budget time.Duration) (more bool) {
 			j.hand()
 			j.walked = true
 			j.queue.close()
-			poke(j.wake)
+			wake.Up(j.wake)
 			return false
 		}
 		if j.failed.Load() != nil || time.Since(start) >= budget {
@@ -344,7 +337,7 @@ func (j *Job) giveUp() {
 	j.walked = true
 	j.queue.push(j.draft, j.draftKeys, nil, false) // for its pins
 	j.queue.close()
-	poke(j.wake)
+	wake.Up(j.wake)
 }
 
 // fail ends the job; the first reason counts. Any goroutine may call it.

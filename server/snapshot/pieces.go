@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"valkey/internal/wake"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -67,7 +68,7 @@ func (p *piece) hand(keys int, last bool) {
 	if p.draft = nil; !last {
 		p.draft = p.job.queue.empty()
 	}
-	poke(p.job.wake)
+	wake.Up(p.job.wake)
 }
 
 // gather hands over what many values have a little of, so that it counts, and can be spilled.

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"valkey/internal/vfs"
+	"valkey/internal/wake"
 	"valkey/store/rdb"
 )
 
@@ -65,7 +66,7 @@ func (s *spiller) drain() error {
 			return err
 		}
 		j.encoded.Add(int64(c.keys))
-		poke(j.wake) // the encoding goroutine may wait for this very chunk
+		wake.Up(j.wake) // the encoding goroutine may wait for this very chunk
 		j.roomMade()
 	}
 	return nil

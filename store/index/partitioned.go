@@ -3,6 +3,7 @@ package index
 import (
 	"math/bits"
 
+	"valkey/internal/splitmix"
 	"valkey/store/mem"
 )
 
@@ -196,7 +197,7 @@ func (x *Partitioned) draw(rng *uint64) int {
 	if len(x.states) == 1 {
 		return 0
 	}
-	return x.sizes.find(int(below(rng, uint64(x.Len()))))
+	return x.sizes.find(int(splitmix.Below(rng, uint64(x.Len()))))
 }
 
 // Drain empties the index; see Index.

@@ -3,6 +3,7 @@ package index
 import (
 	"math/bits"
 
+	"valkey/internal/splitmix"
 	"valkey/store/mem"
 )
 
@@ -112,14 +113,14 @@ func (ix Index) Random(rng uint64) mem.Ref {
 	// A random bucket's random entry would favour those in short chains. Instead a place within the longest usual chain is
 	// drawn, and drawn again when this bucket's chain does not reach that far.
 	for range randomTries {
-		b := ix.at(ix.refOf(below(&rng, ix.buckets)))
+		b := ix.at(ix.refOf(splitmix.Below(&rng, ix.buckets)))
 		length := ix.length(b)
-		place := int(below(&rng, uint64(max(randomSpan, length))))
+		place := int(splitmix.Below(&rng, uint64(max(randomSpan, length))))
 		if place < length {
 			return ix.nth(b, place)
 		}
 	}
-	n := below(&rng, ix.buckets)
+	n := splitmix.Below(&rng, ix.buckets)
 	for ix.length(ix.at(ix.refOf(n))) == 0 {
 		n = (n + 1) % ix.buckets
 	}
@@ -132,7 +133,7 @@ func (ix Index) Sample(rng uint64, n int, emit func(mem.Ref)) {
 		return
 	}
 	var room [chainUsual]mem.Ref
-	at := below(&rng, ix.buckets)
+	at := splitmix.Below(&rng, ix.buckets)
 	for range min(uint64(n*sampleBucketsPerEntry), ix.buckets) {
 		for _, r := range ix.chain(ix.at(ix.refOf(at)), room[:0]) {
 			if n == 0 {
@@ -143,16 +144,6 @@ func (ix Index) Sample(rng uint64, n int, emit func(mem.Ref)) {
 		}
 		at = (at + 1) % ix.buckets
 	}
-}
-
-// below returns a number below n and steps the generator (splitmix64).
-func below(rng *uint64, n uint64) uint64 {
-	*rng += 0x9e3779b97f4a7c15
-	z := *rng
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	hi, _ := bits.Mul64(z^z>>31, n)
-	return hi
 }
 
 func (ix Index) length(b *bucket) int {

@@ -10,8 +10,9 @@ package packed
 
 import (
 	"bytes"
-	"math"
 	"strconv"
+
+	"valkey/internal/integer"
 )
 
 // Element is one element of a packed form: bytes, or a number.
@@ -42,40 +43,12 @@ func (e Element) Equal(text []byte) bool {
 	if !e.IsNum {
 		return bytes.Equal(e.Text, text)
 	}
-	n, ok := ParseInt(text)
+	n, ok := integer.Parse(text)
 	return ok && n == e.Num
 }
 
 // IntTextMax is the longest decimal form of a 64-bit number.
 const IntTextMax = 20
-
-// ParseInt reads a number in canonical form: what formatting it again would give, and nothing else.
-func ParseInt(b []byte) (int64, bool) {
-	if len(b) == 0 || len(b) > IntTextMax {
-		return 0, false
-	}
-	negative := b[0] == '-'
-	if negative {
-		b = b[1:]
-	}
-	if len(b) == 0 || len(b) > 19 {
-		return 0, false
-	}
-	if b[0] == '0' {
-		return 0, len(b) == 1 && !negative
-	}
-	var n uint64
-	for _, c := range b {
-		if c -= '0'; c > 9 {
-			return 0, false
-		}
-		n = n*10 + uint64(c) // 19 digits cannot overflow 64 bits
-	}
-	if negative {
-		return -int64(n), n <= -math.MinInt64
-	}
-	return int64(n), n <= math.MaxInt64
-}
 
 // Digits returns the length of a number's decimal form.
 func Digits(n int64) int {

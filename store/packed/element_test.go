@@ -6,26 +6,10 @@ import (
 	"testing"
 )
 
-func TestParseInt(t *testing.T) {
-	good := []int64{0, 1, -1, 9, 10, -10, 99, 1 << 31, math.MaxInt64, math.MinInt64, math.MaxInt64 - 1, math.MinInt64 + 1}
-	for n, step := int64(1), 0; step < 19; n, step = n*10, step+1 {
-		good = append(good, n, n-1, n+1, -n, -n+1)
-	}
-	for _, n := range good {
-		text := strconv.FormatInt(n, 10)
-		if got, ok := ParseInt([]byte(text)); !ok || got != n {
-			t.Errorf("ParseInt(%q) = %d, %v", text, got, ok)
-		}
-		if Digits(n) != len(text) {
+func TestDigits(t *testing.T) {
+	for _, n := range []int64{0, 9, 10, -9, -10, 1e18 - 1, 1e18, math.MaxInt64, math.MinInt64} {
+		if Digits(n) != len(strconv.FormatInt(n, 10)) {
 			t.Errorf("Digits(%d) = %d", n, Digits(n))
-		}
-	}
-	for _, text := range []string{
-		"", "-", "+1", "-0", "00", "01", "-01", " 1", "1 ", "1x", "0x1", "1.0", "1e3", "--1", "9223372036854775808",
-		"-9223372036854775809", "99999999999999999999", "18446744073709551616", "123456789012345678901", "\x00", "1\x00",
-	} {
-		if n, ok := ParseInt([]byte(text)); ok {
-			t.Errorf("ParseInt(%q) = %d", text, n)
 		}
 	}
 }

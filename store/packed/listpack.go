@@ -3,6 +3,8 @@ package packed
 import (
 	"bytes"
 	"encoding/binary"
+
+	"valkey/internal/integer"
 )
 
 // A listpack is a head (its bytes and its count), a run of elements and an end. An element is a head, which is a
@@ -135,7 +137,7 @@ func Skip(run []byte, n, count int) int {
 
 // SizeOf returns the bytes that a text takes as an element.
 func SizeOf(text []byte) int {
-	if n, ok := ParseInt(text); ok {
+	if n, ok := integer.Parse(text); ok {
 		return SizeOfInt(n)
 	}
 	head := 1
@@ -168,7 +170,7 @@ func SizeOfInt(n int64) int {
 
 // Append appends an element to a run: a number when the text is one in canonical form.
 func Append(run, text []byte) []byte {
-	if n, ok := ParseInt(text); ok {
+	if n, ok := integer.Parse(text); ok {
 		return AppendInt(run, n)
 	}
 	from := len(run)

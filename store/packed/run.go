@@ -3,6 +3,8 @@ package packed
 import (
 	"bytes"
 	"fmt"
+
+	"valkey/internal/integer"
 )
 
 // Each hands over up to n elements of a run, until emit returns false. It returns how many of n are left, and whether
@@ -39,7 +41,7 @@ type Want struct {
 
 // Wanted makes one.
 func Wanted(text []byte) Want {
-	n, ok := ParseInt(text)
+	n, ok := integer.Parse(text)
 	return Want{text, n, ok}
 }
 

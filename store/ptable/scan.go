@@ -3,6 +3,7 @@ package ptable
 import (
 	"math/bits"
 
+	"valkey/internal/splitmix"
 	"valkey/store/block"
 	"valkey/store/index"
 )
@@ -80,30 +81,20 @@ func (t *Table) Random(rng uint64) Item {
 	span := max(randomSpanMin, randomSpread*int(rt.count/rt.buckets))
 	// A place within the fullest usual bucket is drawn, and drawn again when this bucket has fewer: the slot tells.
 	for range randomTries {
-		n := below(&rng, rt.buckets)
+		n := splitmix.Below(&rng, rt.buckets)
 		s := *t.slot(rt, n)
 		count := s.few()
 		if count == countMax {
 			k := t.block(rt, s)
 			count = k.Len()
 		}
-		if i := int(below(&rng, uint64(max(span, count)))); i < count {
+		if i := int(splitmix.Below(&rng, uint64(max(span, count)))); i < count {
 			return Item{t.block(rt, s), n, i}
 		}
 	}
-	n := below(&rng, rt.buckets)
+	n := splitmix.Below(&rng, rt.buckets)
 	for t.slot(rt, n).few() == 0 {
 		n = (n + 1) % rt.buckets
 	}
 	return Item{t.block(rt, *t.slot(rt, n)), n, 0}
-}
-
-// below returns a number below n and steps the generator (splitmix64).
-func below(rng *uint64, n uint64) uint64 {
-	*rng += 0x9e3779b97f4a7c15
-	z := *rng
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	hi, _ := bits.Mul64(z^z>>31, n)
-	return hi
 }

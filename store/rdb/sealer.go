@@ -5,6 +5,7 @@ import (
 	"io"
 	"strconv"
 
+	"valkey/internal/integer"
 	"valkey/internal/invariant"
 	"valkey/store"
 )
@@ -231,32 +232,10 @@ func appendInt(dst []byte, n int64) []byte {
 	}
 }
 
-// smallIntText is the longest text that a number of 32 bits has.
-const smallIntText = 11
-
 // smallInt returns the number that a text spells, if it does so as formatting would and fits into 32 bits.
 func smallInt(p []byte) (int64, bool) {
-	if len(p) == 0 || len(p) > smallIntText {
-		return 0, false
-	}
-	digits := p
-	if p[0] == '-' {
-		digits = p[1:]
-	}
-	if len(digits) == 0 || digits[0] == '0' && len(p) > 1 {
-		return 0, false
-	}
-	var n int64
-	for _, c := range digits {
-		if c < '0' || c > '9' {
-			return 0, false
-		}
-		n = n*10 + int64(c-'0')
-	}
-	if len(digits) != len(p) {
-		n = -n
-	}
-	return n, n == int64(int32(n))
+	n, ok := integer.Parse(p)
+	return n, ok && n == int64(int32(n))
 }
 
 // Raw writes what another Sealer has made of drafts, without Begin and End.

@@ -3,6 +3,7 @@ package sets
 import (
 	"encoding/binary"
 
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/block"
 	"valkey/store/packed"
@@ -22,7 +23,7 @@ func intsLimit(v store.Value) int { return min(v.Limits.Intset, intsMax) }
 // here, and a small one becomes a table at once if it might have to, as in Valkey.
 func Expect(ed *store.Edit, first []byte, n int) {
 	v := ed.Value()
-	_, isInt := packed.ParseInt(first)
+	_, isInt := integer.Parse(first)
 	switch {
 	case v.Encoding == store.Raw && isInt && n <= v.Limits.Intset:
 		ed.Resize(store.Intset, 0)
@@ -59,7 +60,7 @@ func Add(ed *store.Edit, text []byte) bool {
 			return false
 		}
 	default:
-		n, isInt := packed.ParseInt(text)
+		n, isInt := integer.Parse(text)
 		if isInt {
 			return addInt(ed, n)
 		}
@@ -142,7 +143,7 @@ func Remove(ed *store.Edit, text []byte) bool {
 	s := Set{ed.Value()}
 	switch s.v.Encoding {
 	case store.Intset:
-		n, ok := packed.ParseInt(text)
+		n, ok := integer.Parse(text)
 		if !ok {
 			return false
 		}
@@ -203,7 +204,7 @@ func Compact(ed *store.Edit) {
 	}
 	var ints packed.Intset
 	for m := range s.Each {
-		n, ok := packed.ParseInt(m.Text)
+		n, ok := integer.Parse(m.Text)
 		if !ok {
 			return
 		}

@@ -12,6 +12,7 @@ package sets
 import (
 	"encoding/binary"
 
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/block"
 	"valkey/store/mem"
@@ -67,7 +68,7 @@ func (s Set) Ints() bool { return s.v.Encoding == store.Intset }
 func (s Set) Has(text []byte) bool {
 	switch s.v.Encoding {
 	case store.Intset:
-		n, ok := packed.ParseInt(text)
+		n, ok := integer.Parse(text)
 		if ok {
 			_, ok = s.ints().Find(n)
 		}

@@ -3,9 +3,9 @@ package streams
 import (
 	"fmt"
 
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/mem"
-	"valkey/store/packed"
 )
 
 // checker is a cursor over a run that nobody vouches for, but whose elements are sound each.
@@ -21,7 +21,7 @@ func (c *checker) int() int64 {
 	e := c.element()
 	if !e.IsNum {
 		var ok bool
-		e.Num, ok = packed.ParseInt(e.Text)
+		e.Num, ok = integer.Parse(e.Text)
 		c.bad = !ok
 	}
 	return e.Num

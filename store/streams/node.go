@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"valkey/internal/integer"
 	"valkey/store/packed"
 	"valkey/store/spine"
 )
@@ -43,7 +44,7 @@ func (c *cursor) int() int64 {
 	}
 	e := c.element()
 	if !e.IsNum {
-		e.Num, _ = packed.ParseInt(e.Text)
+		e.Num, _ = integer.Parse(e.Text)
 	}
 	return e.Num
 }

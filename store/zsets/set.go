@@ -14,6 +14,7 @@ import (
 	"encoding/binary"
 	"unsafe"
 
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/index"
 	"valkey/store/mem"
@@ -97,7 +98,7 @@ func (s Set) Find(member []byte) (p Place) {
 		return p
 	}
 	run := s.run()
-	n, isNum := packed.ParseInt(member)
+	n, isNum := integer.Parse(member)
 	for p.at < len(run) {
 		e, size := packed.First(run[p.at:])
 		if e.IsNum == isNum && (isNum && e.Num == n || !isNum && string(e.Text) == string(member)) {

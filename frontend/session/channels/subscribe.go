@@ -5,65 +5,57 @@ import (
 	"valkey/frontend/session"
 )
 
-// Subscribe is the command SUBSCRIBE.
-var Subscribe = session.Command{
-	Spec: command.Spec{
-		Name: "subscribe", Group: command.GroupPubsub, Since: "2.0.0",
-		Complexity: "O(N) for N channels",
-		Summary:    "Receives the messages of channels.",
-		Arity:      -2,
-		Flags:      command.Pubsub | command.NoScript | command.Loading | command.Stale | command.SentinelToo,
-		Channels:   command.SubscribesTo,
-		Args:       []command.Arg{command.Str("channel").Many()},
-	},
-	Run: subscribe,
-}
+// The commands that begin and end subscriptions.
+var (
+	Subscribe, Unsubscribe   = subscription(session.Channel, "", "channels", command.Str("channel"))
+	PSubscribe, PUnsubscribe = subscription(session.Pattern, "p", "patterns", command.Pattern("pattern"))
+	SSubscribe, SUnsubscribe = subscription(session.Shard, "s", "shard channels", command.Str("shardchannel"))
+)
 
-func subscribe(c *session.Call) error { return subscribeTo(c, session.Channel) }
-
-// PSubscribe is the command PSUBSCRIBE.
-var PSubscribe = session.Command{
-	Spec: command.Spec{
-		Name: "psubscribe", Group: command.GroupPubsub, Since: "2.0.0",
-		Complexity: "O(N) for N patterns",
-		Summary:    "Receives the messages of all channels whose names match patterns.",
-		Arity:      -2,
-		Flags:      command.Pubsub | command.NoScript | command.Loading | command.Stale | command.SentinelToo,
-		Channels:   command.SubscribesPattern,
-		Args:       []command.Arg{command.Pattern("pattern").Many()},
-	},
-	Run: psubscribe,
-}
-
-func psubscribe(c *session.Call) error { return subscribeTo(c, session.Pattern) }
-
-// SSubscribe is the command SSUBSCRIBE.
-var SSubscribe = session.Command{
-	Spec: command.Spec{
-		Name: "ssubscribe", Group: command.GroupPubsub, Since: "7.0.0",
-		Complexity: "O(N) for N shard channels",
-		Summary:    "Receives the messages of shard channels.",
-		Arity:      -2,
+// subscription declares the two commands of a kind of subscription.
+func subscription(k session.Kind, prefix, noun string, arg command.Arg) (begin, end session.Command) {
+	s := command.Spec{
+		Name: prefix + "unsubscribe", Group: command.GroupPubsub, Since: "2.0.0",
+		Complexity: "O(N) for N " + noun,
+		Summary:    "Gives up subscriptions to " + noun + ", or to all of them.",
+		Arity:      -1,
 		Flags:      command.Pubsub | command.NoScript | command.Loading | command.Stale,
-		Channels:   command.SubscribesTo,
-		Keys:       []command.KeySpec{command.KeyRange(1, -1, 1, 0, command.NotKey)},
-		Args:       []command.Arg{command.Str("shardchannel").Many()},
-	},
-	Run: ssubscribe,
+		Args:       []command.Arg{arg.Many().Opt()},
+	}
+	if k == session.Shard {
+		s.Since, s.Keys = "7.0.0", []command.KeySpec{command.KeyRange(1, -1, 1, 0, command.NotKey)}
+	} else {
+		s.Flags |= command.SentinelToo
+	}
+	end = session.Command{Spec: s, Run: func(c *session.Call) error { return unsubscribe(c, k) }}
+
+	s.Name, s.Summary = prefix+"subscribe", "Subscribes to "+noun+"."
+	s.Arity, s.Args, s.Channels = -2, []command.Arg{arg.Many()}, command.SubscribesTo
+	if k == session.Pattern {
+		s.Channels = command.SubscribesPattern
+	}
+	return session.Command{Spec: s, Run: func(c *session.Call) error { return subscribe(c, k) }}, end
 }
 
-// ssubscribe refuses what SUBSCRIBE and PSUBSCRIBE, which are older, allow: confirmations inside the reply of EXEC.
-func ssubscribe(c *session.Call) error {
-	if !c.MayBlock() {
+// subscribe subscribes to each argument; every one is confirmed by a message of its own, which is all of the reply.
+// SSUBSCRIBE refuses what the older commands allow: confirmations inside the reply of EXEC.
+func subscribe(c *session.Call, k session.Kind) error {
+	if k == session.Shard && !c.MayBlock() {
 		return errSsubscribeBlocks
 	}
-	return subscribeTo(c, session.Shard)
-}
-
-// subscribeTo subscribes to each argument; every one is confirmed by a message of its own, which is all of the reply.
-func subscribeTo(c *session.Call, k session.Kind) error {
 	for _, name := range c.Argv[1:] {
 		c.Subscribe(k, name)
+	}
+	return nil
+}
+
+// unsubscribe ends the given subscriptions, or all of a kind.
+func unsubscribe(c *session.Call, k session.Kind) error {
+	if len(c.Argv) == 1 {
+		c.UnsubscribeAll(k)
+	}
+	for _, name := range c.Argv[1:] {
+		c.Unsubscribe(k, name)
 	}
 	return nil
 }

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 )
 
 var clientPause = session.Command{
@@ -36,7 +36,7 @@ func pause(c *session.Call) error {
 			return errPauseMode
 		}
 	}
-	ms, ok := resp.ParseInt(c.Argv[2])
+	ms, ok := integer.Parse(c.Argv[2])
 	switch {
 	case !ok:
 		return session.ErrTimeoutInt

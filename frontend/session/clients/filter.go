@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"valkey/frontend/resp"
+	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/hosts"
+	"valkey/internal/integer"
 )
 
 // criterion is one thing that CLIENT LIST and CLIENT KILL can select by.
@@ -109,7 +111,7 @@ func (f *filter) parseIDs(argv [][]byte, negated bool) (n int, err error) {
 		ids, tests = &f.otherIDs, &f.not
 	}
 	for ; n < len(argv); n++ {
-		id, ok := resp.ParseInt(argv[n])
+		id, ok := integer.Parse(argv[n])
 		if !ok {
 			break
 		}
@@ -187,14 +189,9 @@ func remote(cl *session.Client) string {
 	return cl.Link.Remote()
 }
 
-// hasIP compares a client's address without its port; a Unix socket, whose port is 0, has none.
+// hasIP compares a client's address without its port; a Unix socket has none.
 func hasIP(cl *session.Client, ip string) bool {
-	addr := remote(cl)
-	i := strings.LastIndexByte(addr, ':')
-	if i < 0 || i+1 == len(addr) || addr[i+1] == '0' {
-		return false
-	}
-	return strings.TrimSuffix(strings.TrimPrefix(addr[:i], "["), "]") == ip
+	return cl.Link != nil && !cl.Link.IsUnix() && hosts.Of(cl.Link.Remote()) == ip
 }
 
 // lettersTest is true for clients that have all of the letters.
@@ -223,7 +220,7 @@ func dbTest(c *session.Call, arg []byte, negated bool) (func(*session.Client) bo
 	if negated {
 		what = "NOT-DB"
 	}
-	n, ok := resp.ParseInt(arg)
+	n, ok := integer.Parse(arg)
 	if !ok || n < math.MinInt32 || n > math.MaxInt32 {
 		return nil, errFilterInteger(what)
 	}
@@ -235,7 +232,7 @@ func dbTest(c *session.Call, arg []byte, negated bool) (func(*session.Client) bo
 
 func ageTest(c *session.Call, by criterion, arg []byte) (func(*session.Client) bool, error) {
 	what := criterionWords[by]
-	seconds, ok := resp.ParseInt(arg)
+	seconds, ok := integer.Parse(arg)
 	if !ok {
 		return nil, errFilterInteger(what)
 	}
@@ -246,4 +243,38 @@ func ageTest(c *session.Call, by criterion, arg []byte) (func(*session.Client) b
 		return func(cl *session.Client) bool { return c.Front.IdleSeconds(cl) >= seconds }, nil
 	}
 	return func(cl *session.Client) bool { return c.Front.AgeSeconds(cl) >= seconds }, nil
+}
+
+// newerFilters declares the filters that CLIENT KILL and CLIENT LIST have had since 9.0. types are those of NOT-TYPE.
+func newerFilters(types ...string) []command.Arg {
+	var tokens []command.Arg
+	for _, t := range types {
+		tokens = append(tokens, command.Token(t, strings.ToUpper(t)))
+	}
+	filters := []command.Arg{
+		command.Str("name").Tok("NAME"),
+		command.Int("idle").Tok("IDLE"),
+		command.Str("flags").Tok("FLAGS"),
+		command.Str("lib-name").Tok("LIB-NAME"),
+		command.Str("lib-ver").Tok("LIB-VER"),
+		command.Int("db").Tok("DB"),
+		command.Str("capa").Tok("CAPA"),
+		command.Str("ip").Tok("IP"),
+		command.OneOf("not-client-type", tokens...).Tok("NOT-TYPE"),
+		command.Int("not-client-id").Tok("NOT-ID").Many(),
+		command.Str("not-username").Tok("NOT-USER"),
+		command.Str("not-addr").Tok("NOT-ADDR").Shown("ip:port"),
+		command.Str("not-laddr").Tok("NOT-LADDR").Shown("ip:port"),
+		command.Str("not-name").Tok("NOT-NAME"),
+		command.Str("not-flags").Tok("NOT-FLAGS"),
+		command.Str("not-lib-name").Tok("NOT-LIB-NAME"),
+		command.Str("not-lib-ver").Tok("NOT-LIB-VER"),
+		command.Int("not-db").Tok("NOT-DB"),
+		command.Str("not-capa").Tok("NOT-CAPA"),
+		command.Str("not-ip").Tok("NOT-IP"),
+	}
+	for i := range filters {
+		filters[i] = filters[i].Opt().From("9.0.0")
+	}
+	return filters
 }

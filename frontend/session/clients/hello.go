@@ -2,8 +2,8 @@ package clients
 
 import (
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 )
 
 // Hello is the command HELLO.
@@ -67,7 +67,7 @@ func parseHello(c *session.Call) (o helloOptions, err error) {
 		}
 	}
 	if len(c.Argv) > 1 {
-		n, ok := resp.ParseInt(c.Argv[1])
+		n, ok := integer.Parse(c.Argv[1])
 		if !ok {
 			return o, errProtocolNumber
 		}

@@ -108,14 +108,8 @@ var commandLogGet = engine.Command{
 		Summary:    "Lists the latest entries of one of the command logs.",
 		Arity:      4,
 		Flags:      command.Admin | command.Loading | command.Stale,
-		Args: []command.Arg{
-			command.Int("count"),
-			command.OneOf("type",
-				command.Token("slow", "SLOW"),
-				command.Token("large-request", "LARGE-REQUEST"),
-				command.Token("large-reply", "LARGE-REPLY")),
-		},
-		Tips: []string{"request_policy:all_nodes", "nondeterministic_output"},
+		Args:       []command.Arg{command.Int("count"), logType},
+		Tips:       []string{"request_policy:all_nodes", "nondeterministic_output"},
 	},
 	Run: func(c *engine.Call) error {
 		if _, err := logCount(c); err != nil {
@@ -136,21 +130,10 @@ var commandLogLen = engine.Command{
 		Summary:    "Counts the entries of one of the command logs.",
 		Arity:      3,
 		Flags:      command.Admin | command.Loading | command.Stale,
-		Args: []command.Arg{
-			command.OneOf("type",
-				command.Token("slow", "SLOW"),
-				command.Token("large-request", "LARGE-REQUEST"),
-				command.Token("large-reply", "LARGE-REPLY")),
-		},
-		Tips: []string{"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"},
+		Args:       []command.Arg{logType},
+		Tips:       []string{"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"},
 	},
-	Run: func(c *engine.Call) error {
-		kind, err := logKind(c, 2)
-		if err != nil {
-			return err
-		}
-		return countLog(c, kind)
-	},
+	Run: onNamedLog(countLog),
 }
 
 var commandLogReset = engine.Command{
@@ -160,21 +143,10 @@ var commandLogReset = engine.Command{
 		Summary:    "Empties one of the command logs.",
 		Arity:      3,
 		Flags:      command.Admin | command.Loading | command.Stale,
-		Args: []command.Arg{
-			command.OneOf("type",
-				command.Token("slow", "SLOW"),
-				command.Token("large-request", "LARGE-REQUEST"),
-				command.Token("large-reply", "LARGE-REPLY")),
-		},
-		Tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
+		Args:       []command.Arg{logType},
+		Tips:       []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 	},
-	Run: func(c *engine.Call) error {
-		kind, err := logKind(c, 2)
-		if err != nil {
-			return err
-		}
-		return resetLog(c, kind)
-	},
+	Run: onNamedLog(resetLog),
 }
 
 var commandLogHelp = engine.Command{
@@ -198,6 +170,20 @@ var commandLogHelp = engine.Command{
 		)
 		return nil
 	},
+}
+
+var logType = command.OneOf("type", command.Token("slow", "SLOW"), command.Token("large-request", "LARGE-REQUEST"),
+	command.Token("large-reply", "LARGE-REPLY"))
+
+// onNamedLog is the handler of a subcommand whose only argument names a log.
+func onNamedLog(run func(*engine.Call, engine.LogKind) error) engine.Handler {
+	return func(c *engine.Call) error {
+		kind, err := logKind(c, 2)
+		if err != nil {
+			return err
+		}
+		return run(c, kind)
+	}
 }
 
 func logKind(c *engine.Call, i int) (engine.LogKind, error) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -64,7 +64,7 @@ type size struct{ value, low, high int64 }
 // drawing reads up to len(sizes) numbers and draws with them.
 func drawing(c *engine.Call, args [][]byte, sizes []size, draw func(*engine.Call, []size) string) (string, error) {
 	for i := range min(len(args), len(sizes)) {
-		n, ok := resp.ParseInt(args[i])
+		n, ok := integer.Parse(args[i])
 		if !ok {
 			return "", engine.ErrNotInteger
 		}
@@ -126,7 +126,7 @@ func waves(c *engine.Call, args [][]byte) (string, error) {
 	x0, y0 := c.Rand.Float64()*2-1, c.Rand.Float64()*2-1
 	if len(args) == 4 {
 		for _, a := range args[:2] { // whose fault is told first
-			if _, ok := resp.ParseInt(a); !ok {
+			if _, ok := integer.Parse(a); !ok {
 				return "", engine.ErrNotInteger
 			}
 		}

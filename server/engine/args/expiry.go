@@ -3,8 +3,8 @@ package args
 import (
 	"math"
 
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/store"
 )
 
@@ -94,7 +94,7 @@ func (e *Expiry) Deadline(c *session.Call) (int64, error) {
 
 // Deadline reads a time of a kind: it must lie after 1970.
 func Deadline(c *session.Call, arg []byte, l Lifetime) (int64, error) {
-	n, ok := resp.ParseInt(arg)
+	n, ok := integer.Parse(arg)
 	if !ok {
 		return 0, session.ErrNotInteger
 	}

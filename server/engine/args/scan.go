@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/glob"
+	"valkey/internal/integer"
 	"valkey/store"
 )
 
@@ -114,7 +115,7 @@ func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (n
 // ParseCursor reads a cursor as C's strtoull does, which lets blanks, a sign and leading zeros pass and takes a
 // negative number as its complement; but a negative number in plain form is refused first.
 func ParseCursor(b []byte) (uint64, bool) {
-	if n, ok := resp.ParseInt(b); ok && n < 0 {
+	if n, ok := integer.Parse(b); ok && n < 0 {
 		return 0, false
 	}
 	for len(b) > 0 && (b[0] == ' ' || '\t' <= b[0] && b[0] <= '\r') {

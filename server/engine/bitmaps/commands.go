@@ -5,7 +5,7 @@
 package bitmaps
 
 import (
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 )
@@ -15,7 +15,7 @@ var Commands = []engine.Command{BitCount, BitField, BitFieldRO, BitOp, BitPos, G
 
 // offset reads the place of a bit, which a string that may exist has to have.
 func offset(c *engine.Call, arg []byte) (int64, error) {
-	at, ok := resp.ParseInt(arg)
+	at, ok := integer.Parse(arg)
 	if !ok || at < 0 || at>>3 >= int64(c.StringMax()) {
 		return 0, errOffset
 	}

@@ -3,7 +3,7 @@ package bitmaps
 import (
 	"math"
 
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -20,7 +20,7 @@ func (f *field) parse(c *engine.Call, kind, place []byte) error {
 	if !f.signed && (len(kind) == 0 || kind[0] != 'u') {
 		return errField
 	}
-	width, ok := resp.ParseInt(kind[1:])
+	width, ok := integer.Parse(kind[1:])
 	if !ok || width < 1 || width > 64 || width == 64 && !f.signed {
 		return errField
 	}
@@ -30,7 +30,7 @@ func (f *field) parse(c *engine.Call, kind, place []byte) error {
 		f.at, err = offset(c, place)
 		return err
 	}
-	n, ok := resp.ParseInt(place[1:])
+	n, ok := integer.Parse(place[1:])
 	if !ok || n < 0 || n > math.MaxInt64/width || n*width>>3 >= int64(c.StringMax()) {
 		return errOffset
 	}

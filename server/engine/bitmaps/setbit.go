@@ -3,7 +3,7 @@ package bitmaps
 import (
 	"valkey/configs"
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 )
@@ -41,7 +41,7 @@ func setBit(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	on, ok := resp.ParseInt(c.Argv[3])
+	on, ok := integer.Parse(c.Argv[3])
 	if !ok || on&^1 != 0 {
 		return errBit
 	}

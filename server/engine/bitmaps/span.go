@@ -3,7 +3,7 @@ package bitmaps
 import (
 	"math/bits"
 
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	bitloops "valkey/store/bits"
 )
@@ -89,7 +89,7 @@ func find(b []byte, from, to int64, on bool) int64 {
 
 // flag reads a 0 or 1.
 func flag(arg []byte) (on bool, err error) {
-	n, ok := resp.ParseInt(arg)
+	n, ok := integer.Parse(arg)
 	if !ok {
 		return false, engine.ErrNotInteger
 	}

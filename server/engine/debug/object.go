@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"valkey/configs"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/index"
@@ -148,7 +148,7 @@ func populate(c *engine.Call) error {
 }
 
 func positive(c *engine.Call, i int) (int64, error) {
-	n, ok := resp.ParseInt(c.Argv[i])
+	n, ok := integer.Parse(c.Argv[i])
 	if !ok || n < 0 {
 		return 0, engine.ErrNotPositive
 	}

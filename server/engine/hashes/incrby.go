@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
 	"valkey/store"
@@ -55,7 +55,7 @@ func hIncrBy(c *engine.Call) error {
 	n := int64(0)
 	if !ok {
 		f.Deadline = hashes.NoDeadline
-	} else if n, ok = resp.ParseInt(f.Value); !ok {
+	} else if n, ok = integer.Parse(f.Value); !ok {
 		return errValueInteger
 	}
 	if delta < 0 && n < math.MinInt64-delta || delta > 0 && n > math.MaxInt64-delta {

@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
 	"valkey/store/hashes"
@@ -52,7 +52,7 @@ func fieldsAt2(c *engine.Call) ([][]byte, error) {
 
 // deadline reads a time of a kind, as the commands on keys do, but a field may be given the time 0.
 func deadline(c *engine.Call, text []byte, l args.Lifetime) (int64, error) {
-	n, ok := resp.ParseInt(text)
+	n, ok := integer.Parse(text)
 	if !ok {
 		return 0, session.ErrNotInteger
 	}

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -41,6 +41,6 @@ func swapDB(c *engine.Call) error {
 }
 
 func parseInt32(b []byte) (int, bool) {
-	n, ok := resp.ParseInt(b)
+	n, ok := integer.Parse(b)
 	return int(n), ok && n >= math.MinInt32 && n <= math.MaxInt32
 }

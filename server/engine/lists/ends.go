@@ -6,6 +6,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/lists"
@@ -141,7 +142,7 @@ func long(c *engine.Call, i int) (int64, error) {
 
 // atLeast reads an argument that has one error, whatever is wrong with it.
 func atLeast(c *engine.Call, i int, least int64, wrong resp.Error) (int64, error) {
-	n, ok := resp.ParseInt(c.Argv[i])
+	n, ok := integer.Parse(c.Argv[i])
 	if !ok || n < least {
 		return 0, wrong
 	}

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/hosts"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -119,13 +119,13 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 	if !c.Client.IsReplica() {
 		return
 	}
-	offset, ok := resp.ParseInt(c.Argv[i+1])
+	offset, ok := integer.Parse(c.Argv[i+1])
 	if !ok {
 		return
 	}
 	r.AckOffset = max(r.AckOffset, offset)
 	if i+3 < len(c.Argv) && c.Is(i+2, "fack") {
-		if offset, ok = resp.ParseInt(c.Argv[i+3]); !ok {
+		if offset, ok = integer.Parse(c.Argv[i+3]); !ok {
 			return
 		}
 		r.AckFileOffset = max(r.AckFileOffset, offset)
@@ -135,7 +135,7 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 }
 
 func flag(value []byte) (bool, error) {
-	n, ok := resp.ParseInt(value)
+	n, ok := integer.Parse(value)
 	if !ok {
 		return false, engine.ErrNotInteger
 	}

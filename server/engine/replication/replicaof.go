@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/hosts"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -80,7 +80,7 @@ func changeRole(c *engine.Call, last []byte) error {
 	if c.Client.IsReplica() {
 		return errAsReplica
 	}
-	port, ok := resp.ParseInt(last)
+	port, ok := integer.Parse(last)
 	if !ok || port < 0 || port > portMax {
 		return errPrimaryPort
 	}

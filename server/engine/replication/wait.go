@@ -6,6 +6,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -75,14 +76,14 @@ func wait(c *engine.Call) error {
 }
 
 func waitAOF(c *engine.Call) error {
-	local, ok := resp.ParseInt(c.Argv[1])
+	local, ok := integer.Parse(c.Argv[1])
 	if !ok {
 		return engine.ErrNotInteger
 	}
 	if local < 0 || local > 1 {
 		return errNoFlag
 	}
-	want, ok := resp.ParseInt(c.Argv[2])
+	want, ok := integer.Parse(c.Argv[2])
 	if !ok {
 		return engine.ErrNotInteger
 	}
@@ -137,7 +138,7 @@ func inFile(e *engine.Engine, offset int64) int64 {
 
 // timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
 func timeout(c *engine.Call, i int) (deadline int64, err error) {
-	ms, ok := resp.ParseInt(c.Argv[i])
+	ms, ok := integer.Parse(c.Argv[i])
 	switch {
 	case !ok:
 		return 0, engine.ErrTimeoutInt

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/server/lua"
 )
@@ -150,7 +151,7 @@ func (r *reader) value() lua.Value {
 	case '(':
 		return r.field("big_number", r.state.NewBytes(line))
 	}
-	n, _ := resp.ParseInt(line) // likewise
+	n, _ := integer.Parse(line) // likewise
 	switch {
 	case kind == ':':
 		return lua.Number(float64(n))

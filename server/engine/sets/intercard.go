@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 )
 
@@ -25,7 +25,7 @@ var SInterCard = engine.Command{
 }
 
 func sInterCard(c *engine.Call) error {
-	keys, ok := resp.ParseInt(c.Argv[1])
+	keys, ok := integer.Parse(c.Argv[1])
 	switch {
 	case !ok || keys < 1:
 		return errNumKeys
@@ -37,7 +37,7 @@ func sInterCard(c *engine.Call) error {
 		if !c.Is(i, "limit") || i+1 == len(c.Argv) {
 			return engine.ErrSyntax
 		}
-		if limit, ok = resp.ParseInt(c.Argv[i+1]); !ok || limit < 0 {
+		if limit, ok = integer.Parse(c.Argv[i+1]); !ok || limit < 0 {
 			return errLimit
 		}
 		if limit == 0 { // there is none

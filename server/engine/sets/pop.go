@@ -3,7 +3,7 @@ package sets
 import (
 	"valkey/configs"
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/sets"
@@ -64,7 +64,7 @@ func popOne(c *engine.Call) error {
 }
 
 func popMany(c *engine.Call) error {
-	count, ok := resp.ParseInt(c.Argv[2])
+	count, ok := integer.Parse(c.Argv[2])
 	if !ok || count < 0 {
 		return engine.ErrNotPositive
 	}

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"valkey/internal/double"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
-	"valkey/store/packed"
 	"valkey/store/tree"
 )
 
@@ -109,7 +109,7 @@ func (l *elements) weigh(c *engine.Call, o *options) error {
 }
 
 func number(text []byte) (f float64, ok bool) {
-	if n, ok := packed.ParseInt(text); ok {
+	if n, ok := integer.Parse(text); ok {
 		return float64(n), true
 	}
 	f, err := double.Parse(text)

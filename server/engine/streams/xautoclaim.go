@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/streams"
@@ -49,7 +50,7 @@ type autoClaimOptions struct {
 
 func (o *autoClaimOptions) parse(c *engine.Call) (err error) {
 	var ok bool
-	if o.idle, ok = resp.ParseInt(c.Argv[4]); !ok {
+	if o.idle, ok = integer.Parse(c.Argv[4]); !ok {
 		return errAutoClaimIdle
 	}
 	if o.from, err = startID(c.Argv[5]); err != nil {
@@ -60,7 +61,7 @@ func (o *autoClaimOptions) parse(c *engine.Call) (err error) {
 		switch {
 		case c.Is(i, "count") && i+1 < len(c.Argv):
 			i++
-			if o.count, ok = resp.ParseInt(c.Argv[i]); !ok || o.count < 1 || o.count > autoClaimMax {
+			if o.count, ok = integer.Parse(c.Argv[i]); !ok || o.count < 1 || o.count > autoClaimMax {
 				return errClaimCount
 			}
 		case c.Is(i, "justid"):

@@ -4,6 +4,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/streams"
@@ -46,7 +47,7 @@ type claimOptions struct {
 
 func (o *claimOptions) parse(c *engine.Call) (err error) {
 	var ok bool
-	if o.idle, ok = resp.ParseInt(c.Argv[4]); !ok {
+	if o.idle, ok = integer.Parse(c.Argv[4]); !ok {
 		return errClaimIdle
 	}
 	i := 5
@@ -89,7 +90,7 @@ func (o *claimOptions) parse(c *engine.Call) (err error) {
 }
 
 func option(c *engine.Call, i int, otherwise resp.Error) (int64, error) {
-	n, ok := resp.ParseInt(c.Argv[i])
+	n, ok := integer.Parse(c.Argv[i])
 	if !ok {
 		return 0, otherwise
 	}

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/streams"
@@ -131,7 +131,7 @@ func (o *readOptions) check(c *engine.Call, keys int) error {
 
 // timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
 func timeout(c *engine.Call, i int) (deadline int64, err error) {
-	ms, ok := resp.ParseInt(c.Argv[i])
+	ms, ok := integer.Parse(c.Argv[i])
 	switch {
 	case !ok:
 		return 0, engine.ErrTimeoutInt

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
 )
@@ -37,7 +37,7 @@ var MSetEx = engine.Command{
 }
 
 func mSetEx(c *engine.Call) error {
-	n, ok := resp.ParseInt(c.Argv[1])
+	n, ok := integer.Parse(c.Argv[1])
 	if !ok || n < 1 || n > math.MaxInt32 {
 		return errNumKeys
 	}

@@ -7,8 +7,8 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/internal/double"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/zsets"
@@ -177,7 +177,7 @@ func (o *combineOptions) parse(c *engine.Call, i int, weighted bool, u use) erro
 		case u == asCount && more >= 1 && c.Is(i, "limit"):
 			i++
 			var ok bool
-			if o.limit, ok = resp.ParseInt(c.Argv[i]); !ok || o.limit < 0 {
+			if o.limit, ok = integer.Parse(c.Argv[i]); !ok || o.limit < 0 {
 				return errLimitMinus
 			}
 		default:

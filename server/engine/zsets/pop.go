@@ -5,8 +5,8 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
 	"valkey/store"
@@ -137,7 +137,7 @@ func zPop(c *engine.Call, from *end) error {
 	}
 	if counted {
 		var ok bool
-		if n, ok = resp.ParseInt(c.Argv[2]); !ok || n < 0 {
+		if n, ok = integer.Parse(c.Argv[2]); !ok || n < 0 {
 			return engine.ErrNotPositive
 		}
 	}
@@ -206,7 +206,7 @@ type multiPop struct {
 
 // parse reads the number of keys at argument i and all behind it.
 func (o *multiPop) parse(c *engine.Call, i int) error {
-	n, ok := resp.ParseInt(c.Argv[i])
+	n, ok := integer.Parse(c.Argv[i])
 	if !ok || n < 1 {
 		return errKeyCount
 	}
@@ -229,7 +229,7 @@ func (o *multiPop) parse(c *engine.Call, i int) error {
 	case more == 1 || !c.Is(i+1, "count"):
 		return engine.ErrSyntax
 	default:
-		if o.count, ok = resp.ParseInt(c.Argv[i+2]); !ok || o.count < 1 {
+		if o.count, ok = integer.Parse(c.Argv[i+2]); !ok || o.count < 1 {
 			return errCount
 		}
 		if more > 2 {

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"valkey/internal/wake"
 )
 
 // Options are what a link needs of the replica. All functions may be called from any goroutine.
@@ -104,10 +106,7 @@ func (l *Link) SetApplied(offset int64) { l.applied.Store(offset) }
 
 // Acknowledge tells the primary soon how far the replica is.
 func (l *Link) Acknowledge() {
-	select {
-	case l.urgent <- struct{}{}:
-	default: // one waits already
-	}
+	wake.Up(l.urgent)
 }
 
 // cause is why the link has ended, given the error that came of it.

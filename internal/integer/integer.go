@@ -1,10 +1,12 @@
-package resp
+// Package integer reads integers in canonical form: the only one that the protocol and the commands accept, and that
+// values are stored as numbers from.
+package integer
 
 import "math"
 
-// ParseInt reads a decimal integer in the only form that the protocol and the commands accept: an optional minus sign
-// and digits without a leading zero, nothing around them, within int64. "-0" is not a number.
-func ParseInt(b []byte) (n int64, ok bool) {
+// Parse reads an optional minus sign and digits without a leading zero, nothing around them, within int64. "-0" is not
+// a number.
+func Parse(b []byte) (n int64, ok bool) {
 	if len(b) == 1 && b[0] == '0' {
 		return 0, true
 	}
