@@ -320,6 +320,10 @@ func (g *group) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
 	if g.step.handed {
 		return
 	}
+	if over := g.stateSince + min(connectWait, limit/2); !i.linkUp && !i.keepsData && g.m.now < over {
+		g.at(over) // the primary would refuse a replica that has yet to reconnect
+		return
+	}
 	g.fenced(f, func() bool { return old.link.conns[Commands].up }, func() {
 		left := g.stateSince + limit - g.m.now
 		if left < time.Second {
