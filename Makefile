@@ -89,8 +89,10 @@ test-invariants: ## the tests with assertions that are real, in shuffled order
 	go test -tags invariants -shuffle=on ./...
 
 .PHONY: test-slots
-test-slots: ## the store's tests with a hash table for each slot, as in a cluster
-	go test -tags slots ./store/...
+test-slots: ## the tests of store and engine with a hash table for each slot, as in a cluster
+	@# Left out: three scripts that show the order of keys, and a test that would count the tables as buffers.
+	go test -tags slots -skip 'TestScripts/^(scan|held|tracking)$$|TestScratchBuffersShrink' \
+		./store/... ./server/engine/... ./server/snapshot
 
 .PHONY: rewrite
 rewrite: ## rewrite the recorded outputs of PKG=./path, then show what changed
