@@ -40,3 +40,16 @@ func (db *DB) PrefetchElement(key []byte, hash uint64, element []byte, before *A
 
 // Fetch is the second step of PrefetchElement.
 func (a *Ahead) Fetch() { a.kind.Fetch(a.v, a.hash, true) }
+
+// PrefetchElements fetches the places of a few elements that are about to be added, so that their misses overlap.
+func (e Entry) PrefetchElements(elements []Element) {
+	k, ok := e.Kind().(Fetcher)
+	if !ok {
+		return
+	}
+	for _, found := range [...]bool{false, true} {
+		for i := range elements {
+			k.Fetch(e.Value(), e.s.env.Hash.Sum64(elements[i].Key), found)
+		}
+	}
+}

@@ -15,8 +15,13 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/snapshot"
 	"valkey/store"
+	"valkey/store/hashes"
 	"valkey/store/kindtest"
+	listkind "valkey/store/lists"
 	"valkey/store/rdb"
+	"valkey/store/sets"
+	"valkey/store/streams"
+	"valkey/store/zsets"
 )
 
 // holds are the times that something has taken, of the thread alone: those of a busy machine hardly count.
@@ -45,21 +50,43 @@ func (h holds) report(b *testing.B, what string) {
 // BenchmarkHugeValue saves, loads and frees a value of ten million elements that is written to meanwhile, and tells the
 // holds of the engine lock that each takes.
 func BenchmarkHugeValue(b *testing.B) {
-	for _, c := range []struct {
-		kind   store.Kind
-		remove func(ed *store.Edit, i int)
-	}{
-		{kindtest.Toy{}, func(ed *store.Edit, _ int) { kindtest.Toy{}.Pop(ed) }},
+	element := func(i int) []byte { return fmt.Append(nil, "element ", i) }
+	for _, c := range []hugeCase{
+		{"toy", kindtest.Toy{}, func(ed *store.Edit, i int) { _ = kindtest.Toy{}.Add(ed, store.Element{Key: element(i)}) }},
+		{"hash", hashes.Kind{}, func(ed *store.Edit, i int) { hashes.Set(ed, element(i), element(i), hashes.NoDeadline) }},
+		{"set", sets.Kind{}, func(ed *store.Edit, i int) { sets.Add(ed, element(i)) }},
+		{"zset", zsets.Kind{}, func(ed *store.Edit, i int) {
+			_ = zsets.Kind{}.Add(ed, store.Element{Key: element(i), Score: float64(i * 7919 % 1_000_003)})
+		}},
+		{"list", listkind.Kind{}, func(ed *store.Edit, i int) {
+			listkind.Grow(ed, len(element(i)), 1)
+			listkind.PushTail(ed, element(i))
+		}},
+		{"pending stream", streams.Kind{}, func(ed *store.Edit, i int) {
+			s, id, name := streams.Open(ed), streams.ID{Ms: uint64(i + 1)}, []byte("name")
+			s.Add(id, [][]byte{name, element(i)})
+			if g, made := s.CreateGroup(name, id, 0); made {
+				g.CreateConsumer(name, 0)
+			}
+			s.GroupAt(0).ConsumerAt(0).Deliver(streams.Pending{ID: id})
+		}},
 	} {
-		b.Run(fmt.Sprintf("%T", c.kind), func(b *testing.B) {
+		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {
-				huge(b, c.kind, c.remove)
+				huge(b, c.kind, c.add)
 			}
 		})
 	}
 }
 
-func huge(b *testing.B, kind store.Kind, remove func(ed *store.Edit, i int)) {
+// hugeCase is a kind with a function that adds its element i.
+type hugeCase struct {
+	name string
+	kind store.Kind
+	add  func(ed *store.Edit, i int)
+}
+
+func huge(b *testing.B, kind store.Kind, add func(ed *store.Edit, i int)) {
 	const many = 10_000_000
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -75,9 +102,7 @@ func huge(b *testing.B, kind store.Kind, remove func(ed *store.Edit, i int)) {
 	from, to := newOne(1), newOne(2)
 	ed := from.DB(0).Make(key, from.Hash(key), kind, store.NoExpire)
 	for i := range many {
-		if err := kind.Add(&ed, store.Element{Key: fmt.Append(nil, "element ", i)}); err != nil {
-			b.Fatal(err)
-		}
+		add(&ed, i)
 	}
 	ed.End()
 	file, err := os.Create(filepath.Join(b.TempDir(), "dump")) // in memory it would be the collector that is measured
@@ -91,18 +116,19 @@ func huge(b *testing.B, kind store.Kind, remove func(ed *store.Edit, i int)) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	var step, write, load, free holds
+	var step, write, load, free, noise holds
 	waiting := int64(0)
 	for i, done := 0, false; !done; _, done = j.Done() {
 		step.time(func() { j.Step(300 * time.Microsecond) })
 		write.time(func() {
 			ed := from.DB(0).Edit(from.DB(0).Find(key, from.Hash(key)))
-			remove(&ed, i)
+			add(&ed, many+i)
 			ed.End()
 		})
 		i++
 		waiting = max(waiting, j.Waiting())
 	}
+	to.Prefault(from.Used() * 5 / 4) // as a goroutine of the server does
 	o := loadOptions(to, nil)
 	o.R, o.Size, o.Locked = io.NewSectionReader(file, 0, 1<<40), 0, load.time
 	if _, err := snapshot.Load(o); err != nil {
@@ -115,6 +141,14 @@ func huge(b *testing.B, kind store.Kind, remove func(ed *store.Edit, i int)) {
 	for to.Reclaimable() {
 		free.time(func() { to.Reclaim(2048) })
 	}
+	for range 10_000 { // what the machine's interruptions make of holds of exactly 300 µs
+		noise.time(func() {
+			for start := time.Now(); time.Since(start) < 300*time.Microsecond; {
+				continue
+			}
+		})
+	}
+	noise.report(b, "noise")
 	step.report(b, "step")
 	write.report(b, "write")
 	load.report(b, "load")

@@ -1,5 +1,7 @@
 package snapshot
 
+import "time"
+
 const (
 	// DraftBytes is the size at which a draft is handed to the encoding goroutine.
 	DraftBytes = 128 << 10
@@ -37,8 +39,10 @@ const (
 
 	// loadBatches are decoded ahead of the one that is being stored.
 	loadBatches = 8
-	// batchKeys, batchWeight (keys and elements) and batchBytes are what is stored under one hold of the engine lock at
-	// most; the latter two may be passed by the last item.
+	// holdTime is after how long a load releases the engine lock.
+	holdTime = 200 * time.Microsecond
+	// batchKeys, batchWeight (keys and elements) and batchBytes are what a batch has at most; the latter two may be passed
+	// by the last item.
 	batchKeys   = 512
 	batchWeight = 512
 	batchBytes  = 1 << 20

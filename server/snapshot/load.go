@@ -107,7 +107,7 @@ type loader struct {
 	quit    chan struct{} // closed when nobody takes batches any more
 }
 
-// batch is what is stored in one go.
+// batch is what is handed to the storing goroutine at once.
 type batch struct {
 	items  []rdb.Item
 	weight int      // keys and elements
@@ -197,12 +197,16 @@ func (l *loader) storeAll() error {
 			return err
 		}
 		var err error
-		l.o.Locked(func() {
-			err = l.store(b)
-			if l.o.Progress != nil {
-				l.o.Progress(b.offset, l.loaded.Keys, l.loaded.Expired)
-			}
-		})
+		for next, more := 0, true; more; {
+			more = false // also where Locked no longer runs anything
+			l.o.Locked(func() {
+				next, err = l.store(b, next)
+				more = err == nil && next < len(b.items)
+				if l.o.Progress != nil {
+					l.o.Progress(b.offset, l.loaded.Keys, l.loaded.Expired)
+				}
+			})
+		}
 		switch {
 		case err != nil:
 			return err
@@ -239,23 +243,27 @@ func (l *loader) heads(b *batch) error {
 	return nil
 }
 
-// store stores a batch; the lock is held.
-func (l *loader) store(b *batch) error {
-	for i := range b.items {
+// store stores a batch from an item on, for about holdTime, and returns the next item. The lock is held.
+func (l *loader) store(b *batch, from int) (next int, err error) {
+	start := time.Now()
+	for i := from; i < len(b.items); i++ {
 		if ahead := i + prefetchAhead; ahead < len(b.items) && b.items[ahead].Kind == rdb.ItemKey {
 			l.o.Into.DB(b.items[ahead].DB).Prefetch(b.hashes[ahead])
 		}
 		switch it := &b.items[i]; it.Kind {
 		case rdb.ItemKey:
 			if err := l.put(it, b.hashes[i]); err != nil {
-				return err
+				return i, err
+			}
+			if (it.Value.Kind() != nil || i%stepEntries == 0) && time.Since(start) >= holdTime {
+				return i + 1, nil
 			}
 		case rdb.ItemResizeDB:
 			l.o.Into.DB(it.DB).Reserve(l.expected(it.Keys), l.expected(it.Volatile))
 		case rdb.ItemAux, rdb.ItemFunction, rdb.ItemSelectDB:
 		}
 	}
-	return nil
+	return len(b.items), nil
 }
 
 // expected is how many keys are made room for: what a snapshot says is only believed as far as it can be true.

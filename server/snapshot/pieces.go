@@ -64,9 +64,12 @@ func (p *piece) End() {
 }
 
 func (p *piece) hand(keys int, last bool) {
+	full := p.draft.Len() >= DraftBytes
 	p.job.queue.push(p.draft, keys, p.line, last)
 	if p.draft = nil; !last {
-		p.draft = p.job.queue.empty()
+		if p.draft = p.job.queue.empty(); full {
+			p.draft.Grow(DraftBytes + DraftBytes/8) // the last element passes the limit
+		}
 	}
 	wake.Up(p.job.wake)
 }

@@ -22,7 +22,7 @@ type order struct {
 }
 
 // walkNodes is how many elements a node counts for: copying it takes as long.
-const walkNodes = 8
+const walkNodes = 32
 
 // Follow follows the spine of a long list.
 func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {

@@ -170,7 +170,7 @@ func (t *Table) give(rt *root, r mem.Ref, n int) {
 
 // reserveMax is the most elements that Reserve makes room for: a count that was read from a damaged file must not take
 // all memory, and making room must not take a millisecond.
-const reserveMax = 1 << 21
+const reserveMax = 1 << 18
 
 // Reserve gives an empty table the buckets for so many elements, so that adding them splits none. What is beyond a
 // bound grows as always.

@@ -51,6 +51,13 @@ func (d *Draft) Len() int { return len(d.buf) + d.held }
 // Pins returns the values that are not in the draft itself. Whoever seals or drops it has to unpin them.
 func (d *Draft) Pins() []*store.Pinned { return d.pins }
 
+// Grow makes room for n more bytes, so that the draft is not copied while it fills.
+func (d *Draft) Grow(n int) {
+	if cap(d.buf)-len(d.buf) < n {
+		d.buf = append(make([]byte, 0, len(d.buf)+n), d.buf...) // slices.Grow would touch every page now
+	}
+}
+
 // Reset empties the draft and keeps its memory.
 func (d *Draft) Reset() {
 	clear(d.pins)

@@ -21,8 +21,8 @@ const (
 
 	// pieceElements or pieceRead bytes of a value are read at most before they are given away, if somebody takes values in
 	// pieces. What is stored of them under one lock takes a fraction of a millisecond.
-	pieceElements = 256
-	pieceRead     = 64 << 10
+	pieceElements = 64
+	pieceRead     = 2 << 10
 
 	// blockBytes is how much a Reader asks for at once, firstBlockBytes how much it begins with. Items hold on to the
 	// block that they came in.

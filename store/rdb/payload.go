@@ -81,7 +81,7 @@ func SerializedLen(e store.Entry) int { return len(DumpPayload(e, false)) - 1 - 
 // ErrPayloadSum means that a payload is not what its checksum says.
 var ErrPayloadSum = errors.New("rdb: the checksum of a payload is wrong")
 
-// PayloadPieces reads a payload in pieces of some 64 KiB at most. It yields an empty Value for each piece that was
+// PayloadPieces reads a payload in small pieces. It yields an empty Value for each piece that was
 // added to the checksum, unless that is ignored, and then the elements of the value. An error is the last it yields.
 func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[Value, error] {
 	return func(yield func(Value, error) bool) {

@@ -223,7 +223,7 @@ func (r *Reader) piece(v *Value) error {
 	}
 	it := r.large
 	it.Value = *v
-	v.elements, r.large.Begun = nil, true
+	v.elements, r.large.Begun = make([]store.Element, 0, len(v.elements)), true
 	return r.o.Pieces(it)
 }
 

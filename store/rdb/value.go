@@ -122,6 +122,7 @@ func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entr
 
 // Extend adds a further piece of the value that Put has stored the first piece of. If it fails, the key is removed.
 func (v *Value) Extend(db *store.DB, e store.Entry) (store.Entry, error) {
+	e.PrefetchElements(v.elements)
 	return v.add(db, db.Edit(e))
 }
 

@@ -101,7 +101,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 }
 
 // walkNodes is how many elements a node counts for: copying it takes as long.
-const walkNodes = 8
+const walkNodes = 16
 
 // Abort ends the handing over.
 func (c *cuts) Abort(cut int) {

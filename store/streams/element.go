@@ -32,7 +32,7 @@ const (
 	groupTail     = idBytes + 8
 	consumerHead  = 8 + 8 + 4
 	pendingBytes  = idBytes + 8 + 8
-	pendingOfOne  = 256 // entries of an element
+	pendingOfOne  = 64 // entries of an element
 	numUnknown    = 1
 	nodeEntriesUp = 1 // an empty node counts as one entry where a walk is measured
 )
