@@ -30,6 +30,7 @@ var commandGroups = []struct{ fill, measure []times }{
 		fill: []times{{"SADD a element:#", 0, million}, {"SADD b element:#", million / 2, million}},
 		measure: []times{
 			{"SINTERCARD 2 a b", 0, 5}, {"SINTERSTORE d a b", 0, 5}, {"SUNIONSTORE d a b", 0, 5}, {"SDIFFSTORE d a b", 0, 5},
+			{"SINTER a b", 0, 5},
 		},
 	},
 	{measure: []times{
@@ -85,10 +86,8 @@ func measureCommands(o options, s *side) error {
 			continue
 		}
 		err := withServer(o, s.path, func(srv *testenv.Server) error {
-			for _, t := range g.fill {
-				if _, err := t.cost(srv, fillPipeline); err != nil {
-					return err
-				}
+			if err := send(srv, g.fill...); err != nil {
+				return err
 			}
 			for _, t := range rows {
 				cpu, err := t.cost(srv, commandPipeline)
@@ -100,6 +99,16 @@ func measureCommands(o options, s *side) error {
 			return nil
 		})
 		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// send sends commands whose cost does not matter.
+func send(srv *testenv.Server, all ...times) error {
+	for _, t := range all {
+		if _, err := t.cost(srv, fillPipeline); err != nil {
 			return err
 		}
 	}

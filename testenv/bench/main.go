@@ -44,8 +44,8 @@ func main() {
 	flag.IntVar(&o.fill, "fill", 5_000_000, "keys of the memory and growth run")
 	flag.IntVar(&o.clients, "clients", 50, "connections")
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
-	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands",
-		"what to measure: speed, memory, users, tracking, scripts, tls, commands")
+	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots",
+		"what to measure; compaction and collector are for our server alone")
 	match := flag.String("match", "", "of the commands, only those that a regular expression finds")
 	flag.StringVar(&o.server, "server", "--io-threads 1", "arguments for both servers")
 	flag.StringVar(&o.record, "record", "", "file to which the medians of both servers are appended")
@@ -116,6 +116,16 @@ func measure(o options, s *side, rep int) error {
 		}},
 		{"tls", func() error { return measureTLS(o, s) }},
 		{"commands", func() error { return measureCommands(o, s) }},
+		{"slopes", func() error { return measureSlopes(o, s) }},
+		{"collector", func() error { return measureCollector(o, s) }},
+		{"compaction", func() error {
+			return withServer(o, s.path, func(srv *testenv.Server) error { return measureCompaction(s, srv) },
+				"--activedefrag", "yes", "--active-defrag-ignore-bytes", "1mb", "--active-defrag-threshold-lower", "5")
+		}},
+		{"snapshots", func() error {
+			return withServer(o, s.path, func(srv *testenv.Server) error { return measureSnapshots(o, s, srv) },
+				"--repl-diskless-sync-delay", "0")
+		}},
 		{"memory", func() error {
 			return withServer(o, s.path, func(srv *testenv.Server) error { return measureGrowth(o, s, srv) })
 		}},
