@@ -141,9 +141,24 @@ func (w *Writer) Int(n int64) {
 
 // Bulk writes a string of any bytes. A nil slice is the empty string; absence is Null.
 func (w *Writer) Bulk(b []byte) {
+	if len(w.Buf) >= longReply {
+		w.reserve(len(b))
+	}
 	w.header('$', len(b))
 	w.Buf = append(w.Buf, b...)
 	w.crlf()
+}
+
+// longReply is the length from which Buf doubles when it is full. append adds a quarter, and so would copy a reply of
+// a million elements five times over.
+const longReply = 128 << 10
+
+// reserve makes room for a string of n bytes and for the headers around it.
+func (w *Writer) reserve(n int) {
+	const headers = 64
+	if need := len(w.Buf) + n + headers; need > cap(w.Buf) {
+		w.Buf = append(make([]byte, 0, max(need, 2*len(w.Buf))), w.Buf...)
+	}
 }
 
 // BulkString writes a string of any bytes.

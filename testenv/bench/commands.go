@@ -30,7 +30,7 @@ var commandGroups = []struct{ fill, measure []times }{
 		fill: []times{{"SADD a element:#", 0, million}, {"SADD b element:#", million / 2, million}},
 		measure: []times{
 			{"SINTERCARD 2 a b", 0, 5}, {"SINTERSTORE d a b", 0, 5}, {"SUNIONSTORE d a b", 0, 5}, {"SDIFFSTORE d a b", 0, 5},
-			{"SINTER a b", 0, 5},
+			{"SINTER a b", 0, 5}, {"SUNION a b", 0, 3}, {"SMEMBERS a", 0, 3},
 		},
 	},
 	{measure: []times{
