@@ -49,6 +49,9 @@ func load(c *engine.Call, en store.Entry, o *options) (l elements, err error) {
 	}
 	l.items = make([]item, 0, enough)
 	k, v := en.Kind(), en.Value()
+	if enough == n {
+		l.text = make([]byte, 0, len(v.Body)+k.Outside(v)) // about enough
+	}
 	for at, more := uint64(0), true; more && len(l.items) < enough; more = at != 0 {
 		at = k.Walk(v, at, walkStep, func(e store.Element) {
 			l.items = append(l.items, item{at: len(l.text), len: int32(len(e.Key))})
@@ -109,7 +112,7 @@ func (l *elements) weigh(c *engine.Call, o *options) error {
 }
 
 func number(text []byte) (f float64, ok bool) {
-	if n, ok := integer.Parse(text); ok {
+	if n, ok := integer.Parse(bytes.TrimLeft(text, "0")); ok && (n > 0 || text[0] == '-') { // zeros may pad it
 		return float64(n), true
 	}
 	f, err := double.Parse(text)
@@ -187,13 +190,25 @@ func (l *elements) sortRanks() {
 // each hands over what is to be replied or stored: the elements, or what GET asks for, which may be missing.
 func (l *elements) each(c *engine.Call, o *options, emit func(text []byte, ok bool)) {
 	var room scratch
-	for i := range l.items {
-		element := l.element(&l.items[i])
-		if len(o.get) == 0 {
-			emit(element, true)
+	var near []byte
+	for some := range slices.Chunk(l.items, gatherItems) {
+		near = near[:0]
+		for i := range some {
+			near = append(near, l.element(&some[i])...)
 		}
-		for j := range o.get {
-			emit(o.get[j].lookup(c, element, &room))
+		rest := near
+		for i := range some {
+			element := rest[:some[i].len]
+			rest = rest[len(element):]
+			if len(o.get) == 0 {
+				emit(element, true)
+			}
+			for j := range o.get {
+				emit(o.get[j].lookup(c, element, &room))
+			}
 		}
 	}
 }
+
+// gatherItems is how many sorted elements are copied together before they are used, so that their cache misses overlap.
+const gatherItems = 64
