@@ -7,7 +7,7 @@ const (
 	mediumMax = 32 << 10 // largest size served by slabs
 
 	smallClasses = smallMax / 8
-	stepsPerSize = 8 // geometric classes in each doubling above smallMax
+	stepsPerSize = 16 // geometric classes in each doubling above smallMax
 	classes      = smallClasses + 5*stepsPerSize + 1
 
 	slabPagesMin   = 16 // 64 KiB: big enough to make a slab's record cheap, small enough to come back empty
@@ -21,9 +21,9 @@ func classOf(n int) (class, size int) {
 		return class, class << 3
 	}
 	width := bits.Len(uint(n - 1)) // 11 for 1025..2048
-	shift := width - 4
-	step := (n - 1) >> shift // 8..15
-	return smallClasses + (width-11)*stepsPerSize + step - 7, (step + 1) << shift
+	shift := width - 5
+	step := (n - 1) >> shift // 16..31
+	return smallClasses + (width-11)*stepsPerSize + step - 15, (step + 1) << shift
 }
 
 // Cap returns how many bytes an allocation of n bytes really has. Two sizes with the same Cap can take each other's
