@@ -7,6 +7,7 @@ import (
 
 // options is what the words after the key say.
 type options struct {
+	total    bool    // elements of equal weight are sorted too, as their own order differs between servers
 	by       pattern // empty: the elements themselves
 	get      []pattern
 	unsorted bool // BY a name without a place for the element

@@ -123,6 +123,7 @@ func (l *elements) sort(o *options) {
 	order := func(a, b item) int { return bytes.Compare(l.element(&a), l.element(&b)) } // the same on every machine
 	sort := slices.SortFunc[[]item]
 	if o.alpha && o.by.varies {
+		byElement := order
 		order = func(a, b item) int {
 			if a.byLen == missing || b.byLen == missing {
 				return cmp.Compare(min(a.byLen, 0), min(b.byLen, 0))
@@ -130,6 +131,9 @@ func (l *elements) sort(o *options) {
 			return bytes.Compare(l.weight(&a), l.weight(&b))
 		}
 		sort = slices.SortStableFunc[[]item] // equal weights are no equal elements
+		if byWeight := order; o.total {
+			order = func(a, b item) int { return cmp.Or(byWeight(a, b), byElement(a, b)) }
+		}
 	}
 	if o.desc {
 		up := order

@@ -76,7 +76,8 @@ func sort(c *engine.Call, readOnly bool) error {
 		return engine.ErrWrongType
 	}
 	fixed := o.store > 0 || c.InScript() // what replicas store, or a script makes of it, must not depend on chance
-	if fixed && o.unsorted && en.Exists() && en.Type() == store.Set {
+	o.total = fixed && en.Exists() && en.Type() == store.Set
+	if o.total && o.unsorted {
 		o.unsorted, o.alpha, o.by = false, true, pattern{}
 	}
 	list, err := load(c, en, &o)
