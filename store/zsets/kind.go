@@ -109,6 +109,9 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errNaN
 	}
 	s := Set{ed.Value()}
+	if e.Score == 0 && math.Signbit(e.Score) && e.Tag != fromPacked && !s.big() {
+		s = grow(ed) // only a big set keeps the sign
+	}
 	p := s.Find(e.Key)
 	switch {
 	case p.Found:
