@@ -1,0 +1,54 @@
+package kinds_test
+
+import (
+	"testing"
+
+	"valkey/store"
+	"valkey/store/kinds"
+	"valkey/store/rdb"
+)
+
+// FuzzForms: a payload of any kind is refused, or makes a sound value that loads again once it is written. The seeds
+// are hashes and lists; the other kinds have theirs beside them.
+func FuzzForms(f *testing.F) {
+	const (
+		listpack = "\x0c\x0c\x00\x00\x00\x02\x00\x81a\x02\x01\x01\xff"
+		ziplist  = "\x10\x10\x00\x00\x00\x0d\x00\x00\x00\x02\x00\x00\x01a\x03\xf2\xff"
+	)
+	st, err := store.New(store.Options{Databases: 1, Kinds: kinds.All(), ReserveBytes: 1 << 30})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Cleanup(func() { _ = st.Close() })
+	db, key, footer := st.DB(0), []byte("k"), string(make([]byte, 10))
+	load := func(payload []byte) (e store.Entry) {
+		db.Flush(false)
+		if v, err := rdb.ReadPayload(payload, st.Kinds()); err == nil && v.Kind() != nil && !v.Empty() {
+			e, _ = v.Put(db, key, st.Hash(key), store.NoExpire)
+		}
+		return e
+	}
+	for _, seed := range []string{
+		"\x01\x02\x01a\x011", "\x0a" + ziplist, "\x0e\x01" + ziplist, "\x12\x02\x01\x01a\x02" + listpack,
+		"\x04\x01\x01a\x011", "\x09\x07\x01\x01a\x01\x001\xff", "\x0d" + ziplist, "\x10" + listpack,
+		"\x16\x01\x01a\x011\x00\x00\x00\x00\x00\x02\x00\x00",
+	} {
+		if !load([]byte(seed + footer)).Exists() {
+			f.Fatalf("the seed %q does not load", seed)
+		}
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, payload string) {
+		e := load([]byte(payload + footer))
+		if !e.Exists() {
+			return
+		}
+		if err := e.Kind().Check(e.Value()); err != nil {
+			t.Fatal(err)
+		}
+		n := e.Elements()
+		if e = load(rdb.DumpPayload(e, false)); !e.Exists() || e.Elements() != n {
+			t.Fatal("the value does not load again")
+		}
+	})
+}
