@@ -37,7 +37,8 @@ func differing(a, b *testenv.Client, writes [][]any) string {
 				about = append(about, fmt.Sprintf("%.40q", w))
 			}
 		}
-		return fmt.Sprintf("%v, after\n%s", k, strings.Join(about[max(0, len(about)-10):], "\n"))
+		return fmt.Sprintf("%v:\n%.300q\n%.300q\nafter\n%s", k, a.Do("DUMP", k), b.Do("DUMP", k),
+			strings.Join(about[max(0, len(about)-10):], "\n"))
 	}
 	return ""
 }

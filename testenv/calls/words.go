@@ -51,6 +51,7 @@ func (g *Generator) integer(a *command.Arg, plain string) string {
 		return pick(g, "0", "1")
 	case a.Name == "offset" && g.decl.Group == command.GroupSortedSet: // below zero, Valkey's encodings disagree
 		return pick(g, "0", "1", plain)
+	case a.Name == "weight": // no score becomes -0, which only one encoding keeps
 	case g.oneIn(3):
 		return pick(g, "0", "-1", "-"+plain, plain+"0")
 	case g.decl.Name == "lset": // Valkey cuts its index to 32 bits

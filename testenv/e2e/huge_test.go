@@ -5,9 +5,12 @@ package e2e
 import (
 	"fmt"
 	"strconv"
+	"strings"
+	"sync"
 	"testing"
 
 	"valkey/testenv"
+	"valkey/testenv/calls"
 )
 
 // TestHugeRestores: a task takes over the buffer that its payload arrived in. The requests behind it are still executed
@@ -34,5 +37,50 @@ func TestHugeRestores(t *testing.T) {
 	const want = "[OK 100000 ERR DUMP payload version or checksum are wrong OK OK 100000]"
 	if fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
+	}
+}
+
+// TestHugeValuesInTurmoil: several clients change, copy and dump values that are taken in pieces, while slow saves and
+// full copies cut them. The replica ends with the same data.
+func TestHugeValuesInTurmoil(t *testing.T) {
+	const clients, rounds, batch = 3, 12, 400
+	const inflate = `for i = 1, 400 do
+		local text = string.rep('z', 200) .. i
+		server.pcall('HSET', 'hash:' .. ARGV[1], text, i)
+		server.pcall('SADD', 'set:' .. ARGV[1], text)
+		server.pcall('ZADD', 'sorted-set:' .. ARGV[1], i, text)
+		server.pcall('RPUSH', 'list:' .. ARGV[1], text)
+	end`
+	args := strings.Fields("--enable-debug-command yes --repl-diskless-sync-delay 0 --rdb-key-save-delay 100 " +
+		"--activedefrag yes --active-defrag-ignore-bytes 1 --io-threads 2")
+	primary := testenv.Start(t, args...)
+	p, r := primary.Client(t), testenv.Start(t, args...).Client(t)
+	testenv.Follow(t, r, primary.Addr)
+	for round := range rounds {
+		testenv.Linked(t, r)
+		p.Pipeline([]any{"EVAL", inflate, 0, round % 4}, []any{"DEBUG", "CHANGE-REPL-ID"},
+			[]any{"CLIENT", "KILL", "TYPE", "replica"})
+		var writers sync.WaitGroup
+		for i := range clients {
+			c, made := primary.Client(t), calls.New(uint64(round*clients+i), "pfselftest")
+			writers.Go(func() {
+				defer c.Close()
+				for n := range batch {
+					call := made.Next()
+					if n%10 == 0 && len(call) > 1 {
+						call = [][]any{{"COPY", call[1], "copy", "REPLACE"}, {"DUMP", call[1]}, {"BGSAVE"}}[n%3]
+					}
+					if _, err := c.Call(call...); err != nil {
+						t.Errorf("%.40q: %v", call, err)
+						return
+					}
+				}
+			})
+		}
+		writers.Wait()
+		testenv.SamePlace(t, p, r)
+		if testenv.Digest(t, p) != testenv.Digest(t, r) {
+			t.Fatalf("round %d: the replica has other data: %s", round, calls.Differing(p, r, nil))
+		}
 	}
 }
