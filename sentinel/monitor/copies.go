@@ -181,16 +181,16 @@ func (g *group) known() []*instance {
 }
 
 // vouched tells whether the group vouches for a replica that names no history of the primary's: it remembers it as a
-// copy, it names the primary, and has data. Either it is the same process still, so that what it has came from the
-// primary under a name that nobody has heard; or it has restarted, and has been linked to none since. A server that
-// came to the address later has been seen to name another primary first.
+// copy, and it names the primary. Either it is the same process still, so that what it has, if anything, came from the
+// primary under a name that nobody has heard; or it has restarted with data, and has been linked to none since. A
+// server that came to the address later has been seen to name another primary first.
 func (g *group) vouched(i *instance) bool {
 	p := g.agreed()
-	if p == nil || !g.names(i) || i.keys == 0 || i.loading {
+	if p == nil || !g.names(i) || i.loading {
 		return false
 	}
 	runID, ok := p.Copied(i.addr)
-	return ok && (runID == i.runID || i.unlinked && i.secondEnd <= 0)
+	return ok && (runID == i.runID || i.keys > 0 && i.unlinked && i.secondEnd <= 0)
 }
 
 // blank tells whether a replica has restarted without any data.
