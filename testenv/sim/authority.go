@@ -55,12 +55,14 @@ func (c *checker) acted(a act) {
 }
 
 // stuck tells whether an act is of a group that has lost its majority before it agreed on the outcome, as stock
-// sentinels took the places of ours, or of a stock one whose place one of ours has taken: it tells nobody of a new
-// primary.
+// sentinels took the places of ours, or of a stock one whose place one of ours has taken, or that has restarted before
+// it saved the outcome: it tells nobody of a new primary.
 func (c *checker) stuck(a act) bool {
 	if a.ours == nil {
-		_, there := c.f.Net.places[a.by].(*stock)
-		return !there
+		k, there := c.f.Net.places[a.by].(*stock)
+		return !there || k.started > a.at && !slices.ContainsFunc(k.primaries, func(p *stockPrimary) bool {
+			return p.addr == a.to
+		})
 	}
 	p := a.ours.book.Primary(a.name)
 	return p != nil && p.Failover != nil && p.Failover.Epoch == a.epoch && !c.f.served(a.ours)

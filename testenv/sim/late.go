@@ -72,9 +72,11 @@ func (f *Fleet) served(n *node) bool {
 	if l == nil || !f.fit(n) || !f.fit(l) || !n.status().InContact || !l.status().Leading || l.status().Changing {
 		return false
 	}
-	near := 0
+	near, members := 0, l.Node.Members(f.Now)
 	for _, o := range f.Nodes {
-		if f.fit(o) && o.status().Voter && o.group() == l.group() && f.Net.both(l.addr(), o.addr()) {
+		member := func(m core.Member) bool { return m.ID == o.id } // one that was removed may not know that yet
+		if f.fit(o) && o.status().Voter && slices.ContainsFunc(members, member) &&
+			o.group() == l.group() && f.Net.both(l.addr(), o.addr()) {
 			near++
 		}
 	}

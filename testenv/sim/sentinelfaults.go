@@ -51,7 +51,7 @@ func (f *Fleet) slowDisk(t target) {
 	t.n.Slow = f.Between(diskTime, 2*time.Second)
 	f.Logf("the disk of %s takes %v", t.n.addr(), t.n.Slow)
 	f.After(t.away, func() {
-		t.n.healed = f.Now + t.n.Slow // when a write that has begun is over
+		t.n.healed = f.Now + 2*t.n.Slow // when a write that has begun is over
 		t.n.Slow = diskTime
 	})
 }

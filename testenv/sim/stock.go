@@ -27,6 +27,7 @@ type stock struct {
 	host string
 	port int
 
+	started   time.Duration
 	epoch     ledger.Epoch
 	primaries []*stockPrimary
 	in        []*conn // connections of our sentinels to it
@@ -109,6 +110,7 @@ func (k *stock) start(id string, state monitor.State) {
 		}
 		k.primaries = append(k.primaries, p)
 	}
+	k.started = k.World.Now
 	k.Begin()
 	k.Every(100*time.Millisecond, k.tick)
 }
