@@ -40,3 +40,15 @@ func TestFairDraws(t *testing.T) {
 		}
 	}
 }
+
+// TestPopsInBatches: replicas get a large SPOP as one transaction of few commands.
+func TestPopsInBatches(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	for i := range 6000 {
+		s.Do("SADD", "s", fmt.Sprint(i))
+	}
+	got := regexp.MustCompile(`MULTI|SREM|EXEC`).FindAllString(s.Step("all", "SPOP s 2500"), -1)
+	if fmt.Sprint(got) != "[MULTI SREM SREM SREM EXEC]" {
+		t.Errorf("the effects are %v", got)
+	}
+}
