@@ -7,7 +7,7 @@ import "valkey/server/engine"
 func (s *Server) after() (nextMs int64, more bool) {
 	nextMs, more = s.engine.After()
 	now := s.engine.NowMs()
-	s.replica.Synced(s.storage.Synced())
+	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && s.engine.Paused(engine.PauseReplicas) // the target would never be where we are
 	for _, ms := range [...]int64{
 		s.stepFailover(now), s.stepTakeover(now), s.primary.Feed(now, quiet),

@@ -143,8 +143,7 @@ func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entr
 	if at == KeepTTL {
 		at = was
 	}
-	key := e.Key()
-	start := int(h.keyUnits())*8 + len(key)
+	start := int(h.keyUnits())*8 + e.keyLen(h)
 	now, then := v.bodyLen(), h.bodyLen()
 	suits := h.typ() == String && (at == NoExpire || h.has(flagDeadline)) &&
 		(now == then || mem.Cap(start+now) == mem.Cap(start+then))
@@ -155,7 +154,7 @@ func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entr
 			e.setDeadline(at)
 		}
 	} else {
-		fresh = db.s.newEntry(v.apply(h), key, at, false)
+		fresh = db.s.newEntry(v.apply(h), e.Key(), at, false)
 		db.s.put(fresh.body(fresh.header()), v)
 	}
 	db.relink(e, fresh, hash, was, at)

@@ -81,14 +81,14 @@ func setKeepAlive(fd int, idle time.Duration) {
 // and the loop would spin.
 func (s *Server) rest(l *Loop, cause error) {
 	s.resting = true
-	s.restUntil = l.now.Add(acceptPause)
+	s.restUntil = l.now + acceptPause
 	s.warn("connections cannot be accepted for now", cause)
 	s.eachListener(func(ln listener) { _ = unix.EpollCtl(l.epfd, unix.EPOLL_CTL_DEL, ln.fd, nil) })
 }
 
 // retryAccept ends a rest whose time is over.
 func (s *Server) retryAccept(l *Loop) {
-	if l.Index != 0 || !s.resting || l.now.Before(s.restUntil) {
+	if l.Index != 0 || !s.resting || l.now < s.restUntil {
 		return
 	}
 	s.resting = false

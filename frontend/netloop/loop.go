@@ -52,9 +52,10 @@ type Loop struct {
 	buffered  []*Conn // have a query buffer
 	sweeps    uint32
 	sweepPos  int
-	nextSweep time.Time
-	nextTick  time.Time // loop 0
-	now       time.Time // of the last look at the clock
+	started   time.Time // the loop's times count from here: the monotonic clock alone is cheaper to read
+	nextSweep time.Duration
+	nextTick  time.Duration // loop 0
+	now       time.Duration // of the last look at the clock
 	pacer     pacer
 	ready     int // connections that the last turn had something to read from
 
@@ -73,13 +74,14 @@ func newLoop(s *Server, index int) (*Loop, error) {
 		return nil, err
 	}
 	return &Loop{
-		Index:  index,
-		server: s,
-		epfd:   epfd,
-		inbox:  inbox{eventfd: eventfd},
-		events: make([]unix.EpollEvent, eventsMax),
-		shared: make([]byte, sharedBytes),
-		iov:    make([]unix.Iovec, 0, chunksPerWrite),
+		Index:   index,
+		server:  s,
+		started: time.Now(),
+		epfd:    epfd,
+		inbox:   inbox{eventfd: eventfd},
+		events:  make([]unix.EpollEvent, eventsMax),
+		shared:  make([]byte, sharedBytes),
+		iov:     make([]unix.Iovec, 0, chunksPerWrite),
 	}, nil
 }
 
@@ -94,7 +96,7 @@ func (l *Loop) serve() {
 // cycle is one turn: wait, collect, execute, look at the clock.
 func (l *Loop) cycle() {
 	n := l.wait()
-	woke := time.Now()
+	woke := time.Since(l.started)
 	for _, c := range l.inbox.takeFresh() {
 		l.open(c)
 	}
@@ -107,21 +109,20 @@ func (l *Loop) cycle() {
 	l.endShared()
 	l.publish()
 
-	now := time.Now()
+	now := time.Since(l.started)
 	l.now = now
 	l.ready = n
-	l.pacer.end(now, now.Sub(woke))
-	if l.Index == 0 && (!now.Before(l.nextTick) || l.server.tickNow.Load()) {
+	l.pacer.end(now, now-woke)
+	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
-		l.nextTick = l.server.handler.Tick(now)
-		if latest := now.Add(waitMax); l.nextTick.After(latest) {
-			l.nextTick = latest
-		}
+		wall := time.Now()
+		l.now = wall.Sub(l.started)
+		l.nextTick = l.now + min(max(l.server.handler.Tick(wall).Sub(wall), 0), waitMax)
 	}
-	if !now.Before(l.nextSweep) {
+	if now >= l.nextSweep {
 		l.sweep()
 		l.server.retryAccept(l)
-		l.nextSweep = now.Add(sweepEvery)
+		l.nextSweep = now + sweepEvery
 	}
 }
 
@@ -129,7 +130,7 @@ func (l *Loop) cycle() {
 func (l *Loop) wait() int {
 	timeout := waitMax
 	if l.Index == 0 {
-		timeout = min(timeout, max(0, l.nextTick.Sub(l.now)))
+		timeout = min(timeout, max(0, l.nextTick-l.now))
 	}
 	if len(l.backlog) > 0 || len(l.closings) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 ||
 		len(l.rereads) > 0 {

@@ -16,7 +16,7 @@ import (
 // neither a lone client, which would wait for nothing, nor a loop that has time enough.
 type pacer struct {
 	// Of the present window.
-	begun  time.Time
+	begun  time.Duration
 	busy   time.Duration // not spent in waiting
 	turns  int           // of connections that had something to read
 	conns  int           // different ones among them
@@ -36,9 +36,9 @@ func (p *pacer) serve(c *Conn) {
 }
 
 // end adds a turn of the loop that took until now, and judges the window when that is over.
-func (p *pacer) end(now time.Time, took time.Duration) {
+func (p *pacer) end(now, took time.Duration) {
 	p.busy += took
-	elapsed := now.Sub(p.begun)
+	elapsed := now - p.begun
 	if elapsed < paceWindow {
 		return
 	}

@@ -25,13 +25,13 @@ func TestPacer(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			begun := time.Now()
+			begun := time.Hour
 			p := pacer{begun: begun, window: 1}
 			conns := make([]Conn, max(tt.conns, 1))
 			for i := range tt.turns {
 				p.serve(&conns[i%len(conns)])
 			}
-			p.end(begun.Add(tt.elapsed), tt.took)
+			p.end(begun+tt.elapsed, tt.took)
 			if p.pause != tt.want || p.crowd != tt.conns {
 				t.Errorf("pause %v, want %v; crowd %d, want %d", p.pause, tt.want, p.crowd, tt.conns)
 			}
@@ -49,7 +49,7 @@ func TestPacerCountsEachWindow(t *testing.T) {
 	for range 3 {
 		p.serve(&c)
 		p.serve(&c)
-		if p.end(p.begun.Add(paceWindow), 0); p.crowd != 1 {
+		if p.end(p.begun+paceWindow, 0); p.crowd != 1 {
 			t.Fatalf("crowd %d", p.crowd)
 		}
 	}

@@ -66,7 +66,7 @@ type Server struct {
 	// Loop 0's: where the next connection goes, and whether and until when listeners are not watched.
 	nextLoop  int
 	resting   bool
-	restUntil time.Time
+	restUntil time.Duration
 
 	mu struct {
 		sync.Mutex // guards what follows; never held while waiting

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 
 	"valkey/internal/integer"
@@ -118,7 +119,10 @@ func (p *Parser) Reset() { *p = Parser{} }
 // It keeps no state and returns n = 0 for everything else, errors too, which then go the exact way.
 func whole(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int) {
 	bulkMax, argsMax := lim.bulkMax(), lim.argsMax()
-	count, i := number(buf, 1)
+	count, i := short(buf, 1)
+	if count < 0 {
+		count, i = number(buf, 1)
+	}
 	if count <= 0 || count > argsMax {
 		return argv, 0
 	}
@@ -127,7 +131,10 @@ func whole(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int) {
 		if i >= len(buf) || buf[i] != '$' {
 			return args[:len(argv)], 0
 		}
-		length, start := number(buf, i+1)
+		length, start := short(buf, i+1)
+		if length < 0 {
+			length, start = number(buf, i+1)
+		}
 		end := start + length
 		if length < 0 || length > bulkMax || end+2 > len(buf) || buf[end] != '\r' || buf[end+1] != '\n' {
 			return args[:len(argv)], 0
@@ -138,15 +145,25 @@ func whole(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int) {
 	return args, i
 }
 
+// short is number for one or two digits, as most lengths have, read in one word. Other input gives -1.
+func short(buf []byte, i int) (value, next int) {
+	const crlf = '\r' | '\n'<<8
+	if i+4 <= len(buf) {
+		w := binary.LittleEndian.Uint32(buf[i : i+4 : i+4])
+		first, second := byte(w)-'0', byte(w>>8)-'0'
+		if uint16(w>>8) == crlf && first <= 9 {
+			return int(first), i + 3
+		}
+		if w>>16 == crlf && first-1 <= 8 && second <= 9 {
+			return int(first*10 + second), i + 4
+		}
+	}
+	return -1, i
+}
+
 // number reads digits and CRLF from buf[i:] and returns what stands after them; value is -1 unless it has one to nine
 // digits without a leading zero and the line is complete.
 func number(buf []byte, i int) (value, next int) {
-	if i+2 < len(buf) && buf[i+1] == '\r' && buf[i+2] == '\n' { // one digit: most of them
-		if d := buf[i] - '0'; d <= 9 {
-			return int(d), i + 3
-		}
-		return -1, i
-	}
 	start := i
 	for ; i < len(buf) && i-start < 9; i++ {
 		d := buf[i] - '0'
@@ -155,7 +172,7 @@ func number(buf []byte, i int) (value, next int) {
 		}
 		value = value*10 + int(d)
 	}
-	if i == start || buf[start] == '0' || i+1 >= len(buf) || buf[i] != '\r' || buf[i+1] != '\n' {
+	if i == start || buf[start] == '0' && i-start > 1 || i+1 >= len(buf) || buf[i] != '\r' || buf[i+1] != '\n' {
 		return -1, start
 	}
 	return value, i + 2

@@ -49,6 +49,9 @@ type output struct{ buffered, beyond, shared, chunks int }
 
 func (f *Front) outputOf(c *Client) output {
 	n := c.OutputBytes()
+	if n <= c.ReplyCapacity && c.Replica == nil && !f.replies.list {
+		return output{buffered: n}
+	}
 	o := output{buffered: min(n, c.ReplyCapacity)}
 	o.beyond = n - o.buffered
 	if f.replies.list && n > 0 {

@@ -109,7 +109,7 @@ func (s *Storage) Synced() int64 { return s.appending.log.Synced() }
 // Durable is Synced for WAITAOF, under the engine lock. A file that is being turned on counts once INFO says that its
 // first rewrite is over.
 func (s *Storage) Durable() int64 {
-	if s.appending.waiting {
+	if !s.appending.on || s.appending.waiting {
 		return -1
 	}
 	return s.Synced()
