@@ -200,6 +200,8 @@ func (g *group) unfit(i *instance, since time.Duration, furthest uint64, regardl
 		return "priority 0"
 	case i.infoAt == 0 || now-i.infoAt > maxAge || i.infoAsked < since:
 		return staleInfo
+	case i.link.troubles[faultInfo] != "": // nobody would see that it has obeyed
+		return staleInfo
 	case i.loading:
 		return loads
 	case i.role != roleReplica && i != g.acting() && !g.byHand(i) && !(regardless && g.remembered(i)):

@@ -288,6 +288,9 @@ func (l *link) up(ev LinkUp) {
 	l.conns[ev.Conn].up, l.conns[ev.Conn].since = true, l.m.now
 	if ev.Conn == PubSub {
 		l.lastActivity = l.m.now
+		if l.conns[Commands].up {
+			l.went(faultConnect, "", "")
+		}
 	} else {
 		l.localIP, l.lostAt = ev.LocalIP, 0
 		l.troubles = [faults]string{faultSubscribe: l.troubles[faultSubscribe]}
