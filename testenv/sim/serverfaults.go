@@ -107,8 +107,7 @@ func (s *server) estrange() {
 // promoteByHand has an operator turn a replica into a primary.
 func (f *Fleet) promoteByHand(t target) {
 	if t.s.up && f.Chance(2) {
-		f.Logf("%s follows nobody, says an operator", t.s.addr())
-		t.s.promote()
+		f.detach(t.s)
 	}
 }
 
@@ -121,8 +120,7 @@ func (f *Fleet) promoteWhileDown(t target) {
 	f.killServer(p, f.Shape.DownAfter+t.away, withAll)
 	f.After(f.Between(0, f.Shape.DownAfter+time.Second), func() {
 		if s := t.s; s.up && s.primary == p.addr() {
-			f.Logf("%s follows nobody, says an operator", s.addr())
-			s.promote()
+			f.detach(s)
 		}
 	})
 }
@@ -180,4 +178,11 @@ func (f *Fleet) excludeAll(t target) {
 	}
 	f.Logf("no replica of %s may be promoted", p.addr())
 	f.killServer(p, f.Shape.DownAfter+4*t.away, withAll)
+}
+
+// detach is an operator's REPLICAOF NO ONE. What that cuts off the stream is not held against the sentinels.
+func (f *Fleet) detach(s *server) {
+	f.Logf("%s follows nobody, says an operator", s.addr())
+	s.promote()
+	s.cut = 0
 }
