@@ -6,7 +6,17 @@
 // Start reading at Commands.
 package channels
 
-import "valkey/frontend/session"
+import (
+	"slices"
+
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+)
 
 // Commands are the commands of the family.
-var Commands = []session.Command{PSubscribe, Pubsub, PUnsubscribe, SSubscribe, Subscribe, SUnsubscribe, Unsubscribe}
+var Commands = slices.Concat(
+	[]session.Command{Pubsub},
+	subscription(session.Channel, "", "channels", command.Str("channel")),
+	subscription(session.Pattern, "p", "patterns", command.Pattern("pattern")),
+	subscription(session.Shard, "s", "shard channels", command.Str("shardchannel")),
+)

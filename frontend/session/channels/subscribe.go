@@ -5,15 +5,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// The commands that begin and end subscriptions.
-var (
-	Subscribe, Unsubscribe   = subscription(session.Channel, "", "channels", command.Str("channel"))
-	PSubscribe, PUnsubscribe = subscription(session.Pattern, "p", "patterns", command.Pattern("pattern"))
-	SSubscribe, SUnsubscribe = subscription(session.Shard, "s", "shard channels", command.Str("shardchannel"))
-)
-
 // subscription declares the two commands of a kind of subscription.
-func subscription(k session.Kind, prefix, noun string, arg command.Arg) (begin, end session.Command) {
+func subscription(k session.Kind, prefix, noun string, arg command.Arg) []session.Command {
 	s := command.Spec{
 		Name: prefix + "unsubscribe", Group: command.GroupPubsub, Since: "2.0.0",
 		Complexity: "O(N) for N " + noun,
@@ -27,14 +20,14 @@ func subscription(k session.Kind, prefix, noun string, arg command.Arg) (begin, 
 	} else {
 		s.Flags |= command.SentinelToo
 	}
-	end = session.Command{Spec: s, Run: func(c *session.Call) error { return unsubscribe(c, k) }}
+	end := session.Command{Spec: s, Run: func(c *session.Call) error { return unsubscribe(c, k) }}
 
 	s.Name, s.Summary = prefix+"subscribe", "Subscribes to "+noun+"."
 	s.Arity, s.Args, s.Channels = -2, []command.Arg{arg.Many()}, command.SubscribesTo
 	if k == session.Pattern {
 		s.Channels = command.SubscribesPattern
 	}
-	return session.Command{Spec: s, Run: func(c *session.Call) error { return subscribe(c, k) }}, end
+	return []session.Command{{Spec: s, Run: func(c *session.Call) error { return subscribe(c, k) }}, end}
 }
 
 // subscribe subscribes to each argument; every one is confirmed by a message of its own, which is all of the reply.
