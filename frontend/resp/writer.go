@@ -337,6 +337,9 @@ func appendHeader(b []byte, kind byte, n int) []byte {
 	if uint(n) < 10 {
 		return append(b, kind, '0'+byte(n), '\r', '\n')
 	}
+	if uint(n) < 100 {
+		return append(b, kind, '0'+byte(n)/10, '0'+byte(n)%10, '\r', '\n')
+	}
 	b = append(b, kind)
 	b = strconv.AppendInt(b, int64(n), 10)
 	return append(b, '\r', '\n')

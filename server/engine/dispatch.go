@@ -23,6 +23,11 @@ type Prepared struct {
 	keyed bool
 }
 
+// repeats reports whether a command has the name of one before it that has a key and is no subcommand.
+func (p *Prepared) repeats(before *Prepared) bool {
+	return before.keyed && before.entry.Parent == nil && len(p.Argv) > 0 && string(p.Argv[0]) == string(before.Argv[0])
+}
+
 // PrepareWindow is how many commands are worth preparing together; more than the processor can fetch at once gains
 // nothing.
 const PrepareWindow = 32
@@ -38,7 +43,11 @@ func (e *Engine) Prepare(batch []Prepared) {
 	e.ahead, e.elements = e.ahead[:0], e.elements[:0]
 	for i := range batch {
 		p := &batch[i]
-		p.entry, p.known = e.Cmds.Lookup(p.Argv)
+		if i > 0 && p.repeats(&batch[i-1]) {
+			p.entry, p.known = batch[i-1].entry, true
+		} else {
+			p.entry, p.known = e.Cmds.Lookup(p.Argv)
+		}
 		p.keyed = false
 		if p.entry == nil {
 			continue
