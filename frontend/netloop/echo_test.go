@@ -23,6 +23,7 @@ type echo struct {
 		sync.Mutex
 		open     map[*Conn]bool
 		closes   int
+		written  uint64 // bytes that the loop had sent at the last close
 		notified int
 		rounds   int
 		largest  int // most commands in a round
@@ -60,6 +61,7 @@ func (h *echo) Closed(c *Conn) {
 	}
 	delete(h.mu.open, c)
 	h.mu.closes++
+	h.mu.written = c.loop.tally.written
 }
 
 func (h *echo) Tick(now time.Time) time.Time { return now.Add(time.Hour) }
@@ -131,6 +133,9 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 		w.OK()
 	case "RELEASE":
 		h.mu.parked.Notify()
+		w.OK()
+	case "KILL":
+		h.mu.parked.CloseNow()
 		w.OK()
 	case "AUTH":
 		c.SetLimits(&resp.Limits{})

@@ -119,6 +119,16 @@ func (l *Loop) recycled() []byte {
 	return buf
 }
 
+// dropKilled closes the connections that wait for no output. It runs before replies are written: once CLIENT KILL has
+// answered, a pool that checks the victim's socket must find it closed.
+func (l *Loop) dropKilled() {
+	for _, c := range l.closings {
+		if c.flags&closeNow != 0 {
+			l.drop(c)
+		}
+	}
+}
+
 // closeAll closes what the handler or an error has marked, as far as its replies are written.
 func (l *Loop) closeAll() {
 	for i := 0; i < len(l.closings); i++ { // Closed may mark others

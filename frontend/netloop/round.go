@@ -31,7 +31,8 @@ func (l *Loop) run() {
 	for i := range l.touched {
 		l.settle(&l.touched[i])
 	}
-	l.flushPulled() // before any reply: what it acknowledges is on its way to who copies the server
+	l.flushPulled() // before any reply: what it acknowledges is on its way to the replicas
+	l.dropKilled()
 	l.flushAll()
 	l.closeAll()
 	l.reset()

@@ -311,6 +311,21 @@ func TestHalfClosedClientGetsItsReplies(t *testing.T) {
 	c.expectEnd()
 }
 
+func TestKilledConnectionClosesBeforeTheReply(t *testing.T) {
+	h := &echo{}
+	s := start(t, Config{}, h)
+	victim, killer := dial(t, s), dial(t, s)
+	victim.send("HOLD\r\n")
+	victim.expect("+OK")
+	killer.send("KILL\r\n")
+	killer.expect("+OK")
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if want := uint64(len("+OK\r\n")); h.mu.closes != 1 || h.mu.written != want {
+		t.Errorf("%d closed after %d bytes of replies, want 1 after %d", h.mu.closes, h.mu.written, want)
+	}
+}
+
 func TestManyArgumentsLeaveNoQueryBuffer(t *testing.T) {
 	h := &echo{}
 	s := start(t, Config{}, h)
