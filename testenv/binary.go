@@ -46,16 +46,19 @@ func Build(dir string) error {
 	if err != nil {
 		return err
 	}
-	args, env := []string{"build", "-o", dir + string(filepath.Separator)}, "CGO_ENABLED=0"
-	if raceEnabled {
-		args, env = append(args, "-race"), "CGO_ENABLED=1"
+	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator))
+	cmd.Dir = root
+	// Either set of flags finds its packages in the build cache: those of the test, or those of `make build`.
+	if raceEnabled || invariant.Enabled {
+		cmd.Args = append(cmd.Args, "-pgo=off", fmt.Sprintf("-race=%t", raceEnabled))
+	} else {
+		cmd.Args = append(cmd.Args, "-trimpath")
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	}
 	if invariant.Enabled {
-		args = append(args, "-tags", "invariants")
+		cmd.Args = append(cmd.Args, "-tags", "invariants")
 	}
-	cmd := exec.Command("go", append(args, "./cmd/...")...)
-	cmd.Dir = root
-	cmd.Env = append(os.Environ(), env)
+	cmd.Args = append(cmd.Args, "./cmd/...")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("testenv: go build ./cmd/...: %w\n%s", err, out)
 	}
