@@ -56,7 +56,7 @@ func launch(t testing.TB, fsys vfs.FS, dir string, args ...string) (socket strin
 		cancel()
 		err := <-done
 		runtime.GOMAXPROCS(procs)
-		return err
+		return errors.Join(err, s.Close())
 	}
 	select {
 	case <-s.Ready():

@@ -250,6 +250,10 @@ func (s *Server) Serve(ctx context.Context) error {
 	return s.run(ctx)
 }
 
+// Close releases the data set and its terabyte of address space. It may be called once Serve has returned. A process
+// that exits then has no need to.
+func (s *Server) Close() error { return s.store.Close() }
+
 // collectorFloor is the size of a block that is never touched, so it costs address space and no memory. It moves the
 // collector's goal: the Go heap is tiny, as the data lies outside it, and without the block the collector would run
 // a dozen times a second over a few megabytes.
