@@ -87,19 +87,27 @@ func parse(block string) (m mutant, err error) {
 	return m, nil
 }
 
-// try runs the test on the broken code. An error says why the mutant is not caught.
-func (m *mutant) try(dir string) error {
+// apply returns the mutant's file with the fault in it.
+func (m *mutant) apply() ([]byte, error) {
 	source, err := os.ReadFile(m.file)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	old := strings.Join(m.old, "\n")
 	if n := strings.Count(string(source), old); n != 1 {
-		return fmt.Errorf("the text is %d times in %s", n, m.file)
+		return nil, fmt.Errorf("the text is %d times in %s", n, m.file)
+	}
+	return []byte(strings.Replace(string(source), old, strings.Join(m.new, "\n"), 1)), nil
+}
+
+// try runs the test on the broken code. An error says why the mutant is not caught.
+func (m *mutant) try(dir string) error {
+	source, err := m.apply()
+	if err != nil {
+		return err
 	}
 	broken, overlay := filepath.Join(dir, "broken.go"), filepath.Join(dir, "overlay.json")
-	err = os.WriteFile(broken, []byte(strings.Replace(string(source), old, strings.Join(m.new, "\n"), 1)), 0o600)
-	if err != nil {
+	if err := os.WriteFile(broken, source, 0o600); err != nil {
 		return err
 	}
 	where, err := filepath.Abs(m.file)

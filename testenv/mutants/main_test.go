@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"os"
+	"strings"
+	"testing"
+)
 
 // TestSeedFindsBrokenReplication: mutants are run by hand, but for one. The simulation has the data server's decisions
 // to show that they keep replicas equal, so a wrong one must not get past its seeds.
@@ -8,5 +12,23 @@ func TestSeedFindsBrokenReplication(t *testing.T) {
 	t.Chdir("../..")
 	if err := run("a promoted replica names its history"); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestListIsCurrent finds a mutant whose code has changed, without waiting for somebody to run them all.
+func TestListIsCurrent(t *testing.T) {
+	t.Chdir("../..")
+	text, err := os.ReadFile(list)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for block := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
+		m, err := parse(block)
+		if err == nil {
+			_, err = m.apply()
+		}
+		if err != nil {
+			t.Errorf("%s: %v", m.what, err)
+		}
 	}
 }
