@@ -221,12 +221,8 @@ func (q *queue) join(n spine.Node) {
 		return
 	}
 	var room run
-	list := q.list(m, q.list(n, room[:0]))
-	q.Remove(m)
-	if m, ok = q.Prev(m); ok {
-		n = m
-	}
-	q.rewrite(n, list)
+	q.rewrite(n, q.list(m, q.list(n, room[:0])))
+	q.Remove(m) // last: it may join segments, which moves n
 }
 
 // list appends the entries of a run.
