@@ -3,6 +3,7 @@ package streams
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"valkey/store"
 	"valkey/store/packed"
@@ -89,7 +90,8 @@ func readPending(b []byte) Pending {
 	}
 }
 
-// Walk hands over nodes, the state, and each group with its consumers. A place is how many elements came before.
+// Walk hands over nodes, the state, and each group with its consumers. A place is how many elements came before,
+// up to the first group; see walkGroups for the others.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	s, place := Of(v), int(at)
 	nodes := s.Nodes()
@@ -106,36 +108,42 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 		place++
 		n--
 	}
-	skip := place - nodes - 1
-	for i := range s.Groups() {
+	next, more := s.walkGroups(place-nodes-1, n, each)
+	if !more {
+		return 0
+	}
+	return uint64(nodes + 1 + next)
+}
+
+// walkGroups hands over groups and consumers from a place on, until they count for n. A place has three digits in a
+// mixed radix, so that a step finds it without counting: the group, 0 or 1 + its consumer, and that consumer's element.
+func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, more bool) {
+	groups := s.Groups()
+	if groups == 0 {
+		return 0, false
+	}
+	for i, rest := from%groups, from/groups; i < groups; i, rest = i+1, 0 {
 		g := s.GroupAt(i)
-		if skip == 0 {
-			if n <= 0 {
-				return uint64(place)
+		rows := 1 + g.Consumers()
+		for j, part := rest%rows, rest/rows; j < rows; {
+			if rest = j + rows*part; n <= 0 && rest < math.MaxInt/2/groups {
+				return i + groups*rest, true
 			}
-			each(groupElement(g.Name(), g.LastID(), g.Read()))
-			place++
-			n--
-		} else {
-			skip--
-		}
-		for j := range g.Consumers() {
-			c := g.ConsumerAt(j)
-			parts := c.Pending()/pendingOfOne + 1
-			from := min(skip, parts)
-			skip -= from
-			for ; from < parts; from++ {
-				if n <= 0 {
-					return uint64(place)
-				}
-				e := c.element(from * pendingOfOne)
-				each(e)
-				place++
-				n -= 1 + len(e.Value)/pendingBytes
+			if n--; j == 0 {
+				each(groupElement(g.Name(), g.LastID(), g.Read()))
+				j++
+				continue
+			}
+			c := g.ConsumerAt(j - 1)
+			e := c.element(part * pendingOfOne)
+			each(e)
+			n -= len(e.Value) / pendingBytes
+			if part++; part*pendingOfOne > c.Pending() {
+				j, part = j+1, 0
 			}
 		}
 	}
-	return 0
+	return 0, false
 }
 
 // walkNodes hands over nodes from one number on until they have n entries. It returns how many nodes those were, and

@@ -50,10 +50,13 @@ func (Kind) Free(v store.Value, n int) bool {
 func (s Stream) drain(n int) bool {
 	defer s.measure(s.a.Used())
 	r := s.root()
-	for ; r.groups.n > 0; r.groups.n-- {
-		if s.GroupAt(int(r.groups.n) - 1).drain(n) {
+	for left := n; r.groups.n > 0; r.groups.n-- {
+		g := s.GroupAt(int(r.groups.n) - 1)
+		cost := 1 + g.Consumers() + g.Pending()
+		if left <= 0 || g.drain(left) {
 			return true
 		}
+		left -= cost
 	}
 	sp := s.spine()
 	return sp.Drain(n)
