@@ -28,23 +28,22 @@ var (
 )
 
 const (
-	unionCosts        = "O(N)+O(M*log(M)) for N members in all sets and M in the result"
+	linearCosts       = "O(N)+O(M*log(M)) for N members in all sets and M in the result"
 	intersectionCosts = "O(N*K)+O(M*log(M)) for K sets of which the smallest has N members, and M in the result"
-	differenceCosts   = "O(N*K)+O(M*log(M)) for K sets of which the first has N members, and M in the result"
 )
 
 // The commands that reply or store what they make of several sorted sets.
 var (
-	ZUnion = combine("zunion", unionCosts, "Returns the members that any of several sorted sets has.", &union)
+	ZUnion = combine("zunion", linearCosts, "Returns the members that any of several sorted sets has.", &union)
 	ZInter = combine("zinter", intersectionCosts, "Returns the members that several sorted sets have in common.",
 		&intersection)
-	ZDiff = combine("zdiff", differenceCosts, "Returns the members of a sorted set that several others lack.",
+	ZDiff = combine("zdiff", linearCosts, "Returns the members of a sorted set that several others lack.",
 		&difference)
-	ZUnionStore = combineStore("zunionstore", "2.0.0", unionCosts,
+	ZUnionStore = combineStore("zunionstore", "2.0.0", linearCosts,
 		"Stores the members that any of several sorted sets has.", &union)
 	ZInterStore = combineStore("zinterstore", "2.0.0", intersectionCosts,
 		"Stores the members that several sorted sets have in common.", &intersection)
-	ZDiffStore = combineStore("zdiffstore", "6.2.0", differenceCosts,
+	ZDiffStore = combineStore("zdiffstore", "6.2.0", linearCosts,
 		"Stores the members of a sorted set that several others lack.", &difference)
 )
 
@@ -277,18 +276,46 @@ func (o *combineOptions) common(yield func(member []byte, score float64) bool) {
 
 func fillDifference(ed *store.Edit, o *combineOptions) {
 	g := zsets.Gather(ed, 0)
-	first, others := &o.sources[0], o.sources[1:]
+	first := &o.sources[0]
+	excluded := inAny(o.sources[1:], first.len())
 	first.each(func(member []byte, score float64) bool {
-		for i := range others {
-			if _, ok := others[i].find(member); ok {
-				return true
-			}
+		if !excluded(member) {
+			at, _ := g.Score(member)
+			*at = score
 		}
-		at, _ := g.Score(member)
-		*at = score
 		return true
 	})
 	g.End(o.stored)
+}
+
+// mergeCost is how many lookups it costs, roughly, to copy a member into a map.
+const mergeCost = 8
+
+// inAny returns a test for membership in any of the sources, which will be called so many times. Many small sources
+// are merged first, as searching each would take quadratic time.
+func inAny(sources []source, calls int) func(member []byte) bool {
+	members := 0
+	for i := range sources {
+		members += sources[i].len()
+	}
+	if calls*(len(sources)-1) <= mergeCost*members {
+		return func(member []byte) bool {
+			for i := range sources {
+				if _, ok := sources[i].find(member); ok {
+					return true
+				}
+			}
+			return false
+		}
+	}
+	merged := map[string]bool{}
+	for i := range sources {
+		sources[i].each(func(member []byte, _ float64) bool {
+			merged[string(member)] = true
+			return true
+		})
+	}
+	return func(member []byte) bool { return merged[string(member)] }
 }
 
 func zInterCard(c *engine.Call) error {
