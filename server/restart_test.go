@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"valkey/internal/vfs"
+	"valkey/testenv"
 )
 
 // dataFile is a data file in the format of version 11: fields of its head, and keys of two databases with deadlines.
@@ -111,4 +114,19 @@ func readBulk(t *testing.T, in *bufio.Reader) string {
 		t.Fatal(err)
 	}
 	return string(b[:n])
+}
+
+// TestLoadAOFOverABase: the commands of the file follow its base beneath another command, which assertions must allow.
+func TestLoadAOFOverABase(t *testing.T) {
+	c, stop := onDisk(t, vfs.NewMem(), t.TempDir())
+	defer stop()
+	c.Do("INCR", "n")
+	c.Do("CONFIG", "SET", "appendonly", "yes")
+	testenv.Eventually(t, time.Minute, "the base is written", func() bool {
+		return testenv.Info(t, c, "aof_rewrite_in_progress") == "0" && testenv.Info(t, c, "aof_rewrite_scheduled") == "0"
+	})
+	got := c.Pipeline([]any{"INCR", "n"}, []any{"DEBUG", "LOADAOF"}, []any{"GET", "n"})
+	if fmt.Sprint(got) != "[2 OK 2]" {
+		t.Errorf("got %v", got)
+	}
 }

@@ -26,6 +26,7 @@ func (e *Engine) Replay(p *Prepared) error {
 	e.Enter(&c.Call)
 	p.Client.LastCommand = c.Cmd.FullName
 	if invariant.Enabled {
+		e.settle() // the base of the file was loaded before, perhaps beneath DEBUG LOADAOF
 		e.checkBegin()
 	}
 	switch {
