@@ -72,9 +72,6 @@ func (g Group) Owner(p Pending) Consumer {
 	return Consumer{g, mem.Ref(*g.rec().numbers.at(g.s.a, int(p.consumer)))}
 }
 
-// Owns reports whether an entry is pending for the consumer.
-func (c Consumer) Owns(p Pending) bool { return c.rec().number == p.consumer }
-
 // Deliver makes an entry pending for the consumer, whomever it belonged to.
 func (c Consumer) Deliver(p Pending) {
 	defer c.g.s.measure(c.g.s.a.Used())
