@@ -40,6 +40,7 @@ var conditions = []condition{
 	{name: "lazy freeing", args: strings.Fields("--lazyfree-lazy-user-del yes --lazyfree-lazy-server-del yes")},
 	{name: "saves", every: 3, say: []any{"BGSAVE"}},
 	{name: "rewrites", every: 7, say: []any{"BGREWRITEAOF"}},
+	{name: "a base of commands", args: strings.Fields("--aof-use-rdb-preamble no"), every: 9, say: []any{"BGREWRITEAOF"}},
 	{name: "reloads", every: 25, say: []any{"DEBUG", "RELOAD"}},
 }
 
