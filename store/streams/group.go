@@ -52,6 +52,13 @@ type Consumer struct {
 	ref mem.Ref
 }
 
+// In returns the group for changing it. A view from before the edit began must not be written through: it misses the
+// cuts that the edit has opened.
+func (g Group) In(ed *store.Edit) Group { return Group{Open(ed), g.ref} }
+
+// Stream returns the stream of the group.
+func (g Group) Stream() Stream { return g.s }
+
 func (g Group) rec() *group       { return mem.At[group](g.s.a, g.ref) }
 func (c Consumer) rec() *consumer { return mem.At[consumer](c.g.s.a, c.ref) }
 
@@ -125,6 +132,7 @@ func (s Stream) CreateGroup(name []byte, last ID, read int64) (Group, bool) {
 // Destroy removes the group with all that is pending. To free that may take long, so it becomes a stream of its own,
 // without entries, which goes as deleted ones do.
 func (g Group) Destroy(ed *store.Edit) {
+	g = g.In(ed)
 	s, bytes := g.s, g.bytes()
 	s.finish(g.queue())
 	for i := range g.Consumers() {

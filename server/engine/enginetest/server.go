@@ -51,11 +51,15 @@ func New(t testing.TB, families ...[]engine.Command) *Server {
 // NewWith is New with kinds of values of the test's own.
 func NewWith(t testing.TB, kinds []store.Kind, families ...[]engine.Command) *Server {
 	t.Helper()
+	return NewOver(t, store.Options{Kinds: kinds}, families...)
+}
+
+// NewOver is New over a store with the given Kinds and WholeBytes.
+func NewOver(t testing.TB, o store.Options, families ...[]engine.Command) *Server {
+	t.Helper()
 	config := configs.New()
-	st, err := store.New(store.Options{
-		Databases: int(config.Databases), HashSeed: [16]byte{1}, RandomSeed: 1, ReserveBytes: storeBytes,
-		Kinds: kinds,
-	})
+	o.Databases, o.HashSeed, o.RandomSeed, o.ReserveBytes = int(config.Databases), [16]byte{1}, 1, storeBytes
+	st, err := store.New(o)
 	if err != nil {
 		t.Fatal(err)
 	}

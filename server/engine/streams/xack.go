@@ -44,7 +44,7 @@ func ack(c *engine.Call) error {
 			if _, found := g.Get(id); !found {
 				continue // nothing is changed yet
 			}
-			w.Edit(streams.Kind{})
+			g = g.In(w.Edit(streams.Kind{}))
 		}
 		if g.Ack(id) {
 			n++

@@ -87,7 +87,8 @@ func autoClaim(c *engine.Call) error {
 		return errNoGroup(c.Argv[1], c.Argv[2])
 	}
 	c.NoEffect() // of itself: it is told entry by entry
-	s := streams.Open(w.Edit(streams.Kind{}))
+	g = g.In(w.Edit(streams.Kind{}))
+	s := g.Stream()
 	consumer, created := findConsumer(c, g, c.Argv[3])
 	changes := o.claim(&teller{c, c.Argv[1], g}, s, consumer)
 	if created {

@@ -112,7 +112,8 @@ func claim(c *engine.Call) error {
 		return err
 	}
 	c.NoEffect() // of itself: it is told entry by entry
-	s := streams.Open(w.Edit(streams.Kind{}))
+	g = g.In(w.Edit(streams.Kind{}))
+	s := g.Stream()
 	t := teller{c, c.Argv[1], g}
 	tellLast := o.last.Compare(g.LastID()) > 0
 	if tellLast {

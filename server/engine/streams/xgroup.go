@@ -212,8 +212,7 @@ func setGroupID(c *engine.Call) error {
 			return err
 		}
 	}
-	w.Edit(streams.Kind{})
-	g.SetID(id, o.read)
+	g.In(w.Edit(streams.Kind{})).SetID(id, o.read)
 	w.Noted(1)
 	w.Event(configs.NotifyStream, "xgroup-setid")
 	c.Reply.OK()
@@ -246,8 +245,7 @@ func createConsumer(c *engine.Call) error {
 		c.Reply.Int(0)
 		return nil
 	}
-	w.Edit(streams.Kind{})
-	g.CreateConsumer(c.Argv[4], c.NowMs())
+	g.In(w.Edit(streams.Kind{})).CreateConsumer(c.Argv[4], c.NowMs())
 	w.Noted(1)
 	w.Event(configs.NotifyStream, "xgroup-createconsumer")
 	c.Reply.Int(1)
@@ -259,12 +257,11 @@ func deleteConsumer(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	consumer, ok := g.Consumer(c.Argv[4])
-	if !ok {
+	if _, ok := g.Consumer(c.Argv[4]); !ok {
 		c.Reply.Int(0)
 		return nil
 	}
-	w.Edit(streams.Kind{})
+	consumer, _ := g.In(w.Edit(streams.Kind{})).Consumer(c.Argv[4])
 	n := consumer.Delete()
 	w.Noted(1)
 	w.Event(configs.NotifyStream, "xgroup-delconsumer")

@@ -1,0 +1,98 @@
+package engine_test
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"valkey/server/engine/enginetest"
+	"valkey/server/engine/families"
+	"valkey/store"
+	"valkey/store/kinds"
+	"valkey/store/rdb"
+	"valkey/testenv/calls"
+)
+
+// TestFirstWriteOfACut: each generated command is the first to touch its keys after a cut began, so its own write
+// opens the value for the cut. A handler that writes through a view from before that spoils the snapshot.
+func TestFirstWriteOfACut(t *testing.T) {
+	for seed := range uint64(3) {
+		s := enginetest.NewOver(t, store.Options{Kinds: kinds.All(), WholeBytes: -1}, families.All()...)
+		for _, kind := range []string{"hash", "set", "zset"} {
+			s.Do("CONFIG", "SET", kind+"-max-listpack-entries", "1")
+		}
+		s.Do("CONFIG", "SET", "list-max-listpack-size", "1", "set-max-intset-entries", "1")
+		made := calls.New(seed, "copy", "dump") // which would wait for their tasks
+		for range 1000 {
+			var call []string
+			for _, word := range made.Next() {
+				call = append(call, fmt.Sprint(word))
+			}
+			firstWrite(t, s, call)
+		}
+	}
+}
+
+// TestFirstWriteToAGroup has the commands that generated calls seldom get to change anything.
+func TestFirstWriteToAGroup(t *testing.T) {
+	s := enginetest.NewOver(t, store.Options{Kinds: kinds.All(), WholeBytes: -1}, families.All()...)
+	for _, line := range []string{
+		"XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g a STREAMS s >",
+		"XREADGROUP GROUP g a STREAMS s 0", "XACK s g 1", "XCLAIM s g b 0 2", "XAUTOCLAIM s g c 0 3", "XGROUP SETID s g 0",
+		"XGROUP CREATECONSUMER s g d", "XGROUP DELCONSUMER s g b", "XGROUP DESTROY s g",
+	} {
+		firstWrite(t, s, strings.Fields(line))
+	}
+}
+
+// firstWrite begins a cut, runs a command, and checks that the cut hands over the data from before the command.
+func firstWrite(t *testing.T, s *enginetest.Server, call []string) {
+	t.Helper()
+	want, got, pieces := map[string]string{}, map[string]string{}, map[string]*rdb.Payload{}
+	name := func(db int, e store.Entry) string { return fmt.Sprintf("%d %s", db, e.Key()) }
+	for db := range s.Store.Each {
+		for e := range db.All {
+			want[name(db.ID(), e)] = contentOf(e)
+		}
+	}
+	cut, err := s.Store.Cut(func(db int, e store.Entry) { got[name(db, e)] = contentOf(e) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	cut.Pieces = func(db int, e store.Entry) store.Sink {
+		p := new(rdb.Payload)
+		p.Open(e)
+		pieces[name(db, e)] = p
+		return p
+	}
+	s.Do(call...)
+	for cut.Step(1000) {
+		continue
+	}
+	for key, p := range pieces {
+		var e store.Entry
+		v, err := rdb.ReadPayload(p.Append(nil, false), s.Store.Kinds())
+		if err == nil {
+			e, err = v.Put(s.Store.Scratch(), nil, s.Store.Hash(nil), store.NoExpire)
+		}
+		if err != nil {
+			t.Fatalf("%q: key %s of the cut does not load: %v", call, key, err)
+		}
+		got[key] = contentOf(e)
+		s.Store.Scratch().Unlink(nil, s.Store.Hash(nil))
+	}
+	if !maps.Equal(got, want) {
+		t.Fatalf("%q changed what the cut hands over", call)
+	}
+}
+
+// contentOf is equal for equal values. A digest would leave out the groups of a stream.
+func contentOf(e store.Entry) string {
+	if e.Type() == store.Stream {
+		return string(rdb.DumpPayload(e, false))
+	}
+	var d store.Digest
+	e.Digest(&d)
+	return fmt.Sprint(d)
+}
