@@ -19,6 +19,9 @@ type evictState struct {
 // on later.
 func (e *Engine) makeRoom() bool {
 	e.evictable.running = false
+	if e.Gated(GateLoading | GateAsyncLoading) {
+		return true // the rest of an append-only file would be applied to missing keys
+	}
 	if e.paused(PauseEvict) || e.Gated(GateReplica) && e.Config.ReplicaIgnoreMaxmemory {
 		return true
 	}

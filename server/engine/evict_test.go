@@ -8,6 +8,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/resp"
+	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
 	"valkey/server/engine/families"
 )
@@ -167,5 +168,16 @@ func TestSentMessagesEvictNothing(t *testing.T) {
 	settle(s, "reader")
 	if got := s.Do("GET", "k"); got == `"v"` {
 		t.Error("a message that is not read evicts nothing")
+	}
+}
+
+func TestNoEvictionDuringALoad(t *testing.T) {
+	s := fill(t)
+	s.Do("CONFIG", "SET", "maxmemory-policy", "allkeys-random")
+	s.Engine.SetGate(engine.GateLoading, true)
+	s.Config.Maxmemory = 1
+	s.Do("SELECT", "0")
+	if n := s.Store.DB(0).Len(); n != evictKeys {
+		t.Errorf("%d of %d keys are left", n, evictKeys)
 	}
 }
