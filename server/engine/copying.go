@@ -42,10 +42,25 @@ type copying struct {
 	aside *store.Aside // has the copy, under the same name
 	at    uint64       // of store.Kind.Walk
 	whole bool
+	holds bool // the source against writes
 }
 
 // Step is Task's.
 func (t *copying) Step(elements int) (more bool) {
+	if more = t.copySome(elements); !more {
+		t.release() // COPY runs next, and must not wait for itself if the destination has the same name
+	}
+	return more
+}
+
+func (t *copying) release() {
+	if t.holds {
+		t.holds = false
+		t.e.moving.release(t.from.Name)
+	}
+}
+
+func (t *copying) copySome(elements int) (more bool) {
 	en := t.e.Store.DB(t.db).Find(t.from.Name, t.from.Hash)
 	if !en.Exists() || t.cut == nil && !t.begin(en) || !t.cut.Holds(en) {
 		return false
@@ -77,6 +92,7 @@ func (t *copying) begin(en store.Entry) bool {
 	}
 	t.aside = t.e.Store.Aside()
 	t.e.moving.hold(t.from.Name, true)
+	t.holds = true
 	return true
 }
 
@@ -87,7 +103,7 @@ func (t *copying) End() {
 	}
 	t.cut.Abort()
 	t.aside.Drop(true)
-	t.e.moving.release(t.from.Name)
+	t.release()
 }
 
 // unread is the store.Sink of a cut whose elements are not used.

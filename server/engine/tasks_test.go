@@ -308,3 +308,16 @@ func TestRoleChangesMeanwhile(t *testing.T) {
 		t.Errorf("DUMP replies %.80q", got)
 	}
 }
+
+// TestCopyKeepsItsName: COPY does not wait for its own hold on the name.
+func TestCopyKeepsItsName(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	fillHash(s, "c1", "h", "v")
+	s.Step("run", "COPY h h DB 1")
+	for range hugeFields {
+		s.Advance(0)
+	}
+	if s.Client("c1").Block != nil || s.Store.DB(1).Len() != 1 {
+		t.Error("the copy never ends")
+	}
+}
