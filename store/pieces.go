@@ -102,11 +102,19 @@ func (c *Cut) open(db int, e Entry) bool {
 	return true
 }
 
+// valueCutsMax is how many of CutsMax may be cuts of single values. The others are left for snapshots.
+const valueCutsMax = 2
+
 // CutValue begins a cut of a single value: sink gets its present elements, from Step and from writes that are about to
-// change them. It returns nil if the value cannot be taken in pieces, or if CutsMax cuts are running.
+// change them. It returns nil if the value cannot be taken in pieces, or if too many cuts are running.
 func (s *Store) CutValue(e Entry, sink Sink) *Cut {
-	slot := bits.TrailingZeros8(^s.marks)
-	if slot >= CutsMax {
+	slot, single := bits.TrailingZeros8(^s.marks), 0
+	for m := s.marks; m != 0; m &= m - 1 {
+		if len(s.cuts[bits.TrailingZeros8(m)].tables) == 0 {
+			single++
+		}
+	}
+	if slot >= CutsMax || single >= valueCutsMax {
 		return nil
 	}
 	c := &Cut{s: s, slot: slot, keys: 1, saved: 1, Pieces: func(int, Entry) Sink { return sink }}
