@@ -360,3 +360,31 @@ func TestMigrateGoesOnWithoutItsClient(t *testing.T) {
 	g.answer("+OK", "+OK")
 	b.expect("$-1")
 }
+
+// TestMigrateLosesNoWrite: a woken client and a script that declares no key wait like any other writer, and a pause of
+// writes holds the deletion back.
+func TestMigrateLosesNoWrite(t *testing.T) {
+	g, socket := newTarget(t), start(t)
+	a, mover, script, d := newUser(t, socket), newUser(t, socket), newUser(t, socket), newUser(t, socket)
+	a.do(":1", "RPUSH", "k", "old")
+	mover.send("BLMOVE", "from", "k", "LEFT", "RIGHT", "0")
+	d.blocked(1)
+	a.send(g.migrate("k")...)
+	g.accept()
+	g.expect("SELECT", "2")
+	g.expect("RESTORE", "k", "0", "*")
+	d.do(":1", "RPUSH", "from", "moved")
+	script.send("EVAL", "return server.call('RPUSH', 'k', 'scripted')", "0")
+	d.blocked(3)
+
+	d.do("+OK", "CLIENT", "PAUSE", "100000", "WRITE")
+	g.answer("+OK", "+OK")
+	for range 200 {
+		d.do(":2", "DBSIZE")
+	}
+	d.do("+OK", "CLIENT", "UNPAUSE")
+	a.expect("+OK")
+	mover.expect("moved")
+	script.expect(":2")
+	d.do("moved", "LINDEX", "k", "0")
+}

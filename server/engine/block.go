@@ -71,7 +71,8 @@ func (c *Call) Block(o BlockOptions) {
 	}
 }
 
-// retry runs a waiting client's command again. It stays blocked if it finds nothing; during a pause it waits for that.
+// retry runs a waiting client's command again. It stays blocked if it finds nothing. It waits for the end of a
+// pause, or of a migration of one of its keys, as a new command would.
 func (e *Engine) retry(cl *session.Client) {
 	b := cl.Block
 	entry, _ := e.Cmds.Lookup(b.Argv)
@@ -85,6 +86,12 @@ func (e *Engine) retry(cl *session.Client) {
 	c := e.push(cl, b.Argv)
 	defer e.pop()
 	c.runs(entry)
+	if len(e.moving.keys) != 0 && e.touchesMoving(c) {
+		e.unlink(cl, b)
+		c.StartNs = b.StartedNs
+		e.awaitMoving(c)
+		return
+	}
 	c.retry = true
 	mark := len(c.Reply.Buf)
 	e.Enter(&c.Call)

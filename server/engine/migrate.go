@@ -56,6 +56,7 @@ const (
 type moving struct {
 	keys    map[string]bool // true: only commands that write to the key wait
 	waiting []*session.Client
+	leaving int  // migrations that will delete their keys
 	ended   bool // a key was released since waiting was looked at
 }
 
@@ -84,6 +85,9 @@ func (c *Call) Migrate(m *Migration) error {
 	}
 	c.Block(BlockOptions{Kind: session.BlockMigrate})
 	m.block = c.Client.Block
+	if !m.Copies {
+		c.moving.leaving++
+	}
 	for _, k := range m.Keys {
 		c.moving.hold(k, m.Copies)
 	}
@@ -143,6 +147,9 @@ func (m *Migration) Unpack(parcels []Parcel) {
 	}
 }
 
+// Paused reports whether Taken has to wait: the data must stand still while writes are paused, as for a failover.
+func (m *Migration) Paused() bool { return !m.Inside && !m.Copies && m.e.paused(PauseWrites) }
+
 // Taken deletes keys that are there now. A server that copies a primary since does not: its data is the primary's.
 func (m *Migration) Taken(keys [][]byte) {
 	e := m.e
@@ -184,6 +191,9 @@ func (m *Migration) End(err error) {
 	for _, k := range m.Keys {
 		e.moving.release(k)
 	}
+	if !m.Copies {
+		e.moving.leaving--
+	}
 	if m.client.Block == m.block {
 		s := e.endWait(m.client, err, func(w *resp.Writer) { w.OK() })
 		if err != nil {
@@ -210,11 +220,16 @@ func (e *Engine) touchesMoving(c *Call) bool {
 }
 
 func (e *Engine) callMoves(cmd *command.Decl, argv [][]byte) bool {
-	if cmd.Name == "swapdb" {
+	switch {
+	case cmd.Name == "swapdb":
 		return true // would exchange the database under them
-	}
-	if !cmd.HasKeys() {
+	case !cmd.HasKeys():
 		return false
+	case e.moving.leaving == 0:
+	case cmd.Group == command.GroupScripting && !cmd.Flags.Has(command.Readonly):
+		return true // may write to a key that it does not declare
+	case cmd.Name == "migrate" && len(e.moving.waiting) > 0:
+		return true // or overlapping migrations would starve scripts
 	}
 	var space [4]command.KeyRef
 	keys, err := cmd.AppendKeys(argv, space[:0])

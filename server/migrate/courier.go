@@ -42,6 +42,8 @@ const (
 	courierChunk = 64 << 10
 	// courierLine bounds a line of a reply.
 	courierLine = 4 << 10
+	// pausePoll is how often a migration checks whether writes are still paused.
+	pausePoll = 10 * time.Millisecond
 )
 
 func (c *courier) run() {
@@ -144,10 +146,10 @@ func (t *trip) travel() error {
 			break
 		}
 		arrived, err := t.deliver(parcels, first)
-		t.c.hold(func() {
-			t.m.Unpack(parcels)
-			t.m.Taken(arrived)
-		})
+		t.c.hold(func() { t.m.Unpack(parcels) })
+		if len(arrived) > 0 && !t.delete(arrived) {
+			err = errReading
+		}
 		if err != nil {
 			t.refuse(err) // unless the other side said something before
 			break
@@ -157,6 +159,25 @@ func (t *trip) travel() error {
 		t.c.db = -1
 	}
 	return t.refused
+}
+
+// delete deletes the keys that have arrived, once writes are not paused. It returns false if the server stops first.
+func (t *trip) delete(keys [][]byte) (done bool) {
+	for {
+		t.c.hold(func() {
+			if done = !t.m.Paused(); done {
+				t.m.Taken(keys)
+			}
+		})
+		if done {
+			return true
+		}
+		select {
+		case <-time.After(pausePoll):
+		case <-t.c.m.Context.Done():
+			return false
+		}
+	}
 }
 
 func (t *trip) connect() error {
