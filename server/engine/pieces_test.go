@@ -1,8 +1,10 @@
 package engine_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,17 +16,23 @@ import (
 	"valkey/testenv/calls"
 )
 
+// inPieces makes a server whose cuts take even small values in pieces.
+func inPieces(t *testing.T) *enginetest.Server {
+	s := enginetest.NewOver(t, store.Options{Kinds: kinds.All(), WholeBytes: -1}, families.All()...)
+	s.Store.SetLimits(store.Limits{ListNode: 1, StreamEntries: 2})
+	return s
+}
+
 // TestFirstWriteOfACut: each generated command is the first to touch its keys after a cut began, so its own write
 // opens the value for the cut. A handler that writes through a view from before that spoils the snapshot.
 func TestFirstWriteOfACut(t *testing.T) {
 	for seed := range uint64(3) {
-		s := enginetest.NewOver(t, store.Options{Kinds: kinds.All(), WholeBytes: -1}, families.All()...)
-		for _, kind := range []string{"hash", "set", "zset"} {
-			s.Do("CONFIG", "SET", kind+"-max-listpack-entries", "1")
-		}
-		s.Do("CONFIG", "SET", "list-max-listpack-size", "1", "set-max-intset-entries", "1")
+		s := inPieces(t)
 		made := calls.New(seed, "copy", "dump") // which would wait for their tasks
-		for range 1000 {
+		for i := range 1000 {
+			if i%50 == 0 { // a small hash is one block, whatever the limits
+				s.Do("HSET", "hash:1", "a", "1", "long", strings.Repeat("v", 8<<10))
+			}
 			var call []string
 			for _, word := range made.Next() {
 				call = append(call, fmt.Sprint(word))
@@ -36,9 +44,10 @@ func TestFirstWriteOfACut(t *testing.T) {
 
 // TestFirstWriteToAGroup has the commands that generated calls seldom get to change anything.
 func TestFirstWriteToAGroup(t *testing.T) {
-	s := enginetest.NewOver(t, store.Options{Kinds: kinds.All(), WholeBytes: -1}, families.All()...)
+	s := inPieces(t)
 	for _, line := range []string{
-		"XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g a STREAMS s >",
+		"XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v", "XADD s 4 f v",
+		"XGROUP CREATE s g 0", "XREADGROUP GROUP g a STREAMS s >",
 		"XREADGROUP GROUP g a STREAMS s 0", "XACK s g 1", "XCLAIM s g b 0 2", "XAUTOCLAIM s g c 0 3", "XGROUP SETID s g 0",
 		"XGROUP CREATECONSUMER s g d", "XGROUP DELCONSUMER s g b", "XGROUP DESTROY s g",
 	} {
@@ -79,12 +88,21 @@ func firstWrite(t *testing.T, s *enginetest.Server, call []string) {
 		if err != nil {
 			t.Fatalf("%q: key %s of the cut does not load: %v", call, key, err)
 		}
-		got[key] = contentOf(e)
+		if got[key] = contentOf(e); e.Type() == store.Stream && !sameElements(&v, want[key], s.Store.Kinds()) {
+			t.Fatalf("%q: the nodes of stream %s are out of order", call, key)
+		}
 		s.Store.Scratch().Unlink(nil, s.Store.Hash(nil))
 	}
 	if !maps.Equal(got, want) {
 		t.Fatalf("%q changed what the cut hands over", call)
 	}
+}
+
+// sameElements reports whether a value has its elements in the order of a payload.
+func sameElements(v *rdb.Value, payload string, known *store.Kinds) bool {
+	want, err := rdb.ReadPayload([]byte(payload), known)
+	return err == nil &&
+		slices.EqualFunc(v.Elements(), want.Elements(), func(a, b store.Element) bool { return bytes.Equal(a.Key, b.Key) })
 }
 
 // contentOf is equal for equal values. A digest would leave out the groups of a stream.
@@ -95,4 +113,19 @@ func contentOf(e store.Entry) string {
 	var d store.Digest
 	e.Digest(&d)
 	return fmt.Sprint(d)
+}
+
+func TestValuesLeaveCutsForSnapshots(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	fillHash(s, "c1", "h", "v")
+	for range store.CutsMax {
+		if cut := s.Store.CutValue(s.Store.DB(0).Find([]byte("h"), s.Store.Hash([]byte("h"))), nil); cut != nil {
+			defer cut.Abort()
+		}
+	}
+	cut, err := s.Store.Cut(func(int, store.Entry) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cut.Abort()
 }

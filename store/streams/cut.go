@@ -1,8 +1,10 @@
 package streams
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"valkey/store"
 	"valkey/store/mem"
@@ -10,17 +12,24 @@ import (
 	"valkey/store/spine"
 )
 
-// cuts follow cuts through a stream: through its nodes, then through the queues of its groups and consumers. In a file
-// the order of nodes is free, and so is that of the entries of a queue. Names, counts and IDs are noted when a cut
-// begins.
+// cuts follow cuts through a stream: through its nodes, then through the queues of its groups and consumers. Nodes are
+// handed over in order, because a reader of the file may turn them into XADD. The order within a queue is free. Names,
+// counts and IDs are noted when a cut begins.
 type cuts struct {
 	nodes  spine.Cuts
 	queues map[mem.Ref]*queueCuts // by the root of the queue
 	rest   [store.CutsMax][]*section
 	s      Stream
 	save   func(cut int, e store.Element)
-	node   []byte
-	id     []byte
+	orders [store.CutsMax]order
+}
+
+// order holds the nodes that a cut has taken until their turn: a write takes its node ahead of the walk.
+type order struct {
+	kept    []store.Element // by ID
+	due     int             // how many of them no other node can precede any more
+	walking bool            // the node that comes is the walk's, and no write's
+	spare   []byte
 }
 
 // section is a part of what follows the nodes in a file, up to the end of a queue.
@@ -44,9 +53,32 @@ func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cut
 }
 
 func (c *cuts) saveNode(cut int, p spine.Piece) {
-	c.node = packed.AppendListpack(c.node[:0], p.Run, p.Count)
-	c.id = ID{p.ID[0], p.ID[1]}.appendBinary(c.id[:0])
-	c.save(cut, store.Element{Tag: tagNode, Key: c.id, Value: c.node})
+	o := &c.orders[cut]
+	b := packed.AppendListpack(ID{p.ID[0], p.ID[1]}.appendBinary(o.spare), p.Run, p.Count)
+	e := store.Element{Tag: tagNode, Key: b[:idBytes], Value: b[idBytes:]}
+	at, _ := slices.BinarySearchFunc(o.kept, e, func(a, b store.Element) int { return bytes.Compare(a.Key, b.Key) })
+	o.kept, o.spare = slices.Insert(o.kept, at, e), nil
+	if o.walking {
+		o.due = at + 1
+	}
+}
+
+// nextNode hands over at most one node, and reports whether there are more.
+func (c *cuts) nextNode(sp *spine.Spine, cut int) (more bool) {
+	o := &c.orders[cut]
+	if o.due == 0 {
+		o.walking = true
+		if !sp.Walk(cut, 1) {
+			o.due = len(o.kept)
+		}
+		o.walking = false
+	}
+	if o.due > 0 {
+		c.save(cut, o.kept[0])
+		o.spare, o.kept[0] = o.kept[0].Key[:0], store.Element{}
+		o.kept, o.due = o.kept[1:], o.due-1
+	}
+	return c.nodes.Running(cut) || len(o.kept) > 0
 }
 
 func (c *queueCuts) saveRun(cut int, p spine.Piece) {
@@ -83,8 +115,10 @@ func (c *cuts) Running(cut int) bool { return len(c.rest[cut]) > 0 }
 
 // Walk takes a cut some nodes or runs further.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
-	if sp := Of(v).spine(); sp.Walk(cut, max(n/walkNodes, 1)) {
-		return true
+	for sp := Of(v).spine(); c.nextNode(&sp, cut); {
+		if n -= walkNodes; n <= 0 {
+			return true
+		}
 	}
 	for ; n > 0 && c.Running(cut); n -= walkNodes {
 		switch s := c.rest[cut][0]; {
@@ -106,6 +140,7 @@ const walkNodes = 16
 // Abort ends the handing over.
 func (c *cuts) Abort(cut int) {
 	c.nodes.Abort(cut)
+	c.orders[cut] = order{}
 	for _, s := range c.rest[cut] {
 		if s.noted = nil; s.queue != nil {
 			s.queue.Abort(cut)
