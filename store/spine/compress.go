@@ -21,7 +21,7 @@ func (s *Spine) compressed(n Node) bool { return s.descriptor(n).place&compresse
 
 func (s *Spine) compress(n Node) {
 	size := s.Size(n)
-	if s.compressed(n) || size+packed.ListpackExtra < compressMin {
+	if s.descriptor(n).place&(compressedBit|denseBit) != 0 || size+packed.ListpackExtra < compressMin {
 		return
 	}
 	run, room := s.Run(n), s.a.Alloc(size)
@@ -32,6 +32,8 @@ func (s *Spine) compress(n Node) {
 		copy(s.a.Bytes(s.nodeRef(n)+1, len(z)), z)
 		s.descriptor(n).place |= compressedBit
 		s.give(old, bytes)
+	} else {
+		s.descriptor(n).place |= denseBit
 	}
 	s.a.Free(room, size)
 }

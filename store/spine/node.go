@@ -123,6 +123,7 @@ func (s *Spine) Open(n Node, from, to, by, count int) []byte {
 	s.before(n)
 	s.expand(n)
 	d := s.descriptor(n)
+	d.place &^= denseBit
 	size, grows := d.size(), by-(to-from)
 	h := mem.At[nodeHead](s.a, d.ref())
 	start := int(h.start)

@@ -64,6 +64,7 @@ const (
 	markShift     = mem.RefBits
 	plainBit      = 1 << 45
 	compressedBit = 1 << 46
+	denseBit      = 1 << 47 // compression was tried since the last write, and saved nothing
 
 	countShift = 32
 	bytesMask  = 1<<countShift - 1
