@@ -84,3 +84,14 @@ func TestManySmallOperands(t *testing.T) {
 		}
 	}
 }
+
+// TestDrawingAmongExpiredFields: the few fields that are left are searched for once, not once per draw.
+func TestDrawingAmongExpiredFields(t *testing.T) {
+	c := testenv.Start(t).Client(t)
+	c.Do("CONFIG", "SET", "import-mode", "yes")
+	forEach(t, c, nil, "HSETEX h PXAT # FIELDS 1 f# v", "1")
+	c.Do("HSET", "h", "left", "v")
+	if got := strings.Count(fmt.Sprint(c.Do("HRANDFIELD", "h", -scale)), "left"); got != scale {
+		t.Errorf("%d fields, want %d", got, scale)
+	}
+}

@@ -57,7 +57,8 @@ func hRandField(c *engine.Call) error {
 		return err
 	}
 	if len(c.Argv) == 2 {
-		if e, ok := v.random(c); ok {
+		p := picker{v: v}
+		if e, ok := p.next(c); ok {
 			c.Reply.Bulk(e.Key)
 		} else {
 			c.Reply.Null()
@@ -80,21 +81,27 @@ func hRandField(c *engine.Call) error {
 	return nil
 }
 
-// random returns a field, each with the same probability.
-func (v *view) random(c *engine.Call) (e block.Element, ok bool) {
-	if !v.has {
-		return e, false
-	}
-	for range randomTries {
-		if e = v.hash.Random(c.Rand.Uint64()); !v.past(e.Deadline) {
-			return e, true
+// picker draws fields, each with the same probability.
+type picker struct {
+	v    view
+	live []block.Element // collected once, if nearly all fields have expired
+}
+
+func (p *picker) next(c *engine.Call) (e block.Element, ok bool) {
+	if p.live == nil && p.v.has {
+		for range randomTries {
+			if e = p.v.hash.Random(c.Rand.Uint64()); !p.v.past(e.Deadline) {
+				return e, true
+			}
+		}
+		for e := range p.v.all {
+			p.live = append(p.live, e)
 		}
 	}
-	some := v.sample(c, 1)
-	if len(some) == 0 {
+	if len(p.live) == 0 {
 		return e, false
 	}
-	return some[0], true
+	return p.live[c.Rand.IntN(len(p.live))], true
 }
 
 // sample returns n distinct fields, or all if there are not as many, every choice with the same probability.
@@ -132,8 +139,9 @@ func (r *randomReply) add(e block.Element) {
 
 // repeated draws fields, the same one perhaps more than once.
 func (r *randomReply) repeated(v *view, count int64) {
+	p := picker{v: *v}
 	for ; count > 0; count-- {
-		e, ok := v.random(r.c)
+		e, ok := p.next(r.c)
 		if !ok {
 			return
 		}
