@@ -111,6 +111,9 @@ type Limits struct {
 // PackedLimits are those of a listpack: *-max-listpack-entries and *-max-listpack-value.
 type PackedLimits struct{ Entries, Value int }
 
+// PackedBytesMax bounds a listpack whatever those limits say, as in Valkey: files hold its size in 32 bits.
+const PackedBytesMax = 1 << 30
+
 // SetLimits sets the limits of small encodings. Values that there are keep theirs until they change.
 func (s *Store) SetLimits(l Limits) { s.env.Limits = l }
 

@@ -32,7 +32,7 @@ func Set(ed *store.Edit, name, value []byte, deadline int64) (was int64) {
 }
 
 func set(ed *store.Edit, h *Hash, name, value []byte, deadline int64, limit store.PackedLimits) (was int64) {
-	deadline = min(deadline, DeadlineMax)
+	deadline = storable(deadline)
 	hash := h.Hash.Sum64(name)
 	if t, big := h.table(); big {
 		return t.Replace(hash, name, value, deadline)
@@ -49,7 +49,8 @@ func set(ed *store.Edit, h *Hash, name, value []byte, deadline int64, limit stor
 	enc := h.Encoding
 	if enc != store.Hashtable {
 		enc = store.Listpack
-		if deadline != NoDeadline || len(name) > limit.Value || len(value) > limit.Value || fields > limit.Entries {
+		if deadline != NoDeadline || len(name) > limit.Value || len(value) > limit.Value || fields > limit.Entries ||
+			k.Size()+k.OuterBytes()+len(name)+len(value) > store.PackedBytesMax {
 			enc = store.Hashtable
 		}
 	}
@@ -69,11 +70,19 @@ func set(ed *store.Edit, h *Hash, name, value []byte, deadline int64, limit stor
 	return was
 }
 
+// storable returns the nearest deadline that a field can have. 0 is not one: in a store.Element it means none.
+func storable(deadline int64) int64 {
+	if deadline == 0 {
+		return 1
+	}
+	return min(deadline, DeadlineMax)
+}
+
 // Expire gives a field that is there a deadline, or takes it away.
 func Expire(ed *store.Edit, name []byte, deadline int64) {
 	h := Of(ed.Value())
 	hash := h.Hash.Sum64(name)
-	deadline = min(deadline, DeadlineMax)
+	deadline = storable(deadline)
 	t, big := h.table()
 	if !big && h.Encoding != store.Hashtable && h.Len() > blockFields {
 		t, big = become(ed, &h, 0), true

@@ -10,12 +10,8 @@ import (
 	"valkey/store/ptable"
 )
 
-const (
-	// intsMax bounds set-max-intset-entries, and packedBytesMax what a set of the form listpack takes, whatever the
-	// directives say: more would not fit into the forms in which files have them.
-	intsMax        = 1 << 30
-	packedBytesMax = 1 << 30
-)
+// intsMax bounds set-max-intset-entries: more would not fit into the form that files have.
+const intsMax = 1 << 30
 
 func intsLimit(v store.Value) int { return min(v.Limits.Intset, intsMax) }
 
@@ -53,7 +49,7 @@ func Add(ed *store.Edit, text []byte) bool {
 		t := s.table()
 		return t.Put(t.Hash(text), text, nil, block.NoDeadline)
 	case store.Listpack:
-		if k := s.block(); fits(s.v, k.Len(), len(text), k.Size()) {
+		if k := s.block(); fits(s.v, k.Len(), len(text), k.Size()+k.OuterBytes()) {
 			return addPacked(ed, text)
 		}
 		if s.Has(text) {
@@ -95,7 +91,7 @@ func textOf(m packed.Element, room *[packed.IntTextMax]byte) []byte {
 // fits reports whether a set of some members may have the form listpack with one more.
 func fits(v store.Value, members, longest, bytes int) bool {
 	l := v.Limits.Set
-	return members < l.Entries && longest <= l.Value && bytes+longest <= packedBytesMax
+	return members < l.Entries && longest <= l.Value && bytes+longest <= store.PackedBytesMax
 }
 
 // longest returns the length of the longest text of some numbers.

@@ -34,7 +34,8 @@ func Append(ed *store.Edit, member []byte, score float64) {
 func Put(ed *store.Edit, p *Place, member []byte, score float64) {
 	s := Set{ed.Value()}
 	if !p.Found && !s.big() {
-		if s.Len() >= s.Limits.ZSet.Entries || len(member) > s.Limits.ZSet.Value {
+		if s.Len() >= s.Limits.ZSet.Entries || len(member) > s.Limits.ZSet.Value ||
+			len(s.Body)+len(member) > store.PackedBytesMax {
 			s = grow(ed)
 			p.hash = s.Hash.Sum64(member)
 		}
@@ -58,7 +59,10 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 	var room [scoreBytesMax]byte
 	tail := appendScore(room[:0], score)
 	bound := tree.EntryBound(score, member, false)
-	_, to := s.seek(&bound)
+	to := len(s.run())
+	if !s.endsBefore(&bound) {
+		_, to = s.seek(&bound)
+	}
 	old, from, count := len(s.run()), p.at, s.Len()
 	gone := 0 // what the old self takes
 	if p.Found {
@@ -86,6 +90,22 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 		s = Set{ed.Resize(store.Listpack, headBytes+old-gone+size)}
 	}
 	binary.LittleEndian.PutUint32(s.Body, uint32(count))
+}
+
+// endsBefore reports whether all members of a small set lie before a bound, as they do while a file is loaded.
+func (s Set) endsBefore(b *tree.Bound) bool {
+	run := s.run()
+	if len(run) == 0 {
+		return true
+	}
+	score, size := packed.End(run, true)
+	member, _ := packed.End(run[:len(run)-size], true)
+	var room [packed.IntTextMax]byte
+	text := member.Text
+	if member.IsNum {
+		text = member.Append(room[:0])
+	}
+	return b.Behind(scoreOf(score), text)
 }
 
 // grow turns a small set into a big one.

@@ -143,6 +143,7 @@ func readPacked(
 		return err
 	}
 	n, member := 0, store.Element{Tag: fromPacked}
+	seen := make(map[string]struct{}, min(len(b)/16, store.DefaultLimits.ZSet.Entries))
 	why := walk(b, func(e packed.Element) {
 		if n++; n%2 == 1 || err != nil {
 			member.Key = e.Append(nil)
@@ -153,6 +154,10 @@ func readPacked(
 				err = r.Corrupt("a score that is not a number")
 				return
 			}
+		}
+		if seen[string(member.Key)] = struct{}{}; len(seen) < n/2 {
+			err = r.Corrupt(errTwice.Error())
+			return
 		}
 		err = add(member)
 	})

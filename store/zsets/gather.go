@@ -63,7 +63,8 @@ func (g *Gathering) End(pack bool) {
 		}
 		return bytes.Compare(tree.Member(s.Arena, a.entry), tree.Member(s.Arena, b.entry))
 	})
-	if pack && len(all) <= s.Limits.ZSet.Entries && g.longest <= s.Limits.ZSet.Value {
+	if pack && len(all) <= s.Limits.ZSet.Entries && g.longest <= s.Limits.ZSet.Value &&
+		len(all)*g.longest <= store.PackedBytesMax {
 		g.pack(all)
 		return
 	}

@@ -112,7 +112,10 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	if e.Score == 0 && math.Signbit(e.Score) && e.Tag != fromPacked && !s.big() {
 		s = grow(ed) // only a big set keeps the sign
 	}
-	p := s.Find(e.Key)
+	var p Place
+	if e.Tag != fromPacked || s.big() { // readPacked has looked for duplicates
+		p = s.Find(e.Key)
+	}
 	switch {
 	case p.Found:
 		return errTwice
