@@ -121,6 +121,7 @@ func (s *Server) finishShutdown() error {
 		return engine.ErrShutdown
 	}
 	d.done = true
+	s.engine.PauseFor(engine.PauseForShutdown) // commands that were waiting must not write either
 	s.loops.CloseListeners() // who sees its connection end must not find another one
 	s.stop()
 	return nil
