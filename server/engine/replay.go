@@ -29,6 +29,7 @@ func (e *Engine) Replay(p *Prepared) error {
 		e.settle() // the base of the file was loaded before, perhaps beneath DEBUG LOADAOF
 		e.checkBegin()
 	}
+	before := e.pending
 	switch {
 	case p.Client.Multi != nil && (c.Cmd.Name != "exec" || c.Cmd.Parent != nil):
 		e.queue(c)
@@ -39,6 +40,8 @@ func (e *Engine) Replay(p *Prepared) error {
 	default:
 		e.callAgain(c)
 	}
+	// Replicas have had the effects once already.
+	e.pending.list, e.pending.wire = e.pending.list[:len(before.list)], e.pending.wire[:len(before.wire)]
 	p.Client.W.Buf = p.Client.W.Buf[:0]
 	e.finish(c, 0)
 	e.Resume(around)

@@ -227,13 +227,13 @@ func elements(run []byte) (n int) {
 }
 
 func (s Stream) setState(e store.Element) error {
-	r, sp := s.root(), s.spine()
+	r := s.root()
 	length, added, last, first, deleted := readState(e.Value)
 	if length != r.length {
 		return errLength
 	}
-	if sp.Nodes() > 0 && nodeID(&sp, sp.Last()).Compare(last) > 0 {
-		return errLast // a node that is added later would lie before it
+	if !s.dropAbove(last) {
+		return errLast
 	}
 	r.added, r.last, r.first, r.deleted = added, last, first, deleted
 	if e.Num == numUnknown {

@@ -109,12 +109,25 @@ func (s Stream) MaxDeletedID() ID { return s.root().deleted }
 func (s Stream) SetID(last ID, added int64, deleted ID) {
 	r := s.root()
 	r.last = last
+	s.dropAbove(last)
 	if added >= 0 {
 		r.added = uint64(added)
 	}
 	if deleted != (ID{}) {
 		r.deleted = deleted
 	}
+}
+
+// dropAbove removes the nodes that begin above the last ID and hold only tombstones: a node that is added later would
+// lie before them. It returns false if such a node holds entries.
+func (s Stream) dropAbove(last ID) bool {
+	defer s.measure(s.a.Used())
+	for sp := s.spine(); sp.Nodes() > 0 && nodeID(&sp, sp.Last()).Compare(last) > 0; sp.Remove(sp.Last()) {
+		if readHead(sp.Run(sp.Last())).live > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // Top returns the ID of the last entry that is not deleted; false if there is none.

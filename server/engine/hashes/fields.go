@@ -65,7 +65,7 @@ type change struct {
 // set gives a field a value and a deadline, and reports whether it is a new one for clients.
 func (ch *change) set(c *engine.Call, name, value []byte, deadline int64) bool {
 	was := hashes.Set(ch.w.Edit(hashes.Kind{}), name, value, deadline)
-	if was >= 0 && c.Past(was) {
+	if was >= 0 && was < c.NowMs() && c.Past(was) {
 		ch.expired++
 		return true
 	}

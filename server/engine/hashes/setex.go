@@ -148,16 +148,17 @@ func setTimed(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byte,
 	keep := o.Lifetime == args.KeepTTL
 	expired := [][]byte{wordHDel, k.Name} // fields that are new here and may be old elsewhere
 	for i := 0; i < len(pairs); i += 2 {
-		at, before := until, ch.expired
-		if keep {
+		at := until
+		if keep && w.Exists() {
 			v := viewOf(c, w.Entry())
-			if old, ok := v.find(pairs[i]); ok {
+			switch old, ok := v.hash.Find(pairs[i]); {
+			case ok && v.past(old.Deadline):
+				expired = append(expired, pairs[i])
+			case ok:
 				at = old.Deadline
 			}
 		}
-		if ch.set(c, pairs[i], pairs[i+1], at); keep && ch.expired > before {
-			expired = append(expired, pairs[i])
-		}
+		ch.set(c, pairs[i], pairs[i+1], at)
 	}
 	ch.done(c, len(pairs)/2, "hset")
 	if o.Timed() {

@@ -44,7 +44,10 @@ func (p *pattern) lookup(c *engine.Call, element []byte, scratch *scratch) (text
 		return nil, false
 	}
 	f, ok := hashes.Of(en.Value()).Find(p.field)
-	return f.Value, ok && !f.Past(c.NowMs())
+	if !ok || f.Past(c.NowMs()) && !c.SeesExpired() {
+		return nil, false
+	}
+	return f.Value, true
 }
 
 type scratch struct {

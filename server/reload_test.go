@@ -1,0 +1,75 @@
+package server_test
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"valkey/internal/vfs"
+	"valkey/testenv"
+)
+
+// say sends commands that semicolons separate, and returns the last reply as text.
+func say(c *testenv.Client, commands string) (reply string) {
+	for command := range strings.SplitSeq(commands, ";") {
+		var words []any
+		for word := range strings.FieldsSeq(command) {
+			words = append(words, word)
+		}
+		reply = fmt.Sprint(c.Do(words...))
+	}
+	return reply
+}
+
+// TestOddStatesLoadAgain: both kinds of file restore these states, and loading sends nothing to replicas.
+func TestOddStatesLoadAgain(t *testing.T) {
+	const importing = "CONFIG SET import-mode yes; HSET h f 1 g 2;"
+	for _, tt := range []struct{ name, writes, read, want string }{
+		{
+			"a last ID below a node of tombstones",
+			"XADD s 5 f v; XADD s 6 f v; XDEL s 6; XTRIM s MINID 6; XSETID s 6 MAXDELETEDID 0-1; XSETID s 1; XADD s 2 f v",
+			"XRANGE s - +", "[[2-0 [f v]]]",
+		},
+		{"a field that expired at time 0", importing + "HPEXPIREAT h 0 FIELDS 1 f", "HKEYS h", "[g]"},
+		{
+			"KEEPTTL over an expired field",
+			importing + "HPEXPIREAT h 9 FIELDS 1 f; HSETEX h KEEPTTL FIELDS 1 f 3", "HGET h f", "3",
+		},
+		{
+			"SORT over a field that has expired since",
+			importing + "HPEXPIREAT h 9 FIELDS 1 f; CLIENT IMPORT-SOURCE ON; RPUSH l h i; SORT l BY *->f STORE d",
+			"LRANGE d 0 -1", "[i h]",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c, stop := onDisk(t, vfs.NewMem(), t.TempDir(), "--appendonly", "yes")
+			defer stop()
+			say(c, tt.writes)
+			offset := testenv.Info(t, c, "master_repl_offset")
+			for _, load := range []string{"DEBUG LOADAOF", "DEBUG RELOAD"} {
+				if got := say(c, load) + " " + say(c, tt.read); got != "OK "+tt.want {
+					t.Errorf("%s: got %s, want OK %s", load, got, tt.want)
+				}
+				if got := testenv.Info(t, c, "master_repl_offset"); got != offset {
+					t.Errorf("%s moves the replication offset from %s to %s", load, offset, got)
+				}
+			}
+		})
+	}
+}
+
+// TestNoWriteAfterTheFinalSave: a command that was waiting when the server shut down is not acknowledged.
+func TestNoWriteAfterTheFinalSave(t *testing.T) {
+	socket := start(t)
+	writer, operator := newUser(t, socket), newUser(t, socket)
+	operator.do("+OK", "CLIENT", "PAUSE", "100000", "WRITE")
+	writer.send("SET", "k", "v")
+	operator.blocked(1)
+	if _, err := io.WriteString(operator.conn, "CLIENT UNPAUSE\r\nSHUTDOWN NOSAVE\r\n"); err != nil {
+		t.Fatal(err)
+	}
+	if reply, _ := io.ReadAll(writer.in); len(reply) > 0 {
+		t.Errorf("the write is answered with %q", reply)
+	}
+}
