@@ -127,7 +127,7 @@ func underConditions(t *testing.T, rng *rand.Rand, writes [][]any, plain *testen
 }
 
 // onDisk starts a server that has a disk of its own, with a folder that also exists outside, and connects to it.
-func onDisk(t *testing.T, disk *vfs.Mem, dir string, args ...string) (c *testenv.Client, stop func()) {
+func onDisk(t *testing.T, disk vfs.FS, dir string, args ...string) (c *testenv.Client, stop func()) {
 	t.Helper()
 	here, err := os.Getwd()
 	if err != nil {

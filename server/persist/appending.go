@@ -190,7 +190,7 @@ func (s *Storage) KeepLog(ctx context.Context) {
 		a.files <- struct{}{}
 		s.closeStopped()
 		rewrites := false
-		s.Hold(func() { rewrites = a.rewriting })
+		s.Hold(func() { rewrites = a.rewriting && !a.stops }) // a new stop comes first, and has woken the keeper
 		if rewrites {
 			s.rewrite(ctx)
 		}

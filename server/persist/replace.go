@@ -57,8 +57,9 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 		return err
 	}
 	defer func() { _ = in.Close() }() // nothing is written to it
+	var saves int64
 	s.Locked(func() {
-		if !c.Wanted() {
+		if saves = s.saving.saves; !c.Wanted() {
 			err = ErrUnwanted
 			return
 		}
@@ -78,7 +79,7 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 	if info, err := in.Stat(); err == nil {
 		whole.Size = info.Size()
 	}
-	err = (&replacement{Copy: &whole, s: s, file: f.name}).run()
+	err = (&replacement{Copy: &whole, s: s, file: f.name, saves: saves}).run()
 	if !persistent {
 		s.log.Notef("Removing the RDB file obtained from the primary. This replica has persistence disabled")
 		_ = s.fs.Remove(f.name) // it is of no further use, and no harm
@@ -90,6 +91,7 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 type replacement struct {
 	*Copy
 	file   string // that holds it; empty if it is loaded as it comes
+	saves  int64  // begun before the file took its name; a later one may have replaced it
 	s      *Storage
 	aside  *store.Aside // of a copy that is loaded beside the old data
 	begun  bool         // its head was accepted
@@ -118,13 +120,14 @@ func (r *replacement) run() error {
 	r.loaded = loaded
 	withLog := false
 	s.Hold(func() {
-		withLog = err == nil && r.file != "" && s.config.Appendonly && s.config.AofUseRdbPreamble && !s.appending.on
+		withLog = err == nil && r.file != "" && r.saves == s.saving.saves &&
+			s.config.Appendonly && s.config.AofUseRdbPreamble && !s.appending.on
 	})
 	if withLog {
 		return s.adoptWithLog(r.file, r.Quit, func() error { return r.end(nil) })
 	}
 	s.Locked(func() {
-		if err = r.end(err); err == nil {
+		if err = r.end(err); err == nil || r.aside != nil || !r.begun { // the data is whole, be it the old one
 			s.RestartLog()
 		}
 	})
@@ -134,8 +137,10 @@ func (r *replacement) run() error {
 // prepare stops what writes the old data to the disk, and says how the copy is loaded.
 func (r *replacement) prepare() snapshot.LoadOptions {
 	s := r.s
-	s.stopLog()
-	s.Abort(ErrUnwanted)
+	if r.Wanted() {
+		s.stopLog()
+		s.Abort(ErrUnwanted)
+	}
 	o := s.loadOptions(r.From, r.Size)
 	o.Quit = r.Quit
 	o.Locked = func(f func()) {

@@ -214,7 +214,7 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 		Name: filepath.Join(folder, name), Incremental: s.config.AofRewriteIncrementalFsync,
 	}
 	o := s.SnapshotOptions(rdb.V80, true)
-	o.Out, o.Open, o.Finish = f, f.Open, f.Finish
+	o.Out, o.Open, o.Finish, o.Failed = f, f.Open, f.Finish, f.Cancel
 	if format == aof.FormatCommands {
 		stamp := int64(0)
 		if s.config.AofTimestampEnabled {
@@ -246,7 +246,7 @@ func (s *Storage) rewriteEnded(request rewriteRequest, err error) {
 	switch {
 	case err == nil:
 		a.failed, a.failures = false, 0
-		if request.starts {
+		if request.starts && a.request.ended == nil { // else the log was turned off, and perhaps on again, at the very end
 			a.waiting = false
 		}
 	case errors.Is(err, ErrUnwanted):

@@ -94,7 +94,7 @@ func (s *Storage) fileOptions(temp string) snapshot.Options {
 		FS: s.fs, Temp: temp, Name: s.DataFile(), Incremental: s.config.RdbSaveIncrementalFsync,
 	}
 	o := s.SnapshotOptions(rdb.V80, false)
-	o.Out, o.Open, o.Finish = f, f.Open, f.Finish
+	o.Out, o.Open, o.Finish, o.Failed = f, f.Open, f.Finish, f.Cancel
 	return o
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"sync"
 
 	"valkey/internal/vfs"
 )
@@ -20,6 +21,11 @@ type File struct {
 	file    vfs.File
 	written int64
 	synced  int64 // where the next incremental sync begins
+
+	mu struct {
+		sync.Mutex
+		cancelled error
+	}
 }
 
 // Open makes the temporary file: Options.Open.
@@ -79,13 +85,30 @@ func (f *File) commit() error {
 	if err != nil {
 		return fmt.Errorf("snapshot: close %s: %w", f.Temp, err)
 	}
-	if err := f.FS.Rename(f.Temp, f.Name); err != nil {
+	if err := f.rename(); err != nil {
 		return fmt.Errorf("snapshot: rename %s: %w", f.Temp, err)
 	}
 	if err := f.FS.SyncDir(path.Dir(f.Name)); err != nil {
 		return fmt.Errorf("snapshot: sync the folder of %s: %w", f.Name, err)
 	}
 	return nil
+}
+
+// Cancel keeps the file from taking its name, even if it is whole by now: a newer one may be about to. Any goroutine
+// may call it: Options.Failed.
+func (f *File) Cancel(why error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.mu.cancelled = why
+}
+
+func (f *File) rename() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.mu.cancelled != nil {
+		return f.mu.cancelled
+	}
+	return f.FS.Rename(f.Temp, f.Name)
 }
 
 func (f *File) discard() {
