@@ -31,6 +31,15 @@ func TestOddStatesLoadAgain(t *testing.T) {
 			"XADD s 5 f v; XADD s 6 f v; XDEL s 6; XTRIM s MINID 6; XSETID s 6 MAXDELETEDID 0-1; XSETID s 1; XADD s 2 f v",
 			"XRANGE s - +", "[[2-0 [f v]]]",
 		},
+		{
+			"an entry behind a tombstone with a higher ID",
+			"XADD s 1 f v; XADD s 9 f v; XDEL s 9; XSETID s 9 MAXDELETEDID 0-1; XSETID s 2; XADD s 3 f v",
+			"XRANGE s 3 3", "[[3-0 [f v]]]",
+		},
+		{
+			"SORT over an expired field",
+			importing + "HPEXPIREAT h 9 FIELDS 1 f; RPUSH l h; SORT l BY no GET *->f GET *->g STORE d", "LRANGE d 0 -1", "[ 2]",
+		},
 		{"a field that expired at time 0", importing + "HPEXPIREAT h 0 FIELDS 1 f", "HKEYS h", "[g]"},
 		{
 			"KEEPTTL over an expired field",

@@ -174,10 +174,11 @@ func (r *Range) Next() bool {
 		}
 		below, above := r.ID.Compare(r.from) < 0, r.ID.Compare(r.to) > 0
 		switch {
+		case r.flags&flagTombstone != 0 && !r.tombstones: // after XSETID, entries with lower IDs may follow it
 		case r.backward && below, !r.backward && above:
 			r.more = false
 			return false
-		case !below && !above && (r.flags&flagTombstone == 0 || r.tombstones):
+		case !below && !above:
 			return true
 		}
 	}

@@ -14,6 +14,7 @@ type pattern struct {
 	field          []byte // nil for a string
 	varies         bool   // there is a star
 	self           bool
+	hid            bool // a lookup has met a field that has expired and is not yet deleted
 }
 
 func parsePattern(p []byte) pattern {
@@ -45,6 +46,7 @@ func (p *pattern) lookup(c *engine.Call, element []byte, scratch *scratch) (text
 	}
 	f, ok := hashes.Of(en.Value()).Find(p.field)
 	if !ok || f.Past(c.NowMs()) && !c.SeesExpired() {
+		p.hid = p.hid || ok
 		return nil, false
 	}
 	return f.Value, true
