@@ -22,10 +22,8 @@ type File struct {
 	written int64
 	synced  int64 // where the next incremental sync begins
 
-	mu struct {
-		sync.Mutex
-		cancelled error
-	}
+	outcome sync.Once // the rename or Cancel, whichever comes first
+	err     error     // of the outcome
 }
 
 // Open makes the temporary file: Options.Open.
@@ -95,20 +93,12 @@ func (f *File) commit() error {
 }
 
 // Cancel keeps the file from taking its name, even if it is whole by now: a newer one may be about to. Any goroutine
-// may call it: Options.Failed.
-func (f *File) Cancel(why error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.mu.cancelled = why
-}
+// may call it: Options.Failed. It waits for a rename that has begun.
+func (f *File) Cancel(why error) { f.outcome.Do(func() { f.err = why }) }
 
 func (f *File) rename() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.mu.cancelled != nil {
-		return f.mu.cancelled
-	}
-	return f.FS.Rename(f.Temp, f.Name)
+	f.outcome.Do(func() { f.err = f.FS.Rename(f.Temp, f.Name) })
+	return f.err
 }
 
 func (f *File) discard() {
