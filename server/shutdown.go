@@ -52,9 +52,6 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waiting b
 	if d.waiting {
 		return true, nil
 	}
-	if s.storage.Loading() { // half of the data must not replace the whole
-		o.Save, o.NoSave = false, true
-	}
 	d.options = o
 	s.log.Info().Msg("User requested shutdown..." + by)
 	timeout := s.config.ShutdownTimeout
@@ -122,7 +119,7 @@ func (s *Server) finishShutdown() error {
 	}
 	d.done = true
 	s.engine.PauseFor(engine.PauseForShutdown) // commands that were waiting must not write either
-	s.loops.CloseListeners() // who sees its connection end must not find another one
+	s.loops.CloseListeners()                   // who sees its connection end must not find another one
 	s.stop()
 	return nil
 }
@@ -133,6 +130,9 @@ func (s *Server) makeSafe(o engine.ShutdownOptions) error {
 	}
 	if err := s.storage.FinishLog(o.Force); err != nil {
 		return err
+	}
+	if s.storage.Loading() { // half of the data must not replace the whole
+		return nil
 	}
 	if (len(s.config.Save) == 0 || o.NoSave) && !o.Save {
 		return nil

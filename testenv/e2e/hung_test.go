@@ -51,3 +51,31 @@ func TestHungReplicaKeepsWrites(t *testing.T) {
 		})
 	}
 }
+
+// TestShutdownDuringALoad: a shutdown that waits for a hung replica ends in the middle of a full sync. It must not save
+// the half-loaded data over the file that was received.
+func TestShutdownDuringALoad(t *testing.T) {
+	const keys = int64(500)
+	fast := []string{"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes"}
+	leaving, replica, next := testenv.Start(t, fast...), testenv.Start(t), testenv.Start(t, fast...)
+	next.Client(t).Do("DEBUG", "POPULATE", keys)
+	testenv.Follow(t, replica.Client(t), leaving.Addr)
+	testenv.Linked(t, replica.Client(t))
+	must(t, syscall.Kill(replica.PID(), syscall.SIGSTOP))
+	defer replica.Kill()
+	testenv.Eventually(t, deadline, "the replica lags", func() bool {
+		return leaving.Client(t).Pipeline([]any{"INCR", "n"}, []any{"WAIT", "1", "200"})[1] == int64(0)
+	})
+	c := leaving.Client(t)
+	c.Do("CONFIG", "SET", "key-load-delay", "10000")
+	must(t, leaving.Client(t).Send(testenv.AppendCommand(nil, "SHUTDOWN", "SAVE")))
+	testenv.Eventually(t, deadline, "the shutdown waits", func() bool {
+		return strings.Contains(leaving.Log(), "Waiting for replicas")
+	})
+	testenv.Follow(t, c, next.Addr)
+	leaving.Wait(t)
+	leaving.Launch(t)
+	if got := leaving.Client(t).Do("DBSIZE"); got != keys {
+		t.Errorf("%v keys, want %d", got, keys)
+	}
+}
