@@ -193,22 +193,29 @@ func valueBytes(lens []byte, special bool) (n int) {
 }
 
 // offset returns where element i begins; that of Len is where the elements end.
-func (k *Block) offset(i int) int {
-	at := k.body() + keyBytes(k.keyLens()[:i], k.special)
+func (k *Block) offset(i int) int { return k.body() + k.span(0, i) }
+
+// span returns how many bytes the elements take from one on and before another.
+func (k *Block) span(from, to int) int {
+	n := keyBytes(k.keyLens()[from:to], k.special)
 	if k.shape == Pairs {
-		at += valueBytes(k.valueLens()[:i], k.special)
+		n += valueBytes(k.valueLens()[from:to], k.special)
 	}
-	return at
+	return n
 }
 
 // Find returns which element has a key, or -1.
 func (k *Block) Find(tag byte, key []byte) int {
 	tags, lens := k.tags(), k.keyLens()
 	want := byte(min(len(key), outerKey))
+	at, last := 0, 0 // the previous candidate: a long block has many
 	for from := 0; from < len(tags); from += 8 {
 		for m := equal8(load8(tags[from:]), tag); m != 0; m &= m - 1 {
 			i := from + bits.TrailingZeros64(m)/8
-			if i < len(tags) && lens[i]&^deadlineBit == want && bytes.Equal(k.Key(i), key) {
+			if i >= len(tags) || lens[i]&^deadlineBit != want {
+				continue
+			}
+			if at, last = at+k.span(last, i), i; bytes.Equal(k.part(k.body()+at, int(want), outerKey), key) {
 				return i
 			}
 		}
