@@ -13,7 +13,9 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	for i := range batch {
 		switch e := &batch[i]; e.Tag {
 		case tagNode:
-			addCommands(key, e, emit)
+			eachEntry(readID(e.Key), packed.Run(e.Value), func(id ID, pairs [][]byte) {
+				emit(append(words("XADD", key, id), pairs...)...)
+			})
 		case tagState:
 			length, added, last, _, deleted := readState(e.Value)
 			if length == 0 {
@@ -35,13 +37,14 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	}
 }
 
-func addCommands(key []byte, e *store.Element, emit func(argv ...[]byte)) {
-	run := packed.Run(e.Value)
-	base, h := readID(e.Key), readHead(run)
-	argv := [][]byte{[]byte("XADD"), key}
+// eachEntry hands over the entries of a node that are not deleted; pairs is good until emit returns.
+func eachEntry(base ID, run []byte, emit func(id ID, pairs [][]byte)) {
+	h := readHead(run)
+	var pairs [][]byte
 	for c := (cursor{run, h.entries}); c.at < len(run); c.skip(1) {
 		flags := c.int()
-		argv = append(argv[:2], base.plus(c.int(), c.int()).Append(nil))
+		id := base.plus(c.int(), c.int())
+		pairs = pairs[:0]
 		names, fields := cursor{run, h.names}, h.fields
 		if flags&flagSame == 0 {
 			fields = int(c.int())
@@ -51,10 +54,10 @@ func addCommands(key []byte, e *store.Element, emit func(argv ...[]byte)) {
 			if flags&flagSame == 0 {
 				field = &c
 			}
-			argv = append(argv, text(field.element()), text(c.element()))
+			pairs = append(pairs, text(field.element()), text(c.element()))
 		}
 		if flags&flagTombstone == 0 {
-			emit(argv...)
+			emit(id, pairs)
 		}
 	}
 }

@@ -232,10 +232,10 @@ func (s Stream) setState(e store.Element) error {
 	if length != r.length {
 		return errLength
 	}
-	if !s.dropAbove(last) {
+	if !s.setLast(last) {
 		return errLast
 	}
-	r.added, r.last, r.first, r.deleted = added, last, first, deleted
+	r.added, r.first, r.deleted = added, first, deleted
 	if e.Num == numUnknown {
 		r.added = length
 		s.findFirst()

@@ -156,3 +156,29 @@ func FuzzForms(f *testing.F) {
 		db.Remove(ed.End())
 	})
 }
+
+// TestEntryBelowItsNode: Valkey writes such a stream after XSETID has lowered the last ID of a node of tombstones.
+func TestEntryBelowItsNode(t *testing.T) {
+	st, err := store.New(store.Options{Databases: 2, ReserveBytes: 1 << 30, Kinds: []store.Kind{Kind{}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer st.Close()
+	key := []byte("key")
+	ed := st.DB(0).Make(key, st.Hash(key), Kind{}, store.NoExpire)
+	s := Open(&ed)
+	s.Add(ID{5, 0}, words("f", "v"))
+	s.Add(ID{2, 0}, words("f", "v"))
+	s.Delete(ID{5, 0})
+	v, err := rdb.ReadPayload(rdb.DumpPayload(ed.End(), false), st.Kinds())
+	if err != nil {
+		t.Fatal(err)
+	}
+	en, err := v.Put(st.DB(1), key, st.Hash(key), store.NoExpire)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s, err := Of(en.Value()), (Kind{}).Check(en.Value()); err != nil || s.Len() != 1 || !s.Has(ID{2, 0}) {
+		t.Errorf("%d entries, %v", s.Len(), err)
+	}
+}

@@ -10,7 +10,9 @@
 package streams
 
 import (
+	"bytes"
 	"encoding/binary"
+	"slices"
 	"unsafe"
 
 	"valkey/store"
@@ -108,8 +110,7 @@ func (s Stream) MaxDeletedID() ID { return s.root().deleted }
 // ID.
 func (s Stream) SetID(last ID, added int64, deleted ID) {
 	r := s.root()
-	r.last = last
-	s.dropAbove(last)
+	s.setLast(last)
 	if added >= 0 {
 		r.added = uint64(added)
 	}
@@ -118,16 +119,32 @@ func (s Stream) SetID(last ID, added int64, deleted ID) {
 	}
 }
 
-// dropAbove removes the nodes that begin above the last ID and hold only tombstones: a node that is added later would
-// lie before them. It returns false if such a node holds entries.
-func (s Stream) dropAbove(last ID) bool {
-	defer s.measure(s.a.Used())
-	for sp := s.spine(); sp.Nodes() > 0 && nodeID(&sp, sp.Last()).Compare(last) > 0; sp.Remove(sp.Last()) {
-		if readHead(sp.Run(sp.Last())).live > 0 {
-			return false
-		}
+// setLast sets the last ID. No node may begin above it, or a later node would lie before that one. Such nodes are
+// removed and their entries added again: after XSETID, Valkey appends lower IDs to a node of tombstones. It returns
+// false if an entry was out of order and had to be dropped, which takes a forged payload.
+func (s Stream) setLast(last ID) (ok bool) {
+	r, sp, used := s.root(), s.spine(), s.a.Used()
+	var taken []spine.Piece
+	for sp.Nodes() > 0 && nodeID(&sp, sp.Last()).Compare(last) > 0 {
+		n := sp.Last()
+		taken = append(taken, spine.Piece{ID: sp.ID(n), Run: bytes.Clone(sp.Run(n))})
+		r.length -= uint64(readHead(sp.Run(n)).live)
+		sp.Remove(n)
 	}
-	return true
+	s.measure(used)
+	if r.last = (ID{}); sp.Nodes() > 0 {
+		r.last = nodeID(&sp, sp.Last())
+	}
+	added, ok := r.added, true
+	for _, p := range slices.Backward(taken) {
+		eachEntry(ID{p.ID[0], p.ID[1]}, p.Run, func(id ID, pairs [][]byte) {
+			if ok = ok && id.Compare(r.last) > 0 && id.Compare(last) <= 0; ok {
+				s.Add(id, pairs)
+			}
+		})
+	}
+	r.added, r.last = added, last
+	return ok
 }
 
 // Top returns the ID of the last entry that is not deleted; false if there is none.
