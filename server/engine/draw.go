@@ -16,8 +16,23 @@ func (c *Call) DrawCount(i int) (int64, error) {
 		return 0, err
 	case n == math.MinInt64:
 		return 0, ErrInt64
-	case limit == 0 && n < -int64(c.stringMax)/drawnBytes:
+	case (limit == 0 || c.InScript()) && n < -int64(c.stringMax)/drawnBytes:
 		return 0, ErrRange
 	}
 	return n, nil
+}
+
+// Overflowing reports whether the client has been closed for the size of its output. A handler whose reply can be many
+// times larger than the data asks after each element, and then stops.
+func (c *Call) Overflowing() bool {
+	const step = 64 << 10 // of the reply, between two checks
+	n := len(c.Reply.Buf) / step
+	if n == 0 || c.InScript() { // a script needs the whole reply
+		return false
+	}
+	if n != c.replySteps {
+		c.replySteps = n
+		c.OutputGrew(c.Client)
+	}
+	return c.Client.CloseASAP
 }

@@ -1,8 +1,11 @@
 package engine_test
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
+	"runtime"
+	"strings"
 	"testing"
 
 	"valkey/server/engine/enginetest"
@@ -50,5 +53,26 @@ func TestPopsInBatches(t *testing.T) {
 	got := regexp.MustCompile(`MULTI|SREM|EXEC`).FindAllString(s.Step("all", "SPOP s 2500"), -1)
 	if fmt.Sprint(got) != "[MULTI SREM SREM SREM EXEC]" {
 		t.Errorf("the effects are %v", got)
+	}
+}
+
+// TestRepliesStopAtTheLimit: a short command cannot multiply one element into a reply far beyond the output limit.
+func TestRepliesStopAtTheLimit(t *testing.T) {
+	const times = 500
+	long, many := strings.Repeat("x", 8<<10), func(word string) string { return strings.Repeat(" "+word, times) }
+	for _, line := range []string{
+		"SRANDMEMBER s -500", "ZRANDMEMBER z -500", "HRANDFIELD h -500 WITHVALUES", "HMGET h" + many("f"), "MGET" + many("k"),
+		"SORT s BY nosort" + many("GET #"), "XREAD STREAMS" + many("x") + many("0"),
+	} {
+		s := enginetest.New(t, families.All()...)
+		s.Step("run", fmt.Sprintf("SADD s %s\nZADD z 1 %[1]s\nHSET h f %[1]s\nSET k %[1]s\nXADD x 1 f %[1]s", long))
+		s.Do("CONFIG", "SET", "client-output-buffer-limit", "normal 100kb 0 0")
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.Exec(s.Client("c2"), bytes.Fields([]byte(line)))
+		runtime.ReadMemStats(&after)
+		if n := int(after.TotalAlloc - before.TotalAlloc); n > times*len(long)/2 {
+			t.Errorf("%.20s allocates %d bytes", line, n)
+		}
 	}
 }

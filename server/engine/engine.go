@@ -86,6 +86,8 @@ type Engine struct {
 	settled    uint64
 	openWrites int
 	making     bool // a value is being made in the scratch database, from keys that are read meanwhile
+
+	replySteps int // the size of the reply when Overflowing last checked it
 }
 
 // debugState is what DEBUG changed for tests.

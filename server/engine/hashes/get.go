@@ -99,7 +99,9 @@ func hMGet(c *engine.Call) error {
 	}
 	c.Reply.Array(len(c.Argv) - 2)
 	for _, name := range c.Argv[2:] {
-		replyField(c, &v, name)
+		if replyField(c, &v, name); c.Overflowing() {
+			break
+		}
 	}
 	return nil
 }

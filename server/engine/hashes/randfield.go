@@ -33,8 +33,6 @@ const (
 	// more are sampled on a walk.
 	drawShare = 3
 	drawTries = 10
-	// drawnBetweenLooks is after how many fields the size of a reply is looked at.
-	drawnBetweenLooks = 1000
 )
 
 func hRandField(c *engine.Call) error {
@@ -140,17 +138,12 @@ func (r *randomReply) add(e block.Element) {
 // repeated draws fields, the same one perhaps more than once.
 func (r *randomReply) repeated(v *view, count int64) {
 	p := picker{v: *v}
-	for ; count > 0; count-- {
+	for ; count > 0 && !r.c.Overflowing(); count-- {
 		e, ok := p.next(r.c)
 		if !ok {
 			return
 		}
 		r.add(e)
-		if r.n%drawnBetweenLooks == 0 {
-			if r.c.OutputGrew(r.c.Client); r.c.Client.CloseASAP {
-				return
-			}
-		}
 	}
 }
 

@@ -55,19 +55,11 @@ func sRandMember(c *engine.Call) error {
 	return nil
 }
 
-// drawsPerLook is after how many members repeated looks whether the client still takes more.
-const drawsPerLook = 1000
-
 // repeated replies n members, each drawn from all. There may be more than fit into any memory: a client whose output
 // exceeds its limit is closed, and gets no more.
 func repeated(c *engine.Call, s sets.Set, n int64) {
 	c.Reply.Array(int(n))
-	for ; n > 0; n-- {
-		if n%drawsPerLook == 0 {
-			if c.OutputGrew(c.Client); c.Client.CloseASAP {
-				return
-			}
-		}
+	for ; n > 0 && !c.Overflowing(); n-- {
 		reply(c.Reply, s.Random(c.Rand))
 	}
 }

@@ -114,7 +114,7 @@ func recordResult(c *engine.Call, key []byte, list store.Entry) {
 func reply(c *engine.Call, list *elements, o *options) {
 	c.Reply.Array(len(list.items) * max(1, len(o.get)))
 	list.each(c, o, func(text []byte, ok bool) {
-		if ok {
+		if ok && !c.Overflowing() {
 			c.Reply.Bulk(text)
 		} else {
 			c.Reply.Null()

@@ -201,7 +201,7 @@ func (o *readOptions) parseID(b []byte, s streams.Stream, exists bool) (id strea
 // read writes the entries of a stream above an ID, and reports whether there are any.
 func (o *readOptions) read(c *engine.Call, key int, above streams.ID) (bool, error) {
 	en := c.Read(c.Key(key))
-	if !en.Exists() {
+	if !en.Exists() || c.Overflowing() {
 		return false, nil
 	}
 	s := streams.Of(en.Value())

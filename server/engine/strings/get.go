@@ -73,7 +73,7 @@ func strLen(c *engine.Call) error {
 
 func mGet(c *engine.Call) error {
 	c.Reply.Array(len(c.Argv) - 1)
-	for i := 1; i < len(c.Argv); i++ {
+	for i := 1; i < len(c.Argv) && !c.Overflowing(); i++ {
 		en, err := c.ReadTyped(c.Key(i), store.String)
 		if err != nil {
 			c.Reply.Null()

@@ -59,19 +59,11 @@ func zRandMember(c *engine.Call) error {
 	return nil
 }
 
-// drawsPerLook is after how many members drawMany looks whether the client still takes more.
-const drawsPerLook = 1000
-
 // drawMany replies n members, each drawn from all. There may be more than fit into any memory: a client whose output
 // exceeds its limit is closed, and gets no more.
 func drawMany(c *engine.Call, s zsets.Set, n int64, withScores bool) {
 	startMembers(c.Reply, int(n), withScores)
-	for ; n > 0; n-- {
-		if n%drawsPerLook == 0 {
-			if c.OutputGrew(c.Client); c.Client.CloseASAP {
-				return
-			}
-		}
+	for ; n > 0 && !c.Overflowing(); n-- {
 		var cur zsets.Cursor
 		cur.Seek(s, c.Rand.IntN(s.Len()), false)
 		cur.Next()
