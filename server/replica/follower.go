@@ -230,6 +230,9 @@ func (f *follower) resume(id string) {
 // leave ends the work for good.
 func (f *follower) leave() {
 	f.cancel()
+	if f.link != nil {
+		f.link.HangUp() // before REPLICAOF replies: the old primary must not list this replica any more
+	}
 	_ = f.disconnect(nil) // which can tell nothing
 }
 

@@ -95,6 +95,13 @@ func (l *Link) Close() {
 	l.helpers.Wait()
 }
 
+// HangUp tells the primary at once that the link is over. It does not block, and any goroutine may call it.
+func (l *Link) HangUp() {
+	if s := l.main.socket; s != nil {
+		_ = s.CloseWrite() // fails only if the primary has gone already
+	}
+}
+
 // Conn is the connection that the stream comes over.
 func (l *Link) Conn() net.Conn { return l.main.conn }
 
