@@ -15,7 +15,7 @@ const mercatorMax = 20037726.37
 type scores struct{ from, to float64 }
 
 // beyond are the scores of positions at the very end of the map: they lie in a column or row behind the last.
-var beyond = scores{1 << (2 * stepMax), math.Inf(1)}
+var beyond = scores{1 << (2 * stepMax), 1 << (2 * (stepMax + 1))}
 
 // cover returns the ranges that a search has to look into, in the order of Valkey, in which it replies what is not
 // sorted.
