@@ -50,9 +50,17 @@ func underLimits(t *testing.T, test func(t *testing.T, seed uint64, args []strin
 func nextBatch(made *calls.Generator) [][]any {
 	batch := make([][]any, differentialBatch)
 	for i := range batch {
-		batch[i] = made.Next()
+		for batch[i] == nil || tiesByChance(batch[i]) {
+			batch[i] = made.Next()
+		}
 	}
 	return batch
+}
+
+// tiesByChance is true for SORT with ALPHA and BY. Valkey leaves equal weights in the order of its hash table.
+func tiesByChance(call []any) bool {
+	words := strings.Fields(strings.ToLower(fmt.Sprintln(call...)))
+	return words[0] == "sort" && slices.Contains(words, "alpha") && slices.Contains(words, "by")
 }
 
 // TestSameRepliesAsValkey sends calls made up from the declarations to this server and to Valkey: each must get the
