@@ -10,11 +10,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/ha"
 )
 
 // blocks returns the contents of a document's fenced code blocks whose first line has this prefix.
@@ -109,10 +111,12 @@ func launch(t *testing.T, program, config string) {
 
 // TestFirstFiveMinutes runs the commands of README.md's first session, in a fleet folder of its own.
 func TestFirstFiveMinutes(t *testing.T) {
-	port, err := testenv.FreePort()
+	// The fleet needs six ports at fixed distances. These lie below the range that outgoing connections take.
+	ports, err := ha.ChoosePorts(7479)
 	if err != nil {
 		t.Fatal(err)
 	}
+	port := strconv.Itoa(ports[0])
 	fleet := "-dir " + filepath.Join(t.TempDir(), "fleet") + " -port " + port
 	run := func(command string) string {
 		cmd := exec.Command("sh", "-c", strings.ReplaceAll(command, "6479", port))

@@ -94,7 +94,7 @@ func Create(dir string, o Options) (*Fleet, error) {
 			return nil, fmt.Errorf("ha: a fleet needs this program: %w", err)
 		}
 	}
-	ports, err := choosePorts(o.Port)
+	ports, err := ChoosePorts(o.Port)
 	if err != nil {
 		return nil, err
 	}
@@ -225,8 +225,8 @@ func (f *Fleet) Kill(signal syscall.Signal, nodes ...*Node) error {
 	return nil
 }
 
-// choosePorts gives ports for servers and sentinels that are free now.
-func choosePorts(first int) ([]int, error) {
+// ChoosePorts returns ports that are free now, the servers' and then the sentinels'. first is as Options.Port.
+func ChoosePorts(first int) ([]int, error) {
 	if first != 0 {
 		for base := first; base < first+1000; base += 10 {
 			if ports, err := listenAll(base, base+1, base+2, base+20000, base+20001, base+20002); err == nil {
