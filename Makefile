@@ -81,7 +81,8 @@ test: ## unit tests and scripts
 .PHONY: test-race race
 race: test-race ## the same as test-race
 test-race: ## the tests under the race detector
-	go test -race ./...
+	@# Left out: slow tests of pure packages, which have no goroutines to race.
+	go test -race $$(go list ./... | grep -vE '/(store/(block|hashes|lists|ptable|sets|spine|streams|tree|zsets)|server/lua)$$')
 
 .PHONY: test-invariants invariants
 invariants: test-invariants ## the same as test-invariants
