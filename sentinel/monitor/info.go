@@ -17,6 +17,7 @@ func (i *instance) info(text string, askedAt time.Duration) {
 		text = strings.Clone(text[:infoBytesMax]) // what is cut off is not kept
 	}
 	i.infoText, i.infoAt, i.infoAsked = text, i.m.now, askedAt
+	i.link.conns[Commands].informed = true
 	i.linkDown, i.keepsData, i.epochAware, i.roleEpoch = 0, false, false, 0
 	i.unlinked, i.loading, i.aof, i.begunEmpty, i.durable, i.keys, i.secondEnd = false, false, false, false, false, 0, 0
 	now := i.m.now
@@ -278,6 +279,8 @@ func (i *instance) wrong() string {
 	switch {
 	case !s.InContact || g.agreed() == nil || now < i.orderedAt+promoteAgain && i.orderedAt != 0:
 		return ""
+	case !i.link.conns[Commands].informed:
+		return "" // another sentinel's order may have broken the last connection, and a second would cut clients again
 	case g.deposed(i):
 		return "+convert-to-slave" // whatever it takes in is lost
 	case i.hidden || g.failover() != nil || i.m.tilted || !g.sane():

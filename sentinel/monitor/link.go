@@ -38,9 +38,10 @@ type sent struct {
 
 // connection is one of a link's two.
 type connection struct {
-	wanted bool // Connect was said
-	up     bool
-	since  time.Duration // it is wanted or up
+	wanted   bool // Connect was said
+	up       bool
+	since    time.Duration // it is wanted or up
+	informed bool          // an INFO was answered on it
 }
 
 // link is how an instance is reached, and how long it has been silent. All groups share the link to a sentinel.
