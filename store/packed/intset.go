@@ -25,9 +25,9 @@ func WalkIntset(b []byte, each func(Element)) (why string) {
 		return "an intset that tells another number of elements"
 	}
 	var before int64
-	for p := b[intsetHead:]; len(p) > 0; p = p[width:] {
-		now := littleEndian(p[:width])
-		if now <= before && len(p) < len(b)-intsetHead {
+	for i := range int(count) {
+		now := Intset(b).at(width, i)
+		if now <= before && i > 0 {
 			return "an intset out of order"
 		}
 		before = now

@@ -37,17 +37,16 @@ func WalkListpack(b []byte, each func(Element)) (why string) {
 	for p[0] != end {
 		head, size := measure(p)
 		whole := uint64(head) + size
-		var room [backMax]byte
-		back := appendBack(room[:0], whole)
-		if head == 0 || whole+uint64(len(back)) >= uint64(len(p)) {
+		back := uint64(backLen(whole))
+		if head == 0 || whole+back >= uint64(len(p)) {
 			return "an element of a listpack reaches beyond its end"
 		}
-		if !bytes.HasPrefix(p[whole:], back) {
+		if !tellsBack(p[whole:], whole) {
 			return "an element of a listpack tells two lengths"
 		}
 		each(element(p[:whole], head))
 		n++
-		p = p[whole+uint64(len(back)):]
+		p = p[whole+back:]
 	}
 	if len(p) != 1 {
 		return "a listpack ends before its end"
@@ -258,6 +257,15 @@ func backLen(n uint64) int {
 		size++
 	}
 	return size
+}
+
+// tellsBack reports whether p begins with a length, as appendBack writes it.
+func tellsBack(p []byte, n uint64) bool {
+	if n <= 127 {
+		return p[0] == byte(n)
+	}
+	var room [backMax]byte
+	return bytes.HasPrefix(p, appendBack(room[:0], n))
 }
 
 // appendBack writes an element's length behind it: seven bits in each byte, all but the first marked.

@@ -121,6 +121,10 @@ func CompressLZF(dst, src []byte, limit int) ([]byte, bool) {
 // DecompressLZF fills dst exactly from src, and reports whether that is what src says.
 func DecompressLZF(dst, src []byte) bool { return decompress(dst, src) }
 
+// lzfShort is how many bytes one instruction copies. Most literals and matches are no longer: they are copied so, without
+// a call, and what follows overwrites the surplus.
+const lzfShort = 16
+
 // decompress fills dst exactly from src, and reports whether that is what src says.
 func decompress(dst, src []byte) bool {
 	at := 0
@@ -132,8 +136,12 @@ func decompress(dst, src []byte) bool {
 			if c > len(src) || c > len(dst)-at {
 				return false
 			}
-			at += copy(dst[at:], src[:c])
-			src = src[c:]
+			if c <= lzfShort && len(src) >= lzfShort && len(dst)-at >= lzfShort {
+				*(*[lzfShort]byte)(dst[at:]) = [lzfShort]byte(src)
+			} else {
+				copy(dst[at:], src[:c])
+			}
+			at, src = at+c, src[c:]
 			continue
 		}
 		n := c >> 5
@@ -154,7 +162,12 @@ func decompress(dst, src []byte) bool {
 			return false
 		}
 		if from+n <= at {
-			at += copy(dst[at:], dst[from:from+n])
+			if n <= lzfShort && len(dst)-at >= lzfShort {
+				*(*[lzfShort]byte)(dst[at:]) = [lzfShort]byte(dst[from:])
+			} else {
+				copy(dst[at:], dst[from:from+n])
+			}
+			at += n
 			continue
 		}
 		for end := at + n; at < end; at++ { // the copy feeds on itself
