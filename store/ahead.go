@@ -47,9 +47,13 @@ func (e Entry) PrefetchElements(elements []Element) {
 	if !ok {
 		return
 	}
-	for _, found := range [...]bool{false, true} {
-		for i := range elements {
-			k.Fetch(e.Value(), e.s.env.Hash.Sum64(elements[i].Key), found)
-		}
+	var room [64]uint64
+	v, hashes := e.Value(), room[:min(len(elements), len(room))]
+	for i := range hashes {
+		hashes[i] = e.s.env.Hash.Sum64(elements[i].Key)
+		k.Fetch(v, hashes[i], false)
+	}
+	for _, hash := range hashes {
+		k.Fetch(v, hash, true)
 	}
 }

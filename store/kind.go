@@ -124,9 +124,10 @@ var DefaultLimits = Limits{
 }
 
 // Element is a part of a value, as files hold it and walks hand it over. What its fields mean is the kind's business:
-// an element, a member with its score, a field with its value and deadline, a node of a stream.
+// an element, a member with its score, a field with its value and deadline, a node of a stream, or all of a small value.
 type Element struct {
 	Tag        uint8
+	Total      int32 // how many elements the value has, where a file announces it; not to be trusted
 	Key, Value []byte
 	Num        int64
 	Score      float64

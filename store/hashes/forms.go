@@ -2,8 +2,10 @@ package hashes
 
 import (
 	"encoding/binary"
+	"math"
 
 	"valkey/store"
+	"valkey/store/block"
 	"valkey/store/packed"
 )
 
@@ -17,7 +19,7 @@ const (
 )
 
 var (
-	formListpack = store.Form{Code: codeListpack, Write: writeListpack, Read: readPacked(packed.WalkListpack, tagPacked)}
+	formListpack = store.Form{Code: codeListpack, Write: writeListpack, Read: readListpack}
 	formFields   = store.Form{Code: codeFields, Write: writeFields, Read: readEach, Head: writeCount, Part: writeField}
 	formTimed    = store.Form{
 		Code: codeTimed, Write: writeTimed, Read: readTimed, Head: writeCount, Part: writeTimedField,
@@ -89,34 +91,64 @@ func writeTimedField(w store.PartWriter, e store.Element) {
 	w.Raw(at[:])
 }
 
-// readPacked reads one string of fields and values in turn, which walk takes apart; the elements get a tag.
-func readPacked(
-	walk func([]byte, func(packed.Element)) string, tag uint8,
-) func(store.PartReader, func(store.Element) error) error {
+// readListpack hands an ordinary listpack over as one element.
+func readListpack(r store.PartReader, add func(store.Element) error) error {
+	b, err := r.Text()
+	if err != nil {
+		return err
+	}
+	if n, plain := packed.Plain(b, 2, block.KeyInlineMax, block.ValueInlineMax); plain {
+		return add(store.Element{Tag: tagWhole, Total: int32(n), Value: b})
+	}
+	return addPacked(r, b, packed.WalkListpack, tagPacked, add)
+}
+
+// walker takes a packed string apart, and returns what is wrong with it.
+type walker func([]byte, func(packed.Element)) string
+
+// readPacked reads one string of fields and values in turn; the elements get a tag.
+func readPacked(walk walker, tag uint8) func(store.PartReader, func(store.Element) error) error {
 	return func(r store.PartReader, add func(store.Element) error) error {
 		b, err := r.Text()
 		if err != nil {
 			return err
 		}
-		field, odd := store.Element{Tag: tag}, false
-		why := walk(b, func(e packed.Element) {
-			if odd = !odd; odd {
-				field.Key = text(e)
-				return
-			}
-			field.Value = text(e)
-			if err == nil {
-				err = add(field)
-			}
-		})
-		if why == "" && odd {
-			why = "a field without a value"
-		}
-		if why != "" {
-			return r.Corrupt(why)
-		}
-		return err
+		return addPacked(r, b, walk, tag, add)
 	}
+}
+
+// addPacked hands over the fields of such a string.
+func addPacked(r store.PartReader, b []byte, walk walker, tag uint8, add func(store.Element) error) (err error) {
+	field, odd := store.Element{Tag: tag}, false
+	why := walk(b, func(e packed.Element) {
+		if odd = !odd; odd {
+			field.Key = text(e)
+			return
+		}
+		field.Value = text(e)
+		if err == nil {
+			err = add(field)
+		}
+	})
+	if why == "" && odd {
+		why = "a field without a value"
+	}
+	if why != "" {
+		return r.Corrupt(why)
+	}
+	return err
+}
+
+// unpack returns the fields of a whole hash.
+func unpack(whole store.Element) []store.Element {
+	fields := make([]store.Element, whole.Total)
+	run := packed.Run(whole.Value)
+	for i := range fields {
+		name, size := packed.First(run)
+		value, more := packed.First(run[size:])
+		fields[i], run = store.Element{Tag: tagPacked, Key: text(name), Value: text(value)}, run[size+more:]
+	}
+	return fields
 }
 
 func text(e packed.Element) []byte {
@@ -143,8 +175,7 @@ func readTimed(r store.PartReader, add func(store.Element) error) error {
 // readEach reads a count and so many fields with their values.
 func readEach(r store.PartReader, each func(store.Element) error) error {
 	n, err := r.Count()
-	for ; n > 0 && err == nil; n-- {
-		var e store.Element
+	for e := (store.Element{Total: int32(min(n, math.MaxInt32))}); n > 0 && err == nil; n-- {
 		if e.Key, err = r.Text(); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"valkey/store"
 	"valkey/store/block"
+	"valkey/store/packed"
 )
 
 // Kind is the type for the store. An Element is a field: Key and Value, and Num is its deadline, 0 without one.
@@ -19,6 +20,7 @@ var errTwice = errors.New("a field that is there twice")
 const (
 	tagPacked = 1 + iota
 	tagTable
+	tagWhole // all fields of a small hash: Value is a plain listpack
 )
 
 // Type is store.Hash.
@@ -99,8 +101,11 @@ func element(e block.Element) store.Element {
 	return store.Element{Key: e.Key, Value: e.Value, Num: max(e.Deadline, 0)}
 }
 
-// Add adds a field.
+// Add adds a field, or all fields of a small hash.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
+	if e.Tag == tagWhole {
+		return addWhole(ed, e)
+	}
 	deadline := int64(NoDeadline)
 	if e.Num != 0 {
 		deadline = e.Num
@@ -113,8 +118,26 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	case tagTable:
 		limits.Entries = 0
 	}
+	if h.Encoding == store.Raw && int(e.Total) > max(limits.Entries, blockFields) {
+		become(ed, &h, int(e.Total))
+	}
 	if set(ed, &h, e.Key, e.Value, deadline, limits) != Missing {
 		return errTwice
+	}
+	return nil
+}
+
+// addWhole makes a new hash in one step, if the limits let it stay small.
+func addWhole(ed *store.Edit, whole store.Element) error {
+	if v, n := ed.Value(), int(whole.Total); n <= v.Limits.Hash.Entries {
+		v.Scratch = block.FromRun(v.Scratch, block.Pairs, &v.Hash, packed.Run(whole.Value), n)
+		copy(ed.Resize(store.Listpack, len(v.Scratch)).Body, v.Scratch)
+		return nil
+	}
+	for _, field := range unpack(whole) {
+		if err := (Kind{}).Add(ed, field); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -140,6 +163,9 @@ var (
 
 // Commands is HSETEX for each field with a deadline, then HMSET.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
+	if batch[0].Tag == tagWhole {
+		batch = unpack(batch[0])
+	}
 	argv := [][]byte{wordHMSet, key}
 	for _, e := range batch {
 		if e.Num == 0 {

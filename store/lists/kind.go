@@ -2,8 +2,6 @@ package lists
 
 import (
 	"fmt"
-	"strconv"
-
 	"valkey/store"
 	"valkey/store/packed"
 	"valkey/store/spine"
@@ -68,11 +66,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	var text [packed.IntTextMax]byte
 	l.Each(int(at), n, func(e packed.Element) bool {
 		at++
-		if e.IsNum {
-			each(store.Element{Key: strconv.AppendInt(text[:0], e.Num, 10)})
-		} else {
-			each(store.Element{Key: e.Text})
-		}
+		each(store.Element{Key: e.Bytes(&text)})
 		return true
 	})
 	if int(at) >= l.Len() {

@@ -38,6 +38,14 @@ func (e Element) Append(dst []byte) []byte {
 	return append(dst, e.Text...)
 }
 
+// Bytes returns the element as text; that of a number is written to room.
+func (e Element) Bytes(room *[IntTextMax]byte) []byte {
+	if e.IsNum {
+		return strconv.AppendInt(room[:0], e.Num, 10)
+	}
+	return e.Text
+}
+
 // Equal reports whether the element has that text. A number equals its canonical form alone.
 func (e Element) Equal(text []byte) bool {
 	if !e.IsNum {

@@ -72,20 +72,13 @@ func Add(ed *store.Edit, text []byte) bool {
 // AddMember adds what is a member of another set.
 func AddMember(ed *store.Edit, m packed.Element) bool {
 	var room [packed.IntTextMax]byte
-	return Add(ed, textOf(m, &room))
+	return Add(ed, m.Bytes(&room))
 }
 
 // RemoveMember removes what is a member of another set.
 func RemoveMember(ed *store.Edit, m packed.Element) bool {
 	var room [packed.IntTextMax]byte
-	return Remove(ed, textOf(m, &room))
-}
-
-func textOf(m packed.Element, room *[packed.IntTextMax]byte) []byte {
-	if m.IsNum {
-		return m.Append(room[:0])
-	}
-	return m.Text
+	return Remove(ed, m.Bytes(&room))
 }
 
 // fits reports whether a set of some members may have the form listpack with one more.
@@ -229,7 +222,7 @@ func becomeTable(ed *store.Edit, n int) {
 	t.Reserve(max(n, s.Len()))
 	var room [packed.IntTextMax]byte
 	for m := range s.Each {
-		text := textOf(m, &room)
+		text := m.Bytes(&room)
 		t.Put(t.Hash(text), text, nil, block.NoDeadline)
 	}
 	release(s.v)

@@ -2,8 +2,10 @@ package sets
 
 import (
 	"errors"
+	"math"
 
 	"valkey/store"
+	"valkey/store/block"
 	"valkey/store/packed"
 )
 
@@ -14,9 +16,15 @@ const (
 	codeListpack = 20
 )
 
-// fromListpack is the tag of members that were read from a listpack. Such a set stays one as long as its number of
-// members permits, however long they are.
-const fromListpack = 1
+// The tags of elements that are read.
+const (
+	// fromListpack is a member from a listpack. Such a set stays one as long as its number of members permits, however
+	// long they are.
+	fromListpack = 1 + iota
+	// wholeIntset and wholeListpack have all of a small set in their Value, as the file has it.
+	wholeIntset
+	wholeListpack
+)
 
 var errTwice = errors.New("a set has a member twice")
 
@@ -64,58 +72,69 @@ func readMembers(r store.PartReader, add func(store.Element) error) error {
 	for left := n; left > 0 && err == nil; left-- {
 		var text []byte
 		if text, err = r.Text(); err == nil {
-			err = add(store.Element{Key: text, Num: int64(n)})
+			err = add(store.Element{Key: text, Total: int32(min(n, math.MaxInt32))})
 		}
 	}
 	return err
 }
 
 func readIntset(r store.PartReader, add func(store.Element) error) error {
-	return readPacked(r, add, packed.WalkIntset, 0)
-}
-
-func readListpack(r store.PartReader, add func(store.Element) error) error {
-	return readPacked(r, add, packed.WalkListpack, fromListpack)
-}
-
-// readPacked reads members that are one string.
-func readPacked(
-	r store.PartReader, add func(store.Element) error, walk func([]byte, func(packed.Element)) string, tag uint8,
-) error {
 	blob, err := r.Text()
 	if err != nil {
 		return err
 	}
-	var members []packed.Element
-	digits := 0
-	why := walk(blob, func(m packed.Element) {
-		if m.IsNum {
-			digits += m.Len()
-		}
-		members = append(members, m)
-	})
-	if why != "" {
+	if why := packed.WalkIntset(blob, func(packed.Element) {}); why != "" {
 		return r.Corrupt(why)
 	}
-	room := make([]byte, 0, digits)
-	for _, m := range members {
-		if m.IsNum {
-			from := len(room)
-			room = m.Append(room)
-			m.Text = room[from:]
-		}
-		if err := add(store.Element{Tag: tag, Key: m.Text, Num: int64(len(members))}); err != nil {
-			return err
-		}
+	n := packed.Intset(blob).Len()
+	whole := store.Element{Tag: wholeIntset, Total: int32(min(n, math.MaxInt32)), Value: blob}
+	if n == 0 || n > packed.PlainKeysMax {
+		return unpack(whole, add)
 	}
-	return nil
+	return add(whole)
 }
 
-// Add adds a member that was read or walked over. Num, where it is known, is how many there will be.
+func readListpack(r store.PartReader, add func(store.Element) error) error {
+	blob, err := r.Text()
+	if err != nil {
+		return err
+	}
+	n, plain := packed.Plain(blob, 1, block.KeyInlineMax, 0)
+	whole := store.Element{Tag: wholeListpack, Total: int32(min(n, math.MaxInt32)), Value: blob}
+	if plain {
+		return add(whole)
+	}
+	if why := packed.WalkListpack(blob, func(packed.Element) {}); why != "" {
+		return r.Corrupt(why)
+	}
+	return unpack(whole, add)
+}
+
+// unpack hands over the members of a whole set one by one.
+func unpack(whole store.Element, add func(store.Element) error) (err error) {
+	walk, member := packed.WalkIntset, store.Element{Total: whole.Total}
+	if whole.Tag == wholeListpack {
+		walk, member.Tag = packed.WalkListpack, fromListpack
+	}
+	walk(whole.Value, func(m packed.Element) {
+		if member.Key = m.Text; m.IsNum {
+			member.Key = m.Append(nil)
+		}
+		if err == nil {
+			err = add(member)
+		}
+	})
+	return err
+}
+
+// Add adds a member that was read or walked over, or all members of a small set.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
+	if e.Tag == wholeIntset || e.Tag == wholeListpack {
+		return addWhole(ed, e)
+	}
 	v := ed.Value()
 	if v.Encoding == store.Raw {
-		switch n := int(e.Num); {
+		switch n := int(e.Total); {
 		case e.Tag == fromListpack && n <= v.Limits.Set.Entries:
 			ed.Resize(store.Listpack, 0)
 		case e.Tag == fromListpack, n > intsLimit(v):
@@ -131,6 +150,20 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	}
 	if !added {
 		return errTwice
+	}
+	return nil
+}
+
+// addWhole makes a new set in one step, if the limits let it stay small.
+func addWhole(ed *store.Edit, whole store.Element) error {
+	switch v, n := ed.Value(), int(whole.Total); {
+	case whole.Tag == wholeIntset && n <= intsLimit(v):
+		copy(ed.Resize(store.Intset, len(whole.Value)).Body, whole.Value)
+	case whole.Tag == wholeListpack && n <= v.Limits.Set.Entries:
+		v.Scratch = block.FromRun(v.Scratch, block.Keys, &v.Hash, packed.Run(whole.Value), n)
+		copy(ed.Resize(store.Listpack, len(v.Scratch)).Body, v.Scratch)
+	default:
+		return unpack(whole, func(member store.Element) error { return Kind{}.Add(ed, member) })
 	}
 	return nil
 }

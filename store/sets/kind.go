@@ -113,8 +113,16 @@ func (Kind) Digest(v store.Value, d *store.Digest) {
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	argv := make([][]byte, 0, 2+len(batch))
 	argv = append(argv, []byte("SADD"), key)
-	for _, e := range batch {
+	add := func(e store.Element) error {
 		argv = append(argv, e.Key)
+		return nil
+	}
+	for _, e := range batch {
+		if e.Tag == wholeIntset || e.Tag == wholeListpack {
+			_ = unpack(e, add)
+		} else {
+			_ = add(e)
+		}
 	}
 	emit(argv...)
 }

@@ -93,7 +93,7 @@ func (s Set) Contains(m packed.Element) bool {
 		return ok
 	}
 	var room [packed.IntTextMax]byte
-	return s.Has(textOf(m, &room))
+	return s.Has(m.Bytes(&room))
 }
 
 // Each yields all members.

@@ -101,11 +101,7 @@ func (s Set) endsBefore(b *tree.Bound) bool {
 	score, size := packed.End(run, true)
 	member, _ := packed.End(run[:len(run)-size], true)
 	var room [packed.IntTextMax]byte
-	text := member.Text
-	if member.IsNum {
-		text = member.Append(room[:0])
-	}
-	return b.Behind(scoreOf(score), text)
+	return b.Behind(scoreOf(score), member.Bytes(&room))
 }
 
 // grow turns a small set into a big one.

@@ -1,6 +1,7 @@
 package zsets
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"math"
@@ -18,9 +19,14 @@ const (
 	codeListpack = 17
 )
 
-// fromPacked is the tag of members that were read from a listpack or ziplist. Such a set stays small as long as its
-// number of members permits, however long they are.
-const fromPacked = 1
+// The tags of elements that are read.
+const (
+	// fromPacked is a member from a listpack or ziplist. Such a set stays small as long as its number of members permits,
+	// however long they are.
+	fromPacked = 1 + iota
+	// wholeRun has all of a small set in its Value: a run that can be kept as it is.
+	wholeRun
+)
 
 var forms = []store.Form{
 	{Code: codeListpack, Write: writeListpack, Read: readListpack},
@@ -110,8 +116,7 @@ func readTexts(r store.PartReader, add func(store.Element) error) error {
 
 func readMembers(r store.PartReader, add func(store.Element) error, score func() (float64, error)) error {
 	n, err := r.Count()
-	for ; n > 0 && err == nil; n-- {
-		var e store.Element
+	for e := (store.Element{Total: int32(min(n, math.MaxInt32))}); n > 0 && err == nil; n-- {
 		if e.Key, err = r.Text(); err != nil {
 			break
 		}
@@ -127,21 +132,63 @@ func readMembers(r store.PartReader, add func(store.Element) error, score func()
 }
 
 func readListpack(r store.PartReader, add func(store.Element) error) error {
-	return readPacked(r, add, packed.WalkListpack)
-}
-
-func readZiplist(r store.PartReader, add func(store.Element) error) error {
-	return readPacked(r, add, packed.WalkZiplist)
-}
-
-// readPacked reads members and scores, in turn, from one string.
-func readPacked(
-	r store.PartReader, add func(store.Element) error, walk func([]byte, func(packed.Element)) string,
-) error {
 	b, err := r.Text()
 	if err != nil {
 		return err
 	}
+	if n, plain := packed.Plain(b, 2, math.MaxInt, double.TextMax); plain && inOrder(packed.Run(b)) {
+		return add(store.Element{Tag: wholeRun, Total: int32(n), Value: packed.Run(b)})
+	}
+	return addPacked(r, b, packed.WalkListpack, add)
+}
+
+// inOrder reports whether a run of different members and their scores is in order, with scores as a small set has them.
+func inOrder(run []byte) bool {
+	var last packed.Element
+	var room [2][packed.IntTextMax]byte
+	for first, lastScore := true, 0.0; len(run) > 0; first = false {
+		member, size := packed.First(run)
+		e, more := packed.First(run[size:])
+		score := float64(e.Num)
+		if !e.IsNum {
+			var err error
+			if score, err = double.Parse(e.Text); err != nil || score == 0 || math.IsNaN(score) {
+				return false
+			}
+		}
+		if !first && score <= lastScore {
+			if score < lastScore || bytes.Compare(member.Bytes(&room[0]), last.Bytes(&room[1])) < 0 {
+				return false
+			}
+		}
+		last, lastScore, run = member, score, run[size+more:]
+	}
+	return true
+}
+
+// unpack returns the members of a whole set.
+func unpack(whole store.Element) []store.Element {
+	members, run := make([]store.Element, whole.Total), whole.Value
+	for i := range members {
+		member, size := packed.First(run)
+		score, more := packed.First(run[size:])
+		members[i], run = store.Element{Tag: fromPacked, Key: member.Append(nil), Score: scoreOf(score)}, run[size+more:]
+	}
+	return members
+}
+
+func readZiplist(r store.PartReader, add func(store.Element) error) error {
+	b, err := r.Text()
+	if err != nil {
+		return err
+	}
+	return addPacked(r, b, packed.WalkZiplist, add)
+}
+
+// addPacked hands over the members of one string that has members and scores in turn.
+func addPacked(
+	r store.PartReader, b []byte, walk func([]byte, func(packed.Element)) string, add func(store.Element) error,
+) (err error) {
 	n, member := 0, store.Element{Tag: fromPacked}
 	seen := make(map[string]struct{}, min(len(b)/16, store.DefaultLimits.ZSet.Entries))
 	why := walk(b, func(e packed.Element) {

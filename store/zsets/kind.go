@@ -103,17 +103,21 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return at
 }
 
-// Add adds a member that is not there yet.
+// Add adds a member that is not there yet, or all members of a small set.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
-	if math.IsNaN(e.Score) {
+	switch {
+	case e.Tag == wholeRun:
+		return addWhole(ed, e)
+	case math.IsNaN(e.Score):
 		return errNaN
 	}
 	s := Set{ed.Value()}
-	if e.Score == 0 && math.Signbit(e.Score) && e.Tag != fromPacked && !s.big() {
-		s = grow(ed) // only a big set keeps the sign
+	negativeZero := e.Score == 0 && math.Signbit(e.Score) && e.Tag != fromPacked // only a big set keeps the sign
+	if !s.big() && (negativeZero || int(e.Total) > s.Limits.ZSet.Entries) {
+		s = grow(ed)
 	}
 	var p Place
-	if e.Tag != fromPacked || s.big() { // readPacked has looked for duplicates
+	if e.Tag != fromPacked || s.big() { // addPacked has looked for duplicates
 		p = s.Find(e.Key)
 	}
 	switch {
@@ -123,6 +127,22 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		put(ed, s, &p, e.Key, e.Score)
 	default:
 		Put(ed, &p, e.Key, e.Score)
+	}
+	return nil
+}
+
+// addWhole makes a new set in one step, if the limits let it stay small.
+func addWhole(ed *store.Edit, whole store.Element) error {
+	if int(whole.Total) <= ed.Value().Limits.ZSet.Entries {
+		body := ed.Resize(store.Listpack, headBytes+len(whole.Value)).Body
+		binary.LittleEndian.PutUint32(body, uint32(whole.Total))
+		copy(body[headBytes:], whole.Value)
+		return nil
+	}
+	for _, member := range unpack(whole) {
+		if err := (Kind{}).Add(ed, member); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -141,6 +161,9 @@ func (Kind) Digest(v store.Value, d *store.Digest) {
 
 // Commands is ZADD.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
+	if batch[0].Tag == wholeRun {
+		batch = unpack(batch[0])
+	}
 	argv := append(make([][]byte, 0, 2+2*len(batch)), []byte("ZADD"), key)
 	for _, e := range batch {
 		argv = append(argv, double.Append(nil, e.Score), e.Key)

@@ -167,11 +167,7 @@ func (s Set) seek(b *tree.Bound) (rank, at int) {
 	for at < len(run) {
 		member, size := packed.First(run[at:])
 		score, more := packed.First(run[at+size:])
-		text := member.Text
-		if member.IsNum {
-			text = member.Append(room[:0])
-		}
-		if !b.Behind(scoreOf(score), text) {
+		if !b.Behind(scoreOf(score), member.Bytes(&room)) {
 			break
 		}
 		at += size + more

@@ -335,7 +335,11 @@ func FuzzForms(f *testing.F) {
 			t.Fatal(err)
 		}
 		again, err := rdb.ReadPayload(rdb.DumpPayload(e, false), st.Kinds())
-		if err != nil || len(again.Elements()) != e.Elements() {
+		n := e.Elements()
+		if st.DB(0).Remove(e); err == nil {
+			e, err = again.Put(st.DB(0), key, st.Hash(key), store.NoExpire)
+		}
+		if err != nil || e.Elements() != n {
 			t.Fatalf("read again: %v", err)
 		}
 		st.DB(0).Remove(e)
