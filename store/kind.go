@@ -124,7 +124,7 @@ var DefaultLimits = Limits{
 }
 
 // Element is a part of a value, as files hold it and walks hand it over. What its fields mean is the kind's business:
-// an element, a member with its score, a field with its value and deadline, a node of a stream, or all of a small value.
+// an element, a member with its score, a field with its value and deadline, a node of a stream, a small value.
 type Element struct {
 	Tag        uint8
 	Total      int32 // how many elements the value has, where a file announces it; not to be trusted

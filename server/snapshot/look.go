@@ -32,20 +32,20 @@ func Look(r io.Reader) (whole io.Reader, h Head, err error) {
 	var head bytes.Buffer
 	// What the version is, and what the values are, is for the load to judge.
 	in := rdb.NewReader(io.TeeReader(io.LimitReader(r, lookBytes), &head),
-		rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true, WalkOnly: true})
+		rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true, SkipModules: true})
 	for keys := false; !keys; {
 		it, err := in.Next()
 		switch {
 		case in.Ended():
 			h.Lost, keys = true, true
-		case err != nil && head.Len() == lookBytes:
+		case it.Key != nil, err != nil && head.Len() == lookBytes:
 			keys = true
 		case err != nil:
 			return io.MultiReader(&head, r), Head{}, fmt.Errorf("snapshot: look at its beginning: %w", err)
 		case it.Kind == rdb.ItemAux:
 			h.take(string(it.Name), string(it.Text))
 		default:
-			keys = it.Kind == rdb.ItemKey || it.Kind == rdb.ItemResizeDB && it.Keys > 0
+			keys = it.Kind == rdb.ItemResizeDB && it.Keys > 0
 		}
 	}
 	return io.MultiReader(&head, r), h, nil

@@ -44,7 +44,7 @@ func (t Type) damage(why string) string {
 }
 
 // ForeignError says that the bytes may be sound, but are not for this server: another program's file, a version or an
-// opcode of others, a module's data, a type that is not built.
+// opcode of others, a module's data.
 type ForeignError struct {
 	Offset int64
 	Reason string

@@ -167,6 +167,14 @@ func (in *input) count() (uint64, error) {
 	return n, err
 }
 
+// counts skips lengths.
+func (in *input) counts(n int) (err error) {
+	for ; n > 0 && err == nil; n-- {
+		_, err = in.count()
+	}
+	return err
+}
+
 // number reads the number that a code announces.
 func (in *input) number(code uint64) (int64, error) {
 	switch code {

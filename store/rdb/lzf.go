@@ -121,8 +121,8 @@ func CompressLZF(dst, src []byte, limit int) ([]byte, bool) {
 // DecompressLZF fills dst exactly from src, and reports whether that is what src says.
 func DecompressLZF(dst, src []byte) bool { return decompress(dst, src) }
 
-// lzfShort is how many bytes one instruction copies. Most literals and matches are no longer: they are copied so, without
-// a call, and what follows overwrites the surplus.
+// lzfShort is how many bytes one instruction copies. Most literals and matches are no longer, and are copied without a
+// call. What follows overwrites the surplus.
 const lzfShort = 16
 
 // decompress fills dst exactly from src, and reports whether that is what src says.

@@ -18,11 +18,8 @@ type ReadOptions struct {
 	// Pieces, if any, takes what has been read of a value that has many elements or bytes, and may end the reading by an
 	// error. The item that Next returns has the rest.
 	Pieces func(it Item) error
-	// WalkOnly takes values of every type apart without making anything of them, as valkey-check-rdb does: also those
-	// that the server has no type for.
-	WalkOnly bool
-	// Element hears, with WalkOnly, the length of each element that an ItemKey's value has, before the item comes.
-	Element func(bytes int)
+	// SkipModules passes over the data of modules, which is refused otherwise. A module's key comes without a Value.
+	SkipModules bool
 }
 
 // ItemKind is what an Item is.
@@ -50,10 +47,9 @@ type Item struct {
 	ExpireAt int64  // Unix ms, or store.NoExpire
 	Idle     int64  // seconds, or -1
 	Freq     int    // counter of uses, or -1
-	Value    Value  // empty with WalkOnly
-	Begun    bool   // ItemKey: Pieces has had the beginning of the value
-	More     bool   // ItemKey, of Pieces: more of the value follows, from the next ItemKey on
-	Shape    Shape  // of the value, with WalkOnly alone
+	Value    Value
+	Begun    bool // ItemKey: Pieces has had the beginning of the value
+	More     bool // ItemKey, of Pieces: more of the value follows, from the next ItemKey on
 }
 
 // Put stores the key of an ItemKey in a database, with deadline and age. A key that is there already stays as it is,
@@ -223,7 +219,7 @@ func (r *Reader) piece(v *Value) error {
 	}
 	it := r.large
 	it.Value = *v
-	v.elements, r.large.Begun = make([]store.Element, 0, len(v.elements)), true
+	v.elements, v.offset, r.large.Begun = make([]store.Element, 0, len(v.elements)), r.in.offset(), true
 	return r.o.Pieces(it)
 }
 
@@ -235,10 +231,6 @@ func (r *Reader) foreign(format string, args ...any) error {
 func (r *Reader) key(it *Item, t Type) (err error) {
 	it.Form = t
 	if it.Key, err = r.in.text(); err != nil {
-		return err
-	}
-	if r.o.WalkOnly {
-		it.Shape, err = r.in.walk(t, r.o.Element)
 		return err
 	}
 	if t == TypeString {
@@ -280,7 +272,7 @@ func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 	case opFunctionPreGA:
 		return false, r.foreign("functions in the form of a release candidate of Redis 7")
 	case opModuleAux:
-		return false, r.moduleAux()
+		return false, in.module(2, r.o.SkipModules)
 	case opSlotInfo:
 		return false, in.counts(3) // slot, keys, keys with a deadline: hints
 	case opSlotImport:
@@ -350,21 +342,6 @@ func (r *Reader) slotImport() error {
 }
 
 const slotJobNameBytes = 40
-
-// moduleAux skips a module's own data where nothing is loaded, and refuses it where something is.
-func (r *Reader) moduleAux() error {
-	id, err := r.in.count()
-	if err != nil {
-		return err
-	}
-	if !r.o.WalkOnly {
-		return r.foreign("data of the module %q", moduleName(id))
-	}
-	if err := r.in.counts(2); err != nil {
-		return err
-	}
-	return r.in.moduleValue()
-}
 
 // end checks the checksum.
 func (r *Reader) end() error {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"valkey/store"
+	"valkey/store/packed"
 )
 
 // formOf returns the form that an entry's value is written in.
@@ -80,6 +81,7 @@ type Value struct {
 
 	kind     store.Kind // nil for a string
 	elements []store.Element
+	offset   int64     // in the stream, where they begin
 	built    *store.DB // has the value already, under the key that Put is given
 }
 
@@ -96,6 +98,9 @@ func (v *Value) Elements() []store.Element { return v.elements }
 func (v *Value) Empty() bool {
 	return v.kind != nil && v.built == nil && len(v.elements) == 0 && v.kind.DropsEmpty()
 }
+
+// TextLen returns the length of a string.
+func (v *Value) TextLen() int { return packed.Element{Text: v.text, Num: v.num, IsNum: v.int}.Len() }
 
 // AppendText appends a string's bytes.
 func (v *Value) AppendText(b []byte) []byte {
@@ -131,7 +136,7 @@ func (v *Value) add(db *store.DB, ed store.Edit) (store.Entry, error) {
 	for _, e := range v.elements {
 		if err := v.kind.Add(&ed, e); err != nil {
 			db.Remove(ed.End())
-			return store.Entry{}, &CorruptError{Reason: damaged + err.Error(), Kind: CorruptContent}
+			return store.Entry{}, &CorruptError{Offset: v.offset, Reason: damaged + err.Error(), Kind: CorruptContent}
 		}
 	}
 	return ed.End(), nil
@@ -144,11 +149,9 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 	}
 	if kinds != nil {
 		if kind, form, ok := kinds.ByForm(byte(t)); ok {
-			v := Value{kind: kind}
-			from := in.offset()
+			v := Value{kind: kind, offset: in.offset()}
 			err := form.Read((*partReader)(in), func(e store.Element) error {
-				if len(v.elements) >= pieceElements || in.offset()-from >= pieceRead && len(v.elements) > 0 {
-					from = in.offset()
+				if len(v.elements) >= pieceElements || in.offset()-v.offset >= pieceRead && len(v.elements) > 0 {
 					if err := to.piece(&v); err != nil {
 						return err
 					}
@@ -162,11 +165,11 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 			return v, err
 		}
 	}
+	if t == TypeModule2 {
+		return Value{}, in.module(0, to != nil && to.o.SkipModules)
+	}
 	if t.known() {
-		if _, err := in.walk(t, nil); err != nil {
-			return Value{}, err
-		}
-		return Value{}, &ForeignError{Offset: in.offset(), Reason: fmt.Sprintf("values of type %s are not built yet", t)}
+		return Value{}, &ForeignError{Offset: in.offset(), Reason: fmt.Sprintf("values of type %s are not supported", t)}
 	}
 	return Value{}, in.corruptBy(CorruptType, "no value and no opcode begins with %d", int(t))
 }

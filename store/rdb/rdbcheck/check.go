@@ -1,4 +1,5 @@
-// Package rdbcheck looks through a data file without loading it, as valkey-check-rdb does, and tells what it finds.
+// Package rdbcheck looks through a data file, as valkey-check-rdb does, and tells what it finds. It loads one value
+// at a time with the server's own code, so it accepts the values that the server does.
 //
 // It is pure: the file, the time and the place for its words are arguments. Lines and field names are those of Valkey's
 // own program where scripts look for them.
@@ -8,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 
 	"valkey/store"
+	"valkey/store/kinds"
 	"valkey/store/rdb"
 )
 
@@ -34,29 +37,47 @@ type Report struct {
 // checker is a check under way.
 type checker struct {
 	Report
-	o   Options
-	r   *rdb.Reader
-	out io.Writer
-	// sizes are those of the elements of the value being read: its database and type are known only behind it.
-	sizes []int
+	o     Options
+	r     *rdb.Reader
+	out   io.Writer
+	db    *store.DB // has the value that is being read, under an empty key
+	hash  uint64    // of that key
+	value store.Entry
 }
 
 // Check reads a file to its end and writes what it sees on the way, and the verdict.
 func Check(file io.Reader, o Options, out io.Writer) *Report {
 	c := &checker{o: o, out: out}
-	ro := rdb.ReadOptions{Relaxed: true, WalkOnly: true}
+	st, err := store.New(store.Options{Databases: 1, Kinds: kinds.All()})
+	if err != nil {
+		put(out, "Cannot check %s: %v\n", o.Name, err)
+		return &c.Report
+	}
+	defer func() { _ = st.Close() }() // nothing depends on it
 	if o.Stats {
 		c.stats = newStats()
-		ro.Element = func(bytes int) { c.sizes = append(c.sizes, bytes) }
 	}
-	c.r = rdb.NewReader(file, ro)
+	c.db, c.hash = st.DB(0), st.Hash(nil)
+	c.r = rdb.NewReader(file, rdb.ReadOptions{
+		Relaxed: true, SkipModules: true, Kinds: st.Kinds(),
+		Pieces: func(it rdb.Item) error { return c.load(&it) },
+	})
 	c.say("Checking RDB file %s", o.Name)
-	err := c.header()
+	err = c.header()
 	var it rdb.Item
 	for err == nil {
-		c.sizes = c.sizes[:0]
 		if it, err = c.r.Next(); err == nil {
+			err = c.load(&it)
+		}
+		if err == nil {
 			c.item(&it)
+		}
+		if c.value.Exists() {
+			c.db.Remove(c.value)
+			c.value = store.Entry{}
+		}
+		for st.Reclaimable() {
+			st.Reclaim(math.MaxInt32)
 		}
 	}
 	c.Bytes = c.r.Offset()
@@ -87,6 +108,18 @@ func (c *checker) header() error {
 	return nil
 }
 
+// load stores a value, or a piece of one. Strings have nothing in them to check.
+func (c *checker) load(it *rdb.Item) (err error) {
+	switch {
+	case it.Value.Kind() == nil:
+	case it.Begun:
+		c.value, err = it.Value.Extend(c.db, c.value)
+	default:
+		c.value, err = it.Value.Put(c.db, nil, c.hash, store.NoExpire)
+	}
+	return err
+}
+
 func (c *checker) item(it *rdb.Item) {
 	switch it.Kind {
 	case rdb.ItemAux:
@@ -113,14 +146,23 @@ func (c *checker) key(it *rdb.Item) {
 	if c.stats == nil {
 		return
 	}
-	p := c.stats.of(it.DB, it.Form)
+	t := store.String
+	if k := it.Value.Kind(); k != nil {
+		t = k.Type()
+	} else if it.Form != rdb.TypeString {
+		t = module
+	}
+	p := c.stats.of(it.DB, t)
 	p.keys++
 	p.expires += one(expires)
 	p.expired += one(expired)
 	p.keyBytes += uint64(len(it.Key))
-	p.counts.add(it.Shape.Elements)
-	for _, n := range c.sizes {
-		p.sizes.add(uint64(n))
+	if c.value.Exists() {
+		p.measure(c.value)
+		return
+	}
+	if p.counts.add(1); t == store.String {
+		p.sizes.add(uint64(it.Value.TextLen()))
 	}
 }
 

@@ -84,6 +84,16 @@ func TestASoundFile(t *testing.T) {
 	}
 }
 
+func TestStatisticsOfTypes(t *testing.T) {
+	list := "\x01\x01l\x40\xc8" + strings.Repeat("\x03abc", 200) // comes in pieces
+	const zset, hash = "\x03\x01z\x01\x01m\x031.5", "\x04\x01h\x01\x01f\x02vv"
+	const module = "\x07\x01m\x01\x05\x04data\x00"
+	told, stats, r := check([]byte("VALKEY080"+list+zset+hash+module+"\xff"+string(make([]byte, 8))), rdbcheck.CSV)
+	if !r.Sound || !strings.Contains(stats, "db.0.elements.total,0,200,0,1,1,1,0\ndb.0.elements.size,0,600,0,4,3,0,0\n") {
+		t.Errorf("%s%s", told, stats)
+	}
+}
+
 func TestTableAndCSV(t *testing.T) {
 	p := file(t, rdb.SealOptions{Version: rdb.V11})
 	told, stats, _ := check(p, rdbcheck.CSV)
@@ -114,7 +124,8 @@ func TestADamagedFile(t *testing.T) {
 			"[offset 10] Unknown object type 150 in RDB file with foreign version 75"}},
 		"future": {[]byte("VALKEY987\x96\x01"), []string{"[offset 9] Future RDB version 987 detected",
 			"[offset 10] Unknown object type 150 in RDB file with future version 987"}},
-		"slots": {[]byte("VALKEY080\xf3\x01a"), []string{"Invalid slot import job name length"}},
+		"member twice": {[]byte("VALKEY080\x02\x01s\x02\x01a\x01a"), []string{"a member twice", "Reading key 's'"}},
+		"slots":        {[]byte("VALKEY080\xf3\x01a"), []string{"Invalid slot import job name length"}},
 	} {
 		told, _, r := check(c.file, rdbcheck.Info)
 		for _, want := range append(c.want, "--- RDB ERROR DETECTED ---", "error code 1") {

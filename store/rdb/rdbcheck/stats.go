@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"math/bits"
 	"slices"
 
-	"valkey/store/rdb"
+	"valkey/internal/double"
+	"valkey/store"
 )
 
 // Format is how statistics are printed.
@@ -23,28 +25,11 @@ const (
 // Formats are the names of the formats.
 var Formats = map[string]Format{"table": Table, "csv": CSV, "info": Info}
 
-// kinds are the types as the statistics call them, in their order there.
-var kinds = []string{"string", "list", "set", "zset", "hash", "module", "stream"}
+// columns are the types as the statistics call them, by store.Type.
+var columns = [...]string{"string", "list", "set", "zset", "hash", "module", "stream"}
 
-// kindOf returns the place in kinds of a form.
-func kindOf(t rdb.Type) int {
-	switch t {
-	case rdb.TypeString:
-		return 0
-	case rdb.TypeList, rdb.TypeListZiplist, rdb.TypeListQuicklist, rdb.TypeListQuicklist2:
-		return 1
-	case rdb.TypeSet, rdb.TypeSetIntset, rdb.TypeSetListpack:
-		return 2
-	case rdb.TypeZSet, rdb.TypeZSet2, rdb.TypeZSetZiplist, rdb.TypeZSetListpack:
-		return 3
-	case rdb.TypeHash, rdb.TypeHash2, rdb.TypeHashZipmap, rdb.TypeHashZiplist, rdb.TypeHashListpack:
-		return 4
-	case rdb.TypeModulePreGA, rdb.TypeModule2:
-		return 5
-	default:
-		return 6
-	}
-}
+// module is the type of a module's value, which the store has no kind for.
+const module store.Type = 5
 
 // profile is what is known of the values of a type in a database.
 type profile struct {
@@ -53,18 +38,37 @@ type profile struct {
 	counts, sizes histogram
 }
 
+// measure counts the elements of a value and their bytes as text: a field with its value, a member with its score. The
+// bytes of a stream's entries are not counted.
+func (p *profile) measure(en store.Entry) {
+	p.counts.add(uint64(en.Elements()))
+	if en.Type() == store.Stream {
+		return
+	}
+	var score [double.TextMax]byte
+	en.Kind().Walk(en.Value(), 0, math.MaxInt32, func(e store.Element) {
+		n := len(e.Key) + len(e.Value)
+		if en.Type() == store.ZSet {
+			n += len(double.Append(score[:0], e.Score))
+		}
+		p.sizes.add(uint64(n))
+	})
+}
+
 // stats are the profiles of the databases that have keys, and of the first.
-type stats struct{ databases map[int]*[7]profile }
+type stats struct {
+	databases map[int]*[len(columns)]profile
+}
 
-func newStats() *stats { return &stats{databases: map[int]*[7]profile{0: {}}} }
+func newStats() *stats { return &stats{databases: map[int]*[len(columns)]profile{0: {}}} }
 
-func (s *stats) of(db int, t rdb.Type) *profile {
+func (s *stats) of(db int, t store.Type) *profile {
 	p := s.databases[db]
 	if p == nil {
-		p = new([7]profile)
+		p = new([len(columns)]profile)
 		s.databases[db] = p
 	}
-	return &p[kindOf(t)]
+	return &p[t]
 }
 
 // rows are the statistics of a profile: a number, or one with two decimals.
@@ -113,14 +117,14 @@ func (r *Report) Print(w io.Writer, f Format) {
 	for _, db := range slices.Sorted(maps.Keys(r.stats.databases)) {
 		p := r.stats.databases[db]
 		if f != Info {
-			row(w, f, fmt.Sprintf("db.%d.type.name", db), func(i int) string { return kinds[i] })
+			row(w, f, fmt.Sprintf("db.%d.type.name", db), func(i int) string { return columns[i] })
 		}
 		for _, s := range rows {
 			if f != Info {
 				row(w, f, fmt.Sprintf("db.%d.%s", db, s.name), func(i int) string { return text(s.of(&p[i])) })
 				continue
 			}
-			for i, kind := range kinds {
+			for i, kind := range columns {
 				put(w, "[info] db.%d.type.%s.%s:%s\n", db, kind, s.name, text(s.of(&p[i])))
 			}
 		}
@@ -134,7 +138,7 @@ func row(w io.Writer, f Format, name string, column func(i int) string) {
 	} else {
 		put(w, "%-30s", name)
 	}
-	for i := range kinds {
+	for i := range columns {
 		if f == CSV {
 			put(w, ",%s", column(i))
 		} else {

@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"testing"
 
+	"valkey/store"
+	"valkey/store/kinds"
 	"valkey/store/rdb"
 )
 
-// builder writes what a Sealer has no reason to write yet: values of the types to come, in every form they ever had.
+// builder writes values in every form that they ever had.
 type builder struct{ bytes.Buffer }
 
 func (b *builder) len(n int) *builder {
@@ -106,16 +109,16 @@ func intset(width int, numbers ...int64) string {
 
 var longText = strings.Repeat("long", 100)
 
-// forms has a value of every type, with its number of elements.
+// forms has a value of every form, with its number of elements. Those of streams are tested in their package.
 var forms = []struct {
 	t        rdb.Type
 	value    string
-	elements uint64
+	elements int
 }{
 	{rdb.TypeList, value(func(b *builder) { b.len(2).text("a").raw(0xc0, 5) }), 2},
 	{rdb.TypeSet, value(func(b *builder) { b.len(1).text("a") }), 1},
 	{rdb.TypeZSet, value(func(b *builder) {
-		b.len(3).text("a").raw(3).raw([]byte("1.5")...).text("b").raw(254).text("c").raw(253)
+		b.len(3).text("a").raw(3).raw([]byte("1.5")...).text("b").raw(254).text("c").raw(255)
 	}), 3},
 	{rdb.TypeZSet2, value(func(b *builder) { b.len(1).text("a").zeros(8) }), 1},
 	{rdb.TypeHash, value(func(b *builder) { b.len(1).text("f").text(longText) }), 1},
@@ -145,26 +148,6 @@ var forms = []struct {
 	}), 2},
 	{rdb.TypeZSetListpack, value(func(b *builder) { b.text(listpack("f", "1")) }), 1},
 	{rdb.TypeSetListpack, value(func(b *builder) { b.text(listpack("text", "more")) }), 2},
-	{rdb.TypeStreamListpacks, stream(2, 3, 1), 1},
-	{rdb.TypeStreamListpacks2, stream(7, 4, 1), 1},
-	{rdb.TypeStreamListpacks3, stream(7, 4, 2), 1},
-}
-
-// stream returns a stream of one entry, with numbers behind its length, behind a group's name, and times of a consumer.
-func stream(numbers, group, times int) string {
-	return value(func(b *builder) {
-		b.len(1).text(strings.Repeat("i", 16)).text(listpack("1", "a", "b"))
-		b.len(1)
-		for range numbers {
-			b.len(1)
-		}
-		b.len(1).text("group")
-		for range group - 1 {
-			b.len(1)
-		}
-		b.len(1).zeros(16).zeros(8).len(1)
-		b.len(1).text("consumer").zeros(8 * times).len(1).zeros(16)
-	})
 }
 
 // fileOf returns a file, without a checksum, of keys with values of forms.
@@ -174,33 +157,53 @@ func fileOf(header string, parts ...string) []byte {
 
 func keyOf(t rdb.Type, value string) string { return string([]byte{byte(t)}) + "\x03key" + value }
 
-// walk takes a file apart and returns the shapes of its values.
-func walk(file []byte) (shapes []rdb.Shape, err error) {
-	rd := rdb.NewReader(bytes.NewReader(file), rdb.ReadOptions{WalkOnly: true})
+// walk loads the values of a file, each in place of the one before, and returns the sizes of their elements.
+func walk(t testing.TB, file []byte) (sizes [][]int, err error) {
+	st, err := everyKind()
+	if err != nil {
+		t.Fatal(err)
+	}
+	rd := rdb.NewReader(bytes.NewReader(file), rdb.ReadOptions{SkipModules: true, Kinds: st.Kinds()})
 	for {
 		it, err := rd.Next()
 		if errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-			return shapes, nil
+			return sizes, nil
+		}
+		var e store.Entry
+		if err == nil && it.Kind == rdb.ItemKey {
+			e, err = it.Put(st.DB(0), st.Hash(it.Key))
 		}
 		if err != nil {
-			return shapes, err
+			return sizes, err
 		}
-		if it.Kind == rdb.ItemKey {
-			shapes = append(shapes, it.Shape)
+		if !e.Exists() {
+			continue
 		}
+		of := []int{0}
+		if e.Type() != store.String {
+			of = nil
+			e.Kind().Walk(e.Value(), 0, 1000, func(e store.Element) { of = append(of, len(e.Key)+len(e.Value)) })
+		}
+		sizes = append(sizes, of)
+		st.DB(0).Remove(e)
 	}
 }
 
-func TestEveryFormIsWalked(t *testing.T) {
+// everyKind is the store that walk uses.
+var everyKind = sync.OnceValues(func() (*store.Store, error) {
+	return store.New(store.Options{Databases: 1, Kinds: kinds.All(), ReserveBytes: 1 << 30})
+})
+
+func TestEveryFormIsRead(t *testing.T) {
 	for _, f := range forms {
 		file := fileOf("VALKEY080", keyOf(f.t, f.value), keyOf(rdb.TypeString, "\x01x"))
-		shapes, err := walk(file)
-		if err != nil || len(shapes) != 2 || shapes[0].Elements != f.elements || shapes[1].Bytes != 1 {
-			t.Errorf("%s: %+v, %v", f.t, shapes, err)
+		sizes, err := walk(t, file)
+		if err != nil || len(sizes) != 2 || len(sizes[0]) != f.elements {
+			t.Errorf("%s: %v, %v", f.t, sizes, err)
 			continue
 		}
 		for n := 9; n < len(file)-8; n += 1 + n/500 {
-			if _, err := walk(file[:n]); !errors.Is(err, io.ErrUnexpectedEOF) {
+			if _, err := walk(t, file[:n]); !errors.Is(err, io.ErrUnexpectedEOF) {
 				t.Fatalf("%s, %d of %d bytes: %v", f.t, n, len(file), err)
 			}
 		}
@@ -218,7 +221,7 @@ func TestEveryFormIsWalked(t *testing.T) {
 // checkError holds that a file is sound, or refused with one of the errors that there are.
 func checkError(t *testing.T, file []byte) {
 	t.Helper()
-	_, err := walk(file)
+	_, err := walk(t, file)
 	var corrupt *rdb.CorruptError
 	var foreign *rdb.ForeignError
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.As(err, &corrupt) && !errors.As(err, &foreign) {
@@ -226,16 +229,6 @@ func checkError(t *testing.T, file []byte) {
 	}
 	if corrupt != nil && (corrupt.Offset < 0 || corrupt.Offset > int64(len(file)) || corrupt.Reason == "") {
 		t.Fatalf("%q: offset %d, %q", file, corrupt.Offset, corrupt.Reason)
-	}
-}
-
-func TestTypesToComeAreNotLoaded(t *testing.T) {
-	for _, f := range forms {
-		_, _, err := load(bytes.NewReader(fileOf("VALKEY080", keyOf(f.t, f.value))), newStore(t), rdb.ReadOptions{})
-		var foreign *rdb.ForeignError
-		if !errors.As(err, &foreign) || foreign.Header || !strings.Contains(foreign.Reason, f.t.String()) {
-			t.Errorf("%s: %v", f.t, err)
-		}
 	}
 }
 
@@ -275,7 +268,7 @@ func TestDamagedValuesAreCorrupt(t *testing.T) {
 		"a stream's empty node": keyOf(rdb.TypeStreamListpacks, "\x01\x10"+strings.Repeat("i", 16)+"\x07"+listpack()),
 		"a slot import's name":  "\xf3\x01a",
 	} {
-		_, err := walk(fileOf("VALKEY080", part))
+		_, err := walk(t, fileOf("VALKEY080", part))
 		if _, corrupt := errors.AsType[*rdb.CorruptError](err); !corrupt {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -323,6 +316,7 @@ func TestWhatIsForeignIsRefused(t *testing.T) {
 		"a hash of Redis 7.4":      fileOf("REDIS0011", "\x16\x03key\x01"),
 		"an opcode of Redis":       fileOf("REDIS0011", "\xf3\x28"+strings.Repeat("j", 40)+"\x00"),
 		"functions of a candidate": fileOf("REDIS0010", "\xf6\x01"),
+		"a module's value":         fileOf("REDIS0010", keyOf(rdb.TypeModule2, "\x01\x00")),
 		"a module's data":          fileOf("REDIS0010", "\xf7\x81"+strings.Repeat("\x41", 8)+"\x02\x01\x00"),
 	} {
 		_, _, err := load(bytes.NewReader(file), newStore(t), rdb.ReadOptions{})
@@ -331,7 +325,7 @@ func TestWhatIsForeignIsRefused(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := walk(fileOf("REDIS0010", "\xf7\x81"+strings.Repeat("\x41", 8)+"\x02\x01\x00")); err != nil {
+	if _, err := walk(t, fileOf("REDIS0010", "\xf7\x81"+strings.Repeat("\x41", 8)+"\x02\x01\x00")); err != nil {
 		t.Errorf("a module's data in passing: %v", err)
 	}
 }
@@ -357,27 +351,23 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-func TestElementsAreMeasuredAsText(t *testing.T) {
+func TestNumbersBecomeText(t *testing.T) {
 	for _, c := range []struct {
 		t     rdb.Type
 		blob  string
 		sizes string
 	}{
-		{rdb.TypeSetListpack, listpackOf("\x7f", "\xc0\x05", "\xdf\xff", "\xf1\xff\xff", "\xf2\x00\x00\x80",
+		{rdb.TypeSetListpack, listpackOf("\x7f", "\xc0\x05", "\xdf\xff", "\xf1\xfe\xff", "\xf2\x00\x00\x80",
 			"\xf3\x00\x00\x00\x80",
 			"\xf4\x00\x00\x00\x00\x00\x00\x00\x80"), "3 1 2 2 8 11 20"},
 		{rdb.TypeListZiplist, ziplist("\x02ab", "\xc0\x00\x80", "\xf0\xff\xff\xff", "\xfe\x80", "\xf1", "\xfd"),
 			"2 6 2 4 1 2"},
 		{rdb.TypeHashZipmap, "\x01\x01f\x03\x01valx\xff", "4"},
 		{rdb.TypeSetIntset, intset(2, -100, 7), "4 1"},
-		{rdb.TypeZSetListpack, listpackOf("\x82ab", "\x0a"), "4"},
+		{rdb.TypeZSetListpack, listpackOf("\x82ab", "\x0a"), "2"},
 	} {
 		file := fileOf("VALKEY080", keyOf(c.t, value(func(b *builder) { b.text(c.blob) })))
-		var sizes []int
-		rd := rdb.NewReader(bytes.NewReader(file), rdb.ReadOptions{
-			WalkOnly: true, Element: func(n int) { sizes = append(sizes, n) },
-		})
-		if _, err := rd.Next(); err != nil || strings.Trim(fmt.Sprint(sizes), "[]") != c.sizes {
+		if sizes, err := walk(t, file); err != nil || strings.Trim(fmt.Sprint(sizes), "[]") != c.sizes {
 			t.Errorf("%s: %v, want %s; %v", c.t, sizes, c.sizes, err)
 		}
 	}
