@@ -195,6 +195,9 @@ func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
 		s.takeover = nil
 		return 0
 	}
+	if s.engine.StreamBusy() {
+		t.untilMs = nowMs + takeoverWait.Milliseconds()
+	}
 	if missing := t.sync.Offset - 1 - s.history.Offset(); s.replica.On() && missing > 0 {
 		if nowMs < t.untilMs && s.replica.Lacks(t.sync.Offset) {
 			return t.untilMs

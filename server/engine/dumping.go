@@ -13,7 +13,7 @@ func (c *Call) ReplyPayload(k KeyName, en store.Entry) {
 	switch {
 	case done && d.payload != nil:
 		c.Reply.BulkParts(d.payload.Parts())
-	case !done && en.Huge() && c.MayDefer():
+	case !done && en.Huge() && c.MayDefer() && c.Client.Tracking == nil: // a cache would miss a change made meanwhile
 		k.Name = bytes.Clone(k.Name)
 		c.Defer(&dumping{e: c.Engine, db: c.Client.DB, key: k})
 	default:

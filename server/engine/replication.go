@@ -156,6 +156,9 @@ func (e *Engine) awaitsStream(c *Call) bool {
 	if w.untilNs == 0 || now > w.untilNs+int64(promotionWait) { // the client of an earlier one has gone
 		*w = promotion{now + int64(promotionWait), p.Came + promotionBytes}
 	}
+	if e.StreamBusy() { // a huge value takes as long as it takes
+		w.untilNs = now + int64(promotionWait)
+	}
 	if p.Executed < min(w.sent, p.Came) && now < w.untilNs {
 		return true
 	}

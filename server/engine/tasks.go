@@ -21,6 +21,7 @@ type Task interface {
 // tasks are the tasks of all clients.
 type tasks struct {
 	waiting []clientTask // in order of arrival; the first one is stepped until it is done
+	obeyed  clientTask   // of the primary's stream, which steps it itself
 	done    clientTask   // its command is running
 }
 
@@ -50,10 +51,11 @@ const (
 	taskSliceNs = 300_000
 )
 
-// MayDefer reports whether the command may leave its long part to a task: its client can wait, its reply will be sent,
-// and the client keeps no cache that a change made meanwhile would have to invalidate.
+// MayDefer reports whether the command may leave its long part to a task. It may not in EXEC, in scripts, in the
+// append-only file, and after CLIENT REPLY SKIP, which would not cover its second run.
 func (c *Call) MayDefer() bool {
-	return c.MayBlock() && c.Client.Reply == session.ReplyOn && c.Client.Tracking == nil
+	cl := c.Client
+	return !cl.DenyBlocking && (!cl.Obeyed || cl.Link != nil) && cl.Reply != session.ReplySkip
 }
 
 // Defer blocks the client until a task is done; the command then runs again. The handler returns nil without a reply.
@@ -69,6 +71,10 @@ func (c *Call) Defer(t Task) {
 		b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
 	}
 	cl.Block = b
+	if cl.Obeyed {
+		c.tasks.obeyed = clientTask{t, cl, release}
+		return
+	}
 	c.tasks.waiting = append(c.tasks.waiting, clientTask{t, cl, release})
 }
 
@@ -86,32 +92,62 @@ func (e *Engine) stepTasks() (more bool) {
 	if len(t.waiting) == 0 {
 		return false
 	}
-	first, start := t.waiting[0], e.Monotonic()
+	first := t.waiting[0]
+	if e.stepTask(first) {
+		return true
+	}
+	t.waiting = slices.Delete(t.waiting, 0, 1)
+	e.finishTask(first)
+	return len(t.waiting) > 0
+}
+
+// StreamBusy reports whether a command of the primary's stream waits for its task.
+func (e *Engine) StreamBusy() bool { return e.tasks.obeyed.Task != nil }
+
+// StepStream runs a slice of that task, if there is one, and reports whether there is more. The caller executes the
+// stream. The command takes effect in the last slice, so the caller can count it under the same hold of the lock.
+func (e *Engine) StepStream() (more bool) {
+	t := e.tasks.obeyed
+	if t.Task == nil {
+		return false
+	}
+	if e.stepTask(t) {
+		return true
+	}
+	e.tasks.obeyed = clientTask{}
+	e.finishTask(t)
+	return false
+}
+
+func (e *Engine) stepTask(t clientTask) (more bool) {
+	start := e.Monotonic()
 	for range taskSteps {
-		more = first.Step(taskElements)
-		if !more || e.Monotonic()-start >= taskSliceNs {
+		if more = t.Step(taskElements); !more || e.Monotonic()-start >= taskSliceNs {
 			break
 		}
 	}
 	e.settle()
-	if more {
-		return true
-	}
-	t.waiting = slices.Delete(t.waiting, 0, 1)
-	t.done = first
-	e.rerun([]*session.Client{first.client}, session.BlockTask)
-	t.done = clientTask{}
-	first.end()
+	return more
+}
+
+// finishTask runs the command of a task that is done, and is in no list any more.
+func (e *Engine) finishTask(t clientTask) {
+	e.tasks.done = t
+	e.rerun([]*session.Client{t.client}, session.BlockTask)
+	e.tasks.done = clientTask{}
+	t.end()
 	e.settle()
-	return len(t.waiting) > 0
 }
 
 // dropTask ends the task of a client that no longer waits.
 func (e *Engine) dropTask(cl *session.Client) {
 	t := &e.tasks
-	if i := slices.IndexFunc(t.waiting, func(o clientTask) bool { return o.client == cl }); i >= 0 {
+	if t.obeyed.client == cl {
+		t.obeyed.end()
+		t.obeyed = clientTask{}
+	} else if i := slices.IndexFunc(t.waiting, func(o clientTask) bool { return o.client == cl }); i >= 0 {
 		t.waiting[i].end()
 		t.waiting = slices.Delete(t.waiting, i, i+1)
-		e.settle()
 	}
+	e.settle()
 }

@@ -155,6 +155,49 @@ func TestTaskWithoutClient(t *testing.T) {
 	}
 }
 
+// TestTasksOfOtherClients: a client that tracks keys, or wants no replies, holds nobody up either.
+func TestTasksOfOtherClients(t *testing.T) {
+	for _, mode := range []string{"CLIENT TRACKING on", "CLIENT REPLY off"} {
+		s := enginetest.New(t, families.All()...)
+		fillHash(s, "c1", "h", "v")
+		s.Step("run", mode)
+		s.Exec(s.Client("c1"), bytes.Fields([]byte("COPY h copy")))
+		if s.Client("c1").Block == nil {
+			t.Errorf("%s: COPY ran in one step", mode)
+		}
+		if reply := finish(t, s, "c1"); (reply == "") != (mode == "CLIENT REPLY off") || digest(s, "copy") != digest(s, "h") {
+			t.Errorf("%s: the reply is %q, or the copy differs", mode, reply)
+		}
+	}
+}
+
+// TestTaskOfStream: the primary's stream steps its own task, and the task ends with the link.
+func TestTaskOfStream(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	fillHash(s, "c1", "h", "v")
+	primary := s.Client("primary")
+	primary.Obeyed, primary.Link = true, &fakeLink{}
+	restore(s, "primary", "restored", payloadOf(s, "h"))
+	slices := 0
+	for s.Advance(0); s.Engine.StepStream(); slices++ {
+		if digest(s, "restored") != (store.Digest{}) || !s.Engine.StreamBusy() {
+			t.Fatal("the key is there before the last slice")
+		}
+	}
+	if slices == 0 || primary.Block != nil || digest(s, "restored") != digest(s, "h") {
+		t.Errorf("after %d slices the value differs, or the stream waits", slices)
+	}
+	s.Exec(primary, bytes.Fields([]byte("COPY h copy")))
+	s.Engine.StepStream()
+	s.Engine.Disconnect(primary)
+	if got := s.Step("run", "HSET h new v\nEXISTS copy"); s.Engine.StreamBusy() || s.Client("c1").Block != nil {
+		t.Errorf("the task outlives its link: %s", got)
+	}
+	for s.Store.Reclaimable() {
+		s.Advance(0)
+	}
+}
+
 // TestNoTaskInExec: where a client must not wait, the value is dumped in one step.
 func TestNoTaskInExec(t *testing.T) {
 	s := enginetest.New(t, families.All()...)

@@ -29,6 +29,9 @@ func (c *primaryConn) Notify() {
 // Unsent is nothing: replies to a primary are thrown away.
 func (c *primaryConn) Unsent() resp.Unsent { return resp.Unsent{} }
 
+// Retain has nothing to do: a batch of the stream stays where it is until all of it is executed.
+func (c *primaryConn) Retain(int) (release func()) { return func() {} }
+
 // QueryBuffer is what has been received and not been executed.
 func (c *primaryConn) QueryBuffer() (used, capacity int) { return int(*c.ahead), int(*c.ahead) }
 

@@ -36,7 +36,7 @@ type follower struct {
 	client     *session.Client // executes the stream; nil unless that is followed
 	ahead      int64           // bytes received and not yet part of the history
 	held       []byte          // of them, those of a transaction whose EXEC is to come
-	waited     bool            // the next command waited for a pause to end: it has run, or is about to
+	waited     bool            // the next command waited for a pause or a task: it has run, or is about to
 	idle       int64           // bytes at the end of the history in which the primary only kept the link alive
 	ackWanted  bool
 	fileWanted int64 // up to where the primary waits for the append-only file; 0 when it does not

@@ -53,7 +53,7 @@ func (f *follower) execute(l *link.Link, b *link.Batch) error {
 			n, size := f.hold(b.Commands[at:], b.Raw[done:])
 			at, done = at+n, done+size
 			f.ahead = int64(len(f.held) + len(b.Raw) - done + b.Pending)
-			blocked = f.client.Block != nil
+			blocked = f.client.Block != nil && !f.r.Engine.StreamBusy()
 			if ack, f.ackWanted = f.ackWanted, false; ack {
 				f.fileWanted = f.r.history.Offset()
 			}
@@ -94,6 +94,9 @@ const holdMax = 300 * time.Microsecond
 // to wait is not among them: the engine runs it when the wait is over, and it is counted then.
 func (f *follower) hold(cmds []link.Command, raw []byte) (n, size int) {
 	e, cl := f.r.Engine, f.client
+	if e.StepStream() {
+		return 0, 0
+	}
 	start := e.Monotonic()
 	whole := 0 // bytes of raw up to the end of a command outside of transactions, or of a transaction
 	for n < len(cmds) && cl.Block == nil && !cl.CloseASAP && (n == 0 || e.Duration(start) < holdMax) {
