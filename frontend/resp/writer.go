@@ -14,6 +14,7 @@ type Writer struct {
 	Buf    []byte
 	Shared []Shared // parts of the replies that lie elsewhere, in order
 	Proto  int
+	Late   bool // a header was put in afterwards (see Later); the owner clears it
 }
 
 // Shared is a part of the replies that is not copied into Buf, since others hold the same bytes: it stands in front of
@@ -316,6 +317,7 @@ func (w *Writer) insertHeader(m Mark, kind byte, n int) {
 	var space [headerLenMax]byte
 	head := appendHeader(space[:0], kind, n)
 	end := len(w.Buf)
+	w.Late = true
 	w.Buf = append(w.Buf, head...)
 	copy(w.Buf[int(m)+len(head):], w.Buf[m:end])
 	copy(w.Buf[m:], head)

@@ -54,7 +54,7 @@ func (f *Front) outputOf(c *Client) output {
 	}
 	o := output{buffered: min(n, c.ReplyCapacity)}
 	o.beyond = n - o.buffered
-	if f.replies.list && n > 0 {
+	if n > 0 && (f.replies.list || c.W.Late && o.beyond > 0) { // Valkey keeps no reply of unknown length in the buffer
 		o.buffered, o.beyond = 0, max(n, replyBufferMax)
 	}
 	if o.beyond > 0 {

@@ -119,6 +119,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 		return
 	}
 	k.Send(c, cl)
+	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
 	case cap(cl.W.Buf) > spareMax: // of a reply that was taken back

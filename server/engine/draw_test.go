@@ -76,3 +76,17 @@ func TestRepliesStopAtTheLimit(t *testing.T) {
 		}
 	}
 }
+
+// TestLateReplyCountsInFull: as in Valkey, the reply buffer holds no part of a reply whose length is written last.
+func TestLateReplyCountsInFull(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	for i := range 1000 {
+		s.Do("SET", fmt.Sprintf("%0100d", i), "v")
+	}
+	s.Do("CONFIG", "SET", "client-output-buffer-limit", "normal 100000 0 0")
+	c := s.Client("c2")
+	s.Exec(c, bytes.Fields([]byte("KEYS *")))
+	if s.Engine.CheckOutput(c); !c.CloseASAP {
+		t.Errorf("a reply of %d bytes is within the limit", len(c.W.Buf))
+	}
+}
