@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/internal/vfs"
 	"valkey/testenv"
@@ -80,5 +81,35 @@ func TestNoWriteAfterTheFinalSave(t *testing.T) {
 	}
 	if reply, _ := io.ReadAll(writer.in); len(reply) > 0 {
 		t.Errorf("the write is answered with %q", reply)
+	}
+}
+
+// TestReplicaGoesWhileLogIsReloaded: DEBUG LOADAOF sends replicas nothing, and still hears when one of them goes.
+func TestReplicaGoesWhileLogIsReloaded(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	socket, stop, err := launch(t, vfs.OS{}, dir,
+		"--enable-debug-command", "yes", "--appendonly", "yes", "--repl-ping-replica-period", "3600")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := testenv.Connect(t, socket)
+	say(c, "SET k v")
+	asked(t, socket, "PSYNC ? -1")
+	testenv.Eventually(t, time.Minute, "the replica is there", func() bool {
+		return testenv.Info(t, c, "connected_slaves") == "1"
+	})
+	offset := testenv.Info(t, c, "master_repl_offset")
+	stockAppends(t, dir, wire("CLIENT", "KILL", "TYPE", "replica"))
+	if got := say(c, "DEBUG LOADAOF"); got != "OK" {
+		t.Errorf("DEBUG LOADAOF: %s", got)
+	}
+	for field, want := range map[string]string{"connected_slaves": "0", "master_repl_offset": offset} {
+		if got := testenv.Info(t, c, field); got != want {
+			t.Errorf("%s is %s, want %s", field, got, want)
+		}
+	}
+	if err := stop(); err != nil {
+		t.Error(err)
 	}
 }

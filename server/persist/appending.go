@@ -25,6 +25,8 @@ type appending struct {
 	on      bool // effects are logged, or will be
 	waiting bool // for the first base: on, but nothing counts yet
 	stops   bool // KeepLog has to close the log before anything else
+	fed     bool // the log has a file that takes effects
+	reloads bool // DEBUG LOADAOF runs its commands
 
 	scheduled bool // a rewrite waits for what runs
 	rewriting bool // one is asked for, or runs
@@ -152,7 +154,7 @@ func (s *Storage) stopLog() {
 		return
 	}
 	a.on, a.waiting, a.stops = false, false, true
-	s.engine.AOF = nil
+	s.feedLog(false)
 	a.endedBadly = a.err != nil
 	a.err = nil // of a file that nobody writes to any more; one that is opened again tells its own
 	s.setAOFError(nil)
@@ -165,6 +167,25 @@ func (s *Storage) stopLog() {
 		s.endRewrite(errLogOff)
 	}
 	s.wakeKeeper()
+}
+
+// feedLog says whether the log takes effects from now on.
+func (s *Storage) feedLog(on bool) {
+	s.appending.fed = on
+	s.routeEffects()
+}
+
+// routeEffects alone tells the engine where effects go. Those of a log that is reloaded go nowhere: they are old.
+func (s *Storage) routeEffects() {
+	a, e := &s.appending, s.engine
+	e.AOF, e.Stream = nil, nil
+	if a.reloads {
+		return
+	}
+	e.Stream = s.history
+	if a.fed {
+		e.AOF = a.log
+	}
 }
 
 // RestartLog turns a log on again that stopLog has turned off for a while.

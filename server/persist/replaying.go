@@ -75,7 +75,7 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 		return found, err
 	}
 	s.Locked(func() {
-		s.engine.AOF = a.log
+		s.feedLog(true)
 		s.markLog()
 		a.log.Note() // what has been loaded is all that there was
 	})
@@ -93,13 +93,12 @@ func (s *Storage) reloadLog() error {
 		s.tellManifestError(err)
 		return err
 	}
-	e := s.engine
-	sink, replicas := e.AOF, e.Replicas
-	e.AOF, e.Replicas = nil, nil
-	defer func() { e.AOF, e.Replicas = sink, replicas }()
-	e.FlushAll(false)
+	s.appending.reloads = true
+	s.routeEffects()
+	s.engine.FlushAll(false)
 	_, err := (&replay{s: s, locked: func(f func()) { f() }}).all()
-	e.Dirty = 0
+	s.engine.Dirty, s.appending.reloads = 0, false
+	s.routeEffects()
 	return err
 }
 

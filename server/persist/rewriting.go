@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"valkey/server/aof"
-	"valkey/server/engine"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -135,7 +134,7 @@ func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err erro
 		return nil
 	}
 	if request.starts {
-		s.Hold(func() { s.engine.AOF = nil })
+		s.Hold(func() { s.feedLog(false) })
 	}
 	w.Abort()
 	return err
@@ -161,7 +160,7 @@ func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewrite
 	a.job = job
 	w.Switch(s.position())
 	if request.starts {
-		s.engine.AOF = a.log
+		s.feedLog(true)
 	}
 	return nil
 }
@@ -194,7 +193,7 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 		}
 		if logErr = cmp.Or(logErr, a.request.ended); logErr == nil {
 			w.Switch(s.position())
-			s.engine.AOF = a.log
+			s.feedLog(true)
 			s.log.Notef("Reused RDB file from primary sync as AOF base file: %s", w.BaseName())
 		}
 	})
@@ -268,5 +267,3 @@ func (s *Storage) firstBase(format string) func(folder, name string) error {
 		return err
 	}
 }
-
-var _ engine.EffectSink = (*aof.Log)(nil)
