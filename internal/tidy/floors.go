@@ -84,6 +84,7 @@ var rooms = []room{
 	{path: "server/engine/...", floor: 5, never: controlPlane},
 	{path: "server/engine/families", floor: 6, never: controlPlane},
 	{path: "server/migrate", floor: 6, never: controlPlane},
+	{path: "server/persist/core", floor: 3, may: []string{"configs"}, pure: true},
 	{path: "server/persist", floor: 6, never: controlPlane},
 	{path: "server/primary/core", floor: 4, may: []string{"frontend/session", "store/..."}, pure: true},
 	{path: "server/primary", floor: 7, never: controlPlane},
@@ -226,7 +227,8 @@ var foreigners = []foreign{
 // noLoggerIn are the parts below a shell's folder that do not log: they return what happened.
 var noLoggerIn = []string{
 	"quorum/core", "sentinel/ledger", "sentinel/link", "sentinel/monitor", "sentinel/scripts", "server/aof",
-	"server/engine", "server/metrics", "server/primary/core", "server/repl", "server/replica/core", "server/snapshot",
+	"server/engine", "server/metrics", "server/persist/core", "server/primary/core", "server/repl",
+	"server/replica/core", "server/snapshot",
 }
 
 // checkForeign lets a module of others in only where the table says.

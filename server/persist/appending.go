@@ -12,6 +12,7 @@ import (
 	"valkey/internal/wake"
 	"valkey/server/aof"
 	"valkey/server/engine"
+	"valkey/server/persist/core"
 	"valkey/server/snapshot"
 )
 
@@ -22,38 +23,21 @@ type appending struct {
 	wake   chan struct{} // capacity 1: KeepLog has something to do
 	files  chan struct{} // capacity 1: full while a goroutine has the log's files, to close or to replace them
 
-	on      bool // effects are logged, or will be
-	waiting bool // for the first base: on, but nothing counts yet
 	stops   bool // KeepLog has to close the log before anything else
 	fed     bool // the log has a file that takes effects
 	reloads bool // DEBUG LOADAOF runs its commands
 
-	scheduled bool // a rewrite waits for what runs
-	rewriting bool // one is asked for, or runs
 	request   rewriteRequest
-	job       *snapshot.Job // of it; nil before it begins
+	job       *snapshot.Job // of the rewrite; nil before it begins
 	startedAt int64         // Unix seconds
 	lastTook  int64         // seconds; -1: there was none
 	lastOld   int64
-	failed    bool // the latest did not succeed
 	rewrites  int64
-	failures  int64 // one after the other
-	delayMin  int64 // minutes that automatic rewrites wait after so many
-	resumesAt int64 // Unix seconds; 0: they do not wait
 
-	nextCheckMs int64 // when to look for rewrites that are due
-	err         error // why the log takes no writes, as last seen
-	endedBadly  bool  // it took none when it was turned off: INFO goes on to say so, as Valkey's does
+	nextCheckMs int64      // when to look for rewrites that are due
+	seen        aof.Status // at the latest of those times; its Err is why the log takes no writes, as of the last batch
+	endedBadly  bool       // it took none when it was turned off: INFO goes on to say so, as Valkey's does
 }
-
-const (
-	// appendCheckMs is how often rewrites that are due are looked for.
-	appendCheckMs = 100
-	// rewriteFailuresMax is how many rewrites may fail one after the other before the next waits.
-	rewriteFailuresMax = 3
-	// rewriteDelayMax is the longest wait, in minutes.
-	rewriteDelayMax = 60
-)
 
 // errLogOff ends a rewrite of a log that is turned off, or on anew.
 var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwanted)
@@ -68,7 +52,7 @@ func (s *Storage) openLog() error {
 	a.folder, a.wake, a.files = folder, make(chan struct{}, 1), make(chan struct{}, 1)
 	a.lastTook = -1
 	a.log = aof.New(aof.Options{
-		FS: s.fs, Folder: folder, Name: s.config.Appendfilename, Log: s.tellAOF,
+		FS: s.fs, Folder: folder, Name: s.config.Appendfilename, Log: s.tell,
 		Fatal: func(error) {
 			os.Exit(1) // at once: a reply that leaves now would break its promise
 		},
@@ -79,7 +63,7 @@ func (s *Storage) openLog() error {
 	return nil
 }
 
-func (s *Storage) tellAOF(warn bool, line string) {
+func (s *Storage) tell(warn bool, line string) {
 	if warn {
 		s.log.Warn().Msg(line)
 	} else {
@@ -96,7 +80,7 @@ func (s *Storage) setAppendfsync() {
 
 // setAutoGC removes what was kept while aof-disable-auto-gc was on.
 func (s *Storage) setAutoGC() error {
-	if s.config.AofDisableAutoGc || s.appending.rewriting {
+	if s.config.AofDisableAutoGc || s.schedule.Log.Rewriting {
 		return nil
 	}
 	if err := s.appending.log.RemoveHistory(); err != nil {
@@ -111,61 +95,34 @@ var errNoLog = errors.New("Unable to turn on AOF. Check server logs.") //nolint:
 // setAppendonly is CONFIG SET appendonly.
 func (s *Storage) setAppendonly(on bool) error {
 	switch {
-	case on && !s.appending.on:
+	case on && !s.schedule.Log.On:
 		if err := s.appending.log.Probe(); err != nil {
 			s.log.Warn().Err(err).Msg("The append-only file cannot be turned on")
 			return errNoLog
 		}
-		s.appending.failures = 0 // asked for by hand, it need not wait
-		s.startLog()
-	case !on && s.appending.on:
+		s.startLog(true)
+	case !on:
 		s.stopLog()
 	}
 	return nil
 }
 
-// startLog turns the log on: with a rewrite, since it has to hold what there is already. Effects are logged from the
-// rewrite's cut on.
-func (s *Storage) startLog() {
-	a := &s.appending
-	a.on, a.waiting, a.endedBadly = true, true, false
-	switch {
-	case a.rewriting:
-		s.log.Info().Msg("AOF was enabled but there is already an AOF rewriting in background. Stopping background AOF " +
-			"and starting a rewrite now.")
-		s.endRewrite(errLogOff)
-		a.scheduled = true
-	case s.engine.InExec():
-		s.log.Info().Msg("AOF was enabled during a transaction. An AOF background was scheduled to start when possible.")
-		a.scheduled = true
-	case s.Running():
-		s.log.Info().Msg("AOF was enabled but there is already another background operation. An AOF background was " +
-			"scheduled to start when possible.")
-		a.scheduled = true
-	default:
-		s.startRewrite()
-	}
+// startLog turns the log on. Effects are logged from the cut of its first rewrite on.
+func (s *Storage) startLog(byHand bool) {
+	s.appending.endedBadly = false
+	s.step(core.LogOn{ByHand: byHand, InExec: s.engine.InExec()})
 }
 
 // stopLog turns the log off.
 func (s *Storage) stopLog() {
 	a := &s.appending
-	if !a.on {
+	if !s.schedule.Log.On {
 		return
 	}
-	a.on, a.waiting, a.stops = false, false, true
+	a.stops, a.endedBadly = true, a.seen.Err != nil
+	a.seen.Err = nil // of a file that nobody writes to any more; one that is opened again tells its own
 	s.feedLog(false)
-	a.endedBadly = a.err != nil
-	a.err = nil // of a file that nobody writes to any more; one that is opened again tells its own
-	s.setAOFError(nil)
-	if a.scheduled {
-		a.scheduled = false
-		s.log.Info().Msg("AOF was disabled but there is a scheduled AOF background, cancel it.")
-	}
-	if a.rewriting {
-		s.log.Info().Msg("Killing the running AOF rewrite (it is no child process here)")
-		s.endRewrite(errLogOff)
-	}
+	s.step(core.LogOff{})
 	s.wakeKeeper()
 }
 
@@ -190,8 +147,8 @@ func (s *Storage) routeEffects() {
 
 // RestartLog turns a log on again that stopLog has turned off for a while.
 func (s *Storage) RestartLog() {
-	if s.config.Appendonly && !s.appending.on {
-		s.startLog()
+	if s.config.Appendonly && !s.schedule.Log.On {
+		s.startLog(false)
 	}
 }
 
@@ -211,7 +168,7 @@ func (s *Storage) KeepLog(ctx context.Context) {
 		a.files <- struct{}{}
 		s.closeStopped()
 		rewrites := false
-		s.Hold(func() { rewrites = a.rewriting && !a.stops }) // a new stop comes first, and has woken the keeper
+		s.Hold(func() { rewrites = s.schedule.Log.Rewriting && !a.stops }) // a new stop comes first, and has woken us
 		if rewrites {
 			s.rewrite(ctx)
 		}
@@ -233,17 +190,17 @@ func (s *Storage) closeStopped() {
 
 // FinishLog is a shutdown's question whether the log may end now. One without a base would be lost.
 func (s *Storage) FinishLog(force bool) error {
-	a := &s.appending
+	l := &s.schedule.Log
 	switch {
-	case a.rewriting && a.waiting && !force:
+	case l.Rewriting && l.Waiting && !force:
 		s.log.Warn().Msg("Writing initial AOF, can't exit.")
 		return errFirstBase
-	case a.rewriting && a.waiting:
+	case l.Rewriting && l.Waiting:
 		s.log.Warn().Msg("Writing initial AOF. Exit anyway.")
-	case a.rewriting:
+	case l.Rewriting:
 		s.log.Warn().Msg("There is an AOF rewrite. Cancelling it!")
 	}
-	if a.on {
+	if l.On {
 		s.log.Info().Msg("Calling fsync() on the AOF file.") // CloseLog does
 	}
 	return nil
@@ -261,15 +218,15 @@ func (s *Storage) CloseLog() {
 // TendLog keeps the log and the engine informed of each other, and starts rewrites that are due. It returns when it has
 // to run next, 0 for no such time.
 func (s *Storage) TendLog(nowMs int64) (nextMs int64) {
-	a := &s.appending
-	if !a.on && !a.scheduled {
+	a, l := &s.appending, &s.schedule.Log
+	if !l.On && !l.Scheduled {
 		return 0
 	}
 	s.markLog()
 	st := a.log.Status()
-	if !sameError(st.Err, a.err) {
-		a.err = st.Err
-		s.tellDiskError(st.Err)
+	if !sameError(st.Err, a.seen.Err) {
+		a.seen.Err = st.Err
+		s.step(core.Changed{})
 	}
 	a.log.SetQuiet(s.config.NoAppendfsyncOnRewrite && s.Running())
 	if t := s.config.LatencyMonitorThreshold; t > 0 {
@@ -278,14 +235,12 @@ func (s *Storage) TendLog(nowMs int64) (nextMs int64) {
 	if nowMs < a.nextCheckMs {
 		return a.nextCheckMs
 	}
-	a.nextCheckMs = nowMs + appendCheckMs
+	a.nextCheckMs = nowMs + core.TickMs
 	if s.engine.AOF != nil {
 		a.log.Note()
 	}
-	if s.engine.CronPaused() || s.Running() || s.engine.Gated(engine.GateLoading|engine.GateAsyncLoading) {
-		return a.nextCheckMs
-	}
-	s.rewriteIfDue(nowMs/1000, st)
+	a.seen = st
+	s.step(core.LogTick{})
 	return a.nextCheckMs
 }
 
@@ -310,14 +265,6 @@ func sameError(a, b error) bool {
 	return a == nil && b == nil || a != nil && b != nil && a.Error() == b.Error()
 }
 
-func (s *Storage) tellDiskError(err error) {
-	if err == nil {
-		s.setAOFError(nil)
-		return
-	}
-	s.setAOFError(engine.ErrDiskLog(configs.Strerror(err)))
-}
-
 func (s *Storage) aofLatency(slow aof.Slowness) {
 	alone := "aof-write-alone"
 	if s.Running() {
@@ -338,15 +285,15 @@ func (s *Storage) aofLatency(slow aof.Slowness) {
 
 // aofState is how the append-only file stands, for INFO.
 func (s *Storage) aofState() engine.AOFState {
-	a := &s.appending
+	a, l := &s.appending, &s.schedule.Log
 	st := a.log.Status()
 	out := engine.AOFState{
-		Enabled: a.on, RewriteRunning: a.rewriting, RewriteScheduled: a.scheduled, LastRewriteTime: a.lastTook,
-		RewriteTime: -1, LastRewriteOK: !a.failed, Rewrites: a.rewrites, RewriteFailures: a.failures,
+		Enabled: l.On, RewriteRunning: l.Rewriting, RewriteScheduled: l.Scheduled, LastRewriteTime: a.lastTook,
+		RewriteTime: -1, LastRewriteOK: !l.Failed, Rewrites: a.rewrites, RewriteFailures: l.Failures,
 		LastWriteOK: st.Err == nil && !a.endedBadly, LastOldBytes: a.lastOld, Size: st.Size, BaseSize: st.BaseSize,
 		BufferBytes: int64(st.Buffered), PendingFsyncs: int64(st.Syncing), DelayedFsyncs: int64(st.Delayed),
 	}
-	if a.rewriting {
+	if l.Rewriting {
 		out.RewriteTime = max(s.engine.NowMs()/1000-a.startedAt, 0)
 	}
 	return out
@@ -357,27 +304,22 @@ func (s *Storage) SlowLog(d time.Duration) { s.appending.log.SetPause(d) }
 
 // RewriteLog is BGREWRITEAOF. Inside a transaction it only schedules the rewrite.
 func (s *Storage) RewriteLog(inExec bool) (string, error) {
-	a := &s.appending
-	switch {
-	case a.rewriting:
-		return "", engine.ErrRewriteRuns
-	case s.Running(), inExec:
-		a.scheduled = true
-		a.failures = 0 // asked for by hand, it need not wait
-		s.log.Info().Msg("Background append only file rewriting scheduled.")
+	switch s.step(core.RewriteAsked{InExec: inExec}) {
+	case core.Started:
+		return "Background append only file rewriting started", nil
+	case core.Scheduled:
 		return "Background append only file rewriting scheduled", nil
+	default:
+		return "", engine.ErrRewriteRuns
 	}
-	s.startRewrite()
-	return "Background append only file rewriting started", nil
 }
 
 // LoadLog is DEBUG LOADAOF: the engine lock is held all the time.
 func (s *Storage) LoadLog() error {
-	a := &s.appending
-	if a.rewriting {
+	if s.schedule.Log.Rewriting {
 		return engine.ErrRewriteRuns
 	}
-	err := a.log.Flush()
+	err := s.appending.log.Flush()
 	if err == nil {
 		err = s.reloadLog()
 	}

@@ -87,7 +87,7 @@ func (s *Storage) jobDone(job *snapshot.Job, r snapshot.Result) {
 
 // Running reports whether a snapshot of one of some kinds is being made; without a kind, whether any is.
 func (s *Storage) Running(kinds ...Kind) bool {
-	if s.appending.rewriting && (len(kinds) == 0 || slices.Contains(kinds, Rewrite)) {
+	if s.schedule.Log.Rewriting && (len(kinds) == 0 || slices.Contains(kinds, Rewrite)) {
 		return true // also before its snapshot begins, and while its files take their places
 	}
 	return slices.ContainsFunc(s.jobs.running, func(r runningJob) bool {

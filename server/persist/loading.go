@@ -14,6 +14,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/server/engine"
 	"valkey/server/engine/scripting"
+	"valkey/server/persist/core"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -232,8 +233,7 @@ func (s *Storage) tellExpiredFields(db int, key []byte, fields [][]byte) {
 
 // Serve ends the load at the start: from now on clients are served.
 func (s *Storage) Serve() {
-	s.saving.lastSave = time.Now().Unix()
-	s.engine.Dirty = 0
+	s.step(core.Loaded{})
 	s.saving.bornEmpty = s.Keys() == 0
 	s.endLoading()
 }

@@ -121,7 +121,7 @@ func (r *replacement) run() error {
 	withLog := false
 	s.Hold(func() {
 		withLog = err == nil && r.file != "" && r.saves == s.saving.saves &&
-			s.config.Appendonly && s.config.AofUseRdbPreamble && !s.appending.on
+			s.config.Appendonly && s.config.AofUseRdbPreamble && !s.schedule.Log.On
 	})
 	if withLog {
 		return s.adoptWithLog(r.file, r.Quit, func() error { return r.end(nil) })

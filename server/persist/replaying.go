@@ -15,6 +15,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 	"valkey/server/engine"
+	"valkey/server/persist/core"
 )
 
 // replay loads the append-only file: its base, if that is a snapshot, as every snapshot is loaded, and everything else
@@ -54,7 +55,7 @@ var errTruncated = errors.New("the append-only file is truncated")
 // loadLog loads the append-only file at the start and opens it. It reports whether there was one.
 func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	a := &s.appending
-	s.Locked(func() { a.on = true })
+	s.Locked(func() { s.step(core.LogFound{}) })
 	if err := a.log.Open(); err != nil {
 		s.tellManifestError(err)
 		return false, errors.New("the append-only file cannot be read")
@@ -66,10 +67,7 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	if err := s.restorePlace(r); err != nil {
 		return found, err
 	}
-	format := aof.FormatCommands
-	if s.config.AofUseRdbPreamble {
-		format = aof.FormatRDB
-	}
+	format := s.baseFormat()
 	if err := a.log.Start(format, s.firstBase(format)); err != nil {
 		s.log.Warn().Err(err).Msg("The append-only file cannot be opened")
 		return found, err

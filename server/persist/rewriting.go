@@ -3,12 +3,12 @@ package persist
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
 
 	"valkey/server/aof"
+	"valkey/server/persist/core"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -20,76 +20,28 @@ type rewriteRequest struct {
 	ended  error // nobody wants it any more
 }
 
-// rewriteIfDue starts a rewrite that was scheduled, or that the growth of the log asks for.
-func (s *Storage) rewriteIfDue(now int64, st aof.Status) {
-	a, c := &s.appending, s.config
-	if a.scheduled {
-		if !s.rewriteLimited(now) {
-			s.startRewrite()
-		}
-		return
-	}
-	switch {
-	case !a.on, a.waiting:
-		return
-	case st.Doubtful && st.Err == nil:
-		if !s.rewriteLimited(now) {
-			s.log.Warn().Msg("An fsync of the AOF failed earlier: rewriting it, so that everything is on disk")
-			s.startRewrite()
-		}
-		return
-	case c.AutoAofRewritePercentage == 0, st.Size <= c.AutoAofRewriteMinSize:
-		return
-	}
-	growth := st.Size*100/max(st.BaseSize, 1) - 100
-	if growth >= c.AutoAofRewritePercentage && !s.rewriteLimited(now) {
-		s.log.Info().Msg(fmt.Sprintf("Starting automatic rewriting of AOF on %d%% growth", growth))
-		s.startRewrite()
-	}
-}
-
-// rewriteLimited reports whether rewrites that nobody asked for by hand have to wait: each that fails leaves one more
-// increment, so the waits double from a minute to an hour.
-func (s *Storage) rewriteLimited(now int64) bool {
+// startRewrite hands a rewrite to KeepLog.
+func (s *Storage) startRewrite(first bool) {
 	a := &s.appending
-	switch {
-	case a.failures < rewriteFailuresMax:
-		a.delayMin, a.resumesAt = 0, 0
-		return false
-	case a.resumesAt == 0:
-		a.delayMin = min(max(a.delayMin*2, 1), rewriteDelayMax)
-		a.resumesAt = now + a.delayMin*60
-		s.log.Warn().Msg(fmt.Sprintf("Background AOF rewrite has repeatedly failed and triggered the limit, will retry in "+
-			"%d minutes", a.delayMin))
-		return true
-	case now < a.resumesAt:
-		return true
-	}
-	a.resumesAt = 0
-	return false
-}
-
-// startRewrite asks for a rewrite. From now on it counts as running.
-func (s *Storage) startRewrite() {
-	a := &s.appending
-	format := aof.FormatCommands
-	if s.config.AofUseRdbPreamble {
-		format = aof.FormatRDB
-	}
-	a.request = rewriteRequest{format: format, starts: a.waiting}
-	a.rewriting, a.scheduled, a.job = true, false, nil
+	a.request = rewriteRequest{format: s.baseFormat(), starts: first}
 	a.rewrites++
 	a.startedAt = s.engine.NowMs() / 1000
-	s.log.Info().Msg("Background append only file rewriting started")
 	s.wakeKeeper()
 }
 
-// endRewrite gives up the rewrite that runs, or is about to.
-func (s *Storage) endRewrite(err error) {
+func (s *Storage) baseFormat() string {
+	if s.config.AofUseRdbPreamble {
+		return aof.FormatRDB
+	}
+	return aof.FormatCommands
+}
+
+// abortRewrite gives up the rewrite that runs, or is about to.
+func (s *Storage) abortRewrite() {
 	a := &s.appending
-	a.request.ended = err
+	a.request.ended = errLogOff
 	if a.job != nil {
-		a.job.Abort(err)
+		a.job.Abort(errLogOff)
 	}
 }
 
@@ -99,7 +51,7 @@ func (s *Storage) rewrite(ctx context.Context) {
 	var request rewriteRequest
 	s.Hold(func() { request = a.request })
 	result, err := s.tryRewrite(ctx, request)
-	s.Locked(func() { s.rewritten(request, result, err) })
+	s.Locked(func() { s.rewritten(result, err) })
 }
 
 func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r snapshot.Result, err error) {
@@ -180,8 +132,8 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 	s.closeStopped()
 	request := rewriteRequest{format: aof.FormatRDB, starts: true}
 	s.Hold(func() {
-		a.on, a.waiting, a.scheduled = true, true, false
-		a.rewriting, a.request, a.job = true, request, nil
+		a.request = request
+		s.step(core.LogAdopts{})
 	})
 	w, logErr := a.log.Begin(request.format, request.starts)
 	if logErr == nil {
@@ -200,7 +152,7 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 	if w != nil {
 		logErr = s.finishRewrite(w, request, logErr)
 	}
-	s.Locked(func() { s.rewriteEnded(request, logErr) })
+	s.Locked(func() { s.rewriteEnded(logErr) })
 	return err
 }
 
@@ -227,7 +179,7 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 }
 
 // rewritten is the end of a rewrite.
-func (s *Storage) rewritten(request rewriteRequest, r snapshot.Result, err error) {
+func (s *Storage) rewritten(r snapshot.Result, err error) {
 	a := &s.appending
 	a.lastTook = s.engine.NowMs()/1000 - a.startedAt
 	a.lastOld = r.OldBytes
@@ -235,29 +187,21 @@ func (s *Storage) rewritten(request rewriteRequest, r snapshot.Result, err error
 		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("longest_stall_us", r.LongestStall.Microseconds()).
 			Msg("Background AOF rewrite finished successfully")
 	}
-	s.rewriteEnded(request, err)
+	s.rewriteEnded(err)
 }
 
 // rewriteEnded notes whether a new base is there.
-func (s *Storage) rewriteEnded(request rewriteRequest, err error) {
-	a := &s.appending
-	a.rewriting, a.job = false, nil
-	switch {
-	case err == nil:
-		a.failed, a.failures = false, 0
-		if request.starts && a.request.ended == nil { // else the log was turned off, and perhaps on again, at the very end
-			a.waiting = false
-		}
-	case errors.Is(err, ErrUnwanted):
+func (s *Storage) rewriteEnded(err error) {
+	outcome := outcomeOf(err)
+	switch outcome {
+	case core.Succeeded:
+	case core.Unwanted:
 		s.log.Warn().Msg("Background AOF rewrite was cancelled")
-	default:
-		a.failed = true
-		a.failures++
+	case core.Failed:
 		s.log.Warn().Err(err).Msg("Background AOF rewrite terminated with error")
 	}
-	if a.waiting { // a log that is to be on is tried again
-		a.scheduled = true
-	}
+	s.appending.job = nil
+	s.step(core.RewriteEnded{Outcome: outcome})
 }
 
 // firstBase saves the base of a log that begins with the server.

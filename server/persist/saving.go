@@ -1,7 +1,6 @@
 package persist
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,33 +9,22 @@ import (
 
 	"valkey/configs"
 	"valkey/server/engine"
+	"valkey/server/persist/core"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
 
-// saving is how the data set and its file stand to each other. Guarded by the engine lock.
+// saving is what INFO says of saves, and when to look for the next. Guarded by the engine lock.
 type saving struct {
-	lastSave    int64 // Unix seconds: the file, or the start
-	lastTry     int64
-	failed      bool // the latest background save, or save, did not succeed
-	scheduled   bool // BGSAVE waits for another snapshot to end
-	startedAt   int64
-	changes     int64 // of the data set when the running save began
+	startedAt   int64 // Unix seconds
 	lastTook    int64 // seconds; -1: there was none
 	saves       int64
 	lastOld     int64
 	nextCheckMs int64
 	files       int // temporary files until now
 
-	aofError  error // that makes the append-only file refuse writes
-	bornEmpty bool  // there was no data at the start, and none was copied since
+	bornEmpty bool // there was no data at the start, and none was copied since
 }
-
-// saveRetry is how long save points wait after a save that failed.
-const saveRetry = 5
-
-// saveCheckMs is how often save points are looked at.
-const saveCheckMs = 100
 
 // DataFile is the path of the snapshot file.
 func (s *Storage) DataFile() string { return filepath.Join(s.config.Dir, s.config.Dbfilename) }
@@ -110,26 +98,24 @@ func (s *Storage) snapshotNow(o snapshot.Options) error {
 
 // SaveNow saves the data set while everybody waits. A background save goes on beside it only if the caller ended it.
 func (s *Storage) SaveNow() error {
-	v := &s.saving
-	v.saves++
+	s.saving.saves++
 	if err := s.snapshotNow(s.fileOptions(s.foregroundFile())); err != nil {
 		s.log.Warn().Err(err).Msg("Error saving the DB")
 		return err
 	}
 	s.log.Info().Msg("DB saved on disk")
-	s.engine.Dirty, v.changes = 0, 0
-	v.lastSave, v.failed = time.Now().Unix(), false
-	s.updateDiskError()
+	s.stepAt(core.SavedNow{}, time.Now().UnixMilli()) // the batch began long ago
 	return nil
 }
 
-// SaveFor starts to save the data set. ended, if any, hears how that went, under the engine lock.
+// SaveFor starts to save the data set. ended hears how that went, under the engine lock.
 func (s *Storage) SaveFor(ended func(error)) error {
-	v := &s.saving
-	now := s.engine.NowMs() / 1000
-	v.saves++
-	v.changes = s.engine.Dirty
-	v.lastTry = now
+	_, err := s.startSave(core.Save{}, ended)
+	return err
+}
+
+func (s *Storage) startSave(save core.Save, ended func(error)) (core.Answer, error) {
+	s.saving.saves++
 	o := s.fileOptions(s.tempFile())
 	o.Done = func(r snapshot.Result) {
 		s.saved(r)
@@ -137,95 +123,43 @@ func (s *Storage) SaveFor(ended func(error)) error {
 			ended(r.Err)
 		}
 	}
-	if _, err := s.StartJob(Save, o); err != nil {
-		v.failed = true
-		s.updateDiskError()
+	_, err := s.StartJob(Save, o)
+	if err != nil {
 		s.log.Warn().Err(err).Msg("Can't save in background")
-		return err
+	} else {
+		s.saving.startedAt = s.engine.NowMs() / 1000
+		s.log.Info().Msg("Background saving started")
 	}
-	v.startedAt = now
-	s.log.Info().Msg("Background saving started")
-	return nil
+	return s.step(core.SaveTried{Save: save, Failed: err != nil}), err
 }
 
 // saved is the end of it.
 func (s *Storage) saved(r snapshot.Result) {
-	v := &s.saving
-	now := s.engine.NowMs() / 1000
-	switch {
-	case r.Err == nil:
+	v, outcome := &s.saving, outcomeOf(r.Err)
+	switch outcome {
+	case core.Succeeded:
 		s.log.Info().Msg("DB saved on disk")
 		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("old_bytes", r.OldBytes).
 			Int64("took_ms", r.Took.Milliseconds()).Int64("longest_stall_us", r.LongestStall.Microseconds()).
 			Msg("Background saving terminated with success")
-		s.engine.Dirty -= v.changes
-		v.lastSave, v.failed = now, false
 		v.lastOld = r.OldBytes
-	case errors.Is(r.Err, ErrUnwanted):
+	case core.Unwanted:
 		s.log.Warn().Msg("Background saving was cancelled")
-	default:
+	case core.Failed:
 		s.log.Warn().Err(r.Err).Msg("Background saving error")
-		v.failed = true
 	}
-	v.lastTook = now - v.startedAt
-	s.updateDiskError()
+	v.lastTook = s.engine.NowMs()/1000 - v.startedAt
+	s.step(core.SaveEnded{Outcome: outcome})
 }
 
-// updateDiskError refuses writes while they cannot be made durable, or takes them again.
-func (s *Storage) updateDiskError() {
-	c := s.config
-	switch {
-	case c.StopWritesOnBgsaveError && len(c.Save) > 0 && s.saving.failed:
-		product := "Valkey"
-		if c.ExtendedRedisCompatibility {
-			product = "Redis"
-		}
-		s.engine.SetDiskError(engine.ErrDiskSave(product))
-	default:
-		s.engine.SetDiskError(s.saving.aofError)
-	}
-}
-
-// setAOFError sets why the append-only file takes no writes; nil: it does.
-func (s *Storage) setAOFError(err error) {
-	s.saving.aofError = err
-	s.updateDiskError()
-}
-
-// SaveIfDue starts what is due: a scheduled save, or one that a save point asks for. It returns when it has to run
-// next.
+// SaveIfDue starts a save that is due. It returns when it has to run next.
 func (s *Storage) SaveIfDue(nowMs int64) (nextMs int64) {
 	v := &s.saving
-	if nowMs < v.nextCheckMs {
-		return v.nextCheckMs
-	}
-	v.nextCheckMs = nowMs + saveCheckMs
-	const gates = engine.GateLoading | engine.GateAsyncLoading | engine.GateBusy
-	if s.engine.CronPaused() || s.Running() || s.engine.Gated(gates) {
-		return v.nextCheckMs
-	}
-	now := nowMs / 1000
-	if p, due := s.savePointDue(now); due {
-		s.log.Info().Msg(fmt.Sprintf("%d changes in %d seconds. Saving...", p.Changes, p.Seconds))
-		_ = s.SaveFor(nil) // it has logged why not
-	}
-	if v.scheduled && !s.Running() && (now-v.lastTry > saveRetry || !v.failed) {
-		if s.SaveFor(nil) == nil {
-			v.scheduled = false
-		}
+	if nowMs >= v.nextCheckMs {
+		v.nextCheckMs = nowMs + core.TickMs
+		s.step(core.SaveTick{})
 	}
 	return v.nextCheckMs
-}
-
-// savePointDue gives the save point that is reached. After a save that failed, the next try waits a little.
-func (s *Storage) savePointDue(now int64) (configs.SavePoint, bool) {
-	v := &s.saving
-	for _, p := range s.config.Save {
-		if s.engine.Dirty >= p.Changes && now-v.lastSave > p.Seconds && (now-v.lastTry > saveRetry || !v.failed) {
-			return p, true
-		}
-	}
-	return configs.SavePoint{}, false
 }
 
 // Save is SAVE.
@@ -241,35 +175,28 @@ func (s *Storage) Save() error {
 
 // BackgroundSave is BGSAVE.
 func (s *Storage) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error) {
-	switch {
-	case r == engine.SaveCancel:
-		return s.cancelSave()
-	case s.Running(Save, Sync):
-		return "", engine.ErrSaveRunning
-	case s.Running() && r != engine.SaveSchedule && !inExec:
-		return "", engine.ErrOtherChild
-	case s.Running(), inExec:
-		s.saving.scheduled = true
-		s.log.Info().Msg("Background saving scheduled")
-		return "Background saving scheduled", nil
+	var ev core.Event = core.SaveAsked{Schedule: r == engine.SaveSchedule, InExec: inExec}
+	if r == engine.SaveCancel {
+		ev = core.CancelAsked{}
 	}
-	if s.SaveFor(nil) != nil {
+	switch s.step(ev) {
+	case core.Started:
+		return "Background saving started", nil
+	case core.Scheduled:
+		return "Background saving scheduled", nil
+	case core.Cancelled:
+		return "Background saving cancelled", nil
+	case core.Unscheduled:
+		return "Scheduled background saving cancelled", nil
+	case core.Runs:
+		return "", engine.ErrSaveRunning
+	case core.OtherRuns:
+		return "", engine.ErrOtherChild
+	case core.NoneRuns:
+		return "", engine.ErrNoSaveRunning
+	default:
 		return "", engine.ErrSaveFailed
 	}
-	return "Background saving started", nil
-}
-
-func (s *Storage) cancelSave() (string, error) {
-	if s.Abort(ErrUnwanted, Save, Sync) {
-		s.log.Info().Msg("Background saving will be aborted due to user request")
-		return "Background saving cancelled", nil
-	}
-	if s.saving.scheduled {
-		s.log.Info().Msg("Scheduled background saving will be cancelled due to user request")
-		s.saving.scheduled = false
-		return "Scheduled background saving cancelled", nil
-	}
-	return "", engine.ErrNoSaveRunning
 }
 
 // Flushed ends a save of data that nobody wants any more, and saves that there is none: otherwise the old data came
@@ -283,9 +210,9 @@ func (s *Storage) Flushed() {
 
 // Persistence is INFO's section.
 func (s *Storage) Persistence() engine.Persistence {
-	v, j := &s.saving, &s.jobs
+	v, j, f := &s.saving, &s.jobs, &s.schedule.File
 	p := engine.Persistence{
-		SaveRunning: s.Running(Save, Sync), Saves: v.saves, LastSave: v.lastSave, LastSaveOK: !v.failed,
+		SaveRunning: s.Running(Save, Sync), Saves: v.saves, LastSave: f.LastSave, LastSaveOK: !f.Failed,
 		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
 		Snapshots: j.count, LatestStall: j.latestStall.Microseconds(), OldBytesPeak: j.oldBytesPeak,
 		AOF: s.aofState(),

@@ -10,6 +10,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/engine/scripting"
+	"valkey/server/persist/core"
 	"valkey/server/repl"
 	"valkey/store"
 )
@@ -37,6 +38,7 @@ type Storage struct {
 	version string
 	wake    func()
 
+	schedule  core.Schedule
 	jobs      jobs
 	saving    saving
 	appending appending
@@ -51,7 +53,7 @@ type Storage struct {
 func (s *Storage) Open(o Options) error {
 	s.config, s.engine, s.fs, s.log, s.version, s.wake = o.Config, o.Engine, o.FS, o.Log, o.Version, o.Wake
 	s.store, s.history, s.scripts = o.Engine.Store, o.Engine.History, scripting.Open(o.Engine)
-	s.saving.lastTook, s.saving.lastSave = -1, time.Now().Unix()
+	s.saving.lastTook, s.schedule = -1, core.New(time.Now().UnixMilli())
 	s.beginLoading(0, false)
 	if err := s.openLog(); err != nil {
 		return fmt.Errorf("persist: %w", err)
@@ -65,7 +67,7 @@ func (s *Storage) watchConfig() {
 	c, log := s.config, s.appending.log
 	s.setKeyDelays()
 	c.OnChange(func() error { s.setKeyDelays(); return nil }, "key-load-delay", "rdb-key-save-delay")
-	c.OnChange(func() error { s.updateDiskError(); return nil }, "save", "stop-writes-on-bgsave-error",
+	c.OnChange(func() error { s.step(core.Changed{}); return nil }, "save", "stop-writes-on-bgsave-error",
 		"extended-redis-compatibility")
 	c.OnChange(func() error { return s.setAppendonly(c.Appendonly) }, "appendonly")
 	c.OnChange(func() error { s.setAppendfsync(); return nil }, "appendfsync")
@@ -109,7 +111,7 @@ func (s *Storage) Synced() int64 { return s.appending.log.Synced() }
 // Durable is Synced for WAITAOF, under the engine lock. A file that is being turned on counts once INFO says that its
 // first rewrite is over.
 func (s *Storage) Durable() int64 {
-	if !s.appending.on || s.appending.waiting {
+	if l := &s.schedule.Log; !l.On || l.Waiting {
 		return -1
 	}
 	return s.Synced()

@@ -1,0 +1,137 @@
+package core
+
+// Log is how the append-only file stands.
+type Log struct {
+	On        bool  // effects are logged, or will be
+	Waiting   bool  // for the first base: on, but nothing counts yet
+	Scheduled bool  // a rewrite waits for what runs
+	Rewriting bool  // one is asked for, or runs
+	Failed    bool  // the latest did not succeed
+	Failures  int64 // one after the other
+
+	first     bool  // the rewrite makes the base that is waited for
+	delayMin  int64 // minutes that rewrites wait after so many failures
+	resumesAt int64 // Unix seconds; 0: they do not wait
+}
+
+const (
+	// rewriteFailuresMax is how many rewrites may fail one after the other before the next waits.
+	rewriteFailuresMax = 3
+	// rewriteDelayMax is the longest wait, in minutes.
+	rewriteDelayMax = 60
+)
+
+func (l *Log) begin() { l.Rewriting, l.Scheduled, l.first = true, false, l.Waiting }
+
+func (s *Schedule) rewrite() {
+	s.Log.begin()
+	s.note("Background append only file rewriting started")
+	s.do(Rewrite{First: s.Log.first})
+}
+
+// logOn turns the log on: with a rewrite, since it has to hold what there is already.
+func (s *Schedule) logOn(ev LogOn) {
+	l := &s.Log
+	l.On, l.Waiting, l.Scheduled = true, true, true
+	if ev.ByHand {
+		l.Failures = 0
+	}
+	switch {
+	case l.Rewriting:
+		s.note("AOF was enabled but there is already an AOF rewriting in background. Stopping background AOF " +
+			"and starting a rewrite now.")
+		s.do(AbortRewrite{})
+	case ev.InExec:
+		s.note("AOF was enabled during a transaction. An AOF background was scheduled to start when possible.")
+	case s.busy():
+		s.note("AOF was enabled but there is already another background operation. An AOF background was " +
+			"scheduled to start when possible.")
+	default:
+		s.rewrite()
+	}
+}
+
+// logOff turns it off. A rewrite may still succeed, but its base is not that of a log that is turned on again.
+func (s *Schedule) logOff() {
+	l := &s.Log
+	l.On, l.Waiting, l.first = false, false, false
+	s.gate()
+	if l.Scheduled {
+		l.Scheduled = false
+		s.note("AOF was disabled but there is a scheduled AOF background, cancel it.")
+	}
+	if l.Rewriting {
+		s.note("Killing the running AOF rewrite (it is no child process here)")
+		s.do(AbortRewrite{})
+	}
+}
+
+func (s *Schedule) rewriteAsked(ev RewriteAsked) {
+	switch l := &s.Log; {
+	case l.Rewriting:
+		s.do(Runs)
+	case s.busy(), ev.InExec:
+		l.Scheduled, l.Failures = true, 0 // asked for by hand, it need not wait
+		s.note("Background append only file rewriting scheduled.")
+		s.do(Scheduled)
+	default:
+		s.rewrite()
+		s.do(Started)
+	}
+}
+
+// rewriteIfDue starts a rewrite that was scheduled, or that the state of the log asks for.
+func (s *Schedule) rewriteIfDue() {
+	l, w := &s.Log, &s.w
+	growth := w.LogSize*100/max(w.BaseSize, 1) - 100
+	switch {
+	case w.Held, s.busy():
+	case l.Scheduled:
+		if !s.limited() {
+			s.rewrite()
+		}
+	case !l.On, l.Waiting:
+	case w.LogDoubtful && !w.LogBroken:
+		if !s.limited() {
+			s.warn("An fsync of the AOF failed earlier: rewriting it, so that everything is on disk")
+			s.rewrite()
+		}
+	case w.Growth != 0 && w.LogSize > w.MinSize && growth >= w.Growth && !s.limited():
+		s.note("Starting automatic rewriting of AOF on %d%% growth", growth)
+		s.rewrite()
+	}
+}
+
+// limited reports whether a rewrite that is due has to wait: each that fails leaves one more increment, so the waits
+// double from a minute to an hour.
+func (s *Schedule) limited() bool {
+	l := &s.Log
+	switch {
+	case l.Failures < rewriteFailuresMax:
+		l.delayMin, l.resumesAt = 0, 0
+		return false
+	case l.resumesAt == 0:
+		l.delayMin = min(max(l.delayMin*2, 1), rewriteDelayMax)
+		l.resumesAt = s.now + l.delayMin*60
+		s.warn("Background AOF rewrite has repeatedly failed and triggered the limit, will retry in %d minutes", l.delayMin)
+		return true
+	case s.now < l.resumesAt:
+		return true
+	}
+	l.resumesAt = 0
+	return false
+}
+
+// rewriteEnded notes whether a new base is there. A log that still waits for one is tried again.
+func (s *Schedule) rewriteEnded(o Outcome) {
+	l := &s.Log
+	switch o {
+	case Succeeded:
+		l.Failed, l.Failures, l.Waiting = false, 0, l.Waiting && !l.first
+	case Failed:
+		l.Failed = true
+		l.Failures++
+	case Unwanted:
+	}
+	l.Rewriting, l.Scheduled = false, l.Scheduled || l.Waiting
+}

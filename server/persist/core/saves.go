@@ -1,0 +1,89 @@
+package core
+
+// File is how the data and its file stand to each other.
+type File struct {
+	LastSave int64 // Unix seconds: of the file, or of the start
+	Failed   bool  // a background save has, and no save has succeeded since
+
+	lastTry   int64
+	scheduled bool  // BGSAVE waits for another snapshot to end
+	covered   int64 // changes that the running save has
+}
+
+// saveRetry is how many seconds saves that are due wait after one that failed.
+const saveRetry = 5
+
+// saveIfDue starts a save that a save point asks for, or one that was scheduled.
+func (s *Schedule) saveIfDue() {
+	f, w := &s.File, &s.w
+	if w.Held || w.Yielded || s.busy() || f.Failed && s.now-f.lastTry <= saveRetry {
+		return
+	}
+	for _, p := range w.SavePoints {
+		if w.Changes >= p.Changes && s.now-f.LastSave > p.Seconds {
+			s.note("%d changes in %d seconds. Saving...", p.Changes, p.Seconds)
+			s.do(Save{})
+			return
+		}
+	}
+	if f.scheduled {
+		s.do(Save{Scheduled: true})
+	}
+}
+
+func (s *Schedule) saveAsked(ev SaveAsked) {
+	switch {
+	case s.w.Saving:
+		s.do(Runs)
+	case s.busy() && !ev.Schedule && !ev.InExec:
+		s.do(OtherRuns)
+	case s.busy(), ev.InExec:
+		s.File.scheduled = true
+		s.note("Background saving scheduled")
+		s.do(Scheduled)
+	default:
+		s.do(Save{})
+	}
+}
+
+func (s *Schedule) cancelAsked() {
+	switch {
+	case s.w.Saving:
+		s.do(AbortSave{})
+		s.note("Background saving will be aborted due to user request")
+		s.do(Cancelled)
+	case s.File.scheduled:
+		s.File.scheduled = false
+		s.note("Scheduled background saving will be cancelled due to user request")
+		s.do(Unscheduled)
+	default:
+		s.do(NoneRuns)
+	}
+}
+
+// saveTried notes a try. A save that was scheduled stays so until it has begun.
+func (s *Schedule) saveTried(ev SaveTried) {
+	f := &s.File
+	f.lastTry, f.covered = s.now, s.w.Changes
+	if ev.Failed {
+		s.saveEnded(Failed)
+		s.do(NotStarted)
+		return
+	}
+	f.scheduled = f.scheduled && !ev.Scheduled
+	s.do(Started)
+}
+
+// saveEnded leaves the changes that came during a save to the next one.
+func (s *Schedule) saveEnded(o Outcome) {
+	f := &s.File
+	switch o {
+	case Succeeded:
+		s.do(Settle{f.covered})
+		f.LastSave, f.Failed, f.covered = s.now, false, 0
+	case Failed:
+		f.Failed = true
+	case Unwanted:
+	}
+	s.gate()
+}

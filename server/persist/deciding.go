@@ -1,0 +1,70 @@
+package persist
+
+import (
+	"errors"
+
+	"valkey/configs"
+	"valkey/server/engine"
+	"valkey/server/persist/core"
+)
+
+// step has the core decide about an event, and does what it says. It returns the answer, if there is one.
+func (s *Storage) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.NowMs()) }
+
+func (s *Storage) stepAt(ev core.Event, nowMs int64) (answer core.Answer) {
+	for _, a := range s.schedule.Step(ev, s.world(), nowMs) {
+		switch a := a.(type) {
+		case core.Save:
+			answer, _ = s.startSave(a, nil) // it has logged why not
+		case core.AbortSave:
+			s.Abort(ErrUnwanted, Save, Sync)
+		case core.Settle:
+			s.engine.Dirty -= a.Changes
+		case core.Rewrite:
+			s.startRewrite(a.First)
+		case core.AbortRewrite:
+			s.abortRewrite()
+		case core.Writes:
+			s.engine.SetDiskError(s.diskError(a))
+		case core.Answer:
+			answer = a
+		case core.Note:
+			s.tell(a.Warning, a.Text)
+		}
+	}
+	return answer
+}
+
+func (s *Storage) world() core.World {
+	c, e, a := s.config, s.engine, &s.appending
+	return core.World{
+		Changes: e.Dirty, Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
+		Held:       e.CronPaused() || e.Gated(engine.GateLoading|engine.GateAsyncLoading),
+		SavePoints: c.Save, StopWrites: c.StopWritesOnBgsaveError,
+		LogSize: a.seen.Size, BaseSize: a.seen.BaseSize, LogBroken: a.seen.Err != nil, LogDoubtful: a.seen.Doubtful,
+		Growth: c.AutoAofRewritePercentage, MinSize: c.AutoAofRewriteMinSize,
+	}
+}
+
+// diskError is what writes are refused with, or nil.
+func (s *Storage) diskError(w core.Writes) error {
+	switch {
+	case w == core.Taken:
+		return nil
+	case w == core.LogFailed:
+		return engine.ErrDiskLog(configs.Strerror(s.appending.seen.Err))
+	case s.config.ExtendedRedisCompatibility:
+		return engine.ErrDiskSave("Redis")
+	}
+	return engine.ErrDiskSave("Valkey")
+}
+
+func outcomeOf(err error) core.Outcome {
+	switch {
+	case err == nil:
+		return core.Succeeded
+	case errors.Is(err, ErrUnwanted):
+		return core.Unwanted
+	}
+	return core.Failed
+}
