@@ -1,7 +1,8 @@
 // Package sim runs whole fleets of sentinels and data servers in one goroutine, in virtual time, from a seed: the pure
 // parts of both as they are, on a fake network. Of the sentinels these are the log's rules, the ledger and the monitor,
-// each on a disk of its own; of the servers, what decides about replication (replication.go), with data that is no more
-// than a sum. Stock sentinels are actors that follow Valkey's rules as far as others can see them.
+// each on a disk of its own; of the servers, what decides about replication (replication.go) and saving (saving.go),
+// with data that is no more than a sum. Stock sentinels are actors that follow Valkey's rules as far as others can see
+// them.
 //
 // Everything that happens is an event in one heap ([virtual.World]); everything random comes from one generator. A run
 // of a seed is therefore always the same, and a failure names the seed. While a fleet runs, faults break it, in half of
@@ -70,13 +71,14 @@
 //   - best candidate: of those that qualify, and none of these lacks the primary's data;
 //   - agreed answers: a sentinel answers what it has applied, and never what was not agreed.
 //
-// All the time, in authority.go, stall.go, late.go and kept.go:
+// All the time, in authority.go, stall.go, late.go, kept.go and saving.go:
 //
 //   - one authority: of two that promote different servers in place of one primary, the later was not in contact with
 //     the first;
 //   - no stall: where stock's rules would have a sentinel fail over, ours do within 5 s, or show an operator why not;
 //   - equal data: a replica that has all of its primary's stream has the primary's data;
 //   - nothing is lost: a replica to which a killed primary had sent all has read it when it is promoted;
+//   - saves in time: a server begins to save what its file lacks when its save point says so, also after a failure;
 //   - refusals are told: in the log and in the history, by each sentinel that a server refuses something;
 //   - clients are told: a sentinel runs its script for them at each change of the address that it answers, at once;
 //   - fresh reads: what the group confirms has all that anybody had applied when it was asked, so that nothing that was

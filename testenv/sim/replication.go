@@ -37,8 +37,6 @@ type snapshot struct {
 const (
 	// backlogBytes are what a primary writes in some seconds: who is away for longer needs a copy.
 	backlogBytes = 32 << 10
-	// copyMax is how long a copy takes.
-	copyMax = 50 * time.Millisecond
 	// keepFor is replica-keep-data-seconds.
 	keepFor = time.Minute
 )
@@ -58,16 +56,8 @@ func (s *server) replicate() {
 	if !s.up || s.frozen {
 		return
 	}
-	if c := s.copying; c != nil && s.w.Now >= s.copyEnd {
-		s.copying = nil
-		s.feed(primary.Made{Copy: c})
-		for _, r := range s.replicas {
-			r.copied = r.copied || r.follower.Copy() == c && !c.ByFile
-		}
-		s.feed(primary.Idle{})
-	}
+	s.save()
 	if s.copying == nil && s.w.Now%time.Second < moment {
-		s.saved = s.snapshot()
 		s.feed(primary.Second{})
 	}
 	if s.primary != "" {
@@ -81,6 +71,7 @@ func (s *server) replicate() {
 		}
 		s.history.Append(repl.AnyDB, b)
 		s.add(b)
+		s.changes++
 		s.check.wrote(s)
 	}
 	s.handOver()
@@ -88,9 +79,9 @@ func (s *server) replicate() {
 
 // feed has the rules of a primary decide, and does what they say.
 func (s *server) feed(ev primary.Event) {
-	h, c := s.history, s.copying
+	h := s.history
 	w := primary.World{
-		Saving: c != nil && c.ByFile, Copying: c != nil && !c.ByFile, Busy: c != nil, Replica: s.primary != "",
+		Saving: s.toFile(), Copying: s.busy && !s.toFile(), Busy: s.busy, Replica: s.primary != "",
 		Keys: int(s.size), Bytes: int64(s.size), Diskless: s.logs, DelaySeconds: 5, Timeout: 60, PingPeriod: 10,
 		SavePoints: true, Backlog: h.Active(), BacklogTTL: 60,
 	}
@@ -100,12 +91,12 @@ func (s *server) feed(ev primary.Event) {
 	for _, a := range s.feeds.Step(ev, w, s.w.Now.Milliseconds()) {
 		switch a := a.(type) {
 		case primary.Start:
-			s.saved = s.snapshot()
-			s.copying, s.copyEnd, a.Copy.Offset = a.Copy, s.w.Now+s.w.Between(0, copyMax), s.saved.at.Offset
+			s.beginSnapshot(a.Copy)
+			a.Copy.Offset = s.making.at.Offset
 			s.feed(primary.Begun{Start: a})
 		case primary.Await:
 			r := of(a.F)
-			r.copy, r.reader = s.saved, h.Read(a.Copy.Offset)
+			r.copy, r.reader = s.making, h.Read(a.Copy.Offset)
 			r.step(replica.Answered{Verdict: replica.FullCopy, Place: r.copy.at})
 		case primary.SendFile:
 			of(a.F).copied = true
@@ -220,6 +211,7 @@ func (s *server) load(p *server) {
 	s.step(replica.Cleared{})
 	s.dropReplicas()
 	s.data, s.reborn = s.copy.data, false
+	s.changes++
 	s.step(replica.Copied{})
 	s.history.Adopt(s.copy.at.ID, s.copy.at.Offset, repl.AnyDB)
 	p.feed(primary.Sent{F: s.follower})
@@ -240,6 +232,7 @@ func (s *server) read() bool {
 		b := s.reader.Next(n)
 		s.history.AppendRaw(b, repl.AnyDB)
 		s.add(b)
+		s.changes++
 		s.reader.Sent(len(b))
 		n -= len(b)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
+	persist "valkey/server/persist/core"
 	primary "valkey/server/primary/core"
 	"valkey/server/repl"
 	replica "valkey/server/replica/core"
@@ -30,10 +31,10 @@ type server struct {
 	runID  string
 
 	data
+	saving
 	history *repl.History
-	saved   snapshot // the latest file
-	reborn  bool     // it began without data, and has copied none
-	loaded  uint64   // what it began with
+	reborn  bool   // it began without data, and has copied none
+	loaded  uint64 // what it began with
 
 	primary   string // the address it follows, "" for a primary
 	replica   *replica.Replica
@@ -53,8 +54,6 @@ type server struct {
 
 	feeds    primary.Primary
 	replicas []*server // that are connected
-	copying  *primary.Copy
-	copyEnd  time.Duration
 	failover primary.Failover
 
 	refusal     string // what it answers to sentinels until refusedTill: to one command, or to all for ""
@@ -86,7 +85,7 @@ type restart uint8
 const (
 	withAll   restart = iota // what it had when it ended
 	withNone                 // nothing
-	withOld                  // an older file
+	withOld                  // the file that it saved last
 	withoutID                // what it had, without its place in a history: stock's append-only file
 )
 
@@ -108,7 +107,8 @@ func (s *server) start(how restart) {
 	}
 	s.up, s.frozen, s.runID, s.roleEpoch, s.bornAt = true, false, hex(s.w), 0, s.w.Now
 	s.pausedUntil, s.failover, s.linked, s.linkSince, s.cut = 0, primary.Failover{}, false, s.w.Now, 0
-	s.feeds, s.replicas, s.copying, s.saved, s.retryAt = primary.Primary{}, nil, nil, found, 0
+	s.feeds, s.replicas, s.retryAt = primary.Primary{}, nil, 0
+	s.saving = saving{schedule: persist.New(s.w.Now.Milliseconds()), saved: found}
 	s.data, s.loaded, s.reborn = found.data, found.size, found.size == 0
 	s.history = repl.New(repl.NewID(), backlogBytes)
 	if found.at.ID != "" {

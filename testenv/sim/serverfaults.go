@@ -101,7 +101,7 @@ func (s *server) estrange() {
 	s.start(withNone)
 	s.follow("10.44.0.1:6379")
 	s.history.Adopt(repl.NewID(), 1<<40, repl.AnyDB)
-	s.size = 1 << 40
+	s.size, s.changes = 1<<40, 1
 }
 
 // promoteByHand has an operator turn a replica into a primary.
