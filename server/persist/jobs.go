@@ -35,6 +35,7 @@ type jobs struct {
 type runningJob struct {
 	kind Kind
 	job  *snapshot.Job
+	done func(snapshot.Result)
 }
 
 const (
@@ -48,27 +49,14 @@ const (
 	busyFor = 20 * time.Millisecond
 )
 
-// StartJob starts a snapshot of now and has it stepped until its Done hears of the end. The engine lock is held.
-func (s *Storage) StartJob(kind Kind, o snapshot.Options) (*snapshot.Job, error) {
-	o.Store, o.FS = s.store, s.fs
-	o.Wake = s.wake
-	if o.Spill == "" {
-		o.Spill = s.spillName()
-	}
-	done := o.Done
-	var job *snapshot.Job
-	o.Done = func(r snapshot.Result) {
-		s.jobDone(job, r)
-		if done != nil {
-			done(r)
-		}
-	}
+// StartJob starts a snapshot of now and has it stepped to its end. Then done is called, under the engine lock.
+func (s *Storage) StartJob(kind Kind, o snapshot.Options, done func(snapshot.Result)) (*snapshot.Job, error) {
 	job, err := snapshot.Start(o)
 	if err != nil {
 		return nil, err
 	}
 	s.jobs.count++
-	s.jobs.running = append(s.jobs.running, runningJob{kind, job})
+	s.jobs.running = append(s.jobs.running, runningJob{kind, job, done})
 	s.wake()
 	return job, nil
 }
@@ -76,13 +64,19 @@ func (s *Storage) StartJob(kind Kind, o snapshot.Options) (*snapshot.Job, error)
 // Ended counts the snapshots that are over: who waited for one looks again when it has grown.
 func (s *Storage) Ended() int64 { return s.jobs.ended }
 
-func (s *Storage) jobDone(job *snapshot.Job, r snapshot.Result) {
+// reap removes a job if it is over, and reports its result.
+func (s *Storage) reap(job runningJob) {
+	r, over := job.job.Done()
+	if !over {
+		return
+	}
 	j := &s.jobs
-	j.running = slices.DeleteFunc(j.running, func(r runningJob) bool { return r.job == job })
+	j.running = slices.DeleteFunc(j.running, func(o runningJob) bool { return o.job == job.job })
 	j.latestStall = r.LongestStall
 	j.ended++
 	j.oldBytesPeak = max(j.oldBytesPeak, r.OldBytes)
 	s.engine.LatencyEvent("fork", r.LongestStall) // what a fork is to Valkey: the time that a snapshot holds everybody up
+	job.done(r)
 }
 
 // Running reports whether a snapshot of one of some kinds is being made; without a kind, whether any is.
@@ -108,7 +102,9 @@ func (s *Storage) Step(nowMs int64) (nextMs int64, more bool) {
 	}
 	for tries := len(j.running); tries > 0 && !more && len(j.running) > 0; tries-- {
 		j.next = (j.next + 1) % len(j.running)
-		more = j.running[j.next].job.Step(slice)
+		r := j.running[j.next]
+		more = r.job.Step(slice)
+		s.reap(r)
 	}
 	j.sliceEnd = time.Now()
 	if busy && more {
@@ -149,8 +145,9 @@ func (s *Storage) EndJobs() {
 	s.engine.Lock()
 	defer s.engine.Unlock()
 	for len(s.jobs.running) > 0 {
-		job := s.jobs.running[0].job
-		job.Abort(ErrUnwanted)
-		job.Drain()
+		r := s.jobs.running[0]
+		r.job.Abort(ErrUnwanted)
+		r.job.Drain()
+		s.reap(r)
 	}
 }

@@ -50,20 +50,39 @@ func (s *Storage) endLoading() {
 	s.engine.SetGate(engine.GateLoading|engine.GateAsyncLoading, false)
 }
 
-// loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known, into the live databases.
-func (s *Storage) loadOptions(r io.Reader, size int64) snapshot.LoadOptions {
+// load is what differs from one load to another.
+type load struct {
+	into   snapshot.Databases
+	locked func(func())    // runs a function under the engine lock
+	quit   <-chan struct{} // gives the load up when closed
+	begin  func()          // under the lock, once the head is accepted; may be nil
+	before int64           // bytes that were loaded before it
+
+	merges      bool // a key that exists is replaced
+	keepExpired bool // even on a primary
+	tellExpired bool // what is dropped is added to the history
+}
+
+// alreadyLocked is locked for a load by a command, which has the lock.
+func alreadyLocked(f func()) { f() }
+
+// loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known.
+func (s *Storage) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
+	expired, expiredFields := s.tellExpired, s.tellExpiredFields
+	if !how.tellExpired {
+		expired, expiredFields = nil, nil
+	}
 	return snapshot.LoadOptions{
-		R: r, Size: size, Store: s.store, Into: s.store, Locked: s.Hold, NowMs: time.Now().UnixMilli(),
+		R: r, Size: size, Store: s.store, Into: how.into, NowMs: time.Now().UnixMilli(),
+		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges,
 		Read: rdb.ReadOptions{
 			Relaxed:        s.config.RdbVersionCheck == configs.RdbVersionRelaxed,
 			IgnoreChecksum: !s.config.Rdbchecksum,
 		},
-		KeepExpired: s.engine.Gated(engine.GateReplica),
-		KeyDelay:    s.keyLoadDelay.Load,
-		Aux:         s.tellAux,
-		Empty:       s.tellEmpty(),
+		KeepExpired: how.keepExpired || s.isReplica(), Expired: expired, ExpiredFields: expiredFields,
+		KeyDelay: s.keyLoadDelay.Load, Aux: s.tellAux, Empty: s.tellEmpty(),
 		Progress: func(bytes, keys, expired int64) {
-			s.loading.bytes, s.loading.keys, s.loading.expired = bytes, keys, expired
+			s.loading.bytes, s.loading.keys, s.loading.expired = how.before+bytes, keys, expired
 		},
 	}
 }
@@ -161,7 +180,8 @@ func (s *Storage) logLoadError(v rdb.Version, err error) {
 }
 
 // loadFile loads the data file. It reports whether there was one.
-func (s *Storage) loadFile(name string, change func(*snapshot.LoadOptions)) (snapshot.Loaded, bool, error) {
+func (s *Storage) loadFile(how load) (snapshot.Loaded, bool, error) {
+	name := s.DataFile()
 	f, err := s.fs.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return snapshot.Loaded{}, false, nil
@@ -175,13 +195,9 @@ func (s *Storage) loadFile(name string, change func(*snapshot.LoadOptions)) (sna
 	if info, err := f.Stat(); err == nil {
 		size = info.Size()
 	}
-	o := s.loadOptions(f, size)
-	if change != nil {
-		change(&o)
-	}
-	o.Locked(func() { s.beginLoading(size, false) })
-	loaded, err := s.loadStream(o)
-	o.Locked(s.endLoading)
+	how.locked(func() { s.beginLoading(size, false) })
+	loaded, err := s.loadStream(s.loadOptions(f, size, how))
+	how.locked(s.endLoading)
 	return loaded, true, err
 }
 
@@ -196,12 +212,14 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		}
 		return err
 	}
-	loaded, found, err := s.loadFile(s.DataFile(), func(o *snapshot.LoadOptions) {
-		o.Quit = ctx.Done()
-		if !s.isReplica() {
-			s.Hold(s.history.Activate)
-			o.Expired, o.ExpiredFields = s.tellExpired, s.tellExpiredFields
-		}
+	primary := !s.isReplica()
+	loaded, found, err := s.loadFile(load{
+		into: s.store, locked: s.Hold, quit: ctx.Done(), tellExpired: primary,
+		begin: func() {
+			if primary {
+				s.history.Activate()
+			}
+		},
 	})
 	if err != nil {
 		return err
@@ -255,15 +273,14 @@ func (s *Storage) Reload(r engine.Reload) error {
 		return engine.ErrSaveFailed
 	}
 	dirty := s.engine.Dirty
-	loaded, found, err := s.loadFile(s.DataFile(), func(o *snapshot.LoadOptions) {
-		o.Locked = func(f func()) { f() } // a command has the lock
-		o.Replace = r.Merge
-		if r.Flush {
-			o.Begin = func() {
+	loaded, found, err := s.loadFile(load{
+		into: s.store, locked: alreadyLocked, merges: r.Merge,
+		begin: func() {
+			if r.Flush {
 				s.flushForLoad()
 				s.scripts.Replace(nil)
 			}
-		}
+		},
 	})
 	s.engine.Dirty = dirty
 	if err != nil || !found {

@@ -20,7 +20,7 @@ type Copy struct {
 
 	Quit    <-chan struct{} // when closed, the copy is not wanted any more
 	Loading func()          // it is being loaded from now on: From may have to wait
-	Finish  func() error    // has the last word before the copy counts
+	Finish  func() error    // has the last word before a copy counts that is loaded as it comes
 
 	// Under the engine lock:
 	Wanted func() bool        // whether anything may change for the copy
@@ -75,7 +75,7 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 		return err
 	}
 	whole := *c
-	whole.From, whole.Finish = in, func() error { return nil }
+	whole.From = in
 	if info, err := in.Stat(); err == nil {
 		whole.Size = info.Size()
 	}
@@ -107,7 +107,7 @@ func (r *replacement) run() error {
 	s.Locked(func() { o = r.prepare() })
 	s.log.Notef("PRIMARY <-> REPLICA sync: Loading DB in memory")
 	loaded, err := s.loadStream(o)
-	if err == nil {
+	if err == nil && r.file == "" {
 		err = r.Finish()
 	}
 	if err == nil {
@@ -141,31 +141,33 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 		s.stopLog()
 		s.Abort(ErrUnwanted)
 	}
-	o := s.loadOptions(r.From, r.Size)
-	o.Quit = r.Quit
-	o.Locked = func(f func()) {
-		s.Hold(func() {
-			if r.Wanted() {
-				f()
-			}
-		})
-	}
+	var into snapshot.Databases = s.store
 	if r.file == "" && s.config.ReplDisklessLoad == configs.DisklessLoadSwapDB {
 		r.aside = s.store.Aside()
-		o.Into = r.aside
+		into = r.aside
 	}
-	o.Begin = func() {
-		r.begun = true
-		s.engine.GraceLoad()
-		if r.aside != nil {
-			s.beginLoading(r.Size, r.SameData)
-			return
+	return s.loadOptions(r.From, r.Size, load{into: into, locked: r.ifWanted, quit: r.Quit, begin: r.begin})
+}
+
+// ifWanted runs f under the engine lock, unless the copy is not wanted any more.
+func (r *replacement) ifWanted(f func()) {
+	r.s.Hold(func() {
+		if r.Wanted() {
+			f()
 		}
+	})
+}
+
+// begin makes room for a copy whose head is accepted.
+func (r *replacement) begin() {
+	s := r.s
+	r.begun = true
+	s.engine.GraceLoad()
+	if r.aside == nil {
 		r.Clear()
 		s.flushForLoad()
-		s.beginLoading(r.Size, false)
 	}
-	return o
+	s.beginLoading(r.Size, r.aside != nil && r.SameData)
 }
 
 // end makes the copy the data, unless the load has failed with an error or the copy is not wanted any more.

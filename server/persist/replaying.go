@@ -94,7 +94,7 @@ func (s *Storage) reloadLog() error {
 	s.appending.reloads = true
 	s.routeEffects()
 	s.engine.FlushAll(false)
-	_, err := (&replay{s: s, locked: func(f func()) { f() }}).all()
+	_, err := (&replay{s: s, locked: alreadyLocked}).all()
 	s.engine.Dirty, s.appending.reloads = 0, false
 	s.routeEffects()
 	return err
@@ -206,12 +206,8 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (in io.Reader, offset int64, 
 	} else {
 		s.log.Info().Msg("Reading RDB base file on AOF loading...")
 	}
-	o := s.loadOptions(f, p.Size)
-	o.Locked, o.Quit, o.KeepExpired = r.locked, r.quit, true
-	o.Progress = func(bytes, keys, expired int64) {
-		s.loading.bytes, s.loading.keys, s.loading.expired = r.before+bytes, keys, expired
-	}
-	loaded, err := s.loadStream(o)
+	how := load{into: s.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true}
+	loaded, err := s.loadStream(s.loadOptions(f, p.Size, how))
 	if err != nil {
 		s.log.Warn().Msg(fmt.Sprintf("Error reading the RDB base file %s, AOF loading aborted", p.Name))
 		return nil, 0, err

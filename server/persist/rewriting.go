@@ -104,8 +104,7 @@ func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewrite
 		return ErrUnwanted
 	}
 	o := s.baseOptions(w.BaseName(), request.format)
-	o.Done = func(r snapshot.Result) { ended <- r }
-	job, err := s.StartJob(Rewrite, o)
+	job, err := s.StartJob(Rewrite, o, func(r snapshot.Result) { ended <- r })
 	if err != nil {
 		return err
 	}
@@ -164,19 +163,26 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 		FS: s.fs, Temp: filepath.Join(folder, fmt.Sprintf("temp-rewriteaof-bg-%d.aof", s.saving.files)),
 		Name: filepath.Join(folder, name), Incremental: s.config.AofRewriteIncrementalFsync,
 	}
-	o := s.SnapshotOptions(rdb.V80, true)
-	o.Out, o.Open, o.Finish, o.Failed = f, f.Open, f.Finish, f.Cancel
-	if format == aof.FormatCommands {
-		stamp := int64(0)
-		if s.config.AofTimestampEnabled {
-			stamp = time.Now().Unix()
-		}
-		t := aof.NewTranslator(f, s.store.Kinds(), stamp)
-		o.Compress, o.Checksum, o.Out = false, false, t
-		o.Finish = func(err error) error { return f.Finish(t.Finish(err)) }
+	if format == aof.FormatRDB {
+		return s.SnapshotOptions(f, rdb.V80, true)
 	}
+	stamp := int64(0)
+	if s.config.AofTimestampEnabled {
+		stamp = time.Now().Unix()
+	}
+	o := s.SnapshotOptions(translated{f, aof.NewTranslator(f, s.store.Kinds(), stamp)}, rdb.V80, true)
+	o.Compress, o.Checksum = false, false
 	return o
 }
+
+// translated is a file that gets commands in place of the snapshot: a snapshot.Target.
+type translated struct {
+	*snapshot.File
+	through *aof.Translator
+}
+
+func (t translated) Write(p []byte) (int, error) { return t.through.Write(p) }
+func (t translated) Finish(err error) error      { return t.File.Finish(t.through.Finish(err)) }
 
 // rewritten is the end of a rewrite.
 func (s *Storage) rewritten(r snapshot.Result, err error) {
@@ -207,7 +213,7 @@ func (s *Storage) rewriteEnded(err error) {
 // firstBase saves the base of a log that begins with the server.
 func (s *Storage) firstBase(format string) func(folder, name string) error {
 	return func(_, name string) (err error) {
-		s.Locked(func() { err = s.snapshotNow(s.baseOptions(name, format)) })
+		s.Locked(func() { err = snapshotNow(s.baseOptions(name, format)) })
 		return err
 	}
 }

@@ -45,12 +45,13 @@ func (s *Storage) spillName() string {
 	return filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d-%d.spill", os.Getpid(), s.saving.files))
 }
 
-// SnapshotOptions are the options of a snapshot in the format of a version, without an Out.
-func (s *Storage) SnapshotOptions(v rdb.Version, aofBase bool) snapshot.Options {
+// SnapshotOptions are the options of a snapshot in the format of a version.
+func (s *Storage) SnapshotOptions(out snapshot.Target, v rdb.Version, aofBase bool) snapshot.Options {
 	c := s.config
 	o := snapshot.Options{
 		Version: v, Compress: c.Rdbcompression, Checksum: c.Rdbchecksum, Aux: s.snapshotAux(aofBase),
 		Functions: s.scripts.Codes(), KeyDelay: s.keySaveDelay.Load,
+		Store: s.store, Out: out, FS: s.fs, Spill: s.spillName(), Wake: s.wake,
 	}
 	switch c.MaxmemoryPolicy {
 	case configs.PolicyAllkeysLRU, configs.PolicyVolatileLRU:
@@ -81,14 +82,11 @@ func (s *Storage) fileOptions(temp string) snapshot.Options {
 	f := &snapshot.File{
 		FS: s.fs, Temp: temp, Name: s.DataFile(), Incremental: s.config.RdbSaveIncrementalFsync,
 	}
-	o := s.SnapshotOptions(rdb.V80, false)
-	o.Out, o.Open, o.Finish, o.Failed = f, f.Open, f.Finish, f.Cancel
-	return o
+	return s.SnapshotOptions(f, rdb.V80, false)
 }
 
 // snapshotNow makes a snapshot in one hold of the engine lock.
-func (s *Storage) snapshotNow(o snapshot.Options) error {
-	o.FS, o.Store, o.Spill = s.fs, s.store, s.spillName()
+func snapshotNow(o snapshot.Options) error {
 	job, err := snapshot.Start(o)
 	if err != nil {
 		return err
@@ -99,7 +97,7 @@ func (s *Storage) snapshotNow(o snapshot.Options) error {
 // SaveNow saves the data set while everybody waits. A background save goes on beside it only if the caller ended it.
 func (s *Storage) SaveNow() error {
 	s.saving.saves++
-	if err := s.snapshotNow(s.fileOptions(s.foregroundFile())); err != nil {
+	if err := snapshotNow(s.fileOptions(s.foregroundFile())); err != nil {
 		s.log.Warn().Err(err).Msg("Error saving the DB")
 		return err
 	}
@@ -116,14 +114,12 @@ func (s *Storage) SaveFor(ended func(error)) error {
 
 func (s *Storage) startSave(save core.Save, ended func(error)) (core.Answer, error) {
 	s.saving.saves++
-	o := s.fileOptions(s.tempFile())
-	o.Done = func(r snapshot.Result) {
+	_, err := s.StartJob(Save, s.fileOptions(s.tempFile()), func(r snapshot.Result) {
 		s.saved(r)
 		if ended != nil {
 			ended(r.Err)
 		}
-	}
-	_, err := s.StartJob(Save, o)
+	})
 	if err != nil {
 		s.log.Warn().Err(err).Msg("Can't save in background")
 	} else {

@@ -16,11 +16,25 @@ import (
 	"valkey/store/rdb"
 )
 
-// transfer is a copy on its way straight to the replicas.
+// transfer is a copy on its way straight to the replicas: a snapshot.Target.
 type transfer struct {
 	*repl.Transfer
 	job  *snapshot.Job // nil if there is no data in it
 	mark string        // that ends it
+}
+
+func (t *transfer) Open() error      { return nil }
+func (t *transfer) Cancel(why error) { t.Abort(why) }
+
+// Finish ends a snapshot that is whole with the mark.
+func (t *transfer) Finish(err error) error {
+	if err == nil {
+		_, err = io.WriteString(t, t.mark)
+	}
+	if err == nil {
+		t.Transfer.Finish()
+	}
+	return err
 }
 
 // markBytes is the length of the mark that ends a snapshot of unknown length.
@@ -63,24 +77,14 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 		f := shellOf(member)
 		f.transfer, f.piece = t, t.Read(f.conn.Pull)
 	}
-	o := p.Storage.SnapshotOptions(s.Copy.Version, false)
+	o := p.Storage.SnapshotOptions(t, s.Copy.Version, false)
 	if s.Copy.NoFunctions {
 		o.Functions = nil
 	}
-	o.Out, o.Failed = t, t.Abort
-	o.Finish = func(err error) error {
-		if err == nil {
-			_, err = io.WriteString(t, t.mark)
-		}
-		if err == nil {
-			t.Finish()
-		}
-		return err
-	}
-	o.Done = func(r snapshot.Result) { p.made(s.Copy, r.Err) }
+	done := func(r snapshot.Result) { p.made(s.Copy, r.Err) }
 	if s.Copy.NoData {
-		go p.writeHead(s.Copy, o) // of its own: it ends when its replicas have everything, or are gone
-	} else if t.job, err = p.Storage.StartJob(persist.Sync, o); err != nil {
+		go p.writeHead(s.Copy, t, o) // of its own: it ends when its replicas have everything, or are gone
+	} else if t.job, err = p.Storage.StartJob(persist.Sync, o, done); err != nil {
 		for _, member := range s.Group {
 			shellOf(member).endCopy()
 		}
@@ -91,7 +95,7 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 }
 
 // writeHead writes a snapshot that has only a head: there is nothing to cut.
-func (p *Primary) writeHead(c *core.Copy, o snapshot.Options) {
+func (p *Primary) writeHead(c *core.Copy, t *transfer, o snapshot.Options) {
 	d := new(rdb.Draft)
 	for _, a := range o.Aux {
 		d.Aux(a.Name, a.Value)
@@ -99,7 +103,7 @@ func (p *Primary) writeHead(c *core.Copy, o snapshot.Options) {
 	for _, f := range o.Functions {
 		d.Function(f)
 	}
-	w := rdb.NewSealer(o.Out, rdb.SealOptions{Version: o.Version, Compress: o.Compress, Checksum: o.Checksum})
+	w := rdb.NewSealer(t, rdb.SealOptions{Version: o.Version, Compress: o.Compress, Checksum: o.Checksum})
 	err := w.Begin()
 	if err == nil {
 		err = w.Seal(d)
@@ -107,7 +111,7 @@ func (p *Primary) writeHead(c *core.Copy, o snapshot.Options) {
 	if err == nil {
 		err = w.End()
 	}
-	err = o.Finish(err)
+	err = t.Finish(err)
 	p.Storage.Locked(func() { p.made(c, err) })
 }
 

@@ -9,5 +9,6 @@
 //
 // [Load] is the way back: a goroutine decodes, and batches of keys are stored under the lock.
 //
-// [File] is the Out of a snapshot on disk: the old file or the new one, never a torn one. Start reading at [Start].
+// [File] is the [Target] of a snapshot on disk: the old file or the new one, never a torn one.
+// Start reading at [Start].
 package snapshot

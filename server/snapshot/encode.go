@@ -16,10 +16,7 @@ func (j *Job) encode() {
 	}
 	j.spiller.end()
 	j.spiller.close()
-	if j.o.Finish != nil {
-		err = j.o.Finish(err)
-	}
-	if err != nil {
+	if err = j.out.Finish(err); err != nil {
 		j.fail(err)
 	}
 	j.result.Err = err
@@ -38,10 +35,8 @@ func (j *Job) notify() {
 }
 
 func (j *Job) write() error {
-	if j.o.Open != nil {
-		if err := j.o.Open(); err != nil {
-			return err
-		}
+	if err := j.out.Open(); err != nil {
+		return err
 	}
 	if err := j.enc.Begin(); err != nil {
 		return err

@@ -26,7 +26,7 @@ type File struct {
 	err     error     // of the outcome
 }
 
-// Open makes the temporary file: Options.Open.
+// Open makes the temporary file.
 func (f *File) Open() (err error) {
 	if f.file, err = f.FS.Create(f.Temp, 0o666); err != nil {
 		return fmt.Errorf("snapshot: open %s: %w", f.Temp, err)
@@ -62,7 +62,7 @@ func (f *File) writeBack() error {
 	return vfs.WaitSync(f.file, before, start-before)
 }
 
-// Finish makes the file take its name, or removes it if the snapshot was given up: Options.Finish.
+// Finish makes the file take its name, or removes it if the snapshot was given up.
 func (f *File) Finish(err error) error {
 	if err == nil {
 		err = f.commit()
@@ -93,7 +93,7 @@ func (f *File) commit() error {
 }
 
 // Cancel keeps the file from taking its name, even if it is whole by now: a newer one may be about to. Any goroutine
-// may call it: Options.Failed. It waits for a rename that has begun.
+// may call it. It waits for a rename that has begun.
 func (f *File) Cancel(why error) { f.outcome.Do(func() { f.err = why }) }
 
 func (f *File) rename() error {

@@ -18,7 +18,7 @@ func saveTo(t *testing.T, fsys vfs.FS, n int) error {
 	fill(s, n, 300)
 	f := &snapshot.File{FS: fsys, Temp: "dir/temp.rdb", Name: "dir/dump.rdb", Incremental: true}
 	j, err := snapshot.Start(snapshot.Options{
-		Store: s, Version: rdb.V80, Checksum: true, Out: f, Open: f.Open, Finish: f.Finish, FS: fsys,
+		Store: s, Version: rdb.V80, Checksum: true, Out: f, FS: fsys,
 	})
 	if err != nil {
 		t.Fatal(err)

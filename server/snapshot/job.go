@@ -30,6 +30,29 @@ var (
 // Aux is a field of the snapshot's head.
 type Aux struct{ Name, Value string }
 
+// Target is where a snapshot goes. Its errors are the job's.
+type Target interface {
+	// Open is the first thing that the job's goroutine does.
+	Open() error
+	io.Writer
+	// Finish is the last: it commits what was written or, given an error, discards it.
+	Finish(err error) error
+	// Cancel says that the job has failed or is aborted: a Write that waits has to let go. From any goroutine, once.
+	Cancel(why error)
+}
+
+// Plain is a Target that only writes.
+type Plain struct{ io.Writer }
+
+// Open does nothing.
+func (Plain) Open() error { return nil }
+
+// Finish returns the error that it is given.
+func (Plain) Finish(err error) error { return err }
+
+// Cancel does nothing.
+func (Plain) Cancel(error) {}
+
 // Options say what a job makes.
 type Options struct {
 	Store              *store.Store
@@ -39,15 +62,8 @@ type Options struct {
 	Aux                []Aux
 	Functions          [][]byte
 
-	// Out takes the bytes, from the job's goroutine; it may block. Open and Finish, if any, are the first and the last
-	// thing that the goroutine does: Finish commits or, given an error, discards Out. Their errors are the job's.
-	Out    io.Writer
-	Open   func() error
-	Finish func(err error) error
-
-	// Failed, if any, is called when the job fails or is aborted, so that Out lets go of a Write that waits; from any
-	// goroutine, once.
-	Failed func(err error)
+	// Out takes the bytes, from the job's goroutine; it may block. A Target is also opened and finished.
+	Out io.Writer
 
 	// KeyDelay slows the goroutine down for tests: microseconds a key, or a pause every that many keys if negative; nil
 	// does not. It is asked again and again.
@@ -60,8 +76,6 @@ type Options struct {
 
 	// Wake has Step called soon; from the job's goroutine.
 	Wake func()
-	// Done hears of the end, under the engine lock from Step, once.
-	Done func(Result)
 
 	limits limits // of tests; zero values are the package's
 }
@@ -98,6 +112,7 @@ type Result struct {
 // Job is one snapshot being made. Its methods want the engine lock.
 type Job struct {
 	o     Options
+	out   Target
 	cut   *store.Cut
 	total int
 
@@ -143,6 +158,9 @@ func Start(o Options) (*Job, error) {
 		o: o, db: -1, started: time.Now(),
 		wake: make(chan struct{}, 1), progress: make(chan struct{}, 1),
 		quit: make(chan struct{}), ended: make(chan struct{}),
+	}
+	if j.out, _ = o.Out.(Target); j.out == nil {
+		j.out = Plain{o.Out}
 	}
 	var err error
 	if j.cut, err = o.Store.Cut(j.save); err != nil {
@@ -344,9 +362,7 @@ func (j *Job) giveUp() {
 func (j *Job) fail(err error) {
 	if j.failed.CompareAndSwap(nil, &err) {
 		close(j.quit)
-		if j.o.Failed != nil {
-			j.o.Failed(err)
-		}
+		j.out.Cancel(err)
 	}
 }
 
@@ -357,9 +373,6 @@ func (j *Job) end() {
 	j.over = true
 	j.result.Keys = j.Encoded()
 	j.result.Took = time.Since(j.started)
-	if j.o.Done != nil {
-		j.o.Done(j.result)
-	}
 }
 
 // Done gives the result once the job is over.

@@ -103,6 +103,23 @@ func load(t *testing.T, data []byte, change func(*snapshot.LoadOptions)) (*store
 	return s, loaded, err
 }
 
+// late is a Target that opens when its channel is closed, as a failure of the job does.
+type late struct {
+	snapshot.Plain
+	opens chan struct{}
+}
+
+func (l late) Open() error  { <-l.opens; return nil }
+func (l late) Cancel(error) { close(l.opens) }
+
+// told is a Target that keeps how it was finished.
+type told struct {
+	snapshot.Plain
+	finished error
+}
+
+func (t *told) Finish(err error) error { t.finished = err; return err }
+
 // gate is an Out that takes nothing while it is shut.
 type gate struct {
 	mu   sync.Mutex
@@ -197,8 +214,6 @@ func TestJobIsExact(t *testing.T) {
 			Functions: [][]byte{[]byte("#!lua name=f")},
 		}
 		o.SetLimits(int64(1+rng.IntN(4000)), 8000, 16000, 1<<30, 1<<30)
-		var ended []snapshot.Result
-		o.Done = func(r snapshot.Result) { ended = append(ended, r) }
 		j, err := snapshot.Start(o)
 		if err != nil {
 			t.Fatal(err)
@@ -213,8 +228,8 @@ func TestJobIsExact(t *testing.T) {
 			close(out.open)
 		}
 		r := j.Drain()
-		if r.Err != nil || len(ended) != 1 || r.Keys != len(want) || r.Bytes != int64(out.out.Len()) {
-			t.Fatalf("seed %d: %+v, %d keys, %d bytes, ended %d times", seed, r, len(want), out.out.Len(), len(ended))
+		if _, over := j.Done(); r.Err != nil || !over || r.Keys != len(want) || r.Bytes != int64(out.out.Len()) {
+			t.Fatalf("seed %d: %+v, %d keys, %d bytes, over %v", seed, r, len(want), out.out.Len(), over)
 		}
 		if seed%3 == 1 && r.OldKeys > 500 && r.Spilled == 0 {
 			t.Errorf("seed %d: nothing spilled: %+v", seed, r)
@@ -341,9 +356,9 @@ func TestSpillingWakesTheWalk(t *testing.T) {
 	s := newStore(t, 1)
 	fill(s, 3000, 500)
 	begin, woken := make(chan struct{}), make(chan struct{}, 100)
-	o := snapshot.Options{Store: s, Version: rdb.V80, Out: newGate(false), FS: vfs.NewMem(), Spill: "spill"}
+	o := snapshot.Options{Store: s, Version: rdb.V80, Out: late{snapshot.Plain{Writer: newGate(false)}, begin}}
+	o.FS, o.Spill = vfs.NewMem(), "spill"
 	o.SetLimits(1000, 20000, 16000, 1<<30, 0)
-	o.Open = func() error { <-begin; return nil }
 	o.Wake = func() { woken <- struct{}{} }
 	j, err := snapshot.Start(o)
 	if err != nil {
@@ -382,9 +397,8 @@ func TestLimits(t *testing.T) {
 			s := newStore(t, 1)
 			fill(s, 3000, 500)
 			failed := make(chan struct{})
-			o := snapshot.Options{Store: s, Version: rdb.V80, Out: newGate(false), FS: vfs.NewMem(), Spill: "spill"}
-			o.Open = func() error { <-failed; return nil } // nothing is taken until it is too much
-			o.Failed = func(error) { close(failed) }
+			out := late{snapshot.Plain{Writer: newGate(false)}, failed} // nothing is taken until it is too much
+			o := snapshot.Options{Store: s, Version: rdb.V80, Out: out, FS: vfs.NewMem(), Spill: "spill"}
 			tt.limit(&o)
 			j, err := snapshot.Start(o)
 			if err != nil {
@@ -417,18 +431,15 @@ func TestOutFails(t *testing.T) {
 	for after := 0; after < 100_000; after += 9973 {
 		s := newStore(t, 1)
 		fill(s, 3000, 500)
-		var finished error
-		o := snapshot.Options{
-			Store: s, Version: rdb.V80, Out: &failing{after},
-			Finish: func(err error) error { finished = err; return err },
-		}
+		out := &told{Plain: snapshot.Plain{Writer: &failing{after}}}
+		o := snapshot.Options{Store: s, Version: rdb.V80, Out: out}
 		o.SetLimits(1000, 4000, 0, 0, 0)
 		j, err := snapshot.Start(o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := j.Drain(); !errors.Is(r.Err, errBroken) || !errors.Is(finished, errBroken) {
-			t.Fatalf("after %d bytes: %+v, finished with %v", after, r, finished)
+		if r := j.Drain(); !errors.Is(r.Err, errBroken) || !errors.Is(out.finished, errBroken) {
+			t.Fatalf("after %d bytes: %+v, finished with %v", after, r, out.finished)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package snapshot_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -165,9 +166,8 @@ func TestPiecesAtTheirLimits(t *testing.T) {
 		for i := range 200_000 {
 			push(s, 0, fmt.Sprint("list", i%20), fmt.Append(nil, "element ", i))
 		}
-		out := newGate(true)
+		out := late{snapshot.Plain{Writer: io.Discard}, make(chan struct{})}
 		o := snapshot.Options{Store: s, Version: rdb.V80, Out: out, FS: vfs.NewMem(), Spill: c.spill}
-		o.Failed = func(error) { close(out.open) }
 		o.SetLimits(1000, 4000, 8000, 1<<30, c.limit)
 		j, err := snapshot.Start(o)
 		if err != nil {

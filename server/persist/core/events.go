@@ -66,7 +66,7 @@ type Outcome int
 // The outcomes.
 const (
 	Succeeded Outcome = iota
-	Unwanted          // somebody ended it: no fault of the disk
+	Unwanted          // it was given up: no fault of the disk
 	Failed
 )
 
