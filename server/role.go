@@ -1,9 +1,13 @@
 package server
 
 import (
+	"strings"
+	"time"
+
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/server/engine"
+	"valkey/server/primary/core"
 )
 
 // follow makes the server a replica of another primary than now. handover is that of replica.Replica.Follow.
@@ -40,6 +44,95 @@ func (h host) Replicate(host string, port int64) {
 
 // Promote is REPLICAOF NO ONE.
 func (h host) Promote() { h.s.promote() }
+
+// takeoverWait is how long a replica that is to take over waits for the end of its primary's stream. The primary holds
+// its writers back for as long.
+const takeoverWait = 3 * time.Second
+
+// takeover is a primary's request to take over from it that has overtaken the primary's stream: it comes over a
+// connection of its own.
+type takeover struct {
+	client  *session.Client // the old primary
+	sync    engine.Sync
+	untilMs int64 // when the server takes over without the rest of the stream
+}
+
+// Synchronize is PSYNC and SYNC. A primary may ask this server to take over from it first.
+func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
+	s := h.s
+	if y.Failover {
+		if waits, err := s.requestTakeover(cl, y); waits || err != nil {
+			return err
+		}
+	}
+	if s.failover.State() != core.NoFailover {
+		return errFailingOver
+	}
+	return s.primary.Synchronize(cl, y)
+}
+
+// requestTakeover makes this replica the primary, as its primary asks. It reports whether that, and the answer, have to
+// wait for the stream.
+func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool, err error) {
+	s.log.Notef("Failover request received for replid %s.", y.ID)
+	switch {
+	case !s.replica.On():
+		return false, errTakeoverOfPrimary
+	case !strings.EqualFold(y.ID, s.history.ID()):
+		return false, errTakeoverHistory
+	case s.replica.Lacks(y.Offset):
+		s.dropTakeover()
+		s.takeover = &takeover{client: cl, sync: y, untilMs: s.engine.NowMs() + takeoverWait.Milliseconds()}
+		return true, nil
+	}
+	s.takeOver(cl)
+	return false, nil
+}
+
+func (s *Server) takeOver(cl *session.Client) {
+	s.promote()
+	s.log.Notef("PRIMARY MODE enabled (failover request from '%s')", s.engine.ClientForLog(cl))
+}
+
+// dropTakeover closes the connection of a takeover that waits: the server has got other orders.
+func (s *Server) dropTakeover() {
+	if s.takeover != nil {
+		s.engine.Kill(s.takeover.client)
+		s.takeover = nil
+	}
+}
+
+// stepTakeover takes over once the stream is complete, the link has ended or the time is over. It returns when it has
+// to run at the latest.
+func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
+	t := s.takeover
+	if t == nil {
+		return 0
+	}
+	cl := t.client
+	if cl.CloseASAP || cl.IsReplica() { // the old primary has given up, and remains the primary
+		s.takeover = nil
+		return 0
+	}
+	if s.engine.StreamBusy() {
+		t.untilMs = nowMs + takeoverWait.Milliseconds()
+	}
+	if missing := t.sync.Offset - 1 - s.history.Offset(); s.replica.On() && missing > 0 {
+		if nowMs < t.untilMs && s.replica.Lacks(t.sync.Offset) {
+			return t.untilMs
+		}
+		s.log.Warnf("Taking over without the last %d bytes of the old primary's stream, which have not come", missing)
+	}
+	s.takeover = nil
+	s.takeOver(cl)
+	t.sync.Failover = false // it has taken place
+	if err := s.primary.Synchronize(cl, t.sync); err != nil {
+		cl.W.Error(err.Error())
+		s.engine.Stats.CountError(err.Error())
+	}
+	cl.Link.Notify()
+	return 0
+}
 
 // SendAck is the primary's REPLCONF GETACK.
 func (h host) SendAck() { h.s.replica.SendAck() }
