@@ -128,7 +128,7 @@ func (h *handler) tick() time.Time {
 	if ms := e.NowMs(); ms >= h.s.nextCronMs {
 		h.s.nextCronMs = e.Cron()
 	}
-	step, again := h.s.storage.Step(e.NowMs())
+	step, again := h.s.storage.Jobs.Step(e.NowMs())
 	next, more := h.s.after()
 	e.EndCycle(0, time.Since(now), 0)
 	if more || again {

@@ -199,7 +199,7 @@ func (s *Server) run(ctx context.Context) error {
 	<-load
 	s.replica.Wait()
 	s.migrator.Wait()
-	s.storage.EndJobs()
+	s.storage.Jobs.End()
 	<-keep
 	s.storage.CloseLog()
 	if s.fatal != nil {

@@ -125,7 +125,7 @@ func (s *Server) finishShutdown() error {
 }
 
 func (s *Server) makeSafe(o engine.ShutdownOptions) error {
-	if s.storage.Abort(persist.ErrUnwanted, persist.Save, persist.Sync) {
+	if s.storage.Jobs.Abort(persist.ErrUnwanted, persist.Save, persist.Sync) {
 		s.log.Warn().Msg("There is a background save. Cancelling it!")
 	}
 	if err := s.storage.FinishLog(o.Force); err != nil {

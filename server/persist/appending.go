@@ -63,14 +63,6 @@ func (s *Storage) openLog() error {
 	return nil
 }
 
-func (s *Storage) tell(warn bool, line string) {
-	if warn {
-		s.log.Warn().Msg(line)
-	} else {
-		s.log.Info().Msg(line)
-	}
-}
-
 func (s *Storage) setAppendfsync() {
 	policies := map[configs.Appendfsync]aof.Policy{
 		configs.FsyncAlways: aof.Always, configs.FsyncEverysec: aof.Everysec, configs.FsyncNo: aof.Never,

@@ -17,7 +17,7 @@ func (s *Storage) stepAt(ev core.Event, nowMs int64) (answer core.Answer) {
 		case core.Save:
 			answer, _ = s.startSave(a, nil) // it has logged why not
 		case core.AbortSave:
-			s.Abort(ErrUnwanted, Save, Sync)
+			s.Jobs.Abort(ErrUnwanted, Save, Sync)
 		case core.Settle:
 			s.engine.Dirty -= a.Changes
 		case core.Rewrite:

@@ -2,6 +2,7 @@ package persist
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"valkey/server/snapshot"
@@ -17,8 +18,12 @@ const (
 	Rewrite             // the base of the append-only file
 )
 
-// jobs are the snapshots that are being made, and how they have kept others waiting. Guarded by the engine lock.
-type jobs struct {
+// among reports whether it is one of some kinds. None stands for all.
+func (k Kind) among(kinds []Kind) bool { return len(kinds) == 0 || slices.Contains(kinds, k) }
+
+// Jobs are the snapshots that are being made, and how they have kept others waiting. Guarded by the engine lock.
+type Jobs struct {
+	*server
 	running []runningJob
 	next    int // whose turn it is
 
@@ -30,6 +35,10 @@ type jobs struct {
 	ended        int64 // of them
 	latestStall  time.Duration
 	oldBytesPeak int64
+
+	files     int          // temporary ones until now
+	bornEmpty bool         // there was no data at the start, and none was copied since: the head of a snapshot says so
+	keyDelay  atomic.Int64 // rdb-key-save-delay, for the goroutines
 }
 
 type runningJob struct {
@@ -49,54 +58,46 @@ const (
 	busyFor = 20 * time.Millisecond
 )
 
-// StartJob starts a snapshot of now and has it stepped to its end. Then done is called, under the engine lock.
-func (s *Storage) StartJob(kind Kind, o snapshot.Options, done func(snapshot.Result)) (*snapshot.Job, error) {
+// Start starts a snapshot of now and has it stepped to its end. Then done is called, under the engine lock.
+func (j *Jobs) Start(kind Kind, o snapshot.Options, done func(snapshot.Result)) (*snapshot.Job, error) {
 	job, err := snapshot.Start(o)
 	if err != nil {
 		return nil, err
 	}
-	s.jobs.count++
-	s.jobs.running = append(s.jobs.running, runningJob{kind, job, done})
-	s.wake()
+	j.count++
+	j.running = append(j.running, runningJob{kind, job, done})
+	j.wake()
 	return job, nil
 }
 
 // Ended counts the snapshots that are over: who waited for one looks again when it has grown.
-func (s *Storage) Ended() int64 { return s.jobs.ended }
+func (j *Jobs) Ended() int64 { return j.ended }
 
 // reap removes a job if it is over, and reports its result.
-func (s *Storage) reap(job runningJob) {
+func (j *Jobs) reap(job runningJob) {
 	r, over := job.job.Done()
 	if !over {
 		return
 	}
-	j := &s.jobs
 	j.running = slices.DeleteFunc(j.running, func(o runningJob) bool { return o.job == job.job })
 	j.latestStall = r.LongestStall
 	j.ended++
 	j.oldBytesPeak = max(j.oldBytesPeak, r.OldBytes)
-	s.engine.LatencyEvent("fork", r.LongestStall) // what a fork is to Valkey: the time that a snapshot holds everybody up
+	j.engine.LatencyEvent("fork", r.LongestStall) // what a fork is to Valkey: the time that a snapshot holds everybody up
 	job.done(r)
 }
 
-// Running reports whether a snapshot of one of some kinds is being made; without a kind, whether any is.
-func (s *Storage) Running(kinds ...Kind) bool {
-	if s.schedule.Log.Rewriting && (len(kinds) == 0 || slices.Contains(kinds, Rewrite)) {
-		return true // also before its snapshot begins, and while its files take their places
-	}
-	return slices.ContainsFunc(s.jobs.running, func(r runningJob) bool {
-		return len(kinds) == 0 || slices.Contains(kinds, r.kind)
-	})
+func (j *Jobs) runs(kinds []Kind) bool {
+	return slices.ContainsFunc(j.running, func(r runningJob) bool { return r.kind.among(kinds) })
 }
 
 // Step walks: one slice for the job whose turn it is. It runs when replies have been sent, in the first loop's tick
 // alone. While clients have work of their own, slices keep apart.
-func (s *Storage) Step(nowMs int64) (nextMs int64, more bool) {
-	j := &s.jobs
+func (j *Jobs) Step(nowMs int64) (nextMs int64, more bool) {
 	if len(j.running) == 0 {
 		return 0, false
 	}
-	slice, busy := j.slice(time.Now(), s.engine.Stats.Commands)
+	slice, busy := j.slice(time.Now(), j.engine.Stats.Commands)
 	if slice == 0 {
 		return nowMs + 1, false
 	}
@@ -104,7 +105,7 @@ func (s *Storage) Step(nowMs int64) (nextMs int64, more bool) {
 		j.next = (j.next + 1) % len(j.running)
 		r := j.running[j.next]
 		more = r.job.Step(slice)
-		s.reap(r)
+		j.reap(r)
 	}
 	j.sliceEnd = time.Now()
 	if busy && more {
@@ -115,7 +116,7 @@ func (s *Storage) Step(nowMs int64) (nextMs int64, more bool) {
 
 // slice says how long a slice may take now, 0 for none yet, and whether clients have work of their own. commands is how
 // many they have had executed.
-func (j *jobs) slice(now time.Time, commands uint64) (d time.Duration, busy bool) {
+func (j *Jobs) slice(now time.Time, commands uint64) (d time.Duration, busy bool) {
 	if commands != j.commands {
 		j.commands, j.busyUntil = commands, now.Add(busyFor)
 	}
@@ -129,10 +130,10 @@ func (j *jobs) slice(now time.Time, commands uint64) (d time.Duration, busy bool
 }
 
 // Abort gives up all snapshots, or those of some kinds, and reports whether there were any.
-func (s *Storage) Abort(err error, kinds ...Kind) bool {
+func (j *Jobs) Abort(err error, kinds ...Kind) bool {
 	found := false
-	for _, r := range slices.Clone(s.jobs.running) {
-		if len(kinds) == 0 || slices.Contains(kinds, r.kind) {
+	for _, r := range slices.Clone(j.running) {
+		if r.kind.among(kinds) {
 			r.job.Abort(err)
 			found = true
 		}
@@ -140,14 +141,14 @@ func (s *Storage) Abort(err error, kinds ...Kind) bool {
 	return found
 }
 
-// EndJobs gives up all snapshots at the end of the server and waits until they are gone.
-func (s *Storage) EndJobs() {
-	s.engine.Lock()
-	defer s.engine.Unlock()
-	for len(s.jobs.running) > 0 {
-		r := s.jobs.running[0]
+// End gives up all snapshots at the end of the server and waits until they are gone.
+func (j *Jobs) End() {
+	j.engine.Lock()
+	defer j.engine.Unlock()
+	for len(j.running) > 0 {
+		r := j.running[0]
 		r.job.Abort(ErrUnwanted)
 		r.job.Drain()
-		s.reap(r)
+		j.reap(r)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 // TestSlicesLeaveTimeToClients has a walk want every moment of a second, half of which a client sends commands in.
 func TestSlicesLeaveTimeToClients(t *testing.T) {
-	var j jobs
+	var j Jobs
 	start := time.Unix(1, 0)
 	commands := uint64(0)
 	var walked [2]time.Duration // while the client is busy, and later

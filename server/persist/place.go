@@ -11,37 +11,6 @@ import (
 	"valkey/internal/integer"
 	"valkey/server/aof"
 	"valkey/server/engine"
-	"valkey/server/repl"
-	"valkey/server/snapshot"
-)
-
-// historyAux is what the head of a snapshot says of the history that its data belongs to, so that whoever loads it can
-// go on from there. Data that is no place in a history says nothing.
-func (s *Storage) historyAux() []snapshot.Aux {
-	h := s.history
-	if !h.Active() {
-		return nil
-	}
-	aux := []snapshot.Aux{
-		{Name: auxDB, Value: strconv.Itoa(max(h.DB(), 0))},
-		{Name: auxID, Value: h.ID()},
-		{Name: auxOffset, Value: strconv.FormatInt(h.Offset(), 10)},
-	}
-	if id, upTo := h.Second(); id != repl.NoID {
-		aux = append(aux, snapshot.Aux{Name: snapshot.SecondID, Value: id},
-			snapshot.Aux{Name: snapshot.SecondOffset, Value: strconv.FormatInt(upTo, 10)})
-	}
-	if s.saving.bornEmpty {
-		aux = append(aux, snapshot.Aux{Name: snapshot.EmptyStart, Value: "1"})
-	}
-	return aux
-}
-
-// The fields of that.
-const (
-	auxDB     = "repl-stream-db"
-	auxID     = "repl-id"
-	auxOffset = "repl-offset"
 )
 
 // restoreHistory takes over what a data file says of the history that it belongs to. A replica can go on with it; who
@@ -94,14 +63,6 @@ func (s *Storage) restorePlace(r *replay) error {
 	})
 	s.log.Notef("The AOF ends at offset %d of history %s, from which this replica can resume", p.Offset, p.ID)
 	return nil
-}
-
-// known is a database of a stream, if there is one of that number.
-func (s *Storage) known(db int) int {
-	if db < 0 || db >= s.store.Databases() {
-		return 0
-	}
-	return db
 }
 
 // dropTail takes what stands behind the note out of the file and loads what is left.

@@ -49,7 +49,7 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 	var f copyFile
 	persistent := false
 	s.Hold(func() {
-		f = copyFile{fs: s.fs, temp: s.tempFile(), name: s.DataFile(), syncBytes: receivedSync}
+		f = copyFile{fs: s.fs, temp: s.Jobs.tempFile("rdb"), name: s.DataFile(), syncBytes: receivedSync}
 		persistent = len(s.config.Save) > 0 || s.config.Appendonly || !s.config.RdbDelSyncFiles
 	})
 	in, err := f.receive(c.From)
@@ -63,7 +63,7 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 			err = ErrUnwanted
 			return
 		}
-		s.Abort(ErrUnwanted) // a save that is under way would put older data in place of the copy
+		s.Jobs.Abort(ErrUnwanted) // a save that is under way would put older data in place of the copy
 	})
 	if err != nil {
 		f.drop()
@@ -106,12 +106,12 @@ func (r *replacement) run() error {
 	var o snapshot.LoadOptions
 	s.Locked(func() { o = r.prepare() })
 	s.log.Notef("PRIMARY <-> REPLICA sync: Loading DB in memory")
-	loaded, err := s.loadStream(o)
+	loaded, err := s.loader.loadStream(o)
 	if err == nil && r.file == "" {
 		err = r.Finish()
 	}
 	if err == nil {
-		s.Hold(func() { r.libraries, err = s.readFunctions(loaded.Functions) })
+		s.Hold(func() { r.libraries, err = s.loader.readFunctions(loaded.Functions) })
 	}
 	if err != nil {
 		from := map[bool]string{false: "disk", true: "socket"}[r.file == ""]
@@ -139,14 +139,14 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 	s := r.s
 	if r.Wanted() {
 		s.stopLog()
-		s.Abort(ErrUnwanted)
+		s.Jobs.Abort(ErrUnwanted)
 	}
 	var into snapshot.Databases = s.store
 	if r.file == "" && s.config.ReplDisklessLoad == configs.DisklessLoadSwapDB {
 		r.aside = s.store.Aside()
 		into = r.aside
 	}
-	return s.loadOptions(r.From, r.Size, load{into: into, locked: r.ifWanted, quit: r.Quit, begin: r.begin})
+	return s.loader.loadOptions(r.From, r.Size, load{into: into, locked: r.ifWanted, quit: r.Quit, begin: r.begin})
 }
 
 // ifWanted runs f under the engine lock, unless the copy is not wanted any more.
@@ -165,16 +165,16 @@ func (r *replacement) begin() {
 	s.engine.GraceLoad()
 	if r.aside == nil {
 		r.Clear()
-		s.flushForLoad()
+		s.loader.flushForLoad()
 	}
-	s.beginLoading(r.Size, r.aside != nil && r.SameData)
+	s.loader.beginLoading(r.Size, r.aside != nil && r.SameData)
 }
 
 // end makes the copy the data, unless the load has failed with an error or the copy is not wanted any more.
 func (r *replacement) end(err error) error {
 	s := r.s
 	if r.begun {
-		s.endLoading()
+		s.loader.endLoading()
 	}
 	if err == nil && !r.Wanted() {
 		err = ErrUnwanted
@@ -191,7 +191,7 @@ func (r *replacement) end(err error) error {
 	}
 	r.Adopt(s.streamDB(r.loaded.Aux))
 	s.scripts.Replace(r.libraries)
-	s.saving.bornEmpty = false
+	s.Jobs.bornEmpty = false
 	s.engine.Dirty++ // a change that no save has seen
 	s.log.Notef("PRIMARY <-> REPLICA sync: Finished with success")
 	return nil

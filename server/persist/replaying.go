@@ -135,11 +135,11 @@ func (r *replay) all() (found bool, err error) {
 	wasLoading := false
 	r.locked(func() {
 		wasLoading = s.engine.Gated(engine.GateLoading)
-		s.beginLoading(total, false)
+		s.loader.beginLoading(total, false)
 	})
 	defer func() {
 		if !wasLoading {
-			r.locked(s.endLoading)
+			r.locked(s.loader.endLoading)
 		}
 	}()
 	for i, p := range parts {
@@ -207,12 +207,12 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (in io.Reader, offset int64, 
 		s.log.Info().Msg("Reading RDB base file on AOF loading...")
 	}
 	how := load{into: s.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true}
-	loaded, err := s.loadStream(s.loadOptions(f, p.Size, how))
+	loaded, err := s.loader.loadStream(s.loader.loadOptions(f, p.Size, how))
 	if err != nil {
 		s.log.Warn().Msg(fmt.Sprintf("Error reading the RDB base file %s, AOF loading aborted", p.Name))
 		return nil, 0, err
 	}
-	r.locked(func() { err = s.replaceFunctions(loaded.Functions) })
+	r.locked(func() { err = s.loader.replaceFunctions(loaded.Functions) })
 	if err != nil {
 		return nil, 0, err
 	}
@@ -255,7 +255,7 @@ func (r *replay) commands(p aof.Sized, in *aof.Reader, offset int64) (valid int6
 			var n int
 			r.locked(func() {
 				if n, err = r.run(cmds, at, &valid, &beforeMulti); err == nil {
-					r.s.loading.bytes = r.before + valid
+					r.s.loader.bytes = r.before + valid
 				}
 			})
 			if errors.Is(err, context.Canceled) {

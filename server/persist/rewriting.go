@@ -104,7 +104,7 @@ func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewrite
 		return ErrUnwanted
 	}
 	o := s.baseOptions(w.BaseName(), request.format)
-	job, err := s.StartJob(Rewrite, o, func(r snapshot.Result) { ended <- r })
+	job, err := s.Jobs.Start(Rewrite, o, func(r snapshot.Result) { ended <- r })
 	if err != nil {
 		return err
 	}
@@ -158,19 +158,19 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 // baseOptions are the options of a snapshot that becomes a base.
 func (s *Storage) baseOptions(name, format string) snapshot.Options {
 	folder := s.appending.folder
-	s.saving.files++
+	s.Jobs.files++
 	f := &snapshot.File{
-		FS: s.fs, Temp: filepath.Join(folder, fmt.Sprintf("temp-rewriteaof-bg-%d.aof", s.saving.files)),
+		FS: s.fs, Temp: filepath.Join(folder, fmt.Sprintf("temp-rewriteaof-bg-%d.aof", s.Jobs.files)),
 		Name: filepath.Join(folder, name), Incremental: s.config.AofRewriteIncrementalFsync,
 	}
 	if format == aof.FormatRDB {
-		return s.SnapshotOptions(f, rdb.V80, true)
+		return s.Jobs.Options(f, rdb.V80, true)
 	}
 	stamp := int64(0)
 	if s.config.AofTimestampEnabled {
 		stamp = time.Now().Unix()
 	}
-	o := s.SnapshotOptions(translated{f, aof.NewTranslator(f, s.store.Kinds(), stamp)}, rdb.V80, true)
+	o := s.Jobs.Options(translated{f, aof.NewTranslator(f, s.store.Kinds(), stamp)}, rdb.V80, true)
 	o.Compress, o.Checksum = false, false
 	return o
 }

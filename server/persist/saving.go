@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
-	"valkey/configs"
 	"valkey/server/engine"
 	"valkey/server/persist/core"
 	"valkey/server/snapshot"
@@ -21,60 +19,11 @@ type saving struct {
 	saves       int64
 	lastOld     int64
 	nextCheckMs int64
-	files       int // temporary files until now
-
-	bornEmpty bool // there was no data at the start, and none was copied since
 }
-
-// DataFile is the path of the snapshot file.
-func (s *Storage) DataFile() string { return filepath.Join(s.config.Dir, s.config.Dbfilename) }
 
 // foregroundFile is the path that SAVE writes to: only one can run at a time.
 func (s *Storage) foregroundFile() string {
 	return filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
-}
-
-// tempFile is a path that nobody else writes to.
-func (s *Storage) tempFile() string {
-	s.saving.files++
-	return filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d-%d.rdb", os.Getpid(), s.saving.files))
-}
-
-func (s *Storage) spillName() string {
-	s.saving.files++
-	return filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d-%d.spill", os.Getpid(), s.saving.files))
-}
-
-// SnapshotOptions are the options of a snapshot in the format of a version.
-func (s *Storage) SnapshotOptions(out snapshot.Target, v rdb.Version, aofBase bool) snapshot.Options {
-	c := s.config
-	o := snapshot.Options{
-		Version: v, Compress: c.Rdbcompression, Checksum: c.Rdbchecksum, Aux: s.snapshotAux(aofBase),
-		Functions: s.scripts.Codes(), KeyDelay: s.keySaveDelay.Load,
-		Store: s.store, Out: out, FS: s.fs, Spill: s.spillName(), Wake: s.wake,
-	}
-	switch c.MaxmemoryPolicy {
-	case configs.PolicyAllkeysLRU, configs.PolicyVolatileLRU:
-		o.Aging = rdb.AgingIdle
-	case configs.PolicyAllkeysLFU, configs.PolicyVolatileLFU:
-		o.Aging = rdb.AgingFreq
-	default:
-	}
-	return o
-}
-
-func (s *Storage) snapshotAux(aofBase bool) []snapshot.Aux {
-	base := "0"
-	if aofBase {
-		base = "1"
-	}
-	aux := []snapshot.Aux{
-		{Name: "valkey-ver", Value: s.version},
-		{Name: "redis-bits", Value: strconv.Itoa(strconv.IntSize)},
-		{Name: "ctime", Value: strconv.FormatInt(s.engine.NowMs()/1000, 10)},
-		{Name: "used-mem", Value: strconv.FormatUint(s.engine.UsedMemory(), 10)},
-	}
-	return append(append(aux, s.historyAux()...), snapshot.Aux{Name: "aof-base", Value: base})
 }
 
 // fileOptions are the options of a snapshot that becomes the data file by way of a temporary one.
@@ -82,7 +31,7 @@ func (s *Storage) fileOptions(temp string) snapshot.Options {
 	f := &snapshot.File{
 		FS: s.fs, Temp: temp, Name: s.DataFile(), Incremental: s.config.RdbSaveIncrementalFsync,
 	}
-	return s.SnapshotOptions(f, rdb.V80, false)
+	return s.Jobs.Options(f, rdb.V80, false)
 }
 
 // snapshotNow makes a snapshot in one hold of the engine lock.
@@ -114,7 +63,7 @@ func (s *Storage) SaveFor(ended func(error)) error {
 
 func (s *Storage) startSave(save core.Save, ended func(error)) (core.Answer, error) {
 	s.saving.saves++
-	_, err := s.StartJob(Save, s.fileOptions(s.tempFile()), func(r snapshot.Result) {
+	_, err := s.Jobs.Start(Save, s.fileOptions(s.Jobs.tempFile("rdb")), func(r snapshot.Result) {
 		s.saved(r)
 		if ended != nil {
 			ended(r.Err)
@@ -198,7 +147,7 @@ func (s *Storage) BackgroundSave(r engine.SaveRequest, inExec bool) (string, err
 // Flushed ends a save of data that nobody wants any more, and saves that there is none: otherwise the old data came
 // back with the next start.
 func (s *Storage) Flushed() {
-	s.Abort(ErrUnwanted, Save, Sync)
+	s.Jobs.Abort(ErrUnwanted, Save, Sync)
 	if len(s.config.Save) > 0 {
 		_ = s.SaveNow() // it has logged why not
 	}
@@ -206,7 +155,7 @@ func (s *Storage) Flushed() {
 
 // Persistence is INFO's section.
 func (s *Storage) Persistence() engine.Persistence {
-	v, j, f := &s.saving, &s.jobs, &s.schedule.File
+	v, j, f := &s.saving, &s.Jobs, &s.schedule.File
 	p := engine.Persistence{
 		SaveRunning: s.Running(Save, Sync), Saves: v.saves, LastSave: f.LastSave, LastSaveOK: !f.Failed,
 		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
@@ -220,7 +169,6 @@ func (s *Storage) Persistence() engine.Persistence {
 		p.SaveKeys, p.SaveProcessed, p.OldBytes = r.job.Keys(), r.job.Encoded(), r.job.OldBytes()
 	}
 	p.OldBytesPeak = max(p.OldBytesPeak, p.OldBytes)
-	s.loading.report(&p)
-	p.LoadUsedMem = s.loadUsedMem.Load()
+	s.loader.report(&p)
 	return p
 }

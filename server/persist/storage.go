@@ -2,7 +2,6 @@ package persist
 
 import (
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"valkey/configs"
@@ -11,8 +10,6 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/scripting"
 	"valkey/server/persist/core"
-	"valkey/server/repl"
-	"valkey/store"
 )
 
 // Options are what a Storage needs.
@@ -25,36 +22,28 @@ type Options struct {
 	Wake    func() // has the first loop tick soon; from any goroutine
 }
 
-// Storage is what the server keeps of its data on the disk, and every snapshot that is made of it. The engine lock
-// guards its fields; methods want it unless they say otherwise.
+// Storage is what the server keeps of its data on the disk. It saves and keeps the log as its schedule says. Its parts
+// Jobs and loader know neither it nor each other. The engine lock guards all three; methods want it unless they say
+// otherwise.
 type Storage struct {
-	config  *configs.Config
-	engine  *engine.Engine
-	scripts *scripting.Scripts
-	store   *store.Store
-	history *repl.History
-	fs      vfs.FS
-	log     *shell.Log
-	version string
-	wake    func()
+	*server
+	Jobs   Jobs
+	loader loader
 
 	schedule  core.Schedule
-	jobs      jobs
 	saving    saving
 	appending appending
-	loading   loading
-
-	loadUsedMem  atomic.Int64 // what the head of a snapshot says; read by INFO while it is loaded
-	keyLoadDelay atomic.Int64 // key-load-delay, for the goroutine that loads
-	keySaveDelay atomic.Int64 // rdb-key-save-delay, for those that save
 }
 
 // Open makes a zero Storage ready. Until Serve the server counts as loading.
 func (s *Storage) Open(o Options) error {
-	s.config, s.engine, s.fs, s.log, s.version, s.wake = o.Config, o.Engine, o.FS, o.Log, o.Version, o.Wake
-	s.store, s.history, s.scripts = o.Engine.Store, o.Engine.History, scripting.Open(o.Engine)
+	s.server = &server{
+		config: o.Config, engine: o.Engine, scripts: scripting.Open(o.Engine), store: o.Engine.Store,
+		history: o.Engine.History, fs: o.FS, log: o.Log, version: o.Version, wake: o.Wake,
+	}
+	s.Jobs.server, s.loader.server = s.server, s.server
 	s.saving.lastTook, s.schedule = -1, core.New(time.Now().UnixMilli())
-	s.beginLoading(0, false)
+	s.loader.beginLoading(0, false)
 	if err := s.openLog(); err != nil {
 		return fmt.Errorf("persist: %w", err)
 	}
@@ -76,8 +65,8 @@ func (s *Storage) watchConfig() {
 }
 
 func (s *Storage) setKeyDelays() {
-	s.keyLoadDelay.Store(s.config.KeyLoadDelay)
-	s.keySaveDelay.Store(s.config.RdbKeySaveDelay)
+	s.loader.keyDelay.Store(s.config.KeyLoadDelay)
+	s.Jobs.keyDelay.Store(s.config.RdbKeySaveDelay)
 }
 
 // Locked runs f as a batch of its own, under the engine lock: from any goroutine but those of the loops. When it
@@ -90,14 +79,6 @@ func (s *Storage) Locked(f func()) {
 	s.engine.Unlock()
 	s.Commit()
 	s.wake() // ends the batch: a tick does what follows, and what clients are sent goes out
-}
-
-// Hold is Locked without the end of a batch: for many short holds one after the other.
-func (s *Storage) Hold(f func()) {
-	s.engine.LockIdle()
-	defer s.engine.Unlock()
-	s.engine.Begin(time.Now())
-	f()
 }
 
 // Commit makes what a batch has changed as durable as its replies promise. It runs outside the engine lock and before
@@ -117,5 +98,8 @@ func (s *Storage) Durable() int64 {
 	return s.Synced()
 }
 
-// isReplica reports whether the data is a primary's.
-func (s *Storage) isReplica() bool { return s.engine.Gated(engine.GateReplica) }
+// Running reports whether a snapshot of one of some kinds is being made; without a kind, whether any is. A rewrite
+// counts also before its snapshot begins, and while its files take their places.
+func (s *Storage) Running(kinds ...Kind) bool {
+	return s.schedule.Log.Rewriting && Rewrite.among(kinds) || s.Jobs.runs(kinds)
+}

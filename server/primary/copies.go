@@ -77,14 +77,14 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 		f := shellOf(member)
 		f.transfer, f.piece = t, t.Read(f.conn.Pull)
 	}
-	o := p.Storage.SnapshotOptions(t, s.Copy.Version, false)
+	o := p.Storage.Jobs.Options(t, s.Copy.Version, false)
 	if s.Copy.NoFunctions {
 		o.Functions = nil
 	}
 	done := func(r snapshot.Result) { p.made(s.Copy, r.Err) }
 	if s.Copy.NoData {
 		go p.writeHead(s.Copy, t, o) // of its own: it ends when its replicas have everything, or are gone
-	} else if t.job, err = p.Storage.StartJob(persist.Sync, o, done); err != nil {
+	} else if t.job, err = p.Storage.Jobs.Start(persist.Sync, o, done); err != nil {
 		for _, member := range s.Group {
 			shellOf(member).endCopy()
 		}
@@ -137,7 +137,7 @@ func (p *Primary) await(f *follower, c *core.Copy) {
 // abort gives up a copy.
 func (p *Primary) abort(c *core.Copy) {
 	if c.ByFile {
-		p.Storage.Abort(persist.ErrUnwanted, persist.Save)
+		p.Storage.Jobs.Abort(persist.ErrUnwanted, persist.Save)
 		return
 	}
 	t := p.copies[c]

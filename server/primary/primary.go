@@ -62,7 +62,7 @@ func (p *Primary) Feed(nowMs int64, quiet bool) (nextMs int64) {
 		p.nextSecondMs = nowMs + 1000
 		p.second()
 	}
-	if n := p.Storage.Ended(); n != p.ended {
+	if n := p.Storage.Jobs.Ended(); n != p.ended {
 		p.ended = n
 		p.step(core.Idle{})
 	}

@@ -1,0 +1,80 @@
+package persist
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"valkey/configs"
+	"valkey/server/repl"
+	"valkey/server/snapshot"
+	"valkey/store/rdb"
+)
+
+// Options are the options of a snapshot in the format of a version.
+func (j *Jobs) Options(out snapshot.Target, v rdb.Version, aofBase bool) snapshot.Options {
+	c := j.config
+	o := snapshot.Options{
+		Version: v, Compress: c.Rdbcompression, Checksum: c.Rdbchecksum, Aux: j.snapshotAux(aofBase),
+		Functions: j.scripts.Codes(), KeyDelay: j.keyDelay.Load,
+		Store: j.store, Out: out, FS: j.fs, Spill: j.tempFile("spill"), Wake: j.wake,
+	}
+	switch c.MaxmemoryPolicy {
+	case configs.PolicyAllkeysLRU, configs.PolicyVolatileLRU:
+		o.Aging = rdb.AgingIdle
+	case configs.PolicyAllkeysLFU, configs.PolicyVolatileLFU:
+		o.Aging = rdb.AgingFreq
+	default:
+	}
+	return o
+}
+
+func (j *Jobs) snapshotAux(aofBase bool) []snapshot.Aux {
+	base := "0"
+	if aofBase {
+		base = "1"
+	}
+	aux := []snapshot.Aux{
+		{Name: "valkey-ver", Value: j.version},
+		{Name: "redis-bits", Value: strconv.Itoa(strconv.IntSize)},
+		{Name: "ctime", Value: strconv.FormatInt(j.engine.NowMs()/1000, 10)},
+		{Name: "used-mem", Value: strconv.FormatUint(j.engine.UsedMemory(), 10)},
+	}
+	return append(append(aux, j.historyAux()...), snapshot.Aux{Name: "aof-base", Value: base})
+}
+
+// historyAux is what the head of a snapshot says of the history that its data belongs to, so that whoever loads it can
+// go on from there. Data that is no place in a history says nothing.
+func (j *Jobs) historyAux() []snapshot.Aux {
+	h := j.history
+	if !h.Active() {
+		return nil
+	}
+	aux := []snapshot.Aux{
+		{Name: auxDB, Value: strconv.Itoa(max(h.DB(), 0))},
+		{Name: auxID, Value: h.ID()},
+		{Name: auxOffset, Value: strconv.FormatInt(h.Offset(), 10)},
+	}
+	if id, upTo := h.Second(); id != repl.NoID {
+		aux = append(aux, snapshot.Aux{Name: snapshot.SecondID, Value: id},
+			snapshot.Aux{Name: snapshot.SecondOffset, Value: strconv.FormatInt(upTo, 10)})
+	}
+	if j.bornEmpty {
+		aux = append(aux, snapshot.Aux{Name: snapshot.EmptyStart, Value: "1"})
+	}
+	return aux
+}
+
+// The fields of that.
+const (
+	auxDB     = "repl-stream-db"
+	auxID     = "repl-id"
+	auxOffset = "repl-offset"
+)
+
+// tempFile is a path that nobody else writes to.
+func (j *Jobs) tempFile(extension string) string {
+	j.files++
+	return filepath.Join(j.config.Dir, fmt.Sprintf("temp-%d-%d.%s", os.Getpid(), j.files, extension))
+}

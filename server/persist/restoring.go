@@ -1,0 +1,83 @@
+package persist
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"valkey/server/engine"
+	"valkey/server/persist/core"
+)
+
+// LoadAtStart loads what the server had when it ended: from the append-only file if that is on, else from the data
+// file. Clients are answered -LOADING meanwhile.
+func (s *Storage) LoadAtStart(ctx context.Context) error {
+	start := time.Now()
+	if s.config.Appendonly {
+		found, err := s.loadLog(ctx)
+		if err == nil && found {
+			s.log.Info().Msg(fmt.Sprintf("DB loaded from append only file: %.3f seconds", time.Since(start).Seconds()))
+		}
+		return err
+	}
+	primary := !s.isReplica()
+	loaded, found, err := s.loader.loadFile(load{
+		into: s.store, locked: s.Hold, quit: ctx.Done(), tellExpired: primary,
+		begin: func() {
+			if primary {
+				s.history.Activate()
+			}
+		},
+	})
+	if err != nil {
+		return err
+	}
+	if found {
+		s.log.Info().Msg(fmt.Sprintf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds()))
+	}
+	s.Locked(func() {
+		err = s.loader.replaceFunctions(loaded.Functions)
+		s.restoreHistory(loaded.Aux)
+	})
+	return err
+}
+
+// Serve ends the load at the start: from now on clients are served.
+func (s *Storage) Serve() {
+	s.step(core.Loaded{})
+	s.Jobs.bornEmpty = s.Keys() == 0
+	s.loader.endLoading()
+}
+
+// Loading reports whether data is being loaded.
+func (s *Storage) Loading() bool { return s.loader.on }
+
+// Reload is DEBUG RELOAD.
+func (s *Storage) Reload(r engine.Reload) error {
+	if r.Save && s.SaveNow() != nil {
+		return engine.ErrSaveFailed
+	}
+	dirty := s.engine.Dirty
+	loaded, found, err := s.loader.loadFile(load{
+		into: s.store, locked: alreadyLocked, merges: r.Merge,
+		begin: func() {
+			if r.Flush {
+				s.loader.flushForLoad()
+				s.scripts.Replace(nil)
+			}
+		},
+	})
+	s.engine.Dirty = dirty
+	if err != nil || !found {
+		return engine.ErrReloadFailed
+	}
+	libraries, err := s.loader.readFunctions(loaded.Functions)
+	if err == nil {
+		err = s.scripts.Join(libraries, r.Merge)
+	}
+	if err != nil {
+		return engine.ErrReloadFailed
+	}
+	s.log.Info().Msg("DB reloaded by DEBUG RELOAD")
+	return nil
+}

@@ -1,0 +1,65 @@
+package persist
+
+import (
+	"path/filepath"
+	"time"
+
+	"valkey/configs"
+	"valkey/frontend/shell"
+	"valkey/internal/vfs"
+	"valkey/server/engine"
+	"valkey/server/engine/scripting"
+	"valkey/server/repl"
+	"valkey/store"
+)
+
+// server is what all parts of the package have of the server. Its fields never change.
+type server struct {
+	config  *configs.Config
+	engine  *engine.Engine
+	scripts *scripting.Scripts
+	store   *store.Store
+	history *repl.History
+	fs      vfs.FS
+	log     *shell.Log
+	version string
+	wake    func()
+}
+
+// Hold is Storage.Locked without the end of a batch: for many short holds one after the other.
+func (s *server) Hold(f func()) {
+	s.engine.LockIdle()
+	defer s.engine.Unlock()
+	s.engine.Begin(time.Now())
+	f()
+}
+
+// DataFile is the path of the snapshot file.
+func (s *server) DataFile() string { return filepath.Join(s.config.Dir, s.config.Dbfilename) }
+
+// Keys is how many keys there are in all databases.
+func (s *server) Keys() (n int) {
+	for db := range s.store.Each {
+		n += db.Len()
+	}
+	return n
+}
+
+// isReplica reports whether the data is a primary's.
+func (s *server) isReplica() bool { return s.engine.Gated(engine.GateReplica) }
+
+// known is a database of a stream, if there is one of that number.
+func (s *server) known(db int) int {
+	if db < 0 || db >= s.store.Databases() {
+		return 0
+	}
+	return db
+}
+
+func (s *server) tell(warn bool, line string) {
+	if warn {
+		s.log.Warn().Msg(line)
+	} else {
+		s.log.Info().Msg(line)
+	}
+}
