@@ -24,6 +24,7 @@ var rules = []struct {
 	{"foreign", checkForeign},
 	{"globals", checkGlobals},
 	{"init", checkInit},
+	{"interfaces", checkInterfaces},
 	{"locks", checkLocks},
 	{"machines", checkMachinePaths},
 	{"names", checkNames},
