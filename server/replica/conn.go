@@ -14,8 +14,8 @@ import (
 type primaryConn struct {
 	conn   net.Conn
 	client *session.Client
-	wake   chan struct{} // follower.wake
-	ahead  *int64        // follower.ahead
+	wake   chan struct{} // primaryLink.wake
+	ahead  *int64        // primaryLink.ahead
 }
 
 // Notify lets the stream go on, or ends it.

@@ -12,7 +12,7 @@ import (
 )
 
 // copy receives the primary's data and puts it in the place of this server's.
-func (f *follower) copy(l *link.Link) error {
+func (f *primaryLink) copy(l *link.Link) error {
 	p, err := l.Copy()
 	if err != nil {
 		return err
@@ -23,7 +23,7 @@ func (f *follower) copy(l *link.Link) error {
 	return l.Copied(err)
 }
 
-func (f *follower) replaceData(p *link.Payload) error {
+func (f *primaryLink) replaceData(p *link.Payload) error {
 	r := f.r
 	replace, how := r.Storage.ReplaceByFile, "disk"
 	sameData := false
@@ -47,13 +47,13 @@ func (f *follower) replaceData(p *link.Payload) error {
 	}
 	return replace(&persist.Copy{
 		From: received, Size: p.Size, SameData: sameData, Quit: f.ctx.Done(), Loading: p.Loading, Finish: p.Finish,
-		Wanted: func() bool { return r.follower == f }, Clear: f.clear, Adopt: f.adopt,
+		Wanted: func() bool { return r.primary == f }, Clear: f.clear, Adopt: f.adopt,
 	})
 }
 
 // examine looks at the beginning of a copy, the last moment before data is given up for it. It gives the whole copy, or
 // refuses it.
-func (f *follower) examine(copied io.Reader) (io.Reader, error) {
+func (f *primaryLink) examine(copied io.Reader) (io.Reader, error) {
 	copied, head, broken := snapshot.Look(copied)
 	var l loss
 	err := f.locked(func() error {
@@ -70,7 +70,7 @@ func (f *follower) examine(copied io.Reader) (io.Reader, error) {
 }
 
 // clear makes everybody who copies this server begin anew, as its data does.
-func (f *follower) clear() {
+func (f *primaryLink) clear() {
 	_ = f.step(core.Cleared{}) // which asks for nothing
 	f.r.DropReplicas()
 	f.r.history.Stop()
@@ -78,7 +78,7 @@ func (f *follower) clear() {
 
 // adopt makes the primary's history this server's, once its data is. The head of the copy names the database that the
 // stream has selected.
-func (f *follower) adopt(db int) {
+func (f *primaryLink) adopt(db int) {
 	_ = f.step(core.Copied{}) // which asks for nothing
 	f.idle = 0
 	r, a := f.r, f.answer

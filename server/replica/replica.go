@@ -33,15 +33,15 @@ type Options struct {
 	Pause        *shell.Pause       // where a test stops the process, before a stream is asked for
 }
 
-// Replica is the server as the follower of primaries, one after the other. The engine lock guards it; methods want that
+// Replica is the server as the replica of primaries, one after the other. The engine lock guards it; methods want that
 // unless they say otherwise.
 type Replica struct {
 	Options
 	history *repl.History
 	limits  link.Limits
 
-	follower *follower // nil on a primary
-	running  sync.WaitGroup
+	primary *primaryLink // nil on a primary
+	running sync.WaitGroup
 
 	lastCommand string       // of the stream, for CLIENT LIST
 	downMs      int64        // since when there has been no stream; 0 while there is one, or never was
@@ -68,35 +68,35 @@ func (r *Replica) setLimits() {
 // other: it hears whether that takes it. Begin has to come next.
 func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool)) {
 	resumes := true // whoever took over may have our own history, and then lacks nothing
-	if old := r.follower; old != nil {
+	if old := r.primary; old != nil {
 		old.leave()
 		resumes = old.core.Resumes()
 	}
 	r.Config.Replicaof = address
 	r.Engine.SetGate(engine.GateReplica|engine.GateStale, true)
 	r.Log.SetRole('S')
-	f := &follower{r: r, address: address, handover: handover, wake: make(chan struct{}, 1)}
+	f := &primaryLink{r: r, address: address, handover: handover, wake: make(chan struct{}, 1)}
 	f.core = core.New(f.name(), resumes)
 	f.ctx, f.cancel = context.WithCancel(r.Context)
-	r.follower = f
+	r.primary = f
 }
 
 // Begin connects to the primary.
-func (r *Replica) Begin() { r.running.Go(r.follower.run) } // the Replica's, see Wait; ends with the follower's ctx
+func (r *Replica) Begin() { r.running.Go(r.primary.run) } // the Replica's, see Wait; ends with the link's ctx
 
 // BeginLoaded connects to it at the start, when the server has loaded what it had.
 func (r *Replica) BeginLoaded() {
-	r.follower.core = core.New(r.follower.name(), r.history.Active())
+	r.primary.core = core.New(r.primary.name(), r.history.Active())
 	r.Begin()
 }
 
 // Leave makes the server a primary. It reports whether it was none.
 func (r *Replica) Leave() bool {
-	if r.follower == nil {
+	if r.primary == nil {
 		return false
 	}
-	r.follower.leave()
-	r.follower, r.lastCommand = nil, ""
+	r.primary.leave()
+	r.primary, r.lastCommand = nil, ""
 	r.Config.Replicaof = configs.HostPort{}
 	r.Engine.SetGate(engine.GateReplica|engine.GateStale, false)
 	r.Log.SetRole('M')
@@ -107,31 +107,31 @@ func (r *Replica) Leave() bool {
 func (r *Replica) Wait() { r.running.Wait() }
 
 // On reports whether the server copies another one.
-func (r *Replica) On() bool { return r.follower != nil }
+func (r *Replica) On() bool { return r.primary != nil }
 
 // Primary is the address of the primary that is copied; empty when there is none.
 func (r *Replica) Primary() string {
-	if r.follower == nil {
+	if r.primary == nil {
 		return ""
 	}
-	return r.follower.name()
+	return r.primary.name()
 }
 
 // Lacks reports whether something before a wire offset has not been executed and may still come over the link.
 func (r *Replica) Lacks(offset int64) bool {
-	return r.follower != nil && r.follower.client != nil && r.history.Offset()+1 < offset
+	return r.primary != nil && r.primary.client != nil && r.history.Offset()+1 < offset
 }
 
 // SendAck is the primary's REPLCONF GETACK: it is answered when what came before it has been executed.
 func (r *Replica) SendAck() {
-	if r.follower != nil {
-		r.follower.ackWanted = true
+	if r.primary != nil {
+		r.primary.ackWanted = true
 	}
 }
 
 // Synced has the primary told that the append-only file holds, by now, what it asked about.
 func (r *Replica) Synced(durable int64) {
-	if f := r.follower; f != nil && f.fileWanted > 0 && durable >= f.fileWanted && f.link != nil {
+	if f := r.primary; f != nil && f.fileWanted > 0 && durable >= f.fileWanted && f.link != nil {
 		f.fileWanted = 0
 		f.link.Acknowledge()
 	}
@@ -144,7 +144,7 @@ func (r *Replica) Traffic() (input uint64, discarded int64) {
 
 // Link is how the server stands with its primary; nil on a primary.
 func (r *Replica) Link() *engine.PrimaryLink {
-	f := r.follower
+	f := r.primary
 	if f == nil {
 		return nil
 	}
@@ -181,8 +181,8 @@ func (r *Replica) Link() *engine.PrimaryLink {
 // reserve is how much of the primary's stream waits for its copy to be loaded, and the most that the latest copy with a
 // second connection had wait.
 func (r *Replica) reserve() (held, peak int64) {
-	if r.follower.link != nil {
-		held, peak = r.follower.link.Reserve()
+	if r.primary.link != nil {
+		held, peak = r.primary.link.Reserve()
 	}
 	if peak == 0 {
 		peak = r.reservePeak
@@ -194,11 +194,13 @@ func (r *Replica) reserve() (held, peak int64) {
 func (r *Replica) own() core.Own {
 	second, _ := r.history.Second()
 	return core.Own{
-		ID: r.history.ID(), Second: second, Offset: r.history.Offset(), Idle: r.follower.idle, Empty: r.Storage.Keys() == 0,
+		ID: r.history.ID(), Second: second, Offset: r.history.Offset(), Idle: r.primary.idle, Empty: r.Storage.Keys() == 0,
 		Keep: time.Duration(r.Config.ReplicaKeepDataSeconds) * time.Second,
 	}
 }
 
 func (r *Replica) now() time.Duration { return time.Duration(r.Engine.Monotonic()) }
 
-func (f *follower) name() string { return f.address.Host + ":" + strconv.FormatInt(f.address.Port, 10) }
+func (f *primaryLink) name() string {
+	return f.address.Host + ":" + strconv.FormatInt(f.address.Port, 10)
+}

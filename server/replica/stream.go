@@ -12,7 +12,7 @@ import (
 )
 
 // begin makes the client that executes the stream.
-func (f *follower) begin(l *link.Link) error {
+func (f *primaryLink) begin(l *link.Link) error {
 	return f.locked(func() error {
 		r, e := f.r, f.r.Engine
 		cl := &session.Client{Obeyed: true}
@@ -28,7 +28,7 @@ func (f *follower) begin(l *link.Link) error {
 }
 
 // noteApplied says what is to be acknowledged.
-func (f *follower) noteApplied() {
+func (f *primaryLink) noteApplied() {
 	if !f.core.Legacy() {
 		f.link.SetApplied(f.r.history.Offset())
 	}
@@ -38,7 +38,7 @@ func (f *follower) noteApplied() {
 var errLinkKilled = errors.New("replica: the link was closed by CLIENT KILL")
 
 // execute runs a batch of the stream. It holds the lock for a bounded time, again and again.
-func (f *follower) execute(l *link.Link, b *link.Batch) error {
+func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 	if len(b.Commands) == 0 {
 		return f.caughtUp(l)
 	}
@@ -75,7 +75,7 @@ func (f *follower) execute(l *link.Link, b *link.Batch) error {
 }
 
 // caughtUp: the data is the primary's.
-func (f *follower) caughtUp(l *link.Link) error {
+func (f *primaryLink) caughtUp(l *link.Link) error {
 	err := f.locked(func() error {
 		f.r.downMs = 0
 		f.r.Engine.SetGate(engine.GateStale, false)
@@ -92,7 +92,7 @@ const holdMax = 300 * time.Microsecond
 
 // hold runs commands for a while and adds what they were to the history. It returns their number and size. One that has
 // to wait is not among them: the engine runs it when the wait is over, and it is counted then.
-func (f *follower) hold(cmds []link.Command, raw []byte) (n, size int) {
+func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 	e, cl := f.r.Engine, f.client
 	if e.StepStream() {
 		return 0, 0
@@ -137,7 +137,7 @@ func keepsAlive(argv [][]byte) bool {
 
 // record adds executed bytes to the history, but those of a transaction only once it is whole: a link that breaks in
 // the middle of one goes on before it.
-func (f *follower) record(raw []byte, whole int) {
+func (f *primaryLink) record(raw []byte, whole int) {
 	if whole > 0 {
 		f.r.history.AppendRaw(f.held, f.client.DB)
 		f.r.history.AppendRaw(raw[:whole], f.client.DB)
@@ -153,7 +153,7 @@ func (f *follower) record(raw []byte, whole int) {
 const heldKept = 64 << 10
 
 // waitForClient waits until the client's command has run: a pause held it back.
-func (f *follower) waitForClient() error {
+func (f *primaryLink) waitForClient() error {
 	for waits := true; waits; {
 		select {
 		case <-f.ctx.Done():

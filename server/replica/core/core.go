@@ -40,7 +40,7 @@ type Replica struct {
 	legacy  bool  // the primary counts no offsets
 	copy    Place // that is under way
 	tried   time.Duration
-	guard   guard
+	guard   lossGuard
 
 	failed bool // a copy has, since the stream was followed
 
@@ -81,7 +81,7 @@ func (r *Replica) Step(ev Event, own Own, now time.Duration) []Action {
 		r.legacy = r.legacy || r.copy.ID == ""
 		r.resumes = !r.legacy
 	case Streams:
-		r.guard = guard{followed: true}
+		r.guard = lossGuard{followed: true}
 	case CaughtUp:
 		r.state = Connected
 	case Lost:

@@ -2,11 +2,11 @@ package core
 
 import "time"
 
-// guard keeps a replica from losing its data to a primary that lost its own: one that came back at the same address,
+// lossGuard keeps a replica from losing its data to a primary that lost its own: one that came back at its address,
 // with a history that has nothing to do with the replica's, is shorter, and began with nothing; or with one that
 // continues the replica's from a place before its end, as an older data file does. It belongs to a Replica, so that
 // whoever says REPLICAOF takes whatever comes.
-type guard struct {
+type lossGuard struct {
 	followed bool          // the stream of this primary has been executed
 	refused  bool          // a copy was
 	since    time.Duration // that

@@ -17,8 +17,8 @@ import (
 	"valkey/server/replica/core"
 )
 
-// follower is the work of following one primary, from a REPLICAOF to the next. The engine lock guards its fields.
-type follower struct {
+// primaryLink is the work of following one primary, from a REPLICAOF to the next. The engine lock guards its fields.
+type primaryLink struct {
 	r        *Replica
 	core     *core.Replica
 	address  configs.HostPort
@@ -45,7 +45,7 @@ type follower struct {
 }
 
 // run follows the primary until there is another one.
-func (f *follower) run() {
+func (f *primaryLink) run() {
 	for {
 		err := f.connection()
 		var retry time.Duration
@@ -68,7 +68,7 @@ func (f *follower) run() {
 }
 
 // connection is the life of one connection.
-func (f *follower) connection() error {
+func (f *primaryLink) connection() error {
 	l, err := f.dial()
 	if err != nil {
 		return err
@@ -106,9 +106,9 @@ func (f *follower) connection() error {
 var errReplaced = errors.New("replica: the server follows another primary now")
 
 // locked runs a function under the engine lock, unless the server has turned to another primary.
-func (f *follower) locked(do func() error) (err error) {
+func (f *primaryLink) locked(do func() error) (err error) {
 	f.r.Storage.Locked(func() {
-		if f.r.follower != f {
+		if f.r.primary != f {
 			err = errReplaced
 			return
 		}
@@ -118,7 +118,7 @@ func (f *follower) locked(do func() error) (err error) {
 }
 
 // step has the core decide, and does what it says. An error ends the connection.
-func (f *follower) step(ev core.Event) (err error) {
+func (f *primaryLink) step(ev core.Event) (err error) {
 	for _, a := range f.core.Step(ev, f.r.own(), f.r.now()) {
 		switch a := a.(type) {
 		case core.Note:
@@ -141,7 +141,7 @@ func (f *follower) step(ev core.Event) (err error) {
 }
 
 // dial connects, from bind-source-addr where that is set, and over TLS with tls-replication.
-func (f *follower) dial() (*link.Link, error) {
+func (f *primaryLink) dial() (*link.Link, error) {
 	r := f.r
 	var source string
 	var secured *tls.Config
@@ -165,7 +165,7 @@ func (f *follower) dial() (*link.Link, error) {
 }
 
 // introduce is what the primary is told of this server.
-func (f *follower) introduce(l *link.Link) (who link.Introduction, err error) {
+func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error) {
 	r, c := f.r, f.r.Config
 	err = f.locked(func() error {
 		f.link = l
@@ -191,7 +191,7 @@ func (f *follower) introduce(l *link.Link) (who link.Introduction, err error) {
 var errLater = errors.New("replica: the primary asks to be tried again")
 
 // answered takes the primary's verdict.
-func (f *follower) answered(a link.Answer) error {
+func (f *primaryLink) answered(a link.Answer) error {
 	return f.locked(func() error {
 		if h := f.handover; h != nil {
 			f.handover = nil
@@ -217,7 +217,7 @@ func (f *follower) answered(a link.Answer) error {
 }
 
 // resume takes up the stream where it was left. Those who copy this server have to hear of another id.
-func (f *follower) resume(id string) {
+func (f *primaryLink) resume(id string) {
 	h := f.r.history
 	if id != "" {
 		h.Follow(id)
@@ -228,7 +228,7 @@ func (f *follower) resume(id string) {
 }
 
 // leave ends the work for good.
-func (f *follower) leave() {
+func (f *primaryLink) leave() {
 	f.cancel()
 	if f.link != nil {
 		f.link.HangUp() // before REPLICAOF replies: the old primary must not list this replica any more
@@ -237,7 +237,7 @@ func (f *follower) leave() {
 }
 
 // disconnect puts down what belongs to a connection: what has been executed stays, what has not is forgotten.
-func (f *follower) disconnect(err error) error {
+func (f *primaryLink) disconnect(err error) error {
 	r := f.r
 	var corrupt *link.StreamError
 	lost := core.Lost{Corrupt: errors.As(err, &corrupt), Silent: errors.Is(err, link.ErrSilent)}
