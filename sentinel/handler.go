@@ -109,7 +109,7 @@ func (s *Sentinel) execute(cl *session.Client, e *command.Entry[handler], known 
 
 // admit says why a command may not run.
 func (s *Sentinel) admit(c *call, known bool) error {
-	if err := s.front.Unfit(&c.Call, known); err != nil {
+	if err := s.front.CheckCommand(&c.Call, known); err != nil {
 		return err
 	}
 	if why := s.front.Denied(&c.Call, 0, acl.TopLevel); why != acl.Allowed {
@@ -118,7 +118,7 @@ func (s *Sentinel) admit(c *call, known bool) error {
 	if s.strays(c) {
 		return session.ErrPermission(c.Client.User, c.Cmd, acl.DeniedCommand)
 	}
-	return session.Unhearable(&c.Call)
+	return session.CheckSubscribed(&c.Call)
 }
 
 // Closed forgets a connection's client.

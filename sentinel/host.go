@@ -41,7 +41,7 @@ type owner struct{ s *Sentinel }
 
 // Disconnect forgets a client.
 func (o owner) Disconnect(cl *session.Client) {
-	o.s.forsake(cl)
+	o.s.stopWaiting(cl)
 	o.s.gate.forget(cl)
 	delete(o.s.proving, cl)
 	p := &o.s.postponed

@@ -33,8 +33,8 @@ func (s *Sentinel) resume(wt *waiter, write func(*resp.Writer) error) {
 	cl.Link.Notify()
 }
 
-// forsake forgets that a client waits, which has gone.
-func (s *Sentinel) forsake(cl *session.Client) {
+// stopWaiting forgets the wait of a client that has gone.
+func (s *Sentinel) stopWaiting(cl *session.Client) {
 	if w := s.waiting[cl]; w != nil {
 		w.client = nil
 		delete(s.waiting, cl)

@@ -110,7 +110,7 @@ func (s *Store) drop(t *table, e Entry, h header) {
 		if s.kinds.byType[h.typ()].Free(e.Value(), freeAtOnce) {
 			n := e.allocated(h)
 			t.bytes -= n
-			s.bequeath(e, n)
+			s.freeLater(e, n)
 			return
 		}
 	}
@@ -118,8 +118,8 @@ func (s *Store) drop(t *table, e Entry, h header) {
 	s.freeEntry(e, h)
 }
 
-// bequeath leaves an entry of so many bytes, which is in no table, to Reclaim.
-func (s *Store) bequeath(e Entry, n int) {
+// freeLater leaves an entry of so many bytes, which is in no table, to Reclaim.
+func (s *Store) freeLater(e Entry, n int) {
 	s.corpseBytes += n
 	s.corpses = append(s.corpses, e.ref)
 }

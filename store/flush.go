@@ -32,7 +32,7 @@ func (db *DB) Flush(lazy bool) int {
 	case kept:
 		s.kept += t.bytes
 	case !lazy:
-		for s.bury(t, n+1) {
+		for s.freeTable(t, n+1) {
 			continue
 		}
 		return n
@@ -57,7 +57,7 @@ func (s *Store) Reclaim(entries int) (more bool) {
 			continue
 		}
 		keys, bytes := g.keys.Len(), g.bytes
-		more = s.bury(g.table, entries)
+		more = s.freeTable(g.table, entries)
 		s.reclaimed += uint64(keys - g.keys.Len())
 		if g.kept {
 			s.kept -= bytes - g.bytes
@@ -85,8 +85,8 @@ func (s *Store) Reclaimable() bool {
 	return len(s.corpses) > 0 || s.unclean() != nil
 }
 
-// bury frees about n entries of a table and reports whether there are more.
-func (s *Store) bury(t *table, n int) (more bool) {
+// freeTable frees about n entries of a table and reports whether there are more.
+func (s *Store) freeTable(t *table, n int) (more bool) {
 	used := s.allocated()
 	defer t.account(s, used)
 	if t.volatile.Drain(n, func(mem.Ref) {}) || t.timed.Drain(n, func(mem.Ref) {}) {

@@ -14,8 +14,8 @@ const wholeBytes = 64 << 10
 // it a value is handed over whole, however long that takes.
 type Piecewise interface {
 	Kind
-	// Follow returns what follows cuts through a value; from then on it is Value.Cuts, and whoever changes the value tells
-	// it first. save takes an element for a cut. Nil has the value handed over whole.
+	// Follow returns what follows cuts through a value; from then on it is Value.Cuts, and whoever changes the value
+	// tells it first. save takes an element for a cut. Nil has the value handed over whole.
 	Follow(v Value, save func(cut int, e Element)) Cuts
 }
 
@@ -158,7 +158,7 @@ func (s *Store) close(o *opened) {
 		e := Entry{s, o.ref}
 		n := e.allocated(e.header())
 		s.kept -= n
-		s.bequeath(e, n)
+		s.freeLater(e, n)
 	}
 }
 

@@ -14,13 +14,13 @@ import (
 	"valkey/internal/sockets"
 )
 
-// TLS on an event loop. The handshake, which computes for milliseconds and waits for the peer, is a shaker's. After it
-// the connection belongs to its loop like any other: tls.Conn reads records out of what the loop has read, and is told
-// that there is no more for now by an error that it knows to be temporary; it writes records to a buffer that the loop
-// sends.
+// TLS on an event loop. The handshake, which computes for milliseconds and waits for the peer, is a handshaker's. After
+// it the connection belongs to its loop like any other: tls.Conn reads records out of what the loop has read, and is
+// told that there is no more for now by an error that it knows to be temporary; it writes records to a buffer that the
+// loop sends.
 
 // secure is the TLS layer of a connection, and below it what tls.Conn takes for its network connection. While the
-// handshake runs it belongs to a shaker, afterwards to the connection's loop.
+// handshake runs it belongs to a handshaker, afterwards to the connection's loop.
 type secure struct {
 	conn  *tls.Conn
 	fd    int32                    // for the handshake
@@ -114,7 +114,7 @@ func (s *Server) ListenTLS(binds []string, port int) error { return s.listen(bin
 // RebindTLS is Rebind for those listeners.
 func (s *Server) RebindTLS(binds []string, port int) error { return s.rebind(binds, port, true) }
 
-// shake hands a connection that has just been accepted to a shaker.
+// shake hands a connection that has just been accepted to a handshaker.
 func (s *Server) shake(c *Conn) {
 	running, most := s.handshakes.Add(1), s.connsMax.Load()
 	switch {
@@ -125,7 +125,7 @@ func (s *Server) shake(c *Conn) {
 		s.refuse(c, ErrFull)
 		return
 	}
-	s.shakers[int(c.fd)%len(s.shakers)].inbox.adopt(c)
+	s.handshakers[int(c.fd)%len(s.handshakers)].inbox.adopt(c)
 }
 
 // refuse closes a connection that never came to be a client.

@@ -55,7 +55,7 @@ type Server struct {
 	active       atomic.Int64 // loops that get new connections, from the first
 	keepP        atomic.Bool  // loops wait without giving the P up
 
-	shakers []*shaker // one from the beginning, more from Run on
+	handshakers []*handshaker // one from the beginning, more from Run on
 
 	mptcp        bool
 	mark         int
@@ -111,7 +111,7 @@ func New(cfg Config, h Handler) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.shakers = []*shaker{first}
+	s.handshakers = []*handshaker{first}
 	if err := s.SetLoops(cfg.Loops); err != nil {
 		for _, l := range s.Loops() {
 			l.end()
@@ -158,7 +158,7 @@ func (s *Server) Run(ctx context.Context) error {
 		for _, l := range s.Loops() {
 			l.inbox.wake()
 		}
-		for _, k := range s.shakers {
+		for _, k := range s.handshakers {
 			k.inbox.wake()
 		}
 	})
@@ -176,15 +176,15 @@ func (s *Server) start() {
 	defer s.mu.Unlock()
 	s.mu.running = true
 	// What the loops leave of the processors may compute for handshakes.
-	for len(s.shakers) < runtime.GOMAXPROCS(0)-len(s.Loops()) {
+	for len(s.handshakers) < runtime.GOMAXPROCS(0)-len(s.Loops()) {
 		k, err := newShaker(s)
 		if err != nil {
 			s.warn("fewer handshakes are made at a time", err)
 			break
 		}
-		s.shakers = append(s.shakers, k)
+		s.handshakers = append(s.handshakers, k)
 	}
-	for _, k := range s.shakers {
+	for _, k := range s.handshakers {
 		s.group.Go(k.serve) // owned by Run; ends when stopping is set, within one step of a handshake
 	}
 	s.keepP.Store(runtime.GOMAXPROCS(0) > len(s.Loops()))

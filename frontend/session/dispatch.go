@@ -60,9 +60,9 @@ func (f *Front) Fail(c *Call, err error) {
 	f.Stats.CountError(text)
 }
 
-// Unfit says why a call cannot be one at all: what names no command, or has the wrong number of arguments. Those who
-// have to log in first are told nothing else. known is what Catalog.Find said.
-func (f *Front) Unfit(c *Call, known bool) error {
+// CheckCommand refuses a call that names no command, or has the wrong number of arguments. A client that has to
+// log in first is told nothing else. known is what Catalog.Find said.
+func (f *Front) CheckCommand(c *Call, known bool) error {
 	c.Client.LastCommand = ""
 	if known {
 		c.Client.LastCommand = c.Cmd.FullName
@@ -86,9 +86,9 @@ func (f *Front) Unfit(c *Call, known bool) error {
 	return ErrUnknown(c.Argv)
 }
 
-// Unhearable refuses what a RESP2 connection with subscriptions may not send: it carries messages only, as replies
+// CheckSubscribed refuses what a RESP2 connection with subscriptions may not send: it carries messages only, as replies
 // could not be told from them.
-func Unhearable(c *Call) error {
+func CheckSubscribed(c *Call) error {
 	if c.Client.Subs.Count() == 0 || c.Reply.Proto != 2 || allowedWhileSubscribed(c.Cmd) {
 		return nil
 	}

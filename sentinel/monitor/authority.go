@@ -24,7 +24,7 @@ type outlook struct {
 	quorum       int
 	known        int  // sentinels that it knows, itself included
 	down         bool // it finds the primary down
-	shared       bool // it has been seen to watch the group's primary
+	shared       bool // it has been seen to watch the primary
 	failingSince time.Duration
 }
 
@@ -50,16 +50,16 @@ func (i *instance) genuine() bool {
 
 // inquire asks an outsider when that is due, and says when it is due again.
 func (i *instance) inquire() time.Duration {
-	g, l, now := i.group, i.link, i.m.now
+	w, l, now := i.watched, i.link, i.m.now
 	if i.member() || !l.conns[Commands].up || l.full() {
 		return now + i.m.timings.InfoPeriod
 	}
 	v := &i.view
 	due := v.asked + i.m.timings.InfoPeriod
-	if g.primary.down() {
+	if w.primary.down() {
 		due = min(due, v.asked+i.m.timings.AskPeriod)
 	}
-	if v.asked == 0 || g.primary.down() && v.asked < g.primary.downSince {
+	if v.asked == 0 || w.primary.down() && v.asked < w.primary.downSince {
 		due = now
 	}
 	if due > now {
@@ -69,7 +69,7 @@ func (i *instance) inquire() time.Duration {
 	if l.ours { // its group may be another by now
 		l.send(i, askedProbe, nil, []string{"SENTINEL", "QUORUM", "STATUS"})
 	}
-	l.send(i, askedView, nil, []string{"SENTINEL", "MASTER", g.name})
+	l.send(i, askedView, nil, []string{"SENTINEL", "MASTER", w.name})
 	return i.inquire()
 }
 
@@ -84,12 +84,12 @@ func fields(items []string) map[string]string {
 
 // saw takes in how an outsider sees the primary. One that does not say is taken to see it as this one does.
 func (i *instance) saw(r Reply) {
-	g, v := i.group, &i.view
+	w, v := i.watched, &i.view
 	since := v.failingSince
 	*v = outlook{asked: v.asked, heard: i.m.now, shared: v.shared}
 	if strings.HasPrefix(r.Text, "-") {
 		if v.refused = !strings.HasPrefix(r.Text, "-ERR"); v.refused {
-			v.addr, v.quorum, v.known = g.address(), g.quorum, len(g.sentinels)+1
+			v.addr, v.quorum, v.known = w.address(), w.quorum, len(w.sentinels)+1
 		}
 		return
 	}
@@ -102,7 +102,7 @@ func (i *instance) saw(r Reply) {
 	others, _ := strconv.Atoi(f["num-other-sentinels"])
 	v.known = others + 1
 	flags := strings.Split(f["flags"], ",")
-	v.shared = v.shared || g.m.same(v.addr, g.address())
+	v.shared = v.shared || w.m.same(v.addr, w.address())
 	v.down = slices.Contains(flags, "s_down")
 	if slices.Contains(flags, "failover_in_progress") {
 		v.failingSince = since
@@ -115,19 +115,19 @@ func (i *instance) saw(r Reply) {
 // outsiders are those in contact that watch the primary where the group does, or have moved it to a replica since: the
 // stock ones, and those of other groups whose group can decide. waiting tells that one of them has not answered since
 // the primary was found down.
-func (g *group) outsiders() (stock []*instance, others map[string][]*instance, waiting bool) {
+func (w *watched) outsiders() (stock []*instance, others map[string][]*instance, waiting bool) {
 	others = map[string][]*instance{}
-	for _, s := range g.sentinels {
+	for _, s := range w.sentinels {
 		l := s.link
-		foreign := l.ours && l.active && l.group != g.m.standing.Group
+		foreign := l.ours && l.active && l.group != w.m.standing.Group
 		if s.member() || !s.genuine() || !l.stock() && !foreign {
 			continue
 		}
-		if p := g.primary; p.down() && s.view.heard < p.downSince && g.m.now < p.downSince+outlookWait {
+		if p := w.primary; p.down() && s.view.heard < p.downSince && w.m.now < p.downSince+outlookWait {
 			waiting = true
 		}
-		moved := s.view.epoch > g.configEpoch && (s.view.shared || g.replica(s.view.addr) != nil)
-		if s.view.heard == 0 || !moved && !g.m.same(s.view.addr, g.address()) {
+		moved := s.view.epoch > w.configEpoch && (s.view.shared || w.replica(s.view.addr) != nil)
+		if s.view.heard == 0 || !moved && !w.m.same(s.view.addr, w.address()) {
 			continue
 		}
 		if foreign {
@@ -148,18 +148,18 @@ const beingAsked = "other sentinels are asked what they do"
 // otherAuthority is who else may fail this primary over, "" for nobody: stock sentinels in contact that are as many as
 // their own election needs, or another group that watches the primary with its quorum and comes first. While there is
 // one, the group moves nothing that no operator has asked for.
-func (g *group) otherAuthority() string {
-	p := g.agreed()
+func (w *watched) otherAuthority() string {
+	p := w.agreed()
 	if p == nil {
 		return ""
 	}
-	stock, others, waiting := g.outsiders()
+	stock, others, waiting := w.outsiders()
 	if waiting {
 		return beingAsked
 	}
 	for _, s := range stock {
 		v := &s.view
-		busy := v.failingSince != 0 && g.m.now-v.failingSince < g.failoverTimeout
+		busy := v.failingSince != 0 && w.m.now-v.failingSince < w.failoverTimeout
 		if busy || len(stock) >= v.electorate() {
 			return fmt.Sprintf("the stock sentinels %s could fail it over by themselves and are left to do it; "+
 				"stop them, or all of these", names(stock))
@@ -167,10 +167,10 @@ func (g *group) otherAuthority() string {
 	}
 	for _, id := range slices.Sorted(maps.Keys(others)) {
 		for _, s := range others[id] {
-			first := s.view.epoch > p.ConfigEpoch || s.view.epoch == p.ConfigEpoch && id < g.m.standing.Group
+			first := s.view.epoch > p.ConfigEpoch || s.view.epoch == p.ConfigEpoch && id < w.m.standing.Group
 			if first && len(others[id]) >= s.view.quorum {
 				return fmt.Sprintf("the sentinels %s of group %s watch it too and come first; SENTINEL REMOVE %s on them, "+
-					"or here, settles it", names(others[id]), id, g.name)
+					"or here, settles it", names(others[id]), id, w.name)
 			}
 		}
 	}
@@ -183,63 +183,63 @@ func (v *outlook) electorate() int { return max(v.quorum, v.known/2+1) }
 // followOthers takes over the configuration of an outsider that has failed the primary over, to a server that shows
 // itself as a primary with this primary's data. The group adopts it by Watch. That one of them says so is enough, as it
 // is among stock sentinels: it was elected, perhaps by votes of sentinels that are gone or had no group yet.
-func (g *group) followOthers() {
-	if g.failover() != nil || g.pending || g.m.leaving[g.name] != nil {
+func (w *watched) followOthers() {
+	if w.failover() != nil || w.pending || w.m.leaving[w.name] != nil {
 		return
 	}
-	stock, others, _ := g.outsiders()
+	stock, others, _ := w.outsiders()
 	for _, id := range slices.Sorted(maps.Keys(others)) {
 		stock = append(stock, others[id]...)
 	}
 	var ahead *instance
 	for _, s := range stock {
-		if e := s.view.epoch; e > g.configEpoch && e <= g.m.epoch+epochStepMax && (ahead == nil || e > ahead.view.epoch) {
+		if e := s.view.epoch; e > w.configEpoch && e <= w.m.epoch+epochStepMax && (ahead == nil || e > ahead.view.epoch) {
 			ahead = s
 		}
 	}
 	if ahead != nil {
-		g.followOne(ahead)
+		w.followOne(ahead)
 	}
 }
 
 // followOne takes over the configuration of an outsider, unless its primary does not prove to be one.
-func (g *group) followOne(s *instance) {
+func (w *watched) followOne(s *instance) {
 	a := s.view.addr
-	if !g.m.takes(a.Host) || a.Port < 1 || a.Port > 65535 || g.m.same(a, g.primary.addr) {
+	if !w.m.takes(a.Host) || a.Port < 1 || a.Port > 65535 || w.m.same(a, w.primary.addr) {
 		return
 	}
-	to := g.replica(a)
+	to := w.replica(a)
 	if to == nil {
-		if len(g.replicas) >= replicasMax || g.full() {
+		if len(w.replicas) >= replicasMax || w.full() {
 			return
 		}
-		to = g.addReplica(a)
-		g.m.event(Notice, "+slave", to, "")
+		to = w.addReplica(a)
+		w.m.event(Notice, "+slave", to, "")
 	}
 	switch {
 	case to.role != rolePrimary || to.down() || to.infoAt == 0:
-		g.at(to.ask(g.m.timings.AskPeriod))
+		w.at(to.ask(w.m.timings.AskPeriod))
 		return
-	case len(g.histories()) > 0 && g.lineageOf(to) < 0:
+	case len(w.histories()) > 0 && w.lineageOf(to) < 0:
 		to.refrain("not followed", "sentinel "+s.runID+" names it the primary, and it has another history")
 		return
 	}
-	g.m.event(Warning, "+config-update-from", s, "")
-	g.adopt(to, s.view.epoch)
+	w.m.event(Warning, "+config-update-from", s, "")
+	w.adopt(to, s.view.epoch)
 }
 
 // adopt takes a server for the primary that a failover outside the group has made one. The group does, by Watch.
-func (g *group) adopt(to *instance, e ledger.Epoch) {
-	g.configEpoch = e
-	g.m.raise(e, g)
-	g.switchTo(to.addr)
-	g.runReconfig("observer", g.was, to.addr)
+func (w *watched) adopt(to *instance, e ledger.Epoch) {
+	w.configEpoch = e
+	w.m.raise(e, w)
+	w.switchTo(to.addr)
+	w.runReconfig("observer", w.was, to.addr)
 }
 
 // inContact counts the watchers whose reports count.
-func (g *group) inContact(p *ledger.Primary) (n int) {
+func (w *watched) inContact(p *ledger.Primary) (n int) {
 	for _, id := range p.Watchers {
-		if g.contact(id) {
+		if w.contact(id) {
 			n++
 		}
 	}
@@ -248,11 +248,11 @@ func (g *group) inContact(p *ledger.Primary) (n int) {
 
 // witnesses counts the stock sentinels in contact that watch the primary, and those of them that find it down. They
 // count for the quorum, which was made for the whole fleet.
-func (g *group) witnesses() (able, down int) {
-	stock, _, _ := g.outsiders()
+func (w *watched) witnesses() (able, down int) {
+	stock, _, _ := w.outsiders()
 	for _, s := range stock {
 		able++
-		if s.view.down && g.m.now-s.view.heard < 5*g.m.timings.AskPeriod {
+		if s.view.down && w.m.now-s.view.heard < 5*w.m.timings.AskPeriod {
 			down++
 		}
 	}
@@ -273,11 +273,11 @@ func names(list []*instance) string {
 
 // strangers are the sentinels that have shown themselves lately, and do not say whether they are stock ones or whose
 // they are. Nobody waits for them.
-func (g *group) strangers() (out []string) {
-	for _, s := range byName(g.sentinels) {
-		fresh := s.shown && g.m.now-s.lastHello < helloFresh*g.m.timings.PublishPeriod
+func (w *watched) strangers() (out []string) {
+	for _, s := range byName(w.sentinels) {
+		fresh := s.shown && w.m.now-s.lastHello < helloFresh*w.m.timings.PublishPeriod
 		if why := s.unasked(); why != "" && fresh && !s.member() {
-			out = append(out, oneLine(fmt.Sprintf("sentinel %s (%s) %s", s.runID, g.m.shown(s.addr), why)))
+			out = append(out, oneLine(fmt.Sprintf("sentinel %s (%s) %s", s.runID, w.m.shown(s.addr), why)))
 		}
 	}
 	if more := len(out) - namedMax; more > 0 {

@@ -20,20 +20,20 @@ type choice struct {
 // choose looks at every replica. With since 0 it asks only whether there is somebody to promote, as an operator's wish
 // does before a failover begins; otherwise only what was asked for after that time counts. An operator may take one
 // regardless of what shows that it has the primary's data.
-func (g *group) choose(since time.Duration, regardless bool) (c choice) {
+func (w *watched) choose(since time.Duration, regardless bool) (c choice) {
 	var good, blank []*instance
 	absent := false
-	furthest := g.primary.replEnd
-	for _, i := range g.replicas {
-		if i.role == roleReplica && g.lineageOf(i) >= 0 {
+	furthest := w.primary.replEnd
+	for _, i := range w.replicas {
+		if i.role == roleReplica && w.lineageOf(i) >= 0 {
 			furthest = max(furthest, i.offset)
 		}
 	}
-	for _, i := range g.replicas {
-		if i.hidden && !g.remembered(i) {
+	for _, i := range w.replicas {
+		if i.hidden && !w.remembered(i) {
 			continue // it is looked after for its own sake
 		}
-		why := g.unfit(i, since, furthest, regardless)
+		why := w.unfit(i, since, furthest, regardless)
 		if since != 0 && (why == staleInfo || why == loads || why == disconnected && i.infoAt == 0) {
 			c.waiting = true
 		}
@@ -43,25 +43,25 @@ func (g *group) choose(since time.Duration, regardless bool) (c choice) {
 		case emptied:
 			blank = append(blank, i)
 		case staleInfo, loads, disconnected, "s_down", "no recent PONG":
-			absent = absent || g.remembered(i)
+			absent = absent || w.remembered(i)
 		}
 		c.considered = append(c.considered, ledger.Seen{
-			Addr: i.addr, History: max(0, g.claim(i)), Priority: max(0, i.priority), Offset: i.end(), RunID: i.runID,
+			Addr: i.addr, History: max(0, w.claim(i)), Priority: max(0, i.priority), Offset: i.end(), RunID: i.runID,
 			Excluded: why,
 		})
 	}
-	if len(good) == 0 && (regardless || g.nothingIsLeft(blank)) {
+	if len(good) == 0 && (regardless || w.nothingIsLeft(blank)) {
 		good = blank
 	}
 	if len(good) == 0 {
 		return c
 	}
-	c.best = slices.MinFunc(good, g.compare)
+	c.best = slices.MinFunc(good, w.compare)
 	for _, i := range good {
 		switch {
 		case i.role != rolePrimary && c.best.role == rolePrimary:
 			c.exclude(i, "another is the primary already")
-		case g.blank(i) && !g.blank(c.best):
+		case w.blank(i) && !w.blank(c.best):
 			c.exclude(i, emptied)
 		case i.refuses() && !c.best.refuses():
 			c.exclude(i, "it refused an order")
@@ -69,8 +69,8 @@ func (g *group) choose(since time.Duration, regardless bool) (c choice) {
 			c.exclude(i, "")
 		}
 	}
-	proof := g.claim(c.best)
-	c.unsure = since != 0 && absent && (g.blank(c.best) || proof < 0 || proof == ledger.HistoryLost)
+	proof := w.claim(c.best)
+	c.unsure = since != 0 && absent && (w.blank(c.best) || proof < 0 || proof == ledger.HistoryLost)
 	c.waiting = c.waiting || c.unsure
 	return c
 }
@@ -78,16 +78,16 @@ func (g *group) choose(since time.Duration, regardless bool) (c choice) {
 // compare orders those that may be promoted, the best first: one that somebody has made a primary already; last of all
 // those that have restarted without data, and before them those that do not obey. Offsets compare within one history
 // only; the latest comes first.
-func (g *group) compare(a, b *instance) int {
+func (w *watched) compare(a, b *instance) int {
 	last := func(second bool) int { return map[bool]int{true: 1}[second] }
 	rank := func(i *instance) int {
-		if n := g.claim(i); n >= 0 {
+		if n := w.claim(i); n >= 0 {
 			return n
 		}
 		return ledger.HistoryLost + 1
 	}
 	c := cmp.Or(cmp.Compare(last(a.role != rolePrimary), last(b.role != rolePrimary)),
-		cmp.Compare(last(g.blank(a)), last(g.blank(b))),
+		cmp.Compare(last(w.blank(a)), last(w.blank(b))),
 		cmp.Compare(last(a.refuses()), last(b.refuses())),
 		cmp.Compare(rank(a), rank(b)), cmp.Compare(a.priority, b.priority))
 	if c == 0 && rank(a) >= ledger.HistoryLost {
@@ -110,19 +110,19 @@ func (c *choice) exclude(i *instance, why string) {
 
 // nothingIsLeft tells whether these blank replicas are all that the group remembers, and nothing can come back, as the
 // primary kept nothing on its disk. One that died before it had any copy must have had no data either.
-func (g *group) nothingIsLeft(blank []*instance) bool {
-	p, i := g.agreed(), g.primary
+func (w *watched) nothingIsLeft(blank []*instance) bool {
+	p, i := w.agreed(), w.primary
 	if p == nil || p.Durable || len(p.Synced) == 0 && (i.infoAt == 0 || i.keys > 0 || i.runID != p.RunID) {
 		return false
 	}
 	return !slices.ContainsFunc(p.Synced, func(c ledger.Copy) bool {
-		return !slices.ContainsFunc(blank, func(i *instance) bool { return g.m.same(i.addr, c.Addr) })
+		return !slices.ContainsFunc(blank, func(i *instance) bool { return w.m.same(i.addr, c.Addr) })
 	})
 }
 
 // remembered tells whether the group remembers an instance as a copy.
-func (g *group) remembered(i *instance) bool {
-	p := g.agreed()
+func (w *watched) remembered(i *instance) bool {
+	p := w.agreed()
 	if p == nil {
 		return false
 	}
@@ -140,14 +140,14 @@ func (c *choice) evidence() []ledger.Seen {
 	return list[:min(len(list), consideredMax)]
 }
 
-// acting is the instance that has become the primary without the group, when the group's primary itself follows it: a
+// acting is the instance that has become the primary without the group, when the agreed primary itself follows it: a
 // hand-over that was given up has come to its end after all. Everything is there, and the group has to be told.
-func (g *group) acting() *instance {
-	p := g.primary
+func (w *watched) acting() *instance {
+	p := w.primary
 	if p.role != roleReplica {
 		return nil
 	}
-	if i := g.replica(ledger.Addr{Host: p.upHost, Port: p.upPort}); i != nil && i.role == rolePrimary {
+	if i := w.replica(ledger.Addr{Host: p.upHost, Port: p.upPort}); i != nil && i.role == rolePrimary {
 		return i
 	}
 	return nil
@@ -179,10 +179,10 @@ const (
 )
 
 // unfit says why a replica must not be promoted, "" when it may.
-func (g *group) unfit(i *instance, since time.Duration, furthest uint64, regardless bool) string {
-	now, t := g.m.now, g.m.timings
+func (w *watched) unfit(i *instance, since time.Duration, furthest uint64, regardless bool) string {
+	now, t := w.m.now, w.m.timings
 	maxAge, downFor := 3*t.InfoPeriod, time.Duration(0)
-	if p := g.primary; p.down() {
+	if p := w.primary; p.down() {
 		maxAge, downFor = 5*t.PingPeriod, now-p.downSince
 		if p.role == roleReplica {
 			// It has served nobody since it turned replica, long before it was found down for that.
@@ -204,17 +204,17 @@ func (g *group) unfit(i *instance, since time.Duration, furthest uint64, regardl
 		return staleInfo
 	case i.loading:
 		return loads
-	case i.role != roleReplica && i != g.acting() && !g.byHand(i) && !(regardless && g.remembered(i)):
+	case i.role != roleReplica && i != w.acting() && !w.byHand(i) && !(regardless && w.remembered(i)):
 		return "no replica"
-	case i.linkDown > downFor+10*g.downAfter && !i.keepsData && !regardless:
+	case i.linkDown > downFor+10*w.downAfter && !i.keepsData && !regardless:
 		return "its link was down for too long"
-	case g.claim(i) < 0 && g.blank(i):
+	case w.claim(i) < 0 && w.blank(i):
 		return emptied
-	case g.claim(i) < 0 && !(regardless && (g.names(i) || g.remembered(i))):
+	case w.claim(i) < 0 && !(regardless && (w.names(i) || w.remembered(i))):
 		return "another history"
-	case g.failover() != nil && i.roleEpoch > g.failover().Epoch:
+	case w.failover() != nil && i.roleEpoch > w.failover().Epoch:
 		return "it obeyed a newer epoch" // the next attempt begins above that
-	case !regardless && g.maxLagBytes != 0 && furthest-min(i.end(), furthest) > g.maxLagBytes:
+	case !regardless && w.maxLagBytes != 0 && furthest-min(i.end(), furthest) > w.maxLagBytes:
 		return "it lags"
 	}
 	return ""
@@ -222,9 +222,9 @@ func (g *group) unfit(i *instance, since time.Duration, furthest uint64, regardl
 
 // claim is the history that a replica is shown to hold, as lineageOf says; HistoryLost where all that shows it is that
 // it was a copy before it restarted; -1 where nothing does.
-func (g *group) claim(i *instance) int {
-	n := g.lineageOf(i)
-	if n < 0 && (g.vouched(i) || i.proven != "" && i.proven == i.runID) {
+func (w *watched) claim(i *instance) int {
+	n := w.lineageOf(i)
+	if n < 0 && (w.vouched(i) || i.proven != "" && i.proven == i.runID) {
 		return ledger.HistoryLost
 	}
 	return n
@@ -238,10 +238,10 @@ func (g *group) claim(i *instance) int {
 // history is the primary's and it went on from there by itself, for then it was promoted by somebody. Where no
 // sentinel has heard the primary, the next best proof is that the replica was told to copy the primary's address, and
 // has copied something.
-func (g *group) lineageOf(i *instance) int {
-	known := g.histories()
+func (w *watched) lineageOf(i *instance) int {
+	known := w.histories()
 	if len(known) == 0 {
-		if i.offset > 0 && g.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, g.primary.addr) {
+		if i.offset > 0 && w.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, w.primary.addr) {
 			return 0
 		}
 		return -1

@@ -34,65 +34,65 @@ func (m *Monitor) upgrade() {
 }
 
 // names tells whether a replica names the agreed primary as its own.
-func (g *group) names(i *instance) bool {
-	return i.role == roleReplica && g.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, g.address())
+func (w *watched) names(i *instance) bool {
+	return i.role == roleReplica && w.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, w.address())
 }
 
 // copies tells whether an instance was a copy of the primary when it was last heard.
-func (g *group) copies(i *instance) bool {
-	return i.infoAt != 0 && i.runID != "" && i.linkUp && g.names(i) && g.lineageOf(i) >= 0
+func (w *watched) copies(i *instance) bool {
+	return i.infoAt != 0 && i.runID != "" && i.linkUp && w.names(i) && w.lineageOf(i) >= 0
 }
 
 // strayed tells whether it has turned to something else since it was a copy. One that is down or waits for the primary
 // has not.
-func (g *group) strayed(i *instance) bool {
-	return i.infoAt != 0 && (!g.names(i) || i.linkUp && g.lineageOf(i) < 0)
+func (w *watched) strayed(i *instance) bool {
+	return i.infoAt != 0 && (!w.names(i) || i.linkUp && w.lineageOf(i) < 0)
 }
 
 // foreign tells whether an instance shows that it belongs to somebody else: it has data of another history, or names a
-// primary that is none of the group's servers.
-func (g *group) foreign(i *instance) bool {
+// primary that is none of the servers that are watched with it.
+func (w *watched) foreign(i *instance) bool {
 	up := ledger.Addr{Host: i.upHost, Port: i.upPort}
-	ours := g.m.same(up, g.primary.addr) || g.replica(up) != nil
-	return i.infoAt != 0 && g.lineageOf(i) < 0 && (i.role == rolePrimary || i.linkUp || !ours)
+	ours := w.m.same(up, w.primary.addr) || w.replica(up) != nil
+	return i.infoAt != 0 && w.lineageOf(i) < 0 && (i.role == rolePrimary || i.linkUp || !ours)
 }
 
 // disown has the group strike out of the copies those that have turned out to be foreign, before they are told to
 // follow the primary: afterwards they name it, as copies do that have lost the name of their history.
-func (g *group) disown(p *ledger.Primary, list []*instance) bool {
+func (w *watched) disown(p *ledger.Primary, list []*instance) bool {
 	next := &ledger.Synced{Ref: p.Ref, Addr: p.Addr, RunID: p.RunID, Durable: p.Durable}
 	next.Replicas = slices.DeleteFunc(slices.Clone(p.Synced), func(c ledger.Copy) bool {
-		return slices.ContainsFunc(list, func(i *instance) bool { return g.m.same(i.addr, c.Addr) && g.foreign(i) })
+		return slices.ContainsFunc(list, func(i *instance) bool { return w.m.same(i.addr, c.Addr) && w.foreign(i) })
 	})
 	if len(next.Replicas) == len(p.Synced) {
 		return false
 	}
-	if !g.pending {
-		g.offer(next)
+	if !w.pending {
+		w.offer(next)
 	}
 	return true
 }
 
 // synced is what the group is to remember of the primary's copies, nil when it does already or nothing can be told.
-func (g *group) synced(p *ledger.Primary) *ledger.Synced {
-	i := g.primary
-	if g.m.agreedLevel < 2 || i.role != rolePrimary || i.down() || i.infoAt == 0 || i.runID == "" ||
-		p.Down != nil || p.Failover != nil || g.withheld(p) {
+func (w *watched) synced(p *ledger.Primary) *ledger.Synced {
+	i := w.primary
+	if w.m.agreedLevel < 2 || i.role != rolePrimary || i.down() || i.infoAt == 0 || i.runID == "" ||
+		p.Down != nil || p.Failover != nil || w.withheld(p) {
 		return nil
 	}
 	next := &ledger.Synced{Ref: p.Ref, Addr: p.Addr, RunID: i.runID, Durable: i.durable}
 	add := func(a ledger.Addr, runID string) {
-		if len(next.Replicas) < ledger.SyncedMax && !g.m.same(a, p.Addr) {
+		if len(next.Replicas) < ledger.SyncedMax && !w.m.same(a, p.Addr) {
 			next.Replicas = append(next.Replicas, ledger.Copy{Addr: a, RunID: runID})
 		}
 	}
-	for _, r := range g.replicas {
-		if g.copies(r) {
+	for _, r := range w.replicas {
+		if w.copies(r) {
 			add(r.addr, r.runID)
 		}
 	}
 	for _, c := range p.Synced {
-		if r := g.replica(c.Addr); r == nil || !g.copies(r) && !g.strayed(r) {
+		if r := w.replica(c.Addr); r == nil || !w.copies(r) && !w.strayed(r) {
 			add(c.Addr, c.RunID)
 		}
 	}
@@ -107,44 +107,44 @@ func (g *group) synced(p *ledger.Primary) *ledger.Synced {
 // remember proposes what the group is to remember of the copies: at once where it remembers none, else when it has been
 // so for a moment, so that replicas that start together are one entry. The leader does, where it watches this primary:
 // two that see different things would contradict each other for ever.
-func (g *group) remember(p *ledger.Primary) bool {
-	next, leader := g.synced(p), g.m.standing.Leader
+func (w *watched) remember(p *ledger.Primary) bool {
+	next, leader := w.synced(p), w.m.standing.Leader
 	switch {
-	case next == nil, leader != g.m.id && p.Watches(leader):
-		g.syncedSince = 0
+	case next == nil, leader != w.m.id && p.Watches(leader):
+		w.syncedSince = 0
 		return false
-	case g.syncedSince == 0:
-		g.syncedSince = g.m.now
+	case w.syncedSince == 0:
+		w.syncedSince = w.m.now
 	}
-	when := g.syncedSince + syncedSettle
-	if p.RunID == "" && !slices.ContainsFunc(g.replicas, func(r *instance) bool { return r.infoAt == 0 }) {
-		when = g.syncedSince
+	when := w.syncedSince + syncedSettle
+	if p.RunID == "" && !slices.ContainsFunc(w.replicas, func(r *instance) bool { return r.infoAt == 0 }) {
+		when = w.syncedSince
 	}
-	if g.m.now < when {
-		g.at(when)
-		return false
-	}
-	if !g.turn(p, &when) {
+	if w.m.now < when {
+		w.at(when)
 		return false
 	}
-	g.offer(next)
+	if !w.turn(p, &when) {
+		return false
+	}
+	w.offer(next)
 	return true
 }
 
 // recall looks after the servers that the group remembers and this sentinel does not know, as its file is lost or an
 // operator had it forget them. They stay hidden until they are heard; the copies only until the primary says itself who
 // copies it.
-func (g *group) recall(p *ledger.Primary) {
+func (w *watched) recall(p *ledger.Primary) {
 	add := func(a ledger.Addr) {
-		known := g.m.same(a, g.primary.addr) || g.m.same(a, p.Addr) || g.replica(a) != nil
-		if !known && len(g.replicas) < replicasMax {
-			g.addReplica(a).hidden = true
+		known := w.m.same(a, w.primary.addr) || w.m.same(a, p.Addr) || w.replica(a) != nil
+		if !known && len(w.replicas) < replicasMax {
+			w.addReplica(a).hidden = true
 		}
 	}
 	for _, d := range p.Deposed {
 		add(d.Addr)
 	}
-	if g.primary.infoAt == 0 {
+	if w.primary.infoAt == 0 {
 		for _, c := range p.Synced {
 			add(c.Addr)
 		}
@@ -152,10 +152,10 @@ func (g *group) recall(p *ledger.Primary) {
 }
 
 // dismiss lets hidden copies go that the primary does not name.
-func (g *group) dismiss() {
-	p := g.agreed()
-	g.replicas = slices.DeleteFunc(g.replicas, func(i *instance) bool {
-		gone := i.hidden && !(p != nil && p.HasDeposed(i.addr)) && !g.names(i)
+func (w *watched) dismiss() {
+	p := w.agreed()
+	w.replicas = slices.DeleteFunc(w.replicas, func(i *instance) bool {
+		gone := i.hidden && !(p != nil && p.HasDeposed(i.addr)) && !w.names(i)
 		if gone {
 			i.drop()
 		}
@@ -173,9 +173,9 @@ func (i *instance) reveal() {
 }
 
 // known are the replicas that are shown.
-func (g *group) known() []*instance {
-	gone := g.superseded()
-	return slices.DeleteFunc(slices.Clone(g.replicas), func(i *instance) bool {
+func (w *watched) known() []*instance {
+	gone := w.superseded()
+	return slices.DeleteFunc(slices.Clone(w.replicas), func(i *instance) bool {
 		return i.hidden || slices.Contains(gone, i)
 	})
 }
@@ -184,9 +184,9 @@ func (g *group) known() []*instance {
 // copy, and it names the primary. Either it is the same process still, so that what it has, if anything, came from the
 // primary under a name that nobody has heard; or it has restarted with data, and has been linked to none since. A
 // server that came to the address later has been seen to name another primary first.
-func (g *group) vouched(i *instance) bool {
-	p := g.agreed()
-	if p == nil || !g.names(i) || i.loading {
+func (w *watched) vouched(i *instance) bool {
+	p := w.agreed()
+	if p == nil || !w.names(i) || i.loading {
 		return false
 	}
 	runID, ok := p.Copied(i.addr)
@@ -194,93 +194,93 @@ func (g *group) vouched(i *instance) bool {
 }
 
 // blank tells whether a replica has restarted without any data.
-func (g *group) blank(i *instance) bool {
-	return g.names(i) && i.unlinked && i.keys == 0 && !i.loading
+func (w *watched) blank(i *instance) bool {
+	return w.names(i) && i.unlinked && i.keys == 0 && !i.loading
 }
 
 // byHand tells whether an instance was made a primary when the agreed one was dead, by somebody who wanted it to take
 // over.
-func (g *group) byHand(i *instance) bool {
-	p := g.agreed()
-	if g.primary.infoAt != 0 && i.roleSince < g.primary.link.lastGood {
+func (w *watched) byHand(i *instance) bool {
+	p := w.agreed()
+	if w.primary.infoAt != 0 && i.roleSince < w.primary.link.lastGood {
 		return false // it turned against a primary that was there
 	}
-	return i.role == rolePrimary && p != nil && p.Down != nil && !p.HasDeposed(i.addr) && g.claim(i) >= 0
+	return i.role == rolePrimary && p != nil && p.Down != nil && !p.HasDeposed(i.addr) && w.claim(i) >= 0
 }
 
 // deposed tells whether an instance takes itself for the primary still, and has to be told at once that another is. One
 // that only the group remembers has to be the same server: its address may be another's by now.
-func (g *group) deposed(i *instance) bool {
-	p := g.agreed()
-	if p == nil || i.kind != Replica || i.role != rolePrimary || !p.HasDeposed(i.addr) || i.infoAsked < g.movedAt {
+func (w *watched) deposed(i *instance) bool {
+	p := w.agreed()
+	if p == nil || i.kind != Replica || i.role != rolePrimary || !p.HasDeposed(i.addr) || i.infoAsked < w.movedAt {
 		return false
 	}
-	if f := p.Failover; f != nil && f.State == ledger.Promoting && g.m.same(f.Candidate, i.addr) {
+	if f := p.Failover; f != nil && f.State == ledger.Promoting && w.m.same(f.Candidate, i.addr) {
 		return false
 	}
-	return !i.hidden || g.lineageOf(i) >= 0
+	return !i.hidden || w.lineageOf(i) >= 0
 }
 
 // demoted tells whether the agreed primary has been made a replica by an order that came late: it is the same process,
 // is not linked to the other one, and that one has not taken over. It has all data still, and loses it when the other
 // comes back. One that is in a FAILOVER has given its role away itself.
-func (g *group) demoted() bool {
-	p, i, other := g.agreed(), g.primary, g.acting()
+func (w *watched) demoted() bool {
+	p, i, other := w.agreed(), w.primary, w.acting()
 	return p != nil && p.Failover == nil && i.role == roleReplica && !i.linkUp && !i.down() && !i.failingOver &&
-		i.runID == p.RunID && i.infoAsked >= g.movedAt && g.m.same(i.addr, p.Addr) &&
+		i.runID == p.RunID && i.infoAsked >= w.movedAt && w.m.same(i.addr, p.Addr) &&
 		(other == nil || other.down())
 }
 
 // reinstate tells such a primary again that it is one.
-func (g *group) reinstate() {
-	i := g.primary
-	if !g.demoted() || i.correcting || !g.m.standing.InContact || g.m.tilted {
+func (w *watched) reinstate() {
+	i := w.primary
+	if !w.demoted() || i.correcting || !w.m.standing.InContact || w.m.tilted {
 		return
 	}
-	if when := max(i.roleSince, i.orderedAt) + promoteAgain; g.m.now < when {
-		g.at(when)
+	if when := max(i.roleSince, i.orderedAt) + promoteAgain; w.m.now < when {
+		w.at(when)
 		return
 	}
 	i.correcting = true
-	g.m.confirm(func(err error) {
+	w.m.confirm(func(err error) {
 		i.correcting = false
-		if err != nil || i.kind != Primary || !g.demoted() || g.otherAuthority() != "" || !i.order(nil, g.configEpoch, nil) {
+		if err != nil || i.kind != Primary || !w.demoted() || w.otherAuthority() != "" || !i.order(nil, w.configEpoch, nil) {
 			return
 		}
-		i.orderedAt = g.m.now
-		g.m.do(Note{Warning, i.label() + " had been told to follow " + i.upHost +
+		i.orderedAt = w.m.now
+		w.m.do(Note{Warning, i.label() + " had been told to follow " + i.upHost +
 			", and is told again that it is the primary"})
 	})
 }
 
 // restarted tells whether the primary's process is another one than the group remembers, with a history that is new.
-func (g *group) restarted(p *ledger.Primary) bool {
-	i := g.primary
-	return p.RunID != "" && i.infoAt != 0 && i.runID != p.RunID && i.role == rolePrimary && g.m.same(i.addr, p.Addr) &&
+func (w *watched) restarted(p *ledger.Primary) bool {
+	i := w.primary
+	return p.RunID != "" && i.infoAt != 0 && i.runID != p.RunID && i.role == rolePrimary && w.m.same(i.addr, p.Addr) &&
 		!slices.Contains(p.Lineages, i.replID)
 }
 
 // withheld tells whether the primary's new history does not count yet: its replicas may have more than it came back
 // with. What nobody has copied need not be known.
-func (g *group) withheld(p *ledger.Primary) bool {
-	copied := func(r *instance) bool { return r.replID == g.primary.replID }
-	return g.restarted(p) && (g.reborn() || !slices.ContainsFunc(g.replicas, copied))
+func (w *watched) withheld(p *ledger.Primary) bool {
+	copied := func(r *instance) bool { return r.replID == w.primary.replID }
+	return w.restarted(p) && (w.reborn() || !slices.ContainsFunc(w.replicas, copied))
 }
 
 // reborn tells whether the primary has come back with less than a replica has that could take its place. It says itself
 // up to where it has its earlier history, and that it has nothing or began with nothing.
-func (g *group) reborn() bool {
-	p, i := g.agreed(), g.primary
-	if p == nil || !g.restarted(p) || i.loading {
+func (w *watched) reborn() bool {
+	p, i := w.agreed(), w.primary
+	if p == nil || !w.restarted(p) || i.loading {
 		return false
 	}
 	held, known := uint64(0), i.keys == 0 || i.begunEmpty && !i.aof
 	if i.secondEnd > 0 && slices.Contains(p.Lineages, i.replID2) {
 		held, known = uint64(i.secondEnd-1), true
 	}
-	return slices.ContainsFunc(g.replicas, func(r *instance) bool {
-		asked := r.infoAt != 0 && r.infoAsked >= g.bornAt && !r.down() && r.link.ready()
-		able := g.names(r) && r.priority > 0 && !r.loading && slices.Index(p.Lineages, r.replID) == 0
+	return slices.ContainsFunc(w.replicas, func(r *instance) bool {
+		asked := r.infoAt != 0 && r.infoAsked >= w.bornAt && !r.down() && r.link.ready()
+		able := w.names(r) && r.priority > 0 && !r.loading && slices.Index(p.Lineages, r.replID) == 0
 		return asked && able && (r.keepsData || known && r.keys > 0 && r.offset > held)
 	})
 }

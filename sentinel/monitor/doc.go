@@ -20,5 +20,5 @@
 // and follows what was applied. It takes no address and no epoch from a hello: that message shows which sentinels there
 // are, and nothing else.
 //
-// Start reading at Monitor.Step, then group.run; failover.go has the driver's part.
+// Start reading at Monitor.Step, then watched.run; failover.go has the driver's part.
 package monitor

@@ -21,73 +21,73 @@ type stepState struct {
 }
 
 // drive does the driver's part, or watches whether there is one.
-func (g *group) drive() {
-	p := g.agreed()
+func (w *watched) drive() {
+	p := w.agreed()
 	switch {
-	case p == nil, p.Failover == nil, g.pending:
+	case p == nil, p.Failover == nil, w.pending:
 		return
-	case !g.m.standing.InContact: // a change of that brings us back
-		g.driverlessSince = 0
+	case !w.m.standing.InContact: // a change of that brings us back
+		w.driverlessSince = 0
 		return
-	case g.retryAt > g.m.now:
-		g.at(g.retryAt)
+	case w.retryAt > w.m.now:
+		w.at(w.retryAt)
 		return
 	}
 	f := p.Failover
-	if f.Driver != g.m.id {
-		g.replaceDriver(p, f)
+	if f.Driver != w.m.id {
+		w.replaceDriver(p, f)
 		return
 	}
 	switch f.State {
 	case ledger.Choosing:
-		g.chooseCandidate(p, f)
+		w.chooseCandidate(p, f)
 	case ledger.Promoting:
-		g.promote(p, f)
+		w.promote(p, f)
 	case ledger.Following:
-		g.followUp(p, f)
+		w.followUp(p, f)
 	}
 }
 
 // replaceDriver takes over from a driver that is not to be heard, or that does not get on: one whose disk hangs answers
 // for ever.
-func (g *group) replaceDriver(p *ledger.Primary, f *ledger.Failover) {
+func (w *watched) replaceDriver(p *ledger.Primary, f *ledger.Failover) {
 	why := ""
-	s, late := g.sentinel(f.Driver), g.driverDeadline(f)
+	s, late := w.sentinel(f.Driver), w.driverDeadline(f)
 	switch {
 	case !p.Watches(f.Driver):
 		why = "it watches no more"
-	case g.m.now >= late:
+	case w.m.now >= late:
 		why = "it does not get on"
-	case s == nil && g.m.now-g.stateSince >= driverSilence:
+	case s == nil && w.m.now-w.stateSince >= driverSilence:
 		why = "it is not known here"
 	case s == nil:
-		g.at(g.stateSince + driverSilence)
+		w.at(w.stateSince + driverSilence)
 	case s.link.goneAt() == 0:
-		g.at(g.m.now + g.m.timings.PingPeriod)
-	case s.link.goneAt() <= g.m.now:
+		w.at(w.m.now + w.m.timings.PingPeriod)
+	case s.link.goneAt() <= w.m.now:
 		why = "no contact"
 	default:
-		g.at(s.link.goneAt())
+		w.at(s.link.goneAt())
 	}
 	if why == "" {
-		g.driverlessSince = 0
-		g.at(late)
+		w.driverlessSince = 0
+		w.at(late)
 		return
 	}
-	if g.turn(p, &g.driverlessSince) {
-		g.offer(&ledger.Takeover{Ref: p.Ref, Fence: f.Fence, Why: why})
+	if w.turn(p, &w.driverlessSince) {
+		w.offer(&ledger.Takeover{Ref: p.Ref, Fence: f.Fence, Why: why})
 	}
 }
 
 // driverDeadline is when a driver should have left the failover's state by itself.
-func (g *group) driverDeadline(f *ledger.Failover) time.Duration {
+func (w *watched) driverDeadline(f *ledger.Failover) time.Duration {
 	switch f.State {
 	case ledger.Choosing:
-		return g.stateSince + connectWait + chooseWait + driverSilence
+		return w.stateSince + connectWait + chooseWait + driverSilence
 	case ledger.Following:
-		return g.stateSince + cutDeadline + g.failoverTimeout + driverSilence
+		return w.stateSince + cutDeadline + w.failoverTimeout + driverSilence
 	default:
-		return g.stateSince + max(g.failoverTimeout, handOverDeadline) + driverSilence
+		return w.stateSince + max(w.failoverTimeout, handOverDeadline) + driverSilence
 	}
 }
 
@@ -103,46 +103,46 @@ func (l *link) goneAt() time.Duration {
 }
 
 // chooseCandidate names the best replica as soon as all have answered, or enough time was given to those who have not.
-func (g *group) chooseCandidate(p *ledger.Primary, f *ledger.Failover) {
-	c := g.choose(max(g.askSince, 1), f.Kind == ledger.Regardless)
-	over := g.stateSince + chooseWait
+func (w *watched) chooseCandidate(p *ledger.Primary, f *ledger.Failover) {
+	c := w.choose(max(w.askSince, 1), f.Kind == ledger.Regardless)
+	over := w.stateSince + chooseWait
 	switch {
 	case c.best == nil:
-		over = g.stateSince + connectWait
+		over = w.stateSince + connectWait
 	case c.unsure:
-		over = g.stateSince + lostWait
+		over = w.stateSince + lostWait
 	}
-	if c.waiting && g.m.now < over {
-		g.at(over)
+	if c.waiting && w.m.now < over {
+		w.at(over)
 		return
 	}
 	if c.best == nil {
-		g.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "no-good-slave", Considered: c.evidence()})
+		w.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "no-good-slave", Considered: c.evidence()})
 		return
 	}
 	way := ledger.Seize
 	if f.Kind.HandsOver() {
-		switch why, over := g.primary.whyNoHandOver(), g.stateSince+connectWait; {
+		switch why, over := w.primary.whyNoHandOver(), w.stateSince+connectWait; {
 		case why == "":
 			way = ledger.HandOver
-		case why == notConnected && g.m.now < over:
-			g.at(over)
+		case why == notConnected && w.m.now < over:
+			w.at(over)
 			return
 		case f.Kind == ledger.Coordinated:
-			g.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "master-timeout: the primary cannot hand over: " + why})
+			w.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "master-timeout: the primary cannot hand over: " + why})
 			return
 		default:
-			g.m.do(Note{Warning, "the primary cannot hand over, its replica is promoted as it is: " + why})
+			w.m.do(Note{Warning, "the primary cannot hand over, its replica is promoted as it is: " + why})
 		}
 	}
 	next := &ledger.Candidate{
 		Ref: p.Ref, Fence: f.Fence, Addr: c.best.addr, RunID: c.best.runID, Way: way, Considered: c.evidence(),
 	}
 	if id := c.best.copied(); id != "" && len(p.Lineages) == 0 {
-		g.offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id}, next)
+		w.offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id}, next)
 		return
 	}
-	g.offer(next)
+	w.offer(next)
 }
 
 // copied is the history that a replica has from a primary, "" for none. Where the group has agreed on no history yet,
@@ -173,52 +173,52 @@ func (i *instance) whyNoHandOver() string {
 }
 
 // candidate is the instance that is to be promoted.
-func (g *group) candidate(f *ledger.Failover) *instance {
-	if i := g.replica(f.Candidate); i != nil {
+func (w *watched) candidate(f *ledger.Failover) *instance {
+	if i := w.replica(f.Candidate); i != nil {
 		return i
 	}
-	return g.addReplica(f.Candidate)
+	return w.addReplica(f.Candidate)
 }
 
 // promote makes the candidate a primary, and says so once it is seen to be one.
-func (g *group) promote(p *ledger.Primary, f *ledger.Failover) {
-	i := g.candidate(f)
+func (w *watched) promote(p *ledger.Primary, f *ledger.Failover) {
+	i := w.candidate(f)
 	obeyed := func() bool {
 		late := f.Way == ledger.Seize && i.epochAware && i.roleEpoch < f.Epoch // it was made a primary by somebody else
-		return i.role == rolePrimary && i.infoAsked >= g.stateSince && !late
+		return i.role == rolePrimary && i.infoAsked >= w.stateSince && !late
 	}
 	if obeyed() {
-		g.offer(&ledger.Promoted{Ref: p.Ref, Fence: f.Fence})
+		w.offer(&ledger.Promoted{Ref: p.Ref, Fence: f.Fence})
 		return
 	}
 	if f.Way == ledger.HandOver {
-		g.handOver(p, f, i)
+		w.handOver(p, f, i)
 		return
 	}
-	limit := g.stateSince + g.failoverTimeout
-	if i.down() || g.m.now >= limit || g.step.giveUp != "" {
-		g.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "slave-timeout: " + i.whyNotPromoted()})
+	limit := w.stateSince + w.failoverTimeout
+	if i.down() || w.m.now >= limit || w.step.giveUp != "" {
+		w.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "slave-timeout: " + i.whyNotPromoted()})
 		return
 	}
-	g.at(limit)
-	if again := g.step.sentAt + promoteAgain; g.step.sentAt != 0 && again > g.m.now {
-		g.at(again)
+	w.at(limit)
+	if again := w.step.sentAt + promoteAgain; w.step.sentAt != 0 && again > w.m.now {
+		w.at(again)
 		return
 	}
-	g.fenced(f, func() bool { return i.link.conns[Commands].up && !obeyed() }, func() {
+	w.fenced(f, func() bool { return i.link.conns[Commands].up && !obeyed() }, func() {
 		refused := func(r Reply) {
-			if d, why := g.driving(), refusal(r); d != nil && d.Fence == f.Fence && d.State == ledger.Promoting && forbids(why) {
-				g.step.giveUp = why
+			if d, why := w.driving(), refusal(r); d != nil && d.Fence == f.Fence && d.State == ledger.Promoting && forbids(why) {
+				w.step.giveUp = why
 			}
 		}
 		if !i.order(nil, f.Epoch, refused) {
 			return
 		}
-		if g.step.sentAt == 0 {
-			g.m.event(Notice, "+failover-state-wait-promotion", i, "")
+		if w.step.sentAt == 0 {
+			w.m.event(Notice, "+failover-state-wait-promotion", i, "")
 		}
-		g.step.sentAt = g.m.now
-		g.touch()
+		w.step.sentAt = w.m.now
+		w.touch()
 	})
 }
 
@@ -235,22 +235,22 @@ func (i *instance) whyNotPromoted() string {
 
 // fenced does something in the group's name when it can be done, and the group has just confirmed that this driver's
 // fence still holds.
-func (g *group) fenced(f *ledger.Failover, possible func() bool, do func()) {
-	if g.step.confirming || !possible() {
+func (w *watched) fenced(f *ledger.Failover, possible func() bool, do func()) {
+	if w.step.confirming || !possible() {
 		return // a change of the link or the answer brings us back
 	}
-	g.step.confirming = true
+	w.step.confirming = true
 	state := f.State
-	g.m.confirm(func(err error) {
-		now := g.driving()
-		if now == nil || now.Fence != f.Fence || now.State != state || now.Way != f.Way || g.m.groups[g.name] != g {
+	w.m.confirm(func(err error) {
+		now := w.driving()
+		if now == nil || now.Fence != f.Fence || now.State != state || now.Way != f.Way || w.m.primaries[w.name] != w {
 			return
 		}
-		g.step.confirming = false
-		g.touch()
+		w.step.confirming = false
+		w.touch()
 		switch {
 		case err != nil:
-			g.retryAt = g.m.now + proposeRetry
+			w.retryAt = w.m.now + proposeRetry
 		case possible():
 			do()
 		}
@@ -298,44 +298,44 @@ func cutClients(unpause bool) [][]string {
 
 // handOver asks the old primary to swap roles with the candidate: it pauses its writers, waits for the candidate to
 // have everything, and promotes it. Nothing that was acknowledged is lost.
-func (g *group) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
-	limit, old := g.failoverTimeout, g.primary
+func (w *watched) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
+	limit, old := w.failoverTimeout, w.primary
 	if f.Kind == ledger.Forced {
 		limit = min(limit, handOverDeadline)
 	}
-	left := g.stateSince + limit - g.m.now
-	why := g.step.giveUp
+	left := w.stateSince + limit - w.m.now
+	why := w.step.giveUp
 	switch {
 	case why != "":
-	case left <= 0, !g.step.handed && left < time.Second:
+	case left <= 0, !w.step.handed && left < time.Second:
 		why = "no answer in time"
 	case f.Kind == ledger.Forced && old.down(), p.Down != nil:
 		why = "the primary is down"
 	}
 	if why != "" {
-		g.giveUpHandOver(p, f, why)
+		w.giveUpHandOver(p, f, why)
 		return
 	}
-	g.at(g.stateSince + limit)
-	if g.step.handed {
+	w.at(w.stateSince + limit)
+	if w.step.handed {
 		return
 	}
-	if over := g.stateSince + min(connectWait, limit/2); !i.linkUp && !i.keepsData && g.m.now < over {
-		g.at(over) // the primary would refuse a replica that has yet to reconnect
+	if over := w.stateSince + min(connectWait, limit/2); !i.linkUp && !i.keepsData && w.m.now < over {
+		w.at(over) // the primary would refuse a replica that has yet to reconnect
 		return
 	}
-	g.fenced(f, func() bool { return old.link.conns[Commands].up }, func() {
-		left := g.stateSince + limit - g.m.now
+	w.fenced(f, func() bool { return old.link.conns[Commands].up }, func() {
+		left := w.stateSince + limit - w.m.now
 		if left < time.Second {
 			return
 		}
 		ms := strconv.FormatInt(left.Milliseconds(), 10)
-		to := g.m.shown(i.addr)
-		g.step.handed, i.infoSent = true, g.m.now // the next INFO is asked for in a period from now
-		g.m.event(Notice, "+failover-state-wait-promotion", i, "")
+		to := w.m.shown(i.addr)
+		w.step.handed, i.infoSent = true, w.m.now // the next INFO is asked for in a period from now
+		w.m.event(Notice, "+failover-state-wait-promotion", i, "")
 		old.link.send(old, askedHand, func(r Reply) {
-			if d := g.driving(); d != nil && d.Fence == f.Fence && d.State == ledger.Promoting {
-				g.step.giveUp = refusal(r)
+			if d := w.driving(); d != nil && d.Fence == f.Fence && d.State == ledger.Promoting {
+				w.step.giveUp = refusal(r)
 			}
 		}, []string{"MULTI"}, []string{"CLIENT", "PAUSE", ms, "WRITE"},
 			[]string{"FAILOVER", "TO", to.Host, itoa(to.Port), "TIMEOUT", ms}, []string{"EXEC"})
@@ -356,18 +356,18 @@ func refusal(r Reply) string {
 }
 
 // giveUpHandOver goes on without the old primary, where that is allowed, and has it resume its writers where not.
-func (g *group) giveUpHandOver(p *ledger.Primary, f *ledger.Failover, why string) {
-	old, reason := g.primary, "slave-timeout"
-	begun := g.step.handed || old.failingOver
+func (w *watched) giveUpHandOver(p *ledger.Primary, f *ledger.Failover, why string) {
+	old, reason := w.primary, "slave-timeout"
+	begun := w.step.handed || old.failingOver
 	if !begun {
 		reason = "master-timeout"
 	}
 	up := func() bool { return old.link.conns[Commands].up }
-	goesOn := g.step.giveUp == "" || f.Kind == ledger.Coordinated // or its writers wait
-	if begun && goesOn && up() && !g.step.undone {
-		g.fenced(f, up, func() { // the next driver may be at a hand-over of its own
-			g.step.undone = true
-			if g.step.giveUp == "" {
+	goesOn := w.step.giveUp == "" || f.Kind == ledger.Coordinated // or its writers wait
+	if begun && goesOn && up() && !w.step.undone {
+		w.fenced(f, up, func() { // the next driver may be at a hand-over of its own
+			w.step.undone = true
+			if w.step.giveUp == "" {
 				old.link.send(old, askedOrder, nil, []string{"FAILOVER", "ABORT"})
 			}
 			if f.Kind == ledger.Coordinated {
@@ -377,16 +377,16 @@ func (g *group) giveUpHandOver(p *ledger.Primary, f *ledger.Failover, why string
 		return
 	}
 	if f.Kind == ledger.Forced {
-		g.offer(&ledger.Fallback{Ref: p.Ref, Fence: f.Fence, Why: why})
+		w.offer(&ledger.Fallback{Ref: p.Ref, Fence: f.Fence, Why: why})
 		return
 	}
 	reason += ": the primary does not hand over: " + plain(why) + remedy(why)
-	g.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: reason})
+	w.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: reason})
 }
 
 // knowledge tells whether every sentinel in reach has shown that it knows the new address.
-func (g *group) knowledge(p *ledger.Primary) bool {
-	for _, s := range g.sentinels {
+func (w *watched) knowledge(p *ledger.Primary) bool {
+	for _, s := range w.sentinels {
 		if p.Watches(s.runID) && !s.down() && s.link.ready() && s.helloEpoch < p.ConfigEpoch {
 			return false
 		}
@@ -396,24 +396,24 @@ func (g *group) knowledge(p *ledger.Primary) bool {
 
 // followUp cuts clients from the old primary once the others know the new one, has every replica follow it, and ends
 // the failover.
-func (g *group) followUp(p *ledger.Primary, f *ledger.Failover) {
-	if over := g.stateSince + cutDeadline; !g.step.cut && !g.knowledge(p) && g.m.now < over {
-		g.at(over)
+func (w *watched) followUp(p *ledger.Primary, f *ledger.Failover) {
+	if over := w.stateSince + cutDeadline; !w.step.cut && !w.knowledge(p) && w.m.now < over {
+		w.at(over)
 		return
 	}
-	if !g.step.cut {
-		g.fenced(f, func() bool { return true }, func() { g.cut(f) })
+	if !w.step.cut {
+		w.fenced(f, func() bool { return true }, func() { w.cut(f) })
 		return
 	}
-	timedOut := g.m.now >= g.followStart+g.failoverTimeout || p.Down != nil
-	g.at(g.followStart + g.failoverTimeout)
+	timedOut := w.m.now >= w.followStart+w.failoverTimeout || p.Down != nil
+	w.at(w.followStart + w.failoverTimeout)
 	running, unfinished := 0, false
-	followers := g.followers(p)
-	if g.disown(p, followers) {
+	followers := w.followers(p)
+	if w.disown(p, followers) {
 		return
 	}
 	for _, i := range followers {
-		g.settle(i, p)
+		w.settle(i, p)
 		if (i.reconf == reconfSent || i.reconf == reconfInProgress) && !i.gone() { // one that hangs holds nobody up
 			running++
 		}
@@ -424,21 +424,21 @@ func (g *group) followUp(p *ledger.Primary, f *ledger.Failover) {
 		}
 		unfinished = true
 		late := timedOut && i.reconf == reconfNone
-		free := running < g.parallelSyncs || g.m.same(i.addr, f.From)
+		free := running < w.parallelSyncs || w.m.same(i.addr, f.From)
 		if i.reconf == reconfNone && (free || late) && i.order(&p.Addr, f.Epoch, nil) {
 			i.gotTo(reconfSent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[late])
 			running++
 		}
 	}
 	if !unfinished || timedOut {
-		g.offer(&ledger.End{Ref: p.Ref, Fence: f.Fence, TimedOut: unfinished})
+		w.offer(&ledger.End{Ref: p.Ref, Fence: f.Fence, TimedOut: unfinished})
 	}
 }
 
 // followers are all that are to follow the new primary: the old one too.
-func (g *group) followers(p *ledger.Primary) (out []*instance) {
-	for _, i := range append(byName(g.replicas), g.primary) {
-		if !i.hidden && !g.m.same(i.addr, p.Addr) {
+func (w *watched) followers(p *ledger.Primary) (out []*instance) {
+	for _, i := range append(byName(w.replicas), w.primary) {
+		if !i.hidden && !w.m.same(i.addr, p.Addr) {
 			out = append(out, i)
 		}
 	}
@@ -446,18 +446,18 @@ func (g *group) followers(p *ledger.Primary) (out []*instance) {
 }
 
 // settle notices how far a replica has got by itself or after it was told.
-func (g *group) settle(i *instance, p *ledger.Primary) {
-	if limit := i.reconfSince + g.m.timings.ReplicaReconfTimeout; i.reconf == reconfSent {
-		if g.m.now >= limit {
+func (w *watched) settle(i *instance, p *ledger.Primary) {
+	if limit := i.reconfSince + w.m.timings.ReplicaReconfTimeout; i.reconf == reconfSent {
+		if w.m.now >= limit {
 			i.gotTo(reconfDone, "-slave-reconf-sent-timeout")
 		} else {
-			g.at(limit)
+			w.at(limit)
 		}
 	}
-	if i.infoAsked < g.stateSince || i.infoAt == 0 {
+	if i.infoAsked < w.stateSince || i.infoAt == 0 {
 		return
 	}
-	right := i.role == roleReplica && g.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, p.Addr)
+	right := i.role == roleReplica && w.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, p.Addr)
 	if right && (i.reconf == reconfNone || i.reconf == reconfSent) {
 		i.gotTo(reconfInProgress, "+slave-reconf-inprog")
 	}
@@ -475,14 +475,14 @@ func (i *instance) gotTo(r reconf, event string) {
 }
 
 // cut lets clients of both sides of a hand-over look for their primary anew.
-func (g *group) cut(f *ledger.Failover) {
-	g.step.cut = true
+func (w *watched) cut(f *ledger.Failover) {
+	w.step.cut = true
 	if f.Way != ledger.HandOver {
 		return
 	}
 	for _, a := range []ledger.Addr{f.From, f.Candidate} {
-		for i := range g.everyone {
-			if i.kind != Sentinel && g.m.same(i.addr, a) && i.link.conns[Commands].up {
+		for i := range w.everyone {
+			if i.kind != Sentinel && w.m.same(i.addr, a) && i.link.conns[Commands].up {
 				i.link.send(i, askedOrder, nil, append(i.swapped(f), cutClients(true)...)...)
 			}
 		}

@@ -12,37 +12,37 @@ import (
 
 // hello publishes this sentinel on an instance when it is time.
 func (i *instance) hello() {
-	g, now := i.group, i.m.now
+	w, now := i.watched, i.m.now
 	if !i.link.ready() {
-		return // the group is looked at when it is
+		return // the primary is looked at when it is
 	}
 	if i.publishAt > now {
-		g.at(i.publishAt)
+		w.at(i.publishAt)
 		return
 	}
-	if g.paused(i) || i.failingOver || i.link.full() {
+	if w.paused(i) || i.failingOver || i.link.full() {
 		i.publishAt = now + publishRetry
-		g.at(i.publishAt)
+		w.at(i.publishAt)
 		return
 	}
 	i.publishAt = now + i.m.timings.PublishPeriod
-	g.at(i.publishAt)
+	w.at(i.publishAt)
 	i.link.send(i, askedPublish, nil, []string{"PUBLISH", HelloChannel, i.helloText()})
 }
 
 // paused tells whether an operator's failover may hold the instance's writers back. A PUBLISH would wait with them,
 // count against the instance, and keep what ends the pause waiting behind it.
-func (g *group) paused(i *instance) bool {
-	f := g.failover()
+func (w *watched) paused(i *instance) bool {
+	f := w.failover()
 	if f == nil || !f.Kind.HandsOver() {
 		return false
 	}
-	return f.State != ledger.Following || f.Way == ledger.HandOver && !g.step.cut && g.m.same(i.addr, f.From)
+	return f.State != ledger.Following || f.Way == ledger.HandOver && !w.step.cut && w.m.same(i.addr, f.From)
 }
 
 // helloText is the message of stock Sentinel's eight fields.
 func (i *instance) helloText() string {
-	m, g := i.m, i.group
+	m, w := i.m, i.watched
 	ip, port := m.global.AnnounceIP, m.global.AnnouncePort
 	if ip == "" {
 		ip = i.link.localIP
@@ -50,8 +50,8 @@ func (i *instance) helloText() string {
 	if port == 0 {
 		port = m.global.Port
 	}
-	a := m.shown(g.address())
-	return fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", ip, port, m.id, m.epoch, g.name, a.Host, a.Port, g.configEpoch)
+	a := m.shown(w.address())
+	return fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", ip, port, m.id, m.epoch, w.name, a.Host, a.Port, w.configEpoch)
 }
 
 // hello is what a sentinel says of itself and of a primary.
@@ -96,12 +96,12 @@ func (m *Monitor) heard(ev HelloHeard) {
 		m.ignore("hello", "it is malformed: "+ev.Payload[:min(len(ev.Payload), probedMax)])
 		return
 	}
-	g := m.groups[h.name]
+	w := m.primaries[h.name]
 	switch {
-	case g == nil:
+	case w == nil:
 		return // of another fleet
 	case h.id == m.id:
-		g.meetTwin(h.addr)
+		w.meetTwin(h.addr)
 		return
 	case !m.isID(h.id):
 		m.ignore("hello", "the sentinel's id is malformed: "+h.id[:min(len(h.id), probedMax)])
@@ -110,18 +110,18 @@ func (m *Monitor) heard(ev HelloHeard) {
 		m.ignore("hello", "the sentinel's address "+h.addr.Host+" is a name, and resolve-hostnames is off")
 		return
 	}
-	s := g.meet(h.id, h.addr)
+	s := w.meet(h.id, h.addr)
 	if s == nil {
 		return
 	}
 	s.lastHello, s.shown = m.now, true
 	s.helloEpoch = h.configEpoch
-	if s.helloEpoch > g.configEpoch && m.now-s.view.asked >= m.timings.AskPeriod && !s.member() {
+	if s.helloEpoch > w.configEpoch && m.now-s.view.asked >= m.timings.AskPeriod && !s.member() {
 		s.view.asked = 0 // it may have moved the primary
-		g.touch()
+		w.touch()
 	}
-	if f := g.driving(); f != nil && f.State == ledger.Following {
-		g.touch()
+	if f := w.driving(); f != nil && f.State == ledger.Following {
+		w.touch()
 	}
 }
 
@@ -152,10 +152,10 @@ func (m *Monitor) ignore(what, why string) {
 // meet finds the sentinel of a hello, adds it, or moves it. Anybody who may publish can send hellos in another's name:
 // they move no sentinel that is in its place, and replace none that answers there. One that was moved in a moment of
 // silence is back with the next hello of its own.
-func (g *group) meet(id string, a ledger.Addr) *instance {
-	m := g.m
-	s := g.sentinel(id)
-	if s == nil && (len(g.sentinels) >= sentinelsMax || g.full()) {
+func (w *watched) meet(id string, a ledger.Addr) *instance {
+	m := w.m
+	s := w.sentinel(id)
+	if s == nil && (len(w.sentinels) >= sentinelsMax || w.full()) {
 		m.ignore("hello", "the sentinels that are known are as many as may be; SENTINEL RESET forgets them")
 		return nil
 	}
@@ -166,7 +166,7 @@ func (g *group) meet(id string, a ledger.Addr) *instance {
 		case l.placed() && !m.same(l.proven, a):
 			a = l.addr
 		default:
-			g.move(l, a)
+			w.move(l, a)
 		}
 	}
 	if s != nil {
@@ -187,11 +187,11 @@ func (g *group) meet(id string, a ledger.Addr) *instance {
 			break
 		}
 	}
-	s = g.newInstance(Sentinel, a, id)
-	g.sentinels = append(g.sentinels, s)
+	s = w.newInstance(Sentinel, a, id)
+	w.sentinels = append(w.sentinels, s)
 	m.event(Notice, "+sentinel", s, "")
 	m.saveFound()
-	g.touch()
+	w.touch()
 	return s
 }
 
@@ -203,10 +203,10 @@ func (l *link) placed() bool {
 	return !another && l.m.now-l.lastGood <= contactFresh*t.PingPeriod && l.m.now-l.named <= helloFresh*t.PublishPeriod
 }
 
-// move takes a sentinel to another address, in all groups.
-func (g *group) move(l *link, a ledger.Addr) {
-	m, shown, id := g.m, g.m.shown(a), l.owners[0].runID
-	m.event(Notice, "+sentinel-address-switch", g.primary, " ip %s port %d for %s", shown.Host, shown.Port, id)
+// move takes a sentinel to another address, for all primaries.
+func (w *watched) move(l *link, a ledger.Addr) {
+	m, shown, id := w.m, w.m.shown(a), l.owners[0].runID
+	m.event(Notice, "+sentinel-address-switch", w.primary, " ip %s port %d for %s", shown.Host, shown.Port, id)
 	l.addr, l.named, l.lastGood = a, m.now, m.now
 	for _, o := range l.owners {
 		o.addr = a
@@ -222,31 +222,31 @@ func (g *group) move(l *link, a ledger.Addr) {
 func (m *Monitor) saveFound() { m.due.set(&m.found, max(m.now, m.foundSaved+savePeriod)) }
 
 // lose forgets a sentinel.
-func (g *group) lose(s *instance) {
-	for n, o := range g.sentinels {
+func (w *watched) lose(s *instance) {
+	for n, o := range w.sentinels {
 		if o == s {
-			g.sentinels = append(g.sentinels[:n:n], g.sentinels[n+1:]...)
+			w.sentinels = append(w.sentinels[:n:n], w.sentinels[n+1:]...)
 			break
 		}
 	}
 	s.drop()
-	g.touch()
+	w.touch()
 }
 
 // meetTwin notes a sentinel that says that it has this one's id and is reached elsewhere. What this one has said itself
 // comes back from every server, and its own address may just have changed, so it has to say so twice.
-func (g *group) meetTwin(a ledger.Addr) {
-	m, own := g.m, g.m.global.AnnouncePort
+func (w *watched) meetTwin(a ledger.Addr) {
+	m, own := w.m, w.m.global.AnnouncePort
 	if own == 0 {
 		own = m.global.Port
 	}
 	here := a.Host == m.global.AnnounceIP || m.global.AnnounceIP == "" && m.ownHost(a.Host)
 	switch at := a.String(); {
 	case a.Port == own && here:
-	case at != g.twinHeard:
-		g.twinHeard, g.twinHeardAt = at, m.now
-	case m.now-g.twinHeardAt >= m.timings.PublishPeriod/2:
-		g.twin = at
+	case at != w.twinHeard:
+		w.twinHeard, w.twinHeardAt = at, m.now
+	case m.now-w.twinHeardAt >= m.timings.PublishPeriod/2:
+		w.twin = at
 	}
 }
 

@@ -76,7 +76,7 @@ func (i *instance) info(text string, askedAt time.Duration) {
 			}
 			i.keysLine(key, value)
 			if i.kind == Primary && len(key) > 5 && strings.HasPrefix(key, "slave") && key[5] >= '0' && key[5] <= '9' {
-				i.group.discover(value)
+				i.watched.discover(value)
 			}
 		}
 	}
@@ -126,16 +126,16 @@ func (i *instance) ran(id string) {
 	}
 	if i.runID != "" {
 		i.m.event(Notice, "+reboot", i, "")
-		if i.kind == Primary && i.group.rebootDownAfter != 0 {
+		if i.kind == Primary && i.watched.rebootDownAfter != 0 {
 			i.rebootSince = i.m.now
 		}
 	}
 	i.runID = id
-	if g := i.group; i.kind == Primary {
-		g.bornAt = i.m.now
-		if p := g.agreed(); p != nil && p.RunID != "" && p.RunID != id { // what have its replicas that it may have lost?
-			g.askSince = i.m.now
-			g.touch()
+	if w := i.watched; i.kind == Primary {
+		w.bornAt = i.m.now
+		if p := w.agreed(); p != nil && p.RunID != "" && p.RunID != id { // what have its replicas that it may have lost?
+			w.askSince = i.m.now
+			w.touch()
 		}
 	}
 }
@@ -159,13 +159,13 @@ func (i *instance) took(r role) {
 	}
 	switch i.kind {
 	case Primary:
-		i.group.hear(i)
-		i.group.dismiss()
+		i.watched.hear(i)
+		i.watched.dismiss()
 	case Replica:
-		if i.group.names(i) {
+		if i.watched.names(i) {
 			i.reveal()
 		}
-		if i.group.vouched(i) {
+		if i.watched.vouched(i) {
 			i.proven = i.runID
 		} else if i.role == roleReplica {
 			i.proven = ""
@@ -177,37 +177,37 @@ func (i *instance) took(r role) {
 // hear takes in which history the primary has: the name of what its replicas may hold. One that follows another has
 // that one's. Whom only this sentinel takes for the primary, as its file is old, does not count: it may have been
 // reborn without its data.
-func (g *group) hear(p *instance) {
-	agreed := g.agreed()
-	if agreed != nil && g.m.same(agreed.Addr, p.addr) && p.replID != "" && len(p.replID) <= ledger.LineageBytesMax {
-		g.heard = p.replID
+func (w *watched) hear(p *instance) {
+	agreed := w.agreed()
+	if agreed != nil && w.m.same(agreed.Addr, p.addr) && p.replID != "" && len(p.replID) <= ledger.LineageBytesMax {
+		w.heard = p.replID
 	}
 }
 
 // news is a history of the primary that is not agreed yet, "" for none.
-func (g *group) news(p *ledger.Primary) string {
-	if slices.Contains(p.Lineages, g.heard) || g.withheld(p) {
+func (w *watched) news(p *ledger.Primary) string {
+	if slices.Contains(p.Lineages, w.heard) || w.withheld(p) {
 		return ""
 	}
-	return g.heard
+	return w.heard
 }
 
 // histories are the primary's, the latest first: the one that is not agreed yet, and those that are.
-func (g *group) histories() []string {
-	p := g.agreed()
+func (w *watched) histories() []string {
+	p := w.agreed()
 	if p == nil {
 		return nil
 	}
-	if id := g.news(p); id != "" {
+	if id := w.news(p); id != "" {
 		return append([]string{id}, p.Lineages...)
 	}
 	return p.Lineages
 }
 
 // discover adds a replica that the primary names, in the form ip=...,port=... or the old ip,port,state.
-func (g *group) discover(value string) {
+func (w *watched) discover(value string) {
 	if len(value) > replicaLineMax {
-		g.m.ignore("replica", "its line in the primary's INFO is too long")
+		w.m.ignore("replica", "its line in the primary's INFO is too long")
 		return
 	}
 	host, port := "", ""
@@ -227,29 +227,29 @@ func (g *group) discover(value string) {
 	n, err := strconv.ParseUint(port, 10, 16)
 	a := ledger.Addr{Host: host, Port: int(n)}
 	if err != nil || n == 0 || !hosts.IsHost(host, true) {
-		g.m.ignore("replica", "its line in the primary's INFO is malformed: "+value[:min(len(value), probedMax)])
+		w.m.ignore("replica", "its line in the primary's INFO is malformed: "+value[:min(len(value), probedMax)])
 		return
 	}
-	known := g.replica(a)
-	if len(g.replicas) >= replicasMax || g.full() {
-		g.discard()
+	known := w.replica(a)
+	if len(w.replicas) >= replicasMax || w.full() {
+		w.discard()
 	}
 	switch {
 	case known != nil:
-		known.named = g.m.now
+		known.named = w.m.now
 		known.reveal()
 		return
-	case !g.m.takes(host):
-		g.unresolved = host
+	case !w.m.takes(host):
+		w.unresolved = host
 		return
-	case len(g.replicas) >= replicasMax || g.full():
-		g.m.ignore("replica", "the replicas that are known are as many as may be; SENTINEL RESET forgets them")
+	case len(w.replicas) >= replicasMax || w.full():
+		w.m.ignore("replica", "the replicas that are known are as many as may be; SENTINEL RESET forgets them")
 		return
 	}
-	i := g.addReplica(a)
-	i.named = g.m.now
-	g.m.event(Notice, "+slave", i, "")
-	g.m.do(Save{})
+	i := w.addReplica(a)
+	i.named = w.m.now
+	w.m.event(Notice, "+slave", i, "")
+	w.m.do(Save{})
 }
 
 // correct brings a replica back that has turned primary, follows another primary, or is stuck in a FAILOVER of its
@@ -265,7 +265,7 @@ func (i *instance) correct() {
 		switch {
 		case i.m.links[i.link.id] == nil || i.kind != Replica:
 		case err != nil:
-			i.group.later(proposeRetry)
+			i.watched.later(proposeRetry)
 		default:
 			i.amend()
 		}
@@ -275,24 +275,24 @@ func (i *instance) correct() {
 // wrong is the event of the correction that the replica needs, "" for none. A sentinel out of contact with those who
 // decide may have been left behind with an address of long ago: to it, nothing is wrong.
 func (i *instance) wrong() string {
-	g, now, s := i.group, i.m.now, i.m.standing
+	w, now, s := i.watched, i.m.now, i.m.standing
 	switch {
-	case !s.InContact || g.agreed() == nil || now < i.orderedAt+promoteAgain && i.orderedAt != 0:
+	case !s.InContact || w.agreed() == nil || now < i.orderedAt+promoteAgain && i.orderedAt != 0:
 		return ""
 	case !i.link.conns[Commands].informed:
 		return "" // another sentinel's order may have broken the last connection, and a second would cut clients again
-	case g.deposed(i):
+	case w.deposed(i):
 		return "+convert-to-slave" // whatever it takes in is lost
-	case i.hidden || g.failover() != nil || i.m.tilted || !g.sane():
+	case i.hidden || w.failover() != nil || i.m.tilted || !w.sane():
 		return ""
 	}
-	event, since, patience := "", time.Duration(0), g.failoverTimeout
+	event, since, patience := "", time.Duration(0), w.failoverTimeout
 	switch {
 	case i.role == rolePrimary:
 		event, since, patience = "+convert-to-slave", i.roleSince, 4*i.m.timings.PublishPeriod
 	case i.failingOver:
 		event, since = "+fix-slave-config", i.failSince
-	case !i.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, g.primary.addr):
+	case !i.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, w.primary.addr):
 		event, since = "+fix-slave-config", i.upSince
 	}
 	if event == "" || i.infoAt == 0 || now-since <= patience || !i.upFor(patience) {
@@ -308,23 +308,23 @@ func (i *instance) amend() {
 	if event == "" {
 		return
 	}
-	if why := i.group.otherAuthority(); why != "" {
+	if why := i.watched.otherAuthority(); why != "" {
 		i.refrain("not corrected", why)
 		return
 	}
 	switch beyond := i.roleEpoch > agreed; {
-	case beyond && i.role == rolePrimary && i.group.lineageOf(i) >= 0 && i.roleEpoch <= agreed+epochStepMax:
-		i.group.adopt(i, i.roleEpoch)
+	case beyond && i.role == rolePrimary && i.watched.lineageOf(i) >= 0 && i.roleEpoch <= agreed+epochStepMax:
+		i.watched.adopt(i, i.roleEpoch)
 		return
 	case beyond:
 		i.refrain("not corrected", fmt.Sprintf("it obeyed epoch %d, and the group has agreed on none above %d; "+
 			"REPLICAOF by hand settles it, and so does SENTINEL FAILOVER", i.roleEpoch, agreed))
 		return
 	}
-	if i.group.disown(i.group.agreed(), []*instance{i}) {
+	if i.watched.disown(i.watched.agreed(), []*instance{i}) {
 		return // until the next INFO
 	}
-	to := i.group.address()
+	to := i.watched.address()
 	if !i.order(&to, agreed, nil) {
 		return
 	}
@@ -336,10 +336,10 @@ func (i *instance) amend() {
 }
 
 // sane tells whether the primary is one in every respect, so that others may be bent to it.
-func (g *group) sane() bool {
-	p := g.primary
-	return p.role == rolePrimary && !p.down() && !g.agreedDown() &&
-		p.infoAt != 0 && g.m.now-p.infoAt < 2*g.m.timings.InfoPeriod
+func (w *watched) sane() bool {
+	p := w.primary
+	return p.role == rolePrimary && !p.down() && !w.agreedDown() &&
+		p.infoAt != 0 && w.m.now-p.infoAt < 2*w.m.timings.InfoPeriod
 }
 
 // upFor tells whether the instance has not been down lately.

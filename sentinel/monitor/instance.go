@@ -38,14 +38,14 @@ const (
 	reconfDone
 )
 
-// instance is a primary, a replica or a sentinel as one group sees it. Times are the monitor's; 0 is never.
+// instance is a primary, a replica or a sentinel of one watched name. Times are the monitor's; 0 is never.
 type instance struct {
-	m     *Monitor
-	group *group
-	kind  Class
-	addr  ledger.Addr
-	runID string // of a sentinel: its id
-	link  *link
+	m       *Monitor
+	watched *watched
+	kind    Class
+	addr    ledger.Addr
+	runID   string // of a sentinel: its id
+	link    *link
 
 	publishAt   time.Duration // the next hello to it
 	lastPublish time.Duration
@@ -109,50 +109,50 @@ type instance struct {
 }
 
 // newInstance makes an instance and its link.
-func (g *group) newInstance(kind Class, addr ledger.Addr, runID string) *instance {
+func (w *watched) newInstance(kind Class, addr ledger.Addr, runID string) *instance {
 	i := &instance{
-		m: g.m, group: g, kind: kind, addr: addr, runID: runID, priority: 100, announced: true,
-		role: [...]role{rolePrimary, roleReplica, roleUnknown}[kind], roleSince: g.m.now, upSince: g.m.now,
-		failSince: g.m.now, met: g.m.now, lastPublish: g.m.now, publishAt: g.m.now, lastHello: g.m.now,
+		m: w.m, watched: w, kind: kind, addr: addr, runID: runID, priority: 100, announced: true,
+		role: [...]role{rolePrimary, roleReplica, roleUnknown}[kind], roleSince: w.m.now, upSince: w.m.now,
+		failSince: w.m.now, met: w.m.now, lastPublish: w.m.now, publishAt: w.m.now, lastHello: w.m.now,
 	}
-	g.m.known += g.lineBytes()
+	w.m.known += w.lineBytes()
 	if kind == Sentinel {
-		if l := g.m.peers[runID]; l != nil {
+		if l := w.m.peers[runID]; l != nil {
 			l.owners = append(l.owners, i)
 			i.link = l
 			return i
 		}
 	}
-	i.link = g.m.newLink(i)
+	i.link = w.m.newLink(i)
 	if kind == Sentinel {
-		g.m.peers[runID] = i.link
+		w.m.peers[runID] = i.link
 	}
 	return i
 }
 
 // drop lets the instance go.
 func (i *instance) drop() {
-	i.m.known -= i.group.lineBytes()
+	i.m.known -= i.watched.lineBytes()
 	i.link.release(i)
 }
 
-// lineBytes is what the file may need for an instance of the group: a byte of the name takes four at most.
-func (g *group) lineBytes() int { return knownLineBytes + 4*len(g.name) }
+// lineBytes is what the file may need for an instance: a byte of the name takes four at most.
+func (w *watched) lineBytes() int { return knownLineBytes + 4*len(w.name) }
 
 // full tells whether the file has no room for another instance.
-func (g *group) full() bool { return g.m.known+g.lineBytes() > knownBytesMax }
+func (w *watched) full() bool { return w.m.known+w.lineBytes() > knownBytesMax }
 
 // down tells whether this sentinel finds it down.
 func (i *instance) down() bool { return i.downSince != 0 }
 
 // gone tells whether it is down for its silence: one that is for another reason may take writes.
-func (i *instance) gone() bool { return i.down() && i.silence() >= i.group.downAfter }
+func (i *instance) gone() bool { return i.down() && i.silence() >= i.watched.downAfter }
 
 // name is what records and events call it.
 func (i *instance) name() string {
 	switch i.kind {
 	case Primary:
-		return i.group.name
+		return i.watched.name
 	case Sentinel:
 		return i.runID
 	default:
@@ -170,8 +170,8 @@ func (i *instance) label() string {
 	}
 	s := fmt.Sprintf("%s %s %s %d", kind, name, a.Host, a.Port)
 	if i.kind != Primary {
-		p := i.m.shown(i.group.primary.addr)
-		s += fmt.Sprintf(" @ %s %s %d", i.group.name, p.Host, p.Port)
+		p := i.m.shown(i.watched.primary.addr)
+		s += fmt.Sprintf(" @ %s %s %d", i.watched.name, p.Host, p.Port)
 	}
 	return s
 }
@@ -189,21 +189,21 @@ func (m *Monitor) event(level Level, name string, i *instance, format string, ar
 	if i.hidden {
 		return
 	}
-	m.tell(level, name, i.group, i.label()+fmt.Sprintf(format, args...))
+	m.tell(level, name, i.watched, i.label()+fmt.Sprintf(format, args...))
 }
 
-// tell emits an event about a group, or about the sentinel itself for nil. Warnings about a group also go to its
+// tell emits an event about a primary, or about the sentinel itself for nil. Warnings about a primary go to its
 // notification script.
-func (m *Monitor) tell(level Level, name string, g *group, payload string) {
+func (m *Monitor) tell(level Level, name string, w *watched, payload string) {
 	m.do(Emit{Level: level, Name: name, Payload: payload})
-	if level == Warning && g != nil && g.notification != "" {
-		m.do(Script{Path: g.notification, Args: []string{name, payload}})
+	if level == Warning && w != nil && w.notification != "" {
+		m.do(Script{Path: w.notification, Args: []string{name, payload}})
 	}
 }
 
 // setup are the first commands on a connection.
 func (i *instance) setup(c Conn) (out [][]string) {
-	user, pass := i.group.user, i.group.pass
+	user, pass := i.watched.user, i.watched.pass
 	switch {
 	case i.kind == Sentinel:
 	case pass != "" && user != "":
@@ -219,12 +219,12 @@ func (i *instance) setup(c Conn) (out [][]string) {
 	return out
 }
 
-// renamed puts in the name that the group's instances know a command by. Sentinels know their own.
+// renamed puts in the name that the servers know a command by. Sentinels know their own.
 func (i *instance) renamed(command []string) []string {
 	if i.kind == Sentinel {
 		return command
 	}
-	if to, ok := i.group.rename[strings.ToUpper(command[0])]; ok {
+	if to, ok := i.watched.rename[strings.ToUpper(command[0])]; ok {
 		return append([]string{to}, command[1:]...)
 	}
 	return command
@@ -259,7 +259,7 @@ func (m *Monitor) resolved(ev Resolved) {
 		m.forgetHosts()
 	}
 	m.hosts[ev.Host] = ev.IP
-	m.touchGroups()
+	m.touchAll()
 }
 
 // forgetHosts forgets the names that no instance has.
@@ -268,8 +268,8 @@ func (m *Monitor) forgetHosts() {
 	for _, l := range m.links {
 		used[l.addr.Host] = true
 	}
-	for _, g := range m.groups {
-		used[g.was.Host], used[g.filed.Host], used[g.address().Host] = true, true, true
+	for _, w := range m.primaries {
+		used[w.was.Host], used[w.filed.Host], used[w.address().Host] = true, true, true
 	}
 	maps.DeleteFunc(m.hosts, func(host, _ string) bool { return !used[host] })
 }
@@ -293,7 +293,7 @@ func (i *instance) ask(period time.Duration) (next time.Duration) {
 		return now + i.m.timings.PingPeriod
 	}
 	next = max(i.infoSent, i.infoAt) + period
-	if i.infoSent >= i.group.askSince && i.infoWaiting() {
+	if i.infoSent >= i.watched.askSince && i.infoWaiting() {
 		next = i.infoSent + max(period, i.m.timings.PingPeriod)
 	}
 	if i.infoSent == 0 || next <= now {

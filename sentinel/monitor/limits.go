@@ -4,7 +4,7 @@ import "time"
 
 // How much may be under way, and how long things may take, where stock Sentinel has no setting for it.
 const (
-	pendingMax       = 100     // commands without a reply on a link, for each group that shares it
+	pendingMax       = 100     // commands without a reply on a link, for each primary that shares it
 	infoBytesMax     = 1 << 20 // of an INFO that is kept
 	replicasMax      = 1000    // of a primary
 	sentinelsMax     = 1000    // of a primary
@@ -59,5 +59,5 @@ const (
 	sayAfter         = 5 * time.Second // that something must have lasted before it is told
 	noteEvery        = time.Minute     // for a note that would repeat
 	remindEvery      = time.Hour       // for one about what may be meant to be so
-	unevenMax        = 5               // primaries that are named as not watched by all
+	unsharedMax      = 5               // primaries that are named as not watched by all
 )

@@ -14,34 +14,34 @@ import (
 
 func TestLimits(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
-	g := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
+	w := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
 	for n := range replicasMax + 1 {
-		g.discover(fmt.Sprintf("ip=10.1.%d.%d,port=6379,state=online", n/250, n%250))
+		w.discover(fmt.Sprintf("ip=10.1.%d.%d,port=6379,state=online", n/250, n%250))
 	}
-	if len(g.replicas) != replicasMax {
-		t.Errorf("%d replicas are known, the limit is %d", len(g.replicas), replicasMax)
+	if len(w.replicas) != replicasMax {
+		t.Errorf("%d replicas are known, the limit is %d", len(w.replicas), replicasMax)
 	}
-	g.m.global.ResolveHostnames, g.replicas = true, nil
+	w.m.global.ResolveHostnames, w.replicas = true, nil
 	host := strings.Repeat("h", hosts.BytesMax+1)
-	g.discover("ip=" + host + ",port=6379,state=online")
+	w.discover("ip=" + host + ",port=6379,state=online")
 	m.heard(HelloHeard{Payload: host + ",26379,S2,0,m,10.0.0.1,6379,0"})
 	m.heard(HelloHeard{Payload: "10.0.0.9,26379," + strings.Repeat("i", nameBytesMax+1) + ",0,m,10.0.0.1,6379,0"})
-	if len(g.replicas)+len(g.sentinels) != 0 {
+	if len(w.replicas)+len(w.sentinels) != 0 {
 		t.Error("a name is longer than any that there is")
 	}
 	for n := range sentinelsMax + 1 {
-		g.meet(fmt.Sprintf("id%d", n), ledger.Addr{Host: fmt.Sprintf("10.2.%d.%d", n/250, n%250), Port: 26379})
+		w.meet(fmt.Sprintf("id%d", n), ledger.Addr{Host: fmt.Sprintf("10.2.%d.%d", n/250, n%250), Port: 26379})
 	}
-	if len(g.sentinels) != sentinelsMax {
-		t.Errorf("%d sentinels are known, the limit is %d", len(g.sentinels), sentinelsMax)
+	if len(w.sentinels) != sentinelsMax {
+		t.Errorf("%d sentinels are known, the limit is %d", len(w.sentinels), sentinelsMax)
 	}
-	m.agreed["m"] = &ledger.Primary{Ref: ledger.Ref{Name: "m"}, Addr: g.primary.addr, Watchers: []string{"S1"}}
-	g.primary.replID = strings.Repeat("h", ledger.LineageBytesMax+1)
-	if g.hear(g.primary); g.heard != "" {
+	m.agreed["m"] = &ledger.Primary{Ref: ledger.Ref{Name: "m"}, Addr: w.primary.addr, Watchers: []string{"S1"}}
+	w.primary.replID = strings.Repeat("h", ledger.LineageBytesMax+1)
+	if w.hear(w.primary); w.heard != "" {
 		t.Error("a history has a longer name than the group takes")
 	}
-	if g.primary.info(strings.Repeat("x", infoBytesMax+1), m.now); len(g.primary.infoText) != infoBytesMax {
-		t.Errorf("%d bytes of INFO are kept", len(g.primary.infoText))
+	if w.primary.info(strings.Repeat("x", infoBytesMax+1), m.now); len(w.primary.infoText) != infoBytesMax {
+		t.Errorf("%d bytes of INFO are kept", len(w.primary.infoText))
 	}
 	long := WatchPrimary{Name: strings.Repeat("n", nameBytesMax), Addr: ledger.Addr{Host: "h", Port: 1}, Quorum: 1}
 	if err := m.begin(long); err != nil {
@@ -56,30 +56,30 @@ func TestLimits(t *testing.T) {
 // TestKnownBytes holds that the bytes which the file has for instances are counted, bounded, and given back.
 func TestKnownBytes(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
-	watch := func(name string) *group {
+	watch := func(name string) *watched {
 		return m.watch(Settings{Name: name, Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
 	}
-	g := watch("m")
+	w := watch("m")
 	for n := range 5 {
-		g.discover(fmt.Sprintf("ip=10.1.0.%d,port=6379,state=online", n))
+		w.discover(fmt.Sprintf("ip=10.1.0.%d,port=6379,state=online", n))
 		m.heard(HelloHeard{Payload: fmt.Sprintf("10.2.0.%d,26379,S%d,0,m,10.0.0.1,6379,0", n, n+2)})
 	}
-	g.switchTo(ledger.Addr{Host: "10.1.0.3", Port: 6379})
-	g.switchTo(ledger.Addr{Host: "10.1.0.99", Port: 6379})
-	if want := (len(g.replicas) + len(g.sentinels) + 1) * g.lineBytes(); m.known != want || len(g.replicas) != 6 {
-		t.Errorf("%d bytes are counted for %d replicas, not %d", m.known, len(g.replicas), want)
+	w.switchTo(ledger.Addr{Host: "10.1.0.3", Port: 6379})
+	w.switchTo(ledger.Addr{Host: "10.1.0.99", Port: 6379})
+	if want := (len(w.replicas) + len(w.sentinels) + 1) * w.lineBytes(); m.known != want || len(w.replicas) != 6 {
+		t.Errorf("%d bytes are counted for %d replicas, not %d", m.known, len(w.replicas), want)
 	}
-	if g.reset(); m.known != g.lineBytes() {
+	if w.reset(); m.known != w.lineBytes() {
 		t.Errorf("%d bytes are counted after a reset", m.known)
 	}
 	if err := m.remove("m"); err != nil || m.known != 0 {
 		t.Errorf("%d bytes are counted when nothing is watched, %v", m.known, err)
 	}
-	for g = watch("m0"); !g.full(); g = watch(fmt.Sprintf("m%d", len(m.groups))) {
+	for w = watch("m0"); !w.full(); w = watch(fmt.Sprintf("m%d", len(m.primaries))) {
 	}
 	m.heard(HelloHeard{Payload: "10.2.0.1,26379,S2,0,m0,10.0.0.1,6379,0"})
-	m.groups["m0"].discover("ip=10.1.0.1,port=6379,state=online")
-	if n := len(m.groups["m0"].sentinels) + len(m.groups["m0"].replicas); n != 0 {
+	m.primaries["m0"].discover("ip=10.1.0.1,port=6379,state=online")
+	if n := len(m.primaries["m0"].sentinels) + len(m.primaries["m0"].replicas); n != 0 {
 		t.Errorf("%d instances are known beyond the limit", n)
 	}
 }
@@ -102,28 +102,28 @@ func TestHostsAreForgotten(t *testing.T) {
 func TestChoiceFits(t *testing.T) {
 	m := New(Config{ID: "S1", Global: Global{ResolveHostnames: true}}, time.Second)
 	name := strings.Repeat("m", nameBytesMax)
-	g := m.watch(Settings{Name: name, Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
+	w := m.watch(Settings{Name: name, Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
 	for n := range replicasMax {
-		g.discover(fmt.Sprintf("ip=%s%04d,port=65535,state=online", strings.Repeat("h", hosts.BytesMax-4), n))
+		w.discover(fmt.Sprintf("ip=%s%04d,port=65535,state=online", strings.Repeat("h", hosts.BytesMax-4), n))
 	}
-	for _, i := range g.replicas {
+	for _, i := range w.replicas {
 		i.runID, i.linkDown = strings.Repeat("f", 40), time.Hour // the longest reason
 		i.link.conns = [2]connection{{up: true}, {up: true}}
 		i.infoAt = m.now
 	}
-	best := g.replicas[replicasMax-1]
+	best := w.replicas[replicasMax-1]
 	best.linkDown = 0
 	m.agreed[name] = &ledger.Primary{
-		Ref: ledger.Ref{Name: name}, Addr: g.primary.addr, Watchers: []string{"S1"}, Lineages: []string{"h1"},
+		Ref: ledger.Ref{Name: name}, Addr: w.primary.addr, Watchers: []string{"S1"}, Lineages: []string{"h1"},
 	}
-	for _, i := range g.replicas {
+	for _, i := range w.replicas {
 		i.replID = "h1"
 	}
-	c := g.choose(0, false)
+	c := w.choose(0, false)
 	if c.best != best || len(c.considered) != replicasMax {
 		t.Fatalf("%d are considered, the best is %v", len(c.considered), c.best)
 	}
-	r := ledger.Candidate{Ref: ledger.Ref{Name: g.name}, Addr: best.addr, RunID: best.runID, Considered: c.evidence()}
+	r := ledger.Candidate{Ref: ledger.Ref{Name: w.name}, Addr: best.addr, RunID: best.runID, Considered: c.evidence()}
 	records, err := ledger.Decode(ledger.Encode(&r))
 	if err != nil || len(records) != 1 {
 		t.Fatal(err)
@@ -137,9 +137,9 @@ func TestChoiceFits(t *testing.T) {
 // TestFullLinkIsLeftAlone holds that nothing that can wait is sent to an instance that owes a hundred replies.
 func TestFullLinkIsLeftAlone(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
-	g := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
+	w := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
 	m.Step(Tick{}, m.now)
-	l := g.primary.link
+	l := w.primary.link
 	for _, c := range []Conn{Commands, PubSub} {
 		m.Step(LinkUp{Link: l.id, Conn: c}, m.now)
 	}
@@ -152,7 +152,7 @@ func TestFullLinkIsLeftAlone(t *testing.T) {
 		return n
 	}
 	for n := len(l.pending); n < pendingMax; n++ {
-		l.pending[uint64(1000000+n)] = sent{what: askedPublish, from: g.primary}
+		l.pending[uint64(1000000+n)] = sent{what: askedPublish, from: w.primary}
 	}
 	if n := sends(); n != 0 {
 		t.Errorf("%d commands were sent to a full link", n)
@@ -166,19 +166,19 @@ func TestFullLinkIsLeftAlone(t *testing.T) {
 // TestNewerEpochIsNoCandidate holds that a server whose orders would be refused is passed over until the next attempt.
 func TestNewerEpochIsNoCandidate(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
-	g := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
-	m.agreed["m"] = &ledger.Primary{Addr: g.primary.addr, Watchers: []string{"S1"}, Lineages: []string{"h1"}}
-	i := g.addReplica(ledger.Addr{Host: "10.0.0.2", Port: 6379})
+	w := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
+	m.agreed["m"] = &ledger.Primary{Addr: w.primary.addr, Watchers: []string{"S1"}, Lineages: []string{"h1"}}
+	i := w.addReplica(ledger.Addr{Host: "10.0.0.2", Port: 6379})
 	i.link.conns = [2]connection{{up: true}, {up: true}}
 	i.info("role:slave\r\nmaster_replid:h1\r\nrole_epoch:7\r\n", m.now)
-	if why := g.unfit(i, 0, 0, false); why != "" {
+	if why := w.unfit(i, 0, 0, false); why != "" {
 		t.Fatalf("it is unfit before there is a failover: %s", why)
 	}
 	for epoch, fit := range map[ledger.Epoch]bool{6: false, 7: true, 8: true} {
 		m.agreed["m"] = &ledger.Primary{
-			Addr: g.primary.addr, Watchers: []string{"S1"}, Lineages: []string{"h1"}, Failover: &ledger.Failover{Epoch: epoch},
+			Addr: w.primary.addr, Watchers: []string{"S1"}, Lineages: []string{"h1"}, Failover: &ledger.Failover{Epoch: epoch},
 		}
-		if why := g.unfit(i, 0, 0, false); (why == "") != fit {
+		if why := w.unfit(i, 0, 0, false); (why == "") != fit {
 			t.Errorf("in epoch %d: %q", epoch, why)
 		}
 	}

@@ -16,14 +16,14 @@ func TestOnlyTheAgreedPrimaryHasHistories(t *testing.T) {
 	agreed := func(host string) *ledger.Primary {
 		return &ledger.Primary{Ref: ledger.Ref{Name: "m"}, Addr: at(host), Watchers: []string{"S1"}}
 	}
-	g := m.watch(Settings{Name: "m", Addr: at("10.0.0.1"), Quorum: 1})
+	w := m.watch(Settings{Name: "m", Addr: at("10.0.0.1"), Quorum: 1})
 	says := func(history string) {
-		g.primary.replID = history
-		g.hear(g.primary)
+		w.primary.replID = history
+		w.hear(w.primary)
 	}
 	holds := func(when string, want ...string) {
 		t.Helper()
-		if got := g.histories(); !slices.Equal(got, want) {
+		if got := w.histories(); !slices.Equal(got, want) {
 			t.Errorf("%s the histories are %v, not %v", when, got, want)
 		}
 	}
@@ -35,7 +35,7 @@ func TestOnlyTheAgreedPrimaryHasHistories(t *testing.T) {
 	holds("when that has spoken", "new")
 	m.Step(Restored{Primaries: []*ledger.Primary{agreed("10.0.0.3")}}, m.now)
 	holds("when the ledger has moved on unseen")
-	g.primary.replID = "newer"
+	w.primary.replID = "newer"
 	m.Step(Applied{Changes: []ledger.Change{{Record: &ledger.Watch{}, Primary: agreed("10.0.0.3")}}}, m.now)
 	holds("when what was heard before is agreed", "newer")
 }

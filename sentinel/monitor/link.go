@@ -44,7 +44,7 @@ type connection struct {
 	informed bool          // an INFO was answered on it
 }
 
-// link is how an instance is reached, and how long it has been silent. All groups share the link to a sentinel.
+// link is how an instance is reached, and how long it has been silent. All primaries share the link to a sentinel.
 type link struct {
 	m      *Monitor
 	id     LinkID
@@ -97,10 +97,10 @@ func (l *link) touch() {
 	}
 }
 
-// touchOwners has every group that uses the link looked at in this Step.
+// touchOwners has every primary that uses the link looked at in this Step.
 func (l *link) touchOwners() {
 	for _, i := range l.owners {
-		i.group.touch()
+		i.watched.touch()
 	}
 }
 
@@ -111,9 +111,9 @@ func (l *link) ready() bool {
 
 // downAfter is the shortest patience of those who share the link.
 func (l *link) downAfter() time.Duration {
-	d := l.owners[0].group.downAfter
+	d := l.owners[0].watched.downAfter
 	for _, i := range l.owners[1:] {
-		d = min(d, i.group.downAfter)
+		d = min(d, i.watched.downAfter)
 	}
 	return d
 }
@@ -272,7 +272,7 @@ func (l *link) ping() {
 	l.send(l.owners[0], askedPing, nil, []string{"PING"})
 }
 
-// send sends commands, under the names that the instance's group knows them by.
+// send sends commands, under the names that the instance knows them by.
 func (l *link) send(from *instance, what asked, then func(Reply), commands ...[]string) {
 	seq := l.m.next()
 	l.pending[seq] = sent{what: what, at: l.m.now, from: from, then: then}
@@ -378,7 +378,7 @@ func (l *link) reply(ev Reply) {
 		s.then(ev)
 	}
 	if s.what != askedPing && s.what != askedPublish {
-		s.from.group.touch()
+		s.from.watched.touch()
 	}
 }
 
@@ -395,9 +395,9 @@ func levelOf(status []string) int {
 // primary whose connection broke, until it is found down, and one that was deposed.
 func (l *link) quick() bool {
 	return slices.ContainsFunc(l.owners, func(i *instance) bool {
-		p := i.group.agreed()
+		p := i.watched.agreed()
 		return i.kind == Primary && !i.down() && i.infoAt != 0 ||
-			i.kind != Sentinel && p != nil && p.HasDeposed(i.addr) && l.m.now < i.group.movedAt+redialFor
+			i.kind != Sentinel && p != nil && p.HasDeposed(i.addr) && l.m.now < i.watched.movedAt+redialFor
 	})
 }
 

@@ -23,12 +23,12 @@ type Monitor struct {
 	due      schedule
 	out      []Action
 
-	groups map[string]*group
-	links  map[LinkID]*link
-	peers  map[string]*link // the links to other sentinels, by their id: shared by all groups
-	hosts  map[string]string
-	known  int    // bytes that the file has for instances, at most
-	number uint64 // the last number that was given to a link, a command, a proposal or a confirmation
+	primaries map[string]*watched
+	links     map[LinkID]*link
+	peers     map[string]*link // the links to other sentinels, by their id: shared by all primaries
+	hosts     map[string]string
+	known     int    // bytes that the file has for instances, at most
+	number    uint64 // the last number that was given to a link, a command, a proposal or a confirmation
 
 	standing     Standing
 	stood        bool // it is known: before, there may be a group
@@ -44,7 +44,7 @@ type Monitor struct {
 	proposals    map[uint64]func(error)
 	confirms     map[uint64]func(error)
 	forgets      map[string]bool // members whose Forget is under way
-	uneven       uneven
+	coverage     coverage
 	found        slot          // the file is to have what hellos have told
 	foundSaved   time.Duration // it last got that
 
@@ -70,18 +70,18 @@ func New(c Config, now time.Duration) *Monitor {
 	m := &Monitor{
 		id: c.ID, global: c.Global, timings: DefaultTimings(), now: now, epoch: c.CurrentEpoch,
 		level: max(1, c.Level), agreedLevel: 1,
-		groups: map[string]*group{}, links: map[LinkID]*link{}, peers: map[string]*link{},
+		primaries: map[string]*watched{}, links: map[LinkID]*link{}, peers: map[string]*link{},
 		hosts: map[string]string{}, agreed: map[string]*ledger.Primary{}, leaving: map[string]*departure{},
 		proposals: map[uint64]func(error){}, confirms: map[uint64]func(error){}, forgets: map[string]bool{},
 	}
-	m.uneven = uneven{m: m, slot: slot{order: m.next(), run: m.uneven.run}}
+	m.coverage = coverage{m: m, slot: slot{order: m.next(), run: m.coverage.run}}
 	m.found = slot{order: m.next(), run: func() {
 		m.foundSaved = m.now
 		m.do(Save{})
 	}}
 	for _, s := range c.Primaries {
-		g := m.watch(s)
-		m.event(Warning, "+monitor", g.primary, " quorum %d", g.quorum)
+		w := m.watch(s)
+		m.event(Warning, "+monitor", w.primary, " quorum %d", w.quorum)
 	}
 	return m
 }
@@ -192,14 +192,14 @@ func (m *Monitor) stand(s Standing) {
 			"that it knew then. Restart it to have it join again, or stop it"})
 	}
 	if !slices.Equal(s.Members, m.standing.Members) {
-		m.uneven.touch()
+		m.coverage.touch()
 	}
 	m.standing, m.stood = s, true
-	for _, g := range m.groups {
+	for _, w := range m.primaries {
 		if regained {
-			g.retryAt = 0
+			w.retryAt = 0
 		}
-		g.touch()
+		w.touch()
 	}
 	for _, d := range m.leaving {
 		if regained {
@@ -231,11 +231,11 @@ func (m *Monitor) forget() {
 func (m *Monitor) applied(ev Applied) {
 	if m.agreedEpoch = ev.Epoch; ev.Level > m.agreedLevel {
 		m.agreedLevel = ev.Level
-		m.touchGroups()
+		m.touchAll()
 	}
-	var first *group
+	var first *watched
 	if len(ev.Changes) > 0 {
-		first = m.groups[ev.Changes[0].Primary.Name]
+		first = m.primaries[ev.Changes[0].Primary.Name]
 	}
 	m.raise(ev.Epoch, first)
 	for _, ch := range ev.Changes {
@@ -248,14 +248,14 @@ func (m *Monitor) applied(ev Applied) {
 		if d := m.leaving[ch.Primary.Name]; d != nil && !m.watchedByMe(ch.Primary.Name) {
 			d.end()
 		}
-		if g := m.groups[ch.Primary.Name]; g != nil {
-			g.applied(ch, before)
-			g.touch()
+		if w := m.primaries[ch.Primary.Name]; w != nil {
+			w.applied(ch, before)
+			w.touch()
 		}
 		m.leaveUnwatched(ch.Primary.Name)
 		switch ch.Record.(type) {
 		case *ledger.Watch, *ledger.Unwatch, *ledger.Forget:
-			m.uneven.touch()
+			m.coverage.touch()
 		}
 	}
 }
@@ -264,7 +264,7 @@ func (m *Monitor) applied(ev Applied) {
 func (m *Monitor) restored(ev Restored) {
 	m.agreedEpoch, m.agreedLevel = ev.Epoch, max(1, ev.Level)
 	m.raise(ev.Epoch, nil)
-	m.uneven.touch()
+	m.coverage.touch()
 	clear(m.agreed)
 	for _, p := range ev.Primaries {
 		m.agreed[p.Name] = p
@@ -274,12 +274,12 @@ func (m *Monitor) restored(ev Restored) {
 			d.end()
 		}
 	}
-	for _, g := range m.inOrder() {
-		g.changes++
-		g.heard = ""
-		g.newState()
-		g.follow("")
-		g.touch()
+	for _, w := range m.inOrder() {
+		w.changes++
+		w.heard = ""
+		w.newState()
+		w.follow("")
+		w.touch()
 	}
 	for _, p := range ev.Primaries {
 		m.leaveUnwatched(p.Name)
@@ -288,7 +288,7 @@ func (m *Monitor) restored(ev Restored) {
 
 // leaveUnwatched withdraws this sentinel from what it no longer watches: it was removed while the log was out of reach.
 func (m *Monitor) leaveUnwatched(name string) {
-	if m.watchedByMe(name) && m.groups[name] == nil {
+	if m.watchedByMe(name) && m.primaries[name] == nil {
 		m.leave(name, nil)
 	}
 }
@@ -310,18 +310,18 @@ func (m *Monitor) watchedByMe(name string) bool {
 	return p != nil && p.Watches(m.id)
 }
 
-// raise raises the epoch that this sentinel shows, for a group's sake if there is one. It never falls.
-func (m *Monitor) raise(e ledger.Epoch, g *group) {
+// raise raises the epoch that this sentinel shows, for a primary's sake if there is one. It never falls.
+func (m *Monitor) raise(e ledger.Epoch, w *watched) {
 	if e > m.epoch {
 		m.epoch = e
-		m.tell(Warning, "+new-epoch", g, strconv.FormatUint(uint64(e), 10))
+		m.tell(Warning, "+new-epoch", w, strconv.FormatUint(uint64(e), 10))
 		m.do(Save{})
 	}
 }
 
-// inOrder are the groups by name, wherever an order can be seen.
-func (m *Monitor) inOrder() []*group {
-	return slices.SortedFunc(maps.Values(m.groups), func(a, b *group) int { return strings.Compare(a.name, b.name) })
+// inOrder are the primaries by name, wherever an order can be seen.
+func (m *Monitor) inOrder() []*watched {
+	return slices.SortedFunc(maps.Values(m.primaries), func(a, b *watched) int { return strings.Compare(a.name, b.name) })
 }
 
 // checkTilt enters TILT when this Step comes much later than the last one asked for, and leaves it after its period. A
@@ -331,19 +331,19 @@ func (m *Monitor) checkTilt() {
 		m.tilted, m.tiltSince = true, m.now
 		m.tilts++
 		m.tell(Warning, "+tilt", nil, "#tilt mode entered")
-		m.touchGroups()
+		m.touchAll()
 	}
 	if m.tilted && m.now-m.tiltSince >= m.timings.TiltPeriod {
 		m.tilted = false
 		m.tell(Warning, "-tilt", nil, "#tilt mode exited")
-		m.touchGroups()
+		m.touchAll()
 	}
 }
 
-// touchGroups has every group looked at in this Step.
-func (m *Monitor) touchGroups() {
-	for _, g := range m.groups {
-		g.touch()
+// touchAll has every primary looked at in this Step.
+func (m *Monitor) touchAll() {
+	for _, w := range m.primaries {
+		w.touch()
 	}
 }
 
@@ -371,12 +371,12 @@ func (d *departure) run() {
 	}, &ledger.Unwatch{Ref: p.Ref, Absent: d.absent})
 }
 
-// end forgets the withdrawal, and lets a group of the same name join.
+// end forgets the withdrawal, and lets a primary of the same name join.
 func (d *departure) end() {
 	d.m.due.drop(&d.slot)
 	delete(d.m.leaving, d.name)
-	if g := d.m.groups[d.name]; g != nil {
-		g.touch()
+	if w := d.m.primaries[d.name]; w != nil {
+		w.touch()
 	}
 }
 

@@ -120,30 +120,30 @@ func (s Standing) Trouble() string {
 }
 
 // noAuthority is why the group could not decide about the primary now, with the remedy; "" when it could.
-func (g *group) noAuthority() string {
-	if why := g.m.standing.Trouble(); why != "" {
+func (w *watched) noAuthority() string {
+	if why := w.m.standing.Trouble(); why != "" {
 		return why
 	}
-	p := g.agreed()
+	p := w.agreed()
 	if p == nil {
 		return "the group does not know yet that this sentinel watches the primary"
 	}
-	if heard := g.couldReport(p); heard < g.quorum {
+	if heard := w.couldReport(p); heard < w.quorum {
 		return fmt.Sprintf("the quorum is %d, and %d sentinels that could report the primary down are in contact; "+
-			"start more, or lower it by SENTINEL SET", g.quorum, heard)
+			"start more, or lower it by SENTINEL SET", w.quorum, heard)
 	}
-	return g.otherAuthority()
+	return w.otherAuthority()
 }
 
 // couldReport counts the sentinels that could find the primary down now.
-func (g *group) couldReport(p *ledger.Primary) int {
-	able, _ := g.witnesses()
-	return g.inContact(p) + able
+func (w *watched) couldReport(p *ledger.Primary) int {
+	able, _ := w.witnesses()
+	return w.inContact(p) + able
 }
 
 // noCandidate is why no replica could be promoted now, "" when one could.
-func (g *group) noCandidate() string {
-	c := g.choose(0, false)
+func (w *watched) noCandidate() string {
+	c := w.choose(0, false)
 	switch {
 	case c.best != nil:
 		return ""
@@ -152,7 +152,7 @@ func (g *group) noCandidate() string {
 	}
 	var out []string
 	for _, s := range c.considered[:min(len(c.considered), namedMax)] {
-		out = append(out, oneLine(g.m.shown(s.Addr).String())+" "+g.excluded(s))
+		out = append(out, oneLine(w.m.shown(s.Addr).String())+" "+w.excluded(s))
 	}
 	if more := len(c.considered) - namedMax; more > 0 {
 		out = append(out, fmt.Sprintf("and %d more", more))
@@ -161,8 +161,8 @@ func (g *group) noCandidate() string {
 }
 
 // excluded is why a replica could not be promoted, with the cause of a silence.
-func (g *group) excluded(s ledger.Seen) string {
-	if i := g.replica(s.Addr); i != nil {
+func (w *watched) excluded(s ledger.Seen) string {
+	if i := w.replica(s.Addr); i != nil {
 		if t := i.link.trouble(); t != "" {
 			return s.Excluded + " (" + t + ")"
 		}
@@ -171,11 +171,11 @@ func (g *group) excluded(s ledger.Seen) string {
 }
 
 // obstacle is why the primary would not be failed over now, "" when it would.
-func (g *group) obstacle() string {
-	if why := g.noAuthority(); why != "" {
+func (w *watched) obstacle() string {
+	if why := w.noAuthority(); why != "" {
 		return why
 	}
-	return g.noCandidate()
+	return w.noCandidate()
 }
 
 // topicObstacle is what is told more often than other things, while the primary is down.
@@ -189,67 +189,67 @@ type saying struct {
 }
 
 // tellObstacles looks, once a second, at all that an operator should know about.
-func (g *group) tellObstacles() {
-	now := g.m.now
-	if now < g.lookAt {
-		g.at(g.lookAt)
+func (w *watched) tellObstacles() {
+	now := w.m.now
+	if now < w.lookAt {
+		w.at(w.lookAt)
 		return
 	}
-	g.lookAt = now + lookEvery
-	g.at(g.lookAt)
+	w.lookAt = now + lookEvery
+	w.at(w.lookAt)
 	current := map[string]string{}
-	if why := g.obstacle(); why != "" && why != beingAsked {
-		current[topicObstacle] = g.primary.label() + " would not be failed over: " + why
+	if why := w.obstacle(); why != "" && why != beingAsked {
+		current[topicObstacle] = w.primary.label() + " would not be failed over: " + why
 	}
-	for _, text := range g.strangers() {
+	for _, text := range w.strangers() {
 		current["sentinel "+text] = text + ". It counts for nothing"
 	}
-	for i := range g.everyone {
+	for i := range w.everyone {
 		if t := i.link.trouble(); t != "" && (i.kind != Sentinel || i.member()) {
 			current[i.label()] = i.label() + " " + t
 		}
 	}
-	if g.unresolved != "" {
+	if w.unresolved != "" {
 		current["name"] = fmt.Sprintf("the primary %s has a replica %q: sentinel resolve-hostnames is no, so names count "+
-			"for nothing; set it, or replica-announce-ip on the replica", g.name, g.unresolved)
+			"for nothing; set it, or replica-announce-ip on the replica", w.name, w.unresolved)
 	}
-	if g.twin != "" {
+	if w.twin != "" {
 		current["twin"] = fmt.Sprintf("another sentinel, at %s, has this one's myid: its file was copied; remove the line "+
-			"from it and restart it", g.twin)
+			"from it and restart it", w.twin)
 	}
-	for topic := range g.sayings {
+	for topic := range w.sayings {
 		if current[topic] == "" {
-			delete(g.sayings, topic)
+			delete(w.sayings, topic)
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(current)) {
-		g.say(topic, current[topic])
+		w.say(topic, current[topic])
 	}
 }
 
 // say tells something that has lasted for a while, and again once in a while.
-func (g *group) say(topic, text string) {
-	s := g.sayings[topic]
+func (w *watched) say(topic, text string) {
+	s := w.sayings[topic]
 	if s == nil || s.text != text {
-		if s == nil && len(g.sayings) >= sayingsMax {
+		if s == nil && len(w.sayings) >= sayingsMax {
 			return
 		}
-		s = &saying{text: text, since: g.m.now}
-		if g.sayings == nil {
-			g.sayings = map[string]*saying{}
+		s = &saying{text: text, since: w.m.now}
+		if w.sayings == nil {
+			w.sayings = map[string]*saying{}
 		}
-		g.sayings[topic] = s
+		w.sayings[topic] = s
 	}
 	patience, again := sayAfter, remindEvery
-	if topic == topicObstacle && g.primary.down() {
+	if topic == topicObstacle && w.primary.down() {
 		patience, again = lookEvery, noteEvery
 	}
-	if g.m.now-s.since < patience || s.said != 0 && g.m.now-s.said < again {
+	if w.m.now-s.since < patience || s.said != 0 && w.m.now-s.said < again {
 		return
 	}
-	s.said = g.m.now
-	g.m.do(Note{Warning, text})
-	g.remark(text)
+	s.said = w.m.now
+	w.m.do(Note{Warning, text})
+	w.remark(text)
 }
 
 // Remark is what this sentinel has told about a primary, for its history.
@@ -260,24 +260,24 @@ type Remark struct {
 }
 
 // remark keeps what was told: the last of it, and the same once, with how often.
-func (g *group) remark(text string) {
+func (w *watched) remark(text string) {
 	r := Remark{Text: text}
-	if n := slices.IndexFunc(g.remarks, func(r Remark) bool { return r.Text == text }); n >= 0 {
-		r = g.remarks[n]
-		g.remarks = slices.Delete(g.remarks, n, n+1)
-	} else if len(g.remarks) >= remarksMax {
-		g.remarks = slices.Delete(g.remarks, 0, 1)
+	if n := slices.IndexFunc(w.remarks, func(r Remark) bool { return r.Text == text }); n >= 0 {
+		r = w.remarks[n]
+		w.remarks = slices.Delete(w.remarks, n, n+1)
+	} else if len(w.remarks) >= remarksMax {
+		w.remarks = slices.Delete(w.remarks, 0, 1)
 	}
-	r.At = g.m.now
+	r.At = w.m.now
 	r.Times++
-	g.remarks = append(g.remarks, r)
+	w.remarks = append(w.remarks, r)
 }
 
 // Remarks are what this sentinel has told about a primary lately, oldest first; false for a name that is not watched.
 func (m *Monitor) Remarks(name string) ([]Remark, bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return nil, false
 	}
-	return slices.Clone(g.remarks), true
+	return slices.Clone(w.remarks), true
 }

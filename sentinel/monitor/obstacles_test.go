@@ -11,13 +11,13 @@ import (
 func linked(t *testing.T) *instance {
 	t.Helper()
 	m := New(Config{ID: "S1"}, time.Second)
-	g := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
-	i := g.addReplica(ledger.Addr{Host: "10.0.0.2", Port: 6379})
+	w := m.watch(Settings{Name: "m", Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1})
+	i := w.addReplica(ledger.Addr{Host: "10.0.0.2", Port: 6379})
 	i.link.conns[Commands].wanted, i.link.conns[PubSub].wanted = true, true
 	i.link.up(LinkUp{Conn: Commands})
 	i.link.up(LinkUp{Conn: PubSub})
 	i.info("role:slave\r\nmaster_host:10.0.0.1\r\nmaster_port:6379\r\nslave_repl_offset:9\r\n", m.now)
-	if why := g.noCandidate(); why != "" {
+	if why := w.noCandidate(); why != "" {
 		t.Fatal(why)
 	}
 	return i
@@ -37,7 +37,7 @@ func TestReachedAgain(t *testing.T) {
 // TestRefusedInfo: a replica that has begun to refuse INFO is no candidate, however fresh its last answer is.
 func TestRefusedInfo(t *testing.T) {
 	i := linked(t)
-	if i.link.went(faultInfo, "refuses INFO", "-NOPERM"); i.group.noCandidate() == "" {
+	if i.link.went(faultInfo, "refuses INFO", "-NOPERM"); i.watched.noCandidate() == "" {
 		t.Error("it would be promoted")
 	}
 }

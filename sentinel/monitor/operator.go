@@ -20,8 +20,8 @@ func (m *Monitor) operate(ev Event) {
 	case ResetPrimaries:
 		n := 0
 		for _, name := range ev.Names {
-			if g := m.groups[name]; g != nil {
-				g.reset()
+			if w := m.primaries[name]; w != nil {
+				w.reset()
 				n++
 			}
 		}
@@ -33,7 +33,7 @@ func (m *Monitor) operate(ev Event) {
 		m.do(Answer{Req: ev.Req})
 	case SetTimings:
 		m.timings = ev.Timings
-		m.touchGroups()
+		m.touchAll()
 		for _, l := range m.links {
 			l.touch()
 		}
@@ -51,34 +51,34 @@ func (m *Monitor) operate(ev Event) {
 // begin watches another primary.
 func (m *Monitor) begin(ev WatchPrimary) error {
 	switch {
-	case m.groups[ev.Name] != nil:
+	case m.primaries[ev.Name] != nil:
 		return ErrDuplicate
 	case len(ev.Name) > nameBytesMax || ev.Name == "" || !m.takes(ev.Addr.Host) || ev.Quorum < 1,
 		ev.Addr.Port < 1, ev.Addr.Port > 65535:
 		return ErrBadValue
 	}
-	g := m.watch(Settings{Name: ev.Name, Addr: ev.Addr, Quorum: ev.Quorum})
-	m.event(Warning, "+monitor", g.primary, " quorum %d", g.quorum)
+	w := m.watch(Settings{Name: ev.Name, Addr: ev.Addr, Quorum: ev.Quorum})
+	m.event(Warning, "+monitor", w.primary, " quorum %d", w.quorum)
 	m.do(Save{})
 	return nil
 }
 
 // remove watches one no more. The group learns of it as soon as it can be told.
 func (m *Monitor) remove(name string) error {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return ErrNoSuchPrimary
 	}
-	m.event(Warning, "-monitor", g.primary, "")
+	m.event(Warning, "-monitor", w.primary, "")
 	var absent []string
 	if p := m.agreed[name]; p != nil {
 		for _, id := range p.Watchers {
-			if s := g.sentinel(id); id != m.id && (s == nil || s.down()) {
+			if s := w.sentinel(id); id != m.id && (s == nil || s.down()) {
 				absent = append(absent, id)
 			}
 		}
 	}
-	g.drop()
+	w.drop()
 	if m.watchedByMe(name) {
 		m.leave(name, absent)
 	}
@@ -87,32 +87,32 @@ func (m *Monitor) remove(name string) error {
 }
 
 // reset forgets everything that was found out about the primary, but not what is agreed.
-func (g *group) reset() {
-	m := g.m
-	for i := range g.everyone {
+func (w *watched) reset() {
+	m := w.m
+	for i := range w.everyone {
 		i.drop()
 	}
-	addr := g.address()
-	g.replicas, g.sentinels, g.heard, g.deferred = nil, nil, "", false
-	g.primary = g.newInstance(Primary, addr, "")
-	g.forgetFailover()
-	g.downAgreed, g.fruitless, g.startAfter = 0, 0, 0
-	m.event(Warning, "+reset-master", g.primary, "")
-	if p := g.agreed(); p != nil {
-		g.recall(p)
+	addr := w.address()
+	w.replicas, w.sentinels, w.heard, w.deferred = nil, nil, "", false
+	w.primary = w.newInstance(Primary, addr, "")
+	w.forgetFailover()
+	w.downAgreed, w.fruitless, w.startAfter = 0, 0, 0
+	m.event(Warning, "+reset-master", w.primary, "")
+	if p := w.agreed(); p != nil {
+		w.recall(p)
 	}
-	g.touch()
+	w.touch()
 }
 
 // set changes settings from left to right; those before a wrong one stay changed.
 func (m *Monitor) set(ev SetPrimary) error {
-	g := m.groups[ev.Name]
-	if g == nil {
+	w := m.primaries[ev.Name]
+	if w == nil {
 		return ErrNoSuchPrimary
 	}
 	defer m.do(Save{})
 	for _, o := range ev.Options {
-		if err := g.setOne(o); err != nil {
+		if err := w.setOne(o); err != nil {
 			return &OptionError{Option: o, Err: err}
 		}
 		shown := " " + o.Name + " " + o.Value
@@ -122,67 +122,67 @@ func (m *Monitor) set(ev SetPrimary) error {
 		case o.Value2 != "":
 			shown += " " + o.Value2
 		}
-		m.event(Warning, "+set", g.primary, "%s", shown)
+		m.event(Warning, "+set", w.primary, "%s", shown)
 	}
 	return nil
 }
 
 // setOne changes one setting.
-func (g *group) setOne(o Option) (err error) {
-	defer g.touch()
+func (w *watched) setOne(o Option) (err error) {
+	defer w.touch()
 	if len(o.Value) > optionBytesMax || len(o.Value2) > optionBytesMax {
 		return ErrBadValue
 	}
 	switch strings.ToLower(o.Name) {
 	case "down-after-milliseconds":
-		err = milliseconds(&g.downAfter, o.Value, 1)
-		for i := range g.everyone {
+		err = milliseconds(&w.downAfter, o.Value, 1)
+		for i := range w.everyone {
 			i.link.touch()
 		}
 		return err
 	case "failover-timeout":
-		return milliseconds(&g.failoverTimeout, o.Value, 1)
+		return milliseconds(&w.failoverTimeout, o.Value, 1)
 	case "primary-reboot-down-after-period", "master-reboot-down-after-period":
-		return milliseconds(&g.rebootDownAfter, o.Value, 0)
+		return milliseconds(&w.rebootDownAfter, o.Value, 0)
 	case "parallel-syncs":
-		return positive(&g.parallelSyncs, o.Value)
+		return positive(&w.parallelSyncs, o.Value)
 	case "quorum":
-		return positive(&g.quorum, o.Value)
+		return positive(&w.quorum, o.Value)
 	case "max-lag-bytes":
 		n, err := strconv.ParseUint(o.Value, 10, 63)
 		if err != nil {
 			return ErrBadValue
 		}
-		if g.maxLagBytes == 0 && n != 0 {
-			g.m.do(Note{Warning, "max-lag-bytes of " + g.name + " holds until this sentinel ends, unless its file has a line " +
+		if w.maxLagBytes == 0 && n != 0 {
+			w.m.do(Note{Warning, "max-lag-bytes of " + w.name + " holds until this sentinel ends, unless its file has a line " +
 				"of that name: none is added that a stock sentinel would refuse"})
 		}
-		g.maxLagBytes = n
+		w.maxLagBytes = n
 	case "notification-script", "client-reconfig-script":
-		if g.m.global.DenyScriptsReconfig {
+		if w.m.global.DenyScriptsReconfig {
 			return ErrScriptsDenied
 		}
 		if strings.EqualFold(o.Name, "notification-script") {
-			g.notification = o.Value
+			w.notification = o.Value
 		} else {
-			g.reconfig = o.Value
+			w.reconfig = o.Value
 		}
 	case "auth-pass":
-		g.pass = o.Value
-		g.reconnect()
+		w.pass = o.Value
+		w.reconnect()
 	case "auth-user":
-		g.user = o.Value
-		g.reconnect()
+		w.user = o.Value
+		w.reconnect()
 	case "rename-command":
 		from := strings.ToUpper(o.Value)
-		_, had := g.rename[from]
+		_, had := w.rename[from]
 		switch {
-		case o.Value == "" || o.Value2 == "" || !ascii(o.Value) || !had && len(g.rename) >= renamesMax:
+		case o.Value == "" || o.Value2 == "" || !ascii(o.Value) || !had && len(w.rename) >= renamesMax:
 			return ErrBadValue
 		case from == strings.ToUpper(o.Value2):
-			delete(g.rename, from)
+			delete(w.rename, from)
 		default:
-			g.rename[from] = o.Value2
+			w.rename[from] = o.Value2
 		}
 	default:
 		return ErrUnknownOption
@@ -214,8 +214,8 @@ func positive(n *int, s string) error {
 }
 
 // reconnect has the primary and its replicas see the new credentials.
-func (g *group) reconnect() {
-	for i := range g.everyone {
+func (w *watched) reconnect() {
+	for i := range w.everyone {
 		if i.kind != Sentinel {
 			i.link.reset()
 		}
@@ -227,8 +227,8 @@ func (m *Monitor) setGlobal(s Global) {
 	relink := s.User != m.global.User || s.Pass != m.global.Pass
 	m.global = s
 	if relink {
-		for _, g := range m.inOrder() {
-			for _, i := range g.sentinels {
+		for _, w := range m.inOrder() {
+			for _, i := range w.sentinels {
 				if i.link.owners[0] == i {
 					i.link.reset()
 				}
@@ -240,26 +240,26 @@ func (m *Monitor) setGlobal(s Global) {
 
 // start begins a failover that an operator asks for. The answer comes when the group has agreed to it.
 func (m *Monitor) start(ev StartFailover) {
-	g := m.groups[ev.Name]
+	w := m.primaries[ev.Name]
 	err := ErrNoSuchPrimary
 	var p *ledger.Primary
-	if g != nil {
-		p, err = g.agreed(), nil
+	if w != nil {
+		p, err = w.agreed(), nil
 		switch {
-		case g.failover() != nil || g.asking:
+		case w.failover() != nil || w.asking:
 			err = ErrInProgress
-		case ev.Coordinated && g.primary.whyNoHandOver() != "":
+		case ev.Coordinated && w.primary.whyNoHandOver() != "":
 			err = ErrNoGoodPrimary
 		case ev.Regardless && m.agreedLevel < 2:
 			err = ErrOlderMember
-		case g.choose(0, ev.Regardless).best == nil:
+		case w.choose(0, ev.Regardless).best == nil:
 			err = ErrNoGoodReplica
 		case p == nil || !m.standing.InContact:
 			err = ErrNoQuorum
 		}
 	}
 	if err != nil {
-		m.do(Answer{Req: ev.Req, Err: err, Why: m.whyNot(g, err)})
+		m.do(Answer{Req: ev.Req, Err: err, Why: m.whyNot(w, err)})
 		return
 	}
 	kind := ledger.Forced
@@ -269,27 +269,27 @@ func (m *Monitor) start(ev StartFailover) {
 	case ev.Regardless:
 		kind = ledger.Regardless
 	}
-	g.asking = true
+	w.asking = true
 	m.propose(func(err error) {
-		g.asking = false
-		if g.driving() == nil && err == nil {
+		w.asking = false
+		if w.driving() == nil && err == nil {
 			err = ErrInProgress // somebody was faster
 		} else if err != nil && !errors.Is(err, ErrUnknownOutcome) {
 			err = ErrNoQuorum
 		}
-		m.do(Answer{Req: ev.Req, Err: err, Why: m.whyNot(g, err)})
-	}, &ledger.Intent{Ref: p.Ref, Kind: kind, EpochSeen: g.epochSeen()})
+		m.do(Answer{Req: ev.Req, Err: err, Why: m.whyNot(w, err)})
+	}, &ledger.Intent{Ref: p.Ref, Kind: kind, EpochSeen: w.epochSeen()})
 }
 
 // whyNot is the cause of a refusal in words, "" where the refusal says it all.
-func (m *Monitor) whyNot(g *group, err error) string {
+func (m *Monitor) whyNot(w *watched, err error) string {
 	switch {
 	case errors.Is(err, ErrNoGoodReplica):
-		return g.noCandidate()
+		return w.noCandidate()
 	case errors.Is(err, ErrNoGoodPrimary):
-		return g.primary.whyNoHandOver()
+		return w.primary.whyNoHandOver()
 	case errors.Is(err, ErrNoQuorum):
-		return g.noAuthority()
+		return w.noAuthority()
 	}
 	return ""
 }
@@ -298,8 +298,8 @@ func (m *Monitor) whyNot(g *group, err error) string {
 // sentinels vote for themselves alone: a stock sentinel that could win an election would be a second authority.
 func (m *Monitor) askVote(ev AskVote) Vote {
 	v := Vote{Leader: "*"}
-	for _, g := range m.inOrder() {
-		i := g.primary
+	for _, w := range m.inOrder() {
+		i := w.primary
 		if !m.same(i.addr, ev.Addr) {
 			continue
 		}
@@ -310,13 +310,13 @@ func (m *Monitor) askVote(ev AskVote) Vote {
 		s := m.standing
 		unbound := m.stood && !s.Formed && !s.Pledged && !s.Removed
 		if ev.Epoch < epochMax && (unbound && m.isID(ev.RunID) || ev.RunID == m.id) {
-			m.raise(ev.Epoch, g)
-			if g.leaderEpoch < ev.Epoch && m.epoch <= ev.Epoch {
-				g.vote(ev.RunID, ev.Epoch)
+			m.raise(ev.Epoch, w)
+			if w.leaderEpoch < ev.Epoch && m.epoch <= ev.Epoch {
+				w.vote(ev.RunID, ev.Epoch)
 			}
 		}
-		if g.leader != "" {
-			v.Leader, v.Epoch = g.leader, g.leaderEpoch
+		if w.leader != "" {
+			v.Leader, v.Epoch = w.leader, w.leaderEpoch
 		}
 		break
 	}

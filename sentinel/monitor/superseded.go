@@ -11,18 +11,18 @@ import (
 // come since it answered last: one for one. It is looked after all the same, and shown when it answers.
 
 // superseded are the dead replicas in whose place others have come.
-func (g *group) superseded() (out []*instance) {
+func (w *watched) superseded() (out []*instance) {
 	var dead []*instance
-	for _, i := range g.replicas {
-		if i.down() && (i.named == 0 || i.named < g.primary.infoAt) {
+	for _, i := range w.replicas {
+		if i.down() && (i.named == 0 || i.named < w.primary.infoAt) {
 			dead = append(dead, i)
 		}
 	}
 	if len(dead) == 0 {
 		return nil
 	}
-	came := make([]time.Duration, 0, len(g.replicas))
-	for _, i := range g.replicas {
+	came := make([]time.Duration, 0, len(w.replicas))
+	for _, i := range w.replicas {
 		came = append(came, i.met)
 	}
 	slices.Sort(came)
@@ -38,9 +38,9 @@ func (g *group) superseded() (out []*instance) {
 }
 
 // discard lets the superseded replicas go, where there is no room for another one.
-func (g *group) discard() {
-	gone := g.superseded()
-	g.replicas = slices.DeleteFunc(g.replicas, func(i *instance) bool { return slices.Contains(gone, i) })
+func (w *watched) discard() {
+	gone := w.superseded()
+	w.replicas = slices.DeleteFunc(w.replicas, func(i *instance) bool { return slices.Contains(gone, i) })
 	for _, i := range gone {
 		i.drop()
 	}

@@ -16,8 +16,8 @@ type Field struct{ Name, Value string }
 
 // Names are the watched primaries, in order.
 func (m *Monitor) Names() (out []string) {
-	for _, g := range m.inOrder() {
-		out = append(out, g.name)
+	for _, w := range m.inOrder() {
+		out = append(out, w.name)
 	}
 	return out
 }
@@ -33,29 +33,29 @@ func (m *Monitor) Global() Global { return m.global }
 
 // Address is what GET-PRIMARY-ADDR-BY-NAME answers, false for a name that is not watched.
 func (m *Monitor) Address(name string) (ledger.Addr, bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return ledger.Addr{}, false
 	}
-	return m.shown(g.address()), true
+	return m.shown(w.address()), true
 }
 
 // Record is a primary's record, false for a name that is not watched.
 func (m *Monitor) Record(name string) ([]Field, bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return nil, false
 	}
-	return g.primary.record(), true
+	return w.primary.record(), true
 }
 
 // Replicas are the records of a primary's replicas that want to be announced.
 func (m *Monitor) Replicas(name string) (out [][]Field, ok bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return nil, false
 	}
-	for _, i := range byName(g.known()) {
+	for _, i := range byName(w.known()) {
 		if i.announced {
 			out = append(out, i.record())
 		}
@@ -65,11 +65,11 @@ func (m *Monitor) Replicas(name string) (out [][]Field, ok bool) {
 
 // Sentinels are the records of the other sentinels of a primary.
 func (m *Monitor) Sentinels(name string) (out [][]Field, ok bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return nil, false
 	}
-	for _, i := range byName(g.sentinels) {
+	for _, i := range byName(w.sentinels) {
 		out = append(out, i.record())
 	}
 	return out, true
@@ -83,11 +83,11 @@ type CachedInfo struct {
 
 // InfoCache are the last INFO replies of a primary and its replicas, false for a name that is not watched.
 func (m *Monitor) InfoCache(name string) (out []CachedInfo, ok bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return nil, false
 	}
-	for _, i := range append([]*instance{g.primary}, byName(g.known())...) {
+	for _, i := range append([]*instance{w.primary}, byName(w.known())...) {
 		out = append(out, CachedInfo{AgeMs: i.ago(i.infoAt), Text: i.infoText})
 	}
 	return out, true
@@ -95,22 +95,22 @@ func (m *Monitor) InfoCache(name string) (out []CachedInfo, ok bool) {
 
 // Usable is what CKQUORUM counts, false for a name that is not watched.
 func (m *Monitor) Usable(name string) (u Quorum, ok bool) {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return u, false
 	}
 	u.Usable = 1
-	for _, s := range g.sentinels {
+	for _, s := range w.sentinels {
 		if !s.down() {
 			u.Usable++
 		}
 	}
-	known := len(g.sentinels) + 1
-	u.Quorum = u.Usable >= g.quorum
+	known := len(w.sentinels) + 1
+	u.Quorum = u.Usable >= w.quorum
 	u.Majority = u.Usable >= known/2+1 || m.standing.InContact // which is what counts, whoever else has shown himself
-	u.Why = g.noAuthority()
+	u.Why = w.noAuthority()
 	u.Group = u.Why == "" || u.Why == beingAsked
-	u.Uncounted, u.Steady = g.strangers(), m.standing.Steady
+	u.Uncounted, u.Steady = w.strangers(), m.standing.Steady
 	return u, true
 }
 
@@ -148,39 +148,39 @@ func (m *Monitor) SimulatedFailures() (flags int) {
 
 // Line is the line of INFO about a primary, without its number.
 func (m *Monitor) Line(name string) string {
-	g := m.groups[name]
-	if g == nil {
+	w := m.primaries[name]
+	if w == nil {
 		return ""
 	}
 	status := "ok"
 	switch {
-	case g.agreedDown():
+	case w.agreedDown():
 		status = "odown"
-	case g.primary.down():
+	case w.primary.down():
 		status = "sdown"
 	}
-	a := m.shown(g.primary.addr)
+	a := m.shown(w.primary.addr)
 	return fmt.Sprintf("name=%s,status=%s,address=%s:%d,slaves=%d,sentinels=%d",
-		g.name, status, a.Host, a.Port, len(g.known()), len(g.sentinels)+1)
+		w.name, status, a.Host, a.Port, len(w.known()), len(w.sentinels)+1)
 }
 
 // State is what the configuration file has to remember.
 func (m *Monitor) State() State {
 	s := State{ID: m.id, CurrentEpoch: m.epoch, Global: m.global}
-	for _, g := range m.inOrder() {
+	for _, w := range m.inOrder() {
 		p := Settings{
-			Name: g.name, Addr: g.fileAddress(), Quorum: g.quorum, DownAfter: g.downAfter,
-			FailoverTimeout: g.failoverTimeout, ParallelSyncs: g.parallelSyncs, RebootDownAfter: g.rebootDownAfter,
-			MaxLagBytes: g.maxLagBytes, Notification: g.notification, Reconfig: g.reconfig,
-			User: g.user, Pass: g.pass, Renamed: g.rename,
-			ConfigEpoch: g.configEpoch, LeaderEpoch: g.leaderEpoch,
+			Name: w.name, Addr: w.fileAddress(), Quorum: w.quorum, DownAfter: w.downAfter,
+			FailoverTimeout: w.failoverTimeout, ParallelSyncs: w.parallelSyncs, RebootDownAfter: w.rebootDownAfter,
+			MaxLagBytes: w.maxLagBytes, Notification: w.notification, Reconfig: w.reconfig,
+			User: w.user, Pass: w.pass, Renamed: w.rename,
+			ConfigEpoch: w.configEpoch, LeaderEpoch: w.leaderEpoch,
 		}
-		for _, i := range append(byName(g.known()), g.primary) {
+		for _, i := range append(byName(w.known()), w.primary) {
 			if a := m.shown(i.addr); a != p.Addr && m.takes(a.Host) && !slices.Contains(p.Replicas, a) {
 				p.Replicas = append(p.Replicas, a)
 			}
 		}
-		for _, i := range byName(g.sentinels) {
+		for _, i := range byName(w.sentinels) {
 			if a := m.shown(i.addr); m.takes(a.Host) {
 				p.Sentinels = append(p.Sentinels, KnownSentinel{ID: i.runID, Addr: a})
 			}
@@ -192,18 +192,18 @@ func (m *Monitor) State() State {
 
 // fileAddress is the primary's address as the file may have it. The group may have agreed on a name that this sentinel
 // has not resolved and is not configured to: the last address before it stays in the file, and the log has the name.
-func (g *group) fileAddress() ledger.Addr {
-	if a := g.m.shown(g.address()); g.m.takes(a.Host) {
-		g.filed = a
+func (w *watched) fileAddress() ledger.Addr {
+	if a := w.m.shown(w.address()); w.m.takes(a.Host) {
+		w.filed = a
 	}
-	return g.filed
+	return w.filed
 }
 
 // NeedsNames names a primary that is known by a name alone, "" for none: resolve-hostnames has to stay.
 func (m *Monitor) NeedsNames() string {
-	for _, g := range m.inOrder() {
-		if host := g.address().Host; !hosts.IsAddress(host) && m.hosts[host] == "" {
-			return g.name
+	for _, w := range m.inOrder() {
+		if host := w.address().Host; !hosts.IsAddress(host) && m.hosts[host] == "" {
+			return w.name
 		}
 	}
 	return ""
@@ -219,7 +219,7 @@ func (i *instance) ago(t time.Duration) int64 {
 
 // record is the record of an instance, in stock Sentinel's order.
 func (i *instance) record() (out []Field) {
-	g, l := i.group, i.link
+	w, l := i.watched, i.link
 	add := func(name, value string) { out = append(out, Field{name, value}) }
 	num := func(name string, n int64) { add(name, strconv.FormatInt(n, 10)) }
 	a := i.m.shown(i.addr)
@@ -234,8 +234,8 @@ func (i *instance) record() (out []Field) {
 	add("flags", i.flags())
 	num("link-pending-commands", int64(len(l.pending)))
 	num("link-refcount", int64(len(l.owners)))
-	if f := g.failover(); i.kind == Primary && f != nil {
-		add("failover-state", g.failoverState(f))
+	if f := w.failover(); i.kind == Primary && f != nil {
+		add("failover-state", w.failoverState(f))
 	}
 	num("last-ping-sent", i.ago(l.pingSince))
 	num("last-ok-ping-reply", (i.m.now - l.lastGood).Milliseconds())
@@ -243,15 +243,15 @@ func (i *instance) record() (out []Field) {
 	if i.down() {
 		num("s-down-time", (i.m.now - i.downSince).Milliseconds())
 	}
-	if i.kind == Primary && g.agreedDown() {
-		num("o-down-time", (i.m.now - g.downAgreed).Milliseconds())
+	if i.kind == Primary && w.agreedDown() {
+		num("o-down-time", (i.m.now - w.downAgreed).Milliseconds())
 	}
-	num("down-after-milliseconds", g.downAfter.Milliseconds())
+	num("down-after-milliseconds", w.downAfter.Milliseconds())
 	if i.kind == Sentinel {
 		num("last-hello-message", (i.m.now - i.lastHello).Milliseconds())
 		leader, epoch := "?", int64(0)
-		if p := g.agreed(); g.leader != "" && p != nil && p.Watches(i.runID) {
-			leader, epoch = g.leader, int64(g.leaderEpoch)
+		if p := w.agreed(); w.leader != "" && p != nil && p.Watches(i.runID) {
+			leader, epoch = w.leader, int64(w.leaderEpoch)
 		}
 		add("voted-leader", leader)
 		num("voted-leader-epoch", epoch)
@@ -263,25 +263,25 @@ func (i *instance) record() (out []Field) {
 	if i.kind == Replica {
 		return i.troubleField(append(out, i.replicaFields()...))
 	}
-	num("config-epoch", int64(g.configEpoch))
-	num("num-slaves", int64(len(g.known())))
-	num("num-other-sentinels", int64(len(g.sentinels)))
-	num("quorum", int64(g.quorum))
-	num("failover-timeout", g.failoverTimeout.Milliseconds())
-	num("parallel-syncs", int64(g.parallelSyncs))
-	if g.notification != "" {
-		add("notification-script", g.notification)
+	num("config-epoch", int64(w.configEpoch))
+	num("num-slaves", int64(len(w.known())))
+	num("num-other-sentinels", int64(len(w.sentinels)))
+	num("quorum", int64(w.quorum))
+	num("failover-timeout", w.failoverTimeout.Milliseconds())
+	num("parallel-syncs", int64(w.parallelSyncs))
+	if w.notification != "" {
+		add("notification-script", w.notification)
 	}
-	if g.reconfig != "" {
-		add("client-reconfig-script", g.reconfig)
+	if w.reconfig != "" {
+		add("client-reconfig-script", w.reconfig)
 	}
-	if g.maxLagBytes != 0 {
-		add("max-lag-bytes", strconv.FormatUint(g.maxLagBytes, 10))
+	if w.maxLagBytes != 0 {
+		add("max-lag-bytes", strconv.FormatUint(w.maxLagBytes, 10))
 	}
-	if why := g.obstacle(); why != "" {
+	if why := w.obstacle(); why != "" {
 		add("failover-obstacle", why)
 	}
-	if list := g.strangers(); len(list) > 0 {
+	if list := w.strangers(); len(list) > 0 {
 		add("uncounted-sentinels", strings.Join(list, "; "))
 	}
 	return i.troubleField(out)
@@ -318,15 +318,15 @@ func (i *instance) replicaFields() []Field {
 
 // flags are the flags of an instance, in stock Sentinel's order.
 func (i *instance) flags() string {
-	g, p := i.group, i.group.agreed()
-	f := g.failover()
+	w, p := i.watched, i.watched.agreed()
+	f := w.failover()
 	primary := i.kind == Primary
 	list := []struct {
 		on   bool
 		name string
 	}{
 		{i.down(), "s_down"},
-		{primary && g.agreedDown(), "o_down"},
+		{primary && w.agreedDown(), "o_down"},
 		{primary, "master"},
 		{i.kind == Replica, "slave"},
 		{i.kind == Sentinel, "sentinel"},
@@ -352,12 +352,12 @@ func (i *instance) flags() string {
 }
 
 // failoverState is stock Sentinel's word for the step that a failover has reached.
-func (g *group) failoverState(f *ledger.Failover) string {
+func (w *watched) failoverState(f *ledger.Failover) string {
 	switch f.State {
 	case ledger.Choosing:
 		return "select_slave"
 	case ledger.Promoting:
-		if f.Driver == g.m.id && g.step.sentAt == 0 && !g.step.handed {
+		if f.Driver == w.m.id && w.step.sentAt == 0 && !w.step.handed {
 			return "send_slaveof_noone"
 		}
 		return "wait_promotion"

@@ -13,18 +13,18 @@ func itoa(n int) string { return strconv.Itoa(n) }
 
 // watch asks the instance what is due and judges its silence.
 func (i *instance) watch() {
-	g, now := i.group, i.m.now
+	w, now := i.watched, i.m.now
 	if i.kind == Sentinel {
-		g.at(i.inquire())
+		w.at(i.inquire())
 	} else {
-		g.at(i.ask(i.infoPeriod()))
+		w.at(i.ask(i.infoPeriod()))
 	}
-	if g.deposed(i) {
+	if w.deposed(i) {
 		i.correct() // also when the leader has come back since it was asked what it is
 	}
 	i.hello()
 	if i.m.tilted {
-		g.at(i.m.tiltSince + i.m.timings.TiltPeriod)
+		w.at(i.m.tiltSince + i.m.timings.TiltPeriod)
 		return
 	}
 	i.judge(now)
@@ -32,28 +32,28 @@ func (i *instance) watch() {
 
 // infoPeriod is how often the instance is asked for INFO: the rarer the calmer.
 func (i *instance) infoPeriod() time.Duration {
-	g, period := i.group, i.m.timings.InfoPeriod
-	if i.kind != Replica && !g.deferred {
+	w, period := i.watched, i.m.timings.InfoPeriod
+	if i.kind != Replica && !w.deferred {
 		if i.alone { // its history changes its name when the first replica comes, and must be known before it dies
 			return min(period, time.Second)
 		}
 		return period
 	}
-	f := g.failover()
+	f := w.failover()
 	odd := i.linkDown != 0 || i.role == rolePrimary || i.link.troubles[faultInfo] != ""
-	if i.kind == Replica && (g.primary.down() || g.agreedDown() || f != nil || odd) {
+	if i.kind == Replica && (w.primary.down() || w.agreedDown() || f != nil || odd) {
 		period = min(period, time.Second)
 	}
-	stale := i.infoAsked < g.movedAt && g.agreed() != nil && g.agreed().HasDeposed(i.addr)
-	if g.askSince != 0 && i.infoSent < g.askSince || stale {
+	stale := i.infoAsked < w.movedAt && w.agreed() != nil && w.agreed().HasDeposed(i.addr)
+	if w.askSince != 0 && i.infoSent < w.askSince || stale {
 		return 0 // its word is wanted now
 	}
-	if f = g.driving(); f == nil {
+	if f = w.driving(); f == nil {
 		return period
 	}
 	switch f.State {
 	case ledger.Choosing:
-		if i.infoAsked < g.askSince {
+		if i.infoAsked < w.askSince {
 			period = min(period, choosePeriod)
 		}
 	case ledger.Promoting:
@@ -72,30 +72,30 @@ func (i *instance) infoPeriod() time.Duration {
 
 // judge finds the instance down, or up again.
 func (i *instance) judge(now time.Duration) {
-	g, silence := i.group, i.silence()
+	w, silence := i.watched, i.silence()
 	reason := ""
-	if silence >= g.downAfter {
+	if silence >= w.downAfter {
 		reason = "no reply"
 	} else if silence > 0 {
-		g.at(now + g.downAfter - silence)
+		w.at(now + w.downAfter - silence)
 	}
 	if i.kind == Primary && i.role == roleReplica {
-		limit := i.roleSince + g.downAfter + 2*i.m.timings.InfoPeriod
+		limit := i.roleSince + w.downAfter + 2*i.m.timings.InfoPeriod
 		if now >= limit {
 			reason = "reports to be a replica"
 		} else {
-			g.at(limit)
+			w.at(limit)
 		}
 	}
 	if i.kind == Primary && i.rebootSince != 0 {
-		limit := i.rebootSince + g.rebootDownAfter
+		limit := i.rebootSince + w.rebootDownAfter
 		if now >= limit {
 			reason = "restarting"
 		} else {
-			g.at(limit)
+			w.at(limit)
 		}
 	}
-	if i.kind == Primary && reason == "" && g.reborn() {
+	if i.kind == Primary && reason == "" && w.reborn() {
 		reason = "came back without its data"
 	}
 	switch {
@@ -104,9 +104,9 @@ func (i *instance) judge(now time.Duration) {
 		i.m.event(Warning, "+sdown", i, "")
 		i.endScript()
 		if i.kind == Primary {
-			g.askSince = now
-			for _, r := range g.replicas {
-				g.at(r.ask(0))
+			w.askSince = now
+			for _, r := range w.replicas {
+				w.at(r.ask(0))
 			}
 		}
 	case reason == "" && i.down():
@@ -133,76 +133,76 @@ func (i *instance) endScript() {
 }
 
 // contact tells whether a sentinel has been heard lately enough for its report to count.
-func (g *group) contact(id string) bool {
-	if id == g.m.id {
+func (w *watched) contact(id string) bool {
+	if id == w.m.id {
 		return true
 	}
-	s := g.sentinel(id)
-	patience := 5 * g.m.timings.AskPeriod
-	return s != nil && (g.m.now-s.link.lastPong < patience || s.reported != 0 && g.m.now-s.reported < patience)
+	s := w.sentinel(id)
+	patience := 5 * w.m.timings.AskPeriod
+	return s != nil && (w.m.now-s.link.lastPong < patience || s.reported != 0 && w.m.now-s.reported < patience)
 }
 
 // report tells the group what this sentinel finds, and says so when the reports reach a quorum. One that must not judge
 // takes back what it has said.
-func (g *group) report() {
-	p, s := g.agreed(), g.m.standing
-	if p == nil || g.pending || !s.InContact {
+func (w *watched) report() {
+	p, s := w.agreed(), w.m.standing
+	if p == nil || w.pending || !s.InContact {
 		return
 	}
-	if g.retryAt > g.m.now {
-		g.at(g.retryAt)
+	if w.retryAt > w.m.now {
+		w.at(w.retryAt)
 		return
 	}
-	i := g.current()
-	if !g.m.same(i.addr, p.Addr) {
+	i := w.current()
+	if !w.m.same(i.addr, p.Addr) {
 		return
 	}
-	mine := p.Reported(g.m.id)
+	mine := p.Reported(w.m.id)
 	switch {
-	case g.m.tilted && mine:
-		g.offer(&ledger.Withdraw{Ref: p.Ref})
+	case w.m.tilted && mine:
+		w.offer(&ledger.Withdraw{Ref: p.Ref})
 		return
-	case g.m.tilted:
+	case w.m.tilted:
 		return
-	case i.down() && !mine && g.m.now < i.sparedTo && i.link.conns[Commands].up:
-		g.at(i.sparedTo)
+	case i.down() && !mine && w.m.now < i.sparedTo && i.link.conns[Commands].up:
+		w.at(i.sparedTo)
 		return
 	case i.down() && !mine:
-		silence := max(i.silence(), g.m.now-i.link.lastGood)
-		g.offer(&ledger.Report{Ref: p.Ref, Addr: p.Addr, Reason: i.reason, Silence: silence})
+		silence := max(i.silence(), w.m.now-i.link.lastGood)
+		w.offer(&ledger.Report{Ref: p.Ref, Addr: p.Addr, Reason: i.reason, Silence: silence})
 		return
 	case !i.down() && mine:
-		g.offer(&ledger.Withdraw{Ref: p.Ref})
+		w.offer(&ledger.Withdraw{Ref: p.Ref})
 		return
 	}
-	if records := g.verdict(p, i); len(records) == 0 {
-		g.verdictSince = 0
-	} else if g.turn(p, &g.verdictSince) {
-		g.offer(records...)
+	if records := w.verdict(p, i); len(records) == 0 {
+		w.verdictSince = 0
+	} else if w.turn(p, &w.verdictSince) {
+		w.offer(records...)
 		return
 	}
-	if id := g.news(p); id == "" || i.down() || p.Down != nil || p.Failover != nil {
-		g.newsSince = 0
-	} else if g.turn(p, &g.newsSince) {
-		g.offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id})
+	if id := w.news(p); id == "" || i.down() || p.Down != nil || p.Failover != nil {
+		w.newsSince = 0
+	} else if w.turn(p, &w.newsSince) {
+		w.offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id})
 		return
 	}
-	g.remember(p)
+	w.remember(p)
 }
 
 // verdict is what the reports that stand amount to, for this sentinel to propose.
-func (g *group) verdict(p *ledger.Primary, i *instance) (records []ledger.Record) {
+func (w *watched) verdict(p *ledger.Primary, i *instance) (records []ledger.Record) {
 	var counted []string
 	for _, id := range p.Reports {
-		if g.contact(id) {
+		if w.contact(id) {
 			counted = append(counted, id)
 		}
 	}
-	_, others := g.witnesses()
-	enough := len(counted)+others >= g.quorum && i.down() && slices.Contains(counted, g.m.id)
+	_, others := w.witnesses()
+	enough := len(counted)+others >= w.quorum && i.down() && slices.Contains(counted, w.m.id)
 	switch {
 	case p.Down == nil && enough:
-		records = append(records, &ledger.Down{Ref: p.Ref, Quorum: max(1, g.quorum-others), Counted: counted})
+		records = append(records, &ledger.Down{Ref: p.Ref, Quorum: max(1, w.quorum-others), Counted: counted})
 	case p.Down == nil:
 		return nil
 	case p.Failover == nil && len(counted) < p.Down.Quorum:
@@ -210,8 +210,8 @@ func (g *group) verdict(p *ledger.Primary, i *instance) (records []ledger.Record
 	case !enough:
 		return nil
 	}
-	if p.Failover == nil && g.mayStart(p) {
-		records = append(records, &ledger.Intent{Ref: p.Ref, Kind: ledger.Automatic, EpochSeen: g.epochSeen()})
+	if p.Failover == nil && w.mayStart(p) {
+		records = append(records, &ledger.Intent{Ref: p.Ref, Kind: ledger.Automatic, EpochSeen: w.epochSeen()})
 	}
 	return records
 }
@@ -219,14 +219,14 @@ func (g *group) verdict(p *ledger.Primary, i *instance) (records []ledger.Record
 // epochSeen is the highest epoch that this sentinel knows of, also from servers that obeyed a group that is no more: an
 // order of a lower one would be refused. Beside stock sentinels it leaves room for theirs: where both act after all,
 // they follow the higher one.
-func (g *group) epochSeen() ledger.Epoch {
-	e := g.m.epoch
-	for i := range g.everyone {
+func (w *watched) epochSeen() ledger.Epoch {
+	e := w.m.epoch
+	for i := range w.everyone {
 		if i.roleEpoch < epochMax { // one above was not given by any group, and none can follow it
 			e = max(e, i.roleEpoch)
 		}
 	}
-	if stock, _, _ := g.outsiders(); len(stock) > 0 {
+	if stock, _, _ := w.outsiders(); len(stock) > 0 {
 		e += epochRoom
 	}
 	return e
@@ -234,23 +234,23 @@ func (g *group) epochSeen() ledger.Epoch {
 
 // mayStart tells whether an automatic failover may begin now, and says so when something forbids it. A sentinel that
 // knows nobody to promote, as an operator had it forget the replicas, lets all the others try first.
-func (g *group) mayStart(p *ledger.Primary) bool {
-	m, from := g.m, g.startAfter
-	switch best := g.choose(0, false).best; {
+func (w *watched) mayStart(p *ledger.Primary) bool {
+	m, from := w.m, w.startAfter
+	switch best := w.choose(0, false).best; {
 	case best == nil:
-		from = max(from, g.primary.downSince) + time.Duration(len(p.Watchers))*standbyDelay
-	case choiceLabel(best) != g.tried: // there is somebody else to promote than there was
-		from = min(from, g.triedAt+retryDelay)
+		from = max(from, w.primary.downSince) + time.Duration(len(p.Watchers))*standbyDelay
+	case choiceLabel(best) != w.tried: // there is somebody else to promote than there was
+		from = min(from, w.triedAt+retryDelay)
 	}
 	if from > m.now {
-		g.at(from)
+		w.at(from)
 		return false
 	}
-	if why := g.otherAuthority(); why != "" {
+	if why := w.otherAuthority(); why != "" {
 		if why != beingAsked {
-			g.primary.refrain("down and not failed over", why)
+			w.primary.refrain("down and not failed over", why)
 		}
-		g.at(m.now + outlookWait)
+		w.at(m.now + outlookWait)
 		return false
 	}
 	return true
@@ -259,17 +259,17 @@ func (g *group) mayStart(p *ledger.Primary) bool {
 // turn tells whether it is this sentinel's turn to propose what all can see, and could since a time that it sets where
 // it is 0. The leader is first; each of the others waits a little longer than the one before it, so that one that
 // cannot act holds nobody up for long.
-func (g *group) turn(p *ledger.Primary, since *time.Duration) bool {
+func (w *watched) turn(p *ledger.Primary, since *time.Duration) bool {
 	if *since == 0 {
-		*since = g.m.now
+		*since = w.m.now
 	}
-	leader, rank := g.m.standing.Leader, 0
-	if leader != g.m.id {
+	leader, rank := w.m.standing.Leader, 0
+	if leader != w.m.id {
 		if p.Watches(leader) {
 			rank++
 		}
 		for _, id := range p.Watchers {
-			if id == g.m.id {
+			if id == w.m.id {
 				break
 			}
 			if id != leader && (len(p.Reports) == 0 || p.Reported(id)) {
@@ -278,9 +278,9 @@ func (g *group) turn(p *ledger.Primary, since *time.Duration) bool {
 		}
 	}
 	when := *since + time.Duration(rank)*standbyDelay
-	if g.m.now >= when {
+	if w.m.now >= when {
 		return true
 	}
-	g.at(when)
+	w.at(when)
 	return false
 }

@@ -177,7 +177,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 	if cl.Obeyed {
 		return e.admitObeyed(c, known)
 	}
-	if err := e.Unfit(&c.Call, known); err != nil {
+	if err := e.CheckCommand(&c.Call, known); err != nil {
 		return !cl.CloseASAP && e.reject(c, err)
 	}
 	if c.Cmd.Flags.Has(command.Protected) && !e.protectedAllowed(c) {
@@ -199,7 +199,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 	}
 	if e.gates != 0 {
 		if err := e.redirect(cl, command.Flag(flags)); err != nil {
-			return e.turnAway(c, err)
+			return e.redirectOrWait(c, err)
 		}
 	}
 	if c.Size >= session.BigRequest {
@@ -224,7 +224,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 			return e.reject(c, err)
 		}
 	}
-	if err := session.Unhearable(&c.Call); err != nil {
+	if err := session.CheckSubscribed(&c.Call); err != nil {
 		return e.reject(c, err)
 	}
 	if e.gates != 0 {

@@ -102,9 +102,9 @@ func (e *Engine) refusedLate(c *Call, flags, all command.Flag) error {
 // failoverInProgress is the state in which both sides of a failover are replicas: INFO's word.
 const failoverInProgress = "failover-in-progress"
 
-// turnAway tells a client to go to the primary. While the role is being handed over there is none: it would be sent
-// back, so it waits.
-func (e *Engine) turnAway(c *Call, err error) bool {
+// redirectOrWait tells a client to go to the primary. While the role is being handed over there is none: it would be
+// sent back, so it waits.
+func (e *Engine) redirectOrWait(c *Call, err error) bool {
 	switch {
 	case e.Topology.Replication().Failover == failoverInProgress:
 		e.postpone(c)

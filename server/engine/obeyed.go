@@ -22,7 +22,7 @@ import (
 // admitObeyed is the gate before a command of a client that is obeyed: what nobody could run, or what no primary
 // sends, is refused; a pause holds the rest back for a while, and nothing else does.
 func (e *Engine) admitObeyed(c *Call, known bool) bool {
-	if err := e.Unfit(&c.Call, known); err != nil {
+	if err := e.CheckCommand(&c.Call, known); err != nil {
 		return !c.Client.CloseASAP && e.reject(c, err)
 	}
 	if err := e.refuseControl(c); err != nil {

@@ -21,37 +21,37 @@ type Options struct {
 	Certificates func() *tls.Config // for connections to other servers; nil is without TLS
 }
 
-// Migrator has a courier for every server that keys go to. The engine lock guards it.
+// Migrator has a sender for every server that keys go to. The engine lock guards it.
 type Migrator struct {
 	Options
-	couriers map[string]*courier // by address
-	running  sync.WaitGroup      // their goroutines
+	senders map[string]*sender // by address
+	running sync.WaitGroup     // their goroutines
 }
 
 // Open makes a zero Migrator ready.
-func (m *Migrator) Open(o Options) { m.Options, m.couriers = o, make(map[string]*courier) }
+func (m *Migrator) Open(o Options) { m.Options, m.senders = o, make(map[string]*sender) }
 
-// Migrate gives a migration to the courier of its address. One inside a transaction is carried at once, over a
+// Migrate gives a migration to the sender of its address. One inside a transaction is carried at once, over a
 // connection of its own, under the lock that the transaction holds.
 func (m *Migrator) Migrate(x *engine.Migration) {
 	if x.Inside {
-		c := &courier{m: m, address: x.Address, hold: func(f func()) { f() }, db: -1}
+		c := &sender{m: m, address: x.Address, hold: func(f func()) { f() }, db: -1}
 		defer c.hangUp()
 		c.carry(x)
 		return
 	}
-	c := m.couriers[x.Address]
+	c := m.senders[x.Address]
 	if c == nil {
-		c = &courier{m: m, address: x.Address, hold: m.Locked, wake: make(chan struct{}, 1), db: -1}
-		m.couriers[x.Address] = c
+		c = &sender{m: m, address: x.Address, hold: m.Locked, wake: make(chan struct{}, 1), db: -1}
+		m.senders[x.Address] = c
 		m.running.Go(c.run) // the Migrator's, see Wait; ends some time after its last migration, or with the context
 	}
 	c.queue = append(c.queue, x)
 	wake.Up(c.wake)
 }
 
-// MigrationLinks is how many couriers there are: each has a connection, or is about to.
-func (m *Migrator) MigrationLinks() int { return len(m.couriers) }
+// MigrationLinks is how many senders there are: each has a connection, or is about to.
+func (m *Migrator) MigrationLinks() int { return len(m.senders) }
 
-// Wait waits until no courier is left, when the server's context has ended. It takes no lock.
+// Wait waits until no sender is left, when the server's context has ended. It takes no lock.
 func (m *Migrator) Wait() { m.running.Wait() }

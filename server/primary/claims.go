@@ -40,7 +40,7 @@ func (p *Primary) claim(f *follower, offset int64) {
 // joined ends a claim: its replica follows the stream. It reports whether there was one.
 func (p *Primary) joined(id uint64) bool {
 	there := p.claims[id] != nil
-	p.forsake(id)
+	p.releaseClaim(id)
 	return there
 }
 
@@ -53,8 +53,8 @@ func (p *Primary) postpone(id uint64) bool {
 	return c != nil
 }
 
-// forsake ends a claim, if there is one.
-func (p *Primary) forsake(id uint64) {
+// releaseClaim ends a claim, if there is one.
+func (p *Primary) releaseClaim(id uint64) {
 	c := p.claims[id]
 	if c == nil {
 		return
@@ -64,13 +64,13 @@ func (p *Primary) forsake(id uint64) {
 	c.follower.reader = nil
 }
 
-// forsakeLate ends the claims that nobody has taken up in time.
-func (p *Primary) forsakeLate() {
+// releaseLateClaims ends the claims that nobody has taken up in time.
+func (p *Primary) releaseLateClaims() {
 	for id, c := range p.claims {
 		if c.untilMs > 0 && p.Engine.NowMs() > c.untilMs {
 			p.Log.Notef("Dual channel replication: Replica main channel failed to establish PSYNC within the grace period "+
 				"(%d seconds). Freeing RDB client %d.", int(p.claimTime.Seconds()), id)
-			p.forsake(id)
+			p.releaseClaim(id)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (p *Primary) pull() {
 			p.Engine.CheckOutput(cl)
 		}
 		if cl.CloseASAP {
-			p.forsake(cl.ID)
+			p.releaseClaim(cl.ID)
 		}
 		f.conn.Pull()
 	}
@@ -110,7 +110,7 @@ func (p *Primary) second() {
 		}
 	}
 	p.step(core.Second{})
-	p.forsakeLate()
+	p.releaseLateClaims()
 	p.Engine.CheckReplicaWaits() // the append-only file may have been switched off
 }
 
@@ -218,7 +218,7 @@ func (p *Primary) DropAll() {
 		p.Engine.Kill(cl)
 	}
 	for id := range p.claims {
-		p.forsake(id)
+		p.releaseClaim(id)
 	}
 }
 

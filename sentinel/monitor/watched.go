@@ -10,8 +10,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// group is a watched primary with its replicas and the other sentinels that watch it.
-type group struct {
+// watched is a watched primary with its replicas and the other sentinels that watch it.
+type watched struct {
 	m    *Monitor
 	name string
 	slot slot
@@ -71,74 +71,74 @@ type group struct {
 }
 
 // watch begins to watch a primary.
-func (m *Monitor) watch(s Settings) *group {
-	g := &group{
+func (m *Monitor) watch(s Settings) *watched {
+	w := &watched{
 		m: m, name: s.Name, quorum: s.Quorum, downAfter: s.DownAfter, failoverTimeout: s.FailoverTimeout,
 		parallelSyncs: s.ParallelSyncs, rebootDownAfter: s.RebootDownAfter, maxLagBytes: s.MaxLagBytes,
 		notification: s.Notification, reconfig: s.Reconfig, user: s.User, pass: s.Pass, rename: map[string]string{},
 		configEpoch: s.ConfigEpoch, leaderEpoch: s.LeaderEpoch, filed: s.Addr,
 	}
-	if g.downAfter == 0 {
-		g.downAfter = m.timings.DefaultDownAfter
+	if w.downAfter == 0 {
+		w.downAfter = m.timings.DefaultDownAfter
 	}
-	if g.failoverTimeout == 0 {
-		g.failoverTimeout = m.timings.DefaultFailoverTimeout
+	if w.failoverTimeout == 0 {
+		w.failoverTimeout = m.timings.DefaultFailoverTimeout
 	}
-	g.parallelSyncs = max(1, g.parallelSyncs)
-	maps.Copy(g.rename, s.Renamed)
-	g.slot = slot{order: m.next(), run: g.run}
-	m.groups[g.name] = g
+	w.parallelSyncs = max(1, w.parallelSyncs)
+	maps.Copy(w.rename, s.Renamed)
+	w.slot = slot{order: m.next(), run: w.run}
+	m.primaries[w.name] = w
 	m.epoch = max(m.epoch, s.ConfigEpoch)
-	g.primary = g.newInstance(Primary, s.Addr, "")
+	w.primary = w.newInstance(Primary, s.Addr, "")
 	for _, a := range s.Replicas {
-		if g.replica(a) == nil && a != s.Addr {
-			g.addReplica(a)
+		if w.replica(a) == nil && a != s.Addr {
+			w.addReplica(a)
 		}
 	}
 	for _, k := range s.Sentinels {
-		if k.ID != m.id && g.sentinel(k.ID) == nil {
-			g.sentinels = append(g.sentinels, g.newInstance(Sentinel, k.Addr, k.ID))
+		if k.ID != m.id && w.sentinel(k.ID) == nil {
+			w.sentinels = append(w.sentinels, w.newInstance(Sentinel, k.Addr, k.ID))
 		}
 	}
-	g.follow("")
-	g.touch()
-	return g
+	w.follow("")
+	w.touch()
+	return w
 }
 
-// touch makes the group be looked at in this Step, unless it is watched no more.
-func (g *group) touch() { g.later(0) }
+// touch has the primary looked at in this Step, unless it is watched no more.
+func (w *watched) touch() { w.later(0) }
 
-// later has the group looked at after a while, if not before.
-func (g *group) later(d time.Duration) {
-	if g.m.groups[g.name] == g {
-		g.m.due.set(&g.slot, g.m.now+d)
+// later has the primary looked at after a while, if not before.
+func (w *watched) later(d time.Duration) {
+	if w.m.primaries[w.name] == w {
+		w.m.due.set(&w.slot, w.m.now+d)
 	}
 }
 
-// at asks for the group to be looked at then.
-func (g *group) at(t time.Duration) { g.wake = min(g.wake, t) }
+// at asks for the primary to be looked at then.
+func (w *watched) at(t time.Duration) { w.wake = min(w.wake, t) }
 
 // run looks at everything that may be due: first what is watched, then what is said and done about it.
-func (g *group) run() {
-	g.wake = g.m.now + time.Hour
-	for i := range g.everyone {
+func (w *watched) run() {
+	w.wake = w.m.now + time.Hour
+	for i := range w.everyone {
 		i.watch()
 	}
-	g.followOthers()
-	g.join()
-	g.report()
-	g.drive()
-	g.reinstate()
-	g.tellObstacles()
-	g.m.due.set(&g.slot, max(g.wake, g.m.now+wakeMin))
+	w.followOthers()
+	w.join()
+	w.report()
+	w.drive()
+	w.reinstate()
+	w.tellObstacles()
+	w.m.due.set(&w.slot, max(w.wake, w.m.now+wakeMin))
 }
 
 // everyone yields all instances.
-func (g *group) everyone(yield func(*instance) bool) {
-	if !yield(g.primary) {
+func (w *watched) everyone(yield func(*instance) bool) {
+	if !yield(w.primary) {
 		return
 	}
-	for _, list := range [][]*instance{g.replicas, g.sentinels} {
+	for _, list := range [][]*instance{w.replicas, w.sentinels} {
 		for _, i := range list {
 			if !yield(i) {
 				return
@@ -149,68 +149,68 @@ func (g *group) everyone(yield func(*instance) bool) {
 
 // agreed is what the group has agreed about this primary: nil while this sentinel is no watcher in the ledger, or knows
 // of a newer configuration than the ledger does, which may lag behind the file after a start.
-func (g *group) agreed() *ledger.Primary {
-	p := g.m.agreed[g.name]
-	if g.m.leaving[g.name] != nil || !g.m.watchedByMe(g.name) || p.ConfigEpoch < g.configEpoch {
+func (w *watched) agreed() *ledger.Primary {
+	p := w.m.agreed[w.name]
+	if w.m.leaving[w.name] != nil || !w.m.watchedByMe(w.name) || p.ConfigEpoch < w.configEpoch {
 		return nil
 	}
 	return p
 }
 
 // failover is the one that is agreed to go on, nil for none.
-func (g *group) failover() *ledger.Failover {
-	if p := g.agreed(); p != nil {
+func (w *watched) failover() *ledger.Failover {
+	if p := w.agreed(); p != nil {
 		return p.Failover
 	}
 	return nil
 }
 
 // driving is the failover that this sentinel drives, nil for none.
-func (g *group) driving() *ledger.Failover {
-	if f := g.failover(); f != nil && f.Driver == g.m.id {
+func (w *watched) driving() *ledger.Failover {
+	if f := w.failover(); f != nil && f.Driver == w.m.id {
 		return f
 	}
 	return nil
 }
 
 // agreedDown tells whether the primary is agreed to be down.
-func (g *group) agreedDown() bool {
-	p := g.agreed()
+func (w *watched) agreedDown() bool {
+	p := w.agreed()
 	return p != nil && p.Down != nil
 }
 
 // current is the instance at the address that answers for the name: in a driver's view, the promoted one.
-func (g *group) current() *instance {
-	if g.deferred {
-		for _, i := range g.replicas {
+func (w *watched) current() *instance {
+	if w.deferred {
+		for _, i := range w.replicas {
 			if i.promoted {
 				return i
 			}
 		}
 	}
-	return g.primary
+	return w.primary
 }
 
-func (g *group) replica(a ledger.Addr) *instance {
-	for _, i := range g.replicas {
-		if g.m.same(i.addr, a) {
+func (w *watched) replica(a ledger.Addr) *instance {
+	for _, i := range w.replicas {
+		if w.m.same(i.addr, a) {
 			return i
 		}
 	}
 	return nil
 }
 
-func (g *group) addReplica(a ledger.Addr) *instance {
-	i := g.newInstance(Replica, a, "")
-	g.replicas = append(g.replicas, i)
+func (w *watched) addReplica(a ledger.Addr) *instance {
+	i := w.newInstance(Replica, a, "")
+	w.replicas = append(w.replicas, i)
 	return i
 }
 
 // sentinel finds another sentinel by its id, among those that share its link.
-func (g *group) sentinel(id string) *instance {
-	if l := g.m.peers[id]; l != nil {
+func (w *watched) sentinel(id string) *instance {
+	if l := w.m.peers[id]; l != nil {
 		for _, i := range l.owners {
-			if i.group == g {
+			if i.watched == w {
 				return i
 			}
 		}
@@ -219,99 +219,99 @@ func (g *group) sentinel(id string) *instance {
 }
 
 // drop lets everything go.
-func (g *group) drop() {
-	for i := range g.everyone {
+func (w *watched) drop() {
+	for i := range w.everyone {
 		i.drop()
 	}
-	g.m.due.drop(&g.slot)
-	delete(g.m.groups, g.name)
+	w.m.due.drop(&w.slot)
+	delete(w.m.primaries, w.name)
 }
 
 // join makes this sentinel a watcher in the ledger. Until then it watches for itself and fails nothing over.
-func (g *group) join() {
-	s := g.m.standing
-	if !s.Formed || !s.InContact || g.pending || g.m.leaving[g.name] != nil || g.agreed() != nil {
+func (w *watched) join() {
+	s := w.m.standing
+	if !s.Formed || !s.InContact || w.pending || w.m.leaving[w.name] != nil || w.agreed() != nil {
 		return
 	}
-	if g.retryAt > g.m.now {
-		g.at(g.retryAt)
+	if w.retryAt > w.m.now {
+		w.at(w.retryAt)
 		return
 	}
-	g.offer(&ledger.Watch{Name: g.name, Addr: g.primary.addr, ConfigEpoch: g.configEpoch})
+	w.offer(&ledger.Watch{Name: w.name, Addr: w.primary.addr, ConfigEpoch: w.configEpoch})
 }
 
-// offer proposes records, one entry at a time, and has the group looked at when the outcome is known.
-func (g *group) offer(records ...ledger.Record) {
-	g.pending = true
-	changes := g.changes
-	g.m.propose(func(err error) {
-		g.pending = false
+// offer proposes records, one entry at a time, and has the primary looked at when the outcome is known.
+func (w *watched) offer(records ...ledger.Record) {
+	w.pending = true
+	changes := w.changes
+	w.m.propose(func(err error) {
+		w.pending = false
 		switch {
 		case err != nil:
-			g.retryAt = g.m.now + proposeRetry
-		case changes == g.changes: // refused: things are not as they seemed
-			g.retryAt = g.m.now + min(proposeRetry<<min(g.refused, 8), retryDelayMax)
-			if g.refused++; g.refused == refusedNote {
-				g.m.do(Note{Warning, "the group refuses what this sentinel proposes about " + g.primary.label() +
+			w.retryAt = w.m.now + proposeRetry
+		case changes == w.changes: // refused: things are not as they seemed
+			w.retryAt = w.m.now + min(proposeRetry<<min(w.refused, 8), retryDelayMax)
+			if w.refused++; w.refused == refusedNote {
+				w.m.do(Note{Warning, "the group refuses what this sentinel proposes about " + w.primary.label() +
 					"; loglevel debug says why"})
 			}
 		}
-		g.touch()
+		w.touch()
 	}, records...)
 }
 
 // follow brings the view to the agreed address. by is the sentinel whose entry moved it, if one did. Where nothing is
 // agreed any more, a driver will not hear of the end of its failover: what it has answered since the promotion stays.
-func (g *group) follow(by string) {
-	p := g.agreed()
+func (w *watched) follow(by string) {
+	p := w.agreed()
 	if p == nil {
-		if g.deferred {
-			g.switchTo(g.current().addr)
+		if w.deferred {
+			w.switchTo(w.current().addr)
 		}
 		return
 	}
-	g.recall(p)
+	w.recall(p)
 	f := p.Failover
-	g.deferred = g.deferred && f != nil && f.Driver == g.m.id && f.State == ledger.Following
-	if g.configEpoch < p.ConfigEpoch {
-		g.configEpoch = p.ConfigEpoch
-		g.m.do(Save{})
+	w.deferred = w.deferred && f != nil && f.Driver == w.m.id && f.State == ledger.Following
+	if w.configEpoch < p.ConfigEpoch {
+		w.configEpoch = p.ConfigEpoch
+		w.m.do(Save{})
 	}
 	switch {
-	case g.deferred:
+	case w.deferred:
 		return
-	case g.primary.addr == p.Addr:
+	case w.primary.addr == p.Addr:
 		if len(p.Lineages) == 0 {
-			g.hear(g.primary) // what it said before this was agreed
+			w.hear(w.primary) // what it said before this was agreed
 		}
 		return
-	case g.m.same(g.primary.addr, p.Addr):
-		g.primary.addr, g.primary.link.addr = p.Addr, p.Addr // another name for the same place
+	case w.m.same(w.primary.addr, p.Addr):
+		w.primary.addr, w.primary.link.addr = p.Addr, p.Addr // another name for the same place
 		return
 	}
-	if s := g.sentinel(by); s != nil {
-		g.m.event(Warning, "+config-update-from", s, "")
+	if s := w.sentinel(by); s != nil {
+		w.m.event(Warning, "+config-update-from", s, "")
 	}
-	g.switchTo(p.Addr)
-	g.runReconfig("observer", g.was, p.Addr)
+	w.switchTo(p.Addr)
+	w.runReconfig("observer", w.was, p.Addr)
 }
 
 // switchTo makes the instance at an address the primary, and the old primary a replica. The links stay.
-func (g *group) switchTo(to ledger.Addr) {
-	m, old := g.m, g.primary
-	g.was = old.addr
+func (w *watched) switchTo(to ledger.Addr) {
+	m, old := w.m, w.primary
+	w.was = old.addr
 	from, shown := m.shown(old.addr), m.shown(to)
-	m.tell(Warning, "+switch-master", g,
-		fmt.Sprintf("%s %s %d %s %d", g.name, from.Host, from.Port, shown.Host, shown.Port))
-	next := g.replica(to)
+	m.tell(Warning, "+switch-master", w,
+		fmt.Sprintf("%s %s %d %s %d", w.name, from.Host, from.Port, shown.Host, shown.Port))
+	next := w.replica(to)
 	if next == nil {
-		next = g.newInstance(Primary, to, "")
+		next = w.newInstance(Primary, to, "")
 	}
-	g.replicas = slices.DeleteFunc(g.replicas, func(i *instance) bool { return i == next })
-	g.primary, next.kind, old.kind, g.deferred, g.heard = next, Primary, Replica, false, ""
-	next.addr, next.hidden, g.movedAt = to, false, m.now
-	g.replicas = append(g.replicas, old)
-	for i := range g.everyone {
+	w.replicas = slices.DeleteFunc(w.replicas, func(i *instance) bool { return i == next })
+	w.primary, next.kind, old.kind, w.deferred, w.heard = next, Primary, Replica, false, ""
+	next.addr, next.hidden, w.movedAt = to, false, m.now
+	w.replicas = append(w.replicas, old)
+	for i := range w.everyone {
 		if i.kind == Sentinel {
 			continue
 		}
@@ -323,35 +323,35 @@ func (g *group) switchTo(to ledger.Addr) {
 	}
 	next.link.renew()
 	old.link.touch()
-	g.hear(next)
+	w.hear(next)
 	m.do(Save{})
 }
 
 // runReconfig runs the script that reconfigures clients.
-func (g *group) runReconfig(as string, from, to ledger.Addr) {
-	if g.reconfig == "" {
+func (w *watched) runReconfig(as string, from, to ledger.Addr) {
+	if w.reconfig == "" {
 		return
 	}
-	f, t := g.m.shown(from), g.m.shown(to)
-	g.m.do(Script{Reconfig: true, Path: g.reconfig, Args: []string{
-		g.name, as, "start", f.Host, itoa(f.Port), t.Host, itoa(t.Port),
+	f, t := w.m.shown(from), w.m.shown(to)
+	w.m.do(Script{Reconfig: true, Path: w.reconfig, Args: []string{
+		w.name, as, "start", f.Host, itoa(f.Port), t.Host, itoa(t.Port),
 	}})
 }
 
 // helloNow has everyone told at once.
-func (g *group) helloNow() {
-	for i := range g.everyone {
-		i.publishAt = g.m.now
+func (w *watched) helloNow() {
+	for i := range w.everyone {
+		i.publishAt = w.m.now
 	}
-	g.touch()
+	w.touch()
 }
 
 // address is what answers for the name: what is agreed, or before there is a group what this sentinel believes.
-func (g *group) address() ledger.Addr {
-	if p := g.agreed(); p != nil {
+func (w *watched) address() ledger.Addr {
+	if p := w.agreed(); p != nil {
 		return p.Addr
 	}
-	return g.primary.addr
+	return w.primary.addr
 }
 
 // byName puts instances in an order that can be relied on.

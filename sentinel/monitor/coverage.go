@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// uneven tells the operator when the members of the group do not watch the same primaries. All of them decide, and be
-// it by their absence, so sentinels that watch other fleets belong into other groups.
-type uneven struct {
+// coverage warns the operator when the members of the group do not watch the same primaries. An absent member still
+// counts towards the majority, so each fleet needs its own group.
+type coverage struct {
 	m     *Monitor
 	slot  slot
 	text  string        // how they differ, "" when they do not
@@ -18,11 +18,11 @@ type uneven struct {
 }
 
 // touch makes it be looked at in this Step.
-func (u *uneven) touch() { u.m.due.set(&u.slot, u.m.now) }
+func (u *coverage) touch() { u.m.due.set(&u.slot, u.m.now) }
 
 // run tells of a difference that has lasted, and from then on once a while. A primary is told to one sentinel after the
 // other, and a member that joins has the others know what it watches a moment later.
-func (u *uneven) run() {
+func (u *coverage) run() {
 	now := u.m.now
 	if text := u.m.differences(); text != u.text {
 		u.text, u.since, u.said = text, now, 0
@@ -55,8 +55,8 @@ func (m *Monitor) differences() string {
 		}
 	}
 	slices.Sort(out)
-	if more := len(out) - unevenMax; more > 0 {
-		out = append(out[:unevenMax], fmt.Sprintf("and %d more", more))
+	if more := len(out) - unsharedMax; more > 0 {
+		out = append(out[:unsharedMax], fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(out, "; ")
 }

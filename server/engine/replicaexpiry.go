@@ -9,8 +9,8 @@ type ownDeadlines map[string]uint64
 
 const (
 	ownDatabases = 64
-	// A look at them ends when so many were found whose time has not come, or when it has taken too long, which is asked
-	// after each of so many.
+	// A look at them ends when so many were found whose time has not come, or when it has taken too long, which is
+	// asked after each of so many.
 	ownAliveMax = 4
 	ownPerLook  = 64
 	ownSlice    = time.Millisecond

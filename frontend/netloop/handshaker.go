@@ -14,11 +14,11 @@ import (
 	"valkey/internal/sockets"
 )
 
-// shaker makes TLS handshakes, all that it has at a time, in one goroutine beside the loops: a handshake computes for
-// milliseconds, which no loop may. Each is a coroutine that runs on when its socket is ready, so that a connection
+// handshaker makes TLS handshakes, all that it has at a time, in one goroutine beside the loops: a handshake computes
+// for milliseconds, which no loop may. Each is a coroutine that runs on when its socket is ready, so that a connection
 // costs no goroutine of the scheduler, no second descriptor and no wake-up of another thread: with those, a machine
 // with few cores made a third fewer connections a second.
-type shaker struct {
+type handshaker struct {
 	server  *Server
 	epfd    int
 	inbox   inbox
@@ -50,19 +50,19 @@ var (
 // ErrFull tells Config.Refused that there were as many connections as there may be.
 var ErrFull = errors.New("netloop: as many connections as there may be")
 
-func newShaker(s *Server) (*shaker, error) {
+func newShaker(s *Server) (*handshaker, error) {
 	epfd, eventfd, err := newPoller()
 	if err != nil {
 		return nil, err
 	}
-	return &shaker{
+	return &handshaker{
 		server: s, epfd: epfd, inbox: inbox{eventfd: eventfd}, events: make([]unix.EpollEvent, eventsMax),
 		running: make(map[int32]*handshake),
 	}, nil
 }
 
 // serve runs until the server stops, then ends every handshake.
-func (k *shaker) serve() {
+func (k *handshaker) serve() {
 	for !k.server.stopping.Load() {
 		n := k.wait()
 		now := time.Now()
@@ -84,7 +84,7 @@ func (k *shaker) serve() {
 }
 
 // wait returns the number of events. Without a handshake it waits until somebody wakes it.
-func (k *shaker) wait() int {
+func (k *handshaker) wait() int {
 	ms := -1
 	if len(k.running) > 0 {
 		ms = int(sweepEvery.Milliseconds())
@@ -102,7 +102,7 @@ func (k *shaker) wait() int {
 }
 
 // take begins to wait for a connection's first bytes.
-func (k *shaker) take(c *Conn, now time.Time) {
+func (k *handshaker) take(c *Conn, now time.Time) {
 	h := &handshake{
 		conn: c, until: now.Add(k.server.handshakeMax), cfg: k.server.tls.Load(), events: unix.EPOLLIN,
 	}
@@ -115,7 +115,7 @@ func (k *shaker) take(c *Conn, now time.Time) {
 }
 
 // step runs a handshake as far as what has come allows.
-func (k *shaker) step(h *handshake) {
+func (k *handshaker) step(h *handshake) {
 	if h.resume == nil {
 		h.begin()
 	}
@@ -151,7 +151,7 @@ func (h *handshake) begin() {
 }
 
 // finish hands a connection over to its loop, or closes it.
-func (k *shaker) finish(h *handshake, err error) {
+func (k *handshaker) finish(h *handshake, err error) {
 	delete(k.running, h.conn.fd)
 	if h.cancel != nil {
 		h.cancel() // which does nothing to one that has ended
@@ -166,7 +166,7 @@ func (k *shaker) finish(h *handshake, err error) {
 }
 
 // sweep ends the handshakes whose time is over.
-func (k *shaker) sweep(now time.Time) {
+func (k *handshaker) sweep(now time.Time) {
 	if now.Before(k.sweepAt) {
 		return
 	}
@@ -178,7 +178,7 @@ func (k *shaker) sweep(now time.Time) {
 	}
 }
 
-func (k *shaker) end() {
+func (k *handshaker) end() {
 	for _, h := range k.running {
 		k.finish(h, errShakeStopped)
 	}

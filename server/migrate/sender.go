@@ -15,9 +15,9 @@ import (
 	"valkey/server/engine"
 )
 
-// courier carries keys to one other server, one migration after the other, over a connection that it keeps for a while
+// sender carries keys to one other server, one migration after the other, over a connection that it keeps for a while
 // when it has nothing to do. Migrations hold the engine lock only to pack keys and to delete what has arrived.
-type courier struct {
+type sender struct {
 	m       *Migrator
 	address string
 	hold    func(func()) // runs a function under the engine lock
@@ -25,7 +25,7 @@ type courier struct {
 	queue []*engine.Migration // guarded by the engine lock; each stands for a client that waits, or has gone since
 	wake  chan struct{}       // one place: there is something in the queue
 
-	// The rest is the courier's own.
+	// The rest is the sender's own.
 	conn net.Conn
 	stop func() bool // of the conn's being closed with the Migrator's context
 	in   *bufio.Reader
@@ -46,7 +46,7 @@ const (
 	pausePoll = 10 * time.Millisecond
 )
 
-func (c *courier) run() {
+func (c *sender) run() {
 	defer c.hangUp()
 	idle := time.NewTimer(courierIdle)
 	defer idle.Stop()
@@ -74,9 +74,9 @@ func (c *courier) run() {
 	}
 }
 
-// take takes the next migration. Without one it reports whether the courier is to stay: it has not been idle for long,
+// take takes the next migration. Without one it reports whether the sender is to stay: it has not been idle for long,
 // and there are not too many. One that does not stay is nobody's any more.
-func (c *courier) take(long bool) (m *engine.Migration, stay bool) {
+func (c *sender) take(long bool) (m *engine.Migration, stay bool) {
 	e := c.m.Engine
 	e.Lock()
 	defer e.Unlock()
@@ -84,14 +84,14 @@ func (c *courier) take(long bool) (m *engine.Migration, stay bool) {
 		m, c.queue = c.queue[0], c.queue[1:]
 		return m, true
 	}
-	if long || len(c.m.couriers) > couriersKept {
-		delete(c.m.couriers, c.address)
+	if long || len(c.m.senders) > couriersKept {
+		delete(c.m.senders, c.address)
 		return nil, false
 	}
 	return nil, true
 }
 
-func (c *courier) hangUp() {
+func (c *sender) hangUp() {
 	if c.conn != nil {
 		c.stop()
 		_ = c.conn.Close() // nothing is under way on it
@@ -102,14 +102,14 @@ func (c *courier) hangUp() {
 
 // carry brings a migration to its end. A connection that turns out to be broken before anything was answered is
 // replaced once: the other side may have closed it long ago.
-func (c *courier) carry(m *engine.Migration) {
-	t := trip{c: c, m: m, timeout: time.Duration(m.Timeout) * time.Millisecond}
-	err := t.travel()
+func (c *sender) carry(m *engine.Migration) {
+	t := attempt{c: c, m: m, timeout: time.Duration(m.Timeout) * time.Millisecond}
+	err := t.send()
 	if t.broken && !t.answered && !errors.Is(t.cause, os.ErrDeadlineExceeded) && !errors.Is(err, errConnecting) {
 		c.hangUp()
-		t = trip{c: c, m: m, timeout: t.timeout}
+		t = attempt{c: c, m: m, timeout: t.timeout}
 		c.hold(m.Rewind)
-		err = t.travel()
+		err = t.send()
 	}
 	if t.broken {
 		c.hangUp()
@@ -117,9 +117,9 @@ func (c *courier) carry(m *engine.Migration) {
 	c.hold(func() { m.End(err) })
 }
 
-// trip is one try to carry a migration.
-type trip struct {
-	c        *courier
+// attempt is one try to carry a migration.
+type attempt struct {
+	c        *sender
 	m        *engine.Migration
 	timeout  time.Duration
 	compress bool
@@ -129,8 +129,8 @@ type trip struct {
 	refused  error // the first error that it replied
 }
 
-// travel takes parcels until there are no more.
-func (t *trip) travel() error {
+// send takes parcels until there are no more.
+func (t *attempt) send() error {
 	if err := t.connect(); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (t *trip) travel() error {
 }
 
 // delete deletes the keys that have arrived, once writes are not paused. It returns false if the server stops first.
-func (t *trip) delete(keys [][]byte) (done bool) {
+func (t *attempt) delete(keys [][]byte) (done bool) {
 	for {
 		t.c.hold(func() {
 			if done = !t.m.Paused(); done {
@@ -180,7 +180,7 @@ func (t *trip) delete(keys [][]byte) (done bool) {
 	}
 }
 
-func (t *trip) connect() error {
+func (t *attempt) connect() error {
 	if t.c.conn != nil {
 		return nil
 	}
@@ -193,15 +193,15 @@ func (t *trip) connect() error {
 		t.fail(err)
 		return errConnecting
 	}
-	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() }) // ends what the courier waits for
+	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() }) // ends what the sender waits for
 	t.c.conn, t.c.in, t.c.db = conn, bufio.NewReaderSize(conn, courierLine), -1
 	return nil
 }
 
-func (t *trip) fail(err error) { t.broken, t.cause = true, err }
+func (t *attempt) fail(err error) { t.broken, t.cause = true, err }
 
 // deliver sends parcels and returns the keys that were accepted. The first ones go behind what opens the conversation.
-func (t *trip) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte, err error) {
+func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte, err error) {
 	c := t.c
 	w := resp.Writer{Buf: c.buf[:0]}
 	opening := 0
@@ -262,7 +262,7 @@ func (t *trip) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte, e
 // courierKept is the largest buffer that is kept between parcels.
 const courierKept = 1 << 20
 
-func (t *trip) refuse(err error) {
+func (t *attempt) refuse(err error) {
 	if t.refused == nil {
 		t.refused = err
 	}
@@ -276,7 +276,7 @@ func refusedBy(line []byte) error {
 	return errTarget(line[1:])
 }
 
-func (t *trip) write(p []byte) error {
+func (t *attempt) write(p []byte) error {
 	for len(p) > 0 {
 		n := min(len(p), courierChunk)
 		err := t.c.conn.SetWriteDeadline(time.Now().Add(t.timeout))
@@ -293,7 +293,7 @@ func (t *trip) write(p []byte) error {
 }
 
 // read reads a line, which is good until the next; one that is longer than courierLine breaks the connection.
-func (t *trip) read() ([]byte, error) {
+func (t *attempt) read() ([]byte, error) {
 	err := t.c.conn.SetReadDeadline(time.Now().Add(t.timeout))
 	var line []byte
 	if err == nil {
