@@ -38,8 +38,8 @@ type BlockOptions struct {
 }
 
 // Block makes the client wait. The handler returns nil without a reply; the reply comes when the wait ends. A command
-// that runs again and finds nothing calls Block again and keeps its place and its deadline. Where a client must not
-// wait, as in EXEC, it is answered as if its time were over.
+// that runs again and finds nothing calls Block again and keeps its deadline, but not its place. Where a client must
+// not wait, as in EXEC, it is answered as if its time were over.
 func (c *Call) Block(o BlockOptions) {
 	if o.Kind == session.BlockKeys && o.TimedOut == nil {
 		o.TimedOut = (*resp.Writer).NullArray
@@ -103,6 +103,7 @@ func (e *Engine) retry(cl *session.Client) {
 	}
 	if c.blockedAgain {
 		cl.Block = b
+		e.blocked.requeue(b)
 		e.finish(c, mark)
 		return
 	}

@@ -11,13 +11,14 @@ import (
 
 // keyWaits are the clients that wait for keys. A client waits for a value of one type, so a SET never wakes a BLPOP.
 // When there is one, the clients of its queue run their commands again, first come, first served, for as
-// long as it is there: nothing is handed over directly, a command finds its data itself or waits on in its place.
+// long as it is there: nothing is handed over directly, a command finds its data itself or queues up again.
 type keyWaits struct {
 	queues map[waitKey]*waitQueue
 	names  int          // keys that clients wait for, whatever the type
 	ready  []*waitQueue // in the order in which their keys became so
 	next   *list.Element
-	onGone int // queues in which a client waits for the key's end
+	round  uint64 // counts the times that a queue was served
+	onGone int    // queues in which a client waits for the key's end
 }
 
 type waitKey struct {
@@ -38,6 +39,7 @@ type waitQueue struct {
 type keyWait struct {
 	waiter
 	queue *waitQueue
+	round uint64 // in which the client last went to the end of the queue
 }
 
 func (t *keyWaits) anyReady() bool { return len(t.ready) > 0 }
@@ -61,7 +63,7 @@ func (t *keyWaits) join(w waiter, o BlockOptions) {
 		if last := q.waits.Back(); last != nil && last.Value.(*keyWait).block == w.block {
 			continue // the key was named twice
 		}
-		w.block.Queued = append(w.block.Queued, q.waits.PushBack(&keyWait{w, q}))
+		w.block.Queued = append(w.block.Queued, q.waits.PushBack(&keyWait{waiter: w, queue: q}))
 		if o.OnGone {
 			if q.onGone++; q.onGone == 1 {
 				t.onGone++
@@ -100,6 +102,15 @@ func (t *keyWaits) leave(b *session.Block) {
 		}
 	}
 	b.Queued = nil
+}
+
+// requeue sends a client that has found nothing to the end of all its queues.
+func (t *keyWaits) requeue(b *session.Block) {
+	for _, el := range b.Queued {
+		w := el.Value.(*keyWait)
+		w.round = t.round
+		w.queue.waits.MoveToBack(el)
+	}
 }
 
 // signal notes that a key has something for the clients that wait for a type of value there.
@@ -159,18 +170,20 @@ func (e *Engine) serveReady() {
 	t.ready = nil
 }
 
-// serve runs the commands of a queue's clients. Each may end the waits of others: leave then moves the next place on.
+// serve runs the commands of a queue's clients, each once. Each may end the waits of others: leave then moves the next
+// place on.
 func (e *Engine) serve(q *waitQueue) {
 	t := &e.blocked
-	for el := q.waits.Front(); el != nil; el = t.next {
+	t.round++
+	for el := q.waits.Front(); el != nil && el.Value.(*keyWait).round != t.round; el = t.next {
 		t.next = el.Next()
 		e.Advance(e.LastNs) // past what the command before took
 		w, there := el.Value.(*keyWait), e.has(q)
 		if there || w.block.OnGone {
 			e.retry(w.client)
 		} else if q.onGone == 0 {
-			t.next = nil // nobody has a use for what is left
-			return
+			break // nobody has a use for what is left
 		}
 	}
+	t.next = nil
 }
