@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"bytes"
+
 	"valkey/configs"
 	"valkey/store"
 )
@@ -16,6 +18,29 @@ func (w *Write) Result(k store.Kind, fill func(*store.Edit), class configs.Notif
 	})
 	w.endResult(n > 0, class, event)
 	return n
+}
+
+// resultBatch is about how many elements one effect of EffectAsResult adds.
+const resultBatch = 64
+
+// EffectAsResult records what Result has left at the key instead of the command, where a replica might come to another
+// result.
+func (w *Write) EffectAsResult() {
+	c, en := w.c, w.Entry()
+	c.Effect(wordDel, w.key.Name)
+	if !en.Exists() || !c.WantsEffects() {
+		return
+	}
+	var batch []store.Element
+	keep := func(e store.Element) {
+		e.Key, e.Value = bytes.Clone(e.Key), bytes.Clone(e.Value)
+		batch = append(batch, e)
+	}
+	for at, more := uint64(0), true; more; more = at != 0 {
+		batch = batch[:0]
+		at = en.Kind().Walk(en.Value(), at, resultBatch, keep)
+		en.Kind().Commands(w.key.Name, batch, c.Effect)
+	}
 }
 
 // ResultText is Result for a string of n bytes, each of which fill has to write. Unless fill reads what the key has,

@@ -57,9 +57,10 @@ words:
 		if err != nil {
 			return err
 		}
-		scores[k] = scoreOf(p)
+		bits := cellOf(p, stepMax).bits()
+		scores[k] = float64(bits) // at longitude 180 this rounds, as the ZADD of a replica will
 		member := c.Argv[i+3*k+2]
-		effect = append(effect, strconv.AppendUint(nil, uint64(scores[k]), 10), member)
+		effect = append(effect, strconv.AppendUint(nil, bits, 10), member)
 		longest = max(longest, len(member))
 	}
 	if n == 0 {

@@ -53,9 +53,6 @@ func gather(u uint64) uint32 {
 	return uint32(u | u>>16)
 }
 
-// scoreOf returns the score of a position.
-func scoreOf(p point) float64 { return float64(cellOf(p, stepMax).bits()) }
-
 // pointOf returns the position of a score, the middle of its cell. Any number is one.
 func pointOf(score float64) point {
 	bits := uint64(1 << 63)

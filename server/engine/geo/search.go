@@ -105,6 +105,7 @@ func (s *search) finish(c *engine.Call, set zsets.Set) {
 		return
 	}
 	w := c.WriteAny(c.Key(s.storeAt))
+	changes := len(list) > 0 || w.Exists()
 	w.Result(kind, func(ed *store.Edit) {
 		g := zsets.Gather(ed, len(list))
 		for _, f := range list {
@@ -115,6 +116,9 @@ func (s *search) finish(c *engine.Call, set zsets.Set) {
 		}
 		g.End(true)
 	}, configs.NotifyZset, s.event)
+	if changes { // another server's sines differ in their last bit, and Valkey misses members at the edges of the map
+		w.EffectAsResult()
+	}
 	c.Reply.Int(int64(len(list)))
 }
 

@@ -11,6 +11,9 @@ import (
 	"valkey/store/zsets"
 )
 
+// scoreOf returns the score of a position.
+func scoreOf(p point) float64 { return float64(cellOf(p, stepMax).bits()) }
+
 // somewhere returns a position; many are near the edges of the map and at them.
 func somewhere(r *rand.Rand) point {
 	p := point{(r.Float64()*2 - 1) * lonMax, (r.Float64()*2 - 1) * latMax}

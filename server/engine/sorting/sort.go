@@ -99,16 +99,10 @@ func sort(c *engine.Call, readOnly bool) error {
 		})
 	}, configs.NotifyList, "sortstore")
 	if n > 0 && (o.by.hid || slices.ContainsFunc(o.get, func(p pattern) bool { return p.hid })) {
-		recordResult(c, c.Argv[o.store], w.Entry())
+		w.EffectAsResult() // replicas would still see the expired fields
 	}
 	c.Reply.Int(int64(n))
 	return nil
-}
-
-// recordResult replicates the stored list instead of the command: replicas would still see the expired fields.
-func recordResult(c *engine.Call, key []byte, list store.Entry) {
-	c.Effect([]byte("DEL"), key)
-	list.Kind().Walk(list.Value(), 0, list.Elements(), func(e store.Element) { c.Effect([]byte("RPUSH"), key, e.Key) })
 }
 
 func reply(c *engine.Call, list *elements, o *options) {
