@@ -3,6 +3,7 @@ package hashes
 import (
 	"strconv"
 
+	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
@@ -122,7 +123,10 @@ func hSetEx(c *engine.Call) error {
 // removePast removes fields, whose new deadline is over already; those that had expired before go as well.
 func removePast(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byte) {
 	c.Stats.ExpiredFields += uint64(len(pairs) / 2)
-	if !w.Exists() {
+	if !w.Exists() { // subscribers are told of a hash that came and went
+		w.Event(configs.NotifyNew, "new")
+		tellPast(w)
+		w.Event(configs.NotifyGeneric, "del")
 		return
 	}
 	gone := append(make([][]byte, 0, len(pairs)/2+2), wordHDel, k.Name)
@@ -134,12 +138,20 @@ func removePast(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byt
 	}
 	n := len(gone) - 2
 	if n == 0 {
+		tellPast(w)
 		return
 	}
 	w.Event(notifyHash, "hset")
 	w.Event(notifyHash, "hexpire")
 	w.DoneMany(n, notifyHash, "hexpired")
 	c.Effect(gone...)
+}
+
+// tellPast publishes the events of fields that were set and expired at once, and have changed nothing.
+func tellPast(w *engine.Write) {
+	w.Event(notifyHash, "hset")
+	w.Event(notifyHash, "hexpire")
+	w.Event(notifyHash, "hexpired")
 }
 
 // setTimed gives fields their values and deadlines.
