@@ -57,7 +57,7 @@ func deadline(c *engine.Call, text []byte, l args.Lifetime) (int64, error) {
 		return 0, session.ErrNotInteger
 	}
 	if l == args.InSeconds || l == args.AtSeconds {
-		if n > math.MaxInt64/1000 {
+		if n < 0 || n > math.MaxInt64/1000 {
 			return 0, args.ErrExpireTime(&c.Call)
 		}
 		n *= 1000
