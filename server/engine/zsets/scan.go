@@ -1,10 +1,14 @@
 package zsets
 
 import (
+	"math"
+	"strconv"
+
 	"valkey/frontend/command"
 	"valkey/internal/double"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
+	"valkey/store"
 )
 
 // ZScan lists the members of a sorted set a few at a time.
@@ -47,16 +51,28 @@ func zScan(c *engine.Call) error {
 		return err
 	}
 	var text [double.TextMax]byte
+	appendScore := double.Append
+	if s.Encoding == store.Skiplist {
+		appendScore = appendLong
+	}
 	emit := func(member []byte, score float64) {
 		if o.Seen++; !o.Matches(member) {
 			return
 		}
 		c.Reply.Bulk(member)
 		if o.Sent++; !o.Bare {
-			c.Reply.Bulk(double.Append(text[:0], score)) // as text in RESP3, too
+			c.Reply.Bulk(appendScore(text[:0], score)) // as text in RESP3, too
 			o.Sent++
 		}
 	}
 	o.Reply(c.Reply, cursor, func(cursor uint64) uint64 { return s.Scan(cursor, emit) })
 	return nil
+}
+
+// appendLong appends a score with up to 17 digits, as Valkey does only in the scan of a skiplist.
+func appendLong(b []byte, score float64) []byte {
+	if math.IsInf(score, 0) {
+		return double.Append(b, score)
+	}
+	return strconv.AppendFloat(b, score, 'g', 17, 64)
 }
