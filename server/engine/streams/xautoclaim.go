@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -75,11 +76,8 @@ func (o *autoClaimOptions) parse(c *engine.Call) (err error) {
 
 func autoClaim(c *engine.Call) error {
 	var o autoClaimOptions
-	if err := o.parse(c); err != nil {
-		return err
-	}
-	w, err := c.ReadWrite(c.Key(1), store.Stream)
-	if err != nil {
+	w, wrongType := c.ReadWrite(c.Key(1), store.Stream) // a hit or a miss, whatever the options are
+	if err := cmp.Or(o.parse(c), wrongType); err != nil {
 		return err
 	}
 	g, ok := groupAt(&w, c.Argv[2])
