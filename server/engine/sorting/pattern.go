@@ -31,8 +31,11 @@ func parsePattern(p []byte) pattern {
 
 // lookup returns what the pattern names for an element. scratch is room for the name and for a number.
 func (p *pattern) lookup(c *engine.Call, element []byte, scratch *scratch) (text []byte, ok bool) {
+	if p.self {
+		return element, true
+	}
 	if !p.varies {
-		return element, p.self
+		return nil, false
 	}
 	scratch.name = append(append(append(scratch.name[:0], p.before...), element...), p.behind...)
 	en := c.Read(c.DynamicKey(scratch.name))
