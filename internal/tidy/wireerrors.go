@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/token"
 	"path"
+	"regexp"
 	"slices"
 )
 
@@ -22,7 +23,7 @@ func checkWireErrors(t *tree) (out []finding) {
 			continue
 		}
 		ast.Inspect(f.ast, func(n ast.Node) bool {
-			if call, ok := n.(*ast.CallExpr); ok && makesWireError(f, call) {
+			if call, ok := n.(*ast.CallExpr); ok && makesWireError(f, call) || hasErrorCode(n) {
 				out = append(out, t.at(f, n.Pos(), "the text of a wire error belongs in the package's %s", wireErrors))
 				return false
 			}
@@ -30,6 +31,19 @@ func checkWireErrors(t *tree) (out []finding) {
 		})
 	}
 	return out
+}
+
+const errorCodes = `(ERR|WRONGTYPE|EXECABORT|BUSY|OOM|READONLY|MISCONF|LOADING|MASTERDOWN|UNBLOCKED|NOAUTH|NOPERM|` +
+	`NOSCRIPT|NOGROUP)`
+
+// codedText matches the source of a string that has an error code and more, or is a whole line of the protocol. A code
+// alone is put before another's text, or cut from it.
+var codedText = regexp.MustCompile(`^"(` + errorCodes + ` .+|-` + errorCodes + ` .+\\r\\n)"$`)
+
+// hasErrorCode tells a string that begins as a wire error does, whatever becomes of it.
+func hasErrorCode(n ast.Node) bool {
+	lit, ok := n.(*ast.BasicLit)
+	return ok && lit.Kind == token.STRING && codedText.MatchString(lit.Value)
 }
 
 // makesWireError tells resp.Error("...") and Errorf("...") with a text of their own: "%s" passes on another's.

@@ -33,6 +33,14 @@ const errA = resp.Error("ERR a")
 			"server/engine/keys/a.go:8: " + text, "server/engine/keys/a.go:10: " + text, "server/engine/keys/a.go:12: " + text,
 			"server/engine/b.go:3: " + text, "sentinel/a.go:5: " + text,
 		}},
+		{"strings with a code", checkWireErrors, `
+-- server/a.go --
+package server
+
+const a, code = "ERR a", "ERR "
+
+func b() { say("-NOPERM b\r\n") }
+`, []string{"server/a.go:3: " + text, "server/a.go:5: " + text}},
 		{"what is passed on, what is no wire error, and the right place", checkWireErrors, `
 -- server/engine/keys/a.go --
 package keys

@@ -110,6 +110,11 @@ func errProtected(command, directive string) resp.Error {
 		command, directive)
 }
 
+// errExecRefused answers an EXEC that was itself refused.
+func errExecRefused(why error) resp.Error {
+	return resp.Error("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(why.Error(), "ERR "))
+}
+
 // errLostPermission answers EXEC for a command that was permitted when it was queued.
 func errLostPermission(why string) resp.Error {
 	return resp.Error("NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"strings"
-
 	"valkey/frontend/acl"
 	"valkey/frontend/session"
 	"valkey/internal/integer"
@@ -47,7 +45,7 @@ func (e *Engine) Discard(cl *session.Client) {
 // abortExec answers an EXEC that was refused before it ran.
 func (e *Engine) abortExec(c *Call, err error) {
 	e.Discard(c.Client)
-	text := "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(err.Error(), "ERR ")
+	text := errExecRefused(err).Error()
 	c.Reply.Error(text)
 	e.Stats.CountError(text)
 	if len(e.Monitors) > 0 {

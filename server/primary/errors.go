@@ -8,3 +8,6 @@ const (
 	errPendingOutput  = resp.Error("ERR SYNC and PSYNC are invalid with pending output")
 	errFilterNeedsEOF = resp.Error("ERR Filtered replica requires EOF capability")
 )
+
+// lineSaveFailed is sent as it is to a replica whose copy could not be made.
+const lineSaveFailed = "-ERR BGSAVE failed, replication can't continue\r\n"

@@ -149,7 +149,7 @@ func (p *Primary) do(a core.Action) {
 	case core.Await:
 		p.await(shellOf(a.F), a.Copy)
 	case core.Refuse:
-		shellOf(a.F).say("-ERR BGSAVE failed, replication can't continue\r\n")
+		shellOf(a.F).say(lineSaveFailed)
 	case core.SendFile:
 		p.sendFile(shellOf(a.F))
 	case core.Stream:

@@ -166,11 +166,11 @@ func errorHandler(state *lua.State) int {
 func (s *Scripts) setProtocol(state *lua.State) int {
 	s.inScript(state)
 	if state.Args() != 1 {
-		state.Raise(errorTable(state, "ERR server.setresp() requires one argument."))
+		state.Raise(errorTable(state, errSetRespArguments))
 	}
 	version, _ := state.Arg(1).ToNumber()
 	if version := int(version); version != 2 && version != 3 {
-		state.Raise(errorTable(state, "ERR RESP version must be 2 or 3."))
+		state.Raise(errorTable(state, errRespVersion))
 	}
 	s.run.resp = int(version)
 	return 0
@@ -178,7 +178,7 @@ func (s *Scripts) setProtocol(state *lua.State) int {
 
 func sha1hex(state *lua.State) int {
 	if state.Args() != 1 {
-		state.Raise(errorTable(state, "ERR wrong number of arguments"))
+		state.Raise(errorTable(state, errArgumentCount))
 	}
 	text, _ := state.Arg(1).AppendText(nil)
 	name := nameOf(text)
@@ -188,7 +188,7 @@ func sha1hex(state *lua.State) int {
 
 func errorReply(state *lua.State) int {
 	if state.Args() != 1 || !state.Arg(1).IsString() {
-		state.Push(errorTable(state, "ERR wrong number or type of arguments"))
+		state.Push(errorTable(state, errArguments))
 		return 1
 	}
 	text := strings.TrimPrefix(cString(state.Arg(1)), "-")
@@ -202,7 +202,7 @@ func errorReply(state *lua.State) int {
 
 func statusReply(state *lua.State) int {
 	if state.Args() != 1 || !state.Arg(1).IsString() {
-		state.Push(errorTable(state, "ERR wrong number or type of arguments"))
+		state.Push(errorTable(state, errArguments))
 		return 1
 	}
 	t := state.NewTable(0, 0)
@@ -215,11 +215,11 @@ func statusReply(state *lua.State) int {
 func (s *Scripts) setSinks(state *lua.State) int {
 	s.inScript(state)
 	if state.Args() != 1 {
-		state.Raise(errorTable(state, "ERR server.set_repl() requires one argument."))
+		state.Raise(errorTable(state, errSetReplArguments))
 	}
 	wanted, _ := state.Arg(1).ToNumber()
 	if n := int(wanted); n&^int(engine.ToAll) != 0 {
-		state.Raise(errorTable(state, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE."))
+		state.Raise(errorTable(state, errReplFlags))
 	}
 	s.run.Muted = engine.ToAll &^ engine.Sinks(wanted)
 	return 0
@@ -234,7 +234,7 @@ func (s *Scripts) checkCommand(state *lua.State) int {
 	e, user := s.engine, s.run.Caller().User
 	entry, known := e.Cmds.Lookup(s.argv)
 	if !known {
-		state.Raise(errorTable(state, "ERR Invalid command passed to server.acl_check_cmd()"))
+		state.Raise(errorTable(state, errCheckedCommand))
 	}
 	allowed := user == nil || user.Unlimited()
 	if !allowed && entry.ArityOK(len(s.argv)) {
@@ -249,14 +249,14 @@ func (s *Scripts) checkCommand(state *lua.State) int {
 
 func (s *Scripts) log(state *lua.State) int {
 	if state.Args() < 2 {
-		state.Raise(errorTable(state, "ERR server.log() requires two arguments or more."))
+		state.Raise(errorTable(state, errLogArguments))
 	}
 	level, ok := state.Arg(1).ToNumber()
 	if !ok {
-		state.Raise(errorTable(state, "ERR First argument must be a number (log level)."))
+		state.Raise(errorTable(state, errLogLevelType))
 	}
 	if level := int(level); level < session.LogDebug || level > session.LogWarning {
-		state.Raise(errorTable(state, "ERR Invalid log level."))
+		state.Raise(errorTable(state, errLogLevel))
 	}
 	var words []string
 	for i := 2; i <= state.Args(); i++ {

@@ -66,7 +66,7 @@ func (s *Scripts) do(state *lua.State) (v lua.Value, failed bool) {
 func (s *Scripts) readArguments(state *lua.State) (why string) {
 	n := state.Args()
 	if n == 0 {
-		return "Please specify at least one argument for this call"
+		return whyNoCommand
 	}
 	s.argv, s.text = s.argv[:0], s.text[:0]
 	for i := 1; i <= n; i++ {
@@ -79,7 +79,7 @@ func (s *Scripts) readArguments(state *lua.State) (why string) {
 			s.text = appendNumber(s.text, v.Float())
 			s.argv = append(s.argv, s.text[at:len(s.text):len(s.text)])
 		default:
-			return "Command arguments must be strings or integers"
+			return whyArgumentType
 		}
 	}
 	return ""
@@ -102,7 +102,7 @@ func appendNumber(b []byte, f float64) []byte {
 // loaded may have kept them.
 func (s *Scripts) inScript(state *lua.State) {
 	if s.run.call == nil {
-		state.Raise(errorTable(state, "ERR server commands can only be called from a script that runs"))
+		state.Raise(errorTable(state, errNotRunning))
 	}
 }
 

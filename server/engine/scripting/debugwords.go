@@ -60,7 +60,7 @@ func stepOn(d *debugger, _ []string) bool {
 
 func abortScript(d *debugger, _ []string) bool {
 	state := d.scripts.eval
-	state.Raise(errorTable(state, "ERR script aborted for user request"))
+	state.Raise(errorTable(state, errAborted))
 	return true
 }
 

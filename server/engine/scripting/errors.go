@@ -62,6 +62,45 @@ const (
 	errLoadTime       = resp.Error("ERR FUNCTION LOAD timeout")
 )
 
+// Errors that a script meets as Lua values, and its client if the script does not catch them.
+const (
+	errNotRunning       = "ERR server commands can only be called from a script that runs"
+	errAborted          = "ERR script aborted for user request"
+	errUnknown          = "ERR unknown error"
+	errSetRespArguments = "ERR server.setresp() requires one argument."
+	errRespVersion      = "ERR RESP version must be 2 or 3."
+	errArgumentCount    = "ERR wrong number of arguments"
+	errArguments        = "ERR wrong number or type of arguments"
+	errSetReplArguments = "ERR server.set_repl() requires one argument."
+	errReplFlags        = "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE."
+	errCheckedCommand   = "ERR Invalid command passed to server.acl_check_cmd()"
+	errLogArguments     = "ERR server.log() requires two arguments or more."
+	errLogLevelType     = "ERR First argument must be a number (log level)."
+	errLogLevel         = "ERR Invalid log level."
+	errStackLimit       = "ERR reached lua stack limit"
+)
+
+// Why the arguments of server.call or server.register_function are refused: such errors without their code.
+const (
+	whyNoCommand       = "Please specify at least one argument for this call"
+	whyArgumentType    = "Command arguments must be strings or integers"
+	whyNotLoading      = "server.register_function can only be called on FUNCTION LOAD command"
+	whyRegisterCount   = "wrong number of arguments to server.register_function"
+	whyFirstArgument   = "first argument to server.register_function must be a string"
+	whySecondArgument  = "second argument to server.register_function must be a function"
+	whyKeyType         = "named argument key given to server.register_function is not a string"
+	whyNameType        = "function_name argument given to server.register_function must be a string"
+	whyDescriptionType = "description argument given to server.register_function must be a string"
+	whyCallbackType    = "callback argument given to server.register_function must be a function"
+	whyFlagsType       = "flags argument to server.register_function must be a table representing function flags"
+	whyUnknownFlag     = "unknown flag given"
+	whyUnknownKey      = "unknown argument given to server.register_function"
+	whyNoName          = "server.register_function must get a function name argument"
+	whyNoCallback      = "server.register_function must get a callback argument"
+	whyNoTable         = "calling server.register_function with a single argument is only applicable to Lua " +
+		"table (representing named arguments)."
+)
+
 // errBusy is what others are told while a script, or a function, runs.
 func errBusy(product, container string) resp.Error {
 	return resp.Error("BUSY " + product + " is busy running a script. You can only call " + container +

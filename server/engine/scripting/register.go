@@ -12,13 +12,13 @@ func (s *Scripts) registerFunction(state *lua.State) int {
 	f, why := &function{}, ""
 	switch lib := s.functions.loading; {
 	case lib == nil:
-		why = "server.register_function can only be called on FUNCTION LOAD command"
+		why = whyNotLoading
 	case state.Args() == 1:
 		why = f.readFields(state.Arg(1).Table())
 	case state.Args() == 2:
 		why = f.readPair(state)
 	default:
-		why = "wrong number of arguments to server.register_function"
+		why = whyRegisterCount
 	}
 	if why != "" {
 		state.Raise(errorTable(state, "ERR "+why))
@@ -30,58 +30,57 @@ func (s *Scripts) registerFunction(state *lua.State) int {
 func (f *function) readPair(state *lua.State) (why string) {
 	name, ok := state.Arg(1).AppendText(nil)
 	if !ok {
-		return "first argument to server.register_function must be a string"
+		return whyFirstArgument
 	}
 	f.name, f.main = string(name), state.Arg(2).Function()
 	if f.main == nil {
-		return "second argument to server.register_function must be a function"
+		return whySecondArgument
 	}
 	return ""
 }
 
 func (f *function) readFields(t *lua.Table) (why string) {
 	if t == nil {
-		return "calling server.register_function with a single argument is only applicable to Lua table (representing " +
-			"named arguments)."
+		return whyNoTable
 	}
 	named := false
 	for k, v, at := t.Walk(0); !k.IsNil(); k, v, at = t.Walk(at) {
 		key, ok := k.AppendText(nil)
 		if !ok {
-			return "named argument key given to server.register_function is not a string"
+			return whyKeyType
 		}
 		text, isText := v.AppendText(nil)
 		switch strings.ToLower(string(key)) {
 		case "function_name":
 			if !isText {
-				return "function_name argument given to server.register_function must be a string"
+				return whyNameType
 			}
 			f.name, named = string(text), true
 		case "description":
 			if !isText {
-				return "description argument given to server.register_function must be a string"
+				return whyDescriptionType
 			}
 			f.description, f.described = string(text), true
 		case "callback":
 			if f.main = v.Function(); f.main == nil {
-				return "callback argument given to server.register_function must be a function"
+				return whyCallbackType
 			}
 		case "flags":
 			if v.Table() == nil {
-				return "flags argument to server.register_function must be a table representing function flags"
+				return whyFlagsType
 			}
 			if !f.readFlags(v.Table()) {
-				return "unknown flag given"
+				return whyUnknownFlag
 			}
 		default:
-			return "unknown argument given to server.register_function"
+			return whyUnknownKey
 		}
 	}
 	switch {
 	case !named:
-		return "server.register_function must get a function name argument"
+		return whyNoName
 	case f.main == nil:
-		return "server.register_function must get a callback argument"
+		return whyNoCallback
 	}
 	return ""
 }

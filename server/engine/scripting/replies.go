@@ -23,7 +23,7 @@ const slotsMax = 7_990
 // value replies a value. slots are those that the tables around it take.
 func (w *writer) value(v lua.Value, slots int) {
 	if slots > slotsMax {
-		w.error("ERR reached lua stack limit", true)
+		w.error(errStackLimit, true)
 		return
 	}
 	switch v.Kind() {

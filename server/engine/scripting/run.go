@@ -217,7 +217,7 @@ func errorOf(state *lua.State, v lua.Value) (text string, counted bool) {
 	if t == nil {
 		return "ERR " + cString(state.ToString(v)), true
 	}
-	text = "ERR unknown error"
+	text = errUnknown
 	if err := t.GetText("err"); err.IsString() || err.IsNumber() {
 		text = cString(state.ToString(err))
 	}
