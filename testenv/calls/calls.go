@@ -19,15 +19,21 @@ var groups = []command.Group{
 	command.GroupList, command.GroupSet, command.GroupSortedSet, command.GroupStream, command.GroupString,
 }
 
-// never are commands that wait, need another server or a payload, or leave little to compare.
-var never = strings.Fields(`
-	restore migrate wait waitaof flushall flushdb swapdb blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop`)
+// never are commands that need another server, or leave little to compare.
+var never = strings.Fields(`migrate wait waitaof flushall flushdb swapdb`)
+
+// Blocking are commands that may wait.
+var Blocking = strings.Fields(`blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop`)
 
 // Chancy are commands that do not always do the same: chance, the clock or the order of a table decides. Only replicas
 // and files must agree after them.
-var Chancy = strings.Fields(`
-	spop srandmember hrandfield zrandmember randomkey scan sscan hscan zscan sort sort_ro
-	expire pexpire hexpire hpexpire`)
+var Chancy = slices.Concat(Random, Scans, []string{"sort", "sort_ro"})
+
+// Random are those of them that chance or the clock decides.
+var Random = strings.Fields(`spop srandmember hrandfield zrandmember randomkey expire pexpire hexpire hpexpire`)
+
+// Scans are the commands that have a cursor.
+var Scans = strings.Fields(`scan sscan hscan zscan`)
 
 // adding are commands that come more often, so that values grow.
 var adding = strings.Fields(`hset sadd zadd rpush lpush xadd geoadd xreadgroup`)
@@ -41,11 +47,22 @@ type Generator struct {
 	decls []*command.Decl
 	decl  *command.Decl // of the call that is being made
 	id    int           // the highest of stream entries
+	waits bool          // calls may have BLOCK
+	edge  bool          // the latest position lies at an edge of the map
 }
 
 // New makes a generator that leaves some commands out, by their full names.
+// Its calls can be sent as they are.
 func New(seed uint64, without ...string) *Generator {
-	g := &Generator{rand: rand.New(rand.NewPCG(seed, 1)), gen: commandtest.NewGenerator(seed)}
+	g := NewRaw(seed, slices.Concat(without, Blocking, []string{"restore"})...)
+	g.waits = false
+	return g
+}
+
+// NewRaw is New with calls that need the caller's help: those that wait, and RESTORE, which has the name of a key in
+// place of a payload.
+func NewRaw(seed uint64, without ...string) *Generator {
+	g := &Generator{rand: rand.New(rand.NewPCG(seed, 1)), gen: commandtest.NewGenerator(seed), waits: true}
 	g.gen.Word = g.word
 	table := command.NewTable(families.All()...)
 	for id := range table.Len() {
@@ -71,7 +88,7 @@ func (g *Generator) Next() (call []any) {
 		switch word := string(a); {
 		case strings.EqualFold(word, "storedist"):
 			call = append(call, "asc") // sines differ in their last bit
-		case strings.EqualFold(word, "block"):
+		case strings.EqualFold(word, "block") && !g.waits:
 			call = append(call, "count")
 		case word == "*" && g.decl.Name == "xadd":
 			call = append(call, g.nextID())

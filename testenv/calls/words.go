@@ -2,6 +2,7 @@ package calls
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,14 @@ func (g *Generator) word(a *command.Arg, plain string) string {
 	switch {
 	case a.Type == command.ArgKey:
 		return g.key(plain)
+	case a.Name == "serialized-value":
+		return g.key("key:" + pick(g, "0", "1", "2", "3"))
+	case a.Name == "ttl": // far ahead as a span and as a time
+		return pick(g, "0", "0", "4102444800000", "-1")
+	case a.Name == "type":
+		return pick(g, "string", "list", "hash", "set", "zset", "stream", "other")
+	case strings.HasSuffix(a.Name, "-pattern"):
+		return pick(g, "string:*", "hash:*->w1", "#", "constant", plain)
 	case a.Name == "min-idle-time": // no reply may depend on the clock
 		return "0"
 	case a.Name == "seconds", a.Name == "milliseconds":
@@ -23,12 +32,17 @@ func (g *Generator) word(a *command.Arg, plain string) string {
 		return pick(g, "1", "4102444800", "4102444801", "4102444802") + strings.Repeat("000", strings.Count(a.Name, "milli"))
 	case a.Type == command.ArgInteger:
 		return g.integer(a, plain)
+	case a.Type == command.ArgDouble && g.decl.Group == command.GroupGeo:
+		return g.ofGeo(a, plain)
 	case a.Type == command.ArgDouble:
 		return g.double(plain)
 	case a.Type == command.ArgPattern:
 		return plain
 	case g.decl.Group == command.GroupStream:
 		return g.ofStream(a)
+	case g.edge, g.decl.Group == command.GroupGeo && slices.Contains(asking, g.decl.Name) && g.oneIn(4):
+		g.edge = false
+		return "edge"
 	case a.Name == "encoding":
 		return pick(g, "i", "u") + pick(g, "1", "5", "8", "31", "63", "64")
 	case g.decl.Group == command.GroupSortedSet && a.Name != "member":
@@ -63,13 +77,29 @@ func (g *Generator) integer(a *command.Arg, plain string) string {
 }
 
 func (g *Generator) double(plain string) string {
-	switch {
-	case g.decl.Group == command.GroupGeo:
-		return plain
-	case g.oneIn(10):
+	if g.oneIn(10) {
 		return pick(g, "inf", "-inf", "nan", "5e-324", "1e-400", "1e300", "0.1", "(1")
 	}
 	return pick(g, plain, "-1"+plain, "1", "2")
+}
+
+// asking are the geo commands that take members and do not search around them.
+var asking = strings.Fields(`geopos geohash geodist`)
+
+// ofGeo is a coordinate or a length. Valkey's searches miss members at the edges of the map, so those have a name of
+// their own, and no search reaches them. No two positions are the same: Valkey's COUNT orders ties as it likes.
+func (g *Generator) ofGeo(a *command.Arg, plain string) string {
+	limit := map[string]string{"longitude": "180", "latitude": "85.05112878"}[a.Name]
+	switch {
+	case g.oneIn(30):
+		return pick(g, "nan", "1e-400", "(1", "-181")
+	case limit == "":
+		return pick(g, plain, plain+"e1", "0")
+	case g.decl.Name == "geoadd" && g.oneIn(20):
+		g.edge = true
+		return pick(g, "", "-") + limit
+	}
+	return strconv.FormatFloat((g.rand.Float64()*2-1)*pick(g, 0.1, 1, 10, 60), 'f', pick(g, 6, -1), 64)
 }
 
 // bound is an end of a range of a sorted set. Ranges by member are defined for equal scores only, so these are open.

@@ -22,11 +22,9 @@ var (
 // differentialBatch is how many calls are sent at once.
 const differentialBatch = 200
 
-// incomparable are commands whose replies depend on the time of the call or on how a server keeps its data. OBJECT
-// ENCODING is among them, since Valkey converts a value also where a write then finds nothing to change; scripts beside
-// the real server hold the thresholds.
+// incomparable are commands whose replies depend on the time of the call or on how a server keeps its data.
 var incomparable = strings.Fields(`
-	object|freq object|idletime object|help object|refcount object|encoding ttl pttl httl hpttl
+	object|freq object|idletime object|help object|refcount ttl pttl httl hpttl
 	expiretime pexpiretime hexpiretime hpexpiretime pfdebug pfselftest xinfo|help xgroup|help`)
 
 // underLimits runs a test with the arguments for servers whose values leave their small encodings at once, soon, as
@@ -57,10 +55,18 @@ func nextBatch(made *calls.Generator) [][]any {
 	return batch
 }
 
-// tiesByChance is true for SORT with ALPHA and BY. Valkey leaves equal weights in the order of its hash table.
+// tiesByChance is true for SORT with ALPHA and BY, or BY a constant without STORE. Valkey leaves equal weights in the
+// order of its hash table.
 func tiesByChance(call []any) bool {
-	words := strings.Fields(strings.ToLower(fmt.Sprintln(call...)))
-	return words[0] == "sort" && slices.Contains(words, "alpha") && slices.Contains(words, "by")
+	if !strings.HasPrefix(call[0].(string), "sort") {
+		return false
+	}
+	constant := has(call, "constant") || has(call, "#")
+	return has(call, "by") && (has(call, "alpha") || constant && !has(call, "store"))
+}
+
+func has(call []any, word string) bool {
+	return slices.ContainsFunc(call, func(w any) bool { return strings.EqualFold(w.(string), word) })
 }
 
 // TestSameRepliesAsValkey sends calls made up from the declarations to this server and to Valkey: each must get the
@@ -69,15 +75,10 @@ func TestSameRepliesAsValkey(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
 		theirs, ours := testenv.StartValkey(t, args...).Client(t), testenv.Start(t, args...).Client(t)
-		made := calls.New(seed, slices.Concat(incomparable, calls.Chancy)...)
+		made := calls.NewRaw(seed, slices.Concat(incomparable, calls.Random)...)
 		for done := 0; done < *differentialCalls; done += differentialBatch {
 			batch := nextBatch(made)
-			a, b := ours.Pipeline(batch...), theirs.Pipeline(batch...)
-			for i, call := range batch {
-				if x, y := plain(call, a[i]), plain(call, b[i]); x != y {
-					t.Errorf("call %d: %.40q\n ours   %.400s\n valkey %.400s", done+i, call, x, y)
-				}
-			}
+			sameReplies(t, ours, theirs, batch)
 			sameValues(t, fmt.Sprint("after call ", done), ours, theirs, batch)
 		}
 		for _, c := range []*testenv.Client{ours, theirs} {

@@ -1,0 +1,144 @@
+//go:build compat
+
+package interop
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"testing"
+
+	"valkey/testenv"
+	"valkey/testenv/calls"
+)
+
+// keyName matches the keys of made-up calls.
+var keyName = regexp.MustCompile(`^[a-z-]+:\d$`)
+
+// exchange is a made-up call with its place among what is sent for it.
+type exchange struct {
+	call     []any
+	keys     []string
+	from, to int // the requests that bring its reply; OBJECT ENCODING of each key follows
+}
+
+// sameReplies sends calls to both servers and compares the replies, and the encodings of their keys after each. A call
+// that may wait is sent in a transaction, RESTORE gets what the other server has dumped, and scans come last.
+func sameReplies(t *testing.T, ours, theirs *testenv.Client, batch [][]any) {
+	t.Helper()
+	exchanges, sent, scans := arrange(batch)
+	toOurs, toTheirs := withPayloads(sent, theirs), withPayloads(sent, ours)
+	a, b := ours.Pipeline(toOurs...), theirs.Pipeline(toTheirs...)
+	apart := map[string]bool{} // keys that only Valkey has converted, and what was made of them
+	for _, e := range exchanges {
+		for i := e.from; i < e.to; i++ {
+			if x, y := plain(e.call, a[i]), plain(e.call, b[i]); x != y {
+				t.Errorf("%.40q\n ours   %.400s\n valkey %.400s", e.call, x, y)
+			}
+		}
+		excused := slices.ContainsFunc(e.keys, func(key string) bool { return apart[key] })
+		for i, key := range e.keys {
+			x, y := a[e.to+i], b[e.to+i]
+			if x == y {
+				continue
+			}
+			if !excused && (x != "listpack" || !convertsInVain(e.call, b[e.to-1])) {
+				t.Errorf("%.40q = %.40v leaves %s as %v, in Valkey as %v", e.call, b[e.to-1], key, x, y)
+			}
+			apart[key] = true
+		}
+	}
+	for key := range apart {
+		if payload, ok := ours.Do("DUMP", key).(string); ok {
+			ours.Do("RESTORE", key, 0, payload, "REPLACE")
+			theirs.Do("RESTORE", key, 0, payload, "REPLACE")
+		}
+	}
+	for _, call := range scans {
+		if x, y := scanAll(ours, call), scanAll(theirs, call); !slices.Equal(x, y) {
+			t.Errorf("%.40q\n ours   %.40q\n valkey %.40q", call, x, y)
+		}
+	}
+}
+
+// arrange returns what is sent for some calls, and apart from it the scans among them.
+func arrange(batch [][]any) (exchanges []exchange, sent, scans [][]any) {
+	for _, call := range batch {
+		e := exchange{call: call, from: len(sent)}
+		switch name := call[0].(string); {
+		case slices.Contains(calls.Scans, name):
+			scans = append(scans, call)
+			continue
+		case slices.Contains(calls.Blocking, name), has(call, "block"):
+			sent = append(sent, []any{"multi"}, call, []any{"exec"})
+		default:
+			sent = append(sent, call)
+		}
+		e.to = len(sent)
+		for _, word := range call {
+			if key := word.(string); keyName.MatchString(key) {
+				e.keys, sent = append(e.keys, key), append(sent, []any{"object", "encoding", key})
+			}
+		}
+		exchanges = append(exchanges, e)
+	}
+	return exchanges, sent, scans
+}
+
+// convertsInVain is true where Valkey may convert a listpack that it then does not change. This server does not.
+func convertsInVain(call []any, reply any) bool {
+	_, failed := reply.(testenv.Error)
+	switch call[0] {
+	case "sort", "sort_ro":
+		return true
+	case "linsert":
+		return reply == int64(-1)
+	case "lset":
+		return failed
+	case "zadd", "geoadd":
+		return has(call, "xx")
+	}
+	return false
+}
+
+// withPayloads gives each RESTORE the payload of the key that it names. That of a missing key is nonsense.
+func withPayloads(batch [][]any, from *testenv.Client) [][]any {
+	batch = slices.Clone(batch)
+	for i, call := range batch {
+		if call[0] != "restore" {
+			continue
+		}
+		if payload, ok := from.Do("DUMP", call[3]).(string); ok {
+			batch[i] = slices.Clone(call)
+			batch[i][3] = payload
+		}
+	}
+	return batch
+}
+
+// scanAll runs a scan from its beginning to its end. It returns what was found, sorted and each once, or the error.
+func scanAll(c *testenv.Client, call []any) (found []string) {
+	cursor, width := 2, 1
+	if call[0] == "scan" {
+		cursor = 1
+	}
+	if call[0] == "hscan" && !has(call, "novalues") || call[0] == "zscan" && !has(call, "noscores") {
+		width = 2
+	}
+	call = slices.Clone(call)
+	call[cursor] = "0"
+	for {
+		reply := c.Do(call...)
+		page, ok := reply.([]any)
+		if !ok {
+			return []string{fmt.Sprint(reply)}
+		}
+		for element := range slices.Chunk(page[1].([]any), width) {
+			found = append(found, fmt.Sprint(element))
+		}
+		if call[cursor] = page[0]; page[0] == "0" {
+			slices.Sort(found)
+			return slices.Compact(found)
+		}
+	}
+}
