@@ -2,6 +2,7 @@ package lists
 
 import (
 	"fmt"
+
 	"valkey/store"
 	"valkey/store/packed"
 	"valkey/store/spine"

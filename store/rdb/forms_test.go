@@ -158,7 +158,8 @@ func fileOf(header string, parts ...string) []byte {
 func keyOf(t rdb.Type, value string) string { return string([]byte{byte(t)}) + "\x03key" + value }
 
 // walk loads the values of a file, each in place of the one before, and returns the sizes of their elements.
-func walk(t testing.TB, file []byte) (sizes [][]int, err error) {
+func walk(t *testing.T, file []byte) (sizes [][]int, err error) {
+	t.Helper()
 	st, err := everyKind()
 	if err != nil {
 		t.Fatal(err)
