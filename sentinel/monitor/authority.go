@@ -48,15 +48,16 @@ func (i *instance) genuine() bool {
 	return l.answers() && (l.myID == i.runID || strings.HasPrefix(strings.ToLower(l.myID), "-err unknown"))
 }
 
-// inquire asks an outsider when that is due, and says when it is due again.
+// inquire asks an outsider, or a member that may share this sentinel's dissent, when that is due, and says when it is
+// due again.
 func (i *instance) inquire() time.Duration {
 	w, l, now := i.watched, i.link, i.m.now
-	if i.member() || !l.conns[Commands].up || l.full() {
+	if i.member() && !w.dissents() || !l.conns[Commands].up || l.full() {
 		return now + i.m.timings.InfoPeriod
 	}
 	v := &i.view
 	due := v.asked + i.m.timings.InfoPeriod
-	if w.primary.down() {
+	if w.primary.down() || i.member() {
 		due = min(due, v.asked+i.m.timings.AskPeriod)
 	}
 	if v.asked == 0 || w.primary.down() && v.asked < w.primary.downSince {

@@ -14,7 +14,8 @@ func TestOnlyTheAgreedPrimaryHasHistories(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
 	at := func(host string) ledger.Addr { return ledger.Addr{Host: host, Port: 6379} }
 	agreed := func(host string) *ledger.Primary {
-		return &ledger.Primary{Ref: ledger.Ref{Name: "m"}, Addr: at(host), Watchers: []string{"S1"}}
+		ref := ledger.Ref{Name: "m", Incarnation: 1}
+		return &ledger.Primary{Ref: ref, Addr: at(host), ConfigEpoch: 1, Watchers: []string{"S1"}}
 	}
 	w := m.watch(Settings{Name: "m", Addr: at("10.0.0.1"), Quorum: 1})
 	says := func(history string) {

@@ -124,6 +124,9 @@ func (w *watched) noAuthority() string {
 	if why := w.m.standing.Trouble(); why != "" {
 		return why
 	}
+	if w.dissents() {
+		return w.dissentText()
+	}
 	p := w.agreed()
 	if p == nil {
 		return "the group does not know yet that this sentinel watches the primary"

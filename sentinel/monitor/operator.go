@@ -58,6 +58,7 @@ func (m *Monitor) begin(ev WatchPrimary) error {
 		return ErrBadValue
 	}
 	w := m.watch(Settings{Name: ev.Name, Addr: ev.Addr, Quorum: ev.Quorum})
+	w.toldUntil = m.now + m.timings.PublishPeriod // a stock sentinel has as long, until the next hello
 	m.event(Warning, "+monitor", w.primary, " quorum %d", w.quorum)
 	m.do(Save{})
 	return nil

@@ -188,9 +188,9 @@ func (e *env) sentinel(a Send, addr string) Reply {
 	}
 	switch word := a.Commands[0][1]; word {
 	case "QUORUM":
-		watched := e.infos["group "+addr]
+		group := e.infos["group "+addr]
 		if r.Text = e.infos["probe "+addr]; r.Text == "" {
-			r.Items = []string{"group-id", cmp.Or(watched, "1"), "in-contact", "yes"}
+			r.Items = []string{"group-id", cmp.Or(group, "1"), "in-contact", "yes"}
 			r.Items = append(r.Items, strings.Fields(e.infos["status "+addr])...)
 		}
 	case "MYID":

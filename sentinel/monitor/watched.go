@@ -35,6 +35,9 @@ type watched struct {
 	sentinels []*instance
 	heard     string // the primary's replication id, if it was heard since the group has last agreed on one
 
+	incarnation uint64        // of the name in the ledger, when this sentinel last followed it; 0: it has not yet
+	toldUntil   time.Duration // the address of MONITOR holds against a newer epoch
+
 	configEpoch ledger.Epoch
 	leader      string // who was voted for, or drives
 	leaderEpoch ledger.Epoch
@@ -147,11 +150,11 @@ func (w *watched) everyone(yield func(*instance) bool) {
 	}
 }
 
-// agreed is what the group has agreed about this primary: nil while this sentinel is no watcher in the ledger, or knows
-// of a newer configuration than the ledger does, which may lag behind the file after a start.
+// agreed is what the group has agreed about this primary: nil while this sentinel is no watcher in the ledger,
+// dissents, or knows of a newer configuration than the ledger does, which may lag behind the file after a start.
 func (w *watched) agreed() *ledger.Primary {
 	p := w.m.agreed[w.name]
-	if w.m.leaving[w.name] != nil || !w.m.watchedByMe(w.name) || p.ConfigEpoch < w.configEpoch {
+	if w.m.leaving[w.name] != nil || !w.m.watchedByMe(w.name) || p.ConfigEpoch < w.configEpoch || w.dissents() {
 		return nil
 	}
 	return p
@@ -229,6 +232,9 @@ func (w *watched) drop() {
 
 // join makes this sentinel a watcher in the ledger. Until then it watches for itself and fails nothing over.
 func (w *watched) join() {
+	if w.incarnation == 0 {
+		w.follow("") // it may have stopped dissenting before it has left
+	}
 	s := w.m.standing
 	if !s.Formed || !s.InContact || w.pending || w.m.leaving[w.name] != nil || w.agreed() != nil {
 		return
@@ -237,7 +243,15 @@ func (w *watched) join() {
 		w.at(w.retryAt)
 		return
 	}
-	w.offer(&ledger.Watch{Name: w.name, Addr: w.primary.addr, ConfigEpoch: w.configEpoch})
+	if w.dissents() {
+		w.dissent()
+		return
+	}
+	w.offer(w.watchRecord())
+}
+
+func (w *watched) watchRecord() *ledger.Watch {
+	return &ledger.Watch{Name: w.name, Addr: w.primary.addr, ConfigEpoch: w.configEpoch}
 }
 
 // offer proposes records, one entry at a time, and has the primary looked at when the outcome is known.
@@ -270,6 +284,8 @@ func (w *watched) follow(by string) {
 		}
 		return
 	}
+	unrelated := w.unrelated(p)
+	w.incarnation = p.Incarnation
 	w.recall(p)
 	f := p.Failover
 	w.deferred = w.deferred && f != nil && f.Driver == w.m.id && f.State == ledger.Following
@@ -292,7 +308,9 @@ func (w *watched) follow(by string) {
 	if s := w.sentinel(by); s != nil {
 		w.m.event(Warning, "+config-update-from", s, "")
 	}
-	w.switchTo(p.Addr)
+	if w.switchTo(p.Addr); unrelated {
+		w.leaveFleet(p)
+	}
 	w.runReconfig("observer", w.was, p.Addr)
 }
 

@@ -1,0 +1,72 @@
+package monitor
+
+import (
+	"fmt"
+	"slices"
+
+	"valkey/sentinel/ledger"
+)
+
+// An operator points a name at another primary on one sentinel after the other: by REMOVE and MONITOR, or in the files.
+// A sentinel that was given another address than the agreed one dissents. It watches what it was told to, as a stock
+// one does, and stays out of the ledger. When most members dissent with one address, they open the name again with it.
+
+// dissents reports whether this sentinel keeps the address that it was given against the agreed one. It does not when
+// a failover is the reason for the difference, nor when its address proves to be wrong, or to be the same server's.
+func (w *watched) dissents() bool {
+	p, i := w.m.agreed[w.name], w.primary
+	if w.incarnation != 0 || p == nil || w.m.same(i.addr, p.Addr) || p.ConfigEpoch < w.configEpoch {
+		return false
+	}
+	outdated := p.ConfigEpoch > w.configEpoch && w.m.now >= w.toldUntil
+	return !outdated && !i.down() && i.role != roleReplica && !slices.Contains(p.Lineages, i.replID)
+}
+
+// dissent leaves the agreed primary, and replaces it once most members were given this sentinel's address.
+func (w *watched) dissent() {
+	m, p := w.m, w.m.agreed[w.name]
+	if m.now < w.toldUntil {
+		w.at(w.toldUntil)
+	}
+	if p.Watches(m.id) {
+		m.leave(w.name, nil)
+		return
+	}
+	alike := 1
+	for _, s := range w.sentinels {
+		fresh := m.now-s.view.heard <= 2*m.timings.AskPeriod
+		if s.member() && s.genuine() && fresh && !p.Watches(s.runID) && m.same(s.view.addr, w.primary.addr) {
+			alike++
+		}
+	}
+	if alike > len(m.standing.Members)/2 && p.Failover == nil {
+		// Only a watcher can close a name. No server of the old primary is deposed, so none is told to follow the new one.
+		watch := w.watchRecord()
+		w.offer(watch, &ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
+	}
+}
+
+// dissentText is why a sentinel that dissents fails nothing over.
+func (w *watched) dissentText() string {
+	return oneLine(fmt.Sprintf("this sentinel was told that the primary is %s, and the group has agreed on %s; give "+
+		"most sentinels one address, by SENTINEL REMOVE and MONITOR", w.m.shown(w.primary.addr),
+		w.m.shown(w.m.agreed[w.name].Addr)))
+}
+
+// unrelated reports whether nothing ties the servers that this sentinel watches to the agreed primary, which it does
+// not know as a replica. Then they are another fleet's, and would lose their data if they were told to follow it.
+func (w *watched) unrelated(p *ledger.Primary) bool {
+	_, copied := p.Copied(w.primary.addr)
+	return w.incarnation != p.Incarnation && w.replica(p.Addr) == nil && !copied && !p.HasDeposed(w.primary.addr)
+}
+
+// leaveFleet forgets those servers, after the switch to the agreed primary.
+func (w *watched) leaveFleet(p *ledger.Primary) {
+	w.m.do(Note{Warning, fmt.Sprintf("the group has agreed that %s is at %s, so %s and its replicas are not watched; to "+
+		"move the name, run SENTINEL REMOVE on all sentinels, then SENTINEL MONITOR", w.name, p.Addr, w.was)})
+	for _, i := range w.replicas {
+		i.drop()
+	}
+	w.replicas = nil
+	w.recall(p)
+}
