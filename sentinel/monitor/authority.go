@@ -161,7 +161,7 @@ func (w *watched) otherAuthority() string {
 	for _, s := range stock {
 		v := &s.view
 		busy := v.failingSince != 0 && w.m.now-v.failingSince < w.failoverTimeout
-		if busy || len(stock) >= v.electorate() {
+		if busy || len(stock) >= v.electorate(len(stock)+w.inContact(p)) {
 			return fmt.Sprintf("the stock sentinels %s could fail it over by themselves and are left to do it; "+
 				"stop them, or all of these", names(stock))
 		}
@@ -178,8 +178,9 @@ func (w *watched) otherAuthority() string {
 	return ""
 }
 
-// electorate is how many votes a stock sentinel needs.
-func (v *outlook) electorate() int { return max(v.quorum, v.known/2+1) }
+// electorate is how many votes a stock sentinel needs. Whatever it says, it knows the sentinels that are in contact,
+// as they send it their hellos. One is allowed for that it has not heard yet.
+func (v *outlook) electorate(inContact int) int { return max(v.quorum, max(v.known, inContact-1)/2+1) }
 
 // followOthers takes over the configuration of an outsider that has failed the primary over, to a server that shows
 // itself as a primary with this primary's data. The group adopts it by Watch. That one of them says so is enough, as it
