@@ -212,14 +212,7 @@ func (w *watched) tellObstacles() {
 			current[i.label()] = i.label() + " " + t
 		}
 	}
-	if w.unresolved != "" {
-		current["name"] = fmt.Sprintf("the primary %s has a replica %q: sentinel resolve-hostnames is no, so names count "+
-			"for nothing; set it, or replica-announce-ip on the replica", w.name, w.unresolved)
-	}
-	if w.twin != "" {
-		current["twin"] = fmt.Sprintf("another sentinel, at %s, has this one's myid: its file was copied; remove the line "+
-			"from it and restart it", w.twin)
-	}
+	maps.Copy(current, w.misconfigured())
 	for topic := range w.sayings {
 		if current[topic] == "" {
 			delete(w.sayings, topic)
@@ -228,6 +221,31 @@ func (w *watched) tellObstacles() {
 	for _, topic := range slices.Sorted(maps.Keys(current)) {
 		w.say(topic, current[topic])
 	}
+}
+
+// misconfigured are the mistakes in settings that this sentinel has noticed, by topic.
+func (w *watched) misconfigured() map[string]string {
+	out := map[string]string{}
+	if w.unresolved != "" {
+		out["name"] = fmt.Sprintf("the primary %s has a replica %q: sentinel resolve-hostnames is no, so names count "+
+			"for nothing; set it, or replica-announce-ip on the replica", w.name, w.unresolved)
+	}
+	if w.twin != "" {
+		out["twin"] = fmt.Sprintf("another sentinel, at %s, has this one's myid: its file was copied; remove the line "+
+			"from it and restart it", w.twin)
+	}
+	return out
+}
+
+// warnings are those mistakes, and the orders that replicas have refused.
+func (w *watched) warnings() []string {
+	out := slices.Sorted(maps.Values(w.misconfigured()))
+	for _, i := range byName(w.replicas) {
+		if t := i.link.troubles[faultOrder]; t != "" && len(out) < namedMax {
+			out = append(out, w.m.shown(i.addr).String()+" "+t)
+		}
+	}
+	return out
 }
 
 // say tells something that has lasted for a while, and again once in a while.

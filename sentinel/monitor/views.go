@@ -284,6 +284,9 @@ func (i *instance) record() (out []Field) {
 	if list := w.strangers(); len(list) > 0 {
 		add("uncounted-sentinels", strings.Join(list, "; "))
 	}
+	if list := w.warnings(); len(list) > 0 {
+		add("warnings", oneLine(strings.Join(list, "; ")))
+	}
 	return i.troubleField(out)
 }
 
