@@ -30,7 +30,7 @@ type gate struct {
 // addresses are the commands whose answers clients go by.
 var addresses = []string{
 	"sentinel|get-master-addr-by-name", "sentinel|get-primary-addr-by-name", "sentinel|master", "sentinel|masters",
-	"sentinel|primary", "sentinel|primaries", "sentinel|replicas", "sentinel|slaves",
+	"sentinel|primary", "sentinel|primaries", "sentinel|replicas", "sentinel|slaves", "info",
 }
 
 // holds reports whether a command has to wait.

@@ -3,6 +3,7 @@
 package ha_test
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -215,10 +216,10 @@ func TestStoppedSentinel(t *testing.T) {
 		}
 		return c
 	}
-	c := ask()
+	c, info := ask(), ask()
 	signal(syscall.SIGSTOP, sleeper)
 	stands(t, sleeper)
-	if err := c.Send(asked); err != nil {
+	if err := errors.Join(c.Send(asked), info.Send(testenv.AppendCommand(nil, "INFO", "sentinel"))); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Kill(syscall.SIGKILL, old); err != nil {
@@ -233,6 +234,9 @@ func TestStoppedSentinel(t *testing.T) {
 	signal(syscall.SIGCONT, sleeper)
 	if got := readAddress(t, c); got != primary.Addr {
 		t.Errorf("the sentinel that was stopped answers %s, the primary is %s", got, primary.Addr)
+	}
+	if got, err := info.Read(); err != nil || !strings.Contains(fmt.Sprint(got), "address="+primary.Addr) {
+		t.Errorf("its INFO does not name %s: %v, %v", primary.Addr, got, err)
 	}
 
 	c = ask()
