@@ -3,9 +3,13 @@
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 
+# Programs, tests and tools are compiled alike, so that they share the build cache.
+export GOFLAGS     := $(shell go env GOFLAGS 2>/dev/null) -trimpath
+export CGO_ENABLED := 0
+
 VERSION   ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS   := -s -w -X main.version=$(VERSION)
-BUILD     := CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)'
+BUILD     := go build -ldflags '$(LDFLAGS)'
 TOOL      := go tool -modfile=tools/go.mod
 FUZZTIME  ?= 20000x
 SEEDS     ?= 200
@@ -82,7 +86,7 @@ test: ## unit tests and scripts
 race: test-race ## the same as test-race
 test-race: ## the tests under the race detector
 	@# Left out: slow tests of pure packages, which have no goroutines to race.
-	go test -race $$(go list ./... | grep -vE '/(store/(block|hashes|lists|ptable|sets|spine|streams|tree|zsets)|server/lua)$$')
+	CGO_ENABLED=1 go test -race $$(go list ./... | grep -vE '/(store/(block|hashes|lists|ptable|sets|spine|streams|tree|zsets)|server/lua)$$')
 
 .PHONY: test-invariants invariants
 invariants: test-invariants ## the same as test-invariants
@@ -119,7 +123,7 @@ mutants: ## break the code on purpose, and want a test to fail for each (ARGS="p
 
 .PHONY: e2e
 e2e: ## real processes on loopback
-	go test -tags e2e -count=1 ./testenv/...
+	go test -tags e2e -count=1 ./testenv/e2e ./testenv/ha
 
 .PHONY: dist-test
 dist-test: packages image ## packages and image as users install them (RUN=Image: some); needs root, Docker and debootstrap
