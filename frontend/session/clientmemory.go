@@ -249,11 +249,26 @@ func (f *Front) CheckOutput(c *Client) {
 	c.Kill() // not Front.Kill: this may happen in the middle of a walk over subscribers
 }
 
+// OutputLimit is the client-output-buffer-limit of a client: none for one that is obeyed. A Class is no index of that
+// directive, as there are more classes than limits.
+func (f *Front) OutputLimit(c *Client) configs.OutputLimit {
+	switch limits := &f.Config.ClientOutputBufferLimit; c.Class() {
+	case ClassNormal:
+		return limits[configs.OutputNormal]
+	case ClassReplica:
+		return limits[configs.OutputReplica]
+	case ClassPubSub:
+		return limits[configs.OutputPubsub]
+	default:
+		return configs.OutputLimit{}
+	}
+}
+
 func (f *Front) overLimit(c *Client, used int64) bool {
 	if used > unauthenticatedOutputMax && f.MustAuthenticate(c) && !c.EverAuthenticated {
 		return true
 	}
-	l := f.Config.ClientOutputBufferLimit[configs.OutputClass(c.Class())]
+	l := f.OutputLimit(c)
 	if c.IsReplica() { // less than the backlog would part it from what is kept for it anyway
 		backlog := f.Config.ReplBacklogSize
 		l.Hard, l.Soft = atLeast(l.Hard, backlog), atLeast(l.Soft, backlog)

@@ -1,21 +1,19 @@
 package engine
 
-import (
-	"math"
-
-	"valkey/configs"
-)
+import "math"
 
 // DrawCount reads argument i, how many elements a command is to draw by chance; below 0 the same one may come again.
 // Without a limit on the client's output it refuses a reply that the machine could not hold: Valkey begins to write it,
-// and answers nobody until it dies.
+// and answers nobody until it dies. For a client that is obeyed it draws no element twice: nobody reads the reply.
 func (c *Call) DrawCount(i int) (int64, error) {
 	n, err := c.Int(i)
-	switch limit := c.Config.ClientOutputBufferLimit[configs.OutputClass(c.Client.Class())].Hard; {
+	switch limit := c.OutputLimit(c.Client).Hard; {
 	case err != nil:
 		return 0, err
 	case n == math.MinInt64:
 		return 0, ErrInt64
+	case c.Client.Obeyed && !c.InScript():
+		return max(n, -1), nil
 	case (limit == 0 || c.InScript()) && n < -int64(c.stringMax)/drawnBytes:
 		return 0, ErrRange
 	}

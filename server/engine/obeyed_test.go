@@ -44,26 +44,33 @@ func (o *obeyed) run(t *testing.T, calls ...[]string) string {
 	t.Helper()
 	reply := ""
 	for _, call := range calls {
-		argv := make([][]byte, len(call))
-		for i, w := range call {
-			argv[i] = []byte(w)
-		}
-		if !o.replay {
-			o.Exec(o.client, argv)
-			reply += string(o.client.W.Buf)
-			o.client.W.Buf = o.client.W.Buf[:0] // as upstream does
-			continue
-		}
-		o.Engine.Lock()
-		o.Engine.Begin(o.Now())
-		p := []engine.Prepared{{Client: o.client, Argv: argv}}
-		o.Engine.Prepare(p)
-		if err := o.Engine.Replay(&p[0]); err != nil {
+		told, err := o.try(call)
+		if err != nil {
 			t.Fatalf("%q: %v", call, err)
 		}
-		o.Engine.Unlock()
+		reply += told
 	}
 	return reply
+}
+
+// try has it run one. An error ends the load of a file.
+func (o *obeyed) try(call []string) (string, error) {
+	argv := make([][]byte, len(call))
+	for i, w := range call {
+		argv[i] = []byte(w)
+	}
+	if !o.replay {
+		o.Exec(o.client, argv)
+		reply := string(o.client.W.Buf)
+		o.client.W.Buf = o.client.W.Buf[:0] // as upstream does
+		return reply, nil
+	}
+	o.Engine.Lock()
+	defer o.Engine.Unlock()
+	o.Engine.Begin(o.Now())
+	p := []engine.Prepared{{Client: o.client, Argv: argv}}
+	o.Engine.Prepare(p)
+	return "", o.Engine.Replay(&p[0])
 }
 
 // digest is of all data.
@@ -281,5 +288,55 @@ func TestWokenPrimary(t *testing.T) {
 	s.Sleep(10 * time.Second)
 	if got := s.Do("SET", "k", "v"); !strings.Contains(got, "NOREPLICAS") {
 		t.Errorf("the first write after a gap: %s", got)
+	}
+}
+
+// TestObeyedSurvivesEverything: no command ends the server when it comes in a stream or a file, by itself, in a
+// transaction or from a script, though no primary would write it.
+func TestObeyedSurvivesEverything(t *testing.T) {
+	for _, replay := range []bool{false, true} {
+		g := commandtest.NewGenerator(honestySeed)
+		for d := range newObeyed(t, replay).Engine.Cmds.All {
+			if d.IsContainer() {
+				continue
+			}
+			o := newObeyed(t, replay)
+			for range honestyCalls {
+				call := stringsOf(g.Valid(d))
+				o.survives(t, call)
+				o.survives(t, []string{"MULTI"}, call, []string{"EXEC"})
+				o.survives(t, append([]string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}, call...))
+			}
+		}
+	}
+}
+
+// survives runs commands, whatever comes of them but a panic.
+func (o *obeyed) survives(t *testing.T, calls ...[]string) {
+	t.Helper()
+	defer func() {
+		if p := recover(); p != nil {
+			t.Fatalf("replay %v, %q: %v", o.replay, calls, p)
+		}
+	}()
+	for _, call := range calls {
+		_, _ = o.try(call) // a file may be refused
+	}
+}
+
+// TestObeyedDrawsLittle: a huge count costs nothing where nobody reads the reply, and a script gets what it asks for.
+func TestObeyedDrawsLittle(t *testing.T) {
+	o := newObeyed(t, false)
+	o.run(t, []string{"SADD", "s", "m"}, []string{"HSET", "h", "m", "v"}, []string{"ZADD", "z", "1", "m"})
+	for name, key := range map[string]string{"SRANDMEMBER": "s", "HRANDFIELD": "h", "ZRANDMEMBER": "z"} {
+		if reply := o.run(t, []string{name, key, "-1000000"}); len(reply) > 100 {
+			t.Errorf("%s makes a reply of %d bytes", name, len(reply))
+		}
+		for count, want := range map[string]string{"-3": ":3", "-1099511627776": "-ERR value is out of range"} {
+			reply := o.run(t, []string{"EVAL", "return #redis.call(unpack(ARGV))", "0", name, key, count})
+			if !strings.HasPrefix(reply, want) {
+				t.Errorf("%s %s in a script: %.80q", name, count, reply)
+			}
+		}
 	}
 }
