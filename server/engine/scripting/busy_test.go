@@ -159,3 +159,19 @@ func TestEndlessLibrary(t *testing.T) {
 		}
 	}
 }
+
+// TestEndlessLibraryOfAPrimary: a library that never ends does not hold a replica for good.
+func TestEndlessLibraryOfAPrimary(t *testing.T) {
+	const code = "#!lua name=endless\nwhile true do end"
+	scripting.SetLoadTimeObeyed(t, time.Millisecond)
+	s := newBusyServer(t)
+	primary := s.Client("primary")
+	primary.Obeyed = true
+	for verb, arg := range map[string][]byte{"LOAD": []byte(code), "RESTORE": rdb.DumpFunctions([][]byte{[]byte(code)})} {
+		primary.W.Buf = nil
+		s.Exec(primary, [][]byte{[]byte("FUNCTION"), []byte(verb), arg})
+		if reply := string(primary.W.Buf); !strings.Contains(reply, "FUNCTION LOAD timeout") {
+			t.Errorf("%s: %q", verb, reply)
+		}
+	}
+}

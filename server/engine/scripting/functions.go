@@ -2,11 +2,13 @@ package scripting
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"valkey/frontend/session"
 	"valkey/server/lua"
 )
 
@@ -51,6 +53,10 @@ const (
 
 // loadTime is how long a library may take to register its functions.
 const loadTime = 500 * time.Millisecond
+
+// loadTimeObeyed is that time for a library from a primary or a file. It was quick enough once, so only one that never
+// ends is to be stopped, however slow this machine is. Tests shorten it.
+var loadTimeObeyed = 20 * loadTime
 
 func newLibraries() Libraries {
 	return Libraries{libraries: make(map[string]*library), byName: make(map[string]*function)}
@@ -190,9 +196,11 @@ func (s *Scripts) register(lib *library, body string, quick bool) error {
 	f := &s.functions
 	f.scope.SetText("__index", f.loads)
 	f.loading = lib
+	limit := loadTimeObeyed
 	if quick {
-		f.deadline = time.Now().Add(loadTime)
+		limit = loadTime
 	}
+	f.deadline = time.Now().Add(limit)
 	defer func() {
 		f.scope.SetText("__index", f.calls)
 		f.loading, f.deadline = nil, time.Time{}
@@ -206,6 +214,11 @@ func (s *Scripts) register(lib *library, body string, quick bool) error {
 		text, _ := errorOf(f.state, raised.Value)
 		if raised.Cause != nil {
 			text = raised.Cause.Error()
+		}
+		if !quick && errors.Is(raised.Cause, errLoadTime) {
+			s.engine.Host.Log(session.LogWarning, fmt.Sprintf("== CRITICAL == The library '%s', from the primary or from "+
+				"a file, has not registered its functions within %v and is NOT loaded. No server accepts such a library: "+
+				"check where it came from", lib.name, limit))
 		}
 		return errRegister(text)
 	}

@@ -1,0 +1,14 @@
+package scripting
+
+import (
+	"testing"
+	"time"
+)
+
+// SetLoadTimeObeyed changes how long a library from a primary or a file may take, until the test ends.
+func SetLoadTimeObeyed(t *testing.T, d time.Duration) {
+	t.Helper()
+	was := loadTimeObeyed
+	loadTimeObeyed = d
+	t.Cleanup(func() { loadTimeObeyed = was })
+}
