@@ -6,19 +6,22 @@ import (
 	"strings"
 
 	"valkey/internal/integer"
+	"valkey/server/repl"
 )
 
 // Position is a place in a replication history: what the data is that the log makes, up to where it is noted. The zero
 // value is none.
 type Position struct {
-	ID     string // of the history
-	Offset int64  // in it
-	DB     int    // that the stream has selected there
+	ID     string      // of the history
+	Offset int64       // in it
+	DB     int         // that the stream has selected there
+	Source repl.Source // from whom a replica has it
 }
 
 // A note is an annotation with a position, "#RH:<id> <offset> <db>", or "#RH:<offset>" in the history and database of
-// the note before it. Programs that do not know it pass it over, as they do with every line that begins with "#". It
-// vouches for exactly the bytes before it: what is torn off takes the note with it, and what others append has none.
+// the note before it. A replica's full note has its source as a fourth word. Programs that do not know a note pass it
+// over, as they do with every line that begins with "#". It vouches for exactly the bytes before it: what is torn off
+// takes the note with it, and what others append has none.
 const notePrefix = "#RH:"
 
 // noteFullEvery is how many bytes are between two full notes at most: a note follows every batch, and small ones should
@@ -62,7 +65,8 @@ func (l *Log) note(full bool) {
 	if n.at.ID == "" {
 		return
 	}
-	n.full = full || n.at.ID != n.written.ID || n.at.DB != n.written.DB || n.bytes >= noteFullEvery
+	n.full = full || n.at.ID != n.written.ID || n.at.DB != n.written.DB || n.at.Source != n.written.Source ||
+		n.bytes >= noteFullEvery
 	before := len(l.mu.buf)
 	b := append(l.mu.buf, notePrefix...)
 	if n.full {
@@ -71,6 +75,9 @@ func (l *Log) note(full bool) {
 	b = strconv.AppendInt(b, n.at.Offset, 10)
 	if n.full {
 		b = strconv.AppendInt(append(b, ' '), int64(n.at.DB), 10)
+		if n.at.Source != (repl.Source{}) {
+			b = n.at.Source.Append(append(b, ' '))
+		}
 		n.bytes = 0
 	}
 	l.mu.buf = append(b, '\r', '\n')
@@ -99,8 +106,11 @@ func parseNote(line []byte, last Position) (p Position, ok bool) {
 	}
 	words := strings.Fields(string(rest))
 	switch p = last; {
-	case len(words) == 3:
-		p.ID = words[0]
+	case len(words) == 3, len(words) == 4:
+		p = Position{ID: words[0]}
+		if len(words) == 4 {
+			p.Source = repl.ParseSource(words[3])
+		}
 		db, ok := integer.Parse([]byte(words[2]))
 		if !ok || db < 0 || len(p.ID) != noteIDBytes {
 			return Position{}, false

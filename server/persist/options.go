@@ -60,6 +60,9 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 		aux = append(aux, snapshot.Aux{Name: snapshot.SecondID, Value: id},
 			snapshot.Aux{Name: snapshot.SecondOffset, Value: strconv.FormatInt(upTo, 10)})
 	}
+	if from := h.Source(); from != (repl.Source{}) {
+		aux = append(aux, snapshot.Aux{Name: auxSource, Value: string(from.Append(nil))})
+	}
 	if j.bornEmpty {
 		aux = append(aux, snapshot.Aux{Name: snapshot.EmptyStart, Value: "1"})
 	}
@@ -71,6 +74,7 @@ const (
 	auxDB     = "repl-stream-db"
 	auxID     = "repl-id"
 	auxOffset = "repl-offset"
+	auxSource = "repl-source"
 )
 
 // tempFile is a path that nobody else writes to.

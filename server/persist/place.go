@@ -11,6 +11,7 @@ import (
 	"valkey/internal/integer"
 	"valkey/server/aof"
 	"valkey/server/engine"
+	"valkey/server/repl"
 )
 
 // restoreHistory takes over what a data file says of the history that it belongs to. A replica can go on with it; who
@@ -23,6 +24,9 @@ func (s *Storage) restoreHistory(aux map[string]string) {
 		return
 	}
 	h.Restore(id, offset, s.streamDB(aux), s.isReplica())
+	if s.isReplica() {
+		h.SetSource(repl.ParseSource(aux[auxSource]))
+	}
 }
 
 // streamDB is the database that a stream has selected where a snapshot was made.
@@ -60,6 +64,7 @@ func (s *Storage) restorePlace(r *replay) error {
 	}
 	s.Locked(func() {
 		s.history.Restore(p.ID, p.Offset, s.known(p.DB), true)
+		s.history.SetSource(p.Source)
 	})
 	s.log.Notef("The AOF ends at offset %d of history %s, from which this replica can resume", p.Offset, p.ID)
 	return nil

@@ -33,6 +33,7 @@ type History struct {
 	db      int  // that the stream has selected; AnyDB if none
 	selects bool // the next command that runs in a database selects it first
 	behind  bool // see SetBehind
+	source  Source
 
 	limit      int64
 	head, tail *block // the backlog; nil while there is none
@@ -106,7 +107,7 @@ func (h *History) Stop() {
 }
 
 // Renew makes this a new history without a past: what was told about it before is no longer true.
-func (h *History) Renew() { h.id, h.id2, h.second = NewID(), NoID, -1 }
+func (h *History) Renew() { h.id, h.id2, h.second, h.source = NewID(), NoID, -1, Source{} }
 
 // Shift begins a new history at this point: a promoted replica's. Who has the old one up to here can follow.
 func (h *History) Shift() {
@@ -117,7 +118,7 @@ func (h *History) Shift() {
 // Follow goes on under an id that the primary has told, from this point.
 func (h *History) Follow(id string) {
 	h.id2, h.second = h.id, h.offset+1
-	h.id = id
+	h.id, h.source = id, Source{}
 }
 
 // Adopt takes over another server's history at an offset, where it has selected a database: after a full copy of its
@@ -125,6 +126,7 @@ func (h *History) Follow(id string) {
 func (h *History) Adopt(id string, offset int64, db int) {
 	h.Stop()
 	h.id, h.id2, h.second, h.offset, h.db = id, NoID, -1, offset, db
+	h.source = Source{}
 	h.Activate()
 }
 

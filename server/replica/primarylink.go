@@ -27,6 +27,8 @@ type primaryLink struct {
 	handover func(accepted bool) // the primary is asked to take over first; nil once it has answered
 	retry    time.Duration       // until the next try
 
+	fingerprint uint64 // of the address
+
 	link      *link.Link
 	answer    link.Answer  // what the primary decided
 	copyBytes int64        // of the copy that is under way; 0 if nobody knows

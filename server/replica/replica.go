@@ -76,7 +76,7 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 	r.Engine.SetGate(engine.GateReplica|engine.GateStale, true)
 	r.Log.SetRole('S')
 	f := &primaryLink{r: r, address: address, handover: handover, wake: make(chan struct{}, 1)}
-	f.core = core.New(f.name(), resumes)
+	f.core, f.fingerprint = core.New(f.name(), resumes), repl.Fingerprint(f.name())
 	f.ctx, f.cancel = context.WithCancel(r.Context)
 	r.primary = f
 }
@@ -84,9 +84,14 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 // Begin connects to the primary.
 func (r *Replica) Begin() { r.running.Go(r.primary.run) } // the Replica's, see Wait; ends with the link's ctx
 
-// BeginLoaded connects to it at the start, when the server has loaded what it had.
+// BeginLoaded connects to it at the start, when the server has loaded what it had. Data that came from this very primary
+// is guarded as it was before the restart.
 func (r *Replica) BeginLoaded() {
-	r.primary.core = core.New(r.primary.name(), r.history.Active())
+	f, from := r.primary, r.history.Source()
+	f.core = core.New(f.name(), r.history.Active())
+	if from.Primary == f.fingerprint {
+		f.core, f.idle = core.Restarted(f.name()), from.Idle
+	}
 	r.Begin()
 }
 

@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine"
+	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
 )
@@ -23,6 +24,7 @@ func (f *primaryLink) begin(l *link.Link) error {
 		cl.DB, cl.LastCommand = max(r.history.DB(), 0), r.lastCommand
 		f.client = cl
 		f.noteApplied()
+		f.noteSource()
 		return f.step(core.Streams{})
 	})
 }
@@ -32,6 +34,11 @@ func (f *primaryLink) noteApplied() {
 	if !f.core.Legacy() {
 		f.link.SetApplied(f.r.history.Offset())
 	}
+}
+
+// noteSource says from whom the history is, up to its end.
+func (f *primaryLink) noteSource() {
+	f.r.history.SetSource(repl.Source{Primary: f.fingerprint, Heard: f.r.Engine.NowMs() / 1000, Idle: f.idle})
 }
 
 // errLinkKilled means that somebody has closed the link with CLIENT KILL.
@@ -127,6 +134,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 	}
 	f.r.history.SetBehind(f.waited)
 	f.record(raw[:size], whole)
+	f.noteSource()
 	return n, size
 }
 

@@ -125,6 +125,45 @@ func TestRebornPrimaryOutwaited(t *testing.T) {
 	}
 }
 
+// TestRebornPrimaryAndReplica starts a replica again while its primary comes back empty. It keeps what it has from that
+// primary, in either kind of file, and takes the copy of another one that its configuration names.
+func TestRebornPrimaryAndReplica(t *testing.T) {
+	for _, appendonly := range []string{"yes", "no"} {
+		t.Run("appendonly "+appendonly, func(t *testing.T) {
+			primary, other := testenv.Start(t, replicationOptions...), testenv.Start(t, replicationOptions...)
+			link := proxy.New(t, primary.Addr)
+			start := func(dir, of string) follower {
+				host, port, _ := strings.Cut(of, ":")
+				s := testenv.Start(t, append([]string{"--dir", dir, "--appendonly", appendonly, "--replicaof", host, port},
+					replicationOptions...)...)
+				return follower{server: s, client: s.Client(t), link: link}
+			}
+			dir := t.TempDir()
+			f, p := start(dir, link.Addr), primary.Client(t)
+			testenv.Linked(t, f.client)
+			p.Do("SET", "k", "v")
+			testenv.InSync(t, "before", p, f.client)
+			testenv.Eventually(t, deadline, "the replica has its file", func() bool {
+				return testenv.Info(t, f.client, "aof_rewrite_in_progress") == "0" &&
+					testenv.Info(t, f.client, "aof_rewrite_scheduled") == "0" && f.client.Do("SAVE") == testenv.Simple("OK")
+			})
+			f.server.Stop(t)
+			link.SetTarget(testenv.Start(t, replicationOptions...).Addr)
+			for range 2 { // the refusal does not make it forget
+				f = start(dir, link.Addr)
+				f.refuses(t, "k", "v")
+				f.client.Do("SAVE")
+				f.server.Stop(t)
+			}
+			f = start(dir, other.Addr)
+			testenv.Linked(t, f.client)
+			if strings.Contains(f.server.Log(), refusal) {
+				t.Error("the copy of another primary was refused")
+			}
+		})
+	}
+}
+
 // TestPrimaryWithData is not waited for: one that comes back with its data, from an append-only file that names its
 // history, is followed without a copy; one that was emptied on purpose, whose history is the same, is copied.
 func TestPrimaryWithData(t *testing.T) {

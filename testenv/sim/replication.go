@@ -30,8 +30,9 @@ func (d *data) add(b []byte) {
 // snapshot is data with its place in a history: a file, and what replicas are sent.
 type snapshot struct {
 	data
-	at   replica.Place // without an id it has none
-	head replica.Opened
+	at     replica.Place // without an id it has none
+	head   replica.Opened
+	source repl.Source
 }
 
 const (
@@ -47,6 +48,7 @@ func (s *server) snapshot() snapshot {
 	c := snapshot{data: s.data, head: replica.Opened{Lost: s.size == 0 || s.reborn, SecondID: second, SecondOffset: upTo}}
 	if h.Active() {
 		c.at = replica.Place{ID: h.ID(), Offset: h.Offset()}
+		c.source = h.Source()
 	}
 	return c
 }
@@ -223,7 +225,15 @@ func (s *server) stream() {
 	s.step(replica.Streams{})
 	s.step(replica.CaughtUp{})
 	s.linkUp, s.linked = true, true
+	s.noteSource()
 }
+
+func (s *server) noteSource() {
+	s.history.SetSource(repl.Source{Primary: repl.Fingerprint(s.primary), Heard: s.unix()})
+}
+
+// unix is what its clock says, in seconds; never 0.
+func (s *server) unix() int64 { return 1 + int64(s.w.Now/time.Second) }
 
 // read takes in some of what its primary has sent, and tells whether there was anything.
 func (s *server) read() bool {
@@ -231,6 +241,7 @@ func (s *server) read() bool {
 	for n := min(left, s.w.Rand.IntN(left+1)+min(20, left)); n > 0; {
 		b := s.reader.Next(n)
 		s.history.AppendRaw(b, repl.AnyDB)
+		s.noteSource()
 		s.add(b)
 		s.changes++
 		s.reader.Sent(len(b))

@@ -116,6 +116,9 @@ func (s *server) start(how restart) {
 	}
 	if s.primary != "" {
 		s.replica = replica.New(s.primary, s.history.Active())
+		if s.history.SetSource(found.source); found.source.Primary == repl.Fingerprint(s.primary) {
+			s.replica = replica.Restarted(s.primary)
+		}
 	}
 }
 

@@ -54,6 +54,13 @@ func New(primary string, resumes bool) *Replica {
 	return &Replica{primary: primary, state: Connect, resumes: resumes}
 }
 
+// Restarted begins with the primary from which the server had got its data before it was started again.
+func Restarted(primary string) *Replica {
+	r := New(primary, true)
+	r.guard.followed = true
+	return r
+}
+
 // State is how far the replica is.
 func (r *Replica) State() State { return r.state }
 

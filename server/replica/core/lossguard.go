@@ -7,7 +7,7 @@ import "time"
 // continues the replica's from a place before its end, as an older data file does. It belongs to a Replica, so that
 // whoever says REPLICAOF takes whatever comes.
 type lossGuard struct {
-	followed bool          // the stream of this primary has been executed
+	followed bool          // the stream of this primary has been executed, by this process or the one before
 	refused  bool          // a copy was
 	since    time.Duration // that
 	lost     string        // the history that was refused: what comes into it later does not make up for what is lost
