@@ -268,7 +268,8 @@ func (w *watched) withheld(p *ledger.Primary) bool {
 }
 
 // reborn tells whether the primary has come back with less than a replica has that could take its place. It says itself
-// up to where it has its earlier history, and that it has nothing or began with nothing.
+// up to where it has its earlier history, and that it has nothing or began with nothing. A data file that names
+// no history was saved while the primary had no replicas: before those came that were linked until a moment ago.
 func (w *watched) reborn() bool {
 	p, i := w.agreed(), w.primary
 	if p == nil || !w.restarted(p) || i.loading {
@@ -278,10 +279,12 @@ func (w *watched) reborn() bool {
 	if i.secondEnd > 0 && slices.Contains(p.Lineages, i.replID2) {
 		held, known = uint64(i.secondEnd-1), true
 	}
+	unplaced := i.durable && !i.begunEmpty && !i.aof && i.secondEnd <= 0
 	return slices.ContainsFunc(w.replicas, func(r *instance) bool {
 		asked := r.infoAt != 0 && r.infoAsked >= w.bornAt && !r.down() && r.link.ready()
 		able := w.names(r) && r.priority > 0 && !r.loading && slices.Index(p.Lineages, r.replID) == 0
-		return asked && able && (r.keepsData || known && r.keys > 0 && r.offset > held)
+		seeded := unplaced && !r.unlinked && r.linkDown <= linkedLately
+		return asked && able && (r.keepsData || (known || seeded) && r.keys > 0 && r.offset > held)
 	})
 }
 
@@ -289,5 +292,6 @@ const (
 	syncedSettle = 200 * time.Millisecond // for which the copies are the same before the group is told
 	redialQuick  = 100 * time.Millisecond // between tries to reach a server that may be back any moment
 	redialFor    = 10 * time.Minute       // after which one that was deposed is tried as rarely as others
+	linkedLately = time.Minute            // far less than a primary without replicas keeps its history: repl-backlog-ttl
 	lostWait     = time.Second            // for silent copies, before one that has lost its history's name is taken
 )

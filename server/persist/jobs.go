@@ -38,6 +38,7 @@ type Jobs struct {
 
 	files     int          // temporary ones until now
 	bornEmpty bool         // there was no data at the start, and none was copied since: the head of a snapshot says so
+	unplaced  int64        // see snapshot.UnplacedStart; 0 for none
 	keyDelay  atomic.Int64 // rdb-key-save-delay, for the goroutines
 }
 

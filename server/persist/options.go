@@ -63,6 +63,9 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 	if from := h.Source(); from != (repl.Source{}) {
 		aux = append(aux, snapshot.Aux{Name: auxSource, Value: string(from.Append(nil))})
 	}
+	if j.unplaced > 0 {
+		aux = append(aux, snapshot.Aux{Name: snapshot.UnplacedStart, Value: strconv.FormatInt(j.unplaced, 10)})
+	}
 	if j.bornEmpty {
 		aux = append(aux, snapshot.Aux{Name: snapshot.EmptyStart, Value: "1"})
 	}

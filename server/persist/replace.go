@@ -191,7 +191,7 @@ func (r *replacement) end(err error) error {
 	}
 	r.Adopt(s.streamDB(r.loaded.Aux))
 	s.scripts.Replace(r.libraries)
-	s.Jobs.bornEmpty = false
+	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.engine.Dirty++ // a change that no save has seen
 	s.log.Notef("PRIMARY <-> REPLICA sync: Finished with success")
 	return nil

@@ -3,6 +3,7 @@ package persist
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"time"
 
 	"valkey/server/engine"
@@ -37,7 +38,10 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 	}
 	s.Locked(func() {
 		err = s.loader.replaceFunctions(loaded.Functions)
-		s.restoreHistory(loaded.Aux)
+		if s.restoreHistory(loaded.Aux); found && !s.history.Active() {
+			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // a file that does not tell is an old one
+			s.Jobs.unplaced = max(saved, 1)
+		}
 	})
 	return err
 }

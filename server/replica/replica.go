@@ -200,7 +200,7 @@ func (r *Replica) own() core.Own {
 	second, _ := r.history.Second()
 	return core.Own{
 		ID: r.history.ID(), Second: second, Offset: r.history.Offset(), Idle: r.primary.idle, Empty: r.Storage.Keys() == 0,
-		Keep: time.Duration(r.Config.ReplicaKeepDataSeconds) * time.Second,
+		Keep: time.Duration(r.Config.ReplicaKeepDataSeconds) * time.Second, Heard: r.history.Source().Heard,
 	}
 }
 

@@ -11,16 +11,19 @@ import (
 
 // EmptyStart is a field, "1", in the head of a snapshot by a server that started without data and has copied no other:
 // whatever it holds by now, what it held before is lost. SecondID and SecondOffset name the history that the writer's
-// continues, and the wire offset up to which it does.
+// continues, and the wire offset up to which it does. UnplacedStart is there if the writer started from a data file
+// that has no place in any history, and has copied no other server: the Unix time at which that file was saved.
 const (
-	EmptyStart   = "repl-empty-start"
-	SecondID     = "repl-id2"
-	SecondOffset = "repl-second-offset"
+	EmptyStart    = "repl-empty-start"
+	UnplacedStart = "repl-unplaced-start"
+	SecondID      = "repl-id2"
+	SecondOffset  = "repl-second-offset"
 )
 
 // Head is what the beginning of a snapshot tells of its writer.
 type Head struct {
 	Lost         bool   // its data: there is no key, or the head says so
+	Unplaced     int64  // see UnplacedStart; 0 for none
 	SecondID     string // empty for none
 	SecondOffset int64
 }
@@ -55,6 +58,8 @@ func (h *Head) take(name, text string) {
 	switch name {
 	case EmptyStart:
 		h.Lost = text == "1"
+	case UnplacedStart:
+		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // 0 is none
 	case SecondID:
 		h.SecondID = text
 	case SecondOffset:

@@ -125,6 +125,30 @@ func TestRebornPrimaryOutwaited(t *testing.T) {
 	}
 }
 
+// TestRebornPrimaryFromSeed brings a primary back with a file that was saved before its first replica came.
+func TestRebornPrimaryFromSeed(t *testing.T) {
+	options := append([]string{"--dir", t.TempDir(), "--save", ""}, replicationOptions...)
+	primary := testenv.Start(t, options...)
+	p := primary.Client(t)
+	p.Do("SET", "seed", "v")
+	p.Do("SAVE")
+	f := follow(t, primary, "--repl-diskless-load", "swapdb")
+	p.Do("SET", "k", "v")
+	testenv.InSync(t, "before", p, f.client)
+	primary.Kill()
+	reborn := testenv.Start(t, options...)
+	f.link.SetTarget(reborn.Addr)
+	testenv.Eventually(t, deadline, "the replica refuses the copy", func() bool {
+		return strings.Contains(f.server.Log(), "came back with a data file from before it had replicas")
+	})
+	if v := f.client.Do("GET", "k"); v != "v" {
+		t.Errorf("the replica has %v", v)
+	}
+	f.client.Do("CONFIG", "SET", "replica-keep-data-seconds", 0)
+	testenv.Linked(t, f.client)
+	testenv.InSync(t, "restored on purpose", reborn.Client(t), f.client)
+}
+
 // TestRebornPrimaryAndReplica starts a replica again while its primary comes back empty. It keeps what it has from that
 // primary, in either kind of file, and takes the copy of another one that its configuration names.
 func TestRebornPrimaryAndReplica(t *testing.T) {

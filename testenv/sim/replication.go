@@ -33,6 +33,7 @@ type snapshot struct {
 	at     replica.Place // without an id it has none
 	head   replica.Opened
 	source repl.Source
+	made   int64 // see server.unix
 }
 
 const (
@@ -46,6 +47,9 @@ func (s *server) snapshot() snapshot {
 	h := s.history
 	second, upTo := h.Second()
 	c := snapshot{data: s.data, head: replica.Opened{Lost: s.size == 0 || s.reborn, SecondID: second, SecondOffset: upTo}}
+	if c.made = s.unix(); s.aware {
+		c.head.Unplaced = s.unplaced
+	}
 	if h.Active() {
 		c.at = replica.Place{ID: h.ID(), Offset: h.Offset()}
 		c.source = h.Source()
@@ -145,7 +149,7 @@ func (s *server) own() replica.Own {
 	h := s.history
 	second, _ := h.Second()
 	return replica.Own{
-		ID: h.ID(), Second: second, Offset: h.Offset(), Empty: s.size == 0,
+		ID: h.ID(), Second: second, Offset: h.Offset(), Empty: s.size == 0, Heard: h.Source().Heard,
 		Keep: map[bool]time.Duration{true: keepFor}[s.aware],
 	}
 }
@@ -212,7 +216,7 @@ func (s *server) load(p *server) {
 	}
 	s.step(replica.Cleared{})
 	s.dropReplicas()
-	s.data, s.reborn = s.copy.data, false
+	s.data, s.reborn, s.unplaced = s.copy.data, false, 0
 	s.changes++
 	s.step(replica.Copied{})
 	s.history.Adopt(s.copy.at.ID, s.copy.at.Offset, repl.AnyDB)

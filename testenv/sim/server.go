@@ -32,9 +32,10 @@ type server struct {
 
 	data
 	saving
-	history *repl.History
-	reborn  bool   // it began without data, and has copied none
-	loaded  uint64 // what it began with
+	history  *repl.History
+	reborn   bool   // it began without data, and has copied none
+	unplaced int64  // when the file was saved that it began with, if that has no history and it has copied none
+	loaded   uint64 // what it began with
 
 	primary   string // the address it follows, "" for a primary
 	replica   *replica.Replica
@@ -111,6 +112,9 @@ func (s *server) start(how restart) {
 	s.saving = saving{schedule: persist.New(s.w.Now.Milliseconds()), saved: found}
 	s.data, s.loaded, s.reborn = found.data, found.size, found.size == 0
 	s.history = repl.New(repl.NewID(), backlogBytes)
+	if s.unplaced = 0; found.at.ID == "" && !s.logs {
+		s.unplaced = found.made
+	}
 	if found.at.ID != "" {
 		s.history.Restore(found.at.ID, found.at.Offset, repl.AnyDB, s.primary != "")
 	}

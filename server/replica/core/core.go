@@ -28,6 +28,7 @@ type Own struct {
 	ID, Second string // of its history, and of the one that this continues
 	Offset     int64
 	Idle       int64         // the last bytes before it, in which the primary only kept the link alive
+	Heard      int64         // when the stream came last, in Unix seconds
 	Empty      bool          // there is no data
 	Keep       time.Duration // for how long data is kept that the primary has lost: replica-keep-data-seconds
 }

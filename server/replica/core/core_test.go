@@ -16,10 +16,12 @@ import (
 // and how it stands after each. Time stands still but for `wait`.
 //
 //	own id=A offset=100 second=Z keep=60 empty     what the server has
+//	own ... idle=14 heard=1000                     and what it knows of the stream's end
 //	follow [resumes]                               another primary
 //	dial, meet, clear, copied, stream, caught-up   the event of that name
 //	answer copy|old|go-on id=B offset=7
 //	open [lost] [second=A offset=90] [broken]      the head of the copy
+//	open unplaced=900                              that of a primary whose file had no history
 //	lose [followed] [corrupt] [silent]
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
@@ -73,7 +75,8 @@ func (s *script) line(line string) {
 	case "own":
 		s.own = core.Own{
 			ID: w["id"], Second: w["second"], Offset: w.number("offset"), Idle: max(w.number("idle"), 0), Empty: w.has("empty"),
-			Keep: time.Duration(w.number("keep")) * time.Second,
+			Heard: w.number("heard"),
+			Keep:  time.Duration(w.number("keep")) * time.Second,
 		}
 		return
 	case "follow":
@@ -108,6 +111,7 @@ func (s *script) event(verb string, w words) core.Event {
 	case "open":
 		return core.Opened{
 			Lost: w.has("lost"), Broken: w.has("broken"), SecondID: w["second"], SecondOffset: w.number("offset"),
+			Unplaced: max(w.number("unplaced"), 0),
 		}
 	case "clear":
 		return core.Cleared{}

@@ -3,9 +3,9 @@ package core
 import "time"
 
 // lossGuard keeps a replica from losing its data to a primary that lost its own: one that came back at its address,
-// with a history that has nothing to do with the replica's, is shorter, and began with nothing; or with one that
-// continues the replica's from a place before its end, as an older data file does. It belongs to a Replica, so that
-// whoever says REPLICAOF takes whatever comes.
+// with a history that has nothing to do with the replica's, is shorter, and began with nothing or with a file from
+// before it had replicas; or with one that continues the replica's from a place before its end, as an older data file
+// does. It belongs to a Replica, so that whoever says REPLICAOF takes whatever comes.
 type lossGuard struct {
 	followed bool          // the stream of this primary has been executed, by this process or the one before
 	refused  bool          // a copy was
@@ -54,8 +54,10 @@ func (r *Replica) opened(ev Opened) {
 			r.do(Leave{Why: "the copy ends within its header"})
 			return
 		}
-		if ev.Lost && r.copy.Offset < r.own.Offset-r.own.Idle || beyond > 0 {
-			r.refuse(ev)
+		// A primary also forgets its history when it has had no replica for long: what it saves then is newer than ours.
+		seeded := ev.Unplaced > 0 && ev.Unplaced <= r.own.Heard
+		if (ev.Lost || seeded) && r.copy.Offset < r.own.Offset-r.own.Idle || beyond > 0 {
+			r.refuse(ev, beyond > 0 && !ev.Lost)
 			return
 		}
 	}
@@ -65,20 +67,24 @@ func (r *Replica) opened(ev Opened) {
 	r.do(Take{Discards: beyond}) // a copy that makes no sense is for the load to tell
 }
 
-// refuse keeps the data.
-func (r *Replica) refuse(ev Opened) {
+// refuse keeps the data. older says that the copy's history continues ours.
+func (r *Replica) refuse(ev Opened, older bool) {
 	g := &r.guard
 	r.state = Handshake // it got no further, and the next try takes its time
-	g.lost, g.older = r.copy.ID, !ev.Lost
+	g.lost, g.older = r.copy.ID, older
 	if !g.refused {
 		g.refused, g.since = true, r.now
 		ends, how := r.copy.Offset, "without its data, with an unrelated history that ends"
-		if g.older {
+		switch {
+		case older:
 			ends, how = ev.SecondOffset-1, "with older data, whose history leaves ours"
+		case !ev.Lost:
+			how = "with a data file from before it had replicas, and an unrelated history that ends"
 		}
 		r.warn("The primary %s came back %s at offset %d, before ours at %d. Ours is kept for %d seconds "+
-			"(replica-keep-data-seconds): promote a replica, or set that to 0 to take the primary's", r.primary, how, ends,
-			r.own.Offset, int64(r.own.Keep/time.Second))
+			"(replica-keep-data-seconds): promote a replica, or set that to 0 to take the primary's. To restore a backup "+
+			"on purpose, also have sentinels REMOVE the primary first", r.primary, how, ends, r.own.Offset,
+			int64(r.own.Keep/time.Second))
 	}
 	r.do(Leave{Why: reborn})
 }
