@@ -6,16 +6,15 @@ import (
 	"strings"
 
 	"valkey/internal/integer"
-	"valkey/server/repl"
 )
 
 // Position is a place in a replication history: what the data is that the log makes, up to where it is noted. The zero
 // value is none.
 type Position struct {
-	ID     string      // of the history
-	Offset int64       // in it
-	DB     int         // that the stream has selected there
-	Source repl.Source // from whom a replica has it
+	ID     string // of the history
+	Offset int64  // in it
+	DB     int    // that the stream has selected there
+	Source Source // from whom a replica has it
 }
 
 // A note is an annotation with a position, "#RH:<id> <offset> <db>", or "#RH:<offset>" in the history and database of
@@ -75,7 +74,7 @@ func (l *Log) note(full bool) {
 	b = strconv.AppendInt(b, n.at.Offset, 10)
 	if n.full {
 		b = strconv.AppendInt(append(b, ' '), int64(n.at.DB), 10)
-		if n.at.Source != (repl.Source{}) {
+		if n.at.Source != (Source{}) {
 			b = n.at.Source.Append(append(b, ' '))
 		}
 		n.bytes = 0
@@ -109,7 +108,7 @@ func parseNote(line []byte, last Position) (p Position, ok bool) {
 	case len(words) == 3, len(words) == 4:
 		p = Position{ID: words[0]}
 		if len(words) == 4 {
-			p.Source = repl.ParseSource(words[3])
+			p.Source = ParseSource(words[3])
 		}
 		db, ok := integer.Parse([]byte(words[2]))
 		if !ok || db < 0 || len(p.ID) != noteIDBytes {

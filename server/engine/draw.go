@@ -4,7 +4,7 @@ import "math"
 
 // DrawCount reads argument i, how many elements a command is to draw by chance; below 0 the same one may come again.
 // Without a limit on the client's output it refuses a reply that the machine could not hold: Valkey begins to write it,
-// and answers nobody until it dies. For a client that is obeyed it draws no element twice: nobody reads the reply.
+// and answers nobody until it dies. For a client that is obeyed it draws no element twice: the reply is dropped.
 func (c *Call) DrawCount(i int) (int64, error) {
 	n, err := c.Int(i)
 	switch limit := c.OutputLimit(c.Client).Hard; {

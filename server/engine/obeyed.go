@@ -12,7 +12,7 @@ import (
 // and no refusal that is meant for clients applies to it. This is the list of the places that see to that:
 //
 //   - admitObeyed stands in for admit, and so for every gate, and Replay for both;
-//   - session.Front.OutputLimit is none for it, Exec keeps none of its replies, and DrawCount makes no long one;
+//   - session.Front.OutputLimit is zero for it, Exec keeps none of its replies, and DrawCount makes no long one;
 //   - session.Front.AccountMemory does not count it for maxmemory-clients, nor the cron for timeout;
 //   - queue lets a transaction be longer than client-query-buffer-limit, Conns.Limit has no parser for it;
 //   - Call.StringMax lets a value be longer than proto-max-bulk-len.

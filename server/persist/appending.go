@@ -250,7 +250,7 @@ func (s *Storage) position() aof.Position {
 	if !h.Active() {
 		return aof.Position{Offset: h.Offset()}
 	}
-	return aof.Position{ID: h.ID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: h.Source()}
+	return aof.Position{ID: h.ID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source())}
 }
 
 func sameError(a, b error) bool {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"valkey/configs"
+	"valkey/server/aof"
 	"valkey/server/repl"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
@@ -60,7 +61,7 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 		aux = append(aux, snapshot.Aux{Name: snapshot.SecondID, Value: id},
 			snapshot.Aux{Name: snapshot.SecondOffset, Value: strconv.FormatInt(upTo, 10)})
 	}
-	if from := h.Source(); from != (repl.Source{}) {
+	if from := aof.Source(h.Source()); from != (aof.Source{}) {
 		aux = append(aux, snapshot.Aux{Name: auxSource, Value: string(from.Append(nil))})
 	}
 	if j.unplaced > 0 {

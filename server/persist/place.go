@@ -25,7 +25,7 @@ func (s *Storage) restoreHistory(aux map[string]string) {
 	}
 	h.Restore(id, offset, s.streamDB(aux), s.isReplica())
 	if s.isReplica() {
-		h.SetSource(repl.ParseSource(aux[auxSource]))
+		h.SetSource(repl.Source(aof.ParseSource(aux[auxSource])))
 	}
 }
 
@@ -64,7 +64,7 @@ func (s *Storage) restorePlace(r *replay) error {
 	}
 	s.Locked(func() {
 		s.history.Restore(p.ID, p.Offset, s.known(p.DB), true)
-		s.history.SetSource(p.Source)
+		s.history.SetSource(repl.Source(p.Source))
 	})
 	s.log.Notef("The AOF ends at offset %d of history %s, from which this replica can resume", p.Offset, p.ID)
 	return nil

@@ -84,8 +84,8 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 // Begin connects to the primary.
 func (r *Replica) Begin() { r.running.Go(r.primary.run) } // the Replica's, see Wait; ends with the link's ctx
 
-// BeginLoaded connects to it at the start, when the server has loaded what it had. Data that came from this very primary
-// is guarded as it was before the restart.
+// BeginLoaded connects to it at the start, when the server has loaded what it had. Data that came from this
+// primary is guarded as it was before the restart.
 func (r *Replica) BeginLoaded() {
 	f, from := r.primary, r.history.Source()
 	f.core = core.New(f.name(), r.history.Active())

@@ -59,7 +59,7 @@ func (h *Head) take(name, text string) {
 	case EmptyStart:
 		h.Lost = text == "1"
 	case UnplacedStart:
-		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // 0 is none
+		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // else 0
 	case SecondID:
 		h.SecondID = text
 	case SecondOffset:
