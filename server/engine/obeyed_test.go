@@ -296,12 +296,12 @@ func TestWokenPrimary(t *testing.T) {
 func TestObeyedSurvivesEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		g := commandtest.NewGenerator(honestySeed)
-		for d := range newObeyed(t, replay).Engine.Cmds.All {
+		o := newObeyed(t, replay)
+		for d := range o.Engine.Cmds.All {
 			if d.IsContainer() {
 				continue
 			}
-			o := newObeyed(t, replay)
-			for range honestyCalls {
+			for range 20 {
 				call := stringsOf(g.Valid(d))
 				o.survives(t, call)
 				o.survives(t, []string{"MULTI"}, call, []string{"EXEC"})
