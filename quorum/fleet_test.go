@@ -35,6 +35,9 @@ type fleet struct {
 	formed  map[quorum.GroupID]string
 	acked   map[string]quorum.GroupID // data of proposals that were answered with a result
 	static  []quorum.Peer
+
+	stranded bool // the majority is lost for ever
+	replaced int  // groups that were, and had another put in their place
 }
 
 // node is one process, its disk, and what it was asked.
@@ -222,9 +225,13 @@ func (n *node) act(e core.Effects) {
 	}
 	for _, ev := range e.Events {
 		f.noted(n, ev)
+		if ev.Kind == core.EventRefounded && f.stranded { // one group may take the place of the old one
+			f.stranded, f.formed[ev.Group] = false, n.id
+			f.replaced++
+		}
 	}
 	if s := n.Node.Status(f.Now); s.Formed {
-		if f.formed[s.Group] = n.id; len(f.formed) > 1 && !f.forced {
+		if f.formed[s.Group] = n.id; len(f.formed) > 1+f.replaced && !f.forced {
 			f.t.Fatalf("%v: two groups were formed: %v\n%s", f.Now, f.formed, f.describe())
 		}
 	}

@@ -21,10 +21,10 @@ import (
 //	fleet size=3 expect=3 [least=2] [forget=1h] [seed=1] [secret=0]   a fleet, nobody started
 //	start a b …       crash a b …      wipe a (its disk is lost)      pause a …     resume a …
 //	cut a b           both ways        mute a b   (a's words to b)    heal        slow a 700ms  (its disk)
-//	apart             two groups may form
+//	apart             two groups may form                stranded    (one may take the place of the present one)
 //	recreate a x      a's folder is empty: x in its place             guest x     (another address)
 //	expect a 5        what makes a group, as a sees it from now on
-//	run 5s            formed           (until all that live agree on a leader)
+//	run 5s            formed           (until all that live agree on a leader)    joined a   (until it holds the state)
 //	propose a x       confirm a        remove a b     transfer a b    force a     prune a
 //	status            members a        machine a
 func TestScripts(t *testing.T) {
@@ -78,6 +78,8 @@ func (s *script) do(d *datadriven.TestData) {
 		s.f.cut[[2]string{arg(0), arg(1)}] = true
 	case "apart":
 		s.f.forced = true // two groups are what the script wants
+	case "stranded":
+		s.f.stranded = true
 	case "heal":
 		clear(s.f.cut)
 	case "slow":
@@ -86,6 +88,8 @@ func (s *script) do(d *datadriven.TestData) {
 		s.f.run(s.duration(arg(0)))
 	case "formed":
 		s.f.until(time.Minute, "all that live have one leader", s.agreed)
+	case "joined":
+		s.f.until(time.Minute, "it holds the group's state", func() bool { return s.f.status(s.f.node(arg(0))).Formed })
 	case "expect":
 		sentinels, err := strconv.Atoi(arg(1))
 		if err != nil {
@@ -220,9 +224,13 @@ func (s *script) news() {
 	if s.f == nil {
 		return
 	}
+	last := ""
 	for _, line := range s.f.said[s.read:] {
 		_, text, _ := strings.Cut(line, "s ")
-		if !strings.Contains(text, ": new leader") && !strings.Contains(text, ": no leader") {
+		if text == last && strings.Contains(text, ": message refused") {
+			continue
+		}
+		if last = text; !strings.Contains(text, ": new leader") && !strings.Contains(text, ": no leader") {
 			fmt.Fprintln(&s.out, "  "+text)
 		}
 	}

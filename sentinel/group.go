@@ -218,6 +218,9 @@ func (s *Sentinel) stand() {
 	s.enter()
 	defer s.leave()
 	next.InContact = st.InContact && s.caught
+	if st.Refounded && next.Group != s.standing.Group {
+		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
+	}
 	s.places, s.standing = places, next
 	if !s.caught && !s.catching && st.InContact {
 		s.catchUp()

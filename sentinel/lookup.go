@@ -134,7 +134,7 @@ func history(c *call) error {
 	if c.s.ledger.Primary(name) == nil && !watched {
 		return errNoSuchPrimary
 	}
-	list := c.s.ledger.History(name)
+	list := slices.Concat(c.s.ledger.History(name), c.s.refounds)
 	for _, r := range remarks {
 		d := ledger.Decision{
 			At: c.s.began.Add(r.At), By: c.s.config.Sentinel.MyID, What: "remark", Detail: r.Text,

@@ -94,6 +94,7 @@ var sentences = map[string]string{
 	"promoted":  "%s confirms the new primary: ",
 	"abort":     "%s aborts the failover: ",
 	"end":       "%s completes the failover: ",
+	"refound":   "%s finds half of the voters or more replaced by empty sentinels, and makes a new group: ",
 	"remark":    "%s notes: ",
 }
 

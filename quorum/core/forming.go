@@ -15,8 +15,8 @@ import (
 //   - a pledge names one group, is durable before it is said, and replaces none: a member has one at a time;
 //   - only the drawer forms its group, by one write, and gives it up by another, and does not do both;
 //   - a pledge is taken back in these cases only: its group was given up, so it is never formed, or has given way, so
-//     it is no more; the identity behind it was removed from the group, so it counts there no more; an operator has put
-//     another group in its place; all whom it knew in the group have been replaced; it was given to a group that was
+//     it is no more; the identity behind it was removed from the group, so it counts there no more; another group has
+//     been put in its place; all whom it knew in the group have been replaced; it was given to a group that was
 //     there already, which let nobody in; or nobody can form it, as the one who drew it has lost its disk, or as
 //     too many belong to another group.
 //
@@ -361,13 +361,21 @@ func (n *Node) removed(final bool) {
 	n.release("removed")
 }
 
-// force makes a group of this member alone, with what it has applied, in the place of the one that it was in or bound
-// to, and of those that had been replaced by that. Other groups are none of its business.
+// force is an operator's wish for a new group.
 func (n *Node) force(token any) {
 	if n.switching || n.halted {
 		n.answer(token, nil, ErrNoQuorum)
 		return
 	}
+	n.replace(func() {
+		n.event(Event{Kind: EventForced, Group: n.meta.Group})
+		n.answer(token, nil, nil)
+	})
+}
+
+// replace makes a group of this member alone, with what it has applied, in the place of the one that it was in or bound
+// to, and of those that had been replaced by that. Other groups are none of its business.
+func (n *Node) replace(done func()) {
 	m := n.meta
 	m.Group, m.Raft, m.Proposer, m.Drew, m.Late = GroupID(n.random()), n.random(), m.MyID, true, false
 	r, index := newRoster(m.Group), n.nextIndex()
@@ -385,17 +393,14 @@ func (n *Node) force(token any) {
 	r.fenced = r.fenced[:min(len(r.fenced), listMax)]
 	r.members[m.Raft] = &member{id: m.MyID, addr: n.cfg.Addr}
 	n.out = false
-	n.found(m, r, index, func() {
-		n.event(Event{Kind: EventForced, Group: m.Group})
-		n.answer(token, nil, nil)
-	})
+	n.found(m, r, index, done)
 }
 
 // enter changes who this member is. From here until that is durable it neither speaks nor listens; then it is the new
 // one, and done is called.
 func (n *Node) enter(m Meta, s *pb.Snapshot, done func()) {
 	n.failAll()
-	n.switching = true
+	n.switching, n.peers.stranded = true, 0
 	n.left = cmp.Or(n.log.applied, n.left)
 	n.rn, n.mem, n.roster, n.conf, n.leader = nil, nil, nil, nil, lead{}
 	b := Batch{Meta: &m, Fresh: true, Snapshot: s}

@@ -26,12 +26,15 @@ func (n *Node) heardAt(id uint64) time.Duration {
 // steady reports whether every voter is there, and no vote changes hands. A member that has just woken up reads what
 // others said long ago, and cannot tell yet.
 func (n *Node) steady() bool {
-	awake := n.woke == 0 || n.now-n.woke > relayIdle
-	return awake && len(n.conf.GetVotersOutgoing()) == 0 && !slices.ContainsFunc(n.conf.GetVoters(), func(id uint64) bool {
-		at := n.heardAt(id)
-		return at == 0 || n.now-at > relayIdle
-	})
+	return n.awake() && len(n.conf.GetVotersOutgoing()) == 0 &&
+		!slices.ContainsFunc(n.conf.GetVoters(), func(id uint64) bool {
+			at := n.heardAt(id)
+			return at == 0 || n.now-at > relayIdle
+		})
 }
+
+// awake reports whether this member has run without a break for long enough to know who is there.
+func (n *Node) awake() bool { return n.woke == 0 || n.now-n.woke > relayIdle }
 
 // Awaits reports whether a peer may have a snapshot for this member: it is of the group that this one is pledged to or
 // belongs to, by its card.
@@ -95,7 +98,7 @@ func (n *Node) Status(now time.Duration) Status {
 	s.Changing, s.Steady = len(n.conf.GetVotersOutgoing()) > 0, n.steady()
 	s.Voter = slices.Contains(n.conf.GetVoters(), n.meta.Raft)
 	s.Leading, s.Leader, s.Foreign = n.leader.self, n.nameOf(n.leader.raft), n.ownForeign()
-	s.InContact = n.inContact()
+	s.InContact, s.Refounded = n.inContact(), n.refounded == n.meta.Group
 	return s
 }
 

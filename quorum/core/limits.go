@@ -104,6 +104,9 @@ const (
 	silentEven    = 2 * time.Second
 	silentVoter   = 5 * time.Second
 	silentLearner = time.Minute
+	// lostAfter is how long a member is silent, and another at its address has waited for a leader, before it counts as
+	// lost: two elections.
+	lostAfter = 4 * ElectionTimeout
 	// pruneAfter is how long a member was not heard that an operator's RESET has removed.
 	pruneAfter = 5 * time.Second
 	// votersMin is the size below which nobody is removed for being silent; RESET goes down to votersPruned.

@@ -28,6 +28,7 @@ type Card struct {
 	Contact  bool           // it is in contact with a leader that a majority answers
 	Shown    string         // to those of other groups: what the machine shows
 	Peers    []Acquaintance // the members of its group, or before there is one whom it hears
+	Stranded uint64         // it finds that its group can have no majority any more, and has applied so much; else 0
 }
 
 // Acquaintance is what a card says of another sentinel.
@@ -124,6 +125,9 @@ func (m Message) Encode() ([]byte, error) {
 			e.fixed(a.Raft)
 			e.bool(a.Heard)
 		}
+		if c.Stranded != 0 { // earlier versions read every other card
+			e.uint(c.Stranded)
+		}
 	case m.Raft != nil:
 		e.byte(kindRaft)
 		e.fixed(uint64(m.Group))
@@ -168,6 +172,11 @@ func DecodeMessage(b []byte) (Message, error) {
 				break
 			}
 			m.Card.Peers = append(m.Card.Peers, Acquaintance{ID: d.name(), Addr: d.name(), Raft: d.fixed(), Heard: d.bool()})
+		}
+		if d.err == nil && len(d.b) > 0 {
+			if m.Card.Stranded = d.uint(); m.Card.Stranded == 0 {
+				d.fail()
+			}
 		}
 	case kindRaft:
 		m.Group = GroupID(d.fixed())

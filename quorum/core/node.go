@@ -38,6 +38,8 @@ type Node struct {
 	out       bool // an operator removed this member; it stays out until its process starts anew
 	halted    bool // the log holds what this version cannot read
 
+	refounded GroupID // the last that this process has made in the place of a stranded one
+
 	// Of the present identity; nil without one.
 	rn     *raft.RawNode
 	mem    *raft.MemoryStorage
@@ -250,6 +252,7 @@ func (n *Node) onTick() {
 	n.proposals.tick(n)
 	n.reads.tick(n)
 	n.form()
+	n.refound()
 	n.manage()
 	n.close()
 	n.sendCards()

@@ -23,6 +23,8 @@ type peers struct {
 	awaited Peer              // that one: it may be forgotten before another is found in its place
 	told    time.Duration     // when it was said for the last time that there is no group
 	names   map[uint64]string // who is behind an identity in the group, as far as messages showed
+
+	stranded uint64 // what this member's card says of that
 }
 
 type peer struct {
@@ -187,6 +189,7 @@ func (n *Node) Card() Card {
 	c.Group, c.Raft, c.Proposer, c.Drew = n.meta.Group, n.meta.Raft, n.meta.Proposer, n.meta.Drew
 	if n.formed() {
 		c.Formed, c.Leading, c.Fenced, c.Contact = true, n.leader.self, n.roster.fenced, n.inContact()
+		c.Stranded = n.peers.stranded
 	}
 	return c
 }

@@ -105,7 +105,8 @@ func (s Standing) Trouble() string {
 	case s.Halted:
 		return "the group's log has entries of a newer version; upgrade this sentinel"
 	case !s.Formed && s.Pledged:
-		return "the group of sentinels is forming, or waits for its founders"
+		return "this sentinel waits for its group to form or to let it in; if that lasts, start the other sentinels, " +
+			"or mend the network to them; where most are lost for ever, SENTINEL QUORUM FORCE-NEW-GROUP on one that is left"
 	case !s.Formed && s.Need == 0:
 		return "there is no group of sentinels yet: this one has reached no server that it watches; " +
 			"check their addresses, the network and the password"

@@ -30,7 +30,8 @@ type checker struct {
 	epochs    map[string]ledger.Epoch         // of each sentinel
 	config    map[string]ledger.Epoch         // of each sentinel, incarnation and name
 	groups    map[core.GroupID]bool           // that formed by themselves
-	forced    []core.GroupID                  // that operators made, in order
+	forced    []core.GroupID                  // that were put in the place of others, in order
+	stranded  bool                            // the majority is lost for ever, and one of the rest may replace the group
 	apart     bool                            // several groups may form
 
 	intents map[era]map[ledger.Epoch]intent // failovers, as they began

@@ -42,6 +42,7 @@
 //	halves                 two parts do not see each other, also at first boot   one group, one authority
 //	disk-lost              a log, or a whole sentinel that is replaced           one group, fresh reads
 //	recreated              all sentinels are replaced, one after the other       no stall, one group
+//	recreated-at-once      or most of them together; the rest makes a new group  one group, one authority
 //	guest                  a sentinel comes, and goes for good                   no stall, one group
 //	stranger               one that has a group of its own                       one authority, no stall
 //	ghost                  one is heard that is not there                        no stall
@@ -55,8 +56,8 @@
 //	forged-hello           with the highest epochs that there are                agreed answers
 //
 // Messages between sentinels are lost, doubled, late and in another order all the time. One sentinel at a time loses
-// its disk, and none before the others are voters again, as a group does not outlive its majority; operator.go says
-// what holds before there is a group.
+// its disk, and none before the others are voters again, but for the two faults that take a majority; operator.go
+// says what holds before there is a group.
 //
 // # Checks
 //

@@ -52,6 +52,7 @@ var faults = []fault{
 
 	{"disk-lost", 4, true, func(f *Fleet, t target) { f.wipe(t.n, t.away) }},
 	{"recreated", 3, false, (*Fleet).recreate},
+	{"recreated-at-once", 2, false, (*Fleet).recreateMost},
 	{"guest", 2, false, func(f *Fleet, t target) { f.guest(t, false) }},
 	{"stranger", 0, false, func(f *Fleet, t target) { f.guest(t, true) }},
 	{"ghost", 2, true, func(f *Fleet, t target) { f.haunt(t, "") }},

@@ -44,6 +44,32 @@ func (f *Fleet) recreate(t target) {
 	next()
 }
 
+// recreateMost gives half of the sentinels or more, but not all, an empty folder within a second or two. No operator
+// helps: those that are left make the new group.
+func (f *Fleet) recreateMost(target) {
+	if f.busy || !f.whole() || len(f.Nodes) < 2 || !f.leader().status().Steady {
+		return
+	}
+	f.busy, f.check.stranded = true, true
+	left := 1 + f.Rand.IntN(max(1, (len(f.Nodes)-1)/2))
+	for _, i := range f.Rand.Perm(len(f.Nodes))[left:] {
+		n := f.Nodes[i]
+		f.Logf("%s is made anew, and not alone", n.addr())
+		n.kill()
+		f.install(n)
+		f.After(f.Between(0, 2*time.Second), func() { f.revive(n) })
+	}
+	var watch func()
+	watch = func() {
+		if f.whole() {
+			f.busy, f.check.stranded = false, false
+			return
+		}
+		f.After(time.Second, watch)
+	}
+	watch()
+}
+
 // bearsLoss tells whether there are three voters at least, and CKQUORUM on the leader says nothing against the loss of
 // one.
 func (f *Fleet) bearsLoss() bool {

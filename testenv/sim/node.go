@@ -221,7 +221,13 @@ func (n *node) effects(e core.Effects) {
 		}
 	}
 	for _, ev := range e.Events {
-		if ev.Kind == core.EventForced {
+		if ev.Kind == core.EventRefounded {
+			if !n.check.stranded && f.lost == 0 {
+				n.check.fail("%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
+			}
+			n.check.stranded = false
+		}
+		if ev.Kind == core.EventForced || ev.Kind == core.EventRefounded {
 			n.check.forced = append(n.check.forced, ev.Group)
 		}
 		n.World.Logf("%s quorum: %s %s %s %s", n.addr(), ev.Kind, ev.Group, ev.Peer, ev.Text)
