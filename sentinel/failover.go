@@ -22,6 +22,7 @@ func checkQuorum(c *call) error {
 		if len(u.Uncounted) > 0 {
 			text += ". Not counted: " + strings.Join(u.Uncounted, "; ")
 		}
+		text += sayVotes(c.s.group.Status(), u.Usable)
 		if !u.Steady {
 			text += ". Replace no Sentinel yet: a vote changes hands, or the one who has it is silent"
 		}

@@ -55,6 +55,15 @@ func (s *Sentinel) sayGroup(st quorum.Status) string {
 	return text
 }
 
+// sayVotes is what CKQUORUM adds where the group bears fewer losses than so many sentinels suggest.
+func sayVotes(st quorum.Status, usable int) (text string) {
+	if bears := (st.Voters - 1) / 2; bears < (usable-1)/2 {
+		text = fmt.Sprintf(". Votes so far: %d, so the group bears the loss of %d; see SENTINEL QUORUM MEMBERS",
+			st.Voters, bears)
+	}
+	return text
+}
+
 // sayMember says what a member does for the group.
 func sayMember(m quorum.Member) string {
 	text := "has no vote; gets one where the group bears more with it, or when another falls silent"

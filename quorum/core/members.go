@@ -20,7 +20,9 @@ func (n *Node) manage() {
 	if l.changing && n.now-l.changingAt < ElectionTimeout {
 		return
 	}
-	for _, step := range []func() (pb.ConfChangeI, bool){n.removeLeaving, n.admit, n.promote, n.shrink, n.forget, n.move} {
+	for _, step := range []func() (pb.ConfChangeI, bool){
+		n.removeLeaving, n.admit, n.strengthen, n.promote, n.shrink, n.forget, n.move,
+	} {
 		cc, wanted := step()
 		if !wanted {
 			continue
@@ -110,16 +112,50 @@ func (n *Node) watchLearners() {
 	})
 }
 
-// promote gives votes: in the place of one that nobody casts any more, in the same step, or one more where the group
-// bears more with it.
+// strengthen gives votes at once where the group bears one more loss with them: one to an even number, two to an odd
+// one. Should they go again, it bears no less than stock, which counts them from their first hello.
+func (n *Node) strengthen() (pb.ConfChangeI, bool) {
+	voters := n.conf.GetVoters()
+	if slices.ContainsFunc(voters, func(id uint64) bool { return !n.heardNow(id) }) {
+		return nil, false // a learner may be needed in its place
+	}
+	ready := slices.DeleteFunc(n.learners(), func(id uint64) bool {
+		_, level := n.leader.level[id]
+		p := n.peers.known[n.roster.members[id].id]
+		return !level || p == nil || p.card.Raft != id || !p.card.Formed
+	})
+	want := 1 + len(voters)%2
+	if len(ready) < want || !n.welcome(0, ready[:want]...) {
+		return nil, false
+	}
+	return n.give(0, ready[:want]...), true
+}
+
+// learners gives the members that stay and have no vote. Strangers come last: they may have to wait for the others.
+func (n *Node) learners() []uint64 {
+	var known, strangers []uint64
+	for _, id := range n.roster.ids() {
+		switch {
+		case n.votes(id) || n.roster.members[id].leaving != stays:
+		case n.strange(id):
+			strangers = append(strangers, id)
+		default:
+			known = append(known, id)
+		}
+	}
+	return append(known, strangers...)
+}
+
+// promote gives a vote in the place of one that nobody casts any more, in the same step, or one more where the quorum
+// asks for it.
 func (n *Node) promote() (pb.ConfChangeI, bool) {
 	if n.now-n.leader.since < replaceAfter {
 		return nil, false // not every live member has been heard yet
 	}
 	var ready []uint64
-	for _, id := range n.roster.ids() {
+	for _, id := range n.learners() {
 		since, level := n.leader.level[id]
-		if !level || n.votes(id) || n.roster.members[id].leaving != stays {
+		if !level {
 			continue
 		}
 		if old := n.predecessor(id); old != 0 {
@@ -132,22 +168,13 @@ func (n *Node) promote() (pb.ConfChangeI, bool) {
 	if len(ready) == 0 {
 		return nil, false
 	}
-	slices.SortStableFunc(ready, func(a, b uint64) int { // a stranger may have to wait for others to get votes
-		return map[bool]int{true: 1}[n.strange(a)] - map[bool]int{true: 1}[n.strange(b)]
-	})
 	if old := n.quietest(silentVoter); old != 0 {
 		return n.give(old, ready[0]), n.welcome(old, ready[0])
 	}
-	voters := len(n.conf.GetVoters())
-	switch {
-	case n.quietest(replaceAfter) != 0:
-	case voters%2 == 1 && len(ready) == 1 && len(n.leader.level) > 1: // until there are two, one more bears less
-	case voters < n.cfg.Expect.Sentinels || voters%2 == 0:
-		return n.give(0, ready[0]), n.welcome(0, ready[0])
-	case len(ready) > 1: // an even number of votes bears no more than the odd one below it
-		return n.give(0, ready[:2]...), n.welcome(0, ready[:2]...)
+	if n.quietest(replaceAfter) != 0 || len(n.leader.level) > 1 || len(n.conf.GetVoters()) >= n.cfg.Expect.Sentinels {
+		return nil, false // where there are two they come together
 	}
-	return nil, false
+	return n.give(0, ready[0]), n.welcome(0, ready[0])
 }
 
 // give is the change by which learners get votes, and one loses its own.

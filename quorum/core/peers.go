@@ -243,6 +243,7 @@ func (n *Node) takeCard(from string, c *Card) {
 	if c.Raft != p.card.Raft {
 		p.raftAt = n.now
 	}
+	advanced := c.Raft != p.card.Raft || c.Formed != p.card.Formed
 	p.card, p.carded, p.hasCard, p.seen = *c, n.now, true, n.now
 	if me, told := c.knows(n.meta.MyID); !told || me.Heard {
 		p.deaf = 0
@@ -255,6 +256,9 @@ func (n *Node) takeCard(from string, c *Card) {
 	n.acquaint(p)
 	n.judge(p)
 	n.form()
+	if advanced { // a newcomer does not wait for a tick at each step to its vote
+		n.manage()
+	}
 }
 
 // judge answers, as leader, a peer whose identity in the group is none, or not yet one.
