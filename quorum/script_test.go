@@ -204,6 +204,9 @@ func (s *script) status(n *node) {
 	default:
 		fmt.Fprintf(&s.out, "%s: %s leader=%s contact=%v voters=%d learners=%d voter=%v", n.id, s.group(st.Group), st.Leader,
 			st.InContact, st.Voters, st.Learners, st.Voter)
+		if st.Unwelcome {
+			fmt.Fprint(&s.out, " strangers wait")
+		}
 		if st.Foreign != 0 {
 			fmt.Fprintf(&s.out, " beside %s", s.group(st.Foreign))
 		}

@@ -49,20 +49,31 @@ func (s *Sentinel) sayGroup(st quorum.Status) string {
 	}
 	text := fmt.Sprintf("%d sentinels have a vote, %d follow without one, and %s leads", st.Voters, st.Learners,
 		s.placeOf(st.Leader))
+	if st.Unwelcome {
+		text += "; new ones get no vote: " + unwelcome
+	}
 	if !st.Steady {
 		text += "; a vote changes hands or is silent, so replace no sentinel yet"
 	}
 	return text
 }
 
-// sayVotes is what CKQUORUM adds where the group bears fewer losses than so many sentinels suggest.
+// sayVotes is what CKQUORUM adds where the group bears fewer losses than so many sentinels suggest, or
+// withholds votes.
 func sayVotes(st quorum.Status, usable int) (text string) {
 	if bears := (st.Voters - 1) / 2; bears < (usable-1)/2 {
 		text = fmt.Sprintf(". Votes so far: %d, so the group bears the loss of %d; see SENTINEL QUORUM MEMBERS",
 			st.Voters, bears)
 	}
+	if st.Unwelcome {
+		text += ". New Sentinels get no vote: " + unwelcome
+	}
 	return text
 }
+
+// unwelcome is why learners get no votes, with the remedy.
+const unwelcome = "without a password, those at new addresses get no majority; if all in SENTINEL QUORUM MEMBERS are " +
+	"yours, SENTINEL RESET vouches for them"
 
 // sayMember says what a member does for the group.
 func sayMember(m quorum.Member) string {

@@ -21,7 +21,7 @@ const bootShift = 40
 const (
 	entryData   = 1 // for the machine
 	entryRemove = 2 // an operator removes the member whose myid is the data
-	entryPrune  = 3 // an operator has the members removed whose identities are the data; they may come back
+	entryPrune  = 3 // an operator has the members removed whose identities are the data; it vouches for the rest
 	entryClose  = 4 // the group gives way to another: its id, and what it shows
 )
 

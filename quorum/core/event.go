@@ -66,8 +66,8 @@ type (
 		At    time.Time
 		ID    string
 	}
-	// Prune wants the members removed that this one has not heard lately; they may come back. It is answered when that is
-	// agreed.
+	// Prune wants the members removed that this one has not heard lately; they may come back. The others are no strangers
+	// any more. It is answered when that is agreed.
 	Prune struct {
 		Token any
 		At    time.Time

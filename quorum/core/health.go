@@ -98,6 +98,7 @@ func (n *Node) Status(now time.Duration) Status {
 	s.Changing, s.Steady = len(n.conf.GetVotersOutgoing()) > 0, n.steady()
 	s.Voter = slices.Contains(n.conf.GetVoters(), n.meta.Raft)
 	s.Leading, s.Leader, s.Foreign = n.leader.self, n.nameOf(n.leader.raft), n.ownForeign()
+	s.Unwelcome = !n.cfg.Secret && s.Learners > 0 && n.unwelcome()
 	s.InContact, s.Refounded = n.inContact(), n.refounded == n.meta.Group
 	return s
 }

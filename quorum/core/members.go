@@ -241,7 +241,17 @@ func (n *Node) welcome(old uint64, learners ...uint64) bool {
 	return 2*strangers <= voters
 }
 
-// strange tells whether no voter was ever at a member's address.
+// unwelcome reports whether learners go without votes only because they are strangers.
+func (n *Node) unwelcome() bool {
+	learners := slices.DeleteFunc(n.learners(), func(id uint64) bool { return n.silent(id) >= silentVoter })
+	old, want := n.quietest(silentVoter), 1
+	if old == 0 {
+		want += len(n.conf.GetVoters()) % 2
+	}
+	return len(learners) >= want && !n.welcome(old, learners[:want]...)
+}
+
+// strange tells whether no founder was ever at a member's address, and no operator has vouched for it.
 func (n *Node) strange(id uint64) bool {
 	return !slices.Contains(n.roster.places, n.roster.members[id].addr)
 }

@@ -175,7 +175,8 @@ func (r *roster) leave(id string, conf *pb.ConfState) error {
 	return nil
 }
 
-// prune marks members as ones that are to go, as long as enough votes remain.
+// prune marks members as ones that are to go, as long as enough votes remain. Those that it does not name are no
+// strangers from now on.
 func (r *roster) prune(data []byte, conf *pb.ConfState) {
 	votes := 0
 	for _, raft := range conf.GetVoters() {
@@ -183,8 +184,10 @@ func (r *roster) prune(data []byte, conf *pb.ConfState) {
 			votes++
 		}
 	}
+	named := map[uint64]bool{}
 	for d := (decoder{b: data}); len(d.b) > 0; {
 		raft := d.fixed()
+		named[raft] = true
 		m := r.members[raft]
 		if m == nil || m.leaving != stays {
 			continue
@@ -196,6 +199,11 @@ func (r *roster) prune(data []byte, conf *pb.ConfState) {
 			votes--
 		}
 		m.leaving = pruned
+	}
+	for _, raft := range r.ids() {
+		if m := r.members[raft]; !named[raft] && m.leaving == stays {
+			r.settle(m.addr)
+		}
 	}
 }
 

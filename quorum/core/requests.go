@@ -43,7 +43,7 @@ func (n *Node) propose(token any, at time.Time, kind byte, data []byte) {
 	n.hand(pr)
 }
 
-// prune proposes to remove the members that this one has not heard.
+// prune proposes to remove the members that this one has not heard, and vouches for the others.
 func (n *Node) prune(in Prune) {
 	if !n.formed() {
 		n.answer(in.Token, nil, ErrNoQuorum)
@@ -55,7 +55,7 @@ func (n *Node) prune(in Prune) {
 			e.fixed(id)
 		}
 	}
-	if len(e.b) == 0 {
+	if len(e.b) == 0 && !slices.ContainsFunc(n.roster.ids(), n.strange) {
 		n.answer(in.Token, nil, nil)
 		return
 	}

@@ -13,7 +13,7 @@ import (
 type roster struct {
 	group   GroupID
 	fenced  []GroupID // groups in whose place an operator put this one
-	places  []string  // the addresses of those with whom it was formed, and of those that took their places
+	places  []string  // addresses of those with whom it was formed, that took their places, or that RESET found
 	members map[uint64]*member
 	gone    []departed // the last listMax that left
 }
