@@ -350,9 +350,10 @@ func (n *Node) wait(fresh []*peer) {
 	}
 }
 
-// removed ends this member's part in its group.
+// removed ends this member's part in its group. A process that has known no leader began after the removal, for all
+// that it can tell: it is the new start that lets a removed member join again.
 func (n *Node) removed(final bool) {
-	n.out = n.out || final
+	n.out = n.out || final && n.led
 	why := "it was silent for too long, or has been replaced"
 	if final {
 		why = "by an operator"

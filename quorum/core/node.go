@@ -36,6 +36,7 @@ type Node struct {
 	meta      Meta
 	switching bool // Meta is about to change: nothing is said or heard until that is durable
 	out       bool // an operator removed this member; it stays out until its process starts anew
+	led       bool // this process has known a leader
 	halted    bool // the log holds what this version cannot read
 
 	refounded GroupID // the last that this process has made in the place of a stranded one

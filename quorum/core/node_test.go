@@ -270,6 +270,7 @@ func TestNoticeOfAnOldLeader(t *testing.T) {
 		{notice{5, idA, true, math.MaxUint64}, true},
 	} {
 		d := newDesk(t, s)
+		d.node.led = true
 		d.step(Received{From: "b", Message: Message{notice: &c.notice}})
 		if st := d.node.Status(d.now); st.Formed == c.leaves || st.Removed != c.notice.final {
 			t.Errorf("%+v: %+v", c.notice, st)

@@ -322,7 +322,7 @@ func (n *Node) soft(s *raft.SoftState) {
 		n.event(Event{Kind: EventNoLeader, Group: n.meta.Group})
 		return
 	}
-	n.leader.campaigns = 0
+	n.leader.campaigns, n.led = 0, true
 	n.event(Event{Kind: EventLeader, Group: n.meta.Group, Peer: n.nameOf(s.Lead)})
 	n.proposals.retry(n)
 	n.reads.retry(n)
