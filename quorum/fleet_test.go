@@ -200,6 +200,15 @@ func (n *node) start() {
 	n.Every(100*time.Millisecond, n.dial)
 }
 
+// haunt has the node hear of more sentinels than it can keep, none of which is there.
+func (n *node) haunt() {
+	var ghosts []quorum.Peer
+	for i := range 300 {
+		ghosts = append(ghosts, quorum.Peer{ID: fmt.Sprint("ghost", i), Addr: fmt.Sprint("nowhere:", i)})
+	}
+	n.Step(core.Saw{Peers: ghosts})
+}
+
 // dial opens connections to those whom the node wants to reach, and learns who answers there.
 func (n *node) dial() {
 	f := n.f
@@ -221,6 +230,9 @@ func (n *node) dial() {
 func (n *node) act(e core.Effects) {
 	f := n.f
 	for _, s := range e.Sends {
+		if strings.HasPrefix(s.To, "ghost") {
+			continue
+		}
 		f.Carry(&n.Member, &f.node(s.To).Member, n.id, s, f.cut[[2]string{n.id, s.To}], f.Weather)
 	}
 	for _, ev := range e.Events {

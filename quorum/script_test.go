@@ -23,6 +23,7 @@ import (
 //	cut a b           both ways        mute a b   (a's words to b)    heal        slow a 700ms  (its disk)
 //	apart             two groups may form                stranded    (one may take the place of the present one)
 //	recreate a x      a's folder is empty: x in its place             guest x     (another address)
+//	ghosts a b …      they hear of more sentinels than they can keep, and none is there
 //	expect a 5        what makes a group, as a sees it from now on
 //	run 5s            formed           (until all that live agree on a leader)    joined a   (until it holds the state)
 //	propose a x       confirm a        remove a b     transfer a b    force a     prune a
@@ -66,6 +67,8 @@ func (s *script) do(d *datadriven.TestData) {
 	case "guest":
 		s.f.add(arg(0))
 		s.f.node(arg(0)).start()
+	case "ghosts":
+		each((*node).haunt)
 	case "wipe":
 		each(func(n *node) { n.mem = vfs.NewMem() })
 	case "pause":
@@ -115,9 +118,7 @@ func (s *script) do(d *datadriven.TestData) {
 			s.status(n)
 		}
 	case "members":
-		for _, m := range s.f.node(arg(0)).Node.Members(s.f.Now) {
-			fmt.Fprintf(&s.out, "%s voter=%v leading=%v leaving=%v\n", m.ID, m.Voter, m.Leading, m.Leaving)
-		}
+		s.members(s.f.node(arg(0)))
 	case "machine":
 		m := s.f.node(arg(0)).machine
 		fmt.Fprintf(&s.out, "%q\n", strings.Split(string(m.Snapshot()[8:]), "\n"))
@@ -211,6 +212,12 @@ func (s *script) status(n *node) {
 			fmt.Fprintf(&s.out, " beside %s", s.group(st.Foreign))
 		}
 		fmt.Fprintln(&s.out)
+	}
+}
+
+func (s *script) members(n *node) {
+	for _, m := range n.Node.Members(s.f.Now) {
+		fmt.Fprintf(&s.out, "%s voter=%v leading=%v leaving=%v\n", m.ID, m.Voter, m.Leading, m.Leaving)
 	}
 }
 

@@ -99,6 +99,21 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 	return p
 }
 
+// makeRoom drops, from a full table, the first peer that never answered, for one that is known to be there. Hellos
+// alone push nobody out: they are repeated, and would take turns for ever.
+func (n *Node) makeRoom(id, addr string) {
+	ps := &n.peers
+	if ps.known[id] != nil || id == n.meta.MyID || ps.forgot[id] || !n.allowed(id, addr) || ps.count(false) < peersMax {
+		return
+	}
+	for _, p := range n.sortedPeers() {
+		if !p.barred && !p.hasCard && p.greeted == "" && !n.IsMember(p.id) {
+			delete(ps.known, p.id)
+			return
+		}
+	}
+}
+
 // count gives how many peers may belong, or may not.
 func (ps *peers) count(barred bool) (n int) {
 	for _, p := range ps.known {
@@ -225,6 +240,7 @@ func (n *Node) sendCards() {
 
 // takeCard notes what a peer says about itself.
 func (n *Node) takeCard(from string, c *Card) {
+	n.makeRoom(from, c.Addr)
 	p := n.peers.in(n, from, c.Addr)
 	if c.ID != from || p == nil || len(c.Shown) > shownMax {
 		return

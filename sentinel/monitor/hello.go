@@ -155,7 +155,7 @@ func (m *Monitor) ignore(what, why string) {
 func (w *watched) meet(id string, a ledger.Addr) *instance {
 	m := w.m
 	s := w.sentinel(id)
-	if s == nil && (len(w.sentinels) >= sentinelsMax || w.full()) {
+	if s == nil && w.crowded() && w.neverAnswered() == nil {
 		m.ignore("hello", "the sentinels that are known are as many as may be; SENTINEL RESET forgets them")
 		return nil
 	}
@@ -187,12 +187,29 @@ func (w *watched) meet(id string, a ledger.Addr) *instance {
 			break
 		}
 	}
+	if o := w.neverAnswered(); o != nil && w.crowded() {
+		w.lose(o)
+	}
 	s = w.newInstance(Sentinel, a, id)
 	w.sentinels = append(w.sentinels, s)
 	m.event(Notice, "+sentinel", s, "")
 	m.saveFound()
 	w.touch()
 	return s
+}
+
+// crowded tells whether there is no room for another sentinel.
+func (w *watched) crowded() bool { return len(w.sentinels) >= sentinelsMax || w.full() }
+
+// neverAnswered is the sentinel that gives its room to a new one: the oldest of those that were only heard of, nil for
+// none. If it is there after all, its next hello brings it back.
+func (w *watched) neverAnswered() *instance {
+	for _, s := range w.sentinels {
+		if s.link.proven.Port == 0 && !s.genuine() && !s.member() {
+			return s
+		}
+	}
+	return nil
 }
 
 // placed tells whether a sentinel is where its link leads: it, and no other, has answered there lately, and its hellos

@@ -35,6 +35,12 @@ func TestLimits(t *testing.T) {
 	if len(w.sentinels) != sentinelsMax {
 		t.Errorf("%d sentinels are known, the limit is %d", len(w.sentinels), sentinelsMax)
 	}
+	answered, unheard := w.sentinels[0], w.sentinels[1]
+	answered.link.proven = answered.addr
+	if w.meet("late", ledger.Addr{Host: "10.3.0.1", Port: 26379}) == nil || len(w.sentinels) != sentinelsMax ||
+		w.sentinel(answered.runID) == nil || w.sentinel(unheard.runID) != nil {
+		t.Error("a new sentinel does not take the room of the oldest that never answered")
+	}
 	m.agreed["m"] = &ledger.Primary{Ref: ledger.Ref{Name: "m"}, Addr: w.primary.addr, Watchers: []string{"S1"}}
 	w.primary.replID = strings.Repeat("h", ledger.LineageBytesMax+1)
 	if w.hear(w.primary); w.heard != "" {
