@@ -16,9 +16,9 @@ import (
 //   - only the drawer forms its group, by one write, and gives it up by another, and does not do both;
 //   - a pledge is taken back in these cases only: its group was given up, so it is never formed, or has given way, so
 //     it is no more; the identity behind it was removed from the group, so it counts there no more; another group has
-//     been put in its place; all whom it knew in the group have been replaced; it was given to a group that was
-//     there already, which let nobody in; or nobody can form it, as the one who drew it has lost its disk, or as
-//     too many belong to another group.
+//     been put in its place; all whom it knew in the group, or most voters, have been replaced; it was given to a group
+//     that was there already, which let nobody in; or nobody can form it, as the one who drew it has lost its disk, or
+//     as too many belong to another group.
 //
 // So whoever counts for one group counts for no other. Two groups need two disjoint sets of at least Need members
 // each, which a Need above half of all rules out. DESIGN.md has the argument in full, with what dies when.

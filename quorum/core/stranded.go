@@ -18,6 +18,10 @@ func (n *Node) refound() {
 	if rank != n.peers.stranded {
 		n.peers.stranded, n.peers.dirty = rank, true
 	}
+	if rank != 0 && n.overtaken() {
+		n.release("its group can have no majority any more, and those in the place of the voters have made another")
+		return
+	}
 	if rank == 0 || !n.foremost() {
 		return
 	}
@@ -47,7 +51,8 @@ func (n *Node) stranded() bool {
 }
 
 // lost reports whether a member is silent and another is at its address: this one itself, or one that answered when
-// this one dialled there, and that has been pledged to the group for long enough to be let in by any leader.
+// this one dialled there, and that has been pledged to the group for long enough to be let in by any leader, or
+// belongs to another.
 func (n *Node) lost(id uint64) bool {
 	m := n.member(id)
 	if m == nil || n.silent(id) < lostAfter {
@@ -57,7 +62,7 @@ func (n *Node) lost(id uint64) bool {
 		return true
 	}
 	for _, p := range n.peers.known { // in any order
-		if n.here(p) && p.greeted == m.addr && p.addr == m.addr && p.card.Raft != id && n.now-p.raftAt >= lostAfter {
+		if p.at(m.addr) && p.card.Raft != id && (n.here(p) || n.elsewhere(p)) && n.now-p.raftAt >= lostAfter {
 			return true
 		}
 	}
@@ -67,6 +72,24 @@ func (n *Node) lost(id uint64) bool {
 // here reports whether a peer has shown just now that it belongs to this member's group, or is pledged to it.
 func (n *Node) here(p *peer) bool {
 	return p.fresh(n.now) && n.now-p.carded < relayIdle && p.card.Group == n.meta.Group
+}
+
+// elsewhere reports whether a peer has shown just now that it belongs to another group, which has a leader.
+func (n *Node) elsewhere(p *peer) bool {
+	return p.fresh(n.now) && n.now-p.carded < relayIdle && p.card.Contact && p.card.Group != n.meta.Group &&
+		!slices.Contains(n.roster.fenced, p.card.Group)
+}
+
+// at reports whether a peer has an address, and answered there when this member dialled.
+func (p *peer) at(addr string) bool { return p.addr == addr && p.greeted == addr }
+
+// overtaken reports whether one in a member's place belongs to another group, made while no survivor was there.
+func (n *Node) overtaken() bool {
+	return slices.ContainsFunc(n.fresh(), func(p *peer) bool {
+		return n.elsewhere(p) && slices.ContainsFunc(n.roster.ids(), func(id uint64) bool {
+			return p.at(n.roster.members[id].addr)
+		})
+	})
 }
 
 // foremost reports whether this member is the one to make the new group. Every other member is lost or here. All that

@@ -123,6 +123,10 @@ func (c *checker) member(n *node, st core.Status) {
 	if !st.Formed || n.guest || slices.Contains(c.forced, st.Group) || c.groups[st.Group] {
 		return
 	}
+	if c.stranded { // no survivor was there, and the newcomers have begun anew
+		c.forced = append(c.forced, st.Group)
+		return
+	}
 	if c.groups[st.Group] = true; len(c.groups) > 1 && !c.apart {
 		c.fail("%s belongs to a second group, %s", n.addr(), st.Group)
 	}
