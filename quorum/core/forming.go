@@ -178,7 +178,7 @@ func (n *Node) choose(fresh []*peer) {
 	switch {
 	case len(formed) > 0:
 		if n.now-n.peers.changed >= settleMin { // the first that shows itself may be a stranger
-			n.pledge(*prevailing(formed))
+			n.pledge(*prevailing(formed, n.cfg.Addr))
 		}
 	case first != nil && first.ID == lowest:
 		n.pledge(*first)
@@ -188,8 +188,16 @@ func (n *Node) choose(fresh []*peer) {
 }
 
 // prevailing is the card of the group to join: one that an operator put in the place of the others, or else that of
-// which most are seen.
-func prevailing(list []*Card) *Card {
+// which most are seen. Of equals it is one that waits for newcomers: it has a member at this address, or has replaced
+// a group.
+func prevailing(list []*Card, addr string) *Card {
+	waits := func(c *Card) int {
+		placed := slices.ContainsFunc(c.Peers, func(a Acquaintance) bool { return a.Raft != 0 && a.Addr == addr })
+		if placed || len(c.Fenced) > 0 {
+			return 1
+		}
+		return 0
+	}
 	count := map[GroupID]int{}
 	for _, c := range list {
 		count[c.Group]++
@@ -201,7 +209,7 @@ func prevailing(list []*Card) *Card {
 		case slices.Contains(b.Fenced, a.Group):
 			return -1
 		}
-		return cmp.Or(cmp.Compare(count[a.Group], count[b.Group]), cmp.Compare(b.Group, a.Group))
+		return cmp.Or(cmp.Compare(count[a.Group], count[b.Group]), waits(a)-waits(b), cmp.Compare(b.Group, a.Group))
 	})
 }
 
