@@ -99,7 +99,7 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 	return p
 }
 
-// makeRoom drops, from a full table, the first peer that never answered, for one that is known to be there. Hellos
+// makeRoom drops, from a full table, the first peer that never answered, for one that shows its card. Hellos
 // alone push nobody out: they are repeated, and would take turns for ever.
 func (n *Node) makeRoom(id, addr string) {
 	ps := &n.peers

@@ -129,7 +129,6 @@ func (n *Node) acquaint(p *peer) {
 	}
 	for _, a := range p.card.Peers {
 		if a.Heard && n.peers.known[a.ID] == nil {
-			n.makeRoom(a.ID, a.Addr)
 			n.peers.in(n, a.ID, a.Addr)
 		}
 	}
