@@ -2,6 +2,7 @@ package sentinel
 
 import (
 	"errors"
+	"fmt"
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
@@ -131,4 +132,19 @@ func refusal(err error) resp.Error {
 		}
 	}
 	return session.Errorf("%s", shell.PlainError(err))
+}
+
+// errTooFew is CKQUORUM's refusal, in stock Sentinel's words.
+func errTooFew(u monitor.Quorum) resp.Error {
+	text := fmt.Sprintf("NOQUORUM %d usable Sentinels. ", u.Usable)
+	if !u.Quorum {
+		text += "Not enough available Sentinels to reach the specified quorum for this master"
+	}
+	if !u.Majority || u.Quorum {
+		if !u.Quorum {
+			text += ". "
+		}
+		text += "Not enough available Sentinels to reach the majority and authorize a failover"
+	}
+	return resp.Error(text)
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
@@ -29,17 +28,7 @@ func checkQuorum(c *call) error {
 		c.Reply.Simple(text)
 		return nil
 	}
-	text := fmt.Sprintf("NOQUORUM %d usable Sentinels. ", u.Usable)
-	if !u.Quorum {
-		text += "Not enough available Sentinels to reach the specified quorum for this master"
-	}
-	if !u.Majority || u.Quorum {
-		if !u.Quorum {
-			text += ". "
-		}
-		text += "Not enough available Sentinels to reach the majority and authorize a failover"
-	}
-	return explained(resp.Error(text), u.Why)
+	return explained(errTooFew(u), u.Why)
 }
 
 var failoverSub = func() sentinelCommand {

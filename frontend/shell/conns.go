@@ -48,11 +48,6 @@ func (k *Conns) rejected() {
 	k.front.Stats.RejectedConnections++
 }
 
-// protectedText begins with the words that clients know.
-const protectedText = "-DENIED Running in protected mode: the default user has no password, so only clients on this " +
-	"machine are served. To let others in, set a password (CONFIG SET requirepass, or requirepass in the configuration " +
-	"file); only on a network that can be trusted as a whole, switch it off instead (CONFIG SET protected-mode no).\r\n"
-
 // Unauthenticated is what the parser accepts of a client before anything is known of it.
 func (k *Conns) Unauthenticated() *resp.Limits { return k.unauthenticated }
 
