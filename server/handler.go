@@ -89,7 +89,7 @@ func (h *handler) run(cmd *netloop.Command, p *engine.Prepared) {
 	cl := p.Client
 	switch {
 	case cl.CloseASAP:
-	case h.s.shutdown.done: // the data is on its disk as it is: no write may be acknowledged any more
+	case h.s.shutdown.Done: // the data is on its disk as it is: no write may be acknowledged any more
 		cl.CloseASAP = true
 	case cmd.Err != nil:
 		h.s.conns.ProtocolError(cmd)

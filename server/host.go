@@ -27,9 +27,7 @@ func (h host) Facts() session.Facts {
 	f.Loops = h.s.Loops()
 	f.ConfigFile = h.s.config.File
 	f.Listeners = shell.Listeners(h.s.config)
-	if h.s.shutdown.waiting {
-		f.ShutdownMs = h.s.shutdown.untilMs
-	}
+	f.ShutdownMs = h.s.shutdown.UntilMs
 	return f
 }
 

@@ -16,17 +16,16 @@ import (
 	"valkey/frontend/shell"
 	"valkey/server/engine"
 	"valkey/server/persist"
+	"valkey/server/primary/core"
 )
 
 // shutdown is the end of the server on its way: asked for, waiting for replicas, done. Guarded by the engine lock, but
 // for what signals write.
 type shutdown struct {
+	core.Shutdown
 	signal  atomic.Int32 // that asks for it; 0: none
-	waiting bool
-	untilMs int64 // when the wait ends
 	options engine.ShutdownOptions
 	held    bool // a script that has changed data holds it up, which is logged
-	done    bool // the data is safe: nothing may change it any more
 }
 
 // Shutdown is SHUTDOWN. It reports whether the client has to wait for the outcome.
@@ -38,7 +37,7 @@ func (h host) Shutdown(o engine.ShutdownOptions, by string) (waiting bool, err e
 func (h host) CancelShutdown() bool {
 	s := h.s
 	asked := s.shutdown.signal.Swap(0) != 0
-	if !s.shutdown.waiting && !asked {
+	if s.shutdown.UntilMs == 0 && !asked {
 		return false
 	}
 	s.cancelShutdown()
@@ -46,41 +45,54 @@ func (h host) CancelShutdown() bool {
 	return true
 }
 
+// ending is what the core decides by.
+func (s *Server) ending() core.Ending {
+	return core.Ending{
+		Signalled: s.shutdown.signal.Load() != 0, Lagging: s.primary.Lagging(), Scripting: s.engine.Busy(),
+		Loading: s.storage.Loading(), Paused: s.engine.CronPaused(),
+	}
+}
+
 // prepareShutdown ends the server, or begins to wait for its replicas.
 func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waiting bool, err error) {
-	d := &s.shutdown
-	if d.waiting {
+	d, timeoutMs := &s.shutdown, s.config.ShutdownTimeout*1000
+	if o.Now {
+		timeoutMs = 0
+	}
+	step := d.Begin(s.ending(), timeoutMs, s.engine.NowMs())
+	if step == core.Serve {
 		return true, nil
 	}
 	d.options = o
 	s.log.Info().Msg("User requested shutdown..." + by)
-	timeout := s.config.ShutdownTimeout
-	if !o.Now && timeout != 0 && s.primary.Lagging() {
-		d.waiting, d.untilMs = true, s.engine.NowMs()+timeout*1000
-		s.primary.AskIfQuiet()
-		s.engine.PauseFor(engine.PauseForShutdown)
-		s.log.Info().Msg("Waiting for replicas before shutting down.")
-		return true, nil
+	if step == core.Finish {
+		return false, s.finishShutdown()
 	}
-	return false, s.finishShutdown()
+	s.primary.AskIfQuiet()
+	s.engine.PauseFor(engine.PauseForShutdown)
+	s.log.Info().Msg("Waiting for replicas before shutting down.")
+	return true, nil
 }
 
 // shutdownCron begins what a signal asked for, and ends a wait. It returns when that ends.
 func (s *Server) shutdownCron(nowMs int64) (nextMs int64) {
 	d := &s.shutdown
-	switch {
-	case d.done || s.engine.CronPaused():
-	case d.waiting && (nowMs >= d.untilMs || !s.primary.Lagging()):
+	if d.UntilMs == 0 && d.signal.Load() == 0 {
+		return 0 // as after nearly every batch
+	}
+	switch d.Next(s.ending(), nowMs) {
+	case core.Finish:
 		_ = s.finishShutdown() // it has logged why not, and told the clients
-	case d.waiting:
-		return d.untilMs
-	case d.signal.Load() == 0:
-	case s.engine.Busy() && !s.storage.Loading():
+	case core.StopScript:
 		s.stopScript()
-	default:
+	case core.ObeySignal:
 		if _, err := s.prepareShutdown(s.optionsOfSignal(syscall.Signal(d.signal.Load())), ""); err != nil {
 			d.signal.Store(0)
 		}
+	case core.Serve, core.AwaitReplica:
+	}
+	if d.UntilMs > nowMs {
+		return d.UntilMs
 	}
 	return 0
 }
@@ -117,7 +129,7 @@ func (s *Server) finishShutdown() error {
 		s.cancelShutdown()
 		return engine.ErrShutdown
 	}
-	d.done = true
+	d.Done = true
 	s.engine.PauseFor(engine.PauseForShutdown) // commands that were waiting must not write either
 	s.loops.CloseListeners()                   // who sees its connection end must not find another one
 	s.stop()
@@ -131,10 +143,7 @@ func (s *Server) makeSafe(o engine.ShutdownOptions) error {
 	if err := s.storage.FinishLog(o.Force); err != nil {
 		return err
 	}
-	if s.storage.Loading() { // half of the data must not replace the whole
-		return nil
-	}
-	if (len(s.config.Save) == 0 || o.NoSave) && !o.Save {
+	if !s.ending().Saves(o.Save, o.NoSave, len(s.config.Save) > 0) {
 		return nil
 	}
 	s.log.Info().Msg("Saving the final RDB snapshot before exiting.")
@@ -154,8 +163,7 @@ func (s *Server) cancelShutdown() {
 	d := &s.shutdown
 	d.signal.Store(0)
 	d.held = false
-	if d.waiting {
-		d.waiting = false
+	if d.Cancel() {
 		s.engine.UnpauseFor(engine.PauseForShutdown)
 	}
 	s.engine.EndShutdownWaits(engine.ErrShutdown)
