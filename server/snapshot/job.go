@@ -376,7 +376,12 @@ func (j *Job) end() {
 }
 
 // Done gives the result once the job is over.
-func (j *Job) Done() (Result, bool) { return j.result, j.over }
+func (j *Job) Done() (Result, bool) {
+	if !j.over { // the goroutine may be writing the result
+		return Result{}, false
+	}
+	return j.result, true
+}
 
 // Drain steps the job to its end, and keeps everybody waiting for it.
 func (j *Job) Drain() Result {
