@@ -23,6 +23,10 @@ ARGS      ?=
 RUN       ?= .
 PREFIX    ?= /usr/local
 
+# Pure packages, families of commands, simulations and the repository's rules.
+SEQUENTIAL := /store/[^m]|/(core|ledger|monitor|lua|resp|acl|command|tidy|sim|mutants)$$
+SEQUENTIAL := $(SEQUENTIAL)|/engine/(bitmaps|geo|hashes|hyperloglog|keys|lists|sets|sorting|streams|strings|zsets)$$
+
 .PHONY: help
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -85,8 +89,8 @@ test: ## unit tests and scripts
 .PHONY: test-race race
 race: test-race ## the same as test-race
 test-race: ## the tests under the race detector
-	@# Left out: slow tests of pure packages, which have no goroutines to race.
-	CGO_ENABLED=1 go test -race $$(go list ./... | grep -vE '/(store/(block|hashes|lists|ptable|sets|spine|streams|tree|zsets)|server/lua)$$')
+	@# Left out: what runs in one goroutine, and so has nothing to race.
+	CGO_ENABLED=1 go test -race -skip '^TestSim$$' $$(go list ./... | grep -vE '$(SEQUENTIAL)')
 
 .PHONY: test-invariants invariants
 invariants: test-invariants ## the same as test-invariants
