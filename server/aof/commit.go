@@ -192,14 +192,25 @@ func (l *Log) recycle(p []byte) {
 	}
 }
 
+// Hurry has what was appended until now synced by the next Commit that can, where Everysec would wait for its second.
+func (l *Log) Hurry() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.mu.hurryTo = l.mu.appended
+}
+
 // askForSync has the background goroutine sync when that is due.
 func (l *Log) askForSync() {
 	m := &l.mu
 	if m.file == nil || m.policy != Everysec || m.quiet || m.syncing || m.wantSync || m.synced >= m.written {
 		return
 	}
-	if now := l.o.Now(); now.Sub(m.lastSync) >= syncPeriod {
+	hurried := m.synced < m.hurryTo && m.written >= m.hurryTo
+	if now := l.o.Now(); hurried || now.Sub(m.lastSync) >= syncPeriod {
 		m.lastSync, m.wantSync = now, true
+		if hurried {
+			m.hurryTo = 0 // a sync that fails is retried at the usual pace
+		}
 		l.wake()
 	}
 }

@@ -74,9 +74,10 @@ type Log struct {
 		// The positions of the replication stream that belong to appended, written and synced; see Mark.
 		markAppended, markWritten, markSynced int64
 
-		busy      bool // somebody writes to file, and nobody else may
-		syncing   bool // the background goroutine syncs file
-		wantSync  bool // it is asked to
+		busy      bool  // somebody writes to file, and nobody else may
+		syncing   bool  // the background goroutine syncs file
+		wantSync  bool  // it is asked to
+		hurryTo   int64 // up to where a client waits for a sync; see Hurry
 		lastSync  time.Time
 		postponed time.Time // since when buf waits for syncing; zero when it does not
 		delayed   uint64    // how often waiting for it took too long

@@ -145,6 +145,27 @@ func TestAlwaysSharesOneSync(t *testing.T) {
 	g.end <- struct{}{} // Close's
 }
 
+func TestHurry(t *testing.T) {
+	g := newGated()
+	r := newRig(t, g, aof.Everysec)
+	r.mustStart()
+	for want := int64(1); want <= 3; want++ { // no time passes
+		r.add()
+		r.log.Hurry()
+		r.log.Commit()
+		<-g.begun
+		g.end <- struct{}{}
+		<-r.synced
+		if got := r.log.Synced(); got != want {
+			t.Errorf("%d is synced, want %d", got, want)
+		}
+	}
+	if r.add(); r.log.Status().Syncing != 0 {
+		t.Error("a write that no client waits for is synced early")
+	}
+	close(g.end)
+}
+
 func TestEverysecSyncsInTheBackground(t *testing.T) {
 	g := newGated()
 	r := newRig(t, g, aof.Everysec)

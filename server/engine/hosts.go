@@ -41,6 +41,8 @@ type Storage interface {
 	BackgroundSave(r SaveRequest, inExec bool) (string, error)
 	// RewriteLog does what BGREWRITEAOF asks for and returns the reply; inExec is as for BackgroundSave.
 	RewriteLog(inExec bool) (string, error)
+	// HurryLog has the append-only file synced now, where appendfsync everysec would do it within a second.
+	HurryLog()
 	// Flushed hears that a command has emptied all databases.
 	Flushed()
 }

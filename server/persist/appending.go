@@ -294,6 +294,9 @@ func (s *Storage) aofState() engine.AOFState {
 // SlowLog is DEBUG AOF-FLUSH-SLEEP.
 func (s *Storage) SlowLog(d time.Duration) { s.appending.log.SetPause(d) }
 
+// HurryLog is WAITAOF's wish for a sync.
+func (s *Storage) HurryLog() { s.appending.log.Hurry() }
+
 // RewriteLog is BGREWRITEAOF. Inside a transaction it only schedules the rewrite.
 func (s *Storage) RewriteLog(inExec bool) (string, error) {
 	switch s.step(core.RewriteAsked{InExec: inExec}) {

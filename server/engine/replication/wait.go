@@ -100,6 +100,9 @@ func waitAOF(c *engine.Call) error {
 		return engine.ErrWaitAOFWithoutFile
 	}
 	e, offset := c.Engine, c.Client.WriteOffset
+	if inFile(e, offset) == 0 {
+		c.Storage.HurryLog()
+	}
 	reply := func(w *resp.Writer) {
 		w.Array(2)
 		w.Int(inFile(e, offset))
