@@ -17,7 +17,7 @@ type peers struct {
 	news    time.Duration // when this member, or one that shows its card, has seen a new sentinel
 	dirty   bool          // this member's card has changed
 	sent    time.Duration
-	forgot  map[string]bool   // whom an operator had discovery forget, until it shows them again
+	forgot  map[string]*peer  // whom an operator had discovery forget, until it shows them again
 	movedAt time.Duration     // when this member's address changed
 	drawer  time.Duration     // when the one who drew the group that this member waits for could have formed it last
 	awaited Peer              // that one: it may be forgotten before another is found in its place
@@ -47,7 +47,7 @@ type peer struct {
 }
 
 func newPeers(now time.Duration) peers {
-	return peers{known: map[string]*peer{}, names: map[uint64]string{}, forgot: map[string]bool{},
+	return peers{known: map[string]*peer{}, names: map[uint64]string{}, forgot: map[string]*peer{},
 		changed: now, news: now, dirty: true,
 		told: now}
 }
@@ -83,7 +83,7 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 	if barred {
 		room = barredMax
 	}
-	if id == "" || id == n.meta.MyID || len(id) > nameMax || ps.forgot[id] || ps.count(barred) >= room {
+	if id == "" || id == n.meta.MyID || len(id) > nameMax || ps.forgot[id] != nil || ps.count(barred) >= room {
 		return nil
 	}
 	for _, old := range ps.known { // another myid at the address of one that is gone: a new member in its place
@@ -103,7 +103,7 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 // alone push nobody out: they are repeated, and would take turns for ever.
 func (n *Node) makeRoom(id, addr string) {
 	ps := &n.peers
-	if ps.known[id] != nil || id == n.meta.MyID || ps.forgot[id] || !n.allowed(id, addr) || ps.count(false) < peersMax {
+	if ps.known[id] != nil || id == n.meta.MyID || ps.forgot[id] != nil || !n.allowed(id, addr) || ps.count(false) < peersMax {
 		return
 	}
 	for _, p := range n.sortedPeers() {
@@ -131,10 +131,10 @@ func (n *Node) forgotten(ids []string) {
 		if n.IsMember(id) {
 			continue
 		}
-		delete(n.peers.known, id)
 		if len(n.peers.forgot) < peersMax {
-			n.peers.forgot[id] = true
+			n.peers.forgot[id] = cmp.Or(n.peers.known[id], n.peers.forgot[id], &peer{})
 		}
+		delete(n.peers.known, id)
 	}
 }
 
@@ -150,8 +150,12 @@ func (ps *peers) saw(n *Node, list []Peer) {
 		if len(s.Addr) > nameMax {
 			continue
 		}
+		was := ps.forgot[s.ID]
 		delete(ps.forgot, s.ID)
 		if p := ps.in(n, s.ID, s.Addr); p != nil {
+			if was != nil { // its link may have stayed up, and then does not greet again
+				p.greeted = was.greeted
+			}
 			p.move(s.Addr, n.now)
 			p.group, p.seen = s.Group, n.now
 		}
