@@ -247,6 +247,7 @@ func (w *watched) join() {
 		w.dissent()
 		return
 	}
+	w.toldUntil = 0 // a failover that comes between is news to the operator, too
 	w.offer(w.watchRecord())
 }
 
