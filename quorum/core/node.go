@@ -40,6 +40,7 @@ type Node struct {
 	halted    bool // the log holds what this version cannot read
 
 	refounded GroupID // the last that this process has made in the place of a stranded one
+	replaced  *roster // of the group that was lost then
 
 	// Of the present identity; nil without one.
 	rn     *raft.RawNode

@@ -18,15 +18,17 @@ func (n *Node) refound() {
 	if rank != n.peers.stranded {
 		n.peers.stranded, n.peers.dirty = rank, true
 	}
-	if rank != 0 && n.overtaken() {
+	alone := n.formed() && n.refounded == n.meta.Group && len(n.conf.GetVoters()) == 1
+	if rank != 0 && n.overtaken(n.roster) || alone && n.overtaken(n.replaced) {
 		n.release("its group can have no majority any more, and those in the place of the voters have made another")
 		return
 	}
 	if rank == 0 || !n.foremost() {
 		return
 	}
+	old := n.roster
 	n.replace(func() {
-		n.refounded = n.meta.Group
+		n.refounded, n.replaced = n.meta.Group, old
 		n.event(Event{Kind: EventRefounded, Group: n.meta.Group,
 			Text: "sentinels with empty folders answer in the place of half of the voters or more"})
 	})
@@ -83,11 +85,12 @@ func (n *Node) elsewhere(p *peer) bool {
 // at reports whether a peer has an address, and answered there when this member dialled.
 func (p *peer) at(addr string) bool { return p.addr == addr && p.greeted == addr }
 
-// overtaken reports whether one in a member's place belongs to another group, made while no survivor was there.
-func (n *Node) overtaken() bool {
+// overtaken reports whether one in the place of a member of a roster belongs to another group. It was made while no
+// survivor was there, or while the one that had made a new group stood still before it gave any vote.
+func (n *Node) overtaken(r *roster) bool {
 	return slices.ContainsFunc(n.fresh(), func(p *peer) bool {
-		return n.elsewhere(p) && slices.ContainsFunc(n.roster.ids(), func(id uint64) bool {
-			return p.at(n.roster.members[id].addr)
+		return n.elsewhere(p) && slices.ContainsFunc(r.ids(), func(id uint64) bool {
+			return p.at(r.members[id].addr)
 		})
 	})
 }
