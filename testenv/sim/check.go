@@ -30,6 +30,9 @@ type checker struct {
 	epochs    map[string]ledger.Epoch         // of each sentinel
 	config    map[string]ledger.Epoch         // of each sentinel, incarnation and name
 	groups    map[core.GroupID]bool           // that formed by themselves
+	forcing   *node                           // was told last to make a new group
+	founder   *node                           // has made one by itself, and has yet to let the others in
+	founded   time.Duration                   // then
 	forced    []core.GroupID                  // that were put in the place of others, in order
 	stranded  bool                            // the majority is lost for ever, and one of the rest may replace the group
 	apart     bool                            // several groups may form
@@ -120,10 +123,16 @@ func note[A, B comparable, V any](m map[A]map[B]V, a A, b B, v V) {
 
 // member holds that sentinels form one group, unless an operator has put another in its place.
 func (c *checker) member(n *node, st core.Status) {
+	if n == c.founder && st.Voters+st.Learners > 1 && slices.Contains(c.forced, st.Group) && c.f.whole() {
+		c.founder = nil
+	}
 	if !st.Formed || n.guest || slices.Contains(c.forced, st.Group) || c.groups[st.Group] {
 		return
 	}
-	if c.stranded { // no survivor was there, and the newcomers have begun anew
+	// Newcomers begin anew where no survivor lets them in for ten seconds. A sentinel that was told to make a new group
+	// may be killed before it says that it has.
+	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 10*time.Second
+	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Card().Fenced) > 0 {
 		c.forced = append(c.forced, st.Group)
 		return
 	}
@@ -355,7 +364,7 @@ func (c *checker) saving(n *node) {
 		if p == nil || !p.Watches(n.id) || n.left[s.Name] {
 			continue
 		}
-		key := fmt.Sprint(n.id, p.Ref)
+		key := fmt.Sprint(n.id, n.group(), p.Ref)
 		if s.ConfigEpoch < c.config[key] {
 			c.fail("the config epoch of %s at %s fell from %d to %d", s.Name, n.addr(), c.config[key], s.ConfigEpoch)
 		}

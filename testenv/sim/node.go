@@ -225,7 +225,7 @@ func (n *node) effects(e core.Effects) {
 			if !n.check.stranded && f.lost == 0 {
 				n.check.fail("%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
 			}
-			n.check.stranded = false
+			n.check.stranded, n.check.founder, n.check.founded = false, n, f.Now
 		}
 		if ev.Kind == core.EventForced || ev.Kind == core.EventRefounded {
 			n.check.forced = append(n.check.forced, ev.Group)

@@ -110,6 +110,7 @@ func (f *Fleet) force(n *node, gone []*node) {
 	done := false
 	if n.Alive() {
 		f.Logf("%s is told to make a new group", n.addr())
+		f.check.forcing = n
 		n.Ask(func(token any) core.Input { return core.Force{Token: token} }, func(a core.Answer) {
 			if done = a.Err == nil; done {
 				f.replace(gone)
