@@ -103,7 +103,10 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 // alone push nobody out: they are repeated, and would take turns for ever.
 func (n *Node) makeRoom(id, addr string) {
 	ps := &n.peers
-	if ps.known[id] != nil || id == n.meta.MyID || ps.forgot[id] != nil || !n.allowed(id, addr) || ps.count(false) < peersMax {
+	if ps.known[id] != nil || id == n.meta.MyID || ps.forgot[id] != nil {
+		return
+	}
+	if !n.allowed(id, addr) || ps.count(false) < peersMax {
 		return
 	}
 	for _, p := range n.sortedPeers() {
