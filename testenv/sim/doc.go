@@ -11,8 +11,8 @@
 //
 // # Faults
 //
-// Each has a name, by which -faults asks for it, and the checks that would see what it could do. Those of weight 0 in
-// faults.go are not drawn yet: what they test is being built.
+// Each has a name, by which -faults asks for it, and the checks that would see what it could do. A stranger comes
+// only when it is asked for.
 //
 //	server-stopped         a server hangs                                        progress
 //	server-disconnected    its connections break                                 progress
