@@ -200,7 +200,7 @@ func (n *node) start() {
 	n.Every(100*time.Millisecond, n.dial)
 }
 
-// haunt has the node hear of more sentinels than it can keep, none of which is there.
+// haunt announces more sentinels to the node than it can keep. They do not exist.
 func (n *node) haunt() {
 	var ghosts []quorum.Peer
 	for i := range 300 {

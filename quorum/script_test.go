@@ -23,7 +23,7 @@ import (
 //	cut a b           both ways        mute a b   (a's words to b)    heal        slow a 700ms  (its disk)
 //	apart             two groups may form                stranded    (one may take the place of the present one)
 //	recreate a x      a's folder is empty: x in its place             guest x     (another address)
-//	ghosts a b …      they hear of more sentinels than they can keep, and none is there
+//	ghosts a b …      they are announced more sentinels than they can keep, which do not exist
 //	expect a 5        what makes a group, as a sees it from now on
 //	run 5s            formed           (until all that live agree on a leader)    joined a   (until it holds the state)
 //	propose a x       confirm a        remove a b     transfer a b    force a     prune a

@@ -7,7 +7,7 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// applied follows one change of what is agreed about the primary: it tells of it, and begins what comes next.
+// applied follows one change of what is agreed about the primary: it emits its events and begins the next step.
 func (w *watched) applied(ch ledger.Change, before *ledger.Primary) {
 	p, me := ch.Primary, w.m.id
 	w.changes++

@@ -50,7 +50,7 @@ func (w *watched) strayed(i *instance) bool {
 }
 
 // foreign tells whether an instance shows that it belongs to somebody else: it has data of another history, or names a
-// primary that is none of the servers that are watched with it.
+// primary that is not among the watched servers.
 func (w *watched) foreign(i *instance) bool {
 	up := ledger.Addr{Host: i.upHost, Port: i.upPort}
 	ours := w.m.same(up, w.primary.addr) || w.replica(up) != nil

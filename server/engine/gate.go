@@ -102,8 +102,8 @@ func (e *Engine) refusedLate(c *Call, flags, all command.Flag) error {
 // failoverInProgress is the state in which both sides of a failover are replicas: INFO's word.
 const failoverInProgress = "failover-in-progress"
 
-// redirectOrWait tells a client to go to the primary. While the role is being handed over there is none: it would be
-// sent back, so it waits.
+// redirectOrWait redirects a client to the primary. During a hand-over the client waits instead, as the target would
+// send it back.
 func (e *Engine) redirectOrWait(c *Call, err error) bool {
 	switch {
 	case e.Topology.Replication().Failover == failoverInProgress:

@@ -13,7 +13,7 @@ type (
 	SaveAsked struct{ Schedule, InExec bool }
 	// CancelAsked is BGSAVE CANCEL. It is answered.
 	CancelAsked struct{}
-	// SaveTried says whether a background save has begun, whoever wanted it. It is answered.
+	// SaveTried says whether a background save has begun, for BGSAVE or a save point. It is answered.
 	SaveTried struct {
 		Save
 		Failed bool
