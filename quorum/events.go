@@ -17,6 +17,7 @@ var levels = map[core.EventKind]zerolog.Level{
 	core.EventFenced:    zerolog.WarnLevel,
 	core.EventClosed:    zerolog.WarnLevel,
 	core.EventForced:    zerolog.WarnLevel,
+	core.EventDissolved: zerolog.WarnLevel,
 	core.EventRefounded: zerolog.WarnLevel,
 	core.EventRemoved:   zerolog.WarnLevel,
 	core.EventDuplicate: zerolog.ErrorLevel,

@@ -36,8 +36,9 @@ type fleet struct {
 	acked   map[string]quorum.GroupID // data of proposals that were answered with a result
 	static  []quorum.Peer
 
-	stranded bool // the majority is lost for ever
-	replaced int  // groups that were, and had another put in their place
+	stranded  bool                    // the majority is lost for ever
+	dissolved map[quorum.GroupID]bool // another may form in the place of each
+	replaced  int                     // groups that were, and had another put in their place
 }
 
 // node is one process, its disk, and what it was asked.
@@ -109,6 +110,7 @@ func newFleet(t testing.TB, seed uint64, size int, expect quorum.Expect) *fleet 
 	f := &fleet{
 		World: virtual.NewWorld(seed), t: t, expect: expect, cut: map[[2]string]bool{},
 		entries: map[string]uint64{}, formed: map[quorum.GroupID]string{}, acked: map[string]quorum.GroupID{},
+		dissolved: map[quorum.GroupID]bool{},
 	}
 	f.Delay = func() time.Duration { return time.Millisecond }
 	for i := range size {
@@ -242,8 +244,14 @@ func (n *node) act(e core.Effects) {
 			f.replaced++
 		}
 	}
+	for _, g := range n.Node.Card().GivenUp {
+		if f.formed[g] != "" && !f.dissolved[g] { // another may form, without what only the silent member had applied
+			f.dissolved[g] = true
+			maps.DeleteFunc(f.acked, func(_ string, in quorum.GroupID) bool { return in == g })
+		}
+	}
 	if s := n.Node.Status(f.Now); s.Formed {
-		if f.formed[s.Group] = n.id; len(f.formed) > 1+f.replaced && !f.forced {
+		if f.formed[s.Group] = n.id; len(f.formed) > 1+f.replaced+len(f.dissolved) && !f.forced {
 			f.t.Fatalf("%v: two groups were formed: %v\n%s", f.Now, f.formed, f.describe())
 		}
 	}
@@ -286,7 +294,7 @@ func (n *node) propose(name string, padding int, done func(core.Answer)) {
 	data := []byte(name + strings.Repeat(" ", padding))
 	n.Ask(func(token any) core.Input { return core.Propose{Token: token, At: n.f.wall(), Data: data} },
 		func(a core.Answer) {
-			if a.Err == nil {
+			if a.Err == nil && !n.f.dissolved[group] {
 				n.f.acked[name] = group
 			}
 			done(a)

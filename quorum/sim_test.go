@@ -271,7 +271,7 @@ func TestSimForming(t *testing.T) {
 				s.misfortune(11)
 			}
 			s.recover()
-			if len(s.formed) != 1 {
+			if len(s.formed) != 1+len(s.dissolved) {
 				t.Errorf("groups formed: %v", s.formed)
 			}
 		})

@@ -60,3 +60,31 @@ func (n *Node) yields(data []byte) bool {
 func (n *Node) closed(why string) {
 	n.giveUp(Event{Kind: EventClosed, Group: n.meta.Group, Text: why})
 }
+
+// dissolve ends a group of one or two votes that cannot do without its only silent member, where a majority of all
+// sentinels is here: stock ones would elect a leader. They form a group as at first boot, or join one that is here.
+func (n *Node) dissolve() {
+	if !n.formed() || len(n.conf.GetVoters()) > 2 || n.inContact() || !n.awake() {
+		return
+	}
+	silent := slices.DeleteFunc(n.roster.ids(), func(id uint64) bool { return n.silent(id) < lostAfter })
+	if len(silent) != 1 || !n.votes(silent[0]) {
+		return
+	}
+	counts := func(p *peer) bool {
+		foreign := p.card.Group != 0 && n.silent(silent[0]) >= peerFresh // a restart is no reason to join another group
+		return n.present(p) && n.now-p.raftAt >= lostAfter && (p.card.Group == n.meta.Group || foreign)
+	}
+	all, here := map[string]bool{n.cfg.Addr: true}, map[string]bool{n.cfg.Addr: true}
+	for _, l := range n.Links() {
+		all[l.Addr] = true
+		if p := n.peers.known[l.ID]; p != nil && counts(p) {
+			here[l.Addr] = true
+		}
+	}
+	gone := n.roster.members[silent[0]]
+	delete(here, gone.addr) // one in its place is a case for refound
+	if len(here) > len(all)/2 {
+		n.giveUp(Event{Kind: EventDissolved, Group: n.meta.Group, Peer: gone.id})
+	}
+}

@@ -14,11 +14,11 @@ import (
 //
 //   - a pledge names one group, is durable before it is said, and replaces none: a member has one at a time;
 //   - only the drawer forms its group, by one write, and gives it up by another, and does not do both;
-//   - a pledge is taken back in these cases only: its group was given up, so it is never formed, or has given way, so
-//     it is no more; the identity behind it was removed from the group, so it counts there no more; another group has
-//     been put in its place; all whom it knew in the group, or most voters, have been replaced; it was given to a group
-//     that was there already, which let nobody in; or nobody can form it, as the one who drew it has lost its disk, or
-//     as too many belong to another group.
+//   - a pledge is taken back in these cases only: its group was given up, so it is never formed, or has given way or
+//     is dissolved, so it is no more; the identity behind it was removed from the group, so it counts there no more;
+//     another group has been put in its place; all whom it knew in the group, or most voters, have been replaced; it
+//     was given to a group that was there already, which let nobody in; or nobody can form it, as the one who drew it
+//     has lost its disk, or as too many belong to another group.
 //
 // So whoever counts for one group counts for no other. Two groups need two disjoint sets of at least Need members
 // each, which a Need above half of all rules out. DESIGN.md has the argument in full, with what dies when.
@@ -147,42 +147,41 @@ func (n *Node) remembered(c *Card) bool {
 	})
 }
 
-// nobody is above every myid, which is text.
-const nobody = "\xff"
+// ended reports whether a group is no more, as this member or one that shows its card knows. The last card of one of
+// its members may still be fresh.
+func (n *Node) ended(g GroupID, fresh []*peer) bool {
+	return slices.Contains(n.meta.GivenUp, g) ||
+		slices.ContainsFunc(fresh, func(p *peer) bool { return slices.Contains(p.card.GivenUp, g) })
+}
 
 // choose looks for a group to join or to help forming; failing these it draws one.
 func (n *Node) choose(fresh []*peer) {
 	var formed []*Card
-	var first *Card
-	lowest := n.meta.MyID
-	if n.ownNeed().most == 0 {
-		lowest = nobody
+	var best *Card
+	own := &Card{ID: n.meta.MyID, Applied: n.left}
+	if n.ownNeed().most > 0 {
+		best = own
 	}
 	for _, p := range fresh {
 		c := &p.card
 		switch {
 		case c.Formed:
-			if !slices.Contains(n.meta.GivenUp, c.Group) {
+			if !n.ended(c.Group, fresh) {
 				formed = append(formed, c)
 			}
-			continue
-		case c.Drew:
-			if first == nil || c.ID < first.ID {
-				first = c
-			}
-		case c.Group != 0 || c.Need == 0:
-			continue // it is bound to another's group and cannot lead, or expects nothing and does not draw
+		case !c.Drew && (c.Group != 0 || c.Need == 0): // it is bound to another's group, or expects nothing
+		case best == nil || c.before(best):
+			best = c
 		}
-		lowest = min(lowest, c.ID)
 	}
 	switch {
 	case len(formed) > 0:
 		if n.now-n.peers.changed >= settleMin { // the first that shows itself may be a stranger
 			n.pledge(*prevailing(formed, n.cfg.Addr))
 		}
-	case first != nil && first.ID == lowest:
-		n.pledge(*first)
-	case lowest == n.meta.MyID && n.enough(len(fresh)+1) && n.settled(len(fresh)+1):
+	case best != nil && best.Drew:
+		n.pledge(*best)
+	case best == own && n.enough(len(fresh)+1) && n.settled(len(fresh)+1):
 		n.draw()
 	}
 }
@@ -275,22 +274,28 @@ func drawn(id uint64) bool { return id>>62 == 1 }
 
 // lead forms the group that this member drew, or gives it up for one that has the better right.
 func (n *Node) lead(fresh []*peer) {
+	own := &Card{ID: n.meta.MyID, Applied: n.left}
 	for _, p := range fresh {
-		c := p.card
-		if c.Formed && c.Group != n.meta.Group || !c.Formed && c.Drew && c.ID < n.meta.MyID {
+		c := &p.card
+		if c.Formed && c.Group != n.meta.Group && !n.ended(c.Group, fresh) || !c.Formed && c.Drew && c.before(own) {
 			n.giveUp(Event{Kind: EventReleased, Group: n.meta.Group, Text: "given up for " + p.id})
 			return
 		}
 	}
 	r := newRoster(n.meta.Group)
+	if n.left > 0 { // the silent voter of a dissolved group may have dropped the others, and takes only this from them
+		r.fenced = slices.Clone(n.meta.GivenUp)
+	}
 	r.members[n.meta.Raft] = &member{id: n.meta.MyID, addr: n.cfg.Addr}
 	for _, p := range fresh {
 		if p.card.Group == n.meta.Group && len(r.members) < membersMax {
 			r.members[p.card.Raft] = &member{id: p.id, addr: p.addr}
 		}
 	}
-	all := len(r.members) > len(fresh)
-	if !n.enough(len(r.members)) || !all && n.now-n.peers.changed < settleMin {
+	missing := slices.ContainsFunc(fresh, func(p *peer) bool {
+		return p.card.Group != n.meta.Group && n.now-p.carded < lostAfter
+	})
+	if !n.enough(len(r.members)) || missing && n.now-n.peers.changed < settleMin {
 		return // who pledges before the group is there has a vote in it at once
 	}
 	n.found(n.meta, r, n.nextIndex(), func() {

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,7 +29,7 @@ type Card struct {
 	Contact  bool           // it is in contact with a leader that a majority answers
 	Shown    string         // to those of other groups: what the machine shows
 	Peers    []Acquaintance // the members of its group, or before there is one whom it hears
-	Stranded uint64         // it finds that its group can have no majority any more, and has applied so much; else 0
+	Applied  uint64         // how much it has of a group that it finds stranded, or that it has left; else 0
 }
 
 // Acquaintance is what a card says of another sentinel.
@@ -46,6 +47,11 @@ func (c *Card) knows(id string) (Acquaintance, bool) {
 		return Acquaintance{}, false
 	}
 	return c.Peers[i], true
+}
+
+// before reports whether the card's owner has the better right to draw a group, which begins with the drawer's state.
+func (c *Card) before(o *Card) bool {
+	return cmp.Or(cmp.Compare(o.Applied, c.Applied), cmp.Compare(c.ID, o.ID)) < 0
 }
 
 // sound reports whether a member can have said this: an identity and a group, both drawn, or neither.
@@ -125,8 +131,8 @@ func (m Message) Encode() ([]byte, error) {
 			e.fixed(a.Raft)
 			e.bool(a.Heard)
 		}
-		if c.Stranded != 0 { // earlier versions read every other card
-			e.uint(c.Stranded)
+		if c.Applied != 0 { // earlier versions read every other card
+			e.uint(c.Applied)
 		}
 	case m.Raft != nil:
 		e.byte(kindRaft)
@@ -174,7 +180,7 @@ func DecodeMessage(b []byte) (Message, error) {
 			m.Card.Peers = append(m.Card.Peers, Acquaintance{ID: d.name(), Addr: d.name(), Raft: d.fixed(), Heard: d.bool()})
 		}
 		if d.err == nil && len(d.b) > 0 {
-			if m.Card.Stranded = d.uint(); m.Card.Stranded == 0 {
+			if m.Card.Applied = d.uint(); m.Card.Applied == 0 {
 				d.fail()
 			}
 		}

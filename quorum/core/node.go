@@ -253,8 +253,10 @@ func (n *Node) onTick() {
 	}
 	n.proposals.tick(n)
 	n.reads.tick(n)
+	n.sweep()
 	n.form()
 	n.refound()
+	n.dissolve()
 	n.manage()
 	n.close()
 	n.sendCards()

@@ -41,7 +41,7 @@ type peer struct {
 	wayAt   time.Duration // the last of them
 	told    bool          // the last card said that this member hears it
 	hasCard bool
-	raftAt  time.Duration // when it showed its identity for the first time
+	raftAt  time.Duration // since when it has shown its identity without a break
 	movedAt time.Duration // when its address changed
 	barred  bool          // a static list excludes it: it is known for its group only
 }
@@ -86,17 +86,22 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 	if id == "" || id == n.meta.MyID || len(id) > nameMax || ps.forgot[id] != nil || ps.count(barred) >= room {
 		return nil
 	}
-	for _, old := range ps.known { // another myid at the address of one that is gone: a new member in its place
-		if old.addr == addr && addr != "" && !old.fresh(n.now) && n.now-old.seen > peerFresh {
-			delete(ps.known, old.id)
-		}
-	}
 	p := &peer{id: id, addr: addr, seen: n.now, barred: barred}
 	ps.known[id] = p
 	if !barred {
 		ps.news, ps.dirty = n.now, true
 	}
 	return p
+}
+
+// sweep drops the peers that are gone and at whose address another is: a sentinel with an empty folder counts once.
+func (n *Node) sweep() {
+	gone := func(p *peer) bool { return n.now-p.seen > peerFresh }
+	taken := map[string]bool{n.cfg.Addr: true}
+	for _, p := range n.peers.known {
+		taken[p.addr] = taken[p.addr] || !gone(p)
+	}
+	maps.DeleteFunc(n.peers.known, func(_ string, p *peer) bool { return p.addr != "" && taken[p.addr] && gone(p) })
 }
 
 // makeRoom drops, from a full table, the first peer that never answered, for one that shows its card. Hellos
@@ -209,9 +214,10 @@ func (n *Node) Card() Card {
 	}
 	c.Peers = n.acquaintances()
 	c.Group, c.Raft, c.Proposer, c.Drew = n.meta.Group, n.meta.Raft, n.meta.Proposer, n.meta.Drew
+	c.Applied = n.left
 	if n.formed() {
 		c.Formed, c.Leading, c.Fenced, c.Contact = true, n.leader.self, n.roster.fenced, n.inContact()
-		c.Stranded = n.peers.stranded
+		c.Applied = n.peers.stranded
 	}
 	return c
 }
@@ -263,7 +269,7 @@ func (n *Node) takeCard(from string, c *Card) {
 	if !c.Formed && c.Known > p.card.Known {
 		n.peers.news = n.now
 	}
-	if c.Raft != p.card.Raft {
+	if c.Raft != p.card.Raft || n.now-p.carded >= relayIdle {
 		p.raftAt = n.now
 	}
 	advanced := c.Raft != p.card.Raft || c.Formed != p.card.Formed

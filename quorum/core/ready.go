@@ -142,7 +142,7 @@ func (n *Node) applyEntry(e *pb.Entry) {
 		n.roster.prune(v.data, n.conf)
 	case entryClose:
 		if n.yields(v.data) {
-			n.closed("by an entry")
+			n.closed("it gives way to another")
 			return
 		}
 	}

@@ -43,8 +43,10 @@ func (n *Node) propose(token any, at time.Time, kind byte, data []byte) {
 	n.hand(pr)
 }
 
-// prune proposes to remove the members that this one has not heard, and vouches for the others.
+// prune proposes to remove the members that this one has not heard, and vouches for the others. It also forgets the
+// silent peers that discovery does not name: former members, and those that only a card has introduced.
 func (n *Node) prune(in Prune) {
+	maps.DeleteFunc(n.peers.known, func(id string, p *peer) bool { return n.now-p.seen >= pruneAfter && !n.IsMember(id) })
 	if !n.formed() {
 		n.answer(in.Token, nil, ErrNoQuorum)
 		return

@@ -24,8 +24,8 @@ type Meta struct {
 	Drew     bool
 	// Late says that Group was formed when this member pledged itself: the pledge was never one to form it with.
 	Late bool
-	// GivenUp are groups that this member drew and will not form, or belonged to until they gave way to another: they are
-	// not, for ever.
+	// GivenUp are groups that this member drew and will not form, or belonged to until they gave way or were
+	// dissolved: they are not, for ever.
 	GivenUp []GroupID
 }
 

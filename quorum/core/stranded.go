@@ -71,14 +71,15 @@ func (n *Node) lost(id uint64) bool {
 	return false
 }
 
-// here reports whether a peer has shown just now that it belongs to this member's group, or is pledged to it.
-func (n *Node) here(p *peer) bool {
-	return p.fresh(n.now) && n.now-p.carded < relayIdle && p.card.Group == n.meta.Group
-}
+// present reports whether a peer has shown its card just now.
+func (n *Node) present(p *peer) bool { return p.fresh(n.now) && n.now-p.carded < relayIdle }
 
-// elsewhere reports whether a peer has shown just now that it belongs to another group, which has a leader.
+// here reports whether a peer is present, and belongs to this member's group or is pledged to it.
+func (n *Node) here(p *peer) bool { return n.present(p) && p.card.Group == n.meta.Group }
+
+// elsewhere reports whether a peer is present, and belongs to another group, which has a leader.
 func (n *Node) elsewhere(p *peer) bool {
-	return p.fresh(n.now) && n.now-p.carded < relayIdle && p.card.Contact && p.card.Group != n.meta.Group &&
+	return n.present(p) && p.card.Contact && p.card.Group != n.meta.Group &&
 		!slices.Contains(n.roster.fenced, p.card.Group)
 }
 
@@ -110,8 +111,8 @@ func (n *Node) foremost() bool {
 			continue
 		}
 		_, known := c.knows(n.meta.MyID)
-		behind := cmp.Or(cmp.Compare(n.log.applied, c.Stranded), cmp.Compare(c.Raft, n.meta.Raft)) < 0
-		if !known || c.Stranded == 0 || behind {
+		behind := cmp.Or(cmp.Compare(n.log.applied, c.Applied), cmp.Compare(c.Raft, n.meta.Raft)) < 0
+		if !known || c.Applied == 0 || behind {
 			return false
 		}
 	}

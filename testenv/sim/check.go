@@ -29,7 +29,10 @@ type checker struct {
 	data      map[string]map[string]bool      // that a primary of a name has had, by the name of its beginning
 	epochs    map[string]ledger.Epoch         // of each sentinel
 	config    map[string]ledger.Epoch         // of each sentinel, incarnation and name
-	groups    map[core.GroupID]bool           // that formed by themselves
+	groups    map[core.GroupID]bool           // of the fleet, that there have been
+	foreign   map[core.GroupID]bool           // that were formed with guests
+	dissolved map[core.GroupID]bool           // or given way: another may form in the place of each
+	successor map[core.GroupID]core.GroupID   // what was put in the place of each
 	forcing   *node                           // was told last to make a new group
 	founder   *node                           // has made one by itself, and has yet to let the others in
 	founded   time.Duration                   // then
@@ -84,7 +87,8 @@ func newChecker(f *Fleet) *checker {
 		newest: map[core.GroupID]ledger.Epoch{}, addresses: map[string]map[ledger.Addr]bool{},
 		now: map[string]ledger.Addr{}, data: map[string]map[string]bool{},
 		epochs: map[string]ledger.Epoch{}, config: map[string]ledger.Epoch{},
-		groups: map[core.GroupID]bool{}, faults: map[string]int{},
+		groups: map[core.GroupID]bool{}, foreign: map[core.GroupID]bool{}, dissolved: map[core.GroupID]bool{},
+		successor: map[core.GroupID]core.GroupID{}, faults: map[string]int{},
 		intents: map[era]map[ledger.Epoch]intent{}, acts: map[string][]act{},
 		contact: map[[2]string]time.Duration{}, stalls: map[stalling]*stall{},
 		sight: map[[2]string]time.Duration{}, deposed: map[string]*deposed{}, behind: map[stalling]time.Duration{},
@@ -121,27 +125,58 @@ func note[A, B comparable, V any](m map[A]map[B]V, a A, b B, v V) {
 	m[a][b] = v
 }
 
-// member holds that sentinels form one group, unless an operator has put another in its place.
+// member holds that the fleet's sentinels form one group, and another only in the place of one that is no more. Groups
+// that were formed with guests are not the fleet's, though its sentinels may join them.
 func (c *checker) member(n *node, st core.Status) {
 	if n == c.founder && st.Voters+st.Learners > 1 && slices.Contains(c.forced, st.Group) && c.f.whole() {
 		c.founder = nil
 	}
-	if !st.Formed || n.guest || slices.Contains(c.forced, st.Group) || c.groups[st.Group] {
+	if st.Group == 0 {
+		for _, g := range n.Node.Card().GivenUp {
+			c.dissolved[g] = true
+		}
+	}
+	if !st.Formed || c.foreign[st.Group] || c.groups[st.Group] {
+		return
+	}
+	if slices.ContainsFunc(n.Node.Members(c.f.Now), func(m core.Member) bool { return c.f.visitors[m.ID] }) {
+		c.foreign[st.Group] = true
 		return
 	}
 	// Newcomers begin anew where no survivor lets them in for ten seconds. A sentinel that was told to make a new group
 	// may be killed before it says that it has.
 	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 10*time.Second
 	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Card().Fenced) > 0 {
-		c.forced = append(c.forced, st.Group)
+		c.replacedBy(st.Group)
 		return
 	}
-	if c.groups[st.Group] = true; len(c.groups) > 1 && !c.apart {
-		c.fail("%s belongs to a second group, %s", n.addr(), st.Group)
+	for g := range c.groups {
+		if !c.apart && !c.dissolved[g] && c.successor[g] == 0 {
+			c.fail("%s belongs to a second group, %s", n.addr(), st.Group)
+		}
 	}
+	c.groups[st.Group] = true
 	if want := fewest(n.wanted(n.saved.Primaries)); st.Voters < want {
 		c.fail("a group of %d was formed, and %d are expected", st.Voters, want)
 	}
+}
+
+// pledged holds that a sentinel pledges itself ten times per second at most: each time is a write to its disk.
+func (c *checker) pledged(n *node) {
+	n.pledges = append(slices.DeleteFunc(n.pledges, func(at time.Duration) bool { return c.f.Now-at > 2*time.Second }),
+		c.f.Now)
+	if len(n.pledges) > 20 {
+		c.fail("%s pledges itself again and again", n.addr())
+	}
+}
+
+// replacedBy notes that a group has taken the place of all that the fleet had before.
+func (c *checker) replacedBy(next core.GroupID) {
+	for g := range c.groups {
+		c.successor[g] = next
+	}
+	c.groups[next], c.forced = true, append(c.forced, next)
+	delete(c.successor, next)
 }
 
 // equal holds that a ledger is the same at an index as that of everybody else, and tells whether it is there first.
@@ -184,8 +219,8 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			}
 			c.newest[group] = p.Failover.Epoch
 			note(c.intents, era{group, p.Name}, p.Failover.Epoch, intent{c.f.Now, rec.Kind == ledger.Automatic})
-			if k := len(c.forced); k > 0 && group != c.forced[k-1] {
-				c.fail("group %s fails %s over, and an operator has put %s in its place", group, p.Name, c.forced[k-1])
+			if next := c.successor[group]; next != 0 {
+				c.fail("group %s fails %s over, and an operator has put %s in its place", group, p.Name, next)
 			}
 		case *ledger.Abort:
 			c.barren[era{group, p.Name}] = rec.Why == "no-good-slave" || strings.Contains(rec.Why, "refused")

@@ -11,8 +11,7 @@
 //
 // # Faults
 //
-// Each has a name, by which -faults asks for it, and the checks that would see what it could do. A stranger comes
-// only when it is asked for.
+// Each has a name, by which -faults asks for it, and the checks that would see what it could do.
 //
 //	server-stopped         a server hangs                                        progress
 //	server-disconnected    its connections break                                 progress
@@ -65,6 +64,7 @@
 //
 //   - equal ledgers: equal indexes of a group's log give equal ledgers, and a proposal is applied once;
 //   - one group: sentinels form one, of as many as are expected; whom an operator put in its place decides alone;
+//   - no churn: a sentinel does not pledge itself again and again;
 //   - one address an epoch: as it is agreed, as orders are sent, and as servers obey that know epochs;
 //   - only the driver of a failover moves it on, under its fence, and orders a promotion, of the agreed candidate;
 //   - the epochs of failovers grow, and so do those that each sentinel saves;
@@ -90,11 +90,32 @@
 //
 // testenv/mutants has faults in these rules of which a seed has to find each.
 //
+// In the end, in fleet.go: progress and one answer, which all servers follow and copy.
+//
+// # Situations
+//
+// What operators meet, where ours must fail over as stock does (A), and must not lose writes (B). Each row has its
+// faults and its checks.
+//
+//	A1  a sentinel cannot be asked     ghost,wrong-password,forged-hello             no stall, agreed answers
+//	A2  a power cut                    power-cut,foreign-server,promoted-while-down  no stall, best candidate
+//	A3  empty folders, dead guests     recreated,recreated-at-once,guest,reset       no stall, one group
+//	A4  a quorum above the majority    sentinel-killed                               no stall; every seed draws a quorum
+//	A5  a group meets another          stranger,halves,majority-lost                 one authority, one group
+//	A6  a sentinel sees a part         cut-from-leader,star,one-way                  no stall, old answers
+//	A7  a replica hangs                replica-hangs                                 progress
+//	A8  no candidate for long          no-candidate                                  no stall
+//	A9  a server refuses               server-refuses                                refusals are told
+//	A10 a script hangs                 deposed-returns                               clients are told; and see below
+//	B1  a deposed primary returns      deposed-returns                               late writes
+//	B2  a sentinel wakes up            sentinel-stopped                              fresh reads, old answers
+//	B3  a primary is back too soon     reborn-empty,reborn-older                     best candidate, equal data
+//	B4  a primary is killed            server-killed                                 nothing is lost
+//	B5  a hand-over                    operator-failover                             the epoch is left at the primary
+//
 // What shells do is not here, but in tests of their own: scripts that hang (sentinel/scripting_test.go), that a server
 // sends to its replicas before it acknowledges (testenv/e2e/sent_test.go), and commands that wait while a sentinel that
 // has stood still asks its group.
-//
-// In the end, in fleet.go: progress and one answer, which all servers follow and copy.
 //
 // # Running it
 //

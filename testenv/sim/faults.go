@@ -16,7 +16,7 @@ type target struct {
 // fault is one kind of thing that goes wrong, by the name that the table in doc.go and -faults know it by.
 type fault struct {
 	name   string
-	weight int  // in the mix that is drawn; 0: it happens by its name only
+	weight int  // in the mix that is drawn
 	early  bool // also before the sentinels have met
 	happen func(f *Fleet, t target)
 }
@@ -54,7 +54,7 @@ var faults = []fault{
 	{"recreated", 3, false, (*Fleet).recreate},
 	{"recreated-at-once", 2, false, (*Fleet).recreateMost},
 	{"guest", 2, false, func(f *Fleet, t target) { f.guest(t, false) }},
-	{"stranger", 0, false, func(f *Fleet, t target) { f.guest(t, true) }},
+	{"stranger", 2, false, func(f *Fleet, t target) { f.guest(t, true) }},
 	{"ghost", 2, true, func(f *Fleet, t target) { f.haunt(t, "") }},
 	{"wrong-password", 2, true, func(f *Fleet, t target) { f.haunt(t, "-WRONGPASS invalid username-password pair") }},
 	{"member-removed", 4, false, func(f *Fleet, t target) { f.dismiss(t.n, t.away) }},

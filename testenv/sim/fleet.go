@@ -41,6 +41,7 @@ type Shape struct {
 	Stagger   time.Duration // sentinels start within
 	Loss      float64       // of messages between sentinels, and how many come twice
 	Double    float64
+	Secret    bool     // the sentinels have a password
 	Mixed     bool     // stock sentinels and ours take each other's places
 	Stock     int      // so many are stock ones in the beginning
 	Faults    []string // three of four that happen are among these; none: as they are drawn
@@ -49,19 +50,20 @@ type Shape struct {
 // Fleet is a fleet in a world.
 type Fleet struct {
 	*virtual.World
-	Shape   Shape
-	Net     *network
-	Nodes   []*node
-	Servers []*server
-	guests  []*node // sentinels that come and go
-	check   *checker
-	timings monitor.Timings
-	weather virtual.Weather
-	born    int  // sentinels that there ever were
-	lost    int  // disks that were lost before there was a group
-	busy    bool // the operator is, with more than one of them
-	visits  int  // of guests
-	ghosts  int
+	Shape    Shape
+	Net      *network
+	Nodes    []*node
+	Servers  []*server
+	guests   []*node // sentinels that come and go
+	check    *checker
+	timings  monitor.Timings
+	weather  virtual.Weather
+	born     int             // sentinels that there ever were
+	lost     int             // disks that were lost before there was a group
+	busy     bool            // the operator is, with more than one of them
+	visitors map[string]bool // the myids of all guests that there have been
+	tidied   time.Duration   // when the operator last had the sentinels forget those that are gone
+	ghosts   int
 }
 
 // name is the name of the i-th primary.
@@ -69,7 +71,7 @@ func name(i int) string { return fmt.Sprintf("m%03d", i) }
 
 // New builds a fleet and starts it. The servers of primary i are Servers[i*(1+Replicas)] and the ones after it.
 func New(s Shape) *Fleet {
-	f := &Fleet{World: virtual.NewWorld(s.Seed), Shape: s, timings: monitor.DefaultTimings()}
+	f := &Fleet{World: virtual.NewWorld(s.Seed), Shape: s, timings: monitor.DefaultTimings(), visitors: map[string]bool{}}
 	f.check = newChecker(f)
 	f.Net = &network{w: f.World, places: map[string]place{}, cuts: map[[2]string]bool{}}
 	f.weather = virtual.Weather{Loss: s.Loss, Double: s.Double, Delay: f.Net.latency}

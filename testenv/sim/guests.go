@@ -87,18 +87,17 @@ const guestsMax = 4
 // guest has a sentinel come that watches what the others watch, and go for good after a while. A stranger has a group
 // of its own before, for a primary that nobody else watches.
 func (f *Fleet) guest(t target, stranger bool) {
-	if f.visits >= guestsMax || f.busy || !f.whole() {
+	if len(f.visitors) >= guestsMax || f.busy || !f.whole() {
 		return
 	}
-	f.visits++
-	n := f.newNode(100 + f.visits)
-	n.guest = true
+	n := f.newNode(101 + len(f.visitors))
+	f.visitors[n.id] = true
 	stay := 5*time.Second + 2*t.away
 	f.guests = append(f.guests, n)
 	if stranger {
 		n.saved.Primaries = []monitor.Settings{{
-			Name: fmt.Sprint("other", f.visits), Addr: hostPort(otherHost + ":6379"), Quorum: 1, DownAfter: f.Shape.DownAfter,
-			FailoverTimeout: f.Shape.Timeout, ParallelSyncs: 1,
+			Name: fmt.Sprint("other", len(f.visitors)), Addr: hostPort(otherHost + ":6379"), Quorum: 1,
+			DownAfter: f.Shape.DownAfter, FailoverTimeout: f.Shape.Timeout, ParallelSyncs: 1,
 		}}
 		a := hostPort(f.answer(t.n, t.p))
 		stay += 15 * time.Second

@@ -33,7 +33,6 @@ type node struct {
 	saved  monitor.State // sentinel.conf
 	packed bool          // it is not to be started yet
 	stock  *stock        // what runs in its place, if something does
-	guest  bool          // it does not belong to the fleet
 
 	mon       *monitor.Monitor
 	book      *ledger.Ledger
@@ -49,6 +48,7 @@ type node struct {
 	place     core.Status  // as the monitor was told
 	first     core.GroupID // that its disk was of when the process began
 	req       uint64
+	pledges   []time.Duration // when it has pledged itself lately
 
 	shown   map[string]ledger.Addr // what the script for clients was told last; not for names without one
 	left    map[string]bool        // names that it was told to remove and has not left yet
@@ -82,7 +82,7 @@ func (n *node) start() {
 	if err == nil {
 		err = n.Start(core.Config{
 			Machine: machine{n}, Addr: n.at, Expect: core.Expect{Sentinels: n.fleet.Shape.Expect}, Forget: n.fleet.Shape.Forget,
-			Random: n.World.Rand.Uint64,
+			Secret: n.fleet.Shape.Secret, Random: n.World.Rand.Uint64,
 		}, state)
 	}
 	if err != nil {
@@ -227,8 +227,11 @@ func (n *node) effects(e core.Effects) {
 			}
 			n.check.stranded, n.check.founder, n.check.founded = false, n, f.Now
 		}
+		if ev.Kind == core.EventPledged {
+			n.check.pledged(n)
+		}
 		if ev.Kind == core.EventForced || ev.Kind == core.EventRefounded {
-			n.check.forced = append(n.check.forced, ev.Group)
+			n.check.replacedBy(ev.Group)
 		}
 		n.World.Logf("%s quorum: %s %s %s %s", n.addr(), ev.Kind, ev.Group, ev.Peer, ev.Text)
 	}

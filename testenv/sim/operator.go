@@ -49,16 +49,20 @@ func (f *Fleet) wipe(n *node, away time.Duration) {
 	})
 }
 
-// remove has the group remove a sentinel that is gone for ever.
+// remove has each group remove a sentinel that is gone for ever.
 func (f *Fleet) remove(id string) {
-	if l := f.leader(); l != nil {
-		if !slices.ContainsFunc(l.Node.Members(f.Now), func(m core.Member) bool { return m.ID == id }) {
-			return
+	done := true
+	for _, n := range slices.Concat(f.Nodes, f.guests) {
+		st, member := n.status(), n.Alive() && n.Node.IsMember(id)
+		if member && st.Leading && st.InContact {
+			f.Logf("%s is told to remove %.4s", n.addr(), id)
+			n.remove(id)
 		}
-		f.Logf("%s is told to remove %.4s", l.addr(), id)
-		l.remove(id)
+		done = done && !member
 	}
-	f.After(time.Second, func() { f.remove(id) })
+	if !done || f.leader() == nil {
+		f.After(time.Second, func() { f.remove(id) })
+	}
 }
 
 // remove asks the group to remove a member.
@@ -171,7 +175,37 @@ func (f *Fleet) Mend() {
 		n.thaw()
 		f.revive(n)
 	}
+	f.tidied = f.Now
 	f.tend(f.Now)
+}
+
+// outnumbered tells whether the fleet is no majority of all that its sentinels have seen. Stock ones then elect no
+// leader before RESET, either.
+func (f *Fleet) outnumbered() bool {
+	seen := map[string]bool{}
+	for _, n := range f.Nodes {
+		if !n.Alive() {
+			return false
+		}
+		seen[n.addr()] = true
+		for _, p := range n.Node.Links() {
+			seen[p.Addr] = true
+		}
+	}
+	return len(f.Nodes) <= len(seen)/2
+}
+
+// deserted tells whether guests have left for good with half of a group's votes, and with more than one.
+func (f *Fleet) deserted() bool {
+	return len(f.visitors) > 0 && slices.ContainsFunc(f.Nodes, func(n *node) bool {
+		gone := 0
+		for _, m := range n.Node.Members(f.Now) {
+			if m.Voter && f.sentinel(m.ID) == nil {
+				gone++
+			}
+		}
+		return gone > 1 && 2*gone >= n.status().Voters
+	})
 }
 
 // tend looks after the sentinels. A disk that was lost before there was a group may be the one of whom drew its id, so
@@ -180,11 +214,18 @@ func (f *Fleet) tend(led time.Duration) {
 	for _, n := range f.Nodes {
 		f.readmit(n)
 	}
+	if f.Now-f.tidied > patience/2 && !f.whole() && f.outnumbered() {
+		f.Logf("every sentinel is told to forget those that are gone")
+		for _, n := range f.Nodes {
+			n.reset(n.mon.Names()...)
+		}
+		f.tidied = f.Now
+	}
 	switch {
 	case f.busy || f.leader() != nil:
 		led = f.Now
 	case f.Now-led > patience:
-		if f.check.entries > 0 || f.lost == 0 {
+		if (f.check.entries > 0 || f.lost == 0) && !f.deserted() {
 			f.check.fail("there is no leader, and nothing that is lost explains it")
 			return
 		}

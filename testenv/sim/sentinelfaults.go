@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"valkey/quorum/core"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -76,7 +77,15 @@ func (f *Fleet) orderFailover(t target) {
 // forgetAll is SENTINEL RESET.
 func (f *Fleet) forgetAll(t target) {
 	f.Logf("%s forgets what it found out about %s", t.n.addr(), name(t.p))
-	t.n.ask(func(req uint64) monitor.Event { return monitor.ResetPrimaries{Req: req, Names: []string{name(t.p)}} })
+	t.n.reset(name(t.p))
+}
+
+// reset is SENTINEL RESET of the primaries with these names.
+func (n *node) reset(names ...string) {
+	n.ask(func(req uint64) monitor.Event { return monitor.ResetPrimaries{Req: req, Names: names} })
+	if n.Alive() {
+		n.Ask(func(token any) core.Input { return core.Prune{Token: token, At: n.wall()} }, func(core.Answer) {})
+	}
 }
 
 // removeForAWhile is SENTINEL REMOVE, and MONITOR after a while.

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +30,7 @@ func shapeOf(seed uint64) Shape {
 		Seed: seed, Sentinels: 2 + w.Rand.IntN(4), Primaries: 1 + w.Rand.IntN(2), Replicas: 1 + w.Rand.IntN(3),
 		DownAfter: w.Between(300*time.Millisecond, 3*time.Second), Timeout: w.Between(2*time.Second, 20*time.Second),
 		Stagger: w.Between(0, 3*time.Second), Loss: 0.05 * w.Rand.Float64(), Double: 0.05 * w.Rand.Float64(),
+		Secret: seed%3 == 0,
 	}
 	if s.Quorum = 1 + w.Rand.IntN(s.Sentinels); s.Quorum <= s.Sentinels/2 {
 		s.Expect = s.Sentinels/2 + 1
@@ -141,6 +143,13 @@ func TestTableNamesEveryFault(t *testing.T) {
 	slices.Sort(have)
 	if !slices.Equal(told, have) {
 		t.Fatalf("the table names\n%v\nand there are\n%v", told, have)
+	}
+	for _, row := range regexp.MustCompile(`(?m)^//\t[AB]\d+ +.+?  +(\S+)`).FindAllStringSubmatch(string(doc), -1) {
+		for name := range strings.SplitSeq(row[1], ",") {
+			if faultNamed(name) == nil {
+				t.Errorf("%s: there is no fault %q", row[0], name)
+			}
+		}
 	}
 }
 
