@@ -3,6 +3,7 @@ package replication
 import (
 	"math"
 
+	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
@@ -75,6 +76,10 @@ func wait(c *engine.Call) error {
 	return nil
 }
 
+// syncGraceMs is how long WAITAOF waits for a local sync that it has started and was not asked to wait for. With
+// appendfsync everysec Valkey 9.1.2 counts the local file before the sync. Here the reply is the same, and true.
+const syncGraceMs = 100
+
 func waitAOF(c *engine.Call) error {
 	local, ok := integer.Parse(c.Argv[1])
 	if !ok {
@@ -100,18 +105,24 @@ func waitAOF(c *engine.Call) error {
 		return engine.ErrWaitAOFWithoutFile
 	}
 	e, offset := c.Engine, c.Client.WriteOffset
-	if inFile(e, offset) == 0 {
+	var syncedBy int64
+	if inFile(e, offset) == 0 && c.Config.Appendonly && c.Config.Appendfsync == configs.FsyncEverysec {
 		c.Storage.HurryLog()
+		syncedBy = c.NowMs() + syncGraceMs
 	}
 	reply := func(w *resp.Writer) {
 		w.Array(2)
 		w.Int(inFile(e, offset))
 		w.Int(e.AckedInFile(offset))
 	}
-	ready := func() bool { return inFile(e, offset) >= local && e.AckedInFile(offset) >= want }
+	enough := func() bool { return inFile(e, offset) >= local && e.AckedInFile(offset) >= want }
+	ready := func() bool { return enough() && (inFile(e, offset) == 1 || e.NowMs() >= syncedBy) }
 	if ready() || !c.MayBlock() {
 		reply(c.Reply)
 		return nil
+	}
+	if enough() && (deadline == 0 || deadline > syncedBy) {
+		deadline = syncedBy
 	}
 	c.Block(engine.BlockOptions{
 		Kind: session.BlockReplicas, Deadline: deadline, TimedOut: reply,
@@ -127,7 +138,9 @@ func waitAOF(c *engine.Call) error {
 			return true
 		},
 	})
-	e.RequestAcks()
+	if e.AckedInFile(offset) < want {
+		e.RequestAcks()
+	}
 	return nil
 }
 
