@@ -196,6 +196,9 @@ func (c *Conn) NetIn() uint64 { return c.bytesReceived.Load() }
 // NetOut is how many bytes were sent. Any goroutine may call it.
 func (c *Conn) NetOut() uint64 { return c.bytesOut.Load() }
 
+// Traffic is the two together. Any goroutine may call it.
+func (c *Conn) Traffic() uint64 { return c.NetIn() + c.NetOut() }
+
 // SetNoDelay has the kernel send small writes at once, or gather them. Any goroutine may call it.
 func (c *Conn) SetNoDelay(on bool) {
 	value := 0

@@ -72,7 +72,7 @@ type Client struct {
 	LastCommand       string // full name; empty before the first one, and after one that does not exist
 
 	CreatedMs    int64 // when it connected, Unix time in milliseconds
-	ActiveMs     int64 // last interaction
+	ActiveMs     int64 // when bytes last came from it or went to it
 	BytesIn      uint64
 	BytesOut     uint64
 	Commands     uint64 // executed so far
@@ -115,11 +115,12 @@ type Client struct {
 	Obeyed        bool // it brings the primary's commands, or the append-only file's: see the engine's obeyed.go
 	Executing     bool // a command of it is on the stack: pushes wait until its reply is complete
 	SoftLimitMs   int64
-	waiting       int   // what of its output no limit counted when the cron last came by
-	stuck         int   // visits of the cron since that has become less
-	ReplyPeak     int   // largest reply buffer use since ReplyPeakMs
-	ReplyPeakMs   int64 // when the peak was last taken
-	ReplyCapacity int   // the adaptive size of the reply buffer, bytes
+	waiting       int    // what of its output no limit counted when the cron last came by
+	stuck         int    // visits of the cron since that has become less
+	traffic       uint64 // of its link when the cron last came by, if a request or a reply was under way then
+	ReplyPeak     int    // largest reply buffer use since ReplyPeakMs
+	ReplyPeakMs   int64  // when the peak was last taken
+	ReplyCapacity int    // the adaptive size of the reply buffer, bytes
 
 	pendingPush, pendingInvalid []byte // kept back while Executing: news of its own cache comes last, as in Valkey
 

@@ -1,5 +1,7 @@
 package session
 
+import "valkey/frontend/resp"
+
 // ClientsCron looks at a share of the clients each tick, hz of them a second, so that each is seen about once a second:
 // idle ones are closed (timeout), memory is accounted, reply buffers adapt.
 func (f *Front) ClientsCron(hz int64) {
@@ -19,6 +21,9 @@ const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
 	now := f.NowMs()
+	if c.transfers() || c.Pending() > 0 { // a reply that ends a wait may not have reached the link yet
+		c.ActiveMs = now
+	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor &&
 		now-c.ActiveMs > t*1000 {
 		f.Host.Log(LogVerbose, "Closing idle client")
@@ -29,4 +34,22 @@ func (f *Front) clientCron(c *Client) {
 	f.CheckOutput(c)
 	f.resizeReply(c)
 	f.AccountMemory(c)
+}
+
+// meter is a Link that counts the bytes that it has received and sent.
+type meter interface{ Traffic() uint64 }
+
+// transfers reports whether a request or a reply that takes long has moved since the cron last came by. Commands and
+// replies mark a client as active only for one moment.
+func (c *Client) transfers() bool {
+	m, ok := c.Link.(meter)
+	if !ok {
+		return false
+	}
+	was := c.traffic
+	c.traffic = 0
+	if query, _ := c.Link.QueryBuffer(); query > 0 || c.Link.Unsent() != (resp.Unsent{}) {
+		c.traffic = m.Traffic()
+	}
+	return c.traffic != was
 }

@@ -323,6 +323,7 @@ const (
 // Replied notes that n bytes of replies were handed to a client's link at once.
 func (f *Front) Replied(c *Client, n int) {
 	c.BytesOut += uint64(n)
+	c.ActiveMs = f.NowMs()
 	c.ReplyPeak = min(max(c.ReplyPeak, n), c.ReplyCapacity)
 }
 

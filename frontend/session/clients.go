@@ -56,11 +56,11 @@ func (f *Front) Forget(c *Client) {
 	f.memory.drop(c)
 }
 
-// AgeSeconds is how long ago a client connected, IdleSeconds how long ago it was heard of: differences of whole
+// AgeSeconds is how long ago a client connected, IdleSeconds how long ago it had traffic: differences of whole
 // seconds.
 func (f *Front) AgeSeconds(c *Client) int64 { return f.NowMs()/1000 - c.CreatedMs/1000 }
 
-// IdleSeconds is how long ago a client was last heard of; see AgeSeconds.
+// IdleSeconds is how long ago a client last sent or was sent something; see AgeSeconds.
 func (f *Front) IdleSeconds(c *Client) int64 { return f.NowMs()/1000 - c.ActiveMs/1000 }
 
 // Settle accounts a client after its share of a batch: its memory, its output limits.

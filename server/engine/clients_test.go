@@ -16,6 +16,7 @@ import (
 type fakeLink struct {
 	unsent   resp.Unsent
 	query    int
+	traffic  uint64
 	notified int
 	addr     string
 }
@@ -23,6 +24,7 @@ type fakeLink struct {
 func (l *fakeLink) Notify()                            { l.notified++ }
 func (l *fakeLink) Unsent() resp.Unsent                { return l.unsent }
 func (l *fakeLink) QueryBuffer() (used, size int)      { return l.query, l.query }
+func (l *fakeLink) Traffic() uint64                    { return l.traffic }
 func (l *fakeLink) FD() int                            { return 7 }
 func (l *fakeLink) Remote() string                     { return l.addr }
 func (l *fakeLink) Local() string                      { return "127.0.0.1:6379" }
@@ -176,6 +178,45 @@ func TestHardAndSoftOutputLimit(t *testing.T) {
 	if got := closed(); got != "hard soft " {
 		t.Fatalf("with a pause: %s", got)
 	}
+}
+
+// TestTrafficIsNoIdleness: timeout spares who is slow with a large request or reply, and counts from the latest reply.
+func TestTrafficIsNoIdleness(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	withLinks(s, "sends", "reads", "stuck", "idle", "answered")
+	s.Step("run", "idle: CONFIG SET timeout 3")
+	link(s, "sends").query = 1 << 20
+	link(s, "reads").unsent = resp.Unsent{Offered: 1 << 20}
+	*link(s, "stuck") = fakeLink{query: 100, traffic: 100}
+	s.Step("run", "answered: BLPOP list 7")
+	pass := func(seconds int) {
+		for range seconds {
+			link(s, "sends").traffic++
+			link(s, "reads").traffic++
+			s.Step("advance", "1s")
+			settle(s)
+		}
+	}
+	open := func(want string) {
+		t.Helper()
+		var names []string
+		for c := range s.Engine.Clients.All {
+			if !c.CloseASAP {
+				names = append(names, c.Name)
+			}
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("open are %q, not %q", got, want)
+		}
+	}
+	pass(6)
+	s.Sleep(time.Second)
+	settle(s)
+	s.Engine.Replied(s.Client("answered"), len("*-1\r\n"))
+	pass(2)
+	open("sends reads answered")
+	s.Step("advance", "5s")
+	open("")
 }
 
 func TestReplyBufferFollowsItsUse(t *testing.T) {
