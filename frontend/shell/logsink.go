@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"sync"
 
@@ -23,16 +24,22 @@ type logSink struct {
 // reopen directs the log to another file; an empty name is standard output. On an error the old one stays. A panic in
 // any goroutine, and a fatal error of the runtime, is written to the file, too.
 func (l *logSink) reopen(name string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.reopenLocked(name)
+}
+
+func (l *logSink) reopenLocked(name string) (err error) {
 	var f *os.File
 	if name != "" {
-		var err error
-		if f, err = os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
+		if name, err = filepath.Abs(name); err == nil { // CONFIG SET dir does not move the log
+			f, err = os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+		}
+		if err != nil {
 			return fmt.Errorf("Can't open the log file: %s", configs.Strerror(err)) //nolint:staticcheck // wire text
 		}
 	}
-	err := debug.SetCrashOutput(f, debug.CrashOptions{})
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	err = debug.SetCrashOutput(f, debug.CrashOptions{})
 	if l.mu.file != nil {
 		err = errors.Join(err, l.mu.file.Close())
 	}
@@ -43,9 +50,20 @@ func (l *logSink) reopen(name string) error {
 	return err
 }
 
-// Write writes one line.
+// Write writes one line, to the file that has the log's name now. Valkey opens its log for every line, so the tools
+// that rotate it send no signal.
 func (l *logSink) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if f := l.mu.file; f != nil && !hasItsName(f) {
+		_ = l.reopenLocked(f.Name()) // if there can be no new file, the old one is better than none
+	}
 	return l.mu.out.Write(line)
+}
+
+// hasItsName reports whether the name by which a file was opened still leads to it.
+func hasItsName(f *os.File) bool {
+	open, openErr := f.Stat()
+	named, err := os.Stat(f.Name())
+	return openErr == nil && err == nil && os.SameFile(open, named)
 }

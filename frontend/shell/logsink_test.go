@@ -35,3 +35,29 @@ func TestPanicReachesTheLog(t *testing.T) {
 		t.Errorf("the log before says %q", old)
 	}
 }
+
+// TestLogIsRotated: lines go to the log's name after the file has been moved away, whether or not a new one was made.
+func TestLogIsRotated(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "log")
+	var l logSink
+	if err := l.reopen(name); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.reopen("") }() // closes the file
+	for _, line := range []string{"first", "no file", "new file"} {
+		if line == "new file" {
+			if err := os.WriteFile(name, nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := l.Write([]byte(line)); err != nil {
+			t.Fatal(err)
+		}
+		if text, err := os.ReadFile(name); string(text) != line {
+			t.Fatalf("the log says %q, not %q: %v", text, line, err)
+		}
+		if err := os.Rename(name, name+".1"); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
