@@ -120,11 +120,9 @@ func New(o Options) (*Server, error) {
 	if err := s.certificates.Load(); err != nil {
 		return nil, fmt.Errorf("server: tls: %w", err)
 	}
-	if err := s.storage.Open(persist.Options{
+	s.storage.Open(persist.Options{
 		Config: c, Engine: s.engine, FS: s.fs, Log: s.log, Version: s.facts.Version, Wake: s.loops.Wake,
-	}); err != nil {
-		return nil, err
-	}
+	})
 	s.pause.Log = s.log
 	s.ctx, s.stop = context.WithCancel(context.Background()) // Serve ends it
 	s.migrator.Open(migrate.Options{

@@ -19,10 +19,10 @@ const (
 	Never
 )
 
-// Options are what a log needs to know for good.
+// Options are what a log needs to know.
 type Options struct {
 	FS     vfs.FS
-	Folder string // of the parts
+	Folder string // of the parts, until a Move
 	Name   string // what the parts' names begin with, and the name of an old log that is one file beside Folder
 
 	// Log writes a line of the server's log; Warn lines are for the operator. Fatal ends the process: the log cannot keep

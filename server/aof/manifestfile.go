@@ -71,9 +71,10 @@ func (l *Log) makeFolder() error {
 	return nil
 }
 
-// Probe creates the log's folder and, for a moment, a file in it. Its error is the reason why a rewrite would fail: the
-// client that turns the log on gets it at once.
-func (l *Log) Probe() error {
+// Probe creates a folder for a log and, for a moment, a file in it. Its error is the reason why a rewrite would fail
+// there: the client that turns the log on gets it at once.
+func Probe(fsys vfs.FS, folder string) error {
+	l := &Log{o: Options{FS: fsys, Folder: folder}}
 	if err := l.makeFolder(); err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func (l *Log) Probe() error {
 	if err != nil {
 		return err
 	}
-	defer l.remove(name)
+	_ = fsys.Remove(l.path(name)) // one that stays is empty, and the next probe takes it
 	return f.Close()
 }
 

@@ -47,6 +47,19 @@ func (l *Log) Reread() error {
 	return nil
 }
 
+// Move has a log that is closed go on in another folder, where its next rewrite replaces what there is. The old parts
+// stay where they are. Nobody else may use the log's files meanwhile.
+func (l *Log) Move(folder string) error {
+	m, err := ReadManifest(l.o.FS, path.Join(folder, l.manifestName()))
+	if err != nil {
+		return err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.o.Folder, l.mu.manifest = folder, m
+	return nil
+}
+
 // wantsUpgrade: there is an old log, and nothing newer than it.
 func (l *Log) wantsUpgrade(m *Manifest) bool {
 	if !l.exists(l.old()) || len(m.Increments) > 0 {

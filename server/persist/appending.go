@@ -43,12 +43,8 @@ type appending struct {
 var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwanted)
 
 // openLog makes the log, which is closed until the data is loaded.
-func (s *Storage) openLog() error {
-	folder, err := filepath.Abs(s.config.Appenddirname)
-	if err != nil {
-		return err
-	}
-	a := &s.appending
+func (s *Storage) openLog() {
+	a, folder := &s.appending, s.logFolder()
 	a.folder, a.wake, a.files = folder, make(chan struct{}, 1), make(chan struct{}, 1)
 	a.lastTook = -1
 	a.log = aof.New(aof.Options{
@@ -60,8 +56,10 @@ func (s *Storage) openLog() error {
 	})
 	s.setAppendfsync()
 	a.log.SetTimestamps(s.config.AofTimestampEnabled)
-	return nil
 }
+
+// logFolder is where the configuration wants the log. After CONFIG SET dir it gets there with its next rewrite.
+func (s *Storage) logFolder() string { return filepath.Join(s.config.Dir, s.config.Appenddirname) }
 
 func (s *Storage) setAppendfsync() {
 	policies := map[configs.Appendfsync]aof.Policy{
@@ -88,7 +86,7 @@ var errNoLog = errors.New("Unable to turn on AOF. Check server logs.") //nolint:
 func (s *Storage) setAppendonly(on bool) error {
 	switch {
 	case on && !s.schedule.Log.On:
-		if err := s.appending.log.Probe(); err != nil {
+		if err := aof.Probe(s.fs, s.logFolder()); err != nil {
 			s.log.Warn().Err(err).Msg("The append-only file cannot be turned on")
 			return errNoLog
 		}
@@ -111,11 +109,18 @@ func (s *Storage) stopLog() {
 	if !s.schedule.Log.On {
 		return
 	}
-	a.stops, a.endedBadly = true, a.seen.Err != nil
-	a.seen.Err = nil // of a file that nobody writes to any more; one that is opened again tells its own
-	s.feedLog(false)
+	a.endedBadly = a.seen.Err != nil
+	s.leaveFiles()
 	s.step(core.LogOff{})
 	s.wakeKeeper()
+}
+
+// leaveFiles has the log take no more effects. closeStopped has to follow.
+func (s *Storage) leaveFiles() {
+	a := &s.appending
+	a.stops = true
+	a.seen.Err = nil // of a file that nobody writes to any more; one that is opened again tells its own
+	s.feedLog(false)
 }
 
 // feedLog says whether the log takes effects from now on.

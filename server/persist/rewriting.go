@@ -48,10 +48,46 @@ func (s *Storage) abortRewrite() {
 // rewrite does the rewrite that was asked for; it blocks until it is over.
 func (s *Storage) rewrite(ctx context.Context) {
 	a := &s.appending
-	var request rewriteRequest
-	s.Hold(func() { request = a.request })
-	result, err := s.tryRewrite(ctx, request)
+	var result snapshot.Result
+	err := s.moveLog()
+	if err == nil {
+		var request rewriteRequest
+		s.Hold(func() { request = a.request })
+		result, err = s.tryRewrite(ctx, request)
+	}
 	s.Locked(func() { s.rewritten(result, err) })
+}
+
+// moveLog comes before a rewrite, and takes the log to where the configuration wants it. A manifest names files of one
+// folder, so the log begins anew there, as one that is turned on; it stays as it is if no file can be made there. The
+// caller has the log's files.
+func (s *Storage) moveLog() (err error) {
+	a, folder := &s.appending, ""
+	s.Hold(func() { folder = s.logFolder() })
+	if folder == a.folder {
+		return nil
+	}
+	if err = aof.Probe(s.fs, folder); err != nil {
+		return err
+	}
+	s.Locked(func() {
+		if err = a.request.ended; err == nil && s.schedule.Log.On {
+			s.log.Notef("The AOF moves from %s to %s: it holds the data again when the rewrite is done", a.folder, folder)
+			a.request.starts = true
+			s.leaveFiles()
+			s.step(core.LogMoves{})
+		}
+	})
+	if err != nil {
+		return err
+	}
+	s.closeStopped()
+	s.Hold(func() {
+		if err = a.log.Move(folder); err == nil {
+			a.folder = folder
+		}
+	})
+	return err
 }
 
 func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r snapshot.Result, err error) {
@@ -134,7 +170,11 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 		a.request = request
 		s.step(core.LogAdopts{})
 	})
-	w, logErr := a.log.Begin(request.format, request.starts)
+	var w *aof.Rewrite
+	logErr := s.moveLog()
+	if logErr == nil {
+		w, logErr = a.log.Begin(request.format, request.starts)
+	}
 	if logErr == nil {
 		logErr = a.log.AddBase(file, w.BaseName())
 	}

@@ -1,7 +1,6 @@
 package persist
 
 import (
-	"fmt"
 	"time"
 
 	"valkey/configs"
@@ -36,7 +35,7 @@ type Storage struct {
 }
 
 // Open makes a zero Storage ready. Until Serve the server counts as loading.
-func (s *Storage) Open(o Options) error {
+func (s *Storage) Open(o Options) {
 	s.server = &server{
 		config: o.Config, engine: o.Engine, scripts: scripting.Open(o.Engine), store: o.Engine.Store,
 		history: o.Engine.History, fs: o.FS, log: o.Log, version: o.Version, wake: o.Wake,
@@ -44,11 +43,8 @@ func (s *Storage) Open(o Options) error {
 	s.Jobs.server, s.loader.server = s.server, s.server
 	s.saving.lastTook, s.schedule = -1, core.New(time.Now().UnixMilli())
 	s.loader.beginLoading(0, false)
-	if err := s.openLog(); err != nil {
-		return fmt.Errorf("persist: %w", err)
-	}
+	s.openLog()
 	s.watchConfig()
-	return nil
 }
 
 // watchConfig registers what a CONFIG SET does beyond changing the value.

@@ -70,6 +70,9 @@ func (s *Schedule) Step(ev Event, w World, nowMs int64) []Action {
 	case LogAdopts:
 		s.Log.On, s.Log.Waiting = true, true
 		s.Log.begin()
+	case LogMoves:
+		s.Log.Waiting, s.Log.first = true, true
+		s.gate()
 	case LogTick:
 		s.rewriteIfDue()
 	case RewriteAsked:

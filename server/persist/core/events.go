@@ -36,6 +36,8 @@ type (
 	LogOff struct{}
 	// LogAdopts turns it on with a primary's copy as its base. That counts as a rewrite.
 	LogAdopts struct{}
+	// LogMoves says that the rewrite which is about to begin makes the first base of the log in another folder.
+	LogMoves struct{}
 	// LogTick is the time to look for a rewrite that is due.
 	LogTick struct{}
 	// RewriteAsked is BGREWRITEAOF. It is answered.
@@ -56,6 +58,7 @@ func (LogFound) event()     {}
 func (LogOn) event()        {}
 func (LogOff) event()       {}
 func (LogAdopts) event()    {}
+func (LogMoves) event()     {}
 func (LogTick) event()      {}
 func (RewriteAsked) event() {}
 func (RewriteEnded) event() {}

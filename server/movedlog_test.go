@@ -1,0 +1,58 @@
+package server_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"valkey/internal/vfs"
+)
+
+// TestLogFollowsDir: after CONFIG SET dir the next rewrite puts the append-only file where the next start looks for it.
+func TestLogFollowsDir(t *testing.T) {
+	for _, tt := range []struct{ name, appendonly, rewrite string }{
+		{"turned on", "no", "CONFIG SET appendonly yes"},
+		{"rewritten", "yes", "BGREWRITEAOF"},
+		{"turned on again", "yes", "CONFIG SET appendonly no; CONFIG SET appendonly yes"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			old, dir := t.TempDir(), t.TempDir()
+			t.Chdir(old) // and back at the end: CONFIG SET dir moves the process
+			c, stop := onDisk(t, vfs.OS{}, dir, "--appendonly", "yes")
+			say(c, "SET stale 1")
+			stop()
+			c, stop = onDisk(t, vfs.OS{}, old, "--enable-protected-configs", "yes", "--appendonly", tt.appendonly)
+			say(c, "INCR n; CONFIG SET dir "+dir+"; INCR n; "+tt.rewrite+"; INCR n")
+			awaitSnapshots(t, c)
+			say(c, "INCR n")
+			stop()
+			c, stop = onDisk(t, vfs.OS{}, dir, "--appendonly", "yes")
+			defer stop()
+			if n, keys := say(c, "GET n"), say(c, "DBSIZE"); n != "4" || keys != "1" {
+				t.Errorf("n is %s, among %s keys", n, keys)
+			}
+		})
+	}
+}
+
+// TestLogStaysWithoutAPlace: where the new dir takes no append-only file, the rewrite fails and the old one goes on.
+func TestLogStaysWithoutAPlace(t *testing.T) {
+	old, dir := t.TempDir(), t.TempDir()
+	t.Chdir(old)
+	if err := os.WriteFile(filepath.Join(dir, "appendonlydir"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, stop := onDisk(t, vfs.OS{}, old, "--enable-protected-configs", "yes", "--appendonly", "yes")
+	say(c, "INCR n; CONFIG SET dir "+dir+"; BGREWRITEAOF")
+	awaitSnapshots(t, c)
+	if !strings.Contains(say(c, "INCR n; INFO persistence"), "aof_last_bgrewrite_status:err") {
+		t.Error("INFO does not tell that the rewrite has failed")
+	}
+	stop()
+	c, stop = onDisk(t, vfs.OS{}, old, "--appendonly", "yes")
+	defer stop()
+	if n := say(c, "GET n"); n != "2" {
+		t.Errorf("n is %s", n)
+	}
+}
