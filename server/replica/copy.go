@@ -59,7 +59,7 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, error) {
 	err := f.locked(func() error {
 		err := f.step(core.Opened{
 			Lost: head.Lost, SecondID: head.SecondID, SecondOffset: head.SecondOffset, Broken: broken != nil,
-			Unplaced: head.Unplaced,
+			Empty: head.Empty, Unplaced: head.Unplaced,
 		})
 		if err == nil && f.discards > 0 {
 			l = f.r.discard(f.discards)

@@ -23,6 +23,7 @@ const (
 // Head is what the beginning of a snapshot tells of its writer.
 type Head struct {
 	Lost         bool   // its data: there is no key, or the head says so
+	Empty        bool   // there is no key
 	Unplaced     int64  // see UnplacedStart; 0 for none
 	SecondID     string // empty for none
 	SecondOffset int64
@@ -40,7 +41,7 @@ func Look(r io.Reader) (whole io.Reader, h Head, err error) {
 		it, err := in.Next()
 		switch {
 		case in.Ended():
-			h.Lost, keys = true, true
+			h.Lost, h.Empty, keys = true, true, true
 		case it.Key != nil, err != nil && head.Len() == lookBytes:
 			keys = true
 		case err != nil:

@@ -85,8 +85,9 @@ func TestLookAtOurs(t *testing.T) {
 		if err := j.Drain().Err; err != nil {
 			t.Fatal(err)
 		}
-		if _, head, err := snapshot.Look(bytes.NewReader(g.out.Bytes())); err != nil || head.Lost != (n == 0) {
-			t.Errorf("%d keys: lost %v, %v", n, head.Lost, err)
+		if _, head, err := snapshot.Look(bytes.NewReader(g.out.Bytes())); err != nil ||
+			head != (snapshot.Head{Lost: n == 0, Empty: n == 0}) {
+			t.Errorf("%d keys: %+v, %v", n, head, err)
 		}
 	}
 }

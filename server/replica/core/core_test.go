@@ -21,6 +21,7 @@ import (
 //	dial, meet, clear, copied, stream, caught-up   the event of that name
 //	answer copy|old|go-on id=B offset=7
 //	open [lost] [second=A offset=90] [broken]      the head of the copy
+//	open lost empty                                that of one without a key
 //	open unplaced=900                              that of a primary whose file had no history
 //	lose [followed] [corrupt] [silent]
 func TestScripts(t *testing.T) {
@@ -111,7 +112,7 @@ func (s *script) event(verb string, w words) core.Event {
 	case "open":
 		return core.Opened{
 			Lost: w.has("lost"), Broken: w.has("broken"), SecondID: w["second"], SecondOffset: w.number("offset"),
-			Unplaced: max(w.number("unplaced"), 0),
+			Empty: w.has("empty"), Unplaced: max(w.number("unplaced"), 0),
 		}
 	case "clear":
 		return core.Cleared{}

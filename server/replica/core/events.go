@@ -19,6 +19,7 @@ type (
 	// Opened tells of the head of the copy, which has been read.
 	Opened struct {
 		Lost         bool   // its writer has no data, or began without
+		Empty        bool   // it has none
 		Unplaced     int64  // it began with a file outside of any history, saved at this Unix time; else 0
 		SecondID     string // the history that the writer's continues
 		SecondOffset int64  // up to this wire offset

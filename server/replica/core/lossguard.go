@@ -37,8 +37,11 @@ func (r *Replica) Refuses() bool { return r.guard.refused }
 // refusedBefore refuses a copy before it comes, if it is of a history that was refused already.
 func (r *Replica) refusedBefore(p Place) bool {
 	g := &r.guard
-	return g.refused && p.ID == g.lost && r.doubts(p) && (g.older || p.Offset < r.own.Offset)
+	return g.refused && p.ID == g.lost && r.doubts(p) && (g.older || p.Offset < r.own.Offset || r.own.unwritten())
 }
+
+// unwritten reports whether the history has no write. All data is from before it then, and no other one is shorter.
+func (o *Own) unwritten() bool { return o.Offset == o.Idle }
 
 // opened is the last moment before data is given up for a copy.
 func (r *Replica) opened(ev Opened) {
@@ -56,7 +59,8 @@ func (r *Replica) opened(ev Opened) {
 		}
 		// A primary also forgets its history when it has had no replica for long: what it saves then is newer than ours.
 		seeded := ev.Unplaced > 0 && ev.Unplaced <= r.own.Heard
-		if (ev.Lost || seeded) && r.copy.Offset < r.own.Offset-r.own.Idle || beyond > 0 {
+		shorter := r.copy.Offset < r.own.Offset-r.own.Idle
+		if (ev.Lost || seeded) && shorter || ev.Empty && r.own.unwritten() || beyond > 0 {
 			r.refuse(ev, beyond > 0 && !ev.Lost)
 			return
 		}
