@@ -48,7 +48,7 @@ func (e *Engine) BusyError() error {
 }
 
 // Yield lets the loop attend to others in the middle of a command that declares so. They are refused with an error,
-// except for commands that are permitted then (command.AllowBusy). The time does not move for the command, and the
+// except for commands that are permitted then (command.AllowBusy). The time does not move for the data, and the
 // arguments are at another place afterwards: c.Argv has them. Where nobody can be let in, as below DEBUG LOADAOF, Yield
 // returns at once.
 func (e *Engine) Yield(busy error) {
@@ -56,6 +56,15 @@ func (e *Engine) Yield(busy error) {
 		a.busy = busy
 		a.yield(struct{}{})
 	}
+}
+
+// TimeUs is the time as TIME tells it, in Unix microseconds. It stands still within a command until that has yielded,
+// and moves with the others' from then on, as in Valkey: a script that waits for a time would otherwise never end.
+func (e *Engine) TimeUs() int64 {
+	if e.aside.on && e.Busy() {
+		return e.aside.state.clock.NowUs()
+	}
+	return e.NowUs()
 }
 
 // Converse sends the client a reply in the middle of its command. With wait it yields until the client's next command

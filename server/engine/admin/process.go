@@ -18,8 +18,8 @@ var Time = engine.Command{
 	},
 	Run: func(c *engine.Call) error {
 		c.Reply.Array(2)
-		c.Reply.BulkInt(c.NowUs() / 1e6)
-		c.Reply.BulkInt(c.NowUs() % 1e6)
+		c.Reply.BulkInt(c.TimeUs() / 1e6)
+		c.Reply.BulkInt(c.TimeUs() % 1e6)
 		return nil
 	},
 }

@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/server/engine"
+	"valkey/server/engine/admin"
 	"valkey/server/engine/connection"
 	"valkey/server/engine/enginetest"
 	"valkey/server/engine/scripting"
@@ -31,7 +32,7 @@ func newBusyServer(t *testing.T) *enginetest.Server {
 		},
 	}
 	s = enginetest.New(t, []engine.Command{later}, connection.Commands, scripting.Commands, stringfamily.Commands,
-		transactions.Commands)
+		transactions.Commands, []engine.Command{admin.Time})
 	return s
 }
 
@@ -173,5 +174,16 @@ func TestEndlessLibraryOfAPrimary(t *testing.T) {
 		if reply := string(primary.W.Buf); !strings.Contains(reply, "FUNCTION LOAD timeout") {
 			t.Errorf("%s: %q", verb, reply)
 		}
+	}
+}
+
+// TestBusyScriptSeesTimePass: TIME moves once a script has run for too long. Its keys still do not expire.
+func TestBusyScriptSeesTimePass(t *testing.T) {
+	s := newBusyServer(t)
+	const script = `"redis.call('set', 'k', 'v', 'px', 1) local was = redis.call('time')[1] redis.call('later') ` +
+		`while redis.call('time')[1] == was do end return redis.call('get', 'k')"`
+	got := s.Step("run", "EVAL "+script+" 0") + s.Step("advance", "1s")
+	if !strings.Contains(got, `"v"`) {
+		t.Errorf("the script has not ended with its value: %s", got)
 	}
 }
