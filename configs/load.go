@@ -208,6 +208,7 @@ func (l *loader) include(name string) error {
 		}
 	}
 	l.depth--
+	l.saved = false // save points behind an include replace those in it
 	return nil
 }
 

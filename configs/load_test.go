@@ -117,6 +117,21 @@ func TestLoadFile(t *testing.T) {
 	}
 }
 
+// TestSaveBehindInclude: a file overrides the save points of one that it has included.
+func TestSaveBehindInclude(t *testing.T) {
+	for main, want := range map[string]string{
+		"include base\n": "7 8", "include base\nsave 1 2\nsave 3 4\n": "1 2 3 4", "save 1 2\ninclude base\n": "1 2 7 8",
+	} {
+		c, err := load(t, map[string]string{"/srv/main.conf": main, "/srv/base": "save 7 8\n"}, "", "main.conf")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.Get("save")[0].Value; got != want {
+			t.Errorf("%q saves at %q, not %q", main, got, want)
+		}
+	}
+}
+
 // TestLoadRefusals also shows the form in which the program prints them.
 func TestLoadRefusals(t *testing.T) {
 	report := func(file string, line int, text, reason string) string {
