@@ -43,7 +43,7 @@ type Replica struct {
 	tried   time.Duration
 	guard   lossGuard
 
-	failed bool // a copy has, since the stream was followed
+	failed bool // a copy has, or the stream behind it, since a stream was last followed to its end
 
 	own Own // of the present step
 	now time.Duration
@@ -143,13 +143,13 @@ const (
 // lost is the end of a connection.
 func (r *Replica) lost(ev Lost) {
 	wait := retryRefused
-	switch r.state {
-	case Sync:
+	switch {
+	case r.state == Sync, ev.Corrupt: // either costs the primary another copy
 		if !r.failed {
 			wait = retryServed
 		}
 		r.failed = true
-	case Connected:
+	case r.state == Connected:
 		r.failed = false
 		wait = retryServed
 	default:
