@@ -112,7 +112,7 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 
 // CatchSignals takes the signals over, before anybody can see the server: from here on none ends the process by itself.
 func CatchSignals() chan os.Signal {
-	signal.Ignore(syscall.SIGHUP) // a terminal that closes does not end a server
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // neither a terminal that closes nor a reader of the log ends a server
 	ch := make(chan os.Signal, 2)
 	signal.Notify(ch, syscall.SIGTERM, syscall.SIGINT)
 	return ch

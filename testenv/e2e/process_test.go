@@ -1,0 +1,57 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"valkey/testenv"
+)
+
+// bareServer is a server's command with nothing between it and the test, and the socket that it will listen on.
+func bareServer(t *testing.T, args ...string) (cmd *exec.Cmd, socket string) {
+	t.Helper()
+	dir := t.TempDir()
+	socket = filepath.Join(dir, "s")
+	args = append(args, "--port", "0", "--unixsocket", socket, "--save", "")
+	cmd = exec.Command(filepath.Join(os.Getenv("VALKEY_BIN"), "valkey-server"), args...)
+	cmd.Dir = dir
+	return cmd, socket
+}
+
+// awaitSocket connects to a socket as soon as a server is there.
+func awaitSocket(t *testing.T, socket string) *testenv.Client {
+	t.Helper()
+	testenv.Eventually(t, deadline, "the server listens", func() bool {
+		c, err := net.Dial("unix", socket)
+		return err == nil && c.Close() == nil
+	})
+	c := testenv.Connect(t, socket)
+	testenv.Eventually(t, deadline, "the server serves", func() bool { return c.Do("PING") == testenv.Simple("PONG") })
+	return c
+}
+
+// TestReaderOfTheLogEnds: the server outlives whoever reads its standard output.
+func TestReaderOfTheLogEnds(t *testing.T) {
+	cmd, socket := bareServer(t)
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Wait()         // which tells of the signal
+	})
+	c := awaitSocket(t, socket)
+	out.Close()
+	if v := c.Do("SAVE"); v != testenv.Simple("OK") { // it is logged
+		t.Error(v)
+	}
+}
