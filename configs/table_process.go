@@ -7,8 +7,7 @@ const (
 
 func processTopic() topic {
 	return topic{title: "The process", rows: []Directive{
-		{Name: "daemonize", Flags: Immutable, kind: yesno{}, Doc: "Run in the background.",
-			Inert: "the process stays in the foreground: a supervisor or the shell puts it in the background"},
+		{Name: "daemonize", Flags: Immutable, kind: yesno{}, Doc: "Run in the background."},
 		{Name: "supervised", Flags: Immutable, kind: enum[Supervised]{supervisedNames, SupervisedNo},
 			Doc: "Supervisor that is told when the server is ready."},
 		{Name: "pidfile", Flags: Immutable, kind: text{unset: true},

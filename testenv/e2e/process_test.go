@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"valkey/testenv"
@@ -53,5 +54,23 @@ func TestReaderOfTheLogEnds(t *testing.T) {
 	out.Close()
 	if v := c.Do("SAVE"); v != testenv.Simple("OK") { // it is logged
 		t.Error(v)
+	}
+}
+
+// TestDaemonize: the program ends and lets go of its output, and a server with all of its configuration is left.
+func TestDaemonize(t *testing.T) {
+	cmd, socket := bareServer(t, "-", "--daemonize", "yes", "--pidfile", "pid")
+	cmd.Stdin = strings.NewReader("hz 17\n")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	c := awaitSocket(t, socket)
+	defer func() { _, _ = c.Call("SHUTDOWN", "NOSAVE") }() // which has no answer
+	pid := testenv.Info(t, c, "process_id")
+	if text, err := os.ReadFile(filepath.Join(cmd.Dir, "pid")); string(text) != pid+"\n" {
+		t.Errorf("the pidfile of %s says %q: %v", pid, text, err)
+	}
+	if hz := testenv.Info(t, c, "configured_hz"); hz != "17" {
+		t.Errorf("hz is %s", hz)
 	}
 }

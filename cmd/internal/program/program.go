@@ -3,6 +3,7 @@
 package program
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -92,8 +93,14 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 		return err
 	}
 	watches := p.isSentinel(os.Args[0], args)
-	config, err := configs.Load(configs.Source{FS: vfs.OS{}, Dir: dir, Args: args, Stdin: os.Stdin, Sentinel: watches})
+	var stdin bytes.Buffer
+	config, err := configs.Load(configs.Source{
+		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: io.TeeReader(os.Stdin, &stdin), Sentinel: watches,
+	})
 	if err != nil {
+		return err
+	}
+	if done, err := shell.Daemonize(config, stdin.Bytes()); done || err != nil {
 		return err
 	}
 	if err := os.Chdir(config.Dir); err != nil {
