@@ -236,7 +236,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 			return e.reject(c, err)
 		}
 	}
-	if cl.IsReplica() {
+	if cl.IsReplica() || cl.IsMonitor { // which Valkey counts among its replicas
 		if command.Flag(flags)&(command.Write|command.Readonly|command.MayReplicate) != 0 {
 			return e.reject(c, ErrReplicaKeys)
 		}

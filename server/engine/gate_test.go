@@ -26,3 +26,14 @@ func TestLoadGrace(t *testing.T) {
 		}
 	}
 }
+
+// TestMonitorHasNoKeys: a client that monitors is refused what a replica is, and no pause holds it.
+func TestMonitorHasNoKeys(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	s.Step("run", "c2: MONITOR\nCLIENT PAUSE 1000")
+	for line, want := range map[string]string{"GET k": engine.ErrReplicaKeys.Error(), "PING": "PONG"} {
+		if got := s.Step("run", "c2: "+line); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+}
