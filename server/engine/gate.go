@@ -90,13 +90,21 @@ func (e *Engine) refusedLate(c *Call, flags, all command.Flag) error {
 	case e.Gated(GateStale) && !e.Config.ReplicaServeStaleData && !all.Has(command.Stale):
 		return ErrPrimaryDown
 	case e.Gated(GateLoading) && !all.Has(command.Loading):
-		return ErrLoading
+		return e.LoadingError()
 	case e.Gated(GateAsyncLoading) && flags.Has(command.NoAsyncLoading):
-		return ErrLoading
+		return e.LoadingError()
 	case e.Gated(GateBusy) && !c.Cmd.Flags.Has(command.AllowBusy):
 		return e.BusyError()
 	}
 	return nil
+}
+
+// LoadingError refuses what cannot be done during a load. Clients that were made for Redis may compare the whole text.
+func (e *Engine) LoadingError() error {
+	if e.Config.ExtendedRedisCompatibility {
+		return errLoadingRedis
+	}
+	return errLoading
 }
 
 // failoverInProgress is the state in which both sides of a failover are replicas: INFO's word.

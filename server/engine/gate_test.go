@@ -37,3 +37,17 @@ func TestMonitorHasNoKeys(t *testing.T) {
 		}
 	}
 }
+
+// TestLoadingWords: all refusals during a load have the same words, with the name that the server goes by.
+func TestLoadingWords(t *testing.T) {
+	for compatible, name := range map[string]string{"no": "Valkey", "yes": "Redis"} {
+		s := enginetest.New(t, families.All()...)
+		s.Do("CONFIG", "SET", "extended-redis-compatibility", compatible)
+		s.Engine.SetGate(engine.GateLoading, true)
+		for _, line := range []string{"GET k", "CONFIG SET appendonly yes"} {
+			if got := s.Do(strings.Fields(line)...); got != "(error) LOADING "+name+" is loading the dataset in memory" {
+				t.Errorf("%s as %s: %s", line, name, got)
+			}
+		}
+	}
+}

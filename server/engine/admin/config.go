@@ -90,7 +90,7 @@ func setConfig(c *engine.Call) error {
 		}
 		return engine.Errorf("%s", refused.Error())
 	default:
-		return errSetLoading
+		return c.LoadingError()
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 
 // Wire errors of this family.
 const (
-	errSetLoading       = resp.Error("LOADING The server is loading the dataset in memory")
 	errNoConfigFile     = resp.Error("ERR The server is running without a config file")
 	errLolwut           = resp.Error("ERR Syntax error. Use: LOLWUT [columns rows] [real imaginary]")
 	errMonitorBlocks    = resp.Error("ERR MONITOR isn't allowed for DENY BLOCKING client")
