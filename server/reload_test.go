@@ -113,3 +113,24 @@ func TestReplicaGoesWhileLogIsReloaded(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestPersistenceCounters: rdb_saves counts what was asked for or due, and CONFIG RESETSTAT sets all of them back.
+func TestPersistenceCounters(t *testing.T) {
+	c, stop := onDisk(t, vfs.OS{}, t.TempDir(), "--save", "1000 1000")
+	defer stop()
+	counts := func(want string) {
+		t.Helper()
+		var got []string
+		for _, field := range []string{"rdb_saves", "aof_rewrites", "total_forks"} {
+			got = append(got, testenv.Info(t, c, field))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("saves, rewrites and snapshots are %s, not %s", got, want)
+		}
+	}
+	say(c, "FLUSHALL; DEBUG RELOAD; SAVE; BGSAVE; BGREWRITEAOF")
+	awaitSnapshots(t, c)
+	counts("2 1 2")
+	say(c, "CONFIG RESETSTAT")
+	counts("0 0 0")
+}

@@ -34,6 +34,8 @@ type Process interface {
 type Storage interface {
 	// Persistence is how loading and saving stand.
 	Persistence() Persistence
+	// ResetStats sets its counters back: CONFIG RESETSTAT.
+	ResetStats()
 	// Save saves the data set while everybody waits.
 	Save() error
 	// BackgroundSave does what BGSAVE asks for and returns the reply; inExec is inside a transaction, at whose end a

@@ -26,7 +26,7 @@ type Persistence struct {
 	SaveTime     int64 // how long the present one takes until now
 	LastOldBytes int64
 
-	Snapshots   int64 // snapshots since the start
+	Snapshots   int64 // that were begun
 	LatestStall int64 // microseconds: the longest time that the latest snapshot kept everybody waiting
 	AOF         AOFState
 }

@@ -5,6 +5,7 @@ import "valkey/server/metrics"
 // ResetStats sets everything back that CONFIG RESETSTAT promises; refusals by access control are not among it.
 func (e *Engine) ResetStats() {
 	e.Front.ResetStats()
+	e.Storage.ResetStats()
 	clear(e.PerCommand)
 	e.Store.ResetReclaimed()
 	r := e.Topology.Replication()

@@ -16,7 +16,8 @@ import (
 type saving struct {
 	startedAt   int64 // Unix seconds
 	lastTook    int64 // seconds; -1: there was none
-	saves       int64
+	saves       int64 // that were begun, for whatever reason
+	counted     int64 // for INFO: SAVE and those in the background, since the last reset
 	lastOld     int64
 	nextCheckMs int64
 }
@@ -63,6 +64,7 @@ func (s *Storage) SaveFor(ended func(error)) error {
 
 func (s *Storage) startSave(save core.Save, ended func(error)) (core.Answer, error) {
 	s.saving.saves++
+	s.saving.counted++
 	_, err := s.Jobs.Start(Save, s.fileOptions(s.Jobs.tempFile("rdb")), func(r snapshot.Result) {
 		s.saved(r)
 		if ended != nil {
@@ -112,6 +114,7 @@ func (s *Storage) Save() error {
 	if s.Running(Save, Sync) {
 		return engine.ErrSaveRunning
 	}
+	s.saving.counted++
 	if s.SaveNow() != nil {
 		return engine.ErrSaveFailed
 	}
@@ -157,7 +160,7 @@ func (s *Storage) Flushed() {
 func (s *Storage) Persistence() engine.Persistence {
 	v, j, f := &s.saving, &s.Jobs, &s.schedule.File
 	p := engine.Persistence{
-		SaveRunning: s.Running(Save, Sync), Saves: v.saves, LastSave: f.LastSave, LastSaveOK: !f.Failed,
+		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave, LastSaveOK: !f.Failed,
 		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
 		Snapshots: j.count, LatestStall: j.latestStall.Microseconds(), OldBytesPeak: j.oldBytesPeak,
 		AOF: s.aofState(),
@@ -171,4 +174,10 @@ func (s *Storage) Persistence() engine.Persistence {
 	p.OldBytesPeak = max(p.OldBytesPeak, p.OldBytes)
 	s.loader.report(&p)
 	return p
+}
+
+// ResetStats sets back what CONFIG RESETSTAT does of that section.
+func (s *Storage) ResetStats() {
+	s.saving.counted, s.appending.rewrites, s.Jobs.count, s.Jobs.latestStall = 0, 0, 0, 0
+	s.appending.log.ResetStats()
 }

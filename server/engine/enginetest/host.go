@@ -34,6 +34,7 @@ func (host) Persistence() engine.Persistence {
 func (host) Save() error                { return engine.ErrSaveFailed }
 func (host) Reload(engine.Reload) error { return engine.ErrReloadFailed }
 func (host) HurryLog()                  {}
+func (host) ResetStats()                {}
 func (host) Flushed()                   {}
 func (host) LoadLog() error             { return engine.ErrLoadLog }
 func (host) SlowLog(time.Duration)      {}
