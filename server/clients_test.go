@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -129,4 +130,12 @@ func TestUnreadValuesAreShared(t *testing.T) {
 		_, err := fmt.Sscan(text, &used)
 		return err == nil && used < 2*size
 	})
+}
+
+// TestTooManyClientsWanted: the refusal says how many there can be.
+func TestTooManyClientsWanted(t *testing.T) {
+	got := readLine(t, asked(t, start(t), "CONFIG SET maxclients 2147483647"))
+	if !regexp.MustCompile(`specified number of clients, try with \d+$`).MatchString(got) {
+		t.Error(got)
+	}
 }

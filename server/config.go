@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"time"
@@ -86,7 +87,8 @@ func (s *Server) setMaxclients() error {
 	s.loops.SetConnsMax(int(s.config.Maxclients))
 	if s.config.Maxclients < want {
 		//nolint:staticcheck // wire text
-		return errors.New("The operating system is not able to handle the specified number of clients")
+		return fmt.Errorf("The operating system is not able to handle the specified number of clients, try with %d",
+			s.config.Maxclients)
 	}
 	return nil
 }

@@ -93,13 +93,12 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	if l.Cur >= want {
 		return int(l.Cur)
 	}
-	had, got := l.Cur, l.Cur
-	for try := want; try > had && got == had; try -= min(try-had, 16) {
-		l = syscall.Rlimit{Cur: try, Max: max(l.Max, try)}
-		if syscall.Setrlimit(syscall.RLIMIT_NOFILE, &l) == nil {
+	got := l.Cur
+	for _, try := range []uint64{want, min(want, l.Max)} { // only a privileged process gets more than the hard limit
+		if syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: try, Max: max(l.Max, try)}) == nil {
 			got = try
+			break
 		}
-		l.Max = had
 	}
 	if got < want {
 		old := c.Maxclients
