@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -110,6 +111,36 @@ func TestPrimaryRestartsFromLog(t *testing.T) {
 	got = readLine(t, asked(t, socket, fmt.Sprintf("PSYNC %s %d", id, offset+1)))
 	if !strings.HasPrefix(got, "+FULLRESYNC") {
 		t.Errorf("after a megabyte without a note: %q", got)
+	}
+	if err := stop(); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestEditedLogIsNoHistory: an operator takes a FLUSHALL out of the file. Replicas that have run it must get a copy.
+func TestEditedLogIsNoHistory(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	socket, stop := relaunch(t, func() error { return nil }, dir, func() {})
+	id := strings.Fields(readLine(t, asked(t, socket, "PSYNC ? -1")))[1]
+	u := newUser(t, socket)
+	u.do("+OK", "SET", "k", "v")
+	u.do("+OK", "FLUSHALL")
+	offset := replicationOffset(t, socket)
+	socket, stop = relaunch(t, stop, dir, func() {
+		name := stockAppends(t, dir, "")
+		text, err := os.ReadFile(name)
+		if err == nil {
+			err = os.WriteFile(name, bytes.Replace(text, resp.AppendCommand(nil, "FLUSHALL"), nil, 1), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+	newUser(t, socket).do(":1", "DBSIZE")
+	got := readLine(t, asked(t, socket, fmt.Sprintf("PSYNC %s %d", id, offset+1)))
+	if !strings.HasPrefix(got, "+FULLRESYNC") {
+		t.Errorf("a replica without the key is told %q", got)
 	}
 	if err := stop(); err != nil {
 		t.Error(err)

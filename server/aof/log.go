@@ -67,6 +67,7 @@ type Log struct {
 		// Positions in the stream of all that was ever appended: written and synced follow appended.
 		appended, written, synced int64
 		effects                   int64 // appended up to the last command: what comes behind it promises nothing
+		origin                    int64 // of the increment that effects go to
 		size                      int64 // of file
 		older                     int64 // bytes of the parts before it
 		baseSize                  int64 // of the whole log after the last rewrite

@@ -225,6 +225,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	defer l.mu.Unlock()
 	l.mu.file, l.mu.manifest = f, m
 	l.mu.size, l.mu.older, l.mu.baseSize = info.Size(), older, base
+	l.mu.origin = l.mu.appended - info.Size()
 	return nil
 }
 

@@ -17,10 +17,11 @@ type Position struct {
 	Source Source // from whom a replica has it
 }
 
-// A note is an annotation with a position, "#RH:<id> <offset> <db>", or "#RH:<offset>" in the history and database of
-// the note before it. A replica's full note has its source as a fourth word. Programs that do not know a note pass it
-// over, as they do with every line that begins with "#". It vouches for exactly the bytes before it: what is torn off
-// takes the note with it, and what others append has none.
+// A note is an annotation with a position, "#RH:<start> <id> <offset> <db>", or "#RH:<start> <offset>" in the history
+// and database of the note before it. A replica's full note has its source as a fifth word. Programs that do not know a
+// note pass it over, as they do with every line that begins with "#". It vouches for exactly the bytes before it: what
+// is torn off takes the note with it, what others append has none, and what they take out or put in moves it away from
+// start, the place in the file at which it was written.
 const notePrefix = "#RH:"
 
 // noteFullEvery is how many bytes are between two full notes at most: a note follows every batch, and small ones should
@@ -68,6 +69,7 @@ func (l *Log) note(full bool) {
 		n.bytes >= noteFullEvery
 	before := len(l.mu.buf)
 	b := append(l.mu.buf, notePrefix...)
+	b = append(strconv.AppendInt(b, l.mu.appended-l.mu.origin, 10), ' ')
 	if n.full {
 		b = append(append(b, n.at.ID...), ' ')
 	}
@@ -86,7 +88,7 @@ func (l *Log) note(full bool) {
 
 // beginNotes begins a file with a note, if anything is known to be noted; the lock is held.
 func (l *Log) beginNotes() {
-	l.notes = notes{at: l.notes.at}
+	l.notes, l.mu.origin = notes{at: l.notes.at}, l.mu.appended
 	l.note(true)
 }
 
@@ -97,11 +99,16 @@ type Note struct {
 	At     int64 // where what follows it begins in the file
 }
 
-// parseNote reads an annotation, with the note before it. It is not ok if that is no note.
-func parseNote(line []byte, last Position) (p Position, ok bool) {
+// parseNote reads an annotation that starts at a place of the file, with the note before it. It is not ok if that is no
+// note. One that has been moved says that the data is at no position.
+func parseNote(line []byte, start int64, last Position) (p Position, ok bool) {
 	rest, ok := bytes.CutPrefix(line, []byte(notePrefix))
 	if !ok {
 		return Position{}, false
+	}
+	written, rest, _ := bytes.Cut(rest, []byte(" "))
+	if at, ok := integer.Parse(written); !ok || at != start {
+		return Position{}, true
 	}
 	words := strings.Fields(string(rest))
 	switch p = last; {

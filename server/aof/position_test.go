@@ -264,10 +264,16 @@ func appendTo(t *testing.T, disk vfs.FS, name string, data []byte) {
 }
 
 // TestNoteForms: the history is named once and when it changes, and what is no note, or stands alone, is passed over.
+// A note that is not where it was written ends what is known.
 func TestNoteForms(t *testing.T) {
 	id := strings.Repeat("a", 40)
-	text := "#RH:7\r\n#RH:" + id + " 100 2\r\n" + string(number(1)) + "#RH:150\r\n#TS:1\r\n#RH:short 1 0\r\n#RH:x\r\n" +
-		"#RH:" + id + " -1 0\r\n" + string(number(2)) + "#RH:1 2\r\n"
+	text := ""
+	for _, line := range []string{
+		"#RH:@ 7\r\n", "#RH:@ " + id + " 100 2\r\n", string(number(1)), "#RH:@ 150\r\n", "#TS:1\r\n", "#RH:@ short 1 0\r\n",
+		"#RH:@ x\r\n", "#RH:@ " + id + " -1 0\r\n", string(number(2)), "#RH:@ 1 2\r\n", "#RH:9 200\r\n", "#RH:@ 250\r\n",
+	} {
+		text += strings.Replace(line, "@", strconv.Itoa(len(text)), 1)
+	}
 	in := aof.NewReader(strings.NewReader(text), 0)
 	var b aof.Batch
 	if err := in.Next(&b); err != nil {
@@ -276,6 +282,7 @@ func TestNoteForms(t *testing.T) {
 	want := []aof.Note{
 		{Position: aof.Position{ID: id, Offset: 100, DB: 2}, Before: 0, At: int64(strings.Index(text, "*2"))},
 		{Position: aof.Position{ID: id, Offset: 150, DB: 2}, Before: 1, At: int64(strings.Index(text, "#TS"))},
+		{Before: 2, At: int64(strings.LastIndex(text, "#RH:"))},
 	}
 	if fmt.Sprint(b.Notes) != fmt.Sprint(want) || len(b.Commands) != 2 {
 		t.Errorf("notes %+v, want %+v", b.Notes, want)

@@ -130,9 +130,9 @@ func (r *Reader) parse(b *Batch) error {
 			case end < 0:
 				return nil
 			}
-			line := p[at : at+end+1]
+			line, start := p[at:at+end+1], r.offset+int64(at)
 			at += end + 1
-			if pos, ok := parseNote(line, r.noted); ok {
+			if pos, ok := parseNote(line, start, r.noted); ok {
 				r.noted = pos
 				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.offset + int64(at)})
 			}
