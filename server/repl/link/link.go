@@ -57,6 +57,7 @@ type Link struct {
 	phase   atomic.Int32
 	applied atomic.Int64  // what is acknowledged; NoOffset for nothing
 	heardMs atomic.Int64  // when the primary was last heard of, Unix milliseconds
+	marked  atomic.Bool   // the copy ended with a mark: the primary streams only after an acknowledgement
 	silent  atomic.Bool   // the connections were closed for it
 	urgent  chan struct{} // holds one request to acknowledge at once; another one while it waits is the same request
 	helpers sync.WaitGroup
@@ -165,6 +166,7 @@ func (l *Link) Copy() (*Payload, error) {
 	}
 	p.loading = func() { l.phase.Store(phaseLoading) }
 	l.payload = p
+	l.marked.Store(p.mark != nil)
 	return p, nil
 }
 
@@ -288,8 +290,11 @@ func (l *Link) awaitReader() {
 // acknowledge writes how far the replica is.
 func (l *Link) acknowledge() error {
 	applied, durable := l.applied.Load(), l.o.Durable()
-	if applied == NoOffset {
-		return nil
+	if applied == NoOffset { // after SYNC
+		if !l.marked.Load() {
+			return nil // a primary may be too old to know the command
+		}
+		applied, durable = 0, NoOffset
 	}
 	words := []string{"REPLCONF", "ACK", fmt.Sprint(applied)}
 	if durable != NoOffset {

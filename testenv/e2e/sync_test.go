@@ -1,0 +1,24 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"testing"
+
+	"valkey/testenv"
+)
+
+// TestPrimaryWithoutPsync: a replica that is refused PSYNC asks with SYNC, and gets the stream behind either kind of
+// copy.
+func TestPrimaryWithoutPsync(t *testing.T) {
+	for _, diskless := range []string{"yes", "no"} {
+		t.Run("diskless "+diskless, func(t *testing.T) {
+			primary := testenv.Start(t, append([]string{"--repl-diskless-sync", diskless}, replicationOptions...)...)
+			p := primary.Client(t)
+			p.Do("ACL", "SETUSER", "default", "-psync")
+			f := follow(t, primary)
+			p.Do("SET", "k", "v")
+			testenv.Eventually(t, deadline, "the write arrives", func() bool { return f.client.Do("GET", "k") == "v" })
+		})
+	}
+}
