@@ -56,3 +56,18 @@ func TestLogStaysWithoutAPlace(t *testing.T) {
 		t.Errorf("n is %s", n)
 	}
 }
+
+// TestLogReplacesAnOldOne: a log that is turned on continues the manifest that it finds, and removes the old parts.
+func TestLogReplacesAnOldOne(t *testing.T) {
+	dir := t.TempDir()
+	for _, life := range []string{"CONFIG SET appendonly yes", "BGREWRITEAOF", "CONFIG SET appendonly yes"} {
+		c, stop := onDisk(t, vfs.OS{}, dir)
+		say(c, life)
+		awaitSnapshots(t, c)
+		stop()
+	}
+	bases, err := filepath.Glob(filepath.Join(dir, "appendonlydir", "*.base.*"))
+	if err != nil || len(bases) != 1 || filepath.Base(bases[0]) != "appendonly.aof.3.base.rdb" {
+		t.Errorf("the bases are %v: %v", bases, err)
+	}
+}

@@ -19,7 +19,7 @@ import (
 // appending is the append-only file as the server runs it. All but log is guarded by the engine lock.
 type appending struct {
 	log    *aof.Log
-	folder string        // of its parts
+	folder string        // of its parts; empty until the manifest there has been read
 	wake   chan struct{} // capacity 1: KeepLog has something to do
 	files  chan struct{} // capacity 1: full while a goroutine has the log's files, to close or to replace them
 
@@ -44,11 +44,11 @@ var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwante
 
 // openLog makes the log, which is closed until the data is loaded.
 func (s *Storage) openLog() {
-	a, folder := &s.appending, s.logFolder()
-	a.folder, a.wake, a.files = folder, make(chan struct{}, 1), make(chan struct{}, 1)
+	a := &s.appending
+	a.wake, a.files = make(chan struct{}, 1), make(chan struct{}, 1)
 	a.lastTook = -1
 	a.log = aof.New(aof.Options{
-		FS: s.fs, Folder: folder, Name: s.config.Appendfilename, Log: s.tell,
+		FS: s.fs, Folder: s.logFolder(), Name: s.config.Appendfilename, Log: s.tell,
 		Fatal: func(error) {
 			os.Exit(1) // at once: a reply that leaves now would break its promise
 		},

@@ -55,7 +55,10 @@ var errTruncated = errors.New("the append-only file is truncated")
 // loadLog loads the append-only file at the start and opens it. It reports whether there was one.
 func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	a := &s.appending
-	s.Locked(func() { s.step(core.LogFound{}) })
+	s.Locked(func() {
+		a.folder = s.logFolder()
+		s.step(core.LogFound{})
+	})
 	if err := a.log.Open(); err != nil {
 		s.tellManifestError(err)
 		return false, errors.New("the append-only file cannot be read")

@@ -59,8 +59,8 @@ func (s *Storage) rewrite(ctx context.Context) {
 }
 
 // moveLog comes before a rewrite, and takes the log to where the configuration wants it. A manifest names files of one
-// folder, so the log begins anew there, as one that is turned on; it stays as it is if no file can be made there. The
-// caller has the log's files.
+// folder, so the log begins anew there, as one that is turned on; it stays as it is if no file can be made there. A log
+// that was off at the start has yet to see what its folder holds. The caller has the log's files.
 func (s *Storage) moveLog() (err error) {
 	a, folder := &s.appending, ""
 	s.Hold(func() { folder = s.logFolder() })
@@ -71,7 +71,7 @@ func (s *Storage) moveLog() (err error) {
 		return err
 	}
 	s.Locked(func() {
-		if err = a.request.ended; err == nil && s.schedule.Log.On {
+		if err = a.request.ended; err == nil && a.fed {
 			s.log.Notef("The AOF moves from %s to %s: it holds the data again when the rewrite is done", a.folder, folder)
 			a.request.starts = true
 			s.leaveFiles()
