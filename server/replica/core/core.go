@@ -43,7 +43,8 @@ type Replica struct {
 	tried   time.Duration
 	guard   lossGuard
 
-	failed bool // a copy has, or the stream behind it, since a stream was last followed to its end
+	failed bool // a copy has, or the stream behind it, since a stream last ended without a fault
+	brief  int  // streams in a row that ended within retryRefused of their try
 
 	own Own // of the present step
 	now time.Duration
@@ -140,6 +141,10 @@ const (
 	retryServed  = 20 * time.Millisecond
 )
 
+// briefMax is how many streams in a row may end at once before that counts as a refusal, as when the primary takes no
+// acknowledgements from the replica's user.
+const briefMax = 20
+
 // lost is the end of a connection.
 func (r *Replica) lost(ev Lost) {
 	wait := retryRefused
@@ -151,7 +156,12 @@ func (r *Replica) lost(ev Lost) {
 		r.failed = true
 	case r.state == Connected:
 		r.failed = false
-		wait = retryServed
+		if r.brief++; r.now-r.tried >= retryRefused {
+			r.brief = 0
+		}
+		if r.brief <= briefMax {
+			wait = retryServed
+		}
 	default:
 		if ev.Silent {
 			r.warn("Timeout connecting to the PRIMARY...")

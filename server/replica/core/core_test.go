@@ -37,6 +37,29 @@ func TestScripts(t *testing.T) {
 	})
 }
 
+// TestBriefStreams: a primary that drops the replica as soon as it streams is asked once a second, until one lasts.
+func TestBriefStreams(t *testing.T) {
+	r, now := core.New("10.0.0.1:6379", true), time.Duration(0)
+	try := func(lasts time.Duration) time.Duration {
+		r.Step(core.Dialing{}, core.Own{}, now)
+		r.Step(core.CaughtUp{}, core.Own{}, now)
+		now += lasts
+		wait := r.Step(core.Lost{Followed: true}, core.Own{}, now)[0].(core.Retry).After
+		now += wait
+		return wait
+	}
+	tries := 0
+	for ; now < 10*time.Second; tries++ {
+		try(time.Millisecond)
+	}
+	if tries != 30 {
+		t.Errorf("%d tries in ten seconds", tries)
+	}
+	if try(time.Second); try(0) != 20*time.Millisecond {
+		t.Error("a stream that has lasted is not asked for again at once")
+	}
+}
+
 type script struct {
 	t       *testing.T
 	out     strings.Builder
