@@ -134,3 +134,16 @@ func TestPersistenceCounters(t *testing.T) {
 	say(c, "CONFIG RESETSTAT")
 	counts("0 0 0")
 }
+
+// TestRenamedSetIsLoaded: a server whose SET has another name starts from the append-only file that it wrote.
+func TestRenamedSetIsLoaded(t *testing.T) {
+	dir, args := t.TempDir(), []string{"--appendonly", "yes", "--rename-command", "SET", "PUT"}
+	c, stop := onDisk(t, vfs.OS{}, dir, args...)
+	say(c, "PUT k v EX 1000")
+	stop()
+	c, stop = onDisk(t, vfs.OS{}, dir, args...)
+	defer stop()
+	if got := say(c, "GET k"); got != "v" {
+		t.Error(got)
+	}
+}

@@ -164,6 +164,8 @@ var (
 func (o *options) effect(c *engine.Call, at int64) {
 	switch {
 	case !c.WantsEffects():
+	case o.Timed() && o.Lifetime != args.AtMillis && len(c.Argv) == 5: // by the name it came with: see rename-command
+		c.Effect(c.Argv[0], c.Argv[1], c.Argv[2], wordPXAT, strconv.AppendInt(nil, at, 10))
 	case o.Timed() && o.Lifetime != args.AtMillis:
 		effectSetAt(c, c.Argv[2], at)
 	case o.get && !o.Timed():
