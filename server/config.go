@@ -3,7 +3,6 @@ package server
 import (
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"time"
 
@@ -45,7 +44,7 @@ func (s *Server) watchConfig() {
 	c.OnChange(func() error { s.title.Show(c, ""); return nil }, "proc-title-template")
 	c.OnChange(func() error { s.history.SetLimit(c.ReplBacklogSize); return nil }, "repl-backlog-size")
 	c.OnChange(func() error { e.RefreshGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
-	c.OnChange(func() error { return os.Chdir(c.Dir) }, "dir")
+	c.OnChange(func() error { return shell.EnterDir(c) }, "dir")
 }
 
 // What clients are told when new addresses cannot be listened on.

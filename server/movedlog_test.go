@@ -71,3 +71,22 @@ func TestLogReplacesAnOldOne(t *testing.T) {
 		t.Errorf("the bases are %v: %v", bases, err)
 	}
 }
+
+// TestDirIsResolved: files stay in their folder when the link that dir named is removed.
+func TestDirIsResolved(t *testing.T) {
+	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	t.Chdir(dir)
+	c, stop := onDisk(t, vfs.OS{}, t.TempDir(), "--enable-protected-configs", "yes")
+	defer stop()
+	if err := os.Symlink(dir, link); err != nil {
+		t.Fatal(err)
+	}
+	say(c, "CONFIG SET dir "+link)
+	if err := os.Remove(link); err != nil {
+		t.Fatal(err)
+	}
+	say(c, "SAVE")
+	if _, err := os.Stat(filepath.Join(dir, "dump.rdb")); err != nil {
+		t.Error(err)
+	}
+}

@@ -63,6 +63,17 @@ func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
 	}
 }
 
+// EnterDir makes dir the working directory. From then on dir names it without symbolic links, as in Valkey: files stay
+// together when a link is pointed elsewhere.
+func EnterDir(c *configs.Config) error {
+	dir, err := filepath.EvalSymlinks(c.Dir)
+	if err != nil {
+		return err
+	}
+	c.Dir = dir
+	return os.Chdir(dir)
+}
+
 // WritePidfile writes the file that the configuration wants, and RemovePidfile removes it.
 func WritePidfile(c *configs.Config) error {
 	if c.Pidfile == "" {

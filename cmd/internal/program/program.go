@@ -103,7 +103,7 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 	if done, err := shell.Daemonize(config, stdin.Bytes()); done || err != nil {
 		return err
 	}
-	if err := os.Chdir(config.Dir); err != nil {
+	if err := shell.EnterDir(config); err != nil {
 		return fmt.Errorf("%s: %w", p.Name, err)
 	}
 	if !watches {
