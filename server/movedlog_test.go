@@ -90,3 +90,19 @@ func TestDirIsResolved(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestHalfBaseIsRemoved: the start removes the file of a rewrite that a crash has ended.
+func TestHalfBaseIsRemoved(t *testing.T) {
+	dir := t.TempDir()
+	_, stop := onDisk(t, vfs.OS{}, dir, "--appendonly", "yes")
+	stop()
+	half := filepath.Join(dir, "appendonlydir", "temp-appendonly.aof.base")
+	if err := os.WriteFile(half, []byte("VALKEY"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, stop = onDisk(t, vfs.OS{}, dir, "--appendonly", "yes")
+	stop()
+	if _, err := os.Stat(half); err == nil {
+		t.Error("it is still there")
+	}
+}

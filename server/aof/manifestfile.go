@@ -16,6 +16,10 @@ func (l *Log) manifestName() string { return l.o.Name + ".manifest" }
 // tempIncrement is where effects go while the first base of a log that was off is being made.
 func (l *Log) tempIncrement() string { return "temp-" + l.o.Name + ".incr" }
 
+// TempBase is the name under which a base is written until it is whole. There is one at a time, so the next start finds
+// what a crash has left.
+func (l *Log) TempBase() string { return "temp-" + l.o.Name + ".base" }
+
 func (l *Log) path(name string) string { return path.Join(l.o.Folder, name) }
 
 // ReadManifest reads the manifest in a log's folder; one that is not there is empty.

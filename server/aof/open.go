@@ -247,7 +247,7 @@ func (l *Log) sizes(m *Manifest) (older, base int64, err error) {
 
 // removeLeftovers removes what a crash may have left half made. Nobody needs it, and nobody is harmed if it stays.
 func (l *Log) removeLeftovers() {
-	for _, name := range []string{"temp-" + l.manifestName(), l.tempIncrement()} {
+	for _, name := range []string{"temp-" + l.manifestName(), l.tempIncrement(), l.TempBase()} {
 		if err := l.o.FS.Remove(l.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			l.o.Log(true, fmt.Sprintf("Cannot remove the leftover %s: %s", name, reason(err)))
 		}

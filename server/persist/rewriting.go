@@ -198,9 +198,8 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 // baseOptions are the options of a snapshot that becomes a base.
 func (s *Storage) baseOptions(name, format string) snapshot.Options {
 	folder := s.appending.folder
-	s.Jobs.files++
 	f := &snapshot.File{
-		FS: s.fs, Temp: filepath.Join(folder, fmt.Sprintf("temp-rewriteaof-bg-%d.aof", s.Jobs.files)),
+		FS: s.fs, Temp: filepath.Join(folder, s.appending.log.TempBase()),
 		Name: filepath.Join(folder, name), Incremental: s.config.AofRewriteIncrementalFsync,
 	}
 	if format == aof.FormatRDB {
