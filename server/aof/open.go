@@ -47,8 +47,8 @@ func (l *Log) Reread() error {
 	return nil
 }
 
-// Move has a log that is closed go on in another folder, where its next rewrite replaces what there is. The old parts
-// stay where they are. Nobody else may use the log's files meanwhile.
+// Move has a log that is closed continue in another folder, where its next rewrite replaces what there is. The old
+// parts stay where they are. The caller must be the only user of the log's files.
 func (l *Log) Move(folder string) error {
 	m, err := ReadManifest(l.o.FS, path.Join(folder, l.manifestName()))
 	if err != nil {

@@ -59,7 +59,7 @@ func (s *Storage) rewrite(ctx context.Context) {
 }
 
 // moveLog comes before a rewrite, and takes the log to where the configuration wants it. A manifest names files of one
-// folder, so the log begins anew there, as one that is turned on; it stays as it is if no file can be made there. A log
+// folder, so the log starts over there, as one that is turned on; it stays as it is if no file can be made there. A log
 // that was off at the start has yet to see what its folder holds. The caller has the log's files.
 func (s *Storage) moveLog() (err error) {
 	a, folder := &s.appending, ""
