@@ -186,7 +186,7 @@ func (v *outlook) electorate(inContact int) int { return max(v.quorum, max(v.kno
 // itself as a primary with this primary's data. The group adopts it by Watch. That one of them says so is enough, as it
 // is among stock sentinels: it was elected, perhaps by votes of sentinels that are gone or had no group yet.
 func (w *watched) followOthers() {
-	if w.failover() != nil || w.pending || w.m.leaving[w.name] != nil {
+	if w.failover() != nil && w.m.standing.InContact || w.pending || w.m.leaving[w.name] != nil {
 		return
 	}
 	stock, others, _ := w.outsiders()
@@ -200,13 +200,29 @@ func (w *watched) followOthers() {
 		}
 	}
 	if ahead != nil {
-		w.followOne(ahead)
+		w.followOne(ahead, ahead.view.addr, ahead.view.epoch)
+		return
+	}
+	for _, s := range w.sentinels {
+		if w.rumours(s) && !slices.Contains(stock, s) {
+			// The least epoch that a failover can have had: a forged one must not outrank the group's.
+			w.followOne(s, s.helloAddr, w.configEpoch+1)
+		}
 	}
 }
 
-// followOne takes over the configuration of an outsider, unless its primary does not prove to be one.
-func (w *watched) followOne(s *instance) {
-	a := s.view.addr
+// rumours reports whether a sentinel's hello tells of a failover that this one cannot learn of from a group. That
+// counts where the servers bear it out: the primary is lost, and the hello names one of its replicas or its successor.
+func (w *watched) rumours(s *instance) bool {
+	p := w.current()
+	if w.m.standing.InContact || s.helloEpoch <= w.configEpoch || !p.down() && p.role != roleReplica {
+		return false
+	}
+	return w.replica(s.helloAddr) != nil || p.role == roleReplica && w.m.same(p.upstream(), s.helloAddr)
+}
+
+// followOne takes over the configuration of another sentinel, unless its primary does not prove to be one.
+func (w *watched) followOne(s *instance, a ledger.Addr, e ledger.Epoch) {
 	if !w.m.takes(a.Host) || a.Port < 1 || a.Port > 65535 || w.m.same(a, w.primary.addr) {
 		return
 	}
@@ -227,7 +243,7 @@ func (w *watched) followOne(s *instance) {
 		return
 	}
 	w.m.event(Warning, "+config-update-from", s, "")
-	w.adopt(to, s.view.epoch)
+	w.adopt(to, e)
 }
 
 // adopt takes a server for the primary that a failover outside the group has made one. The group does, by Watch.

@@ -147,7 +147,7 @@ func (w *watched) acting() *instance {
 	if p.role != roleReplica {
 		return nil
 	}
-	if i := w.replica(ledger.Addr{Host: p.upHost, Port: p.upPort}); i != nil && i.role == rolePrimary {
+	if i := w.replica(p.upstream()); i != nil && i.role == rolePrimary {
 		return i
 	}
 	return nil
@@ -241,7 +241,7 @@ func (w *watched) claim(i *instance) int {
 func (w *watched) lineageOf(i *instance) int {
 	known := w.histories()
 	if len(known) == 0 {
-		if i.offset > 0 && w.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, w.primary.addr) {
+		if i.offset > 0 && w.m.same(i.upstream(), w.primary.addr) {
 			return 0
 		}
 		return -1

@@ -35,7 +35,7 @@ func (m *Monitor) upgrade() {
 
 // names tells whether a replica names the agreed primary as its own.
 func (w *watched) names(i *instance) bool {
-	return i.role == roleReplica && w.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, w.address())
+	return i.role == roleReplica && w.m.same(i.upstream(), w.address())
 }
 
 // copies tells whether an instance was a copy of the primary when it was last heard.
@@ -52,7 +52,7 @@ func (w *watched) strayed(i *instance) bool {
 // foreign tells whether an instance shows that it belongs to somebody else: it has data of another history, or names a
 // primary that is not among the watched servers.
 func (w *watched) foreign(i *instance) bool {
-	up := ledger.Addr{Host: i.upHost, Port: i.upPort}
+	up := i.upstream()
 	ours := w.m.same(up, w.primary.addr) || w.replica(up) != nil
 	return i.infoAt != 0 && w.lineageOf(i) < 0 && (i.role == rolePrimary || i.linkUp || !ours)
 }

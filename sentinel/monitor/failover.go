@@ -457,7 +457,7 @@ func (w *watched) settle(i *instance, p *ledger.Primary) {
 	if i.infoAsked < w.stateSince || i.infoAt == 0 {
 		return
 	}
-	right := i.role == roleReplica && w.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, p.Addr)
+	right := i.role == roleReplica && w.m.same(i.upstream(), p.Addr)
 	if right && (i.reconf == reconfNone || i.reconf == reconfSent) {
 		i.gotTo(reconfInProgress, "+slave-reconf-inprog")
 	}

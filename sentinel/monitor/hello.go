@@ -59,6 +59,7 @@ type hello struct {
 	id          string
 	addr        ledger.Addr
 	name        string // of the primary
+	primary     ledger.Addr
 	configEpoch ledger.Epoch
 }
 
@@ -78,14 +79,14 @@ func parseHello(payload string) (h hello, ok bool) {
 	configEpoch, err4 := strconv.ParseUint(fields[7], 10, 64)
 	h = hello{
 		id: fields[2], addr: ledger.Addr{Host: fields[0], Port: int(port)}, name: fields[4],
-		configEpoch: ledger.Epoch(configEpoch),
+		primary: ledger.Addr{Host: fields[5], Port: int(primaryPort)}, configEpoch: ledger.Epoch(configEpoch),
 	}
 	return h, errors.Join(err, err2, err3, err4) == nil && epoch < epochMax && configEpoch < epochMax &&
 		hosts.IsHost(fields[0], true) && hosts.IsHost(fields[5], true) && primaryPort != 0
 }
 
-// heard takes in a hello. It shows that there is a sentinel, and where; what it says about a primary is believed only
-// in so far as it tells how much that sentinel knows, and changes nothing.
+// heard takes in a hello. It shows that there is a sentinel, and where. What it says about a primary changes nothing by
+// itself: it makes this sentinel ask the sender, or the servers.
 func (m *Monitor) heard(ev HelloHeard) {
 	if l := m.links[ev.Link]; l != nil {
 		l.lastActivity = m.now
@@ -115,12 +116,12 @@ func (m *Monitor) heard(ev HelloHeard) {
 		return
 	}
 	s.lastHello, s.shown = m.now, true
-	s.helloEpoch = h.configEpoch
+	s.helloEpoch, s.helloAddr = h.configEpoch, h.primary
 	if s.helloEpoch > w.configEpoch && m.now-s.view.asked >= m.timings.AskPeriod && !s.member() {
 		s.view.asked = 0 // it may have moved the primary
 		w.touch()
 	}
-	if f := w.driving(); f != nil && f.State == ledger.Following {
+	if f := w.driving(); f != nil && f.State == ledger.Following || w.rumours(s) {
 		w.touch()
 	}
 }

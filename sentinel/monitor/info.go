@@ -292,7 +292,7 @@ func (i *instance) wrong() string {
 		event, since, patience = "+convert-to-slave", i.roleSince, 4*i.m.timings.PublishPeriod
 	case i.failingOver:
 		event, since = "+fix-slave-config", i.failSince
-	case !i.m.same(ledger.Addr{Host: i.upHost, Port: i.upPort}, w.primary.addr):
+	case !i.m.same(i.upstream(), w.primary.addr):
 		event, since = "+fix-slave-config", i.upSince
 	}
 	if event == "" || i.infoAt == 0 || now-since <= patience || !i.upFor(patience) {

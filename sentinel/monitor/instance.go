@@ -52,6 +52,7 @@ type instance struct {
 	lastHello   time.Duration // sentinels: heard from it, or met in the file
 	shown       bool          // sentinels: a hello was heard
 	helloEpoch  ledger.Epoch  // sentinels: the config epoch of the primary that it last told of
+	helloAddr   ledger.Addr   // sentinels: and its address
 	view        outlook       // sentinels: how one that is no member sees the primary
 
 	downSince   time.Duration // s_down; 0: not
@@ -147,6 +148,9 @@ func (i *instance) down() bool { return i.downSince != 0 }
 
 // gone tells whether it is down for its silence: one that is for another reason may take writes.
 func (i *instance) gone() bool { return i.down() && i.silence() >= i.watched.downAfter }
+
+// upstream is the primary that a replica names.
+func (i *instance) upstream() ledger.Addr { return ledger.Addr{Host: i.upHost, Port: i.upPort} }
 
 // name is what records and events call it.
 func (i *instance) name() string {

@@ -188,8 +188,8 @@ func (m *Monitor) stand(s Standing) {
 	regained := s.InContact && (!m.standing.InContact || s.Leader != m.standing.Leader || !m.standing.Formed)
 	if s.Removed && (m.removedNoted == 0 || m.now-m.removedNoted >= noteEvery) {
 		m.removedNoted = m.now
-		m.do(Note{Warning, "this sentinel was removed from its group: it moves nothing any more, and answers the addresses " +
-			"that it knew then. Restart it to have it join again, or stop it"})
+		m.do(Note{Warning, "this sentinel was removed from its group: it moves nothing any more, and may answer old " +
+			"addresses. Restart it to have it join again, or stop it"})
 	}
 	if !slices.Equal(s.Members, m.standing.Members) {
 		m.coverage.touch()
