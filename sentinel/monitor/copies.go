@@ -38,6 +38,12 @@ func (w *watched) names(i *instance) bool {
 	return i.role == roleReplica && w.m.same(i.upstream(), w.address())
 }
 
+// doubles reports whether an instance is the agreed primary under another address. It must not be told to follow itself.
+func (w *watched) doubles(i *instance) bool {
+	p := w.agreed()
+	return i.runID != "" && (i.runID == w.current().runID || p != nil && i.runID == p.RunID)
+}
+
 // copies tells whether an instance was a copy of the primary when it was last heard.
 func (w *watched) copies(i *instance) bool {
 	return i.infoAt != 0 && i.runID != "" && i.linkUp && w.names(i) && w.lineageOf(i) >= 0

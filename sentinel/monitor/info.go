@@ -279,6 +279,8 @@ func (i *instance) wrong() string {
 	switch {
 	case !s.InContact || w.agreed() == nil || now < i.orderedAt+promoteAgain && i.orderedAt != 0:
 		return ""
+	case w.doubles(i):
+		return ""
 	case !i.link.conns[Commands].informed:
 		return "" // another sentinel's order may have broken the last connection, and a second would cut clients again
 	case w.deposed(i):
