@@ -288,7 +288,7 @@ func (w *watched) reborn() bool {
 	unplaced := i.durable && !i.begunEmpty && !i.aof && i.secondEnd <= 0
 	return slices.ContainsFunc(w.replicas, func(r *instance) bool {
 		asked := r.infoAt != 0 && r.infoAsked >= w.bornAt && !r.down() && r.link.ready()
-		able := w.names(r) && r.priority > 0 && !r.loading && slices.Index(p.Lineages, r.replID) == 0
+		able := r.role == roleReplica && r.priority > 0 && !r.loading && slices.Index(p.Lineages, r.replID) == 0
 		seeded := unplaced && !r.unlinked && r.linkDown <= linkedLately
 		return asked && able && (r.keepsData || (known || seeded) && r.keys > 0 && r.offset > held)
 	})

@@ -93,6 +93,9 @@ func (i *instance) replicaLine(key, value string) {
 		if !strings.EqualFold(value, i.upHost) {
 			i.upHost, i.upSince = value, i.m.now
 		}
+		if i.m.global.ResolveHostnames && hosts.IsName(value) && !strings.EqualFold(value, i.watched.address().Host) {
+			i.m.do(Resolve{Host: value}) // it may be another name for the primary
+		}
 	case "master_port":
 		if port, _ := strconv.Atoi(value); port != i.upPort {
 			i.upPort, i.upSince = port, i.m.now

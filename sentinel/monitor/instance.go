@@ -274,6 +274,9 @@ func (m *Monitor) forgetHosts() {
 	}
 	for _, w := range m.primaries {
 		used[w.was.Host], used[w.filed.Host], used[w.address().Host] = true, true, true
+		for _, i := range w.replicas {
+			used[i.upHost] = true
+		}
 	}
 	maps.DeleteFunc(m.hosts, func(host, _ string) bool { return !used[host] })
 }
