@@ -12,14 +12,38 @@ import (
 // one does, and stays out of the ledger. When most members dissent with one address, they open the name again with it.
 
 // dissents reports whether this sentinel keeps the address that it was given against the agreed one. It does not when
-// a failover is the reason for the difference, nor when its address proves to be wrong, or to be the same server's.
+// a failover is the reason for the difference, when its address proves to be wrong, or when the same process answers at
+// the agreed one. The same data at its own address is not enough: from here 127.0.0.1 may be another server, or none.
 func (w *watched) dissents() bool {
 	p, i := w.m.agreed[w.name], w.primary
 	if w.incarnation != 0 || p == nil || w.m.same(i.addr, p.Addr) || p.ConfigEpoch < w.configEpoch {
 		return false
 	}
-	outdated := p.ConfigEpoch > w.configEpoch && w.m.now >= w.toldUntil
-	return !outdated && !i.down() && i.role != roleReplica && !slices.Contains(p.Lineages, i.replID)
+	outdated := p.ConfigEpoch > w.configEpoch && (w.m.now >= w.toldUntil || slices.Contains(p.Lineages, i.replID))
+	alias := w.probe != nil && w.probe.addr == p.Addr && i.runID != "" && w.probe.runID == i.runID
+	return !outdated && !alias && !i.down() && i.role != roleReplica
+}
+
+// probeAgreed asks who is at the agreed address, as long as this sentinel has not followed the group there.
+func (w *watched) probeAgreed() {
+	p := w.m.agreed[w.name]
+	if w.probe != nil && (w.incarnation != 0 || p == nil || w.probe.addr != p.Addr) {
+		w.dropProbe()
+	}
+	if w.probe == nil && w.dissents() {
+		w.probe = w.newInstance(Replica, p.Addr, "")
+		w.probe.hidden = true
+	}
+	if w.probe != nil {
+		w.at(w.probe.ask(w.m.timings.InfoPeriod))
+	}
+}
+
+func (w *watched) dropProbe() {
+	if w.probe != nil {
+		w.probe.drop()
+		w.probe = nil
+	}
 }
 
 // dissent leaves the agreed primary, and replaces it once most members were given this sentinel's address.
@@ -27,6 +51,11 @@ func (w *watched) dissent() {
 	m, p := w.m, w.m.agreed[w.name]
 	if m.now < w.toldUntil {
 		w.at(w.toldUntil)
+	}
+	alikeData := slices.Contains(p.Lineages, w.primary.replID)
+	if i := w.probe; alikeData && i != nil && i.infoAt == 0 && m.now < i.met+connectWait {
+		w.at(i.met + connectWait) // most likely it is the same server
+		return
 	}
 	if p.Watches(m.id) {
 		m.leave(w.name, nil)

@@ -80,7 +80,9 @@ func (i *instance) info(text string, askedAt time.Duration) {
 			}
 		}
 	}
-	i.took(r)
+	if i != i.watched.probe {
+		i.took(r)
+	}
 }
 
 // replicaLine reads what only a replica tells.

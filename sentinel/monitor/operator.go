@@ -216,6 +216,7 @@ func positive(n *int, s string) error {
 
 // reconnect has the primary and its replicas see the new credentials.
 func (w *watched) reconnect() {
+	w.dropProbe()
 	for i := range w.everyone {
 		if i.kind != Sentinel {
 			i.link.reset()

@@ -454,7 +454,7 @@ func (e *env) ask2(d *datadriven.TestData, words []string, opts map[string]strin
 		if opts["epoch"] != "" {
 			file.ConfigEpoch = ledger.Epoch(number(opts["epoch"], 0))
 		}
-		e.mon = New(Config{ID: "S1", Global: Global{Port: 26379}, Primaries: []Settings{file}}, e.now)
+		e.mon = New(Config{ID: "S1", Global: e.mon.Global(), Primaries: []Settings{file}}, e.now)
 		e.step(Restored{Epoch: e.book.Epoch(), Level: e.book.Level(), Primaries: e.book.Primaries()})
 	case "remove":
 		e.ask(RemovePrimary{Req: e.next(), Name: words[0]})

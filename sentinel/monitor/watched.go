@@ -29,6 +29,7 @@ type watched struct {
 	rename          map[string]string
 
 	primary   *instance
+	probe     *instance   // whatever is at the agreed address, while this sentinel has another one
 	was       ledger.Addr // the primary before the last switch
 	filed     ledger.Addr // the latest address of the primary that the file may have
 	replicas  []*instance
@@ -128,6 +129,7 @@ func (w *watched) run() {
 		i.watch()
 	}
 	w.followOthers()
+	w.probeAgreed()
 	w.join()
 	w.report()
 	w.drive()
@@ -226,6 +228,7 @@ func (w *watched) drop() {
 	for i := range w.everyone {
 		i.drop()
 	}
+	w.dropProbe()
 	w.m.due.drop(&w.slot)
 	delete(w.m.primaries, w.name)
 }
