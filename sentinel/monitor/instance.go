@@ -236,8 +236,11 @@ func (i *instance) renamed(command []string) []string {
 
 // shown is an address as events, records and messages show it.
 func (m *Monitor) shown(a ledger.Addr) ledger.Addr {
-	if ip := m.hosts[a.Host]; ip != "" && !(m.global.AnnounceHostnames && m.global.ResolveHostnames) {
+	names := m.global.AnnounceHostnames && m.global.ResolveHostnames
+	if ip := m.hosts[a.Host]; ip != "" && !names {
 		a.Host = ip
+	} else if name := m.given[a]; names && name != "" && m.hosts[name] == a.Host {
+		a.Host = name
 	}
 	return a
 }
@@ -277,6 +280,10 @@ func (m *Monitor) forgetHosts() {
 		for _, i := range w.replicas {
 			used[i.upHost] = true
 		}
+	}
+	maps.DeleteFunc(m.given, func(a ledger.Addr, _ string) bool { return !used[a.Host] })
+	for _, name := range m.given {
+		used[name] = true
 	}
 	maps.DeleteFunc(m.hosts, func(host, _ string) bool { return !used[host] })
 }

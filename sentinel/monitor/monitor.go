@@ -27,8 +27,9 @@ type Monitor struct {
 	links     map[LinkID]*link
 	peers     map[string]*link // the links to other sentinels, by their id: shared by all primaries
 	hosts     map[string]string
-	known     int    // bytes that the file has for instances, at most
-	number    uint64 // the last number that was given to a link, a command, a proposal or a confirmation
+	given     map[ledger.Addr]string // the host names that an operator gave for addresses that the group has agreed on
+	known     int                    // bytes that the file has for instances, at most
+	number    uint64                 // the last number that was given to a link, a command, a proposal or a confirmation
 
 	standing     Standing
 	stood        bool // it is known: before, there may be a group
@@ -73,6 +74,7 @@ func New(c Config, now time.Duration) *Monitor {
 		primaries: map[string]*watched{}, links: map[LinkID]*link{}, peers: map[string]*link{},
 		hosts: map[string]string{}, agreed: map[string]*ledger.Primary{}, leaving: map[string]*departure{},
 		proposals: map[uint64]func(error){}, confirms: map[uint64]func(error){}, forgets: map[string]bool{},
+		given: map[ledger.Addr]string{},
 	}
 	m.coverage = coverage{m: m, slot: slot{order: m.next(), run: m.coverage.run}}
 	m.found = slot{order: m.next(), run: func() {

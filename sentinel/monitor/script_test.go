@@ -358,6 +358,7 @@ func (e *env) agree(d *datadriven.TestData, words []string, opts map[string]stri
 func newConfig(opts map[string]string) Config {
 	c := Config{ID: "S1", Level: number(opts["level"], 1), Global: Global{
 		Port: 26379, DenyScriptsReconfig: opts["deny"] != "", ResolveHostnames: opts["resolve"] != "",
+		AnnounceHostnames: opts["announce"] != "",
 	}}
 	if bound, err := strconv.ParseUint(opts["max-lag"], 10, 64); err == nil { // a file with two primaries
 		c.Primaries = []Settings{{Name: "m", Addr: address("10.0.0.1:6379"), Quorum: 2, MaxLagBytes: bound},

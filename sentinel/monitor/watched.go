@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 )
 
@@ -289,6 +290,9 @@ func (w *watched) follow(by string) {
 		return
 	}
 	unrelated := w.unrelated(p)
+	if host := w.primary.addr.Host; w.incarnation == 0 && hosts.IsName(host) && w.m.same(w.primary.addr, p.Addr) {
+		w.m.given[p.Addr] = host
+	}
 	w.incarnation = p.Incarnation
 	w.recall(p)
 	f := p.Failover
