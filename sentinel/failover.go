@@ -18,6 +18,9 @@ func checkQuorum(c *call) error {
 	}
 	if u.Quorum && u.Majority && u.Group {
 		text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable)
+		if u.Why != "" {
+			text += ". A failover would wait some seconds: " + u.Why
+		}
 		if len(u.Uncounted) > 0 {
 			text += ". Not counted: " + strings.Join(u.Uncounted, "; ")
 		}

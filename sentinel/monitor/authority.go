@@ -60,6 +60,9 @@ func (i *instance) inquire() time.Duration {
 	if w.primary.down() || i.member() {
 		due = min(due, v.asked+i.m.timings.AskPeriod)
 	}
+	if w.primary.down() && !i.member() && now < w.lostSince()+2*rivalElection && v.heard >= v.asked {
+		due = min(due, v.asked+rivalAsk) // it may be passed over any moment, unless it has begun
+	}
 	if v.asked == 0 || w.primary.down() && v.asked < w.primary.downSince {
 		due = now
 	}
@@ -146,37 +149,129 @@ func (w *watched) outsiders() (stock []*instance, others map[string][]*instance,
 // beingAsked is otherAuthority's answer as long as it is not known.
 const beingAsked = "other sentinels are asked what they do"
 
-// otherAuthority is who else may fail this primary over, "" for nobody: stock sentinels in contact that are as many as
-// their own election needs, or another group that watches the primary with its quorum and comes first. While there is
-// one, the group moves nothing that no operator has asked for.
-func (w *watched) otherAuthority() string {
+// rival is a party outside the group that may fail the primary over.
+type rival struct {
+	sentinels []*instance
+	able      bool // it could by itself, and comes first; if not, it only says that it has begun
+	text      string
+}
+
+// rivals are stock sentinels in contact that are as many as their own election needs, other groups that watch the
+// primary with their quorum and come first, and whoever has begun a failover. waiting is as for outsiders.
+func (w *watched) rivals() (out []rival, waiting bool) {
 	p := w.agreed()
 	if p == nil {
-		return ""
+		return nil, false
 	}
-	stock, others, waiting := w.outsiders()
-	if waiting {
-		return beingAsked
-	}
-	for _, s := range stock {
-		v := &s.view
-		busy := v.failingSince != 0 && w.m.now-v.failingSince < w.failoverTimeout
-		if busy || len(stock) >= v.electorate(len(stock)+w.inContact(p)) {
-			return fmt.Sprintf("the stock sentinels %s could fail it over by themselves and are left to do it; "+
-				"stop them, or all of these", names(stock))
+	add := func(list []*instance, able func(*outlook) bool, text func() string) {
+		r := rival{sentinels: list, able: slices.ContainsFunc(list, func(s *instance) bool { return able(&s.view) })}
+		begun := func(s *instance) bool {
+			return s.view.failingSince != 0 && w.m.now-s.view.failingSince < w.failoverTimeout
+		}
+		if r.able || slices.ContainsFunc(list, begun) {
+			r.text = text()
+			out = append(out, r)
 		}
 	}
+	stock, others, waiting := w.outsiders()
+	add(stock, func(v *outlook) bool { return len(stock) >= v.electorate(len(stock)+w.inContact(p)) }, func() string {
+		return fmt.Sprintf("the stock sentinels %s could fail it over by themselves and come first; "+
+			"stop them, or all of these", names(stock))
+	})
 	for _, id := range slices.Sorted(maps.Keys(others)) {
-		for _, s := range others[id] {
-			first := s.view.epoch > p.ConfigEpoch || s.view.epoch == p.ConfigEpoch && id < w.m.standing.Group
-			if first && len(others[id]) >= s.view.quorum {
-				return fmt.Sprintf("the sentinels %s of group %s watch it too and come first; SENTINEL REMOVE %s on them, "+
-					"or here, settles it", names(others[id]), id, w.name)
+		add(others[id], func(v *outlook) bool {
+			first := v.epoch > p.ConfigEpoch || v.epoch == p.ConfigEpoch && id < w.m.standing.Group
+			return first && len(others[id]) >= v.quorum
+		}, func() string {
+			return fmt.Sprintf("the sentinels %s of group %s watch it too and come first; SENTINEL REMOVE %s on them, "+
+				"or here, settles it", names(others[id]), id, w.name)
+		})
+	}
+	return out, waiting
+}
+
+// otherAuthority is the first of the rivals in words, "" for none. Servers are theirs to correct, but for a primary
+// that this group has deposed.
+func (w *watched) otherAuthority() string {
+	switch list, waiting := w.rivals(); {
+	case waiting:
+		return beingAsked
+	case len(list) > 0:
+		return list[0].text
+	}
+	return ""
+}
+
+// until is when a rival has had its chance with a primary that is down since a time. One that does not find it down
+// has a longer down-after or another view, and is not about to act.
+func (r *rival) until(since time.Duration, epoch ledger.Epoch) time.Duration {
+	t := since + rivalIdle
+	for _, s := range r.sentinels {
+		if r.able && s.view.down {
+			t = max(t, since+rivalElection)
+		}
+		if s.view.epoch > epoch { // it says that it is done, which the servers have yet to show
+			t = max(t, since+rivalElection+rivalPromotion)
+		}
+		if begun := s.view.failingSince; begun != 0 {
+			t = max(t, min(begun, since+rivalElection)+rivalPromotion)
+		}
+	}
+	return t
+}
+
+// overtaken is why the primary is left to a rival for good, "" when it is not: the rival has promoted one of the
+// primary's replicas, and this sentinel can neither follow it there nor see that it is not so.
+func (w *watched) overtaken(list []rival) string {
+	for _, r := range list {
+		for _, s := range r.sentinels {
+			to := w.replica(s.view.addr)
+			if s.view.epoch > w.configEpoch && to != nil && to.named != 0 && (to.down() || to.role != roleReplica) {
+				return fmt.Sprintf("the sentinels %s have promoted %s, which is down here or has other data; "+
+					"mend the network to it, or stop them", names(r.sentinels), w.m.shown(to.addr))
 			}
 		}
 	}
 	return ""
 }
+
+// yields reports whether an automatic failover is left to a rival for now. Those that do not act in their time are
+// passed over. Each rival before the last adds a pause, since those behind it pass it over as well.
+func (w *watched) yields() bool {
+	list, waiting := w.rivals()
+	if waiting {
+		w.at(w.primary.downSince + outlookWait)
+		return true
+	}
+	if len(list) == 0 {
+		return false
+	}
+	if why := w.overtaken(list); why != "" {
+		w.primary.refrain("down and not failed over", why)
+		return true
+	}
+	var until time.Duration
+	for n := range list {
+		until = max(until, list[n].until(w.lostSince(), w.configEpoch))
+	}
+	if until += time.Duration(min(len(list)-1, namedMax)) * standbyDelay; w.m.now < until {
+		w.primary.refrain("down and not failed over yet", list[0].text)
+		w.at(until)
+		return true
+	}
+	for _, r := range list[:min(len(list), namedMax)] {
+		if w.fruitless == 0 { // the first attempt alone
+			text := fmt.Sprintf("%s is down, and the sentinels %s have not failed it over in time: they are passed over",
+				w.primary.label(), names(r.sentinels))
+			w.m.do(Note{Warning, text})
+			w.remark(text)
+		}
+	}
+	return false
+}
+
+// lostSince is when the primary was found down here, or agreed to be if that was later.
+func (w *watched) lostSince() time.Duration { return max(w.primary.downSince, w.downAgreed) }
 
 // electorate is how many votes a stock sentinel needs. Whatever it says, it knows the sentinels that are in contact,
 // as they send it their hellos. One is allowed for that it has not heard yet.

@@ -315,7 +315,7 @@ func (i *instance) amend() {
 	if event == "" {
 		return
 	}
-	if why := i.watched.otherAuthority(); why != "" {
+	if why := i.watched.otherAuthority(); why != "" && (!i.watched.deposed(i) || i.watched.current().down()) {
 		i.refrain("not corrected", why)
 		return
 	}

@@ -32,6 +32,10 @@ const (
 	wakeMin          = time.Millisecond
 	savePeriod       = time.Second            // between saves of what hellos have told
 	outlookWait      = 500 * time.Millisecond // for what other sentinels say of a primary that was found down
+	rivalIdle        = 3 * time.Second / 2    // for a rival to find the primary down too: a PING period, and a bit
+	rivalElection    = 3 * time.Second        // for one that does to begin a failover
+	rivalPromotion   = 3 * time.Second / 2    // for one that has begun to promote a replica
+	rivalAsk         = 100 * time.Millisecond // between questions to rivals meanwhile
 	scriptEnd        = 3 * time.Second / 2    // for a script to end
 	proposeRetry     = 100 * time.Millisecond // after the group did not take a proposal
 	refusedNote      = 5                      // refusals in a row that are worth a line

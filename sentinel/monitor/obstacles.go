@@ -136,7 +136,16 @@ func (w *watched) noAuthority() string {
 		return fmt.Sprintf("the quorum is %d, and %d sentinels that could report the primary down are in contact; "+
 			"start more, or lower it by SENTINEL SET", w.quorum, heard)
 	}
-	return w.otherAuthority()
+	list, _ := w.rivals()
+	return w.overtaken(list)
+}
+
+// delay is whom an automatic failover would wait for, "" for nobody.
+func (w *watched) delay() string {
+	if list, _ := w.rivals(); len(list) > 0 {
+		return list[0].text
+	}
+	return ""
 }
 
 // couldReport counts the sentinels that could find the primary down now.
@@ -202,8 +211,11 @@ func (w *watched) tellObstacles() {
 	w.lookAt = now + lookEvery
 	w.at(w.lookAt)
 	current := map[string]string{}
-	if why := w.obstacle(); why != "" && why != beingAsked {
+	if why := w.obstacle(); why != "" {
 		current[topicObstacle] = w.primary.label() + " would not be failed over: " + why
+	}
+	if text := w.delay(); text != "" {
+		current["rival"] = w.primary.label() + " would be failed over some seconds late: " + text
 	}
 	for _, text := range w.strangers() {
 		current["sentinel "+text] = text + ". It counts for nothing"
@@ -241,6 +253,9 @@ func (w *watched) misconfigured() map[string]string {
 // warnings are those mistakes, and the orders that replicas have refused.
 func (w *watched) warnings() []string {
 	out := slices.Sorted(maps.Values(w.misconfigured()))
+	if text := w.delay(); text != "" {
+		out = append(out, text)
+	}
 	for _, i := range byName(w.replicas) {
 		if t := i.link.troubles[faultOrder]; t != "" && len(out) < namedMax {
 			out = append(out, w.m.shown(i.addr).String()+" "+t)

@@ -109,7 +109,10 @@ func (m *Monitor) Usable(name string) (u Quorum, ok bool) {
 	u.Quorum = u.Usable >= w.quorum
 	u.Majority = u.Usable >= known/2+1 || m.standing.InContact // which is what counts, whoever else has shown himself
 	u.Why = w.noAuthority()
-	u.Group = u.Why == "" || u.Why == beingAsked
+	u.Group = u.Why == ""
+	if u.Group {
+		u.Why = w.delay()
+	}
 	u.Uncounted, u.Steady = w.strangers(), m.standing.Steady
 	return u, true
 }
@@ -121,8 +124,8 @@ type Quorum struct {
 	Majority bool // they are a majority of all that are known
 	Group    bool // nothing keeps the group from deciding
 	Steady   bool // all votes are cast, and none changes hands
-	// Why is what keeps it from that, with the remedy, and Uncounted are sentinels that have shown themselves and count
-	// for nothing, each with the cause.
+	// Why is what keeps it from that, or else whom it would wait for, with the remedy. Uncounted are sentinels that have
+	// shown themselves and count for nothing, each with the cause.
 	Why       string
 	Uncounted []string
 }

@@ -246,14 +246,7 @@ func (w *watched) mayStart(p *ledger.Primary) bool {
 		w.at(from)
 		return false
 	}
-	if why := w.otherAuthority(); why != "" {
-		if why != beingAsked {
-			w.primary.refrain("down and not failed over", why)
-		}
-		w.at(m.now + outlookWait)
-		return false
-	}
-	return true
+	return !w.yields()
 }
 
 // turn tells whether it is this sentinel's turn to propose what all can see, and could since a time that it sets where
