@@ -76,7 +76,7 @@ func groupStatus(c *call) {
 		{"needed", number(uint64(st.Need))}, {"known", number(uint64(st.Known))},
 		{"foreign-group-id", text(st.Foreign.String())}, {"ledger-index", number(c.s.ledger.Index())},
 		{"ledger-hash", text(c.s.ledger.Hash())}, {"ledger-level", number(ledger.LevelMax)},
-		{"text", text(c.s.sayGroup(st))},
+		{"address", text(c.s.address())}, {"text", text(c.s.sayGroup(st))},
 	}
 	c.Reply.Map(len(rows))
 	for _, r := range rows {

@@ -3,6 +3,7 @@ package monitor
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strconv"
 	"strings"
 
@@ -165,6 +166,7 @@ func (w *watched) meet(id string, a ledger.Addr) *instance {
 		case m.same(l.addr, a):
 			l.named = m.now
 		case l.placed() && !m.same(l.proven, a):
+			w.verify(l, a)
 			a = l.addr
 		default:
 			w.move(l, a)
@@ -219,6 +221,31 @@ func (l *link) placed() bool {
 	t := l.m.timings
 	another := l.myID != "" && l.myID[0] != '-' && l.myID != l.owners[0].runID
 	return !another && l.m.now-l.lastGood <= contactFresh*t.PingPeriod && l.m.now-l.named <= helloFresh*t.PublishPeriod
+}
+
+// verify asks a sentinel that is in its place whether it announces another address now, as a hello says, and moves it
+// if so. Whoever answers at that address could claim any id. Stock sentinels cannot be asked: they are moved when their
+// hellos have stopped naming the old one.
+func (w *watched) verify(l *link, a ledger.Addr) {
+	m := w.m
+	if !l.ours || !l.conns[Commands].up || l.verifying() {
+		return
+	}
+	l.send(l.owners[0], askedAddress, func(r Reply) {
+		if fields(r.Items)["address"] == net.JoinHostPort(a.Host, itoa(a.Port)) && m.primaries[w.name] == w {
+			w.move(l, a)
+		}
+	}, []string{"SENTINEL", "QUORUM", "STATUS"})
+}
+
+// verifying reports whether that question has no answer yet.
+func (l *link) verifying() bool {
+	for _, s := range l.pending {
+		if s.what == askedAddress {
+			return true
+		}
+	}
+	return false
 }
 
 // move takes a sentinel to another address, for all primaries.

@@ -20,12 +20,13 @@ const (
 	askedPing asked = iota
 	askedInfo
 	askedPublish
-	askedProbe  // is a sentinel one of ours?
-	askedMyID   // who is it?
-	askedView   // how does it see the primary?
-	askedOrder  // a reconfiguration, whose effect is seen in INFO alone
-	askedHand   // the hand-over, whose EXEC says whether it began
-	askedScript // SCRIPT KILL
+	askedProbe   // is a sentinel one of ours?
+	askedMyID    // who is it?
+	askedAddress // where does it want to be reached?
+	askedView    // how does it see the primary?
+	askedOrder   // a reconfiguration, whose effect is seen in INFO alone
+	askedHand    // the hand-over, whose EXEC says whether it began
+	askedScript  // SCRIPT KILL
 )
 
 // sent is a command that has no reply yet.

@@ -227,7 +227,13 @@ func (w *watched) reconnect() {
 // setGlobal changes the settings of the sentinel itself.
 func (m *Monitor) setGlobal(s Global) {
 	relink := s.User != m.global.User || s.Pass != m.global.Pass
+	moved := s.AnnounceIP != m.global.AnnounceIP || s.AnnouncePort != m.global.AnnouncePort
 	m.global = s
+	if moved {
+		for _, w := range m.primaries {
+			w.helloNow()
+		}
+	}
 	if relink {
 		for _, w := range m.inOrder() {
 			for _, i := range w.sentinels {
