@@ -39,18 +39,18 @@ var (
 
 // logIn has both ends of a connection to another sentinel prove that they know the password. Sentinels that cannot, as
 // Valkey's and those of the version before, are shown it where the address is one that a sentinel which has shown it
-// here gave as its own: an address that was only heard of may be anybody's. strict refuses a peer that wants no
-// password; else one is taken where this sentinel wants none either. There is no seal where nothing was proven.
+// here gave as its own: an address that was only heard of may be anybody's. A peer that wants no password is taken
+// where this sentinel wants none either; strict refuses one that was shown the password and does not accept it. There
+// is no seal where nothing was proven.
 func (s *Sentinel) logIn(conn net.Conn, c credentials, addr, wanted string, strict bool) (*link.Seal, error) {
 	if c.pass == "" {
 		return nil, nil
 	}
 	seal, err := link.Prove(conn, c.user, c.pass, c.myid, wanted)
 	open := errors.Is(err, link.ErrOpen)
+	unproven := open || errors.Is(err, link.ErrNoProof)
 	switch {
-	case !open && !errors.Is(err, link.ErrNoProof):
-		return seal, err
-	case s.hasNamed(addr, conn.RemoteAddr().String()):
+	case unproven && s.hasNamed(addr, conn.RemoteAddr().String()):
 		words := []string{"AUTH", c.user, c.pass}
 		if c.user == acl.DefaultUser {
 			words = []string{"AUTH", c.pass}
@@ -60,10 +60,27 @@ func (s *Sentinel) logIn(conn net.Conn, c credentials, addr, wanted string, stri
 			err = fmt.Errorf("%w: %.100s", errRefused, line)
 		}
 		return nil, err
-	case open && !strict && !c.guarded:
+	case err != nil && !c.guarded && isOpen(conn):
 		return nil, nil
+	case unproven:
+		return nil, errUnproven
 	}
-	return nil, errUnproven
+	return seal, err
+}
+
+// isOpen reports whether the far end serves those who have not logged in.
+func isOpen(conn net.Conn) bool {
+	line, _ := link.Ask(conn, "PING") // no answer is no PONG
+	return line == "+PONG"
+}
+
+// keysOf are the passwords that a sentinel may prove to log in as a user. For one that needs none it is this sentinel's
+// own: operators give sentinel-pass to all before they require it of any.
+func (s *Sentinel) keysOf(u *acl.User) []string {
+	if pass := s.global().Pass; u.NoPass() && pass != "" {
+		return []string{link.KeyOf(pass)}
+	}
+	return u.Passwords()
 }
 
 // hasNamed reports whether a sentinel that has shown the password here gave one of these addresses as its own.
@@ -115,7 +132,7 @@ func prove(c *call) error {
 		return session.ErrSyntax
 	}
 	if u := s.front.Users.Find([]byte(p.User)); u != nil && u.Enabled() {
-		if answer, seal, ok := p.Check(u.Passwords(), string(c.Argv[2])); ok {
+		if answer, seal, ok := p.Check(s.keysOf(u), string(c.Argv[2])); ok {
 			p.seal = seal
 			s.front.LogIn(c.Client, u)
 			c.Reply.Simple(answer)
@@ -138,7 +155,7 @@ func challenge(c *call) error {
 	}}
 	u := s.front.Users.Find(c.Argv[2])
 	switch {
-	case u != nil && u.Enabled() && u.NoPass():
+	case u != nil && u.Enabled() && u.NoPass() && len(s.keysOf(u)) == 0:
 		return errNoPassword
 	case p.Dialler == p.Callee:
 		return errTwin

@@ -143,20 +143,41 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	testenv.Eventually(t, patience, "the password is shown", func() bool { return <-heard == "AUTH secret" })
 }
 
-// TestGroupWithSecret has two sentinels that share a password, and were only told of each other, form a group.
+// TestGroupWithSecret has two sentinels form a group that share a password, or are on their way to one.
 func TestGroupWithSecret(t *testing.T) {
 	t.Parallel()
-	primary := newInstance(t, 0)
-	lines := []string{"requirepass secret", fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2", primary.port)}
-	lines = append(lines, "user open on nopass +@all &*")
-	a, b := start(t, lines...), start(t, lines...)
-	for _, pair := range [][2]*subject{{a, b}, {b, a}} {
-		c := pair[0].client()
-		say(c, "AUTH open x")
-		testenv.Eventually(t, patience, "they form a group", func() bool {
-			c.Do("PUBLISH", monitor.HelloChannel,
-				fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,%d,0", pair[1].port, pair[1].MyID(), primary.port))
-			return strings.HasPrefix(say(c, "SENTINEL CKQUORUM m"), "OK 2 usable")
+	const required, known = "requirepass secret", "sentinel sentinel-pass secret"
+	for name, lines := range map[string][2]string{
+		"both require it":       {required, required},
+		"one requires it":       {required, known},
+		"both only know it":     {known, known},
+		"one does not know it":  {known, ""},
+		"its user is not there": {known + "\nsentinel sentinel-user peer", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			pair(t, lines[0], lines[1])
 		})
 	}
+}
+
+// pair starts two sentinels with these lines, tells them of each other, and waits for their group.
+func pair(t *testing.T, first, second string) {
+	t.Helper()
+	primary := newInstance(t, 0)
+	both := fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect 2\nuser open on nopass +@all &*",
+		primary.port)
+	a, b := start(t, first, both), start(t, second, both)
+	clients := map[*subject]client{a: a.client(), b: b.client()}
+	testenv.Eventually(t, patience, "they form a group", func() bool {
+		formed := true
+		for s, other := range map[*subject]*subject{a: b, b: a} {
+			c := clients[s]
+			say(c, "AUTH open x")
+			c.Do("PUBLISH", monitor.HelloChannel,
+				fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,%d,0", other.port, other.MyID(), primary.port))
+			formed = formed && strings.HasPrefix(say(c, "SENTINEL CKQUORUM m"), "OK 2 usable")
+		}
+		return formed
+	})
 }
