@@ -112,8 +112,10 @@ func (s *Sentinel) admit(c *call, known bool) error {
 	if err := s.front.CheckCommand(&c.Call, known); err != nil {
 		return err
 	}
-	if why := s.front.Denied(&c.Call, 0, acl.TopLevel); why != acl.Allowed {
-		return session.ErrPermission(c.Client.User, c.Cmd, why)
+	if !s.asksAsVoter(c) {
+		if why := s.front.Denied(&c.Call, 0, acl.TopLevel); why != acl.Allowed {
+			return session.ErrPermission(c.Client.User, c.Cmd, why)
+		}
 	}
 	if s.strays(c) {
 		return session.ErrPermission(c.Client.User, c.Cmd, acl.DeniedCommand)

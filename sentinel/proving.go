@@ -1,6 +1,7 @@
 package sentinel
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -181,4 +182,19 @@ func (s *Sentinel) strays(c *call) bool {
 	p := s.proving[c.Client]
 	return p != nil && p.seal != nil && (!slices.Contains(forPeers, c.Cmd.FullName) ||
 		c.Cmd.FullName == "sentinel|quorum" && !c.Is(2, "status") && !c.Is(2, "link"))
+}
+
+// asksAsVoter reports whether a SENTINEL command comes from a sentinel whose user may ask for votes. That is all that
+// Valkey's sentinels ask each other, so a user that was written for them permits what ours ask instead.
+func (s *Sentinel) asksAsVoter(c *call) bool {
+	p := s.proving[c.Client]
+	if p == nil || p.seal == nil || !strings.HasPrefix(c.Cmd.FullName, "sentinel|") {
+		return false
+	}
+	return slices.ContainsFunc([]string{"is-master-down-by-addr", "is-primary-down-by-addr"}, func(name string) bool {
+		argv := bytes.Fields([]byte("sentinel " + name + " host 1 0 *"))
+		vote, _ := s.table.Find(argv) // it is there
+		why, _ := s.front.Users.Check(c.Client.User, acl.Request{Command: vote, Argv: argv, Databases: 1})
+		return why == acl.Allowed
+	})
 }

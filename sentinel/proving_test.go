@@ -79,6 +79,19 @@ func TestProve(t *testing.T) {
 	}
 }
 
+// TestProvedUserWithoutVote gives no link to a user that could not have voted either.
+func TestProvedUserWithoutVote(t *testing.T) {
+	t.Parallel()
+	s := start(t, "requirepass other", "user reader on >secret +ping +sentinel|master")
+	conn := s.dial()
+	if _, err := link.Prove(conn, "reader", "secret", otherID, ""); err != nil {
+		t.Fatal(err)
+	}
+	if got := ask(t, conn, "SENTINEL QUORUM LINK"); !strings.HasPrefix(got, "-NOPERM") {
+		t.Error(got)
+	}
+}
+
 // TestLinkByPassword has a sentinel of the version before, which shows the password, get its link.
 func TestLinkByPassword(t *testing.T) {
 	t.Parallel()
@@ -147,7 +160,10 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 func TestGroupWithSecret(t *testing.T) {
 	t.Parallel()
 	const required, known = "requirepass secret", "sentinel sentinel-pass secret"
+	const voter = "requirepass other\nsentinel sentinel-user peer\n" + known +
+		"\nuser peer on >secret &* +ping +publish +client +sentinel|is-master-down-by-addr"
 	for name, lines := range map[string][2]string{
+		"their user may vote":   {voter, voter},
 		"both require it":       {required, required},
 		"one requires it":       {required, known},
 		"both only know it":     {known, known},
