@@ -116,22 +116,16 @@ func (l *loader) setSentinel(d *SentinelDirective, args []string) error {
 	return nil
 }
 
-// checkStateFile sees whether the file can be rewritten, which takes a file beside it. The trial has a name of its own,
-// so that a second process started by mistake does not disturb the first, which may be writing.
+// checkStateFile sees whether the file can be written. Its folder need not be, as with Valkey: a container often has the
+// file mounted into one that is read-only.
 func checkStateFile(fsys vfs.FS, file string) error {
 	if file == "" {
 		return &LoadError{Reason: "Sentinel needs config file on disk to save state. Exiting..."}
 	}
 	f, err := fsys.OpenAppend(file, 0o644)
-	if err == nil {
-		_ = f.Close() // nothing was written: it was only opened to see whether it can be
-		if f, err = fsys.Create(file+".trial", 0o600); err == nil {
-			_ = f.Close()
-			err = fsys.Remove(file + ".trial")
-		}
-	}
 	if err != nil {
 		return &LoadError{Reason: "Sentinel config file " + file + " is not writable: " + Strerror(err) + ". Exiting..."}
 	}
+	_ = f.Close() // nothing was written
 	return nil
 }

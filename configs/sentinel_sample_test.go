@@ -9,7 +9,7 @@ import (
 const sentinelSampleHead = `# The configuration of valkey-sentinel: every sentinel directive, and the directives
 # of valkey-server that a sentinel usually needs. It takes all of those, see valkey.conf.
 #
-# A sentinel keeps what it learns in this file and writes it anew, so that the file and its folder must be writable.
+# A sentinel keeps what it learns in this file and writes it anew: the file must be writable, and its folder should be.
 # Comments stay. The order of the lines does not matter. Times are in milliseconds.
 #
 # This file is written from the table of directives; a test keeps the two equal.

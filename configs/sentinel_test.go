@@ -211,14 +211,14 @@ func TestSentinelNeedsItsFile(t *testing.T) {
 	}
 	_, err = Load(Source{FS: deny{mem}, Dir: "/", Args: []string{rewriteFile}, Sentinel: true})
 	if err == nil || !strings.Contains(err.Error(), "is not writable: Permission denied") {
-		t.Errorf("in a folder that cannot be written: %v", err)
+		t.Errorf("a file that cannot be written: %v", err)
 	}
 }
 
-// deny is a file system in which no file can be made.
+// deny is a file system in which no file can be written.
 type deny struct{ vfs.FS }
 
-func (deny) Create(string, fs.FileMode) (vfs.File, error) { return nil, syscall.EACCES }
+func (deny) OpenAppend(string, fs.FileMode) (vfs.File, error) { return nil, syscall.EACCES }
 
 func TestSentinelRewritten(t *testing.T) {
 	for _, tc := range []struct{ name, old, want string }{

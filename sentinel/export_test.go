@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
+	"valkey/internal/vfs"
 	"valkey/quorum"
 )
 
@@ -49,3 +50,6 @@ func (s *Sentinel) AskAddress(name string) (allocations float64, reply string) {
 	})
 	return allocations, string(cl.W.Buf)
 }
+
+// SetFS replaces the file system, before Serve.
+func (s *Sentinel) SetFS(fsys vfs.FS) { s.fs = fsys }

@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"slices"
 	"strconv"
+	"syscall"
 	"time"
 
 	"valkey/configs"
+	"valkey/frontend/shell"
+	"valkey/internal/vfs"
 	"valkey/internal/wake"
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
@@ -32,13 +36,21 @@ func (s *Sentinel) join() error {
 	for _, p := range f.QuorumPeers {
 		static = append(static, quorum.Peer{Addr: net.JoinHostPort(p.Host, strconv.FormatInt(p.Port, 10))})
 	}
-	var err error
-	s.group, err = quorum.Open(quorum.Options{
+	o := quorum.Options{
 		FS: s.fs, Dir: s.config.File + ".quorum", ID: f.MyID, Addr: s.address(), Machine: machine{s},
 		Expect: quorum.Expect{Sentinels: int(f.BootstrapExpect)}, Static: static, Forget: f.QuorumForgetAfter,
 		Dial: s.dialPeer, Applied: s.afterApply, Changed: func(quorum.Status) { s.lookAtGroup() },
 		Log: s.log,
-	})
+	}
+	var err error
+	s.group, err = quorum.Open(o)
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC) {
+		// Valkey's sentinel runs there. To the group this is a sentinel that loses its folder at each restart.
+		s.log.Warn().Str("error", shell.PlainError(err)).Msg("The log of the sentinels' group cannot be written and is " +
+			"kept in memory, so each restart loses it; make the folder of the configuration file writable")
+		o.FS = vfs.NewMem()
+		s.group, err = quorum.Open(o)
+	}
 	if err != nil {
 		return fmt.Errorf("sentinel: %w", err)
 	}

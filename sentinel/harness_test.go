@@ -32,6 +32,12 @@ type subject struct {
 // start starts a sentinel whose file has these lines.
 func start(t testing.TB, lines ...string) *subject {
 	t.Helper()
+	return startOn(t, vfs.OS{}, lines...)
+}
+
+// startOn starts one that writes to a file system of the test's.
+func startOn(t testing.TB, fsys vfs.FS, lines ...string) *subject {
+	t.Helper()
 	dir := t.TempDir()
 	s := &subject{t: t, file: filepath.Join(dir, "sentinel.conf"), port: freePort(t)}
 	text := fmt.Sprintf("port %d\nbind 127.0.0.1\nlogfile %s\n%s\n", s.port, filepath.Join(dir, "log"),
@@ -39,13 +45,14 @@ func start(t testing.TB, lines ...string) *subject {
 	if err := os.WriteFile(s.file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	config, err := configs.Load(configs.Source{FS: vfs.OS{}, Dir: dir, Args: []string{s.file}, Sentinel: true})
+	config, err := configs.Load(configs.Source{FS: fsys, Dir: dir, Args: []string{s.file}, Sentinel: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if s.Sentinel, err = sentinel.New(sentinel.Options{Config: config, Version: "9.1.2", Build: "test"}); err != nil {
 		t.Fatal(err)
 	}
+	s.SetFS(fsys)
 	ctx, cancel := context.WithCancel(context.Background())
 	s.done = make(chan error, 1)
 	go func() { s.done <- s.Serve(ctx) }() // ends with ctx, at Cleanup

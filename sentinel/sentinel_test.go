@@ -3,13 +3,16 @@ package sentinel_test
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"valkey/frontend/command/commandtest"
+	"valkey/internal/vfs"
 	"valkey/sentinel"
 	"valkey/sentinel/monitor"
 	"valkey/testenv"
@@ -370,6 +373,23 @@ func TestUnwritableFile(t *testing.T) {
 	if got := field(c.Do("SENTINEL", "MASTER", "m"), "quorum"); got != "4" {
 		t.Errorf("the quorum is %s", got)
 	}
+}
+
+// readOnly is a file system in which nothing can be made.
+type readOnly struct{ vfs.FS }
+
+func (readOnly) Create(string, fs.FileMode) (vfs.File, error) { return nil, syscall.EROFS }
+
+func (readOnly) MkdirAll(string, fs.FileMode) error { return syscall.EROFS }
+
+// TestReadOnlyFolder has a sentinel form a group although its file is all that it could write.
+func TestReadOnlyFolder(t *testing.T) {
+	t.Parallel()
+	c := startOn(t, readOnly{vfs.OS{}}, "sentinel monitor m 127.0.0.1 1 1").client()
+	say(c, "SENTINEL QUORUM FORCE-NEW-GROUP")
+	testenv.Eventually(t, patience, "it could fail over", func() bool {
+		return strings.HasPrefix(say(c, "SENTINEL CKQUORUM m"), "OK")
+	})
 }
 
 // TestEntryOfANewerVersion is passed over, and told of once a while.

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Mem is a file system in memory, for tests. Relative names are taken from its root.
+// Mem is a file system in memory, for tests and for a sentinel that may write nowhere. Relative names are taken from
+// its root.
 type Mem struct {
 	mu   sync.Mutex // guards every node below root
 	root *node
