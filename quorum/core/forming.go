@@ -170,6 +170,7 @@ func (n *Node) choose(fresh []*peer) {
 				formed = append(formed, c)
 			}
 		case !c.Drew && (c.Group != 0 || c.Need == 0): // it is bound to another's group, or expects nothing
+		case !c.Drew && len(c.Peers) == 0 && n.now-n.peers.changed >= relayIdle: // it cannot be dialled, and sees no cards
 		case best == nil || c.before(best):
 			best = c
 		}
