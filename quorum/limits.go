@@ -13,6 +13,8 @@ const MachineMax = core.SnapshotMax - 1<<20
 const (
 	// logSlack is how much the log's file may hold beyond twice what it held when it was written anew.
 	logSlack = 1 << 20
+	// logReserve is the room that the file has ahead of its end, at least: dozens of failovers on a disk that is full.
+	logReserve = 128 << 10
 	// logMax is the largest file that is read: the largest snapshot, twice, and what comes behind it.
 	logMax = 3 * core.SnapshotMax
 

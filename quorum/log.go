@@ -237,6 +237,9 @@ func (l *diskLog) write(f vfs.File) error {
 		return err
 	}
 	l.next++
+	if end := l.size + int64(len(b)); l.size == 0 || end/logReserve != l.size/logReserve {
+		vfs.Reserve(f, end, 2*logReserve)
+	}
 	l.size += int64(len(b))
 	if cap(l.buf) > logSlack {
 		l.buf = nil

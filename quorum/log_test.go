@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"syscall"
 	"testing"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -414,6 +415,23 @@ func TestTwoProcessesDoNotShareALog(t *testing.T) {
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("the folder: %v %v", info.Mode(), err)
+	}
+}
+
+// TestLogHasRoomAhead looks for the room that lets a group decide on disks that others have filled.
+func TestLogHasRoomAhead(t *testing.T) {
+	dir := t.TempDir()
+	l, _, err := openLog(vfs.OS{}, dir, "me")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.close() }() // the test is over
+	if err := syscall.Fallocate(int(l.lock.(*os.File).Fd()), 0, 0, 1); err != nil {
+		t.Skipf("this file system reserves nothing: %v", err)
+	}
+	var st syscall.Stat_t
+	if err := syscall.Stat(filepath.Join(dir, logName), &st); err != nil || st.Blocks*512 < st.Size+logReserve {
+		t.Errorf("%d bytes in %d blocks: %v", st.Size, st.Blocks, err)
 	}
 }
 
