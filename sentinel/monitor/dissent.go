@@ -19,9 +19,19 @@ func (w *watched) dissents() bool {
 	if w.incarnation != 0 || p == nil || w.m.same(i.addr, p.Addr) || p.ConfigEpoch < w.configEpoch {
 		return false
 	}
-	outdated := p.ConfigEpoch > w.configEpoch && (w.m.now >= w.toldUntil || slices.Contains(p.Lineages, i.replID))
 	alias := w.probe != nil && w.probe.addr == p.Addr && i.runID != "" && w.probe.runID == i.runID
-	return !outdated && !alias && !i.down() && i.role != roleReplica
+	return !w.outdated(p) && !alias && !i.down() && i.role != roleReplica
+}
+
+// outdated reports whether a failover explains why the agreed address is another one. A newer epoch alone does not: the
+// log may be all that is left of a fleet that was made anew, with new addresses and new files.
+func (w *watched) outdated(p *ledger.Primary) bool {
+	if p.ConfigEpoch <= w.configEpoch {
+		return false
+	}
+	alive := w.probe != nil && w.probe.addr == p.Addr && slices.Contains(p.Lineages, w.probe.replID)
+	gone := len(p.Lineages) > 0 && !alive && w.unrelated(p)
+	return slices.Contains(p.Lineages, w.primary.replID) || w.m.now >= w.toldUntil && !gone
 }
 
 // probeAgreed asks who is at the agreed address, as long as this sentinel has not followed the group there.
@@ -52,9 +62,10 @@ func (w *watched) dissent() {
 	if m.now < w.toldUntil {
 		w.at(w.toldUntil)
 	}
-	alikeData := slices.Contains(p.Lineages, w.primary.replID)
-	if i := w.probe; alikeData && i != nil && i.infoAt == 0 && m.now < i.met+connectWait {
-		w.at(i.met + connectWait) // most likely it is the same server
+	doubt := slices.Contains(p.Lineages, w.primary.replID) || p.ConfigEpoch > w.configEpoch
+	i := w.probe
+	if doubt && i != nil && i.infoAt == 0 && i.link.troubles[faultConnect] == "" && m.now < i.met+connectWait {
+		w.at(i.met + connectWait) // its answer may end the dissent
 		return
 	}
 	if p.Watches(m.id) {
