@@ -153,6 +153,15 @@ func (w *watched) acting() *instance {
 	return nil
 }
 
+// swappedByHand reports whether the primary copies one of its replicas, and no failover is the reason.
+func (w *watched) swappedByHand() bool {
+	p, other := w.primary, w.acting()
+	if other == nil || other.down() || !p.linkUp || p.failingOver || w.agreed() == nil {
+		return false
+	}
+	return p.down() || w.failover() == nil && min(p.infoAsked, other.infoAsked) >= w.movedAt
+}
+
 // end is how far an instance has got in its history.
 func (i *instance) end() uint64 {
 	if i.role == rolePrimary {

@@ -80,7 +80,10 @@ func (i *instance) judge(now time.Duration) {
 		w.at(now + w.downAfter - silence)
 	}
 	if i.kind == Primary && i.role == roleReplica {
-		limit := i.roleSince + w.downAfter + 2*i.m.timings.InfoPeriod
+		limit := i.roleSince + w.downAfter
+		if !w.swappedByHand() {
+			limit += 2 * i.m.timings.InfoPeriod
+		}
 		if now >= limit {
 			reason = "reports to be a replica"
 		} else {
