@@ -303,7 +303,8 @@ func (m *Monitor) whyNot(w *watched, err error) string {
 }
 
 // askVote answers stock Sentinel's question. A vote is given once an epoch. Where there is a group, or may be one, its
-// sentinels vote for themselves alone: a stock sentinel that could win an election would be a second authority.
+// sentinels vote for themselves alone: a stock sentinel that could win an election would be a second authority. A group
+// that is out of contact and can decide nothing without this sentinel is none.
 func (m *Monitor) askVote(ev AskVote) Vote {
 	v := Vote{Leader: "*"}
 	for _, w := range m.inOrder() {
@@ -316,7 +317,7 @@ func (m *Monitor) askVote(ev AskVote) Vote {
 			break
 		}
 		s := m.standing
-		unbound := m.stood && !s.Formed && !s.Pledged && !s.Removed
+		unbound := m.stood && !s.Formed && !s.Pledged && !s.Removed || s.Needed && !s.InContact
 		if ev.Epoch < epochMax && (unbound && m.isID(ev.RunID) || ev.RunID == m.id) {
 			m.raise(ev.Epoch, w)
 			if w.leaderEpoch < ev.Epoch && m.epoch <= ev.Epoch {

@@ -326,7 +326,7 @@ func (e *env) agree(d *datadriven.TestData, words []string, opts map[string]stri
 	case "join":
 		e.leader = opts["leader"]
 		s := Standing{
-			Formed: true, Leader: e.leader, InContact: e.leader != "", Members: words, Group: "1",
+			Formed: true, Leader: e.leader, InContact: e.leader != "", Members: words, Group: "1", Needed: opts["needed"] != "",
 		}
 		if opts["removed"] != "" {
 			s = Standing{Removed: true}
