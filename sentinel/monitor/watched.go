@@ -252,7 +252,20 @@ func (w *watched) join() {
 		return
 	}
 	w.toldUntil = 0 // a failover that comes between is news to the operator, too
+	if p := w.m.agreed[w.name]; w.orphaned(p) {
+		w.offer(&ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, w.watchRecord())
+		return
+	}
 	w.offer(w.watchRecord())
+}
+
+// orphaned reports whether the ledger has a failover that nobody will end, as one outside the group has overtaken it.
+// The ledger adopts nothing meanwhile, so the name has to be opened again.
+func (w *watched) orphaned(p *ledger.Primary) bool {
+	if p == nil || p.Failover == nil || !p.Watches(w.m.id) || w.refused < refusedNote {
+		return false
+	}
+	return p.Failover.Driver == w.m.id || !w.contact(p.Failover.Driver)
 }
 
 func (w *watched) watchRecord() *ledger.Watch {
