@@ -32,14 +32,14 @@ type subject struct {
 // start starts a sentinel whose file has these lines.
 func start(t testing.TB, lines ...string) *subject {
 	t.Helper()
-	return startOn(t, vfs.OS{}, lines...)
+	return startOn(t, vfs.OS{}, freePort(t), lines...)
 }
 
-// startOn starts one that writes to a file system of the test's.
-func startOn(t testing.TB, fsys vfs.FS, lines ...string) *subject {
+// startOn starts one that writes to a file system of the test's, on a port.
+func startOn(t testing.TB, fsys vfs.FS, port int, lines ...string) *subject {
 	t.Helper()
 	dir := t.TempDir()
-	s := &subject{t: t, file: filepath.Join(dir, "sentinel.conf"), port: freePort(t)}
+	s := &subject{t: t, file: filepath.Join(dir, "sentinel.conf"), port: port}
 	text := fmt.Sprintf("port %d\nbind 127.0.0.1\nlogfile %s\n%s\n", s.port, filepath.Join(dir, "log"),
 		strings.Join(lines, "\n"))
 	if err := os.WriteFile(s.file, []byte(text), 0o600); err != nil {

@@ -1,0 +1,72 @@
+package sentinel_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"valkey/internal/vfs"
+	"valkey/sentinel/monitor"
+	"valkey/testenv"
+)
+
+// group starts sentinels that watch one primary, and waits until all of them have votes. It gives their line, too.
+func group(t *testing.T, size int) (all []*subject, line string) {
+	t.Helper()
+	line = fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect %d", newInstance(t, 0).port, size)
+	for range size {
+		all = append(all, start(t, line))
+	}
+	for _, s := range all {
+		for _, other := range all {
+			s.introduce(other.port, other.MyID())
+		}
+	}
+	for _, s := range all {
+		s.await("SENTINEL QUORUM STATUS", fmt.Sprintf("%d sentinels have a vote", size))
+	}
+	return all, line
+}
+
+// introduce sends a sentinel the hello of another.
+func (s *subject) introduce(port int, id string) {
+	s.client().Do("PUBLISH", monitor.HelloChannel, fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,1,0", port, id))
+}
+
+// await waits until the reply to a command has a text.
+func (s *subject) await(command, text string) {
+	s.t.Helper()
+	c := s.client()
+	testenv.Eventually(s.t, patience, command+" says "+text, func() bool { return strings.Contains(say(c, command), text) })
+}
+
+// shutDown ends a sentinel before the test does.
+func (s *subject) shutDown() {
+	_, _ = s.client().Call("SHUTDOWN") // there is no reply
+	s.done <- <-s.done
+}
+
+// TestVotesSoFar has CKQUORUM say that a group bears less than the number of its sentinels suggests.
+func TestVotesSoFar(t *testing.T) {
+	t.Parallel()
+	all, _ := group(t, 2)
+	s := all[0]
+	s.await("SENTINEL CKQUORUM m", "OK 2 usable")
+	if got := say(s.client(), "SENTINEL CKQUORUM m"); strings.Contains(got, "Votes so far") {
+		t.Errorf("two sentinels with two votes: %s", got)
+	}
+	s.introduce(1, otherID)
+	s.await("SENTINEL CKQUORUM m", "Votes so far: 2, so the group bears the loss of 0")
+}
+
+// TestRefoundingIsInHistory replaces two of three sentinels at once. The survivor tells of its new group.
+func TestRefoundingIsInHistory(t *testing.T) {
+	t.Parallel()
+	all, line := group(t, 3)
+	all[1].shutDown()
+	all[2].shutDown()
+	for _, old := range all[1:] {
+		startOn(t, vfs.OS{}, old.port, line)
+	}
+	all[0].await("SENTINEL HISTORY m", all[0].where()+" finds half of the voters or more replaced by empty sentinels")
+}
