@@ -209,6 +209,7 @@ func (s *Sentinel) followGroup() {
 			return
 		case <-s.stood:
 		case <-every.C:
+			s.pruneAgain()
 		}
 	}
 }

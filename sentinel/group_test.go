@@ -70,3 +70,12 @@ func TestRefoundingIsInHistory(t *testing.T) {
 	}
 	all[0].await("SENTINEL HISTORY m", all[0].where()+" finds half of the voters or more replaced by empty sentinels")
 }
+
+// TestResetRightAfterALoss drops a member that was heard a moment before the RESET.
+func TestResetRightAfterALoss(t *testing.T) {
+	t.Parallel()
+	all, _ := group(t, 3)
+	all[2].shutDown()
+	say(all[0].client(), "SENTINEL RESET m")
+	all[0].await("SENTINEL QUORUM STATUS", "2 sentinels have a vote")
+}

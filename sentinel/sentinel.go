@@ -69,12 +69,13 @@ type Sentinel struct {
 	postponed pauses
 	gate      gate
 
-	proving  map[*session.Client]*proving
-	named    map[string]bool   // addresses of sentinels that have shown the password here
-	places   map[string]string // of the group's members, by id
-	standing monitor.Standing  // as the monitor was told
-	refounds []ledger.Decision // the last time that this process replaced a stranded group, if it has, for HISTORY
-	wasOpen  bool              // anybody could have a link, once in this process' life
+	proving    map[*session.Client]*proving
+	named      map[string]bool   // addresses of sentinels that have shown the password here
+	places     map[string]string // of the group's members, by id
+	standing   monitor.Standing  // as the monitor was told
+	pruneUntil time.Time         // a RESET drops members that turn out to be gone
+	refounds   []ledger.Decision // the last time that this process replaced a stranded group, if it has, for HISTORY
+	wasOpen    bool              // anybody could have a link, once in this process' life
 
 	saving    saving
 	scripting scripting

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+	"time"
 
 	"valkey/configs"
 	"valkey/frontend/command"
@@ -85,14 +86,34 @@ func reset(c *call) error {
 	}
 	_, a, _ := c.s.ask(func(req uint64) monitor.Event { return monitor.ResetPrimaries{Req: req, Names: names} })
 	if a.N > 0 && c.s.group != nil { // the members that nobody hears are forgotten as well
-		c.s.inGroup(c.s.group.Prune, func(err error) {
-			if err != nil {
-				c.s.log.Warn().Err(err).Msg("After RESET the group could not be asked to drop members that are gone")
-			}
-		})
+		c.s.prune()
+		c.s.pruneUntil = time.Now().Add(pruneFor)
 	}
 	c.Reply.Int(int64(a.N))
 	return nil
+}
+
+// pruneFor is how long RESET goes on looking at the members. Scripts say RESET as soon as they have replaced a
+// sentinel, and the group drops only one that it has not heard for five seconds.
+const pruneFor = 7 * time.Second
+
+// prune asks the group to drop the members that are gone.
+func (s *Sentinel) prune() {
+	s.inGroup(s.group.Prune, func(err error) {
+		if err != nil && !s.pruneUntil.IsZero() {
+			s.pruneUntil = time.Time{}
+			s.log.Warn().Err(err).Msg("After RESET the group could not be asked to drop members that are gone")
+		}
+	})
+}
+
+// pruneAgain goes on with a RESET of a moment ago.
+func (s *Sentinel) pruneAgain() {
+	s.enter()
+	defer s.leave()
+	if time.Now().Before(s.pruneUntil) {
+		s.prune()
+	}
 }
 
 var setSub = sub("set", -5, "2.8.4", "Changes settings of a primary.", set, primaryName,
