@@ -116,8 +116,8 @@ func (l *loader) setSentinel(d *SentinelDirective, args []string) error {
 	return nil
 }
 
-// checkStateFile sees whether the file can be written. Its folder need not be, as with Valkey: a container often has the
-// file mounted into one that is read-only.
+// checkStateFile sees whether the file can be written. Its folder need not be, as with Valkey: containers often
+// have the file mounted into a read-only folder.
 func checkStateFile(fsys vfs.FS, file string) error {
 	if file == "" {
 		return &LoadError{Reason: "Sentinel needs config file on disk to save state. Exiting..."}

@@ -37,7 +37,9 @@ func (s *subject) introduce(port int, id string) {
 func (s *subject) await(command, text string) {
 	s.t.Helper()
 	c := s.client()
-	testenv.Eventually(s.t, patience, command+" says "+text, func() bool { return strings.Contains(say(c, command), text) })
+	testenv.Eventually(s.t, patience, command+" says "+text, func() bool {
+		return strings.Contains(say(c, command), text)
+	})
 }
 
 // shutDown ends a sentinel before the test does.

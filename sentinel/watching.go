@@ -93,7 +93,7 @@ func reset(c *call) error {
 	return nil
 }
 
-// pruneFor is how long RESET goes on looking at the members. Scripts say RESET as soon as they have replaced a
+// pruneFor is how long RESET keeps looking at the members. Scripts say RESET as soon as they have replaced a
 // sentinel, and the group drops only one that it has not heard for five seconds.
 const pruneFor = 7 * time.Second
 
@@ -107,7 +107,7 @@ func (s *Sentinel) prune() {
 	})
 }
 
-// pruneAgain goes on with a RESET of a moment ago.
+// pruneAgain continues a RESET of a moment ago.
 func (s *Sentinel) pruneAgain() {
 	s.enter()
 	defer s.leave()

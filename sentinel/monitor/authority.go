@@ -157,7 +157,7 @@ type rival struct {
 }
 
 // rivals are stock sentinels in contact that are as many as their own election needs, other groups that watch the
-// primary with their quorum and come first, and whoever has begun a failover. waiting is as for outsiders.
+// primary with their quorum and come first, and any that have begun a failover. waiting is as for outsiders.
 func (w *watched) rivals() (out []rival, waiting bool) {
 	p := w.agreed()
 	if p == nil {

@@ -24,7 +24,7 @@ func (w *watched) dissents() bool {
 }
 
 // outdated reports whether a failover explains why the agreed address is another one. A newer epoch alone does not: the
-// log may be all that is left of a fleet that was made anew, with new addresses and new files.
+// log may be all that is left of a fleet that was rebuilt with new addresses and new files.
 func (w *watched) outdated(p *ledger.Primary) bool {
 	if p.ConfigEpoch <= w.configEpoch {
 		return false

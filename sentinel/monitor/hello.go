@@ -3,7 +3,6 @@ package monitor
 import (
 	"errors"
 	"fmt"
-	"net"
 	"strconv"
 	"strings"
 
@@ -224,7 +223,7 @@ func (l *link) placed() bool {
 }
 
 // verify asks a sentinel that is in its place whether it announces another address now, as a hello says, and moves it
-// if so. Whoever answers at that address could claim any id. Stock sentinels cannot be asked: they are moved when their
+// if so. A listener at that address could claim any id. Stock sentinels cannot be asked: they are moved when their
 // hellos have stopped naming the old one.
 func (w *watched) verify(l *link, a ledger.Addr) {
 	m := w.m
@@ -232,7 +231,7 @@ func (w *watched) verify(l *link, a ledger.Addr) {
 		return
 	}
 	l.send(l.owners[0], askedAddress, func(r Reply) {
-		if fields(r.Items)["address"] == net.JoinHostPort(a.Host, itoa(a.Port)) && m.primaries[w.name] == w {
+		if fields(r.Items)["address"] == a.String() && m.primaries[w.name] == w {
 			w.move(l, a)
 		}
 	}, []string{"SENTINEL", "QUORUM", "STATUS"})

@@ -140,7 +140,7 @@ func (w *watched) noAuthority() string {
 	return w.overtaken(list)
 }
 
-// delay is whom an automatic failover would wait for, "" for nobody.
+// delay is whom an automatic failover would wait for, "" if it would not wait.
 func (w *watched) delay() string {
 	if list, _ := w.rivals(); len(list) > 0 {
 		return list[0].text

@@ -303,8 +303,8 @@ func (m *Monitor) whyNot(w *watched, err error) string {
 }
 
 // askVote answers stock Sentinel's question. A vote is given once an epoch. Where there is a group, or may be one, its
-// sentinels vote for themselves alone: a stock sentinel that could win an election would be a second authority. A group
-// that is out of contact and can decide nothing without this sentinel is none.
+// sentinels vote for themselves alone: a stock sentinel that could win an election would be a second authority. The
+// exception is a group that is out of contact and can decide nothing without this sentinel.
 func (m *Monitor) askVote(ev AskVote) Vote {
 	v := Vote{Leader: "*"}
 	for _, w := range m.inOrder() {

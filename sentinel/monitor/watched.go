@@ -259,7 +259,7 @@ func (w *watched) join() {
 	w.offer(w.watchRecord())
 }
 
-// orphaned reports whether the ledger has a failover that nobody will end, as one outside the group has overtaken it.
+// orphaned reports whether the ledger has a failover that no driver will end, as an outside one has overtaken it.
 // The ledger adopts nothing meanwhile, so the name has to be opened again.
 func (w *watched) orphaned(p *ledger.Primary) bool {
 	if p == nil || p.Failover == nil || !p.Watches(w.m.id) || w.refused < refusedNote {
