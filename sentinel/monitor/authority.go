@@ -309,8 +309,8 @@ func (w *watched) followOthers() {
 // rumours reports whether a sentinel's hello tells of a failover that this one cannot learn of from a group. That
 // counts where the servers bear it out: the primary is lost, and the hello names one of its replicas or its successor.
 func (w *watched) rumours(s *instance) bool {
-	p := w.current()
-	if w.m.standing.InContact || s.helloEpoch <= w.configEpoch || !p.down() && p.role != roleReplica {
+	p, stale := w.current(), w.m.now-s.lastHello >= helloFresh*w.m.timings.PublishPeriod
+	if w.m.standing.InContact || stale || s.helloEpoch <= w.configEpoch || !p.down() && p.role != roleReplica {
 		return false
 	}
 	return w.replica(s.helloAddr) != nil || p.role == roleReplica && w.m.same(p.upstream(), s.helloAddr)
