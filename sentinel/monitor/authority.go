@@ -360,10 +360,20 @@ func (w *watched) inContact(p *ledger.Primary) (n int) {
 }
 
 // witnesses counts the stock sentinels in contact that watch the primary, and those of them that find it down. They
-// count for the quorum, which was made for the whole fleet.
+// count for the quorum, which was made for the whole fleet. So do ours whose own group cannot decide, where that makes
+// a majority of all that are known: one sentinel may be the third for two fleets, and is in the group of only one.
 func (w *watched) witnesses() (able, down int) {
-	stock, _, _ := w.outsiders()
-	for _, s := range stock {
+	list, _, _ := w.outsiders()
+	all := slices.Clone(list)
+	for _, s := range w.sentinels {
+		if l := s.link; l.ours && !l.active && !s.member() && s.genuine() && w.m.same(s.view.addr, w.address()) {
+			all = append(all, s)
+		}
+	}
+	if p := w.agreed(); p != nil && 2*(w.inContact(p)+len(all)) > len(w.sentinels)+1 {
+		list = all
+	}
+	for _, s := range list {
 		able++
 		if s.view.down && w.m.now-s.view.heard < 5*w.m.timings.AskPeriod {
 			down++

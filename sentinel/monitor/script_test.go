@@ -190,7 +190,7 @@ func (e *env) sentinel(a Send, addr string) Reply {
 	case "QUORUM":
 		group := e.infos["group "+addr]
 		if r.Text = e.infos["probe "+addr]; r.Text == "" {
-			r.Items = []string{"group-id", cmp.Or(group, "1"), "in-contact", "yes"}
+			r.Items = []string{"group-id", cmp.Or(group, "1"), "in-contact", cmp.Or(e.infos["contact "+addr], "yes")}
 			r.Items = append(r.Items, strings.Fields(e.infos["status "+addr])...)
 		}
 	case "MYID":
