@@ -92,6 +92,9 @@ func (w *watched) asPrimary() *instance {
 func (w *watched) begun(f *ledger.Failover, me string) {
 	w.failoverAt = w.m.now
 	w.newState()
+	if f.Kind == ledger.Automatic && w.fruitless == 0 {
+		w.namePassed()
+	}
 	if f.Driver == me {
 		w.m.event(Warning, "+try-failover", w.primary, "")
 	}

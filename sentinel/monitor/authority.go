@@ -259,15 +259,18 @@ func (w *watched) yields() bool {
 		w.at(until)
 		return true
 	}
-	for _, r := range list[:min(len(list), namedMax)] {
-		if w.fruitless == 0 { // the first attempt alone
-			text := fmt.Sprintf("%s is down, and the sentinels %s have not failed it over in time: they are passed over",
-				w.primary.label(), names(r.sentinels))
-			w.m.do(Note{Warning, text})
-			w.remark(text)
-		}
-	}
 	return false
+}
+
+// namePassed names the rivals that an automatic failover has not waited for any longer.
+func (w *watched) namePassed() {
+	list, _ := w.rivals()
+	for _, r := range list[:min(len(list), namedMax)] {
+		text := fmt.Sprintf("%s is down, and the sentinels %s have not failed it over in time: they are passed over",
+			w.primary.label(), names(r.sentinels))
+		w.m.do(Note{Warning, text})
+		w.remark(text)
+	}
 }
 
 // lostSince is when the primary was found down here, or agreed to be if that was later.
