@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 )
 
@@ -68,6 +69,9 @@ func (w *watched) dissent() {
 		w.at(i.met + connectWait) // its answer may end the dissent
 		return
 	}
+	if w.nameless(p) {
+		return // until its own address answers, or is found down
+	}
 	if p.Watches(m.id) {
 		m.leave(w.name, nil)
 		return
@@ -84,6 +88,14 @@ func (w *watched) dissent() {
 		watch := w.watchRecord()
 		w.offer(watch, &ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
 	}
+}
+
+// nameless reports whether this sentinel's address may be what the agreed host name last meant: the name does not
+// resolve, and the address has not answered. Containers lose their names when they stop.
+func (w *watched) nameless(p *ledger.Primary) bool {
+	i := w.primary
+	return w.incarnation == 0 && hosts.IsName(p.Addr.Host) && w.m.hosts[p.Addr.Host] == "" &&
+		hosts.IsAddress(i.addr.Host) && i.addr.Port == p.Addr.Port && i.infoAt == 0 && p.ConfigEpoch == w.configEpoch
 }
 
 // dissentText is why a sentinel that dissents fails nothing over.

@@ -302,6 +302,9 @@ func (w *watched) follow(by string) {
 		}
 		return
 	}
+	if w.nameless(p) {
+		w.m.hosts[p.Addr.Host] = w.primary.addr.Host
+	}
 	unrelated := w.unrelated(p)
 	if host := w.primary.addr.Host; w.incarnation == 0 && hosts.IsName(host) && w.m.same(w.primary.addr, p.Addr) {
 		w.m.given[p.Addr] = host
