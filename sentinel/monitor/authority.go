@@ -109,6 +109,9 @@ func (i *instance) saw(r Reply) {
 	v.shared = v.shared || w.m.same(v.addr, w.address())
 	v.down = slices.Contains(flags, "s_down")
 	if slices.Contains(flags, "failover_in_progress") {
+		if v.epoch > w.configEpoch && v.epoch == i.helloEpoch {
+			v.addr = i.helloAddr // a driver's record has the old primary until all replicas follow the new one
+		}
 		v.failingSince = since
 		if since == 0 {
 			v.failingSince = i.m.now
