@@ -97,6 +97,7 @@ func (n *Node) Status(now time.Duration) Status {
 	s.Voters, s.Learners = len(n.conf.GetVoters()), len(n.conf.GetLearners())
 	s.Changing, s.Steady = len(n.conf.GetVotersOutgoing()) > 0, n.steady()
 	s.Voter = slices.Contains(n.conf.GetVoters(), n.meta.Raft)
+	s.Needed = s.Voter && s.Voters <= 2
 	s.Leading, s.Leader, s.Foreign = n.leader.self, n.nameOf(n.leader.raft), n.ownForeign()
 	s.Unwelcome = !n.cfg.Secret && s.Learners > 0 && n.unwelcome()
 	s.InContact, s.Refounded = n.inContact(), n.refounded == n.meta.Group

@@ -81,6 +81,7 @@ type Status struct {
 	Changing  bool    // votes change hands: until it is done a majority of the old ones has to be there, too
 	Steady    bool    // all votes are cast by members that are there, and none changes hands: one may be replaced
 	Voter     bool    // this member's vote counts
+	Needed    bool    // the group has no majority without it
 	Leading   bool    // this member is the leader
 	InContact bool    // the leader was heard within the election timeout; as leader, a majority of the voters was
 	Pledged   bool    // this member has pledged itself to Group, which is not formed as far as it knows
