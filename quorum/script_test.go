@@ -20,6 +20,7 @@ import (
 //
 //	fleet size=3 expect=3 [least=2] [forget=1h] [seed=1] [secret=0]   a fleet, nobody started
 //	start a b …       crash a b …      wipe a (its disk is lost)      pause a …     resume a …
+//	backup a          restore a        (its disk is as it was then)
 //	cut a b           both ways        mute a b   (a's words to b)    heal        slow a 700ms  (its disk)
 //	apart             two groups may form                stranded    (one may take the place of the present one)
 //	recreate a x      a's folder is empty: x in its place             guest x     (another address)
@@ -41,11 +42,12 @@ func TestScripts(t *testing.T) {
 }
 
 type script struct {
-	t    *testing.T
-	f    *fleet
-	read int // events that were shown
-	out  strings.Builder
-	name map[string]string // of groups, in the order in which they come up
+	t      *testing.T
+	f      *fleet
+	backup *vfs.Mem
+	read   int // events that were shown
+	out    strings.Builder
+	name   map[string]string // of groups, in the order in which they come up
 }
 
 func (s *script) do(d *datadriven.TestData) {
@@ -69,6 +71,10 @@ func (s *script) do(d *datadriven.TestData) {
 		s.f.node(arg(0)).start()
 	case "ghosts":
 		each((*node).haunt)
+	case "backup":
+		each(func(n *node) { s.backup = n.mem.CrashClone(0) })
+	case "restore":
+		each(func(n *node) { n.mem = s.backup })
 	case "wipe":
 		each(func(n *node) { n.mem = vfs.NewMem() })
 	case "pause":

@@ -68,6 +68,8 @@ type lead struct {
 	closeAt time.Duration // when it may propose to give way again
 	settled bool          // as leader: has applied an entry of its own term, hence everything that was agreed before
 
+	doubted time.Duration // since when every heartbeat has counted on more than this log has; 0: the last did not
+
 	campaigns  int           // left to try after the leader's connection broke
 	campaignAt time.Duration // when the next is due
 

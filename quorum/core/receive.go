@@ -60,7 +60,13 @@ func (n *Node) receiveRaft(from string, m Message) {
 	}
 	if err := n.sound(r); err != nil {
 		n.refuse(from, "%s: %v", r.GetType(), err)
+		if errors.Is(err, errPutBack) {
+			n.putBack()
+		}
 		return
+	}
+	if r.GetType() == pb.MsgHeartbeat {
+		n.leader.doubted = 0
 	}
 	if _, known := n.heard[r.GetFrom()]; known || len(n.heard) < 2*membersMax {
 		n.heard[r.GetFrom()] = n.now
@@ -70,6 +76,21 @@ func (n *Node) receiveRaft(from string, m Message) {
 		return // as in ask: it is asked again
 	}
 	_ = n.rn.Step(r) // what raft does not want, it drops: a retry is the sender's
+}
+
+// errPutBack says that the leader counts on entries that this member has acknowledged and does not have.
+var errPutBack = errors.New("has its folder been restored from a copy?")
+
+// putBack notes such a heartbeat. A leader never sends acknowledged entries again, so a member that gets no other
+// heartbeats has lost its promises, and joins under a new identity. A forged one does not end a leader's sound ones.
+func (n *Node) putBack() {
+	switch l := &n.leader; {
+	case l.self:
+	case l.doubted == 0:
+		l.doubted = n.now
+	case n.now-l.doubted >= replaceAfter:
+		n.release("its log lacks entries that it had acknowledged")
+	}
 }
 
 // handOver takes a member's request that a voter is to lead. Raft names the voter as its sender, whoever asks. Only a
@@ -142,8 +163,7 @@ func (n *Node) sound(m *pb.Message) error {
 	case pb.MsgHeartbeat:
 		last, _ := n.mem.LastIndex()
 		if m.GetCommit() > max(last, n.rn.BasicStatus().GetCommit()) && !n.unstable(m.GetCommit()) {
-			return fmt.Errorf("entries up to %d are agreed, and this log ends at %d: has its disk been put back?",
-				m.GetCommit(), last)
+			return fmt.Errorf("entries up to %d are agreed, and this log ends at %d: %w", m.GetCommit(), last, errPutBack)
 		}
 	case pb.MsgApp:
 		return n.soundEntries(m)
