@@ -18,9 +18,11 @@ type incoming struct{ conn net.Conn }
 
 // accepted is one that is served.
 type accepted struct {
-	conn net.Conn
-	id   string // the peer's myid; empty until it has greeted
-	hung bool   // the peer closed it, or its machine did
+	conn  net.Conn
+	id    string        // the peer's myid; empty until it has greeted
+	back  *outbox       // what is sent to the peer here, as it cannot be dialled; nil until then
+	ended chan struct{} // closed when nothing more is read
+	hung  bool          // the peer closed it, or its machine did
 }
 
 // serve starts reading a connection.
@@ -30,12 +32,13 @@ func (l *loop) serve(in incoming) {
 		return
 	}
 	l.accepted++
-	a := &accepted{conn: in.conn}
+	a := &accepted{conn: in.conn, ended: make(chan struct{})}
 	l.spawn(func() { // it ends with its connection, which ended, a newer one, a timeout or the end of Run closes
 		stop := context.AfterFunc(l.ctx, func() { a.conn.Close() })
 		err := l.read(a)
 		stop()
 		a.conn.Close()
+		close(a.ended)
 		a.hung = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
 		if errors.Is(err, errFrame) {
 			l.refused(a.id, err)
@@ -96,21 +99,32 @@ func (l *loop) read(a *accepted) error {
 	if !l.call(func() { l.greeted(a) }) {
 		return nil
 	}
-	_ = a.conn.SetDeadline(time.Time{})
-	for {
+	_ = a.conn.SetWriteDeadline(time.Time{})
+	_ = a.conn.SetReadDeadline(time.Now().Add(idleTimeout))
+	return l.receive(a.id, r, func() bool {
 		_ = a.conn.SetReadDeadline(time.Now().Add(idleTimeout))
+		return true
+	})
+}
+
+// receive hands a peer's messages to the node until its stream ends. It calls wanted for each, and drops the message
+// if that returns false.
+func (l *loop) receive(from string, r io.Reader, wanted func() bool) (err error) {
+	var b []byte
+	for {
 		if b, err = readLinkFrame(r, b, core.MessageMax); err != nil {
 			return err
 		}
+		taken := wanted()
 		m, err := core.DecodeMessage(b)
 		if err != nil {
-			l.refused(a.id, err)
+			l.refused(from, err)
 			if errors.Is(err, core.ErrUnknownKind) {
 				continue
 			}
 			return err
 		}
-		if !l.g.put(core.Received{From: a.id, Message: m}) {
+		if taken && !l.g.put(core.Received{From: from, Message: m}) {
 			return nil
 		}
 		if cap(b) > 1<<20 {

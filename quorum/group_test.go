@@ -40,6 +40,7 @@ type proc struct {
 	machine *tape
 	stop    func()
 	static  []Peer // instead of discovery
+	closed  bool   // its port cannot be dialled
 	changed atomic.Int64
 	applied atomic.Int64
 	log     lines
@@ -138,6 +139,10 @@ func (p *proc) start() {
 			c, err := l.Accept()
 			if err != nil {
 				return
+			}
+			if p.closed {
+				c.Close()
+				continue
 			}
 			_ = g.Accept(c)
 		}
@@ -292,6 +297,57 @@ func TestGroupOutlivesItsLeader(t *testing.T) {
 			}
 			l.start()
 			s.wait(5*time.Second, "it is back", func() bool { return s.leader() != nil && len(l.machine.all()) == round+1 })
+		}
+	})
+}
+
+// Two of three can dial out and cannot be dialled. All three get votes, and the group bears the loss of one of the two.
+func TestGroupBehindFirewalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShell(t, "a", "b", "c")
+		s.procs["a"].closed, s.procs["b"].closed = true, true
+		s.start()
+		defer s.stop()
+		s.formed()
+		s.wait(20*time.Second, "three votes", func() bool { return s.procs["c"].g.Status().Voters == 3 })
+		s.procs["a"].stop()
+		s.wait(5*time.Second, "another leader", func() bool { return s.leader() != nil && s.leader().id != "a" })
+		if _, err := s.procs["b"].g.Propose(t.Context(), []byte("x")); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// A stranger that a member has dialled answers with a card that would end the group. Only members are heard there.
+func TestDialledStrangerIsNotHeard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShell(t, "a", "b", "c")
+		s.start()
+		defer s.stop()
+		s.formed()
+		g := s.procs["a"].g
+		group := g.Status().Group
+		l, err := s.net.Listen("x")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		g.Saw([]Peer{{ID: "x", Addr: "x"}})
+		c, err := l.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		go func() { _, _ = io.Copy(io.Discard, c) }()
+		card, _ := core.Message{Card: &core.Card{
+			ID: "x", Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Fenced: []GroupID{group},
+		}}.Encode()
+		if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: "x", to: "a"}.encode()), card)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		if st := g.Status(); st.Group != group || !st.InContact {
+			t.Fatalf("%+v", st)
 		}
 	})
 }

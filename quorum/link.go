@@ -11,16 +11,38 @@ import (
 	"valkey/quorum/core"
 )
 
-// A link is this member's stream to one peer: dialled here, written here, and read only to notice its end and for the
-// greeting. What the peer has to say comes on a stream that it dials itself.
+// A link is this member's stream to one peer: dialled here and written here. What the peer has to say comes on a stream
+// that it dials itself, and on this one only while it has none.
 type link struct {
+	*outbox
 	peer   atomic.Pointer[Peer] // the address may change; ID is empty for a probe
-	queue  chan []byte          // frames' payloads; what does not fit is dropped
-	bytes  atomic.Int64         // in queue
 	up     atomic.Bool
 	member atomic.Bool   // of the group: who is in its place is to be known soon
 	wake   chan struct{} // the peer shows signs of life: dial now
 	cancel context.CancelFunc
+}
+
+// outbox holds the payloads of the frames that wait for a connection.
+type outbox struct {
+	queue chan []byte
+	bytes atomic.Int64 // in queue
+}
+
+func newOutbox() *outbox { return &outbox{queue: make(chan []byte, queueMax)} }
+
+// offer queues a payload and reports whether there was room. It never waits.
+func (o *outbox) offer(payload []byte) bool {
+	if o == nil || o.bytes.Load() >= queueBytesMax {
+		return false
+	}
+	o.bytes.Add(int64(len(payload)))
+	select {
+	case o.queue <- payload:
+		return true
+	default:
+		o.bytes.Add(-int64(len(payload)))
+		return false
+	}
 }
 
 // relink starts and ends links so that there is one to each peer that the node wants.
@@ -58,7 +80,7 @@ func (l *loop) relink() {
 // dialling starts a link.
 func (l *loop) dialling(p Peer) *link {
 	ctx, cancel := context.WithCancel(l.ctx)
-	k := &link{queue: make(chan []byte, queueMax), wake: make(chan struct{}, 1), cancel: cancel}
+	k := &link{outbox: newOutbox(), wake: make(chan struct{}, 1), cancel: cancel}
 	k.peer.Store(&p)
 	l.spawn(func() { l.keep(ctx, k) })
 	return k
@@ -74,19 +96,29 @@ func (l *loop) send(s core.Send) {
 		l.sendSnapshot(s.To, payload)
 		return
 	}
-	k := l.links[s.To]
-	if k != nil && k.up.Load() && k.bytes.Load() < queueBytesMax {
-		k.bytes.Add(int64(len(payload)))
-		select {
-		case k.queue <- payload:
-			return
-		default:
-			k.bytes.Add(-int64(len(payload)))
-		}
-	}
-	if s.Message.Raft != nil {
+	if !l.outboxOf(s.To).offer(payload) && s.Message.Raft != nil {
 		l.g.node.Step(l.g.now(), core.Unreachable{ID: s.To})
 	}
+}
+
+// outboxOf is the way to a peer, nil for none: its link, or else the stream that the peer has dialled. So a sentinel
+// behind a firewall or an address translation takes part, as a stock one can be elected from there.
+func (l *loop) outboxOf(id string) *outbox {
+	if k := l.links[id]; k != nil && k.up.Load() {
+		return k.outbox
+	}
+	a := l.incoming[id]
+	if a == nil {
+		return nil
+	}
+	if a.back == nil {
+		a.back = newOutbox()
+		l.spawn(func() { // it ends with the connection
+			a.back.pump(l.ctx, a.conn, a.ended)
+			a.conn.Close()
+		})
+	}
+	return a.back
 }
 
 // keep dials a peer, again and again, until ctx ends.
@@ -159,12 +191,15 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	ended := make(chan struct{})
 	go func() { // owned by this call: the connection's end, which the caller brings about at the latest, ends it
 		defer close(ended)
-		var one [1]byte
-		_, _ = conn.Read(one[:]) // nothing is sent here, so this is its end
+		// A forged hello can have any address dialled. A group that works listens there to its members only.
+		wanted := func() bool { return k.member.Load() || !l.g.Status().InContact }
+		if err := l.receive(id, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
+			l.refused(id, err)
+		}
 	}()
 	k.up.Store(true)
 	if l.g.put(core.LinkUp{ID: id, Addr: p.Addr}) {
-		l.pump(ctx, k, conn, ended)
+		k.pump(ctx, conn, ended)
 	}
 	k.up.Store(false)
 	conn.Close()
@@ -180,13 +215,13 @@ func (l *loop) stream(ctx context.Context, k *link) {
 }
 
 // pump writes what is queued, many frames at a time, until the connection or ctx ends.
-func (l *loop) pump(ctx context.Context, k *link, conn net.Conn, ended <-chan struct{}) {
+func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{}) {
 	w := bufio.NewWriterSize(conn, 64<<10)
 	var frame []byte
 	for {
 		var b []byte
 		select {
-		case b = <-k.queue:
+		case b = <-o.queue:
 		case <-ended:
 			return
 		case <-ctx.Done():
@@ -194,13 +229,13 @@ func (l *loop) pump(ctx context.Context, k *link, conn net.Conn, ended <-chan st
 		}
 		_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // a broken connection says so at the next write
 		for more := true; more; {
-			k.bytes.Add(-int64(len(b)))
+			o.bytes.Add(-int64(len(b)))
 			frame = appendFrame(frame[:0], b)
 			if _, err := w.Write(frame); err != nil {
 				return
 			}
 			select {
-			case b = <-k.queue:
+			case b = <-o.queue:
 			default:
 				more = false
 			}
@@ -217,6 +252,10 @@ func (l *loop) pump(ctx context.Context, k *link, conn net.Conn, ended <-chan st
 // sendSnapshot sends a snapshot on a connection of its own, and reports how that went: raft waits for it.
 func (l *loop) sendSnapshot(id string, payload []byte) {
 	k := l.links[id]
+	if k != nil && !k.up.Load() && len(payload) <= core.MessageMax && l.outboxOf(id).offer(payload) {
+		l.g.node.Step(l.g.now(), core.SnapshotSent{ID: id, OK: true}) // a follower that lacks it says so
+		return
+	}
 	if k == nil || l.sending[id] || len(payload) > core.SnapshotMax {
 		l.g.node.Step(l.g.now(), core.SnapshotSent{ID: id})
 		return
