@@ -100,11 +100,7 @@ func (s *script) do(d *datadriven.TestData) {
 	case "joined":
 		s.f.until(time.Minute, "it holds the group's state", func() bool { return s.f.status(s.f.node(arg(0))).Formed })
 	case "expect":
-		sentinels, err := strconv.Atoi(arg(1))
-		if err != nil {
-			d.Fatalf(s.t, "%v", err)
-		}
-		s.f.node(arg(0)).Step(core.Expect{Sentinels: sentinels})
+		s.f.node(arg(0)).Step(core.Expect{Sentinels: s.number(arg(1))})
 	case "propose":
 		n := s.f.node(arg(0))
 		s.answered(func(done func(core.Answer)) { n.propose(arg(1), 0, done) })
@@ -131,6 +127,14 @@ func (s *script) do(d *datadriven.TestData) {
 	default:
 		d.Fatalf(s.t, "no such command")
 	}
+}
+
+func (s *script) number(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return n
 }
 
 func (s *script) duration(text string) time.Duration {
