@@ -21,12 +21,13 @@ const namedMax = 256
 // credentials are what this sentinel logs in with at another one.
 type credentials struct {
 	user, pass, myid string
-	guarded          bool // this sentinel wants a password itself
+	guarded          bool // this sentinel gives no link to one that has not logged in
 }
 
 func (s *Sentinel) credentials() credentials {
 	g, d := s.global(), s.front.Users.Default
-	c := credentials{user: g.User, pass: g.Pass, myid: s.config.Sentinel.MyID, guarded: !d.NoPass() || !d.Enabled()}
+	open := d.NoPass() && d.Enabled() && s.permits(d, "sentinel quorum link")
+	c := credentials{user: g.User, pass: g.Pass, myid: s.config.Sentinel.MyID, guarded: !open}
 	if c.user == "" {
 		c.user = acl.DefaultUser
 	}
@@ -192,9 +193,14 @@ func (s *Sentinel) asksAsVoter(c *call) bool {
 		return false
 	}
 	return slices.ContainsFunc([]string{"is-master-down-by-addr", "is-primary-down-by-addr"}, func(name string) bool {
-		argv := bytes.Fields([]byte("sentinel " + name + " host 1 0 *"))
-		vote, _ := s.table.Find(argv) // it is there
-		why, _ := s.front.Users.Check(c.Client.User, acl.Request{Command: vote, Argv: argv, Databases: 1})
-		return why == acl.Allowed
+		return s.permits(c.Client.User, "sentinel "+name+" host 1 0 *")
 	})
+}
+
+// permits reports whether a user may run a command, which has to be in the table.
+func (s *Sentinel) permits(u *acl.User, words string) bool {
+	argv := bytes.Fields([]byte(words))
+	cmd, _ := s.table.Find(argv)
+	why, _ := s.front.Users.Check(u, acl.Request{Command: cmd, Argv: argv, Databases: 1})
+	return why == acl.Allowed
 }

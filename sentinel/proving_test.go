@@ -101,8 +101,8 @@ func TestLinkByPassword(t *testing.T) {
 	}
 }
 
-// stock is a sentinel of Valkey's as far as logging in goes. It keeps what it hears.
-func stock(t *testing.T) (port int, heard <-chan string) {
+// stock is a sentinel of Valkey's as far as logging in goes. It has one answer, and keeps what it hears.
+func stock(t *testing.T, answer string) (port int, heard <-chan string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func stock(t *testing.T) (port int, heard <-chan string) {
 						line = append(line, e.Str)
 					}
 					words <- strings.Join(line, " ")
-					_, _ = io.WriteString(conn, "-NOAUTH Authentication required.\r\n")
+					_, _ = io.WriteString(conn, answer+"\r\n")
 				}
 			}()
 		}
@@ -140,7 +140,7 @@ func stock(t *testing.T) (port int, heard <-chan string) {
 // so is it shown there.
 func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	t.Parallel()
-	port, heard := stock(t)
+	port, heard := stock(t, "-NOAUTH Authentication required.")
 	s := start(t, "requirepass secret", "user open on nopass +@all &*", "sentinel monitor m 127.0.0.1 1 2")
 	hello := fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,1,0", port, otherID)
 	c := s.client()
@@ -154,6 +154,24 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	say(c, "AUTH secret")
 	c.Do("PUBLISH", monitor.HelloChannel, hello)
 	testenv.Eventually(t, patience, "the password is shown", func() bool { return <-heard == "AUTH secret" })
+}
+
+// TestOpenStrangerGetsNoLink has a sentinel dial one that wants no password. Its own default user needs none either,
+// but may have no link: the stranger must not get by being dialled what it could not get by dialling.
+func TestOpenStrangerGetsNoLink(t *testing.T) {
+	t.Parallel()
+	port, heard := stock(t, "+PONG")
+	s := start(t, "user default on nopass -@all +ping +sentinel|get-master-addr-by-name", "user peer on >secret +@all &*",
+		"sentinel sentinel-user peer", "sentinel sentinel-pass secret", "user open on nopass +publish &*",
+		"sentinel monitor m 127.0.0.1 1 2")
+	c := s.client()
+	say(c, "AUTH open x")
+	c.Do("PUBLISH", monitor.HelloChannel, fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,1,0", port, otherID))
+	for range 5 {
+		if got := <-heard; !strings.HasPrefix(got, "SENTINEL PROVE peer ") {
+			t.Fatalf("a stranger hears %q", got)
+		}
+	}
 }
 
 // TestGroupWithSecret has two sentinels form a group that share a password, or are on their way to one.
