@@ -318,38 +318,60 @@ func TestGroupBehindFirewalls(t *testing.T) {
 	})
 }
 
-// A stranger that a member has dialled answers with a card that would end the group. Only members are heard there.
+// A stranger that a member has dialled answers with a card that would end the group. Only members are heard there,
+// unless the member has lost its leader and the stranger has proved the secret.
 func TestDialledStrangerIsNotHeard(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newShell(t, "a", "b", "c")
-		s.start()
-		defer s.stop()
-		s.formed()
-		g := s.procs["a"].g
-		group := g.Status().Group
-		l, err := s.net.Listen("x")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		g.Saw([]Peer{{ID: "x", Addr: "x"}})
-		c, err := l.Accept()
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		go func() { _, _ = io.Copy(io.Discard, c) }()
-		card, _ := core.Message{Card: &core.Card{
-			ID: "x", Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Fenced: []GroupID{group},
-		}}.Encode()
-		if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: "x", to: "a"}.encode()), card)); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Second)
-		if st := g.Status(); st.Group != group || !st.InContact {
-			t.Fatalf("%+v", st)
-		}
-	})
+	for name, c := range map[string]struct{ alone, secret, heard bool }{
+		"with a leader":              {},
+		"with a leader and a secret": {secret: true},
+		"without a leader":           {alone: true},
+		"without one, with a secret": {alone: true, secret: true, heard: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newShell(t, "a", "b", "c")
+				s.start()
+				defer s.stop()
+				s.formed()
+				g := s.procs["a"].g
+				g.SetSecret(c.secret)
+				if c.alone {
+					s.procs["b"].stop()
+					s.procs["c"].stop()
+				}
+				s.wait(5*time.Second, "it knows its contact", func() bool { return g.Status().InContact != c.alone })
+				if ended := s.fenceByAnswer("a"); ended != c.heard {
+					t.Fatalf("%+v", g.Status())
+				}
+			})
+		})
+	}
+}
+
+// fenceByAnswer has a member dial a stranger, whose card replaces its group. It reports whether the member has left.
+func (s *shell) fenceByAnswer(id string) bool {
+	g := s.procs[id].g
+	group := g.Status().Group
+	l, err := s.net.Listen("x")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer l.Close()
+	g.Saw([]Peer{{ID: "x", Addr: "x"}})
+	c, err := l.Accept()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer c.Close()
+	go func() { _, _ = io.Copy(io.Discard, c) }()
+	card, _ := core.Message{Card: &core.Card{
+		ID: "x", Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Fenced: []GroupID{group},
+	}}.Encode()
+	if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: "x", to: id}.encode()), card)); err != nil {
+		s.t.Fatal(err)
+	}
+	time.Sleep(time.Second)
+	return g.Status().Group != group
 }
 
 func TestGroupWithoutAMajority(t *testing.T) {

@@ -191,8 +191,12 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	ended := make(chan struct{})
 	go func() { // owned by this call: the connection's end, which the caller brings about at the latest, ends it
 		defer close(ended)
-		// A forged hello can have any address dialled. A group that works listens there to its members only.
-		wanted := func() bool { return k.member.Load() || !l.g.Status().InContact }
+		// A forged hello can have any address dialled, and one card can end a group. So a member listens there to other
+		// members only, unless it has no leader and the peer has proved the secret.
+		wanted := func() bool {
+			st := l.g.Status()
+			return k.member.Load() || !st.Formed || st.Secret && !st.InContact
+		}
 		if err := l.receive(id, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
 			l.refused(id, err)
 		}

@@ -90,6 +90,7 @@ type Status struct {
 	Foreign   GroupID // another formed group that this member sees; 0 if none
 	Removed   bool    // an operator has removed this member; it joins again when its process starts anew
 	Halted    bool    // its log holds what this version cannot read: it takes no part any more
+	Secret    bool    // every linked peer has proved that it knows a secret
 	Unwelcome bool    // learners get no votes, as strangers would have a majority and there is no secret
 	Refounded bool    // this process has made Group by itself, in the place of one whose majority was lost
 }
