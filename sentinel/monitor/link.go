@@ -240,7 +240,10 @@ func (l *link) closeSilent(at func(time.Duration)) {
 	now, t := l.m.now, l.m.timings
 	if c := l.conns[Commands]; c.up && l.pingSince != 0 {
 		half := l.downAfter() / 2
-		when := max(c.since+t.MinLinkReconnectPeriod, l.pingSince+half, l.lastPong+half)
+		when := max(l.pingSince+half, l.lastPong+half)
+		if !l.predatesDeposal() {
+			when = max(when, c.since+t.MinLinkReconnectPeriod)
+		}
 		if when < now {
 			l.close(Commands)
 			l.touchOwners()
@@ -259,6 +262,14 @@ func (l *link) closeSilent(at func(time.Duration)) {
 			at(when + wakeMin)
 		}
 	}
+}
+
+// predatesDeposal reports whether the server was deposed after the command connection was made. When a cut ends, a new
+// connection reaches it at once, where TCP takes seconds to try the old one again.
+func (l *link) predatesDeposal() bool {
+	i := l.owners[0]
+	p := i.watched.agreed()
+	return i.kind != Sentinel && p != nil && p.HasDeposed(i.addr) && l.conns[Commands].since < i.watched.movedAt
 }
 
 // full tells whether so much is unanswered that nothing is sent that can wait.
