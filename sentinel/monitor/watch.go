@@ -37,6 +37,9 @@ func (i *instance) infoPeriod() time.Duration {
 		if i.alone { // its history changes its name when the first replica comes, and must be known before it dies
 			return min(period, time.Second)
 		}
+		if w.contested() { // an operator may have it follow the other any moment, which must not be corrected then
+			return min(period, time.Second)
+		}
 		return period
 	}
 	f := w.failover()
@@ -68,6 +71,13 @@ func (i *instance) infoPeriod() time.Duration {
 		}
 	}
 	return period
+}
+
+// contested reports whether a replica has turned primary, and no failover is the reason.
+func (w *watched) contested() bool {
+	return w.failover() == nil && slices.ContainsFunc(w.replicas, func(i *instance) bool {
+		return i.role == rolePrimary && !i.hidden && !i.down() && i.infoAsked > w.movedAt && !w.deposed(i)
+	})
 }
 
 // judge finds the instance down, or up again.
