@@ -109,6 +109,9 @@ func (n *Node) handOver(from string, to uint64) {
 // has applied is in the cards of those whom it knows. To one that is only pledged those speak that show by their cards
 // that they have formed the group, and the one that drew it.
 func (n *Node) speaks(from string, raft uint64) bool {
+	if !drawn(raft) {
+		return false // cards name those without an identity who are only heard
+	}
 	if m := n.member(raft); m != nil {
 		return m.id == from
 	}

@@ -93,6 +93,18 @@ func TestOnlyMembersSpeak(t *testing.T) {
 	}
 }
 
+// A member's card also names those whom it only hears, without an identity. That gives them no right to remove anybody.
+func TestStrangerRemovesNobody(t *testing.T) {
+	d := at(t, following)
+	d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
+		Peers: []Acquaintance{{ID: "x", Addr: "x", Heard: true}}}}})
+	d.step(Received{From: "x", Message: Message{Card: &Card{ID: "x", Addr: "x"}}})
+	d.step(Received{From: "x", Message: Message{notice: &notice{5, idA, true, math.MaxUint64}}})
+	if d.events(EventRefused) != 1 || !d.node.Status(d.now).Formed {
+		t.Error(d.got.Events)
+	}
+}
+
 // Raft panics where a follower is to pass on what a peer sent with a term.
 func TestFollowerPassesNothingOn(t *testing.T) {
 	for _, kind := range []pb.MessageType{pb.MsgProp, pb.MsgReadIndex, pb.MsgTransferLeader} {
