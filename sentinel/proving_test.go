@@ -161,7 +161,7 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 func TestOpenStrangerGetsNoLink(t *testing.T) {
 	t.Parallel()
 	port, heard := stock(t, "+PONG")
-	s := start(t, "user default on nopass -@all +ping +sentinel|get-master-addr-by-name", "user peer on >secret +@all &*",
+	s := start(t, "user default on nopass -@all +ping +sentinel|master", "user peer on >secret +@all &*",
 		"sentinel sentinel-user peer", "sentinel sentinel-pass secret", "user open on nopass +publish &*",
 		"sentinel monitor m 127.0.0.1 1 2")
 	c := s.client()
