@@ -321,9 +321,10 @@ func TestGroupBehindFirewalls(t *testing.T) {
 // A stranger that a member has dialled answers with a card that would end the group. Only members are heard there,
 // unless the member has lost its leader and the stranger has proved the secret.
 func TestDialledStrangerIsNotHeard(t *testing.T) {
-	for name, c := range map[string]struct{ alone, secret, heard bool }{
+	for name, c := range map[string]struct{ alone, secret, poses, heard bool }{
 		"with a leader":              {},
 		"with a leader and a secret": {secret: true},
+		"as a member that is down":   {poses: true},
 		"without a leader":           {alone: true},
 		"without one, with a secret": {alone: true, secret: true, heard: true},
 	} {
@@ -339,8 +340,13 @@ func TestDialledStrangerIsNotHeard(t *testing.T) {
 					s.procs["b"].stop()
 					s.procs["c"].stop()
 				}
+				as := "x"
+				if c.poses {
+					as = "c"
+					s.procs[as].stop()
+				}
 				s.wait(5*time.Second, "it knows its contact", func() bool { return g.Status().InContact != c.alone })
-				if ended := s.fenceByAnswer("a"); ended != c.heard {
+				if ended := s.fenceByAnswer("a", as); ended != c.heard {
 					t.Fatalf("%+v", g.Status())
 				}
 			})
@@ -348,8 +354,9 @@ func TestDialledStrangerIsNotHeard(t *testing.T) {
 	}
 }
 
-// fenceByAnswer has a member dial a stranger, whose card replaces its group. It reports whether the member has left.
-func (s *shell) fenceByAnswer(id string) bool {
+// fenceByAnswer has a member dial a stranger, which answers under a myid with a card that replaces the group. It
+// reports whether the member has left.
+func (s *shell) fenceByAnswer(id, as string) bool {
 	g := s.procs[id].g
 	group := g.Status().Group
 	l, err := s.net.Listen("x")
@@ -357,7 +364,7 @@ func (s *shell) fenceByAnswer(id string) bool {
 		s.t.Fatal(err)
 	}
 	defer l.Close()
-	g.Saw([]Peer{{ID: "x", Addr: "x"}})
+	g.Saw([]Peer{{ID: as, Addr: "x"}})
 	c, err := l.Accept()
 	if err != nil {
 		s.t.Fatal(err)
@@ -365,9 +372,9 @@ func (s *shell) fenceByAnswer(id string) bool {
 	defer c.Close()
 	go func() { _, _ = io.Copy(io.Discard, c) }()
 	card, _ := core.Message{Card: &core.Card{
-		ID: "x", Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Fenced: []GroupID{group},
+		ID: as, Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Fenced: []GroupID{group},
 	}}.Encode()
-	if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: "x", to: id}.encode()), card)); err != nil {
+	if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: as, to: id}.encode()), card)); err != nil {
 		s.t.Fatal(err)
 	}
 	time.Sleep(time.Second)

@@ -17,8 +17,8 @@ type link struct {
 	*outbox
 	peer   atomic.Pointer[Peer] // the address may change; ID is empty for a probe
 	up     atomic.Bool
-	member atomic.Bool   // of the group: who is in its place is to be known soon
-	wake   chan struct{} // the peer shows signs of life: dial now
+	place  atomic.Pointer[string] // the address that the group has agreed on for the peer; nil if that is no member
+	wake   chan struct{}          // the peer shows signs of life: dial now
 	cancel context.CancelFunc
 }
 
@@ -49,6 +49,10 @@ func (o *outbox) offer(payload []byte) bool {
 func (l *loop) relink() {
 	wanted := map[string]bool{}
 	addrs := map[string]bool{}
+	places := map[string]*string{}
+	for _, m := range l.g.node.Members(l.g.now()) {
+		places[m.ID] = &m.Addr
+	}
 	for _, p := range l.g.node.Links() {
 		wanted[p.ID], addrs[p.Addr] = true, true
 		if have := l.links[p.ID]; have == nil {
@@ -56,7 +60,7 @@ func (l *loop) relink() {
 		} else if have.peer.Load().Addr != p.Addr {
 			have.peer.Store(&p)
 		}
-		l.links[p.ID].member.Store(l.g.node.IsMember(p.ID))
+		l.links[p.ID].place.Store(places[p.ID])
 	}
 	for _, p := range l.g.opts.Static {
 		if p.ID != "" || addrs[p.Addr] {
@@ -134,7 +138,7 @@ func (l *loop) keep(ctx context.Context, k *link) {
 		select {
 		case <-t.C:
 			pause = min(2*pause, redialMax)
-			if k.member.Load() {
+			if k.place.Load() != nil { // who is in its place is to be known soon
 				pause = min(pause, redialMember)
 			}
 		case <-k.wake:
@@ -191,12 +195,7 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	ended := make(chan struct{})
 	go func() { // owned by this call: the connection's end, which the caller brings about at the latest, ends it
 		defer close(ended)
-		// A forged hello can have any address dialled, and one card can end a group. So a member listens there to other
-		// members only, unless it has no leader and the peer has proved the secret.
-		wanted := func() bool {
-			st := l.g.Status()
-			return k.member.Load() || !st.Formed || st.Secret && !st.InContact
-		}
+		wanted := func() bool { return heeds(l.g.Status(), k.place.Load(), p.Addr) }
 		if err := l.receive(id, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
 			l.refused(id, err)
 		}
@@ -216,6 +215,16 @@ func (l *loop) stream(ctx context.Context, k *link) {
 			return
 		}
 	}
+}
+
+// heeds reports whether a peer's answers count that come from a dialled address. A forged hello can have any address
+// dialled under any myid, and one card can end a group. So without a secret a member heeds other members only, at their
+// agreed addresses. With one it heeds members anywhere, and other sentinels while it has no leader.
+func heeds(st Status, place *string, addr string) bool {
+	if st.Secret {
+		return place != nil || !st.InContact
+	}
+	return !st.Formed || place != nil && *place == addr
 }
 
 // pump writes what is queued, many frames at a time, until the connection or ctx ends.

@@ -303,7 +303,7 @@ func (n *Node) move() (pb.ConfChangeI, bool) {
 		addr, since := n.cfg.Addr, n.peers.movedAt
 		if id != n.meta.Raft {
 			p := n.peers.known[m.id]
-			if p == nil || p.card.Raft != id {
+			if p == nil || p.card.Raft != id || !n.present(p) { // hellos alone move no member
 				continue
 			}
 			addr, since = p.addr, p.movedAt
