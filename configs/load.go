@@ -19,8 +19,27 @@ type Source struct {
 	Args  []string  // of the program, without its name
 	Stdin io.Reader // read if an argument "-" asks for it
 
+	// Texts, unless nil, is given all that is read. What it has already is not read again.
+	Texts Texts
+
 	// Sentinel says that the program is a sentinel: sentinel lines are read, and the file must be there for state.
 	Sentinel bool
+}
+
+// Texts are the contents of files by their paths, and those of standard input under "-". They let a second process load
+// the same configuration, though a pipe can be read only once.
+type Texts map[string][]byte
+
+// get gives the text of a name, which is read unless it is known.
+func (t Texts) get(name string, read func() ([]byte, error)) ([]byte, error) {
+	if data, ok := t[name]; ok {
+		return data, nil
+	}
+	data, err := read()
+	if err == nil && t != nil {
+		t[name] = data
+	}
+	return data, err
 }
 
 // Load reads the configuration that the arguments name: [file] [-] [--name value…]… with "-" at either end. Of what
@@ -33,7 +52,7 @@ func Load(src Source) (*Config, error) {
 		c.Sentinel = NewSentinel()
 		c.Port, c.ProtectedMode = sentinelPort, false
 	}
-	l := &loader{fs: src.FS, server: &c.Server, sentinel: c.Sentinel}
+	l := &loader{fs: src.FS, texts: src.Texts, server: &c.Server, sentinel: c.Sentinel}
 	var text string
 	if args.file != "" {
 		c.File = joinPath(src.Dir, args.file)
@@ -44,7 +63,9 @@ func Load(src Source) (*Config, error) {
 	}
 	fileLines := strings.Count(text, "\n") + 1
 	if args.stdin {
-		data, err := io.ReadAll(io.LimitReader(src.Stdin, fileBytesMax+1))
+		data, err := src.Texts.get("-", func() ([]byte, error) {
+			return io.ReadAll(io.LimitReader(src.Stdin, fileBytesMax+1))
+		})
 		if err != nil || len(data) > fileBytesMax {
 			return nil, &LoadError{Reason: "Can't read the configuration from standard input"}
 		}
@@ -75,6 +96,7 @@ func Load(src Source) (*Config, error) {
 // loader fills a Server from lines.
 type loader struct {
 	fs     vfs.FS
+	texts  Texts
 	server *Server
 	saved  bool // a save line was read: those of the defaults are gone, and further ones add to it
 	depth  int  // of the include being read
@@ -244,7 +266,7 @@ func (l *loader) readFile(name string) (string, error) {
 	if l.files++; l.files > includeFilesMax {
 		return "", refusal("too many configuration files")
 	}
-	data, err := vfs.ReadFile(l.fs, name, fileBytesMax)
+	data, err := l.texts.get(name, func() ([]byte, error) { return vfs.ReadFile(l.fs, name, fileBytesMax) })
 	if err != nil {
 		return "", &LoadError{Reason: "Fatal error, can't open config file '" + name + "': " + Strerror(err)}
 	}

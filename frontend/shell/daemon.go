@@ -2,6 +2,7 @@ package shell
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -18,11 +19,24 @@ const (
 	daemonPidfile = "/var/run/valkey.pid"
 )
 
+// InheritedTexts gives a process that Daemonize has started what its parent has read of the configuration. For any
+// other they are empty.
+func InheritedTexts() (configs.Texts, error) {
+	texts := configs.Texts{}
+	if os.Getenv(daemonVariable) == "" {
+		return texts, nil
+	}
+	if err := json.NewDecoder(os.Stdin).Decode(&texts); err != nil {
+		return nil, fmt.Errorf("shell: daemonize: %w", err)
+	}
+	return texts, nil
+}
+
 // Daemonize does what the directive asks for, unless there is a supervisor. The runtime cannot fork, so the program is
-// started again, in a session of its own and without a terminal; it gets the part of the configuration that came over
-// standard input. Daemonize reports whether this process has thereby done its work. It must be called in the folder
-// that the program was started in.
-func Daemonize(c *configs.Config, stdin []byte) (done bool, err error) {
+// started again, in a session of its own and without a terminal; it gets the texts that the configuration was loaded
+// from. Daemonize reports whether this process has thereby done its work. It must be called in the folder that the
+// program was started in.
+func Daemonize(c *configs.Config, texts configs.Texts) (done bool, err error) {
 	if !c.Daemonize || supervisor(c) != "" {
 		return false, nil
 	}
@@ -30,13 +44,13 @@ func Daemonize(c *configs.Config, stdin []byte) (done bool, err error) {
 		c.Pidfile = cmp.Or(c.Pidfile, daemonPidfile)
 		return false, os.Unsetenv(daemonVariable) // scripts may start servers of their own
 	}
-	if err := startAgain(stdin); err != nil {
+	if err := startAgain(texts); err != nil {
 		return true, fmt.Errorf("shell: daemonize: %w", err)
 	}
 	return true, nil
 }
 
-func startAgain(stdin []byte) error {
+func startAgain(texts configs.Texts) error {
 	exe, err := os.Executable()
 	if err != nil {
 		return err
@@ -52,6 +66,6 @@ func startAgain(stdin []byte) error {
 	if err = cmd.Start(); err != nil {
 		return err
 	}
-	_, err = in.Write(stdin)
+	err = json.NewEncoder(in).Encode(texts)
 	return errors.Join(err, in.Close())
 }

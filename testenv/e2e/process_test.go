@@ -59,7 +59,14 @@ func TestReaderOfTheLogEnds(t *testing.T) {
 
 // TestDaemonize: the program ends and lets go of its output, and a server with all of its configuration is left.
 func TestDaemonize(t *testing.T) {
-	cmd, socket := bareServer(t, "-", "--daemonize", "yes", "--pidfile", "pid")
+	t.Run("standard input", func(t *testing.T) { daemonize(t, "-") })
+	t.Run("a file that is a pipe", func(t *testing.T) { daemonize(t, "/dev/stdin") })
+}
+
+// daemonize starts a server in the background with an argument that has it read standard input.
+func daemonize(t *testing.T, source string) {
+	t.Helper()
+	cmd, socket := bareServer(t, source, "--daemonize", "yes", "--pidfile", "pid")
 	cmd.Stdin = strings.NewReader("hz 17\n")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

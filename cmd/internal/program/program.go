@@ -3,7 +3,6 @@
 package program
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -93,14 +92,17 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 		return err
 	}
 	watches := p.isSentinel(os.Args[0], args)
-	var stdin bytes.Buffer
+	texts, err := shell.InheritedTexts()
+	if err != nil {
+		return err
+	}
 	config, err := configs.Load(configs.Source{
-		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: io.TeeReader(os.Stdin, &stdin), Sentinel: watches,
+		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: os.Stdin, Texts: texts, Sentinel: watches,
 	})
 	if err != nil {
 		return err
 	}
-	if done, err := shell.Daemonize(config, stdin.Bytes()); done || err != nil {
+	if done, err := shell.Daemonize(config, texts); done || err != nil {
 		return err
 	}
 	if err := shell.EnterDir(config); err != nil {
