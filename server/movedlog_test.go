@@ -38,9 +38,20 @@ func TestLogFollowsDir(t *testing.T) {
 
 // TestLogStaysWithoutAPlace: where the new dir takes no append-only file, the rewrite fails and the old one goes on.
 func TestLogStaysWithoutAPlace(t *testing.T) {
+	t.Run("no folder", func(t *testing.T) { logStays(t, "appendonlydir") })
+	t.Run("bad manifest", func(t *testing.T) { logStays(t, "appendonlydir/appendonly.aof.manifest") })
+}
+
+// logStays has a server move its log to a dir in which an empty file is in the way.
+func logStays(t *testing.T, obstacle string) {
+	t.Helper()
 	old, dir := t.TempDir(), t.TempDir()
 	t.Chdir(old)
-	if err := os.WriteFile(filepath.Join(dir, "appendonlydir"), nil, 0o600); err != nil {
+	obstacle = filepath.Join(dir, obstacle)
+	if err := os.MkdirAll(filepath.Dir(obstacle), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(obstacle, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c, stop := onDisk(t, vfs.OS{}, old, "--enable-protected-configs", "yes", "--appendonly", "yes")

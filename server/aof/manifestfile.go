@@ -75,19 +75,22 @@ func (l *Log) makeFolder() error {
 	return nil
 }
 
-// Probe creates a folder for a log and, for a moment, a file in it. Its error is the reason why a rewrite would fail
-// there: the client that turns the log on gets it at once.
-func Probe(fsys vfs.FS, folder string) error {
-	l := &Log{o: Options{FS: fsys, Folder: folder}}
+// Probe creates a folder for the log of a name and, for a moment, a file in it, and reads the manifest there. Its error
+// is the reason why a rewrite would fail there: the client that turns the log on gets it at once.
+func Probe(fsys vfs.FS, folder, name string) error {
+	l := &Log{o: Options{FS: fsys, Folder: folder, Name: name}}
 	if err := l.makeFolder(); err != nil {
 		return err
 	}
-	const name = "temp-probe"
-	f, err := l.openEmpty(name)
+	if _, err := ReadManifest(fsys, l.path(l.manifestName())); err != nil {
+		return err
+	}
+	const probe = "temp-probe"
+	f, err := l.openEmpty(probe)
 	if err != nil {
 		return err
 	}
-	_ = fsys.Remove(l.path(name)) // one that stays is empty, and the next probe takes it
+	_ = fsys.Remove(l.path(probe)) // one that stays is empty, and the next probe takes it
 	return f.Close()
 }
 

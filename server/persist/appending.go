@@ -86,7 +86,7 @@ var errNoLog = errors.New("Unable to turn on AOF. Check server logs.") //nolint:
 func (s *Storage) setAppendonly(on bool) error {
 	switch {
 	case on && !s.schedule.Log.On:
-		if err := aof.Probe(s.fs, s.logFolder()); err != nil {
+		if err := aof.Probe(s.fs, s.logFolder(), s.config.Appendfilename); err != nil {
 			s.log.Warn().Err(err).Msg("The append-only file cannot be turned on")
 			return errNoLog
 		}

@@ -59,15 +59,15 @@ func (s *Storage) rewrite(ctx context.Context) {
 }
 
 // moveLog comes before a rewrite, and takes the log to where the configuration wants it. A manifest names files of one
-// folder, so the log starts over there, as one that is turned on; it stays as it is if no file can be made there. A log
+// folder, so the log starts over there, as one that is turned on; it stays as it is if it cannot be begun there. A log
 // that was off at the start has yet to see what its folder holds. The caller has the log's files.
 func (s *Storage) moveLog() (err error) {
-	a, folder := &s.appending, ""
-	s.Hold(func() { folder = s.logFolder() })
+	a, folder, name := &s.appending, "", ""
+	s.Hold(func() { folder, name = s.logFolder(), s.config.Appendfilename })
 	if folder == a.folder {
 		return nil
 	}
-	if err = aof.Probe(s.fs, folder); err != nil {
+	if err = aof.Probe(s.fs, folder, name); err != nil {
 		return err
 	}
 	s.Locked(func() {
