@@ -9,6 +9,9 @@ type Config struct {
 	// there was none.
 	File string
 
+	// InDir says that the process has made Dir its working directory.
+	InDir bool
+
 	// Sentinel holds what the sentinel lines of the file say and a rewrite puts there; nil in a data server.
 	Sentinel *Sentinel
 

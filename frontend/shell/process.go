@@ -70,8 +70,24 @@ func EnterDir(c *configs.Config) error {
 	if err != nil {
 		return err
 	}
-	c.Dir = dir
-	return os.Chdir(dir)
+	if err := os.Chdir(dir); err != nil {
+		return err
+	}
+	c.Dir, c.InDir = dir, true
+	return nil
+}
+
+// PathInDir is the path of a file in dir. If that folder has been renamed under the process, the path follows it, as
+// Valkey's relative ones do.
+func PathInDir(c *configs.Config, name string) string {
+	if c.InDir {
+		if _, err := os.Stat(c.Dir); err != nil {
+			if dir, err := syscall.Getwd(); err == nil {
+				return filepath.Join(dir, name)
+			}
+		}
+	}
+	return filepath.Join(c.Dir, name)
 }
 
 // WritePidfile writes the file that the configuration wants, and RemovePidfile removes it.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"valkey/configs"
+	"valkey/frontend/shell"
 	"valkey/internal/wake"
 	"valkey/server/aof"
 	"valkey/server/engine"
@@ -59,7 +59,7 @@ func (s *Storage) openLog() {
 }
 
 // logFolder is where the configuration wants the log. After CONFIG SET dir it gets there with its next rewrite.
-func (s *Storage) logFolder() string { return filepath.Join(s.config.Dir, s.config.Appenddirname) }
+func (s *Storage) logFolder() string { return shell.PathInDir(s.config, s.config.Appenddirname) }
 
 func (s *Storage) setAppendfsync() {
 	policies := map[configs.Appendfsync]aof.Policy{

@@ -3,10 +3,10 @@ package persist
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 
 	"valkey/configs"
+	"valkey/frontend/shell"
 	"valkey/server/aof"
 	"valkey/server/repl"
 	"valkey/server/snapshot"
@@ -84,5 +84,5 @@ const (
 // tempFile is a path that nobody else writes to.
 func (j *Jobs) tempFile(extension string) string {
 	j.files++
-	return filepath.Join(j.config.Dir, fmt.Sprintf("temp-%d-%d.%s", os.Getpid(), j.files, extension))
+	return shell.PathInDir(j.config, fmt.Sprintf("temp-%d-%d.%s", os.Getpid(), j.files, extension))
 }

@@ -3,9 +3,9 @@ package persist
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
+	"valkey/frontend/shell"
 	"valkey/server/engine"
 	"valkey/server/persist/core"
 	"valkey/server/snapshot"
@@ -24,7 +24,7 @@ type saving struct {
 
 // foregroundFile is the path that SAVE writes to: only one can run at a time.
 func (s *Storage) foregroundFile() string {
-	return filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
+	return shell.PathInDir(s.config, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
 }
 
 // fileOptions are the options of a snapshot that becomes the data file by way of a temporary one.

@@ -1,7 +1,6 @@
 package persist
 
 import (
-	"path/filepath"
 	"time"
 
 	"valkey/configs"
@@ -35,7 +34,7 @@ func (s *server) Hold(f func()) {
 }
 
 // DataFile is the path of the snapshot file.
-func (s *server) DataFile() string { return filepath.Join(s.config.Dir, s.config.Dbfilename) }
+func (s *server) DataFile() string { return shell.PathInDir(s.config, s.config.Dbfilename) }
 
 // Keys is how many keys there are in all databases.
 func (s *server) Keys() (n int) {

@@ -3,11 +3,11 @@ package replica
 import (
 	"bytes"
 	"errors"
-	"path/filepath"
 	"slices"
 	"strconv"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/shell"
 	"valkey/server/repl"
 )
 
@@ -67,7 +67,7 @@ func (r *Replica) keep(l loss) {
 	if l.commands == nil {
 		return
 	}
-	name := filepath.Join(r.Config.Dir, discardedFile)
+	name := shell.PathInDir(r.Config, discardedFile)
 	had := int64(0)
 	if info, err := r.FS.Stat(name); err == nil {
 		had = info.Size()

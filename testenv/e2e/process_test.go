@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"errors"
 	"net"
 	"os"
 	"os/exec"
@@ -55,6 +56,31 @@ func TestReaderOfTheLogEnds(t *testing.T) {
 	if v := c.Do("SAVE"); v != testenv.Simple("OK") { // it is logged
 		t.Error(v)
 	}
+}
+
+// TestDirIsRenamed: the server's files stay in its folder when that gets another name.
+func TestDirIsRenamed(t *testing.T) {
+	cmd, socket := bareServer(t, "--dir", "old", "--appendonly", "yes")
+	old, renamed := filepath.Join(cmd.Dir, "old"), filepath.Join(cmd.Dir, "new")
+	if err := errors.Join(os.Mkdir(old, 0o700), cmd.Start()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Wait()         // which tells of the signal
+	})
+	c := awaitSocket(t, socket)
+	if err := os.Rename(old, renamed); err != nil {
+		t.Fatal(err)
+	}
+	if v := c.Do("SAVE"); v != testenv.Simple("OK") {
+		t.Fatal(v)
+	}
+	c.Do("BGREWRITEAOF")
+	testenv.Eventually(t, deadline, "the new base is in the renamed folder", func() bool {
+		_, err := os.Stat(filepath.Join(renamed, "appendonlydir", "appendonly.aof.2.base.rdb"))
+		return err == nil
+	})
 }
 
 // TestDaemonize: the program ends and lets go of its output, and a server with all of its configuration is left.
