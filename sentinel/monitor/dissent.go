@@ -20,8 +20,11 @@ func (w *watched) dissents() bool {
 	if w.incarnation != 0 || p == nil || w.m.same(i.addr, p.Addr) || p.ConfigEpoch < w.configEpoch {
 		return false
 	}
-	alias := w.probe != nil && w.probe.addr == p.Addr && i.runID != "" && w.probe.runID == i.runID
-	return !w.outdated(p) && !alias && !i.down() && i.role != roleReplica
+	probed := w.probe != nil && w.probe.addr == p.Addr && i.runID != ""
+	alias := probed && w.probe.runID == i.runID
+	// The others were given a replica of this sentinel's primary, and report it. Only this one can name the successor.
+	needed := probed && len(p.Reports) > 0 && w.probe.role == roleReplica && w.replica(p.Addr) != nil
+	return !w.outdated(p) && !alias && !needed && !i.down() && i.role != roleReplica
 }
 
 // outdated reports whether a failover explains why the agreed address is another one. A newer epoch alone does not: the
