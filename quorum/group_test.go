@@ -308,7 +308,8 @@ func TestGroupBehindFirewalls(t *testing.T) {
 		s.procs["a"].closed, s.procs["b"].closed = true, true
 		s.start()
 		defer s.stop()
-		s.formed()
+		s.wait(20*time.Second, "a group", func() bool { return s.procs["a"].g.Status().Formed })
+		s.wait(core.ElectionTimeout/2, "a leader by the first election", func() bool { return s.leader() != nil })
 		s.wait(20*time.Second, "three votes", func() bool { return s.procs["c"].g.Status().Voters == 3 })
 		s.procs["a"].stop()
 		s.wait(5*time.Second, "another leader", func() bool { return s.leader() != nil && s.leader().id != "a" })

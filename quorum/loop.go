@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -117,6 +118,9 @@ func (l *loop) act() {
 	for _, s := range e.Sends {
 		l.send(s)
 	}
+	if slices.ContainsFunc(e.Events, addsMembers) {
+		l.relink() // their answers count from now on
+	}
 	g.publish() // before the callbacks, which may look at it
 	if e.Applied && g.opts.Applied != nil {
 		g.opts.Applied()
@@ -127,6 +131,11 @@ func (l *loop) act() {
 	for _, ev := range e.Events {
 		l.tell(ev)
 	}
+}
+
+// addsMembers reports whether the group has members after an event that this one did not know before.
+func addsMembers(e core.Event) bool {
+	return e.Kind == core.EventFormed || e.Kind == core.EventJoined || e.Kind == core.EventLearner
 }
 
 // write is the goroutine that waits for the disk, so that nobody else does. A write that fails is tried again, as a new
