@@ -181,9 +181,12 @@ func (i *instance) took(r role) {
 
 // hear takes in which history the primary has: the name of what its replicas may hold. One that follows another has
 // that one's. Whom only this sentinel takes for the primary, as its file is old, does not count: it may have been
-// reborn without its data.
+// reborn without its data. One that is loading shows a name that no replica has.
 func (w *watched) hear(p *instance) {
 	agreed := w.agreed()
+	if p.loading {
+		return
+	}
 	if agreed != nil && w.m.same(agreed.Addr, p.addr) && p.replID != "" && len(p.replID) <= ledger.LineageBytesMax {
 		w.heard = p.replID
 	}
