@@ -83,8 +83,8 @@ func (n *Node) dissolve() {
 		}
 	}
 	gone := n.roster.members[silent[0]]
-	delete(here, gone.addr) // one in its place is a case for refound
-	if len(here) > len(all)/2 {
+	delete(here, gone.addr)                                       // one in its place is a case for refound
+	if len(here) > len(all)/2 && len(here) >= n.ownNeed().least { // fewer would form no group
 		n.giveUp(Event{Kind: EventDissolved, Group: n.meta.Group, Peer: gone.id})
 	}
 }
