@@ -143,9 +143,9 @@ func (c *checker) member(n *node, st core.Status) {
 		c.foreign[st.Group] = true
 		return
 	}
-	// Newcomers begin anew where no survivor lets them in for ten seconds. A sentinel that was told to make a new group
-	// may be killed before it says that it has.
-	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 10*time.Second
+	// Newcomers begin anew where no survivor lets them in for ten seconds, of which three may have passed when it makes
+	// its group. A sentinel that was told to make a new group may be killed before it says that it has.
+	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 7*time.Second
 	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Card().Fenced) > 0 {
 		c.replacedBy(st.Group)
 		return

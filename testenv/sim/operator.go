@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/sentinel/monitor"
 )
 
 // What the operator of a fleet does about its sentinels: some of it breaks things, all of it is as the documents say.
@@ -208,6 +209,27 @@ func (f *Fleet) deserted() bool {
 	})
 }
 
+// pointAtPrimary gives the sentinels the address of a primary that none of them knows, as all were given a replica.
+// Stock ones do not find it by themselves, either.
+func (f *Fleet) pointAtPrimary(p int) {
+	s, _ := f.Net.places[f.answer(f.Nodes[0], p)].(*server)
+	if s == nil || s.primary == "" {
+		return
+	}
+	to := hostPort(s.primary)
+	knows := func(w monitor.Settings) bool { return w.Addr == to || slices.Contains(w.Replicas, to) }
+	if slices.ContainsFunc(f.Nodes, func(n *node) bool { return slices.ContainsFunc(n.saved.Primaries, knows) }) {
+		return
+	}
+	f.Logf("every sentinel is told that %s is at %s", name(p), to)
+	f.tidied = f.Now
+	for _, n := range f.Nodes {
+		n.left[name(p)] = true
+		n.ask(func(req uint64) monitor.Event { return monitor.RemovePrimary{Req: req, Name: name(p)} })
+		f.After(time.Second, func() { f.watchAgain(n, p, to) })
+	}
+}
+
 // tend looks after the sentinels. A disk that was lost before there was a group may be the one of whom drew its id, so
 // that nobody else can form it, or one that a group of two was formed with: then the operator has to make one.
 func (f *Fleet) tend(led time.Duration) {
@@ -220,6 +242,11 @@ func (f *Fleet) tend(led time.Duration) {
 			n.reset(n.mon.Names()...)
 		}
 		f.tidied = f.Now
+	}
+	for p := range f.Shape.Primaries {
+		if f.Now-f.tidied > patience {
+			f.pointAtPrimary(p)
+		}
 	}
 	switch {
 	case f.busy || f.leader() != nil:
