@@ -222,7 +222,7 @@ func (s *Sentinel) stand() {
 	next := monitor.Standing{
 		Formed: st.Formed, Leader: st.Leader, Group: st.Group.String(),
 		Removed: st.Removed, Pledged: st.Pledged, Halted: st.Halted, Need: st.Need, Known: st.Known, Steady: st.Steady,
-		Needed: st.Needed,
+		Needed: st.Needed, Successor: st.Successor,
 	}
 	places := map[string]string{}
 	for _, m := range members {

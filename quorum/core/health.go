@@ -99,7 +99,7 @@ func (n *Node) Status(now time.Duration) Status {
 	s.Voter = slices.Contains(n.conf.GetVoters(), n.meta.Raft)
 	s.Needed = s.Voter && s.Voters <= 2
 	s.Leading, s.Leader, s.Foreign = n.leader.self, n.nameOf(n.leader.raft), n.ownForeign()
-	s.Secret = n.cfg.Secret
+	s.Secret, s.Successor = n.cfg.Secret, len(n.roster.fenced) > 0 && s.Voters > 1
 	s.Unwelcome = !s.Secret && s.Learners > 0 && n.unwelcome()
 	s.InContact, s.Refounded = n.inContact(), n.refounded == n.meta.Group
 	return s

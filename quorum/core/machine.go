@@ -92,6 +92,7 @@ type Status struct {
 	Halted    bool    // its log holds what this version cannot read: it takes no part any more
 	Secret    bool    // every linked peer has proved that it knows a secret
 	Unwelcome bool    // learners get no votes, as strangers would have a majority and there is no secret
+	Successor bool    // Group is in the place of another, and has several votes
 	Refounded bool    // this process has made Group by itself, in the place of one whose majority was lost
 }
 

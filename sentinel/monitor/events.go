@@ -90,6 +90,7 @@ type Standing struct {
 	InContact bool     // the leader was heard lately and has a majority
 	Steady    bool     // all votes are cast, and none changes hands
 	Needed    bool     // the group has no majority without this sentinel
+	Successor bool     // the group is in the place of another, and has several votes
 	Group     string   // its id
 	Pledged   bool     // there may be one: this sentinel has bound itself to Group
 	Removed   bool     // an operator has removed this sentinel; it joins again when its process starts anew

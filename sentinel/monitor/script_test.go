@@ -327,6 +327,7 @@ func (e *env) agree(d *datadriven.TestData, words []string, opts map[string]stri
 		e.leader = opts["leader"]
 		s := Standing{
 			Formed: true, Leader: e.leader, InContact: e.leader != "", Members: words, Group: "1", Needed: opts["needed"] != "",
+			Successor: opts["successor"] != "",
 		}
 		if opts["removed"] != "" {
 			s = Standing{Removed: true}

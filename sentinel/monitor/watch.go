@@ -239,7 +239,9 @@ func (w *watched) epochSeen() ledger.Epoch {
 			e = max(e, i.roleEpoch)
 		}
 	}
-	if stock, _, _ := w.outsiders(); len(stock) > 0 {
+	// A sentinel that is still in the group before this one may be using up epochs, too.
+	left := w.m.standing.Successor && slices.ContainsFunc(w.sentinels, func(s *instance) bool { return !s.member() })
+	if stock, _, _ := w.outsiders(); len(stock) > 0 || left {
 		e += epochRoom
 	}
 	return e

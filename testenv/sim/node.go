@@ -267,7 +267,7 @@ func (n *node) stand() {
 	s := monitor.Standing{
 		Formed: st.Formed, Leader: st.Leader, InContact: st.InContact && n.caught, Group: st.Group.String(),
 		Removed: st.Removed, Pledged: st.Pledged, Halted: st.Halted, Need: st.Need, Known: st.Known, Steady: st.Steady,
-		Needed: st.Needed,
+		Needed: st.Needed, Successor: st.Successor,
 	}
 	for _, m := range n.Node.Members(n.World.Now) {
 		s.Members = append(s.Members, m.ID)
