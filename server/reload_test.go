@@ -3,6 +3,8 @@ package server_test
 import (
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -145,5 +147,63 @@ func TestRenamedSetIsLoaded(t *testing.T) {
 	defer stop()
 	if got := say(c, "GET k"); got != "v" {
 		t.Error(got)
+	}
+}
+
+// lateSave is a disk on which a background save stalls just before its rename, until a foreground save has its name.
+type lateSave struct {
+	vfs.FS
+	stalled, saved, ended chan struct{}
+}
+
+// inBackground reports whether a file is the temporary one of a background save.
+func inBackground(name string) bool { return strings.Count(filepath.Base(name), "-") == 2 }
+
+func (d lateSave) Create(name string, mode fs.FileMode) (vfs.File, error) {
+	f, err := d.FS.Create(name, mode)
+	if err == nil && inBackground(name) {
+		f = lateFile{f, d}
+	}
+	return f, err
+}
+
+func (d lateSave) Rename(from, to string) error {
+	err := d.FS.Rename(from, to)
+	if inBackground(from) {
+		close(d.ended)
+	} else {
+		close(d.saved)
+		<-d.ended
+	}
+	return err
+}
+
+func (d lateSave) Remove(name string) error {
+	if inBackground(name) {
+		defer close(d.ended)
+	}
+	return d.FS.Remove(name)
+}
+
+type lateFile struct {
+	vfs.File
+	disk lateSave
+}
+
+func (f lateFile) Close() error {
+	close(f.disk.stalled)
+	<-f.disk.saved
+	return f.File.Close()
+}
+
+// TestReloadDuringSave: DEBUG RELOAD loads the file that it has saved, and not the older one of a background save.
+func TestReloadDuringSave(t *testing.T) {
+	disk := lateSave{vfs.NewMem(), make(chan struct{}), make(chan struct{}), make(chan struct{})}
+	c, stop := onDisk(t, disk, t.TempDir(), "--save", "")
+	defer stop()
+	say(c, "SET k old; BGSAVE")
+	<-disk.stalled
+	if got := say(c, "SET k new; DEBUG RELOAD; GET k"); got != "new" {
+		t.Errorf("k is %s", got)
 	}
 }

@@ -58,8 +58,11 @@ func (s *Storage) Loading() bool { return s.loader.on }
 
 // Reload is DEBUG RELOAD.
 func (s *Storage) Reload(r engine.Reload) error {
-	if r.Save && s.SaveNow() != nil {
-		return engine.ErrSaveFailed
+	if r.Save {
+		s.Jobs.Abort(ErrUnwanted, Save) // its older file could replace the new one before that is loaded
+		if s.SaveNow() != nil {
+			return engine.ErrSaveFailed
+		}
 	}
 	dirty := s.engine.Dirty
 	loaded, found, err := s.loader.loadFile(load{
