@@ -378,7 +378,7 @@ func (s *shell) fenceByAnswer(id, as string) bool {
 	if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: as, to: id}.encode()), card)); err != nil {
 		s.t.Fatal(err)
 	}
-	time.Sleep(time.Second)
+	synctest.Wait()
 	return g.Status().Group != group
 }
 

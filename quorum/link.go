@@ -138,7 +138,7 @@ func (l *loop) keep(ctx context.Context, k *link) {
 		select {
 		case <-t.C:
 			pause = min(2*pause, redialMax)
-			if k.place.Load() != nil { // who is in its place is to be known soon
+			if k.place.Load() != nil { // a member, whose replacement must be found soon
 				pause = min(pause, redialMember)
 			}
 		case <-k.wake:
@@ -217,9 +217,9 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	}
 }
 
-// heeds reports whether a peer's answers count that come from a dialled address. A forged hello can have any address
-// dialled under any myid, and one card can end a group. So without a secret a member heeds other members only, at their
-// agreed addresses. With one it heeds members anywhere, and other sentinels while it has no leader.
+// heeds reports whether messages on a stream that this member dialled are accepted. A forged hello can have any
+// address dialled under any myid, and one card can end a group. So without a secret a member accepts only members at
+// their agreed addresses. With one it accepts members anywhere, and other sentinels while it has no leader.
 func heeds(st Status, place *string, addr string) bool {
 	if st.Secret {
 		return place != nil || !st.InContact

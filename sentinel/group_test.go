@@ -61,7 +61,7 @@ func TestVotesSoFar(t *testing.T) {
 	s.await("SENTINEL CKQUORUM m", "Votes so far: 2, so the group bears the loss of 0")
 }
 
-// TestRefoundingIsInHistory replaces two of three sentinels at once. The survivor tells of its new group.
+// TestRefoundingIsInHistory replaces two of three sentinels together. The survivor records its new group.
 func TestRefoundingIsInHistory(t *testing.T) {
 	t.Parallel()
 	all, line := group(t, 3)

@@ -70,7 +70,7 @@ func (s *Sentinel) logIn(conn net.Conn, c credentials, addr, wanted string, stri
 	return seal, err
 }
 
-// isOpen reports whether the far end serves those who have not logged in.
+// isOpen reports whether the peer serves unauthenticated clients.
 func isOpen(conn net.Conn) bool {
 	line, _ := link.Ask(conn, "PING") // no answer is no PONG
 	return line == "+PONG"

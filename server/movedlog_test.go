@@ -58,7 +58,7 @@ func logStays(t *testing.T, obstacle string) {
 	say(c, "INCR n; CONFIG SET dir "+dir+"; BGREWRITEAOF")
 	awaitSnapshots(t, c)
 	if !strings.Contains(say(c, "INCR n; INFO persistence"), "aof_last_bgrewrite_status:err") {
-		t.Error("INFO does not tell that the rewrite has failed")
+		t.Error("INFO does not report the failed rewrite")
 	}
 	stop()
 	c, stop = onDisk(t, vfs.OS{}, old, "--appendonly", "yes")

@@ -62,7 +62,8 @@ func (n *Node) closed(why string) {
 }
 
 // dissolve ends a group of one or two votes that cannot do without its only silent member, where a majority of all
-// sentinels is here: stock ones would elect a leader. They form a group as at first boot, or join one that is here.
+// sentinels is here, and enough for a new group: stock ones would elect a leader. They form a group as at first boot,
+// or join one that is here.
 func (n *Node) dissolve() {
 	if !n.formed() || len(n.conf.GetVoters()) > 2 || n.inContact() || !n.awake() {
 		return
@@ -83,8 +84,8 @@ func (n *Node) dissolve() {
 		}
 	}
 	gone := n.roster.members[silent[0]]
-	delete(here, gone.addr)                                       // one in its place is a case for refound
-	if len(here) > len(all)/2 && len(here) >= n.ownNeed().least { // fewer would form no group
+	delete(here, gone.addr) // a newcomer at that address is handled by refound
+	if len(here) > len(all)/2 && len(here) >= n.ownNeed().least {
 		n.giveUp(Event{Kind: EventDissolved, Group: n.meta.Group, Peer: gone.id})
 	}
 }

@@ -154,11 +154,14 @@ func (n *Node) ended(g GroupID, fresh []*peer) bool {
 		slices.ContainsFunc(fresh, func(p *peer) bool { return slices.Contains(p.card.GivenUp, g) })
 }
 
+// rank is the part of this member's card that decides which sentinel draws a group.
+func (n *Node) rank() *Card { return &Card{ID: n.meta.MyID, Applied: n.left} }
+
 // choose looks for a group to join or to help forming; failing these it draws one.
 func (n *Node) choose(fresh []*peer) {
 	var formed []*Card
 	var best *Card
-	own := &Card{ID: n.meta.MyID, Applied: n.left}
+	own := n.rank()
 	if n.ownNeed().most > 0 {
 		best = own
 	}
@@ -170,7 +173,7 @@ func (n *Node) choose(fresh []*peer) {
 				formed = append(formed, c)
 			}
 		case !c.Drew && (c.Group != 0 || c.Need == 0): // it is bound to another's group, or expects nothing
-		case !c.Drew && len(c.Peers) == 0 && n.now-n.peers.changed >= relayIdle: // it cannot be dialled, and sees no cards
+		case !c.Drew && len(c.Peers) == 0 && n.now-n.peers.changed >= relayIdle: // it receives no cards, so it never draws
 		case best == nil || c.before(best):
 			best = c
 		}
@@ -275,7 +278,7 @@ func drawn(id uint64) bool { return id>>62 == 1 }
 
 // lead forms the group that this member drew, or gives it up for one that has the better right.
 func (n *Node) lead(fresh []*peer) {
-	own := &Card{ID: n.meta.MyID, Applied: n.left}
+	own := n.rank()
 	for _, p := range fresh {
 		c := &p.card
 		if c.Formed && c.Group != n.meta.Group && !n.ended(c.Group, fresh) || !c.Formed && c.Drew && c.before(own) {

@@ -305,16 +305,16 @@ func (w *watched) followOthers() {
 		return
 	}
 	for _, s := range w.sentinels {
-		if w.rumours(s) && !slices.Contains(stock, s) {
+		if w.announcesFailover(s) && !slices.Contains(stock, s) {
 			// The least epoch that a failover can have had: a forged one must not outrank the group's.
 			w.followOne(s, s.helloAddr, w.configEpoch+1)
 		}
 	}
 }
 
-// rumours reports whether a sentinel's hello tells of a failover that this one cannot learn of from a group. That
-// counts where the servers bear it out: the primary is lost, and the hello names one of its replicas or its successor.
-func (w *watched) rumours(s *instance) bool {
+// announcesFailover reports whether a sentinel's hello announces a failover that no group can report to this one. The
+// servers must confirm it: the primary is lost, and the hello names one of its replicas or its successor.
+func (w *watched) announcesFailover(s *instance) bool {
 	p, stale := w.current(), w.m.now-s.lastHello >= helloFresh*w.m.timings.PublishPeriod
 	if w.m.standing.InContact || stale || s.helloEpoch <= w.configEpoch || !p.down() && p.role != roleReplica {
 		return false

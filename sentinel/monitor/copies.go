@@ -38,8 +38,8 @@ func (w *watched) names(i *instance) bool {
 	return i.role == roleReplica && w.m.same(i.upstream(), w.address())
 }
 
-// doubles reports whether an instance is the agreed primary under another address. It must not follow itself.
-func (w *watched) doubles(i *instance) bool {
+// isAlias reports whether an instance is the agreed primary under another address. It must not follow itself.
+func (w *watched) isAlias(i *instance) bool {
 	p := w.agreed()
 	return i.runID != "" && (i.runID == w.current().runID || p != nil && i.runID == p.RunID)
 }

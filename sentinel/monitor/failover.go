@@ -438,7 +438,7 @@ func (w *watched) followUp(p *ledger.Primary, f *ledger.Failover) {
 // followers are all that are to follow the new primary: the old one too.
 func (w *watched) followers(p *ledger.Primary) (out []*instance) {
 	for _, i := range append(byName(w.replicas), w.primary) {
-		if !i.hidden && !w.m.same(i.addr, p.Addr) && !w.doubles(i) {
+		if !i.hidden && !w.m.same(i.addr, p.Addr) && !w.isAlias(i) {
 			out = append(out, i)
 		}
 	}

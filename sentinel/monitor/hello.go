@@ -121,7 +121,7 @@ func (m *Monitor) heard(ev HelloHeard) {
 		s.view.asked = 0 // it may have moved the primary
 		w.touch()
 	}
-	if f := w.driving(); f != nil && f.State == ledger.Following || w.rumours(s) {
+	if f := w.driving(); f != nil && f.State == ledger.Following || w.announcesFailover(s) {
 		w.touch()
 	}
 }

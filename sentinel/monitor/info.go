@@ -184,10 +184,8 @@ func (i *instance) took(r role) {
 // reborn without its data. One that is loading shows a name that no replica has.
 func (w *watched) hear(p *instance) {
 	agreed := w.agreed()
-	if p.loading {
-		return
-	}
-	if agreed != nil && w.m.same(agreed.Addr, p.addr) && p.replID != "" && len(p.replID) <= ledger.LineageBytesMax {
+	named := !p.loading && p.replID != "" && len(p.replID) <= ledger.LineageBytesMax
+	if named && agreed != nil && w.m.same(agreed.Addr, p.addr) {
 		w.heard = p.replID
 	}
 }
@@ -287,7 +285,7 @@ func (i *instance) wrong() string {
 	switch {
 	case !s.InContact || w.agreed() == nil || now < i.orderedAt+promoteAgain && i.orderedAt != 0:
 		return ""
-	case w.doubles(i):
+	case w.isAlias(i):
 		return ""
 	case !i.link.conns[Commands].informed:
 		return "" // another sentinel's order may have broken the last connection, and a second would cut clients again

@@ -34,10 +34,9 @@ func (i *instance) watch() {
 func (i *instance) infoPeriod() time.Duration {
 	w, period := i.watched, i.m.timings.InfoPeriod
 	if i.kind != Replica && !w.deferred {
-		if i.alone { // its history changes its name when the first replica comes, and must be known before it dies
-			return min(period, time.Second)
-		}
-		if w.contested() { // an operator may have it follow the other any moment, which must not be corrected then
+		// Its history gets a new name with the first replica, which must be known before it dies. If it is contested, an
+		// operator may point it at the other server at any moment, and that must not be corrected.
+		if i.alone || w.contested() {
 			return min(period, time.Second)
 		}
 		return period

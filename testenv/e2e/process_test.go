@@ -37,7 +37,7 @@ func awaitSocket(t *testing.T, socket string) *testenv.Client {
 	return c
 }
 
-// TestReaderOfTheLogEnds: the server outlives whoever reads its standard output.
+// TestReaderOfTheLogEnds: the server keeps running after its standard output is closed.
 func TestReaderOfTheLogEnds(t *testing.T) {
 	cmd, socket := bareServer(t)
 	out, err := cmd.StdoutPipe()
@@ -49,7 +49,7 @@ func TestReaderOfTheLogEnds(t *testing.T) {
 	}
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill() // it may have ended
-		_ = cmd.Wait()         // which tells of the signal
+		_ = cmd.Wait()         // its error only reports the signal
 	})
 	c := awaitSocket(t, socket)
 	out.Close()
@@ -67,7 +67,7 @@ func TestDirIsRenamed(t *testing.T) {
 	}
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill() // it may have ended
-		_ = cmd.Wait()         // which tells of the signal
+		_ = cmd.Wait()         // its error only reports the signal
 	})
 	c := awaitSocket(t, socket)
 	if err := os.Rename(old, renamed); err != nil {
