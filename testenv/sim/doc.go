@@ -63,7 +63,8 @@
 // At each step, in check.go:
 //
 //   - equal ledgers: equal indexes of a group's log give equal ledgers, and a proposal is applied once;
-//   - one group: sentinels form one, of as many as are expected; whom an operator put in its place decides alone;
+//   - one group: sentinels form one, of as many as are expected, and another only after it is dissolved or replaced; a
+//     replaced group decides nothing more;
 //   - no churn: a sentinel does not pledge itself again and again;
 //   - one address an epoch: as it is agreed, as orders are sent, and as servers obey that know epochs;
 //   - only the driver of a failover moves it on, under its fence, and orders a promotion, of the agreed candidate;
@@ -95,7 +96,7 @@
 // # Situations
 //
 // What operators meet, where ours must fail over as stock does (A), and must not lose writes (B). Each row has its
-// faults and its checks.
+// faults and its checks. A10, a script that hangs, is not simulated.
 //
 //	A1  a sentinel cannot be asked     ghost,wrong-password,forged-hello             no stall, agreed answers
 //	A2  a power cut                    power-cut,foreign-server,promoted-while-down  no stall, best candidate
@@ -106,7 +107,6 @@
 //	A7  a replica hangs                replica-hangs                                 progress
 //	A8  no candidate for long          no-candidate                                  no stall
 //	A9  a server refuses               server-refuses                                refusals are told
-//	A10 a script hangs                 deposed-returns                               clients are told; and see below
 //	B1  a deposed primary returns      deposed-returns                               late writes
 //	B2  a sentinel wakes up            sentinel-stopped                              fresh reads, old answers
 //	B3  a primary is back too soon     reborn-empty,reborn-older                     best candidate, equal data
