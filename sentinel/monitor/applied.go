@@ -38,7 +38,7 @@ func (w *watched) applied(ch ledger.Change, before *ledger.Primary) {
 	case *ledger.Takeover:
 		w.newState()
 		if p.Failover.Driver == me {
-			w.askSince = now
+			w.askSince, w.step.claimed = now, true
 			w.m.do(Note{Warning, "this sentinel takes over the failover of " + w.primary.label() + ": " + r.Why})
 		}
 	case *ledger.Candidate:
@@ -102,6 +102,7 @@ func (w *watched) begun(f *ledger.Failover, me string) {
 	if f.Driver != me {
 		return
 	}
+	w.step.claimed = w.asking
 	if !w.primary.down() || w.askSince == 0 {
 		w.askSince = w.m.now
 	}

@@ -12,6 +12,7 @@ import (
 // stepState is how far the driver has got within the failover's state. It is forgotten when the state changes: whatever
 // is done is done again by the next driver, and may be.
 type stepState struct {
+	claimed    bool          // this process asked to drive; false after a restart
 	confirming bool          // the group is asked whether the fence still holds
 	sentAt     time.Duration // the order was sent
 	handed     bool          // the hand-over was sent
@@ -34,6 +35,10 @@ func (w *watched) drive() {
 		return
 	}
 	f := p.Failover
+	if until := w.stateSince + driverSilence; w.m.now < until && !w.step.claimed && w.canWait(p, f) {
+		w.at(until)
+		return
+	}
 	if f.Driver != w.m.id {
 		w.replaceDriver(p, f)
 		return
@@ -46,6 +51,13 @@ func (w *watched) drive() {
 	case ledger.Following:
 		w.followUp(p, f)
 	}
+}
+
+// canWait tells whether a failover is a planned one that has not touched a server yet, so that no client waits for it.
+// If its driver crashes or stops watching, an operator may be about to rearrange the servers: they are left alone for
+// a moment.
+func (w *watched) canWait(p *ledger.Primary, f *ledger.Failover) bool {
+	return f.State == ledger.Choosing && f.Kind.HandsOver() && p.Down == nil && !w.primary.down()
 }
 
 // replaceDriver takes over from a driver that is not to be heard, or that does not get on: one whose disk hangs answers

@@ -214,10 +214,9 @@ func writeSentinelDirectives(b *strings.Builder) {
 		fmt.Fprintf(b, "| %s | %s | %s |\n", d.Name, d.Alias, note)
 	}
 	b.WriteString("\n## Valkey's Sentinel suite\n\nAll of its 267 tests pass: with this project's servers, also over " +
-		"TLS, and with Valkey's own below the sentinels. One can fail over Valkey's servers, by the moment: " +
-		"17-manual-coordinated has the driver of a failover crash. Here another sentinel takes it over, and Valkey's " +
-		"primary, which takes up to a second to hand over, may still be at it when the next test tells it whom to " +
-		"follow (`REPLICAOF not allowed while failing over`). Valkey's sentinels give such a failover up.\n")
+		"TLS, and with Valkey's own below the sentinels. 17-manual-coordinated has the driver of a planned failover " +
+		"crash. Valkey's sentinels give that failover up; these resume it after two seconds. On a machine so slow " +
+		"that the next test needs as long to begin, it may meet `REPLICAOF not allowed while failing over`.\n")
 }
 
 // directiveState judges one directive by what its row says of itself.
