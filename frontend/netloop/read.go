@@ -77,7 +77,8 @@ func (l *Loop) readOnto(c *Conn) bool {
 	if c.limits.Load().Unauthenticated {
 		limit = min(limit, queryUnauthMax)
 	}
-	if c.queued()+c.parser.Overhead() > limit { // eight million empty arguments cost more than their bytes
+	// The overhead counts, as eight million empty arguments cost more than their bytes.
+	if c.queued()+c.parser.Overhead() > queryAllowance(limit, c.parser.Parsed()) {
 		c.flags |= inRound
 		c.taken = 0
 		l.commands = append(l.commands, Command{Conn: c, Err: ErrQueryBuffer})
@@ -86,6 +87,11 @@ func (l *Loop) readOnto(c *Conn) bool {
 	}
 	return true
 }
+
+// queryAllowance is how many bytes a connection may hold under a query buffer limit. Valkey moves complete arguments
+// out of its buffer, so a request may be larger than the limit. Here their parsed bytes are added to the limit, up to
+// its default: a request without an end is still bounded.
+func queryAllowance(limit, parsed int) int { return limit + min(parsed, max(0, queryBufferMax-limit)) }
 
 // read returns how many bytes came; 0 means none, or that the connection is gone.
 func (l *Loop) read(c *Conn, room []byte) int {

@@ -3,6 +3,7 @@ package netloop
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"net"
 	"strings"
 	"testing"
@@ -212,12 +213,29 @@ func TestQueryBufferLimit(t *testing.T) {
 	eventually(t, "the connection is closed", func() bool { return h.opened() == 0 })
 }
 
+// TestRequestMayExceedQueryBufferLimit: as in Valkey, the limit is on one argument and not on their sum.
+func TestRequestMayExceedQueryBufferLimit(t *testing.T) {
+	c := dial(t, start(t, Config{QueryBufferMax: 1 << 20}, &echo{}))
+	c.send("*4001\r\n$5\r\nCOUNT\r\n" + strings.Repeat("$1000\r\n"+strings.Repeat("x", 1000)+"\r\n", 4000))
+	c.expect(":4001")
+	_, _ = c.Write(append([]byte("*2\r\n$3\r\nLEN\r\n$4000000\r\n"), make([]byte, 2<<20)...)) // may be cut off
+	c.expectEnd()
+}
+
+func TestQueryAllowanceIsBounded(t *testing.T) {
+	for limit, want := range map[int]int{1 << 20: queryBufferMax, 1 << 30: 1 << 30, math.MaxInt: math.MaxInt} {
+		if got := queryAllowance(limit, math.MaxInt32); got != want {
+			t.Errorf("a limit of %d allows %d bytes, want %d", limit, got, want)
+		}
+	}
+}
+
 // TestManyArgumentsAreCounted shows that arguments count by what they cost: empty ones have hardly a byte of their own.
 func TestManyArgumentsAreCounted(t *testing.T) {
 	h := &echo{}
 	c := dial(t, start(t, Config{QueryBufferMax: 1 << 20}, h))
 	c.send("*100000\r\n" + strings.Repeat("$0\r\n\r\n", 30_000)) // 180 kB, and 720 kB of slots
-	_, _ = c.Write([]byte(strings.Repeat("$0\r\n\r\n", 15_000))) // may be cut off in the middle
+	_, _ = c.Write([]byte(strings.Repeat("$0\r\n\r\n", 60_000))) // may be cut off in the middle
 	c.expectEnd()
 	eventually(t, "the connection is closed", func() bool { return h.opened() == 0 })
 }
