@@ -15,7 +15,7 @@ type stepState struct {
 	claimed    bool          // this process asked to drive; false after a restart
 	confirming bool          // the group is asked whether the fence still holds
 	sentAt     time.Duration // the order was sent
-	handed     bool          // the hand-over was sent
+	handed     bool          // the hand-over was sent, and is not to be retried
 	giveUp     string        // why it is to be given up
 	undone     bool          // the hand-over was called off
 	cut        bool          // clients were cut from the old primary
@@ -332,8 +332,13 @@ func (w *watched) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
 	if w.step.handed {
 		return
 	}
-	if over := w.stateSince + min(connectWait, limit/2); !i.linkUp && !i.keepsData && w.m.now < over {
+	over := w.stateSince + min(connectWait, limit/2)
+	if !i.linkUp && !i.keepsData && w.m.now < over {
 		w.at(over) // the primary would refuse a replica that has yet to reconnect
+		return
+	}
+	if again := w.step.sentAt + handOverAgain; w.step.sentAt != 0 && w.m.now < again {
+		w.at(again)
 		return
 	}
 	w.fenced(f, func() bool { return old.link.conns[Commands].up }, func() {
@@ -343,11 +348,18 @@ func (w *watched) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
 		}
 		ms := strconv.FormatInt(left.Milliseconds(), 10)
 		to := w.m.shown(i.addr)
-		w.step.handed, i.infoSent = true, w.m.now // the next INFO is asked for in a period from now
-		w.m.event(Notice, "+failover-state-wait-promotion", i, "")
+		if w.step.sentAt == 0 {
+			w.m.event(Notice, "+failover-state-wait-promotion", i, "")
+		}
+		w.step.handed, w.step.sentAt = true, w.m.now
+		i.infoSent = w.m.now // the next INFO is asked for in a period from now
 		old.link.send(old, askedHand, func(r Reply) {
-			if d := w.driving(); d != nil && d.Fence == f.Fence && d.State == ledger.Promoting {
-				w.step.giveUp = refusal(r)
+			switch d, why := w.driving(), refusal(r); {
+			case d == nil || d.Fence != f.Fence || d.State != ledger.Promoting:
+			case lacksReplica(why) && w.m.now < over:
+				w.step.handed = false
+			default:
+				w.step.giveUp = why
 			}
 		}, []string{"MULTI"}, []string{"CLIENT", "PAUSE", ms, "WRITE"},
 			[]string{"FAILOVER", "TO", to.Host, itoa(to.Port), "TIMEOUT", ms}, []string{"EXEC"})
@@ -367,10 +379,17 @@ func refusal(r Reply) string {
 	return ""
 }
 
+// lacksReplica tells whether a primary refused to hand over because the candidate is not connected to it. That can
+// pass: a replica reports its link as up until it notices that the primary has closed it, and then reconnects.
+func lacksReplica(why string) bool {
+	return strings.Contains(why, "requires connected replicas") || strings.Contains(why, "is not a replica") ||
+		strings.Contains(why, "is not online")
+}
+
 // giveUpHandOver goes on without the old primary, where that is allowed, and has it resume its writers where not.
 func (w *watched) giveUpHandOver(p *ledger.Primary, f *ledger.Failover, why string) {
 	old, reason := w.primary, "slave-timeout"
-	begun := w.step.handed || old.failingOver
+	begun := w.step.sentAt != 0 || old.failingOver
 	if !begun {
 		reason = "master-timeout"
 	}

@@ -45,6 +45,7 @@ const (
 	connectWait      = 2 * time.Second        // for a primary that is to hand over, or for any replica to answer
 	promotePeriod    = 10 * time.Millisecond  // between INFOs to the candidate
 	handOverPeriod   = 30 * time.Millisecond  // the same while a hand-over goes on: scripts may see that it does
+	handOverAgain    = 100 * time.Millisecond // between hand-overs that the primary refuses for lack of the candidate
 	promoteAgain     = time.Second            // between commands to a candidate that does not obey
 	refusedFor       = time.Minute            // in which one that refused an order is promoted only where no other can be
 	followPeriod     = 100 * time.Millisecond // between INFOs to replicas that are told to follow
