@@ -110,6 +110,9 @@ func (s Standing) Trouble() string {
 	case !s.Formed && s.Need == 0:
 		return "there is no group of sentinels yet: this one has reached no server that it watches; " +
 			"check their addresses, the network and the password"
+	case !s.Formed && s.Need == 1 && s.Known == 1:
+		return "there is no group of sentinels yet: this one listens for others first, and decides alone if " +
+			"none appears; wait a few seconds"
 	case !s.Formed:
 		return fmt.Sprintf("there is no group of sentinels yet: it takes %d, and %d are known; start the others, "+
 			"or SENTINEL RESET where some are gone for ever", s.Need, s.Known)

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -39,5 +40,15 @@ func TestRefusedInfo(t *testing.T) {
 	i := linked(t)
 	if i.link.went(faultInfo, "refuses INFO", "-NOPERM"); i.watched.noCandidate() == "" {
 		t.Error("it would be promoted")
+	}
+}
+
+// TestLoneSentinelAsksForPatience: a sentinel that is enough by itself does not ask for others to be started.
+func TestLoneSentinelAsksForPatience(t *testing.T) {
+	if why := (Standing{Need: 1, Known: 1}).Trouble(); !strings.Contains(why, "wait a few seconds") {
+		t.Error(why)
+	}
+	if why := (Standing{Need: 3, Known: 1}).Trouble(); !strings.Contains(why, "start the others") {
+		t.Error(why)
 	}
 }
