@@ -19,7 +19,7 @@ type Config struct {
 	Backlog        int           // accepted by the kernel and not by us, 511 by default; it may allow less
 	AcceptMax      int           // connections accepted in one turn of a loop, 10 by default
 	KeepAlive      time.Duration // idle time before TCP asks whether the peer lives; 0 never
-	QueryBufferMax int           // bytes received and not executed that close a connection, 1 GB by default
+	QueryBufferMax int           // unparsed bytes that close a connection, 1 GB by default; see queryAllowance
 	Limits         *resp.Limits  // of new connections
 	MPTCP          bool          // accept multipath TCP
 	SocketMark     int           // SO_MARK of what listens, 0 none
@@ -214,7 +214,7 @@ func (s *Server) Stats() Stats {
 	return st
 }
 
-// SetQueryBufferMax changes how many bytes that are not executed close a connection (client-query-buffer-limit).
+// SetQueryBufferMax changes how many unparsed bytes close a connection (client-query-buffer-limit).
 func (s *Server) SetQueryBufferMax(n int) { s.queryMax.Store(int64(orDefault(n, queryBufferMax))) }
 
 // SetAcceptMax changes how many connections are accepted in one turn (max-new-connections-per-cycle).
