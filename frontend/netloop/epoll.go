@@ -2,12 +2,9 @@ package netloop
 
 import (
 	"fmt"
-	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"valkey/internal/sockets"
 )
 
 type eventKind int32
@@ -34,20 +31,6 @@ func newPoller() (epfd, eventfd int, err error) {
 		return 0, 0, fmt.Errorf("netloop: watch eventfd: %w", err)
 	}
 	return epfd, eventfd, nil
-}
-
-// epollWait fills events and returns how many; 0 after the timeout or an interruption, such as the scheduler's own
-// signal when it wants to stop the world.
-func epollWait(epfd int, events []unix.EpollEvent, timeout time.Duration, keepP bool) int {
-	ms := (timeout + time.Millisecond - 1) / time.Millisecond
-	if !keepP && ms > 0 {
-		n, err := unix.EpollWait(epfd, events, int(ms))
-		if err != nil {
-			return 0
-		}
-		return n
-	}
-	return sockets.Wait(epfd, events, timeout)
 }
 
 // rawWritev is a call as those of package sockets are.

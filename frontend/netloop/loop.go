@@ -142,13 +142,14 @@ func (l *Loop) wait() int {
 			timeout = 0
 		}
 	}
-	keepP := l.server.keepP.Load()
-	if timeout > 0 && keepP {
+	defer l.inbox.waiting.Store(false)
+	if timeout > 0 {
+		if !l.server.keepP.Load() {
+			return sockets.WaitYielding(l.epfd, l.events, timeout)
+		}
 		l.pacer.wait(l.ready)
 	}
-	n := epollWait(l.epfd, l.events, timeout, keepP)
-	l.inbox.waiting.Store(false)
-	return n
+	return sockets.Wait(l.epfd, l.events, timeout)
 }
 
 func (l *Loop) dispatch(ev *unix.EpollEvent) {

@@ -72,7 +72,7 @@ var rooms = []room{
 	{path: "server/aof", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
 	{path: "server/lua", floor: 3, may: []string{}, pure: true},
 	{path: "server/metrics", floor: 3, may: []string{}, pure: true},
-	{path: "server/repl/link", floor: 3, may: []string{"frontend/resp"}},
+	{path: "server/repl/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
 	{path: "server/repl", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
 
 	{path: "server/snapshot", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},

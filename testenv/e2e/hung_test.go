@@ -9,8 +9,57 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"valkey/testenv"
 )
+
+// stopAndContinue sends a server SIGSTOP and calls stopped without waiting for the signal to take effect; then it sends
+// SIGCONT and calls continued. It repeats that, since the kernel often stops all threads before anything is asked.
+func stopAndContinue(t *testing.T, s *testenv.Server, stopped, continued func()) {
+	t.Helper()
+	// The main thread receives the signal. A batch thread preempts no other, so it is late, as on a busy machine.
+	must(t, unix.SchedSetAttr(s.PID(), &unix.SchedAttr{Policy: unix.SCHED_BATCH}, 0))
+	defer s.Kill()
+	for range 300 {
+		must(t, syscall.Kill(s.PID(), syscall.SIGSTOP))
+		stopped()
+		must(t, syscall.Kill(s.PID(), syscall.SIGCONT))
+		continued()
+	}
+}
+
+// TestStoppedServerIsSilent: a request that is sent after SIGSTOP gets no reply, on any loop.
+func TestStoppedServerIsSilent(t *testing.T) {
+	s := testenv.Start(t, "--io-threads", "2")
+	c, next := s.Client(t), s.Client(t)
+	c.Do("PING")
+	next.Do("PING")
+	stopAndContinue(t, s, func() {
+		must(t, c.Send(testenv.AppendCommand(nil, "PING")))
+		if v, err := c.ReadWithin(2 * time.Millisecond); err == nil {
+			t.Fatalf("the stopped server answered %v", v)
+		}
+	}, func() {
+		_, err := c.Read()
+		must(t, err)
+		c, next = next, c
+	})
+}
+
+// TestStoppedReplicaIsSilent: a write that is made after a replica was sent SIGSTOP is not acknowledged.
+func TestStoppedReplicaIsSilent(t *testing.T) {
+	primary, replica := testenv.Start(t, "--repl-diskless-sync-delay", "0"), testenv.Start(t)
+	testenv.Follow(t, replica.Client(t), primary.Addr)
+	c := primary.Client(t)
+	write := func(waitMs int) (replicas any) { return c.Pipeline([]any{"INCR", "n"}, []any{"WAIT", 1, waitMs})[1] }
+	write(0)
+	stopAndContinue(t, replica, func() {
+		if n := write(2); n != int64(0) {
+			t.Fatalf("WAIT counts %v replicas, but the only one is stopped", n)
+		}
+	}, func() { write(0) })
+}
 
 // TestHungReplicaKeepsWrites: a replica hangs, its primary is killed, and the replica is promoted as it wakes up. It
 // keeps the writes in its own socket and those in the dead primary's, with TLS and without.

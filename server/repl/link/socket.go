@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
 )
 
 // socket is a TCP connection of which others than its reader can tell whether it has ended. Who has seen a primary drop
@@ -63,6 +65,7 @@ func (s *socket) Read(b []byte) (n int, err error) {
 		return 0, io.EOF
 	}
 	s.taken.Add(int64(n))
+	sockets.HonorStop() // or WAIT could count a replica that was stopped before the write
 	return n, nil
 }
 
