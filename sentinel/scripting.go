@@ -1,130 +1,140 @@
 package sentinel
 
 import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
 	"time"
 
+	"valkey/internal/wake"
 	"valkey/sentinel/monitor"
 	"valkey/sentinel/scripts"
 )
 
-// scripting is the operators' programs: begun and watched by a goroutine of its own, since that takes the system a
-// while. Each kind has a queue with places and time-outs of its own, as notifications that hang must hold no
-// reconfiguration up.
+// scripting is the operators' programs. The lock guards their queue. Their processes belong to runScripts, since
+// starting one takes too long to hold the lock.
 type scripting struct {
-	notify, reconfig *scripts.Queue      // the goroutine's
-	added            chan monitor.Script // full: the newest is dropped, and told
-	timings          chan monitor.Timings
+	queue   *scripts.Queue
+	changed chan struct{} // of one: the queue has new work
 
-	jobs []scripts.Job // what the queue held when it was looked at last
-	at   time.Time     // that was then
+	children map[*scripts.Job]*os.Process
+	exits    chan scriptExit // has room for all that can run
 }
 
-// scriptsAdded is how many scripts may wait for the goroutine, as many as the queue holds.
-const scriptsAdded = 256
-
-func (v *scripting) init() {
-	v.added, v.timings = make(chan monitor.Script, scriptsAdded), make(chan monitor.Timings, 1)
+// scriptExit is how a script's process ended: with an exit code, or by a signal.
+type scriptExit struct {
+	job          *scripts.Job
+	code, signal int
 }
 
-// runScript queues a script.
-func (s *Sentinel) runScript(script monitor.Script) {
-	select {
-	case s.scripting.added <- script:
-	default:
-		s.log.Warn().Str("path", script.Path).Msg("Too many scripts at once, one is dropped")
+// execFailed is the exit code of a program that could not be run, as in Valkey.
+const execFailed = 2
+
+func newScripting(report func(monitor.Emit)) scripting {
+	return scripting{
+		queue: scripts.New(report), changed: make(chan struct{}, 1),
+		children: map[*scripts.Job]*os.Process{}, exits: make(chan scriptExit, 2*scripts.RunningMax),
 	}
+}
+
+// queueScript has a script run.
+func (s *Sentinel) queueScript(script monitor.Script) {
+	if j := s.scripting.queue.Add(script, s.now()); j != nil {
+		s.log.Warn().Str("path", j.Path).Strs("args", j.Args).
+			Msg("Too many scripts are waiting, so the oldest is dropped. SENTINEL PENDING-SCRIPTS shows which ones hang")
+	}
+	wake.Up(s.scripting.changed)
 }
 
 // timeScripts changes how long scripts may take.
 func (s *Sentinel) timeScripts(t monitor.Timings) {
-	select {
-	case <-s.scripting.timings: // older ones that were not taken yet
-	default:
-	}
-	s.scripting.timings <- t // which has room: nobody else fills it
+	s.scripting.queue.SetTimings(t)
+	wake.Up(s.scripting.changed)
 }
 
-// runScripts begins and ends scripts until ctx ends. Those that run then run on.
+// runScripts starts and kills scripts until ctx ends. Those that run then are left running.
 func (s *Sentinel) runScripts() {
 	v := &s.scripting
-	wake := time.NewTimer(time.Hour)
-	defer wake.Stop()
+	due := time.NewTimer(time.Hour)
+	defer due.Stop()
 	for {
-		if at, ok := v.deadline(); ok {
-			wake.Reset(time.Until(at))
-		}
 		select {
 		case <-s.ctx.Done():
 			return
-		case a := <-v.added:
-			q := v.notify
-			if a.Reconfig {
-				q = v.reconfig
-			}
-			q.Add(append([]string{a.Path}, a.Args...)...)
-		case e := <-v.notify.Exits():
-			v.notify.Finish(e)
-		case e := <-v.reconfig.Exits():
-			v.reconfig.Finish(e)
-		case t := <-v.timings:
-			v.notify.SetTimings(t.ScriptMaxRuntime, t.ScriptRetryDelay)
-			v.reconfig.SetTimings(t.ScriptMaxRuntime, t.ScriptRetryDelay)
-		case <-wake.C:
-			v.notify.Tick()
-			v.reconfig.Tick()
+		case <-v.changed:
+		case <-due.C:
+		case e := <-v.exits:
+			delete(v.children, e.job)
+			s.enter()
+			v.queue.Ended(e.job, e.code, e.signal, s.now())
+			s.leave()
 		}
-		jobs := append(v.reconfig.Jobs(), v.notify.Jobs()...)
 		s.enter()
-		v.jobs, v.at = jobs, time.Now()
+		for _, j := range v.queue.Overdue(s.now()) {
+			_ = v.children[j].Kill() // it may have ended already
+		}
+		next := v.queue.Next(s.now())
+		if at, ok := v.queue.Deadline(); ok {
+			due.Reset(at - s.now())
+		}
 		s.leave()
+		if next != nil {
+			s.startScript(next)
+		}
 	}
 }
 
-// deadline is when one of the queues has something to do.
-func (v *scripting) deadline() (at time.Time, ok bool) {
-	at, ok = v.notify.Deadline()
-	if other, due := v.reconfig.Deadline(); due && (!ok || other.Before(at)) {
-		return other, true
+// startScript starts a script with the sentinel's environment and working folder, and no open file but the standard
+// three.
+func (s *Sentinel) startScript(j *scripts.Job) {
+	v := &s.scripting
+	cmd := &exec.Cmd{
+		Path: j.Path, Args: append([]string{j.Path}, j.Args...), Dir: s.config.Dir, Stdout: os.Stdout, Stderr: os.Stderr,
 	}
-	return at, ok
-}
-
-// tellScript tells of what happened to a script.
-func (s *Sentinel) tellScript(e scripts.Event) {
-	level := monitor.Warning
-	if e.Debug {
-		level = monitor.Debug
+	if !filepath.IsAbs(cmd.Path) {
+		cmd.Path = filepath.Join(cmd.Dir, cmd.Path) // and never one of PATH
 	}
+	err := cmd.Start()
 	s.enter()
 	defer s.leave()
-	s.emit(monitor.Emit{Level: level, Name: e.Name, Payload: e.Payload})
+	defer wake.Up(v.changed) // the deadline may have moved
+	switch {
+	case errors.Is(err, syscall.EAGAIN), errors.Is(err, syscall.ENOMEM), errors.Is(err, syscall.EMFILE):
+		v.queue.Postpone(j, s.now())
+	case err != nil:
+		v.queue.Ended(j, execFailed, 0, s.now())
+	default:
+		v.queue.Started(j, cmd.Process.Pid)
+		v.children[j] = cmd.Process
+		go func() { v.exits <- waitScript(j, cmd) }() // ends with the script
+	}
 }
 
-// runningScripts counts those that run.
-func (v *scripting) runningScripts() (n int) {
-	for _, j := range v.jobs {
-		if j.Running {
-			n++
-		}
+func waitScript(j *scripts.Job, cmd *exec.Cmd) scriptExit {
+	_ = cmd.Wait() // the state says it all
+	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return scriptExit{job: j, signal: int(status.Signal())}
 	}
-	return n
+	return scriptExit{job: j, code: cmd.ProcessState.ExitCode()}
 }
 
 // pendingScripts answers PENDING-SCRIPTS.
 func pendingScripts(c *call) error {
-	v, w := &c.s.scripting, c.Reply
-	since := time.Since(v.at)
-	w.Array(len(v.jobs))
-	for _, j := range v.jobs {
+	jobs, now, w := c.s.scripting.queue.Jobs(), c.s.now(), c.Reply
+	w.Array(len(jobs))
+	for _, j := range jobs {
 		w.Map(5)
 		w.BulkString("argv")
-		w.Array(len(j.Argv))
-		for _, a := range j.Argv {
+		w.Array(1 + len(j.Args))
+		w.BulkString(j.Path)
+		for _, a := range j.Args {
 			w.BulkString(a)
 		}
-		state, period, t := "scheduled", "run-delay", max(j.Time-since, 0)
+		state, period, t := "scheduled", "run-delay", max(j.At-now, 0)
 		if j.Running {
-			state, period, t = "running", "run-time", j.Time+since
+			state, period, t = "running", "run-time", now-j.At
 		}
 		w.BulkString("flags")
 		w.BulkString(state)

@@ -4,59 +4,127 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"valkey/sentinel/monitor"
-	"valkey/sentinel/scripts"
 )
 
-// TestReconfigurationWaitsForNoNotification fills the places that notification scripts have with some that hang, and
-// more; a client reconfiguration script runs nevertheless.
-func TestReconfigurationWaitsForNoNotification(t *testing.T) {
-	dir := t.TempDir()
-	write := func(name, text string) {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+// scripted is a sentinel of which only the scripts run.
+type scripted struct {
+	*Sentinel
+	t      *testing.T
+	events []string // under the lock
+}
+
+func newScripted(t *testing.T, programs map[string]string) *scripted {
+	t.Helper()
+	s := &scripted{Sentinel: newReloader(t).Sentinel, t: t}
+	s.config.Dir = t.TempDir()
+	for name, text := range programs {
+		if err := os.WriteFile(filepath.Join(s.config.Dir, name), []byte("#!/bin/sh\n"+text+"\n"), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	write("hang", "#!/bin/sh\nwhile [ ! -e over ]; do sleep 0.02; done\n")
-	write("reconfigure", "#!/bin/sh\necho \"$@\" > told\n")
-	r := newReloader(t)
-	ctx, end := context.WithCancel(t.Context())
-	r.ctx = ctx
-	for _, q := range []**scripts.Queue{&r.scripting.notify, &r.scripting.reconfig} {
-		*q = scripts.New(dir, func(scripts.Event) {})
+	s.scripting = newScripting(func(e monitor.Emit) { s.events = append(s.events, e.Name+" "+e.Payload) })
+	s.ctx, s.stop = context.WithCancel(t.Context())
+	s.running.Go(s.runScripts)
+	t.Cleanup(s.running.Wait)
+	return s
+}
+
+// queue queues scripts in one hold of the lock, as a step of the monitor does.
+func (s *scripted) queue(scripts ...monitor.Script) {
+	s.enter()
+	defer s.leave()
+	for _, script := range scripts {
+		s.queueScript(script)
 	}
-	r.running.Go(r.runScripts)
-	until := func(what string, so func() bool) {
-		t.Helper()
-		tick := time.NewTicker(5 * time.Millisecond)
-		defer tick.Stop()
-		for limit := time.After(30 * time.Second); !so(); {
-			select {
-			case <-tick.C:
-			case <-limit:
-				t.Fatal(what)
-			}
+}
+
+// until waits for something that processes bring about.
+func (s *scripted) until(what string, so func() bool) {
+	s.t.Helper()
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for limit := time.After(30 * time.Second); !so(); {
+		select {
+		case <-tick.C:
+		case <-limit:
+			s.t.Fatal("still waiting for: " + what)
 		}
 	}
-	jobs := func() (running, all int) {
-		r.enter()
-		defer r.leave()
-		return r.scripting.runningScripts(), len(r.scripting.jobs)
-	}
-	for range 20 {
-		r.runScript(monitor.Script{Path: "hang"})
-	}
-	until("not all notifications are there", func() bool { running, all := jobs(); return running == 16 && all == 20 })
-	r.runScript(monitor.Script{Path: "reconfigure", Args: []string{"m", "leader"}, Reconfig: true})
-	until("the reconfiguration script waits", func() bool {
-		text, err := os.ReadFile(filepath.Join(dir, "told"))
-		return err == nil && string(text) == "m leader\n"
+}
+
+// await waits for an event that begins and ends so.
+func (s *scripted) await(prefix, suffix string) {
+	s.t.Helper()
+	s.until(prefix+"..."+suffix, func() bool {
+		s.enter()
+		defer s.leave()
+		return slices.ContainsFunc(s.events, func(e string) bool {
+			return strings.HasPrefix(e, prefix) && strings.HasSuffix(e, suffix)
+		})
 	})
-	write("over", "")
-	until("scripts that could end are there", func() bool { _, all := jobs(); return all == 0 })
-	end()
-	r.running.Wait()
+}
+
+func (s *scripted) read(name string) string {
+	text, _ := os.ReadFile(filepath.Join(s.config.Dir, name)) // empty while it is not there
+	return string(text)
+}
+
+// TestReconfigurationsOutlastNotifications: many primaries fail over together, and the notification script hangs.
+// Every reconfiguration script runs.
+func TestReconfigurationsOutlastNotifications(t *testing.T) {
+	const primaries = 300
+	s := newScripted(t, map[string]string{"hang": "exec sleep 1000", "reconfigure": "echo >> runs"})
+	failover := append(slices.Repeat([]monitor.Script{{Path: "hang"}}, 20),
+		monitor.Script{Path: "reconfigure", Reconfig: true})
+	s.queue(slices.Repeat(failover, primaries)...)
+	defer func() {
+		s.stop()
+		s.running.Wait()
+		for _, p := range s.scripting.children {
+			_ = p.Kill() // it may have ended
+		}
+	}()
+	s.until("all reconfigurations have run", func() bool {
+		return len(s.read("runs")) == primaries
+	})
+}
+
+// TestScriptProcess runs real programs: what they are given, where they run, and what they find open.
+func TestScriptProcess(t *testing.T) {
+	t.Setenv("SCRIPT_TEST", "inherited")
+	s := newScripted(t, map[string]string{
+		"run.sh": `printf '%s\n' "$(pwd)" "$SCRIPT_TEST" "$@" > out; ls -l /proc/$$/fd > files; exit 5`,
+	})
+	open, err := os.Create(filepath.Join(s.config.Dir, "secret")) // which no child may find
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = open.Close() }()
+	s.queue(monitor.Script{Path: "run.sh", Args: []string{"one word", "", "*"}}, monitor.Script{Path: "true"})
+	s.await("-script-error run.sh 0 5", "")
+	s.await("-script-error true 0 2", "") // PATH is not searched
+	if got, want := s.read("out"), s.config.Dir+"\ninherited\none word\n\n*\n"; got != want {
+		t.Errorf("the script wrote %q, want %q", got, want)
+	}
+	if files := s.read("files"); !strings.Contains(files, "/run.sh") || strings.Contains(files, "/secret") {
+		t.Errorf("the script has these files open: %s", files)
+	}
+}
+
+// TestScriptIsKilled shortens the time-out of a program that is running.
+func TestScriptIsKilled(t *testing.T) {
+	s := newScripted(t, nil)
+	s.queue(monitor.Script{Path: "/bin/sleep", Args: []string{"1000"}})
+	s.await("+script-child", "")
+	s.enter()
+	s.timeScripts(monitor.Timings{ScriptRetryDelay: time.Hour})
+	s.leave()
+	s.await("-script-timeout /bin/sleep", "")
+	s.await("-script-child", " 0 9")
 }

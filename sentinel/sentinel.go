@@ -21,7 +21,6 @@ import (
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/link"
 	"valkey/sentinel/monitor"
-	"valkey/sentinel/scripts"
 )
 
 // Options are what New needs of the process.
@@ -119,7 +118,7 @@ func New(o Options) (*Sentinel, error) {
 	}
 	s.links = link.New(s.dialer())
 	s.saving.init()
-	s.scripting.init()
+	s.scripting = newScripting(s.emit)
 	return s, nil
 }
 
@@ -182,9 +181,7 @@ func (s *Sentinel) begin() {
 		s.log.Warn().Msg("This sentinel watches no primary: add a line `sentinel monitor`, or tell it by SENTINEL MONITOR")
 	}
 	s.wake = time.AfterFunc(time.Hour, s.tick) // its runs end at once when the sentinel has ended
-	s.scripting.notify = scripts.New(s.config.Dir, s.tellScript)
-	s.scripting.reconfig = scripts.New(s.config.Dir, s.tellScript)
-	s.running.Go(s.followLinks) // these end with ctx, and end waits for them
+	s.running.Go(s.followLinks)                // these end with ctx, and end waits for them
 	s.running.Go(s.keepFile)
 	s.running.Go(s.runScripts)
 	s.running.Go(s.followGroup)

@@ -76,11 +76,11 @@ func (s *Sentinel) section(b []byte) []byte {
 	if tilted {
 		tilt, seconds = 1, int64(since.Seconds())
 	}
+	running, queued := s.scripting.queue.Counts()
 	b = fmt.Appendf(b, "sentinel_masters:%d\r\nsentinel_tilt:%d\r\nsentinel_tilt_since_seconds:%d\r\n"+
 		"sentinel_total_tilt:%d\r\nsentinel_running_scripts:%d\r\nsentinel_scripts_queue_length:%d\r\n"+
 		"sentinel_simulate_failure_flags:%d\r\n",
-		len(names), tilt, seconds, total, s.scripting.runningScripts(), len(s.scripting.jobs),
-		s.monitor.SimulatedFailures())
+		len(names), tilt, seconds, total, running, queued, s.monitor.SimulatedFailures())
 	st := s.group.Status()
 	b = fmt.Appendf(b, "sentinel_raft_role:%s\r\nsentinel_raft_term:%d\r\nsentinel_raft_commit_index:%d\r\n"+
 		"sentinel_raft_last_applied:%d\r\nsentinel_raft_leader:%s\r\n",

@@ -78,7 +78,7 @@ func (s *Sentinel) perform(a monitor.Action) {
 	case monitor.Note:
 		s.logs.Line(logLevels[a.Level], a.Text)
 	case monitor.Script:
-		s.runScript(a)
+		s.queueScript(a)
 	case monitor.Save:
 		s.save()
 	case monitor.Answer:

@@ -63,7 +63,7 @@ var rooms = []room{
 	{path: "sentinel/ledger", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/monitor", floor: 2, may: []string{"sentinel/ledger"}, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp"}},
-	{path: "sentinel/scripts", floor: 3, may: []string{}},
+	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 
 	{path: "frontend/session", floor: 3, may: []string{"frontend/acl", "frontend/command", "frontend/resp", "configs"}},
 	{path: "frontend/session/...", floor: 4, never: slices.Concat(controlPlane, dataPlane)},

@@ -2,16 +2,14 @@ package scripts
 
 import "time"
 
+// RunningMax is how many scripts of one kind run at a time, as in Valkey.
+const RunningMax = 16
+
 const (
-	queueMax   = 256
-	runningMax = 16
-	triesMax   = 10
+	// queueMax is how many scripts of one kind are kept. A failover makes about ten, and hundreds of primaries can
+	// fail over within a second. Valkey keeps 256 of both kinds together.
+	queueMax = 4096
+	triesMax = 10
 	// forkDelay is how long to wait when the system cannot start a process.
 	forkDelay = 100 * time.Millisecond
-)
-
-// The periods that SENTINEL DEBUG can change.
-const (
-	DefaultMaxRuntime = time.Minute
-	DefaultRetryDelay = 30 * time.Second
 )

@@ -4,164 +4,158 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"valkey/sentinel/monitor"
 )
 
-// Event is what a sentinel tells of its scripts, under the names that Valkey's have.
-type Event struct {
-	Name    string
-	Payload string
-	Debug   bool // for the log alone
-}
-
-// Exit is the end of a script, on its way to Finish.
-type Exit struct {
-	job          *job
-	code, signal int
-}
-
-// Job is what PENDING-SCRIPTS shows of a script.
+// Job is a script in the queue. Only the queue changes it.
 type Job struct {
-	Argv    []string
+	monitor.Script
 	Running bool
-	PID     int
-	Time    time.Duration // how long it has run, or how long until it does
+	PID     int           // 0 without a process
+	At      time.Duration // when it began, or is to begin
 	Tries   int           // begun so far
-}
-
-type job struct {
-	argv    []string
-	process process   // nil while it waits
-	at      time.Time // it began, or is to begin
-	tries   int
 	killed  bool
 }
 
-// Queue is the scripts of a sentinel.
-type Queue struct {
-	jobs       []*job // oldest first
-	running    int
-	exits      chan Exit // never full: there are never more than run
-	report     func(Event)
-	start      func(argv []string) (process, error)
-	maxRuntime time.Duration
-	retryDelay time.Duration
+// lane holds the scripts of one kind.
+type lane struct {
+	jobs    []*Job // oldest first
+	running int
 }
 
-// New makes a queue of scripts that run in dir. What happens goes to report, which the queue's own methods call.
-func New(dir string, report func(Event)) *Queue {
-	return &Queue{exits: make(chan Exit, runningMax), report: report, maxRuntime: DefaultMaxRuntime,
-		retryDelay: DefaultRetryDelay,
-		start:      func(argv []string) (process, error) { return startChild(dir, argv) }}
+// Queue is the scripts of a sentinel. Times are those of the monitor.
+type Queue struct {
+	lanes   [2]lane // reconfigurations, notifications
+	timings monitor.Timings
+	report  func(monitor.Emit)
+}
+
+// New makes an empty queue. Its methods call report with the events that Valkey has for scripts.
+func New(report func(monitor.Emit)) *Queue {
+	return &Queue{timings: monitor.DefaultTimings(), report: report}
 }
 
 // SetTimings changes how long a script may run, and the delay before its second try.
-func (q *Queue) SetTimings(maxRuntime, retryDelay time.Duration) {
-	q.maxRuntime, q.retryDelay = maxRuntime, retryDelay
-}
+func (q *Queue) SetTimings(t monitor.Timings) { q.timings = t }
 
-// Add queues a script: the path and its arguments. It is begun at once if there is room.
-func (q *Queue) Add(argv ...string) {
-	if len(q.jobs) >= queueMax {
-		if i := slices.IndexFunc(q.jobs, func(j *job) bool { return j.process == nil }); i >= 0 {
-			q.jobs = slices.Delete(q.jobs, i, i+1)
-		}
+func (q *Queue) lane(s monitor.Script) *lane {
+	if s.Reconfig {
+		return &q.lanes[0]
 	}
-	q.jobs = append(q.jobs, &job{argv: slices.Clone(argv), at: time.Now()})
-	q.Tick()
+	return &q.lanes[1]
 }
 
-// Exits gives the ends of scripts, each of which the owner hands to Finish.
-func (q *Queue) Exits() <-chan Exit { return q.exits }
-
-// Finish takes the end of a script.
-func (q *Queue) Finish(e Exit) {
-	j := e.job
-	q.running--
-	q.report(Event{Name: "-script-child", Payload: fmt.Sprintf("%d %d %d", j.process.id(), e.code, e.signal), Debug: true})
-	j.process, j.killed = nil, false
-	q.ended(j, e.code, e.signal)
-	q.Tick()
-}
-
-// ended decides what becomes of a script that ended.
-func (q *Queue) ended(j *job, code, signal int) {
-	switch {
-	case (signal != 0 || code == 1) && j.tries < triesMax:
-		j.at = time.Now().Add(q.retryDelay << (j.tries - 1))
-		return
-	case signal != 0 || code != 0:
-		q.report(Event{Name: "-script-error", Payload: fmt.Sprintf("%s %d %d", j.argv[0], signal, code)})
+// Add queues a script. It returns the one that was dropped to make room, or nil.
+func (q *Queue) Add(s monitor.Script, now time.Duration) (dropped *Job) {
+	l := q.lane(s)
+	if len(l.jobs) == queueMax {
+		dropped = l.jobs[slices.IndexFunc(l.jobs, func(j *Job) bool { return !j.Running })]
+		l.remove(dropped)
 	}
-	q.jobs = slices.DeleteFunc(q.jobs, func(other *job) bool { return other == j })
+	l.jobs = append(l.jobs, &Job{Script: s, At: now})
+	return dropped
 }
 
-// Deadline is when Tick is to be called; false if only the end of a script will change anything.
-func (q *Queue) Deadline() (at time.Time, ok bool) {
-	for _, j := range q.jobs {
-		due := j.at
-		switch {
-		case j.killed, j.process == nil && q.running == runningMax:
+func (l *lane) remove(j *Job) {
+	i := slices.Index(l.jobs, j)
+	l.jobs = slices.Delete(l.jobs, i, i+1)
+}
+
+// Next returns a script to start now, or nil. The owner answers with Started, with Postpone, or with Ended if the
+// program cannot be run.
+func (q *Queue) Next(now time.Duration) *Job {
+	for i := range q.lanes {
+		l := &q.lanes[i]
+		if l.running == RunningMax {
 			continue
-		case j.process != nil:
-			due = due.Add(q.maxRuntime)
 		}
-		if !ok || due.Before(at) {
-			at, ok = due, true
+		if k := slices.IndexFunc(l.jobs, func(j *Job) bool { return !j.Running && j.At <= now }); k >= 0 {
+			j := l.jobs[k]
+			j.Running, j.At = true, now
+			j.Tries++
+			l.running++
+			return j
+		}
+	}
+	return nil
+}
+
+// Started records a script's process.
+func (q *Queue) Started(j *Job, pid int) {
+	j.PID = pid
+	q.emit(monitor.Debug, "+script-child", "%d", pid)
+}
+
+// Postpone records that the system has no process to spare. That counts as a try.
+func (q *Queue) Postpone(j *Job, now time.Duration) {
+	q.emit(monitor.Warning, "-script-error", "%s 99 0", j.Path)
+	q.release(j, j.Tries < triesMax, now+forkDelay)
+}
+
+// Ended records a script's exit code, or the signal that ended it.
+func (q *Queue) Ended(j *Job, code, signal int, now time.Duration) {
+	if j.PID != 0 {
+		q.emit(monitor.Debug, "-script-child", "%d %d %d", j.PID, code, signal)
+	}
+	retry := (signal != 0 || code == 1) && j.Tries < triesMax
+	if !retry && (signal != 0 || code != 0) {
+		q.emit(monitor.Warning, "-script-error", "%s %d %d", j.Path, signal, code)
+	}
+	q.release(j, retry, now+q.timings.ScriptRetryDelay<<(j.Tries-1))
+}
+
+// release frees a script's place. The script is retried at the given time, or leaves the queue.
+func (q *Queue) release(j *Job, retry bool, at time.Duration) {
+	l := q.lane(j.Script)
+	l.running--
+	j.Running, j.killed, j.PID, j.At = false, false, 0, at
+	if !retry {
+		l.remove(j)
+	}
+}
+
+// Overdue returns the scripts that the owner must kill, each of them once.
+func (q *Queue) Overdue(now time.Duration) (late []*Job) {
+	for _, l := range q.lanes {
+		for _, j := range l.jobs {
+			if j.Running && !j.killed && now >= j.At+q.timings.ScriptMaxRuntime {
+				q.emit(monitor.Warning, "-script-timeout", "%s %d", j.Path, j.PID)
+				j.killed = true
+				late = append(late, j)
+			}
+		}
+	}
+	return late
+}
+
+// Deadline is when a script is next due or overdue; false if only an Add or an Ended can change anything.
+func (q *Queue) Deadline() (at time.Duration, ok bool) {
+	for _, l := range q.lanes {
+		for _, j := range l.jobs {
+			due := j.At
+			switch {
+			case j.killed, !j.Running && l.running == RunningMax:
+				continue
+			case j.Running:
+				due += q.timings.ScriptMaxRuntime
+			}
+			if !ok || due < at {
+				at, ok = due, true
+			}
 		}
 	}
 	return at, ok
 }
 
-// Tick begins the scripts whose time has come, and kills those whose time is over.
-func (q *Queue) Tick() {
-	now := time.Now()
-	for _, j := range slices.Clone(q.jobs) {
-		switch {
-		case j.process == nil && !j.at.After(now) && q.running < runningMax:
-			q.begin(j, now)
-		case j.process != nil && !j.killed && !now.Before(j.at.Add(q.maxRuntime)):
-			q.report(Event{Name: "-script-timeout", Payload: fmt.Sprintf("%s %d", j.argv[0], j.process.id())})
-			j.killed = true
-			j.process.kill()
-		}
-	}
+// Counts returns how many scripts run, and how many there are in all.
+func (q *Queue) Counts() (running, all int) {
+	return q.lanes[0].running + q.lanes[1].running, len(q.lanes[0].jobs) + len(q.lanes[1].jobs)
 }
 
-func (q *Queue) begin(j *job, now time.Time) {
-	j.tries++
-	p, err := q.start(j.argv)
-	switch {
-	case err != nil:
-		q.report(Event{Name: "-script-error", Payload: j.argv[0] + " 99 0"})
-		if j.at = now.Add(forkDelay); j.tries == triesMax {
-			q.jobs = slices.DeleteFunc(q.jobs, func(other *job) bool { return other == j })
-		}
-		return
-	case p == nil:
-		q.ended(j, execFailed, 0)
-		return
-	}
-	j.process, j.at = p, now
-	q.running++
-	q.report(Event{Name: "+script-child", Payload: fmt.Sprint(p.id()), Debug: true})
-	go func() { // the queue's, until the script ends; its end always has room in the channel
-		code, signal := p.wait()
-		q.exits <- Exit{j, code, signal}
-	}()
-}
+// Jobs returns all scripts: the reconfigurations, then the notifications, oldest first.
+func (q *Queue) Jobs() []*Job { return slices.Concat(q.lanes[0].jobs, q.lanes[1].jobs) }
 
-// Running is how many scripts run.
-func (q *Queue) Running() int { return q.running }
-
-// Jobs gives every script there is, oldest first.
-func (q *Queue) Jobs() []Job {
-	now := time.Now()
-	jobs := make([]Job, len(q.jobs))
-	for i, j := range q.jobs {
-		jobs[i] = Job{Argv: j.argv, Time: max(j.at.Sub(now), 0), Tries: j.tries}
-		if j.process != nil {
-			jobs[i].Running, jobs[i].PID, jobs[i].Time = true, j.process.id(), now.Sub(j.at)
-		}
-	}
-	return jobs
+func (q *Queue) emit(level monitor.Level, name, format string, args ...any) {
+	q.report(monitor.Emit{Level: level, Name: name, Payload: fmt.Sprintf(format, args...)})
 }

@@ -1,74 +1,60 @@
 package scripts
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
+	"strconv"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"go.uber.org/goleak"
+	"valkey/sentinel/monitor"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-// fake is a process that ends as the test says.
-type fake struct {
-	pid  int
-	ends chan [2]int
-}
-
-func (f *fake) id() int                  { return f.pid }
-func (f *fake) kill()                    { f.ends <- [2]int{0, 9} }
-func (f *fake) wait() (code, signal int) { e := <-f.ends; return e[0], e[1] }
-
-// bench is a queue with fake processes, and what it reported.
+// bench owns a queue, with a clock that it moves and processes that are only numbers.
 type bench struct {
 	*Queue
+	now    time.Duration
 	events []string
-	begun  []*fake
-	argv   [][]string
-	fail   error
-	absent bool
+	begun  []*Job
 }
 
 func newBench() *bench {
 	b := &bench{}
-	b.Queue = New("/", func(e Event) {
-		if !e.Debug {
+	b.Queue = New(func(e monitor.Emit) {
+		if e.Level != monitor.Debug {
 			b.events = append(b.events, e.Name+" "+e.Payload)
 		}
 	})
-	b.start = func(argv []string) (process, error) {
-		if b.fail != nil || b.absent {
-			return nil, b.fail
-		}
-		f := &fake{len(b.begun) + 1, make(chan [2]int, 1)}
-		b.begun, b.argv = append(b.begun, f), append(b.argv, argv)
-		return f, nil
-	}
 	return b
 }
 
-// end lets a process end, and hands its end over.
-func (b *bench) end(i, code, signal int) {
-	b.begun[i].ends <- [2]int{code, signal}
-	b.Finish(<-b.Exits())
+// start starts all that is due.
+func (b *bench) start() {
+	for j := b.Next(b.now); j != nil; j = b.Next(b.now) {
+		b.begun = append(b.begun, j)
+		b.Started(j, len(b.begun))
+	}
 }
 
-// wake sleeps until the deadline, as the owner does; it gives how long that took.
-func (b *bench) wake(t *testing.T) time.Duration {
+func (b *bench) notify(path string) (dropped *Job) {
+	defer b.start()
+	return b.Add(monitor.Script{Path: path}, b.now)
+}
+
+// end ends the i-th process.
+func (b *bench) end(i, code, signal int) {
+	b.Ended(b.begun[i], code, signal, b.now)
+	b.start()
+}
+
+// wait moves the clock to the deadline and returns by how much.
+func (b *bench) wait(t *testing.T) time.Duration {
 	t.Helper()
 	at, ok := b.Deadline()
 	if !ok {
 		t.Fatal("nothing is due")
 	}
-	d := time.Until(at)
-	<-time.After(d)
-	b.Tick()
+	d := at - b.now
+	b.now = at
 	return d
 }
 
@@ -80,167 +66,95 @@ func (b *bench) expect(t *testing.T, want ...string) {
 	b.events = nil
 }
 
+func (b *bench) expectEmpty(t *testing.T) {
+	t.Helper()
+	_, due := b.Deadline()
+	if running, all := b.Counts(); running != 0 || all != 0 || due {
+		t.Errorf("%d of %d scripts run; a deadline: %t", running, all, due)
+	}
+}
+
 func TestDone(t *testing.T) {
 	b := newBench()
-	b.Add("/notify", "+sdown", "master m 1.2.3.4 5")
-	if j := b.Jobs(); len(j) != 1 || !j[0].Running || j[0].PID != 1 || j[0].Tries != 1 || b.Running() != 1 {
+	b.notify("/notify")
+	if j := b.Jobs(); len(j) != 1 || !j[0].Running || j[0].PID != 1 || j[0].Tries != 1 {
 		t.Errorf("jobs %+v", j)
 	}
 	b.end(0, 0, 0)
-	b.Add("/notify")
+	b.notify("/notify")
 	b.end(1, 3, 0)
 	b.expect(t, "-script-error /notify 0 3")
-	if len(b.Jobs()) != 0 || b.Running() != 0 {
-		t.Errorf("left: %+v", b.Jobs())
-	}
-	if _, ok := b.Deadline(); ok {
-		t.Error("an empty queue has a deadline")
-	}
-	if fmt.Sprint(b.argv[0]) != "[/notify +sdown master m 1.2.3.4 5]" {
-		t.Errorf("ran %q", b.argv[0])
-	}
+	b.expectEmpty(t)
 }
 
 // TestRetries lets a script fail until it is given up, with the delays that it waits.
 func TestRetries(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBench()
-		b.Add("/notify")
-		delay := 30 * time.Second
-		for try := range triesMax - 1 {
-			b.end(try, try%2, 1-try%2) // by exit code 1 and by a signal in turn
-			if j := b.Jobs(); len(j) != 1 || j[0].Running || j[0].Time != delay || j[0].Tries != try+1 {
-				t.Fatalf("after try %d: %+v, want a delay of %v", try, j, delay)
-			}
-			b.Tick() // too early, which changes nothing
-			if got := b.wake(t); got != delay {
-				t.Fatalf("try %d came after %v, want %v", try+1, got, delay)
-			}
-			delay *= 2
+	b := newBench()
+	b.notify("/notify")
+	for try := range triesMax - 1 {
+		b.end(try, try%2, 1-try%2) // by exit code 1 and by a signal in turn
+		if got, want := b.wait(t), 30*time.Second<<try; got != want || len(b.begun) != try+1 {
+			t.Fatalf("try %d is due after %v, want %v; %d have begun", try+2, got, want, len(b.begun))
 		}
-		b.expect(t)
-		b.end(triesMax-1, 1, 0)
-		b.expect(t, "-script-error /notify 0 1")
-		if len(b.Jobs()) != 0 {
-			t.Errorf("left: %+v", b.Jobs())
-		}
-	})
+		b.start()
+	}
+	b.expect(t)
+	b.end(triesMax-1, 1, 0)
+	b.expect(t, "-script-error /notify 0 1")
+	b.expectEmpty(t)
 }
 
 func TestTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBench()
-		b.SetTimings(5*time.Second, 7*time.Second)
-		b.Add("/slow")
-		if got := b.wake(t); got != 5*time.Second {
-			t.Errorf("killed after %v", got)
-		}
-		b.expect(t, "-script-timeout /slow 1")
-		b.Tick() // it is killed once
-		b.Finish(<-b.Exits())
-		b.expect(t)
-		if got := b.wake(t); got != 7*time.Second || len(b.begun) != 2 {
-			t.Errorf("tried again after %v, %d begun", got, len(b.begun))
-		}
-		b.end(1, 0, 0)
-	})
-}
-
-// TestLimits fills the queue: 16 run, 256 are kept, and those that run are not the ones to go.
-func TestLimits(t *testing.T) {
 	b := newBench()
-	for i := range 300 {
-		b.Add(fmt.Sprint(i))
+	b.SetTimings(monitor.Timings{ScriptMaxRuntime: 5 * time.Second, ScriptRetryDelay: 7 * time.Second})
+	b.notify("/slow")
+	if got := b.wait(t); got != 5*time.Second || b.Overdue(b.now-1) != nil || len(b.Overdue(b.now)) != 1 {
+		t.Errorf("not killed after 5 s; the deadline was %v", got)
 	}
-	jobs := b.Jobs()
-	if b.Running() != 16 || len(jobs) != 256 || jobs[15].Argv[0] != "15" || jobs[16].Argv[0] != "60" ||
-		jobs[255].Argv[0] != "299" {
-		t.Errorf("%d run, %d are kept, %v after %v", b.Running(), len(jobs), jobs[16], jobs[15])
+	if _, due := b.Deadline(); due || b.Overdue(b.now) != nil {
+		t.Error("killed twice")
 	}
-	if _, ok := b.Deadline(); !ok {
-		t.Error("nobody will be killed")
-	}
-	for i := 0; i < len(b.begun); i++ {
-		b.end(i, 0, 0)
-	}
-	if len(b.begun) != 256 || len(b.Jobs()) != 0 {
-		t.Errorf("%d ran, %d left", len(b.begun), len(b.Jobs()))
+	b.end(0, 0, 9)
+	b.expect(t, "-script-timeout /slow 1")
+	if got := b.wait(t); got != 7*time.Second {
+		t.Errorf("retried after %v", got)
 	}
 }
 
-// TestCannotStart is about processes that cannot be made, and programs that cannot be run.
-func TestCannotStart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := newBench()
-		b.fail = errFork
-		b.Add("/x")
+// TestFullQueue: the oldest notification that does not run is dropped, and reconfigurations are unaffected.
+func TestFullQueue(t *testing.T) {
+	b := newBench()
+	b.Add(monitor.Script{Path: "retried", Reconfig: true}, b.now)
+	b.start()
+	b.end(0, 1, 0)
+	for i := range queueMax {
+		if j := b.notify(strconv.Itoa(i)); j != nil {
+			t.Fatalf("%+v was dropped for number %d", j, i)
+		}
+	}
+	if j := b.notify("one more"); j == nil || j.Path != strconv.Itoa(RunningMax) {
+		t.Errorf("dropped %+v", j)
+	}
+	if running, all := b.Counts(); running != RunningMax || all != queueMax+1 {
+		t.Errorf("%d of %d scripts run", running, all)
+	}
+	if got := b.wait(t); got != 30*time.Second {
+		t.Errorf("something is due after %v", got)
+	}
+	b.Ended(b.begun[1], 0, 0, b.now) // frees a place for a notification
+	if j := b.Next(b.now); j == nil || j.Path != "retried" {
+		t.Errorf("%+v starts before the reconfiguration", j)
+	}
+}
+
+// TestNoProcess: the system cannot start a process, ten times.
+func TestNoProcess(t *testing.T) {
+	b := newBench()
+	b.Add(monitor.Script{Path: "/x"}, b.now)
+	for range triesMax {
+		b.wait(t)
+		b.Postpone(b.Next(b.now), b.now)
 		b.expect(t, "-script-error /x 99 0")
-		for range triesMax - 1 {
-			b.wake(t)
-		}
-		if len(b.events) != triesMax-1 || len(b.Jobs()) != 0 {
-			t.Errorf("%q, left %+v", b.events, b.Jobs())
-		}
-		b.events, b.fail, b.absent = nil, nil, true
-		b.Add("/y")
-		b.expect(t, "-script-error /y 0 2")
-	})
-}
-
-// TestChild runs real programs: what they are given, where they run, and what they find open.
-func TestChild(t *testing.T) {
-	dir := t.TempDir()
-	script := `#!/bin/sh
-{ pwd; echo "$SCRIPT_TEST"; for a in "$@"; do echo "$a"; done; } > out.tmp
-ls -l /proc/$$/fd > files
-mv out.tmp out
-exit 5
-`
-	if err := os.WriteFile(filepath.Join(dir, "run.sh"), []byte(script), 0o755); err != nil {
-		t.Fatal(err)
 	}
-	t.Setenv("SCRIPT_TEST", "inherited")
-	open, err := os.Create(filepath.Join(dir, "secret")) // which no child may find
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = open.Close() }()
-	var events []string
-	q := New(dir, func(e Event) { events = append(events, e.Name+" "+e.Payload) })
-	q.Add("run.sh", "one word", "", "*")
-	q.Finish(<-q.Exits())
-	out, err := os.ReadFile(filepath.Join(dir, "out"))
-	if want := dir + "\ninherited\none word\n\n*\n"; err != nil || string(out) != want {
-		t.Errorf("the script wrote %q, want %q (%v)", out, want, err)
-	}
-	if files, err := os.ReadFile(filepath.Join(dir, "files")); err != nil || !strings.Contains(string(files), "/run.sh") ||
-		strings.Contains(string(files), "/secret") {
-		t.Errorf("the script has these files open: %s (%v)", files, err)
-	}
-	if len(events) != 3 || events[2] != "-script-error run.sh 0 5" || !strings.HasSuffix(events[1], " 5 0") {
-		t.Errorf("events %q", events)
-	}
-	q.Add("no-such-program")
-	if last := events[len(events)-1]; last != "-script-error no-such-program 0 2" {
-		t.Errorf("events %q", events)
-	}
-}
-
-// TestChildKilled ends a real program that takes too long.
-func TestChildKilled(t *testing.T) {
-	var events []string
-	q := New("/", func(e Event) { events = append(events, e.Name+" "+e.Payload) })
-	q.SetTimings(0, time.Hour)
-	q.Add("/bin/sleep", "1000")
-	pid := q.Jobs()[0].PID
-	q.Tick()
-	q.Finish(<-q.Exits())
-	want := []string{fmt.Sprintf("+script-child %d", pid), fmt.Sprintf("-script-timeout /bin/sleep %d", pid),
-		fmt.Sprintf("-script-child %d 0 9", pid)}
-	if !slices.Equal(events, want) {
-		t.Errorf("events %q, want %q", events, want)
-	}
-	if j := q.Jobs(); len(j) != 1 || j[0].Running || j[0].Time < 59*time.Minute {
-		t.Errorf("left %+v", j)
-	}
+	b.expectEmpty(t)
 }

@@ -34,6 +34,7 @@
 //	late-order             it stops between fence and order, up to 12 s          one address an epoch
 //	clock-jump             its wall clock jumps by up to an hour                 one answer
 //	slow-disk              a write takes up to 4 s                               equal ledgers, one answer
+//	script-hangs           notifications take all of their places                clients are told
 //	partition              places are cut off, one way or both                   one authority, no stall
 //	cut-from-leader        a sentinel reaches all but the leader                 no stall, old answers
 //	star                   all reach one of them, and no other                   no stall, old answers
@@ -96,7 +97,7 @@
 // # Situations
 //
 // What operators meet, where ours must fail over as stock does (A), and must not lose writes (B). Each row has its
-// faults and its checks. A10, a script that hangs, is not simulated.
+// faults and its checks.
 //
 //	A1  a sentinel cannot be asked     ghost,wrong-password,forged-hello             no stall, agreed answers
 //	A2  a power cut                    power-cut,foreign-server,promoted-while-down  no stall, best candidate
@@ -107,15 +108,16 @@
 //	A7  a replica hangs                replica-hangs                                 progress
 //	A8  no candidate for long          no-candidate                                  no stall
 //	A9  a server refuses               server-refuses                                refusals are told
+//	A10 a script hangs                 script-hangs                                  clients are told
 //	B1  a deposed primary returns      deposed-returns                               late writes
 //	B2  a sentinel wakes up            sentinel-stopped                              fresh reads, old answers
 //	B3  a primary is back too soon     reborn-empty,reborn-older                     best candidate, equal data
 //	B4  a primary is killed            server-killed                                 nothing is lost
 //	B5  a hand-over                    operator-failover                             the epoch is left at the primary
 //
-// What shells do is not here, but in tests of their own: scripts that hang (sentinel/scripting_test.go), that a server
-// sends to its replicas before it acknowledges (testenv/e2e/sent_test.go), and commands that wait while a sentinel that
-// has stood still asks its group.
+// What shells do is not here, but in tests of their own: the processes of scripts (sentinel/scripting_test.go), that a
+// server sends to its replicas before it acknowledges (testenv/e2e/sent_test.go), and commands that wait while a
+// sentinel that has stood still asks its group.
 //
 // # Running it
 //

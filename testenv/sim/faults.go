@@ -44,6 +44,7 @@ var faults = []fault{
 	{"late-order", 8, true, func(_ *Fleet, t target) { t.n.hold = true }},
 	{"clock-jump", 4, true, (*Fleet).jumpClock},
 	{"slow-disk", 4, true, (*Fleet).slowDisk},
+	{"script-hangs", 3, false, (*Fleet).hangScripts},
 	{"partition", 8, true, func(f *Fleet, t target) { f.partition(t.away) }},
 	{"cut-from-leader", 4, true, (*Fleet).cutFromLeader},
 	{"star", 4, true, (*Fleet).star},

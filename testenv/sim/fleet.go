@@ -150,7 +150,8 @@ func (f *Fleet) install(n *node) {
 	for p := range f.Shape.Primaries {
 		n.saved.Primaries = append(n.saved.Primaries, monitor.Settings{
 			Name: name(p), Addr: f.told(p, hostPort(f.of(p)[0].addr())), Quorum: f.Shape.Quorum,
-			DownAfter: f.Shape.DownAfter, FailoverTimeout: f.Shape.Timeout, ParallelSyncs: 1, Reconfig: "clients",
+			DownAfter: f.Shape.DownAfter, FailoverTimeout: f.Shape.Timeout, ParallelSyncs: 1,
+			Notification: "pager", Reconfig: "clients",
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"valkey/quorum/core"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
+	"valkey/sentinel/scripts"
 	"valkey/testenv/virtual"
 )
 
@@ -50,6 +51,9 @@ type node struct {
 	req       uint64
 	pledges   []time.Duration // when it has pledged itself lately
 
+	scripts   *scripts.Queue
+	pagerBack time.Duration // its notification script hangs until then
+
 	shown   map[string]ledger.Addr // what the script for clients was told last; not for names without one
 	left    map[string]bool        // names that it was told to remove and has not left yet
 	events  []monitor.Emit
@@ -74,6 +78,7 @@ func (n *node) start() {
 			n.shown[p.Name] = p.Addr
 		}
 	}
+	n.scripts = scripts.New(func(e monitor.Emit) { n.act(e) })
 	n.linked, n.met, n.reached = map[string]bool{}, nil, false
 	n.conns, n.answers = map[monitor.LinkID]*[2]*conn{}, map[uint64]monitor.Answer{}
 	n.mon, n.Node, n.book = nil, nil, ledger.New()
@@ -439,6 +444,8 @@ func (n *node) act(a monitor.Action) {
 		n.events = append(n.events, a)
 	case monitor.Note:
 		n.World.Logf("%s note: %s", n.addr(), a.Text)
+	case monitor.Script:
+		n.queueScript(a)
 	case monitor.Save:
 		n.saved = n.mon.State()
 	case monitor.Answer:
