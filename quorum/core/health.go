@@ -74,7 +74,10 @@ func (n *Node) unheard(by uint64) bool {
 	if p == nil || p.deaf == 0 || n.now-p.deaf < 3*cardEvery/2 {
 		return false
 	}
-	return !slices.ContainsFunc(n.relays(p.id), func(id string) bool { return n.peers.known[id].deaf == 0 })
+	return !slices.ContainsFunc(n.relays(p.id), func(id string) bool {
+		relay, told := p.card.knows(id)
+		return n.peers.known[id].deaf == 0 && (!told || relay.Heard)
+	})
 }
 
 // Group is the one that this member belongs to or has pledged itself to, 0 for none.
