@@ -125,7 +125,6 @@ func (w *watched) vote(id string, e ledger.Epoch) {
 func (w *watched) promotedTo(p *ledger.Primary, was ledger.Addr) {
 	w.newState()
 	w.movedAt = w.m.now
-	w.primary.link.touch() // it is tried more often from now on
 	w.followStart, w.fruitless, w.startAfter, w.downAgreed = w.m.now, 0, 0, 0
 	f := p.Failover
 	if f.Driver == w.m.id && !w.m.same(w.primary.addr, p.Addr) {

@@ -149,11 +149,21 @@ func (w *watched) recall(p *ledger.Primary) {
 	}
 	for _, d := range p.Deposed {
 		add(d.Addr)
+		w.hurry(d.Addr)
 	}
 	if w.primary.infoAt == 0 {
 		for _, c := range p.Synced {
 			add(c.Addr)
 		}
+	}
+}
+
+// hurry has the link to a deposed server looked at again: it is dialled more often from now on.
+func (w *watched) hurry(a ledger.Addr) {
+	if i := w.replica(a); i != nil {
+		i.link.touch()
+	} else if w.m.same(a, w.primary.addr) {
+		w.primary.link.touch()
 	}
 }
 

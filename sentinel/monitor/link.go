@@ -40,6 +40,7 @@ type sent struct {
 // connection is one of a link's two.
 type connection struct {
 	wanted   bool // Connect was said
+	urgent   bool // it was dialled for a link that is quick
 	up       bool
 	since    time.Duration // it is wanted or up
 	informed bool          // an INFO was answered on it
@@ -187,6 +188,9 @@ func (l *link) run() {
 		period := t.PingPeriod
 		if c == Commands && l.quick() {
 			period = min(period, redialQuick)
+			if !l.conns[c].urgent {
+				l.close(c) // the kernel retries an ordinary dial only after seconds
+			}
 		}
 		// Each in its own time: one that breaks right after the other must not wait for the other's next try.
 		if l.lastTry[c] == 0 || now-l.lastTry[c] >= period {
@@ -228,10 +232,10 @@ func (l *link) connect(c Conn) {
 	if c == Commands && l.m.global.ResolveHostnames && !hosts.IsAddress(l.addr.Host) {
 		l.m.do(Resolve{Host: l.addr.Host})
 	}
-	l.conns[c] = connection{wanted: true, since: l.m.now}
+	l.conns[c] = connection{wanted: true, urgent: l.quick(), since: l.m.now}
 	l.m.do(Connect{
 		Link: l.id, Conn: c, Addr: l.addr, Setup: l.owners[0].setup(c), Sentinel: l.owners[0].kind == Sentinel,
-		Urgent: l.quick(),
+		Urgent: l.conns[c].urgent,
 	})
 }
 

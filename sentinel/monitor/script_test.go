@@ -102,8 +102,7 @@ func (e *env) act(a Action) {
 		e.print("connect %s %s %v", a.Addr, connNames[a.Conn], a.Setup)
 		if _, ok := e.live[a.Addr.String()]; ok {
 			e.queue = append(e.queue, LinkUp{Link: a.Link, Conn: a.Conn, LocalIP: "10.0.9.1"})
-		} else {
-			why := cmp.Or(e.infos["dial "+a.Addr.String()], "refused")
+		} else if why := cmp.Or(e.infos["dial "+a.Addr.String()], "refused"); why != "hang" {
 			e.queue = append(e.queue, LinkDown{Link: a.Link, Conn: a.Conn, Reason: why})
 		}
 	case Disconnect:
