@@ -239,12 +239,13 @@ func (w *watched) deposed(i *instance) bool {
 
 // demoted tells whether the agreed primary has been made a replica by an order that came late: it is the same process,
 // is not linked to the other one, and that one has not taken over. It has all data still, and loses it when the other
-// comes back. One that is in a FAILOVER has given its role away itself.
+// comes back. One that is in a FAILOVER has given its role away itself. Where the group has not seen the process as the
+// primary, the latest history identifies it.
 func (w *watched) demoted() bool {
 	p, i, other := w.agreed(), w.primary, w.acting()
 	return p != nil && p.Failover == nil && i.role == roleReplica && !i.linkUp && !i.down() && !i.failingOver &&
-		i.runID == p.RunID && i.infoAsked >= w.movedAt && w.m.same(i.addr, p.Addr) &&
-		(other == nil || other.down())
+		(i.runID == p.RunID || p.RunID == "" && slices.Index(p.Lineages, i.replID) == 0) &&
+		i.infoAsked >= w.movedAt && w.m.same(i.addr, p.Addr) && (other == nil || other.down())
 }
 
 // reinstate tells such a primary again that it is one.
