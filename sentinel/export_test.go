@@ -12,6 +12,7 @@ import (
 
 // Exported for the tests outside of the package.
 const (
+	FormingMax       = formingMax
 	ErrNoQuorum      = string(errNoQuorum)
 	ErrSave          = string(errSave)
 	ErrConfigUsage   = string(errConfigUsage)

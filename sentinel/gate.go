@@ -15,6 +15,7 @@ const (
 	lookEvery   = 100 * time.Millisecond // at which they do
 	catchUpMax  = 500 * time.Millisecond // for which answers are held back
 	catchUpNext = 50 * time.Millisecond  // between two tries to catch up
+	formingMax  = 3 * time.Second / 2    // in which sentinels that have met form their group
 )
 
 // gate holds back answers that name an address while this sentinel may not know the present one: when its process
@@ -25,6 +26,9 @@ type gate struct {
 	round  uint64    // counts the times that it was shut
 	shut   bool
 	held   []*session.Client
+
+	groupDue time.Time // until which operators' commands wait for the group: see awaitsGroup
+	retrying bool      // those that do are about to be tried again
 }
 
 // addresses are the commands whose answers clients go by.
@@ -36,6 +40,45 @@ var addresses = []string{
 // holds reports whether a command has to wait.
 func (g *gate) holds(e *command.Entry[handler]) bool {
 	return g.shut && e != nil && slices.Contains(addresses, e.FullName)
+}
+
+// expectGroup notes that the group is likely to be back, or to form, within d.
+func (g *gate) expectGroup(d time.Duration) {
+	if due := time.Now().Add(d); due.After(g.groupDue) {
+		g.groupDue = due
+	}
+}
+
+// awaitsGroup reports whether CKQUORUM or FAILOVER has to wait. Valkey accepts both as soon as enough sentinels answer;
+// a group takes a moment longer to form, to learn of a primary or to elect a leader. They wait for that moment only: a
+// lasting fault is reported without delay.
+func (s *Sentinel) awaitsGroup(cl *session.Client, e *command.Entry[handler], args [][]byte) bool {
+	g := &s.gate
+	if e == nil || e.FullName != "sentinel|ckquorum" && e.FullName != "sentinel|failover" || len(args) < 3 ||
+		s.front.MustAuthenticate(cl) || !time.Now().Before(g.groupDue) {
+		return false
+	}
+	name := string(args[2])
+	u, _ := s.monitor.Usable(name)
+	ready := u.Group || e.FullName == "sentinel|failover" && s.standing.InContact && s.ledger.Primary(name) != nil
+	alone := u.Usable == 1 && !s.standing.Formed
+	if ready || alone || !u.Quorum || !u.Majority {
+		return false
+	}
+	if !g.retrying {
+		g.retrying = true
+		time.AfterFunc(catchUpNext, s.retryHeld)
+	}
+	return true
+}
+
+// retryHeld has the held commands looked at again.
+func (s *Sentinel) retryHeld() {
+	s.enter()
+	defer s.leave()
+	if s.gate.retrying = false; !s.ended {
+		s.gate.release()
+	}
 }
 
 // hold keeps a client whose command was postponed.
@@ -108,6 +151,11 @@ func (s *Sentinel) openGate(round uint64) {
 // open lets answers go.
 func (g *gate) open() {
 	g.shut = false
+	g.release()
+}
+
+// release has the held clients send their commands through the gate again.
+func (g *gate) release() {
 	for _, cl := range g.held {
 		cl.Block = nil
 		cl.Link.Notify()

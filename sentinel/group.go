@@ -235,6 +235,9 @@ func (s *Sentinel) stand() {
 	if st.Refounded && next.Group != s.standing.Group {
 		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
 	}
+	if s.standing.InContact && !next.InContact {
+		s.gate.expectGroup(catchUpMax) // for an election
+	}
 	s.places, s.standing = places, next
 	if !s.caught && !s.catching && st.InContact {
 		s.catchUp()

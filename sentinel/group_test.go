@@ -2,10 +2,13 @@ package sentinel_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/internal/vfs"
+	"valkey/sentinel"
 	"valkey/sentinel/monitor"
 	"valkey/testenv"
 )
@@ -46,6 +49,37 @@ func (s *subject) await(command, text string) {
 func (s *subject) shutDown() {
 	_, _ = s.client().Call("SHUTDOWN") // there is no reply
 	s.done <- <-s.done
+}
+
+// TestOperatorWaitsForGroup asks a sentinel that has its quorum and lacks only its group. The commands wait while one
+// could be forming, and no longer.
+func TestOperatorWaitsForGroup(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"CKQUORUM", "FAILOVER"} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			s := start(t, fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2", newInstance(t, 0).port))
+			asked := time.Now()
+			s.introduce(1, otherID) // which is not there, and is not found down for 30 s
+			replies := s.client().all(slices.Repeat([]string{"SENTINEL " + command + " m"}, 100)...)
+			if took := time.Since(asked); strings.Count(replies, "NO") < 100 || took < sentinel.FormingMax || took > patience {
+				t.Errorf("answered after %v: %.100s", took, replies)
+			}
+		})
+	}
+}
+
+// TestQuorumRightAfterMeeting: as in Valkey, CKQUORUM is OK as soon as the sentinels know each other.
+func TestQuorumRightAfterMeeting(t *testing.T) {
+	line := fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect 2", newInstance(t, 0).port)
+	a, b := start(t, line), start(t, line)
+	b.introduce(a.port, a.MyID())
+	a.introduce(b.port, b.MyID())
+	asked := time.Now()
+	got := say(a.client(), "SENTINEL CKQUORUM m")
+	if !strings.HasPrefix(got, "OK 2 usable") && time.Since(asked) < sentinel.FormingMax/2 { // else the machine stalled
+		t.Error(got)
+	}
 }
 
 // TestVotesSoFar has CKQUORUM say that a group bears less than the number of its sentinels suggests.

@@ -72,7 +72,7 @@ func (h *loopHandler) run(r *netloop.Round, i int, cmd *netloop.Command) {
 			s.postponed.add(cl)
 			return
 		}
-		if s.gate.holds(e) {
+		if s.gate.holds(e) || s.awaitsGroup(cl, e, cmd.Args) {
 			s.gate.hold(r, i, cl)
 			return
 		}

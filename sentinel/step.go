@@ -74,7 +74,9 @@ func (s *Sentinel) perform(a monitor.Action) {
 	case monitor.Confirm:
 		s.confirm(a)
 	case monitor.Emit:
-		s.emit(a)
+		if s.emit(a); a.Name == "+sentinel" || a.Name == "+monitor" {
+			s.gate.expectGroup(formingMax)
+		}
 	case monitor.Note:
 		s.logs.Line(logLevels[a.Level], a.Text)
 	case monitor.Script:
