@@ -21,6 +21,8 @@ const (
 // gate holds back answers that name an address while this sentinel may not know the present one: when its process
 // begins in a group, and when it has stood still. It opens when the group has confirmed, since then, that all that is
 // agreed is applied here; or after catchUpMax, for a sentinel in a minority answers what it knows. The lock guards it.
+//
+// CKQUORUM and FAILOVER are held in the same list for another reason: see awaitsGroup.
 type gate struct {
 	looked time.Time // the loops ran last; zero: not yet
 	round  uint64    // counts the times that it was shut

@@ -139,7 +139,7 @@ func (w *watched) remember(p *ledger.Primary) bool {
 
 // recall looks after the servers that the group remembers and this sentinel does not know, as its file is lost or an
 // operator had it forget them. They stay hidden until they are heard; the copies only until the primary says itself who
-// copies it.
+// copies it. Deposed servers, known or not, are dialled without delay.
 func (w *watched) recall(p *ledger.Primary) {
 	add := func(a ledger.Addr) {
 		known := w.m.same(a, w.primary.addr) || w.m.same(a, p.Addr) || w.replica(a) != nil
@@ -149,7 +149,7 @@ func (w *watched) recall(p *ledger.Primary) {
 	}
 	for _, d := range p.Deposed {
 		add(d.Addr)
-		w.hurry(d.Addr)
+		w.rescheduleDial(d.Addr)
 	}
 	if w.primary.infoAt == 0 {
 		for _, c := range p.Synced {
@@ -158,8 +158,8 @@ func (w *watched) recall(p *ledger.Primary) {
 	}
 }
 
-// hurry has the link to a deposed server looked at again: it is dialled more often from now on.
-func (w *watched) hurry(a ledger.Addr) {
+// rescheduleDial wakes the link to a deposed server, which is dialled more often from now on: see link.quick.
+func (w *watched) rescheduleDial(a ledger.Addr) {
 	if i := w.replica(a); i != nil {
 		i.link.touch()
 	} else if w.m.same(a, w.primary.addr) {

@@ -2,7 +2,7 @@ package scripts
 
 import "time"
 
-// RunningMax is how many scripts of one kind run at a time, as in Valkey.
+// RunningMax is how many scripts of one kind run at a time. Valkey runs 16 of both kinds together.
 const RunningMax = 16
 
 const (

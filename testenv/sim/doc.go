@@ -74,7 +74,7 @@
 //   - best candidate: of those that qualify, and none of these lacks the primary's data;
 //   - agreed answers: a sentinel answers what it has applied, and never what was not agreed.
 //
-// All the time, in authority.go, stall.go, late.go, kept.go and saving.go:
+// All the time, in authority.go, stall.go, late.go, kept.go, saving.go and scripting.go:
 //
 //   - one authority: of two that promote different servers in place of one primary, the later was not in contact with
 //     the first;
@@ -83,7 +83,8 @@
 //   - nothing is lost: a replica to which a killed primary had sent all has read it when it is promoted;
 //   - saves in time: a server begins to save what its file lacks when its save point says so, also after a failure;
 //   - refusals are told: in the log and in the history, by each sentinel that a server refuses something;
-//   - clients are told: a sentinel runs its script for them at each change of the address that it answers, at once;
+//   - clients are told: a sentinel runs its script for them at each change of the address that it answers, at once,
+//     and no notification delays it;
 //   - fresh reads: what the group confirms has all that anybody had applied when it was asked, so that nothing that was
 //     agreed is missing under a later leader;
 //   - late writes (-strict): no deposed server that a sentinel in contact reaches goes on taking them;
