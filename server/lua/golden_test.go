@@ -60,9 +60,6 @@ func TestGolden(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no scripts", err)
 	}
-	if !*rewrite && answer(t, "return ('x'):rep(1)") != `true "x"` {
-		t.Skip("the language does not run yet")
-	}
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
 			lines, all := readGolden(t, path)
