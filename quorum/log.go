@@ -19,9 +19,13 @@ import (
 // write that failed, whatever it left behind, is repaired by the next new file.
 //
 //	magic 4 | number 8 | length 4 | CRC-32C of number, length and payload 4 | payload: batches of quorum/core
+//
+// The magic's last byte is the version of the file. Batches of versions 1 and 2 share the digit 1 (see batchVersion);
+// every later version has its own digit.
 const (
 	frameHeader = 20
-	frameMagic  = "\xf1QL1"
+	frameFamily = "\xf1QL"
+	frameMagic  = frameFamily + "1"
 
 	logName  = "log"
 	tempName = "log.new"
@@ -45,6 +49,18 @@ type CorruptError struct {
 func (e *CorruptError) Error() string {
 	return fmt.Sprintf("quorum: %s is damaged at offset %d: %s; to continue without it, move its folder away and start: "+
 		"this sentinel then joins its group as a new member", e.File, e.Offset, e.Reason)
+}
+
+// NewerError says that a newer release wrote the log.
+type NewerError struct {
+	File    string
+	Version int
+}
+
+// Error says what an operator can do.
+func (e *NewerError) Error() string {
+	return fmt.Sprintf("quorum: %s has version %d, and this release reads up to version %d; start the newer release, or "+
+		"move its folder away: this sentinel then joins its group as a new member", e.File, e.Version, core.BatchVersion)
 }
 
 // diskLog is a member's file. One goroutine at a time uses it.
@@ -123,6 +139,10 @@ func readLog(name string, data []byte) (s core.State, next uint64, cut int64, er
 	if len(data) >= frameHeader {
 		next = binary.LittleEndian.Uint64(data[4:])
 	}
+	version := batchVersion(data)
+	if version > core.BatchVersion {
+		return s, 0, 0, &NewerError{name, version}
+	}
 	for len(rest) > 0 || len(data) == 0 {
 		offset := int64(len(data) - len(rest))
 		payload, after, ok := readFrame(rest, next)
@@ -137,7 +157,7 @@ func readLog(name string, data []byte) (s core.State, next uint64, cut int64, er
 		}
 		for len(payload) > 0 {
 			var b core.Batch
-			if b, payload, err = core.DecodeBatch(payload); err == nil {
+			if b, payload, err = core.DecodeBatchVersion(payload, version); err == nil {
 				err = s.Apply(b)
 			}
 			if err != nil {
@@ -147,6 +167,22 @@ func readLog(name string, data []byte) (s core.State, next uint64, cut int64, er
 		rest, next = after, next+1
 	}
 	return s, next, 0, nil
+}
+
+// batchVersion returns the version of the batches in a file.
+//
+// Versions 1 and 2 have the same magic. Version 1 numbers the frames of every file from 1. Version 2 does so only in a
+// folder's first file, which begins with a bare Meta: read as version 1, that leaves a byte over.
+func batchVersion(file []byte) int {
+	if rest, ok := bytes.CutPrefix(file, []byte(frameFamily)); ok && len(rest) > 0 && '2' < rest[0] && rest[0] <= '9' {
+		return int(rest[0] - '0')
+	}
+	if payload, _, ok := readFrame(file, 1); ok {
+		if _, rest, err := core.DecodeBatchVersion(payload, 1); err == nil && len(rest) == 0 {
+			return 1
+		}
+	}
+	return 2
 }
 
 // readFrame takes one frame of a number off the front.

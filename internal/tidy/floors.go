@@ -26,7 +26,7 @@ type room struct {
 // anyRoom are rooms that everyone may import: they know nothing and do nothing by themselves.
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
-	"internal/splitmix", "internal/wake",
+	"internal/splitmix", "internal/wake", "internal/golden",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -45,6 +45,7 @@ var rooms = []room{
 	{path: "internal/integer", floor: 0, may: []string{}, pure: true},
 	{path: "internal/splitmix", floor: 0, may: []string{}, pure: true},
 	{path: "internal/wake", floor: 0, may: []string{}},
+	{path: "internal/golden", floor: 0, may: []string{}},
 	{path: "internal/vfs", floor: 0, may: []string{}},
 	{path: "internal/memnet", floor: 0, may: []string{}},
 	{path: "internal/sockets", floor: 0, may: []string{}},

@@ -88,8 +88,22 @@ type relay struct {
 	message  Message
 }
 
-// ErrUnknownKind says that a message is of a newer version.
-var ErrUnknownKind = errors.New("quorum: message of unknown kind")
+// WireVersion is the version of all that members send each other, and WireVersionMin the oldest that this one can work
+// with. Members tell each other their versions when a link opens.
+//
+//	1  the first form of the card
+//	2  the present card, and relays
+const (
+	WireVersion    = 2
+	WireVersionMin = 2
+)
+
+var (
+	// ErrUnknownKind says that a message is of a newer version.
+	ErrUnknownKind = errors.New("quorum: message of unknown kind")
+	// ErrVersion1 says that a card is of wire version 1, which a greeting does not tell from version 2.
+	ErrVersion1 = errors.New("quorum: card of wire version 1")
+)
 
 // The kinds of messages. A kind that is not known here is of a newer version and is refused.
 const (
@@ -131,7 +145,7 @@ func (m Message) Encode() ([]byte, error) {
 			e.fixed(a.Raft)
 			e.bool(a.Heard)
 		}
-		if c.Applied != 0 { // earlier versions read every other card
+		if c.Applied != 0 {
 			e.uint(c.Applied)
 		}
 	case m.Raft != nil:
@@ -169,21 +183,8 @@ func DecodeMessage(b []byte) (Message, error) {
 	var m Message
 	switch kind := d.byte(); kind {
 	case kindCard:
-		m.Card = &Card{ID: d.name(), Addr: d.name(), Group: GroupID(d.fixed()), Raft: d.fixed(), Formed: d.bool(),
-			Proposer: d.name(), Drew: d.bool(), Leading: d.bool(), Need: d.uint(), GivenUp: d.groups(), Fenced: d.groups(),
-			Contact: d.bool(), Shown: string(d.bytes()), Least: d.uint(), Known: d.uint()}
-		for range d.count(acquaintanceBytes) {
-			if len(m.Card.Peers) == membersMax {
-				d.fail()
-				break
-			}
-			m.Card.Peers = append(m.Card.Peers, Acquaintance{ID: d.name(), Addr: d.name(), Raft: d.fixed(), Heard: d.bool()})
-		}
-		if d.err == nil && len(d.b) > 0 {
-			if m.Card.Applied = d.uint(); m.Card.Applied == 0 {
-				d.fail()
-			}
-		}
+		c, err := decodeCard(&d)
+		return Message{Card: c}, err
 	case kindRaft:
 		m.Group = GroupID(d.fixed())
 		m.Raft = &pb.Message{}
@@ -209,4 +210,34 @@ func DecodeMessage(b []byte) (Message, error) {
 		return Message{}, fmt.Errorf("%w %d", ErrUnknownKind, kind)
 	}
 	return m, d.end()
+}
+
+// version1Tail is the length of what follows Fenced in a card of wire version 1: one group id.
+const version1Tail = 8
+
+func decodeCard(d *decoder) (*Card, error) {
+	c := &Card{ID: d.name(), Addr: d.name(), Group: GroupID(d.fixed()), Raft: d.fixed(), Formed: d.bool(),
+		Proposer: d.name(), Drew: d.bool(), Leading: d.bool(), Need: d.uint(), GivenUp: d.groups(), Fenced: d.groups()}
+	tail := len(d.b)
+	c.Contact, c.Shown, c.Least, c.Known = d.bool(), string(d.bytes()), d.uint(), d.uint()
+	for range d.count(acquaintanceBytes) {
+		if len(c.Peers) == membersMax {
+			d.fail()
+			break
+		}
+		c.Peers = append(c.Peers, Acquaintance{ID: d.name(), Addr: d.name(), Raft: d.fixed(), Heard: d.bool()})
+	}
+	if d.err == nil && len(d.b) > 0 {
+		if c.Applied = d.uint(); c.Applied == 0 {
+			d.fail()
+		}
+	}
+	switch err := d.end(); {
+	case err == nil:
+		return c, nil
+	case tail == version1Tail:
+		return nil, ErrVersion1
+	default:
+		return nil, err
+	}
 }

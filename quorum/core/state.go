@@ -141,6 +141,10 @@ func (s *State) memory() (*raft.MemoryStorage, error) {
 	return m, nil
 }
 
+// BatchVersion is the form in which batches are written. Version 1 lacks Meta.Late. A batch does not carry its version:
+// the file that holds it does.
+const BatchVersion = 2
+
 // The parts of a batch on disk, in this order.
 const (
 	hasMeta = 1 << iota
@@ -195,8 +199,13 @@ func AppendBatch(to []byte, b Batch) ([]byte, error) {
 	return e.b, nil
 }
 
-// DecodeBatch reads one batch and gives what follows it.
+// DecodeBatch reads one batch of the current version and gives what follows it.
 func DecodeBatch(from []byte) (b Batch, rest []byte, err error) {
+	return DecodeBatchVersion(from, BatchVersion)
+}
+
+// DecodeBatchVersion reads one batch of a version up to BatchVersion and gives what follows it.
+func DecodeBatchVersion(from []byte, version int) (b Batch, rest []byte, err error) {
 	d := decoder{b: from}
 	mask := d.byte()
 	if mask >= hasEntries<<1 {
@@ -205,7 +214,7 @@ func DecodeBatch(from []byte) (b Batch, rest []byte, err error) {
 	b.Fresh = mask&hasFresh != 0
 	if mask&hasMeta != 0 {
 		b.Meta = &Meta{MyID: d.name(), Boot: d.uint(), Group: GroupID(d.fixed()), Raft: d.fixed(), Proposer: d.name(),
-			Drew: d.bool(), Late: d.bool(), GivenUp: d.groups()}
+			Drew: d.bool(), Late: version >= 2 && d.bool(), GivenUp: d.groups()}
 	}
 	if mask&hasHard != 0 {
 		b.Hard = &pb.HardState{Term: new(d.uint()), Vote: new(d.fixed()), Commit: new(d.uint())}

@@ -1,0 +1,38 @@
+package golden
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestUnreleasedSamplesHaveANewVersion(t *testing.T) {
+	all := load(t)
+	for _, s := range all {
+		if released := lastReleased(all, s.name); s.file == unreleased && s.version <= released {
+			t.Errorf("%s has version %d, and version %d of its format is released", s.name, s.version, released)
+		}
+	}
+}
+
+func TestAChangeNeedsANewVersion(t *testing.T) {
+	all := []sample{{"a.txt", "f/x", 1, []byte("one")}, {unreleased, "f/x", 3, []byte("three")}}
+	for _, c := range []struct {
+		name    string
+		version int
+		got     string
+		asks    string // for this line; empty if the bytes are right
+	}{
+		{"f/x", 1, "one", ""},
+		{"f/x", 2, "one", ""},
+		{"f/x", 3, "three", ""},
+		{"f/x", 1, "1", "f/x 2 31"},
+		{"f/x", 3, "one", "f/x 3 6f6e65"},
+		{"f/y", 1, "1", "f/y 2 31"},
+		{"g/x", 1, "1", "g/x 1 31"},
+	} {
+		err := compare(all, c.name, c.version, []byte(c.got))
+		if (err == nil) != (c.asks == "") || err != nil && !strings.Contains(err.Error(), c.asks) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

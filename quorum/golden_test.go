@@ -1,0 +1,63 @@
+package quorum
+
+import (
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+
+	"valkey/internal/golden"
+	"valkey/internal/vfs"
+	"valkey/quorum/core"
+)
+
+func TestGoldenFrames(t *testing.T) {
+	golden.Check(t, "wire/frame", core.WireVersion, appendFrame(nil, []byte("payload")))
+	golden.Check(t, "wire/greeting", core.WireVersion, greeting{from: "a", to: "b"}.encode())
+	golden.Check(t, "wire/greeting-snapshot", core.WireVersion, greeting{from: "a", to: "b", snapshot: true}.encode())
+}
+
+// goldenMeta is what the sample of a log holds in its second frame.
+func goldenMeta() *core.Meta {
+	return &core.Meta{MyID: "me", Boot: 1, Group: 5, Raft: 1<<62 | 7, Proposer: "you", GivenUp: []core.GroupID{3}}
+}
+
+func TestGoldenFiles(t *testing.T) {
+	mem := vfs.NewMem()
+	l, _, err := openLog(mem, "q", "me")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(l.append([]core.Batch{{Meta: goldenMeta()}}), l.close()); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{logName, markName} {
+		b, err := vfs.ReadFile(mem, "q/"+name, 1<<20)
+		if err != nil {
+			t.Fatal(err)
+		}
+		golden.Check(t, "log/file-"+name, core.BatchVersion, b)
+	}
+}
+
+func TestLogOfEveryVersionIsRead(t *testing.T) {
+	for version := 1; version <= core.BatchVersion; version++ {
+		file := golden.Bytes(t, "log/file-log", version)
+		s, next, cut, err := readLog("log", file)
+		if err != nil || next != 3 || cut != 0 || !reflect.DeepEqual(&s.Meta, goldenMeta()) {
+			t.Errorf("version %d: %+v, next %d, cut %d, %v", version, s.Meta, next, cut, err)
+		}
+		if s, _, cut, err = readLog("log", file[:len(file)-1]); err != nil || cut == 0 || s.Meta.MyID != "me" {
+			t.Errorf("version %d with a torn end: %+v, cut %d, %v", version, s.Meta, cut, err)
+		}
+	}
+}
+
+func TestLogOfANewerVersionIsNotCalledDamaged(t *testing.T) {
+	file := golden.Bytes(t, "log/file-log", core.BatchVersion)
+	file[len(frameFamily)] = '9'
+	_, _, _, err := readLog("log", file)
+	if _, ok := errors.AsType[*NewerError](err); !ok || !strings.Contains(err.Error(), "has version 9") {
+		t.Errorf("got %v", err)
+	}
+}

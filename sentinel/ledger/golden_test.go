@@ -1,0 +1,122 @@
+package ledger
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"valkey/internal/golden"
+)
+
+// The samples in this file are fixed: internal/golden holds their bytes. A new field gets a new sample.
+
+// claimsGolden is the version of the claims that groups show each other.
+const claimsGolden = 1
+
+// goldenRecords returns samples of the records that each level adds.
+func goldenRecords() map[int]map[string]Record {
+	ref, a := Ref{Name: "m", Incarnation: 1}, Addr{Host: "h", Port: 6379}
+	seen := []Seen{{Addr: a, History: 2, Priority: 3, Offset: 4, RunID: "run", Excluded: "far"}}
+	return map[int]map[string]Record{
+		1: {
+			"watch":     &Watch{Name: "m", Addr: a, ConfigEpoch: 5},
+			"unwatch":   &Unwatch{Ref: ref, Absent: []string{"a", "b"}},
+			"forget":    &Forget{Member: "a"},
+			"report":    &Report{Ref: ref, Addr: a, Reason: "why", Silence: time.Second},
+			"withdraw":  &Withdraw{Ref: ref},
+			"down":      &Down{Ref: ref, Quorum: 2, Counted: []string{"a", "b"}},
+			"up":        &Up{Ref: ref},
+			"intent":    &Intent{Ref: ref, Kind: Coordinated, EpochSeen: 5},
+			"forced":    &Intent{Ref: ref, Kind: Forced},
+			"takeover":  &Takeover{Ref: ref, Fence: 6, Why: "why"},
+			"candidate": &Candidate{Ref: ref, Fence: 6, Addr: a, RunID: "run", Way: HandOver, Considered: seen},
+			"fallback":  &Fallback{Ref: ref, Fence: 6, Why: "why"},
+			"promoted":  &Promoted{Ref: ref, Fence: 6},
+			"abort":     &Abort{Ref: ref, Fence: 6, Why: "why", Considered: seen},
+			"end":       &End{Ref: ref, Fence: 6, TimedOut: true},
+			"lineage":   &Lineage{Ref: ref, Addr: a, ID: "id"},
+		},
+		2: {
+			"upgrade":    &Upgrade{Level: 2},
+			"synced":     &Synced{Ref: ref, Addr: a, RunID: "run", Durable: true, Replicas: []Copy{{Addr: a, RunID: "r"}}},
+			"regardless": &Intent{Ref: ref, Kind: Regardless},
+		},
+	}
+}
+
+func TestGoldenRecords(t *testing.T) {
+	sampled := map[kind]bool{}
+	for level, records := range goldenRecords() {
+		for name, r := range records {
+			sampled[r.kind()] = true
+			golden.Check(t, "ledger/"+name, level, Encode(r))
+			if got, err := Decode(Encode(r)); err != nil || !reflect.DeepEqual(got, []Record{r}) {
+				t.Errorf("%s is read as %+v, %v", name, got, err)
+			}
+		}
+	}
+	for k := range kind(256) {
+		if blank(k) != nil && !sampled[k] {
+			t.Errorf("%T has no sample", blank(k))
+		}
+	}
+}
+
+// goldenLedger returns a ledger of a level that has one failover behind it and is in the middle of the next.
+func goldenLedger(t *testing.T, level int) *Ledger {
+	t.Helper()
+	l := New()
+	apply := func(by string, r Record) uint64 {
+		t.Helper()
+		index := l.Index() + 1
+		if err := l.Apply(index, time.Unix(1e9+int64(index), 0), by, Encode(r)).Err; err != nil {
+			t.Fatal(err)
+		}
+		return index
+	}
+	first, second, third := Addr{Host: "h", Port: 1}, Addr{Host: "h", Port: 2}, Addr{Host: "h", Port: 3}
+	ref := Ref{Name: "m", Incarnation: apply("a", &Watch{Name: "m", Addr: first, ConfigEpoch: 3})}
+	apply("b", &Watch{Name: "m", Addr: first})
+	apply("a", &Unwatch{Ref: Ref{Name: "n", Incarnation: apply("a", &Watch{Name: "n", Addr: third, ConfigEpoch: 2})}})
+	apply("a", &Lineage{Ref: ref, Addr: first, ID: "id"})
+	if level >= 2 {
+		apply("a", &Upgrade{Level: level})
+		apply("a", &Synced{Ref: ref, Addr: first, RunID: "r1", Durable: true, Replicas: []Copy{{Addr: third, RunID: "r3"}}})
+	}
+	fence := apply("a", &Intent{Ref: ref, Kind: Forced})
+	apply("a", &Candidate{Ref: ref, Fence: fence, Addr: second, RunID: "r2", Way: HandOver})
+	apply("a", &Fallback{Ref: ref, Fence: fence, Why: "slow"})
+	apply("a", &Promoted{Ref: ref, Fence: fence})
+	apply("a", &End{Ref: ref, Fence: fence})
+	for _, by := range []string{"a", "b"} {
+		apply(by, &Report{Ref: ref, Addr: second, Reason: "silent", Silence: time.Second})
+	}
+	apply("b", &Down{Ref: ref, Quorum: 2, Counted: []string{"a", "b"}})
+	fence = apply("b", &Intent{Ref: ref})
+	fence = apply("a", &Takeover{Ref: ref, Fence: fence, Why: "gone"})
+	apply("a", &Candidate{Ref: ref, Fence: fence, Addr: third, RunID: "r3", Considered: []Seen{{Addr: third, Offset: 9}}})
+	return l
+}
+
+// A snapshot includes the hash chain, so this also holds what the entries do: members of two releases must agree on it.
+func TestGoldenSnapshots(t *testing.T) {
+	for level := 1; level <= LevelMax; level++ {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			want := goldenLedger(t, level)
+			golden.Check(t, "ledger/snapshot", level, want.Snapshot())
+			got := New()
+			if err := got.Restore(golden.Bytes(t, "ledger/snapshot", level)); err != nil {
+				t.Fatal(err)
+			}
+			if !bytes.Equal(got.Snapshot(), want.Snapshot()) || !reflect.DeepEqual(got.History("m"), want.History("m")) {
+				t.Errorf("it is read as %+v", got.Primary("m"))
+			}
+		})
+	}
+}
+
+func TestGoldenClaims(t *testing.T) {
+	golden.Check(t, "claims/one", claimsGolden, goldenLedger(t, 2).Claims(func(string, int) bool { return true }))
+}
