@@ -131,13 +131,13 @@ func checkADRs(t *tree) (out []finding) {
 // locksPath lists every mutex; more than locksMax of them, of two servers and of the doubles that tests use, ask for a
 // review of the design, not for a longer list.
 const (
-	locksPath = "docs/locks.md"
+	locksPath = "CONTRIBUTING.md"
 	locksMax  = 13
 )
 
 var lockRow = regexp.MustCompile("(?m)^\\| *`([\\w./]+)` *\\|")
 
-// checkLocks compares the rows of docs/locks.md with the mutexes in the code, both ways. Tests and test support may
+// checkLocks compares the rows of CONTRIBUTING.md with the mutexes in the code, both ways. Tests and test support may
 // lock as they like.
 func checkLocks(t *tree) (out []finding) {
 	listed := map[string]bool{}

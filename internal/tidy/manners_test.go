@@ -82,12 +82,17 @@ func TestDocuments(t *testing.T) {
 			"docs/adr/0003-c.md: has the number of docs/adr/0003-b.md",
 			"docs/adr/0003-c.md: lacks, in its place, the part ## Context",
 			"docs/adr/notes.md: not of the form NNNN-title.md"}},
+		{"figures", checkFigures, "-- README.md --\n## Speed\n| work | ratio |\n|---|---|\n| GET | 0.8 |\n| SET | 0.6 |\n" +
+			"## Documents\n| page | for |\n-- docs/bench.md --\n| work | ratio |\n|---|---|\n| GET   | 0.8 |\n| SET | 0.7 |",
+			[]string{"README.md:5: this row is not in docs/bench.md"}},
+		{"no figures", checkFigures, "-- README.md --\n## Speed\nFast.",
+			[]string{"README.md: has no table under ## Speed"}},
 		{"locks", checkLocks, "-- server/a.go --\npackage server\nimport \"sync\"\n" +
 			"type T struct {\n\tmu struct {\n\t\tsync.Mutex\n\t\tn int\n\t}\n" +
 			"\tother *sync.RWMutex\n\tgroup sync.WaitGroup\n}\n" +
 			"-- server/a_test.go --\npackage server\nimport \"sync\"\nvar mu sync.Mutex\n" +
-			"-- docs/locks.md --\n| mutex | order |\n|---|---|\n| `server.T.mu` | 1 |\n| `server.T.gone` | 2 |", []string{
-			"server/a.go:8: server.T.other is not in docs/locks.md",
-			"docs/locks.md: server.T.gone is no mutex of the code"}},
+			"-- CONTRIBUTING.md --\n| mutex | order |\n|---|---|\n| `server.T.mu` | 1 |\n| `server.T.gone` | 2 |", []string{
+			"server/a.go:8: server.T.other is not in CONTRIBUTING.md",
+			"CONTRIBUTING.md: server.T.gone is no mutex of the code"}},
 	})
 }

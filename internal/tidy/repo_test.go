@@ -20,6 +20,7 @@ var rules = []struct {
 	{"docpaths", checkDocPaths},
 	{"doors", checkDoors},
 	{"exported", checkExported},
+	{"figures", checkFigures},
 	{"floors", checkFloors(rooms)},
 	{"foreign", checkForeign},
 	{"globals", checkGlobals},

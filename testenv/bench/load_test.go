@@ -57,15 +57,14 @@ func TestCSVRate(t *testing.T) {
 	}
 }
 
-func TestSeries(t *testing.T) {
-	ours, theirs := newSide("a"), newSide("b")
+func TestReport(t *testing.T) {
+	ours, valkey, redis := newSide("ours", "", ""), newSide("Valkey", "", ""), newSide("Redis", "", "")
 	for _, v := range []float64{3, 1, 2} {
 		ours.add("GET", v)
-		theirs.add("GET", 2*v)
+		valkey.add("GET", 2*v)
 	}
-	var b strings.Builder
-	writeSeries(&b, "2026-01-02\tabc", []*side{ours, theirs})
-	if want := "2026-01-02\tabc\tGET\t2.00\t4.00\t0.50\n"; b.String() != want {
-		t.Errorf("got %q, want %q", b.String(), want)
+	got := strings.Join(strings.Fields(report([]*side{ours, valkey, redis})), " ")
+	if want := "| work | ours | ÷ Valkey | ÷ Redis | |---|--:|--:|--:| | GET | 2.00 | 0.50 | – |"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

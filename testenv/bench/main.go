@@ -1,6 +1,6 @@
 // Command bench puts load on a server and prints what it costs: requests a second, the server's CPU time per operation,
-// the slowest replies, memory a key, and the longest stall while the keyspace grows. Given a second set of binaries it
-// runs both in turn and prints the ratio. docs/bench.md says how to read the figures.
+// the slowest replies, memory a key, and the longest stall while the keyspace grows. Given other servers it
+// runs all in turn and prints the ratios. docs/bench.md says how to read the figures.
 //
 // The load generator is one thread over epoll (load.go), so that it takes as little as possible of the machine that it
 // shares with the server. Start reading at measure.
@@ -23,6 +23,7 @@ import (
 
 type options struct {
 	ours, theirs string
+	redis        string
 	reps         int
 	seconds      float64
 	keys, fill   int
@@ -31,13 +32,13 @@ type options struct {
 	only         string
 	match        *regexp.Regexp
 	server       string
-	record       string
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.ours, "ours", "bin", "folder of our valkey-server")
 	flag.StringVar(&o.theirs, "theirs", "", "folder of another valkey-server to compare with")
+	flag.StringVar(&o.redis, "redis", "", "folder of a redis-server to compare with")
 	flag.IntVar(&o.reps, "reps", 3, "repetitions, interleaved; the median counts")
 	flag.Float64Var(&o.seconds, "seconds", 2, "length of one speed run")
 	flag.IntVar(&o.keys, "keys", 1_000_000, "keys of a speed run")
@@ -48,7 +49,6 @@ func main() {
 		"what to measure; compaction and collector are for our server alone")
 	match := flag.String("match", "", "of the commands, only those that a regular expression finds")
 	flag.StringVar(&o.server, "server", "--io-threads 1", "arguments for both servers")
-	flag.StringVar(&o.record, "record", "", "file to which the medians of both servers are appended")
 	flag.Parse()
 	var err error
 	if o.match, err = regexp.Compile(*match); err == nil {
@@ -62,37 +62,38 @@ func main() {
 
 // side is one of the servers that are compared, with the figures of its runs by row.
 type side struct {
+	name    string
 	path    string
 	rows    []string // in the order of their first figure
 	figures map[string][]float64
 }
 
-func newSide(dir string) *side {
-	return &side{path: filepath.Join(dir, "valkey-server"), figures: map[string][]float64{}}
+func newSide(name, dir, program string) *side {
+	return &side{name: name, path: filepath.Join(dir, program), figures: map[string][]float64{}}
 }
 
 func bench(o options) error {
 	if min(o.reps, o.clients, o.keys, o.fill, o.valueBytes) < 1 || max(o.keys, o.fill) > keysMax {
 		return fmt.Errorf("counts must be positive, and at most %d keys", int64(keysMax))
 	}
-	sides := []*side{newSide(o.ours)}
+	sides := []*side{newSide("ours", o.ours, "valkey-server")}
 	if o.theirs != "" {
-		sides = append(sides, newSide(o.theirs))
+		sides = append(sides, newSide("Valkey", o.theirs, "valkey-server"))
+	}
+	if o.redis != "" {
+		sides = append(sides, newSide("Redis", o.redis, "redis-server"))
 	}
 	fmt.Printf("%s/%s, %d CPUs, %d clients, %d keys (fill %d), %d-byte values, %d runs of %.1f s, server %s\n",
 		runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), o.clients, o.keys, o.fill, o.valueBytes, o.reps, o.seconds, o.server)
 	for rep := range o.reps {
 		for i := range sides {
-			s := sides[(i+rep)%len(sides)] // who goes first alternates
+			s := sides[(i+rep)%len(sides)] // the first side rotates
 			if err := measure(o, s, rep); err != nil {
 				return err
 			}
 		}
 	}
-	report(sides)
-	if o.record != "" {
-		return record(o.record, sides)
-	}
+	fmt.Print(report(sides))
 	return nil
 }
 
@@ -212,22 +213,28 @@ func (s *side) add(row string, v float64) {
 	s.figures[row] = append(s.figures[row], v)
 }
 
-// report prints the medians, and with two sides their ratio.
-func report(sides []*side) {
-	fmt.Printf("%-48s %12s", "", "ours")
-	if len(sides) > 1 {
-		fmt.Printf(" %12s %8s", "theirs", "ratio")
+// report is a Markdown table of our medians and their ratios to those of the other sides.
+func report(sides []*side) string {
+	var b strings.Builder
+	ours, others := sides[0], sides[1:]
+	fmt.Fprintf(&b, "| %-48s | %10s |", "work", ours.name)
+	for _, s := range others {
+		fmt.Fprintf(&b, " %8s |", "÷ "+s.name)
 	}
-	fmt.Println()
-	for _, r := range sides[0].rows {
-		ours := median(sides[0].figures[r])
-		fmt.Printf("%-48s %12.2f", r, ours)
-		if len(sides) > 1 {
-			theirs := median(sides[1].figures[r])
-			fmt.Printf(" %12.2f %8.2f", theirs, ours/theirs)
+	b.WriteString("\n|---" + strings.Repeat("|--:", len(sides)) + "|\n")
+	for _, row := range ours.rows {
+		figure := median(ours.figures[row])
+		fmt.Fprintf(&b, "| %-48s | %10.2f |", row, figure)
+		for _, s := range others {
+			ratio := "–"
+			if theirs := s.figures[row]; theirs != nil {
+				ratio = fmt.Sprintf("%.2f", figure/median(theirs))
+			}
+			fmt.Fprintf(&b, " %8s |", ratio)
 		}
-		fmt.Println()
+		b.WriteByte('\n')
 	}
+	return b.String()
 }
 
 func median(v []float64) float64 {

@@ -16,7 +16,7 @@
 // `go test ./testenv/compat` replays what was recorded. VALKEY=<folder> also runs the script on a real Valkey and fails
 // when the recording is stale; with -rewrite it records anew. Commit only differences that you understand.
 //
-// waiting.txt names tests of Valkey's own suite that wait for something not built yet. docs/compat.md is generated from
-// it, from commands.txt (facts about every command of Valkey 9.1.2), notes.txt (what is done in part) and the running
-// server: see the command gen beside this package.
+// The reference tables in docs are generated here too (document.go), from the running servers, their declarations and
+// three lists: commands.txt has every command of Valkey 9.1.2, notes.txt the differences, and waiting.txt the tests of
+// Valkey's own suite that do not apply.
 package compat

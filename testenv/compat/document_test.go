@@ -2,7 +2,10 @@ package compat
 
 import (
 	"flag"
+	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,9 +15,7 @@ import (
 
 //go:generate go test -count=1 -run ^TestDocumentIsCurrent$ -generate .
 
-var generate = flag.Bool("generate", false, "write docs/compat.md")
-
-const documentPath = "../../docs/compat.md"
+var generate = flag.Bool("generate", false, "rewrite the generated tables in docs")
 
 // lists are the three checked-in lists of this folder.
 func lists(t *testing.T) (facts []fact, notes, waiting map[string]string) {
@@ -39,7 +40,7 @@ func lists(t *testing.T) (facts []fact, notes, waiting map[string]string) {
 	return facts, notes, waiting
 }
 
-// TestDocumentIsCurrent compares docs/compat.md with what the server itself lists; with -generate it writes it.
+// TestDocumentIsCurrent compares the generated tables in docs with what the programs declare; -generate rewrites them.
 func TestDocumentIsCurrent(t *testing.T) {
 	facts, notes, waiting := lists(t)
 	known := map[string]bool{}
@@ -66,7 +67,7 @@ func TestDocumentIsCurrent(t *testing.T) {
 		}
 	}
 	for _, f := range facts {
-		if s := commandState(f, have[f.name], notes); s.word == "not" && s.reason == "" {
+		if state, reason := commandState(f, have[f.name], notes); state == missing && reason == "" {
 			t.Errorf("%s is not there, and notes.txt does not say why", f.name)
 		}
 	}
@@ -75,37 +76,76 @@ func TestDocumentIsCurrent(t *testing.T) {
 			t.Errorf("notes.txt: %s is no command", name)
 		}
 	}
-	help, _ := testenv.Start(t, options...).Client(t).Do("DEBUG", "HELP").([]any)
-	want := document(facts, have, notes, waiting, configs.Directives(), help)
-	if *generate {
-		if err := os.WriteFile(documentPath, []byte(want), 0o644); err != nil {
+	checkPages(t, map[string]string{
+		"commands":            commandTables(facts, have, notes),
+		"own-commands":        ownCommandTable(),
+		"debug":               noted(notes, debugPrefix, spelled).table("missing subcommand", "why"),
+		"info":                noted(notes, fieldPrefix, strings.ToLower).table("field", "meaning here"),
+		"directives":          directiveTables(configs.Directives()),
+		"sentinel-directives": sentinelDirectiveTable(),
+		"waiting":             waitingTable(waiting),
+	})
+}
+
+// checkPages wants each table in exactly one page, and current.
+func checkPages(t *testing.T, tables map[string]string) {
+	t.Helper()
+	pages, err := filepath.Glob("../../docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var placed []string
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
 			t.Fatal(err)
 		}
-		return
+		want, names := fill(string(text), tables)
+		placed = append(placed, names...)
+		switch {
+		case want == string(text):
+		case !*generate:
+			t.Errorf("docs/%s is not current: run `make generate`", filepath.Base(page))
+		default:
+			if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
-	got, err := os.ReadFile(documentPath)
-	if err != nil || string(got) != want {
-		t.Errorf("docs/compat.md is not current: run `make generate` (%v)", err)
+	slices.Sort(placed)
+	if want := slices.Sorted(maps.Keys(tables)); !slices.Equal(placed, want) {
+		t.Errorf("the pages have the generated tables %q, want %q", placed, want)
+	}
+}
+
+func TestFill(t *testing.T) {
+	const page = "a\n<!-- generated: x -->\nold\n<!-- end -->\nb\n<!-- generated: y -->\n<!-- end -->\n"
+	const want = "a\n<!-- generated: x -->\n$1\n<!-- end -->\nb\n<!-- generated: y -->\nnew\n<!-- end -->\n"
+	got, names := fill(page, map[string]string{"x": "$1\n", "y": "new\n"})
+	if got != want || !slices.Equal(names, []string{"x", "y"}) {
+		t.Errorf("got %q with %q", got, names)
 	}
 }
 
 func TestCommandState(t *testing.T) {
-	notes := map[string]string{"sort": "no BY", "xinfo": "later", "xinfo|help": "short", "save": "files"}
-	tests := []struct {
-		f     fact
-		there bool
-		want  state
-	}{
-		{fact{name: "get", group: "string"}, true, state{"done", ""}},
-		{fact{name: "sort", group: "generic"}, true, state{"partly", "no BY"}},
-		{fact{name: "save", group: "server"}, false, state{"not", "files"}},
-		{fact{name: "xinfo|help", group: "stream"}, true, state{"partly", "short"}},
-		{fact{name: "xinfo|stream", group: "stream"}, true, state{"partly", "later"}},
-		{fact{name: "x", group: "none"}, false, state{"not", ""}},
+	notes := map[string]string{
+		"sort": "no BY", "xinfo": "refused: no streams", "xinfo|help": "short", "save": "no files",
 	}
-	for _, tt := range tests {
-		if got := commandState(tt.f, tt.there, notes); got != tt.want {
-			t.Errorf("%v, there %t: got %v, want %v", tt.f, tt.there, got, tt.want)
+	for _, tt := range []struct {
+		name     string
+		declared bool
+		state    support
+		reason   string
+	}{
+		{"get", true, done, ""},
+		{"sort", true, partly, "no BY"},
+		{"save", false, missing, "no files"},
+		{"xinfo|help", true, partly, "short"},
+		{"xinfo|stream", true, missing, "no streams"},
+		{"x", false, missing, ""},
+	} {
+		if state, reason := commandState(fact{name: tt.name}, tt.declared, notes); state != tt.state || reason != tt.reason {
+			t.Errorf("%s: got %s (%s), want %s (%s)", tt.name, state, reason, tt.state, tt.reason)
 		}
 	}
 }
