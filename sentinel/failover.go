@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"valkey/frontend/command"
+	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
@@ -16,22 +17,26 @@ func checkQuorum(c *call) error {
 	if !ok {
 		return errNoSuchPrimary
 	}
+	var notes string
+	if len(u.Uncounted) > 0 {
+		notes = ". Not counted: " + strings.Join(u.Uncounted, "; ")
+	}
+	for _, text := range c.s.monitor.Warnings(string(c.Argv[2])) {
+		notes += ". Warning: " + text
+	}
 	if u.Quorum && u.Majority && u.Group {
 		text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable)
 		if u.Why != "" {
 			text += ". A failover would wait some seconds: " + u.Why
 		}
-		if len(u.Uncounted) > 0 {
-			text += ". Not counted: " + strings.Join(u.Uncounted, "; ")
-		}
-		text += sayVotes(c.s.group.Status(), u.Usable)
+		text += notes + sayVotes(c.s.group.Status(), u.Usable)
 		if !u.Steady {
 			text += ". Replace no Sentinel yet: a vote changes hands, or the one who has it is silent"
 		}
 		c.Reply.Simple(text)
 		return nil
 	}
-	return explained(errTooFew(u), u.Why)
+	return explained(errTooFew(u), u.Why) + resp.Error(notes)
 }
 
 var failoverSub = func() sentinelCommand {

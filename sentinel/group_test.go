@@ -33,7 +33,9 @@ func group(t *testing.T, size int) (all []*subject, line string) {
 
 // introduce sends a sentinel the hello of another.
 func (s *subject) introduce(port int, id string) {
-	s.client().Do("PUBLISH", monitor.HelloChannel, fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,1,0", port, id))
+	c := s.client()
+	primary := strings.ReplaceAll(strings.Trim(say(c, "SENTINEL GET-PRIMARY-ADDR-BY-NAME m"), "[]"), " ", ",")
+	c.Do("PUBLISH", monitor.HelloChannel, fmt.Sprintf("127.0.0.1,%d,%s,0,m,%s,0", port, id, primary))
 }
 
 // await waits until the reply to a command has a text.

@@ -46,6 +46,31 @@ func TestYields(t *testing.T) {
 	}
 }
 
+func TestYieldsOnlyToTheSamePrimary(t *testing.T) {
+	at := func(host string, lineages ...string) *Ledger {
+		l := claiming(map[string]Epoch{"p": 0})
+		l.primaries["p"].Addr, l.primaries["p"].Lineages = Addr{Host: host, Port: 1}, lineages
+		return l
+	}
+	for name, c := range map[string]struct {
+		mine, other *Ledger
+		yields      bool
+	}{
+		"a shared history":                    {at("a", "h2", "h1"), at("b", "h3", "h1"), true},
+		"another history":                     {at("a", "h1"), at("b", "h2"), false},
+		"another history at the same address": {at("a", "h1"), at("a", "h2"), false},
+		"not heard, at the same address":      {at("a"), at("a", "h2"), true},
+		"not heard, at another address":       {at("a", "h1"), at("b"), false},
+	} {
+		if got := c.mine.Yields(c.other.Claims(func(string, int) bool { return true }), true); got != c.yields {
+			t.Errorf("%s: yields %v", name, got)
+		}
+	}
+	if at("a", "h1").Yields([]byte("\x01p\x09"), true) {
+		t.Error("it gives way to a claim without an identity")
+	}
+}
+
 // Whatever two groups have, and whatever comes as claims, they do not both give way.
 func TestTwoNeverYieldToEachOther(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))

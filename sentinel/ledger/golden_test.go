@@ -13,7 +13,7 @@ import (
 // The samples in this file are fixed: internal/golden holds their bytes. A new field gets a new sample.
 
 // claimsGolden is the version of the claims that groups show each other.
-const claimsGolden = 1
+const claimsGolden = 2
 
 // goldenRecords returns samples of the records that each level adds.
 func goldenRecords() map[int]map[string]Record {

@@ -65,6 +65,9 @@ func (w *watched) applied(ch ledger.Change, before *ledger.Primary) {
 				w.m.do(Note{Warning, "the failover of " + w.primary.label() + " is given up: " + cause})
 			}
 		}
+		if before != nil && before.Failover != nil {
+			w.shareRefusal(before.Failover.Candidate, r.Why)
+		}
 		w.forgetFailover()
 		w.rest()
 	case *ledger.End:
@@ -79,6 +82,13 @@ func (w *watched) applied(ch ledger.Change, before *ledger.Primary) {
 		w.forgetFailover()
 	}
 	w.follow(ch.By)
+}
+
+// shareRefusal notes that a candidate has refused its promotion, whoever drove.
+func (w *watched) shareRefusal(candidate ledger.Addr, why string) {
+	if i, n := w.replica(candidate), strings.Index(why, "refused an order"); i != nil && n >= 0 {
+		i.link.troubles[faultOrder], i.link.refusedAt, i.unpromotable = oneLine(why[n:]), w.m.now, true
+	}
 }
 
 // asPrimary is the instance that answers for the name under a primary's label, also where it is a replica to a driver.

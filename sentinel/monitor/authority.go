@@ -333,16 +333,17 @@ func (w *watched) followOne(s *instance, a ledger.Addr, e ledger.Epoch) {
 			return
 		}
 		to = w.addReplica(a)
-		w.m.event(Notice, "+slave", to, "")
+		to.hidden = true // it may be another fleet's
 	}
 	switch {
 	case to.role != rolePrimary || to.down() || to.infoAt == 0:
 		w.at(to.ask(w.m.timings.AskPeriod))
 		return
-	case len(w.histories()) > 0 && w.lineageOf(to) < 0:
+	case len(w.fleetHistories()) > 0 && !to.holdsAny(w.fleetHistories()):
 		to.refrain("not followed", "sentinel "+s.runID+" names it the primary, and it has another history")
 		return
 	}
+	to.reveal()
 	w.m.event(Warning, "+config-update-from", s, "")
 	w.adopt(to, e)
 }
@@ -406,6 +407,9 @@ func (w *watched) strangers() (out []string) {
 	for _, s := range byName(w.sentinels) {
 		fresh := s.shown && w.m.now-s.lastHello < helloFresh*w.m.timings.PublishPeriod
 		if why := s.unasked(); why != "" && fresh && !s.member() {
+			if !s.link.conns[Commands].up || s.link.answers() && s.link.myID != s.runID {
+				why += "; " + announceRemedy
+			}
 			out = append(out, oneLine(fmt.Sprintf("sentinel %s (%s) %s", s.runID, w.m.shown(s.addr), why)))
 		}
 	}

@@ -30,7 +30,7 @@ func (w *watched) choose(since time.Duration, regardless bool) (c choice) {
 		}
 	}
 	for _, i := range w.replicas {
-		if i.hidden && !w.remembered(i) {
+		if i.hidden && (!w.remembered(i) || w.stranger(i) && i.linkUp) {
 			continue // it is looked after for its own sake
 		}
 		why := w.unfit(i, since, furthest, regardless)

@@ -171,7 +171,8 @@ func (w *watched) rescheduleDial(a ledger.Addr) {
 func (w *watched) dismiss() {
 	p := w.agreed()
 	w.replicas = slices.DeleteFunc(w.replicas, func(i *instance) bool {
-		gone := i.hidden && !(p != nil && p.HasDeposed(i.addr)) && !w.names(i)
+		awaitsEntry := p != nil && p.HasDeposed(i.addr) || w.remembered(i) && w.stranger(i)
+		gone := i.hidden && !awaitsEntry && !w.names(i)
 		if gone {
 			i.drop()
 		}

@@ -17,11 +17,16 @@ import (
 // the agreed one. The same data at its own address is not enough: from here 127.0.0.1 may be another server, or none.
 func (w *watched) dissents() bool {
 	p, i := w.m.agreed[w.name], w.primary
-	if w.incarnation != 0 || p == nil || w.m.same(i.addr, p.Addr) || p.ConfigEpoch < w.configEpoch {
+	if w.incarnation != 0 || p == nil || w.m.same(i.addr, p.Addr) {
 		return false
 	}
 	probed := w.probe != nil && w.probe.addr == p.Addr && i.runID != ""
 	alias := probed && w.probe.runID == i.runID
+	separate := len(p.Lineages) > 0 && w.unrelated(p) && !i.holdsAny(p.Lineages) && !alias
+	ownFleet := i.infoAt != 0 && (len(w.replicas) > 0 || i.keys > 0)
+	if separate && ownFleet || p.ConfigEpoch < w.configEpoch {
+		return separate
+	}
 	// The others were given a replica of this sentinel's primary, and report it. Only this one can name the successor.
 	needed := probed && len(p.Reports) > 0 && w.probe.role == roleReplica && w.replica(p.Addr) != nil
 	return !w.outdated(p) && !alias && !needed && !i.down() && i.role != roleReplica
@@ -34,7 +39,9 @@ func (w *watched) outdated(p *ledger.Primary) bool {
 		return false
 	}
 	alive := w.probe != nil && w.probe.addr == p.Addr && slices.Contains(p.Lineages, w.probe.replID)
-	gone := len(p.Lineages) > 0 && !alive && w.unrelated(p)
+	i := w.primary
+	asked := i.infoAt != 0 || i.link.troubles[faultConnect] != "" || w.m.now >= i.met+connectWait
+	gone := len(p.Lineages) > 0 && !(alive && asked) && w.unrelated(p)
 	return slices.Contains(p.Lineages, w.primary.replID) || w.m.now >= w.toldUntil && !gone
 }
 

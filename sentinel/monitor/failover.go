@@ -456,7 +456,7 @@ func (w *watched) followUp(p *ledger.Primary, f *ledger.Failover) {
 		unfinished = true
 		late := timedOut && i.reconf == reconfNone
 		free := running < w.parallelSyncs || w.m.same(i.addr, f.From)
-		if i.reconf == reconfNone && (free || late) && i.order(&p.Addr, f.Epoch, nil) {
+		if i.reconf == reconfNone && (free || late) && i.identified() && i.order(&p.Addr, f.Epoch, nil) {
 			i.gotTo(reconfSent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[late])
 			running++
 		}
@@ -469,7 +469,7 @@ func (w *watched) followUp(p *ledger.Primary, f *ledger.Failover) {
 // followers are all that are to follow the new primary: the old one too.
 func (w *watched) followers(p *ledger.Primary) (out []*instance) {
 	for _, i := range append(byName(w.replicas), w.primary) {
-		if !i.hidden && !w.m.same(i.addr, p.Addr) && !w.isAlias(i) {
+		if !i.hidden && !w.m.same(i.addr, p.Addr) && !w.isAlias(i) && !w.mayBeClaimed(i) {
 			out = append(out, i)
 		}
 	}

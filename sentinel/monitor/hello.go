@@ -1,10 +1,12 @@
 package monitor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
@@ -13,7 +15,7 @@ import (
 // hello publishes this sentinel on an instance when it is time.
 func (i *instance) hello() {
 	w, now := i.watched, i.m.now
-	if !i.link.ready() {
+	if !i.link.ready() || i.kind != Sentinel && !w.carriesHellos(i) {
 		return // the primary is looked at when it is
 	}
 	if i.publishAt > now {
@@ -97,7 +99,10 @@ func (m *Monitor) heard(ev HelloHeard) {
 		m.ignore("hello", "it is malformed: "+ev.Payload[:min(len(ev.Payload), probedMax)])
 		return
 	}
-	w := m.primaries[h.name]
+	w, via := m.primaries[h.name], m.links[ev.Link]
+	if via != nil {
+		via.owners[0].watched.cede(via.owners[0], h)
+	}
 	switch {
 	case w == nil:
 		return // of another fleet
@@ -110,6 +115,10 @@ func (m *Monitor) heard(ev HelloHeard) {
 	case !m.takes(h.addr.Host):
 		m.ignore("hello", "the sentinel's address "+h.addr.Host+" is a name, and resolve-hostnames is off")
 		return
+	case w.sentinel(h.id) == nil && !w.admits(h, via):
+		return
+	case m.isOwn(h.addr):
+		w.usurper, w.usurperAt = h.addr.String(), m.now
 	}
 	s := w.meet(h.id, h.addr)
 	if s == nil {
@@ -278,20 +287,29 @@ func (w *watched) lose(s *instance) {
 }
 
 // meetTwin notes a sentinel that says that it has this one's id and is reached elsewhere. What this one has said itself
-// comes back from every server, and its own address may just have changed, so it has to say so twice.
+// comes back from every server, and its own address may just have changed, so such hellos have to go on for a while.
 func (w *watched) meetTwin(a ledger.Addr) {
-	m, own := w.m, w.m.global.AnnouncePort
-	if own == 0 {
-		own = m.global.Port
+	m := w.m
+	if m.isOwn(a) {
+		return
 	}
+	if !m.lately(w.twinHeardAt) {
+		w.twin, w.twinSince = "", m.now
+	}
+	if w.twinHeardAt = m.now; w.twin == "" && m.now-w.twinSince >= m.timings.PublishPeriod/2 {
+		w.twin = a.String()
+	}
+}
+
+// lately reports whether a hello that was heard then still counts.
+func (m *Monitor) lately(heard time.Duration) bool {
+	return heard != 0 && m.now-heard < helloFresh*m.timings.PublishPeriod
+}
+
+// isOwn reports whether this sentinel announces an address.
+func (m *Monitor) isOwn(a ledger.Addr) bool {
 	here := a.Host == m.global.AnnounceIP || m.global.AnnounceIP == "" && m.ownHost(a.Host)
-	switch at := a.String(); {
-	case a.Port == own && here:
-	case at != w.twinHeard:
-		w.twinHeard, w.twinHeardAt = at, m.now
-	case m.now-w.twinHeardAt >= m.timings.PublishPeriod/2:
-		w.twin = at
-	}
+	return here && a.Port == cmp.Or(m.global.AnnouncePort, m.global.Port)
 }
 
 // ownHost tells whether one of the links has its near end at an address.

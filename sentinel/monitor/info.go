@@ -22,6 +22,7 @@ func (i *instance) info(text string, askedAt time.Duration) {
 	i.unlinked, i.loading, i.aof, i.begunEmpty, i.durable, i.keys, i.secondEnd = false, false, false, false, false, 0, 0
 	now := i.m.now
 	var r role
+	var listed []string
 	for line := range strings.SplitSeq(text, "\r\n") {
 		key, value, ok := strings.Cut(line, ":")
 		if !ok {
@@ -75,13 +76,26 @@ func (i *instance) info(text string, askedAt time.Duration) {
 				i.replicaLine(key, value)
 			}
 			i.keysLine(key, value)
-			if i.kind == Primary && len(key) > 5 && strings.HasPrefix(key, "slave") && key[5] >= '0' && key[5] <= '9' {
-				i.watched.discover(value)
+			if len(key) > 5 && strings.HasPrefix(key, "slave") && key[5] >= '0' && key[5] <= '9' {
+				listed = append(listed, value)
 			}
 		}
 	}
+	i.lists(listed)
 	if i != i.watched.probe {
 		i.took(r)
+	}
+}
+
+// lists takes in the replicas that a server lists.
+func (i *instance) lists(lines []string) {
+	i.downstream = nil
+	for _, value := range lines {
+		if i.kind == Primary {
+			i.watched.discover(value)
+		} else if a, ok := parseReplica(value); ok && len(i.downstream) < replicasMax {
+			i.downstream = append(i.downstream, a)
+		}
 	}
 }
 
@@ -185,7 +199,7 @@ func (i *instance) took(r role) {
 func (w *watched) hear(p *instance) {
 	agreed := w.agreed()
 	named := !p.loading && p.replID != "" && len(p.replID) <= ledger.LineageBytesMax
-	if named && agreed != nil && w.m.same(agreed.Addr, p.addr) {
+	if named && agreed != nil && w.m.same(agreed.Addr, p.addr) && !w.stranger(p) {
 		w.heard = p.replID
 	}
 }
@@ -210,12 +224,8 @@ func (w *watched) histories() []string {
 	return p.Lineages
 }
 
-// discover adds a replica that the primary names, in the form ip=...,port=... or the old ip,port,state.
-func (w *watched) discover(value string) {
-	if len(value) > replicaLineMax {
-		w.m.ignore("replica", "its line in the primary's INFO is too long")
-		return
-	}
+// parseReplica reads a line of INFO about a replica, in the form ip=...,port=... or the old ip,port,state.
+func parseReplica(value string) (ledger.Addr, bool) {
 	host, port := "", ""
 	fields := strings.SplitN(value, ",", replicaFieldsMax)
 	if strings.Contains(value, "ip=") {
@@ -231,11 +241,21 @@ func (w *watched) discover(value string) {
 		host, port = fields[0], fields[1]
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
-	a := ledger.Addr{Host: host, Port: int(n)}
-	if err != nil || n == 0 || !hosts.IsHost(host, true) {
+	return ledger.Addr{Host: host, Port: int(n)}, err == nil && n != 0 && hosts.IsHost(host, true)
+}
+
+// discover adds a replica that the primary names.
+func (w *watched) discover(value string) {
+	if len(value) > replicaLineMax {
+		w.m.ignore("replica", "its line in the primary's INFO is too long")
+		return
+	}
+	a, ok := parseReplica(value)
+	if !ok {
 		w.m.ignore("replica", "its line in the primary's INFO is malformed: "+value[:min(len(value), probedMax)])
 		return
 	}
+	host := a.Host
 	known := w.replica(a)
 	if len(w.replicas) >= replicasMax || w.full() {
 		w.discard()
@@ -285,7 +305,7 @@ func (i *instance) wrong() string {
 	switch {
 	case !s.InContact || w.agreed() == nil || now < i.orderedAt+promoteAgain && i.orderedAt != 0:
 		return ""
-	case w.isAlias(i):
+	case w.isAlias(i), w.mayBeClaimed(i):
 		return ""
 	case !i.link.conns[Commands].informed:
 		return "" // another sentinel's order may have broken the last connection, and a second would cut clients again

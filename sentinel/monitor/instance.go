@@ -96,7 +96,8 @@ type instance struct {
 	hasFailover bool // it knows FAILOVER
 	failingOver bool // and one is going on
 	failSince   time.Duration
-	alone       bool // nobody copies it
+	alone       bool          // nobody copies it
+	downstream  []ledger.Addr // the replicas that it lists
 	replID      string
 	replID2     string
 	secondEnd   int64  // second_repl_offset
@@ -104,9 +105,10 @@ type instance struct {
 	epochAware  bool   // it refuses orders of an older epoch than the one that it obeyed last
 	roleEpoch   ledger.Epoch
 
-	promoted    bool
-	reconf      reconf
-	reconfSince time.Duration
+	promoted     bool
+	unpromotable bool // it has refused a promotion
+	reconf       reconf
+	reconfSince  time.Duration
 }
 
 // newInstance makes an instance and its link.

@@ -279,6 +279,9 @@ func (m *Monitor) restored(ev Restored) {
 	for _, w := range m.inOrder() {
 		w.changes++
 		w.heard = ""
+		if !m.watchedByMe(w.name) {
+			w.incarnation = 0 // this may be another group's ledger
+		}
 		w.newState()
 		w.follow("")
 		w.touch()

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -84,6 +85,7 @@ func remedy(why string) string {
 		{"WRONGPASS", "check auth-user and auth-pass, or sentinel-user and sentinel-pass"},
 		{"NOAUTH", "check auth-user and auth-pass, or sentinel-user and sentinel-pass"},
 		{"NOPERM", "permit it to the user that the sentinels log in as"},
+		{"unknown command", "if the server has renamed it, set sentinel rename-command"},
 		{"no such host", "check the name and the name server"},
 		{"tls: ", "check the certificates and tls-replication on both sides"},
 		{"x509: ", "check the certificates on both sides"},
@@ -191,7 +193,15 @@ func (w *watched) obstacle() string {
 	if why := w.noAuthority(); why != "" {
 		return why
 	}
-	return w.noCandidate()
+	return cmp.Or(w.noCandidate(), w.allRefuse())
+}
+
+// allRefuse is why no promotion would succeed although there are candidates, "" when one might.
+func (w *watched) allRefuse() string {
+	if best := w.choose(0, false).best; best != nil && best.refuses() && best.unpromotable {
+		return "the replicas refuse their promotion: " + w.m.shown(best.addr).String() + " " + best.link.troubles[faultOrder]
+	}
+	return ""
 }
 
 // topicObstacle is what is told more often than other things, while the primary is down.
@@ -239,6 +249,9 @@ func (w *watched) tellObstacles() {
 	}
 }
 
+// announceRemedy is for sentinels that announce an address at which the others do not reach them.
+const announceRemedy = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
+
 // misconfigured are the mistakes in settings that this sentinel has noticed, by topic.
 func (w *watched) misconfigured() map[string]string {
 	out := map[string]string{}
@@ -246,7 +259,10 @@ func (w *watched) misconfigured() map[string]string {
 		out["name"] = fmt.Sprintf("the primary %s has a replica %q: sentinel resolve-hostnames is no, so names count "+
 			"for nothing; set it, or replica-announce-ip on the replica", w.name, w.unresolved)
 	}
-	if w.twin != "" {
+	if w.m.lately(w.usurperAt) {
+		out["address"] = "another sentinel announces this one's address, " + w.usurper + "; " + announceRemedy
+	}
+	if w.twin != "" && w.m.lately(w.twinHeardAt) {
 		out["twin"] = fmt.Sprintf("another sentinel, at %s, has this one's myid: its file was copied; remove the line "+
 			"from it and restart it", w.twin)
 	}

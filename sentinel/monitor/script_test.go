@@ -397,6 +397,7 @@ func (e *env) other(words []string) {
 		"takeover": &ledger.Takeover{Ref: ref, Fence: fence, Why: "test"},
 		"promoted": &ledger.Promoted{Ref: ref, Fence: fence},
 		"abort":    &ledger.Abort{Ref: ref, Fence: fence, Why: "slave-timeout"},
+		"refused":  &ledger.Abort{Ref: ref, Fence: fence, Why: "slave-timeout: it refused an order: NOPERM"},
 		"end":      &ledger.End{Ref: ref, Fence: fence},
 	}
 	r := records[words[1]]

@@ -1,7 +1,9 @@
 package monitor
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,13 +110,23 @@ func (m *Monitor) Usable(name string) (u Quorum, ok bool) {
 	known := len(w.sentinels) + 1
 	u.Quorum = u.Usable >= w.quorum
 	u.Majority = u.Usable >= known/2+1 || m.standing.InContact // which is what counts, whoever else has shown himself
-	u.Why = w.noAuthority()
+	u.Why = cmp.Or(w.noAuthority(), w.allRefuse())
 	u.Group = u.Why == ""
 	if u.Group {
 		u.Why = w.delay()
 	}
 	u.Uncounted, u.Steady = w.strangers(), m.standing.Steady
 	return u, true
+}
+
+// Warnings are what CKQUORUM adds to its verdict: mistakes in settings, and a dead primary's lack of a successor.
+func (m *Monitor) Warnings(name string) []string {
+	w := m.primaries[name]
+	out := slices.Sorted(maps.Values(w.misconfigured()))
+	if why := w.noCandidate(); why != "" && w.primary.down() {
+		out = append(out, why)
+	}
+	return out
 }
 
 // Quorum is whether a failover could be agreed to now.

@@ -110,6 +110,9 @@ func (i *instance) judge(now time.Duration) {
 	if i.kind == Primary && reason == "" && w.reborn() {
 		reason = "came back without its data"
 	}
+	if i.kind == Primary && reason == "" && w.stranger(i) {
+		reason = "another fleet's replica has its address"
+	}
 	switch {
 	case reason != "" && !i.down():
 		i.downSince, i.lastDown, i.reason = now, now, reason

@@ -70,7 +70,9 @@ type watched struct {
 	remarks         []Remark
 	unresolved      string // a replica's name that is not looked up
 	twin            string // where another sentinel says that it has this one's id
-	twinHeard       string // where one said so last
+	twinSince       time.Duration
+	usurper         string // this sentinel's address, which another one announces too
+	usurperAt       time.Duration
 	twinHeardAt     time.Duration
 	followStart     time.Duration
 }

@@ -268,7 +268,9 @@ func TestForgedHelloChangesNoAddress(t *testing.T) {
 	old := f.primary()
 	for _, n := range f.Nodes {
 		id := strings.Repeat("f", 40)
-		n.step(monitor.HelloHeard{Payload: "10.6.6.6,26379," + id + ",9999," + name(0) + ",10.6.6.7,6379,9999"})
+		for _, primary := range []string{old.host, "10.6.6.7"} { // the first introduces the sender
+			n.step(monitor.HelloHeard{Payload: "10.6.6.6,26379," + id + ",9999," + name(0) + "," + primary + ",6379,9999"})
+		}
 	}
 	f.Run(10 * time.Second)
 	for _, n := range f.Nodes {
