@@ -24,6 +24,7 @@ type fleet struct {
 	*virtual.World
 	virtual.Weather
 	t       testing.TB
+	wire    *virtual.World // decides the fate of messages, so that one more of them changes no other random choice
 	nodes   []*node
 	expect  quorum.Expect
 	forget  time.Duration
@@ -108,7 +109,7 @@ func (r *recorder) Yields(shown []byte, first bool) bool {
 func newFleet(t testing.TB, seed uint64, size int, expect quorum.Expect) *fleet {
 	t.Helper()
 	f := &fleet{
-		World: virtual.NewWorld(seed), t: t, expect: expect, cut: map[[2]string]bool{},
+		World: virtual.NewWorld(seed), wire: virtual.NewWorld(^seed), t: t, expect: expect, cut: map[[2]string]bool{},
 		entries: map[string]uint64{}, formed: map[quorum.GroupID]string{}, acked: map[string]quorum.GroupID{},
 		dissolved: map[quorum.GroupID]bool{},
 	}
@@ -235,7 +236,7 @@ func (n *node) act(e core.Effects) {
 		if strings.HasPrefix(s.To, "ghost") {
 			continue
 		}
-		f.Carry(&n.Member, &f.node(s.To).Member, n.id, s, f.cut[[2]string{n.id, s.To}], f.Weather)
+		f.wire.Carry(&n.Member, &f.node(s.To).Member, n.id, s, f.cut[[2]string{n.id, s.To}], f.Weather)
 	}
 	for _, ev := range e.Events {
 		f.noted(n, ev)

@@ -99,8 +99,8 @@ func random() uint64 {
 }
 
 // Propose wants data agreed on and applied, and gives what the machine made of it on this member. The error is
-// ErrNoQuorum, ErrUnknown, ErrTooLarge or ErrClosed; without a deadline in ctx it comes after five seconds at the
-// latest.
+// ErrNoQuorum, ErrUnknown, ErrTooLarge or ErrClosed; without a deadline in ctx it comes after five seconds, and a few
+// syncs more on a slow disk.
 func (g *Group) Propose(ctx context.Context, data []byte) (any, error) {
 	return g.ask(ctx, func(token any) core.Input { return core.Propose{Token: token, At: time.Now(), Data: data} })
 }

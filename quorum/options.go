@@ -28,6 +28,15 @@ type (
 	Member = core.Member
 	// Expect says how many sentinels make a group.
 	Expect = core.Expect
+	// Disk says how a member's disk keeps up.
+	Disk = core.Disk
+)
+
+// The states of a disk, from good to bad.
+const (
+	DiskOK    = core.DiskOK
+	DiskSlow  = core.DiskSlow
+	DiskStuck = core.DiskStuck
 )
 
 var (

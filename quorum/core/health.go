@@ -44,24 +44,13 @@ func (n *Node) Awaits(from string) bool {
 }
 
 // majority reports whether this member heard from a majority of the voters just now, itself included.
-func (n *Node) majority() bool {
-	half := func(ids []uint64) bool {
-		heard := 0
-		for _, id := range ids {
-			if n.heardNow(id) {
-				heard++
-			}
-		}
-		return len(ids) == 0 || heard > len(ids)/2
-	}
-	return half(n.conf.GetVoters()) && half(n.conf.GetVotersOutgoing())
-}
+func (n *Node) majority() bool { return hasQuorum(n.conf, n.heardNow) }
 
 // inContact reports whether the leader was heard just now, and hears this member; as leader, whether a majority was
 // heard.
 func (n *Node) inContact() bool {
 	if n.leader.self {
-		return n.majority() && !n.writes.stalled(n.now)
+		return n.majority() && n.writes.health(n.now) != DiskStuck
 	}
 	return n.leader.raft != 0 && n.heardNow(n.leader.raft) && !n.unheard(n.leader.raft)
 }
@@ -87,7 +76,7 @@ func (n *Node) Group() GroupID { return n.meta.Group }
 func (n *Node) Status(now time.Duration) Status {
 	n.now = max(n.now, now)
 	s := Status{Group: n.meta.Group, Need: n.need().least, Known: n.peers.count(false) + 1, Removed: n.out,
-		Halted: n.halted, Applied: n.log.applied}
+		Halted: n.halted, Applied: n.log.applied, Disk: n.writes.health(n.now)}
 	if !n.active() {
 		return s
 	}

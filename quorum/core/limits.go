@@ -20,6 +20,8 @@ const (
 	// message beyond that would leave no terms for later elections.
 	termStep = 1 << 32
 	termMax  = 1 << 62
+	// indexMax is the highest log index, for the same reason.
+	indexMax = 1 << 62
 
 	// EntryMax is the largest entry that is accepted.
 	EntryMax = 1 << 20
@@ -112,6 +114,13 @@ const (
 	// votersMin is the size below which nobody is removed for being silent; RESET goes down to votersPruned.
 	votersMin    = 3
 	votersPruned = 2
+	// diskSlow and diskStuck are the durations of a write from which a disk is slow or stuck. A slow one is probed every
+	// diskProbeEvery. A leader hands over to a voter whose disk is diskRatio times as quick: equal disks differ by less,
+	// even where a write waits for the one before.
+	diskSlow       = ElectionTimeout
+	diskStuck      = 10 * time.Second
+	diskProbeEvery = 10 * time.Second
+	diskRatio      = 5
 	// stallMax is the time between two ticks from which on a leader doubts that it still is one.
 	stallMax = ElectionTimeout
 )

@@ -93,8 +93,19 @@ type Status struct {
 	Secret    bool    // every linked peer has proved that it knows a secret
 	Unwelcome bool    // learners get no votes, as strangers would have a majority and there is no secret
 	Successor bool    // Group is in the place of another, and has several votes
+	Disk      Disk    // how this member's own disk keeps up
 	Refounded bool    // this process has made Group by itself, in the place of one whose majority was lost
 }
+
+// Disk says how a member's disk keeps up.
+type Disk uint8
+
+// The states of a disk, from good to bad.
+const (
+	DiskOK    Disk = iota
+	DiskSlow       // a sync takes more than half a second: decisions come, each later by a sync or two
+	DiskStuck      // a write has not ended for ten seconds: this member neither votes nor leads
+)
 
 // Member is one of the group.
 type Member struct {

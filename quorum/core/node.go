@@ -68,6 +68,10 @@ type lead struct {
 	closeAt time.Duration // when it may propose to give way again
 	settled bool          // as leader: has applied an entry of its own term, hence everything that was agreed before
 
+	ballot ballot
+	race   diskRace
+	reads  uint64 // the highest read position that a heartbeat of this term has carried
+
 	doubted time.Duration // since when every heartbeat has counted on more than this log has; 0: the last did not
 
 	campaigns  int           // left to try after the leader's connection broke
@@ -121,6 +125,7 @@ func (n *Node) start(s State) (err error) {
 	if n.mem, err = s.memory(); err != nil {
 		return err
 	}
+	n.log.last, n.log.term, n.log.vote = n.log.applied+uint64(len(s.Entries)), s.Hard.GetTerm(), s.Hard.GetVote()
 	n.rn, err = raft.NewRawNode(&raft.Config{
 		ID:                        s.Meta.Raft,
 		ElectionTick:              electionTicks,
@@ -244,9 +249,13 @@ func (n *Node) onTick() {
 	n.writes.ticked = true
 	if n.active() {
 		switch {
-		case n.leader.self && len(n.conf.GetVoters()) > 1 && (late || n.writes.stalled(n.now)):
+		case n.leader.self && len(n.conf.GetVoters()) > 1 && (late || n.outpaced()):
 			n.stepDown(late)
-		case n.writes.stalled(n.now): // whoever cannot write cannot lead either
+		case n.rn.BasicStatus().RaftState == raft.StateCandidate && n.leader.ballot.open(n.now, n.conf):
+			for _, m := range n.leader.ballot.due(n.now) {
+				n.sendRaft(m)
+			}
+		case !n.leader.self && n.writes.age(n.now) > diskSlow: // it could not even store its own vote
 		default:
 			n.rn.Tick()
 			n.campaign()
@@ -262,6 +271,13 @@ func (n *Node) onTick() {
 	n.manage()
 	n.close()
 	n.sendCards()
+}
+
+// outpaced reports whether this leader's disk is stuck, or holds up a group that has a quicker one.
+func (n *Node) outpaced() bool {
+	durable, _ := n.mem.LastIndex()
+	lost, age := n.leader.race.lost(n.now, n.log.last, durable, n.rn.BasicStatus().GetCommit()), n.writes.age(n.now)
+	return age > diskStuck || lost && age > diskSlow
 }
 
 // stepDown ends this member's leadership at once: it slept, or its disk does, and either way others may wait for it.

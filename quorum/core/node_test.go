@@ -173,7 +173,7 @@ func TestSnapshotOfANewerVersionHalts(t *testing.T) {
 			d := newDesk(t, stateOf(t))
 			before := fmt.Sprint(d.disk)
 			r := newRoster(5)
-			r.members[idA] = &member{id: "a"}
+			r.members = d.node.roster.members
 			body := r.encode([]byte(data))
 			if data == "" {
 				body[0] = 77
@@ -429,6 +429,10 @@ func at(t testing.TB, where stage) *desk {
 			t.Fatalf("it has not drawn a group: %+v", d.node.meta)
 		}
 		return d
+	case pledged:
+		d := newDesk(t, State{Meta: stateOf(t).Meta})
+		d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true}}})
+		return d
 	case following, leading:
 	}
 	v := envelope{kind: entryData, raft: idB, seq: 1}
@@ -453,7 +457,8 @@ func TestNewLeaderKeepsQuestions(t *testing.T) {
 	d.raft(&pb.Message{Type: pb.MsgReadIndex.Enum(), From: new(idB), To: new(idA), Entries: []*pb.Entry{{Data: asked}}})
 	term := new(uint64(2))
 	d.raft(&pb.Message{Type: pb.MsgAppResp.Enum(), From: new(idB), To: new(idA), Term: term, Index: new(uint64(3))})
-	d.raft(&pb.Message{Type: pb.MsgHeartbeatResp.Enum(), From: new(idB), To: new(idA), Term: term, Context: asked})
+	d.raft(&pb.Message{Type: pb.MsgHeartbeatResp.Enum(), From: new(idB), To: new(idA), Term: term,
+		Context: []byte{1, 0, 0, 0, 0, 0, 0, 0}})
 	for _, s := range d.got.Sends {
 		if r := s.Message.Raft; r.GetType() == pb.MsgReadIndexResp && s.To == "b" {
 			return

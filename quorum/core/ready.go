@@ -9,11 +9,12 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/protobuf/proto"
 )
 
 // logged is where this member stands in the log.
 type logged struct {
+	last        uint64 // the end of the log, durable or not
+	term, vote  uint64 // as last queued for the disk
 	applied     uint64
 	appliedTerm uint64
 	bytes       int    // applied since the last snapshot
@@ -25,6 +26,9 @@ type logged struct {
 func (n *Node) drain() {
 	for n.active() && n.rn.HasReady() {
 		rd := n.rn.Ready()
+		if rd.SoftState != nil {
+			n.leader.reads = 0
+		}
 		for _, m := range rd.Messages {
 			switch m.GetTo() {
 			case raft.LocalAppendThread:
@@ -32,6 +36,10 @@ func (n *Node) drain() {
 			case raft.LocalApplyThread:
 				n.apply(m)
 			default:
+				if position, _ := readPosition(m); m.GetType() == pb.MsgHeartbeat {
+					n.leader.reads = max(n.leader.reads, position)
+				}
+				n.leader.ballot.requested(n.now, m)
 				n.sendRaft(m)
 			}
 			if !n.active() {
@@ -62,8 +70,26 @@ func (n *Node) persist(m *pb.Message) {
 			return
 		}
 	}
-	n.writes.put(pending{batch: b, rn: n.rn, after: m.GetResponses(),
-		commit: len(b.Entries) == 0 && b.Snapshot == nil && len(m.GetResponses()) == 0})
+	promises := b.Hard != nil && (m.GetTerm() != n.log.term || m.GetVote() != n.log.vote)
+	if b.Hard != nil {
+		n.log.term, n.log.vote = m.GetTerm(), m.GetVote()
+	}
+	if k := len(b.Entries); k > 0 {
+		n.log.last = b.Entries[k-1].GetIndex()
+	}
+	if promises || len(b.Entries) > 0 || b.Snapshot != nil {
+		n.writes.put(pending{batch: b, rn: n.rn, after: m.GetResponses()})
+		return
+	}
+	// These answers promise nothing new, so they need no sync of their own.
+	if b.Hard != nil {
+		n.writes.put(pending{batch: b, rn: n.rn, commit: true})
+	}
+	if p := n.writes.newest(n.rn); p != nil {
+		p.after = append(p.after, m.GetResponses()...)
+	} else {
+		n.deliver(m.GetResponses())
+	}
 }
 
 // install takes a leader's snapshot in place of what was applied. Raft applies nothing more until it is durable.
@@ -79,7 +105,8 @@ func (n *Node) install(s *pb.Snapshot) error {
 		n.event(Event{Kind: EventJoined, Group: n.meta.Group})
 	}
 	n.roster, n.conf = r, s.GetMetadata().GetConfState()
-	n.log = logged{applied: s.GetMetadata().GetIndex(), appliedTerm: s.GetMetadata().GetTerm(),
+	n.log = logged{last: s.GetMetadata().GetIndex(), term: n.log.term, vote: n.log.vote,
+		applied: s.GetMetadata().GetIndex(), appliedTerm: s.GetMetadata().GetTerm(),
 		snapshot: len(s.GetData()), snapshotAt: s.GetMetadata().GetIndex()}
 	n.effects.Applied = true
 	n.peers.dirty = true
@@ -209,26 +236,18 @@ func (r *roster) prune(data []byte, conf *pb.ConfState) {
 
 // applyChange executes a change of membership.
 func (n *Node) applyChange(e *pb.Entry) {
-	var cc pb.ConfChangeI
-	var err error
-	if e.GetType() == pb.EntryConfChange {
-		v1 := &pb.ConfChange{}
-		err, cc = proto.Unmarshal(e.GetData(), v1), v1
-	} else {
-		v2 := &pb.ConfChangeV2{}
-		err, cc = proto.Unmarshal(e.GetData(), v2), v2
-	}
-	if err != nil {
-		n.halt(fmt.Errorf("quorum: change of membership at %d: %w", e.GetIndex(), err))
+	cc, err := decodeChange(e, n.conf)
+	if err != nil { // every member skips it alike
+		n.event(Event{Kind: EventNewer, Group: n.meta.Group, Text: fmt.Sprintf("at %d: %v", e.GetIndex(), err)})
 		return
 	}
 	before := n.conf.GetVoters()
 	n.conf = n.rn.ApplyConfChange(cc)
 	n.leader.changing = false
 	n.peers.dirty = true
-	n.roster.succeed(cc.AsV2().GetChanges())
-	for _, change := range cc.AsV2().GetChanges() {
-		n.changed(change, cc.AsV2().GetContext(), before)
+	n.roster.succeed(cc.GetChanges())
+	for _, change := range cc.GetChanges() {
+		n.changed(change, cc.GetContext(), before)
 		if n.rn == nil {
 			return
 		}
@@ -313,6 +332,7 @@ func (n *Node) soft(s *raft.SoftState) {
 		return
 	}
 	n.leader.raft, n.leader.self, n.leader.settled = s.Lead, self, false
+	n.leader.race = diskRace{}
 	n.leader.changing, n.leader.level = false, map[uint64]time.Duration{}
 	if self {
 		n.leader.term, n.leader.since = n.rn.BasicStatus().GetTerm(), n.now

@@ -120,6 +120,24 @@ func TestFollowerPassesNothingOn(t *testing.T) {
 	}
 }
 
+// A former leader of release 5c2ac6d forwards proposals and reads under their author's identity. That is no offence.
+func TestForwardedRequestsAreDropped(t *testing.T) {
+	for _, where := range []stage{following, leading} {
+		for _, kind := range []pb.MessageType{pb.MsgProp, pb.MsgReadIndex} {
+			for _, author := range []uint64{idA, idB, idC, idC + 1} {
+				d := at(t, where)
+				d.raft(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(idB), To: new(idA), Term: new(uint64(1))})
+				d.got = Effects{}
+				m := &pb.Message{Type: kind.Enum(), From: new(author), To: new(idA), Entries: []*pb.Entry{{Data: []byte("x")}}}
+				d.step(Received{From: "c", Message: Message{Group: 5, Raft: m}})
+				if d.events(EventRefused) > 0 || where == following && len(d.got.Sends) > 0 {
+					t.Errorf("%s: %s of %x: %v %v", where, kind, author, d.got.Events, d.got.Sends)
+				}
+			}
+		}
+	}
+}
+
 // forged are cards and notices that no member can have sent.
 func forged() map[string]Message {
 	return map[string]Message{
@@ -163,6 +181,7 @@ type stage string
 const (
 	waiting   stage = "without a group"
 	forming   stage = "having drawn a group"
+	pledged   stage = "waiting for the state"
 	following stage = "following"
 	leading   stage = "leading"
 )

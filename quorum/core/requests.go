@@ -78,7 +78,7 @@ func (p *proposals) full() bool {
 func (n *Node) hand(p *proposal) {
 	p.again = n.now + TickEvery
 	if n.rn.Propose(p.data) == nil {
-		p.handed, p.again = true, n.now+proposalRetry
+		p.handed, p.again = true, n.now+proposalRetry+2*n.writes.took
 	}
 }
 
@@ -87,7 +87,7 @@ func (p *proposals) inOrder() []uint64 { return slices.Sorted(maps.Keys(p.under)
 func (p *proposals) tick(n *Node) {
 	for _, seq := range p.inOrder() {
 		switch pr := p.under[seq]; {
-		case n.now >= pr.deadline:
+		case n.now >= pr.deadline+4*n.writes.took:
 			p.fail(n, seq)
 		case n.now >= pr.again && n.formed() && !(n.leader.self && pr.handed):
 			n.hand(pr)

@@ -1,0 +1,109 @@
+package quorum_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/cryptotest"
+	"time"
+
+	"valkey/quorum"
+	"valkey/quorum/core"
+)
+
+// TestSlowDisks makes disks slow, kills the leader or not, and wants decisions within a few syncs, without repeated
+// elections. A write takes between once and twice the time given.
+func TestSlowDisks(t *testing.T) {
+	cases := []struct {
+		name       string
+		size       int
+		slow       int  // members, counted from the leader or from the far end
+		leaderSlow bool // which of the two
+		kill       int  // members that die, counted from the leader, or behind a slow one
+		forming    bool // the disks are slow from the start
+	}{
+		{name: "all", size: 3, slow: 3, leaderSlow: true},
+		{name: "all and the leader dies", size: 3, slow: 3, kill: 1},
+		{name: "all of five and two die", size: 5, slow: 5, kill: 2},
+		{name: "one whose vote is needed", size: 3, slow: 1, kill: 1},
+		{name: "three of five", size: 5, slow: 3, kill: 1},
+		{name: "the leader's", size: 3, slow: 1, leaderSlow: true},
+		{name: "the leader's and a follower dies", size: 3, slow: 1, leaderSlow: true, kill: 1},
+		{name: "all while forming", size: 3, slow: 3, forming: true},
+		{name: "the founder's while forming", size: 3, slow: 1, leaderSlow: true, forming: true},
+		{name: "one while forming", size: 3, slow: 1, forming: true},
+	}
+	for _, c := range cases {
+		for _, sync := range []time.Duration{300 * time.Millisecond, 600 * time.Millisecond, 2 * time.Second} {
+			for seed := range uint64(*simSeeds / 4) {
+				t.Run(fmt.Sprint(c.name, "/", sync, "/", seed), func(t *testing.T) {
+					cryptotest.SetGlobalRandom(t, seed)
+					f := newFleet(t, seed, c.size, quorum.Expect{Sentinels: c.size})
+					slow, dying := f.nodes[c.size-c.slow:], f.nodes[:c.kill]
+					if c.leaderSlow {
+						slow, dying = f.nodes[:c.slow], f.nodes[c.size-c.kill:]
+					}
+					slowDown := func() {
+						for _, n := range slow {
+							n.Slow = sync
+						}
+					}
+					if c.forming {
+						slowDown()
+					}
+					for _, n := range f.nodes {
+						n.start()
+					}
+					f.until(5*time.Second+20*sync, "a whole fleet", f.whole)
+					slowDown()
+					for _, n := range dying {
+						n.crash()
+					}
+					decideSlowly(t, f, f.nodes[c.size/2], sync)
+				})
+			}
+		}
+	}
+}
+
+// decideSlowly proposes five entries, one after the other.
+func decideSlowly(t *testing.T, f *fleet, by *node, sync time.Duration) {
+	t.Helper()
+	term, limit := f.status(by).Term, 3*time.Second+16*sync // the first may need an election
+	for i := range 5 {
+		tries, waiting, applied := 0, false, len(by.machine.have)
+		f.until(limit, "an entry is applied", func() bool {
+			if !waiting { // a proposal is given up after a while; its caller tries again
+				waiting, tries = true, tries+1
+				by.propose(fmt.Sprint("entry", i, "-", tries), 0, func(core.Answer) { waiting = false })
+			}
+			return len(by.machine.have) > applied
+		})
+	}
+	if s := f.status(by); s.Term > term+3 || !s.InContact {
+		t.Errorf("from term %d to %+v\n%s", term, s, f.describe())
+	}
+}
+
+func TestStatusNamesTheDisk(t *testing.T) {
+	cryptotest.SetGlobalRandom(t, 1)
+	f := newFleet(t, 1, 3, quorum.Expect{Sentinels: 3})
+	for _, n := range f.nodes {
+		n.start()
+	}
+	f.until(20*time.Second, "a whole fleet", f.whole)
+	n := f.leader()
+	for i, step := range []struct {
+		sync time.Duration
+		want quorum.Disk
+	}{{600 * time.Millisecond, quorum.DiskSlow}, {15 * time.Second, quorum.DiskStuck}} {
+		n.Slow = step.sync
+		n.propose(fmt.Sprint("entry", i), 0, func(core.Answer) {})
+		f.until(20*time.Second, "the disk is named", func() bool { return f.status(n).Disk == step.want })
+		f.run(3 * time.Second)
+		if l := f.leader(); l == nil || l == n || f.status(l).Disk != quorum.DiskOK {
+			t.Fatalf("a quicker member does not lead\n%s", f.describe())
+		}
+		n.Slow = time.Millisecond
+		f.until(time.Minute, "an idle disk has recovered", func() bool { return f.status(n).Disk == quorum.DiskOK })
+	}
+}
