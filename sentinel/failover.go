@@ -66,7 +66,7 @@ func failover(c *call) error {
 		return errFailoverOption
 	}
 	req, a, ok := c.s.ask(func(req uint64) monitor.Event {
-		return monitor.StartFailover{Req: req, Name: name, Coordinated: coordinated, Regardless: force}
+		return monitor.StartFailover{Req: req, Name: name, Coordinated: coordinated, Force: force}
 	})
 	if ok {
 		return answer(c.Reply, a)

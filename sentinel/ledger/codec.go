@@ -208,7 +208,7 @@ func (r *Down) code(c *codec) {
 
 func (r *Intent) code(c *codec) {
 	c.ref(&r.Ref)
-	small(c, &r.Kind, Regardless+1)
+	small(c, &r.Kind, Forced+1)
 	c.epoch(&r.EpochSeen)
 }
 
@@ -223,7 +223,7 @@ func (r *Candidate) code(c *codec) {
 	c.uint(&r.Fence)
 	c.addr(&r.Addr)
 	c.text(&r.RunID)
-	small(c, &r.Way, HandOver+1)
+	small(c, &r.Way, Switchover+1)
 	each(c, &r.Considered, c.seen)
 }
 

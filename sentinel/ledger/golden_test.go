@@ -29,9 +29,9 @@ func goldenRecords() map[int]map[string]Record {
 			"down":      &Down{Ref: ref, Quorum: 2, Counted: []string{"a", "b"}},
 			"up":        &Up{Ref: ref},
 			"intent":    &Intent{Ref: ref, Kind: Coordinated, EpochSeen: 5},
-			"forced":    &Intent{Ref: ref, Kind: Forced},
+			"forced":    &Intent{Ref: ref, Kind: Manual},
 			"takeover":  &Takeover{Ref: ref, Fence: 6, Why: "why"},
-			"candidate": &Candidate{Ref: ref, Fence: 6, Addr: a, RunID: "run", Way: HandOver, Considered: seen},
+			"candidate": &Candidate{Ref: ref, Fence: 6, Addr: a, RunID: "run", Way: Switchover, Considered: seen},
 			"fallback":  &Fallback{Ref: ref, Fence: 6, Why: "why"},
 			"promoted":  &Promoted{Ref: ref, Fence: 6},
 			"abort":     &Abort{Ref: ref, Fence: 6, Why: "why", Considered: seen},
@@ -41,7 +41,7 @@ func goldenRecords() map[int]map[string]Record {
 		2: {
 			"upgrade":    &Upgrade{Level: 2},
 			"synced":     &Synced{Ref: ref, Addr: a, RunID: "run", Durable: true, Replicas: []Copy{{Addr: a, RunID: "r"}}},
-			"regardless": &Intent{Ref: ref, Kind: Regardless},
+			"regardless": &Intent{Ref: ref, Kind: Forced},
 		},
 	}
 }
@@ -85,8 +85,8 @@ func goldenLedger(t *testing.T, level int) *Ledger {
 		apply("a", &Upgrade{Level: level})
 		apply("a", &Synced{Ref: ref, Addr: first, RunID: "r1", Durable: true, Replicas: []Copy{{Addr: third, RunID: "r3"}}})
 	}
-	fence := apply("a", &Intent{Ref: ref, Kind: Forced})
-	apply("a", &Candidate{Ref: ref, Fence: fence, Addr: second, RunID: "r2", Way: HandOver})
+	fence := apply("a", &Intent{Ref: ref, Kind: Manual})
+	apply("a", &Candidate{Ref: ref, Fence: fence, Addr: second, RunID: "r2", Way: Switchover})
 	apply("a", &Fallback{Ref: ref, Fence: fence, Why: "slow"})
 	apply("a", &Promoted{Ref: ref, Fence: fence})
 	apply("a", &End{Ref: ref, Fence: fence})

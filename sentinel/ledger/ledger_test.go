@@ -267,8 +267,8 @@ func TestLargestSnapshot(t *testing.T) {
 		all = append(all, by(i))
 	}
 	apply(0, &Down{Ref: ref, Quorum: sentinels, Counted: all})
-	fence := apply(0, &Intent{Ref: ref, Kind: Forced})
-	apply(0, &Candidate{Ref: ref, Fence: fence, Addr: Addr{host, 1}, RunID: by(1), Way: HandOver})
+	fence := apply(0, &Intent{Ref: ref, Kind: Manual})
+	apply(0, &Candidate{Ref: ref, Fence: fence, Addr: Addr{host, 1}, RunID: by(1), Way: Switchover})
 	apply(0, &Fallback{Ref: ref, Fence: fence, Why: strings.Repeat("w", 200)})
 	for i := range lineagesMax {
 		apply(0, &Lineage{Ref: ref, Addr: from, ID: by(i)})
@@ -348,7 +348,7 @@ func TestLongDetailSurvivesASnapshot(t *testing.T) {
 	l := New()
 	ref := Ref{"m", 1}
 	l.Apply(1, time.Unix(0, 0), "S1", Encode(&Watch{Name: "m", Addr: Addr{"h", 1}}))
-	l.Apply(2, time.Unix(0, 0), "S1", Encode(&Intent{Ref: ref, Kind: Forced}))
+	l.Apply(2, time.Unix(0, 0), "S1", Encode(&Intent{Ref: ref, Kind: Manual}))
 	seen := make([]Seen, 500)
 	for i := range seen {
 		seen[i] = Seen{Addr: Addr{"10.0.0.1", i + 1}}

@@ -88,13 +88,13 @@ type Kind uint8
 // The kinds of a failover.
 const (
 	Automatic   Kind = iota // the primary is agreed to be down
-	Forced                  // an operator asked
-	Coordinated             // an operator asked, and will have no other way than a hand-over
-	Regardless              // an operator asked, for a replica whose data nothing vouches for, if need be; level 2
+	Manual                  // SENTINEL FAILOVER: a switchover if the primary can, else a promotion
+	Coordinated             // SENTINEL FAILOVER COORDINATED: a switchover or nothing
+	Forced                  // SENTINEL FAILOVER FORCE: a promotion, even without proof of the data; level 2
 )
 
-// HandsOver tells whether the old primary is asked to hand over to the candidate first.
-func (k Kind) HandsOver() bool { return k == Forced || k == Coordinated }
+// TriesSwitchover tells whether the old primary is asked to hand over to the candidate first.
+func (k Kind) TriesSwitchover() bool { return k == Manual || k == Coordinated }
 
 // HistoryLost is, in Seen, the history of a replica that has restarted without the name of its own.
 const HistoryLost = 1 << 16
@@ -118,8 +118,8 @@ type Way uint8
 
 // The ways of a promotion.
 const (
-	Seize    Way = iota // the candidate is told to be a primary, whatever the old one does
-	HandOver            // the old primary is asked to pause its writers, let the candidate catch up and swap roles
+	Promote    Way = iota // the candidate is told to be a primary, whatever the old one does
+	Switchover            // the old primary is asked to pause its writers, let the candidate catch up and swap roles
 )
 
 // Seen is what a replica said when a candidate was chosen: the evidence of the choice.
@@ -142,7 +142,7 @@ type Candidate struct {
 	Considered []Seen
 }
 
-// Fallback gives a hand-over up, and seizes.
+// Fallback gives a switchover up: the candidate is promoted as it is.
 type Fallback struct {
 	Ref
 	Fence uint64
@@ -179,7 +179,7 @@ type Lineage struct {
 }
 
 // LevelMax is the newest level of records that this version reads. Level 1 is every record up to Lineage; level 2 adds
-// Upgrade and Synced, the kind Regardless, and what Primary keeps of Synced and Deposed.
+// Upgrade and Synced, the kind Forced, and what Primary keeps of Synced and Deposed.
 const LevelMax = 2
 
 // Upgrade says that every member of the group reads records of a level. Records and fields of that level are used from

@@ -139,13 +139,13 @@ func (c *codec) primary(p *Primary, level int) {
 func (c *codec) failover(f *Failover) {
 	c.epoch(&f.Epoch)
 	small(c, &f.State, Following+1)
-	small(c, &f.Kind, Regardless+1)
+	small(c, &f.Kind, Forced+1)
 	c.text(&f.Driver)
 	c.uint(&f.Fence)
 	c.addr(&f.From)
 	c.addr(&f.Candidate)
 	c.text(&f.RunID)
-	small(c, &f.Way, HandOver+1)
+	small(c, &f.Way, Switchover+1)
 	c.text(&f.Fellback)
 	c.uint(&f.Index)
 }

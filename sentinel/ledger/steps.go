@@ -298,7 +298,7 @@ func (r *Intent) apply(l *Ledger, e *entry) error {
 		return refuse("a failover of %q is going on", r.Name)
 	case r.Kind == Automatic && p.Down == nil:
 		return refuse("%q is not agreed to be down", r.Name)
-	case r.Kind == Regardless && l.level < 2:
+	case r.Kind == Forced && l.level < 2:
 		return refuse("not all members are known to read it")
 	}
 	l.epoch = max(l.epoch, min(r.EpochSeen, l.epoch+epochStepMax)) + 1
@@ -333,7 +333,7 @@ func (r *Candidate) apply(l *Ledger, e *entry) error {
 		return err
 	case r.Addr.Host == "" || r.Addr.Port == 0 || r.Addr == p.Addr:
 		return refuse("%s cannot follow %s", r.Addr, p.Addr)
-	case r.Way == Seize && p.Failover.Kind == Coordinated:
+	case r.Way == Promote && p.Failover.Kind == Coordinated:
 		return refuse("a coordinated failover hands over or ends")
 	}
 	next := p.clone()
@@ -367,11 +367,11 @@ func (r *Fallback) apply(l *Ledger, e *entry) error {
 	switch {
 	case err != nil:
 		return err
-	case p.Failover.Way != HandOver || p.Failover.Kind == Coordinated:
+	case p.Failover.Way != Switchover || p.Failover.Kind == Coordinated:
 		return refuse("there is no hand-over to give up")
 	}
 	next := p.clone()
-	next.Failover.Way, next.Failover.Fellback, next.Failover.Index = Seize, r.Why, e.index
+	next.Failover.Way, next.Failover.Fellback, next.Failover.Index = Promote, r.Why, e.index
 	l.note(e, r, p.Addr, next, "fallback", r.Why)
 	return nil
 }

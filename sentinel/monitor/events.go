@@ -140,7 +140,7 @@ type (
 		Req         uint64
 		Name        string
 		Coordinated bool
-		Regardless  bool // of what vouches for the replica's data
+		Force       bool // of what vouches for the replica's data
 	}
 	// AskVote is stock Sentinel's question whether a primary is down, and for a vote when RunID is not "*".
 	AskVote struct {

@@ -57,7 +57,7 @@ func (w *watched) drive() {
 // If its driver crashes or stops watching, an operator may be about to rearrange the servers: they are left alone for
 // a moment.
 func (w *watched) canWait(p *ledger.Primary, f *ledger.Failover) bool {
-	return f.State == ledger.Choosing && f.Kind.HandsOver() && p.Down == nil && !w.primary.down()
+	return f.State == ledger.Choosing && f.Kind.TriesSwitchover() && p.Down == nil && !w.primary.down()
 }
 
 // replaceDriver takes over from a driver that is not to be heard, or that does not get on: one whose disk hangs answers
@@ -116,7 +116,7 @@ func (l *link) goneAt() time.Duration {
 
 // chooseCandidate names the best replica as soon as all have answered, or enough time was given to those who have not.
 func (w *watched) chooseCandidate(p *ledger.Primary, f *ledger.Failover) {
-	c := w.choose(max(w.askSince, 1), f.Kind == ledger.Regardless)
+	c := w.choose(max(w.askSince, 1), f.Kind == ledger.Forced)
 	over := w.stateSince + chooseWait
 	switch {
 	case c.best == nil:
@@ -132,11 +132,11 @@ func (w *watched) chooseCandidate(p *ledger.Primary, f *ledger.Failover) {
 		w.offer(&ledger.Abort{Ref: p.Ref, Fence: f.Fence, Why: "no-good-slave", Considered: c.evidence()})
 		return
 	}
-	way := ledger.Seize
-	if f.Kind.HandsOver() {
+	way := ledger.Promote
+	if f.Kind.TriesSwitchover() {
 		switch why, over := w.primary.whyNoHandOver(), w.stateSince+connectWait; {
 		case why == "":
-			way = ledger.HandOver
+			way = ledger.Switchover
 		case why == notConnected && w.m.now < over:
 			w.at(over)
 			return
@@ -196,14 +196,14 @@ func (w *watched) candidate(f *ledger.Failover) *instance {
 func (w *watched) promote(p *ledger.Primary, f *ledger.Failover) {
 	i := w.candidate(f)
 	obeyed := func() bool {
-		late := f.Way == ledger.Seize && i.epochAware && i.roleEpoch < f.Epoch // it was made a primary by somebody else
+		late := f.Way == ledger.Promote && i.epochAware && i.roleEpoch < f.Epoch // it was made a primary by somebody else
 		return i.role == rolePrimary && i.infoAsked >= w.stateSince && !late
 	}
 	if obeyed() {
 		w.offer(&ledger.Promoted{Ref: p.Ref, Fence: f.Fence})
 		return
 	}
-	if f.Way == ledger.HandOver {
+	if f.Way == ledger.Switchover {
 		w.handOver(p, f, i)
 		return
 	}
@@ -312,7 +312,7 @@ func cutClients(unpause bool) [][]string {
 // have everything, and promotes it. Nothing that was acknowledged is lost.
 func (w *watched) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
 	limit, old := w.failoverTimeout, w.primary
-	if f.Kind == ledger.Forced {
+	if f.Kind == ledger.Manual {
 		limit = min(limit, handOverDeadline)
 	}
 	left := w.stateSince + limit - w.m.now
@@ -321,7 +321,7 @@ func (w *watched) handOver(p *ledger.Primary, f *ledger.Failover, i *instance) {
 	case why != "":
 	case left <= 0, !w.step.handed && left < time.Second:
 		why = "no answer in time"
-	case f.Kind == ledger.Forced && old.down(), p.Down != nil:
+	case f.Kind == ledger.Manual && old.down(), p.Down != nil:
 		why = "the primary is down"
 	}
 	if why != "" {
@@ -407,7 +407,7 @@ func (w *watched) giveUpHandOver(p *ledger.Primary, f *ledger.Failover, why stri
 		})
 		return
 	}
-	if f.Kind == ledger.Forced {
+	if f.Kind == ledger.Manual {
 		w.offer(&ledger.Fallback{Ref: p.Ref, Fence: f.Fence, Why: why})
 		return
 	}
@@ -508,7 +508,7 @@ func (i *instance) gotTo(r reconf, event string) {
 // cut lets clients of both sides of a hand-over look for their primary anew.
 func (w *watched) cut(f *ledger.Failover) {
 	w.step.cut = true
-	if f.Way != ledger.HandOver {
+	if f.Way != ledger.Switchover {
 		return
 	}
 	for _, a := range []ledger.Addr{f.From, f.Candidate} {

@@ -36,10 +36,10 @@ func (i *instance) hello() {
 // count against the instance, and keep what ends the pause waiting behind it.
 func (w *watched) paused(i *instance) bool {
 	f := w.failover()
-	if f == nil || !f.Kind.HandsOver() {
+	if f == nil || !f.Kind.TriesSwitchover() {
 		return false
 	}
-	return f.State != ledger.Following || f.Way == ledger.HandOver && !w.step.cut && w.m.same(i.addr, f.From)
+	return f.State != ledger.Following || f.Way == ledger.Switchover && !w.step.cut && w.m.same(i.addr, f.From)
 }
 
 // helloText is the message of stock Sentinel's eight fields.

@@ -258,9 +258,9 @@ func (m *Monitor) start(ev StartFailover) {
 			err = ErrInProgress
 		case ev.Coordinated && w.primary.whyNoHandOver() != "":
 			err = ErrNoGoodPrimary
-		case ev.Regardless && m.agreedLevel < 2:
+		case ev.Force && m.agreedLevel < 2:
 			err = ErrOlderMember
-		case w.choose(0, ev.Regardless).best == nil:
+		case w.choose(0, ev.Force).best == nil:
 			err = ErrNoGoodReplica
 		case p == nil || !m.standing.InContact:
 			err = ErrNoQuorum
@@ -270,12 +270,12 @@ func (m *Monitor) start(ev StartFailover) {
 		m.do(Answer{Req: ev.Req, Err: err, Why: m.whyNot(w, err)})
 		return
 	}
-	kind := ledger.Forced
+	kind := ledger.Manual
 	switch {
 	case ev.Coordinated:
 		kind = ledger.Coordinated
-	case ev.Regardless:
-		kind = ledger.Regardless
+	case ev.Force:
+		kind = ledger.Forced
 	}
 	w.asking = true
 	m.propose(func(err error) {

@@ -393,7 +393,7 @@ func (e *env) other(words []string) {
 		"report":   &ledger.Report{Ref: ref, Addr: addr, Reason: "no reply"},
 		"withdraw": &ledger.Withdraw{Ref: ref},
 		"intent":   &ledger.Intent{Ref: ref},
-		"forced":   &ledger.Intent{Ref: ref, Kind: ledger.Forced},
+		"forced":   &ledger.Intent{Ref: ref, Kind: ledger.Manual},
 		"takeover": &ledger.Takeover{Ref: ref, Fence: fence, Why: "test"},
 		"promoted": &ledger.Promoted{Ref: ref, Fence: fence},
 		"abort":    &ledger.Abort{Ref: ref, Fence: fence, Why: "slave-timeout"},
@@ -405,7 +405,7 @@ func (e *env) other(words []string) {
 	case "down":
 		r = &ledger.Down{Ref: ref, Quorum: 2, Counted: words[3:]}
 	case "handover":
-		r = &ledger.Candidate{Ref: ref, Fence: fence, Addr: address(words[3]), Way: ledger.HandOver}
+		r = &ledger.Candidate{Ref: ref, Fence: fence, Addr: address(words[3]), Way: ledger.Switchover}
 	case "upgrade":
 		r = &ledger.Upgrade{Level: ledger.LevelMax}
 	case "synced": // by S2 synced m r1 [durable] 10.0.0.2:6379/r2 ...
@@ -464,7 +464,7 @@ func (e *env) ask2(d *datadriven.TestData, words []string, opts map[string]strin
 		e.ask(ResetPrimaries{Req: e.next(), Names: words})
 	case "failover":
 		force := slices.Contains(words, "force")
-		e.ask(StartFailover{Req: e.next(), Name: words[0], Coordinated: len(words) > 1 && !force, Regardless: force})
+		e.ask(StartFailover{Req: e.next(), Name: words[0], Coordinated: len(words) > 1 && !force, Force: force})
 	case "set":
 		o := Option{Name: words[1], Value: opts["value"], Value2: opts["value2"]}
 		e.ask(SetPrimary{Req: e.next(), Name: words[0], Options: []Option{o}})

@@ -355,7 +355,7 @@ func (i *instance) flags() string {
 		{i.reconf == reconfSent, "reconf_sent"},
 		{i.reconf == reconfInProgress, "reconf_inprog"},
 		{i.reconf == reconfDone, "reconf_done"},
-		{primary && f != nil && (f.Kind == ledger.Forced || f.Kind == ledger.Regardless), "force_failover"},
+		{primary && f != nil && (f.Kind == ledger.Manual || f.Kind == ledger.Forced), "force_failover"},
 		{primary && f != nil && f.Kind == ledger.Coordinated, "coordinated_failover"},
 		{i.scriptKilled, "script_kill_sent"},
 		{i.rebootSince != 0, "master_reboot"},

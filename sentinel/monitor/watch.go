@@ -61,7 +61,7 @@ func (i *instance) infoPeriod() time.Duration {
 	case ledger.Promoting:
 		if i.m.same(i.addr, f.Candidate) {
 			period = min(period, map[ledger.Way]time.Duration{
-				ledger.Seize: promotePeriod, ledger.HandOver: handOverPeriod,
+				ledger.Promote: promotePeriod, ledger.Switchover: handOverPeriod,
 			}[f.Way])
 		}
 	case ledger.Following:

@@ -428,7 +428,7 @@ func (c *checker) sending(n *node, s monitor.Send) {
 				continue
 			}
 			switch {
-			case f.State == ledger.Following && f.Way == ledger.HandOver: // it is told the epoch of what it has done
+			case f.State == ledger.Following && f.Way == ledger.Switchover: // it is told the epoch of what it has done
 				found = true
 			case f.State == ledger.Promoting:
 				found = true
