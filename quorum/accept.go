@@ -20,7 +20,7 @@ type incoming struct{ conn net.Conn }
 type accepted struct {
 	conn  net.Conn
 	id    string        // the peer's myid; empty until it has greeted
-	back  *outbox       // what is sent to the peer here, as it cannot be dialled; nil until then
+	back  *outbox       // what is sent to the peer here, while it cannot be dialled
 	ended chan struct{} // closed when nothing more is read
 	hung  bool          // the peer closed it, or its machine did
 }
@@ -32,7 +32,7 @@ func (l *loop) serve(in incoming) {
 		return
 	}
 	l.accepted++
-	a := &accepted{conn: in.conn, ended: make(chan struct{})}
+	a := &accepted{conn: in.conn, back: newOutbox(), ended: make(chan struct{})}
 	l.spawn(func() { // it ends with its connection, which ended, a newer one, a timeout or the end of Run closes
 		stop := context.AfterFunc(l.ctx, func() { a.conn.Close() })
 		err := l.read(a)
@@ -76,53 +76,68 @@ func (l *loop) ended(a *accepted) {
 // read takes a peer's messages, one by one; while the loop is busy the peer's socket fills, and it has to wait.
 func (l *loop) read(a *accepted) error {
 	_ = a.conn.SetDeadline(time.Now().Add(dialTimeout)) // a broken connection says so at the next call
-	r := bufio.NewReaderSize(a.conn, 64<<10)
-	b, err := readLinkFrame(r, nil, greetingMax)
-	if err != nil {
+	g, err := readGreeting(a.conn)
+	tooNew := errors.Is(err, errTooNew)
+	if err != nil && !tooNew {
 		return err
 	}
-	g, err := decodeGreeting(b)
-	if err != nil {
-		return err
+	if tooNew {
+		l.mismatch(g.from, errTooNew)
 	}
-	me := greeting{from: l.g.opts.ID, to: g.from}
+	me := greeting{from: l.g.opts.ID, to: g.from, version: WireVersion}
 	if _, err := a.conn.Write(appendFrame(nil, me.encode())); err != nil {
 		return err
 	}
-	if g.to != "" && g.to != l.g.opts.ID || g.from == l.g.opts.ID {
-		return nil // it wants another one; the greeting has told it who is here
+	if tooNew || g.to != "" && g.to != l.g.opts.ID || g.from == l.g.opts.ID {
+		return nil // it wants another member or another version; the greeting has told it who is here
 	}
+	silence := idleTimeout
+	if g.keepsAlive() {
+		silence = SilenceMax
+	}
+	conn := guard(a.conn, silence)
 	if g.snapshot {
-		return l.readSnapshot(a, g.from, r)
+		return l.readSnapshot(a, g.from, conn)
 	}
 	a.id = g.from
 	if !l.call(func() { l.greeted(a) }) {
 		return nil
 	}
-	_ = a.conn.SetWriteDeadline(time.Time{})
-	_ = a.conn.SetReadDeadline(time.Now().Add(idleTimeout))
-	return l.receive(a.id, r, func() bool {
-		_ = a.conn.SetReadDeadline(time.Now().Add(idleTimeout))
-		return true
+	l.spawn(func() { // it ends with the connection
+		a.back.pump(l.ctx, conn, a.ended, g.keepsAlive())
+		conn.Close()
 	})
+	return l.receive(g, bufio.NewReaderSize(conn, 64<<10), func() bool { return true })
 }
 
 // receive hands a peer's messages to the node until its stream ends. It calls wanted for each, and drops the message
 // if that returns false.
-func (l *loop) receive(from string, r io.Reader, wanted func() bool) (err error) {
+func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err error) {
+	from, noted := peer.from, false
 	var b []byte
 	for {
 		if b, err = readLinkFrame(r, b, core.MessageMax); err != nil {
 			return err
 		}
+		if len(b) == 0 && peer.keepsAlive() {
+			continue
+		}
 		taken := wanted()
 		m, err := core.DecodeMessage(b)
-		if err != nil {
-			l.refused(from, err)
-			if errors.Is(err, core.ErrUnknownKind) {
-				continue
-			}
+		switch {
+		case errors.Is(err, core.ErrVersion1):
+			l.mismatch(from, errTooOld)
 			return err
+		case errors.Is(err, core.ErrUnknownKind):
+			l.refused(from, err)
+			continue
+		case err != nil:
+			l.refused(from, err)
+			return err
+		}
+		if taken && !noted && m.Card != nil { // only its card tells version 2 from version 1
+			noted = true
+			l.speaks(from, max(peer.version, WireLegacy))
 		}
 		if taken && !l.g.put(core.Received{From: from, Message: m}) {
 			return nil
@@ -134,7 +149,7 @@ func (l *loop) receive(from string, r io.Reader, wanted func() bool) (err error)
 }
 
 // readSnapshot takes a snapshot, one at a time: a newer one ends an older one, whose sender may have died.
-func (l *loop) readSnapshot(a *accepted, from string, r *bufio.Reader) error {
+func (l *loop) readSnapshot(a *accepted, from string, conn net.Conn) error {
 	wanted := make(chan bool, 1)
 	if !l.call(func() { wanted <- l.receives(a, from) }) || !<-wanted {
 		return nil // nothing of it has been read: it is large, and may be anybody's
@@ -144,8 +159,9 @@ func (l *loop) readSnapshot(a *accepted, from string, r *bufio.Reader) error {
 			l.receiving = nil
 		}
 	})
-	_ = a.conn.SetDeadline(time.Now().Add(snapshotTimeout))
-	b, err := readLinkFrame(r, nil, core.SnapshotMax)
+	limit := time.AfterFunc(snapshotTimeout, func() { conn.Close() })
+	defer limit.Stop()
+	b, err := readLinkFrame(conn, nil, core.SnapshotMax)
 	if err != nil {
 		return err
 	}
@@ -155,7 +171,7 @@ func (l *loop) readSnapshot(a *accepted, from string, r *bufio.Reader) error {
 		return nil
 	}
 	if l.g.put(core.Received{From: from, Message: m}) {
-		_, err = a.conn.Write([]byte{1})
+		_, err = conn.Write([]byte{1})
 	}
 	return err
 }

@@ -6,6 +6,13 @@ import (
 	"valkey/quorum/core"
 )
 
+// The events of the links, beside those of the node.
+const (
+	eventVersion  core.EventKind = "a sentinel of another version"
+	eventMismatch core.EventKind = "a sentinel of an incompatible version"
+	eventUpgraded core.EventKind = "no member speaks an older version any more"
+)
+
 // levels says how loud an event is; what is not here is information.
 var levels = map[core.EventKind]zerolog.Level{
 	core.EventWaiting:   zerolog.WarnLevel,
@@ -20,6 +27,7 @@ var levels = map[core.EventKind]zerolog.Level{
 	core.EventDissolved: zerolog.WarnLevel,
 	core.EventRefounded: zerolog.WarnLevel,
 	core.EventRemoved:   zerolog.WarnLevel,
+	eventMismatch:       zerolog.WarnLevel,
 	core.EventDuplicate: zerolog.ErrorLevel,
 	core.EventHalted:    zerolog.ErrorLevel,
 }
@@ -27,6 +35,7 @@ var levels = map[core.EventKind]zerolog.Level{
 // repeats are those that a peer can bring about as often as it likes.
 var repeats = map[core.EventKind]bool{
 	core.EventRefused: true, core.EventNewer: true, core.EventDuplicate: true, core.EventStepDown: true,
+	eventVersion: true, eventMismatch: true,
 }
 
 // tell logs an event.

@@ -9,6 +9,7 @@ import (
 )
 
 // A link carries frames: length 4 | CRC-32C of the payload 4 | payload. The first in either direction is a greeting.
+// An empty one is a keepalive; only peers after WireLegacy get any.
 
 // errFrame says that what came is not a frame: the connection cannot be read any further.
 var errFrame = errors.New("quorum: link: damaged or oversized frame")
@@ -48,23 +49,34 @@ func readLinkFrame(r io.Reader, buf []byte, limit int) ([]byte, error) {
 }
 
 // greeting opens a link: who speaks, to whom, and what the link is for.
+//
+//	form 1 | purpose 1 | length 2 | from | length 2 | to
+//
+// The purpose is 1 for a snapshot. Any other value opens a stream, and from 3 on it is the sender's wire version: that
+// is where versions 1 and 2, which send 0, tolerate it. A version that cannot work with those before it raises the
+// form and keeps the rest, so that they can say who it is.
 type greeting struct {
 	from, to string // myids; to is empty when only an address is known
 	snapshot bool   // the link carries one snapshot, and one byte comes back when it has been taken
+	version  int    // 0 for a snapshot, and up to WireLegacy
 }
 
-// linkVersion is the first byte of a greeting. A peer of another version gets nowhere.
-const linkVersion = 1
+const (
+	greetingForm    = 1
+	purposeSnapshot = 1
+	// greetingMax is the longest greeting.
+	greetingMax = 1024
+)
 
-// greetingMax is the longest greeting.
-const greetingMax = 1024
+// keepsAlive reports whether the sender sends and accepts keepalives.
+func (g greeting) keepsAlive() bool { return g.version > WireLegacy }
 
 func (g greeting) encode() []byte {
-	kind := byte(0)
+	purpose := byte(g.version)
 	if g.snapshot {
-		kind = 1
+		purpose = purposeSnapshot
 	}
-	b := []byte{linkVersion, kind}
+	b := []byte{greetingForm, purpose}
 	for _, s := range []string{g.from, g.to} {
 		b = binary.LittleEndian.AppendUint16(b, uint16(len(s)))
 		b = append(b, s...)
@@ -72,21 +84,42 @@ func (g greeting) encode() []byte {
 	return b
 }
 
+// decodeGreeting reads one. With errTooNew, from is set if it could be read.
 func decodeGreeting(b []byte) (g greeting, err error) {
-	if len(b) < 2 || b[0] != linkVersion {
-		return g, fmt.Errorf("%w: a greeting of another version", errFrame)
-	}
-	g.snapshot = b[1] == 1
-	b = b[2:]
-	for _, s := range []*string{&g.from, &g.to} {
-		if len(b) < 2 || int(binary.LittleEndian.Uint16(b)) > len(b)-2 {
-			return g, errFrame
-		}
-		n := int(binary.LittleEndian.Uint16(b))
-		*s, b = string(b[2:2+n]), b[2+n:]
-	}
-	if len(b) > 0 || g.from == "" {
+	if len(b) < 2 {
 		return g, errFrame
 	}
+	form, purpose, rest := b[0], int(b[1]), b[2:]
+	var whole bool
+	if g.from, rest, whole = cutName(rest); form > greetingForm {
+		return g, errTooNew
+	}
+	if whole {
+		g.to, rest, whole = cutName(rest)
+	}
+	if form != greetingForm || !whole || len(rest) > 0 || g.from == "" {
+		return greeting{}, errFrame
+	}
+	if g.snapshot = purpose == purposeSnapshot; purpose > WireLegacy {
+		g.version = purpose
+	}
 	return g, nil
+}
+
+// cutName takes a myid with its length off the front.
+func cutName(b []byte) (name string, rest []byte, ok bool) {
+	if len(b) < 2 || int(binary.LittleEndian.Uint16(b)) > len(b)-2 {
+		return "", nil, false
+	}
+	end := 2 + int(binary.LittleEndian.Uint16(b))
+	return string(b[2:end]), b[end:], true
+}
+
+// readGreeting reads the first frame of a link.
+func readGreeting(r io.Reader) (greeting, error) {
+	b, err := readLinkFrame(r, nil, greetingMax)
+	if err != nil {
+		return greeting{}, err
+	}
+	return decodeGreeting(b)
 }

@@ -13,8 +13,27 @@ import (
 
 func TestGoldenFrames(t *testing.T) {
 	golden.Check(t, "wire/frame", core.WireVersion, appendFrame(nil, []byte("payload")))
-	golden.Check(t, "wire/greeting", core.WireVersion, greeting{from: "a", to: "b"}.encode())
+	golden.Check(t, "wire/keepalive", core.WireVersion, appendFrame(nil, nil))
+	golden.Check(t, "wire/greeting", core.WireVersion, greeting{from: "a", to: "b", version: WireVersion}.encode())
 	golden.Check(t, "wire/greeting-snapshot", core.WireVersion, greeting{from: "a", to: "b", snapshot: true}.encode())
+}
+
+func TestGreetingOfEveryVersionIsRead(t *testing.T) {
+	for version := 1; version <= WireVersion; version++ {
+		got, err := decodeGreeting(golden.Bytes(t, "wire/greeting", version))
+		if err != nil || got.from != "a" || got.to != "b" || max(got.version, WireLegacy) != max(version, WireLegacy) {
+			t.Errorf("version %d is read as %+v, %v", version, got, err)
+		}
+	}
+}
+
+func TestGoldenLegacyList(t *testing.T) {
+	want := []string{"a", "b\n"}
+	golden.Check(t, "legacy/file", legacyVersion, encodeLegacy(7, want))
+	boot, got, err := decodeLegacy(golden.Bytes(t, "legacy/file", 1))
+	if err != nil || boot != 7 || !reflect.DeepEqual(got, want) {
+		t.Errorf("it is read as %d, %q, %v", boot, got, err)
+	}
 }
 
 // goldenMeta is what the sample of a log holds in its second frame.

@@ -23,6 +23,7 @@ type Group struct {
 	opts Options
 	node *core.Node // the loop's
 	disk *diskLog   // the writer's
+	boot uint64     // how often the folder was opened
 	zero time.Time  // when the monotonic clock of the node began
 
 	inbox   chan core.Input   // messages and requests; full, it makes links and callers wait
@@ -32,7 +33,10 @@ type Group struct {
 	written chan struct{}
 	done    chan struct{} // closed when Run has ended
 
-	status atomic.Pointer[published]
+	legacyUnsaved chan struct{} // of one: the list of legacy members is to be written
+
+	status   atomic.Pointer[published]
+	versions atomic.Pointer[versionReport]
 
 	// mu guards what was told and the loop has not looked at yet. Telling must not wait: the caller may hold a lock that
 	// the machine, and so the loop, waits for.
@@ -72,13 +76,15 @@ func Open(o Options) (*Group, error) {
 		o.Log.Warn().Int64("cut_bytes", cut).Str("dir", o.Dir).Msg("quorum log ended in a torn write, which was cut off")
 	}
 	g := &Group{
-		opts: o, disk: disk, zero: time.Now(),
+		opts: o, disk: disk, boot: disk.state.Meta.Boot, zero: time.Now(),
 		inbox:   make(chan core.Input, inboxMax),
 		calls:   make(chan func()),
 		arrived: make(chan incoming, linksMax),
 		writes:  make(chan []core.Batch, 1),
 		written: make(chan struct{}, 1),
 		done:    make(chan struct{}),
+
+		legacyUnsaved: make(chan struct{}, 1),
 	}
 	g.node, err = core.New(core.Config{
 		Machine: o.Machine, Addr: o.Addr, Expect: o.Expect, Static: o.Static, Forget: o.Forget, Random: random,
@@ -86,6 +92,8 @@ func Open(o Options) (*Group, error) {
 	if err != nil {
 		return nil, errors.Join(err, disk.close())
 	}
+	g.versions.Store(&versionReport{legacy: g.loadLegacy()})
+	g.saveLegacy()
 	g.mu.saw = map[string]Peer{}
 	g.publish()
 	return g, nil

@@ -39,8 +39,9 @@ type proc struct {
 	g       *Group
 	machine *tape
 	stop    func()
-	static  []Peer // instead of discovery
-	closed  bool   // its port cannot be dialled
+	static  []Peer                                  // instead of discovery
+	closed  bool                                    // its port cannot be dialled
+	wrap    func(c net.Conn, dialled bool) net.Conn // if set, it gets between the process and each connection
 	changed atomic.Int64
 	applied atomic.Int64
 	log     lines
@@ -119,7 +120,7 @@ func (p *proc) start() {
 	g, err := Open(Options{
 		FS: p.fs, Dir: "conf.quorum", ID: p.id, Addr: p.id, Machine: p.machine,
 		Expect: Expect{Sentinels: len(s.procs)}, Static: p.static,
-		Dial:    func(ctx context.Context, to Peer) (net.Conn, error) { return s.net.Dial(ctx, p.id, to.Addr) },
+		Dial:    p.dial,
 		Applied: func() { p.applied.Add(1) },
 		Changed: func(Status) { p.changed.Add(1) },
 		Log:     zerolog.New(io.MultiWriter(zerolog.NewTestWriter(s.t), &p.log)).With().Str("me", p.id).Logger(),
@@ -143,6 +144,9 @@ func (p *proc) start() {
 			if p.closed {
 				c.Close()
 				continue
+			}
+			if p.wrap != nil {
+				c = p.wrap(c, false)
 			}
 			_ = g.Accept(c)
 		}
@@ -174,6 +178,14 @@ func (p *proc) start() {
 		tasks.Wait()
 		p.g = nil
 	}
+}
+
+func (p *proc) dial(ctx context.Context, to Peer) (net.Conn, error) {
+	c, err := p.s.net.Dial(ctx, p.id, to.Addr)
+	if err == nil && p.wrap != nil {
+		c = p.wrap(c, true)
+	}
+	return c, err
 }
 
 func (s *shell) start() {

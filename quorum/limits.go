@@ -9,6 +9,11 @@ import (
 // MachineMax is the largest snapshot of a machine: what the members take beside it in the group's fits into the rest.
 const MachineMax = core.SnapshotMax - 1<<20
 
+// SilenceMax is how long either end of a stream waits for a byte before it closes the stream. A peer of WireLegacy
+// does not answer on the stream that it is dialled on, so Options.Dial should have the kernel apply the same limit to
+// unacknowledged data.
+const SilenceMax = 3 * time.Second
+
 // The limits of the log's disk and of its links.
 const (
 	// logSlack is how much the log's file may hold beyond twice what it held when it was written anew.
@@ -37,12 +42,21 @@ const (
 	redialMax   = 2 * time.Second
 	// redialMember is the longest pause before a member of the group is dialled again.
 	redialMember = 250 * time.Millisecond
-	// writeTimeout is how long a peer may not read before its link is given up.
+	// writeTimeout is how long a peer may take to read writeStep bytes before its link is given up.
 	writeTimeout = 2 * time.Second
-	// idleTimeout is how long a link may be silent. Cards come once a second.
+	writeStep    = 64 << 10
+	// keepaliveAfter is how long either end of a stream may send nothing before it sends a keepalive.
+	keepaliveAfter = time.Second
+	// idleTimeout is how long a link without keepalives may be silent: the stream that a peer of WireLegacy has dialled,
+	// which carries a card every second, and a snapshot's.
 	idleTimeout = 10 * time.Second
 	// snapshotTimeout bounds the sending of a snapshot as a whole.
 	snapshotTimeout = time.Minute
+
+	// versionKept is how long a peer's version is remembered after its last connection.
+	versionKept = 10 * time.Second
+	// legacyBytesMax is the largest list of members of an older version that is read.
+	legacyBytesMax = 1 << 20
 
 	// ticksAtOnce is how many ticks the node gets at a time: as many as a heartbeat takes. To wake up is most of what an
 	// idle member costs.

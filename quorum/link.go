@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -115,13 +116,6 @@ func (l *loop) outboxOf(id string) *outbox {
 	if a == nil {
 		return nil
 	}
-	if a.back == nil {
-		a.back = newOutbox()
-		l.spawn(func() { // it ends with the connection
-			a.back.pump(l.ctx, a.conn, a.ended)
-			a.conn.Close()
-		})
-	}
 	return a.back
 }
 
@@ -150,22 +144,19 @@ func (l *loop) keep(ctx context.Context, k *link) {
 	}
 }
 
-// dial opens a connection and exchanges greetings.
-func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, string, error) {
+// dial opens a connection and exchanges greetings. It returns the peer's.
+func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, greeting, error) {
 	dctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, err := l.g.opts.Dial(dctx, p)
 	if err != nil {
-		return nil, "", err
+		return nil, greeting{}, err
 	}
 	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // a connection that is broken already says so at the next call
-	hello := greeting{from: l.g.opts.ID, to: p.ID, snapshot: snapshot}
+	hello := greeting{from: l.g.opts.ID, to: p.ID, snapshot: snapshot, version: WireVersion}
 	var reply greeting
 	if _, err = conn.Write(appendFrame(nil, hello.encode())); err == nil {
-		var b []byte
-		if b, err = readLinkFrame(conn, nil, greetingMax); err == nil {
-			reply, err = decodeGreeting(b)
-		}
+		reply, err = readGreeting(conn)
 	}
 	if err == nil && p.ID != "" && reply.from != p.ID {
 		l.g.Saw([]Peer{{ID: reply.from, Addr: p.Addr}}) // in the place of the one that is wanted, perhaps
@@ -173,20 +164,27 @@ func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, strin
 	}
 	if err != nil {
 		conn.Close()
-		return nil, "", err
+		return nil, greeting{}, err
 	}
-	_ = conn.SetDeadline(time.Time{})
-	return conn, reply.from, nil
+	return conn, reply, nil
 }
 
 // stream is the life of one connection of a link.
 func (l *loop) stream(ctx context.Context, k *link) {
 	p := *k.peer.Load()
-	conn, id, err := l.dial(ctx, p, false)
+	conn, peer, err := l.dial(ctx, p, false)
 	if err != nil {
 		l.g.opts.Log.Debug().Str("peer", p.ID).Str("addr", p.Addr).Err(err).Msg("quorum link not opened")
+		if why, ok := errors.AsType[*VersionError](err); ok {
+			l.mismatch(cmp.Or(p.ID, p.Addr), why)
+		}
 		return
 	}
+	id, silence := peer.from, time.Duration(0)
+	if peer.keepsAlive() {
+		silence = SilenceMax
+	}
+	conn = guard(conn, silence)
 	defer conn.Close()
 	if p.ID == "" { // now it has a name, it gets a link of its own
 		l.g.put(core.Saw{Peers: []Peer{{ID: id, Addr: p.Addr}}})
@@ -196,13 +194,13 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	go func() { // owned by this call: the connection's end, which the caller brings about at the latest, ends it
 		defer close(ended)
 		wanted := func() bool { return heeds(l.g.Status(), k.place.Load(), p.Addr) }
-		if err := l.receive(id, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
+		if err := l.receive(peer, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
 			l.refused(id, err)
 		}
 	}()
 	k.up.Store(true)
 	if l.g.put(core.LinkUp{ID: id, Addr: p.Addr}) {
-		k.pump(ctx, conn, ended)
+		k.pump(ctx, conn, ended, peer.keepsAlive())
 	}
 	k.up.Store(false)
 	conn.Close()
@@ -228,19 +226,24 @@ func heeds(st Status, place *string, addr string) bool {
 }
 
 // pump writes what is queued, many frames at a time, until the connection or ctx ends.
-func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{}) {
-	w := bufio.NewWriterSize(conn, 64<<10)
+func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{}, keepalive bool) {
+	w := bufio.NewWriterSize(conn, writeStep)
+	idle := time.NewTimer(keepaliveAfter)
+	defer idle.Stop()
 	var frame []byte
 	for {
+		if idle.Stop(); keepalive {
+			idle.Reset(keepaliveAfter)
+		}
 		var b []byte
 		select {
 		case b = <-o.queue:
+		case <-idle.C: // the empty payload is the keepalive
 		case <-ended:
 			return
 		case <-ctx.Done():
 			return
 		}
-		_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // a broken connection says so at the next write
 		for more := true; more; {
 			o.bytes.Add(-int64(len(b)))
 			frame = appendFrame(frame[:0], b)
@@ -294,10 +297,11 @@ func (l *loop) deliver(p Peer, payload []byte) error {
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
-	if _, err := conn.Write(appendFrame(nil, payload)); err != nil {
+	out := guard(conn, idleTimeout)
+	if _, err := out.Write(appendFrame(nil, payload)); err != nil {
 		return err
 	}
 	var ack [1]byte
-	_, err = conn.Read(ack[:])
+	_, err = out.Read(ack[:])
 	return err
 }

@@ -23,6 +23,7 @@ type loop struct {
 	receiving *accepted       // what a snapshot comes on
 	relinked  time.Duration
 	told      map[string]time.Duration // when a repeating event was logged
+	versions  versions
 }
 
 // Run is the member's life, until ctx ends. Links and files are closed when it returns. It runs once.
@@ -31,8 +32,13 @@ func (g *Group) Run(ctx context.Context) error {
 	l := &loop{
 		g: g, ctx: ctx, links: map[string]*link{}, probes: map[string]*link{}, incoming: map[string]*accepted{},
 		sending: map[string]bool{}, gone: make(chan *accepted), told: map[string]time.Duration{},
+		versions: versions{spoken: map[string]spoken{}, legacy: map[string]time.Duration{}},
+	}
+	for _, id := range g.versions.Load().legacy {
+		l.versions.legacy[id] = g.now()
 	}
 	l.spawn(l.write)
+	l.spawn(l.keepLegacy)
 	l.run()
 	close(g.done)
 	cancel()
@@ -40,6 +46,9 @@ func (g *Group) Run(ctx context.Context) error {
 		(<-g.arrived).conn.Close()
 	}
 	l.tasks.Wait()
+	if len(g.legacyUnsaved) > 0 {
+		g.saveLegacy()
+	}
 	return g.disk.close()
 }
 
@@ -66,6 +75,7 @@ func (l *loop) run() {
 			if now := g.now(); now-l.relinked >= relinkEvery {
 				l.relinked = now
 				l.relink()
+				l.reviewVersions()
 			}
 		case in := <-g.inbox:
 			l.take(in)

@@ -71,6 +71,7 @@ type Options struct {
 	Forget time.Duration
 
 	// Dial opens an authenticated connection to a peer that has been told to become a link (the far end calls Accept).
+	// A *VersionError is logged and shown by OtherVersions.
 	Dial func(ctx context.Context, p Peer) (net.Conn, error)
 	// Applied, if set, is called after a batch of entries was applied, and after a snapshot took their place, from the
 	// goroutine that applies. It must not block or call the group.

@@ -88,15 +88,12 @@ type relay struct {
 	message  Message
 }
 
-// WireVersion is the version of all that members send each other, and WireVersionMin the oldest that this one can work
-// with. Members tell each other their versions when a link opens.
+// WireVersion is the version of all that members send each other. This one works with version 2 and later.
 //
 //	1  the first form of the card
 //	2  the present card, and relays
-const (
-	WireVersion    = 2
-	WireVersionMin = 2
-)
+//	3  the greeting names the version, and idle links carry keepalives
+const WireVersion = 3
 
 var (
 	// ErrUnknownKind says that a message is of a newer version.

@@ -1,0 +1,169 @@
+package quorum
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"valkey/internal/wake"
+	"valkey/quorum/core"
+)
+
+// The wire versions that matter outside of the codecs.
+const (
+	// WireVersion is the version that this member speaks.
+	WireVersion = core.WireVersion
+	// WireUnknown stands for a version whose greeting this one cannot read, so a newer one.
+	WireUnknown = 0
+	// WireLegacy is the last version whose greeting does not name it. It sends no keepalives.
+	WireLegacy = 2
+)
+
+// VersionError says that a peer gets no link because of its version. Options.Dial may return one.
+type VersionError struct {
+	Version int
+	Remedy  string
+}
+
+// Error names both versions, and what an operator can do.
+func (e *VersionError) Error() string {
+	if e.Version == WireUnknown {
+		return fmt.Sprintf("speaks a newer link version than this sentinel's version %d and gets no link: %s", WireVersion,
+			e.Remedy)
+	}
+	return fmt.Sprintf("speaks link version %d instead of version %d and gets no link: %s", e.Version, WireVersion,
+		e.Remedy)
+}
+
+var (
+	errTooOld = &VersionError{1, "stop all sentinels, upgrade them, and start them again"}
+	errTooNew = &VersionError{WireUnknown, "upgrade this sentinel"}
+)
+
+// PeerVersion describes a peer that speaks another version than this member.
+type PeerVersion struct {
+	Peer
+	Version int
+	Refused *VersionError // nil if the two work together
+}
+
+// String says what is the matter with the peer, without naming it.
+func (v PeerVersion) String() string {
+	switch {
+	case v.Refused != nil:
+		return v.Refused.Error()
+	case v.Version > WireVersion:
+		return fmt.Sprintf("speaks the newer link version %d, which works with this sentinel's version %d", v.Version,
+			WireVersion)
+	}
+	return fmt.Sprintf("last spoke an older link version than this sentinel's version %d; upgrade it", WireVersion)
+}
+
+// versions is what the loop knows of its peers' versions.
+type versions struct {
+	spoken map[string]spoken // by myid
+	// legacy has the members that may still speak WireLegacy, each with the last time at which it was a member.
+	legacy map[string]time.Duration
+}
+
+// spoken is the version that a peer showed last.
+type spoken struct {
+	version int
+	refused *VersionError
+	linked  time.Duration // when it last had a connection, or tried to get one
+}
+
+// versionReport is what the loop publishes of its versions.
+type versionReport struct {
+	others []PeerVersion
+	legacy []string // sorted
+}
+
+// OtherVersions lists the peers that speak another version, by address. It never waits.
+func (g *Group) OtherVersions() []PeerVersion { return g.versions.Load().others }
+
+// HasLegacyMember reports whether a member of the group may still speak WireLegacy. After an upgrade that holds for
+// every member until it is heard in a later version; the answer survives restarts. It never waits.
+func (g *Group) HasLegacyMember() bool { return len(g.versions.Load().legacy) > 0 }
+
+// speaks notes a peer's version. Any goroutine may call it.
+func (l *loop) speaks(id string, version int) { l.noteVersion(id, spoken{version: version}) }
+
+// mismatch notes a peer that gets no link. Any goroutine may call it.
+func (l *loop) mismatch(id string, why *VersionError) {
+	l.noteVersion(id, spoken{version: why.Version, refused: why})
+}
+
+func (l *loop) noteVersion(id string, s spoken) {
+	l.call(func() {
+		was, known := l.versions.spoken[id]
+		if !known && len(l.versions.spoken) >= linksMax && !l.g.node.IsMember(id) {
+			return
+		}
+		s.linked = l.g.now()
+		l.versions.spoken[id] = s
+		switch text := (PeerVersion{Version: s.version, Refused: s.refused}).String(); {
+		case s.refused != nil:
+			l.tell(core.Event{Kind: eventMismatch, Peer: id, Text: "it " + text})
+		case s.version != WireVersion && (s.version != was.version || was.refused != nil):
+			l.tell(core.Event{Kind: eventVersion, Peer: id, Text: "it " + text})
+		}
+		l.reviewVersions()
+	})
+}
+
+// reviewVersions drops what is out of date, and publishes the rest.
+func (l *loop) reviewVersions() {
+	v, now := &l.versions, l.g.now()
+	formed := l.g.Status().Formed
+	for id, s := range v.spoken {
+		if k := l.links[id]; s.refused == nil && (l.incoming[id] != nil || k != nil && k.up.Load()) {
+			s.linked = now
+			v.spoken[id] = s
+		}
+		switch {
+		case now-s.linked > versionKept:
+			delete(v.spoken, id)
+		case s.refused != nil: // it has proved nothing, so it changes nothing
+		case s.version > WireLegacy:
+			delete(v.legacy, id)
+		case l.g.node.IsMember(id):
+			v.legacy[id] = now
+		}
+	}
+	for id, since := range v.legacy {
+		_, heard := v.spoken[id]
+		mayRejoin := heard && now-since <= versionKept
+		if !formed || l.g.node.IsMember(id) {
+			v.legacy[id] = now
+		} else if !mayRejoin {
+			delete(v.legacy, id)
+		}
+	}
+	l.publishVersions()
+}
+
+func (l *loop) publishVersions() {
+	v := &l.versions
+	next := &versionReport{legacy: slices.Sorted(maps.Keys(v.legacy))}
+	for id, k := range l.links {
+		s, heard := v.spoken[id]
+		if _, legacy := v.legacy[id]; !heard && legacy {
+			s, heard = spoken{version: WireLegacy}, true
+		}
+		if heard && s.version != WireVersion {
+			next.others = append(next.others, PeerVersion{Peer: *k.peer.Load(), Version: s.version, Refused: s.refused})
+		}
+	}
+	slices.SortFunc(next.others, func(a, b PeerVersion) int { return cmp.Compare(a.Addr, b.Addr) })
+	last := l.g.versions.Swap(next)
+	if slices.Equal(last.legacy, next.legacy) {
+		return
+	}
+	wake.Up(l.g.legacyUnsaved)
+	if len(next.legacy) == 0 {
+		l.tell(core.Event{Kind: eventUpgraded})
+	}
+}
