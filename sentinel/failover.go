@@ -24,6 +24,7 @@ func checkQuorum(c *call) error {
 	for _, text := range c.s.monitor.Warnings(string(c.Argv[2])) {
 		notes += ". Warning: " + text
 	}
+	notes += sayVersions(c.s.group.OtherVersions())
 	if u.Quorum && u.Majority && u.Group {
 		text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable)
 		if u.Why != "" {

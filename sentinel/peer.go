@@ -27,6 +27,7 @@ func (s *Sentinel) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error
 	if err != nil {
 		return nil, fmt.Errorf("sentinel: peer %q: %w", p.Addr, err)
 	}
+	dialer.Unacknowledged = quorum.SilenceMax
 	conn, err := dialer.Dial(ctx, host, port, member)
 	if err != nil {
 		return nil, err

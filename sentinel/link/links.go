@@ -7,6 +7,8 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"syscall"
+	"time"
 )
 
 // Role is what a connection is for.
@@ -65,6 +67,9 @@ type Event struct {
 type Dialer struct {
 	Source string      // the local address; empty leaves the choice to the system
 	TLS    *tls.Config // nil speaks plainly
+	// Unacknowledged is how long sent data may go unacknowledged before the kernel ends the connection; 0 leaves that to
+	// the system, which takes a quarter of an hour.
+	Unacknowledged time.Duration
 }
 
 // Links is all connections of a sentinel.
@@ -181,7 +186,7 @@ var errSource = errors.New("bind-source-addr is no address")
 
 // Dial opens a connection; Target says what Insist is.
 func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool) (net.Conn, error) {
-	var dialer net.Dialer
+	dialer := net.Dialer{Control: d.control}
 	if d.Source != "" {
 		ip := net.ParseIP(d.Source)
 		if ip == nil {
@@ -206,4 +211,14 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 		return nil, err
 	}
 	return secured, nil
+}
+
+// tcpUserTimeout is TCP_USER_TIMEOUT, which package syscall lacks.
+const tcpUserTimeout = 0x12
+
+// control sets a new socket's options. A kernel that lacks one still connects.
+func (d Dialer) control(_, _ string, c syscall.RawConn) error {
+	return c.Control(func(fd uintptr) {
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, int(d.Unacknowledged.Milliseconds()))
+	})
 }
