@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -21,12 +22,11 @@ type act struct {
 	at       time.Duration
 }
 
-// contactTime is how long two sentinels see each other before they know what the other is up to, and settling is how
-// long it takes until both know what one of them has begun.
-const (
-	contactTime = 2 * time.Second
-	settling    = time.Second
-)
+// contactTime is how long two sentinels see each other before they know what the other is up to.
+const contactTime = 2 * time.Second
+
+// roundTripMax is the time from a question to another sentinel to the entry that rests on its answer.
+const roundTripMax = 100 * time.Millisecond
 
 // acted holds that there is one authority: two promotions in place of one primary never come from parties that were in
 // contact before the later of them began.
@@ -40,14 +40,12 @@ func (c *checker) acted(a act) {
 		if b.to == a.from || a.began-b.began > c.f.Shape.Timeout {
 			break // the one before has done its part
 		}
-		if b.party == a.party || b.from != a.from || b.to == a.to || a.began-b.began < settling {
+		if b.party == a.party || b.from != a.from || b.to == a.to {
 			continue // to name the one again that has been made the primary is no second opinion
 		}
-		if c.stuck(b) {
-			continue
-		}
 		if since, ok := c.contact[pair(a.by, b.by)]; ok && a.began-since >= contactTime {
-			c.fail("%s promotes %s in place of %s of %s, and %s in contact with it has promoted %s at %.3f: two authorities",
+			c.failUnless(cmp.Or(oneRoundTrip.when((a.began-b.began).Abs() < roundTripMax), outcomeLost.when(c.stuck(b))),
+				"%s promotes %s in place of %s of %s, and %s in contact with it has promoted %s at %.3f: two authorities",
 				a.by, a.to, a.from, a.name, b.by, b.to, b.began.Seconds())
 		}
 	}
@@ -73,11 +71,10 @@ func pair(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
 
 // meet keeps since when any two sentinels have been in contact: both are there, and reach each other.
 func (c *checker) meet() {
-	up := func(n *node) bool { return n.Alive() || n.stock != nil && n.stock.Alive() }
 	for i, x := range c.f.Nodes {
 		for _, y := range c.f.Nodes[:i] {
 			k := pair(x.addr(), y.addr())
-			if !up(x) || !up(y) || !c.f.Net.both(x.addr(), y.addr()) {
+			if !x.runs() || !y.runs() || !c.f.Net.both(x.addr(), y.addr()) {
 				delete(c.contact, k)
 			} else if _, ok := c.contact[k]; !ok {
 				c.contact[k] = c.f.Now

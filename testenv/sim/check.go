@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,9 +13,9 @@ import (
 
 // checker holds what must be true at each step. It keeps the first thing that was not.
 type checker struct {
-	f      *Fleet
-	failed string
-	strict bool // late writes and old answers are failures
+	f        *Fleet
+	failed   string
+	exempted map[exemption]bool // that kept this run from failing
 
 	proposals map[string]bool                      // that were applied, each once
 	hashes    map[spot]string                      // of the ledger
@@ -24,28 +23,28 @@ type checker struct {
 	agreedTo  map[era]map[ledger.Epoch]ledger.Addr // and as it was agreed
 	obeyed    map[era]map[ledger.Epoch]ledger.Addr // and as servers obeyed
 	newest    map[core.GroupID]ledger.Epoch
-	addresses map[string]map[ledger.Addr]bool // that were agreed for a name, or configured in the beginning
-	now       map[string]ledger.Addr          // the last of them
-	data      map[string]map[string]bool      // that a primary of a name has had, by the name of its beginning
-	epochs    map[string]ledger.Epoch         // of each sentinel
-	config    map[string]ledger.Epoch         // of each sentinel, incarnation and name
-	groups    map[core.GroupID]bool           // of the fleet, that there have been
-	foreign   map[core.GroupID]bool           // that were formed with guests
-	dissolved map[core.GroupID]bool           // or given way: another may form in the place of each
-	successor map[core.GroupID]core.GroupID   // what was put in the place of each
-	forcing   *node                           // was told last to make a new group
-	founder   *node                           // has made one by itself, and has yet to let the others in
-	founded   time.Duration                   // then
-	forced    []core.GroupID                  // that were put in the place of others, in order
-	stranded  bool                            // the majority is lost for ever, and one of the rest may replace the group
-	apart     bool                            // several groups may form
+	addresses map[string]map[ledger.Addr]ledger.Epoch // that a name has had, each with its highest epoch
+	now       map[string]ledger.Addr                  // the last of them
+	data      map[string]map[string]bool              // that a primary of a name has had, by the name of its beginning
+	epochs    map[string]ledger.Epoch                 // of each sentinel
+	config    map[string]ledger.Epoch                 // of each sentinel, incarnation and name
+	groups    map[core.GroupID]bool                   // of the fleet, that there have been
+	foreign   map[core.GroupID]bool                   // that were formed with guests
+	dissolved map[core.GroupID]bool                   // or given way: another may form in the place of each
+	successor map[core.GroupID]core.GroupID           // what was put in the place of each
+	forcing   *node                                   // was told last to make a new group
+	founder   *node                                   // has made one by itself, and has yet to let the others in
+	founded   time.Duration                           // then
+	forced    []core.GroupID                          // that were put in the place of others, in order
+	stranded  bool                                    // the majority is lost, and a survivor may replace the group
 
 	intents map[era]map[ledger.Epoch]intent // failovers, as they began
+	running map[era]*ledger.Primary         // as it was last seen with a failover
 	acts    map[string][]act                // by name
 	contact map[[2]string]time.Duration     // since when two sentinels have been in contact
 	stalls  map[stalling]*stall
-	barren  map[era]bool                // the last failover found nobody who let himself be promoted, and says so
-	sight   map[[2]string]time.Duration // when a sentinel last reached a server
+	copies  map[era]map[*server]*server // replicas in a group's steady view, and their primaries
+	heard   map[era]map[string]bool     // histories in a group's steady view
 	deposed map[string]*deposed         // by address
 	refused map[[2]string]time.Duration // since when a server has refused what a sentinel asks
 	behind  map[stalling]time.Duration  // since when a sentinel could have learned of another address
@@ -58,7 +57,6 @@ type checker struct {
 	promotions int
 	seized     int   // promotions by stock sentinels
 	late       int   // orders that were sent by one that had stopped after its fence was confirmed
-	rescued    int   // groups that could not form without an operator
 	lost       int64 // bytes that a primary took and the one after it does not have
 }
 
@@ -74,26 +72,21 @@ type era struct {
 	name  string
 }
 
-// intent is the beginning of a failover.
-type intent struct {
-	at        time.Duration
-	automatic bool
-}
-
 func newChecker(f *Fleet) *checker {
 	epochs := func() map[era]map[ledger.Epoch]ledger.Addr { return map[era]map[ledger.Epoch]ledger.Addr{} }
 	return &checker{
 		f: f, proposals: map[string]bool{}, hashes: map[spot]string{}, chosen: epochs(), agreedTo: epochs(), obeyed: epochs(),
-		newest: map[core.GroupID]ledger.Epoch{}, addresses: map[string]map[ledger.Addr]bool{},
+		newest: map[core.GroupID]ledger.Epoch{}, addresses: map[string]map[ledger.Addr]ledger.Epoch{},
 		now: map[string]ledger.Addr{}, data: map[string]map[string]bool{},
 		epochs: map[string]ledger.Epoch{}, config: map[string]ledger.Epoch{},
 		groups: map[core.GroupID]bool{}, foreign: map[core.GroupID]bool{}, dissolved: map[core.GroupID]bool{},
 		successor: map[core.GroupID]core.GroupID{}, faults: map[string]int{},
-		intents: map[era]map[ledger.Epoch]intent{}, acts: map[string][]act{},
+		intents: map[era]map[ledger.Epoch]intent{}, acts: map[string][]act{}, running: map[era]*ledger.Primary{},
 		contact: map[[2]string]time.Duration{}, stalls: map[stalling]*stall{},
-		sight: map[[2]string]time.Duration{}, deposed: map[string]*deposed{}, behind: map[stalling]time.Duration{},
-		highest: map[core.GroupID]uint64{}, barren: map[era]bool{},
-		refused: map[[2]string]time.Duration{},
+		deposed: map[string]*deposed{}, behind: map[stalling]time.Duration{},
+		highest: map[core.GroupID]uint64{}, heard: map[era]map[string]bool{}, copies: map[era]map[*server]*server{},
+		exempted: map[exemption]bool{},
+		refused:  map[[2]string]time.Duration{},
 	}
 }
 
@@ -140,25 +133,36 @@ func (c *checker) member(n *node, st core.Status) {
 		return
 	}
 	if slices.ContainsFunc(n.Node.Members(c.f.Now), func(m core.Member) bool { return c.f.visitors[m.ID] }) {
-		c.foreign[st.Group] = true
+		c.foreign[st.Group], c.exempted[guestGroup] = true, true
 		return
 	}
 	// Newcomers begin anew where no survivor lets them in for ten seconds, of which three may have passed when it makes
 	// its group. A sentinel that was told to make a new group may be killed before it says that it has.
 	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 7*time.Second
 	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Card().Fenced) > 0 {
+		c.exempted[notAdmitted] = c.exempted[notAdmitted] || unadmitted
 		c.replacedBy(st.Group)
 		return
 	}
 	for g := range c.groups {
-		if !c.apart && !c.dissolved[g] && c.successor[g] == 0 {
-			c.fail("%s belongs to a second group, %s", n.addr(), st.Group)
+		if !c.dissolved[g] && c.successor[g] == 0 {
+			c.failUnless(bootedApart.when(c.bootedApart(n, g)), "%s belongs to a second group, %s", n.addr(), st.Group)
 		}
 	}
 	c.groups[st.Group] = true
 	if want := fewest(n.wanted(n.saved.Primaries)); st.Voters < want {
 		c.fail("a group of %d was formed, and %d are expected", st.Voters, want)
 	}
+}
+
+// bootedApart reports whether a sentinel may have formed its group without knowing of another one: its settings let a
+// minority form a group, and no member of the other has been in contact with it for long enough to be discovered.
+func (c *checker) bootedApart(n *node, other core.GroupID) bool {
+	minority := 2*fewest(n.wanted(n.saved.Primaries)) <= c.f.Shape.Sentinels+c.f.lost
+	return minority && !c.f.anyNode(func(o *node) bool {
+		since, met := c.contact[pair(n.addr(), o.addr())]
+		return o.group() == other && met && c.f.Now-since > discoverMax
+	})
 }
 
 // pledged holds that a sentinel pledges itself ten times per second at most: each time is a write to its disk.
@@ -211,26 +215,30 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 		kind := strings.TrimPrefix(fmt.Sprintf("%T", ch.Record), "*ledger.")
 		c.f.Logf("entry %d of %s: %s %+v", e.Index, e.By[:1], kind, ch.Record)
 		p := ch.Primary
-		c.address(p.Name, p.Addr)
+		c.address(p.Name, p.Addr, p.ConfigEpoch)
+		if p.Failover != nil {
+			c.running[era{group, p.Name}] = p
+		}
 		switch rec := ch.Record.(type) {
 		case *ledger.Intent:
 			if p.Failover.Epoch <= c.newest[group] {
 				c.fail("a failover of %s has epoch %d after %d", p.Name, p.Failover.Epoch, c.newest[group])
 			}
 			c.newest[group] = p.Failover.Epoch
-			note(c.intents, era{group, p.Name}, p.Failover.Epoch, intent{c.f.Now, rec.Kind == ledger.Automatic})
+			note(c.intents, era{group, p.Name}, p.Failover.Epoch, c.newIntent(p.Name, rec.Kind == ledger.Automatic))
 			if next := c.successor[group]; next != 0 {
 				c.fail("group %s fails %s over, and an operator has put %s in its place", group, p.Name, next)
 			}
 		case *ledger.Abort:
-			c.barren[era{group, p.Name}] = rec.Why == "no-good-slave" || strings.Contains(rec.Why, "refused")
+			if rec.Why == "no-good-slave" {
+				c.none(era{group, p.Name}, c.running[era{group, p.Name}])
+			}
 		case *ledger.Promoted:
-			delete(c.barren, era{group, p.Name})
 			c.fenced(ch, rec.Fence)
 			if c.once(c.agreedTo, era{group, p.Name}, p.ConfigEpoch, p.Addr) {
 				c.promotions++
 				c.complete(p)
-				c.depose(era{group, p.Name}, p.Failover.From, p.ConfigEpoch)
+				c.depose(era{group, p.Name}, p)
 			}
 		case *ledger.End:
 			if !rec.TimedOut && !c.intents[era{group, p.Name}][p.ConfigEpoch].automatic {
@@ -240,7 +248,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			c.fenced(ch, rec.Fence)
 		case *ledger.Candidate:
 			c.fenced(ch, rec.Fence)
-			c.best(p, rec)
+			c.best(era{group, p.Name}, p, rec)
 		}
 	}
 }
@@ -271,56 +279,9 @@ func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch) {
 // orderMax is how long an order is under way.
 const orderMax = 100 * time.Millisecond
 
-// best holds that the candidate was the best of those that qualified, by a second reading of the rule. Where nobody in
-// the group has ever heard the primary, whatever names it passes for its copy, as with stock sentinels.
-func (c *checker) best(p *ledger.Primary, r *ledger.Candidate) {
-	var able []ledger.Seen
-	for _, s := range r.Considered {
-		if s.Excluded == "" {
-			able = append(able, s)
-		}
-	}
-	chosen := slices.IndexFunc(able, func(s ledger.Seen) bool { return s.Addr == r.Addr })
-	if chosen < 0 {
-		c.fail("%s was chosen of %+v", r.Addr, r.Considered)
-		return
-	}
-	for _, x := range able {
-		if c.better(x, able[chosen]) {
-			c.fail("%s was chosen of %+v, and %s is better", r.Addr, r.Considered, x.Addr)
-		}
-	}
-	for _, x := range able {
-		s, _ := c.f.Net.places[x.Addr.String()].(*server)
-		switch {
-		case s == nil || len(able) > 1 && s.priority != x.Priority && !s.moved: // a lone one may be the primary already
-			c.fail("%+v may be chosen, and is no such server", x)
-		case len(p.Lineages) == 0 && s.primary == p.Failover.From.String():
-		case !c.data[p.Name][s.origin] && s.runID == x.RunID:
-			c.fail("%s may be chosen for %s, and has never had its data", x.Addr, p.Name)
-		}
-	}
-}
-
-// better tells whether one that may be promoted is certainly to be preferred to another. Offsets say nothing about
-// those whose place in the history is lost: the one with more data is better, unless they have got more since they said
-// so.
-func (c *checker) better(a, b ledger.Seen) bool {
-	if n := cmp.Or(cmp.Compare(a.History, b.History), cmp.Compare(a.Priority, b.Priority)); n != 0 {
-		return n < 0
-	}
-	if a.History < ledger.HistoryLost {
-		return a.Offset > b.Offset
-	}
-	x, _ := c.f.Net.places[a.Addr.String()].(*server)
-	y, _ := c.f.Net.places[b.Addr.String()].(*server)
-	still := func(s *server) bool { return s != nil && s.primary != "" && !s.linkUp }
-	return still(x) && still(y) && x.size > y.size
-}
-
 // address notes an address that answers for a name.
-func (c *checker) address(name string, a ledger.Addr) {
-	note(c.addresses, name, a, true)
+func (c *checker) address(name string, a ledger.Addr, e ledger.Epoch) {
+	note(c.addresses, name, a, max(e, c.addresses[name][a]))
 	c.now[name] = a
 }
 
@@ -343,7 +304,8 @@ func (c *checker) answers(n *node) {
 			continue
 		}
 		name := name(i)
-		if !c.addresses[name][got] {
+		epoch, agreed := c.addresses[name][got]
+		if !agreed {
 			c.fail("%s answers %s for %s, which was never agreed", n.addr(), got, name)
 		}
 		p := n.book.Primary(name)
@@ -351,20 +313,11 @@ func (c *checker) answers(n *node) {
 		case p == nil:
 		case !p.Watches(n.id):
 			delete(n.left, name)
-		case got != p.Addr && !n.left[name] && n.caught && n.configEpoch(name) <= p.ConfigEpoch:
-			c.fail("%s answers %s for %s, and has applied %s", n.addr(), got, name, p.Addr)
+		case got != p.Addr && !n.left[name] && n.caught:
+			c.failUnless(newerElsewhere.when(epoch > p.ConfigEpoch), "%s answers %s for %s, and has applied %s",
+				n.addr(), got, name, p.Addr)
 		}
 	}
-}
-
-// configEpoch is the one that a sentinel has, and is about to save.
-func (n *node) configEpoch(name string) ledger.Epoch {
-	for _, s := range n.mon.State().Primaries {
-		if s.Name == name {
-			return s.ConfigEpoch
-		}
-	}
-	return 0
 }
 
 // stepped checks what a sentinel saves, and what it is about to send.

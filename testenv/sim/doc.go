@@ -61,7 +61,10 @@
 //
 // # Checks
 //
-// At each step, in check.go:
+// Every check runs in every seed, and judges from the simulated servers, disks and network (sight.go). What a sentinel
+// says of itself, such as CKQUORUM or the evidence in an entry, excuses nothing.
+//
+// At each step, in check.go and candidate.go:
 //
 //   - equal ledgers: equal indexes of a group's log give equal ledgers, and a proposal is applied once;
 //   - one group: sentinels form one, of as many as are expected, and another only after it is dissolved or replaced; a
@@ -71,14 +74,17 @@
 //   - only the driver of a failover moves it on, under its fence, and orders a promotion, of the agreed candidate;
 //   - the epochs of failovers grow, and so do those that each sentinel saves;
 //   - a sentinel proposes nothing before it has caught up, as what is agreed until then is no news to it;
-//   - best candidate: of those that qualify, and none of these lacks the primary's data;
+//   - best candidate: it has the primary's data, no replica in the driver's steady view has a better priority or more
+//     data, and a failover finds none only where there is none;
 //   - agreed answers: a sentinel answers what it has applied, and never what was not agreed.
 //
-// All the time, in authority.go, stall.go, late.go, kept.go, saving.go and scripting.go:
+// All the time, in authority.go, stall.go, premises.go, late.go, kept.go, saving.go and scripting.go:
 //
 //   - one authority: of two that promote different servers in place of one primary, the later was not in contact with
 //     the first;
-//   - no stall: where stock's rules would have a sentinel fail over, ours do within 5 s, or show an operator why not;
+//   - no stall: where stock's rules have had all they need for 2 s, ours fail over within 5 s more;
+//   - discovery: a sentinel's file lists the replicas and sentinels of a primary that it reaches;
+//   - a leader: a connected majority of the voters has one within 5 s;
 //   - equal data: a replica that has all of its primary's stream has the primary's data;
 //   - nothing is lost: a replica to which a killed primary had sent all has read it when it is promoted;
 //   - saves in time: a server begins to save what its file lacks when its save point says so, also after a failure;
@@ -87,13 +93,40 @@
 //     and no notification delays it;
 //   - fresh reads: what the group confirms has all that anybody had applied when it was asked, so that nothing that was
 //     agreed is missing under a later leader;
-//   - late writes (-strict): no deposed server that a sentinel in contact reaches goes on taking them;
-//   - old answers (-strict): none that a sentinel could have learned better from a member two steps away;
+//   - late writes: no deposed server that a sentinel in contact reaches goes on taking them;
+//   - old answers: none that a sentinel could have learned better from a member two steps away;
 //   - an operator's failover leaves its epoch at the new primary.
 //
 // testenv/mutants has faults in these rules of which a seed has to find each.
 //
 // In the end, in fleet.go: progress and one answer, which all servers follow and copy.
+//
+// # Exemptions
+//
+// These are all the situations in which a check lets a violation pass. A run prints in how many seeds each was needed.
+//
+//	data-gone         no stall: no candidate holds the primary's data; stock would promote one and lose it
+//	unproven-copy     no stall, best candidate: the replica has the data, but names no history that the group could
+//	                  learn and was not seen to copy this primary. It looks like a foreign server: FAILOVER FORCE
+//	stock-elects      no stall: ours have no majority without stock sentinels, whose own elections may split
+//	first-boot        no stall: no group has formed yet, and fewer are in reach than form one
+//	votes-elsewhere   no stall: the sentinels in reach hold no majority of the votes, after logs were lost, members
+//	                  removed or guests admitted; or they are a minority that knows of no others
+//	order-refused     best candidate: the better replica has refused the sentinels within the last minute
+//	never-heard       best candidate: the group has never seen the primary, so whatever names it passes, as with stock
+//	operators-pick    best candidate: somebody has made the chosen replica a primary already
+//	one-round-trip    one authority: both began within 100 ms, before either could ask the other; epochs settle it
+//	outcome-lost      one authority: the first lost its majority or its process before it could announce the result
+//	booted-apart      one group: the settings let a minority form a group, and it had not met the other one
+//	guest-group       one group: it was formed with a guest, and is not the fleet's
+//	not-admitted      one group: the majority is lost, and no survivor let the newcomers in within ten seconds
+//	newer-elsewhere   agreed answers: the address has a higher epoch than the sentinel has applied, by its file or
+//	                  by sentinels outside the group
+//	beside-stock      late writes: stock sentinels may be about to promote that server, so ours leave it to them
+//	forgotten         late writes: after RESET the address may be another server's, and it shows another history
+//	rescued           progress: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
+//	stale-file        discovery: a defect. A replica that was left out while it was down is not saved on its return
+//	deposed-unlisted  late writes: a defect. The ledger has dropped the server from its list, or never had it there
 //
 // # Situations
 //

@@ -64,10 +64,19 @@ type Fleet struct {
 	visitors map[string]bool // the myids of all guests that there have been
 	tidied   time.Duration   // when the operator last had the sentinels forget those that are gone
 	ghosts   int
+	replaced bool // a sentinel has lost its log or was removed, or a guest has come: votes may be with those that are gone
 }
 
 // name is the name of the i-th primary.
-func name(i int) string { return fmt.Sprintf("m%03d", i) }
+func name(i int) string { return names[i] }
+
+// names are made once, as the checks ask for them at every step.
+var names = func() (all [200]string) {
+	for i := range all {
+		all[i] = fmt.Sprintf("m%03d", i)
+	}
+	return all
+}()
 
 // New builds a fleet and starts it. The servers of primary i are Servers[i*(1+Replicas)] and the ones after it.
 func New(s Shape) *Fleet {
@@ -85,7 +94,7 @@ func New(s Shape) *Fleet {
 			}
 			if r == 0 {
 				first = x
-				f.check.address(name(p), hostPort(x.addr()))
+				f.check.address(name(p), hostPort(x.addr()), 0)
 			} else {
 				x.follow(first.addr())
 			}
@@ -128,7 +137,7 @@ func (f *Fleet) newServer(of, host string) *server {
 func (f *Fleet) newNode(i int) *node {
 	n := &node{
 		n: f.Net, fleet: f, check: f.check, host: fmt.Sprintf("10.9.0.%d", i), at: fmt.Sprintf("10.9.0.%d:26379", i),
-		port: 26379,
+		port: 26379, sights: map[*server]*sight{},
 	}
 	n.World, n.Act = f.World, n.effects
 	n.Store = func(b []core.Batch) { n.disk.Write(b) }
@@ -143,6 +152,7 @@ const diskTime = time.Millisecond
 // install makes a sentinel a new one, with a configuration that an operator wrote and nothing else.
 func (f *Fleet) install(n *node) {
 	f.born++
+	f.replaced = f.replaced || f.born > f.Shape.Sentinels
 	n.id = fmt.Sprintf("%c%039d", 'a'+(7*f.born)%26, f.born)
 	n.disk.Lose()
 	n.Slow, n.skew, n.left = diskTime, 0, map[string]bool{}
@@ -211,13 +221,19 @@ func (f *Fleet) Until(d time.Duration, so func() bool) bool {
 	return f.check.failed == "" && so()
 }
 
+// everyone are the fleet's sentinels and its guests.
+func (f *Fleet) everyone() []*node {
+	if len(f.guests) == 0 {
+		return f.Nodes
+	}
+	return slices.Concat(f.Nodes, f.guests)
+}
+
 // leader is the sentinel that leads the log, nil for none.
 func (f *Fleet) leader() *node {
-	for _, list := range [][]*node{f.Nodes, f.guests} {
-		for _, n := range list {
-			if st := n.status(); st.Leading && st.InContact && n.book.Primary(name(0)) != nil {
-				return n
-			}
+	for _, n := range f.everyone() {
+		if st := n.status(); st.Leading && st.InContact && n.book.Primary(name(0)) != nil {
+			return n
 		}
 	}
 	return nil
@@ -275,6 +291,9 @@ func (f *Fleet) of(p int) []*server {
 
 // answer is the address that a sentinel gives for a primary.
 func (f *Fleet) answer(n *node, p int) string {
+	if n.stock != nil {
+		return n.stock.answer(name(p))
+	}
 	a, _ := n.address(p)
 	return a.String()
 }
@@ -283,13 +302,6 @@ func (f *Fleet) answer(n *node, p int) string {
 // primary, or was forgotten by an operator's RESET while it followed another one, is nobody's: as with stock Sentinel.
 func (f *Fleet) known(p int, addr string) bool {
 	return slices.ContainsFunc(f.Nodes, func(n *node) bool { return n.mon != nil && n.knows(name(p), addr) })
-}
-
-// knows tells whether a sentinel knows a server as a replica of a primary.
-func (n *node) knows(name, addr string) bool {
-	return slices.ContainsFunc(n.mon.State().Primaries, func(s monitor.Settings) bool {
-		return s.Name == name && slices.Contains(s.Replicas, hostPort(addr))
-	})
 }
 
 // Settled tells whether all sentinels agree on one address of a primary, which is a primary that all its other servers

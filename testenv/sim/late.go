@@ -14,8 +14,8 @@ type deposed struct {
 	group   core.GroupID
 	epoch   ledger.Epoch
 	since   time.Duration
+	history string                  // that the new primary went on from
 	contact map[*node]time.Duration // since when a sentinel that could order it has reached it, and the leader
-	writes  uint64                  // that it has acknowledged since
 }
 
 // correctMax is how long a deposed server that is reached may take writes: 100 ms, and as much for each message that is
@@ -26,9 +26,14 @@ const correctMax = 350 * time.Millisecond
 const promoteAgain = time.Second
 
 // depose notes that an entry has put another server in the place of one.
-func (c *checker) depose(of era, from ledger.Addr, e ledger.Epoch) {
-	c.deposed[from.String()] = &deposed{
-		name: of.name, group: of.group, epoch: e, since: c.f.Now, contact: map[*node]time.Duration{},
+func (c *checker) depose(of era, p *ledger.Primary) {
+	history := ""
+	if s, _ := c.f.Net.places[p.Addr.String()].(*server); s != nil {
+		history, _ = s.history.Second()
+	}
+	c.deposed[p.Failover.From.String()] = &deposed{
+		name: of.name, group: of.group, epoch: p.ConfigEpoch, history: history,
+		since: c.f.Now, contact: map[*node]time.Duration{},
 	}
 }
 
@@ -42,7 +47,7 @@ func (c *checker) reach() {
 		}
 		answers := s.up && !s.frozen && c.f.Now >= s.refusedTill+promoteAgain
 		for _, n := range c.f.Nodes {
-			if !answers || !n.Alive() || !n.mayOrder(d, s) || !c.f.Net.both(n.addr(), at) || !c.f.heeded(n) {
+			if !answers || !n.Alive() || !c.f.Net.both(n.addr(), at) || !n.mayOrder(d) || !c.f.heeded(n) {
 				delete(d.contact, n)
 			} else if _, ok := d.contact[n]; !ok {
 				d.contact[n] = c.f.Now
@@ -51,18 +56,24 @@ func (c *checker) reach() {
 	}
 }
 
-// mayOrder tells whether a sentinel knows that a server is deposed, and could have the group confirm it. Where there
-// are stock ones it may have to leave that to them. One that it was told to forget may be anybody's by now, unless it
-// shows the primary's history.
-func (n *node) mayOrder(d *deposed, s *server) bool {
-	p, at := n.book.Primary(d.name), s.addr()
-	shows := func(id string) bool { return slices.Contains(p.Lineages, id) }
-	second, _ := s.history.Second()
-	if p == nil || !n.knows(d.name, at) && !shows(s.history.ID()) && !shows(second) {
-		return false
+// mayOrder reports whether a sentinel has applied the entry that deposed a server, and could have the group confirm it.
+func (n *node) mayOrder(d *deposed) bool {
+	p := n.book.Primary(d.name)
+	applied := p != nil && n.caught && n.group() == d.group && p.ConfigEpoch >= d.epoch
+	return applied && p.Watches(n.id) && n.fleet.served(n)
+}
+
+// mayWait is the exemption for a sentinel that does not correct a deposed server at once.
+func (n *node) mayWait(d *deposed, s *server) exemption {
+	if len(n.fleet.stocks()) > 0 {
+		return besideStock
 	}
-	return len(n.fleet.stocks()) == 0 && n.caught && n.group() == d.group &&
-		p.Watches(n.id) && p.HasDeposed(hostPort(at)) && n.fleet.served(n)
+	if !n.book.Primary(d.name).HasDeposed(hostPort(s.addr())) {
+		return unlisted
+	}
+	second, _ := s.history.Second()
+	sameHistory := d.history == s.history.ID() || d.history == second
+	return forgotten.when(!n.knows(d.name, s.addr()) && !sameHistory)
 }
 
 // served tells whether a sentinel reaches a leader, by way of one other at most, that gets on and reaches a majority.
@@ -103,10 +114,10 @@ func (c *checker) wrote(s *server) {
 	if d == nil {
 		return
 	}
-	d.writes++
 	for _, n := range c.f.Nodes {
-		if since, ok := d.contact[n]; ok && c.f.Now-since > correctMax && c.strict {
-			c.fail("%s takes writes; it was deposed at epoch %d of %s at %.3f, and has been in reach of %s since %.3f",
+		if since, ok := d.contact[n]; ok && c.f.Now-since > correctMax {
+			c.failUnless(n.mayWait(d, s),
+				"%s takes writes; it was deposed at epoch %d of %s at %.3f, and has been in reach of %s since %.3f",
 				s.addr(), d.epoch, d.name, d.since.Seconds(), n.addr(), since.Seconds())
 		}
 	}
@@ -147,7 +158,7 @@ func (c *checker) stale() {
 			since, ok := c.behind[k]
 			if !ok {
 				c.behind[k] = c.f.Now
-			} else if c.f.Now-since > staleMax && c.strict {
+			} else if c.f.Now-since > staleMax {
 				c.fail("%s answers %s for %s, and could have learned better since %.3f", n.addr(), c.f.answer(n, p), name(p),
 					since.Seconds())
 			}

@@ -51,6 +51,15 @@ type node struct {
 	req       uint64
 	pledges   []time.Duration // when it has pledged itself lately
 
+	// What the checks have seen of it.
+	sights   map[*server]*sight
+	ranAt    time.Duration // it was last seen not to be stopped
+	tiltEnds time.Duration // for a stock sentinel in its place
+	resetAt  time.Duration // an operator last had it forget servers and sentinels
+	movedAt  time.Duration // an address in its file last changed
+	ledAt    time.Duration // it last had a leader, or a reason to have none
+	unledAt  time.Duration // it last had no leader
+
 	scripts   *scripts.Queue
 	pagerBack time.Duration // its notification script hangs until then
 
@@ -447,13 +456,22 @@ func (n *node) act(a monitor.Action) {
 	case monitor.Script:
 		n.queueScript(a)
 	case monitor.Save:
-		n.saved = n.mon.State()
+		n.save()
 	case monitor.Answer:
 		n.answers[a.Req] = a
 	case monitor.Crash:
 		n.World.Logf("%s crashes as it was asked to", n.addr())
 		n.kill()
 	}
+}
+
+// save writes its configuration file.
+func (n *node) save() {
+	next := n.mon.State()
+	if !slices.EqualFunc(n.saved.Primaries, next.Primaries, func(a, b monitor.Settings) bool { return a.Addr == b.Addr }) {
+		n.movedAt = n.World.Now
+	}
+	n.saved = next
 }
 
 // ask gives the monitor an operator's wish and returns the number of the answer.

@@ -32,6 +32,7 @@ func (f *Fleet) wipe(n *node, away time.Duration) {
 	if len(f.check.groups) == 0 {
 		f.lost++
 	}
+	f.replaced = true
 	n.kill()
 	if f.Chance(2) {
 		f.Logf("%s loses its log", n.addr())
@@ -53,7 +54,7 @@ func (f *Fleet) wipe(n *node, away time.Duration) {
 // remove has each group remove a sentinel that is gone for ever.
 func (f *Fleet) remove(id string) {
 	done := true
-	for _, n := range slices.Concat(f.Nodes, f.guests) {
+	for _, n := range f.everyone() {
 		st, member := n.status(), n.Alive() && n.Node.IsMember(id)
 		if member && st.Leading && st.InContact {
 			f.Logf("%s is told to remove %.4s", n.addr(), id)
@@ -77,6 +78,7 @@ func (f *Fleet) dismiss(n *node, away time.Duration) {
 		return
 	}
 	f.Logf("%s is removed", n.addr())
+	f.replaced = true
 	f.leader().remove(n.id)
 	f.After(away, func() { f.readmit(n) })
 }
@@ -224,7 +226,7 @@ func (f *Fleet) pointAtPrimary(p int) {
 	f.Logf("every sentinel is told that %s is at %s", name(p), to)
 	f.tidied = f.Now
 	for _, n := range f.Nodes {
-		n.left[name(p)] = true
+		n.left[name(p)], n.resetAt = true, f.Now
 		n.ask(func(req uint64) monitor.Event { return monitor.RemovePrimary{Req: req, Name: name(p)} })
 		f.After(time.Second, func() { f.watchAgain(n, p, to) })
 	}
@@ -256,7 +258,7 @@ func (f *Fleet) tend(led time.Duration) {
 			f.check.fail("there is no leader, and nothing that is lost explains it")
 			return
 		}
-		f.check.rescued++
+		f.check.exempted[rescued] = true
 		f.busy = true
 		f.force(f.bound(), nil)
 	}

@@ -217,7 +217,7 @@ func (s *server) load(p *server) {
 	s.step(replica.Cleared{})
 	s.dropReplicas()
 	s.data, s.reborn, s.unplaced = s.copy.data, false, 0
-	s.changes++
+	s.changes, s.sizes = s.changes+1, [2]uint64{}
 	s.step(replica.Copied{})
 	s.history.Adopt(s.copy.at.ID, s.copy.at.Offset, repl.AnyDB)
 	p.feed(primary.Sent{F: s.follower})
@@ -228,7 +228,7 @@ func (s *server) load(p *server) {
 func (s *server) stream() {
 	s.step(replica.Streams{})
 	s.step(replica.CaughtUp{})
-	s.linkUp, s.linked = true, true
+	s.linkUp, s.linked, s.linkedAt = true, true, s.w.Now
 	s.noteSource()
 }
 
@@ -311,7 +311,7 @@ func (s *server) promote() {
 		s.cut, _ = s.reader.Behind()
 	}
 	s.hangUp()
-	s.primary = ""
+	s.primary, s.changedAt = "", s.w.Now
 	s.history.Shift()
 	s.dropReplicas()
 }
@@ -324,6 +324,7 @@ func (s *server) follow(a string) {
 			resumes = s.replica.Resumes()
 		}
 		s.primary, s.replica, s.retryAt, s.linkSince = a, replica.New(a, resumes), 0, s.w.Now
+		s.changedAt = s.w.Now
 	}
 	s.failover = primary.Failover{}
 }

@@ -164,17 +164,15 @@ func TestDriverDiesAtEachStep(t *testing.T) {
 			old := f.primary()
 			old.kill()
 			var driver *node
-			died := f.Until(20*time.Second, func() bool {
+			for limit := f.Now + 20*time.Second; driver == nil && f.Step(limit); { // a step may last for a single event
 				for _, n := range f.Nodes {
 					if p := n.book.Primary(name(0)); p.Failover != nil && steps[step](p.Failover) {
 						driver = f.sentinel(p.Failover.Driver)
-						return true
 					}
 				}
-				return false
-			})
-			if !died {
-				continue // the step was over in less than a moment
+			}
+			if driver == nil {
+				t.Fatalf("%s\nseed %d: no driver has %s", f.Story(), seed, step)
 			}
 			driver.kill()
 			f.Until(20*time.Second, func() bool {
@@ -234,7 +232,6 @@ func TestTwoGroupsOneActs(t *testing.T) {
 		Seed: 6, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 1, DownAfter: time.Second, Timeout: 10 * time.Second,
 		Expect: 1,
 	})
-	f.check.apart = true
 	alone := f.Nodes[2]
 	for at := range f.Net.places {
 		f.Net.cut(alone.addr(), at)

@@ -82,6 +82,7 @@ func (f *Fleet) forgetAll(t target) {
 
 // reset is SENTINEL RESET of the primaries with these names.
 func (n *node) reset(names ...string) {
+	n.Do(func() { n.resetAt = n.World.Now })
 	n.ask(func(req uint64) monitor.Event { return monitor.ResetPrimaries{Req: req, Names: names} })
 	if n.Alive() {
 		n.Ask(func(token any) core.Input { return core.Prune{Token: token, At: n.wall()} }, func(core.Answer) {})

@@ -25,27 +25,29 @@ type server struct {
 	host string
 	port int
 
-	up     bool
-	bornAt time.Duration // its process began
-	frozen bool
-	runID  string
+	up        bool
+	bornAt    time.Duration // its process began
+	changedAt time.Duration // it last started, lost its connections, or got another role or priority
+	frozen    bool
+	runID     string
 
 	data
 	saving
 	history  *repl.History
-	reborn   bool   // it began without data, and has copied none
-	unplaced int64  // when the file was saved that it began with, if that has no history and it has copied none
-	loaded   uint64 // what it began with
+	reborn   bool      // it began without data, and has copied none
+	unplaced int64     // when the file was saved that it began with, if that has no history and it has copied none
+	sizes    [2]uint64 // of its data at the last two multiples of infoAge, the older first
+	loaded   uint64    // what it began with
 
 	primary   string // the address it follows, "" for a primary
 	replica   *replica.Replica
 	linkUp    bool
 	linkSince time.Duration // it is down
 	linked    bool          // to a primary, since it began
+	linkedAt  time.Duration // it last came up
 	retryAt   time.Duration
 	cut       int // bytes that an ended primary had sent, and that a promotion has thrown away
 	priority  int
-	moved     bool // its priority is not what it was in the beginning, or was not for a while
 
 	follower *primary.Follower // what it is to its primary, of this connection
 	from     *repl.History     // of the process at the other end; nil without a connection
@@ -108,8 +110,9 @@ func (s *server) start(how restart) {
 	}
 	s.up, s.frozen, s.runID, s.roleEpoch, s.bornAt = true, false, hex(s.w), 0, s.w.Now
 	s.pausedUntil, s.failover, s.linked, s.linkSince, s.cut = 0, primary.Failover{}, false, s.w.Now, 0
-	s.feeds, s.replicas, s.retryAt = primary.Primary{}, nil, 0
+	s.feeds, s.replicas, s.retryAt, s.changedAt = primary.Primary{}, nil, 0, s.w.Now
 	s.saving = saving{schedule: persist.New(s.w.Now.Milliseconds()), saved: found}
+	s.sizes = [2]uint64{}
 	s.data, s.loaded, s.reborn = found.data, found.size, found.size == 0
 	s.history = repl.New(repl.NewID(), backlogBytes)
 	if s.unplaced = 0; found.at.ID == "" && !s.logs {
@@ -143,7 +146,7 @@ func (s *server) kill() {
 
 func (s *server) breakConns(reason string) {
 	conns := s.conns
-	s.conns = nil
+	s.conns, s.changedAt = nil, s.w.Now
 	for _, c := range conns {
 		if s.n.both(c.from.addr(), s.addr()) {
 			s.w.After(s.n.latency(), func() { c.end(reason) })

@@ -173,8 +173,8 @@ func (f *Fleet) excludeAll(t target) {
 		if s.priority == 0 {
 			continue
 		}
-		s.priority, s.moved = 0, true
-		f.After(f.Shape.DownAfter+2*t.away, func() { s.priority = was })
+		s.priority, s.changedAt = 0, f.Now
+		f.After(f.Shape.DownAfter+2*t.away, func() { s.priority, s.changedAt = was, f.Now })
 	}
 	f.Logf("no replica of %s may be promoted", p.addr())
 	f.killServer(p, f.Shape.DownAfter+4*t.away, withAll)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -17,13 +18,12 @@ import (
 var (
 	seeds = flag.Int("seeds", 25, "how many seeds TestSeeds runs")
 	first = flag.Uint64("seed", 1, "the first of them")
-	firm  = flag.Bool("strict", false, "late writes and old answers fail a seed, too")
 	all   = flag.Bool("all", false, "go on after a seed that fails, and tell of each in a line")
 	named = flag.String("faults", "", "three of four faults that happen are among these, with commas between their names")
 )
 
-// shapeOf makes a fleet's shape from its seed. Where the quorum is too small for its default, more than half of the
-// sentinels are expected, as the documents ask of the operator.
+// shapeOf makes a fleet's shape from its seed. Where the quorum is a minority, half of the operators set
+// bootstrap-expect to a majority, as the manual advises; the others leave the default.
 func shapeOf(seed uint64) Shape {
 	w := virtual.NewWorld(seed)
 	s := Shape{
@@ -48,6 +48,9 @@ func shapeOf(seed uint64) Shape {
 	}
 	if w.Chance(2) {
 		s.Forget = w.Between(10*time.Second, 30*time.Second)
+	}
+	if w.Chance(2) {
+		s.Expect = 0
 	}
 	return s
 }
@@ -93,58 +96,94 @@ func (f *Fleet) live() error {
 // TestSeeds breaks fleets, a seed each, and holds every step to the rules of check.go. In the end, when everything is
 // mended, the fleet has to come to one answer.
 func TestSeeds(t *testing.T) {
-	promotions, seized, late, forced, rescued, able := 0, 0, 0, 0, 0, 0
-	happened := map[string]int{}
+	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a fleet keeps little, and makes much garbage
+	promotions, seized, late, forced, able := 0, 0, 0, 0, 0
+	happened, exempted := map[string]int{}, map[exemption]int{}
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		f := begin(t, shapeOf(seed))
-		f.check.strict = *firm
 		if err := f.live(); err != nil && *all {
 			t.Errorf("seed %d: %v", seed, err)
 		} else if err != nil {
 			t.Fatalf("%s\nseed %d, %+v: %v", f.Story(), seed, f.Shape, err)
 		}
 		c := f.check
-		promotions, late, forced, rescued = promotions+c.promotions, late+c.late, forced+len(c.forced), rescued+c.rescued
+		promotions, late, forced = promotions+c.promotions, late+c.late, forced+len(c.forced)
 		able, seized = able+c.able, seized+c.seized
 		for name, n := range c.faults {
 			happened[name] += n
+		}
+		for e, used := range c.exempted {
+			if used {
+				exempted[e]++
+			}
 		}
 	}
 	if *named == "" && *seeds >= 25 && 2*(promotions+seized) < *seeds {
 		t.Fatalf("%d promotions in %d seeds: the simulation is blind", promotions+seized, *seeds)
 	}
-	t.Logf("%d seeds: %d promotions and %d by stock sentinels, %d orders sent late, %d groups by force, %d of them "+
-		"because none formed, %d times stock's rules would have failed over",
-		*seeds, promotions, seized, late, forced, rescued, able)
+	t.Logf("%d seeds: %d promotions and %d by stock sentinels, %d orders sent late, %d groups by force, "+
+		"%d times stock's rules would have failed over",
+		*seeds, promotions, seized, late, forced, able)
 	for _, name := range sortedKeys(happened) {
 		t.Logf("%-24s %d times", name, happened[name])
+	}
+	for _, e := range exemptions {
+		t.Logf("exemption %-20s in %d seeds", e, exempted[e])
+	}
+}
+
+// docTable is the first column of the table under a heading of doc.go, sorted.
+func docTable(t *testing.T, heading string) (names []string) {
+	t.Helper()
+	_, section, _ := strings.Cut(readDoc(t), "// # "+heading+"\n")
+	section, _, _ = strings.Cut(section, "// # ")
+	for line := range strings.Lines(section) {
+		if row, ok := strings.CutPrefix(line, "//\t"); ok && !strings.HasPrefix(row, " ") {
+			names = append(names, strings.Fields(row)[0])
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func readDoc(t *testing.T) string {
+	t.Helper()
+	doc, err := os.ReadFile("doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(doc)
+}
+
+// TestTableNamesEveryExemption holds the table in doc.go, and the list that a run prints, to the declared exemptions.
+func TestTableNamesEveryExemption(t *testing.T) {
+	source, err := os.ReadFile("exemptions.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var have []string
+	for _, m := range regexp.MustCompile(`exemption = "(.+)"`).FindAllSubmatch(source, -1) {
+		if have = append(have, string(m[1])); !slices.Contains(exemptions, exemption(m[1])) {
+			t.Errorf("a run does not count %s", m[1])
+		}
+	}
+	slices.Sort(have)
+	if told := docTable(t, "Exemptions"); !slices.Equal(told, have) {
+		t.Fatalf("the table names\n%v\nand there are\n%v", told, have)
 	}
 }
 
 // TestTableNamesEveryFault holds the table in doc.go to the faults that there are.
 func TestTableNamesEveryFault(t *testing.T) {
-	doc, err := os.ReadFile("doc.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(doc), "// # Faults\n")
-	table, _, _ = strings.Cut(table, "// # Checks\n")
-	var told []string
-	for line := range strings.Lines(table) {
-		if name, ok := strings.CutPrefix(line, "//\t"); ok && !strings.HasPrefix(name, " ") {
-			told = append(told, strings.Fields(name)[0])
-		}
-	}
 	var have []string
 	for _, x := range faults {
 		have = append(have, x.name)
 	}
-	slices.Sort(told)
 	slices.Sort(have)
-	if !slices.Equal(told, have) {
+	if told := docTable(t, "Faults"); !slices.Equal(told, have) {
 		t.Fatalf("the table names\n%v\nand there are\n%v", told, have)
 	}
-	for _, row := range regexp.MustCompile(`(?m)^//\t[AB]\d+ +.+?  +(\S+)`).FindAllStringSubmatch(string(doc), -1) {
+	for _, row := range regexp.MustCompile(`(?m)^//\t[AB]\d+ +.+?  +(\S+)`).FindAllStringSubmatch(readDoc(t), -1) {
 		for name := range strings.SplitSeq(row[1], ",") {
 			if faultNamed(name) == nil {
 				t.Errorf("%s: there is no fault %q", row[0], name)

@@ -1,11 +1,8 @@
 package sim
 
 import (
-	"slices"
+	"cmp"
 	"time"
-
-	"valkey/sentinel/ledger"
-	"valkey/sentinel/monitor"
 )
 
 // stalling is a primary, as one of our sentinels has it.
@@ -13,38 +10,41 @@ type stalling struct{ by, name string }
 
 // stall is a time in which stock's rules would have had a sentinel fail a primary over.
 type stall struct {
-	primary string // from this address
+	primary *server
 	since   time.Duration
-	mute    time.Duration // of this, after patience, without a reason that an operator could see
+	owed    time.Duration // the part of it without an exemption
+	excuse  exemption     // the last one that applied
 }
 
-// ableFor is how long all that stock's rules ask for must have been there, and stallMax how long ours may then take
-// without a reason that an operator can see.
+// ableFor is how long all that stock's rules ask for must have been there, and stallMax how long ours may then take.
 const (
 	ableFor  = 2 * time.Second
 	stallMax = 5 * time.Second
 )
 
-// look looks at how things stand.
+// look runs the checks that are about how long something lasts.
 func (c *checker) look() {
 	c.meet()
-	c.watch()
+	c.observe()
 	c.stale()
 	c.refusals()
-	for p := range c.f.Shape.Primaries {
-		for _, n := range c.f.Nodes {
+	for _, n := range c.f.Nodes {
+		c.led(n)
+		for p := range c.f.Shape.Primaries {
 			if n.Alive() {
+				c.hears(n, p)
+				c.discovered(n, p)
 				c.stalled(n, p)
 			}
 		}
 	}
 }
 
-// stalled holds that a failover that stock's rules would have made is made by ours, or that there is a visible reason
-// against it.
+// stalled holds that ours make every failover that stock's rules would have made.
 func (c *checker) stalled(n *node, p int) {
-	k, primary := stalling{n.addr(), name(p)}, c.f.answer(n, p)
-	if !c.f.couldFailOver(n, p) {
+	k, primary := stalling{n.addr(), name(p)}, c.f.primaryOf(target{n: n, p: p})
+	candidates := c.f.stockCandidates(n, p, primary)
+	if len(candidates) == 0 {
 		delete(c.stalls, k)
 		return
 	}
@@ -52,107 +52,103 @@ func (c *checker) stalled(n *node, p int) {
 	if s == nil || s.primary != primary {
 		s = &stall{primary: primary, since: c.f.Now}
 		c.stalls[k] = s
-	}
-	if c.f.Now-s.since == ableFor {
 		c.able++
 	}
-	if c.f.Now-s.since < ableFor || n.reason(name(p)) != "" {
-		return
+	if e := cmp.Or(c.unpromotable(n, name(p), candidates), c.undecidable(n, s)); e != noExemption {
+		s.excuse = e
+	} else {
+		s.owed += lookEvery
 	}
-	if s.mute += lookEvery; s.mute > stallMax {
-		c.fail("as a stock sentinel, %s would have failed %s over from %s since %.3f, and it shows no reason against that",
-			k.by, k.name, primary, s.since.Seconds())
+	if s.owed > ableFor+stallMax {
+		s.excuse = noExemption
+	}
+	if c.f.Now-s.since > ableFor+stallMax {
+		c.failUnless(s.excuse, "as a stock sentinel, %s would have failed %s over from %s to %s since %.3f",
+			k.by, k.name, primary.addr(), candidates[0].addr(), s.since.Seconds())
 	}
 }
 
-// reason is why a sentinel says that it would not fail a primary over, as an operator sees it.
-func (n *node) reason(name string) string {
-	u, ok := n.mon.Usable(name)
-	switch {
-	case !ok:
-		return "not watched"
-	case !u.Group:
-		return "no group"
-	case n.check.barren[era{n.group(), name}]:
-		return "no replica that may be promoted"
+// unpromotable is the exemption where ours must promote none of stock's candidates.
+func (c *checker) unpromotable(n *node, name string, candidates []*server) exemption {
+	e := dataGone
+	for _, s := range candidates {
+		if !c.data[name][s.origin] || s.size == 0 {
+			continue
+		}
+		if c.proven(n, name, s) {
+			return noExemption
+		}
+		e = unproven
 	}
-	return ""
+	return e
 }
 
-// couldFailOver tells whether a sentinel that follows stock's rules would fail a primary over, in the place and with
-// the knowledge of one of ours: it reaches as many as elect it, enough of those do not reach the primary, and it
-// reaches a replica that can be promoted.
-func (f *Fleet) couldFailOver(n *node, p int) bool {
-	primary, _ := f.Net.places[f.answer(n, p)].(*server)
-	if primary == nil || primary.up && !primary.frozen && len(f.Net.cuts) == 0 || !f.fit(n) || n.tilted() {
-		return false
-	}
-	i := slices.IndexFunc(n.saved.Primaries, func(s monitor.Settings) bool { return s.Name == name(p) })
-	if i < 0 {
-		return false
-	}
-	known := n.saved.Primaries[i]
-	reached, blind := 0, 0
+// formingMax is how long sentinels that are fewer than expected wait for more before they form a group.
+const formingMax = 6 * time.Second
+
+// undecidable is the exemption where the sentinels that would elect a stock one cannot make a decision of ours.
+func (c *checker) undecidable(n *node, s *stall) exemption {
+	f, near := c.f, 0
 	for _, o := range f.Nodes {
-		met := o == n || slices.ContainsFunc(known.Sentinels, func(k monitor.KnownSentinel) bool { return k.ID == o.id })
-		if _, watches := o.address(p); o.stock == nil && !watches {
+		if !o.Alive() || !f.fit(o) || !f.Net.both(n.addr(), o.addr()) {
 			continue
 		}
-		if !met || !f.fit(o) || !f.Net.both(n.addr(), o.addr()) {
+		if near++; o.group() == n.group() && f.hasMajority(o) {
+			return noExemption
+		}
+	}
+	switch want := n.wanted(n.saved.Primaries); {
+	case len(f.stocks()) > 0:
+		return stockElects
+	case n.status().Formed || len(c.groups) > 0 && f.replaced:
+		return votesElsewhere.when(f.replaced || near <= len(f.Nodes)/2)
+	case near < fewest(want) || 2*near <= len(f.Nodes)+f.ghosts:
+		return firstBoot
+	default:
+		return firstBoot.when(near < want.Sentinels && f.Now-s.since < formingMax)
+	}
+}
+
+// stockCandidates are the replicas of which a stock sentinel would promote one, in the place and with the file of one
+// of ours. There are none unless it would be elected.
+func (f *Fleet) stockCandidates(n *node, p int, primary *server) (out []*server) {
+	if primary == nil || !f.wouldBeElected(n, p, primary) {
+		return nil
+	}
+	for _, a := range n.filed(name(p)).Replicas {
+		if s, _ := f.Net.places[a.String()].(*server); s != nil && s != primary && f.promotable(n, s, primary) {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// wouldBeElected reports whether a sentinel finds the primary down, and reaches a quorum that does too and a majority
+// of all that it knows.
+func (f *Fleet) wouldBeElected(n *node, p int, primary *server) bool {
+	findsDown := func(o *node) bool { return o.unseen(primary) > f.Shape.DownAfter+time.Second && !o.tilted() }
+	if !findsDown(n) || !f.fit(n) {
+		return false
+	}
+	votes, reports := 0, 0
+	for _, o := range f.Nodes {
+		met := o == n || n.hasMet(name(p), o)
+		if !met || !f.fit(o) || !f.Net.both(n.addr(), o.addr()) || f.answer(o, p) != primary.addr() {
 			continue
 		}
-		reached++
-		waits := o.stock == nil && (o.group() != n.group() || !o.status().Formed) // and says so
-		if f.check.unseen(o, primary) > f.Shape.DownAfter+time.Second && !o.tilted() && !waits {
-			blind++
+		votes++
+		if findsDown(o) {
+			reports++
 		}
 	}
-	silent := f.check.unseen(n, primary) // a stock sentinel asks nobody before it finds the primary down itself
-	if reached < max(f.Shape.Quorum, (len(known.Sentinels)+1)/2+1) || blind < f.Shape.Quorum ||
-		silent <= f.Shape.DownAfter+time.Second {
-		return false
-	}
-	return slices.ContainsFunc(known.Replicas, func(a ledger.Addr) bool {
-		v, _ := f.Net.places[a.String()].(*server)
-		return v != nil && v != primary && f.promotable(n, v, silent)
-	})
+	known := len(n.filed(name(p)).Sentinels) + 1
+	return votes >= max(f.Shape.Quorum, known/2+1) && reports >= f.Shape.Quorum
 }
 
-// promotable tells whether a stock sentinel would promote a server, by what it could see of it from a place. Its link
-// may have been down for ten times down-after before the primary was found down.
-func (f *Fleet) promotable(n *node, v *server, silent time.Duration) bool {
-	linked := v.linkUp || f.Now-v.linkSince < silent+9*f.Shape.DownAfter
-	answers := v.up && !v.frozen && f.Now >= v.refusedTill && f.Net.both(n.addr(), v.addr())
-	return answers && v.primary != "" && v.priority != 0 && linked
-}
-
-// watch keeps since when each sentinel has not reached each server.
-func (c *checker) watch() {
-	for _, n := range c.f.Nodes {
-		up := n.Alive() || n.stock != nil && n.stock.Alive()
-		for _, s := range c.f.Servers {
-			if !up || s.up && !s.frozen && c.f.Net.both(n.addr(), s.addr()) {
-				c.sight[[2]string{n.addr(), s.addr()}] = c.f.Now
-			}
-		}
-	}
-}
-
-// unseen is how long a sentinel has been there and not reached a server.
-func (c *checker) unseen(n *node, s *server) time.Duration {
-	return c.f.Now - c.sight[[2]string{n.addr(), s.addr()}]
-}
-
-// tilted tells whether a sentinel of ours must not judge; a stock one would not, either.
-func (n *node) tilted() bool {
-	if n.mon == nil || !n.Up {
-		return false
-	}
-	t, _, _ := n.mon.Tilt()
-	return t
-}
-
-// fit tells whether a sentinel of either kind is there and gets on.
-func (f *Fleet) fit(n *node) bool {
-	return n.Alive() && n.Slow == diskTime && f.Now >= n.healed || n.stock != nil && n.stock.Alive()
+// promotable reports whether a stock sentinel would promote a server. Its link may have been down for ten times
+// down-after before the primary was found down.
+func (f *Fleet) promotable(n *node, s, primary *server) bool {
+	downFor := min(n.unseen(primary)-f.Shape.DownAfter-time.Second, f.Now-n.tiltEnds, f.Now-n.startedAt-f.Shape.DownAfter)
+	linked := s.linkUp || f.Now-s.linkSince < downFor+10*f.Shape.DownAfter
+	return f.reaches(n, s) && f.Now >= s.refusedTill && s.primary != "" && s.priority != 0 && linked
 }

@@ -163,6 +163,14 @@ func (p *stockPrimary) server(addr string) *stockServer {
 	return nil
 }
 
+// answer is the address that it gives for a primary, "" for none.
+func (k *stock) answer(name string) string {
+	if i := slices.IndexFunc(k.primaries, func(p *stockPrimary) bool { return p.name == name }); i >= 0 {
+		return k.primaries[i].addr
+	}
+	return ""
+}
+
 func (k *stock) watches(addr string) bool {
 	return slices.ContainsFunc(k.primaries, func(p *stockPrimary) bool { return p.server(addr) != nil })
 }
@@ -386,7 +394,7 @@ func (k *stock) promote(p *stockPrimary) {
 	case v.seen.primary == "" && v.seenAt > p.stepAt:
 		old := p.addr
 		p.config = p.electing
-		k.check.address(p.name, hostPort(p.candidate))
+		k.check.address(p.name, hostPort(p.candidate), p.config)
 		k.switchTo(p, p.candidate)
 		for _, o := range p.servers {
 			if o.addr != p.addr && o.addr != old {

@@ -1,7 +1,6 @@
 package virtual
 
 import (
-	"container/heap"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -28,7 +27,7 @@ func NewWorld(seed uint64) *World {
 // After has something happen in a while. Events of one moment happen in the order in which they were asked for.
 func (w *World) After(d time.Duration, f func()) {
 	w.order++
-	heap.Push(&w.events, event{at: w.Now + max(0, d), order: w.order, run: f})
+	w.events.push(event{at: w.Now + max(0, d), order: w.order, run: f})
 }
 
 // Step lets the next event happen, unless it is after the limit.
@@ -37,7 +36,7 @@ func (w *World) Step(limit time.Duration) bool {
 		w.Now = max(w.Now, limit)
 		return false
 	}
-	e := heap.Pop(&w.events).(event)
+	e := w.events.pop()
 	w.Now = e.at
 	e.run()
 	return true
@@ -70,20 +69,33 @@ type event struct {
 	run   func()
 }
 
+func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.order < o.order }
+
+// eventHeap is a binary heap with the next event first. container/heap would allocate twice for each event.
 type eventHeap []event
 
-func (h eventHeap) Len() int { return len(h) }
-func (h eventHeap) Less(i, j int) bool {
-	return h[i].at < h[j].at || h[i].at == h[j].at && h[i].order < h[j].order
+func (h *eventHeap) push(e event) {
+	*h = append(*h, e)
+	list, i := *h, len(*h)-1
+	for ; i > 0 && e.before(&list[(i-1)/2]); i = (i - 1) / 2 {
+		list[i] = list[(i-1)/2]
+	}
+	list[i] = e
 }
-func (h eventHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
 
-// Push adds an event.
-func (h *eventHeap) Push(x any) { *h = append(*h, x.(event)) }
-
-// Pop takes the last one away.
-func (h *eventHeap) Pop() any {
-	e := (*h)[len(*h)-1]
-	*h = (*h)[:len(*h)-1]
-	return e
+func (h *eventHeap) pop() event {
+	list, n := *h, len(*h)-1
+	first, last, i := list[0], list[n], 0
+	for child := 1; child < n; child = 2*i + 1 {
+		if child+1 < n && list[child+1].before(&list[child]) {
+			child++
+		}
+		if !list[child].before(&last) {
+			break
+		}
+		list[i], i = list[child], child
+	}
+	list[i], list[n] = last, event{}
+	*h = list[:n]
+	return first
 }

@@ -1,0 +1,52 @@
+package sim
+
+// exemption is a situation in which a check lets pass what it would otherwise fail. The simulator establishes each from
+// its own servers, disks and network. The table in doc.go gives the reasons.
+type exemption string
+
+const (
+	noExemption exemption = ""
+
+	dataGone       exemption = "data-gone"
+	unproven       exemption = "unproven-copy"
+	stockElects    exemption = "stock-elects"
+	firstBoot      exemption = "first-boot"
+	votesElsewhere exemption = "votes-elsewhere"
+	orderRefused   exemption = "order-refused"
+	neverHeard     exemption = "never-heard"
+	operatorsPick  exemption = "operators-pick"
+	oneRoundTrip   exemption = "one-round-trip"
+	outcomeLost    exemption = "outcome-lost"
+	bootedApart    exemption = "booted-apart"
+	guestGroup     exemption = "guest-group"
+	notAdmitted    exemption = "not-admitted"
+	newerElsewhere exemption = "newer-elsewhere"
+	besideStock    exemption = "beside-stock"
+	forgotten      exemption = "forgotten"
+	rescued        exemption = "rescued"
+	staleFile      exemption = "stale-file"
+	unlisted       exemption = "deposed-unlisted"
+)
+
+var exemptions = []exemption{
+	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
+	outcomeLost, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued, staleFile,
+	unlisted,
+}
+
+// failUnless fails the run unless there is an exemption, whose use it notes.
+func (c *checker) failUnless(e exemption, format string, args ...any) {
+	if e == noExemption {
+		c.fail(format, args...)
+		return
+	}
+	c.exempted[e] = true
+}
+
+// when is the exemption if its condition holds.
+func (e exemption) when(holds bool) exemption {
+	if holds {
+		return e
+	}
+	return noExemption
+}

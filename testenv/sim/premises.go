@@ -1,0 +1,82 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"valkey/quorum/core"
+)
+
+// Other checks take two things from a sentinel: whom its file lists, and whether it has a leader. A sentinel that knew
+// nobody and never had a leader would owe nothing, so both are held to the simulated network here.
+
+// discoverMax is Valkey's INFO period, and the time to connect.
+const discoverMax = 10*time.Second + reconnectMax
+
+// discovered holds that a sentinel with a steady view of a primary lists its replicas, and the sentinels that have the
+// same view.
+func (c *checker) discovered(n *node, p int) {
+	f, primary := c.f, c.f.primaryOf(target{n: n, p: p})
+	steady := func(o *node) bool {
+		return o.Alive() && f.Now-max(o.steadySince(primary), o.movedAt) > discoverMax && f.answer(o, p) == primary.addr()
+	}
+	if primary == nil || primary.primary != "" || !steady(n) {
+		return
+	}
+	for _, r := range primary.replicas {
+		if r.linkUp && f.Now-r.linkedAt > discoverMax && !n.knows(name(p), r.addr()) {
+			listed, _ := n.mon.Replicas(name(p))
+			c.failUnless(staleFile.when(len(listed) > len(n.filed(name(p)).Replicas)),
+				"%s has not discovered %s, a replica of %s since %.3f", n.addr(), r.addr(), name(p), r.linkedAt.Seconds())
+		}
+	}
+	for _, o := range f.Nodes {
+		if o != n && steady(o) && !n.hasMet(name(p), o) {
+			c.fail("%s has not discovered %s, which watches %s too", n.addr(), o.addr(), name(p))
+		}
+	}
+}
+
+// electMax is how long a connected majority may be without a leader.
+const electMax = 5 * time.Second
+
+// led holds that a member has a leader while it and a majority of the voters are fit and all reach one another.
+func (c *checker) led(n *node) {
+	st := n.status()
+	if !st.InContact || !n.caught {
+		n.unledAt = c.f.Now
+	}
+	if st.InContact && n.caught || !c.f.fit(n) || !c.f.hasMajority(n) {
+		n.ledAt = c.f.Now
+	} else if c.f.Now-n.ledAt > electMax {
+		c.fail("%s has had no leader since %.3f, with a majority of the voters in reach", n.addr(), n.ledAt.Seconds())
+	}
+}
+
+// hasMajority reports whether a member and a majority of its group's voters are fit and all reach one another.
+func (f *Fleet) hasMajority(n *node) bool {
+	if !n.status().Formed {
+		return false
+	}
+	near, voters, present := []*node{n}, 0, 0
+	for _, m := range n.Node.Members(f.Now) {
+		if !m.Voter {
+			continue
+		}
+		voters++
+		o := f.sentinel(m.ID)
+		if o == nil || !o.Alive() || !f.fit(o) || !o.holdsVote(n.group(), m.Raft) {
+			continue
+		}
+		if !slices.ContainsFunc(near, func(x *node) bool { return !f.Net.both(x.addr(), o.addr()) }) {
+			near = append(near, o)
+			present++
+		}
+	}
+	return present > voters/2
+}
+
+// holdsVote reports whether a sentinel still has the identity under which a group gave it a vote.
+func (n *node) holdsVote(g core.GroupID, raft uint64) bool {
+	return n.group() == g && n.Node.Card().Raft == raft
+}

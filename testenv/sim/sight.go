@@ -1,0 +1,113 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"valkey/sentinel/monitor"
+)
+
+// What a sentinel can know, by the simulated network and processes alone. The checks reason from this.
+
+// sight is what the network has let a sentinel see of a server.
+type sight struct {
+	last  time.Duration // when the server was last in reach, or the sentinel was not running
+	since time.Duration // from when it has answered everything, without a break or a change of role
+}
+
+// Valkey's TILT mode: a sentinel that stood still for tiltTrigger judges nothing for tiltPeriod.
+const (
+	tiltTrigger = 2 * time.Second
+	tiltPeriod  = 30 * time.Second
+)
+
+// reconnectMax is how long a sentinel may need to redial a server that is back, and to get its PONG.
+const reconnectMax = 2500 * time.Millisecond
+
+// infoAge is how old the INFO of a replica may be while its primary is down.
+const infoAge = time.Second
+
+// observe samples the network and the processes, every lookEvery.
+func (c *checker) observe() {
+	now := c.f.Now
+	if now%infoAge == 0 {
+		for _, s := range c.f.Servers {
+			s.sizes = [2]uint64{s.sizes[1], s.size}
+		}
+	}
+	for _, n := range c.f.everyone() {
+		for _, s := range c.f.Servers {
+			v, reached := n.sightOf(s), n.runs() && c.f.reaches(n, s)
+			if reached || !n.runs() {
+				v.last = now
+			}
+			if !reached || now < s.refusedTill {
+				v.since = now + lookEvery
+			}
+		}
+		switch {
+		case !n.Up:
+			n.ranAt, n.tiltEnds = now, 0
+		case !n.Stopped:
+			n.ranAt = now
+		case now-n.ranAt >= tiltTrigger-lookEvery:
+			n.tiltEnds = now + tiltPeriod + lookEvery
+		}
+	}
+}
+
+func (n *node) sightOf(s *server) *sight {
+	v := n.sights[s]
+	if v == nil {
+		v = &sight{last: n.World.Now, since: n.World.Now}
+		n.sights[s] = v
+	}
+	return v
+}
+
+// reaches reports whether a server runs, and packets pass between it and a sentinel.
+func (f *Fleet) reaches(n *node, s *server) bool {
+	return s.up && !s.frozen && f.Net.both(n.addr(), s.addr())
+}
+
+// unseen is how long a sentinel has been running without reaching a server.
+func (n *node) unseen(s *server) time.Duration { return n.World.Now - n.sightOf(s).last }
+
+// steadySince is from when a sentinel has had an undisturbed view of a server. It is in the future if there is none.
+func (n *node) steadySince(s *server) time.Duration {
+	if !n.runs() || !n.fleet.reaches(n, s) || n.World.Now < s.refusedTill {
+		return n.World.Now + lookEvery
+	}
+	return max(n.sightOf(s).since, s.changedAt, n.startedAt, n.resetAt)
+}
+
+// runs reports whether a sentinel of either kind runs at this address.
+func (n *node) runs() bool { return n.Alive() || n.stock != nil && n.stock.Alive() }
+
+// tilted reports whether a stock sentinel in this one's place would be in TILT mode.
+func (n *node) tilted() bool { return n.World.Now < n.tiltEnds }
+
+// fit reports whether a sentinel of either kind runs, with a disk of normal speed.
+func (f *Fleet) fit(n *node) bool {
+	return n.Alive() && n.Slow == diskTime && f.Now >= n.healed || n.stock != nil && n.stock.Alive()
+}
+
+// filed is what a sentinel's configuration file says about a primary, nil for nothing.
+func (n *node) filed(name string) *monitor.Settings {
+	if i := slices.IndexFunc(n.saved.Primaries, func(s monitor.Settings) bool { return s.Name == name }); i >= 0 {
+		return &n.saved.Primaries[i]
+	}
+	return nil
+}
+
+// knows reports whether a sentinel's file lists a server as a replica of a primary.
+func (n *node) knows(name, addr string) bool {
+	p := n.filed(name)
+	return p != nil && slices.Contains(p.Replicas, hostPort(addr))
+}
+
+// hasMet reports whether a sentinel's file lists another sentinel for a primary.
+func (n *node) hasMet(name string, o *node) bool {
+	p := n.filed(name)
+	return p != nil && slices.ContainsFunc(p.Sentinels, func(k monitor.KnownSentinel) bool { return k.ID == o.id })
+}
