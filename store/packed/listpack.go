@@ -37,11 +37,11 @@ func WalkListpack(b []byte, each func(Element)) (why string) {
 	for p[0] != end {
 		head, size := measure(p)
 		whole := uint64(head) + size
-		back := uint64(backLen(whole))
-		if head == 0 || whole+back >= uint64(len(p)) {
+		if head == 0 || whole >= uint64(len(p)) {
 			return "an element of a listpack reaches beyond its end"
 		}
-		if !tellsBack(p[whole:], whole) {
+		back := uint64(toldBack(p[whole:len(p)-1], whole))
+		if back == 0 {
 			return "an element of a listpack tells two lengths"
 		}
 		each(element(p[:whole], head))
@@ -57,8 +57,31 @@ func WalkListpack(b []byte, each func(Element)) (why string) {
 	return ""
 }
 
-// Run returns the elements of a listpack that a walk has accepted.
-func Run(listpack []byte) []byte { return listpack[ListpackHead : len(listpack)-1] }
+// Run returns the elements of a listpack that a walk has accepted. It is a part of the listpack, unless that has a
+// trailing length in the short form (see backLen): all other functions rely on the long one.
+func Run(listpack []byte) []byte {
+	run := listpack[ListpackHead : len(listpack)-1]
+	if len(run) < firstPadded {
+		return run
+	}
+	var fixed []byte
+	copied := 0
+	for at := 0; at < len(run); {
+		head, size := measure(run[at:])
+		whole := uint64(head) + size
+		at += int(whole)
+		back := toldBack(run[at:], whole)
+		if back != backLen(whole) {
+			fixed = appendBack(append(fixed, run[copied:at]...), whole, backLen(whole))
+			copied = at + back
+		}
+		at += back
+	}
+	if fixed == nil {
+		return run
+	}
+	return append(fixed, run[copied:]...)
+}
 
 // AppendListpack appends a run of so many elements as a listpack.
 func AppendListpack(dst, run []byte, count int) []byte {
@@ -84,12 +107,47 @@ func First(run []byte) (e Element, size int) {
 
 // Size returns the bytes that the first element of a run takes.
 func Size(run []byte) int {
-	if c := run[0]; c >= text6 && c < int13 {
-		return int(c&0x3f) + 2
+	if size := sizes[run[0]]; size != 0 {
+		return int(size)
 	}
+	return longSize(run)
+}
+
+// sizes are the bytes of the elements whose first byte tells them: numbers and short texts. The others have 0.
+var sizes = func() (table [1 << 8]uint8) {
+	for c := range table {
+		if head, rest := measure([]byte{byte(c)}); head == 1 {
+			table[c] = uint8(rest) + 2
+		}
+	}
+	return table
+}()
+
+func longSize(run []byte) int {
 	head, rest := measure(run)
 	whole := head + int(rest)
 	return whole + backLen(uint64(whole))
+}
+
+// FirstInt is First for an element that should be a number. A text is parsed, and is 0 if it spells none.
+func FirstInt(run []byte) (n int64, size int) {
+	switch c := run[0]; {
+	case c < text6:
+		return int64(c), 2
+	case c >= int13 && c < text12:
+		return int64(int16(uint16(c&0x1f)<<11|uint16(run[1])<<3) >> 3), 3
+	case c == int16At:
+		return int64(int16(binary.LittleEndian.Uint16(run[1:]))), 4
+	case c == int24At:
+		return int64(int32(binary.LittleEndian.Uint32(run)) >> 8), 5
+	case c == int32At:
+		return int64(int32(binary.LittleEndian.Uint32(run[1:]))), 6
+	case c == int64At:
+		return int64(binary.LittleEndian.Uint64(run[1:])), 10
+	}
+	e, size := First(run)
+	n, _ = integer.Parse(e.Text)
+	return n, size
 }
 
 // LastSize returns the bytes that the last element of a run takes.
@@ -182,7 +240,8 @@ func Append(run, text []byte) []byte {
 		run = binary.LittleEndian.AppendUint32(append(run, text32), uint32(n))
 	}
 	run = append(run, text...)
-	return appendBack(run, uint64(len(run)-from))
+	whole := uint64(len(run) - from)
+	return appendBack(run, whole, backLen(whole))
 }
 
 // AppendInt appends a number to a run.
@@ -248,29 +307,47 @@ func element(p []byte, head int) Element {
 	return Element{Num: littleEndian(p[head:]), IsNum: true}
 }
 
-// backMax is the most bytes that tell an element's length from behind.
-const backMax = 5
+const (
+	// backMax is the most bytes that tell an element's length from behind.
+	backMax = 5
+	// firstPadded is the least length that has two forms.
+	firstPadded = 1<<14 - 1
+)
 
+// backLen returns the bytes that tell a length from behind. Redis pads 2^14-1, 2^21-1 and 2^28-1 with a zero byte and
+// reads them only so. Valkey 9.1.2 leaves the padding out; that short form is read, and never written.
 func backLen(n uint64) int {
-	size := 1
-	for ; n > 127 && size < backMax; n >>= 7 {
-		size++
+	switch {
+	case n < 1<<7:
+		return 1
+	case n < firstPadded:
+		return 2
+	case n < 1<<21-1:
+		return 3
+	case n < 1<<28-1:
+		return 4
 	}
-	return size
+	return backMax
 }
 
-// tellsBack reports whether p begins with a length, as appendBack writes it.
-func tellsBack(p []byte, n uint64) bool {
-	if n <= 127 {
-		return p[0] == byte(n)
+// toldBack returns in how many bytes p begins with a length, in either form; 0 if it begins with something else.
+func toldBack(p []byte, n uint64) int {
+	if n < 1<<7 && len(p) > 0 && p[0] == byte(n) {
+		return 1
 	}
 	var room [backMax]byte
-	return bytes.HasPrefix(p, appendBack(room[:0], n))
+	told := appendBack(room[:0], n, backLen(n))
+	if !bytes.HasPrefix(p, told) && told[0] == 0 {
+		told = appendBack(room[:0], n, len(told)-1)
+	}
+	if !bytes.HasPrefix(p, told) {
+		return 0
+	}
+	return len(told)
 }
 
-// appendBack writes an element's length behind it: seven bits in each byte, all but the first marked.
-func appendBack(dst []byte, n uint64) []byte {
-	size := backLen(n)
+// appendBack writes an element's length behind it in so many bytes: seven bits in each, all but the first marked.
+func appendBack(dst []byte, n uint64, size int) []byte {
 	dst = append(dst, byte(n>>(7*(size-1))))
 	for shift := 7 * (size - 2); shift >= 0; shift -= 7 {
 		dst = append(dst, byte(n>>shift)&127|128)
