@@ -45,29 +45,37 @@ func (o *readOptions) readGroup(c *engine.Call, key int, above streams.ID) (serv
 		t.tellConsumer(o.consumer)
 	}
 	top, ok := s.Top()
+	delivered := int64(0)
 	switch {
 	case above != newEntries:
 		served = true
 		o.begin(c, key)
 		from, _ := above.Next()
-		o.listPending(c, s, consumer, from)
+		delivered = o.listPending(c, s, consumer, from)
 	case ok && top.Compare(g.LastID()) > 0:
 		served = true
 		o.begin(c, key)
-		o.deliver(&t, s, consumer)
+		delivered = o.deliver(&t, s, consumer)
 	}
-	changes := int64(0)
+	changes := 0
 	for _, change := range [...]bool{served, created} {
 		if change {
 			changes++
 		}
 	}
-	w.Noted(changes)
-	if created {
-		w.Event(configs.NotifyStream, "xgroup-createconsumer")
+	switch {
+	case created:
+		w.DoneMany(changes, configs.NotifyStream, "xgroup-createconsumer")
+	case delivered > 0:
+		w.DoneMany(changes, noEvent, "")
+	default:
+		w.Noted(int64(changes))
 	}
 	return served, nil
 }
+
+// noEvent is the class of a change that WATCH and tracking see, and subscribers do not.
+const noEvent configs.NotifyFlags = 0
 
 // findConsumer returns a consumer, which is made if there is none, and notes that it has been seen.
 func findConsumer(c *engine.Call, g streams.Group, name []byte) (consumer streams.Consumer, created bool) {
@@ -80,7 +88,7 @@ func findConsumer(c *engine.Call, g streams.Group, name []byte) (consumer stream
 }
 
 // deliver writes what the group has not been delivered yet, and makes it pending for the consumer.
-func (o *readOptions) deliver(t *teller, s streams.Stream, consumer streams.Consumer) {
+func (o *readOptions) deliver(t *teller, s streams.Stream, consumer streams.Consumer) int64 {
 	c, advanced := t.c, false
 	from, _ := t.g.LastID().Next()
 	r := s.Range(from, streams.MaxID, false)
@@ -101,11 +109,12 @@ func (o *readOptions) deliver(t *teller, s streams.Stream, consumer streams.Cons
 	if advanced {
 		t.tellLastID()
 	}
+	return n
 }
 
 // listPending writes what is pending for a consumer, each entry as delivered once more; one that is deleted has no
 // fields.
-func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer streams.Consumer, from streams.ID) {
+func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer streams.Consumer, from streams.ID) int64 {
 	mark, n := c.Reply.Later(), int64(0)
 	for more := true; more && (o.count == 0 || n < o.count); n++ {
 		p, ok := consumer.From(from)
@@ -124,4 +133,5 @@ func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer str
 		from, more = p.ID.Next()
 	}
 	c.Reply.EndArray(mark, int(n))
+	return n
 }
