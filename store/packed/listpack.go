@@ -230,6 +230,11 @@ func Append(run, text []byte) []byte {
 	if n, ok := integer.Parse(text); ok {
 		return AppendInt(run, n)
 	}
+	return AppendText(run, text)
+}
+
+// AppendText appends an element that stays a text, whatever it spells.
+func AppendText(run, text []byte) []byte {
 	from := len(run)
 	switch n := len(text); {
 	case n < 1<<6:

@@ -216,13 +216,13 @@ func (s *Spine) Locate(i int) (n Node, within int) {
 
 // Search returns the last node whose first ID is not above an ID; false if there is none.
 func (s *Spine) Search(id [2]uint64) (Node, bool) {
-	above := func(n Node) bool {
-		a := s.ID(n)
+	above := func(descriptors mem.Ref, at int) bool {
+		a := &mem.At[descriptor](s.a, descriptors+mem.Ref(at*wideWords)).id
 		return a[0] > id[0] || a[0] == id[0] && a[1] > id[1]
 	}
 	lo, hi := 0, int(s.root().segments)
 	for lo < hi {
-		if mid := (lo + hi) / 2; above(Node{mid, 0}) {
+		if mid := (lo + hi) / 2; above(s.segment(mid).ref, 0) {
 			hi = mid
 		} else {
 			lo = mid + 1
@@ -231,16 +231,17 @@ func (s *Spine) Search(id [2]uint64) (Node, bool) {
 	if lo == 0 {
 		return Node{}, false
 	}
-	g := lo - 1
-	lo, hi = 1, int(s.segment(g).nodes)
+	i := lo - 1
+	g := s.segment(i)
+	lo, hi = 1, int(g.nodes)
 	for lo < hi {
-		if mid := (lo + hi) / 2; above(Node{g, mid}) {
+		if mid := (lo + hi) / 2; above(g.ref, mid) {
 			hi = mid
 		} else {
 			lo = mid + 1
 		}
 	}
-	return Node{g, lo - 1}, true
+	return Node{i, lo - 1}, true
 }
 
 // ID returns a node's first ID.

@@ -73,7 +73,7 @@ func (Kind) Check(v store.Value) error {
 	if err := sp.Check(); err != nil {
 		return fmt.Errorf("streams: %w", err)
 	}
-	bytes := mem.Cap(rootBytes) + sp.Bytes() + r.groups.bytes()
+	bytes := mem.Cap(rootBytes) + sp.Bytes() + r.groups.bytes(s.a, func(g mem.Ref) int { return Group{s, g}.outside() })
 	length, last := 0, ID{}
 	for i := range sp.Nodes() {
 		n := sp.Nth(i)
@@ -84,11 +84,10 @@ func (Kind) Check(v store.Value) error {
 		length += readHead(sp.Run(n)).live
 		last = id
 	}
-	for i := range s.Groups() {
-		if err := s.GroupAt(i).check(); err != nil {
-			return fmt.Errorf("streams: group %d: %w", i, err)
+	for g := range s.EachGroup {
+		if err := g.check(); err != nil {
+			return fmt.Errorf("streams: group %q: %w", g.Name(), err)
 		}
-		bytes += s.GroupAt(i).bytes()
 	}
 	if length != s.Len() || last.Compare(r.last) > 0 || bytes != int(r.bytes) {
 		return fmt.Errorf("streams: %d entries up to %v, %d bytes; recorded %d, %v, %d",
@@ -97,33 +96,25 @@ func (Kind) Check(v store.Value) error {
 	return nil
 }
 
-func (v *vector) bytes() int {
-	if v.room == 0 {
-		return 0
-	}
-	return mem.Cap(int(v.room) * 8)
-}
-
 // check verifies a group.
 func (g Group) check() (err error) {
 	all := g.queue()
 	if err := all.check(); err != nil {
 		return err
 	}
-	left := all.entries()
-	for i := range g.Consumers() {
-		c := g.ConsumerAt(i)
+	left := all.Len()
+	for c := range g.EachConsumer {
 		own := c.queue()
 		if err := own.check(); err != nil {
 			return err
 		}
-		own.each(ID{}, func(p Pending) bool {
-			if group, ok := all.get(p.ID); !ok || g.Owner(group) != c {
-				err = fmt.Errorf("%v is pending for %q alone", p.ID, c.Name())
+		c.Each(ID{}, func(p Pending) bool {
+			if group, ok := all.get(p.ID); !ok || group != p || g.Owner(group) != c {
+				err = fmt.Errorf("%v is not pending for the group as it is for %q", p.ID, c.Name())
 			}
 			return err == nil
 		})
-		left -= own.entries()
+		left -= own.Len()
 	}
 	if err == nil && left != 0 {
 		err = fmt.Errorf("%d entries are pending for no consumer", left)
@@ -144,8 +135,8 @@ func (q *queue) check() error {
 		last = p.ID
 		return true
 	})
-	if n != q.entries() {
-		return fmt.Errorf("entry %d of %d is out of order", n, q.entries())
+	if n != q.Len() {
+		return fmt.Errorf("entry %d of %d is out of order", n, q.Len())
 	}
 	return nil
 }

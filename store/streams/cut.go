@@ -82,7 +82,7 @@ func (c *cuts) nextNode(sp *spine.Spine, cut int) (more bool) {
 }
 
 func (c *queueCuts) saveRun(cut int, p spine.Piece) {
-	r := make(recorder, 0, p.Count/c.q.words*pendingBytes)
+	r := make(recorder, 0, p.Count*pendingBytes)
 	c.q.writeRun(&r, ID{p.ID[0], p.ID[1]}, p.Run)
 	c.to[cut].noted = append(c.to[cut].noted, r)
 }
@@ -149,13 +149,13 @@ func (c *cuts) Abort(cut int) {
 }
 
 // queue returns the queue with a root, with the cuts that go through it.
-func (s Stream) queue(root mem.Ref, words int) queue {
+func (s Stream) queue(root mem.Ref, ofConsumer bool) queue {
 	if s.cuts != nil {
 		if qc := s.cuts.queues[root]; qc != nil {
 			return qc.q
 		}
 	}
-	return queue{spine.At(s.a, root), words}
+	return queue{spine.At(s.a, root), ofConsumer}
 }
 
 // finish gives the cuts what they lack of a queue that is about to be freed, in one step.

@@ -64,9 +64,11 @@ func groupElement(name []byte, last ID, read int64) store.Element {
 	return store.Element{Tag: tagGroup, Key: name, Value: binary.BigEndian.AppendUint64(b, uint64(read))}
 }
 
-// consumerElement is an element of tagConsumer to which entries are yet to be appended.
-func consumerElement(group, name []byte, seen, active int64, before int) store.Element {
-	b := binary.BigEndian.AppendUint64(nil, uint64(seen))
+// consumerElement is an element of tagConsumer to which entries are yet to be appended: before of the consumer's total
+// are in earlier elements.
+func consumerElement(group, name []byte, seen, active int64, before, total int) store.Element {
+	b := make([]byte, 0, consumerHead+len(group)+min(total-before, pendingOfOne)*pendingBytes)
+	b = binary.BigEndian.AppendUint64(b, uint64(seen))
 	b = binary.BigEndian.AppendUint64(b, uint64(active))
 	b = append(binary.BigEndian.AppendUint32(b, uint32(len(group))), group...)
 	return store.Element{Tag: tagConsumer, Key: name, Value: b, Num: int64(before)}
@@ -165,9 +167,9 @@ func (s Stream) walkNodes(from, n int, each func(store.Element)) (moved, left in
 
 // element returns the consumer with its pending entries from one on.
 func (c Consumer) element(from int) store.Element {
-	e := consumerElement(c.g.Name(), c.Name(), c.Seen(), c.Active(), from)
-	left := pendingOfOne
-	c.eachFrom(from, func(p Pending) bool {
+	e := consumerElement(c.g.Name(), c.Name(), c.Seen(), c.Active(), from, c.Pending())
+	own, left := c.queue(), pendingOfOne
+	own.eachFrom(from, func(p Pending) bool {
 		e.Value = appendPending(e.Value, &p)
 		left--
 		return left > 0
@@ -256,11 +258,9 @@ func (s Stream) addConsumer(e store.Element) error {
 		return errConsumer
 	}
 	for ; len(pending) > 0; pending = pending[pendingBytes:] {
-		p := readPending(pending)
-		if _, found := g.Get(p.ID); found {
+		if again := c.Deliver(readPending(pending)); again {
 			return errPendingTwice
 		}
-		c.Deliver(p)
 	}
 	return nil
 }

@@ -67,14 +67,14 @@ func (s Stream) writeRest(w store.PartWriter, entries func(queue)) {
 	}
 	w.Number(r.added)
 	w.Count(s.Groups())
-	for i := range s.Groups() {
-		s.GroupAt(i).write(w, entries)
+	for g := range s.EachGroup {
+		g.write(w, entries)
 	}
 }
 
 func (g Group) write(w store.PartWriter, entries func(queue)) {
 	pending := func(q queue) {
-		if w.Count(q.entries()); q.entries() > 0 {
+		if w.Count(q.Len()); q.Len() > 0 {
 			entries(q)
 		}
 	}
@@ -85,8 +85,7 @@ func (g Group) write(w store.PartWriter, entries func(queue)) {
 	pending(g.queue())
 	var b []byte
 	w.Count(g.Consumers())
-	for i := range g.Consumers() {
-		c := g.ConsumerAt(i)
+	for c := range g.EachConsumer {
 		w.Text(c.Name())
 		b = binary.LittleEndian.AppendUint64(b[:0], uint64(c.Seen()))
 		w.Raw(binary.LittleEndian.AppendUint64(b, uint64(c.Active())))
@@ -97,9 +96,9 @@ func (g Group) write(w store.PartWriter, entries func(queue)) {
 // writeRun writes the entries of a run: of a consumer's, the IDs alone.
 func (q *queue) writeRun(w store.PartWriter, base ID, run []byte) {
 	b := make([]byte, 0, idBytes+8)
-	for c := (cursor{run: run}); c.at < len(run); {
-		p := q.read(&c, base)
-		if q.words == consumerWords {
+	for len(run) > 0 {
+		var p Pending
+		if p, run = readEntry(run, base); q.ofConsumer {
 			w.Raw(p.ID.appendBinary(b))
 			continue
 		}
@@ -219,6 +218,9 @@ func readPendings(r store.PartReader) (l pendings, err error) {
 		var count uint64
 		count, err = r.Number()
 		p.Count = int64(count)
+		if len(l.all) == cap(l.all) { // the count is believed as far as entries have come
+			l.all = slices.Grow(l.all, min(n, max(len(l.all), pendingOfOne)))
+		}
 		l.all = append(l.all, p)
 	}
 	if err != nil {
@@ -256,13 +258,13 @@ func (l *pendings) readConsumer(r store.PartReader, form byte, group []byte, add
 	if err != nil {
 		return err
 	}
-	e := consumerElement(group, name, seen, active, 0)
+	e := consumerElement(group, name, seen, active, 0, n)
 	for i := range n {
 		if i > 0 && i%pendingOfOne == 0 {
 			if err := add(e); err != nil {
 				return err
 			}
-			e = consumerElement(group, name, seen, active, i)
+			e = consumerElement(group, name, seen, active, i, n)
 		}
 		if b, err = r.Raw(idBytes); err != nil {
 			return err

@@ -94,7 +94,7 @@ func OldForm() (payload []byte, has []store.Element) {
 	b = append(b, "\x07\x00\x00\x00\x00\x00\x00\x00\x02"...)          // delivered at 7, twice
 	b = append(b, "\x01\x01c\x09\x00\x00\x00\x00\x00\x00\x00\x01"...) // one consumer, seen at 9, with one entry
 	b = append(b, first.Key...)
-	consumer := consumerElement([]byte("g"), []byte("c"), 9, 9, 0)
+	consumer := consumerElement([]byte("g"), []byte("c"), 9, 9, 0, 1)
 	consumer.Value = appendPending(consumer.Value, &Pending{ID: one, At: 7, Count: 2})
 	return b, []store.Element{
 		first, stateElement(1, 1, ID{5, 0}, one, ID{}), groupElement([]byte("g"), one, 1), consumer,

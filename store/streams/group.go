@@ -1,39 +1,33 @@
 package streams
 
 import (
-	"bytes"
 	"encoding/binary"
-	"unsafe"
+	"math"
 
 	"valkey/store"
 	"valkey/store/mem"
 	"valkey/store/spine"
 )
 
-// group is what a group of consumers is, in the arena; its name follows it.
+// group is what a group of consumers is, in the arena.
 type group struct {
 	last      ID
 	read      int64 // entries that were delivered, or ReadUnknown
 	pending   mem.Ref
-	consumers vector // by name
+	consumers directory[consumer]
 	numbers   vector // consumers by their number; a free place has the next one, as spare has
 	spare     uint64 // 1 + a free number, or 0
-	name      uint64 // its length
 }
 
-// consumer is what a consumer is, in the arena; its name follows it.
+// consumer is what a consumer is, in the arena.
 type consumer struct {
 	seen    int64 // Unix ms of the last attempt to read
 	active  int64 // Unix ms of the last that succeeded, or -1
 	pending mem.Ref
 	number  uint32
-	name    uint32
 }
 
 const (
-	groupBytes    = int(unsafe.Sizeof(group{}))
-	consumerBytes = int(unsafe.Sizeof(consumer{}))
-
 	// ReadUnknown stands for a number of entries that cannot be told.
 	ReadUnknown = -1
 	// NeverActive is when a consumer that was given nothing was active.
@@ -63,131 +57,81 @@ func (g Group) rec() *group       { return mem.At[group](g.s.a, g.ref) }
 func (c Consumer) rec() *consumer { return mem.At[consumer](c.g.s.a, c.ref) }
 
 // Name returns the group's name, good until it is destroyed.
-func (g Group) Name() []byte {
-	return g.s.a.Bytes(g.ref, groupBytes+int(g.rec().name))[groupBytes:]
-}
+func (g Group) Name() []byte { return nameOf[group](g.s.a, g.ref) }
 
 // Name returns the consumer's name, good until it is deleted.
-func (c Consumer) Name() []byte {
-	return c.g.s.a.Bytes(c.ref, consumerBytes+int(c.rec().name))[consumerBytes:]
-}
+func (c Consumer) Name() []byte { return nameOf[consumer](c.g.s.a, c.ref) }
 
-func (g Group) queue() queue    { return g.s.queue(g.rec().pending, groupWords) }
-func (c Consumer) queue() queue { return c.g.s.queue(c.rec().pending, consumerWords) }
-
-// search finds a name among those of a vector, which are in order.
-func search(a *mem.Arena, v *vector, name []byte, nameOf func(mem.Ref) []byte) (at int, found bool) {
-	lo, hi := 0, int(v.n)
-	for lo < hi {
-		mid := (lo + hi) / 2
-		switch bytes.Compare(nameOf(mem.Ref(*v.at(a, mid))), name) {
-		case 0:
-			return mid, true
-		case 1:
-			hi = mid
-		default:
-			lo = mid + 1
-		}
-	}
-	return lo, false
-}
-
-func (s Stream) searchGroup(name []byte) (int, bool) {
-	return search(s.a, &s.root().groups, name, func(r mem.Ref) []byte { return Group{s, r}.Name() })
-}
-
-func (g Group) searchConsumer(name []byte) (int, bool) {
-	return search(g.s.a, &g.rec().consumers, name, func(r mem.Ref) []byte { return Consumer{g, r}.Name() })
-}
+func (g Group) queue() queue    { return g.s.queue(g.rec().pending, false) }
+func (c Consumer) queue() queue { return c.g.s.queue(c.rec().pending, true) }
 
 // Groups returns how many groups there are.
-func (s Stream) Groups() int { return int(s.root().groups.n) }
+func (s Stream) Groups() int { return s.root().groups.len(s.a) }
 
 // GroupAt returns group i in the order of names.
-func (s Stream) GroupAt(i int) Group { return Group{s, mem.Ref(*s.root().groups.at(s.a, i))} }
+func (s Stream) GroupAt(i int) Group { return Group{s, s.root().groups.at(s.a, i)} }
+
+// EachGroup yields the groups in the order of names. None may be created or destroyed meanwhile.
+func (s Stream) EachGroup(yield func(Group) bool) {
+	s.root().groups.each(s.a, func(r mem.Ref) bool { return yield(Group{s, r}) })
+}
 
 // Group returns the group of a name.
 func (s Stream) Group(name []byte) (Group, bool) {
-	i, ok := s.searchGroup(name)
-	if !ok {
-		return Group{}, false
-	}
-	return s.GroupAt(i), true
+	r, ok := s.root().groups.find(s.a, name)
+	return Group{s, r}, ok
 }
 
 // CreateGroup makes a group that has been delivered the entries up to an ID. It fails if there is one of that name.
 func (s Stream) CreateGroup(name []byte, last ID, read int64) (Group, bool) {
-	i, ok := s.searchGroup(name)
-	if ok {
+	if _, ok := s.Group(name); ok {
 		return Group{}, false
 	}
 	defer s.measure(s.a.Used())
-	g := Group{s, s.a.AllocZero(groupBytes + len(name))}
-	*g.rec() = group{last: last, read: read, pending: spine.New(s.a, true), name: uint64(len(name))}
-	copy(g.Name(), name)
-	s.root().groups.insert(s.a, i, uint64(g.ref))
-	return g, true
+	return Group{s, s.root().groups.add(s.a, name, group{last: last, read: read, pending: spine.New(s.a, true)})}, true
 }
 
 // Destroy removes the group with all that is pending. To free that may take long, so it becomes a stream of its own,
 // without entries, which goes as deleted ones do.
 func (g Group) Destroy(ed *store.Edit) {
 	g = g.In(ed)
-	s, bytes := g.s, g.bytes()
+	s, bytes := g.s, mem.Cap(recordBytes[group](g.Name()))+g.outside()
 	s.finish(g.queue())
-	for i := range g.Consumers() {
-		s.finish(g.ConsumerAt(i).queue())
+	for c := range g.EachConsumer {
+		s.finish(c.queue())
 	}
-	i, _ := s.searchGroup(g.Name())
 	used := s.a.Used()
-	s.root().groups.remove(s.a, i)
+	s.root().groups.unlink(s.a, g.ref)
 	s.measure(used)
 	s.root().bytes -= uint64(bytes)
 	gone := create(s.a, s.limits)
 	used = s.a.Used()
-	gone.root().groups.insert(s.a, 0, uint64(g.ref))
+	gone.root().groups.link(s.a, g.ref)
 	gone.measure(used)
 	gone.root().bytes += uint64(bytes)
 	ed.Drop(store.StreamNodes, binary.LittleEndian.AppendUint64(nil, uint64(gone.ref)))
 }
 
-// bytes returns the memory that the group takes.
-func (g Group) bytes() int {
+// outside returns the memory that the group's record refers to.
+func (g Group) outside() int {
 	r, q := g.rec(), g.queue()
-	n := mem.Cap(groupBytes+int(r.name)) + q.Bytes() + r.consumers.bytes() + r.numbers.bytes()
-	for i := range g.Consumers() {
-		c := g.ConsumerAt(i)
-		q := c.queue()
-		n += mem.Cap(consumerBytes+int(c.rec().name)) + q.Bytes()
-	}
-	return n
+	return q.Bytes() + r.numbers.bytes() + r.consumers.bytes(g.s.a, func(c mem.Ref) int {
+		own := Consumer{g, c}.queue()
+		return own.Bytes()
+	})
 }
 
-// drainStep is how much is freed in one go where all of it goes.
-const drainStep = 1 << 20
-
-// drain frees some of the group, about n pending entries, at last the group itself, and reports whether there is more.
-func (g Group) drain(n int) bool {
-	r := g.rec()
-	for r.consumers.n > 0 {
-		if n <= 0 {
-			return true
-		}
-		last := int(r.consumers.n) - 1
-		c := Consumer{g, mem.Ref(*r.consumers.at(g.s.a, last))}
-		q := c.queue()
-		n -= 1 + min(n, q.entries())
-		if q.Drain(n/queueRun + 1) {
-			return true
-		}
-		g.s.a.Free(c.ref, consumerBytes+int(c.rec().name))
-		r.consumers.remove(g.s.a, last)
-	}
-	if q := g.queue(); q.Drain(n/queueRun + 1) {
+// drain frees what the group's record refers to, about a budget of pending entries, and reports whether there is more.
+func (g Group) drain(budget *int) (more bool) {
+	r, all := g.rec(), g.queue()
+	more = r.consumers.drain(g.s.a, budget, func(c mem.Ref) bool {
+		own := Consumer{g, c}.queue()
+		return own.drain(budget)
+	})
+	if more || all.drain(budget) {
 		return true
 	}
 	r.numbers.free(g.s.a)
-	g.s.a.Free(g.ref, groupBytes+int(r.name))
 	return false
 }
 
@@ -201,44 +145,39 @@ func (g Group) Read() int64 { return g.rec().read }
 func (g Group) SetID(last ID, read int64) { g.rec().last, g.rec().read = last, read }
 
 // Consumers returns how many consumers there are.
-func (g Group) Consumers() int { return int(g.rec().consumers.n) }
+func (g Group) Consumers() int { return g.rec().consumers.len(g.s.a) }
 
 // ConsumerAt returns consumer i in the order of names.
-func (g Group) ConsumerAt(i int) Consumer {
-	return Consumer{g, mem.Ref(*g.rec().consumers.at(g.s.a, i))}
+func (g Group) ConsumerAt(i int) Consumer { return Consumer{g, g.rec().consumers.at(g.s.a, i)} }
+
+// EachConsumer yields the consumers in the order of names. None may be created or deleted meanwhile.
+func (g Group) EachConsumer(yield func(Consumer) bool) {
+	g.rec().consumers.each(g.s.a, func(r mem.Ref) bool { return yield(Consumer{g, r}) })
 }
 
 // Consumer returns the consumer of a name.
 func (g Group) Consumer(name []byte) (Consumer, bool) {
-	i, ok := g.searchConsumer(name)
-	if !ok {
-		return Consumer{}, false
-	}
-	return g.ConsumerAt(i), true
+	r, ok := g.rec().consumers.find(g.s.a, name)
+	return Consumer{g, r}, ok
 }
 
 // CreateConsumer makes a consumer that is seen now. It fails if there is one of that name.
 func (g Group) CreateConsumer(name []byte, now int64) (Consumer, bool) {
-	i, ok := g.searchConsumer(name)
-	if ok {
+	if _, ok := g.Consumer(name); ok {
 		return Consumer{}, false
 	}
 	a, r := g.s.a, g.rec()
 	defer g.s.measure(a.Used())
-	c := Consumer{g, a.AllocZero(consumerBytes + len(name))}
-	number := r.spare - 1
+	number := int(r.spare) - 1
 	if r.spare == 0 {
-		number = uint64(r.numbers.n)
-		r.numbers.insert(a, int(number), 0)
+		number = int(r.numbers.n)
+		r.numbers.grow(a)
 	} else {
-		r.spare = *r.numbers.at(a, int(number))
+		r.spare = *r.numbers.at(a, number)
 	}
-	*r.numbers.at(a, int(number)) = uint64(c.ref)
-	*c.rec() = consumer{
-		seen: now, active: NeverActive, pending: spine.New(a, true), number: uint32(number), name: uint32(len(name)),
-	}
-	copy(c.Name(), name)
-	r.consumers.insert(a, i, uint64(c.ref))
+	fresh := consumer{seen: now, active: NeverActive, pending: spine.New(a, true), number: uint32(number)}
+	c := Consumer{g, r.consumers.add(a, name, fresh)}
+	*r.numbers.at(a, number) = uint64(c.ref)
 	return c, true
 }
 
@@ -246,19 +185,17 @@ func (g Group) CreateConsumer(name []byte, now int64) (Consumer, bool) {
 func (c Consumer) Delete() (entries int) {
 	a, r := c.g.s.a, c.g.rec()
 	defer c.g.s.measure(a.Used())
-	all, own := c.g.queue(), c.queue()
-	entries = own.entries()
-	all.removeOf(c.rec().number, &own)
+	all, own, number := c.g.queue(), c.queue(), c.rec().number
+	entries = own.Len()
+	own.each(ID{}, func(p Pending) bool {
+		all.remove(p.ID)
+		return true
+	})
 	c.g.s.finish(own)
-	for own.Drain(drainStep) {
-		continue
-	}
-	i, _ := c.g.searchConsumer(c.Name())
-	r.consumers.remove(a, i)
-	number := int(c.rec().number)
-	*r.numbers.at(a, number) = r.spare
+	own.Drain(math.MaxInt)
+	*r.numbers.at(a, int(number)) = r.spare
 	r.spare = uint64(number) + 1
-	a.Free(c.ref, consumerBytes+int(c.rec().name))
+	r.consumers.remove(a, c.ref)
 	return entries
 }
 

@@ -42,21 +42,15 @@ func (Kind) Free(v store.Value, n int) bool {
 	if s.drain(n) {
 		return true
 	}
-	s.root().groups.free(s.a)
 	s.a.Free(s.ref, rootBytes)
 	return false
 }
 
 func (s Stream) drain(n int) bool {
 	defer s.measure(s.a.Used())
-	r := s.root()
-	for left := n; r.groups.n > 0; r.groups.n-- {
-		g := s.GroupAt(int(r.groups.n) - 1)
-		cost := 1 + g.Consumers() + g.Pending()
-		if left <= 0 || g.drain(left) {
-			return true
-		}
-		left -= cost
+	budget := n
+	if s.root().groups.drain(s.a, &budget, func(g mem.Ref) bool { return Group{s, g}.drain(&budget) }) {
+		return true
 	}
 	sp := s.spine()
 	return sp.Drain(n)
@@ -66,45 +60,27 @@ func (s Stream) drain(n int) bool {
 func (Kind) Copy(v store.Value) {
 	from := Of(v)
 	used := from.a.Used()
-	s := Stream{from.a, from.limits, nil, clone(from.a, from.ref, rootBytes)}
+	s := Stream{from.a, from.limits, nil, from.a.Alloc(rootBytes)}
 	binary.LittleEndian.PutUint64(v.Body, uint64(s.ref))
 	r, sp := s.root(), from.spine()
-	r.nodes = sp.Copy()
-	r.groups = r.groups.copied(s.a)
-	for i := range int(r.groups.n) {
-		*r.groups.at(s.a, i) = uint64(from.GroupAt(i).copyTo(s))
+	*r = *from.root()
+	r.nodes, r.groups = sp.Copy(), directory[group]{}
+	for g := range from.EachGroup {
+		r.groups.add(s.a, g.Name(), g.copied())
 	}
 	r.bytes = uint64(s.a.Used() - used)
 }
 
-// clone copies an allocation.
-func clone(a *mem.Arena, r mem.Ref, size int) mem.Ref {
-	to := a.Alloc(size)
-	copy(a.Bytes(to, size), a.Bytes(r, size))
-	return to
-}
-
-func (g Group) copyTo(s Stream) mem.Ref {
-	a := s.a
-	to := Group{s, clone(a, g.ref, groupBytes+int(g.rec().name))}
-	r, q := to.rec(), g.queue()
-	r.pending = q.Copy()
-	r.consumers, r.numbers = r.consumers.copied(a), r.numbers.copied(a)
-	for i := range g.Consumers() {
-		c := g.ConsumerAt(i)
-		q := c.queue()
-		fresh := Consumer{to, clone(a, c.ref, consumerBytes+int(c.rec().name))}
-		fresh.rec().pending = q.Copy()
-		to.refer(i, fresh)
+// copied returns the group's record, with a copy of all that it refers to.
+func (g Group) copied() group {
+	a, to, all := g.s.a, *g.rec(), g.queue()
+	to.pending, to.consumers, to.numbers = all.Copy(), directory[consumer]{}, to.numbers.copied(a, to.numbers.room)
+	for c := range g.EachConsumer {
+		fresh, own := *c.rec(), c.queue()
+		fresh.pending = own.Copy()
+		*to.numbers.at(a, int(fresh.number)) = uint64(to.consumers.add(a, c.Name(), fresh))
 	}
-	return to.ref
-}
-
-// refer puts a consumer in the place of another that was a copy of it.
-func (g Group) refer(i int, c Consumer) {
-	r := g.rec()
-	*r.consumers.at(g.s.a, i) = uint64(c.ref)
-	*r.numbers.at(g.s.a, int(c.rec().number)) = uint64(c.ref)
+	return to
 }
 
 // Compact moves the nodes of entries. What groups have pending stays: it is rewritten run by run anyway.

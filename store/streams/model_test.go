@@ -210,6 +210,19 @@ func stepGroup(t *testing.T, g Group, m *model, r *rand.Rand) {
 		} else {
 			m.pending[at] = modelPending{p, name}
 		}
+	case op < 28:
+		n := r.IntN(5)
+		c.Redeliver(id, int64(n), func(p Pending) Pending {
+			p.Count += 100
+			return p
+		})
+		slices.SortFunc(m.pending, func(a, b modelPending) int { return a.ID.Compare(b.ID) })
+		for i, p := range m.pending {
+			if n > 0 && p.consumer == name && p.ID.Compare(id) >= 0 {
+				m.pending[i].Count += 100
+				n--
+			}
+		}
 	case op < 39:
 		if g.Ack(id) != (at >= 0) {
 			t.Fatalf("ack of %v: want %v", id, at >= 0)
@@ -245,6 +258,15 @@ func compare(t *testing.T, s Stream, g Group, m *model, r *rand.Rand) {
 	slices.Reverse(want)
 	if got := listed(s, from, to, true); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Fatalf("from %v back to %v: %v, want %v", to, from, got, want)
+	}
+	finder := s.Finder()
+	ids := []ID{m.someID(r), m.someID(r), m.someID(r), m.someID(r), m.someID(r), m.someID(r)}
+	slices.SortFunc(ids[2:], ID.Compare)
+	for _, id := range ids {
+		want := slices.ContainsFunc(m.entries(), func(e modelEntry) bool { return e.id == id })
+		if got := finder.Find(id); got != want || got && finder.ID != id {
+			t.Fatalf("%v of %v is found: %v, want %v", id, ids, got, want)
+		}
 	}
 	slices.SortFunc(m.pending, func(a, b modelPending) int { return a.ID.Compare(b.ID) })
 	left := m.pending

@@ -1,7 +1,6 @@
 package streams
 
 import (
-	"valkey/internal/integer"
 	"valkey/store/packed"
 	"valkey/store/spine"
 )
@@ -42,17 +41,21 @@ func (c *cursor) int() int64 {
 		c.at += 2
 		return int64(b)
 	}
-	e := c.element()
-	if !e.IsNum {
-		e.Num, _ = integer.Parse(e.Text)
-	}
-	return e.Num
+	return c.longInt()
+}
+
+func (c *cursor) longInt() int64 {
+	n, size := packed.FirstInt(c.run[c.at:])
+	c.at += size
+	return n
 }
 
 func (c *cursor) skip(n int) {
+	run, at := c.run, c.at
 	for ; n > 0; n-- {
-		c.at += packed.Size(c.run[c.at:])
+		at += packed.Size(run[at:])
 	}
+	c.at = at
 }
 
 // head is what a node begins with.

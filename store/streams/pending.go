@@ -5,13 +5,13 @@ import "valkey/store/mem"
 // Pending returns how many entries are pending in the group.
 func (g Group) Pending() int {
 	q := g.queue()
-	return q.entries()
+	return q.Len()
 }
 
 // Pending returns how many entries are pending for the consumer.
 func (c Consumer) Pending() int {
 	q := c.queue()
-	return q.entries()
+	return q.Len()
 }
 
 // PendingRange returns the lowest and the highest ID that is pending; there must be one.
@@ -41,30 +41,8 @@ func (g Group) Each(from ID, emit func(Pending) bool) {
 
 // Each is Group.Each for the entries of the consumer.
 func (c Consumer) Each(from ID, emit func(Pending) bool) {
-	own, all := c.queue(), c.g.queue()
-	own.each(from, func(p Pending) bool {
-		p, _ = all.get(p.ID)
-		return emit(p)
-	})
-}
-
-// From is Group.From among the entries of the consumer.
-func (c Consumer) From(id ID) (Pending, bool) {
 	own := c.queue()
-	p, ok := own.from(id)
-	if !ok {
-		return p, false
-	}
-	return c.g.Get(p.ID)
-}
-
-// eachFrom is Each from entry i on.
-func (c Consumer) eachFrom(i int, emit func(Pending) bool) {
-	own, all := c.queue(), c.g.queue()
-	own.eachFrom(i, func(p Pending) bool {
-		p, _ = all.get(p.ID)
-		return emit(p)
-	})
+	own.each(from, emit)
 }
 
 // Owner returns the consumer for which an entry is pending.
@@ -72,21 +50,38 @@ func (g Group) Owner(p Pending) Consumer {
 	return Consumer{g, mem.Ref(*g.rec().numbers.at(g.s.a, int(p.consumer)))}
 }
 
-// Deliver makes an entry pending for the consumer, whomever it belonged to.
-func (c Consumer) Deliver(p Pending) {
+// Deliver makes an entry pending for the consumer, whomever it belonged to, and reports whether it was pending before.
+func (c Consumer) Deliver(p Pending) (again bool) {
 	defer c.g.s.measure(c.g.s.a.Used())
 	all, own := c.g.queue(), c.queue()
-	old, found := all.get(p.ID)
 	p.consumer = c.rec().number
-	all.put(p)
-	if found && old.consumer == p.consumer {
-		return
-	}
-	if found {
+	old, again := all.put(p)
+	if again && old.consumer != p.consumer {
 		other := c.g.Owner(old).queue()
 		other.remove(p.ID)
 	}
 	own.put(p)
+	return again
+}
+
+// Redeliver hands over up to n entries of the consumer from an ID on, and stores what update makes of their time and
+// count. update must not change the group.
+func (c Consumer) Redeliver(from ID, n int64, update func(p Pending) Pending) {
+	defer c.g.s.measure(c.g.s.a.Used())
+	all, own := c.g.queue(), c.queue()
+	pl, _ := own.seek(from)
+	var room run
+	for node, more := pl.node, own.Nodes() > 0; more && n > 0; node, more = own.Next(node) {
+		list := own.list(node, room[:0])
+		for i, p := range list {
+			if n > 0 && p.ID.Compare(from) >= 0 {
+				list[i] = update(p)
+				all.put(list[i])
+				n--
+			}
+		}
+		own.rewrite(node, list)
+	}
 }
 
 // Ack removes a pending entry and reports whether it was there.

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"valkey/store/packed"
@@ -16,77 +17,104 @@ type Pending struct {
 	consumer uint32 // its number within the group
 }
 
-// queue is pending entries in the order of their IDs, in runs of numbers: the difference of the ID to that of the run,
-// and, in the queue of a group, consumer, time since the ID, and count. That of a consumer has the IDs alone.
+// queue is pending entries in the order of their IDs. Each is one short text in a run, so that a search skips it in one
+// step, and consists of five varints: the differences of its ID to that of the run, its time since the ID, its count
+// and its consumer.
+//
+// An entry is in two queues, its group's and its consumer's, and whole in both: either is read without the other.
 type queue struct {
 	spine.Spine
-	words int // numbers of an entry
+	ofConsumer bool
 }
 
 const (
-	groupWords    = 5
-	consumerWords = 2
-
-	// queueRun is how many entries a run has at most: half of it is read to find one. Two with a quarter of that between
-	// them are joined.
+	// queueRun is how many entries a run has at most: half of it is passed to find one. Two with a quarter of that
+	// between them are joined.
 	queueRun    = 32
 	queueSparse = queueRun / 4
+
+	// entryRoom is for one entry in packed form. Its text is shorter than 64 bytes, so one byte precedes it.
+	entryRoom = 5*binary.MaxVarintLen64 + 2
 )
 
 // run is the entries of a run on their way to another.
 type run [queueRun + 1]Pending
 
-// read reads the entry at a place.
-func (q *queue) read(c *cursor, base ID) (p Pending) {
-	p.ID = base.plus(c.int(), c.int())
-	if q.words == groupWords {
-		p.consumer, p.At, p.Count = uint32(c.int()), c.int()+int64(p.ID.Ms), c.int()
-	}
-	return p
-}
-
-func (q *queue) append(b []byte, base ID, p *Pending) []byte {
+func appendEntry(b []byte, base ID, p *Pending) []byte {
+	var room [entryRoom]byte
 	ms, seq := p.ID.minus(base)
-	b = packed.AppendInt(packed.AppendInt(b, ms), seq)
-	if q.words == groupWords {
-		b = packed.AppendInt(b, int64(p.consumer))
-		b = packed.AppendInt(packed.AppendInt(b, p.At-int64(p.ID.Ms)), p.Count)
-	}
-	return b
+	text := binary.AppendVarint(binary.AppendUvarint(room[:0], uint64(ms)), seq)
+	text = binary.AppendVarint(binary.AppendVarint(text, p.At-int64(p.ID.Ms)), p.Count)
+	return packed.AppendText(b, binary.AppendUvarint(text, uint64(p.consumer)))
 }
 
-// entryRoom is for one entry in packed form.
-const entryRoom = groupWords * 10
-
-// entries returns how many entries there are.
-func (q *queue) entries() int { return q.Len() / q.words }
-
-// seek returns the place of the first entry with an ID or a higher one, and the entry if it has that very ID. The
-// place may be the end of a run. It is not ok if the ID lies before all runs.
-func (q *queue) seek(id ID) (n spine.Node, at int, p Pending, found, ok bool) {
-	if q.Nodes() == 0 {
-		return n, 0, p, false, false
-	}
-	if n, ok = q.Search(id.words()); !ok {
-		return q.First(), 0, p, false, false
-	}
-	base, c := nodeID(&q.Spine, n), cursor{run: q.Run(n)}
-	for c.at < len(c.run) {
-		at = c.at
-		p.ID = base.plus(c.int(), c.int())
-		if order := p.ID.Compare(id); order >= 0 {
-			c.at = at
-			return n, at, q.read(&c, base), order == 0, true
+// uvarint reads a number that was written here, and returns what follows it.
+func uvarint(b []byte) (n uint64, rest []byte) {
+	for i := 0; ; i++ {
+		if n |= uint64(b[i]&0x7f) << (7 * i & 63); b[i] < 0x80 {
+			return n, b[i+1:]
 		}
-		c.skip(q.words - consumerWords)
 	}
-	return n, c.at, p, false, true
+}
+
+func signed(zigzag uint64) int64 { return int64(zigzag>>1) ^ -int64(zigzag&1) }
+
+// readEntry reads the first entry of a run, and returns the others.
+func readEntry(run []byte, base ID) (p Pending, rest []byte) {
+	ms, b := uvarint(run[1:])
+	seq, b := uvarint(b)
+	at, b := uvarint(b)
+	count, b := uvarint(b)
+	consumer, b := uvarint(b)
+	id := base.plus(int64(ms), signed(seq))
+	return Pending{id, signed(at) + int64(id.Ms), signed(count), uint32(consumer)}, b[1:]
+}
+
+// entryBelow reports whether the first entry of a run has an ID below one that is not below the run's.
+func entryBelow(run []byte, base, id ID) bool {
+	ms, b := uvarint(run[1:])
+	if want := id.Ms - base.Ms; ms != want {
+		return ms < want
+	}
+	seq, _ := uvarint(b)
+	return base.Seq+uint64(signed(seq)) < id.Seq
+}
+
+func lastEntry(run []byte) []byte { return run[len(run)-packed.LastSize(run):] }
+
+// place is where an entry is or would be. The bytes from at to end are the entry; there are none if it is missing.
+type place struct {
+	node    spine.Node
+	at, end int
+	before  bool // the ID lies before all runs
+}
+
+func (pl *place) found() bool { return pl.end > pl.at }
+
+// seek returns the place of an ID, which may be the end of a run, and the entry if there is one.
+func (q *queue) seek(id ID) (pl place, p Pending) {
+	n, ok := q.Search(id.words())
+	if !ok {
+		return place{before: true}, p
+	}
+	base, run, at := nodeID(&q.Spine, n), q.Run(n), 0
+	if entryBelow(lastEntry(run), base, id) { // as for each new delivery
+		return place{node: n, at: len(run), end: len(run)}, p
+	}
+	for entryBelow(run[at:], base, id) {
+		at += packed.Size(run[at:])
+	}
+	p, rest := readEntry(run[at:], base)
+	if p.ID != id {
+		return place{node: n, at: at, end: at}, Pending{}
+	}
+	return place{node: n, at: at, end: len(run) - len(rest)}, p
 }
 
 // get returns the entry with an ID.
 func (q *queue) get(id ID) (Pending, bool) {
-	_, _, p, found, _ := q.seek(id)
-	return p, found
+	pl, p := q.seek(id)
+	return p, pl.found()
 }
 
 // from returns the first entry with an ID or a higher one.
@@ -100,14 +128,23 @@ func (q *queue) from(id ID) (p Pending, ok bool) {
 
 // each hands over the entries from an ID on, until emit returns false. The queue must not change meanwhile.
 func (q *queue) each(id ID, emit func(Pending) bool) {
-	if q.Nodes() == 0 {
-		return
+	pl, _ := q.seek(id)
+	q.eachAt(pl.node, pl.at, emit)
+}
+
+// eachFrom is each from entry i on.
+func (q *queue) eachFrom(i int, emit func(Pending) bool) {
+	if i < q.Len() {
+		n, within := q.Locate(i)
+		q.eachAt(n, packed.Skip(q.Run(n), within, q.Count(n)), emit)
 	}
-	n, at, _, _, _ := q.seek(id)
-	for more := true; more; n, more = q.Next(n) {
-		base, c := nodeID(&q.Spine, n), cursor{q.Run(n), at}
-		for c.at < len(c.run) {
-			if !emit(q.read(&c, base)) {
+}
+
+func (q *queue) eachAt(n spine.Node, at int, emit func(Pending) bool) {
+	for more := q.Nodes() > 0; more; n, more = q.Next(n) {
+		for base, run := nodeID(&q.Spine, n), q.Run(n)[at:]; len(run) > 0; {
+			var p Pending
+			if p, run = readEntry(run, base); !emit(p) {
 				return
 			}
 		}
@@ -115,44 +152,31 @@ func (q *queue) each(id ID, emit func(Pending) bool) {
 	}
 }
 
-// eachFrom is each from entry i on.
-func (q *queue) eachFrom(i int, emit func(Pending) bool) {
-	if i >= q.entries() {
-		return
-	}
-	n, within := q.Locate(i * q.words)
-	c := cursor{run: q.Run(n)}
-	c.skip(within)
-	q.each(q.read(&c, nodeID(&q.Spine, n)).ID, emit)
-}
-
 // last returns the highest ID; there must be one.
 func (q *queue) last() ID {
 	n := q.Last()
-	c := cursor{run: q.Run(n)}
-	c.at = packed.Skip(c.run, q.Count(n)-q.words, q.Count(n))
-	return nodeID(&q.Spine, n).plus(c.int(), c.int())
+	p, _ := readEntry(lastEntry(q.Run(n)), nodeID(&q.Spine, n))
+	return p.ID
 }
 
-// put adds an entry, or replaces the one that has its ID.
-func (q *queue) put(p Pending) {
+// put adds an entry, or replaces the one that has its ID and returns that.
+func (q *queue) put(p Pending) (old Pending, found bool) {
 	var room [entryRoom]byte
-	n, at, _, found, ok := q.seek(p.ID)
-	switch {
-	case found:
-		c := cursor{q.Run(n), at}
-		c.skip(q.words)
-		q.Edit(n, at, c.at, q.append(room[:0], nodeID(&q.Spine, n), &p), 0)
-	case ok && q.Count(n) < queueRun*q.words:
-		q.Edit(n, at, at, q.append(room[:0], nodeID(&q.Spine, n), &p), q.words)
-	case q.Nodes() == 0 || n == q.Last() && at == q.Size(n):
-		if q.Nodes() > 0 {
-			q.Trim(n)
-		}
+	pl, old := q.seek(p.ID)
+	switch n := pl.node; {
+	case pl.found():
+		q.Edit(n, pl.at, pl.end, appendEntry(room[:0], nodeID(&q.Spine, n), &p), 0)
+	case !pl.before && q.Count(n) < queueRun:
+		q.Edit(n, pl.at, pl.at, appendEntry(room[:0], nodeID(&q.Spine, n), &p), 1)
+	case q.Nodes() == 0:
+		q.write(q.End(), []Pending{p})
+	case n == q.Last() && pl.at == q.Size(n):
+		q.Trim(n)
 		q.write(q.End(), []Pending{p})
 	default:
 		q.spread(n, p)
 	}
+	return old, pl.found()
 }
 
 // spread puts an entry into a run that is full, and becomes two, or that begins above it.
@@ -175,49 +199,24 @@ func (q *queue) spread(n spine.Node, p Pending) {
 
 // remove removes an entry and reports whether it was there.
 func (q *queue) remove(id ID) (Pending, bool) {
-	n, at, p, found, _ := q.seek(id)
-	if !found {
+	pl, p := q.seek(id)
+	switch n := pl.node; {
+	case !pl.found():
 		return p, false
-	}
-	if q.Count(n) == q.words {
+	case q.Count(n) == 1:
 		q.Remove(n)
-		return p, true
-	}
-	c := cursor{q.Run(n), at}
-	c.skip(q.words)
-	q.Edit(n, at, c.at, nil, -q.words)
-	if q.Count(n) <= queueSparse*q.words {
-		q.join(n)
-	}
-	return p, true
-}
-
-// removeOf removes what is pending for a consumer, whose own queue says where that is: a run at a time.
-func (q *queue) removeOf(consumer uint32, own *queue) {
-	var room run
-	for p, more := own.from(ID{}); more; {
-		n, _, _, _, _ := q.seek(p.ID)
-		list := q.list(n, room[:0])
-		if next, ok := list[len(list)-1].ID.Next(); ok {
-			p, more = own.from(next)
-		} else {
-			more = false
-		}
-		list = slices.DeleteFunc(list, func(p Pending) bool { return p.consumer == consumer })
-		if len(list) == 0 {
-			q.Remove(n)
-			continue
-		}
-		if q.rewrite(n, list); len(list) <= queueSparse {
+	default:
+		if q.Edit(n, pl.at, pl.end, nil, -1); q.Count(n) <= queueSparse {
 			q.join(n)
 		}
 	}
+	return p, true
 }
 
 // join joins a run with the next if both have few entries.
 func (q *queue) join(n spine.Node) {
 	m, ok := q.Next(n)
-	if !ok || q.Count(n)+q.Count(m) > 2*queueSparse*q.words {
+	if !ok || q.Count(n)+q.Count(m) > 2*queueSparse {
 		return
 	}
 	var room run
@@ -225,21 +224,30 @@ func (q *queue) join(n spine.Node) {
 	q.Remove(m) // last: it may join segments, which moves n
 }
 
+// drain frees about a budget of entries, at last the queue itself, and reports whether there is more.
+func (q *queue) drain(budget *int) bool {
+	runs := max(*budget, 0)/queueRun + 1
+	*budget -= min(*budget, q.Len())
+	return q.Drain(runs)
+}
+
 // list appends the entries of a run.
 func (q *queue) list(n spine.Node, to []Pending) []Pending {
-	base, c := nodeID(&q.Spine, n), cursor{run: q.Run(n)}
-	for c.at < len(c.run) {
-		to = append(to, q.read(&c, base))
+	for base, run := nodeID(&q.Spine, n), q.Run(n); len(run) > 0; {
+		var p Pending
+		p, run = readEntry(run, base)
+		to = append(to, p)
 	}
 	return to
 }
 
-// packed is the room for a run in packed form.
+// packedRun is the room for a run in packed form.
 type packedRun [queueRun * entryRoom]byte
 
-func (q *queue) pack(b []byte, list []Pending) []byte {
+func (r *packedRun) pack(list []Pending) []byte {
+	b := r[:0]
 	for i := range list {
-		b = q.append(b, list[0].ID, &list[i])
+		b = appendEntry(b, list[0].ID, &list[i])
 	}
 	return b
 }
@@ -247,13 +255,12 @@ func (q *queue) pack(b []byte, list []Pending) []byte {
 // write adds a run before a place and returns where it is.
 func (q *queue) write(n spine.Node, list []Pending) spine.Node {
 	var room packedRun
-	return q.Insert(n, q.pack(room[:0], list), len(list)*q.words, false, list[0].ID.words())
+	return q.Insert(n, room.pack(list), len(list), false, list[0].ID.words())
 }
 
 // rewrite gives a run other entries.
 func (q *queue) rewrite(n spine.Node, list []Pending) {
 	var room packedRun
-	b := q.pack(room[:0], list)
-	q.Edit(n, 0, q.Size(n), b, len(list)*q.words-q.Count(n))
+	q.Edit(n, 0, q.Size(n), room.pack(list), len(list)-q.Count(n))
 	q.SetID(n, list[0].ID.words())
 }

@@ -29,7 +29,7 @@ type root struct {
 	deleted ID     // the highest that XDEL deleted
 	bytes   uint64 // of everything, the root too
 	nodes   mem.Ref
-	groups  vector // of groups, by name
+	groups  directory[group]
 }
 
 const (

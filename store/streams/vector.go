@@ -2,7 +2,7 @@ package streams
 
 import "valkey/store/mem"
 
-// vector is a list of words in the arena.
+// vector is a list of words in the arena that grows at its end.
 type vector struct {
 	ref  mem.Ref
 	n    uint32
@@ -13,43 +13,26 @@ const vectorRoom = 4 // words at first
 
 func (v *vector) at(a *mem.Arena, i int) *uint64 { return mem.At[uint64](a, v.ref+mem.Ref(i)) }
 
-func (v *vector) insert(a *mem.Arena, i int, word uint64) {
+// grow adds a word, which the caller sets.
+func (v *vector) grow(a *mem.Arena) {
 	if v.n == v.room {
-		v.resize(a, max(2*v.room, vectorRoom))
+		old := *v
+		*v = old.copied(a, max(2*old.room, vectorRoom))
+		old.free(a)
 	}
-	b := a.Bytes(v.ref, int(v.room)*8)
-	copy(b[(i+1)*8:], b[i*8:v.n*8])
 	v.n++
-	*v.at(a, i) = word
 }
 
-func (v *vector) remove(a *mem.Arena, i int) {
-	b := a.Bytes(v.ref, int(v.n)*8)
-	copy(b[i*8:], b[(i+1)*8:])
-	if v.n--; v.n == 0 {
-		v.free(a)
-	} else if v.room > vectorRoom && v.n <= v.room/4 {
-		v.resize(a, v.room/2)
+// copied returns a vector of its own with the same words, and room for so many.
+func (v *vector) copied(a *mem.Arena, room uint32) vector {
+	if room == 0 {
+		return vector{}
 	}
-}
-
-func (v *vector) resize(a *mem.Arena, room uint32) {
-	r := a.Alloc(int(room) * 8)
-	if v.room > 0 {
-		copy(a.Bytes(r, int(v.n)*8), a.Bytes(v.ref, int(v.n)*8))
-		a.Free(v.ref, int(v.room)*8)
+	to := vector{a.Alloc(int(room) * 8), v.n, room}
+	if v.n > 0 {
+		copy(a.Bytes(to.ref, int(v.n)*8), a.Bytes(v.ref, int(v.n)*8))
 	}
-	v.ref, v.room = r, room
-}
-
-// copied returns a vector of its own with the same words.
-func (v vector) copied(a *mem.Arena) vector {
-	if v.room > 0 {
-		r := a.Alloc(int(v.room) * 8)
-		copy(a.Bytes(r, int(v.n)*8), a.Bytes(v.ref, int(v.n)*8))
-		v.ref = r
-	}
-	return v
+	return to
 }
 
 func (v *vector) free(a *mem.Arena) {
@@ -57,4 +40,11 @@ func (v *vector) free(a *mem.Arena) {
 		a.Free(v.ref, int(v.room)*8)
 	}
 	*v = vector{}
+}
+
+func (v *vector) bytes() int {
+	if v.room == 0 {
+		return 0
+	}
+	return mem.Cap(int(v.room) * 8)
 }

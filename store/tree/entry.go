@@ -15,7 +15,8 @@ const (
 	longLength  = 1<<16 - 1
 )
 
-func entryBytes(n int) int {
+// EntrySize returns the bytes of an entry whose member has n.
+func EntrySize(n int) int {
 	if n >= longLength {
 		return scoreBytes + longBytes + n
 	}
@@ -24,8 +25,14 @@ func entryBytes(n int) int {
 
 // NewEntry makes an entry and returns where it is. The score is a number.
 func NewEntry(a *mem.Arena, score float64, member []byte) mem.Ref {
-	n := entryBytes(len(member))
-	r := a.Alloc(n)
+	r := a.Alloc(EntrySize(len(member)))
+	PutEntry(a, r, score, member)
+	return r
+}
+
+// PutEntry writes an entry into memory of the caller's, which may be the end of a larger record.
+func PutEntry(a *mem.Arena, r mem.Ref, score float64, member []byte) {
+	n := EntrySize(len(member))
 	b := a.Bytes(r, n)
 	binary.LittleEndian.PutUint64(b, math.Float64bits(score))
 	binary.LittleEndian.PutUint16(b[scoreBytes:], uint16(min(len(member), longLength)))
@@ -33,7 +40,6 @@ func NewEntry(a *mem.Arena, score float64, member []byte) mem.Ref {
 		binary.LittleEndian.PutUint32(b[scoreBytes+lengthBytes:], uint32(len(member)))
 	}
 	copy(b[n-len(member):], member)
-	return r
 }
 
 // FreeEntry frees an entry and returns how much memory it took.
@@ -44,7 +50,7 @@ func FreeEntry(a *mem.Arena, r mem.Ref) int {
 }
 
 // EntryBytes returns the bytes of an entry.
-func EntryBytes(a *mem.Arena, r mem.Ref) int { return entryBytes(len(Member(a, r))) }
+func EntryBytes(a *mem.Arena, r mem.Ref) int { return EntrySize(len(Member(a, r))) }
 
 // Score returns an entry's score as it was given.
 func Score(a *mem.Arena, r mem.Ref) float64 { return *mem.At[float64](a, r) }

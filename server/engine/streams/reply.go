@@ -43,13 +43,3 @@ func writeEntries(w *resp.Writer, r *streams.Range, count int64) {
 	}
 	w.EndArray(mark, int(n))
 }
-
-// writeOne writes an entry and reports whether there is one with that ID.
-func writeOne(w *resp.Writer, s streams.Stream, id streams.ID) bool {
-	r := s.Range(id, id, false)
-	if !r.Next() {
-		return false
-	}
-	writeEntry(w, &r)
-	return true
-}

@@ -86,9 +86,8 @@ func autoClaim(c *engine.Call) error {
 	}
 	c.NoEffect() // of itself: it is told entry by entry
 	g = g.In(w.Edit(streams.Kind{}))
-	s := g.Stream()
 	consumer, created := findConsumer(c, g, c.Argv[3])
-	changes := o.claim(&teller{c, c.Argv[1], g}, s, consumer)
+	changes := o.claim(&teller{c, c.Argv[1], g}, consumer)
 	if created {
 		changes++
 	}
@@ -100,15 +99,15 @@ func autoClaim(c *engine.Call) error {
 }
 
 // claim writes the reply: where to go on, what was claimed, what is no longer pending as it was deleted.
-func (o *autoClaimOptions) claim(t *teller, s streams.Stream, consumer streams.Consumer) (changes int64) {
-	c := t.c
+func (o *autoClaimOptions) claim(t *teller, consumer streams.Consumer) (changes int64) {
+	c, entries := t.c, t.g.Stream().Finder()
 	c.Reply.Array(3)
 	mark, n := c.Reply.Later(), 0
 	var gone []streams.ID
 	p, more := t.g.From(o.from)
 	for looks := int64(0); more && changes < o.count && looks/autoClaimLooks < o.count; looks++ {
 		switch {
-		case !s.Has(p.ID):
+		case !entries.Find(p.ID):
 			t.tellClaim(nil, p, t.g.Owner(p))
 			t.g.Ack(p.ID)
 			gone = append(gone, p.ID)
@@ -118,7 +117,7 @@ func (o *autoClaimOptions) claim(t *teller, s streams.Stream, consumer streams.C
 			if !o.justID {
 				p.Count++
 			}
-			claimed(c, s, p, consumer, o.justID)
+			claimed(c, &entries, p, consumer, o.justID)
 			t.tellClaim(nil, p, consumer)
 			changes++
 			n++

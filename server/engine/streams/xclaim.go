@@ -113,7 +113,7 @@ func claim(c *engine.Call) error {
 	}
 	c.NoEffect() // of itself: it is told entry by entry
 	g = g.In(w.Edit(streams.Kind{}))
-	s := g.Stream()
+	entries := g.Stream().Finder()
 	t := teller{c, c.Argv[1], g}
 	tellLast := o.last.Compare(g.LastID()) > 0
 	if tellLast {
@@ -127,7 +127,7 @@ func claim(c *engine.Call) error {
 	for i, id := range o.ids {
 		p, found := g.Get(id)
 		switch {
-		case !s.Has(id):
+		case !entries.Find(id):
 			if found {
 				t.tellClaim(c.Argv[5+i], p, g.Owner(p))
 				g.Ack(id)
@@ -146,7 +146,7 @@ func claim(c *engine.Call) error {
 		} else if !o.justID {
 			p.Count++
 		}
-		claimed(c, s, p, consumer, o.justID)
+		claimed(c, &entries, p, consumer, o.justID)
 		t.tellClaim(c.Argv[5+i], p, consumer)
 		tellLast = false
 		changes++
@@ -164,13 +164,13 @@ func claim(c *engine.Call) error {
 	return nil
 }
 
-// claimed makes an entry that exists pending for a consumer, and writes it.
-func claimed(c *engine.Call, s streams.Stream, p streams.Pending, consumer streams.Consumer, justID bool) {
+// claimed makes the entry that was found pending for a consumer, and writes it.
+func claimed(c *engine.Call, found *streams.Finder, p streams.Pending, consumer streams.Consumer, justID bool) {
 	consumer.Deliver(p)
 	consumer.SetActive(c.NowMs())
 	if justID {
 		writeID(c.Reply, p.ID)
 	} else {
-		writeOne(c.Reply, s, p.ID)
+		writeEntry(c.Reply, &found.Range)
 	}
 }

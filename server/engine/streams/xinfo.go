@@ -115,8 +115,7 @@ func writeConsumers(c *engine.Call) error {
 	}
 	w := c.Reply
 	w.Array(g.Consumers())
-	for i := range g.Consumers() {
-		consumer := g.ConsumerAt(i)
+	for consumer := range g.EachConsumer {
 		inactive := consumer.Active()
 		if inactive != streams.NeverActive {
 			inactive = c.NowMs() - inactive
@@ -164,8 +163,7 @@ func writeGroups(c *engine.Call) error {
 	}
 	w := c.Reply
 	w.Array(s.Groups())
-	for i := range s.Groups() {
-		g := s.GroupAt(i)
+	for g := range s.EachGroup {
 		w.Map(6)
 		w.BulkString("name")
 		w.Bulk(g.Name())
@@ -240,8 +238,7 @@ func writeFull(w *resp.Writer, s streams.Stream, count int64) {
 	writeEntries(w, &r, count)
 	w.BulkString("groups")
 	w.Array(s.Groups())
-	for i := range s.Groups() {
-		g := s.GroupAt(i)
+	for g := range s.EachGroup {
 		w.Map(7)
 		w.BulkString("name")
 		w.Bulk(g.Name())
@@ -255,8 +252,7 @@ func writeFull(w *resp.Writer, s streams.Stream, count int64) {
 		})
 		w.BulkString("consumers")
 		w.Array(g.Consumers())
-		for j := range g.Consumers() {
-			consumer := g.ConsumerAt(j)
+		for consumer := range g.EachConsumer {
 			w.Map(5)
 			w.BulkString("name")
 			w.Bulk(consumer.Name())

@@ -118,8 +118,7 @@ func writePendingSummary(c *engine.Call, g streams.Group) {
 	writeID(w, first)
 	writeID(w, last)
 	mark, n := w.Later(), 0
-	for i := range g.Consumers() {
-		consumer := g.ConsumerAt(i)
+	for consumer := range g.EachConsumer {
 		if own := consumer.Pending(); own > 0 {
 			w.Array(2)
 			w.Bulk(consumer.Name())

@@ -1,6 +1,9 @@
 package streams
 
 import (
+	"cmp"
+	"math"
+
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/server/engine"
@@ -115,23 +118,20 @@ func (o *readOptions) deliver(t *teller, s streams.Stream, consumer streams.Cons
 // listPending writes what is pending for a consumer, each entry as delivered once more; one that is deleted has no
 // fields.
 func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer streams.Consumer, from streams.ID) int64 {
-	mark, n := c.Reply.Later(), int64(0)
-	for more := true; more && (o.count == 0 || n < o.count); n++ {
-		p, ok := consumer.From(from)
-		if !ok {
-			break
-		}
-		if writeOne(c.Reply, s, p.ID) {
-			p.At = c.NowMs()
-			p.Count++
-			consumer.Deliver(p)
-		} else {
+	mark, n, entries := c.Reply.Later(), int64(0), s.Finder()
+	consumer.Redeliver(from, cmp.Or(o.count, math.MaxInt64), func(p streams.Pending) streams.Pending {
+		n++
+		if !entries.Find(p.ID) {
 			c.Reply.Array(2)
 			writeID(c.Reply, p.ID)
 			c.Reply.NullArray()
+			return p
 		}
-		from, more = p.ID.Next()
-	}
+		writeEntry(c.Reply, &entries.Range)
+		p.At = c.NowMs()
+		p.Count++
+		return p
+	})
 	c.Reply.EndArray(mark, int(n))
 	return n
 }
