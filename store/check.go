@@ -55,7 +55,7 @@ func (s *Store) Check() error {
 			}
 		}
 		if !g.kept {
-			dataset += g.bytes - g.indexBytes()
+			dataset -= g.indexBytes()
 		}
 	}
 	for _, o := range s.opened {
@@ -63,7 +63,10 @@ func (s *Store) Check() error {
 			kept += e.allocated(e.header())
 		}
 	}
-	dataset += s.corpseBytes
+	dataset += s.garbage
+	if len(s.corpses) == 0 && len(s.graves) == 0 && s.garbage != 0 {
+		return fmt.Errorf("store: %d bytes of garbage belong to nothing", s.garbage)
+	}
 	if m := s.Memory(); m.Dataset != dataset || s.kept != kept {
 		return fmt.Errorf("store: entries take %d bytes, graves of cuts %d; %d, %d are accounted for",
 			dataset, kept, m.Dataset, s.kept)

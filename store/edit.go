@@ -6,9 +6,6 @@ import "valkey/internal/invariant"
 // second allocation.
 const editEmbedMax = 512
 
-// freeAtOnce is how many elements of a value are freed with the command that deletes it; the rest is Reclaim's.
-const freeAtOnce = 64
-
 // Edit changes the value of a kind in place: it has told the cuts, and brings the accounting up to date at its End.
 // Between the two nothing else may write to the store.
 type Edit struct {
@@ -98,43 +95,4 @@ func (ed *Edit) End() Entry {
 	}
 	ed.db.account(ed.db.s, ed.used)
 	return ed.e
-}
-
-// drop frees an entry that is in no index any more, and its value. What takes long waits for Reclaim, and belongs to no
-// table meanwhile.
-func (s *Store) drop(t *table, e Entry, h header) {
-	if h.typ() != String {
-		if len(s.opened) != 0 && s.leave(t, e, h) {
-			return
-		}
-		if s.kinds.byType[h.typ()].Free(e.Value(), freeAtOnce) {
-			n := e.allocated(h)
-			t.bytes -= n
-			s.freeLater(e, n)
-			return
-		}
-	}
-	s.freeBody(e, h)
-	s.freeEntry(e, h)
-}
-
-// freeLater leaves an entry of so many bytes, which is in no table, to Reclaim.
-func (s *Store) freeLater(e Entry, n int) {
-	s.corpseBytes += n
-	s.corpses = append(s.corpses, e.ref)
-}
-
-// reclaimCorpse frees about n elements of what drop has left.
-func (s *Store) reclaimCorpse(n int) {
-	last := len(s.corpses) - 1
-	e := Entry{s, s.corpses[last]}
-	h := e.header()
-	used := s.allocated()
-	if !s.kinds.byType[h.typ()].Free(e.Value(), n) {
-		s.freeBody(e, h)
-		s.freeEntry(e, h)
-		s.corpses = s.corpses[:last]
-		s.reclaimed++
-	}
-	s.corpseBytes += s.allocated() - used
 }

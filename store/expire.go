@@ -35,7 +35,7 @@ type ExpireCycle struct {
 	// Expired is given each key found expired. It deletes the entry, and may write nothing else to the store.
 	Expired func(*DB, Entry)
 	// Sweep makes it a call for elements instead, and is given keys that have some with deadlines. It removes those that
-	// are due, and writes nothing else; it reports whether there were any, and whether it has left some.
+	// are due, and writes nothing else; it reports whether there were any, and whether it may have left some.
 	Sweep func(*DB, Entry) (some, more bool)
 }
 
@@ -167,7 +167,7 @@ func (db *DB) sweepRound(keys int, sweep func(*DB, Entry) (some, more bool)) exp
 			some, more := sweep(db, Entry{db.s, ref})
 			left = left || more
 			r.sampled++
-			if some {
+			if some || more {
 				r.expired++
 			}
 		})

@@ -1,14 +1,6 @@
 package store
 
-import (
-	"slices"
-
-	"valkey/store/mem"
-)
-
-// releasePerEntry is how many bytes Reclaim may give back to the system in place of freeing one entry: about the same
-// work.
-const releasePerEntry = 2 << 10
+import "valkey/store/mem"
 
 // grave is what is left of a flushed database.
 type grave struct {
@@ -36,53 +28,11 @@ func (db *DB) Flush(lazy bool) int {
 			continue
 		}
 		return n
+	default:
+		s.addGarbage(t.bytes)
 	}
 	s.graves = append(s.graves, grave{t, kept})
 	return n
-}
-
-// Reclaim frees some of what was flushed, about as many entries as told, cleans up after cuts that were aborted, and
-// gives freed memory back to the system. It reports whether there is more that it can do.
-func (s *Store) Reclaim(entries int) (more bool) {
-	if c := s.unclean(); c != nil { // first, as there are few cuts
-		c.walk(entries)
-		return true
-	}
-	if len(s.corpses) > 0 {
-		s.reclaimCorpse(entries)
-		return true
-	}
-	for i, g := range s.graves {
-		if s.wanted(g.table) {
-			continue
-		}
-		keys, bytes := g.keys.Len(), g.bytes
-		more = s.freeTable(g.table, entries)
-		s.reclaimed += uint64(keys - g.keys.Len())
-		if g.kept {
-			s.kept -= bytes - g.bytes
-		}
-		if !more {
-			s.graves = slices.Delete(s.graves, i, i+1)
-		}
-		return true
-	}
-	budget := entries * releasePerEntry
-	return s.arena.Release(budget) >= budget
-}
-
-// Idle returns how many calls of Reclaim it takes to return freed memory to the system.
-func (s *Store) Idle(entries int) int { return s.arena.Idle() / (entries * releasePerEntry) }
-
-// Reclaimable reports whether flushed keys, or the marks of cuts that were aborted, wait for Reclaim: what should not
-// wait for the next tick.
-func (s *Store) Reclaimable() bool {
-	for _, g := range s.graves {
-		if !s.wanted(g.table) {
-			return true
-		}
-	}
-	return len(s.corpses) > 0 || s.unclean() != nil
 }
 
 // freeTable frees about n entries of a table and reports whether there are more.
@@ -97,21 +47,3 @@ func (s *Store) freeTable(t *table, n int) (more bool) {
 		s.drop(t, e, e.header())
 	})
 }
-
-// Pending returns how many flushed keys, and big values of others, are not yet freed.
-func (s *Store) Pending() int {
-	n := len(s.corpses)
-	for _, g := range s.graves {
-		n += g.keys.Len()
-	}
-	return n
-}
-
-// Reclaimed returns how many keys Reclaim has freed since the last ResetReclaimed.
-func (s *Store) Reclaimed() uint64 { return s.reclaimed }
-
-// ResetReclaimed sets that count to zero.
-func (s *Store) ResetReclaimed() { s.reclaimed = 0 }
-
-// Purge gives all freed memory back to the system, however long that takes.
-func (s *Store) Purge() { s.arena.Purge() }

@@ -64,3 +64,15 @@ func (e Entry) allocated(h header) int {
 	}
 	return n
 }
+
+// AgeFreed ends a period: freed memory that was not needed again during the whole of it becomes Idle.
+func (s *Store) AgeFreed() { s.arena.Age() }
+
+// Idle returns how many bytes Release can give back to the system.
+func (s *Store) Idle() int { return s.arena.Idle() }
+
+// Release gives idle memory back to the system, about so many bytes of it.
+func (s *Store) Release(bytes int) { s.arena.Release(bytes) }
+
+// Purge gives all freed memory back to the system, however long that takes.
+func (s *Store) Purge() { s.arena.Purge() }

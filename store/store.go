@@ -26,7 +26,8 @@ type Options struct {
 	// to have all values go in pieces that can.
 	WholeBytes int
 
-	ReserveBytes int // address space for the data, see mem.Options; zero is the default
+	ReserveBytes int        // address space for the data, see mem.Options; zero is the default
+	Allowance    func() int // what the system lets the data take beyond what it has, see mem.Options
 }
 
 // Store holds all databases and the memory they share.
@@ -48,11 +49,13 @@ type Store struct {
 
 	writes uint64 // under invariants, see Writes
 
-	kinds       Kinds
-	env         Env       // what kinds see of the store
-	corpses     []mem.Ref // entries in no table whose values are freed in slices
-	corpseBytes int
-	scratch     *DB // see Scratch
+	kinds   Kinds
+	env     Env // what kinds see of the store
+	scratch *DB // see Scratch
+
+	corpses []mem.Ref // entries in no table whose values are freed in slices
+	garbage int       // bytes of corpses, and of graves that are not kept
+	ceiling int       // while there is garbage: what was allocated when it began; see KeepPace
 
 	opened     map[mem.Ref]*opened // values that cuts take in pieces, by their entries
 	wholeBytes int
@@ -82,7 +85,7 @@ func New(o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	arena, err := mem.New(mem.Options{ReserveBytes: o.ReserveBytes})
+	arena, err := mem.New(mem.Options{ReserveBytes: o.ReserveBytes, Allowance: o.Allowance})
 	if err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}

@@ -11,8 +11,8 @@ type Timed interface {
 	// Due reports whether the deadline of some element may lie before a time in milliseconds.
 	Due(v Value, now int64) bool
 	// Sweep removes up to n elements whose deadline does, hands over the key of each, which is good until gone returns,
-	// and returns how many they were.
-	Sweep(ed *Edit, now int64, n int, gone func(key []byte)) int
+	// and reports whether it has yet to look at a part of the value.
+	Sweep(ed *Edit, now int64, n int, gone func(key []byte)) (more bool)
 }
 
 // volatileElements reports whether an entry belongs into the index of those whose elements have deadlines.
@@ -34,18 +34,19 @@ func (db *DB) ScanTimed(cursor uint64, emit func(Entry)) (next uint64) {
 }
 
 // Sweep removes up to n elements of a value whose deadline lies before a time, and the key with the last one. Before
-// the key goes gone is given the key of each element. It returns what is left of the entry, and how many elements went.
-func (db *DB) Sweep(e Entry, now int64, n int, gone func(key []byte)) (Entry, int) {
+// the key goes gone is given the key of each element. It returns what is left of the entry, and whether a further call
+// may find more.
+func (db *DB) Sweep(e Entry, now int64, n int, gone func(key []byte)) (left Entry, more bool) {
 	k := db.s.kinds.timed
 	if k == nil || e.Type() != k.Type() || !k.Due(e.Value(), now) {
-		return e, 0
+		return e, false
 	}
 	ed := db.Edit(e)
-	n = k.Sweep(&ed, now, n, gone)
+	more = k.Sweep(&ed, now, n, gone)
 	e = ed.End()
 	if k.Len(e.Value()) == 0 {
 		db.Remove(e)
-		return Entry{}, n
+		return Entry{}, false
 	}
-	return e, n
+	return e, more
 }

@@ -13,12 +13,11 @@ func (e *Engine) Cron() (nextMs int64) {
 	}
 	start := e.Monotonic()
 	e.expireSlow(time.Duration(tick) * time.Millisecond)
-	if len(e.own) > 0 && e.expiry.active && !e.paused(PauseExpire) {
-		e.expireOwn()
-	}
 	e.ClientsCron(hz)
-	e.Store.Reclaim(reclaimSlice)
-	e.paceRelease(tick)
+	if now-e.cron.agedMs >= freedPeriodMs || now < e.cron.agedMs {
+		e.cron.agedMs = now
+		e.Store.AgeFreed()
+	}
 	e.limitRead()
 	if e.Config.Maxmemory > 0 && e.evictable.running {
 		e.makeRoom()
@@ -36,7 +35,8 @@ func (e *Engine) Cron() (nextMs int64) {
 // cronState is the tick's memory.
 type cronState struct {
 	sampledMs int64
-	releaseMs int64 // when release continues, Unix milliseconds; 0: it leaves that to the tick
+	agedMs    int64 // when the present period of freed memory began, Unix milliseconds
+	releaseNs int64 // when the next slice of it may be released, by Monotonic
 }
 
 const samplePeriodMs = 100
@@ -62,7 +62,7 @@ func (e *Engine) After() (nextMs int64, more bool) {
 	if e.blocked.anyReady() { // keys that went in the background, or were loaded
 		e.serveReady()
 	}
-	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaimSlice)
+	more = e.Store.Reclaim(reclaimSlice)
 	more = e.stepTasks() || more
 	nextMs = e.endWaits()
 	for _, ms := range [...]int64{e.compact(), e.release()} {
@@ -75,29 +75,27 @@ func (e *Engine) After() (nextMs int64, more bool) {
 	return nextMs, more || e.evictable.running
 }
 
-// Freed memory is kept for reuse for a few seconds: it shrinks to a third in thirdMs. The slices that it takes are
-// releasePauseMs apart at least, so that they use a tenth of the time at most.
 const (
-	thirdMs        = 4000
-	releasePauseMs = 4
+	// freedPeriodMs is how long freed memory is kept for reuse at least; it is kept twice as long at most.
+	freedPeriodMs = 3000
+	// releaseSlice is how many bytes go back to the system at a time: about 0.4 ms of work. Slices are releasePause
+	// apart, so that they take a tenth of the time.
+	releaseSlice = 4 << 20
+	releasePause = 4 * time.Millisecond
 )
 
-// paceRelease plans the next slice of freed memory to return to the system, unless the next tick is soon enough.
-func (e *Engine) paceRelease(tickMs int64) {
-	e.cron.releaseMs = 0
-	if slices := int64(e.Store.Idle(reclaimSlice)); slices > thirdMs/tickMs {
-		e.cron.releaseMs = e.NowMs() + max(thirdMs/slices, releasePauseMs)
-	}
-}
-
-// release returns that slice when it is due. It gives the time of the next one in Unix milliseconds, 0 without one.
+// release gives a slice of idle memory back to the system. It returns the time of the next one in Unix milliseconds, 0
+// without one.
 func (e *Engine) release() (nextMs int64) {
-	if c := &e.cron; c.releaseMs > 0 && e.NowMs() >= c.releaseMs {
-		e.Store.Reclaim(reclaimSlice)
-		e.paceRelease(1000 / max(e.Config.Hz, 1))
+	if e.Store.Idle() == 0 {
+		return 0
 	}
-	return e.cron.releaseMs
+	if e.BatchNs >= e.cron.releaseNs {
+		e.Store.Release(releaseSlice)
+		e.cron.releaseNs = e.BatchNs + int64(releasePause)
+	}
+	return e.NowMs() + time.Duration(e.cron.releaseNs-e.BatchNs).Milliseconds() + 1
 }
 
-// reclaimSlice is how many entries of flushed data one slice frees: well below a millisecond.
+// reclaimSlice is how many keys or elements of garbage one slice frees: well below a millisecond.
 const reclaimSlice = 2048

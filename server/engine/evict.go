@@ -43,26 +43,18 @@ func (e *Engine) makeRoom() bool {
 // StartEviction has the next end of a batch look for memory above maxmemory, though no command asks for room.
 func (e *Engine) StartEviction() { e.evictable.running = e.Config.Maxmemory > 0 }
 
+// evict makes room for a slice of time, and reports false if it cannot. Garbage never costs a key or a refusal: what it
+// takes above the limit is freed, and memory does not grow until it has gone (store.Store.KeepPace).
 func (e *Engine) evict() bool {
-	policy := e.Config.MaxmemoryPolicy
-	if policy == configs.PolicyNoEviction || e.Config.ImportMode {
-		return false
-	}
 	start := e.Monotonic()
 	limit := start + int64(evictionLimit(e.Config.MaxmemoryEvictionTenacity))
 	defer func() { e.LatencyEvent("eviction-cycle", time.Duration(e.Monotonic()-start)) }()
 	for n := 1; e.evictionMemory() > e.Config.Maxmemory; n++ {
-		db, en, ok := e.Store.Victim(policies[policy], int(e.Config.MaxmemorySamples))
-		if !ok {
-			return e.Store.Pending() > 0 && e.reclaimUntil(limit)
+		if e.evictionMemory()-uint64(e.Store.Garbage()) <= e.Config.Maxmemory {
+			e.Store.Reclaim(reclaimSlice / evictionBatch)
+		} else if !e.evictOne() {
+			return false
 		}
-		e.evictable.name = append(e.evictable.name[:0], en.Key()...)
-		name := e.evictable.name
-		db.Delete(name, e.Store.Hash(name))
-		e.Stats.EvictedKeys++
-		e.deleted(db.ID(), name, configs.NotifyEvicted, "evicted", e.Config.LazyfreeLazyEviction)
-		e.handOver(true) // ahead of the command that asked for room, and not in a transaction with it
-		e.evictable.name = session.Emptied(name)
 		if n%evictionBatch == 0 && e.Monotonic() >= limit {
 			e.evictable.running = true
 			break
@@ -74,13 +66,22 @@ func (e *Engine) evict() bool {
 // evictionBatch is how many keys go between two looks at the clock.
 const evictionBatch = 16
 
-// reclaimUntil frees flushed data, which may be all that is above the limit.
-func (e *Engine) reclaimUntil(limitNs int64) bool {
-	for e.evictionMemory() > e.Config.Maxmemory {
-		if !e.Store.Reclaim(reclaimSlice) || e.Monotonic() > limitNs {
-			return e.evictionMemory() <= e.Config.Maxmemory
-		}
+// evictOne evicts a key, if the policy has one.
+func (e *Engine) evictOne() bool {
+	if e.Config.ImportMode {
+		return false
 	}
+	db, en, ok := e.Store.Victim(policies[e.Config.MaxmemoryPolicy], int(e.Config.MaxmemorySamples))
+	if !ok {
+		return false
+	}
+	e.evictable.name = append(e.evictable.name[:0], en.Key()...)
+	name := e.evictable.name
+	db.Delete(name, e.Store.Hash(name))
+	e.Stats.EvictedKeys++
+	e.deleted(db.ID(), name, configs.NotifyEvicted, "evicted", e.Config.LazyfreeLazyEviction)
+	e.handOver(true) // ahead of the command that asked for room, and not in a transaction with it
+	e.evictable.name = session.Emptied(name)
 	return true
 }
 

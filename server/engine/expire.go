@@ -78,7 +78,9 @@ var wordDel, wordUnlink = []byte("DEL"), []byte("UNLINK")
 type expireState struct {
 	active bool  // DEBUG SET-ACTIVE-EXPIRE
 	fastNs int64 // monotonic start of the last fast cycle
+	dirty  int64 // Engine.Dirty at that time
 
+	ownBehind   bool   // the last look at a replica's own deadlines ran out of time
 	fieldsFirst bool   // in the last cycle
 	name        []byte // of the key at hand
 	fields      []byte // names of its fields, one behind the other, and where each ends
@@ -107,23 +109,33 @@ func (e *Engine) expireSlow(tick time.Duration) {
 	e.expireCycle(false, tick*(expireSlowPercent+expireSlowPercentEffort*effort)/100)
 }
 
-// expireFast is the cycle after a batch: it does something only if the slow one could not keep up.
+// expireFast is the cycle after a batch: it does something only if the slow one could not keep up. After a long batch
+// that has written it may take as long as the batch, which can have set that many deadlines.
 func (e *Engine) expireFast() {
 	slice := expireFastSlice + expireFastSliceEffort*time.Duration(e.Config.ActiveExpireEffort-1)
-	if e.BatchNs-e.expiry.fastNs < 2*int64(slice) {
+	if e.LastNs-e.expiry.fastNs < 2*int64(slice) {
 		return
 	}
-	e.expiry.fastNs = e.BatchNs
+	if e.Dirty != e.expiry.dirty {
+		slice = max(slice, time.Duration(e.LastNs-e.BatchNs))
+	}
+	e.expiry.fastNs, e.expiry.dirty = e.LastNs, e.Dirty
 	e.expireCycle(true, slice)
 }
 
 // expireCycle deletes expired keys, and fields of hashes, for at most a budget. Which come first alternates.
 func (e *Engine) expireCycle(fast bool, budget time.Duration) {
-	if !e.expiry.active || e.ExpiryHeld() {
+	if !e.expiry.active {
 		return
 	}
 	start := e.Monotonic()
 	limit := start + int64(budget)
+	if len(e.own) > 0 && (!fast || e.expiry.ownBehind) && !e.paused(PauseExpire) {
+		e.expiry.ownBehind = e.expireOwn(limit)
+	}
+	if e.ExpiryHeld() {
+		return
+	}
 	sampled := 0
 	e.expiry.fieldsFirst = !e.expiry.fieldsFirst
 	for _, fields := range [2]bool{e.expiry.fieldsFirst, !e.expiry.fieldsFirst} {
@@ -162,15 +174,15 @@ func (e *Engine) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 	x.name = append(x.name[:0], en.Key()...)
 	x.fields, x.ends = x.fields[:0], x.ends[:0]
 	limit := store.ExpireRoundKeys(int(e.Config.ActiveExpireEffort)) * expireFieldsPerKey
-	en, n := db.Sweep(en, e.NowMs(), limit, func(name []byte) {
+	en, more = db.Sweep(en, e.NowMs(), limit, func(name []byte) {
 		x.fields = append(x.fields, name...)
 		x.ends = append(x.ends, len(x.fields))
 	})
 	e.settle()
-	if n == 0 {
-		return false, false
+	if len(x.ends) == 0 {
+		return false, more
 	}
-	e.Stats.ExpiredFields += uint64(n)
+	e.Stats.ExpiredFields += uint64(len(x.ends))
 	if e.WantsEffects() {
 		e.pending.held = true
 		e.effect(ToAll, db.ID(), x.deletion())
@@ -188,7 +200,7 @@ func (e *Engine) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 		e.notify(configs.NotifyGeneric, "del", x.name, db.ID())
 	}
 	x.name, x.fields = session.Emptied(x.name), session.Emptied(x.fields)
-	return true, n == limit
+	return true, more
 }
 
 // deletion is the HDEL of the fields that were removed.

@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/families"
 )
 
-// TestReleaseKeepsUp deletes more than a slice a tick gives back to the system in time.
+// TestReleaseKeepsUp frees far more than one slice gives back to the system.
 func TestReleaseKeepsUp(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	for i := range 5 {
@@ -17,7 +17,7 @@ func TestReleaseKeepsUp(t *testing.T) {
 	}
 	s.Do("FLUSHALL", "SYNC")
 	full, was := s.Store.Memory().Resident, 0
-	for i := range 400 {
+	for i := range 800 {
 		was = s.Store.Memory().Resident
 		if i%10 == 0 {
 			s.Advance(10 * time.Millisecond)
@@ -29,7 +29,7 @@ func TestReleaseKeepsUp(t *testing.T) {
 			t.Fatalf("%d bytes went at once", given)
 		}
 	}
-	if was > full/3 {
-		t.Errorf("%d of %d bytes are still held after 4 s", was, full)
+	if was > full/30 {
+		t.Errorf("%d of %d bytes are still held after 8 s", was, full)
 	}
 }

@@ -53,6 +53,7 @@ func (e *Engine) callAgain(c *Call) {
 	if err := c.run(c); err != nil {
 		e.fail(c, err)
 	}
+	e.Store.KeepPace()
 }
 
 // NewReplayClient makes the client that stands for the append-only file. It is in no list and never waits.

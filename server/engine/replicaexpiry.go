@@ -1,7 +1,5 @@
 package engine
 
-import "time"
-
 // ownDeadlines are keys with a deadline that clients have written to a replica, each with a bit for every database
 // that it is in. Keys of a replica go when the primary says so; of these it knows nothing. As in Valkey, databases from
 // 64 on are left out. A name stays until the key is found gone, so there are as many as there were such keys.
@@ -9,11 +7,9 @@ type ownDeadlines map[string]uint64
 
 const (
 	ownDatabases = 64
-	// A look at them ends when so many were found whose time has not come, or when it has taken too long, which is
-	// asked after each of so many.
-	ownAliveMax = 4
-	ownPerLook  = 64
-	ownSlice    = time.Millisecond
+	// A look at them goes on while, of each ownPerLook names, at least ownGoneMin could be forgotten.
+	ownPerLook = 32
+	ownGoneMin = 3
 )
 
 // OwnDeadlines is how many keys there are that the replica itself has to expire.
@@ -44,14 +40,14 @@ func (o ownDeadlines) forget(db int) {
 	}
 }
 
-// expireOwn deletes those whose time has passed. A primary expires all its keys alike.
-func (e *Engine) expireOwn() {
+// expireOwn deletes those whose time has passed, until a monotonic time at most, and reports whether that ended it. A
+// primary expires all its keys alike.
+func (e *Engine) expireOwn(limitNs int64) (overtime bool) {
 	if !e.Gated(GateReplica) {
 		e.own = nil
-		return
+		return false
 	}
-	limit := e.Monotonic() + int64(ownSlice)
-	alive, looked := 0, 0
+	gone, looked := 0, 0
 	for name, in := range e.own {
 		for db := range min(ownDatabases, e.Store.Databases()) {
 			if in&(1<<db) == 0 {
@@ -61,7 +57,6 @@ func (e *Engine) expireOwn() {
 			hash := e.Store.Hash(key)
 			en := e.Store.DB(db).Find(key, hash)
 			if en.Exists() && en.ExpireAt() >= 0 && !e.Expired(en) {
-				alive++
 				continue
 			}
 			if en.Exists() && en.ExpireAt() >= 0 {
@@ -71,11 +66,20 @@ func (e *Engine) expireOwn() {
 		}
 		if in == 0 {
 			delete(e.own, name)
+			gone++
 		} else {
 			e.own[name] = in
 		}
-		if looked++; alive >= ownAliveMax || looked%ownPerLook == 0 && e.Monotonic() > limit {
-			return
+		if looked++; looked < ownPerLook {
+			continue
 		}
+		if gone < ownGoneMin {
+			return false
+		}
+		if e.Monotonic() > limitNs {
+			return true
+		}
+		gone, looked = 0, 0
 	}
+	return false
 }

@@ -18,6 +18,7 @@ func (e *Engine) call(c *Call) {
 		e.checkBegin()
 	}
 	err := c.run(c)
+	e.Store.KeepPace()
 	if err != nil {
 		invariant.Check(len(c.Reply.Buf) == mark, "engine: %s wrote a reply and returned %v", c.Cmd.FullName, err)
 		e.fail(c, err)

@@ -201,6 +201,7 @@ func (l *loader) storeAll() error {
 			more = false // also where Locked no longer runs anything
 			l.o.Locked(func() {
 				next, err = l.store(b, next)
+				l.o.Store.KeepPace() // with what was flushed for this load
 				more = err == nil && next < len(b.items)
 				if l.o.Progress != nil {
 					l.o.Progress(b.offset, l.loaded.Keys, l.loaded.Expired)

@@ -17,7 +17,7 @@ func (Kind) Due(v store.Value, now int64) bool {
 }
 
 // Sweep removes up to n fields whose deadline lies before now.
-func (Kind) Sweep(ed *store.Edit, now int64, n int, gone func(name []byte)) int {
+func (Kind) Sweep(ed *store.Edit, now int64, n int, gone func(name []byte)) (more bool) {
 	// Their names are noted first, as a field is good only until the next change.
 	env := ed.Value().Env
 	names, ends := env.Scratch[:0], make([]int, 0, min(n, 128))
@@ -27,7 +27,7 @@ func (Kind) Sweep(ed *store.Edit, now int64, n int, gone func(name []byte)) int 
 	}
 	h := Of(ed.Value())
 	if t, big := h.table(); big {
-		t.Due(now-1, n, note)
+		more = t.Due(now-1, n, note)
 	} else {
 		k := h.block()
 		for e := range k.Each {
@@ -35,6 +35,7 @@ func (Kind) Sweep(ed *store.Edit, now int64, n int, gone func(name []byte)) int 
 				note(e)
 			}
 		}
+		more = len(ends) == n
 	}
 	from := 0
 	for _, end := range ends {
@@ -43,5 +44,5 @@ func (Kind) Sweep(ed *store.Edit, now int64, n int, gone func(name []byte)) int 
 		from = end
 	}
 	env.Scratch = names
-	return len(ends)
+	return more
 }

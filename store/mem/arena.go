@@ -1,9 +1,12 @@
 package mem
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 
 	"valkey/internal/invariant"
 )
@@ -15,6 +18,8 @@ const (
 	// RefBits is how many bits a Ref can need.
 	RefBits = 40
 
+	// The arena's pages are 4 KiB on every system, so that sizes do not depend on the kernel. System calls take whole
+	// pages of the system: see Arena.systemPage.
 	pageShift = 12
 	pageBytes = 1 << pageShift
 	pageUnits = pageBytes / 8
@@ -22,6 +27,9 @@ const (
 	// ReserveMax is the most address space that an arena asks for: what RefBits can name.
 	ReserveMax = 1 << (RefBits + 3)
 	reserveMin = 64 << 20
+
+	// populateMin is the size from which fresh pages are faulted in by one system call instead of one by one.
+	populateMin = 256 << 10
 )
 
 // Options says how an arena is made; the zero value is good.
@@ -29,6 +37,9 @@ type Options struct {
 	// ReserveBytes is the address space to reserve; less is taken when the system refuses it. Zero is 1 TiB. It bounds
 	// what the arena can ever hold and costs nothing until used.
 	ReserveBytes int
+
+	// Allowance returns how many more bytes the arena may commit now, or Unlimited. Nil is no limit.
+	Allowance func() int
 }
 
 // Arena is a region of memory outside the Go heap with an allocator of its own.
@@ -46,12 +57,18 @@ type Arena struct {
 	used       int64
 	cleanPages int64 // free pages that the system has back
 	dirtyPages int64 // free pages that it has not
+	dirtyLow   int64 // the fewest dirty pages since the last Age
+	idlePages  int64 // dirty pages that are to be given back; never more than there are
 
 	top       atomic.Uint32 // pages from here on were never used
 	populated atomic.Uint32 // pages below this were touched ahead by Prefault
+	committed atomic.Uint32 // pages below this can be accessed
 	pages     uint32        // how many the arena has
 
-	maps [3][]byte // what Close unmaps
+	regions    [3]region // of the pages, spans and owner
+	allowance  func() int
+	systemPage int                              // bytes, a power of two and at least pageBytes
+	advise     func(b []byte, advice int) error // madvise; tests play kernels with other page sizes
 
 	moves, stays uint64 // see Moves
 }
@@ -62,66 +79,90 @@ func New(o Options) (*Arena, error) {
 	if want <= 0 {
 		want = reserveDefault
 	}
-	want = min(max(want, reserveMin), ReserveMax)
-	for {
-		a, err := reserveArena(want)
+	a := &Arena{allowance: o.Allowance, systemPage: unix.Getpagesize(), advise: unix.Madvise}
+	if a.allowance == nil {
+		a.allowance = func() int { return Unlimited }
+	}
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_AS, &limit) != nil || limit.Cur > ReserveMax {
+		limit.Cur = 0
+	}
+	for size := min(max(want, reserveMin), ReserveMax); ; size /= 2 {
+		err := a.open(size, int(limit.Cur))
 		if err == nil {
 			return a, nil
 		}
-		if want /= 2; want < reserveMin {
+		if size/2 < reserveMin {
 			return nil, fmt.Errorf("mem: reserve address space: %w", err)
 		}
 	}
 }
 
-func reserveArena(size int) (*Arena, error) {
-	a := &Arena{pages: uint32(min(size>>pageShift, 1<<32-1))}
-	var err error
-	lengths := [3]int{size, int(a.pages) * int(unsafe.Sizeof(span{})), int(a.pages) * 4}
-	for i, n := range lengths {
-		if a.maps[i], err = reserve(n); err != nil {
-			_ = a.Close() // the first error is the one to tell
-			return nil, err
-		}
+// open finds addresses for size bytes of pages and for their tables. limit is that of the process's address space, 0
+// for none.
+func (a *Arena) open(size, limit int) (err error) {
+	if limit > 0 {
+		size = min(size, limit)
 	}
-	data := a.maps[0]
-	if err := refuseHuge(data); err != nil {
-		_ = a.Close()
-		return nil, err
+	pages := roundDown(size>>pageShift, stepPages)
+	spans, owner := roundUp(pages*spanBytes, a.systemPage), roundUp(pages*ownerBytes, a.systemPage)
+	var all region
+	if total := pages<<pageShift + spans + owner; limit > 0 {
+		all, err = locate(total, limit, a.systemPage)
+	} else {
+		all, err = reserve(total)
 	}
-	a.base = unsafe.Pointer(unsafe.SliceData(data))
-	a.spans = unsafe.Slice((*span)(unsafe.Pointer(unsafe.SliceData(a.maps[1]))), a.pages)
-	a.owner = unsafe.Slice((*uint32)(unsafe.Pointer(unsafe.SliceData(a.maps[2]))), a.pages)
+	if err != nil {
+		return err
+	}
+	a.regions[2] = all.cut(owner)
+	a.regions[1] = all.cut(spans)
+	a.regions[0] = all
+	a.pages = uint32(pages)
+	if err := a.commit(1); err != nil {
+		return errors.Join(err, a.Close())
+	}
+	a.base = all.base
+	a.spans = unsafe.Slice((*span)(a.regions[1].base), pages)
+	a.owner = unsafe.Slice((*uint32)(a.regions[2].base), pages)
 	a.spanNext = 1
 	a.top.Store(1) // page 0 stays unused, so that Ref 0 is nobody's
-	return a, nil
+	return nil
 }
 
 // Close gives all memory back. Every slice and pointer into the arena is dead from here on.
 func (a *Arena) Close() error {
 	var first error
-	for i, m := range a.maps {
-		if m == nil {
-			continue
-		}
-		if err := unmap(m); err != nil && first == nil {
+	for i := range a.regions {
+		if err := a.regions[i].unmap(); err != nil && first == nil {
 			first = fmt.Errorf("mem: unmap arena: %w", err)
 		}
-		a.maps[i] = nil
 	}
 	a.base, a.spans, a.owner = nil, nil, nil
 	return first
 }
 
-// Alloc returns n bytes (n > 0) with unspecified content, aligned to 8, and to 64 when n is a multiple of 64. When
-// the reserved range is full it panics, as a process does that has no memory left.
+// Alloc returns n bytes (n > 0) with unspecified content, aligned to 8, and to 64 when n is a multiple of 64. It panics
+// if the system has no memory for them: see Ensure.
 func (a *Arena) Alloc(n int) Ref {
 	invariant.Check(n > 0, "mem: alloc of %d bytes", n)
 	if n <= mediumMax {
 		class, size := classOf(n)
 		return a.allocSlab(class, size)
 	}
-	r, _ := a.allocLarge(n)
+	return a.AllocRoom(n, n)
+}
+
+// AllocRoom is Alloc of n bytes of which the caller is about to write only the first few. The rest costs no resident
+// memory until it is touched.
+func (a *Arena) AllocRoom(n, written int) Ref {
+	if n <= mediumMax {
+		return a.Alloc(n)
+	}
+	r, was := a.allocLarge(n)
+	if start := int(r) << 3; was != spanDirty && written >= populateMin {
+		a.populate(start, start+written)
+	}
 	return r
 }
 
@@ -142,7 +183,7 @@ func (a *Arena) AllocZero(n int) Ref {
 
 // allocLarge returns pages of their own and what they were before: dirty, or zero in any other state.
 func (a *Arena) allocLarge(n int) (Ref, spanState) {
-	id := a.takePages(uint64(n+pageBytes-1) >> pageShift)
+	id := a.takePages(pagesOf(n))
 	sp := &a.spans[id]
 	was := sp.state
 	sp.state = spanLarge

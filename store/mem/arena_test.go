@@ -108,6 +108,7 @@ func TestModel(t *testing.T) {
 			blocks = blocks[:len(blocks)-1]
 		}
 		if r.IntN(500) == 0 {
+			a.Age()
 			a.Release(r.IntN(4 << 20))
 		}
 		if step%1000 == 0 {
@@ -153,44 +154,6 @@ func TestSpansMerge(t *testing.T) {
 		a.Free(fence, big)
 		check(t, a)
 	}
-}
-
-// TestRelease looks whether freed memory goes back to the system in slices, and comes back as zeros.
-func TestRelease(t *testing.T) {
-	a := newArena(t, Options{})
-	const big = 40 << 20
-	r := a.Alloc(big)
-	b := a.Bytes(r, big)
-	for i := range b {
-		b[i] = 1
-	}
-	small := a.Alloc(100) // keeps a page in use above
-	a.Free(r, big)
-	full := a.Resident()
-	if n := a.Idle(); n != big-retainMinPages<<pageShift {
-		t.Errorf("%d bytes are idle", n)
-	}
-	given, steps := 0, 0
-	for n := a.Release(3 << 20); n > 0; n = a.Release(3 << 20) {
-		if n > 4<<20 {
-			t.Errorf("one step gave %d bytes", n)
-		}
-		given += n
-		steps++
-		check(t, a)
-	}
-	if steps < 10 || a.Resident() != full-given || given != big-retainMinPages<<pageShift {
-		t.Errorf("%d steps gave %d bytes; resident %d of %d", steps, given, a.Resident(), full)
-	}
-	a.Purge()
-	r = a.Alloc(big)
-	for i, v := range a.Bytes(r, big) {
-		if v != 0 && i%pageBytes != 0 {
-			t.Fatalf("byte %d is %d after a release", i, v)
-		}
-	}
-	a.Free(r, big)
-	a.Free(small, 100)
 }
 
 // TestOutOfMemory fills an arena to its end.

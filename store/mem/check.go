@@ -43,6 +43,9 @@ func (a *Arena) Check() error {
 		return fmt.Errorf("mem: counted %d used, %d dirty, %d clean; recorded %d, %d, %d",
 			used, dirty, clean, a.used, a.dirtyPages, a.cleanPages)
 	}
+	if a.idlePages > dirty || a.dirtyLow > dirty {
+		return fmt.Errorf("mem: of %d dirty pages %d are idle and %d unused", dirty, a.idlePages, a.dirtyLow)
+	}
 	return a.checkLists(dirty, clean)
 }
 

@@ -10,8 +10,8 @@ const (
 	stepsPerSize = 16 // geometric classes in each doubling above smallMax
 	classes      = smallClasses + 5*stepsPerSize + 1
 
-	slabPagesMin   = 16 // 64 KiB: big enough to make a slab's record cheap, small enough to come back empty
-	slabObjectsMin = 8
+	slabPagesMin = 2  // below this, a slab's record would cost too much for each object
+	slabWaste    = 64 // at most one part in so many of a slab is too short for an object
 )
 
 // classOf returns the slab class for n bytes and the size that it really gives; n is 1 to mediumMax.
@@ -40,7 +40,12 @@ func Cap(n int) int {
 	}
 }
 
-// slabPages returns how many pages a slab of objects of that size has.
+// slabPages returns how many pages a slab of objects of that size has: as few as waste little. One object keeps its
+// whole slab from being used for another size, so slabs must be small.
 func slabPages(size int) uint32 {
-	return max(slabPagesMin, uint32((size*slabObjectsMin+pageBytes-1)>>pageShift))
+	n := slabPagesMin * pageBytes
+	for n%size > n/slabWaste {
+		n += pageBytes
+	}
+	return uint32(n >> pageShift)
 }

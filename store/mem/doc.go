@@ -8,8 +8,9 @@
 //	≤ 32 KiB    slabs too, classes at most 12.5 % apart
 //	larger      spans of whole pages of their own
 //
-// Pages come from free spans (merged with their neighbours when freed), then from the never-used top. Freed pages stay
-// with the arena until Release gives them back to the system, a bounded slice at a time.
+// Pages come from free spans (merged with their neighbours when freed), then from the never-used top, which is
+// committed as it rises. Freed pages stay with the arena until Release gives them back to the system, a bounded slice
+// at a time.
 //
 // An Arena belongs to one goroutine at a time; only Prefault may run beside it. All unsafe code of the store is in this
 // package and starts from one base pointer. A reader starts with arena.go, then slab.go and span.go.

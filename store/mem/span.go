@@ -1,9 +1,6 @@
 package mem
 
-import (
-	"fmt"
-	"math/bits"
-)
+import "math/bits"
 
 // spanState is what the pages of a span are used for.
 type spanState uint8
@@ -24,6 +21,11 @@ type span struct {
 	used         uint32 // slab only: objects in use
 	class        uint16
 	state        spanState
+}
+
+// offsets returns where the span begins and ends in the arena, in bytes.
+func (sp *span) offsets() (start, end int) {
+	return int(sp.start) << pageShift, int(sp.start+sp.pages) << pageShift
 }
 
 const (
@@ -68,22 +70,22 @@ func (b *bins) firstFrom(bin int) (int, bool) {
 // takePages returns the id of a span of that many pages, state and content unspecified: used memory first, then
 // memory given back earlier, then never used.
 func (a *Arena) takePages(n uint64) uint32 {
-	if n < uint64(a.pages) {
-		pages := uint32(n)
-		for state := spanDirty; state <= spanClean; state++ {
-			if id := a.findFree(state, pages); id != 0 {
-				a.unlinkFree(id)
-				a.split(id, pages, state)
-				return id
-			}
-		}
-		if top := a.top.Load(); uint64(top)+n <= uint64(a.pages) {
-			id := a.newSpan(top, pages)
-			a.top.Store(top + pages)
-			return id
-		}
+	pages := uint32(min(n, uint64(a.pages)))
+	id := a.findFree(spanDirty, pages)
+	if id != 0 {
+		a.unlinkFree(id)
+		a.split(id, pages, spanDirty)
+		a.dirtyLow, a.idlePages = min(a.dirtyLow, a.dirtyPages), min(a.idlePages, a.dirtyPages)
+		return id
 	}
-	panic(fmt.Sprintf("mem: out of memory: %d pages wanted, %d of %d never used", n, a.pages-a.top.Load(), a.pages))
+	// The dirty pages are of no use here. As many as are taken become idle, so that resident memory does not grow.
+	a.idlePages = min(a.idlePages+int64(pages), a.dirtyPages)
+	if id = a.findFree(spanClean, pages); id == 0 {
+		return a.extend(n)
+	}
+	a.unlinkFree(id)
+	a.split(id, pages, spanClean)
+	return id
 }
 
 func (a *Arena) findFree(state spanState, pages uint32) uint32 {

@@ -109,40 +109,51 @@ func (t *Table) Earliest() int64 {
 // second may have nothing due yet.
 const dueBlocksPerElement = 4
 
-// Due hands over up to max elements whose deadline is not after now, in milliseconds. It reports whether it stopped
-// before it had seen all. emit must not change the table.
+// Due hands over up to limit elements whose deadline is not after now, in milliseconds. It continues where the last
+// call stopped, and reports whether it has stopped before the end of the table again. After the end it hands over
+// nothing more until the time changes. emit must not change the table.
 func (t *Table) Due(now int64, limit int, emit func(block.Element)) (more bool) {
 	rt := t.root()
+	if rt.dueNext == 0 && rt.dueDoneMs == uint32(now) {
+		return false
+	}
 	second := secondOf(max(now, 0))
 	blocks := limit * dueBlocksPerElement
-	for n := range uint64(rt.segments) {
-		sg, slots := t.segment(rt, n), rt.slotsOf(n)
-		if sg.earliest > second {
-			continue
+	for n := t.nextDue(rt, uint64(rt.dueNext), second); n < rt.buckets; n = t.nextDue(rt, n+1, second) {
+		rt.dueNext = uint32(n)
+		if blocks--; blocks < 0 {
+			return true
 		}
-		for i := uint64(0); i < slots; i++ {
-			if i%groupSlots == 0 && *t.dueAt(sg, slots+i>>groupBits) > second {
-				i += groupSlots - 1
+		k := t.block(rt, *t.slot(rt, n))
+		for e := range k.Each {
+			if e.Deadline == block.NoDeadline || e.Deadline > now {
 				continue
 			}
-			if *t.dueAt(sg, i) > second {
-				continue
-			}
-			if blocks--; blocks < 0 {
+			if limit--; limit < 0 {
 				return true
 			}
-			k := t.block(rt, *t.slot(rt, n<<segmentBits+i))
-			for e := range k.Each {
-				if e.Deadline == block.NoDeadline || e.Deadline > now {
-					continue
-				}
-				if limit == 0 {
-					return true
-				}
-				limit--
-				emit(e)
-			}
+			emit(e)
 		}
 	}
+	rt.dueNext, rt.dueDoneMs = 0, uint32(now)
 	return false
+}
+
+// nextDue returns the first bucket from n on that has a deadline in that second or before; without one, a number that
+// is no bucket's.
+func (t *Table) nextDue(rt *root, n uint64, second uint32) uint64 {
+	for n < rt.buckets {
+		number, i := n>>segmentBits, n&(segmentSlots-1)
+		switch sg := t.segment(rt, number); {
+		case sg.earliest > second:
+			n += segmentSlots - i
+		case *t.dueAt(sg, rt.slotsOf(number)+i>>groupBits) > second:
+			n += groupSlots - i%groupSlots
+		case *t.dueAt(sg, i) > second:
+			n++
+		default:
+			return n
+		}
+	}
+	return n
 }

@@ -187,6 +187,8 @@ func (m *machine) other(n, size byte) {
 // sweep deletes what is due.
 func (m *machine) sweep(limit int) {
 	var due [][]byte
+	rt := m.tab.root()
+	whole := rt.dueNext == 0 && rt.dueDoneMs != uint32(m.now) // it begins at the first bucket
 	more := m.tab.Due(m.now, limit, func(e block.Element) { due = append(due, bytes.Clone(e.Key)) })
 	if len(due) > limit {
 		m.t.Fatalf("%d are due, at most %d were asked for", len(due), limit)
@@ -203,7 +205,7 @@ func (m *machine) sweep(limit int) {
 		if r.deadline == block.NoDeadline {
 			continue
 		}
-		if !more && r.deadline <= m.now {
+		if whole && !more && r.deadline <= m.now {
 			m.t.Fatalf("%q is due and was not found", key)
 		}
 		if earliest == block.NoDeadline || r.deadline < earliest {

@@ -47,6 +47,8 @@ type root struct {
 	room      uint32 // segment records that the directory has room for
 	segments  uint32
 	timed     uint32 // segments with deadlines
+	dueNext   uint32 // the bucket at which Due continues
+	dueDoneMs uint32 // the low bits of the time at which Due last came to the end
 	firstCap  uint16 // slots of the first segment, which grows by doubling
 	shape     block.Shape
 }

@@ -1,0 +1,139 @@
+package store
+
+import "slices"
+
+// Garbage is what commands have deleted and the store has yet to free: corpses, which are big values, and graves, which
+// are flushed tables. Reclaim frees it in the background, and KeepPace whenever that is not fast enough.
+
+// freeAtOnce is how many elements of a value are freed with the command that deletes it, and at a time later.
+const freeAtOnce = 64
+
+// Garbage returns how many of the bytes in use wait to be freed.
+func (s *Store) Garbage() int { return s.garbage }
+
+// Pending returns how many flushed keys, and big values of others, are not yet freed.
+func (s *Store) Pending() int {
+	n := len(s.corpses)
+	for _, g := range s.graves {
+		n += g.keys.Len()
+	}
+	return n
+}
+
+// Reclaimed returns how many of those have been freed since the last ResetReclaimed.
+func (s *Store) Reclaimed() uint64 { return s.reclaimed }
+
+// ResetReclaimed sets that count to zero.
+func (s *Store) ResetReclaimed() { s.reclaimed = 0 }
+
+// KeepPace frees garbage until no more is allocated than when the garbage began. Called after each write, it keeps
+// memory from growing while there is garbage, however fast the writes come.
+func (s *Store) KeepPace() {
+	if s.garbage != 0 {
+		s.keepPace()
+	}
+}
+
+func (s *Store) keepPace() {
+	for s.allocated() > s.ceiling && s.freeGarbage(freeAtOnce) {
+		continue
+	}
+}
+
+// Reclaimable reports whether Reclaim has anything to do.
+func (s *Store) Reclaimable() bool {
+	return len(s.corpses) > 0 || s.freeableGrave() >= 0 || s.unclean() != nil
+}
+
+// Reclaim frees about n keys or elements of garbage, or cleans up after a cut that was aborted. It reports whether
+// there may be more to do.
+func (s *Store) Reclaim(n int) (more bool) {
+	if c := s.unclean(); c != nil { // first, as there are few cuts
+		c.walk(n)
+		return true
+	}
+	for ; n > 0; n -= freeAtOnce {
+		if !s.freeGarbage(min(n, freeAtOnce)) {
+			return false
+		}
+	}
+	return true
+}
+
+// freeGarbage frees about n elements of one corpse or n keys of one grave. It reports whether there was any.
+func (s *Store) freeGarbage(n int) bool {
+	if len(s.corpses) > 0 {
+		s.freeCorpse(n)
+		return true
+	}
+	i := s.freeableGrave()
+	if i >= 0 {
+		s.freeGrave(i, n)
+	}
+	return i >= 0
+}
+
+// freeableGrave returns the index of a grave that no cut has yet to walk through, or -1.
+func (s *Store) freeableGrave() int {
+	return slices.IndexFunc(s.graves, func(g grave) bool { return !s.wanted(g.table) })
+}
+
+func (s *Store) freeCorpse(n int) {
+	last := len(s.corpses) - 1
+	e := Entry{s, s.corpses[last]}
+	h := e.header()
+	used := s.allocated()
+	if !s.kinds.byType[h.typ()].Free(e.Value(), n) {
+		s.freeBody(e, h)
+		s.freeEntry(e, h)
+		s.corpses = s.corpses[:last]
+		s.reclaimed++
+	}
+	s.garbage -= used - s.allocated()
+}
+
+func (s *Store) freeGrave(i, n int) {
+	g := s.graves[i]
+	keys, bytes := g.keys.Len(), g.bytes
+	more := s.freeTable(g.table, n)
+	s.reclaimed += uint64(keys - g.keys.Len())
+	if g.kept {
+		s.kept -= bytes - g.bytes
+	} else {
+		s.garbage -= bytes - g.bytes
+	}
+	if !more {
+		s.graves = slices.Delete(s.graves, i, i+1)
+	}
+}
+
+// drop frees an entry that is in no index any more, and its value. What takes long becomes a corpse, which belongs to
+// no table.
+func (s *Store) drop(t *table, e Entry, h header) {
+	if h.typ() != String {
+		if len(s.opened) != 0 && s.leave(t, e, h) {
+			return
+		}
+		if s.kinds.byType[h.typ()].Free(e.Value(), freeAtOnce) {
+			n := e.allocated(h)
+			t.bytes -= n
+			s.freeLater(e, n)
+			return
+		}
+	}
+	s.freeBody(e, h)
+	s.freeEntry(e, h)
+}
+
+// freeLater makes a corpse of an entry of so many bytes, which is in no table.
+func (s *Store) freeLater(e Entry, n int) {
+	s.addGarbage(n)
+	s.corpses = append(s.corpses, e.ref)
+}
+
+func (s *Store) addGarbage(n int) {
+	if s.garbage == 0 {
+		s.ceiling = s.allocated()
+	}
+	s.garbage += n
+}

@@ -1,0 +1,125 @@
+package mem
+
+import (
+	"fmt"
+	"math"
+	"sync/atomic"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// Unlimited is the allowance of a process that the system sets no limit.
+	Unlimited = math.MaxInt
+
+	// aheadPages is how much is kept committed above the top, for Prefault, while the allowance has room for it.
+	aheadPages = 16 << 20 >> pageShift
+	// stepPages is the least that is committed at a time.
+	stepPages = 1 << 20 >> pageShift
+
+	prefaultChunkPages = 2 << 20 >> pageShift
+
+	spanBytes  = int(unsafe.Sizeof(span{}))
+	ownerBytes = 4
+)
+
+// commit makes the pages below end accessible, with their part of the tables.
+func (a *Arena) commit(end uint64) error {
+	if end > uint64(a.pages) {
+		return fmt.Errorf("all %d bytes of address space are in use", a.Reserved())
+	}
+	pages := min(roundUp(int(end), stepPages), int(a.pages))
+	for i, bytesPerPage := range [...]int{pageBytes, spanBytes, ownerBytes} {
+		if err := a.regions[i].commit(roundUp(pages*bytesPerPage, a.systemPage)); err != nil {
+			return err
+		}
+	}
+	a.committed.Store(max(uint32(pages), a.committed.Load()))
+	return nil
+}
+
+// tryCommit is commit within the allowance. It reports whether the pages are accessible.
+func (a *Arena) tryCommit(end uint64) bool {
+	missing := int64(end) - int64(a.committed.Load())
+	if missing <= 0 {
+		return true
+	}
+	return missing*int64(pageBytes+spanBytes+ownerBytes) <= int64(a.allowance()) && a.commit(end) == nil
+}
+
+// extend takes pages from the top. It goes beyond the allowance if it has to, and panics if the system refuses: a
+// write cannot stop halfway. Callers avoid that with Ensure.
+func (a *Arena) extend(pages uint64) uint32 {
+	top := a.top.Load()
+	end := uint64(top) + pages
+	if end+aheadPages > uint64(a.committed.Load()) && !a.tryCommit(end+2*aheadPages) {
+		if err := a.commit(end); err != nil {
+			panic(fmt.Sprintf("mem: out of memory: %d bytes wanted, %d in use: %v", pages<<pageShift, a.used, err))
+		}
+	}
+	id := a.newSpan(top, uint32(pages))
+	a.top.Store(uint32(end))
+	return id
+}
+
+// Limited reports whether the arena can run out of memory in the near future, so that writes should call Ensure.
+func (a *Arena) Limited() bool { return a.top.Load() > a.pages/2 || a.allowance() != Unlimited }
+
+// Ensure reports whether n bytes can be allocated, in one piece or in many, and leave about spare bytes. It commits
+// them if necessary, so that the answer stays true whatever else takes memory meanwhile.
+func (a *Arena) Ensure(n, spare int) bool {
+	if a.hasRun(n + spare) {
+		return true
+	}
+	// Holes in slabs and short free spans may serve too. They may be of the wrong size, so half of the spare bytes
+	// have to remain in one piece.
+	unused := int(a.top.Load())<<pageShift - a.Used()
+	return unused >= n+spare && a.hasRun(spare/2) && (n <= spare/4 || a.hasFree(pagesOf(n)))
+}
+
+// hasRun reports whether there are n bytes in one piece.
+func (a *Arena) hasRun(n int) bool {
+	pages := pagesOf(n)
+	end := uint64(a.top.Load()) + pages
+	return end <= uint64(a.committed.Load()) || a.hasFree(pages) || a.tryCommit(end)
+}
+
+func (a *Arena) hasFree(pages uint64) bool {
+	return pages < uint64(a.pages) &&
+		(a.findFree(spanDirty, uint32(pages)) != 0 || a.findFree(spanClean, uint32(pages)) != 0)
+}
+
+func pagesOf(n int) uint64 { return (uint64(n) + pageBytes - 1) >> pageShift }
+
+// Prefault touches the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
+// wait for the system to zero them. It may run in another goroutine beside all other methods except Close, one at a
+// time. It returns the bytes newly touched: zero when there was nothing to do.
+func (a *Arena) Prefault(n int) int {
+	top := a.top.Load()
+	from := max(top, a.populated.Load())
+	to := uint32(min(uint64(top)+uint64(n)>>pageShift, uint64(a.committed.Load())))
+	touched := 0
+	for from < to {
+		step := min(to-from, prefaultChunkPages)
+		start, end := int(from)<<pageShift, int(from+step)<<pageShift
+		if !a.populate(start, end) {
+			for at := start; at < end; at += pageBytes { // the owner may be writing there by now
+				atomic.AddUint32(At[uint32](a, Ref(at>>3)), 0)
+			}
+		}
+		from += step
+		a.populated.Store(from)
+		touched += end - start
+	}
+	return touched
+}
+
+// populate makes the bytes at offsets start..end resident in one system call, without changing them. Linux can do that
+// from 5.14 on.
+func (a *Arena) populate(start, end int) bool {
+	return a.advise(a.between(roundDown(start, a.systemPage), end), unix.MADV_POPULATE_WRITE) == nil
+}
+
+// between returns the bytes at offsets start..end.
+func (a *Arena) between(start, end int) []byte { return a.Bytes(Ref(start>>3), end-start) }

@@ -1,0 +1,77 @@
+package mem
+
+import (
+	"math"
+	"math/bits"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// retainPages is how much freed memory an arena keeps for reuse however long it is not needed.
+	retainPages = 1 << 20 >> pageShift
+
+	// releaseChunkPages bounds one system call, and with it the time it takes: about 0.1 ms.
+	releaseChunkPages = 1 << 20 >> pageShift
+	// releaseCallBytes is the least that a system call is charged to the budget of Release.
+	releaseCallBytes = 64 << 10
+)
+
+// Age ends a period of the caller's choice. Freed pages that no allocation has needed during the whole of it become
+// idle, so that Release gives them back.
+func (a *Arena) Age() { a.idlePages, a.dirtyLow = a.dirtyLow, a.dirtyPages }
+
+// Idle returns how many bytes Release can give back.
+func (a *Arena) Idle() int { return int(max(a.idlePages-retainPages, 0)) << pageShift }
+
+// Release gives idle pages back to the system, about budget bytes at most.
+func (a *Arena) Release(budget int) { a.release(budget, retainPages) }
+
+// Purge gives all freed pages back to the system, however long it takes.
+func (a *Arena) Purge() {
+	a.FreeEmpty()
+	a.idlePages = a.dirtyPages
+	a.release(math.MaxInt, 0)
+}
+
+func (a *Arena) release(budget int, retain int64) {
+	for budget > 0 && a.idlePages > retain {
+		id := a.longestDirty()
+		a.unlinkFree(id)
+		pages := uint32(min(int64(a.spans[id].pages), releaseChunkPages, a.idlePages-retain))
+		a.split(id, pages, spanDirty)
+		a.clean(id)
+		a.idlePages -= int64(pages)
+		a.dirtyLow = max(a.dirtyLow-int64(pages), 0)
+		budget -= max(int(pages)<<pageShift, releaseCallBytes)
+	}
+}
+
+// clean makes a span in no list a clean one.
+//
+// The system's pages may be larger than the arena's, and it takes back whole ones only. So the bytes of the span that
+// share a system page with something else are zeroed by hand. That page goes back when its last part becomes clean.
+func (a *Arena) clean(id uint32) {
+	sp := &a.spans[id]
+	start, end := sp.offsets()
+	a.givePages(id, spanClean)
+	cleanStart, cleanEnd := sp.offsets()
+	from := max(roundDown(start, a.systemPage), roundUp(cleanStart, a.systemPage))
+	to := min(roundUp(end, a.systemPage), roundDown(cleanEnd, a.systemPage))
+	if from >= to || a.advise(a.between(from, to), unix.MADV_DONTNEED) != nil {
+		from, to = end, end
+	}
+	clear(a.between(start, max(from, start)))
+	clear(a.between(min(to, end), end))
+}
+
+// longestDirty returns a free span of the fullest length: long runs are the cheapest to give back and the last to be
+// reused.
+func (a *Arena) longestDirty() uint32 {
+	b := &a.free[spanDirty]
+	for word := len(b.filled) - 1; ; word-- {
+		if m := b.filled[word]; m != 0 {
+			return b.heads[word*64+63-bits.LeadingZeros64(m)]
+		}
+	}
+}
