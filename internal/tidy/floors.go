@@ -62,6 +62,7 @@ var rooms = []room{
 	{path: "frontend/certs", floor: 2, may: []string{"internal/vfs"}},
 	{path: "quorum/core", floor: 2, may: []string{}, pure: true},
 	{path: "sentinel/ledger", floor: 1, may: []string{}, pure: true},
+	{path: "sentinel/warning", floor: 0, may: []string{}, pure: true},
 	{path: "sentinel/monitor", floor: 2, may: []string{"sentinel/ledger"}, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp"}},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},

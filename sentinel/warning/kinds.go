@@ -1,0 +1,140 @@
+package warning
+
+const (
+	blocks, warns = true, false
+
+	findMajority = "start the other sentinels, or mend the network to them; where most are lost for ever, " +
+		"SENTINEL QUORUM FORCE-NEW-GROUP on one that is left"
+	announce = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
+)
+
+// The group of sentinels.
+var (
+	NoServer = declare(blocks, "no-server", "there is no group of sentinels yet: this one has reached no server that "+
+		"it watches", "check their addresses, the network and the password")
+	Listening = declare(blocks, "group-listening", "there is no group of sentinels yet: this one listens for others "+
+		"first, and decides alone if none appears", "wait a few seconds")
+	NoGroup = declare(blocks, "no-group", "there is no group of sentinels yet: it takes <n>, and <m> are known",
+		"start the others, or SENTINEL RESET where some are gone for ever")
+	Joining = declare(blocks, "group-joining", "this sentinel waits for its group to form or to let it in",
+		"if that lasts, "+findMajority)
+	NoLeader = declare(blocks, "no-leader", "no leader with a majority of the group is in reach, so failover is "+
+		"impossible", findMajority)
+	Removed = declare(blocks, "removed", "this sentinel was removed from its group, and may answer old addresses",
+		"restart it to have it join again, or stop it")
+	NewerLog  = declare(blocks, "newer-log", "the group's log has entries of a newer version", "upgrade this sentinel")
+	DiskStuck = declare(blocks, "disk-stuck", "a write to the disk of the .quorum folder does not end, so this "+
+		"sentinel neither votes nor leads", "check that the disk works and is not full")
+	DiskSlow = declare(warns, "disk-slow", "the disk of the .quorum folder is slow, which delays elections and "+
+		"failovers", "move the configuration file and its folder to a faster disk")
+	LogInMemory = declare(warns, "log-in-memory", "the group's log cannot be written (<error>) and is kept in memory, "+
+		"so each restart loses it", "make the folder of the configuration file writable")
+	OtherVersion = declare(warns, "other-version", "sentinel <address> speaks another version of the group's protocol "+
+		"(<versions>), so it cannot be a member", "upgrade the older sentinels")
+	FewVotes = declare(warns, "few-votes", "Votes so far: <n>, so the group bears the loss of <m>",
+		"see SENTINEL QUORUM MEMBERS")
+	VotesWithheld = declare(warns, "votes-withheld", "New Sentinels get no vote: no password is set, so new addresses "+
+		"get a minority of the votes at most", "if all in SENTINEL QUORUM MEMBERS are yours, run SENTINEL RESET")
+	VotesChanging = declare(warns, "votes-changing", "Replace no Sentinel yet: a vote changes hands, or a voter is "+
+		"silent", "wait until CKQUORUM no longer says so")
+	MemberSilent = declare(warns, "member-silent", "not heard for <n> s",
+		"start it, mend the network to it, or SENTINEL QUORUM REMOVE <id> if it is gone for ever")
+	UnevenCoverage = declare(warns, "uneven-coverage", "the sentinels of this group do not watch the same primaries: "+
+		"<list>. All of them decide about each primary", "run one group per fleet")
+)
+
+// One primary and its failover.
+var (
+	NotRegistered = declare(blocks, "not-registered", "the group does not know yet that this sentinel watches the "+
+		"primary", "wait a few seconds")
+	AddressConflict = declare(blocks, "address-conflict", "this sentinel was told that the primary is <address>, and "+
+		"the group has agreed on <address>", "give most sentinels one address, by SENTINEL REMOVE and MONITOR")
+	BelowQuorum = declare(blocks, "below-quorum", "the quorum is <n>, and <m> sentinels that could report the primary "+
+		"down are in contact", "start more, or lower it by SENTINEL SET")
+	NoReplica   = declare(blocks, "no-replica", "no replica is known", "start one")
+	NoCandidate = declare(blocks, "no-candidate", "no replica can be promoted: <reasons>",
+		"repair one, or accept a loss of data with SENTINEL FAILOVER ... FORCE")
+	PromotionRefused = declare(blocks, "promotion-refused", "the replicas refuse their promotion: <replica and error>",
+		"the sentinels try again by themselves")
+	ProposalsRefused = declare(warns, "proposals-refused", "the group refuses what this sentinel proposes about "+
+		"<primary>", "loglevel debug says why")
+	FailoverAborted = declare(warns, "failover-aborted", "the failover of <primary> is given up: <cause>",
+		"see SENTINEL HISTORY")
+	DriverReplaced = declare(warns, "driver-replaced", "this sentinel takes over the failover of <primary>: <cause>",
+		"check the sentinel that began it")
+	NoSwitchover = declare(warns, "no-switchover", "the primary does not hand over, its replica is promoted as it is: "+
+		"<cause>", "SENTINEL FAILOVER ... COORDINATED gives up instead, and loses no write")
+	AddressOverruled = declare(warns, "address-overruled", "the group has agreed that <name> is at <address>, so "+
+		"<address> and its replicas are not watched",
+		"to move the name, run SENTINEL REMOVE on all sentinels, then SENTINEL MONITOR")
+	LagNotSaved = declare(warns, "max-lag-not-saved", "max-lag-bytes of <name> holds until this sentinel ends",
+		"add the line to its file: none is added that a stock sentinel would refuse")
+)
+
+// Other sentinels.
+var (
+	StockFirst = declare(warns, "stock-first", "the stock sentinels <list> could fail it over by themselves and come "+
+		"first", "stop them, or all of these")
+	GroupFirst = declare(warns, "group-first", "the sentinels <list> of group <id> watch it too and come first",
+		"SENTINEL REMOVE <name> on them, or here, settles it")
+	Overtaken = declare(blocks, "overtaken", "the sentinels <list> have promoted <address>, which is down here or has "+
+		"other data", "mend the network to it, or stop them")
+	PassedOver = declare(warns, "passed-over", "<primary> is down, and the sentinels <list> have not failed it over in "+
+		"time: they are passed over", "stop them, or check their settings")
+	Uncounted = declare(warns, "uncounted", "sentinel <id> <cause>, so it counts for nothing",
+		"check that it runs; "+announce)
+	SharedAddress = declare(warns, "shared-address", "another sentinel announces this one's address, <address>", announce)
+	SharedID      = declare(warns, "shared-myid", "another sentinel, at <address>, has this one's myid: its file was "+
+		"copied", "remove the line from it and restart it")
+	HelloIgnored = declare(warns, "hello-ignored", "a hello is ignored: <cause>",
+		"find the client that publishes it on __sentinel__:hello")
+)
+
+// Servers.
+var (
+	OtherFleet = declare(warns, "other-fleet", "belongs to another fleet, whose primary is <address>, and is left alone",
+		"if it is meant to be a replica here, send it REPLICAOF")
+	OtherHistory = declare(warns, "other-history", "is not followed: sentinel <id> names it the primary, and it has "+
+		"another history", "if that sentinel watches another fleet now, run SENTINEL RESET here")
+	NewerEpoch = declare(warns, "newer-epoch", "is not corrected: it obeyed epoch <n>, and the group has agreed on none "+
+		"above <m>", "REPLICAOF by hand settles it, and so does SENTINEL FAILOVER")
+	Reinstated = declare(warns, "reinstated", "had been told to follow <host>, and is told again that it is the primary",
+		"if that repeats, find the client that sends REPLICAOF")
+	ReplicaByName = declare(warns, "replica-by-name", "the primary <name> has a replica <host>: sentinel "+
+		"resolve-hostnames is no, so names count for nothing", "set it, or replica-announce-ip on the replica")
+	ReplicaIgnored = declare(warns, "replica-ignored", "a replica is ignored: its line in the primary's INFO is <fault>",
+		"check its replica-announce-ip and replica-announce-port")
+	TooMany = declare(warns, "too-many", "a <replica or sentinel> is ignored: no more can be known",
+		"SENTINEL RESET forgets those that are gone")
+)
+
+// Connections to servers and sentinels. The first argument says what fails, the second is the error.
+var (
+	AuthPassMissing = declare(warns, "auth-pass-missing", "<fails>: <error>",
+		"the server requires a password and auth-pass is not set: set it by SENTINEL SET")
+	AuthPassWrong = declare(warns, "auth-pass-wrong", "<fails>: <error>",
+		"the server does not accept auth-pass: check it and auth-user")
+	SentinelPass = declare(warns, "sentinel-pass", "<fails>: <error>",
+		"check requirepass, sentinel-user and sentinel-pass on both sentinels")
+	Denied  = declare(warns, "acl-denied", "<fails>: <error>", "permit it to the user that the sentinels log in as")
+	Renamed = declare(warns, "command-unknown", "<fails>: <error>",
+		"if the server has renamed it, set sentinel rename-command")
+	NoSuchHost = declare(warns, "no-such-host", "<fails>: <error>", "check the name and the name server")
+	TLS        = declare(warns, "tls", "<fails>: <error>", "check the certificates and tls-replication on both sides")
+	Refused    = declare(warns, "connection-refused", "<fails>: <error>", "check that it runs, and its port and bind")
+	TimedOut   = declare(warns, "timeout", "<fails>: <error>", "check the network and its firewalls")
+	LinkError  = declare(warns, "link-error", "<fails>: <error>", "see its log")
+)
+
+// Kinds lists all declared problems, in the order above.
+func Kinds() []*Kind {
+	return []*Kind{
+		NoServer, Listening, NoGroup, Joining, NoLeader, Removed, NewerLog, DiskStuck, DiskSlow, LogInMemory,
+		OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage, NotRegistered,
+		AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused, FailoverAborted,
+		DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved, StockFirst, GroupFirst, Overtaken, PassedOver,
+		Uncounted, SharedAddress, SharedID, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch, Reinstated,
+		ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
+		NoSuchHost, TLS, Refused, TimedOut, LinkError,
+	}
+}
