@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"valkey/configs"
+	"valkey/sentinel/warning"
 )
 
 // region matches a generated part of a page: its name, then its content.
@@ -180,6 +181,17 @@ func sentinelDirectiveTable() string {
 	for _, d := range configs.SentinelDirectives() {
 		if d.Own {
 			row(b, "`sentinel "+d.Name+" "+d.Form+"`", d.Doc)
+		}
+	}
+	return b.String()
+}
+
+// warningTable lists the sentinel's obstacles, or its other warnings.
+func warningTable(obstacles bool) string {
+	b := header("code", "message", "remedy")
+	for _, k := range warning.Kinds() {
+		if k.Obstacle == obstacles {
+			row(b, "`"+k.Code+"`", k.Text, k.Remedy)
 		}
 	}
 	return b.String()

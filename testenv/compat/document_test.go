@@ -83,6 +83,8 @@ func TestDocumentIsCurrent(t *testing.T) {
 		"info":                noted(notes, fieldPrefix, strings.ToLower).table("field", "meaning here"),
 		"directives":          directiveTables(configs.Directives()),
 		"sentinel-directives": sentinelDirectiveTable(),
+		"obstacles":           warningTable(true),
+		"warnings":            warningTable(false),
 		"waiting":             waitingTable(waiting),
 	})
 }
