@@ -15,7 +15,7 @@ var tlsDirectives = []string{
 // watchTLS registers what changes of the configuration do.
 func (s *Server) watchTLS() {
 	c := s.config
-	c.OnChange(s.certificates.Load, tlsDirectives...)
+	c.OnChange(s.certificates.Update, tlsDirectives...)
 	c.OnChange(s.rebindTLS, "tls-port")
 	c.OnChange(func() error { s.loops.SetAcceptTLSMax(int(c.MaxNewTlsConnectionsPerCycle)); return nil },
 		"max-new-tls-connections-per-cycle")
@@ -23,7 +23,7 @@ func (s *Server) watchTLS() {
 
 // rebindTLS listens on tls-port, having read the certificates.
 func (s *Server) rebindTLS() error {
-	if err := s.certificates.Load(); err != nil {
+	if err := s.certificates.Update(); err != nil {
 		return err
 	}
 	return s.rebind(s.loops.RebindTLS, s.config.TlsPort, refusalPort)

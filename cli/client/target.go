@@ -186,9 +186,9 @@ func Options[T any](of func(*T) *Target) options.Table[T] {
 			Set: text(func(t *Target) *string { return &t.SNI })},
 		{Names: "--insecure", Text: "Do not verify the server's certificate.",
 			Set: turn(func(t *Target) { t.Insecure = true })},
-		{Names: "--tls-ciphers", Value: "<list>", Text: "Ciphers for TLS 1.2, by their OpenSSL names.",
+		{Names: "--tls-ciphers", Value: "<list>", Text: "Cipher suites for TLS 1.2, as an OpenSSL cipher list.",
 			Set: text(func(t *Target) *string { return &t.Certs.Ciphers })},
-		{Names: "--tls-ciphersuites", Value: "<list>", Text: "Accepted and ignored: TLS 1.3 negotiates its own.",
-			Set: func(*T, string) error { return nil }},
+		{Names: "--tls-ciphersuites", Value: "<list>", Text: "Cipher suites for TLS 1.3, separated by colons.",
+			Set: text(func(t *Target) *string { return &t.Certs.Ciphersuites })},
 	}
 }

@@ -55,10 +55,23 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 
 func (f *files) write(name, kind string, der []byte) {
 	f.t.Helper()
-	data := pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
-	if err := vfs.Replace(f.Mem, name, data, 0o600, false); err != nil {
+	f.put(name, string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
+}
+
+func (f *files) put(name, text string) {
+	f.t.Helper()
+	if err := vfs.Replace(f.Mem, name, []byte(text), 0o600, false); err != nil {
 		f.t.Fatal(err)
 	}
+}
+
+func (f *files) read(name string) string {
+	f.t.Helper()
+	data, err := vfs.ReadFile(f.Mem, name, 1<<20)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	return string(data)
 }
 
 // pair writes name.crt and name.key, the key with a passphrase if one is given.
@@ -168,6 +181,7 @@ func TestLoadRefuses(t *testing.T) {
 		"no authority to dial": func(s *certs.Settings) { s.CAFile, s.Auth, s.Dials = "", tls.NoClientCert, true },
 		"an authority of junk": func(s *certs.Settings) { s.CAFile = "server.key" },
 		"an unknown version":   func(s *certs.Settings) { s.Protocols = "SSLv3" },
+		"no suite":             func(s *certs.Settings) { s.Ciphersuites = "TLS_AES_128_CCM_SHA256" },
 		"no cipher":            func(s *certs.Settings) { s.Ciphers = "NULL" },
 	} {
 		s := settings()
@@ -180,34 +194,69 @@ func TestLoadRefuses(t *testing.T) {
 	}
 }
 
-func TestWords(t *testing.T) {
+func TestPEMFilesAsPeopleAssembleThem(t *testing.T) {
+	f := newFiles(t)
+	f.pair("server", 1, "secret")
+	cert, key, ca := f.read("server.crt"), f.read("server.key"), f.read("ca.crt")
+	block := func(kind string, der []byte) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
+	}
+	const clientAuth, serverAuth = "\x06\x08\x2b\x06\x01\x05\x05\x07\x03\x02", "\x06\x08\x2b\x06\x01\x05\x05\x07\x03\x01"
+	trusted := func(settings string) string { return block("TRUSTED CERTIFICATE", []byte(string(f.ca.Raw)+settings)) }
+	for name, tc := range map[string]struct {
+		pair, ca string
+		trusted  bool
+	}{
+		"the key after the certificate": {cert + key, ca, true},
+		"parameters and the key first":  {block("EC PARAMETERS", []byte{6}) + key + cert, key + ca, true},
+		"a revocation list":             {cert + key, block("X509 CRL", []byte{1}) + ca, true},
+		"byte order marks":              {"\ufeff" + cert + "\ufeff" + key, "\ufeff" + ca, true},
+		"indented, with CRLF":           {strings.ReplaceAll(cert+key, "\n", "\r\n  "), ca, true},
+		"trusted for both":              {cert + key, trusted("\x30\x16\x30\x14" + clientAuth + serverAuth), true},
+		"trusted for servers only":      {cert + key, trusted("\x30\x0c\x30\x0a" + serverAuth), false},
+		"rejected for servers":          {cert + key, trusted("\x30\x0c\xa0\x0a" + serverAuth), false},
+	} {
+		f.put("pair.pem", tc.pair)
+		f.put("ca.pem", tc.ca)
+		s := settings()
+		s.Cert, s.Key, s.KeyPass, s.CAFile = "pair.pem", "pair.pem", "secret", "ca.pem"
+		l, err := certs.Load(f, s)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if err := talk(t, l.Server, l.Client); (err == nil) != tc.trusted {
+			t.Errorf("%s: the handshake gives %v", name, err)
+		}
+	}
+}
+
+func TestExcludedVersionsAndSuitesAreNeverNegotiated(t *testing.T) {
 	f := newFiles(t)
 	f.pair("server", 1, "")
-	load := func(protocols, ciphers string) *tls.Config {
-		t.Helper()
+	load := func(protocols, suites string) *certs.Loaded {
 		s := settings()
-		s.Protocols, s.Ciphers = protocols, ciphers
+		s.Protocols, s.Ciphersuites = protocols, suites
 		l, err := certs.Load(f, s)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return l.Server
+		return l
 	}
-	if c := load("TLSv1.3 tlsv1.2", ""); c.MinVersion != tls.VersionTLS12 || c.MaxVersion != tls.VersionTLS13 {
-		t.Errorf("%x to %x", c.MinVersion, c.MaxVersion)
-	}
-	if c := load("TLSv1.1", ""); c.MinVersion != tls.VersionTLS11 || c.MaxVersion != tls.VersionTLS11 {
-		t.Errorf("%x to %x", c.MinVersion, c.MaxVersion)
-	}
-	all := len(load("", "DEFAULT").CipherSuites)
-	if n := len(load("", "DEFAULT:-AES128-SHA256").CipherSuites); n != all-1 {
-		t.Errorf("%d suites of %d", n, all)
-	}
-	if n := len(load("", "!AES128-SHA256:DEFAULT").CipherSuites); n != all-1 {
-		t.Errorf("%d suites of %d", n, all)
-	}
-	if s := load("", "AES128-SHA256:NOSUCH").CipherSuites; len(s) != 1 || s[0] != tls.TLS_RSA_WITH_AES_128_CBC_SHA256 {
-		t.Errorf("%x", s)
+	const aes128, aes256, chacha = "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"
+	for name, tc := range map[string]struct {
+		server, client *certs.Loaded
+		connects       bool
+	}{
+		"AES-128 alone":          {load("", aes128), load("", aes128), true},
+		"AES-256 alone":          {load("", aes256+":TLS_AES_128_CCM_SHA256"), load("", aes256), true},
+		"ChaCha20 alone":         {load("", chacha), load("", chacha), true},
+		"no common suite":        {load("", chacha), load("", aes256), false},
+		"a gap at the server":    {load("TLSv1.1 TLSv1.3", ""), load("TLSv1.2", ""), false},
+		"a gap at the client":    {load("TLSv1.2", ""), load("TLSv1.1 TLSv1.3", ""), false},
+		"a version beside a gap": {load("TLSv1.1 tlsv1.3", ""), load("", ""), true},
+	} {
+		if err := talk(t, tc.server.Server, tc.client.Client); (err == nil) != tc.connects {
+			t.Errorf("%s: the handshake gives %v", name, err)
+		}
 	}
 }
 

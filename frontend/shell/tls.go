@@ -57,8 +57,8 @@ func (s *Certificates) settings() certs.Settings {
 		Cert: c.TlsCertFile, Key: c.TlsKeyFile, KeyPass: c.TlsKeyFilePass,
 		ClientCert: c.TlsClientCertFile, ClientKey: c.TlsClientKeyFile, ClientKeyPass: c.TlsClientKeyFilePass,
 		CAFile: c.TlsCaCertFile, CADir: c.TlsCaCertDir,
-		Auth: auth, Protocols: c.TlsProtocols, Ciphers: c.TlsCiphers, Resume: c.TlsSessionCaching,
-		Dials: c.TlsReplication || c.TlsCluster,
+		Auth: auth, Protocols: c.TlsProtocols, Ciphers: c.TlsCiphers, Ciphersuites: c.TlsCiphersuites,
+		Resume: c.TlsSessionCaching, Dials: c.TlsReplication || c.TlsCluster,
 	}
 }
 
@@ -78,13 +78,21 @@ func (s *Certificates) Load() error {
 	return nil
 }
 
+// Update is Load for CONFIG SET: the cause of a failure goes to the log, and the client gets Valkey's text.
+func (s *Certificates) Update() error {
+	if s.Load() != nil {
+		return errTLS
+	}
+	return nil
+}
+
 // read reads the files; any goroutine may call it.
 func (s *Certificates) read(settings certs.Settings) (tlsState, error) {
 	fingerprint := certs.Fingerprint(s.fs, settings) // before the files are read: what changes meanwhile is seen later
 	loaded, err := certs.Load(s.fs, settings)
 	if err != nil {
 		s.log.Warn().Err(err).Msg("Failed to configure TLS")
-		return tlsState{}, errTLS
+		return tlsState{}, err
 	}
 	return tlsState{loaded, fingerprint}, nil
 }

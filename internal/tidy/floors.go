@@ -26,7 +26,7 @@ type room struct {
 // anyRoom are rooms that everyone may import: they know nothing and do nothing by themselves.
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
-	"internal/splitmix", "internal/wake", "internal/golden",
+	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -44,6 +44,7 @@ var rooms = []room{
 	{path: "internal/slot", floor: 0, may: []string{}, pure: true},
 	{path: "internal/integer", floor: 0, may: []string{}, pure: true},
 	{path: "internal/splitmix", floor: 0, may: []string{}, pure: true},
+	{path: "internal/textfile", floor: 0, may: []string{}, pure: true},
 	{path: "internal/wake", floor: 0, may: []string{}},
 	{path: "internal/golden", floor: 0, may: []string{}},
 	{path: "internal/vfs", floor: 0, may: []string{}},
@@ -52,7 +53,7 @@ var rooms = []room{
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
 
 	{path: "frontend/command", floor: 1, may: []string{"frontend/resp"}, pure: true},
-	{path: "configs", floor: 1, may: []string{"internal/vfs"}},
+	{path: "configs", floor: 1, may: []string{"frontend/resp", "internal/vfs"}},
 	{path: "store/bits", floor: 0, may: []string{}, pure: true},
 	{path: "store/packed", floor: 0, may: []string{}, pure: true},
 	{path: "store/...", floor: 1, may: []string{"store/...", "store/bits", "store/packed"}, pure: true, same: true},
@@ -95,6 +96,7 @@ var rooms = []room{
 	{path: "server", floor: 8, never: controlPlane},
 	{path: "sentinel", floor: 8, never: dataPlane},
 	{path: "cli/manual", floor: 0, may: []string{}, pure: true},
+	{path: "cli/lineedit", floor: 0, may: []string{}},
 	{path: "cli/options", floor: 1, may: []string{"cli/manual"}, pure: true},
 	{path: "cli/reply", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "cli/syntax", floor: 1, may: []string{"frontend/resp"}, pure: true},
@@ -212,7 +214,7 @@ var foreigners = []foreign{
 	},
 	{path: "github.com/youmark/pkcs8", in: []string{"frontend/certs"}, reason: "opens keys that have a passphrase"},
 	{path: "github.com/urfave/cli", in: []string{"cmd"}, reason: "only mains know a command line"},
-	{path: "github.com/reeflective/readline", in: []string{"cli/console"}, reason: "edits the lines of a dialogue"},
+	{path: "github.com/rivo/uniseg", in: []string{"cli/lineedit"}, reason: "finds characters and their widths"},
 	{path: "github.com/HdrHistogram", in: []string{"cli/benchmark"}, reason: "keeps latencies as Valkey's tool does"},
 	{path: "google.golang.org/protobuf", in: []string{"quorum/core"}, reason: "the form of raft's messages"},
 	{path: "go.etcd.io/raft", in: []string{"quorum", "quorum/core"}, reason: "one log, one owner"},
