@@ -15,12 +15,19 @@ type Config struct {
 	// Sentinel holds what the sentinel lines of the file say and a rewrite puts there; nil in a data server.
 	Sentinel *Sentinel
 
-	// Dropped are warnings about lines of the file that could not be used, and without which the server starts.
-	Dropped []string
+	// Detached says that the process runs in the background, and that the one that started it waits for it to be ready.
+	Detached bool
+
+	// Warnings are about lines that were skipped, or that probably do not mean what was intended.
+	Warnings []string
 
 	// UserLines gives the users as CONFIG REWRITE writes them, what follows `user` on each line. While it is nil, the
 	// lines of the file stay as they are.
 	UserLines func() []string
+
+	// inherited has the values that directives take without a line in File, where that is not their default: an
+	// included file sets them, or this program has another default.
+	inherited map[*Directive]string
 
 	hooks map[*Directive]*hook
 }

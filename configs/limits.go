@@ -3,8 +3,8 @@ package configs
 // Limits of what is read, so that no file or argument list can make the start grow without bound.
 const (
 	fileBytesMax    = 16 << 20 // of one file, and of standard input; nothing larger is written either
-	droppedMax      = 20       // lines of state without use that are named, of any number
-	wordBytesMax    = 200      // of such a line
+	warningsMax     = 100      // warnings about lines that are logged; the rest are counted
+	wordBytesMax    = 200      // of a line that a warning quotes
 	millisMax       = 1 << 39  // of a time: ten times as much is still a Duration
 	includeDepthMax = 16       // files within files
 	includeFilesMax = 1024     // files in all

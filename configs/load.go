@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
-	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 
+	"valkey/internal/textfile"
 	"valkey/internal/vfs"
 )
 
@@ -24,6 +25,9 @@ type Source struct {
 
 	// Sentinel says that the program is a sentinel: sentinel lines are read, and the file must be there for state.
 	Sentinel bool
+
+	// Unprotected makes protected-mode default to no, as it does in container images.
+	Unprotected bool
 }
 
 // Texts are the contents of files by their paths, and those of standard input under "-". They let a second process load
@@ -45,96 +49,153 @@ func (t Texts) get(name string, read func() ([]byte, error)) ([]byte, error) {
 // Load reads the configuration that the arguments name: [file] [-] [--name value…]… with "-" at either end. Of what
 // stands in the defaults, the file, standard input and the arguments, the later wins. An error is a *LoadError.
 func Load(src Source) (*Config, error) {
-	args := parseArgs(src.Args)
 	c := New()
 	c.Dir = src.Dir
+	l := &loader{fs: src.FS, texts: src.Texts, server: &c.Server, inherited: map[*Directive]string{}}
 	if src.Sentinel {
 		c.Sentinel = NewSentinel()
-		c.Port, c.ProtectedMode = sentinelPort, false
+		l.sentinel = c.Sentinel
+		l.setDefault("port", strconv.Itoa(sentinelPort))
 	}
-	l := &loader{fs: src.FS, texts: src.Texts, server: &c.Server, sentinel: c.Sentinel}
-	var text string
-	if args.file != "" {
-		c.File = joinPath(src.Dir, args.file)
-		var err error
-		if text, err = l.readFile(c.File); err != nil {
-			return nil, err
+	if src.Sentinel || src.Unprotected {
+		l.setDefault("protected-mode", "no")
+	}
+	if err := l.load(c, src); err != nil {
+		if refused, ok := errors.AsType[*LoadError](err); ok {
+			refused.Partial = c
 		}
-	}
-	fileLines := strings.Count(text, "\n") + 1
-	if args.stdin {
-		data, err := src.Texts.get("-", func() ([]byte, error) {
-			return io.ReadAll(io.LimitReader(src.Stdin, fileBytesMax+1))
-		})
-		if err != nil || len(data) > fileBytesMax {
-			return nil, &LoadError{Reason: "Can't read the configuration from standard input"}
-		}
-		text += string(data)
-	}
-	text += "\n" + args.lines
-	if err := l.parse(c.File, fileLines, text); err != nil {
 		return nil, err
 	}
-	if err := l.finish(); err != nil {
-		return nil, err
-	}
-	if c.Sentinel != nil {
-		if err := l.loadSentinel(); err != nil {
-			return nil, err
-		}
-		if err := checkStateFile(src.FS, c.File); err != nil {
-			return nil, err
-		}
-	}
-	if c.Dropped = l.warnings; l.dropped > droppedMax {
-		more := fmt.Sprintf("%d more lines of the configuration file are dropped", l.dropped-droppedMax)
-		c.Dropped = append(c.Dropped, more)
+	c.Warnings, c.inherited = l.warnings, l.inherited
+	if l.unreported > 0 {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%d more warnings about the configuration are not shown", l.unreported))
 	}
 	return c, nil
 }
 
 // loader fills a Server from lines.
 type loader struct {
-	fs     vfs.FS
-	texts  Texts
-	server *Server
-	saved  bool // a save line was read: those of the defaults are gone, and further ones add to it
-	depth  int  // of the include being read
-	files  int  // read so far
+	fs        vfs.FS
+	texts     Texts
+	server    *Server
+	inherited map[*Directive]string // see Config
+	saved     bool                  // a save line was read: those of the defaults are gone, and further ones add to it
+	depth     int                   // of the include being read
+	files     int                   // read so far
+	refused   *LoadError            // the first line that was refused
 
 	sentinel *Sentinel // nil in a data server
 	queued   []sentinelLine
-	warnings []string // about lines that were dropped, the first of them
-	dropped  int
+
+	warnings   []string
+	unreported int // warnings beyond warningsMax
+}
+
+// setDefault gives a directive another default than the table's.
+func (l *loader) setDefault(name, value string) {
+	d, _ := Lookup(name)
+	if err := d.set(l.server, []string{value}); err != nil {
+		panic("BUG: configs: default of " + name + ": " + err.Error())
+	}
+	l.inherited[d] = value
+}
+
+func (l *loader) load(c *Config, src Source) (err error) {
+	args := parseArgs(src.Args)
+	var text string
+	if args.file != "" {
+		c.File = joinPath(src.Dir, args.file)
+		if text, err = l.readFile(c.File); err != nil {
+			return err
+		}
+	}
+	fileLines := strings.Count(text, "\n") + 1
+	if args.stdin {
+		piped, err := readStdin(src)
+		if err != nil {
+			return &LoadError{Reason: "Can't read the configuration from standard input: " + Strerror(err)}
+		}
+		text += piped
+	}
+	if l.parse(c.File, fileLines, text+"\n"+args.lines); l.refused != nil {
+		return l.refused
+	}
+	l.resolveDuplicates(c.File)
+	if err := l.finish(); err != nil || l.sentinel == nil {
+		return err
+	}
+	if err := l.loadSentinel(); err != nil {
+		return err
+	}
+	return checkStateFile(src.FS, c.File)
+}
+
+func readStdin(src Source) (string, error) {
+	data, err := src.Texts.get("-", func() ([]byte, error) {
+		return io.ReadAll(io.LimitReader(src.Stdin, fileBytesMax+1))
+	})
+	if err != nil {
+		return "", err
+	}
+	if len(data) > fileBytesMax {
+		return "", syscall.EFBIG
+	}
+	return textfile.Decode(data)
+}
+
+// warn records something about a line that the operator should know, although the server starts.
+func (l *loader) warn(place Place, format string, args ...any) {
+	if len(l.warnings) == warningsMax {
+		l.unreported++
+		return
+	}
+	l.warnings = append(l.warnings, place.String()+": "+fmt.Sprintf(format, args...))
 }
 
 // parse reads the lines of a text of which the first fileLines are from file.
-func (l *loader) parse(file string, fileLines int, text string) error {
-	n := 0
-	for raw := range strings.SplitSeq(text, "\n") {
-		if n++; n > fileLines {
+func (l *loader) parse(file string, fileLines int, text string) {
+	for n, line := range textfile.Lines(text) {
+		if n > fileLines {
 			file = ""
 		}
-		place := Place{file, n, strings.Trim(raw, " \t\r\n")}
-		if place.Text == "" || place.Text[0] == '#' {
+		place := Place{file, n, line}
+		err := l.parseLine(place)
+		if err == nil || l.refused != nil {
 			continue
 		}
-		words, ok := splitWords(place.Text)
-		if !ok {
-			if err := l.unless(l.sentinel != nil && isKnown(place.Text), place, errUnbalanced); err != nil {
-				return place.Refuse(Strerror(err))
-			}
-			continue
+		var ok bool
+		if l.refused, ok = errors.AsType[*LoadError](err); !ok {
+			l.refused = place.Refuse(Strerror(err))
 		}
-		if len(words) == 0 {
-			continue
+	}
+}
+
+// logging are the directives that are still read after a refusal, so that it can be written to the log.
+var logging = []string{"dir", "include", "logfile", "log-format", "log-timestamp-format"}
+
+func (l *loader) parseLine(place Place) error {
+	if place.Text == "" || place.Text[0] == '#' {
+		if strings.Contains(place.Text, "\r") {
+			l.warn(place, "the comment continues past a carriage return: end each line with LF or CRLF")
 		}
-		if err := l.directive(place, strings.ToLower(words[0]), words[1:]); err != nil {
-			if e, ok := errors.AsType[*LoadError](err); ok {
-				return e
-			}
-			return place.Refuse(Strerror(err))
-		}
+		return nil
+	}
+	words, ok := splitWords(place.Text)
+	if !ok {
+		return l.unless(l.sentinel != nil && isKnown(place.Text), place, errUnbalanced)
+	}
+	if len(words) == 0 {
+		return nil
+	}
+	name := strings.ToLower(words[0])
+	if l.refused != nil && !slices.Contains(logging, name) {
+		return nil
+	}
+	if err := l.directive(place, name, words[1:]); err != nil {
+		return err
+	}
+	if text := doubt(place.Text, words); text != "" {
+		l.warn(place, "%s may not mean what was intended. %s", name, text)
 	}
 	return nil
 }
@@ -145,13 +206,13 @@ var retired = []string{"list-max-ziplist-entries", "list-max-ziplist-value", "lu
 
 func (l *loader) directive(place Place, name string, args []string) error {
 	if d, ok := Lookup(name); ok {
-		return l.set(d, args)
+		return l.set(place, d, args)
 	}
 	switch {
 	case slices.Contains(retired, name) && len(args) == 1:
 		return nil
 	case name == "include" && len(args) == 1:
-		return l.include(args[0])
+		return l.include(place, args[0])
 	case name == "rename-command" && len(args) == 2:
 		l.server.RenameCommand = append(l.server.RenameCommand, Rename{args[0], args[1], place})
 		return nil
@@ -159,9 +220,10 @@ func (l *loader) directive(place Place, name string, args []string) error {
 		l.server.User = append(l.server.User, UserLine{args, place})
 		return nil
 	case name == "loadmodule" && len(args) >= 1:
-		return refusal("Modules are not supported, so loadmodule has nothing to load")
-	case strings.Contains(name, "."):
-		return refusal("Modules are not supported, and this is a directive of one")
+		return l.loadModule(place, args[0])
+	case isRedisOnly(name) && len(args) >= 1:
+		l.warn(place, "%s exists only in Redis and is skipped", name)
+		return nil
 	case name == "sentinel" && len(args) == 0 && l.sentinel != nil:
 		return nil // the argument that chooses the program
 	case name == "sentinel" && l.sentinel == nil:
@@ -172,12 +234,13 @@ func (l *loader) directive(place Place, name string, args []string) error {
 	return refusal("Bad directive or wrong number of arguments")
 }
 
-func (l *loader) set(d *Directive, args []string) error {
+func (l *loader) set(place Place, d *Directive, args []string) error {
 	switch {
 	case !d.Has(MultiArg):
 		if len(args) != 1 {
 			return errArgCount
 		}
+		args = []string{l.translate(place, d, args[0])}
 	case len(args) == 1 && args[0] != "":
 		// A list may come as one word, as it does from the command line: --save "900 1".
 		var ok bool
@@ -195,6 +258,9 @@ func (l *loader) set(d *Directive, args []string) error {
 	if d.Name == "dir" {
 		return l.checkDir()
 	}
+	if l.depth > 0 {
+		l.inherited[d] = d.get(l.server)
+	}
 	return nil
 }
 
@@ -210,75 +276,16 @@ func (l *loader) checkDir() error {
 	return nil
 }
 
-// include reads a file, or with a pattern all files that match it, also none.
-func (l *loader) include(name string) error {
-	name = joinPath(l.server.Dir, name)
-	names := []string{name}
-	if strings.ContainsAny(name, "*?[") {
-		names = l.glob(name)
-	}
-	if l.depth++; l.depth > includeDepthMax {
-		return refusal("include files are nested too deeply")
-	}
-	for _, name := range names {
-		text, err := l.readFile(name)
-		if err != nil {
-			return err
-		}
-		if err := l.parse(name, strings.Count(text, "\n")+1, text); err != nil {
-			return err
-		}
-	}
-	l.depth--
-	l.saved = false // save points behind an include replace those in it
-	return nil
-}
-
-// glob gives the files that match an absolute pattern, in order.
-func (l *loader) glob(pattern string) []string {
-	found := []string{"/"}
-	for part := range strings.SplitSeq(strings.Trim(pattern, "/"), "/") {
-		var next []string
-		for _, dir := range found {
-			if !strings.ContainsAny(part, "*?[") {
-				if _, err := l.fs.Stat(path.Join(dir, part)); err == nil {
-					next = append(next, path.Join(dir, part))
-				}
-				continue
-			}
-			names, err := l.fs.ReadDir(dir)
-			if err != nil {
-				continue
-			}
-			for _, name := range names {
-				hidden := name[0] == '.' && part[0] != '.'
-				if ok, err := filepath.Match(part, name); err == nil && ok && !hidden {
-					next = append(next, path.Join(dir, name))
-				}
-			}
-		}
-		found = next
-	}
-	return found
-}
-
-func (l *loader) readFile(name string) (string, error) {
-	if l.files++; l.files > includeFilesMax {
-		return "", refusal("too many configuration files")
-	}
-	data, err := l.texts.get(name, func() ([]byte, error) { return vfs.ReadFile(l.fs, name, fileBytesMax) })
-	if err != nil {
-		return "", &LoadError{Reason: "Fatal error, can't open config file '" + name + "': " + Strerror(err)}
-	}
-	return string(data), nil
-}
-
 // finish checks what no single line can be blamed for.
 func (l *loader) finish() error {
 	if l.server.Logfile != "" {
-		f, err := l.fs.OpenAppend(joinPath(l.server.Dir, l.server.Logfile), 0o644)
+		name := joinPath(l.server.Dir, l.server.Logfile)
+		f, err := l.fs.OpenAppend(name, 0o644)
 		if err != nil {
-			return &LoadError{Reason: "Can't open the log file: " + Strerror(err)}
+			return &LoadError{
+				Reason: "Can't open the log file: " + Strerror(err),
+				Hint:   "logfile is " + name + "; its folder must exist, and this user must be allowed to write there.",
+			}
 		}
 		_ = f.Close() // nothing was written: it was only opened to see whether it can be
 	}
@@ -286,7 +293,7 @@ func (l *loader) finish() error {
 		return &LoadError{Reason: "replicaof directive not allowed in cluster mode"}
 	}
 	if l.server.ClusterEnabled {
-		return &LoadError{Reason: "cluster-enabled yes is not supported yet: the server would be no node of a cluster"}
+		return &LoadError{Reason: "cluster-enabled yes is not supported: this server cannot join a cluster"}
 	}
 	return nil
 }

@@ -174,7 +174,7 @@ func TestLoadRefusals(t *testing.T) {
 		{[]string{"--replicaof", "h", "x"}, report("", 2, `replicaof "h" "x"`, "Invalid primary port")},
 		{[]string{"--save", "a'"}, report("", 2, `save "a'"`, "Unbalanced quotes in configuration line")},
 		{[]string{"--loadmodule", "x.so"}, report("", 2, `loadmodule "x.so"`,
-			"Modules are not supported, so loadmodule has nothing to load")},
+			"Modules are not supported. Remove this line if your clients and data do not need the module.")},
 		{[]string{"--sentinel"}, report("", 2, "sentinel", "sentinel directive while not in sentinel mode")},
 		{[]string{"loop"}, report("/srv/loop", 1, "include /srv/loop", "include files are nested too deeply")},
 		{[]string{"many.conf"}, report("/srv/many.conf", 1024, "include /srv/m*y", "too many configuration files")},
@@ -189,7 +189,7 @@ func TestLoadRefusals(t *testing.T) {
 		{[]string{"--cluster-enabled", "yes", "--replicaof", "h", "1"}, "\n*** FATAL CONFIG FILE ERROR " +
 			"(Version 9.1.2) ***\nreplicaof directive not allowed in cluster mode\n"},
 		{[]string{"--cluster-enabled", "yes"}, "\n*** FATAL CONFIG FILE ERROR (Version 9.1.2) ***\n" +
-			"cluster-enabled yes is not supported yet: the server would be no node of a cluster\n"},
+			"cluster-enabled yes is not supported: this server cannot join a cluster\n"},
 	} {
 		if delete(files, "/srv/big.conf"); tc.args[0] == "big.conf" {
 			files["/srv/big.conf"] = strings.Repeat("#", fileBytesMax+1)
@@ -198,7 +198,7 @@ func TestLoadRefusals(t *testing.T) {
 		e, ok := errors.AsType[*LoadError](err)
 		if !ok {
 			t.Errorf("%q: %v", tc.args, err)
-		} else if got := e.Report("9.1.2"); got != tc.want {
+		} else if got := e.Report("9.1.2"); got != tc.want && got != tc.want+e.Hint+"\n" {
 			t.Errorf("%q:\n got %q\nwant %q", tc.args, got, tc.want)
 		}
 	}

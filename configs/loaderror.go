@@ -14,24 +14,38 @@ type Place struct {
 	Text string
 }
 
+// String names the line without quoting it: it may hold a password.
+func (p Place) String() string {
+	if p.File == "" {
+		return "the command line or standard input"
+	}
+	return fmt.Sprintf("line %d of %s", p.Line, p.File)
+}
+
 // Refuse makes the error that stops the start because of this line.
-func (p Place) Refuse(reason string) *LoadError { return &LoadError{Place: p, Reason: reason} }
+func (p Place) Refuse(reason string) *LoadError {
+	return &LoadError{Place: p, Reason: reason, Hint: hint(p.Text)}
+}
 
 // LoadError is why the server cannot start with this configuration. Line is 0 if no single line is to blame.
 type LoadError struct {
 	Place
-	Reason string
+	Reason string // Valkey's text, where it has one
+	Hint   string // the likely cause and the remedy; may be empty
+
+	// Partial is what Load could read. It is good only for finding the log.
+	Partial *Config
 }
 
 func (e *LoadError) Error() string {
-	if e.Line == 0 {
-		return "configs: " + e.Reason
+	text := e.Reason
+	if e.Line > 0 {
+		text = e.Place.String() + ": " + text
 	}
-	file := e.File
-	if file == "" {
-		file = "command line"
+	if e.Hint != "" {
+		text = strings.TrimSuffix(text, ".") + ". " + e.Hint
 	}
-	return fmt.Sprintf("configs: %s:%d: %q: %s", file, e.Line, e.Text, e.Reason)
+	return text
 }
 
 // Report is what the program prints before it gives up: Valkey's form, with the file added.
@@ -46,6 +60,9 @@ func (e *LoadError) Report(version string) string {
 		fmt.Fprintf(&b, "\n>>> '%s'\n", e.Text)
 	}
 	fmt.Fprintf(&b, "%s\n", e.Reason)
+	if e.Hint != "" {
+		fmt.Fprintf(&b, "%s\n", e.Hint)
+	}
 	return b.String()
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/internal/textfile"
 	"valkey/internal/vfs"
 )
 
@@ -37,7 +38,11 @@ func (c *Config) rewrite(fsys vfs.FS, path string, all bool) error {
 			return err
 		}
 	}
-	text := c.rewritten(string(old), all)
+	text, err := textfile.Decode(old)
+	if err != nil {
+		return err
+	}
+	text = c.rewritten(text, all)
 	if len(text) > fileBytesMax {
 		return errFileSize
 	}
@@ -52,7 +57,10 @@ func (c *Config) rewritten(old string, all bool) string {
 			r.blank(d.Name) // there is nothing to save
 			continue
 		}
-		for _, line := range d.kind.lines(d.field(&c.Server)) {
+		if _, ok := c.inherited[d]; ok {
+			r.blankAboveInclude(d.Name)
+		}
+		for _, line := range c.linesOf(d) {
 			line.forced = line.forced || all
 			r.put(d.Name, line)
 		}
@@ -73,6 +81,26 @@ func (c *Config) rewritten(old string, all bool) string {
 	return r.text()
 }
 
+// linesOf gives the lines of a directive. A value that differs from an inherited one needs a line even if it is the
+// default or empty.
+func (c *Config) linesOf(d *Directive) []line {
+	lines := d.kind.lines(d.field(&c.Server))
+	value := d.get(&c.Server)
+	if inherited, ok := c.inherited[d]; !ok || value == inherited {
+		return lines
+	}
+	if len(lines) == 0 {
+		if d.Name == "replicaof" {
+			return []line{{"no one", true}}
+		}
+		return []line{{quote(value), true}}
+	}
+	for i := range lines {
+		lines[i].forced = true
+	}
+	return lines
+}
+
 // rewriter is a file on its way from old to new.
 type rewriter struct {
 	lines  []string
@@ -82,11 +110,7 @@ type rewriter struct {
 
 func readLines(old string, sentinel bool) *rewriter {
 	r := &rewriter{free: map[string][]int{}}
-	if old == "" {
-		return r
-	}
-	for raw := range strings.SplitSeq(strings.TrimSuffix(old, "\n"), "\n") {
-		text := strings.Trim(raw, " \t\r\n")
+	for _, text := range textfile.Lines(old) {
 		if text != "" && text[0] != '#' {
 			if name, ok := lineName(text, sentinel); ok {
 				r.free[name] = append(r.free[name], len(r.lines))
@@ -116,7 +140,8 @@ func lineName(text string, sentinel bool) (name string, ok bool) {
 			return d.key(), true
 		}
 	}
-	return name, slices.Contains([]string{"include", "rename-command", "user"}, name)
+	// Redis's lines stay too, so that the file still serves for going back.
+	return name, isRedisOnly(name) || slices.Contains([]string{"include", "loadmodule", "rename-command", "user"}, name)
 }
 
 // put writes a line of a directive in place of its next old one, or at the end if there is none and it is needed.
@@ -143,6 +168,15 @@ func (r *rewriter) blank(name string) {
 		r.lines[i] = ""
 	}
 	delete(r.free, name)
+}
+
+// blankAboveInclude empties the lines of a directive that an included file could override.
+func (r *rewriter) blankAboveInclude(name string) {
+	includes := r.free["include"]
+	for len(includes) > 0 && len(r.free[name]) > 0 && r.free[name][0] < includes[len(includes)-1] {
+		r.lines[r.free[name][0]] = ""
+		r.free[name] = r.free[name][1:]
+	}
 }
 
 // text joins the lines, with one empty line wherever there were several, and none at either end.

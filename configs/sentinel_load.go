@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func (l *loader) loadSentinel() error {
 			}
 			if err := l.setSentinel(line.directive, line.args); err != nil {
 				if err := l.unless(line.directive.drops, line.place, err); err != nil {
-					return line.place.Refuse(Strerror(err))
+					return l.refuseSentinel(line, err)
 				}
 			}
 		}
@@ -54,20 +55,29 @@ func (l *loader) loadSentinel() error {
 	return nil
 }
 
+// refuseSentinel adds the hints that depend on other lines.
+func (l *loader) refuseSentinel(line sentinelLine, err error) *LoadError {
+	refused := line.place.Refuse(Strerror(err))
+	switch {
+	case findSlip(line.place.Text) != "":
+	case errors.Is(err, errInstanceHost) && !l.sentinel.ResolveHostnames:
+		refused.Hint = `Use an IP address, or add the line "sentinel resolve-hostnames yes" to allow host names.`
+	case errors.Is(err, errNoSuchPrimary):
+		refused.Hint = fmt.Sprintf(`No "sentinel monitor" line names %q; names are case-sensitive.`, line.args[0])
+	}
+	return refused
+}
+
 // unless is the error that refuses a line, or nil with a warning where the line is dropped instead.
 func (l *loader) unless(drops bool, place Place, err error) error {
 	if !drops {
 		return err
 	}
-	l.dropped++
-	if l.dropped <= droppedMax {
-		text := place.Text
-		if len(text) > wordBytesMax {
-			text = text[:wordBytesMax] + "..."
-		}
-		l.warnings = append(l.warnings, fmt.Sprintf("The line %d of the configuration file is dropped: %s %q", place.Line,
-			Strerror(err), text))
+	text := place.Text
+	if len(text) > wordBytesMax {
+		text = text[:wordBytesMax] + "..."
 	}
+	l.warn(place, "the line is dropped: %s %q", Strerror(err), text)
 	return nil
 }
 

@@ -163,18 +163,18 @@ func TestSentinelDropsWhatItCannotUse(t *testing.T) {
 		if p := c.Sentinel.Primaries[0]; len(p.Replicas) != 1 || len(p.Sentinels) != 1 {
 			t.Errorf("%q: %+v", tc.line, p)
 		}
-		if len(c.Dropped) != 1 || !strings.Contains(c.Dropped[0], "line 4") || !strings.Contains(c.Dropped[0], tc.reason) ||
-			len(c.Dropped[0]) > 400 {
-			t.Errorf("%q: warned of %q", tc.line, c.Dropped)
+		if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "line 4") ||
+			!strings.Contains(c.Warnings[0], tc.reason) || len(c.Warnings[0]) > 400 {
+			t.Errorf("%q: warned of %q", tc.line, c.Warnings)
 		}
 		again, err := loadSentinelText(t, c.rewritten(text, false))
-		if err != nil || len(again.Dropped) != 0 {
-			t.Errorf("%q: rewritten as %q: %v, warned of %q", tc.line, c.rewritten(text, false), err, again.Dropped)
+		if err != nil || len(again.Warnings) != 0 {
+			t.Errorf("%q: rewritten as %q: %v, warned of %q", tc.line, c.rewritten(text, false), err, again.Warnings)
 		}
 	}
-	c, err := loadSentinelText(t, m+strings.Repeat("sentinel known-replica m x y\n", droppedMax+5))
-	if err != nil || len(c.Dropped) != droppedMax+1 || !strings.HasPrefix(c.Dropped[droppedMax], "5 more") {
-		t.Errorf("%v: warned of %q", err, c.Dropped)
+	c, err := loadSentinelText(t, m+strings.Repeat("sentinel known-replica m x y\n", warningsMax+5))
+	if err != nil || len(c.Warnings) != warningsMax+1 || !strings.HasPrefix(c.Warnings[warningsMax], "5 more") {
+		t.Errorf("%v: warned of %q", err, c.Warnings)
 	}
 }
 

@@ -19,7 +19,7 @@ func TestSplitWords(t *testing.T) {
 		{line: `"\xg1\x4"`, want: []string{"xg1x4"}},
 		{line: `'\'\n'`, want: []string{`'\n`}},
 		{line: `a"b c"`, want: []string{"ab c"}}, {line: `a\n`, want: []string{`a\n`}},
-		{line: `"a`, bad: true}, {line: `'a`, bad: true}, {line: `"a"b`, bad: true}, {line: `'a'b`, bad: true},
+		{line: `"a`, bad: true}, {line: `'a`, bad: true}, {line: `a"b"c'd'`, want: []string{"abcd"}},
 		{line: `"a\"`, bad: true}, {line: `'a\'`, bad: true}, {line: `"`, bad: true}, {line: `"\`, bad: true},
 	} {
 		got, ok := splitWords(tc.line)

@@ -142,9 +142,9 @@ func (r *reloader) check() {
 	for i := range want.Primaries {
 		want.Primaries[i].MaxLagBytes = 0 // no line is added that a stock sentinel would refuse
 	}
-	if len(back.Dropped) != 0 || !reflect.DeepEqual(*back.Sentinel, want) {
+	if len(back.Warnings) != 0 || !reflect.DeepEqual(*back.Sentinel, want) {
 		text, _ := vfs.ReadFile(r.mem, reloadFile, 1<<30)
-		r.t.Fatalf("dropped %q\n got %+v\nwant %+v\nfile %q", back.Dropped, *back.Sentinel, want, text)
+		r.t.Fatalf("dropped %q\n got %+v\nwant %+v\nfile %q", back.Warnings, *back.Sentinel, want, text)
 	}
 	again := &Sentinel{config: back}
 	again.front.Open(session.Options{Config: back, Commands: &r.table.Catalog, Host: host{again}, Owner: owner{again}})

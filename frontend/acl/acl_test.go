@@ -341,13 +341,14 @@ func TestLoad(t *testing.T) {
 	gone, stays := us.Find([]byte("gone")), us.Find([]byte("stays"))
 	before := us.Text()
 	for _, bad := range []string{
-		"hello", "user", "user a +nosuch", "user a on\nuser a on", "user a (+get", "user a hello", "# remark",
+		"hello", "user", "user a +nosuch", "user a on\nuser a on", "user a (+get", "user a hello",
 	} {
-		if _, _, err := us.Load("f", bad); err == nil || us.Text() != before {
+		if _, err := us.Load("f", bad); err == nil || us.Text() != before {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
-	replaced, narrowed, err := us.Load("f", "\nuser stays on &x\r\nuser new on nopass ~* +@all\n\n")
+	loaded, err := us.Load("f", "\nuser stays on &x\r\nuser new on nopass ~* +@all\n\n")
+	replaced, narrowed := loaded.Replaced, loaded.Narrowed
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -358,29 +359,73 @@ func TestLoad(t *testing.T) {
 		t.Error("the default user is not as it begins")
 	}
 	text := us.Text()
-	if _, _, err := us.Load("f", text); err != nil || us.Text() != text {
+	if _, err := us.Load("f", text); err != nil || us.Text() != text {
 		t.Errorf("what was saved loads as %q: %v", us.Text(), err)
+	}
+}
+
+func TestFilesAsPeopleWriteThem(t *testing.T) {
+	plain := newUsers()
+	set(t, plain, "shop", "on >sesame ~shop:* +@read (+set ~x)")
+	for text, warning := range map[string]string{
+		"# users\n\n  # of the shop\nuser shop on >sesame ~shop:* +@read (+set ~x)": "",
+		"\ufeffuser shop on >sesame ~shop:* +@read (+set ~x)\r\n":                   "",
+		"user\tshop\ton\t>sesame\t~shop:*\t+@read\t(+set\t~x)":                      "",
+		"user   shop  on >sesame ~shop:*\t+@read (+set ~x)":                         "",
+		"user shop on >sesame ~shop:* +@read -FT.SEARCH (+set +@json ~x)":           "f:1: the rule -FT.SEARCH is skipped",
+	} {
+		us := newUsers()
+		loaded, err := us.Load("f", text)
+		warned := strings.Join(loaded.Warnings, "\n")
+		if err != nil || us.Text() != plain.Text() || !strings.HasPrefix(warned, warning) || warning == "" && warned != "" {
+			t.Errorf("%q: %v, warnings %q, users %q", text, err, warned, us.Text())
+		}
+	}
+}
+
+func TestDoubtfulPasswordsKeepTheirMeaning(t *testing.T) {
+	for password, warning := range map[string]string{
+		"sesame\t~shop:*": "tab", `"sesame"`: "quotes", "'sesame'": "quotes", "sesame\u00a0+@all": "no-break space",
+		"${sesame}": "not expanded",
+	} {
+		us := newUsers()
+		loaded, err := us.Load("f", "user shop on >"+password+" +@read")
+		if err != nil || !us.Find([]byte("shop")).Authenticate([]byte(password)) {
+			t.Fatalf("%q does not log in: %v", password, err)
+		}
+		warned := strings.Join(loaded.Warnings, "")
+		if !strings.Contains(warned, warning) || strings.Contains(warned, "sesame") {
+			t.Errorf("%q: warnings %q", password, warned)
+		}
+	}
+}
+
+func TestRefusedLinesNameTheCause(t *testing.T) {
+	for text, cause := range map[string]string{
+		"user shop on +@read # reads": "comment", `user shop on >"open sesame"`: "no quoting", "USER shop on": "lower case",
+		"user shop\n  on nopass": "one line", "user shop on\u00a0nopass": "no-break space", "user shop +get,+set": "commas",
+		"user shop +@jsn": "+@jsn",
+	} {
+		if _, err := newUsers().Load("f", text); err == nil || !strings.Contains(err.Error(), cause) {
+			t.Errorf("%q: %v", text, err)
+		}
 	}
 }
 
 func TestConfigure(t *testing.T) {
 	us := newUsers()
-	_, err := us.Configure([]acl.Configured{
-		{Name: "default", Rules: []string{"on", ">x", "~*", "+@all"}}, {Name: "u", Rules: []string{"(+get", "~x)"}},
-	})
-	if err != nil || us.Default.NoPass() || us.Default.Unlimited() || us.Len() != 2 {
+	_, err := us.Configure("default", []string{"on", ">x", "~*", "+@all"})
+	if err != nil || us.Default.NoPass() || us.Default.Unlimited() {
 		t.Errorf("%v, %s", err, us.Text())
 	}
-	for _, bad := range [][]acl.Configured{
-		{{Name: "a b"}}, {{Name: "a"}, {Name: "a"}}, {{Name: "a", Rules: []string{"("}}}, {{Name: "a", Rules: []string{"x"}}},
-	} {
-		if _, err := newUsers().Configure(bad); err == nil {
-			t.Errorf("%v is accepted", bad)
-		}
+	warnings, err := us.Configure("u", []string{"(+get", "~x)", "+@search"})
+	if err != nil || len(warnings) != 1 || us.Len() != 2 {
+		t.Errorf("%v, %q, %s", err, warnings, us.Text())
 	}
-	_, err = newUsers().Configure([]acl.Configured{{Name: "a", Rules: []string{"<secret"}}})
-	if err == nil || strings.Contains(err.Error(), "secret") {
-		t.Errorf("an error that goes to the log: %v", err)
+	for _, bad := range [][]string{{"a b"}, {"a", "("}, {"a", "x"}, {"a", "<secret"}, {"a", "+select|a b"}} {
+		if _, err := newUsers().Configure(bad[0], bad[1:]); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%q: %v", bad, err)
+		}
 	}
 }
 

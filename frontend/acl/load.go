@@ -4,25 +4,42 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"valkey/internal/textfile"
 )
 
-// Load replaces all users by those of an ACL file: all of them, or none if anything in the file is wrong; the error
-// then tells every line that is. file is the name that it quotes. A file without the default user leaves that one as a
-// new server has it.
-//
-// replaced maps every user that was to the one that is, itself for those in place, nil for those that are gone; of the
-// others, narrowed holds those that may use fewer channels than before.
-func (us *Users) Load(file, text string) (replaced map[*User]*User, narrowed map[*User]bool, err error) {
+// Loaded is what a Load has changed.
+type Loaded struct {
+	// Replaced maps each old user to its successor: itself for the default user, nil for one that is gone.
+	Replaced map[*User]*User
+	// Narrowed has the successors that may use fewer channels than before.
+	Narrowed map[*User]bool
+	// Warnings are about rules that were skipped, or that probably do not mean what was intended.
+	Warnings []string
+}
+
+// Load replaces all users by those of an ACL file, or none if anything in the file is wrong; the error then lists every
+// bad line. file is the name that messages use. A file without the default user leaves it as a new server has it.
+func (us *Users) Load(file, text string) (Loaded, error) {
 	fresh := &Users{commands: us.commands, anyChannel: us.anyChannel, byName: make(map[string]*User)}
 	var problems strings.Builder
-	for i, line := range strings.Split(text, "\n") {
-		fresh.loadLine(&problems, file, i+1, strings.Trim(line, " \t\r\n"))
+	var warnings []string
+	for number, line := range textfile.Lines(text) {
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		l := fresh.readLine(file, number, line)
+		problems.WriteString(l.problems)
+		warnings = append(warnings, l.warnings...)
+		if l.user != nil {
+			fresh.create(l.user.name).become(l.user)
+		}
 	}
 	if problems.Len() > 0 {
-		return nil, nil, errors.New(problems.String() +
+		return Loaded{}, errors.New(problems.String() +
 			"WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
 	}
-	replaced, narrowed = make(map[*User]*User), make(map[*User]bool)
+	replaced, narrowed := make(map[*User]*User), make(map[*User]bool)
 	def := fresh.byName[DefaultUser]
 	if def == nil {
 		def = us.freshDefault()
@@ -42,87 +59,96 @@ func (us *Users) Load(file, text string) (replaced map[*User]*User, narrowed map
 	us.Default.become(def)
 	fresh.byName[DefaultUser] = us.Default
 	us.byName = fresh.byName
-	return replaced, narrowed, nil
+	return Loaded{replaced, narrowed, warnings}, nil
 }
 
-func (us *Users) loadLine(problems *strings.Builder, file string, number int, line string) {
-	if line == "" {
-		return
-	}
+// fileLine is the outcome of one line of an ACL file.
+type fileLine struct {
+	user     *User  // nil if the line names none
+	problems string // in Valkey's words
+	warnings []string
+}
+
+// readLine splits a line as Valkey does, at every single space, so that a file that Valkey loads means the same here.
+// Only if that fails do tabs and runs of spaces separate words.
+func (us *Users) readLine(file string, number int, line string) fileLine {
 	words := strings.Split(line, " ")
+	l := us.readWords(file, number, words)
+	if l.problems != "" {
+		words = strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' })
+		l = us.readWords(file, number, words)
+	}
+	if l.problems != "" {
+		if hint := refusalHint(line, words); hint != "" {
+			l.problems = strings.TrimSuffix(l.problems, " ") + " " + hint + " "
+		}
+	} else if doubt := doubt(line, words); doubt != "" {
+		l.warnings = append(l.warnings, doubt)
+	}
+	for i, w := range l.warnings {
+		l.warnings[i] = fmt.Sprintf("%s:%d: %s", file, number, w)
+	}
+	return l
+}
+
+func (us *Users) readWords(file string, number int, words []string) (l fileLine) {
+	complain := func(format string, args ...any) fileLine {
+		l.problems += fmt.Sprintf(format, args...)
+		return l
+	}
 	switch {
-	case words[0] != "user" || len(words) < 2:
-		fmt.Fprintf(problems, "%s:%d should start with user keyword followed by the username. ", file, number)
-		return
+	case len(words) < 2 || words[0] != "user":
+		return complain("%s:%d should start with user keyword followed by the username. ", file, number)
 	case hasBlanks(words[1]):
-		fmt.Fprintf(problems, "'%s:%d: username '%s' contains invalid characters. ", file, number, words[1])
-		return
+		return complain("'%s:%d: username '%s' contains invalid characters. ", file, number, words[1])
 	case us.byName[words[1]] != nil:
-		fmt.Fprintf(problems, "WARNING: Duplicate user '%s' found on line %d. ", words[1], number)
-		return
+		return complain("WARNING: Duplicate user '%s' found on line %d. ", words[1], number)
 	}
 	rules, unmatched := mergeSelectors(words[2:])
 	if unmatched != "" {
-		fmt.Fprintf(problems, "%s:%d: Unmatched parenthesis in selector definition.", file, number)
-		return
+		return complain("%s:%d: Unmatched parenthesis in selector definition.", file, number)
 	}
-	u := us.blank(words[1])
+	l.user = us.blank(words[1])
 	told := false
 	for _, rule := range rules {
-		rule = strings.Trim(rule, "\t\r\n")
-		err := u.apply(us, rule)
+		rule, skipped := us.commands.withoutRedisRules(strings.Trim(rule, "\t\r\n"))
+		l.warnings = append(l.warnings, skipped...)
+		err := l.user.apply(us, rule)
 		switch {
 		case err == nil:
 		case errors.Is(err, ErrUnknown): // which holds no secret
-			fmt.Fprintf(problems, "%s:%d: Error in applying operation '%s': %v. ", file, number, rule, err)
+			complain("%s:%d: Error in applying operation '%s': %v. ", file, number, rule, err)
 		case !told: // the others may follow from the first
 			told = true
-			fmt.Fprintf(problems, "%s:%d: %v. ", file, number, err)
+			complain("%s:%d: %v. ", file, number, err)
 		}
 	}
-	us.create(words[1]).become(u)
+	return l
 }
 
-// Configured is a "user" line of a configuration file: a name and rules.
-type Configured struct {
-	Name  string
-	Rules []string
-}
-
-// Configure sets up the users of a configuration file, at the start of a server. On an error it tells which one is to
-// blame.
-func (us *Users) Configure(list []Configured) (at int, err error) {
-	seen := make(map[string]bool)
-	for i, c := range list {
-		if err := us.configure(c, seen[c.Name]); err != nil {
-			return i, err
-		}
-		seen[c.Name] = true
+// Configure sets up a user of a configuration file, at the start of a server. It returns warnings about skipped rules.
+func (us *Users) Configure(name string, words []string) (warnings []string, err error) {
+	if !ValidName(name) {
+		return nil, errors.New("a user's name cannot contain white space")
 	}
-	return 0, nil
-}
-
-func (us *Users) configure(c Configured, again bool) error {
-	switch {
-	case !ValidName(c.Name):
-		return errors.New("names of users have no blanks")
-	case again:
-		return ErrDuplicate
-	}
-	rules, unmatched := mergeSelectors(c.Rules)
+	rules, unmatched := mergeSelectors(words)
 	if unmatched != "" {
-		return &UnmatchedError{unmatched}
+		return nil, &UnmatchedError{unmatched}
 	}
-	u := us.blank(c.Name)
+	u := us.blank(name)
 	for i, rule := range rules {
-		if err := u.apply(us, rule); err != nil {
-			return fmt.Errorf("rule %d: %w", i+1, err) // the rule itself may be a secret
+		rule, skipped := us.commands.withoutRedisRules(rule)
+		warnings = append(warnings, skipped...)
+		if err := u.apply(us, rule); errors.Is(err, ErrUnknown) {
+			return nil, fmt.Errorf("rule %d, %s: %w", i+1, rule, err)
+		} else if err != nil {
+			return nil, fmt.Errorf("rule %d: %w", i+1, err) // the rule itself may be a secret
 		}
 	}
-	if c.Name == DefaultUser {
+	if name == DefaultUser {
 		us.Default.become(u)
 	} else {
-		us.create(c.Name).become(u)
+		us.create(name).become(u)
 	}
-	return nil
+	return warnings, nil
 }

@@ -170,6 +170,10 @@ func TestModel(t *testing.T) {
 func FuzzRules(f *testing.F) {
 	f.Add("on >pw ~a* %R~b &c +get -set +@read db=1,2 (+set ~x)", "get a")
 	f.Add("user (+get (", "config get x")
+	f.Add("%R~* %W~* ~a", "get a")
+	f.Add(`(~'a"b' &"a'b" +get)`, "get a")
+	f.Add("+select|a\nb", "select a")
+	f.Add("+select|a\t", "select a")
 	f.Add("+select|1 +config|get allkeys resetkeys", "select 1")
 	f.Fuzz(func(t *testing.T, rules, call string) {
 		us := newUsers()
@@ -178,7 +182,7 @@ func FuzzRules(f *testing.F) {
 			return
 		}
 		text := us.Text()
-		if _, _, err := us.Load("f", text); err != nil || us.Text() != text {
+		if _, err := us.Load("f", text); err != nil || us.Text() != text {
 			t.Fatalf("%q loads as %q: %v", text, us.Text(), err)
 		}
 		args := argv(call)
@@ -206,7 +210,8 @@ func FuzzFile(f *testing.F) {
 		us := newUsers()
 		set(t, us, "was", "on nopass +get ~a")
 		was, before := us.Find([]byte("was")), us.Text()
-		replaced, _, err := us.Load("file", text)
+		loaded, err := us.Load("file", text)
+		replaced := loaded.Replaced
 		if err != nil {
 			if us.Text() != before || us.Find([]byte("was")) != was || !us.Default.Unlimited() {
 				t.Fatalf("%q is refused and changes something: %s", text, us.Text())
@@ -218,7 +223,7 @@ func FuzzFile(f *testing.F) {
 			t.Fatalf("%q: users are lost", text)
 		}
 		saved := us.Text()
-		if _, _, err := us.Load("file", saved); err != nil || us.Text() != saved {
+		if _, err := us.Load("file", saved); err != nil || us.Text() != saved {
 			t.Fatalf("%q is saved as %q, which is %v, %q", text, saved, err, us.Text())
 		}
 	})

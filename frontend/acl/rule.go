@@ -115,7 +115,7 @@ func (s *selector) allow(all *Commands, name string) error {
 		return ErrUnknown
 	case d.Parent != nil:
 		return ErrFirstArg
-	case arg == "":
+	case arg == "", strings.ContainsAny(arg, " \n"), strings.TrimRight(arg, "\t\r") != arg: // no file could hold it
 		return ErrSyntax
 	case d.IsContainer():
 		sub := all.find(name)

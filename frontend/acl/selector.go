@@ -225,6 +225,9 @@ func (s *selector) describeKeys() string {
 	words := make([]string, len(s.keys))
 	for i, p := range s.keys {
 		words[i] = p.String()
+		if words[i] == "~*" && i < len(words)-1 {
+			words[i] = "%RW~*" // no pattern may follow ~*
+		}
 	}
 	return strings.Join(words, " ")
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unsafe"
+
+	"valkey/frontend/resp"
 )
 
 // User is someone whom connections log in as. Sessions keep pointers to it: what a rule changes, it changes in place.
@@ -93,11 +95,22 @@ func (u *User) Describe() string {
 	for i, s := range u.selectors {
 		text := s.describe()
 		if i > 0 {
-			text = "(" + text + ")"
+			text = "(" + quoteRules(text) + ")"
 		}
 		words = append(words, text)
 	}
 	return strings.Join(words, " ")
+}
+
+// quoteRules quotes the rules of a selector that contain quotes: unlike others, they are unquoted when they are read.
+func quoteRules(text string) string {
+	rules := strings.Split(text, " ")
+	for i, rule := range rules {
+		if strings.ContainsAny(rule, "\"'\t\r") {
+			rules[i] = string(resp.AppendQuoted(nil, rule))
+		}
+	}
+	return strings.Join(rules, " ")
 }
 
 // bytesOf views a string as bytes, which must not be written to.

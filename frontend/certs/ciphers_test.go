@@ -42,7 +42,8 @@ func TestCipherLists(t *testing.T) {
 }
 
 func TestCipherListsAgreeWithOpenSSL(t *testing.T) {
-	if version, err := exec.Command("openssl", "version").Output(); err != nil || !strings.HasPrefix(string(version), "OpenSSL 3") {
+	version, err := exec.Command("openssl", "version").Output()
+	if err != nil || !strings.HasPrefix(string(version), "OpenSSL 3") {
 		t.Skip("OpenSSL 3 is not installed")
 	}
 	words := strings.Fields(`ALL COMPLEMENTOFALL COMPLEMENTOFDEFAULT HIGH MEDIUM LOW FIPS eNULL aNULL kRSA aRSA RSA kDHE

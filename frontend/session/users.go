@@ -86,27 +86,27 @@ func (f *Front) DeleteUser(name []byte) bool {
 }
 
 // LoadUsers replaces all users by those of a file's text, or none if anything is wrong with it. Clients whose user is
-// gone are disconnected.
-func (f *Front) LoadUsers(file, text string) error {
-	replaced, narrowed, err := f.Users.Load(file, text)
+// gone are disconnected. It returns warnings for the log.
+func (f *Front) LoadUsers(file, text string) (warnings []string, err error) {
+	loaded, err := f.Users.Load(file, text)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for cl := range f.Clients.All {
 		if cl.User == nil {
 			continue
 		}
-		u := replaced[cl.User]
+		u := loaded.Replaced[cl.User]
 		switch {
 		case u == nil:
 			f.expel(cl)
-		case narrowed[u] && !mayListen(u, cl):
+		case loaded.Narrowed[u] && !mayListen(u, cl):
 			f.killOrClose(cl)
 		default:
 			cl.User = u
 		}
 	}
-	return nil
+	return loaded.Warnings, nil
 }
 
 // expel disconnects a client whose user is gone. Until then it is nobody.

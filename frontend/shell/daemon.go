@@ -1,13 +1,19 @@
 package shell
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"valkey/configs"
 )
@@ -17,6 +23,11 @@ const (
 	daemonVariable = "VALKEY_DAEMON"
 	// daemonPidfile is written by a process in the background whose configuration names no other.
 	daemonPidfile = "/var/run/valkey.pid"
+	// daemonWait bounds how long the starting process waits for the server to be ready. Loading data can take minutes,
+	// and init scripts expect the command to return.
+	daemonWait = 5 * time.Second
+	// daemonReady is what the server writes to its standard error, a pipe to the starting process, once it is ready.
+	daemonReady = '\x00'
 )
 
 // InheritedTexts gives a process that Daemonize has started what its parent has read of the configuration. For any
@@ -27,45 +38,80 @@ func InheritedTexts() (configs.Texts, error) {
 		return texts, nil
 	}
 	if err := json.NewDecoder(os.Stdin).Decode(&texts); err != nil {
-		return nil, fmt.Errorf("shell: daemonize: %w", err)
+		return nil, fmt.Errorf("cannot read the configuration from the parent process: %w", err)
 	}
 	return texts, nil
 }
 
 // Daemonize does what the directive asks for, unless there is a supervisor. The runtime cannot fork, so the program is
 // started again, in a session of its own and without a terminal; it gets the texts that the configuration was loaded
-// from. Daemonize reports whether this process has thereby done its work. It must be called in the folder that the
-// program was started in.
+// from. Daemonize reports whether this process has thereby done its work; the error is then the one that kept the
+// server from starting. It must be called in the folder that the program was started in.
 func Daemonize(c *configs.Config, texts configs.Texts) (done bool, err error) {
 	if !c.Daemonize || supervisor(c) != "" {
 		return false, nil
 	}
 	if os.Getenv(daemonVariable) != "" {
-		c.Pidfile = cmp.Or(c.Pidfile, daemonPidfile)
+		c.Pidfile, c.Detached = cmp.Or(c.Pidfile, daemonPidfile), true
 		return false, os.Unsetenv(daemonVariable) // scripts may start servers of their own
 	}
-	if err := startAgain(texts); err != nil {
-		return true, fmt.Errorf("shell: daemonize: %w", err)
+	cmd, stderr, err := startAgain(texts)
+	if err != nil {
+		return true, fmt.Errorf("cannot start in the background: %w", err)
 	}
-	return true, nil
+	return true, awaitReady(cmd, stderr)
 }
 
-func startAgain(texts configs.Texts) error {
+func startAgain(texts configs.Texts) (cmd *exec.Cmd, stderr io.Reader, err error) {
 	exe, err := os.Executable()
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	cmd := &exec.Cmd{
+	cmd = &exec.Cmd{
 		Path: exe, Args: os.Args, Env: append(os.Environ(), daemonVariable+"=1"),
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
 	in, err := cmd.StdinPipe()
 	if err != nil {
-		return err
+		return nil, nil, err
+	}
+	if stderr, err = cmd.StderrPipe(); err != nil {
+		return nil, nil, err
 	}
 	if err = cmd.Start(); err != nil {
-		return err
+		return nil, nil, err
 	}
 	err = json.NewEncoder(in).Encode(texts)
-	return errors.Join(err, in.Close())
+	return cmd, stderr, errors.Join(err, in.Close())
+}
+
+// awaitReady returns when the server is ready or has exited, or after daemonWait.
+func awaitReady(cmd *exec.Cmd, stderr io.Reader) error {
+	outcome := make(chan error, 1)
+	go func() { // ends with the outcome, or with this process
+		said, err := bufio.NewReader(stderr).ReadString(daemonReady)
+		if err != nil {
+			if err = cmd.Wait(); err != nil {
+				err = errors.New(cmp.Or(strings.TrimSpace(said), "the server ended while starting: "+err.Error()))
+			}
+		}
+		outcome <- err
+	}()
+	select {
+	case err := <-outcome:
+		return err
+	case <-time.After(daemonWait):
+		return nil
+	}
+}
+
+// releaseParent tells the starting process that the server is ready, and leaves the pipe to it.
+func releaseParent() error {
+	_, _ = os.Stderr.Write([]byte{daemonReady}) // it may have stopped waiting
+	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer null.Close()
+	return unix.Dup3(int(null.Fd()), unix.Stderr, 0)
 }

@@ -35,19 +35,19 @@ func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error 
 	if c.Port != 0 {
 		if err := loops.Listen(c.Bind, int(c.Port)); err != nil {
 			log.Warn().Msg(fmt.Sprintf("Failed listening on port %d (tcp), aborting.", c.Port))
-			return fmt.Errorf("shell: %w", err)
+			return err
 		}
 	}
 	if c.TlsPort != 0 {
 		if err := loops.ListenTLS(c.Bind, int(c.TlsPort)); err != nil {
 			log.Warn().Msg(fmt.Sprintf("Failed listening on port %d (tls), aborting.", c.TlsPort))
-			return fmt.Errorf("shell: %w", err)
+			return err
 		}
 	}
 	if c.Unixsocket != "" {
 		err := loops.ListenUnix(c.Unixsocket, os.FileMode(c.Unixsocketperm), c.Unixsocketgroup)
 		if err != nil {
-			return fmt.Errorf("shell: %w", err)
+			return err
 		}
 	}
 	if len(loops.Addrs()) == 0 { // bind "", only optional addresses that are absent, or no port at all
@@ -57,7 +57,7 @@ func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error 
 	return nil
 }
 
-var errNowhere = errors.New("shell: the configuration has nowhere to listen: set port and bind, or unixsocket")
+var errNowhere = errors.New("there is no address to listen on: set port and bind, or unixsocket")
 
 // Listeners are the addresses that Listen has listened on, for INFO.
 func Listeners(c *configs.Config) []session.Listener {

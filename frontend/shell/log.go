@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"sort"
 	"strconv"
 	"strings"
@@ -37,6 +38,24 @@ func OpenLog(c *configs.Server, role byte) (*Log, error) {
 	}
 	l.Logger = zerolog.New(&logWriter{out: &l.sink, format: &l.format}).With().Timestamp().Logger()
 	return l, nil
+}
+
+// LogFatal writes the error that ends the process to the log file, if there is one: standard error, where it goes too,
+// is often lost.
+func LogFatal(c *configs.Config, err error) {
+	if c.Logfile == "" {
+		return
+	}
+	settings, role := c.Server, byte('M')
+	if !filepath.IsAbs(settings.Logfile) {
+		settings.Logfile = filepath.Join(c.Dir, c.Logfile)
+	}
+	if c.Sentinel != nil {
+		role = 'X'
+	}
+	if l, openErr := OpenLog(&settings, role); openErr == nil { // if not, that may be the very error
+		l.Error().Msg("Exiting: " + PlainError(err))
+	}
 }
 
 // SetFormat follows a change of loglevel, log-format or log-timestamp-format.
@@ -108,7 +127,7 @@ func (w *logWriter) Write(event []byte) (int, error) {
 	d := json.NewDecoder(bytes.NewReader(event))
 	d.UseNumber() // a large number is to be shown as it is
 	if err := d.Decode(&fields); err != nil {
-		return 0, fmt.Errorf("shell: log event: %w", err)
+		return 0, fmt.Errorf("decode a log event: %w", err)
 	}
 	at := 2
 	for i, l := range levels {
@@ -122,7 +141,7 @@ func (w *logWriter) Write(event []byte) (int, error) {
 	message, _ := fields[zerolog.MessageFieldName].(string)
 	line := w.line(at, message, extra(fields))
 	if _, err := io.WriteString(w.out, line); err != nil {
-		return 0, fmt.Errorf("shell: log: %w", err)
+		return 0, fmt.Errorf("write the log: %w", err)
 	}
 	return len(event), nil
 }

@@ -58,7 +58,7 @@ func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
 	for _, d := range c.Ineffective() {
 		log.Warn().Msg(fmt.Sprintf("The directive %s is set but has no effect: %s", d.Name, d.Inert+d.Pending))
 	}
-	for _, text := range c.Dropped {
+	for _, text := range c.Warnings {
 		log.Warn().Msg(text)
 	}
 }
@@ -153,8 +153,13 @@ func TellSignal(log zerolog.Logger, sig os.Signal) {
 	log.Warn().Msg(fmt.Sprintf("Received %s scheduling shutdown...", name))
 }
 
-// TellReady tells the supervisor of the process that it serves, where the configuration says that systemd is one.
+// TellReady tells systemd, or the process that started this one in the background, that the server is ready.
 func TellReady(log zerolog.Logger, c *configs.Config) {
+	if c.Detached {
+		if err := releaseParent(); err != nil {
+			log.Warn().Err(err).Msg("Cannot redirect standard error")
+		}
+	}
 	tell(log, c, "READY=1\nSTATUS=Ready to accept connections\n")
 }
 
@@ -185,11 +190,9 @@ func supervisor(c *configs.Config) string {
 func notify(name, state string) error {
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: name, Net: "unixgram"})
 	if err != nil {
-		return fmt.Errorf("shell: notify: %w", err)
+		return err
 	}
 	defer conn.Close() //nolint:errcheck // the message is out, or its error is returned
-	if _, err := conn.Write([]byte(state)); err != nil {
-		return fmt.Errorf("shell: notify: %w", err)
-	}
-	return nil
+	_, err = conn.Write([]byte(state))
+	return err
 }

@@ -43,7 +43,9 @@ func TestEveryEncodingGivesTheSameText(t *testing.T) {
 }
 
 func TestOtherBytesPassUnchanged(t *testing.T) {
-	for _, data := range []string{"", "a", "\xff", "\xef\xbb", "caf\xe9", "a\x00b", "x" + mark, "*1\r\n$2\r\n\xff\xfe\r\n"} {
+	for _, data := range []string{
+		"", "a", "\xff", "\xef\xbb", "caf\xe9", "a\x00b", "x" + mark, "*1\r\n$2\r\n\xff\xfe\r\n",
+	} {
 		if got, err := Decode([]byte(data)); got != data || err != nil {
 			t.Errorf("%q becomes %q, %v", data, got, err)
 		}

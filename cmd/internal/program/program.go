@@ -30,6 +30,8 @@ const Version = manual.Version
 type Program struct {
 	Name  string // as people call it
 	Build string // stamped by the Makefile
+	// Unprotected makes protected-mode default to no: a container is reached only through ports that were published.
+	Unprotected bool
 	// Serve runs the data server; nil in a program that is always a sentinel.
 	Serve func(ctx context.Context, c *configs.Config, title *shell.Title) error
 }
@@ -97,18 +99,28 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 		return err
 	}
 	config, err := configs.Load(configs.Source{
-		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: os.Stdin, Texts: texts, Sentinel: watches,
+		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: os.Stdin, Texts: texts, Sentinel: watches, Unprotected: p.Unprotected,
 	})
 	if err != nil {
+		if refused, ok := errors.AsType[*configs.LoadError](err); ok {
+			shell.LogFatal(refused.Partial, err)
+		}
 		return err
 	}
 	if done, err := shell.Daemonize(config, texts); done || err != nil {
 		return err
 	}
-	if err := shell.EnterDir(config); err != nil {
-		return fmt.Errorf("%s: %w", p.Name, err)
+	if err = p.serve(ctx, config, title); err != nil {
+		shell.LogFatal(config, err)
 	}
-	if !watches {
+	return err
+}
+
+func (p Program) serve(ctx context.Context, config *configs.Config, title *shell.Title) error {
+	if err := shell.EnterDir(config); err != nil {
+		return fmt.Errorf("cannot enter dir: %w", err)
+	}
+	if config.Sentinel == nil {
 		return p.Serve(ctx, config, title)
 	}
 	s, err := sentinel.New(sentinel.Options{Config: config, Version: Version, Build: p.Build, Title: title})

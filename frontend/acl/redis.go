@@ -1,0 +1,44 @@
+package acl
+
+import (
+	"slices"
+	"strings"
+)
+
+// What the rules of Redis 8 can name and this server lacks, with the modules that ship with it.
+var (
+	redisNames = strings.Fields(`
+		@bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
+		cluster|migration delex digest hotkeys sflush trimslots xcfgset xidmprecord
+		vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim`)
+	redisPrefixes = strings.Fields(`hotkeys| _ft. bf. cf. cms. ft. json. search. tdigest. timeseries. topk. ts.`)
+)
+
+// withoutRedisRules removes the rules about commands that only Redis has from a rule or selector of a file, and returns
+// a warning for each. They can neither allow nor forbid anything here. A misspelt name stays, and is refused.
+func (c *Commands) withoutRedisRules(rule string) (rest string, warnings []string) {
+	skips := func(word string) bool {
+		if !c.isRedisRule(word) {
+			return false
+		}
+		warnings = append(warnings, "the rule "+word+" is skipped: only Redis has what it names")
+		return true
+	}
+	if skips(rule) {
+		return "", warnings
+	}
+	if strings.HasPrefix(rule, "(") && strings.HasSuffix(rule, ")") {
+		words := slices.DeleteFunc(strings.Split(rule[1:len(rule)-1], " "), skips)
+		rule = "(" + strings.Join(words, " ") + ")"
+	}
+	return rule, warnings
+}
+
+func (c *Commands) isRedisRule(rule string) bool {
+	if !strings.HasPrefix(rule, "+") && !strings.HasPrefix(rule, "-") || hasBlanks(rule) {
+		return false
+	}
+	name := strings.ToLower(rule[1:])
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	return c.find(name) == nil && (slices.Contains(redisNames, name) || slices.ContainsFunc(redisPrefixes, hasPrefix))
+}
