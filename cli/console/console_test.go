@@ -62,12 +62,10 @@ func TestPasswordsStayOutOfTheHistory(t *testing.T) {
 	open := []string{"get auth", "config get requirepass-not", "set a b", "hello 3"}
 	h := openHistory(io.Discard)
 	for _, line := range slices.Concat(secret, open, []string{"hello 3", ""}) {
-		if _, err := h.Write(line); err != nil {
-			t.Fatal(err)
-		}
+		h.add(line)
 	}
-	if h.Len() != len(secret)+len(open) {
-		t.Errorf("%d lines in memory", h.Len())
+	if len(h.lines) != len(secret)+len(open) {
+		t.Errorf("%d lines in memory", len(h.lines))
 	}
 	if again := openHistory(io.Discard); !slices.Equal(again.lines, open) {
 		t.Errorf("the file has %q", again.lines)
@@ -81,10 +79,10 @@ func TestHistoryThatCannotBeKept(t *testing.T) {
 	t.Setenv("VALKEYCLI_HISTFILE", filepath.Join(t.TempDir(), "none", "history"))
 	var told bytes.Buffer
 	h := openHistory(&told)
-	_, _ = h.Write("get a")
-	_, _ = h.Write("get b")
-	if strings.Count(told.String(), "Cannot save") != 1 || h.Len() != 2 {
-		t.Errorf("%q, %d lines", told.String(), h.Len())
+	h.add("get a")
+	h.add("get b")
+	if strings.Count(told.String(), "Cannot save") != 1 || len(h.lines) != 2 {
+		t.Errorf("%q, %d lines", told.String(), len(h.lines))
 	}
 }
 

@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 
@@ -85,14 +84,14 @@ func (d *debugger) end() error {
 
 // eval runs the script of --eval, in the debugger if that was asked for: again each time when the person restarts it.
 func (s *session) eval(words []string) error {
-	script, err := os.ReadFile(s.set.script)
+	script, err := readText(s.set.script)
 	if err != nil {
 		return options.Sayf("Can't open file '%s': %s", s.set.script, client.Explain(err))
 	}
-	args := evalArguments(string(script), words)
+	args := evalArguments(script, words)
 	for {
 		if s.set.debug {
-			if err := s.beginDebugging(string(script)); err != nil {
+			if err := s.beginDebugging(script); err != nil {
 				return err
 			}
 		}

@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	errQuit    = errors.New("console: quit")
-	errRestart = errors.New("console: restart the script")
+	errQuit    = errors.New("quit")
+	errRestart = errors.New("restart the script")
 )
 
 // slow is how long a command may take before its time is shown.
@@ -78,6 +78,9 @@ func endOfInput(err error) error {
 
 // obey runs one line. What goes wrong has been said when it returns, so the only errors are the ends of the dialogue.
 func (s *session) obey(line string) error {
+	if isComment(line) {
+		return nil
+	}
 	words, ok := s.split(line)
 	switch {
 	case !ok:
@@ -119,6 +122,9 @@ func (s *session) obey(line string) error {
 	}
 	return nil
 }
+
+// isComment reports whether a line begins with #, as no command does.
+func isComment(line string) bool { return strings.HasPrefix(strings.TrimLeft(line, " \t"), "#") }
 
 // repeated takes a number in front of a command for how often it is to be run.
 func repeated(words []string) (times int, rest []string, ok bool) {

@@ -4,12 +4,13 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
-	"github.com/reeflective/readline"
-
+	"valkey/cli/lineedit"
 	"valkey/cli/syntax"
+	"valkey/internal/textfile"
 )
 
 // newLiner takes lines from a person where one sits, with the means that the terminal has.
@@ -17,7 +18,8 @@ func (s *session) newLiner() liner {
 	person := isTerminal(os.Stdin)
 	term := os.Getenv("TERM")
 	if !person || term == "" || term == "dumb" || !isTerminal(os.Stdout) {
-		return &plainLines{in: bufio.NewReader(os.Stdin), prompts: person}
+		text := textfile.NewReader(os.Stdin)
+		return &plainLines{text: text, in: bufio.NewReader(text), prompts: person}
 	}
 	s.readPreferences()
 	return newEditor(s)
@@ -25,7 +27,8 @@ func (s *session) newLiner() liner {
 
 // plainLines are those of a pipe, or of a terminal that cannot move its cursor.
 type plainLines struct {
-	in      *bufio.Reader
+	text    *textfile.Reader
+	in      *bufio.Reader // of text
 	prompts bool
 }
 
@@ -34,47 +37,42 @@ func (p *plainLines) line(prompt string) (string, error) {
 		fmt.Fprint(os.Stdout, prompt)
 	}
 	line, err := p.in.ReadString('\n')
-	if line != "" {
+	if line != "" && errors.Is(err, io.EOF) {
 		err = nil
 	}
-	return strings.TrimRight(line, "\r\n"), err
+	return textfile.TrimMark(strings.TrimRight(line, "\r\n")), err
 }
 
-func (p *plainLines) buffered() bool { return p.in.Buffered() > 0 }
+func (p *plainLines) buffered() bool { return p.in.Buffered() > 0 || p.text.Buffered() }
 
-// editor lets a person edit lines, with those of before, hints and completion.
+// editor lets a person edit lines, with history, hints and completion.
 type editor struct {
-	s      *session
-	shell  *readline.Shell
-	prompt string
+	s       *session
+	lines   lineedit.Editor
+	history *history
 }
 
 func newEditor(s *session) *editor {
-	e := &editor{s: s, shell: readline.NewShell()}
-	e.shell.Prompt.Primary(func() string { return e.prompt })
-	e.shell.Completer = e.complete
-	e.shell.SyntaxHighlighter = e.withHint
-	e.shell.History.Add("history", openHistory(s.errs))
-	for option, value := range map[string]any{
-		"cursor-position-probe":  false, // keys that come before the terminal's answer would be lost with it
-		"completion-ignore-case": true,
-		"blink-matching-paren":   false, // it would colour the hint's brackets
-	} {
-		_ = e.shell.Config.Set(option, value) // known names
+	e := &editor{s: s, history: openHistory(s.errs)}
+	e.lines = lineedit.Editor{
+		In: bufio.NewReader(os.Stdin), Out: os.Stdout, Columns: func() int { return columns(os.Stdout) },
+		Hint: e.hint, Expand: func(line string) []string { return e.book().Complete(line) },
 	}
 	return e
 }
 
 func (e *editor) line(prompt string) (string, error) {
-	e.prompt = prompt
-	line, err := e.shell.Readline()
-	if errors.Is(err, readline.ErrInterrupt) {
+	restore := rawKeys()
+	line, err := e.lines.ReadLine(prompt, e.history.lines)
+	restore()
+	if errors.Is(err, lineedit.ErrInterrupted) {
 		return "", errInterrupted
 	}
+	e.history.add(line)
 	return line, err
 }
 
-func (e *editor) buffered() bool { return false }
+func (e *editor) buffered() bool { return e.lines.In.Buffered() > 0 }
 
 // book has the commands of the server, once it has been asked. Under the debugger there are others.
 func (e *editor) book() syntax.Book {
@@ -84,35 +82,14 @@ func (e *editor) book() syntax.Book {
 	return e.s.commands()
 }
 
-func (e *editor) complete(line []rune, cursor int) readline.Completions {
-	typed := string(line[:cursor])
-	var values []readline.Completion
-	for _, l := range e.book().Complete(typed) {
-		values = append(values, readline.Completion{Value: l, Display: l})
+// hint names the arguments that may follow.
+func (e *editor) hint(line string) string {
+	if e.s.noHints || line == "" {
+		return ""
 	}
-	c := readline.CompleteRaw(values)
-	c.PREFIX = typed // a candidate is a whole line, since names have blanks
-	return c
-}
-
-// spareRow scrolls if the cursor is in the last row of the screen, and leaves it where it was. Without asking the
-// terminal, the library takes it that there is a row below the line.
-const spareRow = "\x1bD\x1b[A"
-
-// withHint is what the line looks like: with what may follow it behind it, as far as there is room in its row, since
-// the library does not know of the hint.
-func (e *editor) withHint(line []rune) string {
-	text := string(line)
-	if e.s.noHints || text == "" {
-		return text + spareRow
+	hint := e.book().Hint(line)
+	if hint == "" || strings.HasSuffix(line, " ") {
+		return hint
 	}
-	hint := e.book().Hint(text)
-	if !strings.HasSuffix(text, " ") {
-		hint = " " + hint
-	}
-	room := columns(os.Stdout) - len(e.prompt) - len(line) - 1
-	if hint == " " || room < 2 || len(text) != len(line) { // other characters than ASCII may be wide
-		return text + spareRow
-	}
-	return text + "\x1b[90m" + hint[:min(room, len(hint))] + "\x1b[0m" + spareRow
+	return " " + hint
 }

@@ -1,14 +1,12 @@
 package console
 
 import (
-	"bufio"
 	"fmt"
-	"os"
-	"strings"
 
 	"valkey/cli/manual"
 	"valkey/cli/syntax"
 	"valkey/frontend/resp"
+	"valkey/internal/textfile"
 )
 
 // commands asks the server what commands it has, once. One that does not say, or is not there, is taken for ours.
@@ -62,13 +60,9 @@ Set your preferences in ~/.valkeyclirc
 
 // readPreferences carries out the lines of the person's file, if there is one.
 func (s *session) readPreferences() {
-	f, err := os.Open(dotFile(".valkeyclirc", "VALKEYCLI_RCFILE", "REDISCLI_RCFILE"))
-	if err != nil {
-		return
-	}
-	defer f.Close()
-	for in := bufio.NewScanner(f); in.Scan(); {
-		if words, ok := s.split(in.Text()); ok && len(words) > 0 {
+	text, _ := readText(dotFile(".valkeyclirc", "VALKEYCLI_RCFILE", "REDISCLI_RCFILE")) // most people have none
+	for _, line := range textfile.Lines(text) {
+		if words, ok := s.split(line); ok && len(words) > 0 && !isComment(line) {
 			s.prefer(words)
 		}
 	}
@@ -83,15 +77,14 @@ func (s *session) testHints() error {
 		fmt.Fprintln(s.out, book.Hint(s.set.hint))
 		return nil
 	}
-	f, err := os.Open(s.set.hintFile)
+	text, err := readText(s.set.hintFile)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
 	passed, total := 0, 0
-	for in := bufio.NewScanner(f); in.Scan(); {
-		words, ok := resp.SplitWords(in.Bytes(), nil)
-		if !ok || len(words) < 2 || strings.HasPrefix(in.Text(), "#") {
+	for _, line := range textfile.Lines(text) {
+		words, ok := resp.SplitWords([]byte(line), nil)
+		if !ok || len(words) < 2 || isComment(line) {
 			continue
 		}
 		total++

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"valkey/frontend/resp"
+	"valkey/internal/textfile"
 )
 
 // dotFile finds a file of this program: where the environment says, or in the home folder. "" means that there is to be
@@ -30,11 +30,19 @@ func dotFile(name string, variables ...string) string {
 	return filepath.Join(home, name)
 }
 
+// readText reads a file that a person has written.
+func readText(name string) (string, error) {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	return textfile.Decode(data)
+}
+
 // historyMax is how many lines of the file are read.
 const historyMax = 1000
 
-// history has the lines that were typed, and keeps them in a file: all but those with a password in them. It is a
-// source of the line editor.
+// history has the lines that were typed, and keeps them in a file: all but those with a password in them.
 type history struct {
 	lines []string
 	file  string
@@ -43,13 +51,9 @@ type history struct {
 
 func openHistory(errs io.Writer) *history {
 	h := &history{file: dotFile(".valkeycli_history", "VALKEYCLI_HISTFILE", "REDISCLI_HISTFILE"), errs: errs}
-	f, err := os.Open(h.file)
-	if err != nil {
-		return h // there is none yet, or writing will tell
-	}
-	defer f.Close()
-	for in := bufio.NewScanner(f); in.Scan(); {
-		h.lines = append(h.lines, in.Text())
+	text, _ := readText(h.file) // there is none yet, or writing will report the error
+	for _, line := range textfile.Lines(text) {
+		h.lines = append(h.lines, line)
 		if len(h.lines) == 2*historyMax {
 			h.lines = slices.Clone(h.lines[historyMax:])
 		}
@@ -58,14 +62,13 @@ func openHistory(errs io.Writer) *history {
 	return h
 }
 
-// Write adds a line.
-func (h *history) Write(line string) (int, error) {
+func (h *history) add(line string) {
 	if line == "" || len(h.lines) > 0 && h.lines[len(h.lines)-1] == line {
-		return len(h.lines), nil
+		return
 	}
 	h.lines = append(h.lines, line)
 	if h.file == "" || isSecretLine(line) {
-		return len(h.lines), nil
+		return
 	}
 	f, err := os.OpenFile(h.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err == nil {
@@ -73,25 +76,10 @@ func (h *history) Write(line string) (int, error) {
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		fmt.Fprintf(h.errs, "Cannot save the history: %v\r\n", err)
+		fmt.Fprintf(h.errs, "Cannot save the history: %v\n", err)
 		h.file = ""
 	}
-	return len(h.lines), nil
 }
-
-// GetLine gives a line by its number, from 0.
-func (h *history) GetLine(i int) (string, error) {
-	if i < 0 || i >= len(h.lines) {
-		return "", io.EOF
-	}
-	return h.lines[i], nil
-}
-
-// Len is how many lines there are.
-func (h *history) Len() int { return len(h.lines) }
-
-// Dump gives all of them.
-func (h *history) Dump() any { return h.lines }
 
 // secretWords are arguments that a password or a user's name follows, by the command that takes them.
 var secretWords = map[string][]string{

@@ -15,10 +15,11 @@ import (
 	"valkey/cli/options"
 	"valkey/cli/sentinels"
 	"valkey/frontend/resp"
+	"valkey/internal/textfile"
 )
 
 // errFailed ends the program with code 1 when everything has been said.
-var errFailed = errors.New("console: failed")
+var errFailed = errors.New("failed")
 
 // Main runs the program and returns its exit code.
 func Main(argv []string) int {
@@ -202,9 +203,22 @@ func (s *session) arguments(words []string) ([]string, error) {
 			return nil, errTag
 		}
 	}
-	input, err := io.ReadAll(os.Stdin)
+	var in io.Reader = os.Stdin
+	if isSource(words[:at]) {
+		in = textfile.NewReader(in)
+	}
+	input, err := io.ReadAll(in)
 	if err != nil {
 		return nil, options.Sayf("Reading from standard input: %v", err)
 	}
 	return append(append(words[:at:at], string(input)), words[min(at+1, len(words)):]...), nil
+}
+
+// isSource reports whether the argument after these words is Lua source, which is text. Any other may be binary.
+func isSource(before []string) bool {
+	switch strings.ToLower(strings.Join(before, " ")) {
+	case "eval", "eval_ro", "script load", "function load", "function load replace":
+		return true
+	}
+	return false
 }

@@ -1,16 +1,21 @@
 package console
 
 import (
+	"bufio"
+	"cmp"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"valkey/cli/client"
 	"valkey/cli/options"
 	"valkey/frontend/resp"
+	"valkey/internal/textfile"
 )
 
 // pipe sends what standard input has, commands in the protocol's own form, and counts the replies. An ECHO at the end
@@ -67,12 +72,44 @@ func (s *session) pipe() error {
 // pour copies standard input to the server. The last command begins on a new line, in case the input ends in the middle
 // of one.
 func (s *session) pour(last string) error {
-	if _, err := io.Copy(s.conn.Conn, os.Stdin); err != nil {
+	in := bufio.NewReader(textfile.NewReader(os.Stdin))
+	if err := copyInline(s.conn.Conn, in); err != nil {
+		return err
+	}
+	if _, err := io.Copy(s.conn.Conn, in); err != nil {
 		return err
 	}
 	fmt.Fprintln(s.out, "All data transferred. Waiting for the last reply...")
 	_, err := fmt.Fprintf(s.conn.Conn, "\r\n*2\r\n$4\r\nECHO\r\n$%d\r\n%s\r\n", len(last), last)
 	return err
+}
+
+// copyInline copies inline commands without comments and byte order marks. It stops at the first command in RESP, from
+// where on a line that begins with # may be part of a value.
+func copyInline(conn io.Writer, in *bufio.Reader) error {
+	out := bufio.NewWriter(conn)
+	for {
+		if in.Buffered() == 0 { // the next read may wait
+			if err := out.Flush(); err != nil {
+				return err
+			}
+		}
+		if next, err := in.Peek(1); errors.Is(err, io.EOF) || err == nil && next[0] == '*' {
+			return out.Flush()
+		} else if err != nil {
+			return err
+		}
+		line, err := in.ReadString('\n')
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if line = textfile.TrimMark(line); isComment(line) {
+			continue
+		}
+		if _, err := out.WriteString(line); err != nil || strings.HasPrefix(line, "*") {
+			return cmp.Or(err, out.Flush())
+		}
+	}
 }
 
 func (s *session) pipeResult(errs, replies int64) error {

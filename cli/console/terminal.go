@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"valkey/internal/textfile"
 )
 
 // isTerminal tells whether a person sits at the other end of a file.
@@ -26,19 +28,30 @@ func columns(f *os.File) int {
 	return int(size.Col)
 }
 
-// quietKeys turns off the echo of keys, and with it what holds them back until Enter if eager. The function that it
-// returns undoes that; nothing happens where standard input is no terminal.
+// quietKeys turns off the echo of keys; if eager, they also arrive without waiting for Enter.
 func quietKeys(eager bool) (restore func()) {
+	if eager {
+		return withoutModes(unix.ECHO|unix.ICANON, 0)
+	}
+	return withoutModes(unix.ECHO, 0)
+}
+
+// rawKeys passes every key to the program as it is typed, Ctrl-C included.
+func rawKeys() (restore func()) {
+	return withoutModes(unix.ECHO|unix.ICANON|unix.ISIG|unix.IEXTEN, unix.ICRNL|unix.ISTRIP|unix.IXON)
+}
+
+// withoutModes clears local and input modes of the terminal at standard input, if it is one, until restore is called.
+func withoutModes(local, input uint32) (restore func()) {
 	fd := int(os.Stdin.Fd())
 	before, err := unix.IoctlGetTermios(fd, unix.TCGETS)
 	if err != nil {
 		return func() {}
 	}
 	now := *before
-	now.Lflag &^= unix.ECHO
-	if eager {
-		now.Lflag &^= unix.ICANON
-	}
+	now.Lflag &^= local
+	now.Iflag &^= input
+	now.Cc[unix.VMIN], now.Cc[unix.VTIME] = 1, 0
 	_ = unix.IoctlSetTermios(fd, unix.TCSETS, &now) // as it was read just now, it can be written
 	return func() { _ = unix.IoctlSetTermios(fd, unix.TCSETS, before) }
 }
@@ -48,10 +61,10 @@ func askPassword(question string) (string, error) {
 	fmt.Fprint(os.Stderr, question)
 	restore := quietKeys(false)
 	defer restore()
-	line, err := bufio.NewReader(os.Stdin).ReadString('\n')
+	line, err := bufio.NewReader(textfile.NewReader(os.Stdin)).ReadString('\n')
 	fmt.Fprintln(os.Stderr)
 	if line == "" && err != nil {
-		return "", fmt.Errorf("valkey-cli: no password: %w", err)
+		return "", fmt.Errorf("no password was entered: %w", err)
 	}
 	return strings.TrimRight(line, "\r\n"), nil
 }

@@ -56,7 +56,7 @@ func open(t *testing.T, args ...string) *screen {
 	cmd := exec.Command(testenv.Ours.Tool(t, "valkey-cli"), args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
 	cmd.Env = append(os.Environ(), "TERM=xterm", "VALKEYCLI_HISTFILE="+filepath.Join(t.TempDir(), "history"),
-		"INPUTRC=/dev/null", "VALKEYCLI_RCFILE=/dev/null")
+		"VALKEYCLI_RCFILE=/dev/null")
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true, Setctty: true}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -122,6 +122,8 @@ func TestDialogueInATerminal(t *testing.T) {
 	s.expect("(nil)")
 	s.keys("config resets\t\r") // completed to CONFIG RESETSTAT
 	s.expect("OK")
+	s.keys("echo café\xa3\r")
+	s.expect(`"caf\xc3\xa9\xa3"`)
 	s.keys("select 2\r")
 	s.expect(server.Addr + "[2]> ")
 	s.keys("subscribe news\r")

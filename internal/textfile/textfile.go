@@ -34,12 +34,15 @@ func Lines(text string) iter.Seq2[int, string] {
 		number := 0
 		for line := range strings.Lines(text) {
 			number++
-			if !yield(number, strings.Trim(strings.TrimPrefix(line, mark), " \t\r\n")) {
+			if !yield(number, strings.Trim(TrimMark(line), " \t\r\n")) {
 				return
 			}
 		}
 	}
 }
+
+// TrimMark drops a byte order mark from the start of a line.
+func TrimMark(line string) string { return strings.TrimPrefix(line, mark) }
 
 // encoding is UTF-16 or UTF-32 in one byte order.
 type encoding struct {

@@ -1,0 +1,42 @@
+package console_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"valkey/testenv"
+)
+
+// utf16 encodes ASCII text as Windows saves "Unicode".
+func utf16(ascii string) string {
+	return "\xff\xfe" + strings.Join(strings.Split(ascii, ""), "\x00") + "\x00"
+}
+
+func TestTextInputIsDecodedAndDataIsNot(t *testing.T) {
+	server := testenv.Start(t)
+	c := server.Client(t)
+	_, port, _ := strings.Cut(server.Addr, ":")
+	script := filepath.Join(t.TempDir(), "script.lua")
+	if err := os.WriteFile(script, []byte("\ufeffserver.call('set', 'k', 'v')"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const commands = "# it's a comment\r\nSET k v\r\n"
+	for _, tc := range []struct{ args, input, want string }{
+		{"", "\ufeff" + commands, "v"},
+		{"", utf16(commands), "v"},
+		{"--pipe", "\ufeff" + commands + "\ufeff" + commands, "v"},
+		{"--pipe", utf16(commands), "v"},
+		{"--pipe", "PING\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\n#v\r\n", "#v"},
+		{"--eval " + script, "", "v"},
+		{"-X code eval code 0", utf16("server.call('set', 'k', 'v')"), "v"},
+		{"-x set k", "\ufeffv", "\ufeffv"},
+	} {
+		c.Do("DEL", "k")
+		out, code := run(t, tc.input, append([]string{"-p", port}, strings.Fields(tc.args)...)...)
+		if got := c.Do("GET", "k"); got != tc.want || code != 0 || strings.Contains(out, "ERR") {
+			t.Errorf("%q with %q: k is %q, exit code %d, output %q", tc.args, tc.input, got, code, out)
+		}
+	}
+}
