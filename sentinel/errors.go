@@ -37,14 +37,17 @@ const (
 	errShutdownFailover = resp.Error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.")
 
 	// Ours.
-	errNoQuorum   = resp.Error("NOQUORUM No majority of the Sentinels' group is in reach, nothing was done")
-	errUnknown    = resp.Error("NOQUORUM The Sentinels' group has not answered in time, the request may be done yet")
-	errOlder      = resp.Error("ERR FORCE needs a group whose Sentinels all know it; upgrade the others")
-	errNoMember   = resp.Error("ERR No such member of the Sentinels' group; SENTINEL QUORUM MEMBERS shows their ids")
-	errNoPassword = resp.Error("NOPASS The user needs no password")
-	errTwin       = resp.Error("ERR This Sentinel has the same id; remove myid from the copied file, and restart")
-	errLastVoter  = resp.Error("ERR The last voter of the Sentinels' group stays")
-	errName       = resp.Error("ERR Invalid argument: the name or the address is empty or too long")
+	errNoQuorum    = resp.Error("NOQUORUM No majority of the Sentinels' group is in reach, nothing was done")
+	errUnconfirmed = errNoQuorum + ": consistent-reads is set; SENTINEL LOCAL shows this Sentinel's own view"
+	errUnknown     = resp.Error("NOQUORUM The Sentinels' group has not answered in time, the request may be done yet")
+	errOlder       = resp.Error("ERR FORCE needs a group whose Sentinels all know it; upgrade the others")
+	errNoMember    = resp.Error("ERR No such member of the Sentinels' group; SENTINEL QUORUM MEMBERS shows their ids")
+	errNoPassword  = resp.Error("NOPASS The user needs no password")
+	errTwin        = resp.Error("ERR This Sentinel has the same id; remove myid from the copied file, and restart")
+	errLastVoter   = resp.Error("ERR The last voter of the Sentinels' group stays")
+	errLocalUsage  = resp.Error("ERR SENTINEL LOCAL takes PRIMARIES, PRIMARY <name>, REPLICAS <name> or " +
+		"GET-PRIMARY-ADDR-BY-NAME <name>")
+	errName = resp.Error("ERR Invalid argument: the name or the address is empty or too long")
 )
 
 func errConfigArgument(name []byte) resp.Error {

@@ -235,9 +235,7 @@ func (s *Sentinel) stand() {
 	if st.Refounded && next.Group != s.standing.Group {
 		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
 	}
-	if s.standing.InContact && !next.InContact {
-		s.gate.expectGroup(catchUpMax) // for an election
-	}
+	s.gate.Stands(s.now(), next)
 	s.places, s.standing = places, next
 	if !s.caught && !s.catching && st.InContact {
 		s.catchUp()

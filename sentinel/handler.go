@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
+	"valkey/sentinel/gate"
 )
 
 // handler runs a command: as session.Handler, with the sentinel at hand.
@@ -44,22 +45,24 @@ func (h *loopHandler) Run(r *netloop.Round) {
 	s.front.Lock()
 	defer s.front.Unlock()
 	s.front.Begin(start)
-	s.look(time.Now()) // which is later than start where the lock had to be waited for
+	now := s.now() // later than start where the lock had to be waited for
+	s.gate.Running(now)
 	for i := range r.Commands {
 		cmd := &r.Commands[i]
 		if r.Take(i) {
-			h.run(r, i, cmd)
+			h.run(now, r, i, cmd)
 		}
 		if r.Last(i) {
 			s.conns.Flush(cmd.Conn)
 		}
 	}
+	s.gate.step()
 	s.conns.FlushAll(r.Notified, r.Grown, r.TakeNotified())
 	s.front.EndCycle(r.Loop.Index, time.Since(start), len(r.Commands))
 }
 
 // run executes a command, unless another client's of the same round has killed its client.
-func (h *loopHandler) run(r *netloop.Round, i int, cmd *netloop.Command) {
+func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netloop.Command) {
 	s, cl := h.s, cmd.Conn.State.(*session.Client)
 	switch {
 	case cl.CloseASAP:
@@ -67,23 +70,22 @@ func (h *loopHandler) run(r *netloop.Round, i int, cmd *netloop.Command) {
 		s.conns.ProtocolError(cmd)
 	default:
 		e, known := s.table.Lookup(cmd.Args)
-		if s.postponed.holds(s.front.NowMs(), e) {
+		verdict := s.gate.Admit(now, cl, s.gate.kind(cl, e, cmd.Args))
+		if verdict == gate.Hold {
 			r.Postpone(i)
-			s.postponed.add(cl)
-			return
-		}
-		if s.gate.holds(e) || s.awaitsGroup(cl, e, cmd.Args) {
-			s.gate.hold(r, i, cl)
+			cl.Block = &session.Block{Kind: session.BlockPostponed}
 			return
 		}
 		s.conns.Lend(cl)
-		s.execute(cl, e, known, cmd)
+		s.execute(cl, e, known, verdict, cmd)
 	}
 	s.conns.After(cmd.Conn, cl)
 }
 
 // execute runs a command, or refuses it in Valkey's order.
-func (s *Sentinel) execute(cl *session.Client, e *command.Entry[handler], known bool, cmd *netloop.Command) {
+func (s *Sentinel) execute(
+	cl *session.Client, e *command.Entry[handler], known bool, verdict gate.Verdict, cmd *netloop.Command,
+) {
 	c := &s.call
 	*c = call{
 		Call: session.Call{Front: &s.front, Client: cl, Argv: cmd.Args, Reply: &cl.W, Size: cmd.Size}, s: s,
@@ -95,6 +97,9 @@ func (s *Sentinel) execute(cl *session.Client, e *command.Entry[handler], known 
 	mark := len(c.Reply.Buf)
 	cl.BytesIn += uint64(cmd.Size)
 	err := s.admit(c, known)
+	if err == nil && verdict == gate.Refuse {
+		err = errUnconfirmed
+	}
 	if err == nil {
 		s.front.Stats.Commands++
 		cl.Commands++
@@ -143,7 +148,8 @@ func (h *loopHandler) Tick(time.Time) time.Time {
 	s := h.s
 	s.enter()
 	defer s.leave()
-	s.look(time.Now())
+	s.gate.Running(s.now())
+	s.gate.step()
 	now, hz := s.front.NowMs(), max(s.config.Hz, 1)
 	if now >= s.nextCron {
 		s.nextCron = now + 1000/hz
@@ -153,41 +159,6 @@ func (h *loopHandler) Tick(time.Time) time.Time {
 		s.sampled = now
 		s.front.SampleRates(now)
 	}
-	s.postponed.end(now)
 	s.front.EndCycle(0, 0, 0)
-	next := min(s.nextCron, now+lookEvery.Milliseconds())
-	if u := s.postponed.untilMs; u > now {
-		next = min(next, u)
-	}
-	return time.UnixMilli(next)
-}
-
-// pauses is what CLIENT PAUSE holds back: commands of all clients, or only those that a data server would hold back as
-// writes, which here is PUBLISH.
-type pauses struct {
-	untilMs int64
-	all     bool
-	held    []*session.Client
-}
-
-// holds reports whether a command has to wait.
-func (p *pauses) holds(nowMs int64, e *command.Entry[handler]) bool {
-	return nowMs < p.untilMs && e != nil && (p.all || e.Flags.Has(command.MayReplicate))
-}
-
-func (p *pauses) add(cl *session.Client) {
-	cl.Block = &session.Block{Kind: session.BlockPostponed}
-	p.held = append(p.held, cl)
-}
-
-// end lets clients go on whose time is over.
-func (p *pauses) end(nowMs int64) {
-	if nowMs < p.untilMs {
-		return
-	}
-	for _, cl := range p.held {
-		cl.Block = nil
-		cl.Link.Notify()
-	}
-	*p = pauses{}
+	return time.UnixMilli(min(s.nextCron, now+gate.RunEvery.Milliseconds()))
 }

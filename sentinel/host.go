@@ -1,7 +1,7 @@
 package sentinel
 
 import (
-	"slices"
+	"time"
 
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
@@ -42,24 +42,22 @@ type owner struct{ s *Sentinel }
 // Disconnect forgets a client.
 func (o owner) Disconnect(cl *session.Client) {
 	o.s.stopWaiting(cl)
-	o.s.gate.forget(cl)
+	o.s.gate.Forget(cl)
 	delete(o.s.proving, cl)
-	p := &o.s.postponed
-	p.held = slices.DeleteFunc(p.held, func(held *session.Client) bool { return held == cl })
 	o.s.front.Forget(cl)
 }
 
 // Pause holds clients' commands back until a time.
 func (o owner) Pause(untilMs int64, all bool) {
-	p := &o.s.postponed
-	p.untilMs, p.all = max(p.untilMs, untilMs), p.all || all
+	now, ms := o.s.now(), min(untilMs-o.s.front.NowMs(), pauseMax.Milliseconds())
+	o.s.gate.Pause(now, now+time.Duration(ms)*time.Millisecond, all)
 }
 
+// pauseMax keeps the end of a pause within a time.Duration.
+const pauseMax = 100 * 365 * 24 * time.Hour
+
 // Unpause ends that.
-func (o owner) Unpause() {
-	o.s.postponed.untilMs = 0
-	o.s.postponed.end(o.s.front.NowMs())
-}
+func (o owner) Unpause() { o.s.gate.Unpause(o.s.now()) }
 
 // Unblock ends no wait here: none is a client's own choice.
 func (owner) Unblock(*session.Client, error) bool { return false }

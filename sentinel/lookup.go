@@ -3,47 +3,63 @@ package sentinel
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"valkey/frontend/resp"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
 
-// primaryAddress answers GET-PRIMARY-ADDR-BY-NAME: from what has been applied, at once, unless the group is to be asked
-// first.
+// primaryAddress answers GET-PRIMARY-ADDR-BY-NAME.
 func primaryAddress(c *call) error {
-	if c.s.config.Sentinel.ConsistentReads {
-		return confirmedAddress(c)
-	}
 	a, ok := c.s.monitor.Address(string(c.Argv[2]))
-	writeAddress(c.Reply, a, ok)
-	return nil
-}
-
-func writeAddress(w *resp.Writer, a ledger.Addr, ok bool) {
 	if !ok {
-		w.NullArray()
-		return
+		c.Reply.NullArray()
+		return nil
 	}
-	w.Array(2)
-	w.BulkString(a.Host)
-	w.BulkInt(int64(a.Port))
+	c.Reply.Array(2)
+	c.Reply.BulkString(a.Host)
+	c.Reply.BulkInt(int64(a.Port))
+	return nil
 }
 
-// confirmedAddress answers when the group has confirmed that all that is agreed is applied here.
-func confirmedAddress(c *call) error {
-	s, name, w := c.s, string(c.Argv[2]), c.wait()
-	s.inGroup(s.group.Confirm, func(err error) {
-		s.resume(w, func(w *resp.Writer) error {
-			if err != nil {
-				return errNoQuorum
-			}
-			a, ok := s.monitor.Address(name)
-			writeAddress(w, a, ok)
-			return nil
-		})
-	})
-	return nil
+// local answers LOCAL: one of the queries that consistent-reads covers, without asking the group.
+func local(c *call) error {
+	queries := map[string]struct {
+		words int
+		run   handler
+	}{
+		"masters": {1, allPrimaries}, "primaries": {1, allPrimaries}, "master": {2, onePrimary},
+		"primary": {2, onePrimary}, "replicas": {2, replicas}, "slaves": {2, replicas},
+		"get-master-addr-by-name": {2, primaryAddress}, "get-primary-addr-by-name": {2, primaryAddress},
+	}
+	q, ok := queries[strings.ToLower(string(c.Argv[2]))]
+	if !ok || len(c.Argv) != 2+q.words {
+		return errLocalUsage
+	}
+	inner := *c
+	inner.Argv = c.Argv[1:]
+	return q.run(&inner)
+}
+
+// primaryRecord is what is known of a primary. As in Valkey, the driver of a failover keeps the old primary in its
+// record until the replicas follow; a consistent read must not send clients there.
+func (c *call) primaryRecord(name string) ([]monitor.Field, bool) {
+	fields, ok := c.s.monitor.Record(name)
+	if !c.s.readsConsistently(c.Client) {
+		return fields, ok
+	}
+	a, _ := c.s.monitor.Address(name)
+	for i := range fields {
+		switch f := &fields[i]; f.Name {
+		case "ip":
+			f.Value = a.Host
+		case "port":
+			f.Value = strconv.Itoa(a.Port)
+		}
+	}
+	return fields, ok
 }
 
 // writeRecord writes what is known of an instance.
@@ -57,7 +73,7 @@ func writeRecord(w *resp.Writer, fields []monitor.Field) {
 
 // onePrimary answers PRIMARY.
 func onePrimary(c *call) error {
-	r, ok := c.s.monitor.Record(string(c.Argv[2]))
+	r, ok := c.primaryRecord(string(c.Argv[2]))
 	if !ok {
 		return errNoSuchPrimary
 	}
@@ -70,7 +86,7 @@ func allPrimaries(c *call) error {
 	names := c.s.monitor.Names()
 	c.Reply.Array(len(names))
 	for _, name := range names {
-		r, _ := c.s.monitor.Record(name)
+		r, _ := c.primaryRecord(name)
 		writeRecord(c.Reply, r)
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/quorum"
+	"valkey/sentinel/gate"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -121,7 +122,7 @@ func (r *reloader) do(words ...string) {
 		cmd.Args = append(cmd.Args, []byte(w))
 	}
 	e, known := r.table.Lookup(cmd.Args)
-	r.execute(cl, e, known, cmd)
+	r.execute(cl, e, known, gate.Pass, cmd)
 	r.saving.waiters = nil
 }
 

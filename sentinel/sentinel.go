@@ -65,8 +65,7 @@ type Sentinel struct {
 	answers   map[uint64]monitor.Answer
 	wishes    map[uint64]*waiter // operators' requests that the monitor answers later
 	waiting   map[*session.Client]*waiter
-	postponed pauses
-	gate      gate
+	gate      gatekeeper
 
 	proving    map[*session.Client]*proving
 	named      map[string]bool   // addresses of sentinels that have shown the password here
@@ -195,7 +194,9 @@ func (s *Sentinel) begin() {
 	certificates := make(chan struct{})
 	s.running.Go(func() { s.certificates.Reload(s.ctx, certificates) })
 	s.restore()
-	s.shutGate()
+	s.gate.s, s.gate.timer = s, time.AfterFunc(time.Hour, s.gate.wake)
+	s.gate.Started(s.now(), s.group.Status().Formed)
+	s.gate.step()
 }
 
 // end lets go of everything. Neither the group nor anybody else is told: a sentinel that ends is one that is silent.
@@ -205,6 +206,7 @@ func (s *Sentinel) end() {
 	s.enter()
 	s.ended = true
 	s.wake.Stop()
+	s.gate.timer.Stop()
 	s.leave()
 	s.links.Close()
 	s.running.Wait()

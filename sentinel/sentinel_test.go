@@ -287,8 +287,29 @@ func TestSimulatedCrash(t *testing.T) {
 func TestConsistentReads(t *testing.T) {
 	t.Parallel()
 	alone := start(t, "sentinel monitor m 127.0.0.1 1 2", "sentinel consistent-reads yes").client()
-	if got := say(alone, "SENTINEL GET-PRIMARY-ADDR-BY-NAME m"); got != sentinel.ErrNoQuorum {
-		t.Errorf("without a group: %s", got)
+	for _, query := range []string{
+		"GET-PRIMARY-ADDR-BY-NAME m", "GET-MASTER-ADDR-BY-NAME m", "PRIMARIES", "MASTERS", "PRIMARY m", "MASTER m",
+		"REPLICAS m", "SLAVES m",
+	} {
+		if got := say(alone, "SENTINEL "+query); !strings.HasPrefix(got, sentinel.ErrNoQuorum) {
+			t.Errorf("%s without a group: %s", query, got)
+		}
+		if got := say(alone, "SENTINEL LOCAL "+query); !strings.HasPrefix(got, "[") {
+			t.Errorf("LOCAL %s without a group: %s", query, got)
+		}
+	}
+	for _, step := range [][2]string{
+		{"INFO sentinel", "address=127.0.0.1:1"},
+		{"SENTINEL SENTINELS m", "[]"},
+		{"SENTINEL MASTER other", "ERR No such master"},
+		{"SENTINEL LOCAL MASTER", "ERR SENTINEL LOCAL takes"},
+		{"SENTINEL LOCAL REMOVE m", "ERR SENTINEL LOCAL takes"},
+		{"CLIENT SETNAME sentinel-0123abcd-cmd", "OK"},
+		{"SENTINEL MASTER m", "ip 127.0.0.1 port 1 "},
+	} {
+		if got := say(alone, step[0]); !strings.Contains(got, step[1]) {
+			t.Errorf("%s without a group: %s", step[0], got)
+		}
 	}
 	c := start(t, "sentinel monitor m 127.0.0.1 1 1", "sentinel consistent-reads yes",
 		"sentinel bootstrap-expect 1").client()

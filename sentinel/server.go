@@ -61,7 +61,7 @@ var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) er
 // info always answers a plain string.
 var info = sentinelCommand{Spec: session.InfoSpec, Run: func(c *call) error {
 	r := report.Read(&c.s.front)
-	r.Extra.Blocked = len(c.s.waiting) + len(c.s.postponed.held)
+	r.Extra.Blocked = len(c.s.waiting) + c.s.gate.Held()
 	c.Reply.Bulk(report.Write([]report.Section{
 		r.Server(), r.Clients(), r.Statistics(), r.CPU(), {Name: "sentinel", Title: "Sentinel", Rows: c.s.section},
 	}, c.Argv[1:]))

@@ -74,9 +74,8 @@ func (s *Sentinel) perform(a monitor.Action) {
 	case monitor.Confirm:
 		s.confirm(a)
 	case monitor.Emit:
-		if s.emit(a); a.Name == "+sentinel" || a.Name == "+monitor" {
-			s.gate.expectGroup(formingMax)
-		}
+		s.emit(a)
+		s.gate.Emitted(s.now(), a)
 	case monitor.Note:
 		s.logs.Line(logLevels[a.Level], a.Text)
 	case monitor.Script:

@@ -66,6 +66,7 @@ var rooms = []room{
 	{path: "sentinel/warning", floor: 0, may: []string{}, pure: true},
 	{path: "sentinel/monitor", floor: 2, may: []string{"sentinel/ledger"}, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp"}},
+	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 
 	{path: "frontend/session", floor: 3, may: []string{"frontend/acl", "frontend/command", "frontend/resp", "configs"}},

@@ -44,12 +44,25 @@ func (c *checker) acted(a act) {
 			continue // to name the one again that has been made the primary is no second opinion
 		}
 		if since, ok := c.contact[pair(a.by, b.by)]; ok && a.began-since >= contactTime {
-			c.failUnless(cmp.Or(oneRoundTrip.when((a.began-b.began).Abs() < roundTripMax), outcomeLost.when(c.stuck(b))),
+			c.failUnless(c.mayOverrule(a, b),
 				"%s promotes %s in place of %s of %s, and %s in contact with it has promoted %s at %.3f: two authorities",
 				a.by, a.to, a.from, a.name, b.by, b.to, b.began.Seconds())
 		}
 	}
 	c.acts[a.name] = append(list, a)
+}
+
+// mayOverrule is the exemption for a promotion that disregards an earlier one of another party.
+func (c *checker) mayOverrule(later, first act) exemption {
+	pick, _ := c.f.Net.places[first.to].(*server)
+	lost := pick == nil || !pick.up || pick.frozen || !c.f.Net.both(later.by, first.to)
+	return cmp.Or(oneRoundTrip.when((later.began-first.began).Abs() < roundTripMax), outcomeLost.when(c.stuck(first)),
+		firstPickDown.when(lost))
+}
+
+// reinstated notes that a server is the primary again: its next replacement is a new matter.
+func (c *checker) reinstated(name, addr string) {
+	c.acts[name] = slices.DeleteFunc(c.acts[name], func(a act) bool { return a.from == addr })
 }
 
 // stuck tells whether an act is of a group that has lost its majority before it agreed on the outcome, as stock

@@ -238,6 +238,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			if c.once(c.agreedTo, era{group, p.Name}, p.ConfigEpoch, p.Addr) {
 				c.promotions++
 				c.complete(p)
+				c.reinstated(p.Name, p.Addr.String())
 				c.depose(era{group, p.Name}, p)
 			}
 		case *ledger.End:

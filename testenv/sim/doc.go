@@ -1,6 +1,6 @@
 // Package sim runs whole fleets of sentinels and data servers in one goroutine, in virtual time, from a seed: the pure
-// parts of both as they are, on a fake network. Of the sentinels these are the log's rules, the ledger and the monitor,
-// each on a disk of its own; of the servers, what decides about replication (replication.go) and saving (saving.go),
+// parts of both as they are, on a fake network. Of the sentinels these are the log's rules, the ledger, the monitor and
+// the gate; of the servers, what decides about replication (replication.go) and saving (saving.go),
 // with data that is no more than a sum. Stock sentinels are actors that follow Valkey's rules as far as others can see
 // them.
 //
@@ -78,7 +78,7 @@
 //     data, and a failover finds none only where there is none;
 //   - agreed answers: a sentinel answers what it has applied, and never what was not agreed.
 //
-// All the time, in authority.go, stall.go, premises.go, late.go, kept.go, saving.go and scripting.go:
+// All the time, in authority.go, stall.go, premises.go, late.go, clients.go, kept.go, saving.go and scripting.go:
 //
 //   - one authority: of two that promote different servers in place of one primary, the later was not in contact with
 //     the first;
@@ -95,6 +95,8 @@
 //     agreed is missing under a later leader;
 //   - late writes: no deposed server that a sentinel in contact reaches goes on taking them;
 //   - old answers: none that a sentinel could have learned better from a member two steps away;
+//   - held answers: a consistent read has all that was applied anywhere when it was sent, and so has an address that a
+//     sentinel gives within 500 ms of waking up; each is answered or refused within a second;
 //   - an operator's failover leaves its epoch at the new primary.
 //
 // testenv/mutants has faults in these rules of which a seed has to find each.
@@ -117,6 +119,7 @@
 //	operators-pick    best candidate: somebody has made the chosen replica a primary already
 //	one-round-trip    one authority: both began within 100 ms, before either could ask the other; epochs settle it
 //	outcome-lost      one authority: the first lost its majority or its process before it could announce the result
+//	first-pick-down   one authority: the later one cannot reach the server that the first has promoted
 //	booted-apart      one group: the settings let a minority form a group, and it had not met the other one
 //	guest-group       one group: it was formed with a guest, and is not the fleet's
 //	not-admitted      one group: the majority is lost, and no survivor let the newcomers in within ten seconds
@@ -149,9 +152,8 @@
 //	B4  a primary is killed            server-killed                                 nothing is lost
 //	B5  a hand-over                    operator-failover                             the epoch is left at the primary
 //
-// What shells do is not here, but in tests of their own: the processes of scripts (sentinel/scripting_test.go), that a
-// server sends to its replicas before it acknowledges (testenv/e2e/sent_test.go), and commands that wait while a
-// sentinel that has stood still asks its group.
+// What shells do is not here, but in tests of their own: the processes of scripts (sentinel/scripting_test.go), and
+// that a server sends to its replicas before it acknowledges (testenv/e2e/sent_test.go).
 //
 // # Running it
 //

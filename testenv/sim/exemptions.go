@@ -17,6 +17,7 @@ const (
 	operatorsPick  exemption = "operators-pick"
 	oneRoundTrip   exemption = "one-round-trip"
 	outcomeLost    exemption = "outcome-lost"
+	firstPickDown  exemption = "first-pick-down"
 	bootedApart    exemption = "booted-apart"
 	guestGroup     exemption = "guest-group"
 	notAdmitted    exemption = "not-admitted"
@@ -30,8 +31,8 @@ const (
 
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
-	outcomeLost, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued, staleFile,
-	unlisted,
+	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
+	staleFile, unlisted,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

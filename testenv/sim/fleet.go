@@ -29,22 +29,23 @@ const moment = 5 * time.Millisecond
 
 // Shape is how a fleet is built.
 type Shape struct {
-	Seed      uint64
-	Sentinels int
-	Primaries int // each with Replicas
-	Replicas  int
-	Quorum    int
-	DownAfter time.Duration
-	Timeout   time.Duration // failover-timeout
-	Expect    int           // bootstrap-expect; 0: its default
-	Forget    time.Duration // quorum-forget-after
-	Stagger   time.Duration // sentinels start within
-	Loss      float64       // of messages between sentinels, and how many come twice
-	Double    float64
-	Secret    bool     // the sentinels have a password
-	Mixed     bool     // stock sentinels and ours take each other's places
-	Stock     int      // so many are stock ones in the beginning
-	Faults    []string // three of four that happen are among these; none: as they are drawn
+	Seed       uint64
+	Sentinels  int
+	Primaries  int // each with Replicas
+	Replicas   int
+	Quorum     int
+	DownAfter  time.Duration
+	Timeout    time.Duration // failover-timeout
+	Expect     int           // bootstrap-expect; 0: its default
+	Forget     time.Duration // quorum-forget-after
+	Stagger    time.Duration // sentinels start within
+	Loss       float64       // of messages between sentinels, and how many come twice
+	Double     float64
+	Consistent bool     // consistent-reads
+	Secret     bool     // the sentinels have a password
+	Mixed      bool     // stock sentinels and ours take each other's places
+	Stock      int      // so many are stock ones in the beginning
+	Faults     []string // three of four that happen are among these; none: as they are drawn
 }
 
 // Fleet is a fleet in a world.
@@ -200,6 +201,7 @@ const lookEvery = 100 * time.Millisecond
 // look has the checks look at how things stand.
 func (f *Fleet) look() {
 	f.check.look()
+	f.query()
 	f.After(lookEvery, f.look)
 }
 

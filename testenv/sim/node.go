@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/sentinel/gate"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 	"valkey/sentinel/scripts"
@@ -52,20 +53,23 @@ type node struct {
 	pledges   []time.Duration // when it has pledged itself lately
 
 	// What the checks have seen of it.
-	sights   map[*server]*sight
-	ranAt    time.Duration // it was last seen not to be stopped
-	tiltEnds time.Duration // for a stock sentinel in its place
-	resetAt  time.Duration // an operator last had it forget servers and sentinels
-	movedAt  time.Duration // an address in its file last changed
-	ledAt    time.Duration // it last had a leader, or a reason to have none
-	unledAt  time.Duration // it last had no leader
+	sights    map[*server]*sight
+	ranAt     time.Duration // it was last seen not to be stopped
+	stoppedAt time.Duration // and to be stopped
+	tiltEnds  time.Duration // for a stock sentinel in its place
+	resetAt   time.Duration // an operator last had it forget servers and sentinels
+	movedAt   time.Duration // an address in its file last changed
+	ledAt     time.Duration // it last had a leader, or a reason to have none
+	unledAt   time.Duration // it last had no leader
+
+	gate   gate.Gate[*query]
+	gateAt time.Duration // its timer is set to
 
 	scripts   *scripts.Queue
 	pagerBack time.Duration // its notification script hangs until then
 
 	shown   map[string]ledger.Addr // what the script for clients was told last; not for names without one
 	left    map[string]bool        // names that it was told to remove and has not left yet
-	events  []monitor.Emit
 	answers map[uint64]monitor.Answer
 }
 
@@ -104,6 +108,7 @@ func (n *node) start() {
 		return
 	}
 	n.mon = monitor.New(c, n.World.Now)
+	n.openGate()
 	n.step(monitor.SetTimings{Timings: n.fleet.timings})
 	n.restore()
 	n.Every(time.Second, func() {
@@ -286,6 +291,7 @@ func (n *node) stand() {
 	for _, m := range n.Node.Members(n.World.Now) {
 		s.Members = append(s.Members, m.ID)
 	}
+	n.gate.Stands(n.World.Now, s)
 	n.step(s)
 }
 
@@ -450,7 +456,7 @@ func (n *node) act(a monitor.Action) {
 		if a.Level != monitor.Debug {
 			n.World.Logf("%s %s %s", n.addr(), a.Name, a.Payload)
 		}
-		n.events = append(n.events, a)
+		n.gate.Emitted(n.World.Now, a)
 	case monitor.Note:
 		n.World.Logf("%s note: %s", n.addr(), a.Text)
 	case monitor.Script:

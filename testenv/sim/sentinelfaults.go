@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/sentinel/gate"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -69,8 +70,19 @@ func (f *Fleet) revive(n *node) {
 func (f *Fleet) orderFailover(t target) {
 	coordinated, primary := f.Chance(2), name(t.p)
 	f.Logf("%s is asked to fail %s over, coordinated: %t", t.n.addr(), primary, coordinated)
-	t.n.ask(func(req uint64) monitor.Event {
-		return monitor.StartFailover{Req: req, Name: primary, Coordinated: coordinated}
+	n := t.n
+	n.send(&query{
+		kind: func() gate.Kind {
+			if q, _ := n.mon.Usable(primary); gate.LacksOnlyGroup(q, n.place.Formed) {
+				return gate.Premature
+			}
+			return gate.Other
+		},
+		run: func() {
+			n.ask(func(req uint64) monitor.Event {
+				return monitor.StartFailover{Req: req, Name: primary, Coordinated: coordinated}
+			})
+		},
 	})
 }
 

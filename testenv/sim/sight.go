@@ -45,6 +45,9 @@ func (c *checker) observe() {
 				v.since = now + lookEvery
 			}
 		}
+		if n.Stopped {
+			n.stoppedAt = now
+		}
 		switch {
 		case !n.Up:
 			n.ranAt, n.tiltEnds = now, 0

@@ -52,6 +52,7 @@ func shapeOf(seed uint64) Shape {
 	if w.Chance(2) {
 		s.Expect = 0
 	}
+	s.Consistent = w.Chance(4)
 	return s
 }
 

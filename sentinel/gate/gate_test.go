@@ -1,0 +1,168 @@
+package gate_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"valkey/sentinel/gate"
+	"valkey/sentinel/monitor"
+)
+
+const ms = time.Millisecond
+
+// bench is a shell around a gate, with a group that answers when it is told to.
+type bench struct {
+	gate.Gate[string]
+	now      time.Duration
+	wake     time.Duration
+	kinds    map[string]gate.Kind
+	verdicts map[string]outcome
+	asked    []uint64
+	failing  bool // every question fails at once
+}
+
+type outcome struct {
+	verdict gate.Verdict
+	at      time.Duration
+}
+
+// inGroup is a bench whose sentinel has been in contact with its group for long.
+func inGroup() *bench {
+	b := &bench{now: time.Minute, kinds: map[string]gate.Kind{}, verdicts: map[string]outcome{}}
+	b.Stands(b.now, monitor.Standing{Formed: true, InContact: true})
+	b.Running(b.now)
+	return b
+}
+
+func (b *bench) send(client string, kind gate.Kind) {
+	b.kinds[client] = kind
+	b.verdicts[client] = outcome{b.Admit(b.now, client, kind), b.now}
+	b.step()
+}
+
+func (b *bench) step() {
+	e := b.Step(b.now)
+	if b.wake = e.Wake; e.Ask != 0 {
+		b.asked = append(b.asked, e.Ask)
+		if b.failing {
+			b.answer(e.Ask, false)
+		}
+	}
+	for _, client := range e.Release {
+		b.send(client, b.kinds[client])
+	}
+}
+
+func (b *bench) answer(question uint64, confirmed bool) {
+	b.Answered(b.now, question, confirmed)
+	b.step()
+}
+
+// run lets time pass, and wakes the gate only when it has asked for that.
+func (b *bench) run(d time.Duration) {
+	end := b.now + d
+	for b.step(); b.wake != 0 && b.wake <= end; b.step() {
+		b.now = b.wake
+	}
+	b.now = end
+}
+
+func (b *bench) want(t *testing.T, client string, v gate.Verdict, after time.Duration) {
+	t.Helper()
+	if got := b.verdicts[client]; got.verdict != v || v != gate.Hold && got.at != time.Minute+after {
+		t.Fatalf("%s: verdict %d after %v, want %d after %v", client, got.verdict, got.at-time.Minute, v, after)
+	}
+}
+
+func TestReadNeedsAQuestionPutAfterIt(t *testing.T) {
+	b := inGroup()
+	b.send("first", gate.Confirmed)
+	b.send("second", gate.Confirmed)
+	b.answer(1, true)
+	b.want(t, "first", gate.Pass, 0)
+	b.want(t, "second", gate.Hold, 0)
+	b.send("first", gate.Confirmed)
+	b.answer(3, true)
+	b.want(t, "first", gate.Pass, 0)
+	b.want(t, "second", gate.Pass, 0)
+}
+
+func TestReadIsRefusedInTime(t *testing.T) {
+	for _, failing := range []bool{false, true} {
+		b := inGroup()
+		b.failing = failing
+		b.send("c", gate.Confirmed)
+		b.run(time.Hour)
+		b.want(t, "c", gate.Refuse, gate.ConfirmMax)
+		if n := len(b.asked); failing != (n > 1) || n > 15 || b.wake != 0 {
+			t.Fatalf("%d questions, and a wake-up at %v", n, b.wake)
+		}
+	}
+}
+
+func TestReadWaitsForAnElectionOnly(t *testing.T) {
+	b := inGroup()
+	b.Stands(b.now, monitor.Standing{Formed: true})
+	b.send("early", gate.Confirmed)
+	b.run(gate.ElectionMax)
+	b.send("late", gate.Confirmed)
+	b.answer(1, true)
+	b.want(t, "early", gate.Pass, gate.ElectionMax)
+	b.want(t, "late", gate.Refuse, gate.ElectionMax)
+}
+
+func TestAddressesWaitAfterAStall(t *testing.T) {
+	b := inGroup()
+	b.send("read", gate.Confirmed)
+	b.now += gate.StallMin + ms
+	b.Running(b.now)
+	b.send("address", gate.Address)
+	b.send("ping", gate.Other)
+	b.want(t, "ping", gate.Pass, gate.StallMin+ms)
+	b.answer(1, true) // from before the stall
+	b.want(t, "address", gate.Hold, 0)
+	b.answer(2, true)
+	b.want(t, "address", gate.Pass, gate.StallMin+ms)
+}
+
+func TestStartHoldsAddressesOfMembersOnly(t *testing.T) {
+	for formed, after := range map[bool]time.Duration{true: gate.CatchUpMax, false: 0} {
+		b := inGroup()
+		b.Started(b.now, formed)
+		b.send("c", gate.Address)
+		b.run(time.Hour)
+		b.want(t, "c", gate.Pass, after)
+	}
+}
+
+func TestNewcomersDoNotHoldAnOperatorForEver(t *testing.T) {
+	b := inGroup()
+	b.Emitted(b.now, monitor.Emit{Name: "+sentinel"})
+	b.send("c", gate.Premature)
+	for range 10 {
+		b.run(time.Second)
+		b.Emitted(b.now, monitor.Emit{Name: "+sentinel"})
+	}
+	b.want(t, "c", gate.Pass, gate.FormingMax)
+}
+
+func TestPause(t *testing.T) {
+	b := inGroup()
+	b.Pause(b.now, b.now+time.Second, true)
+	b.Pause(b.now, b.now+ms, false)
+	b.send("ping", gate.Other)
+	b.run(time.Second)
+	b.want(t, "ping", gate.Pass, time.Second)
+
+	b.Pause(b.now, b.now+time.Hour, false)
+	b.send("ping", gate.Other)
+	b.want(t, "ping", gate.Pass, time.Second)
+	b.send("publish", gate.Write)
+	b.send("gone", gate.Write)
+	b.Forget("gone")
+	b.Unpause(b.now)
+	if e := b.Step(b.now); !slices.Equal(e.Release, []string{"publish"}) {
+		t.Fatalf("released: %v", e.Release)
+	}
+}
