@@ -83,7 +83,8 @@ func (ps *peers) in(n *Node, id, addr string) *peer {
 	if barred {
 		room = barredMax
 	}
-	if id == "" || id == n.meta.MyID || len(id) > nameMax || ps.forgot[id] != nil || ps.count(barred) >= room {
+	forgotten := ps.forgot[id] != nil && !n.IsMember(id) // a pledge from before may have made it a member
+	if id == "" || id == n.meta.MyID || len(id) > nameMax || forgotten || ps.count(barred) >= room {
 		return nil
 	}
 	p := &peer{id: id, addr: addr, seen: n.now, barred: barred}
