@@ -165,6 +165,20 @@ func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 	})
 }
 
+// tied reports whether groups that booted apart have promoted different servers in the same epoch.
+func (c *checker) tied() bool {
+	for a, ours := range c.agreedTo {
+		for b, theirs := range c.agreedTo {
+			for epoch, to := range ours {
+				if other, ok := theirs[epoch]; ok && a.name == b.name && other != to {
+					return c.exempted[bootedApart]
+				}
+			}
+		}
+	}
+	return false
+}
+
 // pledged holds that a sentinel pledges itself ten times per second at most: each time is a write to its disk.
 func (c *checker) pledged(n *node) {
 	n.pledges = append(slices.DeleteFunc(n.pledges, func(at time.Duration) bool { return c.f.Now-at > 2*time.Second }),

@@ -121,6 +121,8 @@
 //	outcome-lost      one authority: the first lost its majority or its process before it could announce the result
 //	first-pick-down   one authority: the later one cannot reach the server that the first has promoted
 //	booted-apart      one group: the settings let a minority form a group, and it had not met the other one
+//	split-at-boot     one answer: groups that booted apart have promoted different servers in the same epoch. Stock
+//	                  sentinels never settle that either; an operator has to pick one
 //	guest-group       one group: it was formed with a guest, and is not the fleet's
 //	not-admitted      one group: the majority is lost, and no survivor let the newcomers in within ten seconds
 //	newer-elsewhere   agreed answers: the address has a higher epoch than the sentinel has applied, by its file or

@@ -19,6 +19,7 @@ const (
 	outcomeLost    exemption = "outcome-lost"
 	firstPickDown  exemption = "first-pick-down"
 	bootedApart    exemption = "booted-apart"
+	splitAtBoot    exemption = "split-at-boot"
 	guestGroup     exemption = "guest-group"
 	notAdmitted    exemption = "not-admitted"
 	newerElsewhere exemption = "newer-elsewhere"
@@ -32,7 +33,7 @@ const (
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	staleFile, unlisted,
+	splitAtBoot, staleFile, unlisted,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

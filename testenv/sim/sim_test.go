@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"regexp"
 	"runtime/debug"
@@ -85,11 +84,11 @@ func (f *Fleet) live() error {
 		why = "the sentinels are not all voters of one group: " + f.places()
 		return f.whole()
 	})
-	switch {
-	case f.check.failed != "":
+	if !settled {
+		f.check.failUnless(splitAtBoot.when(f.check.tied()), "no peace after three minutes: %s", why)
+	}
+	if f.check.failed != "" {
 		return errors.New(f.check.failed)
-	case !settled:
-		return fmt.Errorf("no peace after three minutes: %s", why)
 	}
 	return nil
 }
