@@ -20,6 +20,7 @@ type Sentinel struct {
 	QuorumPeers       []HostPort
 	QuorumForgetAfter time.Duration
 	ConsistentReads   bool
+	AllowLegacyProof  bool
 
 	Primaries []MonitoredPrimary // in the order of their monitor lines
 }

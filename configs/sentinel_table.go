@@ -143,6 +143,11 @@ func sentinelQuorum() []SentinelDirective {
 			kind:  millis{defaultQuorumForgetAfter, 1},
 			field: ofSentinel(func(s *Sentinel) any { return &s.QuorumForgetAfter }),
 			Doc:   "Milliseconds that a member of the group may be gone until it is removed."},
+		{Name: "allow-legacy-proof", Form: "no", Own: true, words: oneWord, kind: yesno{}, keeps: true,
+			field:   ofSentinel(func(s *Sentinel) any { return &s.AllowLegacyProof }),
+			refused: yesOrNo("allow-legacy-proof option."),
+			Doc: "Accept and offer the older password proof although no member of the group needs it. The password's " +
+				"hash passes that proof: set this only during a rollback, or to join older sentinels with an empty folder."},
 		{Name: "consistent-reads", Form: "no", Own: true, words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.ConsistentReads }),
 			refused: yesOrNo("consistent-reads option."),

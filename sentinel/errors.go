@@ -47,7 +47,8 @@ const (
 	errLastVoter   = resp.Error("ERR The last voter of the Sentinels' group stays")
 	errLocalUsage  = resp.Error("ERR SENTINEL LOCAL takes PRIMARIES, PRIMARY <name>, REPLICAS <name> or " +
 		"GET-PRIMARY-ADDR-BY-NAME <name>")
-	errName = resp.Error("ERR Invalid argument: the name or the address is empty or too long")
+	errName          = resp.Error("ERR Invalid argument: the name or the address is empty or too long")
+	errNoLegacyProof = resp.Error("NOAUTH No member of this Sentinel's group needs the legacy proof")
 )
 
 func errConfigArgument(name []byte) resp.Error {

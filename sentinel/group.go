@@ -39,7 +39,7 @@ func (s *Sentinel) join() error {
 	o := quorum.Options{
 		FS: s.fs, Dir: s.config.File + ".quorum", ID: f.MyID, Addr: s.address(), Machine: machine{s},
 		Expect: quorum.Expect{Sentinels: int(f.BootstrapExpect)}, Static: static, Forget: f.QuorumForgetAfter,
-		Dial: s.dialPeer, Applied: s.afterApply, Changed: func(quorum.Status) { s.lookAtGroup() },
+		Dial: s.logins.dialPeer, Applied: s.afterApply, Changed: func(quorum.Status) { s.lookAtGroup() },
 		Log: s.log,
 	}
 	var err error
@@ -268,7 +268,7 @@ func (s *Sentinel) acquaint() {
 	s.met = seen
 	expect := s.expected(state.Primaries)
 	addr, known := s.address(), s.localIP != "" || s.config.Sentinel.AnnounceIP != ""
-	s.wasOpen = s.wasOpen || !s.credentials().guarded
+	s.wasOpen = s.wasOpen || s.logins.isOpen()
 	secret := !s.wasOpen
 	s.leave()
 	if known {

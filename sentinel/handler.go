@@ -3,7 +3,6 @@ package sentinel
 import (
 	"time"
 
-	"valkey/frontend/acl"
 	"valkey/frontend/command"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
@@ -30,9 +29,11 @@ func (h *loopHandler) Open(c *netloop.Conn) (reject []byte) {
 	s := h.s
 	s.enter()
 	defer s.leave()
+	state := c.State
 	cl, reject := s.conns.Connect(c)
 	if cl != nil {
 		s.certificates.LogIn(c, cl)
+		s.logins.opened(cl, state)
 		s.conns.Limit(c, cl)
 	}
 	return reject
@@ -117,13 +118,8 @@ func (s *Sentinel) admit(c *call, known bool) error {
 	if err := s.front.CheckCommand(&c.Call, known); err != nil {
 		return err
 	}
-	if !s.asksAsVoter(c) {
-		if why := s.front.Denied(&c.Call, 0, acl.TopLevel); why != acl.Allowed {
-			return session.ErrPermission(c.Client.User, c.Cmd, why)
-		}
-	}
-	if s.strays(c) {
-		return session.ErrPermission(c.Client.User, c.Cmd, acl.DeniedCommand)
+	if err := s.logins.admit(c); err != nil {
+		return err
 	}
 	return session.CheckSubscribed(&c.Call)
 }

@@ -43,7 +43,7 @@ type owner struct{ s *Sentinel }
 func (o owner) Disconnect(cl *session.Client) {
 	o.s.stopWaiting(cl)
 	o.s.gate.Forget(cl)
-	delete(o.s.proving, cl)
+	delete(o.s.logins.peers, cl)
 	o.s.front.Forget(cl)
 }
 

@@ -5,18 +5,50 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
-	"valkey/frontend/netloop"
+	"valkey/configs"
+	"valkey/frontend/acl"
+	"valkey/internal/hosts"
 	"valkey/quorum"
 	"valkey/sentinel/link"
 )
 
+// This file is the dialling side of a connection between sentinels; proving.go is the other one.
+
+// namedMax is how many addresses are remembered that were named by sentinels which showed the password.
+const namedMax = 256
+
+var (
+	errUnproven = errors.New("sentinel: the peer neither proves that it knows the password nor has shown it here")
+	errRefused  = errors.New("sentinel: the peer refuses the password")
+	errLegacy   = &quorum.VersionError{Version: quorum.WireLegacy, Remedy: "it knows only the legacy password proof, " +
+		"which no member of this group needs; upgrade it, or set `sentinel allow-legacy-proof yes` here and restart"}
+)
+
+// credentials are what this sentinel logs in with at another one.
+type credentials struct {
+	user, pass, myid string
+	guarded          bool // this sentinel gives no link to one that has not logged in
+}
+
+func (l *logins) credentials() credentials {
+	g := l.s.global()
+	c := credentials{user: g.User, pass: g.Pass, myid: l.s.config.Sentinel.MyID, guarded: !l.isOpen()}
+	if c.user == "" {
+		c.user = acl.DefaultUser
+	}
+	return c
+}
+
 // dialPeer opens a connection to another sentinel and turns it into a link of the group's log.
-func (s *Sentinel) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error) {
+func (l *logins) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error) {
+	s := l.s
 	s.enter()
-	dialer, cred := s.dialer(), s.credentials()
+	dialer := s.dialer()
 	_, member := s.places[p.ID]
 	s.leave()
 	host, portText, err := net.SplitHostPort(p.Addr)
@@ -33,22 +65,65 @@ func (s *Sentinel) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error
 		return nil, err
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // which ends what waits
-	seal, err := s.logIn(conn, cred, p.Addr, p.ID, true)
-	if err == nil {
-		err = becomeLink(conn)
-	}
+	linked, err := l.logIn(conn, p, link.ForLog)
 	if !stop() || err != nil {
 		_ = conn.Close()
 		return nil, errors.Join(ctx.Err(), err)
 	}
-	if seal != nil {
-		conn = seal.Conn(conn)
-	}
-	return conn, nil
+	return linked, nil
 }
 
-// becomeLink asks for the link. Not a byte behind the answer is read: it is the link's.
-func becomeLink(conn net.Conn) error {
+// logIn authenticates a connection that was dialled to another sentinel, and returns what to use from then on. The
+// peer's myid may be unknown. It takes the lock.
+//
+// Both ends prove that they know the password. A peer that cannot, as Valkey's sentinels, is shown it only at an
+// address that a sentinel which has shown it here gave as its own: any other address may be anybody's. A peer that
+// wants no password is accepted only if this sentinel wants none either.
+func (l *logins) logIn(conn net.Conn, p quorum.Peer, purpose link.Purpose) (net.Conn, error) {
+	addrs := []string{p.Addr, conn.RemoteAddr().String()}
+	l.s.enter()
+	c, legacy, reveal := l.credentials(), l.allowsLegacy(), l.mayReveal(addrs)
+	named := slices.ContainsFunc(addrs, func(a string) bool { return l.named[a] })
+	l.s.leave()
+	if c.pass == "" {
+		return conn, begin(conn, purpose)
+	}
+	login := link.Login{User: c.user, Password: c.pass, Purpose: purpose, Reveal: reveal, Optional: !c.guarded}
+	secured, err := login.Run(conn)
+	if err == nil {
+		l.unname(addrs)
+		return secured, nil
+	}
+	if errors.Is(err, link.ErrLegacy) && legacy {
+		var seal *link.Seal
+		if seal, err = link.ProveLegacy(conn, c.user, c.pass, c.myid, p.ID); err == nil {
+			return l.beginLegacy(conn, seal, purpose)
+		}
+	}
+	open, tooOld := errors.Is(err, link.ErrOpen), errors.Is(err, link.ErrLegacy)
+	unproven := open || tooOld || errors.Is(err, link.ErrNoProof)
+	switch {
+	case errors.Is(err, link.ErrBroken):
+	case unproven && named:
+		err = showPassword(conn, c, open && purpose == link.ForCommands)
+	case !c.guarded && answersStrangers(conn):
+		err = nil
+	case tooOld:
+		err = errLegacy
+	case unproven:
+		err = errUnproven
+	}
+	if err != nil {
+		return nil, err
+	}
+	return conn, begin(conn, purpose)
+}
+
+// begin asks for the link on a connection that has not used link.Login. It reads no byte behind the answer.
+func begin(conn net.Conn, purpose link.Purpose) error {
+	if purpose != link.ForLog {
+		return nil
+	}
 	line, err := link.Ask(conn, "SENTINEL", "QUORUM", "LINK")
 	if err == nil && line != "+OK" {
 		err = fmt.Errorf("sentinel: the peer refuses a link: %.100q", line)
@@ -56,20 +131,77 @@ func becomeLink(conn net.Conn) error {
 	return err
 }
 
-// acceptLink makes a client's connection a link of the group's log. What is sent behind the command before its answer
-// has come ends it.
-func acceptLink(c *call) error {
-	conn, ok := c.Client.Link.(*netloop.Conn)
-	if !ok {
-		return errNoQuorum
+// beginLegacy is begin after the legacy proof, which seals links only.
+func (l *logins) beginLegacy(conn net.Conn, seal *link.Seal, purpose link.Purpose) (net.Conn, error) {
+	if err := begin(conn, purpose); err != nil {
+		return nil, err
 	}
-	s, p := c.s, c.s.proving[c.Client]
-	c.Reply.OK()
-	conn.Detach(func(conn net.Conn) {
-		if p != nil && p.seal != nil {
-			conn = p.seal.Conn(conn)
-		}
-		s.running.Go(func() { _ = s.group.Accept(conn) }) // which takes it, or closes it as the group has ended
+	if purpose == link.ForLog {
+		conn = seal.Conn(conn)
+	}
+	return legacyConn{conn, l}, nil
+}
+
+// showPassword logs in with AUTH. With optional, a refusal is no error: the peer wants no password.
+func showPassword(conn net.Conn, c credentials, optional bool) error {
+	words := []string{"AUTH", c.user, c.pass}
+	if c.user == acl.DefaultUser {
+		words = []string{"AUTH", c.pass}
+	}
+	line, err := link.Ask(conn, words...)
+	if err == nil && line != "+OK" && !optional {
+		err = fmt.Errorf("%w: %.100s", errRefused, line)
+	}
+	return err
+}
+
+// answersStrangers reports whether the peer serves unauthenticated clients.
+func answersStrangers(conn net.Conn) bool {
+	line, _ := link.Ask(conn, "PING") // no answer is no PONG
+	return line == "+PONG"
+}
+
+// mayReveal reports whether a peer that has only the password's hash may be sent the password, inside TLS. The hash
+// is no secret, so the address has to be a member's or one that the operator listed. And if no other password opens a
+// link here, every genuine peer knows this one.
+func (l *logins) mayReveal(addrs []string) bool {
+	trusted := slices.ContainsFunc(l.s.config.Sentinel.QuorumPeers, func(p configs.HostPort) bool {
+		return slices.Contains(addrs, net.JoinHostPort(p.Host, strconv.FormatInt(p.Port, 10)))
 	})
-	return nil
+	for _, addr := range l.s.places {
+		trusted = trusted || slices.Contains(addrs, addr)
+	}
+	own := link.HashOf(l.s.global().Pass)
+	return trusted && slices.ContainsFunc(l.s.front.Users.All(), func(u *acl.User) bool {
+		return u.Enabled() && l.mayLink(u) && slices.ContainsFunc(u.Passwords(), func(h string) bool { return h != own })
+	})
+}
+
+// name remembers the address that a hello gives as its sender's, if that has shown the very password that it would be
+// shown.
+func (l *logins) name(c *call, hello string) {
+	pass := l.s.global().Pass
+	if pass == "" || l.peers[c.Client] != nil || !c.Client.Authenticated ||
+		!slices.Contains(c.Client.User.Passwords(), link.HashOf(pass)) {
+		return
+	}
+	fields := strings.SplitN(hello, ",", 3)
+	if len(fields) < 3 || !hosts.IsHost(fields[0], true) {
+		return
+	}
+	addr := net.JoinHostPort(fields[0], fields[1])
+	if len(l.named) >= namedMax && !l.named[addr] {
+		clear(l.named) // each of them says hello every two seconds
+	}
+	l.named[addr] = true
+}
+
+// unname forgets addresses at which the proof has worked, so that nobody there can ask for the password instead. It
+// takes the lock.
+func (l *logins) unname(addrs []string) {
+	l.s.enter()
+	defer l.s.leave()
+	for _, addr := range addrs {
+		delete(l.named, addr)
+	}
 }

@@ -2,205 +2,282 @@ package sentinel
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
+	"context"
 	"net"
 	"slices"
 	"strings"
 
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
+	"valkey/frontend/netloop"
+	"valkey/frontend/resp"
 	"valkey/frontend/session"
-	"valkey/internal/hosts"
 	"valkey/sentinel/link"
 )
 
-// namedMax is how many addresses are remembered that were named by sentinels which showed the password.
-const namedMax = 256
+// logins authenticates the connections between this sentinel and others, in both directions; sentinel/link has the
+// protocols. Its fields are guarded by the sentinel's lock, and its methods expect that unless they say otherwise.
+type logins struct {
+	s       *Sentinel
+	peers   map[*session.Client]*peerLogin // the clients that have used PROVE
+	named   map[string]bool                // addresses of sentinels that have shown the password here
+	pending int64                          // logins under way on detached connections
 
-// credentials are what this sentinel logs in with at another one.
-type credentials struct {
-	user, pass, myid string
-	guarded          bool // this sentinel gives no link to one that has not logged in
+	legacyForced bool // allow-legacy-proof; it never changes
 }
 
-func (s *Sentinel) credentials() credentials {
-	g, d := s.global(), s.front.Users.Default
-	open := d.NoPass() && d.Enabled() && s.permits(d, "sentinel quorum link")
-	c := credentials{user: g.User, pass: g.Pass, myid: s.config.Sentinel.MyID, guarded: !open}
-	if c.user == "" {
-		c.user = acl.DefaultUser
+func newLogins(s *Sentinel) *logins {
+	return &logins{
+		s: s, peers: map[*session.Client]*peerLogin{}, named: map[string]bool{},
+		legacyForced: s.config.Sentinel.AllowLegacyProof,
 	}
-	return c
 }
 
-var (
-	errUnproven = errors.New("sentinel: the peer neither proves that it knows the password nor has shown it here")
-	errRefused  = errors.New("sentinel: the peer refuses the password")
-)
-
-// logIn has both ends of a connection to another sentinel prove that they know the password. Sentinels that cannot, as
-// Valkey's and those of the version before, are shown it where the address is one that a sentinel which has shown it
-// here gave as its own: an address that was only heard of may be anybody's. A peer that wants no password is taken
-// where this sentinel wants none either; strict refuses one that was shown the password and does not accept it. There
-// is no seal where nothing was proven.
-func (s *Sentinel) logIn(conn net.Conn, c credentials, addr, wanted string, strict bool) (*link.Seal, error) {
-	if c.pass == "" {
-		return nil, nil
-	}
-	seal, err := link.Prove(conn, c.user, c.pass, c.myid, wanted)
-	open := errors.Is(err, link.ErrOpen)
-	unproven := open || errors.Is(err, link.ErrNoProof)
-	switch {
-	case unproven && s.hasNamed(addr, conn.RemoteAddr().String()):
-		words := []string{"AUTH", c.user, c.pass}
-		if c.user == acl.DefaultUser {
-			words = []string{"AUTH", c.pass}
-		}
-		line, err := link.Ask(conn, words...)
-		if err == nil && line != "+OK" && (strict || !open) {
-			err = fmt.Errorf("%w: %.100s", errRefused, line)
-		}
-		return nil, err
-	case err != nil && !c.guarded && isOpen(conn):
-		return nil, nil
-	case unproven:
-		return nil, errUnproven
-	}
-	return seal, err
-}
-
-// isOpen reports whether the peer serves unauthenticated clients.
-func isOpen(conn net.Conn) bool {
-	line, _ := link.Ask(conn, "PING") // no answer is no PONG
-	return line == "+PONG"
-}
-
-// keysOf are the passwords that a sentinel may prove to log in as a user. For one that needs none it is this sentinel's
-// own: operators give sentinel-pass to all before they require it of any.
-func (s *Sentinel) keysOf(u *acl.User) []string {
-	if pass := s.global().Pass; u.NoPass() && pass != "" {
-		return []string{link.KeyOf(pass)}
-	}
-	return u.Passwords()
-}
-
-// hasNamed reports whether a sentinel that has shown the password here gave one of these addresses as its own.
-func (s *Sentinel) hasNamed(addrs ...string) bool {
-	s.enter()
-	defer s.leave()
-	return slices.ContainsFunc(addrs, func(a string) bool { return s.named[a] })
-}
-
-// name remembers the address that a hello gives as its sender's, if that has shown the very password that it would be
-// shown. Who has only proved it may pass on another's proofs.
-func (s *Sentinel) name(c *call, hello string) {
-	pass := s.global().Pass
-	if pass == "" || s.proving[c.Client] != nil || !c.Client.Authenticated ||
-		!slices.Contains(c.Client.User.Passwords(), link.KeyOf(pass)) {
-		return
-	}
-	fields := strings.SplitN(hello, ",", 3)
-	if len(fields) < 3 || !hosts.IsHost(fields[0], true) {
-		return
-	}
-	addr := net.JoinHostPort(fields[0], fields[1])
-	if len(s.named) >= namedMax && !s.named[addr] {
-		clear(s.named) // each of them says hello every two seconds
-	}
-	s.named[addr] = true
-}
-
-// proving is how far the client of PROVE has come.
-type proving struct {
-	link.Proof
-	seal *link.Seal // set once it has proved itself
+// peerLogin is how far the client of PROVE has come.
+type peerLogin struct {
+	proved bool
+	legacy link.LegacyProof // the challenge, if it uses the legacy proof
+	seal   *link.Seal       // set once it has passed that
 }
 
 var proveSub = func() sentinelCommand {
 	c := sub("prove", -3, "9.1.0", "Logs another Sentinel in that proves to know the password, and proves it in return.",
-		prove, command.Str("proof-or-username"), command.Block("challenge", command.Str("id"), command.Str("nonce")).Opt())
+		prove, command.OneOf("step",
+			command.Str("username").Tok("SCRAM"),
+			command.Block("legacy", command.Str("proof-or-username"),
+				command.Block("challenge", command.Str("id"), command.Str("nonce")).Opt())))
 	c.Flags |= command.NoAuth
 	return c
 }()
 
-// prove answers PROVE; sentinel/link has the protocol.
+// prove answers PROVE.
 func prove(c *call) error {
-	s, p := c.s, c.s.proving[c.Client]
+	l, p := c.s.logins, c.s.logins.peers[c.Client]
 	switch n := len(c.Argv); {
-	case n == 5 && (p == nil || p.seal == nil):
-		return challenge(c)
-	case n != 3 || p == nil || p.seal != nil:
-		return session.ErrSyntax
+	case p != nil && p.proved:
+	case n == 4 && c.Is(2, "scram"):
+		return l.startLogin(c, string(c.Argv[3]))
+	case n == 5:
+		return l.challengeLegacy(c)
+	case n == 3 && p != nil:
+		return l.checkLegacy(c, p)
 	}
-	if u := s.front.Users.Find([]byte(p.User)); u != nil && u.Enabled() {
-		if answer, seal, ok := p.Check(s.keysOf(u), string(c.Argv[2])); ok {
-			p.seal = seal
-			s.front.LogIn(c.Client, u)
-			c.Reply.Simple(answer)
-			return nil
-		}
-	}
-	delete(s.proving, c.Client)
-	s.front.LogDenial(c.Client, acl.Entry{
-		Reason: acl.DeniedAuth, Context: acl.TopLevel, Object: "sentinel|prove", User: p.User,
-	})
-	return session.ErrWrongPass
+	return session.ErrSyntax
 }
 
-// challenge answers the first half.
-func challenge(c *call) error {
-	s := c.s
-	p := &proving{Proof: link.Proof{
-		User: string(c.Argv[2]), Dialler: string(c.Argv[3]), Dialled: string(c.Argv[4]),
-		Callee: s.config.Sentinel.MyID, Replied: link.NewNonce(),
-	}}
-	u := s.front.Users.Find(c.Argv[2])
+// startLogin takes the connection away from its loop, for TLS and the proof.
+func (l *logins) startLogin(c *call, user string) error {
+	s := l.s
+	origin, ok := c.Client.Link.(*netloop.Conn)
 	switch {
-	case u != nil && u.Enabled() && u.NoPass() && len(s.keysOf(u)) == 0:
-		return errNoPassword
-	case p.Dialler == p.Callee:
-		return errTwin
-	case len(p.Dialler) > idMax || len(p.User) > idMax || len(p.Dialled) > idMax:
+	case !ok || len(user) > credentialBytesMax:
 		return session.ErrSyntax
+	case l.needsNoProof(user):
+		return errNoPassword
+	case l.pending >= s.config.Maxclients:
+		return session.ErrMaxClients
 	}
-	s.proving[c.Client] = p
-	c.Reply.Simple(p.Callee + " " + p.Replied)
+	account, client := l.account(user), string(s.front.DescribeClient(nil, c.Client))
+	c.Reply.OK()
+	origin.Detach(func(conn net.Conn) {
+		s.running.Go(func() { l.serve(origin, conn, account, client) }) // ends with the connection, or with s.ctx
+	})
 	return nil
 }
 
-// idMax bounds what is kept of a client that has not logged in yet.
-const idMax = 128
+// serve runs a login, and hands the connection to the group or back to the loops. It takes the lock.
+func (l *logins) serve(origin *netloop.Conn, conn net.Conn, account link.Account, client string) {
+	s := l.s
+	s.enter()
+	l.pending++
+	s.leave()
+	stop := context.AfterFunc(s.ctx, func() { _ = conn.Close() })
+	guest, err := link.Receive(conn, account)
+	stop()
 
-// forPeers are the commands that sentinels send each other. One that has proved to know the password may use no others,
-// since it may be in between two that do know it.
-var forPeers = []string{
-	"client|setname", "ping", "publish", "sentinel|master", "sentinel|myid", "sentinel|prove", "sentinel|quorum",
+	s.enter()
+	l.pending--
+	if guest.Failed {
+		l.logDenial(acl.Entry{Reason: acl.DeniedAuth, Object: "sentinel|prove", User: account.User, Client: client})
+	}
+	login := provedLogin{user: account.User, hash: guest.Hash}
+	var refusal resp.Error
+	if err == nil {
+		refusal = l.judge(login, guest.Purpose, client)
+	}
+	s.leave()
+
+	if refusal != "" {
+		guest.Refuse(refusal)
+	}
+	switch {
+	case err != nil || refusal != "" || guest.Admit() != nil:
+		_ = conn.Close()
+	case guest.Purpose == link.ForLog:
+		_ = s.group.Accept(guest.Conn) // which takes it, or closes it
+	default:
+		if err := s.loops.Bridge(s.ctx, origin, guest.Conn, login); err != nil {
+			s.log.Warn().Err(err).Msg("Another sentinel has logged in, and cannot be served")
+		}
+	}
 }
 
-// strays reports whether a command is not for the client as it has only proved to know the password.
-func (s *Sentinel) strays(c *call) bool {
-	p := s.proving[c.Client]
-	return p != nil && p.seal != nil && (!slices.Contains(forPeers, c.Cmd.FullName) ||
-		c.Cmd.FullName == "sentinel|quorum" && !c.Is(2, "status") && !c.Is(2, "link"))
+// provedLogin is the outcome of a login: a user, and the hash of the password that was proved, empty for none.
+type provedLogin struct{ user, hash string }
+
+// userOf returns the user that a login has proved to be, or nil. The user may have changed since the login began.
+func (l *logins) userOf(login provedLogin) *acl.User {
+	u := l.s.front.Users.Find([]byte(login.user))
+	if login.hash == "" || u == nil || !u.Enabled() || !slices.Contains(l.hashesOf(u), login.hash) {
+		return nil
+	}
+	return u
 }
 
-// asksAsVoter reports whether a SENTINEL command comes from a sentinel whose user may ask for votes. That is all that
-// Valkey's sentinels ask each other, so a user that was written for them permits what ours ask instead.
-func (s *Sentinel) asksAsVoter(c *call) bool {
-	p := s.proving[c.Client]
-	if p == nil || p.seal == nil || !strings.HasPrefix(c.Cmd.FullName, "sentinel|") {
+// judge says why a login may not have its connection, or "".
+func (l *logins) judge(login provedLogin, purpose link.Purpose, client string) resp.Error {
+	switch u := l.userOf(login); {
+	case u == nil && !l.isOpen():
+		return session.ErrWrongPass
+	case u != nil && purpose == link.ForLog && !l.mayLink(u):
+		l.logDenial(acl.Entry{Reason: acl.DeniedCommand, Object: "sentinel|quorum", User: u.Name(), Client: client})
+		cmd, _ := l.s.table.Find(bytes.Fields([]byte(linkCommand)))
+		return session.ErrPermission(u, cmd, acl.DeniedCommand)
+	}
+	return ""
+}
+
+// opened logs in the client of a connection that serve has handed back to the loops; state is the connection's.
+func (l *logins) opened(cl *session.Client, state any) {
+	login, ok := state.(provedLogin)
+	if !ok {
+		return
+	}
+	if u := l.userOf(login); u != nil {
+		l.s.front.LogIn(cl, u)
+		l.peers[cl] = &peerLogin{proved: true}
+	}
+}
+
+// logDenial adds to ACL LOG for a connection that has no client any more.
+func (l *logins) logDenial(e acl.Entry) {
+	f := &l.s.front
+	e.Context = acl.TopLevel
+	f.Stats.Denied[e.Reason]++
+	f.ACLLog.Add(e, f.NowMs(), int(f.Config.AcllogMaxLen))
+}
+
+// hashesOf returns the hashes of the passwords that a sentinel may prove to log in as a user. For a user that needs
+// none it is this sentinel's own: operators give sentinel-pass to all before they require it of any.
+func (l *logins) hashesOf(u *acl.User) []string {
+	if pass := l.s.global().Pass; u.NoPass() && pass != "" {
+		return []string{link.HashOf(pass)}
+	}
+	return u.Passwords()
+}
+
+// needsNoProof reports whether a user has no password that could be proved, and needs none.
+func (l *logins) needsNoProof(user string) bool {
+	u := l.s.front.Users.Find([]byte(user))
+	return u != nil && u.Enabled() && u.NoPass() && len(l.hashesOf(u)) == 0
+}
+
+// account sorts a user's passwords into those that the configuration has in the clear, and the others.
+func (l *logins) account(user string) link.Account {
+	a := link.Account{User: user}
+	u := l.s.front.Users.Find([]byte(user))
+	if u == nil || !u.Enabled() {
+		return a
+	}
+	known := []string{l.s.config.Sentinel.Pass, l.s.config.Requirepass}
+	for _, hash := range l.hashesOf(u) {
+		if i := slices.IndexFunc(known, func(p string) bool { return p != "" && link.HashOf(p) == hash }); i >= 0 {
+			a.Passwords = append(a.Passwords, known[i])
+		} else {
+			a.Hashes = append(a.Hashes, hash)
+		}
+	}
+	return a
+}
+
+// acceptLink makes a client's connection a link of the group's log, for a peer that has used AUTH, the legacy proof or
+// no password. What is sent behind the command before its answer has come ends it.
+func acceptLink(c *call) error {
+	conn, ok := c.Client.Link.(*netloop.Conn)
+	if !ok {
+		return errNoQuorum
+	}
+	s, p := c.s, c.s.logins.peers[c.Client]
+	c.Reply.OK()
+	conn.Detach(func(conn net.Conn) {
+		if p != nil && p.seal != nil {
+			conn = legacyConn{p.seal.Conn(conn), s.logins}
+		}
+		s.running.Go(func() { _ = s.group.Accept(conn) }) // which takes it, or closes it as the group has ended
+	})
+	return nil
+}
+
+// isForPeers reports whether a command is one that sentinels send each other. A client that has logged in by a proof
+// may use no others.
+func isForPeers(c *call) bool {
+	switch c.Cmd.FullName {
+	case "client|setname", "ping", "publish", "sentinel|master", "sentinel|myid", "sentinel|prove":
+		return true
+	case "sentinel|quorum":
+		return c.Is(2, "status") || c.Is(2, "link")
+	}
+	return false
+}
+
+// admit says why a client may not run a command.
+func (l *logins) admit(c *call) error {
+	p := l.peers[c.Client]
+	proved := p != nil && p.proved
+	if proved && p.seal != nil && !l.allowsLegacy() {
+		l.s.front.Kill(c.Client)
+		return errNoLegacyProof
+	}
+	if !proved || !l.impliedByVote(c.Client.User, c.Cmd.FullName) {
+		if why := l.s.front.Denied(&c.Call, 0, acl.TopLevel); why != acl.Allowed {
+			return session.ErrPermission(c.Client.User, c.Cmd, why)
+		}
+	}
+	if proved && !isForPeers(c) {
+		return session.ErrPermission(c.Client.User, c.Cmd, acl.DeniedCommand)
+	}
+	return nil
+}
+
+const linkCommand = "sentinel quorum link"
+
+// isOpen reports whether anybody may have a link without logging in.
+func (l *logins) isOpen() bool {
+	d := l.s.front.Users.Default
+	return d.NoPass() && d.Enabled() && l.permits(d, linkCommand)
+}
+
+// mayLink reports whether a sentinel that has proved to be a user may have a link.
+func (l *logins) mayLink(u *acl.User) bool {
+	return l.permits(u, linkCommand) || l.impliedByVote(u, "sentinel|quorum")
+}
+
+// impliedByVote reports whether a user may run a SENTINEL subcommand because it may ask for votes. That is all that
+// Valkey's sentinels ask each other, so a user that was written for them permits what ours ask instead, unless a rule
+// denies the subcommand by name.
+func (l *logins) impliedByVote(u *acl.User, name string) bool {
+	denies := func(p acl.Permissions) bool { return slices.Contains(strings.Fields(p.Commands), "-"+name) }
+	if !strings.HasPrefix(name, "sentinel|") || slices.ContainsFunc(u.Permissions(), denies) {
 		return false
 	}
-	return slices.ContainsFunc([]string{"is-master-down-by-addr", "is-primary-down-by-addr"}, func(name string) bool {
-		return s.permits(c.Client.User, "sentinel "+name+" host 1 0 *")
-	})
+	return l.permits(u, "sentinel is-master-down-by-addr host 1 0 *") ||
+		l.permits(u, "sentinel is-primary-down-by-addr host 1 0 *")
 }
 
 // permits reports whether a user may run a command, which has to be in the table.
-func (s *Sentinel) permits(u *acl.User, words string) bool {
+func (l *logins) permits(u *acl.User, words string) bool {
 	argv := bytes.Fields([]byte(words))
-	cmd, _ := s.table.Find(argv)
-	why, _ := s.front.Users.Check(u, acl.Request{Command: cmd, Argv: argv, Databases: 1})
+	cmd, _ := l.s.table.Find(argv)
+	why, _ := l.s.front.Users.Check(u, acl.Request{Command: cmd, Argv: argv, Databases: 1})
 	return why == acl.Allowed
 }

@@ -2,14 +2,19 @@ package sentinel_test
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/vfs"
 	"valkey/sentinel/link"
 	"valkey/sentinel/monitor"
 	"valkey/testenv"
@@ -41,55 +46,210 @@ func ask(t *testing.T, conn net.Conn, words string) string {
 	return line
 }
 
-// TestProve logs another sentinel in by a proof: it may say what sentinels say, no more, and its link is sealed.
+// logIn logs in at a sentinel as another one does.
+func (s *subject) logIn(user, password string, purpose link.Purpose) (net.Conn, error) {
+	return link.Login{User: user, Password: password, Purpose: purpose, Reveal: true}.Run(s.dial())
+}
+
+// TestProve logs another sentinel in by a proof: it may say what sentinels say, and no more.
 func TestProve(t *testing.T) {
 	t.Parallel()
 	s := start(t, "requirepass secret")
-	conn := s.dial()
-	if got := ask(t, conn, "SENTINEL QUORUM LINK"); !strings.HasPrefix(got, "-NOAUTH") {
-		t.Errorf("who proves nothing has a link: %s", got)
+	if got := ask(t, s.dial(), "SENTINEL QUORUM LINK"); !strings.HasPrefix(got, "-NOAUTH") {
+		t.Errorf("a client without a proof has a link: %s", got)
 	}
-	_, err := link.Prove(conn, "default", "wrong", otherID, "")
-	if err == nil || !strings.Contains(err.Error(), "WRONGPASS") {
-		t.Errorf("with a wrong password: %v", err)
+	wrong := link.Login{User: "default", Password: "wrong", Purpose: link.ForLog, Optional: true}
+	if _, err := wrong.Run(s.dial()); err == nil {
+		t.Error("a failed proof gives a link")
 	}
-	if _, err := link.Prove(conn, "default", "secret", s.MyID(), ""); err == nil {
-		t.Error("a sentinel takes its own proof, which somebody may have passed on")
-	}
-	if _, err := link.Prove(conn, "default", "secret", otherID, otherID[1:]+"x"); err == nil {
-		t.Error("a sentinel that was not wanted is proved to")
-	}
-	seal, err := link.Prove(conn, "default", "secret", otherID, s.MyID())
+	conn, err := s.logIn("default", "secret", link.ForCommands)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, words := range []string{"SENTINEL CONFIG GET *", "SENTINEL QUORUM FORCE-NEW-GROUP", "AUTH secret", "ACL LIST"} {
+	if got := ask(t, conn, "PING"); got != "+PONG" {
+		t.Error(got)
+	}
+	for _, words := range []string{
+		"SENTINEL CONFIG GET *", "SENTINEL QUORUM FORCE-NEW-GROUP", "AUTH secret", "ACL LIST",
+	} {
 		if got := ask(t, conn, words); !strings.HasPrefix(got, "-NOPERM") {
 			t.Errorf("%s: %s", words, got)
 		}
 	}
-	if got := ask(t, conn, "SENTINEL QUORUM LINK"); got != "+OK" {
-		t.Fatal(got)
+	operator := s.client()
+	say(operator, "AUTH secret")
+	if got := say(operator, "ACL LOG"); !strings.Contains(got, "sentinel|prove") {
+		t.Errorf("the failed proof is not in ACL LOG: %s", got)
 	}
-	if _, err := seal.Conn(conn).Write([]byte("garbage that is no greeting at all, and long enough\r\n\r\n")); err != nil {
-		t.Fatal(err)
+	if got := say(operator, "CLIENT KILL "+conn.LocalAddr().String()); got != "OK" {
+		t.Errorf("the client does not have its address: %s", got)
 	}
-	if n, err := conn.Read(make([]byte, 1)); err == nil {
-		t.Errorf("garbage was answered with %d bytes", n)
+	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+		t.Errorf("after CLIENT KILL: %v", err)
 	}
 }
 
-// TestProvedUserWithoutVote gives no link to a user that could not have voted either.
-func TestProvedUserWithoutVote(t *testing.T) {
+func TestHashIsNoPassword(t *testing.T) {
 	t.Parallel()
-	s := start(t, "requirepass other", "user reader on >secret +ping +sentinel|master")
-	conn := s.dial()
-	if _, err := link.Prove(conn, "reader", "secret", otherID, ""); err != nil {
-		t.Fatal(err)
+	hash := link.HashOf("secret")
+	for _, line := range []string{"requirepass secret", "user default on #" + hash + " ~* &* +@all"} {
+		s := start(t, line)
+		if _, err := s.logIn("default", hash, link.ForLog); err == nil || !strings.Contains(err.Error(), "WRONGPASS") {
+			t.Errorf("%s: with the hash: %v", line, err)
+		}
+		if _, err := link.ProveLegacy(s.dial(), "default", "secret", otherID, ""); !errors.Is(err, link.ErrNoProof) {
+			t.Errorf("%s: with the legacy proof: %v", line, err)
+		}
+		if _, err := s.logIn("default", "secret", link.ForLog); err != nil {
+			t.Errorf("%s: with the password: %v", line, err)
+		}
 	}
-	if got := ask(t, conn, "SENTINEL QUORUM LINK"); !strings.HasPrefix(got, "-NOPERM") {
+}
+
+func TestWhichUsersGetALink(t *testing.T) {
+	t.Parallel()
+	for rules, want := range map[string]bool{
+		"+@all":                            true,
+		"+sentinel|quorum":                 true,
+		"+sentinel|is-master-down-by-addr": true,
+		"+ping +sentinel|master":           false,
+		"+@all off":                        false,
+		"+@all -sentinel":                  false,
+		"+@all -@admin":                    false,
+		"+@all -sentinel|quorum":           false,
+		"+@all -SENTINEL|QUORUM":           false,
+		"+sentinel|is-master-down-by-addr -sentinel|quorum": false,
+	} {
+		s := start(t, "requirepass other", "sentinel sentinel-pass secret", "sentinel allow-legacy-proof yes",
+			"user peer on >secret "+rules)
+		if _, err := s.logIn("peer", "secret", link.ForLog); (err == nil) != want {
+			t.Errorf("%s: %v", rules, err)
+		}
+		if conn, err := s.logIn("peer", "secret", link.ForCommands); err == nil {
+			if got := ask(t, conn, "SENTINEL QUORUM LINK"); (got == "+OK") != want {
+				t.Errorf("%s, on a connection for commands: %s", rules, got)
+			}
+		}
+		conn := s.dial()
+		_, _ = link.ProveLegacy(conn, "peer", "secret", otherID, "") // a refusal shows below
+		if got := ask(t, conn, "SENTINEL QUORUM LINK"); (got == "+OK") != want {
+			t.Errorf("%s, by the legacy proof: %s", rules, got)
+		}
+	}
+}
+
+func TestLoginsUnderWayHaveALimit(t *testing.T) {
+	t.Parallel()
+	s := start(t, "requirepass secret", "maxclients 3")
+	testenv.Eventually(t, patience, "a login is refused", func() bool {
+		conn := s.dial()
+		line, _ := link.Ask(conn, "SENTINEL", "PROVE", "SCRAM", "default") // no answer is no refusal
+		if !strings.Contains(line, "max number of clients") {
+			return false
+		}
+		line, _ = link.Ask(conn, "PING") // the connection itself was admitted
+		return strings.HasPrefix(line, "-NOAUTH")
+	})
+}
+
+// upgraded is a disk on which a new sentinel finds the log of another, as the release before leaves it.
+type upgraded struct {
+	vfs.OS
+	from string
+}
+
+func (u upgraded) MkdirAll(dir string, perm fs.FileMode) error {
+	log, err := os.ReadFile(filepath.Join(u.from, "log"))
+	return errors.Join(err, u.OS.MkdirAll(dir, perm), os.WriteFile(filepath.Join(dir, "log"), log, 0o600))
+}
+
+func TestLegacyProofEndsWithTheUpgrade(t *testing.T) {
+	t.Parallel()
+	a, b := pair(t, "requirepass secret", "requirepass secret")
+	for _, s := range []*subject{a, b} {
+		if _, err := link.ProveLegacy(s.dial(), "default", "secret", otherID, ""); err == nil {
+			t.Error("a new group takes the legacy proof")
+		}
+	}
+	ids := map[*subject]string{a: a.MyID(), b: b.MyID()}
+	for s := range ids {
+		conn := s.dial()
+		ask(t, conn, "AUTH secret")
+		_, _ = link.Ask(conn, "SHUTDOWN") // it has no answer
+		s.done <- <-s.done
+	}
+	upgrade := func(s *subject) *subject {
+		return startOn(t, upgraded{from: s.file + ".quorum"}, s.port, "requirepass secret", "sentinel myid "+ids[s])
+	}
+	first := upgrade(a)
+	conn := first.dial()
+	if _, err := link.ProveLegacy(conn, "default", "secret", ids[b], ids[a]); err != nil {
+		t.Fatalf("in the middle of the upgrade: %v", err)
+	}
+	if got := ask(t, conn, "PING"); got != "+PONG" {
 		t.Error(got)
 	}
+	upgrade(b)
+	testenv.Eventually(t, patience, "the legacy login ends", func() bool {
+		line, _ := link.Ask(conn, "PING") // an error is the end too
+		return line != "+PONG"
+	})
+	if _, err := link.ProveLegacy(first.dial(), "default", "secret", ids[b], ids[a]); err == nil {
+		t.Error("the legacy proof is taken after the upgrade")
+	}
+}
+
+// TestNoDowngrade has a sentinel dial a stranger that claims to know only the legacy proof.
+func TestNoDowngrade(t *testing.T) {
+	t.Parallel()
+	port, heard := stock(t, "-ERR syntax error")
+	s := start(t, "requirepass secret", "sentinel monitor m 127.0.0.1 1 2",
+		fmt.Sprintf("sentinel known-sentinel m 127.0.0.1 %d %s", port, otherID))
+	for range 5 {
+		if got := <-heard; got != "SENTINEL PROVE SCRAM default" {
+			t.Fatalf("a stranger hears %q", got)
+		}
+	}
+	c := s.client()
+	say(c, "AUTH secret")
+	testenv.Eventually(t, patience, "CKQUORUM names its version", func() bool {
+		return strings.Contains(say(c, "SENTINEL CKQUORUM m"), "link version 2")
+	})
+}
+
+// TestPasswordIsNotRevealedToAStranger has a sentinel dial one that has read the password's hash.
+func TestPasswordIsNotRevealedToAStranger(t *testing.T) {
+	t.Parallel()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	start(t, "requirepass secret", "user admin on >other +@all", "sentinel monitor m 127.0.0.1 1 2",
+		fmt.Sprintf("sentinel known-sentinel m 127.0.0.1 %d %s", l.Addr().(*net.TCPAddr).Port, otherID))
+	for range 3 {
+		conn, err := l.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _ = resp.NewReader(conn).Read() // PROVE; an error shows below
+		_, _ = io.WriteString(conn, "+OK\r\n")
+		guest, err := link.Receive(conn, link.Account{User: "default", Hashes: []string{link.HashOf("secret")}})
+		if _ = conn.Close(); err == nil || guest.Hash != "" {
+			t.Fatal("the stranger got the password")
+		}
+	}
+}
+
+// TestGroupWithDifferentPasswords has two sentinels that know only the hash of each other's password.
+func TestGroupWithDifferentPasswords(t *testing.T) {
+	t.Parallel()
+	ports := [2]int{freePort(t), freePort(t)}
+	lines := func(i int) string {
+		return fmt.Sprintf("user default on #%s #%s &* +@all\nsentinel sentinel-pass pass%d\n"+
+			"sentinel quorum-peer 127.0.0.1 %d", link.HashOf("pass0"), link.HashOf("pass1"), i, ports[1-i])
+	}
+	pairOn(t, ports, lines(0), lines(1))
 }
 
 // TestLinkByPassword has a sentinel of the version before, which shows the password, get its link.
@@ -147,7 +307,7 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	say(c, "AUTH open x")
 	c.Do("PUBLISH", monitor.HelloChannel, hello)
 	for range 5 {
-		if got := <-heard; !strings.HasPrefix(got, "SENTINEL PROVE default ") {
+		if got := <-heard; !strings.HasPrefix(got, "SENTINEL PROVE SCRAM default") {
 			t.Fatalf("a stranger hears %q", got)
 		}
 	}
@@ -168,7 +328,7 @@ func TestOpenStrangerGetsNoLink(t *testing.T) {
 	say(c, "AUTH open x")
 	c.Do("PUBLISH", monitor.HelloChannel, fmt.Sprintf("127.0.0.1,%d,%s,0,m,127.0.0.1,1,0", port, otherID))
 	for range 5 {
-		if got := <-heard; !strings.HasPrefix(got, "SENTINEL PROVE peer ") {
+		if got := <-heard; !strings.HasPrefix(got, "SENTINEL PROVE SCRAM peer") {
 			t.Fatalf("a stranger hears %q", got)
 		}
 	}
@@ -181,12 +341,13 @@ func TestGroupWithSecret(t *testing.T) {
 	const voter = "requirepass other\nsentinel sentinel-user peer\n" + known +
 		"\nuser peer on >secret &* +ping +publish +client +sentinel|is-master-down-by-addr"
 	for name, lines := range map[string][2]string{
-		"their user may vote":   {voter, voter},
-		"both require it":       {required, required},
-		"one requires it":       {required, known},
-		"both only know it":     {known, known},
-		"one does not know it":  {known, ""},
-		"its user is not there": {known + "\nsentinel sentinel-user peer", ""},
+		"their user may vote":      {voter, voter},
+		"both require it":          {required, required},
+		"one requires it":          {required, known},
+		"both only know it":        {known, known},
+		"they know different ones": {known, "sentinel sentinel-pass other"},
+		"one does not know it":     {known, ""},
+		"its user is not there":    {known + "\nsentinel sentinel-user peer", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -196,12 +357,17 @@ func TestGroupWithSecret(t *testing.T) {
 }
 
 // pair starts two sentinels with these lines, tells them of each other, and waits for their group.
-func pair(t *testing.T, first, second string) {
+func pair(t *testing.T, first, second string) (a, b *subject) {
+	t.Helper()
+	return pairOn(t, [2]int{freePort(t), freePort(t)}, first, second)
+}
+
+func pairOn(t *testing.T, ports [2]int, first, second string) (a, b *subject) {
 	t.Helper()
 	primary := newInstance(t, 0)
 	both := fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect 2\nuser open on nopass +@all &*",
 		primary.port)
-	a, b := start(t, first, both), start(t, second, both)
+	a, b = startOn(t, vfs.OS{}, ports[0], first, both), startOn(t, vfs.OS{}, ports[1], second, both)
 	clients := map[*subject]client{a: a.client(), b: b.client()}
 	testenv.Eventually(t, patience, "they form a group", func() bool {
 		formed := true
@@ -214,4 +380,5 @@ func pair(t *testing.T, first, second string) {
 		}
 		return formed
 	})
+	return a, b
 }

@@ -60,7 +60,7 @@ func newReloader(t testing.TB, lines ...string) *reloader {
 	r.fs = mem
 	r.group, err = quorum.Open(quorum.Options{
 		FS: mem, Dir: reloadFile + ".quorum", ID: ownID, Machine: machine{r.Sentinel}, Log: r.log,
-		Dial: r.dialPeer, Applied: func() {}, Changed: func(quorum.Status) {},
+		Dial: r.logins.dialPeer, Applied: func() {}, Changed: func(quorum.Status) {},
 	})
 	if err != nil {
 		t.Fatal(err)

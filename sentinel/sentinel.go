@@ -67,8 +67,7 @@ type Sentinel struct {
 	waiting   map[*session.Client]*waiter
 	gate      gatekeeper
 
-	proving    map[*session.Client]*proving
-	named      map[string]bool   // addresses of sentinels that have shown the password here
+	logins     *logins
 	places     map[string]string // of the group's members, by id
 	standing   monitor.Standing  // as the monitor was told
 	pruneUntil time.Time         // a RESET drops members that turn out to be gone
@@ -92,8 +91,8 @@ func New(o Options) (*Sentinel, error) {
 	s := &Sentinel{
 		config: o.Config, title: o.Title, fs: vfs.OS{}, ledger: ledger.New(), stood: make(chan struct{}, 1),
 		answers: map[uint64]monitor.Answer{}, wishes: map[uint64]*waiter{}, waiting: map[*session.Client]*waiter{},
-		proving: map[*session.Client]*proving{}, named: map[string]bool{},
 	}
+	s.logins = newLogins(s)
 	c := o.Config
 	var err error
 	if s.logs, err = shell.OpenLog(&c.Server, 'X'); err != nil {

@@ -14,7 +14,7 @@ var publish = sentinelCommand{Spec: session.PublishSpec, Run: func(c *call) erro
 	if string(c.Argv[1]) != monitor.HelloChannel {
 		return errHelloOnly
 	}
-	c.s.name(c, string(c.Argv[2]))
+	c.s.logins.name(c, string(c.Argv[2]))
 	c.s.step(monitor.HelloHeard{Payload: string(c.Argv[2])})
 	c.Reply.Int(1)
 	return nil

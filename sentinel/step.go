@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/quorum"
 	"valkey/sentinel/link"
 	"valkey/sentinel/monitor"
 )
@@ -56,11 +57,8 @@ func (s *Sentinel) perform(a monitor.Action) {
 			Insist: a.Urgent,
 		}
 		if a.Sentinel {
-			c, addr := s.credentials(), a.Addr.String()
-			t.LogIn = func(conn net.Conn) error {
-				_, err := s.logIn(conn, c, addr, "", false)
-				return err
-			}
+			peer := quorum.Peer{Addr: a.Addr.String()}
+			t.LogIn = func(conn net.Conn) (net.Conn, error) { return s.logins.logIn(conn, peer, link.ForCommands) }
 		}
 		s.links.Connect(t)
 	case monitor.Disconnect:

@@ -147,7 +147,7 @@ func help(c *call) error {
 		"    Return all that is known of each primary.",
 		"PRIMARY <primary-name>",
 		"    Return all that is known of a primary.",
-		"PROVE <username> <id> <nonce> | PROVE <proof>",
+		"PROVE SCRAM <username> | PROVE <username> <id> <nonce> | PROVE <proof>",
 		"    Log another Sentinel in without showing the password, and prove to know it.",
 		"QUORUM (STATUS|MEMBERS|REMOVE <id>|TRANSFER-LEADER <id>|FORCE-NEW-GROUP)",
 		"    Show or change the group of Sentinels that decides.",

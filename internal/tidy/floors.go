@@ -214,6 +214,7 @@ var foreigners = []foreign{
 		in: []string{"frontend/netloop", "frontend/shell", "server", "quorum", "sentinel", "cmd"},
 	},
 	{path: "github.com/youmark/pkcs8", in: []string{"frontend/certs"}, reason: "opens keys that have a passphrase"},
+	{path: "github.com/xdg-go/scram", in: []string{"sentinel/link"}, reason: "the password proof between sentinels"},
 	{path: "github.com/urfave/cli", in: []string{"cmd"}, reason: "only mains know a command line"},
 	{path: "github.com/rivo/uniseg", in: []string{"cli/lineedit"}, reason: "finds characters and their widths"},
 	{path: "github.com/HdrHistogram", in: []string{"cli/benchmark"}, reason: "keeps latencies as Valkey's tool does"},

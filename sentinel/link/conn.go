@@ -90,10 +90,11 @@ func (c *conn) connect() (net.Conn, error) {
 		return nil, err
 	}
 	if c.target.LogIn != nil {
-		stop := context.AfterFunc(ctx, func() { _ = open.Close() }) // which ends what waits
-		err = c.target.LogIn(open)
+		plain := open
+		stop := context.AfterFunc(ctx, func() { _ = plain.Close() }) // which ends what waits
+		open, err = c.target.LogIn(plain)
 		if !stop() || err != nil {
-			_ = open.Close()
+			_ = plain.Close()
 			return nil, errors.Join(ctx.Err(), err)
 		}
 	}

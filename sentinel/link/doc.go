@@ -19,8 +19,8 @@
 // Links belongs to one owner, whose calls never overlap. Events come on a channel that the owner drains; while it is
 // full connections stop reading, so that a slow owner slows its peers down and nothing is lost.
 //
-// Where sentinels share a password, both ends of a connection between them prove that they know it (proof.go), and what
-// they share by that can seal the connection (seal.go).
+// Where sentinels share a password, a connection between them runs TLS, and both ends prove that they know the password
+// (login.go for the dialler, guest.go for the callee). legacy.go and seal.go speak to the release before.
 //
 // # Where to start
 //

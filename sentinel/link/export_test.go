@@ -6,13 +6,13 @@ import "encoding/hex"
 var Insist = insist
 
 // OfDialler is the proof that a dialler gives.
-func (p Proof) OfDialler(password string) string {
-	return hex.EncodeToString(p.sum(KeyOf(password), byDialler))
+func (p LegacyProof) OfDialler(password string) string {
+	return hex.EncodeToString(p.sum(HashOf(password), byDialler))
 }
 
 // Seals are both ends' seals of a connection that was proven with a password.
-func (p Proof) Seals(password string) (dialler, callee *Seal) {
-	key := KeyOf(password)
+func (p LegacyProof) Seals(password string) (dialler, callee *Seal) {
+	key := HashOf(password)
 	a, b := p.sum(key, fromDialler), p.sum(key, fromCallee)
 	return &Seal{out: a, in: b}, &Seal{out: b, in: a}
 }

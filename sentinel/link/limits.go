@@ -3,7 +3,7 @@ package link
 import "time"
 
 const (
-	// dialTimeout is how long a connection may take to open, TLS included.
+	// dialTimeout is how long a connection may take to open, TLS and login included.
 	dialTimeout = 5 * time.Second
 	// dialAgain is how long a SYN may be without an answer before another one is sent.
 	dialAgain = 50 * time.Millisecond
@@ -23,6 +23,10 @@ const (
 	reasonBytesMax = 200
 	// answerMax is the longest answer before a connection is in use.
 	answerMax = 512
+	// loginBytesMax is how much a dialler may send inside TLS before it is admitted, a password included.
+	loginBytesMax = 32 << 10
+	// scramIterations is the cost of PBKDF2, RFC 7677's. Every login pays it at both ends, also during a failover.
+	scramIterations = 4096
 	// recordMax is how many bytes one record of a sealed connection carries.
 	recordMax = 64 << 10
 	// readerBytes is the buffer of a connection, of which there may be very many; a long reply is read past it.

@@ -28,8 +28,8 @@ type Target struct {
 	Port int
 	// Insist tries again soon where nobody answers. It is for few: a slow peer may see a connection that says nothing.
 	Insist bool
-	// LogIn, if set, comes before anything else is sent, and may end the connection.
-	LogIn func(net.Conn) error
+	// LogIn, if set, comes before anything else is sent, and returns the connection to use from then on.
+	LogIn func(net.Conn) (net.Conn, error)
 	// Setup are the commands that go first: AUTH, CLIENT SETNAME, SUBSCRIBE. Nobody looks at the replies: who may not
 	// talk to an instance will see it by the answers to PING.
 	Setup [][]string

@@ -19,7 +19,7 @@ const (
 // callee answers one dialler as a sentinel that knows a password; alter may change what it says.
 func callee(conn net.Conn, password string, alter func(string) string) *link.Seal {
 	in := resp.NewReader(conn)
-	p := link.Proof{Callee: there, Replied: link.NewNonce()}
+	p := link.LegacyProof{Callee: there, Replied: link.NewNonce()}
 	v, err := in.Read()
 	if err != nil || len(v.Elems) != 5 {
 		return nil
@@ -29,7 +29,7 @@ func callee(conn net.Conn, password string, alter func(string) string) *link.Sea
 	if v, err = in.Read(); err != nil {
 		return nil
 	}
-	answer, seal, ok := p.Check([]string{link.KeyOf("older"), link.KeyOf(password)}, v.Elems[2].Str)
+	answer, seal, ok := p.Check([]string{link.HashOf("older"), link.HashOf(password)}, v.Elems[2].Str)
 	if !ok {
 		answer = strings.Repeat("0", 64)
 	}
@@ -45,7 +45,7 @@ func prove(t *testing.T, password string, alter func(string) string) (near, far 
 	t.Cleanup(func() { _, _ = a.Close(), b.Close() })
 	theirs := make(chan *link.Seal, 1)
 	go func() { theirs <- callee(b, password, alter) }() // ends with the proof
-	ours, err := link.Prove(a, "default", "secret", here, there)
+	ours, err := link.ProveLegacy(a, "default", "secret", here, there)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -71,14 +71,14 @@ func TestProofs(t *testing.T) {
 
 // TestProofIsForOnePair changes everything that a proof covers: it holds for nothing else.
 func TestProofIsForOnePair(t *testing.T) {
-	keys := []string{link.KeyOf("older"), link.KeyOf("secret")}
-	p := link.Proof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
+	keys := []string{link.HashOf("older"), link.HashOf("secret")}
+	p := link.LegacyProof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
 	proof := p.OfDialler("secret")
 	answer, _, ok := p.Check(keys, proof)
 	if !ok || answer == proof {
 		t.Fatal("the proof does not hold, or is its own answer")
 	}
-	for i, q := range []link.Proof{
+	for i, q := range []link.LegacyProof{
 		{"v", here, there, "1", "2"}, {"u", there, there, "1", "2"}, {"u", here, here, "1", "2"},
 		{"u", here, there, "2", "2"}, {"u", here, there, "1", "1"}, {"u", there, here, "2", "1"},
 		{"", "u" + here, there, "1", "2"},
@@ -125,7 +125,7 @@ func (w *wire) Read(b []byte) (int, error)  { return w.Buffer.Read(b) }
 
 // TestSealIsBroken changes each byte on the way, repeats a record, and leaves one out.
 func TestSealIsBroken(t *testing.T) {
-	p := link.Proof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
+	p := link.LegacyProof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
 	ends := func() (near, far net.Conn, way *wire) {
 		ours, theirs := p.Seals("secret")
 		way = &wire{}
