@@ -4,7 +4,7 @@ version: "2"
 
 run:
   timeout: 15m
-  build-tags: [compat, e2e]
+  build-tags: [compat, dist, e2e] # image replaces a file, so `make lint` checks it in a second run
 
 linters:
   default: none

@@ -17,11 +17,12 @@ SEED      ?= 1
 FAULTS    ?=
 COUNT     ?= 10
 BENCH     ?= .
-BASE      ?= HEAD~1
+BASE      ?=
 PKG       ?= ./...
 ARGS      ?=
 RUN       ?= .
 PREFIX    ?= /usr/local
+PROGRAMS  := $(notdir $(wildcard cmd/valkey-*))
 
 # Pure packages, families of commands, simulations and the repository's rules.
 SEQUENTIAL := /store/[^m]|/(core|ledger|monitor|lua|resp|acl|command|tidy|sim|mutants)$$
@@ -44,14 +45,18 @@ run: build ## start the server in the foreground, its data in .run/ (ARGS="--por
 .PHONY: install
 install: $(if $(shell command -v go),build) ## copy programs and manual to $(PREFIX); without Go, the binaries that are in bin/
 	install -d $(DESTDIR)$(PREFIX)/bin
-	install bin/valkey-* $(DESTDIR)$(PREFIX)/bin/
+	install $(PROGRAMS:%=bin/%) $(DESTDIR)$(PREFIX)/bin/
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/man/man1 dist/man/*.1
+
+.PHONY: uninstall
+uninstall: ## remove what install copied to $(PREFIX); configuration and data stay
+	rm -f $(PROGRAMS:%=$(DESTDIR)$(PREFIX)/bin/%) $(PROGRAMS:%=$(DESTDIR)$(PREFIX)/share/man/man1/%.1)
 
 .PHONY: packages image compose-demo
 packages: build ## .deb and .rpm packages in bin/packages
 	dist/packages/build
-image: ## the container image IMAGE=valkey-go
-	LDFLAGS='$(LDFLAGS)' dist/image/build
+image: ## the container image IMAGE=valkey-go; BASE=<image> builds on another image, such as one with a shell
+	LDFLAGS='$(LDFLAGS)' BASE='$(BASE)' dist/image/build
 compose-demo: image ## a fleet of containers: write, kill the primary, and tell what happens when
 	dist/compose-demo
 
@@ -70,9 +75,10 @@ generate: ## go generate: docs/compat.md and whatever else is derived
 
 .PHONY: lint
 lint: ## golangci-lint, go vet's own checks and the repository's manners
-	@# golangci-lint vets the ordinary build; this is for the files that it does not see.
+	@# golangci-lint sees the files of one set of build tags; the other runs are for the rest.
 	go vet -tags invariants,e2e,compat,dist,image ./...
 	$(TOOL) golangci-lint run ./...
+	$(TOOL) golangci-lint run --build-tags image ./cmd/valkey-server
 	go test ./internal/tidy
 
 .PHONY: check
@@ -167,9 +173,9 @@ pgo: ## record cmd/valkey-server/default.pgo, which the build optimises for, und
 	go tool pprof -proto -focus 'netloop|engine|store' "$$profile/test" "$$profile/cpu" >cmd/valkey-server/default.pgo
 
 .PHONY: bench-compare
-bench-compare: ## Go benchmarks of this tree against BASE=<ref>, by benchstat
+bench-compare: ## Go benchmarks of this tree against BASE=<ref> (HEAD~1), by benchstat
 	@base=$$(mktemp -d); trap 'git worktree remove --force "$$base/tree"; rm -rf "$$base"' EXIT; \
-	git worktree add --detach --quiet "$$base/tree" $(BASE); \
+	git worktree add --detach --quiet "$$base/tree" $(or $(BASE),HEAD~1); \
 	(cd "$$base/tree" && go test -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) $(PKG)) >"$$base/old" || true; \
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) $(PKG) >"$$base/new"; \
 	$(TOOL) benchstat "$$base/old" "$$base/new"

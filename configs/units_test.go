@@ -13,7 +13,7 @@ import (
 // TestUnits reads the systemd units: each starts its program with arguments that it takes, is told when it is ready,
 // and lets it write where it has to.
 func TestUnits(t *testing.T) {
-	for _, unit := range []string{"valkey-server", "valkey-server@", "valkey-sentinel"} {
+	for _, unit := range []string{"valkey-server", "valkey-server@", "valkey-sentinel", "valkey-sentinel@"} {
 		settings := readUnit(t, unit+".service")
 		words := strings.Fields(settings["[Service]ExecStart"])
 		program := strings.TrimSuffix(unit, "@")
@@ -42,9 +42,15 @@ func TestUnits(t *testing.T) {
 
 // TestInstances holds the unit of several servers to that of one: they differ in the names alone.
 func TestInstances(t *testing.T) {
-	one, several := readUnit(t, "valkey-server.service"), readUnit(t, "valkey-server@.service")
+	for _, unit := range []string{"valkey-server", "valkey-sentinel"} {
+		t.Run(unit, func(t *testing.T) { compareUnits(t, readUnit(t, unit+".service"), readUnit(t, unit+"@.service")) })
+	}
+}
+
+func compareUnits(t *testing.T, one, several map[string]string) {
+	t.Helper()
 	for name, value := range several {
-		value = strings.NewReplacer(" (%i)", "", " valkey/%i", "", "-%i", "").Replace(value)
+		value = strings.NewReplacer(" (%i)", "", " valkey/%i", "", " valkey-sentinel/%i", "", "-%i", "").Replace(value)
 		if value != one[name] {
 			t.Errorf("%s is %q for several servers, %q for one", name, value, one[name])
 		}

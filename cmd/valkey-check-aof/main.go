@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"valkey/cmd/internal/pages"
+	"valkey/cmd/internal/stamp"
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 )
 
 // version is stamped by the build.
-var version = "unknown"
+var version string
 
 func main() { os.Exit(run(os.Args, os.Stdin, os.Stdout)) }
 
@@ -29,7 +30,7 @@ func run(argv []string, in io.Reader, out io.Writer) int {
 	words := argv[1:]
 	switch {
 	case len(words) == 1 && (words[0] == "-v" || words[0] == "--version"):
-		_, _ = fmt.Fprintf(out, "valkey-check-aof %s\n", version)
+		_, _ = fmt.Fprintf(out, "valkey-check-aof %s\n", stamp.Version(version))
 		return 0
 	case len(words) == 1 && (words[0] == "-h" || words[0] == "--help"):
 		page := pages.CheckAOF()

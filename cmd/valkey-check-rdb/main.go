@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"valkey/cmd/internal/pages"
+	"valkey/cmd/internal/stamp"
 	"valkey/store/rdb/rdbcheck"
 )
 
 // version is stamped by the build.
-var version = "unknown"
+var version string
 
 func main() { os.Exit(run(os.Args, os.Stdout, os.Stderr)) }
 
@@ -65,7 +66,7 @@ func check(argv []string, out, errs *bufio.Writer) int {
 		return 1
 	}
 	if len(argv) > 1 && (argv[1] == "-v" || argv[1] == "--version") {
-		_, _ = fmt.Fprintf(out, "valkey-check-rdb %s\n", version) // likewise
+		_, _ = fmt.Fprintf(out, "valkey-check-rdb %s\n", stamp.Version(version)) // likewise
 		return 0
 	}
 	if len(argv) > 1 && (argv[1] == "-h" || argv[1] == "--help") {

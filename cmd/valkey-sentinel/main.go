@@ -5,13 +5,14 @@ import (
 	"os"
 
 	"valkey/cmd/internal/program"
+	"valkey/cmd/internal/stamp"
 )
 
 // version is the program's own, stamped by the Makefile.
-var version = "unknown"
+var version string
 
 func main() {
 	os.Exit(program.Program{
-		Name: "valkey-sentinel", Build: version,
+		Name: "valkey-sentinel", Build: stamp.Version(version),
 	}.Main())
 }

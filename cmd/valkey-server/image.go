@@ -6,19 +6,22 @@ import (
 	"os"
 	"path/filepath"
 
+	"valkey/cli/benchmark"
 	"valkey/cli/console"
 	"valkey/cmd/internal/container"
 )
 
-// main is the only program of the container image: the entrypoint, the servers and the client, by the name that it is
-// called by. What they share is there once, which keeps the image small.
+// main is the entrypoint, a server, the client or the benchmark of the container image, depending on the name that it
+// is called by. Sharing one binary keeps the image small.
 func main() {
 	switch filepath.Base(os.Args[0]) {
-	case "entrypoint":
+	case "entrypoint", "docker-entrypoint.sh":
 		os.Exit(container.Main(os.Args[1:]))
 	case "valkey-cli", "redis-cli":
 		os.Exit(console.Main(os.Args))
+	case "valkey-benchmark", "redis-benchmark":
+		os.Exit(benchmark.Main(os.Args))
 	default:
-		os.Exit(dataServer())
+		os.Exit(dataServer(true))
 	}
 }

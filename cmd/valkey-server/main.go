@@ -5,4 +5,4 @@ package main
 
 import "os"
 
-func main() { os.Exit(dataServer()) }
+func main() { os.Exit(dataServer(false)) }

@@ -1,10 +1,12 @@
-# An image of the static binaries and nothing else: no shell, no libraries. `make image` lays out its context.
-FROM scratch
+# The static programs on top of BASE; by default there is no shell and no library. `make image` lays out the context.
+ARG BASE=scratch
+FROM ${BASE}
 COPY files/ /
-# The user has the number that Valkey's own image gives it, so that volumes can be taken over.
-COPY --chown=999:999 data/ /data/
-USER 999:999
-ENV PATH=/usr/local/bin
+# 999 is the user's number in Valkey's own image, so volumes can move between the two.
+COPY --chown=999:999 volume/ /
+# As in that image, the entrypoint starts as root, gives /data to the user valkey and then runs the server as that user.
+USER 0:0
+ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379

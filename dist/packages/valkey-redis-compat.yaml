@@ -6,11 +6,11 @@ release: ""
 section: database
 priority: optional
 maintainer: ${MAINTAINER}
-homepage: https://valkey.io
+homepage: ${HOMEPAGE}
 license: BSD-3-Clause
 description: |
   Programs and services of Valkey under the names of Redis
-  redis-cli, redis-server and their like start the programs of Valkey, and
+  redis-cli, redis-server and the others run the Valkey programs, and
   redis-server.service is valkey-server.service. On Debian the first
   installation takes over the configuration and the data of the redis-server
   that it replaces.

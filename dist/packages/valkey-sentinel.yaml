@@ -6,12 +6,12 @@ release: ""
 section: database
 priority: optional
 maintainer: ${MAINTAINER}
-homepage: https://valkey.io
+homepage: ${HOMEPAGE}
 license: BSD-3-Clause
 description: |
   Watches data servers and replaces a primary that fails
-  It has the commands, files and events of the Sentinel of Valkey and Redis; what
-  changes the address of a primary is agreed on by a majority of the sentinels.
+  It has the commands, files and events of the Sentinel of Valkey and Redis. A
+  majority of the sentinels agrees on every change of a primary's address.
 contents:
   - {src: bin/packages/stage/valkey-sentinel, dst: /, type: tree}
 overrides:

@@ -6,7 +6,7 @@ release: ""
 section: database
 priority: optional
 maintainer: ${MAINTAINER}
-homepage: https://valkey.io
+homepage: ${HOMEPAGE}
 license: BSD-3-Clause
 description: |
   In-memory data store, compatible with Valkey

@@ -6,7 +6,7 @@ release: ""
 section: database
 priority: optional
 maintainer: ${MAINTAINER}
-homepage: https://valkey.io
+homepage: ${HOMEPAGE}
 license: BSD-3-Clause
 description: |
   Client and tools of an in-memory data store, compatible with Valkey

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
 
 	"valkey/configs"
 	"valkey/frontend/session"
@@ -74,6 +75,18 @@ func EnterDir(c *configs.Config) error {
 		return err
 	}
 	c.Dir, c.InDir = dir, true
+	return nil
+}
+
+// CheckDir fails if the server is configured to save its data and cannot create files in dir.
+func CheckDir(c *configs.Config) error {
+	if len(c.Save) == 0 && !c.Appendonly {
+		return nil
+	}
+	if err := unix.Access(c.Dir, unix.W_OK); err != nil {
+		return fmt.Errorf("data cannot be saved, because user %d cannot write to %s (%w). Make that user the owner "+
+			`of the folder, choose another dir, or turn persistence off with save ""`, os.Getuid(), c.Dir, err)
+	}
 	return nil
 }
 

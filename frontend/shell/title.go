@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"slices"
@@ -68,12 +69,13 @@ func (t *Title) Show(c *configs.Config, mode string) {
 
 // listenAddress is the one address that a title has room for: the first, or the Unix socket.
 func listenAddress(c *configs.Config) string {
-	if c.Port == 0 {
+	port := cmp.Or(c.Port, c.TlsPort)
+	if port == 0 {
 		return c.Unixsocket
 	}
 	host := "*"
 	if len(c.Bind) > 0 {
 		host = strings.TrimPrefix(c.Bind[0], "-")
 	}
-	return net.JoinHostPort(host, strconv.FormatInt(c.Port, 10))
+	return net.JoinHostPort(host, strconv.FormatInt(port, 10))
 }

@@ -107,3 +107,36 @@ func daemonize(t *testing.T, source string) {
 		t.Errorf("hz is %s", hz)
 	}
 }
+
+func TestAFailedStartIsLoggedAndReported(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	_, port, _ := net.SplitHostPort(taken.Addr().String())
+	for config, cause := range map[string]string{
+		"maxmemory 1 gb":                "Write 1gb",
+		"aclfile gone.acl":              "gone.acl",
+		"user a +@reed":                 "+@reed",
+		"bind 127.0.0.1\nport " + port:  "in use",
+		"tls-port 1":                    "tls-key-file",
+		"dbfilename conf\nunixsocket s": "conf",
+	} {
+		for _, daemonize := range []string{"no", "yes"} {
+			dir := t.TempDir()
+			text := "port 0\n" + config + "\nlogfile log\npidfile pid\ndaemonize " + daemonize
+			if err := os.WriteFile(filepath.Join(dir, "conf"), []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			cmd := exec.Command(testenv.Ours.Tool(t, "valkey-server"), "conf")
+			cmd.Dir = dir
+			out, err := cmd.CombinedOutput()
+			log, _ := os.ReadFile(filepath.Join(dir, "log")) // a missing log fails below
+			_, logged, _ := strings.Cut(string(log), "Exiting: ")
+			if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), cause) || !strings.Contains(logged, cause) {
+				t.Errorf("%q: %v\noutput: %s\nlog: %s", text, err, out, log)
+			}
+		}
+	}
+}

@@ -3,10 +3,13 @@
 package installed
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,25 +31,27 @@ func TestImage(t *testing.T) {
 	volume := docker(t, "volume", "create")
 	t.Cleanup(func() { docker(t, "volume", "rm", volume) })
 
-	start := func(args ...string) string {
-		id := docker(t, append([]string{"run", "-d", "-v", volume + ":/data", "--health-interval", "1s", image}, args...)...)
-		testenv.Eventually(t, time.Minute, "the container is healthy", func() bool {
-			return docker(t, "inspect", "-f", "{{.State.Health.Status}}", id) == "healthy"
-		})
-		return id
-	}
-	id := start("--port", "7000", "--save", "60 1")
+	id := runHealthy(t, "-v", volume+":/data", image, "--port", "7000", "--save", "60 1")
 	docker(t, "exec", id, "valkey-cli", "-p", "7000", "set", "a", "b")
 	docker(t, "stop", id)
-	docker(t, "rm", id)
-	id = start() // as another container on the same volume
-	defer docker(t, "rm", "-f", id)
+	id = runHealthy(t, "-v", volume+":/data", image)
 	if got := docker(t, "exec", id, "redis-cli", "get", "a"); got != "b" {
 		t.Errorf("after a restart a is %q", got)
 	}
 	if got := docker(t, "exec", id, "valkey-cli", "config", "get", "protected-mode"); got != "no" {
 		t.Errorf("protected-mode is %q", got)
 	}
+}
+
+// runHealthy starts a container and waits for its health check to pass.
+func runHealthy(t *testing.T, args ...string) (id string) {
+	t.Helper()
+	id = docker(t, append([]string{"run", "-d", "--health-interval", "300ms"}, args...)...)
+	t.Cleanup(func() { docker(t, "rm", "-f", "-v", id) })
+	testenv.Eventually(t, time.Minute, fmt.Sprint("a healthy container of ", args), func() bool {
+		return docker(t, "inspect", "-f", "{{.State.Health.Status}}", id) == "healthy"
+	})
+	return id
 }
 
 // TestImageSentinel mounts a sentinel's configuration read-only, as orchestrators do.
@@ -56,15 +61,65 @@ func TestImageSentinel(t *testing.T) {
 	if err := os.WriteFile(config, []byte("sentinel monitor mymaster 127.0.0.1 6379 1\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	id := docker(t, "run", "-d", "-v", config+":/etc/sentinel.conf:ro", "--health-interval", "1s", image,
-		"valkey-sentinel", "/etc/sentinel.conf")
-	defer docker(t, "rm", "-f", "-v", id)
-	testenv.Eventually(t, time.Minute, "the sentinel is healthy", func() bool {
-		return docker(t, "inspect", "-f", "{{.State.Health.Status}}", id) == "healthy"
-	})
-	port := docker(t, "exec", id, "valkey-cli", "-p", "26379", "sentinel", "get-primary-addr-by-name", "mymaster")
-	if port != "6379" {
-		t.Errorf("the sentinel answers port %q", port)
+	for _, command := range [][]string{
+		{"valkey-sentinel", "/s.conf"}, {"redis-sentinel", "/s.conf"}, {"redis-server", "/s.conf", "--sentinel"},
+	} {
+		id := runHealthy(t, append([]string{"-v", config + ":/s.conf:ro", image}, command...)...)
+		port := docker(t, "exec", id, "valkey-cli", "-p", "26379", "sentinel", "get-primary-addr-by-name", "mymaster")
+		if port != "6379" {
+			t.Errorf("%s answers port %q", command, port)
+		}
+	}
+}
+
+func TestImageOnAFolderOfRoot(t *testing.T) {
+	needDocker(t)
+	dir := t.TempDir()
+	out, err := exec.Command("docker", "run", "--rm", "--user", "1234", "-v", dir+":/data", image).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "user 1234 cannot write to /data") {
+		t.Errorf("a server that cannot save: %v\n%s", err, out)
+	}
+	id := runHealthy(t, "-v", dir+":/data", image, "redis-server")
+	docker(t, "exec", id, "redis-benchmark", "-n", "10", "-t", "set")
+	docker(t, "exec", id, "valkey-cli", "save")
+	docker(t, "exec", id, "redis-check-rdb", "dump.rdb")
+	docker(t, "exec", id, "valkey-check-aof", "--version")
+	info, err := os.Stat(filepath.Join(dir, "dump.rdb"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 999 || info.Mode().Perm() != 0o600 {
+		t.Errorf("the dump belongs to user %d and has mode %v", owner, info.Mode())
+	}
+}
+
+func TestImageIsHealthyWhereverItListens(t *testing.T) {
+	needDocker(t)
+	ca, err := testenv.NewAuthority(t.TempDir())
+	if err == nil {
+		_, err = ca.Issue("server", testenv.Identity{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	runHealthy(t, "-v", ca.Dir+":/data", image, "--port", "0", "--tls-port", "7000", "--tls-cert-file", "server.crt",
+		"--tls-key-file", "server.key", "--tls-ca-cert-file", "ca.crt")
+	runHealthy(t, "--user", "1234", image, "--port", "0", "--unixsocket", "/tmp/socket")
+	runHealthy(t, "--cap-drop", "ALL", image, "--port", "7000", "--set-proc-title", "no")
+}
+
+func TestImageOnABaseWithAShell(t *testing.T) {
+	needDocker(t)
+	const derived = image + "-on-debian"
+	build := exec.Command("make", "-C", "../..", "image", "IMAGE="+derived, "BASE="+debian(t, "bookworm"))
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	t.Cleanup(func() { docker(t, "image", "rm", derived) })
+	id := runHealthy(t, derived)
+	const script = "echo $(stat -c %U /proc/1) $(id -u nobody) $(valkey-cli ping | grep PONG)"
+	if got := docker(t, "exec", id, "sh", "-c", script); got != "valkey 65534 PONG" {
+		t.Errorf("got %q", got)
 	}
 }
 

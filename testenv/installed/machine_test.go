@@ -26,10 +26,7 @@ type machine struct {
 func boot(t *testing.T, suite string) machine {
 	t.Helper()
 	needDocker(t)
-	image := "valkey-test-" + suite
-	if exec.Command("docker", "image", "inspect", image).Run() != nil {
-		makeRoot(t, suite, image)
-	}
+	image := debian(t, suite)
 	// systemd wants a group tree of its own; units with PrivateUsers and ProtectProc want to see its processes.
 	id := docker(t, "run", "-d", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cgroupns", "private",
 		"--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "-e", "container=docker",
@@ -46,6 +43,16 @@ func boot(t *testing.T, suite string) machine {
 	})
 	docker(t, "cp", packages, id+":/packages")
 	return m
+}
+
+// debian returns the image of a release of Debian, which is made on first use.
+func debian(t *testing.T, suite string) (image string) {
+	t.Helper()
+	image = "valkey-test-" + suite
+	if exec.Command("docker", "image", "inspect", image).Run() != nil {
+		makeRoot(t, suite, image)
+	}
+	return image
 }
 
 // makeRoot gives Docker an image of a small Debian system.

@@ -29,11 +29,14 @@ func TestFreshPackages(t *testing.T) {
 	m.run("printf 'port 7000\\ndir /var/lib/valkey/two\\n' >/etc/valkey/valkey-two.conf")
 	m.run("systemctl start valkey-server@two")
 	m.want("valkey-cli -p 7000 config get dir | tail -n 1", "/var/lib/valkey/two")
-	m.run("systemctl stop valkey-server@two")
+	m.run("echo 'port 27000' >/etc/valkey/sentinel-two.conf; chown valkey /etc/valkey/sentinel-two.conf")
+	m.want("systemctl start valkey-sentinel@two; valkey-cli -p 27000 ping", "PONG")
+	m.want("dpkg-query -W -f '${Homepage}' 'valkey-*' | grep -c valkey.io || true", "0")
 
 	m.run(install + "--reinstall /packages/valkey-{tools,server}_*.deb")
 	m.want("valkey-cli get a; valkey-cli config get maxmemory | tail -n 1", "1073741824")
 	m.run("apt-get -q remove -y 'valkey-*'; ls /var/lib/valkey/dump.rdb /etc/valkey/valkey.conf")
+	m.want("systemctl is-active valkey-server@two valkey-sentinel@two | xargs", "inactive inactive")
 	m.run("apt-get -q purge -y 'valkey-*'")
 	m.want(leftovers, "")
 }
@@ -88,9 +91,12 @@ func TestFromDebiansValkeyAndBack(t *testing.T) {
 func TestRPM(t *testing.T) {
 	m := boot(t, "bookworm")
 	m.fromDebian("rpm")
+	m.run("mkdir -p /etc/systemd/system-preset; echo 'disable *' >/etc/systemd/system-preset/00-none.preset") // as Fedora
 	m.run("rpm -i --nodeps --force-debian /packages/valkey-{tools,server,sentinel}-*.rpm")
-	m.want("systemctl start valkey-server valkey-sentinel; valkey-cli set a b", "OK")
+	m.want("systemctl is-enabled valkey-server || true", "disabled")
+	m.want("systemctl enable --now valkey-server valkey-sentinel; valkey-cli set a b", "OK")
 	m.want("rpm -U --nodeps --force-debian --replacepkgs /packages/valkey-{tools,server}-*.rpm; valkey-cli get a", "b")
+	m.want("systemctl is-enabled valkey-server || true", "enabled")
 	m.run("rpm -e --nodeps valkey-sentinel valkey-server valkey-tools; ls /etc/valkey/valkey.conf")
 	m.want("systemctl is-active valkey-server || true", "inactive")
 }

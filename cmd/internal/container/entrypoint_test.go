@@ -9,25 +9,16 @@ import (
 )
 
 func TestCommand(t *testing.T) {
-	dir := t.TempDir()
-	plain, set := filepath.Join(dir, "plain.conf"), filepath.Join(dir, "set.conf")
-	for name, text := range map[string]string{plain: "port 7000\n", set: "port 7000\nprotected-mode yes\n"} {
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, tt := range []struct{ args, extra, want string }{
-		{"", "", "valkey-server --protected-mode no"},
-		{"--port 7000", "", "valkey-server --protected-mode no --port 7000"},
-		{"valkey-server --protected-mode yes", "", "valkey-server --protected-mode no --protected-mode yes"},
-		{plain + " --port 1", "--save 1", "valkey-server " + plain + " --protected-mode no --port 1 --save 1"},
-		{set, "", "valkey-server " + set},
-		{"valkey-server " + set, "", "valkey-server " + set},
-		{"--version", "--save 1", "valkey-server --version"},
-		{"valkey-cli -h x", "--save 1", "valkey-cli -h x"},
-		{"valkey-sentinel s.conf", "", "valkey-sentinel s.conf"},
+	for _, tt := range []struct{ args, want string }{
+		{"", "valkey-server --hz 5"},
+		{"--port 7000", "valkey-server --port 7000 --hz 5"},
+		{"a.conf --sentinel", "valkey-server a.conf --sentinel --hz 5"},
+		{"/usr/local/bin/redis-server", "/usr/local/bin/redis-server --hz 5"},
+		{"redis-sentinel s.conf", "redis-sentinel s.conf --hz 5"},
+		{"--version", "valkey-server --version"},
+		{"valkey-cli -h x", "valkey-cli -h x"},
 	} {
-		got := strings.Join(command(strings.Fields(tt.args), strings.Fields(tt.extra)), " ")
+		got := strings.Join(command(strings.Fields(tt.args), []string{"--hz", "5"}), " ")
 		if got != tt.want {
 			t.Errorf("%q becomes %q, want %q", tt.args, got, tt.want)
 		}
@@ -59,15 +50,16 @@ func TestWritable(t *testing.T) {
 	}
 }
 
-func TestAddress(t *testing.T) {
-	for title, want := range map[string]string{
-		"valkey-server *:7000":                      "127.0.0.1:7000",
-		"valkey-sentinel 10.0.0.1:26379 [sentinel]": "10.0.0.1:26379",
-		"/sbin/docker-init\x00--\x00valkey-server":  "127.0.0.1:6379",
-	} {
-		if got := address(title); got != want {
-			t.Errorf("%q listens at %s, want %s", title, got, want)
+func TestListenersAreFound(t *testing.T) {
+	for network, address := range map[string]string{"tcp": "127.0.0.1:0", "unix": filepath.Join(t.TempDir(), "s")} {
+		l, err := net.Listen(network, address)
+		if err != nil {
+			t.Fatal(err)
 		}
+		if found := listeners(); len(found) != 1 || found[0].String() != l.Addr().String() {
+			t.Errorf("found %v, want %v", found, l.Addr())
+		}
+		l.Close()
 	}
 }
 
@@ -78,7 +70,7 @@ func TestHealthy(t *testing.T) {
 	}
 	defer l.Close()
 	go func() {
-		for answer := range strings.SplitSeq("-NOAUTH\r\n|", "|") {
+		for answer := range strings.SplitSeq("-NOAUTH\r\n||", "|") {
 			conn, err := l.Accept()
 			if err != nil {
 				return
@@ -88,10 +80,10 @@ func TestHealthy(t *testing.T) {
 			_ = conn.Close()
 		}
 	}()
-	if err := healthy(l.Addr().String()); err != nil {
+	if err := probe(l.Addr()); err != nil {
 		t.Error("a server that wants a password is ill:", err)
 	}
-	if err := healthy(l.Addr().String()); err == nil {
+	if err := probe(l.Addr()); err == nil {
 		t.Error("a server that hangs up is healthy")
 	}
 }

@@ -29,9 +29,10 @@ const Version = manual.Version
 // Program is one of the two.
 type Program struct {
 	Name  string // as people call it
-	Build string // stamped by the Makefile
-	// Unprotected makes protected-mode default to no: a container is reached only through ports that were published.
-	Unprotected bool
+	Build string // see package stamp
+	// InImage says that this is the container image's program. There protected-mode defaults to no, since a container
+	// is reached only through ports that were published, and a server that could not save its data does not start.
+	InImage bool
 	// Serve runs the data server; nil in a program that is always a sentinel.
 	Serve func(ctx context.Context, c *configs.Config, title *shell.Title) error
 }
@@ -69,8 +70,13 @@ func exitCode(err error) int {
 
 // isSentinel tells which of the two is wanted.
 func (p Program) isSentinel(called string, args []string) bool {
+	return p.Serve == nil || IsSentinel(called, args)
+}
+
+// IsSentinel reports whether a program's name or its arguments ask for a sentinel.
+func IsSentinel(called string, args []string) bool {
 	base := filepath.Base(called)
-	return p.Serve == nil || strings.Contains(base, "valkey-sentinel") || strings.Contains(base, "redis-sentinel") ||
+	return strings.Contains(base, "valkey-sentinel") || strings.Contains(base, "redis-sentinel") ||
 		slices.Contains(args, "--sentinel")
 }
 
@@ -99,7 +105,7 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 		return err
 	}
 	config, err := configs.Load(configs.Source{
-		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: os.Stdin, Texts: texts, Sentinel: watches, Unprotected: p.Unprotected,
+		FS: vfs.OS{}, Dir: dir, Args: args, Stdin: os.Stdin, Texts: texts, Sentinel: watches, Unprotected: p.InImage,
 	})
 	if err != nil {
 		if refused, ok := errors.AsType[*configs.LoadError](err); ok {
@@ -121,6 +127,12 @@ func (p Program) serve(ctx context.Context, config *configs.Config, title *shell
 		return fmt.Errorf("cannot enter dir: %w", err)
 	}
 	if config.Sentinel == nil {
+		if err := shell.CheckDir(config); err != nil {
+			if p.InImage {
+				return err
+			}
+			config.Warnings = append(config.Warnings, err.Error()) // Valkey starts, too
+		}
 		return p.Serve(ctx, config, title)
 	}
 	s, err := sentinel.New(sentinel.Options{Config: config, Version: Version, Build: p.Build, Title: title})
