@@ -61,6 +61,8 @@ func (l *loop) run() {
 	tick := time.NewTicker(ticksAtOnce * core.TickEvery)
 	defer tick.Stop()
 	l.act()
+	l.relink()
+	l.reviewVersions()
 	for {
 		select {
 		case <-l.ctx.Done():

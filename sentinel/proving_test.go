@@ -108,6 +108,9 @@ func TestHashIsNoPassword(t *testing.T) {
 
 func TestWhichUsersGetALink(t *testing.T) {
 	t.Parallel()
+	s := start(t, "requirepass other", "sentinel sentinel-pass secret", "sentinel allow-legacy-proof yes")
+	operator := s.client()
+	say(operator, "AUTH other")
 	for rules, want := range map[string]bool{
 		"+@all":                            true,
 		"+sentinel|quorum":                 true,
@@ -120,8 +123,9 @@ func TestWhichUsersGetALink(t *testing.T) {
 		"+@all -SENTINEL|QUORUM":           false,
 		"+sentinel|is-master-down-by-addr -sentinel|quorum": false,
 	} {
-		s := start(t, "requirepass other", "sentinel sentinel-pass secret", "sentinel allow-legacy-proof yes",
-			"user peer on >secret "+rules)
+		if got := say(operator, "ACL SETUSER peer reset on >secret "+rules); got != "OK" {
+			t.Fatal(got)
+		}
 		if _, err := s.logIn("peer", "secret", link.ForLog); (err == nil) != want {
 			t.Errorf("%s: %v", rules, err)
 		}
@@ -261,7 +265,7 @@ func TestLinkByPassword(t *testing.T) {
 	}
 }
 
-// stock is a sentinel of Valkey's as far as logging in goes. It has one answer, and keeps what it hears.
+// stock is a sentinel of Valkey's as far as logging in goes. It has one answer, or none, and keeps what it hears.
 func stock(t *testing.T, answer string) (port int, heard <-chan string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -288,7 +292,9 @@ func stock(t *testing.T, answer string) (port int, heard <-chan string) {
 						line = append(line, e.Str)
 					}
 					words <- strings.Join(line, " ")
-					_, _ = io.WriteString(conn, answer+"\r\n")
+					if answer != "" {
+						_, _ = io.WriteString(conn, answer+"\r\n")
+					}
 				}
 			}()
 		}

@@ -112,6 +112,9 @@ func (c *sender) carry(m *engine.Migration) {
 		err = t.send()
 	}
 	if t.broken {
+		if secured, ok := c.conn.(*tls.Conn); ok {
+			_ = secured.NetConn().Close() // a close_notify would wait five more seconds for a target that does not read
+		}
 		c.hangUp()
 	}
 	c.hold(func() { m.End(err) })

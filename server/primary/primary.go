@@ -105,9 +105,16 @@ func (p *Primary) pull() {
 
 func (p *Primary) second() {
 	for _, cl := range p.Engine.Followers {
-		if f := followerOf(cl); f.piece != nil {
+		f := followerOf(cl)
+		switch {
+		case f.piece != nil:
 			f.CopyAt, f.CopyWaits = f.piece.Offset(), f.piece.Waits()
+		case f.file != nil:
+			f.CopyAt, f.CopyWaits = int64(f.Taken()), true
 		}
+		f.Received = f.conn.NetIn()
+		f.CopyBeside = f.State == session.ReplicaLoads &&
+			slices.ContainsFunc(p.Engine.Followers, func(other *session.Client) bool { return other.ID == f.RDBClient })
 	}
 	p.step(core.Second{})
 	p.releaseLateClaims()

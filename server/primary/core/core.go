@@ -12,17 +12,20 @@ type Follower struct {
 	*session.Replica
 	Name string // in the log
 
-	// CopyAt is how far it is in a copy that goes straight to it, CopyWaits whether there is more for it: as the shell
-	// finds them before a Second.
-	CopyAt    int64
-	CopyWaits bool
+	// The shell sets these before a Second.
+	CopyAt     int64  // how far it is in its copy
+	CopyWaits  bool   // there is more of the copy for it
+	CopyBeside bool   // its copy is still being sent over another connection
+	Received   uint64 // bytes that came from it; a replica that loads sends empty lines instead of acknowledgements
 
 	copy    *Copy // that it waits for, or is sent; nil before and after
 	askedMs int64
 	refused bool
-	onAck   bool  // the stream begins with its next acknowledgement
-	movedMs int64 // when it last took something of its copy, as far as anybody has seen
-	movedAt int64 // and where it was then
+	onAck   bool   // the stream begins with its next acknowledgement
+	movedMs int64  // when it last took something of its copy, as far as anybody has seen
+	movedAt int64  // and where it was then
+	heardMs int64  // when Received last grew, or its copy was last being sent beside
+	heard   uint64 // Received then
 }
 
 // Refused reports whether it has been told that there is no copy: it goes when it has heard that.
@@ -169,16 +172,21 @@ func (p *Primary) second() {
 // lookAfter tells a replica that waits for its copy that it is not forgotten, and drops one that says nothing, or takes
 // nothing of its copy and so keeps others waiting.
 func (p *Primary) lookAfter(f *Follower) {
+	if f.Received != f.heard || f.CopyBeside {
+		f.heard, f.heardMs = f.Received, p.now
+	}
+	speaks := f.State == session.ReplicaOnline && !f.OldSync || f.State == session.ReplicaLoads
 	switch {
 	case f.refused:
-	case f.State == session.ReplicaOnline && !f.OldSync && p.secondsSince(f.AckMs) > p.w.Timeout:
+	case speaks && p.secondsSince(max(f.AckMs, f.heardMs)) > p.w.Timeout:
 		p.warn("Disconnecting timedout replica (streaming sync): %s", f.Name)
 		p.do(Drop{F: f})
 	case f.State == session.ReplicaWaitStart, f.State == session.ReplicaWaitEnd && f.copy.ByFile:
 		p.do(SignOfLife{F: f})
-	case f.State != session.ReplicaWaitEnd:
+	case f.State != session.ReplicaWaitEnd && f.State != session.ReplicaSendBulk:
 	case f.CopyAt != f.movedAt || !f.CopyWaits || f.movedMs == 0:
 		f.movedAt, f.movedMs = f.CopyAt, p.now
+	case f.State == session.ReplicaSendBulk && p.secondsSince(f.heardMs) <= p.w.Timeout: // slow, and in no one's way
 	case p.secondsSince(f.movedMs) > p.w.Timeout:
 		p.warn("Disconnecting timedout replica (full sync): %s", f.Name)
 		p.do(Drop{F: f})

@@ -23,6 +23,8 @@ import (
 //	made [failed]         the latest copy
 //	sent r1, ack r1, gone r1, idle
 //	taken r1 1000         how far it is in its copy; there is more for it
+//	says r1               it sends an empty line
+//	beside r1 [over]      its copy is being sent over another connection, or is over
 //	wait 3s
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
@@ -106,6 +108,10 @@ func (s *script) line(line string) {
 	case "taken":
 		f.CopyWaits = true
 		f.CopyAt, _ = strconv.ParseInt(strings.Fields(rest)[1], 10, 64)
+	case "says":
+		f.Received++
+	case "beside":
+		f.CopyBeside = !w.has("over")
 	case "wait":
 		d, err := time.ParseDuration(rest)
 		if err != nil {
