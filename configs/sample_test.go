@@ -9,19 +9,17 @@ import (
 	"valkey/internal/vfs"
 )
 
-var update = flag.Bool("update", false, "write valkey.conf anew from the table")
+var update = flag.Bool("update", false, "write valkey.conf from the table")
 
 const sampleHead = `# The configuration of valkey-server, with every directive at its default.
 #
-# A line is a directive and its value, in quotes where it holds spaces: "a \"b\"\n" knows escapes, 'a' does not. What
-# comes later wins; arguments of the program come last. Sizes may be written 1k (1000 bytes), 1kb (1024), 1m, 1mb, 1g,
-# 1gb. A "#" begins a comment, at the beginning of a line only.
+# Each line is a directive and its value. Quote a value that contains spaces; double quotes allow escapes such as \" and
+# \n. Later lines override earlier ones, and the command line overrides the file. Sizes may be written 1k (1000 bytes),
+# 1kb (1024 bytes), 1m, 1mb, 1g or 1gb. A comment takes a whole line and begins with "#".
 #
-# include /etc/valkey/other.conf     reads another file here; with * ? [ ] all files that match, in order
-# rename-command FLUSHALL ""         takes a command away, or gives it another name
+# include /etc/valkey/other.conf     reads another file here; with * ? [ ], all matching files in order
+# rename-command FLUSHALL ""         removes a command, or renames it
 # user alice on >secret ~app:* +@all defines a user
-#
-# This file is written from the table of directives; a test keeps the two equal.
 `
 
 // sample writes valkey.conf from the table.
@@ -43,7 +41,7 @@ func sample() string {
 			b.WriteString(comment("One of: " + words + "."))
 		}
 		if d.Has(Own) {
-			b.WriteString(comment("Not known to Valkey, which refuses a file that has it."))
+			b.WriteString(comment("Valkey does not have this directive, and refuses a file that sets it."))
 		}
 		if d.Inert != "" {
 			b.WriteString(comment("No effect here: " + d.Inert + "."))

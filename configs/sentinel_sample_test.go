@@ -7,12 +7,10 @@ import (
 )
 
 const sentinelSampleHead = `# The configuration of valkey-sentinel: every sentinel directive, and the directives
-# of valkey-server that a sentinel usually needs. It takes all of those, see valkey.conf.
+# of valkey-server that a sentinel usually needs. It accepts all of those; see valkey.conf.
 #
-# A sentinel keeps what it learns in this file and writes it anew: the file must be writable, and its folder should be.
-# Comments stay. The order of the lines does not matter. Times are in milliseconds.
-#
-# This file is written from the table of directives; a test keeps the two equal.
+# A sentinel stores its state in this file, so the file must be writable, and its directory should be too.
+# Comments are kept. The order of the lines does not matter. Times are in milliseconds.
 `
 
 // sentinelServerLines is what the sample says about the process.
@@ -25,24 +23,24 @@ func sentinelSample() string {
 	var b strings.Builder
 	heading := func(title string) { b.WriteString("\n" + strings.Repeat("#", 40) + "\n# " + title + "\n") }
 	b.WriteString(sentinelSampleHead)
-	heading("The process")
+	heading("Process")
 	for _, s := range sentinelServerLines {
 		d, _ := Lookup(s.Name)
 		b.WriteString("\n" + comment(d.Doc) + s.Name + " " + s.Value + "\n")
 	}
-	heading("What is watched, and how")
+	heading("Monitoring")
 	for _, d := range SentinelDirectives() {
 		if !d.State && !d.Own {
 			b.WriteString("\n" + comment(d.Doc) + sentinelMute(d) + d.key() + " " + d.Form + "\n")
 		}
 	}
-	heading("The group of sentinels: not known to a stock sentinel, which refuses such lines")
+	heading("The sentinels' group. Valkey's own Sentinel refuses these directives.")
 	for _, d := range SentinelDirectives() {
 		if d.Own {
 			b.WriteString("\n" + comment(d.Doc) + "# " + d.key() + " " + d.Form + "\n")
 		}
 	}
-	heading("What the sentinel writes by itself")
+	heading("State, written by the sentinel")
 	for _, d := range SentinelDirectives() {
 		if d.State {
 			b.WriteString("\n" + comment(d.Doc) + "# " + d.key() + " " + d.Form + "\n")

@@ -23,19 +23,19 @@ func sentinelIdentity() []SentinelDirective {
 	return []SentinelDirective{
 		{Name: "myid", Form: "<40 hex digits>", State: true, words: oneWord, kind: identity{},
 			field: ofSentinel(func(s *Sentinel) any { return &s.MyID }),
-			Doc:   "Who this sentinel is to the others; drawn at the first start."},
+			Doc:   "This sentinel's ID, generated at its first start."},
 		{Name: "deny-scripts-reconfig", Form: "yes", words: oneWord, kind: yesno{def: true}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.DenyScriptsReconfig }),
 			refused: yesOrNo("deny-scripts-reconfig options."),
-			Doc:     "Refuse SENTINEL SET of scripts, so that a client cannot have programs run here."},
+			Doc:     "Refuse SENTINEL SET for scripts, so that clients cannot make the sentinel run programs."},
 		{Name: "resolve-hostnames", Form: "no", words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.ResolveHostnames }),
 			refused: yesOrNo("resolve-hostnames option."),
-			Doc:     "Take host names wherever an address is wanted. They must resolve promptly on every machine."},
+			Doc:     "Accept host names in place of IP addresses. They must resolve quickly on every machine."},
 		{Name: "announce-hostnames", Form: "no", words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.AnnounceHostnames }),
 			refused: yesOrNo("announce-hostnames option."),
-			Doc:     "Tell clients, servers and other sentinels host names instead of addresses."},
+			Doc:     "Announce host names instead of IP addresses to clients, servers and other sentinels."},
 	}
 }
 
@@ -44,41 +44,41 @@ func sentinelWatch() []SentinelDirective {
 	return []SentinelDirective{
 		{Name: "monitor", Form: "mymaster 127.0.0.1 6379 2", words: []int{3}, kind: monitored{}, phase: phaseMonitor,
 			field: ofPrimary(func(p *MonitoredPrimary) any { return p }), check: checkInstance,
-			Doc: "Watch a primary: its name, host and port, and the quorum, which is how many sentinels must find it " +
-				"down before it counts as down. A failover needs the majority of the sentinels besides."},
+			Doc: "Monitor a primary: its name, host, port and quorum. The quorum is the number of sentinels that must " +
+				"agree that it is down. A failover also needs a majority of all sentinels."},
 		{Name: "down-after-milliseconds", Form: "mymaster 30000", words: oneWord, phase: phasePrimary,
 			kind: millis{defaultDownAfter, 1}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.DownAfter }),
-			Doc: "Milliseconds without a valid answer after which this sentinel finds the primary, one of its " +
-				"replicas or another sentinel down."},
+			Doc: "Milliseconds without a valid reply after which this sentinel considers the primary, a replica or " +
+				"another sentinel down."},
 		{Name: "failover-timeout", Form: "mymaster 180000", words: oneWord, phase: phasePrimary,
 			kind:  millis{defaultFailoverTimeout, 1},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.FailoverTimeout }),
-			Doc: "Milliseconds that a step of a failover may take, and after which a replica of a wrong primary is " +
-				"put right."},
+			Doc: "Milliseconds allowed for each step of a failover, and before a replica that follows the wrong " +
+				"primary is reconfigured."},
 		{Name: "parallel-syncs", Form: "mymaster 1", words: oneWord, phase: phasePrimary,
 			kind:  number{defaultParallelSyncs, math.MinInt32, math.MaxInt32, plain}, // Valkey takes any
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.ParallelSyncs }),
-			Doc:   "Replicas that are pointed to the new primary at a time, at least 1."},
+			Doc:   "Number of replicas reconfigured at the same time after a promotion; at least 1."},
 		{Name: "notification-script", Form: "mymaster /var/valkey/notify.sh", words: oneWord, phase: phasePrimary,
 			kind: text{unset: true}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.NotificationScript }),
 			check: checkExecutable(errScript),
-			Doc:   "Program run at every event of level warning, with the event's name and its text."},
+			Doc:   "Program to run for every warning-level event, with the event's name and description as arguments."},
 		{Name: "client-reconfig-script", Form: "mymaster /var/valkey/reconfig.sh", words: oneWord, phase: phasePrimary,
 			kind: text{unset: true}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.ClientReconfigScript }),
 			check: checkExecutable(errReconfigScript),
-			Doc: "Program run when the primary's address changes: name, leader or observer, start, old host and " +
-				"port, new host and port. It may be run more than once for one change."},
+			Doc: "Program to run when the primary's address changes. Its arguments are the name, leader or observer, " +
+				"start, the old host and port, and the new host and port. It may run more than once for one change."},
 		{Name: "auth-pass", Form: "mymaster secret", words: oneWord, phase: phasePrimary, kind: text{unset: true},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.AuthPass }),
 			Doc:   "Password for the primary and its replicas."},
 		{Name: "auth-user", Form: "mymaster sentinel-user", words: oneWord, phase: phasePrimary, kind: text{unset: true},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.AuthUser }),
-			Doc:   "User for the primary and its replicas; the default user if there is no line."},
+			Doc:   "User name for the primary and its replicas; by default the user default."},
 		{Name: "primary-reboot-down-after-period", Alias: "master-reboot-down-after-period", Form: "mymaster 0",
 			words: oneWord, phase: phasePrimary, kind: millis{0, 0},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.RebootDownAfterPeriod }),
-			Doc: "Milliseconds that a primary may be loading after a restart, until it counts as down; 0 " +
-				"does not limit them."},
+			Doc: "Milliseconds that a restarted primary may spend loading before it is considered down; 0 means no " +
+				"limit."},
 		{Name: "config-epoch", Form: "mymaster 0", State: true, words: oneWord, phase: phasePrimary, kind: epoch{},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.ConfigEpoch }),
 			Doc:   "Epoch of the failover that gave the primary its address."},
@@ -92,14 +92,14 @@ func sentinelWatch() []SentinelDirective {
 		{Name: "known-sentinel", Form: "mymaster 127.0.0.1 26380 <its myid>", State: true, words: []int{2, 3},
 			phase: phasePrimary, kind: peers{}, check: checkInstance, drops: true,
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.Sentinels }),
-			Doc:   "Another sentinel that watches the primary."},
+			Doc:   "Another sentinel that monitors the primary."},
 		{Name: "rename-command", Form: "mymaster CONFIG GUESSME", words: []int{2}, phase: phasePrimary, kind: renames{},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.RenameCommands }),
-			Doc:   "Name under which the primary and its replicas know a command."},
+			Doc:   "The name that a command has been renamed to on the primary and its replicas."},
 		{Name: "max-lag-bytes", Form: "mymaster 0", Own: true, words: oneWord, phase: phasePrimary,
 			kind:  number{0, 0, math.MaxInt64, memory},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.MaxLagBytes }),
-			Doc:   "Bytes of the stream that a replica may be behind the primary and still be promoted; 0 has no bound."},
+			Doc:   "Maximum replication lag, in bytes, of a replica that may be promoted; 0 means no limit."},
 	}
 }
 
@@ -115,16 +115,17 @@ func sentinelNetwork() []SentinelDirective {
 	return []SentinelDirective{
 		{Name: "announce-ip", Form: "1.2.3.4", words: oneWord, kind: text{unset: true},
 			field: ofSentinel(func(s *Sentinel) any { return &s.AnnounceIP }),
-			Doc:   "Address that others reach this sentinel at, where it cannot find out by itself."},
+			Doc:   "Address at which others reach this sentinel, for example behind NAT."},
 		{Name: "announce-port", Form: "26379", words: oneWord, kind: number{0, 0, portMax, plain},
 			field: ofSentinel(func(s *Sentinel) any { return &s.AnnouncePort }),
-			Doc:   "Port that others reach this sentinel at, if not its own."},
+			Doc:   "Port at which others reach this sentinel, if it differs from the listening port."},
 		{Name: "sentinel-user", Form: "sentinel-user", words: oneWord, kind: text{unset: true},
 			field: ofSentinel(func(s *Sentinel) any { return &s.User }),
-			Doc:   "User under which this sentinel speaks to the other sentinels."},
+			Doc:   "User name for authenticating to the other sentinels."},
 		{Name: "sentinel-pass", Form: "secret", words: oneWord, kind: text{unset: true},
 			field: ofSentinel(func(s *Sentinel) any { return &s.Pass }),
-			Doc:   "Password for the other sentinels. Without it requirepass is used, which is then the same everywhere."},
+			Doc: "Password for authenticating to the other sentinels. By default requirepass is used, which must then " +
+				"be the same on all of them."},
 	}
 }
 
@@ -133,16 +134,17 @@ func sentinelQuorum() []SentinelDirective {
 	return []SentinelDirective{
 		{Name: "bootstrap-expect", Form: "3", Own: true, words: oneWord, kind: number{0, 1, 1000, plain},
 			field: ofSentinel(func(s *Sentinel) any { return &s.BootstrapExpect }),
-			Doc: "Sentinels that must have met before they form a group. Without the line it is the largest 2 * " +
-				"quorum - 1 of the primaries."},
+			Doc: "Number of sentinels that must find each other before they form a group. The default is 2 * quorum - " +
+				"1, for the largest quorum of any primary."},
 		{Name: "quorum-peer", Form: "192.168.1.2 26379", Own: true, words: []int{2}, kind: instances{},
 			check: checkInstance,
 			field: ofSentinel(func(s *Sentinel) any { return &s.QuorumPeers }),
-			Doc:   "Address of another sentinel of the group, one a line, for fleets that want a list."},
+			Doc: "Address of another sentinel, for fleets that list their members explicitly. Repeat the line for " +
+				"each."},
 		{Name: "quorum-forget-after", Form: "86400000", Own: true, words: oneWord,
 			kind:  millis{defaultQuorumForgetAfter, 1},
 			field: ofSentinel(func(s *Sentinel) any { return &s.QuorumForgetAfter }),
-			Doc:   "Milliseconds that a member of the group may be gone until it is removed."},
+			Doc:   "Milliseconds after which an unreachable member is removed from the group."},
 		{Name: "allow-legacy-proof", Form: "no", Own: true, words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.AllowLegacyProof }),
 			refused: yesOrNo("allow-legacy-proof option."),
@@ -151,7 +153,7 @@ func sentinelQuorum() []SentinelDirective {
 		{Name: "consistent-reads", Form: "no", Own: true, words: oneWord, kind: yesno{}, keeps: true,
 			field:   ofSentinel(func(s *Sentinel) any { return &s.ConsistentReads }),
 			refused: yesOrNo("consistent-reads option."),
-			Doc: "Answer a client's question for an address only when the group's majority confirms it, and " +
-				"NOQUORUM otherwise."},
+			Doc: "Give clients the primary's address only after a majority of the group confirms it; otherwise reply " +
+				"NOQUORUM."},
 	}
 }

@@ -1,29 +1,29 @@
 package configs
 
 func eventsTopic() topic {
-	return topic{title: "Logs of commands, latency and notifications", rows: []Directive{
+	return topic{title: "Command logs, latency and notifications", rows: []Directive{
 		{Name: "commandlog-execution-slower-than", Alias: "slowlog-log-slower-than",
 			kind: number{10000, -1, longMax, plain},
-			Doc:  "Microseconds from which a command is logged as slow; -1 turns the log off."},
+			Doc:  "Log commands that take at least this many microseconds; -1 disables the slow log."},
 		{Name: "commandlog-slow-execution-max-len", Alias: "slowlog-max-len", kind: number{128, 0, longMax, plain},
-			Doc: "Slow commands kept at most."},
+			Doc: "Maximum number of entries in the slow log."},
 		{Name: "commandlog-request-larger-than", kind: number{1 << 20, -1, longMax, plain},
-			Doc: "Bytes from which a request is logged as large; -1 turns the log off."},
+			Doc: "Log requests of at least this many bytes; -1 disables that log."},
 		{Name: "commandlog-large-request-max-len", kind: number{128, 0, longMax, plain},
-			Doc: "Large requests kept at most."},
+			Doc: "Maximum number of entries in the log of large requests."},
 		{Name: "commandlog-reply-larger-than", kind: number{1 << 20, -1, longMax, plain},
-			Doc: "Bytes from which a reply is logged as large; -1 turns the log off."},
+			Doc: "Log replies of at least this many bytes; -1 disables that log."},
 		{Name: "commandlog-large-reply-max-len", kind: number{128, 0, longMax, plain},
-			Doc: "Large replies kept at most."},
+			Doc: "Maximum number of entries in the log of large replies."},
 		{Name: "latency-monitor-threshold", kind: number{0, 0, longMax, plain},
-			Doc: "Milliseconds from which an event is kept for LATENCY; 0 turns it off."},
+			Doc: "Record events of at least this many milliseconds for LATENCY; 0 disables the monitor."},
 		{Name: "latency-tracking", kind: yesno{def: true},
-			Doc: "Count the latency of every command, for LATENCY HISTOGRAM and INFO."},
+			Doc: "Track the latency of every command, for LATENCY HISTOGRAM and INFO."},
 		{Name: "latency-tracking-info-percentiles", Flags: MultiArg, kind: percentiles{},
 			Doc: "Percentiles of latency that INFO shows."},
 		{Name: "notify-keyspace-events", kind: events{},
-			Doc: "Events to publish: K and E choose the channels, g $ l s h z x e t d n m the classes, A most of " +
-				"these."},
+			Doc: "Keyspace events to publish. K and E select the channels; g $ l s h z x e t d n m select classes of " +
+				"events; A means all classes except n and m."},
 	}}
 }
 

@@ -24,9 +24,9 @@ func Page() manual.Page {
 			"--sentinel host1:26379 topology -w",
 		},
 		Sections: []manual.Section{
-			{Title: "Interactive mode", Text: "The arrow keys recall earlier lines, Tab completes commands, and hints show " +
-				"the arguments that may follow. A number before a command repeats it. These commands are not sent to the " +
-				"server:", Terms: []manual.Term{
+			{Title: "Interactive mode", Text: "The arrow keys recall earlier lines, Ctrl-R searches them, Tab completes " +
+				"commands, and hints show the arguments that may follow. A number before a command repeats it. A line that " +
+				"begins with # is a comment. These commands are not sent to the server:", Terms: []manual.Term{
 				{Names: []string{"help"}, Value: "[COMMAND|@GROUP]", Text: "Explain a command, or all commands of a group."},
 				{Names: []string{"connect"}, Value: "HOST PORT", Text: "Connect to another server."},
 				{Names: []string{":set hints", ":set nohints"}, Text: "Turn hints on or off."},

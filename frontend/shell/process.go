@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -57,7 +58,8 @@ func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
 	}
 	log.Info().Msg(fmt.Sprintf("Running mode=%s, port=%d. PID: %d", f.Mode, c.Port, f.PID))
 	for _, d := range c.Ineffective() {
-		log.Warn().Msg(fmt.Sprintf("The directive %s is set but has no effect: %s", d.Name, d.Inert+d.Pending))
+		why := cmp.Or(d.Inert, d.Pending+" is not supported")
+		log.Warn().Msg(fmt.Sprintf("The directive %s is set but has no effect: %s", d.Name, why))
 	}
 	for _, text := range c.Warnings {
 		log.Warn().Msg(text)
@@ -143,8 +145,8 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	if got < want {
 		old := c.Maxclients
 		c.Maxclients = max(int64(got)-reservedFiles, 1)
-		log.Warn().Msg(fmt.Sprintf("maxclients %d needs %d open files and the system grants %d: maxclients is %d now. "+
-			"Raise the limit of open files (ulimit -n, LimitNOFILE) for more.", old, want, got, c.Maxclients))
+		log.Warn().Msg(fmt.Sprintf("maxclients %d needs %d open files, but the limit is %d, so it is lowered to %d. "+
+			"To allow more clients, raise the limit (ulimit -n, LimitNOFILE).", old, want, got, c.Maxclients))
 	}
 	return int(got)
 }
