@@ -165,7 +165,8 @@ func connectionOptions() options.Table[settings] {
 		{Names: "-c", Text: "Follow cluster redirections.", Set: turn(func(s *settings) { s.redirects = true })},
 		{Names: "--sentinel", Value: "<host:port,...>", Text: "Connect to the primary that these sentinels name, and " +
 			"follow it after a failover. The commands topology, status and history show the state of the sentinels; add -w " +
-			"to refresh it every second.", Set: text(func(s *settings) *string { return &s.sentinels })},
+			"to refresh it every second. status --check exits with 1 when no failover is possible.",
+			Set: text(func(s *settings) *string { return &s.sentinels })},
 		{Names: "--primary-name", Value: "<name>", Text: "Name of the primary, if the sentinels watch several.",
 			Set: text(func(s *settings) *string { return &s.primaryName })},
 	}

@@ -93,7 +93,7 @@ func (g *Group) Primary() (host string, port int, err error) {
 	err = g.first(func(conn *client.Conn) error {
 		name := g.name
 		if name == "" {
-			primaries, err := table(conn, "MASTERS")
+			primaries, err := ownView(conn, "MASTERS")
 			if err != nil {
 				return err
 			}
@@ -106,6 +106,9 @@ func (g *Group) Primary() (host string, port int, err error) {
 		v, err := conn.Do("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)
 		if err != nil {
 			return err
+		}
+		if v.IsError() {
+			return errors.New(word(v))
 		}
 		if len(v.Elems) != 2 {
 			return fmt.Errorf("no primary is called %q", name)
@@ -137,6 +140,15 @@ func table(conn *client.Conn, args ...string) ([]row, error) {
 		return nil, errors.New(v.Str)
 	}
 	return rows(v), nil
+}
+
+// ownView asks for a list of instances, which a sentinel with consistent-reads gives without its majority only as LOCAL.
+func ownView(conn *client.Conn, args ...string) ([]row, error) {
+	list, err := table(conn, args...)
+	if err != nil && strings.HasPrefix(err.Error(), "NOQUORUM") {
+		return table(conn, append([]string{"LOCAL"}, args...)...)
+	}
+	return list, err
 }
 
 func rows(v resp.Value) []row {

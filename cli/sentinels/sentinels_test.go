@@ -1,7 +1,10 @@
 package sentinels_test
 
 import (
+	"errors"
+	"io"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -45,5 +48,41 @@ func TestSentinelsAreAsked(t *testing.T) {
 	stranger, _ := sentinels.New(sentinel.Addr, "nobody", client.Local())
 	if _, _, err := stranger.Primary(); err == nil || !strings.Contains(err.Error(), "nobody") {
 		t.Errorf("an unknown name: %v", err)
+	}
+}
+
+// TestViewsSayWhenNoFailoverIsPossible kills the replica, and then two of three sentinels. The survivor has
+// consistent-reads, so it gives its view only as LOCAL.
+func TestViewsSayWhenNoFailoverIsPossible(t *testing.T) {
+	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
+	host, port, _ := strings.Cut(primary.Addr, ":")
+	replica := testenv.Start(t, "--replicaof", host, port)
+	var all []*testenv.Server
+	for range 3 {
+		all = append(all, testenv.Ours.StartSentinel(t, "sentinel monitor m "+host+" "+port+" 2",
+			"sentinel consistent-reads yes"))
+	}
+	g, err := sentinels.New(all[0].Addr+",127.0.0.1:1", "", client.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	await := func(view string, wantErr error, pattern string) {
+		t.Helper()
+		testenv.Eventually(t, 30*time.Second, view+" shows "+pattern, func() bool {
+			var text strings.Builder
+			err := g.View(&text, strings.Fields(view), false)
+			return errors.Is(err, wantErr) && regexp.MustCompile(pattern).MatchString(text.String())
+		})
+	}
+	await("status --check", nil, "3 voters, 2 must agree(?s:.*)a failover is possible")
+	replica.Kill()
+	await("status --check", sentinels.ErrNoFailover, "m: no failover is possible: .*replica")
+	all[1].Kill()
+	all[2].Kill()
+	await("topology", nil, `(?s)(sentinel [^\n]*not answering.*){2}m: no failover is possible: NOQUORUM`)
+	await("status --check", sentinels.ErrNoFailover, "NOQUORUM")
+	await("status", nil, "no failover is possible")
+	if err := g.View(io.Discard, []string{"status", "--chek"}, false); err == nil {
+		t.Error("a mistyped option passes for a successful check")
 	}
 }

@@ -1,6 +1,8 @@
 package sentinels
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -27,36 +29,61 @@ const watchEvery = time.Second
 // clearScreen also takes the cursor to the top.
 const clearScreen = "\x1b[H\x1b[2J"
 
-// View shows one: words are its name, and -w if it is to be renewed without end, in place on a terminal.
+// View shows one. words are its name and its options: -w renews it without end, in place on a terminal; with --check,
+// status returns ErrNoFailover unless one of the sentinels could have every primary failed over.
 func (g *Group) View(w io.Writer, words []string, terminal bool) error {
-	show, watch := views[words[0]], slices.Contains(words[1:], "-w")
+	name, watch, check := words[0], false, false
+	for _, option := range words[1:] {
+		switch {
+		case option == "-w" && !check:
+			watch = true
+		case option == "--check" && name == "status" && !watch:
+			check = true
+		default:
+			return fmt.Errorf("unexpected %q: the views take -w, and status takes --check instead", option)
+		}
+	}
 	for {
-		var text strings.Builder
-		err := g.first(func(conn *client.Conn) error {
-			text.Reset()
-			table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-			k := &knowledge{group: g, conn: conn, addrs: map[string]string{}}
-			if err := k.learn(); err != nil {
-				return err
-			}
-			if err := show(k, table); err != nil {
-				return err
-			}
-			return table.Flush()
-		})
+		text, err := g.render(name, check)
 		if !watch {
-			fmt.Fprint(w, text.String())
+			fmt.Fprint(w, text)
 			return err
 		}
 		if err != nil {
-			fmt.Fprintln(&text, err)
+			text += err.Error() + "\n"
 		}
 		if terminal {
 			fmt.Fprint(w, clearScreen)
 		}
-		fmt.Fprintf(w, "%s\n%s", time.Now().Format(time.DateTime), text.String())
+		fmt.Fprintf(w, "%s\n%s", time.Now().Format(time.DateTime), text)
 		time.Sleep(watchEvery)
 	}
+}
+
+// render makes a view from the first sentinel that answers. A check goes on to the next where one sees an obstacle, as
+// that one may be cut off alone.
+func (g *Group) render(name string, check bool) (text string, err error) {
+	var verdict error
+	err = g.first(func(conn *client.Conn) error {
+		var b strings.Builder
+		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+		k := &knowledge{group: g, conn: conn, addrs: map[string]string{}, checking: check}
+		if err := k.learn(); err != nil {
+			return err
+		}
+		if err := views[name](k, table); err != nil {
+			return err
+		}
+		if err := table.Flush(); err != nil {
+			return err
+		}
+		text, verdict = b.String(), nil
+		if check && len(k.stuck) > 0 {
+			verdict = fmt.Errorf("%w: %s", ErrNoFailover, strings.Join(k.stuck, ", "))
+		}
+		return verdict
+	})
+	return text, cmp.Or(verdict, err)
 }
 
 // knowledge is what one sentinel knows.
@@ -65,6 +92,9 @@ type knowledge struct {
 	conn    *client.Conn
 	members []row             // of the group that decides; none with Valkey's sentinels, which have none
 	addrs   map[string]string // of sentinels, by id
+
+	checking bool     // the view is status --check
+	stuck    []string // the primaries that could not be failed over
 }
 
 // learn asks for the group's members. Those who refuse to answer have no group.
@@ -91,12 +121,15 @@ func (k *knowledge) who(id string) string {
 
 // primaries are those that the person wants to see.
 func (k *knowledge) primaries() ([]row, error) {
-	all, err := table(k.conn, "MASTERS")
+	all, err := ownView(k.conn, "MASTERS")
 	if k.group.name != "" {
 		all = slices.DeleteFunc(all, func(p row) bool { return p["name"] != k.group.name })
 	}
 	if err == nil && len(all) == 0 {
-		err = fmt.Errorf("no primary is watched under the name %q", k.group.name)
+		err = errors.New("no primary is watched")
+		if k.group.name != "" {
+			err = fmt.Errorf("%w under the name %q", err, k.group.name)
+		}
 	}
 	return all, err
 }
@@ -112,7 +145,7 @@ func (k *knowledge) topology(w io.Writer) error {
 	for _, p := range primaries {
 		fmt.Fprintf(w, "%s: epoch %s, %s sentinels must agree\n", p["name"], p["config-epoch"], p["quorum"])
 		fmt.Fprintf(w, "  primary\t%s\t%s\n", p.addr(), health(p))
-		replicas, err := table(k.conn, "REPLICAS", p["name"])
+		replicas, err := ownView(k.conn, "REPLICAS", p["name"])
 		if err != nil {
 			return err
 		}
@@ -123,52 +156,56 @@ func (k *knowledge) topology(w io.Writer) error {
 		if err := k.sentinelsOf(w, p["name"]); err != nil {
 			return err
 		}
-		all, err := table(k.conn, "HISTORY", p["name"])
-		if err != nil {
-			continue // Valkey's sentinels keep none
-		}
-		all = slices.DeleteFunc(all, func(d row) bool { return slices.Contains(observations, d["what"]) })
-		if len(all) > 0 {
-			d := all[len(all)-1]
-			fmt.Fprintf(w, "  last\t%s\t%s\n", when(d), d["text"])
+		k.lastDecision(w, p["name"])
+		if err := k.warn(w, p["name"]); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// health says in a word or two what flags say.
-func health(r row) string {
-	switch flags := r["flags"]; {
-	case strings.Contains(flags, "o_down"):
-		return "down"
-	case strings.Contains(flags, "s_down"):
-		return "not answering"
-	case r["master-link-status"] == "err":
-		return "not following"
+// lastDecision writes the latest one about a primary. Valkey's sentinels keep none.
+func (k *knowledge) lastDecision(w io.Writer, primary string) {
+	all, _ := table(k.conn, "HISTORY", primary)
+	all = slices.DeleteFunc(all, func(d row) bool { return slices.Contains(observations, d["what"]) })
+	if len(all) > 0 {
+		d := all[len(all)-1]
+		fmt.Fprintf(w, "  last\t%s\t%s\n", when(d), d["text"])
 	}
-	return "up"
 }
 
+// sentinelsOf lists the members of the group, and then the other sentinels of a primary.
 func (k *knowledge) sentinelsOf(w io.Writer, primary string) error {
-	if len(k.members) > 0 {
-		for _, m := range k.members {
-			role := m["role"]
-			if m["leader"] == "yes" {
-				role += ", leads"
-			}
-			fmt.Fprintf(w, "  sentinel\t%s\t%s\n", k.who(m["id"]), role)
-		}
-		return nil
-	}
 	others, err := table(k.conn, "SENTINELS", primary)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "  sentinel\t%s\tasked\n", k.conn.RemoteAddr())
+	for _, m := range k.members {
+		fmt.Fprintf(w, "  sentinel\t%s\t%s\t%s\n", k.who(m["id"]), memberHealth(m, others), role(m))
+	}
+	outside := "\tnot in the group"
+	if len(k.members) == 0 {
+		outside = ""
+		fmt.Fprintf(w, "  sentinel\t%s\tasked\n", k.conn.RemoteAddr())
+	}
 	for _, s := range others {
-		fmt.Fprintf(w, "  sentinel\t%s\t%s\n", s.addr(), health(s))
+		if _, member := k.addrs[s["runid"]]; !member {
+			fmt.Fprintf(w, "  sentinel\t%s\t%s%s\n", s.addr(), health(s), outside)
+		}
 	}
 	return nil
+}
+
+// role is a member's part in its group.
+func role(m row) string {
+	text := m["role"]
+	if m["leader"] == "yes" {
+		text += ", leads"
+	}
+	if m["leaving"] == "yes" {
+		text += ", is leaving"
+	}
+	return text
 }
 
 // lags asks a primary how far its replicas are behind, by address. One that does not answer leaves them out.
@@ -209,34 +246,43 @@ func (g *Group) lags(p row) map[string]string {
 	return told
 }
 
-// status shows how the group of sentinels does that decides.
+// status shows the group of sentinels that decides, and the primaries that it could not fail over.
 func (k *knowledge) status(w io.Writer) error {
 	v, err := k.conn.Do("SENTINEL", "QUORUM", "STATUS")
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
-	}
-	if v.IsError() {
+	case !v.IsError():
+		k.groupStatus(w, fields(v))
+	case !k.checking: // a check works with Valkey's sentinels too
 		return fmt.Errorf("these sentinels do not decide as a group: %s", v.Str)
 	}
-	st := fields(v)
+	primaries, err := k.primaries()
+	if err != nil && k.checking {
+		return err
+	}
+	for _, p := range primaries {
+		if err := k.warn(w, p["name"]); err != nil {
+			return err
+		}
+	}
+	if k.checking && len(k.stuck) == 0 {
+		fmt.Fprintln(w, "a failover is possible")
+	}
+	return nil
+}
+
+func (k *knowledge) groupStatus(w io.Writer, st row) {
 	contact := "has contact to a majority"
 	if st["in-contact"] != "yes" {
 		contact = "has no contact to a majority: nothing is decided"
 	}
-	fmt.Fprintf(w, "group %s: %s voters, %s must agree, term %s; the sentinel asked is a %s and %s\n", st["group-id"],
-		st["voters"], st["needed"], st["term"], st["state"], contact)
+	fmt.Fprintf(w, "group %s: %s voters, %d must agree, term %s; the sentinel asked is a %s and %s\n", st["group-id"],
+		st["voters"], options.Atoi(st["voters"])/2+1, st["term"], st["state"], contact)
 	fmt.Fprintln(w, "  sentinel\trole\tsilent for\twatches")
 	for _, m := range k.members {
-		role := m["role"]
-		if m["leader"] == "yes" {
-			role += ", leads"
-		}
-		if m["leaving"] == "yes" {
-			role += ", is leaving"
-		}
-		fmt.Fprintf(w, "  %s\t%s\t%s ms\t%s\n", k.who(m["id"]), role, m["silent-ms"], m["watches"])
+		fmt.Fprintf(w, "  %s\t%s\t%s ms\t%s\n", k.who(m["id"]), role(m), m["silent-ms"], m["watches"])
 	}
-	return nil
 }
 
 // observations are entries of the history that decide nothing.
