@@ -2,7 +2,6 @@ package sentinel
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"valkey/frontend/command"
@@ -46,16 +45,10 @@ func (g *gatekeeper) kind(cl *session.Client, e *command.Entry[handler], args []
 	return gate.Other
 }
 
-// readsConsistently reports whether consistent-reads applies to a client. Other sentinels, ours and Valkey's, name
-// their connections; they ask for this one's own view, which matters most when it has no group.
+// readsConsistently reports whether consistent-reads applies to a client. Other sentinels ask for this one's
+// own view, which matters most when it has no group.
 func (s *Sentinel) readsConsistently(cl *session.Client) bool {
-	return s.config.Sentinel.ConsistentReads && !isLinkName(cl.Name)
-}
-
-// isLinkName reports whether a client's name has the form sentinel-<8 characters of its id>-cmd.
-func isLinkName(name string) bool {
-	return len(name) == len("sentinel-01234567-cmd") && strings.HasPrefix(name, "sentinel-") &&
-		strings.HasSuffix(name, "-cmd")
+	return s.config.Sentinel.ConsistentReads && cl.SentinelID() == ""
 }
 
 // namesAddress reports whether a query is about anything that is watched.

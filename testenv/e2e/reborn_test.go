@@ -268,3 +268,22 @@ func TestStaleEpoch(t *testing.T) {
 		}
 	}
 }
+
+// TestSentinelsOrdersAreLoggedAsSuch tells a sentinel's orders from a user's in the log.
+func TestSentinelsOrdersAreLoggedAsSuch(t *testing.T) {
+	t.Parallel()
+	s := testenv.Start(t)
+	c := s.Client(t)
+	c.Do("REPLICAOF", "127.0.0.1", "1")
+	c.Do("CLIENT", "SETNAME", "sentinel-0123abcd-cmd")
+	c.Do("SLAVEOF", "NO", "ONE/7")
+	c.Do("SLAVEOF", "127.0.0.1", "2")
+	at := c.Conn().LocalAddr().String()
+	for _, line := range []string{
+		"REPLICAOF 127.0.0.1:1 enabled (user request from 'id=",
+		"PRIMARY MODE enabled (promoted by sentinel 0123abcd at " + at + ", epoch 7)\n",
+		"REPLICAOF 127.0.0.1:2 enabled (ordered by sentinel 0123abcd at " + at + ")\n",
+	} {
+		testenv.Eventually(t, 10*time.Second, "the log has "+line, func() bool { return strings.Contains(s.Log(), line) })
+	}
+}

@@ -56,7 +56,7 @@ func replicaOf(c *engine.Call) error {
 	case found && epoch < c.RoleEpoch:
 		return engine.ErrStaleEpoch
 	}
-	if err := changeRole(c, last); err != nil {
+	if err := changeRole(c, last, epoch); err != nil {
 		return err
 	}
 	c.RoleEpoch = max(c.RoleEpoch, epoch)
@@ -64,7 +64,7 @@ func replicaOf(c *engine.Call) error {
 }
 
 // changeRole takes the words of REPLICAOF, the last one without its epoch.
-func changeRole(c *engine.Call, last []byte) error {
+func changeRole(c *engine.Call, last []byte, epoch uint64) error {
 	now := c.Topology.Replication()
 	if now.Failover != "no-failover" {
 		return errFailingOver
@@ -72,7 +72,7 @@ func changeRole(c *engine.Call, last []byte) error {
 	if c.Is(1, "no") && strings.EqualFold(string(last), "one") {
 		if now.Primary != nil {
 			c.Topology.Promote()
-			c.Host.Log(session.LogNotice, fmt.Sprintf("PRIMARY MODE enabled (user request from '%s')", c.ClientForLog(c.Client)))
+			c.Host.Log(session.LogNotice, "PRIMARY MODE enabled ("+cause(c, "promoted", epoch)+")")
 		}
 		c.Reply.OK()
 		return nil
@@ -94,10 +94,22 @@ func changeRole(c *engine.Call, last []byte) error {
 		return nil
 	}
 	c.Topology.Replicate(host, port)
-	c.Host.Log(session.LogNotice, fmt.Sprintf("REPLICAOF %s:%d enabled (user request from '%s')", host, port,
-		c.ClientForLog(c.Client)))
+	c.Host.Log(session.LogNotice, fmt.Sprintf("REPLICAOF %s:%d enabled (%s)", host, port, cause(c, "ordered", epoch)))
 	c.Reply.OK()
 	return nil
+}
+
+// cause says for the log who has asked for a change of role. An epoch of 0 is none.
+func cause(c *engine.Call, verb string, epoch uint64) string {
+	id := c.Client.SentinelID()
+	if id == "" {
+		return "user request from '" + c.ClientForLog(c.Client) + "'"
+	}
+	text := fmt.Sprintf("%s by sentinel %s at %s", verb, id, c.Client.Link.Remote())
+	if epoch != 0 {
+		text += fmt.Sprintf(", epoch %d", epoch)
+	}
+	return text
 }
 
 const portMax = 65535
