@@ -24,6 +24,11 @@ RUN       ?= .
 PREFIX    ?= /usr/local
 PROGRAMS  := $(notdir $(wildcard cmd/valkey-*))
 
+# A first build takes minutes. This turns the package names of `go build -v` into a count, and lets other lines through.
+PROGRESS = 2>&1 | { n=0; while IFS= read -r line; do case $$line in \
+	*[!a-zA-Z0-9./_-]*) printf '%s\n' "$$line" >&2;; \
+	*) (( n++ % 25 )) || echo "compiling package $$n: $$line";; esac; done; }
+
 # Pure packages, families of commands, simulations and the repository's rules.
 SEQUENTIAL := /store/[^m]|/(core|ledger|monitor|lua|resp|acl|command|tidy|sim|mutants)$$
 SEQUENTIAL := $(SEQUENTIAL)|/engine/(bitmaps|geo|hashes|hyperloglog|keys|lists|sets|sorting|streams|strings|zsets)$$
@@ -35,7 +40,7 @@ help: ## list the targets
 .PHONY: build
 build: ## binaries in bin/, static, version stamped; a default.pgo beside a main is used
 	@mkdir -p bin
-	$(BUILD) -o bin/ ./cmd/...
+	@$(BUILD) -v -o bin/ ./cmd/... $(PROGRESS)
 
 .PHONY: run
 run: build ## start the server in the foreground, its data in .run/ (ARGS="--port 7000")
@@ -152,12 +157,14 @@ bench: build ## Go benchmarks, then the server under load, beside another one wh
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) $(ARGS)
 
-.PHONY: up down status failover-demo
-up: $(if $(VALKEY),,build) ## start a primary, two replicas and three sentinels here, in .fleet/
+.PHONY: fleet-tool up down status failover-demo
+fleet-tool:
+	@go build -v -o /dev/null ./testenv/fleet $(PROGRESS)
+up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas and three sentinels here, in .fleet/
 	@$(FLEET) up
 status: ## say who is what in the fleet
 	@$(FLEET) status
-failover-demo: $(if $(VALKEY),,build) ## kill the fleet's primary under a writing client, and tell what happens when
+failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary under a writing client, and tell what happens when
 	@$(FLEET) failover-demo
 down: ## stop the fleet; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down

@@ -81,9 +81,10 @@ func demo(ctx context.Context, o options) error {
 		return err
 	}
 	fmt.Printf("\n%s comes back, and will follow the new primary\n", primary.Name)
-	f, _, err = bring(ctx, o)
+	f, primary, err = bring(ctx, o)
 	if err == nil {
 		topology(f)
+		fmt.Printf("\nThe primary is now %s:\n\n  %s set greeting hello\n", primary.Name, cli(f, primary, o.bin))
 	}
 	return err
 }

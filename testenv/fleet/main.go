@@ -9,6 +9,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -16,7 +17,9 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -90,7 +93,7 @@ func up(ctx context.Context, o options) error {
 		return err
 	}
 	topology(f)
-	connect(f, primary)
+	connect(f, primary, o.bin)
 	return nil
 }
 
@@ -178,14 +181,11 @@ func topology(f *ha.Fleet) {
 }
 
 // connect prints how clients connect.
-func connect(f *ha.Fleet, primary *ha.Node) {
-	_, port, _ := net.SplitHostPort(f.Sentinels[0].Addr)
-	_, primaryPort, _ := net.SplitHostPort(primary.Addr)
+func connect(f *ha.Fleet, primary *ha.Node, bin string) {
 	fmt.Printf(`
-Ask a sentinel where the primary is, then talk to it:
+Write to the primary:
 
-  valkey-cli -p %s sentinel get-primary-addr-by-name %s
-  valkey-cli -p %s set hello world        (redis-cli is the same)
+  %s set greeting hello
 
 Clients that know Sentinel find it by themselves, here go-redis:
 
@@ -195,5 +195,23 @@ Clients that know Sentinel find it by themselves, here go-redis:
   })
 
 Next: make failover-demo, make status, make down
-`, port, ha.Name, primaryPort, ha.Name, strings.Join(f.SentinelAddrs(), `", "`))
+`, cli(f, primary, bin), ha.Name, strings.Join(f.SentinelAddrs(), `", "`))
+}
+
+// cli is the command line that reaches the primary from the current folder. Ours asks a sentinel, and so still works
+// after a failover; Valkey's has no such option.
+func cli(f *ha.Fleet, primary *ha.Node, bin string) string {
+	program := filepath.Join(bin, "valkey-cli")
+	usage, _ := exec.Command(program, "--help").CombinedOutput() // without one, the plain form is shown
+	if !strings.Contains(program, "/") {
+		program = "./" + program
+	}
+	if strings.ContainsAny(program, " \t\"$&()*;<>?[\\`|") {
+		program = "'" + program + "'"
+	}
+	if bytes.Contains(usage, []byte("--sentinel")) {
+		return program + " --sentinel " + f.Sentinels[0].Addr
+	}
+	_, port, _ := net.SplitHostPort(primary.Addr)
+	return program + " -p " + port
 }
