@@ -142,7 +142,7 @@ func table(conn *client.Conn, args ...string) ([]row, error) {
 	return rows(v), nil
 }
 
-// ownView asks for a list of instances, which a sentinel with consistent-reads gives without its majority only as LOCAL.
+// ownView asks for a list of instances. Without its majority, a sentinel with consistent-reads gives it only as LOCAL.
 func ownView(conn *client.Conn, args ...string) ([]row, error) {
 	list, err := table(conn, args...)
 	if err != nil && strings.HasPrefix(err.Error(), "NOQUORUM") {
