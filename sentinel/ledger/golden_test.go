@@ -120,3 +120,19 @@ func TestGoldenSnapshots(t *testing.T) {
 func TestGoldenClaims(t *testing.T) {
 	golden.Check(t, "claims/one", claimsGolden, goldenLedger(t, 2).Claims(func(string, int) bool { return true }))
 }
+
+func TestLevel1KeepsEveryAttempt(t *testing.T) {
+	l, ref := New(), Ref{Name: "m", Incarnation: 1}
+	records := []Record{&Watch{Name: "m", Addr: Addr{Host: "h", Port: 1}}}
+	for fence := uint64(2); fence <= 6; fence += 2 {
+		records = append(records, &Intent{Ref: ref, Kind: Coordinated}, &Abort{Ref: ref, Fence: fence, Why: "why"})
+	}
+	for _, r := range records {
+		if err := l.Apply(l.Index()+1, time.Time{}, "a", Encode(r)).Err; err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := l.History("m"); len(got) != len(records) {
+		t.Errorf("%d decisions of %d: %v", len(got), len(records), got)
+	}
+}

@@ -28,8 +28,12 @@ func (l *Ledger) remember(name string, d Decision) {
 const timesBytes = 24
 
 // fold takes an attempt that ended like the one right before it into that one's entries, which then say how often. An
-// outage without anybody to promote would fill a history with attempts otherwise.
+// outage without anybody to promote would fill a history with attempts otherwise. Level 1 keeps every attempt, so that
+// its logs replay to the history that they showed.
 func (l *Ledger) fold(name string, d Decision) bool {
+	if l.level < 2 {
+		return false
+	}
 	h := l.history[name]
 	n := len(h) - 3 // a failover, its abort, a failover, and now its abort
 	if n < 0 || h[n].What != "failover" || h[n+1].What != "abort" || h[n+2].What != "failover" {
