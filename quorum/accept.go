@@ -11,6 +11,7 @@ import (
 
 	"valkey/internal/wake"
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // incoming is a connection that a peer dialled.
@@ -116,26 +117,26 @@ func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err erro
 	from, noted := peer.from, false
 	var b []byte
 	for {
-		if b, err = readLinkFrame(r, b, core.MessageMax); err != nil {
+		if b, err = readLinkFrame(r, b, wire.MessageMax); err != nil {
 			return err
 		}
 		if len(b) == 0 && peer.keepsAlive() {
 			continue
 		}
 		taken := wanted()
-		m, err := core.DecodeMessage(b)
+		m, err := wire.DecodeMessage(b)
 		switch {
-		case errors.Is(err, core.ErrVersion1):
+		case errors.Is(err, wire.ErrVersion1):
 			l.mismatch(from, errTooOld)
 			return err
-		case errors.Is(err, core.ErrUnknownKind):
+		case errors.Is(err, wire.ErrUnknownKind):
 			l.refused(from, err)
 			continue
 		case err != nil:
 			l.refused(from, err)
 			return err
 		}
-		if taken && !noted && m.Card != nil { // only its card tells version 2 from version 1
+		if taken && !noted && m.Announcement != nil { // only its card tells version 2 from version 1
 			noted = true
 			l.speaks(from, max(peer.version, WireLegacy))
 		}
@@ -165,7 +166,7 @@ func (l *loop) readSnapshot(a *accepted, from string, conn net.Conn) error {
 	if err != nil {
 		return err
 	}
-	m, err := core.DecodeMessage(b)
+	m, err := wire.DecodeMessage(b)
 	if err != nil || !m.IsSnapshot() {
 		l.refused(from, err)
 		return nil

@@ -15,6 +15,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/quorum"
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 	"valkey/testenv/virtual"
 )
 
@@ -24,7 +25,7 @@ type fleet struct {
 	*virtual.World
 	virtual.Weather
 	t       testing.TB
-	wire    *virtual.World // decides the fate of messages, so that one more of them changes no other random choice
+	network *virtual.World // decides the fate of messages, so that one more of them changes no other random choice
 	nodes   []*node
 	expect  quorum.Expect
 	forget  time.Duration
@@ -109,7 +110,7 @@ func (r *recorder) Yields(shown []byte, first bool) bool {
 func newFleet(t testing.TB, seed uint64, size int, expect quorum.Expect) *fleet {
 	t.Helper()
 	f := &fleet{
-		World: virtual.NewWorld(seed), wire: virtual.NewWorld(^seed), t: t, expect: expect, cut: map[[2]string]bool{},
+		World: virtual.NewWorld(seed), network: virtual.NewWorld(^seed), t: t, expect: expect, cut: map[[2]string]bool{},
 		entries: map[string]uint64{}, formed: map[quorum.GroupID]string{}, acked: map[string]quorum.GroupID{},
 		dissolved: map[quorum.GroupID]bool{},
 	}
@@ -236,7 +237,7 @@ func (n *node) act(e core.Effects) {
 		if strings.HasPrefix(s.To, "ghost") {
 			continue
 		}
-		f.wire.Carry(&n.Member, &f.node(s.To).Member, n.id, s, f.cut[[2]string{n.id, s.To}], f.Weather)
+		f.network.Carry(&n.Member, &f.node(s.To).Member, n.id, s, f.cut[[2]string{n.id, s.To}], f.Weather)
 	}
 	for _, ev := range e.Events {
 		f.noted(n, ev)
@@ -245,7 +246,7 @@ func (n *node) act(e core.Effects) {
 			f.replaced++
 		}
 	}
-	for _, g := range n.Node.Card().GivenUp {
+	for _, g := range n.Node.Announcement().Retired {
 		if f.formed[g] != "" && !f.dissolved[g] { // another may form, without what only the silent member had applied
 			f.dissolved[g] = true
 			maps.DeleteFunc(f.acked, func(_ string, in quorum.GroupID) bool { return in == g })
@@ -259,7 +260,7 @@ func (n *node) act(e core.Effects) {
 }
 
 // store puts a write on the disk.
-func (n *node) store(b []core.Batch) {
+func (n *node) store(b []wire.Batch) {
 	if err := n.disk.Append(b); err != nil {
 		n.f.t.Fatalf("%v %s: %v", n.f.Now, n.id, err)
 	}

@@ -8,14 +8,14 @@ import (
 
 	"valkey/internal/golden"
 	"valkey/internal/vfs"
-	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 func TestGoldenFrames(t *testing.T) {
-	golden.Check(t, "wire/frame", core.WireVersion, appendFrame(nil, []byte("payload")))
-	golden.Check(t, "wire/keepalive", core.WireVersion, appendFrame(nil, nil))
-	golden.Check(t, "wire/greeting", core.WireVersion, greeting{from: "a", to: "b", version: WireVersion}.encode())
-	golden.Check(t, "wire/greeting-snapshot", core.WireVersion, greeting{from: "a", to: "b", snapshot: true}.encode())
+	golden.Check(t, "wire/frame", wire.Version, appendFrame(nil, []byte("payload")))
+	golden.Check(t, "wire/keepalive", wire.Version, appendFrame(nil, nil))
+	golden.Check(t, "wire/greeting", wire.Version, greeting{from: "a", to: "b", version: WireVersion}.encode())
+	golden.Check(t, "wire/greeting-snapshot", wire.Version, greeting{from: "a", to: "b", snapshot: true}.encode())
 }
 
 func TestGreetingOfEveryVersionIsRead(t *testing.T) {
@@ -37,8 +37,8 @@ func TestGoldenLegacyList(t *testing.T) {
 }
 
 // goldenMeta is what the sample of a log holds in its second frame.
-func goldenMeta() *core.Meta {
-	return &core.Meta{MyID: "me", Boot: 1, Group: 5, Raft: 1<<62 | 7, Proposer: "you", GivenUp: []core.GroupID{3}}
+func goldenMeta() *wire.Meta {
+	return &wire.Meta{MyID: "me", Boot: 1, Group: 5, Raft: 1<<62 | 7, Founder: "you", Retired: []wire.GroupID{3}}
 }
 
 func TestGoldenFiles(t *testing.T) {
@@ -47,7 +47,7 @@ func TestGoldenFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(l.append([]core.Batch{{Meta: goldenMeta()}}), l.close()); err != nil {
+	if err := errors.Join(l.append([]wire.Batch{{Meta: goldenMeta()}}), l.close()); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{logName, markName} {
@@ -55,12 +55,12 @@ func TestGoldenFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		golden.Check(t, "log/file-"+name, core.BatchVersion, b)
+		golden.Check(t, "log/file-"+name, wire.BatchVersion, b)
 	}
 }
 
 func TestLogOfEveryVersionIsRead(t *testing.T) {
-	for version := 1; version <= core.BatchVersion; version++ {
+	for version := 1; version <= wire.BatchVersion; version++ {
 		file := golden.Bytes(t, "log/file-log", version)
 		s, next, cut, err := readLog("log", file)
 		if err != nil || next != 3 || cut != 0 || !reflect.DeepEqual(&s.Meta, goldenMeta()) {
@@ -73,7 +73,7 @@ func TestLogOfEveryVersionIsRead(t *testing.T) {
 }
 
 func TestLogOfANewerVersionIsNotCalledDamaged(t *testing.T) {
-	file := golden.Bytes(t, "log/file-log", core.BatchVersion)
+	file := golden.Bytes(t, "log/file-log", wire.BatchVersion)
 	file[len(frameFamily)] = '9'
 	_, _, _, err := readLog("log", file)
 	if _, ok := errors.AsType[*NewerError](err); !ok || !strings.Contains(err.Error(), "has version 9") {

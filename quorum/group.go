@@ -15,6 +15,7 @@ import (
 
 	"valkey/internal/vfs"
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // Group is this process' member of the fleet's group. Its methods may be called from any goroutine while Run runs, but
@@ -29,7 +30,7 @@ type Group struct {
 	inbox   chan core.Input   // messages and requests; full, it makes links and callers wait
 	calls   chan func()       // run by the loop
 	arrived chan incoming     // connections that Accept hands over; full, it closes them
-	writes  chan []core.Batch // at most one, as the node has at most one under way
+	writes  chan []wire.Batch // at most one, as the node has at most one under way
 	written chan struct{}
 	done    chan struct{} // closed when Run has ended
 
@@ -80,7 +81,7 @@ func Open(o Options) (*Group, error) {
 		inbox:   make(chan core.Input, inboxMax),
 		calls:   make(chan func()),
 		arrived: make(chan incoming, linksMax),
-		writes:  make(chan []core.Batch, 1),
+		writes:  make(chan []wire.Batch, 1),
 		written: make(chan struct{}, 1),
 		done:    make(chan struct{}),
 

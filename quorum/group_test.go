@@ -22,6 +22,7 @@ import (
 	"valkey/internal/memnet"
 	"valkey/internal/vfs"
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // shell is a fleet of real Groups: goroutines, links and a disk, on a network and a clock of the test's.
@@ -278,10 +279,10 @@ func TestGroupAgrees(t *testing.T) {
 				t.Errorf("%s: callbacks: %d applied, %d changed", id, p.applied.Load(), p.changed.Load())
 			}
 		}
-		if _, err := s.other().g.Propose(t.Context(), make([]byte, core.EntryMax+1)); !errors.Is(err, ErrTooLarge) {
+		if _, err := s.other().g.Propose(t.Context(), make([]byte, wire.EntryMax+1)); !errors.Is(err, ErrTooLarge) {
 			t.Errorf("an entry beyond the limit: %v", err)
 		}
-		if _, err := s.other().g.Propose(t.Context(), make([]byte, core.EntryMax)); err != nil {
+		if _, err := s.other().g.Propose(t.Context(), make([]byte, wire.EntryMax)); err != nil {
 			t.Errorf("an entry at the limit: %v", err)
 		}
 		members := s.leader().g.Members()
@@ -384,8 +385,8 @@ func (s *shell) fenceByAnswer(id, as string) bool {
 	}
 	defer c.Close()
 	go func() { _, _ = io.Copy(io.Discard, c) }()
-	card, _ := core.Message{Card: &core.Card{
-		ID: as, Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Fenced: []GroupID{group},
+	card, _ := wire.Message{Announcement: &wire.Announcement{
+		ID: as, Addr: "x", Group: 9, Raft: 1 << 62, Formed: true, Replaces: []GroupID{group},
 	}}.Encode()
 	if _, err := c.Write(appendFrame(appendFrame(nil, greeting{from: as, to: id}.encode()), card)); err != nil {
 		s.t.Fatal(err)
@@ -558,7 +559,7 @@ func TestGarbageGetsNowhere(t *testing.T) {
 		s.formed()
 		before := s.leader().g.Status()
 		hello := appendFrame(nil, greeting{from: "evil", to: "a"}.encode())
-		card, err := core.Message{Card: &core.Card{ID: "evil", Addr: "evil"}}.Encode()
+		card, err := wire.Message{Announcement: &wire.Announcement{ID: "evil", Addr: "evil"}}.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}

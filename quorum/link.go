@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // A link is this member's stream to one peer: dialled here and written here. What the peer has to say comes on a stream
@@ -268,7 +269,7 @@ func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{},
 // sendSnapshot sends a snapshot on a connection of its own, and reports how that went: raft waits for it.
 func (l *loop) sendSnapshot(id string, payload []byte) {
 	k := l.links[id]
-	if k != nil && !k.up.Load() && len(payload) <= core.MessageMax && l.outboxOf(id).offer(payload) {
+	if k != nil && !k.up.Load() && len(payload) <= wire.MessageMax && l.outboxOf(id).offer(payload) {
 		l.g.node.Step(l.g.now(), core.SnapshotSent{ID: id, OK: true}) // a follower that lacks it says so
 		return
 	}

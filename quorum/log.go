@@ -10,7 +10,7 @@ import (
 	"path"
 
 	"valkey/internal/vfs"
-	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // The log is one file of frames. A frame is what one sync made durable: all of it counts or nothing. The first frame of
@@ -60,7 +60,7 @@ type NewerError struct {
 // Error says what an operator can do.
 func (e *NewerError) Error() string {
 	return fmt.Sprintf("quorum: %s has version %d, and this release reads up to version %d; start the newer release, or "+
-		"move its folder away: this sentinel then joins its group as a new member", e.File, e.Version, core.BatchVersion)
+		"move its folder away: this sentinel then joins its group as a new member", e.File, e.Version, wire.BatchVersion)
 }
 
 // diskLog is a member's file. One goroutine at a time uses it.
@@ -70,7 +70,7 @@ type diskLog struct {
 	lock  vfs.File
 	file  vfs.File
 	mark  mark
-	state core.State // what the file says, or will say after the next write
+	state wire.State // what the file says, or will say after the next write
 	next  uint64     // number of the next frame; it grows from file to file
 	size  int64
 	whole int64 // size of the first frame
@@ -124,7 +124,7 @@ func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 		}
 	}
 	if l.state.Meta.MyID != myid {
-		l.state = core.State{Meta: core.Meta{MyID: myid}}
+		l.state = wire.State{Meta: wire.Meta{MyID: myid}}
 	}
 	l.state.Meta.Boot++
 	if err := l.rewrite(); err != nil {
@@ -134,13 +134,13 @@ func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 }
 
 // readLog executes the frames of a file. next is the number of the one that would follow.
-func readLog(name string, data []byte) (s core.State, next uint64, cut int64, err error) {
+func readLog(name string, data []byte) (s wire.State, next uint64, cut int64, err error) {
 	rest := data
 	if len(data) >= frameHeader {
 		next = binary.LittleEndian.Uint64(data[4:])
 	}
 	version := batchVersion(data)
-	if version > core.BatchVersion {
+	if version > wire.BatchVersion {
 		return s, 0, 0, &NewerError{name, version}
 	}
 	for len(rest) > 0 || len(data) == 0 {
@@ -156,8 +156,8 @@ func readLog(name string, data []byte) (s core.State, next uint64, cut int64, er
 			return s, next, int64(len(rest)), nil
 		}
 		for len(payload) > 0 {
-			var b core.Batch
-			if b, payload, err = core.DecodeBatchVersion(payload, version); err == nil {
+			var b wire.Batch
+			if b, payload, err = wire.DecodeBatch(payload, version); err == nil {
 				err = s.Apply(b)
 			}
 			if err != nil {
@@ -178,7 +178,7 @@ func batchVersion(file []byte) int {
 		return int(rest[0] - '0')
 	}
 	if payload, _, ok := readFrame(file, 1); ok {
-		if _, rest, err := core.DecodeBatchVersion(payload, 1); err == nil && len(rest) == 0 {
+		if _, rest, err := wire.DecodeBatch(payload, 1); err == nil && len(rest) == 0 {
 			return 1
 		}
 	}
@@ -238,14 +238,14 @@ func damaged(tail []byte, offset int64, number uint64) string {
 
 // append makes batches durable. After an error nobody knows what the file's end is: rewrite has to succeed before
 // anything else.
-func (l *diskLog) append(batches []core.Batch) error {
+func (l *diskLog) append(batches []wire.Batch) error {
 	l.buf = append(l.buf[:0], make([]byte, frameHeader)...)
 	var err error
 	for _, b := range batches {
 		if err := l.state.Apply(b); err != nil {
 			panic("BUG: " + err.Error())
 		}
-		if l.buf, err = core.AppendBatch(l.buf, b); err != nil {
+		if l.buf, err = wire.AppendBatch(l.buf, b); err != nil {
 			panic("BUG: " + err.Error())
 		}
 	}
@@ -292,7 +292,7 @@ func (l *diskLog) rewrite() (err error) {
 		}
 	}()
 	temp, name := path.Join(l.dir, tempName), path.Join(l.dir, logName)
-	if l.buf, err = core.AppendBatch(append(l.buf[:0], make([]byte, frameHeader)...), l.state.Whole()); err != nil {
+	if l.buf, err = wire.AppendBatch(append(l.buf[:0], make([]byte, frameHeader)...), l.state.Whole()); err != nil {
 		return err
 	}
 	f, err := l.fsys.Create(temp, 0o600)

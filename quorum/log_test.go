@@ -14,7 +14,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"valkey/internal/vfs"
-	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // entry makes a log entry; tests of the file do not look inside.
@@ -33,9 +33,9 @@ func snapshot(index, term uint64, data string) *pb.Snapshot {
 
 // story is what a member writes in the order in which it does: a pledge, a group's state, entries, some of them
 // replaced by a new leader's, and a snapshot.
-func story() [][]core.Batch {
-	return [][]core.Batch{
-		{{Meta: &core.Meta{MyID: "me", Group: 5, Raft: 1<<62 | 7, Proposer: "you", GivenUp: []core.GroupID{3}}, Fresh: true}},
+func story() [][]wire.Batch {
+	return [][]wire.Batch{
+		{{Meta: &wire.Meta{MyID: "me", Group: 5, Raft: 1<<62 | 7, Founder: "you", Retired: []wire.GroupID{3}}, Fresh: true}},
 		{{Snapshot: snapshot(1, 1, "first"), Hard: hard(1, 1)}},
 		{{Entries: []*pb.Entry{entry(2, 1, "a"), entry(3, 1, "b")}}, {Hard: hard(1, 2)}},
 		{{Entries: []*pb.Entry{entry(3, 2, "c"), entry(4, 2, "d")}, Hard: hard(2, 3)}},
@@ -46,14 +46,14 @@ func story() [][]core.Batch {
 }
 
 // show makes states comparable; messages are not.
-func show(s core.State) string {
+func show(s wire.State) string {
 	return fmt.Sprintf("%+v | %v | %v | %v", s.Meta, s.Hard, s.Snapshot, s.Entries)
 }
 
 // states gives the state after each step of the story, for a folder that was opened boot times.
 func states(t *testing.T, boot uint64) []string {
 	t.Helper()
-	s := core.State{Meta: core.Meta{MyID: "me", Boot: boot}}
+	s := wire.State{Meta: wire.Meta{MyID: "me", Boot: boot}}
 	out := []string{show(s)}
 	for _, batches := range story() {
 		for _, b := range batches {
@@ -257,13 +257,13 @@ func TestMarkIsBounded(t *testing.T) {
 
 // A log whose checksums are right may still say what raft would take for a broken promise of its own.
 func TestLogRefusesWhatDoesNotFit(t *testing.T) {
-	for what, step := range map[string]core.Batch{
+	for what, step := range map[string]wire.Batch{
 		"a commit before the snapshot": {Hard: hard(9, 2)},
 		"a commit that was undone":     {Hard: hard(9, 0)},
 		"a commit beyond the log":      {Hard: hard(9, 6)},
-		"raft's own identity":          {Meta: &core.Meta{MyID: "me", Group: 5, Raft: 1<<64 - 1}},
-		"a group without an identity":  {Meta: &core.Meta{MyID: "me", Group: 5}},
-		"an identity without a group":  {Meta: &core.Meta{MyID: "me", Raft: 1<<62 | 7}},
+		"raft's own identity":          {Meta: &wire.Meta{MyID: "me", Group: 5, Raft: 1<<64 - 1}},
+		"a group without an identity":  {Meta: &wire.Meta{MyID: "me", Group: 5}},
+		"an identity without a group":  {Meta: &wire.Meta{MyID: "me", Raft: 1<<62 | 7}},
 	} {
 		mem := vfs.NewMem()
 		l, _, err := openLog(mem, "q", "me")
@@ -273,7 +273,7 @@ func TestLogRefusesWhatDoesNotFit(t *testing.T) {
 		for i := range story() {
 			err = errors.Join(err, write(l, i))
 		}
-		if err = errors.Join(err, l.append([]core.Batch{step})); err != nil {
+		if err = errors.Join(err, l.append([]wire.Batch{step})); err != nil {
 			t.Fatal(err)
 		}
 		var corrupt *CorruptError
@@ -311,7 +311,7 @@ func TestLogOfAnother(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (core.State{Meta: core.Meta{MyID: "someone else", Boot: 1}}); !reflect.DeepEqual(l.state, want) {
+	if want := (wire.State{Meta: wire.Meta{MyID: "someone else", Boot: 1}}); !reflect.DeepEqual(l.state, want) {
 		t.Errorf("another myid finds %+v", l.state)
 	}
 }
@@ -372,11 +372,11 @@ func TestLogIsBounded(t *testing.T) {
 	var largest int64
 	for i := uint64(2); i < 100_000; i++ {
 		e := entry(i, 1, "an entry like any other, of some fifty bytes or so")
-		b := core.Batch{Entries: []*pb.Entry{e}, Hard: hard(1, i-1)}
+		b := wire.Batch{Entries: []*pb.Entry{e}, Hard: hard(1, i-1)}
 		if i%1000 == 0 {
 			b.Snapshot = snapshot(i-1, 1, strings.Repeat("s", 50_000))
 		}
-		if err := l.append([]core.Batch{b}); err != nil {
+		if err := l.append([]wire.Batch{b}); err != nil {
 			t.Fatal(err)
 		}
 		info, err := os.Stat(filepath.Join(dir, logName))
@@ -500,11 +500,11 @@ func BenchmarkLogAppend(b *testing.B) {
 	i := uint64(1)
 	for b.Loop() {
 		i++
-		batch := core.Batch{Entries: []*pb.Entry{entry(i, 1, strings.Repeat("x", 100))}, Hard: hard(1, i-1)}
+		batch := wire.Batch{Entries: []*pb.Entry{entry(i, 1, strings.Repeat("x", 100))}, Hard: hard(1, i-1)}
 		if i%1000 == 0 {
 			batch.Snapshot = snapshot(i-1, 1, strings.Repeat("s", 10_000))
 		}
-		if err := l.append([]core.Batch{batch}); err != nil {
+		if err := l.append([]wire.Batch{batch}); err != nil {
 			b.Fatal(err)
 		}
 	}

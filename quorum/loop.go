@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // loop is what the goroutine of Run owns beside the node.
@@ -154,7 +155,7 @@ func addsMembers(e core.Event) bool {
 // file, for as long as it takes; meanwhile nothing that depends on it is said, and a leader steps down.
 func (l *loop) write() {
 	for {
-		var batches []core.Batch
+		var batches []wire.Batch
 		select {
 		case <-l.ctx.Done():
 			return

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // lossy is a connection whose outgoing packets a firewall can begin to drop, the one that closes it included.
@@ -166,7 +166,7 @@ func TestSilentSnapshotIsGivenUp(t *testing.T) {
 		go func() { // ends when the sender gives up
 			if conn, err := listener.Accept(); err == nil {
 				_, _ = readGreeting(conn)
-				_, _ = conn.Write(appendFrame(nil, greeting{from: "x", version: core.WireVersion}.encode()))
+				_, _ = conn.Write(appendFrame(nil, greeting{from: "x", version: wire.Version}.encode()))
 				_, _ = io.Copy(io.Discard, conn)
 			}
 		}()

@@ -9,12 +9,13 @@ import (
 
 	"valkey/internal/wake"
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // The wire versions that matter outside of the codecs.
 const (
 	// WireVersion is the version that this member speaks.
-	WireVersion = core.WireVersion
+	WireVersion = wire.Version
 	// WireUnknown stands for a version whose greeting this one cannot read, so a newer one.
 	WireUnknown = 0
 	// WireLegacy is the last version whose greeting does not name it. It sends no keepalives.

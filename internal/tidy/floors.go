@@ -35,6 +35,9 @@ var (
 	dataPlane    = []string{"store", "server"}
 )
 
+// quorumBase are the parts of quorum/core that its rules build on.
+var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/core/wire"}
+
 // rooms is the house, the most specific path of a package counting.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
@@ -61,7 +64,14 @@ var rooms = []room{
 	{path: "frontend/acl", floor: 2, may: []string{"frontend/command", "frontend/resp"}, pure: true},
 	{path: "frontend/netloop", floor: 2, may: []string{"frontend/resp", "internal/sockets"}},
 	{path: "frontend/certs", floor: 2, may: []string{"internal/vfs"}},
-	{path: "quorum/core", floor: 2, may: []string{}, pure: true},
+	{path: "quorum/core/wire", floor: 0, may: []string{}, pure: true},
+	{path: "quorum/core/roster", floor: 1, may: []string{"quorum/core/wire"}, pure: true},
+	{path: "quorum/core/peers", floor: 2, may: []string{"quorum/core/roster", "quorum/core/wire"}, pure: true},
+	{path: "quorum/core/lifecycle", floor: 3, may: quorumBase, pure: true},
+	{path: "quorum/core/membership", floor: 3, may: quorumBase, pure: true},
+	{path: "quorum/core", floor: 4, pure: true, may: slices.Concat(quorumBase, []string{
+		"quorum/core/lifecycle", "quorum/core/membership",
+	})},
 	{path: "sentinel/ledger", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/warning", floor: 0, may: []string{}, pure: true},
 	{path: "sentinel/monitor", floor: 2, may: []string{"sentinel/ledger"}, pure: true},
@@ -72,7 +82,7 @@ var rooms = []room{
 	{path: "frontend/session", floor: 3, may: []string{"frontend/acl", "frontend/command", "frontend/resp", "configs"}},
 	{path: "frontend/session/...", floor: 4, never: slices.Concat(controlPlane, dataPlane)},
 	{path: "frontend/shell", floor: 4, never: slices.Concat(controlPlane, dataPlane)},
-	{path: "quorum", floor: 3, may: []string{"quorum/core", "internal/vfs", "internal/memnet"}},
+	{path: "quorum", floor: 5, may: []string{"quorum/core", "quorum/core/wire", "internal/vfs", "internal/memnet"}},
 	{path: "server/aof", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
 	{path: "server/lua", floor: 3, may: []string{}, pure: true},
 	{path: "server/metrics", floor: 3, may: []string{}, pure: true},

@@ -1,15 +1,13 @@
-// Package core holds the rules of the replicated log, pure: raft's RawNode, who belongs to the group and how it comes
-// to be, proposals that are sent again and applied once, confirmed reads, snapshots. There is no goroutine, disk,
-// socket or clock here. What happens goes in with the time ([Node.Step]), and what must be done comes out
-// ([Node.Take]): a write, messages, answers, events worth a line in a log.
+// Package core holds the rules of the replicated log. It is pure: there is no goroutine, disk, socket or clock here.
+// What happens goes in with the time ([Node.Step]), and what must be done comes out ([Node.Take]): a write, messages,
+// answers, and events for the log.
 //
 // The caller's part of the contract:
 //
-//   - Writes are made durable in the order in which they come; then Step(Written) releases what waited for them.
-//     There is at most one write under way.
-//   - Messages may be lost, late, doubled or in another order.
-//   - A Tick comes every TickEvery, as well as the machine allows.
+//   - It makes each write durable and then steps [Written]. There is at most one write under way.
+//   - It may lose, delay, duplicate and reorder messages.
+//   - It steps a [Tick] every TickEvery, as well as the machine allows.
 //
-// Start reading at node.go, then ready.go for raft's part, forming.go for how a group comes to be, members.go for
-// what its leader does with it.
+// Start reading at node.go, which connects the parts, and inputs.go. Raft itself is driven by consensus.go. Package
+// lifecycle says which group a sentinel belongs to, membership who votes in it, and peers who is alive.
 package core

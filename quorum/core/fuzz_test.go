@@ -9,6 +9,9 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
 )
 
 // dice turns fuzz input into choices. Values come from small sets round the member's own state, since raft drops most
@@ -51,8 +54,8 @@ func (d *dice) entry(index, term uint64) *pb.Entry {
 		}
 		e.Data, _ = proto.Marshal(cc)
 	default:
-		v := envelope{kind: byte(d.roll(6)), raft: d.identity(), seq: d.near(index), data: []byte{byte('a' + d.roll(4))}}
-		e.Data = v.encode()
+		v := roster.Entry{Kind: byte(d.roll(6)), Raft: d.identity(), Seq: d.near(index), Data: []byte{byte('a' + d.roll(4))}}
+		e.Data = v.Encode()
 	}
 	if d.roll(16) == 15 {
 		e.Data = []byte{0xff}
@@ -68,16 +71,13 @@ func (d *dice) snapshot(index, term uint64) *pb.Snapshot {
 	if d.roll(3) == 2 {
 		conf.VotersOutgoing, conf.LearnersNext = d.identities(), d.identities()
 	}
-	r := newRoster(5)
-	for i, id := range []string{"a", "b", "c", "x"}[:4-d.roll(3)] {
-		r.members[idA+uint64(i)] = &member{id: id, addr: id}
-	}
-	return &pb.Snapshot{Data: r.encode([]byte("7")),
+	r := rosterOf([]string{"a", "b", "c", "x"}[:4-d.roll(3)]...)
+	return &pb.Snapshot{Data: r.Encode([]byte("7")),
 		Metadata: &pb.SnapshotMetadata{Index: new(index), Term: new(term), ConfState: conf}}
 }
 
 // message makes one from a peer to a member whose disk is in that state.
-func (d *dice) message(disk State) Received {
+func (d *dice) message(disk wire.State) Received {
 	kinds := []pb.MessageType{pb.MsgApp, pb.MsgApp, pb.MsgApp, pb.MsgAppResp, pb.MsgAppResp, pb.MsgHeartbeat,
 		pb.MsgHeartbeatResp, pb.MsgHeartbeatResp, pb.MsgSnap, pb.MsgVoteResp, pb.MsgPreVoteResp, pb.MessageType(d.roll(26))}
 	last, lastTerm := disk.Snapshot.GetMetadata().GetIndex(), disk.Snapshot.GetMetadata().GetTerm()
@@ -101,7 +101,7 @@ func (d *dice) message(disk State) Received {
 		m.From = new(d.identity())
 	default:
 	}
-	return Received{From: []string{"b", "c"}[peer], Message: Message{Group: 5, Raft: m}}
+	return Received{From: []string{"b", "c"}[peer], Message: wire.Message{Group: 5, Raft: m}}
 }
 
 // converse lets two peers say anything to a member, between its ticks, requests and writes, and restarts it.

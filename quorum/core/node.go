@@ -1,19 +1,29 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
-	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"valkey/quorum/core/lifecycle"
+	"valkey/quorum/core/membership"
+	"valkey/quorum/core/peers"
+	"valkey/quorum/core/wire"
 )
+
+// Peer is another sentinel as discovery shows it.
+type Peer = peers.Contact
+
+// Expect says how many sentinels form a group. As an Input it holds from then on.
+type Expect lifecycle.Expect
 
 // Config is what a Node is told once.
 type Config struct {
 	Machine Machine
 	Addr    string
-	// Expect says how many distinct sentinels make a group; a majority of all that were seen is also needed.
+	// Expect says how many distinct sentinels form a group; a majority of all that were seen is also needed.
 	Expect Expect
 	// Static lists the only peers that may belong, by address or id; nil allows all.
 	Static []Peer
@@ -25,355 +35,203 @@ type Config struct {
 	Random func() uint64
 }
 
-// Node is one member, as a state machine. It is not safe for concurrent use.
+// Input is something that happens to a Node.
+type Input interface{ happen(n *Node) }
+
+// Node is one sentinel's part in the group. It connects the parts and holds no rules of its own. It is not safe for
+// concurrent use.
+//
+// Every step has the same order: the peers get their status, the input goes to the part that it concerns, raft does
+// what that calls for, and the announcement goes out if it has changed. After a tick or an announcement the lifecycle
+// may make one transition, and a leader one change of membership.
 type Node struct {
-	cfg   Config
-	now   time.Duration // monotonic, of the last input
-	tick  time.Duration // of the last Tick
-	began time.Duration // of New
-	woke  time.Duration // of the last Tick that was late: what came before it says nothing about who is there now
+	services
+	machine Machine
+	life    *lifecycle.Life
+	log     *consensus // nil unless the state is Pledged, Joining or Member
 
-	meta      Meta
-	switching bool // Meta is about to change: nothing is said or heard until that is durable
-	out       bool // an operator removed this member; it stays out until its process starts anew
-	led       bool // this process has known a leader
-	halted    bool // the log holds what this version cannot read
+	applied    uint64 // by the machine in an earlier group; it counts until the present one has a state
+	knewLeader bool   // this process has known a leader
 
-	refounded GroupID // the last that this process has made in the place of a stranded one
-	replaced  *roster // of the group that was lost then
-
-	// Of the present identity; nil without one.
-	rn     *raft.RawNode
-	mem    *raft.MemoryStorage
-	roster *roster // nil until the group's state is here
-	conf   *pb.ConfState
-	heard  map[uint64]time.Duration // when a raft message came from an identity
-	log    logged
-	left   uint64 // what was applied in the group before, as the machine still has it; it counts while log has nothing
-	leader lead
-
-	writes    writes
-	proposals proposals
-	reads     reads
-	peers     peers
-	effects   Effects
+	tickAt    time.Duration
+	resumedAt time.Duration // the end of the last pause of the process; 0 if there was no pause
+	waitingAt time.Duration // when it last logged that it has no group
 }
 
-// lead is what is known of the group's leader, and the leader's own notes.
-type lead struct {
-	raft    uint64 // its identity; 0 is none
-	self    bool
-	term    uint64 // since when self leads
-	since   time.Duration
-	closeAt time.Duration // when it may propose to give way again
-	settled bool          // as leader: has applied an entry of its own term, hence everything that was agreed before
-
-	ballot ballot
-	race   diskRace
-	reads  uint64 // the highest read position that a heartbeat of this term has carried
-
-	doubted time.Duration // since when every heartbeat has counted on more than this log has; 0: the last did not
-
-	campaigns  int           // left to try after the leader's connection broke
-	campaignAt time.Duration // when the next is due
-
-	changing   bool                     // a change of membership is under way
-	changingAt time.Duration            // since when
-	level      map[uint64]time.Duration // since when a learner keeps up
-}
-
-// New makes a member from what its disk holds. The caller has raised Meta.Boot and made that durable.
-func New(cfg Config, disk State, now time.Duration) (*Node, error) {
-	n := &Node{cfg: cfg, now: now, tick: now, began: now, meta: disk.Meta}
-	n.peers = newPeers(now)
-	n.proposals = newProposals(disk.Meta.Boot)
-	n.reads.counter = disk.Meta.Boot << bootShift
-	if disk.Meta.Group == 0 {
-		return n, nil
-	}
-	if s := disk.Snapshot; s != nil {
-		_, machine, err := decodeRoster(s.GetData())
-		if err == nil {
-			err = cfg.Machine.Restore(machine)
-		}
-		if err != nil { // of a newer version, perhaps
-			return nil, fmt.Errorf("quorum: the log's snapshot at %d cannot be read: %w", s.GetMetadata().GetIndex(), err)
-		}
-	}
-	if err := n.start(disk); err != nil {
+// New makes a node from what its disk holds. The caller has raised Meta.Boot and made that durable.
+func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
+	table := peers.NewTable(cfg.Addr, cfg.Static, now)
+	policy := &membership.Policy{Secret: cfg.Secret, Forget: cfg.Forget}
+	n := &Node{services: services{table, &peers.Transport{Table: table}, &diskQueue{}, policy, &Effects{}},
+		machine: cfg.Machine, life: lifecycle.New(disk, table, cfg.Random), tickAt: now, waitingAt: now}
+	if err := n.resume(disk, false); err != nil {
 		return nil, err
 	}
-	if n.roster != nil && len(n.conf.GetVoters()) == 1 {
-		_ = n.rn.Campaign() // it fails only for one that is not that voter; nobody else can be waited for
-	}
-	n.drain()
+	n.setExpect(cfg.Expect)
+	n.settle()
 	return n, nil
-}
-
-// start runs raft under the identity of a state whose snapshot the machine has.
-func (n *Node) start(s State) (err error) {
-	n.roster, n.conf = nil, &pb.ConfState{}
-	n.heard, n.leader, n.log = map[uint64]time.Duration{}, lead{}, logged{}
-	if s.Snapshot != nil {
-		if n.roster, _, err = decodeRoster(s.Snapshot.GetData()); err != nil {
-			return err
-		}
-		n.conf = s.Snapshot.GetMetadata().GetConfState()
-		at := s.Snapshot.GetMetadata().GetIndex()
-		n.log = logged{applied: at, snapshot: len(s.Snapshot.GetData()), snapshotAt: at}
-	}
-	if n.mem, err = s.memory(); err != nil {
-		return err
-	}
-	n.log.last, n.log.term, n.log.vote = n.log.applied+uint64(len(s.Entries)), s.Hard.GetTerm(), s.Hard.GetVote()
-	n.rn, err = raft.NewRawNode(&raft.Config{
-		ID:                        s.Meta.Raft,
-		ElectionTick:              electionTicks,
-		HeartbeatTick:             heartbeatTicks,
-		Storage:                   storage{n.mem, n},
-		Applied:                   n.log.applied,
-		AsyncStorageWrites:        true,
-		MaxSizePerMsg:             batchBytesMax,
-		MaxCommittedSizePerReady:  batchBytesMax * 4,
-		MaxUncommittedEntriesSize: uncommittedMax,
-		MaxInflightMsgs:           inflightMax,
-		CheckQuorum:               true,
-		PreVote:                   true,
-		ReadOnlyOption:            raft.ReadOnlySafe,
-		StepDownOnRemoval:         true,
-		Logger:                    silent{},
-	})
-	return err
 }
 
 // Step tells the node what happened, at a moment of a clock that never goes back.
 func (n *Node) Step(now time.Duration, in Input) {
-	n.now = max(n.now, now)
-	switch in := in.(type) {
-	case Tick:
-		n.onTick()
-	case Received:
-		n.receive(in.From, in.Message)
-	case Written:
-		n.written()
-	case Saw:
-		n.peers.saw(n, in.Peers)
-	case Forgot:
-		n.forgotten(in.IDs)
-	case Moved:
-		if n.cfg.Addr != in.Addr {
-			n.cfg.Addr, n.peers.movedAt, n.peers.dirty = in.Addr, n.now, true
+	n.observe(now)
+	in.happen(n)
+	n.settle()
+	if a := n.Announcement(); !n.life.Is(lifecycle.Switching) && n.transport.Due(a) {
+		for _, p := range n.table.Links() {
+			n.announce(p.ID, a)
 		}
-	case Expect:
-		if n.cfg.Expect != in {
-			n.cfg.Expect, n.peers.dirty, n.peers.changed, n.peers.news = in, true, n.now, n.now
-		}
-	case Secret:
-		n.cfg.Secret = bool(in)
-	case LinkUp:
-		if p := n.peers.known[in.ID]; p != nil {
-			p.greeted = in.Addr
-		}
-		n.sendCard(in.ID)
-	case LinkDown:
-		n.linkDown(in.ID)
-	case Unreachable:
-		n.each(in.ID, func(id uint64) { n.rn.ReportUnreachable(id) })
-	case SnapshotSent:
-		status := raft.SnapshotFinish
-		if !in.OK {
-			status = raft.SnapshotFailure
-		}
-		n.each(in.ID, func(id uint64) { n.rn.ReportSnapshot(id, status) })
-	case Propose:
-		n.propose(in.Token, in.At, entryData, in.Data)
-	case Remove:
-		n.propose(in.Token, in.At, entryRemove, []byte(in.ID))
-	case Prune:
-		n.prune(in)
-	case Confirm:
-		n.confirm(in.Token)
-	case Cancel:
-		n.cancel(in.Token)
-	case Transfer:
-		n.transfer(in)
-	case Force:
-		n.force(in.Token)
-	}
-	n.drain()
-	if n.peers.dirty {
-		n.sendCards()
 	}
 }
 
 // Take gives what is to be done since the last Take.
 func (n *Node) Take() Effects {
-	n.writes.take(n)
-	out := n.effects
-	n.effects = Effects{}
+	out := *n.out
+	out.Write, out.Sends = n.disk.next(n.table.Now), n.transport.Outbox
+	*n.out, n.transport.Outbox = Effects{}, nil
 	return out
 }
 
-func (n *Node) event(e Event) { n.effects.Events = append(n.effects.Events, e) }
+// Announcement gives what this sentinel says about itself.
+func (n *Node) Announcement() wire.Announcement {
+	a := n.life.Announcement(n.logView())
+	a.Peers = n.transport.Neighbors()
+	return a
+}
 
-func (n *Node) answer(token, result any, err error) {
-	if token == (closing{}) {
+// announce sends an announcement, with the machine's claims if the peer belongs to another group.
+func (n *Node) announce(to string, a wire.Announcement) {
+	if p := n.table.Get(to); a.Formed && p != nil && p.Said.Formed && !n.table.InGroup(p) {
+		a.Claims = n.log.state.claims()
+	}
+	n.transport.Send(to, wire.Message{Announcement: &a})
+}
+
+func (n *Node) setExpect(e Expect) {
+	n.life.SetExpect(lifecycle.Expect(e))
+	n.policy.Voters = e.Sentinels
+}
+
+// observe brings the status of every peer up to date.
+func (n *Node) observe(now time.Duration) {
+	self := peers.Self{Meta: n.life.Meta}
+	if n.log != nil {
+		self.Roster, self.Leader = n.log.state.roster, n.log.leader
+	}
+	n.table.Observe(max(now, n.table.Now), self)
+}
+
+// paused reports whether the process has not run for longer than an election timeout. What it reads until the next
+// tick was sent long ago.
+func (n *Node) paused() bool { return n.table.Now-n.tickAt > ElectionTimeout }
+
+func (n *Node) logView() lifecycle.Log {
+	view := lifecycle.Log{Applied: n.applied, Awake: n.resumedAt == 0 || n.table.Now-n.resumedAt > peers.PresentFor}
+	if n.life.Is(lifecycle.Member) {
+		view.Applied, view.Leading, view.InContact = n.log.state.applied, n.log.lead != nil, n.log.inContact()
+	}
+	return view
+}
+
+// settle lets raft finish its work, and makes the transitions that the log has brought about.
+func (n *Node) settle() {
+	defer n.observe(0)
+	log := n.log
+	if log == nil {
 		return
 	}
-	n.effects.Answers = append(n.effects.Answers, Answer{token, result, err})
+	log.drain()
+	n.knewLeader = n.knewLeader || log.leader != 0
+	if log.state.roster != nil && !n.life.Is(lifecycle.Member) {
+		n.life.Enter(lifecycle.Admit)
+		n.out.event(EventJoined, log.group, "", "")
+	}
+	switch exit := log.state.exit; {
+	case exit == lifecycle.Halt:
+		n.halt(log.state.fault)
+	case exit == lifecycle.Remove && !n.knewLeader: // this process may be the very restart that ends a removal
+		n.transit(lifecycle.Transition{Cause: lifecycle.Evict}, nil)
+	case exit != lifecycle.None:
+		n.transit(lifecycle.Transition{Cause: exit}, nil)
+	}
 }
 
-// active reports whether there is a group to talk to.
-func (n *Node) active() bool { return n.rn != nil && !n.halted }
-
-// formed reports whether this member holds its group's state.
-func (n *Node) formed() bool { return n.active() && n.roster != nil }
-
-// each calls f with the identities of a peer in the group.
-func (n *Node) each(id string, f func(uint64)) {
-	if !n.formed() {
+// decide makes the transition or the change of membership that the peers' status calls for.
+func (n *Node) decide() {
+	if n.settle(); n.paused() {
 		return
 	}
-	for _, raft := range n.roster.ids() {
-		if n.roster.members[raft].id == id && raft != n.meta.Raft {
-			f(raft)
-		}
+	if next := n.life.Next(n.logView()); next.Cause != lifecycle.None {
+		n.transit(next, nil)
+	} else if n.log != nil && n.log.settled() {
+		n.log.changeMembers()
+		n.log.yield()
 	}
 }
 
-func (n *Node) onTick() {
-	late := n.now-n.tick > stallMax
-	if n.tick = n.now; late {
-		n.woke = n.now
-	}
-	n.writes.ticked = true
-	if n.active() {
-		switch {
-		case n.leader.self && len(n.conf.GetVoters()) > 1 && (late || n.outpaced()):
-			n.stepDown(late)
-		case n.rn.BasicStatus().RaftState == raft.StateCandidate && n.leader.ballot.open(n.now, n.conf):
-			for _, m := range n.leader.ballot.due(n.now) {
-				n.sendRaft(m)
-			}
-		case !n.leader.self && n.writes.age(n.now) > diskSlow: // it could not even store its own vote
-		default:
-			n.rn.Tick()
-			n.campaign()
-		}
-		n.drain()
-	}
-	n.proposals.tick(n)
-	n.reads.tick(n)
-	n.sweep()
-	n.form()
-	n.refound()
-	n.dissolve()
-	n.manage()
-	n.close()
-	n.sendCards()
-}
-
-// outpaced reports whether this leader's disk is stuck, or holds up a group that has a quicker one.
-func (n *Node) outpaced() bool {
-	durable, _ := n.mem.LastIndex()
-	lost, age := n.leader.race.lost(n.now, n.log.last, durable, n.rn.BasicStatus().GetCommit()), n.writes.age(n.now)
-	return age > diskStuck || lost && age > diskSlow
-}
-
-// stepDown ends this member's leadership at once: it slept, or its disk does, and either way others may wait for it.
-// A follower that has the whole log takes over without waiting for a timeout.
-func (n *Node) stepDown(slept bool) {
-	why := "the disk takes longer than an election"
-	if slept {
-		why = "did not run for longer than an election"
-	}
-	n.event(Event{Kind: EventStepDown, Group: n.meta.Group, Text: why})
-	if next := n.heir(); next != 0 && !slept {
-		n.rn.TransferLeader(next)
-		n.drain()
-	}
-	// A leader that asks twice in a row, without time between to hear from anyone, has lost its quorum.
-	for range 2 {
-		m := &pb.Message{Type: pb.MsgCheckQuorum.Enum(), From: new(raft.LocalAppendThread)}
-		if err := n.rn.Step(m); err != nil {
-			panic("BUG: quorum: step down: " + err.Error())
-		}
-	}
-}
-
-// heir is the voter that has most of the log, of those that were heard just now.
-func (n *Node) heir() (best uint64) {
-	var match uint64
-	status := n.rn.Status()
-	for _, id := range n.conf.GetVoters() { // in a fixed order
-		pr, ok := status.Progress[id]
-		if ok && id != n.meta.Raft && pr.Match > match && n.heardNow(id) {
-			best, match = id, pr.Match
-		}
-	}
-	return best
-}
-
-func (n *Node) heardNow(id uint64) bool {
-	at, ok := n.heard[id]
-	return id == n.meta.Raft || ok && n.now-at < ElectionTimeout
-}
-
-// linkDown shortens the wait for a new leader: where a connection broke, its process has most likely ended. Everyone
-// forgets it, so that nobody refuses the votes, and one asks for them at once. Where it lives after all, its next
-// heartbeat ends this.
-func (n *Node) linkDown(id string) {
-	if !n.formed() || n.leader.self || n.leader.raft == 0 {
+// transit makes a transition that changes the pledge, and answers the token when that is durable.
+func (n *Node) transit(t lifecycle.Transition, token any) {
+	n.observe(0)
+	from := n.life.Meta.Group
+	meta, first, ok := n.life.Begin(t, n.logView().Applied)
+	if !ok {
+		n.out.answer(token, nil, ErrNoQuorum)
 		return
 	}
-	m := n.roster.members[n.leader.raft]
-	if m == nil || m.id != id {
-		return
+	n.leaveLog()
+	disk, reason := wire.State{Meta: meta}, lifecycle.Rules[t.Cause].Reason
+	if first != nil { // the new log begins above what the machine has applied
+		index, term := n.applied+1, uint64(1)
+		disk.Hard = &pb.HardState{Term: &term, Vote: new(uint64(0)), Commit: &index}
+		disk.Snapshot = &pb.Snapshot{Data: first.Encode(n.machine.Snapshot()),
+			Metadata: &pb.SnapshotMetadata{ConfState: first.Conf, Index: &index, Term: &term}}
 	}
-	gone := n.leader.raft
-	if err := n.rn.ForgetLeader(); err != nil {
-		return
+	if t.Cause == lifecycle.Form {
+		reason = fmt.Sprintf("%d voters", len(first.Members))
 	}
-	first := slices.Sorted(slices.Values(n.conf.GetVoters()))
-	first = slices.DeleteFunc(first, func(v uint64) bool { return v == gone })
-	if len(first) > 0 && first[0] == n.meta.Raft {
-		n.leader.campaigns, n.leader.campaignAt = 3, n.now
-		n.campaign()
-	}
-}
-
-// campaign asks for votes after a broken connection, a few times, since others notice later.
-func (n *Node) campaign() {
-	if n.leader.campaigns == 0 || n.now < n.leader.campaignAt {
-		return
-	}
-	n.leader.campaigns--
-	n.leader.campaignAt = n.now + 2*TickEvery
-	if n.rn.BasicStatus().Lead != raft.None {
-		n.leader.campaigns = 0
-		return
-	}
-	_ = n.rn.Campaign() // it fails only for one that may not lead
-}
-
-func (n *Node) transfer(in Transfer) {
-	if !n.formed() || n.leader.raft == 0 {
-		n.answer(in.Token, nil, ErrNoQuorum)
-		return
-	}
-	for _, id := range n.roster.ids() {
-		if n.roster.members[id].id == in.ID && slices.Contains(n.conf.GetVoters(), id) {
-			n.rn.TransferLeader(id)
-			n.answer(in.Token, nil, nil)
+	n.disk.put(write{batch: disk.Whole(), then: []func(){func() {
+		n.life.Commit(meta)
+		if err := n.resume(disk, first != nil); err != nil {
+			n.halt(err)
+			n.out.answer(token, nil, err)
 			return
 		}
-	}
-	n.answer(in.Token, nil, ErrNoMember)
+		n.out.event(eventOf(t.Cause), cmp.Or(meta.Group, from), t.Peer, reason)
+		n.out.answer(token, nil, nil)
+	}}})
 }
 
-// halt ends this member's part: it cannot go on, and guessing would be worse.
+// resume starts raft if the state has a log.
+func (n *Node) resume(disk wire.State, founded bool) (err error) {
+	if n.life.Is(lifecycle.Pledged | lifecycle.Joining | lifecycle.Member) {
+		n.log, err = newConsensus(n.services, n.machine, disk, founded)
+	}
+	n.observe(0)
+	return err
+}
+
+// leaveLog discards the present identity, and fails what was asked under it.
+func (n *Node) leaveLog() {
+	if log := n.log; log != nil {
+		log.requests.fail(func(*request) bool { return true })
+		log.state.exit = cmp.Or(log.state.exit, lifecycle.Halt) // silences the answers that wait for the disk
+		n.applied, n.log = cmp.Or(log.state.applied, n.applied), nil
+	}
+}
+
+// halt ends this sentinel's part: it cannot continue, and guessing would be worse.
 func (n *Node) halt(err error) {
-	n.halted = true
-	n.event(Event{Kind: EventHalted, Group: n.meta.Group, Text: err.Error()})
-	n.failAll()
+	n.leaveLog()
+	n.life.Enter(lifecycle.Halt)
+	n.out.event(EventHalted, n.life.Meta.Group, "", err.Error())
+}
+
+// eventOf says how a transition is logged.
+func eventOf(c lifecycle.Cause) EventKind {
+	return cmp.Or(map[lifecycle.Cause]EventKind{
+		lifecycle.Found: EventPledged, lifecycle.Pledge: EventPledged, lifecycle.Join: EventPledged,
+		lifecycle.Form: EventFormed, lifecycle.Recover: EventRefounded, lifecycle.Force: EventForced,
+		lifecycle.Yield: EventClosed, lifecycle.GroupEnded: EventClosed, lifecycle.Dissolve: EventDissolved,
+		lifecycle.Superseded: EventFenced, lifecycle.Evict: EventRemoved, lifecycle.Remove: EventRemoved,
+	}[c], EventReleased)
 }

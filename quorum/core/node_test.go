@@ -11,6 +11,10 @@ import (
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"valkey/quorum/core/peers"
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
 )
 
 // counter is a machine that counts, and refuses a snapshot that it cannot read.
@@ -40,7 +44,7 @@ type desk struct {
 	t       testing.TB
 	node    *Node
 	machine *counter
-	disk    State
+	disk    wire.State
 	now     time.Duration
 	got     Effects // all since the last look, but for writes
 }
@@ -48,17 +52,23 @@ type desk struct {
 // The identities of a, b and c: what a member draws is of this kind.
 const idA, idB, idC = uint64(1<<62 + 1), idA + 1, idA + 2
 
-// stateOf is a disk on which a, b and c are a group with some entries; the node is a.
-func stateOf(t testing.TB, entries ...*pb.Entry) State {
-	t.Helper()
-	r := newRoster(5)
-	for i, id := range []string{"a", "b", "c"} {
-		r.members[idA+uint64(i)] = &member{id: id, addr: id}
+// rosterOf is group 5, in which the sentinels have the identities from idA on.
+func rosterOf(ids ...string) *roster.Roster {
+	var members []*roster.Member
+	for i, id := range ids {
+		members = append(members, &roster.Member{Raft: idA + uint64(i), ID: id, Addr: id})
 	}
-	s := State{
-		Meta: Meta{MyID: "a", Boot: 1, Group: 5, Raft: idA, Proposer: "b"},
+	return roster.New(5, members...)
+}
+
+// stateOf is a disk on which a, b and c are a group with some entries; the node is a.
+func stateOf(t testing.TB, entries ...*pb.Entry) wire.State {
+	t.Helper()
+	r := rosterOf("a", "b", "c")
+	s := wire.State{
+		Meta: wire.Meta{MyID: "a", Boot: 1, Group: 5, Raft: idA, Founder: "b"},
 		Hard: &pb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(uint64(1))},
-		Snapshot: &pb.Snapshot{Data: r.encode([]byte("7")), Metadata: &pb.SnapshotMetadata{
+		Snapshot: &pb.Snapshot{Data: r.Encode([]byte("7")), Metadata: &pb.SnapshotMetadata{
 			Index: new(uint64(1)), Term: new(uint64(1)),
 			ConfState: &pb.ConfState{Voters: []uint64{idA, idB, idC}, AutoLeave: new(false)}}},
 		Entries: entries,
@@ -66,12 +76,12 @@ func stateOf(t testing.TB, entries ...*pb.Entry) State {
 	return s
 }
 
-func newDesk(t testing.TB, s State) *desk {
+func newDesk(t testing.TB, s wire.State, static ...Peer) *desk {
 	t.Helper()
 	d := &desk{t: t, disk: s, machine: &counter{}}
 	seed := uint64(100)
 	var err error
-	d.node, err = New(Config{Machine: d.machine, Addr: "a", Expect: Expect{Sentinels: 1},
+	d.node, err = New(Config{Machine: d.machine, Addr: "a", Expect: Expect{Sentinels: 1}, Static: static,
 		Random: func() uint64 { seed++; return seed }}, s, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -120,14 +130,22 @@ func (d *desk) events(kind EventKind) int {
 	return n
 }
 
+func (d *desk) hear(from string, a wire.Announcement) {
+	d.step(Received{From: from, Message: wire.Message{Announcement: &a}})
+}
+
+func (d *desk) notify(from string, n wire.Notice) {
+	d.step(Received{From: from, Message: wire.Message{Notice: &n}})
+}
+
 func (d *desk) raft(m *pb.Message) {
-	d.step(Received{From: "b", Message: Message{Group: 5, Raft: m}})
+	d.step(Received{From: "b", Message: wire.Message{Group: 5, Raft: m}})
 }
 
 // A hundred thousand entries leave a disk and a memory as small as a few thousand do.
 func TestLogStaysSmall(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
-	d := newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
+	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
 	d.ticks(200)
 	if s := d.node.Status(d.now); !s.InContact || s.Voters != 1 {
 		t.Fatalf("no group of one: %+v", s)
@@ -139,8 +157,8 @@ func TestLogStaysSmall(t *testing.T) {
 			t.Fatalf("proposal %d: %+v", i, d.got.Answers)
 		}
 		d.got = Effects{}
-		first, _ := d.node.mem.FirstIndex()
-		last, _ := d.node.mem.LastIndex()
+		first, _ := d.node.log.state.FirstIndex()
+		last, _ := d.node.log.state.LastIndex()
 		largest = max(largest, len(d.disk.Entries), int(last-first))
 	}
 	if limit := 2 * snapshotBytes / entryOverhead; largest > limit {
@@ -154,11 +172,11 @@ func TestLogStaysSmall(t *testing.T) {
 }
 
 func TestEntryOfANewerVersionChangesNothing(t *testing.T) {
-	v := envelope{kind: 99, raft: idB, seq: 1, data: []byte("from the future")}
-	known := envelope{kind: entryData, raft: idB, seq: 2, data: []byte("plain")}
-	s := stateOf(t, &pb.Entry{Index: new(uint64(2)), Term: new(uint64(1)), Data: v.encode()},
+	v := roster.Entry{Kind: 99, Raft: idB, Seq: 1, Data: []byte("from the future")}
+	known := roster.Entry{Kind: roster.KindData, Raft: idB, Seq: 2, Data: []byte("plain")}
+	s := stateOf(t, &pb.Entry{Index: new(uint64(2)), Term: new(uint64(1)), Data: v.Encode()},
 		&pb.Entry{Index: new(uint64(3)), Term: new(uint64(1)), Data: []byte{1, 2}},
-		&pb.Entry{Index: new(uint64(4)), Term: new(uint64(1)), Data: known.encode()})
+		&pb.Entry{Index: new(uint64(4)), Term: new(uint64(1)), Data: known.Encode()})
 	s.Hard.Commit = new(uint64(4))
 	d := newDesk(t, s)
 	if d.machine.n != 8 || d.machine.last != "plain" || d.machine.by != "b" || d.events(EventNewer) != 2 {
@@ -172,9 +190,8 @@ func TestSnapshotOfANewerVersionHalts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := newDesk(t, stateOf(t))
 			before := fmt.Sprint(d.disk)
-			r := newRoster(5)
-			r.members = d.node.roster.members
-			body := r.encode([]byte(data))
+			r := rosterOf("a", "b", "c")
+			body := r.Encode([]byte(data))
 			if data == "" {
 				body[0] = 77
 			}
@@ -212,8 +229,8 @@ func TestOnlyVoterConfirmsWhenItKnowsAll(t *testing.T) {
 		for _, a := range e.Answers {
 			answered = a.Err == nil
 		}
-		if answered && n.log.applied < 2 {
-			t.Fatalf("confirmed with %d entries applied, and 2 were agreed", n.log.applied)
+		if answered && n.log.state.applied < 2 {
+			t.Fatalf("confirmed with %d entries applied, and 2 were agreed", n.log.state.applied)
 		}
 		if e.Write != nil {
 			n.Step(0, Written{})
@@ -229,7 +246,7 @@ func TestProposalsAreBounded(t *testing.T) {
 	d := newDesk(t, stateOf(t))
 	// A leader that never agrees takes what it is sent.
 	d.raft(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(idB), To: new(idA), Term: new(uint64(1))})
-	for i := range proposalsMax {
+	for i := range roster.WindowSize {
 		d.step(Propose{Token: i})
 	}
 	if len(d.got.Answers) > 0 {
@@ -243,14 +260,14 @@ func TestProposalsAreBounded(t *testing.T) {
 	if a := d.got.Answers; len(a) != 2 || a[1].Token != 17 || !errors.Is(a[1].Err, ErrUnknown) {
 		t.Errorf("cancelled: %v", a)
 	}
-	d.ticks(int(proposalPatience/TickEvery) + 2)
-	if len(d.got.Answers) != proposalsMax+1 {
+	d.ticks(int(requestPatience/TickEvery) + 2)
+	if len(d.got.Answers) != roster.WindowSize+1 {
 		t.Errorf("%d answers after the patience is over", len(d.got.Answers))
 	}
 	for range readsMax + 1 {
 		d.step(Confirm{Token: "read"})
 	}
-	if n := len(d.got.Answers) - proposalsMax - 1; n != 1 {
+	if n := len(d.got.Answers) - roster.WindowSize - 1; n != 1 {
 		t.Errorf("%d reads were answered at once, want the one beyond the limit", n)
 	}
 }
@@ -260,19 +277,19 @@ func TestNoticeOfAnOldLeader(t *testing.T) {
 	s := stateOf(t)
 	s.Hard.Term = new(uint64(4))
 	for _, c := range []struct {
-		notice notice
+		notice wire.Notice
 		leaves bool
 	}{
-		{notice{5, idA, false, 3}, false},
-		{notice{6, idA, false, 9}, false},
-		{notice{5, idB, false, 9}, false},
-		{notice{5, idA, false, 4}, true},
-		{notice{5, idA, true, math.MaxUint64}, true},
+		{wire.Notice{Group: 5, Raft: idA, Final: false, Term: 3}, false},
+		{wire.Notice{Group: 6, Raft: idA, Final: false, Term: 9}, false},
+		{wire.Notice{Group: 5, Raft: idB, Final: false, Term: 9}, false},
+		{wire.Notice{Group: 5, Raft: idA, Final: false, Term: 4}, true},
+		{wire.Notice{Group: 5, Raft: idA, Final: true, Term: math.MaxUint64}, true},
 	} {
 		d := newDesk(t, s)
-		d.node.led = true
-		d.step(Received{From: "b", Message: Message{notice: &c.notice}})
-		if st := d.node.Status(d.now); st.Formed == c.leaves || st.Removed != c.notice.final {
+		d.node.knewLeader = true
+		d.notify("b", c.notice)
+		if st := d.node.Status(d.now); st.Formed == c.leaves || st.Removed != c.notice.Final {
 			t.Errorf("%+v: %+v", c.notice, st)
 		}
 	}
@@ -280,12 +297,11 @@ func TestNoticeOfAnOldLeader(t *testing.T) {
 
 // Who is not on the list is met, and has no part in forming a group.
 func TestStaticPeers(t *testing.T) {
-	d := newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
-	d.node.cfg.Static = []Peer{{ID: "b"}, {Addr: "host:3"}}
+	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}}, Peer{ID: "b"}, Peer{Addr: "host:3"})
 	d.step(Saw{Peers: []Peer{{ID: "b", Addr: "host:2"}, {ID: "c", Addr: "host:3"}, {ID: "d", Addr: "host:4"}}})
 	for _, id := range []string{"d", "e"} {
-		c := Card{ID: id, Addr: id, Group: 9, Raft: idC, Formed: true, Need: 9}
-		d.step(Received{From: id, Message: Message{Card: &c}})
+		c := wire.Announcement{ID: id, Addr: id, Group: 9, Raft: idC, Formed: true, Need: 9}
+		d.hear(id, c)
 	}
 	if d.ticks(20); d.disk.Meta.Group != 0 {
 		t.Error("it joined the group of a peer that is not on the list")
@@ -301,7 +317,7 @@ func TestStaticPeers(t *testing.T) {
 		t.Errorf("links to %v", names)
 	}
 	d.step(Saw{Peers: []Peer{{ID: "e", Addr: "host:3"}}}) // who answers at an address of the list is on it
-	d.step(Received{From: "e", Message: Message{Card: &Card{ID: "e", Addr: "e", Group: 9, Raft: idC, Formed: true}}})
+	d.hear("e", wire.Announcement{ID: "e", Addr: "e", Group: 9, Raft: idC, Formed: true})
 	if d.ticks(20); d.disk.Meta.Group != 9 {
 		t.Error("it did not join the group of a peer that is on the list")
 	}
@@ -311,33 +327,32 @@ func TestStaticPeers(t *testing.T) {
 // one ends it, and a new group by force is in the place of this one alone.
 func TestAnotherGroup(t *testing.T) {
 	for _, static := range [][]Peer{nil, {{Addr: "b"}, {Addr: "c"}}} {
-		d := newDesk(t, stateOf(t))
-		d.node.cfg.Static = static
-		show := func(c Card) {
+		d := newDesk(t, stateOf(t), static...)
+		show := func(c wire.Announcement) {
 			c.ID, c.Addr, c.Raft, c.Formed = "x", "x:1", idC+1, true
-			d.step(Received{From: "x", Message: Message{Card: &c}})
+			d.hear("x", c)
 			d.ticks(20)
 		}
 		d.step(Saw{Peers: []Peer{{ID: "x", Addr: "x:1"}}})
 		if links := d.node.Links(); len(links) != 3 || links[2].ID != "x" {
 			t.Errorf("list %v: x is not shown this member's card: %v", static, links)
 		}
-		if show(Card{Group: 99}); d.node.Status(d.now).Foreign != 99 {
+		if show(wire.Announcement{Group: 99}); d.node.Status(d.now).Foreign != 99 {
 			t.Errorf("list %v: another formed group is not seen", static)
 		}
-		if d.ticks(int(foreignFresh / TickEvery)); d.node.Status(d.now).Foreign != 0 {
+		if d.ticks(int(30 * time.Second / TickEvery)); d.node.Status(d.now).Foreign != 0 {
 			t.Errorf("list %v: seen for ever", static)
 		}
-		if show(Card{Group: 99, GivenUp: []GroupID{5}}); !d.node.Status(d.now).Formed {
+		if show(wire.Announcement{Group: 99, Retired: []wire.GroupID{5}}); !d.node.Status(d.now).Formed {
 			t.Errorf("list %v: a stranger ends this member's group", static)
 		}
 		cryptotest.SetGlobalRandom(t, 1)
 		d.step(Force{Token: 1})
-		if show(Card{Group: 99}); !slices.Equal(d.node.roster.fenced, []GroupID{5}) {
-			t.Errorf("list %v: the new group is in the place of %v", static, d.node.roster.fenced)
+		if show(wire.Announcement{Group: 99}); !slices.Equal(d.node.table.Self.Roster.Replaces, []wire.GroupID{5}) {
+			t.Errorf("list %v: the new group is in the place of %v", static, d.node.table.Self.Roster.Replaces)
 		}
 		mine := d.node.Status(d.now).Group
-		show(Card{Group: 77, Fenced: []GroupID{mine}})
+		show(wire.Announcement{Group: 77, Replaces: []wire.GroupID{mine}})
 		if st := d.node.Status(d.now); (st.Group == mine) != (static != nil) || static != nil && st.Foreign != 77 {
 			t.Errorf("list %v: a group in this one's place: %+v", static, st)
 		}
@@ -348,8 +363,8 @@ func TestAnotherGroup(t *testing.T) {
 func TestForgottenPeersAreStrangers(t *testing.T) {
 	d := newDesk(t, stateOf(t))
 	show := func() int {
-		c := Card{ID: "x", Addr: "x:1", Group: 99, Raft: idC + 1, Formed: true}
-		d.step(Received{From: "x", Message: Message{Card: &c}})
+		c := wire.Announcement{ID: "x", Addr: "x:1", Group: 99, Raft: idC + 1, Formed: true}
+		d.hear("x", c)
 		return len(d.node.Links())
 	}
 	d.step(Saw{Peers: []Peer{{ID: "x", Addr: "x:1"}}})
@@ -371,44 +386,17 @@ func TestForgottenPeersAreStrangers(t *testing.T) {
 func TestLatePledge(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, formed := range []bool{true, false} {
-		d := newDesk(t, State{Meta: Meta{MyID: "b", Boot: 1}})
-		d.node.cfg.Expect = Expect{Sentinels: 3}
-		d.step(Received{From: "a", Message: Message{Card: &Card{ID: "a", Addr: "a", Group: 9, Raft: idC, Formed: formed,
-			Drew: true, Proposer: "a", Need: 3}}})
+		d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "b", Boot: 1}})
+		d.step(Expect{Sentinels: 3})
+		d.step(Saw{Peers: []Peer{{ID: "a", Addr: "a"}}})
+		d.hear("a", wire.Announcement{ID: "a", Addr: "a", Group: 9, Raft: idC, Formed: formed,
+			IsFounder: true, Founder: "a", Need: 3})
 		if d.ticks(20); d.disk.Meta.Group != 9 {
 			t.Fatal("it has not pledged itself")
 		}
-		if d.ticks(int(2 * peerFresh / TickEvery)); (d.disk.Meta.Group == 0) != formed {
+		if d.ticks(int(2 * peers.RecentFor / TickEvery)); (d.disk.Meta.Group == 0) != formed {
 			t.Errorf("formed %v: bound to %s", formed, d.disk.Meta.Group)
 		}
-	}
-}
-
-func TestPeersAreBounded(t *testing.T) {
-	d := newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
-	for i := range 3 * peersMax {
-		id := fmt.Sprint("p", i)
-		d.step(Received{From: id, Message: Message{Card: &Card{ID: id, Addr: id, Group: 9, Raft: idA + uint64(i)}}})
-	}
-	if n := len(d.node.Links()); n != peersMax {
-		t.Errorf("%d peers are remembered", n)
-	}
-	d = newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
-	d.node.cfg.Static = []Peer{{ID: "b"}}
-	for i := range 3 * barredMax {
-		id := fmt.Sprint("p", i)
-		d.step(Received{From: id, Message: Message{Card: &Card{ID: id, Addr: id, Group: 9, Raft: idA + uint64(i)}}})
-	}
-	d.step(Saw{Peers: []Peer{{ID: "b", Addr: "b"}}})
-	if n := len(d.node.Links()); n != barredMax+1 {
-		t.Errorf("%d peers are remembered, of which one is on the list", n)
-	}
-	d = newDesk(t, stateOf(t))
-	for i := range 100 * membersMax {
-		d.raft(&pb.Message{Type: pb.MsgHeartbeatResp.Enum(), From: new(idC + uint64(i)), To: new(idA)})
-	}
-	if len(d.node.heard) > 2*membersMax || len(d.node.peers.names) > 4*membersMax {
-		t.Errorf("%d and %d names of strangers are remembered", len(d.node.heard), len(d.node.peers.names))
 	}
 }
 
@@ -417,28 +405,28 @@ func at(t testing.TB, where stage) *desk {
 	t.Helper()
 	switch where {
 	case waiting:
-		d := newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
-		d.node.cfg.Expect = Expect{Sentinels: 3}
+		d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
+		d.step(Expect{Sentinels: 3})
 		return d
 	case forming:
-		d := newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
-		d.node.cfg.Expect = Expect{Sentinels: 2}
-		d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Need: 2}}})
+		d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
+		d.step(Expect{Sentinels: 2})
+		d.hear("b", wire.Announcement{ID: "b", Addr: "b", Need: 2})
 		d.ticks(40)
-		if !d.node.meta.Drew || d.node.formed() {
-			t.Fatalf("it has not drawn a group: %+v", d.node.meta)
+		if !d.node.life.Meta.IsFounder || d.node.Status(d.now).Formed {
+			t.Fatalf("it has not drawn a group: %+v", d.node.life.Meta)
 		}
 		return d
 	case pledged:
-		d := newDesk(t, State{Meta: stateOf(t).Meta})
-		d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true}}})
+		d := newDesk(t, wire.State{Meta: stateOf(t).Meta})
+		d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true})
 		return d
 	case following, leading:
 	}
-	v := envelope{kind: entryData, raft: idB, seq: 1}
-	d := newDesk(t, stateOf(t, &pb.Entry{Index: new(uint64(2)), Term: new(uint64(1)), Data: v.encode()}))
+	v := roster.Entry{Kind: roster.KindData, Raft: idB, Seq: 1}
+	d := newDesk(t, stateOf(t, &pb.Entry{Index: new(uint64(2)), Term: new(uint64(1)), Data: v.Encode()}))
 	if where == leading {
-		_ = d.node.rn.Campaign()
+		_ = d.node.log.rn.Campaign()
 		d.step(Written{})
 		for _, kind := range []pb.MessageType{pb.MsgPreVoteResp, pb.MsgVoteResp} {
 			d.raft(&pb.Message{Type: kind.Enum(), From: new(idB), To: new(idA), Term: new(uint64(2))})
@@ -471,11 +459,11 @@ func TestNewLeaderKeepsQuestions(t *testing.T) {
 // of the next second: until then nothing that it answers gets through.
 func TestSilenceIsToldAtOnce(t *testing.T) {
 	d := at(t, leading)
-	d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true}}})
+	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true})
 	told := func() (heard, said bool) {
 		for _, s := range d.got.Sends {
-			if c := s.Message.Card; c != nil && s.To == "b" {
-				a, _ := c.knows("b")
+			if c := s.Message.Announcement; c != nil && s.To == "b" {
+				a, _ := c.Neighbor("b")
 				heard, said = a.Heard, true
 			}
 		}
@@ -483,7 +471,7 @@ func TestSilenceIsToldAtOnce(t *testing.T) {
 		return heard, said
 	}
 	heard := false
-	for range 2 * cardEvery / TickEvery {
+	for range 2 * peers.AnnounceEvery / TickEvery {
 		if heard, _ = told(); heard {
 			break
 		}
@@ -493,9 +481,9 @@ func TestSilenceIsToldAtOnce(t *testing.T) {
 	if !heard {
 		t.Fatal("no card says that b is heard")
 	}
-	d.ticks(int(relayAfter / TickEvery))
+	d.ticks(int(ElectionTimeout / 2 / TickEvery))
 	if heard, said := told(); !said || heard {
-		t.Errorf("after %v b has a card: %t, and it says that b is heard: %t", relayAfter, said, heard)
+		t.Errorf("after %v b has a card: %t, and it says that b is heard: %t", ElectionTimeout/2, said, heard)
 	}
 }
 
@@ -505,8 +493,8 @@ func TestWokenMemberIsNotSteady(t *testing.T) {
 	d := at(t, following)
 	cards := func() {
 		for i, id := range []string{"b", "c"} {
-			card := Card{ID: id, Addr: id, Group: 5, Raft: idB + uint64(i), Formed: true}
-			d.step(Received{From: id, Message: Message{Card: &card}})
+			card := wire.Announcement{ID: id, Addr: id, Group: 5, Raft: idB + uint64(i), Formed: true}
+			d.hear(id, card)
 		}
 	}
 	d.ticks(1)
@@ -518,7 +506,7 @@ func TestWokenMemberIsNotSteady(t *testing.T) {
 	if cards(); d.node.Status(d.now).Steady {
 		t.Error("what was said during the sleep counts")
 	}
-	d.ticks(int(relayIdle/TickEvery) + 1)
+	d.ticks(int(peers.PresentFor/TickEvery) + 1)
 	if cards(); !d.node.Status(d.now).Steady {
 		t.Error("all are there again")
 	}
@@ -527,12 +515,12 @@ func TestWokenMemberIsNotSteady(t *testing.T) {
 // Whatever an operator does after a removal: the machine goes on from where it is.
 func TestForceAfterARemoval(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
-	removed := notice{5, idA, true, math.MaxUint64}
+	removed := wire.Notice{Group: 5, Raft: idA, Final: true, Term: math.MaxUint64}
 	for name, before := range map[string]func(*desk){
 		"removed": func(*desk) {},
 		"pledged to another group": func(d *desk) {
-			d.node.out = false
-			d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Group: 8, Raft: idB, Formed: true}}})
+			d.step(Saw{Peers: []Peer{{ID: "b", Addr: "b"}}})
+			d.hear("b", wire.Announcement{ID: "b", Group: 8, Raft: idB, Formed: true})
 			if d.ticks(25); d.node.Status(d.now).Group != 8 {
 				t.Fatal("it has not pledged itself")
 			}
@@ -541,7 +529,7 @@ func TestForceAfterARemoval(t *testing.T) {
 		s := stateOf(t)
 		s.Snapshot.Metadata.Index, s.Hard.Commit = new(uint64(500)), new(uint64(500))
 		d := newDesk(t, s)
-		d.step(Received{From: "b", Message: Message{notice: &removed}})
+		d.notify("b", removed)
 		before(d)
 		d.step(Force{Token: 1})
 		d.ticks(20)
@@ -562,13 +550,13 @@ func TestAllWereReplaced(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, named := range []bool{true, false} {
 		d := newDesk(t, stateOf(t))
-		card := Card{ID: "x", Addr: "x:1", Group: 5, Raft: idC + 1, Formed: true, Contact: true}
+		card := wire.Announcement{ID: "x", Addr: "x:1", Group: 5, Raft: idC + 1, Formed: true, InContact: true}
 		if named {
-			card.Peers = []Acquaintance{{ID: "b", Raft: idB}}
+			card.Peers = []wire.Neighbor{{ID: "b", Raft: idB}}
 		}
 		for range 12 {
-			d.step(Received{From: "x", Message: Message{Card: &card}})
-			d.ticks(int(cardEvery / TickEvery))
+			d.hear("x", card)
+			d.ticks(int(peers.AnnounceEvery / TickEvery))
 		}
 		if still := d.disk.Meta.Raft == idA; still != named {
 			t.Errorf("named %t: it is the member that it was: %t", named, still)
@@ -578,12 +566,12 @@ func TestAllWereReplaced(t *testing.T) {
 
 // Who was seen once counts for how many make a group, until an operator has discovery forget it and it is gone.
 func TestForgottenPeersCountNoMore(t *testing.T) {
-	d := newDesk(t, State{Meta: Meta{MyID: "a", Boot: 1}})
-	d.node.cfg.Expect = Expect{Sentinels: 2}
+	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
+	d.step(Expect{Sentinels: 2})
 	b := Peer{ID: "b", Addr: "b:1"}
 	for range 100 { // the others are lines of a file
 		d.step(Saw{Peers: []Peer{b, {ID: "x", Addr: "x:1"}, {ID: "y", Addr: "y:1"}, {ID: "z", Addr: "z:1"}}})
-		d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b:1", Need: 2}}})
+		d.hear("b", wire.Announcement{ID: "b", Addr: "b:1", Need: 2})
 		d.ticks(20)
 	}
 	if s := d.node.Status(d.now); s.Need != 3 || s.Known != 5 || s.Group != 0 {
@@ -598,7 +586,7 @@ func TestForgottenPeersCountNoMore(t *testing.T) {
 	}
 	d.step(Forgot{IDs: []string{"b", "x", "y", "z"}})
 	d.step(Saw{Peers: []Peer{b, {ID: "x", Addr: "x:1"}}}) // x is back
-	d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b:1", Need: 2}}})
+	d.hear("b", wire.Announcement{ID: "b", Addr: "b:1", Need: 2})
 	d.ticks(100)
 	if s := d.node.Status(d.now); s.Need != 2 || s.Known != 3 || s.Group == 0 {
 		t.Errorf("after they were forgotten: %+v", s)
@@ -607,9 +595,9 @@ func TestForgottenPeersCountNoMore(t *testing.T) {
 
 // A drawer that starts again, and has not reached yet what it watches, expects nobody: it forms no group alone.
 func TestWhoExpectsNobodyFormsNoGroup(t *testing.T) {
-	meta := Meta{MyID: "a", Boot: 2, Group: 5, Raft: idA, Proposer: "a", Drew: true}
-	d := newDesk(t, State{Meta: meta})
-	d.node.cfg.Expect = Expect{Sentinels: 0}
+	meta := wire.Meta{MyID: "a", Boot: 2, Group: 5, Raft: idA, Founder: "a", IsFounder: true}
+	d := newDesk(t, wire.State{Meta: meta})
+	d.step(Expect{Sentinels: 0})
 	d.step(Saw{Peers: []Peer{{ID: "b", Addr: "b:1"}, {ID: "c", Addr: "c:1"}}})
 	if d.ticks(200); d.node.Status(d.now).Formed {
 		t.Error("it is a group")

@@ -1,158 +1,87 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"math"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"valkey/quorum/core/lifecycle"
+	"valkey/quorum/core/wire"
 )
 
-// receive takes a message from a peer that came on a connection of its own.
-func (n *Node) receive(from string, m Message) {
-	if m.relay != nil {
-		n.relayed(from, m.relay)
-	} else {
-		n.take(from, m)
+// errOutsider says that a sender may not speak under the identity that it uses.
+var errOutsider = errors.New("it does not belong to the group")
+
+// receive takes a peer's raft message or notice. An error says that no sound member sends that; it changes nothing.
+func (c *consensus) receive(from string, m wire.Message) error {
+	if m.Notice != nil {
+		return c.receiveNotice(from, m.Notice)
 	}
-	if p := n.peers.known[from]; p != nil {
-		p.direct = n.now
+	forThisIdentity := m.Group == c.group && m.Raft.GetTo() == c.state.self // not an earlier one at this address
+	if !forThisIdentity {
+		return nil
 	}
+	if err := c.receiveRaft(from, m.Raft); err != nil {
+		return fmt.Errorf("%s: %w", m.Raft.GetType(), err)
+	}
+	return nil
 }
 
-// take takes a message of a peer. Whatever is wrong with it, it changes nothing.
-func (n *Node) take(from string, m Message) {
-	switch {
-	case m.Card != nil:
-		n.takeCard(from, m.Card)
-	case m.Raft != nil:
-		n.receiveRaft(from, m)
-	case m.notice != nil:
-		n.noticed(from, m.notice)
-	}
-}
-
-func (n *Node) refuse(from, format string, args ...any) {
-	n.event(Event{Kind: EventRefused, Peer: from, Group: n.meta.Group, Text: fmt.Sprintf(format, args...)})
-}
-
-func (n *Node) receiveRaft(from string, m Message) {
-	r := m.Raft
-	if !n.active() || m.Group != n.meta.Group || r.GetTo() != n.meta.Raft {
-		return // for an identity of another time, or of another member at this address
-	}
-	if r.GetType() == pb.MsgTransferLeader {
-		n.handOver(from, r.GetFrom())
-		return
-	}
-	request := r.GetType() == pb.MsgProp || r.GetType() == pb.MsgReadIndex
-	if m := n.member(r.GetFrom()); request && r.GetTerm() == 0 && n.IsMember(from) && (m == nil || m.id != from) {
-		return // forwarded by a former leader; its author sends it again to the new one
-	}
-	if !drawn(r.GetFrom()) || r.GetFrom() == n.meta.Raft {
-		n.refuse(from, "%s: from the identity %x", r.GetType(), r.GetFrom())
-		return
-	}
-	if final, found := n.roster.departed(r.GetFrom()); found && n.member(r.GetFrom()) == nil {
-		n.notify(from, notice{n.meta.Group, r.GetFrom(), final, math.MaxUint64})
-		return
-	}
-	if !n.speaks(from, r.GetFrom()) {
-		n.refuse(from, "%s: it does not belong to the group", r.GetType())
-		return
-	}
-	s := screen{group: n.meta.Group, self: n.meta.Raft, term: n.rn.BasicStatus().GetTerm(), leader: n.leader.raft,
-		last: n.log.last, reads: n.leader.reads}
-	if err := s.check(r); err != nil {
-		n.refuse(from, "%s: %v", r.GetType(), err)
-		if errors.Is(err, errPutBack) {
-			n.putBack()
+func (c *consensus) receiveRaft(from string, m *pb.Message) error {
+	r := c.state.roster
+	switch notice := r.Departed(m.GetFrom()); {
+	case m.GetType() == pb.MsgTransferLeader && r.Has(from): // raft names the heir as the sender
+		if c.lead != nil {
+			c.rn.TransferLeader(m.GetFrom())
 		}
-		return
+		return nil
+	case isRequest(m) && m.GetTerm() == 0 && r.Has(from) && !r.Is(m.GetFrom(), from):
+		return nil // a former leader of an earlier release forwards it; its author sends it again
+	case notice != nil:
+		c.transport.Send(from, wire.Message{Notice: notice})
+		return nil
+	case m.GetType() == pb.MsgTransferLeader, m.GetFrom() == c.state.self, !c.table.Owns(from, m.GetFrom()):
+		return errOutsider
 	}
-	if r.GetType() == pb.MsgHeartbeat {
-		n.leader.doubted = 0
+	s := screen{group: c.group, self: c.state.self, term: c.term, leader: c.leader, last: c.last}
+	if c.lead != nil {
+		s.reads = c.lead.reads
 	}
-	if _, known := n.heard[r.GetFrom()]; known || len(n.heard) < 2*membersMax {
-		n.heard[r.GetFrom()] = n.now
-	}
-	n.peers.name(r.GetFrom(), from)
-	if request && !n.leader.self || r.GetType() == pb.MsgReadIndex && n.lone() {
-		return // its author sends it again
-	}
-	n.leader.ballot.answered(r)
-	_ = n.rn.Step(r) // what raft does not want, it drops: a retry is the sender's
-}
-
-// putBack notes such a heartbeat. A leader never sends acknowledged entries again, so a member that gets no other
-// heartbeats has lost its promises, and joins under a new identity. A forged one does not end a leader's sound ones.
-func (n *Node) putBack() {
-	switch l := &n.leader; {
-	case l.self:
-	case l.doubted == 0:
-		l.doubted = n.now
-	case n.now-l.doubted >= replaceAfter:
-		n.release("its log lacks entries that it had acknowledged")
-	}
-}
-
-// handOver takes a member's request that a voter is to lead. Raft names the voter as its sender, whoever asks. Only a
-// leader takes one: in a follower raft would panic, as it forwards no peer's request.
-func (n *Node) handOver(from string, to uint64) {
-	if !n.IsMember(from) {
-		n.refuse(from, "%s: it does not belong to the group", pb.MsgTransferLeader)
-		return
-	}
-	if n.leader.self {
-		n.rn.TransferLeader(to)
-	}
-}
-
-// speaks reports whether an identity in the group is a peer's. One that joined after the last change that this member
-// has applied is in the cards of those whom it knows. To one that is only pledged those speak that show by their cards
-// that they have formed the group, and the one that drew it.
-func (n *Node) speaks(from string, raft uint64) bool {
-	if !drawn(raft) {
-		return false // cards name those without an identity who are only heard
-	}
-	if m := n.member(raft); m != nil {
-		return m.id == from
-	}
-	for _, p := range n.fresh() {
-		if p.card.Group != n.meta.Group || !p.card.Formed && p.id != n.meta.Proposer {
-			continue
+	if err := s.check(m); err != nil {
+		if errors.Is(err, errRolledBack) && c.lead == nil {
+			c.doubt()
 		}
-		if p.id == from && p.card.Raft == raft && !n.formed() {
-			return true
-		}
-		a, known := p.card.knows(from)
-		if m := n.member(p.card.Raft); known && a.Raft == raft && (!n.formed() || m != nil && m.id == p.id) {
-			return true
-		}
+		return err
 	}
-	return false
+	if m.GetType() == pb.MsgHeartbeat {
+		c.doubtedSince = 0
+	}
+	c.table.Heard(from, m.GetFrom())
+	// Only a leader takes requests. Their authors send them again when they learn of a new one.
+	if !isRequest(m) || c.lead != nil && (m.GetType() == pb.MsgProp || c.mayRead()) {
+		c.deliver(m)
+	}
+	return nil
 }
 
-// sendRaft gives a message of raft to the peer behind its addressee.
-func (n *Node) sendRaft(m *pb.Message) {
-	if to := n.nameOf(m.GetTo()); to != "" && to != n.meta.MyID {
-		n.send(to, Message{Group: n.meta.Group, Raft: m})
+// doubt notes a heartbeat that counts on missing entries. A leader never sends acknowledged entries again, so a member
+// that gets no other heartbeats has lost its promises. A single forged one is outweighed by the leader's next.
+func (c *consensus) doubt() {
+	if c.doubtedSince = cmp.Or(c.doubtedSince, c.table.Now); c.table.Now-c.doubtedSince >= rolledBackAfter {
+		c.state.exit = lifecycle.RolledBack
 	}
 }
 
-// notify tells a peer that an identity of its is gone.
-func (n *Node) notify(to string, c notice) {
-	n.send(to, Message{notice: &c})
-}
-
-// noticed learns that this member has been removed while it did not listen.
-func (n *Node) noticed(from string, c *notice) {
-	if !n.active() || c.group != n.meta.Group || c.raft != n.meta.Raft || c.term < n.rn.BasicStatus().GetTerm() {
-		return
+// receiveNotice learns that this member was removed while it was not listening.
+func (c *consensus) receiveNotice(from string, n *wire.Notice) error {
+	if n.Group != c.group || n.Raft != c.state.self || n.Term < c.term {
+		return nil
 	}
-	if p := n.peers.known[from]; !n.IsMember(from) && (p == nil || !n.speaks(from, p.card.Raft)) {
-		n.refuse(from, "a removal: it does not belong to the group")
-		return
+	if p := c.table.Get(from); !c.state.roster.Has(from) && (p == nil || !c.table.Owns(from, p.Said.Raft)) {
+		return fmt.Errorf("a removal: %w", errOutsider)
 	}
-	n.removed(c.final)
+	c.state.exit = removal(n.Final)
+	return nil
 }

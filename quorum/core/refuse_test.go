@@ -6,6 +6,8 @@ import (
 	"testing/cryptotest"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"valkey/quorum/core/wire"
 )
 
 // unsound are messages that would make raft panic.
@@ -16,7 +18,7 @@ func unsound() map[string]*pb.Message {
 	return map[string]*pb.Message{
 		"a heartbeat beyond the log":   {Type: pb.MsgHeartbeat.Enum(), Term: new(uint64(1)), Commit: new(uint64(90))},
 		"a heartbeat of the last term": {Type: pb.MsgHeartbeat.Enum(), Term: new(uint64(math.MaxUint64))},
-		"a vote of a term far away":    {Type: pb.MsgVote.Enum(), Term: new(uint64(termMax))},
+		"a vote of a term far away":    {Type: pb.MsgVote.Enum(), Term: new(uint64(counterMax))},
 		"a vote in advance, likewise":  {Type: pb.MsgPreVote.Enum(), Term: new(uint64(termStep + 2))},
 		"an empty proposal":            {Type: pb.MsgProp.Enum()},
 		"a read without its name":      {Type: pb.MsgReadIndex.Enum()},
@@ -60,7 +62,7 @@ func TestOnlyMembersSpeak(t *testing.T) {
 		pb.MsgTimeoutNow, pb.MsgTransferLeader, pb.MsgReadIndex, pb.MsgSnap}
 	say := func(d *desk, from string, raft uint64, kind pb.MessageType) {
 		m := &pb.Message{Type: kind.Enum(), From: new(raft), To: new(idA), Term: new(uint64(2))}
-		d.step(Received{From: from, Message: Message{Group: 5, Raft: m}})
+		d.step(Received{From: from, Message: wire.Message{Group: 5, Raft: m}})
 	}
 	for _, where := range []stage{following, leading} {
 		for _, kind := range kinds {
@@ -72,8 +74,8 @@ func TestOnlyMembersSpeak(t *testing.T) {
 					continue // any member may ask for any other to lead
 				}
 				d := at(t, where)
-				d.step(Received{From: "x", Message: Message{Card: &Card{ID: "x", Addr: "x", Group: 5, Raft: idX, Formed: true,
-					Peers: []Acquaintance{{ID: "x", Raft: idX}}}}})
+				d.hear("x", wire.Announcement{ID: "x", Addr: "x", Group: 5, Raft: idX, Formed: true,
+					Peers: []wire.Neighbor{{ID: "x", Raft: idX}}})
 				d.got = Effects{}
 				before := d.node.Status(d.now)
 				if say(d, by.from, by.raft, kind); d.events(EventRefused) != 1 || d.node.Status(d.now) != before {
@@ -83,8 +85,8 @@ func TestOnlyMembersSpeak(t *testing.T) {
 		}
 	}
 	d := at(t, following)
-	d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
-		Peers: []Acquaintance{{ID: "x", Addr: "x", Raft: idX}}}}})
+	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
+		Peers: []wire.Neighbor{{ID: "x", Addr: "x", Raft: idX}}})
 	if say(d, "x", idX, pb.MsgHeartbeat); d.node.Status(d.now).Leader != "x" {
 		t.Errorf("a leader that joined later: %+v, %v", d.node.Status(d.now), d.got.Events)
 	}
@@ -96,10 +98,10 @@ func TestOnlyMembersSpeak(t *testing.T) {
 // A member's card also names those whom it only hears, without an identity. That gives them no right to remove anybody.
 func TestStrangerRemovesNobody(t *testing.T) {
 	d := at(t, following)
-	d.step(Received{From: "b", Message: Message{Card: &Card{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
-		Peers: []Acquaintance{{ID: "x", Addr: "x", Heard: true}}}}})
-	d.step(Received{From: "x", Message: Message{Card: &Card{ID: "x", Addr: "x"}}})
-	d.step(Received{From: "x", Message: Message{notice: &notice{5, idA, true, math.MaxUint64}}})
+	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
+		Peers: []wire.Neighbor{{ID: "x", Addr: "x", Heard: true}}})
+	d.hear("x", wire.Announcement{ID: "x", Addr: "x"})
+	d.notify("x", wire.Notice{Group: 5, Raft: idA, Final: true, Term: math.MaxUint64})
 	if d.events(EventRefused) != 1 || !d.node.Status(d.now).Formed {
 		t.Error(d.got.Events)
 	}
@@ -113,7 +115,7 @@ func TestFollowerPassesNothingOn(t *testing.T) {
 		d.got = Effects{}
 		m := &pb.Message{Type: kind.Enum(), From: new(idC), To: new(idA), Term: new(uint64(1)),
 			Entries: []*pb.Entry{{Data: []byte("x")}}}
-		d.step(Received{From: "c", Message: Message{Group: 5, Raft: m}})
+		d.step(Received{From: "c", Message: wire.Message{Group: 5, Raft: m}})
 		if len(d.got.Sends) > 0 || d.node.Status(d.now).Leader != "b" {
 			t.Errorf("%s: %v", kind, d.got.Sends)
 		}
@@ -129,7 +131,7 @@ func TestForwardedRequestsAreDropped(t *testing.T) {
 				d.raft(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(idB), To: new(idA), Term: new(uint64(1))})
 				d.got = Effects{}
 				m := &pb.Message{Type: kind.Enum(), From: new(author), To: new(idA), Entries: []*pb.Entry{{Data: []byte("x")}}}
-				d.step(Received{From: "c", Message: Message{Group: 5, Raft: m}})
+				d.step(Received{From: "c", Message: wire.Message{Group: 5, Raft: m}})
 				if d.events(EventRefused) > 0 || where == following && len(d.got.Sends) > 0 {
 					t.Errorf("%s: %s of %x: %v %v", where, kind, author, d.got.Events, d.got.Sends)
 				}
@@ -139,15 +141,19 @@ func TestForwardedRequestsAreDropped(t *testing.T) {
 }
 
 // forged are cards and notices that no member can have sent.
-func forged() map[string]Message {
-	return map[string]Message{
-		"an identity that raft keeps for itself": {Card: &Card{ID: "b", Group: 5, Raft: math.MaxUint64, Need: 1}},
-		"no identity in the group":               {Card: &Card{ID: "b", Group: 5, Need: 1}},
-		"an identity that nobody draws":          {Card: &Card{ID: "b", Group: 5, Raft: 7, Need: 1}},
-		"this member's own identity":             {Card: &Card{ID: "b", Group: 5, Raft: idA, Need: 1}},
-		"a group without a name":                 {Card: &Card{ID: "b", Formed: true}},
-		"a drawn group without a name":           {Card: &Card{ID: "b", Drew: true}},
-		"an identity without a group":            {Card: &Card{ID: "b", Raft: idC + 1}},
+func forged() map[string]wire.Message {
+	says := func(a wire.Announcement) wire.Message {
+		a.ID = "b"
+		return wire.Message{Announcement: &a}
+	}
+	return map[string]wire.Message{
+		"an identity that raft keeps for itself": says(wire.Announcement{Group: 5, Raft: math.MaxUint64, Need: 1}),
+		"no identity in the group":               says(wire.Announcement{Group: 5, Need: 1}),
+		"an identity that nobody draws":          says(wire.Announcement{Group: 5, Raft: 7, Need: 1}),
+		"this member's own identity":             says(wire.Announcement{Group: 5, Raft: idA, Need: 1}),
+		"a group without a name":                 says(wire.Announcement{Formed: true}),
+		"a drawn group without a name":           says(wire.Announcement{IsFounder: true}),
+		"an identity without a group":            says(wire.Announcement{Raft: idC + 1}),
 		"from raft's thread": {Group: 5, Raft: &pb.Message{Type: pb.MsgHeartbeat.Enum(), Term: new(uint64(1)),
 			From: new(uint64(math.MaxUint64)), To: new(idA)}},
 		"from itself": {Group: 5, Raft: &pb.Message{Type: pb.MsgHeartbeat.Enum(), Term: new(uint64(1)),
@@ -161,12 +167,13 @@ func TestForgedIdentitiesAreRefused(t *testing.T) {
 	for name, m := range forged() {
 		for _, where := range stages {
 			d := at(t, where)
-			d.step(Received{From: "b", Message: m.in(d.node.meta)})
-			p := d.node.peers.known["b"]
-			if p != nil && p.hasCard && p.carded == d.now && (where != waiting || m.Card.Raft != idA) {
+			d.step(Received{From: "b", Message: readdress(m, d.node.life.Meta)})
+			p := d.node.table.Get("b")
+			if p != nil && p.Said.ID != "" && p.SaidAt == d.now && (where != waiting || m.Announcement.Raft != idA) {
 				t.Errorf("%s: a card with %s is believed", where, name)
 			}
-			if d.events(EventRefused) != 1 && where != waiting {
+			runsRaft := where != waiting && where != forming
+			if d.events(EventRefused) != 1 && where != waiting && (runsRaft || m.Raft == nil) {
 				t.Errorf("%s: %s is not refused: %v", where, name, d.got.Events)
 			}
 			d.ticks(60)
@@ -188,19 +195,19 @@ const (
 
 var stages = []stage{waiting, forming, following, leading}
 
-// in gives a message that was made for the group of stateOf and its member a as one for another.
-func (m Message) in(to Meta) Message {
+// readdress gives a message that was made for the group of stateOf and its member a as one for another.
+func readdress(m wire.Message, to wire.Meta) wire.Message {
 	b, err := m.Encode()
 	if err != nil {
 		panic(err)
 	}
-	m, _ = DecodeMessage(b)
+	m, _ = wire.DecodeMessage(b)
 	group, raft := &m.Group, new(uint64)
 	switch {
-	case m.Card != nil:
-		group, raft = &m.Card.Group, &m.Card.Raft
-	case m.notice != nil:
-		group, raft = &m.notice.group, &m.notice.raft
+	case m.Announcement != nil:
+		group, raft = &m.Announcement.Group, &m.Announcement.Raft
+	case m.Notice != nil:
+		group, raft = &m.Notice.Group, &m.Notice.Raft
 	case m.Raft != nil && m.Raft.GetTo() == idA:
 		m.Raft.To = new(to.Raft)
 		raft = m.Raft.From
@@ -216,7 +223,7 @@ func (m Message) in(to Meta) Message {
 
 // Whatever comes from a peer, a member goes on, and its disk can be read ever after.
 func FuzzReceive(f *testing.F) {
-	add := func(m Message) {
+	add := func(m wire.Message) {
 		b, err := m.Encode()
 		if err != nil {
 			f.Fatal(err)
@@ -227,37 +234,36 @@ func FuzzReceive(f *testing.F) {
 	}
 	for _, m := range unsound() {
 		m.From, m.To = new(idB), new(idA)
-		add(Message{Group: 5, Raft: m})
+		add(wire.Message{Group: 5, Raft: m})
 	}
 	for _, m := range forged() {
 		add(m)
 	}
-	for _, m := range messages() {
-		add(m)
+	for _, c := range []wire.Announcement{{ID: "b", Group: 5, Raft: idB, Formed: true}, {ID: "b", Group: 5, Raft: idC + 1},
+		{ID: "b", Group: 6, Raft: idC, Formed: true, Replaces: []wire.GroupID{5}}, {ID: "b", Group: 6, Raft: idC,
+			IsFounder: true}} {
+		add(wire.Message{Announcement: &c})
 	}
-	for _, c := range []Card{{ID: "b", Group: 5, Raft: idB, Formed: true}, {ID: "b", Group: 5, Raft: idC + 1},
-		{ID: "b", Group: 6, Raft: idC, Formed: true, Fenced: []GroupID{5}}, {ID: "b", Group: 6, Raft: idC, Drew: true}} {
-		add(Message{Card: &c})
-	}
-	add(Message{notice: &notice{5, idA, true, math.MaxUint64}})
-	add(Message{relay: &relay{"c", "a", Message{Card: &Card{ID: "c", Addr: "c", Group: 5, Raft: idC, Formed: true}}}})
+	add(wire.Message{Notice: &wire.Notice{Group: 5, Raft: idA, Final: true, Term: math.MaxUint64}})
+	add(wire.Message{Relay: &wire.Relay{From: "c", To: "a",
+		Message: wire.Message{Announcement: &wire.Announcement{ID: "c", Addr: "c", Group: 5, Raft: idC, Formed: true}}}})
 	for _, kind := range []pb.MessageType{pb.MsgAppResp, pb.MsgHeartbeatResp} {
 		for _, index := range []uint64{3, 1 << 40, math.MaxUint64} {
 			for _, reject := range []bool{false, true} {
-				add(Message{Group: 5, Raft: &pb.Message{Type: kind.Enum(), From: new(idB), To: new(idA), Term: new(uint64(2)),
+				add(wire.Message{Group: 5, Raft: &pb.Message{Type: kind.Enum(), From: new(idB), To: new(idA), Term: new(uint64(2)),
 					Index: new(index), Reject: new(reject), RejectHint: new(index), LogTerm: new(index)}})
 			}
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte, where uint8) {
-		m, err := DecodeMessage(b)
+		m, err := wire.DecodeMessage(b)
 		if err != nil {
 			return
 		}
 		cryptotest.SetGlobalRandom(t, 1)
 		d := at(t, stages[int(where)%len(stages)])
 		for range 2 {
-			d.step(Received{From: "b", Message: m.in(d.node.meta)})
+			d.step(Received{From: "b", Message: readdress(m, d.node.life.Meta)})
 			d.ticks(30)
 		}
 		if err := d.disk.Check(); err != nil {
@@ -275,17 +281,17 @@ func TestCardsOfStrangersAreIgnored(t *testing.T) {
 	} {
 		d.raft(m)
 	}
-	if !d.node.leader.settled {
+	if !d.node.log.settled() {
 		t.Fatal("the leader does not admit anybody yet")
 	}
-	d.step(Received{From: "x", Message: Message{Card: &Card{ID: "y", Group: 8, Raft: idC + 1, Formed: true}}})
-	d.step(Received{From: "x", Message: Message{Card: &Card{ID: "y", Group: 5, Raft: idC + 1}}})
-	last := func() uint64 { i, _ := d.node.mem.LastIndex(); return i }
+	d.hear("x", wire.Announcement{ID: "y", Group: 8, Raft: idC + 1, Formed: true})
+	d.hear("x", wire.Announcement{ID: "y", Group: 5, Raft: idC + 1})
+	last := func() uint64 { i, _ := d.node.log.state.LastIndex(); return i }
 	before := last()
 	if d.ticks(5); d.node.Status(d.now).Foreign != 0 || last() != before {
 		t.Error("a card under another's name is believed")
 	}
-	d.step(Received{From: "x", Message: Message{Card: &Card{ID: "x", Group: 5, Raft: idC + 1}}})
+	d.hear("x", wire.Announcement{ID: "x", Group: 5, Raft: idC + 1})
 	if d.ticks(5); last() != before+1 {
 		t.Error("one who shows its own card is not admitted")
 	}

@@ -125,7 +125,7 @@ func (c *checker) member(n *node, st core.Status) {
 		c.founder = nil
 	}
 	if st.Group == 0 {
-		for _, g := range n.Node.Card().GivenUp {
+		for _, g := range n.Node.Announcement().Retired {
 			c.dissolved[g] = true
 		}
 	}
@@ -139,7 +139,7 @@ func (c *checker) member(n *node, st core.Status) {
 	// Newcomers begin anew where no survivor lets them in for ten seconds, of which three may have passed when it makes
 	// its group. A sentinel that was told to make a new group may be killed before it says that it has.
 	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 7*time.Second
-	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Card().Fenced) > 0 {
+	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Announcement().Replaces) > 0 {
 		c.exempted[notAdmitted] = c.exempted[notAdmitted] || unadmitted
 		c.replacedBy(st.Group)
 		return

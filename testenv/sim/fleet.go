@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 	"valkey/testenv/virtual"
@@ -141,7 +142,7 @@ func (f *Fleet) newNode(i int) *node {
 		port: 26379, sights: map[*server]*sight{},
 	}
 	n.World, n.Act = f.World, n.effects
-	n.Store = func(b []core.Batch) { n.disk.Write(b) }
+	n.Store = func(b []wire.Batch) { n.disk.Write(b) }
 	f.install(n)
 	f.Net.places[n.addr()] = n
 	return n

@@ -149,7 +149,7 @@ func (f *Fleet) replace(gone []*node) {
 // bound is a sentinel that is bound to a group that another drew, as the operator finds it in the log.
 func (f *Fleet) bound() *node {
 	for _, n := range f.Nodes {
-		if c := n.Node.Card(); c.Group != 0 && !c.Drew {
+		if c := n.Node.Announcement(); c.Group != 0 && !c.IsFounder {
 			return n
 		}
 	}

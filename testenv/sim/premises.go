@@ -78,5 +78,5 @@ func (f *Fleet) hasMajority(n *node) bool {
 
 // holdsVote reports whether a sentinel still has the identity under which a group gave it a vote.
 func (n *node) holdsVote(g core.GroupID, raft uint64) bool {
-	return n.group() == g && n.Node.Card().Raft == raft
+	return n.group() == g && n.Node.Announcement().Raft == raft
 }

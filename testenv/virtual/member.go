@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
+	"valkey/quorum/core/wire"
 )
 
 // Member is one member of a replicated log: the rules as they are, in a process of its own. It is its owner who knows
@@ -13,16 +14,16 @@ type Member struct {
 	Process
 	Node  *core.Node
 	Slow  time.Duration                // a write takes this long, and up to twice as long
-	Store func(b []core.Batch)         // makes a write durable
+	Store func(b []wire.Batch)         // makes a write durable
 	Act   func(e core.Effects)         // does what is wanted beside writes and answers
 	asked map[uint64]func(core.Answer) // by token
 	token uint64
 
-	writing []core.Batch // the write under way
+	writing []wire.Batch // the write under way
 }
 
 // Start begins a life with what the disk holds.
-func (m *Member) Start(c core.Config, disk core.State) error {
+func (m *Member) Start(c core.Config, disk wire.State) error {
 	m.Begin()
 	m.writing, m.asked = nil, map[uint64]func(core.Answer){}
 	var err error
@@ -77,7 +78,7 @@ func (m *Member) act() {
 	}
 }
 
-func (m *Member) write(b []core.Batch) {
+func (m *Member) write(b []wire.Batch) {
 	if m.writing != nil {
 		panic("BUG: two writes at a time")
 	}
@@ -114,7 +115,7 @@ func (w *World) Carry(from, to *Member, fromID string, s core.Send, cut bool, we
 		if w.Rand.Float64() < weather.Double {
 			copies++
 		}
-		m, err := core.DecodeMessage(b)
+		m, err := wire.DecodeMessage(b)
 		if err != nil {
 			panic(fmt.Sprintf("BUG: a message that cannot be decoded: %v", err))
 		}
@@ -128,10 +129,10 @@ type Disk struct {
 }
 
 // Write makes batches durable.
-func (d *Disk) Write(b []core.Batch) {
+func (d *Disk) Write(b []wire.Batch) {
 	var err error
 	for i := range b {
-		if d.frames, err = core.AppendBatch(d.frames, b[i]); err != nil {
+		if d.frames, err = wire.AppendBatch(d.frames, b[i]); err != nil {
 			panic(fmt.Sprintf("BUG: a batch that cannot be encoded: %v", err))
 		}
 	}
@@ -141,12 +142,12 @@ func (d *Disk) Write(b []core.Batch) {
 func (d *Disk) Lose() { d.frames = nil }
 
 // Open reads it, for a member of that name, and counts the start as quorum does.
-func (d *Disk) Open(id string) (core.State, error) {
-	s := core.State{Meta: core.Meta{MyID: id}}
+func (d *Disk) Open(id string) (wire.State, error) {
+	s := wire.State{Meta: wire.Meta{MyID: id}}
 	for rest := d.frames; len(rest) > 0; {
-		var b core.Batch
+		var b wire.Batch
 		var err error
-		if b, rest, err = core.DecodeBatch(rest); err == nil {
+		if b, rest, err = wire.DecodeBatch(rest, wire.BatchVersion); err == nil {
 			err = s.Apply(b)
 		}
 		if err != nil {
@@ -154,10 +155,10 @@ func (d *Disk) Open(id string) (core.State, error) {
 		}
 	}
 	if s.Meta.MyID != id { // another sentinel in the place of this one
-		s = core.State{Meta: core.Meta{MyID: id}}
+		s = wire.State{Meta: wire.Meta{MyID: id}}
 	}
 	s.Meta.Boot++
 	d.frames = nil
-	d.Write([]core.Batch{s.Whole()})
+	d.Write([]wire.Batch{s.Whole()})
 	return s, nil
 }

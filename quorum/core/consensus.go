@@ -1,0 +1,293 @@
+package core
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"valkey/quorum/core/lifecycle"
+	"valkey/quorum/core/membership"
+	"valkey/quorum/core/peers"
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
+)
+
+// services are the parts of a node that outlive its identities.
+type services struct {
+	table     *peers.Table
+	transport *peers.Transport
+	disk      *diskQueue
+	policy    *membership.Policy
+	out       *Effects
+}
+
+// consensus runs raft under one identity in one group. Each transition that changes the pledge discards it.
+//
+// Raft is etcd's RawNode with asynchronous storage. What it must not say before a write is durable, a vote or an
+// acknowledgement, waits in the disk queue behind that write. Ticks and heartbeats never wait for the disk.
+type consensus struct {
+	services
+	rn       *raft.RawNode
+	group    wire.GroupID
+	state    replicated
+	requests requests
+	ballot   ballot
+
+	// The log and the promises as they were last queued for the disk.
+	last, term, vote uint64
+
+	leader uint64      // 0 if unknown
+	lead   *leadership // nil unless this member leads
+
+	// doubtedSince is since when every heartbeat has counted on entries that this log lacks; 0 if the last one did not.
+	doubtedSince time.Duration
+	// campaigns is how many more times to ask for votes without a timeout, after the leader's connection broke.
+	campaigns  int
+	campaignAt time.Duration
+}
+
+// leadership is what a member keeps for one term as leader.
+type leadership struct {
+	planner *membership.Planner
+	reads   uint64 // the highest read position that a heartbeat has carried
+	race    diskRace
+	// changeAt and yieldAt are when it may next propose a change of membership, or that the group gives way.
+	changeAt, yieldAt time.Duration
+}
+
+// newConsensus resumes raft from what is on the disk. The machine is given the snapshot, unless that was made from it
+// just now to found the group. A member that alone can lead the group asks for votes at once.
+func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c *consensus, err error) {
+	meta := disk.Meta
+	c = &consensus{services: s, group: meta.Group, term: disk.Hard.GetTerm(), vote: disk.Hard.GetVote(),
+		state:    replicated{MemoryStorage: raft.NewMemoryStorage(), machine: machine, out: s.out, self: meta.Raft},
+		requests: requests{out: s.out, seq: meta.Boot << roster.BootShift, try: meta.Boot << roster.BootShift}}
+	if disk.Snapshot != nil {
+		if err := c.state.restore(disk.Snapshot, !founded); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.state.store(disk.Whole()); err != nil {
+		return nil, fmt.Errorf("quorum: load the log: %w", err)
+	}
+	c.last = c.state.applied + uint64(len(disk.Entries))
+	c.rn, err = raft.NewRawNode(&raft.Config{
+		ID:                        meta.Raft,
+		ElectionTick:              electionTicks,
+		HeartbeatTick:             heartbeatTicks,
+		Storage:                   &c.state,
+		Applied:                   c.state.applied,
+		AsyncStorageWrites:        true,
+		MaxSizePerMsg:             wire.AppendMax,
+		MaxCommittedSizePerReady:  wire.AppendMax * 4,
+		MaxUncommittedEntriesSize: uncommittedMax,
+		MaxInflightMsgs:           inflightMax,
+		CheckQuorum:               true,
+		PreVote:                   true,
+		ReadOnlyOption:            raft.ReadOnlySafe,
+		StepDownOnRemoval:         true,
+		Logger:                    quietLogger{},
+	})
+	if err == nil && (founded || len(disk.Snapshot.GetMetadata().GetConfState().GetVoters()) == 1) {
+		err = c.rn.Campaign()
+	}
+	return c, err
+}
+
+// settled reports whether this member leads and has applied an entry of its own term, and so all that was agreed
+// before it.
+func (c *consensus) settled() bool { return c.lead != nil && c.state.appliedTerm >= c.term }
+
+// mayRead reports whether raft may be asked for a read. It holds reads back until a new leader is settled, except
+// where that leader is the only voter.
+func (c *consensus) mayRead() bool {
+	return c.lead == nil || c.settled() || len(c.state.roster.Conf.GetVoters()) > 1 || c.state.roster.Joint()
+}
+
+// inContact reports whether decisions can be had: the leader is active and hears this member, or this member leads and
+// a majority is active.
+func (c *consensus) inContact() bool {
+	if c.lead != nil {
+		return c.state.roster.HasQuorum(c.table.IsActive) && c.disk.health(c.table.Now) != DiskStuck
+	}
+	return c.leader != 0 && c.table.IsActive(c.leader) && !c.transport.Unreachable(c.table.NameOf(c.leader))
+}
+
+// propose queues an entry.
+func (c *consensus) propose(token any, at time.Time, kind byte, data []byte) {
+	r := &c.requests
+	if r.full() {
+		c.out.answer(token, nil, ErrNoQuorum)
+		return
+	}
+	r.seq++
+	e := roster.Entry{Kind: kind, Raft: c.state.self, Seq: r.seq, At: uint64(at.UnixNano()), Data: data}
+	deadline := c.table.Now + requestPatience
+	r.proposals = append(r.proposals, &request{token: token, deadline: deadline, seq: r.seq, entry: e.Encode()})
+}
+
+// confirm queues a read.
+func (c *consensus) confirm(token any) {
+	if r := &c.requests; len(r.reads) < readsMax {
+		r.reads = append(r.reads, &request{token: token, deadline: c.table.Now + requestPatience, try: r.try + 1})
+	} else {
+		c.out.answer(token, nil, ErrNoQuorum)
+	}
+}
+
+// drain does what raft and the requests want done, until they want nothing more or this member's part has ended.
+func (c *consensus) drain() {
+	for r := &c.requests; c.state.exit == lifecycle.None; c.handle(c.rn.Ready()) {
+		if c.rn.HasReady() {
+			continue
+		}
+		r.end(&r.reads, func(read *request) bool { return read.index != 0 && read.index <= c.state.applied }, nil, nil)
+		r.sendProposals(c.rn, c.table.Now, proposalRetry+2*c.disk.took, c.lead != nil)
+		if c.mayRead() {
+			r.sendReads(c.rn, c.table.Now, c.state.self)
+		}
+		if !c.rn.HasReady() {
+			return
+		}
+	}
+}
+
+func (c *consensus) handle(rd raft.Ready) {
+	if rd.SoftState != nil && rd.Lead != c.leader {
+		c.follow(rd.Lead)
+	}
+	for _, answer := range rd.ReadStates {
+		c.requests.confirmed(answer)
+	}
+	for _, m := range rd.Messages {
+		switch {
+		case c.state.exit != lifecycle.None:
+		case m.GetTo() == raft.LocalAppendThread:
+			c.persist(m)
+		case m.GetTo() == raft.LocalApplyThread:
+			c.apply(m)
+		default:
+			if position, _ := readPosition(m); m.GetType() == pb.MsgHeartbeat && c.lead != nil {
+				c.lead.reads = max(c.lead.reads, position)
+			}
+			c.ballot.sent(c.table.Now, m)
+			c.deliver(m)
+		}
+	}
+}
+
+// follow notes a change of leader.
+func (c *consensus) follow(leader uint64) {
+	if c.leader, c.lead = leader, nil; leader == raft.None {
+		c.out.event(EventNoLeader, c.group, "", "")
+		return
+	}
+	if leader == c.state.self {
+		c.lead = &leadership{planner: membership.NewPlanner(c.table, c.policy)}
+	}
+	c.campaigns = 0
+	c.requests.resend()
+	c.out.event(EventLeader, c.group, c.table.NameOf(leader), "")
+}
+
+// deliver gives a message to raft or to the peer that it is addressed to.
+func (c *consensus) deliver(m *pb.Message) {
+	if m.GetTo() == c.state.self {
+		c.ballot.received(m)
+		_ = c.rn.Step(m) // raft drops what it does not want; a retry is up to the sender
+		return
+	}
+	to := c.table.NameOf(m.GetTo())
+	if to != "" && to != c.table.Self.MyID && c.transport.Send(to, wire.Message{Group: c.group, Raft: m}) {
+		c.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFinish) // if it is lost, the follower rejects the next append
+	}
+}
+
+// persist queues what raft wants durable, and the answers that depend on it.
+func (c *consensus) persist(m *pb.Message) {
+	b := wire.Batch{Entries: m.GetEntries(), Snapshot: m.GetSnapshot()}
+	promises := len(b.Entries) > 0 || b.Snapshot != nil
+	if m.Term != nil { // raft sets all three fields or none
+		b.Hard = &pb.HardState{Term: new(m.GetTerm()), Vote: new(m.GetVote()), Commit: new(m.GetCommit())}
+		promises = promises || m.GetTerm() != c.term || m.GetVote() != c.vote
+		c.term, c.vote = m.GetTerm(), m.GetVote()
+	}
+	if b.Snapshot != nil && !c.install(b.Snapshot) {
+		return
+	}
+	if n := len(b.Entries); n > 0 {
+		c.last = b.Entries[n-1].GetIndex()
+	}
+	if promises || b.Hard != nil {
+		c.disk.put(write{batch: b, lazy: !promises, then: []func(){func() {
+			if err := c.state.store(b); err != nil {
+				c.state.halt(err)
+			}
+		}}})
+	}
+	c.disk.afterDurable(func() {
+		for _, answer := range m.GetResponses() {
+			if c.state.exit == lifecycle.None {
+				c.deliver(answer)
+			}
+		}
+	})
+}
+
+// install takes a leader's snapshot in the place of what was applied. Raft applies nothing more until it is durable.
+func (c *consensus) install(snap *pb.Snapshot) bool {
+	if err := c.state.restore(snap, true); err != nil {
+		c.state.halt(err) // before anything is written, so the disk stays good for a version that can read it
+		return false
+	}
+	c.last = c.state.applied
+	self := c.state.roster.Member(c.state.self)
+	// The snapshot may cover proposals of this member, but their results are not in it.
+	c.requests.fail(func(p *request) bool { return p.entry != nil && self != nil && self.Applied.Has(p.seq) })
+	return true
+}
+
+// apply executes committed entries.
+func (c *consensus) apply(m *pb.Message) {
+	if c.state.roster == nil {
+		c.state.halt(errors.New("quorum: the log begins without a snapshot"))
+		return
+	}
+	r := &c.requests
+	for _, e := range m.GetEntries() {
+		c.state.apply(c.rn, e, func(seq uint64, result any, err error) {
+			r.end(&r.proposals, func(p *request) bool { return p.seq == seq }, result, err)
+		})
+		if c.state.exit != lifecycle.None {
+			return
+		}
+		if c.lead != nil && e.GetType() != pb.EntryNormal {
+			c.lead.changeAt = 0
+		}
+	}
+	for _, answer := range m.GetResponses() {
+		c.deliver(answer)
+	}
+	if snap := c.state.compact(); snap != nil {
+		c.disk.put(write{batch: wire.Batch{Snapshot: snap}})
+	}
+}
+
+// quietLogger drops raft's log, because the events say what matters. Raft's panics are bugs of this package.
+type quietLogger struct{}
+
+func (quietLogger) Debug(...any)                {}
+func (quietLogger) Debugf(string, ...any)       {}
+func (quietLogger) Info(...any)                 {}
+func (quietLogger) Infof(string, ...any)        {}
+func (quietLogger) Warning(...any)              {}
+func (quietLogger) Warningf(string, ...any)     {}
+func (quietLogger) Error(...any)                {}
+func (quietLogger) Errorf(string, ...any)       {}
+func (l quietLogger) Fatal(v ...any)            { l.Panic(v...) }
+func (l quietLogger) Fatalf(f string, v ...any) { l.Panicf(f, v...) }
+func (l quietLogger) Panicf(f string, v ...any) { l.Panic(fmt.Sprintf(f, v...)) }
+func (quietLogger) Panic(v ...any)              { panic("BUG: raft: " + fmt.Sprint(v...)) }

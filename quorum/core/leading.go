@@ -1,0 +1,151 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+
+	"valkey/quorum/core/peers"
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
+)
+
+// tick advances raft's clock, except while the outcome of an election depends on a disk. Paused says that the process
+// did not run for longer than an election timeout.
+func (c *consensus) tick(paused bool) {
+	now := c.table.Now
+	replaceable := c.lead != nil && len(c.state.roster.Conf.GetVoters()) > 1
+	switch {
+	case replaceable && paused:
+		c.stepDown("did not run for longer than an election")
+	case replaceable && c.outpaced():
+		c.handOver()
+		c.stepDown("the disk takes longer than an election")
+	case c.rn.BasicStatus().RaftState == raft.StateCandidate && c.ballot.open(now, c.state.roster):
+		for _, m := range c.ballot.due(now) {
+			c.deliver(m)
+		}
+	case c.lead == nil && c.disk.age(now) > diskSlow: // it could not even store its own vote
+	default:
+		c.rn.Tick()
+		c.campaign()
+	}
+	c.requests.fail(func(r *request) bool { return now >= r.deadline+4*c.disk.took })
+}
+
+// outpaced reports whether this leader's disk is stuck, or holds up a group that is much quicker without it.
+func (c *consensus) outpaced() bool {
+	durable, _ := c.state.LastIndex()
+	lost, age := c.lead.race.lost(c.table.Now, c.last, durable, c.rn.BasicStatus().GetCommit()), c.disk.age(c.table.Now)
+	return age > diskStuck || lost && age > diskSlow
+}
+
+// handOver asks the active voter that has most of the log to take over, and reports whether there is one.
+func (c *consensus) handOver() bool {
+	var heir, match uint64
+	c.rn.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
+		staying := c.state.roster.Votes(id) && c.state.roster.Member(id).Leaving == roster.Staying
+		if id != c.state.self && staying && c.table.IsActive(id) && p.Match > match {
+			heir, match = id, p.Match
+		}
+	})
+	if heir != 0 {
+		c.rn.TransferLeader(heir)
+	}
+	return heir != 0
+}
+
+// stepDown ends this member's leadership at once. Raft has no call for that, but a leader that checks its quorum twice
+// in a row has heard no follower in between.
+func (c *consensus) stepDown(why string) {
+	c.out.event(EventStepDown, c.group, "", why)
+	for range 2 {
+		if err := c.rn.Step(&pb.Message{Type: pb.MsgCheckQuorum.Enum(), From: new(raft.LocalAppendThread)}); err != nil {
+			panic("BUG: quorum: step down: " + err.Error())
+		}
+	}
+}
+
+// linkDown shortens the wait for a new leader: a broken connection most likely means that its process has ended. Every
+// follower forgets the leader, so that it does not refuse its vote, and the lowest other voter asks for votes at once.
+// If the leader lives, PreVote protects it and its next heartbeat ends the matter.
+func (c *consensus) linkDown(id string) {
+	if c.lead != nil || !c.state.roster.Is(c.leader, id) || c.rn.ForgetLeader() != nil {
+		return
+	}
+	first := slices.IndexFunc(c.table.Members, func(m peers.Member) bool { return m.Voter && m.Raft != c.leader })
+	if first >= 0 && c.table.Members[first].Raft == c.state.self {
+		c.campaigns, c.campaignAt = 3, c.table.Now // the others may notice later
+		c.campaign()
+	}
+}
+
+func (c *consensus) campaign() {
+	if c.campaigns == 0 || c.table.Now < c.campaignAt {
+		return
+	}
+	c.campaigns, c.campaignAt = c.campaigns-1, c.table.Now+2*TickEvery
+	if c.rn.BasicStatus().Lead == raft.None {
+		_ = c.rn.Campaign() // raft ignores a member that may not lead
+	}
+}
+
+// changeMembers proposes the planner's next change, once the last one is applied or has timed out. A leader that is to
+// be removed hands over first.
+func (c *consensus) changeMembers() {
+	if c.state.roster.Joint() {
+		return
+	}
+	durable, _ := c.state.LastIndex()
+	c.rn.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
+		c.lead.planner.Track(id, p.Match+learnerLag >= durable)
+	})
+	if c.table.Now < c.lead.changeAt {
+		return
+	}
+	cc := c.lead.planner.Next()
+	if cc == nil {
+		return
+	}
+	removesSelf := slices.ContainsFunc(cc.AsV2().GetChanges(), func(s *pb.ConfChangeSingle) bool {
+		return s.GetType() == pb.ConfChangeRemoveNode && s.GetNodeId() == c.state.self
+	})
+	if removesSelf && c.handOver() || c.rn.ProposeConfChange(cc) == nil {
+		c.lead.changeAt = c.table.Now + ElectionTimeout
+	}
+}
+
+// yield proposes that the group gives way to a rival whose claims the machine accepts. Two groups can form where their
+// sentinels did not see each other at first. The one that yields does so by an entry of its own log, so it cannot have
+// decided anything afterwards.
+func (c *consensus) yield() {
+	for _, p := range c.table.Live {
+		if !c.table.InRivalGroup(p) || c.table.Now < c.lead.yieldAt {
+			continue
+		}
+		var data wire.Codec
+		data.Group(&p.Said.Group)
+		if data.Buf = append(data.Buf, p.Said.Claims...); c.state.yields(data.Buf) {
+			c.lead.yieldAt = c.table.Now + requestPatience
+			c.propose(nil, time.Time{}, roster.KindYield, data.Buf)
+		}
+	}
+}
+
+// answerOutsider handles a peer that announces an identity in the group which is not a member's. It is told to start
+// again if that identity has left or believes that it is a member, and reported if it is a member's twin.
+func (c *consensus) answerOutsider(p *peers.Peer) {
+	notice := c.state.roster.Departed(p.Said.Raft)
+	switch {
+	case !c.table.InGroup(p) || c.state.roster.Member(p.Said.Raft) != nil:
+	case notice != nil || p.Said.Formed:
+		notice = cmp.Or(notice, &wire.Notice{Group: c.group, Raft: p.Said.Raft, Term: c.term})
+		c.transport.Send(p.ID, wire.Message{Notice: notice})
+	case p.Settled && c.lead.planner.HasTwin(p):
+		c.out.event(EventDuplicate, c.group, p.ID, p.Addr)
+	}
+}

@@ -1,0 +1,277 @@
+package lifecycle
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"valkey/quorum/core/peers"
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
+)
+
+const (
+	// settleMin is how long the live peers must stay the same before a sentinel joins a group, or founds one without
+	// some that it knows. It is also how long live peers have to pledge themselves before the group forms without them.
+	settleMin = time.Second
+	// settleFew is how long no new sentinel must have appeared before Expect.Least are enough.
+	settleFew = 5 * time.Second
+	// settleAlone is how long a sentinel waits before it forms a group by itself: several rounds of discovery.
+	settleAlone = 7 * time.Second
+)
+
+// Expect says how many sentinels form a group. Sentinels do at once, and Least do when no new one has appeared for a
+// while. With 0 Sentinels no group is founded yet. Least 0 means the same as Sentinels.
+type Expect struct{ Sentinels, Least int }
+
+// String says it to an operator.
+func (e Expect) String() string {
+	if e.Least < e.Sentinels {
+		return fmt.Sprintf("%d sentinels, or %d when no new one was seen for %v", e.Sentinels, e.Least, settleFew)
+	}
+	return fmt.Sprintf("%d sentinels", e.Sentinels)
+}
+
+// bootstrap forms a group without a list of peers, from announcements alone.
+//
+// When enough sentinels see each other, the one that ranks first draws a group id and becomes its founder. The others
+// pledge themselves to it. When enough pledges are announced, the founder writes the group's first state, in which the
+// pledgers are the voters.
+//
+// No two groups count the same pledge, because
+//
+//   - a pledge names one group, and is durable before it is announced;
+//   - only the founder's own disk can form the group, and it either forms or abandons it, never both;
+//   - a pledge is taken back only when its group can no longer count it, as the rows of [Rules] say.
+//
+// A group needs a majority of all the sentinels that any of its pledgers has seen. So two groups can form only from
+// sets of sentinels that have not met.
+type bootstrap struct {
+	table  *peers.Table
+	expect Expect
+
+	// While Pledged: when the founder could last have formed the group, and its address, which outlives its entry in
+	// the table.
+	founderSeen time.Duration
+	founderAddr string
+}
+
+// ownNeed is what this sentinel announces that a group needs: what the operator expects, and at least a majority of
+// all that it has ever seen.
+func (b *bootstrap) ownNeed() Expect {
+	e := b.expect
+	if e.Sentinels <= 0 {
+		return Expect{}
+	}
+	majority := b.table.Known()/2 + 1
+	return Expect{max(e.Sentinels, majority), max(min(cmp.Or(e.Least, e.Sentinels), e.Sentinels), majority)}
+}
+
+// need is the highest need among this sentinel and the live ones that have no group either.
+func (b *bootstrap) need() Expect {
+	need := b.ownNeed()
+	for _, p := range b.table.Live {
+		if !p.Said.Formed {
+			need.Sentinels = max(need.Sentinels, int(min(p.Said.Need, wire.MembersMax)))
+			need.Least = max(need.Least, int(min(p.Said.Least, wire.MembersMax)))
+		}
+	}
+	return need
+}
+
+func (b *bootstrap) enough(count int) bool {
+	need := b.need()
+	return b.expect.Sentinels > 0 && (count >= need.Sentinels || count >= need.Least && b.noNewcomers())
+}
+
+func (b *bootstrap) noNewcomers() bool { return b.table.Now-b.table.NewsAt >= settleFew }
+
+func (b *bootstrap) stableFor(d time.Duration) bool { return b.table.Now-b.table.ChangedAt >= d }
+
+// outranks reports whether a has the better claim to found a group. A group begins with its founder's state, so the
+// sentinel that has applied most goes first, and then the lowest myid.
+func outranks(a, b *wire.Announcement) bool {
+	return cmp.Or(cmp.Compare(b.Applied, a.Applied), cmp.Compare(a.ID, b.ID)) < 0
+}
+
+// whileUnbound joins a formed group. Failing that it pledges itself to the first in rank, or founds a group if it is
+// the first itself.
+func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
+	t := b.table
+	if best, undecided := b.groupToJoin(); best != nil && b.stableFor(settleMin) {
+		return Transition{Join, best.Founder, best.Group, best.Founder}
+	} else if best != nil || undecided {
+		return Transition{}
+	}
+	var first *wire.Announcement
+	if b.expect.Sentinels > 0 {
+		first = own
+	}
+	for _, p := range t.Live {
+		a := &p.Said
+		hearsNobody := len(a.Peers) == 0 && b.stableFor(peers.PresentFor) // so it will never found a group
+		mayFound := a.Group == 0 && a.Need > 0 && !hearsNobody
+		if (mayFound || a.IsFounder && !a.Formed) && (first == nil || outranks(a, first)) {
+			first = a
+		}
+	}
+	present, wait := len(t.Live)+1, time.Duration(0)
+	if present == 1 {
+		wait = settleAlone
+	} else if present < t.Known() {
+		wait = settleMin
+	}
+	switch {
+	case first != nil && first.IsFounder:
+		return Transition{Pledge, first.Founder, first.Group, first.Founder}
+	case first == own && b.enough(present) && b.stableFor(wait):
+		return Transition{Cause: Found, Peer: own.ID}
+	}
+	return Transition{}
+}
+
+// groupToJoin picks among the formed groups that live peers announce, or gives nil.
+//
+// A sentinel that starts at a reused address gets announcements from a fleet that is not its own. So it prefers groups
+// of which discovery has shown it a member, and is undecided about the others until discovery has had its time. Then
+// it joins one of them only if discovery has shown it no sentinel at all.
+func (b *bootstrap) groupToJoin() (best *wire.Announcement, undecided bool) {
+	t := b.table
+	var formed []*wire.Announcement
+	seen, discovered := map[wire.GroupID]int{}, map[wire.GroupID]bool{}
+	for _, p := range t.Live {
+		if p.Discovered {
+			discovered[p.Said.Group] = true
+		}
+		if p.Said.Formed && !b.isRetired(p.Said.Group) {
+			formed = append(formed, &p.Said)
+			seen[p.Said.Group]++
+		}
+	}
+	anyWillDo := len(discovered) == 0 && (b.noNewcomers() || b.expect.Sentinels <= 0)
+	formed = slices.DeleteFunc(formed, func(a *wire.Announcement) bool { return !anyWillDo && !discovered[a.Group] })
+	if len(formed) == 0 {
+		return nil, len(seen) > 0 && !b.noNewcomers()
+	}
+	// A group that has replaced the other wins, then the one of which most is seen, then one that waits for newcomers.
+	waits := func(a *wire.Announcement) int {
+		hasSeat := slices.ContainsFunc(a.Peers, func(n wire.Neighbor) bool { return n.Raft != 0 && n.Addr == t.Addr })
+		return score(hasSeat || len(a.Replaces) > 0)
+	}
+	return slices.MaxFunc(formed, func(x, y *wire.Announcement) int {
+		replaces := score(slices.Contains(x.Replaces, y.Group)) - score(slices.Contains(y.Replaces, x.Group))
+		return cmp.Or(replaces, seen[x.Group]-seen[y.Group], waits(x)-waits(y), cmp.Compare(y.Group, x.Group))
+	}), false
+}
+
+func score(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// isRetired reports whether this sentinel or a live peer knows that a group has ended. The last announcement of one of
+// its members may still count.
+func (b *bootstrap) isRetired(g wire.GroupID) bool {
+	return slices.Contains(b.table.Self.Retired, g) ||
+		slices.ContainsFunc(b.table.Live, func(p *peers.Peer) bool { return slices.Contains(p.Said.Retired, g) })
+}
+
+// whileFounding forms the group when enough have pledged themselves, or abandons it for one with a better claim.
+func (b *bootstrap) whileFounding(own *wire.Announcement) Transition {
+	t := b.table
+	formed, undecided := b.groupToJoin()
+	if formed != nil {
+		return Transition{Cause: Abandon, Peer: formed.ID}
+	}
+	awaited := false // a peer that pledges itself before the group forms votes at once
+	for _, p := range t.Live {
+		if p.Said.IsFounder && !p.Said.Formed && outranks(&p.Said, own) {
+			return Transition{Cause: Abandon, Peer: p.ID}
+		}
+		awaited = awaited || !t.InGroup(p) && p.Status == peers.Present && !b.stableFor(settleMin)
+	}
+	if awaited || undecided || !b.enough(len(b.pledgers())) {
+		return Transition{}
+	}
+	return Transition{Cause: Form}
+}
+
+// pledgers are this sentinel and the live ones that are pledged to its group.
+func (b *bootstrap) pledgers() []*roster.Member {
+	t := b.table
+	members := []*roster.Member{{Raft: t.Self.Raft, ID: t.Self.MyID, Addr: t.Addr}}
+	for _, p := range t.Live {
+		taken := slices.ContainsFunc(members, func(m *roster.Member) bool { return m.Raft == p.Said.Raft })
+		if t.InGroup(p) && !taken && len(members) < wire.MembersMax {
+			members = append(members, &roster.Member{Raft: p.Said.Raft, ID: p.ID, Addr: p.Addr})
+		}
+	}
+	return members
+}
+
+// whileWaiting takes back the pledge of a sentinel that is Pledged or Joining when it can lead to nothing.
+func (b *bootstrap) whileWaiting() Transition {
+	t := b.table
+	elsewhere := 0
+	for _, p := range t.Live {
+		switch {
+		case p.Said.Formed && slices.Contains(p.Said.Replaces, t.Self.Group):
+			return Transition{Superseded, p.ID, p.Said.Group, p.Said.Founder}
+		case slices.Contains(p.Said.Retired, t.Self.Group):
+			return Transition{Cause: GroupRetired, Peer: p.ID}
+		case p.Said.Group != 0 && !t.InGroup(p):
+			elsewhere++
+		}
+	}
+	// A founder that is merely silent may have formed the group with others. It cannot any more once it, or another
+	// sentinel at its address, announces that it does not know the group.
+	founder := t.Get(t.Self.Founder)
+	if founder != nil {
+		b.founderAddr = founder.Addr
+	}
+	founderLive := founder != nil && founder.Status >= peers.Recent
+	displaced := slices.ContainsFunc(t.Live, func(p *peers.Peer) bool { return p.Addr == b.founderAddr })
+	if founderLive && t.InGroup(founder) || !founderLive && !displaced {
+		b.founderSeen = t.Now
+	}
+	switch {
+	case b.seesMember() || t.Now-t.Started < peers.RecentFor:
+	case t.Self.Late:
+		return Transition{Cause: NotAdmitted}
+	case t.Now-b.founderSeen >= peers.RecentFor:
+		return Transition{Cause: FounderWiped}
+	case !founderLive && elsewhere > t.Known()/2:
+		return Transition{Cause: Outnumbered}
+	}
+	return Transition{}
+}
+
+// seesMember reports whether a live peer holds the state of the group that this sentinel is pledged to.
+func (b *bootstrap) seesMember() bool {
+	return slices.ContainsFunc(b.table.Live, func(p *peers.Peer) bool { return p.Said.Formed && b.table.InGroup(p) })
+}
+
+// waitingFor says why there is no group yet, and what an operator can do where time does not help.
+func (b *bootstrap) waitingFor() (peer, reason string) {
+	t := b.table
+	switch founder := t.Get(t.Self.Founder); {
+	case t.Self.Group == 0:
+		known, here := t.Known(), len(t.Live)+1
+		reason = fmt.Sprintf("it takes %s, and of the %d that are known %d are here", b.need(), known, here)
+		if here < known {
+			reason += "; SENTINEL RESET on each of these forgets sentinels that are gone for good"
+		}
+		return "", reason
+	case b.seesMember():
+		return "", "waits for the group's leader to let it in"
+	case t.Self.IsFounder:
+		return "", fmt.Sprintf("it takes %s, and %d are pledged", b.need(), len(b.pledgers()))
+	case founder != nil && founder.Status >= peers.Recent && t.InGroup(founder):
+		return "", "waits for " + founder.ID + " to form the group"
+	}
+	return t.Self.Founder, "bound to the group that this peer drew, until it is back; if its disk is lost for ever, " +
+		"SENTINEL QUORUM FORCE-NEW-GROUP here makes another"
+}

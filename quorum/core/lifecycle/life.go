@@ -1,0 +1,159 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"valkey/quorum/core/peers"
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
+)
+
+// Life is the state machine. A transition that changes the pledge has two steps: [Life.Begin] gives what must be
+// written and enters Switching, and [Life.Commit] enters the new state once that is durable.
+type Life struct {
+	State  State
+	Target State     // State, or while Switching the state that follows
+	Meta   wire.Meta // as it is on the disk
+
+	table     *peers.Table
+	random    func() uint64
+	bootstrap bootstrap
+	recovery  recovery
+}
+
+// New resumes the life that a disk describes.
+func New(disk wire.State, table *peers.Table, random func() uint64) *Life {
+	state := Pledged
+	switch m := disk.Meta; {
+	case m.Group == 0:
+		state = Unbound
+	case disk.Snapshot != nil:
+		state = Member
+	case m.IsFounder:
+		state = Founding
+	case m.Late:
+		state = Joining
+	}
+	return &Life{State: state, Target: state, Meta: disk.Meta, table: table, random: random,
+		bootstrap: bootstrap{table: table}, recovery: recovery{table: table}}
+}
+
+// Is reports whether the state is one of a set.
+func (l *Life) Is(set State) bool { return l.State&set != 0 }
+
+// Next names the transition that the peers' announcements call for now, if any.
+func (l *Life) Next(log Log) Transition {
+	own := &wire.Announcement{ID: l.Meta.MyID, Applied: log.Applied}
+	switch l.State {
+	case Unbound:
+		return l.bootstrap.whileUnbound(own)
+	case Founding:
+		return l.bootstrap.whileFounding(own)
+	case Pledged, Joining:
+		return l.bootstrap.whileWaiting()
+	case Member:
+		return l.recovery.whileMember(log, l.bootstrap.ownNeed().Least)
+	default:
+		return Transition{}
+	}
+}
+
+// Enter makes a transition that leaves the pledge as it is, Admit or Halt, if the table allows it.
+func (l *Life) Enter(c Cause) {
+	if l.Is(Rules[c].From) {
+		l.State, l.Target = Rules[c].To, Rules[c].To
+	}
+}
+
+// Begin starts a transition, if the table allows it. It gives the Meta to write and, if this sentinel forms a group,
+// that group's first roster.
+func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roster.Roster, ok bool) {
+	rule, old := Rules[t.Cause], l.Meta
+	if !l.Is(rule.From) {
+		return old, nil, false
+	}
+	meta = wire.Meta{MyID: old.MyID, Boot: old.Boot, Retired: old.Retired}
+	switch {
+	case rule.Retires:
+		meta.Retired = slices.Concat(old.Retired[max(0, len(old.Retired)+1-wire.HistoryMax):], []wire.GroupID{old.Group})
+	case t.Cause == Form:
+		meta, first = old, roster.New(old.Group, l.bootstrap.pledgers()...)
+		if applied > 0 { // this ends a dissolved group for its silent voter too, which may trust none of the others
+			first.Replaces = old.Retired
+		}
+	case rule.To == Pledged || rule.To == Joining:
+		meta.Group, meta.Raft, meta.Founder, meta.Late = t.Group, wire.Identity(l.random()), t.Founder, rule.To == Joining
+	case rule.To == Founding || rule.To == Member:
+		meta.Group, meta.Raft = wire.GroupID(wire.Identity(l.random())), wire.Identity(l.random())
+		if meta.Founder, meta.IsFounder = old.MyID, true; rule.To == Member {
+			first = l.successor(meta)
+		}
+	}
+	if t.Cause == Recover {
+		l.recovery.recovered, l.recovery.replaced = meta.Group, l.table.Self.Roster
+	}
+	l.State, l.Target, l.recovery.rank = Switching, rule.To, 0
+	return meta, first, true
+}
+
+// successor is a group of this sentinel alone, in the place of the one that it belongs or is pledged to.
+func (l *Life) successor(meta wire.Meta) *roster.Roster {
+	t := l.table
+	r := roster.New(meta.Group, &roster.Member{Raft: meta.Raft, ID: meta.MyID, Addr: t.Addr})
+	if t.Self.Roster != nil {
+		r.Succeed(t.Self.Roster)
+		return r
+	}
+	if l.Meta.Group != 0 {
+		r.Replaces = []wire.GroupID{l.Meta.Group}
+	}
+	for _, p := range t.Live { // no earlier roster says whom to trust
+		r.Trust(p.Addr)
+	}
+	return r
+}
+
+// Commit ends a transition whose Meta is durable.
+func (l *Life) Commit(meta wire.Meta) {
+	l.Meta, l.State = meta, l.Target
+	l.bootstrap.founderSeen, l.bootstrap.founderAddr = l.table.Now, ""
+	if l.State == Founding { // the others' time to pledge themselves begins now
+		l.table.ChangedAt = l.table.Now
+	}
+}
+
+// SetExpect says how many sentinels form a group from now on.
+func (l *Life) SetExpect(e Expect) {
+	if l.bootstrap.expect != e {
+		l.bootstrap.expect, l.table.ChangedAt, l.table.NewsAt = e, l.table.Now, l.table.Now
+	}
+}
+
+// Need is how many pledges a group would need now.
+func (l *Life) Need() Expect { return l.bootstrap.need() }
+
+// Recovered reports whether this process has formed the present group by Recover.
+func (l *Life) Recovered() bool { return l.Is(Member) && l.recovery.recovered == l.Meta.Group }
+
+// Waiting says why this sentinel is not a member yet. The reason is empty if it does not try to become one.
+func (l *Life) Waiting() (peer, reason string) {
+	if l.Is(Founding|Pledged|Joining) || l.Is(Unbound) && l.bootstrap.expect.Sentinels > 0 {
+		return l.bootstrap.waitingFor()
+	}
+	return "", ""
+}
+
+// Announcement gives what this sentinel says about itself, but for its neighbors.
+func (l *Life) Announcement(log Log) wire.Announcement {
+	m, need := l.Meta, l.bootstrap.ownNeed()
+	a := wire.Announcement{ID: m.MyID, Addr: l.table.Addr, Retired: m.Retired,
+		Need: uint64(need.Sentinels), Least: uint64(need.Least), Known: uint64(l.table.Known())}
+	if !l.Is(Switching | Halted) {
+		a.Group, a.Raft, a.Founder, a.IsFounder, a.Applied = m.Group, m.Raft, m.Founder, m.IsFounder, log.Applied
+	}
+	if l.Is(Member) {
+		a.Formed, a.Leading, a.InContact = true, log.Leading, log.InContact
+		a.Replaces, a.Applied = l.table.Self.Roster.Replaces, l.recovery.rank
+	}
+	return a
+}

@@ -1,0 +1,120 @@
+// Package lifecycle is a member's life as one state machine: how it comes to belong to a group, and every way in which
+// that ends.
+//
+// [Rules] is the transition table. [Life] holds the state, and is the only code that changes the durable pledge in
+// [wire.Meta]. Two parts watch the peers and name the next transition: bootstrap while the sentinel has no group, and
+// recovery while it is a member. The others come from the log or from an operator.
+package lifecycle
+
+import "valkey/quorum/core/wire"
+
+// State is where a sentinel stands. Each value is one bit, so that a rule can name several.
+type State uint8
+
+const (
+	// Unbound has no pledge. It looks for a group to join or to found.
+	Unbound State = 1 << iota
+	// Founding has drawn a group's id and collects pledges. It alone can form that group.
+	Founding
+	// Pledged has promised its vote to a founder. The pledge may be counted at any time, so it binds.
+	Pledged
+	// Joining has pledged itself to a group that was already formed, and waits to be admitted.
+	Joining
+	// Member holds its group's state, as a voter or a learner.
+	Member
+	// Removed was taken out by an operator. It is Unbound on disk, and stays out until its process restarts.
+	Removed
+	// Halted has met a log that this version cannot read, and takes no part until its process restarts.
+	Halted
+	// Switching waits for a transition to be durable. It announces nothing and takes no part in raft.
+	Switching
+)
+
+// Cause names a transition.
+type Cause uint8
+
+// The transitions. Their conditions are with [Rules].
+const (
+	None Cause = iota
+	Found
+	Pledge
+	Join
+	Form
+	Admit
+	Abandon
+	GroupRetired
+	FounderWiped
+	Outnumbered
+	NotAdmitted
+	Superseded
+	Yield
+	Dissolve
+	GroupEnded
+	Estranged
+	Overtaken
+	RolledBack
+	Evict
+	Remove
+	Recover
+	Force
+	Halt
+)
+
+// Rule is one row of the transition table.
+type Rule struct {
+	From, To State
+	// Retires says that the group which the sentinel leaves has ended, or will never be formed. The sentinel remembers
+	// and announces that, which frees the others.
+	Retires bool
+	Reason  string // for the log
+}
+
+// bound are the states in which a sentinel follows the log of a group.
+const bound = Pledged | Joining | Member
+
+// Rules is the transition table. DESIGN.md shows it with the conditions, and a test keeps the two equal.
+var Rules = [...]Rule{
+	Found:  {From: Unbound, To: Founding},
+	Pledge: {From: Unbound, To: Pledged},
+	Join:   {From: Unbound, To: Joining},
+	Form:   {From: Founding, To: Member},
+	Admit:  {From: Pledged | Joining, To: Member},
+
+	Abandon:      {Founding, Unbound, true, "another sentinel has a better claim to the group"},
+	GroupRetired: {Pledged | Joining, Unbound, false, "the group was given up"},
+	FounderWiped: {Pledged, Unbound, false, "the founding sentinel lost its state"},
+	Outnumbered:  {Pledged, Unbound, false, "so many belong to another group that this one cannot form"},
+	NotAdmitted:  {Joining, Unbound, false, "no member is left that could admit it"},
+
+	Superseded: {From: bound, To: Joining},
+	Yield:      {Member, Unbound, true, "it gives way to another"},
+	Dissolve:   {From: Member, To: Unbound, Retires: true},
+	GroupEnded: {Member, Unbound, true, "another member says so"},
+	Estranged:  {Member, Unbound, false, "all the members it knew have been replaced"},
+	Overtaken:  {Member, Unbound, false, "its group lost its majority, and the voters' successors have formed another"},
+	RolledBack: {bound, Unbound, false, "its log lacks entries that it had acknowledged"},
+	Evict:      {bound, Unbound, false, "it was silent, replaced, or removed before this start, and joins again"},
+	Remove:     {bound, Removed, false, "by an operator"},
+
+	Recover: {Member, Member, false, "sentinels with empty folders answer in the place of half of the voters or more"},
+	Force:   {From: Unbound | Founding | bound | Removed, To: Member},
+	Halt:    {From: Unbound | Founding | bound | Removed | Switching, To: Halted},
+}
+
+// Transition is a cause and its particulars. The zero value means that nothing is to be done.
+type Transition struct {
+	Cause Cause
+	Peer  string // the myid that the log should name
+	// Group and Founder say which group to pledge to, where the rule leads to Pledged or Joining.
+	Group   wire.GroupID
+	Founder string
+}
+
+// Log is what a member knows from its own log and clock.
+type Log struct {
+	// Applied is the last index that the machine applied: in this group, or else in the one before.
+	Applied   uint64
+	Leading   bool
+	InContact bool // with a leader that a majority answers
+	Awake     bool // the process has run without a pause for long enough to know who is present
+}

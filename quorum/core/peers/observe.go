@@ -1,0 +1,139 @@
+package peers
+
+import (
+	"slices"
+	"time"
+
+	"valkey/quorum/core/roster"
+	"valkey/quorum/core/wire"
+)
+
+// Observe advances the clock and gives every peer and member its status. It is the only place where the time since a
+// message becomes a judgement. Call it again after the table or Self has changed.
+func (t *Table) Observe(now time.Duration, self Self) {
+	if self.Raft != t.Self.Raft {
+		clear(t.identities)
+	}
+	t.Now, t.Self = now, self
+	live := len(t.Live)
+	t.Live = t.Live[:0]
+	for _, p := range t.known {
+		patience := PresentFor
+		if self.Roster.Member(p.Said.Raft) != nil && (self.Leader == self.Raft || self.Leader == p.Said.Raft) {
+			patience = relayAfter
+		}
+		p.Direct = p.directAt != 0 && now-p.directAt < patience
+		if p.Status = t.byAge(p.Said.ID != "" && !p.excluded, p.SaidAt); p.Status >= Recent {
+			t.Live = append(t.Live, p)
+		}
+		p.Settled = p.Status == Present && now-p.since >= LostAfter
+	}
+	if len(t.Live) != live {
+		t.ChangedAt = now
+	}
+	t.Members = t.Members[:0]
+	if self.Roster != nil {
+		for _, m := range self.Roster.Members {
+			t.Members = append(t.Members, t.member(m))
+		}
+	}
+}
+
+func (t *Table) byAge(ever bool, at time.Duration) Status {
+	switch {
+	case !ever || t.Now-at >= RecentFor:
+		return Absent
+	case t.Now-at >= PresentFor:
+		return Recent
+	}
+	return Present
+}
+
+func (t *Table) member(listed *roster.Member) Member {
+	m := Member{Member: listed, Voter: t.Self.Roster.Votes(listed.Raft), Status: Active}
+	if m.Raft == t.Self.Raft {
+		return m
+	}
+	id := t.identities[m.Raft]
+	heardAt := id.heardAt
+	if p := t.Get(m.ID); p != nil && p.Said.Raft == m.Raft {
+		m.Peer, heardAt = p, max(heardAt, p.SaidAt)
+	}
+	m.Silence = t.Now - max(heardAt, t.Started)
+	switch {
+	case t.IsActive(m.Raft):
+	case m.Silence >= LostAfter && t.displaced(listed):
+		m.Status = Lost
+	default:
+		m.Status = t.byAge(id.heard || m.Peer != nil, heardAt)
+	}
+	return m
+}
+
+// displaced reports whether another sentinel has had a member's address for LostAfter: this one itself, or one that
+// answered there and either waits to join this group or belongs to a working other one.
+func (t *Table) displaced(m *roster.Member) bool {
+	for _, p := range t.Live {
+		if p.Settled && p.At(m.Addr) && p.Said.Raft != m.Raft && (t.InGroup(p) || t.InRivalGroup(p)) {
+			return true
+		}
+	}
+	return m.Addr == t.Addr
+}
+
+// IsActive reports whether an identity is Active. It need not be in the roster: the leader may have joined after the
+// last change that was applied here, and an outgoing voter has left it.
+func (t *Table) IsActive(raft uint64) bool {
+	id := t.identities[raft]
+	return raft == t.Self.Raft || id.heard && t.Now-id.heardAt < ActiveFor
+}
+
+// InRivalGroup reports whether a peer is present and belongs to another group that has a leader, and that this
+// member's group has not replaced.
+func (t *Table) InRivalGroup(p *Peer) bool {
+	return p.Status == Present && p.Said.InContact && t.foreign(p.Said.Group)
+}
+
+func (t *Table) foreign(g wire.GroupID) bool {
+	return g != 0 && g != t.Self.Group && !slices.Contains(t.Self.Roster.Replaces, g)
+}
+
+// foreignFor is how long another group is reported after it was last seen.
+const foreignFor = 30 * time.Second
+
+// Foreign gives another formed group that a member sees, also behind a static list; 0 if it sees no other.
+func (t *Table) Foreign() wire.GroupID {
+	for _, p := range t.known {
+		group, formed := p.Said.Group, p.Said.Formed
+		if p.Said.ID == "" || t.Now-p.SaidAt >= foreignFor {
+			group, formed = p.Group, t.Now-p.seenAt < foreignFor
+		}
+		if formed && t.foreign(group) {
+			return group
+		}
+	}
+	return 0
+}
+
+// Vouches reports whether an announcement names one of the other members that this one knows. Its sender is then in
+// the same line of the group's history, even if it joined after the last change that was applied here.
+func (t *Table) Vouches(a *wire.Announcement) bool {
+	return slices.ContainsFunc(a.Peers, func(n wire.Neighbor) bool {
+		return n.Raft != t.Self.Raft && t.Self.Roster.Is(n.Raft, n.ID)
+	})
+}
+
+// Owns reports whether a peer may speak under an identity in the group. The roster decides. For an identity that is
+// not in it yet, the word of a member does. A sentinel that has no roster believes its founder, and all that hold the
+// group's state.
+func (t *Table) Owns(id string, raft uint64) bool {
+	r := t.Self.Roster
+	if m := r.Member(raft); m != nil {
+		return m.ID == id
+	}
+	return wire.IsIdentity(raft) && slices.ContainsFunc(t.Live, func(p *Peer) bool {
+		credible := t.InGroup(p) && (p.Said.Formed || p.ID == t.Self.Founder) && (r == nil || r.Is(p.Said.Raft, p.ID))
+		n, _ := p.Said.Neighbor(id)
+		return credible && (n.Raft == raft || p.ID == id && p.Said.Raft == raft)
+	})
+}

@@ -1,0 +1,36 @@
+package peers
+
+import "time"
+
+// Status says how alive a sentinel is. The values are ordered: an Active member is Present and Recent too.
+type Status uint8
+
+const (
+	// Lost is a member that has been silent for LostAfter while another sentinel answers at its address. It is the only
+	// evidence that a member will not come back: silence alone proves nothing.
+	Lost Status = iota
+	// Absent was not heard within RecentFor.
+	Absent
+	// Recent was heard within RecentFor. Its announcement still counts, which covers a restart.
+	Recent
+	// Present has missed at most one announcement.
+	Present
+	// Active is an identity that has sent a raft message within ActiveFor. Followers are Active only to their leader.
+	Active
+)
+
+const (
+	// AnnounceEvery is how often an unchanged announcement is repeated.
+	AnnounceEvery = time.Second
+	// ActiveFor is the election timeout.
+	ActiveFor = 500 * time.Millisecond
+	// PresentFor is how long a sentinel stays Present.
+	PresentFor = 5 * AnnounceEvery / 2
+	// RecentFor is how long a sentinel stays Recent.
+	RecentFor = 10 * time.Second
+	// LostAfter covers two elections, in which any leader would have admitted the sentinel at a member's address.
+	LostAfter = 4 * ActiveFor
+	// relayAfter is how long a link that carries heartbeats may be silent before relays are used. It is shorter than an
+	// election timeout, so a follower that is cut off from the leader alone never asks for votes.
+	relayAfter = ActiveFor / 2
+)

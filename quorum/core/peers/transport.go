@@ -1,0 +1,148 @@
+package peers
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"valkey/quorum/core/wire"
+)
+
+const (
+	// relaysMax is how many relays carry a message at a time.
+	relaysMax = 2
+	// relaySnapshotMax is the largest snapshot that is relayed, as a message among others.
+	relaySnapshotMax = wire.MessageMax - 64<<10
+	// deafAfter is how long a peer must say that it does not hear this member before that is believed.
+	deafAfter = 3 * AnnounceEvery / 2
+)
+
+// Send is a message for a peer.
+type Send struct {
+	To      string
+	Message wire.Message
+}
+
+// Transport routes this member's messages and repeats its announcement.
+//
+// Two sentinels that do not hear each other may both hear a third. Announcements say whom their sender hears directly,
+// so each side knows when a link is down in either direction. A message for such a peer also goes to up to relaysMax
+// sentinels that hear it. They pass it on at once, keep nothing, and never pass on what was relayed already.
+//
+// The receiver accepts a peer's messages by one way at a time. Raft tolerates duplicates, but it answers each, and each
+// answer may bring the next append, so duplicates in both directions would double with every round.
+type Transport struct {
+	Table  *Table
+	Outbox []Send // the owner empties it
+
+	announced   wire.Announcement
+	announcedAt time.Duration
+}
+
+// Send queues a message. It reports true for a snapshot that goes through relays only: its fate is not reported.
+func (tr *Transport) Send(to string, m wire.Message) (unreported bool) {
+	t := tr.Table
+	p := t.Get(to)
+	direct := p != nil && p.Direct && !p.Said.DeafTo(t.Self.MyID)
+	if !direct && len(m.Raft.GetSnapshot().GetData()) <= relaySnapshotMax {
+		for _, via := range tr.relays(to) {
+			tr.Outbox = append(tr.Outbox, Send{via.ID, wire.Message{Relay: &wire.Relay{From: t.Self.MyID, To: to, Message: m}}})
+			unreported = m.IsSnapshot()
+		}
+	}
+	if !unreported {
+		tr.Outbox = append(tr.Outbox, Send{to, m})
+	}
+	return unreported
+}
+
+// relays picks sentinels that hear a peer and that this member hears. Those that the peer does not hear come last.
+func (tr *Transport) relays(to string) []*Peer {
+	t := tr.Table
+	var best, oneWay []*Peer
+	target := t.Get(to)
+	for _, p := range t.Live {
+		switch n, _ := p.Said.Neighbor(to); {
+		case p.ID == to || !t.related(p) || !p.Direct || !n.Heard:
+		case target != nil && target.Status >= Recent && target.Said.DeafTo(p.ID):
+			oneWay = append(oneWay, p)
+		default:
+			best = append(best, p)
+		}
+	}
+	best = append(best, oneWay...)
+	return best[:min(len(best), relaysMax)]
+}
+
+// Unreachable reports whether a peer keeps saying that it does not hear this member, and no relay helps. Behind a
+// one-way firewall a follower hears its leader, but learns of no decision, because those wait for its answers.
+func (tr *Transport) Unreachable(id string) bool {
+	p := tr.Table.Get(id)
+	if p == nil || p.deafSince == 0 || tr.Table.Now-p.deafSince < deafAfter {
+		return false
+	}
+	helps := func(via *Peer) bool { return via.deafSince == 0 && !p.Said.DeafTo(via.ID) }
+	return !slices.ContainsFunc(tr.relays(id), helps)
+}
+
+// Receive takes what came on a peer's link. It calls deliver if the message is for this member, with its author.
+func (tr *Transport) Receive(link string, m wire.Message, deliver func(from string, m wire.Message)) {
+	t := tr.Table
+	usable := func(p *Peer) bool { return p != nil && p.Status >= Recent && t.related(p) }
+	switch r := m.Relay; {
+	case r == nil:
+		deliver(link, m)
+	case !usable(t.Get(link)) || r.From == t.Self.MyID:
+	case r.To == t.Self.MyID:
+		if r.From != link && tr.accept(r.From, t.Get(link)) {
+			deliver(r.From, r.Message)
+		}
+	case r.From == link && usable(t.Get(r.To)):
+		tr.Outbox = append(tr.Outbox, Send{r.To, m})
+	}
+	if p := t.Get(link); p != nil { // only now: an announcement may have introduced it
+		p.directAt = t.Now
+	}
+}
+
+// accept reports whether a peer's message counts that came through a relay. A member trusts members only, including
+// one that it does not know yet: the message may hold the very entry by which the relay joined.
+func (tr *Transport) accept(from string, via *Peer) bool {
+	t := tr.Table
+	if r := t.Self.Roster; r != nil && !r.Is(via.Said.Raft, via.ID) && !t.Vouches(&via.Said) {
+		return false
+	}
+	inUse := func(at time.Duration) bool { return at != 0 && t.Now-at < relayAfter }
+	if p := t.Get(from); p != nil {
+		if inUse(p.directAt) || p.via != via.ID && inUse(p.viaAt) {
+			return false
+		}
+		p.via, p.viaAt = via.ID, t.Now
+	}
+	return true
+}
+
+// Neighbors gives what this member's announcement says about others.
+func (tr *Transport) Neighbors() (out []wire.Neighbor) {
+	t := tr.Table
+	for _, m := range t.Members {
+		if p := t.Get(m.ID); m.Raft != t.Self.Raft {
+			out = append(out, wire.Neighbor{ID: m.ID, Addr: m.Addr, Raft: m.Raft, Heard: p != nil && p.Direct})
+		}
+	}
+	for _, p := range t.Live {
+		if t.related(p) && p.Direct && !t.Self.Roster.Has(p.ID) {
+			out = append(out, wire.Neighbor{ID: p.ID, Addr: p.Addr, Heard: true})
+		}
+	}
+	return out[:min(len(out), wire.MembersMax)]
+}
+
+// Due reports whether an announcement has to be sent to all: it has changed, or AnnounceEvery has passed.
+func (tr *Transport) Due(a wire.Announcement) bool {
+	if tr.Table.Now-tr.announcedAt < AnnounceEvery && reflect.DeepEqual(a, tr.announced) {
+		return false
+	}
+	tr.announced, tr.announcedAt = a, tr.Table.Now
+	return true
+}

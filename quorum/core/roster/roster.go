@@ -1,0 +1,261 @@
+// Package roster is the group's own part of the replicated state: who its members are, which of their proposals have
+// been applied, and which addresses it trusts.
+//
+// Like the machine, a [Roster] changes only as entries are applied, so it is the same on all members at equal indexes.
+// That makes its rules part of the format: members of different releases must apply an entry alike.
+package roster
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"valkey/quorum/core/wire"
+)
+
+const (
+	// Version is the first byte of a group's snapshot. Version 1 lacks the trusted addresses.
+	Version = 2
+	// trustedMax is how many addresses a group remembers.
+	trustedMax = 4 * wire.MembersMax
+	// votersAfterPrune is the number of votes below which RESET removes no voter.
+	votersAfterPrune = 2
+)
+
+var (
+	// ErrNoMember says that no member of that name belongs to the group.
+	ErrNoMember = errors.New("quorum: no such member")
+	// ErrLastVoter says that a removal would leave no vote.
+	ErrLastVoter = errors.New("quorum: the last voter stays")
+)
+
+// Roster is the agreed membership of one group. The methods that only look up a member accept a nil Roster.
+type Roster struct {
+	Group    wire.GroupID
+	Replaces []wire.GroupID // groups whose place this one has taken
+	Members  []*Member      // in the order of their identities
+	// Conf is raft's view of the same members, and is stored by raft. A voter that a joint change removes is not in
+	// Members any more, but its vote counts among Conf.VotersOutgoing until the change is complete.
+	Conf *pb.ConfState
+
+	trusted  []string // addresses of the first voters, of their successors, and of members that RESET found alive
+	departed []departed
+}
+
+// Member is one identity in the group. A sentinel that lost its disk may briefly have two.
+type Member struct {
+	Raft    uint64
+	ID      string // myid
+	Addr    string
+	Leaving Leaving
+	Applied Window
+}
+
+// Leaving says whether an operator wants a member gone.
+type Leaving byte
+
+// The reasons to leave.
+const (
+	Staying Leaving = iota
+	Removed         // by name: it stays out until its process restarts
+	Pruned          // by RESET, because it was silent: it may come back at once
+)
+
+// departed is an identity that has left. It is remembered so that its owner can be told.
+type departed struct {
+	raft  uint64
+	final bool
+}
+
+// New gives a group's first roster, in which all members vote and all their addresses are trusted.
+func New(group wire.GroupID, members ...*Member) *Roster {
+	r := &Roster{Group: group, Conf: &pb.ConfState{AutoLeave: new(false)}}
+	for _, m := range members {
+		r.add(m)
+	}
+	for _, m := range r.Members {
+		r.Conf.Voters = append(r.Conf.Voters, m.Raft)
+		r.Trust(m.Addr)
+	}
+	return r
+}
+
+// Member looks an identity up; nil if it is not a member.
+func (r *Roster) Member(raft uint64) *Member {
+	if r != nil {
+		if i, found := r.search(raft); found {
+			return r.Members[i]
+		}
+	}
+	return nil
+}
+
+func (r *Roster) search(raft uint64) (i int, found bool) {
+	return slices.BinarySearchFunc(r.Members, raft, func(m *Member, raft uint64) int { return cmp.Compare(m.Raft, raft) })
+}
+
+func (r *Roster) add(m *Member) {
+	if i, found := r.search(m.Raft); !found {
+		r.Members = slices.Insert(r.Members, i, m)
+	}
+}
+
+// Has reports whether a sentinel is a member under any identity.
+func (r *Roster) Has(id string) bool {
+	return r != nil && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.ID == id })
+}
+
+// Is reports whether an identity is a member and belongs to that sentinel.
+func (r *Roster) Is(raft uint64, id string) bool {
+	m := r.Member(raft)
+	return m != nil && m.ID == id
+}
+
+// Departed gives the notice for an identity that has left, or nil.
+func (r *Roster) Departed(raft uint64) *wire.Notice {
+	if r == nil || r.Member(raft) != nil {
+		return nil
+	}
+	if i := slices.IndexFunc(r.departed, func(d departed) bool { return d.raft == raft }); i >= 0 {
+		return &wire.Notice{Group: r.Group, Raft: raft, Final: r.departed[i].final, Term: math.MaxUint64}
+	}
+	return nil
+}
+
+// Votes reports whether an identity is a voter.
+func (r *Roster) Votes(raft uint64) bool { return slices.Contains(r.Conf.GetVoters(), raft) }
+
+// Joint reports whether votes are changing hands, so that decisions need the outgoing voters too.
+func (r *Roster) Joint() bool { return len(r.Conf.GetVotersOutgoing()) > 0 }
+
+// HasQuorum reports whether the voters that count could decide.
+func (r *Roster) HasQuorum(counts func(raft uint64) bool) bool {
+	return Majority(r.Conf.GetVoters(), counts) && (!r.Joint() || Majority(r.Conf.GetVotersOutgoing(), counts))
+}
+
+// Majority reports whether more than half of the voters count.
+func Majority(voters []uint64, counts func(raft uint64) bool) bool {
+	counted := 0
+	for _, raft := range voters {
+		if counts(raft) {
+			counted++
+		}
+	}
+	return counted > len(voters)/2
+}
+
+// Trusts reports whether a member at that address may have a vote without a password.
+func (r *Roster) Trusts(addr string) bool { return slices.Contains(r.trusted, addr) }
+
+// Trust adds a trusted address.
+func (r *Roster) Trust(addr string) {
+	if !r.Trusts(addr) {
+		r.trusted = append(r.trusted, addr)
+		r.trusted = r.trusted[max(0, len(r.trusted)-trustedMax):]
+	}
+}
+
+// Succeed makes a new group the successor of an old one: it takes over its trust and the groups that it had replaced.
+func (r *Roster) Succeed(old *Roster) {
+	for _, addr := range old.trusted {
+		r.Trust(addr)
+	}
+	r.Replaces = append([]wire.GroupID{old.Group}, old.Replaces[:min(len(old.Replaces), wire.HistoryMax-1)]...)
+}
+
+// stayingVoters counts the voters that are not about to leave, without those of one sentinel.
+func (r *Roster) stayingVoters(except string) (n int) {
+	for _, m := range r.Members {
+		if r.Votes(m.Raft) && m.Leaving == Staying && m.ID != except {
+			n++
+		}
+	}
+	return n
+}
+
+// Remove applies an entry of KindRemove. It only marks the member; the leader then changes the configuration.
+func (r *Roster) Remove(id string) error {
+	switch {
+	case !r.Has(id):
+		return ErrNoMember
+	case r.stayingVoters(id) == 0:
+		return ErrLastVoter
+	}
+	for _, m := range r.Members {
+		if m.ID == id {
+			m.Leaving = Removed
+		}
+	}
+	return nil
+}
+
+// Prune applies an entry of KindPrune. It marks the named members as long as enough votes remain, and trusts the
+// addresses of the others.
+func (r *Roster) Prune(data []byte) {
+	named := map[uint64]bool{}
+	for c := wire.Reader(data); len(c.Buf) > 0; {
+		var raft uint64
+		c.Fixed(&raft)
+		named[raft] = true
+		needed := r.Votes(raft) && r.stayingVoters("") <= votersAfterPrune
+		if m := r.Member(raft); m != nil && m.Leaving == Staying && !needed {
+			m.Leaving = Pruned
+		}
+	}
+	for _, m := range r.Members {
+		if !named[m.Raft] && m.Leaving == Staying {
+			r.Trust(m.Addr)
+		}
+	}
+}
+
+// Encode gives the data of a group's snapshot: the roster, then the machine's state.
+func (r *Roster) Encode(machine []byte) []byte {
+	c := wire.Codec{Buf: []byte{Version}}
+	r.code(&c, Version)
+	return append(c.Buf, machine...)
+}
+
+// Decode reads a group's snapshot.
+func Decode(s *pb.Snapshot) (r *Roster, machine []byte, err error) {
+	c := wire.Reader(s.GetData())
+	var version byte
+	if c.Byte(&version); c.Err == nil && (version < 1 || version > Version) {
+		return nil, nil, fmt.Errorf("quorum: snapshot of version %d, this one knows %d", version, Version)
+	}
+	r = &Roster{Conf: s.GetMetadata().GetConfState()}
+	r.code(c, version)
+	for i, m := range r.Members {
+		c.Require(m.Leaving <= Pruned && (i == 0 || r.Members[i-1].Raft < m.Raft))
+		if version == 1 {
+			r.Trust(m.Addr)
+		}
+	}
+	return r, c.Buf, c.Err
+}
+
+func (r *Roster) code(c *wire.Codec, version byte) {
+	c.Group(&r.Group)
+	if wire.List(c, &r.Replaces, wire.HistoryMax, c.Group); version >= 2 {
+		wire.List(c, &r.trusted, trustedMax, c.Name)
+	}
+	wire.List(c, &r.Members, math.MaxInt, func(p **Member) {
+		m := wire.Ensure(p)
+		c.Fixed(&m.Raft)
+		c.Name(&m.ID)
+		c.Name(&m.Addr)
+		c.Byte((*byte)(&m.Leaving))
+		c.Uint(&m.Applied.top)
+		for i := range m.Applied.bits {
+			c.Fixed(&m.Applied.bits[i])
+		}
+	})
+	wire.List(c, &r.departed, wire.HistoryMax, func(d *departed) {
+		c.Fixed(&d.raft)
+		c.Bool(&d.final)
+	})
+}
