@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"sync"
 	"time"
 
@@ -123,7 +122,7 @@ func New(o Options) (*Sentinel, error) {
 // Serve listens and watches until ctx ends, a signal comes or a client asks for a shutdown. After ErrCrashed the
 // process is to end at once: goroutines are left behind.
 func (s *Sentinel) Serve(ctx context.Context) error {
-	runtime.GOMAXPROCS(max(int(s.config.IoThreads)+1, runtime.NumCPU())) // a loop keeps its P while it waits
+	shell.FitProcs(int(s.config.IoThreads))
 	s.ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
 	signals := shell.CatchSignals()

@@ -3,7 +3,6 @@ package server
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"time"
 
 	"valkey/configs"
@@ -68,7 +67,7 @@ func (s *Server) rebind(listen func([]string, int) error, port int64, refusal st
 
 // setLoops changes how many event loops share the clients that come from now on.
 func (s *Server) setLoops() error {
-	runtime.GOMAXPROCS(minProcs(s.Loops()))
+	shell.FitProcs(s.Loops())
 	if err := s.loops.SetLoops(s.Loops()); err != nil {
 		s.log.Warn().Err(err).Msg("Failed to start event loops")
 		return errors.New("the event loops cannot be started")
@@ -92,8 +91,5 @@ func (s *Server) setMaxclients() error {
 	return nil
 }
 
-// Loops is how many event loops the server runs; GOMAXPROCS must be above it.
+// Loops is how many event loops the server runs.
 func (s *Server) Loops() int { return max(int(s.config.IoThreads), 1) }
-
-// minProcs leaves a P for the collector and for background work beside the loops, which keep theirs while they wait.
-func minProcs(loops int) int { return max(loops+1, runtime.NumCPU()) }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"runtime/debug"
 	"time"
 
@@ -91,11 +92,13 @@ func (h *handler) run(cmd *netloop.Command, p *engine.Prepared) {
 	case cl.CloseASAP:
 	case h.s.shutdown.Done: // the data is on its disk as it is: no write may be acknowledged any more
 		cl.CloseASAP = true
-	case cmd.Err != nil:
-		h.s.conns.ProtocolError(cmd)
-	default:
+	case cmd.Err == nil:
 		h.s.conns.Lend(cl)
 		h.s.engine.Execute(p)
+	case errors.Is(cmd.Err, netloop.ErrNoMemory):
+		h.s.engine.RefuseUnread(cl)
+	default:
+		h.s.conns.ProtocolError(cmd)
 	}
 	h.s.conns.After(cmd.Conn, cl)
 }

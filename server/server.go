@@ -94,7 +94,7 @@ func New(o Options) (*Server, error) {
 	}
 	if s.store, err = store.New(store.Options{
 		Databases: int(c.Databases), HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
-		Kinds: kinds.All(),
+		Kinds: kinds.All(), Allowance: shell.DataAllowance,
 	}); err != nil {
 		return nil, fmt.Errorf("server: %w", err)
 	}
@@ -113,7 +113,9 @@ func New(o Options) (*Server, error) {
 	}
 	s.history = s.engine.History
 	s.conns.Open(&s.engine.Front)
-	if s.loops, err = netloop.New(shell.Network(s.log.Logger, c, &s.conns), &handler{s: s}); err != nil {
+	network := shell.Network(s.log.Logger, c, &s.conns)
+	network.Lend, network.Allowance = s.engine.Lend, shell.BufferAllowance
+	if s.loops, err = netloop.New(network, &handler{s: s}); err != nil {
 		return nil, fmt.Errorf("server: %w", err)
 	}
 	s.certificates.Open(&s.engine.Front, s.loops, s.fs, s.log.Logger)
@@ -236,15 +238,15 @@ func (s *Server) loadData(ctx context.Context) bool {
 	return true
 }
 
-// Serve listens and serves until ctx ends, a signal comes or a client asks for a shutdown. It raises GOMAXPROCS
-// above the number of loops.
+// Serve listens and serves until ctx ends, a signal comes or a client asks for a shutdown.
 func (s *Server) Serve(ctx context.Context) error {
-	runtime.GOMAXPROCS(minProcs(s.Loops()))
+	shell.FitProcs(s.Loops())
 	defer s.stop()
 	defer context.AfterFunc(ctx, s.stop)()
 	ctx = s.ctx
 	go s.onSignals(ctx, shell.CatchSignals()) // ends with ctx
 	go s.onCrashSignals(ctx)                  // likewise
+	go trimHeap(ctx)                          // likewise
 	return s.run(ctx)
 }
 

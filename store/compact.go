@@ -18,9 +18,9 @@ type begun struct {
 
 // Compact goes on through all keys, about n elements further, and moves what lies in slabs that are not nearly full
 // into fuller ones, so that the system gets pages back. It reports whether the round goes on; the first call begins
-// one. While a cut runs or a value is pinned nothing moves: they know entries and values by where they are.
+// one. While a cut runs nothing moves, and a pinned value never does: they are known by where they are.
 func (s *Store) Compact(n int) (more bool) {
-	if s.marks != 0 || len(s.pins) > 0 {
+	if s.marks != 0 {
 		return false
 	}
 	c := &s.compacting
@@ -63,7 +63,7 @@ func (db *DB) compact(e Entry) Entry {
 			db.timed.In(hash).Replace(hash, old, to)
 		}
 	}
-	if h.has(flagOuter) {
+	if h.has(flagOuter) && !s.pinned(e.outer(h)) {
 		o := e.outer(h)
 		if to, moved := s.arena.Move(o.ref, o.cap); moved {
 			o.ref = to

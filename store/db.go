@@ -168,7 +168,7 @@ func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entr
 // rewrite replaces the value within an entry whose memory suits, and within an outer value's when that does too.
 func (s *Store) rewrite(e Entry, h header, v *value) {
 	if v.outer() && h.has(flagOuter) {
-		if o := e.outer(h); mem.Cap(len(v.text)) == o.cap && !s.pinned(o) {
+		if o := e.outer(h); mem.Cap(len(v.text)) == o.cap && !s.pinned(o) && !s.Lent(v.text) {
 			copy(s.arena.Bytes(o.ref, o.cap), v.text)
 			o.len = len(v.text)
 			e.setHeader(v.apply(h))

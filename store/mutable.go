@@ -66,7 +66,7 @@ func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []b
 		}
 		switch {
 		case n > o.cap:
-			o = db.s.grow(o, n)
+			o = db.s.replace(o, roomFor(n))
 		case db.s.pinned(o) && !db.s.giveWay(o, from, to):
 			o = db.s.replace(o, o.cap)
 		}
@@ -118,13 +118,12 @@ func (db *DB) reshape(e Entry, h header, enc Encoding, old []byte, n, embed int)
 	return fresh, b
 }
 
-// grow moves an outer value to a larger place.
-func (s *Store) grow(o outer, n int) outer {
-	room := n + n/8
+// roomFor returns how much room a value gets that has to grow to n bytes.
+func roomFor(n int) int {
 	if n < doubleMax {
-		room = 2 * n
+		return 2 * n
 	}
-	return s.replace(o, room)
+	return n + n/8
 }
 
 // replace moves an outer value to a place of that many bytes.

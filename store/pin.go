@@ -30,6 +30,7 @@ type pin struct {
 	cap     int
 	holders []*Pinned
 	freed   bool // no entry has it any more: the last Unpin frees it
+	lent    bool // no entry has had it yet: see Borrow
 }
 
 // Pin keeps the bytes of a string value of PinMin or more where they are, whatever happens to the entry: the last Unpin

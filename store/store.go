@@ -64,7 +64,7 @@ type Store struct {
 
 	pins        map[mem.Ref]pin
 	pinnedBytes int
-	freedPins   int // bytes of pinned values that no entry has any more
+	freedPins   int // bytes of pinned values that no entry has, loans among them
 
 	compacting compaction
 

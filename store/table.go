@@ -41,10 +41,10 @@ func (s *Store) hashOf(r mem.Ref) uint64 { return s.key.Sum64(Entry{s, r}.Key())
 func (t *table) account(s *Store, used int) { t.bytes += s.allocated() - used }
 
 // Reserve makes room in the indexes of an empty database for so many keys, and keys with a deadline, so that filling
-// it splits nothing. The numbers are taken as a hint: a database that is not empty, and what goes beyond a bound,
-// grows step by step as always.
+// it splits nothing. The numbers are taken as a hint: a database that is not empty, and what goes beyond a bound
+// or the memory that there is, grows step by step as always.
 func (db *DB) Reserve(keys, volatile int) {
-	if db.Len() != 0 {
+	if db.Len() != 0 || !db.s.arena.Ensure(index.ReserveBytes(keys)+index.ReserveBytes(volatile), SpareForWrites) {
 		return
 	}
 	used := db.s.allocated()

@@ -62,17 +62,19 @@ func (s *Store) put(body []byte, v *value) {
 	switch {
 	case v.enc == Int:
 		binary.LittleEndian.PutUint64(body, uint64(v.num))
-	case v.outer():
-		putOuter(body, s.newOuter(v.text, len(v.text)))
-	default:
+	case !v.outer():
 		copy(body, v.text)
+	case s.Lent(v.text):
+		putOuter(body, s.adopt(v.text))
+	default:
+		putOuter(body, s.newOuter(v.text, len(v.text)))
 	}
 }
 
 // newOuter returns a copy of text with room for n bytes.
 func (s *Store) newOuter(text []byte, n int) outer {
 	n = mem.Cap(n)
-	r := s.arena.Alloc(n)
+	r := s.arena.AllocRoom(n, len(text))
 	copy(s.arena.Bytes(r, n), text)
 	return outer{ref: r, len: len(text), cap: n}
 }

@@ -29,6 +29,7 @@ const (
 	hadBig                           // the query buffer has received a big argument
 	inReread                         // stands in Loop.rereads
 	sourceFull                       // the source has more than the socket, or the round, takes
+	skipping                         // the request under way is thrown away as it comes
 )
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
@@ -49,6 +50,7 @@ type Conn struct {
 	// Received and not executed: in[start:]. The buffer is nil while it is not needed; see query.go.
 	in        []byte
 	start     int
+	loan      *loan // that in lies in, or nil
 	parser    resp.Parser
 	taken     int    // bytes of this round's commands that were executed
 	peak      int    // most bytes held in `in` since the last sweep

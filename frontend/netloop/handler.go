@@ -30,6 +30,9 @@ type Handler interface {
 // making a request of it.
 var ErrQueryBuffer = errors.New("netloop: query buffer limit reached")
 
+// ErrNoMemory is the Err of a Command that was thrown away as it came, for lack of memory. The connection goes on.
+var ErrNoMemory = errors.New("netloop: no memory for the request")
+
 // Command is one request. Args are slices of a read buffer that dies with the round: what is kept is copied.
 type Command struct {
 	Conn *Conn
@@ -38,6 +41,7 @@ type Command struct {
 
 	// Err is set when the stream cannot be read on: a *resp.ProtocolError, to be replied to, with what cannot be read as
 	// the only one of Args, or ErrQueryBuffer. The loop closes the connection once the replies are written.
+	// Or it is ErrNoMemory.
 	Err error
 }
 
@@ -61,7 +65,7 @@ func (r *Round) Take(i int) bool {
 		return false
 	}
 	c.taken += cmd.Size
-	if cmd.Err != nil {
+	if cmd.Err != nil && !errors.Is(cmd.Err, ErrNoMemory) {
 		c.flags |= failed
 	}
 	return true

@@ -121,6 +121,7 @@ func (l *Loop) cycle() {
 	}
 	if now >= l.nextSweep {
 		l.sweep()
+		l.server.countProcs()
 		l.server.retryAccept(l)
 		l.nextSweep = now + sweepEvery
 	}

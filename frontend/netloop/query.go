@@ -13,18 +13,24 @@ import (
 // others, until the sweep finds the client idle or the buffer larger than it needs.
 //
 // A large one is mapped and not on the heap: it grows without being copied and, when it goes, is gone at once instead
-// of at the collector's leisure.
+// of at the collector's leisure. One for a big argument is a loan, if the handler has one to give.
 
 // keep makes rest, which lies in the shared buffer, the contents of c's query buffer.
 func (l *Loop) keep(c *Conn, rest []byte) {
 	c.in, c.start = c.in[:0], 0
-	l.reserve(c, len(rest), c.parser.Want())
+	if !l.reserve(c, len(rest), c.parser.Want()) {
+		l.resize(c, len(rest))
+	}
 	c.in = append(c.in, rest...)
 	l.publishQuery(c)
 }
 
 // consume takes n bytes off the front of c's query buffer.
 func (l *Loop) consume(c *Conn, n int) {
+	if c.loan != nil && n > 0 {
+		l.endLoan(c, n)
+		return
+	}
 	c.start += n
 	if c.start == len(c.in) {
 		c.in, c.start = c.in[:0], 0
@@ -35,21 +41,41 @@ func (l *Loop) consume(c *Conn, n int) {
 // reserve sees to room in c's query buffer for used bytes and some of what is expected behind them: want bytes, or an
 // amount that nobody knows if want is 0. An announced length is believed up to queryTrusted; beyond it the buffer is at
 // most twice what was received, so a lie about 512 MB costs its sender the sending. Room that is there is used up
-// before the buffer grows, so that the work is linear however large the request becomes.
-func (l *Loop) reserve(c *Conn, used, want int) {
+// before the buffer grows, so that the work is linear however large the request becomes. It reports false if there is no
+// memory for that.
+func (l *Loop) reserve(c *Conn, used, want int) bool {
+	l.borrow(c)
 	some, size := min(want, readMax), used+want
 	if want == 0 {
 		some, size = queryMin/2, max(2*used, used+queryMin/2)
 	}
-	if cap(c.in)-c.start-used >= some {
-		return
+	size = max(min(size, max(2*used, queryTrusted)), queryMin)
+	inLoan := c.loan != nil && used < len(c.loan.buf)
+	if inLoan {
+		some, size = min(some, len(c.loan.buf)-used), min(size, len(c.loan.buf))
 	}
-	if cap(c.in)-used >= some {
+	switch {
+	case cap(c.in)-c.start-used >= some:
+	case cap(c.in)-used >= some:
 		c.in = c.in[:copy(c.in, c.in[c.start:])]
 		c.start = 0
-		return
+	case !inLoan && !l.mayMap(c, size):
+		return false
+	default:
+		l.resize(c, size)
 	}
-	l.resize(c, max(min(size, max(2*used, queryTrusted)), queryMin))
+	return true
+}
+
+// mayMap reports whether the allowance has room for c's query buffer to grow to a size.
+func (l *Loop) mayMap(c *Conn, size int) bool {
+	if size < mappedMin || l.server.allowance == nil {
+		return true
+	}
+	if c.flags&isMapped != 0 {
+		size -= cap(c.in)
+	}
+	return size <= l.server.allowance()
 }
 
 // resize moves what c's query buffer holds into one of another size, which must have room for it; 0 frees it.
@@ -82,6 +108,13 @@ func (l *Loop) resize(c *Conn, size int) {
 // moved returns a buffer of the wanted size with the contents of old, which is used no more. The flag isMapped tells
 // which kind of memory c has.
 func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
+	if ln := c.loan; ln != nil {
+		if size > 0 && size <= len(ln.buf) {
+			return ln.buf[:len(old):size]
+		}
+		c.loan = nil
+		defer ln.giveBack()
+	}
 	was := c.flags&isMapped != 0
 	if size >= mappedMin {
 		var b []byte
@@ -114,22 +147,19 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 // cheaper. It belongs to the handler's Run.
 func (c *Conn) Retain(size int) (release func()) {
 	l := c.loop
-	if size < mappedMin || c.flags&isMapped == 0 {
+	if size < mappedMin || c.flags&isMapped == 0 && c.loan == nil {
 		return nil
 	}
 	t := &l.touched[slices.IndexFunc(l.touched, func(t touch) bool { return t.conn == c })]
 	if !t.own || len(t.data)-c.taken > size {
 		return nil
 	}
-	mapping := c.in[:cap(c.in)]
 	t.own = false // settle copies what follows the command
-	c.in, c.start = nil, 0
-	c.flags &^= isMapped
-	l.resize(c, 0)
+	free := l.takeBuffer(c)
 	var released atomic.Bool // by one of the two: the caller and the round
 	release = func() {
 		if released.Swap(true) {
-			go unmap(mapping) // ends by itself, after some 50 µs per MB
+			l.server.group.Go(free) // owned by Run; ends by itself, after some 50 µs per MB
 		}
 	}
 	l.done = append(l.done, release)

@@ -13,6 +13,8 @@ func (l *Loop) readable(c *Conn) {
 		l.readOnto(c) // kept until Release
 	case c.flags&inBacklog != 0:
 		// First what it has sent before.
+	case c.flags&skipping != 0:
+		l.skip(c)
 	case c.queued() > carryMax || c.parser.Want() > readMax-carryMax:
 		l.readOwn(c)
 	default:
@@ -58,7 +60,10 @@ func (l *Loop) readOnto(c *Conn) bool {
 	if c.parser.Awaited() < bigArgument {
 		want = 0 // the end of a small argument says nothing of what is behind it
 	}
-	l.reserve(c, c.queued(), want)
+	if !l.reserve(c, c.queued(), want) {
+		l.starve(c)
+		return false
+	}
 	room := c.in[len(c.in):cap(c.in)]
 	if want > 0 {
 		// Not a byte more: the buffer is the argument's then, and what follows can be parsed where it arrives.
@@ -79,13 +84,56 @@ func (l *Loop) readOnto(c *Conn) bool {
 	}
 	// The overhead counts, as eight million empty arguments cost more than their bytes.
 	if c.queued()+c.parser.Overhead() > queryAllowance(limit, c.parser.Parsed()) {
-		c.flags |= inRound
-		c.taken = 0
-		l.commands = append(l.commands, Command{Conn: c, Err: ErrQueryBuffer})
-		l.touched = append(l.touched, touch{conn: c, data: c.in[c.start:], own: true})
+		l.report(Command{Conn: c, Err: ErrQueryBuffer})
 		return false
 	}
 	return true
+}
+
+// report makes a Command with an Err the part of its connection in this round.
+func (l *Loop) report(cmd Command) {
+	c := cmd.Conn
+	c.flags |= inRound
+	c.taken = 0
+	l.commands = append(l.commands, cmd)
+	l.touched = append(l.touched, touch{conn: c, data: c.in[c.start:], own: true, again: c.queued() > 0})
+}
+
+// starve gives up the request that c has no memory for. If others wait in front of it, the connection has to end.
+func (l *Loop) starve(c *Conn) {
+	if c.flags&held != 0 || !c.parser.InArray() {
+		l.report(Command{Conn: c, Err: ErrQueryBuffer})
+		return
+	}
+	c.flags |= skipping
+	l.discard(c)
+}
+
+// skip reads more of a request that was given up.
+func (l *Loop) skip(c *Conn) {
+	if cap(c.in)-len(c.in) < queryMin {
+		l.resize(c, c.queued()+readMax)
+	}
+	if n := l.read(c, c.in[len(c.in):cap(c.in)]); n > 0 {
+		c.in = c.in[:len(c.in)+n]
+		l.discard(c)
+	}
+}
+
+// discard takes what belongs to that request out of c's query buffer, and reports the request when it has ended.
+func (l *Loop) discard(c *Conn) {
+	n, done, err := c.parser.Skip(c.in[c.start:], c.limits.Load())
+	l.consume(c, n)
+	if cap(c.in) >= queryLarge {
+		l.resize(c, c.queued())
+	}
+	switch {
+	case err != nil:
+		l.report(Command{Conn: c, Err: err, Args: [][]byte{c.in[c.start:]}})
+	case done:
+		c.flags &^= skipping
+		l.report(Command{Conn: c, Err: ErrNoMemory})
+	}
 }
 
 // queryAllowance is how many bytes a connection may hold under a query buffer limit. Valkey moves complete arguments

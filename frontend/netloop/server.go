@@ -26,6 +26,11 @@ type Config struct {
 	AcceptTLSMax   int           // connections with TLS accepted in one turn of a loop, 1 by default
 	HandshakeMax   time.Duration // how long a TLS handshake may take, 10 s by default
 
+	// Lend, unless nil, is asked for the memory of requests with a big argument.
+	Lend Lender
+	// Allowance, unless nil, says how many more bytes query buffers may map. A request beyond that becomes ErrNoMemory.
+	Allowance func() int
+
 	// Warn is told what an operator should know and what the server goes on after. It is called from any loop.
 	Warn func(msg string, err error)
 	// Refused is told of a connection whose TLS handshake failed. It is called from any goroutine.
@@ -34,12 +39,14 @@ type Config struct {
 
 // Server owns the loops and what listens for them.
 type Server struct {
-	handler  Handler
-	warn     func(msg string, err error)
-	refused  func(remote string, err error)
-	limits   *resp.Limits
-	stopping atomic.Bool
-	tickNow  atomic.Bool
+	handler   Handler
+	warn      func(msg string, err error)
+	refused   func(remote string, err error)
+	limits    *resp.Limits
+	lend      Lender
+	allowance func() int
+	stopping  atomic.Bool
+	tickNow   atomic.Bool
 
 	// Settings that may change while the loops run.
 	queryMax     atomic.Int64
@@ -90,7 +97,7 @@ type Stats struct {
 func New(cfg Config, h Handler) (*Server, error) {
 	s := &Server{
 		handler: h, warn: cfg.Warn, refused: cfg.Refused, limits: cfg.Limits, mptcp: cfg.MPTCP, mark: cfg.SocketMark,
-		handshakeMax: handshakeMax,
+		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance,
 	}
 	if cfg.HandshakeMax > 0 {
 		s.handshakeMax = cfg.HandshakeMax
@@ -140,9 +147,12 @@ func (s *Server) SetLoops(n int) error {
 		}
 	}
 	s.active.Store(int64(n))
-	s.keepP.Store(runtime.GOMAXPROCS(0) > len(s.Loops()))
+	s.countProcs()
 	return nil
 }
+
+// countProcs decides whether the loops keep their P. The runtime changes GOMAXPROCS with a container's CPU limit.
+func (s *Server) countProcs() { s.keepP.Store(runtime.GOMAXPROCS(0) > len(s.Loops())) }
 
 // Run serves until ctx ends. Then every connection is closed, the handler told, and all goroutines are gone.
 //
@@ -187,7 +197,7 @@ func (s *Server) start() {
 	for _, k := range s.handshakers {
 		s.group.Go(k.serve) // owned by Run; ends when stopping is set, within one step of a handshake
 	}
-	s.keepP.Store(runtime.GOMAXPROCS(0) > len(s.Loops()))
+	s.countProcs()
 	for _, l := range s.Loops() {
 		s.group.Go(l.serve) // owned by Run; ends when stopping is set, within one turn
 	}

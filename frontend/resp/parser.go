@@ -112,6 +112,24 @@ func (p *Parser) Awaited() int {
 // others.
 func (p *Parser) Parsed() int { return p.pos }
 
+// InArray reports whether the request under way is an array whose header has been read.
+func (p *Parser) InArray() bool { return p.left > 0 }
+
+// Skip is Next for such a request if it is not wanted. The first n bytes of buf belong to it and must not come again.
+func (p *Parser) Skip(buf []byte, lim *Limits) (n int, done bool, err error) {
+	if done, err = p.arguments(buf, lim); err != nil {
+		return 0, false, err
+	}
+	n, p.pos = p.pos, 0
+	if done {
+		p.Reset()
+	} else if p.bulk > 0 {
+		part := min(p.bulk, len(buf)-n)
+		n, p.bulk = n+part, p.bulk-part
+	}
+	return n, done, nil
+}
+
 // Reset forgets a half-parsed request; the next call of Next starts at the first byte of its buffer.
 func (p *Parser) Reset() { *p = Parser{} }
 

@@ -15,7 +15,7 @@ import (
 // that of the event loop which executes INFO.
 func Usage() session.Usage {
 	u := session.Usage{
-		ResidentBytes: residentBytes(),
+		ResidentBytes: statm(statmResident),
 		CPU:           cpuTime(unix.RUSAGE_SELF), ThreadCPU: cpuTime(unix.RUSAGE_THREAD),
 	}
 	var info unix.Sysinfo_t
@@ -33,17 +33,24 @@ func cpuTime(who int) session.CPUTime {
 	return session.CPUTime{System: time.Duration(r.Stime.Nano()), User: time.Duration(r.Utime.Nano())}
 }
 
-// residentBytes reads the second figure of statm, which is in pages.
-func residentBytes() uint64 {
+// The figures of /proc/self/statm.
+const (
+	statmSize     = 0
+	statmResident = 1
+	statmData     = 5
+)
+
+// statm returns one of them in bytes.
+func statm(figure int) uint64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
 		return 0
 	}
 	fields := bytes.Fields(text)
-	if len(fields) < 2 {
+	if len(fields) <= figure {
 		return 0
 	}
-	pages, err := strconv.ParseUint(string(fields[1]), 10, 64)
+	pages, err := strconv.ParseUint(string(fields[figure]), 10, 64)
 	if err != nil {
 		return 0
 	}

@@ -66,6 +66,9 @@ func (t *copying) copySome(elements int) (more bool) {
 		return false
 	}
 	to, k := t.aside.DB(0), en.Kind()
+	if t.e.limited && to.Ensure(en.MemoryUsage()/max(en.Elements(), 1)*elements) != nil {
+		return false
+	}
 	ed := to.At(to.Find(t.from.Name, t.from.Hash))
 	if ed.Entry().Exists() {
 		ed.Begin()

@@ -18,6 +18,7 @@ func (e *Engine) Cron() (nextMs int64) {
 		e.cron.agedMs = now
 		e.Store.AgeFreed()
 	}
+	e.limited = e.Store.Limited()
 	e.limitRead()
 	if e.Config.Maxmemory > 0 && e.evictable.running {
 		e.makeRoom()

@@ -288,7 +288,7 @@ func (e *Engine) reject(c *Call, err error) bool {
 // fail writes an error reply and counts it.
 func (e *Engine) fail(c *Call, err error) {
 	e.Fail(&c.Call, err)
-	if (c.Client.Obeyed || c.Client.IsReplica()) && c.script == nil {
+	if (c.Client.Obeyed || c.Client.IsReplica()) && c.script == nil && !e.ClosedForMemory(c.Client) {
 		e.unexpected(c, err.Error())
 	}
 }

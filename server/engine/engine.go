@@ -68,9 +68,12 @@ type Engine struct {
 	gates       Gate
 	diskError   error // why GateDisk is set
 	outOfMemory bool  // as the client's present command found it; see makeRoom
+	limited     bool  // the system may refuse memory; see demand.go
 	stringMax   int   // see StringMax
 
-	diskWarningMs int64 // when the log may be told again of a replica's disk that fails
+	diskWarningMs    int64           // when the log may be told again of a replica's disk that fails
+	starvedWarningMs int64           // and of memory that the system refuses
+	starved          *session.Client // see ClosedForMemory
 
 	acksWanted bool      // see RequestAcks
 	replicated [2]uint64 // bytes read and sent at the last reset of the statistics
@@ -150,7 +153,7 @@ func New(o Options) *Engine {
 	if e.stringMax = o.StringMax; e.stringMax == 0 {
 		e.stringMax = stringMaxDefault
 	}
-	e.expiry.active = true
+	e.expiry.active, e.limited = true, o.Store.Limited()
 	e.SetAging()
 	e.SetLimits()
 	return e

@@ -23,6 +23,7 @@ const (
 	ErrNotPositive  = resp.Error("ERR value is out of range, must be positive")
 	ErrNotFloat     = resp.Error("ERR value is not a valid float")
 	ErrOOM          = resp.Error("OOM command not allowed when used memory > 'maxmemory'.")
+	ErrNoMemory     = resp.Error("OOM command not allowed when the system refuses more memory.")
 	errLoading      = resp.Error("LOADING Valkey is loading the dataset in memory")
 	errLoadingRedis = resp.Error("LOADING Redis is loading the dataset in memory")
 	ErrReadOnly     = resp.Error("READONLY You can't write against a read only replica.")

@@ -17,7 +17,7 @@ import (
 //   - queue lets a transaction be longer than client-query-buffer-limit, Conns.Limit has no parser for it;
 //   - Call.StringMax lets a value be longer than proto-max-bulk-len.
 //
-// TestObeyedIsNeverRefused tries each of them.
+// Only a lack of memory closes it: see Call.Starved. TestObeyedIsNeverRefused tries each of them.
 
 // admitObeyed is the gate before a command of a client that is obeyed: what nobody could run, or what no primary
 // sends, is refused; a pause holds the rest back for a while, and nothing else does.

@@ -4,6 +4,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/invariant"
+	"valkey/store"
 )
 
 // Replay runs a prepared command of the append-only file for a client that stands for it. It was taken and logged once:
@@ -45,11 +46,17 @@ func (e *Engine) Replay(p *Prepared) error {
 	p.Client.W.Buf = p.Client.W.Buf[:0]
 	e.finish(c, 0)
 	e.Resume(around)
+	if e.ClosedForMemory(p.Client) {
+		return store.ErrNoMemory
+	}
 	return nil
 }
 
 // callAgain is call without what others are told of a command.
 func (e *Engine) callAgain(c *Call) {
+	if e.limited && !e.affordable(c) {
+		c.run = (*Call).Starved
+	}
 	if err := c.run(c); err != nil {
 		e.fail(c, err)
 	}

@@ -17,6 +17,9 @@ func (e *Engine) call(c *Call) {
 	if invariant.Enabled {
 		e.checkBegin()
 	}
+	if e.limited && !e.affordable(c) {
+		c.run = (*Call).Starved
+	}
 	err := c.run(c)
 	e.Store.KeepPace()
 	if err != nil {

@@ -163,11 +163,17 @@ func (e *Engine) dropRead() {
 	}
 }
 
-// limitRead takes random keys out of the table while it has more than tracking-table-max-keys, and tells their readers,
-// as if the keys had changed. How many go at once grows with the number of times that this was not enough.
+// limitRead takes random keys out of the table while it has more than tracking-table-max-keys, or the system has no
+// memory for more, and tells their readers, as if the keys had changed. How many go at once grows with the number of
+// times that this was not enough.
 func (e *Engine) limitRead() {
 	t, limit := &e.readers, int(e.Config.TrackingTableMaxKeys)
-	if limit == 0 || !t.any() || e.Busy() {
+	if !t.any() || e.Busy() {
+		return
+	}
+	if e.limited && t.keys.Ensure(0) != nil {
+		limit = t.keys.Len() / 2
+	} else if limit == 0 {
 		return
 	}
 	for n := readEvictions * (t.overfull + 1); t.keys.Len() > limit; n-- {

@@ -71,6 +71,10 @@ func (e *Engine) Exec(c *Call) error {
 		c.Reply.NullArray()
 		return nil
 	}
+	if e.limited && !e.affordableQueue(cl) {
+		e.Discard(cl)
+		return errExecRefused(c.Starved())
+	}
 	tx := cl.Multi
 	e.Unwatch(cl)
 	cl.DenyBlocking = true

@@ -159,11 +159,13 @@ func (w *Write) MoveTo(to *Write) {
 }
 
 // Put stores a value that was read from a payload in place of what is there. It fails, and changes nothing, if the
-// payload makes no value.
+// payload makes no value or there is no memory for it.
 func (w *Write) Put(v *rdb.Value, at int64) error {
 	db := w.edit.DB()
 	if v.Kind() != nil {
 		db = w.c.Store.Scratch()
+	} else if err := db.Ensure(v.Demand()); err != nil {
+		return err
 	} else {
 		w.Delete()
 	}

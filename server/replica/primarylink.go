@@ -162,6 +162,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 		Note:    func(text string) { r.Log.Line(session.LogNotice, text) },
 		Durable: r.Storage.Synced,
 		Claimed: r.Pause.Here,
+		Lend:    r.Engine.Lend,
 		Limits:  &r.limits,
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
+	"valkey/store"
 )
 
 // begin makes the client that executes the stream.
@@ -53,6 +54,9 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 	for at, done := 0, 0; at < len(b.Commands); {
 		var blocked, ack bool
 		if err := f.locked(func() error {
+			if f.r.Engine.ClosedForMemory(f.client) {
+				return store.ErrNoMemory
+			}
 			if f.client == nil || f.client.CloseASAP {
 				return errLinkKilled
 			}

@@ -4,6 +4,9 @@ package index
 // damaged file must not take all memory.
 const reserveMax = 1 << 24
 
+// ReserveBytes returns about how many bytes Reserve allocates.
+func ReserveBytes(entries int) int { return min(max(entries, 0), reserveMax) / fillMax * bucketBytes }
+
 // Reserve gives an empty index the buckets for so many entries, so that inserting them splits none. What is beyond a
 // bound grows as always. Fresh memory is not touched, so that making room for millions takes a millisecond or so.
 func (ix Index) Reserve(entries int) {

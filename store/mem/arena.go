@@ -166,6 +166,29 @@ func (a *Arena) AllocRoom(n, written int) Ref {
 	return r
 }
 
+// LeadBytes is how many bytes lie in front of an allocation of AllocLed.
+const LeadBytes = pageBytes
+
+// AllocLed is Alloc of n bytes (n > 32 KiB), none of them touched, with LeadBytes more in front that do not count as
+// used and are freed with it. It returns all those bytes.
+func (a *Arena) AllocLed(n int) (r Ref, all []byte) {
+	lead, _ := a.allocLarge(LeadBytes + n)
+	page := uint32(lead / pageUnits)
+	id := a.owner[page]
+	a.spans[id].lead, a.owner[page+1] = 1, id
+	a.used -= LeadBytes
+	return lead + pageUnits, a.Bytes(lead, LeadBytes+n)
+}
+
+// RefOf returns the Ref at which b begins: 0 unless that is the beginning of a page of the arena.
+func (a *Arena) RefOf(b []byte) Ref {
+	offset := uintptr(unsafe.Pointer(unsafe.SliceData(b))) - uintptr(a.base)
+	if offset >= uintptr(a.Reserved()) || offset%pageBytes != 0 {
+		return 0
+	}
+	return Ref(offset >> 3)
+}
+
 // AllocZero is Alloc of memory that is zero. Whole pages (n > 32 KiB) that the system gives as zero are not touched, so
 // that even a lot of them takes no time.
 func (a *Arena) AllocZero(n int) Ref {
@@ -186,7 +209,7 @@ func (a *Arena) allocLarge(n int) (Ref, spanState) {
 	id := a.takePages(pagesOf(n))
 	sp := &a.spans[id]
 	was := sp.state
-	sp.state = spanLarge
+	sp.state, sp.lead = spanLarge, 0
 	a.used += int64(sp.pages) << pageShift
 	return Ref(sp.start) * pageUnits, was
 }
@@ -206,11 +229,11 @@ func (a *Arena) Free(r Ref, n int) {
 		return
 	}
 	if invariant.Enabled {
-		invariant.Check(sp.state == spanLarge && sp.start == page && int(sp.pages) == Cap(n)>>pageShift,
+		invariant.Check(sp.state == spanLarge && sp.start+uint32(sp.lead) == page && sp.usable() == Cap(n),
 			"mem: free of %d bytes at %d: span %+v", n, r, *sp)
 		mangle(a.Bytes(r, min(n, pageBytes)))
 	}
-	a.used -= int64(sp.pages) << pageShift
+	a.used -= int64(sp.usable())
 	a.givePages(id, spanDirty)
 }
 

@@ -23,7 +23,7 @@ func (a *Arena) Check() error {
 		case spanClean:
 			clean += int64(sp.pages)
 		case spanLarge:
-			used += int64(sp.pages) << pageShift
+			used += int64(sp.usable())
 		case spanSlab:
 			n, err := a.checkSlab(id)
 			if err != nil {

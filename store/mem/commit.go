@@ -74,8 +74,10 @@ func (a *Arena) Ensure(n, spare int) bool {
 	}
 	// Holes in slabs and short free spans may serve too. They may be of the wrong size, so half of the spare bytes
 	// have to remain in one piece.
-	unused := int(a.top.Load())<<pageShift - a.Used()
-	return unused >= n+spare && a.hasRun(spare/2) && (n <= spare/4 || a.hasFree(pagesOf(n)))
+	if unused := int(a.committed.Load())<<pageShift - a.Used(); unused < n+spare || !a.hasRun(spare/2) {
+		return false
+	}
+	return n <= spare/4 || a.hasFree(pagesOf(n))
 }
 
 // hasRun reports whether there are n bytes in one piece.

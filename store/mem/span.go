@@ -21,7 +21,11 @@ type span struct {
 	used         uint32 // slab only: objects in use
 	class        uint16
 	state        spanState
+	lead         uint8 // large only: pages in front of the allocation, see AllocLed
 }
+
+// usable returns the bytes of a large span's allocation.
+func (sp *span) usable() int { return int(sp.pages-uint32(sp.lead)) << pageShift }
 
 // offsets returns where the span begins and ends in the arena, in bytes.
 func (sp *span) offsets() (start, end int) {

@@ -110,9 +110,22 @@ func (v *Value) AppendText(b []byte) []byte {
 	return append(b, v.text...)
 }
 
+// Demand returns about how many bytes it takes to store the value.
+func (v *Value) Demand() int {
+	const elementBytes = 64
+	n := len(v.text)
+	for i := range v.elements {
+		n += len(v.elements[i].Key) + len(v.elements[i].Value) + elementBytes
+	}
+	return n
+}
+
 // Put stores the value under a key that does not exist yet, with a deadline in milliseconds or store.NoExpire. It
-// fails, and stores nothing, if the elements do not make a value.
+// fails, and stores nothing, if the elements do not make a value, or with store.ErrNoMemory.
 func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entry, error) {
+	if err := db.Ensure(len(key) + v.Demand()); err != nil {
+		return store.Entry{}, err
+	}
 	switch {
 	case v.built != nil:
 		return db.SetExpire(v.built.Move(v.built.Find(key, hash), hash, db, key, hash), at), nil
@@ -127,6 +140,10 @@ func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entr
 
 // Extend adds a further piece of the value that Put has stored the first piece of. If it fails, the key is removed.
 func (v *Value) Extend(db *store.DB, e store.Entry) (store.Entry, error) {
+	if err := db.Ensure(v.Demand()); err != nil {
+		db.Remove(e)
+		return store.Entry{}, err
+	}
 	e.PrefetchElements(v.elements)
 	return v.add(db, db.Edit(e))
 }

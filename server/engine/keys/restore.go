@@ -192,6 +192,9 @@ func (o *restoreOptions) store(c *engine.Call, w *engine.Write, value *rdb.Value
 
 // refused logs what is wrong with a value, which the reply does not tell.
 func refused(c *engine.Call, err error) error {
+	if errors.Is(err, store.ErrNoMemory) {
+		return c.Starved()
+	}
 	c.Host.Log(session.LogVerbose, "RESTORE refuses a value: "+err.Error())
 	return errPayloadData
 }

@@ -11,7 +11,8 @@ import (
 type input struct {
 	from       io.Reader
 	buf        []byte
-	start, end int // what is read and not taken
+	start, end int    // what is read and not taken
+	giveBack   func() // of buf if that is a loan, else nil
 }
 
 // unread is what was read and not taken yet. It is valid until the next fill.
@@ -23,6 +24,12 @@ func (in *input) take(n int) { in.start += n }
 // announces is believed no further than bytes follow: the buffer doubles at most.
 func (in *input) fill(want int) error {
 	held := in.end - in.start
+	if in.giveBack != nil {
+		if in.start == 0 && in.end < len(in.buf) {
+			return in.read()
+		}
+		in.move(make([]byte, held+max(held, bufferBytes)), nil) // its command has run, or needs more room
+	}
 	if held == 0 {
 		in.start, in.end = 0, 0
 		if len(in.buf) > bufferKept {
@@ -34,9 +41,21 @@ func (in *input) fill(want int) error {
 		if len(in.buf)-held < want {
 			into = make([]byte, max(bufferBytes, 2*held))
 		}
-		copy(into, in.unread())
-		in.buf, in.start, in.end = into, 0, held
+		in.move(into, nil)
 	}
+	return in.read()
+}
+
+// move puts what is unread at the beginning of another buffer; giveBack is set if that is a loan.
+func (in *input) move(into []byte, giveBack func()) {
+	in.buf, in.start, in.end = into, 0, copy(into, in.unread())
+	if in.giveBack != nil {
+		in.giveBack()
+	}
+	in.giveBack = giveBack
+}
+
+func (in *input) read() error {
 	n, err := in.from.Read(in.buf[in.end:])
 	in.end += n
 	if n > 0 {

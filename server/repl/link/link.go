@@ -24,7 +24,10 @@ type Options struct {
 	Durable func() int64
 	// Claimed hears that the primary keeps the stream from a copy on, which is about to be asked for.
 	Claimed func()
-	Limits  *Limits
+	// Lend, unless nil, is asked for memory for a command whose argument of n bytes begins behind head bytes, so that
+	// the argument can be stored without a copy. It may return nil.
+	Lend   func(head, n int) (buf []byte, giveBack func())
+	Limits *Limits
 }
 
 // Limits may change while a link is up.
@@ -80,7 +83,7 @@ func Dial(ctx context.Context, o Options) (*Link, error) {
 		l.end()
 		return nil, err
 	}
-	l.main, l.stream = main, stream{in: &main.in}
+	l.main, l.stream = main, stream{in: &main.in, lend: o.Lend}
 	l.applied.Store(NoOffset)
 	l.helpers.Go(l.keep) // the link's, which waits for it in Close; the end of l.ctx ends it
 	return l, nil
@@ -94,6 +97,7 @@ func (l *Link) Close() {
 		second.close()
 	}
 	l.helpers.Wait()
+	l.main.in.move(nil, nil)
 }
 
 // HangUp tells the primary at once that the link is over. It does not block, and any goroutine may call it.

@@ -39,6 +39,7 @@ func (e *StreamError) Unwrap() error { return e.err }
 // stream takes commands out of an input.
 type stream struct {
 	in     *input
+	lend   func(head, n int) (buf []byte, giveBack func()) // see Options
 	parser resp.Parser
 	batch  Batch
 	argv   [][]byte // of all commands of the batch
@@ -59,9 +60,21 @@ func (s *stream) next() (*Batch, error) {
 		if err != nil {
 			return nil, err
 		}
+		s.borrow()
 		if err := s.in.fill(s.parser.Want()); err != nil {
 			return nil, err
 		}
+	}
+}
+
+// borrow moves the input into a loan if a big argument has just begun to arrive.
+func (s *stream) borrow() {
+	hasLoan := s.in.giveBack != nil && s.in.start == 0
+	if s.lend == nil || hasLoan || s.parser.Want() <= bufferBytes || len(s.in.unread()) > bufferKept {
+		return
+	}
+	if buf, giveBack := s.lend(s.parser.Parsed(), s.parser.Awaited()); buf != nil {
+		s.in.move(buf, giveBack)
 	}
 }
 

@@ -1,0 +1,56 @@
+package netloop
+
+import (
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"valkey/frontend/resp"
+)
+
+// bank lends from the heap, and spoils what it gets back.
+type bank struct{ lent, out atomic.Int64 }
+
+func (b *bank) lend(head, n int) ([]byte, func()) {
+	buf := make([]byte, head+n+100)
+	b.lent.Add(1)
+	b.out.Add(1)
+	return buf, func() {
+		clear(buf)
+		b.out.Add(-1)
+	}
+}
+
+func request(args ...string) string { return string(resp.AppendCommand(nil, args...)) }
+
+func TestBigArgumentsArriveInLoans(t *testing.T) {
+	var b bank
+	c := dial(t, start(t, Config{Lend: b.lend}, &echo{}))
+	big := strings.Repeat("0123456789", 300_000)
+	c.send(request("PING") + request("ECHO", big, "tail") + request("PING"))
+	c.expect("+PONG", "$3000000", big, "+PONG")
+	c.send(request("ECHO", big, big) + request("LEN", big) + request("PING")) // the first one outgrows its loan
+	c.expect("$3000000", big, ":3000000", "+PONG")
+	eventually(t, "all loans are given back", func() bool { return b.out.Load() == 0 })
+	if n := b.lent.Load(); n < 2 {
+		t.Errorf("%d loans", n)
+	}
+	c.send(request("ECHO", big)[:1000])
+	eventually(t, "a loan for a request that has begun", func() bool { return b.out.Load() == 1 })
+	c.Close()
+	eventually(t, "it ends with its connection", func() bool { return b.out.Load() == 0 })
+}
+
+func TestRequestBeyondTheAllowanceIsSkipped(t *testing.T) {
+	c := dial(t, start(t, Config{Allowance: func() int { return 0 }}, &echo{}))
+	many := []string{"COUNT"}
+	for i := range 300_000 {
+		many = append(many, strconv.Itoa(i))
+	}
+	big := strings.Repeat("*1\r\n$4\r\nPING\r\n", 200_000)
+	for _, args := range [][]string{{"LEN", big}, {"COUNT", big, "", big, "x"}, many} {
+		c.send(request("PING") + request(args...) + request("ECHO", "next"))
+		c.expect("+PONG", "-ERR "+ErrNoMemory.Error(), "$4", "next")
+	}
+}

@@ -1,0 +1,187 @@
+package engine
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/internal/integer"
+	"valkey/store"
+)
+
+// Where the system limits the memory of the process, an allocation may fail, and a write cannot stop halfway. So each
+// command is preceded by an estimate of what it allocates at most, and is refused unless the store can ensure that.
+
+const (
+	// elementBytes is what an element or a key costs beside its own bytes, at most.
+	elementBytes = 64
+	// offsetMax bounds offsets so that sums of them do not overflow; no string is that long.
+	offsetMax = 1 << 48
+	// starvedWarningMs is the time between two warnings in the log.
+	starvedWarningMs = 60_000
+)
+
+// affordable reports whether there is memory for a command.
+func (e *Engine) affordable(c *Call) bool {
+	if t, done := c.Deferred().(*copying); done && t.whole {
+		return true
+	}
+	n, spare := e.demand(c.DB, c.Cmd, c.Argv), store.SpareForChanges
+	if c.Cmd.Flags.Has(command.DenyOOM) && e.depth == 1 { // a transaction or script that has begun should end
+		spare = store.SpareForWrites
+	}
+	return n == 0 || e.Store.Ensure(n, spare)
+}
+
+// affordableQueue reports whether there is memory for all commands of a client's transaction.
+func (e *Engine) affordableQueue(cl *session.Client) bool {
+	n := 0
+	for _, q := range cl.Multi.Queue {
+		if entry, known := e.Cmds.Lookup(q.Argv); known {
+			n += e.demand(e.Store.DB(cl.DB), &entry.Decl, q.Argv)
+		}
+	}
+	spare := store.SpareForChanges
+	if command.Flag(cl.Multi.Flags).Has(command.DenyOOM) {
+		spare = store.SpareForWrites
+	}
+	return n == 0 || e.Store.Ensure(n, spare)
+}
+
+// combines are the commands that only read, but build their reply as a value (Call.Scratch).
+var combines = map[string]bool{"sunion": true, "sdiff": true, "zunion": true, "zinter": true, "zdiff": true}
+
+// demand estimates how many bytes a command allocates; 0 for one that only reads or removes.
+func (e *Engine) demand(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) {
+	adds := combines[cmd.Name]
+	if !adds && !cmd.Flags.Has(command.Write) {
+		return 0
+	}
+	e.refs, _ = cmd.AppendKeys(argv, e.refs[:0]) // a call that is wrong is refused when it runs
+	for _, ref := range e.refs {
+		name := argv[ref.Index]
+		en := db.Find(name, e.Store.Hash(name))
+		if ref.Flags&(command.Insert|command.Update) != 0 {
+			adds = true
+			n += stringDemand(cmd, argv, en)
+		} else if en.Exists() {
+			n += sourceDemand(cmd, ref.Flags, en)
+		}
+	}
+	if !adds {
+		return 0
+	}
+	for _, arg := range argv {
+		n += elementBytes
+		if adopted := cmd.Group == command.GroupString && e.Store.Lent(arg); !adopted {
+			n += len(arg) + len(arg)/8
+		}
+	}
+	return n
+}
+
+// sourceDemand is for a value that the command takes elements from.
+func sourceDemand(cmd *command.Decl, flags command.KeyFlag, en store.Entry) int {
+	switch {
+	case flags&command.Delete == 0 && isTop(cmd, "copy"):
+		return en.MemoryUsage()
+	case flags&command.Delete == 0: // the result may have a less compact encoding
+		return en.MemoryUsage() + en.Elements()*elementBytes
+	case cmd.Group == command.GroupGeneric: // a key is renamed without a copy
+		return 0
+	default: // one element moves
+		return en.MemoryUsage() / max(en.Elements(), 1)
+	}
+}
+
+// stringDemand is for the commands that write into a string, which may have to move or to grow far beyond the request.
+func stringDemand(cmd *command.Decl, argv [][]byte, en store.Entry) int {
+	switch cmd.Name {
+	case "append":
+		if en.Exists() && en.Type() == store.String {
+			return en.Growth(en.Len() + len(argv[2]))
+		}
+	case "setrange":
+		return en.Growth(offsetOf(argv[2]) + len(argv[3]))
+	case "setbit":
+		return en.Growth(offsetOf(argv[2])/8 + 1)
+	case "bitfield":
+		return en.Growth(bitfieldEnd(argv))
+	}
+	return 0
+}
+
+// bitfieldEnd returns the length of a string that holds all fields that a BITFIELD writes.
+func bitfieldEnd(argv [][]byte) (end int) {
+	for i := 2; i+2 < len(argv); i++ {
+		kind, offset := argv[i+1], argv[i+2]
+		writes := command.IsToken(argv[i], "SET") || command.IsToken(argv[i], "INCRBY")
+		if !writes || len(kind) == 0 || len(offset) == 0 {
+			continue
+		}
+		bits, width := offsetOf(offset), min(offsetOf(kind[1:]), 64)
+		if offset[0] == '#' {
+			bits = offsetOf(offset[1:]) * width
+		}
+		end = max(end, (bits+width+7)/8)
+	}
+	return end
+}
+
+// offsetOf reads an offset; 0 for what is none.
+func offsetOf(arg []byte) int {
+	if n, ok := integer.Parse(arg); ok && n > 0 && n < offsetMax {
+		return int(n)
+	}
+	return 0
+}
+
+// Starved returns the error for a command that the system has no memory for.
+//
+// A client that is obeyed cannot be refused a command and go on, so it is closed. A replica then keeps the data that it
+// has, and asks for the stream from that command on; if a part of a transaction has run, it asks for a full copy.
+func (c *Call) Starved() error {
+	c.warnStarved()
+	if cl := c.asker(); cl.Obeyed {
+		cl.CloseASAP, c.starved = true, cl
+		if cl.Link != nil && c.depth > 1 {
+			c.History.Renew()
+		}
+	}
+	return ErrNoMemory
+}
+
+// ClosedForMemory reports whether Starved has closed that client.
+func (e *Engine) ClosedForMemory(cl *session.Client) bool { return cl != nil && cl == e.starved }
+
+// RefuseUnread answers a request that was thrown away as it came, for lack of memory.
+func (e *Engine) RefuseUnread(cl *session.Client) {
+	e.warnStarved()
+	if cl.Multi != nil {
+		cl.Multi.Dirty = true
+	}
+	e.WriteError(cl, ErrNoMemory)
+}
+
+func (e *Engine) warnStarved() {
+	if now := e.NowMs(); now >= e.starvedWarningMs {
+		e.starvedWarningMs = now + starvedWarningMs
+		e.Host.Log(session.LogWarning, "Writes are refused: "+store.ErrNoMemory.Error())
+	}
+}
+
+// Lend is Store.Borrow for the goroutines that receive requests. It takes the lock, and so does giveBack.
+func (e *Engine) Lend(head, n int) (buf []byte, giveBack func()) {
+	if n < store.LoanMin {
+		return nil, nil
+	}
+	e.Lock()
+	defer e.Unlock()
+	loan := e.Store.Borrow(head, n)
+	if loan == nil {
+		return nil, nil
+	}
+	return loan.Bytes(), func() {
+		e.Lock()
+		defer e.Unlock()
+		e.Store.Unpin(loan)
+	}
+}

@@ -1,0 +1,78 @@
+package server
+
+import (
+	"context"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+// The collector runs when the Go heap has grown, and commands allocate next to nothing on it. So what a big reply, a
+// script or a load has left there would stay resident for minutes. A trim collects it and gives it back to the system.
+const (
+	heapPeriod = time.Second
+	// trimGrowth is by how much the heap must have grown since the last trim.
+	trimGrowth = 2 << 20
+	// trimLive is how much must have survived a trim for it to be repeated, as those buffers may have been let go since.
+	trimLive = collectorFloor + 16<<20
+	// The heap is quiet after quietPeriods in which less than one part in quietParts of it was allocated each.
+	quietPeriods = 3
+	quietParts   = 16
+	// repeatPeriods lie between trims that are repeated.
+	repeatPeriods = 10
+	// A trim is followed by a rest of so many times its duration.
+	trimRest = 100
+)
+
+// heapReading is the state of the Go heap, in bytes.
+type heapReading struct {
+	held      uint64 // from the system
+	allocated uint64 // since the process began
+}
+
+func readHeap() heapReading {
+	s := []metrics.Sample{
+		{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/unused:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"}, {Name: "/gc/heap/allocs:bytes"},
+	}
+	metrics.Read(s)
+	return heapReading{s[0].Value.Uint64() + s[1].Value.Uint64() + s[2].Value.Uint64(), s[3].Value.Uint64()}
+}
+
+// trimmer decides when the heap is trimmed: never while it is being reused.
+type trimmer struct {
+	trimmed   uint64 // held after the last trim, or the least since
+	allocated uint64 // at the last reading
+	quiet     int    // periods in a row
+}
+
+// due takes the reading at the end of a period.
+func (t *trimmer) due(r heapReading) bool {
+	if t.quiet++; r.allocated-t.allocated > r.held/quietParts {
+		t.quiet = 0
+	}
+	t.allocated, t.trimmed = r.allocated, min(t.trimmed, r.held)
+	return t.quiet >= quietPeriods && r.held > t.trimmed+trimGrowth || t.quiet >= repeatPeriods && r.held > trimLive
+}
+
+// done takes the reading after a trim.
+func (t *trimmer) done(r heapReading) { *t = trimmer{trimmed: r.held, allocated: r.allocated} }
+
+// trimHeap trims the heap when that is due, until ctx ends.
+func trimHeap(ctx context.Context) {
+	var t trimmer
+	t.done(readHeap())
+	for rest := heapPeriod; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(rest):
+		}
+		if rest = heapPeriod; t.due(readHeap()) {
+			start := time.Now()
+			debug.FreeOSMemory()
+			t.done(readHeap())
+			rest = max(rest, trimRest*time.Since(start))
+		}
+	}
+}
