@@ -246,7 +246,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	ctx = s.ctx
 	go s.onSignals(ctx, shell.CatchSignals()) // ends with ctx
 	go s.onCrashSignals(ctx)                  // likewise
-	go trimHeap(ctx)                          // likewise
+	go trimHeap(ctx)                          // ends with ctx
 	return s.run(ctx)
 }
 

@@ -11,7 +11,7 @@ var ErrNoMemory = errors.New("out of memory: the system lets the process have no
 const (
 	// SpareForWrites remains after a write that adds data.
 	SpareForWrites = 16 << 20
-	// SpareForChanges remains after any other, which may thus go on for a while when the former are refused.
+	// SpareForChanges remains after any other, which may thus continue for a while when the former are refused.
 	SpareForChanges = 4 << 20
 )
 

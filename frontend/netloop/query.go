@@ -41,8 +41,8 @@ func (l *Loop) consume(c *Conn, n int) {
 // reserve sees to room in c's query buffer for used bytes and some of what is expected behind them: want bytes, or an
 // amount that nobody knows if want is 0. An announced length is believed up to queryTrusted; beyond it the buffer is at
 // most twice what was received, so a lie about 512 MB costs its sender the sending. Room that is there is used up
-// before the buffer grows, so that the work is linear however large the request becomes. It reports false if there is no
-// memory for that.
+// before the buffer grows, so that the work is linear however large the request becomes. It reports false if there is
+// no memory for that.
 func (l *Loop) reserve(c *Conn, used, want int) bool {
 	l.borrow(c)
 	some, size := min(want, readMax), used+want

@@ -126,7 +126,7 @@ func bitfieldEnd(argv [][]byte) (end int) {
 	return end
 }
 
-// offsetOf reads an offset; 0 for what is none.
+// offsetOf reads an offset; 0 for anything else.
 func offsetOf(arg []byte) int {
 	if n, ok := integer.Parse(arg); ok && n > 0 && n < offsetMax {
 		return int(n)
@@ -136,7 +136,7 @@ func offsetOf(arg []byte) int {
 
 // Starved returns the error for a command that the system has no memory for.
 //
-// A client that is obeyed cannot be refused a command and go on, so it is closed. A replica then keeps the data that it
+// A client that is obeyed must not skip a command, so it is closed. A replica then keeps the data that it
 // has, and asks for the stream from that command on; if a part of a transaction has run, it asks for a full copy.
 func (c *Call) Starved() error {
 	c.warnStarved()

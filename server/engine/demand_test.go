@@ -91,7 +91,7 @@ func TestGarbageIsFreedBeforeAWriteIsRefused(t *testing.T) {
 	s.Engine.FlushAll(true)
 	s.Engine.Unlock()
 	if got := s.Do("SET", "k", strings.Repeat("v", 5<<20)); got != "OK" {
-		t.Error(got)
+		t.Errorf("%s: %+v", got, s.Store.Memory())
 	}
 }
 

@@ -7,7 +7,7 @@ type ownDeadlines map[string]uint64
 
 const (
 	ownDatabases = 64
-	// A look at them goes on while, of each ownPerLook names, at least ownGoneMin could be forgotten.
+	// A look at them continues while, of each ownPerLook names, at least ownGoneMin could be forgotten.
 	ownPerLook = 32
 	ownGoneMin = 3
 )

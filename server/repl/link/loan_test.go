@@ -11,7 +11,9 @@ import (
 func TestBigArgumentsOfTheStreamArriveInLoans(t *testing.T) {
 	big := strings.Repeat("0123456789", 200_000)
 	var wire []byte
-	for _, args := range [][]string{{"PING"}, {"SET", "a", big}, {"SET", "b", big, "NX"}, {"MSET", "a", big, "b", big}, {"PING"}} {
+	for _, args := range [][]string{
+		{"PING"}, {"SET", "a", big}, {"SET", "b", big, "NX"}, {"MSET", "a", big, "b", big}, {"PING"},
+	} {
 		wire = resp.AppendCommand(wire, args...)
 	}
 	var place *byte // where the last loan wants its argument
