@@ -240,7 +240,7 @@ func TestNamesWithControlCharacters(t *testing.T) {
 		}
 	}
 	text := a.Engine.Users.Text()
-	if _, _, err := a.Engine.Users.Load("file", text); err != nil || a.Engine.Users.Text() != text {
+	if _, err := a.Engine.Users.Load("file", text); err != nil || a.Engine.Users.Text() != text {
 		t.Errorf("what the users are saved as is read as something else: %v\n%q", err, text)
 	}
 }

@@ -84,7 +84,8 @@ func fillUp(t *testing.T, s *enginetest.Server) {
 
 func TestGarbageIsFreedBeforeAWriteIsRefused(t *testing.T) {
 	s, exhaust := newLimited(t)
-	s.Do("SET", "k", "v")
+	s.Do("SETRANGE", "k", "10000000", "x")
+	s.Do("DEL", "k")
 	exhaust()
 	fillUp(t, s)
 	s.Engine.Lock()
