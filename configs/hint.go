@@ -151,6 +151,9 @@ func sentinelHint(name string, args []string) string {
 	if d.phase != phaseGlobal && len(args) > 0 {
 		args = args[1:] // the name of the primary
 	}
+	if !slices.Contains(d.words, len(args)) {
+		example = "The number of arguments is wrong; quote one that contains spaces. " + example
+	}
 	return strings.TrimSpace(numberHint(d.kind, args) + " " + example)
 }
 

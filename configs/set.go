@@ -21,7 +21,7 @@ type Situation struct {
 }
 
 // ErrLoading refuses a directive that cannot be set while data is being loaded; on the wire it is -LOADING.
-var ErrLoading = errors.New("configs: not while loading")
+var ErrLoading = errors.New("not while loading")
 
 // SetError is why CONFIG SET refused. Its text is Valkey's, without the code ERR.
 type SetError struct {

@@ -96,7 +96,7 @@ func New(o Options) (*Server, error) {
 		Databases: int(c.Databases), HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
 		Kinds: kinds.All(), Allowance: shell.DataAllowance,
 	}); err != nil {
-		return nil, fmt.Errorf("server: %w", err)
+		return nil, err
 	}
 	s.facts = shell.Identify(c, "standalone", o.Version, o.Build)
 	s.engine = engine.New(engine.Options{
@@ -116,11 +116,11 @@ func New(o Options) (*Server, error) {
 	network := shell.Network(s.log.Logger, c, &s.conns)
 	network.Lend, network.Allowance = s.engine.Lend, shell.BufferAllowance
 	if s.loops, err = netloop.New(network, &handler{s: s}); err != nil {
-		return nil, fmt.Errorf("server: %w", err)
+		return nil, err
 	}
 	s.certificates.Open(&s.engine.Front, s.loops, s.fs, s.log.Logger)
 	if err := s.certificates.Load(); err != nil {
-		return nil, fmt.Errorf("server: tls: %w", err)
+		return nil, fmt.Errorf("cannot configure TLS: %w", err)
 	}
 	s.storage.Open(persist.Options{
 		Config: c, Engine: s.engine, FS: s.fs, Log: s.log, Version: s.facts.Version, Wake: s.loops.Wake,
@@ -150,7 +150,7 @@ func newTable(renames []configs.Rename) (*engine.Table, error) {
 	table := command.NewTable(families.All()...)
 	for _, r := range renames {
 		if err := table.Rename(r.From, r.To); err != nil {
-			return nil, fmt.Errorf("server: rename-command %s %q: %w", r.From, r.To, err)
+			return nil, r.Place.Refuse("rename-command: " + err.Error())
 		}
 	}
 	return table, nil

@@ -2,7 +2,6 @@ package benchmark
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -53,7 +52,7 @@ type loop struct {
 func newLoop(r *run, index int) (*loop, error) {
 	epfd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("valkey-benchmark: %w", err)
+		return nil, err
 	}
 	l := &loop{
 		run: r, epfd: epfd, numbers: r.numbers(index), events: make([]unix.EpollEvent, eventsMax),
@@ -87,7 +86,7 @@ func (l *loop) reopen(c *conn) (err error) {
 func (l *loop) watch(c *conn, op int, events uint32) error {
 	ev := unix.EpollEvent{Events: events, Fd: int32(c.index)}
 	if err := unix.EpollCtl(l.epfd, op, int(c.socket.FD), &ev); err != nil {
-		return fmt.Errorf("valkey-benchmark: %w", err)
+		return err
 	}
 	return nil
 }

@@ -118,7 +118,7 @@ func own(set *settings, servers []*server, words []string) error {
 	}
 	wire, commands := sequence(words, payload(set.dataBytes))
 	if commands == 0 {
-		return errors.New("valkey-benchmark: there is no command between the semicolons")
+		return errors.New("there is no command between the semicolons")
 	}
 	set.dataBytes = len(wire)
 	for again := true; again; again = set.loop {

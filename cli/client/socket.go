@@ -39,7 +39,7 @@ func (c *Conn) Detach() (*Socket, error) {
 	}
 	owner, ok := conn.(syscall.Conn)
 	if !ok {
-		return nil, errors.New("client: not a socket")
+		return nil, errors.New("not a socket")
 	}
 	raw, err := owner.SyscallConn()
 	if err != nil {

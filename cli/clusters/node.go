@@ -251,7 +251,7 @@ func (m *manager) wait(what string, done func() (bool, error)) error {
 			return err
 		}
 		if time.Since(start) > waitMax {
-			return fmt.Errorf("valkey-cli: %s did not happen within %v", what, waitMax)
+			return fmt.Errorf("%s did not happen within %v", what, waitMax)
 		}
 		m.print(".")
 	}

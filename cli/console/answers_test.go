@@ -87,7 +87,7 @@ func TestBadAnswersEndWithAMessage(t *testing.T) {
 			"-> invalidate: 'k'\n\"v\"\n", 0},
 		{[]string{"-ERR no\r\n"}, "get k", "ERR no\n\n", 0},
 		{[]string{"-ERR no\r\n"}, "-e get k", "ERR no\n", 1},
-		{[]string{"+OK\r\n"}, "--scan", "valkey-cli: unexpected reply from the server\n", 1},
+		{[]string{"+OK\r\n"}, "--scan", "unexpected reply from the server\n", 1},
 		{[]string{"*2\r\n$1\r\n0\r\n*1\r\n:5\r\n"}, "--scan", "\n", 0},
 		{[]string{"+x\r\n", "+x\r\n", "+x\r\n"}, "--rdb -", "Error: Server closed the connection\n", 1},
 	}

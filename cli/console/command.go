@@ -11,7 +11,7 @@ import (
 )
 
 // errInterrupted ends MONITOR and subscriptions on Ctrl-C.
-var errInterrupted = errors.New("console: interrupted")
+var errInterrupted = errors.New("interrupted")
 
 // command is one that is being run.
 type command struct {
@@ -94,6 +94,7 @@ func (c *command) await() (moved bool, err error) {
 			return false, s.debugger.show(v)
 		}
 		s.show(v, c.text)
+		s.refused = v.IsError()
 		if waiting && s.isMessage(v) {
 			s.countSubscriptions(v)
 			if confirms == 0 || !strings.EqualFold(v.Elems[0].Str, c.name) {

@@ -14,6 +14,7 @@ import (
 	"valkey/cli/options"
 	"valkey/cli/reply"
 	"valkey/frontend/resp"
+	"valkey/internal/textfile"
 )
 
 var (
@@ -78,7 +79,8 @@ func endOfInput(err error) error {
 
 // obey runs one line. What goes wrong has been said when it returns, so the only errors are the ends of the dialogue.
 func (s *session) obey(line string) error {
-	if isComment(line) {
+	defer func() { s.explain(line) }()
+	if s.refused = false; isComment(line) {
 		return nil
 	}
 	words, ok := s.split(line)
@@ -121,6 +123,14 @@ func (s *session) obey(line string) error {
 		fmt.Fprintf(s.out, "(%.2fs)\n", took.Seconds())
 	}
 	return nil
+}
+
+// explain names a character that may have made a line fail. A carriage return is always named, because it joins
+// commands that look like separate lines.
+func (s *session) explain(line string) {
+	if suspect := textfile.Suspect(line); suspect != "" && (s.refused || strings.Contains(line, "\r")) {
+		fmt.Fprintln(s.errs, suspect)
+	}
 }
 
 // isComment reports whether a line begins with #, as no command does.

@@ -40,3 +40,20 @@ func TestTextInputIsDecodedAndDataIsNot(t *testing.T) {
 		}
 	}
 }
+
+func TestMisleadingCharactersAreNamed(t *testing.T) {
+	_, port, _ := strings.Cut(testenv.Start(t).Addr, ":")
+	for _, tc := range []struct{ args, input, want string }{
+		{"", "SET\u00a0k v\n", "no-break space"},
+		{"", "SET k “a b”\n", "typographic quote"},
+		{"", "DEL a\rDEL b\r", "carriage return"},
+		{"--pipe", "PING\nDEL a\rDEL b\r", "Line 2: The line contains a carriage return"},
+		{"", "SET k \"“a\u00a0b”\"\r\n", ""},
+		{"--pipe", "SET k \"“a\u00a0b”\"\r\n", ""},
+	} {
+		out, _ := run(t, tc.input, append([]string{"-p", port}, strings.Fields(tc.args)...)...)
+		if !strings.Contains(out, tc.want) || tc.want == "" && strings.Contains(out, "contains") {
+			t.Errorf("%q with %q: %q", tc.args, tc.input, out)
+		}
+	}
+}

@@ -73,7 +73,7 @@ func (s *session) pipe() error {
 // of one.
 func (s *session) pour(last string) error {
 	in := bufio.NewReader(textfile.NewReader(os.Stdin))
-	if err := copyInline(s.conn.Conn, in); err != nil {
+	if err := s.copyInline(in); err != nil {
 		return err
 	}
 	if _, err := io.Copy(s.conn.Conn, in); err != nil {
@@ -86,9 +86,10 @@ func (s *session) pour(last string) error {
 
 // copyInline copies inline commands without comments and byte order marks. It stops at the first command in RESP, from
 // where on a line that begins with # may be part of a value.
-func copyInline(conn io.Writer, in *bufio.Reader) error {
-	out := bufio.NewWriter(conn)
-	for {
+func (s *session) copyInline(in *bufio.Reader) error {
+	out := bufio.NewWriter(s.conn.Conn)
+	warned := false
+	for number := 1; ; number++ {
 		if in.Buffered() == 0 { // the next read may wait
 			if err := out.Flush(); err != nil {
 				return err
@@ -103,13 +104,26 @@ func copyInline(conn io.Writer, in *bufio.Reader) error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		if line = textfile.TrimMark(line); isComment(line) {
+		line = textfile.TrimMark(line)
+		if !warned && mayBeMisread(line) {
+			warned = true
+			fmt.Fprintf(s.errs, "Line %d: %s\n", number, textfile.Suspect(strings.TrimRight(line, "\r\n")))
+		}
+		if isComment(line) {
 			continue
 		}
 		if _, err := out.WriteString(line); err != nil || strings.HasPrefix(line, "*") {
 			return cmp.Or(err, out.Flush())
 		}
 	}
+}
+
+// mayBeMisread reports whether an inline command has a stray carriage return, a NUL, or a suspect character in its
+// name. Such characters elsewhere are usually data.
+func mayBeMisread(line string) bool {
+	line = strings.TrimRight(line, "\r\n")
+	name, _, _ := strings.Cut(line, " ")
+	return strings.ContainsAny(line, "\r\x00") || textfile.Suspect(name) != ""
 }
 
 func (s *session) pipeResult(errs, replies int64) error {

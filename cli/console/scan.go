@@ -13,7 +13,7 @@ import (
 )
 
 // errReply is what a server gets for an answer that has not the form of its question.
-var errReply = errors.New("valkey-cli: unexpected reply from the server")
+var errReply = errors.New("unexpected reply from the server")
 
 // ask runs a command whose refusal ends the program, with what was asked in front of it.
 func (s *session) ask(what string, args ...string) (resp.Value, error) {

@@ -16,6 +16,8 @@ import (
 
 // session is a connection and what the commands sent over it have made of it.
 type session struct {
+	refused bool // the last reply to a command was an error
+
 	set    *settings
 	target client.Target // where it is now: redirections and the command connect change it
 	conn   *client.Conn  // nil while there is none

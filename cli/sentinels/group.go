@@ -25,7 +25,7 @@ type Group struct {
 	server client.Target
 }
 
-var errAddress = errors.New("valkey-cli: --sentinel wants host:port, or several of them with commas between")
+var errAddress = errors.New("--sentinel takes host:port, or several separated by commas")
 
 // New reads a list of addresses, host:port,host:port. The sentinels are spoken to as the servers are: with the same
 // TLS, and with the same password where they want one.

@@ -404,7 +404,7 @@ func TestRefusedLinesNameTheCause(t *testing.T) {
 	for text, cause := range map[string]string{
 		"user shop on +@read # reads": "comment", `user shop on >"open sesame"`: "no quoting", "USER shop on": "lower case",
 		"user shop\n  on nopass": "one line", "user shop on\u00a0nopass": "no-break space", "user shop +get,+set": "commas",
-		"user shop +@jsn": "+@jsn",
+		"user shop on sesame": "Rule 2", "user shop +@jsn": "+@jsn",
 	} {
 		if _, err := newUsers().Load("f", text); err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%q: %v", text, err)

@@ -110,7 +110,7 @@ func (us *Users) readWords(file string, number int, words []string) (l fileLine)
 	}
 	l.user = us.blank(words[1])
 	told := false
-	for _, rule := range rules {
+	for i, rule := range rules {
 		rule, skipped := us.commands.withoutRedisRules(strings.Trim(rule, "\t\r\n"))
 		l.warnings = append(l.warnings, skipped...)
 		err := l.user.apply(us, rule)
@@ -121,6 +121,9 @@ func (us *Users) readWords(file string, number int, words []string) (l fileLine)
 		case !told: // the others may follow from the first
 			told = true
 			complain("%s:%d: %v. ", file, number, err)
+			if errors.Is(err, ErrSyntax) {
+				complain("Rule %d is not valid: a password begins with >, keys with ~, commands with + or -. ", i+1)
+			}
 		}
 	}
 	return l

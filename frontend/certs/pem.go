@@ -37,8 +37,12 @@ func readBlocks(fsys vfs.FS, name string) (blocks []*pem.Block, err error) {
 		blocks = append(blocks, block)
 	}
 	if len(blocks) == 0 {
-		return nil, fmt.Errorf("%s is not in PEM format: it has no complete block from -----BEGIN to -----END; "+
-			"convert DER or PKCS #12 with openssl", name)
+		_, armor, isText := strings.Cut(string(trimmed), "BEGIN")
+		if !isText {
+			return nil, fmt.Errorf("%s is not in PEM format; convert DER or PKCS #12 with openssl", name)
+		}
+		return nil, fmt.Errorf("%s has no complete PEM block: -----BEGIN and -----END need separate lines, with base64 "+
+			"between them. %s", name, textfile.Suspect(strings.ReplaceAll(armor, "\n", "")))
 	}
 	return blocks, nil
 }

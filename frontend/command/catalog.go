@@ -103,7 +103,7 @@ func (c *Catalog) Rename(from, to string) error {
 // The reasons of Rename to refuse.
 var (
 	// ErrNoSuchCommand means that the table has no command of the old name.
-	ErrNoSuchCommand = errors.New("command: no such command")
+	ErrNoSuchCommand = errors.New("no such command")
 	// ErrNameTaken means that another command has the new name.
-	ErrNameTaken = errors.New("command: name already exists")
+	ErrNameTaken = errors.New("a command with the new name already exists")
 )

@@ -9,9 +9,9 @@ import (
 // The reasons of WriteKeys to refuse a call, beside ErrNoSuchCommand and ErrKeys.
 var (
 	// ErrNoKeys means that calls of the command never name keys.
-	ErrNoKeys = errors.New("command: has no key arguments")
+	ErrNoKeys = errors.New("has no key arguments")
 	// ErrArity means that the call has more or fewer words than the command takes.
-	ErrArity = errors.New("command: wrong number of arguments")
+	ErrArity = errors.New("wrong number of arguments")
 )
 
 // WriteKeys writes the reply of COMMAND GETKEYS for a call, or of COMMAND GETKEYSANDFLAGS if flags is set. On an

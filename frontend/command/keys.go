@@ -13,7 +13,7 @@ type KeyRef struct {
 type KeyFinder func(argv [][]byte, dst []KeyRef) ([]KeyRef, error)
 
 // ErrKeys says that the keys of a call cannot be told: the handler will find a syntax error in it.
-var ErrKeys = errors.New("command: keys cannot be found")
+var ErrKeys = errors.New("keys cannot be found")
 
 // AppendKeys appends the keys of a call to dst, in the order of the key specs. On ErrKeys nothing is appended; for a
 // command with NoMandatoryKeys there is no error, just no key. Fake keys (NotKey) are left out.

@@ -19,7 +19,7 @@ func (s *Server) Bridge(ctx context.Context, origin *Conn, stream net.Conn, stat
 	defer stream.Close()
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return fmt.Errorf("netloop: bridge: %w", err)
+		return fmt.Errorf("bridge: %w", err)
 	}
 	near := os.NewFile(uintptr(pair[0]), "bridge") // which polls it, since it does not block
 	c := &Conn{

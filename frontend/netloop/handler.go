@@ -28,7 +28,7 @@ type Handler interface {
 
 // ErrQueryBuffer is the Err of a Command whose connection has sent more than the query buffer limit allows without
 // making a request of it.
-var ErrQueryBuffer = errors.New("netloop: query buffer limit reached")
+var ErrQueryBuffer = errors.New("query buffer limit reached")
 
 // ErrNoMemory is the Err of a Command that was thrown away as it came, for lack of memory. The connection stays open.
 var ErrNoMemory = errors.New("netloop: no memory for the request")

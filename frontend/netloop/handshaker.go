@@ -41,14 +41,14 @@ type handshake struct {
 }
 
 var (
-	errShakeSlow    = errors.New("netloop: the TLS handshake took too long")
-	errShakeStopped = errors.New("netloop: the server stops")
-	errShakeMany    = errors.New("netloop: too many concurrent handshakes")
-	errShakeConfig  = errors.New("netloop: TLS is not configured")
+	errShakeSlow    = errors.New("the TLS handshake took too long")
+	errShakeStopped = errors.New("the server is shutting down")
+	errShakeMany    = errors.New("too many concurrent handshakes")
+	errShakeConfig  = errors.New("TLS is not configured")
 )
 
 // ErrFull tells Config.Refused that there were as many connections as there may be.
-var ErrFull = errors.New("netloop: as many connections as there may be")
+var ErrFull = errors.New("maxclients is reached")
 
 func newShaker(s *Server) (*handshaker, error) {
 	epfd, eventfd, err := newPoller()
@@ -110,7 +110,7 @@ func (k *handshaker) take(c *Conn, now time.Time) {
 	if h.cfg == nil {
 		k.finish(h, errShakeConfig)
 	} else if err := epollAdd(k.epfd, int(c.fd), h.events, connEvent); err != nil {
-		k.finish(h, fmt.Errorf("netloop: watch handshake: %w", err))
+		k.finish(h, fmt.Errorf("watch handshake: %w", err))
 	}
 }
 
@@ -130,7 +130,7 @@ func (k *handshaker) step(h *handshake) {
 	h.events = events
 	ev := unix.EpollEvent{Events: events, Fd: h.conn.fd, Pad: int32(connEvent)}
 	if err := unix.EpollCtl(k.epfd, unix.EPOLL_CTL_MOD, int(h.conn.fd), &ev); err != nil {
-		k.finish(h, fmt.Errorf("netloop: watch handshake: %w", err))
+		k.finish(h, fmt.Errorf("watch handshake: %w", err))
 	}
 }
 
@@ -143,7 +143,7 @@ func (h *handshake) begin() {
 		err := t.conn.Handshake()
 		t.await = nil
 		if err != nil {
-			h.err = fmt.Errorf("netloop: TLS handshake: %w", err)
+			h.err = fmt.Errorf("TLS handshake: %w", err)
 			return
 		}
 		h.conn.tls = t

@@ -81,26 +81,26 @@ func (s *Server) rebind(binds []string, port int, secure bool) error {
 // umask; group may be empty.
 func (s *Server) ListenUnix(path string, perm fs.FileMode, group string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("netloop: remove old socket: %w", err)
+		return fmt.Errorf("cannot replace the Unix socket: %w", err)
 	}
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
-		return fmt.Errorf("netloop: unix socket: %w", err)
+		return fmt.Errorf("cannot create a Unix socket: %w", err)
 	}
 	if err := s.bindUnix(fd, path, perm, group); err != nil {
 		_ = unix.Close(fd)
-		return fmt.Errorf("netloop: listen on %s: %w", path, err)
+		return fmt.Errorf("cannot listen on %s: %w", path, err)
 	}
 	return s.install([]listener{{fd: fd, path: path, addr: unixAddress(path)}})
 }
 
 func (s *Server) bindUnix(fd int, path string, perm fs.FileMode, group string) error {
 	if err := unix.Bind(fd, &unix.SockaddrUnix{Name: path}); err != nil {
-		return fmt.Errorf("bind: %w", err)
+		return err
 	}
 	if perm != 0 {
-		if err := os.Chmod(path, perm); err != nil {
-			return err
+		if err := unix.Chmod(path, uint32(perm)); err != nil {
+			return fmt.Errorf("unixsocketperm: %w", err)
 		}
 	}
 	if group != "" {
@@ -151,9 +151,9 @@ func (s *Server) openAll(binds []string, port int, have []listener, secure bool)
 			opened = append(opened, ln)
 			continue
 		}
-		err = fmt.Errorf("netloop: listen on %s:%d: %w", b.host, port, err)
+		err = fmt.Errorf("cannot listen on %s:%d: %w", b.host, port, err)
 		if b.optional && errors.Is(err, unix.EADDRNOTAVAIL) || isUnsupported(err) {
-			s.warn("address is passed over", err)
+			s.warn("Skipping an address that is not available", err)
 			continue
 		}
 		for _, ln := range opened {
@@ -211,10 +211,10 @@ func (s *Server) bindTCP(fd int, sa unix.Sockaddr, v6 bool) error {
 		return fmt.Errorf("set SO_REUSEADDR: %w", err)
 	}
 	if err := unix.Bind(fd, sa); err != nil {
-		return fmt.Errorf("bind: %w", err)
+		return err
 	}
 	if err := unix.Listen(fd, int(s.backlog.Load())); err != nil {
-		return fmt.Errorf("listen: %w", err)
+		return err
 	}
 	if s.mark != 0 {
 		if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_MARK, s.mark); err != nil {
@@ -232,7 +232,7 @@ func (s *Server) install(opened []listener) error {
 	for _, ln := range opened {
 		if err := epollAdd(s.Loops()[0].epfd, ln.fd, unix.EPOLLIN, listenerEvent); err != nil {
 			s.remove(opened)
-			return fmt.Errorf("netloop: watch %s: %w", ln.addr, err)
+			return fmt.Errorf("watch %s: %w", ln.addr, err)
 		}
 	}
 	return nil

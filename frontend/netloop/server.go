@@ -160,7 +160,7 @@ func (s *Server) countProcs() { s.keepP.Store(runtime.GOMAXPROCS(0) > len(s.Loop
 // request on a server that is not busy. Otherwise it gives the P up, since nothing else could run.
 func (s *Server) Run(ctx context.Context) error {
 	if s.stopping.Load() {
-		return fmt.Errorf("netloop: run: %w", context.Canceled)
+		return fmt.Errorf("run: %w", context.Canceled)
 	}
 	s.start()
 	stop := context.AfterFunc(ctx, func() {

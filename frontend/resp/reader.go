@@ -70,7 +70,7 @@ const (
 )
 
 // ErrReply says that the stream is no valid reply, or a larger one than the reader takes. Nothing sensible follows it.
-var ErrReply = errors.New("resp: malformed reply")
+var ErrReply = errors.New("malformed reply")
 
 // NewReader reads replies from r.
 func NewReader(r io.Reader) *Reader { return NewReaderSize(r, readerBuffer) }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -35,13 +36,13 @@ func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error 
 	if c.Port != 0 {
 		if err := loops.Listen(c.Bind, int(c.Port)); err != nil {
 			log.Warn().Msg(fmt.Sprintf("Failed listening on port %d (tcp), aborting.", c.Port))
-			return err
+			return withRemedy(err)
 		}
 	}
 	if c.TlsPort != 0 {
 		if err := loops.ListenTLS(c.Bind, int(c.TlsPort)); err != nil {
 			log.Warn().Msg(fmt.Sprintf("Failed listening on port %d (tls), aborting.", c.TlsPort))
-			return err
+			return withRemedy(err)
 		}
 	}
 	if c.Unixsocket != "" {
@@ -55,6 +56,19 @@ func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error 
 		return errNowhere
 	}
 	return nil
+}
+
+// withRemedy adds what to do about the usual reasons why a TCP port cannot be opened.
+func withRemedy(err error) error {
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return fmt.Errorf("%w; stop the program that uses the port, or choose another port", err)
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return fmt.Errorf("%w; bind takes addresses of this machine, not those of clients", err)
+	case errors.Is(err, syscall.EACCES):
+		return fmt.Errorf("%w; ports below 1024 need root or CAP_NET_BIND_SERVICE", err)
+	}
+	return err
 }
 
 var errNowhere = errors.New("there is no address to listen on: set port and bind, or unixsocket")

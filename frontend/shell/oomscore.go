@@ -42,10 +42,10 @@ func (o *OOMScore) apply(c *configs.Config, replica bool) error {
 	if !o.set {
 		b, err := os.ReadFile(o.file)
 		if err != nil {
-			return fmt.Errorf("shell: %w", err)
+			return err
 		}
 		if o.base, err = strconv.Atoi(strings.TrimSpace(string(b))); err != nil {
-			return fmt.Errorf("shell: %s: %w", o.file, err)
+			return fmt.Errorf("%s: %w", o.file, err)
 		}
 	}
 	score := o.base
@@ -59,8 +59,5 @@ func (o *OOMScore) apply(c *configs.Config, replica bool) error {
 		}
 	}
 	score = min(max(score, oomScoreMin), oomScoreMax)
-	if err := os.WriteFile(o.file, strconv.AppendInt(nil, int64(score), 10), 0); err != nil {
-		return fmt.Errorf("shell: %w", err)
-	}
-	return nil
+	return os.WriteFile(o.file, strconv.AppendInt(nil, int64(score), 10), 0)
 }

@@ -1,13 +1,13 @@
 package aof
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 
 	"valkey/frontend/resp"
 	"valkey/internal/integer"
+	"valkey/internal/textfile"
 )
 
 // Kind is what a part is to the log. Its value is the letter in the manifest.
@@ -58,16 +58,20 @@ func (e *ManifestError) Error() string {
 // ParseManifest reads a manifest. It never uses a name outside of the log's folder.
 func ParseManifest(data []byte) (Manifest, error) {
 	var m Manifest
-	if len(data) == 0 {
+	content, err := textfile.Decode(data) // a repair by hand may have changed the encoding
+	if err != nil {
+		return m, &ManifestError{Reason: err.Error()}
+	}
+	if content == "" {
 		return m, &ManifestError{Reason: "Found an empty AOF manifest"}
 	}
 	n := 0
-	for line := range bytes.Lines(data) {
+	for line := range strings.Lines(content) {
 		n++
 		if line[0] == '#' {
 			continue
 		}
-		text := string(bytes.Trim(line, " \t\r\n"))
+		text := strings.Trim(line, " \t\r\n")
 		if len(line) > manifestLineMax || line[len(line)-1] != '\n' {
 			return Manifest{}, &ManifestError{Line: n, Reason: "The AOF manifest file contains too long line"}
 		}

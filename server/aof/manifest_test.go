@@ -27,7 +27,7 @@ func TestManifestRoundTrip(t *testing.T) {
 }
 
 func TestManifestForgives(t *testing.T) {
-	const text = "# a comment\n  FILE b.1.base.aof SEQ 1 TYPE b newkey newvalue\r\nfile i seq 2nd type incr\n"
+	const text = "\ufeff# a comment\n  FILE b.1.base.aof SEQ 1 TYPE b newkey newvalue\r\nfile i seq 2nd type incr\n"
 	m, err := aof.ParseManifest([]byte(text))
 	if err != nil {
 		t.Fatal(err)

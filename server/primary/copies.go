@@ -41,7 +41,7 @@ func (t *transfer) Finish(err error) error {
 const markBytes = 40
 
 // errReplicasGone ends a snapshot that no replica waits for any more.
-var errReplicasGone = errors.New("primary: no replica waits for the snapshot")
+var errReplicasGone = errors.New("no replica waits for the snapshot")
 
 // start makes a copy for a group of replicas.
 func (p *Primary) start(s core.Start) {
