@@ -2,13 +2,16 @@ package sentinel
 
 import (
 	"fmt"
-	"strings"
+	"slices"
+	"strconv"
 
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/quorum"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
+	"valkey/sentinel/warning"
 )
 
 // checkQuorum answers CKQUORUM: OK only if this sentinel could have a failover agreed to now.
@@ -17,27 +20,24 @@ func checkQuorum(c *call) error {
 	if !ok {
 		return errNoSuchPrimary
 	}
-	var notes string
-	if len(u.Uncounted) > 0 {
-		notes = ". Not counted: " + strings.Join(u.Uncounted, "; ")
+	others := c.s.group.OtherVersions()
+	versions := warning.List(others, ". ", sayVersion)
+	refused := func(v quorum.PeerVersion) bool { return v.Refused != nil }
+	if !c.s.standing.InContact && slices.ContainsFunc(others, refused) {
+		u.Why, versions = versions, "" // the network is not to blame, and a new group would not help
 	}
-	for _, text := range c.s.monitor.Warnings(string(c.Argv[2])) {
-		notes += ". Warning: " + text
+	notes := clause("Not counted: ", u.Uncounted) + clause("Warning: ", u.Warnings) + clause("", versions)
+	if !u.Quorum || !u.Majority || !u.Group {
+		return explained(errTooFew(u), u.Why) + resp.Error(notes)
 	}
-	notes += sayVersions(c.s.group.OtherVersions())
-	if u.Quorum && u.Majority && u.Group {
-		text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable)
-		if u.Why != "" {
-			text += ". A failover would wait some seconds: " + u.Why
-		}
-		text += notes + sayVotes(c.s.group.Status(), u.Usable)
-		if !u.Steady {
-			text += ". Replace no Sentinel yet: a vote changes hands, or the one who has it is silent"
-		}
-		c.Reply.Simple(text)
-		return nil
+	text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable) +
+		clause("A failover would wait some seconds: ", u.Why) + notes
+	st := c.s.group.Status()
+	if bears := (st.Voters - 1) / 2; bears < (u.Usable-1)/2 {
+		text += clause("", warning.FewVotes.With(strconv.Itoa(st.Voters), strconv.Itoa(bears)).String())
 	}
-	return explained(errTooFew(u), u.Why) + resp.Error(notes)
+	c.Reply.Simple(text + sayVotes(st))
+	return nil
 }
 
 var failoverSub = func() sentinelCommand {

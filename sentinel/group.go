@@ -18,6 +18,7 @@ import (
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
+	"valkey/sentinel/warning"
 )
 
 // The largest ledger can be sent to a new member.
@@ -46,8 +47,7 @@ func (s *Sentinel) join() error {
 	s.group, err = quorum.Open(o)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC) {
 		// Valkey's sentinel runs there. To the group this is a sentinel that loses its folder at each restart.
-		s.log.Warn().Str("error", shell.PlainError(err)).Msg("The log of the sentinels' group cannot be written and is " +
-			"kept in memory, so each restart loses it; make the folder of the configuration file writable")
+		s.log.Warn().Msg(warning.LogInMemory.With(shell.PlainError(err)).String())
 		o.FS = vfs.NewMem()
 		s.group, err = quorum.Open(o)
 	}
@@ -223,6 +223,7 @@ func (s *Sentinel) stand() {
 		Formed: st.Formed, Leader: st.Leader, Group: st.Group.String(),
 		Removed: st.Removed, Pledged: st.Pledged, Halted: st.Halted, Need: st.Need, Known: st.Known, Steady: st.Steady,
 		Needed: st.Needed, Successor: st.Successor,
+		DiskSlow: st.Disk == quorum.DiskSlow, DiskStuck: st.Disk == quorum.DiskStuck,
 	}
 	places := map[string]string{}
 	for _, m := range members {

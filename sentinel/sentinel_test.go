@@ -60,11 +60,11 @@ var replies = []struct{ say, want string }{
 	{"SENTINEL RESET [mn]", "2"},
 	{"SENTINEL CKQUORUM n", "NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the majority and " +
 		"authorize a failover: there is no group of sentinels yet: this one has reached no server that it watches; " +
-		"check their addresses, the network and the password"},
+		"check their addresses, the network and the password [no-server]"},
 	{"SENTINEL FAILOVER n SOON", "ERR Unknown failover option specified"},
 	{"SENTINEL FAILOVER n COORDINATED", "NOGOODPRIMARY Primary does not support FAILOVER command: there is no " +
 		"connection to it"},
-	{"SENTINEL FAILOVER n", "NOGOODSLAVE No suitable replica to promote: no replica is known"},
+	{"SENTINEL FAILOVER n", "NOGOODSLAVE No suitable replica to promote: no replica is known; start one [no-replica]"},
 	{"SENTINEL REMOVE n", "OK"},
 	{"SENTINEL REMOVE n", "ERR No such master with that name"},
 	{"SENTINEL SIMULATE-FAILURE help", "[crash-after-election crash-after-promotion]"},
@@ -72,7 +72,7 @@ var replies = []struct{ say, want string }{
 	{"SENTINEL HISTORY m", "[]"}, // the group has not heard of it
 	{"SENTINEL QUORUM LINK MYID", "ERR unknown subcommand or wrong number of arguments for 'LINK'. Try SENTINEL HELP."},
 	{"SENTINEL QUORUM REMOVE MYID", sentinel.ErrNoQuorum + ": there is no group of sentinels yet: this one has " +
-		"reached no server that it watches; check their addresses, the network and the password"},
+		"reached no server that it watches; check their addresses, the network and the password [no-server]"},
 	{"PUBLISH news x", "ERR Only HELLO messages are accepted by Sentinel instances."},
 	{"PUBLISH __sentinel__:hello nonsense", "1"},
 	{"SENTINEL NO", "ERR unknown subcommand 'NO'. Try SENTINEL HELP."},

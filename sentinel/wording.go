@@ -3,11 +3,13 @@ package sentinel
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/warning"
 )
 
 // What the group is and has decided, in words: ids are for programs, and sentences name addresses.
@@ -47,33 +49,33 @@ func (s *Sentinel) sayGroup(st quorum.Status) string {
 	if why := s.standing.Trouble(); why != "" {
 		return why
 	}
-	text := fmt.Sprintf("%d sentinels have a vote, %d follow without one, and %s leads", st.Voters, st.Learners,
-		s.placeOf(st.Leader))
+	return fmt.Sprintf("%d sentinels have a vote, %d follow without one, and %s leads", st.Voters, st.Learners,
+		s.placeOf(st.Leader)) + sayVotes(st)
+}
+
+// sayVotes warns if votes are withheld or changing.
+func sayVotes(st quorum.Status) (text string) {
 	if st.Unwelcome {
-		text += "; new ones get no vote: " + unwelcome
+		text += clause("", warning.VotesWithheld.With().String())
 	}
 	if !st.Steady {
-		text += "; a vote changes hands or is silent, so replace no sentinel yet"
+		text += clause("", warning.VotesChanging.With().String())
 	}
 	return text
 }
 
-// sayVotes is what CKQUORUM adds where the group bears fewer losses than so many sentinels suggest, or
-// withholds votes.
-func sayVotes(st quorum.Status, usable int) (text string) {
-	if bears := (st.Voters - 1) / 2; bears < (usable-1)/2 {
-		text = fmt.Sprintf(". Votes so far: %d, so the group bears the loss of %d; see SENTINEL QUORUM MEMBERS",
-			st.Voters, bears)
-	}
-	if st.Unwelcome {
-		text += ". New Sentinels get no vote: " + unwelcome
-	}
-	return text
+// sayVersion warns about a sentinel of another version.
+func sayVersion(v quorum.PeerVersion) string {
+	return warning.OtherVersion.With(v.Addr, v.String()).String()
 }
 
-// unwelcome is why learners get no votes, with the remedy.
-const unwelcome = "without a password, those at new addresses get no majority; if all in SENTINEL QUORUM MEMBERS are " +
-	"yours, SENTINEL RESET vouches for them"
+// clause is a further sentence of a reply, or "" if there is no text.
+func clause(lead, text string) string {
+	if text == "" {
+		return ""
+	}
+	return ". " + lead + text
+}
 
 // sayMember says what a member does for the group.
 func sayMember(m quorum.Member) string {
@@ -87,8 +89,7 @@ func sayMember(m quorum.Member) string {
 		text = "has a vote"
 	}
 	if m.Silent >= silentTold {
-		text += fmt.Sprintf("; not heard for %d s: start it, mend the network to it, or SENTINEL QUORUM REMOVE %s if it is "+
-			"gone for ever", m.Silent/time.Second, m.ID)
+		text += "; " + warning.MemberSilent.With(strconv.Itoa(int(m.Silent/time.Second)), m.ID).String()
 	}
 	return text
 }

@@ -17,7 +17,7 @@ const floorMain = 9
 type room struct {
 	path  string   // "server" is that package alone, "store/..." it and all below
 	floor int      // imports go down
-	may   []string // the rooms it may import; nil: every lower floor
+	may   []string // the rooms it may import, also on its own floor; nil: every lower floor
 	never []string // folders that it must not know, whatever the floor
 	pure  bool     // no goroutine, lock, socket, file, clock or randomness of its own
 	same  bool     // packages of this room may import one another
@@ -37,6 +37,13 @@ var (
 
 // quorumBase are the parts of quorum/core that its rules build on.
 var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/core/wire"}
+
+// monitorStages is the direction in which data flows through the monitor: a stage imports only earlier ones.
+var monitorStages = []string{
+	"sentinel/warning", "sentinel/ledger", "sentinel/monitor/env", "sentinel/monitor/observe",
+	"sentinel/monitor/classify", "sentinel/monitor/candidate", "sentinel/monitor/outside", "sentinel/monitor/verdict",
+	"sentinel/monitor/failover",
+}
 
 // rooms is the house, the most specific path of a package counting.
 var rooms = []room{
@@ -74,7 +81,14 @@ var rooms = []room{
 	})},
 	{path: "sentinel/ledger", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/warning", floor: 0, may: []string{}, pure: true},
-	{path: "sentinel/monitor", floor: 2, may: []string{"sentinel/ledger"}, pure: true},
+	{path: "sentinel/monitor/env", floor: 2, may: monitorStages[:2], pure: true},
+	{path: "sentinel/monitor/observe", floor: 2, may: monitorStages[:3], pure: true},
+	{path: "sentinel/monitor/classify", floor: 2, may: monitorStages[:4], pure: true},
+	{path: "sentinel/monitor/candidate", floor: 2, may: monitorStages[:5], pure: true},
+	{path: "sentinel/monitor/outside", floor: 2, may: monitorStages[:5], pure: true},
+	{path: "sentinel/monitor/verdict", floor: 2, may: monitorStages[:7], pure: true},
+	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:8], pure: true},
+	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp"}},
 	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
@@ -183,7 +197,7 @@ func refuse(rooms []room, f *file, from *room, dir string) string {
 			return ""
 		}
 		return "test support is for external _test packages"
-	case to == from && from.same:
+	case to == from && from.same, to.floor == from.floor && slices.Contains(from.may, to.path):
 		return ""
 	case slices.Contains(anyRoom, to.path):
 		return ""

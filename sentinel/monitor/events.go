@@ -1,21 +1,28 @@
 package monitor
 
-import "valkey/sentinel/ledger"
-
-// LinkID numbers the links to instances; a number is never used twice.
-type LinkID uint64
-
-// Conn is one of the connections of a link.
-type Conn uint8
-
-// The connections of a link. A sentinel's link has commands only.
-const (
-	Commands Conn = iota
-	PubSub
+import (
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/env"
 )
 
-// Event is what happened, or what somebody asks.
+// Event is what happened, or what an operator asks.
 type Event interface{ event() }
+
+// Reply answers a Send.
+type Reply struct {
+	Link LinkID
+	Seq  uint64
+	// Text is the reply as text: a status or a bulk string as it is, an error with its leading '-'. For a transaction
+	// it is EXEC's own reply, and Items are the replies inside in the same form.
+	Text  string
+	Items []string
+}
+
+// Standing is this sentinel's place in the group.
+type Standing env.Standing
+
+// Trouble is why the group could decide nothing now, with the remedy; "" when it could.
+func (s Standing) Trouble() string { return env.Standing(s).Obstacle().String() }
 
 // Tick says that Deadline has come.
 type Tick struct{}
@@ -32,16 +39,6 @@ type LinkDown struct {
 	Link   LinkID
 	Conn   Conn
 	Reason string
-}
-
-// Reply answers a Send.
-type Reply struct {
-	Link LinkID
-	Seq  uint64
-	// Text is the reply as text: a status or a bulk string as it is, an error with its leading '-'. For a transaction
-	// it is EXEC's own reply, and Items are the replies inside in the same form.
-	Text  string
-	Items []string
 }
 
 // HelloHeard is a message on the hello channel of an instance, or, with Link 0, one that was published here.
@@ -81,23 +78,6 @@ type Outcome struct {
 type Confirmed struct {
 	ID  uint64
 	Err error
-}
-
-// Standing is this sentinel's place in the group.
-type Standing struct {
-	Formed    bool     // there is a group, and this sentinel knows it
-	Leader    string   // the sentinel that leads, "" when none is known
-	InContact bool     // the leader was heard lately and has a majority
-	Steady    bool     // all votes are cast, and none changes hands
-	Needed    bool     // the group has no majority without this sentinel
-	Successor bool     // the group is in the place of another, and has several votes
-	Group     string   // its id
-	Pledged   bool     // there may be one: this sentinel has bound itself to Group
-	Removed   bool     // an operator has removed this sentinel; it joins again when its process starts anew
-	Halted    bool     // its log has what this version cannot read
-	Need      int      // how many sentinels make a group, 0 when that cannot be told yet
-	Known     int      // how many are known
-	Members   []string // voters and learners
 }
 
 // The events of operators carry a number of the shell's choice, which the Answer repeats.
@@ -140,7 +120,7 @@ type (
 		Req         uint64
 		Name        string
 		Coordinated bool
-		Force       bool // of what vouches for the replica's data
+		Force       bool // promote a replica even if nothing vouches for its data
 	}
 	// AskVote is stock Sentinel's question whether a primary is down, and for a vote when RunID is not "*".
 	AskVote struct {

@@ -28,7 +28,7 @@ import (
 //	hello, vote, ask, record... see the switch
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		e := &env{t: t}
+		e := &stage{t: t}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			e.t, e.out = t, nil
 			e.command(d)
@@ -40,8 +40,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// env is a monitor, a ledger, and instances that answer as they are told.
-type env struct {
+// stage is a monitor, a ledger, and instances that answer as they are told.
+type stage struct {
 	t     *testing.T
 	now   time.Duration
 	mon   *Monitor
@@ -66,14 +66,14 @@ type entry struct {
 	data []byte
 }
 
-func (e *env) print(format string, args ...any) {
+func (e *stage) print(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	if !slices.ContainsFunc(e.quiet, func(q string) bool { return strings.HasPrefix(line, q) }) {
 		e.out = append(e.out, line)
 	}
 }
 
-func (e *env) step(ev Event) {
+func (e *stage) step(ev Event) {
 	e.queue = append(e.queue, ev)
 	for len(e.queue) > 0 {
 		next := e.queue[0]
@@ -84,7 +84,7 @@ func (e *env) step(ev Event) {
 	}
 }
 
-func (e *env) advance(d time.Duration) {
+func (e *stage) advance(d time.Duration) {
 	for end := e.now + d; e.now < end; {
 		next := end
 		if at := e.mon.Deadline(); at != 0 {
@@ -95,7 +95,7 @@ func (e *env) advance(d time.Duration) {
 	}
 }
 
-func (e *env) act(a Action) {
+func (e *stage) act(a Action) {
 	switch a := a.(type) {
 	case Connect:
 		e.at[a.Link] = a.Addr.String()
@@ -137,7 +137,7 @@ func (e *env) act(a Action) {
 
 var connNames = [...]string{"commands", "pubsub"}
 
-func (e *env) sent(a Send) {
+func (e *stage) sent(a Send) {
 	addr := e.at[a.Link]
 	e.print("send %s %v", addr, a.Commands)
 	switch strings.ToUpper(a.Commands[0][0]) {
@@ -176,7 +176,7 @@ func (e *env) sent(a Send) {
 // sentinel answers as another sentinel does: one of ours in group 1, unless `info probe` says that it is a stock one or
 // `info group` that it is of another; `info view` has what it answers to `SENTINEL MASTER`, `info myid` who it is if it
 // is not the one that was announced.
-func (e *env) sentinel(a Send, addr string) Reply {
+func (e *stage) sentinel(a Send, addr string) Reply {
 	r := Reply{Link: a.Link, Seq: a.Seq}
 	items := func(text string) (out []string) {
 		for line := range strings.SplitSeq(text, "\r\n") {
@@ -193,7 +193,7 @@ func (e *env) sentinel(a Send, addr string) Reply {
 			r.Items = append(r.Items, strings.Fields(e.infos["status "+addr])...)
 		}
 	case "MYID":
-		r.Text = cmp.Or(e.infos["myid "+addr], e.mon.links[a.Link].owners[0].runID)
+		r.Text = cmp.Or(e.infos["myid "+addr], e.announced(addr))
 	case "MASTER":
 		view := e.infos["view "+addr]
 		if view == "hang" {
@@ -208,7 +208,19 @@ func (e *env) sentinel(a Send, addr string) Reply {
 	return r
 }
 
-func (e *env) proposed(a Propose) {
+// announced is the id of the sentinel that the monitor expects at an address.
+func (e *stage) announced(addr string) string {
+	for _, w := range e.mon.watches {
+		for _, p := range w.fleet.Peers {
+			if p.Addr.String() == addr {
+				return p.ID
+			}
+		}
+	}
+	return "gone"
+}
+
+func (e *stage) proposed(a Propose) {
 	records, err := ledger.Decode(a.Data)
 	if err != nil {
 		e.t.Fatal(err)
@@ -225,7 +237,7 @@ func (e *env) proposed(a Propose) {
 }
 
 // enter has the group agree on records.
-func (e *env) enter(by string, records ...ledger.Record) {
+func (e *stage) enter(by string, records ...ledger.Record) {
 	e.log = append(e.log, entry{by, ledger.Encode(records...)})
 	r := e.book.Apply(e.book.Index()+1, time.Unix(0, 0), by, e.log[len(e.log)-1].data)
 	if r.Err != nil {
@@ -245,9 +257,9 @@ func address(s string) ledger.Addr {
 }
 
 // link finds the link to an address.
-func (e *env) link(addr string) LinkID {
+func (e *stage) link(addr string) LinkID {
 	for id, a := range e.at {
-		if a == addr && e.mon.links[id] != nil {
+		if a == addr && e.mon.world.Links[id] != nil {
 			return id
 		}
 	}
@@ -255,7 +267,7 @@ func (e *env) link(addr string) LinkID {
 	return 0
 }
 
-func (e *env) command(d *datadriven.TestData) {
+func (e *stage) command(d *datadriven.TestData) {
 	var words []string
 	opts := map[string]string{}
 	for _, a := range d.CmdArgs {
@@ -320,7 +332,7 @@ func (e *env) command(d *datadriven.TestData) {
 }
 
 // agree are what the group does.
-func (e *env) agree(d *datadriven.TestData, words []string, opts map[string]string) {
+func (e *stage) agree(d *datadriven.TestData, words []string, opts map[string]string) {
 	switch d.Cmd {
 	case "join":
 		e.leader = opts["leader"]
@@ -375,7 +387,7 @@ func newConfig(opts map[string]string) Config {
 }
 
 // other enters a record of another sentinel: by S2 report m.
-func (e *env) other(words []string) {
+func (e *stage) other(words []string) {
 	p := e.book.Primary(words[2])
 	var ref ledger.Ref
 	var addr ledger.Addr
@@ -427,12 +439,12 @@ func (e *env) other(words []string) {
 	e.step(Tick{})
 }
 
-func (e *env) next() uint64 {
+func (e *stage) next() uint64 {
 	e.req++
 	return e.req
 }
 
-func (e *env) ask(ev Event) { e.step(ev) }
+func (e *stage) ask(ev Event) { e.step(ev) }
 
 func number(s string, otherwise int) int {
 	if n, err := strconv.Atoi(s); err == nil {
@@ -441,7 +453,7 @@ func number(s string, otherwise int) int {
 	return otherwise
 }
 
-func (e *env) remarks(name string) {
+func (e *stage) remarks(name string) {
 	list, _ := e.mon.Remarks(name)
 	for _, r := range list {
 		e.print("%v %d %s", r.At, r.Times, r.Text)
@@ -449,7 +461,7 @@ func (e *env) remarks(name string) {
 }
 
 // ask2 are the wishes of operators, and what commands read.
-func (e *env) ask2(d *datadriven.TestData, words []string, opts map[string]string) {
+func (e *stage) ask2(d *datadriven.TestData, words []string, opts map[string]string) {
 	switch d.Cmd {
 	case "restart": // with a file that has this address for the primary; then what was agreed comes in
 		file := Settings{Name: words[0], Addr: address(words[1]), Quorum: 2, Notification: "/notify", Reconfig: "/reconf"}

@@ -5,381 +5,194 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
 )
 
-// Field is one field of an instance's record.
-type Field struct{ Name, Value string }
+// The accessors that take a name report false if it is not watched.
 
 // Names are the watched primaries, in order.
-func (m *Monitor) Names() (out []string) {
-	for _, w := range m.inOrder() {
-		out = append(out, w.name)
-	}
-	return out
-}
+func (m *Monitor) Names() []string { return slices.Sorted(maps.Keys(m.watches)) }
 
 // ID is this sentinel's myid.
-func (m *Monitor) ID() string { return m.id }
+func (m *Monitor) ID() string { return m.world.ID }
 
 // Timings are the periods as DEBUG shows them.
-func (m *Monitor) Timings() Timings { return m.timings }
+func (m *Monitor) Timings() Timings { return m.world.Timings }
 
 // Global are the settings of the sentinel itself.
-func (m *Monitor) Global() Global { return m.global }
+func (m *Monitor) Global() Global { return m.world.Global }
 
-// Address is what GET-PRIMARY-ADDR-BY-NAME answers, false for a name that is not watched.
+// view reads something from the watch of a name.
+func view[T any](m *Monitor, name string, read func(*watch) T) (value T, ok bool) {
+	if w := m.watches[name]; w != nil {
+		return read(w), true
+	}
+	return value, false
+}
+
+// Address is what GET-PRIMARY-ADDR-BY-NAME answers.
 func (m *Monitor) Address(name string) (ledger.Addr, bool) {
-	w := m.primaries[name]
-	if w == nil {
-		return ledger.Addr{}, false
-	}
-	return m.shown(w.address()), true
+	return view(m, name, func(w *watch) ledger.Addr { return m.world.Shown(w.fleet.Address()) })
 }
 
-// Record is a primary's record, false for a name that is not watched.
-func (m *Monitor) Record(name string) ([]Field, bool) {
-	w := m.primaries[name]
-	if w == nil {
-		return nil, false
-	}
-	return w.primary.record(), true
-}
+// Record is a primary's record.
+func (m *Monitor) Record(name string) ([]Field, bool) { return view(m, name, (*watch).primaryRecord) }
 
 // Replicas are the records of a primary's replicas that want to be announced.
-func (m *Monitor) Replicas(name string) (out [][]Field, ok bool) {
-	w := m.primaries[name]
-	if w == nil {
-		return nil, false
-	}
-	for _, i := range byName(w.known()) {
-		if i.announced {
-			out = append(out, i.record())
+func (m *Monitor) Replicas(name string) ([][]Field, bool) {
+	return view(m, name, func(w *watch) (out [][]Field) {
+		for _, s := range w.fleet.Listed() {
+			if s.Announced {
+				out = append(out, w.replicaRecord(s))
+			}
 		}
-	}
-	return out, true
+		return out
+	})
 }
 
 // Sentinels are the records of the other sentinels of a primary.
-func (m *Monitor) Sentinels(name string) (out [][]Field, ok bool) {
-	w := m.primaries[name]
-	if w == nil {
-		return nil, false
-	}
-	for _, i := range byName(w.sentinels) {
-		out = append(out, i.record())
-	}
-	return out, true
+func (m *Monitor) Sentinels(name string) ([][]Field, bool) {
+	return view(m, name, func(w *watch) (out [][]Field) {
+		for _, p := range byID(w.fleet.Peers) {
+			out = append(out, w.peerRecord(p))
+		}
+		return out
+	})
 }
 
-// CachedInfo is what INFO-CACHE tells of one instance.
+func byID(peers []*observe.Peer) []*observe.Peer {
+	return slices.SortedFunc(slices.Values(peers), func(a, b *observe.Peer) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// Remarks are the warnings that this sentinel has lately logged about a primary, oldest first.
+func (m *Monitor) Remarks(name string) ([]Remark, bool) {
+	return view(m, name, func(w *watch) []Remark { return w.fleet.Warnings.Remarks() })
+}
+
+// CachedInfo is what INFO-CACHE shows of one server.
 type CachedInfo struct {
 	AgeMs int64
 	Text  string // "" when it has never answered
 }
 
-// InfoCache are the last INFO replies of a primary and its replicas, false for a name that is not watched.
-func (m *Monitor) InfoCache(name string) (out []CachedInfo, ok bool) {
-	w := m.primaries[name]
-	if w == nil {
-		return nil, false
-	}
-	for _, i := range append([]*instance{w.primary}, byName(w.known())...) {
-		out = append(out, CachedInfo{AgeMs: i.ago(i.infoAt), Text: i.infoText})
-	}
-	return out, true
-}
-
-// Usable is what CKQUORUM counts, false for a name that is not watched.
-func (m *Monitor) Usable(name string) (u Quorum, ok bool) {
-	w := m.primaries[name]
-	if w == nil {
-		return u, false
-	}
-	u.Usable = 1
-	for _, s := range w.sentinels {
-		if !s.down() {
-			u.Usable++
+// InfoCache are the last INFO replies of a primary and its replicas.
+func (m *Monitor) InfoCache(name string) ([]CachedInfo, bool) {
+	return view(m, name, func(w *watch) (out []CachedInfo) {
+		for _, s := range slices.Insert(w.fleet.Listed(), 0, w.fleet.Primary) {
+			out = append(out, CachedInfo{AgeMs: ageMs(m.world.Now, s.InfoAt), Text: s.InfoText})
 		}
-	}
-	known := len(w.sentinels) + 1
-	u.Quorum = u.Usable >= w.quorum
-	u.Majority = u.Usable >= known/2+1 || m.standing.InContact // which is what counts, whoever else has shown himself
-	u.Why = cmp.Or(w.noAuthority(), w.allRefuse())
-	u.Group = u.Why == ""
-	if u.Group {
-		u.Why = w.delay()
-	}
-	u.Uncounted, u.Steady = w.strangers(), m.standing.Steady
-	return u, true
-}
-
-// Warnings are what CKQUORUM adds to its verdict: mistakes in settings, and a dead primary's lack of a successor.
-func (m *Monitor) Warnings(name string) []string {
-	w := m.primaries[name]
-	out := slices.Sorted(maps.Values(w.misconfigured()))
-	if why := w.noCandidate(); why != "" && w.primary.down() {
-		out = append(out, why)
-	}
-	return out
+		return out
+	})
 }
 
 // Quorum is whether a failover could be agreed to now.
 type Quorum struct {
-	Usable   int  // sentinels that answer, this one included
-	Quorum   bool // they are enough to find the primary down
-	Majority bool // they are a majority of all that are known
-	Group    bool // nothing keeps the group from deciding
-	Steady   bool // all votes are cast, and none changes hands
-	// Why is what keeps it from that, or else whom it would wait for, with the remedy. Uncounted are sentinels that have
-	// shown themselves and count for nothing, each with the cause.
-	Why       string
-	Uncounted []string
+	Usable    int    // sentinels that answer, this one included
+	Quorum    bool   // they are enough to find the primary down
+	Majority  bool   // they are a majority of all that are known, or the group is in contact
+	Group     bool   // nothing keeps the group from deciding, and from being obeyed
+	Steady    bool   // all votes are cast, and none changes hands
+	Why       string // the obstacle if Group is false; else the rival that a failover would wait for, if any
+	Uncounted string // the sentinels that have shown themselves and count for nothing
+	Warnings  string // what else an operator should know
 }
 
-// Tilt is whether this sentinel refuses to judge, since when, and how often it did.
+// Usable is what CKQUORUM reports. As with stock Sentinel, the lack of a candidate does not make it fail.
+func (m *Monitor) Usable(name string) (Quorum, bool) {
+	return view(m, name, func(w *watch) Quorum {
+		f, d, usable := w.fleet, w.diagnosis, 1
+		for _, p := range f.Peers {
+			if !p.Down() {
+				usable++
+			}
+		}
+		obstacle, warnings := d.noAuthority(), d.mistakes()
+		if candidates := w.chooser.Obstacle(); candidates.Kind == warning.PromotionRefused {
+			obstacle = cmp.Or(obstacle, candidates)
+		} else if f.Primary.Down() {
+			warnings = append(warnings, candidates)
+		}
+		if login := d.loginTrouble(); login != obstacle {
+			warnings = append(warnings, login)
+		}
+		return Quorum{
+			Usable: usable, Quorum: usable >= f.Config.Quorum, Majority: 2*usable > len(f.Peers)+1 || f.Standing.InContact,
+			Group: !obstacle.Found(), Steady: f.Standing.Steady, Why: cmp.Or(obstacle, w.outsiders.Rival()).String(),
+			Uncounted: warning.Join(w.outsiders.Uncounted()...), Warnings: warning.Join(warnings...),
+		}
+	})
+}
+
+// Tilt is whether this sentinel refuses to judge, for how long it has, and how often it did.
 func (m *Monitor) Tilt() (tilted bool, since time.Duration, total int) {
-	if m.tilted {
-		since = m.now - m.tiltSince
+	if m.world.Tilted {
+		since = m.world.Now - m.tiltSince
 	}
-	return m.tilted, since, m.tilts
+	return m.world.Tilted, since, m.tilts
 }
 
 // SimulatedFailures are the flags of SIMULATE-FAILURE as INFO shows them.
 func (m *Monitor) SimulatedFailures() (flags int) {
-	if m.crashAfter.election {
+	if m.crashes.AfterElection {
 		flags |= 1
 	}
-	if m.crashAfter.promotion {
+	if m.crashes.AfterPromotion {
 		flags |= 2
 	}
 	return flags
 }
 
-// Line is the line of INFO about a primary, without its number.
+// Line is the line of INFO about a primary, without its number; "" for a name that is not watched.
 func (m *Monitor) Line(name string) string {
-	w := m.primaries[name]
-	if w == nil {
-		return ""
-	}
-	status := "ok"
-	switch {
-	case w.agreedDown():
-		status = "odown"
-	case w.primary.down():
-		status = "sdown"
-	}
-	a := m.shown(w.primary.addr)
-	return fmt.Sprintf("name=%s,status=%s,address=%s:%d,slaves=%d,sentinels=%d",
-		w.name, status, a.Host, a.Port, len(w.known()), len(w.sentinels)+1)
+	line, _ := view(m, name, func(w *watch) string {
+		f, a, status := w.fleet, m.world.Shown(w.fleet.Primary.Addr), "ok"
+		if f.AgreedDown() {
+			status = "odown"
+		} else if f.Primary.Down() {
+			status = "sdown"
+		}
+		return fmt.Sprintf("name=%s,status=%s,address=%s:%d,slaves=%d,sentinels=%d",
+			name, status, a.Host, a.Port, len(f.Listed()), len(f.Peers)+1)
+	})
+	return line
 }
 
-// State is what the configuration file has to remember.
+// State is what the configuration file has to remember. The group may have agreed on a host name that this sentinel
+// may not use: then the last address before it stays in the file, and the log has the name.
 func (m *Monitor) State() State {
-	s := State{ID: m.id, CurrentEpoch: m.epoch, Global: m.global}
+	state := State{ID: m.world.ID, CurrentEpoch: m.world.Epoch, Global: m.world.Global}
 	for _, w := range m.inOrder() {
-		p := Settings{
-			Name: w.name, Addr: w.fileAddress(), Quorum: w.quorum, DownAfter: w.downAfter,
-			FailoverTimeout: w.failoverTimeout, ParallelSyncs: w.parallelSyncs, RebootDownAfter: w.rebootDownAfter,
-			MaxLagBytes: w.maxLagBytes, Notification: w.notification, Reconfig: w.reconfig,
-			User: w.user, Pass: w.pass, Renamed: w.rename,
-			ConfigEpoch: w.configEpoch, LeaderEpoch: w.leaderEpoch,
+		f := w.fleet
+		if a := f.Shown(f.Address()); f.Accepts(a.Host) {
+			f.Config.Addr = a
 		}
-		for _, i := range append(byName(w.known()), w.primary) {
-			if a := m.shown(i.addr); a != p.Addr && m.takes(a.Host) && !slices.Contains(p.Replicas, a) {
+		p := f.Config
+		for _, s := range append(f.Listed(), f.Primary) {
+			if a := f.Shown(s.Addr); a != p.Addr && f.Accepts(a.Host) && !slices.Contains(p.Replicas, a) {
 				p.Replicas = append(p.Replicas, a)
 			}
 		}
-		for _, i := range byName(w.sentinels) {
-			if a := m.shown(i.addr); m.takes(a.Host) {
-				p.Sentinels = append(p.Sentinels, KnownSentinel{ID: i.runID, Addr: a})
+		for _, peer := range byID(f.Peers) {
+			if a := f.Shown(peer.Addr); f.Accepts(a.Host) {
+				p.Sentinels = append(p.Sentinels, KnownSentinel{ID: peer.ID, Addr: a})
 			}
 		}
-		s.Primaries = append(s.Primaries, p)
+		state.Primaries = append(state.Primaries, p)
 	}
-	return s
+	return state
 }
 
-// fileAddress is the primary's address as the file may have it. The group may have agreed on a name that this sentinel
-// has not resolved and is not configured to: the last address before it stays in the file, and the log has the name.
-func (w *watched) fileAddress() ledger.Addr {
-	if a := w.m.shown(w.address()); w.m.takes(a.Host) {
-		w.filed = a
-	}
-	return w.filed
-}
-
-// NeedsNames names a primary that is known by a name alone, "" for none: resolve-hostnames has to stay.
+// NeedsNames names a primary that is known by a host name alone, "" for none: resolve-hostnames has to stay.
 func (m *Monitor) NeedsNames() string {
 	for _, w := range m.inOrder() {
-		if host := w.address().Host; !hosts.IsAddress(host) && m.hosts[host] == "" {
-			return w.name
+		if host := w.fleet.Address().Host; !hosts.IsAddress(host) && m.world.Hosts[host] == "" {
+			return w.fleet.Name
 		}
 	}
 	return ""
-}
-
-// ago is how many milliseconds ago a time was; 0 for never, and at least 1 for what was.
-func (i *instance) ago(t time.Duration) int64 {
-	if t == 0 {
-		return 0
-	}
-	return max(1, (i.m.now - t).Milliseconds())
-}
-
-// record is the record of an instance, in stock Sentinel's order.
-func (i *instance) record() (out []Field) {
-	w, l := i.watched, i.link
-	add := func(name, value string) { out = append(out, Field{name, value}) }
-	num := func(name string, n int64) { add(name, strconv.FormatInt(n, 10)) }
-	a := i.m.shown(i.addr)
-	name := i.name()
-	if i.kind == Replica {
-		name = a.String()
-	}
-	add("name", name)
-	add("ip", a.Host)
-	num("port", int64(a.Port))
-	add("runid", i.runID)
-	add("flags", i.flags())
-	num("link-pending-commands", int64(len(l.pending)))
-	num("link-refcount", int64(len(l.owners)))
-	if f := w.failover(); i.kind == Primary && f != nil {
-		add("failover-state", w.failoverState(f))
-	}
-	num("last-ping-sent", i.ago(l.pingSince))
-	num("last-ok-ping-reply", (i.m.now - l.lastGood).Milliseconds())
-	num("last-ping-reply", (i.m.now - l.lastPong).Milliseconds())
-	if i.down() {
-		num("s-down-time", (i.m.now - i.downSince).Milliseconds())
-	}
-	if i.kind == Primary && w.agreedDown() {
-		num("o-down-time", (i.m.now - w.downAgreed).Milliseconds())
-	}
-	num("down-after-milliseconds", w.downAfter.Milliseconds())
-	if i.kind == Sentinel {
-		num("last-hello-message", (i.m.now - i.lastHello).Milliseconds())
-		leader, epoch := "?", int64(0)
-		if p := w.agreed(); w.leader != "" && p != nil && p.Watches(i.runID) {
-			leader, epoch = w.leader, int64(w.leaderEpoch)
-		}
-		add("voted-leader", leader)
-		num("voted-leader-epoch", epoch)
-		return i.troubleField(out)
-	}
-	num("info-refresh", i.ago(i.infoAt))
-	add("role-reported", map[bool]string{true: "master", false: "slave"}[i.role == rolePrimary])
-	num("role-reported-time", (i.m.now - i.roleSince).Milliseconds())
-	if i.kind == Replica {
-		return i.troubleField(append(out, i.replicaFields()...))
-	}
-	num("config-epoch", int64(w.configEpoch))
-	num("num-slaves", int64(len(w.known())))
-	num("num-other-sentinels", int64(len(w.sentinels)))
-	num("quorum", int64(w.quorum))
-	num("failover-timeout", w.failoverTimeout.Milliseconds())
-	num("parallel-syncs", int64(w.parallelSyncs))
-	if w.notification != "" {
-		add("notification-script", w.notification)
-	}
-	if w.reconfig != "" {
-		add("client-reconfig-script", w.reconfig)
-	}
-	if w.maxLagBytes != 0 {
-		add("max-lag-bytes", strconv.FormatUint(w.maxLagBytes, 10))
-	}
-	if why := w.obstacle(); why != "" {
-		add("failover-obstacle", why)
-	}
-	if list := w.strangers(); len(list) > 0 {
-		add("uncounted-sentinels", strings.Join(list, "; "))
-	}
-	if list := w.warnings(); len(list) > 0 {
-		add("warnings", oneLine(strings.Join(list, "; ")))
-	}
-	return i.troubleField(out)
-}
-
-// troubleField adds why an instance cannot be reached or used, where that is so.
-func (i *instance) troubleField(out []Field) []Field {
-	if t := i.link.trouble(); t != "" {
-		out = append(out, Field{"link-trouble", t})
-	}
-	return out
-}
-
-// replicaFields are the fields that only a replica has.
-func (i *instance) replicaFields() []Field {
-	host := i.upHost
-	if host == "" {
-		host = "?"
-	}
-	announced := "0"
-	if i.announced {
-		announced = "1"
-	}
-	return []Field{
-		{"master-link-down-time", strconv.FormatInt(i.linkDown.Milliseconds(), 10)},
-		{"master-link-status", map[bool]string{true: "ok", false: "err"}[i.linkUp]},
-		{"master-host", host},
-		{"master-port", itoa(i.upPort)},
-		{"slave-priority", itoa(i.priority)},
-		{"slave-repl-offset", strconv.FormatUint(i.offset, 10)},
-		{"replica-announced", announced},
-	}
-}
-
-// flags are the flags of an instance, in stock Sentinel's order.
-func (i *instance) flags() string {
-	w, p := i.watched, i.watched.agreed()
-	f := w.failover()
-	primary := i.kind == Primary
-	list := []struct {
-		on   bool
-		name string
-	}{
-		{i.down(), "s_down"},
-		{primary && w.agreedDown(), "o_down"},
-		{primary, "master"},
-		{i.kind == Replica, "slave"},
-		{i.kind == Sentinel, "sentinel"},
-		{!i.link.ready(), "disconnected"},
-		{i.kind == Sentinel && p != nil && p.Reported(i.runID), "master_down"},
-		{primary && f != nil, "failover_in_progress"},
-		{i.promoted, "promoted"},
-		{i.reconf == reconfSent, "reconf_sent"},
-		{i.reconf == reconfInProgress, "reconf_inprog"},
-		{i.reconf == reconfDone, "reconf_done"},
-		{primary && f != nil && (f.Kind == ledger.Manual || f.Kind == ledger.Forced), "force_failover"},
-		{primary && f != nil && f.Kind == ledger.Coordinated, "coordinated_failover"},
-		{i.scriptKilled, "script_kill_sent"},
-		{i.rebootSince != 0, "master_reboot"},
-	}
-	var on []string
-	for _, e := range list {
-		if e.on {
-			on = append(on, e.name)
-		}
-	}
-	return strings.Join(on, ",")
-}
-
-// failoverState is stock Sentinel's word for the step that a failover has reached.
-func (w *watched) failoverState(f *ledger.Failover) string {
-	switch f.State {
-	case ledger.Choosing:
-		return "select_slave"
-	case ledger.Promoting:
-		if f.Driver == w.m.id && w.step.sentAt == 0 && !w.step.handed {
-			return "send_slaveof_noone"
-		}
-		return "wait_promotion"
-	default:
-		return "reconf_slaves"
-	}
 }

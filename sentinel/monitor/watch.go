@@ -1,296 +1,223 @@
 package monitor
 
 import (
+	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/candidate"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/failover"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/monitor/outside"
+	"valkey/sentinel/monitor/verdict"
+	"valkey/sentinel/warning"
 )
 
-func itoa(n int) string { return strconv.Itoa(n) }
+// watch is the pipeline of one watched primary. Events only record what was observed and touch the fleet's timer;
+// decisions are made in run, which passes through the stages in one direction.
+type watch struct {
+	fleet        *observe.Fleet
+	survey       *classify.Survey
+	outsiders    *outside.Outsiders
+	chooser      *candidate.Chooser
+	proposer     *env.Proposer
+	registration *registration
+	judge        *verdict.Judge
+	driver       *failover.Driver
+	corrector    *failover.Corrector
+	diagnosis    *diagnosis
+}
 
-// watch asks the instance what is due and judges its silence.
-func (i *instance) watch() {
-	w, now := i.watched, i.m.now
-	if i.kind == Sentinel {
-		w.at(i.inquire())
-	} else {
-		w.at(i.ask(i.infoPeriod()))
+func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
+	w := &watch{}
+	f := r.world.Watch(s, w.run)
+	w.fleet, w.survey, w.proposer = f, classify.New(f), &env.Proposer{Env: f.Env, Timer: f.Timer, Name: f.Name}
+	w.outsiders, w.chooser = outside.New(f, w.survey), candidate.New(f, w.survey)
+	w.registration = &registration{fleet: f, survey: w.survey, registry: r, proposer: w.proposer}
+	w.judge = &verdict.Judge{Fleet: f, Survey: w.survey, Outsiders: w.outsiders, Chooser: w.chooser, Proposer: w.proposer}
+	w.driver, w.corrector = &failover.Driver{Judge: w.judge, Crashes: crashes}, &failover.Corrector{Judge: w.judge}
+	w.diagnosis = &diagnosis{fleet: f, outsiders: w.outsiders, chooser: w.chooser, registration: w.registration}
+	w.registration.follow("")
+	return w
+}
+
+// run looks at everything that may be due. Each stage asks the timer for the next run that it needs.
+func (w *watch) run() {
+	f := w.fleet
+	if w.survey.Update(); !f.Tilted {
+		w.judge.Examine()
 	}
-	if w.deposed(i) {
-		i.correct() // also when the leader has come back since it was asked what it is
+	w.poll()
+	w.outsiders.Update()
+
+	// These two may move the primary. If they do, the classes are out of date, and the pipeline starts again.
+	primary, agreed := f.Primary, f.Agreed
+	deciding := f.Failover() != nil && f.Standing.InContact || w.proposer.Pending()
+	if !deciding && !w.registration.leaving() {
+		w.outsiders.Follow()
 	}
-	i.hello()
-	if i.m.tilted {
-		w.at(i.m.tiltSince + i.m.timings.TiltPeriod)
+	if w.registration.run(); f.Primary != primary || f.Agreed != agreed {
+		f.Answered = nil
+		f.Timer.Touch()
 		return
 	}
-	i.judge(now)
+
+	w.judge.Propose()
+	w.driver.Run()
+	w.corrector.Run()
+	w.diagnosis.run()
+	f.Answered = nil
 }
 
-// infoPeriod is how often the instance is asked for INFO: the rarer the calmer.
-func (i *instance) infoPeriod() time.Duration {
-	w, period := i.watched, i.m.timings.InfoPeriod
-	if i.kind != Replica && !w.deferred {
-		// Its history gets a new name with the first replica, which must be known before it dies. If it is contested, an
-		// operator may point it at the other server at any moment, and that must not be corrected.
-		if i.alone || w.contested() {
-			return min(period, time.Second)
-		}
-		return period
-	}
-	f := w.failover()
-	odd := i.linkDown != 0 || i.role == rolePrimary || i.link.troubles[faultInfo] != ""
-	if i.kind == Replica && (w.primary.down() || w.agreedDown() || f != nil || odd) {
-		period = min(period, time.Second)
-	}
-	stale := i.infoAsked < w.movedAt && w.agreed() != nil && w.agreed().HasDeposed(i.addr)
-	if w.askSince != 0 && i.infoSent < w.askSince || stale {
-		return 0 // its word is wanted now
-	}
-	if f = w.driving(); f == nil {
-		return period
-	}
-	switch f.State {
-	case ledger.Choosing:
-		if i.infoAsked < w.askSince {
-			period = min(period, choosePeriod)
-		}
-	case ledger.Promoting:
-		if i.m.same(i.addr, f.Candidate) {
-			period = min(period, map[ledger.Way]time.Duration{
-				ledger.Promote: promotePeriod, ledger.Switchover: handOverPeriod,
-			}[f.Way])
-		}
-	case ledger.Following:
-		if i.reconf != reconfDone && !i.promoted {
-			period = min(period, followPeriod)
+// poll asks for the next observations, and publishes hellos.
+func (w *watch) poll() {
+	f := w.fleet
+	pollServer := func(s *classify.Server) {
+		if s.Ask(w.infoPeriod(s)); s.CarriesHellos() {
+			s.Publish(s.InFailover || w.driver.MayBePaused(s.Server))
 		}
 	}
-	return period
-}
-
-// contested reports whether a replica has turned primary, and no failover is the reason.
-func (w *watched) contested() bool {
-	return w.failover() == nil && slices.ContainsFunc(w.replicas, func(i *instance) bool {
-		return i.role == rolePrimary && !i.hidden && !i.down() && i.infoAsked > w.movedAt && !w.deposed(i)
-	})
-}
-
-// judge finds the instance down, or up again.
-func (i *instance) judge(now time.Duration) {
-	w, silence := i.watched, i.silence()
-	reason := ""
-	if silence >= w.downAfter {
-		reason = "no reply"
-	} else if silence > 0 {
-		w.at(now + w.downAfter - silence)
+	pollServer(&w.survey.Primary)
+	for n := range w.survey.Replicas {
+		pollServer(&w.survey.Replicas[n])
 	}
-	if i.kind == Primary && i.role == roleReplica {
-		limit := i.roleSince + w.downAfter
-		if !w.swappedByHand() {
-			limit += 2 * i.m.timings.InfoPeriod
+	inConflict := w.registration.inConflict()
+	for _, p := range f.Peers {
+		if !p.Member() || inConflict {
+			w.outsiders.Ask(p)
 		}
-		if now >= limit {
-			reason = "reports to be a replica"
-		} else {
-			w.at(limit)
+		// A stock sentinel believes any hello. One that has taken a known sentinel's address may be another fleet's.
+		mayBeForeign := p.Stock() && p.Replaced() && !f.Includes(p.View.Addr) && !p.View.Down
+		if p.MyID != "" && !mayBeForeign {
+			p.Publish(w.driver.MayBePaused(nil))
 		}
-	}
-	if i.kind == Primary && i.rebootSince != 0 {
-		limit := i.rebootSince + w.rebootDownAfter
-		if now >= limit {
-			reason = "restarting"
-		} else {
-			w.at(limit)
-		}
-	}
-	if i.kind == Primary && reason == "" && w.reborn() {
-		reason = "came back without its data"
-	}
-	if i.kind == Primary && reason == "" && w.stranger(i) {
-		reason = "another fleet's replica has its address"
-	}
-	switch {
-	case reason != "" && !i.down():
-		i.downSince, i.lastDown, i.reason = now, now, reason
-		i.m.event(Warning, "+sdown", i, "")
-		i.endScript()
-		if i.kind == Primary {
-			w.askSince = now
-			for _, r := range w.replicas {
-				w.at(r.ask(0))
-			}
-		}
-	case reason == "" && i.down():
-		i.downSince, i.scriptKilled = 0, false
-		i.m.event(Warning, "-sdown", i, "")
 	}
 }
 
-// endScript has a server that is down because a script runs end it. While that may help, the server is not reported:
-// stock sentinels take longer to agree than the script to end.
-func (i *instance) endScript() {
-	l, now := i.link, i.m.now
-	if !l.busy || !l.conns[Commands].up || !i.down() || i.scriptKilled || i.kind == Sentinel {
-		return
-	}
-	i.scriptKilled, i.sparedTo = true, now+scriptEnd
-	l.send(i, askedScript, func(r Reply) {
-		if strings.HasPrefix(r.Text, "-") { // it has written, is a function, or may not be ended by this user
-			i.sparedTo = 0
-		} else {
-			l.ping()
+// infoPeriod is how often a server is asked for INFO: every ten seconds in a healthy fleet, every second in a degraded
+// one, and down to every 10 ms in a failover.
+func (w *watch) infoPeriod(s *classify.Server) time.Duration {
+	f, degraded := w.fleet, min(w.fleet.Timings.InfoPeriod, time.Second)
+	if s.IsPrimary() && !f.Deferred {
+		// Its history gets a new id with the first replica, which must be known before it dies. And while a replica calls
+		// itself a primary, an operator may point the primary at it at any moment, which must not be corrected.
+		if s.NoReplicas || f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges) {
+			return degraded
 		}
-	}, []string{"SCRIPT", "KILL"})
+		return f.Timings.InfoPeriod
+	}
+	if s.InfoSent < f.FreshAfter || s.InfoAsked < f.MovedAt && f.HasDeposed(s.Server) {
+		return 0
+	}
+	troubled := f.Primary.Down() || f.AgreedDown() || f.Failover() != nil
+	odd := s.LinkDown != 0 || s.Role == observe.RolePrimary || s.Troubles[observe.AskingInfo].Found()
+	if !s.IsPrimary() && (troubled || odd) {
+		return w.driver.InfoPeriod(s.Server, degraded)
+	}
+	return w.driver.InfoPeriod(s.Server, f.Timings.InfoPeriod)
 }
 
-// contact tells whether a sentinel has been heard lately enough for its report to count.
-func (w *watched) contact(id string) bool {
-	if id == w.m.id {
-		return true
-	}
-	s := w.sentinel(id)
-	patience := 5 * w.m.timings.AskPeriod
-	return s != nil && (w.m.now-s.link.lastPong < patience || s.reported != 0 && w.m.now-s.reported < patience)
+// challenges reports whether a replica has turned primary since the last failover.
+func (w *watch) challenges(s classify.Server) bool {
+	return s.Role == observe.RolePrimary && s.InfoAsked > w.fleet.MovedAt && !s.Hidden && !s.Down() && !s.Deposed
 }
 
-// report tells the group what this sentinel finds, and says so when the reports reach a quorum. One that must not judge
-// takes back what it has said.
-func (w *watched) report() {
-	p, s := w.agreed(), w.m.standing
-	if p == nil || w.pending || !s.InContact {
+// applied follows one change of what is agreed about the primary.
+func (w *watch) applied(ch ledger.Change) {
+	f, before := w.fleet, w.fleet.Failover()
+	w.proposer.Changed()
+	f.Timer.Touch()
+	if w.registration.refresh(); f.Agreed == nil {
+		w.registration.follow("")
+		w.driver.Forget()
 		return
 	}
-	if w.retryAt > w.m.now {
-		w.at(w.retryAt)
-		return
-	}
-	i := w.current()
-	if !w.m.same(i.addr, p.Addr) {
-		return
-	}
-	mine := p.Reported(w.m.id)
-	switch {
-	case w.m.tilted && mine:
-		w.offer(&ledger.Withdraw{Ref: p.Ref})
-		return
-	case w.m.tilted:
-		return
-	case i.down() && !mine && w.m.now < i.sparedTo && i.link.conns[Commands].up:
-		w.at(i.sparedTo)
-		return
-	case i.down() && !mine:
-		silence := max(i.silence(), w.m.now-i.link.lastGood)
-		w.offer(&ledger.Report{Ref: p.Ref, Addr: p.Addr, Reason: i.reason, Silence: silence})
-		return
-	case !i.down() && mine:
-		w.offer(&ledger.Withdraw{Ref: p.Ref})
-		return
-	}
-	if records := w.verdict(p, i); len(records) == 0 {
-		w.verdictSince = 0
-	} else if w.turn(p, &w.verdictSince) {
-		w.offer(records...)
-		return
-	}
-	if id := w.news(p); id == "" || i.down() || p.Down != nil || p.Failover != nil {
-		w.newsSince = 0
-	} else if w.turn(p, &w.newsSince) {
-		w.offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id})
-		return
-	}
-	w.remember(p)
-}
-
-// verdict is what the reports that stand amount to, for this sentinel to propose.
-func (w *watched) verdict(p *ledger.Primary, i *instance) (records []ledger.Record) {
-	var counted []string
-	for _, id := range p.Reports {
-		if w.contact(id) {
-			counted = append(counted, id)
+	switch r := ch.Record.(type) {
+	case *ledger.Lineage:
+		w.survey.Outdate()
+	case *ledger.Report:
+		if p := f.Peer(ch.By); p != nil {
+			p.ReportedAt = f.Now
 		}
+	case *ledger.Down:
+		f.DownAgreedAt = f.Now
+		f.Emit(Warning, "+odown", fmt.Sprintf("%s #quorum %d/%d", f.Current().LabelAsPrimary(), len(r.Counted), r.Quorum))
+	case *ledger.Up:
+		f.DownAgreedAt = 0
+		f.Emit(Warning, "-odown", f.Current().LabelAsPrimary())
+	default:
+		w.driver.Applied(r, before)
 	}
-	_, others := w.witnesses()
-	enough := len(counted)+others >= w.quorum && i.down() && slices.Contains(counted, w.m.id)
-	switch {
-	case p.Down == nil && enough:
-		records = append(records, &ledger.Down{Ref: p.Ref, Quorum: max(1, w.quorum-others), Counted: counted})
-	case p.Down == nil:
-		return nil
-	case p.Failover == nil && len(counted) < p.Down.Quorum:
-		return []ledger.Record{&ledger.Up{Ref: p.Ref}}
-	case !enough:
-		return nil
-	}
-	if p.Failover == nil && w.mayStart(p) {
-		records = append(records, &ledger.Intent{Ref: p.Ref, Kind: ledger.Automatic, EpochSeen: w.epochSeen()})
-	}
-	return records
+	w.registration.follow(ch.By)
 }
 
-// epochSeen is the highest epoch that this sentinel knows of, also from servers that obeyed a group that is no more: an
-// order of a lower one would be refused. Beside stock sentinels it leaves room for theirs: where both act after all,
-// they follow the higher one.
-func (w *watched) epochSeen() ledger.Epoch {
-	e := w.m.epoch
-	for i := range w.everyone {
-		if i.roleEpoch < epochMax { // one above was not given by any group, and none can follow it
-			e = max(e, i.roleEpoch)
-		}
+// restored follows a ledger that was replaced as a whole.
+func (w *watch) restored() {
+	if !w.registration.registry.watches(w.fleet.Name) {
+		w.registration.incarnation = 0 // this may be another group's ledger
 	}
-	// A sentinel that is still in the group before this one may be using up epochs, too.
-	left := w.m.standing.Successor && slices.ContainsFunc(w.sentinels, func(s *instance) bool { return !s.member() })
-	if stock, _, _ := w.outsiders(); len(stock) > 0 || left {
-		e += epochRoom
-	}
-	return e
+	w.proposer.Changed()
+	w.survey.Outdate()
+	w.registration.follow("")
+	w.driver.Restart()
+	w.fleet.Timer.Touch()
 }
 
-// mayStart tells whether an automatic failover may begin now, and says so when something forbids it. A sentinel that
-// knows nobody to promote, as an operator had it forget the replicas, lets all the others try first.
-func (w *watched) mayStart(p *ledger.Primary) bool {
-	m, from := w.m, w.startAfter
-	switch best := w.choose(0, false).best; {
-	case best == nil:
-		from = max(from, w.primary.downSince) + time.Duration(len(p.Watchers))*standbyDelay
-	case choiceLabel(best) != w.tried: // there is somebody else to promote than there was
-		from = min(from, w.triedAt+retryDelay)
+// heard takes in a hello about this primary. via is the server on which it was heard, nil if it was sent directly.
+//
+// Any hello on a server of a watched fleet may introduce a sentinel. One that was sent directly may be meant for an
+// earlier owner of this address: it has to name a server of this fleet, unless the primary is lost.
+func (w *watch) heard(h observe.Hello, via *classify.Server) {
+	f, primary := w.fleet, w.fleet.Primary
+	lost := primary.Down() || primary.Role == observe.RoleReplica || primary.Troubles[observe.Connecting].Found()
+	admitted := via != nil && via.CarriesHellos() || via == nil && (lost || f.Standing.Has(h.ID) || f.Includes(h.Primary))
+	if !admitted && h.ID != f.ID && f.Peer(h.ID) == nil {
+		return
 	}
-	if from > m.now {
-		w.at(from)
-		return false
+	p := f.Heard(h)
+	if p == nil {
+		return
 	}
-	return !w.yields()
+	if h.ConfigEpoch > f.Config.ConfigEpoch && !p.Member() && f.Now-p.View.Asked >= f.Timings.AskPeriod {
+		p.View.Asked = 0 // it may have moved the primary
+		f.Timer.Touch()
+	}
+	if fo := w.driver.Driving(); fo != nil && fo.State == ledger.Following || w.outsiders.AnnouncesFailover(p) {
+		f.Timer.Touch()
+	}
 }
 
-// turn tells whether it is this sentinel's turn to propose what all can see, and could since a time that it sets where
-// it is 0. The leader is first; each of the others waits a little longer than the one before it, so that one that
-// cannot act holds nobody up for long.
-func (w *watched) turn(p *ledger.Primary, since *time.Duration) bool {
-	if *since == 0 {
-		*since = w.m.now
+// cede hides a stranger for good when a hello on it shows that other sentinels watch it, or its primary.
+func (w *watch) cede(s *classify.Server, h observe.Hello) {
+	f, head := w.fleet, s.Addr
+	if !s.Stranger || s.IsPrimary() || s.Hidden {
+		return
 	}
-	leader, rank := w.m.standing.Leader, 0
-	if leader != w.m.id {
-		if p.Watches(leader) {
-			rank++
-		}
-		for _, id := range p.Watchers {
-			if id == w.m.id {
-				break
-			}
-			if id != leader && (len(p.Reports) == 0 || p.Reported(id)) {
-				rank++
-			}
-		}
+	if s.Role == observe.RoleReplica {
+		head = s.Upstream
 	}
-	when := *since + time.Duration(rank)*standbyDelay
-	if w.m.now >= when {
-		return true
+	p := f.Peer(h.ID)
+	ownFleet := h.Name == f.Name && (h.ID == f.ID || p != nil && (p.Member() || p.Shared))
+	if !ownFleet && f.Same(h.Primary, head) {
+		f.Warn(warning.OtherFleet.With(h.Primary.String()).About(s.Label()))
+		s.Hidden = true
+		f.Do(Save{})
+		f.Timer.Touch()
 	}
-	w.at(when)
-	return false
+}
+
+// reset forgets everything that was discovered, but not what is agreed.
+func (w *watch) reset() {
+	f, a := w.fleet, w.fleet.Address()
+	f.DropAll()
+	f.Primary, f.Deferred, f.DownAgreedAt = f.NewServer(a, observe.RolePrimary), false, 0
+	w.driver.Forget()
+	w.chooser.Reset()
+	if f.Primary.Event(Warning, "+reset-master", ""); f.Agreed != nil {
+		w.registration.recall()
+	}
+	f.Timer.Touch()
 }

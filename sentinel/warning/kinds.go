@@ -5,7 +5,8 @@ const (
 
 	findMajority = "start the other sentinels, or mend the network to them; where most are lost for ever, " +
 		"SENTINEL QUORUM FORCE-NEW-GROUP on one that is left"
-	announce = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
+	fasterDisk = "move the configuration file and its folder to a faster disk"
+	announce   = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
 )
 
 // The group of sentinels.
@@ -20,17 +21,19 @@ var (
 		"if that lasts, "+findMajority)
 	NoLeader = declare(blocks, "no-leader", "no leader with a majority of the group is in reach, so failover is "+
 		"impossible", findMajority)
+	SlowElection = declare(blocks, "no-leader-slow-disk", "no leader is in reach, so failover is impossible, and the "+
+		"disk of the .quorum folder is slow", fasterDisk)
 	Removed = declare(blocks, "removed", "this sentinel was removed from its group, and may answer old addresses",
 		"restart it to have it join again, or stop it")
 	NewerLog  = declare(blocks, "newer-log", "the group's log has entries of a newer version", "upgrade this sentinel")
 	DiskStuck = declare(blocks, "disk-stuck", "a write to the disk of the .quorum folder does not end, so this "+
 		"sentinel neither votes nor leads", "check that the disk works and is not full")
 	DiskSlow = declare(warns, "disk-slow", "the disk of the .quorum folder is slow, which delays elections and "+
-		"failovers", "move the configuration file and its folder to a faster disk")
+		"failovers", fasterDisk)
 	LogInMemory = declare(warns, "log-in-memory", "the group's log cannot be written (<error>) and is kept in memory, "+
 		"so each restart loses it", "make the folder of the configuration file writable")
-	OtherVersion = declare(warns, "other-version", "sentinel <address> speaks another version of the group's protocol "+
-		"(<versions>), so it cannot be a member", "upgrade the older sentinels")
+	OtherVersion = declare(warns, "other-version", "Sentinel <address> <speaks another version>",
+		"bring all sentinels to one release")
 	FewVotes = declare(warns, "few-votes", "Votes so far: <n>, so the group bears the loss of <m>",
 		"see SENTINEL QUORUM MEMBERS")
 	VotesWithheld = declare(warns, "votes-withheld", "New Sentinels get no vote: no password is set, so new addresses "+
@@ -81,11 +84,12 @@ var (
 		"other data", "mend the network to it, or stop them")
 	PassedOver = declare(warns, "passed-over", "<primary> is down, and the sentinels <list> have not failed it over in "+
 		"time: they are passed over", "stop them, or check their settings")
-	Uncounted = declare(warns, "uncounted", "sentinel <id> <cause>, so it counts for nothing",
-		"check that it runs; "+announce)
-	SharedAddress = declare(warns, "shared-address", "another sentinel announces this one's address, <address>", announce)
+	Uncounted     = declare(warns, "uncounted", "sentinel <id> counts for nothing: it <cause>", announce)
+	SharedAddress = declare(warns, "shared-address", "another sentinel announces this one's address", announce)
 	SharedID      = declare(warns, "shared-myid", "another sentinel, at <address>, has this one's myid: its file was "+
 		"copied", "remove the line from it and restart it")
+	SentinelByName = declare(warns, "sentinel-by-name", "a hello is ignored: the sentinel's address <host> is a name",
+		"set sentinel resolve-hostnames")
 	HelloIgnored = declare(warns, "hello-ignored", "a hello is ignored: <cause>",
 		"find the client that publishes it on __sentinel__:hello")
 )
@@ -129,11 +133,11 @@ var (
 // Kinds lists all declared problems, in the order above.
 func Kinds() []*Kind {
 	return []*Kind{
-		NoServer, Listening, NoGroup, Joining, NoLeader, Removed, NewerLog, DiskStuck, DiskSlow, LogInMemory,
+		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, DiskSlow, LogInMemory,
 		OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage, NotRegistered,
 		AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused, FailoverAborted,
 		DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved, StockFirst, GroupFirst, Overtaken, PassedOver,
-		Uncounted, SharedAddress, SharedID, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch, Reinstated,
+		Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch, Reinstated,
 		ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError,
 	}

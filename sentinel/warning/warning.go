@@ -5,7 +5,14 @@
 // Start reading at kinds.go, which is the table; Log decides when a warning is repeated.
 package warning
 
-import "strings"
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// listedMax is how many items a message names.
+const listedMax = 5
 
 // Kind is one declared problem.
 type Kind struct {
@@ -48,6 +55,23 @@ func (w Warning) About(subject string) Warning {
 		w.text = printable(subject) + " " + w.text
 	}
 	return w
+}
+
+// List words the first few items, and counts the rest.
+func List[T any](items []T, separator string, word func(T) string) string {
+	var parts []string
+	for _, item := range items[:min(len(items), listedMax)] {
+		parts = append(parts, word(item))
+	}
+	if more := len(items) - listedMax; more > 0 {
+		parts = append(parts, "and "+strconv.Itoa(more)+" more")
+	}
+	return strings.Join(parts, separator)
+}
+
+// Join lists the warnings that were found; "" if there are none.
+func Join(list ...Warning) string {
+	return List(slices.DeleteFunc(list, func(w Warning) bool { return !w.Found() }), "; ", Warning.String)
 }
 
 // printable replaces what would end a line of the protocol or of a log.

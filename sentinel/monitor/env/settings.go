@@ -1,17 +1,10 @@
-package monitor
+package env
 
 import (
 	"time"
 
 	"valkey/sentinel/ledger"
 )
-
-// Option is a setting of a primary as an operator writes it; only rename-command has a second value.
-type Option struct {
-	Name   string
-	Value  string
-	Value2 string
-}
 
 // Global are the settings of a sentinel itself.
 type Global struct {
@@ -22,15 +15,6 @@ type Global struct {
 	DenyScriptsReconfig bool
 	ResolveHostnames    bool
 	AnnounceHostnames   bool
-}
-
-// Config is what a monitor begins with.
-type Config struct {
-	ID           string // myid
-	CurrentEpoch ledger.Epoch
-	Level        int // of the ledger's records that this sentinel reads
-	Global       Global
-	Primaries    []Settings
 }
 
 // Settings are one primary as the configuration file has it: what an operator set, and what was known at the time.
@@ -57,14 +41,6 @@ type Settings struct {
 type KnownSentinel struct {
 	ID   string
 	Addr ledger.Addr
-}
-
-// State is what the configuration file has to remember.
-type State struct {
-	ID           string
-	CurrentEpoch ledger.Epoch
-	Global       Global
-	Primaries    []Settings // by name
 }
 
 // Timings are the periods that DEBUG shows and sets.

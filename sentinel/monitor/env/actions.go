@@ -1,15 +1,23 @@
-package monitor
+package env
 
-import (
-	"errors"
+import "valkey/sentinel/ledger"
 
-	"valkey/sentinel/ledger"
+// LinkID numbers the links to instances; a number is never used twice.
+type LinkID uint64
+
+// Conn is one of the connections of a link.
+type Conn uint8
+
+// The connections of a link. A sentinel's link has commands only.
+const (
+	Commands Conn = iota
+	PubSub
 )
 
 // Action is something that the shell is to do.
 type Action interface{ action() }
 
-// Connect asks for a connection of a link. Setup are the commands that go first on it, whose replies nobody reads:
+// Connect asks for a connection of a link. Setup are the commands that go first on it, whose replies are not read:
 // AUTH, CLIENT SETNAME and, for PubSub, SUBSCRIBE. At another sentinel the shell logs in, before that.
 type Connect struct {
 	Link     LinkID
@@ -83,7 +91,7 @@ type Resolve struct{ Host string }
 // Answer answers an operator.
 type Answer struct {
 	Req  uint64
-	Err  error  // one of the errors below, nil for OK
+	Err  error  // one of package monitor's errors, nil for OK
 	Why  string // its cause in words, "" where there is no more to say
 	Vote Vote   // for AskVote
 	N    int    // for ResetPrimaries
@@ -111,29 +119,3 @@ func (Save) action()       {}
 func (Resolve) action()    {}
 func (Answer) action()     {}
 func (Crash) action()      {}
-
-// The reasons for which an operator's wish is refused; the shell has their texts on the wire.
-var (
-	ErrNoSuchPrimary  = errors.New("monitor: no primary has that name")
-	ErrDuplicate      = errors.New("monitor: a primary has that name already")
-	ErrInProgress     = errors.New("monitor: a failover is going on")
-	ErrNoGoodReplica  = errors.New("monitor: no replica can be promoted")
-	ErrNoGoodPrimary  = errors.New("monitor: the primary knows no FAILOVER")
-	ErrOlderMember    = errors.New("monitor: a member of the group is of a version that does not know FORCE")
-	ErrNoQuorum       = errors.New("monitor: no majority of the group is in contact")
-	ErrUnknownOption  = errors.New("monitor: no option has that name, or its arguments are too few")
-	ErrBadValue       = errors.New("monitor: an option's value is out of its range")
-	ErrScriptsDenied  = errors.New("monitor: scripts must not be changed at run time")
-	ErrUnknownOutcome = errors.New("monitor: the group has not said whether it took the failover")
-)
-
-// OptionError is a setting that SetPrimary could not take, with what the operator wrote.
-type OptionError struct {
-	Option Option
-	Err    error
-}
-
-func (e *OptionError) Error() string { return e.Err.Error() + ": " + e.Option.Name }
-
-// Unwrap is the reason.
-func (e *OptionError) Unwrap() error { return e.Err }

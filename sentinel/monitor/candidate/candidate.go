@@ -1,0 +1,288 @@
+// Package candidate chooses the replica to promote, from the classes of package classify. It is pure.
+//
+// Start reading at Chooser.Choose: exclude says who may be promoted, compare in which order.
+package candidate
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+const (
+	evidenceMax = 256         // replicas that an entry lists as the evidence of a choice
+	pauseMin    = time.Second // between failovers that promote no replica
+	pauseMax    = 10 * time.Second
+)
+
+// The reasons to exclude a replica that Choose tells apart. All reasons are stored in the ledger and shown by HISTORY.
+const (
+	eligible     = ""
+	down         = "s_down"
+	disconnected = "disconnected"
+	silent       = "no recent PONG"
+	staleInfo    = "no recent INFO"
+	loading      = "it loads its data"
+	emptied      = "it restarted without its data"
+)
+
+// Chooser chooses candidates for one fleet, and paces the attempts that find none or fail.
+type Chooser struct {
+	fleet  *observe.Fleet
+	survey *classify.Survey
+	ballot []entry // of the last Choice; reused, so that looking at a healthy fleet allocates nothing
+
+	failures int           // failovers in a row that promoted no replica
+	failedAt time.Duration // the last of them ended
+	retryAt  time.Duration
+	thenBest ledger.Copy // the best candidate at failedAt; another one shortens the pause
+}
+
+// entry is a replica that was considered.
+type entry struct {
+	*classify.Server
+	excluded string
+}
+
+// Choice is the outcome of Choose. It is valid until the next call.
+type Choice struct {
+	Best    *classify.Server // nil if no replica can be promoted
+	Waiting bool             // a replica that might qualify has not answered yet
+	Unsure  bool             // and it may have more: nothing shows that Best has all data
+
+	ballot   []entry
+	admitted string // the exclusion of those among which Best was chosen: eligible, or emptied as a last resort
+}
+
+// New makes a chooser.
+func New(f *observe.Fleet, v *classify.Survey) *Chooser { return &Chooser{fleet: f, survey: v} }
+
+// Choose looks at every replica. Only INFO that was asked for after since counts; with 0 the question is whether there
+// is a candidate at all, and nothing is waited for. force drops the need for a proof of the data.
+func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
+	replicas, furthest, syncedAbsent := c.survey.Replicas, c.fleet.Primary.ReplOffset, false
+	for _, s := range replicas {
+		if s.Role == observe.RoleReplica && s.Lineage != classify.None {
+			furthest = max(furthest, s.Offset)
+		}
+	}
+	c.ballot = c.ballot[:0]
+	for n := range replicas {
+		s := &replicas[n]
+		if s.Hidden && (!s.Remembered || s.Stranger && s.LinkUp) {
+			continue // it is watched for another reason, or is another fleet's
+		}
+		why := cmp.Or(c.unavailable(s, since), c.exclude(s, furthest, force))
+		expected := why == staleInfo || why == loading || why == disconnected && s.InfoAt == 0
+		absent := expected || why == disconnected || why == down || why == silent
+		choice.Waiting, syncedAbsent = choice.Waiting || expected, syncedAbsent || absent && s.Remembered
+		c.ballot = append(c.ballot, entry{s, why})
+	}
+	if choice.ballot, choice.Best = c.ballot, c.best(eligible); choice.Best == nil && (force || c.nothingIsLeft()) {
+		choice.admitted, choice.Best = emptied, c.best(emptied)
+	}
+	if best := choice.Best; best != nil && syncedAbsent && (best.Blank || rank(best) >= ledger.HistoryLost) {
+		choice.Unsure, choice.Waiting = true, true
+	}
+	return choice
+}
+
+// unavailable is why the monitor cannot tell what a replica has, or could not promote it.
+func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
+	f := c.fleet
+	infoAge := 3 * f.Timings.InfoPeriod
+	if f.Primary.Down() {
+		infoAge = 5 * f.Timings.PingPeriod
+	}
+	switch {
+	case s.Down():
+		return down
+	case !s.Ready():
+		return disconnected
+	case f.Now-s.LastGood > 5*f.Timings.PingPeriod:
+		return silent
+	case s.Priority == 0:
+		return "priority 0"
+	case s.InfoAt == 0, f.Now-s.InfoAt > infoAge, s.InfoAsked < since, s.Troubles[observe.AskingInfo].Found():
+		return staleInfo
+	case s.Loading:
+		return loading
+	}
+	return eligible
+}
+
+// exclude is why an available replica must not be promoted. furthest is the highest offset that is known.
+func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) string {
+	f, outage := c.fleet, time.Duration(0)
+	if p := f.Primary; p.Down() {
+		if outage = f.Now - p.DownSince; p.Role == observe.RoleReplica {
+			outage = max(outage, f.Now-p.RoleSince) // it stopped serving long before it was found down for that
+		}
+	}
+	tookOver := s.ByHand || s.Server == c.survey.Successor() || force && s.Remembered
+	unproven, lag := s.Proof == classify.None, furthest-min(s.End(), furthest)
+	switch {
+	case s.Role == observe.RolePrimary && !tookOver:
+		return "no replica"
+	case !force && !s.KeepsData && s.LinkDown > outage+10*f.Config.DownAfter:
+		return "its link was down for too long"
+	case unproven && s.Blank:
+		return emptied
+	case unproven && !(force && (s.Follows || s.Remembered)):
+		return "another history"
+	case f.Failover() != nil && s.RoleEpoch > f.Failover().Epoch:
+		return "it obeyed a newer epoch" // the next attempt begins above that
+	case !force && f.Config.MaxLagBytes != 0 && lag > f.Config.MaxLagBytes:
+		return "it lags"
+	}
+	return eligible
+}
+
+// best is the first, by compare, of the replicas with an exclusion.
+func (c *Chooser) best(excluded string) (best *classify.Server) {
+	for _, e := range c.ballot {
+		if e.excluded == excluded && (best == nil || compare(e.Server, best) < 0) {
+			best = e.Server
+		}
+	}
+	return best
+}
+
+// compare orders candidates, the best first. Stock Sentinel's order (priority, offset, run id) applies only among those
+// with the same proof of their data.
+func compare(a, b *classify.Server) int {
+	byKeys, byAddress := 0, 0
+	if rank(a) >= ledger.HistoryLost {
+		byKeys = cmp.Compare(b.Keys, a.Keys) // without a history, offsets say little
+	}
+	if a.NeverLinked && b.NeverLinked {
+		byAddress = a.Addr.Compare(b.Addr) // after a power cut all run ids are new
+	}
+	return cmp.Or(
+		last(a.Role == observe.RoleReplica, b.Role == observe.RoleReplica), // one that is promoted already comes first
+		last(a.Blank, b.Blank),
+		last(a.Refuses(), b.Refuses()),
+		cmp.Compare(rank(a), rank(b)),
+		cmp.Compare(a.Priority, b.Priority),
+		byKeys, cmp.Compare(b.End(), a.End()), byAddress,
+		last(a.RunID == "", b.RunID == ""), strings.Compare(strings.ToLower(a.RunID), strings.ToLower(b.RunID)))
+}
+
+// last orders the one with a property after the one without it.
+func last(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// rank orders proofs: the latest history, older ones, the group's word, none.
+func rank(s *classify.Server) int {
+	if s.Proof == classify.None {
+		return ledger.HistoryLost + 1
+	}
+	return s.Proof
+}
+
+// nothingIsLeft reports whether promoting an empty replica loses nothing: all replicas that the group remembers have
+// come back empty, and the primary kept nothing on its disk. If it remembers none, the primary must have been empty.
+func (c *Chooser) nothingIsLeft() bool {
+	f, p := c.fleet, c.fleet.Agreed
+	if p == nil || p.Durable {
+		return false
+	}
+	if len(p.Synced) == 0 {
+		return f.Primary.InfoAt != 0 && f.Primary.Keys == 0 && f.Primary.RunID == p.RunID
+	}
+	return !slices.ContainsFunc(p.Synced, func(s ledger.Copy) bool {
+		return !slices.ContainsFunc(c.ballot, func(e entry) bool { return e.excluded == emptied && f.Same(e.Addr, s.Addr) })
+	})
+}
+
+// Evidence is what an entry records of the choice: as many replicas as fit, and the best in any case.
+func (c Choice) Evidence() (list []ledger.Seen) {
+	for _, e := range c.ballot {
+		if c.Best != nil && e.excluded == c.admitted {
+			e.excluded = outranked(e.Server, c.Best)
+		}
+		seen := ledger.Seen{
+			Addr: e.Addr, History: max(0, e.Proof), Priority: max(0, e.Priority), Offset: e.End(), RunID: e.RunID,
+			Excluded: e.excluded,
+		}
+		if len(list) < evidenceMax {
+			list = append(list, seen)
+		} else if e.Server == c.Best {
+			list[0] = seen
+		}
+	}
+	return list
+}
+
+// outranked is why a candidate lost to the best, where its priority and offset do not show it.
+func outranked(s, best *classify.Server) string {
+	switch {
+	case s.Role != best.Role:
+		return "another is the primary already"
+	case s.Blank != best.Blank:
+		return emptied
+	case s.Refuses() && !best.Refuses():
+		return "it refused an order"
+	}
+	return eligible
+}
+
+// Obstacle is why no replica would be promoted now.
+func (c *Chooser) Obstacle() (w warning.Warning) {
+	f, best := c.fleet, c.Choose(0, false).Best
+	switch {
+	case best != nil && best.Refuses() && best.RefusedPromotion:
+		return warning.PromotionRefused.With(best.Troubles[observe.Ordering].About(f.Shown(best.Addr).String()).String())
+	case best != nil:
+		return w
+	case len(c.ballot) == 0:
+		return warning.NoReplica.With()
+	}
+	return warning.NoCandidate.With(warning.List(c.ballot, "; ", func(e entry) string {
+		if trouble := e.Troubles.First(); trouble.Found() {
+			e.excluded += " (" + trouble.String() + ")"
+		}
+		return f.Shown(e.Addr).String() + " " + e.excluded
+	}))
+}
+
+// Failed notes a failover that promoted no replica. The pause before the next doubles each time. Without any candidate
+// it grows to twice failover-timeout, since a new candidate ends it.
+func (c *Chooser) Failed() {
+	f, best, limit := c.fleet, c.Choose(0, false).Best, pauseMax
+	if c.thenBest = (ledger.Copy{}); best == nil {
+		limit = max(limit, 2*f.Config.FailoverTimeout)
+	} else {
+		c.thenBest = ledger.Copy{Addr: best.Addr, RunID: best.RunID}
+	}
+	c.failedAt, c.retryAt = f.Now, f.Now+min(pauseMin<<min(c.failures, 16), limit)
+	c.failures++
+}
+
+// Reset forgets the failed attempts.
+func (c *Chooser) Reset() { c.failures, c.retryAt = 0, 0 }
+
+// Retrying reports whether the last failover promoted no replica.
+func (c *Chooser) Retrying() bool { return c.failures > 0 }
+
+// NextAttempt is the earliest time for an automatic failover, and whether there is a candidate for it.
+func (c *Chooser) NextAttempt() (at time.Duration, hasCandidate bool) {
+	best := c.Choose(0, false).Best
+	if best != nil && c.thenBest != (ledger.Copy{Addr: best.Addr, RunID: best.RunID}) {
+		return min(c.retryAt, c.failedAt+pauseMin), true
+	}
+	return c.retryAt, best != nil
+}

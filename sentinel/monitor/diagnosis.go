@@ -1,0 +1,116 @@
+package monitor
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	"valkey/sentinel/monitor/candidate"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/monitor/outside"
+	"valkey/sentinel/warning"
+)
+
+const (
+	lookEvery = time.Second     // between looks for what an operator should know
+	warnAfter = 5 * time.Second // for which a problem has to last before it is logged
+)
+
+// diagnosis says what would keep a primary from being failed over before it dies: in CKQUORUM, in its record, in the
+// log and in HISTORY. It only reads the other stages, and takes its words from package warning.
+type diagnosis struct {
+	fleet        *observe.Fleet
+	outsiders    *outside.Outsiders
+	chooser      *candidate.Chooser
+	registration *registration
+	lookAt       time.Duration
+}
+
+// noAuthority is why the group could not decide about the primary now.
+func (d *diagnosis) noAuthority() warning.Warning {
+	f := d.fleet
+	switch w := f.Standing.Obstacle(); {
+	case w.Kind == warning.NoServer:
+		return cmp.Or(d.loginTrouble(), w)
+	case w.Found():
+		return w
+	case d.registration.inConflict():
+		return warning.AddressConflict.With(f.Shown(f.Primary.Addr).String(), f.Shown(d.registration.record().Addr).String())
+	case f.Agreed == nil:
+		return warning.NotRegistered.With()
+	}
+	witnesses, _ := d.outsiders.Witnesses()
+	if n := f.InContact(f.Agreed.Watchers...) + witnesses; n < f.Config.Quorum {
+		return warning.BelowQuorum.With(strconv.Itoa(f.Config.Quorum), strconv.Itoa(n))
+	}
+	return d.outsiders.Overtaken()
+}
+
+// loginTrouble is the primary's refusal of this sentinel's password, if that is why it cannot be used.
+func (d *diagnosis) loginTrouble() (none warning.Warning) {
+	for _, w := range d.fleet.Primary.Troubles {
+		if w.Kind == warning.AuthPassMissing || w.Kind == warning.AuthPassWrong {
+			return w.About("the primary")
+		}
+	}
+	return none
+}
+
+// obstacle is why the primary would not be failed over now.
+func (d *diagnosis) obstacle() warning.Warning {
+	if w := d.noAuthority(); w.Found() {
+		return w
+	}
+	return d.chooser.Obstacle()
+}
+
+// mistakes are the faults in settings and surroundings that this sentinel has noticed.
+func (d *diagnosis) mistakes() (list []warning.Warning) {
+	f := d.fleet
+	if f.Unresolved != "" {
+		list = append(list, warning.ReplicaByName.With(f.Name, strconv.Quote(f.Unresolved)))
+	}
+	if f.Standing.DiskSlow && f.Standing.InContact {
+		list = append(list, warning.DiskSlow.With())
+	}
+	return f.Clashes(list)
+}
+
+// run logs the problems that have lasted, and repeats them each hour. An obstacle is logged sooner and each minute
+// while the primary is down.
+func (d *diagnosis) run() {
+	f := d.fleet
+	if !f.Timer.Due(d.lookAt) {
+		return
+	}
+	d.lookAt = f.Now + lookEvery
+	f.Timer.At(d.lookAt)
+	note := func(w warning.Warning, after, every time.Duration) {
+		if f.Warnings.Lasts(w, f.Now, after, every) {
+			f.Warn(w)
+		}
+	}
+	if w := d.obstacle(); w.Found() && f.Primary.Down() {
+		note(w.About(f.Primary.Label()+" would not be failed over:"), lookEvery, time.Minute)
+	} else if w.Found() {
+		note(w.About(f.Primary.Label()+" would not be failed over:"), warnAfter, time.Hour)
+	}
+	list := append(d.mistakes(), d.outsiders.Uncounted()...)
+	if w := d.outsiders.Rival(); w.Found() {
+		list = append(list, w.About(f.Primary.Label()+" would be failed over some seconds late:"))
+	}
+	for s := range f.Servers {
+		if w := s.Troubles.First(); w.Found() {
+			list = append(list, w.About(s.Label()))
+		}
+	}
+	for _, p := range f.Peers {
+		if w := p.Troubles.First(); w.Found() && p.Member() {
+			list = append(list, w.About(p.Label()))
+		}
+	}
+	for _, w := range list {
+		note(w, warnAfter, time.Hour)
+	}
+	f.Warnings.Sweep(f.Now)
+}

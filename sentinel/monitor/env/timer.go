@@ -1,0 +1,98 @@
+package env
+
+import (
+	"container/heap"
+	"time"
+)
+
+// Resolution is the shortest time for which a Timer sleeps.
+const Resolution = time.Millisecond
+
+// Timer runs a function at the earliest time that was asked for since its last run.
+//
+// The monitor's parts keep no timers for single purposes. Each run looks at everything afresh, and a part that has to
+// wait says until when, by Due or At. A run that comes early is therefore harmless.
+type Timer struct {
+	env     *Env
+	run     func()
+	at      time.Duration
+	order   uint64 // timers of one instant run in the order of their creation
+	index   int    // in the heap, plus one; 0: not scheduled
+	stopped bool
+}
+
+// NewTimer makes a timer that is not scheduled.
+func (e *Env) NewTimer(run func()) *Timer { return &Timer{env: e, run: run, order: e.Number()} }
+
+// RunTimers runs what is due, and returns when the next timer is; 0 is never.
+func (e *Env) RunTimers() time.Duration {
+	for len(e.timers) > 0 {
+		if next := e.timers[0].at; next > e.Now {
+			return next
+		}
+		heap.Pop(&e.timers).(*Timer).run()
+	}
+	return 0
+}
+
+// Touch asks for a run in the current Step.
+func (t *Timer) Touch() { t.schedule(t.env.Now) }
+
+// At asks for a run in a later Step, no later than when.
+func (t *Timer) At(when time.Duration) { t.schedule(max(when, t.env.Now+Resolution)) }
+
+// Due reports whether a time has come. If it has not, it asks for a run then.
+func (t *Timer) Due(when time.Duration) bool {
+	if when > t.env.Now {
+		t.At(when)
+	}
+	return when <= t.env.Now
+}
+
+// Stop ends the timer for good.
+func (t *Timer) Stop() {
+	if t.stopped = true; t.index != 0 {
+		heap.Remove(&t.env.timers, t.index-1)
+	}
+}
+
+// Stopped reports whether Stop was called.
+func (t *Timer) Stopped() bool { return t.stopped }
+
+func (t *Timer) schedule(when time.Duration) {
+	if t.index == 0 && !t.stopped {
+		t.at = when
+		heap.Push(&t.env.timers, t)
+	} else if t.index != 0 && when < t.at {
+		t.at = when
+		heap.Fix(&t.env.timers, t.index-1)
+	}
+}
+
+// timerHeap is a heap.Interface.
+type timerHeap []*Timer
+
+func (h timerHeap) Len() int { return len(h) }
+
+func (h timerHeap) Less(i, j int) bool {
+	return h[i].at < h[j].at || h[i].at == h[j].at && h[i].order < h[j].order
+}
+
+func (h timerHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index, h[j].index = i+1, j+1
+}
+
+// Push adds a timer.
+func (h *timerHeap) Push(t any) {
+	*h = append(*h, t.(*Timer))
+	t.(*Timer).index = len(*h)
+}
+
+// Pop removes the last one.
+func (h *timerHeap) Pop() any {
+	last := len(*h) - 1
+	t := (*h)[last]
+	(*h)[last], *h, t.index = nil, (*h)[:last], 0
+	return t
+}

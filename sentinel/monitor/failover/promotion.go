@@ -1,0 +1,184 @@
+package failover
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+// choose names the best replica as soon as all have answered, or those that have not have had their time.
+func (d *Driver) choose(fo *ledger.Failover) {
+	f, p := d.Judge.Fleet, d.Judge.Fleet.Agreed
+	c, wait := d.Judge.Chooser.Choose(max(f.FreshAfter, 1), fo.Kind == ledger.Forced), chooseWait
+	if c.Best == nil {
+		wait = connectWait
+	} else if c.Unsure {
+		wait = unsureWait
+	}
+	if c.Waiting && !f.Timer.Due(d.state.since+wait) {
+		return
+	}
+	seen := c.Evidence()
+	if c.Best == nil {
+		d.Judge.Proposer.Offer(&ledger.Abort{Ref: p.Ref, Fence: fo.Fence, Why: "no-good-slave", Considered: seen})
+		return
+	}
+	next := &ledger.Candidate{Ref: p.Ref, Fence: fo.Fence, Addr: c.Best.Addr, RunID: c.Best.RunID, Considered: seen}
+	switch why := WhyNoSwitchover(f.Primary); {
+	case !fo.Kind.TriesSwitchover():
+	case why == "":
+		next.Way = ledger.Switchover
+	case why == notConnected && !f.Timer.Due(d.state.since+connectWait):
+		return
+	case fo.Kind == ledger.Coordinated:
+		d.abort(fo, "master-timeout: the primary cannot hand over: "+why)
+		return
+	default:
+		f.Log(warning.NoSwitchover.With(why))
+	}
+	// If the group knows no history yet, the candidate's becomes the first. Servers that are told to follow it will name
+	// the right primary, which then proves nothing.
+	id, copied := c.Best.ReplID, c.Best.Role == observe.RoleReplica && !c.Best.NeverLinked
+	if len(p.Lineages) == 0 && copied && id != "" && len(id) <= ledger.LineageBytesMax {
+		d.Judge.Proposer.Offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id}, next)
+	} else {
+		d.Judge.Proposer.Offer(next)
+	}
+}
+
+const notConnected = "there is no connection to it"
+
+// WhyNoSwitchover is why a primary cannot hand over, "" if it can.
+func WhyNoSwitchover(s *observe.Server) string {
+	switch {
+	case s.Down():
+		return "it is down"
+	case !s.Up():
+		return notConnected
+	case !s.HasFailover:
+		return "it does not know FAILOVER"
+	case s.Role != observe.RolePrimary:
+		return "it says that it is a replica"
+	}
+	return ""
+}
+
+func (d *Driver) abort(fo *ledger.Failover, why string) {
+	d.Judge.Proposer.Offer(&ledger.Abort{Ref: d.Judge.Fleet.Agreed.Ref, Fence: fo.Fence, Why: why})
+}
+
+// promote makes the candidate a primary, and proposes Promoted once INFO shows that it is one.
+func (d *Driver) promote(fo *ledger.Failover) {
+	f, s := d.Judge.Fleet, d.Judge.Fleet.EnsureReplica(fo.Candidate)
+	obeyed := func() bool {
+		byAnother := fo.Way == ledger.Promote && s.KnowsEpochs && s.RoleEpoch < fo.Epoch
+		return s.Role == observe.RolePrimary && s.InfoAsked >= d.state.since && !byAnother
+	}
+	switch {
+	case obeyed():
+		d.Judge.Proposer.Offer(&ledger.Promoted{Ref: f.Agreed.Ref, Fence: fo.Fence})
+	case fo.Way == ledger.Switchover:
+		d.switchOver(fo, s)
+	case s.Down() || d.state.refusal != "" || f.Timer.Due(d.state.since+f.Config.FailoverTimeout):
+		d.abort(fo, "slave-timeout: "+s.Addr.String()+" "+whyNotPromoted(s))
+	case d.state.sentAt == 0 || f.Timer.Due(d.state.sentAt+orderAgain):
+		d.fenced(fo, func() bool { return s.Up() && !obeyed() }, func() {
+			order(s, nil, fo.Epoch, func(refusal string) {
+				if d.stillAt(fo) && observe.Forbidden(refusal) {
+					d.state.refusal = refusal
+				}
+			})
+			d.sent(s)
+		})
+	}
+}
+
+func whyNotPromoted(s *observe.Server) string {
+	if trouble := s.Troubles.First(); trouble.Found() {
+		return trouble.String()
+	}
+	if s.Down() {
+		return "is down"
+	}
+	return "did not become a primary in time"
+}
+
+// sent notes that the candidate's promotion is under way.
+func (d *Driver) sent(candidate *observe.Server) {
+	if d.state.sentAt == 0 {
+		candidate.Event(env.Notice, "+failover-state-wait-promotion", "")
+	}
+	d.state.sentAt = d.Judge.Fleet.Now
+}
+
+// switchOver asks the old primary to swap roles with the candidate: it pauses its writers, waits for the candidate to
+// catch up, and promotes it. No acknowledged write is lost.
+func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
+	f, old, limit := d.Judge.Fleet, d.Judge.Fleet.Primary, d.Judge.Fleet.Config.FailoverTimeout
+	if fo.Kind == ledger.Manual {
+		limit = min(limit, switchoverMax)
+	}
+	deadline, connectBy := d.state.since+limit, d.state.since+min(connectWait, limit/2)
+	worthStarting := func() bool { return deadline-f.Now >= time.Second }
+	switch {
+	case d.state.refusal != "":
+		d.giveUpSwitchover(fo, d.state.refusal)
+	case f.Timer.Due(deadline), !d.state.switching && !worthStarting():
+		d.giveUpSwitchover(fo, "no answer in time")
+	case f.AgreedDown(), fo.Kind == ledger.Manual && old.Down():
+		d.giveUpSwitchover(fo, "the primary is down")
+	case d.state.switching:
+	case !s.LinkUp && !s.KeepsData && !f.Timer.Due(connectBy): // the primary would refuse it until it has reconnected
+	case d.state.sentAt == 0 || f.Timer.Due(d.state.sentAt+switchoverAgain):
+		d.fenced(fo, func() bool { return old.Up() && worthStarting() }, func() {
+			ms, to := strconv.FormatInt((deadline-f.Now).Milliseconds(), 10), f.Shown(s.Addr)
+			d.sent(s)
+			d.state.switching, s.InfoSent = true, f.Now // the next INFO follows in a period
+			old.Order(func(refusal string) {
+				if retry := lacksReplica(refusal) && f.Now < connectBy; d.stillAt(fo) && retry {
+					d.state.switching = false
+				} else if d.stillAt(fo) {
+					d.state.refusal = refusal
+				}
+			}, []string{"MULTI"}, []string{"CLIENT", "PAUSE", ms, "WRITE"},
+				[]string{"FAILOVER", "TO", to.Host, strconv.Itoa(to.Port), "TIMEOUT", ms}, []string{"EXEC"})
+		})
+	}
+}
+
+// lacksReplica reports whether a primary refused to hand over because the candidate is not connected to it. That can
+// pass: a replica reports its link as up until it notices that the primary has closed it, and then reconnects.
+func lacksReplica(why string) bool {
+	return strings.Contains(why, "requires connected replicas") || strings.Contains(why, "is not a replica") ||
+		strings.Contains(why, "is not online")
+}
+
+// giveUpSwitchover first has the old primary undo what it has begun. Then a manual failover falls back to a promotion,
+// and a coordinated one ends.
+func (d *Driver) giveUpSwitchover(fo *ledger.Failover, why string) {
+	f, old := d.Judge.Fleet, d.Judge.Fleet.Primary
+	begun := d.state.sentAt != 0 || old.InFailover
+	running, staysPrimary := d.state.refusal == "", fo.Kind == ledger.Coordinated
+	switch {
+	case begun && (running || staysPrimary) && old.Up() && !d.state.calledOff:
+		d.fenced(fo, old.Up, func() { // the next driver may be in the middle of its switchover
+			if d.state.calledOff = true; d.state.refusal == "" {
+				old.Order(nil, []string{"FAILOVER", "ABORT"})
+			}
+			if staysPrimary {
+				old.Order(nil, []string{"CLIENT", "UNPAUSE"})
+			}
+		})
+	case !staysPrimary:
+		d.Judge.Proposer.Offer(&ledger.Fallback{Ref: f.Agreed.Ref, Fence: fo.Fence, Why: why})
+	case begun:
+		d.abort(fo, "slave-timeout: "+old.Diagnose("the primary does not hand over", why).String())
+	default:
+		d.abort(fo, "master-timeout: "+old.Diagnose("the primary does not hand over", why).String())
+	}
+}

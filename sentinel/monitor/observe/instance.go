@@ -1,0 +1,85 @@
+package observe
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"valkey/sentinel/monitor/env"
+)
+
+// Instance is what servers and other sentinels have in common: a link, the sdown flag, and hellos to send.
+type Instance struct {
+	*Link
+	Fleet     *Fleet
+	DownSince time.Duration // this sentinel has found it down (sdown) since then; 0 if it is up
+	LastDown  time.Duration // when it last went down
+	publishAt time.Duration // the next hello
+}
+
+// Down reports whether this sentinel finds the instance down.
+func (i *Instance) Down() bool { return i.DownSince != 0 }
+
+// Silent reports whether the instance has owed an answer for down-after. If it is about to, the fleet is woken then.
+func (i *Instance) Silent() bool {
+	f, silence := i.Fleet, i.Silence()
+	return silence > 0 && f.Timer.Due(f.Now-silence+f.Config.DownAfter)
+}
+
+// Publish sends this sentinel's hello when it is due. hold postpones it for a moment.
+func (i *Instance) Publish(hold bool) {
+	f := i.Fleet
+	if !i.Ready() || !f.Timer.Due(i.publishAt) {
+		return
+	}
+	if i.publishAt = f.Now + publishRetry; !hold && !i.Full() {
+		i.publishAt = f.Now + f.Timings.PublishPeriod
+		a := f.Shown(f.Address())
+		hello := fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", cmp.Or(f.Global.AnnounceIP, i.localIP), f.port(), f.ID, f.Epoch,
+			f.Name, a.Host, a.Port, f.Config.ConfigEpoch)
+		i.send(i.published, []string{"PUBLISH", HelloChannel, hello})
+	}
+	f.Timer.At(i.publishAt)
+}
+
+func (i *Instance) published(r Reply) {
+	if i.note(Publishing, ""); r.Failed() {
+		i.note(Publishing, r.Text)
+		i.publishAt = i.Fleet.Now + publishRetry
+	}
+}
+
+// request sends commands, and has the fleet looked at after the reply.
+func (i *Instance) request(then func(Reply), commands ...[]string) {
+	i.send(func(r Reply) {
+		then(r)
+		i.Fleet.Timer.Touch()
+	}, commands...)
+}
+
+// mark sets the sdown flag, and reports whether that changed it.
+func (i *Instance) mark(down bool, event func(env.Level, string, string)) bool {
+	switch {
+	case down == i.Down():
+		return false
+	case down:
+		i.DownSince, i.LastDown = i.Fleet.Now, i.Fleet.Now
+		event(env.Warning, "+sdown", "")
+	default:
+		i.DownSince = 0
+		event(env.Warning, "-sdown", "")
+	}
+	return true
+}
+
+// label is how events name an instance other than the primary.
+func (i *Instance) label(kind, name string) string {
+	f := i.Fleet
+	a, p := f.Shown(i.Addr), f.Shown(f.Primary.Addr)
+	return fmt.Sprintf("%s %s %s %d @ %s %s %d", kind, name, a.Host, a.Port, f.Name, p.Host, p.Port)
+}
+
+// setName is the command by which a connection shows whose it is.
+func setName(id string, c env.Conn) []string {
+	return []string{"CLIENT", "SETNAME", "sentinel-" + id[:min(8, len(id))] + "-" + [...]string{"cmd", "pubsub"}[c]}
+}

@@ -1,0 +1,108 @@
+package observe
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"valkey/sentinel/warning"
+)
+
+// Reply is the answer to a command: an error has its leading '-'. Items are the elements of an array, which for a
+// transaction are the replies inside.
+type Reply struct {
+	Text  string
+	Items []string
+}
+
+// Failed reports whether the reply is an error.
+func (r Reply) Failed() bool { return strings.HasPrefix(r.Text, "-") }
+
+// Refusal is why an order was refused, "" when it was not, or is being carried out for an earlier driver. An error
+// inside a transaction says more than EXEC's.
+func (r Reply) Refusal() string {
+	for _, text := range append(slices.Clone(r.Items), r.Text) {
+		begun := strings.Contains(text, "already in progress") || strings.Contains(text, "when server is a replica")
+		if why, refused := strings.CutPrefix(text, "-"); refused && why != "" && !begun {
+			return why
+		}
+	}
+	return ""
+}
+
+// fields reads a reply of names and values.
+func (r Reply) fields() map[string]string {
+	out := map[string]string{}
+	for n := 0; n+1 < len(r.Items); n += 2 {
+		out[r.Items[n]] = r.Items[n+1]
+	}
+	return out
+}
+
+// Forbidden reports whether a refusal will repeat: the sentinels' user lacks a permission, or the server a command.
+func Forbidden(why string) bool {
+	return strings.Contains(why, "NOPERM") || strings.Contains(why, "unknown command")
+}
+
+// Operation is something that can fail on a link.
+type Operation uint8
+
+// The operations, in the order in which their troubles are reported.
+const (
+	Connecting Operation = iota
+	Pinging
+	AskingInfo
+	Publishing
+	Subscribing
+	Ordering
+)
+
+// RefusedOrder is how a refused order is worded, also in the ledger's Abort records.
+const RefusedOrder = "refused an order"
+
+// failures word the failure of each operation.
+var failures = [...]string{
+	Connecting: "cannot be reached", Pinging: "refuses PING", AskingInfo: "refuses INFO",
+	Publishing:  "refuses PUBLISH, so other sentinels cannot discover this one",
+	Subscribing: "does not let hellos be heard", Ordering: RefusedOrder,
+}
+
+// Troubles has the latest failure of each operation, until that operation works again.
+type Troubles [len(failures)]warning.Warning
+
+// First is why an instance cannot be reached or used.
+func (t *Troubles) First() warning.Warning { return cmp.Or(t[:]...) }
+
+// causes recognize errors by a part of their text. Errors of authentication depend on the settings: see diagnose.
+var causes = []struct {
+	part string
+	kind *warning.Kind
+}{
+	{"NOPERM", warning.Denied}, {"unknown command", warning.Renamed}, {"no such host", warning.NoSuchHost},
+	{"tls: ", warning.TLS}, {"x509: ", warning.TLS}, {"connection refused", warning.Refused},
+	{"i/o timeout", warning.TimedOut},
+}
+
+// diagnose finds the cause of an error; auth is the one to name if the login has failed.
+func diagnose(failure, why string, auth *warning.Kind) warning.Warning {
+	kind := warning.LinkError
+	for _, c := range slices.Backward(causes) {
+		if strings.Contains(why, c.part) {
+			kind = c.kind
+		}
+	}
+	if strings.Contains(why, "NOAUTH") || strings.Contains(why, "WRONGPASS") {
+		kind = auth
+	}
+	// Go's "local->remote: " is cut out, as the local port differs from one try to the next.
+	why = strings.TrimPrefix(why, "-")
+	if before, after, found := strings.Cut(why, "->"); found {
+		if _, rest, found := strings.Cut(after, ": "); found {
+			why = before[:strings.LastIndexByte(before, ' ')+1] + rest
+		}
+	}
+	return kind.With(failure, why[:min(len(why), troubleBytesMax)])
+}
+
+// excerpt is as much of a text from the network as is kept.
+func excerpt(s string) string { return s[:min(len(s), excerptBytesMax)] }

@@ -1,0 +1,323 @@
+// Package outside deals with sentinels that watch a primary and are not members of the group: stock ones during a
+// migration, and members of other groups. It is pure.
+//
+// Start reading at Outsiders.
+package outside
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+const (
+	viewWait       = 500 * time.Millisecond // for outsiders to answer after the primary was found down
+	rivalIdle      = 3 * time.Second / 2    // for a rival to find the primary down too: a PING period, and a bit
+	rivalElection  = 3 * time.Second        // for one that does to begin a failover
+	rivalPromotion = 3 * time.Second / 2    // for one that has begun to promote a replica
+	rivalAsk       = 100 * time.Millisecond // between questions to rivals meanwhile
+	rivalStagger   = 500 * time.Millisecond // more for each further rival, which passes the first over before we do
+	staggersMax    = 5
+)
+
+// Outsiders is what the other authorities over one primary mean for this group.
+//
+// The log keeps two drivers of one group apart, but nothing binds an outsider. Waiting for every sentinel that has ever
+// shown itself would let one wrong password or forged hello end automatic failover. So the group defers only to
+// outsiders that answer on a link that this sentinel dialled, and that could fail the primary over themselves:
+//
+//   - stock sentinels that are as many as their election needs;
+//   - another group that watches the primary with its quorum, and has the higher config epoch or else the lower id;
+//   - either kind, if it has begun a failover.
+//
+// These rivals get a few seconds, and are then passed over. If one promotes a server that has the primary's data, the
+// group follows. Stock sentinels also count as witnesses towards the quorum, which was chosen for the whole fleet.
+type Outsiders struct {
+	fleet  *observe.Fleet
+	survey *classify.Survey
+
+	// Update computes these.
+	watching []*observe.Peer // those that watch this primary and could act: by party, stock ones first
+	idle     []*observe.Peer // ours that watch it, but whose group cannot decide
+	rivals   []rival
+	asking   bool // one of them has yet to answer since the primary was found down
+}
+
+// rival is a party that comes before this group.
+type rival struct {
+	peers []*observe.Peer
+	able  bool // it could fail the primary over; if not, it only says that it has begun
+}
+
+// New makes the outsiders of a fleet.
+func New(f *observe.Fleet, v *classify.Survey) *Outsiders { return &Outsiders{fleet: f, survey: v} }
+
+// Ask asks a peer how it sees the primary, when that is due.
+func (o *Outsiders) Ask(p *observe.Peer) {
+	f, v, period := o.fleet, &p.View, o.fleet.Timings.InfoPeriod
+	if !p.Up() || p.Full() {
+		return
+	}
+	if f.Primary.Down() || p.Member() {
+		period = min(period, f.Timings.AskPeriod)
+	}
+	mayBePassedOver := f.Primary.Down() && !p.Member() && f.Now < o.lostSince()+2*rivalElection
+	if mayBePassedOver && v.Heard >= v.Asked {
+		period = min(period, rivalAsk)
+	}
+	if v.Asked == 0 || v.Asked < f.Primary.DownSince || f.Timer.Due(v.Asked+period) {
+		p.AskView()
+		f.Timer.At(f.Now + period)
+	}
+}
+
+// Update sorts the outsiders into parties, and finds the rivals among them.
+func (o *Outsiders) Update() {
+	f, downSince := o.fleet, o.fleet.Primary.DownSince
+	o.watching, o.idle, o.rivals, o.asking = o.watching[:0], o.idle[:0], o.rivals[:0], false
+	for _, p := range f.Peers {
+		if p.Member() || !p.Genuine() {
+			continue
+		}
+		watches := p.View.Heard != 0 && f.Same(p.View.Addr, f.Address())
+		hasMoved := p.View.ConfigEpoch > f.Config.ConfigEpoch && (p.Shared || f.Replica(p.View.Addr) != nil)
+		if p.Stock() || p.Ours && p.InContact && p.Group != f.Standing.Group {
+			o.asking = o.asking || p.View.Heard < downSince && !f.Timer.Due(downSince+viewWait)
+			if watches || hasMoved {
+				o.watching = append(o.watching, p)
+			}
+		} else if p.Ours && !p.InContact && watches {
+			o.idle = append(o.idle, p)
+		}
+	}
+	slices.SortFunc(o.watching, func(a, b *observe.Peer) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.ID, b.ID))
+	})
+	for rest := o.watching; len(rest) > 0 && f.Agreed != nil; {
+		n := 1
+		for n < len(rest) && rest[n].Group == rest[0].Group {
+			n++
+		}
+		o.consider(rest[:n])
+		rest = rest[n:]
+	}
+}
+
+// consider adds a party to the rivals if it comes first.
+func (o *Outsiders) consider(party []*observe.Peer) {
+	f, able, begun := o.fleet, false, false
+	for _, p := range party {
+		v := &p.View
+		begun = begun || v.FailingSince != 0 && f.Now-v.FailingSince < f.Config.FailoverTimeout
+		if p.Stock() {
+			// Whatever it says, it knows the sentinels that send it hellos; one is allowed for that it has not heard yet.
+			known := max(v.Known, len(party)+f.InContact(f.Agreed.Watchers...)-1)
+			able = able || len(party) >= max(v.Quorum, known/2+1)
+		} else {
+			first := cmp.Or(cmp.Compare(v.ConfigEpoch, f.Agreed.ConfigEpoch), cmp.Compare(f.Standing.Group, p.Group)) > 0
+			able = able || first && len(party) >= v.Quorum
+		}
+	}
+	if able || begun {
+		o.rivals = append(o.rivals, rival{party, able})
+	}
+}
+
+// HasStock reports whether stock sentinels watch the primary.
+func (o *Outsiders) HasStock() bool { return len(o.watching) > 0 && o.watching[0].Stock() }
+
+// Asking reports whether it is not known yet what the outsiders do about a primary that has just gone down.
+func (o *Outsiders) Asking() bool { return o.asking }
+
+// Rival names the first party that comes before this group.
+func (o *Outsiders) Rival() (w warning.Warning) {
+	if len(o.rivals) == 0 {
+		return w
+	}
+	party := o.rivals[0].peers
+	if party[0].Stock() {
+		return warning.StockFirst.With(names(party))
+	}
+	return warning.GroupFirst.With(names(party), party[0].Group, o.fleet.Name)
+}
+
+// Overtaken is why the primary is left to a rival without a limit: it has promoted one of the primary's replicas, and
+// this sentinel can neither follow it there nor see that it is not so.
+func (o *Outsiders) Overtaken() (w warning.Warning) {
+	f := o.fleet
+	for _, r := range o.rivals {
+		for _, p := range r.peers {
+			to := f.Replica(p.View.Addr)
+			promoted := p.View.ConfigEpoch > f.Config.ConfigEpoch && to != nil && to.ListedAt != 0
+			if promoted && (to.Down() || to.Role == observe.RolePrimary) {
+				return warning.Overtaken.With(names(r.peers), f.Shown(to.Addr).String())
+			}
+		}
+	}
+	return w
+}
+
+// Defers reports whether an automatic failover is left to the rivals for now.
+func (o *Outsiders) Defers() bool {
+	f := o.fleet
+	if o.asking && f.Agreed != nil || len(o.rivals) == 0 {
+		return o.asking
+	}
+	if w := o.Overtaken(); w.Found() {
+		f.WarnAbout(f.Primary, w.About("is down and not failed over:"))
+		return true
+	}
+	if f.Timer.Due(o.deadline() + time.Duration(min(len(o.rivals)-1, staggersMax))*rivalStagger) {
+		return false
+	}
+	f.WarnAbout(f.Primary, o.Rival().About("is down and not failed over yet:"))
+	return true
+}
+
+// deadline is when all rivals have had their chance. One that does not find the primary down has a longer down-after or
+// another view, and is not about to act.
+func (o *Outsiders) deadline() time.Duration {
+	since := o.lostSince()
+	t, elected := since+rivalIdle, since+rivalElection
+	for _, r := range o.rivals {
+		for _, p := range r.peers {
+			if r.able && p.View.Down {
+				t = max(t, elected)
+			}
+			if p.View.ConfigEpoch > o.fleet.Config.ConfigEpoch { // it is done, which the servers have yet to show
+				t = max(t, elected+rivalPromotion)
+			}
+			if begun := p.View.FailingSince; begun != 0 {
+				t = max(t, min(begun, elected)+rivalPromotion)
+			}
+		}
+	}
+	return t
+}
+
+// lostSince is when the primary was found down here, or agreed to be if that was later.
+func (o *Outsiders) lostSince() time.Duration {
+	return max(o.fleet.Primary.DownSince, o.fleet.DownAgreedAt)
+}
+
+// PassOver warns that an automatic failover has begun in spite of the rivals.
+func (o *Outsiders) PassOver() {
+	for _, r := range o.rivals[:min(len(o.rivals), staggersMax)] {
+		o.fleet.Warn(warning.PassedOver.With(o.fleet.Primary.Label(), names(r.peers)))
+	}
+}
+
+// Witnesses counts the outsiders that count towards the quorum, and those of them that find the primary down. Ours
+// whose group cannot decide count if that makes a majority of all known sentinels: one sentinel may be the third for
+// two fleets, and is in the group of only one.
+func (o *Outsiders) Witnesses() (all, down int) {
+	f, list := o.fleet, o.watching
+	if n := slices.IndexFunc(list, func(p *observe.Peer) bool { return !p.Stock() }); n >= 0 {
+		list = list[:n]
+	}
+	if f.Agreed != nil && 2*(f.InContact(f.Agreed.Watchers...)+len(list)+len(o.idle)) > len(f.Peers)+1 {
+		list = slices.Concat(list, o.idle)
+	}
+	for _, p := range list {
+		if p.View.Down && p.Current(p.View.Heard) {
+			down++
+		}
+	}
+	return len(list), down
+}
+
+// Follow adopts the primary that an outsider has promoted. One outsider's word is enough, as it is among stock
+// sentinels: those that elected it may be gone, or be ours from before they had a group.
+func (o *Outsiders) Follow() {
+	f, epoch := o.fleet, o.fleet.Config.ConfigEpoch
+	var ahead *observe.Peer
+	for _, p := range o.watching {
+		if e := p.View.ConfigEpoch; e > epoch && e <= f.Epoch+observe.EpochStepMax {
+			ahead, epoch = p, e
+		}
+	}
+	if ahead != nil {
+		o.follow(ahead, ahead.View.Addr, epoch)
+		return
+	}
+	for _, p := range f.Peers {
+		if o.AnnouncesFailover(p) && !slices.Contains(o.watching, p) {
+			// The least epoch that a failover can have had: a forged hello must not outrank the group's decision.
+			o.follow(p, p.Hello.Primary, f.Config.ConfigEpoch+1)
+		}
+	}
+}
+
+// AnnouncesFailover reports whether a peer's hello announces a failover that no group can report to this sentinel,
+// which clients still ask. The servers must bear it out: the primary is lost, and the hello names one of its replicas
+// or the server that it follows.
+func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
+	f, primary := o.fleet, o.fleet.Current()
+	if f.Standing.InContact || !p.Announcing() || p.Hello.ConfigEpoch <= f.Config.ConfigEpoch {
+		return false
+	}
+	demoted := primary.Role == observe.RoleReplica
+	namesSuccessor := demoted && f.Same(primary.Upstream, p.Hello.Primary)
+	return namesSuccessor || (demoted || primary.Down()) && f.Replica(p.Hello.Primary) != nil
+}
+
+// follow adopts the server that a peer names, once it shows itself as a primary with this fleet's data. Until then it
+// stays hidden, so that another fleet's primary is never told to follow this one.
+func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
+	f := o.fleet
+	if !f.Accepts(a.Host) || a.Port < 1 || a.Port > 65535 || f.Same(a, f.Primary.Addr) {
+		return
+	}
+	switch to := f.Inspect(a); {
+	case to == nil:
+	case to.InfoAt == 0 || to.Down() || to.Role != observe.RolePrimary:
+		to.Ask(f.Timings.AskPeriod)
+	case o.survey.Excludes(to):
+		f.WarnAbout(to, warning.OtherHistory.With(p.ID))
+	default:
+		to.Reveal()
+		p.Event(env.Warning, "+config-update-from", "")
+		f.Adopt(to, e)
+	}
+}
+
+// Uncounted lists the outsiders that send hellos and cannot be asked who they are. The group does not wait for them.
+func (o *Outsiders) Uncounted() (list []warning.Warning) {
+	for _, p := range o.fleet.Peers {
+		if p.Member() || !p.Announcing() {
+			continue
+		}
+		if why := whyUnasked(p); why != "" {
+			list = append(list, warning.Uncounted.With(name(p), why))
+		}
+	}
+	slices.SortFunc(list, func(a, b warning.Warning) int { return cmp.Compare(a.String(), b.String()) })
+	return list
+}
+
+func whyUnasked(p *observe.Peer) string {
+	switch trouble := p.Troubles.First(); {
+	case trouble.Found():
+		return trouble.String()
+	case !p.Up():
+		return "is not connected"
+	case !p.Ours && !p.Stock() && p.Status != "":
+		return "answers " + strconv.Quote(p.Status) + " to SENTINEL QUORUM STATUS"
+	case !p.Answers():
+		return "does not answer"
+	case p.MyID != "" && !p.Genuine():
+		return "is another one, " + strconv.Quote(p.MyID)
+	}
+	return ""
+}
+
+func name(p *observe.Peer) string { return p.ID + " (" + p.Fleet.Shown(p.Addr).String() + ")" }
+
+func names(peers []*observe.Peer) string { return warning.List(peers, ", ", name) }

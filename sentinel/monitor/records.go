@@ -1,0 +1,159 @@
+package monitor
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/failover"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+// Field is one field of an instance's record.
+type Field struct{ Name, Value string }
+
+// record builds the reply about one instance. Fields and flags are in stock Sentinel's order, and ours come last.
+type record struct {
+	now    time.Duration
+	fields []Field
+	flags  []string
+}
+
+func (r *record) text(name, value string)               { r.fields = append(r.fields, Field{name, value}) }
+func (r *record) number(name string, n int64)           { r.text(name, strconv.FormatInt(n, 10)) }
+func (r *record) duration(name string, d time.Duration) { r.number(name, d.Milliseconds()) }
+func (r *record) since(name string, t time.Duration)    { r.duration(name, r.now-t) }
+
+// optional adds a field unless it is empty.
+func (r *record) optional(name, value string) {
+	if value != "" {
+		r.text(name, value)
+	}
+}
+
+func (r *record) flag(name string, on bool) {
+	if on {
+		r.flags = append(r.flags, name)
+	}
+}
+
+// ageMs is how many milliseconds ago a time was: 0 for never, else at least 1.
+func ageMs(now, t time.Duration) int64 {
+	if t == 0 {
+		return 0
+	}
+	return max(1, (now - t).Milliseconds())
+}
+
+// newRecord begins a record with the flags that all instances have.
+func newRecord(i *observe.Instance, kind string) *record {
+	r := &record{now: i.Fleet.Now}
+	r.flag("s_down", i.Down())
+	r.flag("o_down", kind == "master" && i.Fleet.AgreedDown())
+	r.flag(kind, true)
+	r.flag("disconnected", !i.Ready())
+	return r
+}
+
+// head adds the fields that all instances have. state is the failover's, for a primary.
+func (r *record) head(i *observe.Instance, name, runID string, users int, state string) {
+	f, a := i.Fleet, i.Fleet.Shown(i.Addr)
+	r.text("name", name)
+	r.text("ip", a.Host)
+	r.number("port", int64(a.Port))
+	r.text("runid", runID)
+	r.text("flags", strings.Join(r.flags, ","))
+	r.number("link-pending-commands", int64(i.Pending()))
+	r.number("link-refcount", int64(users))
+	r.optional("failover-state", state)
+	r.number("last-ping-sent", ageMs(r.now, i.PingSince))
+	r.since("last-ok-ping-reply", i.LastGood)
+	if r.since("last-ping-reply", i.LastPong); i.Down() {
+		r.since("s-down-time", i.DownSince)
+	}
+	if i == &f.Primary.Instance && f.AgreedDown() {
+		r.since("o-down-time", f.DownAgreedAt)
+	}
+	r.duration("down-after-milliseconds", f.Config.DownAfter)
+}
+
+// end completes a record.
+func (r *record) end(i *observe.Instance) []Field {
+	r.optional("link-trouble", i.Troubles.First().String())
+	return r.fields
+}
+
+func (w *watch) peerRecord(p *observe.Peer) []Field {
+	f, r := w.fleet, newRecord(&p.Instance, "sentinel")
+	r.flag("master_down", f.Agreed != nil && f.Agreed.Reported(p.ID))
+	r.head(&p.Instance, p.ID, p.ID, p.Users(), "")
+	r.since("last-hello-message", p.LastHello)
+	leader, epoch := "?", ledger.Epoch(0)
+	if f.Voted != "" && f.Agreed != nil && f.Agreed.Watches(p.ID) {
+		leader, epoch = f.Voted, f.Config.LeaderEpoch
+	}
+	r.text("voted-leader", leader)
+	r.number("voted-leader-epoch", int64(epoch))
+	return r.end(&p.Instance)
+}
+
+// serverRecord begins the record of a server. fo is the failover in progress, for a primary.
+func (w *watch) serverRecord(s *observe.Server, kind, name string, fo *ledger.Failover) *record {
+	r, stage, state := newRecord(&s.Instance, kind), w.driver.Stage(s), ""
+	r.flag("failover_in_progress", fo != nil)
+	r.flag("promoted", s == w.fleet.Candidate)
+	r.flag("reconf_sent", stage == failover.Sent)
+	r.flag("reconf_inprog", stage == failover.Syncing)
+	if r.flag("reconf_done", stage == failover.Done); fo != nil {
+		state = w.driver.StateName(fo)
+		r.flag("force_failover", fo.Kind == ledger.Manual || fo.Kind == ledger.Forced)
+		r.flag("coordinated_failover", fo.Kind == ledger.Coordinated)
+	}
+	r.flag("script_kill_sent", s.ScriptKilled)
+	r.flag("master_reboot", s.RebootSince != 0)
+	r.head(&s.Instance, name, s.RunID, 1, state)
+	r.number("info-refresh", ageMs(r.now, s.InfoAt))
+	r.text("role-reported", s.Role.String())
+	r.since("role-reported-time", s.RoleSince)
+	return r
+}
+
+func (w *watch) replicaRecord(s *observe.Server) []Field {
+	r, status := w.serverRecord(s, "slave", w.fleet.Shown(s.Addr).String(), nil), "err"
+	if r.duration("master-link-down-time", s.LinkDown); s.LinkUp {
+		status = "ok"
+	}
+	r.text("master-link-status", status)
+	r.text("master-host", cmp.Or(s.Upstream.Host, "?"))
+	r.number("master-port", int64(s.Upstream.Port))
+	r.number("slave-priority", int64(s.Priority))
+	r.text("slave-repl-offset", strconv.FormatUint(s.Offset, 10))
+	r.text("replica-announced", "1") // the others have no record
+	return r.end(&s.Instance)
+}
+
+func (w *watch) primaryRecord() []Field {
+	f, c, replicas := w.fleet, &w.fleet.Config, w.fleet.Listed()
+	r := w.serverRecord(f.Primary, "master", f.Name, f.Failover())
+	r.number("config-epoch", int64(c.ConfigEpoch))
+	r.number("num-slaves", int64(len(replicas)))
+	r.number("num-other-sentinels", int64(len(f.Peers)))
+	r.number("quorum", int64(c.Quorum))
+	r.duration("failover-timeout", c.FailoverTimeout)
+	r.number("parallel-syncs", int64(c.ParallelSyncs))
+	r.optional("notification-script", c.Notification)
+	if r.optional("client-reconfig-script", c.Reconfig); c.MaxLagBytes != 0 {
+		r.number("max-lag-bytes", int64(c.MaxLagBytes))
+	}
+	warnings := append(w.diagnosis.mistakes(), w.outsiders.Rival())
+	for _, s := range replicas {
+		warnings = append(warnings, s.Troubles[observe.Ordering].About(f.Shown(s.Addr).String()))
+	}
+	r.optional("failover-obstacle", w.diagnosis.obstacle().String())
+	r.optional("uncounted-sentinels", warning.Join(w.outsiders.Uncounted()...))
+	r.optional("warnings", warning.Join(warnings...))
+	return r.end(&f.Primary.Instance)
+}

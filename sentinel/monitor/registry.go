@@ -1,0 +1,107 @@
+package monitor
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+// registry is the monitor's copy of what the ledger has agreed, and the upkeep of it that concerns no watched primary:
+// withdrawing this sentinel and former members from names, and raising the ledger's level.
+type registry struct {
+	world     *observe.World
+	primaries map[string]*ledger.Primary
+	leaving   map[string]*env.Proposer // by name: withdrawals of this sentinel that are not applied yet
+	level     int                      // of the records that this sentinel reads
+
+	upgrading  bool            // an Upgrade awaits its outcome
+	forgetting map[string]bool // by member: a Forget does
+	coverage   *env.Timer
+}
+
+// watches reports whether the ledger has this sentinel as a watcher of a name.
+func (r *registry) watches(name string) bool {
+	return r.primaries[name] != nil && r.primaries[name].Watches(r.world.ID)
+}
+
+// leave withdraws this sentinel from a name, as soon as the group can be told. absent are the watchers that are not to
+// keep the name open.
+func (r *registry) leave(name string, absent []string) {
+	if r.leaving[name] != nil || !r.watches(name) {
+		return
+	}
+	p := &env.Proposer{Env: r.world.Env, Name: name}
+	p.Timer, r.leaving[name] = r.world.NewTimer(func() {
+		if p.Ready() {
+			p.Offer(&ledger.Unwatch{Ref: r.primaries[name].Ref, Absent: absent})
+		}
+	}), p
+	p.Timer.Touch()
+}
+
+// endLeaving ends the withdrawals that the ledger shows.
+func (r *registry) endLeaving() {
+	for name, p := range r.leaving {
+		if !r.watches(name) {
+			p.Timer.Stop()
+			delete(r.leaving, name)
+		}
+	}
+}
+
+// forgetFormerMembers withdraws sentinels that have left the group from what they watched. The leader does that.
+func (r *registry) forgetFormerMembers() {
+	w := r.world
+	if !w.Leads() || len(w.Standing.Members) == 0 {
+		return
+	}
+	for _, p := range r.primaries {
+		for _, id := range p.Watchers {
+			if !w.Standing.Has(id) && !r.forgetting[id] {
+				r.forgetting[id] = true
+				w.Propose(func(error) { delete(r.forgetting, id) }, &ledger.Forget{Member: id})
+			}
+		}
+	}
+}
+
+// upgrade raises the ledger's level once every member has shown that it reads the newer records. The leader does that.
+func (r *registry) upgrade() {
+	w, level := r.world, r.level
+	for _, id := range w.Standing.Members {
+		if s := w.Sentinels[id]; s != nil {
+			level = min(level, s.Level)
+		} else if id != w.ID {
+			return
+		}
+	}
+	if w.Leads() && !r.upgrading && level > w.AgreedLevel {
+		r.upgrading = true
+		w.Propose(func(error) { r.upgrading = false }, &ledger.Upgrade{Level: level})
+	}
+}
+
+// checkCoverage warns if the members do not watch the same primaries: a member that is absent from a fleet still counts
+// towards the majority. A difference has to last, as operators add a primary to one sentinel after the other.
+func (r *registry) checkCoverage() {
+	w := r.world
+	var gaps []string
+	for _, name := range slices.Sorted(maps.Keys(r.primaries)) {
+		if missing := slices.DeleteFunc(slices.Clone(w.Standing.Members), r.primaries[name].Watches); len(missing) > 0 {
+			gaps = append(gaps, name+" is not watched by "+strings.Join(missing, ", "))
+		}
+	}
+	if len(gaps) > 0 && w.Standing.Formed {
+		uneven := warning.UnevenCoverage.With(warning.List(gaps, "; ", strings.Clone))
+		if r.coverage.At(w.Now + time.Minute); w.Warnings.Lasts(uneven, w.Now, time.Minute, time.Hour) {
+			w.Log(uneven)
+		}
+	}
+	w.Warnings.Sweep(w.Now)
+}

@@ -1,0 +1,253 @@
+// Package verdict is the third stage of the monitor. It decides whether the primary is down, and tells the group what
+// this sentinel finds: its report, the verdict of a quorum, the start of an automatic failover, and the facts that a
+// later failover will need. It is pure.
+//
+// Start reading at Judge.
+package verdict
+
+import (
+	"slices"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/candidate"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/monitor/outside"
+)
+
+const (
+	standbyDelay = 500 * time.Millisecond // for each sentinel before this one that could propose and does not
+	syncedSettle = 200 * time.Millisecond // so that replicas that start together make one Synced entry
+	epochRoom    = 15                     // epochs that outsiders may use up between two looks at them
+)
+
+// Judge takes one primary from silence to the start of a failover.
+//
+//	sdown   this sentinel finds it down   Report    proposed by each watcher, and taken back by Withdraw
+//	odown   a quorum of reports stands    Down      proposed by the leader, or in turn by the others; taken back by Up
+//	        a failover begins             Intent    in the same entry as Down, unless it has to wait
+//
+// A report counts while its sentinel is in contact, as stock Sentinel's answers do. The sentinel whose Intent is
+// applied is the driver, and package failover takes over.
+type Judge struct {
+	Fleet     *observe.Fleet
+	Survey    *classify.Survey
+	Outsiders *outside.Outsiders
+	Chooser   *candidate.Chooser
+	Proposer  *env.Proposer
+
+	verdict, lineage, synced Turn
+}
+
+// Turn staggers the proposals that every watcher could make. The leader goes first, and each of the others half a
+// second after the one before it, so that one that cannot act holds the rest up only briefly. Two that propose the
+// same do no harm: the ledger refuses the second.
+type Turn struct{ since time.Duration }
+
+// Come reports whether it is this sentinel's turn. The wait starts when needed is first true, and is at least delay.
+func (t *Turn) Come(f *observe.Fleet, needed bool, delay time.Duration) bool {
+	if !needed {
+		t.since = 0
+		return false
+	}
+	if t.since == 0 {
+		t.since = f.Now
+	}
+	p, leader := f.Agreed, f.Standing.Leader
+	for _, id := range p.Watchers {
+		ahead := id < f.ID && (len(p.Reports) == 0 || p.Reported(id))
+		if leader != f.ID && (id == leader || ahead) {
+			delay += standbyDelay
+		}
+	}
+	return f.Timer.Due(t.since + delay)
+}
+
+// Examine sets the sdown flag of every instance.
+func (j *Judge) Examine() {
+	f := j.Fleet
+	if f.Primary.Judge(j.primaryFault()) && f.Primary.Down() {
+		f.FreshAfter = f.Now
+	}
+	for _, s := range f.Replicas {
+		if s.Silent() {
+			s.Judge(noReply)
+		} else {
+			s.Judge("")
+		}
+	}
+	for _, p := range f.Peers {
+		p.Judge()
+	}
+}
+
+const noReply = "no reply"
+
+// primaryFault is why the primary is down, "" if it is not.
+func (j *Judge) primaryFault() string {
+	f, s := j.Fleet, j.Fleet.Primary
+	switch {
+	case s.RebootSince != 0 && f.Timer.Due(s.RebootSince+f.Config.RebootDownAfter):
+		return "restarting"
+	case s.Role == observe.RoleReplica && f.Timer.Due(s.RoleSince+f.Config.DownAfter+j.demotionGrace()):
+		return "reports to be a replica"
+	case s.Silent():
+		return noReply
+	case j.Survey.Reborn:
+		return "came back without its data"
+	case j.Survey.Primary.Stranger:
+		return "another fleet's replica has its address"
+	}
+	return ""
+}
+
+// demotionGrace is the time that stock Sentinel adds to down-after for a primary that says it is a replica. There is
+// none if an operator has swapped roles: a primary that is linked to one of its replicas will not recover by itself.
+func (j *Judge) demotionGrace() time.Duration {
+	f, s, other := j.Fleet, j.Fleet.Primary, j.Survey.Successor()
+	swapped := f.Agreed != nil && other != nil && !other.Down() && s.LinkUp && !s.InFailover
+	if swapped && (s.Down() || f.Failover() == nil && min(s.InfoAsked, other.InfoAsked) >= f.MovedAt) {
+		return 0
+	}
+	return 2 * f.Timings.InfoPeriod
+}
+
+// Propose offers the most urgent entry that the ledger lacks.
+func (j *Judge) Propose() {
+	f, p, s := j.Fleet, j.Fleet.Agreed, j.Fleet.Current()
+	if p == nil || !j.Proposer.Ready() || !f.Same(s.Addr, p.Addr) {
+		return
+	}
+	switch reported := p.Reported(f.ID); {
+	case reported && (f.Tilted || !s.Down()):
+		j.Proposer.Offer(&ledger.Withdraw{Ref: p.Ref})
+	case f.Tilted:
+	case reported || !s.Down():
+		j.proposeInTurn(s)
+	case !s.Up() || f.Timer.Due(s.SparedUntil):
+		silence := max(s.Silence(), f.Now-s.LastGood)
+		j.Proposer.Offer(&ledger.Report{Ref: p.Ref, Addr: p.Addr, Reason: s.DownReason, Silence: silence})
+	}
+}
+
+// proposeInTurn offers what any watcher can see.
+func (j *Judge) proposeInTurn(s *observe.Server) {
+	f, p := j.Fleet, j.Fleet.Agreed
+	if records := j.tally(s); j.verdict.Come(f, len(records) > 0, 0) {
+		j.Proposer.Offer(records...)
+		return
+	}
+	calm := !s.Down() && p.Down == nil && p.Failover == nil
+	if j.lineage.Come(f, calm && j.Survey.News != "", 0) {
+		j.Proposer.Offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: j.Survey.News})
+		return
+	}
+	// Only the leader records the synced replicas, if it watches: two that see different things would never agree.
+	var next *ledger.Synced
+	if leader := f.Standing.Leader; calm && (leader == f.ID || !p.Watches(leader)) {
+		next = j.syncedNews()
+	}
+	settle := syncedSettle
+	if p.RunID == "" && !slices.ContainsFunc(f.Replicas, func(r *observe.Server) bool { return r.InfoAt == 0 }) {
+		settle = 0 // the group remembers nothing yet, and all replicas have answered
+	}
+	if j.synced.Come(f, next != nil, settle) {
+		j.Proposer.Offer(next)
+	}
+}
+
+// tally returns the records that follow from the standing reports.
+func (j *Judge) tally(s *observe.Server) (records []ledger.Record) {
+	f, p := j.Fleet, j.Fleet.Agreed
+	counted := slices.DeleteFunc(slices.Clone(p.Reports), func(id string) bool { return f.InContact(id) == 0 })
+	if p.Down != nil && p.Failover == nil && len(counted) < p.Down.Quorum {
+		return []ledger.Record{&ledger.Up{Ref: p.Ref}}
+	}
+	_, witnesses := j.Outsiders.Witnesses()
+	if !s.Down() || len(counted)+witnesses < f.Config.Quorum {
+		return nil
+	}
+	if p.Down == nil {
+		records = append(records, &ledger.Down{Ref: p.Ref, Quorum: max(1, f.Config.Quorum-witnesses), Counted: counted})
+	}
+	if p.Failover == nil && j.mayStart() {
+		records = append(records, j.Intent(ledger.Automatic))
+	}
+	return records
+}
+
+// mayStart reports whether an automatic failover may begin now. A sentinel that knows no candidate, as after RESET,
+// lets all the others try first.
+func (j *Judge) mayStart() bool {
+	f := j.Fleet
+	at, hasCandidate := j.Chooser.NextAttempt()
+	if !hasCandidate {
+		at = max(at, f.Primary.DownSince) + time.Duration(len(f.Agreed.Watchers))*standbyDelay
+	}
+	return f.Timer.Due(at) && !j.Outsiders.Defers()
+}
+
+// Intent is the record that begins a failover. Its epoch is above all that servers have obeyed, also from a group that
+// is no more, as they would refuse a lower one. It leaves room for the epochs of stock sentinels, and of sentinels that
+// are still in this group's predecessor: if both sides act after all, they follow the higher epoch.
+func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
+	f, seen := j.Fleet, j.Fleet.Epoch
+	for s := range f.Servers {
+		if s.RoleEpoch < observe.EpochMax { // no group gave a higher one, and none could follow it
+			seen = max(seen, s.RoleEpoch)
+		}
+	}
+	leftBehind := f.Standing.Successor && slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return !p.Member() })
+	if leftBehind || j.Outsiders.HasStock() {
+		seen += epochRoom
+	}
+	return &ledger.Intent{Ref: f.Agreed.Ref, Kind: kind, EpochSeen: seen}
+}
+
+// syncedNews is what the group is to remember of the primary and its replicas, nil if it does already or nothing can be
+// told. After a power cut, a RESET or the loss of a file, this is all that is known of them. A replica that is down
+// stays on the list; one that has strayed leaves it.
+func (j *Judge) syncedNews() *ledger.Synced {
+	f, p, s := j.Fleet, j.Fleet.Agreed, j.Fleet.Primary
+	if f.AgreedLevel < 2 || s.Role != observe.RolePrimary || s.RunID == "" || j.Survey.Unproven {
+		return nil
+	}
+	list := make([]ledger.Copy, 0, ledger.SyncedMax)
+	add := func(c ledger.Copy) {
+		if len(list) < ledger.SyncedMax && !f.Same(c.Addr, p.Addr) {
+			list = append(list, c)
+		}
+	}
+	for _, r := range j.Survey.Replicas {
+		if r.Synced {
+			add(ledger.Copy{Addr: r.Addr, RunID: r.RunID})
+		}
+	}
+	for _, c := range p.Synced {
+		if r := f.Replica(c.Addr); r == nil || !j.Survey.Of(r).Synced && !j.Survey.Of(r).Strayed {
+			add(c)
+		}
+	}
+	slices.SortFunc(list, func(a, b ledger.Copy) int { return a.Addr.Compare(b.Addr) })
+	list = slices.CompactFunc(list, func(a, b ledger.Copy) bool { return a.Addr == b.Addr })
+	if s.RunID == p.RunID && s.Durable == p.Durable && slices.Equal(list, p.Synced) {
+		return nil
+	}
+	return &ledger.Synced{Ref: p.Ref, Addr: p.Addr, RunID: s.RunID, Durable: s.Durable, Replicas: slices.Clone(list)}
+}
+
+// Disown has the group forget that foreign servers among these were synced. It reports whether there are any: they get
+// no order until that is agreed.
+func (j *Judge) Disown(servers ...*classify.Server) bool {
+	f, p := j.Fleet, j.Fleet.Agreed
+	rest := slices.DeleteFunc(slices.Clone(p.Synced), func(c ledger.Copy) bool {
+		return slices.ContainsFunc(servers, func(s *classify.Server) bool { return s.Foreign && f.Same(s.Addr, c.Addr) })
+	})
+	found := len(rest) < len(p.Synced)
+	if found && !j.Proposer.Pending() {
+		j.Proposer.Offer(&ledger.Synced{Ref: p.Ref, Addr: p.Addr, RunID: p.RunID, Durable: p.Durable, Replicas: rest})
+	}
+	return found
+}
