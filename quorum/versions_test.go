@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,7 @@ import (
 
 	"valkey/internal/golden"
 	"valkey/internal/vfs"
+	"valkey/quorum/core"
 )
 
 // unversioned makes a member speak WireLegacy: it takes the version out of the greetings in both directions.
@@ -134,7 +136,7 @@ func TestRollingUpgrade(t *testing.T) {
 		b.start()
 		c.runLegacy()
 		time.Sleep(2 * idleTimeout)
-		if refused := c.log.about("refused"); len(refused) > 0 || s.leader() == nil {
+		if refused := c.log.about(string(core.EventRefused)); len(refused) > 0 || s.leader() == nil {
 			t.Errorf("the mixed group is not at peace: %q", refused)
 		}
 
@@ -202,4 +204,17 @@ func TestIncompatiblePeerIsNamed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func FuzzDecodeLegacy(f *testing.F) {
+	f.Add(encodeLegacy(7, []string{"a", "b\n\xff"}))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		boot, ids, err := decodeLegacy(b)
+		if err != nil {
+			return
+		}
+		if again, got, err := decodeLegacy(encodeLegacy(boot, ids)); err != nil || again != boot || !slices.Equal(got, ids) {
+			t.Errorf("%d %q became %d %q, %v", boot, ids, again, got, err)
+		}
+	})
 }
