@@ -222,7 +222,7 @@ func (s *Server) loadData(ctx context.Context) bool {
 		} else {
 			s.log.Warn().Msg("Fatal error loading the DB, check server logs. Exiting.")
 		}
-		s.storage.Locked(func() { s.fatal = fmt.Errorf("server: load: %w", err) })
+		s.storage.Locked(func() { s.fatal = fmt.Errorf("cannot load the data: %w", err) })
 		s.stop()
 		return false
 	}

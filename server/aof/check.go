@@ -20,7 +20,7 @@ type CheckOptions struct {
 }
 
 // ErrUnsound is the end of a check that does not end well; why has been written.
-var ErrUnsound = errors.New("aof: not valid")
+var ErrUnsound = errors.New("the AOF is not valid")
 
 // Check looks through a log, given its manifest, or through a single old file, as the program valkey-check-aof does.
 // What it sees is written to out, in the lines that scripts look for.

@@ -29,7 +29,7 @@ func ReadManifest(fsys vfs.FS, name string) (Manifest, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return Manifest{}, nil
 	case err != nil:
-		return Manifest{}, fmt.Errorf("aof: %w", err)
+		return Manifest{}, err
 	}
 	return ParseManifest(data)
 }
@@ -40,7 +40,7 @@ func (l *Log) writeManifest(m *Manifest) error {
 	temp := l.path("temp-" + l.manifestName())
 	f, err := l.o.FS.Create(temp, 0o666)
 	if err != nil {
-		return fmt.Errorf("aof: create the manifest: %w", err)
+		return fmt.Errorf("create the manifest: %w", err)
 	}
 	_, err = f.Write(m.Append(nil))
 	if err == nil {
@@ -56,7 +56,7 @@ func (l *Log) writeManifest(m *Manifest) error {
 		err = l.o.FS.SyncDir(l.o.Folder)
 	}
 	if err != nil {
-		return fmt.Errorf("aof: write the manifest: %w", err)
+		return fmt.Errorf("write the manifest: %w", err)
 	}
 	return nil
 }
@@ -67,10 +67,10 @@ func (l *Log) makeFolder() error {
 		return nil
 	}
 	if err := l.o.FS.MkdirAll(l.o.Folder, 0o755); err != nil {
-		return fmt.Errorf("aof: make the folder %s: %w", l.o.Folder, err)
+		return err
 	}
 	if err := l.o.FS.SyncDir(path.Dir(l.o.Folder)); err != nil {
-		return fmt.Errorf("aof: sync the folder above %s: %w", l.o.Folder, err)
+		return err
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (l *Log) openEmpty(name string) (vfs.File, error) {
 		}
 		_ = f.Close() // nothing was written
 	}
-	return nil, fmt.Errorf("aof: open %s: %w", name, err)
+	return nil, err
 }
 
 func (l *Log) exists(name string) bool {
@@ -115,7 +115,7 @@ func (l *Log) exists(name string) bool {
 func (l *Log) size(name string) (int64, error) {
 	info, err := l.o.FS.Stat(l.path(name))
 	if err != nil {
-		return 0, fmt.Errorf("aof: size of %s: %w", name, err)
+		return 0, err
 	}
 	return info.Size(), nil
 }
@@ -133,7 +133,7 @@ func (l *Log) RemoveHistory() error {
 	for _, p := range m.History {
 		l.o.Log(false, fmt.Sprintf("Removing the history file %s in the background", p.Name))
 		if err := l.o.FS.Remove(l.path(p.Name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("aof: remove %s: %w", p.Name, err)
+			return err
 		}
 	}
 	m.History = nil

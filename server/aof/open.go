@@ -81,7 +81,7 @@ func (l *Log) upgrade() (Manifest, error) {
 		return m, err
 	}
 	if err := l.move(l.old(), l.path(l.o.Name)); err != nil {
-		return m, fmt.Errorf("aof: move the old file %s into %s: %w", l.o.Name, l.o.Folder, err)
+		return m, fmt.Errorf("move the old AOF into its folder: %w", err)
 	}
 	l.o.Log(false, fmt.Sprintf("Successfully migrated an old-style AOF file (%s) into the AOF directory (%s).",
 		l.o.Name, path.Base(l.o.Folder)))
@@ -144,12 +144,12 @@ func (l *Log) CutTail(p Part, at int64) (name string, err error) {
 	}
 	from, err := l.o.FS.Open(l.path(p.Name))
 	if err != nil {
-		return "", fmt.Errorf("aof: open %s: %w", p.Name, err)
+		return "", err
 	}
 	defer func() { _ = from.Close() }() // nothing was written
 	to, err := l.o.FS.Create(l.path(name), 0o666)
 	if err != nil {
-		return "", fmt.Errorf("aof: create %s: %w", name, err)
+		return "", err
 	}
 	_, err = io.Copy(to, io.NewSectionReader(from, at, size-at))
 	if err == nil {
@@ -159,7 +159,7 @@ func (l *Log) CutTail(p Part, at int64) (name string, err error) {
 		err = l.o.FS.SyncDir(l.o.Folder)
 	}
 	if err != nil {
-		return "", fmt.Errorf("aof: write %s: %w", name, err)
+		return "", err
 	}
 	return name, l.Truncate(p, at)
 }
@@ -167,16 +167,13 @@ func (l *Log) CutTail(p Part, at int64) (name string, err error) {
 func truncate(fsys vfs.FS, name string, size int64) error {
 	f, err := fsys.OpenAppend(name, 0o666)
 	if err != nil {
-		return fmt.Errorf("aof: open %s: %w", name, err)
+		return err
 	}
 	err = f.Truncate(size)
 	if err == nil {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("aof: truncate %s: %w", name, err)
-	}
-	return nil
+	return errors.Join(err, f.Close())
 }
 
 // Start opens the log for appending, after what it holds has been loaded. One without a base and without increments
@@ -210,7 +207,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	}
 	f, err := l.o.FS.OpenAppend(l.path(last.Name), 0o666)
 	if err != nil {
-		return fmt.Errorf("aof: open %s: %w", last.Name, err)
+		return err
 	}
 	if changed {
 		err = l.writeManifest(&m)
@@ -218,7 +215,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	info, statErr := f.Stat()
 	if err = errors.Join(err, statErr); err != nil {
 		_ = f.Close() // nothing was written
-		return fmt.Errorf("aof: start %s: %w", last.Name, err)
+		return err
 	}
 	l.o.Log(false, fmt.Sprintf("%s AOF incr file %s on server start", verb, last.Name))
 	l.mu.Lock()
@@ -263,7 +260,7 @@ func (l *Log) Stop() error {
 	l.mu.Unlock()
 	l.tell(&told)
 	if err != nil {
-		return fmt.Errorf("aof: stop: %w", err)
+		return fmt.Errorf("close the AOF: %w", err)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"time"
 
 	"valkey/internal/vfs"
@@ -110,7 +109,7 @@ func (l *Log) AddBase(from, base string) error {
 		err = l.o.FS.SyncDir(l.o.Folder)
 	}
 	if err != nil {
-		return fmt.Errorf("aof: take %s as the base: %w", path.Base(from), err)
+		return fmt.Errorf("make the copy the base of the AOF: %w", err)
 	}
 	return nil
 }
@@ -184,7 +183,7 @@ func (l *Log) settle() error {
 	l.mu.Lock()
 	for err == nil && l.mu.change != nil {
 		if l.waitIdle(); l.mu.change != nil && !l.writeOnce(&told) {
-			err = fmt.Errorf("aof: exchange the increments: %w", l.mu.writeErr)
+			err = fmt.Errorf("exchange the increments: %w", l.mu.writeErr)
 		}
 	}
 	l.mu.Unlock()
@@ -214,7 +213,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	if w.starts {
 		p := m.newIncrement(l.o.Name)
 		if err := l.o.FS.Rename(l.path(w.name), l.path(p.Name)); err != nil {
-			return fmt.Errorf("aof: rename %s: %w", w.name, err)
+			return err
 		}
 		l.o.Log(false, fmt.Sprintf("Successfully renamed the temporary AOF incr file %s into %s", w.name, p.Name))
 	}

@@ -46,7 +46,7 @@ func (s *scanner) scan() error {
 			}
 			return nil
 		case err != nil:
-			return fmt.Errorf("aof: %w", err)
+			return err
 		case next[0] == '#':
 			err = s.annotation()
 		case next[0] == '*':
@@ -75,7 +75,7 @@ func (s *scanner) readLine(limit int) ([]byte, error) {
 		s.bad(s.offset-int64(len(line)), "A line has no end")
 		return nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("aof: %w", err)
+		return nil, err
 	}
 	return line, nil
 }
@@ -176,7 +176,7 @@ func (s *scanner) word() ([]byte, error) {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		s.bad(start, fmt.Sprintf("Expected to read %d bytes, got %d bytes", n+2, got))
 	case err != nil:
-		return nil, fmt.Errorf("aof: %w", err)
+		return nil, err
 	case end != [2]byte{'\r', '\n'}:
 		s.bad(start, fmt.Sprintf("Expected \\r\\n, got: %02x%02x", end[0], end[1]))
 	default:

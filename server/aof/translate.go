@@ -60,7 +60,7 @@ func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64) err
 			_, err = out.Write(b)
 			return err
 		case err != nil:
-			return fmt.Errorf("aof: translate a snapshot: %w", err)
+			return fmt.Errorf("translate a snapshot: %w", err)
 		}
 		b = appendItem(b, &it, &db)
 		if len(b) >= translateBytes {

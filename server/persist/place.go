@@ -86,7 +86,7 @@ func (s *Storage) dropTail(r *replay) error {
 		return err
 	}
 	if r.place.Position != p.Position || r.place.end != r.place.at {
-		return fmt.Errorf("persist: the AOF ends at offset %d of history %q, not at %d of %q", r.place.Offset, r.place.ID,
+		return fmt.Errorf("the AOF ends at offset %d of history %q, not at %d of %q", r.place.Offset, r.place.ID,
 			p.Offset, p.ID)
 	}
 	return nil
@@ -96,7 +96,7 @@ func (s *Storage) dropTail(r *replay) error {
 func (s *Storage) continuePlace(p place) error {
 	f, err := s.fs.Open(s.appending.log.Path(p.part))
 	if err != nil {
-		return fmt.Errorf("persist: read the end of the AOF: %w", err)
+		return fmt.Errorf("read the end of the AOF: %w", err)
 	}
 	defer func() { _ = f.Close() }() // nothing was written
 	in := aof.NewReader(io.NewSectionReader(f, p.at, p.end-p.at), p.at)
@@ -112,7 +112,7 @@ func (s *Storage) continuePlace(p place) error {
 		}
 	})
 	if !errors.Is(err, io.EOF) {
-		return fmt.Errorf("persist: read the end of the AOF: %w", err)
+		return fmt.Errorf("read the end of the AOF: %w", err)
 	}
 	s.log.Notef("The AOF notes offset %d of history %s: replicas that have no more of it can resume", p.Offset, p.ID)
 	return nil

@@ -105,7 +105,7 @@ func (f *primaryLink) connection() error {
 }
 
 // errReplaced ends a link whose primary is no longer the server's.
-var errReplaced = errors.New("replica: the server follows another primary now")
+var errReplaced = errors.New("the server follows another primary now")
 
 // locked runs a function under the engine lock, unless the server has turned to another primary.
 func (f *primaryLink) locked(do func() error) (err error) {
@@ -136,7 +136,7 @@ func (f *primaryLink) step(ev core.Event) (err error) {
 		case core.Retry:
 			f.retry = a.After
 		case core.Leave:
-			err = errors.New("replica: " + a.Why)
+			err = errors.New(a.Why)
 		}
 	}
 	return err
@@ -191,7 +191,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 }
 
 // errLater ends a connection whose primary cannot serve a replica yet.
-var errLater = errors.New("replica: the primary asks to be tried again")
+var errLater = errors.New("the primary asks to be tried again")
 
 // answered takes the primary's verdict.
 func (f *primaryLink) answered(a link.Answer) error {

@@ -43,7 +43,7 @@ func (f *primaryLink) noteSource() {
 }
 
 // errLinkKilled means that somebody has closed the link with CLIENT KILL.
-var errLinkKilled = errors.New("replica: the link was closed by CLIENT KILL")
+var errLinkKilled = errors.New("the link was closed by CLIENT KILL")
 
 // execute runs a batch of the stream. It holds the lock for a bounded time, again and again.
 func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {

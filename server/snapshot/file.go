@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"errors"
-	"fmt"
 	"path"
 	"sync"
 
@@ -28,10 +27,8 @@ type File struct {
 
 // Open makes the temporary file.
 func (f *File) Open() (err error) {
-	if f.file, err = f.FS.Create(f.Temp, 0o666); err != nil {
-		return fmt.Errorf("snapshot: open %s: %w", f.Temp, err)
-	}
-	return nil
+	f.file, err = f.FS.Create(f.Temp, 0o666)
+	return err
 }
 
 // Write adds to it.
@@ -39,11 +36,11 @@ func (f *File) Write(p []byte) (int, error) {
 	n, err := f.file.Write(p)
 	f.written += int64(n)
 	if err != nil {
-		return n, fmt.Errorf("snapshot: write %s: %w", f.Temp, err)
+		return n, err
 	}
 	if f.Incremental && f.written-f.synced >= syncBytes {
 		if err := f.writeBack(); err != nil {
-			return n, fmt.Errorf("snapshot: sync %s: %w", f.Temp, err)
+			return n, err
 		}
 	}
 	return n, nil
@@ -76,20 +73,17 @@ func (f *File) Finish(err error) error {
 func (f *File) commit() error {
 	err := f.file.Sync()
 	if err != nil {
-		return fmt.Errorf("snapshot: sync %s: %w", f.Temp, err)
+		return err
 	}
 	err = f.file.Close()
 	f.file = nil
 	if err != nil {
-		return fmt.Errorf("snapshot: close %s: %w", f.Temp, err)
+		return err
 	}
 	if err := f.rename(); err != nil {
-		return fmt.Errorf("snapshot: rename %s: %w", f.Temp, err)
+		return err
 	}
-	if err := f.FS.SyncDir(path.Dir(f.Name)); err != nil {
-		return fmt.Errorf("snapshot: sync the folder of %s: %w", f.Name, err)
-	}
-	return nil
+	return f.FS.SyncDir(path.Dir(f.Name))
 }
 
 // Cancel keeps the file from taking its name, even if it is whole by now: a newer one may be about to. Any goroutine

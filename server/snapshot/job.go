@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"sync/atomic"
 	"time"
@@ -16,14 +15,14 @@ import (
 // Errors that end a job.
 var (
 	// ErrAborted is the end of a job that nobody wants any more.
-	ErrAborted = errors.New("snapshot: aborted")
+	ErrAborted = errors.New("the snapshot was aborted")
 	// ErrBehind is the end of a job whose old values wait in memory beyond the limit.
-	ErrBehind = errors.New("snapshot: old values come faster than they can be written")
+	ErrBehind = errors.New("old values come faster than they can be written")
 	// ErrSpillFull is the end of a job whose old values wait in a file beyond the limit.
-	ErrSpillFull = errors.New("snapshot: the file of old values that wait is at its limit")
+	ErrSpillFull = errors.New("the file of old values that wait is at its limit")
 	// ErrFieldDeadlines refuses a job in a version of the format that has no deadlines of fields. A replica would drop
 	// its data for a copy that it then cannot load.
-	ErrFieldDeadlines = errors.New("snapshot: hash fields with a TTL need RDB version 80: " +
+	ErrFieldDeadlines = errors.New("hash fields with a TTL need RDB version 80: " +
 		"upgrade the replica to Valkey 9, or remove the TTLs with HPERSIST")
 )
 
@@ -164,7 +163,7 @@ func Start(o Options) (*Job, error) {
 	}
 	var err error
 	if j.cut, err = o.Store.Cut(j.save); err != nil {
-		return nil, fmt.Errorf("snapshot: %w", err)
+		return nil, err
 	}
 	j.cut.Pieces = j.open
 	j.queue.version = o.Version

@@ -75,7 +75,7 @@ func (s *spiller) drain() error {
 func (s *spiller) spill(c *chunk) error {
 	if s.file == nil {
 		if err := s.open(); err != nil {
-			return fmt.Errorf("snapshot: spill: %w", err)
+			return fmt.Errorf("set old values aside: %w", err)
 		}
 	}
 	at := s.enc.Written()
@@ -84,7 +84,7 @@ func (s *spiller) spill(c *chunk) error {
 		err = s.enc.Flush()
 	}
 	if err != nil {
-		return fmt.Errorf("snapshot: spill: %w", err)
+		return fmt.Errorf("set old values aside: %w", err)
 	}
 	if s.enc.Written() > s.job.o.limits.spill {
 		return ErrSpillFull
@@ -115,7 +115,7 @@ func (s *spiller) copyTo(to *rdb.Sealer, c *chunk) error {
 			if err == io.EOF { //nolint:errorlint // ReadAt gives io.EOF itself
 				err = io.ErrUnexpectedEOF
 			}
-			return fmt.Errorf("snapshot: spill: %w", err)
+			return fmt.Errorf("set old values aside: %w", err)
 		}
 		if err := to.Raw(s.buf[:n]); err != nil {
 			return err

@@ -111,10 +111,10 @@ func (f *filling) run() error {
 }
 
 // errNoStream ends an attempt with a copy whose stream the primary does not have any more.
-var errNoStream = errors.New("link: the primary does not continue from its copy")
+var errNoStream = errors.New("the primary does not continue from its copy")
 
 // errDrained says that the reserve is empty, which means that all whole commands of it have been executed.
-var errDrained = errors.New("link: the reserve is empty")
+var errDrained = errors.New("the reserve is empty")
 
 // Reserve is how much of the stream waits for its copy to be loaded, and the most that it has been.
 func (l *Link) Reserve() (held, peak int64) { return l.reserve.held.Load(), l.reserve.peak.Load() }

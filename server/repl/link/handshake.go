@@ -107,12 +107,12 @@ func (h *Handshake) Line(line string) (Step, error) {
 	switch q {
 	case askPing:
 		if !acceptsPing(line) {
-			return Step{}, fmt.Errorf("link: the primary answers PING with %s", line)
+			return Step{}, fmt.Errorf("the primary answers PING with %s", line)
 		}
 		return Step{Send: h.introduce()}, nil
 	case askAuth:
 		if refused {
-			return Step{}, fmt.Errorf("link: Unable to AUTH to PRIMARY: %s", line)
+			return Step{}, fmt.Errorf("Unable to AUTH to PRIMARY: %s", line)
 		}
 		return Step{}, nil
 	case askVersion:
@@ -188,7 +188,7 @@ func (h *Handshake) psync() []byte {
 
 // errUnaskedChannel ends an attempt whose primary wants to use what this replica did not offer. Nothing of the history
 // would follow on this connection.
-var errUnaskedChannel = errors.New("link: the primary sends its copy over a second connection, which was not offered")
+var errUnaskedChannel = errors.New("the primary sends its copy over a second connection, which was not offered")
 
 // verdict reads the reply to PSYNC.
 func (h *Handshake) verdict(line string) (Step, error) {

@@ -77,7 +77,7 @@ func (in *input) line() (string, error) {
 			return text, nil
 		}
 		if len(in.unread()) > lineMax {
-			return "", fmt.Errorf("link: a line of more than %d bytes from the primary", lineMax)
+			return "", fmt.Errorf("a line of more than %d bytes from the primary", lineMax)
 		}
 		if err := in.fill(0); err != nil {
 			return "", err

@@ -37,7 +37,7 @@ type Limits struct {
 }
 
 // ErrSilent ends a link whose primary has said nothing for Limits.Timeout.
-var ErrSilent = errors.New("link: the primary is silent")
+var ErrSilent = errors.New("the primary is silent")
 
 // Link is one connection to a primary, with perhaps a second one for a copy. One goroutine goes through it: Ask,
 // perhaps AskBeside, perhaps Copy and Copied, and then Next again and again. An error of any of these ends the link;
@@ -139,7 +139,7 @@ func (l *Link) connect() (*wire, error) {
 		if timeout.Err() != nil && l.ctx.Err() == nil {
 			err = ErrSilent
 		}
-		return nil, fmt.Errorf("link: connect: %w", err)
+		return nil, fmt.Errorf("connect: %w", err)
 	}
 	w.in.from = w
 	w.forget = context.AfterFunc(l.ctx, func() { _ = w.conn.Close() }) // which ends every read and write

@@ -39,16 +39,16 @@ func payloadHeader(in *input) (*Payload, error) {
 		case line == "":
 			continue
 		case line[0] == '-':
-			return nil, fmt.Errorf("link: the primary gave the copy up: %s", line[1:])
+			return nil, fmt.Errorf("the primary gave the copy up: %s", line[1:])
 		case line[0] != '$':
-			return nil, fmt.Errorf("link: not the start of a copy, is the address that of a primary? %q", line)
+			return nil, fmt.Errorf("not the start of a copy, is the address that of a primary? %q", line)
 		}
 		if mark, ok := strings.CutPrefix(line, "$EOF:"); ok && len(mark) >= markBytes {
 			return &Payload{in: in, mark: []byte(mark[:markBytes])}, nil
 		}
 		size, err := strconv.ParseInt(line[1:], 10, 64)
 		if err != nil || size < 0 {
-			return nil, fmt.Errorf("link: a copy of an impossible size: %q", line)
+			return nil, fmt.Errorf("a copy of an impossible size: %q", line)
 		}
 		return &Payload{in: in, Size: size, left: size, done: size == 0}, nil
 	}
@@ -97,7 +97,7 @@ func (p *Payload) available() int {
 }
 
 // errRest says that a copy did not end where its reader found its end.
-var errRest = errors.New("link: the copy has data after its end")
+var errRest = errors.New("the copy has data after its end")
 
 // Finish makes sure that the copy ends here, where its reader found its end.
 func (p *Payload) Finish() error {

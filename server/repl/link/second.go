@@ -42,7 +42,7 @@ func NewStream(place Answer) *Handshake {
 func (h *Handshake) dual(q question, line string) (Step, error) {
 	switch {
 	case strings.HasPrefix(line, "-"):
-		return Step{}, fmt.Errorf("link: the primary refuses a copy over a second connection: %s", line)
+		return Step{}, fmt.Errorf("the primary refuses a copy over a second connection: %s", line)
 	case q == askPlace:
 		a, err := place(line)
 		return Step{Answer: a}, err
@@ -61,13 +61,13 @@ func place(line string) (Answer, error) {
 	rest, found := strings.CutPrefix(line, "$ENDOFF:")
 	words := strings.Fields(rest)
 	if !found || len(words) != 4 || len(words[1]) != idBytes {
-		return Answer{}, fmt.Errorf("link: not the place of a copy in its history: %q", line)
+		return Answer{}, fmt.Errorf("not the place of a copy in its history: %q", line)
 	}
 	offset, errOffset := strconv.ParseInt(words[0], 10, 64)
 	db, errDB := strconv.Atoi(words[2])
 	_, errClaim := strconv.ParseUint(words[3], 10, 64)
 	if errOffset != nil || errDB != nil || errClaim != nil || offset < 0 {
-		return Answer{}, fmt.Errorf("link: not the place of a copy in its history: %q", line)
+		return Answer{}, fmt.Errorf("not the place of a copy in its history: %q", line)
 	}
 	a.ID, a.Offset, a.claim = words[1], offset, words[3]
 	a.DB = max(db, 0) // -1 says that the stream selects one first

@@ -2,7 +2,6 @@ package link
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"sync/atomic"
@@ -33,7 +32,7 @@ const (
 func newSocket(c *net.TCPConn) (*socket, error) {
 	raw, err := c.SyscallConn()
 	if err != nil {
-		return nil, fmt.Errorf("link: %w", err)
+		return nil, err
 	}
 	return &socket{TCPConn: c, raw: raw}, nil
 }

@@ -31,7 +31,7 @@ var errInline = &StreamError{errors.New("a command that is a plain line")}
 // question then.
 type StreamError struct{ err error }
 
-func (e *StreamError) Error() string { return fmt.Sprintf("link: the stream is corrupt: %s", e.err) }
+func (e *StreamError) Error() string { return fmt.Sprintf("the stream is corrupt: %s", e.err) }
 
 // Unwrap gives the cause.
 func (e *StreamError) Unwrap() error { return e.err }
