@@ -26,6 +26,7 @@ type copying struct {
 	asked int    // for a copy
 	id    string // of the history; empty is copiedID
 	head  map[string]string
+	file  []byte // the copy; nil is one of this server's version
 	psync string // the last PSYNC's words
 	last  string // of the stream
 
@@ -102,12 +103,14 @@ func (p *copying) serve(conn net.Conn) {
 			_, _ = fmt.Fprintf(conn, "+CONTINUE %s\r\n", copiedID)
 		case words[0] == "PSYNC":
 			p.mu.Lock()
-			id, head := p.id, p.head
+			id, head, file := p.id, p.head, p.file
 			p.mu.Unlock()
 			if id == "" {
 				id = copiedID
 			}
-			file := dataFile(head, "a", "b")
+			if file == nil {
+				file = dataFile(head, "a", "b")
+			}
 			_, _ = fmt.Fprintf(conn, "+FULLRESYNC %s 1000\r\n$%d\r\n%s", id, len(file), file)
 			_, _ = io.WriteString(conn, "*3\r\n$3\r\nSET\r\n$4\r\nlast\r\n$3\r\none\r\n"+p.last)
 			p.mu.Lock()

@@ -136,6 +136,8 @@ type Element struct {
 // Form is a way in which files hold the values of a type: Code is the byte that it begins with.
 type Form struct {
 	Code byte
+	// Redis says that Code has this meaning in the versions that Redis alone writes, and only there.
+	Redis bool
 	// Write writes a value; nil where the form is only read.
 	Write func(w PartWriter, v Value)
 	// Read reads a value, element by element, whose slices are good for as long as somebody holds them.
@@ -172,6 +174,7 @@ type Kinds struct {
 	timed     Timed // nil if there is none
 	timedType Type
 	byForm    [1 << 8]formOf
+	byRedis   [1 << 8]formOf
 }
 
 // formOf is a form with its kind.
@@ -192,18 +195,26 @@ func NewKinds(list []Kind) (k Kinds, err error) {
 			k.timed, k.timedType = timed, t
 		}
 		for _, f := range kind.Forms() {
-			if k.byForm[f.Code].kind != nil {
+			slot := k.slot(f.Code, f.Redis)
+			if slot.kind != nil {
 				return k, fmt.Errorf("store: two kinds read values that begin with %d", f.Code)
 			}
-			k.byForm[f.Code] = formOf{kind, f}
+			*slot = formOf{kind, f}
 		}
 	}
 	return k, nil
 }
 
-// ByForm finds the kind, and its form, whose files begin a value with a byte.
-func (k *Kinds) ByForm(code byte) (Kind, Form, bool) {
-	f := &k.byForm[code]
+func (k *Kinds) slot(code byte, redis bool) *formOf {
+	if redis {
+		return &k.byRedis[code]
+	}
+	return &k.byForm[code]
+}
+
+// ByForm finds the kind, and its form, whose files begin a value with a byte; redis is Form.Redis.
+func (k *Kinds) ByForm(code byte, redis bool) (Kind, Form, bool) {
+	f := k.slot(code, redis)
 	return f.kind, f.form, f.kind != nil
 }
 

@@ -14,10 +14,10 @@ func TestTwoKindsOfAType(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if kind, form, ok := k.ByForm(1); !ok || kind != store.Kind(toy) || form.Read == nil {
+	if kind, form, ok := k.ByForm(1, false); !ok || kind != store.Kind(toy) || form.Read == nil {
 		t.Errorf("form 1: %v, %v", kind, ok)
 	}
-	if _, _, ok := k.ByForm(2); ok {
+	if _, _, ok := k.ByForm(2, false); ok {
 		t.Error("a form of no kind is found")
 	}
 	if _, err := store.NewKinds([]store.Kind{toy, toy}); err == nil {

@@ -1,4 +1,4 @@
-// Command valkey-check-rdb looks through a data file and says whether it is sound.
+// Command valkey-check-rdb looks through a data file and says whether the server loads it.
 package main
 
 import (
@@ -87,7 +87,7 @@ func check(argv []string, out, errs *bufio.Writer) int {
 	if err := printStats(report, a, out); err != nil {
 		return fail("Cannot write the statistics: %v\n", err)
 	}
-	if !report.Sound {
+	if !report.Loads() {
 		return 1
 	}
 	return 0

@@ -310,6 +310,7 @@ func (e *Engine) unexpected(c *Call, text string) {
 	if !c.Client.Obeyed {
 		return
 	}
+	e.noteMissed(c, text)
 	b := e.Config.PropagationErrorBehavior
 	if b == configs.PropagationPanic && (c.Client.Link == nil || e.Config.ReplicaReadOnly) ||
 		b == configs.PropagationPanicOnReplicas && c.Client.Link != nil && e.Config.ReplicaReadOnly {

@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"bytes"
 	"fmt"
+	"unicode"
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
@@ -63,6 +65,32 @@ func (e *Engine) refuseControl(c *Call) error {
 	e.Host.Log(session.LogWarning, fmt.Sprintf("The primary's stream contains '%s', which no primary sends: it is "+
 		"refused. Check what is at the primary's address", c.Cmd.FullName))
 	return errControl
+}
+
+// noteMissed records that a command of the primary's stream failed, so that the replica is no longer reported as sound.
+// On a writable replica a known command may fail because of what its own clients wrote, which is not held against it.
+func (e *Engine) noteMissed(c *Call, reply string) {
+	known, refused := c.Cmd != nil, reply == errControl.Error()
+	if c.Client.Link == nil || refused || known && !e.Config.ReplicaReadOnly {
+		return
+	}
+	e.History.Miss(string(bytes.Map(nameLetter, c.Argv[0][:min(len(c.Argv[0]), missedNameMax)])))
+	if e.History.Missed().Commands == 1 {
+		e.Host.Log(session.LogWarning, "This replica could not run a command of its primary, so their data may differ. "+
+			"It reports master_link_status:down and slave_priority:0 until its next full synchronization. Remove the "+
+			"cause on the primary, then send REPLICAOF NO ONE and REPLICAOF again")
+	}
+}
+
+// missedNameMax is how many bytes of a command's name INFO shows.
+const missedNameMax = 64
+
+// nameLetter keeps what a field of INFO can hold.
+func nameLetter(r rune) rune {
+	if r <= ' ' || r > '~' {
+		return '?'
+	}
+	return unicode.ToLower(r)
 }
 
 // asksForAck: the only word of REPLCONF that a primary sends.

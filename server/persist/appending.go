@@ -255,7 +255,7 @@ func (s *Storage) position() aof.Position {
 	if !h.Active() {
 		return aof.Position{Offset: h.Offset()}
 	}
-	return aof.Position{ID: h.ID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source())}
+	return aof.Position{ID: h.DataID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source())}
 }
 
 func sameError(a, b error) bool {

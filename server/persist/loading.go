@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/resp"
+	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/engine/scripting"
 	"valkey/server/snapshot"
@@ -65,6 +67,7 @@ type load struct {
 	begin  func()          // under the lock, once the head is accepted; may be nil
 	before int64           // bytes that were loaded before it
 
+	vets        bool // the file is read once before, as data would be lost if it were refused
 	merges      bool // a key that exists is replaced
 	keepExpired bool // even on a primary
 	tellExpired bool // what is dropped is added to the history
@@ -82,16 +85,40 @@ func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOpt
 	return snapshot.LoadOptions{
 		R: r, Size: size, Store: l.store, Into: how.into, NowMs: time.Now().UnixMilli(),
 		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges,
-		Read: rdb.ReadOptions{
-			Relaxed:        l.config.RdbVersionCheck == configs.RdbVersionRelaxed,
-			IgnoreChecksum: !l.config.Rdbchecksum,
-		},
-		KeepExpired: how.keepExpired || l.isReplica(), Expired: expired, ExpiredFields: expiredFields,
-		KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),
+		Read: l.readOptions(), KeepExpired: how.keepExpired || l.isReplica(),
+		Expired: expired, ExpiredFields: expiredFields, KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),
 		Progress: func(bytes, keys, expired int64) {
 			l.bytes, l.keys, l.expired = how.before+bytes, keys, expired
 		},
 	}
+}
+
+// readOptions say how snapshots are read. The engine lock is held.
+func (l *loader) readOptions() rdb.ReadOptions {
+	told := map[string]bool{}
+	return rdb.ReadOptions{
+		Relaxed:        l.config.RdbVersionCheck == configs.RdbVersionRelaxed,
+		IgnoreChecksum: !l.config.Rdbchecksum,
+		Skipped: func(what string) {
+			if !told[what] && len(told) < skippedTold {
+				told[what] = true
+				l.log.Warn().Msg("Skipping " + what + ": this server has no modules. No key is affected; what the module " +
+					"keeps beside keys, such as search indexes, is not loaded")
+			}
+		},
+	}
+}
+
+// skippedTold is how many different kinds of skipped data a load names in the log.
+const skippedTold = 64
+
+// vet refuses a file of another server that holds what this one cannot, before any data is given up for it.
+func (l *loader) vet(f vfs.File, o rdb.ReadOptions, quit <-chan struct{}) error {
+	v, err := snapshot.Vet(io.NewSectionReader(f, 0, math.MaxInt64), o, l.store, quit)
+	if err != nil {
+		l.logLoadError(v, err)
+	}
+	return err
 }
 
 // tellAux logs what the head of a snapshot says of its origin. It runs in the goroutine that loads.
@@ -140,25 +167,20 @@ func (l *loader) tellEmpty() func(key []byte) {
 // loadStream loads a snapshot and logs how that went.
 func (l *loader) loadStream(o snapshot.LoadOptions) (snapshot.Loaded, error) {
 	loaded, err := snapshot.Load(o)
-	switch {
-	case rdb.Refused(err) && loaded.Version > 0:
-		l.log.Warn().Msg(fmt.Sprintf("Can't handle RDB format version %d", loaded.Version))
-	case rdb.Refused(err):
-		l.log.Warn().Err(err).Msg("Wrong signature trying to load DB from file")
-	case err != nil:
+	if err != nil {
 		l.logLoadError(loaded.Version, err)
-	default:
-		if loaded.Unsummed && !o.Read.IgnoreChecksum {
-			l.log.Info().Msg("RDB file was saved with checksum disabled: no check performed.")
-		}
-		empty := ""
-		if loaded.Empty > 0 {
-			empty = fmt.Sprintf("empty keys skipped: %d, ", loaded.Empty)
-		}
-		l.log.Info().Msg(fmt.Sprintf("Done loading RDB, keys loaded: %d, keys expired: %d, %sall fields expired hashes: %d.",
-			loaded.Keys, loaded.Expired, empty, loaded.Hollow))
+		return loaded, err
 	}
-	return loaded, err
+	if loaded.Unsummed && !o.Read.IgnoreChecksum {
+		l.log.Info().Msg("RDB file was saved with checksum disabled: no check performed.")
+	}
+	empty := ""
+	if loaded.Empty > 0 {
+		empty = fmt.Sprintf("empty keys skipped: %d, ", loaded.Empty)
+	}
+	l.log.Info().Msg(fmt.Sprintf("Done loading RDB, keys loaded: %d, keys expired: %d, %sall fields expired hashes: %d.",
+		loaded.Keys, loaded.Expired, empty, loaded.Hollow))
+	return loaded, nil
 }
 
 // logLoadError says why a load ended, where operators expect it in the words that they expect.
@@ -166,7 +188,15 @@ func (l *loader) logLoadError(v rdb.Version, err error) {
 	warn := func(message string) { l.log.Warn().Err(err).Msg(message) }
 	var corrupt *rdb.CorruptError
 	var foreign *rdb.ForeignError
+	var unsupported *rdb.UnsupportedError
 	switch {
+	case rdb.Refused(err) && v > 0:
+		warn(fmt.Sprintf("Can't handle RDB format version %d", v))
+	case rdb.Refused(err):
+		warn("Wrong signature trying to load DB from file")
+	case errors.As(err, &unsupported):
+		warn("The RDB is refused. valkey-check-rdb lists the keys that are in the way: delete or convert them on the " +
+			"server that wrote it")
 	case errors.Is(err, snapshot.ErrAborted):
 		warn("Loading was given up")
 	case errors.Is(err, io.ErrUnexpectedEOF):
@@ -195,12 +225,17 @@ func (l *loader) loadFile(how load) (snapshot.Loaded, bool, error) {
 	}
 	if err != nil {
 		l.log.Warn().Err(err).Msg("Can't open the RDB file for reading")
-		return snapshot.Loaded{}, true, fmt.Errorf("persist: open %s: %w", name, err)
+		return snapshot.Loaded{}, true, err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
 	size := int64(0)
 	if info, err := f.Stat(); err == nil {
 		size = info.Size()
+	}
+	if how.vets {
+		if err := l.vet(f, l.readOptions(), how.quit); err != nil {
+			return snapshot.Loaded{}, true, err
+		}
 	}
 	how.locked(func() { l.beginLoading(size, false) })
 	loaded, err := l.loadStream(l.loadOptions(f, size, how))
@@ -228,7 +263,7 @@ func (l *loader) readFunctions(codes [][]byte) (*scripting.Libraries, error) {
 	libraries, err := l.scripts.Read(codes, false)
 	if err != nil {
 		l.log.Warn().Err(err).Msg("Failed creating the functions of the RDB file")
-		return nil, fmt.Errorf("persist: functions: %w", err)
+		return nil, fmt.Errorf("functions: %w", err)
 	}
 	return libraries, nil
 }

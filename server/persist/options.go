@@ -54,7 +54,7 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 	}
 	aux := []snapshot.Aux{
 		{Name: auxDB, Value: strconv.Itoa(max(h.DB(), 0))},
-		{Name: auxID, Value: h.ID()},
+		{Name: auxID, Value: h.DataID()},
 		{Name: auxOffset, Value: strconv.FormatInt(h.Offset(), 10)},
 	}
 	if id, upTo := h.Second(); id != repl.NoID {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"valkey/configs"
+	"valkey/internal/vfs"
 	"valkey/server/engine/scripting"
 	"valkey/server/snapshot"
 	"valkey/store"
@@ -16,7 +17,8 @@ import (
 type Copy struct {
 	From     io.Reader
 	Size     int64 // 0 if nobody knows
-	SameData bool  // the old data is an earlier state of the same: clients may read it while the copy is loaded beside it
+	Version  rdb.Version
+	SameData bool // the old data is an earlier state of the same: clients may read it while the copy is loaded beside it
 
 	Quit    <-chan struct{} // when closed, the copy is not wanted any more
 	Loading func()          // it is being loaded from now on: From may have to wait
@@ -47,16 +49,22 @@ func (s *Storage) Replace(c *Copy) error { return (&replacement{Copy: c, s: s}).
 // ReplaceByFile is Replace by way of a file, which becomes the data file and the base of the append-only file.
 func (s *Storage) ReplaceByFile(c *Copy) error {
 	var f copyFile
+	var read rdb.ReadOptions
 	persistent := false
 	s.Hold(func() {
 		f = copyFile{fs: s.fs, temp: s.Jobs.tempFile("rdb"), name: s.DataFile(), syncBytes: receivedSync}
 		persistent = len(s.config.Save) > 0 || s.config.Appendonly || !s.config.RdbDelSyncFiles
+		read = s.loader.readOptions()
 	})
 	in, err := f.receive(c.From)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // nothing is written to it
+	if err := s.vetCopy(c, in, read); err != nil {
+		f.drop()
+		return err
+	}
 	var saves int64
 	s.Locked(func() {
 		if saves = s.saving.saves; !c.Wanted() {
@@ -86,6 +94,21 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 	}
 	return err
 }
+
+// vetCopy reads a received copy of another kind of server before it takes the place of anything.
+func (s *Storage) vetCopy(c *Copy, f vfs.File, o rdb.ReadOptions) error {
+	if c.Version == rdb.V80 {
+		return nil
+	}
+	c.Loading() // which keeps the link alive meanwhile
+	err := s.loader.vet(f, o, c.Quit)
+	if err != nil {
+		s.log.Notef(oldDataStays)
+	}
+	return err
+}
+
+const oldDataStays = "PRIMARY <-> REPLICA sync: the copy cannot be read, the old data stays"
 
 // replacement is a copy on its way.
 type replacement struct {
@@ -120,7 +143,7 @@ func (r *replacement) run() error {
 	r.loaded = loaded
 	withLog := false
 	s.Hold(func() {
-		withLog = err == nil && r.file != "" && r.saves == s.saving.saves &&
+		withLog = err == nil && r.file != "" && r.saves == s.saving.saves && loaded.Version.Native() &&
 			s.config.Appendonly && s.config.AofUseRdbPreamble && !s.schedule.Log.On
 	})
 	if withLog {
@@ -142,7 +165,8 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 		s.Jobs.Abort(ErrUnwanted)
 	}
 	var into snapshot.Databases = s.store
-	if r.file == "" && s.config.ReplDisklessLoad == configs.DisklessLoadSwapDB {
+	mayBeRefused := !r.Version.Native() && s.Keys() > 0 // halfway, when the old data must still be there
+	if r.file == "" && (s.config.ReplDisklessLoad == configs.DisklessLoadSwapDB || mayBeRefused) {
 		r.aside = s.store.Aside()
 		into = r.aside
 	}
@@ -205,7 +229,7 @@ func (r *replacement) discard(err error) {
 		r.aside.Drop(true)
 		s.log.Notef("PRIMARY <-> REPLICA sync: Discarding temporary DB in background")
 	case rdb.Refused(err) || !r.begun:
-		s.log.Notef("PRIMARY <-> REPLICA sync: the copy is of a version that cannot be read, the old data stays")
+		s.log.Notef(oldDataStays)
 	default:
 		s.log.Notef("PRIMARY <-> REPLICA sync: Discarding the half-loaded data")
 		s.engine.FlushAll(s.config.ReplicaLazyFlush)
@@ -213,4 +237,4 @@ func (r *replacement) discard(err error) {
 }
 
 // ErrUnwanted ends what is in the way or not wanted any more: not an error of the disk.
-var ErrUnwanted = errors.New("persist: the copy is no longer wanted")
+var ErrUnwanted = errors.New("the copy is no longer wanted")

@@ -66,7 +66,7 @@ func (s *Storage) Reload(r engine.Reload) error {
 	}
 	dirty := s.engine.Dirty
 	loaded, found, err := s.loader.loadFile(load{
-		into: s.store, locked: alreadyLocked, merges: r.Merge,
+		into: s.store, locked: alreadyLocked, merges: r.Merge, vets: true,
 		begin: func() {
 			if r.Flush {
 				s.loader.flushForLoad()

@@ -34,6 +34,7 @@ type History struct {
 	selects bool // the next command that runs in a database selects it first
 	behind  bool // see SetBehind
 	source  Source
+	missed  Missed
 
 	limit      int64
 	head, tail *block // the backlog; nil while there is none
@@ -107,12 +108,16 @@ func (h *History) Stop() {
 }
 
 // Renew makes this a new history without a past: what was told about it before is no longer true.
-func (h *History) Renew() { h.id, h.id2, h.second, h.source = NewID(), NoID, -1, Source{} }
+func (h *History) Renew() {
+	h.id, h.id2, h.second = NewID(), NoID, -1
+	h.source, h.missed = Source{}, Missed{}
+}
 
 // Shift begins a new history at this point: a promoted replica's. Who has the old one up to here can follow.
 func (h *History) Shift() {
 	h.Follow(NewID())
 	h.ForceSelect()
+	h.missed = Missed{}
 }
 
 // Follow goes on under an id that the primary has told, from this point.
@@ -126,7 +131,7 @@ func (h *History) Follow(id string) {
 func (h *History) Adopt(id string, offset int64, db int) {
 	h.Stop()
 	h.id, h.id2, h.second, h.offset, h.db = id, NoID, -1, offset, db
-	h.source = Source{}
+	h.source, h.missed = Source{}, Missed{}
 	h.Activate()
 }
 

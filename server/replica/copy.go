@@ -9,6 +9,7 @@ import (
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
 	"valkey/server/snapshot"
+	"valkey/store/rdb"
 )
 
 // copy receives the primary's data and puts it in the place of this server's.
@@ -18,7 +19,7 @@ func (f *primaryLink) copy(l *link.Link) error {
 		return err
 	}
 	if err = f.replaceData(p); err != nil {
-		err = fmt.Errorf("replica: full synchronization: %w", err)
+		err = fmt.Errorf("full synchronization: %w", err)
 	}
 	return l.Copied(err)
 }
@@ -41,19 +42,20 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 	} else {
 		r.Log.Notef("PRIMARY <-> REPLICA sync: receiving streamed RDB from primary with EOF to %s", how)
 	}
-	received, err := f.examine(&counted{from: p, counts: [2]*atomic.Int64{&f.copied, &r.input}})
+	received, version, err := f.examine(&counted{from: p, counts: [2]*atomic.Int64{&f.copied, &r.input}})
 	if err != nil {
 		return err
 	}
 	return replace(&persist.Copy{
-		From: received, Size: p.Size, SameData: sameData, Quit: f.ctx.Done(), Loading: p.Loading, Finish: p.Finish,
+		From: received, Size: p.Size, Version: version, SameData: sameData,
+		Quit: f.ctx.Done(), Loading: p.Loading, Finish: p.Finish,
 		Wanted: func() bool { return r.primary == f }, Clear: f.clear, Adopt: f.adopt,
 	})
 }
 
 // examine looks at the beginning of a copy, the last moment before data is given up for it. It gives the whole copy, or
 // refuses it.
-func (f *primaryLink) examine(copied io.Reader) (io.Reader, error) {
+func (f *primaryLink) examine(copied io.Reader) (io.Reader, rdb.Version, error) {
 	copied, head, broken := snapshot.Look(copied)
 	var l loss
 	err := f.locked(func() error {
@@ -67,7 +69,7 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, error) {
 		return err
 	})
 	f.r.keep(l)
-	return copied, err
+	return copied, head.Version, err
 }
 
 // clear makes everybody who copies this server begin anew, as its data does.

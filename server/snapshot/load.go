@@ -14,7 +14,11 @@ import (
 var ErrDuplicate = errors.New("duplicated key")
 
 // ErrDatabases means that there are fewer databases than the snapshot has.
-var ErrDatabases = errors.New("more databases than are configured")
+var ErrDatabases = errors.New("the data has more databases than are configured")
+
+func errDatabase(db int) error {
+	return fmt.Errorf("%w: raise 'databases' to %d or more", ErrDatabases, db+1)
+}
 
 // Databases is where keys are loaded into: a *store.Store or a *store.Aside.
 type Databases interface{ DB(i int) *store.DB }
@@ -237,7 +241,7 @@ func (l *loader) heads(b *batch) error {
 			l.loaded.Functions = append(l.loaded.Functions, it.Text)
 		case rdb.ItemSelectDB, rdb.ItemResizeDB, rdb.ItemKey:
 			if it.DB >= l.o.Store.Databases() {
-				return fmt.Errorf("snapshot: database %d: %w", it.DB, ErrDatabases)
+				return errDatabase(it.DB)
 			}
 		}
 	}
@@ -301,10 +305,10 @@ func (l *loader) put(it *rdb.Item, hash uint64) error {
 		e, err = it.Put(db, hash)
 	}
 	if err != nil {
-		return fmt.Errorf("snapshot: key %q in database %d: %w", it.Key, it.DB, err)
+		return fmt.Errorf("key %q in database %d: %w", it.Key, it.DB, err)
 	}
 	if !e.Exists() {
-		return fmt.Errorf("snapshot: %w %q in database %d", ErrDuplicate, it.Key, it.DB)
+		return fmt.Errorf("%w %q in database %d", ErrDuplicate, it.Key, it.DB)
 	}
 	l.loaded.Keys++
 	return nil
@@ -317,7 +321,7 @@ func (l *loader) extend(it *rdb.Item, hash uint64) error {
 	}
 	e, err := it.Extend(l.o.Into.DB(it.DB), hash)
 	if err != nil {
-		return fmt.Errorf("snapshot: key %q in database %d: %w", it.Key, it.DB, err)
+		return fmt.Errorf("key %q in database %d: %w", it.Key, it.DB, err)
 	}
 	l.skip = !e.Exists() // it was evicted meanwhile
 	return nil

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"strconv"
 
@@ -22,6 +21,7 @@ const (
 
 // Head is what the beginning of a snapshot tells of its writer.
 type Head struct {
+	Version      rdb.Version
 	Lost         bool   // its data: there is no key, or the head says so
 	Empty        bool   // there is no key
 	Unplaced     int64  // see UnplacedStart; 0 for none
@@ -36,7 +36,7 @@ func Look(r io.Reader) (whole io.Reader, h Head, err error) {
 	var head bytes.Buffer
 	// What the version is, and what the values are, is for the load to judge.
 	in := rdb.NewReader(io.TeeReader(io.LimitReader(r, lookBytes), &head),
-		rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true, SkipModules: true})
+		rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true})
 	for keys := false; !keys; {
 		it, err := in.Next()
 		switch {
@@ -45,13 +45,14 @@ func Look(r io.Reader) (whole io.Reader, h Head, err error) {
 		case it.Key != nil, err != nil && head.Len() == lookBytes:
 			keys = true
 		case err != nil:
-			return io.MultiReader(&head, r), Head{}, fmt.Errorf("snapshot: look at its beginning: %w", err)
+			return io.MultiReader(&head, r), Head{Version: in.Version()}, err
 		case it.Kind == rdb.ItemAux:
 			h.take(string(it.Name), string(it.Text))
 		default:
 			keys = it.Kind == rdb.ItemResizeDB && it.Keys > 0
 		}
 	}
+	h.Version = in.Version()
 	return io.MultiReader(&head, r), h, nil
 }
 

@@ -86,7 +86,7 @@ func TestLookAtOurs(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, head, err := snapshot.Look(bytes.NewReader(g.out.Bytes())); err != nil ||
-			head != (snapshot.Head{Lost: n == 0, Empty: n == 0}) {
+			head != (snapshot.Head{Version: rdb.V80, Lost: n == 0, Empty: n == 0}) {
 			t.Errorf("%d keys: %+v, %v", n, head, err)
 		}
 	}

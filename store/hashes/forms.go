@@ -28,11 +28,11 @@ var (
 
 // Forms are those of every version.
 func (Kind) Forms() []store.Form {
-	return []store.Form{
+	return append([]store.Form{
 		formListpack, formFields, formTimed,
 		{Code: codeZipmap, Read: readPacked(packed.WalkZipmap, 0)},
 		{Code: codeZiplist, Read: readPacked(packed.WalkZiplist, tagPacked)},
-	}
+	}, redisForms...)
 }
 
 // Form is the one that Valkey writes.
@@ -175,14 +175,20 @@ func readTimed(r store.PartReader, add func(store.Element) error) error {
 // readEach reads a count and so many fields with their values.
 func readEach(r store.PartReader, each func(store.Element) error) error {
 	n, err := r.Count()
-	for e := (store.Element{Total: int32(min(n, math.MaxInt32))}); n > 0 && err == nil; n-- {
-		if e.Key, err = r.Text(); err != nil {
-			return err
+	for e := announced(n); n > 0 && err == nil; n-- {
+		if err = readField(r, &e); err == nil {
+			err = each(e)
 		}
-		if e.Value, err = r.Text(); err != nil {
-			return err
-		}
-		err = each(e)
+	}
+	return err
+}
+
+// announced is an element of a hash that is said to have n.
+func announced(n int) store.Element { return store.Element{Total: int32(min(n, math.MaxInt32))} }
+
+func readField(r store.PartReader, e *store.Element) (err error) {
+	if e.Key, err = r.Text(); err == nil {
+		e.Value, err = r.Text()
 	}
 	return err
 }

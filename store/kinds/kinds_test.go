@@ -9,7 +9,7 @@ import (
 )
 
 // FuzzForms: a payload of any kind is refused, or makes a sound value that loads again once it is written. The seeds
-// are hashes and lists; the other kinds have theirs beside them.
+// are hashes, lists and the forms of Redis; the other kinds have theirs beside them.
 func FuzzForms(f *testing.F) {
 	const (
 		listpack = "\x0c\x0c\x00\x00\x00\x02\x00\x81a\x02\x01\x01\xff"
@@ -20,7 +20,9 @@ func FuzzForms(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { _ = st.Close() })
-	db, key, footer := st.DB(0), []byte("k"), string(make([]byte, 10))
+	db, key := st.DB(0), []byte("k")
+	sum := string(make([]byte, 8))
+	footers := map[bool]string{false: "\x50\x00" + sum, true: "\x0d\x00" + sum} // by whether it is Redis's
 	load := func(payload []byte) (e store.Entry) {
 		db.Flush(false)
 		if v, err := rdb.ReadPayload(payload, st.Kinds()); err == nil && v.Kind() != nil && !v.Empty() {
@@ -28,18 +30,30 @@ func FuzzForms(f *testing.F) {
 		}
 		return e
 	}
+	add := func(seed string, redis bool) {
+		if !load([]byte(seed + footers[redis])).Exists() {
+			f.Fatalf("the seed %q does not load", seed)
+		}
+		f.Add(seed, redis)
+	}
+	const triple = "\x0e\x0e\x00\x00\x00\x03\x00\x81a\x02\x01\x01\x09\x01\xff"
+	const earliest = "\x09\x00\x00\x00\x00\x00\x00\x00"
+	for _, seed := range []string{
+		"\x16\x01\x09\x01a\x011", "\x17" + triple, "\x18" + earliest + "\x01\x01\x01a\x011", "\x19" + earliest + triple,
+		"\x1a\x00\x00\x05\x01\x00\x00\x00\x00\x01\x00" +
+			"\x3c\x02\x01\x01p\x02\x01m\x05\x00\x01n\x05\x01\x02\x00",
+	} {
+		add(seed, true)
+	}
 	for _, seed := range []string{
 		"\x01\x02\x01a\x011", "\x0a" + ziplist, "\x0e\x01" + ziplist, "\x12\x02\x01\x01a\x02" + listpack,
 		"\x04\x01\x01a\x011", "\x09\x07\x01\x01a\x01\x001\xff", "\x0d" + ziplist, "\x10" + listpack,
 		"\x16\x01\x01a\x011\x00\x00\x00\x00\x00\x02\x00\x00",
 	} {
-		if !load([]byte(seed + footer)).Exists() {
-			f.Fatalf("the seed %q does not load", seed)
-		}
-		f.Add(seed)
+		add(seed, false)
 	}
-	f.Fuzz(func(t *testing.T, payload string) {
-		e := load([]byte(payload + footer))
+	f.Fuzz(func(t *testing.T, payload string, redis bool) {
+		e := load([]byte(payload + footers[redis]))
 		if !e.Exists() {
 			return
 		}

@@ -25,26 +25,26 @@ const (
 
 // Error returns reason and offset.
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("rdb: Internal error in RDB reading offset %d: %s", e.Offset, e.Reason)
+	return fmt.Sprintf("Internal error in RDB reading offset %d: %s", e.Offset, e.Reason)
 }
 
 // damaged is what operators look for in a log when a value was refused.
 const damaged = "integrity check failed: "
 
 // damage says why a value of the type is refused.
-func (t Type) damage(why string) string {
+func (t Type) damage(v Version, why string) string {
 	switch t {
 	case TypeHashZipmap:
 		return "Zipmap " + damaged + why
 	case TypeStreamListpacks, TypeStreamListpacks2, TypeStreamListpacks3:
 		return "Stream listpack " + damaged + why
 	}
-	name := strings.ReplaceAll(t.String(), "-", " ")
+	name := strings.ReplaceAll(v.TypeName(t), "-", " ")
 	return strings.ToUpper(name[:1]) + name[1:] + " " + damaged + why
 }
 
-// ForeignError says that the bytes may be sound, but are not for this server: another program's file, a version or an
-// opcode of others, a module's data.
+// ForeignError says that the bytes may be sound, but are not for this server: another program's file, or a version,
+// type or opcode that it does not know.
 type ForeignError struct {
 	Offset int64
 	Reason string
@@ -53,7 +53,24 @@ type ForeignError struct {
 }
 
 // Error returns the reason.
-func (e *ForeignError) Error() string { return "rdb: " + e.Reason }
+func (e *ForeignError) Error() string { return e.Reason }
+
+// UnsupportedError says that a file or a payload holds something known that this server cannot represent.
+type UnsupportedError struct {
+	Feature string // such as: a path hash (Valkey 9.2)
+	Key     []byte // nil in a payload, and for what belongs to no key
+	DB      int
+	Passed  bool // the Reader stands behind it, and may continue
+}
+
+// Error names the key and the feature.
+func (e *UnsupportedError) Error() string {
+	holder := "the data"
+	if e.Key != nil {
+		holder = fmt.Sprintf("key %.256q in database %d", e.Key, e.DB)
+	}
+	return fmt.Sprintf("%s holds %s, which this server cannot represent", holder, e.Feature)
+}
 
 // Refused reports whether an error came of a file's header, before anything of its content was taken.
 func Refused(err error) bool {

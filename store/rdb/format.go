@@ -11,15 +11,24 @@ const (
 	V80 Version = 80 // Valkey 9: magic VALKEY
 )
 
-// What lies between is used by Redis since it left the common format, with other meanings.
+// What lies between is used by Redis since it left the common format, with other meanings: see dialect.go.
 const (
 	foreignMin Version = 12
 	foreignMax Version = 79
 )
 
+// The latest versions that are read without rdb-version-check relaxed.
+const (
+	redisLatest  Version = 13 // Redis 8.6
+	valkeyLatest Version = 81 // Valkey 9.2
+)
+
 const (
 	magicRedis  = "REDIS0"
 	magicValkey = "VALKEY"
+	// magicCompressed begins the envelope in which Valkey 9.2 may compress a whole file.
+	magicCompressed = "VCS"
+
 	headerBytes = 9 // magic and three digits
 	tailBytes   = 8 // the checksum, behind opEOF
 
@@ -38,18 +47,22 @@ func (v Version) header() string {
 	return fmt.Sprintf("%s%03d", magic, int(v))
 }
 
-// Accepted reports whether a version without a magic, as in a DUMP payload, is to be tried. relaxed also tries what is
-// foreign or of the future, as rdb-version-check says.
+// Accepted reports whether a version without a magic, as in a DUMP payload, is to be tried. relaxed also tries those of
+// the future, as rdb-version-check says.
 func (v Version) Accepted(relaxed bool) bool {
-	return v >= 1 && (relaxed || v <= V80 && !v.Foreign())
+	return v >= 1 && (relaxed || v <= redisLatest || v >= V80 && v <= valkeyLatest)
 }
+
+// Native reports whether Valkey 9.1 accepts the version.
+func (v Version) Native() bool { return v <= V11 || v == V80 }
 
 // Summed reports whether files of the version end with a checksum.
 func (v Version) Summed() bool { return v >= checksumSince }
 
 // Opcodes: what stands where a value's type is expected.
 const (
-	opSlotImport    = 243
+	opSlotImport    = 243 // of Valkey
+	opKeyMeta       = 243 // of Redis
 	opSlotInfo      = 244
 	opFunction      = 245
 	opFunctionPreGA = 246
@@ -93,9 +106,8 @@ const (
 	TypeHash2            Type = 22 // fields with deadlines
 
 	typeEnd = 23
-	// In a file with the magic of Redis these are Redis' own, whatever they mean in ours.
-	foreignTypeMin = 22
-	foreignTypeMax = 243
+	// sharedTypeEnd is the first number that Redis and Valkey give different meanings.
+	sharedTypeEnd = 22
 )
 
 var typeNames = [typeEnd]string{
@@ -111,13 +123,8 @@ var typeNames = [typeEnd]string{
 // known reports whether there is such a type at all.
 func (t Type) known() bool { return t < typeEnd && typeNames[t] != "" }
 
-// String returns the type's name as valkey-check-rdb prints it.
-func (t Type) String() string {
-	if t.known() {
-		return typeNames[t]
-	}
-	return fmt.Sprintf("type %d", int(t))
-}
+// String returns the type's name in the version that is written.
+func (t Type) String() string { return V80.TypeName(t) }
 
 // The forms of lengths and strings.
 const (

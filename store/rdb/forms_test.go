@@ -164,11 +164,15 @@ func walk(t *testing.T, file []byte) (sizes [][]int, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rd := rdb.NewReader(bytes.NewReader(file), rdb.ReadOptions{SkipModules: true, Kinds: st.Kinds()})
+	rd := rdb.NewReader(bytes.NewReader(file), rdb.ReadOptions{Kinds: st.Kinds()})
 	for {
 		it, err := rd.Next()
 		if errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return sizes, nil
+		}
+		if refusal, ok := errors.AsType[*rdb.UnsupportedError](err); ok && refusal.Passed {
+			sizes = append(sizes, []int{0})
+			continue
 		}
 		var e store.Entry
 		if err == nil && it.Kind == rdb.ItemKey {
@@ -203,29 +207,39 @@ func TestEveryFormIsRead(t *testing.T) {
 			t.Errorf("%s: %v, %v", f.t, sizes, err)
 			continue
 		}
-		for n := 9; n < len(file)-8; n += 1 + n/500 {
-			if _, err := walk(t, file[:n]); !errors.Is(err, io.ErrUnexpectedEOF) {
-				t.Fatalf("%s, %d of %d bytes: %v", f.t, n, len(file), err)
-			}
-		}
-		// Whatever is changed, it is an error of a known kind or another value.
-		for i := 9; i < len(file); i += 1 + i/500 {
-			for bit := range 8 {
-				bad := bytes.Clone(file)
-				bad[i] ^= 1 << bit
-				checkError(t, bad)
-			}
+		damage(t, file)
+	}
+}
+
+// damage cuts a sound file short, and flips its bits: that makes an error of a known kind or another value.
+func damage(t *testing.T, file []byte) {
+	t.Helper()
+	for n := 9; n < len(file)-8; n += 1 + n/500 {
+		if _, err := walk(t, file[:n]); !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Fatalf("%.20q, %d of %d bytes: %v", file, n, len(file), err)
 		}
 	}
+	for i := 9; i < len(file); i += 1 + i/500 {
+		for bit := range 8 {
+			bad := bytes.Clone(file)
+			bad[i] ^= 1 << bit
+			checkError(t, bad)
+		}
+	}
+}
+
+// expected reports whether an error is one of those that bad input may cause.
+func expected(err error) bool {
+	return errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(*rdb.CorruptError)) ||
+		errors.As(err, new(*rdb.ForeignError)) || errors.As(err, new(*rdb.UnsupportedError))
 }
 
 // checkError holds that a file is sound, or refused with one of the errors that there are.
 func checkError(t *testing.T, file []byte) {
 	t.Helper()
 	_, err := walk(t, file)
-	var corrupt *rdb.CorruptError
-	var foreign *rdb.ForeignError
-	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.As(err, &corrupt) && !errors.As(err, &foreign) {
+	corrupt, _ := errors.AsType[*rdb.CorruptError](err)
+	if err != nil && !expected(err) {
 		t.Fatalf("%q: %v", file, err)
 	}
 	if corrupt != nil && (corrupt.Offset < 0 || corrupt.Offset > int64(len(file)) || corrupt.Reason == "") {
@@ -317,17 +331,14 @@ func TestWhatIsForeignIsRefused(t *testing.T) {
 		"a hash of Redis 7.4":      fileOf("REDIS0011", "\x16\x03key\x01"),
 		"an opcode of Redis":       fileOf("REDIS0011", "\xf3\x28"+strings.Repeat("j", 40)+"\x00"),
 		"functions of a candidate": fileOf("REDIS0010", "\xf6\x01"),
-		"a module's value":         fileOf("REDIS0010", keyOf(rdb.TypeModule2, "\x01\x00")),
-		"a module's data":          fileOf("REDIS0010", "\xf7\x81"+strings.Repeat("\x41", 8)+"\x02\x01\x00"),
+		"a type of Redis in 81":    fileOf("VALKEY081", "\x19\x03key\x01"),
+		"a type of the future":     fileOf("REDIS0013", "\x50\x03key\x01"),
 	} {
 		_, _, err := load(bytes.NewReader(file), newStore(t), rdb.ReadOptions{})
 		var foreign *rdb.ForeignError
 		if !errors.As(err, &foreign) || rdb.Refused(err) || foreign.Offset < 10 {
 			t.Errorf("%s: %v", name, err)
 		}
-	}
-	if _, err := walk(t, fileOf("REDIS0010", "\xf7\x81"+strings.Repeat("\x41", 8)+"\x02\x01\x00")); err != nil {
-		t.Errorf("a module's data in passing: %v", err)
 	}
 }
 
@@ -336,6 +347,10 @@ func FuzzRead(f *testing.F) {
 	for _, form := range forms {
 		f.Add(fileOf("VALKEY080", keyOf(form.t, form.value)))
 	}
+	for _, form := range redisForms {
+		f.Add(fileOf("REDIS0013", optionalMeta, keyOf(form.t, form.value)))
+	}
+	f.Add(fileOf("VALKEY081", pathHash))
 	f.Add(fileOf("REDIS0003", "\xf4\x01\x02\x03\xfe\x01\xfb\x05\x01\xf5\x04code\xf7\x01\x02\x01\x00"))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		checkError(t, file)

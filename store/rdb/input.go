@@ -13,6 +13,7 @@ import (
 // handed out stays as it is for as long as somebody holds it.
 type input struct {
 	r        io.Reader
+	version  Version
 	buf      []byte // the block; unread is buf[pos:end]
 	pos, end int
 	base     int64 // offset of the block in the stream
@@ -91,7 +92,7 @@ func (in *input) short(err error) error {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return fmt.Errorf("rdb: Internal error in RDB reading offset %d: %w", at, err)
+	return fmt.Errorf("Internal error in RDB reading offset %d: %w", at, err)
 }
 
 // turn begins a new block with what is unread.

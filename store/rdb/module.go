@@ -1,6 +1,9 @@
 package rdb
 
-import "fmt"
+import (
+	"encoding/binary"
+	"fmt"
+)
 
 // The parts of a module's value.
 const (
@@ -12,21 +15,36 @@ const (
 	moduleString = 5
 )
 
-// module reads a module's value, or its own data with so many numbers in front. No module is there to take either, so
-// it is refused unless the Reader skips it.
-func (in *input) module(numbers int, skip bool) error {
+// module skips a module's value or its own data, and returns the name of its type.
+func (in *input) module() (name string, err error) {
 	id, err := in.count()
 	if err != nil {
-		return err
+		return "", err
 	}
-	if !skip {
-		return &ForeignError{Offset: in.offset(), Reason: fmt.Sprintf("data of the module %q", moduleName(id))}
-	}
-	if err := in.counts(numbers); err != nil {
-		return err
-	}
-	return in.moduleParts()
+	return spelled(id>>10, 9, moduleLetters), in.moduleParts() // the lowest bits are a version
 }
+
+// keyMeta skips what modules of Redis have attached to a key. It returns the name of the last class that may be
+// dropped, and of the last that its module insists on.
+func (in *input) keyMeta() (optional, required string, err error) {
+	classes, err := in.count()
+	for ; classes > 0 && err == nil; classes-- {
+		var b []byte
+		if b, err = in.take(4); err != nil {
+			break
+		}
+		class := binary.LittleEndian.Uint32(b)
+		if name := spelled(uint64(class>>8), 4, classLetters); class&classOptional != 0 { // flags and a version are lowest
+			optional = name
+		} else {
+			required = name
+		}
+		err = in.moduleParts()
+	}
+	return optional, required, err
+}
+
+func requiredMeta(class string) string { return fmt.Sprintf("metadata of the module class %q", class) }
 
 // moduleParts skips parts up to the end mark.
 func (in *input) moduleParts() error {
@@ -55,15 +73,20 @@ func (in *input) moduleParts() error {
 	}
 }
 
-const moduleLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+const (
+	alphanumerics = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+	moduleLetters = alphanumerics + "-_"
+	classLetters  = alphanumerics + "_-"
 
-// moduleName returns the name of nine letters that a module's number spells; the lowest ten bits are a version.
-func moduleName(id uint64) string {
-	var name [9]byte
-	id >>= 10
-	for i := len(name) - 1; i >= 0; i-- {
-		name[i] = moduleLetters[id&63]
+	classOptional = 1
+)
+
+// spelled returns the name of n letters that a number spells, in six bits each.
+func spelled(id uint64, n int, letters string) string {
+	name := make([]byte, n)
+	for i := n - 1; i >= 0; i-- {
+		name[i] = letters[id&63]
 		id >>= 6
 	}
-	return string(name[:])
+	return string(name)
 }

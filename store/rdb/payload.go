@@ -79,7 +79,7 @@ func DumpPayload(e store.Entry, compress bool) []byte {
 func SerializedLen(e store.Entry) int { return len(DumpPayload(e, false)) - 1 - footerBytes }
 
 // ErrPayloadSum means that a payload is not what its checksum says.
-var ErrPayloadSum = errors.New("rdb: the checksum of a payload is wrong")
+var ErrPayloadSum = errors.New("the checksum of a payload is wrong")
 
 // PayloadPieces reads a payload in small pieces. It yields an empty Value for each piece that was
 // added to the checksum, unless that is ignored, and then the elements of the value. An error is the last it yields.
@@ -105,22 +105,39 @@ func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[
 			}
 			return nil
 		}
-		t, err := r.in.byte()
-		var v Value
-		if err == nil {
-			v, err = r.in.value(Type(t), kinds, &r)
-		}
-		if !errors.Is(err, errStopped) {
+		if v, err := r.in.payloadValue(kinds, &r); !errors.Is(err, errStopped) {
 			yield(v, err)
 		}
 	}
 }
 
-var errStopped = errors.New("rdb: the caller has stopped reading")
+var errStopped = errors.New("the caller has stopped reading")
 
 func payloadInput(p []byte) input {
 	body := p[:max(0, len(p)-footerBytes)]
-	return input{buf: body, end: len(body)}
+	in := input{buf: body, end: len(body), version: PayloadVersion(p)}
+	if in.version.Native() { // Valkey takes its own types under any of these versions
+		in.version = V80
+	}
+	return in
+}
+
+// payloadValue reads the type and the value of a payload. What may follow is ignored, as Valkey does.
+func (in *input) payloadValue(kinds *store.Kinds, to *Reader) (Value, error) {
+	t, err := in.byte()
+	if err == nil && t == opKeyMeta && in.version.Foreign() {
+		var required string
+		if _, required, err = in.keyMeta(); required != "" {
+			return Value{}, &UnsupportedError{Feature: requiredMeta(required)}
+		}
+		if err == nil {
+			t, err = in.byte()
+		}
+	}
+	if err != nil {
+		return Value{}, err
+	}
+	return in.value(Type(t), kinds, to)
 }
 
 // PayloadVersion returns the version that the footer of a payload tells, 0 if there is no room for a footer.
@@ -143,17 +160,10 @@ func PayloadFooter(p []byte) (v Version, sound bool) {
 // PayloadType returns the form of a payload's value.
 func PayloadType(p []byte) Type { return Type(p[0]) }
 
-// ForeignTo reports whether a type may have another meaning in a version.
-func (t Type) ForeignTo(v Version) bool { return v.Foreign() && t.known() && t >= foreignTypeMin }
-
 // ReadPayload reads the value, a string or one of some kinds, of a payload whose footer was found sound.
 func ReadPayload(p []byte, kinds *store.Kinds) (Value, error) {
 	in := payloadInput(p)
-	t, err := in.byte()
-	if err != nil {
-		return Value{}, err
-	}
-	return in.value(Type(t), kinds, nil) // what may follow the value is ignored, as Valkey does
+	return in.payloadValue(kinds, nil)
 }
 
 // DumpFunctions returns the payload of the code of libraries of functions, as FUNCTION DUMP replies it.
@@ -189,6 +199,6 @@ func ReadFunctions(p []byte) (libraries [][]byte, err error) {
 
 // Errors of ReadFunctions.
 var (
-	ErrOldFunctions = errors.New("rdb: functions in the form of a release candidate of Redis 7")
-	ErrNoFunction   = errors.New("rdb: something else than functions")
+	ErrOldFunctions = errors.New("functions in the form of a release candidate of Redis 7")
+	ErrNoFunction   = errors.New("something else than functions")
 )

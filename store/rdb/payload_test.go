@@ -2,9 +2,7 @@ package rdb_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -78,10 +76,7 @@ func FuzzReadPayload(f *testing.F) {
 		f.Add([]byte(string([]byte{byte(form.t)}) + form.value + strings.Repeat("\x00", 10)))
 	}
 	f.Fuzz(func(t *testing.T, p []byte) {
-		_, err := rdb.ReadPayload(p, nil)
-		var corrupt *rdb.CorruptError
-		var foreign *rdb.ForeignError
-		if err != nil && !errors.As(err, &corrupt) && !errors.As(err, &foreign) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		if _, err := rdb.ReadPayload(p, nil); err != nil && !expected(err) {
 			t.Fatal(err)
 		}
 	})

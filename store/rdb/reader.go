@@ -1,7 +1,9 @@
 package rdb
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -11,15 +13,15 @@ import (
 
 // ReadOptions say what is accepted; the zero value is the strictest.
 type ReadOptions struct {
-	Relaxed        bool // try versions of others and of the future, as rdb-version-check relaxed
+	Relaxed        bool // try versions of the future, as rdb-version-check relaxed
 	IgnoreChecksum bool
 	// Kinds are the kinds of values that are made, beside strings.
 	Kinds *store.Kinds
 	// Pieces, if any, takes what has been read of a value that has many elements or bytes, and may end the reading by an
 	// error. The item that Next returns has the rest.
 	Pieces func(it Item) error
-	// SkipModules passes over the data of modules, which is refused otherwise. A module's key comes without a Value.
-	SkipModules bool
+	// Skipped, if any, is told what is passed over: data of a module that is no key's value, in a few words.
+	Skipped func(what string)
 }
 
 // ItemKind is what an Item is.
@@ -96,8 +98,7 @@ func (it *Item) age(e store.Entry) {
 type Reader struct {
 	in      input
 	o       ReadOptions
-	version Version
-	redis   bool // the magic is Redis'
+	meta    string // a class of metadata that the next key cannot do without
 	db      int
 	stage   stage
 	zeroSum bool
@@ -128,27 +129,35 @@ func (r *Reader) Begin() error {
 		return err
 	}
 	magic := string(h[:len(magicRedis)])
-	r.redis = magic == magicRedis
-	if !r.redis && magic != magicValkey {
+	if magic != magicRedis && magic != magicValkey {
+		if bytes.HasPrefix(h, []byte(magicCompressed)) {
+			return &ForeignError{Header: true, Reason: "the file is compressed as a whole (Valkey 9.2), which this server " +
+				"cannot read: save it with rdbcompression yes or no"}
+		}
 		return &ForeignError{Reason: fmt.Sprintf("the signature %q is no data file's", h), Header: true}
 	}
+	v := Version(0)
 	for _, c := range h[len(magic):] {
 		if c < '0' || c > '9' {
-			r.version = 0
+			v = 0
 			break
 		}
-		r.version = r.version*10 + Version(c-'0')
+		v = v*10 + Version(c-'0')
 	}
-	if !r.version.Accepted(r.o.Relaxed) || r.redis != (r.version <= foreignMax) {
-		reason := fmt.Sprintf("version %d of the format, in a file that begins with %s", r.version, magic)
+	switch r.in.version = v; {
+	case v == 0 || (magic == magicRedis) != (v <= foreignMax):
+		reason := fmt.Sprintf("version %d of the format, in a file that begins with %s", v, magic)
 		return &ForeignError{Reason: reason, Header: true}
+	case !v.Accepted(r.o.Relaxed):
+		return &ForeignError{Header: true, Reason: fmt.Sprintf("RDB version %d is newer than those of Redis 8.6 and "+
+			"Valkey 9.2: valkey-check-rdb tells whether it loads with rdb-version-check relaxed", v)}
 	}
 	r.stage = stageItems
 	return nil
 }
 
 // Version returns the version that the header tells, after Begin or the first Next.
-func (r *Reader) Version() Version { return r.version }
+func (r *Reader) Version() Version { return r.in.version }
 
 // Offset returns how many bytes of the stream are used.
 func (r *Reader) Offset() int64 { return r.in.offset() }
@@ -163,7 +172,7 @@ func (r *Reader) Ended() bool { return r.stage == stageEnd }
 func (r *Reader) Unsummed() bool { return r.zeroSum }
 
 // Next returns the next item, or io.EOF behind the last when the checksum is right. Other errors are a *CorruptError,
-// a *ForeignError, or those of the stream; one that ends too early wraps io.ErrUnexpectedEOF.
+// a *ForeignError, an *UnsupportedError, or those of the stream; one that ends too early wraps io.ErrUnexpectedEOF.
 func (r *Reader) Next() (Item, error) {
 	it := Item{Kind: ItemKey, ExpireAt: store.NoExpire, Idle: -1, Freq: -1}
 	if err := r.Begin(); err != nil {
@@ -174,12 +183,8 @@ func (r *Reader) Next() (Item, error) {
 		if err != nil {
 			return it, err
 		}
-		if err := r.unknown(code); err != nil {
-			it.Form = Type(code)
-			return it, err
-		}
 		done := false
-		if code < foreignTypeMax {
+		if code < opSlotImport {
 			done, err = true, r.key(&it, Type(code))
 		} else {
 			done, err = r.op(&it, code)
@@ -190,26 +195,6 @@ func (r *Reader) Next() (Item, error) {
 		}
 	}
 	return it, io.EOF
-}
-
-// unknown refuses a type or opcode that there is not, or that has a foreign meaning in this file.
-func (r *Reader) unknown(code byte) error {
-	foreign := r.redis && code >= foreignTypeMin && code <= foreignTypeMax
-	if !foreign && (code >= opSlotImport || Type(code).known()) {
-		return nil
-	}
-	unknown := func(format string) error {
-		return &ForeignError{Offset: r.in.offset(), Reason: fmt.Sprintf(format, code, r.version), Code: int(code)}
-	}
-	switch {
-	case r.version.Foreign():
-		return unknown("Unknown object type %d in RDB file with foreign version %d")
-	case r.version > V80:
-		return unknown("Unknown object type %d in RDB file with future version %d")
-	case foreign:
-		return unknown("type or opcode %d is Redis' own, in version %d")
-	}
-	return r.in.corruptBy(CorruptType, "no value and no opcode begins with %d", code)
 }
 
 // piece gives away what has been read of a value, if somebody takes it.
@@ -227,20 +212,35 @@ func (r *Reader) foreign(format string, args ...any) error {
 	return &ForeignError{Offset: r.in.offset(), Reason: fmt.Sprintf(format, args...)}
 }
 
-// key reads a key and its value.
+// key reads a key and its value, or refuses what else the code of a type begins.
 func (r *Reader) key(it *Item, t Type) (err error) {
 	it.Form = t
+	switch m, ok := r.in.version.meaningOf(t); {
+	case !ok:
+		return r.in.unknown(t)
+	case m.opcode:
+		return &UnsupportedError{Feature: m.feature}
+	}
 	if it.Key, err = r.in.text(); err != nil {
 		return err
 	}
 	if t == TypeString {
 		it.Value, err = r.in.stringValue()
-		return err
+	} else {
+		r.large = *it
+		r.large.DB, r.large.More = r.db, true
+		it.Value, err = r.in.value(t, r.o.Kinds, r)
+		it.Begun = r.large.Begun
 	}
-	r.large = *it
-	r.large.DB, r.large.More = r.db, true
-	it.Value, err = r.in.value(t, r.o.Kinds, r)
-	it.Begun = r.large.Begun
+	if err == nil && r.meta == "" {
+		return nil
+	}
+	if err == nil {
+		err = &UnsupportedError{Feature: requiredMeta(r.meta), Passed: true}
+	}
+	if refusal, ok := errors.AsType[*UnsupportedError](err); ok {
+		refusal.Key, refusal.DB, r.meta = it.Key, r.db, ""
+	}
 	return err
 }
 
@@ -272,13 +272,37 @@ func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 	case opFunctionPreGA:
 		return false, r.foreign("functions in the form of a release candidate of Redis 7")
 	case opModuleAux:
-		return false, in.module(2, r.o.SkipModules)
+		name, err := in.module()
+		if err == nil {
+			r.skipped("data of the module type %q", name)
+		}
+		return false, err
 	case opSlotInfo:
 		return false, in.counts(3) // slot, keys, keys with a deadline: hints
-	case opSlotImport:
+	case opSlotImport: // and opKeyMeta
+		switch {
+		case in.version.Foreign():
+			return false, r.keyMeta()
+		case in.version < V80:
+			return false, in.unknown(Type(code))
+		}
 		return false, r.slotImport()
 	}
 	return false, r.end()
+}
+
+func (r *Reader) skipped(format, name string) {
+	if r.o.Skipped != nil {
+		r.o.Skipped(fmt.Sprintf(format, name))
+	}
+}
+
+func (r *Reader) keyMeta() (err error) {
+	var optional string
+	if optional, r.meta, err = r.in.keyMeta(); optional != "" && err == nil {
+		r.skipped("optional key metadata of the module class %q", optional)
+	}
+	return err
 }
 
 // prefix reads what stands before a key.
@@ -346,7 +370,7 @@ const slotJobNameBytes = 40
 // end checks the checksum.
 func (r *Reader) end() error {
 	r.stage = stageEnd
-	if !r.version.Summed() {
+	if !r.in.version.Summed() {
 		return nil
 	}
 	sum := r.in.sumUp()

@@ -2,7 +2,6 @@ package rdb
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 
@@ -164,31 +163,31 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 	if t == TypeString {
 		return in.stringValue()
 	}
-	if kinds != nil {
-		if kind, form, ok := kinds.ByForm(byte(t)); ok {
-			v := Value{kind: kind, offset: in.offset()}
-			err := form.Read((*partReader)(in), func(e store.Element) error {
-				if len(v.elements) >= pieceElements || in.offset()-v.offset >= pieceRead && len(v.elements) > 0 {
-					if err := to.piece(&v); err != nil {
-						return err
-					}
-				}
-				v.elements = append(v.elements, e)
-				return nil
-			})
-			if corrupt, ok := errors.AsType[*CorruptError](err); ok {
-				corrupt.Reason = t.damage(corrupt.Reason)
+	m, ok := in.version.meaningOf(t)
+	switch {
+	case !ok:
+		return Value{}, in.unknown(t)
+	case kinds == nil || m.feature != "":
+		return Value{}, in.unsupported(t, m)
+	}
+	kind, form, ok := kinds.ByForm(byte(t), t >= sharedTypeEnd && in.version.Foreign())
+	if !ok {
+		return Value{}, in.unsupported(t, m)
+	}
+	v := Value{kind: kind, offset: in.offset()}
+	err := form.Read((*partReader)(in), func(e store.Element) error {
+		if len(v.elements) >= pieceElements || in.offset()-v.offset >= pieceRead && len(v.elements) > 0 {
+			if err := to.piece(&v); err != nil {
+				return err
 			}
-			return v, err
 		}
+		v.elements = append(v.elements, e)
+		return nil
+	})
+	if corrupt, ok := errors.AsType[*CorruptError](err); ok {
+		corrupt.Reason = t.damage(in.version, corrupt.Reason)
 	}
-	if t == TypeModule2 {
-		return Value{}, in.module(0, to != nil && to.o.SkipModules)
-	}
-	if t.known() {
-		return Value{}, &ForeignError{Offset: in.offset(), Reason: fmt.Sprintf("values of type %s are not supported", t)}
-	}
-	return Value{}, in.corruptBy(CorruptType, "no value and no opcode begins with %d", int(t))
+	return v, err
 }
 
 // partReader is an input as the form of a kind sees it.

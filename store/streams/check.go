@@ -73,7 +73,8 @@ func (Kind) Check(v store.Value) error {
 	if err := sp.Check(); err != nil {
 		return fmt.Errorf("streams: %w", err)
 	}
-	bytes := mem.Cap(rootBytes) + sp.Bytes() + r.groups.bytes(s.a, func(g mem.Ref) int { return Group{s, g}.outside() })
+	bytes := mem.Cap(rootBytes) + sp.Bytes() + s.dedupMemory()
+	bytes += r.groups.bytes(s.a, func(g mem.Ref) int { return Group{s, g}.outside() })
 	length, last := 0, ID{}
 	for i := range sp.Nodes() {
 		n := sp.Nth(i)

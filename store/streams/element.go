@@ -26,6 +26,10 @@ const (
 	// tagRest is some of what follows the nodes in a file, for a cut that takes the stream in pieces: Value is the parts,
 	// as a recorder has noted them.
 	tagRest
+	// tagWindow is the Window, with Num seconds and Total messages. tagMessage is a message of the producer Key: Value is
+	// the ID of its entry, then its name. Both come from files of Redis alone.
+	tagWindow
+	tagMessage
 )
 
 const (
@@ -193,6 +197,12 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		if _, ok := s.CreateGroup(e.Key, last, read); !ok {
 			return errGroupTwice
 		}
+		return nil
+	case tagWindow:
+		s.SetWindow(Window{e.Num, int64(e.Total)})
+		return nil
+	case tagMessage:
+		s.Remember(e.Key, e.Value[idBytes:], readID(e.Value), ed.Value().Now)
 		return nil
 	}
 	return s.addConsumer(e)

@@ -1,6 +1,6 @@
 package streams
 
-// Finder looks entries up by ID. Where the IDs grow, as those of pending entries do, it goes on from the last one
+// Finder looks entries up by ID. Where the IDs grow, as those of pending entries do, it continues from the last one
 // instead of reading the node from its beginning. The entries of the stream must not change meanwhile.
 type Finder struct {
 	Range // stands at the entry after a Find that succeeded

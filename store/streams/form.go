@@ -9,24 +9,26 @@ import (
 	"valkey/store/packed"
 )
 
-// The forms of streams in files: of Redis 5, of Redis 7.0, and of Redis 7.2 and Valkey, which is written.
+// The forms of streams in files: of Redis 5, of Redis 7.0, of Redis 7.2 and Valkey, which is written, and of Redis 8.6.
 const (
 	form5  = 15
 	form70 = 19
 	form72 = 21
+	form86 = 26
 )
 
-// Forms has one that is written, and two older ones.
+// Forms has one that is written, and those that are only read.
 func (Kind) Forms() []store.Form {
 	return []store.Form{
-		{Code: form72, Write: write, Head: writeHead, Part: writePart, Read: func(r store.PartReader,
-			add func(store.Element) error,
-		) error {
-			return read(r, form72, add)
-		}},
-		{Code: form70, Read: func(r store.PartReader, add func(store.Element) error) error { return read(r, form70, add) }},
-		{Code: form5, Read: func(r store.PartReader, add func(store.Element) error) error { return read(r, form5, add) }},
+		{Code: form72, Write: write, Head: writeHead, Part: writePart, Read: reader(form72)},
+		{Code: form70, Read: reader(form70)},
+		{Code: form5, Read: reader(form5)},
+		{Code: form86, Redis: true, Read: reader(form86)},
 	}
+}
+
+func reader(form byte) func(store.PartReader, func(store.Element) error) error {
+	return func(r store.PartReader, add func(store.Element) error) error { return read(r, form, add) }
 }
 
 // Form is the one that is written.
@@ -133,6 +135,48 @@ func read(r store.PartReader, form byte, add func(store.Element) error) error {
 	}
 	for n, err = r.Count(); n > 0 && err == nil; n-- {
 		err = readGroup(r, form, add)
+	}
+	if err == nil && form == form86 {
+		err = readDedup(r, add)
+	}
+	return err
+}
+
+// readDedup reads the window, the producers with their messages, and two statistics that are not kept.
+func readDedup(r store.PartReader, add func(store.Element) error) error {
+	var numbers [3]uint64 // seconds, messages, producers
+	if err := readNumbers(r, numbers[:]); err != nil {
+		return err
+	}
+	w := Window{int64(numbers[0]), int64(numbers[1])}
+	if min(w.Seconds, w.Messages) < 1 || w.Seconds > WindowMax.Seconds || w.Messages > WindowMax.Messages {
+		return r.Corrupt("a window for repeated messages that cannot be")
+	}
+	err := add(store.Element{Tag: tagWindow, Num: w.Seconds, Total: int32(w.Messages)})
+	for n := numbers[2]; n > 0 && err == nil; n-- {
+		err = readProducer(r, add)
+	}
+	if err != nil {
+		return err
+	}
+	return readNumbers(r, numbers[:2])
+}
+
+func readProducer(r store.PartReader, add func(store.Element) error) error {
+	name, err := r.Text()
+	if err != nil {
+		return err
+	}
+	n, err := r.Count()
+	for ; n > 0 && err == nil; n-- {
+		var message []byte
+		var id [2]uint64
+		if message, err = r.Text(); err == nil {
+			err = readNumbers(r, id[:])
+		}
+		if err == nil {
+			err = add(store.Element{Tag: tagMessage, Key: name, Value: append(ID{id[0], id[1]}.appendBinary(nil), message...)})
+		}
 	}
 	return err
 }
@@ -245,7 +289,7 @@ func (l *pendings) readConsumer(r store.PartReader, form byte, group []byte, add
 		return err
 	}
 	times := 2 * 8
-	if form != form72 {
+	if form < form72 {
 		times = 8
 	}
 	b, err := r.Raw(times)

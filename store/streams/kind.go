@@ -49,7 +49,8 @@ func (Kind) Free(v store.Value, n int) bool {
 func (s Stream) drain(n int) bool {
 	defer s.measure(s.a.Used())
 	budget := n
-	if s.root().groups.drain(s.a, &budget, func(g mem.Ref) bool { return Group{s, g}.drain(&budget) }) {
+	drainGroup := func(g mem.Ref) bool { return Group{s, g}.drain(&budget) }
+	if s.root().groups.drain(s.a, &budget, drainGroup) || s.drainDedup(&budget) {
 		return true
 	}
 	sp := s.spine()
@@ -64,7 +65,8 @@ func (Kind) Copy(v store.Value) {
 	binary.LittleEndian.PutUint64(v.Body, uint64(s.ref))
 	r, sp := s.root(), from.spine()
 	*r = *from.root()
-	r.nodes, r.groups = sp.Copy(), directory[group]{}
+	r.nodes, r.groups, r.dedup = sp.Copy(), directory[group]{}, 0
+	s.copyDedup(from)
 	for g := range from.EachGroup {
 		r.groups.add(s.a, g.Name(), g.copied())
 	}

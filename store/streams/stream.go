@@ -30,6 +30,7 @@ type root struct {
 	bytes   uint64 // of everything, the root too
 	nodes   mem.Ref
 	groups  directory[group]
+	dedup   mem.Ref // or 0
 }
 
 const (

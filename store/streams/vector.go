@@ -23,7 +23,7 @@ func (v *vector) grow(a *mem.Arena) {
 	v.n++
 }
 
-// copied returns a vector of its own with the same words, and room for so many.
+// copied returns a separate vector with the same words, and room for so many.
 func (v *vector) copied(a *mem.Arena, room uint32) vector {
 	if room == 0 {
 		return vector{}

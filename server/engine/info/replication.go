@@ -35,11 +35,16 @@ func receiving(name string, value func(*reading) any) field {
 	})
 }
 
+// missing is a field of a replica on which commands of its primary have failed.
+func missing(name string, value func(*reading) any) field {
+	return copying(name, func(r *reading) any { return report.Unless(r.History.Missed().Commands == 0, value(r)) })
+}
+
 var replicaFields = []field{
 	copying("master_host", func(r *reading) any { return r.repl.Primary.Host }),
 	copying("master_port", func(r *reading) any { return r.repl.Primary.Port }),
 	copying("master_link_status", func(r *reading) any {
-		if r.repl.Primary.Up {
+		if r.repl.Primary.Up && r.History.Missed().Commands == 0 {
 			return "up"
 		}
 		return "down"
@@ -76,7 +81,14 @@ var replicaFields = []field{
 		}
 		return (r.repl.Primary.KeepsMs + 999) / 1000
 	}),
-	copying("slave_priority", func(r *reading) any { return r.Config.ReplicaPriority }),
+	missing("replica_failed_commands", func(r *reading) any { return r.History.Missed().Commands }),
+	missing("replica_first_failed_command", func(r *reading) any { return r.History.Missed().First }),
+	copying("slave_priority", func(r *reading) any {
+		if r.History.Missed().Commands > 0 {
+			return 0 // no sentinel promotes it
+		}
+		return r.Config.ReplicaPriority
+	}),
 	copying("slave_read_only", func(r *reading) any { return r.Config.ReplicaReadOnly }),
 	copying("replica_announced", func(r *reading) any { return r.Config.ReplicaAnnounced }),
 }

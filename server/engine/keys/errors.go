@@ -1,9 +1,6 @@
 package keys
 
-import (
-	"valkey/frontend/resp"
-	"valkey/server/engine"
-)
+import "valkey/frontend/resp"
 
 // Wire errors of this family.
 const (
@@ -21,7 +18,3 @@ const (
 	errRestoreFreq = resp.Error("ERR Invalid FREQ value, must be >= 0 and <= 255")
 	errPayloadData = resp.Error("ERR Bad data format")
 )
-
-func errForeignType(t byte) resp.Error {
-	return engine.Errorf("Unsupported foreign data type: %d", t)
-}

@@ -3,6 +3,7 @@ package keys
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 
 	"valkey/configs"
@@ -117,13 +118,28 @@ func restore(c *engine.Call) error {
 	if err := o.store(c, &w, &value, at); err != nil {
 		return err
 	}
-	if ttl != 0 && !o.absolute && c.WantsEffects() {
-		argv := append([][]byte(nil), c.Argv...)
-		argv[2] = strconv.AppendInt(nil, at, 10)
-		c.Effect(append(argv, wordAbsTTL)...)
+	if c.WantsEffects() {
+		restoreEffect(c, w.Entry(), at, ttl != 0 && !o.absolute)
 	}
 	c.Reply.OK()
 	return nil
+}
+
+// restoreEffect records the RESTORE with an absolute deadline, and with a payload that Valkey 9.1 reads.
+func restoreEffect(c *engine.Call, en store.Entry, at int64, relative bool) {
+	native := rdb.PayloadVersion(c.Argv[3]).Native()
+	if native && !relative {
+		return
+	}
+	argv := slices.Clone(c.Argv)
+	if !native {
+		argv[3] = rdb.DumpPayload(en, c.Config.Rdbcompression)
+	}
+	if relative {
+		argv[2] = strconv.AppendInt(nil, at, 10)
+		argv = append(argv, wordAbsTTL)
+	}
+	c.Effect(argv...)
 }
 
 // restoreOptions are those of RESTORE; idle and freq are -1 where they are not given.
@@ -210,14 +226,12 @@ func payload(c *engine.Call) (v rdb.Value, ready bool, err error) {
 	if !ready {
 		return v, false, nil
 	}
-	foreign := new(rdb.ForeignError)
-	switch t := rdb.PayloadType(p); {
+	switch unsupported, ok := errors.AsType[*rdb.UnsupportedError](err); {
 	case errors.Is(err, rdb.ErrPayloadSum):
 		err = engine.ErrPayload
-	case t.ForeignTo(version):
-		err = errForeignType(byte(t))
-	case errors.As(err, &foreign):
-		err = engine.Errorf("%s", foreign.Reason)
+	case ok:
+		unsupported.Key, unsupported.DB = c.Argv[1], c.Client.DB
+		err = engine.Errorf("%s", unsupported.Error())
 	case err != nil:
 		err = refused(c, err)
 	case v.Empty():

@@ -209,6 +209,10 @@ func restoreFunctions(c *engine.Call) error {
 			return err
 		}
 	}
+	if !version.Native() { // replicas and files get a payload that Valkey 9.1 reads
+		defer func(payload []byte) { c.Argv[2] = payload }(c.Argv[2])
+		c.Argv[2] = rdb.DumpFunctions(codes)
+	}
 	replicated(c)
 	c.Reply.OK()
 	return nil

@@ -29,10 +29,15 @@ type Report struct {
 	Sound   bool
 	Bytes   int64 // of the snapshot, up to its end or to what is wrong with it
 	Relaxed bool  // sound, but only rdb-version-check relaxed loads it
+	// Obstacles counts the keys and other parts that the server cannot represent, and refuses the file for.
+	Obstacles int
 
 	keys, expires, expired, functions, scripts uint64
 	stats                                      *stats
 }
+
+// Loads reports whether the server loads the file.
+func (r *Report) Loads() bool { return r.Sound && r.Obstacles == 0 }
 
 // checker is a check under way.
 type checker struct {
@@ -43,11 +48,14 @@ type checker struct {
 	db    *store.DB // has the value that is being read, under an empty key
 	hash  uint64    // of that key
 	value store.Entry
+
+	told      map[string]bool // what was reported as skipped
+	databases int             // that the file needs
 }
 
 // Check reads a file to its end and writes what it sees on the way, and the verdict.
 func Check(file io.Reader, o Options, out io.Writer) *Report {
-	c := &checker{o: o, out: out}
+	c := &checker{o: o, out: out, told: map[string]bool{}}
 	st, err := store.New(store.Options{Databases: 1, Kinds: kinds.All()})
 	if err != nil {
 		put(out, "Cannot check %s: %v\n", o.Name, err)
@@ -59,7 +67,7 @@ func Check(file io.Reader, o Options, out io.Writer) *Report {
 	}
 	c.db, c.hash = st.DB(0), st.Hash(nil)
 	c.r = rdb.NewReader(file, rdb.ReadOptions{
-		Relaxed: true, SkipModules: true, Kinds: st.Kinds(),
+		Relaxed: true, Kinds: st.Kinds(), Skipped: c.skipped,
 		Pieces: func(it rdb.Item) error { return c.load(&it) },
 	})
 	c.say("Checking RDB file %s", o.Name)
@@ -69,6 +77,7 @@ func Check(file io.Reader, o Options, out io.Writer) *Report {
 		if it, err = c.r.Next(); err == nil {
 			err = c.load(&it)
 		}
+		err = c.obstacle(err)
 		if err == nil {
 			c.item(&it)
 		}
@@ -99,13 +108,33 @@ func (c *checker) header() error {
 	}
 	switch v := c.r.Version(); {
 	case v.Foreign():
-		c.Relaxed = true
 		c.say("Foreign RDB version %d detected", v)
 	case v > rdb.V80:
-		c.Relaxed = true
 		c.say("Future RDB version %d detected", v)
 	}
+	c.Relaxed = !c.r.Version().Accepted(false)
 	return nil
+}
+
+func (c *checker) skipped(what string) {
+	if !c.told[what] {
+		c.told[what] = true
+		c.say("The server will skip %s", what)
+	}
+}
+
+// obstacle reports an error that is one, and returns nil if the check can continue behind it.
+func (c *checker) obstacle(err error) error {
+	refusal, ok := errors.AsType[*rdb.UnsupportedError](err)
+	if !ok {
+		return err
+	}
+	c.Obstacles++
+	c.say("In the way: %v", refusal)
+	if refusal.Passed {
+		return nil
+	}
+	return err
 }
 
 // load stores a value, or a piece of one. Strings have nothing in them to check.
@@ -129,6 +158,7 @@ func (c *checker) item(it *rdb.Item) {
 		c.say("AUX FIELD %s = '%s'", it.Name, it.Text)
 	case rdb.ItemSelectDB:
 		c.say("Selecting DB ID %d", it.DB)
+		c.databases = max(c.databases, it.DB+1)
 	case rdb.ItemFunction:
 		c.functions++
 	case rdb.ItemResizeDB:
@@ -173,24 +203,35 @@ func one(b bool) uint64 {
 	return 0
 }
 
+// defaultDatabases is how many databases a server has unless it is told otherwise.
+const defaultDatabases = 16
+
 // verdict writes how it ended.
 func (c *checker) verdict(it *rdb.Item, err error) {
-	code := 0
-	if c.Sound {
+	_, stopped := errors.AsType[*rdb.UnsupportedError](err)
+	switch {
+	case c.Sound:
 		c.checksum()
-	} else {
-		code = 1
+	case stopped:
+		c.say("Its layout is not known here, so the rest of the file was not checked")
+	default:
 		put(c.out, "--- RDB ERROR DETECTED ---\n")
 		c.say("%s", reason(err))
 		put(c.out, "[additional info] While doing: %s\n", c.doing(it))
 		if it.Key != nil {
 			put(c.out, "[additional info] Reading key '%s'\n", it.Key)
-			put(c.out, "[additional info] Reading type %d (%s)\n", int(it.Form), it.Form)
+			put(c.out, "[additional info] Reading type %d (%s)\n", int(it.Form), c.r.Version().TypeName(it.Form))
 		}
 		c.info()
 	}
-	c.say("Check RDB returned error code %d (0 means success)", code)
+	c.say("Check RDB returned error code %d (0 means success)", one(!c.Loads()))
+	if c.databases > defaultDatabases {
+		c.say("Loading requires config 'databases %d' or more", c.databases)
+	}
 	switch {
+	case c.Obstacles > 0:
+		c.say("RDB will not load: delete or convert what is in the way (%d found) on the server that wrote it, and save "+
+			"again", c.Obstacles)
 	case !c.Sound:
 		return
 	case c.Relaxed:

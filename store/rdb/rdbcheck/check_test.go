@@ -145,3 +145,32 @@ func TestAFileForRelaxedServers(t *testing.T) {
 		t.Errorf("%+v\n%s", r, told)
 	}
 }
+
+func TestAllKeysInTheWayAreListed(t *testing.T) {
+	const vectorSet = "\x81\xbd\xe7\x2d\xa2\xbb\x1e\xb4\x00\x02\x01\x00"
+	end := "\xff" + strings.Repeat("\x00", 8)
+	for _, c := range []struct {
+		file  string
+		loads bool
+		want  []string
+	}{
+		{"REDIS0013\xf7" + vectorSet + "\xfe\x20\x00\x01k\x01v" + end, true, []string{
+			`will skip data of the module type "vectorset"`, "'databases 33'", `looks OK! \o/`,
+		}},
+		{"REDIS0013\x07\x01a" + vectorSet + "\x00\x01k\x01v\x07\x01b" + vectorSet + end, false, []string{
+			`In the way: key "a" in database 0 holds a value of the module type "vectorset"`, `In the way: key "b"`,
+			"error code 1", "RDB will not load", "(2 found)", "3 keys read",
+		}},
+		{"REDIS0014\x1c\x01a\x00" + end, false, []string{`key "a" in database 0 holds an array`, "was not checked"}},
+	} {
+		told, _, r := check([]byte(c.file), rdbcheck.Info)
+		for _, want := range c.want {
+			if !strings.Contains(told, want) {
+				t.Errorf("no %q in:\n%s", want, told)
+			}
+		}
+		if r.Loads() != c.loads || strings.Contains(told, "looks OK") != c.loads {
+			t.Errorf("the file loads: %v\n%s", r.Loads(), told)
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package streams
+
+import (
+	"math"
+	"unsafe"
+
+	"valkey/store/mem"
+)
+
+// Window says for how long, and for how many of each producer's latest messages, a stream recognizes a repetition.
+type Window struct{ Seconds, Messages int64 }
+
+// The windows that Redis has by default, and allows at most.
+var (
+	DefaultWindow = Window{Seconds: 100, Messages: 100}
+	WindowMax     = Window{Seconds: 86_400, Messages: 10_000}
+)
+
+// dedup is what a stream remembers of the messages of idempotent producers (XADD IDMP), in the arena. The files and
+// effects of Valkey 9.1 have no place for it, so it is read from those of Redis and never written.
+type dedup struct {
+	window    Window
+	producers directory[producer]
+	swept     uint64 // counts on: the producer whose old messages are forgotten next
+}
+
+// producer has its messages by name, and chained from the oldest to the newest.
+type producer struct {
+	messages       directory[message]
+	oldest, newest mem.Ref
+}
+
+type message struct {
+	id   ID // of its entry
+	next mem.Ref
+}
+
+const dedupBytes = int(unsafe.Sizeof(dedup{}))
+
+func (w Window) covers(id ID, now int64) bool { return id.Ms > uint64(max(now-w.Seconds*1000, 0)) }
+
+// dedup returns the stream's, which it makes if there is none.
+func (s Stream) dedup() *dedup {
+	r := s.root()
+	if r.dedup == 0 {
+		r.dedup = s.a.Alloc(dedupBytes)
+		*mem.At[dedup](s.a, r.dedup) = dedup{window: DefaultWindow}
+	}
+	return mem.At[dedup](s.a, r.dedup)
+}
+
+// Window returns the stream's.
+func (s Stream) Window() Window {
+	if s.root().dedup == 0 {
+		return DefaultWindow
+	}
+	return s.dedup().window
+}
+
+// SetWindow changes it. A change forgets all messages.
+func (s Stream) SetWindow(w Window) {
+	if w == s.Window() {
+		return
+	}
+	defer s.measure(s.a.Used())
+	budget := math.MaxInt
+	s.drainDedup(&budget)
+	s.dedup().window = w
+}
+
+// Recall returns the ID of the entry that a producer's message was added as, if the window still covers that.
+func (s Stream) Recall(producerName, messageName []byte, now int64) (ID, bool) {
+	if s.root().dedup == 0 {
+		return ID{}, false
+	}
+	d := s.dedup()
+	ref, ok := d.producers.find(s.a, producerName)
+	if ok {
+		ref, ok = mem.At[producer](s.a, ref).messages.find(s.a, messageName)
+	}
+	if !ok {
+		return ID{}, false
+	}
+	id := mem.At[message](s.a, ref).id
+	return id, d.window.covers(id, now)
+}
+
+// Remember notes that a producer's message was added as an entry. It also forgets the old messages of two producers in
+// turn, so that those who have gone take no memory for long.
+func (s Stream) Remember(producerName, messageName []byte, id ID, now int64) {
+	defer s.measure(s.a.Used())
+	d := s.dedup()
+	d.forget(s.a, d.add(s.a, producerName, messageName, id), now)
+	for range 2 {
+		if n := uint64(d.producers.len(s.a)); n > 0 {
+			d.swept++
+			d.forget(s.a, d.producers.at(s.a, int(d.swept%n)), now)
+		}
+	}
+}
+
+// add notes a message and returns its producer.
+func (d *dedup) add(a *mem.Arena, producerName, messageName []byte, id ID) mem.Ref {
+	ref, ok := d.producers.find(a, producerName)
+	if !ok {
+		ref = d.producers.add(a, producerName, producer{})
+	}
+	p := mem.At[producer](a, ref)
+	m, ok := p.messages.find(a, messageName)
+	if ok {
+		mem.At[message](a, m).id = id
+		return ref
+	}
+	if m = p.messages.add(a, messageName, message{id: id}); p.oldest == 0 {
+		p.oldest = m
+	} else {
+		mem.At[message](a, p.newest).next = m
+	}
+	p.newest = m
+	return ref
+}
+
+// forget removes a producer's messages that are out of the window, and the producer with the last of them.
+func (d *dedup) forget(a *mem.Arena, ref mem.Ref, now int64) {
+	p := mem.At[producer](a, ref)
+	for p.oldest != 0 {
+		m := *mem.At[message](a, p.oldest)
+		if d.window.covers(m.id, now) && int64(p.messages.len(a)) <= d.window.Messages {
+			return
+		}
+		p.messages.remove(a, p.oldest)
+		p.oldest = m.next
+	}
+	d.producers.remove(a, ref)
+}
+
+// copyDedup gives a stream without one what another remembers.
+func (s Stream) copyDedup(from Stream) {
+	if from.root().dedup == 0 {
+		return
+	}
+	a, d := s.a, s.dedup()
+	d.window = from.Window()
+	from.dedup().producers.each(a, func(p mem.Ref) bool {
+		for m := mem.At[producer](a, p).oldest; m != 0; m = mem.At[message](a, m).next {
+			d.add(a, nameOf[producer](a, p), nameOf[message](a, m), mem.At[message](a, m).id)
+		}
+		return true
+	})
+}
+
+// drainDedup frees about a budget of messages, at last the dedup itself, and reports whether there is more.
+func (s Stream) drainDedup(budget *int) (more bool) {
+	r := s.root()
+	if r.dedup == 0 {
+		return false
+	}
+	more = s.dedup().producers.drain(s.a, budget, func(p mem.Ref) bool {
+		return mem.At[producer](s.a, p).messages.drain(s.a, budget, func(mem.Ref) bool { return false })
+	})
+	if !more {
+		s.a.Free(r.dedup, dedupBytes)
+		r.dedup = 0
+	}
+	return more
+}
+
+// dedupMemory returns the bytes that it takes.
+func (s Stream) dedupMemory() int {
+	if s.root().dedup == 0 {
+		return 0
+	}
+	return mem.Cap(dedupBytes) + s.dedup().producers.bytes(s.a, func(p mem.Ref) int {
+		return mem.At[producer](s.a, p).messages.bytes(s.a, func(mem.Ref) int { return 0 })
+	})
+}
