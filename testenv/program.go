@@ -16,13 +16,19 @@ const (
 	Ours   Program = iota // this repository's valkey-server
 	Valkey                // a real Valkey's, from the folder in VALKEY or on PATH
 	Redis                 // a real Redis' of before its licence changed, from the folder in REDIS or on PATH
+	Redis8                // a real Redis 8.6, from the folder in REDIS8
 )
+
+// SinceRedis8 reports whether a command or an argument that exists since a version is one of Redis 8, which Valkey
+// lacks: Valkey has no versions from 8.2 to 8.6.
+func SinceRedis8(version string) bool { return version >= "8.2" && version < "8.7" }
 
 // programs says what each is called, and which environment variable names its folder.
 var programs = [...]struct{ name, variable, server string }{
 	Ours:   {"ours", binVariable, "valkey-server"},
 	Valkey: {"valkey", "VALKEY", "valkey-server"},
 	Redis:  {"redis", "REDIS", "redis-server"},
+	Redis8: {"redis8", "REDIS8", "redis-server"},
 }
 
 func (p Program) String() string { return programs[p].name }
@@ -46,7 +52,7 @@ func (p Program) find(name string) (path string, ok bool) {
 		_, err := os.Stat(path)
 		return path, err == nil
 	}
-	if p == Ours {
+	if p == Ours || p == Redis8 { // the redis-server on PATH may be of any version
 		return "", false
 	}
 	path, err := exec.LookPath(name)
@@ -91,8 +97,8 @@ func (p Program) Prepare(t testing.TB, dir string, args ...string) *Server {
 	case p == Ours:
 		t.Fatal("testenv: the package's TestMain does not call testenv.Main, or there is no server in " + binVariable)
 	default:
-		t.Skipf("SKIPPED: no real %v here; name its folder with %s=<folder> or put %s on PATH", p, programs[p].variable,
-			programs[p].server)
+		t.Skipf("SKIPPED: no real %v here; name the folder of its %s with %s=<folder>", p, programs[p].server,
+			programs[p].variable)
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -237,6 +237,7 @@ var foreigners = []foreign{
 		path: "github.com/rs/zerolog", tests: true, reason: "only shells log",
 		in: []string{"frontend/netloop", "frontend/shell", "server", "quorum", "sentinel", "cmd"},
 	},
+	{path: "github.com/zeebo/xxh3", in: []string{"server/engine"}, reason: "the hash of DIGEST and IDMPAUTO"},
 	{path: "github.com/youmark/pkcs8", in: []string{"frontend/certs"}, reason: "opens keys that have a passphrase"},
 	{path: "github.com/xdg-go/scram", in: []string{"sentinel/link"}, reason: "the password proof between sentinels"},
 	{path: "github.com/urfave/cli", in: []string{"cmd"}, reason: "only mains know a command line"},

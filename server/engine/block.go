@@ -35,6 +35,8 @@ type BlockOptions struct {
 	Keys   [][]byte
 	Type   store.Type
 	OnGone bool
+	// RetryAt, unless 0, is a Unix time in ms from which the command may succeed though none of its keys has changed.
+	RetryAt int64
 }
 
 // Block makes the client wait. The handler returns nil without a reply; the reply comes when the wait ends. A command
@@ -48,6 +50,7 @@ func (c *Call) Block(o BlockOptions) {
 	switch {
 	case c.retry:
 		c.blockedAgain = true
+		c.blocked.setAlarms(cl.DB, &o)
 		return
 	case o.TimedOut != nil && !c.MayBlock():
 		o.TimedOut(c.Reply)
@@ -60,6 +63,7 @@ func (c *Call) Block(o BlockOptions) {
 	}
 	t := &c.blocked
 	t.join(waiter{cl, b}, o)
+	t.setAlarms(cl.DB, &o)
 	if o.Kind == session.BlockReplicas {
 		b.Slot = len(t.replicas)
 		t.replicas = append(t.replicas, waiter{cl, b})
@@ -259,10 +263,11 @@ func (e *Engine) CheckReplicaWaits() {
 // ms, or 0.
 func (e *Engine) endWaits() (nextMs int64) {
 	t := &e.blocked
+	nextMs = e.ringAlarms()
 	for len(t.deadlines) > 0 {
 		d := t.deadlines[0]
 		if d.block.Deadline > e.NowMs() {
-			nextMs = d.block.Deadline
+			nextMs = earlier(nextMs, d.block.Deadline)
 			break
 		}
 		ended := e.Unblock(d.client, nil)

@@ -19,6 +19,7 @@ type keyWaits struct {
 	next   *list.Element
 	round  uint64 // counts the times that a queue was served
 	onGone int    // queues in which a client waits for the key's end
+	alarm  int64  // when the alarms of the queues are looked at next, Unix ms; 0 if there are none
 }
 
 type waitKey struct {
@@ -33,6 +34,7 @@ type waitQueue struct {
 	waits  list.List // of *keyWait
 	onGone int       // of them, those that wait for its end
 	ready  bool
+	alarm  int64 // when it is served though its key has not changed, Unix ms; 0 for never
 }
 
 // keyWait is a place in a queue.
@@ -145,10 +147,60 @@ func (e *Engine) signalDB(db int) {
 			changed = append(changed, q)
 		}
 	}
-	slices.SortFunc(changed, func(a, b *waitQueue) int { return strings.Compare(a.name, b.name) })
-	for _, q := range changed {
-		e.blocked.wake(q)
+	e.blocked.wakeAll(changed)
+}
+
+// wakeAll wakes queues in the order of their keys.
+func (t *keyWaits) wakeAll(queues []*waitQueue) {
+	slices.SortFunc(queues, func(a, b *waitQueue) int { return strings.Compare(a.name, b.name) })
+	for _, q := range queues {
+		t.wake(q)
 	}
+}
+
+// earlier returns the earlier of two times, of which 0 is never.
+func earlier(a, b int64) int64 {
+	if a == 0 || b != 0 && b < a {
+		return b
+	}
+	return a
+}
+
+// setAlarms has the queues of a wait served at its RetryAt.
+func (t *keyWaits) setAlarms(db int, o *BlockOptions) {
+	if o.RetryAt == 0 {
+		return
+	}
+	for _, name := range o.Keys {
+		if q := t.queues[waitKey{db, o.Type, string(name)}]; q != nil {
+			q.alarm = earlier(q.alarm, o.RetryAt)
+		}
+	}
+	t.alarm = earlier(t.alarm, o.RetryAt)
+}
+
+// alarmPauseMs is the least time between two looks at the alarms, each of which passes all queues.
+const alarmPauseMs = 50
+
+// ringAlarms serves the queues whose alarm is due, and returns when to look again, Unix ms, or 0.
+func (e *Engine) ringAlarms() (nextMs int64) {
+	t, now := &e.blocked, e.NowMs()
+	if t.alarm == 0 || t.alarm > now {
+		return t.alarm
+	}
+	var due []*waitQueue
+	t.alarm = 0
+	for _, q := range t.queues {
+		if q.alarm != 0 && q.alarm <= now {
+			q.alarm, due = 0, append(due, q)
+		}
+		t.alarm = earlier(t.alarm, q.alarm)
+	}
+	t.wakeAll(due)
+	if e.serveReady(); t.alarm != 0 {
+		t.alarm = max(t.alarm, now+alarmPauseMs)
+	}
+	return t.alarm
 }
 
 // has reports whether a queue's key has a value of its type whose time has not passed.

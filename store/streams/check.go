@@ -104,6 +104,9 @@ func (g Group) check() (err error) {
 		return err
 	}
 	left := all.Len()
+	if r := g.rec(); r.indexed && r.deliveries.len(g.s.a) != left {
+		return fmt.Errorf("%d of %d pending entries are in the index", r.deliveries.len(g.s.a), left)
+	}
 	for c := range g.EachConsumer {
 		own := c.queue()
 		if err := own.check(); err != nil {

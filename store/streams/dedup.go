@@ -156,7 +156,7 @@ func (s Stream) drainDedup(budget *int) (more bool) {
 		return false
 	}
 	more = s.dedup().producers.drain(s.a, budget, func(p mem.Ref) bool {
-		return mem.At[producer](s.a, p).messages.drain(s.a, budget, func(mem.Ref) bool { return false })
+		return mem.At[producer](s.a, p).messages.drain(s.a, budget, nil)
 	})
 	if !more {
 		s.a.Free(r.dedup, dedupBytes)
@@ -171,6 +171,6 @@ func (s Stream) dedupMemory() int {
 		return 0
 	}
 	return mem.Cap(dedupBytes) + s.dedup().producers.bytes(s.a, func(p mem.Ref) int {
-		return mem.At[producer](s.a, p).messages.bytes(s.a, func(mem.Ref) int { return 0 })
+		return mem.At[producer](s.a, p).messages.bytes(s.a, nil)
 	})
 }

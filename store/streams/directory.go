@@ -103,12 +103,12 @@ func (d *directory[T]) unlink(a *mem.Arena, record mem.Ref) {
 	}
 }
 
-// drain frees records from the end until the budget is spent, and reports whether any are left. empty frees what a
-// record refers to, at the cost of the budget, and reports whether there is more of that.
+// drain frees records from the end until the budget is spent, and reports whether any are left. empty, if any, frees
+// what a record refers to, at the cost of the budget, and reports whether there is more of that.
 func (d *directory[T]) drain(a *mem.Arena, budget *int, empty func(mem.Ref) bool) (more bool) {
 	for ; d.tree != 0; *budget-- {
 		last := d.at(a, d.len(a)-1)
-		if *budget <= 0 || empty(last) {
+		if *budget <= 0 || empty != nil && empty(last) {
 			return true
 		}
 		d.remove(a, last)
@@ -116,7 +116,7 @@ func (d *directory[T]) drain(a *mem.Arena, budget *int, empty func(mem.Ref) bool
 	return false
 }
 
-// bytes returns the memory of the directory and its records, with what outside says that each refers to.
+// bytes returns the memory of the directory and its records, with what outside, if any, says that each refers to.
 func (d *directory[T]) bytes(a *mem.Arena, outside func(mem.Ref) int) int {
 	if d.tree == 0 {
 		return 0
@@ -124,7 +124,9 @@ func (d *directory[T]) bytes(a *mem.Arena, outside func(mem.Ref) int) int {
 	t := tree.At(a, d.tree)
 	sum := t.Bytes()
 	d.each(a, func(record mem.Ref) bool {
-		sum += mem.Cap(recordBytes[T](nameOf[T](a, record))) + outside(record)
+		if sum += mem.Cap(recordBytes[T](nameOf[T](a, record))); outside != nil {
+			sum += outside(record)
+		}
 		return true
 	})
 	return sum

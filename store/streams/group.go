@@ -17,6 +17,9 @@ type group struct {
 	consumers directory[consumer]
 	numbers   vector // consumers by their number; a free place has the next one, as spare has
 	spare     uint64 // 1 + a free number, or 0
+
+	deliveries directory[delivery] // of all that is pending, if indexed: see Stalest
+	indexed    bool
 }
 
 // consumer is what a consumer is, in the arena.
@@ -115,9 +118,10 @@ func (g Group) Destroy(ed *store.Edit) {
 // outside returns the memory that the group's record refers to.
 func (g Group) outside() int {
 	r, q := g.rec(), g.queue()
-	return q.Bytes() + r.numbers.bytes() + r.consumers.bytes(g.s.a, func(c mem.Ref) int {
-		own := Consumer{g, c}.queue()
-		return own.Bytes()
+	own := q.Bytes() + r.numbers.bytes() + r.deliveries.bytes(g.s.a, nil)
+	return own + r.consumers.bytes(g.s.a, func(c mem.Ref) int {
+		q := Consumer{g, c}.queue()
+		return q.Bytes()
 	})
 }
 
@@ -128,7 +132,7 @@ func (g Group) drain(budget *int) (more bool) {
 		own := Consumer{g, c}.queue()
 		return own.drain(budget)
 	})
-	if more || all.drain(budget) {
+	if more || r.deliveries.drain(g.s.a, budget, nil) || all.drain(budget) {
 		return true
 	}
 	r.numbers.free(g.s.a)
@@ -185,10 +189,10 @@ func (g Group) CreateConsumer(name []byte, now int64) (Consumer, bool) {
 func (c Consumer) Delete() (entries int) {
 	a, r := c.g.s.a, c.g.rec()
 	defer c.g.s.measure(a.Used())
-	all, own, number := c.g.queue(), c.queue(), c.rec().number
+	own, number := c.queue(), c.rec().number
 	entries = own.Len()
 	own.each(ID{}, func(p Pending) bool {
-		all.remove(p.ID)
+		c.g.remove(p.ID)
 		return true
 	})
 	c.g.s.finish(own)

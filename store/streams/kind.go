@@ -77,6 +77,7 @@ func (Kind) Copy(v store.Value) {
 func (g Group) copied() group {
 	a, to, all := g.s.a, *g.rec(), g.queue()
 	to.pending, to.consumers, to.numbers = all.Copy(), directory[consumer]{}, to.numbers.copied(a, to.numbers.room)
+	to.deliveries, to.indexed = directory[delivery]{}, false
 	for c := range g.EachConsumer {
 		fresh, own := *c.rec(), c.queue()
 		fresh.pending = own.Copy()

@@ -45,6 +45,16 @@ func (c Consumer) Each(from ID, emit func(Pending) bool) {
 	own.each(from, emit)
 }
 
+// Referenced reports whether a group has yet to read an entry, or to acknowledge it.
+func (s Stream) Referenced(id ID) bool {
+	for g := range s.EachGroup {
+		if _, pending := g.Get(id); pending || g.LastID().Compare(id) < 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // Owner returns the consumer for which an entry is pending.
 func (g Group) Owner(p Pending) Consumer {
 	return Consumer{g, mem.Ref(*g.rec().numbers.at(g.s.a, int(p.consumer)))}
@@ -53,9 +63,9 @@ func (g Group) Owner(p Pending) Consumer {
 // Deliver makes an entry pending for the consumer, whomever it belonged to, and reports whether it was pending before.
 func (c Consumer) Deliver(p Pending) (again bool) {
 	defer c.g.s.measure(c.g.s.a.Used())
-	all, own := c.g.queue(), c.queue()
+	own := c.queue()
 	p.consumer = c.rec().number
-	old, again := all.put(p)
+	old, again := c.g.put(p)
 	if again && old.consumer != p.consumer {
 		other := c.g.Owner(old).queue()
 		other.remove(p.ID)
@@ -68,7 +78,7 @@ func (c Consumer) Deliver(p Pending) (again bool) {
 // count. update must not change the group.
 func (c Consumer) Redeliver(from ID, n int64, update func(p Pending) Pending) {
 	defer c.g.s.measure(c.g.s.a.Used())
-	all, own := c.g.queue(), c.queue()
+	own := c.queue()
 	pl, _ := own.seek(from)
 	var room run
 	for node, more := pl.node, own.Nodes() > 0; more && n > 0; node, more = own.Next(node) {
@@ -76,7 +86,7 @@ func (c Consumer) Redeliver(from ID, n int64, update func(p Pending) Pending) {
 		for i, p := range list {
 			if n > 0 && p.ID.Compare(from) >= 0 {
 				list[i] = update(p)
-				all.put(list[i])
+				c.g.put(list[i])
 				n--
 			}
 		}
@@ -87,8 +97,7 @@ func (c Consumer) Redeliver(from ID, n int64, update func(p Pending) Pending) {
 // Ack removes a pending entry and reports whether it was there.
 func (g Group) Ack(id ID) bool {
 	defer g.s.measure(g.s.a.Used())
-	q := g.queue()
-	p, found := q.remove(id)
+	p, found := g.remove(id)
 	if found {
 		own := g.Owner(p).queue()
 		own.remove(id)

@@ -12,33 +12,68 @@ type Trim struct {
 	Min    ID    // the lowest ID that stays, if ByID
 	Whole  bool  // only whole nodes go: ~
 	AtMost int64 // entries go at once; zero is no limit
+
+	// With either of these entries go one by one, and Whole does not apply.
+	Acked bool     // what is Referenced stays, and later entries go in its place
+	Gone  func(ID) // is told each entry that goes, and must not change the stream
 }
 
 // Trim removes the oldest entries and returns how many.
 func (s Stream) Trim(t Trim) (gone int64) {
 	defer s.measure(s.a.Used())
-	rt, sp := s.root(), s.spine()
-	for sp.Nodes() > 0 && (t.ByID || int64(rt.length) > t.Max) {
-		n := sp.First()
+	rt, sp, read := s.root(), s.spine(), MaxID
+	if t.Acked {
+		read = s.readByAll()
+	}
+	for n, more := sp.First(), sp.Nodes() > 0; more && (t.ByID || int64(rt.length) > t.Max); {
 		h := readHead(sp.Run(n))
 		live := int64(h.live)
-		if t.AtMost > 0 && gone+live > t.AtMost {
+		if t.AtMost > 0 && gone+live > t.AtMost || nodeID(&sp, n).Compare(read) > 0 {
 			break
 		}
-		if !s.trimsNode(&t, &sp, n, live) {
-			if !t.Whole {
-				gone += s.trimWithin(&t, &sp, n, h)
-			}
-			break
+		due, went := s.trimsNode(&t, &sp, n, live), int64(0)
+		switch selects := t.Gone != nil || t.Acked; {
+		case due && !selects:
+			went = live
+			rt.length -= uint64(live)
+		case selects || !t.Whole:
+			went = s.trimWithin(&t, &sp, n, h)
 		}
-		sp.Remove(n)
-		rt.length -= uint64(live)
-		gone += live
+		switch gone += went; {
+		case !due:
+			more = false
+		case went == live:
+			n, more = removeNode(&sp, n)
+		default:
+			n, more = sp.Next(n)
+		}
 	}
 	if gone > 0 {
 		s.findFirst()
 	}
 	return gone
+}
+
+// readByAll returns the ID up to which every group was delivered entries.
+func (s Stream) readByAll() ID {
+	least := MaxID
+	for g := range s.EachGroup {
+		if g.LastID().Compare(least) < 0 {
+			least = g.LastID()
+		}
+	}
+	return least
+}
+
+// removeNode removes a node, and returns the one that followed it.
+func removeNode(sp *spine.Spine, n spine.Node) (next spine.Node, ok bool) {
+	if next, ok = sp.Next(n); !ok {
+		sp.Remove(n)
+		return next, false
+	}
+	id := sp.ID(next)
+	sp.Remove(n)
+	return sp.Search(id)
 }
 
 // trimsNode reports whether all of a node goes.
@@ -82,14 +117,19 @@ func (s Stream) trimWithin(t *Trim, sp *spine.Spine, n spine.Node, h head) (gone
 		} else {
 			c.skip(2*int(c.int()) + 1)
 		}
-		if flags&flagTombstone == 0 {
-			c.at += setInt(sp, n, start, flags|flagTombstone)
-			c.run = sp.Run(n)
-			rt.length--
-			gone++
+		if flags&flagTombstone != 0 || t.Acked && s.Referenced(id) {
+			continue
+		}
+		c.at += setInt(sp, n, start, flags|flagTombstone)
+		c.run = sp.Run(n)
+		rt.length--
+		if gone++; t.Gone != nil {
+			t.Gone(id)
 		}
 	}
-	bury(sp, n, h, int(gone))
+	if gone > 0 {
+		bury(sp, n, h, int(gone))
+	}
 	return gone
 }
 

@@ -11,6 +11,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
 	"valkey/server/engine/families"
+	"valkey/testenv"
 )
 
 // groups are those that have data.
@@ -61,13 +62,44 @@ func New(seed uint64, without ...string) *Generator {
 
 // NewRaw is New with calls that need the caller's help: those that wait, and RESTORE, which has the name of a key in
 // place of a payload.
-func NewRaw(seed uint64, without ...string) *Generator {
+func NewRaw(seed uint64, without ...string) *Generator { return newGenerator(seed, false, without) }
+
+// NewRedis8 is New with the commands and options of Redis 8 as well.
+func NewRedis8(seed uint64, without ...string) *Generator {
+	g := newGenerator(seed, true, slices.Concat(without, Blocking, []string{"restore"}))
+	g.waits = false
+	return g
+}
+
+// Only leaves out all commands but some, by their full names.
+func (g *Generator) Only(names ...string) *Generator {
+	g.decls = slices.DeleteFunc(g.decls, func(d *command.Decl) bool { return !slices.Contains(names, d.FullName) })
+	return g
+}
+
+// ofValkey returns a grammar without the options of Redis 8.
+func ofValkey(args []command.Arg) (kept []command.Arg) {
+	for _, a := range args {
+		if !testenv.SinceRedis8(a.Since) {
+			a.Args = ofValkey(a.Args)
+			kept = append(kept, a)
+		}
+	}
+	return kept
+}
+
+func newGenerator(seed uint64, redis8 bool, without []string) *Generator {
 	g := &Generator{rand: rand.New(rand.NewPCG(seed, 1)), gen: commandtest.NewGenerator(seed), waits: true}
 	g.gen.Word = g.word
 	table := command.NewTable(families.All()...)
 	for id := range table.Len() {
-		switch d := table.Decl(id); {
-		case !slices.Contains(groups, d.Group), d.IsContainer():
+		d := table.Decl(id)
+		if !redis8 {
+			narrowed := *d
+			narrowed.Args, d = ofValkey(d.Args), &narrowed
+		}
+		switch {
+		case !slices.Contains(groups, d.Group), d.IsContainer(), !redis8 && testenv.SinceRedis8(d.Since):
 		case slices.Contains(never, d.FullName), slices.Contains(without, d.FullName):
 		case slices.Contains(adding, d.FullName):
 			g.decls = append(g.decls, slices.Repeat([]*command.Decl{d}, addingWeight)...)

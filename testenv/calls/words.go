@@ -22,6 +22,8 @@ func (g *Generator) word(a *command.Arg, plain string) string {
 		return pick(g, "string", "list", "hash", "set", "zset", "stream", "other")
 	case strings.HasSuffix(a.Name, "-pattern"):
 		return pick(g, "string:*", "hash:*->w1", "#", "constant", plain)
+	case strings.HasSuffix(a.Name, "-digest"): // of w1 and w2
+		return pick(g, "9a60a236294765aa", "fbebbf6e84a08e8e")
 	case a.Name == "min-idle-time": // no reply may depend on the clock
 		return "0"
 	case a.Name == "seconds", a.Name == "milliseconds":

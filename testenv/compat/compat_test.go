@@ -16,14 +16,20 @@ var rewrite = flag.Bool("rewrite", false, "record the replies of a real Valkey (
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
 // TestScripts runs every script on this repository's server, and on a real Valkey when there is one.
-func TestScripts(t *testing.T) {
-	paths, err := filepath.Glob("testdata/*.txt")
+func TestScripts(t *testing.T) { runScripts(t, "testdata", testenv.Valkey) }
+
+// TestScriptsOfRedis8 does the same for what this server has taken over from Redis 8.
+func TestScriptsOfRedis8(t *testing.T) { runScripts(t, "testdata/redis8", testenv.Redis8) }
+
+func runScripts(t *testing.T, dir string, theirs testenv.Program) {
+	t.Helper()
+	paths, err := filepath.Glob(dir + "/*.txt")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no scripts", err)
 	}
-	_, live := testenv.FindValkey()
+	_, live := theirs.Find()
 	if !live {
-		t.Log("no real Valkey here: replaying recorded replies")
+		t.Logf("no real %v here: replaying recorded replies", theirs)
 	}
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
@@ -36,11 +42,11 @@ func TestScripts(t *testing.T) {
 				t.Fatal(path, err)
 			}
 			if *rewrite {
-				record(t, path, steps, rest)
+				record(t, theirs.Start(t, options...), path, steps, rest)
 				return
 			}
 			if live {
-				t.Run("valkey", func(t *testing.T) { compare(t, testenv.StartValkey(t, options...), path, steps) })
+				t.Run(theirs.String(), func(t *testing.T) { compare(t, theirs.Start(t, options...), path, steps) })
 			}
 			t.Run("ours", func(t *testing.T) { compare(t, testenv.Start(t, options...), path, steps) })
 		})
@@ -50,10 +56,10 @@ func TestScripts(t *testing.T) {
 // options are what both servers start with.
 var options = []string{"--enable-debug-command", "yes"}
 
-// record writes the replies of a real Valkey into the script.
-func record(t *testing.T, path string, steps []step, rest []string) {
+// record writes the replies of a real server into the script.
+func record(t *testing.T, theirs *testenv.Server, path string, steps []step, rest []string) {
 	t.Helper()
-	r := runner{addr: testenv.StartValkey(t, options...).Addr, clients: map[string]*testenv.Client{}}
+	r := runner{addr: theirs.Addr, clients: map[string]*testenv.Client{}}
 	defer r.close()
 	for i, s := range steps {
 		reply, err := r.run(s.command)

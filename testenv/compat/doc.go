@@ -14,7 +14,8 @@
 // reply that differs from run to run is compared; script.go explains them.
 //
 // `go test ./testenv/compat` replays what was recorded. VALKEY=<folder> also runs the script on a real Valkey and fails
-// when the recording is stale; with -rewrite it records anew. Commit only differences that you understand.
+// when the recording is stale; with -rewrite it records anew. Commit only differences that you understand. The scripts
+// in testdata/redis8 have the replies of Redis 8.6, whose folder is named by REDIS8.
 //
 // The reference tables in docs are generated here too (document.go), from the running servers, their declarations and
 // three lists: commands.txt has every command of Valkey 9.1.2, notes.txt the differences, and waiting.txt the tests of

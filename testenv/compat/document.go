@@ -123,12 +123,19 @@ func commandTables(facts []fact, declared map[string]bool, notes map[string]stri
 
 // ownCommands are those that Valkey does not know, with what they are for.
 var ownCommands = map[string]string{
+	"delex": ofRedis8, "digest": ofRedis8, "xackdel": ofRedis8, "xdelex": ofRedis8,
+	"xcfgset": idempotent, "xidmprecord": idempotent,
 	"sentinel|history": "what the group of sentinels has decided about a primary, the same on each of them",
 	"sentinel|local":   "a query for addresses, answered from the sentinel's own view despite `consistent-reads`",
 	"sentinel|prove":   "how sentinels show each other that they know the password, without sending it",
 	"sentinel|quorum": "the group itself: STATUS, MEMBERS, REMOVE, TRANSFER-LEADER, FORCE-NEW-GROUP; LINK is what " +
 		"sentinels use among themselves",
 }
+
+const (
+	ofRedis8   = "as in Redis 8.6; replicas and files get commands that Valkey knows"
+	idempotent = "the idempotent producers of Redis 8.6; what a stream remembers of them is not saved or replicated"
+)
 
 func ownCommandTable() string {
 	var g grouping

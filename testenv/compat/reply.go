@@ -309,6 +309,8 @@ func withoutProse(v any) any {
 			switch {
 			case slices.Contains(proseKeys, key):
 				out[i+1] = kind(v[i+1])
+			case key == "arguments":
+				out[i+1] = withoutRedis8(out[i+1])
 			case key == "history":
 				out[i+1] = versions(v[i+1])
 			}
@@ -320,6 +322,23 @@ func withoutProse(v any) any {
 		return eachWithoutProse(v)
 	}
 	return v
+}
+
+// withoutRedis8 drops the arguments of COMMAND DOCS that this server has taken over from Redis 8.
+func withoutRedis8(arguments any) any {
+	list, ok := arguments.([]any)
+	if !ok {
+		return arguments
+	}
+	return slices.DeleteFunc(list, func(argument any) bool {
+		m, _ := argument.(testenv.Map)
+		for i := 0; i+1 < len(m); i += 2 {
+			if m[i] == "since" && testenv.SinceRedis8(text(m[i+1])) {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 func eachWithoutProse(items []any) []any {

@@ -3,5 +3,5 @@
 // migration, a rolling upgrade, a backup brought back.
 //
 // Its tests carry the build tag compat and run by `make compat VALKEY=<folder>`; REDIS=<folder> names a Redis that is
-// not on PATH. What is not installed is skipped loudly.
+// not on PATH, REDIS8=<folder> a Redis 8.6. What is not installed is skipped loudly.
 package interop

@@ -24,7 +24,9 @@ var BitOp = engine.Command{
 		},
 		Args: []command.Arg{
 			command.OneOf("operation",
-				command.Token("and", "AND"), command.Token("or", "OR"), command.Token("xor", "XOR"), command.Token("not", "NOT")),
+				command.Token("and", "AND"), command.Token("or", "OR"), command.Token("xor", "XOR"), command.Token("not", "NOT"),
+				command.Token("diff", "DIFF").From("8.2.0"), command.Token("diff1", "DIFF1").From("8.2.0"),
+				command.Token("andor", "ANDOR").From("8.2.0"), command.Token("one", "ONE").From("8.2.0")),
 			command.KeyArg("destkey", 0), command.KeyArg("key", 1).Many(),
 		},
 	},
@@ -34,19 +36,41 @@ var BitOp = engine.Command{
 // stretch is how many bytes are combined of all strings before the next: the result stays in the cache meanwhile.
 const stretch = 32 << 10
 
+// operator is how BITOP combines its sources.
+type operator uint8
+
+// The operators. Those from opDiff on are of Redis 8.2, and their effect is a SET of the result.
+const (
+	opAnd operator = iota
+	opOr
+	opXor
+	opNot
+	opDiff  // bits of the first source that no other has
+	opDiff1 // bits of the other sources that the first lacks
+	opAndOr // bits of the first source that another has
+	opOne   // bits that exactly one source has
+)
+
+var operatorNames = []string{"and", "or", "xor", "not", "diff", "diff1", "andor", "one"}
+
+func parseOperator(c *engine.Call) (operator, error) {
+	i := slices.IndexFunc(operatorNames, func(name string) bool { return c.Is(1, name) })
+	switch op, sources := operator(i), len(c.Argv)-3; {
+	case i < 0:
+		return op, engine.ErrSyntax
+	case op == opNot && sources != 1:
+		return op, errNot
+	case op >= opDiff && op != opOne && sources < 2:
+		return op, errTwoSources(operatorNames[i])
+	default:
+		return op, nil
+	}
+}
+
 func bitOp(c *engine.Call) error {
-	var combine func(dst, src []byte)
-	switch {
-	case c.Is(1, "and"):
-		combine = bits.And
-	case c.Is(1, "or"):
-		combine = bits.Or
-	case c.Is(1, "xor"):
-		combine = bits.Xor
-	case !c.Is(1, "not"):
-		return engine.ErrSyntax
-	case len(c.Argv) != 4:
-		return errNot
+	op, err := parseOperator(c)
+	if err != nil {
+		return err
 	}
 	sources, longest := make([][]byte, len(c.Argv)-3), 0
 	for i := range sources {
@@ -59,21 +83,81 @@ func bitOp(c *engine.Call) error {
 	}
 	w := c.WriteAny(c.Key(2))
 	onto := slices.ContainsFunc(c.Argv[3:], func(key []byte) bool { return bytes.Equal(key, c.Argv[2]) })
+	existed := w.Exists()
 	w.ResultText(longest, onto, func(dst []byte) {
+		var scratch []byte
+		if op == opOne {
+			scratch = make([]byte, 2*min(stretch, longest))
+		}
 		for from := 0; from < longest; from += stretch {
-			part := dst[from:min(from+stretch, longest)]
-			clear(part[copy(part, behind(sources[0], from)):])
-			for _, src := range sources[1:] {
-				src = behind(src, from)
-				combine(part, src[:min(len(part), len(src))])
-			}
-			if combine == nil {
-				bits.Not(part)
-			}
+			op.combine(window{dst[from:min(from+stretch, longest)], from}, sources, scratch)
 		}
 	}, configs.NotifyString, "set")
+	switch {
+	case op < opDiff:
+	case longest > 0:
+		c.Effect(wordSet, c.Argv[2], text(w.Entry(), new([20]byte)))
+	case existed:
+		c.Effect(wordDel, c.Argv[2])
+	}
 	c.Reply.Int(int64(longest))
 	return nil
 }
 
-func behind(b []byte, from int) []byte { return b[min(from, len(b)):] }
+var wordSet, wordDel = []byte("SET"), []byte("DEL")
+
+// window is a stretch of the result, and where that begins.
+type window struct {
+	bytes []byte
+	from  int
+}
+
+// of returns what a source has of the stretch.
+func (w window) of(src []byte) []byte {
+	src = src[min(w.from, len(src)):]
+	return src[:min(len(w.bytes), len(src))]
+}
+
+// fold fills the stretch with the first source, and combines the others into it.
+func (w window) fold(sources [][]byte, combine func(dst, src []byte)) {
+	clear(w.bytes[copy(w.bytes, w.of(sources[0])):])
+	for _, src := range sources[1:] {
+		combine(w.bytes, w.of(src))
+	}
+}
+
+// combine computes a stretch. opOne needs scratch of twice its length.
+func (op operator) combine(w window, sources [][]byte, scratch []byte) {
+	first := w.of(sources[0])
+	switch op {
+	case opAnd:
+		w.fold(sources, bits.And)
+	case opOr:
+		w.fold(sources, bits.Or)
+	case opXor:
+		w.fold(sources, bits.Xor)
+	case opNot:
+		w.fold(sources, nil)
+		bits.Not(w.bytes)
+	case opDiff:
+		w.fold(sources[1:], bits.Or)
+		bits.Not(w.bytes)
+		bits.And(w.bytes, first)
+	case opDiff1:
+		w.fold(sources, bits.Or)
+		bits.Xor(w.bytes, first)
+	case opAndOr:
+		w.fold(sources[1:], bits.Or)
+		bits.And(w.bytes, first)
+	case opOne:
+		twice, again := scratch[:len(w.bytes)], scratch[len(w.bytes):]
+		clear(twice)
+		w.fold(sources, func(seen, src []byte) {
+			both := again[:copy(again, src)]
+			bits.And(both, seen[:len(both)])
+			bits.Or(twice, both)
+			bits.Or(seen, src)
+		})
+		bits.Xor(w.bytes, twice)
+	}
+}

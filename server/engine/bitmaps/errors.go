@@ -1,6 +1,11 @@
 package bitmaps
 
-import "valkey/frontend/resp"
+import (
+	"strings"
+
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+)
 
 // Wire errors of this family.
 const (
@@ -13,3 +18,7 @@ const (
 	errField    = resp.Error("ERR Invalid bitfield type. Use something like i16 u8. " +
 		"Note that u64 is not supported but i64 is.")
 )
+
+func errTwoSources(operation string) resp.Error {
+	return engine.Errorf("BITOP %s must be called with at least two source keys.", strings.ToUpper(operation))
+}

@@ -53,7 +53,7 @@ const (
 
 func expire(c *engine.Call, l args.Lifetime) error {
 	var o args.DeadlineConditions
-	at := wordFieldsAt(c, 3)
+	at := wordFieldsAt(c, 3, 1)
 	if at > 0 {
 		if err := o.Parse(&c.Call, 3, at); err != nil {
 			return err

@@ -47,7 +47,7 @@ var HGetDel = engine.Command{
 
 func hGetEx(c *engine.Call) error {
 	var o args.Expiry
-	at := wordFieldsAt(c, 2)
+	at := wordFieldsAt(c, 2, 1)
 	for i := 2; i < at; i++ {
 		var err error
 		if i, err = o.Take(&c.Call, i, args.AllowPersist); err != nil {

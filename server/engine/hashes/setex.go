@@ -83,7 +83,7 @@ func (o *setOptions) fieldsMeet(v *view, pairs [][]byte) bool {
 
 func hSetEx(c *engine.Call) error {
 	var o setOptions
-	at := wordFieldsAt(c, 2)
+	at := wordFieldsAt(c, 2, 2)
 	if err := o.parse(c, 2, at); err != nil {
 		return err
 	}

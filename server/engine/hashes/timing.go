@@ -2,6 +2,7 @@ package hashes
 
 import (
 	"math"
+	"slices"
 	"strconv"
 
 	"valkey/frontend/command"
@@ -15,14 +16,29 @@ import (
 // Commands about deadlines name their fields behind the word FIELDS and a count.
 var fieldsArg = command.Block("fields", command.Int("numfields").Spec(0), command.Str("field").Many()).Tok("FIELDS")
 
-// wordFieldsAt finds the word FIELDS, from an argument on; 0 is none.
-func wordFieldsAt(c *engine.Call, from int) int {
+// wordFieldsAt finds the word FIELDS, from an argument on; 0 is none. A field is so many arguments.
+func wordFieldsAt(c *engine.Call, from, width int) int {
 	for i := from; i < len(c.Argv)-1; i++ {
 		if c.Is(i, "fields") {
-			return i
+			return i + optionsFirst(c, i, width)
 		}
 	}
 	return 0
+}
+
+// optionsFirst moves the options that follow the fields before the word FIELDS at argument i, and returns how many
+// words those are. Redis 8.4 takes them there, and passes them on so; a client gets Valkey's error.
+func optionsFirst(c *engine.Call, i, width int) (moved int) {
+	if !c.Client.Obeyed {
+		return 0
+	}
+	n, ok := integer.Parse(c.Argv[i+1])
+	if !ok || n <= 0 || n > math.MaxInt32 || i+2+int(n)*width >= len(c.Argv) {
+		return 0
+	}
+	end := i + 2 + int(n)*width
+	copy(c.Argv[i:], slices.Concat(c.Argv[end:], c.Argv[i:end]))
+	return len(c.Argv) - end
 }
 
 // fieldsBehind returns the arguments behind the word FIELDS, which stands at argument i, and the count, which must be

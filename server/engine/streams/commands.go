@@ -9,6 +9,6 @@ import "valkey/server/engine"
 
 // Commands is the family.
 var Commands = []engine.Command{
-	XAck, XAdd, XAutoClaim, XClaim, XDel, XGroup, XInfo, XLen, XPending, XRange, XRead, XReadGroup, XRevRange, XSetID,
-	XTrim,
+	XAck, XAckDel, XAdd, XAutoClaim, XCfgSet, XClaim, XDel, XDelEx, XGroup, XIdmpRecord, XInfo, XLen, XPending, XRange,
+	XRead, XReadGroup, XRevRange, XSetID, XTrim,
 }

@@ -17,6 +17,12 @@ type teller struct {
 // Words of effects.
 var (
 	wordZero           = []byte("0")
+	wordXAck           = []byte("XACK")
+	wordXDel           = []byte("XDEL")
+	wordXTrim          = []byte("XTRIM")
+	wordMaxLen         = []byte("MAXLEN")
+	wordXSetID         = []byte("XSETID")
+	wordMaxDeletedID   = []byte("MAXDELETEDID")
 	wordXClaim         = []byte("XCLAIM")
 	wordTime           = []byte("TIME")
 	wordRetryCount     = []byte("RETRYCOUNT")

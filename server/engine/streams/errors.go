@@ -46,6 +46,36 @@ const (
 	errClaimCount    = resp.Error("ERR COUNT must be > 0")
 )
 
+// Wire errors of the commands and options of Redis 8.
+const (
+	errIDCount    = resp.Error("ERR Number of IDs must be a positive integer")
+	errIDsMissing = resp.Error("ERR The `numids` parameter must match the number of arguments")
+	errNoIDs      = resp.Error("ERR IDS option is required")
+
+	errReadClaim     = resp.Error("ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.")
+	errReadClaimIdle = resp.Error("ERR min-idle-time is not an integer or out of range")
+	errReadClaimSign = resp.Error("ERR min-idle-time must be a positive integer")
+
+	errProducerTwice     = resp.Error("ERR syntax error, IDMP/IDMPAUTO specified multiple times")
+	errProducerWithID    = resp.Error("ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs")
+	errAutoProducerEmpty = resp.Error("ERR syntax error, IDMPAUTO requires a non-empty producer ID")
+	errProducerEmpty     = resp.Error("ERR syntax error, IDMP requires a non-empty producer ID")
+	errMessageEmpty      = resp.Error("ERR syntax error, IDMP requires a non-empty idempotent ID")
+	errNoSetting         = resp.Error("ERR At least one parameter must be specified")
+	errRecordProducer    = resp.Error("ERR producer ID must be non-empty")
+	errRecordMessage     = resp.Error("ERR idempotent ID must be non-empty")
+	errRecordEntry       = resp.Error("ERR No such message in stream")
+	errRecordDiffers     = resp.Error("ERR IID already exists for this producer with a different stream ID")
+)
+
+func errOptionTwice(name string) resp.Error {
+	return engine.Errorf("%s specified multiple times", name)
+}
+
+func errOptionRange(name string, most int64, unit string) resp.Error {
+	return engine.Errorf("%s must be between 1 and %d %s", name, most, unit)
+}
+
 // errMeaningless refuses the IDs $ and +, which stand for what a group has not been delivered.
 func errMeaningless(id byte) resp.Error {
 	return engine.Errorf("The %c ID is meaningless in the context of XREADGROUP: you want to read the history of this "+

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"math"
 
-	"valkey/server/engine"
 	"valkey/server/engine/args"
 	"valkey/store/streams"
 )
@@ -92,9 +91,9 @@ func endID(b []byte) (streams.ID, error) {
 	return id, nil
 }
 
-// exactIDs reads the IDs from argument i to the end.
-func exactIDs(c *engine.Call, i int, room []streams.ID) ([]streams.ID, error) {
-	for _, b := range c.Argv[i:] {
+// exactIDs reads an ID from each word.
+func exactIDs(words [][]byte, room []streams.ID) ([]streams.ID, error) {
+	for _, b := range words {
 		id, err := exactID(b)
 		if err != nil {
 			return nil, err

@@ -25,6 +25,18 @@ func writeElement(w *resp.Writer, e packed.Element) {
 // writeEntry writes the entry that a range has come to: its ID, and its fields with their values.
 func writeEntry(w *resp.Writer, r *streams.Range) {
 	w.Array(2)
+	writeContent(w, r)
+}
+
+// writeClaimed is writeEntry with how long the entry was pending, and how often it was delivered before.
+func writeClaimed(w *resp.Writer, r *streams.Range, idleMs, count int64) {
+	w.Array(4)
+	writeContent(w, r)
+	w.Int(idleMs)
+	w.Int(count)
+}
+
+func writeContent(w *resp.Writer, r *streams.Range) {
 	writeID(w, r.ID)
 	w.Array(2 * r.Fields)
 	for range r.Fields {

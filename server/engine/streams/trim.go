@@ -1,6 +1,8 @@
 package streams
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 
 	"valkey/configs"
@@ -26,7 +28,7 @@ var XTrim = engine.Command{
 		Arity:      -4,
 		Flags:      command.Write,
 		Keys:       []command.KeySpec{command.KeyAt(1, command.RW, command.Delete)},
-		Args:       []command.Arg{command.KeyArg("key", 0), trimArg},
+		Args:       []command.Arg{command.KeyArg("key", 0), trimArg, referencesArg},
 		Tips:       []string{"nondeterministic_output"},
 		History:    []command.Change{{Version: "6.2.0", Text: "Takes the options `MINID` and `LIMIT`."}},
 	},
@@ -47,17 +49,20 @@ func trim(c *engine.Call) error {
 		return nil
 	}
 	s := streams.Open(w.Edit(streams.Kind{}))
-	n := s.Trim(o.trim)
+	n, gone := o.run(s)
 	if n == 0 {
 		w.Noted(0)
 		c.NoEffect()
 		c.Reply.Int(0)
 		return nil
 	}
-	w.DoneMany(int(n), configs.NotifyStream, "xtrim")
-	if o.trim.Whole && c.WantsEffects() {
+	switch {
+	case o.refs != unstated:
+		o.settle(c, s, n, gone)
+	case o.trim.Whole && c.WantsEffects():
 		o.effectTrim(c, s)
 	}
+	w.DoneMany(int(n), configs.NotifyStream, "xtrim")
 	c.Reply.Int(n)
 	return nil
 }
@@ -80,6 +85,8 @@ type options struct {
 	trims     bool
 	trim      streams.Trim
 	threshold int // the argument that says how far
+	refs      references
+	origin
 }
 
 // What is trimmed at once without a LIMIT, where whole nodes go: so many nodes, within bounds.
@@ -105,8 +112,13 @@ func (o *options) parse(c *engine.Call, adds bool) (i int, err error) {
 				err = errLimit
 			}
 			limited = true
+		case o.refs.take(c, i):
 		case adds && c.Is(i, "nomkstream"):
 			o.noCreate = true
+		case adds && c.Is(i, "idmpauto") && more:
+			i, err = o.origin.parse(c, i, true)
+		case adds && c.Is(i, "idmp") && i+2 < len(c.Argv):
+			i, err = o.origin.parse(c, i, false)
 		case adds:
 			var whole bool
 			if o.id, whole, err = parseID(c.Argv[i], 0); err != nil {
@@ -151,6 +163,8 @@ func (o *options) parseTrim(c *engine.Call, i int) (last int, err error) {
 // check holds the options against each other, and sets how much may be trimmed at once.
 func (o *options) check(c *engine.Call, adds, limited bool) error {
 	switch {
+	case o.producer != nil && o.given != noID && !c.Client.Obeyed:
+		return errProducerWithID
 	case o.trim.AtMost != 0 && !o.trims:
 		return errLimitAlone
 	case !adds && !o.trims:
@@ -167,6 +181,52 @@ func (o *options) check(c *engine.Call, adds, limited bool) error {
 		o.trim.AtMost = min(o.trim.AtMost, entriesAtOnceMax)
 	}
 	return nil
+}
+
+// run trims, and returns how many entries went. With DELREF or ACKED it lists them, too.
+func (o *options) run(s streams.Stream) (n int64, gone []streams.ID) {
+	switch {
+	case !o.trims:
+		return 0, nil
+	case o.refs == deleteRefs || o.refs == onlyAcked:
+		return o.runListing(s)
+	}
+	return s.Trim(o.trim), nil
+}
+
+// runListing is apart from run, as its list escapes to the heap.
+func (o *options) runListing(s streams.Stream) (n int64, gone []streams.ID) {
+	t := o.trim
+	t.Acked, t.Gone = o.refs == onlyAcked, func(id streams.ID) { gone = append(gone, id) }
+	n = s.Trim(t)
+	return n, gone
+}
+
+// settle follows a trimming with an option of Redis: it releases the entries for DELREF, and records what was done in
+// commands that Valkey knows.
+//
+// ACKED may leave holes, which only XDEL makes there. That raises the highest deleted ID, as trimming does not, so
+// XSETID sets it back: to 0-1 in place of 0-0, which it cannot set.
+func (o *options) settle(c *engine.Call, s streams.Stream, n int64, gone []streams.ID) {
+	if o.refs == deleteRefs {
+		release(c, s, gone)
+	}
+	if !c.WantsEffects() {
+		return
+	}
+	var holes []streams.ID
+	if s.Len() > 0 {
+		first, _ := slices.BinarySearchFunc(gone, s.FirstID(), streams.ID.Compare)
+		holes = gone[first:]
+	}
+	if n > int64(len(holes)) {
+		c.Effect(wordXTrim, c.Argv[1], wordMaxLen, strconv.AppendInt(nil, int64(s.Len()+len(holes)), 10))
+	}
+	if len(holes) > 0 {
+		tellIDs(c, holes, wordXDel, c.Argv[1])
+		deleted := cmp.Or(s.MaxDeletedID(), streams.ID{Seq: 1})
+		c.Effect(wordXSetID, c.Argv[1], s.LastID().Append(nil), wordMaxDeletedID, deleted.Append(nil))
+	}
 }
 
 // effectTrim records the command with the length or lowest ID that its trimming has come to, to be kept to exactly.

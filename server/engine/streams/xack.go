@@ -34,7 +34,7 @@ func ack(c *engine.Call) error {
 		return nil
 	}
 	var room [usualIDs]streams.ID
-	ids, err := exactIDs(c, 3, room[:0])
+	ids, err := exactIDs(c.Argv[3:], room[:0])
 	if err != nil {
 		return err
 	}

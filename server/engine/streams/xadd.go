@@ -24,7 +24,7 @@ var XAdd = engine.Command{
 		Args: []command.Arg{
 			command.KeyArg("key", 0),
 			command.Token("nomkstream", "NOMKSTREAM").Opt().From("6.2.0"),
-			trimArg.Opt(),
+			referencesArg, producerArg, trimArg.Opt(),
 			command.OneOf("id-selector", command.Token("auto-id", "*"), command.Str("id")),
 			command.Block("data", command.Str("field"), command.Str("value")).Many(),
 		},
@@ -62,6 +62,10 @@ func add(c *engine.Call) error {
 		c.Reply.Null()
 		return nil
 	}
+	if id, repeated := o.recall(c, &w, pairs); repeated {
+		writeID(c.Reply, id)
+		return nil
+	}
 	id, err := o.next(last, c.NowMs())
 	if err != nil {
 		return err
@@ -71,17 +75,41 @@ func add(c *engine.Call) error {
 	}
 	s := streams.Open(w.Edit(streams.Kind{}))
 	s.Add(id, pairs)
-	trimmed := o.trims && s.Trim(o.trim) > 0
+	if o.producer != nil {
+		s.Remember(o.producer, o.message, id, c.NowMs())
+	}
+	trimmed, gone := o.run(s)
+	switch {
+	case o.refs != unstated || o.producer != nil:
+		if c.WantsEffects() {
+			c.Effect(append([][]byte{c.Argv[0], c.Argv[1], id.Append(nil)}, pairs...)...)
+		}
+		o.settle(c, s, trimmed, gone)
+	case c.WantsEffects():
+		o.effect(c, s, at, id)
+	}
 	w.Wake()
 	w.Done(configs.NotifyStream, "xadd")
-	if trimmed {
+	if trimmed > 0 {
 		w.Event(configs.NotifyStream, "xtrim")
 	}
 	writeID(c.Reply, id)
-	if c.WantsEffects() {
-		o.effect(c, s, at, id)
-	}
 	return nil
+}
+
+// recall returns the entry that a producer's message was added as before. A primary of Redis has judged that by its
+// own clock: it sends a new message with its ID, and a repeated one with *.
+func (o *options) recall(c *engine.Call, w *engine.Write, pairs [][]byte) (id streams.ID, repeated bool) {
+	if o.producer == nil {
+		return id, false
+	}
+	if o.message == nil {
+		o.message = contentName(pairs)
+	}
+	if c.Client.Obeyed || !w.Exists() {
+		return id, c.Client.Obeyed && o.given == noID
+	}
+	return streams.Of(w.Entry().Value()).Recall(o.producer, o.message, c.NowMs())
 }
 
 // next returns the ID of a new entry.

@@ -32,7 +32,7 @@ func del(c *engine.Call) error {
 		return nil
 	}
 	var room [usualIDs]streams.ID
-	ids, err := exactIDs(c, 2, room[:0])
+	ids, err := exactIDs(c.Argv[2:], room[:0])
 	if err != nil {
 		return err
 	}

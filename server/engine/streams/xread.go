@@ -76,6 +76,9 @@ type readOptions struct {
 	name     []byte
 	consumer []byte
 	noAck    bool
+	claims   bool
+	idle     int64 // of CLAIM: ms for which an entry must have been pending
+	retryAt  int64 // when the next entry will have been, Unix ms; 0 without CLAIM
 	blocks   bool
 	deadline int64
 	count    int64
@@ -101,6 +104,9 @@ func (o *readOptions) parse(c *engine.Call) (err error) {
 			}
 			o.name, o.consumer = c.Argv[i+1], c.Argv[i+2]
 			i += 2
+		case c.Is(i, "claim") && more > 0:
+			i++
+			err = o.parseClaim(c, i)
 		case c.Is(i, "noack"):
 			if o.noAck = true; !o.group {
 				return errNoAckOption
@@ -233,5 +239,6 @@ func (o *readOptions) wait(c *engine.Call, ids []streams.ID) {
 	}
 	c.Block(engine.BlockOptions{
 		Kind: session.BlockKeys, Keys: c.Argv[o.keys : o.keys+n], Type: store.Stream, Deadline: o.deadline, OnGone: o.group,
+		RetryAt: o.retryAt,
 	})
 }

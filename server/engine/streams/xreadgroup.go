@@ -24,6 +24,7 @@ var XReadGroup = engine.Command{
 		Args: []command.Arg{
 			command.Block("group-block", command.Str("group"), command.Str("consumer")).Tok("GROUP"),
 			command.Int("count").Tok("COUNT").Opt(), command.Int("milliseconds").Tok("BLOCK").Opt(),
+			command.Int("min-idle-time").Tok("CLAIM").Opt().From("8.4.0"),
 			command.Token("noack", "NOACK").Opt(), streamsArg,
 		},
 	},
@@ -48,17 +49,24 @@ func (o *readOptions) readGroup(c *engine.Call, key int, above streams.ID) (serv
 		t.tellConsumer(o.consumer)
 	}
 	top, ok := s.Top()
-	delivered := int64(0)
+	fresh, delivered := ok && top.Compare(g.LastID()) > 0, int64(0)
+	var stale []streams.Pending
+	if o.claims && above == newEntries {
+		stale = o.findStale(c, g)
+	}
 	switch {
 	case above != newEntries:
 		served = true
 		o.begin(c, key)
 		from, _ := above.Next()
 		delivered = o.listPending(c, s, consumer, from)
-	case ok && top.Compare(g.LastID()) > 0:
+	case fresh || len(stale) > 0:
 		served = true
 		o.begin(c, key)
-		delivered = o.deliver(&t, s, consumer)
+		mark := c.Reply.Later()
+		claimStale(&t, consumer, stale)
+		delivered = o.deliver(&t, consumer, int64(len(stale)))
+		c.Reply.EndArray(mark, int(delivered))
 	}
 	changes := 0
 	for _, change := range [...]bool{served, created} {
@@ -90,16 +98,19 @@ func findConsumer(c *engine.Call, g streams.Group, name []byte) (consumer stream
 	return consumer, created
 }
 
-// deliver writes what the group has not been delivered yet, and makes it pending for the consumer.
-func (o *readOptions) deliver(t *teller, s streams.Stream, consumer streams.Consumer) int64 {
+// deliver writes what the group has not been delivered yet, and makes it pending for the consumer. It
+// counts on from n entries.
+func (o *readOptions) deliver(t *teller, consumer streams.Consumer, n int64) int64 {
 	c, advanced := t.c, false
-	from, _ := t.g.LastID().Next()
-	r := s.Range(from, streams.MaxID, false)
-	mark, n := c.Reply.Later(), int64(0)
-	for (o.count == 0 || n < o.count) && r.Next() {
+	from, more := t.g.LastID().Next()
+	r := t.g.Stream().Range(from, streams.MaxID, false)
+	for more && (o.count == 0 || n < o.count) && r.Next() {
 		advanced = t.g.Advance(r.ID) || advanced
-		writeEntry(c.Reply, &r)
-		n++
+		if n++; o.claims {
+			writeClaimed(c.Reply, &r, 0, 0)
+		} else {
+			writeEntry(c.Reply, &r)
+		}
 		if o.noAck {
 			continue
 		}
@@ -108,11 +119,57 @@ func (o *readOptions) deliver(t *teller, s streams.Stream, consumer streams.Cons
 		consumer.SetActive(c.NowMs())
 		t.tellClaim(nil, p, consumer)
 	}
-	c.Reply.EndArray(mark, int(n))
 	if advanced {
 		t.tellLastID()
 	}
 	return n
+}
+
+// parseClaim reads the time of CLAIM, an option of Redis 8.4.
+func (o *readOptions) parseClaim(c *engine.Call, i int) (err error) {
+	if o.claims = true; !o.group {
+		return errReadClaim
+	}
+	if o.idle, err = option(c, i, errReadClaimIdle); err == nil && o.idle < 0 {
+		err = errReadClaimSign
+	}
+	return err
+}
+
+// findStale returns the entries that have been pending for long enough, and notes when the next one will have been.
+func (o *readOptions) findStale(c *engine.Call, g streams.Group) (stale []streams.Pending) {
+	now, entries := c.NowMs(), g.Stream().Finder()
+	next := now // what is delivered from now on
+	for p := range g.Stalest {
+		if now-p.At < o.idle {
+			next = min(next, p.At)
+			break
+		}
+		if !entries.Find(p.ID) {
+			continue
+		}
+		if stale = append(stale, p); int64(len(stale)) == o.count {
+			break
+		}
+	}
+	if due := max(next+min(o.idle, math.MaxInt64-now), now); o.retryAt == 0 || due < o.retryAt {
+		o.retryAt = due
+	}
+	return stale
+}
+
+// claimStale writes those entries, and makes them pending for the consumer.
+func claimStale(t *teller, consumer streams.Consumer, stale []streams.Pending) {
+	now, entries := t.c.NowMs(), t.g.Stream().Finder()
+	for _, p := range stale {
+		entries.Find(p.ID)
+		writeClaimed(t.c.Reply, &entries.Range, now-p.At, p.Count)
+		p.At = now
+		p.Count++
+		consumer.Deliver(p)
+		consumer.SetActive(now)
+		t.tellClaim(nil, p, consumer)
+	}
 }
 
 // listPending writes what is pending for a consumer, each entry as delivered once more; one that is deleted has no

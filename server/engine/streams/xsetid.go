@@ -4,7 +4,6 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/server/engine"
-	"valkey/store"
 	"valkey/store/streams"
 )
 
@@ -51,12 +50,9 @@ func setID(c *engine.Call) error {
 			return err
 		}
 	}
-	w, err := c.Write(c.Key(1), store.Stream)
+	w, err := openExisting(c)
 	if err != nil {
 		return err
-	}
-	if !w.Exists() {
-		return engine.ErrNoKey
 	}
 	s := streams.Of(w.Entry().Value())
 	if err := checkSetID(s, last, added); err != nil {

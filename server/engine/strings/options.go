@@ -8,7 +8,7 @@ import (
 // options are the words after the fixed arguments of SET, MSETEX and GETEX.
 type options struct {
 	condition condition
-	equal     []byte // IFEQ's string
+	operand   []byte // of a comparison
 	get       bool
 	args.Expiry
 }
@@ -20,7 +20,10 @@ const (
 	always condition = iota
 	ifMissing
 	ifExists
-	ifEqual
+	ifEqual // the first of the comparisons
+	ifUnequal
+	ifDigestEqual
+	ifDigestUnequal
 )
 
 // takes says which words a command knows beside the four that name a time.
@@ -28,23 +31,21 @@ type takes uint8
 
 const (
 	takesConditions takes = 1 << iota // NX, XX, KEEPTTL
-	takesEqual                        // IFEQ, GET
+	takesEqual                        // comparisons, GET
 	takesPersist
 )
 
 // parse reads the options from argument i on. Words of one kind exclude each other, repeating one is harmless.
 func (o *options) parse(c *engine.Call, i int, t takes) error {
 	for ; i < len(c.Argv); i++ {
-		more := i+1 < len(c.Argv)
 		switch {
-		case t&takesConditions != 0 && c.Is(i, "nx") && o.needs(ifMissing):
-		case t&takesConditions != 0 && c.Is(i, "xx") && o.needs(ifExists):
+		case t&takesConditions != 0 && c.Is(i, "nx") && o.needs(c, ifMissing):
+		case t&takesConditions != 0 && c.Is(i, "xx") && o.needs(c, ifExists):
 		case t&takesEqual != 0 && c.Is(i, "get"):
 			o.get = true
-		case t&takesEqual != 0 && c.Is(i, "ifeq") && more && o.condition == always:
-			o.condition = ifEqual
+		case t&takesEqual != 0 && i+1 < len(c.Argv) && o.compares(c, i):
 			i++
-			o.equal = c.Argv[i]
+			o.operand = c.Argv[i]
 		default:
 			var err error
 			if i, err = o.Take(&c.Call, i, t.allowed()); err != nil {
@@ -66,11 +67,26 @@ func (t takes) allowed() (a args.Allowed) {
 	return a
 }
 
-// needs sets the condition unless another one stands.
-func (o *options) needs(want condition) bool {
+// needs sets the condition unless another one stands. Redis lets NX or XX follow a comparison, and passes the command
+// on if both held.
+func (o *options) needs(c *engine.Call, want condition) bool {
 	if o.condition != always && o.condition != want {
-		return false
+		return o.condition >= ifEqual && c.Client.Obeyed
 	}
 	o.condition = want
+	return true
+}
+
+// compares sets the comparison that argument i names, if no condition stands. Redis lets one be repeated.
+func (o *options) compares(c *engine.Call, i int) bool {
+	if len(c.Argv[i]) < len("ifeq") || c.Argv[i][0]|0x20 != 'i' { // spares the usual options the comparisons
+		return false
+	}
+	named := comparisonAt(c, i)
+	repeated := named == o.condition && c.Client.Obeyed
+	if named == always || o.condition != always && !repeated {
+		return false
+	}
+	o.condition = named
 	return true
 }

@@ -33,8 +33,8 @@ func FuzzOptions(f *testing.F) {
 		if err := o.parse(c, 3, takes(kinds&7)); err != nil {
 			return
 		}
-		if (o.condition == ifEqual) != (o.equal != nil) {
-			t.Fatalf("%q: condition %d with %q", words, o.condition, o.equal)
+		if (o.condition == ifEqual) != (o.operand != nil) {
+			t.Fatalf("%q: condition %d with %q", words, o.condition, o.operand)
 		}
 		if o.Timed() != (o.Lifetime >= args.InSeconds && o.Lifetime <= args.AtMillis) {
 			t.Fatalf("%q: lifetime %d with %q", words, o.Lifetime, o.Time)

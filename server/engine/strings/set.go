@@ -1,7 +1,6 @@
 package strings
 
 import (
-	"bytes"
 	"strconv"
 
 	"valkey/configs"
@@ -28,11 +27,12 @@ var Set = engine.Command{
 		Args: []command.Arg{
 			command.KeyArg("key", 0),
 			command.Str("value"),
-			command.OneOf("condition",
+			command.OneOf("condition", append([]command.Arg{
 				command.Token("nx", "NX").From("2.6.12"),
 				command.Token("xx", "XX").From("2.6.12"),
 				command.Str("comparison-value").Tok("IFEQ").From("8.1.0").
-					Says("Stores only where the present string equals this one.")).Opt(),
+					Says("Stores only where the present string equals this one."),
+			}, redisComparisons...)...).Opt(),
 			command.Token("get", "GET").Opt().From("6.2.0"),
 			command.OneOf("expiration",
 				command.Int("seconds").Tok("EX").From("2.6.12"),
@@ -88,8 +88,10 @@ func (o *options) set(c *engine.Call, at int64) error {
 	if err != nil {
 		return err
 	}
-	var scratch [20]byte
-	holds := o.holds(w.Entry(), &scratch)
+	holds, err := o.holds(w.Entry())
+	if err != nil {
+		return err
+	}
 	switch {
 	case o.get:
 		replyValue(c, w.Entry())
@@ -109,28 +111,29 @@ func (o *options) set(c *engine.Call, at int64) error {
 	return nil
 }
 
-// open looks the present value up. Only SET without GET and IFEQ goes over a value of another type.
+// open looks the present value up. Only SET without GET or a comparison goes over a value of another type.
 func (o *options) open(c *engine.Call) (engine.Write, error) {
 	switch k := c.Key(1); {
 	case o.get:
 		return c.ReadWrite(k, store.String)
-	case o.condition == ifEqual:
+	case o.condition >= ifEqual:
 		return c.Write(k, store.String)
 	default:
 		return c.WriteAny(k), nil
 	}
 }
 
-func (o *options) holds(found store.Entry, scratch *[20]byte) bool {
-	switch o.condition {
-	case ifMissing:
-		return !found.Exists()
-	case ifExists:
-		return found.Exists()
-	case ifEqual:
-		return found.Exists() && bytes.Equal(found.Bytes(scratch), o.equal)
+func (o *options) holds(found store.Entry) (bool, error) {
+	switch cond := o.condition; {
+	case cond == always:
+		return true, nil
+	case !found.Exists():
+		return cond == ifMissing || cond == ifUnequal || cond == ifDigestUnequal, nil
+	case cond < ifEqual:
+		return cond == ifExists, nil
+	default:
+		return cond.compare(found, o.operand)
 	}
-	return true
 }
 
 // put stores a string as the whole of a change.
@@ -160,10 +163,13 @@ var (
 	wordSet       = []byte("SET")
 )
 
-// effect records the SET with an absolute deadline and without GET. Conditions hold elsewhere as they did here.
+// effect records the SET with an absolute deadline and without GET. Conditions hold elsewhere as they did here;
+// those that Valkey lacks are left out.
 func (o *options) effect(c *engine.Call, at int64) {
 	switch {
 	case !c.WantsEffects():
+	case o.condition > ifEqual || o.get && session.EqualFold(o.operand, "get"):
+		o.effectPlain(c, at)
 	case o.Timed() && o.Lifetime != args.AtMillis && len(c.Argv) == 5: // by the name it came with: see rename-command
 		c.Effect(c.Argv[0], c.Argv[1], c.Argv[2], wordPXAT, strconv.AppendInt(nil, at, 10))
 	case o.Timed() && o.Lifetime != args.AtMillis:
@@ -176,6 +182,18 @@ func (o *options) effect(c *engine.Call, at int64) {
 			}
 		}
 		c.Effect(argv...)
+	}
+}
+
+// effectPlain records the SET without its condition.
+func (o *options) effectPlain(c *engine.Call, at int64) {
+	switch {
+	case o.Timed():
+		effectSetAt(c, c.Argv[2], at)
+	case o.Lifetime == args.KeepTTL:
+		c.Effect(wordSet, c.Argv[1], c.Argv[2], wordKeepTTL)
+	default:
+		c.Effect(wordSet, c.Argv[1], c.Argv[2])
 	}
 }
 

@@ -1,0 +1,78 @@
+package streams
+
+import (
+	"encoding/binary"
+
+	"valkey/store/mem"
+)
+
+// A group can have an index of its pending entries by the time of their delivery. It takes four times the memory of the
+// queues, so it is built when Stalest first needs it, and is neither copied nor saved.
+
+// delivery is a record of the index; its name says it all.
+type delivery struct{}
+
+const (
+	timeBytes = 6
+	timeMax   = 1<<(8*timeBytes) - 1
+)
+
+// deliveryName is the time and the ID of an entry, in the order of the index.
+func deliveryName(p Pending) (name [timeBytes + idBytes]byte) {
+	binary.BigEndian.PutUint64(name[:], uint64(min(max(p.At, 0), timeMax))<<(64-8*timeBytes))
+	p.ID.appendBinary(name[:timeBytes])
+	return name
+}
+
+// Stalest yields the pending entries from the one that was delivered longest ago. Nothing must change meanwhile. It
+// counts as a change of the stream itself.
+func (g Group) Stalest(yield func(Pending) bool) {
+	a, r, all := g.s.a, g.rec(), g.queue()
+	if !r.indexed {
+		used := a.Used()
+		r.indexed = true
+		all.each(ID{}, func(p Pending) bool {
+			g.index(p)
+			return true
+		})
+		g.s.measure(used)
+	}
+	r.deliveries.each(a, func(record mem.Ref) bool {
+		p, _ := all.get(readID(nameOf[delivery](a, record)[timeBytes:]))
+		return yield(p)
+	})
+}
+
+// put adds an entry to the group's queue and index, or replaces the one that has its ID and returns that.
+func (g Group) put(p Pending) (old Pending, found bool) {
+	all := g.queue()
+	if old, found = all.put(p); found {
+		g.unindex(old)
+	}
+	g.index(p)
+	return old, found
+}
+
+// remove takes an entry out of the group's queue and index.
+func (g Group) remove(id ID) (old Pending, found bool) {
+	all := g.queue()
+	if old, found = all.remove(id); found {
+		g.unindex(old)
+	}
+	return old, found
+}
+
+func (g Group) index(p Pending) {
+	if r := g.rec(); r.indexed {
+		name := deliveryName(p)
+		r.deliveries.add(g.s.a, name[:], delivery{})
+	}
+}
+
+func (g Group) unindex(p Pending) {
+	if r := g.rec(); r.indexed {
+		name := deliveryName(p)
+		record, _ := r.deliveries.find(g.s.a, name[:])
+		r.deliveries.remove(g.s.a, record)
+	}
+}
