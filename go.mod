@@ -2,6 +2,9 @@ module valkey
 
 go 1.26.0
 
+// OpenSSL accepts certificates with negative serial numbers, and CA bundles contain some.
+godebug x509negativeserial=1
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/cockroachdb/datadriven v1.0.3

@@ -114,7 +114,7 @@ func nameHint(name string) string {
 	if strings.Contains(name, ".") {
 		return "Unknown directive. A name with a dot belongs to a module, and modules are not supported."
 	}
-	return "Unknown directive. Correct its name, or begin the line with # to skip it."
+	return "Unknown directive. Correct its name or remove it; man valkey-server lists all directives."
 }
 
 func valueHint(d *Directive, args []string) string {

@@ -71,7 +71,20 @@ type Reader struct {
 }
 
 // NewReader returns a Reader of the text in r.
-func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReader(r)} }
+func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReader(&sticky{in: r})} }
+
+// sticky repeats the first error of a reader. A terminal reports Ctrl-D only once, and detect must not use it up.
+type sticky struct {
+	in  io.Reader
+	err error
+}
+
+func (s *sticky) Read(p []byte) (n int, err error) {
+	if s.err == nil {
+		n, s.err = s.in.Read(p)
+	}
+	return n, s.err
+}
 
 // Buffered reports whether input has been taken from the underlying reader and not yet been returned.
 func (r *Reader) Buffered() bool { return len(r.pending) > 0 || r.in.Buffered() > 0 }

@@ -2,6 +2,7 @@ package textfile
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -77,6 +78,13 @@ func TestReaderDoesNotWaitBeyondALine(t *testing.T) {
 		if string(got[:n]) != line || err != nil {
 			t.Errorf("%q: %q, %v", line, got[:n], err)
 		}
+	}
+}
+
+func TestAnErrorDuringDetectionIsKept(t *testing.T) {
+	got, err := io.ReadAll(NewReader(iotest.TimeoutReader(iotest.OneByteReader(strings.NewReader("ab")))))
+	if string(got) != "a" || !errors.Is(err, iotest.ErrTimeout) {
+		t.Errorf("%q, %v", got, err)
 	}
 }
 
