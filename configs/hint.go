@@ -62,6 +62,7 @@ func findSlip(text string) string {
 		return suspect
 	}
 	switch {
+	case !strings.ContainsAny(text, "#;/[=:${"): // most lines, which need no regular expression
 	case strings.HasPrefix(text, ";"), strings.HasPrefix(text, "//"), strings.HasPrefix(text, "["):
 		return "This file has no sections, and a comment begins with #."
 	case assignment.MatchString(text):

@@ -14,9 +14,9 @@ func splitWords(line string) (words []string, ok bool) {
 // quote writes s in double quotes, so that splitWords gives it back whatever it holds.
 func quote(s string) string { return string(resp.AppendQuoted(nil, s)) }
 
-// Word writes a word for a line: as it is, or in quotes if it would not be read back.
+// Word writes a word for a line: as it is, or in quotes if it would not be read back or would draw a warning.
 func Word(s string) string {
-	if plainWord(s) {
+	if plainWord(s) && findSlip("name "+s) == "" {
 		return s
 	}
 	return quote(s)

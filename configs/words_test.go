@@ -2,6 +2,7 @@ package configs
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -25,6 +26,15 @@ func TestSplitWords(t *testing.T) {
 		got, ok := splitWords(tc.line)
 		if ok == tc.bad || !slices.Equal(got, tc.want) {
 			t.Errorf("splitWords(%q) = %q, %v", tc.line, got, ok)
+		}
+	}
+}
+
+func TestWordQuotesWhatLooksLikeAComment(t *testing.T) {
+	hash := "#" + strings.Repeat("0f", 32)
+	for word, want := range map[string]string{"#": `"#"`, "//": `"//"`, "a\u00a0": `"a\xc2\xa0"`, hash: hash, "é": "é"} {
+		if got := Word(word); got != want {
+			t.Errorf("%q is written as %s, want %s", word, got, want)
 		}
 	}
 }
