@@ -2,6 +2,7 @@ package lists
 
 import (
 	"encoding/binary"
+	"math"
 
 	"valkey/store"
 	"valkey/store/packed"
@@ -242,13 +243,13 @@ func Remove(ed *store.Edit, i int, text []byte, n int, back bool) (removed int) 
 		at = len(run)
 	}
 	for ; removed < n; removed++ {
-		from, to, ok := want.Find(run, at, back)
+		m, ok := want.Find(run, at, math.MaxInt, back)
 		if !ok {
 			break
 		}
-		open(ed, from, to, 0, -1)
+		open(ed, m.From, m.To, 0, -1)
 		run, _ = listpack(ed.Value())
-		at = from
+		at = m.From
 	}
 	shorten(ed)
 	return removed

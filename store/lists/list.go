@@ -118,23 +118,29 @@ func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
+// Search hands the index of each element that equals a text to found, until that returns false. It looks at up to limit
+// elements from the head, or from the tail.
+func (l *List) Search(text []byte, limit int, back bool, found func(i int) bool) {
+	want, last := packed.Wanted(text), l.Len()-1
+	fromHead := func(i int) bool {
+		if back {
+			i = last - i
+		}
+		return found(i)
+	}
+	if !l.long {
+		want.Search(l.run, limit, back, fromHead)
+	} else if last >= 0 {
+		l.spine.Search(&want, limit, back, fromHead)
+	}
+}
+
 // Find finds the first element that equals a text, or the last; -1 if there is none.
 func (l *List) Find(text []byte, last bool) int {
-	want, at, step, found := packed.Wanted(text), 0, 1, false
-	look := func(e packed.Element) bool {
-		if found = want.Is(e); !found {
-			at += step
-		}
-		return !found
-	}
-	if last {
-		at, step = l.Len()-1, -1
-		l.EachBack(at, l.Len(), look)
-	} else {
-		l.Each(0, l.Len(), look)
-	}
-	if !found {
-		return -1
-	}
+	at := -1
+	l.Search(text, l.Len(), last, func(i int) bool {
+		at = i
+		return false
+	})
 	return at
 }

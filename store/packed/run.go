@@ -1,11 +1,6 @@
 package packed
 
-import (
-	"bytes"
-	"fmt"
-
-	"valkey/internal/integer"
-)
+import "fmt"
 
 // Each hands over up to n elements of a run, until emit returns false. It returns how many of n are left, and whether
 // emit wants more.
@@ -32,44 +27,37 @@ func EachBack(run []byte, n int, emit func(Element) bool) (left int, more bool) 
 	return n, true
 }
 
-// Want is a text that many elements are compared with.
-type Want struct {
-	text  []byte
-	num   int64
-	isNum bool
-}
-
-// Wanted makes one.
-func Wanted(text []byte) Want {
-	n, ok := integer.Parse(text)
-	return Want{text, n, ok}
-}
-
-// Is is Element.Equal.
-func (w *Want) Is(e Element) bool {
-	if e.IsNum {
-		return w.isNum && w.num == e.Num
-	}
-	return bytes.Equal(e.Text, w.text)
-}
-
-// Find returns where the next element that is wanted begins and ends: behind a place, or before it.
-func (w *Want) Find(run []byte, at int, back bool) (from, to int, ok bool) {
-	for back && at > 0 {
-		e, size := Last(run[:at])
-		if at -= size; w.Is(e) {
-			return at, at + size, true
+// Advance returns where the element begins that lies n elements after the one at an offset.
+func Advance(run []byte, at, n int) int {
+	for ; n > 0; n-- {
+		if size := shortSize(run[at]); size > 0 {
+			at += size
+		} else {
+			at += Size(run[at:])
 		}
 	}
-	for !back && at < len(run) {
-		e, size := First(run[at:])
-		if w.Is(e) {
-			return at, at + size, true
-		}
-		at += size
-	}
-	return 0, 0, false
+	return at
 }
+
+// shortSize is Size for the elements whose first byte tells it, and 0 for the others. It is small enough to be inlined.
+func shortSize(c byte) int {
+	if c&int13 == text6 {
+		return int(c) - text6 + 2
+	}
+	return int(numberSizes[c])
+}
+
+// numberSizes has the size of a number by its first byte.
+var numberSizes = func() (sizes [256]uint8) {
+	for c := range text6 {
+		sizes[c] = 2
+	}
+	for c := int13; c < text12; c++ {
+		sizes[c] = 3
+	}
+	sizes[int16At], sizes[int24At], sizes[int32At], sizes[int64At] = 4, 5, 6, 10
+	return sizes
+}()
 
 // CheckRun reports what is wrong with a run of so many elements.
 func CheckRun(run []byte, count int) error {

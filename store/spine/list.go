@@ -193,6 +193,29 @@ func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
+// Search is packed.Want.Search over a list that is not empty.
+func (l *List) Search(want *packed.Want, limit int, back bool, found func(i int) bool) {
+	node, passed := l.First(), 0
+	if back {
+		node = l.Last()
+	}
+	foundInNode := func(i int) bool { return found(passed + i) }
+	for ok := true; ok && passed < limit; {
+		if l.Plain(node) {
+			if want.Is(packed.Element{Text: l.Run(node)}) && !found(passed) {
+				return
+			}
+		} else if !want.Search(l.Run(node), limit-passed, back, foundInNode) {
+			return
+		}
+		if passed += l.Count(node); back {
+			node, ok = l.Prev(node)
+		} else {
+			node, ok = l.Next(node)
+		}
+	}
+}
+
 // Delete removes n elements from i on.
 func (l *List) Delete(i, n int) {
 	if n = min(n, l.Len()-i); n <= 0 {
@@ -256,12 +279,12 @@ func (l *List) deleteIn(node Node, want *packed.Want, n int, back bool) (removed
 		at = l.Size(node)
 	}
 	for ; removed < n; removed++ {
-		from, to, ok := want.Find(l.Run(node), at, back)
+		m, ok := want.Find(l.Run(node), at, math.MaxInt, back)
 		if !ok {
 			break
 		}
-		l.Edit(node, from, to, nil, -1)
-		at = from
+		l.Edit(node, m.From, m.To, nil, -1)
+		at = m.From
 	}
 	return removed
 }

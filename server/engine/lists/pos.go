@@ -5,7 +5,6 @@ import (
 	"valkey/server/engine"
 	"valkey/store"
 	"valkey/store/lists"
-	"valkey/store/packed"
 )
 
 // LPos finds elements by their text.
@@ -84,28 +83,15 @@ func (s *search) run(c *engine.Call, en store.Entry) {
 	if !s.many {
 		s.count = 1
 	}
-	back := s.rank < 0
 	skip := max(s.rank, -s.rank) - 1
-	at, step := 0, 1
-	if back {
-		at, step = l.Len()-1, -1
-	}
-	mark, found, want := c.Reply.Later(), int64(0), packed.Wanted(c.Argv[2])
-	look := func(e packed.Element) bool {
-		if want.Is(e) {
-			if skip--; skip < 0 {
-				c.Reply.Int(int64(at))
-				found++
-			}
+	mark, found := c.Reply.Later(), int64(0)
+	l.Search(c.Argv[2], n, s.rank < 0, func(i int) bool {
+		if skip--; skip < 0 {
+			c.Reply.Int(int64(i))
+			found++
 		}
-		at += step
 		return found == 0 || found != s.count
-	}
-	if back {
-		l.EachBack(at, n, look)
-	} else {
-		l.Each(at, n, look)
-	}
+	})
 	if s.many {
 		c.Reply.EndArray(mark, int(found))
 	} else if found == 0 {

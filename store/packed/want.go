@@ -1,0 +1,121 @@
+package packed
+
+import (
+	"bytes"
+
+	"valkey/internal/integer"
+)
+
+// Want is a text that many elements are compared with.
+type Want struct {
+	text  []byte
+	num   int64
+	isNum bool
+}
+
+// Wanted makes one.
+func Wanted(text []byte) Want {
+	n, ok := integer.Parse(text)
+	return Want{text, n, ok}
+}
+
+// Is is Element.Equal.
+func (w *Want) Is(e Element) bool {
+	if e.IsNum {
+		return w.isNum && w.num == e.Num
+	}
+	return bytes.Equal(e.Text, w.text)
+}
+
+// rulesOut tells from a byte or two that the short element run[from:to] is not the wanted one. Texts mostly differ at
+// their end, and numbers in their lowest byte.
+func (w *Want) rulesOut(run []byte, from, to int) bool {
+	c := run[from]
+	if c&int13 == text6 {
+		n := len(w.text)
+		return to-from-2 != n || n > 0 && run[to-2] != w.text[n-1]
+	}
+	if c >= text6 {
+		c = run[from+1]
+	}
+	return !w.isNum || c != byte(w.num)
+}
+
+// Match is an element that a search has found.
+type Match struct {
+	From, To int // its offsets in the run
+	Passed   int // elements that the search looked at before it
+}
+
+// Find looks at up to limit elements for the wanted one: after an offset, or before it.
+func (w *Want) Find(run []byte, at, limit int, back bool) (m Match, ok bool) {
+	if back {
+		return w.findBack(run, at, limit)
+	}
+	for n := 0; n < limit && at < len(run); n++ {
+		size := shortSize(run[at])
+		if size == 0 || !w.rulesOut(run, at, at+size) {
+			var e Element
+			if e, size = First(run[at:]); w.Is(e) {
+				return Match{at, at + size, n}, true
+			}
+		}
+		at += size
+	}
+	return Match{}, false
+}
+
+func (w *Want) findBack(run []byte, at, limit int) (m Match, ok bool) {
+	const shortMax = 1 << 6 // the longest short element, without the length behind it
+	for n := 0; n < limit && at > 0; n++ {
+		size := int(run[at-1]) + 1
+		if size > shortMax+1 || shortSize(run[at-size]) == 0 || !w.rulesOut(run, at-size, at) {
+			var e Element
+			if e, size = Last(run[:at]); w.Is(e) {
+				return Match{at - size, at, n}, true
+			}
+		}
+		at -= size
+	}
+	return Match{}, false
+}
+
+// FindKey looks among the first elements of a run of pairs. It returns the offset and the number of the pair.
+func (w *Want) FindKey(run []byte) (at, pair int, ok bool) {
+	for ; at < len(run); pair++ {
+		size := shortSize(run[at])
+		if size == 0 || !w.rulesOut(run, at, at+size) {
+			var e Element
+			if e, size = First(run[at:]); w.Is(e) {
+				return at, pair, true
+			}
+		}
+		at += size
+		if size = shortSize(run[at]); size == 0 {
+			size = Size(run[at:])
+		}
+		at += size
+	}
+	return at, pair, false
+}
+
+// Search hands the index of each wanted element to found, until that returns false. It looks at up to limit elements
+// of a run from its head, or from its tail, and counts them from there.
+func (w *Want) Search(run []byte, limit int, back bool, found func(i int) bool) (more bool) {
+	at := 0
+	if back {
+		at = len(run)
+	}
+	for i := 0; ; i++ {
+		m, ok := w.Find(run, at, limit-i, back)
+		if !ok {
+			return true
+		}
+		if i += m.Passed; !found(i) {
+			return false
+		}
+		if at = m.To; back {
+			at = m.From
+		}
+	}
+}
