@@ -111,3 +111,16 @@ func TestParse(t *testing.T) {
 		}
 	}
 }
+
+func TestParseShortAgreesWithStrconv(t *testing.T) {
+	for _, text := range []string{
+		"0", "-0", "-0.0", ".5", "5.", "0.1", "-123.456", "9007199254740993", "9999999999999999", ".123456789012345",
+		"1234567.12345678", "1.2.3", "1..", ".", "-", "-.", "--1", "",
+	} {
+		got, err := Parse([]byte(text))
+		want, wantErr := strconv.ParseFloat(text, 64)
+		if math.Float64bits(got) != math.Float64bits(want) || (err == nil) != (wantErr == nil) {
+			t.Errorf("%q: %v, %v", text, got, err)
+		}
+	}
+}

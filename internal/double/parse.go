@@ -15,6 +15,9 @@ var (
 // Parse reads a decimal number or an infinity; hexadecimal digits, blanks and NaN are none. Of a number beyond the
 // range it returns ErrRange with the infinity or zero that is nearest.
 func Parse(text []byte) (float64, error) {
+	if f, ok := parseShort(text); ok {
+		return f, nil
+	}
 	nonzero := false // a digit before the exponent
 	exponent := false
 	for _, c := range text {
@@ -36,6 +39,33 @@ func Parse(text []byte) (float64, error) {
 		return f, ErrRange
 	}
 	return f, nil
+}
+
+// divisors are the powers of ten that the digits of a short number are divided by.
+var divisors = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
+
+// parseShort reads the usual number: a minus or none, and a few digits with a point or none. Either there is no point, or
+// digits and divisor are exact: the result is rounded once.
+func parseShort(text []byte) (f float64, ok bool) {
+	sign := 1.0
+	if len(text) > 0 && text[0] == '-' {
+		sign, text = -1, text[1:]
+	}
+	if len(text) == 0 || len(text) > len(divisors) {
+		return 0, false
+	}
+	digits, decimals := int64(0), 0
+	for i, c := range text {
+		switch {
+		case c-'0' <= 9:
+			digits = digits*10 + int64(c-'0')
+		case c == '.' && decimals == 0 && i+1 < len(text):
+			decimals = len(text) - 1 - i
+		default:
+			return 0, false
+		}
+	}
+	return sign * float64(digits) / divisors[decimals], true
 }
 
 // infinity reads "inf" or "infinity" in any case, with a sign or none.

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"bytes"
+	"math"
 
 	"valkey/store/mem"
 )
@@ -24,6 +25,9 @@ func MemberBound(member []byte, after bool) Bound {
 	return Bound{member: member, text: true, after: after}
 }
 
+// End is the place after all entries.
+func End() Bound { return Bound{key: math.MaxUint64, score: true, after: true} }
+
 // EntryBound is the place before, or after, the entry with a score and member.
 func EntryBound(score float64, member []byte, after bool) Bound {
 	return Bound{key: Order(score), member: member, score: true, text: true, after: after}
@@ -35,6 +39,15 @@ func (b *Bound) Behind(score float64, member []byte) bool {
 		return before
 	}
 	return b.behindMember(member)
+}
+
+// Precedes reports whether a member's bound, or End, lies before another.
+func (b *Bound) Precedes(o *Bound) bool {
+	if !b.text || !o.text {
+		return b.text
+	}
+	c := bytes.Compare(b.member, o.member)
+	return c < 0 || c == 0 && !b.after && o.after
 }
 
 // behindKey answers by the score alone, if that is enough.

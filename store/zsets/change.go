@@ -58,10 +58,13 @@ func put(ed *store.Edit, s Set, p *Place, member []byte, score float64) {
 func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 	var room [scoreBytesMax]byte
 	tail := appendScore(room[:0], score)
+	if p.keepSign && isNegativeZero(score) {
+		tail = packed.Append(room[:0], []byte("-0"))
+	}
 	bound := tree.EntryBound(score, member, false)
 	to := len(s.run())
 	if !s.endsBefore(&bound) {
-		_, to = s.seek(&bound)
+		_, to = s.seek(&bound, 0, 0)
 	}
 	old, from, count := len(s.run()), p.at, s.Len()
 	gone := 0 // what the old self takes
@@ -117,6 +120,26 @@ func grow(ed *store.Edit) Set {
 	v := ed.Resize(store.Skiplist, refBytes)
 	copy(v.Body, big.Body)
 	return Set{v}
+}
+
+// shrink turns a big set that no cut walks into a small one, if the limits allow it.
+func shrink(ed *store.Edit) {
+	s := Set{ed.Value()}
+	if s.Len() > s.Limits.ZSet.Entries {
+		return
+	}
+	body := binary.LittleEndian.AppendUint32(nil, uint32(s.Len()))
+	var c Cursor
+	for c.Seek(s, 0, false); c.Next(); {
+		if len(c.Member()) > s.Limits.ZSet.Value || len(body)+len(c.Member()) > store.PackedBytesMax {
+			return
+		}
+		body = appendScore(packed.Append(body, c.Member()), c.Score())
+	}
+	for more := true; more; {
+		more = Kind{}.Free(s.Value, removeBatch)
+	}
+	copy(ed.Resize(store.Listpack, len(body)).Body, body)
 }
 
 func newRoot(a *mem.Arena) mem.Ref {

@@ -112,8 +112,9 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errNaN
 	}
 	s := Set{ed.Value()}
-	negativeZero := e.Score == 0 && math.Signbit(e.Score) && e.Tag != fromPacked // only a big set keeps the sign
-	if !s.big() && (negativeZero || int(e.Total) > s.Limits.ZSet.Entries) {
+	// A small set has no -0, and only the last member settles whether the set is small.
+	mayKeepSign := isNegativeZero(e.Score) && e.Tag != fromPacked
+	if !s.big() && (mayKeepSign || int(e.Total) > s.Limits.ZSet.Entries) {
 		s = grow(ed)
 	}
 	var p Place
@@ -124,9 +125,13 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	case p.Found:
 		return errTwice
 	case e.Tag == fromPacked && s.Len() < s.Limits.ZSet.Entries:
+		p.keepSign = true
 		put(ed, s, &p, e.Key, e.Score)
 	default:
 		Put(ed, &p, e.Key, e.Score)
+	}
+	if s.big() && s.Len() == int(e.Total) {
+		shrink(ed)
 	}
 	return nil
 }

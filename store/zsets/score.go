@@ -1,6 +1,8 @@
 package zsets
 
 import (
+	"math"
+
 	"valkey/internal/double"
 	"valkey/store/packed"
 )
@@ -17,6 +19,8 @@ func appendScore(run []byte, score float64) []byte {
 	var text [double.TextMax]byte
 	return packed.Append(run, double.Append(text[:0], score))
 }
+
+func isNegativeZero(score float64) bool { return score == 0 && math.Signbit(score) }
 
 // scoreOf reads a score from a run.
 func scoreOf(e packed.Element) float64 {

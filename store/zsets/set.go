@@ -14,7 +14,6 @@ import (
 	"encoding/binary"
 	"unsafe"
 
-	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/index"
 	"valkey/store/mem"
@@ -86,6 +85,9 @@ type Place struct {
 	hash uint64  // in a big set
 	ref  mem.Ref // of the entry there
 	at   int     // where the member begins in a run
+	rank int     // in a run
+
+	keepSign bool // a score of -0 goes into a run as it is: old files have it there
 }
 
 // Find looks for a member.
@@ -97,17 +99,10 @@ func (s Set) Find(member []byte) (p Place) {
 		}
 		return p
 	}
-	run := s.run()
-	n, isNum := integer.Parse(member)
-	for p.at < len(run) {
-		e, size := packed.First(run[p.at:])
-		if e.IsNum == isNum && (isNum && e.Num == n || !isNum && string(e.Text) == string(member)) {
-			score, _ := packed.First(run[p.at+size:])
-			p.Found, p.Score = true, scoreOf(score)
-			return p
-		}
-		p.at += size
-		p.at += packed.Size(run[p.at:])
+	run, want := s.run(), packed.Wanted(member)
+	if p.at, p.rank, p.Found = want.FindKey(run); p.Found {
+		score, _ := packed.First(run[packed.Advance(run, p.at, 1):])
+		p.Score = scoreOf(score)
 	}
 	return p
 }
@@ -142,36 +137,5 @@ func (s Set) Rank(member []byte) (rank int, score float64, ok bool) {
 		t := s.order()
 		return t.Rank(tree.EntryBound(p.Score, member, false)), p.Score, true
 	}
-	run := s.run()
-	for at := 0; at < p.at; rank++ {
-		at += packed.Size(run[at:])
-		at += packed.Size(run[at:])
-	}
-	return rank, p.Score, true
-}
-
-// Before returns how many members are before a bound.
-func (s Set) Before(b tree.Bound) int {
-	if s.big() {
-		t := s.order()
-		return t.Rank(b)
-	}
-	rank, _ := s.seek(&b)
-	return rank
-}
-
-// seek returns how many members of a small set are before a bound, and the bytes that they take.
-func (s Set) seek(b *tree.Bound) (rank, at int) {
-	run := s.run()
-	var room [packed.IntTextMax]byte
-	for at < len(run) {
-		member, size := packed.First(run[at:])
-		score, more := packed.First(run[at+size:])
-		if !b.Behind(scoreOf(score), member.Bytes(&room)) {
-			break
-		}
-		at += size + more
-		rank++
-	}
-	return rank, at
+	return p.rank, p.Score, true
 }

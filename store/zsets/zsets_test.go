@@ -237,7 +237,7 @@ func TestRanks(t *testing.T) {
 						n++
 					}
 				}
-				if got := s.Before(tree.ScoreBound(e.Score, after)); got != n {
+				if got, _ := s.Ranks(&zsets.Range{Min: tree.ScoreBound(e.Score, after), Max: tree.End()}); got != n {
 					t.Fatalf("%d before %v (%v), want %d", got, e.Score, after, n)
 				}
 			}
@@ -375,5 +375,35 @@ func TestGather(t *testing.T) {
 				t.Errorf("%q: %v, want %v", c.Member(), c.Score(), want[string(c.Member())])
 			}
 		}
+	}
+}
+
+// TestLoadedNegativeZero: the size of a loaded set decides its encoding, and a small one keeps only a packed -0.
+func TestLoadedNegativeZero(t *testing.T) {
+	st := newStore(t)
+	for _, c := range []struct {
+		other    string
+		tag      uint8
+		encoding store.Encoding
+		negative bool
+	}{
+		{"short", 0, store.Listpack, false},
+		{strings.Repeat("long", 20), 0, store.Skiplist, true},
+		{"packed", 1, store.Listpack, true},
+	} {
+		ed := newSet(st, c.other)
+		for _, e := range []store.Element{{Key: []byte("m"), Score: math.Copysign(0, -1)}, {Key: []byte(c.other)}} {
+			e.Total, e.Tag = 2, c.tag
+			if err := (zsets.Kind{}).Add(&ed, e); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := zsets.Set{Value: ed.End().Value()}
+		if p := s.Find([]byte("m")); s.Encoding != c.encoding || !p.Found || math.Signbit(p.Score) != c.negative {
+			t.Errorf("beside %s: %v in encoding %v", c.other, p.Score, s.Encoding)
+		}
+	}
+	if err := st.Check(); err != nil {
+		t.Error(err)
 	}
 }

@@ -50,8 +50,8 @@ func (s *search) run(set zsets.Set) []found {
 	names := bytes.Buffer{}
 	for _, r := range s.cover() {
 		var cur zsets.Cursor
-		left := set.Before(tree.ScoreBound(r.to, false)) - set.Before(tree.ScoreBound(r.from, false))
-		for cur.Seek(set, set.Before(tree.ScoreBound(r.from, false)), false); left > 0 && cur.Next(); left-- {
+		from, to := set.Ranks(&zsets.Range{Min: tree.ScoreBound(r.from, false), Max: tree.ScoreBound(r.to, false)})
+		for cur.Seek(set, from, false); from < to && cur.Next(); from++ {
 			f := found{score: cur.Score()}
 			f.position = pointOf(f.score)
 			var ok bool

@@ -3,6 +3,7 @@ package zsets
 import (
 	"bytes"
 	"errors"
+	"strconv"
 
 	"valkey/internal/double"
 	"valkey/server/engine"
@@ -10,68 +11,90 @@ import (
 	"valkey/store/zsets"
 )
 
-// bound is an end of a range: a place between members, or behind all of them.
-type bound struct {
-	tree.Bound
-	last bool
-}
-
-// rank returns how many members are before the bound.
-func (b *bound) rank(s zsets.Set) int {
-	if b.last {
-		return s.Len()
-	}
-	return s.Before(b.Bound)
-}
-
-// parseBound reads the lower or upper end of a range.
-type parseBound func(arg []byte, upper bool) (bound, error)
-
 // scoreBound reads a score, with "(" before it if it is not in the range. What follows a zero byte does not count.
-func scoreBound(arg []byte, upper bool) (bound, error) {
+func scoreBound(arg []byte, upper bool) (tree.Bound, error) {
 	arg, without := bytes.CutPrefix(arg, []byte("("))
 	if text, _, _ := bytes.Cut(arg, []byte{0}); len(text) > 0 {
 		score, err := double.Parse(text)
 		if errors.Is(err, double.ErrSyntax) {
-			return bound{}, errScoreRange
+			return tree.Bound{}, errScoreRange
 		}
-		return bound{Bound: tree.ScoreBound(score, upper != without)}, nil
+		return tree.ScoreBound(score, upper != without), nil
 	}
-	return bound{Bound: tree.ScoreBound(0, upper != without)}, nil
+	return tree.ScoreBound(0, upper != without), nil
 }
 
 // memberBound reads a member behind "[" or "(", or "-" and "+", which are before and behind all.
-func memberBound(arg []byte, upper bool) (bound, error) {
+func memberBound(arg []byte, upper bool) (tree.Bound, error) {
 	if len(arg) == 0 {
-		return bound{}, errMemberRange
+		return tree.Bound{}, errMemberRange
 	}
 	switch alone := len(arg) == 1 || arg[1] == 0; {
 	case arg[0] == '[':
-		return bound{Bound: tree.MemberBound(arg[1:], upper)}, nil
+		return tree.MemberBound(arg[1:], upper), nil
 	case arg[0] == '(':
-		return bound{Bound: tree.MemberBound(arg[1:], !upper)}, nil
+		return tree.MemberBound(arg[1:], !upper), nil
 	case arg[0] == '-' && alone:
-		return bound{Bound: tree.MemberBound(nil, false)}, nil
+		return tree.MemberBound(nil, false), nil
 	case arg[0] == '+' && alone:
-		return bound{last: true}, nil
+		return tree.End(), nil
 	}
-	return bound{}, errMemberRange
+	return tree.Bound{}, errMemberRange
 }
 
-// span is a range by score or member.
-type span struct{ from, to bound }
+// span is a range by score or by member.
+type span struct {
+	zsets.Range
+	lex bool
+	all bool // from "-" to "+"
+}
 
 // parse reads the ends of the range from arguments min and max.
-func (sp *span) parse(c *engine.Call, least, most int, parse parseBound) (err error) {
-	if sp.from, err = parse(c.Argv[least], false); err != nil {
+func (sp *span) parse(c *engine.Call, least, most int, b by) (err error) {
+	parse := scoreBound
+	if sp.lex = b == byMember; sp.lex {
+		parse, sp.all = memberBound, string(c.Argv[least]) == "-" && string(c.Argv[most]) == "+"
+	}
+	if sp.Min, err = parse(c.Argv[least], false); err != nil {
 		return err
 	}
-	sp.to, err = parse(c.Argv[most], true)
+	sp.Max, err = parse(c.Argv[most], true)
 	return err
 }
 
-// ranks returns the range as ranks, of which the second is not in it.
-func (sp *span) ranks(s zsets.Set) (from, to int) {
-	from = sp.from.rank(s)
-	return from, max(from, sp.to.rank(s))
+// ranks returns a page of the range as ranks, of which the second is not in it.
+func (sp *span) ranks(s zsets.Set, p zsets.Page) (from, to int) {
+	if sp.lex {
+		return s.LexRanks(&sp.Range, p)
+	}
+	return p.Of(s.Ranks(&sp.Range))
+}
+
+// count returns how many members the range has.
+func (sp *span) count(s zsets.Set) int {
+	if sp.lex {
+		return s.LexCount(&sp.Range)
+	}
+	from, to := s.Ranks(&sp.Range)
+	return to - from
+}
+
+// ranksToRemove returns the ranks that the removal of the range takes.
+func (sp *span) ranksToRemove(s zsets.Set) (from, to int) {
+	if sp.lex {
+		return s.LexRanksToRemove(&sp.Range)
+	}
+	return s.Ranks(&sp.Range)
+}
+
+// ambiguous reports whether another server might find other members in the range. A range of texts over mixed scores
+// depends on the set's encoding, and in Valkey on chance, so a write by such a range is propagated by rank.
+func (sp *span) ambiguous(s zsets.Set) bool { return sp.lex && !sp.all && s.MixedScores() }
+
+// rankWords returns the ranks from up to to as the arguments start and stop.
+func rankWords(from, to int) (start, stop []byte) {
+	if from == to {
+		from, to = 1, 1 // a stop of -1 would mean the last member
+	}
+	return strconv.AppendInt(nil, int64(from), 10), strconv.AppendInt(nil, int64(to-1), 10)
 }

@@ -235,7 +235,7 @@ func fillUnion(ed *store.Edit, o *combineOptions) {
 	g := zsets.Gather(ed, all[len(all)-1].len())
 	for i := range all {
 		all[i].each(func(member []byte, score float64) bool {
-			score = number(score * all[i].weight)
+			score = number(all[i].weighted(score))
 			at, added := g.Score(member)
 			if added {
 				*at = score
@@ -262,13 +262,13 @@ func fillIntersection(ed *store.Edit, o *combineOptions) {
 func (o *combineOptions) common(yield func(member []byte, score float64) bool) {
 	all := o.fromSmallest()
 	all[0].each(func(member []byte, score float64) bool {
-		score = number(score * all[0].weight)
+		score = number(all[0].weighted(score))
 		for i := range all[1:] {
 			other, ok := all[i+1].find(member)
 			if !ok {
 				return true
 			}
-			score = o.aggregate(score, other*all[i+1].weight)
+			score = o.aggregate(score, all[i+1].weighted(other))
 		}
 		return yield(member, score)
 	})

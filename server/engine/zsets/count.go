@@ -8,12 +8,12 @@ import (
 // The commands that count members within a range.
 var (
 	ZCount = count("zcount", "2.0.0", "Counts the members within a range of scores.",
-		scoreBound, command.Dbl("min"), command.Dbl("max"))
+		byScore, command.Dbl("min"), command.Dbl("max"))
 	ZLexCount = count("zlexcount", "2.8.9", "Counts the members within a range of texts, where all scores are the same.",
-		memberBound, command.Str("min"), command.Str("max"))
+		byMember, command.Str("min"), command.Str("max"))
 )
 
-func count(name, since, summary string, parse parseBound, least, most command.Arg) engine.Command {
+func count(name, since, summary string, b by, least, most command.Arg) engine.Command {
 	return engine.Command{
 		Spec: command.Spec{
 			Name: name, Group: command.GroupSortedSet, Since: since,
@@ -26,15 +26,14 @@ func count(name, since, summary string, parse parseBound, least, most command.Ar
 		},
 		Run: func(c *engine.Call) error {
 			var sp span
-			if err := sp.parse(c, 2, 3, parse); err != nil {
+			if err := sp.parse(c, 2, 3, b); err != nil {
 				return err
 			}
 			s, err := read(c, 1)
 			if err != nil {
 				return err
 			}
-			from, to := sp.ranks(s)
-			c.Reply.Int(int64(to - from))
+			c.Reply.Int(int64(sp.count(s)))
 			return nil
 		},
 	}

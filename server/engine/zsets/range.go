@@ -132,11 +132,8 @@ func (o *rangeOptions) parse(c *engine.Call, i int, store bool) error {
 	if o.down {
 		least, most = most, least
 	}
-	switch o.by {
-	case byScore:
-		return o.span.parse(c, least, most, scoreBound)
-	case byMember:
-		return o.span.parse(c, least, most, memberBound)
+	if o.by != byRank {
+		return o.span.parse(c, least, most, o.by)
 	}
 	var err error
 	if o.first, err = c.Int(i); err == nil {
@@ -186,21 +183,14 @@ func (o *rangeOptions) ranks(s zsets.Set) (from, to int) {
 		}
 		return from, to
 	}
-	from, to = o.span.ranks(s)
-	n := int64(to - from)
-	if o.offset < 0 || o.offset >= n {
-		return from, from
+	if o.offset < 0 {
+		return 0, 0
 	}
-	count := n - o.offset
-	if o.count >= 0 {
-		count = min(count, o.count)
+	page := zsets.Page{Offset: int(o.offset), Count: int(o.count), Down: o.down}
+	if o.count < 0 {
+		page.Count = s.Len()
 	}
-	if o.down {
-		to -= int(o.offset)
-		return to - int(count), to
-	}
-	from += int(o.offset)
-	return from, from + int(count)
+	return o.span.ranks(s, page)
 }
 
 func zRange(c *engine.Call, b by, down bool) error {
@@ -260,15 +250,22 @@ func zRangeStore(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
+	from, to := o.ranks(s)
 	w := c.WriteAny(c.Key(1))
+	// In a big set Valkey counts a negative offset from the other end.
+	propagateByRank := (o.span.ambiguous(s) || o.offset < 0) && (from < to || w.Exists())
 	n := w.Result(kind, func(ed *store.Edit) {
-		from, to := o.ranks(s)
 		zsets.Expect(ed, to-from, 0)
 		var cur zsets.Cursor
-		for cur.Seek(s, from, false); from < to && cur.Next(); from++ {
+		cur.Seek(s, from, false)
+		for left := to - from; left > 0 && cur.Next(); left-- {
 			zsets.Append(ed, cur.Member(), cur.Score())
 		}
 	}, configs.NotifyZset, "zrangestore")
+	if propagateByRank {
+		start, stop := rankWords(from, to)
+		c.Effect(c.Argv[0], c.Argv[1], c.Argv[2], start, stop)
+	}
 	c.Reply.Int(int64(n))
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/server/engine"
-	"valkey/server/engine/args"
 	"valkey/store"
 	"valkey/store/zsets"
 )
@@ -46,42 +45,15 @@ func zRem(c *engine.Call) error {
 // The commands that remove the members within a range.
 var (
 	ZRemRangeByRank = removeRange("zremrangebyrank", "2.0.0", "Removes the members within a range of ranks.",
-		parseRanks, command.Int("start"), command.Int("stop"))
+		byRank, command.Int("start"), command.Int("stop"))
 	ZRemRangeByScore = removeRange("zremrangebyscore", "1.2.0", "Removes the members within a range of scores.",
-		parseSpan(scoreBound), command.Dbl("min"), command.Dbl("max"))
+		byScore, command.Dbl("min"), command.Dbl("max"))
 	ZRemRangeByLex = removeRange("zremrangebylex", "2.8.9",
 		"Removes the members within a range of texts, where all scores are the same.",
-		parseSpan(memberBound), command.Str("min"), command.Str("max"))
+		byMember, command.Str("min"), command.Str("max"))
 )
 
-// ranksOf finds a range in a set.
-type ranksOf func(zsets.Set) (from, to int)
-
-func parseRanks(c *engine.Call) (ranksOf, error) {
-	first, err := c.Int(2)
-	if err != nil {
-		return nil, err
-	}
-	last, err := c.Int(3)
-	if err != nil {
-		return nil, err
-	}
-	return func(s zsets.Set) (from, to int) { return args.Elements(first, last, s.Len()) }, nil
-}
-
-func parseSpan(parse parseBound) func(c *engine.Call) (ranksOf, error) {
-	return func(c *engine.Call) (ranksOf, error) {
-		var sp span
-		if err := sp.parse(c, 2, 3, parse); err != nil {
-			return nil, err
-		}
-		return sp.ranks, nil
-	}
-}
-
-func removeRange(
-	name, since, summary string, parse func(*engine.Call) (ranksOf, error), least, most command.Arg,
-) engine.Command {
+func removeRange(name, since, summary string, b by, least, most command.Arg) engine.Command {
 	return engine.Command{
 		Spec: command.Spec{
 			Name: name, Group: command.GroupSortedSet, Since: since,
@@ -92,22 +64,34 @@ func removeRange(
 			Keys:       []command.KeySpec{command.KeyAt(1, command.RW, command.Delete)},
 			Args:       []command.Arg{command.KeyArg("key", 0), least, most},
 		},
-		Run: func(c *engine.Call) error {
-			ranks, err := parse(c)
-			if err != nil {
-				return err
-			}
-			w, err := c.Write(c.Key(1), store.ZSet)
-			if err != nil {
-				return err
-			}
-			from, to := ranks(zsets.Of(w.Entry()))
-			if from < to {
-				zsets.RemoveRange(w.Edit(kind), from, to)
-				w.DoneMany(to-from, configs.NotifyZset, name)
-			}
-			c.Reply.Int(int64(to - from))
-			return nil
-		},
+		Run: func(c *engine.Call) error { return zRemRange(c, b, name) },
 	}
+}
+
+func zRemRange(c *engine.Call, b by, event string) error {
+	o := rangeOptions{by: b}
+	if err := o.parse(c, 2, false); err != nil {
+		return err
+	}
+	w, err := c.Write(c.Key(1), store.ZSet)
+	if err != nil {
+		return err
+	}
+	s := zsets.Of(w.Entry())
+	var from, to int
+	if b == byRank {
+		from, to = o.ranks(s)
+	} else {
+		from, to = o.span.ranksToRemove(s)
+	}
+	if from < to {
+		if o.span.ambiguous(s) {
+			start, stop := rankWords(from, to)
+			c.Effect([]byte("ZREMRANGEBYRANK"), c.Argv[1], start, stop)
+		}
+		zsets.RemoveRange(w.Edit(kind), from, to)
+		w.DoneMany(to-from, configs.NotifyZset, event)
+	}
+	c.Reply.Int(int64(to - from))
+	return nil
 }

@@ -68,3 +68,7 @@ func (s *source) find(member []byte) (score float64, ok bool) {
 	p := s.zset.Find(member)
 	return p.Score, p.Found
 }
+
+// weighted multiplies a score by the source's weight. The conversion rounds the product, which the compiler could
+// otherwise fuse with a sum on some processors.
+func (s *source) weighted(score float64) float64 { return float64(score * s.weight) }
