@@ -312,13 +312,13 @@ func TestMigrateGivesUpInTime(t *testing.T) {
 	a.expect("-IOERR error or timeout reading to target instance")
 	a.do("value", "GET", "k")
 	g.l.Close()
-	a.do("-IOERR error or timeout connecting to the client", words...)
+	a.do("-IOERR error or timeout writing to target instance", words...)
 	a.do("+NOKEY", g.migrate("none")...)
 	a.do("+OK", "MULTI")
 	a.do("+QUEUED", words...)
 	a.send("EXEC")
 	a.expect("*1")
-	a.expect("-IOERR error or timeout connecting to the client")
+	a.expect("-IOERR error or timeout writing to target instance")
 	a.do("value", "GET", "k")
 }
 

@@ -51,3 +51,11 @@ func TestLoadingWords(t *testing.T) {
 		}
 	}
 }
+
+func TestMonitorHearsNothingAfterQuit(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	s.Step("run", "c2: MONITOR")
+	if got := s.Step("run", "c2: QUIT\nPING"); !strings.Contains(got, "OK") || strings.Contains(got, `"`) {
+		t.Error(got)
+	}
+}

@@ -41,7 +41,7 @@ func (e *Engine) feedMonitors(c *Call) {
 	}
 	line = append(line, "\r\n"...)
 	for _, m := range e.Monitors {
-		if m.Silenced() {
+		if m.Silenced() || m.CloseAfter {
 			continue
 		}
 		m.Push(line)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"syscall"
 	"time"
 
 	"valkey/frontend/resp"
@@ -194,6 +195,10 @@ func (t *attempt) connect() error {
 	conn, err := shell.Dial(ctx, t.c.address, "", secured)
 	if err != nil {
 		t.fail(err)
+		// Valkey does not check the outcome of a plain connect, and learns of a refusal when it writes.
+		if secured == nil && errors.Is(err, syscall.ECONNREFUSED) {
+			return errWriting
+		}
 		return errConnecting
 	}
 	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() }) // ends what the sender waits for
