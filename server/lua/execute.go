@@ -1,9 +1,6 @@
 package lua
 
-import (
-	"math"
-	"unsafe"
-)
+import "unsafe"
 
 // execute runs the Lua function of the current frame, and those that it calls, until the frame stop is the current one
 // again. It is true when the coroutine has yielded instead.
@@ -170,11 +167,16 @@ load:
 		case opMod:
 			x, y := operand(r, k, i.b()), operand(r, k, i.c())
 			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
-				r[a].setNumber(x.n - math.Floor(x.n/y.n)*y.n)
+				r[a].setNumber(modulo(x.n, y.n))
 				continue
 			}
 			goto arithmetic
 		case opPow:
+			x, y := operand(r, k, i.b()), operand(r, k, i.c())
+			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
+				r[a].setNumber(power(x.n, y.n))
+				continue
+			}
 			goto arithmetic
 		case opMinus:
 			if x := &r[i.rb()]; x.p == unsafe.Pointer(&numberTag) {

@@ -1,6 +1,10 @@
 package lua
 
-import "math"
+import (
+	"math"
+
+	"valkey/internal/crmath"
+)
 
 // openMath registers in Valkey's order, which pairs(math) shows.
 func openMath(s *State) {
@@ -19,21 +23,21 @@ var mathFunctions = []struct {
 	f    GoFunction
 }{
 	{"abs", mathAbs},
-	{"acos", ofOne(math.Acos)},
-	{"asin", ofOne(math.Asin)},
-	{"atan2", ofTwo(func(y, x float64) float64 { return withNaN(math.Atan2(y, x), x, y) })},
-	{"atan", ofOne(math.Atan)},
+	{"acos", ofOne(crmath.Acos)},
+	{"asin", ofOne(crmath.Asin)},
+	{"atan2", ofTwo(func(y, x float64) float64 { return withNaN(crmath.Atan2(y, x), x, y) })},
+	{"atan", ofOne(crmath.Atan)},
 	{"ceil", ofOne(math.Ceil)},
-	{"cosh", ofOne(math.Cosh)},
-	{"cos", ofOne(indefinite(math.Cos))},
+	{"cosh", ofOne(crmath.Cosh)},
+	{"cos", ofOne(indefinite(crmath.Cos))},
 	{"deg", ofOne(func(x float64) float64 { return x / (math.Pi / 180) })},
-	{"exp", ofOne(math.Exp)},
+	{"exp", ofOne(crmath.Exp)},
 	{"floor", ofOne(math.Floor)},
 	{"fmod", ofTwo(remainder)},
 	{"frexp", mathFrexp},
 	{"ldexp", mathLdexp},
-	{"log10", ofOne(math.Log10)},
-	{"log", ofOne(indefinite(math.Log))},
+	{"log10", ofOne(crmath.Log10)},
+	{"log", ofOne(indefinite(crmath.Log))},
 	{"max", mathMax},
 	{"min", mathMin},
 	{"modf", mathModf},
@@ -41,11 +45,11 @@ var mathFunctions = []struct {
 	{"rad", ofOne(func(x float64) float64 { return x * (math.Pi / 180) })},
 	{"random", mathRandom},
 	{"randomseed", mathRandomSeed},
-	{"sinh", ofOne(math.Sinh)},
-	{"sin", ofOne(indefinite(math.Sin))},
+	{"sinh", ofOne(crmath.Sinh)},
+	{"sin", ofOne(indefinite(crmath.Sin))},
 	{"sqrt", ofOne(math.Sqrt)},
-	{"tanh", ofOne(math.Tanh)},
-	{"tan", ofOne(indefinite(math.Tan))},
+	{"tanh", ofOne(crmath.Tanh)},
+	{"tan", ofOne(indefinite(crmath.Tan))},
 }
 
 func ofOne(f func(float64) float64) GoFunction {
@@ -94,13 +98,17 @@ func withNaN(r, x, y float64) float64 {
 }
 
 func power(x, y float64) float64 {
-	if x != x && math.Abs(math.Mod(y, 2)) == 1 {
+	if x != x && math.Abs(crmath.Mod(y, 2)) == 1 {
 		return -x // C's odd powers turn the sign of a NaN round
 	}
-	return withNaN(math.Pow(x, y), x, y)
+	return withNaN(crmath.Pow(x, y), x, y)
 }
 
-func remainder(x, y float64) float64 { return withNaN(math.Mod(x, y), x, y) }
+// modulo is the operator %. The conversion rounds the product, which the compiler could otherwise fuse with the
+// difference on some processors.
+func modulo(x, y float64) float64 { return x - float64(math.Floor(x/y)*y) }
+
+func remainder(x, y float64) float64 { return withNaN(crmath.Mod(x, y), x, y) }
 
 func mathAbs(s *State) int {
 	s.Push(Number(math.Abs(s.ArgNumber(1))))

@@ -1,7 +1,5 @@
 package lua
 
-import "math"
-
 // calculate is an operator on two numbers.
 func calculate(op opcode, a, b float64) float64 {
 	switch op {
@@ -14,7 +12,7 @@ func calculate(op opcode, a, b float64) float64 {
 	case opDiv:
 		return a / b
 	case opMod:
-		return a - math.Floor(a/b)*b
+		return modulo(a, b)
 	case opPow:
 		return power(a, b)
 	}

@@ -84,7 +84,7 @@ func side(step uint) (lon, lat float64) {
 func (s *shape) roomy(b bounds, step uint) bool {
 	mid, last := s.home(step), uint32(1)<<step-1
 	wide, high := side(step)
-	edge := func(n uint32, size, limit float64) float64 { return float64(n&last)*size - limit }
+	edge := func(n uint32, size, limit float64) float64 { return float64(float64(n&last)*size) - limit }
 	return edge(mid.y+1, high, latMax)+high >= b.north && edge(mid.y-1, high, latMax) <= b.south &&
 		edge(mid.x+1, wide, lonMax)+wide >= b.east && edge(mid.x-1, wide, lonMax) <= b.west
 }
@@ -117,7 +117,7 @@ func (s *shape) covered(b bounds, step uint) bool {
 // touch reports whether a cell has a part of the bounds.
 func (b bounds) touch(x, y uint32, step uint) bool {
 	wide, high := side(step)
-	south, west := float64(y)*high-latMax, float64(x)*wide-lonMax
+	south, west := float64(float64(y)*high)-latMax, float64(float64(x)*wide)-lonMax
 	if south > b.north || south+high < b.south {
 		return false
 	}

@@ -1,6 +1,10 @@
 package geo
 
-import "math"
+import (
+	"math"
+
+	"valkey/internal/crmath"
+)
 
 // Positions are members of a sorted set whose score is a geohash of 52 bits: the surface is halved 26 times in each
 // direction, and the bits that say in which half a position lies alternate, longitude first. So near positions often
@@ -89,19 +93,43 @@ func appendText(b []byte, p point) []byte {
 // earthRadius is the mean radius in metres.
 const earthRadius = 6372797.560856
 
-func radians(degrees float64) float64 { return degrees * (math.Pi / 180) }
+// radians rounds its product by a conversion, as all of this package does where a product meets a sum: the compiler
+// would fuse the two on some processors, and the last digit of a distance would differ.
+func radians(degrees float64) float64 { return float64(degrees * (math.Pi / 180)) }
+
 func degrees(radians float64) float64 { return radians / (math.Pi / 180) }
 
+// origin is a position that distances are measured from.
+type origin struct {
+	point
+	cosLat float64
+}
+
+func originAt(p point) origin { return origin{p, crmath.Cos(radians(p.lat))} }
+
 // distance returns the metres between two positions on the sphere.
-func distance(a, b point) float64 {
+func distance(a, b point) float64 { return originAt(a).distance(b) }
+
+func (a origin) distance(b point) float64 {
 	const tiny = 1e-15 // of a sine: some nanometres
-	v := math.Sin((radians(b.lon) - radians(a.lon)) / 2)
+	v := crmath.Sin(float64((radians(b.lon) - radians(a.lon)) / 2))
 	if math.Abs(v) <= tiny {
-		return latDistance(a, b)
+		return latDistance(a.point, b)
 	}
 	from, to := radians(a.lat), radians(b.lat)
-	u := math.Sin((to - from) / 2)
-	return 2 * earthRadius * math.Asin(math.Sqrt(float64(u*u)+float64(math.Cos(from)*math.Cos(to)*v*v)))
+	u := crmath.Sin(float64((to - from) / 2))
+	return 2 * earthRadius * crmath.Asin(math.Sqrt(float64(u*u)+float64(a.cosLat*crmath.Cos(to)*v*v)))
+}
+
+// beyond tells without trigonometry that a position is certainly farther away than some metres. It bounds the
+// haversine of the distance from below, by sin(x) >= x-x³/6 and by the cosine's slope being at most 1.
+func (a origin) beyond(b point, metres float64) bool {
+	const margin = 1 + 1e-9 // for the rounding of both formulas
+	sinAtLeast := func(x float64) float64 { return max(x-x*x*x*(1./6), 0) }
+	north := math.Abs(radians(b.lat) - radians(a.lat))
+	u, v := sinAtLeast(north/2), sinAtLeast(math.Abs(radians(b.lon)-radians(a.lon))/2)
+	halfAngle := (metres + 1e-6) * (margin / (2 * earthRadius))
+	return u*u+a.cosLat*max(a.cosLat-north, 0)*v*v > halfAngle*halfAngle
 }
 
 func latDistance(a, b point) float64 { return earthRadius * math.Abs(radians(b.lat)-radians(a.lat)) }

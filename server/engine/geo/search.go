@@ -1,10 +1,6 @@
 package geo
 
 import (
-	"bytes"
-	"cmp"
-	"slices"
-
 	"valkey/configs"
 	"valkey/frontend/resp"
 	"valkey/server/engine"
@@ -36,72 +32,39 @@ type search struct {
 	event         string
 }
 
-// found is a member that a search has found.
-type found struct {
-	name     []byte
-	score    float64
-	position point
-	distance float64 // in metres
-}
-
 // run searches a sorted set.
-func (s *search) run(set zsets.Set) []found {
-	var list []found
-	names := bytes.Buffer{}
+func (s *search) run(set zsets.Set, best *ranking) {
+	middle := originAt(s.center)
 	for _, r := range s.cover() {
 		var cur zsets.Cursor
-		from, to := set.Ranks(&zsets.Range{Min: tree.ScoreBound(r.from, false), Max: tree.ScoreBound(r.to, false)})
-		for cur.Seek(set, from, false); from < to && cur.Next(); from++ {
-			f := found{score: cur.Score()}
-			f.position = pointOf(f.score)
-			var ok bool
-			if f.distance, ok = s.has(f.position); !ok {
+		rank, end := set.Ranks(&zsets.Range{Min: tree.ScoreBound(r.from, false), Max: tree.ScoreBound(r.to, false)})
+		for cur.Seek(set, rank, false); rank < end && cur.Next(); rank++ {
+			score := cur.Score()
+			p := pointOf(score)
+			if best.full && best.order == nearest && middle.beyond(p, best.worst) {
 				continue
 			}
-			f.name = keep(&names, cur.Member())
-			if list = append(list, f); s.any && int64(len(list)) == s.count {
-				return s.sorted(list)
+			metres, ok := s.has(middle, p)
+			if !ok {
+				continue
+			}
+			if best.add(metres, score, cur.Member()); s.any && int64(best.met) == s.count {
+				return
 			}
 		}
 	}
-	return s.sorted(list)
-}
-
-// keep copies a name, which dies with the next step of a cursor.
-func keep(names *bytes.Buffer, name []byte) []byte {
-	if names.Available() < len(name) {
-		*names = bytes.Buffer{} // names that were kept stay where they are
-		names.Grow(max(len(name), namesRoom))
-	}
-	from := names.Len()
-	names.Write(name)
-	return names.Bytes()[from:names.Len():names.Len()]
-}
-
-// namesRoom is the memory for names that is asked for at a time.
-const namesRoom = 4 << 10
-
-func (s *search) sorted(list []found) []found {
-	switch {
-	case s.order == nearest, s.order == unsorted && s.count > 0 && !s.any:
-		slices.SortStableFunc(list, func(a, b found) int { return cmp.Compare(a.distance, b.distance) })
-	case s.order == farthest:
-		slices.SortStableFunc(list, func(a, b found) int { return cmp.Compare(b.distance, a.distance) })
-	}
-	if s.count > 0 {
-		list = list[:min(int64(len(list)), s.count)]
-	}
-	return list
 }
 
 // finish replies the result or stores it.
 func (s *search) finish(c *engine.Call, set zsets.Set) {
-	var list []found
+	best := newRanking(s)
 	if set.Len() > 0 {
-		list = s.run(set)
+		s.run(set, &best)
 	}
+	best.sort()
+	list := best.list
 	if s.storeAt == 0 {
-		s.reply(c.Reply, list)
+		s.reply(c.Reply, &best)
 		return
 	}
 	w := c.WriteAny(c.Key(s.storeAt))
@@ -109,32 +72,32 @@ func (s *search) finish(c *engine.Call, set zsets.Set) {
 	w.Result(kind, func(ed *store.Edit) {
 		g := zsets.Gather(ed, len(list))
 		for _, f := range list {
-			score, _ := g.Score(f.name)
+			score, _ := g.Score(best.name(f))
 			if *score = f.score; s.storeDistance {
 				*score = f.distance / s.unit
 			}
 		}
 		g.End(true)
 	}, configs.NotifyZset, s.event)
-	if changes { // another server's sines differ in their last bit, and Valkey misses members at the edges of the map
+	if changes { // the C library's sines can differ in their last bit, and Valkey misses members at the edges of the map
 		w.EffectAsResult()
 	}
 	c.Reply.Int(int64(len(list)))
 }
 
-func (s *search) reply(w *resp.Writer, list []found) {
+func (s *search) reply(w *resp.Writer, best *ranking) {
 	parts := 1
 	for _, with := range []bool{s.withDistance, s.withHash, s.withPosition} {
 		if with {
 			parts++
 		}
 	}
-	w.Array(len(list))
-	for _, f := range list {
+	w.Array(len(best.list))
+	for _, f := range best.list {
 		if parts > 1 {
 			w.Array(parts)
 		}
-		w.Bulk(f.name)
+		w.Bulk(best.name(f))
 		if s.withDistance {
 			replyDistance(w, f.distance/s.unit)
 		}
@@ -142,7 +105,7 @@ func (s *search) reply(w *resp.Writer, list []found) {
 			w.Int(int64(f.score))
 		}
 		if s.withPosition {
-			replyPosition(w, f.position)
+			replyPosition(w, pointOf(f.score))
 		}
 	}
 }

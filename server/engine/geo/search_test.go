@@ -49,44 +49,106 @@ func anyShape(r *rand.Rand) shape {
 	return s
 }
 
-// TestSearchFindsAll compares what the cells have with a look at every member.
-func TestSearchFindsAll(t *testing.T) {
+// filled makes a set of n members, named by their number.
+func filled(t testing.TB, n int, place func(*rand.Rand) point) (set zsets.Set, scores []float64) {
+	t.Helper()
 	st, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 30, Kinds: []store.Kind{kind}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
+	t.Cleanup(func() {
 		if err := st.Close(); err != nil {
 			t.Error(err)
 		}
-	}()
+	})
 	r := rand.New(rand.NewPCG(36, 37))
 	ed := st.DB(0).Make([]byte("k"), st.Hash([]byte("k")), kind, store.NoExpire)
-	var scores []float64
-	for i := range 3000 {
-		score := scoreOf(somewhere(r))
+	for i := range n {
+		score := scoreOf(place(r))
 		name := fmt.Appendf(nil, "%d", i)
 		p := zsets.Set{Value: ed.Value()}.Find(name)
 		zsets.Put(&ed, &p, name, score)
 		scores = append(scores, score)
 	}
-	set := zsets.Of(ed.End())
-	for i := range 4000 {
+	return zsets.Of(ed.End()), scores
+}
+
+// TestSearchFindsAll compares what the cells have with a look at every member.
+func TestSearchFindsAll(t *testing.T) {
+	set, scores := filled(t, 3000, somewhere)
+	r := rand.New(rand.NewPCG(38, 39))
+	for i := range 2000 {
 		s := search{shape: anyShape(r)}
 		var want, got []string
+		middle := originAt(s.center)
 		for k, score := range scores {
-			if _, ok := s.has(pointOf(score)); ok {
+			if _, ok := s.has(middle, pointOf(score)); ok {
 				want = append(want, fmt.Sprint(k))
 			}
 		}
-		for _, f := range s.run(set) {
-			got = append(got, string(f.name))
-		}
+		got = s.names(set)
+		checkRanking(t, s, set, order(1+i%2), 1+r.IntN(20))
 		slices.Sort(want)
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
 			t.Fatalf("search %d, %+v: found %d, want %d; cells %v", i, s.shape, len(got), len(want), s.cover())
 		}
+	}
+}
+
+func (s search) names(set zsets.Set) (names []string) {
+	best := newRanking(&s)
+	s.run(set, &best)
+	best.sort()
+	for _, f := range best.list {
+		names = append(names, string(best.name(f)))
+	}
+	return names
+}
+
+// checkRanking compares a search for a few members with the head of one for all.
+func checkRanking(t *testing.T, s search, set zsets.Set, o order, count int) {
+	t.Helper()
+	s.order = o
+	all := s.names(set)
+	s.count = int64(count)
+	if got := s.names(set); !slices.Equal(got, all[:min(count, len(all))]) {
+		t.Fatalf("%+v: found %v of %v", s, got, all)
+	}
+}
+
+func TestNothingIsBeyondItsOwnDistance(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	for range 100_000 {
+		a, b, share := originAt(somewhere(r)), somewhere(r), math.Pow(10, -12*r.Float64()*r.Float64())
+		b = point{a.lon + (b.lon-a.lon)*share, a.lat + (b.lat-a.lat)*share}
+		if a.beyond(b, a.distance(b)) {
+			t.Fatalf("%v is beyond %v m from %v", b, a.distance(b), a)
+		}
+	}
+}
+
+// TestDistanceToTheLastDigit has the scores that Valkey stores.
+func TestDistanceToTheLastDigit(t *testing.T) {
+	member := pointOf(scoreOf(point{10, 50}))
+	for from, want := range map[point]float64{{10.007, 50}: 500.3150669346736, {10.001, 50.001}: 132.18168267867466} {
+		if got := distance(from, member); got != want {
+			t.Errorf("from %v: %v, want %v", from, got, want)
+		}
+	}
+}
+
+func BenchmarkNearest(b *testing.B) {
+	set, _ := filled(b, 100_000, func(r *rand.Rand) point { return point{13 + r.Float64(), 52 + r.Float64()} })
+	for _, count := range []int64{10, 0} {
+		b.Run(fmt.Sprint("count=", count), func(b *testing.B) {
+			s := search{shape: shape{center: point{13.5, 52.5}, radius: 80_000}, order: nearest, count: count}
+			for b.Loop() {
+				best := newRanking(&s)
+				s.run(set, &best)
+				best.sort()
+			}
+		})
 	}
 }
 

@@ -1,6 +1,10 @@
 package geo
 
-import "math"
+import (
+	"math"
+
+	"valkey/internal/crmath"
+)
 
 // shape is what a search looks within.
 type shape struct {
@@ -13,8 +17,8 @@ type shape struct {
 	width, height float64 // of a box, in metres
 }
 
-// has reports whether a position is within the shape, and how far it is from the middle, in metres.
-func (s *shape) has(p point) (metres float64, ok bool) {
+// has reports whether a position is within the shape, and how far it is from the shape's middle, in metres.
+func (s *shape) has(middle origin, p point) (metres float64, ok bool) {
 	switch {
 	case s.corners != nil:
 		if !s.surrounds(p) {
@@ -24,11 +28,13 @@ func (s *shape) has(p point) (metres float64, ok bool) {
 		if latDistance(s.center, p) > s.height/2 || distance(p, point{s.center.lon, p.lat}) > s.width/2 {
 			return 0, false
 		}
+	case middle.beyond(p, s.radius):
+		return 0, false
 	default:
-		metres = distance(s.center, p)
+		metres = middle.distance(p)
 		return metres, metres <= s.radius
 	}
-	return distance(s.center, p), true
+	return middle.distance(p), true
 }
 
 // surrounds reports whether a position is within the polygon: a ray from it to the east meets an odd number of sides.
@@ -50,11 +56,11 @@ func (s *shape) middle() {
 	var x, y, z float64
 	for _, p := range s.corners {
 		lon, lat := radians(p.lon), radians(p.lat)
-		x += math.Cos(lat) * math.Cos(lon)
-		y += math.Cos(lat) * math.Sin(lon)
-		z += math.Sin(lat)
+		x += float64(crmath.Cos(lat) * crmath.Cos(lon))
+		y += float64(crmath.Cos(lat) * crmath.Sin(lon))
+		z += crmath.Sin(lat)
 	}
-	s.center = point{degrees(math.Atan2(y, x)), degrees(math.Atan2(z, math.Sqrt(x*x+y*y)))}
+	s.center = point{degrees(crmath.Atan2(y, x)), degrees(crmath.Atan2(z, hypot(x, y)))}
 }
 
 // bounds are the longitudes and latitudes that a shape reaches. Longitudes may go past the antimeridian.
@@ -78,10 +84,10 @@ func (s *shape) bounds() bounds {
 	// The same distance is the most degrees where the shape is nearest to a pole.
 	across := lonMax * 1.0
 	if farthest := math.Abs(s.center.lat) + up; farthest < 90 {
-		across = min(across, degrees(wide/earthRadius/math.Cos(radians(farthest))))
+		across = min(across, degrees(wide/earthRadius/crmath.Cos(radians(farthest))))
 		if s.box { // its sides are chords of the circles of latitude
-			chord := math.Sin(min(wide/earthRadius/2, math.Pi/2)) / math.Cos(radians(min(farthest, latMax)))
-			across = max(across, degrees(2*math.Asin(min(chord, 1))))
+			chord := crmath.Sin(min(wide/earthRadius/2, math.Pi/2)) / crmath.Cos(radians(min(farthest, latMax)))
+			across = max(across, degrees(2*crmath.Asin(min(chord, 1))))
 		}
 	}
 	b.west, b.east = s.center.lon-across, s.center.lon+across
@@ -97,7 +103,9 @@ func (s *shape) reach(b bounds) float64 {
 			distance(s.center, point{b.west, b.south}), distance(s.center, point{b.east, b.south}),
 		)
 	case s.box:
-		return math.Hypot(s.width/2, s.height/2)
+		return hypot(s.width/2, s.height/2)
 	}
 	return s.radius
 }
+
+func hypot(x, y float64) float64 { return math.Sqrt(float64(x*x) + float64(y*y)) }
