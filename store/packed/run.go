@@ -39,25 +39,14 @@ func Advance(run []byte, at, n int) int {
 	return at
 }
 
-// shortSize is Size for the elements whose first byte tells it, and 0 for the others. It is small enough to be inlined.
+// shortSize is Size for the elements whose first byte tells it, and 0 for the others. A walk over texts is
+// quicker by this subtraction than by a second load.
 func shortSize(c byte) int {
 	if c&int13 == text6 {
 		return int(c) - text6 + 2
 	}
-	return int(numberSizes[c])
+	return int(sizes[c])
 }
-
-// numberSizes has the size of a number by its first byte.
-var numberSizes = func() (sizes [256]uint8) {
-	for c := range text6 {
-		sizes[c] = 2
-	}
-	for c := int13; c < text12; c++ {
-		sizes[c] = 3
-	}
-	sizes[int16At], sizes[int24At], sizes[int32At], sizes[int64At] = 4, 5, 6, 10
-	return sizes
-}()
 
 // CheckRun reports what is wrong with a run of so many elements.
 func CheckRun(run []byte, count int) error {
