@@ -44,8 +44,8 @@ func Parse(text []byte) (float64, error) {
 // divisors are the powers of ten that the digits of a short number are divided by.
 var divisors = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
 
-// parseShort reads the usual number: a minus or none, and a few digits with a point or none. Either there is no point, or
-// digits and divisor are exact: the result is rounded once.
+// parseShort reads the usual number: a minus or none, and a few digits with a point or none. Either there is no point,
+// or digits and divisor are exact: the result is rounded once.
 func parseShort(text []byte) (f float64, ok bool) {
 	sign := 1.0
 	if len(text) > 0 && text[0] == '-' {

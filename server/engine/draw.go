@@ -20,13 +20,16 @@ func (c *Call) DrawCount(i int) (int64, error) {
 	return n, nil
 }
 
-// Overflowing reports whether the client has been closed for the size of its output. A handler whose reply can be many
-// times larger than the data asks after each element, and then stops.
+// Overflowing reports whether the client has been closed for the size of its output, or a script will be refused the
+// reply. A handler whose reply can be many times larger than the data asks after each element, and then stops.
 func (c *Call) Overflowing() bool {
 	const step = 64 << 10 // of the reply, between two checks
 	n := len(c.Reply.Buf) / step
-	if n == 0 || c.InScript() { // a script needs the whole reply
+	if n == 0 {
 		return false
+	}
+	if c.InScript() {
+		return c.script.overflows()
 	}
 	if n != c.replySteps {
 		c.replySteps = n

@@ -63,6 +63,9 @@ const (
 
 // Wire errors of commands that scripts call.
 const (
+	// ErrScriptMemory refuses a command or a reply that is larger than all the memory of scripts.
+	ErrScriptMemory = resp.Error("ERR not enough memory")
+
 	errScriptUnknown = resp.Error("ERR Unknown command called from script")
 	errScriptArity   = resp.Error("ERR Wrong number of args calling command from script")
 	errNotInScript   = resp.Error("ERR This Valkey command is not allowed from script")

@@ -42,6 +42,7 @@ type Script struct {
 	ReadOnly  bool // nothing in it may write
 	AllowsOOM bool
 	Wrote     bool  // has called a command that writes: from then on no state of the server refuses one
+	ReplyMax  int   // bytes of the reply to a command; a longer one is an error
 	Muted     Sinks // that get nothing of what it changes
 
 	call   *Call // of the command that runs it
@@ -96,8 +97,14 @@ func (s *Script) Do(argv [][]byte, proto int) ([]byte, error) {
 		return nil, err
 	}
 	e.call(c)
+	if s.overflows() {
+		w.Buf = nil
+		return nil, ErrScriptMemory
+	}
 	return w.Buf, nil
 }
+
+func (s *Script) overflows() bool { return len(s.client.W.Buf) > s.ReplyMax }
 
 // refuse is the gate before a command of a script, in Valkey's order.
 func (s *Script) refuse(c *Call, known bool) error {

@@ -25,6 +25,12 @@ func (s *State) Push(v Value) {
 	s.top++
 }
 
+// Pop takes back the last Push.
+func (s *State) Pop() {
+	s.top--
+	s.stack[s.top] = Value{}
+}
+
 // ArgAny insists on an argument, which may be nil.
 func (s *State) ArgAny(i int) Value {
 	if i > s.args {

@@ -40,7 +40,11 @@ func (s *State) OpenDeprecated() {
 
 func baseAssert(s *State) int {
 	if !s.ArgAny(1).Truthy() {
-		s.Errorf("%s", s.OptString(2, "assertion failed!"))
+		message := s.Arg(2)
+		if text := s.OptString(2, "assertion failed!"); !message.IsString() {
+			message = s.NewString(text)
+		}
+		s.Raise(s.withPosition(1, message))
 	}
 	return s.args
 }
@@ -52,7 +56,7 @@ func baseCollect(s *State) int {
 	case "count":
 		s.Push(Number(float64(s.heap.nearly()) / 1024))
 	case "collect":
-		s.heap.walk()
+		s.heap.collect()
 		s.Push(Int(0))
 	case "stop", "restart":
 		s.Push(Int(0))
@@ -61,7 +65,7 @@ func baseCollect(s *State) int {
 	case "setpause", "setstepmul":
 		s.Push(Int(200))
 	default:
-		s.ArgError(1, "invalid option '"+what+"'")
+		s.badOption(1, what)
 	}
 	return 1
 }
@@ -73,8 +77,8 @@ func baseMemory(s *State) int {
 
 func baseError(s *State) int {
 	v, level := s.Arg(1), s.OptInt(2, 1)
-	if text, ok := v.AppendText(nil); ok && level > 0 {
-		v = s.NewString(s.Where(level) + string(text))
+	if level > 0 {
+		v = s.withPosition(level, v)
 	}
 	s.Raise(v)
 	return 0
@@ -153,7 +157,7 @@ func baseNext(s *State) int {
 // baseLoad compiles the pieces that a function gives until it gives none.
 func baseLoad(s *State) int {
 	f, name := s.argCallback(1), s.OptString(2, "=(load)")
-	var source strings.Builder
+	var source []byte
 	for {
 		s.Spend(1)
 		r, err := s.Try(f)
@@ -165,19 +169,19 @@ func baseLoad(s *State) int {
 		if len(r) == 0 || r[0].IsNil() {
 			break
 		}
-		text, ok := r[0].AppendText(nil)
-		if !ok {
+		piece, before := r[0], len(source)
+		var ok bool
+		if source, ok = s.appendText(source, piece); !ok {
 			s.Push(Value{})
 			s.Push(s.NewString(s.Where(1) + "reader function must return a string"))
 			return 2
 		}
-		if len(text) == 0 {
+		if len(source) == before {
 			break
 		}
-		s.Reserve(source.Len() + len(text))
-		source.Write(text)
+		s.hold(len(source))
 	}
-	return s.loaded(name, source.String())
+	return s.loaded(name, unsafe.String(unsafe.SliceData(source), len(source)))
 }
 
 func baseLoadString(s *State) int {
@@ -342,15 +346,8 @@ func (s *State) ToString(v Value) Value {
 		return v
 	case KindNumber:
 		return s.NewBytes(appendNumber(make([]byte, 0, numberBytesMax), v.n))
-	case KindNil:
-		return s.NewString("nil")
-	case KindBool:
-		if v.Truthy() {
-			return s.NewString("true")
-		}
-		return s.NewString("false")
 	}
-	return s.NewString(v.address())
+	return s.NewString(v.String())
 }
 
 // address is a made-up address: it is the same in each run.
@@ -437,6 +434,7 @@ func baseSetEnvironment(s *State) int {
 }
 
 func baseNewProxy(s *State) int {
+	s.heap.grow(userdataBytes)
 	u := &userdata{object: object{kind: KindUserdata, hash: s.heap.id()}}
 	switch v := s.Arg(1); v.Kind() {
 	case KindNil:

@@ -4,6 +4,7 @@ package lua
 type frame struct {
 	fn      *Function // nil: the host
 	pc      int       // next instruction, written whenever something may look
+	held    int       // bytes that it keeps in Go memory: see State.hold
 	base    int32     // its first register or argument
 	results int32     // slot that held the function, where its results go
 	want    int32     // number of results, -1: all
@@ -16,17 +17,17 @@ func (f *frame) lua() bool { return f.fn != nil && f.fn.proto != nil }
 
 const (
 	registersRoom  = 256 // what the machine sees as registers: see State.execute
-	stackSlotsMin  = 512
-	roomMin        = 48 // slots that a finished script clears
+	stackSlack     = 8   // slots behind the last register, so that a slice that starts there still points into the stack
+	stackSlotsMin  = 256 // of the main thread
+	roomMin        = 48  // slots that a finished script clears
 	framesMin      = 16
 	stackSlotsKept = 4096
 )
 
 // extend makes at least to slots usable.
 func (s *State) extend(to int) {
-	s.room = max(to, min(2*s.room, len(s.stack)-registersRoom))
-	if need := s.room + registersRoom; need > len(s.stack) {
-		s.heap.grow(2 * need * valueBytes)
+	if need := to + stackSlack; need > len(s.stack) {
+		s.growInCall(2 * need * valueBytes)
 		bigger := make([]Value, 2*need)
 		copy(bigger, s.stack)
 		s.stack = bigger
@@ -34,6 +35,15 @@ func (s *State) extend(to int) {
 			u.at = &s.stack[u.index]
 		}
 	}
+	s.room = max(to, min(2*s.room, len(s.stack)-stackSlack))
+}
+
+// growInCall is heap.grow for a moment at which arguments or results may lie anywhere on the stack.
+func (s *State) growInCall(n int) {
+	top := s.top
+	s.top = s.room
+	s.heap.grow(n)
+	s.top = top
 }
 
 // high is behind the last slot in use. A Lua function has all of its registers; what a call has left above them is
@@ -46,20 +56,20 @@ func (s *State) high() int {
 }
 
 func (s *State) push(f *Function, base, results, want, extra int) {
-	s.depth++
-	if s.depth == len(s.frames) {
+	if s.depth+1 == len(s.frames) {
 		s.growFrames()
 	}
+	s.depth++
 	r := &s.frames[s.depth]
-	r.fn, r.pc, r.tails, r.shown = f, 0, 0, 0
+	r.fn, r.pc, r.held, r.tails, r.shown = f, 0, 0, 0, 0
 	r.base, r.results, r.want, r.extra = int32(base), int32(results), int32(want), int32(extra)
 }
 
 func (s *State) growFrames() {
-	if s.depth >= callsMax {
-		s.depth--
+	if len(s.frames) >= callsMax {
 		s.Failf("stack overflow")
 	}
+	s.growInCall(len(s.frames) * frameBytes)
 	frames := make([]frame, min(2*len(s.frames), callsMax))
 	copy(frames, s.frames)
 	s.frames = frames
@@ -139,6 +149,7 @@ func (s *State) spread(p *prototype, from, n int) int {
 	extra := max(n-p.parameters, 0)
 	s.stack[base+p.parameters] = Value{}
 	if p.argTable {
+		s.top = base + p.parameters + 1 // keeps the arguments alive until the frame is there
 		t := s.NewTable(extra, 1)
 		for i := range extra {
 			t.SetInt(i+1, s.stack[base-extra+i])
@@ -221,8 +232,8 @@ func (s *State) place(f Value, args []Value) int {
 	return at
 }
 
-// Call calls a value, with metamethods, from within a Go function. The results are valid until the next call. An error
-// goes on to whoever catches it.
+// Call calls a value, with metamethods, from within a Go function. The results are valid until the next call or
+// allocation. An error goes on to whoever catches it.
 func (s *State) Call(f Value, args ...Value) []Value {
 	top, at := s.top, s.place(f, args)
 	s.callAt(at, len(args), -1)
@@ -293,7 +304,8 @@ func (s *State) Run(f *Function, args ...Value) (results []Value, err error) {
 			s.finish(0)
 		}
 	}()
-	s.top, s.heap.ran = 0, true
+	s.top = 0
+	s.heap.runs++
 	at := s.place(f.Value(), args)
 	s.callAt(at, len(args), -1)
 	n := s.top
@@ -303,13 +315,16 @@ func (s *State) Run(f *Function, args ...Value) (results []Value, err error) {
 
 // finish forgets what a script has left on the stack.
 func (s *State) finish(results int) {
+	if s.heap.runs == 0 { // a collection has counted what the script held at the time
+		s.RootsDropped()
+	}
 	if results > s.room {
 		results = s.room
 	}
 	clear(s.stack[results:s.room])
 	s.top = results
 	s.room = max(roomMin, results)
-	if len(s.stack) > stackSlotsKept && results < stackSlotsMin-registersRoom {
+	if len(s.stack) > stackSlotsKept && results < stackSlotsMin-stackSlack {
 		s.stack = append(make([]Value, 0, stackSlotsMin), s.stack[:stackSlotsMin]...)
 	}
 	if len(s.frames) > stackSlotsKept {
@@ -326,7 +341,7 @@ func (s *State) share(index int) *upvalue {
 		at = &(*at).next
 	}
 	if *at == nil || (*at).index != index {
-		*at = &upvalue{at: &s.stack[index], index: index, next: *at}
+		*at = &upvalue{at: &s.stack[index], own: s.value(), index: index, next: *at}
 	}
 	return *at
 }

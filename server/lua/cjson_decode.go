@@ -95,7 +95,7 @@ func (d *jsonDecoder) array(depth int) Value {
 			d.fail("comma or array end", t)
 		}
 	}
-	d.state.release()
+	d.state.Pop()
 	return a.Value()
 }
 
@@ -112,7 +112,7 @@ func (d *jsonDecoder) object(depth int) Value {
 		}
 		d.state.Push(key)
 		o.Set(key, d.read(d.next(), depth))
-		d.state.release()
+		d.state.Pop()
 		if t = d.next(); t == tokenComma {
 			if t = d.nextKey(); t == tokenObjectEnd {
 				d.fail("object key string", t)
@@ -121,7 +121,7 @@ func (d *jsonDecoder) object(depth int) Value {
 			d.fail("comma or object end", t)
 		}
 	}
-	d.state.release()
+	d.state.Pop()
 	return o.Value()
 }
 

@@ -137,6 +137,7 @@ func (e *jsonEncoder) array(t *Table, n, depth, slots int) {
 			e.b = append(e.b, ',')
 		}
 		e.value(t.GetInt(i), depth, slots+1)
+		e.space(1)
 	}
 	e.b = append(e.b, ']')
 }
@@ -162,6 +163,7 @@ func (e *jsonEncoder) object(t *Table, depth, slots int) {
 		}
 		e.b = append(e.b, ':')
 		e.value(v, depth, slots+2)
+		e.space(2)
 		e.state.Spend(1)
 	}
 	e.b = append(e.b, '}')
@@ -169,7 +171,7 @@ func (e *jsonEncoder) object(t *Table, depth, slots int) {
 
 func (e *jsonEncoder) number(v Value) {
 	f := v.Float()
-	e.space(32)
+	e.space(numberBytesMax)
 	if math.IsInf(f, 0) || math.IsNaN(f) {
 		switch {
 		case e.encodeInvalid == invalidRefused:
@@ -206,6 +208,7 @@ func (e *jsonEncoder) text(t string) {
 		if escape == 0 {
 			continue
 		}
+		b = e.state.space(b, len(t)-plain+len(`\u0000":`))
 		b = append(append(b, t[plain:i]...), '\\', escape)
 		if escape == 'u' {
 			b = append(b, '0', '0', hexDigits[t[i]>>4], hexDigits[t[i]&15])
@@ -252,7 +255,7 @@ func (s *State) setOption(arg, was int, words ...string) int {
 		word := s.ArgString(arg)
 		for v = 0; words[v] != word; v++ {
 			if v+1 == len(words) {
-				s.ArgError(arg, "invalid option '"+word+"'")
+				s.badOption(arg, word)
 			}
 		}
 	}

@@ -249,9 +249,9 @@ func (u *unpacker) array(n int) Value {
 	for i := 1; i <= n; i++ {
 		s.Push(Int(i))
 		t.SetInt(i, u.value())
-		s.release()
+		s.Pop()
 	}
-	s.release()
+	s.Pop()
 	return t.Value()
 }
 
@@ -263,8 +263,8 @@ func (u *unpacker) table(n int) Value {
 		k := u.value()
 		s.Push(k)
 		s.RawSet(t, k, u.value())
-		s.release()
+		s.Pop()
 	}
-	s.release()
+	s.Pop()
 	return t.Value()
 }

@@ -19,6 +19,12 @@ const (
 
 var statusNames = [...]string{"suspended", "running", "normal", "dead"}
 
+// A coroutine starts with room for its function and a few calls.
+const (
+	routineSlots  = stackSlack + 8
+	routineFrames = 4
+)
+
 // yieldResult is what coroutine.yield returns in place of a number of results.
 const yieldResult = -1
 
@@ -38,7 +44,7 @@ func (s *State) newRoutine() *State {
 	if f == nil || f.Native() {
 		s.ArgError(1, "Lua function expected")
 	}
-	co := newThread(s.heap, s.machine, s.globals)
+	co := newThread(s.heap, s.machine, s.globals, 1+f.proto.registers+routineSlots, routineFrames)
 	co.stack[0], co.top = f.Value(), 1
 	return co
 }
@@ -78,19 +84,16 @@ func (s *State) pushAll(v []Value) int {
 
 func coWrap(s *State) int {
 	co := s.newRoutine()
+	s.Push(co.value())
 	v := s.NewFunction(func(s *State) int {
 		r, err := s.resume(co, s.stack[s.base:s.base+s.args])
 		if err == nil {
 			return s.pushAll(r)
 		}
-		if text, ok := err.Value.AppendText(nil); ok {
-			err.Value = s.NewString(s.Where(1) + string(text))
-		}
+		err.Value = s.withPosition(1, err.Value)
 		panic(err)
 	})
-	held := &upvalue{own: co.value()} // for the count of memory, which does not see into Go functions
-	held.at = &held.own
-	v.Function().upvalues = []*upvalue{held}
+	v.Function().keep(co.value())
 	s.Push(v)
 	return 1
 }
@@ -113,7 +116,7 @@ func coRunning(s *State) int {
 }
 
 func coStatus(s *State) int {
-	s.Push(s.NewString(statusNames[s.argThread(1).routine.status]))
+	s.Push(s.heap.name(statusNames[s.argThread(1).routine.status]).value())
 	return 1
 }
 

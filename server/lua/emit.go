@@ -25,6 +25,7 @@ func (f *function) here() int { return len(f.proto.code) }
 // emit appends an instruction, on the line of the word that was consumed last.
 func (f *function) emit(i instruction) int {
 	f.patchPending()
+	f.parser.charge(2 * instructionBytes) // append leaves as much again behind
 	f.proto.code = append(f.proto.code, i)
 	f.proto.lines = append(f.proto.lines, int32(f.parser.lastLine))
 	return len(f.proto.code) - 1

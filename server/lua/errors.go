@@ -17,16 +17,22 @@ func (e *Error) Error() string {
 	if e.Cause != nil {
 		return e.Cause.Error()
 	}
-	if t, ok := e.Value.AppendText(nil); ok {
-		return string(t)
-	}
-	switch e.Value.Kind() {
+	return e.Value.String()
+}
+
+// String is what tostring() makes of a value without a metatable.
+func (v Value) String() string {
+	switch v.Kind() {
+	case KindString:
+		return v.Text()
+	case KindNumber:
+		return string(appendNumber(nil, v.n))
 	case KindNil:
 		return "nil"
 	case KindBool:
-		return strconv.FormatBool(e.Value.Truthy())
+		return strconv.FormatBool(v.Truthy())
 	}
-	return e.Value.address()
+	return v.address()
 }
 
 // Unwrap gives the hook's error.
@@ -51,11 +57,21 @@ func (s *State) raised(v Value) *Error {
 	e := &Error{Value: v}
 	for i := s.depth; i > 0; i-- {
 		if f := &s.frames[i]; f.lua() {
-			e.Source, e.Line = f.fn.proto.source, f.line()
+			e.Source, e.Line = f.fn.proto.source.text(), f.line()
 			break
 		}
 	}
 	return e
+}
+
+// withPosition puts the position of the function at a level before a string or a number. Other values stay as they are.
+func (s *State) withPosition(level int, v Value) Value {
+	size, ok := textSize(v)
+	if !ok {
+		return v
+	}
+	where := s.NewString(s.Where(level))
+	return s.join([]Value{where, v}, where.str().n+size)
 }
 
 // Errorf raises a text behind the position of whoever called the running Go function, as in "user_script:1: text". It
@@ -82,6 +98,12 @@ func (s *State) ArgError(i int, text string) {
 		name = "?"
 	}
 	s.Errorf("bad argument #%d to '%s' (%s)", i, name, text)
+}
+
+// badOption raises that an argument is none of the words that it may be. It quotes no more than the start of it.
+func (s *State) badOption(i int, word string) {
+	const shownMax = 1 << 10
+	s.ArgError(i, "invalid option '"+word[:min(len(word), shownMax)]+"'")
 }
 
 // typeError raises that a value is not fit for what was to be done with it. reg is the register where the running

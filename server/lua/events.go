@@ -18,12 +18,13 @@ const (
 	eventLess
 	eventLessEq
 	eventCall
+	eventMode
 	eventCount
 )
 
 var eventNames = [eventCount]string{
 	"__index", "__newindex", "__add", "__sub", "__mul", "__div", "__mod", "__pow", "__unm", "__concat", "__eq", "__lt",
-	"__le", "__call",
+	"__le", "__call", "__mode",
 }
 
 // handler finds what a metatable says about an event, nil when nothing. That it says nothing is remembered until the
@@ -53,6 +54,17 @@ func (s *State) metatable(v Value) *Table {
 }
 
 func (s *State) handler(v Value, e event) Value { return s.metatable(v).handler(e) }
+
+// method is the quick way of v:name, which gives nil where index has to look further.
+func (s *State) method(v, name Value) Value {
+	if v.IsString() {
+		v = s.machine.stringMeta.handler(eventIndex)
+	}
+	if v.Kind() != KindTable || !name.IsString() {
+		return Value{}
+	}
+	return (*Table)(v.p).getStr(name.str())
+}
 
 // index is v[key] with metamethods. reg is where the running function has v, or -1.
 func (s *State) index(v, key Value, reg int) Value {

@@ -1,13 +1,16 @@
 package lua
 
-import "unsafe"
+import (
+	"math"
+	"unsafe"
+)
 
 // execute runs the Lua function of the current frame, and those that it calls, until the frame stop is the current one
 // again. It is true when the coroutine has yielded instead.
 //
 // What the loop needs at each instruction lives in local variables. The registers are an array of 256 behind a
-// pointer, so that an index of one byte needs no check; the stack has that much room behind every frame. Whatever may
-// call a function may move stack and frames: it saves pc before, and goes on at load, or asks for them anew (current).
+// pointer, so that an index of one byte needs no check. Whatever may call a function may move stack and frames: it
+// saves pc before, and goes on at load, or asks for them anew (current).
 func (s *State) execute(stop int) bool {
 	var (
 		f    *frame
@@ -22,7 +25,7 @@ load:
 	f = &s.frames[s.depth]
 	fn = f.fn
 	code, k, pc = fn.proto.code, fn.proto.constants, f.pc
-	r = (*[registersRoom]Value)(s.stack[f.base:])
+	r = s.registersOf(f)
 	for {
 		i := code[pc]
 		pc++
@@ -120,6 +123,10 @@ load:
 			goto load
 		case opSelf:
 			o := r[i.rb()]
+			if v := s.method(o, *operand(r, k, i.c())); v.p != nil {
+				r[a+1], r[a] = o, v
+				continue
+			}
 			f.pc = pc
 			v := s.index(o, *operand(r, k, i.c()), i.b())
 			f, r = s.current()
@@ -221,6 +228,8 @@ load:
 				default:
 					holds = x.n <= y.n
 				}
+			} else if i.op() == opEqual && x.IsString() {
+				holds = y.IsString() && s.heap.equal(x.str(), y.str())
 			} else {
 				f.pc = pc
 				holds = s.compare(i.op(), *x, *y)
@@ -306,17 +315,11 @@ load:
 			}
 		case opForIn:
 			f.pc = pc
-			if o := r[a+1]; r[a].p == unsafe.Pointer(m.next) && o.Kind() == KindTable {
-				key, v, ok := (*Table)(o.p).Next(r[a+2])
-				if ok {
-					r[a+3], r[a+4] = key, v
-					clear(r[a+5:][:max(i.c()-2, 0)])
-					if key.p == nil {
-						pc++
-					}
-					r[a+2] = key
-					continue
+			if m.iterate(r, a, i.c()) {
+				if r[a+3].p == nil {
+					pc++
 				}
+				continue
 			}
 			copy(r[a+3:][:3], r[a:])
 			s.callAt(int(f.base)+int(a)+3, 2, i.c())
@@ -348,6 +351,33 @@ load:
 	}
 }
 
+// iterate takes a step of a loop over pairs or ipairs without calling them, and reports whether it could. Registers a
+// to a+2 are the iterator, its table and the last key; the loop's n variables follow.
+func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
+	t, last := r[a+1].Table(), r[a+2]
+	var key, v Value
+	switch iterator := r[a].Function(); {
+	case t == nil || iterator == nil:
+		return false
+	case iterator == m.inext && last.IsNumber() && last.n >= 0 && last.n < math.MaxInt32:
+		if v = t.GetInt(int(last.n) + 1); v.p != nil {
+			key = Int(int(last.n) + 1)
+		}
+	case iterator == m.next:
+		var ok bool
+		if key, v, ok = t.Next(last); !ok {
+			return false
+		}
+	default:
+		return false
+	}
+	r[a+2], r[a+3], r[a+4] = key, key, v
+	if n > 2 {
+		clear(r[a+5:][:n-2])
+	}
+	return true
+}
+
 // operand is a register or a constant.
 func operand(r *[registersRoom]Value, k []Value, o int) *Value {
 	if o >= constantBit {
@@ -367,7 +397,15 @@ func (v *Value) setNumber(f float64) {
 // current is the running frame with its registers. Both may have moved when something was called.
 func (s *State) current() (*frame, *[registersRoom]Value) {
 	f := &s.frames[s.depth]
-	return f, (*[registersRoom]Value)(s.stack[f.base:])
+	return f, s.registersOf(f)
+}
+
+// registersOf gives a frame's registers. The array may reach past the end of the stack, or a coroutine would need 4 KiB
+// for a start; enter makes room for all registers that the function's code names.
+//
+//go:nocheckptr
+func (s *State) registersOf(f *frame) *[registersRoom]Value {
+	return (*[registersRoom]Value)(unsafe.Pointer(&s.stack[f.base]))
 }
 
 func (s *State) compare(op opcode, a, b Value) bool {

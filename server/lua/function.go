@@ -18,18 +18,20 @@ type Function struct {
 // upvalue is a local variable that closures share. While its function runs, it stands on the stack; then it moves here.
 type upvalue struct {
 	at    *Value // where it is: the stack or own
-	own   Value
-	index int // slot on the stack
+	own   Value  // while it is on a stack: that thread, which it keeps alive
+	index int    // slot on the stack
 	next  *upvalue
 }
 
 const (
-	valueBytes    = int(unsafe.Sizeof(Value{}))
-	nodeBytes     = int(unsafe.Sizeof(node{}))
-	stateBytes    = int(unsafe.Sizeof(State{}))
-	frameBytes    = int(unsafe.Sizeof(frame{}))
-	functionBytes = int(unsafe.Sizeof(Function{}))
-	upvalueBytes  = int(unsafe.Sizeof(upvalue{})) + 8
+	valueBytes       = int(unsafe.Sizeof(Value{}))
+	nodeBytes        = int(unsafe.Sizeof(node{}))
+	stateBytes       = int(unsafe.Sizeof(State{}))
+	frameBytes       = int(unsafe.Sizeof(frame{}))
+	functionBytes    = int(unsafe.Sizeof(Function{}))
+	instructionBytes = int(unsafe.Sizeof(instruction(0))) + 4 // with its line
+	userdataBytes    = int(unsafe.Sizeof(userdata{}))
+	upvalueBytes     = int(unsafe.Sizeof(upvalue{})) + 8
 )
 
 // userdata is an object without contents: all that newproxy makes.
@@ -46,6 +48,13 @@ func (f *Function) Environment() *Table { return f.env }
 
 // SetEnvironment gives the function another table of globals. Functions that it made before keep theirs.
 func (f *Function) SetEnvironment(t *Table) { f.env = t }
+
+// keep declares a value that a Go function has captured: a collection does not see into it.
+func (f *Function) keep(v Value) {
+	u := &upvalue{own: v}
+	u.at = &u.own
+	f.upvalues = append(f.upvalues, u)
+}
 
 // Native tells Go functions from those of Lua.
 func (f *Function) Native() bool { return f.proto == nil }
@@ -84,8 +93,6 @@ func (s *State) closure(p *prototype, env *Table) *Function {
 	s.heap.grow(functionBytes + n*upvalueBytes)
 	f := Function{object: object{kind: KindFunction, hash: s.heap.id()}, proto: p, env: env}
 	switch n {
-	case 0:
-		return &f
 	case 1:
 		c := &struct {
 			Function
@@ -101,14 +108,15 @@ func (s *State) closure(p *prototype, env *Table) *Function {
 		c.upvalues = c.own[:]
 		return &c.Function
 	}
-	f.upvalues = make([]*upvalue, n)
-	return &f
+	c := f // a copy, or f would be allocated in the cases above too
+	c.upvalues = make([]*upvalue, n)
+	return &c
 }
 
 // Register sets t[name] to a Go function.
 func (s *State) Register(t *Table, name string, f GoFunction) { t.SetText(name, s.NewFunction(f)) }
 
 func (p *prototype) size() int {
-	return int(unsafe.Sizeof(*p)) + cap(p.code)*12 + cap(p.constants)*valueBytes +
+	return int(unsafe.Sizeof(*p)) + cap(p.code)*instructionBytes + cap(p.constants)*valueBytes +
 		cap(p.locals)*int(unsafe.Sizeof(localName{})) + cap(p.upvalues)*int(unsafe.Sizeof(upvalueFrom{}))
 }

@@ -1,55 +1,131 @@
 package lua
 
-import "unsafe"
-
 // heap counts the bytes that a state holds: strings, tables, functions, coroutines and their stacks. Go frees them
-// without telling. So what is allocated is added up, and from time to time a walk from the roots replaces the sum by
-// the truth: when it has doubled, when the host asks, and before a script is refused memory.
+// without telling. So what is allocated is added up, and a collection (collect.go) replaces the sum by the truth: when
+// it has doubled, when the host asks, and before a script is refused memory.
 type heap struct {
-	used     int    // bytes that the last walk met, and all that was allocated since
-	ran      bool   // a script has run since the last walk, and may have dropped something
-	met      int    // bytes that the last walk met
-	walkAt   int    // used at which to walk again
-	max      int    // the cap
-	epoch    uint16 // number of the last walk, which the objects that it met carry as their mark
-	ids      uint32 // numbers given to objects
-	main     *State
-	running  *State
-	noMemory *str
-	names    [namesKept]*str // short strings that are likely to be met again: names in sources and tables
-	events   [eventCount]*str
-	kinds    [len(kindNames)]*str
+	used      int    // live, and all that was allocated since
+	live      int    // bytes that the last collection found
+	work      int    // values that it visited
+	runs      int    // scripts and changes of the roots since then, each of which may have dropped something
+	collectAt int    // used at which to collect again
+	max       int    // the cap
+	epoch     uint16 // number of the last collection, which the objects that it reached carry as their mark
+	ids       uint32 // numbers given to objects
+	twins     uint64 // numbers given to equal strings
+	roots     func(keep func(Value))
+	main      *State
+	running   *State
+	noMemory  *str
+	names     [namesKept]*str // short strings that are likely to be met again: names in sources and tables
+	letters   [1 + 256]*str   // the strings of one byte, and the empty one after them
+	events    [eventCount]*str
+	kinds     [len(kindNames)]*str
 }
 
 const (
-	namesKept    = 512
-	nameBytesMax = 40
-	walkBytesMin = 1 << 20 // no walk for less than this
+	namesKept       = 512
+	nameBytesMax    = 40
+	collectBytesMin = 1 << 20 // no collection for less than this
+	cheapWork       = 20_000  // values that a collection may visit whenever someone asks for the count
+	workPerRun      = 16      // and how many more for each script that has run
 )
 
 // grow accounts for n bytes more, and raises "not enough memory" when they do not fit.
 func (h *heap) grow(n int) {
-	if h.used += n; h.used > h.walkAt {
+	if h.used += n; h.used > h.collectAt {
 		h.settle(n)
 	}
 }
 
 // settle counts anew. What is being allocated is not reachable yet: it is added again.
 func (h *heap) settle(n int) {
-	h.walk()
+	h.collect()
 	if h.used+n > h.max {
 		h.running.Raise(h.memoryError())
 	}
 	h.used += n
-	h.walkAt = min(max(2*h.used, walkBytesMin), h.max)
+	h.collectAt = min(max(2*h.used, collectBytesMin), h.max)
 }
 
-// nearly is the count for scripts, which may ask in a loop: it walks only when there is much that is new.
+// nearly is the count for those who may ask in a loop: it collects only when there is much that is new.
 func (h *heap) nearly() int {
-	if h.used-h.met > h.met/8 {
-		h.walk()
+	if h.used-h.live > h.live/8 {
+		h.collect()
 	}
 	return h.used
+}
+
+// Memory is the number of bytes that the state holds. For a state with few values it is exact. For a large one it
+// includes recent garbage, so that asking costs no more than a share of the scripts' own work.
+func (s *State) Memory() int {
+	h := s.heap
+	changed := h.used != h.live || h.runs > 0 || s.depth > 0
+	if changed && h.work <= cheapWork+h.runs*workPerRun {
+		h.collect()
+	}
+	return h.nearly()
+}
+
+// SetRoots tells the state which of its values the host keeps: roots passes each of them to keep. They count as the
+// state's memory, and stay in weak tables.
+func (s *State) SetRoots(roots func(keep func(Value))) { s.heap.roots = roots }
+
+// RootsDropped says that values were let go that may be large: the next Memory is exact.
+func (s *State) RootsDropped() { s.heap.runs, s.heap.work = s.heap.runs+1, 0 }
+
+// Reserve raises "not enough memory" unless n bytes more would fit. Whoever builds something large in Go memory first
+// asks here.
+func (s *State) Reserve(n int) {
+	if h := s.heap; n < 0 || n > h.max-h.used {
+		if h.collect(); n < 0 || n > h.max-h.used {
+			s.Raise(h.memoryError())
+		}
+	}
+}
+
+// hold counts n bytes that the running function keeps in Go memory while other code allocates. They count until the
+// next hold, or until the function ends.
+func (s *State) hold(n int) {
+	f := &s.frames[s.depth]
+	if n > f.held {
+		s.heap.grow(n - f.held)
+	}
+	f.held = n
+}
+
+// Scratch lends an empty buffer in which to build a string. Finish takes it back. Whoever asks while it is lent, as a
+// function that a script calls back, gets one of its own.
+func (s *State) Scratch() []byte {
+	b := s.machine.scratch
+	s.machine.scratch = nil
+	return b[:0]
+}
+
+// space makes room for n bytes more in a buffer, within the memory that the state may have.
+func (s *State) space(b []byte, n int) []byte {
+	if cap(b)-len(b) < n {
+		return s.enlarge(b, len(b)+n)
+	}
+	return b
+}
+
+// enlarge doubles a buffer, as far as the cap allows.
+func (s *State) enlarge(b []byte, need int) []byte {
+	more := max(need-s.frames[s.depth].held, 0)
+	s.Reserve(more)
+	spare := min(len(b), s.heap.max-s.heap.used-more)
+	return append(make([]byte, 0, max(need+spare, scratchBytesMin)), b...)
+}
+
+// Finish makes the string of what stands in a buffer that Scratch lent, and takes the buffer back.
+func (s *State) Finish(b []byte) Value {
+	s.hold(0)
+	v := s.NewBytes(b)
+	if cap(b) <= scratchBytesMax {
+		s.machine.scratch = b
+	}
+	return v
 }
 
 // id numbers an object. Its place in a table and its printed address come from it, so that both repeat.
@@ -60,9 +136,23 @@ func (h *heap) id() uint32 {
 
 // text makes a string.
 func (h *heap) text(t string) Value {
+	if len(t) > 1 {
+		return h.copyOf(t).value()
+	}
+	at := &h.letters[256]
+	if t != "" {
+		at = &h.letters[t[0]]
+	}
+	if *at == nil {
+		*at = h.copyOf(t)
+	}
+	return (*at).value()
+}
+
+func (h *heap) copyOf(t string) *str {
 	s := h.alloc(len(t))
 	copy(s.bytes(), t)
-	return s.value()
+	return s
 }
 
 func (h *heap) joined(a, b *str) Value {
@@ -72,7 +162,7 @@ func (h *heap) joined(a, b *str) Value {
 }
 
 func (h *heap) alloc(n int) *str {
-	h.grow(strHeader + n)
+	h.grow(strBytes(n))
 	return newStr(n)
 }
 
@@ -91,127 +181,35 @@ func (h *heap) name(t string) *str {
 	return *at
 }
 
-// walk meets every object once and adds up its bytes.
-func (h *heap) walk() {
-	if h.epoch++; h.epoch == 0 {
-		h.epoch = 1 // new objects have 0
-	}
-	w := walker{epoch: h.epoch}
-	w.bytes = int(unsafe.Sizeof(*h))
-	for _, s := range h.names {
-		if s != nil {
-			w.meet(s.value())
-		}
-	}
-	for _, s := range h.events {
-		w.meet(s.value())
-	}
-	for _, s := range h.kinds {
-		w.meet(s.value())
-	}
-	w.meet(h.main.value())
-	for len(w.todo) > 0 {
-		o := w.todo[len(w.todo)-1]
-		w.todo = w.todo[:len(w.todo)-1]
-		w.enter(o)
-	}
-	h.used, h.met = w.bytes, w.bytes
+// equal compares two strings. Strings are not interned, so equal ones may be different objects.
+func (h *heap) equal(a, b *str) bool {
+	return a == b || a.n == b.n && h.equalBytes(a, b)
 }
 
-// walker is a walk through everything reachable. It keeps a list in place of recursion: scripts nest as deeply as
-// they like.
-type walker struct {
-	epoch uint16
-	bytes int
-	todo  []Value
-}
-
-func (w *walker) meet(v Value) {
-	if v.p == nil || v.Kind() <= KindNumber {
-		return
+// equalBytes compares strings of one length. Long ones that are compared again and again would cost their length each
+// time: their hashes tell different ones apart, and equal ones get the same twin number.
+func (h *heap) equalBytes(a, b *str) bool {
+	if a.n < longStr || (a.flags|b.flags)&(flagCompared|flagHashed) == 0 {
+		a.flags |= flagCompared
+		b.flags |= flagCompared
+		return a.equal(b)
 	}
-	o := (*object)(v.p)
-	if o.mark == w.epoch {
-		return
+	if a.sum() != b.sum() {
+		return false
 	}
-	o.mark = w.epoch
-	if o.kind == KindString {
-		w.bytes += strHeader + v.str().n
-		return
+	x, y := a.twin(), b.twin()
+	if x == y && x != 0 {
+		return true
 	}
-	w.todo = append(w.todo, v)
-}
-
-func (w *walker) enter(v Value) {
-	switch v.Kind() {
-	case KindTable:
-		w.table((*Table)(v.p))
-	case KindFunction:
-		w.function((*Function)(v.p))
-	case KindUserdata:
-		u := (*userdata)(v.p)
-		w.bytes += int(unsafe.Sizeof(*u))
-		w.tableIf(u.meta)
-	case KindThread:
-		w.thread((*State)(v.p))
+	if a.text() != b.text() {
+		return false
 	}
-}
-
-func (w *walker) tableIf(t *Table) {
-	if t != nil {
-		w.meet(t.Value())
+	twin := min(x-1, y-1) + 1 // the older number, where 0 is none
+	if twin == 0 {
+		h.twins++
+		twin = h.twins
 	}
-}
-
-func (w *walker) table(t *Table) {
-	w.bytes += int(unsafe.Sizeof(*t)) + cap(t.array)*valueBytes + len(t.nodes)*nodeBytes
-	w.tableIf(t.meta)
-	for _, v := range t.array {
-		w.meet(v)
-	}
-	for i := range t.nodes {
-		if n := &t.nodes[i]; n.value.p != nil {
-			w.meet(n.key)
-			w.meet(n.value)
-		}
-	}
-}
-
-func (w *walker) function(f *Function) {
-	w.bytes += int(unsafe.Sizeof(*f)) + len(f.upvalues)*upvalueBytes
-	w.tableIf(f.env)
-	for _, u := range f.upvalues {
-		w.meet(*u.at)
-	}
-	if f.proto != nil {
-		w.prototype(f.proto)
-	}
-}
-
-func (w *walker) prototype(p *prototype) {
-	if p.mark == w.epoch {
-		return
-	}
-	p.mark = w.epoch
-	w.bytes += p.size()
-	for _, k := range p.constants {
-		w.meet(k)
-	}
-	for _, inner := range p.functions { // as deep as the parser lets functions nest
-		w.prototype(inner)
-	}
-}
-
-func (w *walker) thread(s *State) {
-	w.bytes += stateBytes + len(s.stack)*valueBytes + len(s.frames)*frameBytes
-	w.tableIf(s.globals)
-	w.tableIf(s.machine.stringMeta)
-	for _, v := range s.stack[:s.high()] {
-		w.meet(v)
-	}
-	for i := range s.frames[:s.depth+1] {
-		if f := s.frames[i].fn; f != nil {
-			w.meet(f.Value())
-		}
-	}
+	a.setTwin(twin)
+	b.setTwin(twin)
+	return true
 }

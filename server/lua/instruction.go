@@ -91,7 +91,7 @@ type prototype struct {
 	locals     []localName
 	upvalues   []upvalueFrom
 	chunk      string // as messages show it
-	source     string // the whole name
+	source     *str   // the whole name
 	line       int    // where it is defined, 0: the main function
 	parameters int
 	registers  int

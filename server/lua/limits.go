@@ -12,12 +12,15 @@ const (
 	metaChainMax   = 100    // steps along __index or __newindex
 )
 
+// MemoryMaxDefault is the cap of a state whose host sets none.
+const MemoryMaxDefault = 1 << 30
+
 // Limits of our own, where Valkey's Lua would go on until the process has no memory.
 const (
-	memoryMaxDefault = 1 << 30
-	hookEvery        = 100_000  // steps between two calls of the hook, unless the host says otherwise
-	sourceBytesKept  = 16 << 10 // the compiler's slices are not kept after a longer source
-	scratchBytesMax  = 1 << 20  // a larger buffer for building strings is not kept
+	hookEvery       = 100_000  // steps between two calls of the hook, unless the host says otherwise
+	sourceBytesKept = 16 << 10 // the compiler's slices are not kept after a longer source
+	scratchBytesMin = 256
+	scratchBytesMax = 1 << 20 // a larger buffer for building strings is not kept
 )
 
 // Limits of the libraries.

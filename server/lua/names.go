@@ -56,7 +56,7 @@ func (s *State) Level(i int) (Level, bool) {
 	}
 	l := Level{Source: "=[Go]", Line: -1}
 	if f.lua() {
-		l.Source, l.Line = f.fn.proto.source, f.line()
+		l.Source, l.Line = f.fn.proto.source.text(), f.line()
 	}
 	for at := s.depth; at > 0; at-- {
 		if &s.frames[at] == f {

@@ -8,6 +8,8 @@ import (
 // parser reads statements and has their functions emitted as it goes: there is no syntax tree.
 type parser struct {
 	lexer
+	state *State
+	name  *str // of the chunk
 	f     *function
 	spare *function // ended ones, linked by outer
 	shown string    // the chunk's name as its running functions show it
@@ -25,14 +27,15 @@ type block struct {
 }
 
 // compile makes the main function of a chunk. Syntax errors are raised.
-func (s *State) compile(name, source string, debug bool) *prototype {
+func (s *State) compile(name *str, source string, debug bool) *prototype {
 	p := s.machine.parser
 	s.machine.parser = nil // an error drops it
 	if p == nil || len(source) > sourceBytesKept {
 		p = &parser{}
 	}
-	p.debug, p.shown, p.depth = debug, shownChunk(name, chunkBytes), s.machine.nested
-	p.lexer = lexer{heap: s.heap, source: source, chunk: name, line: 1, lastLine: 1, buffer: p.buffer[:0]}
+	p.debug, p.shown, p.depth = debug, shownChunk(name.text(), chunkBytes), s.machine.nested
+	p.lexer = lexer{heap: s.heap, source: source, chunk: name.text(), line: 1, lastLine: 1, buffer: p.buffer[:0]}
+	p.state, p.name = s, name
 	p.open(0)
 	p.f.proto.varargs = true
 	p.next()
@@ -40,7 +43,7 @@ func (s *State) compile(name, source string, debug bool) *prototype {
 	p.check(tokEOF)
 	proto := p.close()
 	if len(source) <= sourceBytesKept {
-		p.lexer = lexer{buffer: p.buffer}
+		p.lexer, p.state, p.name, p.shown = lexer{buffer: p.buffer}, nil, nil, ""
 		s.machine.parser = p
 	}
 	return proto
@@ -55,7 +58,7 @@ func (p *parser) open(line int) {
 		p.spare = f.outer
 	}
 	f.outer, f.target, f.pending = p.f, none, none
-	f.proto.chunk, f.proto.source, f.proto.line, f.proto.registers = p.shown, p.chunk, line, 2
+	f.proto.chunk, f.proto.source, f.proto.line, f.proto.registers = p.shown, p.name, line, 2
 	p.f = f
 }
 
@@ -67,7 +70,7 @@ func (p *parser) close() *prototype {
 	done := *was
 	done.code, done.lines, done.constants = slices.Clone(was.code), slices.Clone(was.lines), slices.Clone(was.constants)
 	done.locals, done.upvalues = slices.Clone(was.locals), slices.Clone(was.upvalues)
-	p.heap.grow(done.size())
+	p.charge(done.size())
 	p.f = f.outer
 	*was = prototype{
 		code: was.code[:0], lines: was.lines[:0], constants: was.constants[:0], locals: was.locals[:0],
@@ -77,6 +80,9 @@ func (p *parser) close() *prototype {
 	p.spare = f
 	return &done
 }
+
+// charge counts what has been compiled so far, which no collection can reach yet.
+func (p *parser) charge(n int) { p.state.hold(p.state.frames[p.state.depth].held + n) }
 
 // Words.
 

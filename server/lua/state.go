@@ -16,7 +16,7 @@ type State struct {
 	machine *machine
 	globals *Table
 	stack   []Value
-	room    int // slots of the stack that may be used; registersRoom more are behind them
+	room    int // slots of the stack that may be used; stackSlack more are behind them
 	top     int // behind the last argument or result
 	base    int // first argument of the running Go function
 	args    int // number of its arguments
@@ -45,7 +45,7 @@ type machine struct {
 // New makes a state without any globals.
 func New(o Options) *State {
 	if o.MemoryMax == 0 {
-		o.MemoryMax = memoryMaxDefault
+		o.MemoryMax = MemoryMaxDefault
 	}
 	if o.Random == nil {
 		o.Random = &Random{}
@@ -53,9 +53,9 @@ func New(o Options) *State {
 	if o.Clock == nil {
 		o.Clock = func() time.Duration { return 0 }
 	}
-	h := &heap{max: o.MemoryMax, walkAt: min(walkBytesMin, o.MemoryMax)}
+	h := &heap{max: o.MemoryMax, collectAt: min(collectBytesMin, o.MemoryMax)}
 	m := &machine{random: o.Random, clock: o.Clock}
-	s := newThread(h, m, nil)
+	s := newThread(h, m, nil, stackSlotsMin, framesMin)
 	h.main, h.running = s, s
 	s.routine.status = running
 	for e, name := range eventNames {
@@ -69,11 +69,11 @@ func New(o Options) *State {
 	return s
 }
 
-func newThread(h *heap, m *machine, globals *Table) *State {
-	h.grow(stateBytes + stackSlotsMin*valueBytes + framesMin*frameBytes)
+func newThread(h *heap, m *machine, globals *Table, slots, frames int) *State {
+	h.grow(stateBytes + slots*valueBytes + frames*frameBytes)
 	s := &State{object: object{kind: KindThread, hash: h.id()}, heap: h, machine: m, globals: globals}
-	s.stack, s.room = make([]Value, stackSlotsMin), stackSlotsMin-registersRoom
-	s.frames = make([]frame, framesMin)
+	s.stack, s.room = make([]Value, slots), slots-stackSlack
+	s.frames = make([]frame, frames)
 	return s
 }
 
@@ -89,16 +89,6 @@ func (s *State) SetStringMetatable(t *Table) { s.machine.stringMeta = t }
 // StringMetatable is the metatable of all strings.
 func (s *State) StringMetatable() *Table { return s.machine.stringMeta }
 
-// Memory is the number of bytes that the state holds now. When a script has run since the last time, this walks through
-// everything that is left.
-func (s *State) Memory() int {
-	if h := s.heap; h.used != h.met || h.ran {
-		h.walk()
-		h.ran = s.depth > 0
-	}
-	return s.heap.used
-}
-
 // Load compiles a chunk. A name that begins with @ is shown as it is in messages; any other one is taken for the
 // source itself, and shown as [string "…"]. The error is an *Error whose Value is the message.
 func (s *State) Load(name, source string) (*Function, error) { return s.load(name, source, false) }
@@ -108,12 +98,22 @@ func (s *State) Load(name, source string) (*Function, error) { return s.load(nam
 func (s *State) LoadDebug(name, source string) (*Function, error) { return s.load(name, source, true) }
 
 func (s *State) load(name, source string, debug bool) (f *Function, err error) {
+	held := s.frames[s.depth].held
+	err = s.Protect(func() { f = s.closure(s.compile(s.heap.name(name), source, debug), s.globals) })
+	s.hold(held)
+	return f, err
+}
+
+// Protect calls f, which may allocate values but calls no function, and returns the *Error that it raises. Outside of a
+// script nothing else would catch "not enough memory".
+func (s *State) Protect(f func()) (err error) {
 	defer func() {
 		if e := recovered(recover()); e != nil {
-			f, err = nil, e
+			err = e
 		}
 	}()
-	return s.closure(s.compile(name, source, debug), s.globals), nil
+	f()
+	return nil
 }
 
 // SetHook has f called about every n steps (0: 100,000): a backward jump or a call of a function is one, and Spend
@@ -150,30 +150,3 @@ func (s *State) callHook() {
 // SetLineHook has f called before each statement of functions that LoadDebug made, unless it stands on the line of the
 // one before.
 func (s *State) SetLineHook(f func(line int)) { s.machine.lineHook = f }
-
-// Reserve raises "not enough memory" unless n bytes more would fit. Whoever builds something large in Go memory first
-// asks here.
-func (s *State) Reserve(n int) {
-	if h := s.heap; n < 0 || n > h.max-h.used {
-		if h.walk(); n < 0 || n > h.max-h.used {
-			s.Raise(h.memoryError())
-		}
-	}
-}
-
-// Scratch lends an empty buffer in which to build a string. Finish takes it back. Whoever asks while it is lent, as a
-// function that a script calls back, gets one of its own.
-func (s *State) Scratch() []byte {
-	b := s.machine.scratch
-	s.machine.scratch = nil
-	return b[:0]
-}
-
-// Finish makes the string of what stands in a buffer that Scratch lent, and takes the buffer back.
-func (s *State) Finish(b []byte) Value {
-	v := s.NewBytes(b)
-	if cap(b) <= scratchBytesMax {
-		s.machine.scratch = b
-	}
-	return v
-}

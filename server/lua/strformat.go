@@ -15,6 +15,9 @@ type directive struct {
 	verb             byte
 }
 
+// directiveBytesMax is the most that a directive writes, but for a long string.
+const directiveBytesMax = 512
+
 // formatString is string.format.
 func formatString(s *State) int {
 	format := s.ArgString(1)
@@ -25,7 +28,7 @@ func formatString(s *State) int {
 		if i < 0 {
 			break
 		}
-		b = append(s.space(b, i), format[:i]...)
+		b = append(s.space(b, i+directiveBytesMax), format[:i]...)
 		if format = format[i+1:]; byteAt(format, 0) == '%' {
 			b = append(b, '%')
 			format = format[1:]
@@ -206,7 +209,7 @@ func (d *directive) float(b []byte, f float64) []byte {
 	if precision < 0 {
 		precision = 6
 	}
-	var text [512]byte
+	var text [directiveBytesMax]byte
 	t := text[:0]
 	if d.verb|0x20 != 'g' {
 		t = strconv.AppendFloat(t, f, d.verb, precision, 64)
@@ -251,6 +254,7 @@ func withPoint(t []byte) []byte {
 func (s *State) appendQuoted(b []byte, t string) []byte {
 	b = append(s.space(b, len(t)+2), '"')
 	for i := range len(t) {
+		b = s.space(b, len(`\000"`))
 		switch c := t[i]; c {
 		case '"', '\\', '\n':
 			b = append(b, '\\', c)

@@ -1,9 +1,6 @@
 package lua
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 func openString(s *State) {
 	t := s.NewTable(0, 15)
@@ -28,13 +25,10 @@ func openString(s *State) {
 	s.SetStringMetatable(meta)
 }
 
-// space makes sure that a buffer takes n bytes more without growing beyond the memory that the state may have.
-func (s *State) space(b []byte, n int) []byte {
-	if cap(b)-len(b) < n {
-		s.Reserve(len(b) + n)
-		return slices.Grow(b, n)
-	}
-	return b
+// appendText is Value.AppendText within the memory that the state may have.
+func (s *State) appendText(b []byte, v Value) ([]byte, bool) {
+	size, _ := textSize(v)
+	return v.AppendText(s.space(b, size))
 }
 
 // slots raises when the running function would hold more than n values more on the stack than PUC lets it.
@@ -42,12 +36,6 @@ func (s *State) slots(n int, why string) {
 	if s.top-s.base+n > resultSlotsMax {
 		s.Errorf("stack overflow (%s)", why)
 	}
-}
-
-// release takes the last value from the stack.
-func (s *State) release() {
-	s.top--
-	s.stack[s.top] = Value{}
 }
 
 // position turns a place that counts from the end when it is negative into one that counts from the beginning.
@@ -199,7 +187,7 @@ func (s *State) search(find bool) int {
 func stringMatches(s *State) int {
 	src, pat := s.ArgString(1), s.ArgString(2)
 	at := 0
-	s.Push(s.NewFunction(func(s *State) int {
+	next := s.NewFunction(func(s *State) int {
 		var m matcher
 		m.init(s, src, pat)
 		for ; at <= len(src); at++ {
@@ -212,7 +200,10 @@ func stringMatches(s *State) int {
 			}
 		}
 		return 0
-	}))
+	})
+	next.Function().keep(s.Arg(1))
+	next.Function().keep(s.Arg(2))
+	s.Push(next)
 	return 1
 }
 
@@ -261,22 +252,21 @@ func (m *matcher) replace(b []byte, by Value, at, end int) []byte {
 	var v Value
 	switch by.Kind() {
 	case KindTable:
+		s.hold(len(b))
 		v = s.Index(by, m.value(0, at, end))
 	case KindFunction:
-		var space [4]Value
-		args := space[:0]
-		for i := range max(m.level, 1) {
-			args = append(args, m.value(i, at, end))
-		}
-		v = s.Call1(by, args...)
+		s.hold(len(b))
+		slot := s.top
+		s.Push(by)
+		s.callAt(slot, m.push(at, end, true), 1)
+		v, s.top = s.stack[slot], slot
 	default:
 		return m.expand(b, by, at, end)
 	}
 	if !v.Truthy() {
 		return append(s.space(b, end-at), m.src[at:end]...)
 	}
-	b = s.space(b, len(v.Text()))
-	b, ok := v.AppendText(b)
+	b, ok := s.appendText(b, v)
 	if !ok {
 		s.Errorf("invalid replacement value (a %s)", v.Kind())
 	}
@@ -287,7 +277,8 @@ func (m *matcher) replace(b []byte, by Value, at, end int) []byte {
 func (m *matcher) expand(b []byte, by Value, at, end int) []byte {
 	s := m.state
 	if by.IsNumber() {
-		return appendNumber(b, by.Float())
+		b, _ = s.appendText(b, by)
+		return b
 	}
 	t := by.Text()
 	for {
@@ -295,7 +286,7 @@ func (m *matcher) expand(b []byte, by Value, at, end int) []byte {
 		if i < 0 {
 			return append(s.space(b, len(t)), t...)
 		}
-		b = append(s.space(b, i), t[:i]...)
+		b = append(s.space(b, i+1), t[:i]...)
 		c := byteAt(t, i+1)
 		t = t[min(i+2, len(t)):]
 		switch {
@@ -304,8 +295,7 @@ func (m *matcher) expand(b []byte, by Value, at, end int) []byte {
 		case c == '0':
 			b = append(s.space(b, end-at), m.src[at:end]...)
 		default:
-			v := m.value(int(c-'1'), at, end)
-			b, _ = v.AppendText(s.space(b, len(v.Text())))
+			b, _ = s.appendText(b, m.value(int(c-'1'), at, end))
 		}
 	}
 }

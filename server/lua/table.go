@@ -123,6 +123,9 @@ func (n *node) follow() *node {
 	return (*node)(unsafe.Add(unsafe.Pointer(n), int(n.next)*int(unsafe.Sizeof(node{}))))
 }
 
+// hasHashOf tells whether the key is a string with the hash of another. Both have been hashed.
+func (n *node) hasHashOf(k *str) bool { return n.key.IsString() && n.key.str().hash == k.hash }
+
 // getStr is the way of field and global access.
 func (t *Table) getStr(k *str) Value {
 	if len(t.nodes) == 0 {
@@ -130,7 +133,7 @@ func (t *Table) getStr(k *str) Value {
 	}
 	n := &t.nodes[k.sum()&uint32(len(t.nodes)-1)]
 	for {
-		if n.key.p == unsafe.Pointer(k) || n.key.Kind() == KindString && n.key.str().equal(k) {
+		if n.key.p == unsafe.Pointer(k) || n.hasHashOf(k) && t.heap.equal(n.key.str(), k) {
 			return n.value
 		}
 		if n.next == 0 {
@@ -142,7 +145,10 @@ func (t *Table) getStr(k *str) Value {
 
 // Set is t[k] = v. The key must be neither nil nor NaN: State.RawSet takes keys that a script made up.
 func (t *Table) Set(k, v Value) {
-	t.absent = 0
+	if k.IsString() {
+		t.setStr(k.str(), v)
+		return
+	}
 	if k.IsNumber() {
 		if i := int(k.n); float64(i) == k.n {
 			t.SetInt(i, v)
@@ -161,7 +167,7 @@ func (t *Table) setStr(k *str, v Value) {
 	t.absent = 0
 	if len(t.nodes) > 0 {
 		for n := &t.nodes[k.sum()&uint32(len(t.nodes)-1)]; ; n = n.follow() {
-			if n.key.p == unsafe.Pointer(k) || n.key.Kind() == KindString && n.key.str().equal(k) {
+			if n.key.p == unsafe.Pointer(k) || n.hasHashOf(k) && t.heap.equal(n.key.str(), k) {
 				n.value = v
 				return
 			}
@@ -274,7 +280,7 @@ func (t *Table) Next(k Value) (key, v Value, ok bool) {
 		i := int(k.n)
 		if k.IsNumber() && float64(i) == k.n && uint(i-1) < uint(len(t.array)) {
 			at = i
-		} else if n := t.find(k); n != nil {
+		} else if n := t.findToGoOn(k); n != nil {
 			from := uintptr(unsafe.Pointer(n)) - uintptr(unsafe.Pointer(&t.nodes[0]))
 			at = len(t.array) + int(from/unsafe.Sizeof(node{})) + 1
 		} else {
@@ -283,6 +289,25 @@ func (t *Table) Next(k Value) (key, v Value, ok bool) {
 	}
 	key, v, _ = t.Walk(at)
 	return key, v, true
+}
+
+// deadKey replaces the key of a removed pair when nothing else refers to that object. It keeps the node in its chain.
+func deadKey(k Value) Value { return Value{unsafe.Pointer(&deadTag), float64((*object)(k.p).hash)} }
+
+// findToGoOn finds the node from which a walk goes on. That of a removed string may have a dead key by now, while the
+// script still has an equal string.
+func (t *Table) findToGoOn(k Value) *node {
+	if n := t.find(k); n != nil || len(t.nodes) == 0 || !k.IsString() {
+		return n
+	}
+	for n := &t.nodes[t.home(k)]; ; n = n.follow() {
+		if n.key == deadKey(k) {
+			return n
+		}
+		if n.next == 0 {
+			return nil
+		}
+	}
 }
 
 // home is the index of the node where a key belongs.

@@ -20,19 +20,24 @@ func tableConcat(s *State) int {
 	if s.Arg(4).IsNil() {
 		to = t.Len()
 	}
-	b := s.Scratch()
+	size := 0 // a table may name one long string many times: refuse that before anything is copied
 	for i := from; i <= to; i++ {
 		v := t.GetInt(i)
-		var ok bool
-		if b, ok = v.AppendText(b); !ok {
+		if !v.IsString() && !v.IsNumber() {
 			s.Errorf("invalid value (%s) at index %d in table for 'concat'", v.Kind(), i)
 		}
-		if i < to {
-			b = append(b, sep...)
+		size += len(v.Text()) + len(sep)
+	}
+	s.Spend(max(to-from, 0))
+	b := s.space(s.Scratch(), size-len(sep))
+	for i := from; i <= to; i++ {
+		if v := t.GetInt(i); v.IsNumber() {
+			b = appendNumber(s.space(b, numberBytesMax), v.n)
+		} else {
+			b = append(s.space(b, v.str().n), v.str().text()...)
 		}
-		if i&0xff == 0 {
-			s.Reserve(len(b))
-			s.Spend(0x100)
+		if i < to && sep != "" {
+			b = append(s.space(b, len(sep)), sep...)
 		}
 	}
 	s.Push(s.Finish(b))
@@ -49,7 +54,9 @@ func (s *State) argCallback(i int) Value {
 
 func tableForEach(s *State) int {
 	t, f := s.ArgTable(1), s.argCallback(2)
+	s.Push(Value{})
 	for k, v, _ := t.Next(Value{}); !k.IsNil(); k, v, _ = t.Next(k) {
+		s.stack[s.top-1] = k // keeps it alive, should the function remove it
 		if r := s.Call1(f, k, v); !r.IsNil() {
 			s.Push(r)
 			return 1

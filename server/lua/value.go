@@ -1,6 +1,7 @@
 package lua
 
 import (
+	"encoding/binary"
 	"strings"
 	"unsafe"
 )
@@ -32,12 +33,13 @@ func (k Kind) String() string { return kindNames[k] }
 type object struct {
 	kind  Kind
 	flags uint8
-	mark  uint16 // the count of memory that met it last
+	mark  uint16 // the collection that reached it last
 	hash  uint32 // of a string, its hash once flagHashed is set; of all others a number of their own
 }
 
 const (
 	flagHashed   = 1 << iota // string: hash is valid
+	flagCompared             // string: its bytes were compared with another's
 	flagReadOnly             // table: writes are refused
 )
 
@@ -55,6 +57,7 @@ var (
 	numberTag = object{kind: KindNumber}
 	boolTag   = object{kind: KindBool}
 	lightTag  = object{kind: KindLight}
+	deadTag   = object{kind: KindLight} // see deadKey
 )
 
 // Number makes a number.
@@ -143,12 +146,33 @@ const strHeader = int(unsafe.Sizeof(str{}))
 // not zeroed first.
 func newStr(n int) *str {
 	var b strings.Builder
-	b.Grow(strHeader + max(n, 1)) // so that data never points behind the allocation
+	b.Grow(strBytes(n))
 	b.WriteByte(0)
 	s := (*str)(unsafe.Pointer(unsafe.StringData(b.String())))
 	*s = str{object: object{kind: KindString}, n: n}
+	if n >= longStr {
+		s.setTwin(0)
+	}
 	return s
 }
+
+// longStr is the length from which a string has a twin number after its bytes: see heap.equalBytes.
+const (
+	longStr   = 256
+	twinBytes = 8
+)
+
+// strBytes is the size of the allocation for a string of n bytes.
+func strBytes(n int) int {
+	if n >= longStr {
+		return strHeader + n + twinBytes
+	}
+	return strHeader + max(n, 1) // so that data never points behind the allocation
+}
+
+func (s *str) tail() []byte        { return unsafe.Slice(s.data(), s.n+twinBytes)[s.n:] }
+func (s *str) twin() uint64        { return binary.LittleEndian.Uint64(s.tail()) }
+func (s *str) setTwin(twin uint64) { binary.LittleEndian.PutUint64(s.tail(), twin) }
 
 func (s *str) data() *byte   { return (*byte)(unsafe.Add(unsafe.Pointer(s), strHeader)) }
 func (s *str) bytes() []byte { return unsafe.Slice(s.data(), s.n) }

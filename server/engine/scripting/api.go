@@ -15,14 +15,14 @@ import (
 // script leaves no trace for the next one.
 func (s *Scripts) newState(forEval bool) *lua.State {
 	began := time.Now()
-	state := lua.New(lua.Options{Random: &s.random, Clock: func() time.Duration { return time.Since(began) }})
+	state := lua.New(lua.Options{
+		MemoryMax: memoryMax, Random: &s.random, Clock: func() time.Duration { return time.Since(began) },
+	})
 	state.OpenLibraries()
 	if s.engine.Config.LuaEnableInsecureApi {
 		state.OpenDeprecated()
 	}
 	g := state.Globals()
-	pcall := g.GetText("pcall")
-	state.Register(g, "pcall", func(state *lua.State) int { return plainPcall(state, pcall) })
 	api := s.newAPI(state)
 	if forEval {
 		state.Register(api, "breakpoint", s.debugger.breakpoint)
@@ -122,26 +122,6 @@ func lock(t *lua.Table) {
 	lock(t.Metatable())
 }
 
-// plainPcall is pcall with the text of an error in place of the table in which commands raise it, as before Redis 7.
-func plainPcall(state *lua.State, pcall lua.Value) int {
-	args := make([]lua.Value, state.Args())
-	for i := range args {
-		args[i] = state.Arg(i + 1)
-	}
-	results := state.Call(pcall, args...)
-	if len(results) == 2 && !results[0].Truthy() {
-		if t := results[1].Table(); t != nil {
-			if err := t.GetText("err"); err.IsString() || err.IsNumber() {
-				results[1] = err
-			}
-		}
-	}
-	for _, v := range results {
-		state.Push(v)
-	}
-	return len(results)
-}
-
 // errorHandler is what scripts find as the handler of their errors: it puts an error into a table.
 func errorHandler(state *lua.State) int {
 	v := state.Arg(1)
@@ -180,7 +160,10 @@ func sha1hex(state *lua.State) int {
 	if state.Args() != 1 {
 		state.Raise(errorTable(state, errArgumentCount))
 	}
-	text, _ := state.Arg(1).AppendText(nil)
+	text := bytesOf(state.Arg(1).Text())
+	if state.Arg(1).IsNumber() {
+		text, _ = state.Arg(1).AppendText(nil)
+	}
 	name := nameOf(text)
 	state.Push(state.NewBytes(name[:]))
 	return 1
@@ -196,6 +179,7 @@ func errorReply(state *lua.State) int {
 	if !ok {
 		code, message = "ERR", text
 	}
+	state.Reserve(2 * len(text)) // joined, and copied
 	state.Push(errorTable(state, code+" "+strings.Trim(message, "\r\n")))
 	return 1
 }
@@ -231,6 +215,7 @@ func (s *Scripts) checkCommand(state *lua.State) int {
 	if why := s.readArguments(state); why != "" {
 		state.Raise(errorTable(state, "ERR "+why))
 	}
+	defer clear(s.argv)
 	e, user := s.engine, s.run.Caller().User
 	entry, known := e.Cmds.Lookup(s.argv)
 	if !known {
@@ -247,6 +232,9 @@ func (s *Scripts) checkCommand(state *lua.State) int {
 	return 1
 }
 
+// lineBytesMax is where the text of an error or of server.log is cut: both are copied several times on their way.
+const lineBytesMax = 16 << 20
+
 func (s *Scripts) log(state *lua.State) int {
 	if state.Args() < 2 {
 		state.Raise(errorTable(state, errLogArguments))
@@ -259,9 +247,11 @@ func (s *Scripts) log(state *lua.State) int {
 		state.Raise(errorTable(state, errLogLevel))
 	}
 	var words []string
-	for i := 2; i <= state.Args(); i++ {
-		if text, ok := state.Arg(i).AppendText(nil); ok {
-			words = append(words, string(text))
+	for i, room := 2, lineBytesMax; i <= state.Args() && room > 0; i++ {
+		if v := state.Arg(i); v.IsString() || v.IsNumber() {
+			text := state.ToString(v).Text()
+			words = append(words, text[:min(len(text), room)])
+			room -= len(text) + 1
 		}
 	}
 	s.engine.Host.Log(int(level), strings.Join(words, " "))

@@ -45,6 +45,7 @@ func (s *Scripts) do(state *lua.State) (v lua.Value, failed bool) {
 		d.command(s.argv)
 	}
 	reply, err := s.run.Do(s.argv, s.run.resp)
+	clear(s.argv) // or it would keep the strings alive
 	if err != nil {
 		if d.talks() {
 			d.log("<error> %s", err)
@@ -69,21 +70,31 @@ func (s *Scripts) readArguments(state *lua.State) (why string) {
 		return whyNoCommand
 	}
 	s.argv, s.text = s.argv[:0], s.text[:0]
+	size := 0
 	for i := 1; i <= n; i++ {
 		switch v := state.Arg(i); v.Kind() {
 		case lua.KindString:
-			text := v.Text()
-			s.argv = append(s.argv, unsafe.Slice(unsafe.StringData(text), len(text))) // which no command writes to
+			s.argv = append(s.argv, bytesOf(v.Text()))
+			size += len(v.Text())
 		case lua.KindNumber:
 			at := len(s.text)
 			s.text = appendNumber(s.text, v.Float())
 			s.argv = append(s.argv, s.text[at:len(s.text):len(s.text)])
 		default:
-			return whyArgumentType
+			why = whyArgumentType
 		}
 	}
-	return ""
+	if why == "" && size > memoryMax { // one string may stand there many times
+		why = whyNoMemory
+	}
+	if why != "" {
+		clear(s.argv)
+	}
+	return why
 }
+
+// bytesOf gives the bytes of a string, to which nobody may write.
+func bytesOf(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }
 
 // appendNumber writes a number as an argument: one that is an integer never has an exponent, as many commands would not
 // read it.

@@ -230,7 +230,7 @@ func (d *debugger) eval(words []string) {
 	results, raised := state.Try(f.Value())
 	switch {
 	case raised != nil:
-		text, _ := errorOf(state, raised.Value)
+		text, _ := errorOf(raised.Value)
 		d.log("<error> %s", strings.TrimPrefix(text, "ERR "))
 	case len(results) == 0:
 		d.log("<retval> nil")

@@ -83,6 +83,7 @@ const (
 // Why the arguments of server.call or server.register_function are refused: such errors without their code.
 const (
 	whyNoCommand       = "Please specify at least one argument for this call"
+	whyNoMemory        = "not enough memory"
 	whyArgumentType    = "Command arguments must be strings or integers"
 	whyNotLoading      = "server.register_function can only be called on FUNCTION LOAD command"
 	whyRegisterCount   = "wrong number of arguments to server.register_function"

@@ -12,3 +12,11 @@ func SetLoadTimeObeyed(t *testing.T, d time.Duration) {
 	loadTimeObeyed = d
 	t.Cleanup(func() { loadTimeObeyed = was })
 }
+
+// SetMemoryMax changes the cap of the states that are made until the test ends.
+func SetMemoryMax(t *testing.T, n int) {
+	t.Helper()
+	was := memoryMax
+	memoryMax = n
+	t.Cleanup(func() { memoryMax = was })
+}

@@ -34,8 +34,8 @@ func callFunction(readOnly bool) engine.Handler {
 			return err
 		}
 		p := program{state: s.functions.state, main: f.main, name: f.name, function: true, flags: f.flags}
-		if p.keys, p.values = s.functions.keys, s.functions.values; !f.flags.has(brief) {
-			p.keys, p.values = p.state.NewTable(0, 0), p.state.NewTable(0, 0)
+		if f.flags.has(brief) {
+			p.keys, p.values = s.functions.keys, s.functions.values
 		}
 		return s.runProgram(c, p, keys, readOnly)
 	}
@@ -111,7 +111,7 @@ var functionDelete = engine.Command{
 			return errNoLibrary
 		}
 		s.functions.remove(lib)
-		s.account()
+		s.librariesChanged()
 		replicated(c)
 		c.Reply.OK()
 		return nil

@@ -22,8 +22,9 @@ type functions struct {
 
 	keys, values *lua.Table // arguments of functions that cannot keep them, made anew for each
 
-	loading  *library  // takes what is registered; nil when no library is being loaded
-	deadline time.Time // of the load; zero: none
+	loading  *library   // takes what is registered; nil when no library is being loaded
+	target   *Libraries // the set that it is loaded into
+	deadline time.Time  // of the load; zero: none
 }
 
 // Libraries is a set of libraries whose functions all have different names.
@@ -36,6 +37,7 @@ type Libraries struct {
 type library struct {
 	name, code string
 	functions  []*function
+	bytes      int // of what its functions say of themselves
 }
 
 type function struct {
@@ -143,7 +145,27 @@ func (s *Scripts) flushFunctions() {
 	f.scope.SetReadOnly(true)
 	f.state.SetGlobals(globals)
 	f.keys, f.values = f.state.NewTable(0, 0), f.state.NewTable(0, 0)
-	s.account()
+	f.state.SetRoots(f.roots)
+	s.librariesChanged()
+}
+
+// roots names the values that are kept here rather than in the state.
+func (f *functions) roots(keep func(lua.Value)) {
+	for _, v := range []lua.Value{f.calls, f.loads, f.keys.Value(), f.values.Value()} {
+		keep(v)
+	}
+	for _, set := range []*Libraries{&f.Libraries, f.target} {
+		if set != nil {
+			for _, fn := range set.byName {
+				keep(fn.main.Value())
+			}
+		}
+	}
+	if f.loading != nil {
+		for _, fn := range f.loading.functions {
+			keep(fn.main.Value())
+		}
+	}
 }
 
 // newLoadScope makes what a library finds while it is being loaded: it can register functions, and look at nothing that
@@ -172,7 +194,7 @@ func (s *Scripts) loadLibrary(to *Libraries, code string, replace, quick bool) (
 		return nil, errLibraryExists(name)
 	}
 	lib := &library{name: name, code: code}
-	if err := s.register(lib, body, quick); err != nil {
+	if err := s.register(to, lib, body, quick); err != nil {
 		return nil, err
 	}
 	if len(lib.functions) == 0 {
@@ -187,15 +209,15 @@ func (s *Scripts) loadLibrary(to *Libraries, code string, replace, quick bool) (
 		}
 		return nil, errFunctionExists(taken)
 	}
-	s.account()
+	s.librariesChanged()
 	return lib, nil
 }
 
 // register runs a library's code, which registers its functions.
-func (s *Scripts) register(lib *library, body string, quick bool) error {
+func (s *Scripts) register(to *Libraries, lib *library, body string, quick bool) error {
 	f := &s.functions
 	f.scope.SetText("__index", f.loads)
-	f.loading = lib
+	f.loading, f.target = lib, to
 	limit := loadTimeObeyed
 	if quick {
 		limit = loadTime
@@ -203,7 +225,7 @@ func (s *Scripts) register(lib *library, body string, quick bool) error {
 	f.deadline = time.Now().Add(limit)
 	defer func() {
 		f.scope.SetText("__index", f.calls)
-		f.loading, f.deadline = nil, time.Time{}
+		f.loading, f.target, f.deadline = nil, nil, time.Time{}
 	}()
 	main, err := f.state.Load("@user_function", body)
 	if err != nil {
@@ -211,7 +233,7 @@ func (s *Scripts) register(lib *library, body string, quick bool) error {
 	}
 	_, err = f.state.Run(main)
 	if raised, ok := errors.AsType[*lua.Error](err); ok {
-		text, _ := errorOf(f.state, raised.Value)
+		text, _ := errorOf(raised.Value)
 		if raised.Cause != nil {
 			text = raised.Cause.Error()
 		}
@@ -293,13 +315,13 @@ func (s *Scripts) Replace(l *Libraries) {
 		l = &none
 	}
 	s.functions.Libraries = *l
-	s.account()
+	s.librariesChanged()
 }
 
 // Join adds libraries to those that there are. With replace one of the same name makes room, else it is an error, and
 // none is added.
 func (s *Scripts) Join(l *Libraries, replace bool) error {
-	defer s.account()
+	defer s.librariesChanged()
 	return s.functions.join(l, replace)
 }
 

@@ -23,7 +23,10 @@ func (s *Scripts) registerFunction(state *lua.State) int {
 	if why != "" {
 		state.Raise(errorTable(state, "ERR "+why))
 	}
-	s.functions.loading.functions = append(s.functions.loading.functions, f)
+	lib := s.functions.loading
+	lib.bytes += functionBytes + len(f.name) + len(f.description)
+	state.Reserve(lib.bytes)
+	lib.functions = append(lib.functions, f)
 	return 0
 }
 

@@ -1,20 +1,63 @@
 package scripting
 
 import (
-	"bytes"
-	"strconv"
+	"math"
+	"slices"
 
 	"valkey/frontend/resp"
-	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/server/lua"
 )
 
 // writer replies Lua values to a client.
+//
+// A value that names a table or a string many times, or itself, can stand for a reply of any size. So a reply that
+// grows past measureFrom is measured before it goes on, by a second writer that keeps nothing.
 type writer struct {
 	*resp.Writer
-	c     *engine.Call
-	bools bool // the script speaks RESP3, which has truth values
+	c     *engine.Call // nil in the writer that measures
+	bools bool         // the script speaks RESP3, which has truth values
+
+	root     lua.Value // the whole reply
+	start    int       // where it begins in Buf
+	elements int       // of the aggregates that were begun
+	dropped  int       // bytes that were measured and not kept
+	checkAt  int       // the size at which to call check
+	tooLarge bool
+}
+
+const (
+	measureFrom = 4 << 20
+
+	// elementBytes is what an element counts for at least, as it does in a table. That bounds the time of a reply too.
+	elementBytes = 16
+)
+
+// reply writes the result of a script, or nothing if it is larger than the memory of scripts.
+func reply(c *engine.Call, v lua.Value, proto int) error {
+	w := writer{Writer: c.Reply, c: c, bools: proto == 3, root: v, start: len(c.Reply.Buf), checkAt: measureFrom}
+	if w.value(v, 0); w.tooLarge {
+		w.Buf = w.Buf[:w.start]
+		return engine.ErrScriptMemory
+	}
+	return nil
+}
+
+func (w *writer) bytes() int { return len(w.Buf) - w.start + w.dropped }
+func (w *writer) size() int  { return max(w.bytes(), w.elements*elementBytes) }
+
+// check decides whether the reply is too large.
+func (w *writer) check() {
+	if w.c == nil {
+		w.dropped, w.Buf = w.bytes(), w.Buf[:0]
+		w.tooLarge, w.checkAt = w.size() > memoryMax, min(w.size()+measureFrom, memoryMax)
+		return
+	}
+	dry := writer{Writer: &resp.Writer{Proto: w.Proto}, bools: w.bools}
+	dry.value(w.root, 0)
+	if w.tooLarge, w.checkAt = dry.size() > memoryMax, math.MaxInt; !w.tooLarge {
+		w.Buf = slices.Grow(w.Buf, dry.bytes()-w.bytes())
+	}
 }
 
 // slotsMax is how deep a value may be, counted as Valkey counts it: in slots of its C stack.
@@ -22,6 +65,12 @@ const slotsMax = 7_990
 
 // value replies a value. slots are those that the tables around it take.
 func (w *writer) value(v lua.Value, slots int) {
+	if w.size() > w.checkAt {
+		w.check()
+	}
+	if w.tooLarge {
+		return
+	}
 	if slots > slotsMax {
 		w.error(errStackLimit, true)
 		return
@@ -48,10 +97,11 @@ func (w *writer) value(v lua.Value, slots int) {
 }
 
 func (w *writer) error(text string, counted bool) {
-	w.c.Failed = true
 	text = oneLine(text)
-	if counted {
-		w.c.Stats.CountScriptError(text)
+	if w.c != nil {
+		if w.c.Failed = true; counted {
+			w.c.Stats.CountScriptError(text)
+		}
 	}
 	w.Writer.Error(text)
 }
@@ -61,7 +111,7 @@ func (w *writer) error(text string, counted bool) {
 func (w *writer) table(v lua.Value, slots int) {
 	t := v.Table()
 	if t.GetText("err").IsString() {
-		w.error(errorOf(of(w.c).run.state, v))
+		w.error(errorOf(v))
 		return
 	}
 	if ok := t.GetText("ok"); ok.IsString() {
@@ -83,16 +133,16 @@ func (w *writer) table(v lua.Value, slots int) {
 		}
 	}
 	if m := t.GetText("map").Table(); m != nil {
-		w.Map(pairs(m))
-		for k, v, at := m.Walk(0); !k.IsNil(); k, v, at = m.Walk(at) {
+		w.Map(w.pairs(m))
+		for k, v, at := m.Walk(0); !k.IsNil() && !w.tooLarge; k, v, at = m.Walk(at) {
 			w.value(k, slots+4)
 			w.value(v, slots+3)
 		}
 		return
 	}
 	if m := t.GetText("set").Table(); m != nil {
-		w.Set(pairs(m))
-		for k, _, at := m.Walk(0); !k.IsNil(); k, _, at = m.Walk(at) {
+		w.Set(w.pairs(m))
+		for k, _, at := m.Walk(0); !k.IsNil() && !w.tooLarge; k, _, at = m.Walk(at) {
 			w.value(k, slots+3)
 		}
 		return
@@ -102,116 +152,20 @@ func (w *writer) table(v lua.Value, slots int) {
 		n++
 	}
 	w.Array(n)
-	for i := range n {
+	w.elements += n
+	for i := 0; i < n && !w.tooLarge; i++ {
 		w.value(t.GetInt(i+1), slots+1)
 	}
 }
 
-func pairs(t *lua.Table) (n int) {
+// pairs counts the pairs of a table that is to be written.
+func (w *writer) pairs(t *lua.Table) (n int) {
 	for k, _, at := t.Walk(0); !k.IsNil(); k, _, at = t.Walk(at) {
 		n++
 	}
+	w.elements += n
 	return n
 }
 
 // oneLine makes blanks of line ends.
 func oneLine(text string) string { return lineEnds.Replace(text) }
-
-// reader makes Lua values of replies.
-type reader struct {
-	state *lua.State
-	rest  []byte
-}
-
-// line takes the rest of a line.
-func (r *reader) line() []byte {
-	end := bytes.IndexByte(r.rest, '\r')
-	line := r.rest[:end]
-	r.rest = r.rest[end+2:]
-	return line
-}
-
-// value takes the first reply, which is a whole one, as the server itself has written it.
-func (r *reader) value() lua.Value {
-	kind := r.rest[0]
-	r.rest = r.rest[1:]
-	line := r.line()
-	switch kind {
-	case '+':
-		return r.field("ok", r.state.NewBytes(line))
-	case '-':
-		return callError(r.state, string(line))
-	case '_':
-		return lua.Value{}
-	case '#':
-		return lua.Bool(line[0] == 't')
-	case ',':
-		f, _ := strconv.ParseFloat(string(line), 64) // the server wrote it
-		return r.field("double", lua.Number(f))
-	case '(':
-		return r.field("big_number", r.state.NewBytes(line))
-	}
-	n, _ := integer.Parse(line) // likewise
-	switch {
-	case kind == ':':
-		return lua.Number(float64(n))
-	case n < 0:
-		return lua.Bool(false)
-	case kind == '$':
-		return r.state.NewBytes(r.take(int(n)))
-	case kind == '=':
-		b := r.take(int(n))
-		t := r.state.NewTable(0, 0)
-		t.SetText("string", r.state.NewBytes(b[4:]))
-		t.SetText("format", r.state.NewBytes(b[:3]))
-		return r.field("verbatim_string", t.Value())
-	}
-	return r.aggregate(kind, int(n))
-}
-
-func (r *reader) take(n int) []byte {
-	b := r.rest[:n]
-	r.rest = r.rest[n+2:]
-	return b
-}
-
-func (r *reader) aggregate(kind byte, n int) lua.Value {
-	switch kind {
-	case '%':
-		t := r.state.NewTable(0, n)
-		for range n {
-			k := r.value()
-			if v := r.value(); !k.IsNil() {
-				t.Set(k, v)
-			}
-		}
-		return r.field("map", t.Value())
-	case '~':
-		t := r.state.NewTable(0, n)
-		for range n {
-			if k := r.value(); !k.IsNil() {
-				t.Set(k, lua.Bool(true))
-			}
-		}
-		return r.field("set", t.Value())
-	case '|': // of the reply that follows: scripts do not see it
-		for range 2 * n {
-			r.value()
-		}
-		return r.value()
-	}
-	t := r.state.NewTable(n, 0)
-	for i := range n {
-		if v := r.value(); !v.IsNil() {
-			t.SetInt(i+1, v)
-		}
-	}
-	return t.Value()
-}
-
-// field is a table with one field, which says what the value is.
-func (r *reader) field(name string, v lua.Value) lua.Value {
-	t := r.state.NewTable(0, 1)
-	t.SetText(name, v)
-	return t.Value()
-}

@@ -30,7 +30,7 @@ type program struct {
 	function bool
 	flags    flags
 
-	keys, values *lua.Table // take its arguments
+	keys, values *lua.Table // take its arguments; nil for a function that may keep them
 }
 
 // tickSteps is after how many steps of a script the time is looked at, and others are let in: some 300 µs.
@@ -48,34 +48,43 @@ func (s *Scripts) runProgram(c *engine.Call, p program, keys int, readOnly bool)
 	r.ReadOnly = readOnly || !p.flags.has(silent) && p.flags.has(noWrites)
 	r.AllowsOOM = !p.flags.has(silent) && p.flags.has(allowOOM)
 	r.Begin(c)
-	fill(p.state, p.keys, c.Argv[3:3+keys])
-	fill(p.state, p.values, c.Argv[3+keys:])
-	var results []lua.Value
-	var err error
-	if p.function {
-		results, err = p.state.Run(p.main, p.keys.Value(), p.values.Value())
-	} else {
-		results, err = p.state.Run(p.main)
-	}
-	r.call = nil
+	result, err := p.run(c.Argv[3:3+keys], c.Argv[3+keys:])
+	r.call, r.program = nil, program{}
 	r.End()
 	if err != nil {
-		return r.fail(c, err)
+		return fail(c, err)
 	}
-	w := writer{Writer: c.Reply, c: c, bools: r.resp == 3}
-	if len(results) == 0 {
-		w.Null()
-	} else {
-		w.value(results[0], 0)
-	}
-	return nil
+	return reply(c, result, r.resp)
 }
 
-func fill(state *lua.State, t *lua.Table, words [][]byte) {
-	t.Renew(len(words))
+// run hands a program its arguments, runs it and returns its first result.
+func (p *program) run(keys, values [][]byte) (lua.Value, error) {
+	err := p.state.Protect(func() {
+		p.keys, p.values = fill(p.state, p.keys, keys), fill(p.state, p.values, values)
+	})
+	var results []lua.Value
+	if err == nil && p.function {
+		results, err = p.state.Run(p.main, p.keys.Value(), p.values.Value())
+	} else if err == nil {
+		results, err = p.state.Run(p.main)
+	}
+	if len(results) == 0 {
+		return lua.Value{}, err
+	}
+	return results[0], nil
+}
+
+// fill renews a table, or makes one in place of nil, with words as its elements.
+func fill(state *lua.State, t *lua.Table, words [][]byte) *lua.Table {
+	if t == nil {
+		t = state.NewTable(len(words), 0)
+	} else {
+		t.Renew(len(words))
+	}
 	for i, word := range words {
 		t.SetInt(i+1, state.NewBytes(word))
 	}
+	return t
 }
 
 // admit refuses a script whose flags do not fit the state of the server, or the command. Most of it only happens inside
@@ -192,12 +201,12 @@ func (s *Scripts) Stop() error {
 }
 
 // fail replies the error that has ended a script, and where that was.
-func (r *run) fail(c *engine.Call, err error) error {
+func fail(c *engine.Call, err error) error {
 	var e *lua.Error
 	if !errors.As(err, &e) {
 		return engine.Errorf("%v", err)
 	}
-	text, counted := errorOf(r.state, e.Value)
+	text, counted := errorOf(e.Value)
 	if e.Cause != nil {
 		text = e.Cause.Error()
 		c.Host.Log(session.LogNotice, strings.TrimPrefix(text, "ERR "))
@@ -212,17 +221,23 @@ func (r *run) fail(c *engine.Call, err error) error {
 
 // errorOf gives the text of an error value, and whether the error is still to be counted: those of commands are counted
 // when they fail.
-func errorOf(state *lua.State, v lua.Value) (text string, counted bool) {
+func errorOf(v lua.Value) (text string, counted bool) {
 	t := v.Table()
 	if t == nil {
-		return "ERR " + cString(state.ToString(v)), true
+		return "ERR " + cText(v), true
 	}
 	text = errUnknown
 	if err := t.GetText("err"); err.IsString() || err.IsNumber() {
-		text = cString(state.ToString(err))
+		text = cText(err)
 	}
 	ignored := t.GetText("ignore_error_stats_update")
 	return text, !(ignored.Kind() == lua.KindBool && ignored.Truthy())
+}
+
+// cText is cString for an error value of any kind. It allocates nothing in the state, which may be full.
+func cText(v lua.Value) string {
+	text, _, _ := strings.Cut(v.String(), "\x00")
+	return text[:min(len(text), lineBytesMax)]
 }
 
 // cString is a string as C sees it: up to its first zero byte.

@@ -23,10 +23,14 @@ type Scripts struct {
 	text []byte   // of numbers among them
 }
 
+// memoryMax caps each state, and each command or reply that passes between it and the server. Tests lower it.
+var memoryMax = lua.MemoryMaxDefault
+
 // Open lets an engine run scripts.
 func Open(e *engine.Engine) *Scripts {
 	s := &Scripts{engine: e}
 	s.run.scripts, s.debugger.scripts = s, s
+	s.run.ReplyMax = memoryMax
 	s.flushScripts()
 	s.flushFunctions()
 	e.Config.OnChange(func() error { s.flushScripts(); return nil }, "lua-enable-insecure-api")
@@ -49,11 +53,22 @@ func (s *Scripts) flushScripts() {
 	s.eval.Globals().SetText("KEYS", s.keys.Value())
 	s.eval.Globals().SetText("ARGV", s.values.Value())
 	s.cache = cache{bySHA: make(map[string]*script)}
+	s.eval.SetRoots(func(keep func(lua.Value)) {
+		for _, sc := range s.cache.bySHA {
+			keep(sc.main.Value())
+		}
+	})
 	s.account()
 }
 
 // account tells the engine what the texts take.
 func (s *Scripts) account() { s.engine.ScriptBytes = s.cache.bytes + s.functions.bytes }
+
+// librariesChanged is account after libraries have come or gone, and with them what they keep.
+func (s *Scripts) librariesChanged() {
+	s.functions.state.RootsDropped()
+	s.account()
+}
 
 // Flags is engine.Scripts'.
 func (s *Scripts) Flags(c *engine.Call) command.Flag {
