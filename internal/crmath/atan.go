@@ -17,8 +17,13 @@ func atan2(y, x pair) estimate {
 		x, y = y, x
 	}
 	k, i := nearest(atanSteps * y.hi / x.hi)
-	c := pair{hi: k / atanSteps}
-	r := y.plus(x.times(c).neg()).over(x.plus(y.times(c)))
+	c := k / atanSteps
+	cx, cy := product(c, x.hi), product(c, y.hi)
+	across := sum(y.hi, -cx.hi)
+	across = sum(across.hi, across.lo+(y.lo-cx.lo-c*x.lo))
+	along := orderedSum(x.hi, cy.hi)
+	along.lo += x.lo + cy.lo + c*y.lo
+	r := across.over(along)
 	rr := r.hi * r.hi
 	t := atanTable[i]
 	head := orderedSum(t.hi, r.hi)
@@ -34,7 +39,9 @@ func atan2(y, x pair) estimate {
 	if !steep {
 		axis = pair{2 * axis.hi, 2 * axis.lo}
 	}
-	return estimate{axis.plus(e.pair), e.err + pairError}
+	total := orderedSum(axis.hi, e.hi)
+	total.lo += axis.lo + e.lo
+	return estimate{total, e.err + pairError}
 }
 
 // Atan2 returns the angle of the point (x, y) in radians.
@@ -64,11 +71,20 @@ func Atan2(y, x float64) float64 {
 }
 
 // Atan returns the arctangent of x in radians.
-func Atan(x float64) float64 { return Atan2(x, 1) }
+func Atan(x float64) float64 {
+	if size := math.Abs(x); size >= tiny && size < 0x1p60 {
+		if y, ok := atan2(pair{hi: size}, pair{hi: 1}).round(); ok {
+			return math.Copysign(y, x)
+		}
+	}
+	return Atan2(x, 1)
+}
 
 // otherLeg is sqrt(1-x²) for x between -1 and 1, ends excluded.
 func otherLeg(x float64) pair {
-	square := pair{hi: 1}.plus(product(x, x).neg())
+	xx := product(x, x)
+	square := orderedSum(1, -xx.hi)
+	square = orderedSum(square.hi, square.lo-xx.lo)
 	root := math.Sqrt(square.hi)
 	return pair{root, (math.FMA(-root, root, square.hi) + square.lo) / (2 * root)}
 }

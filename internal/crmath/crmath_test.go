@@ -85,8 +85,8 @@ func TestFastAgreesWithSlow(t *testing.T) {
 func TestErrorBoundsHold(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	worst := map[string]float64{}
-	check := func(name string, x float64, e scaled, truth *big.Float) {
-		off, _ := sub(sub(truth.SetMantExp(truth, -e.exponent), exact(e.hi)), exact(e.lo)).Float64()
+	check := func(name string, x float64, e estimate, exponent int, truth *big.Float) {
+		off, _ := sub(sub(truth.SetMantExp(truth, -exponent), exact(e.hi)), exact(e.lo)).Float64()
 		if math.Abs(off) > e.err {
 			t.Fatalf("%s(%x) is off by %g, bound %g", name, x, off, e.err)
 		}
@@ -94,21 +94,22 @@ func TestErrorBoundsHold(t *testing.T) {
 	}
 	for range *samples {
 		x := argument(rng, -27, 9.4)
-		check("exp", x, exp(pair{hi: x}), slowExp(exact(x)))
+		e, exponent := exp(pair{hi: x})
+		check("exp", x, e, exponent, slowExp(exact(x)))
 		x = math.Abs(x)
-		sinh, cosh := hyperbolic(x)
-		check("sinh", x, sinh, slowHyperbolic(x, -1))
-		check("cosh", x, cosh, slowHyperbolic(x, 1))
+		sinh, cosh, exponent := hyperbolic(x)
+		check("sinh", x, sinh, exponent, slowHyperbolic(x, -1))
+		check("cosh", x, cosh, exponent, slowHyperbolic(x, 1))
 		x = math.Abs(argument(rng, -1074, 1023))
-		check("log", x, scaled{estimate: log(x)}, slowLog(x))
+		check("log", x, log(x), 0, slowLog(x))
 		x = math.Abs(argument(rng, -27, 100))
 		if rng.IntN(4) == 0 {
 			x = float64(1+rng.IntN(1<<rng.IntN(40))) * (math.Pi / (2 * quarter)) // next to no rest
 		}
 		a := reduce(x)
-		check("sin", x, scaled{estimate: sin(a.steps, a.rest)}, slowSin(x, 0))
+		check("sin", x, sin(a.steps, a.rest), 0, slowSin(x, 0))
 		x = argument(rng, -27, 0)
-		check("acos", x, scaled{estimate: atan2(otherLeg(x), pair{hi: x})}, slowAtan2(slowOtherLeg(x), exact(x)))
+		check("acos", x, atan2(otherLeg(x), pair{hi: x}), 0, slowAtan2(slowOtherLeg(x), exact(x)))
 	}
 	t.Log("largest share of the bound:", worst)
 }

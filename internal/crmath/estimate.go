@@ -12,7 +12,7 @@ package crmath
 
 import "math"
 
-// pair is the unevaluated sum hi+lo, with lo no larger than about one unit in the last place of hi.
+// pair is the unevaluated sum hi+lo, with lo no larger than a few units in the last place of hi.
 type pair struct{ hi, lo float64 }
 
 func (p pair) neg() pair { return pair{-p.hi, -p.lo} }
@@ -47,8 +47,9 @@ func (p pair) times(q pair) pair {
 }
 
 func (p pair) over(q pair) pair {
-	hi := p.hi / q.hi
-	return pair{hi, (math.FMA(-hi, q.hi, p.hi) + p.lo - hi*q.lo) / q.hi}
+	inverse := 1 / q.hi
+	hi := float64(p.hi * inverse)
+	return pair{hi, (math.FMA(-hi, q.hi, p.hi) + (p.lo - hi*q.lo)) * inverse}
 }
 
 // Error bounds, relative to the value in question and with a margin.

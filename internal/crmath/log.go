@@ -1,6 +1,9 @@
 package crmath
 
-import "math"
+import (
+	"math"
+	"math/bits"
+)
 
 // logTable has -log(i/logSteps) for i from logFirst to twice that, which is from √½ to √2.
 const (
@@ -16,9 +19,9 @@ func log(x float64) estimate {
 		x, e = x*0x1p52, -52
 	}
 	const rootOfHalf = 0x3fe6a09e667f3bcd
-	bits := math.Float64bits(x)
-	shift := int64(bits-rootOfHalf) >> 52
-	m := math.Float64frombits(bits - uint64(shift)<<52)
+	raw := math.Float64bits(x)
+	shift := int64(raw-rootOfHalf) >> 52
+	m := math.Float64frombits(raw - uint64(shift)<<52)
 	c, i := nearest(logSteps / m)
 	r := math.FMA(m, c/logSteps, -1)
 
@@ -81,6 +84,9 @@ func pow(x, y float64) float64 {
 	if y == 0.5 {
 		return math.Sqrt(x)
 	}
+	if z, ok := exactPower(x, y); ok {
+		return z
+	}
 	l := log(x)
 	t := product(y, l.hi)
 	t.lo += y * l.lo
@@ -90,29 +96,34 @@ func pow(x, y float64) float64 {
 	case t.hi <= expMin:
 		return 0
 	}
-	e := exp(t)
+	e, exponent := exp(t)
 	e.err += 2 * math.Abs(y) * l.err // the estimate is below 2
-	if z, ok := e.round(); ok {
-		return z
-	}
-	if z, ok := exactPower(x, y); ok {
+	if z, ok := e.roundScaled(exponent); ok {
 		return z
 	}
 	return toFloat(slowExp(mul(exact(y), slowLog(x))))
 }
 
-// exactPower multiplies a power out, if only the last product needs rounding. Such powers, 10^23 among them, can lie
-// halfway between two float64s, where no estimate decides.
+// exactPower multiplies a power out, if only the last product needs rounding. That is quick, and such powers, 10^23
+// among them, can lie halfway between two float64s, where no estimate decides.
 func exactPower(x, y float64) (z float64, ok bool) {
-	const exponentMax = 34 // 3^35 has more than 54 bits
-	if y < 1 || y > exponentMax || y != math.Trunc(y) {
+	if !(y >= 1 && y <= 64) || float64(int(y)) != y {
 		return 0, false
 	}
-	p := pair{hi: x}
-	for ; y > 1 && p.lo == 0; y-- {
+	p, n := pair{hi: x}, uint(int(y))
+	for bit := uint(1) << bits.Len(n) >> 2; bit > 0; bit >>= 1 {
+		if p.lo != 0 {
+			return 0, false
+		}
+		if p = product(p.hi, p.hi); n&bit == 0 {
+			continue
+		}
+		if p.lo != 0 {
+			return 0, false
+		}
 		p = product(p.hi, x)
 	}
-	return p.hi, y == 1 && p.hi > 0x1p-900 // below that, lo may have underflowed
+	return p.hi, p.hi > 0x1p-900 // below that, lo may have underflowed
 }
 
 // Mod is math.Mod, which is exact, in a fraction of its time.

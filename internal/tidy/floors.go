@@ -26,7 +26,7 @@ type room struct {
 // anyRoom are rooms that everyone may import: they know nothing and do nothing by themselves.
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
-	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden",
+	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -48,6 +48,7 @@ var monitorStages = []string{
 // rooms is the house, the most specific path of a package counting.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
+	{path: "internal/crmath", floor: 0, may: []string{}, pure: true},
 	{path: "internal/double", floor: 0, may: []string{}, pure: true},
 	{path: "internal/glob", floor: 0, may: []string{}, pure: true},
 	{path: "internal/hosts", floor: 0, may: []string{}, pure: true},
