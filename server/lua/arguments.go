@@ -65,7 +65,12 @@ func (s *State) ArgNumber(i int) float64 {
 }
 
 // ArgInteger is a number cut to 64 bits as C does on amd64: what does not fit is the smallest integer.
-func (s *State) ArgInteger(i int) int { return toInteger(s.ArgNumber(i)) }
+func (s *State) ArgInteger(i int) int {
+	if v := s.Arg(i); v.IsNumber() { // spares a call
+		return toInteger(v.n)
+	}
+	return toInteger(s.ArgNumber(i))
+}
 
 // ArgInt is a number cut to C's int: the lower 32 bits of ArgInteger.
 func (s *State) ArgInt(i int) int { return int(int32(s.ArgInteger(i))) }

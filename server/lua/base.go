@@ -44,7 +44,7 @@ func baseAssert(s *State) int {
 		if text := s.OptString(2, "assertion failed!"); !message.IsString() {
 			message = s.NewString(text)
 		}
-		s.Raise(s.withPosition(1, message))
+		return s.Throw(s.withPosition(1, message))
 	}
 	return s.args
 }
@@ -80,8 +80,7 @@ func baseError(s *State) int {
 	if level > 0 {
 		v = s.withPosition(level, v)
 	}
-	s.Raise(v)
-	return 0
+	return s.Throw(v)
 }
 
 func baseGetMetatable(s *State) int {
@@ -232,13 +231,20 @@ func (s *State) protected(at, n int, handler Value) int {
 	}
 	n = s.top - at
 	s.Push(Value{})
-	copy(s.stack[at+1:], s.stack[at:at+n])
+	for i := at + n; i > at; i-- {
+		s.stack[i] = s.stack[i-1]
+	}
 	s.stack[at] = Bool(true)
 	return n + 1
 }
 
 func baseRawEqual(s *State) int {
-	s.Push(Bool(s.ArgAny(1).Same(s.ArgAny(2))))
+	a, b := s.ArgAny(1), s.ArgAny(2)
+	if a.IsString() && b.IsString() {
+		s.Push(Bool(s.heap.equal(a.str(), b.str())))
+	} else {
+		s.Push(Bool(a.Same(b)))
+	}
 	return 1
 }
 
@@ -295,8 +301,12 @@ func baseToNumber(s *State) int {
 // parseUnsigned reads a number of another base as C's strtoul does: with a sign, and without care for what is too
 // large.
 func parseUnsigned(t string, base uint64) (n uint64, ok bool) {
-	t, _, _ = strings.Cut(t, "\x00")
-	t = strings.Trim(t, " \t\n\v\f\r")
+	for t = cString(t); t != "" && isSpace(t[0]); {
+		t = t[1:]
+	}
+	for t != "" && isSpace(t[len(t)-1]) {
+		t = t[:len(t)-1]
+	}
 	minus := strings.HasPrefix(t, "-")
 	if minus || strings.HasPrefix(t, "+") {
 		t = t[1:]

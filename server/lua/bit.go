@@ -44,11 +44,11 @@ func shiftBits(f func(a uint32, n int) uint32) GoFunction {
 // argBits is a number's lowest 32 bits, rounded to an integer as BitOp rounds: the sum with 2^52+2^51 leaves them in
 // the lowest bits of the double.
 func (s *State) argBits(i int) uint32 {
-	f, ok := s.Arg(i).ToNumber()
-	if !ok {
-		s.argType(i, KindNumber)
+	v := s.Arg(i)
+	if !v.IsNumber() {
+		v.n = s.ArgNumber(i)
 	}
-	return uint32(math.Float64bits(f + 3<<51))
+	return uint32(math.Float64bits(v.n + 3<<51))
 }
 
 // pushBits pushes the one result of a function: the bits as an integer with a sign.

@@ -5,10 +5,10 @@ type frame struct {
 	fn      *Function // nil: the host
 	pc      int       // next instruction, written whenever something may look
 	held    int       // bytes that it keeps in Go memory: see State.hold
-	base    int32     // its first register or argument
+	base    int32     // its first register
 	results int32     // slot that held the function, where its results go
 	want    int32     // number of results, -1: all
-	extra   int32     // arguments in ..., which lie below base; of a Go function all its arguments
+	extra   int32     // arguments in ..., which lie below base
 	tails   int32     // tail calls that have replaced this frame
 	shown   int32     // instruction for which the line hook was called last
 }
@@ -55,16 +55,6 @@ func (s *State) high() int {
 	return s.top
 }
 
-func (s *State) push(f *Function, base, results, want, extra int) {
-	if s.depth+1 == len(s.frames) {
-		s.growFrames()
-	}
-	s.depth++
-	r := &s.frames[s.depth]
-	r.fn, r.pc, r.held, r.tails, r.shown = f, 0, 0, 0, 0
-	r.base, r.results, r.want, r.extra = int32(base), int32(results), int32(want), int32(extra)
-}
-
 func (s *State) growFrames() {
 	if len(s.frames) >= callsMax {
 		s.Failf("stack overflow")
@@ -79,9 +69,16 @@ func (s *State) growFrames() {
 type progress uint8
 
 const (
-	returned progress = iota // a Go function has run
+	returned progress = iota // the function has run
 	entered                  // a Lua function has its frame, for execute
 	yielded                  // the coroutine is to be left
+	thrown                   // a Go function has ended with machine.thrown; its frame is still there
+)
+
+// What a Go function returns in place of a number of results.
+const (
+	yieldResult = -1
+	throwResult = -2
 )
 
 // begin calls what stands in slot at with the n values behind it.
@@ -133,7 +130,13 @@ func (s *State) enter(f *Function, at, n, want int) {
 			s.stack[base+i] = Value{}
 		}
 	}
-	s.push(f, base, at, want, extra)
+	if s.depth+1 == len(s.frames) {
+		s.growFrames()
+	}
+	s.depth++
+	r := &s.frames[s.depth]
+	r.fn, r.pc, r.held, r.tails, r.shown = f, 0, 0, 0, 0
+	r.base, r.results, r.want, r.extra = int32(base), int32(at), int32(want), int32(extra)
 }
 
 // spread copies the named parameters above the arguments of a function with ..., and gives the number of the others.
@@ -163,51 +166,69 @@ func (s *State) spread(p *prototype, from, n int) int {
 // callGo runs a Go function.
 func (s *State) callGo(f *Function, at, n, want int) progress {
 	base, args := s.base, s.args
-	s.push(f, at+1, at, want, n)
+	if s.depth+1 == len(s.frames) {
+		s.growFrames()
+	}
+	s.depth++
+	fr := &s.frames[s.depth]
+	fr.fn, fr.held, fr.tails, fr.want = f, 0, 0, int32(want) // all that is ever read of it
 	s.base, s.args, s.top = at+1, n, at+1+n
 	if s.top > s.room {
 		s.extend(s.top)
 	}
 	r := f.native(s)
+	if r == throwResult {
+		return thrown
+	}
 	s.depth--
 	s.base, s.args = base, args
-	if r == yieldResult {
+	switch {
+	case r == yieldResult:
 		return yielded
+	case r == 1 && want == 1:
+		s.stack[at] = s.stack[s.top-1]
+	default:
+		s.deliver(at, s.top-r, r, want)
 	}
-	s.deliver(at, s.top-r, r, want)
 	return returned
 }
 
-// deliver moves n results to where the caller wants them.
+// deliver moves n values to where the caller wants them. They are mostly few, for which copy is slower.
 func (s *State) deliver(to, from, n, want int) {
-	if want == 1 {
-		if n == 0 {
-			s.stack[to] = Value{}
-		} else {
-			s.stack[to] = s.stack[from]
-		}
-		return
-	}
 	if want < 0 {
-		copy(s.stack[to:], s.stack[from:from+n])
-		s.top = to + n
-		return
+		want, s.top = n, to+n
 	}
-	n = min(n, want)
-	copy(s.stack[to:], s.stack[from:from+n])
-	clear(s.stack[to+n : to+want])
+	for i := range want {
+		var v Value
+		if i < n {
+			v = s.stack[from+i]
+		}
+		s.stack[to+i] = v
+	}
 }
 
 // callAt calls what stands in slot at to its end, from Go.
 func (s *State) callAt(at, n, want int) {
+	if err := s.callOrThrow(at, n, want); err != nil {
+		panic(err)
+	}
+}
+
+// callOrThrow is callAt that returns the error of a Throw, with nothing unwound yet.
+func (s *State) callOrThrow(at, n, want int) *Error {
 	m := s.machine
 	if m.nested++; m.nested >= nestedMax {
 		s.nestedTooDeep()
 	}
-	if s.begin(at, n, want) == entered {
-		s.execute(s.depth - 1)
+	p := s.begin(at, n, want)
+	if p == entered {
+		p = s.execute(s.depth - 1)
+	}
+	if p == thrown {
+		return m.takeThrown()
 	}
 	m.nested--
+	return nil
 }
 
 // nestedTooDeep leaves a handler of the error some room, and no more than that.
@@ -228,7 +249,9 @@ func (s *State) place(f Value, args []Value) int {
 		s.extend(end)
 	}
 	s.stack[at] = f
-	copy(s.stack[at+1:], args)
+	for i, v := range args {
+		s.stack[at+1+i] = v
+	}
 	return at
 }
 
@@ -267,7 +290,10 @@ func (s *State) Try(f Value, args ...Value) ([]Value, *Error) {
 func (s *State) try(at, n int, handler Value) (err *Error) {
 	depth, base, args, nested := s.depth, s.base, s.args, s.machine.nested
 	defer func() {
-		if err = recovered(recover()); err == nil {
+		if e := recovered(recover()); e != nil {
+			err = e
+		}
+		if err == nil {
 			return
 		}
 		if !handler.IsNil() && err.Cause == nil {
@@ -279,8 +305,7 @@ func (s *State) try(at, n int, handler Value) (err *Error) {
 			panic(err) // nothing in a script catches the host's own end of it
 		}
 	}()
-	s.callAt(at, n, -1)
-	return nil
+	return s.callOrThrow(at, n, -1)
 }
 
 // handle replaces an error by what a handler makes of it. One that fails has its own end.

@@ -17,6 +17,7 @@ func (h *heap) collect() {
 			c.markString(s)
 		}
 	}
+	clear(h.recent[:])
 	c.mark(h.main.value())
 	if h.roots != nil {
 		h.roots(c.mark)

@@ -25,9 +25,6 @@ const (
 	routineFrames = 4
 )
 
-// yieldResult is what coroutine.yield returns in place of a number of results.
-const yieldResult = -1
-
 func openCoroutine(s *State) {
 	t := s.NewTable(0, 6)
 	s.Register(t, "create", coCreate)
@@ -78,7 +75,10 @@ func (s *State) pushAll(v []Value) int {
 	if s.top+len(v) > s.room {
 		s.extend(s.top + len(v))
 	}
-	s.top += copy(s.stack[s.top:], v)
+	for i, x := range v { // mostly one or two, for which copy is slower
+		s.stack[s.top+i] = x
+	}
+	s.top += len(v)
 	return len(v)
 }
 
@@ -90,10 +90,10 @@ func coWrap(s *State) int {
 		if err == nil {
 			return s.pushAll(r)
 		}
-		err.Value = s.withPosition(1, err.Value)
-		panic(err)
+		err.Value, s.machine.thrown = s.withPosition(1, err.Value), err
+		return throwResult
 	})
-	v.Function().keep(co.value())
+	v.Function().keep(co.value(), Value{})
 	s.Push(v)
 	return 1
 }
@@ -116,7 +116,7 @@ func coRunning(s *State) int {
 }
 
 func coStatus(s *State) int {
-	s.Push(s.heap.name(statusNames[s.argThread(1).routine.status]).value())
+	s.Push(s.NewString(statusNames[s.argThread(1).routine.status]))
 	return 1
 }
 
@@ -134,7 +134,10 @@ func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 	s.routine.status, co.routine.status, co.routine.level, s.heap.running = normal, running, m.nested, co
 	defer func() {
 		m.nested, s.routine.status, s.heap.running = nested, before, s
-		if err = recovered(recover()); err == nil {
+		if e := recovered(recover()); e != nil {
+			err = e
+		}
+		if err == nil {
 			return
 		}
 		co.routine.status = dead
@@ -143,7 +146,10 @@ func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 			panic(err)
 		}
 	}()
-	if !co.proceed(args) {
+	switch co.proceed(args) {
+	case thrown:
+		return nil, m.takeThrown()
+	case returned:
 		co.routine.status = dead
 		return co.stack[:co.top], nil
 	}
@@ -151,14 +157,13 @@ func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 	return co.stack[co.routine.from : co.routine.from+co.routine.n], nil
 }
 
-// proceed begins the coroutine's function, or goes on behind its yield with the values that it was resumed with. It is
-// true when the coroutine yields again.
-func (s *State) proceed(args []Value) bool {
+// proceed begins the coroutine's function, or goes on behind its yield with the values that it was resumed with.
+func (s *State) proceed(args []Value) progress {
 	if s.depth == 0 {
-		at := 0
 		s.top = 1
 		s.pushAll(args)
-		return s.begin(at, len(args), -1) == entered && s.execute(0)
+		s.enter(s.stack[0].Function(), 0, len(args), -1)
+		return s.execute(0)
 	}
 	f := &s.frames[s.depth]
 	call := f.fn.proto.code[f.pc-1]

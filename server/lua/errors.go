@@ -52,6 +52,20 @@ func recovered(r any) *Error {
 // Raise ends the running function with an error value, as error(v, 0) does. It does not return.
 func (s *State) Raise(v Value) { panic(s.raised(v)) }
 
+// Throw is Raise for a Go function that returns what Throw returns. It spares the panic, which costs as much as
+// dozens of calls, when only Lua functions lie between it and a pcall or a resume.
+func (s *State) Throw(v Value) int {
+	s.machine.thrown = s.raised(v)
+	return throwResult
+}
+
+// takeThrown returns the error of the last Throw.
+func (m *machine) takeThrown() *Error {
+	e := m.thrown
+	m.thrown = nil
+	return e
+}
+
 // raised notes where a script is: at the line of its innermost Lua function.
 func (s *State) raised(v Value) *Error {
 	e := &Error{Value: v}

@@ -6,12 +6,12 @@ import (
 )
 
 // execute runs the Lua function of the current frame, and those that it calls, until the frame stop is the current one
-// again. It is true when the coroutine has yielded instead.
+// again, or until a Go function yields or throws.
 //
 // What the loop needs at each instruction lives in local variables. The registers are an array of 256 behind a
 // pointer, so that an index of one byte needs no check. Whatever may call a function may move stack and frames: it
 // saves pc before, and goes on at load, or asks for them anew (current).
-func (s *State) execute(stop int) bool {
+func (s *State) execute(stop int) progress {
 	var (
 		f    *frame
 		fn   *Function
@@ -106,19 +106,15 @@ load:
 			goto load
 		case opSetIndex:
 			key, v := operand(r, k, i.b()), operand(r, k, i.c())
-			if o := r[a]; o.Kind() == KindTable && key.p == unsafe.Pointer(&numberTag) {
-				t := (*Table)(o.p)
-				if n := int(key.n); t.meta == nil && !t.ReadOnly() && float64(n) == key.n {
-					if uint(n-1) < uint(len(t.array)) {
-						t.array[n-1] = *v
-					} else {
-						f.pc = pc
-						t.SetInt(n, *v)
-					}
-					continue
-				}
-			}
 			f.pc = pc
+			if t := r[a].Table(); t != nil && t.meta == nil && !t.ReadOnly() && key.p != nil && key.n == key.n {
+				if n := int(key.n); key.IsNumber() && float64(n) == key.n && uint(n-1) < uint(len(t.array)) {
+					t.array[n-1] = *v
+				} else {
+					t.Set(*key, *v)
+				}
+				continue
+			}
 			s.setIndex(r[a], *key, *v, int(a))
 			goto load
 		case opSelf:
@@ -195,7 +191,7 @@ load:
 			r[a] = Bool(!r[i.rb()].Truthy())
 		case opLen:
 			f.pc = pc
-			r[a] = s.length(r[i.rb()], i.b())
+			r[a].setNumber(float64(s.length(r[i.rb()], i.b())))
 		case opConcat:
 			f.pc = pc
 			if b := i.rb(); i.rc() == b+1 && r[b].Kind() == KindString && r[b+1].Kind() == KindString {
@@ -249,8 +245,12 @@ load:
 				pc++
 			}
 
-		case opCall:
-			at, n := int(f.base)+int(a), i.b()-1
+		case opCall, opTailCall:
+			at, n, want := int(f.base)+int(a), i.b()-1, i.c()-1
+			if g := r[a].Function(); g != nil && g.unary != nil && n == 1 && want == 1 && r[a+1].IsNumber() {
+				r[a] = Number(g.unary(r[a+1].n))
+				continue
+			}
 			if n < 0 {
 				n = s.top - at - 1
 			}
@@ -258,29 +258,15 @@ load:
 			if m.steps--; m.steps < 0 {
 				s.callHook()
 			}
-			switch s.begin(at, n, i.c()-1) {
-			case entered:
+			if i.op() == opTailCall && s.replace(at, n) {
 				goto load
-			case yielded:
-				return true
+			}
+			if p := s.begin(at, n, want); p == entered {
+				goto load
+			} else if p != returned {
+				return p
 			}
 			f, r = s.current()
-		case opTailCall:
-			at, n := int(f.base)+int(a), i.b()-1
-			if n < 0 {
-				n = s.top - at - 1
-			}
-			f.pc = pc
-			if m.steps--; m.steps < 0 {
-				s.callHook()
-			}
-			if s.replace(at, n) {
-				goto load
-			}
-			if s.begin(at, n, -1) == yielded {
-				return true
-			}
-			goto load
 		case opReturn:
 			from, n := int(f.base)+int(a), i.b()-1
 			if n < 0 {
@@ -292,7 +278,7 @@ load:
 			s.depth--
 			s.deliver(int(f.results), from, n, int(f.want))
 			if s.depth == stop {
-				return false
+				return returned
 			}
 			goto load
 
@@ -364,10 +350,15 @@ func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
 			key = Int(int(last.n) + 1)
 		}
 	case iterator == m.next:
-		var ok bool
-		if key, v, ok = t.Next(last); !ok {
-			return false
+		// The number of the iterator's value is unused, and remembers the place, which saves looking the key up.
+		at, ok := int(r[a].n), true
+		if !t.cameFrom(at, last) {
+			if at, ok = t.after(last); !ok {
+				return false
+			}
 		}
+		key, v, at = t.Walk(at)
+		r[a].n = float64(at)
 	default:
 		return false
 	}
@@ -470,9 +461,7 @@ func (s *State) varargs(f *frame, a, n int) {
 		}
 		s.top = to + n
 	}
-	have := min(n, extra)
-	copy(s.stack[to:], s.stack[from:from+have])
-	clear(s.stack[to+have : to+n])
+	s.deliver(to, from, extra, n)
 }
 
 // showLine calls the line hook when a statement begins on another line than the one before, or after a jump back.

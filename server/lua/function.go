@@ -13,6 +13,7 @@ type Function struct {
 	env      *Table
 	upvalues []*upvalue
 	native   GoFunction
+	unary    func(float64) float64 // what native does with one number, for the machine to call without a frame
 }
 
 // upvalue is a local variable that closures share. While its function runs, it stands on the stack; then it moves here.
@@ -49,11 +50,15 @@ func (f *Function) Environment() *Table { return f.env }
 // SetEnvironment gives the function another table of globals. Functions that it made before keep theirs.
 func (f *Function) SetEnvironment(t *Table) { f.env = t }
 
-// keep declares a value that a Go function has captured: a collection does not see into it.
-func (f *Function) keep(v Value) {
-	u := &upvalue{own: v}
-	u.at = &u.own
-	f.upvalues = append(f.upvalues, u)
+// keep declares one or two values that a Go function has captured: a collection does not see into it.
+func (f *Function) keep(a, b Value) {
+	k := &struct {
+		upvalue
+		second Value
+		list   [1]*upvalue
+	}{upvalue: upvalue{own: a}, second: b}
+	k.at, k.list[0] = &k.second, &k.upvalue
+	f.upvalues = k.list[:]
 }
 
 // Native tells Go functions from those of Lua.

@@ -1,5 +1,7 @@
 package lua
 
+import "unsafe"
+
 // heap counts the bytes that a state holds: strings, tables, functions, coroutines and their stacks. Go frees them
 // without telling. So what is allocated is added up, and a collection (collect.go) replaces the sum by the truth: when
 // it has doubled, when the host asks, and before a script is refused memory.
@@ -17,14 +19,17 @@ type heap struct {
 	main      *State
 	running   *State
 	noMemory  *str
-	names     [namesKept]*str // short strings that are likely to be met again: names in sources and tables
-	letters   [1 + 256]*str   // the strings of one byte, and the empty one after them
+	names     [namesKept]*str       // short strings that are likely to be met again: names in sources and tables
+	letters   [1 + 256]*str         // the strings of one byte, and the empty one after them
+	recent    [1 << recentBits]*str // short strings that were made since the last collection
 	events    [eventCount]*str
 	kinds     [len(kindNames)]*str
 }
 
 const (
 	namesKept       = 512
+	recentBits      = 9
+	recentBytesMax  = 32
 	nameBytesMax    = 40
 	collectBytesMin = 1 << 20 // no collection for less than this
 	cheapWork       = 20_000  // values that a collection may visit whenever someone asks for the count
@@ -38,7 +43,7 @@ func (h *heap) grow(n int) {
 	}
 }
 
-// settle counts anew. What is being allocated is not reachable yet: it is added again.
+// settle collects. What is being allocated is not reachable yet: it is added again.
 func (h *heap) settle(n int) {
 	h.collect()
 	if h.used+n > h.max {
@@ -71,11 +76,11 @@ func (s *State) Memory() int {
 // state's memory, and stay in weak tables.
 func (s *State) SetRoots(roots func(keep func(Value))) { s.heap.roots = roots }
 
-// RootsDropped says that values were let go that may be large: the next Memory is exact.
+// RootsDropped says that values that may be large were dropped: the next Memory is exact.
 func (s *State) RootsDropped() { s.heap.runs, s.heap.work = s.heap.runs+1, 0 }
 
-// Reserve raises "not enough memory" unless n bytes more would fit. Whoever builds something large in Go memory first
-// asks here.
+// Reserve raises "not enough memory" unless n bytes more would fit. A function that builds something large in Go
+// memory asks here first.
 func (s *State) Reserve(n int) {
 	if h := s.heap; n < 0 || n > h.max-h.used {
 		if h.collect(); n < 0 || n > h.max-h.used {
@@ -94,8 +99,8 @@ func (s *State) hold(n int) {
 	f.held = n
 }
 
-// Scratch lends an empty buffer in which to build a string. Finish takes it back. Whoever asks while it is lent, as a
-// function that a script calls back, gets one of its own.
+// Scratch lends an empty buffer in which to build a string. Finish takes it back. While it is lent, a function that a
+// script calls back gets a new one.
 func (s *State) Scratch() []byte {
 	b := s.machine.scratch
 	s.machine.scratch = nil
@@ -134,19 +139,32 @@ func (h *heap) id() uint32 {
 	return h.ids
 }
 
-// text makes a string.
+// text makes a string. A short one is looked for first: finding it is quicker than allocating it.
 func (h *heap) text(t string) Value {
-	if len(t) > 1 {
+	var at **str
+	switch n := len(t); {
+	case n > recentBytesMax:
 		return h.copyOf(t).value()
-	}
-	at := &h.letters[256]
-	if t != "" {
+	case n > 1:
+		if at = &h.recent[recentSlot(t)]; *at != nil && (*at).text() != t {
+			*at = nil
+		}
+	case n == 1:
 		at = &h.letters[t[0]]
+	default:
+		at = &h.letters[256]
 	}
 	if *at == nil {
 		*at = h.copyOf(t)
 	}
 	return (*at).value()
+}
+
+// recentSlot picks a place in heap.recent by a few bytes of a text of two or more: a collision costs an allocation.
+func recentSlot(t string) uint32 {
+	n := len(t)
+	sample := uint32(t[0]) | uint32(t[n/2])<<8 | uint32(t[n-2])<<16 | uint32(t[n-1])<<24
+	return (sample + uint32(n)) * 0x9e3779b1 >> (32 - recentBits)
 }
 
 func (h *heap) copyOf(t string) *str {
@@ -156,6 +174,11 @@ func (h *heap) copyOf(t string) *str {
 }
 
 func (h *heap) joined(a, b *str) Value {
+	if a.n+b.n <= recentBytesMax {
+		var room [recentBytesMax]byte
+		n := copy(room[:], a.text())
+		return h.text(unsafe.String(&room[0], n+copy(room[n:], b.text())))
+	}
 	s := h.alloc(a.n + b.n)
 	copy(s.bytes()[copy(s.bytes(), a.text()):], b.text())
 	return s.value()
@@ -189,10 +212,13 @@ func (h *heap) equal(a, b *str) bool {
 // equalBytes compares strings of one length. Long ones that are compared again and again would cost their length each
 // time: their hashes tell different ones apart, and equal ones get the same twin number.
 func (h *heap) equalBytes(a, b *str) bool {
-	if a.n < longStr || (a.flags|b.flags)&(flagCompared|flagHashed) == 0 {
+	if a.n < longStr {
+		return a.text() == b.text()
+	}
+	if (a.flags|b.flags)&(flagCompared|flagHashed) == 0 {
 		a.flags |= flagCompared
 		b.flags |= flagCompared
-		return a.equal(b)
+		return a.text() == b.text()
 	}
 	if a.sum() != b.sum() {
 		return false

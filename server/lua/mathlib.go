@@ -11,6 +11,7 @@ func openMath(s *State) {
 	t := s.NewTable(0, len(mathFunctions))
 	for _, f := range mathFunctions {
 		s.Register(t, f.name, f.f)
+		t.GetText(f.name).Function().unary = f.unary
 	}
 	t.SetText("pi", Number(math.Pi))
 	t.SetText("huge", Number(math.Inf(1)))
@@ -18,49 +19,48 @@ func openMath(s *State) {
 	s.globals.SetText("math", t.Value())
 }
 
-var mathFunctions = []struct {
-	name string
-	f    GoFunction
-}{
-	{"abs", mathAbs},
-	{"acos", ofOne(crmath.Acos)},
-	{"asin", ofOne(crmath.Asin)},
-	{"atan2", ofTwo(func(y, x float64) float64 { return withNaN(crmath.Atan2(y, x), x, y) })},
-	{"atan", ofOne(crmath.Atan)},
-	{"ceil", ofOne(math.Ceil)},
-	{"cosh", ofOne(crmath.Cosh)},
-	{"cos", ofOne(indefinite(crmath.Cos))},
-	{"deg", ofOne(func(x float64) float64 { return x / (math.Pi / 180) })},
-	{"exp", ofOne(crmath.Exp)},
-	{"floor", ofOne(math.Floor)},
-	{"fmod", ofTwo(remainder)},
-	{"frexp", mathFrexp},
-	{"ldexp", mathLdexp},
-	{"log10", ofOne(crmath.Log10)},
-	{"log", ofOne(indefinite(crmath.Log))},
-	{"max", mathMax},
-	{"min", mathMin},
-	{"modf", mathModf},
-	{"pow", ofTwo(power)},
-	{"rad", ofOne(func(x float64) float64 { return x * (math.Pi / 180) })},
-	{"random", mathRandom},
-	{"randomseed", mathRandomSeed},
-	{"sinh", ofOne(crmath.Sinh)},
-	{"sin", ofOne(indefinite(crmath.Sin))},
-	{"sqrt", ofOne(math.Sqrt)},
-	{"tanh", ofOne(crmath.Tanh)},
-	{"tan", ofOne(indefinite(crmath.Tan))},
+type mathFunction struct {
+	name  string
+	f     GoFunction
+	unary func(float64) float64
 }
 
-func ofOne(f func(float64) float64) GoFunction {
-	return func(s *State) int {
-		x := s.ArgNumber(1)
-		if x == x { // NaN comes out as it went in
-			x = f(x)
-		}
-		s.Push(Number(x))
+var mathFunctions = []mathFunction{
+	unary("abs", math.Abs),
+	unary("acos", partial(crmath.Acos, math.NaN())),
+	unary("asin", partial(crmath.Asin, math.NaN())),
+	{name: "atan2", f: ofTwo(func(y, x float64) float64 { return withNaN(crmath.Atan2(y, x), x, y) })},
+	unary("atan", partial(crmath.Atan, math.NaN())),
+	unary("ceil", math.Ceil),
+	unary("cosh", partial(crmath.Cosh, math.NaN())),
+	unary("cos", partial(crmath.Cos, minusNaN())),
+	unary("deg", func(x float64) float64 { return x / (math.Pi / 180) }),
+	unary("exp", partial(crmath.Exp, math.NaN())),
+	unary("floor", math.Floor),
+	{name: "fmod", f: ofTwo(remainder)},
+	{name: "frexp", f: mathFrexp},
+	{name: "ldexp", f: mathLdexp},
+	unary("log10", partial(crmath.Log10, math.NaN())),
+	unary("log", partial(crmath.Log, minusNaN())),
+	{name: "max", f: mathMax},
+	{name: "min", f: mathMin},
+	{name: "modf", f: mathModf},
+	{name: "pow", f: ofTwo(power)},
+	unary("rad", func(x float64) float64 { return x * (math.Pi / 180) }),
+	{name: "random", f: mathRandom},
+	{name: "randomseed", f: mathRandomSeed},
+	unary("sinh", partial(crmath.Sinh, math.NaN())),
+	unary("sin", partial(crmath.Sin, minusNaN())),
+	unary("sqrt", partial(math.Sqrt, minusNaN())),
+	unary("tanh", crmath.Tanh),
+	unary("tan", partial(crmath.Tan, minusNaN())),
+}
+
+func unary(name string, f func(float64) float64) mathFunction {
+	return mathFunction{name: name, unary: f, f: func(s *State) int {
+		s.Push(Number(f(s.ArgNumber(1))))
 		return 1
-	}
+	}}
 }
 
 func ofTwo(f func(x, y float64) float64) GoFunction {
@@ -74,13 +74,16 @@ func ofTwo(f func(x, y float64) float64) GoFunction {
 // minusNaN is what C makes of impossible calculations on amd64. It prints as -nan, where Go's own NaN is nan.
 func minusNaN() float64 { return math.Float64frombits(0xFFF8 << 48) }
 
-// indefinite is for functions of which C gives minusNaN where they have no value.
-func indefinite(f func(float64) float64) func(float64) float64 {
+// partial gives a function C's NaNs: one that goes in comes out as it is, and undefined stands where f has no value.
+func partial(f func(float64) float64, undefined float64) func(float64) float64 {
 	return func(x float64) float64 {
 		if r := f(x); r == r {
 			return r
 		}
-		return minusNaN()
+		if x != x {
+			return x
+		}
+		return undefined
 	}
 }
 
@@ -109,11 +112,6 @@ func power(x, y float64) float64 {
 func modulo(x, y float64) float64 { return x - float64(math.Floor(x/y)*y) }
 
 func remainder(x, y float64) float64 { return withNaN(crmath.Mod(x, y), x, y) }
-
-func mathAbs(s *State) int {
-	s.Push(Number(math.Abs(s.ArgNumber(1))))
-	return 1
-}
 
 func mathLdexp(s *State) int {
 	x := s.ArgNumber(1)

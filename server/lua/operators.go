@@ -54,15 +54,15 @@ func (s *State) operand(o int) Value {
 	return s.stack[int(f.base)+o]
 }
 
-func (s *State) length(v Value, reg int) Value {
+func (s *State) length(v Value, reg int) int {
 	switch v.Kind() {
 	case KindString:
-		return Int(v.str().n)
+		return v.str().n
 	case KindTable:
-		return Int((*Table)(v.p).Len())
+		return (*Table)(v.p).Len()
 	}
 	s.typeError("get length of", v, reg)
-	return Value{}
+	return 0
 }
 
 // equal is a == b.
@@ -183,8 +183,13 @@ func (s *State) join(v []Value, size int) Value {
 			size += n - numberBytesMax
 		}
 	}
-	t := s.heap.alloc(size)
-	b := t.bytes()
+	var short [recentBytesMax]byte
+	var t *str
+	b := short[:]
+	if size > len(short) {
+		t = s.heap.alloc(size)
+		b = t.bytes()
+	}
 	for i := range v {
 		if v[i].IsNumber() {
 			n := int(digits[0])
@@ -193,6 +198,9 @@ func (s *State) join(v []Value, size int) Value {
 		} else {
 			b = b[copy(b, v[i].str().text()):]
 		}
+	}
+	if t == nil {
+		return s.NewBytes(short[:size])
 	}
 	return t.value()
 }

@@ -41,8 +41,23 @@ func (m *matcher) init(s *State, src, pat string) {
 
 // cString is a text up to its first zero byte.
 func cString(t string) string {
-	text, _, _ := strings.Cut(t, "\x00")
-	return text
+	for i := range len(t) { // mostly a few bytes, for which IndexByte is slower
+		if t[i] == 0 {
+			return t[:i]
+		}
+	}
+	return t
+}
+
+// isLiteral reports whether a pattern has no special character before its first zero byte.
+func isLiteral(pat string) bool {
+	for i := 0; i < len(pat) && pat[i] != 0; i++ {
+		switch pat[i] {
+		case '^', '$', '*', '+', '?', '.', '(', '[', '%', '-':
+			return false
+		}
+	}
+	return true
 }
 
 func byteAt(t string, i int) byte {
@@ -55,15 +70,85 @@ func byteAt(t string, i int) byte {
 // spend counts steps and lets the host interrupt a match that takes long.
 func (m *matcher) spend(n int) {
 	if m.steps += n; m.steps >= 1024 {
-		m.state.Spend(m.steps)
-		m.steps = 0
+		m.report()
 	}
+}
+
+// report is kept apart so that spend is inlined.
+//
+//go:noinline
+func (m *matcher) report() {
+	m.state.Spend(m.steps)
+	m.steps = 0
 }
 
 // from matches at one place of the subject and returns the end of the match, or -1.
 func (m *matcher) from(at int) int {
 	m.level = 0
 	return m.match(at, 0)
+}
+
+// search finds the first match from a place on, or only at that place; end is -1 when there is no match.
+func (m *matcher) search(at int, anchored bool) (start, end int) {
+	if end = m.from(at); end >= 0 || anchored {
+		return at, end
+	}
+	p, itemEnd := m.firstItem()
+	for at++; at <= len(m.src); at++ {
+		if itemEnd > 0 {
+			at = m.span(at, p, itemEnd, false)
+		}
+		if end = m.from(at); end >= 0 {
+			break
+		}
+	}
+	return at, end
+}
+
+// firstItem finds the character, class or set that every match begins with; end is 0 when the pattern has no such item.
+// A match has been tried before, so the item is well-formed.
+func (m *matcher) firstItem() (p, end int) {
+	for byteAt(m.pat, p) == '(' {
+		p++
+	}
+	c, next := byteAt(m.pat, p), byteAt(m.pat, p+1)
+	if c == 0 || c == ')' || c == '$' || c == '%' && isSpecial(next) {
+		return 0, 0
+	}
+	end = m.classEnd(p)
+	if q := byteAt(m.pat, end); q == '*' || q == '?' || q == '-' {
+		return 0, 0
+	}
+	return p, end
+}
+
+// span skips the characters that belong to the item from p to end, or those that do not.
+func (m *matcher) span(at, p, end int, belong bool) int {
+	src, i := m.src, at
+	switch x := m.pat[p]; {
+	case x == '.':
+		if belong {
+			i = len(src)
+		}
+	case x == '%':
+		for class := m.pat[p+1]; i < len(src) && inClass(src[i], class) == belong; {
+			i++
+		}
+	case x == '[' && end-p == len("[^x]") && m.pat[p+1] == '^':
+		for x = m.pat[p+2]; i < len(src) && (src[i] != x) == belong; {
+			i++
+		}
+	case x == '[':
+		for i < len(src) && m.inSet(src[i], p, end-1) == belong {
+			i++
+		}
+	default:
+		for i < len(src) && (src[i] == x) == belong {
+			i++
+		}
+	}
+	m.spend(i - at)
+	return i
 }
 
 // match matches the pattern from p on against the subject from at on. It calls itself where it may have to come back.
@@ -88,15 +173,17 @@ func (m *matcher) match(at, p int) int {
 				return -1
 			}
 		case '%':
-			if next, q := m.special(at, p+1); q > 0 {
-				if next < 0 {
+			if isSpecial(byteAt(m.pat, p+1)) {
+				if at, p = m.special(at, p+1); at < 0 {
 					return -1
 				}
-				at, p = next, q
 				continue
 			}
 		}
-		end := m.classEnd(p)
+		end := p + 1
+		if c := m.pat[p]; c == '%' || c == '[' {
+			end = m.classEnd(p)
+		}
 		switch byteAt(m.pat, end) {
 		case '?':
 			if m.single(at, p, end) {
@@ -123,18 +210,18 @@ func (m *matcher) match(at, p int) int {
 	}
 }
 
-// special matches %b, %f and %1 to %9, whose letter stands at p. It returns where to go on in the subject (-1: nowhere)
-// and in the pattern (0: this is none of them).
+func isSpecial(letter byte) bool { return letter == 'b' || letter == 'f' || isDigit(letter) }
+
+// special matches %b, %f and %1 to %9, whose letter stands at p. It returns where to continue in the subject (-1:
+// nowhere) and in the pattern.
 func (m *matcher) special(at, p int) (next, q int) {
-	switch c := byteAt(m.pat, p); {
-	case c == 'b':
+	switch m.pat[p] {
+	case 'b':
 		return m.balance(at, p+1), p + 3
-	case c == 'f':
+	case 'f':
 		return m.frontier(at, p+1)
-	case isDigit(c):
-		return m.again(at, c), p + 1
 	}
-	return 0, 0
+	return m.again(at, m.pat[p]), p + 1
 }
 
 // again matches the text of a capture once more. That of a position is nowhere.
@@ -251,8 +338,28 @@ func (m *matcher) inSet(c byte, p, end int) bool {
 // inClass tells whether a character belongs to %a, %d and so on. A capital letter means all others, and what is no
 // class means itself.
 func inClass(c, class byte) bool {
-	in := false
-	switch class | 0x20 {
+	if mask := classMasks[class]; mask != 0 {
+		return classesOf[c]&mask != 0
+	}
+	return c == class
+}
+
+// classMasks has a bit for each letter that names a class, and classesOf those bits for each character.
+var classMasks, classesOf = func() (masks, of [256]uint32) {
+	for i, class := range []byte("acdlpsuwxzACDLPSUWXZ") {
+		masks[class] = 1 << i
+		for c := range of {
+			if belongs(byte(c), class|0x20) == isLower(class) {
+				of[c] |= 1 << i
+			}
+		}
+	}
+	return masks, of
+}()
+
+// belongs defines the classes.
+func belongs(c, class byte) (in bool) {
+	switch class {
 	case 'a':
 		in = isAlpha(c)
 	case 'c':
@@ -273,19 +380,16 @@ func inClass(c, class byte) bool {
 		in = isHex(c)
 	case 'z':
 		in = c == 0
-	default:
-		return class == c
 	}
-	return in == isLower(class)
+	return in
 }
 
 // longest matches as many characters as it can, and fewer while the rest of the pattern does not match.
 func (m *matcher) longest(at, p, end int) int {
-	i := at
-	for m.single(i, p, end) {
-		i++
+	i := m.span(at, p, end, true)
+	if end+1 == len(m.pat) {
+		return i
 	}
-	m.spend(i - at)
 	for ; i >= at; i-- {
 		if r := m.match(i, end+1); r >= 0 {
 			return r

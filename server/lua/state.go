@@ -39,6 +39,7 @@ type machine struct {
 	random     *Random
 	clock      func() time.Duration
 	scratch    []byte
+	thrown     *Error  // on its way up: see Throw
 	parser     *parser // for the next source
 }
 

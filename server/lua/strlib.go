@@ -150,7 +150,7 @@ func stringMatch(s *State) int { return s.search(false) }
 func (s *State) search(find bool) int {
 	src, pat := s.ArgString(1), s.ArgString(2)
 	at := min(max(position(s.OptInteger(3, 1), len(src)), 1)-1, len(src))
-	if find && (s.Arg(4).Truthy() || !strings.ContainsAny(cString(pat), "^$*+?.([%-")) {
+	if find && (s.Arg(4).Truthy() || isLiteral(pat)) {
 		i := strings.Index(src[at:], pat)
 		if i < 0 {
 			s.Push(Value{})
@@ -166,21 +166,17 @@ func (s *State) search(find bool) int {
 	}
 	var m matcher
 	m.init(s, src, pat)
-	for ; at <= len(src); at++ {
-		if end := m.from(at); end >= 0 {
-			if !find {
-				return m.push(at, end, true)
-			}
-			s.Push(Int(at + 1))
-			s.Push(Int(end))
-			return 2 + m.push(at, end, false)
-		}
-		if anchored {
-			break
-		}
+	at, end := m.search(at, anchored)
+	switch {
+	case end < 0:
+		s.Push(Value{})
+		return 1
+	case !find:
+		return m.push(at, end, true)
 	}
-	s.Push(Value{})
-	return 1
+	s.Push(Int(at + 1))
+	s.Push(Int(end))
+	return 2 + m.push(at, end, false)
 }
 
 // stringMatches is string.gmatch: a function that gives the next match each time.
@@ -188,21 +184,20 @@ func stringMatches(s *State) int {
 	src, pat := s.ArgString(1), s.ArgString(2)
 	at := 0
 	next := s.NewFunction(func(s *State) int {
+		if at > len(src) {
+			return 0
+		}
 		var m matcher
 		m.init(s, src, pat)
-		for ; at <= len(src); at++ {
-			if end := m.from(at); end >= 0 {
-				from := at
-				if at = end; end == from {
-					at++ // behind an empty match
-				}
-				return m.push(from, end, true)
-			}
+		from, end := m.search(at, false)
+		if end < 0 {
+			at = len(src) + 1
+			return 0
 		}
-		return 0
+		at = max(end, from+1) // past an empty match
+		return m.push(from, end, true)
 	})
-	next.Function().keep(s.Arg(1))
-	next.Function().keep(s.Arg(2))
+	next.Function().keep(s.Arg(1), s.Arg(2))
 	s.Push(next)
 	return 1
 }
@@ -222,26 +217,19 @@ func stringReplace(s *State) int {
 	}
 	var m matcher
 	m.init(s, src, pat)
-	b, at, n := s.Scratch(), 0, 0
-	for n < limit {
-		end := m.from(at)
-		if end >= 0 {
-			n++
-			b = m.replace(b, by, at, end)
-		}
-		if end > at {
-			at = end
-		} else if at < len(src) {
-			b = append(s.space(b, 1), src[at])
-			at++
-		} else {
+	b, copied, n := s.Scratch(), 0, 0
+	for at := 0; n < limit && at <= len(src); {
+		start, end := m.search(at, anchored)
+		if end < 0 {
 			break
 		}
-		if anchored {
+		n++
+		b = m.replace(append(s.space(b, start-copied), src[copied:start]...), by, start, end)
+		if copied, at = end, max(end, start+1); anchored { // past an empty match
 			break
 		}
 	}
-	s.Push(s.Finish(append(s.space(b, len(src)-at), src[at:]...)))
+	s.Push(s.Finish(append(s.space(b, len(src)-copied), src[copied:]...)))
 	s.Push(Int(n))
 	return 2
 }
@@ -295,7 +283,12 @@ func (m *matcher) expand(b []byte, by Value, at, end int) []byte {
 		case c == '0':
 			b = append(s.space(b, end-at), m.src[at:end]...)
 		default:
-			b, _ = s.appendText(b, m.value(int(c-'1'), at, end))
+			if i := int(c - '1'); i < m.level && m.captures[i].length >= 0 {
+				text := m.src[m.captures[i].at:][:m.captures[i].length]
+				b = append(s.space(b, len(text)), text...)
+			} else {
+				b, _ = s.appendText(b, m.value(i, at, end))
+			}
 		}
 	}
 }

@@ -275,28 +275,41 @@ func (t *Table) Walk(at int) (k, v Value, next int) {
 // Next is the pair behind key k in the table's order, the first one for nil. After the last the key is nil. ok is
 // false when there is no such key.
 func (t *Table) Next(k Value) (key, v Value, ok bool) {
-	at := 0
-	if k.p != nil {
-		i := int(k.n)
-		if k.IsNumber() && float64(i) == k.n && uint(i-1) < uint(len(t.array)) {
-			at = i
-		} else if n := t.findToGoOn(k); n != nil {
-			from := uintptr(unsafe.Pointer(n)) - uintptr(unsafe.Pointer(&t.nodes[0]))
-			at = len(t.array) + int(from/unsafe.Sizeof(node{})) + 1
-		} else {
-			return Value{}, Value{}, false
-		}
+	at, ok := t.after(k)
+	if ok {
+		key, v, _ = t.Walk(at)
 	}
-	key, v, _ = t.Walk(at)
-	return key, v, true
+	return key, v, ok
+}
+
+// after is where Walk continues after a key, or begins for nil.
+func (t *Table) after(k Value) (at int, ok bool) {
+	if k.p == nil {
+		return 0, true
+	}
+	if i := int(k.n); k.IsNumber() && float64(i) == k.n && uint(i-1) < uint(len(t.array)) {
+		return i, true
+	}
+	n := t.findInWalk(k)
+	if n == nil {
+		return 0, false
+	}
+	from := uintptr(unsafe.Pointer(n)) - uintptr(unsafe.Pointer(&t.nodes[0]))
+	return len(t.array) + int(from/unsafe.Sizeof(node{})) + 1, true
+}
+
+// cameFrom reports whether the node before a place of Walk has a key.
+func (t *Table) cameFrom(at int, k Value) bool {
+	i := at - len(t.array) - 1
+	return uint(i) < uint(len(t.nodes)) && k.p != nil && t.nodes[i].key == k
 }
 
 // deadKey replaces the key of a removed pair when nothing else refers to that object. It keeps the node in its chain.
 func deadKey(k Value) Value { return Value{unsafe.Pointer(&deadTag), float64((*object)(k.p).hash)} }
 
-// findToGoOn finds the node from which a walk goes on. That of a removed string may have a dead key by now, while the
+// findInWalk finds the node from which a walk continues. That of a removed string may have a dead key by now, while the
 // script still has an equal string.
-func (t *Table) findToGoOn(k Value) *node {
+func (t *Table) findInWalk(k Value) *node {
 	if n := t.find(k); n != nil || len(t.nodes) == 0 || !k.IsString() {
 		return n
 	}
@@ -335,7 +348,7 @@ func (t *Table) find(k Value) *node {
 		return nil
 	}
 	for n := &t.nodes[t.home(k)]; ; n = n.follow() {
-		if n.key.Same(k) {
+		if n.key == k || k.IsString() && n.hasHashOf(k.str()) && t.heap.equal(n.key.str(), k.str()) {
 			return n
 		}
 		if n.next == 0 {
@@ -384,14 +397,10 @@ func (t *Table) insert(k, v Value) {
 	n.key, n.value = k, v
 }
 
-// put is a write after a rehash, which has made room for the key.
+// put is a write after a rehash, which has made room for a key that is not there yet.
 func (t *Table) put(k, v Value) {
 	if i := int(k.n); k.IsNumber() && float64(i) == k.n && uint(i-1) < uint(len(t.array)) {
 		t.array[i-1] = v
-		return
-	}
-	if n := t.find(k); n != nil {
-		n.value = v
 		return
 	}
 	t.insert(k, v)

@@ -20,7 +20,7 @@ const callSteps = 100
 func (s *Scripts) redisCall(state *lua.State) int {
 	v, failed := s.do(state)
 	if failed {
-		state.Raise(v)
+		return state.Throw(v)
 	}
 	state.Push(v)
 	return 1
@@ -93,7 +93,7 @@ func (s *Scripts) readArguments(state *lua.State) (why string) {
 	return why
 }
 
-// bytesOf gives the bytes of a string, to which nobody may write.
+// bytesOf gives the bytes of a string, which must not be written to.
 func bytesOf(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }
 
 // appendNumber writes a number as an argument: one that is an integer never has an exponent, as many commands would not

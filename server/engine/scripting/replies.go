@@ -12,7 +12,7 @@ import (
 // writer replies Lua values to a client.
 //
 // A value that names a table or a string many times, or itself, can stand for a reply of any size. So a reply that
-// grows past measureFrom is measured before it goes on, by a second writer that keeps nothing.
+// grows past measureFrom is measured before it continues, by a second writer that keeps nothing.
 type writer struct {
 	*resp.Writer
 	c     *engine.Call // nil in the writer that measures
