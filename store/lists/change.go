@@ -2,7 +2,6 @@ package lists
 
 import (
 	"encoding/binary"
-	"math"
 
 	"valkey/store"
 	"valkey/store/packed"
@@ -238,19 +237,10 @@ func Remove(ed *store.Edit, i int, text []byte, n int, back bool) (removed int) 
 		return l.DeleteEqual(i, &want, n, back)
 	}
 	run, _ := listpack(v)
-	at := 0
-	if back {
-		at = len(run)
-	}
-	for ; removed < n; removed++ {
-		m, ok := want.Find(run, at, math.MaxInt, back)
-		if !ok {
-			break
-		}
-		open(ed, m.From, m.To, 0, -1)
-		run, _ = listpack(ed.Value())
-		at = m.From
+	r := want.Removal(run, n, back)
+	if r.Count > 0 {
+		copy(open(ed, r.From, r.To, len(r.Kept), -r.Count), r.Kept)
 	}
 	shorten(ed)
-	return removed
+	return r.Count
 }

@@ -99,6 +99,12 @@ func First(run []byte) (e Element, size int) {
 	case c < int13:
 		n := int(c&0x3f) + 1
 		return Element{Text: run[1:n]}, n + 1
+	case c < text12 || c >= int16At && c <= int64At:
+		n, size := FirstInt(run)
+		return Element{Num: n, IsNum: true}, size
+	case c < text32:
+		n := int(c&0x0f)<<8 + int(run[1]) + 2
+		return Element{Text: run[2:n]}, n + backLen(uint64(n))
 	}
 	head, rest := measure(run)
 	whole := head + int(rest)

@@ -39,6 +39,19 @@ func Advance(run []byte, at, n int) int {
 	return at
 }
 
+// Retreat returns where the element begins that is the nth from the end of a run.
+func Retreat(run []byte, n int) int {
+	at := len(run)
+	for ; n > 0; n-- {
+		if c := run[at-1]; c < 1<<7 {
+			at -= int(c) + 1
+		} else {
+			at -= LastSize(run[:at])
+		}
+	}
+	return at
+}
+
 // shortSize is Size for the elements whose first byte tells it, and 0 for the others. A walk over texts is
 // quicker by this subtraction than by a second load.
 func shortSize(c byte) int {

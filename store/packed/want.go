@@ -41,6 +41,23 @@ func (w *Want) rulesOut(run []byte, from, to int) bool {
 	return !w.isNum || c != byte(w.num)
 }
 
+// compare reports whether the first element of a run is the wanted one, and the bytes that it takes.
+func (w *Want) compare(run []byte) (is bool, size int) {
+	var text []byte
+	switch c := run[0]; {
+	case c&int13 == text6:
+		size = int(c) - text6 + 2
+		text = run[1 : size-1]
+	case c&text32 == text12:
+		end := int(c&0x0f)<<8 + int(run[1]) + 2
+		text, size = run[2:end], end+backLen(uint64(end))
+	default:
+		e, size := First(run)
+		return w.Is(e), size
+	}
+	return string(text) == string(w.text), size
+}
+
 // Match is an element that a search has found.
 type Match struct {
 	From, To int // its offsets in the run
@@ -55,8 +72,7 @@ func (w *Want) Find(run []byte, at, limit int, back bool) (m Match, ok bool) {
 	for n := 0; n < limit && at < len(run); n++ {
 		size := shortSize(run[at])
 		if size == 0 || !w.rulesOut(run, at, at+size) {
-			var e Element
-			if e, size = First(run[at:]); w.Is(e) {
+			if ok, size = w.compare(run[at:]); ok {
 				return Match{at, at + size, n}, true
 			}
 		}
@@ -66,12 +82,13 @@ func (w *Want) Find(run []byte, at, limit int, back bool) (m Match, ok bool) {
 }
 
 func (w *Want) findBack(run []byte, at, limit int) (m Match, ok bool) {
-	const shortMax = 1 << 6 // the longest short element, without the length behind it
 	for n := 0; n < limit && at > 0; n++ {
 		size := int(run[at-1]) + 1
-		if size > shortMax+1 || shortSize(run[at-size]) == 0 || !w.rulesOut(run, at-size, at) {
-			var e Element
-			if e, size = Last(run[:at]); w.Is(e) {
+		if size > 1<<7 { // the length takes more than that byte
+			size = LastSize(run[:at])
+		}
+		if sizes[run[at-size]] == 0 || !w.rulesOut(run, at-size, at) {
+			if ok, _ = w.compare(run[at-size:]); ok {
 				return Match{at - size, at, n}, true
 			}
 		}
@@ -80,13 +97,51 @@ func (w *Want) findBack(run []byte, at, limit int) (m Match, ok bool) {
 	return Match{}, false
 }
 
+// Removal says how a run changes when elements are removed: the bytes From up to To are replaced by Kept.
+type Removal struct {
+	From, To int
+	Kept     []byte
+	Count    int // elements that go
+}
+
+// Removal plans to remove up to n wanted elements, the first ones or the last, so that a run is moved only once.
+func (w *Want) Removal(run []byte, n int, back bool) (r Removal) {
+	at := 0
+	if back {
+		at = len(run)
+	}
+	m, ok := w.Find(run, at, len(run), back)
+	if !ok {
+		return r
+	}
+	r = Removal{From: m.From, To: m.To, Count: 1}
+	var room []byte // for Kept, which grows from its start or from its end
+	for ; r.Count < n; r.Count++ {
+		if at = r.To; back {
+			at = r.From
+		}
+		if m, ok = w.Find(run, at, len(run), back); !ok {
+			break
+		}
+		if room == nil {
+			room = make([]byte, len(run))
+		}
+		if back {
+			r.Kept, r.From = room[len(room)-len(r.Kept)-(at-m.To):], m.From
+			copy(r.Kept, run[m.To:at])
+		} else {
+			r.Kept, r.To = append(room[:len(r.Kept)], run[at:m.From]...), m.To
+		}
+	}
+	return r
+}
+
 // FindKey looks among the first elements of a run of pairs. It returns the offset and the number of the pair.
 func (w *Want) FindKey(run []byte) (at, pair int, ok bool) {
 	for ; at < len(run); pair++ {
 		size := shortSize(run[at])
 		if size == 0 || !w.rulesOut(run, at, at+size) {
-			var e Element
-			if e, size = First(run[at:]); w.Is(e) {
+			if ok, size = w.compare(run[at:]); ok {
 				return at, pair, true
 			}
 		}

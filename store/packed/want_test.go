@@ -52,6 +52,31 @@ func TestSearchFindsWhatEqualFinds(t *testing.T) {
 	}
 }
 
+func TestRemoval(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	for round := range 2000 {
+		n, back, removed := 1+rng.IntN(6), round%2 == 1, 0
+		var run, want []byte
+		for range rng.IntN(12) {
+			element := Append(nil, []byte(searchable[rng.IntN(3)]))
+			kept := element
+			if removed < n && len(element) == 3 {
+				kept, removed = nil, removed+1
+			}
+			if back {
+				run, want = slices.Concat(element, run), slices.Concat(kept, want)
+			} else {
+				run, want = append(run, element...), append(want, kept...)
+			}
+		}
+		w := Wanted([]byte("a"))
+		r := w.Removal(run, n, back)
+		if got := slices.Concat(run[:r.From], r.Kept, run[r.To:]); r.Count != removed || !bytes.Equal(got, want) {
+			t.Fatalf("round %d: %q without %d is %q, want %q", round, run, r.Count, got, want)
+		}
+	}
+}
+
 func BenchmarkFind(b *testing.B) {
 	for name, prefix := range map[string][]byte{"texts": []byte("job:"), "numbers": nil} {
 		var run []byte

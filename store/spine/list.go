@@ -274,19 +274,11 @@ func (l *List) DeleteEqual(i int, want *packed.Want, n int, back bool) (removed 
 }
 
 func (l *List) deleteIn(node Node, want *packed.Want, n int, back bool) (removed int) {
-	at := 0
-	if back {
-		at = l.Size(node)
+	r := want.Removal(l.Run(node), n, back)
+	if r.Count > 0 {
+		l.Edit(node, r.From, r.To, r.Kept, -r.Count)
 	}
-	for ; removed < n; removed++ {
-		m, ok := want.Find(l.Run(node), at, math.MaxInt, back)
-		if !ok {
-			break
-		}
-		l.Edit(node, m.From, m.To, nil, -1)
-		at = m.From
-	}
-	return removed
+	return r.Count
 }
 
 // InsertBefore adds an element before element i, InsertAfter behind it.
