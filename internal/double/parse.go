@@ -3,6 +3,7 @@ package double
 import (
 	"errors"
 	"math"
+	"math/bits"
 	"strconv"
 )
 
@@ -41,31 +42,50 @@ func Parse(text []byte) (float64, error) {
 	return f, nil
 }
 
-// divisors are the powers of ten that the digits of a short number are divided by.
-var divisors = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
+// shortMax is the length of a short number without its sign: its digits fit into 64 bits.
+const shortMax = 19
 
-// parseShort reads the usual number: a minus or none, and a few digits with a point or none. Either there is no point,
-// or digits and divisor are exact: the result is rounded once.
+// divisors has the powers of ten that the digits of a short number are divided by.
+var divisors = func() (powers [shortMax]uint64) {
+	for i, p := 0, uint64(1); i < shortMax; i, p = i+1, p*10 {
+		powers[i] = p
+	}
+	return powers
+}()
+
+// parseShort reads the usual number: an optional minus, and digits with an optional point among them.
 func parseShort(text []byte) (f float64, ok bool) {
 	sign := 1.0
 	if len(text) > 0 && text[0] == '-' {
 		sign, text = -1, text[1:]
 	}
-	if len(text) == 0 || len(text) > len(divisors) {
+	if len(text) == 0 || len(text) > shortMax {
 		return 0, false
 	}
-	digits, decimals := int64(0), 0
+	digits, decimals := uint64(0), 0
 	for i, c := range text {
 		switch {
 		case c-'0' <= 9:
-			digits = digits*10 + int64(c-'0')
+			digits = digits*10 + uint64(c-'0')
 		case c == '.' && decimals == 0 && i+1 < len(text):
 			decimals = len(text) - 1 - i
 		default:
 			return 0, false
 		}
 	}
-	return sign * float64(digits) / divisors[decimals], true
+	if decimals == 0 || digits == 0 {
+		return sign * float64(digits), true
+	}
+	return sign * quotient(digits, divisors[decimals]), true
+}
+
+// quotient is a/b, rounded once: it takes at least 61 bits by integer division, with the last one set for a remainder.
+func quotient(a, b uint64) float64 {
+	shiftA, shiftB := bits.LeadingZeros64(a), bits.LeadingZeros64(b)
+	a, b = a<<shiftA, b<<shiftB
+	q, remainder := bits.Div64(a>>2, a<<62, b)
+	scale := math.Float64frombits(uint64(1023-62-shiftA+shiftB) << 52)
+	return float64(int64(q|min(remainder, 1))) * scale
 }
 
 // infinity reads "inf" or "infinity" in any case, with a sign or none.
