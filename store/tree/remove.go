@@ -9,7 +9,7 @@ import (
 func (t *Tree) Remove(r mem.Ref) {
 	var p path
 	t.locate(&p, r)
-	t.removeAt(&p)
+	t.removeAt(&p, 1)
 }
 
 // Pops come in rows. Pop requests the entry that is popFar places ahead, and names the one popNear places ahead, which
@@ -30,25 +30,38 @@ func (t *Tree) Pop(last bool) (r, soon mem.Ref) {
 		t.a.Prefetch(t.at(p.leaf, p.at+way*popFar))
 		soon = t.at(p.leaf, p.at+way*popNear)
 	}
-	t.removeAt(&p)
+	t.removeAt(&p, 1)
 	return r, soon
 }
 
-// removeAt takes out the entry that a path leads to.
-func (t *Tree) removeAt(p *path) {
+// RemoveRun takes out entries from a rank on: as many as room takes, or as that leaf has. It returns them in room.
+func (t *Tree) RemoveRun(rank int, room []mem.Ref) []mem.Ref {
+	var p path
+	t.descend(&p, rank)
+	room = room[:min(len(room), int(t.leaf(p.leaf).count)-p.at)]
+	for i := range room {
+		room[i] = t.at(p.leaf, p.at+i)
+		t.a.Prefetch(room[i])
+	}
+	t.removeAt(&p, len(room))
+	return room
+}
+
+// removeAt takes out so many entries of a leaf, from where a path leads.
+func (t *Tree) removeAt(p *path, entries int) {
 	t.beforeChange(p.leaf, 0)
 	rt := t.root()
-	rt.count--
+	rt.count -= uint64(entries)
 	for d := range p.depth {
 		s := p.steps[d]
-		t.inner(s.node).counts[s.at]--
+		t.inner(s.node).counts[s.at] -= uint32(entries)
 	}
 	h := t.leaf(p.leaf)
 	n := int(h.count)
 	refs, f := t.refs(p.leaf), t.features(p.leaf)
-	copy(refs[p.at*refBytes:], refs[(p.at+1)*refBytes:n*refBytes])
-	copy(f[p.at:n-1], f[p.at+1:n])
-	h.count--
+	copy(refs[p.at*refBytes:], refs[(p.at+entries)*refBytes:n*refBytes])
+	copy(f[p.at:], f[p.at+entries:n])
+	h.count -= uint8(entries)
 	if h.count == 0 {
 		t.freeLeaf(p.leaf)
 		t.dropChild(p, p.depth-1)

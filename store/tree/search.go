@@ -35,11 +35,14 @@ func EntryBound(score float64, member []byte, after bool) Bound {
 
 // Behind reports whether the bound is behind an entry with a score and member.
 func (b *Bound) Behind(score float64, member []byte) bool {
-	if before, clear := b.behindKey(Order(score)); clear {
+	if before, clear := b.BehindScore(score); clear {
 		return before
 	}
-	return b.behindMember(member)
+	return b.BehindMember(member)
 }
+
+// BehindScore is Behind by the score alone, if that is enough. Otherwise BehindMember decides.
+func (b *Bound) BehindScore(score float64) (before, clear bool) { return b.behindKey(Order(score)) }
 
 // Precedes reports whether a member's bound, or End, lies before another.
 func (b *Bound) Precedes(o *Bound) bool {
@@ -61,7 +64,8 @@ func (b *Bound) behindKey(key uint64) (before, clear bool) {
 	return b.after, !b.text
 }
 
-func (b *Bound) behindMember(member []byte) bool {
+// BehindMember is Behind for an entry whose score does not decide.
+func (b *Bound) BehindMember(member []byte) bool {
 	c := bytes.Compare(member, b.member)
 	return c < 0 || c == 0 && b.after
 }
@@ -71,7 +75,7 @@ func (t *Tree) before(r mem.Ref, key uint64, b *Bound) bool {
 	if before, clear := b.behindKey(key); clear {
 		return before
 	}
-	return b.behindMember(Member(t.a, r))
+	return b.BehindMember(Member(t.a, r))
 }
 
 // step is a node on the way down, and the child that was taken.
@@ -193,6 +197,23 @@ func (t *Tree) Seek(rank int) Cursor {
 	c := Cursor{t: *t}
 	t.descend(&c.p, rank)
 	return c
+}
+
+// SeekBound returns a cursor that stands at the first entry behind a bound.
+func (t *Tree) SeekBound(b *Bound) Cursor {
+	c := Cursor{t: *t}
+	t.find(&c.p, b)
+	return c
+}
+
+// Ends returns the first and the last entry of a tree that is not empty.
+func (t *Tree) Ends() (first, last mem.Ref) {
+	first, last = t.root().top, t.root().top
+	for range t.root().depth {
+		n := t.inner(last)
+		first, last = t.inner(first).kids[0].ref(), n.kids[n.count-1].ref()
+	}
+	return t.at(first, 0), t.at(last, int(t.leaf(last).count)-1)
 }
 
 // descend goes to the entry of a rank, or behind the last.

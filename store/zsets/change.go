@@ -62,10 +62,7 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 		tail = packed.Append(room[:0], []byte("-0"))
 	}
 	bound := tree.EntryBound(score, member, false)
-	to := len(s.run())
-	if !s.endsBefore(&bound) {
-		_, to = s.seek(&bound, 0, 0)
-	}
+	to := s.offsetOf(&bound)
 	old, from, count := len(s.run()), p.at, s.Len()
 	gone := 0 // what the old self takes
 	if p.Found {
@@ -93,18 +90,6 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 		s = Set{ed.Resize(store.Listpack, headBytes+old-gone+size)}
 	}
 	binary.LittleEndian.PutUint32(s.Body, uint32(count))
-}
-
-// endsBefore reports whether all members of a small set lie before a bound, as they do while a file is loaded.
-func (s Set) endsBefore(b *tree.Bound) bool {
-	run := s.run()
-	if len(run) == 0 {
-		return true
-	}
-	score, size := packed.End(run, true)
-	member, _ := packed.End(run[:len(run)-size], true)
-	var room [packed.IntTextMax]byte
-	return b.Behind(scoreOf(score), member.Bytes(&room))
 }
 
 // grow turns a small set into a big one.
@@ -221,11 +206,14 @@ func cut(ed *store.Edit, from, to, members int) {
 	binary.LittleEndian.PutUint32(s.Body, uint32(n))
 }
 
+// popBatchMin is the number of members from which it pays to remove them as a range.
+const popBatchMin = 8
+
 // Pop removes so many members, of which there must be as many, from the highest on down or from the lowest on up. Each
 // is handed over before it goes.
 func Pop(ed *store.Edit, n int, high bool, emit func(member []byte, score float64)) {
 	s := Set{ed.Value()}
-	if s.big() {
+	if s.big() && n < popBatchMin {
 		for t := s.order(); n > 0; n-- {
 			r, soon := t.Pop(high)
 			if soon != 0 {
@@ -262,15 +250,16 @@ func RemoveRange(ed *store.Edit, from, to int) {
 		return
 	}
 	var room [removeBatch]mem.Ref
+	var hashes [removeBatch]uint64
 	for from < to {
 		t := s.order()
-		c := t.Seek(from)
-		batch := room[:min(to-from, removeBatch)]
-		for i := range batch {
-			batch[i] = c.Next()
+		batch := t.RemoveRun(from, room[:min(to-from, removeBatch)])
+		for i, r := range batch {
+			hashes[i] = s.hashOf(r)
+			s.members(nil).PrefetchBucket(hashes[i])
 		}
-		for _, r := range batch {
-			s.delete(s.hashOf(r), r)
+		for i, r := range batch {
+			s.forget(hashes[i], r)
 		}
 		to -= len(batch)
 	}

@@ -37,6 +37,43 @@ func (c *Cursor) Seek(s Set, rank int, down bool) {
 	}
 }
 
+// SeekBound puts a cursor before the first member behind a bound, from where Next goes up.
+func (c *Cursor) SeekBound(s Set, b tree.Bound) {
+	if c.down, c.arena = false, nil; s.big() {
+		t := s.order()
+		c.arena, c.tree = s.Arena, t.SeekBound(&b)
+	} else {
+		c.run = s.run()[s.offsetOf(&b):]
+	}
+}
+
+// Index is for many seeks by rank, each of which would walk through a small set.
+type Index struct {
+	set     Set
+	offsets []int32 // of each member of a small set, if that pays
+}
+
+// Open prepares for so many seeks in a set.
+func (x *Index) Open(s Set, seeks int64) {
+	const seeksPerWalk = 4 // a seek walks from the nearer end
+	if x.set, x.offsets = s, nil; s.big() || seeks <= seeksPerWalk {
+		return
+	}
+	x.offsets = make([]int32, s.Len())
+	for i := 1; i < len(x.offsets); i++ {
+		x.offsets[i] = int32(packed.Advance(s.run(), int(x.offsets[i-1]), 2))
+	}
+}
+
+// Seek is Cursor.Seek upwards.
+func (x *Index) Seek(c *Cursor, rank int) {
+	if x.offsets == nil {
+		c.Seek(x.set, rank, false)
+		return
+	}
+	c.arena, c.down, c.run = nil, false, x.set.run()[x.offsets[rank]:]
+}
+
 // Next goes to the next member and reports whether there is one.
 func (c *Cursor) Next() bool {
 	switch {
@@ -83,17 +120,22 @@ func (c *Cursor) Score() float64 {
 	return scoreOf(c.score)
 }
 
-// Scan hands over some members and returns the cursor for the next, 0 after the last; a scan begins with 0. A small set
-// comes whole, a big one by buckets of its hash table: what is a member from the first call to the last comes at least
-// once.
-func (s Set) Scan(cursor uint64, each func(member []byte, score float64)) (next uint64) {
+// AppendStoredScore appends the score of a small set's member as it is stored.
+func (c *Cursor) AppendStoredScore(b []byte) []byte { return c.score.Append(b) }
+
+// Scan puts c on some members in turn and returns the position for the next, 0 after the last; a scan begins with 0. A
+// small set comes whole, a big one by buckets of its hash table: what is a member from the first call to the last comes
+// at least once.
+func (s Set) Scan(position uint64, c *Cursor, each func()) (next uint64) {
 	if s.big() {
 		members := s.members(nil)
-		return members.Scan(cursor, func(r mem.Ref) { each(tree.Member(s.Arena, r), tree.Score(s.Arena, r)) })
+		return members.Scan(position, func(r mem.Ref) {
+			c.arena, c.entry = s.Arena, r
+			each()
+		})
 	}
-	var c Cursor
 	for c.Seek(s, 0, false); c.Next(); {
-		each(c.Member(), c.Score())
+		each()
 	}
 	return 0
 }

@@ -1,6 +1,9 @@
 package zsets
 
-import "valkey/store/tree"
+import (
+	"valkey/store/packed"
+	"valkey/store/tree"
+)
 
 // A range of texts has a meaning only where all scores are equal. With mixed scores the members are not sorted by text,
 // and the result is whatever the search meets. The searches here meet what Valkey's do: exactly in a small set, and in
@@ -11,23 +14,20 @@ func (s Set) MixedScores() bool {
 	if s.Len() < 2 {
 		return false
 	}
-	var first, last Cursor
-	s.ends(&first, &last)
-	return first.Score() != last.Score()
-}
-
-// ends puts two cursors on the first and the last member of a set that is not empty.
-func (s Set) ends(first, last *Cursor) {
-	first.Seek(s, 0, false)
-	first.Next()
-	last.Seek(s, s.Len()-1, true)
-	last.Next()
+	if s.big() {
+		t := s.order()
+		first, last := t.Ends()
+		return tree.Score(s.Arena, first) != tree.Score(s.Arena, last)
+	}
+	first, _ := packed.First(s.run()[packed.Size(s.run()):])
+	last, _ := packed.Last(s.run())
+	return scoreOf(first) != scoreOf(last)
 }
 
 // LexRanks returns the ranks of a page of a range; to is not in it.
 func (s Set) LexRanks(r *Range, p Page) (from, to int) {
 	if !s.MixedScores() {
-		return p.Of(s.Ranks(r))
+		return s.Ranks(r, p)
 	}
 	if p.Offset >= s.Len() || !s.endsOverlap(r) {
 		return 0, 0
@@ -56,7 +56,7 @@ func (s Set) LexRanks(r *Range, p Page) (from, to int) {
 // LexCount returns how many members a range has.
 func (s Set) LexCount(r *Range) int {
 	if !s.big() || !s.MixedScores() {
-		from, to := s.LexRanks(r, Page{Count: s.Len()})
+		from, to := s.LexRanks(r, All)
 		return to - from
 	}
 	first, firstEnd := s.LexRanks(r, Page{Count: 1})
@@ -72,7 +72,7 @@ func (s Set) LexCount(r *Range) int {
 // LexRanksToRemove returns the ranks that the removal of a range takes. In a big set it ignores the set's ends.
 func (s Set) LexRanksToRemove(r *Range) (from, to int) {
 	if !s.big() || !s.MixedScores() {
-		return s.LexRanks(r, Page{Count: s.Len()})
+		return s.LexRanks(r, All)
 	}
 	from = s.firstAfter(&r.Min)
 	return from, from + s.within(r, from, false, s.Len())
@@ -81,9 +81,7 @@ func (s Set) LexRanksToRemove(r *Range) (from, to int) {
 // endsOverlap reports whether the range can hold anything, the last member reaches its minimum and the first does not
 // pass its maximum.
 func (s Set) endsOverlap(r *Range) bool {
-	var first, last Cursor
-	s.ends(&first, &last)
-	return r.Min.Precedes(&r.Max) && !r.Min.Behind(0, last.Member()) && r.Max.Behind(0, first.Member())
+	return r.Min.Precedes(&r.Max) && s.within(r, s.Len()-1, true, 1) == 1 && s.within(r, 0, false, 1) == 1
 }
 
 // scanMax is how many members of a big set are searched one by one rather than by bisection.

@@ -1,6 +1,8 @@
 package zsets
 
 import (
+	"math"
+
 	"valkey/store/packed"
 	"valkey/store/tree"
 )
@@ -14,8 +16,11 @@ type Page struct {
 	Down          bool
 }
 
-// Of returns the ranks that the page selects among the ranks from up to to.
-func (p Page) Of(from, to int) (int, int) {
+// All is the page that has a whole range.
+var All = Page{Count: math.MaxInt}
+
+// of returns the ranks that the page selects among the ranks from up to to.
+func (p Page) of(from, to int) (int, int) {
 	if p.Offset >= to-from {
 		return from, from
 	}
@@ -26,41 +31,92 @@ func (p Page) Of(from, to int) (int, int) {
 	return from + p.Offset, from + p.Offset + count
 }
 
-// Ranks returns the ranks of a range of scores, or of texts where all scores are equal; to is not in it.
-func (s Set) Ranks(r *Range) (from, to int) {
+// Ranks returns the ranks of a page of a range; to is not among them. A range of texts needs equal scores.
+func (s Set) Ranks(r *Range, p Page) (from, to int) {
 	if s.big() {
 		t := s.order()
 		from = t.Rank(r.Min)
-		return from, max(from, t.Rank(r.Max))
+		return p.of(from, max(from, t.Rank(r.Max)))
 	}
-	from, at := s.seek(&r.Min, 0, 0)
-	if s.endsBefore(&r.Max) {
-		return from, s.Len()
+	// A small set is walked from the end at which the page is counted, and no farther than the page reaches.
+	near, far, n := &r.Min, &r.Max, s.Len()
+	if p.Down {
+		near, far = far, near
 	}
-	to, _ = s.seek(&r.Max, from, at)
-	return from, to
+	w := walk{s.run(), n, p.Down}
+	skipped := w.pass(near, n)
+	count := w.pass(far, min(p.Offset, n)+min(p.Count, n))
+	if p.Down {
+		skipped = n - skipped - count
+	}
+	return p.of(skipped, skipped+count)
 }
 
-// seek returns how many members of a small set are before a bound, and the bytes that they take. It starts at a member
-// whose rank and offset are known. Skipping a member costs far less than parsing a fractional score, so it probes in
-// strides that shrink.
-func (s Set) seek(b *tree.Bound, rank, at int) (int, int) {
-	run, end := s.run(), s.Len()
-	var room [packed.IntTextMax]byte
-	for stride := seekStride; stride > 0; stride /= 4 {
-		for rank+stride <= end {
-			probe := packed.Advance(run, at, 2*(stride-1))
-			member, size := packed.First(run[probe:])
-			score, more := packed.First(run[probe+size:])
-			if !b.Behind(scoreOf(score), member.Bytes(&room)) {
-				end = rank + stride - 1
-				break
+// walk is the members of a small set that have not been passed, on the way up or down.
+type walk struct {
+	run  []byte
+	left int
+	down bool
+}
+
+// pass passes up to limit members that come before a bound on the way, and returns their number. Skipping a member
+// costs far less than parsing a fractional score, so it probes both ends and then in strides that shrink.
+func (w *walk) pass(b *tree.Bound, limit int) int {
+	had := w.left
+	if limit = min(limit, w.left); limit == 0 || !w.probe(b, 1) {
+		return 0
+	}
+	if limit == had && w.left > 0 {
+		if w.probe(b, w.left) {
+			return had
+		}
+		limit--
+	}
+	for stride := 16; stride > 0; stride /= 4 {
+		for had-w.left+stride <= limit {
+			if !w.probe(b, stride) {
+				limit = had - w.left + stride - 1
 			}
-			rank, at = rank+stride, probe+size+more
 		}
 	}
-	return rank, at
+	return had - w.left
 }
 
-// seekStride is the first stride of seek, a power of four.
-const seekStride = 16
+// probe passes n members if the last of them comes before a bound on the way.
+func (w *walk) probe(b *tree.Bound, n int) bool {
+	index := n - 1
+	if w.down {
+		index = w.left - n
+	}
+	var at int
+	if index <= w.left/2 {
+		at = packed.Advance(w.run, 0, 2*index)
+	} else {
+		at = packed.Retreat(w.run, 2*(w.left-index))
+	}
+	member, size := packed.First(w.run[at:])
+	score, more := packed.First(w.run[at+size:])
+	before, decided := b.BehindScore(scoreOf(score))
+	if !decided {
+		var room [packed.IntTextMax]byte
+		before = b.BehindMember(member.Bytes(&room))
+	}
+	if before == w.down {
+		return false
+	}
+	if w.left -= n; w.down {
+		w.run = w.run[:at]
+	} else {
+		w.run = w.run[at+size+more:]
+	}
+	return true
+}
+
+// offsetOf returns where a bound lies in the run of a small set.
+func (s Set) offsetOf(b *tree.Bound) int {
+	w := walk{run: s.run(), left: s.Len()}
+	if w.left > 0 && !w.probe(b, w.left) { // the members of a file come in order
+		w.pass(b, w.left-1)
+	}
+	return len(s.run()) - len(w.run)
+}

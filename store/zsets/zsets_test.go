@@ -237,7 +237,9 @@ func TestRanks(t *testing.T) {
 						n++
 					}
 				}
-				if got, _ := s.Ranks(&zsets.Range{Min: tree.ScoreBound(e.Score, after), Max: tree.End()}); got != n {
+				_, got := s.Ranks(&zsets.Range{Min: tree.ScoreBound(math.Inf(-1), false), Max: tree.ScoreBound(e.Score, after)},
+					zsets.All)
+				if got != n {
 					t.Fatalf("%d before %v (%v), want %d", got, e.Score, after, n)
 				}
 			}
@@ -405,5 +407,41 @@ func TestLoadedNegativeZero(t *testing.T) {
 	}
 	if err := st.Check(); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestPagesOfSmallSetsAreThoseOfBigOnes compares the walk through a run with the tree.
+func TestPagesOfSmallSetsAreThoseOfBigOnes(t *testing.T) {
+	st, r := newStore(t), rand.New(rand.NewPCG(7, 8))
+	for n := 0; n <= 128; n += 1 + n/4 {
+		small, big := filled(st, fmt.Sprint("small", n), n, 0), filled(st, fmt.Sprint("big", n), n, 1000)
+		bound := func() tree.Bound { return tree.ScoreBound(float64(r.IntN(n/2+3)-1)/7, r.IntN(2) == 0) }
+		for range 500 {
+			span, page := zsets.Range{Min: bound(), Max: bound()}, zsets.All
+			if page.Down = r.IntN(2) == 0; r.IntN(2) == 0 {
+				page.Offset, page.Count = r.IntN(5), r.IntN(n+1)
+			}
+			from, to := small.Ranks(&span, page)
+			if wantFrom, wantTo := big.Ranks(&span, page); to-from != wantTo-wantFrom || from < to && from != wantFrom {
+				t.Fatalf("%+v of %+v in %d: %d to %d, want %d to %d", page, span, n, from, to, wantFrom, wantTo)
+			}
+		}
+	}
+}
+
+// filled makes a set of n members, in pairs with a fractional score.
+func filled(st *store.Store, name string, n, expected int) zsets.Set {
+	ed := newSet(st, name)
+	zsets.Expect(&ed, expected, 1)
+	for i := range n {
+		put(&ed, fmt.Sprint("player", i), float64(i/2)/7)
+	}
+	return zsets.Set{Value: ed.End().Value()}
+}
+
+func BenchmarkSmallRange(b *testing.B) {
+	s := filled(newStore(b), "small", 128, 0)
+	for i := 0; b.Loop(); i++ {
+		s.Ranks(&zsets.Range{Min: tree.ScoreBound(float64(i%64)/7, false), Max: tree.End()}, zsets.Page{Count: 1})
 	}
 }

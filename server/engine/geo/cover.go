@@ -17,9 +17,12 @@ type scores struct{ from, to float64 }
 // beyond are the scores of positions at the very end of the map: they lie in a column or row behind the last.
 var beyond = scores{1 << (2 * stepMax), 1 << (2 * (stepMax + 1))}
 
-// cover returns the ranges that a search has to look into, in the order of Valkey, in which it replies what is not
+// cellsMax is how many ranges a search has at most.
+const cellsMax = 10
+
+// cover appends the ranges that a search has to look into, in the order of Valkey, in which it replies what is not
 // sorted.
-func (s *shape) cover() []scores {
+func (s *shape) cover(list []scores) []scores {
 	b := s.bounds()
 	step := startStep(s.reach(b), s.center.lat)
 	if step > 1 && !s.roomy(b, step) {
@@ -28,7 +31,6 @@ func (s *shape) cover() []scores {
 	for step > 1 && !s.covered(b, step) {
 		step--
 	}
-	var list []scores
 	around := []struct{ x, y int }{{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}}
 	mid, last := s.home(step), uint32(1)<<step-1
 	for _, d := range around {

@@ -121,15 +121,39 @@ func (a origin) distance(b point) float64 {
 	return 2 * earthRadius * crmath.Asin(math.Sqrt(float64(u*u)+float64(a.cosLat*crmath.Cos(to)*v*v)))
 }
 
-// beyond tells without trigonometry that a position is certainly farther away than some metres. It bounds the
-// haversine of the distance from below, by sin(x) >= x-x³/6 and by the cosine's slope being at most 1.
-func (a origin) beyond(b point, metres float64) bool {
-	const margin = 1 + 1e-9 // for the rounding of both formulas
-	sinAtLeast := func(x float64) float64 { return max(x-x*x*x*(1./6), 0) }
-	north := math.Abs(radians(b.lat) - radians(a.lat))
-	u, v := sinAtLeast(north/2), sinAtLeast(math.Abs(radians(b.lon)-radians(a.lon))/2)
-	halfAngle := (metres + 1e-6) * (margin / (2 * earthRadius))
-	return u*u+a.cosLat*max(a.cosLat-north, 0)*v*v > halfAngle*halfAngle
+// haversine brackets sin²(d/2) for the angle d of a distance.
+type haversine struct{ low, high float64 }
+
+// sinAtLeast bounds sin(x) from below, as x does from above.
+func sinAtLeast(x float64) float64 {
+	if s := x - x*x*x*(1./6); s > 0 {
+		return s
+	}
+	return 0
+}
+
+// haversineOf brackets a distance in metres, with a margin for the rounding of every formula here.
+func haversineOf(metres float64) haversine {
+	const margin, slack = 1e-9, 1e-6
+	low := sinAtLeast(max(metres-slack, 0) * ((1 - margin) / (2 * earthRadius)))
+	high := (metres + slack) * ((1 + margin) / (2 * earthRadius))
+	return haversine{low * low, high * high}
+}
+
+// below reports whether one distance is certainly shorter than another.
+func (h haversine) below(o haversine) bool { return h.high < o.low }
+
+// bracket brackets without trigonometry the distance to a position, and that position's distance from the origin's
+// meridian along its own latitude. Most comparisons need no more. It relies on the cosine's slope being at most 1.
+func (a origin) bracket(b point) (direct, across haversine) {
+	north, east := math.Abs(radians(b.lat)-radians(a.lat)), math.Abs(radians(b.lon)-radians(a.lon))
+	u, v := sinAtLeast(north/2), sinAtLeast(east/2)
+	cosLow, cosHigh := a.cosLat-north, a.cosLat+north
+	if cosLow < 0 {
+		cosLow = 0
+	}
+	low, high := cosLow*v*v, cosHigh*east*east/4
+	return haversine{u*u + a.cosLat*low, north*north/4 + a.cosLat*high}, haversine{cosLow * low, cosHigh * high}
 }
 
 func latDistance(a, b point) float64 { return earthRadius * math.Abs(radians(b.lat)-radians(a.lat)) }

@@ -3,6 +3,7 @@ package geo
 import (
 	"math"
 	"slices"
+	"sync"
 )
 
 // found is a member that a search has found.
@@ -19,13 +20,24 @@ type ranking struct {
 	list  []found
 	names []byte
 
-	met   int     // members that were offered
-	full  bool    // some were dropped
-	worst float64 // then, the distance of the last one that was kept
+	full    bool      // some were dropped
+	worst   float64   // then, the distance of the last one that was kept
+	bracket haversine // of worst
 }
 
-func newRanking(s *search) ranking {
-	r := ranking{order: s.order, count: math.MaxInt}
+// rankings keeps the memory of small searches, which would take as long to allocate as they take to run.
+var rankings = sync.Pool{New: func() any { return new(ranking) }}
+
+func (r *ranking) release() {
+	const membersMax, nameBytesMax = 4 << 10, 128 << 10
+	if cap(r.list) <= membersMax && cap(r.names) <= nameBytesMax {
+		rankings.Put(r)
+	}
+}
+
+func newRanking(s *search) *ranking {
+	r := rankings.Get().(*ranking)
+	*r = ranking{order: s.order, count: math.MaxInt, list: r.list[:0], names: r.names[:0]}
 	if s.count > 0 {
 		r.count = int(s.count)
 	}
@@ -38,7 +50,6 @@ func newRanking(s *search) ranking {
 func (r *ranking) name(f found) []byte { return r.names[f.from:f.to] }
 
 func (r *ranking) add(distance, score float64, name []byte) {
-	r.met++
 	if r.full && !r.before(distance, r.worst) {
 		return
 	}
@@ -51,7 +62,16 @@ func (r *ranking) add(distance, score float64, name []byte) {
 	if len(r.list)/2 > r.count {
 		r.sort()
 		r.full, r.worst = true, r.list[r.count-1].distance
+		r.bracket = haversineOf(r.worst)
 	}
+}
+
+// excludes reports whether a member at a distance is certainly not among the wanted ones.
+func (r *ranking) excludes(h haversine) bool {
+	if r.order == farthest {
+		return r.full && h.below(r.bracket)
+	}
+	return r.full && r.bracket.below(h)
 }
 
 // before reports whether one distance ranks before another.

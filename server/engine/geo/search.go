@@ -34,21 +34,26 @@ type search struct {
 
 // run searches a sorted set.
 func (s *search) run(set zsets.Set, best *ranking) {
-	middle := originAt(s.center)
-	for _, r := range s.cover() {
-		var cur zsets.Cursor
-		rank, end := set.Ranks(&zsets.Range{Min: tree.ScoreBound(r.from, false), Max: tree.ScoreBound(r.to, false)})
-		for cur.Seek(set, rank, false); rank < end && cur.Next(); rank++ {
+	g := s.gauge()
+	measures := best.order != unsorted || s.withDistance || s.storeDistance
+	var cur zsets.Cursor
+	var room [cellsMax]scores
+	for _, r := range s.cover(room[:0]) {
+		for cur.SeekBound(set, tree.ScoreBound(r.from, false)); cur.Next(); {
 			score := cur.Score()
+			if score >= r.to {
+				break
+			}
 			p := pointOf(score)
-			if best.full && best.order == nearest && middle.beyond(p, best.worst) {
+			direct, across := g.bracket(p)
+			if best.excludes(direct) || !g.has(p, direct, across) {
 				continue
 			}
-			metres, ok := s.has(middle, p)
-			if !ok {
-				continue
+			metres := 0.0
+			if measures {
+				metres = g.distance(p)
 			}
-			if best.add(metres, score, cur.Member()); s.any && int64(best.met) == s.count {
+			if best.add(metres, score, cur.Member()); s.any && len(best.list) == best.count {
 				return
 			}
 		}
@@ -58,13 +63,14 @@ func (s *search) run(set zsets.Set, best *ranking) {
 // finish replies the result or stores it.
 func (s *search) finish(c *engine.Call, set zsets.Set) {
 	best := newRanking(s)
+	defer best.release()
 	if set.Len() > 0 {
-		s.run(set, &best)
+		s.run(set, best)
 	}
 	best.sort()
 	list := best.list
 	if s.storeAt == 0 {
-		s.reply(c.Reply, &best)
+		s.reply(c.Reply, best)
 		return
 	}
 	w := c.WriteAny(c.Key(s.storeAt))

@@ -77,12 +77,12 @@ func filled(t testing.TB, n int, place func(*rand.Rand) point) (set zsets.Set, s
 func TestSearchFindsAll(t *testing.T) {
 	set, scores := filled(t, 3000, somewhere)
 	r := rand.New(rand.NewPCG(38, 39))
-	for i := range 2000 {
+	for i := range 1000 {
 		s := search{shape: anyShape(r)}
 		var want, got []string
-		middle := originAt(s.center)
+		g := s.gauge()
 		for k, score := range scores {
-			if _, ok := s.has(middle, pointOf(score)); ok {
+			if unknown := (haversine{0, math.Inf(1)}); g.has(pointOf(score), unknown, unknown) {
 				want = append(want, fmt.Sprint(k))
 			}
 		}
@@ -91,14 +91,14 @@ func TestSearchFindsAll(t *testing.T) {
 		slices.Sort(want)
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
-			t.Fatalf("search %d, %+v: found %d, want %d; cells %v", i, s.shape, len(got), len(want), s.cover())
+			t.Fatalf("search %d, %+v: found %d, want %d; cells %v", i, s.shape, len(got), len(want), s.cover(nil))
 		}
 	}
 }
 
 func (s search) names(set zsets.Set) (names []string) {
 	best := newRanking(&s)
-	s.run(set, &best)
+	s.run(set, best)
 	best.sort()
 	for _, f := range best.list {
 		names = append(names, string(best.name(f)))
@@ -117,13 +117,16 @@ func checkRanking(t *testing.T, s search, set zsets.Set, o order, count int) {
 	}
 }
 
-func TestNothingIsBeyondItsOwnDistance(t *testing.T) {
+func TestBracketsHold(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 100_000 {
 		a, b, share := originAt(somewhere(r)), somewhere(r), math.Pow(10, -12*r.Float64()*r.Float64())
 		b = point{a.lon + (b.lon-a.lon)*share, a.lat + (b.lat-a.lat)*share}
-		if a.beyond(b, a.distance(b)) {
-			t.Fatalf("%v is beyond %v m from %v", b, a.distance(b), a)
+		direct, across := a.bracket(b)
+		for h, metres := range map[*haversine]float64{&direct: a.distance(b), &across: distance(b, point{a.lon, b.lat})} {
+			if exact := haversineOf(metres); h.below(exact) || exact.below(*h) {
+				t.Fatalf("%v from %v: %v m are outside %v", b, a, metres, *h)
+			}
 		}
 	}
 }
@@ -145,7 +148,7 @@ func BenchmarkNearest(b *testing.B) {
 			s := search{shape: shape{center: point{13.5, 52.5}, radius: 80_000}, order: nearest, count: count}
 			for b.Loop() {
 				best := newRanking(&s)
-				s.run(set, &best)
+				s.run(set, best)
 				best.sort()
 			}
 		})

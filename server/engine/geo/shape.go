@@ -17,24 +17,33 @@ type shape struct {
 	width, height float64 // of a box, in metres
 }
 
-// has reports whether a position is within the shape, and how far it is from the shape's middle, in metres.
-func (s *shape) has(middle origin, p point) (metres float64, ok bool) {
-	switch {
-	case s.corners != nil:
-		if !s.surrounds(p) {
-			return 0, false
-		}
-	case s.box:
-		if latDistance(s.center, p) > s.height/2 || distance(p, point{s.center.lon, p.lat}) > s.width/2 {
-			return 0, false
-		}
-	case middle.beyond(p, s.radius):
-		return 0, false
-	default:
-		metres = middle.distance(p)
-		return metres, metres <= s.radius
+// gauge tests positions against a shape.
+type gauge struct {
+	*shape
+	origin           // the shape's center
+	limit  haversine // of a circle's radius, or of half a box's width
+}
+
+func (s *shape) gauge() gauge {
+	g := gauge{s, originAt(s.center), haversineOf(s.radius)}
+	if s.box {
+		g.limit = haversineOf(s.width / 2)
 	}
-	return middle.distance(p), true
+	return g
+}
+
+// has reports whether a position is within the shape, given its brackets.
+func (g *gauge) has(p point, direct, across haversine) bool {
+	switch {
+	case g.corners != nil:
+		return g.surrounds(p)
+	case g.box:
+		if g.limit.below(across) || latDistance(g.center, p) > g.height/2 {
+			return false
+		}
+		return across.below(g.limit) || distance(p, point{g.center.lon, p.lat}) <= g.width/2
+	}
+	return direct.below(g.limit) || !g.limit.below(direct) && g.distance(p) <= g.radius
 }
 
 // surrounds reports whether a position is within the polygon: a ray from it to the east meets an odd number of sides.

@@ -67,7 +67,7 @@ func (sp *span) ranks(s zsets.Set, p zsets.Page) (from, to int) {
 	if sp.lex {
 		return s.LexRanks(&sp.Range, p)
 	}
-	return p.Of(s.Ranks(&sp.Range))
+	return s.Ranks(&sp.Range, p)
 }
 
 // count returns how many members the range has.
@@ -75,7 +75,7 @@ func (sp *span) count(s zsets.Set) int {
 	if sp.lex {
 		return s.LexCount(&sp.Range)
 	}
-	from, to := s.Ranks(&sp.Range)
+	from, to := s.Ranks(&sp.Range, zsets.All)
 	return to - from
 }
 
@@ -84,7 +84,7 @@ func (sp *span) ranksToRemove(s zsets.Set) (from, to int) {
 	if sp.lex {
 		return s.LexRanksToRemove(&sp.Range)
 	}
-	return s.Ranks(&sp.Range)
+	return s.Ranks(&sp.Range, zsets.All)
 }
 
 // ambiguous reports whether another server might find other members in the range. A range of texts over mixed scores

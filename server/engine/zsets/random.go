@@ -63,9 +63,10 @@ func zRandMember(c *engine.Call) error {
 // exceeds its limit is closed, and gets no more.
 func drawMany(c *engine.Call, s zsets.Set, n int64, withScores bool) {
 	startMembers(c.Reply, int(n), withScores)
-	for ; n > 0 && !c.Overflowing(); n-- {
-		var cur zsets.Cursor
-		cur.Seek(s, c.Rand.IntN(s.Len()), false)
+	var cur zsets.Cursor
+	var index zsets.Index
+	for index.Open(s, n); n > 0 && !c.Overflowing(); n-- {
+		index.Seek(&cur, c.Rand.IntN(s.Len()))
 		cur.Next()
 		replyOne(c, &cur, withScores)
 	}

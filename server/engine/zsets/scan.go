@@ -9,6 +9,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/args"
 	"valkey/store"
+	"valkey/store/zsets"
 )
 
 // ZScan lists the members of a sorted set a few at a time.
@@ -51,21 +52,23 @@ func zScan(c *engine.Call) error {
 		return err
 	}
 	var text [double.TextMax]byte
-	appendScore := double.Append
-	if s.Encoding == store.Skiplist {
-		appendScore = appendLong
-	}
-	emit := func(member []byte, score float64) {
+	var cur zsets.Cursor
+	emit := func() {
+		member := cur.Member()
 		if o.Seen++; !o.Matches(member) {
 			return
 		}
 		c.Reply.Bulk(member)
-		if o.Sent++; !o.Bare {
-			c.Reply.Bulk(appendScore(text[:0], score)) // as text in RESP3, too
-			o.Sent++
+		if o.Sent++; o.Bare {
+			return
+		}
+		if o.Sent++; s.Encoding == store.Skiplist { // scores are texts in RESP3, too
+			c.Reply.Bulk(appendLong(text[:0], cur.Score()))
+		} else {
+			c.Reply.Bulk(cur.AppendStoredScore(text[:0]))
 		}
 	}
-	o.Reply(c.Reply, cursor, func(cursor uint64) uint64 { return s.Scan(cursor, emit) })
+	o.Reply(c.Reply, cursor, func(position uint64) uint64 { return s.Scan(position, &cur, emit) })
 	return nil
 }
 
