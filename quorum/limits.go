@@ -9,9 +9,9 @@ import (
 // MachineMax is the largest snapshot of a machine: what the members take beside it in the group's fits into the rest.
 const MachineMax = core.SnapshotMax - 1<<20
 
-// SilenceMax is how long either end of a stream waits for a byte before it closes the stream. A peer of WireLegacy
-// does not answer on the stream that it is dialled on, so Options.Dial should have the kernel apply the same limit to
-// unacknowledged data.
+// SilenceMax is how long, give or take half a second, either end of a stream waits for a byte before it closes the
+// stream. A peer of WireLegacy does not answer on the stream that it is dialled on, so Options.Dial should have the
+// kernel apply the same limit to unacknowledged data.
 const SilenceMax = 3 * time.Second
 
 // The limits of the log's disk and of its links.

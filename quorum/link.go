@@ -234,7 +234,7 @@ func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{},
 	var frame []byte
 	for {
 		if idle.Stop(); keepalive {
-			idle.Reset(keepaliveAfter)
+			idle.Reset(time.Until(about(keepaliveAfter)))
 		}
 		var b []byte
 		select {

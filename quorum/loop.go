@@ -59,8 +59,12 @@ func (l *loop) spawn(f func()) { l.tasks.Go(f) }
 // run feeds the node and does what it says, one input after the other.
 func (l *loop) run() {
 	g := l.g
-	tick := time.NewTicker(ticksAtOnce * core.TickEvery)
-	defer tick.Stop()
+	ticks := g.opts.Ticks
+	if ticks == nil {
+		own := time.NewTicker(TickEvery)
+		defer own.Stop()
+		ticks = own.C
+	}
 	l.act()
 	l.relink()
 	l.reviewVersions()
@@ -68,7 +72,7 @@ func (l *loop) run() {
 		select {
 		case <-l.ctx.Done():
 			return
-		case <-tick.C:
+		case <-ticks:
 			for _, in := range g.told() {
 				l.take(in)
 			}

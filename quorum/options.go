@@ -54,6 +54,9 @@ var (
 	ErrClosed = errors.New("quorum: closed")
 )
 
+// TickEvery is how often a member does its periodic work.
+const TickEvery = ticksAtOnce * core.TickEvery
+
 // Options says how a member runs.
 type Options struct {
 	FS      vfs.FS  // where Dir is; nil is the real file system
@@ -61,6 +64,9 @@ type Options struct {
 	ID      string  // myid; a folder that was written under another one is started afresh, as a new member
 	Addr    string  // host:port at which the other members reach this one; SetAddr changes it
 	Machine Machine // driven from the goroutine of Run, and by Open while it reads the disk
+
+	// Ticks has a value every TickEvery, from a caller whose own periodic work shares the wake-up; nil has Run keep time.
+	Ticks <-chan time.Time
 
 	// Expect is how many distinct sentinels make a group. Not fewer than a majority of all that were seen is used, nor
 	// fewer than any of them expects. SetExpect changes it.

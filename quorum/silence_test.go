@@ -154,7 +154,7 @@ func TestSilentSnapshotIsGivenUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		if _, _ = io.Copy(io.Discard, conn); time.Since(began) != idleTimeout {
+		if _, _ = io.Copy(io.Discard, conn); (time.Since(began) - idleTimeout).Abs() > time.Second/2 {
 			t.Errorf("the receiver waited %v", time.Since(began))
 		}
 

@@ -27,9 +27,6 @@ const _ = uint(quorum.MachineMax - ledger.SnapshotMax)
 // tellNewerEvery is how often it is told that entries of a newer version are refused.
 const tellNewerEvery = time.Minute
 
-// acquaintEvery is how often the group is told whom this sentinel has met, and its place in it is looked at.
-const acquaintEvery = time.Second
-
 // join opens this sentinel's end of the group's log.
 func (s *Sentinel) join() error {
 	f := s.config.Sentinel
@@ -41,7 +38,7 @@ func (s *Sentinel) join() error {
 		FS: s.fs, Dir: s.config.File + ".quorum", ID: f.MyID, Addr: s.address(), Machine: machine{s},
 		Expect: quorum.Expect{Sentinels: int(f.BootstrapExpect)}, Static: static, Forget: f.QuorumForgetAfter,
 		Dial: s.logins.dialPeer, Applied: s.afterApply, Changed: func(quorum.Status) { s.lookAtGroup() },
-		Log: s.log,
+		Log: s.log, Ticks: s.pulse.ticks,
 	}
 	var err error
 	s.group, err = quorum.Open(o)
@@ -199,8 +196,6 @@ func (s *Sentinel) lookAtGroup() {
 
 // followGroup tells the monitor of this sentinel's place in the group, and the group whom it has met, until ctx ends.
 func (s *Sentinel) followGroup() {
-	every := time.NewTicker(acquaintEvery)
-	defer every.Stop()
 	for {
 		s.acquaint()
 		s.stand()
@@ -208,7 +203,7 @@ func (s *Sentinel) followGroup() {
 		case <-s.ctx.Done():
 			return
 		case <-s.stood:
-		case <-every.C:
+		case <-s.acquaintDue:
 			s.pruneAgain()
 		}
 	}

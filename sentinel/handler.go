@@ -136,25 +136,5 @@ func (h *loopHandler) Closed(c *netloop.Conn) {
 	c.State = nil
 }
 
-// ratesEvery is how often the rates of INFO are sampled.
-const ratesEvery = 100
-
-// Tick does the timed work about clients.
-func (h *loopHandler) Tick(time.Time) time.Time {
-	s := h.s
-	s.enter()
-	defer s.leave()
-	s.gate.Running(s.now())
-	s.gate.step()
-	now, hz := s.front.NowMs(), max(s.config.Hz, 1)
-	if now >= s.nextCron {
-		s.nextCron = now + 1000/hz
-		s.front.ClientsCron(hz)
-	}
-	if now-s.sampled >= ratesEvery {
-		s.sampled = now
-		s.front.SampleRates(now)
-	}
-	s.front.EndCycle(0, 0, 0)
-	return time.UnixMilli(min(s.nextCron, now+gate.RunEvery.Milliseconds()))
-}
+// Tick has nothing to do: see pulse.
+func (*loopHandler) Tick(now time.Time) time.Time { return now.Add(time.Hour) }

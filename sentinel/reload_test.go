@@ -55,7 +55,7 @@ func newReloader(t testing.TB, lines ...string) *reloader {
 		t.Fatal(err)
 	}
 	r.links.Close()
-	r.wake = time.NewTimer(time.Hour)
+	r.pulse.s, r.pulse.timer = r.Sentinel, time.NewTimer(time.Hour)
 	r.began = time.Now().Add(-time.Second)
 	r.fs = mem
 	r.group, err = quorum.Open(quorum.Options{

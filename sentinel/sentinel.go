@@ -50,21 +50,22 @@ type Sentinel struct {
 	monitor *monitor.Monitor
 	ledger  *ledger.Ledger
 	links   *link.Links
-	wake    *time.Timer // for the monitor's deadline
-	localIP string      // the near end of the newest link
+	pulse   pulse
+	localIP string // the near end of the newest link
 
-	group     *quorum.Group
-	caught    bool            // the ledger has all that was agreed before this process began
-	catching  bool            // the group is asked whether it has
-	toldNewer time.Time       // that an entry of a newer version was refused
-	stood     chan struct{}   // of one: the place in the group has changed
-	reached   bool            // something that is watched has answered
-	met       map[string]bool // the sentinels that the group was told of
-	requests  uint64          // of operators, numbered
-	answers   map[uint64]monitor.Answer
-	wishes    map[uint64]*waiter // operators' requests that the monitor answers later
-	waiting   map[*session.Client]*waiter
-	gate      gatekeeper
+	group       *quorum.Group
+	caught      bool            // the ledger has all that was agreed before this process began
+	catching    bool            // the group is asked whether it has
+	toldNewer   time.Time       // that an entry of a newer version was refused
+	stood       chan struct{}   // of one: the place in the group has changed
+	acquaintDue chan struct{}   // of one: a second has passed
+	reached     bool            // something that is watched has answered
+	met         map[string]bool // the sentinels that the group was told of
+	requests    uint64          // of operators, numbered
+	answers     map[uint64]monitor.Answer
+	wishes      map[uint64]*waiter // operators' requests that the monitor answers later
+	waiting     map[*session.Client]*waiter
+	gate        gatekeeper
 
 	logins     *logins
 	places     map[string]string // of the group's members, by id
@@ -75,8 +76,6 @@ type Sentinel struct {
 
 	saving    saving
 	scripting scripting
-	nextCron  int64 // Unix milliseconds
-	sampled   int64 // likewise: the rates of INFO
 
 	running sync.WaitGroup // of goroutines that end with ctx
 	ctx     context.Context
@@ -89,7 +88,8 @@ type Sentinel struct {
 func New(o Options) (*Sentinel, error) {
 	s := &Sentinel{
 		config: o.Config, title: o.Title, fs: vfs.OS{}, ledger: ledger.New(), stood: make(chan struct{}, 1),
-		answers: map[uint64]monitor.Answer{}, wishes: map[uint64]*waiter{}, waiting: map[*session.Client]*waiter{},
+		acquaintDue: make(chan struct{}, 1),
+		answers:     map[uint64]monitor.Answer{}, wishes: map[uint64]*waiter{}, waiting: map[*session.Client]*waiter{},
 	}
 	s.logins = newLogins(s)
 	c := o.Config
@@ -106,7 +106,9 @@ func New(o Options) (*Sentinel, error) {
 		return nil, err
 	}
 	s.conns.Open(&s.front)
-	if s.loops, err = netloop.New(shell.Network(s.log, c, &s.conns), &loopHandler{s}); err != nil {
+	network := shell.Network(s.log, c, &s.conns)
+	network.Park = true
+	if s.loops, err = netloop.New(network, &loopHandler{s}); err != nil {
 		return nil, fmt.Errorf("sentinel: %w", err)
 	}
 	s.certificates.Open(&s.front, s.loops, s.fs, s.log)
@@ -122,7 +124,6 @@ func New(o Options) (*Sentinel, error) {
 // Serve listens and watches until ctx ends, a signal comes or a client asks for a shutdown. After ErrCrashed the
 // process is to end at once: goroutines are left behind.
 func (s *Sentinel) Serve(ctx context.Context) error {
-	shell.FitProcs(int(s.config.IoThreads))
 	s.ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
 	signals := shell.CatchSignals()
@@ -140,6 +141,10 @@ func (s *Sentinel) Serve(ctx context.Context) error {
 	defer shell.RemovePidfile(s.config)
 	s.identify()
 	s.title.Show(s.config, "[sentinel]")
+	if err := s.pulse.open(s); err != nil {
+		return err
+	}
+	defer s.pulse.ticker.Stop()
 	if err := s.join(); err != nil {
 		return err
 	}
@@ -177,8 +182,9 @@ func (s *Sentinel) begin() {
 	if len(s.monitor.Names()) == 0 {
 		s.log.Warn().Msg("This sentinel watches no primary: add a line `sentinel monitor`, or tell it by SENTINEL MONITOR")
 	}
-	s.wake = time.AfterFunc(time.Hour, s.tick) // its runs end at once when the sentinel has ended
-	s.running.Go(s.followLinks)                // these end with ctx, and end waits for them
+	s.pulse.timer = time.AfterFunc(time.Hour, s.pulse.expire) // its runs end at once when the sentinel has ended
+	s.running.Go(s.followLinks)                               // these end with ctx, and end waits for them
+	s.running.Go(s.pulse.run)
 	s.running.Go(s.keepFile)
 	s.running.Go(s.runScripts)
 	s.running.Go(s.followGroup)
@@ -203,7 +209,7 @@ func (s *Sentinel) end() {
 	s.stop()
 	s.enter()
 	s.ended = true
-	s.wake.Stop()
+	s.pulse.timer.Stop()
 	s.gate.timer.Stop()
 	s.leave()
 	s.links.Close()

@@ -35,16 +35,7 @@ func (s *Sentinel) step(ev monitor.Event) {
 			return
 		}
 	}
-	if d := s.monitor.Deadline(); d != 0 {
-		s.wake.Reset(max(d-s.now(), 0))
-	}
-}
-
-// tick is the monitor's deadline.
-func (s *Sentinel) tick() {
-	s.enter()
-	defer s.leave()
-	s.step(monitor.Tick{})
+	s.pulse.wakeAt(s.monitor.Deadline())
 }
 
 // perform does one thing. None of it waits.

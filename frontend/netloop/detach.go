@@ -5,6 +5,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
 )
 
 // Detach takes the connection away from its loop once all replies are written: the handler is told that it is closed,
@@ -36,6 +38,6 @@ func (l *Loop) release(c *Conn) {
 	conn, err := net.FileConn(f)
 	_ = f.Close() // of two descriptors of one socket
 	if err == nil {
-		c.heir(conn)
+		c.heir(sockets.Quiet(conn))
 	}
 }

@@ -19,6 +19,7 @@ type Loop struct {
 
 	server *Server
 	epfd   int
+	parker *parker // nil unless Config.Park
 	inbox  inbox
 	events []unix.EpollEvent
 	conns  []*Conn // by descriptor
@@ -73,7 +74,7 @@ func newLoop(s *Server, index int) (*Loop, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Loop{
+	l := &Loop{
 		Index:   index,
 		server:  s,
 		started: time.Now(),
@@ -82,7 +83,13 @@ func newLoop(s *Server, index int) (*Loop, error) {
 		events:  make([]unix.EpollEvent, eventsMax),
 		shared:  make([]byte, sharedBytes),
 		iov:     make([]unix.Iovec, 0, chunksPerWrite),
-	}, nil
+	}
+	if s.park {
+		if l.parker, err = newParker(epfd, eventfd, l.events); err != nil {
+			s.warn("the loop waits in a system call, which costs more while it is idle", err)
+		}
+	}
+	return l, nil
 }
 
 // serve runs until the server stops, then closes every connection.
@@ -144,6 +151,9 @@ func (l *Loop) wait() int {
 		}
 	}
 	defer l.inbox.waiting.Store(false)
+	if l.parker != nil {
+		return l.parker.wait(timeout > 0)
+	}
 	if timeout > 0 {
 		if !l.server.keepP.Load() {
 			return sockets.WaitYielding(l.epfd, l.events, timeout)
@@ -263,5 +273,6 @@ func (l *Loop) end() {
 	l.inbox.closeFresh()
 	l.publish()
 	_ = unix.Close(l.inbox.eventfd)
+	l.parker.close()
 	_ = unix.Close(l.epfd)
 }

@@ -30,6 +30,9 @@ type Config struct {
 	Lend Lender
 	// Allowance, unless nil, says how many more bytes query buffers may map. A request beyond that becomes ErrNoMemory.
 	Allowance func() int
+	// Park is for a server that is mostly idle: loops wait in the Go runtime's poller, and Handler.Tick is called up to
+	// two seconds late.
+	Park bool
 
 	// Warn is told what an operator should know and what the server goes on after. It is called from any loop.
 	Warn func(msg string, err error)
@@ -45,6 +48,7 @@ type Server struct {
 	limits    *resp.Limits
 	lend      Lender
 	allowance func() int
+	park      bool
 	stopping  atomic.Bool
 	tickNow   atomic.Bool
 
@@ -97,7 +101,7 @@ type Stats struct {
 func New(cfg Config, h Handler) (*Server, error) {
 	s := &Server{
 		handler: h, warn: cfg.Warn, refused: cfg.Refused, limits: cfg.Limits, mptcp: cfg.MPTCP, mark: cfg.SocketMark,
-		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance,
+		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance, park: cfg.Park,
 	}
 	if cfg.HandshakeMax > 0 {
 		s.handshakeMax = cfg.HandshakeMax

@@ -90,7 +90,7 @@ var rooms = []room{
 	{path: "sentinel/monitor/verdict", floor: 2, may: monitorStages[:7], pure: true},
 	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:8], pure: true},
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
-	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp"}},
+	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
 	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 

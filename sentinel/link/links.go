@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"valkey/internal/sockets"
 )
 
 // Role is what a connection is for.
@@ -202,8 +204,11 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 		dial = func(ctx context.Context) (net.Conn, error) { return insist(ctx, once) }
 	}
 	c, err := dial(ctx)
-	if err != nil || d.TLS == nil {
-		return c, err
+	if err != nil {
+		return nil, err
+	}
+	if c = sockets.Quiet(c); d.TLS == nil {
+		return c, nil
 	}
 	secured := tls.Client(c, d.TLS)
 	if err := secured.HandshakeContext(ctx); err != nil {

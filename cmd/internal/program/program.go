@@ -135,6 +135,10 @@ func (p Program) serve(ctx context.Context, config *configs.Config, title *shell
 		}
 		return p.Serve(ctx, config, title)
 	}
+	if os.Getenv("GOMAXPROCS") == "" {
+		// A sentinel works under one lock. A P beyond its loops would only be woken to look for work at every message.
+		runtime.GOMAXPROCS(min(int(config.IoThreads), runtime.GOMAXPROCS(0)))
+	}
 	s, err := sentinel.New(sentinel.Options{Config: config, Version: Version, Build: p.Build, Title: title})
 	if err != nil {
 		return err

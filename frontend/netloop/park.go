@@ -1,0 +1,89 @@
+package netloop
+
+import (
+	"fmt"
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
+)
+
+// parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that waits in a
+// system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
+type parker struct {
+	file     *os.File // a second descriptor of the loop's epoll, which is readable while that has events
+	raw      syscall.RawConn
+	poll     func(uintptr) bool // made once, so that a wait allocates nothing
+	ready    int                // events that poll has found
+	yielding bool               // the next poll is to park the loop, whatever is ready
+	parked   bool               // the wait under way has
+	resumed  time.Time          // the loop last came back from being parked
+	deadline time.Time
+}
+
+func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
+	fd, err := unix.FcntlInt(uintptr(epfd), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil, fmt.Errorf("netloop: duplicate epoll: %w", err)
+	}
+	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
+	p := &parker{file: os.NewFile(uintptr(fd), "epoll")}
+	if err == nil {
+		err = p.file.SetReadDeadline(time.Time{}) // fails unless it is registered
+	}
+	if err == nil {
+		p.raw, err = p.file.SyscallConn()
+	}
+	if err != nil {
+		p.close()
+		return nil, fmt.Errorf("netloop: watch epoll: %w", err)
+	}
+	p.poll = func(uintptr) bool {
+		if p.yielding {
+			p.yielding = false
+			one := [8]byte{1}
+			_, _ = unix.Write(eventfd, one[:]) // a new event, which ends the wait at the poller's next look
+		} else {
+			p.ready = sockets.Wait(epfd, events, 0)
+		}
+		p.parked = p.parked || p.ready == 0
+		return p.ready > 0
+	}
+	return p, nil
+}
+
+const (
+	// parkMax bounds a wait, so that the loop's own periodic work is done.
+	parkMax = 2 * time.Second
+	// busyMax is how long a loop runs without parking. The runtime looks at other goroutines' sockets only when a P has
+	// nothing to run, and there may be a single P.
+	busyMax = time.Millisecond
+)
+
+// wait returns the number of events. If there are none it waits only with block, for parkMax at most.
+func (p *parker) wait(block bool) int {
+	now := time.Now()
+	p.ready, p.parked, p.yielding = 0, false, now.Sub(p.resumed) > busyMax
+	if !block && !p.yielding {
+		p.poll(0)
+		return p.ready
+	}
+	if !now.Before(p.deadline) {
+		p.deadline = now.Add(parkMax)
+		_ = p.file.SetReadDeadline(p.deadline) // newParker has seen it work
+	}
+	_ = p.raw.Read(p.poll) // the only error is the deadline
+	if p.parked || p.ready == 0 {
+		p.resumed = time.Now()
+	}
+	return p.ready
+}
+
+func (p *parker) close() {
+	if p != nil {
+		_ = p.file.Close() // nothing was written
+	}
+}

@@ -1,0 +1,80 @@
+package sockets
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// Quiet returns a connection that behaves as conn, but reads and writes without telling the scheduler. A system call
+// that it is told of wakes the runtime's monitor thread, which doubles the cost of a small message in an idle process.
+// Anything but a TCP connection is returned as it is.
+func Quiet(conn net.Conn) net.Conn {
+	tcp, ok := conn.(*net.TCPConn)
+	if !ok {
+		return conn
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return conn
+	}
+	return &quiet{Conn: conn, raw: raw}
+}
+
+type quiet struct {
+	net.Conn
+	raw syscall.RawConn
+}
+
+// stepMax bounds the bytes of one call, during which the goroutine cannot be preempted.
+const stepMax = 256 << 10
+
+func (c *quiet) Read(b []byte) (n int, err error) {
+	if len(b) == 0 {
+		return 0, nil
+	}
+	var errno unix.Errno
+	err = c.raw.Read(func(fd uintptr) bool {
+		n, errno = Read(int32(fd), b[:min(len(b), stepMax)])
+		return errno != unix.EAGAIN
+	})
+	switch {
+	case err != nil || errno != 0:
+		return 0, c.failed("read", err, errno)
+	case n == 0:
+		return 0, io.EOF
+	}
+	return n, nil
+}
+
+func (c *quiet) Write(b []byte) (n int, err error) {
+	var errno unix.Errno
+	err = c.raw.Write(func(fd uintptr) bool {
+		for errno = 0; n < len(b) && errno == 0; {
+			var written int
+			if written, errno = Write(int32(fd), b[n:min(len(b), n+stepMax)]); errno == 0 {
+				n += written
+			}
+		}
+		return errno != unix.EAGAIN
+	})
+	if err != nil || errno != 0 {
+		return n, c.failed("write", err, errno)
+	}
+	return n, nil
+}
+
+// failed is the error that package net would give: of the wait if there is one, else of the call.
+func (c *quiet) failed(op string, wait error, errno unix.Errno) error {
+	cause := os.NewSyscallError(op, errno)
+	if e, ok := errors.AsType[*net.OpError](wait); ok {
+		cause = e.Err
+	} else if wait != nil {
+		cause = wait
+	}
+	return &net.OpError{Op: op, Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: cause}
+}

@@ -1,0 +1,48 @@
+package sockets
+
+import (
+	"fmt"
+	"os"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// Ticker is a periodic timer of the kernel, waited for like a socket. Each expiry of a time.Ticker also wakes the
+// runtime's monitor thread, which then polls for a while; in an idle process that costs more than the tick's own work.
+type Ticker struct {
+	file *os.File
+	raw  syscall.RawConn
+}
+
+// NewTicker starts one.
+func NewTicker(period time.Duration) (*Ticker, error) {
+	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("create a timer: %w", err)
+	}
+	t := &Ticker{file: os.NewFile(uintptr(fd), "timer")}
+	every := unix.NsecToTimespec(int64(period))
+	if err = unix.TimerfdSettime(fd, 0, &unix.ItimerSpec{Interval: every, Value: every}, nil); err == nil {
+		t.raw, err = t.file.SyscallConn()
+	}
+	if err != nil {
+		t.Stop()
+		return nil, fmt.Errorf("set a timer: %w", err)
+	}
+	return t, nil
+}
+
+// Wait waits for the next tick, and reports false once the ticker is stopped. Ticks that were missed count as one.
+func (t *Ticker) Wait() bool { return t.raw.Read(expired) == nil }
+
+func expired(fd uintptr) bool {
+	var count uint64
+	_, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&count)), unsafe.Sizeof(count))
+	return errno == 0
+}
+
+// Stop ends it. Any goroutine may call it.
+func (t *Ticker) Stop() { _ = t.file.Close() } // nothing was written
