@@ -27,6 +27,7 @@ type room struct {
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath",
+	"frontend/syncset",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -62,6 +63,7 @@ var rooms = []room{
 	{path: "internal/memnet", floor: 0, may: []string{}},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
 
 	{path: "frontend/command", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "configs", floor: 1, may: []string{"frontend/resp", "internal/vfs"}},

@@ -1,0 +1,64 @@
+package syncset
+
+import "strings"
+
+// Verb is what an order wants.
+type Verb string
+
+// Every order is answered with a report, whether or not the server obeys it.
+const (
+	Ask   Verb = "ask"   // nothing but the report
+	Claim Verb = "claim" // a pledge to lead no set of a lower claim
+	Lead  Verb = "lead"  // that the server become the primary of a set; it implies REPLICAOF NO ONE
+)
+
+// Order is the word of "SLAVEOF SYNC". Orders may be lost, late or repeated.
+type Order struct {
+	Verb  Verb
+	Claim Number // with Claim
+	Set   Set    // with Lead
+}
+
+// Command is the order as a sentinel sends it.
+func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
+
+// String is ask, claim:<number> or lead:<set>.
+func (o Order) String() string {
+	switch o.Verb {
+	case Claim:
+		return string(Claim) + ":" + o.Claim.String()
+	case Lead:
+		return string(Lead) + ":" + o.Set.String()
+	default:
+		return string(o.Verb)
+	}
+}
+
+// IsOrder reports whether the arguments of REPLICAOF are meant as an order, and not as the port of a host named sync.
+func IsOrder(host, word string) bool {
+	return strings.EqualFold(host, "sync") && word != "" && 'a' <= word[0] && word[0] <= 'z'
+}
+
+// ParseOrder reads what [Order.String] writes.
+func ParseOrder(word string) (Order, error) {
+	verb, rest, _ := strings.Cut(word, ":")
+	o := Order{Verb: Verb(verb)}
+	var err error
+	switch {
+	case word == string(Ask):
+	case o.Verb == Claim:
+		if o.Claim, err = ParseNumber(rest); err == nil && (o.Claim.Round == 0 || o.Claim.Count != 0) {
+			err = errClaim
+		}
+	case o.Verb == Lead:
+		if o.Set, err = ParseSet(rest); err == nil && (len(o.Set.Members) == 0 || o.Set.Number.Count == 0) {
+			err = errLead
+		}
+	default:
+		err = errOrder
+	}
+	if err != nil {
+		return Order{}, err
+	}
+	return o, nil
+}

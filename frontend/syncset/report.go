@@ -1,0 +1,74 @@
+package syncset
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// State is what a server does about sets.
+type State string
+
+// The states of a server.
+const (
+	Following State = "following" // a replica
+	Idle      State = "idle"      // a primary without a set: in strict mode it serves nothing
+	Waiting   State = "waiting"   // it has taken a set, and waits out the lease that it granted
+	Leading   State = "leading"   // it is the primary of the last set in its data
+)
+
+// Report is a server's answer to an order, taken after the order had its effect.
+type Report struct {
+	Run    string // the run id
+	Data   string // the data id
+	Min    int    // min-sync-replicas; with 0 the server leads no set
+	State  State
+	Pledge Number   // the highest claim that this process has accepted
+	Last   Set      // the last record in its data
+	Offset int64    // of the replication stream
+	Next   Number   // while Waiting: the set that it will lead
+	Leased bool     // while Leading: it holds the lease, and so serves
+	Silent []string // while Leading: run ids of the members that have been silent for a lease, or have hung up
+}
+
+// Position is how new the server's data is.
+func (r Report) Position() Position { return Position{Set: r.Last.Number, Offset: r.Offset} }
+
+// String is name=value pairs with spaces between them. Later versions may add pairs.
+func (r Report) String() string {
+	return fmt.Sprintf("run=%s data=%s min=%d state=%s pledge=%s last=%s offset=%d next=%s leased=%t silent=%s",
+		r.Run, r.Data, r.Min, r.State, r.Pledge, r.Last, r.Offset, r.Next, r.Leased, strings.Join(r.Silent, ","))
+}
+
+// ParseReport reads what [Report.String] writes, and skips pairs that it does not know.
+func ParseReport(text string) (Report, error) {
+	f := map[string]string{}
+	for pair := range strings.SplitSeq(text, " ") {
+		name, value, _ := strings.Cut(pair, "=")
+		f[name] = value
+	}
+	r := Report{Run: f["run"], Data: f["data"], State: State(f["state"])}
+	var errs [6]error
+	r.Min, errs[0] = strconv.Atoi(f["min"])
+	r.Pledge, errs[1] = ParseNumber(f["pledge"])
+	r.Last, errs[2] = ParseSet(f["last"])
+	r.Offset, errs[3] = strconv.ParseInt(f["offset"], 10, 64)
+	r.Next, errs[4] = ParseNumber(f["next"])
+	r.Leased, errs[5] = strconv.ParseBool(f["leased"])
+	if f["silent"] != "" {
+		r.Silent = strings.SplitN(f["silent"], ",", MembersMax)
+	}
+	if errors.Join(errs[:]...) != nil || !r.valid() {
+		return Report{}, errReport
+	}
+	return r, nil
+}
+
+func (r Report) valid() bool {
+	known := slices.Contains([]State{Following, Idle, Waiting, Leading}, r.State)
+	stranger := func(run string) bool { return r.Last.Index(run) < 0 }
+	return known && isToken(r.Run) && isToken(r.Data) && r.Min >= 0 && r.Offset >= 0 &&
+		!slices.ContainsFunc(r.Silent, stranger)
+}

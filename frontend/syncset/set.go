@@ -1,0 +1,166 @@
+package syncset
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Lease is how long an acknowledgement binds the member that sent it. All servers of a fleet must agree on it.
+const Lease = time.Second
+
+// Number orders claims and sets. The zero Number is below all that a group issues.
+type Number struct {
+	Round uint64 // of the claim
+	Group uint64 // tells apart groups that claim in the same round
+	Count uint64 // 0 for the claim itself, then 1, 2, ... for the sets issued under it
+}
+
+// Compare orders by round, then group, then count.
+func (n Number) Compare(o Number) int {
+	return cmp.Or(cmp.Compare(n.Round, o.Round), cmp.Compare(n.Group, o.Group), cmp.Compare(n.Count, o.Count))
+}
+
+// Above reports whether n is higher than o.
+func (n Number) Above(o Number) bool { return n.Compare(o) > 0 }
+
+// IsZero reports whether n stands for no claim or set.
+func (n Number) IsZero() bool { return n == Number{} }
+
+// Claim is the number of the claim under which n was issued.
+func (n Number) Claim() Number { return Number{Round: n.Round, Group: n.Group} }
+
+// Next is the number of the set that follows n under the same claim.
+func (n Number) Next() Number { return Number{n.Round, n.Group, n.Count + 1} }
+
+// String is round.group.count, with the group in hexadecimal.
+func (n Number) String() string { return fmt.Sprintf("%d.%x.%d", n.Round, n.Group, n.Count) }
+
+// ParseNumber reads what [Number.String] writes.
+func ParseNumber(text string) (Number, error) {
+	round, rest, _ := strings.Cut(text, ".")
+	group, count, _ := strings.Cut(rest, ".")
+	var n Number
+	n.Round, _ = strconv.ParseUint(round, 10, 64)
+	n.Group, _ = strconv.ParseUint(group, 16, 64)
+	n.Count, _ = strconv.ParseUint(count, 10, 64)
+	if n.String() != text { // which covers every error above
+		return Number{}, errNumber
+	}
+	return n, nil
+}
+
+// Position says how new a server's data is.
+type Position struct {
+	Set    Number // of the last record in the data
+	Offset int64  // of the replication stream
+}
+
+// Compare orders by set, then offset.
+func (p Position) Compare(o Position) int {
+	return cmp.Or(p.Set.Compare(o.Set), cmp.Compare(p.Offset, o.Offset))
+}
+
+// Older reports whether p is behind o.
+func (p Position) Older(o Position) bool { return p.Compare(o) < 0 }
+
+// String is set@offset.
+func (p Position) String() string { return p.Set.String() + "@" + strconv.FormatInt(p.Offset, 10) }
+
+// Member is one server process in a set.
+type Member struct {
+	Address string // host:port, as the sentinels know it; servers only show it
+	Run     string // the run id, which names the process
+	Data    string // the data id, which changes when the server may have forgotten something
+	Since   Number // of the set with which it joined; zero if it needs no record to be electable
+}
+
+// Set names the servers that hold every acknowledged write. Its members are never modified once it is issued.
+//
+// The zero Set is that of data which has never been under strict mode. A Set with a number and no members says that
+// the primary left strict mode after the set of that number.
+type Set struct {
+	Number  Number
+	Members []Member // the primary first
+}
+
+// Primary is the member that leads the set, or the zero Member if there is none.
+func (s Set) Primary() Member {
+	if len(s.Members) == 0 {
+		return Member{}
+	}
+	return s.Members[0]
+}
+
+// Replicas are the members other than the primary.
+func (s Set) Replicas() []Member { return s.Members[min(1, len(s.Members)):] }
+
+// Index is the place in Members of the process with a run id, or -1.
+func (s Set) Index(run string) int {
+	return slices.IndexFunc(s.Members, func(m Member) bool { return m.Run == run })
+}
+
+// Equal reports whether two sets have the same number and members.
+func (s Set) Equal(o Set) bool { return s.Number == o.Number && slices.Equal(s.Members, o.Members) }
+
+// Check says why a set has no text form that [ParseSet] accepts.
+func (s Set) Check() error {
+	if len(s.Members) > MembersMax {
+		return errMembers
+	}
+	for i, m := range s.Members {
+		if !isToken(m.Address) || !isToken(m.Run) || !isToken(m.Data) {
+			return errMember
+		}
+		if s.Index(m.Run) != i {
+			return errTwice
+		}
+	}
+	return nil
+}
+
+// String is the number, then ";address,run,data,since" for each member.
+func (s Set) String() string {
+	parts := []string{s.Number.String()}
+	for _, m := range s.Members {
+		parts = append(parts, m.Address+","+m.Run+","+m.Data+","+m.Since.String())
+	}
+	return strings.Join(parts, ";")
+}
+
+// ParseSet reads what [Set.String] writes.
+func ParseSet(text string) (Set, error) {
+	parts := strings.SplitN(text, ";", MembersMax+2)
+	number, err := ParseNumber(parts[0])
+	if err != nil {
+		return Set{}, err
+	}
+	if len(parts) > 1+MembersMax {
+		return Set{}, errMembers
+	}
+	s := Set{Number: number}
+	for _, part := range parts[1:] {
+		f := strings.SplitN(part, ",", 4)
+		if len(f) != 4 {
+			return Set{}, errMember
+		}
+		since, err := ParseNumber(f[3])
+		if err != nil {
+			return Set{}, err
+		}
+		s.Members = append(s.Members, Member{Address: f[0], Run: f[1], Data: f[2], Since: since})
+	}
+	if err := s.Check(); err != nil {
+		return Set{}, err
+	}
+	return s, nil
+}
+
+// isToken reports whether text can stand in a text form: printable ASCII without separators.
+func isToken(text string) bool {
+	unfit := func(r rune) bool { return r <= ' ' || r > '~' || r == ',' || r == ';' }
+	return text != "" && len(text) <= tokenBytesMax && !strings.ContainsFunc(text, unfit)
+}

@@ -1,0 +1,101 @@
+package syncset
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+// These texts are on the wire and in files: they never change.
+const (
+	goldenSet    = "1700000000000.ab.2;10.0.0.1:6379,r1,d1,0.0.0;[::1]:6380,r2,d2,1700000000000.ab.1"
+	goldenReport = "run=r1 data=d1 min=1 state=leading pledge=1700000000000.ab.0 last=" + goldenSet +
+		" offset=77 next=0.0.0 leased=true silent=r2"
+)
+
+var (
+	claim  = Number{Round: 1700000000000, Group: 0xab}
+	sample = Set{claim.Next().Next(), []Member{
+		{"10.0.0.1:6379", "r1", "d1", Number{}}, {"[::1]:6380", "r2", "d2", claim.Next()},
+	}}
+	goldenOrders = map[string]Order{
+		"ask":                      {Verb: Ask},
+		"claim:1700000000000.ab.0": {Verb: Claim, Claim: claim},
+		"lead:" + goldenSet:        {Verb: Lead, Set: sample},
+	}
+)
+
+func TestGoldenOrders(t *testing.T) {
+	for word, want := range goldenOrders {
+		got, err := ParseOrder(word)
+		if err != nil || !reflect.DeepEqual(got, want) || want.String() != word || !IsOrder("SYNC", word) {
+			t.Errorf("%s: read as %v (%v), written as %s", word, got, err, want)
+		}
+	}
+	if IsOrder("sync", "6379") || IsOrder("sync", "6379/7") || IsOrder("no", "one") {
+		t.Error("an ordinary REPLICAOF is taken for an order")
+	}
+}
+
+func TestGoldenReport(t *testing.T) {
+	want := Report{
+		Run: "r1", Data: "d1", Min: 1, State: Leading, Pledge: claim, Last: sample, Offset: 77, Leased: true,
+		Silent: []string{"r2"},
+	}
+	got, err := ParseReport(goldenReport + " later=1")
+	if err != nil || !reflect.DeepEqual(got, want) || want.String() != goldenReport {
+		t.Errorf("read as %v (%v), written as %s", got, err, want)
+	}
+	if _, err := ParseReport(strings.Replace(goldenReport, "offset=77 ", "", 1)); err == nil {
+		t.Error("a report without an offset is accepted")
+	}
+}
+
+func TestBadOrders(t *testing.T) {
+	full := "lead:1.1.1"
+	for i := range MembersMax {
+		full += fmt.Sprintf(";a,r%d,d,0.0.0", i)
+	}
+	for word, want := range map[string]error{
+		"ask:": errOrder, "follow": errOrder, "claim:1.1": errNumber, "claim:01.1.0": errNumber,
+		"claim:1.1.1": errClaim, "lead:1.1.1": errLead, "lead:1.1.0;a,r,d,0.0.0": errLead,
+		"lead:1.1.1;a,r,d": errMember, "lead:1.1.1;a b,r,d,0.0.0": errMember,
+		"lead:1.1.1;a,r,d,0.0.0;b,r,d,0.0.0": errTwice, full: nil, full + ";a,x,d,0.0.0": errMembers,
+	} {
+		if _, err := ParseOrder(word); !errors.Is(err, want) {
+			t.Errorf("%s: %v, want %v", word, err, want)
+		}
+	}
+}
+
+func TestPositionsOrderBySetFirst(t *testing.T) {
+	rising := []Position{
+		{Number{}, 9}, {Number{1, 2, 3}, 1}, {Number{1, 2, 3}, 2}, {Number{1, 3, 1}, 0}, {Number{2, 1, 1}, 0},
+	}
+	for i, p := range rising {
+		for j, q := range rising {
+			if p.Older(q) != (i < j) {
+				t.Errorf("%v older than %v: %t", p, q, p.Older(q))
+			}
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add(goldenReport)
+	for word := range goldenOrders {
+		f.Add(word)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if o, err := ParseOrder(text); err == nil && o.String() != text {
+			t.Errorf("the order is written as %q", o)
+		}
+		if r, err := ParseReport(text); err == nil {
+			if again, err := ParseReport(r.String()); err != nil || !reflect.DeepEqual(again, r) {
+				t.Errorf("%v is read back as %v (%v)", r, again, err)
+			}
+		}
+	})
+}
