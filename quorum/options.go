@@ -28,15 +28,16 @@ type (
 	Member = core.Member
 	// Expect says how many sentinels make a group.
 	Expect = core.Expect
-	// Disk says how a member's disk keeps up.
+	// Disk says how the disks keep up.
 	Disk = core.Disk
 )
 
 // The states of a disk, from good to bad.
 const (
-	DiskOK    = core.DiskOK
-	DiskSlow  = core.DiskSlow
-	DiskStuck = core.DiskStuck
+	DiskOK          = core.DiskOK
+	DiskSlow        = core.DiskSlow
+	DiskStuck       = core.DiskStuck
+	DiskOthersStuck = core.DiskOthersStuck
 )
 
 var (

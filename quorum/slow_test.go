@@ -84,6 +84,33 @@ func decideSlowly(t *testing.T, f *fleet, by *node, sync time.Duration) {
 	}
 }
 
+// Members whose disks hang still answer heartbeats, so the one with a sound disk is in contact and decides nothing.
+func TestStatusNamesTheDisksOfOthers(t *testing.T) {
+	for sound := range 2 { // the leader, a follower
+		cryptotest.SetGlobalRandom(t, 1)
+		f := newFleet(t, 1, 3, quorum.Expect{Sentinels: 3})
+		for _, n := range f.nodes {
+			n.start()
+		}
+		f.until(20*time.Second, "a whole fleet", f.whole)
+		n := f.nodes[sound]
+		f.run(time.Minute)
+		for _, other := range f.nodes {
+			if other != n {
+				other.Slow = time.Hour
+			}
+		}
+		n.propose("entry", 0, func(core.Answer) {})
+		if f.run(time.Second); f.status(n).Disk != quorum.DiskOK {
+			t.Errorf("blamed after a second\n%s", f.describe())
+		}
+		f.run(30 * time.Second)
+		if s := f.status(n); s.Disk != quorum.DiskOthersStuck {
+			t.Errorf("not named\n%s", f.describe())
+		}
+	}
+}
+
 func TestStatusNamesTheDisk(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	f := newFleet(t, 1, 3, quorum.Expect{Sentinels: 3})

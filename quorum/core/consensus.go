@@ -41,7 +41,10 @@ type consensus struct {
 
 	leader uint64      // 0 if unknown
 	lead   *leadership // nil unless this member leads
+	reads  uint64      // the highest read position that a heartbeat of this leadership has carried
 
+	// progressAt is when entries were last applied, or began to wait for that, or the leader changed.
+	progressAt time.Duration
 	// doubtedSince is since when every heartbeat has counted on entries that this log lacks; 0 if the last one did not.
 	doubtedSince time.Duration
 	// campaigns is how many more times to ask for votes without a timeout, after the leader's connection broke.
@@ -52,7 +55,6 @@ type consensus struct {
 // leadership is what a member keeps for one term as leader.
 type leadership struct {
 	planner *membership.Planner
-	reads   uint64 // the highest read position that a heartbeat has carried
 	race    diskRace
 	// changeAt and yieldAt are when it may next propose a change of membership, or that the group gives way.
 	changeAt, yieldAt time.Duration
@@ -70,9 +72,7 @@ func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c
 			return nil, err
 		}
 	}
-	if err := c.state.store(disk.Whole()); err != nil {
-		return nil, fmt.Errorf("quorum: load the log: %w", err)
-	}
+	c.state.store(disk.Whole())
 	c.last = c.state.applied + uint64(len(disk.Entries))
 	c.rn, err = raft.NewRawNode(&raft.Config{
 		ID:                        meta.Raft,
@@ -114,6 +114,11 @@ func (c *consensus) inContact() bool {
 		return c.state.roster.HasQuorum(c.table.IsActive) && c.disk.health(c.table.Now) != DiskStuck
 	}
 	return c.leader != 0 && c.table.IsActive(c.leader) && !c.transport.Unreachable(c.table.NameOf(c.leader))
+}
+
+// stalled reports whether entries have waited for diskStuck without any being applied.
+func (c *consensus) stalled() bool {
+	return c.state.applied < c.last && c.table.Now-c.progressAt > diskStuck
 }
 
 // propose queues an entry.
@@ -170,8 +175,8 @@ func (c *consensus) handle(rd raft.Ready) {
 		case m.GetTo() == raft.LocalApplyThread:
 			c.apply(m)
 		default:
-			if position, _ := readPosition(m); m.GetType() == pb.MsgHeartbeat && c.lead != nil {
-				c.lead.reads = max(c.lead.reads, position)
+			if position, _ := readPosition(m); m.GetType() == pb.MsgHeartbeat {
+				c.reads = max(c.reads, position)
 			}
 			c.ballot.sent(c.table.Now, m)
 			c.deliver(m)
@@ -181,14 +186,15 @@ func (c *consensus) handle(rd raft.Ready) {
 
 // follow notes a change of leader.
 func (c *consensus) follow(leader uint64) {
-	if c.leader, c.lead = leader, nil; leader == raft.None {
+	c.leader, c.lead, c.reads = leader, nil, 0
+	if leader == raft.None {
 		c.out.event(EventNoLeader, c.group, "", "")
 		return
 	}
 	if leader == c.state.self {
 		c.lead = &leadership{planner: membership.NewPlanner(c.table, c.policy)}
 	}
-	c.campaigns = 0
+	c.campaigns, c.progressAt = 0, c.table.Now
 	c.requests.resend()
 	c.out.event(EventLeader, c.group, c.table.NameOf(leader), "")
 }
@@ -215,18 +221,24 @@ func (c *consensus) persist(m *pb.Message) {
 		promises = promises || m.GetTerm() != c.term || m.GetVote() != c.vote
 		c.term, c.vote = m.GetTerm(), m.GetVote()
 	}
-	if b.Snapshot != nil && !c.install(b.Snapshot) {
-		return
+	if c.last == c.state.applied {
+		c.progressAt = c.table.Now
+	}
+	if b.Snapshot != nil {
+		if err := c.state.restore(b.Snapshot, true); err != nil {
+			c.state.halt(err) // before anything is written, so the disk stays good for a version that can read it
+			return
+		}
+		c.last = c.state.applied // raft applies nothing more until the snapshot is durable
+		self := c.state.roster.Member(c.state.self)
+		// The snapshot may cover proposals of this member, but their results are not in it.
+		c.requests.fail(func(p *request) bool { return p.entry != nil && self != nil && self.Applied.Has(p.seq) })
 	}
 	if n := len(b.Entries); n > 0 {
 		c.last = b.Entries[n-1].GetIndex()
 	}
 	if promises || b.Hard != nil {
-		c.disk.put(write{batch: b, lazy: !promises, then: []func(){func() {
-			if err := c.state.store(b); err != nil {
-				c.state.halt(err)
-			}
-		}}})
+		c.disk.put(write{batch: b, lazy: !promises, then: []func(){func() { c.state.store(b) }}})
 	}
 	c.disk.afterDurable(func() {
 		for _, answer := range m.GetResponses() {
@@ -237,25 +249,13 @@ func (c *consensus) persist(m *pb.Message) {
 	})
 }
 
-// install takes a leader's snapshot in the place of what was applied. Raft applies nothing more until it is durable.
-func (c *consensus) install(snap *pb.Snapshot) bool {
-	if err := c.state.restore(snap, true); err != nil {
-		c.state.halt(err) // before anything is written, so the disk stays good for a version that can read it
-		return false
-	}
-	c.last = c.state.applied
-	self := c.state.roster.Member(c.state.self)
-	// The snapshot may cover proposals of this member, but their results are not in it.
-	c.requests.fail(func(p *request) bool { return p.entry != nil && self != nil && self.Applied.Has(p.seq) })
-	return true
-}
-
 // apply executes committed entries.
 func (c *consensus) apply(m *pb.Message) {
 	if c.state.roster == nil {
 		c.state.halt(errors.New("quorum: the log begins without a snapshot"))
 		return
 	}
+	c.progressAt = c.table.Now
 	r := &c.requests
 	for _, e := range m.GetEntries() {
 		c.state.apply(c.rn, e, func(seq uint64, result any, err error) {

@@ -7,7 +7,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Disk says how a member's disk keeps up.
+// Disk says how the disks keep up, as far as a member can tell. All but the last value are about its own.
 type Disk uint8
 
 // The states of a disk, from good to bad.
@@ -15,6 +15,8 @@ const (
 	DiskOK    Disk = iota
 	DiskSlow       // a sync takes more than half a second: decisions come, each later by a sync or two
 	DiskStuck      // a write has not ended for ten seconds: this member neither votes nor leads
+	// DiskOthersStuck says that a majority answers, but has stored no entry for ten seconds. Heartbeats need no disk.
+	DiskOthersStuck
 )
 
 // diskQueue orders a member's writes. One is under way at a time, and all that come meanwhile go into the next, so a
@@ -80,7 +82,8 @@ func (q *diskQueue) next(now time.Duration) (batches []wire.Batch) {
 
 // written ends the write under way. Its duration says nothing about the disk if the process was paused meanwhile.
 func (q *diskQueue) written(now time.Duration, paused bool) {
-	if q.took = min(q.age(now), diskStuck); paused {
+	q.took = min(q.age(now), diskStuck)
+	if paused {
 		q.took = 0
 	}
 	done := q.writing
@@ -122,7 +125,8 @@ type diskRace struct {
 // are quicker by diskRatio.
 func (r *diskRace) lost(now time.Duration, last, durable, commit uint64) bool {
 	if durable >= r.index {
-		if *r = (diskRace{}); durable < last {
+		*r = diskRace{}
+		if durable < last {
 			r.index, r.began = last, now
 		}
 	}

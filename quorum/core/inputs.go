@@ -18,7 +18,8 @@ type Tick struct{}
 
 func (Tick) happen(n *Node) {
 	now, paused := n.table.Now, n.paused()
-	if n.tickAt, n.disk.ticked = now, true; paused {
+	n.tickAt, n.disk.ticked = now, true
+	if paused {
 		n.resumedAt = now
 	}
 	if n.log != nil {
@@ -26,11 +27,10 @@ func (Tick) happen(n *Node) {
 	}
 	n.table.Sweep()
 	n.decide()
-	if now-n.waitingAt >= waitingEvery {
-		if peer, reason := n.life.Waiting(); reason != "" {
-			n.waitingAt = now
-			n.out.event(EventWaiting, n.life.Meta.Group, peer, reason)
-		}
+	if n.life.Waiting() && now-n.waitingAt >= waitingEvery {
+		peer, reason := n.life.WaitingFor()
+		n.waitingAt = now
+		n.out.event(EventWaiting, n.life.Meta.Group, peer, reason)
 	}
 }
 
@@ -67,7 +67,8 @@ func (n *Node) takeAnnouncement(from string, a *wire.Announcement) error {
 		return fmt.Errorf("an announcement with the identity %x in group %s", a.Raft, a.Group)
 	}
 	if p := n.table.Announced(a); p != nil {
-		if n.decide(); n.log != nil && n.log.settled() {
+		n.decide()
+		if n.log != nil && n.log.settled() {
 			n.log.answerOutsider(p)
 		}
 	}
@@ -100,8 +101,6 @@ func (in Moved) happen(n *Node) {
 		n.table.Addr, n.table.MovedAt = in.Addr, n.table.Now
 	}
 }
-
-func (in Expect) happen(n *Node) { n.setExpect(in) }
 
 // Secret says whether, from now on, every linked peer has proved that it knows a secret.
 type Secret bool
@@ -200,13 +199,15 @@ type Prune struct {
 }
 
 func (in Prune) happen(n *Node) {
-	if n.table.DropSilent(pruneAfter); !n.serves(in.Token) {
+	n.table.DropSilent(pruneAfter)
+	if !n.serves(in.Token) {
 		return
 	}
 	var silent wire.Codec
 	allTrusted := true
 	for _, m := range n.table.Members {
-		if allTrusted = allTrusted && n.table.Self.Roster.Trusts(m.Addr); m.Silence >= pruneAfter {
+		allTrusted = allTrusted && n.table.Self.Roster.Trusts(m.Addr)
+		if m.Silence >= pruneAfter {
 			silent.Fixed(&m.Raft)
 		}
 	}

@@ -64,9 +64,7 @@ func (c *consensus) handOver() bool {
 func (c *consensus) stepDown(why string) {
 	c.out.event(EventStepDown, c.group, "", why)
 	for range 2 {
-		if err := c.rn.Step(&pb.Message{Type: pb.MsgCheckQuorum.Enum(), From: new(raft.LocalAppendThread)}); err != nil {
-			panic("BUG: quorum: step down: " + err.Error())
-		}
+		_ = c.rn.Step(&pb.Message{Type: pb.MsgCheckQuorum.Enum(), From: new(raft.LocalAppendThread)})
 	}
 }
 
@@ -129,7 +127,8 @@ func (c *consensus) yield() {
 		}
 		var data wire.Codec
 		data.Group(&p.Said.Group)
-		if data.Buf = append(data.Buf, p.Said.Claims...); c.state.yields(data.Buf) {
+		data.Buf = append(data.Buf, p.Said.Claims...)
+		if c.state.yields(data.Buf) {
 			c.lead.yieldAt = c.table.Now + requestPatience
 			c.propose(nil, time.Time{}, roster.KindYield, data.Buf)
 		}

@@ -58,6 +58,11 @@ type Node struct {
 	waitingAt time.Duration // when it last logged that it has no group
 }
 
+func (e Expect) happen(n *Node) {
+	n.life.SetExpect(lifecycle.Expect(e))
+	n.policy.Voters = e.Sentinels
+}
+
 // New makes a node from what its disk holds. The caller has raised Meta.Boot and made that durable.
 func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
 	table := peers.NewTable(cfg.Addr, cfg.Static, now)
@@ -67,7 +72,7 @@ func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
 	if err := n.resume(disk, false); err != nil {
 		return nil, err
 	}
-	n.setExpect(cfg.Expect)
+	cfg.Expect.happen(n)
 	n.settle()
 	return n, nil
 }
@@ -93,11 +98,7 @@ func (n *Node) Take() Effects {
 }
 
 // Announcement gives what this sentinel says about itself.
-func (n *Node) Announcement() wire.Announcement {
-	a := n.life.Announcement(n.logView())
-	a.Peers = n.transport.Neighbors()
-	return a
-}
+func (n *Node) Announcement() wire.Announcement { return n.life.Announcement(n.logView()) }
 
 // announce sends an announcement, with the machine's claims if the peer belongs to another group.
 func (n *Node) announce(to string, a wire.Announcement) {
@@ -105,11 +106,6 @@ func (n *Node) announce(to string, a wire.Announcement) {
 		a.Claims = n.log.state.claims()
 	}
 	n.transport.Send(to, wire.Message{Announcement: &a})
-}
-
-func (n *Node) setExpect(e Expect) {
-	n.life.SetExpect(lifecycle.Expect(e))
-	n.policy.Voters = e.Sentinels
 }
 
 // observe brings the status of every peer up to date.
@@ -135,12 +131,14 @@ func (n *Node) logView() lifecycle.Log {
 
 // settle lets raft finish its work, and makes the transitions that the log has brought about.
 func (n *Node) settle() {
-	defer n.observe(0)
-	log := n.log
-	if log == nil {
-		return
+	if n.log != nil {
+		n.log.drain()
+		n.followLog(n.log)
 	}
-	log.drain()
+	n.observe(n.table.Now)
+}
+
+func (n *Node) followLog(log *consensus) {
 	n.knewLeader = n.knewLeader || log.leader != 0
 	if log.state.roster != nil && !n.life.Is(lifecycle.Member) {
 		n.life.Enter(lifecycle.Admit)
@@ -158,7 +156,8 @@ func (n *Node) settle() {
 
 // decide makes the transition or the change of membership that the peers' status calls for.
 func (n *Node) decide() {
-	if n.settle(); n.paused() {
+	n.settle()
+	if n.paused() {
 		return
 	}
 	if next := n.life.Next(n.logView()); next.Cause != lifecycle.None {
@@ -171,7 +170,6 @@ func (n *Node) decide() {
 
 // transit makes a transition that changes the pledge, and answers the token when that is durable.
 func (n *Node) transit(t lifecycle.Transition, token any) {
-	n.observe(0)
 	from := n.life.Meta.Group
 	meta, first, ok := n.life.Begin(t, n.logView().Applied)
 	if !ok {
@@ -191,13 +189,11 @@ func (n *Node) transit(t lifecycle.Transition, token any) {
 	}
 	n.disk.put(write{batch: disk.Whole(), then: []func(){func() {
 		n.life.Commit(meta)
-		if err := n.resume(disk, first != nil); err != nil {
-			n.halt(err)
-			n.out.answer(token, nil, err)
-			return
-		}
 		n.out.event(eventOf(t.Cause), cmp.Or(meta.Group, from), t.Peer, reason)
 		n.out.answer(token, nil, nil)
+		if err := n.resume(disk, first != nil); err != nil {
+			n.halt(err)
+		}
 	}}})
 }
 
@@ -206,7 +202,7 @@ func (n *Node) resume(disk wire.State, founded bool) (err error) {
 	if n.life.Is(lifecycle.Pledged | lifecycle.Joining | lifecycle.Member) {
 		n.log, err = newConsensus(n.services, n.machine, disk, founded)
 	}
-	n.observe(0)
+	n.observe(n.table.Now)
 	return err
 }
 

@@ -45,10 +45,7 @@ func (c *consensus) receiveRaft(from string, m *pb.Message) error {
 	case m.GetType() == pb.MsgTransferLeader, m.GetFrom() == c.state.self, !c.table.Owns(from, m.GetFrom()):
 		return errOutsider
 	}
-	s := screen{group: c.group, self: c.state.self, term: c.term, leader: c.leader, last: c.last}
-	if c.lead != nil {
-		s.reads = c.lead.reads
-	}
+	s := screen{group: c.group, self: c.state.self, term: c.term, leader: c.leader, last: c.last, reads: c.reads}
 	if err := s.check(m); err != nil {
 		if errors.Is(err, errRolledBack) && c.lead == nil {
 			c.doubt()
@@ -69,7 +66,8 @@ func (c *consensus) receiveRaft(from string, m *pb.Message) error {
 // doubt notes a heartbeat that counts on missing entries. A leader never sends acknowledged entries again, so a member
 // that gets no other heartbeats has lost its promises. A single forged one is outweighed by the leader's next.
 func (c *consensus) doubt() {
-	if c.doubtedSince = cmp.Or(c.doubtedSince, c.table.Now); c.table.Now-c.doubtedSince >= rolledBackAfter {
+	c.doubtedSince = cmp.Or(c.doubtedSince, c.table.Now)
+	if c.table.Now-c.doubtedSince >= rolledBackAfter {
 		c.state.exit = lifecycle.RolledBack
 	}
 }

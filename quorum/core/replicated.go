@@ -1,7 +1,6 @@
 package core
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -51,27 +50,21 @@ func (s *replicated) restore(snap *pb.Snapshot, machineToo bool) error {
 	return nil
 }
 
-// store shows raft a batch that is durable.
-func (s *replicated) store(b wire.Batch) (err error) {
+// store shows raft a batch that is durable. MemoryStorage fails only for what is older than its snapshot.
+func (s *replicated) store(b wire.Batch) {
 	if b.Snapshot != nil {
-		err = s.ApplySnapshot(b.Snapshot)
+		_ = s.ApplySnapshot(b.Snapshot)
 	}
 	if b.Hard != nil {
-		err = errors.Join(err, s.SetHardState(b.Hard))
+		_ = s.SetHardState(b.Hard)
 	}
-	return errors.Join(err, s.Append(b.Entries))
+	_ = s.Append(b.Entries)
 }
 
-// Snapshot gives the state as it is applied now.
+// Snapshot gives the state as it is applied now. It never fails.
 func (s *replicated) Snapshot() (*pb.Snapshot, error) {
-	if s.roster == nil {
-		return nil, raft.ErrSnapshotTemporarilyUnavailable
-	}
-	snap, err := s.CreateSnapshot(s.applied, s.roster.Conf, s.roster.Encode(s.machine.Snapshot()))
-	if errors.Is(err, raft.ErrSnapOutOfDate) {
-		return s.MemoryStorage.Snapshot()
-	}
-	return snap, err
+	_, _ = s.CreateSnapshot(s.applied, s.roster.Conf, s.roster.Encode(s.machine.Snapshot())) // unless it has that one
+	return s.MemoryStorage.Snapshot()
 }
 
 // compact gives a snapshot to write in the place of the log when one is due, or nil. The entries since the snapshot
@@ -80,14 +73,8 @@ func (s *replicated) compact() *pb.Snapshot {
 	if s.sinceSnapshot < max(snapshotBytes, s.snapshotSize) {
 		return nil
 	}
-	snap, err := s.Snapshot()
-	if err == nil {
-		err = s.Compact(s.snapshotAt)
-	}
-	if err != nil && !errors.Is(err, raft.ErrCompacted) {
-		s.halt(fmt.Errorf("quorum: compact: %w", err))
-		return nil
-	}
+	snap, _ := s.Snapshot()
+	_ = s.Compact(s.snapshotAt) // unless the log begins there
 	s.snapshotAt, s.snapshotSize, s.sinceSnapshot = s.applied, len(snap.GetData()), 0
 	return snap
 }

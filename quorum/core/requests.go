@@ -51,7 +51,8 @@ func (r *requests) sendProposals(rn *raft.RawNode, now, retry time.Duration, lea
 		if due := p.retryAt == 0 || now >= p.retryAt && !(leading && p.accepted); !due {
 			continue
 		}
-		if p.retryAt = now + TickEvery; rn.Propose(p.entry) == nil {
+		p.retryAt = now + TickEvery
+		if rn.Propose(p.entry) == nil {
 			p.accepted, p.retryAt = true, now+retry
 		}
 	}

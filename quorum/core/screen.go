@@ -109,7 +109,8 @@ func checkEntries(m *pb.Message) error {
 		return fmt.Errorf("entries after index %d", index)
 	}
 	for _, e := range m.GetEntries() {
-		if index++; e.GetIndex() != index || e.GetTerm() < term || e.GetTerm() > m.GetTerm() {
+		index++
+		if e.GetIndex() != index || e.GetTerm() < term || e.GetTerm() > m.GetTerm() {
 			return fmt.Errorf("entry %d of term %d is out of order", e.GetIndex(), e.GetTerm())
 		}
 		term = e.GetTerm()

@@ -20,7 +20,7 @@ type Status struct {
 	Halted  bool // its log holds what this version cannot read, so it takes no part
 	Need    int  // how many pledges a new group would need at least
 	Known   int  // how many sentinels it has seen that may belong, itself included
-	Disk    Disk // how its own disk keeps up
+	Disk    Disk // how the disks keep up
 
 	Term, Commit, Applied uint64
 
@@ -69,14 +69,18 @@ func (n *Node) Status(now time.Duration) Status {
 	s.Needed, s.Changing = s.Voter && s.Voters <= 2, r.Joint()
 	away := func(m peers.Member) bool { return m.Voter && m.Status < peers.Present }
 	s.Steady = log.Awake && !s.Changing && !slices.ContainsFunc(n.table.Members, away)
-	s.Secret, s.Unwelcome = n.policy.Secret, membership.Blocked(n.table, n.policy)
+	s.Secret, s.Unwelcome = n.policy.Secret, s.Learners > 0 && membership.Blocked(n.table, n.policy)
 	s.Successor, s.Refounded, s.Foreign = len(r.Replaces) > 0 && s.Voters > 1, life.Recovered(), n.table.Foreign()
+	if s.Disk == DiskOK && (s.InContact || s.Steady) && n.log.stalled() {
+		s.Disk = DiskOthersStuck
+	}
 	return s
 }
 
 // Members lists the group as this member knows it, by myid.
 func (n *Node) Members(now time.Duration) (out []Member) {
-	if n.observe(now); !n.life.Is(lifecycle.Member) {
+	n.observe(now)
+	if !n.life.Is(lifecycle.Member) {
 		return nil
 	}
 	progress := n.log.rn.Status().Progress

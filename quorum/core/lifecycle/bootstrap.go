@@ -99,9 +99,10 @@ func outranks(a, b *wire.Announcement) bool {
 // the first itself.
 func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 	t := b.table
-	if best, undecided := b.groupToJoin(); best != nil && b.stableFor(settleMin) {
+	switch best, undecided := b.groupToJoin(); {
+	case best != nil && b.stableFor(settleMin):
 		return Transition{Join, best.Founder, best.Group, best.Founder}
-	} else if best != nil || undecided {
+	case best != nil || undecided:
 		return Transition{}
 	}
 	var first *wire.Announcement
@@ -116,7 +117,7 @@ func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 			first = a
 		}
 	}
-	present, wait := len(t.Live)+1, time.Duration(0)
+	present, wait := t.Here(), time.Duration(0)
 	if present == 1 {
 		wait = settleAlone
 	} else if present < t.Known() {
@@ -133,50 +134,48 @@ func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 
 // groupToJoin picks among the formed groups that live peers announce, or gives nil.
 //
-// A sentinel that starts at a reused address gets announcements from a fleet that is not its own. So it prefers groups
-// of which discovery has shown it a member, and is undecided about the others until discovery has had its time. Then
-// it joins one of them only if discovery has shown it no sentinel at all.
+// A sentinel that starts at a reused address gets announcements from a fleet that is not its own. So it joins only a
+// group of which discovery has shown it a member, and is undecided about others until discovery has had its time. The
+// exception is a sentinel that has reached no server and knows no peer: it takes the seat that a group has for it.
 func (b *bootstrap) groupToJoin() (best *wire.Announcement, undecided bool) {
 	t := b.table
 	var formed []*wire.Announcement
-	seen, discovered := map[wire.GroupID]int{}, map[wire.GroupID]bool{}
+	seen, waits, discovered := map[wire.GroupID]int{}, map[wire.GroupID]int{}, map[wire.GroupID]bool{}
+	isSeat := func(n wire.Neighbor) bool { return n.Raft != 0 && n.Addr == t.Addr }
 	for _, p := range t.Live {
+		a := &p.Said
 		if p.Discovered {
-			discovered[p.Said.Group] = true
+			discovered[a.Group] = true
 		}
-		if p.Said.Formed && !b.isRetired(p.Said.Group) {
-			formed = append(formed, &p.Said)
-			seen[p.Said.Group]++
+		if a.Formed && !b.hasEnded(a.Group) {
+			formed = append(formed, a)
+			seen[a.Group]++
+		}
+		if len(a.Replaces) > 0 || slices.ContainsFunc(a.Peers, isSeat) {
+			waits[a.Group] = 1
 		}
 	}
-	anyWillDo := len(discovered) == 0 && (b.noNewcomers() || b.expect.Sentinels <= 0)
-	formed = slices.DeleteFunc(formed, func(a *wire.Announcement) bool { return !anyWillDo && !discovered[a.Group] })
+	blind := len(discovered) == 0 && b.expect.Sentinels <= 0
+	foreign := func(a *wire.Announcement) bool {
+		return !discovered[a.Group] && !(blind && slices.ContainsFunc(a.Peers, isSeat))
+	}
+	formed = slices.DeleteFunc(formed, foreign)
 	if len(formed) == 0 {
 		return nil, len(seen) > 0 && !b.noNewcomers()
 	}
-	// A group that has replaced the other wins, then the one of which most is seen, then one that waits for newcomers.
-	waits := func(a *wire.Announcement) int {
-		hasSeat := slices.ContainsFunc(a.Peers, func(n wire.Neighbor) bool { return n.Raft != 0 && n.Addr == t.Addr })
-		return score(hasSeat || len(a.Replaces) > 0)
-	}
+	// The group of which most is seen wins, then one that waits for newcomers, then the lowest id.
 	return slices.MaxFunc(formed, func(x, y *wire.Announcement) int {
-		replaces := score(slices.Contains(x.Replaces, y.Group)) - score(slices.Contains(y.Replaces, x.Group))
-		return cmp.Or(replaces, seen[x.Group]-seen[y.Group], waits(x)-waits(y), cmp.Compare(y.Group, x.Group))
+		return cmp.Or(seen[x.Group]-seen[y.Group], waits[x.Group]-waits[y.Group], cmp.Compare(y.Group, x.Group))
 	}), false
 }
 
-func score(b bool) int {
-	if b {
-		return 1
+// hasEnded reports whether this sentinel or a live peer knows that a group is retired or replaced. The last
+// announcement of one of its members may still count.
+func (b *bootstrap) hasEnded(g wire.GroupID) bool {
+	knows := func(p *peers.Peer) bool {
+		return slices.Contains(p.Said.Retired, g) || slices.Contains(p.Said.Replaces, g)
 	}
-	return 0
-}
-
-// isRetired reports whether this sentinel or a live peer knows that a group has ended. The last announcement of one of
-// its members may still count.
-func (b *bootstrap) isRetired(g wire.GroupID) bool {
-	return slices.Contains(b.table.Self.Retired, g) ||
-		slices.ContainsFunc(b.table.Live, func(p *peers.Peer) bool { return slices.Contains(p.Said.Retired, g) })
+	return slices.Contains(b.table.Self.Retired, g) || slices.ContainsFunc(b.table.Live, knows)
 }
 
 // whileFounding forms the group when enough have pledged themselves, or abandons it for one with a better claim.
@@ -222,7 +221,7 @@ func (b *bootstrap) whileWaiting() Transition {
 			return Transition{Superseded, p.ID, p.Said.Group, p.Said.Founder}
 		case slices.Contains(p.Said.Retired, t.Self.Group):
 			return Transition{Cause: GroupRetired, Peer: p.ID}
-		case p.Said.Group != 0 && !t.InGroup(p):
+		case p.Discovered && p.Said.Group != 0 && !t.InGroup(p):
 			elsewhere++
 		}
 	}
@@ -259,7 +258,7 @@ func (b *bootstrap) waitingFor() (peer, reason string) {
 	t := b.table
 	switch founder := t.Get(t.Self.Founder); {
 	case t.Self.Group == 0:
-		known, here := t.Known(), len(t.Live)+1
+		known, here := t.Known(), t.Here()
 		reason = fmt.Sprintf("it takes %s, and of the %d that are known %d are here", b.need(), known, here)
 		if here < known {
 			reason += "; SENTINEL RESET on each of these forgets sentinels that are gone for good"

@@ -35,6 +35,8 @@ func TestBootstrap(t *testing.T) {
 	unbound := func(id string) wire.Announcement {
 		return wire.Announcement{ID: id, Addr: id, Need: 2, Peers: []wire.Neighbor{{ID: "b", Heard: true}}}
 	}
+	seated := formed("x", 6)
+	seated.Peers = []wire.Neighbor{{ID: "gone", Addr: "b", Raft: wire.Identity(10)}}
 	for _, c := range []struct {
 		name       string
 		state      State
@@ -55,9 +57,11 @@ func TestBootstrap(t *testing.T) {
 		{"a discovered group", Unbound, Expect{2, 2}, []string{"c"}, said{formed("c", 7)}, Join, 7, settleMin},
 		{"the discovered one of two", Unbound, Expect{2, 2}, []string{"c"},
 			said{formed("c", 7), formed("x", 6), formed("y", 6)}, Join, 7, settleMin},
-		{"discovery shows no sentinel", Unbound, Expect{2, 2}, nil, said{formed("x", 6)}, Join, 6, settleFew},
-		{"another fleet at a reused address", Unbound, Expect{2, 2}, []string{"c"},
-			said{unbound("c"), formed("x", 6)}, Found, 0, settleFew},
+		{"another fleet at a reused address", Unbound, Expect{2, 2}, nil, said{seated}, None, 0, 0},
+		{"a seat, and no server to ask", Unbound, Expect{}, nil, said{seated}, Join, 6, settleMin},
+		{"no seat, and no server to ask", Unbound, Expect{}, nil, said{formed("x", 6)}, None, 0, 0},
+		{"another fleet does not count", Unbound, Expect{2, 2}, []string{"c"},
+			said{unbound("c"), seated, formed("y", 6), formed("z", 6)}, Found, 0, settleFew},
 
 		{"a founder of higher rank", Founding, Expect{3, 3}, nil, said{founding("a", 0)}, Abandon, 0, 0},
 		{"a founder of lower rank", Founding, Expect{3, 3}, nil, said{founding("c", 0)}, None, 0, 0},
@@ -65,7 +69,7 @@ func TestBootstrap(t *testing.T) {
 
 		{"a silent founder binds", Pledged, Expect{3, 3}, nil, said{unbound("c")}, None, 0, 0},
 		{"a wiped founder", Pledged, Expect{3, 3}, nil, said{unbound("a")}, FounderWiped, 0, peers.RecentFor},
-		{"most are elsewhere", Pledged, Expect{3, 3}, nil, said{formed("x", 6), formed("y", 6)},
+		{"most are elsewhere", Pledged, Expect{3, 3}, []string{"x", "y"}, said{formed("x", 6), formed("y", 6)},
 			Outnumbered, 0, peers.RecentFor},
 		{"an abandoned group", Pledged, Expect{3, 3}, nil, said{{ID: "a", Retired: []wire.GroupID{5}}}, GroupRetired, 0, 0},
 		{"no member is left", Joining, Expect{3, 3}, nil, nil, NotAdmitted, 0, peers.RecentFor},

@@ -85,7 +85,8 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 		meta.Group, meta.Raft, meta.Founder, meta.Late = t.Group, wire.Identity(l.random()), t.Founder, rule.To == Joining
 	case rule.To == Founding || rule.To == Member:
 		meta.Group, meta.Raft = wire.GroupID(wire.Identity(l.random())), wire.Identity(l.random())
-		if meta.Founder, meta.IsFounder = old.MyID, true; rule.To == Member {
+		meta.Founder, meta.IsFounder = old.MyID, true
+		if rule.To == Member {
 			first = l.successor(meta)
 		}
 	}
@@ -135,18 +136,18 @@ func (l *Life) Need() Expect { return l.bootstrap.need() }
 // Recovered reports whether this process has formed the present group by Recover.
 func (l *Life) Recovered() bool { return l.Is(Member) && l.recovery.recovered == l.Meta.Group }
 
-// Waiting says why this sentinel is not a member yet. The reason is empty if it does not try to become one.
-func (l *Life) Waiting() (peer, reason string) {
-	if l.Is(Founding|Pledged|Joining) || l.Is(Unbound) && l.bootstrap.expect.Sentinels > 0 {
-		return l.bootstrap.waitingFor()
-	}
-	return "", ""
+// Waiting reports whether this sentinel tries to become a member.
+func (l *Life) Waiting() bool {
+	return l.Is(Founding|Pledged|Joining) || l.Is(Unbound) && l.bootstrap.expect.Sentinels > 0
 }
 
-// Announcement gives what this sentinel says about itself, but for its neighbors.
+// WaitingFor says why it is not a member yet, and which peer that is about.
+func (l *Life) WaitingFor() (peer, reason string) { return l.bootstrap.waitingFor() }
+
+// Announcement gives what this sentinel says about itself.
 func (l *Life) Announcement(log Log) wire.Announcement {
 	m, need := l.Meta, l.bootstrap.ownNeed()
-	a := wire.Announcement{ID: m.MyID, Addr: l.table.Addr, Retired: m.Retired,
+	a := wire.Announcement{ID: m.MyID, Addr: l.table.Addr, Retired: m.Retired, Peers: l.table.Neighbors(),
 		Need: uint64(need.Sentinels), Least: uint64(need.Least), Known: uint64(l.table.Known())}
 	if !l.Is(Switching | Halted) {
 		a.Group, a.Raft, a.Founder, a.IsFounder, a.Applied = m.Group, m.Raft, m.Founder, m.IsFounder, log.Applied

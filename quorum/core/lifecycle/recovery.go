@@ -37,7 +37,8 @@ func (r *recovery) whileMember(log Log, least int) Transition {
 	}
 	self, stalled := r.table.Self, !log.InContact && log.Awake
 	conf := self.Roster.Conf
-	if r.rank = 0; stalled && (r.quorumLost(conf.GetVoters()) || r.quorumLost(conf.GetVotersOutgoing())) {
+	r.rank = 0
+	if stalled && (r.quorumLost(conf.GetVoters()) || r.quorumLost(conf.GetVotersOutgoing())) {
 		r.rank = log.Applied
 	}
 	stillAlone := r.recovered == self.Group && len(conf.GetVoters()) == 1

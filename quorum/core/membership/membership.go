@@ -69,7 +69,8 @@ func (p *Planner) Track(raft uint64, keepsUp bool) {
 func (p *Planner) Next() pb.ConfChangeI {
 	t, r := p.table, p.table.Self.Roster
 	for _, peer := range t.Live {
-		if p.isNewcomer(peer) && !p.HasTwin(peer) && len(r.Members) < wire.MembersMax {
+		unknown := r.Member(peer.Said.Raft) == nil && r.Departed(peer.Said.Raft) == nil
+		if t.InGroup(peer) && !peer.Said.Formed && unknown && !p.HasTwin(peer) && len(r.Members) < wire.MembersMax {
 			return roster.Change(pb.ConfChangeAddLearnerNode, peer.Said.Raft, peer.ID, peer.Addr)
 		}
 	}
@@ -91,12 +92,6 @@ func (p *Planner) Next() pb.ConfChangeI {
 		}
 	}
 	return nil
-}
-
-// isNewcomer reports whether a peer is pledged to the group under an identity that the group has never had.
-func (p *Planner) isNewcomer(peer *peers.Peer) bool {
-	r, raft := p.table.Self.Roster, peer.Said.Raft
-	return p.table.InGroup(peer) && !peer.Said.Formed && r.Member(raft) == nil && r.Departed(raft) == nil
 }
 
 // HasTwin reports whether another process with a peer's myid is an active member.
@@ -228,13 +223,9 @@ func (p *Planner) predecessor(learner *roster.Member) peers.Member {
 }
 
 // quietest is the voter that has been silent longest.
-func (p *Planner) quietest() (found peers.Member) {
-	for _, m := range p.table.Members {
-		if m.Voter && m.Silence >= found.Silence {
-			found = m
-		}
-	}
-	return found
+func (p *Planner) quietest() peers.Member {
+	voters := slices.DeleteFunc(slices.Clone(p.table.Members), func(m peers.Member) bool { return !m.Voter })
+	return slices.MaxFunc(voters, func(a, b peers.Member) int { return cmp.Compare(a.Silence, b.Silence) })
 }
 
 // permits reports whether learners may vote beside some voters. Without a password anyone can join, so members at

@@ -23,7 +23,8 @@ func (t *Table) Observe(now time.Duration, self Self) {
 			patience = relayAfter
 		}
 		p.Direct = p.directAt != 0 && now-p.directAt < patience
-		if p.Status = t.byAge(p.Said.ID != "" && !p.excluded, p.SaidAt); p.Status >= Recent {
+		p.Status = t.byAge(p.Said.ID != "" && !p.excluded, p.SaidAt)
+		if p.Status >= Recent {
 			t.Live = append(t.Live, p)
 		}
 		p.Settled = p.Status == Present && now-p.since >= LostAfter

@@ -136,11 +136,21 @@ func (t *Table) search(id string) (i int, found bool) {
 }
 
 // Known counts the sentinels that may belong to a group, this one included.
-func (t *Table) Known() int { return 1 + t.count(false) }
+func (t *Table) Known() int { return 1 + t.count(t.inFleet) }
 
-func (t *Table) count(excluded bool) (n int) {
+// Here counts the known sentinels that are live, and this one.
+func (t *Table) Here() int {
+	return 1 + t.count(func(p *Peer) bool { return t.inFleet(p) && p.Status >= Recent })
+}
+
+// inFleet leaves out a member of another group that discovery has never shown: it belongs to another fleet.
+func (t *Table) inFleet(p *Peer) bool {
+	return !p.excluded && (p.Discovered || !p.Said.Formed || t.InGroup(p))
+}
+
+func (t *Table) count(match func(*Peer) bool) (n int) {
 	for _, p := range t.known {
-		if p.excluded == excluded {
+		if match(p) {
 			n++
 		}
 	}
@@ -157,12 +167,13 @@ func (t *Table) add(id, addr string, speaks bool) *Peer {
 		return p
 	}
 	_, forgotten := t.forgotten[id]
-	badName := id == "" || id == t.Self.MyID || max(len(id), len(addr)) > wire.NameMax
 	forgotten = forgotten && !t.Self.Roster.Has(id) // an earlier pledge may have made it a member
-	if forgotten || badName || excluded && t.count(true) >= excludedMax {
+	badName := id == "" || id == t.Self.MyID || max(len(id), len(addr)) > wire.NameMax
+	alike := t.count(func(p *Peer) bool { return p.excluded == excluded })
+	if forgotten || badName || excluded && alike >= excludedMax {
 		return nil
 	}
-	if !excluded && t.count(false) >= knownMax {
+	if !excluded && alike >= knownMax {
 		ghost := slices.IndexFunc(t.known, func(p *Peer) bool {
 			return !p.excluded && p.Said.ID == "" && p.Reached == "" && !t.Self.Roster.Has(p.ID)
 		})
@@ -237,7 +248,8 @@ func (t *Table) Announced(a *wire.Announcement) *Peer {
 	if a.Raft != p.Said.Raft || p.Status < Present {
 		p.since = t.Now
 	}
-	if p.deafSince = cmp.Or(p.deafSince, t.Now); !a.DeafTo(t.Self.MyID) {
+	p.deafSince = cmp.Or(p.deafSince, t.Now)
+	if !a.DeafTo(t.Self.MyID) {
 		p.deafSince = 0
 	}
 	p.Said, p.SaidAt, p.seenAt = *a, t.Now, t.Now
@@ -294,4 +306,19 @@ func (t *Table) Links() (out []Contact) {
 	}
 	slices.SortStableFunc(out, func(a, b Contact) int { return cmp.Compare(a.ID, b.ID) })
 	return slices.CompactFunc(out, func(a, b Contact) bool { return a.ID == b.ID })
+}
+
+// Neighbors gives what this member's announcement says about others.
+func (t *Table) Neighbors() (out []wire.Neighbor) {
+	for _, m := range t.Members {
+		if p := t.Get(m.ID); m.Raft != t.Self.Raft {
+			out = append(out, wire.Neighbor{ID: m.ID, Addr: m.Addr, Raft: m.Raft, Heard: p != nil && p.Direct})
+		}
+	}
+	for _, p := range t.Live {
+		if t.related(p) && p.Direct && !t.Self.Roster.Has(p.ID) {
+			out = append(out, wire.Neighbor{ID: p.ID, Addr: p.Addr, Heard: true})
+		}
+	}
+	return out[:min(len(out), wire.MembersMax)]
 }

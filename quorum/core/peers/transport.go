@@ -122,22 +122,6 @@ func (tr *Transport) accept(from string, via *Peer) bool {
 	return true
 }
 
-// Neighbors gives what this member's announcement says about others.
-func (tr *Transport) Neighbors() (out []wire.Neighbor) {
-	t := tr.Table
-	for _, m := range t.Members {
-		if p := t.Get(m.ID); m.Raft != t.Self.Raft {
-			out = append(out, wire.Neighbor{ID: m.ID, Addr: m.Addr, Raft: m.Raft, Heard: p != nil && p.Direct})
-		}
-	}
-	for _, p := range t.Live {
-		if t.related(p) && p.Direct && !t.Self.Roster.Has(p.ID) {
-			out = append(out, wire.Neighbor{ID: p.ID, Addr: p.Addr, Heard: true})
-		}
-	}
-	return out[:min(len(out), wire.MembersMax)]
-}
-
 // Due reports whether an announcement has to be sent to all: it has changed, or AnnounceEvery has passed.
 func (tr *Transport) Due(a wire.Announcement) bool {
 	if tr.Table.Now-tr.announcedAt < AnnounceEvery && reflect.DeepEqual(a, tr.announced) {

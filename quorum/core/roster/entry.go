@@ -40,7 +40,8 @@ func (e Entry) Encode() []byte {
 // DecodeEntry reads one.
 func DecodeEntry(b []byte) (e Entry, err error) {
 	c := wire.Reader(b)
-	if e.code(c); c.Err == nil && (e.Kind < KindData || e.Kind > KindYield) {
+	e.code(c)
+	if c.Err == nil && (e.Kind < KindData || e.Kind > KindYield) {
 		return e, fmt.Errorf("quorum: entry of unknown kind %d", e.Kind)
 	}
 	return e, c.Err

@@ -86,21 +86,18 @@ func New(group wire.GroupID, members ...*Member) *Roster {
 
 // Member looks an identity up; nil if it is not a member.
 func (r *Roster) Member(raft uint64) *Member {
-	if r != nil {
-		if i, found := r.search(raft); found {
+	for i := 0; r != nil && i < len(r.Members); i++ {
+		if r.Members[i].Raft == raft {
 			return r.Members[i]
 		}
 	}
 	return nil
 }
 
-func (r *Roster) search(raft uint64) (i int, found bool) {
-	return slices.BinarySearchFunc(r.Members, raft, func(m *Member, raft uint64) int { return cmp.Compare(m.Raft, raft) })
-}
-
 func (r *Roster) add(m *Member) {
-	if i, found := r.search(m.Raft); !found {
-		r.Members = slices.Insert(r.Members, i, m)
+	if r.Member(m.Raft) == nil {
+		r.Members = append(r.Members, m)
+		slices.SortFunc(r.Members, func(a, b *Member) int { return cmp.Compare(a.Raft, b.Raft) })
 	}
 }
 
@@ -224,7 +221,8 @@ func (r *Roster) Encode(machine []byte) []byte {
 func Decode(s *pb.Snapshot) (r *Roster, machine []byte, err error) {
 	c := wire.Reader(s.GetData())
 	var version byte
-	if c.Byte(&version); c.Err == nil && (version < 1 || version > Version) {
+	c.Byte(&version)
+	if c.Err == nil && (version < 1 || version > Version) {
 		return nil, nil, fmt.Errorf("quorum: snapshot of version %d, this one knows %d", version, Version)
 	}
 	r = &Roster{Conf: s.GetMetadata().GetConfState()}
@@ -240,7 +238,8 @@ func Decode(s *pb.Snapshot) (r *Roster, machine []byte, err error) {
 
 func (r *Roster) code(c *wire.Codec, version byte) {
 	c.Group(&r.Group)
-	if wire.List(c, &r.Replaces, wire.HistoryMax, c.Group); version >= 2 {
+	wire.List(c, &r.Replaces, wire.HistoryMax, c.Group)
+	if version >= 2 {
 		wire.List(c, &r.trusted, trustedMax, c.Name)
 	}
 	wire.List(c, &r.Members, math.MaxInt, func(p **Member) {

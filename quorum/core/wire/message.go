@@ -172,7 +172,8 @@ func (m *Message) code(c *Codec) {
 	case kindAnnouncement:
 		Ensure(&m.Announcement).code(c)
 	case kindRaft:
-		if c.Group(&m.Group); c.Reading {
+		c.Group(&m.Group)
+		if c.Reading {
 			c.Require(proto.Unmarshal(c.Buf, Ensure(&m.Raft)) == nil)
 			c.Buf = nil
 		} else {

@@ -146,7 +146,8 @@ func (b *Batch) code(c *Codec, version int) {
 		c.Group(&m.Group)
 		c.Fixed(&m.Raft)
 		c.Name(&m.Founder)
-		if c.Bool(&m.IsFounder); version >= 2 {
+		c.Bool(&m.IsFounder)
+		if version >= 2 {
 			c.Bool(&m.Late)
 		}
 		List(c, &m.Retired, HistoryMax, c.Group)
