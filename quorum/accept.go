@@ -136,7 +136,7 @@ func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err erro
 			l.refused(from, err)
 			return err
 		}
-		if taken && !noted && m.Announcement != nil { // only its card tells version 2 from version 1
+		if taken && !noted && m.Announcement != nil { // only its announcement tells version 2 from version 1
 			noted = true
 			l.speaks(from, max(peer.version, WireLegacy))
 		}

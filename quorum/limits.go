@@ -48,7 +48,7 @@ const (
 	// keepaliveAfter is how long either end of a stream may send nothing before it sends a keepalive.
 	keepaliveAfter = time.Second
 	// idleTimeout is how long a link without keepalives may be silent: the stream that a peer of WireLegacy has dialled,
-	// which carries a card every second, and a snapshot's.
+	// which carries an announcement every second, and a snapshot's.
 	idleTimeout = 10 * time.Second
 	// snapshotTimeout bounds the sending of a snapshot as a whole.
 	snapshotTimeout = time.Minute

@@ -217,7 +217,7 @@ func (l *loop) stream(ctx context.Context, k *link) {
 }
 
 // heeds reports whether messages on a stream that this member dialled are accepted. A forged hello can have any
-// address dialled under any myid, and one card can end a group. So without a secret a member accepts only members at
+// address dialled under any myid, and one message can end a group. So without a secret a member accepts only members at
 // their agreed addresses. With one it accepts members anywhere, and other sentinels while it has no leader.
 func heeds(st Status, place *string, addr string) bool {
 	if st.Secret {

@@ -254,7 +254,7 @@ func (s *sim) recover() {
 }
 
 // TestSimForming is nothing but the first seconds of fleets, where everything that can go wrong with pledges does:
-// lines are cut and repaired, cards come late, disks are slow, processes die and sleep, and names that come late are
+// lines are cut and repaired, messages come late, disks are slow, processes die and sleep, and names that come late are
 // lower.
 func TestSimForming(t *testing.T) {
 	for seed := *simSeed; seed < *simSeed+2*uint64(*simSeeds); seed++ {

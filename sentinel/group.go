@@ -219,6 +219,7 @@ func (s *Sentinel) stand() {
 		Removed: st.Removed, Pledged: st.Pledged, Halted: st.Halted, Need: st.Need, Known: st.Known, Steady: st.Steady,
 		Needed: st.Needed, Successor: st.Successor,
 		DiskSlow: st.Disk == quorum.DiskSlow, DiskStuck: st.Disk == quorum.DiskStuck,
+		OtherDisksStuck: st.Disk == quorum.DiskOthersStuck,
 	}
 	places := map[string]string{}
 	for _, m := range members {

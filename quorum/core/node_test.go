@@ -335,7 +335,7 @@ func TestAnotherGroup(t *testing.T) {
 		}
 		d.step(Saw{Peers: []Peer{{ID: "x", Addr: "x:1"}}})
 		if links := d.node.Links(); len(links) != 3 || links[2].ID != "x" {
-			t.Errorf("list %v: x is not shown this member's card: %v", static, links)
+			t.Errorf("list %v: x is not shown this member's announcement: %v", static, links)
 		}
 		if show(wire.Announcement{Group: 99}); d.node.Status(d.now).Foreign != 99 {
 			t.Errorf("list %v: another formed group is not seen", static)
@@ -359,7 +359,7 @@ func TestAnotherGroup(t *testing.T) {
 	}
 }
 
-// A peer that was forgotten has no link, and its cards are not taken, until discovery shows it again.
+// A peer that was forgotten has no link, and its announcements are not taken, until discovery shows it again.
 func TestForgottenPeersAreStrangers(t *testing.T) {
 	d := newDesk(t, stateOf(t))
 	show := func() int {
@@ -455,8 +455,8 @@ func TestNewLeaderKeepsQuestions(t *testing.T) {
 	t.Fatal("b has no answer")
 }
 
-// A member whose words are lost on the way to the leader hears so as soon as the leader misses them, not with the card
-// of the next second: until then nothing that it answers gets through.
+// A member whose messages do not reach the leader is told as soon as the leader misses them, not a second later: until
+// then none of its answers gets through.
 func TestSilenceIsToldAtOnce(t *testing.T) {
 	d := at(t, leading)
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true})
@@ -479,11 +479,11 @@ func TestSilenceIsToldAtOnce(t *testing.T) {
 		d.ticks(1)
 	}
 	if !heard {
-		t.Fatal("no card says that b is heard")
+		t.Fatal("no announcement says that b is heard")
 	}
 	d.ticks(int(ElectionTimeout / 2 / TickEvery))
 	if heard, said := told(); !said || heard {
-		t.Errorf("after %v b has a card: %t, and it says that b is heard: %t", ElectionTimeout/2, said, heard)
+		t.Errorf("after %v b has an announcement: %t, and it says that b is heard: %t", ElectionTimeout/2, said, heard)
 	}
 }
 
@@ -491,23 +491,23 @@ func TestSilenceIsToldAtOnce(t *testing.T) {
 // have died meanwhile.
 func TestWokenMemberIsNotSteady(t *testing.T) {
 	d := at(t, following)
-	cards := func() {
+	announcements := func() {
 		for i, id := range []string{"b", "c"} {
-			card := wire.Announcement{ID: id, Addr: id, Group: 5, Raft: idB + uint64(i), Formed: true}
-			d.hear(id, card)
+			announcement := wire.Announcement{ID: id, Addr: id, Group: 5, Raft: idB + uint64(i), Formed: true}
+			d.hear(id, announcement)
 		}
 	}
 	d.ticks(1)
-	if cards(); !d.node.Status(d.now).Steady {
+	if announcements(); !d.node.Status(d.now).Steady {
 		t.Fatal("all are there")
 	}
 	d.now += time.Minute
 	d.step(Tick{})
-	if cards(); d.node.Status(d.now).Steady {
+	if announcements(); d.node.Status(d.now).Steady {
 		t.Error("what was said during the sleep counts")
 	}
 	d.ticks(int(peers.PresentFor/TickEvery) + 1)
-	if cards(); !d.node.Status(d.now).Steady {
+	if announcements(); !d.node.Status(d.now).Steady {
 		t.Error("all are there again")
 	}
 }
@@ -550,12 +550,12 @@ func TestAllWereReplaced(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, named := range []bool{true, false} {
 		d := newDesk(t, stateOf(t))
-		card := wire.Announcement{ID: "x", Addr: "x:1", Group: 5, Raft: idC + 1, Formed: true, InContact: true}
+		announcement := wire.Announcement{ID: "x", Addr: "x:1", Group: 5, Raft: idC + 1, Formed: true, InContact: true}
 		if named {
-			card.Peers = []wire.Neighbor{{ID: "b", Raft: idB}}
+			announcement.Peers = []wire.Neighbor{{ID: "b", Raft: idB}}
 		}
 		for range 12 {
-			d.hear("x", card)
+			d.hear("x", announcement)
 			d.ticks(int(peers.AnnounceEvery / TickEvery))
 		}
 		if still := d.disk.Meta.Raft == idA; still != named {

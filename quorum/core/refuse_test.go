@@ -55,7 +55,7 @@ func TestUnsoundMessagesAreRefused(t *testing.T) {
 }
 
 // A stranger's words do not reach raft, nor does a member speak for another. One that joined after the last change that
-// was applied here is in the cards of those who know it.
+// was applied here is in the announcements of those who know it.
 func TestOnlyMembersSpeak(t *testing.T) {
 	const idX = idC + 1
 	kinds := []pb.MessageType{pb.MsgHeartbeat, pb.MsgApp, pb.MsgVote, pb.MsgPreVote, pb.MsgVoteResp, pb.MsgAppResp,
@@ -95,7 +95,7 @@ func TestOnlyMembersSpeak(t *testing.T) {
 	}
 }
 
-// A member's card also names those whom it only hears, without an identity. That gives them no right to remove anybody.
+// An announcement also names sentinels that its sender merely hears. That gives them no right to remove a member.
 func TestStrangerRemovesNobody(t *testing.T) {
 	d := at(t, following)
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
@@ -140,7 +140,7 @@ func TestForwardedRequestsAreDropped(t *testing.T) {
 	}
 }
 
-// forged are cards and notices that no member can have sent.
+// forged are announcements and notices that no member can have sent.
 func forged() map[string]wire.Message {
 	says := func(a wire.Announcement) wire.Message {
 		a.ID = "b"
@@ -170,7 +170,7 @@ func TestForgedIdentitiesAreRefused(t *testing.T) {
 			d.step(Received{From: "b", Message: readdress(m, d.node.life.Meta)})
 			p := d.node.table.Get("b")
 			if p != nil && p.Said.ID != "" && p.SaidAt == d.now && (where != waiting || m.Announcement.Raft != idA) {
-				t.Errorf("%s: a card with %s is believed", where, name)
+				t.Errorf("%s: an announcement with %s is believed", where, name)
 			}
 			runsRaft := where != waiting && where != forming
 			if d.events(EventRefused) != 1 && where != waiting && (runsRaft || m.Raft == nil) {
@@ -273,7 +273,7 @@ func FuzzReceive(f *testing.F) {
 	})
 }
 
-func TestCardsOfStrangersAreIgnored(t *testing.T) {
+func TestAnnouncementsOfStrangersAreIgnored(t *testing.T) {
 	d := at(t, leading)
 	for _, m := range []*pb.Message{
 		{Type: pb.MsgAppResp.Enum(), From: new(idB), To: new(idA), Term: new(uint64(2)), Index: new(uint64(3))},
@@ -289,10 +289,10 @@ func TestCardsOfStrangersAreIgnored(t *testing.T) {
 	last := func() uint64 { i, _ := d.node.log.state.LastIndex(); return i }
 	before := last()
 	if d.ticks(5); d.node.Status(d.now).Foreign != 0 || last() != before {
-		t.Error("a card under another's name is believed")
+		t.Error("an announcement under another's name is believed")
 	}
 	d.hear("x", wire.Announcement{ID: "x", Group: 5, Raft: idC + 1})
 	if d.ticks(5); last() != before+1 {
-		t.Error("one who shows its own card is not admitted")
+		t.Error("one who shows its own announcement is not admitted")
 	}
 }

@@ -142,6 +142,7 @@ func TestStandingNamesItsObstacle(t *testing.T) {
 		"[no-group]":            {Need: 3, Known: 1},
 		"[no-leader]":           {Formed: true},
 		"[no-leader-slow-disk]": {Formed: true, DiskSlow: true},
+		"[other-disks-stuck]":   {Formed: true, InContact: true, OtherDisksStuck: true},
 		"[disk-stuck]":          {Formed: true, InContact: true, DiskStuck: true},
 	} {
 		if why := s.Trouble(); !strings.HasSuffix(why, code) {

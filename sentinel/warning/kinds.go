@@ -28,6 +28,8 @@ var (
 	NewerLog  = declare(blocks, "newer-log", "the group's log has entries of a newer version", "upgrade this sentinel")
 	DiskStuck = declare(blocks, "disk-stuck", "a write to the disk of the .quorum folder does not end, so this "+
 		"sentinel neither votes nor leads", "check that the disk works and is not full")
+	OtherDisksStuck = declare(blocks, "other-disks-stuck", "most sentinels of the group answer, but have written "+
+		"nothing to their .quorum folders for 10 s", "check that their disks work and are not full")
 	DiskSlow = declare(warns, "disk-slow", "the disk of the .quorum folder is slow, which delays elections and "+
 		"failovers", fasterDisk)
 	LogInMemory = declare(warns, "log-in-memory", "the group's log cannot be written (<error>) and is kept in memory, "+
@@ -133,7 +135,8 @@ var (
 // Kinds lists all declared problems, in the order above.
 func Kinds() []*Kind {
 	return []*Kind{
-		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, DiskSlow, LogInMemory,
+		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, OtherDisksStuck,
+		DiskSlow, LogInMemory,
 		OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage, NotRegistered,
 		AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused, FailoverAborted,
 		DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved, StockFirst, GroupFirst, Overtaken, PassedOver,

@@ -72,7 +72,7 @@ func TestMessagesOfWireVersion2AreRead(t *testing.T) {
 	}
 }
 
-func TestCardOfWireVersion1IsNamed(t *testing.T) {
+func TestAnnouncementOfWireVersion1IsNamed(t *testing.T) {
 	if _, err := DecodeMessage(golden.Bytes(t, "wire/card", 1)); !errors.Is(err, ErrVersion1) {
 		t.Errorf("got %v", err)
 	}

@@ -19,21 +19,23 @@ const (
 
 // Standing is this sentinel's place in the group.
 type Standing struct {
-	Formed    bool     // there is a group, and this sentinel knows it
-	Leader    string   // the sentinel that leads, "" when none is known
-	InContact bool     // the leader was heard lately and has a majority
-	Steady    bool     // all votes are cast, and none changes hands
-	Needed    bool     // the group has no majority without this sentinel
-	Successor bool     // the group is in the place of another, and has several votes
-	Group     string   // its id
-	Pledged   bool     // there may be one: this sentinel has bound itself to Group
-	Removed   bool     // an operator has removed this sentinel; it joins again when its process restarts
-	Halted    bool     // its log has what this version cannot read
-	DiskSlow  bool     // syncs of its log delay decisions
-	DiskStuck bool     // a write to its log does not end
-	Need      int      // how many sentinels make a group, 0 when that cannot be told yet
-	Known     int      // how many are known
-	Members   []string // voters and learners
+	Formed    bool   // there is a group, and this sentinel knows it
+	Leader    string // the sentinel that leads, "" when none is known
+	InContact bool   // the leader was heard lately and has a majority
+	Steady    bool   // all votes are cast, and none changes hands
+	Needed    bool   // the group has no majority without this sentinel
+	Successor bool   // the group is in the place of another, and has several votes
+	Group     string // its id
+	Pledged   bool   // there may be one: this sentinel has bound itself to Group
+	Removed   bool   // an operator has removed this sentinel; it joins again when its process restarts
+	Halted    bool   // its log has what this version cannot read
+	DiskSlow  bool   // syncs of its log delay decisions
+	DiskStuck bool   // a write to its log does not end
+
+	OtherDisksStuck bool     // a majority answers, but stores no entries
+	Need            int      // how many sentinels make a group, 0 when that cannot be told yet
+	Known           int      // how many are known
+	Members         []string // voters and learners
 }
 
 // Has reports whether a sentinel is a member.
@@ -48,6 +50,8 @@ func (s Standing) Obstacle() (w warning.Warning) {
 		return warning.NewerLog.With()
 	case s.DiskStuck:
 		return warning.DiskStuck.With()
+	case s.OtherDisksStuck:
+		return warning.OtherDisksStuck.With()
 	case s.Formed && s.InContact:
 		return w
 	case s.Formed && s.DiskSlow:
