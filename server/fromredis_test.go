@@ -2,6 +2,8 @@ package server_test
 
 import (
 	"bytes"
+	"encoding/binary"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -11,6 +13,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/internal/vfs"
+	"valkey/store/rdb"
 	"valkey/testenv"
 )
 
@@ -137,5 +140,24 @@ func TestReplicaThatMissesACommandIsNotHealthy(t *testing.T) {
 				t.Errorf("slave_priority:%s", got)
 			}
 		})
+	}
+}
+
+func TestLogWithWhatCannotBeRepresentedIsRefused(t *testing.T) {
+	payload := []byte("\x07\x81\xbd\xe7\x2d\xa2\xbb\x1e\xb4\x00\x02\x01\x00\x0d\x00")
+	payload = binary.LittleEndian.AppendUint64(payload, rdb.Checksum(0, payload))
+	for want, command := range map[string][]string{
+		`key "vec" in database 0 ` + vectorSetRefused:             {"RESTORE", "vec", "0", string(payload)},
+		"unknown command 'VADD', with args beginning with: 'vec'": {"VADD", "vec", "VALUES", "1", "1", "e"},
+	} {
+		dir := t.TempDir()
+		t.Chdir(dir)
+		if err := os.WriteFile("appendonly.aof", resp.AppendCommand(nil, command...), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, _, err := launch(t, vfs.OS{}, dir, "--dir", dir, "--appendonly", "yes")
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", command[0], err)
+		}
 	}
 }

@@ -71,6 +71,7 @@ type Engine struct {
 	limited     bool  // the system may refuse memory; see demand.go
 	stringMax   int   // see StringMax
 
+	replayRefusal    error           // see RefuseValue
 	diskWarningMs    int64           // when the log may be told again of a replica's disk that fails
 	starvedWarningMs int64           // and of memory that the system refuses
 	starved          *session.Client // see ClosedForMemory

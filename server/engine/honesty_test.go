@@ -86,6 +86,7 @@ var openArity = map[string]string{
 
 // outsideGrammar are commands whose grammar does not tell which calls are accepted, with the reason.
 var outsideGrammar = map[string]string{
+	"delex":                "for a missing key it replies 0 whatever the condition, as Redis does",
 	"client|pause":         "what follows the mode is ignored, as in Valkey",
 	"client|unblock":       "what follows the reason is ignored, as in Valkey",
 	"cluster|syncslots":    "its subcommands are no part of the declaration",

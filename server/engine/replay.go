@@ -49,7 +49,9 @@ func (e *Engine) Replay(p *Prepared) error {
 	if e.ClosedForMemory(p.Client) {
 		return store.ErrNoMemory
 	}
-	return nil
+	refusal := e.replayRefusal
+	e.replayRefusal = nil
+	return refusal
 }
 
 // callAgain is call without what others are told of a command.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"iter"
 
 	"valkey/store"
@@ -30,6 +31,16 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	}
 	v, err = rdb.ReadPayload(p, kinds)
 	return v, true, err
+}
+
+// RefuseValue returns the reply to a payload for the key at an argument that holds what this server cannot represent. In
+// the append-only file it ends the load, which would otherwise lose the key.
+func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
+	why.Key, why.DB = bytes.Clone(c.Argv[key]), c.Client.DB
+	if c.Client.Obeyed && c.Client.Link == nil {
+		c.replayRefusal = why
+	}
+	return Errorf("%s", why.Error())
 }
 
 // restoring reads a payload and builds its value where no client sees it, under the key that it will have.

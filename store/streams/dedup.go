@@ -21,7 +21,7 @@ var (
 type dedup struct {
 	window    Window
 	producers directory[producer]
-	swept     uint64 // counts on: the producer whose old messages are forgotten next
+	swept     int // the producer whose old messages are forgotten next
 }
 
 // producer has its messages by name, and chained from the oldest to the newest.
@@ -85,19 +85,24 @@ func (s Stream) Recall(producerName, messageName []byte, now int64) (ID, bool) {
 	return id, d.window.covers(id, now)
 }
 
-// Remember notes that a producer's message was added as an entry. It also forgets the old messages of two producers in
-// turn, so that those who have gone take no memory for long.
+// Remember notes that a producer's message was added as an entry. It also forgets the old messages of some producers
+// in turn, so that those who have gone take no memory for long.
 func (s Stream) Remember(producerName, messageName []byte, id ID, now int64) {
 	defer s.measure(s.a.Used())
 	d := s.dedup()
 	d.forget(s.a, d.add(s.a, producerName, messageName, id), now)
-	for range 2 {
-		if n := uint64(d.producers.len(s.a)); n > 0 {
+	for i := 0; i < sweptAtOnce && d.producers.len(s.a) > 0; i++ {
+		if d.swept >= d.producers.len(s.a) {
+			d.swept = 0
+		}
+		if stays := d.forget(s.a, d.producers.at(s.a, d.swept), now); stays {
 			d.swept++
-			d.forget(s.a, d.producers.at(s.a, int(d.swept%n)), now)
 		}
 	}
 }
+
+// sweptAtOnce is how many producers each message has looked at: enough to outrun a new producer for each.
+const sweptAtOnce = 4
 
 // add notes a message and returns its producer.
 func (d *dedup) add(a *mem.Arena, producerName, messageName []byte, id ID) mem.Ref {
@@ -121,17 +126,18 @@ func (d *dedup) add(a *mem.Arena, producerName, messageName []byte, id ID) mem.R
 }
 
 // forget removes a producer's messages that are out of the window, and the producer with the last of them.
-func (d *dedup) forget(a *mem.Arena, ref mem.Ref, now int64) {
+func (d *dedup) forget(a *mem.Arena, ref mem.Ref, now int64) (stays bool) {
 	p := mem.At[producer](a, ref)
 	for p.oldest != 0 {
 		m := *mem.At[message](a, p.oldest)
 		if d.window.covers(m.id, now) && int64(p.messages.len(a)) <= d.window.Messages {
-			return
+			return true
 		}
 		p.messages.remove(a, p.oldest)
 		p.oldest = m.next
 	}
 	d.producers.remove(a, ref)
+	return false
 }
 
 // copyDedup gives a stream without one what another remembers.

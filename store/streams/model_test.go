@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -269,6 +270,14 @@ func compare(t *testing.T, s Stream, g Group, m *model, r *rand.Rand) {
 		}
 	}
 	slices.SortFunc(m.pending, func(a, b modelPending) int { return a.ID.Compare(b.ID) })
+	if r.IntN(4) == 0 {
+		byTime := slices.Clone(m.pending)
+		slices.SortStableFunc(byTime, func(a, b modelPending) int { return cmp.Compare(a.At, b.At) })
+		same := func(p Pending, want modelPending) bool { return p.ID == want.ID && p.Count == want.Count }
+		if got := slices.Collect(g.Stalest); !slices.EqualFunc(got, byTime, same) {
+			t.Fatalf("by time %v are pending, want %v", got, byTime)
+		}
+	}
 	left := m.pending
 	g.Each(from, func(p Pending) bool {
 		for len(left) > 0 && left[0].ID.Compare(from) < 0 {

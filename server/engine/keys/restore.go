@@ -230,8 +230,7 @@ func payload(c *engine.Call) (v rdb.Value, ready bool, err error) {
 	case errors.Is(err, rdb.ErrPayloadSum):
 		err = engine.ErrPayload
 	case ok:
-		unsupported.Key, unsupported.DB = c.Argv[1], c.Client.DB
-		err = engine.Errorf("%s", unsupported.Error())
+		err = c.RefuseValue(1, unsupported)
 	case err != nil:
 		err = refused(c, err)
 	case v.Empty():
