@@ -56,7 +56,7 @@ func TestRefusedCopyReplacesNothing(t *testing.T) {
 			saved, _ := os.ReadFile("dump.rdb")
 			wantLines(t, socket, replicaOf(p), "+OK")
 			testenv.Eventually(t, time.Minute, "the copy is refused", func() bool {
-				return logHas(filepath.Dir(socket), vectorSetRefused) && logHas(filepath.Dir(socket), "link to the primary is down")
+				return logHas(filepath.Dir(socket), vectorSetRefused) && logHas(filepath.Dir(socket), "retry_ms=1000")
 			})
 			wantLines(t, socket, "REPLICAOF NO ONE", "+OK")
 			testenv.Eventually(t, time.Minute, "the old key alone is there", func() bool {

@@ -33,8 +33,8 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	return v, true, err
 }
 
-// RefuseValue returns the reply to a payload for the key at an argument that holds what this server cannot represent. In
-// the append-only file it ends the load, which would otherwise lose the key.
+// RefuseValue returns the reply to a payload for the key at an argument that holds what this server cannot represent.
+// In the append-only file it ends the load, which would otherwise lose the key.
 func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
 	why.Key, why.DB = bytes.Clone(c.Argv[key]), c.Client.DB
 	if c.Client.Obeyed && c.Client.Link == nil {

@@ -15,6 +15,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
+	"valkey/store/rdb"
 )
 
 // primaryLink is the work of following one primary, from a REPLICAOF to the next. The engine lock guards its fields.
@@ -26,6 +27,7 @@ type primaryLink struct {
 	cancel   context.CancelFunc
 	handover func(accepted bool) // the primary is asked to take over first; nil once it has answered
 	retry    time.Duration       // until the next try
+	refusals int                 // copies in a row that held what this server cannot represent
 
 	fingerprint uint64 // of the address
 
@@ -53,7 +55,7 @@ func (f *primaryLink) run() {
 		var retry time.Duration
 		replaced := f.locked(func() error {
 			_ = f.disconnect(err) // which is about a connection that is over
-			retry = f.retry
+			retry = max(f.retry, f.pauseAfter(err))
 			return nil
 		})
 		if replaced != nil || f.ctx.Err() != nil {
@@ -67,6 +69,20 @@ func (f *primaryLink) run() {
 		case <-time.After(retry):
 		}
 	}
+}
+
+// refusedPauseMax is the longest pause between two copies that are refused for their content.
+const refusedPauseMax = time.Minute
+
+// pauseAfter returns the least pause after a connection that ended with an error. A copy refused for its content
+// costs the primary a snapshot, and the next will be refused as well until an operator acts, so the pause doubles.
+func (f *primaryLink) pauseAfter(err error) time.Duration {
+	if !errors.As(err, new(*rdb.UnsupportedError)) {
+		f.refusals = 0
+		return 0
+	}
+	f.refusals++
+	return min(time.Second<<min(f.refusals-1, 8), refusedPauseMax)
 }
 
 // connection is the life of one connection.
