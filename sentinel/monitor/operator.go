@@ -79,7 +79,7 @@ func (m *Monitor) remove(w *watch) error {
 	f := w.fleet
 	f.Primary.Event(Warning, "-monitor", "")
 	var absent []string
-	if p := w.registration.record(); p != nil {
+	if p := w.registration.record(); p != nil && f.Standing.InContact { // to one that is cut off, all seem absent
 		absent = slices.DeleteFunc(slices.Clone(p.Watchers), func(id string) bool {
 			return id == f.ID || f.Peer(id) != nil && !f.Peer(id).Down()
 		})

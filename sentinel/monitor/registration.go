@@ -176,8 +176,11 @@ func (r *registration) inConflict() bool {
 		return false
 	}
 	// No epoch makes one fleet follow another, in either direction.
-	separate := len(p.Lineages) > 0 && r.unrelated(p) && own.HistoryIn(p.Lineages) == classify.None
-	inUse := own.InfoAt != 0 && (len(f.Replicas) > 0 || own.Keys > 0)
+	separate, inUse := len(p.Lineages) > 0 && r.unrelated(p), own.Keys > 0
+	for s := range f.Servers {
+		separate = separate && s.HistoryIn(p.Lineages) == classify.None
+		inUse = inUse || len(f.Replicas) > 0 && (s.InfoAt != 0 || !r.asked(s))
+	}
 	if p.ConfigEpoch < f.Config.ConfigEpoch || separate && inUse {
 		return separate
 	}
@@ -223,8 +226,9 @@ func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 	f := r.fleet
 	f.Timer.Due(r.toldUntil)
 	probeMayEnd := slices.Contains(p.Lineages, f.Primary.ReplID) || p.ConfigEpoch > f.Config.ConfigEpoch
-	ownMayEnd := p.ConfigEpoch < f.Config.ConfigEpoch
-	if probeMayEnd && !r.asked(r.probe) || ownMayEnd && !r.asked(f.Primary) || r.nameless(p) {
+	unasked := func(s *observe.Server) bool { return !r.asked(s) }
+	ownMayEnd := p.ConfigEpoch != f.Config.ConfigEpoch && (unasked(f.Primary) || slices.ContainsFunc(f.Replicas, unasked))
+	if probeMayEnd && unasked(r.probe) || ownMayEnd || r.nameless(p) {
 		return // an answer may yet end the conflict
 	}
 	if p.Watches(f.ID) {

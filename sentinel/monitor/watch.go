@@ -167,14 +167,9 @@ func (w *watch) restored() {
 }
 
 // heard takes in a hello about this primary. via is the server on which it was heard, nil if it was sent directly.
-//
-// Any hello on a server of a watched fleet may introduce a sentinel. One that was sent directly may be meant for an
-// earlier owner of this address: it has to name a server of this fleet, unless the primary is lost.
 func (w *watch) heard(h observe.Hello, via *classify.Server) {
-	f, primary := w.fleet, w.fleet.Primary
-	lost := primary.Down() || primary.Role == observe.RoleReplica || primary.Troubles[observe.Connecting].Found()
-	admitted := via != nil && via.CarriesHellos() || via == nil && (lost || f.Standing.Has(h.ID) || f.Includes(h.Primary))
-	if !admitted && h.ID != f.ID && f.Peer(h.ID) == nil {
+	f := w.fleet
+	if h.ID != f.ID && f.Peer(h.ID) == nil && !w.admits(h, via) {
 		return
 	}
 	p := f.Heard(h)
@@ -188,6 +183,19 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 	if fo := w.driver.Driving(); fo != nil && fo.State == ledger.Following || w.outsiders.AnnouncesFailover(p) {
 		f.Timer.Touch()
 	}
+}
+
+// admits reports whether a hello may introduce a sentinel. Any on a server of a watched fleet may. One that was sent
+// directly may be meant for an earlier owner of this address, so it has to name a server of this fleet. The exception is
+// a sentinel that knows nothing but a dead address: it has no fleet to lose, and no other way to find one.
+func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
+	f, primary := w.fleet, w.fleet.Primary
+	if via != nil {
+		return via.CarriesHellos()
+	}
+	dead := primary.InfoAt == 0 && (primary.Down() || primary.Troubles[observe.Connecting].Found())
+	disputed := slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return p.Hello.Primary != h.Primary })
+	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || dead && len(f.Replicas) == 0 && !disputed
 }
 
 // cede hides a stranger for good when a hello on it shows that other sentinels watch it, or its primary.

@@ -159,7 +159,8 @@ func (c *Chooser) best(excluded string) (best *classify.Server) {
 func compare(a, b *classify.Server) int {
 	byKeys, byAddress := 0, 0
 	if rank(a) >= ledger.HistoryLost {
-		byKeys = cmp.Compare(b.Keys, a.Keys) // without a history, offsets say little
+		// Without a history, offsets say little. A server that is not remembered may have missed a failover.
+		byKeys = cmp.Or(last(!a.Remembered, !b.Remembered), cmp.Compare(b.Keys, a.Keys))
 	}
 	if a.NeverLinked && b.NeverLinked {
 		byAddress = a.Addr.Compare(b.Addr) // after a power cut all run ids are new

@@ -69,7 +69,8 @@ func (v *Survey) classify(s *observe.Server) Server {
 	}
 	known := c.Lineage != None
 	c.Follows = !isPrimary && f.Same(s.Upstream, f.Address())
-	c.Synced = heard && s.RunID != "" && c.Follows && s.LinkUp && known
+	outdated := f.HasDeposed(s) && s.InfoAsked < f.MovedAt // the reply may be from before its time as the primary
+	c.Synced = !outdated && s.RunID != "" && c.Follows && s.LinkUp && known
 	c.Strayed = heard && (!c.Follows || s.LinkUp && !known)
 	c.Blank = c.Follows && s.NeverLinked && s.Keys == 0 && !s.Loading
 	c.Foreign = heard && !known && (isPrimary || s.LinkUp || !f.Includes(s.Upstream))
@@ -91,7 +92,9 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 	// restarted with data and has not been linked since. A server that took the address later was seen to name another
 	// primary first, and is no longer remembered. The proof stays with the process if that is then promoted.
 	restartedWithData := s.Keys > 0 && s.NeverLinked && s.ForkOffset <= 0
-	vouched := remembered && c.Follows && !s.Loading && (runID == s.RunID || restartedWithData)
+	vouched := remembered && (runID == s.RunID || restartedWithData)
+	// The same goes for a deposed primary that has restarted, and for a replica that has refused an emptied primary.
+	vouched = c.Follows && !s.Loading && (vouched || f.HasDeposed(s) && restartedWithData || s.KeepsData)
 	if s == f.Answered && vouched {
 		s.VouchedRunID = s.RunID
 	} else if s == f.Answered && !isPrimary {

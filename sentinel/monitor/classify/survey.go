@@ -23,8 +23,9 @@ type Survey struct {
 	// Unproven is set while a restarted primary's new history does not count: it is reborn, or no replica has copied it.
 	Unproven bool
 
-	fleet *observe.Fleet
-	heard string // the agreed primary's history, if it has named one since the last Lineage record
+	fleet   *observe.Fleet
+	current *observe.Server // Fleet.Current at the last Update
+	heard   string          // the agreed primary's history, if it has named one since the last Lineage record
 }
 
 // New makes the survey of a fleet. It is empty until the first Update.
@@ -34,11 +35,10 @@ func New(f *observe.Fleet) *Survey { return &Survey{fleet: f} }
 // to be replicas, and drops those that have not.
 func (v *Survey) Update() {
 	f := v.fleet
-	switched := v.Primary.Server != f.Primary
-	if switched {
-		v.heard = ""
-	}
-	if switched || f.Answered == f.Primary {
+	if v.current != f.Current() {
+		v.current, v.heard = f.Current(), ""
+		v.Hear()
+	} else if f.Answered == v.current {
 		v.Hear()
 	}
 	v.trace()
@@ -61,9 +61,13 @@ func (v *Survey) Update() {
 // only this sentinel's old file takes for the primary does not count, as it may be back without its data. Nor does one
 // that is loading: no replica has the id that it shows.
 func (v *Survey) Hear() {
-	f, s := v.fleet, v.fleet.Primary
+	f, s := v.fleet, v.fleet.Current()
 	named := !s.Loading && s.ReplID != "" && len(s.ReplID) <= ledger.LineageBytesMax
-	if v.trace(); named && f.Agreed != nil && f.Same(f.Agreed.Addr, s.Addr) && !v.isStranger(s) {
+	if !named || f.Agreed == nil || !f.Same(f.Agreed.Addr, s.Addr) {
+		return
+	}
+	isPromoted := f.Failover() != nil && f.Failover().RunID == s.RunID // a driver's candidate, not restarted since
+	if v.trace(); isPromoted || s.IsPrimary() && !v.isStranger(s) {
 		v.heard = s.ReplID
 	}
 }

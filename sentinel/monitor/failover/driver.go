@@ -127,11 +127,22 @@ func (d *Driver) driverFault(fo *ledger.Failover) string {
 		return "it does not get on"
 	case p == nil && f.Timer.Due(d.state.since+driverSilence):
 		return "it is not known here"
+	case !f.Timer.Due(d.state.since + driverBroken), !d.couldDrive(fo):
+		// The driver's last entry shows that it lives, whether or not this sentinel can reach it.
 	case p != nil && p.LostAt != 0 && f.Timer.Due(p.LostAt+driverBroken),
 		p != nil && p.PingSince != 0 && f.Timer.Due(p.PingSince+driverSilence):
 		return "no contact"
 	}
 	return ""
+}
+
+// couldDrive reports whether this sentinel sees the server that the next step needs. If not, it would only abort.
+func (d *Driver) couldDrive(fo *ledger.Failover) bool {
+	if fo.State == ledger.Choosing {
+		return d.Judge.Chooser.Choose(0, fo.Kind == ledger.Forced).Best != nil
+	}
+	s := d.Judge.Fleet.Replica(fo.Candidate)
+	return s == nil || !s.Down() || d.Judge.Fleet.Timer.Due(d.state.since+driverSilence)
 }
 
 // fenced calls act once the group has confirmed that this sentinel still drives the failover in the same state, if

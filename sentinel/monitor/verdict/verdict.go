@@ -139,14 +139,19 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 		j.Proposer.Offer(records...)
 		return
 	}
-	calm := !s.Down() && p.Down == nil && p.Failover == nil
-	if j.lineage.Come(f, calm && j.Survey.News != "", 0) {
+	// A new primary may die before its replicas follow, so its history is not left until End. The driver's entries and
+	// orders come first, though.
+	healthy, calm, delay := !s.Down() && p.Down == nil, p.Failover == nil, time.Duration(0)
+	if !calm {
+		delay = syncedSettle
+	}
+	if j.lineage.Come(f, healthy && j.Survey.News != "" && (calm || p.Failover.State == ledger.Following), delay) {
 		j.Proposer.Offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: j.Survey.News})
 		return
 	}
 	// Only the leader records the synced replicas, if it watches: two that see different things would never agree.
 	var next *ledger.Synced
-	if leader := f.Standing.Leader; calm && (leader == f.ID || !p.Watches(leader)) {
+	if leader := f.Standing.Leader; healthy && calm && (leader == f.ID || !p.Watches(leader)) {
 		next = j.syncedNews()
 	}
 	settle := syncedSettle
