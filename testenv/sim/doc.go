@@ -130,8 +130,6 @@
 //	beside-stock      late writes: stock sentinels may be about to promote that server, so ours leave it to them
 //	forgotten         late writes: after RESET the address may be another server's, and it shows another history
 //	rescued           progress: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
-//	stale-file        discovery: a defect. A replica that was left out while it was down is not saved on its return
-//	deposed-unlisted  late writes: a defect. The ledger has dropped the server from its list, or never had it there
 //
 // # Situations
 //

@@ -26,14 +26,12 @@ const (
 	besideStock    exemption = "beside-stock"
 	forgotten      exemption = "forgotten"
 	rescued        exemption = "rescued"
-	staleFile      exemption = "stale-file"
-	unlisted       exemption = "deposed-unlisted"
 )
 
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	splitAtBoot, staleFile, unlisted,
+	splitAtBoot,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

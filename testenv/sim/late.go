@@ -68,9 +68,6 @@ func (n *node) mayWait(d *deposed, s *server) exemption {
 	if len(n.fleet.stocks()) > 0 {
 		return besideStock
 	}
-	if !n.book.Primary(d.name).HasDeposed(hostPort(s.addr())) {
-		return unlisted
-	}
 	second, _ := s.history.Second()
 	sameHistory := d.history == s.history.ID() || d.history == second
 	return forgotten.when(!n.knows(d.name, s.addr()) && !sameHistory)

@@ -25,9 +25,7 @@ func (c *checker) discovered(n *node, p int) {
 	}
 	for _, r := range primary.replicas {
 		if r.linkUp && f.Now-r.linkedAt > discoverMax && !n.knows(name(p), r.addr()) {
-			listed, _ := n.mon.Replicas(name(p))
-			c.failUnless(staleFile.when(len(listed) > len(n.filed(name(p)).Replicas)),
-				"%s has not discovered %s, a replica of %s since %.3f", n.addr(), r.addr(), name(p), r.linkedAt.Seconds())
+			c.fail("%s has not discovered %s, a replica of %s since %.3f", n.addr(), r.addr(), name(p), r.linkedAt.Seconds())
 		}
 	}
 	for _, o := range f.Nodes {
