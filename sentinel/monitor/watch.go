@@ -86,15 +86,21 @@ func (w *watch) poll() {
 	}
 	inConflict := w.registration.inConflict()
 	for _, p := range f.Peers {
-		if !p.Member() || inConflict {
+		if !p.Member() || p.Replaced() || inConflict {
 			w.outsiders.Ask(p)
 		}
-		// A stock sentinel believes any hello. One that has taken a known sentinel's address may be another fleet's.
-		mayBeForeign := p.Stock() && p.Replaced() && !f.Includes(p.View.Addr) && !p.View.Down
-		if p.MyID != "" && !mayBeForeign {
+		if p.MyID != "" && (!p.Replaced() || w.welcomes(p)) {
 			p.Publish(w.driver.MayBePaused(nil))
 		}
 	}
+}
+
+// welcomes reports whether hellos are sent to the sentinel that has taken a peer's address. It may be another fleet's,
+// and a stock one would believe them. So it has to watch a server of this fleet; or else be lost, as after a start from
+// an old file, in the place of a member or of a stock sentinel.
+func (w *watch) welcomes(p *observe.Peer) bool {
+	lost := p.View.Down || p.View.Disconnected
+	return w.fleet.Includes(p.View.Addr) || lost && (p.Stock() || w.fleet.Standing.Has(p.ID))
 }
 
 // infoPeriod is how often a server is asked for INFO: every ten seconds in a healthy fleet, every second in a degraded
@@ -187,7 +193,7 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 
 // admits reports whether a hello may introduce a sentinel. Any on a server of a watched fleet may. One that was sent
 // directly may be meant for an earlier owner of this address, so it has to name a server of this fleet. The exception is
-// a sentinel that knows nothing but a dead address: it has no fleet to lose, and no other way to find one.
+// a sentinel that knows nothing but a dead address from before a failover: it has no other way to find its fleet.
 func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	f, primary := w.fleet, w.fleet.Primary
 	if via != nil {
@@ -195,7 +201,8 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	}
 	dead := primary.InfoAt == 0 && (primary.Down() || primary.Troubles[observe.Connecting].Found())
 	disputed := slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return p.Hello.Primary != h.Primary })
-	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || dead && len(f.Replicas) == 0 && !disputed
+	lost := dead && len(f.Replicas) == 0 && !disputed && h.ConfigEpoch > f.Config.ConfigEpoch
+	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || lost
 }
 
 // cede hides a stranger for good when a hello on it shows that other sentinels watch it, or its primary.

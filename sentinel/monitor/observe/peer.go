@@ -55,6 +55,7 @@ type View struct {
 	Quorum       int
 	Known        int           // sentinels, itself included
 	Down         bool          // it finds the primary down
+	Disconnected bool          // it has no connection to the primary
 	FailingSince time.Duration // it has had a failover in progress since then; 0 if it has none
 }
 
@@ -135,7 +136,7 @@ func (p *Peer) viewed(r Reply) {
 	flags := strings.Split(fields["flags"], ",")
 	v.Addr, v.ConfigEpoch = ledger.Addr{Host: fields["ip"], Port: number("port")}, ledger.Epoch(number("config-epoch"))
 	v.Quorum, v.Known, v.Down = number("quorum"), number("num-other-sentinels")+1, slices.Contains(flags, "s_down")
-	p.Shared = p.Shared || f.Same(v.Addr, f.Address())
+	v.Disconnected, p.Shared = slices.Contains(flags, "disconnected"), p.Shared || f.Same(v.Addr, f.Address())
 	if !slices.Contains(flags, "failover_in_progress") {
 		return
 	}

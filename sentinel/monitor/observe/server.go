@@ -2,7 +2,6 @@ package observe
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -91,8 +90,8 @@ func (s *Server) Gone() bool { return s.Down() && s.Silence() >= s.Fleet.Config.
 
 // Judge sets the sdown flag: reason is why the server is down, "" if it is not. It reports whether that is a change.
 func (s *Server) Judge(reason string) bool {
-	if reason == "" && s.Down() && slices.Contains(s.Fleet.superseded(), s) {
-		s.Fleet.saver.Touch() // the file has left it out
+	if reason == "" && s.Down() && !s.IsPrimary() {
+		s.Fleet.saver.Touch() // the file may have left it out as superseded
 	}
 	if !s.mark(reason != "", s.Event) {
 		return false
