@@ -33,6 +33,7 @@ type registration struct {
 	proposer *env.Proposer
 
 	incarnation uint64          // of the record that the fleet last followed; a conflict is possible only while it is 0
+	accepted    uint64          // the incarnation that it has asked to join: a conflict with that one is settled
 	toldUntil   time.Duration   // until then the address of MONITOR holds against a newer epoch
 	probe       *observe.Server // what answers at the agreed address, during a conflict
 }
@@ -140,8 +141,10 @@ func (r *registration) run() {
 		r.contest(p, watch)
 		return
 	}
-	// A failover that comes between MONITOR and Watch is news to the operator too.
-	if r.toldUntil = 0; r.orphaned(p) {
+	if r.toldUntil = 0; p != nil {
+		r.accepted = p.Incarnation // what is agreed before Watch is applied must not leave a watcher on another address
+	}
+	if r.orphaned(p) {
 		r.proposer.Offer(&ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
 	} else {
 		r.proposer.Offer(watch)
@@ -167,7 +170,7 @@ func (r *registration) orphaned(p *ledger.Primary) bool {
 // inConflict reports whether this sentinel keeps the address that it was given against the agreed one.
 func (r *registration) inConflict() bool {
 	f, p, own := r.fleet, r.record(), r.fleet.Primary
-	if r.incarnation != 0 || p == nil || f.Same(own.Addr, p.Addr) {
+	if r.incarnation != 0 || p == nil || p.Incarnation == r.accepted || f.Same(own.Addr, p.Addr) {
 		return false
 	}
 	// The same data at its address is not enough for an alias: from here 127.0.0.1 may be another server, or none.
@@ -196,8 +199,15 @@ func (r *registration) outdated(p *ledger.Primary) bool {
 	f := r.fleet
 	alive := r.probe != nil && r.probe.Addr == p.Addr && slices.Contains(p.Lineages, r.probe.ReplID) && r.asked(f.Primary)
 	plausible := alive || len(p.Lineages) == 0 || !r.unrelated(p)
-	explained := slices.Contains(p.Lineages, f.Primary.ReplID) || plausible && f.Now >= r.toldUntil
+	explained := slices.Contains(p.Lineages, f.Primary.ReplID) || r.succeeds(p) || plausible && f.Now >= r.toldUntil
 	return p.ConfigEpoch > f.Config.ConfigEpoch && explained
+}
+
+// succeeds reports whether the agreed primary has forked from the history of this sentinel's primary. The group may
+// not know that history, if stock sentinels failed it over.
+func (r *registration) succeeds(p *ledger.Primary) bool {
+	own := r.fleet.Primary.ReplID
+	return r.probe != nil && r.probe.Addr == p.Addr && own != "" && r.probe.ForkOffset > 0 && r.probe.ReplID2 == own
 }
 
 // asked reports whether a server has answered, or has had its chance.
@@ -205,11 +215,12 @@ func (r *registration) asked(s *observe.Server) bool {
 	return s.InfoAt != 0 || s.Troubles[observe.Connecting].Found() || r.fleet.Timer.Due(s.Met+probeWait)
 }
 
-// unrelated reports whether no address ties the servers that this sentinel watches to the agreed primary.
+// unrelated reports whether nothing ties the servers that this sentinel watches to the agreed primary.
 func (r *registration) unrelated(p *ledger.Primary) bool {
 	own := r.fleet.Primary.Addr
 	_, synced := p.Copied(own)
-	return r.incarnation != p.Incarnation && r.fleet.Replica(p.Addr) == nil && !synced && !p.HasDeposed(own)
+	tied := synced || p.HasDeposed(own) || r.fleet.Replica(p.Addr) != nil || r.succeeds(p)
+	return r.incarnation != p.Incarnation && !tied
 }
 
 // nameless reports whether this sentinel's address may be what the agreed host name last meant: the name does not

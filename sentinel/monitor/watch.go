@@ -163,7 +163,7 @@ func (w *watch) applied(ch ledger.Change) {
 // restored follows a ledger that was replaced as a whole.
 func (w *watch) restored() {
 	if !w.registration.registry.watches(w.fleet.Name) {
-		w.registration.incarnation = 0 // this may be another group's ledger
+		w.registration.incarnation, w.registration.accepted = 0, 0 // this may be another group's ledger
 	}
 	w.proposer.Changed()
 	w.survey.Outdate()
@@ -205,10 +205,10 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || lost
 }
 
-// cede hides a stranger for good when a hello on it shows that other sentinels watch it, or its primary.
+// cede hides an attached stranger for good when a hello on it shows that other sentinels watch it, or its primary.
 func (w *watch) cede(s *classify.Server, h observe.Hello) {
 	f, head := w.fleet, s.Addr
-	if !s.Stranger || s.IsPrimary() || s.Hidden {
+	if !s.Attached || s.IsPrimary() || s.Hidden {
 		return
 	}
 	if s.Role == observe.RoleReplica {

@@ -43,8 +43,11 @@ type Class struct {
 	// Stranger is set if the server may be part of another fleet: it has no history of this one, and follows none of
 	// its servers. No hello is published on it and no sentinel is met there, so the fleets' sentinels stay apart.
 	Stranger bool
-	// Contested is set for a stranger that replicates with unknown servers, until their sentinels have had the time to
-	// show themselves on it. It gets no order meanwhile.
+	// Attached is set for a stranger that replicates with unknown servers. A primary without replicas is not: that is
+	// how a server of this fleet looks after a restart, also to a sentinel that was restarted with it.
+	Attached bool
+	// Contested is set for an attached stranger until sentinels of its fleet have had the time to show themselves on it.
+	// It gets no order meanwhile.
 	Contested bool
 }
 
@@ -74,7 +77,9 @@ func (v *Survey) classify(s *observe.Server) Server {
 	c.Strayed = heard && (!c.Follows || s.LinkUp && !known)
 	c.Blank = c.Follows && s.NeverLinked && s.Keys == 0 && !s.Loading
 	c.Foreign = heard && !known && (isPrimary || s.LinkUp || !f.Includes(s.Upstream))
-	c.Contested = c.Stranger && v.awaitsOwner(s)
+	unknown := func(a ledger.Addr) bool { return !f.Includes(a) }
+	c.Attached = c.Stranger && (!isPrimary || slices.ContainsFunc(s.Downstream, unknown))
+	c.Contested = c.Attached && !f.Timer.Due(max(s.UpSince(), s.UpstreamSince)+2*f.Timings.PublishPeriod)
 	c.Alias = s.RunID != "" && s.RunID == f.Current().RunID
 	if c.Proof = c.Lineage; f.Agreed != nil {
 		v.classifyByLedger(s, &c)
@@ -124,14 +129,6 @@ func (v *Survey) isStranger(s *observe.Server) bool {
 		return !s.IsPrimary()
 	}
 	return !f.Includes(s.Upstream) && (!s.IsPrimary() || f.PrimaryRestarted())
-}
-
-// awaitsOwner decides Class.Contested for a stranger.
-func (v *Survey) awaitsOwner(s *observe.Server) bool {
-	f := v.fleet
-	unknown := func(a ledger.Addr) bool { return !f.Includes(a) }
-	tied := s.Role == observe.RoleReplica || slices.ContainsFunc(s.Downstream, unknown)
-	return tied && !f.Timer.Due(max(s.UpSince(), s.UpstreamSince)+2*f.Timings.PublishPeriod)
 }
 
 // linkedLately is far less than the time for which a primary without replicas keeps its history (repl-backlog-ttl).
