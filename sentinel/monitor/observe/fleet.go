@@ -87,7 +87,9 @@ func (f *Fleet) Failover() *ledger.Failover {
 func (f *Fleet) AgreedDown() bool { return f.Agreed != nil && f.Agreed.Down != nil }
 
 // HasDeposed reports whether the group has replaced a server as the primary, and has not seen it follow since.
-func (f *Fleet) HasDeposed(s *Server) bool { return f.Agreed != nil && f.Agreed.HasDeposed(s.Addr) }
+func (f *Fleet) HasDeposed(s *Server) bool {
+	return f.Agreed != nil && (s.deposed || f.Agreed.HasDeposed(s.Addr))
+}
 
 // PrimaryRestarted reports whether the process at the primary's address is not the one that the group remembers.
 func (f *Fleet) PrimaryRestarted() bool {
@@ -220,6 +222,7 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	if next.InfoAt == 0 {
 		next.Role = RolePrimary
 	}
+	old.deposed, next.deposed = f.AgreedLevel < 2 && (f.Deferred || f.Failover() != nil), false
 	f.Replicas = append(slices.DeleteFunc(f.Replicas, func(s *Server) bool { return s == next }), old)
 	f.Primary, f.Previous, f.MovedAt, f.Candidate, f.Deferred = next, old.Addr, f.Now, nil, false
 	next.Addr, next.Hidden = to, false

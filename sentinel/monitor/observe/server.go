@@ -41,6 +41,7 @@ type Server struct {
 	RefusedPromotion bool          // the order that it refuses was its promotion
 	VouchedRunID     string        // the process for whose data the group has vouched; package classify keeps it
 
+	deposed      bool          // stands in for the list of deposed primaries, which a ledger of level 1 lacks
 	refusedAt    time.Duration // of Troubles[Ordering]
 	busy         bool          // its last answer to PING was that a script runs
 	infosPending int
@@ -169,6 +170,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	}
 	if s.Role == RoleReplica {
 		s.sawUpstream(&before)
+		s.deposed = s.deposed && !s.LinkUp
 	}
 	if s.IsPrimary() {
 		f.discover()
