@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/sentinel/monitor/candidate"
+	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 	"valkey/sentinel/warning"
@@ -83,7 +84,7 @@ func (d *diagnosis) run() {
 	if !f.Timer.Due(d.lookAt) {
 		return
 	}
-	d.lookAt = f.Now + lookEvery
+	d.lookAt = env.Beat(f.Now, lookEvery)
 	f.Timer.At(d.lookAt)
 	note := func(w warning.Warning, after, every time.Duration) {
 		if f.Warnings.Lasts(w, f.Now, after, every) {

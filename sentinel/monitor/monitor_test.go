@@ -153,3 +153,37 @@ func TestStandingNamesItsObstacle(t *testing.T) {
 		t.Errorf("a slow disk is an obstacle: %s", why)
 	}
 }
+
+// idle returns a healthy fleet whose replicas were connected at different times.
+func idle(t *testing.T) (*stage, *watch) {
+	t.Helper()
+	e, w := staged(t, "m", []string{"10.0.0.2", "10.0.0.3"}, nothingMore)
+	for _, replica := range []string{"10.0.0.2:6379", "10.0.0.3:6379"} {
+		e.advance(1370 * time.Millisecond)
+		e.step(LinkDown{Link: e.link(replica), Conn: Commands})
+	}
+	e.advance(3 * time.Second)
+	return e, w
+}
+
+func TestIdleMonitorWakesOncePerSecond(t *testing.T) {
+	e, w := idle(t)
+	wakes := 0
+	for end := e.now + time.Minute; e.now < end; wakes++ {
+		for s := range w.fleet.Servers {
+			s.HeardHello()
+		}
+		e.now = e.mon.Deadline()
+		e.step(Tick{})
+	}
+	if infos := 3 * 6; wakes > 61+infos {
+		t.Errorf("it woke %d times in a minute", wakes)
+	}
+}
+
+func TestLookingAtAHealthyFleetAllocatesNothing(t *testing.T) {
+	_, w := idle(t)
+	if n := testing.AllocsPerRun(10, func() { w.diagnosis.lookAt = 0; w.run() }); n != 0 {
+		t.Errorf("a run allocates %v times", n)
+	}
+}

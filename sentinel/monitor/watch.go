@@ -192,8 +192,8 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 }
 
 // admits reports whether a hello may introduce a sentinel. Any on a server of a watched fleet may. One that was sent
-// directly may be meant for an earlier owner of this address, so it has to name a server of this fleet. The exception is
-// a sentinel that knows nothing but a dead address from before a failover: it has no other way to find its fleet.
+// directly may be meant for an earlier owner of this address, so it has to name a server of this fleet. The exception
+// is a sentinel that knows nothing but a dead address from before a failover: it has no other way to find its fleet.
 func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	f, primary := w.fleet, w.fleet.Primary
 	if via != nil {

@@ -8,6 +8,10 @@ import (
 // Resolution is the shortest time for which a Timer sleeps.
 const Resolution = time.Millisecond
 
+// Beat is the first multiple of period after t. Periodic work is due on beats, so that an idle monitor wakes once for
+// all its instances.
+func Beat(t, period time.Duration) time.Duration { return (t/period + 1) * period }
+
 // Timer runs a function at the earliest time that was asked for since its last run.
 //
 // The monitor's parts keep no timers for single purposes. Each run looks at everything afresh, and a part that has to

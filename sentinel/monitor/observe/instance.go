@@ -33,7 +33,7 @@ func (i *Instance) Publish(hold bool) {
 		return
 	}
 	if i.publishAt = f.Now + publishRetry; !hold && !i.Full() {
-		i.publishAt = f.Now + f.Timings.PublishPeriod
+		i.publishAt = env.Beat(f.Now, f.Timings.PublishPeriod)
 		a := f.Shown(f.Address())
 		hello := fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", cmp.Or(f.Global.AnnounceIP, i.localIP), f.port(), f.ID, f.Epoch,
 			f.Name, a.Host, a.Port, f.Config.ConfigEpoch)

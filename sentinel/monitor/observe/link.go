@@ -224,7 +224,7 @@ func (l *Link) run() {
 		l.expire(env.PubSub, max(l.conns[env.PubSub].since+t.MinLinkReconnectPeriod, l.lastHello+3*t.PublishPeriod))
 	}
 	period := min(pace.downAfter, t.PingPeriod)
-	if l.Up() && l.timer.Due(max(l.LastPong+period, l.lastPing+period/2)) {
+	if l.Up() && l.timer.Due(max(env.Beat(l.LastPong, period), l.lastPing+period/2)) {
 		if !l.Full() {
 			l.ping()
 		}
