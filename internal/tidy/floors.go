@@ -121,6 +121,8 @@ var rooms = []room{
 	{path: "server/primary", floor: 7, never: controlPlane},
 	{path: "server/replica/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/replica", floor: 7, never: controlPlane},
+	{path: "server/strict/core", floor: 3, may: []string{}, pure: true},
+	{path: "server/strict", floor: 7, never: controlPlane},
 	{path: "server", floor: 8, never: controlPlane},
 	{path: "sentinel", floor: 8, never: dataPlane},
 	{path: "cli/manual", floor: 0, may: []string{}, pure: true},

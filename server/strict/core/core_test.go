@@ -1,0 +1,141 @@
+package core
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+const (
+	lease = syncset.Lease
+	t0    = time.Hour
+)
+
+func number(round, count uint64) syncset.Number {
+	return syncset.Number{Round: round, Group: 1, Count: count}
+}
+
+func set(round, count uint64, runs ...string) syncset.Set {
+	x := syncset.Set{Number: number(round, count)}
+	for _, run := range runs {
+		x.Members = append(x.Members, syncset.Member{Run: run})
+	}
+	return x
+}
+
+// leader is process a, which has led a, b and c since t0 with a record that ends at offset 100.
+func leader(t *testing.T) (*Server, Data) {
+	t.Helper()
+	s, x := New(Identity{Run: "a"}, 1), set(5, 1, "a", "b", "c")
+	if !s.Take(x, Data{}) {
+		t.Fatal("the set is refused")
+	}
+	s.Lead(100, t0)
+	return s, Data{x, 100}
+}
+
+func want[T comparable](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: %v, want %v", what, got, want)
+	}
+}
+
+func TestTakesOnlyNewSetsOfThisProcess(t *testing.T) {
+	s, d := leader(t)
+	want(t, "another process's", s.Take(set(5, 2, "b", "a"), d), false)
+	s.Follow()
+	s.Promote()
+	want(t, "after a lost role", s.State(), syncset.Idle)
+	want(t, "the set that has ended", s.Take(d.Last, d), false)
+	want(t, "a later one", s.Take(set(5, 3, "a", "b"), d), true)
+	want(t, "one that it overtook", s.Take(set(5, 2, "a", "b"), d), false)
+	s.Rename(Identity{Run: "z"})
+	want(t, "after a loss of data", s.State(), syncset.Idle)
+	s.SetMin(0)
+	want(t, "in asynchronous mode", s.Take(set(5, 4, "z", "b"), d), false)
+}
+
+func TestCommitsWhatEveryMemberHas(t *testing.T) {
+	s, d := leader(t)
+	s.Acknowledged("b", 150)
+	s.Acknowledged("stranger", 150)
+	want(t, "one of two", s.Committed(), 0)
+	s.Acknowledged("c", 99)
+	want(t, "before the record", s.Committed(), 0)
+	s.Acknowledged("c", 120)
+	want(t, "both", s.Committed(), 120)
+	s.SetMin(3)
+	want(t, "too few members", s.Committed(), 0)
+	want(t, "their lease", s.LeaseLeft(t0), 0)
+	s.SetMin(1)
+	s.Take(set(5, 2, "a", "b"), d)
+	s.Lead(200, t0)
+	s.Acknowledged("b", 150)
+	want(t, "under the next set", s.Committed(), 0)
+	s.Acknowledged("b", 200)
+	want(t, "with its record", s.Committed(), 200)
+}
+
+func TestLeaseCountsFromTheSending(t *testing.T) {
+	s, d := leader(t)
+	s.Acknowledged("b", 100)
+	want(t, "one of two", s.Admit(t0), Wait)
+	want(t, "next probe", s.NextProbe(t0+lease/8), lease/8)
+	s.Probed(114, t0+lease/2)
+	s.Acknowledged("b", 114)
+	s.Acknowledged("c", 113)
+	want(t, "within the lease", s.Admit(t0+lease*97/100), Serve)
+	want(t, "within the margin", s.Admit(t0+lease*98/100), Wait)
+	want(t, "silent", slices.Equal(s.Report(d, t0+lease+1).Silent, []string{"c"}), true)
+	s.Acknowledged("c", 114)
+	want(t, "renewed", s.Admit(t0+lease), Serve)
+	s.HungUp("b")
+	want(t, "hung up", slices.Equal(s.Report(d, t0+lease).Silent, []string{"b"}), true)
+	want(t, "after standing still", s.Admit(t0+9*lease), Wait)
+	want(t, "out of patience", s.Admit(t0+9*lease+Patience), Refuse)
+}
+
+func TestWaitsOutItsGrant(t *testing.T) {
+	s, d := New(Identity{Run: "b"}, 1), Data{set(5, 2, "a", "b"), 100}
+	s.Follow()
+	s.Grant(t0)
+	s.Obey(syncset.Order{Verb: syncset.Lead, Set: set(5, 3, "b", "c")}, d)
+	wait := func() time.Duration { _, w, _ := s.Due(t0 + lease/4); return w }
+	want(t, "state", s.State(), syncset.Waiting)
+	want(t, "wait", wait(), lease*3/4)
+	s.Release(number(5, 1), d)
+	want(t, "released from another set", wait(), lease*3/4)
+	s.Release(number(5, 2), d)
+	want(t, "released", wait(), 0)
+}
+
+func TestPledge(t *testing.T) {
+	s, d := leader(t)
+	s.Pledge(number(4, 0), d)
+	want(t, "below the data", s.Report(d, t0).Pledge, syncset.Number{})
+	s.Take(set(5, 2, "a", "b"), d)
+	s.Obey(syncset.Order{Verb: syncset.Claim, Claim: number(7, 0)}, d)
+	s.Pledge(number(6, 0), d)
+	_, _, due := s.Due(t0)
+	want(t, "pledge", s.Report(d, t0).Pledge, number(7, 0))
+	want(t, "the set that waited", due, false)
+	want(t, "the set that it leads", s.State(), syncset.Leading)
+	want(t, "a set of a lower claim", s.Take(set(6, 1, "a", "b"), d), false)
+	want(t, "a set of the claim", s.Take(set(7, 1, "a", "b"), d), true)
+}
+
+func TestWelcomes(t *testing.T) {
+	s, own := New(Identity{Run: "b"}, 1), Data{set(5, 2, "a", "b"), 100}
+	want(t, "no record", s.Welcomes(Data{Offset: 900}, own), false)
+	want(t, "older set", s.Welcomes(Data{set(5, 1, "a"), 900}, own), false)
+	want(t, "lower offset", s.Welcomes(Data{own.Last, 99}, own), false)
+	want(t, "left strict mode", s.Welcomes(Data{set(5, 2), 900}, own), false)
+	want(t, "the same", s.Welcomes(own, own), true)
+	want(t, "newer set", s.Welcomes(Data{set(5, 3, "a"), 1}, own), true)
+	want(t, "nothing promised", s.Welcomes(Data{}, Data{set(5, 2), 100}), true)
+	s.SetMin(0)
+	want(t, "asynchronous", s.Welcomes(Data{}, own), true)
+}

@@ -1,0 +1,193 @@
+package core
+
+import (
+	"math"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+// never is a time so long ago that no lease reaches the present from there.
+const never = time.Duration(math.MinInt64 / 2)
+
+// Data is how new the server's data is. It is kept with the data, so the caller passes it in.
+type Data struct {
+	Last   syncset.Set // the last record
+	Offset int64       // of the replication stream
+}
+
+// Position orders it.
+func (d Data) Position() syncset.Position {
+	return syncset.Position{Set: d.Last.Number, Offset: d.Offset}
+}
+
+// Promised reports whether the data may hold writes that were acknowledged in strict mode.
+func (d Data) Promised() bool { return len(d.Last.Members) > 0 }
+
+// Identity is how sets name a process.
+type Identity struct{ Run, Data string }
+
+// Server is one process's part in strict mode.
+//
+// A group of sentinels issues numbered sets, each a primary and the replicas that hold every acknowledged write. It
+// promotes only members of its last set. The servers keep five rules:
+//
+//  1. A primary works only under a set that was issued to this very process ([Server.Take]). It first writes the set
+//     into its stream as a record ([Server.Lead]). Without a set it adds nothing to the stream, or its position would
+//     outrank true data. A set ends for good with the process or the role.
+//  2. A reply waits until every member has all that the command wrote or saw ([Server.Committed]), because any member
+//     may be promoted.
+//  3. The primary serves only while every member has acknowledged something that was sent less than a lease ago
+//     ([Server.Admit]). A member leads no sooner than a lease after it last took from the stream ([Server.Grant]). So a
+//     primary's reads end before its successor's writes begin.
+//  4. A position never goes back: a replica refuses a copy that is older than its data ([Server.Welcomes]). So whoever
+//     redirects servers can interrupt service, but destroys nothing.
+//  5. After a pledge the server takes no set of a lower claim ([Server.Pledge]). So a group that has the pledge of
+//     every member knows that its predecessor can promote none of them.
+//
+// Under appendfsync always, the caller syncs the log before it sends a record, an acknowledgement or a reply.
+type Server struct {
+	id        Identity
+	min       int // min-sync-replicas; 0 is asynchronous mode
+	following bool
+	pledge    syncset.Number
+	granted   time.Duration // when this server last took from a primary's stream
+	next      *syncset.Set  // to be led once that is a lease ago
+	term      *term         // nil unless it leads
+	lapsed    time.Duration // since when it is known not to serve; never if that is not known
+}
+
+// New is a process that has just started, as a primary without a set.
+func New(id Identity, minReplicas int) *Server {
+	return &Server{id: id, min: minReplicas, granted: never, lapsed: never}
+}
+
+// Identity is how sets name this process.
+func (s *Server) Identity() Identity { return s.id }
+
+// Rename gives the process another identity: it has found the data id in its files, or has lost data. Sets that name
+// the old identity no longer mean it.
+func (s *Server) Rename(id Identity) {
+	s.id = id
+	s.resign()
+}
+
+// SetMin changes min-sync-replicas. With 0 the set ends; pledge and grant still bind the process.
+func (s *Server) SetMin(n int) {
+	if s.min = n; n == 0 {
+		s.resign()
+	}
+}
+
+// Follow makes the server a replica, which ends its set. Replies that are still held have an unknown outcome.
+func (s *Server) Follow() {
+	s.following = true
+	s.resign()
+}
+
+// Promote makes the server a primary by anything but an order to lead. That gives it no set.
+func (s *Server) Promote() { s.following = false }
+
+func (s *Server) resign() { s.next, s.term, s.lapsed = nil, nil, never }
+
+// State is what the server does about sets.
+func (s *Server) State() syncset.State {
+	switch {
+	case s.following:
+		return syncset.Following
+	case s.term != nil:
+		return syncset.Leading
+	case s.next != nil:
+		return syncset.Waiting
+	default:
+		return syncset.Idle
+	}
+}
+
+// Pledge accepts a claim that is above all that the server knows. It does not end the set that the server leads.
+func (s *Server) Pledge(claim syncset.Number, d Data) {
+	if !claim.Above(s.pledge) || !claim.Above(d.Last.Number) {
+		return
+	}
+	s.pledge = claim
+	if s.next != nil && claim.Above(s.next.Number) {
+		s.next = nil
+	}
+}
+
+// Take accepts a set to lead, or reports that it does not. If it does, the caller stops following at once, and asks
+// [Server.Due] when to write the record.
+func (s *Server) Take(x syncset.Set, d Data) bool {
+	ours := s.min > 0 && x.Primary().Run == s.id.Run
+	newest := x.Number.Above(d.Last.Number) && (s.next == nil || x.Number.Above(s.next.Number))
+	if !ours || !newest || !x.Number.Above(s.pledge) {
+		return false
+	}
+	if s.term == nil && s.next == nil {
+		s.lapsed = never // service is near: commands wait for it
+	}
+	s.following, s.next = false, &x
+	return true
+}
+
+// Grant notes that a replica has taken something from its primary, and is about to acknowledge it. The primary counts
+// its lease from the sending, which was earlier, so an acknowledgement that leaves late extends nothing.
+func (s *Server) Grant(now time.Duration) { s.granted = now }
+
+// Release is a primary's word that it has ended a set. If that is the set in this server's data, no lease is left to
+// wait for.
+func (s *Server) Release(ended syncset.Number, d Data) {
+	if ended == d.Last.Number {
+		s.granted = never
+	}
+}
+
+// Due returns the set that was taken, and how long to wait before leading it. ok is false if there is none.
+func (s *Server) Due(now time.Duration) (x syncset.Set, wait time.Duration, ok bool) {
+	if s.next == nil {
+		return syncset.Set{}, 0, false
+	}
+	return *s.next, max(s.granted+syncset.Lease-now, 0), true
+}
+
+// Lead begins the set that is due. The caller has appended its record, which ends at an offset, and sends it no
+// earlier than now. Replies that are held stay so, and wait for the new members.
+func (s *Server) Lead(recordEnd int64, now time.Duration) {
+	s.term, s.next = newTerm(*s.next, recordEnd, now), nil
+}
+
+// Welcomes reports whether a copy may replace the server's data. The caller keeps the data until the whole copy has
+// arrived.
+func (s *Server) Welcomes(offered, own Data) bool {
+	switch {
+	case s.min == 0 || !own.Promised():
+		return true
+	case offered.Last.Number != own.Last.Number:
+		return offered.Last.Number.Above(own.Last.Number)
+	default: // a primary that left strict mode may have begun from less than this server has
+		return offered.Promised() && offered.Offset >= own.Offset
+	}
+}
+
+// Obey carries out an order. With true, the caller does what [Server.Take] asks for. It answers with [Server.Report].
+func (s *Server) Obey(o syncset.Order, d Data) (taken bool) {
+	if o.Verb == syncset.Claim {
+		s.Pledge(o.Claim, d)
+	}
+	return o.Verb == syncset.Lead && s.Take(o.Set, d)
+}
+
+// Report is what a sentinel is told.
+func (s *Server) Report(d Data, now time.Duration) syncset.Report {
+	r := syncset.Report{
+		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
+		Leased: s.LeaseLeft(now) > 0,
+	}
+	if s.next != nil {
+		r.Next = s.next.Number
+	}
+	if s.term != nil {
+		r.Silent = s.term.silent(now)
+	}
+	return r
+}

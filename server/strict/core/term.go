@@ -1,0 +1,157 @@
+package core
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+const (
+	// ProbePeriod is how often a primary adds something to its stream to renew the lease.
+	ProbePeriod = syncset.Lease / 4
+	// Patience is how long commands and held replies wait for a lease.
+	Patience = 2 * syncset.Lease
+	// trusted is the part of a lease that the primary uses: each of two clocks may be 1 % off.
+	trusted = syncset.Lease * 98 / 100
+)
+
+// term is a primary's time under one set.
+type term struct {
+	began     time.Duration
+	recordEnd int64
+	replicas  []replica
+	probes    []probe // of the last lease, oldest first
+}
+
+// replica is what the primary knows of another member.
+type replica struct {
+	run    string
+	acked  int64         // 0 until it has the record
+	heard  time.Duration // when the newest probe that it has acknowledged was sent
+	hungUp bool
+}
+
+// probe says that the byte before an offset was not sent before a time.
+type probe struct {
+	end  int64
+	sent time.Duration
+}
+
+func newTerm(x syncset.Set, recordEnd int64, now time.Duration) *term {
+	t := &term{began: now, recordEnd: recordEnd, probes: []probe{{recordEnd, now}}}
+	for _, m := range x.Replicas() {
+		t.replicas = append(t.replicas, replica{run: m.Run, heard: never})
+	}
+	return t
+}
+
+func (t *term) silent(now time.Duration) (runs []string) {
+	for _, r := range t.replicas {
+		if r.hungUp || now-max(r.heard, t.began) > syncset.Lease {
+			runs = append(runs, r.run)
+		}
+	}
+	return runs
+}
+
+// member finds a replica of the set that the server leads, or returns nil.
+func (s *Server) member(run string) *replica {
+	if s.term == nil {
+		return nil
+	}
+	for i := range s.term.replicas {
+		if r := &s.term.replicas[i]; r.run == run {
+			return r
+		}
+	}
+	return nil
+}
+
+// complete reports whether the server leads a set that has as many replicas as its directive asks for.
+func (s *Server) complete() bool { return s.term != nil && len(s.term.replicas) >= s.min }
+
+// NextProbe is how long a server that leads may wait before its next probe.
+func (s *Server) NextProbe(now time.Duration) time.Duration {
+	return max(s.term.probes[len(s.term.probes)-1].sent+ProbePeriod-now, 0)
+}
+
+// Probed notes that a server that leads has appended something, up to an offset, and sends it no earlier than now.
+func (s *Server) Probed(end int64, now time.Duration) {
+	t := s.term
+	t.probes = slices.DeleteFunc(t.probes, func(p probe) bool { return now-p.sent > syncset.Lease })
+	t.probes = append(t.probes, probe{end, now})
+}
+
+// Acknowledged takes a process's word that it has this server's stream up to an offset. Only members count, and only
+// once they have the record of the present set.
+func (s *Server) Acknowledged(run string, offset int64) {
+	r := s.member(run)
+	if r == nil || offset < s.term.recordEnd {
+		return
+	}
+	r.acked, r.hungUp = max(r.acked, offset), false
+	for _, p := range s.term.probes {
+		if p.end <= offset {
+			r.heard = max(r.heard, p.sent)
+		}
+	}
+}
+
+// HungUp notes that a process has closed its link. It is reported as silent at once, and stays a member.
+func (s *Server) HungUp(run string) {
+	if r := s.member(run); r != nil {
+		r.hungUp = true
+	}
+}
+
+// Committed is the offset up to which every member has the stream, or 0. A reply may leave once that covers its mark.
+func (s *Server) Committed() int64 {
+	if !s.complete() {
+		return 0
+	}
+	least := int64(math.MaxInt64)
+	for _, r := range s.term.replicas {
+		least = min(least, r.acked)
+	}
+	return least
+}
+
+// LeaseLeft is for how long no other server can lead; 0 without a lease.
+func (s *Server) LeaseLeft(now time.Duration) time.Duration {
+	if !s.complete() {
+		return 0
+	}
+	oldest := now
+	for _, r := range s.term.replicas {
+		oldest = min(oldest, r.heard)
+	}
+	return max(oldest+trusted-now, 0)
+}
+
+// Verdict is what a primary does with commands on data.
+type Verdict uint8
+
+// The verdicts.
+const (
+	Serve  Verdict = iota
+	Wait           // for a set or a lease
+	Refuse         // it has waited for Patience; held replies end with an unknown outcome
+)
+
+// Admit decides about the commands that were received before now. Patience counts from when the lapse was noticed, so
+// that a primary that has stood still can renew its lease before it refuses anything.
+func (s *Server) Admit(now time.Duration) Verdict {
+	if s.LeaseLeft(now) > 0 {
+		s.lapsed = never
+		return Serve
+	}
+	if s.lapsed == never {
+		s.lapsed = now
+	}
+	if now-s.lapsed < Patience {
+		return Wait
+	}
+	return Refuse
+}
