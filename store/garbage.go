@@ -34,6 +34,9 @@ func (s *Store) KeepPace() {
 	}
 }
 
+// keepPace is apart so that KeepPace is inlined.
+//
+//go:noinline
 func (s *Store) keepPace() {
 	for s.allocated() > s.ceiling && s.freeGarbage(freeAtOnce) {
 		continue

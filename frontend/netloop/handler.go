@@ -65,7 +65,7 @@ func (r *Round) Take(i int) bool {
 		return false
 	}
 	c.taken += cmd.Size
-	if cmd.Err != nil && !errors.Is(cmd.Err, ErrNoMemory) {
+	if cmd.Err != nil {
 		c.flags |= failed
 	}
 	return true

@@ -129,9 +129,9 @@ func (l *Loop) discard(c *Conn) {
 	}
 	switch {
 	case err != nil:
-		l.report(Command{Conn: c, Err: err, Args: [][]byte{c.in[c.start:]}})
-	case done:
 		c.flags &^= skipping
+		l.report(Command{Conn: c, Err: err, Args: [][]byte{c.in[c.start:]}})
+	case done: // settle ends the skipping
 		l.report(Command{Conn: c, Err: ErrNoMemory})
 	}
 }

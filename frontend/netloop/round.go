@@ -59,7 +59,10 @@ func (l *Loop) settle(t *touch) {
 		l.keep(c, rest)
 	}
 	if c.flags&failed != 0 {
-		c.CloseAfterFlush()
+		if c.flags&skipping == 0 {
+			c.CloseAfterFlush()
+		}
+		c.flags &^= failed | skipping
 	}
 	if waiting && c.flags&held == 0 {
 		l.queueBacklog(c)

@@ -15,6 +15,8 @@ type Writer struct {
 	Shared []Shared // parts of the replies that lie elsewhere, in order
 	Proto  int
 	Late   bool // a header was put in afterwards (see Later); the owner clears it
+
+	long forecast
 }
 
 // Shared is a part of the replies that is not copied into Buf, since others hold the same bytes: it stands in front of
@@ -150,18 +152,6 @@ func (w *Writer) Bulk(b []byte) {
 	w.crlf()
 }
 
-// longReply is the length from which Buf doubles when it is full. append adds a quarter, and so would copy a reply of
-// a million elements five times over.
-const longReply = 128 << 10
-
-// reserve makes room for a string of n bytes and for the headers around it.
-func (w *Writer) reserve(n int) {
-	const headers = 64
-	if need := len(w.Buf) + n + headers; need > cap(w.Buf) {
-		w.Buf = append(make([]byte, 0, max(need, 2*len(w.Buf))), w.Buf...)
-	}
-}
-
 // BulkString writes a string of any bytes.
 func (w *Writer) BulkString(s string) {
 	w.header('$', len(s))
@@ -194,13 +184,22 @@ func (w *Writer) NullArray() {
 }
 
 // Array announces n elements.
-func (w *Writer) Array(n int) { w.header('*', n) }
+func (w *Writer) Array(n int) {
+	w.expect(n)
+	w.header('*', n)
+}
 
 // Map announces n pairs of key and value; in RESP2 an array of 2n elements.
-func (w *Writer) Map(n int) { w.header(w.mapKind(n)) }
+func (w *Writer) Map(n int) {
+	w.expect(2 * n)
+	w.header(w.mapKind(n))
+}
 
 // Set announces n elements without order; in RESP2 an array.
-func (w *Writer) Set(n int) { w.header(w.setKind(), n) }
+func (w *Writer) Set(n int) {
+	w.expect(n)
+	w.header(w.setKind(), n)
+}
 
 // Push announces an out-of-band message of n elements; in RESP2, where pub/sub messages come as arrays, an array.
 func (w *Writer) Push(n int) {

@@ -8,6 +8,8 @@ type Transaction struct {
 	Flags uint64 // the union of the queued commands' flags, as command.Flag bits
 	// Lacks are the flags that at least one queued command has not.
 	Lacks uint64
+	// Releases end the use of huge requests that are queued where they were received.
+	Releases []func()
 }
 
 // Add notes the flags of a command that is queued.
@@ -17,9 +19,14 @@ func (t *Transaction) Add(flags uint64) {
 }
 
 // Forget drops what is queued; the transaction stays open, to fail.
-func (t *Transaction) Forget() { t.Queue, t.Flags, t.Lacks = nil, 0, 0 }
+func (t *Transaction) Forget() {
+	for _, release := range t.Releases {
+		release()
+	}
+	t.Queue, t.Flags, t.Lacks, t.Releases = nil, 0, 0, nil
+}
 
-// Queued is one command of a transaction: arguments copied out of the read buffer.
+// Queued is one command of a transaction: its arguments outlive the read buffer.
 type Queued struct {
 	Argv [][]byte
 }

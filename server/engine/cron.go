@@ -63,7 +63,7 @@ func (e *Engine) After() (nextMs int64, more bool) {
 	if e.blocked.anyReady() { // keys that went in the background, or were loaded
 		e.serveReady()
 	}
-	more = e.Store.Reclaim(reclaimSlice)
+	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaimSlice)
 	more = e.stepTasks() || more
 	nextMs = e.endWaits()
 	for _, ms := range [...]int64{e.compact(), e.release()} {

@@ -56,8 +56,8 @@ func (e *Engine) Replay(p *Prepared) error {
 
 // callAgain is call without what others are told of a command.
 func (e *Engine) callAgain(c *Call) {
-	if e.limited && !e.affordable(c) {
-		c.run = (*Call).Starved
+	if e.limited {
+		e.prepareMemory(c)
 	}
 	if err := c.run(c); err != nil {
 		e.fail(c, err)

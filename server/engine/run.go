@@ -17,8 +17,8 @@ func (e *Engine) call(c *Call) {
 	if invariant.Enabled {
 		e.checkBegin()
 	}
-	if e.limited && !e.affordable(c) {
-		c.run = (*Call).Starved
+	if e.limited || c.Size >= prefaultMin {
+		e.prepareMemory(c)
 	}
 	err := c.run(c)
 	e.Store.KeepPace()

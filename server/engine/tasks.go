@@ -62,20 +62,26 @@ func (c *Call) MayDefer() bool {
 func (c *Call) Defer(t Task) {
 	cl, b := c.Client, &session.Block{Kind: session.BlockTask, StartedNs: c.StartNs}
 	var release func()
-	if r, ok := cl.Link.(retainer); ok && c.Size > 0 { // a command that has waited has no size, and is a copy already
-		release = r.Retain(c.Size)
-	}
-	if release != nil {
-		b.Argv, cl.ArgvBytes = slices.Clone(c.Argv), c.Size
-	} else {
-		b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
-	}
+	b.Argv, cl.ArgvBytes, release = c.keepArgv(true)
 	cl.Block = b
 	if cl.Obeyed {
 		c.tasks.obeyed = clientTask{t, cl, release}
 		return
 	}
 	c.tasks.waiting = append(c.tasks.waiting, clientTask{t, cl, release})
+}
+
+// keepArgv returns arguments that outlive the batch, with their size. Those of a huge request stay where they were
+// received, until release, if inPlace allows; the others are a copy, and release is nil.
+func (c *Call) keepArgv(inPlace bool) (argv [][]byte, size int, release func()) {
+	// A command that has waited has no size, and is a copy already.
+	if r, ok := c.Client.Link.(retainer); ok && inPlace && c.Size > 0 {
+		if release = r.Retain(c.Size); release != nil {
+			return slices.Clone(c.Argv), c.Size, release
+		}
+	}
+	argv, size = session.CopyArgv(c.Argv)
+	return argv, size, nil
 }
 
 // Deferred returns the finished task of the command, or nil.

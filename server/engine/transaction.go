@@ -10,8 +10,11 @@ import (
 func (e *Engine) queue(c *Call) {
 	tx := c.Client.Multi
 	if !tx.Dirty && !c.Client.DirtyCAS {
-		argv, n := session.CopyArgv(c.Argv)
+		argv, n, release := c.keepArgv(!c.Client.Obeyed) // a primary's stream keeps a request only while it waits
 		tx.Queue = append(tx.Queue, session.Queued{Argv: argv})
+		if release != nil {
+			tx.Releases = append(tx.Releases, release)
+		}
 		c.Client.QueuedBytes += n + len(argv)*sliceBytes
 		tx.Add(uint64(c.flags))
 		if db, ok := selected(c); ok {
@@ -36,6 +39,9 @@ func (c *Call) BeginMulti() {
 
 // Discard ends the transaction and its watches without running anything.
 func (e *Engine) Discard(cl *session.Client) {
+	if cl.Multi != nil {
+		cl.Multi.Forget()
+	}
 	cl.Multi = nil
 	cl.QueuedBytes = 0
 	cl.DirtyCAS = false
@@ -75,7 +81,9 @@ func (e *Engine) Exec(c *Call) error {
 		e.Discard(cl)
 		return errExecRefused(c.Starved())
 	}
-	tx := cl.Multi
+	tx := *cl.Multi // the client may be disconnected while a script has yielded
+	cl.Multi.Releases = nil
+	defer tx.Forget()
 	e.Unwatch(cl)
 	cl.DenyBlocking = true
 	mark := len(c.Reply.Buf)

@@ -160,8 +160,8 @@ func (a *Arena) AllocRoom(n, written int) Ref {
 		return a.Alloc(n)
 	}
 	r, was := a.allocLarge(n)
-	if start := int(r) << 3; was != spanDirty && written >= populateMin {
-		a.populate(start, start+written)
+	if was != spanDirty && written >= populateMin {
+		a.populate(a.Bytes(r, written))
 	}
 	return r
 }

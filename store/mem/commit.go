@@ -104,23 +104,24 @@ func (a *Arena) Prefault(n int) int {
 	touched := 0
 	for from < to {
 		step := min(to-from, prefaultChunkPages)
-		start, end := int(from)<<pageShift, int(from+step)<<pageShift
-		if !a.populate(start, end) {
-			for at := start; at < end; at += pageBytes { // the owner may be writing there by now
-				atomic.AddUint32(At[uint32](a, Ref(at>>3)), 0)
-			}
-		}
+		a.populate(a.between(int(from)<<pageShift, int(from+step)<<pageShift))
 		from += step
 		a.populated.Store(from)
-		touched += end - start
+		touched += int(step) << pageShift
 	}
 	return touched
 }
 
-// populate makes the bytes at offsets start..end resident in one system call, without changing them. Linux can do that
-// from 5.14 on.
-func (a *Arena) populate(start, end int) bool {
-	return a.advise(a.between(roundDown(start, a.systemPage), end), unix.MADV_POPULATE_WRITE) == nil
+// populate makes bytes of the arena resident, beginning at a page. It does not change them, as another goroutine may be
+// writing there.
+func (a *Arena) populate(b []byte) {
+	start := int(a.RefOf(b)) << 3
+	if a.advise(a.between(roundDown(start, a.systemPage), start+len(b)), unix.MADV_POPULATE_WRITE) == nil {
+		return
+	}
+	for at := 0; at < len(b); at += pageBytes { // Linux before 5.14
+		atomic.AddUint32((*uint32)(unsafe.Pointer(&b[at])), 0)
+	}
 }
 
 // between returns the bytes at offsets start..end.
