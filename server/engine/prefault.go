@@ -12,7 +12,7 @@ import (
 
 const (
 	// prefaultMin is the size of a request from which on that is done.
-	prefaultMin = 8 << 20
+	prefaultMin = 16 << 20
 	// prefaultStep is how many bytes a step makes resident.
 	prefaultStep = 64 << 10
 	// prefaultPage is the smallest page of any system.
