@@ -41,9 +41,9 @@ type Input interface{ happen(n *Node) }
 // Node is one sentinel's part in the group. It connects the parts and holds no rules of its own. It is not safe for
 // concurrent use.
 //
-// Every step has the same order: the peers get their status, the input goes to the part that it concerns, raft does
-// what that calls for, and the announcement goes out if it has changed. After a tick or an announcement the lifecycle
-// may make one transition, and a leader one change of membership.
+// Every step has the same order: the peers get their status, the input goes to the part that it concerns, and raft does
+// what that calls for. After a tick or an announcement the lifecycle may make one transition, and a leader one change
+// of membership. Take adds this sentinel's announcement if it has changed.
 type Node struct {
 	services
 	machine Machine
@@ -82,15 +82,15 @@ func (n *Node) Step(now time.Duration, in Input) {
 	n.observe(now)
 	in.happen(n)
 	n.settle()
+}
+
+// Take gives what is to be done since the last Take.
+func (n *Node) Take() Effects {
 	if a := n.Announcement(); !n.life.Is(lifecycle.Switching) && n.transport.Due(a) {
 		for _, p := range n.table.Links() {
 			n.announce(p.ID, a)
 		}
 	}
-}
-
-// Take gives what is to be done since the last Take.
-func (n *Node) Take() Effects {
 	out := *n.out
 	out.Write, out.Sends = n.disk.next(n.table.Now), n.transport.Outbox
 	*n.out, n.transport.Outbox = Effects{}, nil
@@ -129,7 +129,7 @@ func (n *Node) logView() lifecycle.Log {
 	return view
 }
 
-// settle lets raft finish its work, and makes the transitions that the log has brought about.
+// settle lets raft finish its work, and brings the other parts up to date with it.
 func (n *Node) settle() {
 	if n.log != nil {
 		n.log.drain()
@@ -138,6 +138,7 @@ func (n *Node) settle() {
 	n.observe(n.table.Now)
 }
 
+// followLog makes the transitions that the log has brought about.
 func (n *Node) followLog(log *consensus) {
 	n.knewLeader = n.knewLeader || log.leader != 0
 	if log.state.roster != nil && !n.life.Is(lifecycle.Member) {

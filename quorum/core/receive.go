@@ -19,9 +19,8 @@ func (c *consensus) receive(from string, m wire.Message) error {
 	if m.Notice != nil {
 		return c.receiveNotice(from, m.Notice)
 	}
-	forThisIdentity := m.Group == c.group && m.Raft.GetTo() == c.state.self // not an earlier one at this address
-	if !forThisIdentity {
-		return nil
+	if m.Group != c.group || m.Raft.GetTo() != c.state.self {
+		return nil // it is for an earlier identity, or for another member that had this address
 	}
 	if err := c.receiveRaft(from, m.Raft); err != nil {
 		return fmt.Errorf("%s: %w", m.Raft.GetType(), err)

@@ -309,7 +309,8 @@ func (t *Table) Links() (out []Contact) {
 }
 
 // Neighbors gives what this member's announcement says about others.
-func (t *Table) Neighbors() (out []wire.Neighbor) {
+func (t *Table) Neighbors() []wire.Neighbor {
+	out := make([]wire.Neighbor, 0, len(t.Live))
 	for _, m := range t.Members {
 		if p := t.Get(m.ID); m.Raft != t.Self.Raft {
 			out = append(out, wire.Neighbor{ID: m.ID, Addr: m.Addr, Raft: m.Raft, Heard: p != nil && p.Direct})

@@ -35,8 +35,8 @@ type Transport struct {
 	Table  *Table
 	Outbox []Send // the owner empties it
 
-	announced   wire.Announcement
-	announcedAt time.Duration
+	announced, current wire.Announcement // both here, so that comparing them allocates nothing
+	announcedAt        time.Duration
 }
 
 // Send queues a message. It reports true for a snapshot that goes through relays only: its fate is not reported.
@@ -124,7 +124,8 @@ func (tr *Transport) accept(from string, via *Peer) bool {
 
 // Due reports whether an announcement has to be sent to all: it has changed, or AnnounceEvery has passed.
 func (tr *Transport) Due(a wire.Announcement) bool {
-	if tr.Table.Now-tr.announcedAt < AnnounceEvery && reflect.DeepEqual(a, tr.announced) {
+	tr.current = a
+	if tr.Table.Now-tr.announcedAt < AnnounceEvery && reflect.DeepEqual(&tr.current, &tr.announced) {
 		return false
 	}
 	tr.announced, tr.announcedAt = a, tr.Table.Now
