@@ -1,56 +1,13 @@
-// Command valkey-check-aof looks through an append-only file and repairs its end.
+// Command valkey-check-aof checks an append-only file and repairs its end.
 package main
 
 import (
-	"bufio"
-	"fmt"
-	"io"
 	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
-	"time"
 
-	"valkey/cmd/internal/pages"
-	"valkey/cmd/internal/stamp"
-	"valkey/internal/vfs"
-	"valkey/server/aof"
+	"valkey/cmd/internal/checkaof"
 )
 
-// version is stamped by the build.
+// version is stamped by the Makefile.
 var version string
 
-func main() { os.Exit(run(os.Args, os.Stdin, os.Stdout)) }
-
-func run(argv []string, in io.Reader, out io.Writer) int {
-	o := aof.CheckOptions{NowMs: time.Now().UnixMilli(), Confirm: func() bool {
-		answer, _ := bufio.NewReader(in).ReadString('\n') // none is no
-		return strings.HasPrefix(strings.ToLower(answer), "y")
-	}}
-	words := argv[1:]
-	switch {
-	case len(words) == 1 && (words[0] == "-v" || words[0] == "--version"):
-		_, _ = fmt.Fprintf(out, "valkey-check-aof %s\n", stamp.Version(version))
-		return 0
-	case len(words) == 1 && (words[0] == "-h" || words[0] == "--help"):
-		page := pages.CheckAOF()
-		page.WriteHelp(out, filepath.Base(argv[0]))
-		return 0
-	case len(words) == 1:
-	case len(words) == 2 && words[0] == "--fix":
-		o.Fix = true
-	case len(words) == 3 && words[0] == "--truncate-to-timestamp":
-		var err error
-		if o.Until, err = strconv.ParseInt(words[1], 10, 64); err != nil {
-			_, _ = fmt.Fprintln(out, "Invalid timestamp, aborting...")
-			return 1
-		}
-	default:
-		_, _ = fmt.Fprintf(out, "Usage: %s [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>\n", argv[0])
-		return 1
-	}
-	if err := aof.Check(vfs.OS{}, words[len(words)-1], o, out); err != nil {
-		return 1
-	}
-	return 0
-}
+func main() { os.Exit(checkaof.Main(version)) }

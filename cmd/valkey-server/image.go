@@ -8,11 +8,13 @@ import (
 
 	"valkey/cli/benchmark"
 	"valkey/cli/console"
+	"valkey/cmd/internal/checkaof"
+	"valkey/cmd/internal/checkrdb"
 	"valkey/cmd/internal/container"
 )
 
-// main is the entrypoint, a server, the client or the benchmark of the container image, depending on the name that it
-// is called by. Sharing one binary keeps the image small.
+// main is the entrypoint, a server or a tool of the container image, depending on the name that it is called by.
+// Sharing one binary keeps the image small.
 func main() {
 	switch filepath.Base(os.Args[0]) {
 	case "entrypoint", "docker-entrypoint.sh":
@@ -21,6 +23,10 @@ func main() {
 		os.Exit(console.Main(os.Args))
 	case "valkey-benchmark", "redis-benchmark":
 		os.Exit(benchmark.Main(os.Args))
+	case "valkey-check-rdb", "redis-check-rdb":
+		os.Exit(checkrdb.Main(version))
+	case "valkey-check-aof", "redis-check-aof":
+		os.Exit(checkaof.Main(version))
 	default:
 		os.Exit(dataServer(true))
 	}

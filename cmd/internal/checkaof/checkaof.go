@@ -1,0 +1,54 @@
+// Package checkaof is valkey-check-aof, which checks an append-only file and repairs its end.
+package checkaof
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/cmd/internal/pages"
+	"valkey/cmd/internal/stamp"
+	"valkey/internal/vfs"
+	"valkey/server/aof"
+)
+
+// Main runs the program and gives its exit code. version is what the Makefile has linked in.
+func Main(version string) int { return run(version, os.Args, os.Stdin, os.Stdout) }
+
+func run(version string, argv []string, in io.Reader, out io.Writer) int {
+	o := aof.CheckOptions{NowMs: time.Now().UnixMilli(), Confirm: func() bool {
+		answer, _ := bufio.NewReader(in).ReadString('\n') // none is no
+		return strings.HasPrefix(strings.ToLower(answer), "y")
+	}}
+	words := argv[1:]
+	switch {
+	case len(words) == 1 && (words[0] == "-v" || words[0] == "--version"):
+		_, _ = fmt.Fprintf(out, "valkey-check-aof %s\n", stamp.Version(version))
+		return 0
+	case len(words) == 1 && (words[0] == "-h" || words[0] == "--help"):
+		page := pages.CheckAOF()
+		page.WriteHelp(out, filepath.Base(argv[0]))
+		return 0
+	case len(words) == 1:
+	case len(words) == 2 && words[0] == "--fix":
+		o.Fix = true
+	case len(words) == 3 && words[0] == "--truncate-to-timestamp":
+		var err error
+		if o.Until, err = strconv.ParseInt(words[1], 10, 64); err != nil {
+			_, _ = fmt.Fprintln(out, "Invalid timestamp, aborting...")
+			return 1
+		}
+	default:
+		_, _ = fmt.Fprintf(out, "Usage: %s [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>\n", argv[0])
+		return 1
+	}
+	if err := aof.Check(vfs.OS{}, words[len(words)-1], o, out); err != nil {
+		return 1
+	}
+	return 0
+}
