@@ -12,7 +12,7 @@ import (
 // An empty one is a keepalive; only peers after WireLegacy get any.
 
 // errFrame says that what came is not a frame: the connection cannot be read any further.
-var errFrame = errors.New("quorum: link: damaged or oversized frame")
+var errFrame = errors.New("damaged or oversized frame")
 
 const linkHeader = 8
 

@@ -59,7 +59,7 @@ type published struct {
 type call struct{ answer chan core.Answer }
 
 // errLinks says that peers dial faster than they are served.
-var errLinks = errors.New("quorum: too many links at a time")
+var errLinks = errors.New("too many links at a time")
 
 // Open reads the member's folder and prepares it; the machine gets the last snapshot. Nothing runs before Run.
 func Open(o Options) (*Group, error) {
@@ -67,7 +67,7 @@ func Open(o Options) (*Group, error) {
 		o.FS = vfs.OS{}
 	}
 	if o.ID == "" || o.Machine == nil || o.Dial == nil {
-		return nil, errors.New("quorum: Options lack ID, Machine or Dial")
+		return nil, errors.New("Options lack ID, Machine or Dial")
 	}
 	disk, cut, err := openLog(o.FS, o.Dir, o.ID)
 	if err != nil {

@@ -161,7 +161,7 @@ func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, greet
 	}
 	if err == nil && p.ID != "" && reply.from != p.ID {
 		l.g.Saw([]Peer{{ID: reply.from, Addr: p.Addr}}) // in the place of the one that is wanted, perhaps
-		err = errors.New("quorum: link: another member answers there: " + reply.from)
+		err = errors.New("another member answers there: " + reply.from)
 	}
 	if err != nil {
 		conn.Close()

@@ -47,7 +47,7 @@ type CorruptError struct {
 
 // Error says where, why, and what an operator can do.
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("quorum: %s is damaged at offset %d: %s; to continue without it, move its folder away and start: "+
+	return fmt.Sprintf("%s is damaged at offset %d: %s; to continue without it, move its folder away and start: "+
 		"this sentinel then joins its group as a new member", e.File, e.Offset, e.Reason)
 }
 
@@ -59,7 +59,7 @@ type NewerError struct {
 
 // Error says what an operator can do.
 func (e *NewerError) Error() string {
-	return fmt.Sprintf("quorum: %s has version %d, and this release reads up to version %d; start the newer release, or "+
+	return fmt.Sprintf("%s has version %d, and this release reads up to version %d; start the newer release, or "+
 		"move its folder away: this sentinel then joins its group as a new member", e.File, e.Version, wire.BatchVersion)
 }
 
@@ -81,14 +81,14 @@ type diskLog struct {
 // write were dropped.
 func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 	if err := fsys.MkdirAll(dir, 0o700); err != nil {
-		return nil, 0, fmt.Errorf("quorum: make the folder: %w", err)
+		return nil, 0, fmt.Errorf("make the folder: %w", err)
 	}
 	if err := fsys.SyncDir(path.Dir(dir)); err != nil {
-		return nil, 0, fmt.Errorf("quorum: make the folder: %w", err)
+		return nil, 0, fmt.Errorf("make the folder: %w", err)
 	}
 	l := &diskLog{fsys: fsys, dir: dir, next: 1}
 	if l.lock, err = fsys.OpenAppend(path.Join(dir, lockName), 0o600); err != nil {
-		return nil, 0, fmt.Errorf("quorum: %w", err)
+		return nil, 0, err
 	}
 	defer func() {
 		if err != nil {
@@ -96,11 +96,11 @@ func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 		}
 	}()
 	if err := vfs.Lock(l.lock); err != nil {
-		return nil, 0, fmt.Errorf("quorum: %s is in use by another process: %w", dir, err)
+		return nil, 0, fmt.Errorf("the log is in use by another process: %w", err)
 	}
 	durable, err := l.mark.open(fsys, path.Join(dir, markName))
 	if err != nil {
-		return nil, 0, fmt.Errorf("quorum: read the log's mark: %w", err)
+		return nil, 0, fmt.Errorf("read the log's mark: %w", err)
 	}
 	name := path.Join(dir, logName)
 	data, err := vfs.ReadFile(fsys, name, logMax)
@@ -109,7 +109,7 @@ func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 		return nil, 0, &CorruptError{name, 0, fmt.Sprintf("it is missing, and write %d was durable", durable)}
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
-		return nil, 0, fmt.Errorf("quorum: read the log: %w", err)
+		return nil, 0, fmt.Errorf("read the log: %w", err)
 	default:
 		if l.state, l.next, cut, err = readLog(name, data); err == nil {
 			if why := l.state.Check(); why != nil {
@@ -253,7 +253,7 @@ func (l *diskLog) append(batches []wire.Batch) error {
 		return l.rewrite()
 	}
 	if err := l.write(l.file); err != nil {
-		return fmt.Errorf("quorum: write the log: %w", err)
+		return fmt.Errorf("write the log: %w", err)
 	}
 	l.mark.set(l.next - 1)
 	return nil
@@ -288,7 +288,7 @@ func (l *diskLog) write(f vfs.File) error {
 func (l *diskLog) rewrite() (err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("quorum: rewrite the log: %w", err)
+			err = fmt.Errorf("rewrite the log: %w", err)
 		}
 	}()
 	temp, name := path.Join(l.dir, tempName), path.Join(l.dir, logName)

@@ -52,7 +52,7 @@ var (
 	// ErrTooLarge says that an entry exceeds the limit.
 	ErrTooLarge = core.ErrTooLarge
 	// ErrClosed says that Run has ended.
-	ErrClosed = errors.New("quorum: closed")
+	ErrClosed = errors.New("the group's log is closed")
 )
 
 // TickEvery is how often a member does its periodic work.

@@ -6,7 +6,6 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
-	"valkey/frontend/shell"
 	"valkey/quorum"
 	"valkey/sentinel/monitor"
 )
@@ -135,7 +134,7 @@ func refusal(err error) resp.Error {
 			return r.text
 		}
 	}
-	return session.Errorf("%s", shell.PlainError(err))
+	return session.Errorf("%v", err)
 }
 
 // errTooFew is CKQUORUM's refusal, in stock Sentinel's words.

@@ -3,7 +3,6 @@ package sentinel
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"valkey/configs"
-	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/internal/wake"
 	"valkey/quorum"
@@ -44,12 +42,12 @@ func (s *Sentinel) join() error {
 	s.group, err = quorum.Open(o)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC) {
 		// Valkey's sentinel runs there. To the group this is a sentinel that loses its folder at each restart.
-		s.log.Warn().Msg(warning.LogInMemory.With(shell.PlainError(err)).String())
+		s.log.Warn().Msg(warning.LogInMemory.With(err.Error()).String())
 		o.FS = vfs.NewMem()
 		s.group, err = quorum.Open(o)
 	}
 	if err != nil {
-		return fmt.Errorf("sentinel: %w", err)
+		return err
 	}
 	return nil
 }

@@ -23,8 +23,8 @@ import (
 const namedMax = 256
 
 var (
-	errUnproven = errors.New("sentinel: the peer neither proves that it knows the password nor has shown it here")
-	errRefused  = errors.New("sentinel: the peer refuses the password")
+	errUnproven = errors.New("the peer neither proves that it knows the password nor has shown it here")
+	errRefused  = errors.New("the peer refuses the password")
 	errLegacy   = &quorum.VersionError{Version: quorum.WireLegacy, Remedy: "it knows only the legacy password proof, " +
 		"which no member of this group needs; upgrade it, or set `sentinel allow-legacy-proof yes` here and restart"}
 )
@@ -53,11 +53,11 @@ func (l *logins) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error) 
 	s.leave()
 	host, portText, err := net.SplitHostPort(p.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("sentinel: peer %q: %w", p.Addr, err)
+		return nil, fmt.Errorf("peer %q: %w", p.Addr, err)
 	}
 	port, err := strconv.Atoi(portText)
 	if err != nil {
-		return nil, fmt.Errorf("sentinel: peer %q: %w", p.Addr, err)
+		return nil, fmt.Errorf("peer %q: %w", p.Addr, err)
 	}
 	dialer.Unacknowledged = quorum.SilenceMax
 	conn, err := dialer.Dial(ctx, host, port, member)
@@ -126,7 +126,7 @@ func begin(conn net.Conn, purpose link.Purpose) error {
 	}
 	line, err := link.Ask(conn, "SENTINEL", "QUORUM", "LINK")
 	if err == nil && line != "+OK" {
-		err = fmt.Errorf("sentinel: the peer refuses a link: %.100q", line)
+		err = fmt.Errorf("the peer refuses a link: %.100q", line)
 	}
 	return err
 }

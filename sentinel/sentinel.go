@@ -109,11 +109,11 @@ func New(o Options) (*Sentinel, error) {
 	network := shell.Network(s.log, c, &s.conns)
 	network.Park = true
 	if s.loops, err = netloop.New(network, &loopHandler{s}); err != nil {
-		return nil, fmt.Errorf("sentinel: %w", err)
+		return nil, err
 	}
 	s.certificates.Open(&s.front, s.loops, s.fs, s.log)
 	if err := s.certificates.Load(); err != nil {
-		return nil, fmt.Errorf("sentinel: tls: %w", err)
+		return nil, fmt.Errorf("cannot configure TLS: %w", err)
 	}
 	s.links = link.New(s.dialer())
 	s.saving.init()
@@ -190,7 +190,7 @@ func (s *Sentinel) begin() {
 	s.running.Go(s.followGroup)
 	s.running.Go(func() {
 		if err := s.group.Run(s.ctx); err != nil {
-			s.log.Error().Str("error", shell.PlainError(err)).
+			s.log.Error().Err(err).
 				Msg("The log of the sentinels' group has failed, this sentinel ends")
 			s.stop()
 		}

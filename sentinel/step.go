@@ -12,7 +12,7 @@ import (
 )
 
 // ErrCrashed is what Serve returns where SENTINEL SIMULATE-FAILURE wants a crash: the process is to end at once.
-var ErrCrashed = errors.New("sentinel: crashed, as SENTINEL SIMULATE-FAILURE asked for")
+var ErrCrashed = errors.New("crashed, as SENTINEL SIMULATE-FAILURE asked for")
 
 // enter takes the lock, for anybody but a command; leave releases it.
 func (s *Sentinel) enter() {

@@ -17,7 +17,7 @@ import (
 const CutsMax = 5
 
 // ErrCuts means that there is no room for one more cut.
-var ErrCuts = errors.New("store: too many concurrent cuts")
+var ErrCuts = errors.New("too many concurrent cuts")
 
 const (
 	// walkBuckets is how many buckets a walk takes at a time: enough entries for their cache misses to overlap.

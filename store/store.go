@@ -79,7 +79,7 @@ type Store struct {
 // New makes an empty store.
 func New(o Options) (*Store, error) {
 	if o.Databases < 1 {
-		return nil, fmt.Errorf("store: %d databases", o.Databases)
+		return nil, fmt.Errorf("invalid number of databases: %d", o.Databases)
 	}
 	kinds, err := NewKinds(o.Kinds)
 	if err != nil {
@@ -87,7 +87,7 @@ func New(o Options) (*Store, error) {
 	}
 	arena, err := mem.New(mem.Options{ReserveBytes: o.ReserveBytes, Allowance: o.Allowance})
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, err
 	}
 	if o.WholeBytes == 0 {
 		o.WholeBytes = wholeBytes

@@ -372,7 +372,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 		"\ufeffuser shop on >sesame ~shop:* +@read (+set ~x)\r\n":                   "",
 		"user\tshop\ton\t>sesame\t~shop:*\t+@read\t(+set\t~x)":                      "",
 		"user   shop  on >sesame ~shop:*\t+@read (+set ~x)":                         "",
-		"user shop on >sesame ~shop:* +@read -FT.SEARCH (+set +@json ~x)":           "f:1: the rule -FT.SEARCH is skipped",
+		"user shop on >sesame ~shop:* +@read -FT.SEARCH (+set +@topk ~x)":           "f:1: the rule -FT.SEARCH is skipped",
 	} {
 		us := newUsers()
 		loaded, err := us.Load("f", text)

@@ -3,6 +3,8 @@ package acl
 import (
 	"slices"
 	"strings"
+
+	"valkey/frontend/command"
 )
 
 // What the rules of Redis 8 can name and this server lacks, with the modules that ship with it.
@@ -40,5 +42,7 @@ func (c *Commands) isRedisRule(rule string) bool {
 	}
 	name := strings.ToLower(rule[1:])
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
-	return c.find(name) == nil && (slices.Contains(redisNames, name) || slices.ContainsFunc(redisPrefixes, hasPrefix))
+	category, isCategory := strings.CutPrefix(name, "@")
+	existsHere := c.find(name) != nil || isCategory && command.CategoryByName([]byte(category)) != 0
+	return !existsHere && (slices.Contains(redisNames, name) || slices.ContainsFunc(redisPrefixes, hasPrefix))
 }

@@ -31,7 +31,7 @@ type Handler interface {
 var ErrQueryBuffer = errors.New("query buffer limit reached")
 
 // ErrNoMemory is the Err of a Command that was thrown away as it came, for lack of memory. The connection stays open.
-var ErrNoMemory = errors.New("netloop: no memory for the request")
+var ErrNoMemory = errors.New("no memory for the request")
 
 // Command is one request. Args are slices of a read buffer that dies with the round: what is kept is copied.
 type Command struct {

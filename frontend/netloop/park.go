@@ -27,7 +27,7 @@ type parker struct {
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 	fd, err := unix.FcntlInt(uintptr(epfd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
-		return nil, fmt.Errorf("netloop: duplicate epoll: %w", err)
+		return nil, fmt.Errorf("duplicate epoll: %w", err)
 	}
 	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
 	p := &parker{file: os.NewFile(uintptr(fd), "epoll")}
@@ -39,7 +39,7 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 	}
 	if err != nil {
 		p.close()
-		return nil, fmt.Errorf("netloop: watch epoll: %w", err)
+		return nil, fmt.Errorf("watch epoll: %w", err)
 	}
 	p.poll = func(uintptr) bool {
 		if p.yielding {

@@ -37,7 +37,7 @@ var errNoMore net.Error = wouldBlock{}
 
 type wouldBlock struct{}
 
-func (wouldBlock) Error() string   { return "netloop: no more for now" }
+func (wouldBlock) Error() string   { return "no more for now" }
 func (wouldBlock) Timeout() bool   { return true }
 func (wouldBlock) Temporary() bool { return true }
 

@@ -54,7 +54,7 @@ func LogFatal(c *configs.Config, err error) {
 		role = 'X'
 	}
 	if l, openErr := OpenLog(&settings, role); openErr == nil { // if not, that may be the very error
-		l.Error().Msg("Exiting: " + PlainError(err))
+		l.Error().Msg("Exiting: " + err.Error())
 	}
 }
 

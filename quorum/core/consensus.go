@@ -252,7 +252,7 @@ func (c *consensus) persist(m *pb.Message) {
 // apply executes committed entries.
 func (c *consensus) apply(m *pb.Message) {
 	if c.state.roster == nil {
-		c.state.halt(errors.New("quorum: the log begins without a snapshot"))
+		c.state.halt(errors.New("the log begins without a snapshot"))
 		return
 	}
 	c.progressAt = c.table.Now

@@ -10,15 +10,15 @@ import (
 
 var (
 	// ErrNoQuorum says that a request was not accepted and will have no effect: no group yet, or no leader in reach.
-	ErrNoQuorum = errors.New("quorum: no group, or no leader in reach")
+	ErrNoQuorum = errors.New("no group, or no leader in reach")
 	// ErrUnknown says that a proposal was handed over and that its fate is not known: it may be applied yet.
-	ErrUnknown = errors.New("quorum: the outcome is not known")
+	ErrUnknown = errors.New("the outcome is not known")
 	// ErrNoMember says that no member of that name belongs to the group.
 	ErrNoMember = roster.ErrNoMember
 	// ErrLastVoter says that a removal would leave no vote.
 	ErrLastVoter = roster.ErrLastVoter
 	// ErrTooLarge says that an entry exceeds the limit.
-	ErrTooLarge = errors.New("quorum: entry is too large")
+	ErrTooLarge = errors.New("entry is too large")
 )
 
 // Effects is what a Node wants done. The write may take its time; the rest is done in the order of the fields.

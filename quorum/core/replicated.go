@@ -43,7 +43,7 @@ func (s *replicated) restore(snap *pb.Snapshot, machineToo bool) error {
 		err = s.machine.Restore(machine)
 	}
 	if err != nil { // of a newer version, perhaps
-		return fmt.Errorf("quorum: the snapshot at %d cannot be read: %w", at.GetIndex(), err)
+		return fmt.Errorf("the snapshot at %d cannot be read: %w", at.GetIndex(), err)
 	}
 	s.roster, s.applied, s.appliedTerm, s.out.Applied = r, at.GetIndex(), at.GetTerm(), true
 	s.snapshotAt, s.snapshotSize, s.sinceSnapshot = at.GetIndex(), len(snap.GetData()), 0

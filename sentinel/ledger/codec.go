@@ -12,12 +12,12 @@ import (
 const entryVersion = 1
 
 // ErrNewer marks an entry of a newer version than this ledger reads: some member runs a newer program.
-var ErrNewer = errors.New("ledger: the entry is of a newer version")
+var ErrNewer = errors.New("the entry is of a newer version")
 
 // The errors of bytes that are no entry. Callers see them as the reason of a refused entry.
 var (
-	errDamaged = errors.New("ledger: the entry is damaged")
-	errLarge   = errors.New("ledger: the entry is larger than the limit")
+	errDamaged = errors.New("the entry is damaged")
+	errLarge   = errors.New("the entry is larger than the limit")
 )
 
 // codec walks the fields of a record in one direction: it appends them, or reads them back. One description of each

@@ -141,7 +141,7 @@ func (l *Ledger) Apply(index uint64, at time.Time, by string, data []byte) Resul
 	records, err := Decode(data)
 	for _, r := range records {
 		if err = r.apply(l, e); err != nil {
-			err = fmt.Errorf("ledger: entry %d: %T: %w", index, r, err)
+			err = fmt.Errorf("entry %d: %T: %w", index, r, err)
 			break
 		}
 	}

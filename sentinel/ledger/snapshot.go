@@ -30,7 +30,7 @@ type Decision struct {
 func (l *Ledger) History(name string) []Decision { return slices.Clone(l.history[name]) }
 
 // errSnapshot is a snapshot that cannot be read.
-var errSnapshot = errors.New("ledger: the snapshot is damaged")
+var errSnapshot = errors.New("the snapshot is damaged")
 
 // castagnoli is the table of the checksum at a snapshot's end.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -51,7 +51,7 @@ func (l *Ledger) Restore(data []byte) error {
 	case data[0] == 0:
 		return errSnapshot
 	case data[0] > snapshotVersion:
-		return fmt.Errorf("ledger: the snapshot is of version %d, this one reads %d", data[0], snapshotVersion)
+		return fmt.Errorf("the snapshot is of version %d, this one reads %d", data[0], snapshotVersion)
 	case crc32.Checksum(data[:body], castagnoli) != binary.BigEndian.Uint32(data[body:]):
 		return errSnapshot
 	}

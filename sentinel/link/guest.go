@@ -37,18 +37,18 @@ type Guest struct {
 	account Account
 }
 
-var errProtocol = errors.New("link: the peer does not follow the login protocol")
+var errProtocol = errors.New("the peer does not follow the login protocol")
 
 // serverConfig holds a certificate of this process that certifies nothing: TLS needs one, and SCRAM authenticates.
 var serverConfig = sync.OnceValues(func() (*tls.Config, error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("link: make a key: %w", err)
+		return nil, fmt.Errorf("make a key: %w", err)
 	}
 	template := &x509.Certificate{}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	if err != nil {
-		return nil, fmt.Errorf("link: make a certificate: %w", err)
+		return nil, fmt.Errorf("make a certificate: %w", err)
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true,

@@ -85,10 +85,10 @@ func ProveLegacy(conn net.Conn, user, password, myid, wanted string) (*Seal, err
 	}
 	ok := false
 	if p.Callee, p.Replied, ok = strings.Cut(strings.TrimPrefix(line, "+"), " "); !ok || len(p.Replied) != 2*nonceBytes {
-		return nil, fmt.Errorf("link: a challenge is malformed: %.100q", line)
+		return nil, fmt.Errorf("a challenge is malformed: %.100q", line)
 	}
 	if p.Callee == myid || wanted != "" && p.Callee != wanted {
-		return nil, fmt.Errorf("link: another sentinel answers there: %.100q", p.Callee)
+		return nil, fmt.Errorf("another sentinel answers there: %.100q", p.Callee)
 	}
 	key := HashOf(password)
 	if line, err = Ask(conn, "SENTINEL", "PROVE", hex.EncodeToString(p.sum(key, byDialler))); err != nil {
@@ -97,7 +97,7 @@ func ProveLegacy(conn net.Conn, user, password, myid, wanted string) (*Seal, err
 	answer, err := hex.DecodeString(strings.TrimPrefix(line, "+"))
 	switch {
 	case strings.HasPrefix(line, "-"):
-		return nil, fmt.Errorf("link: the peer refuses the password: %.100s", line[1:])
+		return nil, fmt.Errorf("the peer refuses the password: %.100s", line[1:])
 	case err != nil || !hmac.Equal(answer, p.sum(key, byCallee)):
 		return nil, errImpostor
 	}

@@ -50,15 +50,15 @@ const (
 // These errors of a login leave the connection as it was, so that the caller can try something else on it.
 var (
 	// ErrNoProof says that the peer wants a password and cannot prove that it knows it, as Valkey's sentinels.
-	ErrNoProof = errors.New("link: the peer wants a password, and cannot prove that it knows it")
+	ErrNoProof = errors.New("the peer wants a password, and cannot prove that it knows it")
 	// ErrOpen says that the peer wants no password.
-	ErrOpen = errors.New("link: the peer wants no password")
+	ErrOpen = errors.New("the peer wants no password")
 	// ErrLegacy says that the peer knows only the legacy proof.
-	ErrLegacy = errors.New("link: the peer knows only the legacy proof")
+	ErrLegacy = errors.New("the peer knows only the legacy proof")
 )
 
 // ErrBroken wraps the errors of a login that has started TLS, after which the connection is of no use.
-var ErrBroken = errors.New("link: the login has failed")
+var ErrBroken = errors.New("the login has failed")
 
 var (
 	errImpostor = errors.New("the peer does not know the password")
@@ -166,7 +166,7 @@ func refusedProof(line string) error {
 	case strings.HasPrefix(line, "-NOPASS"), strings.HasPrefix(strings.ToLower(line), "-err unknown subcommand"):
 		return ErrOpen
 	}
-	return fmt.Errorf("link: the peer refuses to prove anything: %.100q", line)
+	return fmt.Errorf("the peer refuses to prove anything: %.100q", line)
 }
 
 // channel is a TLS session whose handshake is done.
@@ -218,5 +218,5 @@ func Ask(conn net.Conn, words ...string) (string, error) {
 			return strings.TrimSuffix(string(line), "\r"), nil
 		}
 	}
-	return "", fmt.Errorf("link: an answer is too long: %.100q", line)
+	return "", fmt.Errorf("an answer is too long: %.100q", line)
 }

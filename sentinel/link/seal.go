@@ -11,7 +11,7 @@ import (
 	"net"
 )
 
-var errSeal = errors.New("link: a frame was not sealed by the peer")
+var errSeal = errors.New("a frame was not sealed by the peer")
 
 // Seal is what the two ends of a proven connection share: a key for each direction. A third one that only passed the
 // proofs on has neither.

@@ -72,17 +72,17 @@ type State struct {
 
 // The reasons for which an operator's request is refused; the shell has their texts on the wire.
 var (
-	ErrNoSuchPrimary  = errors.New("monitor: no primary has that name")
-	ErrDuplicate      = errors.New("monitor: a primary has that name already")
-	ErrInProgress     = errors.New("monitor: a failover is going on")
-	ErrNoGoodReplica  = errors.New("monitor: no replica can be promoted")
-	ErrNoGoodPrimary  = errors.New("monitor: the primary knows no FAILOVER")
-	ErrOlderMember    = errors.New("monitor: a member of the group is of a version that does not know FORCE")
-	ErrNoQuorum       = errors.New("monitor: no majority of the group is in contact")
-	ErrUnknownOption  = errors.New("monitor: no option has that name, or its arguments are too few")
-	ErrBadValue       = errors.New("monitor: an option's value is out of its range")
-	ErrScriptsDenied  = errors.New("monitor: scripts must not be changed at run time")
-	ErrUnknownOutcome = errors.New("monitor: the group has not said whether it took the failover")
+	ErrNoSuchPrimary  = errors.New("no primary has that name")
+	ErrDuplicate      = errors.New("a primary has that name already")
+	ErrInProgress     = errors.New("a failover is going on")
+	ErrNoGoodReplica  = errors.New("no replica can be promoted")
+	ErrNoGoodPrimary  = errors.New("the primary knows no FAILOVER")
+	ErrOlderMember    = errors.New("a member of the group is of a version that does not know FORCE")
+	ErrNoQuorum       = errors.New("no majority of the group is in contact")
+	ErrUnknownOption  = errors.New("no option has that name, or its arguments are too few")
+	ErrBadValue       = errors.New("an option's value is out of its range")
+	ErrScriptsDenied  = errors.New("scripts must not be changed at run time")
+	ErrUnknownOutcome = errors.New("the group has not said whether it took the failover")
 )
 
 // OptionError is a setting that SetPrimary could not take, with what the operator wrote.

@@ -93,7 +93,7 @@ func New(o Options) (*Arena, error) {
 			return a, nil
 		}
 		if size/2 < reserveMin {
-			return nil, fmt.Errorf("mem: reserve address space: %w", err)
+			return nil, fmt.Errorf("reserve address space: %w", err)
 		}
 	}
 }
@@ -135,7 +135,7 @@ func (a *Arena) Close() error {
 	var first error
 	for i := range a.regions {
 		if err := a.regions[i].unmap(); err != nil && first == nil {
-			first = fmt.Errorf("mem: unmap arena: %w", err)
+			first = fmt.Errorf("unmap arena: %w", err)
 		}
 	}
 	a.base, a.spans, a.owner = nil, nil, nil

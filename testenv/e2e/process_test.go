@@ -121,7 +121,7 @@ func TestAFailedStartIsLoggedAndReported(t *testing.T) {
 		"user a +@reed":                 "+@reed",
 		"bind 127.0.0.1\nport " + port:  "in use",
 		"tls-port 1":                    "tls-key-file",
-		"dbfilename conf\nunixsocket s": "conf",
+		"dbfilename conf\nunixsocket s": "signature",
 	} {
 		for _, daemonize := range []string{"no", "yes"} {
 			dir := t.TempDir()

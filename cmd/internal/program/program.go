@@ -50,7 +50,7 @@ func (p Program) Main() int {
 		if refused, ok := errors.AsType[*configs.LoadError](err); ok {
 			fmt.Fprint(os.Stderr, refused.Report(Version))
 		} else {
-			fmt.Fprintln(os.Stderr, shell.PlainError(err))
+			fmt.Fprintln(os.Stderr, err)
 		}
 		return exitCode(err)
 	}

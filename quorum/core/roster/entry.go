@@ -42,7 +42,7 @@ func DecodeEntry(b []byte) (e Entry, err error) {
 	c := wire.Reader(b)
 	e.code(c)
 	if c.Err == nil && (e.Kind < KindData || e.Kind > KindYield) {
-		return e, fmt.Errorf("quorum: entry of unknown kind %d", e.Kind)
+		return e, fmt.Errorf("entry of unknown kind %d", e.Kind)
 	}
 	return e, c.Err
 }

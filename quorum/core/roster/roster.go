@@ -28,9 +28,9 @@ const (
 
 var (
 	// ErrNoMember says that no member of that name belongs to the group.
-	ErrNoMember = errors.New("quorum: no such member")
+	ErrNoMember = errors.New("no such member")
 	// ErrLastVoter says that a removal would leave no vote.
-	ErrLastVoter = errors.New("quorum: the last voter stays")
+	ErrLastVoter = errors.New("the last voter stays")
 )
 
 // Roster is the agreed membership of one group. The methods that only look up a member accept a nil Roster.
@@ -223,7 +223,7 @@ func Decode(s *pb.Snapshot) (r *Roster, machine []byte, err error) {
 	var version byte
 	c.Byte(&version)
 	if c.Err == nil && (version < 1 || version > Version) {
-		return nil, nil, fmt.Errorf("quorum: snapshot of version %d, this one knows %d", version, Version)
+		return nil, nil, fmt.Errorf("snapshot of version %d, this one knows %d", version, Version)
 	}
 	r = &Roster{Conf: s.GetMetadata().GetConfState()}
 	r.code(c, version)

@@ -31,7 +31,7 @@ const (
 )
 
 // ErrMalformed says that bytes from a disk or a peer do not hold what they announce.
-var ErrMalformed = errors.New("quorum: record is cut short or malformed")
+var ErrMalformed = errors.New("record is cut short or malformed")
 
 // GroupID names a group. Its founder draws it at random; 0 is no group.
 type GroupID uint64

@@ -18,9 +18,9 @@ const Version = 3
 
 var (
 	// ErrUnknownKind says that a message is of a newer version.
-	ErrUnknownKind = errors.New("quorum: message of unknown kind")
+	ErrUnknownKind = errors.New("message of unknown kind")
 	// ErrVersion1 says that an announcement is of version 1, which a greeting does not tell from version 2.
-	ErrVersion1 = errors.New("quorum: announcement of wire version 1")
+	ErrVersion1 = errors.New("announcement of wire version 1")
 )
 
 // Announcement is what a sentinel tells every peer about itself, once a second and on every change. Forming, joining

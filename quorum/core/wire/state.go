@@ -74,7 +74,7 @@ func (s *State) Apply(b Batch) error {
 	if i := slices.IndexFunc(b.Entries, func(e *pb.Entry) bool { return e.GetIndex() > base }); i >= 0 {
 		keep, have := b.Entries[i].GetIndex()-base-1, uint64(len(next.Entries))
 		if keep > have {
-			return fmt.Errorf("quorum: entry %d does not follow entry %d", b.Entries[i].GetIndex(), base+have)
+			return fmt.Errorf("entry %d does not follow entry %d", b.Entries[i].GetIndex(), base+have)
 		}
 		if keep < have {
 			next.Entries = next.Entries[:keep:keep] // raft may still hold what stood there
@@ -88,11 +88,11 @@ func (s *State) Apply(b Batch) error {
 // Check reports a whole state that raft would panic on.
 func (s *State) Check() error {
 	if (s.Meta.Group != 0) != IsIdentity(s.Meta.Raft) {
-		return fmt.Errorf("quorum: the identity %x in group %s", s.Meta.Raft, s.Meta.Group)
+		return fmt.Errorf("the identity %x in group %s", s.Meta.Raft, s.Meta.Group)
 	}
 	first := s.Snapshot.GetMetadata().GetIndex()
 	if last, commit := first+uint64(len(s.Entries)), s.Hard.GetCommit(); commit > last || s.Hard != nil && commit < first {
-		return fmt.Errorf("quorum: entries up to %d are agreed, and the log is from %d to %d", commit, first, last)
+		return fmt.Errorf("entries up to %d are agreed, and the log is from %d to %d", commit, first, last)
 	}
 	return nil
 }
