@@ -92,7 +92,7 @@ func (in *input) short(err error) error {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return fmt.Errorf("Internal error in RDB reading offset %d: %w", at, err)
+	return fmt.Errorf("Internal error in RDB reading offset %d: %w", at, err) //nolint:staticcheck // Valkey's words
 }
 
 // turn begins a new block with what is unread.

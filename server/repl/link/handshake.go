@@ -112,7 +112,7 @@ func (h *Handshake) Line(line string) (Step, error) {
 		return Step{Send: h.introduce()}, nil
 	case askAuth:
 		if refused {
-			return Step{}, fmt.Errorf("Unable to AUTH to PRIMARY: %s", line)
+			return Step{}, fmt.Errorf("Unable to AUTH to PRIMARY: %s", line) //nolint:staticcheck // Valkey's words
 		}
 		return Step{}, nil
 	case askVersion:
