@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"strconv"
 	"strings"
 	"unsafe"
 )
@@ -368,7 +369,7 @@ func (v Value) address() string {
 		}
 		return fmt.Sprintf("userdata: %#x", uint32(v.n))
 	}
-	return fmt.Sprintf("%s: 0x7f%010x", v.Kind(), uint64((*object)(v.p).hash)*32)
+	return v.Kind().String() + ": 0x" + strconv.FormatUint(0x7f<<40|uint64((*object)(v.p).hash)*32, 16)
 }
 
 func baseType(s *State) int {

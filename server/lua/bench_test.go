@@ -96,3 +96,30 @@ func setArguments(s *lua.State) {
 	s.Globals().SetText("KEYS", keys.Value())
 	s.Globals().SetText("ARGV", args.Value())
 }
+
+// BenchmarkLibraries runs each body a thousand times.
+func BenchmarkLibraries(b *testing.B) {
+	const setup = `local s, long = 'ab cd,12 ef', ('x'):rep(1e4)
+		local other, r = long:sub(2) .. 'x'
+		local function three() for j = 1, 3 do coroutine.yield(j) end end `
+	for _, t := range []struct{ name, body string }{
+		{"letter", "r = s:sub(3, 3) == ','"},
+		{"long equal", "r = long == other"},
+		{"gmatch", "for w in s:gmatch('[^,]+') do end"},
+		{"gsub", "r = s:gsub('%d', '#')"},
+		{"generator", "for x in coroutine.wrap(three) do end"},
+		{"error", "r = pcall(error, 'x')"},
+		{"math", "r = math.floor(math.log(i) + i^1.5)"},
+	} {
+		b.Run(t.name, func(b *testing.B) {
+			s := serverState()
+			f, err := s.Load("@user_script", setup+"for i = 1, 1000 do "+t.body+" end")
+			for err == nil && b.Loop() {
+				_, err = s.Run(f)
+			}
+			if err != nil {
+				b.Fatal(err)
+			}
+		})
+	}
+}

@@ -17,7 +17,7 @@ func (f *frame) lua() bool { return f.fn != nil && f.fn.proto != nil }
 
 const (
 	registersRoom  = 256 // what the machine sees as registers: see State.execute
-	stackSlack     = 8   // slots behind the last register, so that a slice that starts there still points into the stack
+	stackSlack     = 4   // slots behind the last register, so that a slice that starts there still points into the stack
 	stackSlotsMin  = 256 // of the main thread
 	roomMin        = 48  // slots that a finished script clears
 	framesMin      = 16

@@ -210,6 +210,7 @@ func (d *jsonDecoder) text() jsonToken {
 	from := d.at
 	buffer := d.buffer[:0]
 	for ; ; d.at++ {
+		d.at = skipPlain(d.src, d.at)
 		switch byteAt(d.src, d.at) {
 		case '"':
 			if len(buffer) == 0 && d.key {
@@ -237,6 +238,14 @@ func (d *jsonDecoder) text() jsonToken {
 			from = d.at + 1
 		}
 	}
+}
+
+// skipPlain skips the characters of a string that stand for themselves.
+func skipPlain(t string, at int) int {
+	for at < len(t) && t[at] != '"' && t[at] != '\\' && t[at] != 0 {
+		at++
+	}
+	return at
 }
 
 // unescape reads what stands behind a backslash: a character and its length, or what is wrong.

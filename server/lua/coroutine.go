@@ -21,8 +21,8 @@ var statusNames = [...]string{"suspended", "running", "normal", "dead"}
 
 // A coroutine starts with room for its function and a few calls.
 const (
-	routineSlots  = stackSlack + 8
-	routineFrames = 4
+	routineSlots  = stackSlack + 4
+	routineFrames = 3
 )
 
 func openCoroutine(s *State) {
@@ -83,19 +83,20 @@ func (s *State) pushAll(v []Value) int {
 }
 
 func coWrap(s *State) int {
-	co := s.newRoutine()
-	s.Push(co.value())
-	v := s.NewFunction(func(s *State) int {
-		r, err := s.resume(co, s.stack[s.base:s.base+s.args])
-		if err == nil {
-			return s.pushAll(r)
-		}
-		err.Value, s.machine.thrown = s.withPosition(1, err.Value), err
-		return throwResult
-	})
-	v.Function().keep(co.value(), Value{})
-	s.Push(v)
+	co := s.newRoutine().value()
+	s.Push(co)
+	s.Push(s.newGoClosure(coWrapped, co, Value{}))
 	return 1
+}
+
+func coWrapped(s *State) int {
+	co, _, _ := s.captured()
+	r, err := s.resume((*State)(co.p), s.stack[s.base:s.base+s.args])
+	if err == nil {
+		return s.pushAll(r)
+	}
+	err.Value, s.machine.thrown = s.withPosition(1, err.Value), err
+	return throwResult
 }
 
 func coYield(s *State) int {

@@ -85,6 +85,9 @@ func (s *State) withPosition(level int, v Value) Value {
 		return v
 	}
 	where := s.NewString(s.Where(level))
+	if where.str().n == 0 && v.IsString() {
+		return v
+	}
 	return s.join([]Value{where, v}, where.str().n+size)
 }
 

@@ -33,6 +33,9 @@ func (t *Table) handler(e event) Value {
 	if t == nil || t.absent&(1<<e) != 0 {
 		return Value{}
 	}
+	if n := t.nodeAt(t.heap.events[e]); n != nil && !n.value.IsNil() {
+		return n.value
+	}
 	h := t.getStr(t.heap.events[e])
 	if h.IsNil() {
 		t.absent |= 1 << e
@@ -60,10 +63,17 @@ func (s *State) method(v, name Value) Value {
 	if v.IsString() {
 		v = s.machine.stringMeta.handler(eventIndex)
 	}
-	if v.Kind() != KindTable || !name.IsString() {
-		return Value{}
+	for range 2 { // the object, then its class
+		t := v.Table()
+		if t == nil || !name.IsString() {
+			break
+		}
+		if m := t.getStr(name.str()); !m.IsNil() {
+			return m
+		}
+		v = t.meta.handler(eventIndex)
 	}
-	return (*Table)(v.p).getStr(name.str())
+	return Value{}
 }
 
 // index is v[key] with metamethods. reg is where the running function has v, or -1.

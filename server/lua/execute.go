@@ -10,7 +10,8 @@ import (
 //
 // What the loop needs at each instruction lives in local variables. The registers are an array of 256 behind a
 // pointer, so that an index of one byte needs no check. Whatever may call a function may move stack and frames: it
-// saves pc before, and goes on at load, or asks for them anew (current).
+// saves pc before, and continues at reload, or at load if another function runs now. That also keeps f and r constant
+// inside the loop, where the compiler would otherwise save them at every instruction.
 func (s *State) execute(stop int) progress {
 	var (
 		f    *frame
@@ -22,10 +23,10 @@ func (s *State) execute(stop int) progress {
 	)
 	m := s.machine
 load:
-	f = &s.frames[s.depth]
-	fn = f.fn
-	code, k, pc = fn.proto.code, fn.proto.constants, f.pc
-	r = s.registersOf(f)
+	fn, pc = s.frames[s.depth].fn, s.frames[s.depth].pc
+	code, k = fn.proto.code, fn.proto.constants
+reload:
+	f, r = s.current()
 	for {
 		i := code[pc]
 		pc++
@@ -49,30 +50,27 @@ load:
 		case opSetUp:
 			*fn.upvalues[i.b()].at = r[a]
 		case opGetGlobal:
-			if v := fn.env.getStr(k[i.x()].str()); v.p != nil {
-				r[a] = v
+			if n := fn.env.nodeAt(k[i.x()].str()); n != nil && n.value.p != nil {
+				r[a] = n.value
 				continue
 			}
 			f.pc = pc
-			v := s.index(fn.env.Value(), k[i.x()], -1)
-			f, r = s.current()
-			r[a] = v
+			s.setRegister(a, s.index(fn.env.Value(), k[i.x()], -1))
+			goto reload
 		case opSetGlobal:
 			f.pc = pc
 			s.setIndex(fn.env.Value(), k[i.x()], r[a], -1)
 			goto load
 		case opGetField:
-			if o := r[i.rb()]; o.Kind() == KindTable {
-				t := (*Table)(o.p)
-				if v := t.getStr(k[i.c()-constantBit].str()); v.p != nil || t.meta == nil {
-					r[a] = v
+			if t := r[i.rb()].Table(); t != nil {
+				if n := t.nodeAt(k[i.c()-constantBit].str()); n != nil && n.value.p != nil {
+					r[a] = n.value
 					continue
 				}
 			}
 			f.pc = pc
-			v := s.index(r[i.rb()], k[i.c()-constantBit], i.b())
-			f, r = s.current()
-			r[a] = v
+			s.setRegister(a, s.index(r[i.rb()], k[i.c()-constantBit], i.b()))
+			goto reload
 		case opGetIndex:
 			key := operand(r, k, i.c())
 			if o := r[i.rb()]; o.Kind() == KindTable {
@@ -81,6 +79,8 @@ load:
 				if n := int(key.n); key.p == unsafe.Pointer(&numberTag) && float64(n) == key.n &&
 					uint(n-1) < uint(len(t.array)) {
 					v = t.array[n-1]
+				} else if key.IsString() {
+					v = t.getStr(key.str())
 				} else {
 					v = t.Get(*key)
 				}
@@ -90,18 +90,15 @@ load:
 				}
 			}
 			f.pc = pc
-			v := s.index(r[i.rb()], *key, i.b())
-			f, r = s.current()
-			r[a] = v
+			s.setRegister(a, s.index(r[i.rb()], *key, i.b()))
+			goto reload
 		case opSetField:
 			v := operand(r, k, i.c())
-			if o := r[a]; o.Kind() == KindTable {
-				if t := (*Table)(o.p); t.meta == nil && !t.ReadOnly() {
-					t.setStr(k[i.b()-constantBit].str(), *v)
-					continue
-				}
-			}
 			f.pc = pc
+			if t := r[a].Table(); t != nil && t.meta == nil && !t.ReadOnly() {
+				t.setStr(k[i.b()-constantBit].str(), *v)
+				continue
+			}
 			s.setIndex(r[a], k[i.b()-constantBit], *v, int(a))
 			goto load
 		case opSetIndex:
@@ -124,9 +121,9 @@ load:
 				continue
 			}
 			f.pc = pc
-			v := s.index(o, *operand(r, k, i.c()), i.b())
-			f, r = s.current()
-			r[a+1], r[a] = o, v
+			s.setRegister(a, s.index(o, *operand(r, k, i.c()), i.b()))
+			s.setRegister(a+1, o)
+			goto reload
 		case opTable:
 			f.pc = pc
 			r[a] = s.NewTable(unpackSize(i.b()), unpackSize(i.c())).Value()
@@ -198,9 +195,8 @@ load:
 				r[a] = s.heap.joined(r[b].str(), r[b+1].str())
 				continue
 			}
-			v := s.concat(i.b(), i.c())
-			f, r = s.current()
-			r[a] = v
+			s.setRegister(a, s.concat(i.b(), i.c()))
+			goto reload
 
 		case opJump:
 			x := i.x()
@@ -228,8 +224,10 @@ load:
 				holds = y.IsString() && s.heap.equal(x.str(), y.str())
 			} else {
 				f.pc = pc
-				holds = s.compare(i.op(), *x, *y)
-				f, r = s.current()
+				if s.compare(i.op(), *x, *y) != (a != 0) {
+					pc++
+				}
+				goto reload
 			}
 			if holds != (a != 0) {
 				pc++
@@ -247,7 +245,8 @@ load:
 
 		case opCall, opTailCall:
 			at, n, want := int(f.base)+int(a), i.b()-1, i.c()-1
-			if g := r[a].Function(); g != nil && g.unary != nil && n == 1 && want == 1 && r[a+1].IsNumber() {
+			g := r[a].Function()
+			if g != nil && g.unary != nil && n == 1 && want == 1 && r[a+1].IsNumber() {
 				r[a] = Number(g.unary(r[a+1].n))
 				continue
 			}
@@ -261,12 +260,16 @@ load:
 			if i.op() == opTailCall && s.replace(at, n) {
 				goto load
 			}
-			if p := s.begin(at, n, want); p == entered {
+			var p progress
+			if g != nil && g.proto == nil {
+				p = s.callGo(g, at, n, want)
+			} else if p = s.begin(at, n, want); p == entered {
 				goto load
-			} else if p != returned {
+			}
+			if p != returned {
 				return p
 			}
-			f, r = s.current()
+			goto reload
 		case opReturn:
 			from, n := int(f.base)+int(a), i.b()-1
 			if n < 0 {
@@ -309,12 +312,12 @@ load:
 			}
 			copy(r[a+3:][:3], r[a:])
 			s.callAt(int(f.base)+int(a)+3, 2, i.c())
-			f, r = s.current()
-			if v := r[a+3]; v.p != nil {
-				r[a+2] = v
+			if _, r := s.current(); r[a+3].p != nil {
+				r[a+2] = r[a+3]
 			} else {
 				pc++
 			}
+			goto reload
 		case opClose:
 			s.closeUpvalues(int(f.base) + int(a))
 		case opClosure:
@@ -322,7 +325,7 @@ load:
 			r[a] = s.capture(fn, int(f.base), fn.proto.functions[i.x()])
 		case opVarargs:
 			s.varargs(f, int(a), i.b()-1)
-			f, r = s.current()
+			goto reload
 		case opLine:
 			f.pc = pc
 			s.showLine(f)
@@ -331,9 +334,8 @@ load:
 		continue
 	arithmetic:
 		f.pc = pc
-		v := s.arithmetic(i)
-		f, r = s.current()
-		r[a] = v
+		s.setRegister(a, s.arithmetic(i))
+		goto reload
 	}
 }
 
@@ -390,6 +392,8 @@ func (s *State) current() (*frame, *[registersRoom]Value) {
 	f := &s.frames[s.depth]
 	return f, s.registersOf(f)
 }
+
+func (s *State) setRegister(a uint8, v Value) { s.stack[int(s.frames[s.depth].base)+int(a)] = v }
 
 // registersOf gives a frame's registers. The array may reach past the end of the stack, or a coroutine would need 4 KiB
 // for a start; enter makes room for all registers that the function's code names.

@@ -50,17 +50,6 @@ func (f *Function) Environment() *Table { return f.env }
 // SetEnvironment gives the function another table of globals. Functions that it made before keep theirs.
 func (f *Function) SetEnvironment(t *Table) { f.env = t }
 
-// keep declares one or two values that a Go function has captured: a collection does not see into it.
-func (f *Function) keep(a, b Value) {
-	k := &struct {
-		upvalue
-		second Value
-		list   [1]*upvalue
-	}{upvalue: upvalue{own: a}, second: b}
-	k.at, k.list[0] = &k.second, &k.upvalue
-	f.upvalues = k.list[:]
-}
-
 // Native tells Go functions from those of Lua.
 func (f *Function) Native() bool { return f.proto == nil }
 
@@ -90,6 +79,29 @@ func (s *State) NewTable(array, fields int) *Table {
 func (s *State) NewFunction(f GoFunction) Value {
 	s.heap.grow(functionBytes)
 	return (&Function{object: object{kind: KindFunction, hash: s.heap.id()}, native: f, env: s.globals}).Value()
+}
+
+// goClosure is a Go function with two values and a number. A collection could not see what a func literal captures.
+type goClosure struct {
+	Function
+	list   [1]*upvalue
+	link   upvalue // own is the first value, and at points to the second
+	second Value
+}
+
+func (s *State) newGoClosure(f GoFunction, first, second Value) Value {
+	s.heap.grow(functionBytes + upvalueBytes)
+	c := &goClosure{second: second}
+	c.Function = Function{object: object{kind: KindFunction, hash: s.heap.id()}, native: f, env: s.globals}
+	c.link.own, c.link.at = first, &c.second
+	c.list[0], c.upvalues = &c.link, c.list[:]
+	return c.Value()
+}
+
+// captured gives the values and the number of the running goClosure.
+func (s *State) captured() (first, second Value, number *int) {
+	u := s.frames[s.depth].fn.upvalues[0]
+	return u.own, *u.at, &u.index
 }
 
 // closure makes a Lua function. Its upvalues are still to be set. One or two lie in the function's own allocation.

@@ -1,6 +1,9 @@
 package lua
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 func openString(s *State) {
 	t := s.NewTable(0, 15)
@@ -117,28 +120,28 @@ func stringRepeat(s *State) int {
 
 func stringReverse(s *State) int {
 	t := s.ArgString(1)
-	r := s.heap.alloc(len(t))
-	for i, b := 0, r.bytes(); i < len(b); i++ {
-		b[i] = t[len(t)-1-i]
-	}
-	s.Push(r.value())
+	b := append(s.space(s.Scratch(), len(t)), t...)
+	slices.Reverse(b)
+	s.Push(s.Finish(b))
 	return 1
 }
 
-func stringLower(s *State) int { return s.inCase(isUpper) }
+func stringLower(s *State) int { return s.inCase('A') }
 
-func stringUpper(s *State) int { return s.inCase(isLower) }
+func stringUpper(s *State) int { return s.inCase('a') }
 
-// inCase turns the letters of the other case round.
-func (s *State) inCase(other func(c byte) bool) int {
+// inCase changes the case of the 26 letters from first on.
+func (s *State) inCase(first byte) int {
 	t := s.ArgString(1)
-	r := s.heap.alloc(len(t))
-	for i, b := 0, r.bytes(); i < len(b); i++ {
-		if b[i] = t[i]; other(t[i]) {
-			b[i] ^= 'a' - 'A'
+	b := s.space(s.Scratch(), len(t))[:len(t)]
+	for i := range b {
+		c := t[i]
+		if c-first <= 'z'-'a' {
+			c ^= 'a' - 'A'
 		}
+		b[i] = c
 	}
-	s.Push(r.value())
+	s.Push(s.Finish(b))
 	return 1
 }
 
@@ -149,7 +152,10 @@ func stringMatch(s *State) int { return s.search(false) }
 // search is string.find, which gives the place and then the captures, and string.match.
 func (s *State) search(find bool) int {
 	src, pat := s.ArgString(1), s.ArgString(2)
-	at := min(max(position(s.OptInteger(3, 1), len(src)), 1)-1, len(src))
+	at := 0
+	if s.args > 2 {
+		at = min(max(position(s.OptInteger(3, 1), len(src)), 1)-1, len(src))
+	}
 	if find && (s.Arg(4).Truthy() || isLiteral(pat)) {
 		i := strings.Index(src[at:], pat)
 		if i < 0 {
@@ -181,25 +187,27 @@ func (s *State) search(find bool) int {
 
 // stringMatches is string.gmatch: a function that gives the next match each time.
 func stringMatches(s *State) int {
-	src, pat := s.ArgString(1), s.ArgString(2)
-	at := 0
-	next := s.NewFunction(func(s *State) int {
-		if at > len(src) {
-			return 0
-		}
-		var m matcher
-		m.init(s, src, pat)
-		from, end := m.search(at, false)
-		if end < 0 {
-			at = len(src) + 1
-			return 0
-		}
-		at = max(end, from+1) // past an empty match
-		return m.push(from, end, true)
-	})
-	next.Function().keep(s.Arg(1), s.Arg(2))
-	s.Push(next)
+	s.ArgString(1)
+	s.ArgString(2)
+	s.Push(s.newGoClosure(nextMatch, s.Arg(1), s.Arg(2)))
 	return 1
+}
+
+func nextMatch(s *State) int {
+	subject, pattern, at := s.captured()
+	src := subject.String()
+	if *at > len(src) {
+		return 0
+	}
+	var m matcher
+	m.init(s, src, pattern.String())
+	from, end := m.search(*at, false)
+	if end < 0 {
+		*at = len(src) + 1
+		return 0
+	}
+	*at = max(end, from+1) // past an empty match
+	return m.push(from, end, true)
 }
 
 // stringReplace is string.gsub.

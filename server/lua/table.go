@@ -123,24 +123,46 @@ func (n *node) follow() *node {
 	return (*node)(unsafe.Add(unsafe.Pointer(n), int(n.next)*int(unsafe.Sizeof(node{}))))
 }
 
-// hasHashOf tells whether the key is a string with the hash of another. Both have been hashed.
-func (n *node) hasHashOf(k *str) bool { return n.key.IsString() && n.key.str().hash == k.hash }
-
-// getStr is the way of field and global access.
-func (t *Table) getStr(k *str) Value {
+// nodeAt finds the node whose key is this very string: the quick way of field and global access, which is inlined.
+// It may miss an equal string.
+func (t *Table) nodeAt(k *str) *node {
 	if len(t.nodes) == 0 {
-		return Value{}
+		return nil
 	}
-	n := &t.nodes[k.sum()&uint32(len(t.nodes)-1)]
-	for {
-		if n.key.p == unsafe.Pointer(k) || n.hasHashOf(k) && t.heap.equal(n.key.str(), k) {
-			return n.value
-		}
+	n := &t.nodes[k.hash&uint32(len(t.nodes)-1)]
+	for n.key.p != unsafe.Pointer(k) {
 		if n.next == 0 {
-			return Value{}
+			return nil
 		}
 		n = n.follow()
 	}
+	return n
+}
+
+// findStr finds the node of a string. An equal key is replaced by this one, which is likely to be asked for again.
+func (t *Table) findStr(k *str) *node {
+	if len(t.nodes) == 0 {
+		return nil
+	}
+	for n := &t.nodes[k.sum()&uint32(len(t.nodes)-1)]; ; n = n.follow() {
+		if n.key.p == unsafe.Pointer(k) {
+			return n
+		}
+		if n.key.IsString() && n.key.str().hash == k.hash && t.heap.equal(n.key.str(), k) {
+			n.key.p = unsafe.Pointer(k)
+			return n
+		}
+		if n.next == 0 {
+			return nil
+		}
+	}
+}
+
+func (t *Table) getStr(k *str) Value {
+	if n := t.findStr(k); n != nil {
+		return n.value
+	}
+	return Value{}
 }
 
 // Set is t[k] = v. The key must be neither nil nor NaN: State.RawSet takes keys that a script made up.
@@ -165,18 +187,11 @@ func (t *Table) Set(k, v Value) {
 // setStr is Set for a string.
 func (t *Table) setStr(k *str, v Value) {
 	t.absent = 0
-	if len(t.nodes) > 0 {
-		for n := &t.nodes[k.sum()&uint32(len(t.nodes)-1)]; ; n = n.follow() {
-			if n.key.p == unsafe.Pointer(k) || n.hasHashOf(k) && t.heap.equal(n.key.str(), k) {
-				n.value = v
-				return
-			}
-			if n.next == 0 {
-				break
-			}
-		}
+	if n := t.findStr(k); n != nil {
+		n.value = v
+	} else {
+		t.insert(k.value(), v)
 	}
-	t.insert(k.value(), v)
 }
 
 // setList stores the elements from t[first] on, as a constructor does.
@@ -217,7 +232,7 @@ func (t *Table) Len() int {
 	if n > 0 && t.array[n-1].p == nil {
 		lo, hi := 0, n // t[lo] is there or lo is 0, t[hi] is nil
 		for hi-lo > 1 {
-			if mid := (lo + hi) / 2; t.array[mid-1].p == nil {
+			if mid := (lo + hi) >> 1; t.array[mid-1].p == nil {
 				hi = mid
 			} else {
 				lo = mid
@@ -344,11 +359,14 @@ func (t *Table) home(k Value) uint32 {
 }
 
 func (t *Table) find(k Value) *node {
+	if k.IsString() {
+		return t.findStr(k.str())
+	}
 	if len(t.nodes) == 0 || k.p == nil {
 		return nil
 	}
 	for n := &t.nodes[t.home(k)]; ; n = n.follow() {
-		if n.key == k || k.IsString() && n.hasHashOf(k.str()) && t.heap.equal(n.key.str(), k.str()) {
+		if n.key == k {
 			return n
 		}
 		if n.next == 0 {
@@ -445,6 +463,9 @@ func (t *Table) rehash(extra Value) {
 	ints += c.add(extra)
 	total++
 	size, inArray := c.arraySize(ints)
+	if size > cap(t.array) && size <= arrayLeapMax {
+		t.reserve(max(4, 1<<(bits.Len(uint(size))&^1))) // the next power of four
+	}
 	t.resize(size, total-inArray)
 }
 
@@ -509,21 +530,20 @@ func (t *Table) resize(array, nodes int) {
 	}
 }
 
-// arrayLeap is how far a small array part reserves room ahead when it grows step by step.
-const arrayLeap = 4
+// arrayLeapMax is the length up to which an array part that grows step by step reserves room ahead.
+const arrayLeapMax = 1024
 
 // growArray makes the array part longer. Its length is the one that PUC would have; the room behind it saves copies.
 func (t *Table) growArray(n int) {
-	if n <= cap(t.array) {
-		t.array = t.array[:n]
-		return
+	if n > cap(t.array) {
+		t.reserve(n)
 	}
-	room := n
-	if len(t.array) > 0 && n <= 256 {
-		room *= arrayLeap
-	}
+	t.array = t.array[:n]
+}
+
+func (t *Table) reserve(room int) {
 	t.heap.grow((room - cap(t.array)) * valueBytes)
-	array := make([]Value, n, room)
+	array := make([]Value, len(t.array), room)
 	copy(array, t.array)
 	t.array = array
 }

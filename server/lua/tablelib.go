@@ -118,6 +118,10 @@ func tableInsert(s *State) int {
 		at := s.ArgInt(2)
 		end = max(end, at)
 		s.Spend(end - at)
+		if at >= 1 && end <= len(t.array) && !t.ReadOnly() {
+			copy(t.array[at:end], t.array[at-1:])
+			end = at
+		}
 		for i := end; i > at; i-- {
 			s.store(t, i, t.GetInt(i-1))
 		}
@@ -137,6 +141,9 @@ func tableRemove(s *State) int {
 	}
 	s.Push(t.GetInt(at))
 	s.Spend(end - at)
+	if end <= len(t.array) && !t.ReadOnly() {
+		at += copy(t.array[at-1:], t.array[at:end])
+	}
 	for ; at < end; at++ {
 		s.store(t, at, t.GetInt(at+1))
 	}

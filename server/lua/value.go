@@ -192,10 +192,17 @@ func (s *str) equal(o *str) bool {
 // sum is the string's hash, reckoned when a table first asks for it.
 func (s *str) sum() uint32 {
 	if s.flags&flagHashed == 0 {
-		s.hash = hashText(s.text())
-		s.flags |= flagHashed
+		s.setHash()
 	}
 	return s.hash
+}
+
+// setHash is kept apart so that sum is inlined.
+//
+//go:noinline
+func (s *str) setHash() {
+	s.hash = hashText(s.text())
+	s.flags |= flagHashed
 }
 
 // hashText is murmur3 of 32 bits with the length as its seed, as in Valkey's Lua: the order of pairs() hangs on it.
