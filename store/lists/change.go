@@ -237,10 +237,14 @@ func Remove(ed *store.Edit, i int, text []byte, n int, back bool) (removed int) 
 		return l.DeleteEqual(i, &want, n, back)
 	}
 	run, _ := listpack(v)
-	r := want.Removal(run, n, back)
-	if r.Count > 0 {
-		copy(open(ed, r.From, r.To, len(r.Kept), -r.Count), r.Kept)
+	first, ok := want.Nearest(run, back)
+	if !ok {
+		return 0
 	}
+	open(ed, 0, 0, 0, 0) // the run may be written to from here on
+	run, _ = listpack(ed.Value())
+	from, to, removed := want.Squeeze(run, first, n, back)
+	open(ed, from, to, 0, -removed)
 	shorten(ed)
-	return r.Count
+	return removed
 }

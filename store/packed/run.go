@@ -27,6 +27,19 @@ func EachBack(run []byte, n int, emit func(Element) bool) (left int, more bool) 
 	return n, true
 }
 
+// FirstText is First for an element that may be a text. With FirstInt it is quicker than an Element, which is too
+// large for registers.
+func FirstText(run []byte) (text []byte, ok bool) {
+	switch c := run[0]; {
+	case c&int13 == text6:
+		return run[1 : 1+c&0x3f], true
+	case sizes[c] != 0:
+		return nil, false
+	}
+	head, size := measure(run)
+	return run[head:][:size], true
+}
+
 // Advance returns where the element begins that lies n elements after the one at an offset.
 func Advance(run []byte, at, n int) int {
 	for ; n > 0; n-- {

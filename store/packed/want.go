@@ -64,6 +64,14 @@ type Match struct {
 	Passed   int // elements that the search looked at before it
 }
 
+// Nearest finds the first wanted element of a run, or the last.
+func (w *Want) Nearest(run []byte, back bool) (m Match, ok bool) {
+	if back {
+		return w.findBack(run, len(run), len(run))
+	}
+	return w.Find(run, 0, len(run), false)
+}
+
 // Find looks at up to limit elements for the wanted one: after an offset, or before it.
 func (w *Want) Find(run []byte, at, limit int, back bool) (m Match, ok bool) {
 	if back {
@@ -97,43 +105,28 @@ func (w *Want) findBack(run []byte, at, limit int) (m Match, ok bool) {
 	return Match{}, false
 }
 
-// Removal says how a run changes when elements are removed: the bytes From up to To are replaced by Kept.
-type Removal struct {
-	From, To int
-	Kept     []byte
-	Count    int // elements that go
-}
-
-// Removal plans to remove up to n wanted elements, the first ones or the last, so that a run is moved only once.
-func (w *Want) Removal(run []byte, n int, back bool) (r Removal) {
-	at := 0
-	if back {
-		at = len(run)
-	}
-	m, ok := w.Find(run, at, len(run), back)
-	if !ok {
-		return r
-	}
-	r = Removal{From: m.From, To: m.To, Count: 1}
-	var room []byte // for Kept, which grows from its start or from its end
-	for ; r.Count < n; r.Count++ {
-		if at = r.To; back {
-			at = r.From
-		}
-		if m, ok = w.Find(run, at, len(run), back); !ok {
-			break
-		}
-		if room == nil {
-			room = make([]byte, len(run))
-		}
+// Squeeze prepares the removal of up to n wanted elements, from the Nearest on. It moves the elements
+// between them together, and returns the bytes that are left over, so that the rest of the run is moved only once.
+func (w *Want) Squeeze(run []byte, first Match, n int, back bool) (from, to, count int) {
+	from, to = first.From, first.To
+	for count = 1; count < n; count++ {
+		at := to
 		if back {
-			r.Kept, r.From = room[len(room)-len(r.Kept)-(at-m.To):], m.From
-			copy(r.Kept, run[m.To:at])
-		} else {
-			r.Kept, r.To = append(room[:len(r.Kept)], run[at:m.From]...), m.To
+			at = from
+		}
+		m, ok := w.Find(run, at, len(run), back)
+		switch {
+		case !ok:
+			return from, to, count
+		case back:
+			to -= copy(run[to-(from-m.To):], run[m.To:from])
+			from = m.From
+		default:
+			from += copy(run[from:], run[to:m.From])
+			to = m.To
 		}
 	}
-	return r
+	return from, to, count
 }
 
 // FindKey looks among the first elements of a run of pairs. It returns the offset and the number of the pair.

@@ -52,7 +52,7 @@ func TestSearchFindsWhatEqualFinds(t *testing.T) {
 	}
 }
 
-func TestRemoval(t *testing.T) {
+func TestSqueeze(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for round := range 2000 {
 		n, back, removed := 1+rng.IntN(6), round%2 == 1, 0
@@ -70,9 +70,12 @@ func TestRemoval(t *testing.T) {
 			}
 		}
 		w := Wanted([]byte("a"))
-		r := w.Removal(run, n, back)
-		if got := slices.Concat(run[:r.From], r.Kept, run[r.To:]); r.Count != removed || !bytes.Equal(got, want) {
-			t.Fatalf("round %d: %q without %d is %q, want %q", round, run, r.Count, got, want)
+		var from, to, count int
+		if first, ok := w.Nearest(run, back); ok {
+			from, to, count = w.Squeeze(run, first, n, back)
+		}
+		if got := slices.Delete(run, from, to); count != removed || !bytes.Equal(got, want) {
+			t.Fatalf("round %d: %q is left without %d, want %q", round, got, count, want)
 		}
 	}
 }

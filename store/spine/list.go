@@ -274,11 +274,14 @@ func (l *List) DeleteEqual(i int, want *packed.Want, n int, back bool) (removed 
 }
 
 func (l *List) deleteIn(node Node, want *packed.Want, n int, back bool) (removed int) {
-	r := want.Removal(l.Run(node), n, back)
-	if r.Count > 0 {
-		l.Edit(node, r.From, r.To, r.Kept, -r.Count)
+	first, ok := want.Nearest(l.Run(node), back)
+	if !ok {
+		return 0
 	}
-	return r.Count
+	l.Edit(node, 0, 0, nil, 0) // the run may be written to from here on
+	from, to, removed := want.Squeeze(l.Run(node), first, n, back)
+	l.Edit(node, from, to, nil, -removed)
+	return removed
 }
 
 // InsertBefore adds an element before element i, InsertAfter behind it.
