@@ -13,7 +13,7 @@ type Cursor struct {
 	entry mem.Ref
 
 	run           []byte // what a small set has left
-	member, score packed.Element
+	member, score []byte // as elements of the run
 	room          [packed.IntTextMax]byte
 
 	down bool
@@ -86,30 +86,23 @@ func (c *Cursor) Next() bool {
 	case len(c.run) == 0:
 		return false
 	}
-	var size int
 	if c.down {
-		c.score, size = packed.Last(c.run)
-		c.run = c.run[:len(c.run)-size]
-		c.member, size = packed.Last(c.run)
-		c.run = c.run[:len(c.run)-size]
+		scoreAt := packed.Retreat(c.run, 1)
+		at := packed.Retreat(c.run[:scoreAt], 1)
+		c.member, c.score, c.run = c.run[at:], c.run[scoreAt:], c.run[:at]
 		return true
 	}
-	c.member, size = packed.First(c.run)
-	c.run = c.run[size:]
-	c.score, size = packed.First(c.run)
-	c.run = c.run[size:]
+	c.member, c.score = c.run, c.run[packed.Size(c.run):]
+	c.run = c.score[packed.Size(c.score):]
 	return true
 }
 
 // Member returns the member where the cursor stands, good until Next.
 func (c *Cursor) Member() []byte {
-	switch {
-	case c.arena != nil:
+	if c.arena != nil {
 		return tree.Member(c.arena, c.entry)
-	case c.member.IsNum:
-		return c.member.Append(c.room[:0])
 	}
-	return c.member.Text
+	return firstText(c.member, &c.room)
 }
 
 // Score returns its score.
@@ -117,11 +110,11 @@ func (c *Cursor) Score() float64 {
 	if c.arena != nil {
 		return tree.Score(c.arena, c.entry)
 	}
-	return scoreOf(c.score)
+	return firstScore(c.score)
 }
 
-// AppendStoredScore appends the score of a small set's member as it is stored.
-func (c *Cursor) AppendStoredScore(b []byte) []byte { return c.score.Append(b) }
+// StoredScore returns the score of a small set's member as it is stored, good until Member or Next.
+func (c *Cursor) StoredScore() []byte { return firstText(c.score, &c.room) }
 
 // Scan puts c on some members in turn and returns the position for the next, 0 after the last; a scan begins with 0. A
 // small set comes whole, a big one by buckets of its hash table: what is a member from the first call to the last comes

@@ -171,8 +171,8 @@ func unpack(whole store.Element) []store.Element {
 	members, run := make([]store.Element, whole.Total), whole.Value
 	for i := range members {
 		member, size := packed.First(run)
-		score, more := packed.First(run[size:])
-		members[i], run = store.Element{Tag: fromPacked, Key: member.Append(nil), Score: scoreOf(score)}, run[size+more:]
+		members[i] = store.Element{Tag: fromPacked, Key: member.Append(nil), Score: firstScore(run[size:])}
+		run = run[packed.Advance(run, size, 1):]
 	}
 	return members
 }

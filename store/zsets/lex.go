@@ -19,9 +19,8 @@ func (s Set) MixedScores() bool {
 		first, last := t.Ends()
 		return tree.Score(s.Arena, first) != tree.Score(s.Arena, last)
 	}
-	first, _ := packed.First(s.run()[packed.Size(s.run()):])
-	last, _ := packed.Last(s.run())
-	return scoreOf(first) != scoreOf(last)
+	run := s.run()
+	return firstScore(run[packed.Size(run):]) != firstScore(run[packed.Retreat(run, 1):])
 }
 
 // LexRanks returns the ranks of a page of a range; to is not in it.

@@ -94,12 +94,11 @@ func (w *walk) probe(b *tree.Bound, n int) bool {
 	} else {
 		at = packed.Retreat(w.run, 2*(w.left-index))
 	}
-	member, size := packed.First(w.run[at:])
-	score, more := packed.First(w.run[at+size:])
-	before, decided := b.BehindScore(scoreOf(score))
+	scoreAt := at + packed.Size(w.run[at:])
+	before, decided := b.BehindScore(firstScore(w.run[scoreAt:]))
 	if !decided {
 		var room [packed.IntTextMax]byte
-		before = b.BehindMember(member.Bytes(&room))
+		before = b.BehindMember(firstText(w.run[at:], &room))
 	}
 	if before == w.down {
 		return false
@@ -107,7 +106,7 @@ func (w *walk) probe(b *tree.Bound, n int) bool {
 	if w.left -= n; w.down {
 		w.run = w.run[:at]
 	} else {
-		w.run = w.run[at+size+more:]
+		w.run = w.run[scoreAt+packed.Size(w.run[scoreAt:]):]
 	}
 	return true
 }

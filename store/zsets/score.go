@@ -2,6 +2,7 @@ package zsets
 
 import (
 	"math"
+	"strconv"
 
 	"valkey/internal/double"
 	"valkey/store/packed"
@@ -22,11 +23,21 @@ func appendScore(run []byte, score float64) []byte {
 
 func isNegativeZero(score float64) bool { return score == 0 && math.Signbit(score) }
 
-// scoreOf reads a score from a run.
-func scoreOf(e packed.Element) float64 {
-	if e.IsNum {
-		return float64(e.Num)
+// firstScore reads the score that a run begins with.
+func firstScore(run []byte) float64 {
+	if text, ok := packed.FirstText(run); ok {
+		f, _ := double.Parse(text) // it was checked when it came
+		return f
 	}
-	f, _ := double.Parse(e.Text) // that it is one was checked when it came
-	return f
+	n, _ := packed.FirstInt(run)
+	return float64(n)
+}
+
+// firstText gives the element that a run begins with as text; that of a number is written to room.
+func firstText(run []byte, room *[packed.IntTextMax]byte) []byte {
+	if text, ok := packed.FirstText(run); ok {
+		return text
+	}
+	n, _ := packed.FirstInt(run)
+	return strconv.AppendInt(room[:0], n, 10)
 }

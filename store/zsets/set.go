@@ -101,10 +101,21 @@ func (s Set) Find(member []byte) (p Place) {
 	}
 	run, want := s.run(), packed.Wanted(member)
 	if p.at, p.rank, p.Found = want.FindKey(run); p.Found {
-		score, _ := packed.First(run[packed.Advance(run, p.at, 1):])
-		p.Score = scoreOf(score)
+		p.Score = firstScore(run[p.at+packed.Size(run[p.at:]):])
 	}
 	return p
+}
+
+// Score returns a member's score: Find for a caller that changes nothing.
+func (s Set) Score(member []byte) (score float64, ok bool) {
+	if !s.big() {
+		p := s.Find(member)
+		return p.Score, p.Found
+	}
+	if r := s.lookup(s.Hash.Sum64(member), member); r != 0 {
+		return tree.Score(s.Arena, r), true
+	}
+	return 0, false
 }
 
 // lookup returns the entry of a member of a big set, or zero.

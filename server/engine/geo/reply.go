@@ -3,6 +3,7 @@ package geo
 import (
 	"bytes"
 	"math"
+	"math/bits"
 	"strconv"
 
 	"valkey/frontend/resp"
@@ -30,7 +31,7 @@ func replyPosition(w *resp.Writer, p point) {
 // replyDegrees writes a number with up to 17 digits behind its point.
 func replyDegrees(w *resp.Writer, f float64) {
 	var room [32]byte
-	b := strconv.AppendFloat(room[:0], f, 'f', 17, 64)
+	b := appendDegrees(room[:0], f)
 	b = bytes.TrimSuffix(bytes.TrimRight(b, "0"), []byte("."))
 	if w.Proto != 3 {
 		w.Bulk(b)
@@ -38,4 +39,27 @@ func replyDegrees(w *resp.Writer, f float64) {
 	}
 	w.Buf = append(w.Buf, ',')
 	w.Buf = append(append(w.Buf, b...), "\r\n"...)
+}
+
+// appendDegrees is strconv.AppendFloat with 17 decimals for a number of at most 180, without its slow decimal arithmetic.
+func appendDegrees(b []byte, f float64) []byte {
+	const decimals, unit = 17, uint64(1e17)
+	fraction, exponent := math.Frexp(math.Abs(f))
+	shift := 53 - exponent
+	if shift >= 64 {
+		return strconv.AppendFloat(b, f, 'f', decimals, 64)
+	}
+	high, low := bits.Mul64(uint64(fraction*(1<<53)), unit)
+	n, rest := high<<(64-shift)|low>>shift, low<<(64-shift)
+	if rest|n&1 > 1<<63 { // halfway rounds to even
+		n++
+	}
+	if math.Signbit(f) {
+		b = append(b, '-')
+	}
+	b = strconv.AppendUint(b, n/unit, 10)
+	point := len(b)
+	b = strconv.AppendUint(b, unit+n%unit, 10) // the leading 1 keeps the zeros after it
+	b[point] = '.'
+	return b
 }

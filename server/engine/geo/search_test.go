@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"valkey/store"
@@ -137,6 +138,19 @@ func TestDistanceToTheLastDigit(t *testing.T) {
 	for from, want := range map[point]float64{{10.007, 50}: 500.3150669346736, {10.001, 50.001}: 132.18168267867466} {
 		if got := distance(from, member); got != want {
 			t.Errorf("from %v: %v, want %v", from, got, want)
+		}
+	}
+}
+
+func TestDegreesAreWrittenAsStrconvWritesThem(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	for i := range 20_000 {
+		f := somewhere(r).lon / float64(int(1)<<r.IntN(24))
+		if i%2 == 0 {
+			f = math.Trunc(f*(1<<18)) / (1 << 18) // halfway between two texts, or zero
+		}
+		if got, want := string(appendDegrees(nil, f)), strconv.FormatFloat(f, 'f', 17, 64); got != want {
+			t.Fatalf("%s, want %s", got, want)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func zScan(c *engine.Call) error {
 		if o.Sent++; s.Encoding == store.Skiplist { // scores are texts in RESP3, too
 			c.Reply.Bulk(appendLong(text[:0], cur.Score()))
 		} else {
-			c.Reply.Bulk(cur.AppendStoredScore(text[:0]))
+			c.Reply.Bulk(cur.StoredScore())
 		}
 	}
 	o.Reply(c.Reply, cursor, func(position uint64) uint64 { return s.Scan(position, &cur, emit) })

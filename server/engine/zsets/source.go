@@ -65,8 +65,7 @@ func (s *source) find(member []byte) (score float64, ok bool) {
 	if s.plain {
 		return 1, s.set.Has(member)
 	}
-	p := s.zset.Find(member)
-	return p.Score, p.Found
+	return s.zset.Score(member)
 }
 
 // weighted multiplies a score by the source's weight. The conversion rounds the product, which the compiler could
