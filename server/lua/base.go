@@ -52,7 +52,7 @@ func baseAssert(s *State) int {
 
 func baseCollect(s *State) int {
 	what := s.OptString(1, "collect")
-	s.OptInt(2, 0)
+	size := s.OptInt(2, 0)
 	switch what {
 	case "count":
 		s.Push(Number(float64(s.heap.nearly()) / 1024))
@@ -62,7 +62,7 @@ func baseCollect(s *State) int {
 	case "stop", "restart":
 		s.Push(Int(0))
 	case "step":
-		s.Push(Bool(true))
+		s.Push(Bool(s.heap.step(max(size, 0))))
 	case "setpause", "setstepmul":
 		s.Push(Int(200))
 	default:

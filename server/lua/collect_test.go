@@ -87,6 +87,8 @@ func TestCollection(t *testing.T) {
 		{weak + "local k, v, kv, no = weak('k'), weak('v'), weak('kv'), weak(1) collectgarbage() " +
 			"return count(k), count(v), count(kv), count(no)", "7 6 5 8"},
 		{"local t = setmetatable({}, {__mode = 'k'}) do local k = {} t[k] = {k} end collectgarbage() return count(t)", "1"},
+		{"local t = setmetatable({{}}, {__mode = 'v'}) " +
+			"for i = 1, 2 do repeat until collectgarbage('step') end return #t", "0"},
 		{"local t, n = {}, 0 for i = 1, 50 do t[{}], t['k' .. i] = 1, 1 end " +
 			"for k in pairs(t) do t[k], n = nil, n + 1 collectgarbage() end return n, count(t)", "100 0"},
 		{"local t, n = {}, 0 for i = 1, 50 do t['k' .. i] = i end local k, v = next(t) " +

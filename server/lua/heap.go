@@ -61,6 +61,16 @@ func (h *heap) nearly() int {
 	return h.used
 }
 
+// step stands for a step of an incremental collector, of so many KiB. It collects when the steps have paid for that.
+func (h *heap) step(size int) (collected bool) {
+	const runsPerKiB = 8
+	if h.runs += (size + 1) * runsPerKiB; h.work > h.runs*workPerRun {
+		return false
+	}
+	h.collect()
+	return true
+}
+
 // Memory is the number of bytes that the state holds. For a state with few values it is exact. For a large one it
 // includes recent garbage, so that asking costs no more than a share of the scripts' own work.
 func (s *State) Memory() int {

@@ -102,7 +102,7 @@ func withNaN(r, x, y float64) float64 {
 
 func power(x, y float64) float64 {
 	if x != x && math.Abs(crmath.Mod(y, 2)) == 1 {
-		return -x // C's odd powers turn the sign of a NaN round
+		return math.Abs(x) // C's odd powers drop the sign of a NaN
 	}
 	return withNaN(crmath.Pow(x, y), x, y)
 }
