@@ -246,11 +246,11 @@ func (u *unpacker) array(n int) Value {
 	t := s.NewTable(0, 0)
 	s.Push(t.Value())
 	s.slots(1, "in function mp_decode_to_lua_array")
+	s.Push(Value{}) // where PUC has the index
 	for i := 1; i <= n; i++ {
-		s.Push(Int(i))
 		t.SetInt(i, u.value())
-		s.Pop()
 	}
+	s.Pop()
 	s.Pop()
 	return t.Value()
 }

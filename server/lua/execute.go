@@ -73,8 +73,7 @@ reload:
 			goto reload
 		case opGetIndex:
 			key := operand(r, k, i.c())
-			if o := r[i.rb()]; o.Kind() == KindTable {
-				t := (*Table)(o.p)
+			if t := r[i.rb()].Table(); t != nil {
 				var v Value
 				if n := int(key.n); key.p == unsafe.Pointer(&numberTag) && float64(n) == key.n &&
 					uint(n-1) < uint(len(t.array)) {

@@ -222,8 +222,8 @@ func (h *heap) equal(a, b *str) bool {
 // equalBytes compares strings of one length. Long ones that are compared again and again would cost their length each
 // time: their hashes tell different ones apart, and equal ones get the same twin number.
 func (h *heap) equalBytes(a, b *str) bool {
-	if a.n < longStr {
-		return a.text() == b.text()
+	if a.n < longStr { // texts mostly differ at their end
+		return a.n == 0 || a.text()[a.n-1] == b.text()[a.n-1] && a.text() == b.text()
 	}
 	if (a.flags|b.flags)&(flagCompared|flagHashed) == 0 {
 		a.flags |= flagCompared

@@ -211,9 +211,18 @@ func (t *Table) SetInt(i int, v Value) {
 	k := Int(i)
 	if n := t.find(k); n != nil {
 		n.value = v
+	} else if i == len(t.array)+1 && t.isFullList() {
+		t.resizeWithRoom(max(2*len(t.array), 1), 0) // as rehash would decide
+		t.array[i-1] = v
 	} else {
 		t.insert(k, v)
 	}
+}
+
+// isFullList reports whether the table is an array part without holes that has grown by doubling, and may again.
+func (t *Table) isFullList() bool {
+	n := len(t.array)
+	return len(t.nodes) == 0 && n&(n-1) == 0 && n < 1<<arrayBitsMax && !slices.ContainsFunc(t.array, Value.IsNil)
 }
 
 // SetText is t[k] = v for a string key that need not be a Lua string yet.
@@ -463,10 +472,15 @@ func (t *Table) rehash(extra Value) {
 	ints += c.add(extra)
 	total++
 	size, inArray := c.arraySize(ints)
-	if size > cap(t.array) && size <= arrayLeapMax {
-		t.reserve(max(4, 1<<(bits.Len(uint(size))&^1))) // the next power of four
+	t.resizeWithRoom(size, total-inArray)
+}
+
+// resizeWithRoom is resize for a table that is likely to grow again. The array part's length is a power of two.
+func (t *Table) resizeWithRoom(array, nodes int) {
+	if array > cap(t.array) && array <= arrayLeapMax {
+		t.reserve(max(4, 1<<(bits.Len(uint(array))&^1))) // the next power of four
 	}
-	t.resize(size, total-inArray)
+	t.resize(array, nodes)
 }
 
 func (t *Table) countArray(c *census) int {

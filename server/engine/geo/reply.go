@@ -41,7 +41,7 @@ func replyDegrees(w *resp.Writer, f float64) {
 	w.Buf = append(append(w.Buf, b...), "\r\n"...)
 }
 
-// appendDegrees is strconv.AppendFloat with 17 decimals for a number of at most 180, without its slow decimal arithmetic.
+// appendDegrees is strconv.AppendFloat with 17 decimals for a number of at most 180, by integer arithmetic.
 func appendDegrees(b []byte, f float64) []byte {
 	const decimals, unit = 17, uint64(1e17)
 	fraction, exponent := math.Frexp(math.Abs(f))
