@@ -111,9 +111,8 @@ func (m *Monitor) watch(s Settings) *watch {
 
 // inOrder returns the watches by name, for wherever the order can be seen.
 func (m *Monitor) inOrder() []*watch {
-	return slices.SortedFunc(maps.Values(m.watches), func(a, b *watch) int {
-		return strings.Compare(a.fleet.Name, b.fleet.Name)
-	})
+	byName := func(a, b *watch) int { return strings.Compare(a.fleet.Name, b.fleet.Name) }
+	return slices.SortedFunc(maps.Values(m.watches), byName)
 }
 
 // touchAll has every primary looked at in this Step.
@@ -168,7 +167,11 @@ func (m *Monitor) resolved(ev Resolved) {
 				used[s.Upstream.Host], used[f.Config.Addr.Host], used[f.Address().Host] = true, true, true
 			}
 		}
-		w.ForgetHosts(used)
+		maps.DeleteFunc(w.Given, func(a ledger.Addr, name string) bool {
+			used[name] = used[name] || used[a.Host]
+			return !used[a.Host]
+		})
+		maps.DeleteFunc(w.Hosts, func(host, _ string) bool { return !used[host] })
 	}
 	w.Hosts[ev.Host] = ev.IP
 	m.touchAll()
@@ -194,7 +197,7 @@ func (m *Monitor) stand(s env.Standing) {
 		for _, p := range r.leaving {
 			wake(p)
 		}
-		r.coverage.Touch()
+		r.reviewCoverage()
 	}
 	r.forgetFormerMembers()
 	r.upgrade()
@@ -222,11 +225,8 @@ func (m *Monitor) applied(ev Applied) {
 		} else {
 			r.leave(name, nil) // it was removed here while the log was out of reach
 		}
-		switch ch.Record.(type) {
-		case *ledger.Watch, *ledger.Unwatch, *ledger.Forget:
-			r.coverage.Touch()
-		}
 	}
+	r.reviewCoverage()
 }
 
 // restored replaces everything that was agreed.
@@ -241,7 +241,7 @@ func (m *Monitor) restored(ev Restored) {
 		}
 	}
 	r.endLeaving()
-	r.coverage.Touch()
+	r.reviewCoverage()
 	for _, w := range m.inOrder() {
 		w.restored()
 	}

@@ -2,12 +2,18 @@ package monitor
 
 import (
 	"errors"
+	"math"
 	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
 
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/failover"
 	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
 )
 
 // operate does what an operator asks, and answers.
@@ -167,4 +173,105 @@ func (m *Monitor) vote(ev AskVote) env.Vote {
 		v.Leader, v.Epoch = f.Voted, f.Config.LeaderEpoch
 	}
 	return v
+}
+
+// set changes settings from left to right; those before a wrong one stay changed.
+func (w *watch) set(options []Option) error {
+	f := w.fleet
+	f.Timer.Touch()
+	defer f.Do(Save{})
+	for _, o := range options {
+		if err := w.setOne(o); err != nil {
+			return &OptionError{Option: o, Err: err}
+		}
+		if strings.EqualFold(o.Name, "auth-pass") {
+			o.Value = "******"
+		} else if o.Value2 != "" {
+			o.Value += " " + o.Value2
+		}
+		f.Primary.Event(Warning, "+set", " "+o.Name+" "+o.Value)
+	}
+	return nil
+}
+
+func (w *watch) setOne(o Option) error {
+	f, c := w.fleet, &w.fleet.Config
+	if len(o.Value) > optionBytesMax || len(o.Value2) > optionBytesMax {
+		return ErrBadValue
+	}
+	switch strings.ToLower(o.Name) {
+	case "down-after-milliseconds":
+		for s := range f.Servers {
+			s.Review() // the links to sentinels take the new value with their next PING
+		}
+		return setNumber(&c.DownAfter, o.Value, 1, millisecondsMax, time.Millisecond)
+	case "failover-timeout":
+		return setNumber(&c.FailoverTimeout, o.Value, 1, millisecondsMax, time.Millisecond)
+	case "primary-reboot-down-after-period", "master-reboot-down-after-period":
+		return setNumber(&c.RebootDownAfter, o.Value, 0, millisecondsMax, time.Millisecond)
+	case "parallel-syncs":
+		return setNumber(&c.ParallelSyncs, o.Value, 1, math.MaxInt32, 1)
+	case "quorum":
+		return setNumber(&c.Quorum, o.Value, 1, math.MaxInt32, 1)
+	case "max-lag-bytes":
+		was := c.MaxLagBytes
+		err := setNumber(&c.MaxLagBytes, o.Value, 0, math.MaxInt64, 1)
+		if was == 0 && c.MaxLagBytes != 0 {
+			f.Log(warning.LagNotSaved.With(f.Name))
+		}
+		return err
+	case "notification-script":
+		return w.setScript(&c.Notification, o.Value)
+	case "client-reconfig-script":
+		return w.setScript(&c.Reconfig, o.Value)
+	case "auth-pass":
+		w.setCredential(&c.Pass, o.Value)
+	case "auth-user":
+		w.setCredential(&c.User, o.Value)
+	case "rename-command":
+		return rename(c.Renamed, o.Value, o.Value2)
+	default:
+		return ErrUnknownOption
+	}
+	return nil
+}
+
+func (w *watch) setScript(path *string, value string) error {
+	if w.fleet.Global.DenyScriptsReconfig {
+		return ErrScriptsDenied
+	}
+	*path = value
+	return nil
+}
+
+// setCredential also has the servers see the new value.
+func (w *watch) setCredential(credential *string, value string) {
+	*credential = value
+	w.registration.dropProbe()
+	for s := range w.fleet.Servers {
+		s.Reconnect()
+	}
+}
+
+// rename sets the name by which the servers know a command. That has to be ASCII, whose case is the same everywhere.
+func rename(names map[string]string, command, to string) error {
+	from := strings.ToUpper(command)
+	ascii := !strings.ContainsFunc(command, func(r rune) bool { return r > unicode.MaxASCII })
+	if command == "" || to == "" || !ascii || names[from] == "" && len(names) >= renamesMax {
+		return ErrBadValue
+	}
+	if names[from] = to; from == strings.ToUpper(to) {
+		delete(names, from)
+	}
+	return nil
+}
+
+// setNumber sets a setting to a multiple of unit, if the value is within its range.
+func setNumber[T ~int | ~int64 | ~uint64](setting *T, value string, least, most int64, unit T) error {
+	n, err := strconv.ParseInt(value, 10, 64)
+	if err != nil || n < least || n > most {
+		return ErrBadValue
+	}
+	*setting = T(n) * unit
+	return nil
 }

@@ -87,6 +87,9 @@ func (r *registry) upgrade() {
 	}
 }
 
+// reviewCoverage has the coverage checked soon: once for all the entries of a sentinel that joins.
+func (r *registry) reviewCoverage() { r.coverage.At(r.world.Now + time.Second) }
+
 // checkCoverage warns if the members do not watch the same primaries: a member that is absent from a fleet still counts
 // towards the majority. A difference has to last, as operators add a primary to one sentinel after the other.
 func (r *registry) checkCoverage() {

@@ -418,6 +418,8 @@ func (e *stage) other(words []string) {
 		r = &ledger.Down{Ref: ref, Quorum: 2, Counted: words[3:]}
 	case "handover":
 		r = &ledger.Candidate{Ref: ref, Fence: fence, Addr: address(words[3]), Way: ledger.Switchover}
+	case "adopted":
+		r = &ledger.Watch{Name: words[2], Addr: address(words[3]), ConfigEpoch: 1}
 	case "upgrade":
 		r = &ledger.Upgrade{Level: ledger.LevelMax}
 	case "synced": // by S2 synced m r1 [durable] 10.0.0.2:6379/r2 ...
@@ -468,7 +470,7 @@ func (e *stage) ask2(d *datadriven.TestData, words []string, opts map[string]str
 		if opts["epoch"] != "" {
 			file.ConfigEpoch = ledger.Epoch(number(opts["epoch"], 0))
 		}
-		e.mon = New(Config{ID: "S1", Global: e.mon.Global(), Primaries: []Settings{file}}, e.now)
+		e.mon = New(Config{ID: "S1", Global: e.mon.world.Global, Primaries: []Settings{file}}, e.now)
 		e.step(Restored{Epoch: e.book.Epoch(), Level: e.book.Level(), Primaries: e.book.Primaries()})
 	case "remove":
 		e.ask(RemovePrimary{Req: e.next(), Name: words[0]})

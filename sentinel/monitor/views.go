@@ -18,14 +18,8 @@ import (
 // Names are the watched primaries, in order.
 func (m *Monitor) Names() []string { return slices.Sorted(maps.Keys(m.watches)) }
 
-// ID is this sentinel's myid.
-func (m *Monitor) ID() string { return m.world.ID }
-
 // Timings are the periods as DEBUG shows them.
 func (m *Monitor) Timings() Timings { return m.world.Timings }
-
-// Global are the settings of the sentinel itself.
-func (m *Monitor) Global() Global { return m.world.Global }
 
 // view reads something from the watch of a name.
 func view[T any](m *Monitor, name string, read func(*watch) T) (value T, ok bool) {
@@ -137,14 +131,9 @@ func (m *Monitor) Tilt() (tilted bool, since time.Duration, total int) {
 }
 
 // SimulatedFailures are the flags of SIMULATE-FAILURE as INFO shows them.
-func (m *Monitor) SimulatedFailures() (flags int) {
-	if m.crashes.AfterElection {
-		flags |= 1
-	}
-	if m.crashes.AfterPromotion {
-		flags |= 2
-	}
-	return flags
+func (m *Monitor) SimulatedFailures() int {
+	bit := map[bool]int{true: 1}
+	return bit[m.crashes.AfterElection] | bit[m.crashes.AfterPromotion]<<1
 }
 
 // Line is the line of INFO about a primary, without its number; "" for a name that is not watched.

@@ -40,7 +40,7 @@ func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
 	w.judge = &verdict.Judge{Fleet: f, Survey: w.survey, Outsiders: w.outsiders, Chooser: w.chooser, Proposer: w.proposer}
 	w.driver, w.corrector = &failover.Driver{Judge: w.judge, Crashes: crashes}, &failover.Corrector{Judge: w.judge}
 	w.diagnosis = &diagnosis{fleet: f, outsiders: w.outsiders, chooser: w.chooser, registration: w.registration}
-	w.registration.follow("")
+	w.restored()
 	return w
 }
 
@@ -75,14 +75,10 @@ func (w *watch) run() {
 // poll asks for the next observations, and publishes hellos.
 func (w *watch) poll() {
 	f := w.fleet
-	pollServer := func(s *classify.Server) {
+	for s := range w.survey.Servers {
 		if s.Ask(w.infoPeriod(s)); s.CarriesHellos() {
 			s.Publish(s.InFailover || w.driver.MayBePaused(s.Server))
 		}
-	}
-	pollServer(&w.survey.Primary)
-	for n := range w.survey.Replicas {
-		pollServer(&w.survey.Replicas[n])
 	}
 	inConflict := w.registration.inConflict()
 	for _, p := range f.Peers {

@@ -5,16 +5,17 @@ const (
 
 	findMajority = "start the other sentinels, or mend the network to them; where most are lost for ever, " +
 		"SENTINEL QUORUM FORCE-NEW-GROUP on one that is left"
-	fasterDisk = "move the configuration file and its folder to a faster disk"
-	announce   = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
+	fasterDisk    = "move the configuration file and its folder to a faster disk"
+	wait, failure = "wait a few seconds", "<fails>: <error>"
+	announce      = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
 )
 
 // The group of sentinels.
 var (
 	NoServer = declare(blocks, "no-server", "there is no group of sentinels yet: this one has reached no server that "+
 		"it watches", "check their addresses, the network and the password")
-	Listening = declare(blocks, "group-listening", "there is no group of sentinels yet: this one listens for others "+
-		"first, and decides alone if none appears", "wait a few seconds")
+	Listening = declare(blocks, "group-listening",
+		"there is no group of sentinels yet: this one listens for others first, and decides alone if none appears", wait)
 	NoGroup = declare(blocks, "no-group", "there is no group of sentinels yet: it takes <n>, and <m> are known",
 		"start the others, or SENTINEL RESET where some are gone for ever")
 	Joining = declare(blocks, "group-joining", "this sentinel waits for its group to form or to let it in",
@@ -50,8 +51,7 @@ var (
 
 // One primary and its failover.
 var (
-	NotRegistered = declare(blocks, "not-registered", "the group does not know yet that this sentinel watches the "+
-		"primary", "wait a few seconds")
+	NotRegistered   = declare(blocks, "not-registered", "the group does not list this sentinel as a watcher yet", wait)
 	AddressConflict = declare(blocks, "address-conflict", "this sentinel was told that the primary is <address>, and "+
 		"the group has agreed on <address>", "give most sentinels one address, by SENTINEL REMOVE and MONITOR")
 	BelowQuorum = declare(blocks, "below-quorum", "the quorum is <n>, and <m> sentinels that could report the primary "+
@@ -61,17 +61,14 @@ var (
 		"repair one, or accept a loss of data with SENTINEL FAILOVER ... FORCE")
 	PromotionRefused = declare(blocks, "promotion-refused", "the replicas refuse their promotion: <replica and error>",
 		"the sentinels try again by themselves")
-	ProposalsRefused = declare(warns, "proposals-refused", "the group refuses what this sentinel proposes about "+
-		"<primary>", "loglevel debug says why")
-	FailoverAborted = declare(warns, "failover-aborted", "the failover of <primary> is given up: <cause>",
-		"see SENTINEL HISTORY")
-	DriverReplaced = declare(warns, "driver-replaced", "this sentinel takes over the failover of <primary>: <cause>",
+	ProposalsRefused = declare(warns, "proposals-refused", "the group refuses entries about <name>", "see loglevel debug")
+	FailoverAborted  = declare(warns, "failover-aborted", "the failover of <primary> is aborted: <cause>", "see HISTORY")
+	DriverReplaced   = declare(warns, "driver-replaced", "this sentinel takes over the failover of <primary>: <cause>",
 		"check the sentinel that began it")
 	NoSwitchover = declare(warns, "no-switchover", "the primary does not hand over, its replica is promoted as it is: "+
 		"<cause>", "SENTINEL FAILOVER ... COORDINATED gives up instead, and loses no write")
-	AddressOverruled = declare(warns, "address-overruled", "the group has agreed that <name> is at <address>, so "+
-		"<address> and its replicas are not watched",
-		"to move the name, run SENTINEL REMOVE on all sentinels, then SENTINEL MONITOR")
+	AddressOverruled = declare(warns, "address-overruled", "the group has <name> at <address>, so <address> and its "+
+		"replicas are not watched", "to move the name, run SENTINEL REMOVE on all sentinels, then SENTINEL MONITOR")
 	LagNotSaved = declare(warns, "max-lag-not-saved", "max-lag-bytes of <name> holds until this sentinel ends",
 		"add the line to its file: none is added that a stock sentinel would refuse")
 )
@@ -92,8 +89,7 @@ var (
 		"copied", "remove the line from it and restart it")
 	SentinelByName = declare(warns, "sentinel-by-name", "a hello is ignored: the sentinel's address <host> is a name",
 		"set sentinel resolve-hostnames")
-	HelloIgnored = declare(warns, "hello-ignored", "a hello is ignored: <cause>",
-		"find the client that publishes it on __sentinel__:hello")
+	HelloIgnored = declare(warns, "hello-ignored", "a hello is ignored: <cause>", "find the client that sends it")
 )
 
 // Servers.
@@ -116,32 +112,27 @@ var (
 
 // Connections to servers and sentinels. The first argument says what fails, the second is the error.
 var (
-	AuthPassMissing = declare(warns, "auth-pass-missing", "<fails>: <error>",
-		"the server requires a password and auth-pass is not set: set it by SENTINEL SET")
-	AuthPassWrong = declare(warns, "auth-pass-wrong", "<fails>: <error>",
-		"the server does not accept auth-pass: check it and auth-user")
-	SentinelPass = declare(warns, "sentinel-pass", "<fails>: <error>",
-		"check requirepass, sentinel-user and sentinel-pass on both sentinels")
-	Denied  = declare(warns, "acl-denied", "<fails>: <error>", "permit it to the user that the sentinels log in as")
-	Renamed = declare(warns, "command-unknown", "<fails>: <error>",
-		"if the server has renamed it, set sentinel rename-command")
-	NoSuchHost = declare(warns, "no-such-host", "<fails>: <error>", "check the name and the name server")
-	TLS        = declare(warns, "tls", "<fails>: <error>", "check the certificates and tls-replication on both sides")
-	Refused    = declare(warns, "connection-refused", "<fails>: <error>", "check that it runs, and its port and bind")
-	TimedOut   = declare(warns, "timeout", "<fails>: <error>", "check the network and its firewalls")
-	LinkError  = declare(warns, "link-error", "<fails>: <error>", "see its log")
+	AuthPassMissing = declare(warns, "auth-pass-missing", failure, "the server requires a password: set auth-pass")
+	AuthPassWrong   = declare(warns, "auth-pass-wrong", failure, "the password is wrong: check auth-pass and auth-user")
+	SentinelPass    = declare(warns, "sentinel-pass", failure, "check requirepass, sentinel-user and sentinel-pass")
+	Denied          = declare(warns, "acl-denied", failure, "permit it to the user that the sentinels log in as")
+	Renamed         = declare(warns, "command-unknown", failure, "if the server has renamed it, set rename-command")
+	NoSuchHost      = declare(warns, "no-such-host", failure, "check the name and the name server")
+	TLS             = declare(warns, "tls", failure, "check the certificates and tls-replication on both sides")
+	Refused         = declare(warns, "connection-refused", failure, "check that it runs, and its port and bind")
+	TimedOut        = declare(warns, "timeout", failure, "check the network and its firewalls")
+	LinkError       = declare(warns, "link-error", failure, "see its log")
 )
 
 // Kinds lists all declared problems, in the order above.
 func Kinds() []*Kind {
 	return []*Kind{
 		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, OtherDisksStuck,
-		DiskSlow, LogInMemory,
-		OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage, NotRegistered,
-		AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused, FailoverAborted,
-		DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved, StockFirst, GroupFirst, Overtaken, PassedOver,
-		Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch, Reinstated,
-		ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
+		DiskSlow, LogInMemory, OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage,
+		NotRegistered, AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused,
+		FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved, StockFirst, GroupFirst, Overtaken,
+		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch,
+		Reinstated, ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError,
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	trackedMax = 256 // lasting warnings, and throttled subjects, of one Log
+	trackedMax = 256 // warnings of one Log
 	remarksMax = 32  // kept for HISTORY
 )
 
@@ -17,9 +17,8 @@ const (
 // Conditions are found by looking periodically: the caller passes each one that it finds to Lasts, then calls Sweep.
 // Incidents are found when they happen, and go through Throttle.
 type Log struct {
-	lasting   map[Warning]span
-	throttled map[string]time.Duration // by subject: when it was last written
-	remarks   []Remark
+	lasting map[Warning]span
+	remarks []Remark
 }
 
 // span is the life of a condition so far.
@@ -52,23 +51,15 @@ func (l *Log) Lasts(w Warning, now, after, every time.Duration) bool {
 	return due
 }
 
-// Sweep forgets the conditions that were not found at this look.
+// Sweep forgets the warnings that were not found at this look, unless they were written within the last minute.
 func (l *Log) Sweep(now time.Duration) {
-	maps.DeleteFunc(l.lasting, func(_ Warning, s span) bool { return s.seen != now })
+	maps.DeleteFunc(l.lasting, func(_ Warning, s span) bool {
+		return s.seen != now && (s.written == 0 || now-s.written >= time.Minute)
+	})
 }
 
-// Throttle reports whether to write an incident: once a minute at most for each subject.
-func (l *Log) Throttle(subject string, now time.Duration) bool {
-	maps.DeleteFunc(l.throttled, func(_ string, written time.Duration) bool { return now-written >= time.Minute })
-	if _, recent := l.throttled[subject]; recent || len(l.throttled) >= trackedMax {
-		return false
-	}
-	if l.throttled == nil {
-		l.throttled = map[string]time.Duration{}
-	}
-	l.throttled[subject] = now
-	return true
-}
+// Throttle reports whether to write an incident: at once, and then once a minute at most.
+func (l *Log) Throttle(w Warning, now time.Duration) bool { return l.Lasts(w, now, 0, time.Minute) }
 
 // Remember keeps a warning for HISTORY. One that repeats is kept once, with a count.
 func (l *Log) Remember(w Warning, now time.Duration) {

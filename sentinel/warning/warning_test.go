@@ -43,14 +43,15 @@ func TestArgumentsStayText(t *testing.T) {
 func TestConditionIsWrittenWhenItHasLasted(t *testing.T) {
 	var l Log
 	var written []string
-	for second := 1; second <= 20; second++ {
+	for second := 1; second <= 100; second++ {
 		now := time.Duration(second) * time.Second
-		if second != 12 && l.Lasts(NoLeader.With(), now, 2*time.Second, 5*time.Second) {
+		holds := second != 2 && (second < 12 || second > 92)
+		if holds && l.Lasts(NoLeader.With(), now, 2*time.Second, 5*time.Second) {
 			written = append(written, strconv.Itoa(second))
 		}
 		l.Sweep(now)
 	}
-	if got := strings.Join(written, " "); got != "3 8 15 20" {
+	if got := strings.Join(written, " "); got != "5 10 95 100" {
 		t.Errorf("written at seconds %s", got)
 	}
 }
@@ -59,9 +60,8 @@ func TestLogIsBounded(t *testing.T) {
 	var l Log
 	for n := range 2 * trackedMax {
 		w := HelloIgnored.With(strconv.Itoa(n))
-		lasts, passes := l.Lasts(w, 1, 0, time.Hour), l.Throttle(w.String(), 1)
-		if want := n < trackedMax; lasts != want || passes != want {
-			t.Fatalf("warning %d: lasts %t, passes %t", n, lasts, passes)
+		if passes := l.Throttle(w, 1); passes != (n < trackedMax) {
+			t.Fatalf("warning %d passes: %t", n, passes)
 		}
 		l.Remember(w, 1)
 		l.Remember(w, 2)
@@ -69,7 +69,9 @@ func TestLogIsBounded(t *testing.T) {
 	if r := l.Remarks(); len(r) != remarksMax || r[0].Times != 2 || r[0].At != 2 {
 		t.Errorf("%d remarks, the first is %+v", len(r), r[0])
 	}
-	if !l.Throttle("a", 1+time.Minute) || l.Throttle("a", 2*time.Minute) {
-		t.Error("a subject is not written once a minute")
+	l.Sweep(1 + time.Minute)
+	first := l.Throttle(NoLeader.With(), 1+time.Minute)
+	if l.Sweep(2 * time.Minute); !first || l.Throttle(NoLeader.With(), 2*time.Minute) {
+		t.Error("an incident is not written once a minute")
 	}
 }

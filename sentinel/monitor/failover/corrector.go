@@ -24,18 +24,18 @@ import (
 // out of contact may have been left behind with an old address, and corrects nothing.
 type Corrector struct {
 	Judge      *verdict.Judge
-	confirming []*observe.Server
+	confirming []*observe.Server // those whose correction awaits the group's answer
 }
 
 // Run begins the corrections that are due. Except for a deposed primary, a replica is looked at only when its INFO is
 // new.
 func (c *Corrector) Run() {
-	f, v := c.Judge.Fleet, c.Judge.Survey
+	f := c.Judge.Fleet
 	if f.Agreed == nil || !f.Standing.InContact {
 		return
 	}
-	for n := range v.Replicas {
-		if s := &v.Replicas[n]; (s.Deposed || s.Server == f.Answered) && c.needs(s) != "" {
+	for s := range c.Judge.Survey.Servers {
+		if (s.Deposed || s.Server == f.Answered) && c.needs(s) != "" {
 			c.confirmed(s.Server, c.correct)
 		}
 	}

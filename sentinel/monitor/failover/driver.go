@@ -59,7 +59,6 @@ type Driver struct {
 
 	state    step
 	takeover verdict.Turn
-	progress map[*observe.Server]progress // of the followers, in Following
 }
 
 // Crashes are the steps after which SENTINEL SIMULATE-FAILURE ends the driver's process.
@@ -75,6 +74,8 @@ type step struct {
 	refusal    string        // the final refusal of either
 	calledOff  bool          // the old primary was told to end the switchover
 	killed     bool          // in Following: clients were disconnected after a switchover, or need not be
+
+	progress map[*observe.Server]progress // in Following: of each follower
 }
 
 // Driving is the failover that this sentinel drives, nil for none.
@@ -270,15 +271,13 @@ func (d *Driver) aborted(fo *ledger.Failover, why string) {
 
 // Restart begins a state of the failover: nothing has been done in it yet.
 func (d *Driver) Restart() {
-	if d.state, d.takeover = (step{since: d.Judge.Fleet.Now}), (verdict.Turn{}); d.Driving() == nil {
-		d.progress = nil
-	}
+	d.state, d.takeover = step{since: d.Judge.Fleet.Now, progress: map[*observe.Server]progress{}}, verdict.Turn{}
 }
 
 // Forget clears what exists only during a failover.
 func (d *Driver) Forget() {
 	d.Restart()
-	d.progress, d.Judge.Fleet.FreshAfter, d.Judge.Fleet.Candidate = nil, 0, nil
+	d.Judge.Fleet.FreshAfter, d.Judge.Fleet.Candidate = 0, nil
 }
 
 // InfoPeriod shortens the period of INFO for a server whose answer the driver is waiting for.
@@ -290,7 +289,7 @@ func (d *Driver) InfoPeriod(s *observe.Server, period time.Duration) time.Durati
 		return min(period, choosePeriod)
 	case fo.State == ledger.Promoting && f.Same(s.Addr, fo.Candidate):
 		return min(period, [...]time.Duration{ledger.Promote: promotePeriod, ledger.Switchover: switchoverPeriod}[fo.Way])
-	case fo.State == ledger.Following && d.progress[s].stage != Done && s != f.Candidate:
+	case fo.State == ledger.Following && d.state.progress[s].stage != Done && s != f.Candidate:
 		return min(period, followPeriod)
 	}
 	return period

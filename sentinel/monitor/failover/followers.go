@@ -29,7 +29,7 @@ type progress struct {
 }
 
 // Stage is how far this driver has got with a server.
-func (d *Driver) Stage(s *observe.Server) Stage { return d.progress[s].stage }
+func (d *Driver) Stage(s *observe.Server) Stage { return d.state.progress[s].stage }
 
 // reconfigure has every other server follow the new primary, parallel-syncs at a time, and ends the failover.
 func (d *Driver) reconfigure(fo *ledger.Failover) {
@@ -58,13 +58,9 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 		unfinished = unfinished || d.Stage(s.Server) != Done && !s.Gone()
 		hasTurn := running < f.Config.ParallelSyncs || f.Same(s.Addr, fo.From) || timedOut
 		waiting := d.Stage(s.Server) == Untold && !s.Gone() && s.Identified()
-		if !waiting || !hasTurn || !order(s.Server, &p.Addr, fo.Epoch, nil) {
-			continue
-		}
-		if running++; timedOut {
-			d.advance(s, Sent, "+slave-reconf-sent-be")
-		} else {
-			d.advance(s, Sent, "+slave-reconf-sent")
+		if waiting && hasTurn && order(s.Server, &p.Addr, fo.Epoch, nil) {
+			d.advance(s, Sent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[timedOut])
+			running++
 		}
 	}
 	if !unfinished || timedOut {
@@ -73,13 +69,10 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 }
 
 // followers are the servers that are to follow the new primary, with the old one last.
-func (d *Driver) followers() (list []*classify.Server) {
-	f, v := d.Judge.Fleet, d.Judge.Survey
-	for n := range v.Replicas {
-		list = append(list, &v.Replicas[n])
-	}
-	slices.SortFunc(list, func(a, b *classify.Server) int { return cmp.Compare(a.Addr.String(), b.Addr.String()) })
-	return slices.DeleteFunc(append(list, &v.Primary), func(s *classify.Server) bool {
+func (d *Driver) followers() []*classify.Server {
+	f, all := d.Judge.Fleet, slices.Collect(d.Judge.Survey.Servers)
+	slices.SortFunc(all[1:], func(a, b *classify.Server) int { return cmp.Compare(a.Addr.String(), b.Addr.String()) })
+	return slices.DeleteFunc(append(all[1:], all[0]), func(s *classify.Server) bool {
 		return s.Hidden || s.Alias || s.Contested || f.Same(s.Addr, f.Agreed.Addr)
 	})
 }
@@ -87,7 +80,7 @@ func (d *Driver) followers() (list []*classify.Server) {
 // track notices how far a server has got, by itself or after its order.
 func (d *Driver) track(s *classify.Server) Stage {
 	f := d.Judge.Fleet
-	if p := d.progress[s.Server]; p.stage == Sent && f.Timer.Due(p.since+f.Timings.ReplicaReconfTimeout) {
+	if p := d.state.progress[s.Server]; p.stage == Sent && f.Timer.Due(p.since+f.Timings.ReplicaReconfTimeout) {
 		d.advance(s, Done, "-slave-reconf-sent-timeout")
 	}
 	follows := s.Follows && s.InfoAsked >= d.state.since
@@ -102,10 +95,7 @@ func (d *Driver) track(s *classify.Server) Stage {
 
 // advance sets a server's stage. Events are about replicas only, and the old primary becomes one with the switch.
 func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
-	if d.progress == nil {
-		d.progress = map[*observe.Server]progress{}
-	}
-	if d.progress[s.Server] = (progress{stage, s.Fleet.Now}); !s.IsPrimary() {
+	if d.state.progress[s.Server] = (progress{stage, s.Fleet.Now}); !s.IsPrimary() {
 		s.Event(env.Notice, event, "")
 	}
 }

@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -79,13 +80,18 @@ func (d *Driver) promote(fo *ledger.Failover) {
 		byAnother := fo.Way == ledger.Promote && s.KnowsEpochs && s.RoleEpoch < fo.Epoch
 		return s.Role == observe.RolePrimary && s.InfoAsked >= d.state.since && !byAnother
 	}
+	giveUp := func(symptom string) {
+		d.abort(fo, "slave-timeout: "+s.Addr.String()+" "+cmp.Or(s.Troubles.First().String(), symptom))
+	}
 	switch {
 	case obeyed():
 		d.Judge.Proposer.Offer(&ledger.Promoted{Ref: f.Agreed.Ref, Fence: fo.Fence})
 	case fo.Way == ledger.Switchover:
 		d.switchOver(fo, s)
-	case s.Down() || d.state.refusal != "" || f.Timer.Due(d.state.since+f.Config.FailoverTimeout):
-		d.abort(fo, "slave-timeout: "+s.Addr.String()+" "+whyNotPromoted(s))
+	case s.Down():
+		giveUp("is down")
+	case d.state.refusal != "" || f.Timer.Due(d.state.since+f.Config.FailoverTimeout):
+		giveUp("did not become a primary in time")
 	case d.state.sentAt == 0 || f.Timer.Due(d.state.sentAt+orderAgain):
 		d.fenced(fo, func() bool { return s.Up() && !obeyed() }, func() {
 			order(s, nil, fo.Epoch, func(refusal string) {
@@ -96,16 +102,6 @@ func (d *Driver) promote(fo *ledger.Failover) {
 			d.sent(s)
 		})
 	}
-}
-
-func whyNotPromoted(s *observe.Server) string {
-	if trouble := s.Troubles.First(); trouble.Found() {
-		return trouble.String()
-	}
-	if s.Down() {
-		return "is down"
-	}
-	return "did not become a primary in time"
 }
 
 // sent notes that the candidate's promotion is under way.
@@ -181,4 +177,40 @@ func (d *Driver) giveUpSwitchover(fo *ledger.Failover, why string) {
 	default:
 		d.abort(fo, "master-timeout: "+old.Diagnose("the primary does not hand over", why).String())
 	}
+}
+
+// order tells a server to follow a primary, or for nil to be one, and disconnects its clients. It reports false if
+// there is no connection. then is as for Server.Order.
+func order(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch, then func(refusal string)) bool {
+	if !s.Up() {
+		return false
+	}
+	commands := [][]string{{"MULTI"}}
+	if s.InFailover {
+		commands = append(commands, []string{"FAILOVER", "ABORT"})
+	}
+	s.Order(then, killClients(append(commands, roleCommand(s, follow, epoch)))...)
+	s.InfoSent = 0 // the next INFO shows whether it has obeyed
+	return true
+}
+
+// roleCommand gives a server its role. One that knows epochs is told the order's, and refuses it if it has obeyed a
+// newer one.
+func roleCommand(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch) []string {
+	command := []string{"SLAVEOF", "NO", "ONE"}
+	if follow != nil {
+		a := s.Fleet.Shown(*follow)
+		command = []string{"SLAVEOF", a.Host, strconv.Itoa(a.Port)}
+	}
+	if s.KnowsEpochs && epoch != 0 {
+		command[2] += "/" + strconv.FormatUint(uint64(epoch), 10)
+	}
+	return command
+}
+
+// killClients completes a transaction so that clients look for their primary again; last comes just before EXEC.
+func killClients(begun [][]string, last ...[]string) [][]string {
+	begun = append(begun, []string{"CONFIG", "REWRITE"},
+		[]string{"CLIENT", "KILL", "TYPE", "normal"}, []string{"CLIENT", "KILL", "TYPE", "pubsub"})
+	return append(append(begun, last...), []string{"EXEC"})
 }

@@ -170,12 +170,7 @@ func (f *Fleet) vacate(a ledger.Addr, newcomer string) bool {
 
 // neverAnswered is the peer that gives its room to a new one: the oldest that is known from hellos alone, nil for none.
 func (f *Fleet) neverAnswered() *Peer {
-	for _, p := range f.Peers {
-		if p.proven.Port == 0 && !p.Genuine() && !p.Member() {
-			return p
-		}
-	}
-	return nil
+	return find(f.Peers, func(p *Peer) bool { return p.proven.Port == 0 && !p.Genuine() && !p.Member() })
 }
 
 // inPlace reports whether a sentinel is where its link leads: it has answered there lately, and its hellos still give

@@ -52,7 +52,7 @@ type Fleet struct {
 	twin, echo sighting // of other sentinels with this one's id, and with its address
 }
 
-// Watch makes a fleet from its settings; run is what its timer runs.
+// Watch makes a fleet from its settings; run is what its timer runs, once the caller has touched it.
 func (w *World) Watch(s env.Settings, run func()) *Fleet {
 	f := &Fleet{World: w, Name: s.Name, Timer: w.NewTimer(run), Config: s}
 	c := &f.Config
@@ -71,7 +71,6 @@ func (w *World) Watch(s env.Settings, run func()) *Fleet {
 			f.addPeer(k.ID, k.Addr)
 		}
 	}
-	f.Timer.Touch()
 	return f
 }
 
@@ -121,32 +120,17 @@ func (f *Fleet) Servers(yield func(*Server) bool) {
 
 // Replica finds a replica by its address, nil for none.
 func (f *Fleet) Replica(a ledger.Addr) *Server {
-	for _, s := range f.Replicas {
-		if f.Same(s.Addr, a) {
-			return s
-		}
-	}
-	return nil
+	return find(f.Replicas, func(s *Server) bool { return f.Same(s.Addr, a) })
 }
 
 // Includes reports whether the primary, or a replica that is not hidden, is at an address.
 func (f *Fleet) Includes(a ledger.Addr) bool {
-	if f.Same(a, f.Primary.Addr) {
-		return true
-	}
-	s := f.Replica(a)
-	return s != nil && !s.Hidden
+	isAt := func(s *Server) bool { return !s.Hidden && f.Same(s.Addr, a) }
+	return isAt(f.Primary) || slices.ContainsFunc(f.Replicas, isAt)
 }
 
 // Peer finds another sentinel by its id, nil for none.
-func (f *Fleet) Peer(id string) *Peer {
-	for _, p := range f.Peers {
-		if p.ID == id {
-			return p
-		}
-	}
-	return nil
-}
+func (f *Fleet) Peer(id string) *Peer { return find(f.Peers, func(p *Peer) bool { return p.ID == id }) }
 
 // InContact counts the sentinels among ids that were heard so lately that their reports count; this one always is.
 func (f *Fleet) InContact(ids ...string) (n int) {
@@ -294,8 +278,8 @@ func (f *Fleet) Warn(w warning.Warning) {
 
 // WarnAbout warns about a server, once a minute at most.
 func (f *Fleet) WarnAbout(s *Server, w warning.Warning) {
-	if f.Warnings.Throttle(s.Addr.String(), f.Now) {
-		f.Warn(w.About(s.Label()))
+	if w = w.About(s.Label()); f.Warnings.Throttle(w, f.Now) {
+		f.Warn(w)
 	}
 }
 
@@ -317,4 +301,12 @@ func (f *Fleet) lineBytes() int { return fileLineBytes + 4*len(f.Name) }
 // hasRoom reports whether a list of n instances, and the file, can take another.
 func (f *Fleet) hasRoom(n, limit int) bool {
 	return n < limit && f.fileBytes+f.lineBytes() <= fileBytesMax
+}
+
+// find returns the first item that matches, nil for none.
+func find[T any](list []*T, match func(*T) bool) *T {
+	if n := slices.IndexFunc(list, match); n >= 0 {
+		return list[n]
+	}
+	return nil
 }

@@ -59,17 +59,15 @@ func (i *Instance) request(then func(Reply), commands ...[]string) {
 
 // mark sets the sdown flag, and reports whether that changed it.
 func (i *Instance) mark(down bool, event func(env.Level, string, string)) bool {
-	switch {
-	case down == i.Down():
-		return false
-	case down:
+	changed := down != i.Down()
+	if changed && down {
 		i.DownSince, i.LastDown = i.Fleet.Now, i.Fleet.Now
 		event(env.Warning, "+sdown", "")
-	default:
+	} else if changed {
 		i.DownSince = 0
 		event(env.Warning, "-sdown", "")
 	}
-	return true
+	return changed
 }
 
 // label is how events name an instance other than the primary.

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -117,13 +118,10 @@ func (l *Link) Full() bool { return len(l.pending) >= pendingMax*l.to.Users() }
 
 // Silence is how long the instance has owed an answer.
 func (l *Link) Silence() time.Duration {
-	switch {
-	case l.PingSince != 0:
-		return l.env.Now - l.PingSince
-	case !l.Ready():
-		return l.env.Now - l.LastGood
+	if l.PingSince == 0 && l.Ready() {
+		return 0
 	}
-	return 0
+	return l.env.Now - cmp.Or(l.PingSince, l.LastGood)
 }
 
 // Diagnose words an error that came from the other end.
@@ -136,7 +134,8 @@ func (l *Link) Review() { l.timer.Touch() }
 
 // Reconnect closes the connections and makes them again at once: with other credentials, or to another address.
 func (l *Link) Reconnect() {
-	l.disconnectAll()
+	l.disconnect(env.Commands)
+	l.disconnect(env.PubSub)
 	l.redial()
 }
 
@@ -273,11 +272,6 @@ func (l *Link) expire(c env.Conn, limit time.Duration) {
 	}
 }
 
-func (l *Link) disconnectAll() {
-	l.disconnect(env.Commands)
-	l.disconnect(env.PubSub)
-}
-
 func (l *Link) disconnect(c env.Conn) {
 	if l.conns[c].wanted {
 		l.env.Do(env.Disconnect{Link: l.id, Conn: c})
@@ -287,22 +281,14 @@ func (l *Link) disconnect(c env.Conn) {
 
 func (l *Link) lose(c env.Conn) {
 	if c == env.Commands && l.Up() {
-		l.LostAt = l.env.Now
-		l.expectAnswer()
+		l.LostAt, l.PingSince = l.env.Now, cmp.Or(l.PingSince, l.env.Now)
 		clear(l.pending)
 	}
 	l.conns[c] = connection{lastTry: l.conns[c].lastTry}
 }
 
-func (l *Link) expectAnswer() {
-	if l.PingSince == 0 {
-		l.PingSince = l.env.Now
-	}
-}
-
 func (l *Link) ping() {
-	l.lastPing = l.env.Now
-	l.expectAnswer()
+	l.lastPing, l.PingSince = l.env.Now, cmp.Or(l.PingSince, l.env.Now)
 	l.send(l.onPong, []string{"PING"})
 }
 

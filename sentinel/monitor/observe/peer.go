@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -77,8 +78,7 @@ func (s *Sentinel) Users() int { return len(s.peers) }
 func (s *Sentinel) Event(level env.Level, name, detail string) { s.peers[0].Event(level, name, detail) }
 
 func unknownCommand(reply string) bool {
-	const prefix = "-ERR unknown"
-	return len(reply) >= len(prefix) && strings.EqualFold(reply[:len(prefix)], prefix)
+	return strings.HasPrefix(reply, "-ERR unknown") || strings.HasPrefix(reply, "-ERR Unknown")
 }
 
 // Member reports whether the peer belongs to the group, and is not a stock one that was started in a member's place.
@@ -140,9 +140,7 @@ func (p *Peer) viewed(r Reply) {
 	if !slices.Contains(flags, "failover_in_progress") {
 		return
 	}
-	if v.FailingSince = failingSince; failingSince == 0 {
-		v.FailingSince = f.Now
-	}
+	v.FailingSince = cmp.Or(failingSince, f.Now)
 	if v.ConfigEpoch > f.Config.ConfigEpoch && v.ConfigEpoch == p.Hello.ConfigEpoch {
 		v.Addr = p.Hello.Primary // a driver's record has the old primary until all replicas follow the new one
 	}

@@ -89,12 +89,12 @@ func (s *Server) Identified() bool { return s.Informed() || s.Troubles[AskingInf
 // Gone reports whether the server is down for its silence. One that is down for another reason may take writes.
 func (s *Server) Gone() bool { return s.Down() && s.Silence() >= s.Fleet.Config.DownAfter }
 
-// Judge sets the sdown flag: reason is why the server is down, "" if it is not. It reports whether that is a change.
-func (s *Server) Judge(reason string) bool {
-	if reason == "" && s.Down() && !s.IsPrimary() {
+// Judge sets the sdown flag, with the reason if the server is down. It reports whether that is a change.
+func (s *Server) Judge(down bool, reason string) bool {
+	if !down && s.Down() && !s.IsPrimary() {
 		s.Fleet.saver.Touch() // the file may have left it out as superseded
 	}
-	if !s.mark(reason != "", s.Event) {
+	if !s.mark(down, s.Event) {
 		return false
 	}
 	s.DownReason, s.ScriptKilled = reason, false
@@ -117,8 +117,7 @@ func (s *Server) Ask(period time.Duration) {
 		return
 	}
 	asked := f.Now
-	s.InfoSent = asked
-	s.infosPending++
+	s.InfoSent, s.infosPending = asked, s.infosPending+1
 	s.request(func(r Reply) { s.informed(r, asked) }, []string{"INFO"})
 	f.Timer.At(asked + period)
 }

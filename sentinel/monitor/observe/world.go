@@ -2,8 +2,11 @@ package observe
 
 import (
 	"cmp"
+	"strconv"
+	"strings"
 	"time"
 
+	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
@@ -36,15 +39,6 @@ func NewWorld(e *env.Env, levelHeard func()) *World {
 // IsID reports whether a text may be a sentinel's id. All ids have the length of this one's: forty hex digits.
 func (w *World) IsID(s string) bool { return len(s) == len(w.ID) && alphanumeric(s) }
 
-// ParseHello reads a hello, and warns if it is malformed.
-func (w *World) ParseHello(payload string) (Hello, bool) {
-	h, ok := parseHello(payload)
-	if !ok {
-		w.LogRarely(warning.HelloIgnored.With("it is malformed: " + excerpt(payload)))
-	}
-	return h, ok
-}
-
 func (w *World) open(to endpoint, a ledger.Addr) *Link {
 	l := newLink(w.Env, to, a)
 	w.Links[l.id] = l
@@ -52,7 +46,8 @@ func (w *World) open(to endpoint, a ledger.Addr) *Link {
 }
 
 func (w *World) close(l *Link) {
-	l.disconnectAll()
+	l.disconnect(env.Commands)
+	l.disconnect(env.PubSub)
 	l.timer.Stop()
 	delete(w.Links, l.id)
 }
@@ -62,11 +57,8 @@ func (w *World) port() int { return cmp.Or(w.Global.AnnouncePort, w.Global.Port)
 
 // announces reports whether this sentinel gives an address as its own.
 func (w *World) announces(a ledger.Addr) bool {
-	if a.Port != w.port() || w.Global.AnnounceIP != "" {
-		return a.Port == w.port() && a.Host == w.Global.AnnounceIP
-	}
 	for _, l := range w.Links {
-		if l.localIP == a.Host {
+		if a.Port == w.port() && a.Host == cmp.Or(w.Global.AnnounceIP, l.localIP) {
 			return true
 		}
 	}
@@ -76,4 +68,37 @@ func (w *World) announces(a ledger.Addr) bool {
 // recent reports whether a hello that was heard at a time still counts.
 func (w *World) recent(heard time.Duration) bool {
 	return heard != 0 && w.Now-heard < helloFresh*w.Timings.PublishPeriod
+}
+
+// HelloChannel is where sentinels show themselves.
+const HelloChannel = "__sentinel__:hello"
+
+// Hello is what a sentinel publishes about itself and one primary. Any client that may publish can forge one, so a
+// hello shows only that there may be a sentinel. What it says about the primary makes the monitor ask, and no more.
+type Hello struct {
+	ID          string
+	Addr        ledger.Addr
+	Name        string // of the primary
+	Primary     ledger.Addr
+	ConfigEpoch ledger.Epoch
+}
+
+// ParseHello reads stock Sentinel's eight fields, and warns if they are malformed.
+func (w *World) ParseHello(payload string) (h Hello, ok bool) {
+	ok = len(payload) <= helloBytesMax && strings.Count(payload, ",") == 7
+	number := func(field string, bits int) uint64 {
+		n, err := strconv.ParseUint(field, 10, bits)
+		ok = ok && err == nil
+		return n
+	}
+	if ok {
+		f := strings.Split(payload, ",")
+		h.ID, h.Addr = f[2], ledger.Addr{Host: f[0], Port: int(number(f[1], 16))}
+		h.Name, h.Primary = f[4], ledger.Addr{Host: f[5], Port: int(number(f[6], 16))}
+		_, h.ConfigEpoch = number(f[3], 62), ledger.Epoch(number(f[7], 62)) // 62 bits: below EpochMax
+	}
+	if ok = ok && hosts.IsHost(h.Addr.Host, true) && hosts.IsHost(h.Primary.Host, true) && h.Primary.Port != 0; !ok {
+		w.LogRarely(warning.HelloIgnored.With("it is malformed: " + excerpt(payload)))
+	}
+	return h, ok
 }

@@ -167,7 +167,7 @@ func (o *Outsiders) Overtaken() (w warning.Warning) {
 // Defers reports whether an automatic failover is left to the rivals for now.
 func (o *Outsiders) Defers() bool {
 	f := o.fleet
-	if o.asking && f.Agreed != nil || len(o.rivals) == 0 {
+	if o.asking || len(o.rivals) == 0 {
 		return o.asking
 	}
 	if w := o.Overtaken(); w.Found() {

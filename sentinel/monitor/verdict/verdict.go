@@ -6,6 +6,7 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -52,9 +53,7 @@ func (t *Turn) Come(f *observe.Fleet, needed bool, delay time.Duration) bool {
 		t.since = 0
 		return false
 	}
-	if t.since == 0 {
-		t.since = f.Now
-	}
+	t.since = cmp.Or(t.since, f.Now)
 	p, leader := f.Agreed, f.Standing.Leader
 	for _, id := range p.Watchers {
 		ahead := id < f.ID && (len(p.Reports) == 0 || p.Reported(id))
@@ -68,15 +67,11 @@ func (t *Turn) Come(f *observe.Fleet, needed bool, delay time.Duration) bool {
 // Examine sets the sdown flag of every instance.
 func (j *Judge) Examine() {
 	f := j.Fleet
-	if f.Primary.Judge(j.primaryFault()) && f.Primary.Down() {
+	if fault := j.primaryFault(); f.Primary.Judge(fault != "", fault) && f.Primary.Down() {
 		f.FreshAfter = f.Now
 	}
 	for _, s := range f.Replicas {
-		if s.Silent() {
-			s.Judge(noReply)
-		} else {
-			s.Judge("")
-		}
+		s.Judge(s.Silent(), noReply)
 	}
 	for _, p := range f.Peers {
 		p.Judge()
