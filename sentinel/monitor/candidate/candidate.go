@@ -261,16 +261,16 @@ func (c *Chooser) Obstacle() (w warning.Warning) {
 }
 
 // Failed notes a failover that promoted no replica. The pause before the next doubles each time. Without any candidate
-// it grows to twice failover-timeout, since a new candidate ends it.
-func (c *Chooser) Failed() {
+// it grows to twice failover-timeout, since a new candidate ends it. If another driver found no candidate, this
+// sentinel's has not been tried.
+func (c *Chooser) Failed(tried bool) {
 	f, best, limit := c.fleet, c.Choose(0, false).Best, pauseMax
 	if c.thenBest = (ledger.Copy{}); best == nil {
 		limit = max(limit, 2*f.Config.FailoverTimeout)
-	} else {
+	} else if tried {
 		c.thenBest = ledger.Copy{Addr: best.Addr, RunID: best.RunID}
 	}
-	c.failedAt, c.retryAt = f.Now, f.Now+min(pauseMin<<min(c.failures, 16), limit)
-	c.failures++
+	c.failures, c.failedAt, c.retryAt = c.failures+1, f.Now, f.Now+min(pauseMin<<min(c.failures, 16), limit)
 }
 
 // Reset forgets the failed attempts.

@@ -98,8 +98,10 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 	// primary first, and is no longer remembered. The proof stays with the process if that is then promoted.
 	restartedWithData := s.Keys > 0 && s.NeverLinked && s.ForkOffset <= 0
 	vouched := remembered && (runID == s.RunID || restartedWithData)
-	// The same goes for a deposed primary that has restarted, and for a replica that has refused an emptied primary.
-	vouched = c.Follows && !s.Loading && (vouched || f.HasDeposed(s) && restartedWithData || s.KeepsData)
+	// The same goes for a replica that has refused an emptied primary, and for a deposed primary whose keys are from its
+	// disk: one that came back empty may have taken a few writes.
+	reloaded := f.HasDeposed(s) && restartedWithData && s.StartedWithKeys && (s.AOF || !s.BegunEmpty)
+	vouched = c.Follows && !s.Loading && (vouched || reloaded || s.KeepsData)
 	if s == f.Answered && vouched {
 		s.VouchedRunID = s.RunID
 	} else if s == f.Answered && !isPrimary {
@@ -242,10 +244,10 @@ func (v *Survey) Of(s *observe.Server) *Server {
 }
 
 // Excludes reports whether the fleet's history is known and the server does not hold it. Until the group has agreed on
-// one, a live primary speaks for itself.
+// one, the primary's last word counts.
 func (v *Survey) Excludes(s *observe.Server) bool {
 	known := v.Histories
-	if p := v.fleet.Primary; len(known) == 0 && p.ReplID != "" && !p.Down() {
+	if p := v.fleet.Primary; len(known) == 0 && p.ReplID != "" {
 		known = []string{p.ReplID}
 	}
 	return len(known) > 0 && s.HistoryIn(known) == None

@@ -254,7 +254,8 @@ func (d *Driver) promoted(fo *ledger.Failover) {
 func (d *Driver) aborted(fo *ledger.Failover, why string) {
 	f := d.Judge.Fleet
 	word, cause, _ := strings.Cut(why, ": ")
-	if fo != nil && fo.Driver == f.ID {
+	drove := fo != nil && fo.Driver == f.ID
+	if drove {
 		if f.Primary.Event(env.Warning, "-failover-abort-"+word, ""); cause != "" {
 			f.Log(warning.FailoverAborted.With(f.Primary.Label(), cause))
 		}
@@ -262,11 +263,10 @@ func (d *Driver) aborted(fo *ledger.Failover, why string) {
 	// A candidate that has refused one driver would refuse the others too, so each sentinel notes it.
 	if _, refusal, found := strings.Cut(cause, observe.RefusedOrder+": "); found && f.Candidate != nil {
 		refusal, _, _ = strings.Cut(refusal, "; ")
-		f.Candidate.NoteRefusal(refusal)
-		f.Candidate.RefusedPromotion = true
+		f.Candidate.NoteRefusal(refusal, true)
 	}
 	d.Forget()
-	d.Judge.Chooser.Failed()
+	d.Judge.Chooser.Failed(drove || word != noCandidate)
 }
 
 // Restart begins a state of the failover: nothing has been done in it yet.

@@ -26,7 +26,7 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	}
 	seen := c.Evidence()
 	if c.Best == nil {
-		d.Judge.Proposer.Offer(&ledger.Abort{Ref: p.Ref, Fence: fo.Fence, Why: "no-good-slave", Considered: seen})
+		d.Judge.Proposer.Offer(&ledger.Abort{Ref: p.Ref, Fence: fo.Fence, Why: noCandidate, Considered: seen})
 		return
 	}
 	next := &ledger.Candidate{Ref: p.Ref, Fence: fo.Fence, Addr: c.Best.Addr, RunID: c.Best.RunID, Considered: seen}
@@ -52,7 +52,7 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	}
 }
 
-const notConnected = "there is no connection to it"
+const noCandidate, notConnected = "no-good-slave", "there is no connection to it"
 
 // WhyNoSwitchover is why a primary cannot hand over, "" if it can.
 func WhyNoSwitchover(s *observe.Server) string {

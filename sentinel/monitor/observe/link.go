@@ -294,14 +294,12 @@ func (l *Link) ping() {
 
 // pong takes in an answer to PING. Any answer shows that the link works, a valid one that the instance does.
 func (l *Link) pong(r Reply) {
-	now, gap, text := l.env.Now, time.Duration(0), strings.TrimPrefix(r.Text, "-")
+	now, gap, text, why := l.env.Now, time.Duration(0), strings.TrimPrefix(r.Text, "-"), r.Text
 	l.LastPong = now
 	if strings.HasPrefix(text, "PONG") || strings.HasPrefix(text, "LOADING") || strings.HasPrefix(text, "MASTERDOWN") {
-		gap, l.LastGood, l.PingSince = max(now-l.LastGood, 1), now, 0
-		l.note(Pinging, "")
-	} else {
-		l.note(Pinging, text)
+		gap, why, l.LastGood, l.PingSince = max(now-l.LastGood, 1), "", now, 0
 	}
+	l.note(Pinging, why)
 	l.to.ponged(text, gap)
 	l.timer.Touch()
 }

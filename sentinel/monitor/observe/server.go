@@ -32,6 +32,8 @@ type Server struct {
 	FailoverSince time.Duration // the same for InFailover
 	StartedAt     time.Duration // the same for RunID
 
+	StartedWithKeys bool // the process had keys, or was loading them, when it was first heard
+
 	DownReason   string        // valid while it is down
 	RebootSince  time.Duration // a restarted primary has not answered PONG since then ("master_reboot")
 	ScriptKilled bool          // SCRIPT KILL was sent during this outage
@@ -128,7 +130,7 @@ func (s *Server) Order(then func(refusal string), commands ...[]string) {
 	s.request(func(r Reply) {
 		why := r.Refusal()
 		if why == "" || Forbidden(why) {
-			s.NoteRefusal(why)
+			s.NoteRefusal(why, false)
 		}
 		if then != nil {
 			then(why)
@@ -137,9 +139,9 @@ func (s *Server) Order(then func(refusal string), commands ...[]string) {
 }
 
 // NoteRefusal records why the server has refused an order; "" if it has taken one.
-func (s *Server) NoteRefusal(why string) {
+func (s *Server) NoteRefusal(why string, wasPromotion bool) {
 	s.note(Ordering, why)
-	s.refusedAt, s.RefusedPromotion = s.Fleet.Now, false
+	s.refusedAt, s.RefusedPromotion = s.Fleet.Now, wasPromotion
 }
 
 // Refuses reports whether the server has just refused an order. After a while it is tried again, as nothing else
@@ -186,7 +188,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 // started notes a process that was not seen before.
 func (s *Server) started(isRestart bool) {
 	f := s.Fleet
-	if s.StartedAt = f.Now; isRestart {
+	if s.StartedAt, s.StartedWithKeys = f.Now, s.Keys > 0 || s.Loading; isRestart {
 		s.Event(env.Notice, "+reboot", "")
 	}
 	if isRestart && s.IsPrimary() && f.Config.RebootDownAfter != 0 {

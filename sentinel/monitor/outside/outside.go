@@ -275,11 +275,12 @@ func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 	if !f.Accepts(a.Host) || a.Port < 1 || a.Port > 65535 || f.Same(a, f.Primary.Addr) {
 		return
 	}
+	mayHaveMissed := f.Agreed == nil && f.Primary.Down() // several failovers, after which no server names the old history
 	switch to := f.Inspect(a); {
 	case to == nil:
 	case to.InfoAt == 0 || to.Down() || to.Role != observe.RolePrimary:
 		to.Ask(f.Timings.AskPeriod)
-	case o.survey.Excludes(to):
+	case o.survey.Excludes(to) && !(p.Shared && mayHaveMissed):
 		f.WarnAbout(to, warning.OtherHistory.With(p.ID))
 	default:
 		to.Reveal()
