@@ -283,8 +283,8 @@ func (s *Server) prefault(ctx context.Context, done chan<- struct{}) {
 	}
 }
 
-// What is touched ahead lasts for prefaultIdle at 160 MB/s of growth, faster than one loop fills memory. While it
-// grows, small steps keep each short.
+// What is touched ahead of a big data set lasts for prefaultIdle at 160 MB/s of growth, faster than one loop fills
+// memory. While it grows, small steps keep each short.
 const (
 	prefaultBusy  = 10 * time.Millisecond
 	prefaultIdle  = 100 * time.Millisecond

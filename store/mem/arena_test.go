@@ -204,7 +204,7 @@ func TestPrefault(t *testing.T) {
 		}
 	}
 	a.Prefault(1 << 20)
-	if a.Prefault(1<<20) != 0 || a.Resident() < int(a.top.Load())<<pageShift+1<<20 {
+	if top := a.top.Load(); a.Prefault(1<<20) != 0 || a.Resident() != int(top+top/prefaultParts)<<pageShift {
 		t.Errorf("resident %d, top %d", a.Resident(), int(a.top.Load())<<pageShift)
 	}
 }

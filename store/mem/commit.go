@@ -19,6 +19,8 @@ const (
 	stepPages = 1 << 20 >> pageShift
 
 	prefaultChunkPages = 2 << 20 >> pageShift
+	// prefaultParts bounds what is touched ahead, and may never be used, to one part in so many of the arena.
+	prefaultParts = 64
 
 	spanBytes  = int(unsafe.Sizeof(span{}))
 	ownerBytes = 4
@@ -96,11 +98,12 @@ func pagesOf(n int) uint64 { return (uint64(n) + pageBytes - 1) >> pageShift }
 
 // Prefault touches the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
 // wait for the system to zero them. It may run in another goroutine beside all other methods except Close, one at a
-// time. It returns the bytes newly touched: zero when there was nothing to do.
+// time. A small arena gets less than n. It returns the bytes newly touched: zero when there was nothing to do.
 func (a *Arena) Prefault(n int) int {
 	top := a.top.Load()
 	from := max(top, a.populated.Load())
-	to := uint32(min(uint64(top)+uint64(n)>>pageShift, uint64(a.committed.Load())))
+	ahead := min(uint64(n)>>pageShift, uint64(top/prefaultParts))
+	to := uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
 	touched := 0
 	for from < to {
 		step := min(to-from, prefaultChunkPages)
