@@ -26,8 +26,11 @@ func messages() []Message {
 }
 
 func same(a, b Message) bool {
+	if x, y := a.Relay, b.Relay; x != nil && y != nil {
+		return x.From == y.From && x.To == y.To && same(x.Message, y.Message)
+	}
 	return proto.Equal(a.Raft, b.Raft) && a.Group == b.Group && reflect.DeepEqual(a.Announcement, b.Announcement) &&
-		reflect.DeepEqual(a.Notice, b.Notice) && reflect.DeepEqual(a.Relay, b.Relay)
+		reflect.DeepEqual(a.Notice, b.Notice) && a.Relay == b.Relay
 }
 
 func TestMessagesComeBack(t *testing.T) {
