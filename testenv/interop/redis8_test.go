@@ -28,7 +28,7 @@ func TestSameRepliesAsRedis8(t *testing.T) {
 		made := calls.NewRedis8(seed).Only(ofRedis8...)
 		for done := 0; done < *differentialCalls/2; done += differentialBatch {
 			batch := slices.DeleteFunc(nextBatch(made), func(call []any) bool {
-				return has(call, "claim") // the clock decides
+				return has(call, "claim") || setsEntriesRead(call) // the clock decides what is claimed
 			})
 			got, want := ours.Pipeline(batch...), theirs.Pipeline(batch...)
 			for i, call := range batch {
@@ -42,6 +42,9 @@ func TestSameRepliesAsRedis8(t *testing.T) {
 		sameState(t, "at the end", ours, theirs, "delivery", "deadline")
 	})
 }
+
+// setsEntriesRead is true for calls that may set more than was ever added. Redis lowers that, Valkey does not.
+func setsEntriesRead(call []any) bool { return has(call, "entriesread") }
 
 // writer sends random writes of Redis 8: the made-up calls, and forms that the declarations do not make up.
 type writer struct {
@@ -59,8 +62,7 @@ func newWriter(seed uint64) *writer {
 func (w *writer) write(c *testenv.Client) {
 	for range *differentialCalls / 8 / differentialBatch {
 		n, far := w.rand.IntN(20), 4102444800000+w.rand.IntN(1000)
-		c.Pipeline(nextBatch(w.all)...)
-		c.Pipeline(nextBatch(w.newer)...)
+		c.Pipeline(slices.DeleteFunc(append(nextBatch(w.all), nextBatch(w.newer)...), setsEntriesRead)...)
 		c.Pipeline(
 			[]any{"XADD", "produced", "IDMP", n % 3, n, "MAXLEN", "~", 50, "*", "n", n},
 			[]any{"XADD", "produced", "IDMPAUTO", n % 3, "*", "n", n},
@@ -136,9 +138,11 @@ func TestValkeyFollowsWritesOfRedis8(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
 		primary, r := testenv.Start(t, args...), testenv.StartValkey(t, args...).Client(t)
-		p, w := primary.Client(t), newWriter(seed)
-		testenv.Follow(t, r, primary.Addr)
-		testenv.Linked(t, r)
+		p, w, ours := primary.Client(t), newWriter(seed), testenv.Start(t, args...).Client(t)
+		for _, replica := range []*testenv.Client{r, ours} {
+			testenv.Follow(t, replica, primary.Addr)
+			testenv.Linked(t, replica)
+		}
 		for range 4 {
 			w.write(p)
 			testenv.SamePlace(t, p, r)
@@ -146,6 +150,10 @@ func TestValkeyFollowsWritesOfRedis8(t *testing.T) {
 		}
 		if n := testenv.Info(t, r, "unexpected_error_replies"); n != "0" {
 			t.Errorf("Valkey could not run %s commands", n)
+		}
+		testenv.SamePlace(t, p, ours)
+		if failed := testenv.Info(t, ours, "replica_first_failed_command"); failed != "" {
+			t.Errorf("our replica could not run %s", failed)
 		}
 	})
 }

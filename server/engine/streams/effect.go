@@ -62,8 +62,9 @@ func (t *teller) tellClaim(id []byte, p streams.Pending, consumer streams.Consum
 // tellLastID says up to where the group was delivered entries.
 func (t *teller) tellLastID() {
 	if t.c.WantsEffects() {
+		read := max(t.g.Read(), streams.ReadUnknown) // a count that has overflowed would be refused
 		t.c.Effect(wordXGroup, wordSetID, t.key, t.g.Name(), t.g.LastID().Append(nil), wordEntriesRead,
-			strconv.AppendInt(nil, t.g.Read(), 10))
+			strconv.AppendInt(nil, read, 10))
 	}
 }
 
