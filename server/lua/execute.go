@@ -352,8 +352,9 @@ func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
 		}
 	case iterator == m.next:
 		// The number of the iterator's value is unused, and remembers the place, which saves looking the key up.
-		at, ok := int(r[a].n), true
+		at := int(r[a].n)
 		if !t.cameFrom(at, last) {
+			var ok bool
 			if at, ok = t.after(last); !ok {
 				return false
 			}

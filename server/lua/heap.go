@@ -125,12 +125,15 @@ func (s *State) space(b []byte, n int) []byte {
 	return b
 }
 
-// enlarge doubles a buffer, as far as the cap allows.
+// enlarge doubles a buffer. Near the cap it takes all that is left, so that there are never two buffers of that size.
 func (s *State) enlarge(b []byte, need int) []byte {
 	more := max(need-s.frames[s.depth].held, 0)
 	s.Reserve(more)
-	spare := min(len(b), s.heap.max-s.heap.used-more)
-	return append(make([]byte, 0, max(need+spare, scratchBytesMin)), b...)
+	size, most := max(need+len(b), scratchBytesMin), need+s.heap.max-s.heap.used-more
+	if len(b) > 0 && size > most/2 {
+		size = most
+	}
+	return append(make([]byte, 0, size), b...)
 }
 
 // Finish makes the string of what stands in a buffer that Scratch lent, and takes the buffer back.
