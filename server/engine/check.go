@@ -98,7 +98,8 @@ func (e *Engine) checkCall(c *Call, mark int) {
 	c.checkKeys()
 	silent := d.Flags.Has(command.NoMandatoryReply) || c.Client.Block != nil || c.blockedAgain || c.Client.CloseASAP
 	unread := c.Client.Obeyed // nobody reads its replies, and EXEC keeps none
-	if silent || unread || c.Pushes() {
+	cutShort := c.script != nil && c.script.overflows()
+	if silent || unread || cutShort || c.Pushes() {
 		return
 	}
 	n, whole := countReplies(c.Reply.Joined(mark))

@@ -4,7 +4,6 @@ import (
 	gostrings "strings"
 	"testing"
 
-	"valkey/internal/invariant"
 	"valkey/server/engine/scripting"
 )
 
@@ -30,9 +29,6 @@ func TestNothingLargerThanTheCapLeavesAScript(t *testing.T) {
 	argument := gostrings.Repeat("x", testMemoryMax)
 	if got := s.Do("EVAL", "return 1", "0", argument); !gostrings.Contains(got, "not enough memory") {
 		t.Errorf("an argument that does not fit: %.100s", got)
-	}
-	if invariant.Enabled {
-		return // their checks read the long reply slowly
 	}
 	got := s.Do("EVAL", "local s, t = ('x'):rep(2^20), {} for i = 1, 10 do t[i] = {s} end return t", "0")
 	if n := gostrings.Count(got, "x"); n != 10<<20 {
