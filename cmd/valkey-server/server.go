@@ -1,3 +1,4 @@
+// Command valkey-server is the data server, or a sentinel if its name or an argument says so.
 package main
 
 import (
