@@ -289,6 +289,9 @@ func (l *loader) finish() error {
 		}
 		_ = f.Close() // nothing was written: it was only opened to see whether it can be
 	}
+	if err := l.server.CheckStrict(); err != nil {
+		return &LoadError{Reason: err.Error()}
+	}
 	if l.server.ClusterEnabled && l.server.Replicaof.Host != "" {
 		return &LoadError{Reason: "replicaof directive not allowed in cluster mode"}
 	}

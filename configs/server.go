@@ -198,6 +198,7 @@ type Server struct {
 	ReplBacklogTtl                int64 // seconds; 0 never frees it
 	MinReplicasToWrite            int64
 	MinReplicasMaxLag             int64 // seconds
+	MinSyncReplicas               int64
 	ImportMode                    bool
 
 	// Logs, latency and notifications.

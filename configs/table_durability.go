@@ -1,5 +1,7 @@
 package configs
 
+import "valkey/frontend/syncset"
+
 func snapshotTopic() topic {
 	return topic{title: "Snapshots", rows: []Directive{
 		{Name: "save", Flags: MultiArg, kind: savePoints{},
@@ -117,6 +119,9 @@ func replicationTopic() topic {
 			Doc: "Refuse writes unless this many replicas are within min-replicas-max-lag; 0 disables the check."},
 		{Name: "min-replicas-max-lag", Alias: "min-slaves-max-lag", kind: number{10, 0, intMax, plain},
 			Doc: "Maximum lag, in seconds, of a replica that counts for min-replicas-to-write."},
+		{Name: "min-sync-replicas", Flags: Own, kind: number{0, 0, syncset.MembersMax - 1, plain},
+			Doc: "Replicas that must hold a write before it is acknowledged. Above 0 this is strict mode, in which " +
+				"no acknowledged write is lost; it needs this project's sentinels, and the same value on every server."},
 		{Name: "import-mode", Flags: Debug, kind: yesno{},
 			Doc: "Do not expire or evict keys, while data is being imported."},
 	}}

@@ -85,6 +85,7 @@ func (s *Server) stepFailover(nowMs int64) (nextMs int64) {
 	all := make([]core.Candidate, len(s.engine.Followers))
 	for i, cl := range s.engine.Followers {
 		all[i] = candidate(cl)
+		all[i].Ack = s.strict.HandOverAck(cl)
 	}
 	at := s.history.Offset()
 	switch f.Next(all, at, nowMs) {

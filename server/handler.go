@@ -45,6 +45,7 @@ func (h *handler) execute(r *netloop.Round) {
 	debug.SetPanicOnFault(true) // of this goroutine: an invalid access is reported like any other panic
 	start := time.Now()
 	e.Begin(start)
+	h.s.strict.Begin()
 	for at := 0; at < len(r.Commands); {
 		at = h.runWindow(r, at)
 	}
@@ -112,6 +113,7 @@ func (h *handler) Closed(c *netloop.Conn) {
 	h.s.engine.Lock()
 	defer h.s.engine.Unlock()
 	h.s.engine.Disconnect(cl)
+	h.s.conns.Discard(c, cl)
 	c.State = nil
 }
 
@@ -128,6 +130,7 @@ func (h *handler) tick() time.Time {
 	defer e.Unlock()
 	now := time.Now() // other loops have seen a later one than the caller's if they held the lock
 	e.Begin(now)
+	h.s.strict.Begin()
 	if ms := e.NowMs(); ms >= h.s.nextCronMs {
 		h.s.nextCronMs = e.Cron()
 	}

@@ -6,6 +6,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 	"valkey/server/engine"
 	"valkey/server/primary/core"
 )
@@ -13,6 +14,7 @@ import (
 // follow makes the server a replica of another primary than now. handover is that of replica.Replica.Follow.
 func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) {
 	s.dropTakeover()
+	s.strict.Following()
 	s.replica.Follow(address, handover)
 	s.replica.Begin()
 	if handover == nil { // else when it has taken place: until then it may be aborted
@@ -35,6 +37,7 @@ func (s *Server) promote() {
 	s.engine.RefreshGoodReplicas()
 	_ = s.scoreOOM()
 	s.storage.RestartLog()
+	s.strict.Promoted()
 }
 
 // Replicate is REPLICAOF with an address.
@@ -76,6 +79,9 @@ func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
 func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool, err error) {
 	s.log.Notef("Failover request received for replid %s.", y.ID)
 	switch {
+	case s.strict.Awaited(): // the sentinels' order came first
+		s.strict.Release(y.Ended)
+		return false, nil
 	case !s.replica.On():
 		return false, errTakeoverOfPrimary
 	case !strings.EqualFold(y.ID, s.history.ID()):
@@ -85,12 +91,13 @@ func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool,
 		s.takeover = &takeover{client: cl, sync: y, untilMs: s.engine.NowMs() + takeoverWait.Milliseconds()}
 		return true, nil
 	}
-	s.takeOver(cl)
+	s.takeOver(cl, y)
 	return false, nil
 }
 
-func (s *Server) takeOver(cl *session.Client) {
+func (s *Server) takeOver(cl *session.Client, y engine.Sync) {
 	s.promote()
+	s.strict.Release(y.Ended)
 	s.log.Notef("PRIMARY MODE enabled (failover request from '%s')", s.engine.ClientForLog(cl))
 }
 
@@ -124,7 +131,7 @@ func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
 		s.log.Warnf("Taking over without the last %d bytes of the old primary's stream, which have not come", missing)
 	}
 	s.takeover = nil
-	s.takeOver(cl)
+	s.takeOver(cl, t.sync)
 	t.sync.Failover = false // it has taken place
 	if err := s.primary.Synchronize(cl, t.sync); err != nil {
 		cl.W.Error(err.Error())
@@ -132,6 +139,11 @@ func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
 	}
 	cl.Link.Notify()
 	return 0
+}
+
+// Obey is a sentinel's order of strict mode.
+func (h host) Obey(o syncset.Order) syncset.Report {
+	return h.s.strict.Obey(o, h.s.failover.State() != core.HandingOver)
 }
 
 // SendAck is the primary's REPLCONF GETACK.
@@ -147,12 +159,21 @@ func (h host) Replication() engine.Replication {
 	return engine.Replication{
 		Primary: s.replica.Link(), Failover: string(s.failover.State()), SentBytes: s.primary.Traffic(),
 		WaitingPSync: s.primary.Claims(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
+		Strict: s.strict.Status(),
 	}
 }
 
-// Acknowledged is told that a replica has said how far it is, Dropped that one is gone.
-func (h host) Acknowledged(cl *session.Client) { h.s.primary.Acknowledged(cl) }
-func (h host) Dropped(cl *session.Client)      { h.s.primary.Dropped(cl) }
+// Acknowledged is told that a replica has said how far it is.
+func (h host) Acknowledged(cl *session.Client) {
+	h.s.primary.Acknowledged(cl)
+	h.s.strict.Acknowledged(cl)
+}
+
+// Dropped is told that a replica is gone.
+func (h host) Dropped(cl *session.Client) {
+	h.s.primary.Dropped(cl)
+	h.s.strict.Dropped(cl)
+}
 
 // AwaitsStream reports whether a client gets a snapshot whose replica has yet to ask for the stream.
 func (h host) AwaitsStream(id uint64) bool { return h.s.primary.AwaitsStream(id) }

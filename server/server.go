@@ -26,6 +26,7 @@ import (
 	"valkey/server/primary/core"
 	"valkey/server/repl"
 	"valkey/server/replica"
+	"valkey/server/strict"
 	"valkey/store"
 	"valkey/store/kinds"
 	"valkey/store/rdb"
@@ -62,6 +63,7 @@ type Server struct {
 	migrator migrate.Migrator
 	primary  primary.Primary
 	replica  replica.Replica
+	strict   strict.Mode
 	pause    shell.Pause // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
 
 	fs       vfs.FS
@@ -135,8 +137,14 @@ func New(o Options) (*Server, error) {
 	})
 	s.replica.Open(replica.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Version: s.facts.Version,
-		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause,
+		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause, Strict: &s.strict,
 	})
+	if err := s.strict.Open(strict.Options{
+		Config: c, Engine: s.engine, Storage: &s.storage, Log: s.log, RunID: s.facts.RunID, Promote: s.promote,
+		Introduce: s.replica.Introduce,
+	}); err != nil {
+		return nil, err
+	}
 	if c.Replicaof.Host != "" {
 		s.replica.Follow(c.Replicaof, nil) // BeginLoaded comes when the data is loaded
 	}

@@ -101,11 +101,7 @@ func (c *Conn) Send(buf []byte) (empty []byte) {
 func (c *Conn) SendShared(buf []byte, parts []resp.Shared) {
 	l := c.loop
 	if c.flags&(closed|closeNow) != 0 {
-		for _, p := range parts {
-			if p.Done != nil {
-				l.done = append(l.done, p.Done)
-			}
-		}
+		c.Discard(parts)
 		return
 	}
 	at := 0
@@ -121,6 +117,15 @@ func (c *Conn) SendShared(buf []byte, parts []resp.Shared) {
 	}
 	c.publishUnsent()
 	l.queueFlush(c)
+}
+
+// Discard ends the use of parts that will not be sent. Their Done is called on the loop, after Run.
+func (c *Conn) Discard(parts []resp.Shared) {
+	for _, p := range parts {
+		if p.Done != nil {
+			c.loop.done = append(c.loop.done, p.Done)
+		}
+	}
 }
 
 // Notify asks the connection's loop to call Run with this connection in Round.Notified. Any goroutine may call it, at

@@ -98,6 +98,7 @@ type Client struct {
 
 	Replica     *Replica // what it told with REPLCONF, and its state as a replica; nil for others
 	WriteOffset int64    // of the replication stream after its last command that added to it
+	Held        Held     // in strict mode
 
 	Tracking *Tracking // nil: no keys are tracked for it
 	tracked  bool      // Trackers.Known counts it

@@ -184,10 +184,7 @@ func (c *Call) confirm(k Kind, word string, name []byte) {
 func (f *Front) Publish(channel, message []byte) int {
 	n := f.deliver(Channel, f.PubSub.Channels.byName[string(channel)], channel, message)
 	for _, t := range f.PubSub.Patterns.list {
-		if n := t.literal; len(channel) < n || string(channel[:n]) != t.name[:n] {
-			continue
-		}
-		if glob.Match([]byte(t.name), channel) {
+		if t.matches(channel) {
 			n += f.deliver(Pattern, t, channel, message)
 		}
 	}
@@ -240,4 +237,27 @@ func encodeMessage(b []byte, proto int, k Kind, name string, channel, message []
 	w.Bulk(channel)
 	w.Bulk(message)
 	return w.Buf
+}
+
+// Listeners visits the clients that a message on a channel would reach, once for each subscription.
+func (p *PubSub) Listeners(channel []byte, visit func(*Client)) {
+	each := func(t *topic) {
+		for _, c := range t.subscribers.list {
+			visit(c)
+		}
+	}
+	if t := p.Channels.byName[string(channel)]; t != nil {
+		each(t)
+	}
+	for _, t := range p.Patterns.list {
+		if t.matches(channel) {
+			each(t)
+		}
+	}
+}
+
+// matches reports whether a pattern fits a channel.
+func (t *topic) matches(channel []byte) bool {
+	n := t.literal
+	return len(channel) >= n && string(channel[:n]) == t.name[:n] && glob.Match([]byte(t.name), channel)
 }

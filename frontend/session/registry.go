@@ -65,3 +65,6 @@ func (r *Registry) First() *Client { return r.first }
 
 // After is the client that connected next after c, nil after the last.
 func (r *Registry) After(c *Client) *Client { return c.next }
+
+// LastID is the id of the latest client.
+func (r *Registry) LastID() uint64 { return r.nextID }

@@ -40,6 +40,8 @@ type Replica struct {
 	OldSync                  bool   // came with SYNC and acknowledges nothing
 	AckOffset, AckFileOffset int64  // what it has executed, and what its append-only file holds for good
 	AckMs                    int64  // when it said so last
+	Run                      string // its run id, if it is in strict mode
+	SyncOffset               int64  // what it has acknowledged as a member of a set
 
 	// Stream is its place in what it is sent, nil before that begins.
 	Stream Stream

@@ -88,7 +88,7 @@ func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 		return
 	case cl.CloseAfter:
 		k.Send(c, cl)
-		c.CloseAfterFlush()
+		closeAfterReplies(c, cl)
 		return
 	case cl.Block != nil:
 		c.Hold()
@@ -97,6 +97,9 @@ func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 	if len(cl.W.Buf) > replyChunk {
 		k.Send(c, cl)
 		k.front.CheckOutput(cl)
+		if cl.HoldsTooMuch() || cl.CloseAfter {
+			c.Hold()
+		}
 	}
 }
 
@@ -127,8 +130,8 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	case cl.CloseASAP:
 		c.CloseNow()
 	case cl.CloseAfter:
-		c.CloseAfterFlush()
-	case cl.Block != nil:
+		closeAfterReplies(c, cl)
+	case cl.Block != nil, cl.HoldsTooMuch():
 		c.Hold()
 	default:
 		c.Release()
@@ -145,10 +148,13 @@ func (k *Conns) FlushAll(lists ...[]*netloop.Conn) {
 	}
 }
 
-// Send hands a client's replies to its connection.
+// Send hands a client's replies to its connection, up to the first that is held.
 func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	n := cl.W.Len()
 	switch {
+	case cl.Holding():
+		k.sendReleased(c, cl)
+		return
 	case len(cl.W.Shared) > 0:
 		c.SendShared(cl.W.Buf, cl.W.Shared)
 		cl.W.Buf, cl.W.Shared = nil, nil

@@ -15,6 +15,10 @@ type Position struct {
 	Offset int64  // in it
 	DB     int    // that the stream has selected there
 	Source Source // from whom a replica has it
+
+	// For strict mode; both are empty or one word.
+	Set  string // the last record in the data
+	Data string // the data id, as long as the log holds all that the server has acknowledged
 }
 
 // A note is an annotation with a position, "#RH:<start> <id> <offset> <db>", or "#RH:<start> <offset>" in the history
@@ -22,7 +26,19 @@ type Position struct {
 // note pass it over, as they do with every line that begins with "#". It vouches for exactly the bytes before it: what
 // is torn off takes the note with it, what others append has none, and what they take out or put in moves it away from
 // start, the place in the file at which it was written.
-const notePrefix = "#RH:"
+//
+// A position with a set or a data id is noted in the same way as "#RS:". The two stand before it whenever they change,
+// as "#SET:<data id> <set>", and go on in "#SET+" lines, since an annotation's length is limited.
+const (
+	notePrefix       = "#RH:"
+	strictNotePrefix = "#RS:"
+	setPrefix        = "#SET:"
+	setMorePrefix    = "#SET+"
+	setLineBytes     = 900
+	setBytesMax      = 64 << 10
+)
+
+func (p *Position) strict() bool { return p.Set != "" || p.Data != "" }
 
 // noteFullEvery is how many bytes are between two full notes at most: a note follows every batch, and small ones should
 // not be mostly notes.
@@ -65,11 +81,18 @@ func (l *Log) note(full bool) {
 	if n.at.ID == "" {
 		return
 	}
-	n.full = full || n.at.ID != n.written.ID || n.at.DB != n.written.DB || n.at.Source != n.written.Source ||
+	setChanged := n.at.Set != n.written.Set || n.at.Data != n.written.Data
+	n.full = full || setChanged || n.at.ID != n.written.ID || n.at.DB != n.written.DB || n.at.Source != n.written.Source ||
 		n.bytes >= noteFullEvery
 	before := len(l.mu.buf)
-	b := append(l.mu.buf, notePrefix...)
-	b = append(strconv.AppendInt(b, l.mu.appended-l.mu.origin, 10), ' ')
+	b, prefix := l.mu.buf, notePrefix
+	if n.at.strict() {
+		if prefix = strictNotePrefix; setChanged {
+			b = appendSet(b, n.at.Data+" "+n.at.Set)
+		}
+	}
+	start := l.mu.appended - l.mu.origin + int64(len(b)-before)
+	b = append(strconv.AppendInt(append(b, prefix...), start, 10), ' ')
 	if n.full {
 		b = append(append(b, n.at.ID...), ' ')
 	}
@@ -83,7 +106,48 @@ func (l *Log) note(full bool) {
 	}
 	l.mu.buf = append(b, '\r', '\n')
 	l.mu.appended += int64(len(l.mu.buf) - before)
+	if setChanged || n.behind && n.at.Data != "" { // without this note, what it covers would not be loaded
+		l.mu.effects = l.mu.appended
+	}
 	n.written, n.behind = n.at, false
+}
+
+func appendSet(b []byte, text string) []byte {
+	for prefix := setPrefix; text != ""; prefix = setMorePrefix {
+		n := min(len(text), setLineBytes)
+		b = append(append(append(b, prefix...), text[:n]...), '\r', '\n')
+		text = text[n:]
+	}
+	return b
+}
+
+// noteReader reads the annotations of one part.
+type noteReader struct {
+	last Position // of the last note
+	set  string   // what the last "#SET" lines say
+}
+
+// read takes an annotation that starts at a place of the file. It is not ok if that is no note.
+func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
+	prefix := string(line[:min(len(line), len(setPrefix))])
+	switch {
+	case prefix == setPrefix:
+		r.set = ""
+		fallthrough
+	case prefix == setMorePrefix && len(r.set) < setBytesMax:
+		r.set += string(bytes.TrimRight(line[len(prefix):], "\r\n"))
+	case strings.HasPrefix(prefix, notePrefix):
+		p, ok = parseNote(line[len(notePrefix):], start, r.last)
+		p.Data, p.Set = "", ""
+	case strings.HasPrefix(prefix, strictNotePrefix):
+		if p, ok = parseNote(line[len(strictNotePrefix):], start, r.last); p.ID != "" {
+			p.Data, p.Set, _ = strings.Cut(r.set, " ")
+		}
+	}
+	if ok {
+		r.last = p
+	}
+	return p, ok
 }
 
 // beginNotes begins a file with a note, if anything is known to be noted; the lock is held.
@@ -99,13 +163,9 @@ type Note struct {
 	At     int64 // where what follows it begins in the file
 }
 
-// parseNote reads an annotation that starts at a place of the file, with the note before it. It is not ok if that is no
-// note. One that has been moved says that the data is at no position.
-func parseNote(line []byte, start int64, last Position) (p Position, ok bool) {
-	rest, ok := bytes.CutPrefix(line, []byte(notePrefix))
-	if !ok {
-		return Position{}, false
-	}
+// parseNote reads what follows the prefix of a note that starts at a place of the file, with the note before it. One
+// that has been moved says that the data is at no position.
+func parseNote(rest []byte, start int64, last Position) (p Position, ok bool) {
 	written, rest, _ := bytes.Cut(rest, []byte(" "))
 	if at, ok := integer.Parse(written); !ok || at != start {
 		return Position{}, true

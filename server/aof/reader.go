@@ -54,7 +54,7 @@ type Reader struct {
 	rest   []byte
 	eof    bool
 	parser resp.Parser
-	noted  Position // by the last note
+	notes  noteReader
 }
 
 // NewReader reads a part from an offset on, where in stands already.
@@ -132,8 +132,7 @@ func (r *Reader) parse(b *Batch) error {
 			}
 			line, start := p[at:at+end+1], r.offset+int64(at)
 			at += end + 1
-			if pos, ok := parseNote(line, start, r.noted); ok {
-				r.noted = pos
+			if pos, ok := r.notes.read(line, start); ok {
 				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.offset + int64(at)})
 			}
 			continue

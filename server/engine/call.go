@@ -25,7 +25,8 @@ type Call struct {
 	blockedAgain bool // and found nothing: it waits on
 	changed      bool // it has ended a change, see Write
 	noEffect     bool
-	effects      int // effects recorded in place of the command itself
+	effects      int   // effects recorded in place of the command itself
+	waits        int64 // in strict mode, the mark of a client's command on data; else 0
 
 	touched []touchedKey // under invariants: keys reached through the doors
 }

@@ -144,6 +144,7 @@ func (c *Call) Starved() error {
 		cl.CloseASAP, c.starved = true, cl
 		if cl.Link != nil && c.depth > 1 {
 			c.History.Renew()
+			c.History.Void()
 		}
 	}
 	return ErrNoMemory

@@ -165,6 +165,9 @@ func (e *Engine) finish(c *Call, mark int) {
 	if at := e.History.Offset(); at != before {
 		c.Client.WriteOffset = at
 	}
+	if c.waits != 0 {
+		e.Barrier.leave(c, mark, e.History.Offset() != before)
+	}
 	e.Leave(&c.Call, mark)
 	if c.Client.Replica != nil {
 		e.checkFollower(c, mark)
@@ -250,7 +253,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 		e.awaitMoving(c)
 		return false
 	}
-	return true
+	return e.gates == 0 || e.Barrier.admits(c)
 }
 
 // replyBehindPushes sends what the client was told of keys that went before its command runs: behind the reply, it

@@ -90,6 +90,9 @@ func (e *Engine) effect(to Sinks, db int, argv [][]byte) {
 	if !e.WantsEffects() || to == 0 {
 		return
 	}
+	if e.Barrier.on && to&ToReplicas != 0 && !e.Barrier.streams(argv) {
+		return
+	}
 	p := &e.pending
 	w := resp.Writer{Buf: p.wire}
 	w.Command(argv)
@@ -118,6 +121,9 @@ func (e *Engine) handOver(loose bool) {
 	}
 	if bracketed {
 		e.send(ToAll, AnyDB, wireExec)
+	}
+	if e.Barrier.on {
+		e.Barrier.dirty.streamed(e.History.Offset())
 	}
 	p.list = p.list[:0]
 	if p.wire = p.wire[:0]; cap(p.wire) > effectsKept {

@@ -45,6 +45,8 @@ type Engine struct {
 	Followers []*session.Client
 	// RoleEpoch is the latest epoch that came with REPLICAOF.
 	RoleEpoch uint64
+	// Barrier holds commands and replies back in strict mode.
+	Barrier Barrier
 
 	calls       *[callDepthMax]Call
 	depth       int
@@ -147,7 +149,7 @@ func New(o Options) *Engine {
 		Rand:       rand.New(rand.NewPCG(o.Seed, o.Seed^0x9e3779b97f4a7c15)),
 		calls:      new([callDepthMax]Call),
 	}
-	e.Stream, e.idle = e.History, sync.NewCond(e)
+	e.Stream, e.idle, e.Barrier.e = e.History, sync.NewCond(e), e
 	e.Open(session.Options{
 		Config: o.Config, Commands: &o.Commands.Catalog, Host: o.Host, Owner: e, Monotonic: o.Monotonic,
 	})

@@ -9,7 +9,7 @@ import (
 
 // Gate is a state of the server in which some commands are refused. The shell sets and clears them as its parts
 // change state; while none is set, a command pays one comparison.
-type Gate uint8
+type Gate uint16
 
 // The gates.
 const (
@@ -20,6 +20,7 @@ const (
 	GateDisk                          // what is written cannot be made durable; see SetDiskError
 	GateFewReplicas                   // fewer replicas are near than min-replicas-to-write asks for
 	GateBusy                          // a command has yielded; see Yield
+	gateStrict                        // a primary in strict mode lacks a set or the lease; see Barrier
 	gateEnd
 )
 

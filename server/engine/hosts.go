@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 )
 
 // Hosts are what commands ask of the process around the engine, beside session.Host. The shell implements them.
@@ -76,6 +77,8 @@ type Replicas interface {
 	// AwaitsStream reports whether a client gets a snapshot whose replica has yet to ask for the stream on its other
 	// connection.
 	AwaitsStream(id uint64) bool
+	// Obey carries out a sentinel's order about the set of replicas in strict mode.
+	Obey(o syncset.Order) syncset.Report
 }
 
 // Migrator carries keys to other servers.

@@ -156,7 +156,7 @@ func (m *Migration) Taken(keys [][]byte) {
 	if m.Copies || len(keys) == 0 {
 		return
 	}
-	if e.Gated(GateReplica) {
+	if e.Gated(GateReplica) || e.Barrier.Mute() {
 		m.lost = true
 		return
 	}
@@ -195,6 +195,9 @@ func (m *Migration) End(err error) {
 		e.moving.leaving--
 	}
 	if m.client.Block == m.block {
+		if e.Barrier.on {
+			e.Barrier.tell(m.client)
+		}
 		s := e.endWait(m.client, err, func(w *resp.Writer) { w.OK() })
 		if err != nil {
 			s.Failed++

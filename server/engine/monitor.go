@@ -44,6 +44,9 @@ func (e *Engine) feedMonitors(c *Call) {
 		if m.Silenced() || m.CloseAfter {
 			continue
 		}
+		if e.Barrier.on {
+			e.Barrier.tell(m)
+		}
 		m.Push(line)
 		e.OutputGrew(m)
 	}

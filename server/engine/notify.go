@@ -15,13 +15,21 @@ func (e *Engine) notify(class configs.NotifyFlags, event string, key []byte, db 
 	}
 	if flags&configs.NotifyKeyspace != 0 {
 		e.eventChannel = append(appendEventChannel(e.eventChannel[:0], "__keyspace@", db), key...)
-		e.Publish(e.eventChannel, []byte(event))
+		e.publishEvent([]byte(event))
 	}
 	if flags&configs.NotifyKeyevent != 0 {
 		e.eventChannel = append(appendEventChannel(e.eventChannel[:0], "__keyevent@", db), event...)
-		e.Publish(e.eventChannel, key)
+		e.publishEvent(key)
 	}
 	e.eventChannel = session.Emptied(e.eventChannel)
+}
+
+// publishEvent sends a message on eventChannel. In strict mode it waits for the change that it tells of.
+func (e *Engine) publishEvent(message []byte) {
+	if e.Barrier.on {
+		e.PubSub.Listeners(e.eventChannel, e.Barrier.tell)
+	}
+	e.Publish(e.eventChannel, message)
 }
 
 func appendEventChannel(b []byte, prefix string, db int) []byte {

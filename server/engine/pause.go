@@ -27,6 +27,7 @@ const (
 	PauseByClient PauseReason = iota
 	PauseForShutdown
 	PauseForFailover
+	pauseForSet // holds back no client; see Barrier
 	pauseReasons
 )
 

@@ -20,6 +20,9 @@ func (e *Engine) call(c *Call) {
 	if e.limited || c.Size >= prefaultMin {
 		e.prepareMemory(c)
 	}
+	if e.Barrier.on {
+		e.Barrier.enter(c)
+	}
 	err := c.run(c)
 	e.Store.KeepPace()
 	if err != nil {

@@ -92,6 +92,7 @@ func (s *Storage) setAppendonly(on bool) error {
 		}
 		s.startLog(true)
 	case !on:
+		s.markLog() // the last note has no data id, as the files fall behind from now on
 		s.stopLog()
 	}
 	return nil
@@ -255,7 +256,19 @@ func (s *Storage) position() aof.Position {
 	if !h.Active() {
 		return aof.Position{Offset: h.Offset()}
 	}
-	return aof.Position{ID: h.DataID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source())}
+	p := aof.Position{
+		ID: h.DataID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source()), Set: h.RecordText(),
+	}
+	if s.KeepsAll() {
+		p.Data = h.Holder().Data
+	}
+	return p
+}
+
+// KeepsAll reports whether strict mode relies on the log to hold all that the server acknowledges.
+func (s *Storage) KeepsAll() bool {
+	c := s.config
+	return s.strict() && c.Appendonly && c.Appendfsync == configs.FsyncAlways && !c.NoAppendfsyncOnRewrite
 }
 
 func sameError(a, b error) bool {

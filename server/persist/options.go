@@ -64,6 +64,9 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 	if from := aof.Source(h.Source()); from != (aof.Source{}) {
 		aux = append(aux, snapshot.Aux{Name: auxSource, Value: string(from.Append(nil))})
 	}
+	if text := h.RecordText(); text != "" {
+		aux = append(aux, snapshot.Aux{Name: snapshot.SyncSet, Value: text})
+	}
 	if j.unplaced > 0 {
 		aux = append(aux, snapshot.Aux{Name: snapshot.UnplacedStart, Value: strconv.FormatInt(j.unplaced, 10)})
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
@@ -12,6 +13,7 @@ import (
 	"valkey/server/aof"
 	"valkey/server/engine"
 	"valkey/server/repl"
+	"valkey/server/snapshot"
 )
 
 // restoreHistory takes over what a data file says of the history that it belongs to. A replica can go on with it; who
@@ -24,6 +26,7 @@ func (s *Storage) restoreHistory(aux map[string]string) {
 		return
 	}
 	h.Restore(id, offset, s.streamDB(aux), s.isReplica())
+	h.ReadRecord(aux[snapshot.SyncSet])
 	if s.isReplica() {
 		h.SetSource(repl.Source(aof.ParseSource(aux[auxSource])))
 	}
@@ -45,12 +48,20 @@ func (s *Storage) streamDB(aux map[string]string) int {
 //   - A replica goes on from the note. What stands behind it is moved aside and not loaded: the primary has it, or it
 //     is not part of the history.
 //   - A primary begins a new history that continues the old one up to the note, with what stands behind it.
+//   - In strict mode both go on from the note: nothing behind it was acknowledged, and the position must be exact.
 func (s *Storage) restorePlace(r *replay) error {
 	p := r.place
 	tail := p.end - p.at
+	exact := false
+	s.Hold(func() { exact = s.strict() && strings.Contains(p.Set, ";") }) // the set has members
 	switch {
 	case p.ID == "":
 		return nil
+	case exact && tail > 0:
+		if err := s.dropTail(r); err != nil {
+			return err
+		}
+		return s.restorePlace(r)
 	case tail > tailMax:
 		s.log.Notef("The AOF has %d bytes behind the last place of history %s that it notes: a full copy comes next", tail,
 			p.ID)
@@ -65,9 +76,19 @@ func (s *Storage) restorePlace(r *replay) error {
 	s.Locked(func() {
 		s.history.Restore(p.ID, p.Offset, s.known(p.DB), true)
 		s.history.SetSource(repl.Source(p.Source))
+		s.restoreRecord(p.Position)
 	})
 	s.log.Notef("The AOF ends at offset %d of history %s, from which this replica can resume", p.Offset, p.ID)
 	return nil
+}
+
+// restoreRecord takes over what a note says for strict mode.
+func (s *Storage) restoreRecord(p aof.Position) {
+	h := s.history
+	if p.Data != "" && s.KeepsAll() {
+		h.SetHolder(repl.Holder{Run: h.Holder().Run, Data: p.Data})
+	}
+	h.ReadRecord(p.Set)
 }
 
 // dropTail takes what stands behind the note out of the file and loads what is left.
@@ -102,6 +123,7 @@ func (s *Storage) continuePlace(p place) error {
 	in := aof.NewReader(io.NewSectionReader(f, p.at, p.end-p.at), p.at)
 	s.Locked(func() {
 		s.history.Restore(p.ID, p.Offset, s.known(p.DB), false)
+		s.restoreRecord(p.Position)
 		db := p.db
 		var b aof.Batch
 		for err == nil {

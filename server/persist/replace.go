@@ -36,7 +36,7 @@ func (s *Storage) LoadsDirectly() bool {
 	case configs.DisklessLoadSwapDB, configs.DisklessLoadFlush:
 		return true
 	case configs.DisklessLoadOnEmptyDB:
-		return s.Keys() == 0
+		return s.Keys() == 0 && !(s.strict() && s.history.RecordText() != "") // a position is worth keeping, too
 	case configs.DisklessLoadDisabled:
 	}
 	return false
@@ -214,6 +214,7 @@ func (r *replacement) end(err error) error {
 		r.aside.Drop(true)
 	}
 	r.Adopt(s.streamDB(r.loaded.Aux))
+	s.history.ReadRecord(r.loaded.Aux[snapshot.SyncSet])
 	s.scripts.Replace(r.libraries)
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.engine.Dirty++ // a change that no save has seen
@@ -224,6 +225,9 @@ func (r *replacement) end(err error) error {
 // discard clears up behind a copy that could not be loaded.
 func (r *replacement) discard(err error) {
 	s := r.s
+	if r.begun && r.aside == nil {
+		s.history.Void()
+	}
 	switch {
 	case r.aside != nil:
 		r.aside.Drop(true)

@@ -163,6 +163,9 @@ func (r *replay) all() (found bool, err error) {
 // part loads one part. Only the last may be torn.
 func (r *replay) part(p aof.Sized, last bool) error {
 	s := r.s
+	if p.Size == 0 && r.place.Set != "" && r.place.at == r.place.end {
+		return nil // a rewrite had just begun it: the note that ends the part before still holds
+	}
 	r.place = place{part: p.Part}
 	f, err := s.fs.Open(s.appending.log.Path(p.Part))
 	if err != nil {

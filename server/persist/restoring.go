@@ -21,9 +21,10 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		}
 		return err
 	}
-	primary := !s.isReplica()
+	primary, strict := !s.isReplica(), false
+	s.Hold(func() { strict = s.strict() }) // without a set, nothing may expire
 	loaded, found, err := s.loader.loadFile(load{
-		into: s.store, locked: s.Hold, quit: ctx.Done(), tellExpired: primary,
+		into: s.store, locked: s.Hold, quit: ctx.Done(), tellExpired: primary, keepExpired: strict,
 		begin: func() {
 			if primary {
 				s.history.Activate()

@@ -62,3 +62,6 @@ func (s *server) tell(warn bool, line string) {
 		s.log.Info().Msg(line)
 	}
 }
+
+// strict reports whether the server is in strict mode.
+func (s *server) strict() bool { return s.config.MinSyncReplicas > 0 }

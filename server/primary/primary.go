@@ -124,7 +124,7 @@ func (p *Primary) second() {
 // world is what the core is told of the server.
 func (p *Primary) world() core.World {
 	c, e, s := p.Config, p.Engine, p.Storage
-	return core.World{
+	w := core.World{
 		Saving: s.Running(persist.Save), Copying: s.Running(persist.Sync), Busy: s.Running() || e.Busy(),
 		Replica: e.Gated(engine.GateReplica), Loading: s.Loading(),
 		Keys: s.Keys(), Bytes: int64(e.Store.Used()), SlowSave: c.RdbKeySaveDelay != 0,
@@ -133,6 +133,13 @@ func (p *Primary) world() core.World {
 		SavePoints: len(c.Save) > 0, Persistent: len(c.Save) > 0 || e.AOF != nil, RemoveFiles: c.RdbDelSyncFiles,
 		Backlog: p.history.Active(), BacklogTTL: c.ReplBacklogTtl, Quiet: p.quiet,
 	}
+	if c.MinSyncReplicas > 0 {
+		w.BacklogTTL = 0 // the position lives in the history
+		if !e.Barrier.Serves() {
+			w.DelaySeconds = 0 // clients may be waiting for this replica
+		}
+	}
+	return w
 }
 
 // step has the core decide, and does what it says.
@@ -168,7 +175,7 @@ func (p *Primary) do(a core.Action) {
 	case core.Abort:
 		p.abort(a.Copy)
 	case core.Ping:
-		p.history.Append(engine.AnyDB, wirePing)
+		p.add(wirePing)
 	case core.RemoveFile:
 		_ = p.FS.Remove(p.Storage.DataFile()) // the next one replaces it
 	case core.FreeBacklog: // without one the offset means nothing, so nobody may come back with the old id
@@ -183,7 +190,14 @@ var (
 )
 
 // Ask asks all replicas how far they are.
-func (p *Primary) Ask() { p.history.Append(engine.AnyDB, wireGetAck) }
+func (p *Primary) Ask() { p.add(wireGetAck) }
+
+// add appends what changes no data to the stream, unless strict mode forbids that.
+func (p *Primary) add(wire []byte) {
+	if !p.Engine.Barrier.Mute() {
+		p.history.Append(engine.AnyDB, wire)
+	}
+}
 
 // AskIfQuiet is Ask unless the stream must not grow.
 func (p *Primary) AskIfQuiet() {

@@ -131,7 +131,7 @@ func (p *Primary) copyTo(f *follower) {
 // stream sends a replica what has been kept for it since its copy.
 func (p *Primary) stream(f *follower) {
 	if p.history.Offset() == 0 { // so that the offset says that it is there
-		p.history.Append(engine.AnyDB, wirePing)
+		p.add(wirePing)
 	}
 	f.outlet.Switch(f.reader)
 	f.conn.Pull()

@@ -35,6 +35,8 @@ type History struct {
 	behind  bool // see SetBehind
 	source  Source
 	missed  Missed
+	record  record
+	holder  Holder
 
 	limit      int64
 	head, tail *block // the backlog; nil while there is none
@@ -117,7 +119,7 @@ func (h *History) Renew() {
 func (h *History) Shift() {
 	h.Follow(NewID())
 	h.ForceSelect()
-	h.missed = Missed{}
+	h.missed, h.record.void = Missed{}, false
 }
 
 // Follow goes on under an id that the primary has told, from this point.
@@ -131,7 +133,7 @@ func (h *History) Follow(id string) {
 func (h *History) Adopt(id string, offset int64, db int) {
 	h.Stop()
 	h.id, h.id2, h.second, h.offset, h.db = id, NoID, -1, offset, db
-	h.source, h.missed = Source{}, Missed{}
+	h.source, h.missed, h.record = Source{}, Missed{}, record{}
 	h.Activate()
 }
 

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -59,6 +60,9 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, rdb.Version, error) 
 	copied, head, broken := snapshot.Look(copied)
 	var l loss
 	err := f.locked(func() error {
+		if err := f.r.Strict.Examine(head.SyncSet, f.answer.Offset); err != nil {
+			return cmp.Or(broken, err)
+		}
 		err := f.step(core.Opened{
 			Lost: head.Lost, SecondID: head.SecondID, SecondOffset: head.SecondOffset, Broken: broken != nil,
 			Empty: head.Empty, Unplaced: head.Unplaced,
@@ -77,6 +81,7 @@ func (f *primaryLink) clear() {
 	_ = f.step(core.Cleared{}) // which asks for nothing
 	f.r.DropReplicas()
 	f.r.history.Stop()
+	f.r.history.ReadRecord("")
 }
 
 // adopt makes the primary's history this server's, once its data is. The head of the copy names the database that the

@@ -192,6 +192,9 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 			User: c.Primaryuser, Password: c.Primaryauth, Address: c.ReplicaAnnounceIp, Port: c.Port, Version: r.Version,
 			Offset: link.NoOffset, DualChannel: c.DualChannelReplicationEnabled, Failover: f.handover != nil,
 		}
+		if ended := r.Strict.Ended(); !ended.IsZero() {
+			who.Ended = ended.String()
+		}
 		switch {
 		case c.ReplicaAnnouncePort != 0:
 			who.Port = c.ReplicaAnnouncePort

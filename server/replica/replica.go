@@ -10,6 +10,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/shell"
+	"valkey/frontend/syncset"
 	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/persist"
@@ -31,6 +32,18 @@ type Options struct {
 	Certificates func() *tls.Config // for connections to primaries; nil is without TLS
 	DropReplicas func()             // closes the links of those who copy this server: its history is another one
 	Pause        *shell.Pause       // where a test stops the process, before a stream is asked for
+	Strict       Strict
+}
+
+// Strict is what a replica asks of strict mode.
+type Strict interface {
+	// Grant is told that the replica has taken something from its primary. It returns the run id under which that is
+	// acknowledged as a member of a set, or "" if it is not.
+	Grant() (run string)
+	// Examine says why a copy with a record and an offset must not replace the data.
+	Examine(record string, offset int64) error
+	// Ended is the set that the server led until it became a replica, or zero.
+	Ended() syncset.Number
 }
 
 // Replica is the server as the replica of primaries, one after the other. The engine lock guards it; methods want that
@@ -131,6 +144,13 @@ func (r *Replica) Lacks(offset int64) bool {
 func (r *Replica) SendAck() {
 	if r.primary != nil {
 		r.primary.ackWanted = true
+	}
+}
+
+// Introduce tells the primary that the replica has entered strict mode. A link that is made later says so by itself.
+func (r *Replica) Introduce(run string) {
+	if f := r.primary; f != nil && f.link != nil {
+		f.link.Introduce(run)
 	}
 }
 

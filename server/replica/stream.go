@@ -53,6 +53,7 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 	f.r.input.Add(int64(len(b.Raw)))
 	for at, done := 0, 0; at < len(b.Commands); {
 		var blocked, ack bool
+		var v voucher
 		if err := f.locked(func() error {
 			if f.r.Engine.ClosedForMemory(f.client) {
 				return store.ErrNoMemory
@@ -69,8 +70,12 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 				f.fileWanted = f.r.history.Offset()
 			}
 			f.noteApplied()
+			v = f.voucher()
 			return nil
 		}); err != nil {
+			return err
+		}
+		if err := f.vouch(l, v); err != nil {
 			return err
 		}
 		if ack {
@@ -87,15 +92,42 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 
 // caughtUp: the data is the primary's.
 func (f *primaryLink) caughtUp(l *link.Link) error {
+	var v voucher
 	err := f.locked(func() error {
-		f.r.downMs = 0
+		f.r.downMs, v = 0, f.voucher()
 		f.r.Engine.SetGate(engine.GateStale, false)
 		return f.step(core.CaughtUp{})
 	})
-	if err == nil {
-		l.Live()
+	if err != nil {
+		return err
 	}
-	return err
+	l.Live()
+	return f.vouch(l, v)
+}
+
+// voucher is what a replica in strict mode is about to acknowledge as a member of a set.
+type voucher struct {
+	run    string // empty: nothing
+	offset int64
+	synced bool // it counts only once the append-only file holds it
+}
+
+func (f *primaryLink) voucher() voucher {
+	if f.core.Legacy() {
+		return voucher{}
+	}
+	return voucher{run: f.r.Strict.Grant(), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+}
+
+// vouch sends a voucher, after the commit and without the lock. A log that waits for its first base holds nothing.
+func (f *primaryLink) vouch(l *link.Link, v voucher) error {
+	if v.run == "" {
+		return nil
+	}
+	if v.synced && f.r.Storage.Synced() < v.offset {
+		v.offset = 0
+	}
+	return l.Vouch(v.run, v.offset)
 }
 
 // holdMax is how long a batch keeps others from the data.
@@ -130,6 +162,8 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 			size += ahead[i].Size
 			if f.idle += int64(ahead[i].Size); !idle {
 				f.idle = 0
+			} else if argv := ahead[i].Argv; len(argv) == 2 && command.IsToken(argv[0], "PING") {
+				f.r.history.ReadRecord(string(argv[1]))
 			}
 			if cl.Multi == nil {
 				whole = size

@@ -19,6 +19,9 @@ const (
 	SecondOffset  = "repl-second-offset"
 )
 
+// SyncSet is the field with the last record of strict mode in the data.
+const SyncSet = "repl-sync-set"
+
 // Head is what the beginning of a snapshot tells of its writer.
 type Head struct {
 	Version      rdb.Version
@@ -27,6 +30,7 @@ type Head struct {
 	Unplaced     int64  // see UnplacedStart; 0 for none
 	SecondID     string // empty for none
 	SecondOffset int64
+	SyncSet      string // empty for none
 }
 
 // Look reads the beginning of a snapshot, up to the first key. The reader that it returns gives the whole snapshot. A
@@ -62,6 +66,8 @@ func (h *Head) take(name, text string) {
 		h.Lost = text == "1"
 	case UnplacedStart:
 		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // else 0
+	case SyncSet:
+		h.SyncSet = text
 	case SecondID:
 		h.SecondID = text
 	case SecondOffset:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 	"valkey/server/engine"
 )
 
@@ -62,6 +63,8 @@ func (host) StopAtCopies(bool)         {}
 func (host) KeepStreams(time.Duration) {}
 func (host) AwaitsStream(uint64) bool  { return false }
 func (host) AbortFailover() error      { return engine.Errorf("No failover in progress.") }
+
+func (host) Obey(syncset.Order) syncset.Report { return syncset.Report{} }
 
 func (host) RewriteConfig(bool) error {
 	return errors.New("The server is running without a config file") //nolint:staticcheck // wire text

@@ -107,6 +107,29 @@ var followerFields = []field{
 	}},
 }
 
+// strict is a field of strict mode.
+func strict(name string, value func(*reading, *engine.StrictStatus) any) field {
+	return field{name, func(r *reading) any {
+		if r.repl.Strict == nil {
+			return nil
+		}
+		return value(r, r.repl.Strict)
+	}}
+}
+
+var strictFields = []field{
+	strict("min_sync_replicas", func(r *reading, _ *engine.StrictStatus) any { return r.Config.MinSyncReplicas }),
+	strict("sync_state", func(_ *reading, s *engine.StrictStatus) any { return s.State }),
+	strict("sync_set", func(_ *reading, s *engine.StrictStatus) any { return s.Set }),
+	strict("sync_members", func(_ *reading, s *engine.StrictStatus) any { return s.Members }),
+	strict("sync_lease_ms", func(_ *reading, s *engine.StrictStatus) any { return s.LeaseMs }),
+	strict("sync_committed_offset", func(_ *reading, s *engine.StrictStatus) any { return s.Committed }),
+	strict("sync_held_clients", func(r *reading, _ *engine.StrictStatus) any { return r.Barrier.Holding() }),
+	strict("sync_obstacle", func(_ *reading, s *engine.StrictStatus) any {
+		return report.Unless(s.Obstacle == "", s.Obstacle)
+	}),
+}
+
 var historyFields = []field{
 	{"replicas_waiting_psync", func(r *reading) any { return r.repl.WaitingPSync }},
 	{"master_failover_state", func(r *reading) any { return r.repl.Failover }},
@@ -131,6 +154,7 @@ var historyFields = []field{
 func replication(r *reading, b []byte) []byte {
 	b = report.Rows(b, roleFields, r)
 	b = report.Rows(b, replicaFields, r)
+	b = report.Rows(b, strictFields, r)
 	b = report.Rows(b, followerFields, r)
 	for i, c := range r.Followers {
 		b = appendFollower(b, r.Engine, i, c)

@@ -36,3 +36,5 @@ func errFilter(option []byte) resp.Error {
 func errRDBClient(id int64) resp.Error {
 	return engine.Errorf("Unrecognized RDB client id %d", id)
 }
+
+func errOrder(why error) error { return resp.Error("ERR Invalid order of strict mode: " + why.Error()) }

@@ -3,6 +3,7 @@ package replication
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 	"valkey/server/engine"
 )
 
@@ -34,6 +35,9 @@ var Sync = engine.Command{
 func psync(c *engine.Call) error {
 	s := engine.Sync{ID: string(c.Argv[1])}
 	s.Failover = len(c.Argv) > 3 && c.Is(3, "failover")
+	if s.Failover && len(c.Argv) > 4 {
+		s.Ended, _ = syncset.ParseNumber(string(c.Argv[4])) // else the lease is waited out
+	}
 	s.Offset, s.WrongOffset = c.Int(2)
 	return synchronize(c, s)
 }

@@ -130,6 +130,11 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 		}
 		r.AckFileOffset = max(r.AckFileOffset, offset)
 	}
+	if i+3 < len(c.Argv) && c.Is(i+2, "sync") && len(c.Argv[i+3]) <= addressMax {
+		if r.SyncOffset = offset; r.Run != string(c.Argv[i+3]) {
+			r.Run = string(c.Argv[i+3])
+		}
+	}
 	r.AckMs = c.NowMs()
 	c.Replicas.Acknowledged(c.Client)
 }

@@ -8,6 +8,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
 	"valkey/server/engine"
@@ -48,6 +49,9 @@ var newPrimary = []command.Arg{command.OneOf("args",
 // replicaOf changes the role. The last word may carry an epoch, as in "NO ONE/7": see docs/adr/0012. One that is lower
 // than an earlier one's is refused, so that a sentinel that was paused cannot undo what another one did since.
 func replicaOf(c *engine.Call) error {
+	if word := string(c.Argv[2]); syncset.IsOrder(string(c.Argv[1]), word) {
+		return obey(c, word)
+	}
 	last, carried, found := bytes.Cut(c.Argv[2], []byte("/"))
 	epoch, err := strconv.ParseUint(string(carried), 10, 64)
 	switch {
@@ -60,6 +64,16 @@ func replicaOf(c *engine.Call) error {
 		return err
 	}
 	c.RoleEpoch = max(c.RoleEpoch, epoch)
+	return nil
+}
+
+// obey answers a sentinel's order of strict mode.
+func obey(c *engine.Call, word string) error {
+	o, err := syncset.ParseOrder(word)
+	if err != nil {
+		return errOrder(err)
+	}
+	c.Reply.BulkString(c.Replicas.Obey(o).String())
 	return nil
 }
 

@@ -21,6 +21,7 @@ type Introduction struct {
 	ID             string // of the history that the replica has; empty for none
 	Offset         int64  // up to which it has it
 	Failover       bool   // the primary is to take over from this server, which hands its role to it
+	Ended          string // with Failover: the number of the set that this server has ended; empty for none
 	DualChannel    bool   // a copy may come over a second connection, beside the stream
 }
 
@@ -182,6 +183,9 @@ func (h *Handshake) psync() []byte {
 	words := []string{"PSYNC", id, strconv.FormatInt(offset, 10)}
 	if h.who.Failover {
 		words = append(words, "FAILOVER")
+		if h.who.Ended != "" {
+			words = append(words, h.who.Ended)
+		}
 	}
 	return h.ask(nil, askSync, words...)
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"valkey/frontend/resp"
 	"valkey/internal/wake"
 )
 
@@ -50,7 +51,8 @@ type Link struct {
 
 	main   *wire
 	stream stream
-	live   bool // nothing is read any more that came before the replica could take it
+	vouch  []byte // of Vouch, kept for reuse
+	live   bool   // nothing is read any more that came before the replica could take it
 
 	second  atomic.Pointer[wire] // of the copy; nil while there is none
 	payload *Payload
@@ -64,6 +66,8 @@ type Link struct {
 	silent  atomic.Bool   // the connections were closed for it
 	urgent  chan struct{} // holds one request to acknowledge at once; another one while it waits is the same request
 	helpers sync.WaitGroup
+
+	run atomic.Pointer[string] // see Introduce
 }
 
 // The phases of the first connection.
@@ -119,6 +123,42 @@ func (l *Link) SetApplied(offset int64) { l.applied.Store(offset) }
 // Acknowledge tells the primary soon how far the replica is.
 func (l *Link) Acknowledge() {
 	wake.Up(l.urgent)
+}
+
+// Vouch acknowledges an offset as a member of a set: the process with a run id has the stream up to there, as durably
+// as it has promised. It is for the goroutine that goes through the link, and writes at once, which saves the primary's
+// clients the time that another goroutine takes to wake up.
+func (l *Link) Vouch(run string, offset int64) error {
+	if l.phase.Load() != phaseStreaming {
+		return nil
+	}
+	l.vouch = appendVoucher(l.vouch[:0], run, offset)
+	if _, err := l.main.conn.Write(l.vouch); breaksLink(err) {
+		return l.cause(err)
+	}
+	return nil
+}
+
+// Introduce tells the primary soon that the replica is in strict mode now, and vouches for nothing. Any goroutine may
+// call it.
+func (l *Link) Introduce(run string) {
+	l.run.Store(&run)
+	l.Acknowledge()
+}
+
+// appendVoucher adds REPLCONF ACK <offset> SYNC <run>. A primary that knows no sets takes it for a plain ACK.
+func appendVoucher(b []byte, run string, offset int64) []byte {
+	w := resp.Writer{Buf: append(b, "*5\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n"...)}
+	w.BulkInt(offset)
+	w.BulkString("SYNC")
+	w.BulkString(run)
+	return w.Buf
+}
+
+// breaksLink reports whether the error of a write ends the link at once. After a reset the reader ends by itself, once
+// it has executed what the socket holds.
+func breaksLink(err error) bool {
+	return err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET)
 }
 
 // cause is why the link has ended, given the error that came of it.
@@ -266,8 +306,7 @@ func (l *Link) keep() {
 		case phase == phaseLoading && periodic:
 			_, err = l.main.conn.Write([]byte("\n"))
 		}
-		// After a reset the reader ends by itself, once it has executed what the socket holds.
-		if err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET) {
+		if breaksLink(err) {
 			l.main.close() // the next read says why
 			return
 		}
@@ -304,6 +343,10 @@ func (l *Link) acknowledge() error {
 	if durable != NoOffset {
 		words = append(words, "FACK", fmt.Sprint(durable))
 	}
-	_, err := l.main.conn.Write(command(nil, words...))
+	b := command(nil, words...)
+	if run := l.run.Swap(nil); run != nil {
+		b = appendVoucher(b, *run, 0)
+	}
+	_, err := l.main.conn.Write(b)
 	return err
 }

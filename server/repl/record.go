@@ -1,0 +1,57 @@
+package repl
+
+import "valkey/frontend/syncset"
+
+// Holder names the process and the data for strict mode. Both ids change when data is lost.
+type Holder struct{ Run, Data string }
+
+// record is the last set that the stream has carried.
+type record struct {
+	set  syncset.Set
+	text string // of set; empty for none
+	void bool   // the data is not the stream's, so no record counts until the next full copy
+}
+
+// Record is the last set in the data: zero if it was never under strict mode.
+func (h *History) Record() syncset.Set { return h.record.set }
+
+// RecordText is Record as files keep it, empty for none.
+func (h *History) RecordText() string { return h.record.text }
+
+// SetRecord says that the data has reached the record of a set.
+func (h *History) SetRecord(x syncset.Set) {
+	if h.record.void {
+		return
+	}
+	h.record = record{set: x}
+	if !x.Number.IsZero() {
+		h.record.text = x.String()
+	}
+}
+
+// ReadRecord is SetRecord for what a stream or a file says. Empty text is no record; unreadable text voids the data.
+func (h *History) ReadRecord(text string) {
+	x, err := syncset.ParseSet(text)
+	if err != nil && text != "" {
+		h.Void()
+		return
+	}
+	h.SetRecord(x)
+}
+
+// Void says that the data lacks something of the history. The server has no position until its next full copy, and no
+// set that named it means it any more.
+func (h *History) Void() {
+	if !h.record.void {
+		h.record, h.holder = record{void: true}, Holder{NewID(), NewID()}
+	}
+}
+
+// Voided reports whether that is so.
+func (h *History) Voided() bool { return h.record.void }
+
+// Holder is how sets name this server.
+func (h *History) Holder() Holder { return h.holder }
+
+// SetHolder changes that.
+func (h *History) SetHolder(who Holder) { h.holder = who }

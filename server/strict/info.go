@@ -1,0 +1,34 @@
+package strict
+
+import (
+	"strings"
+
+	"valkey/frontend/syncset"
+	"valkey/server/engine"
+)
+
+// Status is how strict mode stands, for INFO; nil while it is off.
+func (m *Mode) Status() *engine.StrictStatus {
+	if !m.on {
+		return nil
+	}
+	r := m.rules.Report(m.data(), m.now)
+	s := &engine.StrictStatus{
+		State: string(r.State), Set: r.Last.Number.String(), Members: members(r.Last),
+		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(),
+	}
+	if !r.Leased && !m.following() {
+		why, _ := m.obstacle()
+		_, s.Obstacle, _ = strings.Cut(why.Error(), " ")
+	}
+	return s
+}
+
+// members lists the addresses of a set, the primary's first.
+func members(x syncset.Set) string {
+	addresses := make([]string, len(x.Members))
+	for i, member := range x.Members {
+		addresses[i] = member.Address
+	}
+	return strings.Join(addresses, ",")
+}

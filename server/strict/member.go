@@ -1,0 +1,33 @@
+package strict
+
+import (
+	"fmt"
+
+	"valkey/frontend/syncset"
+	"valkey/server/strict/core"
+)
+
+// Grant is told that a replica has taken something from its primary. It returns the run id under which the replica
+// acknowledges that as a member, or "" if it must not.
+func (m *Mode) Grant() (run string) {
+	if !m.on || m.history.Voided() {
+		return ""
+	}
+	m.rules.Grant(clock())
+	return m.history.Holder().Run
+}
+
+// Ended is the set that this server led until it became a replica, or zero.
+func (m *Mode) Ended() syncset.Number { return m.ended }
+
+// Examine says why a copy with a record and an offset must not replace the data.
+func (m *Mode) Examine(record string, offset int64) error {
+	last, _ := syncset.ParseSet(record) // none or unreadable: older than all
+	offered, own := core.Data{Last: last, Offset: offset}, m.data()
+	if m.rules.Welcomes(offered, own) {
+		return nil
+	}
+	m.Log.Warn().Str("offered", offered.Position().String()).Str("own", own.Position().String()).
+		Msg("Strict mode refuses a full sync that may lack acknowledged writes. Set min-sync-replicas 0 to take it")
+	return fmt.Errorf("strict mode keeps the data at %s, and refuses a copy at %s", own.Position(), offered.Position())
+}

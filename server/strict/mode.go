@@ -1,0 +1,276 @@
+package strict
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/configs"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/frontend/shell"
+	"valkey/frontend/syncset"
+	"valkey/server/engine"
+	"valkey/server/persist"
+	"valkey/server/repl"
+	"valkey/server/strict/core"
+)
+
+// Options are what a Mode needs.
+type Options struct {
+	Config    *configs.Config
+	Engine    *engine.Engine
+	Storage   *persist.Storage
+	Log       *shell.Log
+	RunID     string
+	Promote   func()           // makes a replica a primary, and calls Mode.Promoted
+	Introduce func(run string) // tells the primary, if there is one, that this replica has entered strict mode
+}
+
+// Mode is strict mode in one server, be it on or off. The engine lock guards it; all methods want that.
+type Mode struct {
+	Options
+	rules   *core.Server
+	history *repl.History
+	barrier *engine.Barrier
+
+	on      bool
+	asked   bool          // a sentinel has sent an order
+	now     time.Duration // when the batch began, while it is on
+	verdict core.Verdict
+	refusal error          // as last logged
+	ended   syncset.Number // the set that the last loss of the role has ended
+}
+
+// Open makes a zero Mode ready.
+func (m *Mode) Open(o Options) error {
+	m.Options, m.history, m.barrier = o, o.Engine.History, &o.Engine.Barrier
+	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
+	m.rules = core.New(core.Identity(m.history.Holder()), 0)
+	if o.Config.Replicaof.Host != "" {
+		m.rules.Follow()
+	}
+	o.Config.OnChange(m.configure, "min-sync-replicas", "repl-diskless-load")
+	return m.configure()
+}
+
+// configure follows the directive.
+func (m *Mode) configure() error {
+	n := int(m.Config.MinSyncReplicas)
+	if err := m.Config.CheckStrict(); err != nil {
+		return err
+	}
+	if n > 0 && unix.ClockGettime(unix.CLOCK_BOOTTIME, new(unix.Timespec)) != nil {
+		return errNoClock
+	}
+	m.rules.SetMin(n)
+	if m.on && n == 0 {
+		m.barrier.Lift()
+		m.Log.Notef("Strict mode is off: acknowledged writes may be lost in a failover")
+	}
+	if !m.on && n > 0 {
+		m.Introduce(m.history.Holder().Run)
+	}
+	m.on = n > 0
+	m.Begin()
+	return nil
+}
+
+// clock is the time since the machine started. Unlike Go's monotonic clock it runs during a suspend.
+func clock() time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // configure has tried it
+	return time.Duration(t.Nano())
+}
+
+func (m *Mode) data() core.Data {
+	return core.Data{Last: m.history.Record(), Offset: m.history.Offset()}
+}
+
+func (m *Mode) following() bool { return m.rules.State() == syncset.Following }
+
+// Begin looks at the lease. It comes after the requests of a batch were read, and before they are executed.
+func (m *Mode) Begin() {
+	switch {
+	case m.on:
+		m.now = clock()
+		m.judge()
+	case m.data().Promised() && !m.following() && !m.Storage.Loading():
+		m.record(syncset.Set{Number: m.history.Record().Number}) // what follows is under no promise
+	}
+}
+
+// judge tells the barrier what a primary may do.
+func (m *Mode) judge() {
+	if m.following() {
+		return
+	}
+	m.verdict = m.rules.Admit(m.now)
+	a := engine.Access{HasSet: m.rules.State() == syncset.Leading, Serves: m.verdict == core.Serve}
+	if !a.Serves {
+		if why, lasting := m.obstacle(); lasting || m.verdict == core.Refuse {
+			a.Refusal = why
+		}
+	}
+	m.barrier.Guard(a)
+	m.tell(a)
+}
+
+// tell logs when the server begins to refuse commands, or for another reason, and when it serves again.
+func (m *Mode) tell(a engine.Access) {
+	switch {
+	case a.Refusal != nil && a.Refusal != m.refusal && !m.Storage.Loading(): //nolint:errorlint // constants
+		m.refusal = a.Refusal
+		m.Log.Warn().Str("reason", a.Refusal.Error()).Msg("Strict mode refuses commands on data")
+	case a.Serves && m.refusal != nil:
+		m.refusal = nil
+		m.Log.Notef("Strict mode serves commands on data")
+	}
+}
+
+// obstacle is why a primary does not serve. A lasting one needs an operator, so commands do not wait for its end.
+func (m *Mode) obstacle() (why error, lasting bool) {
+	state, needed := m.rules.State(), int(m.Config.MinSyncReplicas)
+	switch {
+	case state == syncset.Leading && len(m.history.Record().Replicas()) < needed:
+		return errSmallSet, false
+	case state == syncset.Leading:
+		return errNoLease, false
+	case !m.asked:
+		return errNoSentinel, true
+	case state == syncset.Idle && m.strictReplicas() < needed:
+		return errFewReplicas, !m.data().Promised() // else replicas are on their way to a new primary
+	default:
+		return engine.ErrNoSet, false
+	}
+}
+
+func (m *Mode) strictReplicas() (n int) {
+	for _, cl := range m.Engine.Followers {
+		if cl.Replica.Run != "" {
+			n++
+		}
+	}
+	return n
+}
+
+var wireProbe = resp.AppendCommand(nil, "PING")
+
+// Step ends a batch, before the stream is sent. It returns when it has to run next, in Unix milliseconds, or 0.
+func (m *Mode) Step(nowMs int64) (nextMs int64) {
+	if !m.on || m.following() {
+		return 0
+	}
+	wait := m.lead()
+	if m.rules.State() == syncset.Leading {
+		if m.rules.NextProbe(m.now) == 0 {
+			m.history.Append(engine.AnyDB, wireProbe)
+			m.rules.Probed(m.history.Offset(), m.now)
+		}
+		wait = m.rules.NextProbe(m.now)
+	}
+	if m.verdict == core.Refuse {
+		m.barrier.GiveUp()
+	}
+	m.barrier.Settle()
+	if wait == 0 {
+		return 0
+	}
+	return nowMs + wait.Milliseconds() + 1
+}
+
+// lead begins the set that was taken if it is due, or returns how long that is off.
+func (m *Mode) lead() (wait time.Duration) {
+	x, wait, ok := m.rules.Due(m.now)
+	if !ok || wait > 0 {
+		return wait
+	}
+	if m.rules.State() != syncset.Leading && m.Storage.KeepsAll() && m.Storage.Durable() < 0 {
+		return 0 // older files are still the ones that a restart would load
+	}
+	m.record(x)
+	m.rules.Lead(m.history.Offset(), m.now)
+	m.Log.Info().Str("set", x.Number.String()).Str("members", members(x)).Msg("Strict mode leads a new set")
+	m.judge()
+	return 0
+}
+
+// record adds a set to the stream.
+func (m *Mode) record(x syncset.Set) {
+	h := m.history
+	if !h.Active() {
+		h.Renew()
+		h.Activate()
+	}
+	h.Append(engine.AnyDB, resp.AppendCommand(nil, "PING", x.String()))
+	h.SetRecord(x)
+}
+
+// Obey carries out a sentinel's order. mayLead is false while the role must stay as it is.
+func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
+	if id := core.Identity(m.history.Holder()); id != m.rules.Identity() {
+		m.rules.Rename(id)
+	}
+	m.asked = true
+	if (mayLead || o.Verb != syncset.Lead) && m.rules.Obey(o, m.data()) {
+		m.Promote()
+		m.lead()
+	}
+	m.Begin()
+	return m.rules.Report(m.data(), m.now)
+}
+
+// Following is told that the server has become a replica, or follows another primary.
+func (m *Mode) Following() {
+	m.ended = syncset.Number{}
+	if m.rules.State() == syncset.Leading {
+		m.ended = m.history.Record().Number
+	}
+	m.rules.Follow()
+	m.barrier.Depose()
+}
+
+// Promoted is told that a replica has become a primary.
+func (m *Mode) Promoted() {
+	m.rules.Promote()
+	m.Begin()
+}
+
+// Release is a primary's word that it has ended a set, as it hands its role to this server.
+func (m *Mode) Release(ended syncset.Number) {
+	if !ended.IsZero() {
+		m.rules.Release(ended, m.data())
+	}
+}
+
+// Awaited reports whether the server has taken a set that it does not lead yet.
+func (m *Mode) Awaited() bool { return m.rules.State() == syncset.Waiting }
+
+// Acknowledged is told that a replica has said how far it is.
+func (m *Mode) Acknowledged(cl *session.Client) {
+	r := cl.Replica
+	if !m.on || r.SyncOffset > m.history.Offset() {
+		return
+	}
+	m.rules.Acknowledged(r.Run, r.SyncOffset)
+	m.barrier.Commit(m.rules.Committed())
+	if m.verdict != core.Serve {
+		m.judge()
+	}
+}
+
+// Dropped is told that a replica is gone.
+func (m *Mode) Dropped(cl *session.Client) { m.rules.HungUp(cl.Replica.Run) }
+
+// HandOverAck is how far a replica counts as having the stream in a FAILOVER. Under a set only members count, and only
+// what is committed, so that no held reply is lost with the role.
+func (m *Mode) HandOverAck(cl *session.Client) int64 {
+	switch {
+	case m.rules.State() != syncset.Leading:
+		return cl.Replica.AckOffset
+	case m.history.Record().Index(cl.Replica.Run) < 0:
+		return -1
+	default:
+		return m.rules.Committed()
+	}
+}

@@ -1,0 +1,235 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"valkey/frontend/syncset"
+	"valkey/testenv"
+	"valkey/testenv/proxy"
+)
+
+// strictNode is a server in strict mode. The test is its sentinel.
+type strictNode struct {
+	*testenv.Server
+	t     *testing.T
+	admin *testenv.Client // runs no command on data
+	wire  *proxy.Proxy    // of its link to a primary
+}
+
+func startStrict(t *testing.T, args ...string) *strictNode {
+	t.Helper()
+	s := testenv.Start(t, append([]string{"--min-sync-replicas", "1", "--repl-diskless-sync-delay", "0"}, args...)...)
+	return &strictNode{Server: s, t: t, admin: s.Client(t)}
+}
+
+func (n *strictNode) order(o syncset.Order) syncset.Report {
+	n.t.Helper()
+	var r syncset.Report
+	testenv.Eventually(n.t, deadline, "the server reports", func() bool { // it does not while it loads
+		var err error
+		r, err = syncset.ParseReport(fmt.Sprint(n.admin.Do("SLAVEOF", "SYNC", o.String())))
+		return err == nil
+	})
+	return r
+}
+
+func (n *strictNode) ask() syncset.Report { return n.order(syncset.Order{Verb: syncset.Ask}) }
+
+func (n *strictNode) follow(primary *strictNode) {
+	n.wire = proxy.New(n.t, primary.Addr)
+	testenv.Follow(n.t, n.admin, n.wire.Addr)
+}
+
+func (n *strictNode) stall() { n.wire.BreakNow(proxy.Fault{Kind: proxy.Lose, Dir: proxy.Down}) }
+
+func (n *strictNode) restart() {
+	n.Kill()
+	n.Launch(n.t)
+	n.admin = n.Client(n.t)
+}
+
+// lead gives the server a set with some replicas.
+func (n *strictNode) lead(count uint64, replicas ...*strictNode) syncset.Report {
+	x := syncset.Set{Number: syncset.Number{Round: 1, Group: 1, Count: count}}
+	for _, m := range append([]*strictNode{n}, replicas...) {
+		r := m.ask()
+		x.Members = append(x.Members, syncset.Member{Address: m.Addr, Run: r.Run, Data: r.Data})
+	}
+	return n.order(syncset.Order{Verb: syncset.Lead, Set: x})
+}
+
+func (n *strictNode) awaitLease() {
+	n.t.Helper()
+	testenv.Eventually(n.t, deadline, "the primary has the lease", func() bool { return n.ask().Leased })
+}
+
+// strictTrio is a primary that serves, and its two members.
+func strictTrio(t *testing.T, args ...string) (a, b, c *strictNode) {
+	t.Helper()
+	t.Parallel()
+	a, b, c = startStrict(t, args...), startStrict(t, args...), startStrict(t, args...)
+	b.follow(a)
+	c.follow(a)
+	testenv.Linked(t, b.admin)
+	testenv.Linked(t, c.admin)
+	a.lead(1, b, c)
+	a.awaitLease()
+	return a, b, c
+}
+
+func begins(t *testing.T, got any, prefix string) {
+	t.Helper()
+	if !strings.HasPrefix(fmt.Sprint(got), prefix) {
+		t.Fatalf("got %v, want %s", got, prefix)
+	}
+}
+
+func next(t *testing.T, c *testenv.Client) any {
+	t.Helper()
+	v, err := c.Read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// sendHeld sends commands, and waits until the server holds a reply to them.
+func (n *strictNode) sendHeld(lines string) *testenv.Client {
+	n.t.Helper()
+	c := n.Client(n.t)
+	if err := c.Send([]byte(lines)); err != nil {
+		n.t.Fatal(err)
+	}
+	testenv.Eventually(n.t, deadline, "a reply is held", func() bool {
+		return testenv.Info(n.t, n.admin, "sync_held_clients") == "1"
+	})
+	return c
+}
+
+func TestStrictSaysWhyItCannotServe(t *testing.T) {
+	t.Parallel()
+	a, b := startStrict(t), startStrict(t, "--min-sync-replicas", "0")
+	c := a.Client(t)
+	begins(t, c.Do("GET", "k"), "NOSYNCREPLICAS min-sync-replicas is set, but no sentinel")
+	b.follow(a)
+	testenv.Linked(t, b.admin)
+	before := a.ask().Position()
+	begins(t, c.Do("SET", "k", "v"), "NOSYNCREPLICAS Too few replicas")
+	begins(t, c.Do("PUBLISH", "channel", "message"), "0")
+	if after := a.ask().Position(); after != before {
+		t.Fatalf("without a set the position went from %v to %v", before, after)
+	}
+	begins(t, b.admin.Do("CONFIG", "SET", "min-sync-replicas", "1"), "OK")
+	testenv.Eventually(t, deadline, "only the set is missing", func() bool {
+		return strings.Contains(testenv.Info(t, a.admin, "sync_obstacle"), "no set")
+	})
+	a.lead(1, b)
+	a.awaitLease()
+	begins(t, c.Do("SET", "k", "v"), "OK")
+	begins(t, c.Do("CONFIG", "SET", "repl-diskless-load", "flush-before-load"), "ERR")
+
+	b.stall()
+	held := a.sendHeld("INCR n\r\n")
+	begins(t, a.admin.Do("CONFIG", "SET", "min-sync-replicas", "0"), "OK")
+	begins(t, next(t, held), "1")
+	b.wire.Sever()
+	testenv.Eventually(t, deadline, "the replica hears that strict mode is off", func() bool {
+		return len(b.ask().Last.Members) == 0
+	})
+}
+
+func TestStrictWaitsUntilALateMemberHasLeft(t *testing.T) {
+	a, b, c := strictTrio(t)
+	c.stall()
+	held := a.sendHeld("PING\r\nSET k v\r\nGET k\r\nQUIT\r\n")
+	begins(t, next(t, held), "PONG")
+	a.lead(2, b)
+	for _, want := range []string{"OK", "v", "OK"} {
+		begins(t, next(t, held), want)
+	}
+}
+
+func TestStrictPrimaryThatIsCutOff(t *testing.T) {
+	a, b, c := strictTrio(t)
+	old := a.Client(t)
+	begins(t, old.Do("SET", "k", "acknowledged"), "OK")
+	b.stall()
+	c.stall()
+	held := a.sendHeld("SET k lost\r\nPING\r\n")
+
+	b.lead(2, c)
+	c.follow(b)
+	b.awaitLease()
+	if r := a.ask(); r.Leased {
+		t.Fatalf("two primaries have the lease: %v", r)
+	}
+	begins(t, b.Client(t).Do("GET", "k"), "acknowledged")
+	if rest, _ := held.ReadAll(); !strings.HasPrefix(string(rest), "-UNCOMMITTED") || strings.Contains(string(rest), "+") {
+		t.Fatalf("the held replies became %q", rest)
+	}
+	begins(t, old.Do("GET", "other"), "NOSYNCREPLICAS A replica in the set")
+
+	c.follow(a) // a stray order
+	testenv.Eventually(t, deadline, "the older copy is refused", func() bool {
+		return strings.Contains(c.Log(), "Strict mode refuses a full sync")
+	})
+	begins(t, c.Client(t).Do("GET", "k"), "acknowledged")
+
+	a.follow(b)
+	begins(t, old.Do("GET", "k"), "READONLY")
+	testenv.Eventually(t, deadline, "the old primary has the new set", func() bool {
+		return a.ask().Last.Number.Count == 2
+	})
+	begins(t, a.Client(t).Do("GET", "k"), "acknowledged")
+}
+
+func TestStrictHandOverSkipsTheLease(t *testing.T) {
+	a, b, _ := strictTrio(t)
+	begins(t, a.Client(t).Do("SET", "k", "v"), "OK")
+	host, port, _ := strings.Cut(b.Addr, ":")
+	begins(t, a.admin.Do("FAILOVER", "TO", host, port), "OK")
+	testenv.Eventually(t, deadline, "the target has taken over", func() bool { return b.ask().State == syncset.Idle })
+	if r := b.lead(2, a); r.State != syncset.Leading {
+		t.Fatalf("the target waits: %v", r)
+	}
+	b.awaitLease()
+	begins(t, b.Client(t).Do("GETSET", "k", "w"), "v")
+}
+
+func TestStrictPositionOutlivesARestart(t *testing.T) {
+	for name, args := range map[string][]string{
+		"always":   {"--appendonly", "yes", "--appendfsync", "always"},
+		"everysec": {"--appendonly", "yes"},
+		"dump":     {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, b, c := strictTrio(t, args...)
+			begins(t, a.Client(t).Do("SET", "k", "v", "PX", "1"), "OK")
+			written := a.ask()
+			begins(t, a.Client(t).Do("SET", "last", "v"), "OK")
+			c.Kill()
+			for _, n := range []*strictNode{b, a} {
+				if name == "dump" {
+					begins(t, n.admin.Do("SAVE"), "OK")
+				}
+				before := n.ask()
+				n.restart()
+				r := n.ask()
+				if !r.Last.Equal(written.Last) || r.Offset <= written.Offset || r.State != syncset.Idle {
+					t.Errorf("%v became %v", before, r)
+				}
+				if r.Run == before.Run || (r.Data == before.Data) != (name == "always") {
+					t.Errorf("the ids of %v became those of %v", before, r)
+				}
+			}
+			b.follow(a)
+			a.lead(2, b)
+			a.awaitLease()
+			begins(t, a.Client(t).Do("GET", "last"), "v")
+		})
+	}
+}
