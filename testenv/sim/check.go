@@ -92,7 +92,9 @@ func newChecker(f *Fleet) *checker {
 
 // fail keeps the first failure.
 func (c *checker) fail(format string, args ...any) {
-	if c.failed == "" {
+	if c.f.site != 0 {
+		c.f.other.check.fail("in the neighbour: "+format, args...)
+	} else if c.failed == "" {
 		c.failed = fmt.Sprintf(format, args...)
 	}
 }

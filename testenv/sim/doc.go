@@ -23,6 +23,7 @@
 //	reborn-older           or with an older file                                 best candidate
 //	power-cut              all restart but the primary's machine                 no stall, best candidate
 //	foreign-server         at a replica's address, with the largest offset       no stall, best candidate
+//	address-reused         by a replica of a second fleet of the same name       fleets stay apart
 //	promoted-while-down    an operator promotes a replica of a dead primary      no stall, one answer
 //	promoted-by-hand       or of one that lives                                  best candidate, one answer
 //	deposed-returns        a primary hangs, ends or is cut off, and returns      late writes
@@ -83,6 +84,8 @@
 //   - one authority: of two that promote different servers in place of one primary, the later was not in contact with
 //     the first;
 //   - no stall: where stock's rules have had all they need for 2 s, ours fail over within 5 s more;
+//   - fleets stay apart: no sentinel names a server with another fleet's data or joins its group, and no server is
+//     overwritten with that data (neighbour.go);
 //   - discovery: a sentinel's file lists the replicas and sentinels of a primary that it reaches;
 //   - a leader: a connected majority of the voters has one within 5 s;
 //   - equal data: a replica that has all of its primary's stream has the primary's data;
@@ -123,6 +126,8 @@
 //	booted-apart      one group: the settings let a minority form a group, and it had not met the other one
 //	split-at-boot     one answer: groups that booted apart have promoted different servers in the same epoch. Stock
 //	                  sentinels never settle that either; an operator has to pick one
+//	reused-address    fleets stay apart: a new replica at an address that the other fleet knows may be claimed by it,
+//	                  as by stock sentinels
 //	guest-group       one group: it was formed with a guest, and is not the fleet's
 //	not-admitted      one group: the majority is lost, and no survivor let the newcomers in within ten seconds
 //	newer-elsewhere   agreed answers: the address has a higher epoch than the sentinel has applied, by its file or

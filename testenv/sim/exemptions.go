@@ -20,6 +20,7 @@ const (
 	firstPickDown  exemption = "first-pick-down"
 	bootedApart    exemption = "booted-apart"
 	splitAtBoot    exemption = "split-at-boot"
+	reusedAddress  exemption = "reused-address"
 	guestGroup     exemption = "guest-group"
 	notAdmitted    exemption = "not-admitted"
 	newerElsewhere exemption = "newer-elsewhere"
@@ -31,7 +32,7 @@ const (
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	splitAtBoot,
+	reusedAddress, splitAtBoot,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

@@ -33,6 +33,7 @@ var faults = []fault{
 	{"reborn-older", 2, false, func(f *Fleet, t target) { f.rebirth(t, withOld) }},
 	{"power-cut", 3, false, (*Fleet).cutPower},
 	{"foreign-server", 3, false, (*Fleet).reuse},
+	{"address-reused", 30, false, (*Fleet).lendAddress},
 	{"promoted-while-down", 3, false, (*Fleet).promoteWhileDown},
 	{"deposed-returns", 6, false, (*Fleet).awayAndBack},
 	{"replica-hangs", 3, false, (*Fleet).hangReplica},
@@ -84,7 +85,7 @@ func (f *Fleet) draw(early bool) *fault {
 	asked := len(f.Shape.Faults) > 0 && !f.Chance(4)
 	weight := func(x *fault) int {
 		switch {
-		case early && !x.early, x.name == "swapped" && !f.Shape.Mixed:
+		case early && !x.early, x.name == "swapped" && !f.Shape.Mixed, x.name == "address-reused" && !f.Shape.Neighbour:
 			return 0
 		case asked && slices.Contains(f.Shape.Faults, x.name):
 			return 1

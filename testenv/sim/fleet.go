@@ -44,6 +44,7 @@ type Shape struct {
 	Double     float64
 	Consistent bool     // consistent-reads
 	Secret     bool     // the sentinels have a password
+	Neighbour  bool     // there is a second fleet
 	Mixed      bool     // stock sentinels and ours take each other's places
 	Stock      int      // so many are stock ones in the beginning
 	Faults     []string // three of four that happen are among these; none: as they are drawn
@@ -57,6 +58,8 @@ type Fleet struct {
 	Nodes    []*node
 	Servers  []*server
 	guests   []*node // sentinels that come and go
+	site     int     // 0, or 1 for a neighbour: part of its addresses
+	other    *Fleet  // its neighbour, or whose neighbour it is
 	check    *checker
 	timings  monitor.Timings
 	weather  virtual.Weather
@@ -82,15 +85,25 @@ var names = func() (all [200]string) {
 
 // New builds a fleet and starts it. The servers of primary i are Servers[i*(1+Replicas)] and the ones after it.
 func New(s Shape) *Fleet {
-	f := &Fleet{World: virtual.NewWorld(s.Seed), Shape: s, timings: monitor.DefaultTimings(), visitors: map[string]bool{}}
-	f.check = newChecker(f)
-	f.Net = &network{w: f.World, places: map[string]place{}, cuts: map[[2]string]bool{}}
-	f.weather = virtual.Weather{Loss: s.Loss, Double: s.Double, Delay: f.Net.latency}
+	w := virtual.NewWorld(s.Seed)
+	f := newFleet(w, &network{w: w, places: map[string]place{}, cuts: map[[2]string]bool{}}, s, 0)
 	f.newServer("other", otherHost)
+	f.begin()
+	if s.Neighbour {
+		f.addNeighbour()
+	}
+	return f
+}
+
+// newFleet makes a fleet whose servers run, and whose sentinels are installed.
+func newFleet(w *virtual.World, net *network, s Shape, site int) *Fleet {
+	f := &Fleet{World: w, Shape: s, Net: net, site: site, timings: monitor.DefaultTimings(), visitors: map[string]bool{}}
+	f.check = newChecker(f)
+	f.weather = virtual.Weather{Loss: s.Loss, Double: s.Double, Delay: net.latency}
 	for p := range s.Primaries {
 		var first *server
 		for r := range s.Replicas + 1 {
-			x := f.newServer(name(p), fmt.Sprintf("10.1.%d.%d", p, r+1))
+			x := f.newServer(name(p), fmt.Sprintf("10.%d.%d.%d", 1+site, p, r+1))
 			if f.Chance(4) {
 				x.priority = 1 + f.Rand.IntN(200)
 			}
@@ -106,6 +119,12 @@ func New(s Shape) *Fleet {
 	for i := range s.Sentinels {
 		f.Nodes = append(f.Nodes, f.newNode(i+1))
 	}
+	return f
+}
+
+// begin starts the sentinels, replication and the checks.
+func (f *Fleet) begin() {
+	s := f.Shape
 	for i, n := range f.Nodes {
 		switch {
 		case i < s.Stock:
@@ -118,7 +137,6 @@ func New(s Shape) *Fleet {
 	}
 	f.pulse()
 	f.look()
-	return f
 }
 
 // otherHost is where a server is that only strangers watch.
@@ -137,9 +155,9 @@ func (f *Fleet) newServer(of, host string) *server {
 
 // newNode makes a sentinel at the i-th address.
 func (f *Fleet) newNode(i int) *node {
+	host := fmt.Sprintf("10.9.%d.%d", f.site, i)
 	n := &node{
-		n: f.Net, fleet: f, check: f.check, host: fmt.Sprintf("10.9.0.%d", i), at: fmt.Sprintf("10.9.0.%d:26379", i),
-		port: 26379, sights: map[*server]*sight{},
+		n: f.Net, fleet: f, check: f.check, host: host, at: host + ":26379", port: 26379, sights: map[*server]*sight{},
 	}
 	n.World, n.Act = f.World, n.effects
 	n.Store = func(b []wire.Batch) { n.disk.Write(b) }
@@ -155,7 +173,7 @@ const diskTime = time.Millisecond
 func (f *Fleet) install(n *node) {
 	f.born++
 	f.replaced = f.replaced || f.born > f.Shape.Sentinels
-	n.id = fmt.Sprintf("%c%039d", 'a'+(7*f.born)%26, f.born)
+	n.id = fmt.Sprintf("%c%039d", 'a'+(7*f.born)%26, 1000*f.site+f.born)
 	n.disk.Lose()
 	n.Slow, n.skew, n.left = diskTime, 0, map[string]bool{}
 	n.saved = monitor.State{ID: n.id, Global: monitor.Global{Port: n.port}}
@@ -278,7 +296,11 @@ func (f *Fleet) places() string {
 
 // sentinel is the one of a name, nil for one that is gone.
 func (f *Fleet) sentinel(id string) *node {
-	for _, list := range [][]*node{f.Nodes, f.guests} {
+	lists := [][]*node{f.Nodes, f.guests, nil}
+	if f.other != nil {
+		lists[2] = f.other.everyone()
+	}
+	for _, list := range lists {
 		if i := slices.IndexFunc(list, func(n *node) bool { return n.id == id }); i >= 0 {
 			return list[i]
 		}

@@ -169,6 +169,7 @@ func (f *Fleet) Mend() {
 		if !s.up {
 			s.start(withAll)
 		}
+		f.takeBack(s)
 	}
 	for _, n := range f.Nodes {
 		if n.stock != nil {

@@ -63,6 +63,8 @@ type server struct {
 	refusedWord string
 	refusedTill time.Duration
 
+	lent      bool   // its address was given to the neighbour
+	reused    bool   // or has been
 	logs      bool   // it has an append-only file
 	aware     bool   // it refuses orders of an older epoch, as our servers do
 	roleEpoch uint64 // the highest that it obeyed

@@ -52,6 +52,7 @@ func shapeOf(seed uint64) Shape {
 		s.Expect = 0
 	}
 	s.Consistent = w.Chance(4)
+	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused")) // stock sentinels mix fleets
 	return s
 }
 

@@ -26,6 +26,7 @@ const (
 func (c *checker) look() {
 	c.meet()
 	c.observe()
+	c.apart()
 	c.stale()
 	c.refusals()
 	for _, n := range c.f.Nodes {
