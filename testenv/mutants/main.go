@@ -3,7 +3,8 @@
 //
 // The list is mutants.txt beside this file. A mutant has four parts: what it breaks, the file, the text (-) with what
 // comes in its place (+), and the test. The text must stand there once, so that a change of the code that a mutant is
-// about is noticed. Run it by `make mutants`, with a part of a description to run some alone.
+// about is noticed. Run it by `make mutants`, with a part of a description, or the name of one of the
+// simulation's checks, to run some alone.
 package main
 
 import (
@@ -13,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -50,7 +52,7 @@ func run(only string) error {
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(m.what, only) {
+		if !strings.Contains(m.what, only) && m.check() != only {
 			continue
 		}
 		began, verdict := time.Now(), "caught"
@@ -87,6 +89,14 @@ func parse(block string) (m mutant, err error) {
 	return m, nil
 }
 
+// check is the one of the simulation that has to find the mutant, "" where any failure will do.
+func (m *mutant) check() string {
+	if i := slices.Index(m.test, "-only"); i >= 0 && i+1 < len(m.test) {
+		return m.test[i+1]
+	}
+	return ""
+}
+
 // apply returns the mutant's file with the fault in it.
 func (m *mutant) apply() ([]byte, error) {
 	source, err := os.ReadFile(m.file)
@@ -121,11 +131,13 @@ func (m *mutant) try(dir string) error {
 	if err := os.WriteFile(overlay, plan, 0o600); err != nil {
 		return err
 	}
-	args := append([]string{"test", "-count=1", "-overlay", overlay}, m.test...)
+	args := append([]string{"test", "-count=1", "-vet=off", "-overlay", overlay}, m.test...)
 	out, err := exec.Command("go", args...).CombinedOutput()
 	switch text := string(out); {
 	case err == nil:
 		return errors.New("SURVIVES")
+	case m.check() != "" && !strings.Contains(text, ": "+m.check()+": "):
+		return fmt.Errorf("it fails, but not by %s: %.300s", m.check(), text)
 	case strings.Contains(text, "--- FAIL") || strings.Contains(text, "panic: "):
 		return nil
 	default:

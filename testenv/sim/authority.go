@@ -44,7 +44,7 @@ func (c *checker) acted(a act) {
 			continue // to name the one again that has been made the primary is no second opinion
 		}
 		if since, ok := c.contact[pair(a.by, b.by)]; ok && a.began-since >= contactTime {
-			c.failUnless(c.mayOverrule(a, b),
+			c.failUnless(oneAuthority, c.mayOverrule(a, b),
 				"%s promotes %s in place of %s of %s, and %s in contact with it has promoted %s at %.3f: two authorities",
 				a.by, a.to, a.from, a.name, b.by, b.to, b.began.Seconds())
 		}

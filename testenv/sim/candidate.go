@@ -16,7 +16,7 @@ const refusalMemory = time.Minute
 func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	chosen, _ := c.f.Net.places[r.Addr.String()].(*server)
 	if chosen == nil {
-		c.fail("%s was chosen for %s, and is no server", r.Addr, p.Name)
+		c.fail(bestCandidate, "%s was chosen for %s, and is no server", r.Addr, p.Name)
 		return
 	}
 	began := c.intents[of][p.Failover.Epoch]
@@ -24,21 +24,21 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 		return // the process that was chosen has ended
 	}
 	if !c.data[p.Name][chosen.origin] {
-		c.failUnless(neverHeard.when(len(c.heard[of]) == 0 && chosen.primary == p.Failover.From.String()),
+		c.failUnless(bestCandidate, neverHeard.when(len(c.heard[of]) == 0 && chosen.primary == p.Failover.From.String()),
 			"%s was chosen for %s, and has never had its data", r.Addr, p.Name)
 	}
 	if chosen.changedAt >= began.at-reconnectMax {
 		return // the driver may have seen it as it was before
 	}
-	if chosen.priority == 0 {
-		c.fail("%s was chosen for %s, and has priority 0", r.Addr, p.Name)
+	if chosen.priority == 0 && chosen.primary != "" { // a primary shows none
+		c.fail(bestCandidate, "%s was chosen for %s, and has priority 0", r.Addr, p.Name)
 	}
 	if old, _ := c.f.Net.places[p.Failover.From.String()].(*server); old != nil && old.bornAt > chosen.linkedAt {
 		return // it may hold data that the primary has lost in a restart, which no size of the others outweighs
 	}
 	for _, s := range c.eligible(p, began) {
 		if s != chosen && outranks(s, began.sizes[s], chosen) {
-			c.failUnless(c.passedOver(p, s, chosen), "%s was chosen for %s (priority %d, %d bytes), and %s is better (%d, %d)",
+			c.failUnless(bestCandidate, c.passedOver(p, s, chosen), "%s was chosen for %s (priority %d, %d bytes), and %s is better (%d, %d)",
 				r.Addr, p.Name, chosen.priority, chosen.size, s.addr(), s.priority, began.sizes[s])
 		}
 	}
@@ -47,7 +47,7 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 // none holds that a failover ends for want of a candidate only when there is none.
 func (c *checker) none(of era, p *ledger.Primary) {
 	for _, s := range c.eligible(p, c.intents[of][p.Failover.Epoch]) {
-		c.failUnless(c.passedOver(p, s, nil), "no candidate was found for %s, and %s is one", p.Name, s.addr())
+		c.failUnless(bestCandidate, c.passedOver(p, s, nil), "no candidate was found for %s, and %s is one", p.Name, s.addr())
 	}
 }
 

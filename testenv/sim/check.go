@@ -14,6 +14,7 @@ import (
 // checker holds what must be true at each step. It keeps the first thing that was not.
 type checker struct {
 	f        *Fleet
+	only     rule // if set, no other fails the run
 	failed   string
 	exempted map[exemption]bool // that kept this run from failing
 
@@ -48,6 +49,7 @@ type checker struct {
 	deposed map[string]*deposed         // by address
 	refused map[[2]string]time.Duration // since when a server has refused what a sentinel asks
 	behind  map[stalling]time.Duration  // since when a sentinel could have learned of another address
+	missed  map[stalling]time.Duration  // likewise, from any sentinel
 	highest map[core.GroupID]uint64     // entry that anybody has applied
 
 	able       int            // times that stock's rules would have had a sentinel fail over
@@ -84,18 +86,9 @@ func newChecker(f *Fleet) *checker {
 		intents: map[era]map[ledger.Epoch]intent{}, acts: map[string][]act{}, running: map[era]*ledger.Primary{},
 		contact: map[[2]string]time.Duration{}, stalls: map[stalling]*stall{},
 		deposed: map[string]*deposed{}, behind: map[stalling]time.Duration{},
-		highest: map[core.GroupID]uint64{}, heard: map[era]map[string]bool{}, copies: map[era]map[*server]*server{},
+		missed: map[stalling]time.Duration{}, highest: map[core.GroupID]uint64{}, heard: map[era]map[string]bool{}, copies: map[era]map[*server]*server{},
 		exempted: map[exemption]bool{},
 		refused:  map[[2]string]time.Duration{},
-	}
-}
-
-// fail keeps the first failure.
-func (c *checker) fail(format string, args ...any) {
-	if c.f.site != 0 {
-		c.f.other.check.fail("in the neighbour: "+format, args...)
-	} else if c.failed == "" {
-		c.failed = fmt.Sprintf(format, args...)
 	}
 }
 
@@ -106,7 +99,7 @@ func (c *checker) once(m map[era]map[ledger.Epoch]ledger.Addr, of era, e ledger.
 	}
 	old, ok := m[of][e]
 	if ok && old != a {
-		c.fail("epoch %d of %s promotes %s and %s", e, of.name, old, a)
+		c.fail(oneAddress, "epoch %d of %s promotes %s and %s", e, of.name, old, a)
 	}
 	m[of][e] = a
 	return !ok
@@ -148,12 +141,12 @@ func (c *checker) member(n *node, st core.Status) {
 	}
 	for g := range c.groups {
 		if !c.dissolved[g] && c.successor[g] == 0 {
-			c.failUnless(bootedApart.when(c.bootedApart(n, g)), "%s belongs to a second group, %s", n.addr(), st.Group)
+			c.failUnless(oneGroup, bootedApart.when(c.bootedApart(n, g)), "%s belongs to a second group, %s", n.addr(), st.Group)
 		}
 	}
 	c.groups[st.Group] = true
 	if want := fewest(n.wanted(n.saved.Primaries)); st.Voters < want {
-		c.fail("a group of %d was formed, and %d are expected", st.Voters, want)
+		c.fail(oneGroup, "a group of %d was formed, and %d are expected", st.Voters, want)
 	}
 }
 
@@ -186,7 +179,7 @@ func (c *checker) pledged(n *node) {
 	n.pledges = append(slices.DeleteFunc(n.pledges, func(at time.Duration) bool { return c.f.Now-at > 2*time.Second }),
 		c.f.Now)
 	if len(n.pledges) > 20 {
-		c.fail("%s pledges itself again and again", n.addr())
+		c.fail(oneGroup, "%s pledges itself again and again", n.addr())
 	}
 }
 
@@ -204,7 +197,7 @@ func (c *checker) equal(n *node) bool {
 	at, hash := spot{n.group(), n.book.Index()}, n.book.Hash()
 	old, ok := c.hashes[at]
 	if ok && old != hash {
-		c.fail("%s has hash %s at index %d, another has %s", n.addr(), hash, at.index, old)
+		c.fail(equalLedgers, "%s has hash %s at index %d, another has %s", n.addr(), hash, at.index, old)
 	}
 	c.hashes[at] = hash
 	return !ok
@@ -220,7 +213,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 	c.entries++
 	c.last = e
 	if id := fmt.Sprint(group, e.By, e.At.UnixNano(), string(e.Data)); c.proposals[id] {
-		c.fail("entry %d is one that was applied before", e.Index)
+		c.fail(appliedOnce, "entry %d is one that was applied before", e.Index)
 	} else {
 		c.proposals[id] = true
 	}
@@ -238,12 +231,12 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 		switch rec := ch.Record.(type) {
 		case *ledger.Intent:
 			if p.Failover.Epoch <= c.newest[group] {
-				c.fail("a failover of %s has epoch %d after %d", p.Name, p.Failover.Epoch, c.newest[group])
+				c.fail(epochsGrow, "a failover of %s has epoch %d after %d", p.Name, p.Failover.Epoch, c.newest[group])
 			}
 			c.newest[group] = p.Failover.Epoch
 			note(c.intents, era{group, p.Name}, p.Failover.Epoch, c.newIntent(p.Name, rec.Kind == ledger.Automatic))
 			if next := c.successor[group]; next != 0 {
-				c.fail("group %s fails %s over, and an operator has put %s in its place", group, p.Name, next)
+				c.fail(oneGroup, "group %s fails %s over, and an operator has put %s in its place", group, p.Name, next)
 			}
 		case *ledger.Abort:
 			if rec.Why == "no-good-slave" {
@@ -273,7 +266,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 // fenced holds that a failover is moved on by its driver only, under the fence that it holds.
 func (c *checker) fenced(ch ledger.Change, fence uint64) {
 	if f := ch.Primary.Failover; f.Driver != ch.By || f.Fence != fence {
-		c.fail("entry %d of %s at fence %d moves on what %s drives at %d", ch.Index, ch.By, fence, f.Driver, f.Fence)
+		c.fail(fencedSteps, "entry %d of %s at fence %d moves on what %s drives at %d", ch.Index, ch.By, fence, f.Driver, f.Fence)
 	}
 }
 
@@ -288,7 +281,7 @@ func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch) {
 	c.f.After(orderMax, func() {
 		same := s.up && s.runID == runID && s.refusedTill == 0 && !s.frozen && s.primary == "" && len(c.f.Net.cuts) == 0
 		if same && ledger.Epoch(s.roleEpoch) < e {
-			c.fail("%s is the primary of %s since epoch %d, and knows of epoch %d", a, of.name, e, s.roleEpoch)
+			c.fail(epochTold, "%s is the primary of %s since epoch %d, and knows of epoch %d", a, of.name, e, s.roleEpoch)
 		}
 	})
 }
@@ -323,7 +316,7 @@ func (c *checker) answers(n *node) {
 		name := name(i)
 		epoch, agreed := c.addresses[name][got]
 		if !agreed {
-			c.fail("%s answers %s for %s, which was never agreed", n.addr(), got, name)
+			c.fail(agreedAnswers, "%s answers %s for %s, which was never agreed", n.addr(), got, name)
 		}
 		p := n.book.Primary(name)
 		switch {
@@ -331,7 +324,7 @@ func (c *checker) answers(n *node) {
 		case !p.Watches(n.id):
 			delete(n.left, name)
 		case got != p.Addr && !n.left[name] && n.caught:
-			c.failUnless(newerElsewhere.when(epoch > p.ConfigEpoch), "%s answers %s for %s, and has applied %s",
+			c.failUnless(agreedAnswers, newerElsewhere.when(epoch > p.ConfigEpoch), "%s answers %s for %s, and has applied %s",
 				n.addr(), got, name, p.Addr)
 		}
 	}
@@ -351,7 +344,7 @@ func (c *checker) stepped(n *node, actions []monitor.Action) {
 			c.saving(n)
 		case monitor.Propose:
 			if !n.caught {
-				c.fail("%s proposes something before it has caught up, and would not learn that it is agreed", n.addr())
+				c.fail(caughtUp, "%s proposes something before it has caught up, and would not learn that it is agreed", n.addr())
 			}
 		}
 	}
@@ -361,7 +354,7 @@ func (c *checker) stepped(n *node, actions []monitor.Action) {
 func (c *checker) saving(n *node) {
 	state := n.mon.State()
 	if state.CurrentEpoch < c.epochs[n.id] {
-		c.fail("the epoch of %s fell from %d to %d", n.addr(), c.epochs[n.id], state.CurrentEpoch)
+		c.fail(epochsGrow, "the epoch of %s fell from %d to %d", n.addr(), c.epochs[n.id], state.CurrentEpoch)
 	}
 	c.epochs[n.id] = state.CurrentEpoch
 	for _, s := range state.Primaries {
@@ -371,7 +364,7 @@ func (c *checker) saving(n *node) {
 		}
 		key := fmt.Sprint(n.id, n.group(), p.Ref)
 		if s.ConfigEpoch < c.config[key] {
-			c.fail("the config epoch of %s at %s fell from %d to %d", s.Name, n.addr(), c.config[key], s.ConfigEpoch)
+			c.fail(epochsGrow, "the config epoch of %s at %s fell from %d to %d", s.Name, n.addr(), c.config[key], s.ConfigEpoch)
 		}
 		c.config[key] = s.ConfigEpoch
 	}
@@ -413,7 +406,7 @@ func (c *checker) sending(n *node, s monitor.Send) {
 			}
 		}
 		if !found {
-			c.fail("%s orders %s to be a primary, and drives no such failover", n.addr(), to)
+			c.fail(agreedOrders, "%s orders %s to be a primary, and drives no such failover", n.addr(), to)
 		}
 	}
 }

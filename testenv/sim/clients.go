@@ -104,11 +104,11 @@ func (c *checker) gated(n *node, q *query, kind gate.Kind, verdict gate.Verdict)
 		limit = addressMax
 	}
 	if from := max(q.taken, n.stoppedAt+lookEvery); c.f.Now-from > limit {
-		c.fail("%s has kept a client waiting since %.3f", n.addr(), from.Seconds())
+		c.fail(heldAnswers, "%s has kept a client waiting since %.3f", n.addr(), from.Seconds())
 	}
 	promised := kind == gate.Confirmed || kind == gate.Address && q.stalled && c.f.Now-q.taken < catchUpMin
 	if verdict == gate.Pass && promised && n.group() == q.group && n.book.Index() < q.applied {
-		c.fail("%s gives a client an address at entry %d, and another had applied %d when the client asked",
+		c.fail(heldAnswers, "%s gives a client an address at entry %d, and another had applied %d when the client asked",
 			n.addr(), n.book.Index(), q.applied)
 	}
 }

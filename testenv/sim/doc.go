@@ -13,48 +13,48 @@
 //
 // Each has a name, by which -faults asks for it, and the checks that would see what it could do.
 //
-//	server-stopped         a server hangs                                        progress
-//	server-disconnected    its connections break                                 progress
-//	server-refuses         sentinels, as it has another password or permissions  refusals are told, progress
-//	server-killed          it comes back with its data                           best candidate, nothing is lost
-//	server-emptied         or without                                            best candidate
-//	server-aged            or with an older file                                 best candidate
-//	reborn-empty           a primary is back empty before it is found down       best candidate
-//	reborn-older           or with an older file                                 best candidate
-//	power-cut              all restart but the primary's machine                 no stall, best candidate
-//	foreign-server         at a replica's address, with the largest offset       no stall, best candidate
-//	address-reused         by a replica of a second fleet of the same name       fleets stay apart
-//	promoted-while-down    an operator promotes a replica of a dead primary      no stall, one answer
-//	promoted-by-hand       or of one that lives                                  best candidate, one answer
-//	deposed-returns        a primary hangs, ends or is cut off, and returns      late writes
-//	replica-hangs          in the moment in which it is to follow another        progress
-//	no-candidate           no replica may be promoted, for long                  no stall
-//	sentinel-killed        what was not written is lost                          equal ledgers, one answer
-//	sentinel-stopped       and wakes up late                                     equal ledgers, fresh reads
-//	sentinel-disconnected  its connections to the others break                   one answer
-//	late-order             it stops between fence and order, up to 12 s          one address an epoch
-//	clock-jump             its wall clock jumps by up to an hour                 one answer
-//	slow-disk              a write takes up to 4 s                               equal ledgers, one answer
-//	script-hangs           notifications take all of their places                clients are told
-//	partition              places are cut off, one way or both                   one authority, no stall
-//	cut-from-leader        a sentinel reaches all but the leader                 no stall, old answers
-//	star                   all reach one of them, and no other                   no stall, old answers
-//	one-way                one direction between two places is cut               no stall, old answers
-//	halves                 two parts do not see each other, also at first boot   one group, one authority
-//	disk-lost              a log, or a whole sentinel that is replaced           one group, fresh reads
-//	recreated              all sentinels are replaced, one after the other       no stall, one group
-//	recreated-at-once      or most of them together; the rest makes a new group  one group, one authority
-//	guest                  a sentinel comes, and goes for good                   no stall, one group
-//	stranger               one that has a group of its own                       one authority, no stall
-//	ghost                  one is heard that is not there                        no stall
-//	wrong-password         or that refuses whoever asks                          no stall
-//	member-removed         the operator removes one that is there                one group
-//	majority-lost          for ever; the operator forces a new group             one group
-//	swapped                stock sentinels in place of ours, and back            one authority, no stall
-//	operator-failover      SENTINEL FAILOVER, coordinated or not                 best candidate
-//	reset                  SENTINEL RESET                                        one answer
-//	removed-and-watched    SENTINEL REMOVE, and MONITOR after a while            one answer
-//	forged-hello           with the highest epochs that there are                agreed answers
+//	server-stopped         a server hangs                                        one-answer
+//	server-disconnected    its connections break                                 one-answer
+//	server-refuses         sentinels, as it has another password or permissions  refusals-told, one-answer
+//	server-killed          it comes back with its data                           best-candidate, nothing-unread
+//	server-emptied         or without                                            best-candidate
+//	server-aged            or with an older file                                 best-candidate
+//	reborn-empty           a primary is back empty before it is found down       best-candidate
+//	reborn-older           or with an older file                                 best-candidate
+//	power-cut              all restart but the primary's machine                 no-stall, best-candidate
+//	foreign-server         at a replica's address, with the largest offset       no-stall, best-candidate
+//	address-reused         by a replica of a second fleet of the same name       fleets-apart
+//	promoted-while-down    an operator promotes a replica of a dead primary      no-stall, one-answer
+//	promoted-by-hand       or of one that lives                                  best-candidate, one-answer
+//	deposed-returns        a primary hangs, ends or is cut off, and returns      late-writes
+//	replica-hangs          in the moment in which it is to follow another        one-answer
+//	no-candidate           no replica may be promoted, for long                  no-stall
+//	sentinel-killed        what was not written is lost                          equal-ledgers, one-answer
+//	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
+//	sentinel-disconnected  its connections to the others break                   one-answer
+//	late-order             it stops between fence and order, up to 12 s          one-address
+//	clock-jump             its wall clock jumps by up to an hour                 one-answer
+//	slow-disk              a write takes up to 4 s                               equal-ledgers, one-answer
+//	script-hangs           notifications take all of their places                clients-told
+//	partition              places are cut off, one way or both                   one-authority, no-stall
+//	cut-from-leader        a sentinel reaches all but the leader                 no-stall, old-answers
+//	star                   all reach one of them, and no other                   no-stall, old-answers
+//	one-way                one direction between two places is cut               no-stall, old-answers
+//	halves                 two parts do not see each other, also at first boot   one-group, one-authority
+//	disk-lost              a log, or a whole sentinel that is replaced           one-group, fresh-reads
+//	recreated              all sentinels are replaced, one after the other       no-stall, one-group
+//	recreated-at-once      or most of them together; the rest makes a new group  one-group, one-authority
+//	guest                  a sentinel comes, and goes for good                   no-stall, one-group
+//	stranger               one that has a group of its own                       one-authority, no-stall
+//	ghost                  one is heard that is not there                        no-stall
+//	wrong-password         or that refuses whoever asks                          no-stall
+//	member-removed         the operator removes one that is there                one-group
+//	majority-lost          for ever; the operator forces a new group             one-group
+//	swapped                stock sentinels in place of ours, and back            one-authority, no-stall
+//	operator-failover      SENTINEL FAILOVER, coordinated or not                 best-candidate
+//	reset                  SENTINEL RESET                                        one-answer
+//	removed-and-watched    SENTINEL REMOVE, and MONITOR after a while            one-answer
+//	forged-hello           with the highest epochs that there are                agreed-answers
 //
 // Messages between sentinels are lost, doubled, late and in another order all the time. One sentinel at a time loses
 // its disk, and none before the others are voters again, but for the two faults that take a majority; operator.go
@@ -65,97 +65,93 @@
 // Every check runs in every seed, and judges from the simulated servers, disks and network (sight.go). What a sentinel
 // says of itself, such as CKQUORUM or the evidence in an entry, excuses nothing.
 //
-// At each step, in check.go and candidate.go:
+//	equal-ledgers   equal indexes of a group's log give equal ledgers, also after a restart or a snapshot
+//	applied-once    no proposal is applied twice
+//	one-group       sentinels form one, of as many as are expected, and another only after it is dissolved or
+//	                replaced; a replaced group decides nothing more; no sentinel pledges itself again and again
+//	has-leader      a connected majority of the voters has one within 5 s
+//	fresh-reads     what the group confirms has all that was applied anywhere when it was asked
+//	caught-up       a sentinel proposes nothing before it has all that was agreed before its start
+//	one-address     an epoch promotes one server: as agreed, as ordered, and as obeyed
+//	epochs-grow     those of failovers do, and those that a sentinel saves
+//	fenced-steps    only the driver of a failover moves it on, under its fence
+//	agreed-orders   only the driver orders a promotion, and of the agreed candidate
+//	one-authority   of two parties that promote different servers in place of one primary, the later was not in
+//	                contact with the first
+//	no-stall        where stock's rules have had all they need for 2 s, ours fail over within 5 s more
+//	discovery       a sentinel's file lists the replicas and sentinels of a primary that it reaches
+//	best-candidate  it has the primary's data, and no replica in the driver's steady view has a better priority or
+//	                more data; a failover finds none only where there is none
+//	nothing-unread  a replica is promoted only after it has read what its killed primary had sent
+//	late-writes     a deposed server that a sentinel in contact reaches takes none after 350 ms
+//	epoch-told      an operator's failover leaves its epoch at the new primary
+//	agreed-answers  a sentinel answers what it has applied, and never what was not agreed
+//	old-answers     none for a second where a member two steps away knows better, and none for 15 s where any sentinel
+//	                in contact does
+//	held-answers    a consistent read has all that was applied anywhere when it was sent, and so has an address that
+//	                is given within 500 ms of waking up; no client waits over a second
+//	clients-told    a sentinel runs its script at once at each change of the address that it answers, and no
+//	                notification delays that
+//	refusals-told   a sentinel's history names each server that keeps refusing it something
+//	fleets-apart    no sentinel names a server with another fleet's data or joins its group, and no server is
+//	                overwritten with that data
+//	equal-data      a replica that has all of its primary's stream has its data
+//	saves-in-time   a server begins to save when its save point says so, also after a failure
+//	one-answer      once all is mended, the sentinels are the voters of one group and name one primary, which all
+//	                servers follow and copy
 //
-//   - equal ledgers: equal indexes of a group's log give equal ledgers, and a proposal is applied once;
-//   - one group: sentinels form one, of as many as are expected, and another only after it is dissolved or replaced; a
-//     replaced group decides nothing more;
-//   - no churn: a sentinel does not pledge itself again and again;
-//   - one address an epoch: as it is agreed, as orders are sent, and as servers obey that know epochs;
-//   - only the driver of a failover moves it on, under its fence, and orders a promotion, of the agreed candidate;
-//   - the epochs of failovers grow, and so do those that each sentinel saves;
-//   - a sentinel proposes nothing before it has caught up, as what is agreed until then is no news to it;
-//   - best candidate: it has the primary's data, no replica in the driver's steady view has a better priority or more
-//     data, and a failover finds none only where there is none;
-//   - agreed answers: a sentinel answers what it has applied, and never what was not agreed.
-//
-// All the time, in authority.go, stall.go, premises.go, late.go, clients.go, kept.go, saving.go and scripting.go:
-//
-//   - one authority: of two that promote different servers in place of one primary, the later was not in contact with
-//     the first;
-//   - no stall: where stock's rules have had all they need for 2 s, ours fail over within 5 s more;
-//   - fleets stay apart: no sentinel names a server with another fleet's data or joins its group, and no server is
-//     overwritten with that data (neighbour.go);
-//   - discovery: a sentinel's file lists the replicas and sentinels of a primary that it reaches;
-//   - a leader: a connected majority of the voters has one within 5 s;
-//   - equal data: a replica that has all of its primary's stream has the primary's data;
-//   - nothing is lost: a replica to which a killed primary had sent all has read it when it is promoted;
-//   - saves in time: a server begins to save what its file lacks when its save point says so, also after a failure;
-//   - refusals are told: in the log and in the history, by each sentinel that a server refuses something;
-//   - clients are told: a sentinel runs its script for them at each change of the address that it answers, at once,
-//     and no notification delays it;
-//   - fresh reads: what the group confirms has all that anybody had applied when it was asked, so that nothing that was
-//     agreed is missing under a later leader;
-//   - late writes: no deposed server that a sentinel in contact reaches goes on taking them;
-//   - old answers: none that a sentinel could have learned better from a member two steps away;
-//   - held answers: a consistent read has all that was applied anywhere when it was sent, and so has an address that a
-//     sentinel gives within 500 ms of waking up; each is answered or refused within a second;
-//   - an operator's failover leaves its epoch at the new primary.
-//
-// testenv/mutants has faults in these rules of which a seed has to find each.
-//
-// In the end, in fleet.go: progress and one answer, which all servers follow and copy.
+// For each, testenv/mutants has a fault in the product that this very check has to find.
 //
 // # Exemptions
 //
 // These are all the situations in which a check lets a violation pass. A run prints in how many seeds each was needed.
 //
-//	data-gone         no stall: no candidate holds the primary's data; stock would promote one and lose it
-//	unproven-copy     no stall, best candidate: the replica has the data, but names no history that the group could
+//	data-gone         no-stall: no candidate holds the primary's data; stock would promote one and lose it
+//	unproven-copy     no-stall, best-candidate: the replica has the data, but names no history that the group could
 //	                  learn and was not seen to copy this primary. It looks like a foreign server: FAILOVER FORCE
-//	stock-elects      no stall: ours have no majority without stock sentinels, whose own elections may split
-//	first-boot        no stall: no group has formed yet, and fewer are in reach than form one
-//	votes-elsewhere   no stall: the sentinels in reach hold no majority of the votes, after logs were lost, members
+//	stock-elects      no-stall: ours have no majority without stock sentinels, whose own elections may split
+//	first-boot        no-stall: no group has formed yet, and fewer are in reach than form one
+//	votes-elsewhere   no-stall: the sentinels in reach hold no majority of the votes, after logs were lost, members
 //	                  removed or guests admitted; or they are a minority that knows of no others
-//	order-refused     best candidate: the better replica has refused the sentinels within the last minute
-//	never-heard       best candidate: the group has never seen the primary, so whatever names it passes, as with stock
-//	operators-pick    best candidate: somebody has made the chosen replica a primary already
-//	one-round-trip    one authority: both began within 100 ms, before either could ask the other; epochs settle it
-//	outcome-lost      one authority: the first lost its majority or its process before it could announce the result
-//	first-pick-down   one authority: the later one cannot reach the server that the first has promoted
-//	booted-apart      one group: the settings let a minority form a group, and it had not met the other one
-//	split-at-boot     one answer: groups that booted apart have promoted different servers in the same epoch. Stock
+//	order-refused     best-candidate: the better replica has refused the sentinels within the last minute
+//	never-heard       best-candidate: the group has never seen the primary, so whatever names it passes, as with stock
+//	operators-pick    best-candidate: somebody has made the chosen replica a primary already
+//	one-round-trip    one-authority: both began within 100 ms, before either could ask the other; epochs settle it
+//	outcome-lost      one-authority: the first lost its majority or its process before it could announce the result
+//	first-pick-down   one-authority: the later one cannot reach the server that the first has promoted
+//	booted-apart      one-group: the settings let a minority form a group, and it had not met the other one
+//	split-at-boot     one-answer: groups that booted apart have promoted different servers in the same epoch. Stock
 //	                  sentinels never settle that either; an operator has to pick one
-//	reused-address    fleets stay apart: a new replica at an address that the other fleet knows may be claimed by it,
+//	reused-address    fleets-apart: a new replica at an address that the other fleet knows may be claimed by it,
 //	                  as by stock sentinels
-//	guest-group       one group: it was formed with a guest, and is not the fleet's
-//	not-admitted      one group: the majority is lost, and no survivor let the newcomers in within ten seconds
-//	newer-elsewhere   agreed answers: the address has a higher epoch than the sentinel has applied, by its file or
+//	guest-group       one-group: it was formed with a guest, and is not the fleet's
+//	not-admitted      one-group: the majority is lost, and no survivor let the newcomers in within ten seconds
+//	newer-elsewhere   agreed-answers: the address has a higher epoch than the sentinel has applied, by its file or
 //	                  by sentinels outside the group
-//	beside-stock      late writes: stock sentinels may be about to promote that server, so ours leave it to them
-//	forgotten         late writes: after RESET the address may be another server's, and it shows another history
-//	rescued           progress: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
+//	beside-stock      late-writes: stock sentinels may be about to promote that server, so ours leave it to them
+//	forgotten         late-writes: after RESET the address may be another server's, and it shows another history
+//	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //
 // # Situations
 //
 // What operators meet, where ours must fail over as stock does (A), and must not lose writes (B). Each row has its
 // faults and its checks.
 //
-//	A1  a sentinel cannot be asked     ghost,wrong-password,forged-hello             no stall, agreed answers
-//	A2  a power cut                    power-cut,foreign-server,promoted-while-down  no stall, best candidate
-//	A3  empty folders, dead guests     recreated,recreated-at-once,guest,reset       no stall, one group
-//	A4  a quorum above the majority    sentinel-killed                               no stall; every seed draws a quorum
-//	A5  a group meets another          stranger,halves,majority-lost                 one authority, one group
-//	A6  a sentinel sees a part         cut-from-leader,star,one-way                  no stall, old answers
-//	A7  a replica hangs                replica-hangs                                 progress
-//	A8  no candidate for long          no-candidate                                  no stall
-//	A9  a server refuses               server-refuses                                refusals are told
-//	A10 a script hangs                 script-hangs                                  clients are told
-//	B1  a deposed primary returns      deposed-returns                               late writes
-//	B2  a sentinel wakes up            sentinel-stopped                              fresh reads, old answers
-//	B3  a primary is back too soon     reborn-empty,reborn-older                     best candidate, equal data
-//	B4  a primary is killed            server-killed                                 nothing is lost
-//	B5  a hand-over                    operator-failover                             the epoch is left at the primary
+//	A1  a sentinel cannot be asked     ghost,wrong-password,forged-hello             no-stall, agreed-answers
+//	A2  a power cut                    power-cut,foreign-server,promoted-while-down  no-stall, best-candidate
+//	A3  empty folders, dead guests     recreated,recreated-at-once,guest,reset       no-stall, one-group
+//	A4  a quorum above the majority    sentinel-killed                               no-stall; every seed draws a quorum
+//	A5  a group meets another          stranger,halves,majority-lost                 one-authority, one-group
+//	A6  a sentinel sees a part         cut-from-leader,star,one-way                  no-stall, old-answers
+//	A7  a replica hangs                replica-hangs                                 one-answer
+//	A8  no candidate for long          no-candidate                                  no-stall
+//	A9  a server refuses               server-refuses                                refusals-told
+//	A10 a script hangs                 script-hangs                                  clients-told
+//	B1  a deposed primary returns      deposed-returns                               late-writes
+//	B2  a sentinel wakes up            sentinel-stopped                              fresh-reads, old-answers
+//	B3  a primary is back too soon     reborn-empty,reborn-older                     best-candidate, equal-data
+//	B4  a primary is killed            server-killed                                 nothing-unread
+//	B5  a hand-over                    operator-failover                             epoch-told
 //
 // What shells do is not here, but in tests of their own: the processes of scripts (sentinel/scripting_test.go), and
 // that a server sends to its replicas before it acknowledges (testenv/e2e/sent_test.go).
@@ -165,6 +161,7 @@
 //	make sim SEEDS=10000                                                  both simulations, of the log and of fleets
 //	make sim FAULTS=partition,reset                                       mostly these faults
 //	go test ./testenv/sim -run TestSeeds -seeds 1 -seed 151               one seed again
+//	go test ./testenv/sim -run TestSeeds -only no-stall                   up to the first seed that fails this check
 //	go test ./testenv/sim -run TestSeeds -seeds 1000 -all                 all that fail, a line each
 //
 // Start reading at fleet.go.

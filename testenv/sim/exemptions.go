@@ -36,9 +36,9 @@ var exemptions = []exemption{
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.
-func (c *checker) failUnless(e exemption, format string, args ...any) {
+func (c *checker) failUnless(r rule, e exemption, format string, args ...any) {
 	if e == noExemption {
-		c.fail(format, args...)
+		c.fail(r, format, args...)
 		return
 	}
 	c.exempted[e] = true

@@ -13,14 +13,14 @@ import (
 func (c *checker) same(r, p *server) {
 	at := r.history.Offset()
 	if at == p.history.Offset() && (r.data != p.data || r.history.ID() != p.history.ID()) {
-		c.fail("%s is at offset %d of the history of %s, with other data", r.addr(), at, p.addr())
+		c.fail(equalData, "%s is at offset %d of the history of %s, with other data", r.addr(), at, p.addr())
 	}
 }
 
 // complete holds that a replica is promoted only after it has read all that its primary had sent before it ended.
 func (c *checker) complete(p *ledger.Primary) {
 	if s, _ := c.f.Net.places[p.Addr.String()].(*server); s != nil && s.cut > 0 {
-		c.fail("%s was promoted with %d bytes unread that its primary had sent before it ended", s.addr(), s.cut)
+		c.fail(nothingUnread, "%s was promoted with %d bytes unread that its primary had sent before it ended", s.addr(), s.cut)
 	}
 }
 
@@ -48,7 +48,7 @@ func (c *checker) refusals() {
 			case !there, c.f.Now >= s.refusedTill, s.refusedWord == "MULTI", !n.watches(p, s.addr()), since < n.startedAt:
 				delete(c.refused, k)
 			case c.f.Now-since >= tellMax && !n.tells(p, s.addr()):
-				c.fail("%s refuses %q of %s since %.3f, and that is told nowhere", s.addr(), s.refusedWord, n.addr(),
+				c.fail(refusalsTold, "%s refuses %q of %s since %.3f, and that is told nowhere", s.addr(), s.refusedWord, n.addr(),
 					since.Seconds())
 			}
 		}
@@ -83,7 +83,7 @@ func (c *checker) clients(n *node, actions []monitor.Action) {
 				s, ok := a.(monitor.Script)
 				return ok && s.Reconfig && s.Args[0] == name && s.Args[5]+":"+s.Args[6] == now.String()
 			}) {
-				c.fail("%s answers %s for %s after %s, and no script tells clients", n.addr(), now, name, was)
+				c.fail(clientsTold, "%s answers %s for %s after %s, and no script tells clients", n.addr(), now, name, was)
 			}
 		}
 	}

@@ -113,7 +113,7 @@ func (c *checker) wrote(s *server) {
 	}
 	for _, n := range c.f.Nodes {
 		if since, ok := d.contact[n]; ok && c.f.Now-since > correctMax {
-			c.failUnless(n.mayWait(d, s),
+			c.failUnless(lateWrites, n.mayWait(d, s),
 				"%s takes writes; it was deposed at epoch %d of %s at %.3f, and has been in reach of %s since %.3f",
 				s.addr(), d.epoch, d.name, d.since.Seconds(), n.addr(), since.Seconds())
 		}
@@ -133,7 +133,7 @@ func (f *Fleet) anyNode(so func(n *node) bool) bool {
 // confirmed holds that a sentinel whose question the group has confirmed has applied what anybody had, when it asked.
 func (c *checker) confirmed(n *node, group core.GroupID, before uint64) {
 	if n.group() == group && n.book.Index() < before {
-		c.fail("%s has applied entry %d of %s, and another had %d when the group was asked",
+		c.fail(freshReads, "%s has applied entry %d of %s, and another had %d when the group was asked",
 			n.addr(), n.book.Index(), group, before)
 	}
 }
@@ -156,7 +156,7 @@ func (c *checker) stale() {
 			if !ok {
 				c.behind[k] = c.f.Now
 			} else if c.f.Now-since > staleMax {
-				c.fail("%s answers %s for %s, and could have learned better since %.3f", n.addr(), c.f.answer(n, p), name(p),
+				c.fail(oldAnswers, "%s answers %s for %s, and could have learned better since %.3f", n.addr(), c.f.answer(n, p), name(p),
 					since.Seconds())
 			}
 		}
@@ -174,4 +174,27 @@ func (f *Fleet) couldLearn(n *node, name string) bool {
 		}
 		return f.within(n, o) && f.served(n)
 	})
+}
+
+// outdatedMax is how long any sentinel may miss a failover. Stock ones learn of it by the next hello; ours may first
+// have to join the group.
+const outdatedMax = 15 * time.Second
+
+// outdated holds that a sentinel, member or not, follows to a live primary that it reaches, and that a sentinel in
+// contact with it answers with a higher epoch.
+func (c *checker) outdated(n *node, p int) {
+	f, k := c.f, stalling{n.addr(), name(p)}
+	own, watches := n.address(p)
+	latest := c.now[k.name]
+	s, _ := f.Net.places[latest.String()].(*server)
+	newer := watches && own != latest && c.addresses[k.name][latest] > c.addresses[k.name][own]
+	informed := func(o *node) bool { return f.answer(o, p) == s.addr() && f.fit(o) && f.Net.both(n.addr(), o.addr()) }
+	if !newer || s == nil || s.primary != "" || !f.fit(n) || n.steadySince(s) > f.Now || !f.anyNode(informed) {
+		delete(c.missed, k)
+	} else if since, ok := c.missed[k]; !ok || since < n.startedAt {
+		c.missed[k] = f.Now
+	} else if f.Now-since > outdatedMax {
+		c.failUnless(oldAnswers, splitAtBoot.when(c.exempted[bootedApart]),
+			"%s answers %s for %s, and could have followed to %s since %.3f", k.by, own, k.name, latest, since.Seconds())
+	}
 }

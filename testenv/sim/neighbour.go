@@ -80,16 +80,16 @@ func (c *checker) apart() {
 	for _, n := range f.Nodes {
 		for _, m := range o.Nodes {
 			if n.status().Formed && n.group() == m.group() {
-				c.fail("%s and %s are of different fleets, and share group %s", n.addr(), m.addr(), n.group())
+				c.fail(fleetsApart, "%s and %s are of different fleets, and share group %s", n.addr(), m.addr(), n.group())
 			}
 		}
 		if s := f.primaryOf(target{n: n}); s != nil && n.Alive() && (s.check != c || o.check.data[name(0)][s.origin]) {
-			c.fail("%s answers %s, which has the other fleet's data", n.addr(), s.addr())
+			c.fail(fleetsApart, "%s answers %s, which has the other fleet's data", n.addr(), s.addr())
 		}
 	}
 	for _, s := range f.Servers {
 		if s.up && !s.lent && o.check.data[name(0)][s.origin] {
-			c.failUnless(reusedAddress.when(s.reused), "%s is overwritten with the other fleet's data", s.addr())
+			c.failUnless(fleetsApart, reusedAddress.when(s.reused), "%s is overwritten with the other fleet's data", s.addr())
 		}
 	}
 }

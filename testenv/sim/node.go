@@ -104,7 +104,7 @@ func (n *node) start() {
 		}, state)
 	}
 	if err != nil {
-		n.check.fail("%s does not start: %v", n.addr(), err)
+		n.check.fail(equalLedgers, "%s does not start: %v", n.addr(), err)
 		return
 	}
 	n.mon = monitor.New(c, n.World.Now)
@@ -191,7 +191,7 @@ func (m machine) Restore(data []byte) error {
 	n.book = ledger.New()
 	if data != nil {
 		if err := n.book.Restore(data); err != nil {
-			n.check.fail("%s refuses a snapshot: %v", n.addr(), err)
+			n.check.fail(equalLedgers, "%s refuses a snapshot: %v", n.addr(), err)
 			return err
 		}
 	}
@@ -242,7 +242,7 @@ func (n *node) effects(e core.Effects) {
 	for _, ev := range e.Events {
 		if ev.Kind == core.EventRefounded {
 			if !n.check.stranded && f.lost == 0 {
-				n.check.fail("%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
+				n.check.fail(oneGroup, "%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
 			}
 			n.check.stranded, n.check.founder, n.check.founded = false, n, f.Now
 		}

@@ -256,7 +256,7 @@ func (f *Fleet) tend(led time.Duration) {
 		led = f.Now
 	case f.Now-led > patience:
 		if (f.check.entries > 0 || f.lost == 0) && !f.deserted() {
-			f.check.fail("there is no leader, and nothing that is lost explains it")
+			f.check.fail(hasLeader, "there is no leader, and nothing that is lost explains it")
 			return
 		}
 		f.check.exempted[rescued] = true

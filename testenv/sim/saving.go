@@ -102,6 +102,6 @@ func (c *checker) saves(s *server) {
 		limit = 6 * time.Second
 	}
 	if s.unsaved += saveTick; s.unsaved > limit {
-		c.fail("%s has had changes for %v, and does not save them", s.addr(), s.unsaved)
+		c.fail(savesInTime, "%s has had changes for %v, and does not save them", s.addr(), s.unsaved)
 	}
 }

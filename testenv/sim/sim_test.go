@@ -18,6 +18,7 @@ var (
 	seeds = flag.Int("seeds", 25, "how many seeds TestSeeds runs")
 	first = flag.Uint64("seed", 1, "the first of them")
 	all   = flag.Bool("all", false, "go on after a seed that fails, and tell of each in a line")
+	only  = flag.String("only", "", "the one check that fails a seed, to show that it finds a fault by itself")
 	named = flag.String("faults", "", "three of four faults that happen are among these, with commas between their names")
 )
 
@@ -86,7 +87,7 @@ func (f *Fleet) live() error {
 		return f.whole()
 	})
 	if !settled {
-		f.check.failUnless(splitAtBoot.when(f.check.tied()), "no peace after three minutes: %s", why)
+		f.check.failUnless(oneAnswer, splitAtBoot.when(f.check.tied()), "no peace after three minutes: %s", why)
 	}
 	if f.check.failed != "" {
 		return errors.New(f.check.failed)
@@ -102,6 +103,7 @@ func TestSeeds(t *testing.T) {
 	happened, exempted := map[string]int{}, map[exemption]int{}
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		f := begin(t, shapeOf(seed))
+		f.check.only = rule(*only)
 		if err := f.live(); err != nil && *all {
 			t.Errorf("seed %d: %v", seed, err)
 		} else if err != nil {
@@ -119,7 +121,7 @@ func TestSeeds(t *testing.T) {
 			}
 		}
 	}
-	if *named == "" && *seeds >= 25 && 2*(promotions+seized) < *seeds {
+	if *named == "" && *only == "" && *seeds >= 25 && 2*(promotions+seized) < *seeds {
 		t.Fatalf("%d promotions in %d seeds: the simulation is blind", promotions+seized, *seeds)
 	}
 	t.Logf("%d seeds: %d promotions and %d by stock sentinels, %d orders sent late, %d groups by force, "+
@@ -136,7 +138,7 @@ func TestSeeds(t *testing.T) {
 // docTable is the first column of the table under a heading of doc.go, sorted.
 func docTable(t *testing.T, heading string) (names []string) {
 	t.Helper()
-	_, section, _ := strings.Cut(readDoc(t), "// # "+heading+"\n")
+	_, section, _ := strings.Cut(read(t, "doc.go"), "// # "+heading+"\n")
 	section, _, _ = strings.Cut(section, "// # ")
 	for line := range strings.Lines(section) {
 		if row, ok := strings.CutPrefix(line, "//\t"); ok && !strings.HasPrefix(row, " ") {
@@ -147,30 +149,48 @@ func docTable(t *testing.T, heading string) (names []string) {
 	return names
 }
 
-func readDoc(t *testing.T) string {
+func read(t *testing.T, file string) string {
 	t.Helper()
-	doc, err := os.ReadFile("doc.go")
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(doc)
+	return string(text)
+}
+
+// declared are the values of the string constants in a file, sorted.
+func declared(t *testing.T, file string) (values []string) {
+	t.Helper()
+	for _, m := range regexp.MustCompile(`(?m)^\t\w+ +\w+ = "(.+)"$`).FindAllStringSubmatch(read(t, file), -1) {
+		values = append(values, m[1])
+	}
+	slices.Sort(values)
+	return values
 }
 
 // TestTableNamesEveryExemption holds the table in doc.go, and the list that a run prints, to the declared exemptions.
 func TestTableNamesEveryExemption(t *testing.T) {
-	source, err := os.ReadFile("exemptions.go")
-	if err != nil {
-		t.Fatal(err)
+	have := declared(t, "exemptions.go")
+	if told := docTable(t, "Exemptions"); !slices.Equal(told, have) {
+		t.Errorf("the table names\n%v\nand there are\n%v", told, have)
 	}
-	var have []string
-	for _, m := range regexp.MustCompile(`exemption = "(.+)"`).FindAllSubmatch(source, -1) {
-		if have = append(have, string(m[1])); !slices.Contains(exemptions, exemption(m[1])) {
-			t.Errorf("a run does not count %s", m[1])
+	for _, e := range have {
+		if !slices.Contains(exemptions, exemption(e)) {
+			t.Errorf("a run does not count %s", e)
 		}
 	}
-	slices.Sort(have)
-	if told := docTable(t, "Exemptions"); !slices.Equal(told, have) {
-		t.Fatalf("the table names\n%v\nand there are\n%v", told, have)
+}
+
+// TestEveryCheckHasARowAndAMutant holds the table in doc.go and the list of mutants to the declared checks.
+func TestEveryCheckHasARowAndAMutant(t *testing.T) {
+	have, mutants := declared(t, "rules.go"), read(t, "../mutants/mutants.txt")
+	if told := docTable(t, "Checks"); !slices.Equal(told, have) {
+		t.Errorf("the table names\n%v\nand there are\n%v", told, have)
+	}
+	for _, r := range have {
+		if !regexp.MustCompile(`-only ` + r + `\s`).MatchString(mutants) {
+			t.Errorf("no mutant shows that %s can fail", r)
+		}
 	}
 }
 
@@ -184,7 +204,7 @@ func TestTableNamesEveryFault(t *testing.T) {
 	if told := docTable(t, "Faults"); !slices.Equal(told, have) {
 		t.Fatalf("the table names\n%v\nand there are\n%v", told, have)
 	}
-	for _, row := range regexp.MustCompile(`(?m)^//\t[AB]\d+ +.+?  +(\S+)`).FindAllStringSubmatch(readDoc(t), -1) {
+	for _, row := range regexp.MustCompile(`(?m)^//\t[AB]\d+ +.+?  +(\S+)`).FindAllStringSubmatch(read(t, "doc.go"), -1) {
 		for name := range strings.SplitSeq(row[1], ",") {
 			if faultNamed(name) == nil {
 				t.Errorf("%s: there is no fault %q", row[0], name)

@@ -36,6 +36,7 @@ func (c *checker) look() {
 				c.hears(n, p)
 				c.discovered(n, p)
 				c.stalled(n, p)
+				c.outdated(n, p)
 			}
 		}
 	}
@@ -64,7 +65,7 @@ func (c *checker) stalled(n *node, p int) {
 		s.excuse = noExemption
 	}
 	if c.f.Now-s.since > ableFor+stallMax {
-		c.failUnless(s.excuse, "as a stock sentinel, %s would have failed %s over from %s to %s since %.3f",
+		c.failUnless(noStall, s.excuse, "as a stock sentinel, %s would have failed %s over from %s to %s since %.3f",
 			k.by, k.name, primary.addr(), candidates[0].addr(), s.since.Seconds())
 	}
 }
