@@ -129,7 +129,8 @@
 //	newer-elsewhere   agreed-answers: the address has a higher epoch than the sentinel has applied, by its file or
 //	                  by sentinels outside the group
 //	beside-stock      late-writes: stock sentinels may be about to promote that server, so ours leave it to them
-//	forgotten         late-writes: after RESET the address may be another server's, and it shows another history
+//	forgotten         late-writes: the server shows another history, and it or a replica of it is unknown to the
+//	                  sentinel, as after RESET: it may be another fleet's
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //
 // # Situations

@@ -70,7 +70,8 @@ func (n *node) mayWait(d *deposed, s *server) exemption {
 	}
 	second, _ := s.history.Second()
 	sameHistory := d.history == s.history.ID() || d.history == second
-	return forgotten.when(!n.knows(d.name, s.addr()) && !sameHistory)
+	unknown := func(r *server) bool { return !n.knows(d.name, r.addr()) }
+	return forgotten.when(!sameHistory && (unknown(s) || slices.ContainsFunc(s.replicas, unknown)))
 }
 
 // served tells whether a sentinel reaches a leader, by way of one other at most, that gets on and reaches a majority.

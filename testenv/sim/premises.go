@@ -14,13 +14,13 @@ import (
 const discoverMax = 10*time.Second + reconnectMax
 
 // discovered holds that a sentinel with a steady view of a primary lists its replicas, and the sentinels that have the
-// same view.
+// same view. In TILT mode a replica that was down still counts as down, and may be left out.
 func (c *checker) discovered(n *node, p int) {
 	f, primary := c.f, c.f.primaryOf(target{n: n, p: p})
 	steady := func(o *node) bool {
 		return o.Alive() && f.Now-max(o.steadySince(primary), o.movedAt) > discoverMax && f.answer(o, p) == primary.addr()
 	}
-	if primary == nil || primary.primary != "" || !steady(n) {
+	if primary == nil || primary.primary != "" || !steady(n) || n.tilted() {
 		return
 	}
 	for _, r := range primary.replicas {
