@@ -52,6 +52,42 @@ func (c *checker) acted(a act) {
 	c.acts[a.name] = append(list, a)
 }
 
+// A stock sentinel that has begun a failover is noticed within noticeMax, and then has promoteMin to finish it. Those
+// that begin later than rivalsFirst after the primary is found down may be passed over.
+const (
+	noticeMax   = 250 * time.Millisecond
+	promoteMin  = 1200 * time.Millisecond
+	rivalsFirst = 3 * time.Second
+)
+
+// defers holds that a group begins no automatic failover while a stock sentinel in contact has just begun one, even if
+// both would pick the same replica.
+func (c *checker) defers(p *ledger.Primary) {
+	f := c.f
+	driver := f.sentinel(p.Failover.Driver)
+	primary, _ := f.Net.places[p.Addr.String()].(*server)
+	if driver == nil || primary == nil || driver.unseen(primary) > f.Shape.DownAfter+rivalsFirst ||
+		driver.unseen(primary) < f.Shape.DownAfter/2 { // found down for something else, at a time that is not known here
+		return
+	}
+	if f.anyNode(func(n *node) bool { return !f.fit(n) }) {
+		return // on a slow disk the entry may be much older than the decision
+	}
+	for _, o := range f.Nodes {
+		since, met := c.contact[pair(driver.addr(), o.addr())]
+		if o.stock == nil || !met || f.Now-max(since, o.stock.started) < 2*contactTime || !driver.hasMet(p.Name, o) {
+			continue
+		}
+		for _, k := range o.stock.primaries {
+			age := f.Now - k.began
+			if k.addr == primary.addr() && k.step != stockIdle && age > noticeMax && age < promoteMin {
+				c.fail(oneAuthority, "%s begins to fail %s over, as stock %s has at %.3f", driver.addr(), p.Name, o.addr(),
+					k.began.Seconds())
+			}
+		}
+	}
+}
+
 // mayOverrule is the exemption for a promotion that disregards an earlier one of another party.
 func (c *checker) mayOverrule(later, first act) exemption {
 	pick, _ := c.f.Net.places[first.to].(*server)

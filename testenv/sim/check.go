@@ -235,6 +235,9 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			}
 			c.newest[group] = p.Failover.Epoch
 			note(c.intents, era{group, p.Name}, p.Failover.Epoch, c.newIntent(p.Name, rec.Kind == ledger.Automatic))
+			if rec.Kind == ledger.Automatic {
+				c.defers(p)
+			}
 			if next := c.successor[group]; next != 0 {
 				c.fail(oneGroup, "group %s fails %s over, and an operator has put %s in its place", group, p.Name, next)
 			}

@@ -77,7 +77,7 @@
 //	fenced-steps    only the driver of a failover moves it on, under its fence
 //	agreed-orders   only the driver orders a promotion, and of the agreed candidate
 //	one-authority   of two parties that promote different servers in place of one primary, the later was not in
-//	                contact with the first
+//	                contact with the first; ours wait for a stock sentinel that has just begun
 //	no-stall        where stock's rules have had all they need for 2 s, ours fail over within 5 s more
 //	discovery       a sentinel's file lists the replicas and sentinels of a primary that it reaches
 //	best-candidate  it has the primary's data, and no replica in the driver's steady view has a better priority or
