@@ -37,12 +37,12 @@ func pair(t *testing.T) (net.Conn, *net.TCPConn) {
 func TestQuietCarriesMoreThanTheBuffersHold(t *testing.T) {
 	near, far := pair(t)
 	sent := make([]byte, 16<<20)
-	rand.NewChaCha8([32]byte{}).Read(sent)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(sent)
 	go func() {
-		io.CopyN(far, far, int64(len(sent)))
+		_, _ = io.CopyN(far, far, int64(len(sent))) // a failure shows in what comes back
 		far.Close()
 	}()
-	go near.Write(sent)
+	go func() { _, _ = near.Write(sent) }()
 	if got, err := io.ReadAll(near); err != nil || !bytes.Equal(got, sent) {
 		t.Fatalf("%d of %d bytes came back: %v", len(got), len(sent), err)
 	}
@@ -57,14 +57,14 @@ func TestQuietFailsAsPackageNetDoes(t *testing.T) {
 		}
 	}
 	b := make([]byte, 64<<20)
-	near.SetDeadline(time.Now().Add(20 * time.Millisecond))
+	_ = near.SetDeadline(time.Now().Add(20 * time.Millisecond))
 	_, err := near.Write(b)
 	want(err, os.ErrDeadlineExceeded)
 	_, err = near.Read(b)
 	want(err, os.ErrDeadlineExceeded)
 
-	near.SetDeadline(time.Time{})
-	far.SetLinger(0)
+	_ = near.SetDeadline(time.Time{})
+	_ = far.SetLinger(0)
 	far.Close()
 	_, err = near.Read(b)
 	want(err, syscall.ECONNRESET)
