@@ -181,7 +181,7 @@ func (r *registration) inConflict() bool {
 	// No epoch makes one fleet follow another, in either direction.
 	separate, inUse := len(p.Lineages) > 0 && r.unrelated(p), own.Keys > 0
 	for s := range f.Servers {
-		separate = separate && s.HistoryIn(p.Lineages) == classify.None
+		separate = separate && (s.Hidden || s.HistoryIn(p.Lineages) == classify.None) // it may be the other fleet's
 		inUse = inUse || len(f.Replicas) > 0 && (s.InfoAt != 0 || !r.asked(s))
 	}
 	if p.ConfigEpoch < f.Config.ConfigEpoch || separate && inUse {

@@ -309,6 +309,8 @@ func (e *stage) command(d *datadriven.TestData) {
 				e.live[a] = strings.ReplaceAll(opts["ping"], "_", " ")
 			}
 		}
+	case "resubscribed":
+		e.step(LinkUp{Link: e.link(words[0]), Conn: PubSub})
 	case "dead":
 		for _, a := range words {
 			delete(e.live, a)

@@ -193,7 +193,9 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	f, primary := w.fleet, w.fleet.Primary
 	if via != nil {
-		return via.CarriesHellos()
+		// Another server may have the address by now. A new subscription can show that before the old INFO is withdrawn.
+		current := via.IsPrimary() || via.LastGood >= via.SubscribedSince()
+		return via.CarriesHellos() && (current || f.Includes(h.Primary))
 	}
 	dead := primary.InfoAt == 0 && (primary.Down() || primary.Troubles[observe.Connecting].Found())
 	disputed := slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return p.Hello.Primary != h.Primary })

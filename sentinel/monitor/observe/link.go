@@ -102,6 +102,9 @@ func (l *Link) Ready() bool { return l.Up() && (l.conns[env.PubSub].up || l.Serv
 // UpSince is when the command connection came up.
 func (l *Link) UpSince() time.Duration { return l.conns[env.Commands].since }
 
+// SubscribedSince is when the connection for hellos came up.
+func (l *Link) SubscribedSince() time.Duration { return l.conns[env.PubSub].since }
+
 // Answers reports whether the instance is in contact.
 func (l *Link) Answers() bool {
 	return l.Up() && l.env.Now-l.LastGood <= contactFresh*l.env.Timings.PingPeriod
