@@ -58,6 +58,7 @@ type conn struct {
 	to    place
 	open  bool
 	ended bool
+	stale bool // the far end has closed it, unknown to the near end
 	there time.Duration // no earlier arrival at the far end
 	back  time.Duration // no earlier arrival at the near end
 }
@@ -110,7 +111,7 @@ func (c *conn) send(seq uint64, commands [][]string) {
 		case !c.n.both(c.from.addr(), c.to.addr()) || c.to.stopped():
 			c.there = max(c.there, c.n.w.Now+stallRetry)
 			c.n.w.After(stallRetry, arrive)
-		case !c.to.running():
+		case !c.to.running() || c.stale:
 			c.end("reset")
 		default:
 			r := c.to.serve(c.from, commands)

@@ -152,8 +152,8 @@ func (s *server) breakConns(reason string) {
 	for _, c := range conns {
 		if s.n.both(c.from.addr(), s.addr()) {
 			s.w.After(s.n.latency(), func() { c.end(reason) })
-		} else if !c.ended {
-			s.conns = append(s.conns, c)
+		} else {
+			c.stale = true
 		}
 	}
 }
