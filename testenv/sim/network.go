@@ -58,7 +58,7 @@ type conn struct {
 	to    place
 	open  bool
 	ended bool
-	stale bool // the far end has closed it, unknown to the near end
+	stale bool          // the far end has closed it, unknown to the near end
 	there time.Duration // no earlier arrival at the far end
 	back  time.Duration // no earlier arrival at the near end
 }
