@@ -38,7 +38,8 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	}
 	for _, s := range c.eligible(p, began) {
 		if s != chosen && outranks(s, began.sizes[s], chosen) {
-			c.failUnless(bestCandidate, c.passedOver(p, s, chosen), "%s was chosen for %s (priority %d, %d bytes), and %s is better (%d, %d)",
+			c.failUnless(bestCandidate, c.passedOver(p, s, chosen),
+				"%s was chosen for %s (priority %d, %d bytes), and %s is better (%d, %d)",
 				r.Addr, p.Name, chosen.priority, chosen.size, s.addr(), s.priority, began.sizes[s])
 		}
 	}

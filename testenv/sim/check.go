@@ -269,7 +269,8 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 // fenced holds that a failover is moved on by its driver only, under the fence that it holds.
 func (c *checker) fenced(ch ledger.Change, fence uint64) {
 	if f := ch.Primary.Failover; f.Driver != ch.By || f.Fence != fence {
-		c.fail(fencedSteps, "entry %d of %s at fence %d moves on what %s drives at %d", ch.Index, ch.By, fence, f.Driver, f.Fence)
+		c.fail(fencedSteps,
+			"entry %d of %s at fence %d moves on what %s drives at %d", ch.Index, ch.By, fence, f.Driver, f.Fence)
 	}
 }
 

@@ -20,7 +20,8 @@ func (c *checker) same(r, p *server) {
 // complete holds that a replica is promoted only after it has read all that its primary had sent before it ended.
 func (c *checker) complete(p *ledger.Primary) {
 	if s, _ := c.f.Net.places[p.Addr.String()].(*server); s != nil && s.cut > 0 {
-		c.fail(nothingUnread, "%s was promoted with %d bytes unread that its primary had sent before it ended", s.addr(), s.cut)
+		c.fail(nothingUnread,
+			"%s was promoted with %d bytes unread that its primary had sent before it ended", s.addr(), s.cut)
 	}
 }
 

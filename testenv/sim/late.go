@@ -157,7 +157,8 @@ func (c *checker) stale() {
 			if !ok {
 				c.behind[k] = c.f.Now
 			} else if c.f.Now-since > staleMax {
-				c.fail(oldAnswers, "%s answers %s for %s, and could have learned better since %.3f", n.addr(), c.f.answer(n, p), name(p),
+				c.fail(oldAnswers,
+					"%s answers %s for %s, and could have learned better since %.3f", n.addr(), c.f.answer(n, p), name(p),
 					since.Seconds())
 			}
 		}

@@ -25,7 +25,8 @@ func (c *checker) discovered(n *node, p int) {
 	}
 	for _, r := range primary.replicas {
 		if r.linkUp && f.Now-r.linkedAt > discoverMax && !n.knows(name(p), r.addr()) {
-			c.fail(discovery, "%s has not discovered %s, a replica of %s since %.3f", n.addr(), r.addr(), name(p), r.linkedAt.Seconds())
+			c.fail(discovery,
+				"%s has not discovered %s, a replica of %s since %.3f", n.addr(), r.addr(), name(p), r.linkedAt.Seconds())
 		}
 	}
 	for _, o := range f.Nodes {
@@ -47,7 +48,8 @@ func (c *checker) led(n *node) {
 	if st.InContact && n.caught || !c.f.fit(n) || !c.f.hasMajority(n) {
 		n.ledAt = c.f.Now
 	} else if c.f.Now-n.ledAt > electMax {
-		c.fail(hasLeader, "%s has had no leader since %.3f, with a majority of the voters in reach", n.addr(), n.ledAt.Seconds())
+		c.fail(hasLeader,
+			"%s has had no leader since %.3f, with a majority of the voters in reach", n.addr(), n.ledAt.Seconds())
 	}
 }
 

@@ -39,7 +39,8 @@ func (n *node) queueScript(s monitor.Script) {
 		}
 	}
 	if running < min(all, scripts.RunningMax) {
-		n.check.fail(clientsTold, "the script for the clients of %s waits at %s, though only %d run", s.Args[0], n.addr(), running)
+		n.check.fail(clientsTold,
+			"the script for the clients of %s waits at %s, though only %d run", s.Args[0], n.addr(), running)
 	}
 }
 
