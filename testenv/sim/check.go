@@ -86,7 +86,8 @@ func newChecker(f *Fleet) *checker {
 		intents: map[era]map[ledger.Epoch]intent{}, acts: map[string][]act{}, running: map[era]*ledger.Primary{},
 		contact: map[[2]string]time.Duration{}, stalls: map[stalling]*stall{},
 		deposed: map[string]*deposed{}, behind: map[stalling]time.Duration{},
-		missed: map[stalling]time.Duration{}, highest: map[core.GroupID]uint64{}, heard: map[era]map[string]bool{}, copies: map[era]map[*server]*server{},
+		missed: map[stalling]time.Duration{}, highest: map[core.GroupID]uint64{},
+		heard: map[era]map[string]bool{}, copies: map[era]map[*server]*server{},
 		exempted: map[exemption]bool{},
 		refused:  map[[2]string]time.Duration{},
 	}

@@ -104,7 +104,10 @@
 //
 // # Exemptions
 //
-// These are all the situations in which a check lets a violation pass. A run prints in how many seeds each was needed.
+// A check about time owes nothing for a sentinel that is stopped, on a slow disk, or where a stock one would be in TILT
+// mode. best-candidate compares only servers that have not changed in the last 2.5 s, and not across a restart of the
+// primary. Beyond that, these are all the situations in which a check lets a violation pass. A run prints in how many
+// seeds each was needed.
 //
 //	data-gone         no-stall: no candidate holds the primary's data; stock would promote one and lose it
 //	unproven-copy     no-stall, best-candidate: the replica has the data, but names no history that the group could
@@ -121,7 +124,8 @@
 //	first-pick-down   one-authority: the later one cannot reach the server that the first has promoted
 //	booted-apart      one-group: the settings let a minority form a group, and it had not met the other one
 //	split-at-boot     one-answer: groups that booted apart have promoted different servers in the same epoch. Stock
-//	                  sentinels never settle that either; an operator has to pick one
+//	                  sentinels never settle that either; an operator has to pick one. old-answers: the groups booted
+//	                  apart, and have yet to merge
 //	reused-address    fleets-apart: a new replica at an address that the other fleet knows may be claimed by it,
 //	                  as by stock sentinels
 //	guest-group       one-group: it was formed with a guest, and is not the fleet's
