@@ -29,6 +29,9 @@ func (h *histories) remember() { h.known[h.at] = fmt.Sprint(h.data) }
 func (h *histories) renew() {
 	h.ids++
 	h.at = aof.Position{ID: fmt.Sprintf("%040d", h.ids), Offset: h.rng.Int64N(1000), DB: h.rng.IntN(3)}
+	if h.ids%3 != 0 { // in strict mode, with a set that needs up to three lines
+		h.at.Set, h.at.Data = strings.Repeat(strconv.Itoa(h.ids%10), 1+h.ids*700%2100), strings.Repeat("d", h.ids%2)
+	}
 	h.remember()
 }
 
@@ -286,5 +289,26 @@ func TestNoteForms(t *testing.T) {
 	}
 	if fmt.Sprint(b.Notes) != fmt.Sprint(want) || len(b.Commands) != 2 {
 		t.Errorf("notes %+v, want %+v", b.Notes, want)
+	}
+}
+
+// strictNotes has the form of strict mode's notes, which never changes.
+const strictNotes = "#SET:d1 1.1.1;a:1,r\r\n#SET+1,d1,0.0.0\r\n" +
+	"#RS:38 0000000000000000000000000000000000000001 7 2\r\n#RS:91 21\r\n" +
+	"#SET: 1.1.1\r\n#RS:115 0000000000000000000000000000000000000001 35 2\r\n" +
+	"#RH:170 0000000000000000000000000000000000000002 0 0\r\n#RS:1 5\r\n"
+
+func TestStrictNotesOfAFile(t *testing.T) {
+	var b aof.Batch
+	if err := aof.NewReader(strings.NewReader(strictNotes), 0).Next(&b); !errors.Is(err, io.EOF) {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, n := range b.Notes {
+		got = append(got, fmt.Sprintf("%d/%s/%s", n.Offset, n.Data, n.Set))
+	}
+	const want = "7/d1/1.1.1;a:1,r1,d1,0.0.0 21/d1/1.1.1;a:1,r1,d1,0.0.0 35//1.1.1 0// 0//"
+	if strings.Join(got, " ") != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -116,10 +116,14 @@ func (f *primaryLink) voucher() voucher {
 	if f.core.Legacy() {
 		return voucher{}
 	}
-	return voucher{run: f.r.Strict.Grant(), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+	v := voucher{run: f.r.Strict.Grant(), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+	if v.synced && f.r.Storage.Durable() < 0 { // the log waits for its first base
+		v.offset = 0
+	}
+	return v
 }
 
-// vouch sends a voucher, after the commit and without the lock. A log that waits for its first base holds nothing.
+// vouch sends a voucher, after the commit and without the lock.
 func (f *primaryLink) vouch(l *link.Link, v voucher) error {
 	if v.run == "" {
 		return nil
