@@ -38,7 +38,7 @@ type fleet struct {
 	acked   map[string]quorum.GroupID // data of proposals that were answered with a result
 	static  []quorum.Peer
 
-	stranded  bool                    // the majority is lost for ever
+	stranded  bool                    // the majority is lost for good
 	dissolved map[quorum.GroupID]bool // another may form in the place of each
 	replaced  int                     // groups that were, and had another put in their place
 }

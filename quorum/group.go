@@ -142,7 +142,7 @@ func (g *Group) TransferLeader(ctx context.Context, myid string) error {
 
 // ForceNewGroup makes a group of this member alone, from what it has applied, in place of every group that it knows of.
 // Whoever belongs to one of those and sees it leaves and joins the new one. It is for an operator, when a majority is
-// lost for ever or two groups watch side by side; decisions that only the lost ones knew are lost.
+// lost for good or two groups watch side by side; decisions that only the lost ones knew are lost.
 func (g *Group) ForceNewGroup(ctx context.Context) error {
 	_, err := g.ask(ctx, func(token any) core.Input { return core.Force{Token: token} })
 	return err

@@ -314,7 +314,7 @@ func TestGroupOutlivesItsLeader(t *testing.T) {
 	})
 }
 
-// Two of three can dial out and cannot be dialled. All three get votes, and the group bears the loss of one of the two.
+// Two of three can dial out and cannot be dialled. All three get votes, and the group survives losing one of the two.
 func TestGroupBehindFirewalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShell(t, "a", "b", "c")

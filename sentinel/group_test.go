@@ -94,7 +94,7 @@ func TestVotesSoFar(t *testing.T) {
 		t.Errorf("two sentinels with two votes: %s", got)
 	}
 	s.introduce(1, otherID)
-	s.await("SENTINEL CKQUORUM m", "Votes so far: 2, so the group bears the loss of 0")
+	s.await("SENTINEL CKQUORUM m", "Votes so far: 2, so the group tolerates the loss of 0")
 }
 
 // TestRefoundingIsInHistory replaces two of three sentinels together. The survivor records its new group.

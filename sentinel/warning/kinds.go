@@ -3,8 +3,8 @@ package warning
 const (
 	blocks, warns = true, false
 
-	findMajority = "start the other sentinels, or mend the network to them; where most are lost for ever, " +
-		"SENTINEL QUORUM FORCE-NEW-GROUP on one that is left"
+	findMajority = "start the other sentinels, or repair the network to them; if most are lost for good, " +
+		"SENTINEL QUORUM FORCE-NEW-GROUP on one survivor"
 	fasterDisk    = "move the configuration file and its folder to a faster disk"
 	wait, failure = "wait a few seconds", "<fails>: <error>"
 	announce      = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
@@ -17,7 +17,7 @@ var (
 	Listening = declare(blocks, "group-listening",
 		"there is no group of sentinels yet: this one listens for others first, and decides alone if none appears", wait)
 	NoGroup = declare(blocks, "no-group", "there is no group of sentinels yet: it takes <n>, and <m> are known",
-		"start the others, or SENTINEL RESET where some are gone for ever")
+		"start the others, or SENTINEL RESET if some are gone for good")
 	Joining = declare(blocks, "group-joining", "this sentinel waits for its group to form or to let it in",
 		"if that lasts, "+findMajority)
 	NoLeader = declare(blocks, "no-leader", "no leader with a majority of the group is in reach, so failover is "+
@@ -27,7 +27,7 @@ var (
 	Removed = declare(blocks, "removed", "this sentinel was removed from its group, and may answer old addresses",
 		"restart it to have it join again, or stop it")
 	NewerLog  = declare(blocks, "newer-log", "the group's log has entries of a newer version", "upgrade this sentinel")
-	DiskStuck = declare(blocks, "disk-stuck", "a write to the disk of the .quorum folder does not end, so this "+
+	DiskStuck = declare(blocks, "disk-stuck", "a write to the disk of the .quorum folder is stuck, so this "+
 		"sentinel neither votes nor leads", "check that the disk works and is not full")
 	OtherDisksStuck = declare(blocks, "other-disks-stuck", "most sentinels of the group answer, but have written "+
 		"nothing to their .quorum folders for 10 s", "check that their disks work and are not full")
@@ -37,14 +37,14 @@ var (
 		"so each restart loses it", "make the folder of the configuration file writable")
 	OtherVersion = declare(warns, "other-version", "Sentinel <address> <speaks another version>",
 		"bring all sentinels to one release")
-	FewVotes = declare(warns, "few-votes", "Votes so far: <n>, so the group bears the loss of <m>",
+	FewVotes = declare(warns, "few-votes", "Votes so far: <n>, so the group tolerates the loss of <m>",
 		"see SENTINEL QUORUM MEMBERS")
 	VotesWithheld = declare(warns, "votes-withheld", "New Sentinels get no vote: no password is set, so new addresses "+
 		"get a minority of the votes at most", "if all in SENTINEL QUORUM MEMBERS are yours, run SENTINEL RESET")
-	VotesChanging = declare(warns, "votes-changing", "Replace no Sentinel yet: a vote changes hands, or a voter is "+
+	VotesChanging = declare(warns, "votes-changing", "Replace no Sentinel yet: a vote is moving, or a voter is "+
 		"silent", "wait until CKQUORUM no longer says so")
 	MemberSilent = declare(warns, "member-silent", "not heard for <n> s",
-		"start it, mend the network to it, or SENTINEL QUORUM REMOVE <id> if it is gone for ever")
+		"start it, repair the network to it, or SENTINEL QUORUM REMOVE <id> if it is gone for good")
 	UnevenCoverage = declare(warns, "uneven-coverage", "the sentinels of this group do not watch the same primaries: "+
 		"<list>. All of them decide about each primary", "run one group per fleet")
 )
@@ -65,25 +65,25 @@ var (
 	FailoverAborted  = declare(warns, "failover-aborted", "the failover of <primary> is aborted: <cause>", "see HISTORY")
 	DriverReplaced   = declare(warns, "driver-replaced", "this sentinel takes over the failover of <primary>: <cause>",
 		"check the sentinel that began it")
-	NoSwitchover = declare(warns, "no-switchover", "the primary does not hand over, its replica is promoted as it is: "+
+	NoSwitchover = declare(warns, "no-switchover", "the primary does not hand over, so its replica is promoted anyway: "+
 		"<cause>", "SENTINEL FAILOVER ... COORDINATED gives up instead, and loses no write")
 	AddressOverruled = declare(warns, "address-overruled", "the group has <name> at <address>, so <address> and its "+
 		"replicas are not watched", "to move the name, run SENTINEL REMOVE on all sentinels, then SENTINEL MONITOR")
-	LagNotSaved = declare(warns, "max-lag-not-saved", "max-lag-bytes of <name> holds until this sentinel ends",
+	LagNotSaved = declare(warns, "max-lag-not-saved", "max-lag-bytes of <name> is lost at the next restart",
 		"add the line to its file: none is added that a stock sentinel would refuse")
 )
 
 // Other sentinels.
 var (
 	StockFirst = declare(warns, "stock-first", "the stock sentinels <list> could fail it over by themselves and come "+
-		"first", "stop them, or all of these")
+		"first", "stop either them or this group")
 	GroupFirst = declare(warns, "group-first", "the sentinels <list> of group <id> watch it too and come first",
-		"SENTINEL REMOVE <name> on them, or here, settles it")
+		"SENTINEL REMOVE <name> on one group settles it")
 	Overtaken = declare(blocks, "overtaken", "the sentinels <list> have promoted <address>, which is down here or has "+
-		"other data", "mend the network to it, or stop them")
+		"other data", "repair the network to it, or stop them")
 	PassedOver = declare(warns, "passed-over", "<primary> is down, and the sentinels <list> have not failed it over in "+
-		"time: they are passed over", "stop them, or check their settings")
-	Uncounted     = declare(warns, "uncounted", "sentinel <id> counts for nothing: it <cause>", announce)
+		"time: this group acts instead", "stop them, or check their settings")
+	Uncounted     = declare(warns, "uncounted", "sentinel <id> is not counted: it <cause>", announce)
 	SharedAddress = declare(warns, "shared-address", "another sentinel announces this one's address", announce)
 	SharedID      = declare(warns, "shared-myid", "another sentinel, at <address>, has this one's myid: its file was "+
 		"copied", "remove the line from it and restart it")
@@ -103,10 +103,10 @@ var (
 	Reinstated = declare(warns, "reinstated", "had been told to follow <host>, and is told again that it is the primary",
 		"if that repeats, find the client that sends REPLICAOF")
 	ReplicaByName = declare(warns, "replica-by-name", "the primary <name> has a replica <host>: sentinel "+
-		"resolve-hostnames is no, so names count for nothing", "set it, or replica-announce-ip on the replica")
+		"resolve-hostnames is no, so names are ignored", "set it, or replica-announce-ip on the replica")
 	ReplicaIgnored = declare(warns, "replica-ignored", "a replica is ignored: its line in the primary's INFO is <fault>",
 		"check its replica-announce-ip and replica-announce-port")
-	TooMany = declare(warns, "too-many", "a <replica or sentinel> is ignored: no more can be known",
+	TooMany = declare(warns, "too-many", "a <replica or sentinel> is ignored: the limit is reached",
 		"SENTINEL RESET forgets those that are gone")
 )
 

@@ -30,8 +30,8 @@ func TestKindsAreComplete(t *testing.T) {
 
 func TestArgumentsStayText(t *testing.T) {
 	got := MemberSilent.With("<id>\r\n", "%s").About("a\n").String()
-	want := "a? not heard for <id>?? s; start it, mend the network to it, or SENTINEL QUORUM REMOVE %s if it is gone " +
-		"for ever [member-silent]"
+	want := "a? not heard for <id>?? s; start it, repair the network to it, or SENTINEL QUORUM REMOVE %s if it is gone " +
+		"for good [member-silent]"
 	if got != want {
 		t.Errorf("got %q", got)
 	}

@@ -271,6 +271,6 @@ func (b *bootstrap) waitingFor() (peer, reason string) {
 	case founder != nil && founder.Status >= peers.Recent && t.InGroup(founder):
 		return "", "waits for " + founder.ID + " to form the group"
 	}
-	return t.Self.Founder, "bound to the group that this peer drew, until it is back; if its disk is lost for ever, " +
+	return t.Self.Founder, "bound to the group that this peer drew, until it is back; if its disk is lost for good, " +
 		"SENTINEL QUORUM FORCE-NEW-GROUP here makes another"
 }
