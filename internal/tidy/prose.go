@@ -25,11 +25,11 @@ var stilted = regexp.MustCompile(`(?i)\b(` + strings.Join([]string{
 // stiltedCommentsMax is how many comments still have such phrases. Lower it with every pass over them.
 const stiltedCommentsMax = 710
 
-// checkProse keeps stilted phrases out of documents for users and out of texts that the programs print, and has them
+// checkProse keeps stilted phrases out of documents and out of texts that the programs print, and has them
 // die out in comments.
 func checkProse(t *tree) (out []finding) {
 	for p, text := range t.texts {
-		if dir := path.Dir(p); path.Ext(p) != ".md" || dir != "." && dir != "docs" {
+		if path.Ext(p) != ".md" {
 			continue
 		}
 		for i, line := range strings.Split(text, "\n") {
