@@ -99,8 +99,8 @@ func (s *Storage) dropTail(r *replay) error {
 		s.log.Warn().Err(err).Msg("Cannot move the end of the AOF to another file")
 		return err
 	}
-	s.log.Warnf("The last %d bytes of the AOF belong to no place of history %s: they are moved to %s, and the primary is "+
-		"asked for what comes at offset %d", p.end-p.at, p.ID, name, p.Offset)
+	s.log.Warnf("The last %d bytes of the AOF belong to no place of history %s: they are moved to %s, and the stream "+
+		"resumes at offset %d", p.end-p.at, p.ID, name, p.Offset)
 	s.Locked(func() { s.engine.FlushAll(false) })
 	r.before = 0
 	if _, err = r.all(); err != nil {
