@@ -150,6 +150,7 @@ func TestPrefetch(t *testing.T) {
 		db.Prefetch(hash)
 		db.PrefetchEntry(hash)
 	}
+	put(s, 0, "large", string(make([]byte, 4<<20)), NoExpire) // a small arena has nothing touched ahead
 	if s.Prefault(1<<20) == 0 || s.Prefault(1<<20) != 0 {
 		t.Error("prefault did not touch, or touched twice")
 	}
