@@ -19,13 +19,26 @@ type Barrier struct {
 	on      bool    // the server is a primary in strict mode
 	reaches []reach // by Decl.ID
 	access  Access
-	deposed uint64 // clients up to this id came when the server was such a primary
+	former  former
 
 	dirty     dirtyKeys
 	committed int64
 	holding   []*session.Client // whose holds may still be released
 	unsettled bool              // one of those is unmarked, or more is committed than at the last Settle
 	refs      []command.KeyRef  // kept for reuse
+}
+
+// former is what a replica remembers of having been a primary in strict mode. Clients may still take it for the
+// primary, and its data may be stale or never committed.
+type former struct {
+	lastID   uint64 // clients up to this id came in that time
+	orderer  uint64 // but this one has changed the role itself
+	diverged bool   // it has not followed its successor's stream yet
+}
+
+// misleads reports whether a client has come for a primary.
+func (f *former) misleads(cl *session.Client) bool {
+	return cl.ID <= f.lastID && cl.ID != f.orderer && !cl.ReadOnly
 }
 
 // Access is what a primary in strict mode may do.
@@ -104,7 +117,7 @@ func (b *Barrier) Lift() {
 	b.Commit(markUnmarked)
 	b.release()
 	b.reset()
-	b.deposed = 0
+	b.former = former{}
 }
 
 // Depose ends the role of a primary in strict mode. What is not committed by now has an unknown outcome.
@@ -120,8 +133,14 @@ func (b *Barrier) Depose() {
 	}
 	b.GiveUp()
 	b.reset()
-	b.deposed = e.Clients.LastID()
+	b.former = former{lastID: e.Clients.LastID(), diverged: true}
+	if c := e.Current(); c != nil {
+		b.former.orderer = c.Client.ID
+	}
 }
+
+// CaughtUp says that a replica's data is its primary's.
+func (b *Barrier) CaughtUp() { b.former.diverged = false }
 
 func (b *Barrier) reset() {
 	b.on, b.dirty, b.committed = false, dirtyKeys{}, 0
@@ -196,13 +215,16 @@ func (b *Barrier) fail(cl *session.Client) {
 // admits is the last gate before a client's command. It answers a refusal itself.
 func (b *Barrier) admits(c *Call) bool {
 	e, cl := b.e, c.Client
-	misled := cl.ID <= b.deposed && e.Gated(GateReplica) && !cl.ReadOnly // it would take stale data for the primary's
+	misled := e.Gated(GateReplica) && b.former.misleads(cl)
+	diverged := e.Gated(GateReplica) && b.former.diverged
 	switch {
-	case !misled && !e.Gated(gateStrict), !b.runsOnData(c):
+	case !misled && !diverged && !e.Gated(gateStrict), !b.runsOnData(c):
 		return true
 	case misled:
 		cl.CloseAfter = true
 		return e.reject(c, errDeposed)
+	case diverged:
+		return e.reject(c, errDiverged)
 	case b.access.Refusal != nil:
 		return e.reject(c, b.access.Refusal)
 	}

@@ -46,6 +46,7 @@ const (
 	ErrStaleEpoch    = resp.Error("STALEEPOCH A later epoch has given this server its role") // of our own
 	ErrNoSet         = resp.Error("NOSYNCREPLICAS The sentinels have given this server no set to lead")
 	errUncommitted   = resp.Error("UNCOMMITTED The replicas have not confirmed the command: its outcome is unknown")
+	errDiverged      = resp.Error("READONLY This former primary serves no data until it has synchronized again")
 	errDeposed       = resp.Error("READONLY This server is no longer the primary that this connection was made to")
 	ErrTooBigString  = resp.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 	ErrIntOverflow   = resp.Error("ERR increment or decrement would overflow")

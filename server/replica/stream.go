@@ -96,6 +96,7 @@ func (f *primaryLink) caughtUp(l *link.Link) error {
 	err := f.locked(func() error {
 		f.r.downMs, v = 0, f.voucher()
 		f.r.Engine.SetGate(engine.GateStale, false)
+		f.r.Engine.Barrier.CaughtUp()
 		return f.step(core.CaughtUp{})
 	})
 	if err != nil {

@@ -179,11 +179,11 @@ func TestStrictPrimaryThatIsCutOff(t *testing.T) {
 	})
 	begins(t, c.Client(t).Do("GET", "k"), "acknowledged")
 
+	testenv.Follow(t, a.admin, c.Addr) // which has no link, and so gives no copy
+	begins(t, a.Client(t).Do("GET", "k"), "READONLY This former primary")
 	a.follow(b)
-	begins(t, old.Do("GET", "k"), "READONLY")
-	testenv.Eventually(t, deadline, "the old primary has the new set", func() bool {
-		return a.ask().Last.Number.Count == 2
-	})
+	testenv.Linked(t, a.admin)
+	begins(t, old.Do("GET", "k"), "READONLY This server is no longer")
 	begins(t, a.Client(t).Do("GET", "k"), "acknowledged")
 }
 
@@ -232,4 +232,33 @@ func TestStrictPositionOutlivesARestart(t *testing.T) {
 			begins(t, a.Client(t).Do("GET", "last"), "v")
 		})
 	}
+}
+
+// TestStrictHoldsLargeReplies: values that are sent from where they lie keep their places among held replies.
+func TestStrictHoldsLargeReplies(t *testing.T) {
+	a, b, c := strictTrio(t, "--io-threads", "2")
+	big := strings.Repeat("x", 300<<10)
+	begins(t, a.Client(t).Do("SET", "big", big), "OK")
+	c.stall()
+	const pairs = 20
+	held := a.sendHeld(strings.Repeat("GET big\r\nINCR n\r\n", pairs))
+	a.lead(2, b)
+	for i := range pairs {
+		if next(t, held) != big {
+			t.Fatalf("value %d is damaged", i)
+		}
+		begins(t, next(t, held), fmt.Sprint(i+1))
+	}
+}
+
+// TestStrictMemberThatMissesACommand has no position, and is no longer the process that the set names.
+func TestStrictMemberThatMissesACommand(t *testing.T) {
+	a, b, _ := strictTrio(t, "--enable-debug-command", "yes")
+	before := b.ask()
+	begins(t, a.admin.Do("DEBUG", "REPLICATE", "NOSUCHCOMMAND"), "OK")
+	testenv.Eventually(t, deadline, "the member has new ids and no set", func() bool {
+		r := b.ask()
+		return r.Run != before.Run && r.Data != before.Data && r.Last.Number.IsZero()
+	})
+	testenv.Eventually(t, deadline, "the lease ends", func() bool { return !a.ask().Leased })
 }
