@@ -71,7 +71,12 @@ func DialWithin(addr string, limit time.Duration) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("testenv: %w", err)
 	}
-	return &Client{conn: conn, r: bufio.NewReaderSize(conn, 64<<10)}, nil
+	return NewClient(conn), nil
+}
+
+// NewClient speaks over a connection that the caller made.
+func NewClient(conn net.Conn) *Client {
+	return &Client{conn: conn, r: bufio.NewReaderSize(conn, 64<<10)}
 }
 
 // DialTLS is Dial over TLS, with the handshake done.
@@ -81,7 +86,7 @@ func DialTLS(addr string, cfg *tls.Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("testenv: %w", err)
 	}
-	return &Client{conn: conn, r: bufio.NewReaderSize(conn, 64<<10)}, nil
+	return NewClient(conn), nil
 }
 
 // Close ends the connection.

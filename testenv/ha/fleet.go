@@ -20,6 +20,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"valkey/testenv"
 )
 
 // Name is what the sentinels call the primary.
@@ -42,6 +44,7 @@ type Options struct {
 	// User, with Password, is whom servers and sentinels let in, and nobody else; empty: they let everybody in.
 	User, Password string
 	Lines          string // more of the servers' configurations
+	Strict         bool   // the servers have min-sync-replicas 1
 }
 
 // access has a node let the user in alone, and come to others as that user by what the directives say.
@@ -68,6 +71,9 @@ type Node struct {
 	PID  int    // the last there was
 
 	User, Password string `json:",omitempty"` // as Options has them
+
+	// Dial reaches a node that is not on this machine's network; nil for one that is.
+	Dial func(limit time.Duration) (*testenv.Client, error) `json:"-"`
 }
 
 // Fleet is a primary, its replicas, and the sentinels that watch them.
@@ -102,6 +108,9 @@ func Create(dir string, o Options) (*Fleet, error) {
 	primary := ports[0]
 	for i, port := range ports[:servers] {
 		text := "save 3600 1\nrepl-diskless-sync-delay 0\n" + o.access("masteruser", "masterauth") + o.Lines
+		if o.Strict {
+			text += "min-sync-replicas 1\n"
+		}
 		if i > 0 {
 			text += fmt.Sprintf("replicaof 127.0.0.1 %d\n", primary)
 		}

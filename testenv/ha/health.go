@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/syncset"
 	"valkey/testenv"
 )
 
@@ -27,6 +28,9 @@ func Ask(n *Node, limit time.Duration, args ...any) (any, error) {
 
 // dial connects to a node, as the user that it wants.
 func (n *Node) dial(limit time.Duration) (*testenv.Client, error) {
+	if n.Dial != nil {
+		return n.Dial(limit)
+	}
 	c, err := testenv.DialWithin(n.Addr, limit)
 	if err != nil || n.User == "" {
 		return c, err
@@ -109,7 +113,6 @@ func (f *Fleet) Healthy() (*Node, error) {
 			return nil, fmt.Errorf("%s: %w", s.Name, err)
 		}
 	}
-	_, port, _ := net.SplitHostPort(primary.Addr)
 	for _, n := range f.Servers {
 		info, err := Info(n, "replication")
 		switch {
@@ -117,11 +120,50 @@ func (f *Fleet) Healthy() (*Node, error) {
 			return nil, fmt.Errorf("%s: %w", n.Name, err)
 		case n == primary && info["role"] != "master":
 			return nil, fmt.Errorf("%s is to be the primary and is not", n.Name)
-		case n != primary && (info["master_link_status"] != "up" || info["master_port"] != port):
+		case n != primary && !follows(info, primary):
 			return nil, fmt.Errorf("%s does not follow %s", n.Name, primary.Name)
 		}
 	}
+	if f.Options.Strict {
+		if err := f.inSync(primary); err != nil {
+			return nil, err
+		}
+	}
 	return primary, nil
+}
+
+func follows(info map[string]string, primary *Node) bool {
+	return info["master_link_status"] == "up" && net.JoinHostPort(info["master_host"], info["master_port"]) == primary.Addr
+}
+
+// inSync says why not every server is a member of the primary's set, and has the record of it.
+func (f *Fleet) inSync(primary *Node) error {
+	led, err := report(primary)
+	if err != nil {
+		return err
+	}
+	if !led.Leased || len(led.Silent) > 0 {
+		return fmt.Errorf("%s holds no lease from every member: %v", primary.Name, led)
+	}
+	for _, n := range f.Servers {
+		r, err := report(n)
+		if err != nil {
+			return err
+		}
+		if led.Last.Index(r.Run) < 0 || r.Last.Number != led.Last.Number {
+			return fmt.Errorf("%s is not in the set %v", n.Name, led.Last.Number)
+		}
+	}
+	return nil
+}
+
+func report(server *Node) (syncset.Report, error) {
+	words := syncset.Order{Verb: syncset.Ask}.Command()
+	v, err := Ask(server, askMax, words[0], words[1], words[2])
+	if err != nil {
+		return syncset.Report{}, fmt.Errorf("%s: %w", server.Name, err)
+	}
+	return syncset.ParseReport(fmt.Sprint(v))
 }
 
 // content says what a sentinel finds wrong.
