@@ -253,7 +253,7 @@ var foreigners = []foreign{
 	{path: "github.com/redis/go-redis", in: []string{"testenv"}, tests: true, reason: "plays a client; see docs/adr/0011"},
 	{path: "github.com/valkey-io/valkey-go", in: []string{"testenv"}, reason: "plays a client that follows sentinels"},
 	{path: "github.com/cockroachdb/datadriven", tests: true, reason: "scripts as tests"},
-	{path: "github.com/anishathalye/porcupine", tests: true, reason: "checks histories"},
+	{path: "github.com/anishathalye/porcupine", in: []string{"testenv"}, tests: true, reason: "checks histories"},
 	{path: "go.uber.org/goleak", tests: true, reason: "finds goroutines that were left"},
 	{path: "github.com/ory/dockertest", in: []string{"testenv"}, reason: "fleets in containers"},
 	{path: "golang.org/x/sync", in: []string{"frontend/netloop", "server", "quorum", "sentinel", "cmd"}, tests: true,

@@ -1,0 +1,233 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+const (
+	dialMax = 500 * time.Millisecond
+	// A hasty client finds a new primary soon. A patient one is still there when a paused primary wakes, or a held
+	// reply is released.
+	hasty, patient = time.Second, 10 * time.Second
+)
+
+// silent keeps go-redis' log of lost connections out of the timeline.
+type silent struct{}
+
+func (silent) Printf(context.Context, string, ...any) {}
+
+func (f *sentinelFleet) clients() ([]*client, error) {
+	redis.SetLogger(silent{})
+	var all []*client
+	for _, h := range []*lab.Host{f.near, f.far} {
+		for _, patience := range []time.Duration{hasty, patient} {
+			library, err := newLibraryClient(h, f.view.SentinelAddrs(), patience)
+			if err != nil {
+				return nil, err
+			}
+			raw := &rawClient{host: h, sentinels: f.view.SentinelAddrs(), patience: patience}
+			all = append(all, &client{host: h, session: library}, &client{host: h, session: raw})
+		}
+	}
+	return all, nil
+}
+
+// dialPrimary connects to a server, and checks its role as Sentinel's guidelines for clients require. A sentinel may
+// still name a server that has become a replica, and a replica's reads carry no promise.
+func dialPrimary(ctx context.Context, from *lab.Host, addr string) (*net.TCPConn, error) {
+	conn, err := from.Dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := exchange(testenv.NewClient(conn), dialMax, []any{"ROLE"})
+	if role, _ := reply.([]any); err == nil && (len(role) == 0 || role[0] != "master") {
+		err = fmt.Errorf("%s is not a primary", addr)
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// exchange sends commands in one write, and returns the last reply or the first error.
+func exchange(c *testenv.Client, limit time.Duration, commands ...[]any) (reply any, err error) {
+	var request []byte
+	for _, words := range commands {
+		request = testenv.AppendCommand(request, words...)
+	}
+	if err := c.Send(request); err != nil {
+		return nil, err
+	}
+	for range commands {
+		if reply, err = c.ReadWithin(limit); err != nil {
+			return nil, err
+		}
+		if text, failed := reply.(testenv.Error); failed {
+			return nil, errors.New(string(text))
+		}
+	}
+	return reply, nil
+}
+
+func subscribe(n *ha.Node, channel string) (*testenv.Client, error) {
+	c, err := n.Dial(patient)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := exchange(c, patient, []any{"SUBSCRIBE", channel}); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// rawClient keeps its connection until something fails on it, and only then asks the next sentinel.
+type rawClient struct {
+	host      *lab.Host
+	sentinels []string
+	patience  time.Duration
+	asked     int
+	conn      *testenv.Client
+}
+
+func (c *rawClient) do(commands ...[]any) (any, error) {
+	if c.conn == nil {
+		if err := c.connect(); err != nil {
+			return nil, fmt.Errorf("%w: %w", errNotSent, err)
+		}
+	}
+	if len(commands) > 1 {
+		commands = slices.Concat([][]any{{"MULTI"}}, commands, [][]any{{"EXEC"}})
+	}
+	reply, err := exchange(c.conn, c.patience, commands...)
+	if err != nil {
+		c.close()
+	}
+	return reply, err
+}
+
+func (c *rawClient) connect() error {
+	ctx, cancel := context.WithTimeout(context.Background(), dialMax)
+	defer cancel()
+	c.asked++
+	sentinel, err := c.host.Dial(ctx, c.sentinels[c.asked%len(c.sentinels)])
+	if err != nil {
+		return err
+	}
+	defer sentinel.Close()
+	reply, err := exchange(testenv.NewClient(sentinel), dialMax, []any{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name})
+	if err != nil {
+		return err
+	}
+	conn, err := dialPrimary(ctx, c.host, strings.Join(flatten(reply), ":"))
+	if err == nil {
+		c.conn = testenv.NewClient(conn)
+	}
+	return err
+}
+
+func (c *rawClient) close() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
+// libraryClient is go-redis' FailoverClient. Its retries are off, since a repeated write is another operation.
+type libraryClient struct {
+	*redis.Client
+	writes atomic.Int64 // to connections with servers
+}
+
+func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (*libraryClient, error) {
+	o, err := redis.ParseFailoverURL(fmt.Sprintf("redis://%s?master_name=%s", sentinels[0], ha.Name))
+	if err != nil {
+		return nil, err
+	}
+	c := &libraryClient{}
+	o.SentinelAddrs, o.MaxRetries, o.DialerRetries = slices.Clone(sentinels), -1, 1
+	o.DialTimeout, o.ReadTimeout = dialMax, patience
+	o.Dialer = func(ctx context.Context, _, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialMax)
+		defer cancel()
+		dial, count := dialPrimary, &c.writes
+		if slices.Contains(sentinels, addr) {
+			dial = func(ctx context.Context, h *lab.Host, addr string) (*net.TCPConn, error) { return h.Dial(ctx, addr) }
+			count = new(atomic.Int64)
+		}
+		conn, err := dial(ctx, h, addr)
+		if err != nil {
+			return nil, err
+		}
+		return countingConn{conn, count}, nil
+	}
+	c.Client = redis.NewFailoverClient(o)
+	return c, nil
+}
+
+// countingConn shows whether a request can have left, which the library's errors do not say.
+type countingConn struct {
+	*net.TCPConn
+	writes *atomic.Int64
+}
+
+func (c countingConn) Write(b []byte) (int, error) {
+	c.writes.Add(1)
+	return c.TCPConn.Write(b)
+}
+
+func (c *libraryClient) do(commands ...[]any) (any, error) {
+	before := c.writes.Load()
+	reply, err := c.send(context.Background(), commands)
+	if err != nil && c.writes.Load() == before {
+		err = fmt.Errorf("%w: %w", errNotSent, err)
+	}
+	return reply, err
+}
+
+func (c *libraryClient) send(ctx context.Context, commands [][]any) (any, error) {
+	if len(commands) == 1 {
+		return libraryReply(c.Do(ctx, commands[0]...))
+	}
+	tx := c.TxPipeline()
+	var queued []*redis.Cmd
+	for _, words := range commands {
+		queued = append(queued, tx.Do(ctx, words...))
+	}
+	if _, err := tx.Exec(ctx); err != nil && !errors.Is(err, redis.Nil) {
+		return nil, err
+	}
+	var replies []any
+	for _, command := range queued {
+		reply, err := libraryReply(command)
+		if err != nil {
+			return nil, fmt.Errorf("within EXEC: %w", err)
+		}
+		replies = append(replies, reply)
+	}
+	return replies, nil
+}
+
+func libraryReply(command *redis.Cmd) (any, error) {
+	reply, err := command.Result()
+	if errors.Is(err, redis.Nil) {
+		return nil, nil
+	}
+	return reply, err
+}
+
+func (c *libraryClient) close() { _ = c.Close() } // nothing is on its way

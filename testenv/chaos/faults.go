@@ -1,0 +1,215 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+const (
+	isolatePrimary = "isolate-primary"
+	// midFailoverMax is how long after down-after the leader may die. A failover takes about that long.
+	midFailoverMax = 60 * time.Millisecond
+)
+
+type hosts = []*lab.Host
+
+// faults stay within the promises: every acknowledged write keeps a copy, and every process returns.
+func (f *sentinelFleet) faults() []fault {
+	return []fault{
+		{"kill-primary", f.killPrimary},
+		{"kill-replica", func(ctx context.Context) error { return f.killAndServe(ctx, f.replica()) }},
+		{"kill-sentinels", func(ctx context.Context) error {
+			return f.killAndServe(ctx, without(f.sentinels, f.pick(f.sentinels))...)
+		}},
+		{"kill-leader-in-failover", f.killLeaderInFailover},
+		{"kill-all", func(context.Context) error { return f.kill(slices.Concat(f.servers, f.sentinels)...) }},
+		{"restart-primary", func(context.Context) error { return f.kill(f.primary) }},
+		{"erase-primary", func(context.Context) error { return f.erase(f.primary, eraseData) }},
+		{"erase-replica", func(context.Context) error { return f.erase(f.replica(), eraseData) }},
+		{"erase-sentinel", func(context.Context) error { return f.erase(f.pick(f.sentinels), f.configureSentinel) }},
+		{"pause-primary", func(ctx context.Context) error { return f.freeze(ctx, f.primary) }},
+		{"pause-replica", func(ctx context.Context) error { return f.freeze(ctx, f.replica()) }},
+		{"pause-leader", func(ctx context.Context) error { return f.freeze(ctx, f.leader()) }},
+		{isolatePrimary, func(ctx context.Context) error { return f.isolate(ctx, f.primary, f.near) }},
+		{"isolate-primary-and-leader", func(ctx context.Context) error {
+			return f.isolate(ctx, f.primary, f.near, f.leader())
+		}},
+		{"isolate-primary-and-replica", func(ctx context.Context) error {
+			return f.split(ctx, f.primary, f.near, f.replica())
+		}},
+		{"partition", func(ctx context.Context) error { return f.split(ctx, append(f.minority(), f.near)...) }},
+		{"one-way", f.oneWay},
+		{"one-way-calls", f.oneWayCalls},
+		{"lag-then-kill", f.lagThenKill},
+		{"failover", f.failover},
+		{"rolling-upgrade", f.rollingUpgrade},
+	}
+}
+
+func (f *sentinelFleet) pick(from hosts) *lab.Host { return from[f.rng.IntN(len(from))] }
+
+func (f *sentinelFleet) replica() *lab.Host { return f.pick(without(f.servers, f.primary)) }
+
+// minority is one to three nodes of any kind.
+func (f *sentinelFleet) minority() hosts {
+	nodes := slices.Concat(f.servers, f.sentinels)
+	f.rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	return nodes[:1+f.rng.IntN(groupSize)]
+}
+
+func without(all hosts, some ...*lab.Host) hosts {
+	return slices.DeleteFunc(slices.Clone(all), func(h *lab.Host) bool { return slices.Contains(some, h) })
+}
+
+func names(some hosts) string {
+	var list []string
+	for _, h := range some {
+		list = append(list, h.Name)
+	}
+	return strings.Join(list, ", ")
+}
+
+// linger lets a fault last: sometimes too briefly to be detected, and mostly well beyond a failover.
+func (f *sentinelFleet) linger(ctx context.Context) error {
+	return pause(ctx, f.downAfter/2+time.Duration(f.rng.Int64N(int64(f.downAfter+3*time.Second))))
+}
+
+func (f *sentinelFleet) kill(victims ...*lab.Host) error {
+	f.say("  killing %s", names(victims))
+	return lab.Each(victims, (*lab.Host).Kill)
+}
+
+func (f *sentinelFleet) killPrimary(ctx context.Context) error {
+	if err := f.kill(f.primary); err != nil {
+		return err
+	}
+	return f.awaitFailover(ctx)
+}
+
+// killAndServe requires service while the victims are down.
+func (f *sentinelFleet) killAndServe(ctx context.Context, victims ...*lab.Host) error {
+	if err := errors.Join(f.kill(victims...), f.linger(ctx)); err != nil {
+		return err
+	}
+	return f.awaitWrites(ctx)
+}
+
+// killLeaderInFailover freezes the leader before it kills it, because a freeze takes effect sooner.
+func (f *sentinelFleet) killLeaderInFailover(ctx context.Context) error {
+	leader, delay := f.leader(), time.Duration(f.rng.Int64N(int64(midFailoverMax)))
+	events, err := subscribe(f.view.Sentinels[slices.Index(f.sentinels, leader)], "+odown")
+	if err != nil {
+		return err
+	}
+	defer events.Close()
+	if err := f.kill(f.primary); err != nil {
+		return err
+	}
+	if _, err := events.ReadWithin(f.downAfter + 10*time.Second); err != nil {
+		f.say("  %s announced no failure: %v", leader.Name, err)
+	}
+	if err := errors.Join(pause(ctx, delay), leader.Pause(), f.kill(leader)); err != nil {
+		return err
+	}
+	return f.awaitFailover(ctx)
+}
+
+// erase kills a node, and takes its data before it returns.
+func (f *sentinelFleet) erase(victim *lab.Host, wipe func(*lab.Host) error) error {
+	if err := f.kill(victim); err != nil {
+		return err
+	}
+	return wipe(victim)
+}
+
+func (f *sentinelFleet) freeze(ctx context.Context, victim *lab.Host) error {
+	f.say("  pausing %s", victim.Name)
+	if err := victim.Pause(); err != nil {
+		return err
+	}
+	return errors.Join(f.linger(ctx), victim.Resume())
+}
+
+func (f *sentinelFleet) cutOff(side hosts) error {
+	f.say("  cutting off %s; the primary is %s", names(side), f.primary.Name)
+	return lab.Partition(side, without(f.all(), side...))
+}
+
+func (f *sentinelFleet) split(ctx context.Context, side ...*lab.Host) error {
+	return errors.Join(f.cutOff(side), f.linger(ctx))
+}
+
+// isolate requires a failover on the other side, and lets both sides go on for a while.
+func (f *sentinelFleet) isolate(ctx context.Context, side ...*lab.Host) error {
+	if err := f.cutOff(side); err != nil {
+		return err
+	}
+	return errors.Join(f.awaitFailover(ctx), f.linger(ctx))
+}
+
+// sides gives some nodes and the others, in either order.
+func (f *sentinelFleet) sides() (from, to hosts) {
+	from = f.minority()
+	to = without(slices.Concat(f.servers, f.sentinels), from...)
+	if f.rng.IntN(2) == 0 {
+		return to, from
+	}
+	return from, to
+}
+
+func (f *sentinelFleet) oneWay(ctx context.Context) error {
+	from, to := f.sides()
+	f.say("  losing packets from %s to %s; the primary is %s", names(from), names(to), f.primary.Name)
+	return errors.Join(lab.Drop(from, to), f.linger(ctx))
+}
+
+// oneWayCalls is a firewall's kind of partition: the connections that the other side makes keep working.
+func (f *sentinelFleet) oneWayCalls(ctx context.Context) error {
+	from, to := f.sides()
+	f.say("  %s cannot call %s; the primary is %s", names(from), names(to), f.primary.Name)
+	return errors.Join(lab.DropCalls(from, to, serverPort), lab.DropCalls(from, to, sentinelPort), f.linger(ctx))
+}
+
+// lagThenKill leaves one replica behind, and then has the sentinels choose between it and the other.
+func (f *sentinelFleet) lagThenKill(ctx context.Context) error {
+	behind := f.replica()
+	f.say("  cutting %s from the primary", behind.Name)
+	if err := errors.Join(lab.Partition(hosts{behind}, hosts{f.primary}), f.linger(ctx)); err != nil {
+		return err
+	}
+	return f.killPrimary(ctx)
+}
+
+// failover is an operator's, of either kind. A refusal is no violation.
+func (f *sentinelFleet) failover(ctx context.Context) error {
+	command := []any{"SENTINEL", "FAILOVER", ha.Name, "COORDINATED"}[:3+f.rng.IntN(2)]
+	sentinel := f.view.Sentinels[f.rng.IntN(groupSize)]
+	reply, err := ha.Ask(sentinel, 5*time.Second, command...)
+	if err != nil {
+		reply = err
+	}
+	f.say("  %v to %s: %v", command, sentinel.Name, reply)
+	return f.linger(ctx)
+}
+
+// rollingUpgrade replaces one process at a time, sentinels first and the primary last.
+func (f *sentinelFleet) rollingUpgrade(ctx context.Context) error {
+	for _, h := range slices.Concat(f.sentinels, without(f.servers, f.primary), hosts{f.primary}) {
+		f.say("  replacing %s", h.Name)
+		h.Program.Folder = f.release
+		if err := h.Stop(); err != nil {
+			return err
+		}
+		if err := f.recover(ctx); err != nil {
+			return fmt.Errorf("after %s was replaced: %w", h.Name, err)
+		}
+	}
+	return nil
+}

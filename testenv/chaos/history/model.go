@@ -1,0 +1,84 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// Verb is a kind of request. Each belongs to one kind of object.
+type Verb string
+
+// The verbs of registers, counters, lists and pairs of registers.
+const (
+	Get  Verb = "get"  // a register or a counter
+	Set  Verb = "set"  // a register
+	Swap Verb = "swap" // sets a register, and returns its old value
+	Add  Verb = "add"  // to a counter, and returns the sum
+
+	Push  Verb = "push"  // to the tail of a list, and returns the length
+	Pop   Verb = "pop"   // from the head
+	Range Verb = "range" // returns the whole list
+
+	// The writes of a pair are transactions that return both old values. A register that was never set is "".
+	GetBoth  Verb = "get-both"
+	SetLeft  Verb = "set-left"
+	SetRight Verb = "set-right"
+	SetBoth  Verb = "set-both"
+)
+
+// Action is a verb with its argument, which reads and Pop do not have.
+type Action struct {
+	Verb  Verb
+	Value int64
+}
+
+// Writes reports whether the action can change its object.
+func (a Action) Writes() bool { return a.Verb != Get && a.Verb != Range && a.Verb != GetBoth }
+
+func (a Action) String() string {
+	if !a.Writes() || a.Verb == Pop {
+		return string(a.Verb)
+	}
+	return fmt.Sprintf("%s %d", a.Verb, a.Value)
+}
+
+// apply is the specification: what a single server that never fails would do. A state is the values of an object,
+// none while it does not exist, and is never modified.
+func (a Action) apply(state []string) (next, reply []string) {
+	value := strconv.FormatInt(a.Value, 10)
+	switch a.Verb {
+	case Get, Range:
+		return state, state
+	case Set:
+		return []string{value}, nil
+	case Swap:
+		return []string{value}, state
+	case Add:
+		var sum int64
+		if len(state) > 0 {
+			sum, _ = strconv.ParseInt(state[0], 10, 64) // the model wrote it
+		}
+		next = []string{strconv.FormatInt(sum+a.Value, 10)}
+		return next, next
+	case Push:
+		return append(slices.Clip(state), value), []string{strconv.Itoa(len(state) + 1)}
+	case Pop:
+		head := min(1, len(state))
+		return state[head:], state[:head]
+	}
+	if len(state) == 0 {
+		state = []string{"", ""}
+	}
+	switch a.Verb {
+	case GetBoth:
+		return state, state
+	case SetLeft:
+		return []string{value, state[1]}, state
+	case SetRight:
+		return []string{state[0], value}, state
+	case SetBoth:
+		return []string{value, value}, state
+	}
+	panic("BUG: no model of " + a.Verb)
+}

@@ -1,0 +1,162 @@
+package lab
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/ory/dockertest/v3/docker"
+)
+
+// Home is the working folder of a host's program. It is the host's Dir on this machine.
+const Home = "/node"
+
+// stopSecondsMax is how long a program may take to end after SIGTERM.
+const stopSecondsMax = 30
+
+// Program is what a host runs.
+type Program struct {
+	Folder string // an absolute path on this machine; empty for a program of the image
+	Name   string
+	Args   []string
+}
+
+// locate gives the program's path in the container, and what must be mounted for it. A program of this machine may be
+// a script or need shared libraries, so it sees its installation prefix and the system's folders, read-only and at
+// their usual paths.
+func (p Program) locate() (path string, mounts []string) {
+	if p.Folder == "" {
+		return filepath.Join(imagePrograms, p.Name), nil
+	}
+	folders := []string{"/bin", "/lib", "/lib64", "/usr", filepath.Dir(p.Folder), p.Folder}
+	slices.Sort(folders)
+	for _, folder := range slices.Compact(folders) {
+		if _, err := os.Stat(folder); err == nil && folder != "/" {
+			mounts = append(mounts, folder+":"+folder+":ro")
+		}
+	}
+	return filepath.Join(p.Folder, p.Name), mounts
+}
+
+// Host is an address and a folder, which outlive the containers that run there one after the other.
+type Host struct {
+	Name    string
+	IP      netip.Addr
+	Dir     string
+	Program Program // for the next start
+
+	lab       *Lab
+	container string                  // its id; empty while the host is down
+	namespace atomic.Pointer[os.File] // of the container's network; nil while the host is down
+	drops     []string                // its packet filter's rules
+}
+
+// AddHost gives a host its address and its folder. It does not start it.
+func (l *Lab) AddHost(name string, p Program) (*Host, error) {
+	l.lastIP = l.lastIP.Next()
+	h := &Host{Name: name, IP: l.lastIP, Dir: filepath.Join(l.dir, name), Program: p, lab: l}
+	l.hosts = append(l.hosts, h)
+	return h, os.MkdirAll(h.Dir, 0o755)
+}
+
+// Each does something to several hosts at once, and waits for all.
+func Each(hosts []*Host, do func(*Host) error) error {
+	errs := make([]error, len(hosts))
+	var all sync.WaitGroup
+	for i, h := range hosts {
+		all.Go(func() { errs[i] = do(h) })
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// Start runs the host's program in a new container, unless one is there.
+func (h *Host) Start() error {
+	if h.container != "" {
+		return nil
+	}
+	l := h.lab
+	path, mounts := h.Program.locate()
+	endpoint := &docker.EndpointConfig{IPAMConfig: &docker.EndpointIPAMConfig{IPv4Address: h.IP.String()}}
+	c, err := l.docker.CreateContainer(docker.CreateContainerOptions{
+		Name: l.name + "-" + h.Name,
+		Config: &docker.Config{Image: l.image, Entrypoint: []string{path}, Cmd: h.Program.Args, WorkingDir: Home,
+			Labels: l.labels(), Healthcheck: &docker.HealthConfig{Test: []string{"NONE"}}},
+		HostConfig:       &docker.HostConfig{NetworkMode: l.name, Binds: append(mounts, h.Dir+":"+Home)},
+		NetworkingConfig: &docker.NetworkingConfig{EndpointsConfig: map[string]*docker.EndpointConfig{l.name: endpoint}},
+	})
+	if err != nil {
+		return h.failed("create", err)
+	}
+	h.container = c.ID
+	if err := l.docker.StartContainer(c.ID, nil); err != nil {
+		return h.failed("start", err)
+	}
+	if c, err = l.docker.InspectContainer(c.ID); err != nil {
+		return h.failed("inspect", err)
+	}
+	if err := h.attach(c.State.Pid); err != nil {
+		return h.failed("start", errors.Join(h.Crashed(), err))
+	}
+	if len(h.drops) == 0 {
+		return nil
+	}
+	return h.filter()
+}
+
+// Crashed returns an error if the program has ended by itself, and keeps its output in the host's folder.
+func (h *Host) Crashed() error {
+	if h.container == "" {
+		return nil
+	}
+	c, err := h.lab.docker.InspectContainer(h.container)
+	if err != nil || c.State.Running {
+		return h.failed("inspect", err)
+	}
+	out, err := os.Create(filepath.Join(h.Dir, "crash"))
+	if err != nil {
+		return err
+	}
+	defer out.Close()
+	err = h.lab.docker.Logs(docker.LogsOptions{Container: h.container, OutputStream: out, ErrorStream: out,
+		Stdout: true, Stderr: true})
+	return errors.Join(fmt.Errorf("%s exited with status %d; see %s", h.Name, c.State.ExitCode, out.Name()), err)
+}
+
+// Kill ends the program with SIGKILL, and takes the host off the network.
+func (h *Host) Kill() error {
+	if h.container == "" {
+		return nil
+	}
+	if namespace := h.namespace.Swap(nil); namespace != nil {
+		namespace.Close()
+	}
+	err := h.lab.docker.RemoveContainer(docker.RemoveContainerOptions{ID: h.container, Force: true, RemoveVolumes: true})
+	if err == nil {
+		h.container = ""
+	}
+	return h.failed("remove", err)
+}
+
+// Stop is Kill after SIGTERM, and time to end in good order.
+func (h *Host) Stop() error {
+	return errors.Join(h.failed("stop", h.lab.docker.StopContainer(h.container, stopSecondsMax)), h.Kill())
+}
+
+// Pause freezes the program. Its kernel goes on accepting connections and bytes.
+func (h *Host) Pause() error { return h.failed("pause", h.lab.docker.PauseContainer(h.container)) }
+
+// Resume ends a pause.
+func (h *Host) Resume() error { return h.failed("resume", h.lab.docker.UnpauseContainer(h.container)) }
+
+func (h *Host) failed(action string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %s: %w", action, h.Name, err)
+}

@@ -1,0 +1,147 @@
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+var errDown = errors.New("the host is down")
+
+const ownNamespace = "/proc/thread-self/ns/net"
+
+// attach opens the network namespace of a container's process. The engine's process ids need not be ours, so the
+// namespace is accepted only if it is not this machine's and has the host's address.
+func (h *Host) attach(pid int) error {
+	namespace, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
+	if err != nil {
+		return err
+	}
+	theirs, err1 := namespace.Stat()
+	ours, err2 := os.Stat(ownNamespace)
+	if err = errors.Join(err1, err2); err == nil && os.SameFile(theirs, ours) {
+		err = errors.New("the container shares this machine's network")
+	}
+	if err == nil {
+		err = within(namespace, h.checkAddress)
+	}
+	if err != nil {
+		namespace.Close()
+		return err
+	}
+	h.namespace.Store(namespace)
+	return nil
+}
+
+func (h *Host) checkAddress() error {
+	addrs, err := net.InterfaceAddrs()
+	isOwn := func(a net.Addr) bool { return strings.HasPrefix(a.String(), h.IP.String()+"/") }
+	if err == nil && !slices.ContainsFunc(addrs, isOwn) {
+		err = fmt.Errorf("the container's network namespace lacks the address %v", h.IP)
+	}
+	return err
+}
+
+// within calls f on a thread that is in a network namespace. Sockets and processes that f makes on its own goroutine
+// stay there.
+func within(namespace *os.File, f func() error) error {
+	if namespace == nil {
+		return errDown
+	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	home, err := os.Open(ownNamespace)
+	if err != nil {
+		return err
+	}
+	defer home.Close()
+	if err := enter(namespace); err != nil {
+		return err
+	}
+	defer func() {
+		if err := enter(home); err != nil {
+			panic("BUG: a thread cannot leave a container's network: " + err.Error())
+		}
+	}()
+	return f()
+}
+
+func enter(namespace *os.File) error {
+	raw, err := namespace.SyscallConn() // which keeps the descriptor from being closed and reused meanwhile
+	if err != nil {
+		return err
+	}
+	var refusal error
+	err = raw.Control(func(fd uintptr) { refusal = unix.Setns(int(fd), unix.CLONE_NEWNET) })
+	return errors.Join(err, refusal)
+}
+
+// Dial connects from the host to a numeric address. Any goroutine may call it.
+func (h *Host) Dial(ctx context.Context, addr string) (conn *net.TCPConn, err error) {
+	to, err := netip.ParseAddrPort(addr) // a name would be dialed by other threads, outside the namespace
+	if err != nil {
+		return nil, err
+	}
+	err = within(h.namespace.Load(), func() error {
+		conn, err = new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
+		return err
+	})
+	return conn, err
+}
+
+// Drop silently loses every packet from some hosts to others, until Heal.
+func Drop(from, to []*Host) error { return drop(from, to, "") }
+
+// DropCalls loses the packets from some hosts to a port of others. Connections in the other direction still work.
+func DropCalls(from, to []*Host, port int) error {
+	return drop(from, to, fmt.Sprintf("tcp dport %d", port))
+}
+
+// Partition loses the packets between two sides, in both directions.
+func Partition(a, b []*Host) error { return errors.Join(Drop(a, b), Drop(b, a)) }
+
+// drop filters at the receivers, since a sender's own filter would give it an error.
+func drop(from, to []*Host, match string) error {
+	return Each(to, func(h *Host) error {
+		for _, sender := range from {
+			h.drops = append(h.drops, fmt.Sprintf("ip saddr %v %s drop;", sender.IP, match))
+		}
+		return h.filter()
+	})
+}
+
+// Heal lets every packet pass again.
+func (l *Lab) Heal() error {
+	return Each(l.hosts, func(h *Host) error {
+		if len(h.drops) == 0 {
+			return nil
+		}
+		h.drops = nil
+		return h.filter()
+	})
+}
+
+// filter replaces the rules of a running host in one transaction.
+func (h *Host) filter() error {
+	if h.container == "" {
+		return nil
+	}
+	nft := exec.Command("nft", "-f", "-")
+	nft.Stdin = strings.NewReader("table ip chaos\ndelete table ip chaos\n" +
+		"table ip chaos { chain input { type filter hook input priority 0; " + strings.Join(h.drops, " ") + " }; }\n")
+	return h.failed("filter the packets of", within(h.namespace.Load(), func() error {
+		if out, err := nft.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	}))
+}

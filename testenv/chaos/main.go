@@ -1,0 +1,146 @@
+// Command chaos runs a real fleet in containers through faults, and checks what its clients saw. docs/chaos.md says
+// how to run it and how to read the result.
+//
+// The parts know little of each other. Package lab has containers and cut links, and package history the checkers.
+// workload.go makes the requests, and trial.go is one run of any [fleet]. Only sentinels.go, faults.go and clients.go
+// know of Sentinel.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"valkey/testenv/chaos/lab"
+)
+
+// The modes of a fleet.
+const (
+	strict = "strict"
+	async  = "async"
+)
+
+type options struct {
+	dir       string
+	bin       string
+	image     string
+	valkey    string
+	from      string
+	mode      string
+	faults    string
+	minutes   float64
+	seed      uint64
+	downAfter time.Duration
+	demo      bool
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.dir, "dir", ".chaos", "where each run gets a folder for its logs and pictures")
+	flag.StringVar(&o.bin, "bin", "bin", "folder of our static valkey-server and valkey-sentinel")
+	flag.StringVar(&o.image, "image", "", "an image from `make image`, in place of -bin")
+	flag.StringVar(&o.valkey, "valkey", "", "folder of other programs to run in place of ours")
+	flag.StringVar(&o.from, "from", "", "folder of the programs that the fleet runs until its first rolling upgrade")
+	flag.StringVar(&o.mode, "mode", "", "strict or async (default strict, and async with -valkey)")
+	flag.StringVar(&o.faults, "faults", "", "only these faults, with commas between them")
+	flag.Float64Var(&o.minutes, "minutes", 5, "for how long faults begin; 0 is each fault once")
+	flag.Uint64Var(&o.seed, "seed", 1, "chooses the faults, their victims and the requests")
+	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
+	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
+	flag.Parse()
+	// A closed terminal or pipe ends the run in good order too, or its containers would stay.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	defer stop()
+	err := chaos(ctx, o)
+	switch {
+	case errors.Is(err, lab.ErrUnavailable):
+		fmt.Println("!!! SKIPPED chaos, so nothing was checked:", err)
+	case err != nil:
+		fmt.Fprintln(os.Stderr, "chaos:", err)
+		os.Exit(1)
+	}
+}
+
+func (o *options) complete() error {
+	if o.mode == "" {
+		o.mode = strict
+		if o.valkey != "" {
+			o.mode = async
+		}
+	}
+	switch {
+	case flag.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
+	case o.mode != strict && o.mode != async:
+		return fmt.Errorf("the mode is strict or async, not %q", o.mode)
+	case o.valkey != "" && (o.mode == strict || o.demo):
+		return errors.New("stock Valkey has no strict mode")
+	case o.minutes < 0:
+		return errors.New("the minutes must not be negative")
+	}
+	return nil
+}
+
+func chaos(ctx context.Context, o options) error {
+	if err := o.complete(); err != nil {
+		return err
+	}
+	if o.demo {
+		return demo(ctx, o)
+	}
+	r, err := runTrial(ctx, o)
+	if err != nil {
+		return err
+	}
+	fmt.Print(table(r))
+	return r.failure()
+}
+
+// demo runs the same partition in both modes. It also proves that the checks can fail.
+func demo(ctx context.Context, o options) error {
+	o.faults, o.minutes = isolatePrimary, 0
+	var results []*result
+	for _, o.mode = range []string{async, strict} {
+		r, err := runTrial(ctx, o)
+		if err != nil {
+			return err
+		}
+		results = append(results, r)
+	}
+	fmt.Print(table(results...))
+	lossy := results[0]
+	switch {
+	case lossy.trouble != nil:
+		return lossy.failure()
+	case len(lossy.findings.Lost) == 0 || len(lossy.verdict.Illegal) == 0:
+		return errors.New("the checks found no loss in async mode, so they prove nothing")
+	}
+	return results[1].failure()
+}
+
+// choose gives the faults that a list names, or all for an empty list.
+func choose(all []fault, list string) ([]fault, error) {
+	if list == "" {
+		return all, nil
+	}
+	var names []string
+	for _, f := range all {
+		names = append(names, f.name)
+	}
+	var chosen []fault
+	for name := range strings.SplitSeq(list, ",") {
+		i := slices.Index(names, name)
+		if i < 0 {
+			return nil, fmt.Errorf("no fault is called %q; there are %s", name, strings.Join(names, ", "))
+		}
+		chosen = append(chosen, all[i])
+	}
+	return chosen, nil
+}

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/history"
+)
+
+// kind is a kind of object, with the verbs that clients draw from. The first verb reads the whole object.
+type kind struct {
+	name  string
+	verbs []history.Verb
+}
+
+var kinds = []kind{
+	{"register", []history.Verb{history.Get, history.Get, history.Set, history.Swap}},
+	{"counter", []history.Verb{history.Get, history.Add}},
+	{"list", []history.Verb{history.Range, history.Push, history.Push, history.Pop}},
+	{"pair", []history.Verb{history.GetBoth, history.SetLeft, history.SetRight, history.SetBoth}},
+}
+
+const swapScript = "local old = redis.call('GET', KEYS[1]); redis.call('SET', KEYS[1], ARGV[1]); return old"
+
+// commands gives what a client sends for an action. Several commands are a transaction.
+func commands(object string, a history.Action) [][]any {
+	left, right := "{"+object+"}left", "{"+object+"}right" // in one hash slot
+	getBoth, setLeft, setRight := []any{"MGET", left, right}, []any{"SET", left, a.Value}, []any{"SET", right, a.Value}
+	switch a.Verb {
+	case history.Get:
+		return [][]any{{"GET", object}}
+	case history.Set:
+		return [][]any{{"SET", object, a.Value}}
+	case history.Swap:
+		return [][]any{{"EVAL", swapScript, 1, object, a.Value}}
+	case history.Add:
+		return [][]any{{"INCRBY", object, a.Value}}
+	case history.Push:
+		return [][]any{{"RPUSH", object, a.Value}}
+	case history.Pop:
+		return [][]any{{"LPOP", object}}
+	case history.Range:
+		return [][]any{{"LRANGE", object, 0, -1}}
+	case history.GetBoth:
+		return [][]any{getBoth}
+	case history.SetLeft:
+		return [][]any{getBoth, setLeft}
+	case history.SetRight:
+		return [][]any{getBoth, setRight}
+	case history.SetBoth:
+		return [][]any{getBoth, setLeft, setRight}
+	}
+	panic("BUG: no command for " + a.Verb)
+}
+
+// flatten gives a reply of either client in the model's form: without OKs, and with "" for a null among values.
+func flatten(reply any) []string {
+	items, nested := reply.([]any)
+	if !nested {
+		if text := fmt.Sprint(reply); !isNull(reply) && text != "OK" {
+			return []string{text}
+		}
+		return nil
+	}
+	var values []string
+	for _, item := range items {
+		if isNull(item) {
+			item = ""
+		}
+		values = append(values, flatten(item)...)
+	}
+	return values
+}
+
+func isNull(reply any) bool {
+	_, null := reply.(testenv.Null)
+	return null || reply == nil
+}
+
+// errNotSent marks a failure before the request could leave the client.
+var errNotSent = errors.New("not sent")
+
+// refusals are the errors that promise that nothing was executed. The checks hold the server to that.
+var refusals = []string{"READONLY", "NOSYNCREPLICAS", "LOADING", "MASTERDOWN", "EXECABORT"}
+
+func outcome(err error) history.Outcome {
+	if err == nil {
+		return history.Acknowledged
+	}
+	code, _, _ := strings.Cut(err.Error(), " ")
+	if errors.Is(err, errNotSent) || slices.Contains(refusals, code) {
+		return history.Refused
+	}
+	return history.Unknown
+}

@@ -1,0 +1,194 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"valkey/testenv/chaos/history"
+)
+
+const (
+	objectCheckMax = 20 * time.Second
+	checkMax       = 5 * time.Minute
+	picturesMax    = 4
+)
+
+// result is what a trial found.
+type result struct {
+	title, dir string
+	faults     int
+	trouble    error // a stall, a crash, or a failure of the lab
+	outcomes   map[history.Outcome]int
+	tracked    int // acknowledged writes to the journal, whose loss is counted
+	outage     time.Duration
+	outageEnd  time.Duration
+	audited    bool // false if the final state could not be read
+	findings   history.Findings
+	verdict    history.Verdict
+}
+
+// judge checks the records of a workload, and leaves the evidence in the run's folder.
+func (r *result) judge(ctx context.Context, w *workload, final []int64, readable bool) error {
+	var operations []history.Operation
+	var journal history.Journal
+	for _, c := range w.clients {
+		operations = append(operations, c.operations...)
+		journal.Writes = append(journal.Writes, c.journal.Writes...)
+		journal.Lookups = append(journal.Lookups, c.journal.Lookups...)
+	}
+	r.tally(operations, journal, w.from, w.until)
+	if r.audited = readable; readable {
+		r.findings = journal.Audit(final)
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkMax)
+	defer cancel()
+	r.verdict = history.Check(ctx, operations, objectCheckMax)
+	return errors.Join(r.draw(operations), os.WriteFile(filepath.Join(r.dir, "anomalies"), r.anomalies(), 0o644))
+}
+
+// tally counts the outcomes, and finds the longest time in which no write was acknowledged.
+func (r *result) tally(operations []history.Operation, j history.Journal, from, until time.Duration) {
+	r.outcomes = map[history.Outcome]int{}
+	moments := []time.Duration{from, until}
+	count := func(s history.Span, write bool) {
+		r.outcomes[s.Outcome]++
+		if write && s.Outcome == history.Acknowledged && s.Return < until {
+			moments = append(moments, s.Return)
+		}
+	}
+	for _, o := range operations {
+		count(o.Span, o.Action.Writes())
+	}
+	for _, w := range j.Writes {
+		count(w.Span, true)
+		if w.Outcome == history.Acknowledged {
+			r.tracked++
+		}
+	}
+	for _, l := range j.Lookups {
+		count(l.Span, false)
+	}
+	slices.Sort(moments)
+	for i, at := range moments[1:] {
+		if gap := at - moments[i]; gap > r.outage {
+			r.outage, r.outageEnd = gap, at
+		}
+	}
+}
+
+// draw leaves pictures of the first objects that did not pass, or of one that did.
+func (r *result) draw(operations []history.Operation) error {
+	objects := slices.Concat(r.verdict.Illegal, r.verdict.Undecided)
+	if len(objects) == 0 && len(operations) > 0 {
+		objects = []string{objectName(kinds[0], r.outageEnd)}
+	}
+	for _, object := range objects[:min(len(objects), picturesMax)] {
+		var page bytes.Buffer
+		if err := history.Draw(&page, operations, object, objectCheckMax); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(r.dir, object+".html"), page.Bytes(), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// anomalies lists every finding, with the seconds of the timeline.
+func (r *result) anomalies() []byte {
+	var b bytes.Buffer
+	list := func(what string, s history.Span, n int64) {
+		fmt.Fprintf(&b, "%s: number %d, client %d, from %.3f s to %.3f s\n", what, n, s.Client, s.Call.Seconds(),
+			s.Return.Seconds())
+	}
+	for _, w := range r.findings.Lost {
+		list("lost write", w.Span, w.Number)
+	}
+	for _, l := range r.findings.Stale {
+		list("stale read", l.Span, l.Number)
+	}
+	for _, l := range r.findings.Undone {
+		list("undone read", l.Span, l.Number)
+	}
+	for _, n := range r.findings.Phantoms {
+		fmt.Fprintf(&b, "refused write that took effect: number %d\n", n)
+	}
+	for _, object := range r.verdict.Illegal {
+		fmt.Fprintf(&b, "not linearizable: %s\n", object)
+	}
+	for _, object := range r.verdict.Undecided {
+		fmt.Fprintf(&b, "undecided, the check ran out of time: %s\n", object)
+	}
+	return b.Bytes()
+}
+
+// word is the verdict. Only "pass" is one.
+func (r *result) word() string {
+	f := r.findings
+	switch {
+	case len(f.Lost)+len(f.Stale)+len(f.Undone)+len(f.Phantoms)+len(r.verdict.Illegal) > 0:
+		return "VIOLATION"
+	case r.trouble != nil:
+		return "INCOMPLETE"
+	case len(r.verdict.Undecided) > 0:
+		return "UNDECIDED"
+	}
+	return "pass"
+}
+
+func (r *result) failure() error {
+	if r.word() == "pass" {
+		return nil
+	}
+	return errors.Join(fmt.Errorf("%s: %s; the evidence is in %s", r.title, r.word(), r.dir), r.trouble)
+}
+
+// rows are the names and values of the result's column.
+func (r *result) rows() [][2]string {
+	audit := func(n int) string {
+		if !r.audited {
+			return "not checked"
+		}
+		return fmt.Sprint(n)
+	}
+	return [][2]string{
+		{"", r.title},
+		{"faults", fmt.Sprint(r.faults)},
+		{"operations acknowledged", fmt.Sprint(r.outcomes[history.Acknowledged])},
+		{"operations refused or not sent", fmt.Sprint(r.outcomes[history.Refused])},
+		{"operations of unknown outcome", fmt.Sprint(r.outcomes[history.Unknown])},
+		{"acknowledged writes lost", fmt.Sprintf("%s of %d tracked", audit(len(r.findings.Lost)), r.tracked)},
+		{"refused writes that took effect", audit(len(r.findings.Phantoms))},
+		{"stale reads", audit(len(r.findings.Stale))},
+		{"undone reads", audit(len(r.findings.Undone))},
+		{"histories linearizable", fmt.Sprint(r.verdict.Linearizable)},
+		{"histories not linearizable", fmt.Sprint(len(r.verdict.Illegal))},
+		{"histories undecided in time", fmt.Sprint(len(r.verdict.Undecided))},
+		{"longest time without a writable primary", fmt.Sprintf("%.1f s, until %.0f s", r.outage.Seconds(),
+			r.outageEnd.Seconds())},
+		{"verdict", r.word()},
+	}
+}
+
+// table has a column for each result.
+func table(results ...*result) string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
+	for i, row := range results[0].rows() {
+		fmt.Fprint(w, "\n", row[0])
+		for _, r := range results {
+			fmt.Fprint(w, "\t", r.rows()[i][1])
+		}
+	}
+	fmt.Fprintln(w)
+	_ = w.Flush() // a Builder takes everything
+	return b.String()
+}

@@ -1,0 +1,176 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+const (
+	serverPort   = 6379
+	sentinelPort = 26379
+	groupSize    = 3 // of the servers, and of the sentinels
+
+	serverProgram   = "valkey-server"
+	sentinelProgram = "valkey-sentinel"
+	configFile      = "node.conf"
+	dataFolder      = "data"
+)
+
+// sentinelFleet is a primary, two replicas, three sentinels and two hosts for clients, each in its own container.
+type sentinelFleet struct {
+	*trial
+	servers, sentinels []*lab.Host
+	// near is the client host that partitions leave with the primary, and far the one on the other side.
+	near, far *lab.Host
+	release   string    // the folder of the programs that an upgrade installs; empty for the image's
+	view      ha.Fleet  // asks each node from its own host, so that no partition is in the way
+	primary   *lab.Host // when the fleet was last whole
+}
+
+func (f *sentinelFleet) create() (err error) {
+	switch {
+	case f.image != "":
+		err = f.lab.UseImage(f.image)
+	case f.valkey != "":
+		err = f.lab.BuildImage()
+	default:
+		err = f.lab.BuildImage(filepath.Join(f.bin, serverProgram), filepath.Join(f.bin, sentinelProgram))
+	}
+	if err != nil {
+		return err
+	}
+	first, err1 := programFolder(cmp.Or(f.from, f.valkey))
+	f.release, err = programFolder(f.valkey)
+	if err := cmp.Or(err1, err); err != nil {
+		return err
+	}
+	var errs []error
+	add := func(name, program string, args ...string) *lab.Host {
+		h, err := f.lab.AddHost(name, lab.Program{Folder: first, Name: program, Args: args})
+		errs = append(errs, err)
+		return h
+	}
+	f.view.Options.Strict = f.mode == strict
+	config := filepath.Join(lab.Home, configFile)
+	for i := range groupSize {
+		server := add(fmt.Sprintf("server-%d", i+1), serverProgram, config)
+		sentinel := add(fmt.Sprintf("sentinel-%d", i+1), sentinelProgram, config)
+		f.servers, f.sentinels = append(f.servers, server), append(f.sentinels, sentinel)
+		f.view.Servers = append(f.view.Servers, node(server, serverPort))
+		f.view.Sentinels = append(f.view.Sentinels, node(sentinel, sentinelPort))
+		errs = append(errs, f.configureServer(server), f.configureSentinel(sentinel))
+	}
+	// A container needs a process. An idle server without a port is one that every image has.
+	idle := []string{"--port", "0", "--unixsocket", "/idle.sock", "--save", "", "--hz", "1"}
+	f.near, f.far = add("clients-near", serverProgram, idle...), add("clients-far", serverProgram, idle...)
+	return errors.Join(errs...)
+}
+
+// programFolder makes a folder absolute, and checks that it has both programs.
+func programFolder(folder string) (string, error) {
+	if folder == "" {
+		return "", nil
+	}
+	for _, name := range []string{serverProgram, sentinelProgram} {
+		if _, err := os.Stat(filepath.Join(folder, name)); err != nil {
+			return "", err
+		}
+	}
+	return filepath.Abs(folder)
+}
+
+func address(h *lab.Host, port uint16) string { return netip.AddrPortFrom(h.IP, port).String() }
+
+func node(h *lab.Host, port uint16) *ha.Node {
+	addr := address(h, port)
+	return &ha.Node{Name: h.Name, Addr: addr, Dial: func(limit time.Duration) (*testenv.Client, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), limit)
+		defer cancel()
+		conn, err := h.Dial(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		return testenv.NewClient(conn), nil
+	}}
+}
+
+// configureServer syncs every write in both modes: strict mode needs that to survive the death of all servers.
+func (f *sentinelFleet) configureServer(h *lab.Host) error {
+	text := "save \"\"\nappendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n"
+	if f.mode == strict {
+		text += "min-sync-replicas 1\n"
+	}
+	if first := f.servers[0]; h != first {
+		text += fmt.Sprintf("replicaof %v %d\n", first.IP, serverPort)
+	}
+	return configure(h, serverPort, text)
+}
+
+func (f *sentinelFleet) configureSentinel(h *lab.Host) error {
+	return configure(h, sentinelPort, fmt.Sprintf("sentinel monitor %[1]s %[2]v %[3]d 2\n"+
+		"sentinel down-after-milliseconds %[1]s %[4]d\nsentinel failover-timeout %[1]s 10000\n",
+		ha.Name, cmp.Or(f.primary, f.servers[0]).IP, serverPort, f.downAfter.Milliseconds()))
+}
+
+func configure(h *lab.Host, port int, text string) error {
+	text = fmt.Sprintf("port %d\nprotected-mode no\ndir %s\nlogfile %s\n%s", port, filepath.Join(lab.Home, dataFolder),
+		filepath.Join(lab.Home, "log"), text)
+	return errors.Join(os.WriteFile(filepath.Join(h.Dir, configFile), []byte(text), 0o644), eraseData(h))
+}
+
+func eraseData(h *lab.Host) error {
+	data := filepath.Join(h.Dir, dataFolder)
+	return errors.Join(os.RemoveAll(data), os.Mkdir(data, 0o755))
+}
+
+func (f *sentinelFleet) all() []*lab.Host {
+	return slices.Concat(f.servers, f.sentinels, []*lab.Host{f.near, f.far})
+}
+
+func (f *sentinelFleet) repair() error { return lab.Each(f.all(), (*lab.Host).Start) }
+
+func (f *sentinelFleet) crashed() error { return lab.Each(f.all(), (*lab.Host).Crashed) }
+
+func (f *sentinelFleet) whole() error {
+	primary, err := f.view.Healthy()
+	if err == nil {
+		f.primary = f.servers[slices.Index(f.view.Servers, primary)]
+	}
+	return err
+}
+
+// leader is the sentinel that leads the group. Stock sentinels have none between failovers, so any stands in.
+func (f *sentinelFleet) leader() *lab.Host {
+	substitute := f.pick(f.sentinels) // drawn in any case, so that later choices do not depend on the answer
+	if n, known := f.view.Leader(); known {
+		return f.sentinels[slices.Index(f.view.Sentinels, n)]
+	}
+	return substitute
+}
+
+// awaitFailover waits until a sentinel names another primary, and the far clients write.
+func (f *sentinelFleet) awaitFailover(ctx context.Context) error {
+	err := f.await(ctx, "a sentinel names a new primary", func() error {
+		for _, s := range f.view.Sentinels {
+			if n, err := f.view.Primary(s, pollEvery); err == nil && n.Name != f.primary.Name {
+				return nil
+			}
+		}
+		return errors.New("none does")
+	})
+	if err != nil {
+		return err
+	}
+	return f.awaitWrites(ctx, f.far)
+}

@@ -1,0 +1,208 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"time"
+
+	"valkey/testenv/chaos/lab"
+)
+
+const (
+	// recoveryMax is how long a fleet may take to serve again, or to become whole. Longer is a stall.
+	recoveryMax = 90 * time.Second
+	pollEvery   = 100 * time.Millisecond
+	// calm is the time of undisturbed requests before each fault.
+	calm = time.Second
+)
+
+// fleet is a deployment under test.
+type fleet interface {
+	// faults are those that the deployment promises to survive without an operator, one at a time.
+	faults() []fault
+	// repair starts every process that is down, or all of them the first time.
+	repair() error
+	// whole says why the fleet cannot take the next fault yet.
+	whole() error
+	// crashed says which process has ended by itself.
+	crashed() error
+	// clients are new clients, on hosts that faults put on different sides.
+	clients() ([]*client, error)
+}
+
+// fault breaks something, and returns when the damage has lasted long enough. The trial then repairs it.
+type fault struct {
+	name   string
+	inject func(context.Context) error
+}
+
+// trial is one run of one fleet.
+type trial struct {
+	options
+	lab   *lab.Lab
+	fleet fleet
+	load  *workload
+	rng   *rand.Rand
+	began time.Time
+	log   io.Writer
+}
+
+// runTrial returns an error only if there is nothing to judge. A stall or a crash is part of the result.
+func runTrial(ctx context.Context, o options) (r *result, err error) {
+	r = &result{title: o.mode}
+	if o.valkey != "" {
+		r.title = "stock"
+	}
+	r.dir = filepath.Join(o.dir, fmt.Sprintf("%s-%s-%d", time.Now().Format("20060102-150405"), r.title, o.seed))
+	t := &trial{options: o, rng: rand.New(rand.NewPCG(o.seed, 0)), began: time.Now()}
+	sentinels := &sentinelFleet{trial: t}
+	t.fleet = sentinels
+	faults, err := choose(t.fleet.faults(), o.faults)
+	if err != nil {
+		return nil, err
+	}
+	if t.lab, err = lab.Open(r.dir); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, t.lab.Close()) }()
+	if err := sentinels.create(); err != nil {
+		return nil, err
+	}
+	log, err := os.Create(filepath.Join(r.dir, "timeline"))
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	t.log = io.MultiWriter(log, os.Stdout)
+	t.say("starting a fleet: %s, seed %d, logs in %s", r.title, o.seed, r.dir)
+	return r, t.run(ctx, faults, r)
+}
+
+func (t *trial) run(ctx context.Context, faults []fault, r *result) error {
+	if err := t.recover(ctx); err != nil {
+		return err
+	}
+	clients, err := t.fleet.clients()
+	if err != nil {
+		return err
+	}
+	t.load = startWorkload(clients, t.seed, t.began)
+	defer t.load.close()
+	r.trouble = t.disturb(ctx, faults, r)
+	t.load.stop()
+	if ctx.Err() != nil {
+		return errors.New("interrupted, so nothing was checked")
+	}
+	t.say("reading the final state")
+	final, err := t.readBack(ctx)
+	r.trouble = errors.Join(r.trouble, err)
+	t.say("checking the history")
+	return r.judge(ctx, t.load, final, err == nil)
+}
+
+// disturb deals the faults like a shuffled deck, so that even a short run has many kinds.
+func (t *trial) disturb(ctx context.Context, faults []fault, r *result) error {
+	end := time.Now().Add(time.Duration(t.minutes * float64(time.Minute)))
+	for {
+		for _, i := range t.rng.Perm(len(faults)) {
+			if err := pause(ctx, calm); err != nil {
+				return err
+			}
+			r.faults++
+			t.say("fault %d: %s (%d operations acknowledged so far)", r.faults, faults[i].name, t.load.acknowledged.Load())
+			err := cmp.Or(faults[i].inject(ctx), t.fleet.crashed())
+			if err == nil {
+				err = t.recover(ctx)
+			}
+			if err != nil {
+				t.say("  %v", err)
+				return fmt.Errorf("fault %d, %s: %w", r.faults, faults[i].name, err)
+			}
+			if t.minutes > 0 && time.Now().After(end) {
+				return nil
+			}
+		}
+		if t.minutes == 0 {
+			return nil
+		}
+	}
+}
+
+// recover undoes every fault, and waits until the fleet is whole and all its clients write.
+func (t *trial) recover(ctx context.Context) error {
+	if err := errors.Join(t.lab.Heal(), t.fleet.repair()); err != nil {
+		return err
+	}
+	if t.load == nil {
+		return t.await(ctx, "the fleet is whole", t.fleet.whole)
+	}
+	t.say("  repaired")
+	if err := t.await(ctx, "the fleet is whole", t.fleet.whole); err != nil {
+		return err
+	}
+	return t.awaitWrites(ctx)
+}
+
+// readBack repairs what a failed fault has left, since the history up to a stall is still worth checking.
+func (t *trial) readBack(ctx context.Context) (journal []int64, err error) {
+	if err := errors.Join(t.lab.Heal(), t.fleet.repair()); err != nil {
+		return nil, err
+	}
+	err = t.await(ctx, "the final state is read", func() (err error) {
+		if err = t.fleet.whole(); err == nil {
+			journal, err = t.load.readBack()
+		}
+		return err
+	})
+	return journal, err
+}
+
+// awaitWrites waits until a write that begins from now on is acknowledged to a client on one of the hosts, or on any.
+func (t *trial) awaitWrites(ctx context.Context, hosts ...*lab.Host) error {
+	from := time.Since(t.began)
+	return t.await(ctx, "writes are acknowledged", func() error {
+		if !t.load.wroteSince(from, hosts) {
+			return errors.New("none is")
+		}
+		return nil
+	})
+}
+
+// await polls until obstacle returns nil.
+func (t *trial) await(ctx context.Context, goal string, obstacle func() error) error {
+	for end := time.Now().Add(recoveryMax); ; {
+		err := obstacle()
+		if err == nil {
+			t.say("  %s", goal)
+			return nil
+		}
+		if time.Now().After(end) {
+			return errors.Join(fmt.Errorf("stall: waited %v until %s: %w", recoveryMax, goal, err), t.fleet.crashed())
+		}
+		if err := pause(ctx, pollEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// say adds a line to the timeline. The wall clock matches the logs, and the seconds match the history.
+func (t *trial) say(format string, args ...any) {
+	fmt.Fprintf(t.log, "%s %7.1f s  %s\n", time.Now().UTC().Format("15:04:05.000"), time.Since(t.began).Seconds(),
+		fmt.Sprintf(format, args...))
+}
+
+// pause waits unless ctx ends first.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

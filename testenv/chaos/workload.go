@@ -1,0 +1,182 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"valkey/testenv/chaos/history"
+	"valkey/testenv/chaos/lab"
+)
+
+const (
+	// objectLife is how long all clients share one object of each kind. Short histories with few unknown outcomes
+	// keep the search quick, which is exponential in the latter.
+	objectLife = 2 * time.Second
+	// thinkMax and backOff are a client's pauses after a success and after a failure.
+	thinkMax = 10 * time.Millisecond
+	backOff  = 20 * time.Millisecond
+
+	journalKey = "journal"
+	scanCount  = 10_000
+)
+
+// session is a client's way to the fleet. It sends each request at most once; several commands are a transaction.
+type session interface {
+	do(commands ...[]any) (any, error)
+	close()
+}
+
+// client makes one request after the other, and records them.
+type client struct {
+	session
+	host *lab.Host
+
+	id         int
+	operations []history.Operation
+	journal    history.Journal
+	wrote      atomic.Int64 // the call, as a time.Duration, of its last acknowledged write to the journal
+}
+
+// workload is the clients of a run. Their records may be read once it has stopped.
+type workload struct {
+	clients      []*client
+	began        time.Time
+	from, until  time.Duration
+	numbers      atomic.Int64 // makes every written value unique
+	newest       atomic.Int64 // the journal's number that was acknowledged last
+	acknowledged atomic.Int64
+	stop         func()
+}
+
+func startWorkload(clients []*client, seed uint64, began time.Time) *workload {
+	w := &workload{clients: clients, began: began, from: time.Since(began)}
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	for i, c := range clients {
+		c.id = i
+		running.Go(func() { w.drive(ctx, c, rand.New(rand.NewPCG(seed, uint64(i+1)))) }) // until stop
+	}
+	w.stop = func() {
+		w.until = time.Since(began)
+		cancel()
+		running.Wait()
+	}
+	return w
+}
+
+func (w *workload) close() {
+	for _, c := range w.clients {
+		c.close()
+	}
+}
+
+func (w *workload) drive(ctx context.Context, c *client, rng *rand.Rand) {
+	for {
+		var err error
+		switch i := rng.IntN(len(kinds) + 2); i {
+		case len(kinds):
+			err = w.addToJournal(c)
+		case len(kinds) + 1:
+			err = w.lookUp(c)
+		default:
+			verbs := kinds[i].verbs
+			action := history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: w.numbers.Add(1)}
+			err = w.operate(c, objectName(kinds[i], time.Since(w.began)), action)
+		}
+		think := time.Duration(rng.Int64N(int64(thinkMax)))
+		if err != nil {
+			think = backOff
+		}
+		if pause(ctx, think) != nil {
+			return
+		}
+	}
+}
+
+func objectName(k kind, at time.Duration) string {
+	return fmt.Sprintf("%s-%04d", k.name, at.Truncate(objectLife)/time.Second)
+}
+
+func (w *workload) request(c *client, commands ...[]any) (history.Span, []string, error) {
+	span := history.Span{Client: c.id, Call: time.Since(w.began)}
+	reply, err := c.do(commands...)
+	span.Return, span.Outcome = time.Since(w.began), outcome(err)
+	if err != nil {
+		return span, nil, err
+	}
+	w.acknowledged.Add(1)
+	return span, flatten(reply), nil
+}
+
+func (w *workload) operate(c *client, object string, a history.Action) error {
+	span, reply, err := w.request(c, commands(object, a)...)
+	c.operations = append(c.operations, history.Operation{Span: span, Object: object, Action: a, Reply: reply})
+	return err
+}
+
+func (w *workload) addToJournal(c *client) error {
+	n := w.numbers.Add(1)
+	span, _, err := w.request(c, []any{"SADD", journalKey, n})
+	c.journal.Writes = append(c.journal.Writes, history.Write{Span: span, Number: n})
+	if err == nil {
+		w.newest.Store(n)
+		c.wrote.Store(int64(span.Call))
+	}
+	return err
+}
+
+// lookUp asks for the write that a stale server is most likely to lack.
+func (w *workload) lookUp(c *client) error {
+	n := w.newest.Load()
+	span, reply, err := w.request(c, []any{"SISMEMBER", journalKey, n})
+	found := slices.Equal(reply, []string{"1"})
+	c.journal.Lookups = append(c.journal.Lookups, history.Lookup{Span: span, Number: n, Found: found})
+	return err
+}
+
+// wroteSince reports whether a client on one of the hosts, or on any if none is named, has written since a moment.
+func (w *workload) wroteSince(from time.Duration, hosts []*lab.Host) bool {
+	return slices.ContainsFunc(w.clients, func(c *client) bool {
+		return time.Duration(c.wrote.Load()) > from && (len(hosts) == 0 || slices.Contains(hosts, c.host))
+	})
+}
+
+// readBack ends every object's history with a read, so that a write which is lost long after it shows too. It returns
+// the journal's numbers.
+func (w *workload) readBack() ([]int64, error) {
+	c := w.clients[len(w.clients)-1]
+	for at := w.from; at < w.until+2*objectLife; at += objectLife {
+		for _, k := range kinds {
+			if err := w.operate(c, objectName(k, at), history.Action{Verb: k.verbs[0]}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	var numbers []int64
+	for cursor := "0"; ; {
+		reply, err := c.do([]any{"SSCAN", journalKey, cursor, "COUNT", scanCount})
+		if err != nil {
+			return nil, err
+		}
+		page := flatten(reply)
+		if len(page) == 0 {
+			return nil, fmt.Errorf("SSCAN answers %v", reply)
+		}
+		for _, member := range page[1:] {
+			n, err := strconv.ParseInt(member, 10, 64)
+			if err != nil {
+				return nil, fmt.Errorf("a member of the journal: %w", err)
+			}
+			numbers = append(numbers, n)
+		}
+		if cursor = page[0]; cursor == "0" {
+			return numbers, nil
+		}
+	}
+}
