@@ -15,6 +15,10 @@ FUZZTIME  ?= 20000x
 SEEDS     ?= 200
 SEED      ?= 1
 FAULTS    ?=
+MINUTES   ?= 5
+MODE      ?=
+FROM      ?=
+STRICT    ?=
 COUNT     ?= 10
 BENCH     ?= .
 BASE      ?=
@@ -155,12 +159,12 @@ bench: build ## Go benchmarks, then the server under load, beside another one wh
 	go run ./testenv/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
-FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) $(ARGS)
+FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
 
 .PHONY: fleet-tool up down status failover-demo
 fleet-tool:
 	@go build -v -o /dev/null ./testenv/fleet $(PROGRESS)
-up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas and three sentinels here, in .fleet/
+up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas and three sentinels here, in .fleet/ (STRICT=1: in strict mode)
 	@$(FLEET) up
 status: ## say who is what in the fleet
 	@$(FLEET) status
@@ -168,6 +172,14 @@ failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary und
 	@$(FLEET) failover-demo
 down: ## stop the fleet; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down
+
+CHAOS := go run ./testenv/chaos -seed $(SEED)
+
+.PHONY: chaos partition-demo
+chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history checked (MINUTES=5 SEED=1 MODE=strict|async, VALKEY=<folder>)
+	@$(CHAOS) -minutes $(MINUTES) -mode '$(MODE)' -faults '$(FAULTS)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
+partition-demo: build ## cut a primary off with its clients: async mode loses writes, strict mode none; needs root and Docker
+	@$(CHAOS) -demo $(ARGS)
 
 .PHONY: bench-ha
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")

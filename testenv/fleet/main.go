@@ -37,6 +37,7 @@ func main() {
 	flag.StringVar(&o.bin, "bin", "bin", "folder of valkey-server and valkey-sentinel")
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
 	flag.IntVar(&o.port, "port", 6479, "port of the first server; the first free ones from there on are taken")
+	flag.BoolVar(&o.strict, "strict", false, "a new fleet runs in strict mode, which loses no acknowledged write")
 	flag.BoolVar(&o.clean, "clean", false, "down: remove the folder too")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -59,6 +60,7 @@ type options struct {
 	dir, bin  string
 	downAfter time.Duration
 	port      int
+	strict    bool
 	clean     bool
 }
 
@@ -66,10 +68,14 @@ type options struct {
 func bring(ctx context.Context, o options) (*ha.Fleet, *ha.Node, error) {
 	f, err := ha.Open(o.dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		f, err = ha.Create(o.dir, ha.Options{Servers: o.bin, Sentinels: o.bin, DownAfter: o.downAfter, Port: o.port})
+		f, err = ha.Create(o.dir, ha.Options{Servers: o.bin, Sentinels: o.bin, DownAfter: o.downAfter, Port: o.port,
+			Strict: o.strict})
 	}
 	if err != nil {
 		return nil, nil, err
+	}
+	if o.strict && !f.Options.Strict {
+		return nil, nil, fmt.Errorf("the fleet in %s is not strict; `make down ARGS=-clean` removes it, with its data", f.Dir)
 	}
 	for _, n := range f.All() {
 		if f.Alive(n) {
@@ -153,6 +159,9 @@ func topology(f *ha.Fleet) {
 		case info["role"] == "master":
 			fmt.Printf("  %-10s  %s  primary, %s replicas, offset %s (version %s)\n", n.Name, n.Addr,
 				info["connected_slaves"], info["master_repl_offset"], info["valkey_version"])
+			if minimum := info["min_sync_replicas"]; minimum != "" {
+				fmt.Printf("  %-10s  strict mode: min-sync-replicas %s, %s\n", "", minimum, info["sync_state"])
+			}
 		default:
 			fmt.Printf("  %-10s  %s  replica of port %s, link %s, offset %s\n", n.Name, n.Addr, info["master_port"],
 				info["master_link_status"], info["slave_repl_offset"])
