@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"valkey/testenv"
 )
 
 const (
@@ -32,6 +34,16 @@ type load struct {
 	clients  int
 	pipeline int
 	keys     int
+	firstKey int // the keys are numbered from here
+	wait     int // replicas that a WAIT after each command asks for; with 0 there is no WAIT
+}
+
+// batchReply is the bytes of the replies to one batch.
+func (l *load) batchReply() int {
+	if l.wait > 0 {
+		return l.pipeline * (l.command.reply + len(":2\r\n"))
+	}
+	return l.pipeline * l.command.reply
 }
 
 // command is what a load sends again and again.
@@ -99,6 +111,9 @@ func newClient(l *load) (*client, error) {
 		}
 	}
 	request, digits := l.command.request()
+	if l.wait > 0 {
+		request = testenv.AppendCommand(request, "WAIT", l.wait, 0)
+	}
 	for range l.pipeline {
 		if digits >= 0 {
 			c.digits = append(c.digits, len(c.request)+digits)
@@ -137,7 +152,7 @@ func (c *client) send(l *load, next func() int) error {
 	for _, at := range c.digits {
 		setDigits(c.request[at:], next())
 	}
-	c.left, c.sentAt = l.pipeline*l.command.reply, time.Now()
+	c.left, c.sentAt = l.batchReply(), time.Now()
 	if n, err := syscall.Write(c.fd, c.request); n != len(c.request) {
 		return fmt.Errorf("wrote %d bytes of a batch of %d (%w)", n, len(c.request), err)
 	}
@@ -153,7 +168,7 @@ func (c *client) receive(l *load, buf []byte) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	fresh := c.left == l.pipeline*l.command.reply
+	fresh := c.left == l.batchReply()
 	if c.left -= n; n == 0 || c.left < 0 || fresh && buf[0] == '-' {
 		return false, fmt.Errorf("the server answered %q", buf[:min(n, 100)])
 	}
@@ -163,7 +178,8 @@ func (c *client) receive(l *load, buf []byte) (bool, error) {
 // run keeps every client busy for a time.
 func (l *load) run(d time.Duration) (*result, error) {
 	rng := rand.New(rand.NewPCG(seed, uint64(l.pipeline)))
-	return l.drive(func(elapsed time.Duration, _ int) bool { return elapsed < d }, func() int { return rng.IntN(l.keys) })
+	next := func() int { return l.firstKey + rng.IntN(l.keys) }
+	return l.drive(func(elapsed time.Duration, _ int) bool { return elapsed < d }, next)
 }
 
 // drive sends batches while more says so, then waits for what is on the way.

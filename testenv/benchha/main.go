@@ -33,7 +33,7 @@ func main() {
 	flag.StringVar(&o.theirs, "theirs", "", "folder of others to compare with")
 	flag.IntVar(&o.rounds, "n", 20, "failures of each kind")
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which a sentinel finds a server down")
-	flag.StringVar(&o.only, "only", "crash,leader,manual,coordinated,discovery,idle", "what to measure")
+	flag.StringVar(&o.only, "only", strings.Join(kinds, ","), "what to measure; strict is every kind of that mode")
 	flag.DurationVar(&o.idle, "idle", 30*time.Second, "how long to watch idle sentinels")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -52,7 +52,11 @@ type side struct {
 }
 
 // kinds are what can be measured, in order.
-var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle"}
+var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle",
+	strictPrefix + "crash", strictPrefix + "replica", strictPrefix + "hung-replica", strictPrefix + "coordinated"}
+
+// strictPrefix marks the kinds that run in strict mode, which only our programs have.
+const strictPrefix = "strict-"
 
 func bench(ctx context.Context, o options) error {
 	if o.rounds < 1 {
@@ -60,12 +64,13 @@ func bench(ctx context.Context, o options) error {
 	}
 	only := strings.Split(o.only, ",")
 	for _, k := range only {
-		if !slices.Contains(kinds, k) {
+		if !slices.Contains(kinds, k) && k != "strict" {
 			return fmt.Errorf("nothing is called %s; there are %s", k, strings.Join(kinds, ", "))
 		}
 	}
 	for _, kind := range kinds {
-		if !slices.Contains(only, kind) {
+		mode, _, _ := strings.Cut(kind, "-")
+		if !slices.Contains(only, kind) && !slices.Contains(only, mode) {
 			continue
 		}
 		if err := compare(ctx, o, kind); err != nil {
@@ -79,7 +84,8 @@ func bench(ctx context.Context, o options) error {
 func compare(ctx context.Context, o options, kind string) error {
 	sides := []*side{{name: "ours", figures: map[string][]float64{}}}
 	bins := []string{o.ours}
-	if o.theirs != "" {
+	failure, strict := strings.CutPrefix(kind, strictPrefix)
+	if o.theirs != "" && !strict {
 		sides, bins = append(sides, &side{name: "theirs", figures: map[string][]float64{}}), append(bins, o.theirs)
 	}
 	for i, s := range sides {
@@ -87,7 +93,8 @@ func compare(ctx context.Context, o options, kind string) error {
 		if err != nil {
 			return err
 		}
-		s.fleet, err = ha.Create(dir, ha.Options{Servers: bins[i], Sentinels: bins[i], DownAfter: o.downAfter})
+		s.fleet, err = ha.Create(dir, ha.Options{Servers: bins[i], Sentinels: bins[i], DownAfter: o.downAfter,
+			Strict: strict})
 		if err != nil {
 			return err
 		}
@@ -110,13 +117,17 @@ func compare(ctx context.Context, o options, kind string) error {
 		for i := range sides {
 			s := sides[(i+n)%len(sides)] // who goes first alternates
 			var err error
-			switch kind {
+			switch failure {
+			case "replica":
+				err = s.loseReplica(ctx, syscall.SIGKILL)
+			case "hung-replica":
+				err = s.loseReplica(ctx, syscall.SIGSTOP)
 			case "discovery":
 				err = s.discovery(ctx)
 			case "idle":
 				err = s.idle(ctx, o.idle)
 			default:
-				err = s.round(ctx, o, kind, n)
+				err = s.round(ctx, o, failure, n)
 			}
 			if err != nil {
 				return fmt.Errorf("%s: %w\n%s", s.name, err, logs(s.fleet))
@@ -150,7 +161,7 @@ func report(kind string, sides []*side) {
 	}
 	slices.Sort(rows)
 	for _, row := range rows {
-		fmt.Printf("%-12s %-36s", kind, row)
+		fmt.Printf("%-20s %-36s", kind, row)
 		for _, s := range sides {
 			v := slices.Sorted(slices.Values(s.figures[row]))
 			fmt.Printf("  %s %9.1f (worst %.1f, n=%d)", s.name, (v[(len(v)-1)/2]+v[len(v)/2])/2, worst(row, v), len(v))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -93,6 +94,49 @@ func (s *side) round(ctx context.Context, o options, kind string, n int) error {
 		}
 	}
 	return nil
+}
+
+// loseReplica measures how long writes wait for a replica that is gone. SIGKILL closes its connection, and SIGSTOP
+// leaves it silent, as the death of its machine would.
+func (s *side) loseReplica(ctx context.Context, signal syscall.Signal) error {
+	f := s.fleet
+	primary, err := s.healthy(ctx)
+	if err != nil {
+		return err
+	}
+	victim := f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)]
+	w, err := f.StartWriter(primary)
+	if err != nil {
+		return err
+	}
+	stop := sync.OnceFunc(w.Stop)
+	defer stop()
+	if err := pause(ctx, warmUp); err != nil {
+		return err
+	}
+	at := time.Now()
+	if err := syscall.Kill(victim.PID, signal); err != nil {
+		return err
+	}
+	for w.Last().Before(at.Add(afterwards)) {
+		if time.Since(at) > failoverMax {
+			return errors.New("writes did not resume without the replica")
+		}
+		if err := pause(ctx, watchMax); err != nil {
+			return err
+		}
+	}
+	stop()
+	lost, err := w.Lost(primary)
+	if err != nil {
+		return err
+	}
+	s.add("3 longest write gap, ms", ms(w.Gap(at)))
+	s.add("4 acknowledged writes lost", float64(lost))
+	if err := f.Kill(syscall.SIGKILL, victim); err != nil {
+		return err
+	}
+	return f.Start(victim)
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
