@@ -38,9 +38,13 @@ type (
 
 // The constants that the monitor's parts share with the shell.
 const (
-	Commands, PubSub                = env.Commands, env.PubSub
-	Debug, Verbose, Notice, Warning = env.Debug, env.Verbose, env.Notice, env.Warning
-	HelloChannel                    = observe.HelloChannel
+	Commands     = env.Commands
+	PubSub       = env.PubSub
+	Debug        = env.Debug
+	Verbose      = env.Verbose
+	Notice       = env.Notice
+	Warning      = env.Warning
+	HelloChannel = observe.HelloChannel
 )
 
 // DefaultTimings are stock Sentinel's.
