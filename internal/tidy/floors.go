@@ -42,8 +42,8 @@ var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/cor
 // monitorStages is the direction in which data flows through the monitor: a stage imports only earlier ones.
 var monitorStages = []string{
 	"sentinel/warning", "sentinel/ledger", "sentinel/monitor/env", "sentinel/monitor/observe",
-	"sentinel/monitor/classify", "sentinel/monitor/candidate", "sentinel/monitor/outside", "sentinel/monitor/verdict",
-	"sentinel/monitor/failover",
+	"sentinel/monitor/classify", "sentinel/monitor/insync", "sentinel/monitor/candidate", "sentinel/monitor/outside",
+	"sentinel/monitor/verdict", "sentinel/monitor/failover",
 }
 
 // rooms is the house, the most specific path of a package counting.
@@ -87,10 +87,11 @@ var rooms = []room{
 	{path: "sentinel/monitor/env", floor: 2, may: monitorStages[:2], pure: true},
 	{path: "sentinel/monitor/observe", floor: 2, may: monitorStages[:3], pure: true},
 	{path: "sentinel/monitor/classify", floor: 2, may: monitorStages[:4], pure: true},
-	{path: "sentinel/monitor/candidate", floor: 2, may: monitorStages[:5], pure: true},
+	{path: "sentinel/monitor/insync", floor: 2, may: monitorStages[:5], pure: true},
+	{path: "sentinel/monitor/candidate", floor: 2, may: monitorStages[:6], pure: true},
 	{path: "sentinel/monitor/outside", floor: 2, may: monitorStages[:5], pure: true},
-	{path: "sentinel/monitor/verdict", floor: 2, may: monitorStages[:7], pure: true},
-	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:8], pure: true},
+	{path: "sentinel/monitor/verdict", floor: 2, may: monitorStages[:8], pure: true},
+	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:9], pure: true},
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
 	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},

@@ -3,7 +3,7 @@
 //
 // Every sentinel applies the same entries in the same order (Ledger.Apply) and so holds the same ledger: whose
 // address answers for a name, who watches it, who reports it down, and which step a failover has reached. Nothing here
-// knows a socket, a clock or a file; the time of an entry is the proposer's and is only told, never compared.
+// knows a socket, a clock or a file; the time of an entry is the proposer's and is never compared with a clock.
 //
 // What an entry holds. A version, then records (see Record), each about one primary as a (name, incarnation): the
 // index of the entry that opened it. Records of one entry are applied in order; the first that is refused ends the
@@ -22,6 +22,9 @@
 //
 // Lineage, Synced, Watch, Unwatch and Forget come at any time. The histories that Lineage names, and the copies that
 // Synced does, are what a candidate's data is judged by.
+//
+// Strict mode. Claim, Issue and Release keep the in-sync set. Each names the number that it builds on, so the sets of a
+// group form one chain. They never move the address.
 //
 // Levels. What is newer than the first version of the ledger is used once every member of the group is known to read
 // it, which an Upgrade says: a member of an older version passes over what it cannot read, and would diverge. The

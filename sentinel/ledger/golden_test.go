@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/frontend/syncset"
 	"valkey/internal/golden"
 )
 
@@ -14,6 +15,11 @@ import (
 
 // claimsGolden is the version of the claims that groups show each other.
 const claimsGolden = 2
+
+var goldenSet = syncset.Set{Number: syncset.Number{Round: 2e12, Group: 7, Count: 1}, Members: []syncset.Member{
+	{Address: "h:1", Run: "r1", Data: "d1"},
+	{Address: "h:3", Run: "r3", Data: "d3", Since: syncset.Number{Round: 2e12, Group: 7, Count: 1}},
+}}
 
 // goldenRecords returns samples of the records that each level adds.
 func goldenRecords() map[int]map[string]Record {
@@ -42,6 +48,14 @@ func goldenRecords() map[int]map[string]Record {
 			"upgrade":    &Upgrade{Level: 2},
 			"synced":     &Synced{Ref: ref, Addr: a, RunID: "run", Durable: true, Replicas: []Copy{{Addr: a, RunID: "r"}}},
 			"regardless": &Intent{Ref: ref, Kind: Forced},
+		},
+		3: {
+			"claim": &Claim{Ref: ref, After: goldenSet.Number, Canvass: Canvass{
+				Number: syncset.Number{Round: 8, Group: 9}, Base: goldenSet.Number, Incumbent: "r1",
+				Asked: []Copy{{Addr: a, RunID: "r"}}, Doubt: "why", Forced: true,
+			}},
+			"issue":   &Issue{Ref: ref, Set: goldenSet, Why: "why"},
+			"release": &Release{Ref: ref, After: goldenSet.Number},
 		},
 	}
 }
@@ -84,6 +98,12 @@ func goldenLedger(t *testing.T, level int) *Ledger {
 	if level >= 2 {
 		apply("a", &Upgrade{Level: level})
 		apply("a", &Synced{Ref: ref, Addr: first, RunID: "r1", Durable: true, Replicas: []Copy{{Addr: third, RunID: "r3"}}})
+	}
+	if level >= 3 {
+		c := Canvass{Number: goldenSet.Number.Claim(), Asked: []Copy{{Addr: first, RunID: "r1"}}, Doubt: "why"}
+		apply("a", &Claim{Ref: ref, Canvass: c})
+		apply("a", &Issue{Ref: ref, Set: goldenSet, Why: "why"})
+		apply("b", &Claim{Ref: ref, After: goldenSet.Number, Canvass: c})
 	}
 	fence := apply("a", &Intent{Ref: ref, Kind: Manual})
 	apply("a", &Candidate{Ref: ref, Fence: fence, Addr: second, RunID: "r2", Way: Switchover})

@@ -75,6 +75,8 @@ type Primary struct {
 	Synced  []Copy    // the servers that copied it when they were last seen, by address
 	Deposed []Deposed // the primaries before it that have not been seen to follow, the latest last
 
+	Sync Sync // since level 3
+
 	evidence []standing // of Reports, in the same order
 }
 

@@ -179,8 +179,13 @@ type Lineage struct {
 }
 
 // LevelMax is the newest level of records that this version reads. Level 1 is every record up to Lineage; level 2 adds
-// Upgrade and Synced, the kind Forced, and what Primary keeps of Synced and Deposed.
-const LevelMax = 2
+// Upgrade and Synced, the kind Forced, and what Primary keeps of Synced and Deposed; level 3 adds Claim, Issue and
+// Release, and Primary.Sync.
+const LevelMax = 3
+
+// LevelStrict is the level that strict mode needs. A group without strict servers stays below it, so that its sentinels
+// can go back to a release that does not read it.
+const LevelStrict = 3
 
 // Upgrade says that every member of the group reads records of a level. Records and fields of that level are used from
 // this entry on: before, a member of an older version would pass over what the others apply.
@@ -224,6 +229,9 @@ const (
 	kindLineage
 	kindUpgrade
 	kindSynced
+	kindClaim
+	kindIssue
+	kindRelease
 )
 
 func (*Watch) kind() kind     { return kindWatch }
@@ -243,6 +251,9 @@ func (*End) kind() kind       { return kindEnd }
 func (*Lineage) kind() kind   { return kindLineage }
 func (*Upgrade) kind() kind   { return kindUpgrade }
 func (*Synced) kind() kind    { return kindSynced }
+func (*Claim) kind() kind     { return kindClaim }
+func (*Issue) kind() kind     { return kindIssue }
+func (*Release) kind() kind   { return kindRelease }
 
 // blank is an empty record of a kind, nil for a kind that this version does not know.
 func blank(k kind) Record {
@@ -281,6 +292,12 @@ func blank(k kind) Record {
 		return &Upgrade{}
 	case kindSynced:
 		return &Synced{}
+	case kindClaim:
+		return &Claim{}
+	case kindIssue:
+		return &Issue{}
+	case kindRelease:
+		return &Release{}
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func parseRecord(t *testing.T, l *Ledger, index uint64, text string) Record {
 	ref.Incarnation, fence = number("inc", ref.Incarnation), number("fence", fence)
 	switch words[0] {
 	case "upgrade":
-		return &Upgrade{Level: int(number("level", LevelMax))}
+		return &Upgrade{Level: int(number("level", 2))}
 	case "synced":
 		return parseSynced(words, opts, ref, here)
 	case "watch":

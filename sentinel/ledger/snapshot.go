@@ -134,6 +134,10 @@ func (c *codec) primary(p *Primary, level int) {
 		c.addr(&d.Addr)
 		c.epoch(&d.Epoch)
 	})
+	if level >= LevelStrict {
+		c.set(&p.Sync.Set)
+		optional(c, &p.Sync.Claim, c.canvass)
+	}
 }
 
 func (c *codec) failover(f *Failover) {

@@ -7,6 +7,7 @@ import (
 
 	"valkey/sentinel/monitor/candidate"
 	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 	"valkey/sentinel/warning"
@@ -21,6 +22,7 @@ const (
 // log and in HISTORY. It only reads the other stages, and takes its words from package warning.
 type diagnosis struct {
 	fleet        *observe.Fleet
+	owner        *insync.Owner
 	outsiders    *outside.Outsiders
 	chooser      *candidate.Chooser
 	registration *registration
@@ -59,7 +61,7 @@ func (d *diagnosis) loginTrouble() (none warning.Warning) {
 
 // obstacle is why the primary would not be failed over now.
 func (d *diagnosis) obstacle() warning.Warning {
-	if w := d.noAuthority(); w.Found() {
+	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle()); w.Found() {
 		return w
 	}
 	return d.chooser.Obstacle()

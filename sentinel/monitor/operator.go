@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -132,8 +133,10 @@ func (w *watch) startFailover(ev StartFailover) {
 		answer(ErrNoGoodPrimary, why)
 	case ev.Force && f.AgreedLevel < 2:
 		answer(ErrOlderMember, "")
+	case ev.Force && w.owner.Promised() && w.chooser.Choose(0, true).Best == nil:
+		w.forceClaim(answer)
 	case w.chooser.Choose(0, ev.Force).Best == nil:
-		answer(ErrNoGoodReplica, w.chooser.Obstacle().String())
+		answer(ErrNoGoodReplica, cmp.Or(w.owner.Obstacle(), w.chooser.Obstacle()).String())
 	case f.Agreed == nil || !f.Standing.InContact:
 		answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
 	default:
@@ -149,6 +152,28 @@ func (w *watch) startFailover(ev StartFailover) {
 			}
 		}, w.judge.Intent(kind))
 	}
+}
+
+// forceClaim claims the in-sync set with the servers that answer. If the newest data among them is not the primary's, a
+// failover follows by itself.
+func (w *watch) forceClaim(answer func(err error, why string)) {
+	f := w.fleet
+	if f.Agreed == nil || !f.Standing.InContact {
+		answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
+		return
+	}
+	claim, obstacle := w.owner.Claim(true)
+	if obstacle.Found() {
+		answer(ErrNoGoodReplica, obstacle.String())
+		return
+	}
+	f.Propose(func(err error) {
+		if err != nil && !errors.Is(err, ErrUnknownOutcome) {
+			answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
+		} else {
+			answer(err, "")
+		}
+	}, claim)
 }
 
 // vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR. A vote is given once an epoch. Where there is a group, or may

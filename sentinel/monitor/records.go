@@ -148,6 +148,7 @@ func (w *watch) primaryRecord() []Field {
 	if r.optional("client-reconfig-script", c.Reconfig); c.MaxLagBytes != 0 {
 		r.number("max-lag-bytes", int64(c.MaxLagBytes))
 	}
+	w.addSet(r)
 	warnings := append(w.diagnosis.mistakes(), w.outsiders.Rival())
 	for _, s := range replicas {
 		warnings = append(warnings, s.Troubles[observe.Ordering].About(f.Shown(s.Addr).String()))
@@ -156,4 +157,21 @@ func (w *watch) primaryRecord() []Field {
 	r.optional("uncounted-sentinels", warning.Join(w.outsiders.Uncounted()...))
 	r.optional("warnings", warning.Join(warnings...))
 	return r.end(&f.Primary.Instance)
+}
+
+// addSet adds the fields of strict mode to a primary's record, if it is in that mode.
+func (w *watch) addSet(r *record) {
+	o, lease := w.owner, "none"
+	if !o.Wanted() {
+		return
+	}
+	if o.Leased() {
+		lease = "held"
+	} else if !o.Primary.Answers {
+		lease = "unknown"
+	}
+	r.number("min-sync-replicas", int64(o.Primary.Report.Min))
+	r.text("sync-set", o.Agreed.Set.Number.String())
+	r.text("sync-members", strings.Join(ledger.Addresses(o.Agreed.Set), ","))
+	r.text("sync-lease", lease)
 }

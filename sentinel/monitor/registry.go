@@ -71,9 +71,16 @@ func (r *registry) forgetFormerMembers() {
 	}
 }
 
-// upgrade raises the ledger's level once every member has shown that it reads the newer records. The leader does that.
+// upgrade raises the ledger to the level that every fleet uses. The leader does that.
 func (r *registry) upgrade() {
-	w, level := r.world, r.level
+	if r.world.Leads() {
+		r.upgradeTo(ledger.LevelStrict - 1)
+	}
+}
+
+// upgradeTo raises the ledger's level as far towards one as every member has shown that it reads.
+func (r *registry) upgradeTo(wanted int) {
+	w, level := r.world, min(r.level, wanted)
 	for _, id := range w.Standing.Members {
 		if s := w.Sentinels[id]; s != nil {
 			level = min(level, s.Level)
@@ -81,7 +88,7 @@ func (r *registry) upgrade() {
 			return
 		}
 	}
-	if w.Leads() && !r.upgrading && level > w.AgreedLevel {
+	if w.Standing.InContact && !r.upgrading && level > w.AgreedLevel {
 		r.upgrading = true
 		w.Propose(func(error) { r.upgrading = false }, &ledger.Upgrade{Level: level})
 	}

@@ -105,7 +105,7 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 				usable++
 			}
 		}
-		obstacle, warnings := d.noAuthority(), d.mistakes()
+		obstacle, warnings := cmp.Or(d.noAuthority(), w.owner.Obstacle()), d.mistakes()
 		if candidates := w.chooser.Obstacle(); candidates.Kind == warning.PromotionRefused {
 			obstacle = cmp.Or(obstacle, candidates)
 		} else if f.Primary.Down() {

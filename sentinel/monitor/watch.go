@@ -10,6 +10,7 @@ import (
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/failover"
+	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 	"valkey/sentinel/monitor/verdict"
@@ -21,6 +22,7 @@ import (
 type watch struct {
 	fleet        *observe.Fleet
 	survey       *classify.Survey
+	owner        *insync.Owner
 	outsiders    *outside.Outsiders
 	chooser      *candidate.Chooser
 	proposer     *env.Proposer
@@ -28,6 +30,7 @@ type watch struct {
 	judge        *verdict.Judge
 	driver       *failover.Driver
 	corrector    *failover.Corrector
+	keeper       *failover.Keeper
 	diagnosis    *diagnosis
 }
 
@@ -35,11 +38,17 @@ func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
 	w := &watch{}
 	f := r.world.Watch(s, w.run)
 	w.fleet, w.survey, w.proposer = f, classify.New(f), &env.Proposer{Env: f.Env, Timer: f.Timer, Name: f.Name}
-	w.outsiders, w.chooser = outside.New(f, w.survey), candidate.New(f, w.survey)
+	w.owner = insync.New(f, w.survey)
+	w.outsiders, w.chooser = outside.New(f, w.survey), candidate.New(f, w.survey, w.owner)
 	w.registration = &registration{fleet: f, survey: w.survey, registry: r, proposer: w.proposer}
-	w.judge = &verdict.Judge{Fleet: f, Survey: w.survey, Outsiders: w.outsiders, Chooser: w.chooser, Proposer: w.proposer}
+	w.judge = &verdict.Judge{
+		Fleet: f, Survey: w.survey, Owner: w.owner, Outsiders: w.outsiders, Chooser: w.chooser, Proposer: w.proposer,
+	}
 	w.driver, w.corrector = &failover.Driver{Judge: w.judge, Crashes: crashes}, &failover.Corrector{Judge: w.judge}
-	w.diagnosis = &diagnosis{fleet: f, outsiders: w.outsiders, chooser: w.chooser, registration: w.registration}
+	w.keeper = &failover.Keeper{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
+	w.diagnosis = &diagnosis{
+		fleet: f, owner: w.owner, outsiders: w.outsiders, chooser: w.chooser, registration: w.registration,
+	}
 	w.restored()
 	return w
 }
@@ -47,7 +56,8 @@ func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
 // run looks at everything that may be due. Each stage asks the timer for the next run that it needs.
 func (w *watch) run() {
 	f := w.fleet
-	if w.survey.Update(); !f.Tilted {
+	w.survey.Update()
+	if w.owner.Update(); !f.Tilted {
 		w.judge.Examine()
 	}
 	w.poll()
@@ -67,6 +77,9 @@ func (w *watch) run() {
 
 	w.judge.Propose()
 	w.driver.Run()
+	if w.keeper.Run(); f.AgreedLevel < ledger.LevelStrict && w.owner.Wanted() {
+		w.registration.registry.upgradeTo(ledger.LevelStrict)
+	}
 	w.corrector.Run()
 	w.diagnosis.run()
 	f.Answered = nil
@@ -100,13 +113,13 @@ func (w *watch) welcomes(p *observe.Peer) bool {
 }
 
 // infoPeriod is how often a server is asked for INFO: every ten seconds in a healthy fleet, every second in a degraded
-// one, and down to every 10 ms in a failover.
+// or strict one, and down to every 10 ms in a failover.
 func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	f, degraded := w.fleet, min(w.fleet.Timings.InfoPeriod, time.Second)
 	if s.IsPrimary() && !f.Deferred {
 		// Its history gets a new id with the first replica, which must be known before it dies. And while a replica calls
 		// itself a primary, an operator may point the primary at it at any moment, which must not be corrected.
-		if s.NoReplicas || f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges) {
+		if s.NoReplicas || w.owner.Active || f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges) {
 			return degraded
 		}
 		return f.Timings.InfoPeriod
@@ -116,7 +129,7 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	}
 	troubled := f.Primary.Down() || f.AgreedDown() || f.Failover() != nil
 	odd := s.LinkDown != 0 || s.Role == observe.RolePrimary || s.Troubles[observe.AskingInfo].Found()
-	if !s.IsPrimary() && (troubled || odd) {
+	if !s.IsPrimary() && (troubled || odd || w.owner.Active) {
 		return w.driver.InfoPeriod(s.Server, degraded)
 	}
 	return w.driver.InfoPeriod(s.Server, f.Timings.InfoPeriod)
@@ -129,7 +142,7 @@ func (w *watch) challenges(s classify.Server) bool {
 
 // applied follows one change of what is agreed about the primary.
 func (w *watch) applied(ch ledger.Change) {
-	f, before := w.fleet, w.fleet.Failover()
+	f, before, was := w.fleet, w.fleet.Failover(), w.owner.Agreed
 	w.proposer.Changed()
 	f.Timer.Touch()
 	if w.registration.refresh(); f.Agreed == nil {
@@ -150,6 +163,8 @@ func (w *watch) applied(ch ledger.Change) {
 	case *ledger.Up:
 		f.DownAgreedAt = 0
 		f.Emit(Warning, "-odown", f.Current().LabelAsPrimary())
+	case *ledger.Claim, *ledger.Issue, *ledger.Release:
+		w.owner.Applied(r, was)
 	default:
 		w.driver.Applied(r, before)
 	}

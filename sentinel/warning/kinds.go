@@ -73,6 +73,23 @@ var (
 		"add the line to its file: none is added that a stock sentinel would refuse")
 )
 
+// Strict mode.
+var (
+	SyncWaits = declare(blocks, "sync-waits", "strict mode waits for <servers>, which may have acknowledged writes",
+		"start them or mend the network to them; SENTINEL RESET forgets a former replica; SENTINEL FAILOVER ... FORCE "+
+			"goes on without them, and may lose writes")
+	SyncTooFew = declare(blocks, "sync-too-few", "strict mode needs <n> replicas, and <m> can be in sync",
+		"start more, with min-sync-replicas set and a replica-priority above 0")
+	SyncStalled = declare(blocks, "sync-stalled", "nothing is served: strict mode needs <n> replicas, <m> are in sync, "+
+		"and the primary waits for <servers>", "start them or another replica, or lower min-sync-replicas")
+	SyncUnfit = declare(blocks, "sync-unfit", "<server> has the newest data and may not be promoted",
+		"set its min-sync-replicas and replica-priority above 0, or accept a loss with SENTINEL FAILOVER ... FORCE")
+	SyncOlderSentinel = declare(blocks, "sync-older-sentinel", "a member of the group is not known to support strict mode",
+		"upgrade or start it, or SENTINEL QUORUM REMOVE it")
+	SyncDoubt = declare(warns, "sync-doubt", "acknowledged writes to <name> may be lost: <cause>",
+		"check the data; with appendfsync always, restarts lose nothing")
+)
+
 // Other sentinels.
 var (
 	StockFirst = declare(warns, "stock-first", "the stock sentinels <list> could fail it over by themselves and come "+
@@ -130,7 +147,8 @@ func Kinds() []*Kind {
 		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, OtherDisksStuck,
 		DiskSlow, LogInMemory, OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage,
 		NotRegistered, AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused,
-		FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved, StockFirst, GroupFirst, Overtaken,
+		FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved,
+		SyncWaits, SyncTooFew, SyncStalled, SyncUnfit, SyncOlderSentinel, SyncDoubt, StockFirst, GroupFirst, Overtaken,
 		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch,
 		Reinstated, ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError,

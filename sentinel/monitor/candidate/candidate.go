@@ -11,6 +11,7 @@ import (
 
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/warning"
 )
@@ -36,6 +37,7 @@ const (
 type Chooser struct {
 	fleet  *observe.Fleet
 	survey *classify.Survey
+	owner  *insync.Owner
 	ballot []entry // of the last Choice; reused, so that looking at a healthy fleet allocates nothing
 
 	failures int           // failovers in a row that promoted no replica
@@ -61,7 +63,9 @@ type Choice struct {
 }
 
 // New makes a chooser.
-func New(f *observe.Fleet, v *classify.Survey) *Chooser { return &Chooser{fleet: f, survey: v} }
+func New(f *observe.Fleet, v *classify.Survey, o *insync.Owner) *Chooser {
+	return &Chooser{fleet: f, survey: v, owner: o}
+}
 
 // Choose looks at every replica. Only INFO that was asked for after since counts; with 0 the question is whether there
 // is a candidate at all, and nothing is waited for. force drops the need for a proof of the data.
@@ -119,6 +123,9 @@ func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 
 // exclude is why an available replica must not be promoted. furthest is the highest offset that is known.
 func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) string {
+	if c.owner.Promised() {
+		return c.owner.Exclusion(s.Server) // the in-sync set is the only proof that counts
+	}
 	f, outage := c.fleet, time.Duration(0)
 	if p := f.Primary; p.Down() {
 		if outage = f.Now - p.DownSince; p.Role == observe.RoleReplica {

@@ -200,7 +200,8 @@ func (v *Survey) Update() {
 			s.Reveal()
 		}
 		// A hidden server is watched until the primary has listed its replicas, and while an entry about it is due.
-		needed := !s.Hidden || f.Answered != f.Primary || c.Follows || f.HasDeposed(s) || c.Remembered && c.Stranger
+		named := s.Named || f.HasDeposed(s) || c.Remembered && c.Stranger
+		needed := !s.Hidden || f.Answered != f.Primary || c.Follows || named
 		if needed {
 			v.Replicas = append(v.Replicas, c)
 		}

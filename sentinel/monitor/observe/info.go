@@ -57,6 +57,7 @@ type Status struct {
 	Durable     bool          // it keeps data on its disk
 	KnowsEpochs bool          // it refuses orders of an epoch below RoleEpoch
 	RoleEpoch   ledger.Epoch  // of the last order that it obeyed
+	MinSync     int           // min-sync-replicas; above 0 in strict mode
 	Downstream  []ledger.Addr // the replicas that it lists
 	badReplica  string        // what is wrong with a line about one that is left out
 }
@@ -126,6 +127,8 @@ func (i *Info) readLine(key, value string) {
 		i.ReplOffset = unsigned(value)
 	case "role_epoch":
 		i.KnowsEpochs, i.RoleEpoch = true, ledger.Epoch(unsigned(value))
+	case "min_sync_replicas":
+		i.MinSync, _ = strconv.Atoi(value)
 	case "master_host":
 		if i.Upstream.Host = value; !hosts.IsHost(value, true) {
 			i.Upstream.Host = ""

@@ -15,10 +15,12 @@ import (
 type Server struct {
 	Instance
 	Info
+	Strict
 
 	// Hidden is set while only the ledger or another sentinel knows the server, and for one of another fleet. It is
 	// watched, but events, records and the file leave it out, and it gets no order unless it is a deposed primary.
 	Hidden   bool
+	Named    bool          // an in-sync set names it, so it is watched even if it is hidden; package insync keeps it
 	Met      time.Duration // it became known
 	ListedAt time.Duration // the primary last listed it as a replica
 
@@ -233,7 +235,7 @@ func (s *Server) Users() int { return 1 }
 
 func (s *Server) touch() { s.Fleet.Timer.Touch() }
 
-func (s *Server) connected() { s.InfoSent, s.infosPending = 0, 0 }
+func (s *Server) connected() { s.InfoSent, s.infosPending, s.sentAt = 0, 0, 0 }
 
 func (s *Server) setup(c env.Conn) (out [][]string) {
 	if config := &s.Fleet.Config; config.Pass != "" && config.User != "" {

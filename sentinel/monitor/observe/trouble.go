@@ -55,6 +55,7 @@ const (
 	Publishing
 	Subscribing
 	Ordering
+	Reporting
 )
 
 // RefusedOrder is how a refused order is worded, also in the ledger's Abort records.
@@ -65,6 +66,7 @@ var failures = [...]string{
 	Connecting: "cannot be reached", Pinging: "refuses PING", AskingInfo: "refuses INFO",
 	Publishing:  "refuses PUBLISH, so other sentinels cannot discover this one",
 	Subscribing: "does not let hellos be heard", Ordering: RefusedOrder,
+	Reporting: "does not report on its in-sync set",
 }
 
 // Troubles has the latest failure of each operation, until that operation works again.

@@ -14,6 +14,7 @@ import (
 	"valkey/sentinel/monitor/candidate"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
 )
@@ -35,6 +36,7 @@ const (
 type Judge struct {
 	Fleet     *observe.Fleet
 	Survey    *classify.Survey
+	Owner     *insync.Owner
 	Outsiders *outside.Outsiders
 	Chooser   *candidate.Chooser
 	Proposer  *env.Proposer
@@ -90,6 +92,8 @@ func (j *Judge) primaryFault() string {
 		return "reports to be a replica"
 	case s.Silent():
 		return noReply
+	case j.Owner.Promised():
+		return j.Owner.PrimaryFault()
 	case j.Survey.Reborn:
 		return "came back without its data"
 	case j.Survey.Primary.Stranger:

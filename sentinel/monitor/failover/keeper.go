@@ -1,0 +1,132 @@
+package failover
+
+import (
+	"slices"
+	"time"
+
+	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/insync"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/monitor/verdict"
+	"valkey/sentinel/warning"
+)
+
+const (
+	reportPeriod    = syncset.Lease / 4     // between questions to a server in strict mode
+	stalledPeriod   = 20 * time.Millisecond // the same while a new set does not serve yet
+	candidatePeriod = 4 * time.Millisecond  // the same for the candidate of a switchover
+	stalledFor      = 2 * syncset.Lease     // after which a set that does not serve is watched like any other
+	driverHeadStart = 200 * time.Millisecond
+)
+
+// Keeper carries out what the owner of the in-sync set finds due: it proposes claims and sets, takes them to the
+// servers, and has the members follow the set's primary.
+//
+// Claims and sets are sent without the group's confirmation: a server judges them by their number, so a late one is
+// harmless.
+type Keeper struct {
+	Judge     *verdict.Judge
+	Driver    *Driver
+	Corrector *Corrector
+
+	proposing, gathering verdict.Turn
+}
+
+// Run does what is due. It does nothing for a fleet without strict servers.
+func (k *Keeper) Run() {
+	j, o := k.Judge, k.Judge.Owner
+	f := j.Fleet
+	if !o.Active {
+		return
+	}
+	f.Timer.At(env.Beat(f.Now, reportPeriod))
+	acts := f.Agreed != nil && f.Standing.InContact
+	for n := range o.Servers {
+		s, order := &o.Servers[n], syncset.Order{Verb: syncset.Ask}
+		if acts {
+			order = k.orderFor(s)
+		}
+		o.Observed(s).Instruct(order, k.period(s))
+	}
+	if !acts {
+		return
+	}
+	r := o.Due(j.Outsiders.Rival().Kind == warning.GroupFirst)
+	if k.turn(&k.proposing, r != nil) && j.Proposer.Ready() {
+		j.Proposer.Offer(r)
+	}
+	if k.turn(&k.gathering, slices.ContainsFunc(f.Replicas, k.strays) || k.strays(f.Primary)) {
+		for s := range f.Servers {
+			if k.strays(s) {
+				k.Corrector.confirmed(s, k.gather)
+			}
+		}
+	}
+}
+
+// turn reports whether this sentinel is to act. The driver of a failover goes first.
+func (k *Keeper) turn(t *verdict.Turn, needed bool) bool {
+	f, delay := k.Judge.Fleet, time.Duration(0)
+	if f.Failover() != nil {
+		delay = driverHeadStart
+	}
+	return t.Come(f, needed, delay) || needed && k.Driver.Driving() != nil
+}
+
+// orderFor is the order that a server has yet to obey, or else a mere question.
+func (k *Keeper) orderFor(s *insync.Server) syncset.Order {
+	o, x := k.Judge.Owner, k.Judge.Owner.Agreed.Set
+	switch {
+	case o.Asks(s):
+		return syncset.Order{Verb: syncset.Claim, Claim: o.Agreed.Claim.Number}
+	case s == o.Primary && o.Owns() && s.Report.Run == x.Primary().Run && x.Number.Above(s.Report.Last.Number):
+		return syncset.Order{Verb: syncset.Lead, Set: x}
+	}
+	return syncset.Order{Verb: syncset.Ask}
+}
+
+// period is how often a server is asked.
+func (k *Keeper) period(s *insync.Server) time.Duration {
+	f, o := k.Judge.Fleet, k.Judge.Owner
+	fo := k.Driver.Driving()
+	newcomer := o.Agreed.Set.Index(s.Report.Run) >= 0 && !o.Electable(s)
+	switch {
+	case fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.Candidate):
+		return candidatePeriod
+	case o.ChangedAt != 0 && f.Now < o.ChangedAt+stalledFor && (newcomer || !o.Leased()):
+		return stalledPeriod
+	}
+	return reportPeriod
+}
+
+// strays reports whether writes wait for a server that does not follow the set's primary: a member, or any strict
+// server while the set does not serve. It gets no patience, as it refuses a copy that is older than its data.
+func (k *Keeper) strays(s *observe.Server) bool {
+	f, o := k.Judge.Fleet, k.Judge.Owner
+	if !o.Owns() || o.Outbid() || !o.Taken() || !o.Primary.Answers {
+		return false
+	}
+	primary, fo := o.Observed(o.Primary), f.Failover()
+	follows := s.Role == observe.RoleReplica && f.Same(s.Upstream, primary.Addr)
+	handsOver := fo != nil && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.From)
+	beingPromoted := fo != nil && fo.State == ledger.Promoting && f.Same(s.Addr, fo.Candidate)
+	if follows || handsOver || beingPromoted || s.Report.Run == primary.Report.Run || !s.Informed() {
+		return false
+	}
+	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !k.Judge.Survey.Of(s).Attached
+	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful
+	return needed && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
+}
+
+// gather tells a stray server to follow the set's primary. The set is the authority for that, so the order is not held
+// back by an epoch that the server has from another group.
+func (k *Keeper) gather(s *classify.Server) {
+	f := k.Judge.Fleet
+	if k.strays(s.Server) && order(s.Server, &k.Judge.Owner.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {
+		s.OrderedAt = f.Now
+		s.Event(env.Notice, "+sync-follow", "")
+	}
+}

@@ -1,0 +1,332 @@
+package insync
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/env"
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+const (
+	claimPatience = 3 * syncset.Lease // for pledges, until a claim is made again
+	claimPause    = syncset.Lease / 4 // between a claim or set and the next claim
+	handOverWait  = syncset.Lease / 2 // for the other side of an operator's FAILOVER command to show itself
+	lapseNoticed  = syncset.Lease / 2 // without the lease, until that is an event: each new set begins without it
+	relapseWithin = time.Minute       // a process that leaves the set twice in this time is kept out
+	keptOutFor    = 10 * time.Second  // for so long, unless the set needs it
+)
+
+// Owner applies the rules to one fleet. While no server is in strict mode it is inactive, and costs nothing.
+//
+// The ledger's address and its set are moved by different entries, and one rule joins them: sets are issued to the
+// server that the failover machinery means to be the primary. If that server is not electable it counts as down, and
+// an ordinary failover goes to one that is.
+type Owner struct {
+	Situation
+	Active    bool          // a server is in strict mode, or the ledger has a set or a claim
+	ChangedAt time.Duration // the last claim or set was applied here
+
+	fleet    *observe.Fleet
+	survey   *classify.Survey
+	observed []*classify.Server // in the order of Servers
+
+	leased     bool // as events have told it
+	leasedAt   time.Duration
+	departures map[string]departure // by run id
+}
+
+// departure is when a process last left the set, and until when it is kept out.
+type departure struct{ at, until time.Duration }
+
+// New makes the owner of a fleet's set.
+func New(f *observe.Fleet, v *classify.Survey) *Owner {
+	return &Owner{Situation: Situation{Same: f.Same}, fleet: f, survey: v, departures: map[string]departure{}}
+}
+
+// Update fills the situation in. It follows Survey.Update.
+func (o *Owner) Update() {
+	f, before, wasActive := o.fleet, o.Agreed, o.Active
+	if o.Agreed = (ledger.Sync{}); f.Agreed != nil {
+		o.Agreed = f.Agreed.Sync
+	}
+	o.Active = o.Agreed.InForce() || o.Agreed.Claim != nil
+	for s := range f.Servers {
+		o.Active = o.Active || s.MinSync > 0 && !s.Hidden
+	}
+	o.Servers, o.observed, o.Primary = o.Servers[:0], o.observed[:0], nil
+	if !o.Active && !wasActive {
+		return
+	}
+	if o.Agreed.Top() != before.Top() {
+		o.changed(before.Set)
+	}
+	for s := range f.Servers {
+		if s.Named = false; !o.Active {
+			s.ForgetReports()
+		}
+	}
+	if o.Active {
+		o.Group, _ = strconv.ParseUint(f.Standing.Group, 16, 64)
+		o.list()
+		o.watchMembers(o.Agreed.Set)
+		o.watchMembers(o.Newest())
+		o.watchLease()
+	}
+}
+
+// list makes Servers and Primary.
+func (o *Owner) list() {
+	f, meant := o.fleet, o.meant()
+	needed := !meant.Report.Leased
+	add := func(c *classify.Server) {
+		if c.Server != meant && (c.Alias && c.Server != f.Current() || o.process(c.Report.Run) != nil) {
+			return
+		}
+		s := Server{Addr: c.Addr, Optional: c.Hidden, Shunned: c.Priority == 0 && c.Server != f.Current()}
+		if !o.foreign(c) {
+			s.Report, s.Answers = c.Report, c.InfoAt != 0 && c.ReportAsked != 0 && f.Now-c.ReportAsked < syncset.Lease
+		}
+		direct := c.Role == observe.RoleReplica && c.LinkUp && f.Same(c.Upstream, meant.Addr)
+		s.KeepsUp = direct && c.Report.Offset >= meant.PriorOffset && (needed || f.Now >= o.departures[c.Report.Run].until)
+		o.Servers, o.observed = append(o.Servers, s), append(o.observed, c)
+	}
+	add(o.survey.Of(meant))
+	for c := range o.survey.Servers {
+		if c.Server != meant {
+			add(c)
+		}
+	}
+	o.Primary = &o.Servers[0]
+}
+
+// meant is the server that is meant to lead. In a switchover that is the old primary until it has handed over.
+func (o *Owner) meant() *observe.Server {
+	f, fo := o.fleet, o.fleet.Failover()
+	if fo != nil && fo.State == ledger.Promoting {
+		s := f.Replica(fo.Candidate)
+		if s != nil && (fo.Way == ledger.Promote || s.Report.Run != "" && s.Report.State != syncset.Following) {
+			return s
+		}
+	}
+	return f.Current()
+}
+
+// foreign reports whether a server's sets are another fleet's: it has another history, and they name no server of this
+// one.
+func (o *Owner) foreign(c *classify.Server) bool {
+	members := c.Report.Last.Members
+	related := slices.ContainsFunc(members, func(m syncset.Member) bool {
+		a, _ := ledger.AddrOf(m)
+		return o.fleet.Includes(a) && !o.Same(a, c.Addr) || o.Agreed.Set.Index(m.Run) >= 0
+	})
+	return c.Stranger && !related && (c.Attached || len(members) > 0)
+}
+
+// watchMembers has the members of a set watched, also those that no primary has listed to this sentinel.
+func (o *Owner) watchMembers(x syncset.Set) {
+	f := o.fleet
+	for _, m := range x.Members {
+		a, ok := ledger.AddrOf(m)
+		if s := o.heir(m); s != nil {
+			c := o.Observed(s)
+			if c.Named, s.Optional = true, false; s.Report.Data == m.Data {
+				c.Reveal()
+			}
+		} else if ok && f.Accepts(a.Host) && !f.Same(a, f.Primary.Addr) && f.Inspect(a) != nil {
+			f.Replica(a).Named = true
+		}
+	}
+}
+
+// Observed is the monitor's server for one of Servers.
+func (o *Owner) Observed(s *Server) *classify.Server {
+	for n := range o.Servers {
+		if &o.Servers[n] == s {
+			return o.observed[n]
+		}
+	}
+	panic("BUG: the server is not of this situation")
+}
+
+// of is the reverse of Observed; nil for an alias.
+func (o *Owner) of(s *observe.Server) *Server {
+	if n := slices.IndexFunc(o.observed, func(c *classify.Server) bool { return c.Server == s }); n >= 0 {
+		return &o.Servers[n]
+	}
+	return nil
+}
+
+// changed notes a new claim or set.
+func (o *Owner) changed(before syncset.Set) {
+	now := o.fleet.Now
+	o.ChangedAt = now
+	for run, d := range o.departures {
+		if now-d.at > relapseWithin {
+			delete(o.departures, run)
+		}
+	}
+	for _, m := range before.Replicas() {
+		if d, relapsed := o.departures[m.Run]; o.Agreed.Set.Index(m.Run) < 0 {
+			if d.at = now; relapsed {
+				d.until = now + keptOutFor
+			}
+			o.departures[m.Run] = d
+		}
+	}
+}
+
+// Leased reports whether the primary has lately said that it serves.
+func (o *Owner) Leased() bool {
+	return o.Primary != nil && o.Primary.Answers && o.Primary.Report.Leased
+}
+
+// watchLease emits an event when the primary begins or ceases to serve.
+func (o *Owner) watchLease() {
+	f, leased := o.fleet, o.Leased()
+	if leased {
+		o.leasedAt = f.Now
+	}
+	if leased && !o.leased {
+		o.leased = true
+		f.Emit(env.Notice, "+sync-lease", o.Observed(o.Primary).LabelAsPrimary())
+	} else if !leased && o.leased && f.Timer.Due(o.leasedAt+lapseNoticed) {
+		o.leased = false
+		f.Emit(env.Warning, "-sync-lease", f.Current().LabelAsPrimary())
+	}
+}
+
+// Applied emits the event of a record about the set. before is what was agreed until then.
+func (o *Owner) Applied(r ledger.Record, before ledger.Sync) {
+	f := o.fleet
+	label := f.Current().LabelAsPrimary()
+	switch r := r.(type) {
+	case *ledger.Claim:
+		f.Emit(env.Notice, "+sync-claim", label+" #claim "+f.Agreed.Sync.Top().String())
+	case *ledger.Issue:
+		f.Emit(env.Warning, "+sync-set", label+" #set "+r.Set.Number.String()+" "+strings.Join(ledger.Addresses(r.Set), ","))
+		if c := before.Claim; c != nil && c.Doubt != "" {
+			f.Emit(env.Warning, "+sync-doubt", label)
+			f.Log(warning.SyncDoubt.With(f.Name, c.Doubt))
+		}
+	case *ledger.Release:
+		o.leased = false
+		f.Emit(env.Warning, "-sync-set", label)
+	}
+}
+
+// Exclusion is why strict mode forbids a replica's promotion, "" if it does not.
+func (o *Owner) Exclusion(replica *observe.Server) string {
+	switch s := o.of(replica); {
+	case !o.Owns() || o.Outbid():
+		return "the group does not own the in-sync set"
+	case !o.Electable(s):
+		return "not in sync"
+	}
+	return ""
+}
+
+// PrimaryFault is why a primary that answers has to be replaced, "" if it does not.
+func (o *Owner) PrimaryFault() string {
+	f, p := o.fleet, o.of(o.fleet.Primary)
+	known := p != nil && p.Answers && f.Primary.ReportAsked >= f.Primary.UpSince()
+	switch {
+	case !known || f.Deferred || o.MustClaim() || o.Ended():
+	case !o.Electable(p):
+		return "is not in sync"
+	case (f.Failover() == nil || f.AgreedDown()) && o.handedOver():
+		return "has handed over"
+	}
+	return ""
+}
+
+// handedOver reports whether the primary follows a member that has become a primary, as after a FAILOVER command.
+func (o *Owner) handedOver() bool {
+	s := o.of(o.survey.Successor())
+	return o.fleet.Primary.Report.State == syncset.Following && o.Electable(s) && s.Answers && !s.Shunned &&
+		s.Report.State == syncset.Idle
+}
+
+// Due is the record about the set that the ledger lacks, nil for none. With defers, the group makes no claim.
+func (o *Owner) Due(defers bool) ledger.Record {
+	f, claim := o.fleet, o.Agreed.Claim
+	switch {
+	case f.AgreedLevel < ledger.LevelStrict:
+		return nil
+	case o.Ended() && (claim != nil || o.Agreed.InForce()):
+		return &ledger.Release{Ref: f.Agreed.Ref, After: o.Agreed.Top()}
+	case !o.Wanted():
+		return nil
+	}
+	pause := claimPause
+	if claim != nil {
+		if x, ok := o.Open(); ok {
+			return &ledger.Issue{Ref: f.Agreed.Ref, Set: x, Why: "all have pledged"}
+		} else if !o.Spoiled() {
+			pause = claimPatience
+		}
+	}
+	if o.MustClaim() && !defers && o.settled() && (o.ChangedAt == 0 || f.Timer.Due(o.ChangedAt+pause)) {
+		if r, obstacle := o.Claim(false); !obstacle.Found() {
+			return r
+		}
+	}
+	if x, why := o.Next(); why != "" && !o.handingOver() {
+		return &ledger.Issue{Ref: f.Agreed.Ref, Set: x, Why: why}
+	}
+	return nil
+}
+
+// settled reports whether the primary is beyond doubt where no set says who has the data: the first set is its.
+func (o *Owner) settled() bool {
+	f := o.fleet
+	sane := f.Failover() == nil && !f.Primary.Down() && f.Primary.Role == observe.RolePrimary && !o.survey.Unproven
+	return o.Promised() || sane
+}
+
+// handingOver reports whether the primary may be giving its role away, which a new set would undo.
+func (o *Owner) handingOver() bool {
+	f, p := o.fleet, o.Observed(o.Primary)
+	if fo := f.Failover(); fo != nil {
+		return fo.State != ledger.Following && p.IsPrimary() && !o.Leads()
+	}
+	return p.Report.State == syncset.Following && (o.handedOver() || !f.Timer.Due(p.StateSince+handOverWait))
+}
+
+// Claim is the record of Canvass.
+func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
+	c, obstacle := o.Canvass(force)
+	if o.fleet.AgreedLevel < ledger.LevelStrict {
+		obstacle = warning.SyncOlderSentinel.With()
+	}
+	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top(), Canvass: c}, obstacle
+}
+
+// Obstacle is what keeps the fleet from serving, or the group from issuing its next set, until an operator acts.
+func (o *Owner) Obstacle() (w warning.Warning) {
+	switch {
+	case o.fleet.Agreed == nil || !o.Wanted() || o.Ended():
+		return w
+	case o.MustClaim():
+		_, w = o.Claim(false)
+		return w
+	case !o.Leads() || o.Leased() || o.fleet.Now < o.ChangedAt+2*syncset.Lease || o.sound() >= o.Primary.Report.Min:
+		return w
+	}
+	var absent []string
+	for _, m := range o.Agreed.Set.Replicas() {
+		if o.fault(m) != "" {
+			absent = append(absent, m.Address)
+		}
+	}
+	have := strconv.Itoa(o.sound())
+	return warning.SyncStalled.With(strconv.Itoa(o.Primary.Report.Min), have,
+		cmp.Or(warning.List(absent, ", ", strings.Clone), "another replica"))
+}

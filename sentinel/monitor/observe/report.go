@@ -1,0 +1,68 @@
+package observe
+
+import (
+	"strings"
+	"time"
+
+	"valkey/frontend/syncset"
+	"valkey/sentinel/monitor/env"
+)
+
+// Strict is what a server says about in-sync sets. It is asked only while some server of its fleet is in strict mode.
+type Strict struct {
+	Report      syncset.Report // the last one; Run is "" if there is none
+	ReportAsked time.Duration  // the order that it answers was sent
+	PriorOffset int64          // of the report before
+	StateSince  time.Duration  // Report.State has had its value since then
+
+	sentAt   time.Duration
+	sent     syncset.Number // of the last order; zero for a mere question
+	awaiting bool
+}
+
+// Instruct sends an order of strict mode: a new one at once, and the same one again on the beats of a period.
+func (s *Server) Instruct(o syncset.Order, period time.Duration) {
+	f, number := s.Fleet, o.Set.Number
+	if o.Verb == syncset.Claim {
+		number = o.Claim
+	}
+	if !s.Up() || s.Full() {
+		return
+	}
+	isNews := s.sentAt == 0 || o.Verb != syncset.Ask && number != s.sent
+	if !isNews && (s.awaiting || !f.Timer.Due(env.Beat(s.sentAt, period))) {
+		return
+	}
+	asked := f.Now
+	s.sentAt, s.sent, s.awaiting = asked, number, true
+	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
+}
+
+// ForgetReports is for a fleet that has left strict mode.
+func (s *Server) ForgetReports() {
+	s.Strict = Strict{}
+	s.note(Reporting, "")
+}
+
+// reported takes in the answer to an order.
+func (s *Server) reported(r Reply, asked time.Duration) {
+	s.awaiting = false
+	report, err := syncset.ParseReport(r.Text)
+	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
+	switch s.note(Reporting, ""); {
+	case unaware: // it is a stock server, or an older one
+		s.Report, s.ReportAsked = syncset.Report{}, asked
+	case err != nil:
+		s.note(Reporting, r.Text)
+	default:
+		before := s.Report
+		s.Report, s.ReportAsked, s.PriorOffset = report, asked, before.Offset
+		changed := report.Run != before.Run || report.State != before.State
+		if changed {
+			s.StateSince = s.Fleet.Now
+		}
+		if changed || report.Last.Number != before.Last.Number {
+			s.InfoSent = 0 // its role or its link has changed too
+		}
+	}
+}
