@@ -153,6 +153,10 @@ func (k *knowledge) topology(w io.Writer) error {
 		for _, r := range replicas {
 			fmt.Fprintf(w, "  replica\t%s\t%s\t%s\n", r.addr(), health(r), lags[r.addr()])
 		}
+		if set := p["sync-set"]; set != "" {
+			fmt.Fprintf(w, "  in sync\t%s\tset %s, lease %s\n", cmp.Or(strings.ReplaceAll(p["sync-members"], ",", " "), "none"),
+				set, p["sync-lease"])
+		}
 		if err := k.sentinelsOf(w, p["name"]); err != nil {
 			return err
 		}

@@ -1,0 +1,130 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+// strictFleet is a fleet in strict mode with a writer.
+type strictFleet struct {
+	*ha.Fleet
+	t *testing.T
+}
+
+// ask is the reply as text, or the error.
+func (f strictFleet) ask(n *ha.Node, words ...any) string {
+	v, err := ha.Ask(n, 10*time.Second, words...)
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprint(v)
+}
+
+func (f strictFleet) must(err error) {
+	if f.t.Helper(); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// whole waits until all three servers are in the set, and returns the primary and a replica.
+func (f strictFleet) whole() (primary, replica *ha.Node) {
+	f.t.Helper()
+	testenv.Eventually(f.t, time.Minute, "all servers are in sync", func() bool {
+		record := f.ask(f.Sentinels[0], "SENTINEL", "MASTER", ha.Name)
+		_, members, _ := strings.Cut(record, "sync-members ")
+		members, _, _ = strings.Cut(members, " ")
+		return strings.Count(members, ",") == 2 && strings.Contains(record, "sync-lease held") &&
+			!strings.Contains(record, "failover_in_progress")
+	})
+	primary = healthy(f.t, f.Fleet)
+	return primary, f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)]
+}
+
+// survives has a fault happen under a writer, and sees writes resume and none lost. The fault returns what mends it.
+func (f strictFleet) survives(name string, fault func(primary, replica *ha.Node) (ended []*ha.Node)) {
+	f.t.Helper()
+	primary, replica := f.whole()
+	w, err := f.StartWriter(primary)
+	f.must(err)
+	writes := func() {
+		since := time.Now().Add(300 * time.Millisecond)
+		testenv.Eventually(f.t, time.Minute, name+": writes are taken", func() bool { return w.Last().After(since) })
+	}
+	writes()
+	began := time.Now()
+	ended := fault(primary, replica)
+	writes()
+	w.Stop()
+	f.must(f.Start(ended...))
+	primary, _ = f.whole()
+	if lost, err := w.Lost(primary); lost != 0 || err != nil {
+		f.t.Fatalf("%s: %d of %d acknowledged writes are lost (%v)", name, lost, len(w.Acked), err)
+	}
+	f.t.Logf("%s: writes stalled for %v", name, w.Gap(began).Round(time.Millisecond))
+}
+
+// TestStrictFleet switches strict mode on in a running fleet, takes it through the faults that need no operator and
+// through one that does, and switches it off.
+func TestStrictFleet(t *testing.T) {
+	bin := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
+	f := strictFleet{start(t, ha.Options{Servers: bin, Sentinels: bin, DownAfter: time.Second}), t}
+	primary, sentinel := healthy(t, f.Fleet), f.Sentinels[0]
+	for _, n := range append(slices.Clone(f.Servers[1:]), primary) {
+		f.ask(n, "CONFIG", "SET", "min-sync-replicas", 1)
+		f.ask(n, "CONFIG", "REWRITE")
+	}
+	kill := func(nodes ...*ha.Node) []*ha.Node {
+		f.must(f.Kill(syscall.SIGKILL, nodes...))
+		return nodes
+	}
+	f.survives("the primary dies", func(primary, _ *ha.Node) []*ha.Node { return kill(primary) })
+	f.survives("a replica dies", func(_, replica *ha.Node) []*ha.Node { return kill(replica) })
+	f.survives("the primary restarts", func(primary, _ *ha.Node) []*ha.Node {
+		f.must(f.Start(kill(primary)...))
+		return nil
+	})
+	f.survives("a coordinated failover", func(primary, _ *ha.Node) []*ha.Node {
+		testenv.Eventually(t, time.Minute, "the primary is another", func() bool {
+			f.ask(sentinel, "SENTINEL", "FAILOVER", ha.Name, "COORDINATED")
+			now, err := f.Primary(sentinel, time.Second)
+			return err == nil && now != primary
+		})
+		return nil
+	})
+
+	primary, _ = f.whole()
+	kill(f.Servers...)
+	f.must(f.Start(slices.DeleteFunc(slices.Clone(f.Servers), func(n *ha.Node) bool { return n == primary })...))
+	testenv.Eventually(t, time.Minute, "CKQUORUM names the missing server", func() bool {
+		return strings.Contains(f.ask(sentinel, "SENTINEL", "CKQUORUM", ha.Name), "waits for "+primary.Addr+", which")
+	})
+	testenv.Eventually(t, time.Minute, "FORCE is taken", func() bool {
+		return f.ask(sentinel, "SENTINEL", "FAILOVER", ha.Name, "FORCE") == "OK"
+	})
+	testenv.Eventually(t, time.Minute, "the rest serves", func() bool {
+		now, err := f.Primary(sentinel, time.Second)
+		return err == nil && f.ask(now, "SET", "k", "v") == "OK"
+	})
+	if history := f.ask(sentinel, "SENTINEL", "HISTORY", ha.Name); !strings.Contains(history, "FORCE has voided") {
+		t.Errorf("HISTORY does not say that the promise is void: %s", history)
+	}
+
+	f.must(f.Start(primary))
+	primary, _ = f.whole()
+	for _, n := range append([]*ha.Node{primary}, f.Servers...) {
+		f.ask(n, "CONFIG", "SET", "min-sync-replicas", 0)
+	}
+	testenv.Eventually(t, time.Minute, "the set is released", func() bool {
+		return !strings.Contains(f.ask(sentinel, "SENTINEL", "MASTER", ha.Name), "sync-set")
+	})
+}
