@@ -90,7 +90,8 @@ func (r *Claim) apply(l *Ledger, e *entry) error {
 	for _, s := range c.Asked {
 		asked = append(asked, s.Addr.String())
 	}
-	l.note(e, r, p.Addr, next, "claim", fmt.Sprintf("%s after set %s, from %s", c.Number, c.Base, strings.Join(asked, ", ")))
+	detail := fmt.Sprintf("%s after set %s, from %s", c.Number, c.Base, strings.Join(asked, ", "))
+	l.note(e, r, p.Addr, next, "claim", detail)
 	return nil
 }
 

@@ -77,7 +77,7 @@ var (
 var (
 	SyncWaits = declare(blocks, "sync-waits", "strict mode waits for <servers>, which may have acknowledged writes",
 		"start them or mend the network to them; SENTINEL RESET forgets a former replica; SENTINEL FAILOVER ... FORCE "+
-			"goes on without them, and may lose writes")
+			"continues without them, and may lose writes")
 	SyncTooFew = declare(blocks, "sync-too-few", "strict mode needs <n> replicas, and <m> can be in sync",
 		"start more, with min-sync-replicas set and a replica-priority above 0")
 	SyncStalled = declare(blocks, "sync-stalled", "nothing is served: strict mode needs <n> replicas, <m> are in sync, "+

@@ -113,7 +113,8 @@ func (k *Keeper) strays(s *observe.Server) bool {
 	follows := s.Role == observe.RoleReplica && f.Same(s.Upstream, primary.Addr)
 	handsOver := fo != nil && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.From)
 	beingPromoted := fo != nil && fo.State == ledger.Promoting && f.Same(s.Addr, fo.Candidate)
-	if follows || handsOver || beingPromoted || s.Report.Run == primary.Report.Run || !s.Informed() {
+	told := k.Driver.Stage(s) == Sent
+	if follows || told || handsOver || beingPromoted || s.Report.Run == primary.Report.Run || !s.Informed() {
 		return false
 	}
 	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !k.Judge.Survey.Of(s).Attached

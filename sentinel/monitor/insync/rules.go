@@ -151,7 +151,7 @@ func (v *Situation) Electable(s *Server) bool {
 	return n >= 0 && s.strict() && !v.Agreed.Set.Members[n].Since.Above(s.Report.Last.Number)
 }
 
-// MustClaim reports whether the group cannot go on under the claim of its last set.
+// MustClaim reports whether the group cannot continue under the claim of its last set.
 func (v *Situation) MustClaim() bool {
 	return v.Outbid() || v.find(func(s *Server) bool { return s.Answers && v.Electable(s) }) == nil
 }
