@@ -14,8 +14,8 @@ import (
 
 const (
 	isolatePrimary = "isolate-primary"
-	// midFailoverMax is how long after down-after the leader may die. A failover takes about that long.
-	midFailoverMax = 60 * time.Millisecond
+	// midFailoverMax is how long the leader may outlive its announcement of a failure. A failover takes about that long.
+	midFailoverMax = 20 * time.Millisecond
 )
 
 type hosts = []*lab.Host
@@ -30,8 +30,12 @@ func (f *sentinelFleet) faults() []fault {
 		}},
 		{"kill-leader-in-failover", f.killLeaderInFailover},
 		{"kill-all", func(context.Context) error { return f.kill(slices.Concat(f.servers, f.sentinels)...) }},
-		{"restart-primary", func(context.Context) error { return f.kill(f.primary) }},
-		{"erase-primary", func(context.Context) error { return f.erase(f.primary, eraseData) }},
+		{"restart-primary", func(ctx context.Context) error {
+			return f.restartUnnoticed(ctx, func() error { return f.kill(f.primary) })
+		}},
+		{"erase-primary", func(ctx context.Context) error {
+			return f.restartUnnoticed(ctx, func() error { return f.erase(f.primary, eraseData) })
+		}},
 		{"erase-replica", func(context.Context) error { return f.erase(f.replica(), eraseData) }},
 		{"erase-sentinel", func(context.Context) error { return f.erase(f.pick(f.sentinels), f.configureSentinel) }},
 		{"pause-primary", func(ctx context.Context) error { return f.freeze(ctx, f.primary) }},
@@ -101,7 +105,6 @@ func (f *sentinelFleet) killAndServe(ctx context.Context, victims ...*lab.Host) 
 	return f.awaitWrites(ctx)
 }
 
-// killLeaderInFailover freezes the leader before it kills it, because a freeze takes effect sooner.
 func (f *sentinelFleet) killLeaderInFailover(ctx context.Context) error {
 	leader, delay := f.leader(), time.Duration(f.rng.Int64N(int64(midFailoverMax)))
 	events, err := subscribe(f.view.Sentinels[slices.Index(f.sentinels, leader)], "+odown")
@@ -109,16 +112,39 @@ func (f *sentinelFleet) killLeaderInFailover(ctx context.Context) error {
 		return err
 	}
 	defer events.Close()
-	if err := f.kill(f.primary); err != nil {
-		return err
-	}
+	f.say("  killing %s, and %s %v after its +odown", f.primary.Name, leader.Name, delay)
+	f.primary.Strike()
 	if _, err := events.ReadWithin(f.downAfter + 10*time.Second); err != nil {
 		f.say("  %s announced no failure: %v", leader.Name, err)
 	}
-	if err := errors.Join(pause(ctx, delay), leader.Pause(), f.kill(leader)); err != nil {
+	if err := errors.Join(pause(ctx, delay), f.kill(leader, f.primary)); err != nil {
 		return err
 	}
 	return f.awaitFailover(ctx)
+}
+
+// restartUnnoticed has the primary return before the sentinels find it down, as under a supervisor. A container can
+// take longer to start than down-after, so that is raised meanwhile.
+func (f *sentinelFleet) restartUnnoticed(ctx context.Context, end func() error) error {
+	if err := f.setDownAfter(ctx, recoveryMax); err != nil {
+		return err
+	}
+	if err := errors.Join(end(), f.primary.Start(), f.linger(ctx)); err != nil {
+		return err
+	}
+	return f.setDownAfter(ctx, f.downAfter)
+}
+
+func (f *sentinelFleet) setDownAfter(ctx context.Context, d time.Duration) error {
+	return f.await(ctx, fmt.Sprintf("down-after is %v", d), func() error {
+		for _, s := range f.view.Sentinels {
+			_, err := ha.Ask(s, patient, "SENTINEL", "SET", ha.Name, "down-after-milliseconds", d.Milliseconds())
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.Name, err)
+			}
+		}
+		return nil
+	})
 }
 
 // erase kills a node, and takes its data before it returns.

@@ -52,6 +52,7 @@ type Host struct {
 
 	lab       *Lab
 	container string                  // its id; empty while the host is down
+	process   *os.Process             // the container's, while it has a namespace
 	namespace atomic.Pointer[os.File] // of the container's network; nil while the host is down
 	drops     []string                // its packet filter's rules
 }
@@ -103,6 +104,9 @@ func (h *Host) Start() error {
 	if err := h.attach(c.State.Pid); err != nil {
 		return h.failed("start", errors.Join(h.Crashed(), err))
 	}
+	if h.process, err = os.FindProcess(c.State.Pid); err != nil {
+		return h.failed("find the process of", err)
+	}
 	if len(h.drops) == 0 {
 		return nil
 	}
@@ -128,11 +132,21 @@ func (h *Host) Crashed() error {
 	return errors.Join(fmt.Errorf("%s exited with status %d; see %s", h.Name, c.State.ExitCode, out.Name()), err)
 }
 
+// Strike sends SIGKILL without the engine, which can take seconds. Kill must follow.
+func (h *Host) Strike() {
+	if h.process != nil {
+		_ = h.process.Kill() // it may have ended already
+		_ = h.process.Release()
+		h.process = nil
+	}
+}
+
 // Kill ends the program with SIGKILL, and takes the host off the network.
 func (h *Host) Kill() error {
 	if h.container == "" {
 		return nil
 	}
+	h.Strike()
 	if namespace := h.namespace.Swap(nil); namespace != nil {
 		namespace.Close()
 	}
