@@ -82,7 +82,7 @@ func TestEveryFaultIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range new(sentinelFleet).faults() {
+	for _, f := range (&sentinelFleet{trial: &trial{}}).faults() {
 		if !strings.Contains(string(page), "`"+f.name+"`") {
 			t.Errorf("docs/chaos.md lacks %s", f.name)
 		}

@@ -22,14 +22,13 @@ type hosts = []*lab.Host
 
 // faults stay within the promises: every acknowledged write keeps a copy, and every process returns.
 func (f *sentinelFleet) faults() []fault {
-	return []fault{
+	faults := []fault{
 		{"kill-primary", f.killPrimary},
 		{"kill-replica", func(ctx context.Context) error { return f.killAndServe(ctx, f.replica()) }},
 		{"kill-sentinels", func(ctx context.Context) error {
 			return f.killAndServe(ctx, without(f.sentinels, f.pick(f.sentinels))...)
 		}},
 		{"kill-leader-in-failover", f.killLeaderInFailover},
-		{"kill-all", func(context.Context) error { return f.kill(slices.Concat(f.servers, f.sentinels)...) }},
 		{"restart-primary", func(ctx context.Context) error {
 			return f.restartUnnoticed(ctx, func() error { return f.kill(f.primary) })
 		}},
@@ -55,6 +54,10 @@ func (f *sentinelFleet) faults() []fault {
 		{"failover", f.failover},
 		{"rolling-upgrade", f.rollingUpgrade},
 	}
+	if !f.lazySync { // or the files may be behind
+		faults = append(faults, fault{"kill-all", f.killAll})
+	}
+	return faults
 }
 
 func (f *sentinelFleet) pick(from hosts) *lab.Host { return from[f.rng.IntN(len(from))] }
@@ -95,6 +98,10 @@ func (f *sentinelFleet) killPrimary(ctx context.Context) error {
 		return err
 	}
 	return f.awaitFailover(ctx)
+}
+
+func (f *sentinelFleet) killAll(context.Context) error {
+	return f.kill(slices.Concat(f.servers, f.sentinels)...)
 }
 
 // killAndServe requires service while the victims are down.

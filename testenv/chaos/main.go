@@ -38,6 +38,7 @@ type options struct {
 	minutes   float64
 	seed      uint64
 	downAfter time.Duration
+	lazySync  bool
 	demo      bool
 }
 
@@ -53,6 +54,7 @@ func main() {
 	flag.Float64Var(&o.minutes, "minutes", 5, "for how long faults begin; 0 is each fault once")
 	flag.Uint64Var(&o.seed, "seed", 1, "chooses the faults, their victims and the requests")
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
+	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
 	// A closed terminal or pipe ends the run in good order too, or its containers would stay.
@@ -105,7 +107,7 @@ func chaos(ctx context.Context, o options) error {
 
 // demo runs the same partition in both modes. It also proves that the checks can fail.
 func demo(ctx context.Context, o options) error {
-	o.faults, o.minutes = isolatePrimary, 0
+	o.faults, o.minutes, o.lazySync = isolatePrimary, 0, true
 	var results []*result
 	for _, o.mode = range []string{async, strict} {
 		r, err := runTrial(ctx, o)

@@ -105,9 +105,11 @@ func node(h *lab.Host, port uint16) *ha.Node {
 	}}
 }
 
-// configureServer syncs every write in both modes: strict mode needs that to survive the death of all servers.
 func (f *sentinelFleet) configureServer(h *lab.Host) error {
-	text := "save \"\"\nappendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n"
+	text := "save \"\"\nappendonly yes\nrepl-diskless-sync-delay 0\n"
+	if !f.lazySync {
+		text += "appendfsync always\n"
+	}
 	if f.mode == strict {
 		text += "min-sync-replicas 1\n"
 	}
