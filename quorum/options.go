@@ -63,7 +63,7 @@ type Options struct {
 	FS      vfs.FS  // where Dir is; nil is the real file system
 	Dir     string  // this member's folder, made if it is missing; nobody else's
 	ID      string  // myid; a folder that was written under another one is started afresh, as a new member
-	Addr    string  // host:port at which the other members reach this one; SetAddr changes it
+	Addr    string  // host:port at which the other members reach this one, "" if unknown; see SetAddr
 	Machine Machine // driven from the goroutine of Run, and by Open while it reads the disk
 
 	// Ticks has a value every TickEvery, from a caller whose own periodic work shares the wake-up; nil has Run keep time.

@@ -1,6 +1,7 @@
 package sentinel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -76,17 +77,15 @@ func (s *Sentinel) hasReached(p configs.MonitoredPrimary) bool {
 	return slices.ContainsFunc(infos, func(i monitor.CachedInfo) bool { return i.AgeMs > 0 })
 }
 
-// address is where the other sentinels reach this one.
+// address is where the other sentinels reach this one. It is empty until announce-ip or a link shows the host, so that
+// they keep the address that they have discovered: the group recognizes a replaced member by it.
 func (s *Sentinel) address() string {
 	g := s.global()
-	host, port := g.AnnounceIP, g.AnnouncePort
+	host := cmp.Or(g.AnnounceIP, s.localIP)
 	if host == "" {
-		host = s.localIP
+		return ""
 	}
-	if port == 0 {
-		port = g.Port
-	}
-	return net.JoinHostPort(host, strconv.Itoa(port))
+	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(g.AnnouncePort, g.Port)))
 }
 
 // machine is the ledger as the log drives it: quorum.Machine.
@@ -262,13 +261,11 @@ func (s *Sentinel) acquaint() {
 	}
 	s.met = seen
 	expect := s.expected(state.Primaries)
-	addr, known := s.address(), s.localIP != "" || s.config.Sentinel.AnnounceIP != ""
+	addr := s.address()
 	s.wasOpen = s.wasOpen || s.logins.isOpen()
 	secret := !s.wasOpen
 	s.leave()
-	if known {
-		s.group.SetAddr(addr)
-	}
+	s.group.SetAddr(addr)
 	s.group.SetExpect(expect)
 	s.group.SetSecret(secret)
 	s.group.Forgot(forgot)

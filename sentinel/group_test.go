@@ -109,6 +109,16 @@ func TestRefoundingIsInHistory(t *testing.T) {
 	all[0].await("SENTINEL HISTORY m", all[0].where()+" finds half of the voters or more replaced by empty sentinels")
 }
 
+// TestUnknownHostIsNotAnnounced has a sentinel without any link. A bare port would replace the address at which the
+// others have discovered it, and make them dial their own machine.
+func TestUnknownHostIsNotAnnounced(t *testing.T) {
+	t.Parallel()
+	s := start(t, "")
+	if status := say(s.client(), "SENTINEL QUORUM STATUS"); strings.Contains(status, fmt.Sprintf(":%d", s.port)) {
+		t.Errorf("it claims an address: %s", status)
+	}
+}
+
 // TestResetRightAfterALoss drops a member that was heard a moment before the RESET.
 func TestResetRightAfterALoss(t *testing.T) {
 	t.Parallel()

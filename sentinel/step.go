@@ -132,6 +132,9 @@ func (s *Sentinel) takeEvent(e link.Event) {
 	id, conn := monitor.LinkID(e.Link), monitor.Conn(e.Role)
 	switch e.Kind {
 	case link.Up:
+		if s.localIP == "" {
+			s.lookAtGroup() // a group that forms now must record this sentinel's address
+		}
 		s.localIP = e.Text
 		s.step(monitor.LinkUp{Link: id, Conn: conn, LocalIP: e.Text})
 	case link.Down:
