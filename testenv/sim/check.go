@@ -14,7 +14,8 @@ import (
 // checker holds what must be true at each step. It keeps the first thing that was not.
 type checker struct {
 	f        *Fleet
-	only     rule // if set, no other fails the run
+	only     rule      // if set, no other fails the run
+	denied   exemption // if set, it excuses nothing
 	failed   string
 	exempted map[exemption]bool // that kept this run from failing
 

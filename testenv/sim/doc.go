@@ -168,6 +168,7 @@
 //	go test ./testenv/sim -run TestSeeds -seeds 1 -seed 151               one seed again
 //	go test ./testenv/sim -run TestSeeds -only no-stall                   up to the first seed that fails this check
 //	go test ./testenv/sim -run TestSeeds -seeds 1000 -all                 all that fail, a line each
+//	go test ./testenv/sim -run TestSeeds -deny rescued                    up to the first seed that needs this exemption
 //
 // Start reading at fleet.go.
 package sim

@@ -37,7 +37,7 @@ var exemptions = []exemption{
 
 // failUnless fails the run unless there is an exemption, whose use it notes.
 func (c *checker) failUnless(r rule, e exemption, format string, args ...any) {
-	if e == noExemption {
+	if e == noExemption || e == c.denied {
 		c.fail(r, format, args...)
 		return
 	}

@@ -19,6 +19,7 @@ var (
 	first = flag.Uint64("seed", 1, "the first of them")
 	all   = flag.Bool("all", false, "go on after a seed that fails, and tell of each in a line")
 	only  = flag.String("only", "", "the one check that fails a seed, to show that it finds a fault by itself")
+	deny  = flag.String("deny", "", "an exemption that does not count, to find and read the seeds that need it")
 	named = flag.String("faults", "", "three of four faults that happen are among these, with commas between their names")
 )
 
@@ -103,7 +104,7 @@ func TestSeeds(t *testing.T) {
 	happened, exempted := map[string]int{}, map[exemption]int{}
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		f := begin(t, shapeOf(seed))
-		f.check.only = rule(*only)
+		f.check.only, f.check.denied = rule(*only), exemption(*deny)
 		if err := f.live(); err != nil && *all {
 			t.Errorf("seed %d: %v", seed, err)
 		} else if err != nil {
