@@ -53,6 +53,8 @@ type checker struct {
 	missed  map[stalling]time.Duration  // likewise, from any sentinel
 	highest map[core.GroupID]uint64     // entry that anybody has applied
 
+	promises promises // of strict mode
+
 	able       int            // times that stock's rules would have had a sentinel fail over
 	faults     map[string]int // that happened
 	entries    int
@@ -77,7 +79,7 @@ type era struct {
 
 func newChecker(f *Fleet) *checker {
 	epochs := func() map[era]map[ledger.Epoch]ledger.Addr { return map[era]map[ledger.Epoch]ledger.Addr{} }
-	return &checker{
+	c := &checker{
 		f: f, proposals: map[string]bool{}, hashes: map[spot]string{}, chosen: epochs(), agreedTo: epochs(), obeyed: epochs(),
 		newest: map[core.GroupID]ledger.Epoch{}, addresses: map[string]map[ledger.Addr]ledger.Epoch{},
 		now: map[string]ledger.Addr{}, data: map[string]map[string]bool{},
@@ -92,6 +94,8 @@ func newChecker(f *Fleet) *checker {
 		exempted: map[exemption]bool{},
 		refused:  map[[2]string]time.Duration{},
 	}
+	c.promises.check = c
+	return c
 }
 
 // once holds that an epoch has one address.
@@ -258,6 +262,10 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 		case *ledger.End:
 			if !rec.TimedOut && !c.intents[era{group, p.Name}][p.ConfigEpoch].automatic {
 				c.told(era{group, p.Name}, p.Addr, p.ConfigEpoch)
+			}
+		case *ledger.Issue:
+			if told := n.book.History(p.Name); told[len(told)-1].What == "doubtful-set" {
+				c.promises.doubtedAt = c.f.Now
 			}
 		case *ledger.Fallback:
 			c.fenced(ch, rec.Fence)

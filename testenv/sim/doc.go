@@ -29,6 +29,8 @@
 //	deposed-returns        a primary hangs, ends or is cut off, and returns      late-writes
 //	replica-hangs          in the moment in which it is to follow another        one-answer
 //	no-candidate           no replica may be promoted, for long                  no-stall
+//	blackout               strict: some servers or all end at once, with any file  nothing-lost, losses-told
+//	stray-order            strict: REPLICAOF or FAILOVER by hand                 nothing-lost, writes-resume
 //	sentinel-killed        what was not written is lost                          equal-ledgers, one-answer
 //	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
 //	sentinel-disconnected  its connections to the others break                   one-answer
@@ -60,9 +62,13 @@
 // its disk, and none before the others are voters again, but for the two faults that take a majority; operator.go
 // says what holds before there is a group.
 //
+// One fleet in five is in strict mode (strictserver.go). Its servers have clients, values, clocks that are 1 % off and
+// late acknowledgements, and faults also hit them just after a pledge or a set. Its sentinels are all ours.
+//
 // # Checks
 //
-// Every check runs in every seed, and judges from the simulated servers, disks and network (sight.go). What a sentinel
+// Every check runs in every seed, except that strict fleets have their own in place of no-stall, best-candidate and
+// nothing-unread. Each judges from the simulated servers, disks and network (sight.go). What a sentinel
 // says of itself, such as CKQUORUM or the evidence in an entry, excuses nothing.
 //
 //	equal-ledgers   equal indexes of a group's log give equal ledgers, also after a restart or a snapshot
@@ -99,6 +105,11 @@
 //	saves-in-time   a server begins to save when its save point says so, also after a failure
 //	one-answer      once all is mended, the sentinels are the voters of one group and name one primary, which all
 //	                servers follow and copy
+//	nothing-lost    strict: an acknowledged write builds on every value that a client has written or read before
+//	fresh-values    strict: a read returns the last of these or a later one, so it is neither stale nor undoes another
+//	losses-told     strict: HISTORY warns if crashes took every copy of a value, and not where no server lost any
+//	writes-resume   strict: they do once all is mended, and after one last fault that must need no operator: the
+//	                primary or a replica dies, the group forms again, the power fails, or the sentinels end
 //
 // For each, testenv/mutants has a fault in the product that this very check has to find.
 //
@@ -167,6 +178,7 @@
 //	make sim FAULTS=partition,reset                                       mostly these faults
 //	go test ./testenv/sim -run TestSeeds -seeds 1 -seed 151               one seed again
 //	go test ./testenv/sim -run TestSeeds -only no-stall                   up to the first seed that fails this check
+//	go test ./testenv/sim -run TestSeeds -strict                          strict fleets only
 //	go test ./testenv/sim -run TestSeeds -seeds 1000 -all                 all that fail, a line each
 //	go test ./testenv/sim -run TestSeeds -deny rescued                    up to the first seed that needs this exemption
 //

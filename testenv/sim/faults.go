@@ -38,6 +38,8 @@ var faults = []fault{
 	{"deposed-returns", 6, false, (*Fleet).awayAndBack},
 	{"replica-hangs", 3, false, (*Fleet).hangReplica},
 	{"no-candidate", 3, false, (*Fleet).excludeAll},
+	{"blackout", 8, false, (*Fleet).blackout},
+	{"stray-order", 8, false, (*Fleet).strayOrder},
 
 	{"sentinel-killed", 8, true, (*Fleet).killSentinel},
 	{"sentinel-stopped", 4, true, (*Fleet).stopSentinel},
@@ -86,6 +88,8 @@ func (f *Fleet) draw(early bool) *fault {
 	weight := func(x *fault) int {
 		switch {
 		case early && !x.early, x.name == "swapped" && !f.Shape.Mixed, x.name == "address-reused" && !f.Shape.Neighbour:
+			return 0
+		case f.Shape.MinSync == 0 && (x.name == "blackout" || x.name == "stray-order"):
 			return 0
 		case asked && slices.Contains(f.Shape.Faults, x.name):
 			return 1

@@ -47,6 +47,7 @@ type Shape struct {
 	Neighbour  bool     // there is a second fleet
 	Mixed      bool     // stock sentinels and ours take each other's places
 	Stock      int      // so many are stock ones in the beginning
+	MinSync    int      // min-sync-replicas of the servers; above 0 they are in strict mode
 	Faults     []string // three of four that happen are among these; none: as they are drawn
 }
 
@@ -147,6 +148,9 @@ func (f *Fleet) newServer(of, host string) *server {
 	x := &server{
 		w: f.World, n: f.Net, check: f.check, of: of, host: host, port: 6379, at: host + ":6379", priority: 100,
 		aware: f.Shape.Seed%2 == 0, logs: f.Shape.Seed%4 < 2,
+	}
+	if f.Shape.MinSync > 0 && host != otherHost {
+		x.aware, x.minSync = true, f.Shape.MinSync
 	}
 	x.start(withNone)
 	f.Net.places[x.addr()] = x

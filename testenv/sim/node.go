@@ -392,7 +392,9 @@ func (n *node) carry(actions []monitor.Action) {
 }
 
 func isOrder(s monitor.Send) bool {
-	return slices.ContainsFunc(s.Commands, func(c []string) bool { return c[0] == "SLAVEOF" || c[0] == "FAILOVER" })
+	return slices.ContainsFunc(s.Commands, func(c []string) bool {
+		return c[0] == "SLAVEOF" && c[2] != "ask" || c[0] == "FAILOVER"
+	})
 }
 
 // handing is the time between one goroutine of a shell and another, at most.

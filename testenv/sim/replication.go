@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 	primary "valkey/server/primary/core"
 	"valkey/server/repl"
 	replica "valkey/server/replica/core"
@@ -15,9 +16,10 @@ import (
 
 // data is what a server holds.
 type data struct {
-	origin string // names the empty beginning, as no server could
-	size   uint64 // bytes that were written since
-	sum    uint64 // of them
+	origin string  // names the empty beginning, as no server could
+	size   uint64  // bytes that were written since
+	sum    uint64  // of them
+	last   *effect // in strict mode: the last of them
 }
 
 func (d *data) add(b []byte) {
@@ -70,7 +72,9 @@ func (s *server) replicate() {
 		s.keepUp()
 		return
 	}
-	if s.w.Now >= s.pausedUntil && s.failover.State() == primary.NoFailover {
+	if writable := s.w.Now >= s.pausedUntil && s.failover.State() == primary.NoFailover; s.strict != nil {
+		s.serveStrictly(writable)
+	} else if writable {
 		b := make([]byte, s.w.Rand.IntN(50))
 		for i := range b {
 			b[i] = byte(s.w.Rand.Uint32())
@@ -128,7 +132,9 @@ func (s *server) synchronize(r *server) {
 	r.follower = &primary.Follower{Name: r.addr(), Replica: &session.Replica{
 		State: session.ReplicaWaitStart, EOF: true, PSync2: true, Version: 0x090100,
 	}}
-	r.from, s.replicas = s.history, append(s.replicas, r)
+	if r.from, s.replicas = s.history, append(s.replicas, r); r.strict != nil {
+		r.strict.source = s.strict
+	}
 	if r.replica.Resumes() && h.Can(r.history.ID(), r.history.Offset()+1) == repl.Continue {
 		r.follower.State, r.reader = session.ReplicaOnline, h.Read(r.history.Offset())
 		s.feed(primary.Resumed{F: r.follower})
@@ -214,9 +220,16 @@ func (s *server) load(p *server) {
 	if s.step(s.copy.head); s.from == nil {
 		return
 	}
+	if s.strict != nil && !s.strict.rules.Welcomes(s.copy.last.place(), s.last.place()) {
+		s.w.Logf("%s refuses the older copy of %s", s.addr(), p.addr())
+		s.hangUp()
+		return
+	}
 	s.step(replica.Cleared{})
 	s.dropReplicas()
-	s.data, s.reborn, s.unplaced = s.copy.data, false, 0
+	if s.data, s.reborn, s.unplaced = s.copy.data, false, 0; s.strict != nil {
+		s.hold(s.last)
+	}
 	s.changes, s.sizes = s.changes+1, [2]uint64{}
 	s.step(replica.Copied{})
 	s.history.Adopt(s.copy.at.ID, s.copy.at.Offset, repl.AnyDB)
@@ -228,7 +241,9 @@ func (s *server) load(p *server) {
 func (s *server) stream() {
 	s.step(replica.Streams{})
 	s.step(replica.CaughtUp{})
-	s.linkUp, s.linked, s.linkedAt = true, true, s.w.Now
+	if s.linkUp, s.linked, s.linkedAt = true, true, s.w.Now; s.strict != nil {
+		s.acknowledge(s.strict.source)
+	}
 	s.noteSource()
 }
 
@@ -241,8 +256,17 @@ func (s *server) unix() int64 { return 1 + int64(s.w.Now/time.Second) }
 
 // read takes in some of what its primary has sent, and tells whether there was anything.
 func (s *server) read() bool {
+	if s.strict != nil {
+		return s.readStrictly()
+	}
 	left, _ := s.reader.Behind()
-	for n := min(left, s.w.Rand.IntN(left+1)+min(20, left)); n > 0; {
+	s.take(min(left, s.w.Rand.IntN(left+1)+min(20, left)))
+	return left > 0
+}
+
+// take takes in so many bytes of the stream.
+func (s *server) take(n int) {
+	for n > 0 {
 		b := s.reader.Next(n)
 		s.history.AppendRaw(b, repl.AnyDB)
 		s.noteSource()
@@ -251,7 +275,6 @@ func (s *server) read() bool {
 		s.reader.Sent(len(b))
 		n -= len(b)
 	}
-	return left > 0
 }
 
 // hangUp ends the connection to the primary, or the try to make one.
@@ -265,7 +288,9 @@ func (s *server) hangUp() {
 	}
 	if p, _ := s.n.places[s.primary].(*server); s.from != nil && p.history == s.from {
 		p.replicas = slices.DeleteFunc(p.replicas, func(r *server) bool { return r == s })
-		p.feed(primary.Gone{F: s.follower})
+		if p.feed(primary.Gone{F: s.follower}); p.strict != nil && s.n.both(s.addr(), p.addr()) && !p.frozen {
+			p.strict.rules.HungUp(s.runID)
+		}
 	}
 	s.from, s.reader, s.copied = nil, nil, false
 	s.step(lost)
@@ -296,7 +321,11 @@ func (s *server) handOver() {
 		*f = primary.Failover{}
 	case primary.HandOver:
 		to := f.Target()
-		s.n.places[to].(*server).promote()
+		next := s.n.places[to].(*server)
+		if s.strict != nil && s.strict.rules.State() == syncset.Leading {
+			next.strict.rules.Release(s.last.set.Number, next.last.place())
+		}
+		next.promote()
 		s.follow(to)
 		s.w.Logf("%s handed over to %s", s.addr(), to)
 	}
@@ -311,12 +340,18 @@ func (s *server) promote() {
 		s.cut, _ = s.reader.Behind()
 	}
 	s.hangUp()
-	s.primary, s.changedAt = "", s.w.Now
+	if s.primary, s.changedAt = "", s.w.Now; s.strict != nil {
+		s.strict.rules.Promote()
+	}
 	s.history.Shift()
 	s.dropReplicas()
 }
 
 func (s *server) follow(a string) {
+	if s.strict != nil {
+		s.strict.rules.Follow()
+		s.strict.held = nil
+	}
 	if s.primary != a {
 		resumes := true
 		if s.primary != "" {

@@ -1,6 +1,9 @@
 package sim
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // rule is the name of a check. The table in doc.go says what each holds.
 type rule string
@@ -32,11 +35,19 @@ const (
 	equalData     rule = "equal-data"
 	savesInTime   rule = "saves-in-time"
 	oneAnswer     rule = "one-answer"
+	nothingLost   rule = "nothing-lost"
+	freshValues   rule = "fresh-values"
+	lossesTold    rule = "losses-told"
+	writesResume  rule = "writes-resume"
 )
+
+// asyncRules compare failovers with stock Sentinel's, which strict mode forbids or makes harmless.
+var asyncRules = []rule{noStall, bestCandidate, nothingUnread}
 
 // fail keeps the first violation of a rule.
 func (c *checker) fail(r rule, format string, args ...any) {
 	switch {
+	case c.f.Shape.MinSync > 0 && slices.Contains(asyncRules, r):
 	case c.f.site != 0:
 		c.f.other.check.fail(r, "in the neighbour: "+format, args...)
 	case c.failed == "" && (c.only == "" || c.only == r):

@@ -71,6 +71,9 @@ type server struct {
 
 	pausedUntil time.Duration
 
+	minSync int            // min-sync-replicas
+	strict  *strictProcess // nil without that
+
 	conns []*conn
 	check *checker
 }
@@ -128,6 +131,9 @@ func (s *server) start(how restart) {
 		if s.history.SetSource(found.source); found.source.Primary == repl.Fingerprint(s.primary) {
 			s.replica = replica.Restarted(s.primary)
 		}
+	}
+	if s.minSync > 0 {
+		s.startStrict(how)
 	}
 }
 
@@ -189,6 +195,9 @@ func (s *server) refused(command string) bool {
 }
 
 func (s *server) execute(by place, cmd []string) string {
+	if cmd[0] == "SLAVEOF" && cmd[1] == "SYNC" {
+		return s.obey(cmd[2])
+	}
 	e := uint64(0)
 	if cmd[0] == "SLAVEOF" {
 		word, epoch, _ := strings.Cut(cmd[2], "/")
@@ -298,6 +307,9 @@ func (s *server) info() string {
 	line("master_failover_state:%s", s.failover.State())
 	if s.aware {
 		line("role_epoch:%d", s.roleEpoch)
+	}
+	if s.strict != nil {
+		line("min_sync_replicas:%d", s.minSync)
 	}
 	second, upTo := s.history.Second()
 	line("master_replid:%s", s.history.ID())

@@ -21,6 +21,8 @@ var (
 	only  = flag.String("only", "", "the one check that fails a seed, to show that it finds a fault by itself")
 	deny  = flag.String("deny", "", "an exemption that does not count, to find and read the seeds that need it")
 	named = flag.String("faults", "", "three of four faults that happen are among these, with commas between their names")
+
+	allStrict = flag.Bool("strict", false, "all fleets are in strict mode; else one in five, unless -only or -faults is given")
 )
 
 // shapeOf makes a fleet's shape from its seed. Where the quorum is a minority, half of the operators set
@@ -55,12 +57,17 @@ func shapeOf(seed uint64) Shape {
 	}
 	s.Consistent = w.Chance(4)
 	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused")) // stock sentinels mix fleets
+	if *allStrict || seed%5 == 0 && *only == "" && *named == "" {
+		s.Primaries, s.Replicas, s.Mixed, s.Stock, s.Neighbour = 1, 2+w.Rand.IntN(2), false, 0, false
+		s.MinSync = 1 + w.Rand.IntN(s.Replicas-1)
+	}
 	return s
 }
 
 // live lets a fleet live through faults, in half of the seeds from its first moment on, and through the time after them
 // in which it has to come to one answer.
 func (f *Fleet) live() error {
+	f.check.promises.storm = f.Shape.MinSync > 0
 	if f.Chance(2) {
 		f.Run(f.Shape.Stagger + 5*time.Second)
 	} else {
@@ -73,6 +80,7 @@ func (f *Fleet) live() error {
 		f.Break(false)
 		f.Run(f.Between(50*time.Millisecond, 6*time.Second))
 	}
+	f.check.promises.storm = false
 	f.Run(15 * time.Second)
 	f.Mend()
 	f.Run(time.Second)
@@ -90,6 +98,9 @@ func (f *Fleet) live() error {
 	if !settled {
 		f.check.failUnless(oneAnswer, splitAtBoot.when(f.check.tied()), "no peace after three minutes: %s", why)
 	}
+	if settled && f.Shape.MinSync > 0 {
+		f.lastFault()
+	}
 	if f.check.failed != "" {
 		return errors.New(f.check.failed)
 	}
@@ -100,7 +111,7 @@ func (f *Fleet) live() error {
 // mended, the fleet has to come to one answer.
 func TestSeeds(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a fleet keeps little, and makes much garbage
-	promotions, seized, late, forced, able := 0, 0, 0, 0, 0
+	promotions, seized, late, forced, able, acknowledged := 0, 0, 0, 0, 0, 0
 	happened, exempted := map[string]int{}, map[exemption]int{}
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		f := begin(t, shapeOf(seed))
@@ -112,7 +123,7 @@ func TestSeeds(t *testing.T) {
 		}
 		c := f.check
 		promotions, late, forced = promotions+c.promotions, late+c.late, forced+len(c.forced)
-		able, seized = able+c.able, seized+c.seized
+		able, seized, acknowledged = able+c.able, seized+c.seized, acknowledged+c.promises.acknowledged
 		for name, n := range c.faults {
 			happened[name] += n
 		}
@@ -126,8 +137,8 @@ func TestSeeds(t *testing.T) {
 		t.Fatalf("%d promotions in %d seeds: the simulation is blind", promotions+seized, *seeds)
 	}
 	t.Logf("%d seeds: %d promotions and %d by stock sentinels, %d orders sent late, %d groups by force, "+
-		"%d times stock's rules would have failed over",
-		*seeds, promotions, seized, late, forced, able)
+		"%d times stock's rules would have failed over, %d writes acknowledged in strict mode",
+		*seeds, promotions, seized, late, forced, able, acknowledged)
 	for _, name := range sortedKeys(happened) {
 		t.Logf("%-24s %d times", name, happened[name])
 	}

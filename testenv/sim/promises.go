@@ -1,0 +1,106 @@
+package sim
+
+import (
+	"slices"
+	"time"
+)
+
+// promises holds a strict fleet to what its clients were told. It knows the servers' data and crashes, and nothing of
+// sets, claims or leases.
+type promises struct {
+	check   *checker
+	storm   bool // faults are going on
+	effects []*effect
+	made    [keys][]*promise // oldest first
+
+	acknowledged int           // writes
+	writtenAt    time.Duration // the last of them
+	doubtedAt    time.Duration // HISTORY last said that writes may be lost
+}
+
+// promise is a value that a client has written or read.
+type promise struct {
+	value *effect
+	// proof is the value, or the later record under which it was told. A file that has the value and lacks that record
+	// may lose to one with a newer set.
+	proof *effect
+	at    time.Duration
+	void  bool // it is lost, and excused
+}
+
+// heldReply is the reply to a command that was executed.
+type heldReply struct {
+	key   int
+	write bool
+	value *effect
+	saw   *effect   // all data, at the execution
+	owed  [keys]int // how many promises had been made by then
+}
+
+// executed notes what a command has to respect, if its reply ever leaves.
+func (p *promises) executed(s *server, key int, write bool) heldReply {
+	r := heldReply{key: key, write: write, value: s.last.values[key], saw: s.last}
+	for k := range keys {
+		if write || k == key {
+			r.owed[k] = len(p.made[k])
+		}
+	}
+	return r
+}
+
+// answered holds that a read has seen the last value that any client was told of before, and that a write builds on
+// those of all keys.
+func (p *promises) answered(s *server, r heldReply) {
+	for k := range keys {
+		p.honoured(s, r, p.made[k][:r.owed[k]])
+	}
+	if r.write {
+		p.acknowledged, p.writtenAt = p.acknowledged+1, s.w.Now
+	}
+	list := p.made[r.key]
+	if n := len(list) - 1; r.value == nil || n >= 0 && !list[n].proof.excused && list[n].value.has(r.value) {
+		return
+	}
+	next := &promise{value: r.value, proof: r.value, at: s.w.Now}
+	if s.strict.record.depth > r.value.depth {
+		next.proof = s.strict.record
+	}
+	next.proof.excused = false
+	p.made[r.key] = append(list, next)
+}
+
+// honoured holds a reply to the latest promise about one key that still stands.
+func (p *promises) honoured(s *server, r heldReply, made []*promise) {
+	for _, m := range slices.Backward(made) {
+		switch {
+		case m.void:
+			continue
+		case r.saw.has(m.value):
+		case !m.proof.excused && !r.write:
+			p.check.fail(freshValues, "%s answers a read without the value of %.3f", s.addr(), m.at.Seconds())
+		case !m.proof.excused:
+			p.check.fail(nothingLost, "%s acknowledges a write, and lacks the value of %.3f", s.addr(), m.at.Seconds())
+		default:
+			if m.void = true; p.doubtedAt < m.at {
+				p.check.fail(lossesTold, "the value of %.3f is lost with all its copies, and HISTORY is silent", m.at.Seconds())
+			}
+			continue
+		}
+		return
+	}
+}
+
+// restarted notes what a server has lost with its process.
+func (p *promises) restarted(s *server) {
+	kept := map[*effect]bool{}
+	for e := s.last; e != nil; e = e.prev {
+		kept[e] = true
+	}
+	for _, e := range p.effects {
+		if n := slices.Index(e.keepers, s); n >= 0 && !kept[e] {
+			e.keepers, e.losses = slices.Delete(e.keepers, n, n+1), e.losses+1
+			e.excused = e.excused || len(e.keepers) == 0 && e.losses > s.minSync
+		}
+	}
+	s.hold(s.last)
+}

@@ -1,0 +1,132 @@
+package sim
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+// What happens to strict fleets alone.
+
+// anyFile is what a restart may find.
+func (f *Fleet) anyFile() restart {
+	return [...]restart{withAll, withAll, withOld, withNone}[f.Rand.IntN(4)]
+}
+
+// blackout ends some servers or all at once.
+func (f *Fleet) blackout(t target) {
+	all := f.Chance(2)
+	for _, s := range f.of(t.p) {
+		if s.up && (all || f.Chance(2)) {
+			f.killServer(s, f.Between(0, t.away/4), f.anyFile())
+		}
+	}
+}
+
+// strayOrder has somebody point a server at another, or have it hand over.
+func (f *Fleet) strayOrder(t target) {
+	s, to := t.s, f.Servers[f.Rand.IntN(len(f.Servers))]
+	switch {
+	case s == to || !s.up || s.frozen:
+	case f.Chance(2):
+		f.Logf("%s follows %s, says an operator", s.addr(), to.addr())
+		s.follow(to.addr())
+	default:
+		f.Logf("%s is to hand over to %s, says an operator", s.addr(), to.addr())
+		s.beginFailover([]string{"FAILOVER", "TO", to.host, strconv.Itoa(to.port), "TIMEOUT", "2000"})
+	}
+}
+
+// spite now and then has a fault hit a server just after a step of the protocol.
+func (f *Fleet) spite(s *server) {
+	if !f.check.promises.storm || !f.Chance(5) {
+		return
+	}
+	away := f.Between(0, 4*syncset.Lease)
+	f.After(f.Between(0, syncset.Lease>>f.Rand.IntN(9)), func() {
+		switch n := f.Rand.IntN(3); {
+		case !s.up:
+		case n == 0:
+			f.killServer(s, away, f.anyFile())
+		case n == 1:
+			f.freeze(s, away)
+		default:
+			f.Logf("%s is cut off", s.addr())
+			f.isolate(s.addr(), away)
+		}
+	})
+}
+
+// writesFlow holds that writes are acknowledged again within a time, and returns the server that takes them.
+func (f *Fleet) writesFlow(after string, within time.Duration) *server {
+	p := &f.check.promises
+	since := f.Now + lookEvery
+	if !f.Until(within, func() bool { return p.writtenAt > since }) {
+		f.check.fail(writesResume, "no write is acknowledged within %v after %s", within, after)
+	}
+	serves := func(s *server) bool { return s.up && s.strict.rules.LeaseLeft(s.clock()) > 0 }
+	return f.Servers[max(0, slices.IndexFunc(f.Servers, serves))]
+}
+
+// lastFault has one of the faults that need no operator happen to a strict fleet at peace.
+func (f *Fleet) lastFault() {
+	const calm, regroup = 12 * time.Second, 30 * time.Second // calm is enough for every server to join the set
+	f.writesFlow("the faults", regroup)
+	f.Run(calm)
+	primary, doubted := f.writesFlow("the calm", syncset.Lease), f.check.promises.doubtedAt
+	kill := func(s *server, within time.Duration) {
+		f.Logf("%s is gone for ever", s.addr())
+		s.kill()
+		f.writesFlow("the end of "+s.addr(), within)
+	}
+	failover := max(f.Shape.DownAfter, syncset.Lease) + 2*time.Second
+	switch f.Rand.IntN(5) {
+	case 0:
+		kill(primary, failover)
+	case 1:
+		kill(f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)], 3*syncset.Lease/2)
+	case 2:
+		f.reform()
+		f.Until(regroup, f.whole)
+		f.Run(calm)
+		kill(f.writesFlow("the group has formed again", syncset.Lease), failover)
+	case 3:
+		f.Logf("everything loses power")
+		for _, s := range f.Servers {
+			f.killServer(s, f.Between(0, syncset.Lease), map[bool]restart{true: withAll, false: withOld}[s.logs])
+		}
+		for _, n := range f.Nodes {
+			f.killSentinel(target{n: n, away: f.Between(0, syncset.Lease)})
+		}
+		if f.writesFlow("a power cut", regroup); !primary.logs {
+			return
+		}
+	case 4:
+		f.Logf("the sentinels are gone for ever")
+		for _, n := range f.Nodes {
+			n.kill()
+		}
+		f.Run(3 * syncset.Lease)
+		f.writesFlow("the sentinels have ended", syncset.Lease)
+	}
+	if f.check.promises.doubtedAt != doubted {
+		f.check.fail(lossesTold, "HISTORY says that writes may be lost, and no server has lost any")
+	}
+}
+
+// reform has all sentinels lose their logs, so that they form a new group.
+func (f *Fleet) reform() {
+	f.Logf("all sentinels lose their logs")
+	for g := range f.check.groups {
+		f.check.dissolved[g] = true
+	}
+	for _, n := range f.Nodes {
+		n.kill()
+		n.disk.Lose()
+	}
+	for _, n := range f.Nodes {
+		f.revive(n)
+	}
+}
