@@ -76,6 +76,9 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if f.Standing.DiskSlow && f.Standing.InContact {
 		list = append(list, warning.DiskSlow.With())
 	}
+	if w := d.owner.Unready(); w.Found() {
+		list = append(list, w)
+	}
 	return f.Clashes(list)
 }
 

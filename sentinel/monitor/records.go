@@ -159,10 +159,10 @@ func (w *watch) primaryRecord() []Field {
 	return r.end(&f.Primary.Instance)
 }
 
-// addSet adds the fields of strict mode to a primary's record, if it is in that mode.
+// addSet adds the fields of strict mode to a primary's record, if any of its servers is in that mode.
 func (w *watch) addSet(r *record) {
 	o, lease := w.owner, "none"
-	if !o.Wanted() {
+	if !o.Active {
 		return
 	}
 	if o.Leased() {

@@ -77,7 +77,7 @@ func (w *watch) run() {
 
 	w.judge.Propose()
 	w.driver.Run()
-	if w.keeper.Run(); f.AgreedLevel < ledger.LevelStrict && w.owner.Wanted() {
+	if w.keeper.Run(); f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
 		w.registration.registry.upgradeTo(ledger.LevelStrict)
 	}
 	w.corrector.Run()

@@ -75,6 +75,7 @@ func (f *Fleet) lastFault() {
 	const calm, regroup = 12 * time.Second, 30 * time.Second // calm is enough for every server to join the set
 	f.writesFlow("the faults", regroup)
 	f.Run(calm)
+	f.Until(regroup, func() bool { return !f.anyNode((*node).tilted) })
 	primary, doubted := f.writesFlow("the calm", syncset.Lease), f.check.promises.doubtedAt
 	kill := func(s *server, within time.Duration) {
 		f.Logf("%s is gone for ever", s.addr())

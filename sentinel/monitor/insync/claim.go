@@ -43,7 +43,8 @@ func (v *Situation) Canvass(force bool) (c ledger.Canvass, obstacle warning.Warn
 	case len(missing) > 0 && !force:
 		return c, warning.SyncWaits.With(warning.List(missing, ", ", strings.Clone))
 	case force:
-		c.Doubt = "FORCE has voided the promise, and passed over [" + warning.List(missing, ", ", strings.Clone) + "]"
+		c.Doubt = "FORCE has voided the promise, and passed over " +
+			cmp.Or(warning.List(missing, ", ", strings.Clone), "no absent server")
 	case len(forgetful) > 0:
 		c.Doubt = warning.List(forgetful, ", ", strings.Clone) + " restarted, and may have lost data"
 	case !clean && v.Agreed.InForce():

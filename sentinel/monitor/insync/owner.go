@@ -330,3 +330,14 @@ func (o *Owner) Obstacle() (w warning.Warning) {
 	return warning.SyncStalled.With(strconv.Itoa(o.Primary.Report.Min), have,
 		cmp.Or(warning.List(absent, ", ", strings.Clone), "another replica"))
 }
+
+// Unready is what would keep a primary from serving if it followed its replicas into strict mode now.
+func (o *Owner) Unready() (w warning.Warning) {
+	if !o.Active || o.fleet.Agreed == nil || o.Wanted() {
+		return w
+	}
+	if _, w = o.Claim(false); w.Kind != warning.SyncOlderSentinel && w.Kind != warning.SyncWaits {
+		return warning.Warning{}
+	}
+	return w
+}
