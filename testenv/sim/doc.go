@@ -67,8 +67,8 @@
 //
 // # Checks
 //
-// Every check runs in every seed, except that strict fleets have their own in place of no-stall, best-candidate and
-// nothing-unread. Each judges from the simulated servers, disks and network (sight.go). What a sentinel
+// Every check runs in every seed, except that strict fleets have their own in place of no-stall, best-candidate,
+// nothing-unread and epoch-told. Each judges from the simulated servers, disks and network (sight.go). What a sentinel
 // says of itself, such as CKQUORUM or the evidence in an entry, excuses nothing.
 //
 //	equal-ledgers   equal indexes of a group's log give equal ledgers, also after a restart or a snapshot

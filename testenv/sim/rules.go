@@ -41,8 +41,9 @@ const (
 	writesResume  rule = "writes-resume"
 )
 
-// asyncRules compare failovers with stock Sentinel's, which strict mode forbids or makes harmless.
-var asyncRules = []rule{noStall, bestCandidate, nothingUnread}
+// asyncRules do not bind strict fleets. There the set decides who may be promoted, and fences a server in place of its
+// epoch.
+var asyncRules = []rule{noStall, bestCandidate, nothingUnread, epochTold}
 
 // fail keeps the first violation of a rule.
 func (c *checker) fail(r rule, format string, args ...any) {
