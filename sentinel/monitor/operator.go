@@ -162,18 +162,22 @@ func (w *watch) forceClaim(answer func(err error, why string)) {
 		answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
 		return
 	}
-	claim, obstacle := w.owner.Claim(true)
+	record, obstacle := w.owner.Force()
 	if obstacle.Found() {
 		answer(ErrNoGoodReplica, obstacle.String())
 		return
 	}
 	f.Propose(func(err error) {
-		if err != nil && !errors.Is(err, ErrUnknownOutcome) {
-			answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
-		} else {
+		agreed := w.owner.Agreed
+		switch taken := agreed.Claim != nil && agreed.Claim.Forced || agreed.Claim == nil && !agreed.InForce(); {
+		case err == nil && !taken:
+			answer(ErrInProgress, "") // another entry about the set was faster
+		case err == nil || errors.Is(err, ErrUnknownOutcome):
 			answer(err, "")
+		default:
+			answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
 		}
-	}, claim)
+	}, record)
 }
 
 // vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR. A vote is given once an epoch. Where there is a group, or may

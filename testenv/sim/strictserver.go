@@ -99,7 +99,7 @@ func (s *server) emit(set *syncset.Set, key int) *effect {
 	return e
 }
 
-// obey is SLAVEOF SYNC.
+// obey is "SLAVEOF SYNC".
 func (s *server) obey(word string) string {
 	o, err := syncset.ParseOrder(word)
 	if err != nil {

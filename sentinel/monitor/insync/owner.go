@@ -58,8 +58,8 @@ func (o *Owner) Update() {
 		o.Agreed = f.Agreed.Sync
 	}
 	o.Active = o.Agreed.InForce() || o.Agreed.Claim != nil
-	for s := range f.Servers {
-		o.Active = o.Active || s.MinSync > 0 && !s.Hidden
+	for s := range o.survey.Servers {
+		o.Active = o.Active || s.MinSync > 0 && !s.Hidden && !s.Attached
 	}
 	o.Servers, o.observed, o.Primary = o.Servers[:0], o.observed[:0], nil
 	if !o.Active && !wasActive {
@@ -238,7 +238,10 @@ func (o *Owner) PrimaryFault() string {
 	f, p := o.fleet, o.of(o.fleet.Primary)
 	known := p != nil && p.Answers && f.Primary.ReportAsked >= f.Primary.UpSince()
 	switch {
-	case !known || f.Deferred || o.MustClaim() || o.Ended():
+	case !o.Owns() || f.Deferred || o.MustClaim() || o.Ended():
+	case f.Primary.Informed() && f.Primary.Loading && f.Primary.RunID != o.Agreed.Set.Primary().Run:
+		return "has restarted" // it gives no report until it has loaded its data, which may take minutes
+	case !known:
 	case !o.Electable(p):
 		return "is not in sync"
 	case (f.Failover() == nil || f.AgreedDown()) && o.handedOver():
@@ -307,6 +310,16 @@ func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
 		obstacle = warning.SyncOlderSentinel.With()
 	}
 	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top(), Canvass: c}, obstacle
+}
+
+// Force is the record by which an operator passes over the servers that do not answer: a claim, or the end of strict
+// mode if none of the others is in it.
+func (o *Owner) Force() (ledger.Record, warning.Warning) {
+	anyStrict := o.find(func(s *Server) bool { return s.Answers && s.strict() }) != nil
+	if o.Agreed.InForce() && o.Primary.Answers && !anyStrict {
+		return &ledger.Release{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top()}, warning.Warning{}
+	}
+	return o.Claim(true)
 }
 
 // Obstacle is what keeps the fleet from serving, or the group from issuing its next set, until an operator acts.

@@ -16,7 +16,7 @@ func number(count uint64) syncset.Number {
 	return syncset.Number{Round: 5, Group: ourGroup, Count: count}
 }
 
-// scene is a fleet of the servers a to d. Set 2 has a, b and c, of which c has joined with it; all four have its record.
+// scene is a fleet of the servers a to d. Set 2 has a, b and c, and c has joined with it. All four have its record.
 type scene struct {
 	Situation
 	a, b, c, d *Server
@@ -61,14 +61,16 @@ func TestNext(t *testing.T) {
 		change func(v *scene)
 		want   string // the members; "" for no set
 	}{
-		"all is well":                  {func(*scene) {}, ""},
-		"a replica keeps up":           {func(v *scene) { v.d.KeepsUp = true }, "a b c d"},
-		"with priority 0":              {func(v *scene) { v.d.KeepsUp, v.d.Shunned = true, true }, ""},
-		"a member is silent":           {func(v *scene) { v.a.Report.Silent = []string{"b"} }, "a c"},
-		"only to this sentinel":        {func(v *scene) { v.b.Answers = false }, ""},
-		"both are silent":              {func(v *scene) { v.a.Report.Silent = []string{"b", "c"} }, ""},
-		"the minimum is two":           {func(v *scene) { v.a.Report.Silent, v.a.Report.Min = []string{"b"}, 2 }, ""},
-		"the other lacks its record":   {func(v *scene) { v.a.Report.Silent, v.c.Report.Last.Number = []string{"b"}, number(1) }, ""},
+		"all is well":           {func(*scene) {}, ""},
+		"a replica keeps up":    {func(v *scene) { v.d.KeepsUp = true }, "a b c d"},
+		"with priority 0":       {func(v *scene) { v.d.KeepsUp, v.d.Shunned = true, true }, ""},
+		"a member is silent":    {func(v *scene) { v.a.Report.Silent = []string{"b"} }, "a c"},
+		"only to this sentinel": {func(v *scene) { v.b.Answers = false }, ""},
+		"both are silent":       {func(v *scene) { v.a.Report.Silent = []string{"b", "c"} }, ""},
+		"the minimum is two":    {func(v *scene) { v.a.Report.Silent, v.a.Report.Min = []string{"b"}, 2 }, ""},
+		"the other lacks its record": {func(v *scene) {
+			v.a.Report.Silent, v.c.Report.Last.Number = []string{"b"}, number(1)
+		}, ""},
 		"a member restarts":            {func(v *scene) { restart(v.b, false); v.b.KeepsUp = true }, "a c b'"},
 		"the primary has ended it":     {func(v *scene) { v.a.Report.State = syncset.Idle }, "a b c"},
 		"a member is promoted":         {func(v *scene) { v.Primary, v.a.Answers = v.b, false }, "b c"},

@@ -92,14 +92,12 @@ func (j *Judge) primaryFault() string {
 		return "reports to be a replica"
 	case s.Silent():
 		return noReply
-	case j.Owner.Promised():
-		return j.Owner.PrimaryFault()
-	case j.Survey.Reborn:
+	case j.Survey.Reborn && !j.Owner.Promised():
 		return "came back without its data"
 	case j.Survey.Primary.Stranger:
 		return "another fleet's replica has its address"
 	}
-	return ""
+	return j.Owner.PrimaryFault()
 }
 
 // demotionGrace is the time that stock Sentinel adds to down-after for a primary that says it is a replica. There is
