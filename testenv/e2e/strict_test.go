@@ -262,3 +262,16 @@ func TestStrictMemberThatMissesACommand(t *testing.T) {
 	})
 	testenv.Eventually(t, deadline, "the lease ends", func() bool { return !a.ask().Leased })
 }
+
+// TestStrictNewerSetReplacesLongerData: a replica keeps its data from a primary that comes back empty, until that is
+// given a newer set.
+func TestStrictNewerSetReplacesLongerData(t *testing.T) {
+	a, b, _ := strictTrio(t)
+	begins(t, a.Client(t).Do("SET", "k", strings.Repeat("v", 1<<20)), "OK")
+	a.restart()
+	testenv.Eventually(t, deadline, "the empty copy is refused", func() bool {
+		return strings.Contains(b.Log(), "Strict mode refuses a full sync")
+	})
+	a.lead(2, b)
+	a.awaitLease()
+}
