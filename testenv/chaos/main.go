@@ -57,8 +57,8 @@ func main() {
 	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
-	// A closed terminal or pipe ends the run in good order too, or its containers would stay.
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	signal.Ignore(syscall.SIGPIPE) // a closed standard output would end the run and leave its containers
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	err := chaos(ctx, o)
 	switch {
