@@ -57,7 +57,7 @@ func dialPrimary(ctx context.Context, from *lab.Host, addr string) (*net.TCPConn
 		err = fmt.Errorf("%s is not a primary", addr)
 	}
 	if err != nil {
-		conn.Close()
+		_ = conn.Close() // nothing was sent that matters
 		return nil, err
 	}
 	return conn, nil
@@ -128,8 +128,9 @@ func (c *rawClient) connect() error {
 	if err != nil {
 		return err
 	}
-	defer sentinel.Close()
-	reply, err := exchange(testenv.NewClient(sentinel), dialMax, []any{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name})
+	question := testenv.NewClient(sentinel)
+	defer question.Close()
+	reply, err := exchange(question, dialMax, []any{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name})
 	if err != nil {
 		return err
 	}
