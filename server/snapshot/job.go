@@ -178,6 +178,9 @@ func Start(o Options) (*Job, error) {
 	for _, f := range o.Functions {
 		j.draft.Function(f)
 	}
+	if j.draft.Len() > 0 {
+		j.hand() // or a value that comes in pieces could be written before the head, where Look would miss it
+	}
 	j.spiller.start(j)
 	go j.encode() // the job's own; it ends when everything is written, or at a failure or an abort
 	return j, nil

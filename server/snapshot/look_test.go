@@ -123,3 +123,24 @@ func FuzzLook(f *testing.F) {
 		}
 	})
 }
+
+// TestHeadPrecedesPieces saves a value that comes in pieces, which do not share a draft with the head.
+func TestHeadPrecedesPieces(t *testing.T) {
+	s := newToyStore(t, -1)
+	for range 5000 {
+		push(s, 0, "list", []byte("element"))
+	}
+	g := newGate(false)
+	o := snapshot.Options{Store: s, Version: rdb.V80, Out: g, Aux: []snapshot.Aux{{Name: snapshot.SyncSet, Value: "set"}}}
+	o.SetLimits(400, 800, 1<<30, 1<<30, 1<<30) // the walk waits until the first pieces are written
+	j, err := snapshot.Start(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := j.Drain().Err; err != nil {
+		t.Fatal(err)
+	}
+	if _, head, err := snapshot.Look(bytes.NewReader(g.out.Bytes())); err != nil || head.SyncSet != "set" {
+		t.Errorf("%+v, %v", head, err)
+	}
+}
