@@ -269,6 +269,7 @@ func TestStrictNewerSetReplacesLongerData(t *testing.T) {
 	a, b, _ := strictTrio(t)
 	begins(t, a.Client(t).Do("SET", "k", strings.Repeat("v", 1<<20)), "OK")
 	a.restart()
+	b.wire.SetTarget(a.Addr)
 	testenv.Eventually(t, deadline, "the empty copy is refused", func() bool {
 		return strings.Contains(b.Log(), "Strict mode refuses a full sync")
 	})
