@@ -7,9 +7,9 @@ import (
 )
 
 // Two groups that meet exchange claims: the primaries that a quorum of their members watches, each with its config
-// epoch and its identity. A group gives way to another that claims all of its primaries with a higher epoch; where
-// epochs are equal, the groups' ids decide. Epochs only grow, and those of a group that has given way stand still, so
-// two never give way to each other.
+// epoch and its identity. A group gives way to another that claims all of its primaries, none with a lower epoch
+// and one with a higher; if all are equal, the groups' ids decide. Epochs only grow, and those of a group that has
+// given way stand still, so two never give way to each other.
 //
 // A name does not identify a primary: most fleets call theirs "mymaster", and one reused address brings their sentinels
 // together. Two claims are about the same primary if they share a replication id or, where a group has not heard its
@@ -47,14 +47,15 @@ func (l *Ledger) Claims(enough func(name string, watchers int) bool) []byte {
 // comes first where epochs are equal. A group that is failing a primary over does not give way.
 func (l *Ledger) Yields(claims []byte, first bool) bool {
 	theirs, mine := parseClaims(claims), l.Primaries()
+	behind := false
 	for _, p := range mine {
 		c := theirs[p.Name]
-		outranked := c.epoch > p.ConfigEpoch || c.epoch == p.ConfigEpoch && first
-		if !c.isAbout(p) || !outranked || p.Failover != nil {
+		if !c.isAbout(p) || c.epoch < p.ConfigEpoch || p.Failover != nil {
 			return false
 		}
+		behind = behind || c.epoch > p.ConfigEpoch
 	}
-	return len(mine) > 0
+	return behind || first && len(mine) > 0
 }
 
 // parseClaims returns the claims by name, or nil if they are damaged.

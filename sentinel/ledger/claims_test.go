@@ -28,6 +28,7 @@ func TestYields(t *testing.T) {
 		"another fleet":                        {of{"p": 0, "q": 0}, of{"p": 0}, true, false},
 		"a larger fleet":                       {of{"p": 0}, of{"p": 0, "q": 0}, true, true},
 		"one of two older":                     {of{"p": 1, "q": 5}, of{"p": 2, "q": 4}, true, false},
+		"one of two newer, and this one first": {of{"p": 1, "q": 1}, of{"p": 1, "q": 2}, false, true},
 		"nothing is watched":                   {nil, of{"p": 0}, true, false},
 	} {
 		if got := claiming(c.mine).Yields(claiming(c.other).Claims(all), c.first); got != c.yields {
