@@ -95,16 +95,19 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 
 	// The group vouches for a remembered replica that follows the primary, if it is still the same process, or has
 	// restarted with data and has not been linked since. A server that took the address later was seen to name another
-	// primary first, and is no longer remembered. The proof stays with the process if that is then promoted.
+	// primary first, and is no longer remembered. The proof stays with the process until it follows another server.
 	restartedWithData := s.Keys > 0 && s.NeverLinked && s.ForkOffset <= 0
 	vouched := remembered && (runID == s.RunID || restartedWithData)
 	// The same goes for a replica that has refused an emptied primary, and for a deposed primary whose keys are from its
 	// disk: one that came back empty may have taken a few writes.
 	reloaded := f.HasDeposed(s) && restartedWithData && s.StartedWithKeys && (s.AOF || !s.BegunEmpty)
-	vouched = c.Follows && !s.Loading && (vouched || reloaded || s.KeepsData)
-	if s == f.Answered && vouched {
+	// A replica that is linked has its data from the primary's address, even if no sentinel has heard that history: the
+	// primary may refuse INFO, or die before the next one.
+	copying := s.LinkUp && !v.isStranger(f.Primary)
+	vouched = c.Follows && !s.Loading && (vouched || reloaded || s.KeepsData || copying)
+	if vouched {
 		s.VouchedRunID = s.RunID
-	} else if s == f.Answered && !isPrimary {
+	} else if s == f.Answered && !isPrimary && !c.Follows {
 		s.VouchedRunID = ""
 	}
 	if c.Lineage == None && (vouched || s.RunID != "" && s.RunID == s.VouchedRunID) {
@@ -121,16 +124,14 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 }
 
 // isStranger decides Class.Stranger. At the primary's address it takes a new process that is a replica: a primary that
-// has restarted has another history too.
+// has restarted has another history too. While no history is known, a replica is judged by whom it follows alone.
 func (v *Survey) isStranger(s *observe.Server) bool {
 	f := v.fleet
-	if s.InfoAt == 0 || !v.Excludes(s) {
-		return false
-	}
 	if s.Role == observe.RolePrimary {
-		return !s.IsPrimary()
+		return s.InfoAt != 0 && v.Excludes(s) && !s.IsPrimary()
 	}
-	return !f.Includes(s.Upstream) && (!s.IsPrimary() || f.PrimaryRestarted())
+	unrelated := v.Excludes(s) || len(v.Histories) == 0 && f.Primary.ReplID == ""
+	return s.InfoAt != 0 && unrelated && !f.Includes(s.Upstream) && (!s.IsPrimary() || f.PrimaryRestarted())
 }
 
 // linkedLately is far less than the time for which a primary without replicas keeps its history (repl-backlog-ttl).

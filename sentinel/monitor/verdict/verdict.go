@@ -217,21 +217,18 @@ func (j *Judge) syncedNews() *ledger.Synced {
 		return nil
 	}
 	list := make([]ledger.Copy, 0, ledger.SyncedMax)
-	add := func(c ledger.Copy) {
-		if len(list) < ledger.SyncedMax && !f.Same(c.Addr, p.Addr) {
-			list = append(list, c)
-		}
-	}
 	for _, r := range j.Survey.Replicas {
 		if r.Synced {
-			add(ledger.Copy{Addr: r.Addr, RunID: r.RunID})
+			list = append(list, ledger.Copy{Addr: r.Addr, RunID: r.RunID})
 		}
 	}
 	for _, c := range p.Synced {
 		if r := f.Replica(c.Addr); r == nil || !j.Survey.Of(r).Synced && !j.Survey.Of(r).Strayed {
-			add(c)
+			list = append(list, c)
 		}
 	}
+	list = slices.DeleteFunc(list, func(c ledger.Copy) bool { return f.Same(c.Addr, p.Addr) })
+	list = list[:min(len(list), ledger.SyncedMax)]
 	slices.SortFunc(list, func(a, b ledger.Copy) int { return a.Addr.Compare(b.Addr) })
 	list = slices.CompactFunc(list, func(a, b ledger.Copy) bool { return a.Addr == b.Addr })
 	if s.RunID == p.RunID && s.Durable == p.Durable && slices.Equal(list, p.Synced) {
