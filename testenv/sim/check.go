@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,8 @@ type checker struct {
 	denied   exemption // if set, it excuses nothing
 	failed   string
 	exempted map[exemption]bool // that kept this run from failing
+
+	fewFounders bool // a group was formed by half of the sentinels or fewer
 
 	proposals map[string]bool                      // that were applied, each once
 	hashes    map[spot]string                      // of the ledger
@@ -151,6 +154,7 @@ func (c *checker) member(n *node, st core.Status) {
 		}
 	}
 	c.groups[st.Group] = true
+	c.fewFounders = c.fewFounders || 2*st.Voters <= c.f.Shape.Sentinels
 	if want := fewest(n.wanted(n.saved.Primaries)); st.Voters < want {
 		c.fail(oneGroup, "a group of %d was formed, and %d are expected", st.Voters, want)
 	}
@@ -338,8 +342,9 @@ func (c *checker) answers(n *node) {
 		case !p.Watches(n.id):
 			delete(n.left, name)
 		case got != p.Addr && !n.left[name] && n.caught:
-			c.failUnless(agreedAnswers, newerElsewhere.when(epoch > p.ConfigEpoch), "%s answers %s for %s, and has applied %s",
-				n.addr(), got, name, p.Addr)
+			stockTied := epoch == p.ConfigEpoch && epoch > 0 && c.seized > 1
+			c.failUnless(agreedAnswers, cmp.Or(newerElsewhere.when(epoch > p.ConfigEpoch), splitByStock.when(stockTied)),
+				"%s answers %s for %s, and has applied %s", n.addr(), got, name, p.Addr)
 		}
 	}
 }

@@ -124,9 +124,11 @@
 //	unproven-copy     no-stall, best-candidate: the replica has the data, but names no history that the group could
 //	                  learn and was not seen to copy this primary. It looks like a foreign server: FAILOVER FORCE
 //	stock-elects      no-stall: ours have no majority without stock sentinels, whose own elections may split
-//	first-boot        no-stall: no group has formed yet, and fewer are in reach than form one
+//	first-boot        no-stall: no group has formed yet, and fewer are in reach and have met than form one
 //	votes-elsewhere   no-stall: the sentinels in reach hold no majority of the votes, after logs were lost, members
 //	                  removed or guests admitted; or they are a minority that knows of no others
+//	untrusted-votes   no-stall: a minority has formed the group. Without a password, those that came later get no
+//	                  majority of the votes before SENTINEL RESET
 //	order-refused     best-candidate: the better replica has refused the sentinels within the last minute
 //	never-heard       best-candidate: the group has never seen the primary, so whatever names it passes, as with stock
 //	operators-pick    best-candidate: somebody has made the chosen replica a primary already
@@ -137,6 +139,8 @@
 //	split-at-boot     one-answer: groups that booted apart have promoted different servers in the same epoch. Stock
 //	                  sentinels never settle that either; an operator has to pick one. old-answers: the groups booted
 //	                  apart, and have yet to merge
+//	split-by-stock    agreed-answers: stock sentinels have promoted two servers in one epoch, and ours began with their
+//	                  files. Each keeps its address until the conflict is settled
 //	reused-address    fleets-apart: a new replica at an address that the other fleet knows may be claimed by it,
 //	                  as by stock sentinels
 //	guest-group       one-group: it was formed with a guest, and is not the fleet's
@@ -145,7 +149,7 @@
 //	                  by sentinels outside the group
 //	beside-stock      late-writes: stock sentinels may be about to promote that server, so ours leave it to them
 //	forgotten         late-writes: the server shows another history, and it or a replica of it is unknown to the
-//	                  sentinel, as after RESET: it may be another fleet's
+//	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //
 // # Situations

@@ -12,6 +12,7 @@ const (
 	stockElects    exemption = "stock-elects"
 	firstBoot      exemption = "first-boot"
 	votesElsewhere exemption = "votes-elsewhere"
+	untrustedVotes exemption = "untrusted-votes"
 	orderRefused   exemption = "order-refused"
 	neverHeard     exemption = "never-heard"
 	operatorsPick  exemption = "operators-pick"
@@ -20,6 +21,7 @@ const (
 	firstPickDown  exemption = "first-pick-down"
 	bootedApart    exemption = "booted-apart"
 	splitAtBoot    exemption = "split-at-boot"
+	splitByStock   exemption = "split-by-stock"
 	reusedAddress  exemption = "reused-address"
 	guestGroup     exemption = "guest-group"
 	notAdmitted    exemption = "not-admitted"
@@ -32,7 +34,7 @@ const (
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	reusedAddress, splitAtBoot,
+	reusedAddress, splitAtBoot, splitByStock, untrustedVotes,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

@@ -12,6 +12,7 @@ import (
 type deposed struct {
 	name    string
 	group   core.GroupID
+	ref     ledger.Ref // changes when all members have removed the primary, and one monitors it again
 	epoch   ledger.Epoch
 	since   time.Duration
 	history string                  // that the new primary went on from
@@ -32,7 +33,7 @@ func (c *checker) depose(of era, p *ledger.Primary) {
 		history, _ = s.history.Second()
 	}
 	c.deposed[p.Failover.From.String()] = &deposed{
-		name: of.name, group: of.group, epoch: p.ConfigEpoch, history: history,
+		name: of.name, group: of.group, ref: p.Ref, epoch: p.ConfigEpoch, history: history,
 		since: c.f.Now, contact: map[*node]time.Duration{},
 	}
 }
@@ -71,7 +72,8 @@ func (n *node) mayWait(d *deposed, s *server) exemption {
 	second, _ := s.history.Second()
 	sameHistory := d.history == s.history.ID() || d.history == second
 	unknown := func(r *server) bool { return !n.knows(d.name, r.addr()) }
-	return forgotten.when(!sameHistory && (unknown(s) || slices.ContainsFunc(s.replicas, unknown)))
+	removed := n.book.Primary(d.name) == nil || n.book.Primary(d.name).Ref != d.ref
+	return forgotten.when(!sameHistory && (removed || unknown(s) || slices.ContainsFunc(s.replicas, unknown)))
 }
 
 // served tells whether a sentinel reaches a leader, by way of one other at most, that gets on and reaches a majority.
@@ -190,7 +192,9 @@ func (c *checker) outdated(n *node, p int) {
 	latest := c.now[k.name]
 	s, _ := f.Net.places[latest.String()].(*server)
 	newer := watches && own != latest && c.addresses[k.name][latest] > c.addresses[k.name][own]
-	informed := func(o *node) bool { return f.answer(o, p) == s.addr() && f.fit(o) && f.Net.both(n.addr(), o.addr()) }
+	informed := func(o *node) bool {
+		return f.answer(o, p) == s.addr() && f.fit(o) && f.Net.both(n.addr(), o.addr()) && n.hearsHellos(p, o)
+	}
 	if !newer || s == nil || s.primary != "" || !f.fit(n) || n.steadySince(s) > f.Now || !f.anyNode(informed) {
 		delete(c.missed, k)
 	} else if since, ok := c.missed[k]; !ok || since < n.startedAt {

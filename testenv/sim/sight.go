@@ -109,6 +109,16 @@ func (n *node) knows(name, addr string) bool {
 	return p != nil && slices.Contains(p.Replicas, hostPort(addr))
 }
 
+// hearsHellos reports whether the hellos of another sentinel have a way to this one: directly, if either knows the
+// other, or by a server that this one knows and reaches, and that takes them.
+func (n *node) hearsHellos(p int, o *node) bool {
+	carries := func(s *server) bool {
+		known := n.knows(name(p), s.addr()) || n.fleet.answer(n, p) == s.addr()
+		return known && n.fleet.reaches(n, s) && !s.refused("PUBLISH")
+	}
+	return n.hasMet(name(p), o) || o.hasMet(name(p), n) || slices.ContainsFunc(n.fleet.Servers, carries)
+}
+
 // hasMet reports whether a sentinel's file lists another sentinel for a primary.
 func (n *node) hasMet(name string, o *node) bool {
 	p := n.filed(name)

@@ -2,7 +2,10 @@ package sim
 
 import (
 	"cmp"
+	"slices"
 	"time"
+
+	"valkey/sentinel/monitor"
 )
 
 // stalling is a primary, as one of our sentinels has it.
@@ -56,7 +59,7 @@ func (c *checker) stalled(n *node, p int) {
 		c.stalls[k] = s
 		c.able++
 	}
-	if e := cmp.Or(c.unpromotable(n, name(p), candidates), c.undecidable(n, s)); e != noExemption {
+	if e := cmp.Or(c.undecidable(n, s), c.unpromotable(n, name(p), candidates)); e != noExemption {
 		s.excuse = e
 	} else {
 		s.owed += lookEvery
@@ -90,25 +93,42 @@ const formingMax = 6 * time.Second
 
 // undecidable is the exemption where the sentinels that would elect a stock one cannot make a decision of ours.
 func (c *checker) undecidable(n *node, s *stall) exemption {
-	f, near := c.f, 0
+	f, reached := c.f, []*node{}
 	for _, o := range f.Nodes {
 		if !o.Alive() || !f.fit(o) || !f.Net.both(n.addr(), o.addr()) {
 			continue
 		}
-		if near++; o.group() == n.group() && f.hasMajority(o) {
+		if reached = append(reached, o); o.group() == n.group() && f.hasMajority(o) {
 			return noExemption
 		}
 	}
-	switch want := n.wanted(n.saved.Primaries); {
+	switch want, near := n.wanted(n.saved.Primaries), len(reached); {
 	case len(f.stocks()) > 0:
 		return stockElects
+	case n.status().Formed && c.fewFounders && !f.Shape.Secret && !f.replaced && near > len(f.Nodes)/2:
+		return untrustedVotes
 	case n.status().Formed || len(c.groups) > 0 && f.replaced:
 		return votesElsewhere.when(f.replaced || near <= len(f.Nodes)/2)
-	case near < fewest(want) || 2*near <= len(f.Nodes)+f.ghosts:
+	case n.acquainted(reached) < fewest(want) || 2*near <= len(f.Nodes)+f.ghosts:
 		return firstBoot
 	default:
 		return firstBoot.when(near < want.Sentinels && f.Now-s.since < formingMax)
 	}
+}
+
+// acquainted is how many of these sentinels n, and each that it has met, has met at least. Each counts itself.
+func (n *node) acquainted(among []*node) int {
+	metBy := func(o *node) []*node {
+		return slices.DeleteFunc(slices.Clone(among), func(x *node) bool {
+			inFile := func(p monitor.Settings) bool { return o.hasMet(p.Name, x) }
+			return x != o && !slices.ContainsFunc(o.saved.Primaries, inFile)
+		})
+	}
+	least := len(among)
+	for _, o := range metBy(n) {
+		least = min(least, len(metBy(o)))
+	}
+	return least
 }
 
 // stockCandidates are the replicas of which a stock sentinel would promote one, in the place and with the file of one
