@@ -19,6 +19,9 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		if err == nil && found {
 			s.log.Info().Msg(fmt.Sprintf("DB loaded from append only file: %.3f seconds", time.Since(start).Seconds()))
 		}
+		if err == nil && !found {
+			s.warnOfIgnoredDump()
+		}
 		return err
 	}
 	primary, strict := !s.isReplica(), false
@@ -45,6 +48,16 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		}
 	})
 	return err
+}
+
+// warnOfIgnoredDump catches the classic mistake of a restore: a dump is put in place while appendonly is on.
+func (s *Storage) warnOfIgnoredDump() {
+	name := s.loader.DataFile()
+	if f, err := s.loader.fs.Open(name); err == nil {
+		_ = f.Close() // nothing was written
+		s.log.Warn().Str("file", name).Msg("The RDB file is not loaded, because appendonly is yes: the server starts " +
+			"empty, and its next save overwrites the file. To load it, run SHUTDOWN NOSAVE and start with appendonly no")
+	}
 }
 
 // Serve ends the load at the start: from now on clients are served.
