@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -107,7 +108,11 @@ func manageCluster(set *settings) error {
 // choose does what the settings ask for.
 func choose(s *session, words []string) error {
 	if s.set.sentinels != "" {
-		group, err := sentinels.New(s.set.sentinels, s.set.primaryName, s.set.target)
+		login := s.set.target
+		if password := cmp.Or(s.set.sentinelPass, os.Getenv("VALKEYCLI_SENTINEL_AUTH")); password != "" {
+			login.User, login.Password, login.Auth = "", password, true
+		}
+		group, err := sentinels.New(s.set.sentinels, s.set.primaryName, login)
 		if err != nil {
 			return err
 		}

@@ -38,24 +38,25 @@ type settings struct {
 	mode  func(*session) error // nil: run the command, or begin a dialogue
 	alone bool                 // the mode needs no server
 
-	pattern     string
-	count       int
-	samples     int
-	hotCount    int
-	pipeTimeout int
-	seconds     int // of --intrinsic-latency
-	keys        int // of --lru-test
-	mono        bool
-	file        string // of --rdb, --functions-rdb
-	script      string // of --eval
-	debug       bool
-	debugSync   bool
-	hint        string
-	hintFile    string
-	cluster     []string // the command and its arguments
-	clusters    clusters.Settings
-	sentinels   string
-	primaryName string
+	pattern      string
+	count        int
+	samples      int
+	hotCount     int
+	pipeTimeout  int
+	seconds      int // of --intrinsic-latency
+	keys         int // of --lru-test
+	mono         bool
+	file         string // of --rdb, --functions-rdb
+	script       string // of --eval
+	debug        bool
+	debugSync    bool
+	hint         string
+	hintFile     string
+	cluster      []string // the command and its arguments
+	clusters     clusters.Settings
+	sentinels    string
+	sentinelPass string
+	primaryName  string
 }
 
 const (
@@ -167,6 +168,9 @@ func connectionOptions() options.Table[settings] {
 			"follow it after a failover. The commands topology, status and history show the state of the sentinels; add -w " +
 			"to refresh it every second. status --check exits with 1 when no failover is possible.",
 			Set: text(func(s *settings) *string { return &s.sentinels })},
+		{Names: "--sentinel-pass", Value: "<password>", Text: "Password of the sentinels, if it is not the servers'. " +
+			"The environment variable VALKEYCLI_SENTINEL_AUTH is safer.",
+			Set: text(func(s *settings) *string { return &s.sentinelPass })},
 		{Names: "--primary-name", Value: "<name>", Text: "Name of the primary, if the sentinels watch several.",
 			Set: text(func(s *settings) *string { return &s.primaryName })},
 	}

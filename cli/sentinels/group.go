@@ -27,8 +27,8 @@ type Group struct {
 
 var errAddress = errors.New("--sentinel takes host:port, or several separated by commas")
 
-// New reads a list of addresses, host:port,host:port. The sentinels are spoken to as the servers are: with the same
-// TLS, and with the same password where they want one.
+// New reads a list of addresses, host:port,host:port. The sentinels are spoken to with the TLS settings of server,
+// and with its password if they want one.
 func New(list, primary string, server client.Target) (*Group, error) {
 	g := &Group{name: primary, server: server}
 	for addr := range strings.SplitSeq(list, ",") {

@@ -85,6 +85,10 @@ func TestThreeMachines(t *testing.T) {
 			strings.Count(replicas, "master-link-status\nok") == 2
 	}
 	testenv.Eventually(t, time.Minute, "three sentinels and two replicas", healthy)
+	t.Setenv("VALKEYCLI_SENTINEL_AUTH", "GROUPPASS")
+	if out, err := run("REDISCLI_AUTH=CLIENTPASS valkey-cli --sentinel " + machines + "1:26379 ping"); out != "PONG\n" {
+		t.Errorf("with a password for the sentinels and another for the servers: %q, %v", out, err)
+	}
 	for _, block := range blocks(t, document, "") {
 		for line := range strings.Lines(block) {
 			if command := strings.TrimSpace(line); strings.HasPrefix(command, "valkey-cli ") {

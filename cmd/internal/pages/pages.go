@@ -84,7 +84,7 @@ func CheckAOF() manual.Page {
 		Usage: []string{"[--fix | --truncate-to-timestamp SECONDS] FILE"},
 		About: "FILE is the manifest in appendonlydir, one of the files next to it, or a single file of an old version.",
 		Options: []manual.Section{{Title: "Options", Terms: []manual.Term{
-			{Names: []string{"--fix"}, Text: "Truncate an incomplete end, after asking."},
+			{Names: []string{"--fix"}, Text: "Drop everything from the first damage on, after asking."},
 			{Names: []string{"--truncate-to-timestamp"}, Value: "<seconds>", Text: "Remove everything written after this " +
 				"Unix time. The file must contain timestamps."},
 			help, version,
