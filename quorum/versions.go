@@ -59,7 +59,7 @@ func (v PeerVersion) String() string {
 		return fmt.Sprintf("speaks the newer link version %d, which works with this sentinel's version %d", v.Version,
 			WireVersion)
 	}
-	return fmt.Sprintf("last spoke an older link version than this sentinel's version %d; upgrade it", WireVersion)
+	return fmt.Sprintf("last spoke an older link version than this sentinel's version %d", WireVersion)
 }
 
 // versions is what the loop knows of its peers' versions.

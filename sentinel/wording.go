@@ -123,6 +123,12 @@ var sentences = map[string]string{
 	"remark":       "%s notes: ",
 }
 
+// plainDetails pairs the stored words of a decision's detail, which are released, with what they mean.
+var plainDetails = map[string][]string{
+	"failover":  {"forced", "requested by an operator", "regardless", "requested with FORCE"},
+	"candidate": {" by seize of ", ", chosen from ", " by hand-over of ", " with a hand-over, chosen from "},
+}
+
 // sentence says what a decision was, with addresses in the place of ids.
 func (s *Sentinel) sentence(d *ledger.Decision) string {
 	var known []string
@@ -130,7 +136,8 @@ func (s *Sentinel) sentence(d *ledger.Decision) string {
 		known = append(known, id, s.placeOf(id))
 	}
 	form := cmp.Or(sentences[d.What], "%s: "+d.What+" ") // a newer version may have decided it
-	return strings.Replace(form, "%s", s.placeOf(d.By), 1) + strings.NewReplacer(known...).Replace(d.Detail)
+	detail := strings.NewReplacer(append(known, plainDetails[d.What]...)...).Replace(d.Detail)
+	return strings.Replace(form, "%s", s.placeOf(d.By), 1) + detail
 }
 
 // placeOf is a member's address, or its id where that is not known any more.

@@ -17,7 +17,7 @@ var (
 	Listening = declare(blocks, "group-listening",
 		"there is no group of sentinels yet: this one listens for others first, and decides alone if none appears", wait)
 	NoGroup = declare(blocks, "no-group", "there is no group of sentinels yet: it takes <n>, and <m> are known",
-		"start the others, or SENTINEL RESET if some are gone for good")
+		"start the others and check their passwords, or SENTINEL RESET if some are gone for good")
 	Joining = declare(blocks, "group-joining", "this sentinel waits for its group to form or to let it in",
 		"if that lasts, "+findMajority)
 	NoLeader = declare(blocks, "no-leader", "no leader with a majority of the group is in reach, so failover is "+
@@ -100,7 +100,7 @@ var (
 		"other data", "repair the network to it, or stop them")
 	PassedOver = declare(warns, "passed-over", "<primary> is down, and the sentinels <list> have not failed it over in "+
 		"time: this group acts instead", "stop them, or check their settings")
-	Uncounted     = declare(warns, "uncounted", "sentinel <id> is not counted: it <cause>", announce)
+	Uncounted     = declare(warns, "uncounted", "sentinel <id> <cause>", "if its address is wrong: "+announce)
 	SharedAddress = declare(warns, "shared-address", "another sentinel announces this one's address", announce)
 	SharedID      = declare(warns, "shared-myid", "another sentinel, at <address>, has this one's myid: its file was "+
 		"copied", "remove the line from it and restart it")

@@ -14,7 +14,7 @@ const (
 	helloBytesMax    = 2 << 10 // two hosts, a primary's name and some numbers
 	secondsMax       = 1 << 32 // that INFO may report
 	excerptBytesMax  = 100     // kept of a malformed message or an unknown sentinel's reply
-	troubleBytesMax  = 200     // of an error's text that is shown
+	troubleBytesMax  = 300     // of an error's text that is shown
 	runIDBytes       = 40
 	contactFresh     = 2                      // PING periods since the last answer of an instance that is in contact
 	helloFresh       = 5                      // publish periods for which a hello counts
