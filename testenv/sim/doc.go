@@ -31,6 +31,7 @@
 //	no-candidate           no replica may be promoted, for long                  no-stall
 //	blackout               strict: some servers or all end at once, with any file  nothing-lost, losses-told
 //	stray-order            strict: REPLICAOF or FAILOVER by hand                 nothing-lost, writes-resume
+//	primary-unseen         strict: only the sentinels are cut off from it        fresh-values
 //	sentinel-killed        what was not written is lost                          equal-ledgers, one-answer
 //	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
 //	sentinel-disconnected  its connections to the others break                   one-answer

@@ -40,6 +40,7 @@ var faults = []fault{
 	{"no-candidate", 3, false, (*Fleet).excludeAll},
 	{"blackout", 8, false, (*Fleet).blackout},
 	{"stray-order", 8, false, (*Fleet).strayOrder},
+	{"primary-unseen", 8, false, (*Fleet).hidePrimary},
 
 	{"sentinel-killed", 8, true, (*Fleet).killSentinel},
 	{"sentinel-stopped", 4, true, (*Fleet).stopSentinel},
@@ -89,7 +90,7 @@ func (f *Fleet) draw(early bool) *fault {
 		switch {
 		case early && !x.early, x.name == "swapped" && !f.Shape.Mixed, x.name == "address-reused" && !f.Shape.Neighbour:
 			return 0
-		case f.Shape.MinSync == 0 && (x.name == "blackout" || x.name == "stray-order"):
+		case f.Shape.MinSync == 0 && slices.Contains(strictFaults, x.name):
 			return 0
 		case asked && slices.Contains(f.Shape.Faults, x.name):
 			return 1

@@ -8,7 +8,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// What happens to strict fleets alone.
+// strictFaults happen to strict fleets alone.
+var strictFaults = []string{"blackout", "stray-order", "primary-unseen"}
 
 // anyFile is what a restart may find.
 func (f *Fleet) anyFile() restart {
@@ -36,6 +37,16 @@ func (f *Fleet) strayOrder(t target) {
 	default:
 		f.Logf("%s is to hand over to %s, says an operator", s.addr(), to.addr())
 		s.beginFailover([]string{"FAILOVER", "TO", to.host, strconv.Itoa(to.port), "TIMEOUT", "2000"})
+	}
+}
+
+// hidePrimary cuts a primary off from the sentinels alone, so that it is replaced while it holds its lease.
+func (f *Fleet) hidePrimary(t target) {
+	if p := f.primaryOf(t); p != nil {
+		f.Logf("no sentinel reaches %s", p.addr())
+		for _, n := range f.Nodes {
+			f.sever(n.addr(), p.addr(), false, t.away)
+		}
 	}
 }
 
