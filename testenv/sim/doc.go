@@ -183,7 +183,7 @@
 //	make sim FAULTS=partition,reset                                       mostly these faults
 //	go test ./testenv/sim -run TestSeeds -seeds 1 -seed 151               one seed again
 //	go test ./testenv/sim -run TestSeeds -only no-stall                   up to the first seed that fails this check
-//	go test ./testenv/sim -run TestSeeds -strict                          strict fleets only
+//	go test ./testenv/sim -run TestSeeds -sync-mode                       strict fleets only
 //	go test ./testenv/sim -run TestSeeds -seeds 1000 -all                 all that fail, a line each
 //	go test ./testenv/sim -run TestSeeds -deny rescued                    up to the first seed that needs this exemption
 //

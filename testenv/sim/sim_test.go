@@ -22,7 +22,7 @@ var (
 	deny  = flag.String("deny", "", "an exemption that does not count, to find and read the seeds that need it")
 	named = flag.String("faults", "", "three of four faults that happen are among these, with commas between their names")
 
-	allStrict = flag.Bool("strict", false, "all fleets are strict; else one in five, or none with -only or -faults")
+	allStrict = flag.Bool("sync-mode", false, "all fleets are strict; else one in five, or none with -only or -faults")
 )
 
 // shapeOf makes a fleet's shape from its seed. Where the quorum is a minority, half of the operators set
