@@ -131,6 +131,7 @@ func (f *Fleet) lastFault() {
 // reform has all sentinels lose their logs, so that they form a new group.
 func (f *Fleet) reform() {
 	f.Logf("all sentinels lose their logs")
+	f.check.stranded = len(f.guests) > 0 // a guest keeps its log, and may recover the group
 	for g := range f.check.groups {
 		f.check.dissolved[g] = true
 	}
