@@ -43,13 +43,14 @@ const addingWeight = 8
 
 // Generator makes calls, the same ones for the same seed.
 type Generator struct {
-	rand  *rand.Rand
-	gen   *commandtest.Generator
-	decls []*command.Decl
-	decl  *command.Decl // of the call that is being made
-	id    int           // the highest of stream entries
-	waits bool          // calls may have BLOCK
-	edge  bool          // the latest position lies at an edge of the map
+	rand   *rand.Rand
+	gen    *commandtest.Generator
+	decls  []*command.Decl
+	decl   *command.Decl // of the call that is being made
+	id     int           // the highest of stream entries
+	waits  bool          // calls may have BLOCK
+	edge   bool          // the latest position lies at an edge of the map
+	redis8 bool          // calls may have the options of Redis 8
 }
 
 // New makes a generator that leaves some commands out, by their full names.
@@ -90,6 +91,7 @@ func ofValkey(args []command.Arg) (kept []command.Arg) {
 
 func newGenerator(seed uint64, redis8 bool, without []string) *Generator {
 	g := &Generator{rand: rand.New(rand.NewPCG(seed, 1)), gen: commandtest.NewGenerator(seed), waits: true}
+	g.redis8 = redis8
 	g.gen.Word = g.word
 	table := command.NewTable(families.All()...)
 	for id := range table.Len() {
@@ -122,6 +124,8 @@ func (g *Generator) Next() (call []any) {
 			call = append(call, "asc") // sines differ in their last bit
 		case strings.EqualFold(word, "block") && !g.waits:
 			call = append(call, "count")
+		case strings.EqualFold(word, "ifeq") && g.redis8 && g.oneIn(2):
+			call = append(call, "ifne") // which SET does not declare
 		case word == "*" && g.decl.Name == "xadd":
 			call = append(call, g.nextID())
 		default:

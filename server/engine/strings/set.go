@@ -27,12 +27,12 @@ var Set = engine.Command{
 		Args: []command.Arg{
 			command.KeyArg("key", 0),
 			command.Str("value"),
-			command.OneOf("condition", append([]command.Arg{
+			// IFNE, IFDEQ and IFDNE of Redis 8.4 are accepted but not declared: SET's hints must stay Valkey's.
+			command.OneOf("condition",
 				command.Token("nx", "NX").From("2.6.12"),
 				command.Token("xx", "XX").From("2.6.12"),
 				command.Str("comparison-value").Tok("IFEQ").From("8.1.0").
-					Says("Stores only where the present string equals this one."),
-			}, redisComparisons...)...).Opt(),
+					Says("Stores only where the present string equals this one.")).Opt(),
 			command.Token("get", "GET").Opt().From("6.2.0"),
 			command.OneOf("expiration",
 				command.Int("seconds").Tok("EX").From("2.6.12"),
