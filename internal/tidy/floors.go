@@ -122,6 +122,7 @@ var rooms = []room{
 	{path: "server/primary", floor: 7, never: controlPlane},
 	{path: "server/replica/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/replica", floor: 7, never: controlPlane},
+	{path: "server/cluster/topology", floor: 1, may: []string{}, pure: true},
 	{path: "server/strict/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/strict", floor: 7, never: controlPlane},
 	{path: "server", floor: 8, never: controlPlane},
