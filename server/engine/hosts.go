@@ -15,6 +15,7 @@ type Hosts struct {
 	Replicas Replicas
 	Migrator Migrator
 	Debug    Debug
+	Cluster  Cluster
 }
 
 // Process is the process itself.
