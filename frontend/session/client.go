@@ -92,7 +92,8 @@ type Client struct {
 	DirtyCAS  bool // a watched key was touched: EXEC must fail
 	MultiUsed bool // has sent MULTI or WATCH at some time, which CLIENT LIST tells
 
-	Subs Subscriptions
+	Subs  Subscriptions
+	Route Route // in cluster mode
 
 	Block *Block // what it waits for; nil when it runs
 

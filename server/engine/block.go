@@ -100,10 +100,12 @@ func (e *Engine) retry(cl *session.Client) {
 	mark := len(c.Reply.Buf)
 	e.Enter(&c.Call)
 	cl.Block = nil
-	if why := e.Denied(&c.Call, cl.DB, acl.TopLevel); why == acl.Allowed {
-		e.call(c)
-	} else {
+	if why := e.Denied(&c.Call, cl.DB, acl.TopLevel); why != acl.Allowed {
 		e.reject(c, session.ErrPermission(cl.User, c.Cmd, why))
+	} else if err := e.routeAgain(c); err != nil {
+		e.reject(c, err)
+	} else {
+		e.call(c)
 	}
 	if c.blockedAgain {
 		cl.Block = b
@@ -145,7 +147,9 @@ func (e *Engine) endWait(cl *session.Client, with error, reply func(w *resp.Writ
 	cmd, _ := e.Cmds.Lookup(b.Argv) // it ran
 	s := &e.PerCommand[cmd.ID]
 	s.Calls++
-	s.Ns += e.Monotonic() - b.StartedNs
+	ns := e.Monotonic() - b.StartedNs
+	s.Ns += ns
+	e.endRoute(cl, ns, mark)
 	session.Suppress(cl, mark, false)
 	cl.FlushPushes()
 	e.wake(cl)
@@ -160,6 +164,9 @@ func (e *Engine) EndWaits() {
 		b := cl.Block
 		if b == nil || b.TimedOut == nil {
 			continue
+		}
+		if e.Clustered() && b.Kind == session.BlockKeys {
+			continue // SetTopology redirects it
 		}
 		cmd, ok := e.Cmds.Lookup(b.Argv)
 		if cl.ReadOnly && ok && !cmd.Flags.Has(command.Write) {

@@ -38,7 +38,7 @@ func (e *Engine) Reset(c *session.Client) {
 	e.Discard(c)
 	e.UnsubscribeAll(c)
 	e.Untrack(c)
-	c.DB = 0
+	c.DB, c.Route.Asking = 0, false
 	c.W.Proto = 2
 	c.Name = "" // what CLIENT SETINFO and CAPA told of the library stays true
 	c.ReadOnly, c.ImportSource, c.NoEvict, c.NoTouch = false, false, false, false

@@ -65,6 +65,7 @@ func (e *Engine) After() (nextMs int64, more bool) {
 	}
 	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaimSlice)
 	more = e.stepTasks() || more
+	more = e.drops.active && e.stepDrops() || more
 	nextMs = e.endWaits()
 	for _, ms := range [...]int64{e.compact(), e.release()} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {

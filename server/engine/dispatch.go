@@ -160,6 +160,9 @@ func (e *Engine) executeOne(p *Prepared) {
 
 // finish closes a client's command.
 func (e *Engine) finish(c *Call, mark int) {
+	if e.Clustered() {
+		e.finishRoute(c, mark)
+	}
 	before := e.History.Offset()
 	e.handOver(unrelated(c))
 	if at := e.History.Offset(); at != before {
@@ -201,7 +204,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 		return false
 	}
 	if e.gates != 0 {
-		if err := e.redirect(cl, command.Flag(flags)); err != nil {
+		if err := e.redirect(c, command.Flag(flags)); err != nil {
 			return e.redirectOrWait(c, err)
 		}
 	}

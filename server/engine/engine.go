@@ -57,6 +57,9 @@ type Engine struct {
 	blocked     blockTable
 	pause       pauseState
 	moving      moving
+	router      router
+	drops       slotDrops
+	slotStats   slotStats
 	promotion   promotion
 	loadGraceNs int64 // see GraceLoad; by Monotonic
 	tasks       tasks

@@ -15,6 +15,7 @@ type Gate uint16
 const (
 	GateLoading      Gate = 1 << iota // the data is being loaded
 	GateAsyncLoading                  // data is being loaded beside the one that is served
+	gateCluster                       // the server is a node of a cluster; see router
 	GateReplica                       // the server copies a primary
 	GateStale                         // and its link to the primary is down
 	GateDisk                          // what is written cannot be made durable; see SetDiskError
@@ -128,8 +129,12 @@ func (e *Engine) redirectOrWait(c *Call, err error) bool {
 }
 
 // redirect is the answer of a replica to a client that said it follows redirections (CLIENT CAPA redirect); nil if
-// the command may run here.
-func (e *Engine) redirect(cl *session.Client, flags command.Flag) error {
+// the command may run here. A node of a cluster answers by the command's slot instead.
+func (e *Engine) redirect(c *Call, flags command.Flag) error {
+	if e.Clustered() {
+		return e.router.route(c, flags)
+	}
+	cl := c.Client
 	if !cl.Redirect || !e.Gated(GateReplica) ||
 		!flags.Has(command.Write) && (!flags.Has(command.Readonly) || cl.ReadOnly) {
 		return nil

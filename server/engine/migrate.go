@@ -19,6 +19,7 @@ type Migration struct {
 	Auth     [][]byte
 	Copies   bool // the keys stay here, and may be read meanwhile
 	Replaces bool
+	Asking   bool // the target is a node of a cluster that may not own the slot yet
 
 	Keys [][]byte
 

@@ -59,7 +59,7 @@ func (e *Engine) refuseControl(c *Call) error {
 	case data && !c.Cmd.Flags.Has(command.Admin) && !isTop(c.Cmd, "migrate"):
 		return nil
 	case isTop(c.Cmd, "multi"), isTop(c.Cmd, "exec"), isTop(c.Cmd, "discard"), isTop(c.Cmd, "select"),
-		isTop(c.Cmd, "ping"), isTop(c.Cmd, "replconf") && asksForAck(c):
+		isTop(c.Cmd, "ping"), isTop(c.Cmd, "replconf") && asksForAck(c), e.Clustered() && sentByPrimaries(c.Cmd):
 		return nil
 	}
 	e.Host.Log(session.LogWarning, fmt.Sprintf("The primary's stream contains '%s', which no primary sends: it is "+

@@ -41,12 +41,14 @@ func (u ScriptUsage) VM() int { return u.EvalVM + u.FunctionVM }
 type Script struct {
 	ReadOnly  bool // nothing in it may write
 	AllowsOOM bool
+	CrossSlot bool  // in a cluster, its keys may lie in several of this node's slots
 	Wrote     bool  // has called a command that writes: from then on no state of the server refuses one
 	ReplyMax  int   // bytes of the reply to a command; a longer one is an error
 	Muted     Sinks // that get nothing of what it changes
 
 	call   *Call // of the command that runs it
 	client session.Client
+	slot   int // of its keys so far, in a cluster
 }
 
 // Begin makes it the script of a call.
@@ -55,6 +57,9 @@ func (s *Script) Begin(c *Call) {
 	cl.DenyBlocking, cl.Authenticated, cl.WriteOffset = true, true, of.WriteOffset
 	cl.User, cl.DB, cl.NoTouch, cl.ImportSource, cl.Obeyed = of.User, of.DB, of.NoTouch, of.ImportSource, of.Obeyed
 	s.call, s.Wrote, s.Muted = c, false, 0
+	if s.slot = noSlot; of.Route.Keyed {
+		s.slot = of.Route.Slot
+	}
 }
 
 // End forgets what the script's commands have left.
@@ -125,6 +130,11 @@ func (s *Script) refuse(c *Call, known bool) error {
 		as := session.Call{Client: s.call.Client, Cmd: c.Cmd, Argv: c.Argv}
 		if why := e.Denied(&as, c.Client.DB, acl.InLua); why != acl.Allowed {
 			return errScriptDenied(session.ErrPermission(u, c.Cmd, why))
+		}
+	}
+	if e.Clustered() && !c.Client.Obeyed {
+		if err := e.router.routeInScript(s, c); err != nil {
+			return err
 		}
 	}
 	if s.ReadOnly && flags&(command.Write|command.MayReplicate) != 0 {

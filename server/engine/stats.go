@@ -7,6 +7,7 @@ func (e *Engine) ResetStats() {
 	e.Front.ResetStats()
 	e.Storage.ResetStats()
 	clear(e.PerCommand)
+	clear(e.slotStats)
 	e.Store.ResetReclaimed()
 	r := e.Topology.Replication()
 	e.replicated = [2]uint64{r.ReadBytes, r.SentBytes}

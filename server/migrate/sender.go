@@ -221,11 +221,15 @@ func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte
 		w.Command([][]byte{[]byte("SELECT"), fmt.Append(nil, t.m.DB)})
 		opening++
 	}
+	restore := []byte("RESTORE")
+	if t.m.Asking {
+		restore = []byte("RESTORE-ASKING")
+	}
 	var payload []byte
 	for i := range parcels {
 		p := &parcels[i]
 		payload = p.Payload.Append(payload[:0], t.compress)
-		argv := [][]byte{[]byte("RESTORE"), p.Key, fmt.Append(nil, p.TTL), payload}
+		argv := [][]byte{restore, p.Key, fmt.Append(nil, p.TTL), payload}
 		if t.m.Replaces {
 			argv = append(argv, []byte("REPLACE"))
 		}

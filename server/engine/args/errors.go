@@ -7,6 +7,9 @@ import (
 
 // Wire errors of shared arguments.
 const (
+	errSlot      = resp.Error("ERR Invalid or out of range slot")
+	errSlotTwice = resp.Error("ERR SLOT option can only be specified once")
+
 	ErrCursor = resp.Error("ERR invalid cursor")
 
 	errNoValues   = resp.Error("ERR NOVALUES option can only be used in HSCAN")

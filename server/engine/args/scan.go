@@ -22,6 +22,7 @@ type Scan struct {
 	Typed   bool
 	Type    store.Type
 	Bare    bool // NOVALUES, NOSCORES
+	Slot    int  // SLOT; the caller makes it negative before Parse
 
 	Seen int64 // what was looked at, selected or not
 	Sent int   // strings of the reply
@@ -30,12 +31,13 @@ type Scan struct {
 // ScanOf is what is scanned; it decides which words there are beside MATCH and COUNT.
 type ScanOf uint8
 
-// What is scanned: keys have TYPE, a hash NOVALUES, a sorted set NOSCORES.
+// What is scanned: keys have TYPE, a hash NOVALUES, a sorted set NOSCORES, a cluster's keys TYPE and SLOT.
 const (
 	OfKeys ScanOf = iota
 	OfHash
 	OfSet
 	OfZSet
+	OfCluster
 )
 
 // Parse reads the words from argument i to the end.
@@ -57,10 +59,15 @@ func (o *Scan) Parse(c *session.Call, i int, of ScanOf) error {
 		case c.Is(i, "match") && more:
 			i++
 			o.Pattern = c.Argv[i]
-		case of == OfKeys && c.Is(i, "type") && more:
+		case (of == OfKeys || of == OfCluster) && c.Is(i, "type") && more:
 			i++
 			if !o.selectType(c.Argv[i]) {
 				return errTypeName(c.Argv[i])
+			}
+		case of == OfCluster && c.Is(i, "slot") && more:
+			i++
+			if err := o.selectSlot(c.Argv[i]); err != nil {
+				return err
 			}
 		case c.Is(i, "novalues"):
 			if o.Bare = true; of != OfHash {
@@ -87,6 +94,20 @@ func (o *Scan) selectType(name []byte) bool {
 	return false
 }
 
+func (o *Scan) selectSlot(number []byte) (err error) {
+	if o.Slot >= 0 {
+		return errSlotTwice
+	}
+	o.Slot, err = Slot(number)
+	return err
+}
+
+// Selects counts a key as seen and reports whether it has the type and the name that are asked for.
+func (o *Scan) Selects(en store.Entry) bool {
+	o.Seen++
+	return (!o.Typed || en.Type() == o.Type) && o.Matches(en.Key())
+}
+
 // Matches reports whether a name is selected.
 func (o *Scan) Matches(name []byte) bool { return o.Pattern == nil || Matches(o.Pattern, name) }
 
@@ -99,6 +120,11 @@ const scanBuckets = 10
 // Reply answers a scan that goes on from a cursor. visit goes through one bucket: it counts in Seen what is there,
 // writes what is selected, and counts that in Sent. The reply of a zero Scan is that of a walk that has ended.
 func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (next uint64)) {
+	o.ReplyAs(w, cursor, visit, func(cursor uint64) string { return strconv.FormatUint(cursor, 10) })
+}
+
+// ReplyAs is Reply with a cursor that is not written as a number.
+func (o *Scan) ReplyAs(w *resp.Writer, cursor uint64, visit func(uint64) uint64, format func(uint64) string) {
 	mark := w.Later()
 	for range min(o.Count, math.MaxInt64/scanBuckets) * scanBuckets {
 		cursor = visit(cursor)
@@ -107,9 +133,10 @@ func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (n
 		}
 	}
 	w.EndArray(mark, o.Sent) // the cursor, which is known only now, stands before it
-	head := append([]byte("*2\r\n$"), strconv.Itoa(len(strconv.FormatUint(cursor, 10)))...)
-	head = append(strconv.AppendUint(append(head, "\r\n"...), cursor, 10), "\r\n"...)
-	w.Buf = slices.Insert(w.Buf, int(mark), head...)
+	head := resp.Writer{Buf: make([]byte, 0, 64)}
+	head.Array(2)
+	head.BulkString(format(cursor))
+	w.Buf = slices.Insert(w.Buf, int(mark), head.Buf...)
 }
 
 // ParseCursor reads a cursor as C's strtoull does, which lets blanks, a sign and leading zeros pass and takes a

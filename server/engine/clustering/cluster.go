@@ -14,7 +14,7 @@ var Cluster = engine.Command{
 		Summary:    "Groups the commands about the cluster.",
 		Arity:      -2,
 	},
-	Sub: append(refused(information), append(refused(changes), keySlot)...),
+	Sub: append(subcommands(information), append(subcommands(changes), keySlot)...),
 }
 
 var keySlot = engine.Command{
@@ -32,16 +32,46 @@ var keySlot = engine.Command{
 	},
 }
 
-// refused makes commands of declarations that have no handler before there is a cluster.
-func refused(specs []command.Spec) (out []engine.Command) {
+// views are the handlers of the subcommands that need no bus, by name.
+var views = map[string]func(*engine.Call) error{
+	"countkeysinslot": countKeysInSlot,
+	"flushslot":       flushSlot,
+	"getkeysinslot":   getKeysInSlot,
+	"help":            help,
+	"myid":            myID,
+	"myshardid":       myShardID,
+	"shards":          listShards,
+	"slot-stats":      slotStats,
+	"slots":           listSlots,
+
+	"migrateslots":         func(*engine.Call) error { return errAtomicMigration },
+	"syncslots":            func(*engine.Call) error { return errAtomicMigration },
+	"cancelslotmigrations": func(*engine.Call) error { return errNoMigrations },
+	"getslotmigrations": func(c *engine.Call) error {
+		c.Reply.Array(0)
+		return nil
+	},
+}
+
+// subcommands joins declarations with their handlers.
+func subcommands(specs []command.Spec) (out []engine.Command) {
 	for _, s := range specs {
 		s.Group = command.GroupCluster
-		out = append(out, engine.Command{Spec: s, Run: refuse})
+		run := views[s.Name]
+		out = append(out, engine.Command{Spec: s, Run: inCluster(run)})
 	}
 	return out
 }
 
-func refuse(*engine.Call) error { return engine.ErrNoCluster }
+// inCluster makes a handler refuse outside cluster mode.
+func inCluster(run func(*engine.Call) error) func(*engine.Call) error {
+	return func(c *engine.Call) error {
+		if !c.Clustered() {
+			return engine.ErrNoCluster
+		}
+		return run(c)
+	}
+}
 
 const (
 	always = command.Loading | command.Stale

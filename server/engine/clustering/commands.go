@@ -1,5 +1,5 @@
-// Package clustering holds the commands of a cluster. There is no cluster mode yet: they answer as a server that has it
-// switched off.
+// Package clustering holds the commands of a cluster. Those that show the layout of slots and their keys read the
+// engine's topology.View; the others are orders for the bus. The engine itself routes commands by their slots.
 //
 // Start reading at cluster.go.
 package clustering

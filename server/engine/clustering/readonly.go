@@ -15,7 +15,11 @@ var Asking = engine.Command{
 		Flags:      command.Fast,
 		Categories: command.CategoryConnection,
 	},
-	Run: refuse,
+	Run: inCluster(func(c *engine.Call) error {
+		c.Client.Route.Asking = true
+		c.Reply.OK()
+		return nil
+	}),
 }
 
 // ReadOnly lets a connection that follows redirections read from a replica.

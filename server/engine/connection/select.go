@@ -29,7 +29,7 @@ func selectDB(c *engine.Call) error {
 	if n < math.MinInt32 || n > math.MaxInt32 {
 		return engine.ErrInt32
 	}
-	if n < 0 || n >= c.Config.Databases {
+	if n < 0 || n >= int64(c.Store.Databases()) {
 		return engine.ErrDBIndex
 	}
 	c.SelectDB(int(n))

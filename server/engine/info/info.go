@@ -39,7 +39,7 @@ func sections(r *reading) []report.Section {
 		{Name: "errorstats", Title: "Errorstats", Rows: rows(errorStats)},
 		{Name: "latencystats", Title: "Latencystats", Usage: report.InAll, Rows: rows(latencyStats)},
 		{Name: "cluster", Title: "Cluster", Rows: of(clusterFields...)},
-		{Name: "cluster_info", Title: "Cluster Info", Usage: report.InAll},
+		{Name: "cluster_info", Title: "Cluster Info", Usage: report.InAll, Rows: rows(clusterInfo)},
 		{Name: "scriptingengines", Title: "Scripting Engines", Usage: report.InAll, Rows: of(scriptingFields...)},
 		{Name: "keyspace", Title: "Keyspace", Rows: rows(keyspace)},
 		{Name: "debug", Title: "Debug", Usage: report.ByName, Rows: of(debugFields...)},

@@ -25,4 +25,12 @@ func expiresIn(r *reading, c engine.Certificate) int64 {
 	return (c.ExpiresMs - r.NowMs()) / 1000
 }
 
-var clusterFields = []field{{"cluster_enabled", constant(0)}}
+var clusterFields = []field{{"cluster_enabled", func(r *reading) any { return r.Clustered() }}}
+
+// clusterInfo writes what CLUSTER INFO replies.
+func clusterInfo(r *reading, b []byte) []byte {
+	if r.Cluster == nil {
+		return b
+	}
+	return append(b, r.Cluster.Report().Info()...)
+}

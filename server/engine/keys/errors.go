@@ -4,6 +4,8 @@ import "valkey/frontend/resp"
 
 // Wire errors of this family.
 const (
+	errSwapInCluster = resp.Error("ERR SWAPDB is not allowed in cluster mode")
+
 	errMigrateKeys = resp.Error(
 		"ERR When using MIGRATE KEYS option, the key argument must be set to the empty string")
 	errFirstDB  = resp.Error("ERR invalid first DB index")

@@ -4,6 +4,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/server/engine"
 	"valkey/server/engine/args"
+	"valkey/store"
 )
 
 // Keys lists the keys that match a pattern.
@@ -24,10 +25,19 @@ var Keys = engine.Command{
 func keys(c *engine.Call) error {
 	pattern := c.Argv[1]
 	mark, n := c.Reply.Later(), 0
-	for en := range c.DB.All {
+	emit := func(en store.Entry) {
 		if key := en.Key(); args.Matches(pattern, key) && !c.Hidden(en) {
 			c.Reply.Bulk(key)
 			n++
+		}
+	}
+	if slot, ok := patternSlot(c, pattern); ok {
+		for cursor := c.DB.ScanSlot(slot, 0, emit); cursor != 0; {
+			cursor = c.DB.ScanSlot(slot, cursor, emit)
+		}
+	} else {
+		for en := range c.DB.All {
+			emit(en)
 		}
 	}
 	c.Reply.EndArray(mark, n)

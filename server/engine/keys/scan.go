@@ -41,16 +41,23 @@ func scan(c *engine.Call) error {
 		return err
 	}
 	emit := func(en store.Entry) {
-		o.Seen++
-		key := en.Key()
-		if o.Typed && en.Type() != o.Type || !o.Matches(key) {
-			return
-		}
-		if c.Live(en) {
-			c.Reply.Bulk(key)
+		if o.Selects(en) && c.Live(en) {
+			c.Reply.Bulk(en.Key())
 			o.Sent++
 		}
 	}
+	if n, ok := patternSlot(c, o.Pattern); ok {
+		o.Reply(c.Reply, cursor, func(cursor uint64) uint64 { return c.ScanSlots(n, n, cursor, emit) })
+		return nil
+	}
 	o.Reply(c.Reply, cursor, func(cursor uint64) uint64 { return c.DB.Scan(cursor, emit) })
 	return nil
+}
+
+// patternSlot returns the only slot in which a node of a cluster can have keys that match a pattern, if there is one.
+func patternSlot(c *engine.Call, pattern []byte) (n int, ok bool) {
+	if !c.Clustered() || pattern == nil {
+		return 0, false
+	}
+	return args.PatternSlot(pattern)
 }

@@ -24,6 +24,9 @@ var SwapDB = engine.Command{
 }
 
 func swapDB(c *engine.Call) error {
+	if c.Clustered() {
+		return errSwapInCluster
+	}
 	a, ok := parseInt32(c.Argv[1])
 	if !ok {
 		return errFirstDB

@@ -9,12 +9,18 @@ import (
 // Publish is the command PUBLISH.
 var Publish = engine.Command{
 	Spec: session.PublishSpec,
-	Run:  publish,
+	Run:  func(c *engine.Call) error { return publish(c, false) },
 }
 
-func publish(c *engine.Call) error {
-	c.Reply.Int(int64(c.Publish(c.Argv[1], c.Argv[2])))
-	c.EffectTo(engine.ToReplicas)
+// publish replies how many subscribers of this server got the message. In a cluster it reaches other nodes over the
+// bus, elsewhere the replicas by their stream.
+func publish(c *engine.Call, shard bool) error {
+	c.Reply.Int(int64(c.Deliver(c.Argv[1], c.Argv[2], shard)))
+	if c.Cluster != nil {
+		c.Cluster.Publish(c.Argv[1], c.Argv[2], shard)
+	} else {
+		c.EffectTo(engine.ToReplicas)
+	}
 	return nil
 }
 
@@ -30,11 +36,5 @@ var SPublish = engine.Command{
 		Keys:       []command.KeySpec{command.KeyAt(1, 0, command.NotKey)},
 		Args:       []command.Arg{command.Str("shardchannel"), command.Str("message")},
 	},
-	Run: spublish,
-}
-
-func spublish(c *engine.Call) error {
-	c.Reply.Int(int64(c.PublishShard(c.Argv[1], c.Argv[2])))
-	c.EffectTo(engine.ToReplicas)
-	return nil
+	Run: func(c *engine.Call) error { return publish(c, true) },
 }

@@ -15,6 +15,9 @@ const (
 	errFailingOver = resp.Error("ERR REPLICAOF not allowed while failing over.")
 	errAsReplica   = resp.Error("ERR Command is not valid when client is a replica.")
 	errPrimaryHost = resp.Error("ERR Invalid master host")
+
+	errReplicaOfInCluster = resp.Error("ERR REPLICAOF not allowed in cluster mode.")
+	errFailoverInCluster  = resp.Error("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
 )
 
 func errAddressLength(bytes int) resp.Error {

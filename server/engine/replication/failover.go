@@ -24,6 +24,9 @@ var Failover = engine.Command{
 }
 
 func failover(c *engine.Call) error {
+	if c.Clustered() {
+		return errFailoverInCluster
+	}
 	if len(c.Argv) == 2 && c.Is(1, "abort") {
 		if err := c.Topology.AbortFailover(); err != nil {
 			return err

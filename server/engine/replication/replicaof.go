@@ -49,6 +49,9 @@ var newPrimary = []command.Arg{command.OneOf("args",
 // replicaOf changes the role. The last word may carry an epoch, as in "NO ONE/7": see docs/adr/0012. One that is lower
 // than an earlier one's is refused, so that a sentinel that was paused cannot undo what another one did since.
 func replicaOf(c *engine.Call) error {
+	if c.Clustered() {
+		return errReplicaOfInCluster
+	}
 	if word := string(c.Argv[2]); syncset.IsOrder(string(c.Argv[1]), word) {
 		return obey(c, word)
 	}

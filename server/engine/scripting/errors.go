@@ -14,6 +14,7 @@ const (
 	errNegativeKeys   = resp.Error("ERR Number of keys can't be negative")
 	errFunctionKeys   = resp.Error("ERR Bad number of keys provided")
 	errNoFunction     = resp.Error("ERR Function not found")
+	errNoCluster      = resp.Error("ERR Can not run script on cluster, 'no-cluster' flag is set.")
 	errNoLibrary      = resp.Error("ERR Library not found")
 	errFunctionName   = resp.Error("ERR Function names " + nameRule)
 	errLibraryName    = resp.Error("ERR Library names " + nameRule)

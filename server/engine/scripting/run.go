@@ -47,6 +47,7 @@ func (s *Scripts) runProgram(c *engine.Call, p program, keys int, readOnly bool)
 	r.program, r.call, r.resp, r.slow, r.killed = p, c, 2, false, false
 	r.ReadOnly = readOnly || !p.flags.has(silent) && p.flags.has(noWrites)
 	r.AllowsOOM = !p.flags.has(silent) && p.flags.has(allowOOM)
+	r.CrossSlot = p.flags.has(silent | allowCrossSlot)
 	r.Begin(c)
 	result, err := p.run(c.Argv[3:3+keys], c.Argv[3+keys:])
 	r.call, r.program = nil, program{}
@@ -97,6 +98,8 @@ func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
 		return engine.ErrPrimaryDown
 	case f.has(silent):
 		return nil
+	case f.has(noCluster) && c.Clustered():
+		return errNoCluster
 	case stale && !f.has(allowStale):
 		return errStale
 	case f.has(noWrites):

@@ -2,7 +2,9 @@ package sorting
 
 import (
 	"valkey/frontend/command"
+	"valkey/internal/slot"
 	"valkey/server/engine"
+	"valkey/server/engine/args"
 )
 
 // options is what the words after the key say.
@@ -45,11 +47,16 @@ func (o *options) parse(c *engine.Call, readOnly bool) (err error) {
 			o.by = parsePattern(c.Argv[i])
 			if !o.by.varies {
 				o.unsorted = true
+			} else if leavesSlot(c, c.Argv[i]) {
+				return errBySlot
 			} else if !c.MayReadAnyKey() {
 				return errBy
 			}
 		case c.Is(i, "get") && left >= 1:
 			i++
+			if string(c.Argv[i]) != "#" && leavesSlot(c, c.Argv[i]) {
+				return errGetSlot
+			}
 			if !c.MayReadAnyKey() {
 				return errGet
 			}
@@ -59,6 +66,15 @@ func (o *options) parse(c *engine.Call, readOnly bool) (err error) {
 		}
 	}
 	return nil
+}
+
+// leavesSlot reports whether, in a cluster, a pattern may name keys of another slot than that of the sorted key.
+func leavesSlot(c *engine.Call, pattern []byte) bool {
+	if !c.Clustered() {
+		return false
+	}
+	n, ok := args.PatternSlot(pattern)
+	return !ok || n != slot.Of(c.Argv[1])
 }
 
 // window returns which of n elements LIMIT selects.

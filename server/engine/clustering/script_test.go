@@ -1,0 +1,199 @@
+package clustering_test
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/topology"
+	"valkey/server/engine/clustering"
+	"valkey/server/engine/connection"
+	"valkey/server/engine/enginetest"
+	"valkey/server/engine/keys"
+	"valkey/server/engine/lists"
+	"valkey/server/engine/pubsub"
+	"valkey/server/engine/replication"
+	"valkey/server/engine/scripting"
+	"valkey/server/engine/sorting"
+	stringcmds "valkey/server/engine/strings"
+	"valkey/server/engine/transactions"
+	"valkey/store"
+	"valkey/store/kinds"
+)
+
+func newNode(t *testing.T) *enginetest.Server {
+	t.Helper()
+	return enginetest.NewOver(t, store.Options{Kinds: kinds.All(), Slots: true}, clustering.Commands,
+		connection.Commands, keys.Commands, lists.Commands, pubsub.Commands, replication.Commands, scripting.Commands,
+		sorting.Commands, stringcmds.Commands, transactions.Commands)
+}
+
+// viewOf reads a topology. Each line is a node, the first one this server: a one-letter name, then any of `0-99`,
+// `replicates=a`, `failed`, `empty` and `announces`. Other lines are `down`, `migrating 5 b` and `importing 5 b`.
+func viewOf(text string) *topology.View {
+	v := &topology.View{OK: true, Migrating: map[int]*topology.Node{}, Importing: map[int]*topology.Node{}}
+	node := func(name string) *topology.Node {
+		if v.Node(name) == nil {
+			n := &topology.Node{ID: name, ShardID: "shard-" + name, Offset: 1}
+			n.IP, n.TCPPort = "10.0.0."+strconv.Itoa(int(name[0]-'a'+1)), 6379
+			v.Nodes = append(v.Nodes, n)
+		}
+		return v.Node(name)
+	}
+	for line := range strings.Lines(text) {
+		switch words := strings.Fields(line); words[0] {
+		case "down":
+			v.OK = false
+		case "migrating":
+			v.Migrating[number(words[1])] = node(words[2])
+		case "importing":
+			v.Importing[number(words[1])] = node(words[2])
+		default:
+			n := node(words[0])
+			for _, word := range words[1:] {
+				describe(v, n, word, node)
+			}
+		}
+	}
+	v.Myself = v.Nodes[0]
+	return v
+}
+
+func describe(v *topology.View, n *topology.Node, word string, node func(string) *topology.Node) {
+	switch name, value, _ := strings.Cut(word, "="); name {
+	case "replicates":
+		p := node(value)
+		n.Replica, n.Primary, n.ShardID, p.Replicas = true, p, p.ShardID, append(p.Replicas, n)
+	case "failed":
+		n.Failed = true
+	case "empty":
+		n.Offset = 0
+	case "announces":
+		n.Hostname, n.Zone, n.ClientIPv4, n.ClientTCPPort = n.ID+".example", "east", "192.0.2.1", 7000
+	default:
+		first, last, _ := strings.Cut(word, "-")
+		for i := number(first); i <= number(last); i++ {
+			n.Slots.Add(i)
+			v.Owners[i] = n
+		}
+	}
+}
+
+func number(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		panic(err)
+	}
+	return n
+}
+
+// TestScripts knows one more step than enginetest: `topology`, whose input is that of viewOf.
+func TestScripts(t *testing.T) {
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		s := newNode(t)
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			if d.Cmd != "topology" {
+				return s.Step(d.Cmd, d.Input)
+			}
+			s.Engine.SetTopology(viewOf(d.Input))
+			return s.Step("advance", "0s")
+		})
+	})
+}
+
+// fillSlot gives the slot of {a} more keys than one slice deletes, and one key to that of {b}.
+func fillSlot(t *testing.T) (s *enginetest.Server, lost, count int) {
+	t.Helper()
+	s, lost, count = newNode(t), slot.Of([]byte("a")), 20_000
+	s.Engine.SetTopology(viewOf("a 0-16383"))
+	s.Do("SET", "{b}", "stays")
+	for i := range count {
+		if i == count/2 {
+			s.Do("SELECT", "3")
+		}
+		s.Do("SET", fmt.Sprint("{a}", i), "v")
+	}
+	s.Do("SELECT", "0")
+	s.Engine.SetTopology(viewOf("a 0-9999\nb 10000-16383"))
+	s.Engine.DropSlot(lost)
+	return s, lost, count
+}
+
+// deletions counts the effects that delete a key.
+type deletions int
+
+func (d *deletions) Append(_ int, wire []byte) {
+	if name := string(enginetest.Words(wire)[0]); name == "DEL" || name == "UNLINK" {
+		*d++
+	}
+}
+
+func TestLostSlotGoesInSlices(t *testing.T) {
+	s, lost, count := fillSlot(t)
+	var logged deletions
+	s.Engine.AOF = &logged
+	s.Advance(0)
+	if left := s.Engine.SlotKeys(lost); left == 0 || left == count {
+		t.Fatalf("one slice left %d of %d keys", left, count)
+	}
+	for i := 0; i < count && s.Engine.SlotKeys(lost) > 0; i++ {
+		s.Advance(0)
+	}
+	if got := s.Do("GET", "{b}"); int(logged) != count || s.Engine.SlotKeys(lost) != 0 || got != `"stays"` {
+		t.Errorf("%d of %d deletions logged, %d keys left, {b} is %s", logged, count, s.Engine.SlotKeys(lost), got)
+	}
+}
+
+func TestRegainedSlotIsEmptyAtOnceAndKeepsNewKeys(t *testing.T) {
+	s, lost, _ := fillSlot(t)
+	s.Advance(0)
+	s.Engine.SetTopology(viewOf("a 0-16383"))
+	if left := s.Engine.SlotKeys(lost); left != 0 {
+		t.Fatalf("%d old keys are left", left)
+	}
+	s.Do("SET", "{a}", "new")
+	s.Advance(0)
+	if got := s.Do("GET", "{a}"); got != `"new"` {
+		t.Errorf("the new key is %s", got)
+	}
+}
+
+func TestClusterScanFindsEveryKeyOfTheNode(t *testing.T) {
+	s := newNode(t)
+	s.Engine.SetTopology(viewOf("a 0-7999\nb 8000-16383"))
+	missing := map[string]bool{}
+	for i := range 2000 {
+		if key := fmt.Sprint("k", i); slot.Of([]byte(key)) < 8000 {
+			s.Do("SET", key, "v")
+			missing[key] = true
+		}
+	}
+	cursor := "0"
+	for calls := 0; ; calls++ {
+		reply := s.Do("CLUSTERSCAN", cursor, "COUNT", "50")
+		if strings.Contains(reply, "MOVED 8000 ") {
+			break
+		}
+		var words []string
+		for rest := reply; strings.Contains(rest, `"`); {
+			rest = rest[strings.Index(rest, `"`):]
+			quoted, _ := strconv.QuotedPrefix(rest)
+			word, _ := strconv.Unquote(quoted)
+			words, rest = append(words, word), rest[len(quoted):]
+		}
+		if len(words) == 0 || calls > 2000 {
+			t.Fatalf("call %d with %s: %s", calls, cursor, reply)
+		}
+		cursor = words[0]
+		for _, key := range words[1:] {
+			delete(missing, key)
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("%d keys were not listed", len(missing))
+	}
+}
