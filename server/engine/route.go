@@ -200,9 +200,6 @@ func (r *router) keys(cmd *command.Decl, argv [][]byte) []command.KeyRef {
 		r.refs, _ = cmd.AppendKeys(argv, r.refs) // a call that is wrong is refused when it runs
 		return r.refs
 	}
-	if isTop(cmd, "clusterscan") && string(argv[1]) == "0" { // any node begins a scan
-		return nil
-	}
 	first, last := cmd.Keys[0].Index, cmd.Keys[0].Index
 	if cmd.Keys[0].LastKey < 0 {
 		last = len(argv) - 1

@@ -172,7 +172,7 @@ func TestClusterScanFindsEveryKeyOfTheNode(t *testing.T) {
 			missing[key] = true
 		}
 	}
-	cursor := "0"
+	cursor := "0-{06S}-0"
 	for calls := 0; ; calls++ {
 		reply := s.Do("CLUSTERSCAN", cursor, "COUNT", "50")
 		if strings.Contains(reply, "MOVED 8000 ") {

@@ -20,7 +20,7 @@ const (
 	complexity = "O(N+M*log(M)) for N elements of which M are returned"
 )
 
-var args = []command.Arg{
+var arguments = []command.Arg{
 	command.KeyArg("key", 0),
 	command.Pattern("by-pattern").Shown("pattern").Tok("BY").Spec(1).Opt(),
 	command.Block("limit", command.Int("offset"), command.Int("count")).Tok("LIMIT").Opt(),
@@ -46,7 +46,7 @@ var Sort = engine.Command{
 		Keys: append(keySpecs[:2:2], command.KeyUnknown(command.OW, command.Update).
 			Note("For STORE, which may stand anywhere among the arguments.")),
 		FindKeys: sortKeys,
-		Args:     append(args[:6:6], command.KeyArg("destination", 2).Tok("STORE").Opt()),
+		Args:     append(arguments[:6:6], command.KeyArg("destination", 2).Tok("STORE").Opt()),
 	},
 	Run: func(c *engine.Call) error { return sort(c, false) },
 }
@@ -63,7 +63,7 @@ var SortRO = engine.Command{
 		FindKeys: func(_ [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 			return append(dst, command.KeyRef{Index: 1, Flags: command.RO | command.Access}), nil
 		},
-		Args: args,
+		Args: arguments,
 	},
 	Run: func(c *engine.Call) error { return sort(c, true) },
 }
