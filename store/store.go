@@ -116,6 +116,9 @@ func (s *Store) Close() error { return s.arena.Close() }
 // Hash returns the hash of a key, which most methods of DB want beside the key.
 func (s *Store) Hash(key []byte) uint64 { return s.inSlot(key, s.key.Sum64(key)) }
 
+// SlotOf returns the slot of a key from its hash, in a store that keeps keys by slots.
+func SlotOf(hash uint64) int { return index.PartitionOf(hash) }
+
 // inSlot puts the slot of a key into its hash, if the store keeps keys by slots.
 func (s *Store) inSlot(key []byte, hash uint64) uint64 {
 	if s.partitions > 1 {

@@ -68,6 +68,17 @@ func (e *Engine) Deliver(channel, message []byte, shard bool) int {
 	return n
 }
 
+// ClusterLinkBytes is what waits to be sent on the links of the bus.
+func (e *Engine) ClusterLinkBytes() (n int64) {
+	if e.Cluster == nil {
+		return 0
+	}
+	for _, l := range e.Cluster.Links() {
+		n += l.QueuedBytes
+	}
+	return n
+}
+
 // sentByPrimaries reports whether a subcommand of CLUSTER is one that a primary puts into its stream.
 func sentByPrimaries(cmd *command.Decl) bool {
 	switch cmd.FullName {

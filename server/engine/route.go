@@ -9,14 +9,14 @@ import (
 	"valkey/internal/integer"
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
+	"valkey/store"
 )
 
 // router decides whether a node of a cluster runs a command, or where the client has to go with it.
 type router struct {
-	e      *Engine
-	view   *topology.View   // nil outside cluster mode
-	refs   []command.KeyRef // of keys, kept for reuse
-	single [1]invocation    // of commands, likewise
+	e    *Engine
+	view *topology.View   // nil outside cluster mode
+	refs []command.KeyRef // of keys, kept for reuse
 }
 
 // noSlot is the slot of a command without keys.
@@ -156,10 +156,11 @@ func (r *router) redirection(word string, n int, to *topology.Node, cl *session.
 // with an error.
 func (r *router) slotOf(c *Call) (n int, err error) {
 	if c.hashed {
-		return slot.Of(c.Argv[c.Cmd.FirstKey]), nil
+		return store.SlotOf(c.hash), nil
 	}
 	n = noSlot
-	for _, u := range r.commands(c) {
+	var room [1]invocation
+	for _, u := range r.commands(c, room[:0]) {
 		for _, ref := range r.keys(u.cmd, u.argv) {
 			of := slot.Of(u.argv[ref.Index])
 			if n != noSlot && of != n {
@@ -177,13 +178,11 @@ type invocation struct {
 	argv [][]byte
 }
 
-// commands returns a call's command, or for EXEC those of the queue.
-func (r *router) commands(c *Call) []invocation {
+// commands appends a call's command to a list, or for EXEC those of the queue.
+func (r *router) commands(c *Call, list []invocation) []invocation {
 	if c.Client.Multi == nil || !isTop(c.Cmd, "exec") {
-		r.single[0] = invocation{c.Cmd, c.Argv}
-		return r.single[:]
+		return append(list, invocation{c.Cmd, c.Argv})
 	}
-	list := make([]invocation, 0, len(c.Client.Multi.Queue))
 	for _, q := range c.Client.Multi.Queue {
 		if entry, ok := r.e.Cmds.Lookup(q.Argv); ok {
 			list = append(list, invocation{&entry.Decl, q.Argv})
@@ -222,7 +221,8 @@ func (r *router) count(c *Call, flags command.Flag) (found census) {
 	e, db := r.e, c.Client.DB
 	queued := c.Client.Multi != nil && !isTop(c.Cmd, "exec")
 	var first []byte
-	for _, u := range r.commands(c) {
+	var room [1]invocation
+	for _, u := range r.commands(c, room[:0]) {
 		cmd, argv := u.cmd, u.argv
 		if isTop(cmd, "select") {
 			if n, ok := integer.Parse(argv[1]); ok && n >= 0 && n < int64(e.Store.Databases()) {

@@ -62,6 +62,9 @@ func (e *Engine) stepDrops() (more bool) {
 		*d = slotDrops{}
 		return false
 	}
+	if e.pause.by[PauseForFailover].actions != 0 { // the replica that takes over waits for the stream to stand still
+		return false
+	}
 	start, steps := e.Monotonic(), 0
 	for n := range d.slots.All() {
 		for e.SlotKeys(n) > 0 {

@@ -21,6 +21,9 @@ func InPartition(hash uint64, partition int) uint64 {
 	return hash&^mask | uint64(partition)<<partitionShift
 }
 
+// PartitionOf returns the partition that InPartition has put a hash in.
+func PartitionOf(hash uint64) int { return int(hash>>partitionShift) & (PartitionsMax - 1) }
+
 // Partitioned is an index in partitions, a power of two of them. Each is a hash table, so that it can be counted
 // and walked alone. One partition is an Index and costs what an Index costs.
 //

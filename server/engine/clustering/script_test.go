@@ -1,6 +1,7 @@
 package clustering_test
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
+	"valkey/server/engine"
 	"valkey/server/engine/clustering"
 	"valkey/server/engine/connection"
 	"valkey/server/engine/enginetest"
@@ -159,6 +161,24 @@ func TestRegainedSlotIsEmptyAtOnceAndKeepsNewKeys(t *testing.T) {
 	s.Advance(0)
 	if got := s.Do("GET", "{a}"); got != `"new"` {
 		t.Errorf("the new key is %s", got)
+	}
+}
+
+func TestRoutingAllocatesNothing(t *testing.T) {
+	for _, words := range []string{"GET b", "MGET {b}1 {b}2", "PING"} {
+		s := newNode(t)
+		c, argv := s.Client("c1"), bytes.Fields([]byte(words))
+		batch := make([]engine.Prepared, 1)
+		run := func() {
+			c.W.Buf, batch[0] = c.W.Buf[:0], engine.Prepared{Client: c, Argv: argv}
+			s.Engine.Prepare(batch)
+			s.Engine.Execute(&batch[0])
+		}
+		alone := testing.AllocsPerRun(100, run)
+		s.Engine.SetTopology(viewOf("a 0-16383"))
+		if routed := testing.AllocsPerRun(100, run); routed > alone {
+			t.Errorf("%s allocates %v times in a cluster, and %v outside", words, routed, alone)
+		}
 	}
 }
 

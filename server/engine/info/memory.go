@@ -55,7 +55,7 @@ var memoryFields = []field{
 	{"mem_replicas_repl_buffer", func(r *reading) any { return r.memory.Reserve }},
 	{"mem_clients_slaves", func(r *reading) any { return r.memory.Replicas }},
 	{"mem_clients_normal", func(r *reading) any { return r.memory.Clients }},
-	{"mem_cluster_links", constant(0)},
+	{"mem_cluster_links", func(r *reading) any { return r.ClusterLinkBytes() }},
 	{"mem_cluster_slot_import", constant(0)},
 	{"mem_cluster_slot_export", constant(0)},
 	{"mem_aof_buffer", constant(0)},
