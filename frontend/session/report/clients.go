@@ -7,7 +7,7 @@ func (r *Reading) Clients() Section {
 
 var clientFields = []Field[*Reading]{
 	{"connected_clients", func(r *Reading) any { return r.Front.Clients.Len() - r.Extra.Replicas }},
-	{"cluster_connections", Constant[*Reading](0)},
+	{"cluster_connections", func(r *Reading) any { return r.Extra.ClusterLinks }},
 	{"maxclients", func(r *Reading) any { return r.Config.Maxclients }},
 	{"client_recent_max_input_buffer", func(r *Reading) any { return r.clients.inputMax }},
 	{"client_recent_max_output_buffer", func(r *Reading) any { return r.clients.outputMax }},

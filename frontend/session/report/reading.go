@@ -19,7 +19,8 @@ type Reading struct {
 
 // Extra are figures of the common sections that only a server with data has; elsewhere they are zero.
 type Extra struct {
-	Replicas int // connections that are replicas
+	Replicas     int // connections that are replicas
+	ClusterLinks int // two for each other node
 
 	Blocked, Deadlines          int // clients that wait, and those that wait until a deadline
 	BlockingKeys, KeysOnGone    int // keys that are waited for, and those whose end is

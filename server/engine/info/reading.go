@@ -31,6 +31,9 @@ func read(e *engine.Engine) *reading {
 	}
 	x := &r.common.Extra
 	x.Replicas = len(e.Followers)
+	if v := e.ClusterView(); v != nil {
+		x.ClusterLinks = 2 * (len(v.Nodes) - 1)
+	}
 	waits := e.WaitCounts()
 	x.Blocked, x.BlockingKeys, x.KeysOnGone, x.Deadlines = waits.Clients, waits.Keys, waits.KeysOnGone, waits.Deadlines
 	x.PausedReason, x.PausedActions, x.PausedMs = e.PauseInfo()

@@ -20,13 +20,10 @@ var Failover = engine.Command{
 			command.Int("milliseconds").Tok("TIMEOUT").Opt(),
 		},
 	},
-	Run: failover,
+	Run: standaloneOnly(failover, errFailoverInCluster),
 }
 
 func failover(c *engine.Call) error {
-	if c.Clustered() {
-		return errFailoverInCluster
-	}
 	if len(c.Argv) == 2 && c.Is(1, "abort") {
 		if err := c.Topology.AbortFailover(); err != nil {
 			return err
@@ -71,4 +68,14 @@ func failoverOptions(c *engine.Call) (o engine.FailoverOptions, err error) {
 		}
 	}
 	return o, nil
+}
+
+// standaloneOnly makes a handler refuse in a cluster, whose nodes decide their roles among themselves.
+func standaloneOnly(run func(*engine.Call) error, refusal error) func(*engine.Call) error {
+	return func(c *engine.Call) error {
+		if c.Clustered() {
+			return refusal
+		}
+		return run(c)
+	}
 }

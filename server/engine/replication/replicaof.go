@@ -24,7 +24,7 @@ var ReplicaOf = engine.Command{
 		Flags:      command.NoAsyncLoading | command.Admin | command.NoScript | command.Stale,
 		Args:       newPrimary,
 	},
-	Run: replicaOf,
+	Run: standaloneOnly(replicaOf, errReplicaOfInCluster),
 }
 
 // ReplicaOfOld is the same under its old name.
@@ -38,7 +38,7 @@ var ReplicaOfOld = engine.Command{
 		Args:       newPrimary,
 		DocFlags:   command.DocDeprecated, DeprecatedSince: "5.0.0", ReplacedBy: "`REPLICAOF`",
 	},
-	Run: replicaOf,
+	Run: standaloneOnly(replicaOf, errReplicaOfInCluster),
 }
 
 var newPrimary = []command.Arg{command.OneOf("args",
@@ -49,9 +49,6 @@ var newPrimary = []command.Arg{command.OneOf("args",
 // replicaOf changes the role. The last word may carry an epoch, as in "NO ONE/7": see docs/adr/0012. One that is lower
 // than an earlier one's is refused, so that a sentinel that was paused cannot undo what another one did since.
 func replicaOf(c *engine.Call) error {
-	if c.Clustered() {
-		return errReplicaOfInCluster
-	}
 	if word := string(c.Argv[2]); syncset.IsOrder(string(c.Argv[1]), word) {
 		return obey(c, word)
 	}
