@@ -295,8 +295,5 @@ func (l *loader) finish() error {
 	if l.server.ClusterEnabled && l.server.Replicaof.Host != "" {
 		return &LoadError{Reason: "replicaof directive not allowed in cluster mode"}
 	}
-	if l.server.ClusterEnabled {
-		return &LoadError{Reason: "cluster-enabled yes is not supported: this server cannot join a cluster"}
-	}
 	return nil
 }

@@ -188,8 +188,6 @@ func TestLoadRefusals(t *testing.T) {
 			"Can't open the log file: No such file or directory\n"},
 		{[]string{"--cluster-enabled", "yes", "--replicaof", "h", "1"}, "\n*** FATAL CONFIG FILE ERROR " +
 			"(Version 9.1.2) ***\nreplicaof directive not allowed in cluster mode\n"},
-		{[]string{"--cluster-enabled", "yes"}, "\n*** FATAL CONFIG FILE ERROR (Version 9.1.2) ***\n" +
-			"cluster-enabled yes is not supported: this server cannot join a cluster\n"},
 	} {
 		if delete(files, "/srv/big.conf"); tc.args[0] == "big.conf" {
 			files["/srv/big.conf"] = strings.Repeat("#", fileBytesMax+1)

@@ -241,6 +241,7 @@ type Server struct {
 	ClusterAnnounceClientTlsPort      int64
 	ClusterBlacklistTtl               int64 // seconds
 	ClusterManualFailoverTimeout      int64 // milliseconds
+	ClusterDetectCrashes              bool
 	ClusterSlotStatsEnabled           bool
 	ClusterSlotMigrationLogMaxLen     int64
 	SlotMigrationMaxFailoverReplBytes int64 // -1: no limit

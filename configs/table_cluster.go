@@ -1,7 +1,7 @@
 package configs
 
 func clusterTopic() topic {
-	return topic{title: "Cluster", pending: "cluster", rows: []Directive{
+	return topic{title: "Cluster", rows: []Directive{
 		{Name: "cluster-enabled", Flags: Immutable, kind: yesno{}, Doc: "Run as a node of a cluster."},
 		{Name: "cluster-config-file", Flags: Immutable,
 			kind: text{def: "nodes.conf", check: checkNotEmpty("cluster-config-file")},
@@ -58,10 +58,13 @@ func clusterTopic() topic {
 			Doc: "Seconds for which a forgotten node cannot rejoin."},
 		{Name: "cluster-manual-failover-timeout", kind: number{5000, 1, intMax, plain},
 			Doc: "Timeout of a manual failover, in milliseconds."},
+		{Name: "cluster-detect-crashes", Flags: Own, kind: yesno{def: true},
+			Doc: "Suspect a primary that refuses connections at once, without waiting for cluster-node-timeout."},
 		{Name: "cluster-slot-stats-enabled", kind: yesno{}, Doc: "Collect resource statistics for each slot."},
 		{Name: "cluster-slot-migration-log-max-len", kind: number{1000, 0, longMax, plain},
-			Doc: "Maximum number of finished slot migrations to remember."},
+			Doc: "Maximum number of finished slot migrations to remember.", Pending: "atomic slot migration"},
 		{Name: "slot-migration-max-failover-repl-bytes", kind: number{0, -1, longMax, memorySigned},
-			Doc: "Maximum unreplicated bytes at which a migrating slot changes owner; -1 means no limit."},
+			Doc:     "Maximum unreplicated bytes at which a migrating slot changes owner; -1 means no limit.",
+			Pending: "atomic slot migration"},
 	}}
 }

@@ -18,6 +18,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
+	"valkey/server/cluster"
 	"valkey/server/engine"
 	"valkey/server/engine/families"
 	"valkey/server/migrate"
@@ -64,11 +65,13 @@ type Server struct {
 	primary  primary.Primary
 	replica  replica.Replica
 	strict   strict.Mode
-	pause    shell.Pause // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
+	cluster  *cluster.Node // nil unless cluster-enabled
+	pause    shell.Pause   // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
 
 	fs       vfs.FS
 	storage  persist.Storage
 	shutdown shutdown
+	loaded   bool  // the data is; guarded by the engine lock
 	fatal    error // why the server cannot go on; guarded by the engine lock
 
 	ctx     context.Context // until the server stops
@@ -95,12 +98,12 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	if s.store, err = store.New(store.Options{
-		Databases: int(c.Databases), HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
+		Databases: databases(c), Slots: c.ClusterEnabled, HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
 		Kinds: kinds.All(), Allowance: shell.DataAllowance,
 	}); err != nil {
 		return nil, err
 	}
-	s.facts = shell.Identify(c, "standalone", o.Version, o.Build)
+	s.facts = shell.Identify(c, mode(c), o.Version, o.Build)
 	s.engine = engine.New(engine.Options{
 		Config: c, Store: s.store, Commands: table, Host: host{s}, Seed: randomSeed(),
 		Hosts: engine.Hosts{
@@ -150,6 +153,9 @@ func New(o Options) (*Server, error) {
 	}
 	s.watchConfig()
 	s.watchTLS()
+	if err := s.openCluster(); err != nil {
+		return nil, err
+	}
 	return s, nil
 }
 
@@ -172,6 +178,12 @@ func (s *Server) run(ctx context.Context) error {
 	s.log.Info().Msg(fmt.Sprintf("PID: %d. Server initialized", os.Getpid()))
 	if err := shell.Listen(s.log.Logger, s.config, s.loops); err != nil {
 		return err
+	}
+	if s.cluster != nil {
+		defer s.cluster.Close()
+		if err := s.cluster.Listen(); err != nil {
+			return err
+		}
 	}
 	if err := shell.WritePidfile(s.config); err != nil {
 		s.log.Warn().Err(err).Msg("Failed to write PID file")
@@ -239,6 +251,9 @@ func (s *Server) loadData(ctx context.Context) bool {
 		s.storage.Serve()
 		if s.replica.On() {
 			s.replica.BeginLoaded()
+		}
+		if s.loaded = true; s.cluster != nil {
+			s.cluster.Begin()
 		}
 	})
 	s.log.Info().Msg("Ready to accept connections")

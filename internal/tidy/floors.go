@@ -46,6 +46,9 @@ var monitorStages = []string{
 	"sentinel/monitor/verdict", "sentinel/monitor/failover",
 }
 
+// clusterParts are what the rules of a cluster's node build on, each on those before it.
+var clusterParts = []string{"server/cluster/topology", "server/cluster/wire", "server/cluster/nodesfile"}
+
 // rooms is the house, the most specific path of a package counting.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
@@ -122,7 +125,11 @@ var rooms = []room{
 	{path: "server/primary", floor: 7, never: controlPlane},
 	{path: "server/replica/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/replica", floor: 7, never: controlPlane},
-	{path: "server/cluster/topology", floor: 1, may: []string{}, pure: true},
+	{path: "server/cluster/topology", floor: 0, may: []string{}, pure: true},
+	{path: "server/cluster/wire", floor: 1, may: clusterParts[:1], pure: true},
+	{path: "server/cluster/nodesfile", floor: 2, may: clusterParts[:2], pure: true},
+	{path: "server/cluster/core", floor: 3, may: append([]string{"frontend/resp"}, clusterParts...), pure: true},
+	{path: "server/cluster", floor: 7, never: controlPlane},
 	{path: "server/strict/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/strict", floor: 7, never: controlPlane},
 	{path: "server", floor: 8, never: controlPlane},

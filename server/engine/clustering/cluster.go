@@ -58,6 +58,9 @@ func subcommands(specs []command.Spec) (out []engine.Command) {
 	for _, s := range specs {
 		s.Group = command.GroupCluster
 		run := views[s.Name]
+		if run == nil {
+			run = orders[s.Name]
+		}
 		out = append(out, engine.Command{Spec: s, Run: inCluster(run)})
 	}
 	return out

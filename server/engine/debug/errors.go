@@ -13,6 +13,8 @@ const (
 	errDatabase      = resp.Error("ERR Out of range database")
 	errNoTable       = resp.Error("ERR The value stored at the specified key is not represented using an hash table")
 	errNeedsRESP3    = resp.Error("ERR RESP2 is not supported by this command")
+
+	errLinksStandalone = resp.Error("ERR Debug option only available for cluster mode enabled setup!")
 )
 
 func errRewriteAll(why string) resp.Error {
@@ -22,3 +24,6 @@ func errRewriteAll(why string) resp.Error {
 func errProtocolType(names string) resp.Error {
 	return engine.Errorf("Wrong protocol type name. Please use one of the following: %s", names)
 }
+
+func errLinkDirection(word []byte) resp.Error { return engine.Errorf("Unknown direction %s", word) }
+func errLinkNode(id []byte) resp.Error        { return engine.Errorf("Unknown node %s", id) }

@@ -81,7 +81,9 @@ func replconf(c *engine.Call) error {
 		case c.Is(i, "set-rdb-client-id"):
 			err = rdbClient(c, r, i+1)
 		case c.Is(i, "set-cluster-node-id"):
-			return engine.ErrNoCluster
+			if c.Cluster == nil {
+				return engine.ErrNoCluster
+			}
 		default:
 			return errReplconfOption(c.Argv[i])
 		}

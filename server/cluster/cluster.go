@@ -1,0 +1,226 @@
+// Package cluster makes a server a node of a Valkey Cluster. It is the shell around the rules in core: the sockets of
+// the bus, the nodes file, and the clock. See DESIGN.md.
+//
+// Start reading at cluster.go.
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"valkey/configs"
+	"valkey/frontend/session"
+	"valkey/frontend/shell"
+	"valkey/internal/vfs"
+	"valkey/server/cluster/core"
+	"valkey/server/cluster/topology"
+	"valkey/server/engine"
+)
+
+// Server is what a node needs of the server that it is part of. All of it is called under the engine lock.
+type Server interface {
+	// Follow makes the server a replica of another primary than now, and Promote a primary.
+	Follow(primary configs.HostPort)
+	Promote()
+	// PrimaryLink is how the server stands with its primary; nil on a primary.
+	PrimaryLink() *engine.PrimaryLink
+	// Fail stops the server, which cannot go on.
+	Fail(err error)
+}
+
+// Options are what Open needs.
+type Options struct {
+	Context context.Context // until the server stops
+	Config  *configs.Config
+	Engine  *engine.Engine
+	Server  Server
+	FS      vfs.FS
+	Log     *shell.Log
+	Locked  func(func()) // runs a function under the engine lock, between batches
+	Seed    uint64       // unpredictable: the node's ID is drawn from it
+}
+
+// Node is this server's membership of a cluster. Its fields are guarded by the engine lock.
+type Node struct {
+	Options
+	rules    *core.Node
+	settings core.Settings
+	faults   engine.ClusterFaults
+
+	file      nodesFile
+	listeners []net.Listener
+	links     map[core.LinkID]*link
+	lastIn    core.LinkID
+	overflows int64 // links that were closed for their send buffer
+
+	hurry   chan struct{} // wakes the clock when the rules begin to wait for replication
+	running sync.WaitGroup
+}
+
+// Open reads the nodes file or makes one, and gives the server its role and the engine its topology.
+func (n *Node) Open(o Options) error {
+	n.Options, n.links, n.hurry = o, map[core.LinkID]*link{}, make(chan struct{}, 1)
+	n.faults.DropType = dropNone
+	if err := n.checkConfig(); err != nil {
+		return err
+	}
+	stored, err := n.file.open(o.FS, o.Config)
+	if err != nil {
+		return err
+	}
+	n.settings = n.readSettings()
+	n.rules = core.New(o.Engine.NowMs(), n.settings, stored, o.Seed)
+	n.step(core.Poll{})
+	if err := n.SaveNodes(); err != nil {
+		n.file.close()
+		return fmt.Errorf("cannot write the cluster config file: %w", err)
+	}
+	n.watchConfig()
+	return nil
+}
+
+// Begin joins the bus once the data is loaded. It runs under the engine lock.
+func (n *Node) Begin() {
+	var withKeys topology.Slots
+	for s := range len(n.Report().View().Owners) {
+		if n.Engine.SlotKeys(s) > 0 {
+			withKeys.Add(s)
+		}
+	}
+	n.step(core.Loaded{WithKeys: &withKeys})
+	n.running.Go(n.keepTime) // the Node's, see Close; ends with the context
+	n.running.Go(n.keepFile) // likewise
+	for _, ln := range n.listeners {
+		n.running.Go(func() { n.accept(ln) }) // likewise; ends with the listener
+	}
+}
+
+// Close saves the node's state and waits for its goroutines, once the context has ended. It takes the engine lock.
+func (n *Node) Close() {
+	for _, ln := range n.listeners {
+		ln.Close()
+	}
+	n.running.Wait()
+	n.Engine.Lock()
+	last := n.rules.Snapshot()
+	n.Engine.Unlock()
+	if err := n.file.write(last); err != nil {
+		n.Log.Warnf("Error saving the cluster config file at shutdown: %v", err)
+	}
+	n.file.close()
+}
+
+// hurriedPoll is how often a replica looks at its offset while its primary holds writers back for it.
+const hurriedPoll = time.Millisecond
+
+func (n *Node) keepTime() {
+	ticker := time.NewTicker(core.TickMs * time.Millisecond)
+	defer ticker.Stop()
+	var poll <-chan time.Time
+	for {
+		select {
+		case <-n.Context.Done():
+			return
+		case <-ticker.C:
+			n.locked(func() {
+				n.configure()
+				n.step(core.Tick{})
+			})
+		case <-n.hurry:
+			poll = time.After(hurriedPoll)
+		case <-poll:
+			n.post(core.Poll{})
+		}
+	}
+}
+
+// locked runs f under the engine lock, unless the server is stopping.
+func (n *Node) locked(f func()) {
+	n.Locked(func() {
+		if n.Context.Err() == nil {
+			f()
+		}
+	})
+}
+
+// post is step for those who do not hold the engine lock.
+func (n *Node) post(e core.Event) { n.locked(func() { n.step(e) }) }
+
+func (n *Node) step(e core.Event) { n.perform(n.rules.Step(n.now(), e)) }
+
+func (n *Node) now() core.Now {
+	now := core.Now{Ms: n.Engine.NowMs(), Offset: n.Engine.History.Offset()}
+	if link := n.Server.PrimaryLink(); link != nil {
+		now.Following, now.PrimaryHeardMs = link.Up, link.DownMs
+		if link.Up {
+			now.PrimaryHeardMs = link.LastIOMs
+		}
+		if link.Syncing {
+			now.Offset = 0
+		}
+	}
+	return now
+}
+
+var logLevels = [...]int{
+	core.Verbose: session.LogVerbose, core.Notice: session.LogNotice, core.Warning: session.LogWarning,
+}
+
+func (n *Node) perform(actions []core.Action) {
+	for _, action := range actions {
+		switch a := action.(type) {
+		case core.Dial:
+			n.dial(a)
+		case core.Close:
+			n.hangUp(a.Link)
+		case core.Send:
+			n.send(a)
+		case core.Save:
+			n.file.schedule(a)
+		case core.Follow:
+			n.Server.Follow(configs.HostPort{Host: a.Host, Port: int64(a.Port)})
+		case core.Promote:
+			n.Server.Promote()
+		case core.Flush:
+			n.Engine.FlushAll(n.Config.LazyfreeLazyUserFlush)
+			n.Engine.Storage.Flushed()
+		case core.Route:
+			n.Engine.SetTopology(a.View)
+		case core.DropKeys:
+			n.dropKeys(a.Slots)
+		case core.HoldWrites:
+			if a.On {
+				n.Engine.PauseFor(engine.PauseForFailover)
+			} else {
+				n.Engine.UnpauseFor(engine.PauseForFailover)
+			}
+		case core.Deliver:
+			n.Engine.Deliver(a.Channel, a.Payload, a.Shard)
+		case core.Note:
+			n.Log.Line(logLevels[a.Level], a.Text)
+		}
+	}
+	if n.rules.Hurried() {
+		signal(n.hurry)
+	}
+}
+
+func (n *Node) dropKeys(slots *topology.Slots) {
+	me := n.Report().View().Myself
+	for s := range slots.All() {
+		if n.Engine.SlotKeys(s) > 0 {
+			n.Log.Notef("Deleting keys in dirty slot %d on node %s in shard %s", s, me.ID, me.ShardID)
+			n.Engine.DropSlot(s)
+		}
+	}
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

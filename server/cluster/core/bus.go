@@ -1,0 +1,336 @@
+package core
+
+import (
+	"slices"
+
+	"valkey/server/cluster/wire"
+)
+
+// link is a connection. Two nodes have two: each pings on the one that it has dialed.
+type link struct {
+	id                LinkID
+	member            *member // nil while an inbound link's sender is unknown
+	localIP, remoteIP string
+	createdMs         int64
+	up                bool
+	answered          bool // a pong has come, so the other end knows who sends light messages here
+	extensible        bool
+}
+
+func (l *link) inbound() bool { return l.id < 0 }
+
+// traffic counts the packets of one direction.
+type traffic struct{ messages, bytes [wire.Types]int64 }
+
+func (t *traffic) count(kind wire.Type, bytes int) {
+	if kind < wire.Types {
+		t.messages[kind]++
+		t.bytes[kind] += int64(bytes)
+	}
+}
+
+// bus keeps a link to every member, and holds packets back while a promise is not durable.
+type bus struct {
+	n      *Node
+	links  map[LinkID]*link
+	lastID LinkID
+	ticks  int
+
+	held           []Send
+	heldBytes      int
+	awaited, saved uint64 // serials of saves
+	announcing     bool   // all members get a pong when the step ends
+
+	stats struct{ sent, received traffic }
+}
+
+const (
+	redialsPerTimeout = 20
+	randomPingTicks   = 10
+	randomPingDraws   = 5
+	gossipLeast       = 3
+)
+
+func (b *bus) tick() {
+	n := b.n
+	now, timeout := n.now.Ms, n.settings.NodeTimeoutMs
+	interval := n.settings.PingIntervalMs
+	if interval == 0 {
+		interval = timeout / 2
+	}
+	for _, m := range n.members {
+		switch {
+		case m.is(wire.Myself | wire.NoAddress):
+		case m.out == nil:
+			b.redial(m)
+		case now-m.out.createdMs > timeout && m.pingSentMs != 0 && now-max(m.pingSentMs, m.heardMs) > timeout/2:
+			b.close(m.out) // the fault may be the connection's alone
+		case m.out.up && m.pingSentMs == 0 && now-m.pongMs > interval:
+			b.greet(m.out, wire.Ping)
+		}
+	}
+	if b.ticks++; b.ticks%randomPingTicks == 0 && !n.settings.NoRandomPing {
+		b.pingRandom()
+	}
+}
+
+// pingRandom pings, of a few members, the one that has not answered for longest.
+func (b *bus) pingRandom() {
+	var oldest *member
+	for range randomPingDraws {
+		m := b.n.members[b.n.below(int64(len(b.n.members)))]
+		idle := m.out != nil && m.out.up && m.pingSentMs == 0 && !m.is(wire.Handshake)
+		if idle && (oldest == nil || m.pongMs < oldest.pongMs) {
+			oldest = m
+		}
+	}
+	if oldest != nil {
+		b.greet(oldest.out, wire.Ping)
+	}
+}
+
+// redial dials at every tick while there is reason to expect news, and else a few times in a timeout.
+func (b *bus) redial(m *member) {
+	urgent := m.in != nil || m.refusals > 0 && m.refusals < refusalsEnough
+	if urgent || b.n.now.Ms-m.dialedMs >= b.n.settings.NodeTimeoutMs/redialsPerTimeout {
+		b.dial(m)
+	}
+}
+
+// dial counts as a ping, so that a member that cannot be reached is timed from the first attempt.
+func (b *bus) dial(m *member) {
+	n := b.n
+	if n.settings.NoReconnection {
+		return
+	}
+	b.lastID++
+	m.out = &link{id: b.lastID, member: m, createdMs: n.now.Ms}
+	b.links[b.lastID], m.dialedMs = m.out, n.now.Ms
+	if m.pingSentMs == 0 {
+		m.pingSentMs = n.now.Ms
+	}
+	n.act(Dial{b.lastID, m.IP, m.BusPort})
+}
+
+func (b *bus) connected(e Connected) {
+	l := b.links[e.Link]
+	if l == nil {
+		return
+	}
+	l.up, l.remoteIP, l.member.refusals = true, e.RemoteIP, 0
+	if l.member.is(wire.Meeting) {
+		b.greet(l, wire.Meet)
+	} else {
+		b.greet(l, wire.Ping)
+	}
+}
+
+func (b *bus) closed(e Closed) {
+	l := b.links[e.Link]
+	if l == nil {
+		return
+	}
+	b.close(l)
+	switch m := l.member; {
+	case l.inbound():
+	case e.Refused:
+		m.refusals++
+		b.n.detector.examine(m)
+	case l.answered && b.n.now.Ms-m.dialedMs >= TickMs: // find out at once whether the process has gone
+		b.dial(m)
+	default:
+		m.refusals = 0
+	}
+}
+
+// close accepts nil.
+func (b *bus) close(l *link) {
+	if l == nil {
+		return
+	}
+	delete(b.links, l.id)
+	b.n.act(Close{l.id})
+	switch m := l.member; {
+	case m == nil:
+	case l.inbound():
+		m.in, m.inboundLostMs = nil, b.n.now.Ms
+	default:
+		m.out = nil
+	}
+}
+
+// bind makes an inbound link a member's, in place of an older one.
+func (b *bus) bind(l *link, m *member) {
+	b.close(m.in)
+	l.member, m.in = m, l
+}
+
+func (b *bus) sever(e Severed) {
+	for _, m := range b.n.members {
+		if e.ID != "" && e.ID != m.id {
+			continue
+		}
+		if e.To {
+			b.close(m.out)
+		}
+		if e.From {
+			b.close(m.in)
+		}
+	}
+}
+
+// message makes one with this node's header.
+func (b *bus) message(kind wire.Type) *wire.Message {
+	n := b.n
+	me, head := n.myself, n.myself.head()
+	m := &wire.Message{Type: kind, Header: wire.Header{
+		Sender: me.id, Address: me.wireAddress(), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
+		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok,
+	}}
+	m.IP = n.settings.Endpoint.IP
+	m.Flags.Set(wire.PrimaryFailed, me.primary != nil && me.primary.is(wire.Failed))
+	if me.primary != nil {
+		m.Primary = me.primary.id
+	}
+	if n.handover.heir != nil {
+		m.Hints |= wire.Paused
+	}
+	return m
+}
+
+func (m *member) wireAddress() wire.Address {
+	return wire.Address{IP: m.IP, Port: m.TCPPort, TLSPort: m.TLSPort, BusPort: m.BusPort}
+}
+
+// greet sends a ping, pong or meet, with gossip.
+func (b *bus) greet(l *link, kind wire.Type) {
+	n, m := b.n, b.message(kind)
+	m.Hints |= wire.Extensible
+	m.Gossip = b.gossipFor(l.member)
+	if l.extensible || l.member != nil && l.member.is(wire.ReadsExtensions) {
+		me := n.myself
+		m.Extensions = &wire.Extensions{
+			Hostname: me.Hostname, Name: me.name, ClientIPv4: me.ClientIPv4, ClientIPv6: me.ClientIPv6, Zone: me.Zone,
+			ClientPort: me.ClientTCPPort, ClientTLSPort: me.ClientTLSPort, ShardID: me.shard, Bans: n.membership.listBans(),
+		}
+	}
+	if !l.inbound() && kind == wire.Ping && l.member.pingSentMs == 0 {
+		l.member.pingSentMs = n.now.Ms
+	}
+	if kind == wire.Meet {
+		l.member.metMs = n.now.Ms
+	}
+	b.send(l, m)
+}
+
+// gossipFor describes a random share of the members, and all suspected ones so that reports reach a quorum soon.
+func (b *bus) gossipFor(receiver *member) []wire.Gossip {
+	n := b.n
+	var chosen, others []*member
+	for _, m := range n.members {
+		switch {
+		case m == receiver || m.is(wire.Myself|wire.Handshake|wire.NoAddress):
+		case m.is(wire.Suspected):
+			chosen = append(chosen, m)
+		case m.out != nil || m.slotCount > 0:
+			others = append(others, m)
+		}
+	}
+	wanted := max(gossipLeast, len(n.members)*n.settings.GossipPercent/100)
+	for range min(wanted, len(others)) {
+		i, last := n.below(int64(len(others))), len(others)-1
+		chosen = append(chosen, others[i])
+		others[i], others = others[last], others[:last]
+	}
+	gossip := make([]wire.Gossip, len(chosen))
+	for i, m := range chosen {
+		gossip[i] = wire.Gossip{
+			ID: m.id, Address: m.wireAddress(), Flags: m.flags,
+			PingSentSec: uint32(m.pingSentMs / 1000), PongReceivedSec: uint32(m.pongMs / 1000),
+		}
+	}
+	return gossip
+}
+
+// send accepts a nil link.
+func (b *bus) send(l *link, m *wire.Message) {
+	if l != nil {
+		b.queue(l, m.Type, wire.Encode(m))
+	}
+}
+
+func (b *bus) queue(l *link, kind wire.Type, packet []byte) {
+	if b.saved < b.awaited && b.heldBytes > heldBytesMax {
+		b.close(l)
+		return
+	}
+	b.stats.sent.count(kind, len(packet))
+	b.held, b.heldBytes = append(b.held, Send{l.id, packet}), b.heldBytes+len(packet)
+}
+
+// peers yields the members that have a link and a name.
+func (b *bus) peers(yield func(*member) bool) {
+	for _, m := range b.n.members {
+		if m.out != nil && !m.is(wire.Handshake) && !yield(m) {
+			return
+		}
+	}
+}
+
+func (b *bus) broadcast(m *wire.Message) {
+	packet := wire.Encode(m)
+	for peer := range b.peers {
+		b.queue(peer.out, m.Type, packet)
+	}
+}
+
+// inform sends a pong, which asks for no answer, to the members that are wanted.
+func (b *bus) inform(wanted func(*member) bool) {
+	for peer := range b.peers {
+		if wanted(peer) {
+			b.greet(peer.out, wire.Pong)
+		}
+	}
+}
+
+func (b *bus) publish(p Published) {
+	kind := wire.Publish
+	if p.Shard {
+		kind = wire.PublishShard
+	}
+	var light, full []byte
+	encode := func(packet *[]byte, isLight bool) []byte {
+		if *packet == nil {
+			m := b.message(kind)
+			m.Light, m.Channel, m.Payload = isLight, p.Channel, p.Payload
+			*packet = wire.Encode(m)
+		}
+		return *packet
+	}
+	for peer := range b.peers {
+		switch {
+		case p.Shard && peer.shard != b.n.myself.shard:
+		case peer.out.answered && peer.is(wire.ReadsLightPublish):
+			b.queue(peer.out, kind, encode(&light, true))
+		default:
+			b.queue(peer.out, kind, encode(&full, false))
+		}
+	}
+}
+
+// flush ends a step: packets leave, in their order, unless a promise has yet to become durable.
+func (b *bus) flush() {
+	if b.announcing {
+		b.announcing = false
+		b.inform(func(*member) bool { return true })
+	}
+	if b.saved < b.awaited {
+		return
+	}
+	for _, s := range b.held {
+		if b.links[s.Link] != nil {
+			b.n.act(s)
+		}
+	}
+	b.held, b.heldBytes = slices.Delete(b.held, 0, len(b.held)), 0
+}

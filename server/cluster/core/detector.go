@@ -1,0 +1,188 @@
+package core
+
+import (
+	"maps"
+	"slices"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/wire"
+)
+
+// detector finds failed members, and judges whether the cluster can serve.
+type detector struct {
+	n          *Node
+	ok         bool
+	startedMs  int64
+	minorityMs int64 // when this node last reached no majority
+	tickedMs   int64
+}
+
+const (
+	refusalsEnough = 3    // refused dials in a row that count as a crash
+	startDelayMs   = 2000 // in which a restarted primary may hear that it was replaced
+	rejoinLeastMs  = 500
+	rejoinMostMs   = 5000
+	reportTimeouts = 2 // for how many node timeouts a report counts
+	undoTimeouts   = 2 // for how many a failed primary is left to its replicas
+)
+
+func (d *detector) tick() {
+	n := d.n
+	// A node that was stopped itself has answers waiting that it has not read: it judges at the next tick.
+	stalled := d.tickedMs != 0 && n.now.Ms-d.tickedMs > max(n.settings.NodeTimeoutMs/2, 5*TickMs)
+	d.tickedMs = n.now.Ms
+	for _, m := range n.members {
+		d.expireReports(m)
+		if !stalled {
+			d.examine(m)
+		}
+	}
+}
+
+// examine suspects a member that has been silent for the timeout, or has crashed.
+func (d *detector) examine(m *member) {
+	n := d.n
+	if m.is(wire.Myself|wire.Handshake) || m.failing() {
+		return
+	}
+	silent := m.pingSentMs != 0 && n.now.Ms-max(m.pingSentMs, m.heardMs) > n.settings.NodeTimeoutMs
+	if !silent && !d.crashed(m) {
+		return
+	}
+	n.note(Notice, "NODE %s possibly failing.", m)
+	m.flags |= wire.Suspected
+	n.changed = true
+	if n.myself.votes() && m.votes() {
+		n.bus.inform((*member).votes)
+	}
+	d.tally(m)
+}
+
+// crashed reports whether a primary that was alive refuses connections, and a replica could take over. Without one the
+// verdict would gain nothing, and keep a primary that restarts out for longer than its restart takes.
+func (d *detector) crashed(m *member) bool {
+	refuses := d.n.settings.TrustRefusals && m.refusals >= refusalsEnough && m.heardMs != 0 && m.in == nil
+	return refuses && m.votes() && slices.ContainsFunc(m.replicas, (*member).couldTakeOver)
+}
+
+func (m *member) couldTakeOver() bool { return m.offset > 0 && !m.failing() && !m.is(wire.NoFailover) }
+
+func (d *detector) expireReports(m *member) {
+	oldestMs := d.n.now.Ms - reportTimeouts*d.n.settings.NodeTimeoutMs
+	maps.DeleteFunc(m.reports, func(by *member, ms int64) bool { return ms < oldestMs || !by.votes() })
+}
+
+// reported takes a member's word on whether another one is down.
+func (d *detector) reported(by, about *member, down bool) {
+	if !down || !by.votes() || about.is(wire.Failed) {
+		delete(about.reports, by)
+		return
+	}
+	if about.reports == nil {
+		about.reports = map[*member]int64{}
+	}
+	if about.reports[by] == 0 {
+		d.n.note(Verbose, "Node %s reported node %s as not reachable.", by, about)
+	}
+	about.reports[by] = d.n.now.Ms
+	d.tally(about)
+}
+
+// tally declares a member failed that this node suspects, once a majority of the voters does.
+func (d *detector) tally(m *member) {
+	n := d.n
+	if !m.is(wire.Suspected) {
+		return
+	}
+	d.expireReports(m)
+	reports := len(m.reports)
+	if n.myself.votes() {
+		reports++
+	}
+	if reports >= n.quorum() {
+		n.note(Notice, "Marking node %s as failing (quorum reached).", m)
+		d.declare(m)
+	}
+}
+
+func (d *detector) declare(m *member) {
+	d.markFailed(m)
+	message := d.n.bus.message(wire.Fail)
+	message.About = m.id
+	d.n.bus.broadcast(message)
+}
+
+func (d *detector) markFailed(m *member) {
+	m.flags = m.flags&^wire.Suspected | wire.Failed
+	m.failedMs, m.reports, d.n.changed = d.n.now.Ms, nil, true
+}
+
+// told believes another node's verdict.
+func (d *detector) told(by *member, id string) {
+	if m := d.n.known(id); m != nil && !m.is(wire.Failed|wire.Myself) {
+		d.n.note(Notice, "FAIL message received from %s about %s", by, m)
+		d.markFailed(m)
+	}
+}
+
+// answered takes a member's pong.
+func (d *detector) answered(m *member) {
+	n := d.n
+	m.pongMs, m.pingSentMs = n.now.Ms, 0
+	switch {
+	case m.is(wire.Suspected):
+	case !m.is(wire.Failed):
+		return
+	case !m.votes():
+		n.note(Notice, "Clear FAIL state for node %s: it serves no slots and is reachable again.", m)
+	case n.now.Ms-m.failedMs > undoTimeouts*n.settings.NodeTimeoutMs:
+		n.note(Notice, "Clear FAIL state for node %s: is reachable again and nobody is serving its slots after some time.", m)
+	default:
+		return
+	}
+	m.flags &^= wire.Suspected | wire.Failed
+	n.changed = true
+}
+
+// warmingUp reports whether this node is a primary that has only just started.
+func (d *detector) warmingUp() bool {
+	return d.n.myself.is(wire.Primary) && !d.ok && d.n.now.Ms-d.startedMs < startDelayMs
+}
+
+// judge sets the cluster's state.
+func (d *detector) judge() {
+	n := d.n
+	served, reachable := 0, 0
+	for _, m := range n.members {
+		if !m.is(wire.Failed) {
+			served += m.slotCount
+		}
+		if m.votes() && !m.failing() {
+			reachable++
+		}
+	}
+	uncovered, minority := n.settings.RequireCoverage && served < slot.Count, reachable < n.quorum()
+	if minority && n.voters() > 0 {
+		d.minorityMs = n.now.Ms
+	}
+	ok := !uncovered && !minority
+	// A primary that was cut off waits to hear whether it was replaced meanwhile.
+	rejoinMs := min(max(n.settings.NodeTimeoutMs, rejoinLeastMs), rejoinMostMs)
+	rejoining := n.myself.is(wire.Primary) && n.now.Ms-d.minorityMs < rejoinMs
+	if ok == d.ok || ok && (rejoining || d.warmingUp()) {
+		return
+	}
+	d.ok, n.view = ok, nil
+	if ok {
+		n.note(Notice, "Cluster state changed: ok")
+		return
+	}
+	n.note(Warning, "Cluster state changed: fail")
+	if minority {
+		n.note(Warning, "Cluster is currently down: I am part of a minority partition.")
+	}
+	if uncovered {
+		n.note(Warning, "Cluster is currently down: At least one hash slot is not served by any available node. Please "+
+			"check the 'cluster-require-full-coverage' configuration.")
+	}
+}

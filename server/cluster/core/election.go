@@ -1,0 +1,216 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+
+	"valkey/server/cluster/wire"
+)
+
+// election is both sides of a vote: a replica's bid for its primary's slots, and a primary's answer.
+type election struct {
+	n *Node
+
+	startMs           int64 // when votes are asked for; 0 while there is no bid
+	rank, primaryRank int
+	epoch             uint64 // in which they were asked for; 0 before
+	voters            []*member
+
+	obstacle string // the last one that was logged
+}
+
+const (
+	delayMostMs    = 500
+	delayDivisor   = 30 // of the node timeout
+	emptyDelayMs   = 500
+	attemptLeastMs = 2000
+)
+
+func (e *election) reset() { *e = election{n: e.n} }
+
+func (e *election) step() {
+	n, primary := e.n, e.n.myself.primary
+	manual := n.handover.ready
+	automatic := primary != nil && primary.is(wire.Failed) && !n.settings.NoFailover
+	if primary == nil || !automatic && !manual {
+		e.obstacle = ""
+		return
+	}
+	if obstacle := e.unfit(); obstacle != "" && !manual {
+		e.blocked(obstacle)
+		return
+	}
+	attemptMs := max(2*n.settings.NodeTimeoutMs, attemptLeastMs)
+	if e.startMs == 0 || n.now.Ms-e.startMs > 2*attemptMs {
+		e.schedule(manual)
+	}
+	switch {
+	case e.epoch == 0:
+		e.ask(manual)
+	case n.now.Ms-e.startMs > attemptMs:
+		e.blocked("Failover attempt expired.")
+	case len(e.voters) >= n.quorum():
+		n.note(Notice, "Failover election won: I'm the new primary.")
+		n.myself.epoch = max(n.myself.epoch, e.epoch)
+		n.note(Notice, "configEpoch set to %d after successful failover", n.myself.epoch)
+		n.role.takeOver()
+	}
+}
+
+func (e *election) blocked(obstacle string) {
+	if obstacle != e.obstacle {
+		e.obstacle = obstacle
+		e.n.note(Notice, "Currently unable to failover: %s", obstacle)
+	}
+}
+
+// unfit says why this replica must not stand by itself, or "".
+func (e *election) unfit() string {
+	n, s := e.n, &e.n.settings
+	ageMs := n.now.Ms - n.role.primaryHeardMs() - s.NodeTimeoutMs
+	switch {
+	case s.ValidityFactor > 0 && ageMs > s.ReplPingMs+s.NodeTimeoutMs*s.ValidityFactor:
+		return "Disconnected from primary for longer than allowed. Please check the 'cluster-replica-validity-factor' " +
+			"configuration option."
+	case n.myself.offset == 0 && slices.ContainsFunc(n.myself.primary.replicas, (*member).couldTakeOver):
+		return "This replica has no data, and another one has."
+	}
+	return ""
+}
+
+// ranks counts the replicas of this shard, and the failed shards, whose elections come before this one.
+func (e *election) ranks() (rank, primaryRank int) {
+	n, me := e.n, e.n.myself
+	for _, m := range me.primary.replicas {
+		if !m.is(wire.NoFailover) && (m.offset > me.offset || m.offset == me.offset && m.id < me.id) {
+			rank++
+		}
+	}
+	abandonedMs := n.settings.NodeTimeoutMs * n.settings.ValidityFactor
+	for _, m := range n.members {
+		abandoned := abandonedMs > 0 && n.now.Ms-m.failedMs > abandonedMs
+		if m.is(wire.Failed) && m.votes() && len(m.replicas) > 0 && m.shard < me.shard && !abandoned {
+			primaryRank++
+		}
+	}
+	return rank, primaryRank
+}
+
+// unrivaled reports whether no other bid can come first: every sibling has seen the failure, so its offset is final.
+func (e *election) unrivaled() bool {
+	me := e.n.myself
+	unaware := func(m *member) bool { return m != me && !m.is(wire.PrimaryFailed) }
+	rank, primaryRank := e.ranks()
+	return rank == 0 && primaryRank == 0 && me.offset > 0 && !slices.ContainsFunc(me.primary.replicas, unaware)
+}
+
+func (e *election) delayMs() int64 { return min(e.n.settings.NodeTimeoutMs/delayDivisor, delayMostMs) }
+
+// postpone moves the start back by as much as the ranks have worsened.
+func (e *election) postpone() {
+	rank, primaryRank := e.ranks()
+	rank, primaryRank = max(rank, e.rank), max(primaryRank, e.primaryRank)
+	e.startMs += int64(2*(rank-e.rank)+primaryRank-e.primaryRank) * e.delayMs()
+	e.rank, e.primaryRank = rank, primaryRank
+}
+
+func (e *election) schedule(manual bool) {
+	n, me := e.n, e.n.myself
+	e.reset()
+	e.startMs = n.now.Ms
+	switch {
+	case manual:
+	case e.unrivaled():
+		n.note(Notice, "This is the best ranked replica and can initiate the election immediately.")
+	default:
+		e.startMs += e.delayMs() + n.below(e.delayMs())
+		if me.offset == 0 {
+			e.startMs += emptyDelayMs
+		}
+		e.postpone()
+	}
+	n.note(Notice, "Start of election delayed for %d milliseconds (rank #%d, primary rank #%d, offset %d).",
+		e.startMs-n.now.Ms, e.rank, e.primaryRank, me.offset)
+	n.bus.inform(func(m *member) bool { return m.primary == me.primary })
+}
+
+// ask asks for votes once it is this replica's turn.
+func (e *election) ask(manual bool) {
+	n := e.n
+	unrivaled := e.unrivaled()
+	if !manual {
+		e.postpone()
+	}
+	if n.now.Ms < e.startMs {
+		if !unrivaled && !manual {
+			return
+		}
+		n.note(Notice, "Myself become the best ranked replica, initiate the election immediately.")
+	}
+	n.currentEpoch++
+	e.epoch, e.startMs = n.currentEpoch, n.now.Ms
+	n.promise()
+	n.note(Notice, "Starting a failover election for epoch %d, node config epoch is %d", e.epoch, n.myself.primary.epoch)
+	m := n.bus.message(wire.AuthRequest)
+	if manual || unrivaled { // the request may overtake the verdict on its way to a voter
+		m.Hints |= wire.ForceAck
+	}
+	n.bus.broadcast(m)
+}
+
+// acknowledged counts a vote: once for each voter, and only for the epoch that it was cast in.
+func (e *election) acknowledged(voter *member, epoch uint64) {
+	if e.epoch != 0 && epoch == e.epoch && voter.votes() && !slices.Contains(e.voters, voter) {
+		e.voters = append(e.voters, voter)
+	}
+}
+
+// overtaken gives a bid up whose epoch another primary has reached, so that the next one begins at once.
+func (e *election) overtaken(by *member) {
+	if e.epoch != 0 && by.epoch >= e.epoch {
+		e.n.note(Warning, "Failover election in progress for epoch %d, but received a claim from node %s with an equal or "+
+			"higher epoch %d. Resetting the election since we cannot win an election in the past.", e.epoch, by, by.epoch)
+		e.reset()
+	}
+}
+
+// vote answers a replica's request. A refusal is silent on the wire.
+func (e *election) vote(candidate *member, m *wire.Message) {
+	n := e.n
+	if !n.myself.votes() {
+		return
+	}
+	if reason := e.objection(candidate, m); reason != "" {
+		n.note(Warning, "Failover auth denied to %s for epoch %d: %s", candidate, m.CurrentEpoch, reason)
+		return
+	}
+	if owner := n.newerOwner(nil, &m.Slots, m.ConfigEpoch); owner != nil {
+		n.note(Warning, "Failover auth denied to %s for epoch %d: a slot of node %s has epoch (%d) > reqConfigEpoch (%d)",
+			candidate, m.CurrentEpoch, owner, owner.epoch, m.ConfigEpoch)
+		n.note(Verbose, "Node %s has old slots configuration, sending an UPDATE message about %s", candidate, owner)
+		n.claims.correct(candidate, owner)
+		return
+	}
+	n.lastVoteEpoch = n.currentEpoch
+	n.promise()
+	n.bus.send(candidate.out, n.bus.message(wire.AuthAck))
+	n.note(Notice, "Failover auth granted to %s for epoch %d", candidate, n.currentEpoch)
+}
+
+func (e *election) objection(candidate *member, m *wire.Message) string {
+	switch n := e.n; {
+	case n.detector.warmingUp():
+		return "it is not safe to vote in this moment as I have only just started"
+	case m.CurrentEpoch < n.currentEpoch:
+		return fmt.Sprintf("reqEpoch (%d) < curEpoch(%d)", m.CurrentEpoch, n.currentEpoch)
+	case n.lastVoteEpoch >= n.currentEpoch:
+		return fmt.Sprintf("already voted for epoch %d", n.currentEpoch)
+	case candidate.is(wire.Primary):
+		return "it is a primary node"
+	case candidate.primary == nil:
+		return "I don't know its primary"
+	case !candidate.primary.is(wire.Failed) && m.Hints&wire.ForceAck == 0:
+		return "its primary is up"
+	}
+	return ""
+}

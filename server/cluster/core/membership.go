@@ -1,0 +1,247 @@
+package core
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"valkey/server/cluster/wire"
+)
+
+// membership is how nodes come to know each other, change their addresses, and are forgotten.
+type membership struct {
+	n           *Node
+	bans        map[string]int64 // until when gossip cannot bring a forgotten node back
+	cloneSeenMs int64
+}
+
+const (
+	handshakeLeastMs = 1000
+	clockSkewMs      = 500 // by which another node's time of a pong may lie ahead
+	cloneWarningMs   = 30_000
+)
+
+func (s *membership) handshakeMs() int64 { return max(s.n.settings.NodeTimeoutMs, handshakeLeastMs) }
+
+func (s *membership) tick() {
+	n := s.n
+	now := n.now.Ms
+	maps.DeleteFunc(s.bans, func(_ string, untilMs int64) bool { return untilMs < now })
+	for _, m := range slices.Clone(n.members) {
+		oneSided := m.out != nil && m.out.up && m.in == nil && now-max(m.inboundLostMs, m.metMs) > s.handshakeMs()
+		switch {
+		case m.is(wire.Handshake):
+			if now-m.createdMs > s.handshakeMs() {
+				n.note(Warning, "Clusterbus handshake timeout %s:%d after %dms", m.IP, m.BusPort, now-m.createdMs)
+				s.drop(m)
+			}
+		case oneSided && m.is(wire.ReadsRepeatedMeet) && !m.failing():
+			n.note(Notice, "Sending MEET packet to node %s because there is no inbound link for it", m)
+			n.bus.greet(m.out, wire.Meet)
+		}
+	}
+}
+
+func (s *membership) drop(m *member) {
+	s.n.bus.close(m.out)
+	s.n.bus.close(m.in)
+	s.n.handover.lost(m)
+	s.n.remove(m)
+}
+
+func (s *membership) ban(id string, forMs int64) {
+	if _, banned := s.bans[id]; banned || len(s.bans) < bansMax {
+		s.bans[id] = s.n.now.Ms + forMs
+	}
+}
+
+func (s *membership) listBans() (bans []wire.Ban) {
+	for _, id := range slices.Sorted(maps.Keys(s.bans)) {
+		if left := (s.bans[id] - s.n.now.Ms) / 1000; left > 0 {
+			bans = append(bans, wire.Ban{ID: id, LeftSec: uint64(left)})
+		}
+	}
+	return bans
+}
+
+// enroll adds a member at an address and dials it. It returns nil if it cannot.
+func (s *membership) enroll(id string, flags wire.Flags, at wire.Address) *member {
+	if len(s.n.members) >= membersMax || clean(at.IP) == "" {
+		return nil
+	}
+	m := s.n.newMember(id, flags)
+	m.setAddress(at)
+	s.n.bus.dial(m)
+	return m
+}
+
+func (m *member) setAddress(at wire.Address) {
+	m.IP, m.TCPPort, m.TLSPort, m.BusPort = at.IP, at.Port, at.TLSPort, at.BusPort
+}
+
+// meet begins a handshake, unless one with that address is under way.
+func (s *membership) meet(at wire.Address) {
+	for _, m := range s.n.members {
+		if m.is(wire.Handshake) && m.wireAddress() == at {
+			return
+		}
+	}
+	s.enroll(s.n.newID(), wire.Handshake|wire.Meeting, at)
+}
+
+// senderAddress is where the sender of a message says that it listens.
+func senderAddress(l *link, m *wire.Message) wire.Address {
+	at := m.Address
+	at.IP = cmp.Or(clean(at.IP), l.remoteIP)
+	return at
+}
+
+// identify finds the sender of a message, nil for a stranger, and ends a handshake. It reports false if the message
+// must not be read.
+func (s *membership) identify(l *link, m *wire.Message) (sender *member, ok bool) {
+	n, expected := s.n, l.member
+	sender = n.known(m.Sender)
+	switch {
+	case expected != nil && expected.is(wire.Handshake) && !l.inbound():
+		return s.finishHandshake(l, sender, m)
+	case expected != nil && !expected.is(wire.Handshake) && sender != expected:
+		s.mismatch(l)
+		return nil, false
+	case sender == n.myself:
+		s.warnOfClone(l, m)
+		return nil, true
+	case sender != nil && expected == nil:
+		n.bus.bind(l, sender)
+	}
+	return sender, true
+}
+
+func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (sender *member, ok bool) {
+	n, met := s.n, l.member
+	if m.Type != wire.Pong {
+		return nil, false
+	}
+	if n.index[m.Sender] != nil {
+		if known != nil && known != n.myself {
+			s.move(known, senderAddress(l, m))
+		}
+		s.drop(met)
+		return nil, false
+	}
+	n.rename(met, m.Sender)
+	met.flags = met.flags&^wire.Handshake | m.Flags&(wire.Primary|wire.Replica)
+	n.note(Notice, "Successfully completed handshake with %s", met)
+	n.bus.greet(l, wire.Ping) // the other side may have dropped what came before its own handshake ended
+	return met, true
+}
+
+// mismatch handles a link on which another node answers than the one that it belongs to.
+func (s *membership) mismatch(l *link) {
+	n, m := s.n, l.member
+	n.bus.close(l)
+	if l.inbound() {
+		return
+	}
+	n.note(Notice, "PONG contains mismatching sender ID. About node %s in shard %s added %d ms ago, having flags %d",
+		m, m.shard, n.now.Ms-m.createdMs, m.flags)
+	m.flags |= wire.NoAddress
+	m.setAddress(wire.Address{})
+	n.changed = true
+	if !m.is(wire.Failed) {
+		n.detector.declare(m)
+	}
+}
+
+func (s *membership) warnOfClone(l *link, m *wire.Message) {
+	n := s.n
+	itself := m.BusPort == n.myself.BusPort && l.remoteIP == l.localIP
+	if !itself && n.now.Ms-s.cloneSeenMs > cloneWarningMs {
+		s.cloneSeenMs = n.now.Ms
+		n.note(Warning, "The node at %s:%d has this node's ID and is ignored. One of the two was started from a copy of "+
+			"the other's nodes file: run CLUSTER RESET HARD on that one.", l.remoteIP, m.Port)
+	}
+}
+
+// greeted handles what a ping or meet does before it is answered. sender is nil for a stranger.
+func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
+	n, me := s.n, s.n.myself
+	learns := n.settings.Endpoint.IP == "" && (m.Type == wire.Meet || me.IP == "")
+	if ip := clean(l.localIP); learns && ip != "" && ip != me.IP {
+		me.IP, n.changed = ip, true
+		n.note(Notice, "IP address for this node updated to %s", ip)
+	}
+	switch {
+	case m.Type != wire.Meet || m.Sender == me.id:
+	case sender == nil:
+		if l.member == nil {
+			if stranger := s.enroll(n.newID(), wire.Handshake, senderAddress(l, m)); stranger != nil {
+				n.bus.bind(l, stranger)
+			}
+		}
+		s.readGossip(nil, m.Gossip)
+	case l.inbound() && sender.out != nil && n.now.Ms-sender.out.createdMs > s.handshakeMs():
+		n.note(Notice, "Freeing outbound link to node %s after receiving a MEET packet from this known node", sender)
+		n.bus.close(sender.out)
+	}
+}
+
+// move gives a member a new address.
+func (s *membership) move(m *member, at wire.Address) {
+	if at == m.wireAddress() || clean(at.IP) == "" {
+		return
+	}
+	m.setAddress(at)
+	m.flags &^= wire.NoAddress
+	m.dialedMs, m.refusals, s.n.changed = 0, 0, true
+	s.n.bus.close(m.out)
+	s.n.note(Notice, "Address updated for node %s, now %s", m, m.address())
+}
+
+// readGossip takes what a sender says about others. Of a stranger's meet, nil, it takes no reports and no new nodes.
+func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
+	n := s.n
+	for _, g := range gossip {
+		m := n.index[g.ID]
+		down := g.Flags.Has(wire.Suspected | wire.Failed)
+		if m == nil {
+			if _, banned := s.bans[g.ID]; sender != nil && !banned && !g.Flags.Has(wire.NoAddress) {
+				s.enroll(g.ID, g.Flags&(wire.Primary|wire.Replica|wire.NoFailover|wire.HadReplicas), g.Address)
+			}
+			continue
+		}
+		if m == n.myself {
+			continue
+		}
+		if sender != nil {
+			n.detector.reported(sender, m, down)
+		}
+		if down || g.Flags.Has(wire.NoAddress) {
+			continue
+		}
+		pongMs := int64(g.PongReceivedSec) * 1000
+		if m.pingSentMs == 0 && len(m.reports) == 0 && pongMs <= n.now.Ms+clockSkewMs {
+			m.pongMs = max(m.pongMs, pongMs) // which saves most pings
+		}
+		if m.failing() {
+			s.move(m, g.Address)
+		}
+	}
+}
+
+func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
+	n, e := s.n, sender.Endpoint
+	e.Hostname, e.ClientIPv4, e.ClientIPv6, e.Zone = x.Hostname, x.ClientIPv4, x.ClientIPv6, x.Zone
+	e.ClientTCPPort, e.ClientTLSPort = x.ClientPort, x.ClientTLSPort
+	if e = cleanEndpoint(e); e != sender.Endpoint || clean(x.Name) != sender.name {
+		sender.Endpoint, sender.name, n.changed = e, clean(x.Name), true
+	}
+	if x.ShardID != "" && sender.primary == nil {
+		n.setShard(sender, x.ShardID)
+	}
+	for _, b := range x.Bans {
+		if m := n.index[b.ID]; m != nil && m != n.myself && m != n.myself.primary && m != sender {
+			s.ban(b.ID, int64(min(b.LeftSec, banSecMax))*1000)
+			s.drop(m)
+		}
+	}
+}

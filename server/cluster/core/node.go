@@ -1,0 +1,202 @@
+package core
+
+import (
+	"fmt"
+	"net/netip"
+	"strconv"
+
+	"valkey/internal/splitmix"
+	"valkey/server/cluster/nodesfile"
+	"valkey/server/cluster/topology"
+	"valkey/server/cluster/wire"
+)
+
+// Node is the state machine. Its parts each keep the state of one job, and reach each other through it.
+type Node struct {
+	roster
+	settings Settings
+	now      Now
+	random   uint64
+	actions  []Action
+
+	bus        bus
+	membership membership
+	claims     claims
+	detector   detector
+	election   election
+	handover   handover
+	role       role
+
+	view     *topology.View
+	viewedMs int64
+	serial   uint64 // of the latest Save
+}
+
+// capabilities are the flags by which a node says what it reads.
+const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsRepeatedMeet
+
+// New makes a node from its file, or a new one if that is nil. IDs and delays are drawn from the seed. The
+// first Step tells the shell the node's role and topology.
+func New(nowMs int64, settings Settings, file *nodesfile.File, seed uint64) *Node {
+	n := &Node{settings: settings, now: Now{Ms: nowMs}, random: seed}
+	n.index, n.migrating, n.importing = map[string]*member{}, map[int]*member{}, map[int]*member{}
+	n.bus = bus{n: n, links: map[LinkID]*link{}}
+	n.membership = membership{n: n, bans: map[string]int64{}}
+	n.claims.n, n.election.n, n.handover.n, n.role.n = n, n, n, n
+	n.detector = detector{n: n, startedMs: nowMs}
+	if file == nil {
+		n.myself = n.newMember(n.newID(), wire.Myself|wire.Primary)
+		n.note(Notice, "No cluster configuration found, I'm %s", n.myself.id)
+	} else {
+		n.restore(file)
+		n.note(Notice, "Node configuration loaded, I'm %s", n.myself.id)
+	}
+	n.myself.flags |= capabilities
+	n.configure(settings)
+	n.promise()
+	return n
+}
+
+// Step takes an event and returns what has to be done.
+func (n *Node) Step(now Now, event Event) []Action {
+	n.begin(now)
+	switch e := event.(type) {
+	case Tick:
+		n.membership.tick()
+		n.bus.tick()
+		n.detector.tick()
+		n.handover.tick()
+		n.role.tick()
+	case Configured:
+		n.configure(e.Settings)
+	case Loaded:
+		n.claims.reconcile(e.WithKeys)
+	case Accepted:
+		n.bus.links[e.Link] = &link{id: e.Link, localIP: e.LocalIP, remoteIP: e.RemoteIP, createdMs: now.Ms, up: true}
+	case Connected:
+		n.bus.connected(e)
+	case Closed:
+		n.bus.closed(e)
+	case Received:
+		n.bus.stats.received.count(e.Message.Type, e.Bytes)
+		if l := n.bus.links[e.Link]; l != nil {
+			n.receive(l, e.Message)
+		}
+	case Saved:
+		n.bus.saved = max(n.bus.saved, e.Serial)
+	case Published:
+		n.bus.publish(e)
+	case Severed:
+		n.bus.sever(e)
+	}
+	return n.settle()
+}
+
+// Hurried reports whether the node waits for replication to reach an offset while its primary holds writers back.
+func (n *Node) Hurried() bool { return n.handover.catchingUp() }
+
+func (n *Node) begin(now Now) {
+	n.now = now
+	n.setOffset(n.myself, n.role.offset())
+}
+
+// settle does what follows from a step. The order matters: the server has its new role before commands are routed by
+// it, writers that were held are routed anew, and a packet leaves only behind the save that it depends on.
+func (n *Node) settle() []Action {
+	n.handover.step()
+	n.election.step()
+	n.detector.judge()
+	n.role.enact()
+	if n.changed {
+		n.act(n.Snapshot())
+	}
+	if n.changed || n.view == nil || n.offsetsAreStale() {
+		n.view, n.viewedMs = n.buildView(), n.now.Ms
+		n.act(Route{n.view})
+	}
+	n.changed = false
+	n.claims.enact()
+	n.handover.enact()
+	n.bus.flush()
+	actions := n.actions
+	n.actions = nil
+	return actions
+}
+
+func (n *Node) act(a Action) { n.actions = append(n.actions, a) }
+
+func (n *Node) note(level Level, format string, args ...any) {
+	n.act(Note{level, fmt.Sprintf(format, args...)})
+}
+
+// promise marks a change of this node's own vote, epoch, role or slots. No packet leaves until it is durable.
+func (n *Node) promise() {
+	n.changed = true
+	n.bus.awaited = n.serial + 1
+}
+
+// announce is promise for a change that all nodes should hear at once.
+func (n *Node) announce() {
+	n.promise()
+	n.bus.announcing = true
+}
+
+func (n *Node) below(limit int64) int64 {
+	return int64(splitmix.Below(&n.random, uint64(max(limit, 1))))
+}
+
+func (n *Node) newID() string {
+	r := &n.random
+	return fmt.Sprintf("%016x%016x%08x", splitmix.Next(r), splitmix.Next(r), uint32(splitmix.Next(r)))
+}
+
+// newMember adds a member. It has a shard of its own until it says otherwise.
+func (n *Node) newMember(id string, flags wire.Flags) *member {
+	m := &member{id: id, shard: n.newID(), flags: flags, createdMs: n.now.Ms, inboundLostMs: n.now.Ms}
+	n.add(m)
+	return m
+}
+
+// setOffset has a new view made at once when a node gets or loses its data: clients are told only of those with data.
+func (n *Node) setOffset(m *member, offset int64) {
+	if (m.offset == 0) != (offset == 0) {
+		n.view = nil
+	}
+	m.offset = offset
+}
+
+func (n *Node) configure(s Settings) {
+	me := n.myself
+	endpoint, name, flags := cleanEndpoint(s.Endpoint), clean(s.Name), me.flags
+	if endpoint.IP == "" && n.settings.Endpoint.IP == "" {
+		endpoint.IP = me.IP
+	}
+	flags.Set(wire.NoFailover, s.NoFailover)
+	if endpoint != me.Endpoint || name != me.name || flags != me.flags {
+		me.Endpoint, me.name, me.flags = endpoint, name, flags
+		n.changed, n.bus.announcing = true, true
+	}
+	n.settings = s
+}
+
+// clean drops a text that would break the nodes file.
+func clean(s string) string {
+	if len(s) > textBytesMax || !nodesfile.IsText(s) {
+		return ""
+	}
+	return s
+}
+
+func cleanEndpoint(e topology.Endpoint) topology.Endpoint {
+	for _, s := range []*string{&e.IP, &e.Hostname, &e.ClientIPv4, &e.ClientIPv6, &e.Zone} {
+		*s = clean(*s)
+	}
+	return e
+}
+
+func (m *member) address() string {
+	if ip, err := netip.ParseAddr(m.IP); err == nil {
+		return netip.AddrPortFrom(ip, uint16(m.TCPPort)).String()
+	}
+	return m.IP + ":" + strconv.Itoa(m.TCPPort)
+}

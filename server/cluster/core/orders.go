@@ -1,0 +1,231 @@
+package core
+
+import (
+	"net/netip"
+	"slices"
+
+	"valkey/server/cluster/topology"
+	"valkey/server/cluster/wire"
+)
+
+// Order carries out an operator's order. After an error, which is for the client, the order has changed nothing.
+func (n *Node) Order(now Now, o topology.Order) ([]Action, error) {
+	n.begin(now)
+	err := operator{n}.order(o)
+	return n.settle(), err
+}
+
+// operator checks orders and carries them out.
+type operator struct{ n *Node }
+
+func (p operator) order(o topology.Order) error {
+	n := p.n
+	switch o.Verb {
+	case topology.Meet:
+		ip, err := netip.ParseAddr(o.IP)
+		if err != nil || ip.Zone() != "" {
+			return errAddress(o.IP, o.Port)
+		}
+		n.membership.meet(wire.Address{IP: ip.String(), Port: o.Port, BusPort: o.BusPort})
+	case topology.AddSlots:
+		if !n.myself.is(wire.Primary) {
+			return errSlotsOnReplica
+		}
+		p.assignAll(o.Slots, n.myself)
+	case topology.DelSlots:
+		p.assignAll(o.Slots, nil)
+	case topology.FlushSlots:
+		if o.HasKeys {
+			return errFlushSlotsWithKeys
+		}
+		n.moveSlots(n.myself, nil)
+		n.promise()
+	case topology.SlotMigrating, topology.SlotImporting, topology.SlotNode, topology.SlotStable:
+		return p.setSlot(o)
+	case topology.Replicate:
+		return p.replicate(o)
+	case topology.ReplicateNoOne:
+		if primary := n.myself.primary; primary != nil {
+			n.note(Notice, "Stop replication and turning myself into empty primary.")
+			n.role.secede()
+		}
+	case topology.Failover, topology.ForceFailover, topology.Takeover:
+		return p.failover(o)
+	case topology.Forget:
+		return p.forget(o.ID)
+	case topology.SoftReset, topology.HardReset:
+		return p.reset(o)
+	case topology.SetConfigEpoch:
+		return p.setEpoch(o.Epoch)
+	case topology.BumpEpoch:
+		n.claims.bumpEpoch()
+	}
+	return nil
+}
+
+func (p operator) assignAll(slots *topology.Slots, owner *member) {
+	for s := range slots.All() {
+		delete(p.n.importing, s)
+		p.n.assign(s, owner)
+	}
+	p.n.promise()
+}
+
+func (p operator) setSlot(o topology.Order) error {
+	n, s, other := p.n, o.Slot, p.n.known(o.ID)
+	head := n.myself.head()
+	switch {
+	case o.Verb == topology.SlotStable:
+		delete(n.migrating, s)
+		delete(n.importing, s)
+		n.changed = true
+		return nil
+	case o.Verb == topology.SlotMigrating && n.owners[s] != head && !o.FromPrimary:
+		return errNotOwner(s)
+	case o.Verb == topology.SlotImporting && n.owners[s] == n.myself:
+		return errAlreadyOwner(s)
+	case other == nil && o.Verb == topology.SlotNode:
+		return errUnknownNode(o.ID)
+	case other == nil:
+		return errUnknownPeer(o.ID)
+	case other.is(wire.Replica):
+		return errTargetIsReplica
+	case o.Verb == topology.SlotNode:
+		return p.giveSlot(s, other, o.HasKeys)
+	case other == n.myself:
+		return errTargetIsMyself
+	case o.Verb == topology.SlotMigrating:
+		n.note(Notice, "Migrating slot %d to node %s", s, other)
+		n.migrating[s] = other
+	default:
+		n.note(Notice, "Importing slot %d from node %s", s, other)
+		n.importing[s] = other
+	}
+	n.changed = true
+	return nil
+}
+
+// giveSlot ends a migration, on any node.
+func (p operator) giveSlot(s int, owner *member, hasKeys bool) error {
+	n, me := p.n, p.n.myself
+	head, old := me.head(), n.owners[s]
+	if old == me && owner != me && hasKeys {
+		return errSlotHasKeys(s)
+	}
+	n.note(Notice, "Assigning slot %d to node %s in shard %s", s, owner, owner.shard)
+	if !hasKeys {
+		delete(n.migrating, s)
+	}
+	n.assign(s, owner)
+	n.promise()
+	if old == head && head.slotCount == 0 && n.settings.AllowMigration {
+		n.note(Notice, "Lost my last slot during slot migration. Reconfiguring myself as a replica of %s in shard %s",
+			owner, owner.shard)
+		n.role.replicate(owner)
+	}
+	if owner == head && n.importing[s] != nil {
+		delete(n.importing, s)
+		if head == me {
+			n.claims.bumpEpoch()
+			n.note(Notice, "configEpoch updated after importing slot %d", s)
+			n.announce()
+		}
+	}
+	return nil
+}
+
+func (p operator) replicate(o topology.Order) error {
+	n, me, primary := p.n, p.n.myself, p.n.known(o.ID)
+	switch {
+	case primary == nil:
+		return errUnknownNode(o.ID)
+	case primary == me:
+		return errReplicateMyself
+	case primary.is(wire.Replica):
+		return errReplicateReplica
+	case me.is(wire.Primary) && (me.slotCount > 0 || o.HasKeys):
+		return errReplicateNotEmpty
+	case primary != me.primary:
+		n.role.replicate(primary)
+	}
+	return nil
+}
+
+func (p operator) failover(o topology.Order) error {
+	n, primary := p.n, p.n.myself.primary
+	switch {
+	case n.myself.is(wire.Primary):
+		return errFailoverOfPrimary
+	case primary == nil:
+		return errPrimaryUnknown
+	case o.Verb == topology.Takeover:
+		n.note(Notice, "Taking over the primary (user request).")
+		n.claims.bumpEpoch()
+		n.role.takeOver()
+	case o.Verb == topology.ForceFailover && o.FromPrimary:
+		n.note(Notice, "Forced failover primary request accepted (primary request).")
+		n.handover.start(true)
+	case o.Verb == topology.ForceFailover:
+		n.note(Notice, "Forced failover user request accepted (user request).")
+		n.handover.start(true)
+	case primary.is(wire.Failed) || primary.out == nil:
+		return errPrimaryDown
+	default:
+		n.note(Notice, "Manual failover user request accepted (user request).")
+		n.handover.start(false)
+	}
+	return nil
+}
+
+func (p operator) forget(id string) error {
+	n, m := p.n, p.n.index[id]
+	switch _, banned := n.membership.bans[id]; {
+	case m == nil && banned:
+		return nil
+	case m == nil:
+		return errUnknownNode(id)
+	case m == n.myself:
+		return errForgetMyself
+	case m == n.myself.primary:
+		return errForgetPrimary
+	}
+	n.note(Notice, "Cluster forget %s (user request).", m)
+	n.membership.ban(id, min(n.settings.BanMs, banSecMax*1000))
+	n.membership.drop(m)
+	return nil
+}
+
+func (p operator) reset(o topology.Order) error {
+	n, me := p.n, p.n.myself
+	if me.is(wire.Primary) && o.HasKeys {
+		return errResetWithKeys
+	}
+	n.role.secede()
+	n.moveSlots(me, nil)
+	for _, m := range slices.Clone(n.members) {
+		if m != me {
+			n.membership.drop(m)
+		}
+	}
+	clear(n.membership.bans)
+	if o.Verb == topology.HardReset {
+		n.currentEpoch, n.lastVoteEpoch, me.epoch = 0, 0, 0
+		n.rename(me, n.newID())
+		n.note(Notice, "Node hard reset, now I'm %s", me.id)
+	}
+	return nil
+}
+
+func (p operator) setEpoch(epoch uint64) error {
+	switch n := p.n; {
+	case len(n.members) > 1:
+		return errEpochNotAlone
+	case n.myself.epoch != 0:
+		return errEpochNotZero
+	default:
+		n.myself.epoch, n.currentEpoch = epoch, max(n.currentEpoch, epoch)
+		n.note(Notice, "configEpoch set to %d via CLUSTER SET-CONFIG-EPOCH", epoch)
+		n.promise()
+		return nil
+	}
+}

@@ -1,0 +1,74 @@
+package core
+
+import (
+	"valkey/server/cluster/nodesfile"
+	"valkey/server/cluster/wire"
+)
+
+// Snapshot returns a Save of the present state. Steps make one whenever it has changed.
+func (n *Node) Snapshot() Save {
+	f := nodesfile.File{CurrentEpoch: n.currentEpoch, LastVoteEpoch: n.lastVoteEpoch}
+	for _, m := range n.members {
+		if !m.is(wire.Handshake) {
+			f.Nodes = append(f.Nodes, n.line(m))
+		}
+	}
+	n.serial++
+	return Save{n.serial, f.Format()}
+}
+
+func (n *Node) line(m *member) nodesfile.Node {
+	line := nodesfile.Node{
+		ID: m.id, ShardID: m.shard, Endpoint: m.Endpoint, Name: m.name, Flags: m.flags, Slots: m.slots,
+		PingSentMs: m.pingSentMs, PongReceivedMs: m.pongMs, Epoch: m.head().epoch,
+		Connected: m == n.myself || m.out != nil && m.out.up,
+	}
+	if m.primary != nil {
+		line.Primary = m.primary.id
+	}
+	if m == n.myself {
+		id := func(m *member) string { return m.id }
+		line.Migrating, line.Importing = convertMarks(n.migrating, id), convertMarks(n.importing, id)
+	}
+	return line
+}
+
+// convertMarks copies open slots, with another form of the node at their other end.
+func convertMarks[From, To any](marks map[int]From, convert func(From) To) map[int]To {
+	converted := make(map[int]To, len(marks))
+	for s, end := range marks {
+		converted[s] = convert(end)
+	}
+	return converted
+}
+
+func (n *Node) restore(f *nodesfile.File) {
+	n.currentEpoch, n.lastVoteEpoch = f.CurrentEpoch, f.LastVoteEpoch
+	for i := range f.Nodes {
+		line := &f.Nodes[i]
+		m := n.newMember(line.ID, line.Flags&^wire.Suspected)
+		m.Endpoint, m.name, m.failedMs = line.Endpoint, line.Name, n.now.Ms
+		if line.ShardID != "" {
+			m.shard = line.ShardID
+		}
+		if line.Primary == "" { // a replica's line shows its primary's
+			m.epoch = line.Epoch
+		}
+		n.currentEpoch = max(n.currentEpoch, line.Epoch)
+		for s := range line.Slots.All() {
+			n.assign(s, m)
+		}
+	}
+	for i := range f.Nodes {
+		line := &f.Nodes[i]
+		m := n.index[line.ID]
+		if line.Primary != "" {
+			n.moveSlots(m, nil)
+			n.makeReplica(m, n.index[line.Primary])
+		}
+		if m.is(wire.Myself) {
+			find := func(id string) *member { return n.index[id] }
+			n.myself, n.migrating, n.importing = m, convertMarks(line.Migrating, find), convertMarks(line.Importing, find)
+		}
+	}
+}

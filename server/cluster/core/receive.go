@@ -1,0 +1,99 @@
+package core
+
+import "valkey/server/cluster/wire"
+
+// receive applies a message, in Valkey's order.
+func (n *Node) receive(l *link, m *wire.Message) {
+	if m.Light {
+		if l.member == nil || l.member.is(wire.Handshake) {
+			n.bus.close(l) // nothing says who sent it
+			return
+		}
+		l.member.heardMs = n.now.Ms
+		n.deliver(m)
+		return
+	}
+	l.extensible = l.extensible || m.Hints&wire.Extensible != 0
+	sender, ok := n.membership.identify(l, m)
+	if !ok {
+		return
+	}
+	if sender != nil {
+		n.readHeader(l, sender, m)
+	}
+	if m.Type == wire.Ping || m.Type == wire.Meet {
+		n.membership.greeted(l, sender, m)
+		n.bus.greet(l, wire.Pong)
+	}
+	if sender == nil {
+		return
+	}
+	switch m.Type {
+	case wire.Ping, wire.Pong, wire.Meet:
+		n.readGreeting(l, sender, m)
+	case wire.Fail:
+		n.detector.told(sender, m.About)
+	case wire.Update:
+		n.claims.updated(sender, m)
+	case wire.AuthRequest:
+		n.election.vote(sender, m)
+	case wire.AuthAck:
+		n.election.acknowledged(sender, m.CurrentEpoch)
+	case wire.ManualStart:
+		n.handover.requested(l, sender)
+	default:
+		n.deliver(m)
+	}
+}
+
+func (n *Node) deliver(m *wire.Message) {
+	if m.Type == wire.Publish || m.Type == wire.PublishShard {
+		n.act(Deliver{m.Channel, m.Payload, m.Type == wire.PublishShard})
+	}
+}
+
+// readHeader takes what any full message says about a known sender.
+func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
+	const copied = wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.PrimaryFailed
+	sender.flags = sender.flags&^copied | m.Flags&copied
+	if l.extensible {
+		sender.flags |= wire.ReadsExtensions
+	}
+	sender.heardMs, sender.refusals = n.now.Ms, 0
+	n.setOffset(sender, m.Offset)
+	if m.CurrentEpoch > n.currentEpoch {
+		n.currentEpoch, n.changed = m.CurrentEpoch, true
+	}
+	if m.Primary == "" && m.ConfigEpoch > sender.epoch {
+		sender.epoch, n.changed = m.ConfigEpoch, true
+		n.election.overtaken(sender)
+	}
+	if m.Hints&wire.Paused != 0 {
+		n.handover.paused(sender)
+	}
+}
+
+// readGreeting applies a ping, pong or meet of a known sender.
+func (n *Node) readGreeting(l *link, sender *member, m *wire.Message) {
+	sender.flags &^= wire.Meeting
+	if refuses := m.Flags.Has(wire.NoFailover); refuses != sender.is(wire.NoFailover) {
+		sender.flags.Set(wire.NoFailover, refuses)
+		n.changed = true
+	}
+	if m.Type == wire.Ping && l.inbound() {
+		n.membership.move(sender, senderAddress(l, m))
+	}
+	if m.Type == wire.Pong && !l.inbound() {
+		l.answered = true
+		n.detector.answered(sender)
+	}
+	if m.Primary == "" {
+		n.claims.fromPrimary(sender, m)
+	} else if stale := n.claims.fromReplica(sender, m); stale {
+		return
+	}
+	n.membership.readGossip(sender, m.Gossip)
+	if m.Extensions != nil {
+		n.membership.readExtensions(sender, m.Extensions)
+	}
+}

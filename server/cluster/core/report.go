@@ -1,0 +1,173 @@
+package core
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"valkey/server/cluster/topology"
+	"valkey/server/cluster/wire"
+)
+
+// offsetsAgeMs is how old the offsets in a view may get.
+const offsetsAgeMs = 1000
+
+func (n *Node) offsetsAreStale() bool {
+	if n.now.Ms-n.viewedMs < offsetsAgeMs {
+		return false
+	}
+	n.viewedMs = n.now.Ms
+	for _, shown := range n.view.Nodes {
+		if shown.Offset != n.index[shown.ID].offset {
+			return true
+		}
+	}
+	return false
+}
+
+func (n *Node) buildView() *topology.View {
+	v := &topology.View{OK: n.detector.ok}
+	nodes := make(map[*member]*topology.Node, len(n.members))
+	for _, m := range n.members {
+		if m.is(wire.Handshake) {
+			continue
+		}
+		node := &topology.Node{
+			ID: m.id, ShardID: m.shard, Endpoint: m.Endpoint, Replica: m.is(wire.Replica), Failed: m.is(wire.Failed),
+			Offset: m.offset, Slots: m.slots,
+		}
+		nodes[m], v.Nodes = node, append(v.Nodes, node)
+		for s := range m.slots.All() {
+			v.Owners[s] = node
+		}
+	}
+	for _, m := range n.members {
+		if primary := nodes[m.primary]; primary != nil {
+			nodes[m].Primary, primary.Replicas = primary, append(primary.Replicas, nodes[m])
+		}
+	}
+	find := func(m *member) *topology.Node { return nodes[m] }
+	v.Myself, v.Migrating, v.Importing = nodes[n.myself], convertMarks(n.migrating, find), convertMarks(n.importing, find)
+	return v
+}
+
+// Report answers questions about a node between its steps.
+type Report struct{ n *Node }
+
+// Report returns one.
+func (n *Node) Report() Report { return Report{n} }
+
+// View is the topology of the latest Route.
+func (r Report) View() *topology.View { return r.n.view }
+
+// ConfigEpoch is the epoch of this node's own claim.
+func (r Report) ConfigEpoch() uint64 { return r.n.myself.epoch }
+
+// FailureReports is how many voters report that a node is down.
+func (r Report) FailureReports(id string) int {
+	if m := r.n.index[id]; m != nil {
+		return len(m.reports)
+	}
+	return 0
+}
+
+// Describe is a node's line of CLUSTER NODES, with its TLS port or its plain one. Without an ID it is the lines of all
+// nodes, those being met included, each with its newline.
+func (r Report) Describe(id string, tls bool) string {
+	if id != "" {
+		line := r.n.line(r.n.index[id])
+		if tls {
+			return line.Describe(cmp.Or(line.ClientTLSPort, line.TLSPort))
+		}
+		return line.Describe(cmp.Or(line.ClientTCPPort, line.TCPPort))
+	}
+	var b strings.Builder
+	for _, m := range r.n.members {
+		b.WriteString(r.Describe(m.id, tls) + "\n")
+	}
+	return b.String()
+}
+
+// Link is a connection with a member.
+type Link struct {
+	ID        LinkID
+	Node      string
+	CreatedMs int64
+}
+
+// Links lists the connections with members.
+func (r Report) Links() (links []Link) {
+	for _, m := range r.n.members {
+		for _, l := range []*link{m.out, m.in} {
+			if l != nil {
+				links = append(links, Link{l.id, m.id, l.createdMs})
+			}
+		}
+	}
+	return links
+}
+
+// Info is CLUSTER INFO, as far as the rules know it.
+func (r Report) Info() string {
+	n := r.n
+	type tally struct{ slots, nodes, voters int }
+	var healthy, suspected, failed tally
+	for _, m := range n.members {
+		t := &healthy
+		if m.is(wire.Failed) {
+			t = &failed
+		} else if m.is(wire.Suspected) {
+			t = &suspected
+		}
+		t.slots, t.nodes = t.slots+m.slotCount, t.nodes+1
+		if m.votes() {
+			t.voters++
+		}
+	}
+	state := "fail"
+	if n.detector.ok {
+		state = "ok"
+	}
+	b := fmt.Appendf(nil, "cluster_state:%s\r\n", state)
+	field := func(name string, value int64) { b = fmt.Appendf(b, "cluster_%s:%d\r\n", name, value) }
+	for _, f := range []struct {
+		name  string
+		value int
+	}{
+		{"slots_assigned", healthy.slots + suspected.slots + failed.slots}, {"slots_ok", healthy.slots},
+		{"slots_pfail", suspected.slots}, {"slots_fail", failed.slots},
+		{"nodes_pfail", suspected.nodes}, {"nodes_fail", failed.nodes},
+		{"voting_nodes_pfail", suspected.voters}, {"voting_nodes_fail", failed.voters},
+		{"known_nodes", len(n.members)}, {"size", n.voters()},
+	} {
+		field(f.name, int64(f.value))
+	}
+	b = fmt.Appendf(b, "cluster_current_epoch:%d\r\ncluster_my_epoch:%d\r\n", n.currentEpoch, n.myself.head().epoch)
+	sent, received := &n.bus.stats.sent, &n.bus.stats.received
+	sent.listMessages("sent", field)
+	received.listMessages("received", field)
+	both := func(name string, of func(*traffic) int64) {
+		field("stats_"+name+"_sent", of(sent))
+		field("stats_"+name+"_received", of(received))
+	}
+	both("bytes", func(t *traffic) int64 { return total(t.bytes) })
+	both("pubsub_bytes", func(t *traffic) int64 { return t.bytes[wire.Publish] + t.bytes[wire.PublishShard] })
+	both("module_bytes", func(t *traffic) int64 { return t.bytes[wire.Module] })
+	return string(b)
+}
+
+func (t *traffic) listMessages(direction string, field func(string, int64)) {
+	for kind, count := range t.messages {
+		if count > 0 {
+			field("stats_messages_"+wire.Type(kind).String()+"_"+direction, count)
+		}
+	}
+	field("stats_messages_"+direction, total(t.messages))
+}
+
+func total(counts [wire.Types]int64) (sum int64) {
+	for _, n := range counts {
+		sum += n
+	}
+	return sum
+}

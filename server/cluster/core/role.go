@@ -1,0 +1,146 @@
+package core
+
+import (
+	"slices"
+
+	"valkey/server/cluster/wire"
+)
+
+// role changes whom this node replicates, and keeps the server's replication in step with the roster.
+type role struct {
+	n *Node
+
+	following  Follow // as the shell was last told; zero on a primary
+	followedID string
+	foreign    bool // the data is another shard's until the replication link has been up
+	flushing   bool
+}
+
+// orphanedLeastMs is how long a primary lacks replicas before one migrates to it: after a failover they take a moment.
+const orphanedLeastMs = 5000
+
+// offset is the one that this node announces. Another shard's data counts as none.
+func (r *role) offset() int64 {
+	if r.foreign = r.foreign && !r.n.now.Following; r.foreign {
+		return 0
+	}
+	return r.n.now.Offset
+}
+
+func (r *role) primaryHeardMs() int64 {
+	if r.foreign {
+		return 0
+	}
+	return r.n.now.PrimaryHeardMs
+}
+
+// replicate makes this node, which has no slots, a replica of a primary.
+func (r *role) replicate(primary *member) {
+	n := r.n
+	if primary.shard != n.myself.shard {
+		r.foreign = true
+		n.setOffset(n.myself, 0)
+		n.closeSlots()
+	}
+	n.makeReplica(n.myself, primary)
+	n.handover.reset()
+	n.election.reset()
+	n.announce()
+}
+
+// leaveChain follows the primary's primary if the primary has become a replica.
+func (r *role) leaveChain() {
+	me := r.n.myself
+	if me.primary == nil {
+		return
+	}
+	if top := me.primary.primary; top != nil && top != me && top.primary == nil {
+		r.n.note(Notice, "I'm a sub-replica! Reconfiguring myself as a replica of %s from %s", top.id, me.primary.id)
+		r.replicate(top)
+	}
+}
+
+// takeOver makes this replica the primary of its shard, in an epoch that it has got.
+func (r *role) takeOver() {
+	n, old := r.n, r.n.myself.primary
+	r.promote()
+	n.moveSlots(old, n.myself)
+}
+
+func (r *role) promote() {
+	n := r.n
+	r.foreign = false
+	n.makePrimary(n.myself)
+	n.handover.reset()
+	n.election.reset()
+	n.announce()
+}
+
+// secede makes this node the only one of a new shard. A replica loses its data.
+func (r *role) secede() {
+	n := r.n
+	r.flushing = n.myself.is(wire.Replica)
+	r.promote()
+	n.myself.flags &^= wire.HadReplicas
+	n.myself.shard = n.newID()
+	n.closeSlots()
+}
+
+func (r *role) enact() {
+	n, primary := r.n, r.n.myself.primary
+	switch {
+	case n.myself.is(wire.Primary) && r.followedID != "":
+		r.following, r.followedID = Follow{}, ""
+		n.act(Promote{})
+	case primary != nil && primary.IP != "":
+		want := Follow{primary.IP, primary.TCPPort}
+		if n.settings.ReplicateByTLS {
+			want.Port = primary.TLSPort
+		}
+		if want != r.following || primary.id != r.followedID {
+			r.following, r.followedID = want, primary.id
+			n.act(want)
+		}
+	}
+	if r.flushing {
+		r.flushing = false
+		n.act(Flush{})
+	}
+}
+
+func (m *member) healthyReplicas() []*member {
+	return slices.DeleteFunc(slices.Clone(m.replicas), (*member).failing)
+}
+
+// tick moves this replica to a primary that has lost all of its own, if its shard can best spare one.
+func (r *role) tick() {
+	n, me := r.n, r.n.myself
+	var orphan *member
+	most := 0
+	for _, m := range n.members {
+		healthy := len(m.healthyReplicas())
+		most = max(most, healthy)
+		switch orphaned := m.votes() && !m.is(wire.Failed) && m.is(wire.HadReplicas) && healthy == 0; {
+		case !orphaned:
+			m.orphanedMs = 0
+		case m.orphanedMs == 0:
+			m.orphanedMs = n.now.Ms
+		case orphan == nil && n.now.Ms-m.orphanedMs > orphanedLeastMs:
+			orphan = m
+		}
+	}
+	if orphan == nil || me.primary == nil || !n.detector.ok || !n.settings.AllowMigration {
+		return
+	}
+	siblings := len(me.primary.healthyReplicas())
+	if siblings < most || siblings <= max(n.settings.MigrationBarrier, 1) {
+		return
+	}
+	for _, m := range n.members { // of all the replicas that could go, the one with the smallest ID does
+		if m.id < me.id && m.primary != nil && !m.failing() && len(m.primary.healthyReplicas()) == most {
+			return
+		}
+	}
+	n.note(Notice, "Migrating to orphaned primary %s in shard %s", orphan, orphan.shard)
+	r.replicate(orphan)
+}

@@ -1,0 +1,176 @@
+// Package core is the rules of one node of a cluster, as a state machine: events and the time go in, actions come out.
+// It speaks Valkey's gossip protocol. See ../DESIGN.md.
+//
+// Start reading at step.go, then node.go.
+package core
+
+import (
+	"valkey/server/cluster/topology"
+	"valkey/server/cluster/wire"
+)
+
+// TickMs is how often a node expects a Tick.
+const TickMs = 100
+
+// Settings are the node's directives.
+type Settings struct {
+	// Endpoint is what the node announces. With an empty IP it learns its address from the nodes that reach it.
+	Endpoint topology.Endpoint
+	Name     string // for people
+
+	NodeTimeoutMs    int64
+	PingIntervalMs   int64 // 0 is half the timeout
+	ManualTimeoutMs  int64
+	BanMs            int64
+	ReplPingMs       int64 // how often a primary pings its replicas
+	ValidityFactor   int64 // 0 lets a replica stand however old its data is
+	GossipPercent    int
+	MigrationBarrier int
+
+	AllowMigration  bool
+	RequireCoverage bool
+	NoFailover      bool
+	ReplicateByTLS  bool
+	TrustRefusals   bool // refused connections count as evidence of a crash
+
+	NoRandomPing, NoReconnection bool // for tests
+}
+
+// Now is the time, and how replication stands at it.
+type Now struct {
+	Ms             int64 // Unix time
+	Offset         int64 // written by a primary, executed by a replica; 0 for a replica without data
+	Following      bool  // the replication link is up
+	PrimaryHeardMs int64 // when that link last carried anything; 0 for never
+}
+
+// LinkID names a connection. The node numbers those that it dials from 1 up; the shell those it accepts from -1 down.
+type LinkID int64
+
+// Event is something that has happened to the node.
+type Event interface{ event() }
+
+type (
+	// Tick comes every TickMs.
+	Tick struct{}
+	// Poll says only that Now has changed. It is worth sending often while Node.Hurried.
+	Poll struct{}
+	// Configured brings new settings.
+	Configured struct{ Settings Settings }
+	// Loaded says in which slots the data that was loaded at the start has keys.
+	Loaded struct{ WithKeys *topology.Slots }
+	// Accepted is a connection that another node has opened.
+	Accepted struct {
+		Link              LinkID
+		LocalIP, RemoteIP string
+	}
+	// Connected says that a Dial has succeeded.
+	Connected struct {
+		Link     LinkID
+		RemoteIP string
+	}
+	// Closed says that a connection has ended, or that a Dial has failed.
+	Closed struct {
+		Link    LinkID
+		Refused bool // the other machine answered that nothing listens
+	}
+	// Received is a message, and the length of its packet.
+	Received struct {
+		Link    LinkID
+		Message *wire.Message
+		Bytes   int
+	}
+	// Saved says that the Save with this number is durable.
+	Saved struct{ Serial uint64 }
+	// Published is a client's message for the subscribers of other nodes.
+	Published struct {
+		Channel, Payload []byte
+		Shard            bool
+	}
+	// Severed asks the node to close its links to a node, from it, or both. An empty ID means all nodes.
+	Severed struct {
+		ID       string
+		To, From bool
+	}
+)
+
+func (Tick) event()       {}
+func (Poll) event()       {}
+func (Configured) event() {}
+func (Loaded) event()     {}
+func (Accepted) event()   {}
+func (Connected) event()  {}
+func (Closed) event()     {}
+func (Received) event()   {}
+func (Saved) event()      {}
+func (Published) event()  {}
+func (Severed) event()    {}
+
+// Action is something that the shell has to do, in the order given.
+type Action interface{ action() }
+
+type (
+	// Dial opens a connection to a bus. It is answered by Connected or Closed.
+	Dial struct {
+		Link LinkID
+		Host string
+		Port int
+	}
+	// Close ends a connection.
+	Close struct{ Link LinkID }
+	// Send queues a packet, also on a link that is still being dialed. Several may share one Packet.
+	Send struct {
+		Link   LinkID
+		Packet []byte
+	}
+	// Save replaces the nodes file, and is answered by Saved. A later one makes the earlier ones unnecessary.
+	Save struct {
+		Serial uint64
+		Text   []byte
+	}
+	// Follow makes the server a replica of an address.
+	Follow struct {
+		Host string
+		Port int
+	}
+	// Promote makes the server a primary.
+	Promote struct{}
+	// Flush deletes all keys.
+	Flush struct{}
+	// Route hands the engine a new topology.
+	Route struct{ View *topology.View }
+	// DropKeys deletes the keys of slots that another shard has taken.
+	DropKeys struct{ Slots *topology.Slots }
+	// HoldWrites holds writers back, or lets them go on.
+	HoldWrites struct{ On bool }
+	// Deliver hands another node's message to the local subscribers.
+	Deliver Published
+	// Note is a line for the log.
+	Note struct {
+		Level Level
+		Text  string
+	}
+)
+
+func (Dial) action()       {}
+func (Close) action()      {}
+func (Send) action()       {}
+func (Save) action()       {}
+func (Follow) action()     {}
+func (Promote) action()    {}
+func (Flush) action()      {}
+func (Route) action()      {}
+func (DropKeys) action()   {}
+func (HoldWrites) action() {}
+func (Deliver) action()    {}
+func (Note) action()       {}
+
+// Level is how much a Note matters.
+type Level int
+
+// The levels of a Note.
+const (
+	Verbose Level = iota
+	Notice
+	Warning
+)

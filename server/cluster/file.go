@@ -1,0 +1,109 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"valkey/configs"
+	"valkey/internal/vfs"
+	"valkey/server/cluster/core"
+	"valkey/server/cluster/nodesfile"
+)
+
+const (
+	nodesFileMode = 0o644
+	complaintMs   = 30_000 // between warnings about a file that cannot be written
+)
+
+// nodesFile is nodes.conf on the disk.
+type nodesFile struct {
+	fs   vfs.FS
+	name string
+	lock vfs.File // beside the file, which every save replaces
+
+	next    chan core.Save // the latest that waits
+	written chan uint64    // holds the serial on the disk; whoever has taken it may write
+}
+
+// open takes the file for this process and reads it. It returns nil if there is none, or an empty one.
+func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File, err error) {
+	f.fs, f.name = fsys, c.ClusterConfigFile
+	if !filepath.IsAbs(f.name) {
+		f.name = filepath.Join(c.Dir, f.name)
+	}
+	f.next, f.written = make(chan core.Save, 1), make(chan uint64, 1)
+	f.written <- 0
+	if f.lock, err = fsys.OpenAppend(f.name+".lock", nodesFileMode); err != nil {
+		return nil, fmt.Errorf("cannot lock the cluster config file: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			f.close()
+		}
+	}()
+	if err := vfs.Lock(f.lock); err != nil {
+		return nil, fmt.Errorf("the cluster config file is already used by a different Cluster node; give each node a "+
+			"cluster-config-file of its own: %w", err)
+	}
+	text, err := vfs.ReadFile(fsys, f.name, nodesFileBytesMax)
+	switch {
+	case errors.Is(err, fs.ErrNotExist), err == nil && len(text) == 0:
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("cannot read the cluster config file: %w", err)
+	}
+	if stored, err = nodesfile.Parse(text); err != nil {
+		return nil, fmt.Errorf("corrupted cluster config file %s: %w", f.name, err)
+	}
+	return stored, nil
+}
+
+func (f *nodesFile) close() { _ = f.lock.Close() } // nothing was written
+
+// schedule hands a save to keepFile in place of one that still waits. Only the holder of the engine lock calls it.
+func (f *nodesFile) schedule(save core.Save) {
+	select {
+	case <-f.next:
+	default:
+	}
+	f.next <- save
+}
+
+// write makes a save durable, unless a later one already is.
+func (f *nodesFile) write(save core.Save) (err error) {
+	serial := <-f.written
+	if save.Serial > serial {
+		if err = vfs.Replace(f.fs, f.name, save.Text, nodesFileMode, false); err == nil {
+			serial = save.Serial
+		}
+	}
+	f.written <- serial
+	return err
+}
+
+// keepFile writes saves outside the engine lock, so that no client waits for the disk.
+func (n *Node) keepFile() {
+	var complainedMs int64
+	for {
+		select {
+		case <-n.Context.Done():
+			return
+		case save := <-n.file.next:
+			err := n.file.write(save)
+			n.locked(func() {
+				if err != nil && n.Config.ClusterConfigSaveBehavior == configs.ClusterSaveSync {
+					n.Log.Warnf("Fatal: can't update cluster config file: %v", err)
+					n.Server.Fail(fmt.Errorf("cannot write the cluster config file: %w", err))
+					return
+				}
+				if now := n.Engine.NowMs(); err != nil && now-complainedMs > complaintMs {
+					complainedMs = now
+					n.Log.Warnf("Cluster config updated even though writing the cluster config file to disk failed: %v", err)
+				}
+				n.step(core.Saved{Serial: save.Serial})
+			})
+		}
+	}
+}

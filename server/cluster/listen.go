@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"valkey/server/cluster/core"
+)
+
+// acceptPause is the wait after a failed accept, which most likely lacked a file descriptor.
+const acceptPause = 100 * time.Millisecond
+
+// Listen opens the bus port on the addresses of bind. Connections wait there until Begin.
+func (n *Node) Listen() error {
+	port := strconv.FormatInt(n.busPort(), 10)
+	for _, bind := range n.Config.Bind {
+		host, optional := strings.CutPrefix(bind, "-")
+		network := "tcp4"
+		if strings.Contains(host, ":") {
+			network = "tcp6"
+		}
+		ln, err := net.Listen(network, net.JoinHostPort(strings.TrimSuffix(host, "*"), port))
+		switch {
+		case err == nil:
+			n.listeners = append(n.listeners, ln)
+		case errors.Is(err, syscall.EAFNOSUPPORT), optional && errors.Is(err, syscall.EADDRNOTAVAIL):
+		default:
+			n.Log.Warnf("Failed listening on port %s (cluster), aborting.", port)
+			return fmt.Errorf("cannot open the cluster bus; cluster-port chooses another port: %w", err)
+		}
+	}
+	if len(n.listeners) == 0 {
+		return errors.New("the cluster bus has no address to listen on: set bind")
+	}
+	return nil
+}
+
+// listeningPort is that of the bus, which stays where it is when port changes.
+func (n *Node) listeningPort() int64 {
+	if len(n.listeners) == 0 {
+		return n.busPort()
+	}
+	return int64(n.listeners[0].Addr().(*net.TCPAddr).Port)
+}
+
+func (n *Node) accept(ln net.Listener) {
+	for {
+		conn, err := ln.Accept()
+		if err != nil {
+			select {
+			case <-n.Context.Done():
+				return
+			case <-time.After(acceptPause):
+				continue
+			}
+		}
+		var l *link
+		n.locked(func() {
+			if len(n.links) < linksMax {
+				n.lastIn--
+				l = n.newLink(n.lastIn)
+				n.step(core.Accepted{Link: l.id, LocalIP: ipOf(conn.LocalAddr()), RemoteIP: ipOf(conn.RemoteAddr())})
+			}
+		})
+		if l == nil {
+			conn.Close()
+			continue
+		}
+		n.running.Go(func() { n.serve(l, conn) }) // the Node's, see Close; ends with the link
+	}
+}
+
+func ipOf(a net.Addr) string { return a.(*net.TCPAddr).IP.String() }

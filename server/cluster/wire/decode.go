@@ -1,0 +1,204 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+)
+
+var (
+	errSignature = errors.New("the signature is not that of the cluster bus")
+	errLength    = errors.New("the length does not match the content")
+	errID        = errors.New("an ID is not 40 digits and lower-case letters")
+	errExtension = errors.New("an extension has an impossible length")
+)
+
+// Length returns the length of the packet that begins with prefix, and its type. After an error the stream cannot be
+// read on.
+func Length(prefix [PrefixLength]byte) (int, Type, error) {
+	if string(prefix[:len(signature)]) != signature {
+		return 0, 0, errSignature
+	}
+	length, kind := int(binary.BigEndian.Uint32(prefix[4:])), Type(binary.BigEndian.Uint16(prefix[12:]))
+	least := headerLength
+	if kind&lightBit != 0 {
+		least = lightLength
+	}
+	if length < least {
+		return 0, 0, fmt.Errorf("%d bytes are less than a header", length)
+	}
+	return length, kind &^ lightBit, nil
+}
+
+// decoder reads fields off a packet. After the first error it yields zeros.
+type decoder struct {
+	rest []byte
+	err  error
+}
+
+func (d *decoder) fail(err error) {
+	if d.err == nil {
+		d.err, d.rest = err, nil
+	}
+}
+
+func (d *decoder) raw(n int) []byte {
+	if n > len(d.rest) {
+		d.fail(errLength)
+		return nil
+	}
+	b := d.rest[:n:n]
+	d.rest = d.rest[n:]
+	return b
+}
+
+func (d *decoder) number(width int) (n uint64) {
+	for _, b := range d.raw(width) {
+		n = n<<8 | uint64(b)
+	}
+	return n
+}
+
+func (d *decoder) u8() int     { return int(d.number(1)) }
+func (d *decoder) u16() int    { return int(d.number(2)) }
+func (d *decoder) u32() int    { return int(d.number(4)) }
+func (d *decoder) u64() uint64 { return d.number(8) }
+
+func (d *decoder) text(width int) string {
+	s, _, _ := bytes.Cut(d.raw(width), []byte{0})
+	return string(s)
+}
+
+func (d *decoder) id() string {
+	s := d.text(IDLength)
+	if !IsID(s) {
+		d.fail(errID)
+	}
+	return s
+}
+
+// Decode reads a whole packet. Channel and Payload are slices of it. A message of an unknown type has only its header.
+func Decode(packet []byte) (*Message, error) {
+	if len(packet) < PrefixLength {
+		return nil, errLength
+	}
+	length, kind, err := Length([PrefixLength]byte(packet))
+	if err != nil {
+		return nil, err
+	}
+	if length != len(packet) {
+		return nil, errLength
+	}
+	d, m := decoder{rest: packet[8:]}, &Message{Type: kind}
+	if v := d.u16(); v != version {
+		return nil, fmt.Errorf("version %d of the protocol is unknown", v)
+	}
+	port := d.u16()
+	m.Light = d.u16()&lightBit != 0
+	gossip, extensions := d.u16(), 0
+	switch {
+	case !m.Light:
+		m.Port = port
+		extensions = d.header(&m.Header)
+	case kind != Publish && kind != PublishShard && kind != Module:
+		return nil, fmt.Errorf("a message of type %s needs a full header", kind)
+	}
+	d.body(m, gossip, extensions)
+	if len(d.rest) > 0 {
+		d.fail(errLength)
+	}
+	if d.err != nil {
+		return nil, d.err
+	}
+	return m, nil
+}
+
+func (d *decoder) header(h *Header) (extensions int) {
+	h.CurrentEpoch, h.ConfigEpoch, h.Offset = d.u64(), d.u64(), int64(d.u64())
+	h.Sender = d.id()
+	copy(h.Slots[:], d.raw(len(h.Slots)))
+	if h.Primary = d.text(IDLength); h.Primary != "" && !IsID(h.Primary) {
+		d.fail(errID)
+	}
+	h.IP, extensions = d.text(ipLength), d.u16()
+	d.raw(reservedLength)
+	h.TLSPort, h.BusPort, h.Flags = d.u16(), d.u16(), Flags(d.u16())
+	h.Down, h.Hints = d.u8() != 0, Hints(d.u8())
+	d.raw(2)
+	return extensions
+}
+
+func (d *decoder) body(m *Message, gossip, extensions int) {
+	switch m.Type {
+	case Ping, Pong, Meet:
+		for ; gossip > 0 && d.err == nil; gossip-- {
+			m.Gossip = append(m.Gossip, d.gossip())
+		}
+		if extensions > 0 && m.Hints&Extensible != 0 {
+			m.Extensions = new(Extensions)
+			for ; extensions > 0 && d.err == nil; extensions-- {
+				d.extension(m.Extensions)
+			}
+		}
+	case Fail:
+		m.About = d.id()
+	case Update:
+		m.Claim = &Claim{Epoch: d.u64()}
+		m.About = d.id()
+		copy(m.Claim.Slots[:], d.raw(len(m.Claim.Slots)))
+	case Publish, PublishShard:
+		channel, payload := d.u32(), d.u32()
+		m.Channel, m.Payload = d.raw(channel), d.raw(payload)
+	case Module:
+		d.raw(moduleHeader)
+		d.rest = nil
+	case AuthRequest, AuthAck, ManualStart:
+	default:
+		d.rest = nil
+	}
+}
+
+func (d *decoder) gossip() (g Gossip) {
+	g.ID = d.id()
+	g.PingSentSec, g.PongReceivedSec = uint32(d.u32()), uint32(d.u32())
+	g.IP, g.Port, g.BusPort = d.text(ipLength), d.u16(), d.u16()
+	g.Flags, g.TLSPort = Flags(d.u16()), d.u16()
+	d.raw(2)
+	return g
+}
+
+// extension reads one into x, and skips one of an unknown type.
+func (d *decoder) extension(x *Extensions) {
+	length, kind := d.u32(), d.u16()
+	d.raw(2)
+	if length < extensionHeader || length%8 != 0 {
+		d.fail(errExtension)
+		return
+	}
+	value := decoder{rest: d.raw(length - extensionHeader)}
+	whole := len(value.rest)
+	switch kind {
+	case extHostname:
+		x.Hostname = value.text(whole)
+	case extName:
+		x.Name = value.text(whole)
+	case extClientIPv4:
+		x.ClientIPv4 = value.text(whole)
+	case extClientIPv6:
+		x.ClientIPv6 = value.text(whole)
+	case extZone:
+		x.Zone = value.text(whole)
+	case extClientPort:
+		x.ClientPort = value.u16()
+	case extClientTLSPort:
+		x.ClientTLSPort = value.u16()
+	case extBan:
+		x.Bans = append(x.Bans, Ban{ID: value.id(), LeftSec: value.u64()})
+	case extShardID:
+		x.ShardID = value.id()
+	}
+	if value.err != nil {
+		d.fail(value.err)
+	}
+}

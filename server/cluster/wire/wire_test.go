@@ -1,0 +1,87 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/binary"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+// golden returns a packet that a node of Valkey 9.1.2 has sent.
+func golden(t testing.TB, kind Type) []byte {
+	t.Helper()
+	packet, err := os.ReadFile("testdata/" + kind.String() + ".bin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return packet
+}
+
+var captured = []Type{Ping, Pong, Meet, Fail, Publish, AuthRequest, AuthAck, Update, ManualStart, PublishShard}
+
+func TestValkeysPacketsComeOutAsTheyWentIn(t *testing.T) {
+	for _, kind := range captured {
+		packet := golden(t, kind)
+		m, err := Decode(packet)
+		if err != nil || m.Type != kind {
+			t.Fatalf("%s: %+v, %v", kind, m, err)
+		}
+		if again := Encode(m); !bytes.Equal(again, packet) {
+			t.Errorf("%s:\n got %x\nwant %x", kind, again, packet)
+		}
+	}
+}
+
+func TestFieldsOfValkeysPackets(t *testing.T) {
+	ping, _ := Decode(golden(t, Ping))
+	x := ping.Extensions
+	if ping.BusPort != ping.Port+200 || x.Hostname != x.Name+".example" || x.Zone != "east" ||
+		x.ClientIPv4 != "192.0.2.1" || x.ClientPort != 6379 || !IsID(x.ShardID) || ping.Gossip[0].IP != "127.0.0.1" {
+		t.Errorf("ping: %+v, %+v, %+v", ping.Address, x, ping.Gossip)
+	}
+	request, _ := Decode(golden(t, AuthRequest))
+	if request.CurrentEpoch != 3 || request.Hints != ForceAck || request.Slots.Len() != 16384 ||
+		!request.Flags.Has(Replica) || !IsID(request.Primary) {
+		t.Errorf("request: epoch %d, hints %d, flags %d", request.CurrentEpoch, request.Hints, request.Flags)
+	}
+	if m, _ := Decode(golden(t, Publish)); !m.Light || string(m.Channel) != "news" || string(m.Payload) != "hello" {
+		t.Errorf("publish: %q %q", m.Channel, m.Payload)
+	}
+}
+
+func TestAPacketOfAnotherLengthIsRefused(t *testing.T) {
+	for _, kind := range captured {
+		whole := append(golden(t, kind), 0)
+		for length := range len(whole) + 1 {
+			packet := bytes.Clone(whole[:length])
+			if length >= 8 {
+				binary.BigEndian.PutUint32(packet[4:], uint32(length))
+			}
+			if _, err := Decode(packet); (err == nil) != (length == len(whole)-1) {
+				t.Fatalf("%s with %d of %d bytes: %v", kind, length, len(whole)-1, err)
+			}
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	for _, kind := range captured {
+		f.Add(golden(f, kind))
+	}
+	id := strings.Repeat("a", IDLength)
+	f.Add(Encode(&Message{Header: Header{Sender: id, Hints: Extensible}, Extensions: &Extensions{Bans: []Ban{{id, 9}}}}))
+	f.Fuzz(func(t *testing.T, packet []byte) {
+		m, err := Decode(packet)
+		if err != nil || m.Type == Module {
+			return
+		}
+		if m.Extensions != nil && reflect.DeepEqual(*m.Extensions, Extensions{}) {
+			m.Extensions = nil // it had only unknown or empty ones
+		}
+		if again, err := Decode(Encode(m)); err != nil || !reflect.DeepEqual(m, again) {
+			t.Fatalf("%+v became %+v, %v", m, again, err)
+		}
+	})
+}

@@ -1,0 +1,42 @@
+package debug
+
+import "valkey/server/engine"
+
+// impair makes a subcommand that sets one of the bus's faults to a number. Without a bus there is nothing to impair.
+func impair(set func(f *engine.ClusterFaults, n int64)) func(*engine.Call) error {
+	return func(c *engine.Call) error {
+		n, err := c.Int(2)
+		if err != nil {
+			return err
+		}
+		if c.Cluster != nil {
+			c.Cluster.Impair(func(f *engine.ClusterFaults) { set(f, n) })
+		}
+		c.Reply.OK()
+		return nil
+	}
+}
+
+func dropPackets(f *engine.ClusterFaults, n int64)    { f.DropType = int(n) }
+func closeOnDrop(f *engine.ClusterFaults, n int64)    { f.CloseOnDrop = n != 0 }
+func noRandomPing(f *engine.ClusterFaults, n int64)   { f.NoRandomPing = n != 0 }
+func noReconnection(f *engine.ClusterFaults, n int64) { f.NoReconnection = n != 0 }
+
+func killLinks(c *engine.Call) error {
+	to, from, id := c.Is(3, "to") || c.Is(3, "all"), c.Is(3, "from") || c.Is(3, "all"), string(c.Argv[4])
+	switch {
+	case !c.Is(2, "kill"):
+		return c.ErrSubcommandSyntax()
+	case c.Cluster == nil:
+		return errLinksStandalone
+	case !to && !from:
+		return errLinkDirection(c.Argv[3])
+	case c.Is(4, "all"):
+		id = ""
+	case c.Cluster.Report().View().Node(id) == nil:
+		return errLinkNode(c.Argv[4])
+	}
+	c.Cluster.KillLinks(id, to, from)
+	c.Reply.OK()
+	return nil
+}
