@@ -47,7 +47,7 @@ func (n *Node) restore(f *nodesfile.File) {
 	for i := range f.Nodes {
 		line := &f.Nodes[i]
 		m := n.newMember(line.ID, line.Flags&^wire.Suspected)
-		m.Endpoint, m.name, m.failedMs = line.Endpoint, line.Name, n.now.Ms
+		m.Endpoint, m.name = line.Endpoint, line.Name // a stored failure has no time, so the first pong clears it
 		if line.ShardID != "" {
 			m.shard = line.ShardID
 		}
