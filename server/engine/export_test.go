@@ -11,3 +11,6 @@ func (e *Engine) Ahead() int { return len(e.ahead) }
 
 // Elements is how many elements of big values the last batch has fetched ahead.
 func (e *Engine) Elements() int { return len(e.elements) }
+
+// GateCluster is set by SetTopology.
+const GateCluster = gateCluster

@@ -11,6 +11,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
 	"valkey/frontend/session"
+	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
 )
@@ -135,6 +136,8 @@ var refusals = []refusal{
 	}},
 	{name: "redirection", gate: engine.GateReplica, calls: setCall,
 		arm: func(_ *obeyed, c *session.Client) { c.Redirect = true }},
+	{name: "unserved slot", gate: engine.GateCluster, calls: setCall,
+		arm: func(o *obeyed, _ *session.Client) { o.Engine.SetTopology(&topology.View{Myself: &topology.Node{}}) }},
 }
 
 func (r *refusal) set(o *obeyed, c *session.Client) {
