@@ -129,6 +129,9 @@ func (s *Server) finishShutdown() error {
 		s.cancelShutdown()
 		return engine.ErrShutdown
 	}
+	if d.options.Failover {
+		s.nameHeir()
+	}
 	d.Done = true
 	s.engine.PauseFor(engine.PauseForShutdown) // commands that were waiting must not write either
 	s.loops.CloseListeners()                   // who sees its connection end must not find another one
@@ -137,6 +140,9 @@ func (s *Server) finishShutdown() error {
 }
 
 func (s *Server) makeSafe(o engine.ShutdownOptions) error {
+	if err := s.checkSafeExit(o); err != nil {
+		return err
+	}
 	if s.storage.Jobs.Abort(persist.ErrUnwanted, persist.Save, persist.Sync) {
 		s.log.Warn().Msg("There is a background save. Cancelling it!")
 	}

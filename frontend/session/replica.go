@@ -27,6 +27,7 @@ type Replica struct {
 
 	Address string // that it announces, "" for the connection's
 	Port    int    // that it announces, 0 if it did not
+	NodeID  string // in a cluster, "" if it did not tell
 	Version int    // three bytes: major, minor, patch; 0 if it did not tell
 
 	// Capabilities: a snapshot whose length is told by a mark at its end, a changed history id in the answer to PSYNC,

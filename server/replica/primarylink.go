@@ -201,6 +201,9 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		case c.TlsReplication && c.TlsPort != 0:
 			who.Port = c.TlsPort // what it would be reached by if it were the primary
 		}
+		if v := r.Engine.ClusterView(); v != nil {
+			who.NodeID = v.Myself.ID
+		}
 		if f.core.Resumes() {
 			who.ID, who.Offset = r.history.ID(), r.history.Offset()
 		}

@@ -76,7 +76,7 @@ func shutdown(c *engine.Call) error {
 	switch {
 	case abort && o != engine.ShutdownOptions{}, o.NoSave && o.Save:
 		return engine.ErrSyntax
-	case o.Failover:
+	case o.Failover && !c.Clustered():
 		return errShutdownFailover
 	case abort && c.Process.CancelShutdown():
 		c.Reply.OK()

@@ -20,6 +20,8 @@ const (
 	errFailoverInCluster  = resp.Error("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
 )
 
+func errUnknownNode(id string) resp.Error { return engine.Errorf("Unknown node %s", id) }
+
 func errAddressLength(bytes int) resp.Error {
 	return engine.Errorf("REPLCONF ip-address provided by replica instance is too long: %d bytes", bytes)
 }

@@ -81,9 +81,7 @@ func replconf(c *engine.Call) error {
 		case c.Is(i, "set-rdb-client-id"):
 			err = rdbClient(c, r, i+1)
 		case c.Is(i, "set-cluster-node-id"):
-			if c.Cluster == nil {
-				return engine.ErrNoCluster
-			}
+			err = nodeID(c, r, string(value))
 		default:
 			return errReplconfOption(c.Argv[i])
 		}
@@ -92,6 +90,21 @@ func replconf(c *engine.Call) error {
 		}
 	}
 	c.Reply.OK()
+	return nil
+}
+
+// nodeID notes which node of the cluster a replica is, even one that gossip has yet to introduce: it is not
+// told again.
+func nodeID(c *engine.Call, r *session.Replica, id string) error {
+	if !c.Clustered() {
+		return engine.ErrNoCluster
+	}
+	if len(id) == len(c.ClusterView().Myself.ID) {
+		r.NodeID = id
+	}
+	if c.ClusterView().Node(id) == nil {
+		return errUnknownNode(id)
+	}
 	return nil
 }
 

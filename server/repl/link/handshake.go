@@ -18,6 +18,7 @@ type Introduction struct {
 	Port           int64  // where the replica listens, as others see it
 	Address        string // as others see it; empty is the connection's own
 	Version        string // of Valkey that the replica is compatible with
+	NodeID         string // in a cluster; empty outside one
 	ID             string // of the history that the replica has; empty for none
 	Offset         int64  // up to which it has it
 	Failover       bool   // the primary is to take over from this server, which hands its role to it
@@ -74,6 +75,7 @@ const (
 	askPort
 	askAddress
 	askCapabilities
+	askNode
 	askVersion
 	askSync
 	askSecond // and these three with two connections, see NewSecond and NewClaim
@@ -122,7 +124,7 @@ func (h *Handshake) Line(line string) (Step, error) {
 		return h.verdict(line)
 	case askSecond, askPlace, askClaim:
 		return h.dual(q, line)
-	case askPort, askAddress, askCapabilities:
+	case askPort, askAddress, askCapabilities, askNode:
 	}
 	return Step{Note: refusal(q, line)}, nil
 }
@@ -144,6 +146,7 @@ func refusal(q question, line string) string {
 	}
 	what := map[question]string{
 		askPort: "listening-port", askAddress: "ip-address", askCapabilities: "capa", askVersion: "version",
+		askNode: "set-cluster-node-id",
 	}[q]
 	return fmt.Sprintf("The primary does not take REPLCONF %s, which does no harm: %s", what, line)
 }
@@ -161,6 +164,9 @@ func (h *Handshake) introduce() []byte {
 		capabilities = append(capabilities, "capa", "dual-channel")
 	}
 	b = h.ask(b, askCapabilities, capabilities...)
+	if who.NodeID != "" {
+		b = h.ask(b, askNode, "REPLCONF", "set-cluster-node-id", who.NodeID)
+	}
 	return h.ask(b, askVersion, "REPLCONF", "version", who.Version)
 }
 
