@@ -1,0 +1,126 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv"
+)
+
+// runCLI runs valkey-cli and returns what it has written.
+func runCLI(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("VALKEY_BIN"), "valkey-cli"), args...).
+		CombinedOutput()
+	if err != nil {
+		t.Fatalf("valkey-cli %v: %v\n%s", args, err, out)
+	}
+	return string(out)
+}
+
+// createCluster starts three primaries and three replicas, in that order, and joins them as an operator would.
+func createCluster(t *testing.T) (servers []*testenv.Server, addrs []string) {
+	t.Helper()
+	for range 6 {
+		bus, err := testenv.FreePort()
+		must(t, err)
+		s := testenv.Start(t, "--cluster-enabled", "yes", "--cluster-port", bus,
+			"--cluster-node-timeout", "60000", "--cluster-ping-interval", "100", "--repl-diskless-sync-delay", "0")
+		servers, addrs = append(servers, s), append(addrs, s.Addr)
+	}
+	runCLI(t, append(append([]string{"--cluster", "create"}, addrs...), "--cluster-replicas", "1", "--cluster-yes")...)
+	for i, addr := range addrs {
+		c := testenv.Connect(t, addr)
+		testenv.Eventually(t, 3*deadline, "the cluster is up at "+addr, func() bool {
+			return strings.Contains(fmt.Sprint(c.Do("CLUSTER", "INFO")), "cluster_state:ok")
+		})
+		if i >= 3 {
+			testenv.Linked(t, c)
+		}
+	}
+	return servers, addrs
+}
+
+// TestShutdownHandsSlotsOver ends a primary that owns slots: SAFE refuses, and FAILOVER names the successor.
+func TestShutdownHandsSlotsOver(t *testing.T) {
+	servers, addrs := createCluster(t)
+	primary := testenv.Connect(t, addrs[0])
+	if v := primary.Do("SHUTDOWN", "SAFE"); !isError(v, "ERR Errors trying to SHUTDOWN") {
+		t.Fatalf("SHUTDOWN SAFE: %#v", v)
+	}
+	primary.Do("SET", "b", "kept") // slot 3300
+	if v := primary.Do("WAIT", 1, 0); v != int64(1) {
+		t.Fatalf("WAIT: %#v", v)
+	}
+	must(t, primary.Send(testenv.AppendCommand(nil, "SHUTDOWN", "NOSAVE", "FAILOVER")))
+	servers[0].Wait(t)
+	var replicas []*testenv.Client
+	for _, addr := range addrs[3:] {
+		replicas = append(replicas, testenv.Connect(t, addr))
+	}
+	testenv.Eventually(t, 3*deadline, "a replica serves the key", func() bool {
+		return slices.ContainsFunc(replicas, func(c *testenv.Client) bool { return c.Do("GET", "b") == "kept" })
+	})
+	for _, s := range servers[3:] {
+		if strings.Contains(s.Log(), "(primary request)") {
+			return
+		}
+	}
+	t.Error("no replica was asked to take over")
+}
+
+// TestReshardingLosesNoWrite moves slots under a cluster client that counts in keys of every shard.
+func TestReshardingLosesNoWrite(t *testing.T) {
+	const keys, slotsMoved = 2000, 100
+	_, addrs := createCluster(t)
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addrs[0]}, MaxRedirects: 100})
+	t.Cleanup(func() { c.Close() })
+	countAll := func() error {
+		_, err := c.Pipelined(t.Context(), func(p redis.Pipeliner) error {
+			for i := range keys {
+				p.Incr(t.Context(), fmt.Sprint("k", i))
+			}
+			return nil
+		})
+		return err
+	}
+	must(t, countAll())
+	source, target := testenv.Connect(t, addrs[0]), testenv.Connect(t, addrs[1])
+	before := target.Do("DBSIZE").(int64)
+
+	rounds, done := 1, make(chan error, 1)
+	moving, stop := context.WithCancel(t.Context())
+	defer stop()
+	go func() {
+		var err error
+		for ; err == nil && moving.Err() == nil; rounds++ {
+			err = countAll()
+		}
+		done <- err
+	}()
+	runCLI(t, "--cluster", "reshard", addrs[0], "--cluster-from", source.Do("CLUSTER", "MYID").(string),
+		"--cluster-to", target.Do("CLUSTER", "MYID").(string), "--cluster-slots", fmt.Sprint(slotsMoved), "--cluster-yes")
+	stop()
+	must(t, <-done)
+
+	if after := target.Do("DBSIZE").(int64); after <= before {
+		t.Errorf("the target had %d keys and has %d", before, after)
+	}
+	for i := range keys {
+		is(t, c.Get(t.Context(), fmt.Sprint("k", i)), fmt.Sprint(rounds))
+	}
+	host, port, _ := strings.Cut(addrs[5], ":")
+	if got := strings.TrimSpace(runCLI(t, "-c", "-h", host, "-p", port, "GET", "k0")); got != fmt.Sprint(rounds) {
+		t.Errorf("valkey-cli -c finds %q after %d rounds", got, rounds)
+	}
+}
