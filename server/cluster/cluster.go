@@ -204,7 +204,10 @@ func (n *Node) perform(actions []core.Action) {
 		}
 	}
 	if n.rules.Hurried() {
-		signal(n.hurry)
+		select {
+		case n.hurry <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -215,12 +218,5 @@ func (n *Node) dropKeys(slots *topology.Slots) {
 			n.Log.Notef("Deleting keys in dirty slot %d on node %s in shard %s", s, me.ID, me.ShardID)
 			n.Engine.DropSlot(s)
 		}
-	}
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

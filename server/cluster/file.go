@@ -44,8 +44,8 @@ func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File
 		}
 	}()
 	if err := vfs.Lock(f.lock); err != nil {
-		return nil, fmt.Errorf("the cluster config file is already used by a different Cluster node; give each node a "+
-			"cluster-config-file of its own: %w", err)
+		return nil, fmt.Errorf("the cluster config file is already used by a different Cluster node; give each node its "+
+			"own cluster-config-file: %w", err)
 	}
 	text, err := vfs.ReadFile(fsys, f.name, nodesFileBytesMax)
 	switch {

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -25,17 +24,15 @@ type link struct {
 	ctx    context.Context // until it is closed
 	cancel context.CancelFunc
 
-	mu          sync.Mutex
-	queue       net.Buffers
-	queuedBytes atomic.Int64 // also those being written
-	wake        chan struct{}
+	queue       chan net.Buffers // all packets that wait, as one element; filled only under the engine lock
+	queuedBytes atomic.Int64     // also those being written
 }
 
 // receivedBatchMax is how many messages that have come together take the engine lock together.
 const receivedBatchMax = 64
 
 func (n *Node) newLink(id core.LinkID) *link {
-	l := &link{id: id, wake: make(chan struct{}, 1)}
+	l := &link{id: id, queue: make(chan net.Buffers, 1)}
 	l.ctx, l.cancel = context.WithCancel(n.Context)
 	n.links[id] = l
 	return l
@@ -77,10 +74,12 @@ func (n *Node) send(s core.Send) {
 		return
 	}
 	l.queuedBytes.Add(int64(len(s.Packet)))
-	l.mu.Lock()
-	l.queue = append(l.queue, s.Packet)
-	l.mu.Unlock()
-	signal(l.wake)
+	var waiting net.Buffers
+	select {
+	case waiting = <-l.queue:
+	default:
+	}
+	l.queue <- append(waiting, s.Packet)
 }
 
 // serve runs a connection until either side ends it.
@@ -109,15 +108,11 @@ func (l *link) write(conn net.Conn) {
 		select {
 		case <-l.ctx.Done():
 			return
-		case <-l.wake:
-		}
-		l.mu.Lock()
-		packets := l.queue
-		l.queue = nil
-		l.mu.Unlock()
-		written, err := packets.WriteTo(conn)
-		if l.queuedBytes.Add(-written); err != nil {
-			return
+		case packets := <-l.queue:
+			written, err := packets.WriteTo(conn)
+			if l.queuedBytes.Add(-written); err != nil {
+				return
+			}
 		}
 	}
 }

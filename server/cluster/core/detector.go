@@ -136,7 +136,7 @@ func (d *detector) answered(m *member) {
 	case !m.votes():
 		n.note(Notice, "Clear FAIL state for node %s: it serves no slots and is reachable again.", m)
 	case n.now.Ms-m.failedMs > undoTimeouts*n.settings.NodeTimeoutMs:
-		n.note(Notice, "Clear FAIL state for node %s: is reachable again and nobody is serving its slots after some time.", m)
+		n.note(Notice, "Clear FAIL state for node %s: is reachable again and no replica has taken over its slots.", m)
 	default:
 		return
 	}

@@ -57,7 +57,8 @@ func TestDamageAtAnyByteIsRefused(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Parse(bytes.Replace(text, []byte("7402"), []byte("7412"), 1)); !strings.HasPrefix(err.Error(), "line 2:") {
+	edited := bytes.Replace(text, []byte("7402"), []byte("7412"), 1)
+	if _, err := Parse(edited); !strings.HasPrefix(err.Error(), "line 2:") {
 		t.Error(err)
 	}
 }

@@ -64,7 +64,7 @@ func subcommands() []subcommand {
 		{"disable-cluster-reconnection", 3, 3, impair(noReconnection), "DISABLE-CLUSTER-RECONNECTION <0|1>",
 			"Stop dialing other nodes."},
 		{"drop-cluster-packet-filter", 3, 3, impair(dropPackets), "DROP-CLUSTER-PACKET-FILTER <type>",
-			"Drop the packets of a type that come over the cluster bus; -1 is none, -2 all."},
+			"Drop the packets of a type that come over the cluster bus; -1 drops none, -2 all."},
 		{"error", 3, 3, replyError, "ERROR <text>", "Reply with an error."},
 		{"force-free-primary-async", 3, 3, ignored, "FORCE-FREE-PRIMARY-ASYNC <0|1>",
 			"Accepted for tests; the link to a primary is closed in one way only."},
