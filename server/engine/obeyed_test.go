@@ -201,7 +201,8 @@ func TestObeyedRunsEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		o, free := newObeyed(t, replay), newObeyed(t, replay)
 		for i := range refusals {
-			if r := &refusals[i]; r.name != "subscriptions" { // which a stream cannot make
+			// A stream cannot subscribe, and a cluster has other commands than the server that is compared with.
+			if r := &refusals[i]; r.name != "subscriptions" && r.gate != engine.GateCluster {
 				r.set(o, o.client)
 			}
 		}
