@@ -166,6 +166,7 @@ func (n *Node) now() core.Now {
 }
 
 var logLevels = [...]int{
+	core.Debug:   session.LogDebug,
 	core.Verbose: session.LogVerbose, core.Notice: session.LogNotice, core.Warning: session.LogWarning,
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 
 	"valkey/configs"
@@ -92,6 +93,9 @@ func (n *Node) keepFile() {
 			return
 		case save := <-n.file.next:
 			err := n.file.write(save)
+			if rename := new(os.LinkError); errors.As(err, &rename) {
+				n.Log.Warnf("Could not rename tmp cluster config file: %v", rename.Err)
+			}
 			n.locked(func() {
 				if err != nil && n.Config.ClusterConfigSaveBehavior == configs.ClusterSaveSync {
 					n.Log.Warnf("Fatal: can't update cluster config file: %v", err)

@@ -173,10 +173,9 @@ func readPacket(r *bufio.Reader) ([]byte, error) {
 
 func (n *Node) receive(batch []core.Received) {
 	for _, r := range batch {
-		switch dropped := n.faults.DropType == dropAll || n.faults.DropType == int(r.Message.Type); {
-		case !dropped:
-			n.step(r)
-		case n.faults.CloseOnDrop:
+		r.Dropped = n.faults.DropType == dropAll || n.faults.DropType == int(r.Message.Type)
+		n.step(r)
+		if r.Dropped && n.faults.CloseOnDrop {
 			n.Log.Warnf("Closing link for matching packet type %s", r.Message.Type)
 			n.step(core.Closed{Link: r.Link})
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"valkey/configs"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/topology"
 )
@@ -67,6 +68,7 @@ func (n *Node) readSettings() core.Settings {
 
 		AllowMigration: c.ClusterAllowReplicaMigration, RequireCoverage: c.ClusterRequireFullCoverage,
 		NoFailover: c.ClusterReplicaNoFailover, ReplicateByTLS: c.TlsReplication, TrustRefusals: c.ClusterDetectCrashes,
+		LogPings:     c.Loglevel == configs.LogDebug,
 		NoRandomPing: n.faults.NoRandomPing, NoReconnection: n.faults.NoReconnection,
 	}
 }

@@ -205,6 +205,9 @@ func (m *member) wireAddress() wire.Address {
 // greet sends a ping, pong or meet, with gossip.
 func (b *bus) greet(l *link, kind wire.Type) {
 	n, m := b.n, b.message(kind)
+	if n.settings.LogPings && l.member != nil {
+		n.note(Debug, "Sending %s packet to node %s on link %d", kind, l.member, l.id)
+	}
 	m.Hints |= wire.Extensible
 	m.Gossip = b.gossipFor(l.member)
 	if l.extensible || l.member != nil && l.member.is(wire.ReadsExtensions) {

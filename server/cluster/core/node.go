@@ -79,7 +79,7 @@ func (n *Node) Step(now Now, event Event) []Action {
 		n.bus.closed(e)
 	case Received:
 		n.bus.stats.received.count(e.Message.Type, e.Bytes)
-		if l := n.bus.links[e.Link]; l != nil {
+		if l := n.bus.links[e.Link]; l != nil && !e.Dropped {
 			n.receive(l, e.Message)
 		}
 	case Saved:

@@ -32,6 +32,7 @@ type Settings struct {
 	NoFailover      bool
 	ReplicateByTLS  bool
 	TrustRefusals   bool // refused connections count as evidence of a crash
+	LogPings        bool
 
 	NoRandomPing, NoReconnection bool // for tests
 }
@@ -79,6 +80,7 @@ type (
 		Link    LinkID
 		Message *wire.Message
 		Bytes   int
+		Dropped bool // by a test's filter: it is only counted
 	}
 	// Saved says that the Save with this number is durable.
 	Saved struct{ Serial uint64 }
@@ -170,7 +172,8 @@ type Level int
 
 // The levels of a Note.
 const (
-	Verbose Level = iota
+	Debug Level = iota
+	Verbose
 	Notice
 	Warning
 )
