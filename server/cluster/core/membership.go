@@ -197,14 +197,14 @@ func (s *membership) move(m *member, at wire.Address) {
 	s.n.note(Notice, "Address updated for node %s, now %s", m, m.address())
 }
 
-// readGossip takes what a sender says about others. Of a stranger's meet, nil, it takes no reports and no new nodes.
+// readGossip takes what a sender says about others. Of a stranger's meet, nil, it takes no reports.
 func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
 	n := s.n
 	for _, g := range gossip {
 		m := n.index[g.ID]
 		down := g.Flags.Has(wire.Suspected | wire.Failed)
 		if m == nil {
-			if _, banned := s.bans[g.ID]; sender != nil && !banned && !g.Flags.Has(wire.NoAddress) {
+			if _, banned := s.bans[g.ID]; !banned && !g.Flags.Has(wire.NoAddress) {
 				s.enroll(g.ID, g.Flags&(wire.Primary|wire.Replica|wire.NoFailover|wire.HadReplicas), g.Address)
 			}
 			continue

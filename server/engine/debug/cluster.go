@@ -1,6 +1,10 @@
 package debug
 
-import "valkey/server/engine"
+import (
+	"strings"
+
+	"valkey/server/engine"
+)
 
 // impair makes a subcommand that sets one of the bus's faults to a number. Without a bus there is nothing to impair.
 func impair(set func(f *engine.ClusterFaults, n int64)) func(*engine.Call) error {
@@ -33,7 +37,7 @@ func killLinks(c *engine.Call) error {
 		return errLinkDirection(c.Argv[3])
 	case c.Is(4, "all"):
 		id = ""
-	case c.Cluster.Report().View().Node(id) == nil:
+	case !strings.Contains("\n"+c.Cluster.Report().Describe("", false), "\n"+id+" "): // also one that is being met
 		return errLinkNode(c.Argv[4])
 	}
 	c.Cluster.KillLinks(id, to, from)
