@@ -13,7 +13,7 @@ var seeds = flag.Uint64("seeds", 12, "how many seeds TestRandomFaults tries")
 func TestRandomFaults(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := newWorld(t, seed, 3, 3+int(seed%4))
+			w := newWorld(t, seed, 3+int(seed%4))
 			w.loss = 0.02
 			for range 25 {
 				switch m, kind := w.machines[w.rand.IntN(len(w.machines))], w.rand.IntN(6); {
@@ -54,7 +54,7 @@ func (w *world) awaitOwner(limitMs int64, m *machine) {
 }
 
 func TestACrashIsFailedOverBeforeTheTimeout(t *testing.T) {
-	w := newWorld(t, 1, 3, 3)
+	w := newWorld(t, 1, 3)
 	w.machines[0].crash()
 	w.awaitOwner(600, w.machines[3])
 	w.machines[0].start()
@@ -62,7 +62,7 @@ func TestACrashIsFailedOverBeforeTheTimeout(t *testing.T) {
 }
 
 func TestAPartitionIsFailedOverAfterTheTimeout(t *testing.T) {
-	w := newWorld(t, 1, 3, 3)
+	w := newWorld(t, 1, 3)
 	old := w.machines[0]
 	old.cut = true
 	if w.run(timeoutMs - 100); w.machines[3].primary != old {
@@ -73,7 +73,7 @@ func TestAPartitionIsFailedOverAfterTheTimeout(t *testing.T) {
 }
 
 func TestAPrimaryWithoutReplicasMayRestart(t *testing.T) {
-	w := newWorld(t, 1, 3, 0)
+	w := newWorld(t, 1, 0)
 	w.machines[0].crash()
 	if w.run(timeoutMs / 2); !w.settled() {
 		w.fail("failed although nobody can take over")
@@ -81,7 +81,7 @@ func TestAPrimaryWithoutReplicasMayRestart(t *testing.T) {
 }
 
 func TestAMinorityElectsNobody(t *testing.T) {
-	w := newWorld(t, 1, 3, 3)
+	w := newWorld(t, 1, 3)
 	w.machines[0].crash()
 	w.machines[1].crash()
 	w.machines[3].order(topology.Order{Verb: topology.ForceFailover})
@@ -91,7 +91,7 @@ func TestAMinorityElectsNobody(t *testing.T) {
 }
 
 func TestAManualFailoverWaitsForTheStream(t *testing.T) {
-	w := newWorld(t, 1, 3, 3)
+	w := newWorld(t, 1, 3)
 	old, heir := w.machines[0], w.machines[3]
 	heir.syncless = true
 	w.run(500)
@@ -108,7 +108,7 @@ func TestAManualFailoverWaitsForTheStream(t *testing.T) {
 }
 
 func TestAnEmptyReplicaLeavesTheElectionToOneWithData(t *testing.T) {
-	w := newWorld(t, 1, 3, 4)
+	w := newWorld(t, 1, 4)
 	full, empty := w.machines[3], w.machines[6]
 	empty.syncless, empty.offset = true, 0
 	w.run(timeoutMs)
@@ -122,7 +122,7 @@ func TestAnEmptyReplicaLeavesTheElectionToOneWithData(t *testing.T) {
 }
 
 func TestASpareReplicaMigratesToAnOrphan(t *testing.T) {
-	w := newWorld(t, 1, 3, 4)
+	w := newWorld(t, 1, 4)
 	w.machines[4].crash()
 	w.run(8 * timeoutMs)
 	if moved := w.machines[1]; (w.machines[3].primary == moved) == (w.machines[6].primary == moved) {
@@ -131,7 +131,7 @@ func TestASpareReplicaMigratesToAnOrphan(t *testing.T) {
 }
 
 func TestForgettingSpreadsAndLasts(t *testing.T) {
-	w := newWorld(t, 1, 3, 3)
+	w := newWorld(t, 1, 3)
 	gone := w.machines[5]
 	gone.crash()
 	w.machines[0].order(topology.Order{Verb: topology.Forget, ID: gone.id()})
@@ -141,7 +141,7 @@ func TestForgettingSpreadsAndLasts(t *testing.T) {
 }
 
 func TestASlotMoves(t *testing.T) {
-	w := newWorld(t, 1, 3, 3)
+	w := newWorld(t, 1, 3)
 	source, target := w.machines[0], w.machines[1]
 	target.order(topology.Order{Verb: topology.SlotImporting, ID: source.id()})
 	source.order(topology.Order{Verb: topology.SlotMigrating, ID: target.id()})

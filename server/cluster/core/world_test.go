@@ -16,7 +16,10 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-const timeoutMs = 2000
+const (
+	timeoutMs = 2000
+	primaries = 3
+)
 
 // world is a cluster in virtual time: machines with a disk, connections that deliver in order or break, and a model of
 // replication. It checks every packet that is sent against the disks and the packets before it.
@@ -311,7 +314,7 @@ func (w *world) check(from *machine, packet []byte) {
 func (m *machine) id() string { return m.view.Myself.ID }
 
 // newWorld forms a cluster. Its first machines are the primaries; machine i replicates i modulo their number.
-func newWorld(t *testing.T, seed uint64, primaries, replicas int) *world {
+func newWorld(t *testing.T, seed uint64, replicas int) *world {
 	t.Helper()
 	w := &world{
 		t: t, rand: rand.New(rand.NewPCG(seed, 0)), ms: 1e12, votes: map[string]bool{}, claims: map[string]string{},
