@@ -151,6 +151,8 @@
 //	beside-stock      late-writes: stock sentinels may be about to promote that server, so ours leave it to them
 //	forgotten         late-writes: the server shows another history, and it or a replica of it is unknown to the
 //	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
+//	no-spare          writes-resume: the faults have left a strict fleet only min-sync-replicas direct replicas, as
+//	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //
 // # Situations

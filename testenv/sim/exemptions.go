@@ -29,12 +29,13 @@ const (
 	besideStock    exemption = "beside-stock"
 	forgotten      exemption = "forgotten"
 	rescued        exemption = "rescued"
+	noSpare        exemption = "no-spare"
 )
 
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	reusedAddress, splitAtBoot, splitByStock, untrustedVotes,
+	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, noSpare,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

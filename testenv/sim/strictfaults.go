@@ -81,6 +81,19 @@ func (f *Fleet) writesFlow(after string, within time.Duration) *server {
 	return f.Servers[max(0, slices.IndexFunc(f.Servers, serves))]
 }
 
+// hasSpareServer reports whether some primary has more direct replicas than min-sync-replicas.
+func (f *Fleet) hasSpareServer() bool {
+	replicas := map[string]int{} // by the address of their primary
+	for _, s := range f.Servers {
+		if s.up && s.primary != "" && s.minSync > 0 {
+			if replicas[s.primary]++; replicas[s.primary] > s.minSync {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // lastFault has one of the faults that need no operator happen to a strict fleet at peace.
 func (f *Fleet) lastFault() {
 	const calm, regroup = 12 * time.Second, 30 * time.Second // calm is enough for every server to join the set
@@ -89,6 +102,10 @@ func (f *Fleet) lastFault() {
 	f.Until(regroup, func() bool { return !f.anyNode((*node).tilted) })
 	primary, doubted := f.writesFlow("the calm", syncset.Lease), f.check.promises.doubtedAt
 	kill := func(s *server, within time.Duration) {
+		if !f.hasSpareServer() {
+			f.check.failUnless(writesResume, noSpare, "too few servers would be left without %s", s.addr())
+			return
+		}
 		f.Logf("%s is gone for ever", s.addr())
 		s.kill()
 		f.writesFlow("the end of "+s.addr(), within)
