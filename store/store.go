@@ -132,9 +132,17 @@ func (s *Store) Databases() int { return len(s.dbs) }
 
 // DB returns database i, making it when it is used for the first time.
 func (s *Store) DB(i int) *DB {
-	if s.dbs[i] == nil {
-		s.dbs[i] = s.newDB(i)
+	if db := s.dbs[i]; db != nil {
+		return db
 	}
+	return s.openDB(i)
+}
+
+// openDB stays out of line so that DB, which every command calls several times, is inlined.
+//
+//go:noinline
+func (s *Store) openDB(i int) *DB {
+	s.dbs[i] = s.newDB(i)
 	return s.dbs[i]
 }
 
