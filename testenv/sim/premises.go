@@ -68,6 +68,9 @@ func (f *Fleet) hasMajority(n *node) bool {
 		if o == nil || !o.Alive() || !f.fit(o) || !o.holdsVote(n.group(), m.Raft) {
 			continue
 		}
+		if removedWhileForming := len(o.left) > 0 && !o.status().Formed; removedWhileForming {
+			continue
+		}
 		if !slices.ContainsFunc(near, func(x *node) bool { return !f.Net.both(x.addr(), o.addr()) }) {
 			near = append(near, o)
 			present++

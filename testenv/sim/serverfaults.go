@@ -152,6 +152,7 @@ func (f *Fleet) hangReplica(t target) {
 	var wait func()
 	wait = func() {
 		switch now := f.primaryOf(t); {
+		case f.Shape.MinSync > 0 && !f.check.promises.storm: // the last fault of a strict fleet comes alone
 		case now == p:
 			f.After(moment, wait)
 		case now != t.s:
