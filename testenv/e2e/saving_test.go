@@ -200,7 +200,7 @@ func TestServesWhileLoading(t *testing.T) {
 	testenv.Eventually(t, deadline, "the data", func() bool { return c.Do("GET", "k") == "v" })
 }
 
-// TestRefusedDataFile: what cannot be loaded is not served, and the last that the log says is that.
+// TestRefusedDataFile: what cannot be loaded is not served, and the log ends with the cause.
 func TestRefusedDataFile(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "dump.rdb"), []byte("VALKEY987 of the future"), 0o600); err != nil {
@@ -214,8 +214,11 @@ func TestRefusedDataFile(t *testing.T) {
 	}
 	text, err := os.ReadFile(log)
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	if last := lines[len(lines)-1]; err != nil || !strings.Contains(last, "Fatal error loading the DB") {
+	if last := lines[len(lines)-1]; err != nil || !strings.Contains(last, "cannot load the data: RDB version 987") {
 		t.Errorf("%v, the log ends with %q", err, last)
+	}
+	if !strings.Contains(string(text), "Fatal error loading the DB") {
+		t.Errorf("the log lacks Valkey's line:\n%s", text)
 	}
 }
 
