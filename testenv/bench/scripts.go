@@ -64,7 +64,7 @@ return {1, used, span, log}`
 
 // library has the function of the FCALL row.
 const library = `#!lua name=bench
-server.register_function('read', function(keys) redis.call('GET', keys[1]) return 1 end)`
+redis.register_function('read', function(keys) redis.call('GET', keys[1]) return 1 end)`
 
 // measureScripts takes what scripts and functions cost.
 func measureScripts(o options, s *side, srv *testenv.Server) error {
