@@ -162,7 +162,7 @@ const sizeRule = "A size is a whole number of bytes, or has k, kb, m, mb, g or g
 
 var sizeAsWritten = regexp.MustCompile(`^(?i)(\d+)\s*([kmg])(i?b?|ib|bytes?)$`)
 
-// numberHint explains a value that should be a number and is none.
+// numberHint explains why a value is not a valid number.
 func numberHint(k lineKind, args []string) string {
 	value := strings.Join(args, " ")
 	if _, ok := parseInt(value); ok {
