@@ -14,30 +14,38 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// checkQuorum answers CKQUORUM: OK only if this sentinel could have a failover agreed to now.
+// checkQuorum answers CKQUORUM.
 func checkQuorum(c *call) error {
-	u, ok := c.s.monitor.Usable(string(c.Argv[2]))
-	if !ok {
-		return errNoSuchPrimary
+	text, err := c.s.quorumReply(string(c.Argv[2]))
+	if err == nil {
+		c.Reply.Simple(text)
 	}
-	others := c.s.group.OtherVersions()
+	return err
+}
+
+// quorumReply is CKQUORUM's: an error unless this sentinel could have a failover agreed to now.
+func (s *Sentinel) quorumReply(name string) (string, error) {
+	u, ok := s.monitor.Usable(name)
+	if !ok {
+		return "", errNoSuchPrimary
+	}
+	others := s.group.OtherVersions()
 	versions := warning.List(others, ". ", sayVersion)
 	refused := func(v quorum.PeerVersion) bool { return v.Refused != nil }
-	if !c.s.standing.InContact && slices.ContainsFunc(others, refused) {
+	if !s.standing.InContact && slices.ContainsFunc(others, refused) {
 		u.Why, versions = versions, "" // the network is not to blame, and a new group would not help
 	}
 	notes := clause("Not counted: ", u.Uncounted) + clause("Warning: ", u.Warnings) + clause("", versions)
 	if !u.Quorum || !u.Majority || !u.Group {
-		return explained(errTooFew(u), u.Why) + resp.Error(notes)
+		return "", explained(errTooFew(u), u.Why) + resp.Error(notes)
 	}
 	text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable) +
 		clause("A failover would wait some seconds: ", u.Why) + notes
-	st := c.s.group.Status()
+	st := s.group.Status()
 	if bears := (st.Voters - 1) / 2; bears < (u.Usable-1)/2 {
 		text += clause("", warning.FewVotes.With(strconv.Itoa(st.Voters), strconv.Itoa(bears)).String())
 	}
-	c.Reply.Simple(text + sayVotes(st))
-	return nil
+	return text + sayVotes(st), nil
 }
 
 var failoverSub = func() sentinelCommand {

@@ -143,24 +143,30 @@ func myID(c *call) error {
 	return nil
 }
 
-// history answers HISTORY: what was decided, and what this sentinel has told about the primary, oldest first.
-func history(c *call) error {
-	name := string(c.Argv[2])
-	remarks, watched := c.s.monitor.Remarks(name)
-	if c.s.ledger.Primary(name) == nil && !watched {
-		return errNoSuchPrimary
+// decisions are what was decided, and what this sentinel has logged about a primary, oldest first.
+func (s *Sentinel) decisions(name string) (list []ledger.Decision, known bool) {
+	remarks, watched := s.monitor.Remarks(name)
+	if s.ledger.Primary(name) == nil && !watched {
+		return nil, false
 	}
-	list := slices.Concat(c.s.ledger.History(name), c.s.refounds)
+	list = slices.Concat(s.ledger.History(name), s.refounds)
 	for _, r := range remarks {
-		d := ledger.Decision{
-			At: c.s.began.Add(r.At), By: c.s.config.Sentinel.MyID, What: "remark", Detail: r.Text,
-		}
+		d := ledger.Decision{At: s.began.Add(r.At), By: s.config.Sentinel.MyID, What: "remark", Detail: r.Text}
 		if r.Times > 1 {
 			d.Detail += fmt.Sprintf(" (%d times)", r.Times)
 		}
 		list = append(list, d)
 	}
 	slices.SortStableFunc(list, func(a, b ledger.Decision) int { return a.At.Compare(b.At) })
+	return list, true
+}
+
+// history answers HISTORY.
+func history(c *call) error {
+	list, known := c.s.decisions(string(c.Argv[2]))
+	if !known {
+		return errNoSuchPrimary
+	}
 	w := c.Reply
 	w.Array(len(list))
 	for _, d := range list {
