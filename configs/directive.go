@@ -28,19 +28,21 @@ type Directive struct {
 	Name    string
 	Alias   string // an older name, equal in every use
 	Flags   Flag
-	Doc     string // one line or two for the sample file
-	Inert   string // why it has no effect here although it is accepted and kept; empty if it has one
-	Pending string // the feature without which it has no effect yet; empty if it has one
-	Topic   string // the heading it stands under
+	Doc     string  // one line or two for the sample file
+	Inert   string  // why it has no effect here although it is accepted and kept; empty if it has one
+	Pending string  // the feature without which it has no effect yet; empty if it has one
+	Topic   string  // the heading it stands under
+	Module  *Module // that it exists with; nil for the core
 
 	kind  kind
-	index int // of its field in Server
+	index []int // of its field in Server, which may be a field of an embedded struct
 }
 
 // topic is a heading and the rows under it. A pending feature of the topic is that of every row.
 type topic struct {
 	title   string
 	pending string
+	module  *Module // of every row
 	rows    []Directive
 }
 
@@ -57,7 +59,7 @@ var loadTable = sync.OnceValue(func() *table {
 	for _, topic := range topics() {
 		for i := range topic.rows {
 			d := &topic.rows[i]
-			d.Topic = topic.title
+			d.Topic, d.Module = topic.title, topic.module
 			if d.Inert == "" && d.Pending == "" {
 				d.Pending = topic.pending
 			}
@@ -65,7 +67,7 @@ var loadTable = sync.OnceValue(func() *table {
 			if !ok {
 				panic(fmt.Sprintf("BUG: configs: no field %s for %s", fieldName(d.Name), d.Name))
 			}
-			d.index = field.Index[0]
+			d.index = field.Index
 			t.add(d.Name, d)
 			if d.Alias != "" {
 				t.add(d.Alias, d)
@@ -86,7 +88,7 @@ func (t *table) add(name string, d *Directive) {
 // fieldName is the name of a directive's field in Server.
 func fieldName(name string) string {
 	var b strings.Builder
-	for word := range strings.SplitSeq(name, "-") {
+	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '-' || r == '.' }) {
 		b.WriteString(strings.ToUpper(word[:1]) + word[1:])
 	}
 	return b.String()
@@ -116,7 +118,7 @@ func (d *Directive) Default() string {
 
 // field gives a pointer to the directive's field.
 func (d *Directive) field(s *Server) any {
-	return reflect.ValueOf(s).Elem().Field(d.index).Addr().Interface()
+	return reflect.ValueOf(s).Elem().FieldByIndex(d.index).Addr().Interface()
 }
 
 func (d *Directive) set(s *Server, args []string) error { return d.kind.set(d.field(s), args) }

@@ -3,6 +3,7 @@ package configs
 import (
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -44,23 +45,24 @@ func TestDefaults(t *testing.T) {
 	}
 	own := 0
 	for _, d := range Directives() {
-		if d.Has(Own) {
+		if d.Has(Own) || d.Module != nil {
 			own++
 		}
 	}
 	if names := len(loadTable().byName); names != len(want)+len(hidden)+own {
-		t.Errorf("the table has %d names, the recordings %d, and %d are our own", names, len(want)+len(hidden), own)
+		t.Errorf("the table has %d names, the recordings %d, and %d are our own or of modules",
+			names, len(want)+len(hidden), own)
 	}
 }
 
 func TestTableAndStruct(t *testing.T) {
 	fields := reflect.TypeFor[Server]()
-	used := map[int]string{}
+	used := map[string]string{}
 	for _, d := range Directives() {
-		if other, taken := used[d.index]; taken {
+		if other, taken := used[d.Field()]; taken {
 			t.Errorf("%s and %s share a field", d.Name, other)
 		}
-		used[d.index] = d.Name
+		used[d.Field()] = d.Name
 		if d.Topic == "" || !strings.HasSuffix(d.Doc, ".") || strings.TrimSpace(d.Doc) != d.Doc {
 			t.Errorf("%s: no topic, or its doc is no sentence: %q", d.Name, d.Doc)
 		}
@@ -71,10 +73,9 @@ func TestTableAndStruct(t *testing.T) {
 			t.Errorf("%s is not lower case", d.Name)
 		}
 	}
-	for i := range fields.NumField() {
-		name := fields.Field(i).Name
-		if used[i] == "" && name != "RenameCommand" && name != "User" {
-			t.Errorf("no directive sets Server.%s", name)
+	for _, f := range reflect.VisibleFields(fields) {
+		if used[f.Name] == "" && !f.Anonymous && !slices.Contains([]string{"RenameCommand", "User", "Loadmodule"}, f.Name) {
+			t.Errorf("no directive sets Server.%s", f.Name)
 		}
 	}
 }

@@ -84,6 +84,8 @@ type loader struct {
 	files     int                   // read so far
 	refused   *LoadError            // the first line that was refused
 
+	moduleLines []moduleLine
+
 	sentinel *Sentinel // nil in a data server
 	queued   []sentinelLine
 
@@ -220,7 +222,7 @@ func (l *loader) directive(place Place, name string, args []string) error {
 		l.server.User = append(l.server.User, UserLine{args, place})
 		return nil
 	case name == "loadmodule" && len(args) >= 1:
-		return l.loadModule(place, args[0])
+		return l.loadModule(place, args[0], args[1:])
 	case isRedisOnly(name) && len(args) >= 1:
 		l.warn(place, "%s exists only in Redis and is skipped", name)
 		return nil
@@ -255,6 +257,9 @@ func (l *loader) set(place Place, d *Directive, args []string) error {
 	if err := d.set(l.server, args); err != nil {
 		return err
 	}
+	if d.Module != nil {
+		l.moduleLines = append(l.moduleLines, moduleLine{d.Module, place})
+	}
 	if d.Name == "dir" {
 		return l.checkDir()
 	}
@@ -278,6 +283,9 @@ func (l *loader) checkDir() error {
 
 // finish checks what no single line can be blamed for.
 func (l *loader) finish() error {
+	if err := l.checkModuleLines(); err != nil {
+		return err
+	}
 	if l.server.Logfile != "" {
 		name := joinPath(l.server.Dir, l.server.Logfile)
 		f, err := l.fs.OpenAppend(name, 0o644)

@@ -1,7 +1,6 @@
 package configs
 
 import (
-	"path"
 	"slices"
 	"strings"
 )
@@ -27,24 +26,12 @@ func isRedisOnly(name string) bool {
 	return slices.Contains(redisOnly, name) || strings.HasPrefix(name, "search-")
 }
 
-// bundledModules maps the modules that Redis 8's packages load by default to the commands that they add.
-var bundledModules = map[string]string{
-	"redisbloom.so":      "BF.*, CF.*, CMS.*, TDIGEST.* and TOPK.*",
-	"redisearch.so":      "FT.*",
+// redisModuleCommands maps modules that Redis 8's packages load by default to the commands that this server lacks. Most
+// installations load them and never use them; a dump with keys of their types is still refused.
+var redisModuleCommands = map[string]string{
+	"redisbloom.so":      "BF.SCANDUMP, BF.LOADCHUNK, CF.*, CMS.*, TDIGEST.* and TOPK.*",
+	"redisearch.so":      "FT.* beyond those of valkey-search",
 	"redistimeseries.so": "TS.*",
-	"rejson.so":          "JSON.*",
-}
-
-// loadModule skips a bundled module, which most installations load and never use; a dump with keys of its types is
-// still refused. Any other module was chosen on purpose and may guard access, so the server does not start without it.
-func (l *loader) loadModule(place Place, file string) error {
-	commands, bundled := bundledModules[path.Base(file)]
-	if !bundled {
-		return refusal("Modules are not supported. Remove this line if your clients and data do not need the module.")
-	}
-	l.warn(place, "modules are not supported, so %s is skipped: the commands %s are not available",
-		path.Base(file), commands)
-	return nil
 }
 
 // redisValues maps values that only Redis has to the nearest one here, by directive.

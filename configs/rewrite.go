@@ -52,7 +52,11 @@ func (c *Config) rewrite(fsys vfs.FS, path string, all bool) error {
 // rewritten gives the text of a file brought up to date, with a line for everything if all is set.
 func (c *Config) rewritten(old string, all bool) string {
 	r := readLines(old, c.Sentinel != nil)
+	c.rewriteModules(r)
 	for _, d := range Directives() {
+		if !c.has(d) {
+			continue
+		}
 		if c.Sentinel != nil && d.Name == "save" {
 			r.blank(d.Name) // there is nothing to save
 			continue

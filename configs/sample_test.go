@@ -18,6 +18,7 @@ const sampleHead = `# The configuration of valkey-server, with every directive a
 # 1kb (1024 bytes), 1m, 1mb, 1g or 1gb. A comment takes a whole line and begins with "#".
 #
 # include /etc/valkey/other.conf     reads another file here; with * ? [ ], all matching files in order
+# loadmodule json                    switches a built-in module on: json, bf or search
 # rename-command FLUSHALL ""         removes a command, or renames it
 # user alice on >secret ~app:* +@all defines a user
 `
@@ -59,7 +60,7 @@ func sample() string {
 
 // mute comments out what must not be set where it does not have to be.
 func mute(d *Directive) string {
-	if d.Name == "dir" || d.Has(Own) {
+	if d.Name == "dir" || d.Has(Own) || d.Module != nil {
 		return "# "
 	}
 	return ""

@@ -267,6 +267,7 @@ type Server struct {
 
 	// Known to files and arguments alone: CONFIG GET and SET do not see these.
 	RenameCommand []Rename
+	Loadmodule    []LoadedModule
 	User          []UserLine
 }
 

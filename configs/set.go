@@ -42,7 +42,7 @@ func (e *SetError) Error() string {
 // Set changes several directives, all or none: everything is read and checked before anything changes, and when a
 // function of OnChange fails the old values come back. The error is ErrLoading or a *SetError.
 func (c *Config) Set(settings []Setting, at Situation) error {
-	rows, err := settable(settings, at)
+	rows, err := c.settable(settings, at)
 	if err != nil {
 		return err
 	}
@@ -71,11 +71,11 @@ func (c *Config) Set(settings []Setting, at Situation) error {
 }
 
 // settable finds the rows and refuses what cannot be set now, whatever the value.
-func settable(settings []Setting, at Situation) ([]*Directive, error) {
+func (c *Config) settable(settings []Setting, at Situation) ([]*Directive, error) {
 	rows := make([]*Directive, len(settings))
 	for i, s := range settings {
 		d, ok := Lookup(s.Name)
-		if !ok {
+		if !ok || !c.has(d) {
 			return nil, &SetError{Name: s.Name, Unknown: true}
 		}
 		rows[i] = d
@@ -137,13 +137,14 @@ func (c *Config) Get(patterns ...string) []Setting {
 			if _, done := found[name]; done {
 				continue
 			}
-			if d, ok := t.byName[name]; ok {
+			if d, ok := t.byName[name]; ok && c.has(d) {
 				found[name] = Setting{pattern, d.get(&c.Server)}
 			}
 			continue
 		}
 		for name, d := range t.byName {
-			if _, done := found[name]; !done && d.Flags&(Hidden|Own) == 0 && glob.MatchFold([]byte(pattern), []byte(name)) {
+			listed := d.Flags&(Hidden|Own) == 0 && c.has(d)
+			if _, done := found[name]; !done && listed && glob.MatchFold([]byte(pattern), []byte(name)) {
 				found[name] = Setting{name, d.get(&c.Server)}
 			}
 		}

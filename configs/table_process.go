@@ -119,8 +119,7 @@ func securityTopic() topic {
 			kind: enum[ProtectedAction]{protectedActionNames, ProtectedNo},
 			Doc:  "Which clients may use DEBUG."},
 		{Name: "enable-module-command", Flags: Immutable,
-			kind:  enum[ProtectedAction]{protectedActionNames, ProtectedNo},
-			Doc:   "Which clients may use MODULE.",
-			Inert: "modules are not supported"},
+			kind: enum[ProtectedAction]{protectedActionNames, ProtectedNo},
+			Doc:  "Which clients may use MODULE."},
 	}}
 }

@@ -29,7 +29,6 @@ import (
 	"valkey/server/replica"
 	"valkey/server/strict"
 	"valkey/store"
-	"valkey/store/kinds"
 	"valkey/store/rdb"
 )
 
@@ -93,27 +92,8 @@ func New(o Options) (*Server, error) {
 	if s.log, err = shell.OpenLog(&c.Server, 'M'); err != nil {
 		return nil, err
 	}
-	table, err := newTable(c.RenameCommand)
-	if err != nil {
-		return nil, err
-	}
-	if s.store, err = store.New(store.Options{
-		Databases: databases(c), Slots: c.ClusterEnabled, HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
-		Kinds: kinds.All(), Allowance: shell.DataAllowance,
-	}); err != nil {
-		return nil, err
-	}
 	s.facts = shell.Identify(c, mode(c), o.Version, o.Build)
-	s.engine = engine.New(engine.Options{
-		Config: c, Store: s.store, Commands: table, Host: host{s}, Seed: randomSeed(),
-		Hosts: engine.Hosts{
-			Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
-			Debug: debugging{s, &s.storage},
-		},
-		StringMax: int(shell.Usage().MachineBytes),
-	})
-	s.engine.Begin(time.Now())
-	if err := shell.ConfigureUsers(&s.engine.Front); err != nil {
+	if err := s.openEngine(); err != nil {
 		return nil, err
 	}
 	s.history = s.engine.History
@@ -159,9 +139,38 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
+// openEngine makes the store and the engine, with the modules that are on and the users.
+func (s *Server) openEngine() error {
+	c := s.config
+	modules, err := families.Loaded(&c.Server)
+	if err != nil {
+		return err
+	}
+	table, err := newTable(modules, c.RenameCommand)
+	if err != nil {
+		return err
+	}
+	if s.store, err = store.New(store.Options{
+		Databases: databases(c), Slots: c.ClusterEnabled, HashSeed: hashSeed(c.HashSeed), RandomSeed: randomSeed(),
+		Kinds: modules.Kinds(), Allowance: shell.DataAllowance,
+	}); err != nil {
+		return err
+	}
+	s.engine = engine.New(engine.Options{
+		Config: c, Store: s.store, Commands: table, Modules: modules, Host: host{s}, Seed: randomSeed(),
+		Hosts: engine.Hosts{
+			Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
+			Debug: debugging{s, &s.storage},
+		},
+		StringMax: int(shell.Usage().MachineBytes),
+	})
+	s.engine.Begin(time.Now())
+	return shell.ConfigureUsers(&s.engine.Front)
+}
+
 // newTable joins the families, with rename-command applied.
-func newTable(renames []configs.Rename) (*engine.Table, error) {
-	table := command.NewTable(families.All()...)
+func newTable(modules families.Modules, renames []configs.Rename) (*engine.Table, error) {
+	table := command.NewTable(modules.Commands()...)
 	for _, r := range renames {
 		if err := table.Rename(r.From, r.To); err != nil {
 			return nil, r.Place.Refuse("rename-command: " + err.Error())

@@ -23,10 +23,11 @@ func (t Type) String() string {
 	return "unknown"
 }
 
-const typeEnd = 7
+const typeEnd = 9
 
 var typeNames = [typeEnd]string{
 	String: "string", List: "list", Set: "set", ZSet: "zset", Hash: "hash", Stream: "stream",
+	JSON: "ReJSON-RL", Bloom: "bloomfltr",
 }
 
 // Types yields all types.

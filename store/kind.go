@@ -38,7 +38,8 @@ type Kind interface {
 	Add(ed *Edit, e Element) error
 	// Digest mixes the value into a digest, as Valkey's DEBUG DIGEST does for the type.
 	Digest(v Value, d *Digest)
-	// Commands gives commands that add some elements to a key, in the form that the append-only file has.
+	// Commands gives commands that add some elements to a key, in the form that the append-only file has. The kind
+	// of a module is given all elements of a value in one batch.
 	Commands(key []byte, batch []Element, emit func(argv ...[]byte))
 	// Compact moves what the body refers to into fuller memory where that pays (mem.Arena.Move): from a place on, about n
 	// elements and what belongs to them. It returns the place that continues; 0 is the beginning and the end. No cut runs.
@@ -91,6 +92,8 @@ type Env struct {
 	// back what has become of it.
 	Scratch []byte
 
+	tallies [kindsMax]Tally
+
 	uncut traitsTable // of values that no cut goes through
 }
 
@@ -138,6 +141,8 @@ type Form struct {
 	Code byte
 	// Redis says that Code has this meaning in the versions that Redis alone writes, and only there.
 	Redis bool
+	// Module tells the forms apart whose Code is ModuleCode.
+	Module ModuleID
 	// Write writes a value; nil where the form is only read.
 	Write func(w PartWriter, v Value)
 	// Read reads a value, element by element, whose slices are good for as long as somebody holds them.
@@ -175,6 +180,7 @@ type Kinds struct {
 	timedType Type
 	byForm    [1 << 8]formOf
 	byRedis   [1 << 8]formOf
+	modules   []formOf
 }
 
 // formOf is a form with its kind.
@@ -195,6 +201,10 @@ func NewKinds(list []Kind) (k Kinds, err error) {
 			k.timed, k.timedType = timed, t
 		}
 		for _, f := range kind.Forms() {
+			if f.Code == ModuleCode {
+				k.modules = append(k.modules, formOf{kind, f})
+				continue
+			}
 			slot := k.slot(f.Code, f.Redis)
 			if slot.kind != nil {
 				return k, fmt.Errorf("store: two kinds read values that begin with %d", f.Code)
@@ -216,6 +226,16 @@ func (k *Kinds) slot(code byte, redis bool) *formOf {
 func (k *Kinds) ByForm(code byte, redis bool) (Kind, Form, bool) {
 	f := k.slot(code, redis)
 	return f.kind, f.form, f.kind != nil
+}
+
+// ByModule finds the kind, and its form, of a module's value.
+func (k *Kinds) ByModule(id ModuleID) (Kind, Form, bool) {
+	for _, f := range k.modules {
+		if f.form.Module == id {
+			return f.kind, f.form, true
+		}
+	}
+	return nil, Form{}, false
 }
 
 // Of returns the kind of a type.
@@ -256,7 +276,7 @@ func (e Entry) Elements() int {
 
 // Digest mixes the type and the value of an entry into a digest.
 func (e Entry) Digest(d *Digest) {
-	d.MixNumber(uint32(e.Type()))
+	d.MixNumber(uint32(e.Type().Class()))
 	if e.Type() != String {
 		e.Kind().Digest(e.Value(), d)
 		return

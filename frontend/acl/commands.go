@@ -2,6 +2,7 @@ package acl
 
 import (
 	"iter"
+	"strings"
 
 	"valkey/frontend/command"
 )
@@ -9,8 +10,9 @@ import (
 // Commands are what rules speak of: all commands of a server by their declared names, whatever rename-command has made
 // of them. The zero value knows none.
 type Commands struct {
-	byName map[string]*command.Decl
-	words  int // of a bit set over their IDs
+	byName     map[string]*command.Decl
+	categories command.Category // of all of them
+	words      int              // of a bit set over their IDs
 }
 
 // NewCommands makes it of a table's declarations (command.Table.All).
@@ -18,7 +20,8 @@ func NewCommands(all iter.Seq[*command.Decl]) *Commands {
 	c := &Commands{byName: make(map[string]*command.Decl)}
 	top := -1
 	for d := range all {
-		c.byName[d.FullName] = d
+		c.byName[strings.ToLower(d.FullName)] = d
+		c.categories |= d.Categories
 		top = max(top, d.ID)
 	}
 	c.words = top/bitsPerWord + 1

@@ -23,7 +23,7 @@ func (c *Commands) withoutRedisRules(rule string) (rest string, warnings []strin
 		if !c.isRedisRule(word) {
 			return false
 		}
-		warnings = append(warnings, "the rule "+word+" is skipped: only Redis has what it names")
+		warnings = append(warnings, "the rule "+word+" is skipped: only Redis or a module that is off has what it names")
 		return true
 	}
 	if skips(rule) {
@@ -43,6 +43,6 @@ func (c *Commands) isRedisRule(rule string) bool {
 	name := strings.ToLower(rule[1:])
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
 	category, isCategory := strings.CutPrefix(name, "@")
-	existsHere := c.find(name) != nil || isCategory && command.CategoryByName([]byte(category)) != 0
+	existsHere := c.find(name) != nil || isCategory && command.CategoryByName([]byte(category), c.categories) != 0
 	return !existsHere && (slices.Contains(redisNames, name) || slices.ContainsFunc(redisPrefixes, hasPrefix))
 }

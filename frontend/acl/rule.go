@@ -76,7 +76,7 @@ func (s *selector) apply(all *Commands, rule string) error {
 }
 
 func (s *selector) applyCategory(all *Commands, rule string) error {
-	c := command.CategoryByName([]byte(rule[2:]))
+	c := command.CategoryByName([]byte(rule[2:]), all.categories)
 	if c == 0 {
 		return ErrUnknown
 	}
@@ -92,7 +92,7 @@ func (s *selector) forbid(all *Commands, name string) error {
 		return ErrUnknown
 	}
 	s.permit(d, false)
-	s.note(d.FullName, false)
+	s.note(strings.ToLower(d.FullName), false)
 	return nil
 }
 
@@ -105,7 +105,7 @@ func (s *selector) allow(all *Commands, name string) error {
 			return ErrUnknown
 		}
 		s.permit(d, true)
-		s.note(d.FullName, true)
+		s.note(strings.ToLower(d.FullName), true)
 		return nil
 	}
 	arg := name[bar+1:]

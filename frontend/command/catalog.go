@@ -11,6 +11,9 @@ type Catalog struct {
 	decls []*Decl // by ID: the commands by name, each followed by its subcommands by name
 	top   []*Decl // the commands by name
 	index nameIndex
+
+	// Categories are those of all commands together.
+	Categories Category
 }
 
 // find gives the ID of a call's command, in any case, or of its subcommand if it is a container. Without regard to

@@ -28,12 +28,19 @@ const (
 	CategoryConnection
 	CategoryTransaction
 	CategoryScripting
+	CategoryJSON
+	CategoryBloom
+	CategorySearch
 	categoryEnd
 )
+
+// ofModules are the categories that exist only while their modules are on.
+const ofModules = CategoryJSON | CategoryBloom | CategorySearch
 
 var categoryNames = []string{
 	"keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog", "geo", "stream",
 	"pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection", "transaction", "scripting",
+	"json", "bloom", "search",
 }
 
 // topics are the categories that a group can imply.
@@ -41,13 +48,23 @@ const topics = CategoryKeyspace | CategorySet | CategorySortedSet | CategoryList
 	CategoryBitmap | CategoryHyperloglog | CategoryGeo | CategoryStream | CategoryConnection | CategoryTransaction |
 	CategoryScripting
 
-// CategoryNames lists the wire names of all categories, without the @, in the order of ACL CAT.
-func CategoryNames() []string { return append([]string(nil), categoryNames...) }
+// CategoryNames lists the wire names of a server's categories, without the @, in the order of ACL CAT. used are the
+// categories of its commands.
+func CategoryNames(used Category) (names []string) {
+	for i, name := range categoryNames {
+		if Category(1 << i).exists(used) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
 
-// CategoryByName finds a category by its wire name without the @, in any case; zero if there is none.
-func CategoryByName(name []byte) Category {
+func (c Category) exists(used Category) bool { return c&ofModules&^used == 0 }
+
+// CategoryByName finds a category by its wire name without the @, in any case; zero if the server has none such.
+func CategoryByName(name []byte, used Category) Category {
 	for i, n := range categoryNames {
-		if equalFold(name, n) {
+		if equalFold(name, n) && Category(1<<i).exists(used) {
 			return 1 << i
 		}
 	}

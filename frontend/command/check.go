@@ -36,7 +36,7 @@ func (s *Spec) Check() error {
 	if err := checkSentence(s.Summary); err != nil {
 		failf("summary: %w", err)
 	}
-	if s.Flags >= flagEnd || s.Flags&MovableKeys != 0 {
+	if s.Flags >= flagEnd || s.Flags&(MovableKeys|OfModule) != 0 {
 		failf("flags %b include unknown or derived ones", s.Flags)
 	}
 	if s.Flags.Has(Write | Readonly) {

@@ -18,7 +18,8 @@ type Decl struct {
 	Subs   []*Decl
 	Spec   // with MovableKeys set in Flags where it applies, and Categories complete
 	Parent *Decl
-	// FullName is the name, for a subcommand after its container's: "client|list".
+	// FullName is the name, for a subcommand after its container's: "client|list". Modules spell theirs in
+	// upper case.
 	FullName string
 	// Legacy is the first key, the last (negative from the end) and the step, of old clients; see MovableKeys.
 	Legacy struct{ First, Last, Step int }
@@ -53,6 +54,9 @@ func (d *Decl) HasKeys() bool {
 // complete derives what a Spec leaves out.
 func (d *Decl) complete(container bool) {
 	d.Categories = deriveCategories(&d.Spec, container)
+	if d.Module != "" {
+		d.Flags |= OfModule
+	}
 	d.deriveLegacy()
 	if len(d.Keys) == 1 {
 		k := &d.Keys[0]

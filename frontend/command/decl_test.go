@@ -40,13 +40,13 @@ func TestDeriveCategories(t *testing.T) {
 }
 
 func TestCategoryByName(t *testing.T) {
-	for i, name := range CategoryNames() {
-		if c := CategoryByName([]byte(strings.ToUpper(name))); c != 1<<i || c.String() != name {
+	for i, name := range CategoryNames(ofModules) {
+		if c := CategoryByName([]byte(strings.ToUpper(name)), ofModules); c != 1<<i || c.String() != name {
 			t.Errorf("%s is %b, named %q", name, c, c)
 		}
 	}
 	for _, name := range []string{"", "@read", "all", "reads"} {
-		if c := CategoryByName([]byte(name)); c != 0 {
+		if c := CategoryByName([]byte(name), 0); c != 0 {
 			t.Errorf("%q is %b", name, c)
 		}
 	}

@@ -34,6 +34,7 @@ func (d *Decl) WriteDocs(w *resp.Writer) {
 	m.text("since", d.Since)
 	m.text("group", d.Group.String())
 	m.text("complexity", d.Complexity)
+	m.text("module", d.Module)
 	if d.DocFlags != 0 {
 		m.key("doc_flags")
 		writeNames(w, uint64(d.DocFlags), docFlagNames, "")

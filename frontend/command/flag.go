@@ -9,6 +9,7 @@ const (
 	Write                Flag = 1 << iota // may change the data
 	Readonly                              // reads keys and changes nothing
 	DenyOOM                               // may grow memory: refused when over maxmemory
+	OfModule                              // derived: a module declares it
 	Admin                                 // for operators: implies the categories admin and dangerous
 	Pubsub                                // belongs to pub/sub
 	NoScript                              // not from scripts
@@ -40,9 +41,9 @@ const (
 
 // flagNames holds the wire names of the flags that COMMAND INFO shows, by bit.
 var flagNames = []string{
-	"write", "readonly", "denyoom", "admin", "pubsub", "noscript", "blocking", "loading", "stale", "skip_monitor",
-	"skip_commandlog", "asking", "fast", "no_auth", "no_mandatory_keys", "no_async_loading", "no_multi", "movablekeys",
-	"allow_busy",
+	"write", "readonly", "denyoom", "module", "admin", "pubsub", "noscript", "blocking", "loading", "stale",
+	"skip_monitor", "skip_commandlog", "asking", "fast", "no_auth", "no_mandatory_keys", "no_async_loading",
+	"no_multi", "movablekeys", "allow_busy",
 }
 
 // Has reports whether all of want are set.

@@ -12,6 +12,8 @@ type Spec struct {
 	// replaces the topic that Group would have implied.
 	Categories Category
 	Group      Group
+	// Module is the name of the module that declares the command; it is empty for the core.
+	Module string
 
 	Keys []KeySpec
 	// FindKeys replaces Keys for finding keys where key specs cannot tell them or their flags apart
@@ -83,6 +85,7 @@ const (
 	GroupGeo
 	GroupStream
 	GroupBitmap
+	GroupModule
 	groupCount
 )
 
@@ -107,6 +110,7 @@ var groups = [groupCount]struct {
 	GroupGeo:          {"geo", CategoryGeo},
 	GroupStream:       {"stream", CategoryStream},
 	GroupBitmap:       {"bitmap", CategoryBitmap},
+	GroupModule:       {"module", 0},
 }
 
 // String is the group's name on the wire.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // An Entry is a declared command in a Table, with its handler.
@@ -64,10 +65,14 @@ func (t *Table[H]) add(c *Command[H], parent *Decl) *Decl {
 			panic(fmt.Sprintf("BUG: command: %s: subcommands do not nest", d.FullName))
 		}
 	}
+	if c.Module != "" {
+		d.FullName = strings.ToUpper(d.FullName)
+	}
 	if err := c.Spec.Check(); err != nil {
 		panic(fmt.Sprintf("BUG: command: %s: %v", d.FullName, err))
 	}
 	d.complete(len(c.Sub) > 0)
+	t.Categories |= d.Categories
 	return d
 }
 

@@ -24,6 +24,9 @@ type Front struct {
 	PubSub   PubSub
 	Trackers Trackers
 
+	// Listed are the modules that MODULE LIST and HELLO show.
+	Listed []Module
+
 	// Owner is the server that this is a part of.
 	Owner Owner
 

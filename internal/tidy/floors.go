@@ -101,6 +101,9 @@ var rooms = []room{
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 
 	{path: "frontend/session", floor: 3, may: []string{"frontend/acl", "frontend/command", "frontend/resp", "configs"}},
+	{path: "frontend/session/report", floor: 3, may: []string{
+		"frontend/session", "frontend/acl", "frontend/command", "frontend/resp", "configs",
+	}},
 	{path: "frontend/session/...", floor: 4, never: slices.Concat(controlPlane, dataPlane)},
 	{path: "frontend/shell", floor: 4, never: slices.Concat(controlPlane, dataPlane)},
 	{path: "quorum", floor: 5, may: []string{"quorum/core", "quorum/core/wire", "internal/vfs", "internal/memnet"}},

@@ -100,7 +100,11 @@ func appendValue(b []byte, it *rdb.Item) []byte {
 	if kind == nil {
 		return resp.AppendCommand(b, []byte("SET"), it.Key, it.Value.AppendText(nil))
 	}
-	for batch := range slices.Chunk(it.Value.Elements(), commandElements) {
+	elements, size := it.Value.Elements(), commandElements
+	if kind.Type().Module() != "" {
+		size = max(1, len(elements))
+	}
+	for batch := range slices.Chunk(elements, size) {
 		kind.Commands(it.Key, batch, func(argv ...[]byte) { b = resp.AppendCommand(b, argv...) })
 	}
 	return b

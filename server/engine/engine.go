@@ -18,8 +18,9 @@ import (
 type Engine struct {
 	session.Front
 
-	Store *store.Store
-	Cmds  *Table
+	Store   *store.Store
+	Cmds    *Table
+	Modules []*Module // that are on
 
 	Hosts // the process around it
 
@@ -134,6 +135,7 @@ type Options struct {
 	Config   *configs.Config
 	Store    *store.Store
 	Commands *Table
+	Modules  []*Module // whose commands and kinds the table and the store have
 	Host     session.Host
 	Hosts    Hosts
 	Seed     uint64 // of the engine's random numbers
@@ -156,6 +158,7 @@ func New(o Options) *Engine {
 	e.Open(session.Options{
 		Config: o.Config, Commands: &o.Commands.Catalog, Host: o.Host, Owner: e, Monotonic: o.Monotonic,
 	})
+	e.Modules, e.Listed = o.Modules, listModules(o.Modules, o.Config.Loadmodule)
 	if e.stringMax = o.StringMax; e.stringMax == 0 {
 		e.stringMax = stringMaxDefault
 	}

@@ -17,8 +17,8 @@ const honestySeed, honestyCalls = 1, 50
 // refuse what the grammars say. NewTable is the first; with -tags invariants every call here climbs the fourth, which
 // holds the keys touched, the changes and the replies against the declaration.
 func TestDeclarationsAreHonest(t *testing.T) {
-	table := command.NewTable(families.All()...)
-	s := enginetest.New(t, families.All()...)
+	table := command.NewTable(families.AllModules().Commands()...)
+	s := enginetest.New(t, families.AllModules().Commands()...)
 	g := commandtest.NewGenerator(honestySeed)
 	for id := range table.Len() {
 		d := table.Decl(id)

@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"fmt"
+
+	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/invariant"
@@ -18,6 +21,9 @@ func (e *Engine) Replay(p *Prepared) error {
 	case !p.known && p.entry != nil:
 		return session.ErrSubcommand(p.entry.FullName, p.Argv[1])
 	case !p.known:
+		if m := configs.ModuleOfCommand(string(p.Argv[0])); m != nil && !e.Config.HasModule(m) {
+			return fmt.Errorf("the command %.64q belongs to a module that is off: %s", p.Argv[0], m.Advice())
+		}
 		return session.ErrUnknown(p.Argv)
 	}
 	around := e.Current()

@@ -102,7 +102,7 @@ func (l *loader) readOptions() rdb.ReadOptions {
 		Skipped: func(what string) {
 			if !told[what] && len(told) < skippedTold {
 				told[what] = true
-				l.log.Warn().Msg("Skipping " + what + ": this server has no modules. No key is affected; what the module " +
+				l.log.Warn().Msg("Skipping " + what + ": no module here reads it. No key is affected; what the module " +
 					"keeps beside keys, such as search indexes, is not loaded")
 			}
 		},
@@ -194,6 +194,8 @@ func (l *loader) logLoadError(v rdb.Version, err error) {
 		warn(fmt.Sprintf("Can't handle RDB format version %d", v))
 	case rdb.Refused(err):
 		warn("Wrong signature trying to load DB from file")
+	case errors.As(err, &unsupported) && unsupported.Module != "":
+		warn("The RDB file contains module data I can't load: no matching module type")
 	case errors.As(err, &unsupported):
 		warn("The RDB is refused. valkey-check-rdb lists the keys that are in the way: delete or convert them on the " +
 			"server that wrote it")

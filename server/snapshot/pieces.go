@@ -59,6 +59,7 @@ func (p *piece) Element(e store.Element) {
 
 // End hands the last of the value over.
 func (p *piece) End() {
+	p.draft.Close(p.form)
 	p.hand(1, true)
 	p.job.pieces.open = p.job.pieces.open[1:]
 }

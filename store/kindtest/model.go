@@ -214,6 +214,7 @@ type arriving struct {
 func (a *arriving) Element(e store.Element) { a.draft.Element(a.form, e) }
 
 func (a *arriving) End() {
+	a.draft.Close(a.form)
 	var file bytes.Buffer
 	s := rdb.NewSealer(&file, rdb.SealOptions{Version: rdb.V80})
 	for _, f := range []func() error{s.Begin, func() error { return s.Seal(&a.draft) }, s.End} {

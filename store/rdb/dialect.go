@@ -85,10 +85,6 @@ func (in *input) unknown(t Type) error {
 func (in *input) unsupported(t Type, m meaning) (err error) {
 	refusal := &UnsupportedError{Feature: m.feature}
 	switch {
-	case t == TypeModule2:
-		var name string
-		name, err = in.module()
-		refusal.Feature, refusal.Passed = fmt.Sprintf("a value of the module type %q", name), true
 	case t == typePathHash && !in.version.Foreign():
 		err, refusal.Passed = in.pathHash(), true
 	case m.feature == "":

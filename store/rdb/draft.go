@@ -97,9 +97,11 @@ func (d *Draft) Entry(e store.Entry, aging Aging) {
 }
 
 // Open notes a key whose value comes in pieces, by Element: in this draft and in those that are sealed right behind it.
+// Close ends it.
 func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 	d.key(e, aging)
 	f := d.kindForm(e)
+	d.begin(f)
 	f.Head((*partWriter)(d), e.Value())
 	return f
 }

@@ -60,7 +60,8 @@ type UnsupportedError struct {
 	Feature string // such as: a path hash (Valkey 9.2)
 	Key     []byte // nil in a payload, and for what belongs to no key
 	DB      int
-	Passed  bool // the Reader stands behind it, and may continue
+	Module  string // that would represent it, if it were on
+	Passed  bool   // the Reader stands behind it, and may continue
 }
 
 // Error names the key and the feature.
@@ -68,6 +69,10 @@ func (e *UnsupportedError) Error() string {
 	holder := "the data"
 	if e.Key != nil {
 		holder = fmt.Sprintf("key %.256q in database %d", e.Key, e.DB)
+	}
+	if e.Module != "" {
+		return fmt.Sprintf("%s holds %s, whose module is off: add the line 'loadmodule %s' to the configuration and restart",
+			holder, e.Feature, e.Module)
 	}
 	return fmt.Sprintf("%s holds %s, which this server cannot represent", holder, e.Feature)
 }

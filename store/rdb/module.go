@@ -3,25 +3,68 @@ package rdb
 import (
 	"encoding/binary"
 	"fmt"
+
+	"valkey/store"
 )
 
-// The parts of a module's value.
-const (
-	moduleEOF    = 0
-	moduleSint   = 1
-	moduleUint   = 2
-	moduleFloat  = 3
-	moduleDouble = 4
-	moduleString = 5
-)
+// begin notes what stands before the parts of a value: the id, if it is a module's.
+func (d *Draft) begin(f store.Form) {
+	if f.Code == store.ModuleCode {
+		(*partWriter)(d).Number(uint64(f.Module))
+	}
+}
 
-// module skips a module's value or its own data, and returns the name of its type.
+// Close notes what follows the last part of a value: the end mark, if it is a module's.
+func (d *Draft) Close(f store.Form) {
+	if f.Code == store.ModuleCode {
+		d.len(store.ModuleEnd)
+	}
+}
+
+// moduleForm reads the id of a module's value, and finds what reads the rest. Otherwise it passes over the value.
+func (in *input) moduleForm(kinds *store.Kinds) (store.Kind, store.Form, error) {
+	n, err := in.count()
+	if err != nil {
+		return nil, store.Form{}, err
+	}
+	id := store.ModuleID(n)
+	if kinds != nil {
+		if kind, form, ok := kinds.ByModule(id); ok {
+			return kind, form, nil
+		}
+	}
+	if err := in.moduleParts(); err != nil {
+		return nil, store.Form{}, err
+	}
+	refusal := &UnsupportedError{Feature: fmt.Sprintf("a value of the module type %q", id.Name()), Passed: true}
+	for t := range store.Types {
+		switch {
+		case t.String() != id.Name():
+		case kinds != nil && kinds.Of(t) != nil:
+			refusal.Feature += fmt.Sprintf(" in its encoding version %d", id.Version())
+		default:
+			refusal.Module = t.Module()
+		}
+	}
+	return nil, store.Form{}, refusal
+}
+
+// moduleEnd reads the end mark of a module's value.
+func (in *input) moduleEnd() error {
+	tag, err := in.count()
+	if err == nil && tag != store.ModuleEnd {
+		err = in.corrupt("the value continues behind its last part")
+	}
+	return err
+}
+
+// module skips a module's own data, and returns the name of its type.
 func (in *input) module() (name string, err error) {
 	id, err := in.count()
 	if err != nil {
 		return "", err
 	}
-	return spelled(id>>10, 9, moduleLetters), in.moduleParts() // the lowest bits are a version
+	return store.ModuleID(id).Name(), in.moduleParts()
 }
 
 // keyMeta skips what modules of Redis have attached to a key. It returns the name of the last class that may be
@@ -34,7 +77,7 @@ func (in *input) keyMeta() (optional, required string, err error) {
 			break
 		}
 		class := binary.LittleEndian.Uint32(b)
-		if name := spelled(uint64(class>>8), 4, classLetters); class&classOptional != 0 { // flags and a version are lowest
+		if name := className(class >> 8); class&classOptional != 0 { // flags and a version are lowest
 			optional = name
 		} else {
 			required = name
@@ -54,15 +97,15 @@ func (in *input) moduleParts() error {
 			return err
 		}
 		switch part {
-		case moduleEOF:
+		case store.ModuleEnd:
 			return nil
-		case moduleSint, moduleUint:
+		case store.ModuleSigned, store.ModuleUnsigned:
 			err = in.counts(1)
-		case moduleFloat:
+		case store.ModuleFloat:
 			_, err = in.take(4)
-		case moduleDouble:
+		case store.ModuleDouble:
 			_, err = in.take(8)
-		case moduleString:
+		case store.ModuleString:
 			_, err = in.text()
 		default:
 			err = in.corrupt("a part of kind %d in a module's value", part)
@@ -74,19 +117,16 @@ func (in *input) moduleParts() error {
 }
 
 const (
-	alphanumerics = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-	moduleLetters = alphanumerics + "-_"
-	classLetters  = alphanumerics + "_-"
-
+	classLetters  = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
 	classOptional = 1
 )
 
-// spelled returns the name of n letters that a number spells, in six bits each.
-func spelled(id uint64, n int, letters string) string {
-	name := make([]byte, n)
-	for i := n - 1; i >= 0; i-- {
-		name[i] = letters[id&63]
+// className returns the four letters that a number spells, in six bits each.
+func className(id uint32) string {
+	var name [4]byte
+	for i := len(name) - 1; i >= 0; i-- {
+		name[i] = classLetters[id&63]
 		id >>= 6
 	}
-	return string(name)
+	return string(name[:])
 }

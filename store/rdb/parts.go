@@ -33,6 +33,8 @@ func (p *PayloadParts) Element(e store.Element) {
 
 // End adds the footer.
 func (p *PayloadParts) End() {
+	p.Payload.End()
+	p.sealer.draft(&p.draft, partBytes)
 	p.sealer.out = binary.LittleEndian.AppendUint16(p.sealer.out, uint16(V80))
 	_ = p.sealer.Flush() // Write never fails
 	p.parts = append(p.parts, binary.LittleEndian.AppendUint64(nil, p.sealer.sum))

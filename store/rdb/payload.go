@@ -29,6 +29,7 @@ func (p *Payload) Note(e store.Entry) {
 func (p *Payload) Open(e store.Entry) {
 	p.draft.op(byte(p.draft.formOf(e)))
 	p.form = p.draft.kindForm(e)
+	p.draft.begin(p.form)
 	p.form.Head((*partWriter)(&p.draft), e.Value())
 }
 
@@ -42,7 +43,7 @@ func (p *Payload) Element(e store.Element) {
 }
 
 // End is store.Sink's.
-func (p *Payload) End() {}
+func (p *Payload) End() { p.draft.Close(p.form) }
 
 // Len returns about how long the payload will be.
 func (p *Payload) Len() int {

@@ -31,7 +31,10 @@ func (d *Draft) value(e store.Entry) {
 		d.stringValue(e)
 		return
 	}
-	d.kindForm(e).Write((*partWriter)(d), e.Value())
+	f := d.kindForm(e)
+	d.begin(f)
+	f.Write((*partWriter)(d), e.Value())
+	d.Close(f)
 }
 
 // partWriter is a Draft as the form of a kind sees it.
@@ -163,31 +166,46 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 	if t == TypeString {
 		return in.stringValue()
 	}
-	m, ok := in.version.meaningOf(t)
-	switch {
-	case !ok:
-		return Value{}, in.unknown(t)
-	case kinds == nil || m.feature != "":
-		return Value{}, in.unsupported(t, m)
-	}
-	kind, form, ok := kinds.ByForm(byte(t), t >= sharedTypeEnd && in.version.Foreign())
-	if !ok {
-		return Value{}, in.unsupported(t, m)
+	kind, form, err := in.form(t, kinds)
+	if err != nil {
+		return Value{}, err
 	}
 	v := Value{kind: kind, offset: in.offset()}
-	err := form.Read((*partReader)(in), func(e store.Element) error {
-		if len(v.elements) >= pieceElements || in.offset()-v.offset >= pieceRead && len(v.elements) > 0 {
+	var held int64 // bytes of the piece's elements, which may be cut from a string that was read earlier
+	err = form.Read((*partReader)(in), func(e store.Element) error {
+		if len(v.elements) >= pieceElements || max(held, in.offset()-v.offset) >= pieceRead && len(v.elements) > 0 {
 			if err := to.piece(&v); err != nil {
 				return err
 			}
+			held = 0
 		}
 		v.elements = append(v.elements, e)
+		held += int64(len(e.Key) + len(e.Value))
 		return nil
 	})
+	if err == nil && t == TypeModule2 {
+		err = in.moduleEnd()
+	}
 	if corrupt, ok := errors.AsType[*CorruptError](err); ok {
 		corrupt.Reason = t.damage(in.version, corrupt.Reason)
 	}
 	return v, err
+}
+
+// form finds what reads the value that follows. A value that nothing reads is refused, and passed over if possible.
+func (in *input) form(t Type, kinds *store.Kinds) (store.Kind, store.Form, error) {
+	m, ok := in.version.meaningOf(t)
+	switch {
+	case !ok:
+		return nil, store.Form{}, in.unknown(t)
+	case t == TypeModule2:
+		return in.moduleForm(kinds)
+	case kinds != nil && m.feature == "":
+		if kind, form, ok := kinds.ByForm(byte(t), t >= sharedTypeEnd && in.version.Foreign()); ok {
+			return kind, form, nil
+		}
+	}
+	return nil, store.Form{}, in.unsupported(t, m)
 }
 
 // partReader is an input as the form of a kind sees it.

@@ -152,9 +152,9 @@ func listCommands(c *session.Call) error {
 	var keep func(d *command.Decl) bool
 	switch {
 	case c.Is(3, "module"):
-		keep = func(*command.Decl) bool { return false } // there are no modules
+		keep = func(d *command.Decl) bool { return d.Module != "" && d.Module == string(word) }
 	case c.Is(3, "aclcat"):
-		category := command.CategoryByName(word)
+		category := command.CategoryByName(word, c.Front.Commands.Categories)
 		keep = func(d *command.Decl) bool { return d.Categories&category != 0 }
 	case c.Is(3, "pattern"):
 		keep = func(d *command.Decl) bool { return glob.MatchFold(word, []byte(d.FullName)) }

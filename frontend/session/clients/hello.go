@@ -128,7 +128,7 @@ func writeHello(c *session.Call) {
 		w.BulkString(role)
 	}
 	w.BulkString("modules")
-	w.Array(0)
+	session.WriteModules(w, c.Front.Listed)
 	if zone != "" {
 		w.BulkString("availability_zone")
 		w.BulkString(zone)

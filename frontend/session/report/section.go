@@ -15,9 +15,10 @@ type Usage int
 
 // The usages.
 const (
-	ByDefault Usage = iota
-	InAll           // also when all or everything is asked for
-	ByName          // only when its name is
+	ByDefault   Usage = iota
+	InAll             // also when all or everything is asked for
+	WithModules       // also when everything or modules is asked for
+	ByName            // only when its name is
 )
 
 // Write writes the sections that were asked for, each once, in their order.
@@ -32,7 +33,8 @@ func Write(sections []Section, names [][]byte) []byte {
 	for _, s := range sections {
 		switch {
 		case asked[s.Name], s.Alias != "" && asked[s.Alias]:
-		case all && s.Usage != ByName, asked["default"] && s.Usage == ByDefault:
+		case s.Usage == WithModules && (asked["everything"] || asked["modules"]):
+		case all && s.Usage <= InAll, asked["default"] && s.Usage == ByDefault:
 		default:
 			continue
 		}

@@ -135,13 +135,13 @@ var aclCat = session.Command{
 func cat(c *session.Call) error {
 	switch len(c.Argv) {
 	case 2:
-		writeStrings(c.Reply, command.CategoryNames())
+		writeStrings(c.Reply, command.CategoryNames(c.Front.Commands.Categories))
 		return nil
 	case 3:
 	default:
 		return c.ErrSubcommandSyntax()
 	}
-	category := command.CategoryByName(c.Argv[2])
+	category := command.CategoryByName(c.Argv[2], c.Front.Commands.Categories)
 	if category == 0 {
 		return errCategory(c.Argv[2])
 	}

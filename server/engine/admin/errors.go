@@ -15,10 +15,14 @@ const (
 	errShutdownBlocks   = resp.Error("ERR SHUTDOWN without NOW or ABORT isn't allowed for DENY BLOCKING client")
 	errLogCount         = resp.Error("ERR count should be greater than or equal to -1")
 	errLogKind          = resp.Error("ERR type should be one of the following: slow, large-request, large-reply")
-	errModuleLoad       = resp.Error("ERR Error loading the extension: modules are compiled into this server, it " +
-		"cannot load a library")
+	errModuleStays      = resp.Error("ERR Error unloading module: the module exports one or more module-side data " +
+		"types, can't unload")
 	errModuleUnload = resp.Error("ERR Error unloading module: no such module with that name")
 )
+
+func errModuleLoad(why string) resp.Error {
+	return engine.Errorf("Error loading the extension: %s", why)
+}
 
 func errRewriteConfig(why string) resp.Error {
 	return engine.Errorf("Rewriting config file: %s", why)

@@ -1,12 +1,16 @@
 package admin
 
 import (
+	"slices"
+
+	"valkey/configs"
 	"valkey/frontend/command"
+	"valkey/frontend/session"
 	"valkey/server/engine"
 )
 
-// Module is the command MODULE. A module is a library in machine code for Valkey's own process, which this server
-// cannot load: there is never one in the list.
+// Module is the command MODULE. Modules are compiled in and switched on at the start, because the command table, ACLs
+// and statistics are built once.
 var Module = engine.Command{
 	Spec: command.Spec{
 		Name: "module", Group: command.GroupServer, Since: "4.0.0",
@@ -30,11 +34,11 @@ var moduleHelp = engine.Command{
 			"LIST",
 			"    List the modules.",
 			"LOAD <path> [<arg> ...]",
-			"    Refused: modules are compiled into this server.",
+			"    Refused: the directive loadmodule switches a built-in module on at the start.",
 			"LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]",
 			"    Refused, as LOAD.",
 			"UNLOAD <name>",
-			"    Refused: no module can be loaded.",
+			"    Refused: a module stays on until the server stops.",
 		)
 		return nil
 	},
@@ -50,7 +54,7 @@ var moduleList = engine.Command{
 		Tips:       []string{"nondeterministic_output_order"},
 	},
 	Run: func(c *engine.Call) error {
-		c.Reply.Array(0)
+		session.WriteModules(c.Reply, c.Listed)
 		return nil
 	},
 }
@@ -67,7 +71,7 @@ var moduleLoad = engine.Command{
 		Flags:      moduleChange,
 		Args:       []command.Arg{command.Str("path"), command.Str("arg").Many().Opt()},
 	},
-	Run: func(*engine.Call) error { return errModuleLoad },
+	Run: loadModule,
 }
 
 var moduleLoadEx = engine.Command{
@@ -83,7 +87,7 @@ var moduleLoadEx = engine.Command{
 			command.Str("args").Tok("ARGS").Many().Opt(),
 		},
 	},
-	Run: func(*engine.Call) error { return errModuleLoad },
+	Run: loadModule,
 }
 
 var moduleUnload = engine.Command{
@@ -95,5 +99,23 @@ var moduleUnload = engine.Command{
 		Flags:      moduleChange,
 		Args:       []command.Arg{command.Str("name")},
 	},
-	Run: func(*engine.Call) error { return errModuleUnload },
+	Run: unloadModule,
+}
+
+func loadModule(c *engine.Call) error {
+	m := configs.ModuleAt(string(c.Argv[2]))
+	switch {
+	case m == nil:
+		return errModuleLoad("this server loads no libraries. Its built-in modules are " + configs.ModuleList())
+	case c.Config.HasModule(m):
+		return errModuleLoad("Module name is busy")
+	}
+	return errModuleLoad("modules are switched on at the start: " + m.Advice())
+}
+
+func unloadModule(c *engine.Call) error {
+	if slices.ContainsFunc(c.Listed, func(m session.Module) bool { return m.Name == string(c.Argv[2]) }) {
+		return errModuleStays
+	}
+	return errModuleUnload
 }

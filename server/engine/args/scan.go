@@ -1,6 +1,8 @@
 package args
 
 import (
+	"strings"
+
 	"math"
 	"slices"
 	"strconv"
@@ -86,7 +88,7 @@ func (o *Scan) Parse(c *session.Call, i int, of ScanOf) error {
 
 func (o *Scan) selectType(name []byte) bool {
 	for t := range store.Types {
-		if session.EqualFold(name, t.String()) {
+		if strings.EqualFold(string(name), t.String()) {
 			o.Typed, o.Type = true, t
 			return true
 		}

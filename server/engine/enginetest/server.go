@@ -57,7 +57,22 @@ func NewWith(t testing.TB, kinds []store.Kind, families ...[]engine.Command) *Se
 // NewOver is New over a store with the given Kinds and WholeBytes.
 func NewOver(t testing.TB, o store.Options, families ...[]engine.Command) *Server {
 	t.Helper()
+	return newServer(t, o, nil, families)
+}
+
+// NewModules is New with some modules switched on, whose commands it adds.
+func NewModules(t testing.TB, modules []*engine.Module, families ...[]engine.Command) *Server {
+	t.Helper()
+	return newServer(t, store.Options{Kinds: kinds.All()}, modules, families)
+}
+
+func newServer(t testing.TB, o store.Options, modules []*engine.Module, families [][]engine.Command) *Server {
+	t.Helper()
 	config := configs.New()
+	for _, m := range modules {
+		config.Loadmodule = append(config.Loadmodule, configs.LoadedModule{Module: m.Module, Path: m.Name})
+		families = append(slices.Clip(families), m.Family())
+	}
 	o.Databases, o.HashSeed, o.RandomSeed, o.ReserveBytes = int(config.Databases), [16]byte{1}, 1, storeBytes
 	st, err := store.New(o)
 	if err != nil {
@@ -65,7 +80,7 @@ func NewOver(t testing.TB, o store.Options, families ...[]engine.Command) *Serve
 	}
 	s := &Server{t: t, Store: st, Config: config, clients: make(map[string]*session.Client)}
 	s.Engine = engine.New(engine.Options{
-		Config: config, Store: st, Commands: command.NewTable(families...), Host: host{}, Seed: 1,
+		Config: config, Store: st, Commands: command.NewTable(families...), Modules: modules, Host: host{}, Seed: 1,
 		Hosts: engine.Hosts{
 			Process: host{}, Storage: host{}, Topology: host{}, Replicas: host{}, Migrator: host{}, Debug: host{},
 		},

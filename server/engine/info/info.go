@@ -13,7 +13,8 @@ import (
 var Info = engine.Command{
 	Spec: session.InfoSpec,
 	Run: func(c *engine.Call) error {
-		c.Reply.Verbatim("txt", string(report.Write(sections(read(c.Engine)), c.Argv[1:])))
+		all := append(sections(read(c.Engine)), moduleSections(c.Engine)...)
+		c.Reply.Verbatim("txt", string(report.Write(all, c.Argv[1:])))
 		return nil
 	},
 }
@@ -34,7 +35,7 @@ func sections(r *reading) []report.Section {
 		r.common.Statistics(),
 		{Name: "replication", Title: "Replication", Rows: rows(replication)},
 		r.common.CPU(),
-		{Name: "module_list", Alias: "modules", Title: "Modules"},
+		{Name: "module_list", Alias: "modules", Title: "Modules", Rows: rows(moduleList)},
 		{Name: "commandstats", Title: "Commandstats", Usage: report.InAll, Rows: rows(commandStats)},
 		{Name: "errorstats", Title: "Errorstats", Rows: rows(errorStats)},
 		{Name: "latencystats", Title: "Latencystats", Usage: report.InAll, Rows: rows(latencyStats)},

@@ -178,9 +178,9 @@ func (c *checker) key(it *rdb.Item) {
 	}
 	t := store.String
 	if k := it.Value.Kind(); k != nil {
-		t = k.Type()
+		t = k.Type().Class()
 	} else if it.Form != rdb.TypeString {
-		t = module
+		t = store.ModuleType
 	}
 	p := c.stats.of(it.DB, t)
 	p.keys++

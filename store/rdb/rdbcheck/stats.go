@@ -28,9 +28,6 @@ var Formats = map[string]Format{"table": Table, "csv": CSV, "info": Info}
 // columns are the types as the statistics call them, by store.Type.
 var columns = [...]string{"string", "list", "set", "zset", "hash", "module", "stream"}
 
-// module is the type of a module's value, which the store has no kind for.
-const module store.Type = 5
-
 // profile is what is known of the values of a type in a database.
 type profile struct {
 	keys, expires, expired, keyBytes uint64

@@ -1,0 +1,144 @@
+package configs
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Module is a module as the configuration knows it. Modules are compiled in, and off until loadmodule names them.
+type Module struct {
+	// Name is the name in MODULE LIST. The names of its directives begin with it and a dot.
+	Name string
+	// Files are the usual file names of the libraries that it stands in for. No file needs to exist.
+	Files []string
+	// Prefix begins the names of its commands, in lower case.
+	Prefix string
+}
+
+// The modules.
+var (
+	JSONModule   = Module{Name: "json", Prefix: "json.", Files: []string{"libjson.so", "rejson.so", "librejson.so"}}
+	BloomModule  = Module{Name: "bf", Prefix: "bf.", Files: []string{"libvalkey_bloom.so", "redisbloom.so"}}
+	SearchModule = Module{Name: "search", Prefix: "ft.", Files: []string{"libsearch.so", "redisearch.so"}}
+)
+
+// Modules returns all modules.
+func Modules() []*Module { return []*Module{&JSONModule, &BloomModule, &SearchModule} }
+
+// ModuleAt returns the module that loadmodule means by a name or a path, or nil.
+func ModuleAt(file string) *Module {
+	for _, m := range Modules() {
+		if strings.EqualFold(file, m.Name) || slices.Contains(m.Files, path.Base(file)) {
+			return m
+		}
+	}
+	return nil
+}
+
+// ModuleOfCommand returns the module that a command would belong to, or nil.
+func ModuleOfCommand(name string) *Module {
+	for _, m := range Modules() {
+		if strings.HasPrefix(strings.ToLower(name), m.Prefix) {
+			return m
+		}
+	}
+	return nil
+}
+
+// Advice says how to switch the module on.
+func (m *Module) Advice() string {
+	return fmt.Sprintf("add the line 'loadmodule %s' to the configuration and restart", m.Name)
+}
+
+// ModuleList names the modules that there are, for a refusal.
+func ModuleList() string {
+	var names []string
+	for _, m := range Modules() {
+		names = append(names, fmt.Sprintf("%s (%s)", m.Name, m.Files[0]))
+	}
+	return strings.Join(names, ", ")
+}
+
+// LoadedModule is a loadmodule line.
+type LoadedModule struct {
+	*Module
+	Path string // as it was written
+	Args []string
+
+	inFile bool // a configuration file has the line, so a rewrite need not add it
+}
+
+// HasModule reports whether a module is on.
+func (s *Server) HasModule(m *Module) bool {
+	return slices.ContainsFunc(s.Loadmodule, func(l LoadedModule) bool { return l.Module == m })
+}
+
+// has reports whether a directive exists in this server: those of a module do while it is on.
+func (s *Server) has(d *Directive) bool { return d.Module == nil || s.HasModule(d.Module) }
+
+// loadModule switches a module on. An unknown one was chosen on purpose and may guard access, so the server does not
+// start without it; the exception is what Redis 8's packages load for everybody.
+func (l *loader) loadModule(place Place, file string, args []string) error {
+	m, base := ModuleAt(file), path.Base(file)
+	if lacking, bundled := redisModuleCommands[base]; bundled {
+		l.warn(place, "%s is a module of Redis: these of its commands are not available: %s", base, lacking)
+		if m == nil {
+			return nil
+		}
+	}
+	switch {
+	case m == nil:
+		return refusal("This server loads no libraries. Its built-in modules are " + ModuleList() +
+			". Remove this line if your clients and data do not need the module.")
+	case l.sentinel != nil:
+		l.warn(place, "a sentinel has no modules, so the line is skipped")
+	case l.server.HasModule(m):
+		l.warn(place, "Module name is busy: %s is on already, so the line is skipped", m.Name)
+	default:
+		if len(args) > 0 {
+			l.warn(place, "the arguments of the module have no effect: use its directives, %s.*", m.Name)
+		}
+		l.server.Loadmodule = append(l.server.Loadmodule, LoadedModule{m, file, args, place.File != ""})
+	}
+	return nil
+}
+
+// moduleLine is a line that sets a directive of a module, which loadmodule may follow.
+type moduleLine struct {
+	module *Module
+	place  Place
+}
+
+// checkModuleLines refuses the first directive of a module that is off.
+func (l *loader) checkModuleLines() error {
+	for _, line := range l.moduleLines {
+		if !l.server.HasModule(line.module) {
+			return &LoadError{Place: line.place, Reason: "Module Configuration detected without loadmodule directive",
+				Hint: fmt.Sprintf("Add the line: loadmodule %s", line.module.Name)}
+		}
+	}
+	return nil
+}
+
+// rewriteModules adds a line for each module that only the command line names: the file has its directives now.
+func (s *Server) rewriteModules(r *rewriter) {
+	named := map[*Module]bool{}
+	for _, i := range r.free["loadmodule"] {
+		if words, _ := splitWords(r.lines[i]); len(words) > 1 {
+			named[ModuleAt(words[1])] = true
+		}
+	}
+	delete(r.free, "loadmodule") // those lines stay as they are
+	for _, m := range s.Loadmodule {
+		if m.inFile || named[m.Module] {
+			continue
+		}
+		text := Word(m.Path)
+		for _, arg := range m.Args {
+			text += " " + Word(arg)
+		}
+		r.put("loadmodule", line{text, true})
+	}
+}
