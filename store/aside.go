@@ -33,6 +33,8 @@ func (a *Aside) Swap() {
 		if a.dbs[i] != nil || a.s.dbs[i] != nil {
 			mine, live := a.DB(i), a.s.DB(i)
 			mine.table, live.table = live.table, mine.table
+			mine.hide(nil)
+			live.hide(a.s.hidden)
 		}
 	}
 }

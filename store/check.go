@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"iter"
 	"math/bits"
 
 	"valkey/store/index"
@@ -86,25 +87,34 @@ func (s *Store) check(t *table, left *[CutsMax]int) (dataset int, err error) {
 		return 0, fmt.Errorf("store: keys of elements with deadlines: %w", err)
 	}
 	volatile, timed := contents(&t.volatile), contents(&t.timed)
-	for cursor, more := uint64(0), true; more; more = cursor != 0 {
-		cursor = t.keys.Scan(cursor, func(r mem.Ref) {
-			e := Entry{s, r}
-			if volatile[r] != (e.ExpireAt() != NoExpire) && err == nil {
-				err = fmt.Errorf("store: %q: deadline %d, volatile: %v", e.Key(), e.ExpireAt(), volatile[r])
+	bySlot := map[int]int{}
+	for r := range everything(&t.keys) {
+		e := Entry{s, r}
+		if volatile[r] != (e.ExpireAt() != NoExpire) && err == nil {
+			err = fmt.Errorf("store: %q: deadline %d, volatile: %v", e.Key(), e.ExpireAt(), volatile[r])
+		}
+		if timed[r] != s.volatileElements(e) && err == nil {
+			err = fmt.Errorf("store: %q: elements with deadlines: %v, want %v", e.Key(), timed[r], !timed[r])
+		}
+		if wrong := s.checkMarks(t, e, left); wrong != nil && err == nil {
+			err = wrong
+		}
+		dataset += e.allocated(e.header())
+		bySlot[SlotOf(s.Hash(e.Key()))] += e.allocated(e.header())
+		if e.Type() != String && err == nil {
+			if wrong := e.Kind().Check(e.Value()); wrong != nil {
+				err = fmt.Errorf("store: %q: %w", e.Key(), wrong)
 			}
-			if timed[r] != s.volatileElements(e) && err == nil {
-				err = fmt.Errorf("store: %q: elements with deadlines: %v, want %v", e.Key(), timed[r], !timed[r])
-			}
-			if wrong := s.checkMarks(t, e, left); wrong != nil && err == nil {
-				err = wrong
-			}
-			dataset += e.allocated(e.header())
-			if e.Type() != String && err == nil {
-				if wrong := e.Kind().Check(e.Value()); wrong != nil {
-					err = fmt.Errorf("store: %q: %w", e.Key(), wrong)
-				}
-			}
-		})
+		}
+	}
+	for n, accounted := range t.slots.each {
+		if accounted == 0 && t.keys.LenOf(n) == 0 {
+			continue
+		}
+		want := bySlot[n] + t.keys.BytesOf(n) + t.volatile.BytesOf(n) + t.timed.BytesOf(n)
+		if want != accounted && err == nil {
+			err = fmt.Errorf("store: slot %d takes %d bytes, %d are accounted for", n, want, accounted)
+		}
 	}
 	if len(volatile) != t.volatile.Len() && err == nil {
 		err = fmt.Errorf("store: %d volatile keys found of %d", len(volatile), t.volatile.Len())
@@ -121,10 +131,25 @@ func (s *Store) check(t *table, left *[CutsMax]int) (dataset int, err error) {
 // contents returns what an index refers to.
 func contents(ix *index.Partitioned) map[mem.Ref]bool {
 	all := make(map[mem.Ref]bool)
-	for cursor, more := uint64(0), true; more; more = cursor != 0 {
-		cursor = ix.Scan(cursor, func(r mem.Ref) { all[r] = true })
+	for r := range everything(ix) {
+		all[r] = true
 	}
 	return all
+}
+
+// everything yields what an index refers to, hidden or not.
+func everything(ix *index.Partitioned) iter.Seq[mem.Ref] {
+	return func(yield func(mem.Ref) bool) {
+		var refs []mem.Ref
+		for cursor, more := uint64(0), true; more; more = cursor != 0 {
+			refs, cursor = ix.GatherOf(nil, cursor, walkBuckets, refs[:0])
+			for _, r := range refs {
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // checkMarks verifies that an entry has marks only of cuts whose walk will come by. In a grave, marks of cuts that

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"valkey/internal/invariant"
+	"valkey/internal/slot"
 	"valkey/store/mem"
 )
 
@@ -41,15 +42,22 @@ type Cut struct {
 	Pieces func(db int, e Entry) Sink
 
 	databases []CutDB
-	tables    []*table // those of databases, in the order of the walk; dropped when the cut is over
-	at        int      // which table the walk is in
-	cursor    uint64   // and where in it
+	only      *slot.Set  // the slots that it is of; nil for all
+	tables    []cutTable // in the order of the walk; dropped when the cut is over
+	at        int        // which table the walk is in
 	group     []mem.Ref
 	values    []*opened // that go in pieces, in the order in which they are finished
 
 	keys, saved int
 	marks       int // at least as many as there are marks in entries
 	state       cutState
+}
+
+// cutTable is a table on a cut's way.
+type cutTable struct {
+	*table
+	db   int    // that had it at the cut
+	from uint64 // the cursor at which the walk stands in it, or will begin
 }
 
 type cutState uint8
@@ -64,24 +72,55 @@ const (
 // that the database has now and the entry with its value and deadline of now: by Step, or by a write that is about to
 // change the entry. It may read the entry, which is good until it returns, pin it, and abort the cut, and must not
 // write to the store. Keys that have expired are handed over like others.
-func (s *Store) Cut(save func(db int, e Entry)) (*Cut, error) {
-	slot := bits.TrailingZeros8(^s.marks)
-	if slot >= CutsMax {
+func (s *Store) Cut(save func(db int, e Entry)) (*Cut, error) { return s.CutSlots(nil, save) }
+
+// CutSlots is Cut for the keys of some slots; nil stands for all. The set must not change while the cut runs.
+func (s *Store) CutSlots(only *slot.Set, save func(db int, e Entry)) (*Cut, error) {
+	bit := bits.TrailingZeros8(^s.marks)
+	if bit >= CutsMax {
 		return nil, ErrCuts
 	}
-	c := &Cut{s: s, slot: slot, mark: 1 << (markShift + slot), save: save}
+	c := &Cut{s: s, slot: bit, mark: 1 << (markShift + bit), save: save, only: only}
 	for db := range s.Each {
-		if db.Len() == 0 {
+		size := db.sizeOf(only)
+		if size.Keys == 0 {
 			continue
 		}
-		c.databases = append(c.databases, CutDB{DB: db.id, Keys: db.Len(), Volatile: db.Volatile()})
-		c.tables = append(c.tables, db.table)
-		db.place[slot] = len(c.tables)
-		c.keys += db.Len()
+		c.databases = append(c.databases, size)
+		c.add(cutTable{table: db.table, db: db.id})
+		c.keys += size.Keys
 	}
-	s.cuts[slot] = c
-	s.marks |= 1 << slot
+	s.cuts[bit] = c
+	s.marks |= 1 << bit
 	return c, nil
+}
+
+func (db *DB) sizeOf(only *slot.Set) CutDB {
+	if only == nil {
+		return CutDB{DB: db.id, Keys: db.keys.Len(), Volatile: db.volatile.Len()}
+	}
+	size := CutDB{DB: db.id}
+	for n := range only.All() {
+		size.Keys += db.keys.LenOf(n)
+		size.Volatile += db.volatile.LenOf(n)
+	}
+	return size
+}
+
+func (c *Cut) add(t cutTable) {
+	c.tables = append(c.tables, t)
+	t.place[c.slot] = len(c.tables)
+}
+
+// follow takes a slot that has been detached from a table into the walk, as far as the walk had yet to pass it.
+func (c *Cut) follow(t *table, slot int, part *table) {
+	if !c.wants(t) || c.only != nil && !c.only.Has(slot) {
+		return
+	}
+	whole := c.tables[t.place[c.slot]-1]
+	if from, ahead := t.keys.Ahead(slot, whole.from); ahead {
+		c.add(cutTable{part, whole.db, from})
+	}
 }
 
 // Cuts returns how many cuts are running.
@@ -96,7 +135,7 @@ func (s *Store) Cuts() int {
 }
 
 // Step walks about so many entries further and reports whether there is more. Databases are walked in the order of
-// their numbers at the cut.
+// their numbers at the cut, and then the slots that were flushed meanwhile.
 func (c *Cut) Step(entries int) (more bool) {
 	if c.state == cutRunning {
 		c.walk(entries)
@@ -143,20 +182,20 @@ func (c *Cut) walk(entries int) {
 			c.stream(entries)
 			return
 		}
-		t, db := c.tables[c.at], c.databases[c.at].DB
+		t := &c.tables[c.at]
 		if t.buried && c.state == cutAborted { // nobody will look at its marks, and it may be half gone
-			c.at, c.cursor = c.at+1, 0
+			c.at++
 			continue
 		}
 		buckets := min(walkBuckets, entries/walkBuckets+1)
-		group, next := t.keys.Gather(c.cursor, buckets, c.group[:0])
+		group, next := t.keys.GatherOf(c.only, t.from, buckets, c.group[:0])
 		c.group = group
-		if c.cursor = next; next == 0 {
+		if t.from = next; next == 0 {
 			c.at++
 		}
 		entries -= len(group) + buckets*bucketWork
 		for _, r := range group {
-			c.pass(db, Entry{c.s, r})
+			c.pass(t.db, Entry{c.s, r})
 		}
 	}
 	if c.at == len(c.tables) && len(c.values) == 0 {
@@ -202,12 +241,8 @@ func (c *Cut) finish() {
 
 // has reports whether an entry of a table still belongs to what the walk has to look at.
 func (c *Cut) has(t *table, hash uint64) bool {
-	switch at := t.place[c.slot] - 1; {
-	case at == c.at:
-		return !t.keys.Visited(hash, c.cursor)
-	default:
-		return at > c.at
-	}
+	at := t.place[c.slot] - 1
+	return at >= c.at && t.keys.Selects(c.only, hash) && !t.keys.Visited(hash, c.tables[at].from)
 }
 
 // wants reports whether the walk has not been through all of a table, so that its entries have to stay.

@@ -3,6 +3,8 @@ package store
 import (
 	"errors"
 	"maps"
+
+	"valkey/internal/slot"
 )
 
 // sighting is what the model knows of a cut: what there was when it began, less what has been handed over.
@@ -58,12 +60,17 @@ func (m *machine) cutting() {
 
 func (m *machine) beginCut() {
 	x := &sighting{}
+	var only *slot.Set
+	if m.tags != nil && m.next(2) == 0 {
+		only = m.someSlots()
+	}
 	for i := range x.left {
 		x.left[i] = maps.Clone(m.model[i])
-		x.keys += len(m.model[i])
+		maps.DeleteFunc(x.left[i], func(key string, _ record) bool { return only != nil && !only.Has(slot.Of([]byte(key))) })
+		x.keys += len(x.left[i])
 	}
 	var err error
-	x.cut, err = m.s.Cut(func(i int, e Entry) {
+	x.cut, err = m.s.CutSlots(only, func(i int, e Entry) {
 		m.t.Helper()
 		want, ok := x.left[i][string(e.Key())]
 		if !ok {
@@ -83,13 +90,13 @@ func (m *machine) beginCut() {
 	listed := 0
 	for _, d := range x.cut.Databases() {
 		volatile := 0
-		for _, rec := range m.model[d.DB] {
+		for _, rec := range x.left[d.DB] {
 			if rec.at != NoExpire {
 				volatile++
 			}
 		}
-		if d.Keys != len(m.model[d.DB]) || d.Volatile != volatile {
-			m.t.Fatalf("%+v, want %d keys, %d volatile", d, len(m.model[d.DB]), volatile)
+		if d.Keys != len(x.left[d.DB]) || d.Volatile != volatile {
+			m.t.Fatalf("%+v, want %d keys, %d volatile", d, len(x.left[d.DB]), volatile)
 		}
 		listed += d.Keys
 	}

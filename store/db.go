@@ -26,11 +26,11 @@ func (s *Store) newDB(id int) *DB { return &DB{s: s, id: id, table: s.newTable()
 // ID returns the number of the database.
 func (db *DB) ID() int { return db.id }
 
-// Len returns how many keys there are, expired ones included.
-func (db *DB) Len() int { return db.keys.Len() }
+// Len returns how many keys there are, expired ones included and those of hidden slots left out.
+func (db *DB) Len() int { return db.keys.Shown() }
 
-// Volatile returns how many keys have a deadline.
-func (db *DB) Volatile() int { return db.volatile.Len() }
+// Volatile returns how many of them have a deadline.
+func (db *DB) Volatile() int { return db.volatile.Shown() }
 
 // Prefetch asks for the memory of the hash's bucket, PrefetchEntry, some time later, for that of the entry. They only
 // make the next Find faster.
@@ -116,7 +116,7 @@ func (db *DB) insert(key []byte, hash uint64, v *value, at int64) Entry {
 	e := db.s.newEntry(h, key, at, false)
 	db.s.put(e.body(e.header()), v)
 	db.link(e, hash, at)
-	db.account(db.s, used)
+	db.account(used, hash)
 	return e
 }
 
@@ -161,7 +161,7 @@ func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entr
 	if !suits {
 		db.s.drop(db.table, e, h)
 	}
-	db.account(db.s, used)
+	db.account(used, hash)
 	return fresh
 }
 
@@ -247,5 +247,5 @@ func (db *DB) remove(e Entry, hash uint64) {
 	used := db.s.allocated()
 	db.unlink(e, hash)
 	db.s.drop(db.table, e, e.header())
-	db.account(db.s, used)
+	db.account(used, hash)
 }

@@ -31,7 +31,7 @@ func (s *Store) preserve(t *table, e Entry) {
 		}
 		e.setHeader(h | c.mark)
 		c.marks++
-		c.hand(c.databases[t.place[c.slot]-1].DB, e)
+		c.hand(c.tables[t.place[c.slot]-1].db, e)
 	}
 	if o := s.opened[e.ref]; o != nil {
 		o.wrote = true

@@ -93,6 +93,6 @@ func (ed *Edit) End() Entry {
 			ed.db.timed.Delete(hash, ed.e.ref)
 		}
 	}
-	ed.db.account(ed.db.s, ed.used)
+	ed.db.accountEntry(ed.used, ed.e)
 	return ed.e
 }

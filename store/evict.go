@@ -58,7 +58,7 @@ func (s *Store) Victim(p Policy, samples int) (*DB, Entry, bool) {
 	for {
 		found := false
 		for _, db := range s.dbs {
-			if db != nil && db.evictable(p).Len() > 0 {
+			if db != nil && db.evictable(p).Shown() > 0 {
 				found = true
 				s.samplePool(db, p, samples)
 			}

@@ -2,7 +2,7 @@ package store
 
 import "valkey/store/mem"
 
-// grave is what is left of a flushed database.
+// grave is what is left of a flushed database or slot.
 type grave struct {
 	*table
 	kept bool // a cut wanted it when it was flushed: its bytes do not count as used
@@ -12,33 +12,39 @@ type grave struct {
 // it does, too, when a cut has yet to walk through the database: then it is no longer counted as used, lest keys be
 // evicted, or commands refused, for what only the cut holds.
 func (db *DB) Flush(lazy bool) int {
-	s, t, n := db.s, db.table, db.Len()
+	s, t, n := db.s, db.table, db.keys.Len()
 	if t.bytes == 0 { // an empty one may have been given room
 		return 0
 	}
-	s.wrote()
 	db.table = s.newTable()
-	t.buried = true
+	db.hide(t.hidden)
+	s.bury(t, lazy)
+	return n
+}
+
+// bury frees a table that no database has any more, or makes it a grave.
+func (s *Store) bury(t *table, lazy bool) {
+	s.wrote()
+	t.buried, t.slots = true, slotBytes{}
 	kept := s.wanted(t)
 	switch {
 	case kept:
 		s.kept += t.bytes
 	case !lazy:
-		for s.freeTable(t, n+1) {
+		for s.freeTable(t, t.keys.Len()+freeAtOnce) {
 			continue
 		}
-		return n
+		return
 	default:
 		s.addGarbage(t.bytes)
 	}
 	s.graves = append(s.graves, grave{t, kept})
-	return n
 }
 
 // freeTable frees about n entries of a table and reports whether there are more.
 func (s *Store) freeTable(t *table, n int) (more bool) {
 	used := s.allocated()
-	defer t.account(s, used)
+	defer func() { t.bytes += s.allocated() - used }()
 	if t.volatile.Drain(n, func(mem.Ref) {}) || t.timed.Drain(n, func(mem.Ref) {}) {
 		return true
 	}

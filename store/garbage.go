@@ -76,9 +76,14 @@ func (s *Store) freeGarbage(n int) bool {
 	return i >= 0
 }
 
-// freeableGrave returns the index of a grave that no cut has yet to walk through, or -1.
+// freeableGrave returns the index of a grave that no cut has yet to walk through, or -1. It prefers the last, which is
+// cheapest to take out: each flushed slot is a grave.
 func (s *Store) freeableGrave() int {
-	return slices.IndexFunc(s.graves, func(g grave) bool { return !s.wanted(g.table) })
+	i := len(s.graves) - 1
+	for i >= 0 && s.wanted(s.graves[i].table) {
+		i--
+	}
+	return i
 }
 
 func (s *Store) freeCorpse(n int) {

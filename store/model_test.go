@@ -47,12 +47,13 @@ type machine struct {
 	cuts  []*sighting
 	pins  []*held
 	input []byte
-	keys  int // how many different keys there are
+	keys  int      // how many different keys there are
+	tags  []string // hash tags, one of which each key has; none for a store without slots
 }
 
-func newMachine(t testing.TB, keys int) *machine {
+func newMachine(t testing.TB, keys int, tags ...string) *machine {
 	t.Helper()
-	m := &machine{t: t, s: newStore(t, modelDatabases), keys: keys}
+	m := &machine{t: t, s: newStoreWith(t, Options{Databases: modelDatabases, Slots: tags != nil}), keys: keys, tags: tags}
 	m.aside = m.s.Aside()
 	for i := range m.model {
 		m.model[i] = make(map[string]record)
@@ -93,6 +94,9 @@ func (m *machine) next(n int) int {
 func (m *machine) key() []byte {
 	n := m.next(m.keys)
 	key := []byte("key:" + strconv.Itoa(n))
+	if m.tags != nil {
+		key = append(key, m.tags[n%len(m.tags)]...)
+	}
 	if n < 8 {
 		key = append(key, bytes.Repeat([]byte{'k'}, []int{20, 30, 100, 250, 251, 300, 5000, 40000}[n])...)
 	}

@@ -26,7 +26,7 @@ func (db *DB) Mutable(e Entry, n, from, to int) (Entry, []byte) {
 	db.before(e)
 	used := db.s.allocated()
 	e, b := db.mutable(e, Raw, n, from, to, mutableEmbedMax)
-	db.account(db.s, used)
+	db.accountEntry(used, e)
 	return e, b[from:to]
 }
 
@@ -42,7 +42,7 @@ func (db *DB) Blank(key []byte, hash uint64, n int) (Entry, []byte) {
 	o.ref = db.s.arena.Alloc(o.cap)
 	putOuter(e.body(e.header()), o)
 	db.link(e, hash, NoExpire)
-	db.account(db.s, used)
+	db.account(used, hash)
 	return e, db.s.arena.Bytes(o.ref, n)
 }
 

@@ -10,7 +10,7 @@ func (db *DB) SetExpire(e Entry, at int64) Entry {
 	db.before(e)
 	used := db.s.allocated()
 	e = db.setExpire(e, at)
-	db.account(db.s, used)
+	db.accountEntry(used, e)
 	return e
 }
 
@@ -48,12 +48,12 @@ func (db *DB) Move(e Entry, hash uint64, to *DB, key []byte, newHash uint64) Ent
 	at := e.ExpireAt()
 	used := db.s.allocated()
 	db.unlink(e, hash)
-	db.account(db.s, used)
 	h := e.header()
 	db.bytes -= e.allocated(h)
+	db.account(used, hash)
 	used = db.s.allocated() - e.allocated(h)
 	fresh := db.move(e, h, to, key, newHash, at)
-	to.account(db.s, used)
+	to.account(used, newHash)
 	return fresh
 }
 
@@ -85,7 +85,7 @@ func (db *DB) Copy(e Entry, to *DB, key []byte, newHash uint64) Entry {
 		db.s.kinds.byType[h.typ()].Copy(fresh.Value())
 	}
 	to.link(fresh, newHash, at)
-	to.account(db.s, used)
+	to.account(used, newHash)
 	return fresh
 }
 

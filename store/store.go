@@ -36,6 +36,7 @@ type Store struct {
 	key   siphash.Key
 	// partitions of the indexes: one, or one for each slot.
 	partitions int
+	hidden     *slot.Set // see HideSlots
 
 	dbs []*DB // nil until first used
 	rng uint64
@@ -143,6 +144,7 @@ func (s *Store) DB(i int) *DB {
 //go:noinline
 func (s *Store) openDB(i int) *DB {
 	s.dbs[i] = s.newDB(i)
+	s.dbs[i].hide(s.hidden)
 	return s.dbs[i]
 }
 

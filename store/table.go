@@ -1,6 +1,7 @@
 package store
 
 import (
+	"valkey/internal/slot"
 	"valkey/store/index"
 	"valkey/store/mem"
 )
@@ -18,6 +19,9 @@ type table struct {
 
 	// bytes is what the table takes of the arena: its indexes, entries and values.
 	bytes int
+	// slots divides those bytes, in a store that keeps keys by slots.
+	slots  slotBytes
+	hidden *slot.Set // see HideSlots
 
 	// place is the table's place in the order of each running cut's walk, plus one; zero where it is not in the cut.
 	place [CutsMax]int
@@ -36,9 +40,22 @@ func (t *table) indexBytes() int { return t.keys.Bytes() + t.volatile.Bytes() + 
 // hashOf is what the indexes ask for the hash of an entry, whose slot they know.
 func (s *Store) hashOf(r mem.Ref) uint64 { return s.key.Sum64(Entry{s, r}.Key()) }
 
-// account brings the table's bytes up to date after something in it was changed; used is what allocated returned
+// account brings the table's bytes up to date after the key of a hash was changed; used is what allocated returned
 // before.
-func (t *table) account(s *Store, used int) { t.bytes += s.allocated() - used }
+func (db *DB) account(used int, hash uint64) {
+	db.bytes += db.s.allocated() - used
+	if db.s.partitions > 1 && db.bytes != db.slots.total {
+		db.slots.charge(SlotOf(hash), db.bytes)
+	}
+}
+
+// accountEntry is account for a caller that has no hash.
+func (db *DB) accountEntry(used int, e Entry) {
+	db.bytes += db.s.allocated() - used
+	if db.s.partitions > 1 && db.bytes != db.slots.total {
+		db.slots.charge(slot.Of(e.Key()), db.bytes)
+	}
+}
 
 // Reserve makes room in the indexes of an empty database for so many keys, and keys with a deadline, so that filling
 // it splits nothing. The numbers are taken as a hint: a database that is not empty, and what goes beyond a bound
@@ -50,5 +67,5 @@ func (db *DB) Reserve(keys, volatile int) {
 	used := db.s.allocated()
 	db.keys.Reserve(keys)
 	db.volatile.Reserve(volatile)
-	db.account(db.s, used)
+	db.account(used, 0) // an index by slots reserves nothing
 }

@@ -26,7 +26,7 @@ func (s *Store) volatileElements(e Entry) bool {
 }
 
 // Timed returns how many keys have elements with deadlines.
-func (db *DB) Timed() int { return db.timed.Len() }
+func (db *DB) Timed() int { return db.timed.Shown() }
 
 // ScanTimed is Scan for those keys. emit may Sweep what it is given, and write nothing else.
 func (db *DB) ScanTimed(cursor uint64, emit func(Entry)) (next uint64) {

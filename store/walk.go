@@ -9,14 +9,6 @@ func (db *DB) Scan(cursor uint64, emit func(Entry)) uint64 {
 	return db.keys.Scan(cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
 }
 
-// SlotLen returns how many keys a cluster's slot has, expired ones included. The store must keep keys by slots.
-func (db *DB) SlotLen(slot int) int { return db.keys.LenOf(slot) }
-
-// ScanSlot is Scan over the keys of one slot alone, with cursors of that slot.
-func (db *DB) ScanSlot(slot int, cursor uint64, emit func(Entry)) uint64 {
-	return db.keys.ScanOf(slot, cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
-}
-
 // All yields every entry, in the order of Scan but faster: it requests memory ahead. Nothing may be written meanwhile.
 func (db *DB) All(yield func(Entry) bool) {
 	const buckets = 16 // at a time

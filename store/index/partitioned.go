@@ -3,6 +3,7 @@ package index
 import (
 	"math/bits"
 
+	"valkey/internal/slot"
 	"valkey/internal/splitmix"
 	"valkey/store/mem"
 )
@@ -36,6 +37,9 @@ type Partitioned struct {
 	states     []State // only one, an empty one, until the first Insert
 	sizes      sizes
 	drained    int // partitions that Drain is through with
+
+	hidden *slot.Set // see Hide; nil for none
+	shown  sizes     // those of sizes without the hidden partitions; nil if there are none
 }
 
 // NewPartitioned returns an empty index of so many partitions, with PartitionsMax at most. It takes next to no memory
@@ -73,14 +77,23 @@ func (x *Partitioned) Bytes() int {
 	return n
 }
 
+// BytesOf returns what one partition takes of that.
+func (x *Partitioned) BytesOf(partition int) int {
+	if partition >= len(x.states) {
+		return 0
+	}
+	return x.partition(partition).Bytes()
+}
+
 // Insert adds a reference; see Index.
 func (x *Partitioned) Insert(hash uint64, r mem.Ref) {
 	if len(x.states) < x.partitions {
 		x.states, x.sizes = make([]State, x.partitions), make(sizes, x.partitions+1)
+		x.Hide(x.hidden)
 	}
 	n := x.of(hash)
 	x.partition(n).Insert(hash, r)
-	x.sizes.add(n, 1)
+	x.count(n, 1)
 }
 
 // Delete removes a reference and reports whether it was there; see Index.
@@ -89,7 +102,7 @@ func (x *Partitioned) Delete(hash uint64, r mem.Ref) bool {
 	if !x.partition(n).Delete(hash, r) {
 		return false
 	}
-	x.sizes.add(n, -1)
+	x.count(n, -1)
 	return true
 }
 
@@ -124,13 +137,14 @@ func (x *Partitioned) cut(cursor uint64) (partition int, within uint64) {
 }
 
 // join returns the cursor for a place in a partition or, where within is zero, for the beginning of the next one that
-// is not empty; zero after the last.
+// is neither empty nor hidden; zero after the last.
 func (x *Partitioned) join(partition int, within uint64) uint64 {
 	if within != 0 {
 		return within<<bits.Len(uint(len(x.states)-1)) | uint64(partition)
 	}
-	if next := x.sizes.before(partition + 1); next < x.Len() {
-		return uint64(x.sizes.find(next))
+	shown := x.visible()
+	if next := shown.before(partition + 1); next < shown.total() {
+		return uint64(shown.find(next))
 	}
 	return 0
 }
@@ -141,6 +155,9 @@ func (x *Partitioned) Scan(cursor uint64, emit func(mem.Ref)) (next uint64) {
 		return 0
 	}
 	n, within := x.cut(cursor)
+	if x.hides(n) {
+		return x.join(n, 0)
+	}
 	return x.join(n, x.partition(n).Scan(within, emit))
 }
 
@@ -158,6 +175,9 @@ func (x *Partitioned) Gather(cursor uint64, n int, refs []mem.Ref) (gathered []m
 		return refs, 0
 	}
 	p, within := x.cut(cursor)
+	if x.hides(p) {
+		return refs, x.join(p, 0)
+	}
 	refs, next = x.partition(p).Gather(within, n, refs)
 	return refs, x.join(p, next)
 }
@@ -173,7 +193,7 @@ func (x *Partitioned) Visited(hash, cursor uint64) bool {
 
 // Random returns a reference, each with the same probability, or zero when the index is empty; see Index.
 func (x *Partitioned) Random(rng uint64) mem.Ref {
-	if x.Len() == 0 {
+	if x.Shown() == 0 {
 		return 0
 	}
 	return x.partition(x.draw(&rng)).Random(rng)
@@ -181,14 +201,15 @@ func (x *Partitioned) Random(rng uint64) mem.Ref {
 
 // Sample hands over up to n references of neighbouring buckets, beginning at a random one; see Index.
 func (x *Partitioned) Sample(rng uint64, n int, emit func(mem.Ref)) {
-	if x.Len() == 0 {
+	if x.Shown() == 0 {
 		return
 	}
 	first := x.draw(&rng)
 	for p := first; n > 0; {
-		ix := x.partition(p)
-		ix.Sample(rng, n, emit)
-		n -= ix.Len()
+		if ix := x.partition(p); !x.hides(p) {
+			ix.Sample(rng, n, emit)
+			n -= ix.Len()
+		}
 		if p = int(x.join(p, 0)); p == first {
 			return
 		}
@@ -200,7 +221,7 @@ func (x *Partitioned) draw(rng *uint64) int {
 	if len(x.states) == 1 {
 		return 0
 	}
-	return x.sizes.find(int(splitmix.Below(rng, uint64(x.Len()))))
+	return x.visible().find(int(splitmix.Below(rng, uint64(x.Shown()))))
 }
 
 // Drain empties the index; see Index.
@@ -209,7 +230,7 @@ func (x *Partitioned) Drain(n int, emit func(mem.Ref)) (more bool) {
 		ix := x.partition(x.drained)
 		was := ix.Len()
 		more = ix.Drain(n, emit)
-		x.sizes.add(x.drained, ix.Len()-was)
+		x.count(x.drained, ix.Len()-was)
 		if more {
 			return true
 		}

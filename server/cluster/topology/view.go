@@ -4,6 +4,13 @@ package topology
 
 import "valkey/internal/slot"
 
+type (
+	// Slots is a set of hash slots.
+	Slots = slot.Set
+	// Range is a run of them.
+	Range = slot.Range
+)
+
 // Endpoint is how a node is reached. A port of 0 and an empty text are not announced.
 type Endpoint struct {
 	IP               string // empty while the node does not know its own address

@@ -32,8 +32,8 @@ func keys(c *engine.Call) error {
 		}
 	}
 	if slot, ok := patternSlot(c, pattern); ok {
-		for cursor := c.DB.ScanSlot(slot, 0, emit); cursor != 0; {
-			cursor = c.DB.ScanSlot(slot, cursor, emit)
+		for cursor := c.ScanSlots(slot, slot, 0, emit); cursor != 0; {
+			cursor = c.ScanSlots(slot, slot, cursor, emit)
 		}
 	} else {
 		for en := range c.DB.All {

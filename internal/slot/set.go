@@ -1,0 +1,89 @@
+package slot
+
+import (
+	"iter"
+	"math/bits"
+	"strconv"
+)
+
+// Set is a set of hash slots, laid out as on the cluster bus: slot n is bit n%8 of byte n/8.
+type Set [Count / 8]byte
+
+// Has reports whether slot n is in the set.
+func (s *Set) Has(n int) bool { return s[n/8]&(1<<(n%8)) != 0 }
+
+// Add puts slot n into the set.
+func (s *Set) Add(n int) { s[n/8] |= 1 << (n % 8) }
+
+// Remove takes slot n out of the set.
+func (s *Set) Remove(n int) { s[n/8] &^= 1 << (n % 8) }
+
+// Empty reports whether the set has no slot.
+func (s *Set) Empty() bool { return *s == Set{} }
+
+// Len is the number of slots in the set.
+func (s *Set) Len() (n int) {
+	for _, b := range s {
+		n += bits.OnesCount8(b)
+	}
+	return n
+}
+
+// All yields the slots in ascending order. The loop may remove the slot that it is given.
+func (s *Set) All() iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for i := range s {
+			for b := s[i]; b != 0; b &= b - 1 {
+				if !yield(i*8 + bits.TrailingZeros8(b)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Range is the slots from First to Last, both included.
+type Range struct{ First, Last int }
+
+// Ranges returns the set as the fewest ranges, in ascending order.
+func (s *Set) Ranges() (ranges []Range) {
+	for n := range s.All() {
+		if last := len(ranges) - 1; last >= 0 && ranges[last].Last == n-1 {
+			ranges[last].Last = n
+		} else {
+			ranges = append(ranges, Range{n, n})
+		}
+	}
+	return ranges
+}
+
+// SetOf returns the set of the slots in some ranges.
+func SetOf(ranges ...Range) *Set {
+	s := new(Set)
+	for _, r := range ranges {
+		for n := r.First; n <= r.Last; n++ {
+			s.Add(n)
+		}
+	}
+	return s
+}
+
+// Join adds the slots of another set.
+func (s *Set) Join(other *Set) {
+	for i, b := range other {
+		s[i] |= b
+	}
+}
+
+// RangesText writes ranges as "0-99 120-120".
+func RangesText(ranges []Range) string {
+	var b []byte
+	for i, r := range ranges {
+		if i > 0 {
+			b = append(b, ' ')
+		}
+		b = append(strconv.AppendInt(b, int64(r.First), 10), '-')
+		b = strconv.AppendInt(b, int64(r.Last), 10)
+	}
+	return string(b)
+}

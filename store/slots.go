@@ -1,0 +1,77 @@
+package store
+
+import (
+	"valkey/internal/slot"
+	"valkey/store/mem"
+)
+
+// What follows needs a store that keeps keys by slots: Options.Slots.
+
+// SlotLen returns how many keys a slot has, hidden or not, expired ones included.
+func (db *DB) SlotLen(slot int) int { return db.keys.LenOf(slot) }
+
+// ScanSlot is Scan over the keys of one slot alone, hidden or not, with cursors of that slot.
+func (db *DB) ScanSlot(slot int, cursor uint64, emit func(Entry)) uint64 {
+	return db.keys.ScanOf(slot, cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
+}
+
+// HideSlots hides the keys of some slots in all databases, in place of those that were hidden. Counts, scans, random
+// choices, eviction and expiry pass them by. They can be found and written by name, and belong to every cut.
+func (s *Store) HideSlots(slots slot.Set) {
+	if s.hidden == nil && slots.Empty() || s.hidden != nil && *s.hidden == slots {
+		return
+	}
+	if s.hidden = nil; !slots.Empty() {
+		s.hidden = new(slots)
+	}
+	for db := range s.Each {
+		db.hide(s.hidden)
+	}
+	s.pool.count = 0 // a candidate for eviction may be hidden now
+}
+
+// Hides reports whether a slot is hidden.
+func (s *Store) Hides(slot int) bool { return s.hidden != nil && s.hidden.Has(slot) }
+
+func (t *table) hide(slots *slot.Set) {
+	t.hidden = slots
+	t.keys.Hide(slots)
+	t.volatile.Hide(slots)
+	t.timed.Hide(slots)
+}
+
+// FlushSlot is Flush for the keys of one slot. With lazy it takes the same time however many there are.
+func (db *DB) FlushSlot(slot int, lazy bool) int {
+	s, n := db.s, db.SlotLen(slot)
+	if n == 0 {
+		return 0
+	}
+	part := &table{
+		keys: db.keys.Detach(slot), volatile: db.volatile.Detach(slot), timed: db.timed.Detach(slot),
+		bytes: db.slots.each[slot],
+	}
+	db.bytes -= part.bytes
+	db.slots.charge(slot, db.bytes)
+	for _, c := range s.cuts {
+		if c != nil {
+			c.follow(db.table, slot, part)
+		}
+	}
+	s.bury(part, lazy)
+	return n
+}
+
+// slotBytes are the bytes of a table by slot, so that a flushed slot counts as garbage before anything has walked it.
+type slotBytes struct {
+	each  []int // nil until the first key
+	total int
+}
+
+// charge gives a slot whatever the table's bytes have changed by since the last call.
+func (b *slotBytes) charge(n, tableBytes int) {
+	if b.each == nil {
+		b.each = make([]int, slot.Count)
+	}
+	b.each[n] += tableBytes - b.total
+	b.total = tableBytes
+}
