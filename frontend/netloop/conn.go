@@ -11,7 +11,7 @@ import (
 	"valkey/internal/invariant"
 )
 
-type connFlags uint16
+type connFlags uint32
 
 const (
 	held       connFlags = 1 << iota // commands wait until Release
@@ -30,6 +30,8 @@ const (
 	inReread                         // stands in Loop.rereads
 	sourceFull                       // the source has more than the socket, or the round, takes
 	skipping                         // the request under way is thrown away as it comes
+	owed                             // the handler keeps replies back; see Owe
+	inputEnded                       // the peer has closed its side while replies were owed
 )
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
@@ -166,6 +168,22 @@ func (c *Conn) Release() {
 	c.flags &^= held
 	if was != 0 && c.flags&(closed|inRound) == 0 && c.queued() > 0 {
 		c.loop.queueBacklog(c)
+	}
+}
+
+// Owe says whether the handler keeps replies back. While it does, a peer that closes only its own side stays connected.
+func (c *Conn) Owe(replies bool) {
+	switch {
+	case replies:
+		c.flags |= owed
+	case c.flags&inputEnded != 0: // the end is read again, behind the commands that wait
+		c.flags &^= owed | inputEnded
+		c.loop.queueFlush(c)
+		if c.tls != nil {
+			c.loop.queueReread(c)
+		}
+	default:
+		c.flags &^= owed
 	}
 }
 

@@ -44,10 +44,10 @@ func epollAdd(epfd, fd int, events uint32, kind eventKind) error {
 	return unix.EpollCtl(epfd, unix.EPOLL_CTL_ADD, fd, &ev)
 }
 
-// watch has epoll report what c waits for now: input unless it is closing, room while it has something to send.
+// watch has epoll report what c waits for now: input while more may come, room while it has something to send.
 func (l *Loop) watch(c *Conn) {
 	var want uint32
-	if c.flags&closing == 0 {
+	if c.flags&(closing|inputEnded) == 0 {
 		want = unix.EPOLLIN
 	}
 	if !c.sentAll() || c.flags&sourceFull != 0 {

@@ -181,7 +181,7 @@ func (l *Loop) dispatch(ev *unix.EpollEvent) {
 		l.pacer.serve(c)
 		switch {
 		case c.flags&closed != 0 || ev.Events&^unix.EPOLLOUT == 0:
-		case c.flags&closing == 0:
+		case c.flags&(closing|inputEnded) == 0:
 			l.readable(c)
 		case ev.Events&(unix.EPOLLHUP|unix.EPOLLERR) != 0:
 			l.drop(c) // nothing is read from it any more, so no read will tell

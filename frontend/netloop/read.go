@@ -151,7 +151,7 @@ func (l *Loop) read(c *Conn, room []byte) int {
 		return 0
 	}
 	if errno != 0 || n == 0 {
-		l.drop(c)
+		l.endInput(c, errno == 0)
 		return 0
 	}
 	c.activeAt = l.sweeps
@@ -159,6 +159,16 @@ func (l *Loop) read(c *Conn, room []byte) int {
 	l.tally.received += uint64(n)
 	l.tally.reads++
 	return n
+}
+
+// endInput closes a connection from which nothing more comes, unless that was an orderly end and replies are owed.
+func (l *Loop) endInput(c *Conn, orderly bool) {
+	if !orderly || c.flags&owed == 0 {
+		l.drop(c)
+		return
+	}
+	c.flags |= inputEnded
+	l.watch(c)
 }
 
 // parse takes the requests out of data, which is c's query buffer (own) or a part of the shared one.

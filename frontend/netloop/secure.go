@@ -178,7 +178,7 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 		}
 		if !errors.Is(err, errNoMore) {
 			if total == 0 {
-				l.drop(c)
+				l.endInput(c, errors.Is(err, io.EOF))
 				return 0
 			}
 			l.queueReread(c) // which tells the error again

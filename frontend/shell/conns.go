@@ -117,6 +117,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 		return
 	}
 	k.Send(c, cl)
+	c.Owe(cl.Holding())
 	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
