@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync/atomic"
 
+	"valkey/frontend/syncset"
 	"valkey/server/persist"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
@@ -63,9 +64,10 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, rdb.Version, error) 
 		if err := f.r.Strict.Examine(head.SyncSet, f.answer.Offset); err != nil {
 			return cmp.Or(broken, err)
 		}
+		set, _ := syncset.ParseSet(head.SyncSet) // none or unreadable: no members
 		err := f.step(core.Opened{
 			Lost: head.Lost, SecondID: head.SecondID, SecondOffset: head.SecondOffset, Broken: broken != nil,
-			Empty: head.Empty, Unplaced: head.Unplaced,
+			Empty: head.Empty, Unplaced: head.Unplaced, HasSet: len(set.Members) > 0,
 		})
 		if err == nil && f.discards > 0 {
 			l = f.r.discard(f.discards)

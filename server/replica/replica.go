@@ -218,13 +218,11 @@ func (r *Replica) reserve() (held, peak int64) {
 // own is what the core is told of the server.
 func (r *Replica) own() core.Own {
 	second, _ := r.history.Second()
-	keep := time.Duration(r.Config.ReplicaKeepDataSeconds) * time.Second
-	if r.Config.MinSyncReplicas > 0 && len(r.history.Record().Members) > 0 {
-		keep = 0 // Strict.Examine guards the data, without a time limit and without guessing
-	}
+	strict := r.Config.MinSyncReplicas > 0
 	return core.Own{
 		ID: r.history.ID(), Second: second, Offset: r.history.Offset(), Idle: r.primary.idle, Empty: r.Storage.Keys() == 0,
-		Keep: keep, Heard: r.history.Source().Heard,
+		Keep: time.Duration(r.Config.ReplicaKeepDataSeconds) * time.Second, Heard: r.history.Source().Heard,
+		Strict: strict, Promised: strict && len(r.history.Record().Members) > 0,
 	}
 }
 

@@ -31,6 +31,8 @@ type Own struct {
 	Heard      int64         // when the stream came last, in Unix seconds
 	Empty      bool          // there is no data
 	Keep       time.Duration // for how long data is kept that the primary has lost: replica-keep-data-seconds
+	Strict     bool          // the server is in strict mode
+	Promised   bool          // and its data has a set, so strict mode guards that: without a time limit or a guess
 }
 
 // Replica decides about one primary, from a REPLICAOF to the next.

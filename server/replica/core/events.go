@@ -24,6 +24,7 @@ type (
 		SecondID     string // the history that the writer's continues
 		SecondOffset int64  // up to this wire offset
 		Broken       bool   // it has ended already
+		HasSet       bool   // the sentinels have given its writer a set of strict mode
 	}
 	// Cleared says that the data has gone to make room for the copy.
 	Cleared struct{}

@@ -25,6 +25,9 @@ func (r *Replica) doubts(p Place) bool {
 
 // KeepsFor is how long the data is still kept from the primary's copies.
 func (r *Replica) KeepsFor(own Own, now time.Duration) time.Duration {
+	if own.Promised {
+		return 0
+	}
 	if !r.guard.refused {
 		return own.Keep
 	}
@@ -34,9 +37,13 @@ func (r *Replica) KeepsFor(own Own, now time.Duration) time.Duration {
 // Refuses reports whether a copy was refused.
 func (r *Replica) Refuses() bool { return r.guard.refused }
 
-// refusedBefore refuses a copy before it comes, if it is of a history that was refused already.
+// refusedBefore refuses a copy before it comes, if it is of a history that was refused already. In strict mode
+// the primary may have got a set since, which only the copy's head tells.
 func (r *Replica) refusedBefore(p Place) bool {
 	g := &r.guard
+	if r.own.Strict {
+		return false
+	}
 	return g.refused && p.ID == g.lost && r.doubts(p) && (g.older || p.Offset < r.own.Offset || r.own.unwritten())
 }
 
@@ -52,7 +59,8 @@ func (r *Replica) opened(ev Opened) {
 	if beyond <= r.own.Idle { // a primary that ends asks its replicas how far they are, and its data file lacks that
 		beyond = 0
 	}
-	if r.doubts(r.copy) {
+	chosen := r.own.Strict && ev.HasSet // the sentinels have compared the data, and writes wait for this replica
+	if r.doubts(r.copy) && !chosen {
 		if ev.Broken {
 			r.do(Leave{Why: "the copy ends within its header"})
 			return
