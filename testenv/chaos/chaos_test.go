@@ -1,14 +1,18 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
 	"valkey/testenv/chaos/history"
@@ -85,6 +89,66 @@ func TestEveryFaultIsDocumented(t *testing.T) {
 	for _, f := range (&sentinelFleet{trial: &trial{}}).faults() {
 		if !strings.Contains(string(page), "`"+f.name+"`") {
 			t.Errorf("docs/chaos.md lacks %s", f.name)
+		}
+	}
+}
+
+// lossyServer answers each INCRBY with the next of some answers; an empty one closes the connection.
+func lossyServer(t *testing.T, answers ...string) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	go func() { // ends with the listener
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			for request := make([]byte, 1024); ; {
+				n, _ := conn.Read(request)
+				answer := "-ERR unknown command\r\n"
+				if strings.Contains(string(request[:n]), "INCRBY") {
+					answer, answers = answers[0], answers[1:]
+				}
+				if n == 0 || answer == "" {
+					break
+				}
+				fmt.Fprint(conn, answer)
+			}
+			_ = conn.Close()
+		}
+	}()
+	return l.Addr().String()
+}
+
+func TestARepeatedWriteIsAnotherOperation(t *testing.T) {
+	const refused, lost, done = "-READONLY no\r\n", "", ":1\r\n"
+	for _, c := range []struct {
+		answers []string
+		want    []history.Outcome
+	}{
+		{[]string{refused, done}, []history.Outcome{history.Acknowledged}},
+		{[]string{lost, refused, done}, []history.Outcome{history.Acknowledged, history.Unknown}},
+		{[]string{refused, refused, refused}, []history.Outcome{history.Refused}},
+		{[]string{lost, refused, refused}, []history.Outcome{history.Unknown}},
+	} {
+		library, addr := &libraryClient{}, lossyServer(t, c.answers...)
+		library.Client = redis.NewClient(&redis.Options{MaxRetries: 2, MaxRetryBackoff: -1, DisableIdentity: true,
+			Protocol: 2, Dialer: func(context.Context, string, string) (net.Conn, error) {
+				conn, err := net.Dial("tcp", addr)
+				if err != nil {
+					return nil, err
+				}
+				return &watchedConn{TCPConn: conn.(*net.TCPConn), client: library}, nil
+			}})
+		user := &client{session: library}
+		_ = new(workload).operate(user, "n", history.Action{Verb: history.Add, Value: 1}) // the outcome is recorded
+		user.close()
+		var got []history.Outcome
+		for _, o := range user.operations {
+			got = append(got, o.Outcome)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%q: outcomes %v, want %v", c.answers, got, c.want)
 		}
 	}
 }

@@ -1,13 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -45,8 +45,7 @@ func (f *sentinelFleet) clients() ([]*client, error) {
 	return all, nil
 }
 
-// dialPrimary connects to a server, and checks its role as Sentinel's guidelines for clients require. A sentinel may
-// still name a server that has become a replica, and a replica's reads carry no promise.
+// dialPrimary connects to a server, and checks its role as Sentinel's guidelines for clients require.
 func dialPrimary(ctx context.Context, from *lab.Host, addr string) (*net.TCPConn, error) {
 	conn, err := from.Dial(ctx, addr)
 	if err != nil {
@@ -148,10 +147,14 @@ func (c *rawClient) close() {
 	}
 }
 
-// libraryClient is go-redis' FailoverClient. Its retries are off, since a repeated write is another operation.
+// libraryClient is go-redis' FailoverClient as applications have it: it checks no role, and it repeats a request that
+// got no reply. The dialer only puts its connections on a host, and watches them.
 type libraryClient struct {
 	*redis.Client
-	writes atomic.Int64 // to connections with servers
+
+	// Of the present request. The library writes and reads it in the caller's goroutine.
+	name []byte // of its first command, as on the wire; the library's own commands are in lower case
+	open int    // times that it was sent and not refused
 }
 
 func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (*libraryClient, error) {
@@ -160,45 +163,66 @@ func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (
 		return nil, err
 	}
 	c := &libraryClient{}
-	o.SentinelAddrs, o.MaxRetries, o.DialerRetries = slices.Clone(sentinels), -1, 1
-	o.DialTimeout, o.ReadTimeout = dialMax, patience
+	o.SentinelAddrs, o.DialTimeout, o.ReadTimeout = slices.Clone(sentinels), patience/2, patience
 	o.Dialer = func(ctx context.Context, _, addr string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, dialMax)
+		ctx, cancel := context.WithTimeout(ctx, patience/2)
 		defer cancel()
-		dial, count := dialPrimary, &c.writes
-		if slices.Contains(sentinels, addr) {
-			dial = func(ctx context.Context, h *lab.Host, addr string) (*net.TCPConn, error) { return h.Dial(ctx, addr) }
-			count = new(atomic.Int64)
-		}
-		conn, err := dial(ctx, h, addr)
-		if err != nil {
+		conn, err := h.Dial(ctx, addr)
+		switch {
+		case err != nil:
 			return nil, err
+		case slices.Contains(sentinels, addr):
+			return conn, nil
 		}
-		return countingConn{conn, count}, nil
+		return &watchedConn{TCPConn: conn, client: c}, nil
 	}
 	c.Client = redis.NewFailoverClient(o)
 	return c, nil
 }
 
-// countingConn shows whether a request can have left, which the library's errors do not say.
-type countingConn struct {
+// watchedConn shows how often a request can have been executed, which the library does not say.
+type watchedConn struct {
 	*net.TCPConn
-	writes *atomic.Int64
+	client  *libraryClient
+	awaited bool // nothing has come since the request was written
 }
 
-func (c countingConn) Write(b []byte) (int, error) {
-	c.writes.Add(1)
+func (c *watchedConn) Write(b []byte) (int, error) {
+	if c.awaited = bytes.Contains(b, c.client.name); c.awaited {
+		c.client.open++
+	}
 	return c.TCPConn.Write(b)
 }
 
-func (c *libraryClient) do(commands ...[]any) (any, error) {
-	before := c.writes.Load()
-	reply, err := c.send(context.Background(), commands)
-	if err != nil && c.writes.Load() == before {
-		err = fmt.Errorf("%w: %w", errNotSent, err)
+func (c *watchedConn) Read(b []byte) (int, error) {
+	n, err := c.TCPConn.Read(b)
+	if c.awaited && refuses(string(b[:n])) {
+		c.client.open--
 	}
-	return reply, err
+	c.awaited = false
+	return n, err
 }
+
+// refuses reports whether the first bytes of an answer promise that the request was not executed.
+func refuses(answer string) bool {
+	text, failed := strings.CutPrefix(answer, "-")
+	return failed && isRefusal(text) || strings.Contains(answer, "\r\n-EXECABORT ")
+}
+
+func (c *libraryClient) do(commands ...[]any) (any, error) {
+	c.name, c.open = fmt.Appendf(nil, "\r\n%s\r\n", commands[0][0]), 0
+	reply, err := c.send(context.Background(), commands)
+	switch {
+	case err == nil:
+		return reply, nil
+	case c.open == 0:
+		return nil, fmt.Errorf("%w: %w", errNotSent, err)
+	default:
+		return nil, fmt.Errorf("sent, and then: %w", err) // a refusal says nothing of the earlier times
+	}
+}
+
+func (c *libraryClient) repeats() int { return max(c.open-1, 0) }
 
 func (c *libraryClient) send(ctx context.Context, commands [][]any) (any, error) {
 	if len(commands) == 1 {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +37,7 @@ func (f *sentinelFleet) faults() []fault {
 		{"erase-primary", func(ctx context.Context) error {
 			return f.restartUnnoticed(ctx, func() error { return f.erase(f.primary, eraseData) })
 		}},
+		{"primary-returns-as-replica", func(ctx context.Context) error { return f.restartUnnoticed(ctx, f.outdate) }},
 		{"erase-replica", func(context.Context) error { return f.erase(f.replica(), eraseData) }},
 		{"erase-sentinel", func(context.Context) error { return f.erase(f.pick(f.sentinels), f.configureSentinel) }},
 		{"pause-primary", func(ctx context.Context) error { return f.freeze(ctx, f.primary) }},
@@ -140,6 +143,19 @@ func (f *sentinelFleet) restartUnnoticed(ctx context.Context, end func() error) 
 		return err
 	}
 	return f.setDownAfter(ctx, f.downAfter)
+}
+
+// outdate kills the primary, and gives it the configuration of a replica, as a deployment does that never rewrites it.
+func (f *sentinelFleet) outdate() error {
+	if err := f.kill(f.primary); err != nil {
+		return err
+	}
+	file := filepath.Join(f.primary.Dir, configFile)
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, fmt.Appendf(text, "\nreplicaof %v %d\n", f.replica().IP, serverPort), 0o644)
 }
 
 func (f *sentinelFleet) setDownAfter(ctx context.Context, d time.Duration) error {

@@ -38,6 +38,7 @@ type options struct {
 	minutes   float64
 	seed      uint64
 	downAfter time.Duration
+	think     time.Duration
 	lazySync  bool
 	demo      bool
 }
@@ -54,6 +55,7 @@ func main() {
 	flag.Float64Var(&o.minutes, "minutes", 5, "for how long faults begin; 0 is each fault once")
 	flag.Uint64Var(&o.seed, "seed", 1, "chooses the faults, their victims and the requests")
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
+	flag.DurationVar(&o.think, "think", 10*time.Millisecond, "a client's longest pause between two requests")
 	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
@@ -84,8 +86,8 @@ func (o *options) complete() error {
 		return fmt.Errorf("the mode is strict or async, not %q", o.mode)
 	case o.valkey != "" && (o.mode == strict || o.demo):
 		return errors.New("stock Valkey has no strict mode")
-	case o.minutes < 0:
-		return errors.New("the minutes must not be negative")
+	case o.minutes < 0 || o.think < 0:
+		return errors.New("the minutes and the pause must not be negative")
 	}
 	return nil
 }

@@ -80,18 +80,22 @@ func isNull(reply any) bool {
 	return null || reply == nil
 }
 
-// errNotSent marks a failure before the request could leave the client.
+// errNotSent marks a failure of a request that no server can have executed.
 var errNotSent = errors.New("not sent")
 
 // refusals are the errors that promise that nothing was executed. The checks hold the server to that.
 var refusals = []string{"READONLY", "NOSYNCREPLICAS", "LOADING", "MASTERDOWN", "EXECABORT"}
 
+func isRefusal(text string) bool {
+	code, _, _ := strings.Cut(text, " ")
+	return slices.Contains(refusals, code)
+}
+
 func outcome(err error) history.Outcome {
 	if err == nil {
 		return history.Acknowledged
 	}
-	code, _, _ := strings.Cut(err.Error(), " ")
-	if errors.Is(err, errNotSent) || slices.Contains(refusals, code) {
+	if errors.Is(err, errNotSent) || isRefusal(err.Error()) {
 		return history.Refused
 	}
 	return history.Unknown

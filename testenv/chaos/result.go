@@ -28,6 +28,7 @@ type result struct {
 	trouble    error // a stall, a crash, or a failure of the lab
 	outcomes   map[history.Outcome]int
 	tracked    int // acknowledged writes to the journal, whose loss is counted
+	repeated   int // writes that a client library sent again; the earlier ones are of unknown outcome
 	outage     time.Duration
 	outageEnd  time.Duration
 	audited    bool // false if the final state could not be read
@@ -40,7 +41,7 @@ func (r *result) judge(ctx context.Context, w *workload, final []int64, readable
 	var operations []history.Operation
 	var journal history.Journal
 	for _, c := range w.clients {
-		operations = append(operations, c.operations...)
+		operations, r.repeated = append(operations, c.operations...), r.repeated+c.repeated
 		journal.Writes = append(journal.Writes, c.journal.Writes...)
 		journal.Lookups = append(journal.Lookups, c.journal.Lookups...)
 	}
@@ -165,6 +166,7 @@ func (r *result) rows() [][2]string {
 		{"operations acknowledged", fmt.Sprint(r.outcomes[history.Acknowledged])},
 		{"operations refused or not sent", fmt.Sprint(r.outcomes[history.Refused])},
 		{"operations of unknown outcome", fmt.Sprint(r.outcomes[history.Unknown])},
+		{"of these, writes that a client repeated", fmt.Sprint(r.repeated)},
 		{"acknowledged writes lost", fmt.Sprintf("%s of %d tracked", audit(len(r.findings.Lost)), r.tracked)},
 		{"refused writes that took effect", audit(len(r.findings.Phantoms))},
 		{"stale reads", audit(len(r.findings.Stale))},

@@ -92,7 +92,7 @@ func (t *trial) run(ctx context.Context, faults []fault, r *result) error {
 	if err != nil {
 		return err
 	}
-	t.load = startWorkload(clients, t.seed, t.began)
+	t.load = startWorkload(clients, t.options, t.began)
 	defer t.load.close()
 	r.trouble = t.disturb(ctx, faults, r)
 	t.load.stop()

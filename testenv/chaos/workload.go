@@ -18,18 +18,23 @@ const (
 	// objectLife is how long all clients share one object of each kind. Short histories with few unknown outcomes
 	// keep the search quick, which is exponential in the latter.
 	objectLife = 2 * time.Second
-	// thinkMax and backOff are a client's pauses after a success and after a failure.
-	thinkMax = 10 * time.Millisecond
-	backOff  = 20 * time.Millisecond
+	// backOff is a client's pause after a failure.
+	backOff = 20 * time.Millisecond
 
 	journalKey = "journal"
 	scanCount  = 10_000
 )
 
-// session is a client's way to the fleet. It sends each request at most once; several commands are a transaction.
+// session is a client's way to the fleet. Several commands are a transaction.
 type session interface {
 	do(commands ...[]any) (any, error)
 	close()
+}
+
+// repeater is a session that may send a request more than once.
+type repeater interface {
+	// repeats is how many more times than once the last request may have been executed.
+	repeats() int
 }
 
 // client makes one request after the other, and records them.
@@ -40,12 +45,14 @@ type client struct {
 	id         int
 	operations []history.Operation
 	journal    history.Journal
+	repeated   int          // writes to objects that the session sent again
 	wrote      atomic.Int64 // the call, as a time.Duration, of its last acknowledged write to the journal
 }
 
 // workload is the clients of a run. Their records may be read once it has stopped.
 type workload struct {
 	clients      []*client
+	thinkMax     time.Duration // a client's longest pause after a success
 	began        time.Time
 	from, until  time.Duration
 	numbers      atomic.Int64 // makes every written value unique
@@ -54,13 +61,13 @@ type workload struct {
 	stop         func()
 }
 
-func startWorkload(clients []*client, seed uint64, began time.Time) *workload {
-	w := &workload{clients: clients, began: began, from: time.Since(began)}
+func startWorkload(clients []*client, o options, began time.Time) *workload {
+	w := &workload{clients: clients, thinkMax: o.think, began: began, from: time.Since(began)}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for i, c := range clients {
 		c.id = i
-		running.Go(func() { w.drive(ctx, c, rand.New(rand.NewPCG(seed, uint64(i+1)))) }) // until stop
+		running.Go(func() { w.drive(ctx, c, rand.New(rand.NewPCG(o.seed, uint64(i+1)))) }) // until stop
 	}
 	w.stop = func() {
 		w.until = time.Since(began)
@@ -89,7 +96,7 @@ func (w *workload) drive(ctx context.Context, c *client, rng *rand.Rand) {
 			action := history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: w.numbers.Add(1)}
 			err = w.operate(c, objectName(kinds[i], time.Since(w.began)), action)
 		}
-		think := time.Duration(rng.Int64N(int64(thinkMax)))
+		think := time.Duration(rng.Int64N(int64(w.thinkMax) + 1))
 		if err != nil {
 			think = backOff
 		}
@@ -117,6 +124,13 @@ func (w *workload) request(c *client, commands ...[]any) (history.Span, []string
 func (w *workload) operate(c *client, object string, a history.Action) error {
 	span, reply, err := w.request(c, commands(object, a)...)
 	c.operations = append(c.operations, history.Operation{Span: span, Object: object, Action: a, Reply: reply})
+	if r, ok := c.session.(repeater); ok && a.Writes() { // to the server, each is a write of its own
+		span.Outcome = history.Unknown
+		for range r.repeats() {
+			c.operations = append(c.operations, history.Operation{Span: span, Object: object, Action: a})
+			c.repeated++
+		}
+	}
 	return err
 }
 
