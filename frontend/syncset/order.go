@@ -8,6 +8,7 @@ type Verb string
 // Every order is answered with a report, whether or not the server obeys it.
 const (
 	Ask   Verb = "ask"   // nothing but the report
+	Named Verb = "named" // the same, and it says that some sentinel sends the primary's clients to this server
 	Claim Verb = "claim" // a pledge to lead no set of a lower claim
 	Lead  Verb = "lead"  // that the server become the primary of a set; it implies REPLICAOF NO ONE
 )
@@ -22,7 +23,7 @@ type Order struct {
 // Command is the order as a sentinel sends it.
 func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
 
-// String is ask, claim:<number> or lead:<set>.
+// String is ask, named, claim:<number> or lead:<set>.
 func (o Order) String() string {
 	switch o.Verb {
 	case Claim:
@@ -45,7 +46,7 @@ func ParseOrder(word string) (Order, error) {
 	o := Order{Verb: Verb(verb)}
 	var err error
 	switch {
-	case word == string(Ask):
+	case word == string(Ask), word == string(Named):
 	case o.Verb == Claim:
 		if o.Claim, err = ParseNumber(rest); err == nil && (o.Claim.Round == 0 || o.Claim.Count != 0) {
 			err = errClaim

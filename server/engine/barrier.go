@@ -28,15 +28,17 @@ type Barrier struct {
 	refs      []command.KeyRef  // kept for reuse
 }
 
-// former is what a replica remembers of having been a primary in strict mode. Clients may still take it for the
-// primary, and its data may be stale or never committed.
+// former is what a replica in strict mode remembers of having been the primary, or of having been named as that.
+// Clients may still take it for the primary, and its data may be stale or never committed.
 type former struct {
-	lastID   uint64 // clients up to this id came in that time
+	lastID   uint64 // clients up to this id came in that time; anyClient while it lasts
 	orderer  uint64 // but this one has changed the role itself
 	diverged bool   // it has not followed its successor's stream yet
 }
 
-// misleads reports whether a client has come for a primary.
+const anyClient = math.MaxUint64
+
+// misleads reports whether a client may have come for a primary.
 func (f *former) misleads(cl *session.Client) bool {
 	return cl.ID <= f.lastID && cl.ID != f.orderer && !cl.ReadOnly
 }
@@ -86,18 +88,22 @@ func (b *Barrier) reach(c *Call) reach {
 
 // Guard makes the server a primary in strict mode, or changes what that may do.
 func (b *Barrier) Guard(a Access) {
-	e := b.e
 	if b.on && a == b.access {
 		return
 	}
-	if b.reaches == nil {
-		b.reaches = make([]reach, e.Cmds.Len())
-		for id := range b.reaches {
-			b.reaches[id] = reachOf(e.Cmds.Decl(id))
-		}
-	}
+	b.readDecls()
 	b.on = true
 	b.allow(a)
+}
+
+// readDecls fills reaches in, before the barrier first looks at a command.
+func (b *Barrier) readDecls() {
+	if cmds := b.e.Cmds; b.reaches == nil {
+		b.reaches = make([]reach, cmds.Len())
+		for id := range b.reaches {
+			b.reaches[id] = reachOf(cmds.Decl(id))
+		}
+	}
 }
 
 func (b *Barrier) allow(a Access) {
@@ -136,6 +142,17 @@ func (b *Barrier) Depose() {
 	b.former = former{lastID: e.Clients.LastID(), diverged: true}
 	if c := e.Current(); c != nil {
 		b.former.orderer = c.Client.ID
+	}
+}
+
+// Named says whether the clients that connect to a replica from now on may have been sent to it as the primary. If so,
+// that holds for those that it has, too.
+func (b *Barrier) Named(named bool) {
+	if named {
+		b.readDecls()
+		b.former.lastID = anyClient
+	} else if b.former.lastID == anyClient {
+		b.former.lastID = b.e.Clients.LastID()
 	}
 }
 
@@ -222,7 +239,7 @@ func (b *Barrier) admits(c *Call) bool {
 		return true
 	case misled:
 		cl.CloseAfter = true
-		return e.reject(c, errDeposed)
+		return e.reject(c, errMisled)
 	case diverged:
 		return e.reject(c, errDiverged)
 	case b.access.Refusal != nil:

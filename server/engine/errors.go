@@ -49,7 +49,7 @@ const (
 	ErrNoSet         = resp.Error("NOSYNCREPLICAS The sentinels have given this server no set to lead")
 	errUncommitted   = resp.Error("UNCOMMITTED The replicas have not confirmed the command: its outcome is unknown")
 	errDiverged      = resp.Error("READONLY This former primary serves no data until it has synchronized again")
-	errDeposed       = resp.Error("READONLY This server is no longer the primary that this connection was made to")
+	errMisled        = resp.Error("READONLY This server is not the primary. To read it as a replica, send READONLY first")
 	ErrTooBigString  = resp.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 	ErrIntOverflow   = resp.Error("ERR increment or decrement would overflow")
 	ErrSaveRunning   = resp.Error("ERR Background save already in progress")

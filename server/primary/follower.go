@@ -25,7 +25,7 @@ type follower struct {
 }
 
 func (p *Primary) newFollower(cl *session.Client, conn *netloop.Conn) *follower {
-	f := &follower{client: cl, conn: conn, outlet: repl.NewOutlet(&p.sent)}
+	f := &follower{client: cl, conn: conn, outlet: p.history.NewOutlet(&p.sent)}
 	f.Follower = core.Follower{Replica: cl.Replica, Name: name(cl)}
 	cl.Replica.Stream = f
 	conn.SetSource(f.outlet)

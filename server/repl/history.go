@@ -38,6 +38,8 @@ type History struct {
 	record  record
 	holder  Holder
 
+	withheld atomic.Bool // see Withhold
+
 	limit      int64
 	head, tail *block // the backlog; nil while there is none
 	bytes      int64  // in it

@@ -23,10 +23,14 @@ type Outlet struct {
 	from  Feed // gave what Next did, nil if it was said; of the goroutine that pulls
 	taken atomic.Uint64
 	total *atomic.Uint64
+
+	withheld *atomic.Bool // the history's
 }
 
 // NewOutlet makes an outlet that says nothing. What it sends is added to a total.
-func NewOutlet(total *atomic.Uint64) *Outlet { return &Outlet{total: total} }
+func (h *History) NewOutlet(total *atomic.Uint64) *Outlet {
+	return &Outlet{total: total, withheld: &h.withheld}
+}
 
 // Say sends bytes, ahead of what the feed has from now on. It must not be called while the feed is in the middle of
 // something.
@@ -55,7 +59,11 @@ func (o *Outlet) Next(limit int) []byte {
 	if o.from = feed; feed == nil {
 		return nil
 	}
-	return feed.Next(limit)
+	b := feed.Next(limit)
+	if o.withheld.Load() { // after the feed was asked: it is set before the bytes are added
+		return nil
+	}
+	return b
 }
 
 // Sent takes n bytes off it.

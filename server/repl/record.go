@@ -55,3 +55,10 @@ func (h *History) Holder() Holder { return h.holder }
 
 // SetHolder changes that.
 func (h *History) SetHolder(who Holder) { h.holder = who }
+
+// Withhold stops or resumes all that outlets are fed. Other loops send the stream and its snapshots at any time, so a
+// record that must reach the disk before any replica is appended while they are stopped.
+func (h *History) Withhold(on bool) {
+	h.withheld.Store(on)
+	h.grown = true // or those that found nothing would not look again
+}

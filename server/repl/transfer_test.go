@@ -111,7 +111,7 @@ func TestTransferEnds(t *testing.T) {
 // What is said comes before what is fed, and an outlet can be switched between two pieces.
 func TestOutlet(t *testing.T) {
 	var total atomic.Uint64
-	o := repl.NewOutlet(&total)
+	o := repl.New(repl.NewID(), 0).NewOutlet(&total)
 	var got []byte
 	pull := func() {
 		for b := o.Next(3); len(b) > 0; b = o.Next(3) {

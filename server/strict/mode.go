@@ -40,6 +40,9 @@ type Mode struct {
 	verdict core.Verdict
 	refusal error          // as last logged
 	ended   syncset.Number // the set that the last loss of the role has ended
+	naming  core.Naming
+
+	unsynced int64 // where a record ends that is kept from the replicas until the log has it; 0 for none
 }
 
 // Open makes a zero Mode ready.
@@ -49,6 +52,9 @@ func (m *Mode) Open(o Options) error {
 	m.rules = core.New(core.Identity(m.history.Holder()), 0)
 	if o.Config.Replicaof.Host != "" {
 		m.rules.Follow()
+		if o.Config.MinSyncReplicas > 0 {
+			m.naming.Start(clock())
+		}
 	}
 	o.Config.OnChange(m.configure, "min-sync-replicas", "repl-diskless-load")
 	return m.configure()
@@ -100,9 +106,13 @@ func (m *Mode) Begin() {
 	}
 }
 
-// judge tells the barrier what a primary may do.
+// judge tells the barrier what a primary may do, or whom a replica may serve.
 func (m *Mode) judge() {
 	if m.following() {
+		if m.Storage.Loading() {
+			m.naming.Loading(m.now)
+		}
+		m.barrier.Named(m.naming.Current(m.now))
 		return
 	}
 	m.verdict = m.rules.Admit(m.now)
@@ -158,6 +168,9 @@ var wireProbe = resp.AppendCommand(nil, "PING")
 
 // Step ends a batch, before the stream is sent. It returns when it has to run next, in Unix milliseconds, or 0.
 func (m *Mode) Step(nowMs int64) (nextMs int64) {
+	if m.unsynced > 0 {
+		m.sendSynced()
+	}
 	if !m.on || m.following() {
 		return 0
 	}
@@ -188,11 +201,26 @@ func (m *Mode) lead() (wait time.Duration) {
 	if m.rules.State() != syncset.Leading && m.Storage.KeepsAll() && m.Storage.Durable() < 0 {
 		return 0 // older files are still the ones that a restart would load
 	}
-	m.record(x)
+	if m.Storage.KeepsAll() {
+		m.history.Withhold(true)
+	}
+	if m.record(x); m.Storage.KeepsAll() {
+		m.unsynced = m.history.Offset()
+	}
 	m.rules.Lead(m.history.Offset(), m.now)
 	m.Log.Info().Str("set", x.Number.String()).Str("members", members(x)).Msg("Strict mode leads a new set")
 	m.judge()
 	return 0
+}
+
+// sendSynced lets the replicas have a record once the log does, or once no power cut would keep it anyway. The end of a
+// sync ends a batch.
+func (m *Mode) sendSynced() {
+	durable := m.Storage.Durable()
+	if pending := m.Storage.KeepsAll() && 0 <= durable && durable < m.unsynced; !pending || m.following() {
+		m.unsynced = 0
+		m.history.Withhold(false)
+	}
 }
 
 // record adds a set to the stream.
@@ -212,6 +240,11 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 		m.rules.Rename(id)
 	}
 	m.asked = true
+	if o.Verb == syncset.Named && m.on {
+		m.naming.Named(clock())
+	} else if o.Verb == syncset.Ask {
+		m.naming.Unnamed()
+	}
 	if (mayLead || o.Verb != syncset.Lead) && m.rules.Obey(o, m.data()) {
 		m.Promote()
 		m.lead()
@@ -226,8 +259,12 @@ func (m *Mode) Following() {
 	if m.rules.State() == syncset.Leading {
 		m.ended = m.history.Record().Number
 	}
+	if m.on && !m.following() {
+		m.naming.Named(clock())
+	}
 	m.rules.Follow()
 	m.barrier.Depose()
+	m.Begin()
 }
 
 // Promoted is told that a replica has become a primary.

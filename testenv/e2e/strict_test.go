@@ -3,9 +3,15 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/frontend/syncset"
 	"valkey/testenv"
@@ -42,6 +48,13 @@ func (n *strictNode) ask() syncset.Report { return n.order(syncset.Order{Verb: s
 func (n *strictNode) follow(primary *strictNode) {
 	n.wire = proxy.New(n.t, primary.Addr)
 	testenv.Follow(n.t, n.admin, n.wire.Addr)
+}
+
+// reader is a client that wants a replica.
+func (n *strictNode) reader() *testenv.Client {
+	c := n.Client(n.t)
+	begins(n.t, c.Do("READONLY"), "OK")
+	return c
 }
 
 func (n *strictNode) stall() { n.wire.BreakNow(proxy.Fault{Kind: proxy.Lose, Dir: proxy.Down}) }
@@ -177,14 +190,14 @@ func TestStrictPrimaryThatIsCutOff(t *testing.T) {
 	testenv.Eventually(t, deadline, "the older copy is refused", func() bool {
 		return strings.Contains(c.Log(), "Strict mode refuses a full sync")
 	})
-	begins(t, c.Client(t).Do("GET", "k"), "acknowledged")
+	begins(t, c.reader().Do("GET", "k"), "acknowledged")
 
 	testenv.Follow(t, a.admin, c.Addr) // which has no link, and so gives no copy
-	begins(t, a.Client(t).Do("GET", "k"), "READONLY This former primary")
+	begins(t, a.reader().Do("GET", "k"), "READONLY This former primary")
 	a.follow(b)
 	testenv.Linked(t, a.admin)
-	begins(t, old.Do("GET", "k"), "READONLY This server is no longer")
-	begins(t, a.Client(t).Do("GET", "k"), "acknowledged")
+	begins(t, old.Do("GET", "k"), misled)
+	begins(t, a.reader().Do("GET", "k"), "acknowledged")
 }
 
 func TestStrictHandOverSkipsTheLease(t *testing.T) {
@@ -264,15 +277,106 @@ func TestStrictMemberThatMissesACommand(t *testing.T) {
 }
 
 // TestStrictNewerSetReplacesLongerData: a replica keeps its data from a primary that comes back empty, until that is
-// given a newer set.
+// given a newer set, or the first.
 func TestStrictNewerSetReplacesLongerData(t *testing.T) {
-	a, b, _ := strictTrio(t)
-	begins(t, a.Client(t).Do("SET", "k", strings.Repeat("v", 1<<20)), "OK")
-	a.restart()
-	b.wire.SetTarget(a.Addr)
-	testenv.Eventually(t, deadline, "the empty copy is refused", func() bool {
-		return strings.Contains(b.Log(), "Strict mode refuses a full sync")
+	for mode, refusal := range map[string]string{"1": "Strict mode refuses a full sync", "0": "Ours is kept for"} {
+		t.Run("min-sync-replicas "+mode, func(t *testing.T) {
+			t.Parallel()
+			a, b := startStrict(t, "--min-sync-replicas", mode), startStrict(t)
+			b.follow(a)
+			if testenv.Linked(t, b.admin); mode == "1" {
+				a.lead(1, b)
+			}
+			begins(t, a.Client(t).Do("SET", "k", strings.Repeat("v", 1<<20)), "OK")
+			testenv.Eventually(t, deadline, "the replica has it", func() bool { return b.ask().Offset > 1<<20 })
+			a.restart()
+			b.wire.SetTarget(a.Addr)
+			testenv.Eventually(t, deadline, "the empty copy is refused", func() bool {
+				return strings.Contains(b.Log(), refusal)
+			})
+			begins(t, a.admin.Do("CONFIG", "SET", "min-sync-replicas", "1"), "OK")
+			a.lead(2, b)
+			a.awaitLease()
+		})
+	}
+}
+
+const misled = "READONLY This server is not the primary"
+
+// TestStrictReplicaThatMayBeNamed serves only clients that say that they want a replica.
+func TestStrictReplicaThatMayBeNamed(t *testing.T) {
+	t.Parallel()
+	a := startStrict(t)
+	host, port, _ := strings.Cut(a.Addr, ":")
+	b := startStrict(t, "--replicaof", host, port)
+	early := b.Client(t)
+	begins(t, early.Do("PING"), "PONG")
+	b.ask()
+	testenv.Linked(t, b.admin)
+	plain := b.Client(t)
+	begins(t, plain.Do("EXISTS", "k"), "0")
+	begins(t, early.Do("EXISTS", "k"), misled) // it came before any sentinel had spoken
+
+	b.order(syncset.Order{Verb: syncset.Named})
+	b.ask()
+	begins(t, plain.Do("EXISTS", "k"), misled)
+	begins(t, b.Client(t).Do("EXISTS", "k"), misled)
+	begins(t, b.reader().Do("EXISTS", "k"), "0")
+
+	b.lead(1, a)
+	a.follow(b)
+	testenv.Linked(t, a.admin)
+	begins(t, a.Client(t).Do("EXISTS", "k"), misled)
+	testenv.Eventually(t, deadline, "the former primary is a replica like any other", func() bool {
+		c := a.Client(t)
+		defer c.Close()
+		return fmt.Sprint(c.Do("EXISTS", "k")) == "0"
+	})
+}
+
+func TestStrictAnswersAHalfClosedClient(t *testing.T) {
+	a, b, c := strictTrio(t)
+	c.stall()
+	conn, err := net.Dial("tcp", a.Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprint(conn, "INCR n\r\nGET n\r\n")
+	if err := errors.Join(conn.(*net.TCPConn).CloseWrite(), conn.SetDeadline(time.Now().Add(deadline))); err != nil {
+		t.Fatal(err)
+	}
+	testenv.Eventually(t, deadline, "a reply is held", func() bool {
+		return testenv.Info(t, a.admin, "sync_held_clients") == "1"
 	})
 	a.lead(2, b)
+	if got, err := io.ReadAll(conn); string(got) != ":1\r\n$1\r\n1\r\n" || err != nil {
+		t.Fatalf("the client got %q, %v", got, err)
+	}
+}
+
+// TestStrictRecordIsWrittenBeforeItIsSent, also by a loop that does not wait for the disk.
+func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
+	dir := t.TempDir()
+	t.Parallel()
+	a, b := startStrict(t, "--io-threads", "4", "--appendonly", "yes", "--appendfsync", "always", "--dir", dir,
+		"--enable-debug-command", "yes"), startStrict(t)
+	b.follow(a)
+	testenv.Linked(t, b.admin)
+	a.lead(1, b)
 	a.awaitLease()
+	x := a.ask().Last
+	begins(t, a.admin.Do("DEBUG", "AOF-FLUSH-SLEEP", "100000"), "OK")
+	for range 4 { // from each loop
+		x.Number = x.Number.Next()
+		order := syncset.Order{Verb: syncset.Lead, Set: x}
+		if err := a.Client(t).Send(testenv.AppendCommand(nil, "SLAVEOF", "SYNC", order.String())); err != nil {
+			t.Fatal(err)
+		}
+		testenv.Eventually(t, deadline, "the replica has the record", func() bool { return b.ask().Last.Equal(x) })
+		log, err := os.ReadFile(filepath.Join(dir, "appendonlydir", "appendonly.aof.1.incr.aof"))
+		if !strings.Contains(string(log), x.String()) {
+			t.Fatalf("the replica has set %v before the primary's log (%v)", x.Number, err)
+		}
+	}
 }

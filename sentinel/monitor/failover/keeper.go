@@ -20,6 +20,7 @@ const (
 	candidatePeriod = 4 * time.Millisecond  // the same for the candidate of a switchover
 	stalledFor      = 2 * syncset.Lease     // after which a set that does not serve is watched like any other
 	driverHeadStart = 200 * time.Millisecond
+	answerKept      = time.Minute // for which a silent sentinel is taken to give clients the address of its last hello
 )
 
 // Keeper carries out what the owner of the in-sync set finds due: it proposes claims and sets, takes them to the
@@ -45,7 +46,8 @@ func (k *Keeper) Run() {
 	f.Timer.At(env.Beat(f.Now, reportPeriod))
 	acts := f.Agreed != nil && f.Standing.InContact
 	for n := range o.Servers {
-		s, order := &o.Servers[n], syncset.Order{Verb: syncset.Ask}
+		s := &o.Servers[n]
+		order := k.question(s)
 		if acts {
 			order = k.orderFor(s)
 		}
@@ -84,6 +86,16 @@ func (k *Keeper) orderFor(s *insync.Server) syncset.Order {
 		return syncset.Order{Verb: syncset.Claim, Claim: o.Agreed.Claim.Number}
 	case s == o.Primary && o.Owns() && s.Report.Run == x.Primary().Run && x.Number.Above(s.Report.Last.Number):
 		return syncset.Order{Verb: syncset.Lead, Set: x}
+	}
+	return k.question(s)
+}
+
+// question asks for a report, and tells the server whether any sentinel may send it the primary's clients.
+func (k *Keeper) question(s *insync.Server) syncset.Order {
+	f := k.Judge.Fleet
+	namesIt := func(p *observe.Peer) bool { return f.Now-p.LastHello < answerKept && f.Same(p.Hello.Primary, s.Addr) }
+	if f.Same(f.Address(), s.Addr) || slices.ContainsFunc(f.Peers, namesIt) {
+		return syncset.Order{Verb: syncset.Named}
 	}
 	return syncset.Order{Verb: syncset.Ask}
 }

@@ -29,7 +29,7 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	if !s.Up() || s.Full() {
 		return
 	}
-	isNews := s.sentAt == 0 || o.Verb != syncset.Ask && number != s.sent
+	isNews := s.sentAt == 0 || !number.IsZero() && number != s.sent
 	if !isNews && (s.awaiting || !f.Timer.Due(env.Beat(s.sentAt, period))) {
 		return
 	}

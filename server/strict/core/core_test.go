@@ -139,3 +139,21 @@ func TestWelcomes(t *testing.T) {
 	s.SetMin(0)
 	want(t, "asynchronous", s.Welcomes(Data{}, own), true)
 }
+
+func TestNaming(t *testing.T) {
+	var n Naming
+	want(t, "a replica like any other", n.Current(t0), false)
+	n.Start(t0)
+	n.Loading(t0 + lease)
+	want(t, "after a load", n.Current(t0+Linger), true)
+	n.Unnamed()
+	want(t, "after a sentinel's word", n.Current(t0+lease), false)
+	n.Named(t0)
+	n.Unnamed()
+	n.Loading(t0 + lease)
+	want(t, "while answers are under way", n.Current(t0+Linger-1), true)
+	want(t, "afterwards", n.Current(t0+Linger), false)
+	n.Start(t0)
+	n.Loading(t0 + Linger)
+	want(t, "without sentinels", n.Current(t0+Linger), false)
+}
