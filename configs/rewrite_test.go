@@ -3,6 +3,7 @@ package configs
 import (
 	"errors"
 	"io/fs"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -181,5 +182,13 @@ func TestRewriteFault(t *testing.T) {
 		if names, _ := mem.ReadDir("/etc/valkey"); len(names) != 1 {
 			t.Errorf("fault %d leaves %q", n, names)
 		}
+	}
+}
+
+func TestRewriteLeavesTheRoleOfANodeToItsCluster(t *testing.T) {
+	c := New()
+	c.ClusterEnabled, c.Replicaof = true, HostPort{"10.0.0.1", 7000}
+	if text := c.rewritten("", true); strings.Contains(text, "replicaof") {
+		t.Errorf("the node would refuse to start with\n%s", text)
 	}
 }
