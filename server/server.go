@@ -235,6 +235,9 @@ func (s *Server) run(ctx context.Context) error {
 		return s.fatal
 	}
 	s.log.Info().Msg("Valkey is now ready to exit, bye bye...")
+	if d := &s.shutdown; err == nil && d.Done && d.options.Restart {
+		return &shell.RestartError{Delay: time.Duration(d.options.RestartDelayMs) * time.Millisecond}
+	}
 	return err
 }
 

@@ -35,7 +35,12 @@ func (p Program) StartNode(t testing.TB, args ...string) *Node {
 	if err != nil {
 		t.Fatalf("testenv: %v", err)
 	}
-	n := &Node{Server: p.Start(t, slices.Concat(nodeOptions, []string{"--cluster-port", bus}, args)...), BusPort: bus}
+	var file []string
+	if len(args) > 0 && !strings.HasPrefix(args[0], "-") { // a configuration file comes first
+		file, args = args[:1], args[1:]
+	}
+	args = slices.Concat(file, nodeOptions, []string{"--cluster-port", bus}, args)
+	n := &Node{Server: p.Start(t, args...), BusPort: bus}
 	n.ID = fmt.Sprint(n.Do(t, "CLUSTER", "MYID"))
 	return n
 }

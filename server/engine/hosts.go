@@ -110,6 +110,9 @@ type Debug interface {
 // ShutdownOptions are SHUTDOWN's words.
 type ShutdownOptions struct {
 	NoSave, Save, Now, Force, Safe, Failover bool
+
+	Restart        bool // the program starts again in the same process
+	RestartDelayMs int64
 }
 
 // Certificates are those of TLS.

@@ -116,7 +116,11 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 	if done, err := shell.Daemonize(config, texts); done || err != nil {
 		return err
 	}
-	if err = p.serve(ctx, config, title); err != nil {
+	err = p.serve(ctx, config, title)
+	if restart, ok := errors.AsType[*shell.RestartError](err); ok {
+		err = restart.Exec(dir)
+	}
+	if err != nil {
 		shell.LogFatal(config, err)
 	}
 	return err

@@ -97,6 +97,8 @@ func subcommands() []subcommand {
 			"Set how long the peak of a client's reply buffer is remembered."},
 		{"replicate", 3, 0, replicate, "REPLICATE <command> [<argument> ...]",
 			"Send a command to the replicas that is not executed here."},
+		{"restart", 2, 3, restart, "RESTART [<milliseconds>]",
+			"Rewrite the configuration file, shut down, and start again after a delay."},
 		{"segfault", 2, 0, crashBySignal, "SEGFAULT", "End the process by an invalid access to memory."},
 		{"set-active-expire", 3, 3, toggle((*engine.Engine).SetActiveExpire), "SET-ACTIVE-EXPIRE <0|1>",
 			"Stop looking for expired keys in the background."},

@@ -17,6 +17,8 @@ const (
 	errLinksStandalone = resp.Error("ERR Debug option only available for cluster mode enabled setup!")
 )
 
+const errRestart = resp.Error("ERR failed to restart the server. Check server logs.")
+
 func errRewriteAll(why string) resp.Error {
 	return engine.Errorf("CONFIG-REWRITE-FORCE-ALL failed: %s", why)
 }
