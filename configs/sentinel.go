@@ -39,12 +39,22 @@ type MonitoredPrimary struct {
 	ClientReconfigScript  string
 	AuthUser, AuthPass    string
 	RenameCommands        []Rename
-	MaxLagBytes           int64 // 0 is off; not known to a stock sentinel
+
+	// Settings that a stock sentinel does not know; zero is off.
+	MaxLagBytes    int64
+	CrashAfter     time.Duration
+	FailoverBudget Budget
 
 	ConfigEpoch uint64
 	LeaderEpoch uint64
 	Replicas    []HostPort
 	Sentinels   []KnownSentinel
+}
+
+// Budget limits the automatic failovers of a primary in any window of time.
+type Budget struct {
+	Failovers int
+	Window    time.Duration
 }
 
 // KnownSentinel is another sentinel that watches the same primary.

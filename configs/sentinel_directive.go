@@ -73,17 +73,23 @@ func lookupSentinel(name string) *SentinelDirective {
 // rewriteSentinel puts the lines of a sentinel: the rows about a primary together for each, the others in their order.
 func (s *Sentinel) rewriteSentinel(r *rewriter) {
 	rows := SentinelDirectives()
+	// A directive of our own is written only to a file that has it, which stock Sentinel refuses anyway. There it is
+	// written for every primary: one must not take the line of another.
+	inFile := map[*SentinelDirective]bool{}
+	for _, d := range rows {
+		inFile[d] = len(r.free[d.key()]) > 0
+	}
 	primariesDone := false
 	for _, d := range rows {
 		switch {
 		case d.phase == phaseGlobal:
-			d.put(r, s, nil)
+			d.put(r, s, nil, !d.Own)
 		case !primariesDone:
 			primariesDone = true
 			for i := range s.Primaries {
 				for _, d := range rows {
 					if d.phase != phaseGlobal {
-						d.put(r, s, &s.Primaries[i])
+						d.put(r, s, &s.Primaries[i], !d.Own || inFile[d])
 					}
 				}
 			}
@@ -94,7 +100,7 @@ func (s *Sentinel) rewriteSentinel(r *rewriter) {
 	}
 }
 
-func (d *SentinelDirective) put(r *rewriter, s *Sentinel, p *MonitoredPrimary) {
+func (d *SentinelDirective) put(r *rewriter, s *Sentinel, p *MonitoredPrimary, mayAdd bool) {
 	for _, l := range d.kind.lines(d.field(s, p)) {
 		if !l.forced && !d.keeps {
 			continue
@@ -102,7 +108,7 @@ func (d *SentinelDirective) put(r *rewriter, s *Sentinel, p *MonitoredPrimary) {
 		if p != nil {
 			l.text = Word(p.Name) + " " + l.text
 		}
-		l.forced = l.forced && !d.Own
+		l.forced = l.forced && mayAdd
 		r.put(d.key(), l)
 	}
 }

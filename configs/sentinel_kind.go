@@ -53,6 +53,37 @@ func (k millis) lines(field any) []line {
 	return []line{{strconv.FormatInt(v.Milliseconds(), 10), v != k.def}}
 }
 
+// The limits of a failover budget.
+const (
+	BudgetFailoversMax = 32
+	budgetSecondsMax   = 365 * 24 * 60 * 60
+
+	errBudget = refusal("A failover budget is 1 to 32 failovers in 1 to 31536000 seconds, or 0 0 for none.")
+)
+
+// budget is a number of failovers and a number of seconds.
+type budget struct{}
+
+func (budget) set(field any, args []string) error {
+	failovers, okFailovers := parseInt(args[0])
+	seconds, okSeconds := parseInt(args[1])
+	switch {
+	case !okFailovers, failovers < 0, failovers > BudgetFailoversMax:
+		return errBudget
+	case !okSeconds, seconds < min(failovers, 1), seconds > budgetSecondsMax:
+		return errBudget
+	case failovers == 0:
+		seconds = 0
+	}
+	*field.(*Budget) = Budget{int(failovers), time.Duration(seconds) * time.Second}
+	return nil
+}
+
+func (budget) lines(field any) []line {
+	b := field.(*Budget)
+	return []line{{strconv.Itoa(b.Failovers) + " " + strconv.Itoa(int(b.Window/time.Second)), b.Failovers != 0}}
+}
+
 // epoch is a logical time, which is always written.
 type epoch struct{}
 

@@ -100,6 +100,14 @@ func sentinelWatch() []SentinelDirective {
 			kind:  number{0, 0, math.MaxInt64, memory},
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.MaxLagBytes }),
 			Doc:   "Maximum replication lag, in bytes, of a replica that may be promoted; 0 means no limit."},
+		{Name: "crash-after-milliseconds", Form: "mymaster 200", Own: true, words: oneWord, phase: phasePrimary,
+			kind: millis{0, 0}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.CrashAfter }),
+			Doc: "Milliseconds after which a primary is considered down if it refuses connections and its replicas " +
+				"have lost their links. The default, 0, always waits for down-after-milliseconds."},
+		{Name: "failover-budget", Form: "mymaster 3 3600", Own: true, words: []int{2}, phase: phasePrimary,
+			kind: budget{}, field: ofPrimary(func(p *MonitoredPrimary) any { return &p.FailoverBudget }),
+			Doc: "Maximum number of automatic failovers, up to 32, within a number of seconds. The default, 0 0, means " +
+				"no limit."},
 	}
 }
 

@@ -269,6 +269,7 @@ func TestSentinelOwnLines(t *testing.T) {
 	}
 	c.Sentinel.BootstrapExpect, c.Sentinel.ConsistentReads, c.Sentinel.QuorumForgetAfter = 3, true, time.Second
 	c.Sentinel.QuorumPeers, c.Sentinel.Primaries[0].MaxLagBytes = []HostPort{{"1.1.1.1", 1}}, 7
+	c.Sentinel.Primaries[0].CrashAfter, c.Sentinel.Primaries[0].FailoverBudget = time.Second, Budget{1, time.Minute}
 	for _, d := range SentinelDirectives() {
 		got := c.rewritten(fmt.Sprintf("sentinel monitor m 127.0.0.1 1 2\n%s %s\n", d.key(), d.Form), false)
 		if d.Own && !strings.Contains(got, d.key()+" ") {
@@ -276,6 +277,30 @@ func TestSentinelOwnLines(t *testing.T) {
 		}
 		if bare := c.rewritten("", false); d.Own && strings.Contains(bare, d.key()) {
 			t.Errorf("%s: a line was added to %q", d.Name, bare)
+		}
+	}
+}
+
+func TestSentinelOwnLineOfOnePrimaryIsNotTakenByAnother(t *testing.T) {
+	const file = "sentinel monitor a 127.0.0.1 1 2\nsentinel monitor b 127.0.0.1 2 2\nsentinel failover-budget b 3 60\n"
+	c, err := loadSentinelText(t, file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Sentinel.Primaries[0].FailoverBudget = Budget{1, time.Hour}
+	got := c.rewritten(file, false)
+	if !strings.Contains(got, "failover-budget a 1 3600\n") || !strings.Contains(got, "failover-budget b 3 60\n") {
+		t.Errorf("the file is %q", got)
+	}
+}
+
+func TestSentinelBudgetRange(t *testing.T) {
+	for value, valid := range map[string]bool{
+		"0 0": true, "32 31536000": true, "33 1": false, "1 0": false, "-1 1": false, "1 31536001": false, "1 1h": false,
+	} {
+		_, err := loadSentinelText(t, "sentinel monitor m 127.0.0.1 1 2\nsentinel failover-budget m "+value)
+		if (err == nil) != valid {
+			t.Errorf("%s: %v", value, err)
 		}
 	}
 }

@@ -36,15 +36,19 @@ const (
 	errShutdownFailover = resp.Error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.")
 
 	// Ours.
-	errNoQuorum    = resp.Error("NOQUORUM No majority of the Sentinels' group is in reach, nothing was done")
-	errUnconfirmed = errNoQuorum + ": consistent-reads is set; SENTINEL LOCAL shows this Sentinel's own view"
-	errUnknown     = resp.Error("NOQUORUM The Sentinels' group has not answered in time, the request may be done yet")
-	errOlder       = resp.Error("ERR FORCE needs a group whose Sentinels all know it; upgrade the others")
-	errNoMember    = resp.Error("ERR No such member of the Sentinels' group; SENTINEL QUORUM MEMBERS shows their ids")
-	errNoPassword  = resp.Error("NOPASS The user needs no password")
-	errTwin        = resp.Error("ERR This Sentinel has the same id; remove myid from the copied file, and restart")
-	errLastVoter   = resp.Error("ERR The last voter of the Sentinels' group stays")
-	errLocalUsage  = resp.Error("ERR SENTINEL LOCAL takes PRIMARIES, PRIMARY <name>, REPLICAS <name> or " +
+	errNoQuorum     = resp.Error("NOQUORUM No majority of the Sentinels' group is in reach, nothing was done")
+	errUnconfirmed  = errNoQuorum + ": consistent-reads is set; SENTINEL LOCAL shows this Sentinel's own view"
+	errUnknown      = resp.Error("NOQUORUM The Sentinels' group has not answered in time, the request may be done yet")
+	errOlder        = resp.Error("ERR FORCE needs a group whose Sentinels all know it; upgrade the others")
+	errUnsupported  = resp.Error("ERR Not all Sentinels of the group can read this request, nothing was done")
+	errForcedTarget = resp.Error("ERR FORCE cannot be combined with TO")
+	errPauseSeconds = resp.Error("ERR The time of a pause is a whole number of seconds from 1 to 31536000")
+	errPauseReason  = resp.Error("ERR The reason for a pause has at most 256 bytes")
+	errNoMember     = resp.Error("ERR No such member of the Sentinels' group; SENTINEL QUORUM MEMBERS shows their ids")
+	errNoPassword   = resp.Error("NOPASS The user needs no password")
+	errTwin         = resp.Error("ERR This Sentinel has the same id; remove myid from the copied file, and restart")
+	errLastVoter    = resp.Error("ERR The last voter of the Sentinels' group stays")
+	errLocalUsage   = resp.Error("ERR SENTINEL LOCAL takes PRIMARIES, PRIMARY <name>, REPLICAS <name> or " +
 		"GET-PRIMARY-ADDR-BY-NAME <name>")
 	errName          = resp.Error("ERR Invalid argument: the name or the address is empty or too long")
 	errNoLegacyProof = resp.Error("NOAUTH No member of this Sentinel's group needs the legacy proof")
@@ -109,6 +113,7 @@ var refusals = []struct {
 	{monitor.ErrNoGoodReplica, errNoGoodReplica},
 	{monitor.ErrNoGoodPrimary, errNoGoodPrimary},
 	{monitor.ErrOlderMember, errOlder},
+	{monitor.ErrUnsupported, errUnsupported},
 	{monitor.ErrNoQuorum, errNoQuorum},
 	{monitor.ErrUnknownOutcome, errUnknown},
 	{monitor.ErrScriptsDenied, errScriptsDenied},
@@ -140,6 +145,9 @@ func refusal(err error) resp.Error {
 // errTooFew is CKQUORUM's refusal, in stock Sentinel's words.
 func errTooFew(u monitor.Quorum) resp.Error {
 	text := fmt.Sprintf("NOQUORUM %d usable Sentinels. ", u.Usable)
+	if u.Paused && u.Quorum && u.Majority {
+		return resp.Error(text + "The quorum can be reached, but no automatic failover is authorized")
+	}
 	if !u.Quorum {
 		text += "Not enough available Sentinels to reach the specified quorum for this master"
 	}

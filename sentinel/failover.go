@@ -2,12 +2,15 @@ package sentinel
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/hosts"
+	"valkey/internal/integer"
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
@@ -51,37 +54,49 @@ func (s *Sentinel) quorumReply(name string) (string, error) {
 var failoverSub = func() sentinelCommand {
 	c := sub("failover", -3, "2.8.4", "Has a replica take the place of a primary.", failover, primaryName,
 		command.OneOf("way", command.Token("coordinated", "COORDINATED").From("9.0.0"),
-			command.Token("force", "FORCE").From("9.1.0")).Opt())
+			command.Token("force", "FORCE").From("9.1.0")).Opt(),
+		command.Block("target", command.Str("host"), command.Int("port")).Tok("TO").From("9.1.0").Opt())
 	c.Complexity = ""
 	c.History = []command.Change{
 		{Version: "9.0.0", Text: "Takes the option `COORDINATED`."},
-		{Version: "9.1.0", Text: "Takes the option `FORCE`."},
+		{Version: "9.1.0", Text: "Takes the options `FORCE` and `TO`."},
 	}
 	return c
 }()
 
 // failover answers FAILOVER once the group has agreed to it.
 func failover(c *call) error {
-	name := string(c.Argv[2])
-	_, known := c.s.monitor.Address(name)
-	coordinated := len(c.Argv) == 4 && c.Is(3, "coordinated")
-	force := len(c.Argv) == 4 && c.Is(3, "force")
+	wish, words := monitor.StartFailover{Name: string(c.Argv[2])}, len(c.Argv)
+	_, known := c.s.monitor.Address(wish.Name)
+	targeted := words >= 6 && c.Is(words-3, "to")
+	if targeted {
+		words -= 3
+	}
+	wish.Coordinated, wish.Force = words == 4 && c.Is(3, "coordinated"), words == 4 && c.Is(3, "force")
 	switch {
-	case len(c.Argv) > 4:
+	case words > 4:
 		return session.ErrArity(c.Cmd)
 	case !known:
 		return errNoSuchPrimary
-	case len(c.Argv) == 4 && !coordinated && !force:
+	case words == 4 && !wish.Coordinated && !wish.Force:
 		return errFailoverOption
+	case targeted && wish.Force:
+		return errForcedTarget
 	}
-	req, a, ok := c.s.ask(func(req uint64) monitor.Event {
-		return monitor.StartFailover{Req: req, Name: name, Coordinated: coordinated, Force: force}
+	if targeted {
+		host := string(c.Argv[words+1])
+		port, ok := integer.Parse(c.Argv[words+2])
+		if !ok || port < 1 || port > math.MaxUint16 {
+			return errPortNumber
+		} else if !hosts.IsHost(host, true) {
+			return errHost
+		}
+		wish.Target = ledger.Addr{Host: host, Port: int(port)}
+	}
+	return c.request(func(req uint64) monitor.Event {
+		wish.Req = req
+		return wish
 	})
-	if ok {
-		return answer(c.Reply, a)
-	}
-	c.s.wishes[req] = c.wait()
-	return nil
 }
 
 // isDown answers IS-PRIMARY-DOWN-BY-ADDR.

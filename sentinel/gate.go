@@ -37,8 +37,8 @@ func (g *gatekeeper) kind(cl *session.Client, e *command.Entry[handler], args []
 		return gate.Address
 	case "info", "sentinel|local":
 		return gate.Address
-	case "sentinel|ckquorum", "sentinel|failover":
-		if len(args) > 2 && g.premature(string(args[2]), e.Name == "failover") {
+	case "sentinel|ckquorum", "sentinel|failover", "sentinel|pause", "sentinel|resume":
+		if len(args) > 2 && g.premature(string(args[2]), e.Name != "ckquorum") {
 			return gate.Premature
 		}
 	}
@@ -60,11 +60,11 @@ func (g *gatekeeper) namesAddress(args [][]byte) bool {
 	return watched
 }
 
-// premature reports whether CKQUORUM or FAILOVER would be refused for want of the group alone. FAILOVER needs no
-// reports, so a leader that knows the primary is enough.
-func (g *gatekeeper) premature(name string, failover bool) bool {
+// premature reports whether CKQUORUM, or a request for an entry, would be refused for want of the group alone. A
+// request needs no reports, so a leader that knows the primary is enough.
+func (g *gatekeeper) premature(name string, request bool) bool {
 	s := g.s
-	if failover && s.standing.InContact && s.ledger.Primary(name) != nil {
+	if request && s.standing.InContact && s.ledger.Primary(name) != nil {
 		return false
 	}
 	q, _ := s.monitor.Usable(name)

@@ -160,7 +160,8 @@ func (m machine) Yields(claims []byte, first bool) bool {
 
 // restore has the monitor see the ledger as it is, without news.
 func (s *Sentinel) restore() {
-	s.step(monitor.Restored{Epoch: s.ledger.Epoch(), Level: s.ledger.Level(), Primaries: s.ledger.Primaries()})
+	l := s.ledger
+	s.step(monitor.Restored{Epoch: l.Epoch(), Level: l.Level(), Primaries: l.Primaries(), At: time.Now()})
 }
 
 // afterApply is called when a batch of entries has been applied. Until this member has all that was agreed before its

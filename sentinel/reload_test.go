@@ -141,7 +141,8 @@ func (r *reloader) check() {
 	want := *next.Sentinel
 	want.Primaries = append([]configs.MonitoredPrimary(nil), want.Primaries...)
 	for i := range want.Primaries {
-		want.Primaries[i].MaxLagBytes = 0 // no line is added that a stock sentinel would refuse
+		// No line is added that a stock sentinel would refuse.
+		want.Primaries[i].MaxLagBytes, want.Primaries[i].CrashAfter = 0, 0
 	}
 	if len(back.Warnings) != 0 || !reflect.DeepEqual(*back.Sentinel, want) {
 		text, _ := vfs.ReadFile(r.mem, reloadFile, 1<<30)
@@ -206,7 +207,7 @@ func randomInfo(r *rand.Rand) string {
 func randomSet(r *rand.Rand) []string {
 	options := []string{
 		"down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum", "max-lag-bytes", "auth-pass", "auth-user",
-		"primary-reboot-down-after-period", "rename-command", "notification-script",
+		"primary-reboot-down-after-period", "rename-command", "notification-script", "crash-after-milliseconds",
 	}
 	global := []string{
 		"resolve-hostnames", "announce-hostnames", "announce-ip", "announce-port", "sentinel-user", "sentinel-pass",

@@ -12,6 +12,9 @@ import (
 	"valkey/sentinel/monitor"
 )
 
+// The file takes no budget that the ledger could not count.
+const _ = uint(ledger.BudgetMax - configs.BudgetFailoversMax)
+
 // saving is how the file follows the state: written by a goroutine of its own, all that was wanted meanwhile at once.
 type saving struct {
 	wanted, done uint64 // saves, numbered
@@ -109,7 +112,7 @@ func (s *Sentinel) settings() monitor.Config {
 		t := monitor.Settings{
 			Name: p.Name, Addr: addrOf(p.Address), Quorum: int(p.Quorum), DownAfter: p.DownAfter,
 			FailoverTimeout: p.FailoverTimeout, ParallelSyncs: int(p.ParallelSyncs), RebootDownAfter: p.RebootDownAfterPeriod,
-			MaxLagBytes:  uint64(p.MaxLagBytes),
+			MaxLagBytes: uint64(p.MaxLagBytes), CrashAfter: p.CrashAfter, Budget: monitor.Budget(p.FailoverBudget),
 			Notification: p.NotificationScript, Reconfig: p.ClientReconfigScript, User: p.AuthUser, Pass: p.AuthPass,
 			Renamed: map[string]string{}, ConfigEpoch: ledger.Epoch(p.ConfigEpoch), LeaderEpoch: ledger.Epoch(p.LeaderEpoch),
 		}
@@ -154,6 +157,7 @@ func (s *Sentinel) state() *configs.Sentinel {
 		p.DownAfter, p.FailoverTimeout, p.RebootDownAfterPeriod = t.DownAfter, t.FailoverTimeout, t.RebootDownAfter
 		p.ParallelSyncs, p.NotificationScript, p.ClientReconfigScript = int64(t.ParallelSyncs), t.Notification, t.Reconfig
 		p.AuthUser, p.AuthPass, p.MaxLagBytes = t.User, t.Pass, int64(t.MaxLagBytes)
+		p.CrashAfter, p.FailoverBudget = t.CrashAfter, configs.Budget(t.Budget)
 		p.ConfigEpoch, p.LeaderEpoch = uint64(t.ConfigEpoch), uint64(t.LeaderEpoch)
 		for _, from := range slices.Sorted(maps.Keys(t.Renamed)) {
 			p.RenameCommands = append(p.RenameCommands, configs.Rename{From: from, To: t.Renamed[from]})

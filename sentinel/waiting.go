@@ -51,6 +51,16 @@ func (s *Sentinel) ask(wish func(req uint64) monitor.Event) (req uint64, a monit
 	return req, a, ok
 }
 
+// request puts a wish to the monitor that the group decides on, and answers the client when it has.
+func (c *call) request(wish func(req uint64) monitor.Event) error {
+	req, a, ok := c.s.ask(wish)
+	if ok {
+		return answer(c.Reply, a)
+	}
+	c.s.wishes[req] = c.wait()
+	return nil
+}
+
 // answered takes the monitor's answer to a wish.
 func (s *Sentinel) answered(a monitor.Answer) {
 	if w := s.wishes[a.Req]; w != nil {

@@ -147,7 +147,7 @@ func set(c *call) error {
 func parseOptions(c *call) (out []monitor.Option, err error) {
 	for i := 3; i < len(c.Argv); i += 2 {
 		need := 1
-		if c.Is(i, "rename-command") {
+		if c.Is(i, "rename-command") || c.Is(i, "failover-budget") {
 			need = 2
 		}
 		if c.Is(i, "auth-pass") {
@@ -208,6 +208,8 @@ func refusedOption(err error) error {
 		value := o.Option.Value
 		if value != "" && o.Option.Value2 == "" && session.EqualFold([]byte(o.Option.Name), "rename-command") {
 			value = ""
+		} else if session.EqualFold([]byte(o.Option.Name), "failover-budget") {
+			value += " " + o.Option.Value2
 		}
 		return errSetValue(value, o.Option.Name)
 	default:

@@ -119,6 +119,9 @@ var sentences = map[string]string{
 	"set":          "%s issues the in-sync set ",
 	"release":      "%s finds strict mode switched off after set ",
 	"doubtful-set": "%s issues an in-sync set that may lack acknowledged writes: ",
+	"pause":        "%s pauses automatic failover ",
+	"budget":       "%s pauses automatic failover ",
+	"resume":       "%s resumes automatic failover: ",
 	"refound":      "%s finds half of the voters or more replaced by empty sentinels, and makes a new group: ",
 	"remark":       "%s notes: ",
 }

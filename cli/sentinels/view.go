@@ -157,6 +157,7 @@ func (k *knowledge) topology(w io.Writer) error {
 			fmt.Fprintf(w, "  in sync\t%s\tset %s, lease %s\n", cmp.Or(strings.ReplaceAll(p["sync-members"], ",", " "), "none"),
 				set, p["sync-lease"])
 		}
+		controls(w, p)
 		if err := k.sentinelsOf(w, p["name"]); err != nil {
 			return err
 		}
@@ -166,6 +167,24 @@ func (k *knowledge) topology(w io.Writer) error {
 		}
 	}
 	return nil
+}
+
+// controls writes how operators have restricted the failovers of a primary.
+func controls(w io.Writer, p row) {
+	if by := p["paused-by"]; by != "" {
+		left := "until SENTINEL RESUME"
+		if ms, err := strconv.ParseInt(p["pause-left-milliseconds"], 10, 64); err == nil {
+			left = (time.Duration(ms) * time.Millisecond).Round(time.Second).String() + " left"
+		}
+		fmt.Fprintf(w, "  paused\tby the %s\t%s\t%s\n", by, left, p["pause-reason"])
+	}
+	if n := p["failover-budget"]; n != "" {
+		fmt.Fprintf(w, "  budget\t%s failovers in %s s\t%s spent\n", n, p["failover-budget-seconds"],
+			p["failover-budget-spent"])
+	}
+	if target := p["failover-target"]; target != "" {
+		fmt.Fprintf(w, "  target\t%s\tbeing promoted\n", target)
+	}
 }
 
 // lastDecision writes the latest one about a primary. Valkey's sentinels keep none.

@@ -16,7 +16,7 @@ const (
 	Write          // CLIENT PAUSE WRITE holds it
 	Address        // its reply names an address, as this sentinel knows it
 	Confirmed      // likewise, and only as the group confirms it
-	Premature      // CKQUORUM or FAILOVER, for which nothing but the group is missing: see LacksOnlyGroup
+	Premature      // CKQUORUM, FAILOVER, PAUSE or RESUME, for which only the group is missing: see LacksOnlyGroup
 )
 
 // Verdict is what becomes of a command.
@@ -223,5 +223,5 @@ func (g *Gate[C]) Held() int { return len(g.held) }
 // should.
 func LacksOnlyGroup(q monitor.Quorum, formed bool) bool {
 	alone := q.Usable == 1 && !formed
-	return q.Quorum && q.Majority && !q.Group && !alone
+	return q.Quorum && q.Majority && !q.Group && !q.Paused && !alone
 }

@@ -206,10 +206,21 @@ func (r *Down) code(c *codec) {
 	each(c, &r.Counted, c.text)
 }
 
+// targetFollows is a bit beside an Intent's kind. Without a target, the record has the bytes that level 1 reads.
+const targetFollows Kind = 1 << 2
+
 func (r *Intent) code(c *codec) {
+	tag := r.Kind
+	if r.Target != (Addr{}) {
+		tag |= targetFollows
+	}
 	c.ref(&r.Ref)
-	small(c, &r.Kind, Forced+1)
+	small(c, &tag, (Forced|targetFollows)+1)
 	c.epoch(&r.EpochSeen)
+	if r.Kind = tag &^ targetFollows; tag&targetFollows != 0 {
+		c.addr(&r.Target)
+		c.bad = c.bad || r.Target.Host == "" || r.Target.Port == 0
+	}
 }
 
 func (r *Takeover) code(c *codec) {

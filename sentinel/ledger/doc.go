@@ -26,6 +26,8 @@
 // Strict mode. Claim, Issue and Release keep the in-sync set. Each names the number that it builds on, so the sets of a
 // group form one chain. They never move the address.
 //
+// Control. From Pause until Resume no automatic failover begins. An Intent with a target admits no other candidate.
+//
 // Levels. What is newer than the first version of the ledger is used once every member of the group is known to read
 // it, which an Upgrade says: a member of an older version passes over what it cannot read, and would diverge. The
 // snapshot of a ledger is written in the form of its level.

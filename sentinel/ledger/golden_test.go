@@ -54,8 +54,11 @@ func goldenRecords() map[int]map[string]Record {
 				Number: syncset.Number{Round: 8, Group: 9}, Base: goldenSet.Number, Incumbent: "r1",
 				Asked: []Copy{{Addr: a, RunID: "r"}}, Doubt: "why", Forced: true,
 			}},
-			"issue":   &Issue{Ref: ref, Set: goldenSet, Why: "why"},
-			"release": &Release{Ref: ref, After: goldenSet.Number},
+			"issue":    &Issue{Ref: ref, Set: goldenSet, Why: "why"},
+			"release":  &Release{Ref: ref, After: goldenSet.Number},
+			"pause":    &Pause{Ref: ref, Terms: Terms{For: time.Minute, Reason: "why", Budget: 7}},
+			"resume":   &Resume{Ref: ref, Expired: 8},
+			"targeted": &Intent{Ref: ref, Kind: Coordinated, EpochSeen: 5, Target: a},
 		},
 	}
 }
@@ -117,6 +120,12 @@ func goldenLedger(t *testing.T, level int) *Ledger {
 	fence = apply("b", &Intent{Ref: ref})
 	fence = apply("a", &Takeover{Ref: ref, Fence: fence, Why: "gone"})
 	apply("a", &Candidate{Ref: ref, Fence: fence, Addr: third, RunID: "r3", Considered: []Seen{{Addr: third, Offset: 9}}})
+	if level >= 3 {
+		apply("a", &Promoted{Ref: ref, Fence: fence})
+		apply("a", &End{Ref: ref, Fence: fence})
+		apply("b", &Pause{Ref: ref, Terms: Terms{For: time.Minute, Reason: "why"}})
+		apply("b", &Intent{Ref: ref, Kind: Manual, Target: first})
+	}
 	return l
 }
 

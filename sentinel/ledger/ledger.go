@@ -50,6 +50,7 @@ type Failover struct {
 	Driver    string // the sentinel that acts
 	Fence     uint64 // the index of the entry that made it the driver
 	From      Addr   // the primary that is replaced
+	Target    Addr   // the only candidate that an operator allows; zero for any
 	Candidate Addr   // from Promoting on
 	RunID     string // of the candidate
 	Way       Way    // from Promoting on
@@ -75,7 +76,10 @@ type Primary struct {
 	Synced  []Copy    // the servers that copied it when they were last seen, by address
 	Deposed []Deposed // the primaries before it that have not been seen to follow, the latest last
 
-	Sync Sync // since level 3
+	// Since level 3:
+	Sync      Sync
+	Paused    *Paused // nil: automatic failovers may begin
+	Automatic []Stamp // the promotions of automatic failovers that may count against a budget, the latest last
 
 	evidence []standing // of Reports, in the same order
 }
@@ -289,6 +293,8 @@ func (l *Ledger) check(p *Primary) {
 	}
 	if f := p.Failover; f != nil {
 		invariant.Check(f.Epoch <= l.epoch && f.Fence > 0, "ledger: %s: failover out of order", p.Name)
+		onTarget := f.State == Choosing || f.Target == Addr{} || f.Candidate == f.Target
+		invariant.Check(onTarget, "ledger: %s: the candidate is not the target", p.Name)
 		invariant.Check(f.State != Following || p.Addr == f.Candidate, "ledger: %s: follows another candidate", p.Name)
 	}
 }

@@ -284,6 +284,14 @@ func TestLargestSnapshot(t *testing.T) {
 		p.move(l, Addr{host, 20_000 + i}, by(i), 1<<31)
 		l.primaries[ref.Name] = p
 	}
+	apply(0, &Pause{Ref: ref, Terms: Terms{For: time.Hour, Reason: strings.Repeat("p", ReasonBytesMax)}})
+	l.primaries[ref.Name].Failover.Target = Addr{host, 1}
+	for range BudgetMax + 1 {
+		l.primaries[ref.Name].count(&entry{index: index, at: time.Unix(0, 1<<60)})
+	}
+	if n := len(l.Primary(ref.Name).Automatic); n != BudgetMax {
+		t.Errorf("%d promotions are remembered", n)
+	}
 	l.history = map[string][]Decision{}
 	one := len(l.Snapshot())
 	if sum := primariesMax*one + historyBytesMax; one < 10_000 || sum > SnapshotMax {

@@ -2,7 +2,7 @@ package ledger
 
 // SnapshotMax is the largest snapshot of a ledger at its limits, of primaries as sentinels make them. What carries
 // snapshots has to take as much; a test holds the limits to it.
-const SnapshotMax = 448 << 20
+const SnapshotMax = 480 << 20
 
 // What an entry or a snapshot may make grow.
 const (
@@ -13,6 +13,8 @@ const (
 	lineagesMax     = 16        // histories of a primary that are remembered
 	LineageBytesMax = 64        // the name of one
 	SyncedMax       = 16        // replicas of a primary that are remembered as its copies
+	BudgetMax       = 32        // automatic failovers of a primary that are remembered, and so the largest budget
+	ReasonBytesMax  = 256       // why a primary is paused
 	deposedMax      = 4         // earlier primaries that have not followed yet
 	primariesMax    = 16384     // open primaries
 	historyMax      = 1000      // decisions kept of a primary

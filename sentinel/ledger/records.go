@@ -104,6 +104,7 @@ type Intent struct {
 	Ref
 	Kind      Kind
 	EpochSeen Epoch
+	Target    Addr // the only candidate that an operator allows; zero for any. Level 3
 }
 
 // Takeover makes the proposer the driver in place of the one that held Fence.
@@ -179,13 +180,16 @@ type Lineage struct {
 }
 
 // LevelMax is the newest level of records that this version reads. Level 1 is every record up to Lineage; level 2 adds
-// Upgrade and Synced, the kind Forced, and what Primary keeps of Synced and Deposed; level 3 adds Claim, Issue and
-// Release, and Primary.Sync.
+// Upgrade and Synced, the kind Forced, and what Primary keeps of Synced and Deposed; level 3 adds Claim, Issue,
+// Release, Pause and Resume, the target of an Intent, and what Primary keeps of them.
 const LevelMax = 3
 
 // LevelStrict is the level that strict mode needs. A group without strict servers stays below it, so that its sentinels
 // can go back to a release that does not read it.
 const LevelStrict = 3
+
+// LevelControl is the level that pauses, budgets and targets need. A group that uses none stays below it as well.
+const LevelControl = 3
 
 // Upgrade says that every member of the group reads records of a level. Records and fields of that level are used from
 // this entry on: before, a member of an older version would pass over what the others apply.
@@ -232,6 +236,8 @@ const (
 	kindClaim
 	kindIssue
 	kindRelease
+	kindPause
+	kindResume
 )
 
 func (*Watch) kind() kind     { return kindWatch }
@@ -254,6 +260,8 @@ func (*Synced) kind() kind    { return kindSynced }
 func (*Claim) kind() kind     { return kindClaim }
 func (*Issue) kind() kind     { return kindIssue }
 func (*Release) kind() kind   { return kindRelease }
+func (*Pause) kind() kind     { return kindPause }
+func (*Resume) kind() kind    { return kindResume }
 
 // blank is an empty record of a kind, nil for a kind that this version does not know.
 func blank(k kind) Record {
@@ -298,6 +306,10 @@ func blank(k kind) Record {
 		return &Issue{}
 	case kindRelease:
 		return &Release{}
+	case kindPause:
+		return &Pause{}
+	case kindResume:
+		return &Resume{}
 	}
 	return nil
 }

@@ -84,6 +84,12 @@ func show(l *Ledger) string {
 		if len(p.Synced)+len(p.Deposed) > 0 {
 			fmt.Fprintf(&out, "  run id %q durable %t synced %v deposed %v\n", p.RunID, p.Durable, p.Synced, p.Deposed)
 		}
+		if p.Paused != nil {
+			fmt.Fprintf(&out, "  paused since %d %+v\n", p.Paused.Index, p.Paused.Terms)
+		}
+		for _, s := range p.Automatic {
+			fmt.Fprintf(&out, "  automatic promotion %d\n", s.Index)
+		}
 		if p.Down != nil {
 			fmt.Fprintf(&out, "  down since %d by %s, %v of %d\n", p.Down.Index, p.Down.By, p.Down.Counted, p.Down.Quorum)
 		}
@@ -164,10 +170,8 @@ func parseRecord(t *testing.T, l *Ledger, index uint64, text string) Record {
 	case "lineage":
 		return &Lineage{Ref: ref, Addr: addr(cmp.Or(word(3), here.String())), ID: word(2)}
 	case "report":
-		if word(2) != "" {
-			here = addr(word(2))
-		}
-		return &Report{Ref: ref, Addr: here, Reason: "no reply", Silence: 1500 * time.Millisecond}
+		at := addr(cmp.Or(word(2), here.String()))
+		return &Report{Ref: ref, Addr: at, Reason: "no reply", Silence: 1500 * time.Millisecond}
 	case "withdraw":
 		return &Withdraw{ref}
 	case "down":
@@ -175,7 +179,11 @@ func parseRecord(t *testing.T, l *Ledger, index uint64, text string) Record {
 	case "up":
 		return &Up{ref}
 	case "intent":
-		return &Intent{Ref: ref, Kind: Kind(number("kind", 0)), EpochSeen: Epoch(number("epoch", 0))}
+		return &Intent{ref, Kind(number("kind", 0)), Epoch(number("epoch", 0)), addr(word(2))}
+	case "pause":
+		return &Pause{ref, Terms{time.Duration(number("seconds", 0)) * time.Second, word(2), number("budget", 0)}}
+	case "resume":
+		return &Resume{Ref: ref, Expired: number("expired", 0)}
 	case "takeover":
 		return &Takeover{Ref: ref, Fence: fence, Why: "no contact"}
 	case "candidate":

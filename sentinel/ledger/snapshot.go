@@ -138,6 +138,9 @@ func (c *codec) primary(p *Primary, level int) {
 		c.set(&p.Sync.Set)
 		optional(c, &p.Sync.Claim, c.canvass)
 	}
+	if level >= LevelControl {
+		c.control(p)
+	}
 }
 
 func (c *codec) failover(f *Failover) {

@@ -291,6 +291,7 @@ func (r *Up) apply(l *Ledger, e *entry) error {
 
 func (r *Intent) apply(l *Ledger, e *entry) error {
 	p, err := l.open(e, r.Ref)
+	targeted := r.Target != Addr{}
 	switch {
 	case err != nil:
 		return err
@@ -298,15 +299,23 @@ func (r *Intent) apply(l *Ledger, e *entry) error {
 		return refuse("a failover of %q is going on", r.Name)
 	case r.Kind == Automatic && p.Down == nil:
 		return refuse("%q is not agreed to be down", r.Name)
-	case r.Kind == Forced && l.level < 2:
+	case r.Kind == Automatic && p.Paused != nil:
+		return refuse("%q is paused", r.Name)
+	case r.Kind == Forced && l.level < 2, targeted && l.level < LevelControl:
 		return refuse("not all members are known to read it")
+	case r.Target == p.Addr:
+		return refuse("%s is the primary already", r.Target)
 	}
 	l.epoch = max(l.epoch, min(r.EpochSeen, l.epoch+epochStepMax)) + 1
 	next := p.clone()
 	next.Failover = &Failover{
-		Epoch: l.epoch, Kind: r.Kind, Driver: e.by, Fence: e.index, From: p.Addr, Index: e.index,
+		Epoch: l.epoch, Kind: r.Kind, Driver: e.by, Fence: e.index, From: p.Addr, Target: r.Target, Index: e.index,
 	}
-	l.note(e, r, p.Addr, next, "failover", [...]string{"automatic", "forced", "coordinated", "regardless"}[r.Kind])
+	detail := [...]string{"automatic", "forced", "coordinated", "regardless"}[r.Kind]
+	if targeted {
+		detail += ", to " + r.Target.String()
+	}
+	l.note(e, r, p.Addr, next, "failover", detail)
 	return nil
 }
 
@@ -333,6 +342,8 @@ func (r *Candidate) apply(l *Ledger, e *entry) error {
 		return err
 	case r.Addr.Host == "" || r.Addr.Port == 0 || r.Addr == p.Addr:
 		return refuse("%s cannot follow %s", r.Addr, p.Addr)
+	case p.Failover.Target != Addr{} && r.Addr != p.Failover.Target:
+		return refuse("the target is %s, not %s", p.Failover.Target, r.Addr)
 	case r.Way == Promote && p.Failover.Kind == Coordinated:
 		return refuse("a coordinated failover hands over or ends")
 	}
@@ -387,6 +398,9 @@ func (r *Promoted) apply(l *Ledger, e *entry) error {
 	next.ConfigEpoch = f.Epoch
 	next.Down, next.Reports, next.evidence = nil, nil, nil
 	f.State, f.Index = Following, e.index
+	if f.Kind == Automatic && l.level >= LevelControl {
+		next.count(e)
+	}
 	l.note(e, r, p.Addr, next, "promoted", fmt.Sprintf("%s in place of %s", f.Candidate, f.From))
 	return nil
 }

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"errors"
+	"time"
 
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
@@ -15,6 +16,7 @@ import (
 type (
 	Action        = env.Action
 	Answer        = env.Answer
+	Budget        = env.Budget
 	Confirm       = env.Confirm
 	Conn          = env.Conn
 	Connect       = env.Connect
@@ -50,7 +52,8 @@ const (
 // DefaultTimings are stock Sentinel's.
 func DefaultTimings() Timings { return env.DefaultTimings() }
 
-// Option is a setting of a primary as an operator writes it; only rename-command has a second value.
+// Option is a setting of a primary as an operator writes it; rename-command and failover-budget have a
+// second value.
 type Option struct {
 	Name   string
 	Value  string
@@ -82,11 +85,12 @@ var (
 	ErrNoGoodReplica  = errors.New("no replica can be promoted")
 	ErrNoGoodPrimary  = errors.New("the primary knows no FAILOVER")
 	ErrOlderMember    = errors.New("a member of the group is of a version that does not know FORCE")
+	ErrUnsupported    = errors.New("a member of the group is not known to read the entry")
 	ErrNoQuorum       = errors.New("no majority of the group is in contact")
 	ErrUnknownOption  = errors.New("no option has that name, or its arguments are too few")
 	ErrBadValue       = errors.New("an option's value is out of its range")
 	ErrScriptsDenied  = errors.New("scripts must not be changed at run time")
-	ErrUnknownOutcome = errors.New("the group has not said whether it took the failover")
+	ErrUnknownOutcome = errors.New("the group has not said whether it took the request")
 )
 
 // OptionError is a setting that SetPrimary could not take, with what the operator wrote.
@@ -160,6 +164,7 @@ type Restored struct {
 	Epoch     ledger.Epoch
 	Level     int
 	Primaries []*ledger.Primary
+	At        time.Time // the wall clock now, by which the age of their entries is estimated; zero: they count as new
 }
 
 // Outcome answers a Propose. No error means that the entry was applied, whether or not the ledger refused a part.
@@ -215,7 +220,20 @@ type (
 		Req         uint64
 		Name        string
 		Coordinated bool
-		Force       bool // promote a replica even if nothing vouches for its data
+		Force       bool        // promote a replica even if nothing vouches for its data
+		Target      ledger.Addr // the only replica that may be promoted; zero for the best
+	}
+	// PauseFailover holds automatic failovers of a primary back, for a time or, with 0, until ResumeFailover.
+	PauseFailover struct {
+		Req    uint64
+		Name   string
+		For    time.Duration
+		Reason string
+	}
+	// ResumeFailover ends a pause.
+	ResumeFailover struct {
+		Req  uint64
+		Name string
 	}
 	// AskVote is stock Sentinel's question whether a primary is down, and for a vote when RunID is not "*".
 	AskVote struct {
@@ -250,5 +268,7 @@ func (SetPrimary) event()      {}
 func (SetGlobal) event()       {}
 func (SetTimings) event()      {}
 func (StartFailover) event()   {}
+func (PauseFailover) event()   {}
+func (ResumeFailover) event()  {}
 func (AskVote) event()         {}
 func (SimulateFailure) event() {}

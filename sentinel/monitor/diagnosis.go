@@ -5,11 +5,13 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/candidate"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/monitor/insync"
 	"valkey/sentinel/monitor/observe"
 	"valkey/sentinel/monitor/outside"
+	"valkey/sentinel/monitor/verdict"
 	"valkey/sentinel/warning"
 )
 
@@ -25,6 +27,7 @@ type diagnosis struct {
 	owner        *insync.Owner
 	outsiders    *outside.Outsiders
 	chooser      *candidate.Chooser
+	pauses       *verdict.Pauses
 	registration *registration
 	lookAt       time.Duration
 }
@@ -61,7 +64,7 @@ func (d *diagnosis) loginTrouble() (none warning.Warning) {
 
 // obstacle is why the primary would not be failed over now.
 func (d *diagnosis) obstacle() warning.Warning {
-	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle()); w.Found() {
+	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle(), d.pauses.Obstacle()); w.Found() {
 		return w
 	}
 	return d.chooser.Obstacle()
@@ -78,6 +81,11 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	}
 	if w := d.owner.Unready(); w.Found() {
 		list = append(list, w)
+	}
+	if f.Config.Budget.Failovers != 0 && f.AgreedLevel < ledger.LevelControl {
+		if w := d.registration.registry.unsupported("failover-budget", ledger.LevelControl); w.Found() {
+			list = append(list, w)
+		}
 	}
 	return f.Clashes(list)
 }

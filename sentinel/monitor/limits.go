@@ -1,5 +1,10 @@
 package monitor
 
+import "time"
+
+// PauseMax is the longest pause with a time limit, and the longest window of a budget.
+const PauseMax = 365 * 24 * time.Hour
+
 // What operators and name servers may make grow. Package observe has the limits on what instances say.
 const (
 	nameBytesMax    = 1000    // of a primary's name

@@ -233,7 +233,9 @@ func (m *Monitor) applied(ev Applied) {
 func (m *Monitor) restored(ev Restored) {
 	r := m.registry
 	m.world.AgreedEpoch, m.world.AgreedLevel = ev.Epoch, max(1, ev.Level)
-	m.world.RaiseEpoch(ev.Epoch, nil)
+	if m.world.RaiseEpoch(ev.Epoch, nil); !ev.At.IsZero() {
+		m.world.Origin = ev.At.Add(-m.world.Now)
+	}
 	clear(r.primaries)
 	for _, p := range ev.Primaries {
 		if r.primaries[p.Name] = p; m.watches[p.Name] == nil {

@@ -1,8 +1,6 @@
 package monitor
 
 import (
-	"cmp"
-	"errors"
 	"math"
 	"slices"
 	"strconv"
@@ -46,10 +44,14 @@ func (m *Monitor) operate(ev Event) {
 			l.Review()
 		}
 	case StartFailover:
-		if answer = (Answer{Req: ev.Req, Err: ErrNoSuchPrimary}); m.watches[ev.Name] != nil {
-			m.watches[ev.Name].startFailover(ev)
-			return
-		}
+		m.request(ev.Req, ev.Name, func(r request) { r.startFailover(ev) })
+		return
+	case PauseFailover:
+		m.request(ev.Req, ev.Name, func(r request) { r.pause(ev) })
+		return
+	case ResumeFailover:
+		m.request(ev.Req, ev.Name, request.resume)
+		return
 	case AskVote:
 		answer = Answer{Req: ev.Req, Vote: m.vote(ev)}
 	case SimulateFailure:
@@ -117,69 +119,6 @@ func (m *Monitor) setGlobal(g Global) {
 	m.world.Do(Save{})
 }
 
-// startFailover begins a failover that an operator asks for. The answer comes when the group has agreed to it.
-func (w *watch) startFailover(ev StartFailover) {
-	f, kind := w.fleet, ledger.Manual
-	if ev.Coordinated {
-		kind = ledger.Coordinated
-	} else if ev.Force {
-		kind = ledger.Forced
-	}
-	answer := func(err error, why string) { f.Do(Answer{Req: ev.Req, Err: err, Why: why}) }
-	switch why := failover.WhyNoSwitchover(f.Primary); {
-	case f.Failover() != nil || w.driver.Requested:
-		answer(ErrInProgress, "")
-	case ev.Coordinated && why != "":
-		answer(ErrNoGoodPrimary, why)
-	case ev.Force && f.AgreedLevel < 2:
-		answer(ErrOlderMember, "")
-	case ev.Force && w.owner.Promised() && w.chooser.Choose(0, true).Best == nil:
-		w.forceClaim(answer)
-	case w.chooser.Choose(0, ev.Force).Best == nil:
-		answer(ErrNoGoodReplica, cmp.Or(w.owner.Obstacle(), w.chooser.Obstacle()).String())
-	case f.Agreed == nil || !f.Standing.InContact:
-		answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
-	default:
-		w.driver.Requested = true
-		f.Propose(func(err error) {
-			switch w.driver.Requested = false; {
-			case err == nil && w.driver.Driving() == nil:
-				answer(ErrInProgress, "") // another sentinel was faster
-			case err == nil || errors.Is(err, ErrUnknownOutcome):
-				answer(err, "")
-			default:
-				answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
-			}
-		}, w.judge.Intent(kind))
-	}
-}
-
-// forceClaim claims the in-sync set with the servers that answer. If the newest data among them is not the primary's, a
-// failover follows by itself.
-func (w *watch) forceClaim(answer func(err error, why string)) {
-	f := w.fleet
-	if f.Agreed == nil || !f.Standing.InContact {
-		answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
-		return
-	}
-	record, obstacle := w.owner.Force()
-	if obstacle.Found() {
-		answer(ErrNoGoodReplica, obstacle.String())
-		return
-	}
-	f.Propose(func(err error) {
-		agreed := w.owner.Agreed
-		switch taken := agreed.Claim != nil && agreed.Claim.Forced || agreed.Claim == nil && !agreed.InForce(); {
-		case err == nil && !taken:
-			answer(ErrInProgress, "") // another entry about the set was faster
-		case err == nil || errors.Is(err, ErrUnknownOutcome):
-			answer(err, "")
-		default:
-			answer(ErrNoQuorum, w.diagnosis.noAuthority().String())
-		}
-	}, record)
-}
-
 // vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR. A vote is given once an epoch. Where there is a group, or may
 // be one, its sentinels vote for themselves alone: a stock sentinel that could win an election would be a second
 // authority. The exception is a group that is out of contact and can decide nothing without this sentinel.
@@ -243,12 +182,17 @@ func (w *watch) setOne(o Option) error {
 	case "quorum":
 		return setNumber(&c.Quorum, o.Value, 1, math.MaxInt32, 1)
 	case "max-lag-bytes":
-		was := c.MaxLagBytes
-		err := setNumber(&c.MaxLagBytes, o.Value, 0, math.MaxInt64, 1)
-		if was == 0 && c.MaxLagBytes != 0 {
-			f.Log(warning.LagNotSaved.With(f.Name))
+		defer warnUnsaved(f, o.Name, &c.MaxLagBytes, c.MaxLagBytes)
+		return setNumber(&c.MaxLagBytes, o.Value, 0, math.MaxInt64, 1)
+	case "crash-after-milliseconds":
+		for s := range f.Servers {
+			s.Review()
 		}
-		return err
+		defer warnUnsaved(f, o.Name, &c.CrashAfter, c.CrashAfter)
+		return setNumber(&c.CrashAfter, o.Value, 0, millisecondsMax, time.Millisecond)
+	case "failover-budget":
+		defer warnUnsaved(f, o.Name, &c.Budget, c.Budget)
+		return setBudget(&c.Budget, o.Value, o.Value2)
 	case "notification-script":
 		return w.setScript(&c.Notification, o.Value)
 	case "client-reconfig-script":
@@ -261,6 +205,29 @@ func (w *watch) setOne(o Option) error {
 		return rename(c.Renamed, o.Value, o.Value2)
 	default:
 		return ErrUnknownOption
+	}
+	return nil
+}
+
+// warnUnsaved warns if a setting that stock Sentinel does not know has been switched on.
+func warnUnsaved[T comparable](f *observe.Fleet, name string, setting *T, was T) {
+	if off := *new(T); was == off && *setting != off {
+		f.Log(warning.NotSaved.With(strings.ToLower(name), f.Name))
+	}
+}
+
+// setBudget sets a budget of failovers in a number of seconds; no failovers means no budget.
+func setBudget(budget *Budget, failovers, seconds string) error {
+	var b Budget
+	if err := setNumber(&b.Failovers, failovers, 0, ledger.BudgetMax, 1); err != nil {
+		return err
+	}
+	least := int64(min(b.Failovers, 1))
+	if err := setNumber(&b.Window, seconds, least, int64(PauseMax/time.Second), time.Second); err != nil {
+		return err
+	}
+	if *budget = b; b.Failovers == 0 {
+		*budget = Budget{}
 	}
 	return nil
 }

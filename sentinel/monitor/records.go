@@ -148,6 +148,7 @@ func (w *watch) primaryRecord() []Field {
 	if r.optional("client-reconfig-script", c.Reconfig); c.MaxLagBytes != 0 {
 		r.number("max-lag-bytes", int64(c.MaxLagBytes))
 	}
+	r.addControl(w.control())
 	w.addSet(r)
 	warnings := append(w.diagnosis.mistakes(), w.outsiders.Rival())
 	for _, s := range replicas {
@@ -157,6 +158,27 @@ func (w *watch) primaryRecord() []Field {
 	r.optional("uncounted-sentinels", warning.Join(w.outsiders.Uncounted()...))
 	r.optional("warnings", warning.Join(warnings...))
 	return r.end(&f.Primary.Instance)
+}
+
+// addControl adds the fields of those controls that are in use.
+func (r *record) addControl(c Control) {
+	if c.CrashAfter != 0 {
+		r.duration("crash-after-milliseconds", c.CrashAfter)
+	}
+	if c.Budget.Failovers != 0 {
+		r.number("failover-budget", int64(c.Budget.Failovers))
+		r.number("failover-budget-seconds", int64(c.Budget.Window/time.Second))
+		r.number("failover-budget-spent", int64(c.Spent))
+	}
+	if c.Paused {
+		r.text("paused-by", map[bool]string{false: "operator", true: "budget"}[c.ByBudget])
+	}
+	if r.optional("pause-reason", c.Reason); c.Left != 0 {
+		r.duration("pause-left-milliseconds", c.Left)
+	}
+	if c.Target != (ledger.Addr{}) {
+		r.text("failover-target", c.Target.String())
+	}
 }
 
 // addSet adds the fields of strict mode to a primary's record, if any of its servers is in that mode.

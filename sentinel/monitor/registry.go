@@ -94,6 +94,18 @@ func (r *registry) upgradeTo(wanted int) {
 	}
 }
 
+// unsupported names the members that have not shown that they read the level that a feature needs.
+func (r *registry) unsupported(feature string, level int) (none warning.Warning) {
+	w := r.world
+	older := slices.DeleteFunc(slices.Clone(w.Standing.Members), func(id string) bool {
+		return id == w.ID && r.level >= level || w.Sentinels[id] != nil && w.Sentinels[id].Level >= level
+	})
+	if len(older) == 0 {
+		return none
+	}
+	return warning.OlderMembers.With(feature, warning.List(older, ", ", strings.Clone))
+}
+
 // reviewCoverage has the coverage checked soon: once for all the entries of a sentinel that joins.
 func (r *registry) reviewCoverage() { r.coverage.At(r.world.Now + time.Second) }
 

@@ -247,7 +247,8 @@ func (e *stage) enter(by string, records ...ledger.Record) {
 }
 
 func recordText(r ledger.Record) string {
-	return strings.TrimPrefix(fmt.Sprintf("%T", r), "*ledger.") + strings.TrimPrefix(fmt.Sprintf("%+v", r), "&")
+	fields := strings.Replace(fmt.Sprintf("%+v", r), " Target::0", "", 1)
+	return strings.TrimPrefix(fmt.Sprintf("%T", r), "*ledger.") + strings.TrimPrefix(fields, "&")
 }
 
 func address(s string) ledger.Addr {
@@ -527,7 +528,7 @@ func (e *stage) ask2(d *datadriven.TestData, words []string, opts map[string]str
 		}
 	case "usable":
 		u, _ := e.mon.Usable(words[0])
-		e.print("%+v", u)
+		e.print("%s", strings.Replace(fmt.Sprintf("%+v", u), " Paused:false", "", 1))
 	case "line":
 		e.print("%s", e.mon.Line(words[0]))
 	case "tilt":

@@ -90,6 +90,7 @@ type Quorum struct {
 	Quorum    bool   // they are enough to find the primary down
 	Majority  bool   // they are a majority of all that are known, or the group is in contact
 	Group     bool   // nothing keeps the group from deciding, and from being obeyed
+	Paused    bool   // a pause is all that makes Group false
 	Steady    bool   // all votes are cast, and none changes hands
 	Why       string // the obstacle if Group is false; else the rival that a failover would wait for, if any
 	Uncounted string // the sentinels that have shown themselves and count for nothing
@@ -111,15 +112,52 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 		} else if f.Primary.Down() {
 			warnings = append(warnings, candidates)
 		}
+		paused := !obstacle.Found() && w.pauses.Standing() != nil
+		if paused {
+			obstacle = w.pauses.Obstacle()
+		} else {
+			warnings = append(warnings, w.pauses.Obstacle())
+		}
 		if login := d.loginTrouble(); login != obstacle {
 			warnings = append(warnings, login)
 		}
 		return Quorum{
 			Usable: usable, Quorum: usable >= f.Config.Quorum, Majority: 2*usable > len(f.Peers)+1 || f.Standing.InContact,
-			Group: !obstacle.Found(), Steady: f.Standing.Steady, Why: cmp.Or(obstacle, w.outsiders.Rival()).String(),
+			Group: !obstacle.Found(), Paused: paused, Steady: f.Standing.Steady,
+			Why:       cmp.Or(obstacle, w.outsiders.Rival()).String(),
 			Uncounted: warning.Join(w.outsiders.Uncounted()...), Warnings: warning.Join(warnings...),
 		}
 	})
+}
+
+// Control is how operators have restricted the failovers of a primary.
+type Control struct {
+	Paused   bool
+	ByBudget bool          // the pause is the budget's, and not an operator's
+	Reason   string        // of the pause, as the operator wrote it
+	Left     time.Duration // of the pause; 0 if it has no limit
+
+	Budget Budget // this sentinel's; zero for none
+	Spent  int    // automatic failovers that count against it
+
+	Target     ledger.Addr   // of the failover in progress; zero for none
+	CrashAfter time.Duration // this sentinel's; 0: off
+}
+
+// Control is what a primary's record shows of pauses, budgets, targets and crash evidence.
+func (m *Monitor) Control(name string) (Control, bool) { return view(m, name, (*watch).control) }
+
+func (w *watch) control() Control {
+	f := w.fleet
+	c := Control{Budget: f.Config.Budget, CrashAfter: f.Config.CrashAfter}
+	c.Left, c.Spent = w.pauses.Left(), len(w.pauses.Spent())
+	if p := w.pauses.Standing(); p != nil {
+		c.Paused, c.ByBudget, c.Reason = true, p.Budget != 0, p.Reason
+	}
+	if fo := f.Failover(); fo != nil {
+		c.Target = f.Shown(fo.Target)
+	}
+	return c
 }
 
 // Tilt is whether this sentinel refuses to judge, for how long it has, and how often it did.

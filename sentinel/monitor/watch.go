@@ -25,6 +25,7 @@ type watch struct {
 	owner        *insync.Owner
 	outsiders    *outside.Outsiders
 	chooser      *candidate.Chooser
+	pauses       *verdict.Pauses
 	proposer     *env.Proposer
 	registration *registration
 	judge        *verdict.Judge
@@ -41,13 +42,15 @@ func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
 	w.owner = insync.New(f, w.survey)
 	w.outsiders, w.chooser = outside.New(f, w.survey), candidate.New(f, w.survey, w.owner)
 	w.registration = &registration{fleet: f, survey: w.survey, registry: r, proposer: w.proposer}
+	w.pauses = &verdict.Pauses{Fleet: f}
 	w.judge = &verdict.Judge{
-		Fleet: f, Survey: w.survey, Owner: w.owner, Outsiders: w.outsiders, Chooser: w.chooser, Proposer: w.proposer,
+		Fleet: f, Survey: w.survey, Owner: w.owner, Outsiders: w.outsiders, Chooser: w.chooser, Pauses: w.pauses,
+		Proposer: w.proposer,
 	}
 	w.driver, w.corrector = &failover.Driver{Judge: w.judge, Crashes: crashes}, &failover.Corrector{Judge: w.judge}
 	w.keeper = &failover.Keeper{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
 	w.diagnosis = &diagnosis{
-		fleet: f, owner: w.owner, outsiders: w.outsiders, chooser: w.chooser, registration: w.registration,
+		fleet: f, owner: w.owner, outsiders: w.outsiders, chooser: w.chooser, pauses: w.pauses, registration: w.registration,
 	}
 	w.restored()
 	return w
@@ -80,6 +83,9 @@ func (w *watch) run() {
 	if w.keeper.Run(); f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
 		w.registration.registry.upgradeTo(ledger.LevelStrict)
 	}
+	if f.AgreedLevel < ledger.LevelControl && f.Config.Budget.Failovers != 0 {
+		w.registration.registry.upgradeTo(ledger.LevelControl)
+	}
 	w.corrector.Run()
 	w.diagnosis.run()
 	f.Answered = nil
@@ -89,7 +95,7 @@ func (w *watch) run() {
 func (w *watch) poll() {
 	f := w.fleet
 	for s := range w.survey.Servers {
-		if s.Ask(w.infoPeriod(s)); s.CarriesHellos() {
+		if s.Ask(w.judge.WitnessPeriod(s.Server, w.infoPeriod(s))); s.CarriesHellos() {
 			s.Publish(s.InFailover || w.driver.MayBePaused(s.Server))
 		}
 	}
@@ -144,6 +150,7 @@ func (w *watch) challenges(s classify.Server) bool {
 func (w *watch) applied(ch ledger.Change) {
 	f, before, was := w.fleet, w.fleet.Failover(), w.owner.Agreed
 	w.proposer.Changed()
+	w.pauses.Applied(ch)
 	f.Timer.Touch()
 	if w.registration.refresh(); f.Agreed == nil {
 		w.registration.follow("")
@@ -163,6 +170,10 @@ func (w *watch) applied(ch ledger.Change) {
 	case *ledger.Up:
 		f.DownAgreedAt = 0
 		f.Emit(Warning, "-odown", f.Current().LabelAsPrimary())
+	case *ledger.Pause:
+		f.Emit(Warning, "+pause", f.Current().LabelAsPrimary())
+	case *ledger.Resume:
+		f.Emit(Warning, "-pause", f.Current().LabelAsPrimary())
 	case *ledger.Claim, *ledger.Issue, *ledger.Release:
 		w.owner.Applied(r, was)
 	default:
@@ -177,6 +188,7 @@ func (w *watch) restored() {
 		w.registration.incarnation, w.registration.accepted = 0, 0 // this may be another group's ledger
 	}
 	w.proposer.Changed()
+	w.pauses.Forget()
 	w.survey.Outdate()
 	w.registration.follow("")
 	w.driver.Restart()

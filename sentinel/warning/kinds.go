@@ -69,8 +69,20 @@ var (
 		"<cause>", "SENTINEL FAILOVER ... COORDINATED gives up instead, and loses no write")
 	AddressOverruled = declare(warns, "address-overruled", "the group has <name> at <address>, so <address> and its "+
 		"replicas are not watched", "to move the name, run SENTINEL REMOVE on all sentinels, then SENTINEL MONITOR")
-	LagNotSaved = declare(warns, "max-lag-not-saved", "max-lag-bytes of <name> is lost at the next restart",
-		"add the line to its file: none is added that a stock sentinel would refuse")
+	NotSaved = declare(warns, "not-saved", "<setting> of <name> is lost at the next restart, unless the file has such a "+
+		"line", "add it: the sentinel adds none that a stock sentinel would refuse")
+)
+
+// Pauses, budgets and targets.
+var (
+	Paused = declare(blocks, "paused", "automatic failover is paused until <time>: <reason>",
+		"SENTINEL RESUME <name> ends the pause, and SENTINEL FAILOVER still works")
+	BudgetSpent = declare(blocks, "budget-spent", "automatic failover is paused until <time>: <budget>",
+		"find the cause in HISTORY; SENTINEL RESUME <name> renews the budget")
+	UnfitTarget = declare(warns, "unfit-target", "<address> cannot be promoted: <reason>",
+		"name another from SENTINEL REPLICAS, or leave TO out")
+	OlderMembers = declare(warns, "older-members", "<feature> has no effect: the sentinels <list> are not known to "+
+		"support it", "upgrade or start them, or SENTINEL QUORUM REMOVE them")
 )
 
 // Strict mode.
@@ -147,7 +159,8 @@ func Kinds() []*Kind {
 		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, OtherDisksStuck,
 		DiskSlow, LogInMemory, OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage,
 		NotRegistered, AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused,
-		FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, LagNotSaved,
+		FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, NotSaved,
+		Paused, BudgetSpent, UnfitTarget, OlderMembers,
 		SyncWaits, SyncTooFew, SyncStalled, SyncUnfit, SyncOlderSentinel, SyncDoubt, StockFirst, GroupFirst, Overtaken,
 		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch,
 		Reinstated, ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,

@@ -127,6 +127,8 @@ var ownCommands = map[string]string{
 	"xcfgset": idempotent, "xidmprecord": idempotent,
 	"sentinel|history": "what the group of sentinels has decided about a primary, the same on each of them",
 	"sentinel|local":   "a query for addresses, answered from the sentinel's own view despite `consistent-reads`",
+	"sentinel|pause":   "holds automatic failovers of a primary back, on all sentinels of the group",
+	"sentinel|resume":  "ends that pause",
 	"sentinel|prove":   "how sentinels show each other that they know the password, without sending it",
 	"sentinel|quorum": "the group itself: STATUS, MEMBERS, REMOVE, TRANSFER-LEADER, FORCE-NEW-GROUP; LINK is what " +
 		"sentinels use among themselves",

@@ -58,6 +58,9 @@ type Choice struct {
 	Waiting bool             // a replica that might qualify has not answered yet
 	Unsure  bool             // and it may have more: nothing shows that Best has all data
 
+	Unfit string // after Only: why the target cannot be promoted
+
+	fleet    *observe.Fleet
 	ballot   []entry
 	admitted string // the exclusion of those among which Best was chosen: eligible, or emptied as a last resort
 }
@@ -76,14 +79,14 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 			furthest = max(furthest, s.Offset)
 		}
 	}
-	c.ballot = c.ballot[:0]
+	c.ballot, choice.fleet = c.ballot[:0], c.fleet
 	for n := range replicas {
 		s := &replicas[n]
 		if s.Hidden && (!s.Remembered || s.Stranger && s.LinkUp) {
 			continue // it is watched for another reason, or is another fleet's
 		}
 		why := cmp.Or(c.unavailable(s, since), c.exclude(s, furthest, force))
-		expected := why == staleInfo || why == loading || why == disconnected && s.InfoAt == 0
+		expected := entry{s, why}.expected()
 		absent := expected || why == disconnected || why == down || why == silent
 		choice.Waiting, syncedAbsent = choice.Waiting || expected, syncedAbsent || absent && s.Remembered
 		c.ballot = append(c.ballot, entry{s, why})
@@ -95,6 +98,41 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 		choice.Unsure, choice.Waiting = true, true
 	}
 	return choice
+}
+
+// Only narrows a choice to an operator's target; the zero address leaves it as it is. Priority and offset do not count
+// against a target, but all that would cost data does.
+func (c Choice) Only(target ledger.Addr) Choice {
+	f := c.fleet
+	if target == (ledger.Addr{}) {
+		return c
+	}
+	n := slices.IndexFunc(c.ballot, func(e entry) bool { return f.Same(e.Addr, target) })
+	switch {
+	case f.Same(target, f.Address()):
+		return Choice{Unfit: "it is the primary"}
+	case n < 0:
+		known := warning.List(c.ballot, ", ", func(e entry) string { return f.Shown(e.Addr).String() })
+		return Choice{Unfit: "it is not among the known replicas (" + cmp.Or(known, "none") + ")"}
+	}
+	e := c.ballot[n]
+	serves := f.Primary.Answers() && !f.Primary.Down() && f.Primary.Role == observe.RolePrimary
+	if c.Best != nil && e.excluded == c.admitted {
+		e.excluded = outranked(e.Server, c.Best)
+	}
+	if e.excluded == eligible && serves && !(e.Follows && e.LinkUp) {
+		e.excluded = "it is not linked to the primary"
+	}
+	only := Choice{Waiting: e.expected(), Unfit: e.excluded, ballot: []entry{e}}
+	if e.excluded == eligible {
+		only.Best, only.Waiting, only.Unsure = e.Server, c.Unsure, c.Unsure
+	}
+	return only
+}
+
+// expected reports whether a replica is excluded only until it answers.
+func (e entry) expected() bool {
+	return e.excluded == staleInfo || e.excluded == loading || e.excluded == disconnected && e.InfoAt == 0
 }
 
 // unavailable is why the monitor cannot tell what a replica has, or could not promote it.

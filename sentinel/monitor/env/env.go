@@ -22,6 +22,7 @@ type Env struct {
 	Global  Global
 	Timings Timings
 	Now     time.Duration
+	Origin  time.Time // of all times, on the wall clock; zero if it is not known
 
 	// Tilted is set for a while after the process has stalled. It has then missed replies that came in time, so it
 	// judges no instance and corrects no replica.
@@ -64,6 +65,14 @@ func (e *Env) TakeActions() (actions []Action) {
 func (e *Env) Number() uint64 {
 	e.number++
 	return e.number
+}
+
+// Age is how long ago a time on another sentinel's wall clock was, as far as the two clocks agree; never negative.
+func (e *Env) Age(t time.Time) time.Duration {
+	if e.Origin.IsZero() {
+		return 0
+	}
+	return max(0, e.Origin.Add(e.Now).Sub(t))
 }
 
 // Log writes a warning to the operator's log.
@@ -115,15 +124,23 @@ type Settings struct {
 	FailoverTimeout time.Duration
 	ParallelSyncs   int
 	RebootDownAfter time.Duration // 0: off
-	MaxLagBytes     uint64        // how far a replica may be behind and still be promoted; 0: any lag
-	Notification    string        // path of the notification script
-	Reconfig        string        // path of the client reconfiguration script
+	CrashAfter      time.Duration // 0: off
+	Budget          Budget
+	MaxLagBytes     uint64 // how far a replica may be behind and still be promoted; 0: any lag
+	Notification    string // path of the notification script
+	Reconfig        string // path of the client reconfiguration script
 	User, Pass      string
 	Renamed         map[string]string // upper case to what the instances call it
 	ConfigEpoch     ledger.Epoch
 	LeaderEpoch     ledger.Epoch
 	Replicas        []ledger.Addr
 	Sentinels       []KnownSentinel
+}
+
+// Budget limits the automatic failovers in any window of time. The zero value is no limit.
+type Budget struct {
+	Failovers int
+	Window    time.Duration
 }
 
 // KnownSentinel is another sentinel of a primary.

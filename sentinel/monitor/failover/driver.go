@@ -140,7 +140,7 @@ func (d *Driver) driverFault(fo *ledger.Failover) string {
 // couldDrive reports whether this sentinel sees the server that the next step needs. If not, it would only abort.
 func (d *Driver) couldDrive(fo *ledger.Failover) bool {
 	if fo.State == ledger.Choosing {
-		return d.Judge.Chooser.Choose(0, fo.Kind == ledger.Forced).Best != nil
+		return d.Judge.Chooser.Choose(0, fo.Kind == ledger.Forced).Only(fo.Target).Best != nil
 	}
 	s := d.Judge.Fleet.Replica(fo.Candidate)
 	return s == nil || !s.Down() || d.Judge.Fleet.Timer.Due(d.state.since+driverSilence)

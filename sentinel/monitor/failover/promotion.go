@@ -15,7 +15,7 @@ import (
 // choose names the best replica as soon as all have answered, or those that have not have had their time.
 func (d *Driver) choose(fo *ledger.Failover) {
 	f, p := d.Judge.Fleet, d.Judge.Fleet.Agreed
-	c, wait := d.Judge.Chooser.Choose(max(f.FreshAfter, 1), fo.Kind == ledger.Forced), chooseWait
+	c, wait := d.Judge.Chooser.Choose(max(f.FreshAfter, 1), fo.Kind == ledger.Forced).Only(fo.Target), chooseWait
 	if c.Best == nil {
 		wait = connectWait
 	} else if c.Unsure {
@@ -26,10 +26,16 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	}
 	seen := c.Evidence()
 	if c.Best == nil {
-		d.Judge.Proposer.Offer(&ledger.Abort{Ref: p.Ref, Fence: fo.Fence, Why: noCandidate, Considered: seen})
+		why := noCandidate
+		if c.Unfit != "" {
+			why += ": the target " + fo.Target.String() + " is unfit: " + c.Unfit
+			seen = nil
+		}
+		d.Judge.Proposer.Offer(&ledger.Abort{Ref: p.Ref, Fence: fo.Fence, Why: why, Considered: seen})
 		return
 	}
-	next := &ledger.Candidate{Ref: p.Ref, Fence: fo.Fence, Addr: c.Best.Addr, RunID: c.Best.RunID, Considered: seen}
+	to := cmp.Or(fo.Target, c.Best.Addr) // this sentinel may know the target by another name
+	next := &ledger.Candidate{Ref: p.Ref, Fence: fo.Fence, Addr: to, RunID: c.Best.RunID, Considered: seen}
 	switch why := WhyNoSwitchover(f.Primary); {
 	case !fo.Kind.TriesSwitchover():
 	case why == "":

@@ -221,6 +221,7 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	if next.LastGood = f.Now; next.PingSince != 0 {
 		next.PingSince = f.Now
 	}
+	next.RefusedSince, next.RefusedAt, next.redialled = 0, 0, true
 	next.redial()
 	old.Review()
 	f.Timer.Touch()

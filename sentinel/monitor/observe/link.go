@@ -37,6 +37,7 @@ type endpoint interface {
 type pace struct {
 	downAfter time.Duration // the shortest of the primaries that use it
 	urgent    bool          // redial at once and often
+	crashDue  time.Duration // a dial is due then, whatever the period; 0: none
 	deposedAt time.Duration // a silent connection from before then is given up however young it is
 }
 
@@ -54,6 +55,10 @@ type Link struct {
 	LastGood  time.Duration // a valid one
 	LostAt    time.Duration // the command connection broke; 0 while it is up
 
+	// Every dial since RefusedSince was refused, and the last of them began at RefusedAt; both are 0 otherwise. If the
+	// first dial after a break is refused, the port counts as closed from the break on.
+	RefusedSince, RefusedAt time.Duration
+
 	env       *env.Env
 	id        env.LinkID
 	to        endpoint
@@ -64,6 +69,7 @@ type Link struct {
 	onPong    func(Reply) // pong, bound once
 	lastPing  time.Duration
 	lastHello time.Duration // any message on the hello channel
+	redialled bool          // a dial has failed since the command connection broke
 }
 
 // connection is one of a link's.
@@ -150,6 +156,7 @@ func (l *Link) Connected(c env.Conn, localIP string) {
 	l.conns[c].up, l.conns[c].since = true, l.env.Now
 	if c == env.Commands {
 		l.localIP, l.LostAt, l.Troubles = localIP, 0, Troubles{Subscribing: l.Troubles[Subscribing]}
+		l.RefusedSince, l.RefusedAt, l.redialled = 0, 0, false
 		l.ping()
 		l.to.connected()
 	} else if l.lastHello = l.env.Now; l.Up() {
@@ -167,7 +174,9 @@ func (l *Link) Disconnected(c env.Conn, why string) {
 		return
 	case !was.up:
 		l.to.Event(env.Debug, [...]string{"-cmd-link-reconnection", "-pubsub-link-reconnection"}[c], " #"+why)
-		l.note(Connecting, why)
+		if l.note(Connecting, why); c == env.Commands {
+			l.dialFailed(was.since, why)
+		}
 	case c == env.PubSub && strings.Contains(why, "refused: "):
 		l.note(Subscribing, why)
 	}
@@ -176,6 +185,19 @@ func (l *Link) Disconnected(c env.Conn, why string) {
 	if was.up || l.Server() != nil { // a failed dial of a sentinel is no news to the many primaries that share it
 		l.to.touch()
 	}
+}
+
+// dialFailed notes whether the other end has refused a dial that began at a time. A name server's refusal is not that.
+func (l *Link) dialFailed(began time.Duration, why string) {
+	switch refused := strings.HasSuffix(why, "connection refused") && !strings.Contains(why, "lookup "); {
+	case !refused:
+		l.RefusedSince, l.RefusedAt = 0, 0
+	case !l.redialled && l.LostAt != 0:
+		l.RefusedSince, l.RefusedAt = l.LostAt, began
+	default:
+		l.RefusedSince, l.RefusedAt = cmp.Or(l.RefusedSince, l.env.Now), began
+	}
+	l.redialled = true
 }
 
 // Replied takes in the answer to a Send.
@@ -212,6 +234,9 @@ func (l *Link) send(then func(Reply), commands ...[]string) {
 // run keeps the connections and the PINGs going.
 func (l *Link) run() {
 	t, pace := &l.env.Timings, l.to.pace()
+	if c := &l.conns[env.Commands]; !c.wanted && l.RefusedAt < pace.crashDue && l.timer.Due(pace.crashDue) {
+		c.lastTry = 0
+	}
 	if l.dial(env.Commands, pace.urgent); l.Server() != nil {
 		l.dial(env.PubSub, pace.urgent)
 	}

@@ -90,8 +90,21 @@ func (s *Server) Informed() bool { return s.conns[env.Commands].informed }
 // Identified reports whether the server has answered INFO on the present connection, if only with a refusal.
 func (s *Server) Identified() bool { return s.Informed() || s.Troubles[AskingInfo].Found() }
 
-// Gone reports whether the server is down for its silence. One that is down for another reason may take writes.
-func (s *Server) Gone() bool { return s.Down() && s.Silence() >= s.Fleet.Config.DownAfter }
+// Gone reports whether the server is down, and silent or crashed. One that is down for another reason may take writes.
+func (s *Server) Gone() bool {
+	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.Refusing())
+}
+
+// CrashDue is when the server's port will have been refused for crash-after; 0 if it is not refused, or that is off.
+func (s *Server) CrashDue() time.Duration {
+	if s.RefusedSince == 0 || s.Fleet.Config.CrashAfter == 0 {
+		return 0
+	}
+	return s.RefusedSince + s.Fleet.Config.CrashAfter
+}
+
+// Refusing reports whether a dial from that time on was still refused. So a server that is back sooner never is.
+func (s *Server) Refusing() bool { return s.CrashDue() != 0 && s.RefusedAt >= s.CrashDue() }
 
 // Judge sets the sdown flag, with the reason if the server is down. It reports whether that is a change.
 func (s *Server) Judge(down bool, reason string) bool {
@@ -268,7 +281,7 @@ func (s *Server) authProblem() *warning.Kind {
 // seconds to try the old one again.
 func (s *Server) pace() pace {
 	f := s.Fleet
-	p := pace{downAfter: f.Config.DownAfter, urgent: s.IsPrimary() && !s.Down() && s.InfoAt != 0}
+	p := pace{downAfter: f.Config.DownAfter, urgent: s.IsPrimary() && !s.Down() && s.InfoAt != 0, crashDue: s.CrashDue()}
 	if f.HasDeposed(s) {
 		p.deposedAt, p.urgent = f.MovedAt, p.urgent || f.Now < f.MovedAt+deposedUrgentFor
 	}

@@ -29,7 +29,7 @@ const (
 //
 //	sdown   this sentinel finds it down   Report    proposed by each watcher, and taken back by Withdraw
 //	odown   a quorum of reports stands    Down      proposed by the leader, or in turn by the others; taken back by Up
-//	        a failover begins             Intent    in the same entry as Down, unless it has to wait
+//	        a failover begins             Intent    in the same entry as Down, unless it has to wait or is paused
 //
 // A report counts while its sentinel is in contact, as stock Sentinel's answers do. The sentinel whose Intent is
 // applied is the driver, and package failover takes over.
@@ -39,9 +39,10 @@ type Judge struct {
 	Owner     *insync.Owner
 	Outsiders *outside.Outsiders
 	Chooser   *candidate.Chooser
+	Pauses    *Pauses
 	Proposer  *env.Proposer
 
-	verdict, lineage, synced Turn
+	verdict, pause, lineage, synced Turn
 }
 
 // Turn staggers the proposals that every watcher could make. The leader goes first, and each of the others half a
@@ -73,25 +74,37 @@ func (j *Judge) Examine() {
 		f.FreshAfter = f.Now
 	}
 	for _, s := range f.Replicas {
-		s.Judge(s.Silent(), noReply)
+		fault := j.absence(s)
+		if s.Judge(fault != "", fault) && f.Primary.CrashDue() != 0 {
+			f.Timer.Touch() // the primary's crash evidence may have waited for it
+		}
 	}
 	for _, p := range f.Peers {
 		p.Judge()
 	}
 }
 
-const noReply = "no reply"
+// absence is why a server counts as not running, "" if it does not.
+func (j *Judge) absence(s *observe.Server) string {
+	switch {
+	case s.Silent():
+		return "no reply"
+	case j.crashed(s):
+		return refusesConnections
+	}
+	return ""
+}
 
 // primaryFault is why the primary is down, "" if it is not.
 func (j *Judge) primaryFault() string {
 	f, s := j.Fleet, j.Fleet.Primary
-	switch {
+	switch absence := j.absence(s); {
 	case s.RebootSince != 0 && f.Timer.Due(s.RebootSince+f.Config.RebootDownAfter):
 		return "restarting"
 	case s.Role == observe.RoleReplica && f.Timer.Due(s.RoleSince+f.Config.DownAfter+j.demotionGrace()):
 		return "reports to be a replica"
-	case s.Silent():
-		return noReply
+	case absence != "":
+		return absence
 	case j.Survey.Reborn && !j.Owner.Promised():
 		return "came back without its data"
 	case j.Survey.Primary.Stranger:
@@ -134,6 +147,10 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 	f, p := j.Fleet, j.Fleet.Agreed
 	if records := j.tally(s); j.verdict.Come(f, len(records) > 0, 0) {
 		j.Proposer.Offer(records...)
+		return
+	}
+	if r := j.Pauses.Due(); j.pause.Come(f, r != nil, 0) {
+		j.Proposer.Offer(r)
 		return
 	}
 	// A new primary may die before its replicas follow, so its history is not left until End. The driver's entries and
@@ -184,6 +201,9 @@ func (j *Judge) tally(s *observe.Server) (records []ledger.Record) {
 // lets all the others try first.
 func (j *Judge) mayStart() bool {
 	f := j.Fleet
+	if j.Pauses.Hold() {
+		return false
+	}
 	at, hasCandidate := j.Chooser.NextAttempt()
 	if !hasCandidate {
 		at = max(at, f.Primary.DownSince) + time.Duration(len(f.Agreed.Watchers))*standbyDelay

@@ -1,0 +1,133 @@
+package ledger
+
+import (
+	"slices"
+	"strconv"
+	"time"
+)
+
+// Stamp is the place and the time of an entry.
+type Stamp struct {
+	Index uint64
+	At    time.Time // the proposer's clock
+}
+
+// Terms are how long a pause lasts, and why.
+type Terms struct {
+	For    time.Duration // from its entry on; 0: until an operator resumes
+	Reason string
+	// Budget is 0 for an operator's pause. Otherwise the failover budget is spent, and this is the index of the oldest
+	// promotion that counts against it. The pause ends when that one no longer does.
+	Budget uint64
+}
+
+// Paused is a pause that stands. The ledger has no clock, so it stands until a Resume, even if its time is over.
+type Paused struct {
+	Stamp
+	Terms
+}
+
+// Pause forbids automatic failovers. One that has begun goes on. An operator's pause replaces any other.
+type Pause struct {
+	Ref
+	Terms
+}
+
+// Resume ends a pause. An operator's also renews the failover budget.
+type Resume struct {
+	Ref
+	Expired uint64 // the index of the pause whose time is over; 0 for an operator's request
+}
+
+// openControl is open for the records of LevelControl.
+func (l *Ledger) openControl(e *entry, r Ref) (*Primary, error) {
+	if l.level < LevelControl {
+		return nil, refuse("not all members are known to read it")
+	}
+	return l.open(e, r)
+}
+
+func (r *Pause) apply(l *Ledger, e *entry) error {
+	p, err := l.openControl(e, r.Ref)
+	switch {
+	case err != nil:
+		return err
+	case r.For < 0 || len(r.Reason) > ReasonBytesMax:
+		return refuse("a pause of %v with a reason of %d bytes", r.For, len(r.Reason))
+	case r.Budget != 0 && p.Paused != nil:
+		return refuse("%q is paused already", r.Name)
+	case r.Budget != 0 && !slices.ContainsFunc(p.Automatic, func(s Stamp) bool { return s.Index == r.Budget }):
+		return refuse("the promotion at %d does not count against the budget of %q", r.Budget, r.Name)
+	}
+	next, what, detail := p.clone(), "pause", "until it is resumed"
+	next.Paused = &Paused{Stamp{e.index, e.at}, r.Terms}
+	if r.For != 0 {
+		detail = "for " + strconv.FormatInt(int64(r.For.Round(time.Second)/time.Second), 10) + " s"
+	}
+	if r.Reason != "" {
+		detail += ": " + r.Reason
+	}
+	if r.Budget != 0 {
+		what = "budget"
+	}
+	l.note(e, r, p.Addr, next, what, detail)
+	return nil
+}
+
+func (r *Resume) apply(l *Ledger, e *entry) error {
+	p, err := l.openControl(e, r.Ref)
+	switch {
+	case err != nil:
+		return err
+	case p.Paused == nil:
+		return refuse("%q is not paused", r.Name)
+	case r.Expired != 0 && r.Expired != p.Paused.Index:
+		return refuse("the pause of %q is from entry %d, not %d", r.Name, p.Paused.Index, r.Expired)
+	}
+	next, detail := p.clone(), "requested by an operator"
+	if next.Paused, next.Automatic = nil, nil; r.Expired != 0 {
+		// A sentinel whose clock is a little behind must not find the same budget spent again.
+		outlived := func(s Stamp) bool { return s.Index <= p.Paused.Budget }
+		next.Automatic, detail = slices.DeleteFunc(slices.Clone(p.Automatic), outlived), "the time of the pause is over"
+	}
+	l.note(e, r, p.Addr, next, "resume", detail)
+	return nil
+}
+
+// count notes that an automatic failover has promoted its candidate.
+func (p *Primary) count(e *entry) {
+	p.Automatic = append(slices.Clone(p.Automatic[max(0, len(p.Automatic)+1-BudgetMax):]), Stamp{e.index, e.at})
+}
+
+func (r *Pause) code(c *codec) {
+	c.ref(&r.Ref)
+	c.terms(&r.Terms)
+}
+
+func (r *Resume) code(c *codec) {
+	c.ref(&r.Ref)
+	c.uint(&r.Expired)
+}
+
+func (c *codec) terms(t *Terms) {
+	c.duration(&t.For)
+	c.text(&t.Reason)
+	c.uint(&t.Budget)
+}
+
+func (c *codec) stamp(s *Stamp) {
+	c.uint(&s.Index)
+	c.time(&s.At)
+}
+
+// control walks what LevelControl adds to a primary.
+func (c *codec) control(p *Primary) {
+	optional(c, &p.Paused, func(v *Paused) {
+		c.stamp(&v.Stamp)
+		c.terms(&v.Terms)
+	})
+	each(c, &p.Automatic, c.stamp)
+	if p.Failover != nil {
+		c.addr(&p.Failover.Target)
+	}
+}

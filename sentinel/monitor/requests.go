@@ -1,0 +1,163 @@
+package monitor
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/failover"
+	"valkey/sentinel/warning"
+)
+
+// request is an operator's command about one primary that becomes an entry. It is answered when the group has decided.
+type request struct {
+	*watch
+	id uint64
+}
+
+// request hands a command to the watch of a name.
+func (m *Monitor) request(id uint64, name string, run func(request)) {
+	if w := m.watches[name]; w != nil {
+		run(request{w, id})
+	} else {
+		m.world.Do(Answer{Req: id, Err: ErrNoSuchPrimary})
+	}
+}
+
+func (r request) answer(err error, why string) { r.fleet.Do(Answer{Req: r.id, Err: err, Why: why}) }
+
+// cutOff reports whether the group cannot be asked.
+func (r request) cutOff() bool { return r.fleet.Agreed == nil || !r.fleet.Standing.InContact }
+
+func (r request) noQuorum() { r.answer(ErrNoQuorum, r.diagnosis.noAuthority().String()) }
+
+// conclude answers with the outcome of an entry. refusal is the answer if the entry was applied and had no effect.
+func (r request) conclude(outcome error, taken bool, refusal error) {
+	switch {
+	case outcome == nil && !taken:
+		r.answer(refusal, "")
+	case outcome == nil || errors.Is(outcome, ErrUnknownOutcome):
+		r.answer(outcome, "")
+	default:
+		r.noQuorum()
+	}
+}
+
+// then makes the callback for a step that has changed nothing yet: next looks at everything afresh.
+func (r request) then(next func()) func(error) {
+	return func(err error) {
+		switch {
+		case r.fleet.Timer.Stopped():
+			r.answer(ErrNoSuchPrimary, "")
+		case err != nil || r.cutOff():
+			r.noQuorum()
+		default:
+			next()
+		}
+	}
+}
+
+// upgrade raises the ledger to the level of pauses and targets, and then calls again. That cannot be undone, so it is
+// left to the first command that needs it.
+func (r request) upgrade(feature string, again func()) {
+	if w := r.registration.registry.unsupported(feature, ledger.LevelControl); w.Found() {
+		r.answer(ErrUnsupported, w.String())
+		return
+	}
+	r.fleet.Propose(r.then(again), &ledger.Upgrade{Level: ledger.LevelControl})
+}
+
+// startFailover begins a failover.
+func (r request) startFailover(ev StartFailover) {
+	f, kind, targeted := r.fleet, ledger.Manual, ev.Target != ledger.Addr{}
+	if ev.Coordinated {
+		kind = ledger.Coordinated
+	} else if ev.Force {
+		kind = ledger.Forced
+	}
+	choice := r.chooser.Choose(0, ev.Force).Only(ev.Target)
+	switch why := failover.WhyNoSwitchover(f.Primary); {
+	case f.Failover() != nil || r.driver.Requested:
+		r.answer(ErrInProgress, "")
+	case ev.Coordinated && why != "":
+		r.answer(ErrNoGoodPrimary, why)
+	case ev.Force && f.AgreedLevel < 2:
+		r.answer(ErrOlderMember, "")
+	case targeted && choice.Best == nil:
+		r.answer(ErrNoGoodReplica, warning.UnfitTarget.With(ev.Target.String(), choice.Unfit).String())
+	case ev.Force && r.owner.Promised() && choice.Best == nil:
+		r.forceClaim()
+	case choice.Best == nil:
+		r.answer(ErrNoGoodReplica, cmp.Or(r.owner.Obstacle(), r.chooser.Obstacle()).String())
+	case r.cutOff():
+		r.noQuorum()
+	case targeted && f.AgreedLevel < ledger.LevelControl:
+		r.upgrade("FAILOVER TO", func() { r.startFailover(ev) })
+	default:
+		intent := r.judge.Intent(kind)
+		if r.driver.Requested = true; targeted {
+			intent.Target = choice.Best.Addr
+		}
+		f.Propose(func(err error) {
+			fo := r.driver.Driving()
+			r.driver.Requested = false
+			r.conclude(err, fo != nil && fo.Target == intent.Target, ErrInProgress) // another failover may have been faster
+		}, intent)
+	}
+}
+
+// forceClaim claims the in-sync set with the servers that answer. If the newest data among them is not the primary's, a
+// failover follows by itself.
+func (r request) forceClaim() {
+	if r.cutOff() {
+		r.noQuorum()
+		return
+	}
+	record, obstacle := r.owner.Force()
+	if obstacle.Found() {
+		r.answer(ErrNoGoodReplica, obstacle.String())
+		return
+	}
+	r.fleet.Propose(func(err error) {
+		agreed := r.owner.Agreed
+		taken := agreed.Claim != nil && agreed.Claim.Forced || agreed.Claim == nil && !agreed.InForce()
+		r.conclude(err, taken, ErrInProgress) // another entry about the set may have been faster
+	}, record)
+}
+
+// pause holds automatic failovers back.
+func (r request) pause(ev PauseFailover) {
+	switch f := r.fleet; {
+	case ev.For < 0 || ev.For > PauseMax || len(ev.Reason) > ledger.ReasonBytesMax:
+		r.answer(ErrBadValue, "")
+	case r.cutOff():
+		r.noQuorum()
+	case f.AgreedLevel < ledger.LevelControl:
+		r.upgrade("PAUSE", func() { r.pause(ev) })
+	default:
+		r.enter(&ledger.Pause{Ref: f.Agreed.Ref, Terms: ledger.Terms{For: ev.For, Reason: strings.TrimSpace(ev.Reason)}})
+	}
+}
+
+// resume ends a pause, if there is one. Another sentinel may have answered PAUSE before its entry was applied here, so
+// the group is asked first.
+func (r request) resume() {
+	if r.cutOff() {
+		r.noQuorum()
+		return
+	}
+	r.fleet.Confirm(r.then(func() {
+		if p := r.fleet.Agreed; p.Paused != nil {
+			r.enter(&ledger.Resume{Ref: p.Ref})
+		} else {
+			r.answer(nil, "")
+		}
+	}))
+}
+
+// enter proposes a record that has its effect as long as this sentinel is a watcher of the same primary.
+func (r request) enter(record ledger.Record) {
+	f, ref := r.fleet, r.fleet.Agreed.Ref
+	f.Propose(func(err error) { r.conclude(err, f.Agreed != nil && f.Agreed.Ref == ref, ErrNoSuchPrimary) }, record)
+}
