@@ -60,7 +60,8 @@ func (s *Store) Check() error {
 		}
 	}
 	for _, o := range s.opened {
-		if e := (Entry{s, o.ref}); o.gone {
+		for _, ref := range o.kept() {
+			e := Entry{s, ref}
 			kept += e.allocated(e.header())
 		}
 	}

@@ -74,13 +74,22 @@ func (ed *Edit) Resize(enc Encoding, n int) Value {
 }
 
 // Drop frees a part that was taken out of the value, made a value of the same type: what takes long is left to Reclaim.
+// While cuts go through the value in pieces, the part stays as it is for them.
 func (ed *Edit) Drop(enc Encoding, body []byte) {
 	s := ed.db.s
 	h := makeHeader(ed.e.Type(), enc, 0) | header(len(body))<<valueShift
 	e := s.newEntry(h, nil, NoExpire, false)
 	h = e.header()
 	copy(e.body(h), body)
-	s.drop(ed.db.table, e, h)
+	o := s.opened[ed.e.ref]
+	if o == nil {
+		s.drop(ed.db.table, e, h)
+		return
+	}
+	n := e.allocated(h)
+	ed.db.table.bytes -= n
+	s.kept += n
+	o.parts = append(o.parts, e.ref)
 }
 
 // End ends the change and returns the entry.

@@ -3,6 +3,7 @@ package store
 import (
 	"math"
 	"math/bits"
+	"slices"
 
 	"valkey/store/mem"
 )
@@ -57,9 +58,10 @@ type opened struct {
 	cuts   Cuts
 	traits traitsTable // with those cuts
 	sinks  [CutsMax]Sink
-	using  uint8 // a bit for each cut that is not through with it
-	wrote  bool  // to the entry or its value, since it was opened
-	gone   bool  // no table has it any more: the last cut leaves it to Reclaim
+	parts  []mem.Ref // entries of what Edit.Drop has taken out of the value
+	using  uint8     // a bit for each cut that is not through with it
+	wrote  bool      // to the entry or its value, since it was opened
+	gone   bool      // no table has it any more: the last cut leaves it to Reclaim
 }
 
 func (o *opened) save(cut int, e Element) {
@@ -151,11 +153,19 @@ func (c *Cut) stream(elements int) {
 	}
 }
 
+// kept returns the entries that exist only for the cuts.
+func (o *opened) kept() []mem.Ref {
+	if o.gone {
+		return append(slices.Clip(o.parts), o.ref)
+	}
+	return o.parts
+}
+
 // close lets go of a value that no cut needs any more.
 func (s *Store) close(o *opened) {
 	delete(s.opened, o.ref)
-	if o.gone {
-		e := Entry{s, o.ref}
+	for _, ref := range o.kept() {
+		e := Entry{s, ref}
 		n := e.allocated(e.header())
 		s.kept -= n
 		s.freeLater(e, n)
