@@ -1,0 +1,329 @@
+package json
+
+import (
+	"encoding/binary"
+
+	"valkey/store"
+	"valkey/store/block"
+	"valkey/store/mem"
+	"valkey/store/ptable"
+)
+
+// Step leads from a container to a value in it: to an element, or to a member if Index is ByName.
+type Step struct {
+	Name  []byte
+	Index int
+}
+
+// ByName is the Index of a Step to a member.
+const ByName = -1
+
+// Trail leads from the root of a document to a value. Unlike a Value, it is still good after a change.
+type Trail []Step
+
+// At follows a trail.
+func (v Value) At(trail Trail) (found Value, ok bool) {
+	for _, s := range trail {
+		switch {
+		case s.Index == ByName && v.Type() == Object:
+			v, ok = v.Member(s.Name)
+		case s.Index != ByName && v.Type() == Array:
+			v, ok = v.Index(s.Index)
+		default:
+			ok = false
+		}
+		if !ok {
+			return Value{}, false
+		}
+	}
+	return v, true
+}
+
+// Editor changes documents. It keeps only buffers between its calls; the zero value is ready.
+//
+// Each method makes one change, at the end of a trail, and reports whether the trail led to something that it applies
+// to. The values that it is given must not be stored ones.
+type Editor struct {
+	trees
+	ed   *store.Edit
+	cuts *cuts
+
+	// buf is a stack of the bytes that one change makes. A slice of it stays good when it grows.
+	buf []byte
+	// heads are the packed containers around a change.
+	heads []head
+}
+
+// change is what happens to a string, array or object.
+type change struct {
+	typ      Type
+	name     []byte // of the member that is put, or deleted if there is no data
+	from, to int    // the elements that are replaced; both may be end
+	data     []byte // a packed member, packed elements, or bytes to append to a string
+}
+
+// Set replaces a value, or adds it as a new member.
+func (e *Editor) Set(ed *store.Edit, trail Trail, v Value) bool {
+	if len(trail) > 0 {
+		return e.change(ed, trail[:len(trail)-1], changeAt(trail[len(trail)-1], v.b))
+	}
+	old := e.begin(ed)
+	if len(old) > 0 {
+		e.drop(old)
+	}
+	e.finish(old, v.b)
+	return true
+}
+
+// Delete removes an element or a member.
+func (e *Editor) Delete(ed *store.Edit, trail Trail) bool {
+	return len(trail) > 0 && e.change(ed, trail[:len(trail)-1], changeAt(trail[len(trail)-1], nil))
+}
+
+func changeAt(s Step, data []byte) change {
+	if s.Index == ByName {
+		return change{typ: Object, name: s.Name, data: data}
+	}
+	return change{typ: Array, from: s.Index, to: s.Index + 1, data: data}
+}
+
+// Insert puts the elements of one array into another, before the element at an index or at the end.
+func (e *Editor) Insert(ed *store.Edit, trail Trail, index int, elements Value) bool {
+	return e.change(ed, trail, change{typ: Array, from: index, to: index, data: contentOf(elements.b)})
+}
+
+// Remove takes the elements from..to out of an array.
+func (e *Editor) Remove(ed *store.Edit, trail Trail, from, to int) bool {
+	return e.change(ed, trail, change{typ: Array, from: from, to: to})
+}
+
+// Extend appends one string to another.
+func (e *Editor) Extend(ed *store.Edit, trail Trail, text Value) bool {
+	return e.change(ed, trail, change{typ: String, data: contentOf(text.b)})
+}
+
+// Merge applies a merge patch (RFC 7396) to a value, which may be a missing member. It appends to the trail.
+func (e *Editor) Merge(ed *store.Edit, trail Trail, patch Value) bool {
+	switch {
+	case patch.Type() == Null && len(trail) > 0:
+		return e.Delete(ed, trail)
+	case patch.Type() != Object:
+		return e.Set(ed, trail, patch)
+	}
+	doc := Of(ed.Value())
+	if len(doc.b) == 0 {
+		doc = Zero(Null)
+	}
+	if v, ok := doc.At(trail); (!ok || v.Type() != Object) && !e.Set(ed, trail, Zero(Object)) {
+		return false
+	}
+	trail = append(trail, Step{Index: ByName})
+	for name, member := range patch.Members {
+		trail[len(trail)-1].Name = name
+		e.Merge(ed, trail, member)
+	}
+	return true
+}
+
+func (e *Editor) change(ed *store.Edit, trail Trail, c change) bool {
+	old := e.begin(ed)
+	now := e.apply(old, trail, &c)
+	e.finish(old, now)
+	return now != nil
+}
+
+// begin returns the body of the document.
+func (e *Editor) begin(ed *store.Edit) []byte {
+	v := ed.Value()
+	e.ed, e.env = ed, v.Env
+	e.cuts, _ = v.Cuts.(*cuts)
+	count(v.Env, v.Body, -1)
+	return v.Body
+}
+
+// finish stores the new root, if there is one.
+func (e *Editor) finish(body, root []byte) {
+	if root != nil {
+		root = e.settle(root)
+		if len(root) < len(body)/2 {
+			e.ed.Resize(store.Raw, 0) // or the body would keep its room
+		}
+		if len(root) != len(body) {
+			body = e.ed.Resize(store.Raw, len(root)).Body
+		}
+		copy(body, root)
+		if e.cuts != nil {
+			copy(e.cuts.root[:], root)
+		}
+	}
+	count(e.env, body, 1)
+	e.ed, e.cuts, e.buf = nil, nil, reuse(e.buf)
+}
+
+// reuse empties a buffer, and lets go of it if it is large.
+func reuse[T any](buf []T) []T {
+	if cap(buf) > scratchBytesMax {
+		return nil
+	}
+	return buf[:0]
+}
+
+// apply makes a change within a value and returns the value that takes its place, or nil if nothing has changed.
+// What it returns may be oversized.
+func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
+	typ := typeOf(v)
+	switch {
+	case !isTree(v):
+		return e.applyPacked(v, trail, c)
+	case len(trail) == 0 && typ != c.typ:
+		return nil
+	case len(trail) == 0 && typ == Object:
+		return e.putMember(v, c.name, c.data)
+	case len(trail) == 0 && typ == Array:
+		return e.splice(v, c)
+	}
+	var p place
+	if len(trail) == 0 {
+		items, _ := e.descend(&p, String, rootOf(v), end)
+		p.from, p.to = len(items), len(items)
+		return e.handle(String, e.replace(&p, String, node{}, c.data), 0)
+	}
+	var child []byte
+	switch s := trail[0]; {
+	case typ == Object && s.Index == ByName:
+		child = e.findMember(&p, v, s.Name)
+	case typ == Array && s.Index >= 0, typ == Object && s.Index == last:
+		child = e.find(&p, typ, rootOf(v), s.Index)
+	}
+	if len(child) == 0 {
+		return nil
+	}
+	_, items := e.read(p.leaf)
+	old := items[p.from:p.to]
+	gone := e.sum(typ, 0, old) // before a nested tree changes
+	now := e.apply(child, trail[1:], c)
+	if now == nil {
+		return nil
+	}
+	now = e.join(old[:len(old)-len(child)], e.settle(now), nil)
+	return e.indexed(e.handle(typ, e.replace(&p, typ, gone, now), indexOf(v)))
+}
+
+// putMember sets a member of a tree, or deletes it if there is no value.
+func (e *Editor) putMember(handle, name, value []byte) []byte {
+	var p place
+	old := e.findMember(&p, handle, name)
+	if old == nil && value == nil {
+		return nil
+	}
+	_, items := e.read(p.leaf)
+	gone := e.sum(Object, 0, items[p.from:p.to])
+	if old != nil {
+		e.drop(old)
+	}
+	var now []byte
+	if value != nil {
+		value = e.settle(value)
+		start := len(e.buf)
+		e.buf = append(appendString(binary.AppendUvarint(e.buf, uint64(p.serial)), name), value...)
+		now = e.buf[start:]
+	}
+	if index := e.index(handle); indexOf(handle) != 0 && old == nil {
+		addToIndex(&index, name, p.serial)
+	} else if indexOf(handle) != 0 && value == nil {
+		index.Delete(index.Hash(name), name)
+	}
+	return e.indexed(e.handle(Object, e.replace(&p, Object, gone, now), indexOf(handle)))
+}
+
+// splice changes the elements of a tree. A range of several is only removed.
+func (e *Editor) splice(handle []byte, c *change) []byte {
+	root, _ := e.read(rootOf(handle))
+	if c.to != end && c.to > root.count {
+		return nil
+	}
+	if height := root.height; c.to-c.from > 1 {
+		return e.handle(Array, e.crown(Array, height, e.removeRange(rootOf(handle), c.from, c.to)), 0)
+	}
+	var p place
+	var gone node
+	if old := e.find(&p, Array, rootOf(handle), c.from); c.to > c.from {
+		gone = e.sum(Array, 0, old)
+		e.drop(old)
+	} else {
+		p.to = p.from
+	}
+	return e.handle(Array, e.replace(&p, Array, gone, e.itemsOf(Array, c.data)), 0)
+}
+
+// settle returns a value as it is stored: an oversized one is made a tree.
+func (e *Editor) settle(v []byte) []byte {
+	if !oversized(v) {
+		return v
+	}
+	typ, items, start := typeOf(v), contentOf(v), len(e.buf)
+	if typ != String {
+		items = e.itemsOf(typ, items)
+	}
+	root := e.crown(typ, 0, e.pack(typ, 0, items, true))
+	e.buf = e.buf[:start]
+	return e.indexed(e.handle(typ, root, 0))
+}
+
+// itemsOf turns the content of a packed container into the items of leaves.
+func (e *Editor) itemsOf(typ Type, content []byte) []byte {
+	start := len(e.buf)
+	for serial := uint64(0); len(content) > 0; serial++ {
+		var v []byte
+		if v, content = split(content); typ == Object {
+			e.buf = append(binary.AppendUvarint(e.buf, serial), v...)
+			v, content = split(content)
+		}
+		if oversized(v) {
+			e.settle(v) // leaves the handle on the stack, and nothing else
+		} else {
+			e.buf = append(e.buf, v...)
+		}
+	}
+	return e.buf[start:]
+}
+
+// indexed gives an object its index once it has more than one leaf.
+func (e *Editor) indexed(handle []byte) []byte {
+	if root, _ := e.read(rootOf(handle)); typeOf(handle) != Object || indexOf(handle) != 0 || root.height == 0 {
+		return handle
+	}
+	setIndex(handle, ptable.New(e.env.Arena, block.Pairs))
+	index := e.index(handle)
+	e.leaves(rootOf(handle), func(items []byte) bool {
+		for it := (item{}); len(items) > 0; {
+			items = it.next(Object, items)
+			addToIndex(&index, contentOf(it.name), it.serial)
+		}
+		return true
+	})
+	return handle
+}
+
+func addToIndex(index *ptable.Table, name []byte, serial int) {
+	var room [binary.MaxVarintLen64]byte
+	index.Put(index.Hash(name), name, binary.AppendUvarint(room[:0], uint64(serial)), block.NoDeadline)
+}
+
+// drop frees a value that leaves the document: a large one in slices, and once no cut needs it.
+func (e *Editor) drop(v []byte) {
+	if isTree(v) {
+		e.ed.Drop(partEncoding, v)
+	}
+}
+
+func (e *Editor) handle(typ Type, root, index mem.Ref) []byte {
+	e.buf = appendHandle(e.buf, typ, root, index)
+	return e.buf[len(e.buf)-handleBytes:]
+}
+
+func (e *Editor) join(a, b, c []byte) []byte {
+	start := len(e.buf)
+	e.buf = append(append(append(e.buf, a...), b...), c...)
+	return e.buf[start:]
+}

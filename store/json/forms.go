@@ -1,0 +1,122 @@
+package json
+
+import (
+	"math"
+	"strconv"
+
+	"valkey/store"
+)
+
+// textForm is what valkey-json and RedisJSON 2 write: one string, the text of the document.
+var textForm = store.Form{
+	Code: store.ModuleCode, Module: store.NewModuleID(store.JSON.String(), 3),
+	Write: func(w store.PartWriter, v store.Value) {
+		text := Of(v).AppendJSON(v.Scratch[:0])
+		store.ModuleWriter{To: w}.String(text)
+		v.Scratch = reuse(text)
+	},
+	Head: func(w store.PartWriter, v store.Value) { store.ModuleWriter{To: w}.BeginString(Of(v).TextLen()) },
+	Part: func(w store.PartWriter, e store.Element) { w.Raw(e.Value) },
+	Read: func(from store.PartReader, add func(store.Element) error) error {
+		r := store.ModuleReader{From: from}
+		return readText(&r, r.String(), add)
+	},
+}
+
+// nodesForm is what RedisJSON 1 writes: each value as a code and its parts.
+var nodesForm = store.Form{
+	Code: store.ModuleCode, Module: store.NewModuleID(store.JSON.String(), 0),
+	Read: func(from store.PartReader, add func(store.Element) error) error {
+		r := store.ModuleReader{From: from}
+		return readText(&r, appendNode(nil, &r, 0), add)
+	},
+}
+
+// Forms are the encoding versions 3 and 0.
+func (Kind) Forms() []store.Form { return []store.Form{textForm, nodesForm} }
+
+// Form is version 3.
+func (Kind) Form(store.Value, int) store.Form { return textForm }
+
+// readText hands over the document that has been read. The configured limits do not apply to what was stored once.
+func readText(r *store.ModuleReader, text []byte, add func(store.Element) error) error {
+	if r.Err != nil {
+		return r.Err
+	}
+	p := Parser{Lenient: true}
+	doc, err := p.Parse(text, DepthMax)
+	if err != nil {
+		return r.From.Corrupt(err.Error())
+	}
+	return eachPart(store.Element{Tag: elementRoot}, doc.b, 0, add)
+}
+
+// The codes of nodesForm.
+const (
+	codeNull = 1 << iota
+	codeString
+	codeDouble
+	codeInteger
+	codeBool   // the string "0" or "1"
+	codeObject // a count, and so many pairs
+	codeArray  // a count, and so many values
+	codePair   // a name and a value
+)
+
+// appendNode reads a value of nodesForm as text. It allocates by what it has read, never by a count.
+func appendNode(b []byte, r *store.ModuleReader, depth int) []byte {
+	switch code := r.Unsigned(); code {
+	case codeNull:
+		return append(b, "null"...)
+	case codeString:
+		return AppendQuoted(b, r.String())
+	case codeInteger:
+		return strconv.AppendInt(b, r.Signed(), 10)
+	case codeDouble:
+		f := r.Double()
+		expect(r, !math.IsNaN(f) && !math.IsInf(f, 0), ErrRange.Error())
+		return AppendFloat(b, f)
+	case codeBool:
+		digit := string(r.String())
+		expect(r, digit == "0" || digit == "1", "a boolean is neither 0 nor 1")
+		return strconv.AppendBool(b, digit == "1")
+	case codeArray:
+		return append(appendNodes(append(b, '['), r, Array, depth+1), ']')
+	case codeObject:
+		return append(appendNodes(append(b, '{'), r, Object, depth+1), '}')
+	default:
+		expect(r, false, "a JSON value has the unknown code "+strconv.FormatUint(code, 10))
+		return b
+	}
+}
+
+func appendNodes(b []byte, r *store.ModuleReader, typ Type, depth int) []byte {
+	expect(r, depth <= DepthMax, ErrDepth.Error())
+	for i, n := uint64(0), r.Unsigned(); i < n && r.Err == nil; i++ {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		if typ == Object {
+			expect(r, r.Unsigned() == codePair, "a member of an object has no name")
+			b = append(AppendQuoted(b, r.String()), ':')
+		}
+		b = appendNode(b, r, depth)
+	}
+	return b
+}
+
+func expect(r *store.ModuleReader, ok bool, reason string) {
+	if !ok && r.Err == nil {
+		r.Err = r.From.Corrupt(reason)
+	}
+}
+
+// Commands is one JSON.SET.
+func (Kind) Commands(key []byte, all []store.Element, emit func(argv ...[]byte)) {
+	var p printer
+	for _, e := range all {
+		p.add(e)
+	}
+	p.closeTo(0)
+	emit([]byte("JSON.SET"), key, []byte("."), p.text)
+}

@@ -1,0 +1,358 @@
+package json
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"slices"
+	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Parser turns JSON text (RFC 8259) into values, which are good until its Reset. The zero value is ready.
+//
+// Of two members with one name, the last value stays, in the place of the first. A byte order mark is skipped.
+type Parser struct {
+	// Lenient takes what other servers may have stored: strings that are not UTF-8, and numbers too large for a double.
+	Lenient bool
+
+	text     []byte
+	out      []byte
+	names    []uint64 // hashes of the names in the objects that are open
+	depthMax int
+	deepest  int
+	err      error
+}
+
+var byteOrderMark = []byte("\xef\xbb\xbf")
+
+// Reset ends the life of all values.
+func (p *Parser) Reset() { p.out, p.names, p.deepest = reuse(p.out), reuse(p.names), 0 }
+
+// Depth returns how deeply containers are nested in the texts since Reset: 0 for scalars.
+func (p *Parser) Depth() int { return p.deepest }
+
+// Parse reads a text in which at most depthMax containers enclose each other.
+func (p *Parser) Parse(text []byte, depthMax int) (Value, error) {
+	start := len(p.out)
+	p.text, p.depthMax, p.err = bytes.TrimPrefix(text, byteOrderMark), min(depthMax, DepthMax), ErrSyntax
+	p.out, p.names = slices.Grow(p.out, len(text)), p.names[:0]
+	i := p.value(0, 0)
+	whole := i != failed && p.skipSpace(i) == len(p.text)
+	if p.text = nil; !whole {
+		p.out = p.out[:start]
+		return Value{}, p.err
+	}
+	return Value{b: p.out[start:]}, nil
+}
+
+// ParseAll reads texts as the elements of an array, which does not count for their depth.
+func (p *Parser) ParseAll(texts [][]byte, depthMax int) (Value, error) {
+	start := len(p.out)
+	p.out = openHead(p.out)
+	for _, text := range texts {
+		if _, err := p.Parse(text, depthMax); err != nil {
+			return Value{}, err
+		}
+	}
+	p.out = closeHead(p.out, start, tagArray)
+	return Value{b: p.out[start:]}, nil
+}
+
+// Int returns an Integer.
+func (p *Parser) Int(n int64) Value {
+	start := len(p.out)
+	p.out = appendInt(p.out, n)
+	return Value{b: p.out[start:]}
+}
+
+// Float returns a finite number as a Number, with the text of AppendFloat.
+func (p *Parser) Float(f float64) Value {
+	var room [32]byte
+	start := len(p.out)
+	p.out = appendNumber(p.out, AppendFloat(room[:0], f))
+	return Value{b: p.out[start:]}
+}
+
+// The methods below read from an offset of the text, append to out, and return the offset behind what they have read.
+
+// failed is the offset that they return for p.err.
+const failed = -1
+
+func (p *Parser) fail(err error) int {
+	p.err = err
+	return failed
+}
+
+func (p *Parser) skipSpace(i int) int {
+	for ; i < len(p.text); i++ {
+		if c := p.text[i]; c > ' ' || c != ' ' && c != '\n' && c != '\t' && c != '\r' {
+			break
+		}
+	}
+	return i
+}
+
+// at returns the byte at an offset, 0 at the end.
+func (p *Parser) at(i int) byte {
+	if uint(i) < uint(len(p.text)) {
+		return p.text[i]
+	}
+	return 0
+}
+
+func (p *Parser) value(i, depth int) int {
+	switch i = p.skipSpace(i); p.at(i) {
+	case '"':
+		return p.string(i + 1)
+	case '{':
+		return p.container(i+1, depth+1, tagObject, '}')
+	case '[':
+		return p.container(i+1, depth+1, tagArray, ']')
+	case 'n':
+		return p.literal(i, "null", tagNull)
+	case 't':
+		return p.literal(i, "true", tagTrue)
+	case 'f':
+		return p.literal(i, "false", tagFalse)
+	default:
+		return p.number(i)
+	}
+}
+
+func (p *Parser) literal(i int, word string, tag byte) int {
+	if len(p.text)-i < len(word) || string(p.text[i:i+len(word)]) != word {
+		return failed
+	}
+	p.out = append(p.out, tag)
+	return i + len(word)
+}
+
+func (p *Parser) container(i, depth int, tag, closer byte) int {
+	if depth > p.depthMax {
+		return p.fail(ErrDepth)
+	}
+	p.deepest = max(p.deepest, depth)
+	if i = p.skipSpace(i); p.at(i) == closer {
+		p.out = append(p.out, tag, 0)
+		return i + 1
+	}
+	start, names := len(p.out), len(p.names)
+	p.out = openHead(p.out)
+	for {
+		if tag == tagObject {
+			if i = p.name(i); i == failed {
+				return failed
+			}
+		}
+		if i = p.value(i, depth); i == failed {
+			return failed
+		}
+		if i = p.skipSpace(i); p.at(i) != ',' {
+			break
+		}
+		i++
+	}
+	if p.at(i) != closer {
+		return failed
+	}
+	if repeats(p.names[names:]) {
+		p.dropRepeated(start + wideHeadBytes)
+	}
+	p.out, p.names = closeHead(p.out, start, tag), p.names[:names]
+	return i + 1
+}
+
+// name reads the name of a member and its colon.
+func (p *Parser) name(i int) int {
+	start := len(p.out)
+	if i = p.skipSpace(i); p.at(i) != '"' {
+		return failed
+	}
+	if i = p.string(i + 1); i == failed {
+		return failed
+	}
+	if i = p.skipSpace(i); p.at(i) != ':' {
+		return failed
+	}
+	p.names = append(p.names, hashName(p.out[start:]))
+	return i + 1
+}
+
+// hashName need not be good: names that collide only cost a call of dropRepeated.
+func hashName(name []byte) (h uint64) {
+	for ; len(name) >= 8; name = name[8:] {
+		h = (h ^ binary.LittleEndian.Uint64(name)) * 0x9e3779b97f4a7c15
+		h ^= h >> 32
+	}
+	for _, c := range name {
+		h = h<<8 | h>>56 ^ uint64(c)
+	}
+	return h
+}
+
+// pairwiseMax is up to how many names are compared each with each.
+const pairwiseMax = 24
+
+// repeats reports whether a hash occurs twice. It may reorder them.
+func repeats(hashes []uint64) bool {
+	if len(hashes) > pairwiseMax {
+		slices.Sort(hashes)
+		return len(slices.Compact(hashes)) < len(hashes)
+	}
+	for i, h := range hashes {
+		if slices.Contains(hashes[:i], h) {
+			return true
+		}
+	}
+	return false
+}
+
+// dropRepeated leaves one member of each name among those from an offset of out on.
+func (p *Parser) dropRepeated(start int) {
+	var members [][]byte
+	places, size := map[string]int{}, 0
+	for rest := p.out[start:]; len(rest) > 0; {
+		name, value := split(rest)
+		member := rest[:len(name)+sizeOf(value)]
+		rest, size = rest[len(member):], size+len(member)
+		if i, ok := places[string(name)]; ok {
+			members[i], size = member, size-len(members[i])
+			continue
+		}
+		places[string(name)] = len(members)
+		members = append(members, member)
+	}
+	if size < len(p.out)-start {
+		p.out = append(p.out[:start], bytes.Join(members, nil)...)
+	}
+}
+
+// string reads from behind the opening quote.
+func (p *Parser) string(i int) int {
+	run, ok := p.plain(i)
+	if !ok {
+		return failed
+	}
+	if i += len(run); p.at(i) == '"' {
+		p.out = append(appendStringHead(p.out, len(run), false), run...)
+		return i + 1
+	}
+	start := len(p.out)
+	p.out = append(openHead(p.out), run...)
+	for p.at(i) != '"' {
+		if i = p.escape(i); i == failed {
+			return failed
+		}
+		if run, ok = p.plain(i); !ok {
+			return failed
+		}
+		p.out, i = append(p.out, run...), i+len(run)
+	}
+	s := p.out[start+wideHeadBytes:]
+	p.out = appendString(p.out[:start], s)
+	return i + 1
+}
+
+// plain returns the bytes from an offset on that stand for themselves in a string.
+func (p *Parser) plain(i int) (run []byte, ok bool) {
+	n, ascii := plainLen(p.text[i:])
+	if run = p.text[i : i+n]; !ascii && !p.Lenient && !utf8.Valid(run) {
+		p.err = ErrEncoding
+		return nil, false
+	}
+	return run, true
+}
+
+var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
+
+func (p *Parser) escape(i int) int {
+	if c := unescaped[p.at(i+1)]; c != 0 && p.at(i) == '\\' {
+		p.out = append(p.out, c)
+		return i + 2
+	}
+	r, ok := p.codeUnit(i)
+	if i += len(`\u0000`); ok && utf16.IsSurrogate(r) {
+		low, _ := p.codeUnit(i)
+		r, i = utf16.DecodeRune(r, low), i+len(`\u0000`)
+		ok = r != utf8.RuneError
+	}
+	if !ok {
+		return failed
+	}
+	p.out = utf8.AppendRune(p.out, r)
+	return i
+}
+
+func (p *Parser) codeUnit(i int) (r rune, ok bool) {
+	if len(p.text)-i < len(`\u0000`) || p.text[i] != '\\' || p.text[i+1] != 'u' {
+		return 0, false
+	}
+	n, err := strconv.ParseUint(string(p.text[i+2:i+6]), 16, 16)
+	return rune(n), err == nil
+}
+
+// digits returns the offset behind a run of digits and their value, which wraps around.
+func (p *Parser) digits(i int) (next int, n uint64) {
+	for ; i < len(p.text) && p.text[i]-'0' <= 9; i++ {
+		n = n*10 + uint64(p.text[i]-'0')
+	}
+	return i, n
+}
+
+const (
+	intDigitsMax = 19  // of an int64; a uint64 holds any so many
+	exponentMax  = 308 // of a double
+)
+
+func (p *Parser) number(start int) int {
+	first, limit := start, uint64(math.MaxInt64)
+	if p.at(start) == '-' {
+		first, limit = first+1, limit+1
+	}
+	i, n := p.digits(first)
+	if i == first || p.text[first] == '0' && i > first+1 {
+		return failed
+	}
+	if c := p.at(i); c != '.' && c|0x20 != 'e' && i-first <= intDigitsMax && n <= limit {
+		if first > start {
+			n = -n
+		}
+		p.out = appendInt(p.out, int64(n))
+		return i
+	}
+	mayOverflow := i-first > exponentMax
+	if p.at(i) == '.' {
+		first = i + 1
+		if i, _ = p.digits(first); i == first {
+			return failed
+		}
+	}
+	if p.at(i)|0x20 == 'e' {
+		if first = i + 1; p.at(first) == '+' || p.at(first) == '-' {
+			first++
+		}
+		if i, _ = p.digits(first); i == first {
+			return failed
+		}
+		mayOverflow = true
+	}
+	text := p.text[start:i]
+	if mayOverflow && !p.Lenient && !inRange(text) {
+		return p.fail(ErrRange)
+	}
+	p.out = appendNumber(p.out, text)
+	return i
+}
+
+// inRange reports whether a number is a finite double, and has an exponent that valkey-json reads: it refuses 0e400.
+func inRange(text []byte) bool {
+	f, err := strconv.ParseFloat(string(text), 64)
+	at := bytes.IndexAny(text, "eE")
+	if err != nil || f != 0 || at < 0 {
+		return err == nil
+	}
+	exponent, _ := strconv.Atoi(string(text[at+1:])) // the nearest, if it is out of range
+	return exponent <= exponentMax
+}

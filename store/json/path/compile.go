@@ -1,0 +1,354 @@
+package path
+
+import (
+	"bytes"
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"valkey/store/json"
+)
+
+// compiler reads a text from left to right. Its methods add steps to the path.
+type compiler struct {
+	*Path
+	text []byte // what is left
+}
+
+func (c *compiler) add(s step) { c.steps = append(c.steps, s) }
+
+// peek returns the next byte, 0 at the end.
+func (c *compiler) peek() byte {
+	if len(c.text) == 0 {
+		return 0
+	}
+	return c.text[0]
+}
+
+func (c *compiler) sees(token string) bool {
+	return len(c.text) >= len(token) && string(c.text[:len(token)]) == token
+}
+
+func (c *compiler) take(token string) bool {
+	ok := c.sees(token)
+	if ok {
+		c.text = c.text[len(token):]
+	}
+	return ok
+}
+
+func (c *compiler) skipSpaces() {
+	for c.take(" ") {
+		continue
+	}
+}
+
+// takeSpaced is take of a token that may stand between spaces.
+func (c *compiler) takeSpaced(token string) bool {
+	c.skipSpaces()
+	ok := c.take(token)
+	c.skipSpaces()
+	return ok
+}
+
+func (c *compiler) expect(token string) error {
+	if !c.takeSpaced(token) {
+		return ErrSyntax
+	}
+	return nil
+}
+
+// takeWhile returns the bytes up to the first that is not wanted.
+func (c *compiler) takeWhile(wanted func(byte) bool) (run []byte) {
+	n := 0
+	for n < len(c.text) && wanted(c.text[n]) {
+		n++
+	}
+	run, c.text = c.text[:n], c.text[n:]
+	return run
+}
+
+// takeDot takes a dot that is not the first of two.
+func (c *compiler) takeDot() bool { return !c.sees("..") && c.take(".") }
+
+func (c *compiler) path() (err error) {
+	if !c.take("$") {
+		c.takeDot()
+	}
+	for len(c.text) > 0 && err == nil {
+		if c.take("..") {
+			err = c.descent()
+		} else {
+			c.take(".")
+			err = c.selector()
+		}
+		if err != nil {
+			break
+		}
+		// Each branch of a search reads the rest as a path of its own, which may begin with a dollar sign or a dot.
+		if op := c.steps[len(c.steps)-1].op; op == opMember || op == opIndex {
+			continue
+		}
+		if c.take("$") {
+			c.add(step{op: opRoot})
+		} else {
+			c.takeDot()
+		}
+	}
+	return err
+}
+
+func (c *compiler) descent() error {
+	if c.descents++; c.descents > descentsMax {
+		return errDescents
+	}
+	if c.sees(".") {
+		return errDots
+	}
+	c.add(step{op: opDescend})
+	return nil
+}
+
+func (c *compiler) selector() error {
+	switch {
+	case c.take("["):
+		return c.bracket()
+	case !c.take("*"):
+		name, err := c.bareName()
+		if err == nil {
+			c.names = append(c.names, name)
+			c.add(step{op: opMember, from: len(c.names) - 1})
+		}
+		return err
+	}
+	if c.takeDot(); c.take("[?") { // the wildcard adds nothing to a filter
+		c.add(step{op: opArray, err: ErrSyntax})
+		return c.filter()
+	}
+	c.add(step{op: opAll})
+	return nil
+}
+
+var endsName = func() (set [256]bool) {
+	for _, c := range []byte(`.[]()<>=!'" |&`) {
+		set[c] = true
+	}
+	return set
+}()
+
+func (c *compiler) bareName() ([]byte, error) {
+	if name := c.takeWhile(func(b byte) bool { return !endsName[b] }); len(name) > 0 {
+		return name, nil
+	}
+	return nil, errName
+}
+
+// bracket reads from behind the opening bracket.
+func (c *compiler) bracket() error {
+	switch c.skipSpaces(); {
+	case len(c.text) == 0:
+		return errEmpty
+	case c.sees(","):
+		return ErrSyntax
+	case c.take("?"):
+		return c.filter()
+	case c.sees(`"`), c.sees(`'`):
+		return c.members()
+	case !c.take("*"):
+		return c.elements()
+	case !c.takeSpaced("]"):
+		return ErrSyntax
+	case c.take("[?"):
+		return c.filter()
+	}
+	c.add(step{op: opAll})
+	return nil
+}
+
+func (c *compiler) members() error {
+	s := step{op: opMembers, from: len(c.names)}
+	for more := true; more; more = c.takeSpaced(",") {
+		name, err := c.quotedName()
+		if err != nil {
+			return err
+		}
+		c.names = append(c.names, name)
+	}
+	if !c.takeSpaced("]") {
+		return ErrSyntax
+	}
+	if s.to = len(c.names); s.to-s.from == 1 {
+		s.op = opMember
+	} else if c.repeats *= mostEqual(c.names[s.from:], bytes.Compare); c.repeats > repeatsMax {
+		return errRepeats
+	}
+	c.add(s)
+	return nil
+}
+
+// mostEqual returns how often the most frequent item occurs.
+func mostEqual[T any](list []T, compare func(a, b T) int) (most int) {
+	var room [8]T
+	sorted, run := append(room[:0], list...), 0
+	slices.SortFunc(sorted, compare)
+	for i := range sorted {
+		if i > 0 && compare(sorted[i-1], sorted[i]) != 0 {
+			run = 0
+		}
+		run++
+		most = max(most, run)
+	}
+	return most
+}
+
+// quoted returns a string with its quotes. The closing one is the first that follows no backslash; it may be missing.
+func (c *compiler) quoted() (text []byte, closed bool) {
+	n := 1
+	for ; n < len(c.text) && !closed; n++ {
+		closed = c.text[n] == c.text[0]
+		if c.text[n] == '\\' && n+1 < len(c.text) {
+			n++
+		}
+	}
+	text, c.text = c.text[:n], c.text[n:]
+	return text, closed
+}
+
+func (c *compiler) literal(text []byte) (json.Value, error) {
+	c.literals.Lenient = true
+	v, err := c.literals.Parse(text, 0)
+	if err != nil {
+		return v, ErrLiteral
+	}
+	return v, nil
+}
+
+func (c *compiler) quotedName() ([]byte, error) {
+	quote := c.peek()
+	if quote != '"' && quote != '\'' {
+		return nil, ErrSyntax
+	}
+	text, closed := c.quoted()
+	switch {
+	case quote == '"':
+		v, err := c.literal(text)
+		if err != nil {
+			return nil, err
+		}
+		return v.Text(new([]byte)), nil
+	case !closed:
+		return nil, ErrSyntax
+	}
+	return unescapeName(text[1 : len(text)-1]), nil
+}
+
+// unescapeName reads what stood between single quotes. A backslash that begins no escape stands for itself.
+func unescapeName(text []byte) []byte {
+	if bytes.IndexByte(text, '\\') < 0 {
+		return text
+	}
+	name := make([]byte, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		b := text[i]
+		if b == '\\' && i+1 < len(text) {
+			if at := strings.IndexByte(`\tbfnr'`, text[i+1]); at >= 0 {
+				b, i = "\\\t\b\f\n\r'"[at], i+1
+			}
+		}
+		name = append(name, b)
+	}
+	return name
+}
+
+// indexMax is beyond any array, and leaves room for sums.
+const indexMax = math.MaxInt / 16
+
+func (c *compiler) index() (n int, err error) {
+	negative := c.take("-")
+	if !negative {
+		c.take("+")
+	}
+	digits := c.takeWhile(func(b byte) bool { return b-'0' <= 9 })
+	if len(digits) == 0 {
+		return 0, errIndex
+	}
+	for _, d := range digits {
+		n = min(n*10+int(d-'0'), indexMax)
+	}
+	if c.skipSpaces(); negative {
+		return -n, nil
+	}
+	return n, nil
+}
+
+// elements reads an index, a union or a slice.
+func (c *compiler) elements() (err error) {
+	first := 0
+	if !c.sees(":") {
+		if first, err = c.index(); err != nil {
+			return err
+		}
+	}
+	switch {
+	case c.takeSpaced(":"):
+		c.add(step{op: opArray, err: ErrNotArray})
+		return c.slice(first)
+	case c.sees(","):
+		c.add(step{op: opArray, err: ErrNotArray})
+		return c.union(first)
+	case !c.takeSpaced("]"):
+		return ErrSyntax
+	}
+	c.add(step{op: opIndex, from: first})
+	return nil
+}
+
+// slice reads from behind the first colon.
+func (c *compiler) slice(from int) (err error) {
+	s := step{op: opSlice, from: from, to: indexMax, stride: 1}
+	if !c.sees("]") && !c.sees(":") {
+		s.to, err = c.index()
+	}
+	if err == nil && c.takeSpaced(":") && !c.sees("]") {
+		s.stride, err = c.index()
+	}
+	switch {
+	case err != nil:
+		return err
+	case !c.takeSpaced("]"):
+		return ErrSyntax
+	case s.stride == 0:
+		return errStride
+	}
+	c.add(s)
+	return nil
+}
+
+func (c *compiler) union(first int) error {
+	s := step{op: opIndexes, from: len(c.indexes)}
+	c.indexes = append(c.indexes, first)
+	for c.takeSpaced(",") {
+		if c.sees(",") || c.sees("]") {
+			return ErrSyntax
+		}
+		n, err := c.index()
+		if err != nil {
+			return err
+		}
+		c.indexes = append(c.indexes, n)
+	}
+	if !c.takeSpaced("]") {
+		return ErrSyntax
+	}
+	s.to = len(c.indexes)
+	list := c.indexes[s.from:]
+	if c.repeats *= mostEqual(list, cmp.Compare[int]); slices.Min(list) < 0 && slices.Max(list) >= 0 {
+		c.repeats *= 2 // an element has an index from each end
+	}
+	if c.repeats > repeatsMax {
+		return errRepeats
+	}
+	c.add(s)
+	return nil
+}

@@ -1,0 +1,45 @@
+package path
+
+// Error is why a search has ended. Its text is valkey-json's reply.
+type Error struct {
+	text string
+	// Fatal errors end the whole search. Others end only one branch of a wildcard, slice, filter or recursive descent,
+	// and commands that read ignore them in a JSONPath.
+	Fatal bool
+}
+
+func (e *Error) Error() string { return e.text }
+
+// IsFatal reports whether an error of this package is fatal; nil is not.
+func IsFatal(err error) bool {
+	e, ok := err.(*Error) //nolint:errorlint // never wrapped, and asked for each branch of a search
+	return ok && e.Fatal
+}
+
+// The errors that commands tell apart.
+var (
+	ErrSyntax   error = &Error{"SYNTAXERR Invalid JSON path", true}
+	ErrLong     error = &Error{"LIMIT Query string size limit is exceeded", true}
+	ErrMissing  error = &Error{"NONEXISTENT JSON path does not exist", false}
+	ErrNotArray error = &Error{"WRONGTYPE JSON element is not an array", false}
+	ErrBounds   error = &Error{"OUTOFBOUNDARIES Array index is out of bounds", false}
+	ErrLiteral  error = &Error{"SYNTAXERR Failed to parse JSON string due to syntax error", false}
+)
+
+var (
+	errName        error = &Error{"SYNTAXERR Invalid object member name", true}
+	errNumber      error = &Error{"SYNTAXERR Invalid number", true}
+	errIdentifier  error = &Error{"SYNTAXERR Invalid identifier", true}
+	errEmpty       error = &Error{"SYNTAXERR Expression token cannot be empty", true}
+	errIndex       error = &Error{"SYNTAXERR Array index is not a number", true}
+	errStride      error = &Error{"SYNTAXERR Step in the slice cannot be zero", true}
+	errParentheses error = &Error{"LIMIT Parser recursion depth is exceeded", true}
+	errRepeats     error = &Error{"LIMIT Unions in the query string select one value too often", true}
+	errDescents    error = &Error{
+		"LIMIT Total number of recursive descent tokens in the query string exceeds the limit", true,
+	}
+	errDots      error = &Error{"SYNTAXERR Invalid dot sequence", false}
+	errDollar    error = &Error{"SYNTAXERR Dollar sign cannot apply to non-root element", false}
+	errWildcard  error = &Error{"ERR Invalid use of wildcard", false}
+	errNotObject error = &Error{"ERROR Cannot insert a member into a non-object value", false}
+)

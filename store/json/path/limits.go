@@ -1,0 +1,15 @@
+package path
+
+const (
+	// BytesMax is the length of a path.
+	BytesMax = 128 << 10
+	// descentsMax is how many recursive descents a path has.
+	descentsMax = 20
+	// parenthesesMax is how deeply they are nested within a filter.
+	parenthesesMax = 65
+	// repeatsMax is how often the unions of a path may select one value: each [0,0] doubles that.
+	repeatsMax = 1024
+
+	// scratchMax is for how many hits or steps a Finder keeps memory.
+	scratchMax = 1 << 14
+)

@@ -1,0 +1,138 @@
+package json
+
+import (
+	"slices"
+	"strconv"
+)
+
+// AppendJSON appends the value as text without white space.
+func (v Value) AppendJSON(b []byte) []byte {
+	if !isTree(v.b) {
+		return appendPacked(b, v.b)
+	}
+	return (&Format{}).Append(slices.Grow(b, v.TextLen()), v, 0)
+}
+
+// TextLen returns how many bytes AppendJSON appends.
+func (v Value) TextLen() int { return v.trees().weigh(v.b).text }
+
+// AppendFloat appends a number with 17 significant digits, as %.17g does in C.
+func AppendFloat(b []byte, f float64) []byte {
+	const exactMax = 1 << 53
+	if n := int64(f); f != 0 && -exactMax < f && f < exactMax && float64(n) == f {
+		return strconv.AppendInt(b, n, 10)
+	}
+	return strconv.AppendFloat(b, f, 'g', 17, 64)
+}
+
+func literal(v []byte) string { return [...]string{"null", "false", "true"}[v[0]-tagNull] }
+
+func appendPacked(b, v []byte) []byte {
+	content := contentOf(v)
+	switch typeOf(v) {
+	case String:
+		if isEscaped(v) {
+			return AppendQuoted(b, content)
+		}
+		return append(append(append(b, '"'), content...), '"')
+	case Integer:
+		return strconv.AppendInt(b, intOf(v), 10)
+	case Number:
+		return append(b, content...)
+	case Array:
+		for b = append(b, '['); len(content) > 0; {
+			v, content = split(content)
+			if b = appendPacked(b, v); len(content) > 0 {
+				b = append(b, ',')
+			}
+		}
+		return append(b, ']')
+	case Object:
+		for b = append(b, '{'); len(content) > 0; {
+			v, content = split(content)
+			b = append(appendPacked(b, v), ':')
+			v, content = split(content)
+			if b = appendPacked(b, v); len(content) > 0 {
+				b = append(b, ',')
+			}
+		}
+		return append(b, '}')
+	default:
+		return append(b, literal(v)...)
+	}
+}
+
+// Format is the white space in a text.
+type Format struct {
+	Indent  []byte // for each level
+	Newline []byte // before each element and member, and behind the last
+	Space   []byte // behind each colon
+
+	// BytesMax bounds the white space of all texts that are written with this Format. Beyond it none is written.
+	BytesMax int
+	spent    int
+}
+
+// Exceeded reports whether white space was left out because of BytesMax.
+func (f *Format) Exceeded() bool { return f.spent > f.BytesMax }
+
+// Append appends a value that stands at a level of indentation.
+func (f *Format) Append(b []byte, v Value, level int) []byte {
+	typ, empty := v.Type(), true
+	switch {
+	case !isTree(v.b) && (!typ.Container() || len(f.Indent)+len(f.Newline)+len(f.Space) == 0):
+		return appendPacked(b, v.b)
+	case typ == String:
+		b = append(b, '"')
+		for run := range v.runs {
+			b = appendEscaped(b, run)
+		}
+		return append(b, '"')
+	case typ == Array:
+		b = append(b, '[')
+		for _, element := range v.Elements {
+			b, empty = f.Append(f.AppendSeparator(b, empty, level+1), element, level+1), false
+		}
+	default:
+		b = append(b, '{')
+		for name, member := range v.Members {
+			b, empty = f.Append(f.AppendName(f.AppendSeparator(b, empty, level+1), name), member, level+1), false
+		}
+	}
+	if !empty {
+		b = f.AppendBreak(b, level)
+	}
+	return append(b, closerOf(typ))
+}
+
+func closerOf(typ Type) byte { return `"]}`[typ-String] }
+
+// AppendSeparator appends what stands before an element or member.
+func (f *Format) AppendSeparator(b []byte, first bool, level int) []byte {
+	if !first {
+		b = append(b, ',')
+	}
+	return f.AppendBreak(b, level)
+}
+
+// AppendBreak begins a line.
+func (f *Format) AppendBreak(b []byte, level int) []byte {
+	n := len(f.Newline) + level*len(f.Indent)
+	if f.spent += n; n == 0 || f.Exceeded() {
+		return b
+	}
+	b = append(b, f.Newline...)
+	for range level {
+		b = append(b, f.Indent...)
+	}
+	return b
+}
+
+// AppendName appends what stands before the value of a member.
+func (f *Format) AppendName(b, name []byte) []byte {
+	b = append(AppendQuoted(b, name), ':')
+	if f.spent += len(f.Space); f.Exceeded() {
+		return b
+	}
+	return append(b, f.Space...)
+}

@@ -1,0 +1,235 @@
+package json
+
+import (
+	"errors"
+	"slices"
+
+	"valkey/store"
+	"valkey/store/mem"
+)
+
+// The elements of a document build it from left to right. Each but the root adds to the string or container that is
+// reached by going Num times to the last item, so the document is sound after each.
+const (
+	elementRoot   = iota // Value is packed
+	elementItems         // Value is packed elements
+	elementMember        // Key is the name, Value is packed
+	elementBytes         // Value continues a string
+	elementText          // from a cut: Value continues the text
+)
+
+// pieceBytes is how much of a long string one element has; pieceCost is how many others it counts for.
+const (
+	pieceBytes = 1024
+	pieceCost  = 8
+)
+
+// Walk hands over one element for each value, in the order of the text; a container is empty in it. A long string is
+// empty too, and followed by its pieces. The place is the number of an element.
+func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
+	return uint64(trees{env: v.Env}.walk(v.Body, int(at), n, each))
+}
+
+func (t trees) walk(root []byte, at, n int, each func(store.Element)) (next int) {
+	if len(root) == 0 {
+		return 0
+	}
+	w := walker{trees: t, skip: at, budget: max(n, 1), each: each}
+	if w.value(store.Element{Tag: elementRoot}, root, 0); at+w.handed >= t.elements(root) {
+		return 0
+	}
+	return at + w.handed
+}
+
+type walker struct {
+	trees
+	skip   int // elements before the place
+	budget int
+	handed int
+	each   func(store.Element)
+}
+
+// skips passes over so many elements if they all lie before the place.
+func (w *walker) skips(n int) bool {
+	if n > w.skip {
+		return false
+	}
+	w.skip -= n
+	return true
+}
+
+func (w *walker) hand(e store.Element, cost int) {
+	w.each(e)
+	w.handed++
+	w.budget -= cost
+}
+
+// value walks a value at a depth; e says where it belongs.
+func (w *walker) value(e store.Element, v []byte, depth int) {
+	if w.skip > 0 && w.skips(w.elements(v)) {
+		return
+	}
+	typ := typeOf(v)
+	if e.Value = v; isTree(v) || typ.Container() {
+		e.Value = packedZeros[typ]
+	}
+	if !w.skips(1) {
+		w.hand(e, 1)
+	}
+	switch {
+	case isTree(v) && typ == String:
+		w.pieces(rootOf(v), depth)
+	case isTree(v):
+		w.node(typ, rootOf(v), depth)
+	case typ.Container():
+		w.items(typ, contentOf(v), false, depth)
+	}
+}
+
+func (w *walker) node(typ Type, r mem.Ref, depth int) {
+	n, items := w.read(r)
+	if w.skips(n.elements) {
+		return
+	}
+	if n.height == 0 {
+		w.items(typ, items, typ == Object, depth)
+		return
+	}
+	for slot := 0; slot < len(items)/childBytes && w.budget > 0; slot++ {
+		child, _ := childOf(items, slot)
+		w.node(typ, child, depth)
+	}
+}
+
+func (w *walker) items(typ Type, run []byte, numbered bool, depth int) {
+	for len(run) > 0 && w.budget > 0 {
+		if numbered {
+			_, run = splitSerial(run)
+		}
+		e := store.Element{Tag: elementItems, Num: int64(depth)}
+		var v []byte
+		if v, run = split(run); typ == Object {
+			e.Tag, e.Key = elementMember, contentOf(v)
+			v, run = split(run)
+		}
+		w.value(e, v, depth+1)
+	}
+}
+
+func (w *walker) pieces(root mem.Ref, depth int) {
+	n, _ := w.read(root)
+	piece, at := make([]byte, 0, pieceBytes), w.skip*pieceBytes
+	for w.skip = 0; at < n.count && w.budget > 0; {
+		for piece = piece[:0]; len(piece) < pieceBytes && at < n.count; {
+			var p place
+			run, from := w.descend(&p, String, root, at)
+			run = run[from:min(len(run), from+pieceBytes-len(piece))]
+			piece, at = append(piece, run...), at+len(run)
+		}
+		w.hand(store.Element{Tag: elementBytes, Num: int64(depth), Value: piece}, pieceCost)
+	}
+}
+
+// eachPart hands over a packed value of any size as few elements, none of them oversized; e says where it belongs.
+func eachPart(e store.Element, v []byte, depth int, add func(store.Element) error) error {
+	if e.Value = v; !oversized(v) {
+		return add(e)
+	}
+	typ := typeOf(v)
+	e.Value = packedZeros[typ]
+	err := add(e)
+	for rest := contentOf(v); len(rest) > 0 && err == nil; {
+		e = store.Element{Tag: elementItems, Num: int64(depth)}
+		switch {
+		case typ == Object:
+			v, rest = split(rest)
+			e.Tag, e.Key = elementMember, contentOf(v)
+			fallthrough
+		case typ == Array && sizeOf(rest) > packedMax:
+			v, rest = split(rest)
+			err = eachPart(e, v, depth+1, add)
+			continue
+		case typ == Array:
+			n := 0
+			for n < len(rest) && n+sizeOf(rest[n:]) <= packedMax {
+				n += sizeOf(rest[n:])
+			}
+			e.Value = rest[:n]
+		default:
+			e.Tag, e.Value = elementBytes, rest[:min(len(rest), leafBytesMax)]
+		}
+		rest, err = rest[len(e.Value):], add(e)
+	}
+	return err
+}
+
+var (
+	errMisplaced = errors.New("a part of a JSON document belongs nowhere")
+
+	// lastSteps is the trail of most elements.
+	lastSteps = slices.Repeat(Trail{{Index: last}}, 128)
+)
+
+// Add adds an element.
+func (Kind) Add(ed *store.Edit, e store.Element) error {
+	v := ed.Value()
+	if (e.Tag == elementRoot) != (len(v.Body) == 0) {
+		return errMisplaced
+	}
+	editor := Editor{buf: v.Scratch[:0]}
+	defer func() { v.Scratch = editor.buf }()
+	if e.Tag == elementRoot {
+		editor.Set(ed, nil, Value{b: e.Value})
+		return nil
+	}
+	trail := lastSteps
+	if int(e.Num) > len(trail) {
+		trail = slices.Repeat(trail[:1], int(e.Num))
+	}
+	c := change{typ: Array, from: end, to: end, name: e.Key, data: e.Value}
+	if e.Tag == elementMember {
+		c.typ = Object
+	} else if e.Tag == elementBytes {
+		c.typ = String
+	}
+	if !editor.change(ed, trail[:e.Num], c) {
+		return errMisplaced
+	}
+	return nil
+}
+
+// printer turns elements into text.
+type printer struct {
+	text    []byte
+	closers []byte // of the string and the containers that are open
+	fresh   bool   // the innermost has nothing in it yet
+}
+
+func (p *printer) add(e store.Element) {
+	if e.Tag == elementBytes {
+		p.text = appendEscaped(p.text, e.Value)
+		return
+	}
+	for rest := e.Value; len(rest) > 0; {
+		if p.closeTo(int(e.Num) + 1); e.Tag != elementRoot && !p.fresh {
+			p.text = append(p.text, ',')
+		}
+		if e.Tag == elementMember {
+			p.text = append(AppendQuoted(p.text, e.Key), ':')
+		}
+		var v []byte
+		v, rest = split(rest)
+		p.text = appendPacked(p.text, v)
+		if p.fresh = typeOf(v) >= String && len(contentOf(v)) == 0; p.fresh { // further elements may fill it
+			closer := len(p.text) - 1
+			p.closers, p.text = append(p.closers, p.text[closer]), p.text[:closer]
+		}
+	}
+}
+
+// closeTo closes all but so many.
+func (p *printer) closeTo(n int) {
+	for i := len(p.closers) - 1; i >= n; i-- {
+		p.text, p.closers, p.fresh = append(p.text, p.closers[i]), p.closers[:i], false
+	}
+}
