@@ -268,7 +268,10 @@ type Server struct {
 	// Known to files and arguments alone: CONFIG GET and SET do not see these.
 	RenameCommand []Rename
 	Loadmodule    []LoadedModule
-	User          []UserLine
+
+	// Modules.
+	BloomOptions
+	User []UserLine
 }
 
 // Limits that hz is brought back to, silently as Valkey does.

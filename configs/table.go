@@ -16,6 +16,7 @@ func topics() []topic {
 		replicationTopic(),
 		eventsTopic(),
 		clusterTopic(),
+		bloomTopic(),
 		hiddenTopic(),
 	}
 }

@@ -2,6 +2,7 @@ package store
 
 import (
 	"crypto/sha1"
+	"crypto/subtle"
 	"encoding/binary"
 )
 
@@ -18,8 +19,11 @@ func (d *Digest) Xor(b []byte) {
 }
 
 // Mix adds bytes that come next.
-func (d *Digest) Mix(b []byte) {
-	d.Xor(b)
+func (d *Digest) Mix(b []byte) { d.MixSum(sha1.Sum(b)) }
+
+// MixSum is Mix of the bytes whose SHA-1 is given.
+func (d *Digest) MixSum(sum Digest) {
+	subtle.XORBytes(d[:], d[:], sum[:])
 	*d = sha1.Sum(d[:])
 }
 

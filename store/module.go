@@ -42,6 +42,7 @@ type Tally struct {
 	Values, Bytes   int64
 	Parts           int64 // filters
 	Items, Capacity int64
+	Moved, Stayed   int64 // allocations that compaction has looked at
 }
 
 // Tally returns the tally of a type.

@@ -7,6 +7,8 @@ COPY --chown=999:999 volume/ /
 # As in that image, the entrypoint starts as root, gives /data to the user valkey and then runs the server as that user.
 USER 0:0
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+ARG MODULES=
+ENV VALKEY_MODULES=${MODULES}
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379

@@ -150,6 +150,18 @@ func (c *Call) Starved() error {
 	return ErrNoMemory
 }
 
+// Afford refuses an allocation that does not follow from the size of the request, unless there is memory for it.
+func (c *Call) Afford(bytes int64) error {
+	if bytes > int64(c.stringMax) || !c.Store.Ensure(int(bytes), store.SpareForChanges) {
+		return c.Starved()
+	}
+	return nil
+}
+
+// Obeys reports whether the command comes from the primary or the append-only file, which limits for clients do not
+// bind.
+func (c *Call) Obeys() bool { return c.asker().Obeyed }
+
 // ClosedForMemory reports whether Starved has closed that client.
 func (e *Engine) ClosedForMemory(cl *session.Client) bool { return cl != nil && cl == e.starved }
 

@@ -4,6 +4,7 @@ package kinds
 
 import (
 	"valkey/store"
+	"valkey/store/bloom"
 	"valkey/store/hashes"
 	"valkey/store/lists"
 	"valkey/store/sets"
@@ -14,6 +15,7 @@ import (
 // All returns the kinds of all types, for store.Options.
 func All() []store.Kind {
 	return []store.Kind{
+		bloom.Kind{},
 		hashes.Kind{},
 		lists.Kind{},
 		sets.Kind{},

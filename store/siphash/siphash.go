@@ -21,10 +21,7 @@ func NewKey(seed [16]byte) Key {
 
 // Sum64 returns the hash of data under the key.
 func (k Key) Sum64(data []byte) uint64 {
-	v0 := k.k0 ^ 0x736f6d6570736575
-	v1 := k.k1 ^ 0x646f72616e646f6d
-	v2 := k.k0 ^ 0x6c7967656e657261
-	v3 := k.k1 ^ 0x7465646279746573
+	v0, v1, v2, v3 := k.start()
 	last := uint64(len(data)) << 56
 	for len(data) >= 8 {
 		m := binary.LittleEndian.Uint64(data)
@@ -70,4 +67,27 @@ func round(v0, v1, v2, v3 uint64) (uint64, uint64, uint64, uint64) {
 	v1 = bits.RotateLeft64(v1, 17) ^ v2
 	v2 = bits.RotateLeft64(v2, 32)
 	return v0, v1, v2, v3
+}
+
+// SumCounted13 returns SipHash-1-3 of the length of data, in eight bytes, and then data. That is how Rust hashes a
+// slice, and so what the bits of Bloom filters follow from.
+func (k Key) SumCounted13(data []byte) uint64 {
+	v0, v1, v2, v3 := k.start()
+	last := uint64(8+len(data)) << 56
+	for m := uint64(len(data)); ; m, data = binary.LittleEndian.Uint64(data), data[8:] {
+		v0, v1, v2, v3 = round(v0, v1, v2, v3^m)
+		if v0 ^= m; len(data) < 8 {
+			break
+		}
+	}
+	last |= tail(data)
+	v0, v1, v2, v3 = round(v0, v1, v2, v3^last)
+	v0, v1, v2, v3 = round(v0^last, v1, v2^0xff, v3)
+	v0, v1, v2, v3 = round(v0, v1, v2, v3)
+	v0, v1, v2, v3 = round(v0, v1, v2, v3)
+	return v0 ^ v1 ^ v2 ^ v3
+}
+
+func (k Key) start() (v0, v1, v2, v3 uint64) {
+	return k.k0 ^ 0x736f6d6570736575, k.k1 ^ 0x646f72616e646f6d, k.k0 ^ 0x6c7967656e657261, k.k1 ^ 0x7465646279746573
 }

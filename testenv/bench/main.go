@@ -45,7 +45,7 @@ func main() {
 	flag.IntVar(&o.fill, "fill", 5_000_000, "keys of the memory and growth run")
 	flag.IntVar(&o.clients, "clients", 50, "connections")
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
-	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict",
+	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,bloom",
 		"what to measure; compaction and collector are for our server alone")
 	match := flag.String("match", "", "of the commands, only those that a regular expression finds")
 	flag.StringVar(&o.server, "server", "--io-threads 1", "arguments for both servers")
@@ -119,6 +119,7 @@ func measure(o options, s *side, rep int) error {
 		{"commands", func() error { return measureCommands(o, s) }},
 		{"slopes", func() error { return measureSlopes(o, s) }},
 		{"strict", func() error { return measureStrict(o, s, rep) }},
+		{"bloom", func() error { return measureBloom(o, s) }},
 		{"collector", func() error { return measureCollector(o, s) }},
 		{"compaction", func() error {
 			return withServer(o, s.path, func(srv *testenv.Server) error { return measureCompaction(s, srv) },

@@ -43,6 +43,16 @@ func TestImage(t *testing.T) {
 	}
 }
 
+func TestImageBundleHasAllModules(t *testing.T) {
+	needDocker(t)
+	id := runHealthy(t, image+"-bundle", "--loadmodule", "/usr/lib/valkey/libjson.so")
+	for _, name := range []string{"json.get", "bf.add", "ft.search"} {
+		if got := docker(t, "exec", id, "valkey-cli", "command", "list", "filterby", "pattern", name); got == "" {
+			t.Errorf("the bundle lacks %s", name)
+		}
+	}
+}
+
 // runHealthy starts a container and waits for its health check to pass.
 func runHealthy(t *testing.T, args ...string) (id string) {
 	t.Helper()

@@ -22,7 +22,8 @@ func Main(args []string) int {
 	if len(args) == 1 && args[0] == "healthcheck" {
 		err = checkHealth()
 	} else {
-		err = start(command(args, strings.Fields(os.Getenv("VALKEY_EXTRA_FLAGS"))))
+		args = command(args, strings.Fields(os.Getenv("VALKEY_EXTRA_FLAGS")))
+		err = start(withModules(args, os.Getenv("VALKEY_MODULES")))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -60,6 +61,17 @@ func command(args, extra []string) []string {
 	}
 	if startsServer(args) {
 		return append(args, extra...)
+	}
+	return args
+}
+
+// withModules switches modules on if the arguments start a data server. The bundle form of the image names them all.
+func withModules(args []string, modules string) []string {
+	if !startsServer(args) || program.IsSentinel(args[0], args[1:]) {
+		return args
+	}
+	for name := range strings.FieldsSeq(modules) {
+		args = append(args, "--loadmodule", name)
 	}
 	return args
 }

@@ -6,6 +6,7 @@ import (
 
 	"valkey/configs"
 	"valkey/server/engine"
+	"valkey/server/engine/bloom"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -15,7 +16,9 @@ type Modules []*engine.Module
 
 // AllModules returns the registrations of all modules, one per line.
 func AllModules() Modules {
-	return Modules{}
+	return Modules{
+		&bloom.Module,
+	}
 }
 
 // Loaded returns the modules that a configuration switches on, in its order.

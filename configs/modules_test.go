@@ -1,0 +1,55 @@
+package configs
+
+import (
+	"strings"
+	"testing"
+
+	"valkey/internal/vfs"
+)
+
+func TestModuleLines(t *testing.T) {
+	for _, c := range []struct{ file, capacity, refusal, warning string }{
+		{file: "loadmodule BF", capacity: "100"},
+		{file: "bf.bloom-capacity 5\nloadmodule /usr/lib/valkey/libvalkey_bloom.so", capacity: "5"},
+		{file: "loadmodule bf\nloadmodule ./libvalkey_bloom.so", capacity: "100", warning: "Module name is busy"},
+		{file: "loadmodule redisbloom.so ERROR_RATE 0.1", capacity: "100", warning: "have no effect"},
+		{file: "loadmodule json"},
+		{file: "loadmodule json\nbf.bloom-capacity 5", refusal: "Add the line: loadmodule bf"},
+	} {
+		fsys := vfs.NewMem()
+		put(t, fsys, "f", c.file)
+		config, err := Load(Source{FS: fsys, Dir: "/", Args: []string{"f"}})
+		if err != nil {
+			if c.refusal == "" || !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("%q: %v", c.file, err)
+			}
+			continue
+		}
+		var capacity string
+		for _, s := range config.Get("bf.*capacity") {
+			capacity = s.Value
+		}
+		settable := config.Set([]Setting{{"bf.bloom-capacity", "7"}}, Situation{}) == nil
+		warnings := strings.Join(config.Warnings, "\n")
+		asWanted := capacity == c.capacity && settable == (capacity != "")
+		if c.refusal != "" || !asWanted || !strings.Contains(warnings, c.warning) {
+			t.Errorf("%q: capacity %q, settable %v, warnings %q", c.file, capacity, settable, warnings)
+		}
+	}
+}
+
+// TestRewriteKeepsModules: the file gets the modules of the command line once, so that it loads without them.
+func TestRewriteKeepsModules(t *testing.T) {
+	fsys := vfs.NewMem()
+	put(t, fsys, "f", "loadmodule json\n")
+	c, err := Load(Source{FS: fsys, Dir: "/", Args: []string{"f", "--loadmodule", "bf", "--bf.bloom-capacity", "5"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := c.rewritten(c.rewritten("loadmodule json\n", false), false)
+	for _, line := range []string{"loadmodule json\n", "loadmodule bf\n", "bf.bloom-capacity 5\n"} {
+		if strings.Count(text, line) != 1 {
+			t.Errorf("%q is not once in:\n%s", line, text)
+		}
+	}
+}

@@ -1,0 +1,237 @@
+package bloom
+
+import (
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/engine"
+	"valkey/store"
+	"valkey/store/bloom"
+)
+
+const perItem = "O(F) per item, for F filters"
+
+// Add adds an item.
+var Add = engine.Command{
+	Spec: command.Spec{
+		Name: "bf.add", Since: since, Complexity: perItem,
+		Summary: "Adds an item to the Bloom filter at a key, which is created if missing.",
+		Arity:   3, Flags: writes, Keys: writtenKey,
+		Args: []command.Arg{keyArg, command.Str("value")},
+	},
+	Run: add,
+}
+
+// MAdd adds items.
+var MAdd = engine.Command{
+	Spec: command.Spec{
+		Name: "bf.madd", Since: since, Complexity: perItem,
+		Summary: "Adds items to the Bloom filter at a key, which is created if missing.",
+		Arity:   -3, Flags: writes, Keys: writtenKey,
+		Args: []command.Arg{keyArg, command.Str("value").Many()},
+	},
+	Run: func(c *engine.Call) error { return insert(c, &insertOptions{options: defaultOptions(c), items: 2}) },
+}
+
+// Insert adds items, with options for a value that it creates.
+var Insert = engine.Command{
+	Spec: command.Spec{
+		Name: "bf.insert", Since: since, Complexity: perItem,
+		Summary: "Adds items to the Bloom filter at a key, which is created with the given properties if missing.",
+		Arity:   -2, Flags: writes, Keys: writtenKey,
+		Args: []command.Arg{
+			keyArg,
+			command.Int("capacity").Tok("CAPACITY").Opt(),
+			command.Dbl("fp_error").Tok("ERROR").Opt(),
+			command.Int("expansion").Tok("EXPANSION").Opt(),
+			command.Str("seed").Tok("SEED").Opt(),
+			command.Dbl("tightening").Tok("TIGHTENING").Opt(),
+			command.Int("validatescaleto").Tok("VALIDATESCALETO").Opt(),
+			command.Token("nocreate", "NOCREATE").Opt(),
+			command.Token("nonscaling", "NONSCALING").Opt(),
+			command.Str("value").Tok("ITEMS").Many().Opt(),
+		},
+	},
+	Run: func(c *engine.Call) error {
+		var o insertOptions
+		if err := o.parse(c); err != nil {
+			return err
+		}
+		if err := o.checkGoal(c.Config.BfBloomMemoryUsageLimit); err != nil {
+			return err
+		}
+		return insert(c, &o)
+	},
+}
+
+// Reserve creates an empty value.
+var Reserve = engine.Command{
+	Spec: command.Spec{
+		Name: "bf.reserve", Since: since, Complexity: "O(1)",
+		Summary: "Creates an empty Bloom filter for a false positive rate and a capacity.",
+		Arity:   -4, Flags: writes, Keys: writtenKey,
+		Args: []command.Arg{
+			keyArg, command.Dbl("error_rate"), command.Int("capacity"),
+			command.OneOf("scaling",
+				command.Int("expansion").Tok("EXPANSION"), command.Token("nonscaling", "NONSCALING")).Opt(),
+		},
+	},
+	Run: reserve,
+}
+
+func add(c *engine.Call) error {
+	w, err := c.Write(c.Key(1), store.Bloom)
+	if err != nil {
+		return err
+	}
+	var a adding
+	if !w.Exists() {
+		if err := a.create(c, &w, defaultOptions(c)); err != nil {
+			return err
+		}
+	}
+	added, err := a.add(c, &w, c.Argv[2])
+	if err != nil {
+		return err // nothing has changed: a new value has room for its first item
+	}
+	a.end(c, &w, 2, len(c.Argv))
+	c.Reply.Int(added)
+	return nil
+}
+
+// insert replies an array, which ends with an error at the first item that does not fit.
+func insert(c *engine.Call, o *insertOptions) error {
+	w, err := c.Write(c.Key(1), store.Bloom)
+	if err != nil {
+		return err
+	}
+	var a adding
+	if !w.Exists() {
+		if o.noCreate {
+			return errNotFound
+		}
+		if err := a.create(c, &w, o.options); err != nil {
+			return err
+		}
+	}
+	mark, replies, end := c.Reply.Later(), 0, o.items
+	for ; end < len(c.Argv); end++ {
+		replies++
+		added, err := a.add(c, &w, c.Argv[end])
+		if err != nil {
+			c.Reply.Error(err.Error())
+			c.Stats.CountError(err.Error())
+			break
+		}
+		c.Reply.Int(added)
+	}
+	c.Reply.EndArray(mark, replies)
+	a.end(c, &w, o.items, end)
+	return nil
+}
+
+func reserve(c *engine.Call) (err error) {
+	if len(c.Argv) > 6 {
+		return session.ErrArity(c.Cmd)
+	}
+	o := defaultOptions(c)
+	if o.Rate, err = parseRate(c.Argv[2], errRate, errRateRange); err != nil {
+		return err
+	}
+	if o.capacity, err = parseCapacity(c.Argv[3]); err != nil {
+		return err
+	}
+	switch {
+	case len(c.Argv) == 4:
+	case len(c.Argv) == 5 && c.Is(4, "nonscaling"):
+		o.Expansion = 0
+	case len(c.Argv) == 6 && c.Is(4, "expansion"):
+		if o.Expansion, err = parseExpansion(c.Argv[5]); err != nil {
+			return err
+		}
+	default:
+		return errOption
+	}
+	w, err := c.Write(c.Key(1), store.Bloom)
+	if err != nil {
+		return err
+	}
+	if w.Exists() {
+		return errExists
+	}
+	var a adding
+	if err := a.create(c, &w, o); err != nil {
+		return err
+	}
+	a.end(c, &w, len(c.Argv), len(c.Argv))
+	c.Reply.OK()
+	return nil
+}
+
+// adding is what one command has done to a value.
+type adding struct {
+	created *options // nil if the value was there
+	added   int
+}
+
+func (a *adding) create(c *engine.Call, w *engine.Write, o options) error {
+	first := bloom.ShapeOf(o.capacity, o.Rate)
+	if err := afford(c, bloom.Size(1, first.Bytes), first.Bytes); err != nil {
+		return err
+	}
+	o.drawSeed(c)
+	bloom.Create(w.Edit(bloom.Kind{}), o.Settings, first)
+	a.created = &o
+	return nil
+}
+
+// add returns 1 for an item that is new, else 0.
+func (a *adding) add(c *engine.Call, w *engine.Write, item []byte) (int64, error) {
+	b := bloom.At(w.Entry().Value())
+	it := b.Hash(item)
+	if b.Has(it) {
+		return 0, nil
+	}
+	if b.Full() {
+		next, err := b.Next()
+		if err != nil {
+			return 0, growthError(err)
+		}
+		if err := afford(c, b.SizeWith(next), next.Bytes); err != nil {
+			return 0, err
+		}
+		bloom.Grow(w.Edit(bloom.Kind{}), next)
+	}
+	bloom.Insert(w.Edit(bloom.Kind{}), it)
+	a.added++
+	return 1, nil
+}
+
+// end ends the change, whose items were the arguments from one index up to another. Items behind one that was refused
+// are not replicated: a replica applies no limit, and would add them.
+func (a *adding) end(c *engine.Call, w *engine.Write, from, to int) {
+	switch {
+	case a.created != nil:
+		a.created.replicate(c, c.Argv[from:to])
+	case a.added > 0 && to < len(c.Argv):
+		c.Effect(c.Argv[:to]...)
+	}
+	switch {
+	case a.added > 0:
+		w.DoneMany(a.added, configs.NotifyGeneric, "bloom.add")
+		if a.created != nil {
+			w.Event(configs.NotifyGeneric, "bloom.reserve")
+		}
+	case a.created != nil:
+		w.Done(configs.NotifyGeneric, "bloom.reserve")
+	}
+}
+
+// afford refuses a value of a size that needs so many more bytes. The directive's limit binds clients only: what a
+// primary or the append-only file has accepted is applied, or the copy would differ.
+func afford(c *engine.Call, size, more int64) error {
+	if size > c.Config.BfBloomMemoryUsageLimit && !c.Obeys() {
+		return errSize
+	}
+	return c.Afford(more)
+}

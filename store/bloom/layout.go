@@ -1,0 +1,163 @@
+package bloom
+
+import (
+	"valkey/store"
+	"valkey/store/mem"
+)
+
+const (
+	pageShift = 16
+	pageBytes = 1 << pageShift
+
+	refBytes    = 8
+	headerBytes = 104 // of a header
+	filterBytes = 48  // of a filter
+)
+
+// header begins the block of a value. The block has room for ceilPower(filters) filters behind it.
+type header struct {
+	Settings
+	filters         int
+	pages           int
+	items, capacity int64
+	bytes           int64 // of all bits
+	outside         int   // allocated bytes, this block included
+}
+
+// filter describes one filter. Only the last of a value may lack pages, while it is loaded, copied or freed.
+type filter struct {
+	Shape
+	Items  int64
+	ref    mem.Ref // of the only page, or of a table of the pages' references
+	filled int     // pages that are allocated
+}
+
+func (s Shape) pages() int { return int((s.Bytes + pageBytes - 1) >> pageShift) }
+
+func (s Shape) pageLen(page int) int { return int(min(pageBytes, s.Bytes-int64(page)<<pageShift)) }
+
+func (s Shape) hasTable() bool { return s.Bytes > pageBytes }
+
+// Bloom is a value. It is good until a filter is added.
+type Bloom struct {
+	env   *store.Env
+	block mem.Ref
+}
+
+// At returns the Bloom of a value whose body is not empty.
+func At(v store.Value) Bloom { return Bloom{v.Env, mem.Ref(le.Uint64(v.Body))} }
+
+func (b Bloom) head() *header { return mem.At[header](b.env.Arena, b.block) }
+
+func (b Bloom) filter(i int) *filter {
+	return mem.At[filter](b.env.Arena, b.block+mem.Ref(headerBytes+i*filterBytes)/refBytes)
+}
+
+func (b Bloom) last() *filter { return b.filter(b.head().filters - 1) }
+
+// pageRef returns where the reference of a page is kept.
+func (b Bloom) pageRef(f *filter, page int) *mem.Ref {
+	if !f.hasTable() {
+		return &f.ref
+	}
+	return mem.At[mem.Ref](b.env.Arena, f.ref+mem.Ref(page))
+}
+
+func (b Bloom) page(f *filter, page int) []byte {
+	return b.env.Arena.Bytes(*b.pageRef(f, page), f.pageLen(page))
+}
+
+func (b Bloom) byteAt(f *filter, offset uint64) *byte {
+	word := *b.pageRef(f, int(offset>>pageShift)) + mem.Ref(offset%pageBytes/refBytes)
+	return &mem.At[[refBytes]byte](b.env.Arena, word)[offset%refBytes]
+}
+
+func blockBytes(filters int) int { return headerBytes + ceilPower(max(filters, 1))*filterBytes }
+
+// begin gives an empty body a block without filters.
+func begin(ed *store.Edit, s Settings) {
+	v := ed.Resize(store.Raw, refBytes)
+	le.PutUint64(v.Body, uint64(v.Arena.Alloc(blockBytes(0))))
+	*At(v).head() = header{Settings: s, outside: mem.Cap(blockBytes(0))}
+	At(v).tally(1)
+}
+
+// appendFilter adds a filter that has no pages yet.
+func appendFilter(ed *store.Edit, shape Shape, items int64) Bloom {
+	v := ed.Value()
+	b := At(v)
+	if followed, ok := v.Cuts.(*cuts); ok {
+		followed.fix(b)
+	}
+	b.tally(-1)
+	if was, n := blockBytes(b.Filters()), blockBytes(b.Filters()+1); n > was {
+		block := v.Arena.Alloc(n)
+		copy(v.Arena.Bytes(block, n), v.Arena.Bytes(b.block, was))
+		v.Arena.Free(b.block, was)
+		le.PutUint64(v.Body, uint64(block))
+		b.block = block
+		b.head().outside += mem.Cap(n) - mem.Cap(was)
+	}
+	h := b.head()
+	h.filters++
+	h.items, h.capacity, h.bytes = h.items+items, h.capacity+shape.Capacity, h.bytes+shape.Bytes
+	f := b.last()
+	*f = filter{Shape: shape, Items: items}
+	if f.hasTable() {
+		f.ref = v.Arena.Alloc(f.pages() * refBytes)
+		h.outside += mem.Cap(f.pages() * refBytes)
+	}
+	b.tally(1)
+	return b
+}
+
+// appendPage gives a filter its next page: a copy of bits, or zeros for nil.
+func (b Bloom) appendPage(f *filter, bits []byte) {
+	n := f.pageLen(f.filled)
+	if bits == nil {
+		*b.pageRef(f, f.filled) = b.env.Arena.AllocZero(n)
+	} else {
+		*b.pageRef(f, f.filled) = b.env.Arena.Alloc(n)
+		copy(b.page(f, f.filled), bits)
+	}
+	f.filled++
+	b.head().pages++
+	b.head().outside += mem.Cap(n)
+}
+
+// tally adds the value to the counts of INFO, or takes it out with the sign -1.
+func (b Bloom) tally(sign int64) {
+	t, h := b.env.Tally(store.Bloom), b.head()
+	t.Values += sign
+	t.Bytes += sign * b.Size()
+	t.Parts += sign * int64(h.filters)
+	t.Items += sign * h.items
+	t.Capacity += sign * h.capacity
+}
+
+// place is a page of a filter, as a walk returns it.
+type place struct{ filter, page int }
+
+const placeShift = 40 // FiltersMax fits above it, and the pages of bytesMax below
+
+func placeAt(at uint64) place { return place{int(at >> placeShift), int(at % (1 << placeShift))} }
+
+// walk visits the pages of some filters from a place on, at the cost of about n small elements, and returns the place
+// that continues; 0 is the beginning and the end.
+func (b Bloom) walk(at uint64, filters, n int, visit func(f *filter, p place)) (next uint64) {
+	p := placeAt(at)
+	for p.filter < filters && n > 0 {
+		f := b.filter(p.filter)
+		if p.page < f.filled {
+			visit(f, p)
+			n -= 1 + f.pageLen(p.page)>>10 // an element is worth a KiB
+		}
+		if p.page++; p.page >= f.filled {
+			p = place{p.filter + 1, 0}
+		}
+	}
+	if p.filter >= filters {
+		return 0
+	}
+	return uint64(p.filter)<<placeShift | uint64(p.page)
+}
