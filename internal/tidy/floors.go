@@ -97,6 +97,7 @@ var rooms = []room{
 	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:9], pure: true},
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
+	{path: "sentinel/front", floor: 4, may: []string{"sentinel/link", "frontend/resp", "internal/sockets"}},
 	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 
@@ -246,7 +247,7 @@ var foreigners = []foreign{
 	{
 		path: "golang.org/x/sys",
 		in: []string{"frontend/netloop", "frontend/shell", "server", "store", "internal/sockets", "internal/vfs", "testenv",
-			"cli"},
+			"sentinel/front", "cli"},
 		tests:  true,
 		reason: "system calls that package syscall lacks",
 	},

@@ -67,14 +67,44 @@ func Sentinel() manual.Page {
 	}
 	return manual.Page{
 		Name: "valkey-sentinel", Alias: "redis-sentinel", Summary: "watch primaries and replace those that fail",
-		Usage: []string{"/path/to/sentinel.conf [--DIRECTIVE VALUE...]..."},
+		Usage: []string{"/path/to/sentinel.conf [--DIRECTIVE VALUE...]...",
+			"front --sentinels HOST:PORT,... --name NAME --port PORT [OPTION...]"},
 		About: "Watches primaries and their replicas. When the sentinels agree that a primary is down, they promote a " +
-			"replica. Each sentinel keeps its state in its configuration file, which must be writable.",
-		Options:  []manual.Section{{Title: "Options", Terms: []manual.Term{help, version}}},
-		Examples: []string{"/etc/valkey/sentinel.conf"},
+			"replica. Each sentinel keeps its state in its configuration file, which must be writable.\n\n" +
+			"With front it is no sentinel, but a fixed port for clients that know no Sentinel. It forwards their " +
+			"connections to the current primary, and closes them at a failover. It reads the sentinels' password from " +
+			FrontPassword + ".",
+		Options: []manual.Section{{Title: "Options", Terms: []manual.Term{help, version}}, frontOptions()},
+		Examples: []string{
+			"/etc/valkey/sentinel.conf",
+			"front --sentinels 10.0.0.1,10.0.0.2,10.0.0.3 --name mymaster --port 6400",
+		},
 		Sections: []manual.Section{s},
 		See:      []string{"valkey-server", "valkey-cli"},
 	}
+}
+
+// FrontPassword is the variable that has the sentinels' password for the front port. Any user could read an option.
+const FrontPassword = "VALKEY_FRONT_SENTINEL_AUTH"
+
+func frontOptions() manual.Section {
+	option := func(name, value, text string) manual.Term {
+		return manual.Term{Names: []string{name}, Value: value, Text: text}
+	}
+	return manual.Section{Title: "Options of front", Terms: []manual.Term{
+		option("--sentinels", "<list>", "The sentinels, as host:port with commas between; the port defaults to 26379."),
+		option("--name", "<name>", "The name under which they monitor the primary."),
+		option("--port", "<port>", "The port for clients."),
+		option("--bind", "<list>", "The IP addresses to listen on, with commas between (127.0.0.1)."),
+		option("--wait-milliseconds", "<ms>", "How long a new client waits for a primary before it gets an error (5000)."),
+		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
+		option("--io-threads", "<n>", "Number of threads that forward (1)."),
+		option("--sentinel-user", "<user>", "The ACL user for the sentinels."),
+		option("--tls", "", "Use TLS towards the sentinels. The clients' own TLS passes through with or without it."),
+		option("--cacert", "<file>", "The authority that signed the sentinels' certificates; by default the system's."),
+		option("--cert", "<file>", "The certificate to show to the sentinels."),
+		option("--key", "<file>", "Its private key."),
+	}}
 }
 
 // CheckAOF is valkey-check-aof.

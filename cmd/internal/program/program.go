@@ -81,6 +81,9 @@ func IsSentinel(called string, args []string) bool {
 }
 
 func (p Program) run(ctx context.Context, title *shell.Title, args []string, out io.Writer) error {
+	if p.isSentinel(os.Args[0], nil) && wantsFront(args) {
+		return runFront(ctx, args[1:], out)
+	}
 	if len(args) == 1 {
 		switch args[0] {
 		case "-v", "--version":

@@ -1,0 +1,167 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/signal"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"valkey/cmd/internal/pages"
+	"valkey/configs"
+	"valkey/frontend/certs"
+	"valkey/frontend/shell"
+	"valkey/internal/hosts"
+	"valkey/internal/vfs"
+	"valkey/sentinel/front"
+)
+
+const (
+	frontWaitMax    = time.Hour
+	frontThreadsMax = 128
+	frontClientsMax = 1 << 20
+	sentinelPort    = "26379"
+)
+
+// wantsFront reports whether a sentinel's arguments ask for the front port. A configuration file may have that name.
+func wantsFront(args []string) bool {
+	if len(args) == 0 || args[0] != "front" {
+		return false
+	}
+	info, err := os.Stat(args[0])
+	return err != nil || info.IsDir()
+}
+
+// frontArgs are the options of the front port, as they are written. pages.Sentinel explains them.
+type frontArgs struct {
+	sentinels, name, bind, user string
+	port, waitMs                int
+	maxClients, threads         int
+	tls                         bool
+	certs                       certs.Settings
+}
+
+func (a *frontArgs) flags() *flag.FlagSet {
+	f := flag.NewFlagSet("front", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.StringVar(&a.sentinels, "sentinels", "", "")
+	f.StringVar(&a.name, "name", "", "")
+	f.IntVar(&a.port, "port", 0, "")
+	f.StringVar(&a.bind, "bind", "127.0.0.1", "")
+	f.IntVar(&a.waitMs, "wait-milliseconds", 5000, "")
+	f.IntVar(&a.maxClients, "maxclients", 10000, "")
+	f.IntVar(&a.threads, "io-threads", 1, "")
+	f.StringVar(&a.user, "sentinel-user", "", "")
+	f.BoolVar(&a.tls, "tls", false, "")
+	f.StringVar(&a.certs.CAFile, "cacert", "", "")
+	f.StringVar(&a.certs.Cert, "cert", "", "")
+	f.StringVar(&a.certs.Key, "key", "", "")
+	return f
+}
+
+// parse reads and checks the arguments that follow "front".
+func (a *frontArgs) parse(args []string) (o front.Options, err error) {
+	flags := a.flags()
+	o.Password = os.Getenv(pages.FrontPassword)
+	switch err := flags.Parse(args); {
+	case err != nil:
+		return o, err
+	case flags.NArg() > 0:
+		return o, fmt.Errorf("%q is no option", flags.Arg(0))
+	case a.sentinels == "" || a.name == "" || a.port == 0:
+		return o, errors.New("--sentinels, --name and --port are required")
+	case a.user != "" && o.Password == "":
+		return o, errors.New("--sentinel-user needs a password in " + pages.FrontPassword)
+	case !a.tls && a.certs != certs.Settings{}:
+		return o, errors.New("--cacert, --cert and --key need --tls")
+	}
+	if err := errors.Join(inRange("port", a.port, 65535), inRange("io-threads", a.threads, frontThreadsMax),
+		inRange("wait-milliseconds", a.waitMs, int(frontWaitMax.Milliseconds())),
+		inRange("maxclients", a.maxClients, frontClientsMax)); err != nil {
+		return o, err
+	}
+	o.Name, o.User, o.MaxClients, o.Threads = a.name, a.user, a.maxClients, a.threads
+	o.Wait = time.Duration(a.waitMs) * time.Millisecond
+	if o.Sentinels, err = parseSentinels(a.sentinels); err == nil && a.tls {
+		o.TLS, err = certs.Client(vfs.OS{}, a.certs, false)
+	}
+	return o, err
+}
+
+func inRange(option string, value, most int) error {
+	if value < 1 || value > most {
+		return fmt.Errorf("--%s takes a number from 1 to %d", option, most)
+	}
+	return nil
+}
+
+// parseSentinels reads host:port,host:port. The port may be left out.
+func parseSentinels(list string) (all []front.Address, err error) {
+	for item := range strings.SplitSeq(list, ",") {
+		item = strings.TrimSpace(item)
+		host, port, err := net.SplitHostPort(item)
+		if err != nil {
+			host, port = strings.Trim(item, "[]"), sentinelPort
+		}
+		n, err := strconv.ParseUint(port, 10, 16)
+		if err != nil || n == 0 || !hosts.IsHost(host, true) {
+			return nil, fmt.Errorf("--sentinels: %q is no host:port", item)
+		}
+		all = append(all, front.Address{Host: host, Port: int(n)})
+	}
+	return all, nil
+}
+
+// runFront runs the front port in the foreground, until SIGTERM or SIGINT.
+func runFront(ctx context.Context, args []string, out io.Writer) error {
+	var a frontArgs
+	o, err := a.parse(args)
+	if errors.Is(err, flag.ErrHelp) {
+		page := pages.Sentinel()
+		page.WriteHelp(out, page.Name)
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("front: %w; see --help", err)
+	}
+	config := configs.New()
+	config.Supervised = configs.SupervisedAuto
+	log, err := shell.OpenLog(&config.Server, 'X')
+	if err != nil {
+		return err
+	}
+	o.Log = log.Logger
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	var listeners []net.Listener
+	for host := range strings.SplitSeq(a.bind, ",") {
+		l, err := listen(ctx, strings.TrimSpace(host), a.port)
+		if err != nil {
+			return fmt.Errorf("front: %w", err)
+		}
+		listeners = append(listeners, l)
+		o.Log.Info().Stringer("address", l.Addr()).Str("name", o.Name).Msg("The front port is ready to accept connections")
+	}
+	shell.TellReady(o.Log, config)
+	return front.Serve(ctx, o, listeners...)
+}
+
+// listen opens a port on one address. 0.0.0.0 and :: each mean their own family, as in a server's bind.
+func listen(ctx context.Context, host string, port int) (net.Listener, error) {
+	network := "tcp4"
+	if !hosts.IsAddress(host) {
+		return nil, fmt.Errorf("--bind: %q is no IP address", host)
+	} else if strings.Contains(host, ":") {
+		network = "tcp6"
+	}
+	var c net.ListenConfig
+	c.SetMultipathTCP(false)
+	return c.Listen(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
+}

@@ -1,0 +1,70 @@
+package program
+
+import (
+	"flag"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"valkey/cli/manual"
+	"valkey/cmd/internal/pages"
+	"valkey/sentinel/front"
+)
+
+func TestFrontRefusesBadOptions(t *testing.T) {
+	t.Setenv(pages.FrontPassword, "")
+	const valid = "--sentinels a:1 --name m --port 1 "
+	for args, want := range map[string]string{
+		"--name m --port 1":             "are required",
+		valid + "extra":                 `"extra" is no option`,
+		valid + "--wait 1":              "not defined",
+		valid + "--port 65536":          "--port takes a number from 1 to 65535",
+		valid + "--io-threads 0":        "--io-threads takes",
+		valid + "--maxclients -1":       "--maxclients takes",
+		valid + "--sentinels a:1,,b":    `"" is no host:port`,
+		valid + "--sentinels a:x":       `"a:x" is no host:port`,
+		valid + "--sentinel-user u":     "needs a password",
+		valid + "--cacert ca.crt":       "need --tls",
+		valid + "--tls --cacert ca.crt": "ca.crt",
+	} {
+		if _, err := new(frontArgs).parse(strings.Fields(args)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", args, err)
+		}
+	}
+}
+
+func TestFrontReadsSentinels(t *testing.T) {
+	got, err := parseSentinels("a, 10.0.0.1:1,[::1]:2,::1")
+	want := []front.Address{
+		{Host: "a", Port: 26379}, {Host: "10.0.0.1", Port: 1}, {Host: "::1", Port: 2}, {Host: "::1", Port: 26379},
+	}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%v, %v", got, err)
+	}
+}
+
+func TestFrontHelpHasEveryOption(t *testing.T) {
+	terms, n := pages.Sentinel().Options[1].Terms, 0
+	new(frontArgs).flags().VisitAll(func(f *flag.Flag) {
+		i := slices.IndexFunc(terms, func(term manual.Term) bool { return term.Names[0] == "--"+f.Name })
+		hasDefault := !slices.Contains([]string{"", "0", "false"}, f.DefValue)
+		if n++; i < 0 || hasDefault && !strings.Contains(terms[i].Text, "("+f.DefValue+")") {
+			t.Errorf("the help lacks --%s, or its default", f.Name)
+		}
+	})
+	if n != len(terms) {
+		t.Errorf("the help has %d options, the program %d", len(terms), n)
+	}
+}
+
+func TestFileNamedFrontIsAConfiguration(t *testing.T) {
+	t.Chdir(t.TempDir())
+	before := wantsFront([]string{"front"})
+	if err := os.WriteFile("front", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if !before || wantsFront([]string{"front"}) {
+		t.Error("the word is taken for a file, or the file for the word")
+	}
+}

@@ -1,0 +1,27 @@
+package front
+
+import (
+	"fmt"
+	"time"
+
+	"valkey/frontend/resp"
+)
+
+// What a client is told before any of its bytes has been forwarded. Later an error could land inside a reply, so the
+// connection is only closed.
+const (
+	errMaxClients = resp.Error("ERR max number of clients reached")
+	errLoop       = resp.Error("ERR The sentinels name this front port as the primary; choose another --port")
+	errStopping   = resp.Error("MASTERDOWN The front port is shutting down")
+	errLocal      = resp.Error("DENIED The primary is on this front port's loopback interface and would take you for a " +
+		"local client; have the sentinels monitor it by another address")
+)
+
+// errNoPrimary has the code that clients know from a replica without its primary, and retry.
+func errNoPrimary(name string, waited time.Duration, why string) resp.Error {
+	return resp.Error(fmt.Sprintf("MASTERDOWN The front port has reached no primary of %q in %v: %s", name, waited, why))
+}
+
+func errFailed(cause error) resp.Error {
+	return resp.Error("ERR The front port cannot forward the connection: " + cause.Error())
+}

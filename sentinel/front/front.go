@@ -1,0 +1,209 @@
+package front
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/rs/zerolog"
+	"golang.org/x/sys/unix"
+
+	"valkey/frontend/resp"
+)
+
+// Address is where a sentinel listens.
+type Address struct {
+	Host string
+	Port int
+}
+
+func (a Address) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+
+// Options are a front port's settings.
+type Options struct {
+	Name           string // of the primary
+	Sentinels      []Address
+	User, Password string      // for the sentinels; "" for none
+	TLS            *tls.Config // towards the sentinels; nil for none
+
+	Wait       time.Duration // for a primary, before a new client is turned away
+	MaxClients int           // waiting ones included
+	Threads    int           // that copy bytes
+	Log        zerolog.Logger
+}
+
+// port is a running front port.
+type port struct {
+	options   Options
+	follower  *follower
+	relays    []*relay
+	turn      atomic.Uint64 // picks the next relay
+	clients   atomic.Int64  // that wait or are forwarded
+	lingering atomic.Int64  // that were turned away and are not closed yet
+	refusals  zerolog.Logger
+	running   sync.WaitGroup
+}
+
+// Serve forwards the clients of the listeners until ctx ends. It closes the listeners and all connections.
+func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
+	f := &port{options: o, refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
+	f.fitFileLimit()
+	defer func() {
+		for _, r := range f.relays {
+			r.close()
+		}
+	}()
+	for range o.Threads {
+		r, err := newRelay(func() { f.clients.Add(-1) })
+		if err != nil {
+			return err
+		}
+		f.relays = append(f.relays, r)
+	}
+	f.follower = newFollower(ctx, &f.options, f.wakeRelays)
+	// Each of these ends with ctx.
+	f.running.Go(func() { f.follower.run(ctx) })
+	for _, r := range f.relays {
+		f.running.Go(func() { r.run(ctx) })
+	}
+	for _, l := range listeners {
+		f.running.Go(func() { f.accept(ctx, l) })
+	}
+	<-ctx.Done()
+	for _, l := range listeners {
+		_ = l.Close() // nothing is lost with a listener
+	}
+	f.wakeRelays()
+	f.running.Wait()
+	return nil
+}
+
+// fitFileLimit lowers MaxClients to what the descriptors allow. The Go runtime has raised their limit already.
+func (f *port) fitFileLimit() {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) == nil && limit.Cur < uint64(2*f.options.MaxClients+reservedFiles) {
+		f.options.MaxClients = max(1, (int(limit.Cur)-reservedFiles)/2)
+		f.options.Log.Warn().Int("maxclients", f.options.MaxClients).Uint64("open_files", limit.Cur).
+			Msg("The limit on open files lowers maxclients; raise it with ulimit -n or LimitNOFILE")
+	}
+}
+
+func (f *port) wakeRelays() {
+	for _, r := range f.relays {
+		r.wake()
+	}
+}
+
+// accept takes clients until the listener is closed.
+func (f *port) accept(ctx context.Context, l net.Listener) {
+	for ctx.Err() == nil {
+		client, err := l.Accept()
+		switch {
+		case errors.Is(err, net.ErrClosed):
+			return
+		case err != nil:
+			f.refusals.Warn().Err(err).Msg("A client cannot be accepted")
+			<-time.After(acceptPause)
+		case f.clients.Add(1) > int64(f.options.MaxClients):
+			f.clients.Add(-1)
+			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // for lingerMax at most
+		default:
+			f.running.Go(func() { f.admit(ctx, client) }) // for Options.Wait and lingerMax at most
+		}
+	}
+}
+
+// admit hands a client and its connection to the primary to a relay, or turns it away.
+func (f *port) admit(ctx context.Context, client net.Conn) {
+	server, via, err := f.reach(ctx, client)
+	if err == nil {
+		err = f.relays[f.turn.Add(1)%uint64(len(f.relays))].adopt(client, server, via)
+	}
+	if err != nil {
+		f.clients.Add(-1)
+		f.turnAway(client, err)
+	}
+}
+
+// reach connects to the primary on behalf of a client. It waits while none is known or the known one does not answer.
+func (f *port) reach(ctx context.Context, client net.Conn) (net.Conn, *route, error) {
+	patience, pause, began := time.NewTimer(f.options.Wait), dialPause, time.Now()
+	defer patience.Stop()
+	for {
+		r := f.follower.route.Load()
+		why := r.why
+		if r.primary != "" {
+			server, err := dial(r, client, min(dialMax, max(dialPause, f.options.Wait-time.Since(began))))
+			if _, refused := errors.AsType[resp.Error](err); err == nil || refused {
+				return server, r, err
+			}
+			why = err.Error()
+		}
+		select {
+		case <-r.ctx.Done():
+			if ctx.Err() != nil {
+				return nil, nil, errStopping
+			}
+		case <-time.After(pause):
+			pause = min(2*pause, askPeriod)
+		case <-patience.C:
+			return nil, nil, errNoPrimary(f.options.Name, f.options.Wait, why)
+		}
+	}
+}
+
+// dial connects to a route's primary. A resp.Error says that no further try would help.
+//
+// A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as
+// "local". So a remote client's connection to a primary on loopback is made from the address that the client came to.
+func dial(r *route, client net.Conn, limit time.Duration) (net.Conn, error) {
+	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, _ syscall.RawConn) error {
+		if resolved == client.LocalAddr().String() {
+			return errLoop
+		}
+		return nil
+	}}
+	server, err := d.DialContext(r.ctx, "tcp", r.primary)
+	if err != nil {
+		return nil, err
+	}
+	if onLoopback(client.RemoteAddr()) || !onLoopback(server.LocalAddr()) {
+		return server, nil
+	}
+	_ = server.Close() // nothing was sent
+	source, to := client.LocalAddr().(*net.TCPAddr), server.RemoteAddr().(*net.TCPAddr)
+	if sameFamily := (source.IP.To4() == nil) == (to.IP.To4() == nil); !sameFamily || source.IP.IsLoopback() {
+		return nil, errLocal
+	}
+	d.LocalAddr = &net.TCPAddr{IP: source.IP, Zone: source.Zone}
+	return d.DialContext(r.ctx, "tcp", to.String())
+}
+
+func onLoopback(a net.Addr) bool { return a.(*net.TCPAddr).IP.IsLoopback() }
+
+// turnAway tells a client why it is not forwarded, and closes its connection. A socket that is closed with unread input
+// is reset, which may destroy the reply. So the input is discarded for a moment first.
+func (f *port) turnAway(client net.Conn, why error) {
+	defer client.Close()
+	text, ok := errors.AsType[resp.Error](why)
+	if !ok {
+		text = errFailed(why)
+	}
+	f.refusals.Warn().Str("client", client.RemoteAddr().String()).Str("reply", string(text)).
+		Msg("A client is turned away; further ones may not be logged")
+	var w resp.Writer
+	w.Error(string(text))
+	_ = client.SetDeadline(time.Now().Add(lingerMax)) // it fails only if the client has gone
+	_, err := client.Write(w.Buf)
+	defer f.lingering.Add(-1)
+	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(socket).CloseWrite() == nil {
+		_, _ = io.Copy(io.Discard, client) // any end will do
+	}
+}

@@ -1,0 +1,247 @@
+package front
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
+)
+
+// socket is a TCP connection.
+type socket interface {
+	syscall.Conn
+	CloseWrite() error
+}
+
+// end is one of the two sockets of a forwarded connection.
+type end struct {
+	fd       int32
+	peer     *end
+	via      *route
+	isServer bool
+	unsent   []byte // read from the peer, which is not read again until this socket has taken it
+	ended    bool   // a client sends no more, or what it sends has nowhere to go
+	events   uint32 // that epoll watches; with 0 the socket is not registered, as a hang-up would be reported for ever
+}
+
+// relay is an event loop that copies bytes between pairs of sockets: one read and one write for each batch, through a
+// buffer that all pairs share. A goroutine for each direction would pay a further, failing read, and hold two buffers
+// for each idle client.
+//
+// A client that closes its sending side still gets its replies. A server never does that, so its end closes the pair.
+type relay struct {
+	epoll, bell int // bell is an eventfd: there are new pairs, or a route has ended
+	handed      chan *end
+	closed      func() // is called for each pair that ends
+
+	ends   map[int32]*end
+	buffer [chunkBytes]byte
+}
+
+func newRelay(closed func()) (*relay, error) {
+	r := &relay{handed: make(chan *end, handedMax), closed: closed, ends: map[int32]*end{}}
+	var err error
+	if r.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+		return nil, fmt.Errorf("epoll_create: %w", err)
+	}
+	if r.bell, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK); err == nil {
+		err = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_ADD, r.bell, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(r.bell)})
+	}
+	if err != nil {
+		r.close()
+		return nil, fmt.Errorf("eventfd: %w", err)
+	}
+	return r, nil
+}
+
+// adopt takes the sockets of two connections over. It closes the server's in any case, and the client's unless it
+// fails. Any goroutine may call it.
+func (r *relay) adopt(client, server net.Conn, via *route) error {
+	s, c := &end{via: via, isServer: true}, &end{via: via}
+	s.peer, c.peer = c, s
+	err := s.duplicate(server)
+	if _ = server.Close(); err != nil { // the duplicate keeps the socket open
+		return err
+	}
+	if err := c.duplicate(client); err != nil {
+		_ = unix.Close(int(s.fd))
+		return err
+	}
+	_ = client.Close()
+	select {
+	case r.handed <- c:
+		r.wake()
+	case <-via.ctx.Done():
+		r.release(c)
+	}
+	return nil
+}
+
+// duplicate gives the end a descriptor that the Go runtime does not poll.
+func (e *end) duplicate(conn net.Conn) error {
+	raw, err := conn.(socket).SyscallConn()
+	if err != nil {
+		return err
+	}
+	fd, failure := 0, error(nil)
+	if err := raw.Control(func(s uintptr) { fd, failure = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
+		return err
+	}
+	e.fd = int32(fd)
+	return failure
+}
+
+// wake has the loop look for new pairs and ended routes. Any goroutine may call it.
+func (r *relay) wake() {
+	_, _ = unix.Write(r.bell, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // a full counter wakes it as well
+}
+
+// run copies bytes until ctx ends and wake is called.
+func (r *relay) run(ctx context.Context) {
+	var events [eventsMax]unix.EpollEvent
+	var via *route // of all pairs
+	for {
+		ready := events[:sockets.WaitYielding(r.epoll, events[:], time.Hour)]
+		// The bell comes first, so that nothing more is sent on a route that has ended.
+		if slices.ContainsFunc(ready, func(e unix.EpollEvent) bool { return e.Fd == int32(r.bell) }) {
+			if via = r.review(via); ctx.Err() != nil {
+				return
+			}
+		}
+		for _, event := range ready {
+			if e := r.ends[event.Fd]; e != nil {
+				r.serve(e)
+			}
+		}
+	}
+}
+
+// review closes the pairs of a route that has ended, and takes new pairs in. It returns the route of the rest.
+func (r *relay) review(via *route) *route {
+	_, _ = unix.Read(r.bell, r.buffer[:8]) // only the wake-up counts
+	for {
+		var client *end
+		select {
+		case client = <-r.handed:
+		default:
+		}
+		// Only one route is alive at a time. So if the new pair's is, any other has ended before this look.
+		alive := client != nil && client.via.ctx.Err() == nil
+		if via != nil && via.ctx.Err() != nil {
+			r.dropAll()
+			via = nil
+		}
+		switch {
+		case client == nil:
+			return via
+		case alive:
+			via, r.ends[client.fd], r.ends[client.peer.fd] = client.via, client, client.peer
+			r.watch(client)
+		default:
+			r.release(client)
+		}
+	}
+}
+
+// serve does what a socket is ready for. A call without cause does no harm.
+func (r *relay) serve(e *end) {
+	open := len(e.unsent) == 0 || r.send(e, e.unsent)
+	if open && e.readable() {
+		switch n, errno := sockets.Read(e.fd, r.buffer[:]); {
+		case errno == unix.EAGAIN || errno == unix.EINTR:
+		case errno != 0 || n == 0 && e.isServer:
+			open = false
+		case n == 0:
+			e.ended = true
+			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // if the server has gone, reading from it shows that
+		default:
+			open = r.send(e.peer, r.buffer[:n])
+		}
+	}
+	if open {
+		r.watch(e)
+	} else {
+		r.drop(e)
+	}
+}
+
+func (e *end) readable() bool { return !e.ended && len(e.peer.unsent) == 0 }
+
+// send writes to a socket, and keeps what it does not take. It reports false if the pair is of no more use.
+func (r *relay) send(to *end, data []byte) bool {
+	n, errno := sockets.Write(to.fd, data)
+	switch {
+	case errno == unix.EAGAIN || errno == unix.EINTR:
+		n = 0
+	case errno != 0: // a server's last words may still be on their way
+		to.unsent, to.peer.ended = nil, true
+		return to.isServer
+	}
+	switch {
+	case n == len(data):
+		to.unsent = nil
+	case len(to.unsent) == 0:
+		to.unsent = slices.Clone(data[n:])
+	default:
+		to.unsent = data[n:]
+	}
+	return true
+}
+
+// watch has epoll report what a pair waits for. In a steady flow that never changes, and costs no system call.
+func (r *relay) watch(one *end) {
+	for _, e := range [...]*end{one, one.peer} {
+		events, op := uint32(0), unix.EPOLL_CTL_MOD
+		if e.readable() {
+			events |= unix.EPOLLIN
+		}
+		if len(e.unsent) > 0 {
+			events |= unix.EPOLLOUT
+		}
+		switch {
+		case events == e.events:
+			continue
+		case e.events == 0:
+			op = unix.EPOLL_CTL_ADD
+		case events == 0:
+			op = unix.EPOLL_CTL_DEL
+		}
+		if e.events = events; unix.EpollCtl(r.epoll, op, int(e.fd), &unix.EpollEvent{Events: events, Fd: e.fd}) != nil {
+			r.drop(e)
+			return
+		}
+	}
+}
+
+// release closes the sockets of a pair, which also takes them out of epoll.
+func (r *relay) release(e *end) {
+	_, _ = unix.Close(int(e.fd)), unix.Close(int(e.peer.fd)) // the descriptors are gone either way
+	r.closed()
+}
+
+// drop ends a pair that the loop serves.
+func (r *relay) drop(e *end) {
+	r.release(e)
+	delete(r.ends, e.fd)
+	delete(r.ends, e.peer.fd)
+}
+
+func (r *relay) dropAll() {
+	for _, e := range r.ends {
+		r.drop(e)
+	}
+}
+
+// close ends all that the relay has, once its loop and all callers of adopt have returned.
+func (r *relay) close() {
+	for r.dropAll(); len(r.handed) > 0; {
+		r.release(<-r.handed)
+	}
+	_, _ = unix.Close(r.epoll), unix.Close(r.bell)
+}
