@@ -32,6 +32,7 @@ type options struct {
 	only         string
 	match        *regexp.Regexp
 	server       string
+	shortVectors bool
 }
 
 func main() {
@@ -45,8 +46,9 @@ func main() {
 	flag.IntVar(&o.fill, "fill", 5_000_000, "keys of the memory and growth run")
 	flag.IntVar(&o.clients, "clients", 50, "connections")
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
-	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,bloom",
+	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,bloom,vectors",
 		"what to measure; compaction and collector are for our server alone")
+	flag.BoolVar(&o.shortVectors, "short-vectors", false, "a fifth of the vectors: one minute instead of five")
 	match := flag.String("match", "", "of the commands, only those that a regular expression finds")
 	flag.StringVar(&o.server, "server", "--io-threads 1", "arguments for both servers")
 	flag.Parse()
@@ -93,7 +95,12 @@ func bench(o options) error {
 			}
 		}
 	}
-	fmt.Print(report(sides))
+	if len(sides[0].rows) > 0 {
+		fmt.Print(report(sides))
+	}
+	if strings.Contains(o.only, "vectors") {
+		return benchVectors(o)
+	}
 	return nil
 }
 

@@ -1,0 +1,136 @@
+package vector
+
+import "slices"
+
+// builder inserts nodes into a graph. It treats tombstones as any other node, so that an insert takes no longer when
+// most documents are gone.
+type builder struct {
+	walker
+	ef int
+
+	neighbours [levelMax + 1][]uint32 // of the node that is being inserted, by level
+	rivals     []candidate
+	kept       []uint32
+	former     []uint32
+}
+
+// insert puts a row into the place of a tombstone or into a new node, for which there must be room. A tombstone keeps
+// its height, so that links to it stay valid.
+func (b *builder) insert(row []float32) (node uint32) {
+	t, g := b.table, b.graph
+	if last := len(g.tombstones.Items) - 1; last >= 0 {
+		node, g.tombstones.Items = g.tombstones.Items[last], g.tombstones.Items[:last]
+	} else {
+		node = t.add(row)
+		g.add(g.drawHeight())
+	}
+	top := min(g.height(node), g.height(g.entry))
+	b.findNeighbours(row, node, top) // may walk through the tombstone, which is still whole
+	for level := range top + 1 {
+		b.detach(node, level)
+	}
+	copy(t.row(node), row)
+	for level := range top + 1 {
+		g.setLinks(node, level, b.neighbours[level])
+		for _, neighbour := range b.neighbours[level] {
+			b.link(neighbour, node, level)
+		}
+	}
+	if g.height(node) > top {
+		g.entry = node
+	}
+	return node
+}
+
+func (b *builder) findNeighbours(row []float32, node uint32, top int) {
+	b.target = row
+	start := b.descend(top)
+	for level := top; level >= 0; level-- {
+		b.explore(start, level, b.ef, nil)
+		slices.Sort(b.best)
+		start = b.best[0]
+		others := slices.DeleteFunc(b.best, func(c candidate) bool { return c.node() == node })
+		b.neighbours[level] = b.diversify(b.neighbours[level][:0], others, b.graph.m)
+	}
+}
+
+// diversify chooses at most n links from sorted candidates. It passes over a candidate that is nearer to a chosen one
+// than to the node, as a search gets there in two steps: so the links point in different directions.
+//
+// Copies of one vector are at distance 0 from each other, and would fill each other's lists until no link leads out.
+// They get half of a list at most.
+func (b *builder) diversify(chosen []uint32, sorted []candidate, n int) []uint32 {
+	t := b.table
+	copies := 0
+	for _, c := range sorted {
+		if len(chosen) == n {
+			break
+		}
+		if b.isCovered(c, chosen) {
+			continue
+		}
+		if len(chosen) > 0 && slices.Equal(t.row(c.node()), t.row(chosen[len(chosen)-1])) {
+			if copies++; copies >= n/2 {
+				continue
+			}
+		}
+		chosen = append(chosen, c.node())
+	}
+	return chosen
+}
+
+func (b *builder) isCovered(c candidate, chosen []uint32) bool {
+	var room [lanes]candidate
+	row, limit := b.table.row(c.node()), c.withNode(0)
+	for group := range slices.Chunk(chosen, lanes) {
+		if slices.Min(b.table.measure(room[:0], row, group)) < limit {
+			return true
+		}
+	}
+	return false
+}
+
+// link adds a link. If the list is full, its links and the new one compete for the places.
+func (b *builder) link(from, to uint32, level int) {
+	t, g := b.table, b.graph
+	list, links := g.list(from, level), g.links(from, level)
+	switch {
+	case slices.Contains(links, to):
+	case len(links) < len(list):
+		list[len(links)] = to
+	default:
+		b.kept = append(append(b.kept[:0], links...), to)
+		b.rivals = t.measure(b.rivals[:0], t.row(from), b.kept)
+		slices.Sort(b.rivals)
+		g.setLinks(from, level, b.diversify(b.kept[:0], b.rivals, len(list)))
+	}
+}
+
+// detach repairs the paths that led through a tombstone. Each of its neighbours drops its link to it, and is linked
+// both ways with the nearest other neighbour that it has no link to. Links to the tombstone from elsewhere cannot be
+// found; they stay, as long links to the new vector.
+func (b *builder) detach(node uint32, level int) {
+	t, g := b.table, b.graph
+	b.former = append(b.former[:0], g.links(node, level)...)
+	for _, neighbour := range b.former {
+		links := g.links(neighbour, level)
+		if i := slices.Index(links, node); i >= 0 {
+			g.setLinks(neighbour, level, slices.Delete(links, i, i+1))
+		}
+	}
+	for _, neighbour := range b.former {
+		links := g.links(neighbour, level)
+		b.batch = b.batch[:0]
+		for _, other := range b.former {
+			if other != neighbour && !slices.Contains(links, other) {
+				b.batch = append(b.batch, other)
+			}
+		}
+		if len(b.batch) > 0 {
+			b.measured = t.measure(b.measured[:0], t.row(neighbour), b.batch)
+			nearest := slices.Min(b.measured).node()
+			b.link(neighbour, nearest, level)
+			b.link(nearest, neighbour, level)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package vector
+
+import (
+	"errors"
+	"slices"
+
+	"valkey/internal/splitmix"
+	"valkey/server/search/offheap"
+)
+
+// graph holds the links between the nodes of a table. A node has a list of 2·m links on level 0, and one of m links on
+// each further level up to its height. A list that is not full ends with none. Links are directed.
+type graph struct {
+	m      int
+	random uint64
+
+	base       offheap.Array[uint32] // by node: its list on level 0
+	upperAt    offheap.Array[uint32] // by node: where it begins in upper, or none at height 0
+	upper      offheap.Array[uint32] // a node's height, then its lists from level 1 on
+	tombstones offheap.Array[uint32] // has room for every node, so that a delete cannot fail
+	entry      uint32                // a highest node, if there is any
+}
+
+// list returns all places of a node's list, the unused ones too.
+func (g *graph) list(node uint32, level int) []uint32 {
+	if level == 0 {
+		return g.base.Items[int(node)*2*g.m:][:2*g.m]
+	}
+	return g.upper.Items[int(g.upperAt.Items[node])+1+(level-1)*g.m:][:g.m]
+}
+
+func (g *graph) links(node uint32, level int) []uint32 {
+	list := g.list(node, level)
+	if end := slices.Index(list, none); end >= 0 {
+		return list[:end]
+	}
+	return list
+}
+
+func (g *graph) setLinks(node uint32, level int, links []uint32) {
+	list := g.list(node, level)
+	for i := copy(list, links); i < len(list); i++ {
+		list[i] = none
+	}
+}
+
+func (g *graph) height(node uint32) int {
+	if at := g.upperAt.Items[node]; at != none {
+		return int(g.upper.Items[at])
+	}
+	return 0
+}
+
+// drawHeight gives one node in m of each level the next level too.
+func (g *graph) drawHeight() int {
+	height := 0
+	for height < levelMax && splitmix.Below(&g.random, uint64(g.m)) == 0 {
+		height++
+	}
+	return height
+}
+
+// reserve makes room for one more node.
+func (g *graph) reserve() error {
+	nodes := len(g.upperAt.Items) + 1
+	return errors.Join(g.base.Reserve(2*g.m), g.upperAt.Reserve(1), g.upper.Reserve(1+levelMax*g.m),
+		g.tombstones.Reserve(nodes-len(g.tombstones.Items)))
+}
+
+// add appends a node without links.
+func (g *graph) add(height int) {
+	at := uint32(none)
+	if height > 0 {
+		at = uint32(len(g.upper.Items))
+		g.upper.Items = appendNone(append(g.upper.Items, uint32(height)), height*g.m)
+	}
+	g.upperAt.Items = append(g.upperAt.Items, at)
+	g.base.Items = appendNone(g.base.Items, 2*g.m)
+}
+
+func appendNone(list []uint32, n int) []uint32 {
+	for range n {
+		list = append(list, none)
+	}
+	return list
+}
+
+func (g *graph) bytes() int {
+	return g.base.Bytes() + g.upperAt.Bytes() + g.upper.Bytes() + g.tombstones.Bytes()
+}
+
+func (g *graph) free() {
+	g.base.Free()
+	g.upperAt.Free()
+	g.upper.Free()
+	g.tombstones.Free()
+	g.entry = 0
+}

@@ -1,0 +1,195 @@
+package vector
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+)
+
+// Algorithm is how an index searches.
+type Algorithm uint8
+
+// The algorithms.
+const (
+	Flat Algorithm = iota // exact
+	HNSW                  // approximate
+)
+
+// Metric is how distances are measured.
+type Metric uint8
+
+// The metrics.
+const (
+	L2     Metric = iota // the square of the Euclidean distance
+	IP                   // 1 − the inner product
+	Cosine               // 1 − the cosine of the angle
+)
+
+// Options says how an index is made. Flat needs only Metric and Dim.
+type Options struct {
+	Algorithm Algorithm
+	Metric    Metric
+	Dim       int
+
+	M              int    // links of a node on each upper level; twice as many on level 0
+	EFConstruction int    // candidates for the links of a new node
+	EFRuntime      int    // candidates for the result of a query that names no EF
+	Seed           uint64 // the same seed and changes give the same graph
+}
+
+// Index is the vectors of one field.
+type Index struct {
+	flat      table    // the vectors that a query scans: all of a Flat index, and those that wait for Link
+	linked    table    // the nodes of the graph
+	builder   *builder // nil for Flat
+	evacuated int      // the nodes below this have left a sparse graph
+
+	efRuntime int
+	row       []float32 // the vector that is being set
+}
+
+// New returns an empty index, which takes memory only as it fills.
+func New(o Options) (*Index, error) {
+	if o.Dim < 1 || o.Dim > DimMax {
+		return nil, fmt.Errorf("a vector must have 1 to %d dimensions, not %d", DimMax, o.Dim)
+	}
+	stride := (o.Dim + lineFloats - 1) / lineFloats * lineFloats
+	empty := table{metric: o.Metric, dim: o.Dim, stride: stride}
+	ix := &Index{flat: empty, linked: empty, efRuntime: o.EFRuntime}
+	if o.Algorithm == HNSW {
+		m := min(max(o.M, 2), MMax)
+		ix.builder = &builder{
+			walker: walker{table: &ix.linked, graph: &graph{m: m, random: o.Seed}},
+			ef:     min(max(o.EFConstruction, m), EFConstructionMax),
+		}
+	}
+	return ix, nil
+}
+
+// Decode returns the little-endian floats of a blob in the memory of dst.
+func Decode(dst []float32, blob []byte) ([]float32, error) {
+	if len(blob)%4 != 0 || len(blob) > 4*DimMax {
+		return dst[:0], ErrDimension
+	}
+	dst = slices.Grow(dst[:0], len(blob)/4)[:len(blob)/4]
+	for i := range dst {
+		dst[i] = math.Float32frombits(binary.LittleEndian.Uint32(blob[4*i:]))
+	}
+	return dst, nil
+}
+
+// Set gives a document a vector, in the place of the one that it had. It only copies the vector, which queries find
+// at once. After an error the document has no vector.
+func (ix *Index) Set(doc uint32, v []float32) (err error) {
+	ix.row, err = ix.flat.prepare(ix.row, v)
+	if err == nil && ix.linked.holds(doc, ix.row) {
+		return nil
+	}
+	ix.Delete(doc)
+	if err != nil {
+		return err
+	}
+	return ix.flat.put(doc, ix.row)
+}
+
+// Delete removes a document's vector, if it has one.
+func (ix *Index) Delete(doc uint32) {
+	if node := ix.flat.nodeOf(doc); node != none {
+		ix.flat.remove(node)
+	} else if node := ix.linked.nodeOf(doc); node != none {
+		ix.bury(node)
+	}
+	if ix.Len() == 0 {
+		ix.flat.free()
+	}
+}
+
+// bury makes a node a tombstone, and frees the graph with its last document.
+func (ix *Index) bury(node uint32) {
+	g := ix.builder.graph
+	ix.linked.unbind(node)
+	g.tombstones.Items = append(g.tombstones.Items, node)
+	if ix.linked.live == 0 {
+		ix.freeGraph()
+	}
+}
+
+func (ix *Index) freeGraph() {
+	ix.linked.free()
+	ix.builder.graph.free()
+	ix.evacuated = 0
+}
+
+// Unlinked returns how many vectors wait for Link. Deletes can raise it too.
+func (ix *Index) Unlinked() int {
+	switch {
+	case ix.builder == nil:
+		return 0
+	case ix.isSparse():
+		return ix.Len()
+	}
+	return ix.flat.live
+}
+
+// Link does one step of the work that Set and Delete have left, in about the time of one insert into the graph. It
+// reports whether another call would do more: not when all is done, and not while the system refuses memory.
+func (ix *Index) Link() (more bool) {
+	if ix.Unlinked() == 0 {
+		return false
+	}
+	if ix.isSparse() {
+		return ix.evacuate()
+	}
+	last := uint32(ix.flat.size() - 1)
+	doc := ix.flat.docs.Items[last]
+	if ix.linked.reserve(doc) != nil || ix.builder.graph.reserve() != nil {
+		return false
+	}
+	ix.linked.bind(ix.builder.insert(ix.flat.row(last)), doc)
+	ix.flat.remove(last)
+	return ix.flat.live > 0
+}
+
+// isSparse reports whether the graph has so many tombstones that it is to be built again.
+func (ix *Index) isSparse() bool { return ix.linked.live < ix.linked.size()/sparseRatio }
+
+// evacuate moves some documents from the graph back to the flat table.
+func (ix *Index) evacuate() (more bool) {
+	t := &ix.linked
+	for n := 0; n < evacuateFloats && t.live > 0; n += t.stride {
+		node := uint32(ix.evacuated)
+		doc := t.docs.Items[node]
+		if doc != none && ix.flat.put(doc, t.row(node)) != nil {
+			return false
+		}
+		if ix.evacuated++; doc != none {
+			ix.bury(node)
+		}
+	}
+	return true
+}
+
+// Has reports whether a document has a vector.
+func (ix *Index) Has(doc uint32) bool {
+	return ix.flat.nodeOf(doc) != none || ix.linked.nodeOf(doc) != none
+}
+
+// Len returns the number of documents that have a vector.
+func (ix *Index) Len() int { return ix.flat.live + ix.linked.live }
+
+// Bytes returns the memory in use.
+func (ix *Index) Bytes() int {
+	if ix.builder == nil {
+		return ix.flat.bytes()
+	}
+	return ix.flat.bytes() + ix.linked.bytes() + ix.builder.graph.bytes()
+}
+
+// Close gives all memory back and leaves an empty index.
+func (ix *Index) Close() {
+	ix.flat.free()
+	if ix.builder != nil {
+		ix.freeGraph()
+	}
+}

@@ -1,0 +1,23 @@
+package vector
+
+const (
+	// DimMax is the most dimensions of a vector.
+	DimMax = 64000
+
+	// MMax bounds the time of one insert. A larger M acts as this one: recall gains nothing there.
+	MMax = 256
+	// EFConstructionMax does the same for EFConstruction.
+	EFConstructionMax = 4096
+
+	// levelMax is the highest level of a graph; one node in 2^levelMax reaches it at the smallest M.
+	levelMax = 24
+
+	// sparseRatio is the most nodes that a graph keeps for each document.
+	sparseRatio = 4
+
+	// evacuateFloats is how many floats one Link moves out of a sparse graph at most.
+	evacuateFloats = 1 << 16
+
+	// pollFloats is how many floats a search reads between two calls of Query.Stop: about 30 µs.
+	pollFloats = 1 << 18
+)

@@ -1,0 +1,154 @@
+package vector
+
+import (
+	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2"
+)
+
+// Query asks for the K documents nearest to a vector.
+type Query struct {
+	Vector []float32
+	K      int
+	EF     int             // candidates that a walk keeps; 0 is the index's EFRuntime
+	Filter *roaring.Bitmap // the documents to choose from, with or without a vector; nil is all
+	Stop   func() bool     // polled during a long search; may be nil
+}
+
+// Hit is a document and its distance from a query's vector.
+type Hit struct {
+	Doc      uint32
+	Distance float32
+}
+
+// Scratch is the memory of a search. The zero value is ready. It serves any index, one search at a time.
+type Scratch struct {
+	walker walker
+	poll   poller
+	filter []uint64
+	docs   roaring.ManyIntIterator
+	hits   []Hit
+}
+
+// scanBatch is how many vectors a scan measures at a time.
+const scanBatch = 256
+
+// Search returns the hits by distance and then by document: K of them, or all that match if those are fewer. They are
+// valid until the scratch is used again.
+func (ix *Index) Search(s *Scratch, q Query) (hits []Hit, err error) {
+	w := &s.walker
+	if w.target, err = ix.flat.prepare(w.target, q.Vector); err != nil {
+		return nil, err
+	}
+	matching := ix.Len()
+	if q.Filter != nil {
+		matching = min(matching, int(q.Filter.GetCardinality()))
+	}
+	if q.K = min(q.K, matching); q.K <= 0 {
+		return nil, nil
+	}
+	s.poll = poller{stop: q.Stop, stride: ix.flat.stride}
+	if !ix.walk(s, q, matching*ix.linked.live/ix.Len()) {
+		w.best = w.best[:0]
+		s.scan(&ix.linked, q)
+	}
+	s.scan(&ix.flat, q)
+	if s.poll.stopped {
+		return nil, ErrStopped
+	}
+	slices.Sort(w.best)
+	s.hits = s.hits[:0]
+	for _, c := range w.best {
+		s.hits = append(s.hits, Hit{Doc: c.node(), Distance: c.distance()})
+	}
+	return s.hits, nil
+}
+
+// walk searches the graph if that pays, and reports whether it has left the K nearest in the walker, with
+// documents in place of nodes.
+func (ix *Index) walk(s *Scratch, q Query, matching int) bool {
+	t, w := &ix.linked, &s.walker
+	if matching == 0 {
+		return false
+	}
+	w.table, w.graph = t, ix.builder.graph
+	if q.EF <= 0 {
+		q.EF = ix.efRuntime
+	}
+	ef := max(q.EF, q.K)
+	p, worthwhile := newPlan(t, w.graph.m, ef, matching)
+	if !worthwhile {
+		return false
+	}
+	p.poll = &s.poll
+	if q.Filter != nil {
+		words := int(q.Filter.DenseSize())
+		s.filter = slices.Grow(s.filter[:0], words)[:words]
+		clear(s.filter)
+		q.Filter.WriteDenseTo(s.filter)
+		p.filter = s.filter
+	}
+	if !w.explore(w.descend(0), 0, ef, &p) || len(w.best) < ef || p.wasSparse() {
+		return false
+	}
+	for i, c := range w.best {
+		w.best[i] = c.withNode(t.docs.Items[c.node()])
+	}
+	slices.Sort(w.best)
+	w.best = w.best[:q.K]
+	slices.Reverse(w.best) // a heap again
+	return true
+}
+
+// scan measures every matching vector of a table, and merges them into the K nearest that the walker has.
+func (s *Scratch) scan(t *table, q Query) {
+	w := &s.walker
+	w.table, w.batch = t, slices.Grow(w.batch[:0], scanBatch)
+	byFilter := q.Filter != nil && int(q.Filter.GetCardinality()) < 4*t.size() // a table is quicker to ask than a bitmap
+	if byFilter {
+		s.docs.Initialize(q.Filter)
+	}
+	bound := w.best.bound(q.K)
+	for next, more := 0, t.live > 0; more && !s.poll.stopped; next += scanBatch {
+		var nodes []uint32
+		if byFilter {
+			nodes, more = s.batchByFilter()
+		} else {
+			nodes, more = s.batchByTable(next, q.Filter)
+		}
+		for _, c := range w.measure(nodes) {
+			if c.withNode(0) > bound {
+				continue
+			}
+			if c = c.withNode(t.docs.Items[c.node()]); c < bound {
+				bound = w.best.keep(c, q.K)
+			}
+		}
+		s.poll.stops(len(nodes))
+	}
+}
+
+// batchByFilter returns the nodes of the filter's next documents.
+func (s *Scratch) batchByFilter() (nodes []uint32, more bool) {
+	docs := s.walker.batch[:scanBatch]
+	docs, nodes = docs[:s.docs.NextMany(docs)], docs[:0]
+	for _, doc := range docs {
+		if node := s.walker.table.nodeOf(doc); node != none {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes, len(docs) == scanBatch
+}
+
+// batchByTable returns the nodes that match, from one on.
+func (s *Scratch) batchByTable(first int, filter *roaring.Bitmap) (nodes []uint32, more bool) {
+	docs := s.walker.table.docs.Items
+	end := min(first+scanBatch, len(docs))
+	nodes = s.walker.batch[:0]
+	for node := first; node < end; node++ {
+		if doc := docs[node]; doc != none && (filter == nil || filter.Contains(doc)) {
+			nodes = append(nodes, uint32(node))
+		}
+	}
+	return nodes, end < len(docs)
+}

@@ -1,0 +1,115 @@
+package vector
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"valkey/server/search/offheap"
+)
+
+// none stands for no node and for no document.
+const none = math.MaxUint32
+
+// table holds the vectors by node, and which document each node belongs to.
+type table struct {
+	metric Metric
+	dim    int
+	stride int // floats of a row
+
+	floats offheap.Array[float32]
+	docs   offheap.Array[uint32] // by node; none for a tombstone
+	nodes  offheap.Array[uint32] // by document: the complement of its node, so that zero is none
+	live   int                   // nodes that have a document
+}
+
+// size returns the number of nodes, tombstones included.
+func (t *table) size() int { return len(t.docs.Items) }
+
+func (t *table) row(node uint32) []float32 { return t.floats.Items[int(node)*t.stride:][:t.stride] }
+
+func (t *table) nodeOf(doc uint32) uint32 {
+	if int(doc) >= len(t.nodes.Items) {
+		return none
+	}
+	return ^t.nodes.Items[doc]
+}
+
+// prepare checks a vector and returns it in the form of a row, in the memory of buf.
+func (t *table) prepare(buf, v []float32) ([]float32, error) {
+	if len(v) != t.dim {
+		return buf, ErrDimension
+	}
+	const exponent = 0x7f800000
+	for _, x := range v {
+		if math.Float32bits(x)&exponent == exponent {
+			return buf, ErrNotFinite
+		}
+	}
+	var padding [lineFloats]float32
+	buf = append(append(buf[:0], v...), padding[:t.stride-t.dim]...)
+	if t.metric == Cosine {
+		normalize(buf)
+	}
+	return buf, nil
+}
+
+// reserve makes room for one more node, and for a document to be bound.
+func (t *table) reserve(doc uint32) error {
+	return errors.Join(t.floats.Reserve(t.stride), t.docs.Reserve(1), t.nodes.Extend(int(doc)+1))
+}
+
+// add appends a node without a document.
+func (t *table) add(row []float32) uint32 {
+	t.floats.Items = append(t.floats.Items, row...)
+	t.docs.Items = append(t.docs.Items, none)
+	return uint32(t.size() - 1)
+}
+
+func (t *table) bind(node, doc uint32) {
+	t.docs.Items[node], t.nodes.Items[doc] = doc, ^node
+	t.live++
+}
+
+func (t *table) unbind(node uint32) {
+	doc := t.docs.Items[node]
+	t.docs.Items[node], t.nodes.Items[doc] = none, 0
+	t.live--
+}
+
+// put adds a document with its row.
+func (t *table) put(doc uint32, row []float32) error {
+	err := t.reserve(doc)
+	if err == nil {
+		t.bind(t.add(row), doc)
+	}
+	return err
+}
+
+// remove takes a node out by moving the last one into its place. It is for tables without a graph.
+func (t *table) remove(node uint32) {
+	t.unbind(node)
+	last := uint32(t.size() - 1)
+	if doc := t.docs.Items[last]; last != node {
+		copy(t.row(node), t.row(last))
+		t.unbind(last)
+		t.bind(node, doc)
+	}
+	t.docs.Truncate(int(last))
+	t.floats.Truncate(int(last) * t.stride)
+}
+
+// holds reports whether a document has this row.
+func (t *table) holds(doc uint32, row []float32) bool {
+	node := t.nodeOf(doc)
+	return node != none && slices.Equal(row, t.row(node))
+}
+
+func (t *table) bytes() int { return t.floats.Bytes() + t.docs.Bytes() + t.nodes.Bytes() }
+
+func (t *table) free() {
+	t.floats.Free()
+	t.docs.Free()
+	t.nodes.Free()
+	t.live = 0
+}

@@ -1,0 +1,126 @@
+package vector
+
+import "slices"
+
+// walker searches a graph for the nodes nearest to a target. Its buffers are kept from one search to the next.
+type walker struct {
+	table  *table
+	graph  *graph
+	target []float32
+
+	seen     nodeSet
+	frontier heap // complements of the candidates whose links are yet to be followed
+	best     heap
+	batch    []uint32 // nodes to be measured
+	bridges  []uint32
+	measured []candidate
+}
+
+// nodeSet is a set that is emptied in the time that it took to fill it.
+type nodeSet struct {
+	words   []uint64
+	members []uint32
+}
+
+// reset empties the set and makes room for the nodes below size.
+func (s *nodeSet) reset(size int) {
+	for _, node := range s.members {
+		s.words[node/64] = 0
+	}
+	s.members = s.members[:0]
+	if words := size/64 + 1; len(s.words) < words {
+		s.words = make([]uint64, words+words/4)
+	}
+}
+
+// addNew adds the nodes of a list up to its end mark, and returns those that were not in the set.
+func (s *nodeSet) addNew(list []uint32) []uint32 {
+	start := len(s.members)
+	members, n := slices.Grow(s.members, len(list))[:start+len(list)], start
+	for _, node := range list {
+		if node == none {
+			break
+		}
+		word := &s.words[node/64]
+		members[n] = node
+		n += int(^*word >> (node % 64) & 1) // a branch here could not be predicted
+		*word |= 1 << (node % 64)
+	}
+	s.members = members[:n]
+	return members[start:n]
+}
+
+func (w *walker) measure(nodes []uint32) []candidate {
+	w.measured = w.table.measure(w.measured[:0], w.target, nodes)
+	return w.measured
+}
+
+// descend moves greedily towards the target on the levels above one, and returns where it arrives.
+func (w *walker) descend(level int) candidate {
+	g := w.graph
+	w.seen.reset(w.table.size())
+	nearest := w.measure(w.seen.addNew([]uint32{g.entry}))[0]
+	for above := g.height(g.entry); above > level; above-- {
+		for from := farthest; nearest < from; {
+			from = nearest
+			for _, c := range w.measure(w.seen.addNew(g.list(from.node(), above))) {
+				nearest = min(nearest, c)
+			}
+		}
+	}
+	return nearest
+}
+
+// explore leaves in w.best the ef nearest nodes that a best-first search of a level finds. Without a plan every node
+// counts, tombstones too. With one, only the nodes that match do, and explore reports whether the plan let it finish.
+func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
+	w.seen.reset(w.table.size())
+	w.seen.addNew([]uint32{start.node()})
+	w.frontier, w.best = append(w.frontier[:0], ^start), w.best[:0]
+	bound := farthest
+	if p == nil || p.matches(start.node()) {
+		bound = w.best.keep(start, ef)
+	}
+	for len(w.frontier) > 0 && ^w.frontier[0] <= bound {
+		nodes := w.seen.addNew(w.graph.list((^w.frontier.pop()).node(), level))
+		if p != nil {
+			if p.bridging {
+				nodes = w.bridge(nodes, p)
+			}
+			if !p.spend(len(nodes)) {
+				return false
+			}
+		}
+		for _, c := range w.measure(nodes) {
+			if c >= bound {
+				continue
+			}
+			prefetchLinks(&w.graph.list(c.node(), level)[0])
+			w.frontier.push(^c)
+			if p == nil || p.matches(c.node()) {
+				bound = w.best.keep(c, ef)
+			}
+		}
+	}
+	return true
+}
+
+// bridge replaces each node that does not match by those of its neighbours that do and were not seen.
+func (w *walker) bridge(nodes []uint32, p *plan) []uint32 {
+	w.batch, w.bridges = w.batch[:0], w.bridges[:0]
+	for _, node := range nodes {
+		if p.matches(node) {
+			w.batch = append(w.batch, node)
+		} else {
+			prefetchLinks(&w.graph.list(node, 0)[0])
+			w.bridges = append(w.bridges, node)
+		}
+	}
+	direct := len(w.batch)
+	for _, bridge := range w.bridges {
+		w.batch = p.appendMatching(w.batch, w.graph.list(bridge, 0))
+	}
+	p.bridges += len(w.bridges)
+	w.batch = append(w.batch[:direct], w.seen.addNew(w.batch[direct:])...)
+	return w.batch
+}
