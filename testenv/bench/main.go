@@ -46,7 +46,8 @@ func main() {
 	flag.IntVar(&o.fill, "fill", 5_000_000, "keys of the memory and growth run")
 	flag.IntVar(&o.clients, "clients", 50, "connections")
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
-	flag.StringVar(&o.only, "only", "speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,bloom,vectors",
+	flag.StringVar(&o.only, "only",
+		"speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,bloom,vectors",
 		"what to measure; compaction and collector are for our server alone")
 	flag.BoolVar(&o.shortVectors, "short-vectors", false, "a fifth of the vectors: one minute instead of five")
 	match := flag.String("match", "", "of the commands, only those that a regular expression finds")

@@ -1,0 +1,87 @@
+package text
+
+import (
+	"iter"
+	"slices"
+	"unicode/utf8"
+)
+
+// speller computes the edit distances (optimal string alignment) between a pattern and a word that grows and shrinks at
+// its end. Row i has the distances between the word's first i characters and the pattern's first i−limit to i+limit:
+// all others are above the limit.
+type speller struct {
+	pattern []rune
+	limit   int
+	word    []rune
+	rows    []int
+}
+
+func newSpeller(pattern string, limit int) *speller {
+	s := &speller{pattern: []rune(pattern), limit: limit}
+	for j := -limit; j <= limit; j++ {
+		s.rows = append(s.rows, max(j, 0))
+	}
+	return s
+}
+
+// cell returns the distance between the word's first i characters and the pattern's first j, or more than the limit.
+func (s *speller) cell(i, j int) int {
+	if j < max(0, i-s.limit) || j > min(len(s.pattern), i+s.limit) {
+		return s.limit + 1
+	}
+	return s.rows[i*(2*s.limit+1)+j-i+s.limit]
+}
+
+// put makes c the word's last character, at an index. It reports whether a word that begins so can be within the limit.
+func (s *speller) put(index int, c rune) bool {
+	i, width := index+1, 2*s.limit+1
+	s.word, s.rows = append(s.word[:index], c), s.rows[:i*width]
+	for j := i - s.limit; j <= i+s.limit; j++ {
+		distance := min(s.cell(i-1, j), s.cell(i, j-1), s.cell(i-1, j-1)) + 1
+		if j < 0 || j > len(s.pattern) {
+			distance = s.limit + 1
+		} else if j > 0 && c == s.pattern[j-1] {
+			distance = min(distance, s.cell(i-1, j-1))
+		} else if i > 1 && j > 1 && c == s.pattern[j-2] && s.word[i-2] == s.pattern[j-1] {
+			distance = min(distance, s.cell(i-2, j-2)+1)
+		}
+		s.rows = append(s.rows, distance)
+	}
+	return slices.Min(s.rows[i*width:]) <= s.limit
+}
+
+// spell reports whether a word is within the limit. If no word with the same beginning can be, it returns that too.
+func (s *speller) spell(word []byte) (matches bool, hopeless []byte) {
+	index := 0
+	for end := 0; end < len(word); index++ {
+		c, size := utf8.DecodeRune(word[end:])
+		end += size
+		if known := index < len(s.word) && s.word[index] == c; !known && !s.put(index, c) {
+			s.word = s.word[:index]
+			return false, word[:end]
+		}
+	}
+	return s.cell(index, len(s.pattern)) <= s.limit, nil
+}
+
+// similar yields the words within a distance of a pattern, in order. It skips all words with a hopeless beginning.
+func (s *searcher) similar(pattern string, distance int) iter.Seq[ref] {
+	return func(yield func(ref) bool) {
+		words, speller := &s.ix.words, newSpeller(pattern, max(distance, 0))
+		var behind []byte
+		for cursor := words.seek(nil); !s.stops(4); {
+			item := itemOf(cursor.Next())
+			if item == 0 {
+				return
+			}
+			matches, hopeless := speller.spell(words.key(item))
+			if matches && !yield(item) {
+				return
+			}
+			if hopeless != nil {
+				behind = append(append(behind[:0], hopeless...), beyond...)
+				cursor = words.seek(behind)
+			}
+		}
+	}
+}

@@ -1,0 +1,250 @@
+package text
+
+import (
+	"math/bits"
+	"slices"
+	"unicode/utf8"
+
+	"valkey/server/search/offheap"
+	"valkey/store/mem"
+)
+
+// Field says how a field can be searched.
+type Field struct {
+	NoStem   bool // only by the words as written
+	Suffixes bool // by the ends of words too
+}
+
+// Options says how an index is made.
+type Options struct {
+	Lexer       *Lexer
+	Fields      []Field // at most FieldsMax
+	MinStemSize int     // bytes of the shortest word that is found by its stem
+	NoOffsets   bool    // positions are not kept
+}
+
+// Index is the words of all text fields of a schema.
+type Index struct {
+	options Options
+	// Bits by field.
+	stemmed, reversed uint64
+
+	arena     *mem.Arena // nil while there are no documents
+	words     dictionary // word → its first posting
+	stems     dictionary // stem, beyond, word → the word's item; only where the two differ
+	reversals dictionary // the word's bytes backwards → its item
+	records   offheap.Array[ref]
+
+	docs        int
+	fieldDocs   [FieldsMax]int
+	occurrences int
+	removals    int
+
+	tokens []token
+	writer recordWriter
+}
+
+// beyond is a byte that UTF-8 does not have, above all that it has.
+const beyond = "\xff"
+
+// New returns an empty index, which takes memory only as it fills.
+func New(o Options) *Index {
+	ix := &Index{options: o}
+	for i, f := range o.Fields {
+		if !f.NoStem {
+			ix.stemmed |= 1 << i
+		}
+		if f.Suffixes {
+			ix.reversed |= 1 << i
+		}
+	}
+	return ix
+}
+
+// Set indexes the values of a document by field, in the place of those that it had; nil is no value. A value that is
+// not UTF-8 is left out and gives ErrInvalidUTF8. After any other error the document is not in the index.
+func (ix *Index) Set(doc uint32, values [][]byte) (err error) {
+	var fields uint64
+	size := 0
+	for field, value := range values {
+		if !utf8.Valid(value) {
+			err = ErrInvalidUTF8
+		} else if value != nil {
+			fields |= 1 << field
+			size += len(value)
+		}
+	}
+	if fields == 0 {
+		ix.Delete(doc)
+		return err
+	}
+	ix.remove(doc)
+	if err := ix.reserve(doc, size); err != nil {
+		return err
+	}
+	ix.add(doc, fields, values)
+	return err
+}
+
+// reserve makes sure of the memory for a document with so many bytes of text.
+func (ix *Index) reserve(doc uint32, size int) error {
+	if ix.arena == nil {
+		a, err := mem.New(mem.Options{ReserveBytes: indexBytesMax})
+		if err != nil {
+			return ErrFull
+		}
+		ix.arena, ix.words, ix.stems, ix.reversals = a, newDictionary(a), newDictionary(a), newDictionary(a)
+	}
+	if !ix.arena.Ensure(size*growthMax, spareBytes) || ix.records.Extend(int(doc)+1) != nil {
+		return ErrFull
+	}
+	return nil
+}
+
+func (ix *Index) add(doc uint32, fields uint64, values [][]byte) {
+	ix.tokens = ix.tokens[:0]
+	for field, value := range values {
+		if fields>>field&1 == 0 {
+			continue
+		}
+		ix.fieldDocs[field]++
+		position := uint32(0)
+		for word := range ix.options.Lexer.words(value) {
+			ix.tokens = append(ix.tokens, newToken(ix.openPosting(word, uint32(field)), position))
+			position++
+		}
+	}
+	slices.Sort(ix.tokens)
+	ix.records.Items[doc] = ix.writer.write(ix.arena, fields, ix.tokens, !ix.options.NoOffsets)
+	for _, u := range ix.writer.uses {
+		ix.posting(u.posting).add(ix.arena, doc)
+	}
+	ix.docs++
+	ix.occurrences += len(ix.tokens)
+	if len(ix.tokens) > keptTokensMax {
+		ix.tokens, ix.writer = nil, recordWriter{}
+	}
+}
+
+func (ix *Index) posting(r ref) *posting { return at[posting](ix.arena, r) }
+
+// openPosting finds or makes the posting of a word in a field.
+func (ix *Index) openPosting(word []byte, field uint32) ref {
+	item := ix.words.find(word)
+	if item == 0 {
+		item = ix.words.insert(word, 0)
+		ix.eachAlias(word, func(d *dictionary, key []byte) { d.insert(key, item) })
+	}
+	link := ix.words.value(item)
+	for *link != 0 && ix.posting(*link).field != field {
+		link = &ix.posting(*link).next
+	}
+	if *link == 0 {
+		*link = ref(ix.arena.Alloc(postingBytes))
+		*ix.posting(*link) = posting{word: item, field: field}
+	}
+	return *link
+}
+
+// closePosting frees an empty posting, and the word with its last one.
+func (ix *Index) closePosting(r ref) {
+	p := *ix.posting(r)
+	link := ix.words.value(p.word)
+	for *link != r {
+		link = &ix.posting(*link).next
+	}
+	*link = p.next
+	ix.arena.Free(mem.Ref(r), postingBytes)
+	if *ix.words.value(p.word) == 0 {
+		ix.eachAlias(ix.words.key(p.word), func(d *dictionary, key []byte) { d.remove(d.find(key)) })
+		ix.words.remove(p.word)
+	}
+}
+
+// eachAlias visits the keys that lead to a word in the other dictionaries.
+func (ix *Index) eachAlias(word []byte, visit func(d *dictionary, key []byte)) {
+	if ix.stemmed != 0 && len(word) >= ix.options.MinStemSize {
+		if root := stem(string(word)); root != string(word) {
+			visit(&ix.stems, append([]byte(root+beyond), word...))
+		}
+	}
+	if ix.reversed != 0 {
+		visit(&ix.reversals, reverse(word))
+	}
+}
+
+func reverse(word []byte) []byte {
+	reversal := slices.Clone(word)
+	slices.Reverse(reversal)
+	return reversal
+}
+
+// Delete removes a document, if it is there.
+func (ix *Index) Delete(doc uint32) {
+	if ix.remove(doc); ix.docs == 0 {
+		ix.Close()
+	}
+}
+
+func (ix *Index) recordOf(doc uint32) ref {
+	if int(doc) >= len(ix.records.Items) {
+		return 0
+	}
+	return ix.records.Items[doc]
+}
+
+func (ix *Index) remove(doc uint32) {
+	r := ix.recordOf(doc)
+	if r == 0 {
+		return
+	}
+	uses, _ := body(ix.arena, r)
+	for _, u := range uses {
+		p := ix.posting(u.posting)
+		if p.remove(ix.arena, doc); p.blocks.len == 0 {
+			ix.closePosting(u.posting)
+		}
+	}
+	head := at[record](ix.arena, r)
+	for fields := head.fields; fields != 0; fields &= fields - 1 {
+		ix.fieldDocs[bits.TrailingZeros64(fields)]--
+	}
+	ix.docs--
+	ix.occurrences -= int(head.occurrences)
+	ix.arena.Free(mem.Ref(r), head.bytes())
+	ix.records.Items[doc] = 0
+	if ix.removals++; ix.removals%releaseEvery == 0 {
+		ix.arena.Age()
+		ix.arena.Release(releaseBytes)
+	}
+}
+
+// Stats are the sizes of an index.
+type Stats struct {
+	Terms       int // different words
+	Occurrences int // words of all documents
+	Bytes       int
+}
+
+// Stats returns the index's sizes.
+func (ix *Index) Stats() Stats {
+	if ix.arena == nil {
+		return Stats{}
+	}
+	return Stats{Terms: ix.words.tree.Len(), Occurrences: ix.occurrences, Bytes: ix.arena.Used() + ix.records.Bytes()}
+}
+
+// Bytes returns the memory in use.
+func (ix *Index) Bytes() int { return ix.Stats().Bytes }
+
+// FieldLen returns the number of documents that have a value in a field.
+func (ix *Index) FieldLen(field int) int { return ix.fieldDocs[field] }
+
+// Close gives all memory back and leaves an empty index.
+func (ix *Index) Close() {
+	if ix.arena != nil {
+		_ = ix.arena.Close() // fails only for a range that is not mapped
+		ix.records.Free()
+		*ix = *New(ix.options)
+	}
+}
