@@ -71,6 +71,9 @@ func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 	for _, s := range c.f.Servers {
 		copies := s.primary == primary.addr() && s.history.ID() == primary.history.ID()
 		seen := driver.steadySince(s) < began.at-reconnectMax && began.listed[listing{driver, s}]
+		if s.strict != nil { // the driver must have had the time for a report of its record
+			seen = seen && s.strict.recordAt < began.at-infoAge
+		}
 		if copies && seen && c.f.promotable(driver, s, primary) {
 			out = append(out, s)
 		}

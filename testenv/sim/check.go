@@ -267,7 +267,10 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			if !rec.TimedOut && !c.intents[era{group, p.Name}][p.ConfigEpoch].automatic {
 				c.told(era{group, p.Name}, p.Addr, p.ConfigEpoch)
 			}
+		case *ledger.Claim:
+			c.promises.claimed(p.Sync.Claim.Number, rec.Forced)
 		case *ledger.Issue:
+			c.promises.issued(rec.Set)
 			if told := n.book.History(p.Name); told[len(told)-1].What == "doubtful-set" {
 				c.promises.doubtedAt = c.f.Now
 			}

@@ -32,6 +32,7 @@
 //	blackout               strict: some servers or all end at once, with any file  nothing-lost, losses-told
 //	stray-order            strict: REPLICAOF or FAILOVER by hand                 nothing-lost, writes-resume
 //	primary-unseen         strict: only the sentinels are cut off from it        fresh-values
+//	forced-failover        strict: FAILOVER FORCE, also while servers are away   nothing-lost, writes-resume
 //	sentinel-killed        what was not written is lost                          equal-ledgers, one-answer
 //	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
 //	sentinel-disconnected  its connections to the others break                   one-answer
@@ -154,6 +155,10 @@
 //	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
 //	no-spare          writes-resume: the faults have left a strict fleet only min-sync-replicas direct replicas, as
 //	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss
+//	voided-by-force   nothing-lost, fresh-values: an operator has forced a claim, and a server that it passed over made
+//	                  the promise or still serves
+//	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. It is no
+//	                  member of the last set or has restarted, or the group has yet to claim the set
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //
 // # Situations

@@ -30,12 +30,14 @@ const (
 	forgotten      exemption = "forgotten"
 	rescued        exemption = "rescued"
 	noSpare        exemption = "no-spare"
+	voidedByForce  exemption = "voided-by-force"
+	notInSync      exemption = "not-in-sync"
 )
 
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, noSpare,
+	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, noSpare, voidedByForce, notInSync,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

@@ -41,6 +41,7 @@ var faults = []fault{
 	{"blackout", 8, false, (*Fleet).blackout},
 	{"stray-order", 8, false, (*Fleet).strayOrder},
 	{"primary-unseen", 8, false, (*Fleet).hidePrimary},
+	{"forced-failover", 6, false, (*Fleet).forceFailover},
 
 	{"sentinel-killed", 8, true, (*Fleet).killSentinel},
 	{"sentinel-stopped", 4, true, (*Fleet).stopSentinel},

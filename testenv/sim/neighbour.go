@@ -16,6 +16,7 @@ import (
 func (f *Fleet) addNeighbour() {
 	s := f.Shape
 	s.Sentinels, s.Primaries, s.Replicas, s.Quorum, s.Expect, s.Stock, s.Stagger = 3, 1, 1, 2, 0, 0, time.Second
+	s.MinSync = min(s.MinSync, 1)
 	o := newFleet(f.World, f.Net, s, 1)
 	f.other, o.other = o, f
 	epoch, stale := ledger.Epoch(f.Rand.IntN(4)), f.Chance(2)

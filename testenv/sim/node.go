@@ -393,7 +393,7 @@ func (n *node) carry(actions []monitor.Action) {
 
 func isOrder(s monitor.Send) bool {
 	return slices.ContainsFunc(s.Commands, func(c []string) bool {
-		return c[0] == "SLAVEOF" && c[2] != "ask" || c[0] == "FAILOVER"
+		return c[0] == "SLAVEOF" && c[2] != "ask" && c[2] != "named" || c[0] == "FAILOVER"
 	})
 }
 

@@ -3,15 +3,20 @@ package sim
 import (
 	"slices"
 	"time"
+
+	"valkey/frontend/syncset"
 )
 
-// promises holds a strict fleet to what its clients were told. It knows the servers' data and crashes, and nothing of
-// sets, claims or leases.
+// promises holds a strict fleet to what its clients were told. It knows the servers' data and crashes, and when an
+// operator has voided the promise. It knows nothing of members, pledges or leases.
 type promises struct {
 	check   *checker
 	storm   bool // faults are going on
 	effects []*effect
 	made    [keys][]*promise // oldest first
+
+	forced []syncset.Number // claims that an operator has forced
+	voided syncset.Number   // the highest set that was opened under one: what happens under a lower one binds nobody
 
 	acknowledged int           // writes
 	writtenAt    time.Duration // the last of them
@@ -37,6 +42,23 @@ type heldReply struct {
 	owed  [keys]int // how many promises had been made by then
 }
 
+// claimed notes a claim that was agreed.
+func (p *promises) claimed(n syncset.Number, forced bool) {
+	if forced {
+		p.forced = append(p.forced, n.Next())
+	}
+}
+
+// issued notes a set that was agreed.
+func (p *promises) issued(x syncset.Set) {
+	if slices.Contains(p.forced, x.Number) && x.Number.Above(p.voided) {
+		p.voided = x.Number
+	}
+}
+
+// binds reports whether FORCE has left what was told under the set of an effect in force.
+func (p *promises) binds(e *effect) bool { return !p.voided.Above(e.set.Number) }
+
 // executed notes what a command has to respect, if its reply ever leaves.
 func (p *promises) executed(s *server, key int, write bool) heldReply {
 	r := heldReply{key: key, write: write, value: s.last.values[key], saw: s.last}
@@ -58,7 +80,7 @@ func (p *promises) answered(s *server, r heldReply) {
 		p.acknowledged, p.writtenAt = p.acknowledged+1, s.w.Now
 	}
 	list := p.made[r.key]
-	if n := len(list) - 1; r.value == nil || n >= 0 && !list[n].proof.excused && list[n].value.has(r.value) {
+	if n := len(list) - 1; r.value == nil || n >= 0 && !list[n].proof.excused && p.binds(list[n].proof) && list[n].value.has(r.value) {
 		return
 	}
 	next := &promise{value: r.value, proof: r.value, at: s.w.Now}
@@ -76,6 +98,10 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 		case m.void:
 			continue
 		case r.saw.has(m.value):
+		case !p.binds(m.proof) || !p.binds(r.saw):
+			p.check.failUnless(nothingLost, voidedByForce, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
+			m.void = !p.binds(m.proof)
+			continue
 		case !m.proof.excused && !r.write:
 			p.check.fail(freshValues, "%s answers a read without the value of %.3f", s.addr(), m.at.Seconds())
 		case !m.proof.excused:

@@ -49,6 +49,7 @@ func (s *server) snapshot() snapshot {
 	h := s.history
 	second, upTo := h.Second()
 	c := snapshot{data: s.data, head: replica.Opened{Lost: s.size == 0 || s.reborn, SecondID: second, SecondOffset: upTo}}
+	c.head.HasSet = s.last.place().Promised()
 	if c.made = s.unix(); s.aware {
 		c.head.Unplaced = s.unplaced
 	}
@@ -156,7 +157,8 @@ func (s *server) own() replica.Own {
 	second, _ := h.Second()
 	return replica.Own{
 		ID: h.ID(), Second: second, Offset: h.Offset(), Empty: s.size == 0, Heard: h.Source().Heard,
-		Keep: map[bool]time.Duration{true: keepFor}[s.aware],
+		Keep: map[bool]time.Duration{true: keepFor}[s.aware], Strict: s.strict != nil,
+		Promised: s.last.place().Promised(),
 	}
 }
 
@@ -349,6 +351,9 @@ func (s *server) promote() {
 
 func (s *server) follow(a string) {
 	if s.strict != nil {
+		if s.primary == "" {
+			s.strict.naming.Named(s.clock())
+		}
 		s.strict.rules.Follow()
 		s.strict.held = nil
 	}

@@ -1,9 +1,6 @@
 package sim
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // rule is the name of a check. The table in doc.go says what each holds.
 type rule string
@@ -41,14 +38,9 @@ const (
 	writesResume  rule = "writes-resume"
 )
 
-// asyncRules do not bind strict fleets. There the set decides who may be promoted, and fences a server in place of its
-// epoch.
-var asyncRules = []rule{noStall, bestCandidate, nothingUnread, epochTold}
-
 // fail keeps the first violation of a rule.
 func (c *checker) fail(r rule, format string, args ...any) {
 	switch {
-	case c.f.Shape.MinSync > 0 && slices.Contains(asyncRules, r):
 	case c.f.site != 0:
 		c.f.other.check.fail(r, "in the neighbour: "+format, args...)
 	case c.failed == "" && (c.only == "" || c.only == r):

@@ -107,7 +107,9 @@ func (s *server) start(how restart) {
 	switch how {
 	case withNone:
 	case withAll:
-		found = s.snapshot()
+		if found = s.snapshot(); s.strict != nil && s.logs {
+			found = s.strict.file
+		}
 	case withOld:
 		found = s.saved
 	case withoutID:

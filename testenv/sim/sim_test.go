@@ -58,7 +58,7 @@ func shapeOf(seed uint64) Shape {
 	s.Consistent = w.Chance(4)
 	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused")) // stock sentinels mix fleets
 	if *allStrict || seed%5 == 0 && *only == "" && *named == "" {
-		s.Primaries, s.Replicas, s.Mixed, s.Stock, s.Neighbour = 1, 2+w.Rand.IntN(2), false, 0, false
+		s.Primaries, s.Replicas = 1, 2+w.Rand.IntN(2)
 		s.MinSync = 1 + w.Rand.IntN(s.Replicas-1)
 	}
 	return s

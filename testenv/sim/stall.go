@@ -80,6 +80,10 @@ func (c *checker) unpromotable(n *node, name string, candidates []*server) exemp
 		if !c.data[name][s.origin] || s.size == 0 {
 			continue
 		}
+		if s.strict != nil && !c.inSync(n, name, s) {
+			e = notInSync
+			continue
+		}
 		if c.proven(n, name, s) {
 			return noExemption
 		}

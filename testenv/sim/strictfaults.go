@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/sentinel/monitor"
 )
 
 // strictFaults happen to strict fleets alone.
-var strictFaults = []string{"blackout", "stray-order", "primary-unseen"}
+var strictFaults = []string{"blackout", "stray-order", "primary-unseen", "forced-failover"}
 
 // anyFile is what a restart may find.
 func (f *Fleet) anyFile() restart {
@@ -48,6 +49,23 @@ func (f *Fleet) hidePrimary(t target) {
 			f.sever(n.addr(), p.addr(), false, t.away)
 		}
 	}
+}
+
+// forceFailover is SENTINEL FAILOVER FORCE. Mostly it comes when it is needed: all servers have ended, and one stays
+// away.
+func (f *Fleet) forceFailover(t target) {
+	if !f.Chance(3) {
+		for _, s := range f.of(t.p) {
+			if s.up && s != t.s {
+				f.killServer(s, f.Between(0, syncset.Lease), f.anyFile())
+			}
+		}
+		f.killServer(t.s, 5*syncset.Lease+t.away/2, f.anyFile())
+	}
+	f.After(f.Between(0, 5*syncset.Lease), func() {
+		f.Logf("%s is asked to fail %s over by force", t.n.addr(), name(t.p))
+		t.n.ask(func(req uint64) monitor.Event { return monitor.StartFailover{Req: req, Name: name(t.p), Force: true} })
+	})
 }
 
 // spite now and then has a fault hit a server just after a step of the protocol.

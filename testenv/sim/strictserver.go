@@ -53,6 +53,10 @@ type strictProcess struct {
 	source *strictProcess
 	record *effect // of the set that it leads
 	held   []heldReply
+	file   snapshot // what is synced of an append-only file, also after this process has ended
+	naming strict.Naming
+
+	recordAt time.Duration // when it got the last record in its data
 }
 
 // clock is the server's own time.
@@ -69,12 +73,21 @@ func (s *server) startStrict(how restart) {
 	}
 	if s.primary != "" {
 		s.strict.rules.Follow()
+		s.strict.naming.Start(s.clock())
 	}
+	s.sync()
 	s.check.promises.restarted(s)
 }
 
+// sync is the fsync of appendfsync always. It precedes a record, a report, an acknowledgement and a reply, but a
+// primary's writes may reach its replicas first.
+func (s *server) sync() { s.strict.file = s.snapshot() }
+
 // hold makes the data up to e the server's.
 func (s *server) hold(e *effect) {
+	if old := s.strict.last; old == nil || e == nil || old.set != e.set {
+		s.strict.recordAt = s.w.Now
+	}
 	s.last, s.strict.last = e, e
 	for ; e != nil && !slices.Contains(e.keepers, s); e = e.prev {
 		e.keepers = append(e.keepers, s)
@@ -105,6 +118,11 @@ func (s *server) obey(word string) string {
 	if err != nil {
 		return "-ERR " + err.Error()
 	}
+	if o.Verb == syncset.Named {
+		s.strict.naming.Named(s.clock())
+	} else if o.Verb == syncset.Ask {
+		s.strict.naming.Unnamed()
+	}
 	if s.strict.rules.Obey(o, s.last.place()) {
 		s.promote()
 		s.lead()
@@ -112,6 +130,7 @@ func (s *server) obey(word string) string {
 	} else if o.Verb == syncset.Claim {
 		s.check.f.spite(s)
 	}
+	s.sync()
 	return s.strict.rules.Report(s.last.place(), s.clock()).String()
 }
 
@@ -126,12 +145,16 @@ func (s *server) lead() {
 		s.w.Logf("%s leads %s after %s", s.addr(), x.Number, s.last.place().Position())
 		p.record = s.emit(&x, -1)
 		p.rules.Lead(p.record.end, s.clock())
+		s.sync()
 	}
 }
 
 // serveStrictly is what a primary does in a moment. One client writes, and waits for each reply. Others read.
 func (s *server) serveStrictly(writable bool) {
 	p := s.strict
+	if slow := s.check.promises.storm && !s.w.Chance(4); s.logs && !slow {
+		s.sync()
+	}
 	if s.lead(); p.rules.State() == syncset.Leading && p.rules.NextProbe(s.clock()) == 0 {
 		p.rules.Probed(s.emit(s.last.set, -1).end, s.clock())
 	}
@@ -155,6 +178,9 @@ func (s *server) serveStrictly(writable bool) {
 func (s *server) release() {
 	p := s.strict
 	committed := p.rules.Committed()
+	if s.logs {
+		committed = min(committed, p.file.at.Offset)
+	}
 	p.held = slices.DeleteFunc(p.held, func(r heldReply) bool {
 		leaves := committed > 0 && (r.value == nil || r.value.end <= committed)
 		if leaves {
@@ -181,6 +207,7 @@ func (s *server) readStrictly() bool {
 
 // acknowledge tells the process that a replica follows how far that is.
 func (s *server) acknowledge(to *strictProcess) {
+	s.sync()
 	s.strict.rules.Grant(s.clock())
 	p, run, offset, delay := s.n.places[s.primary].(*server), s.runID, s.last.place().Offset, s.n.latency()
 	if s.check.promises.storm && s.w.Chance(50) {
@@ -192,4 +219,21 @@ func (s *server) acknowledge(to *strictProcess) {
 			p.release()
 		}
 	})
+}
+
+// inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the group has issued
+// the last set, no server knows a later claim, and the very process is a member that has the record of its joining.
+func (c *checker) inSync(n *node, name string, s *server) bool {
+	agreed := n.book.Primary(name)
+	if agreed == nil {
+		return false
+	}
+	x := agreed.Sync.Set
+	outbid := slices.ContainsFunc(c.f.Servers, func(o *server) bool {
+		r := o.strict.rules.Report(o.last.place(), o.clock())
+		return r.Pledge.Above(x.Number) || r.Last.Number.Claim().Above(x.Number)
+	})
+	i := x.Index(s.runID)
+	owns := agreed.Sync.Claim == nil && x.Number.Group == uint64(n.group()) && !outbid
+	return owns && i >= 0 && !x.Members[i].Since.Above(s.last.place().Last.Number)
 }

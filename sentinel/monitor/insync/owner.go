@@ -120,14 +120,15 @@ func (o *Owner) meant() *observe.Server {
 }
 
 // foreign reports whether a server's sets are another fleet's: it has another history, and they name no server of this
-// one.
+// one. Whom it follows says nothing: it may have been told to follow this fleet's primary, and refuse the copy.
 func (o *Owner) foreign(c *classify.Server) bool {
 	members := c.Report.Last.Members
 	related := slices.ContainsFunc(members, func(m syncset.Member) bool {
 		a, _ := ledger.AddrOf(m)
 		return o.fleet.Includes(a) && !o.Same(a, c.Addr) || o.Agreed.Set.Index(m.Run) >= 0
 	})
-	return c.Stranger && !related && (c.Attached || len(members) > 0)
+	otherHistory := c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
+	return otherHistory && !related && (c.Attached || len(members) > 0)
 }
 
 // watchMembers has the members of a set watched, also those that no primary has listed to this sentinel.
