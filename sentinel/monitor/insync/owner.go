@@ -119,16 +119,19 @@ func (o *Owner) meant() *observe.Server {
 	return f.Current()
 }
 
-// foreign reports whether a server's sets are another fleet's: it has another history, and they name no server of this
-// one. Whom it follows says nothing: it may have been told to follow this fleet's primary, and refuse the copy.
+// foreign reports whether a server's sets are another fleet's: it has another history, and its last set is not of this
+// group and has neither a member of this group's set nor the primary's address. Other addresses prove nothing, since
+// they are reused. Nor does whom it follows: it may have been told to follow this fleet, and refuse the copy.
 func (o *Owner) foreign(c *classify.Server) bool {
-	members := c.Report.Last.Members
-	related := slices.ContainsFunc(members, func(m syncset.Member) bool {
+	last := c.Report.Last
+	ours := func(m syncset.Member) bool {
 		a, _ := ledger.AddrOf(m)
-		return o.fleet.Includes(a) && !o.Same(a, c.Addr) || o.Agreed.Set.Index(m.Run) >= 0
-	})
+		sameData := func(known syncset.Member) bool { return known.Data == m.Data }
+		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
+	}
+	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
 	otherHistory := c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
-	return otherHistory && !related && (c.Attached || len(members) > 0)
+	return otherHistory && !related && (c.Attached || len(last.Members) > 0)
 }
 
 // watchMembers has the members of a set watched, also those that no primary has listed to this sentinel.
