@@ -268,7 +268,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 				c.told(era{group, p.Name}, p.Addr, p.ConfigEpoch)
 			}
 		case *ledger.Claim:
-			c.promises.claimed(p.Sync.Claim.Number, rec.Forced)
+			c.promises.claimed(p.Sync.Claim, c.f.sentinel(e.By))
 		case *ledger.Issue:
 			c.promises.issued(rec.Set)
 			if told := n.book.History(p.Name); told[len(told)-1].What == "doubtful-set" {

@@ -157,6 +157,8 @@
 //	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss
 //	voided-by-force   nothing-lost, fresh-values: an operator has forced a claim, and a server that it passed over made
 //	                  the promise or still serves
+//	unknown-keeper    nothing-lost, fresh-values: more than min-sync-replicas servers have lost the value, and the
+//	                  sentinel that then claims the set, being new or reset, knows none of those that still have it
 //	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. It is no
 //	                  member of the last set or has restarted, or the group has yet to claim the set
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP

@@ -32,12 +32,14 @@ const (
 	noSpare        exemption = "no-spare"
 	voidedByForce  exemption = "voided-by-force"
 	notInSync      exemption = "not-in-sync"
+	unknownKeeper  exemption = "unknown-keeper"
 )
 
 var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, noSpare, voidedByForce, notInSync,
+	unknownKeeper,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

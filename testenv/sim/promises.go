@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
 )
 
 // promises holds a strict fleet to what its clients were told. It knows the servers' data and crashes, and when an
@@ -42,10 +43,16 @@ type heldReply struct {
 	owed  [keys]int // how many promises had been made by then
 }
 
-// claimed notes a claim that was agreed.
-func (p *promises) claimed(n syncset.Number, forced bool) {
-	if forced {
-		p.forced = append(p.forced, n.Next())
+// claimed notes a claim that was agreed, and the sentinel that made it.
+func (p *promises) claimed(c *ledger.Canvass, by *node) {
+	if c.Forced {
+		p.forced = append(p.forced, c.Number.Next())
+	}
+	known := func(s *server) bool { return by == nil || by.mon == nil || by.watches(name(0), s.addr()) }
+	for _, e := range p.effects {
+		if e.losses > p.check.f.Shape.MinSync && len(e.keepers) > 0 && !slices.ContainsFunc(e.keepers, known) {
+			e.overlooked = true
+		}
 	}
 }
 
@@ -80,14 +87,15 @@ func (p *promises) answered(s *server, r heldReply) {
 		p.acknowledged, p.writtenAt = p.acknowledged+1, s.w.Now
 	}
 	list := p.made[r.key]
-	if n := len(list) - 1; r.value == nil || n >= 0 && !list[n].proof.excused && p.binds(list[n].proof) && list[n].value.has(r.value) {
+	stands := func(m *promise) bool { return !m.proof.excused && !m.proof.overlooked && p.binds(m.proof) }
+	if n := len(list) - 1; r.value == nil || n >= 0 && stands(list[n]) && list[n].value.has(r.value) {
 		return
 	}
 	next := &promise{value: r.value, proof: r.value, at: s.w.Now}
 	if s.strict.record.depth > r.value.depth {
 		next.proof = s.strict.record
 	}
-	next.proof.excused = false
+	next.proof.excused, next.proof.overlooked = false, false
 	p.made[r.key] = append(list, next)
 }
 
@@ -101,6 +109,10 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 		case !p.binds(m.proof) || !p.binds(r.saw):
 			p.check.failUnless(nothingLost, voidedByForce, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 			m.void = !p.binds(m.proof)
+			continue
+		case m.proof.overlooked:
+			p.check.failUnless(nothingLost, unknownKeeper, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
+			m.void = true
 			continue
 		case !m.proof.excused && !r.write:
 			p.check.fail(freshValues, "%s answers a read without the value of %.3f", s.addr(), m.at.Seconds())

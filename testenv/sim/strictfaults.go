@@ -114,7 +114,8 @@ func (f *Fleet) hasSpareServer() bool {
 
 // lastFault has one of the faults that need no operator happen to a strict fleet at peace.
 func (f *Fleet) lastFault() {
-	const calm, regroup = 12 * time.Second, 30 * time.Second // calm is enough for every server to join the set
+	const calm, regroup = 12 * time.Second, 30 * time.Second        // calm is enough for every server to join the set
+	f.Until(time.Minute, func() bool { return len(f.guests) == 0 }) // two groups at once may stall a failover
 	f.writesFlow("the faults", regroup)
 	f.Run(calm)
 	f.Until(regroup, func() bool { return !f.anyNode((*node).tilted) })
@@ -166,7 +167,6 @@ func (f *Fleet) lastFault() {
 // reform has all sentinels lose their logs, so that they form a new group.
 func (f *Fleet) reform() {
 	f.Logf("all sentinels lose their logs")
-	f.check.stranded = len(f.guests) > 0 // a guest keeps its log, and may recover the group
 	for g := range f.check.groups {
 		f.check.dissolved[g] = true
 	}

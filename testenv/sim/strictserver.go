@@ -27,6 +27,8 @@ type effect struct {
 	keepers []*server // have held it, and have not lost it in a crash
 	losses  int       // crashes that took it from a keeper
 	excused bool      // crashes took every copy, and more than min-sync-replicas of them
+
+	overlooked bool // they took as many, and then a sentinel made a claim that knew of no keeper
 }
 
 // has reports whether the data up to e includes f. nil is the data of an empty server.

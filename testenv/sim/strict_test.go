@@ -1,0 +1,57 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+// smallStrict is small in strict mode, once all three servers are in the set.
+func smallStrict(t *testing.T, neighbour bool) *Fleet {
+	t.Helper()
+	f := begin(t, Shape{
+		Seed: 1, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: time.Second, Timeout: 10 * time.Second,
+		MinSync: 1, Neighbour: neighbour,
+	})
+	f.Run(15 * time.Second)
+	f.mustSettle(t)
+	return f
+}
+
+// TestFormerPrimaryKnowsWhileItIsNamed by a sentinel that only clients reach, and is a replica like any other after it.
+func TestFormerPrimaryKnowsWhileItIsNamed(t *testing.T) {
+	const cutFor = 40 * time.Second
+	f := smallStrict(t, false)
+	old, stale := f.primary(), f.Nodes[2]
+	named := func(s *server) bool { return s.primary != "" && s.strict.naming.Current(s.clock()) }
+	f.isolate(stale.addr(), cutFor)
+	f.freeze(old, 10*time.Second)
+	if !f.Until(20*time.Second, func() bool { return old.primary != "" }) {
+		t.Fatalf("%s\nthe primary is not deposed", f.Story())
+	}
+	f.Until(cutFor, func() bool { return !named(old) })
+	if f.answer(stale, 0) == old.addr() {
+		t.Errorf("at %v a sentinel names %s, which serves as a replica", f.Now, old.addr())
+	}
+	if f.Run(10 * time.Second); slices.ContainsFunc(f.Servers, named) {
+		t.Error("a replica refuses readers, and no sentinel names it")
+	}
+}
+
+// TestNeighboursSetIsNotClaimed when its member turns up at a known address, and is told to follow this fleet.
+func TestNeighboursSetIsNotClaimed(t *testing.T) {
+	f := smallStrict(t, true)
+	s, theirs := f.Servers[2], f.other.Servers[0]
+	theirs.strict.rules.Pledge(syncset.Number{Round: 1 << 50}, theirs.last.place()) // so that its sets are the newer ones
+	f.lendAddress(target{s: s, away: time.Minute})
+	if !f.Until(20*time.Second, func() bool { return s.last.place().Last.Index(s.runID) >= 0 }) {
+		t.Fatalf("%s\n%s has not joined the neighbour's set", f.Story(), s.addr())
+	}
+	before := theirs.last.set.Number.Claim()
+	s.follow(f.primary().addr())
+	if f.Run(10 * time.Second); theirs.last.set.Number.Claim() != before || f.Nodes[0].knows(name(0), theirs.addr()) {
+		t.Fatalf("%s\nthe neighbour's servers are claimed", f.Story())
+	}
+}
