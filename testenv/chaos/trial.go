@@ -18,6 +18,8 @@ const (
 	// recoveryMax is how long a fleet may take to serve again, or to become whole. Longer is a stall.
 	recoveryMax = 90 * time.Second
 	pollEvery   = 100 * time.Millisecond
+	// crashPolls is after how many polls the engine is asked whether a process has ended, which makes waiting futile.
+	crashPolls = 50
 	// calm is the time of undisturbed requests before each fault.
 	calm = time.Second
 )
@@ -176,11 +178,16 @@ func (t *trial) awaitWrites(ctx context.Context, hosts ...*lab.Host) error {
 
 // await polls until obstacle returns nil.
 func (t *trial) await(ctx context.Context, goal string, obstacle func() error) error {
-	for end := time.Now().Add(recoveryMax); ; {
+	for end, polls := time.Now().Add(recoveryMax), 1; ; polls++ {
 		err := obstacle()
 		if err == nil {
 			t.say("  %s", goal)
 			return nil
+		}
+		if polls%crashPolls == 0 {
+			if err := t.fleet.crashed(); err != nil {
+				return err
+			}
 		}
 		if time.Now().After(end) {
 			return errors.Join(fmt.Errorf("stall: waited %v until %s: %w", recoveryMax, goal, err), t.fleet.crashed())

@@ -3,12 +3,15 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -357,9 +360,8 @@ func TestStrictAnswersAHalfClosedClient(t *testing.T) {
 
 // TestStrictRecordIsWrittenBeforeItIsSent, also by a loop that does not wait for the disk.
 func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
-	dir := t.TempDir()
 	t.Parallel()
-	a, b := startStrict(t, "--io-threads", "4", "--appendonly", "yes", "--appendfsync", "always", "--dir", dir,
+	a, b := startStrict(t, "--io-threads", "4", "--appendonly", "yes", "--appendfsync", "always",
 		"--enable-debug-command", "yes"), startStrict(t)
 	b.follow(a)
 	testenv.Linked(t, b.admin)
@@ -374,9 +376,49 @@ func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
 			t.Fatal(err)
 		}
 		testenv.Eventually(t, deadline, "the replica has the record", func() bool { return b.ask().Last.Equal(x) })
-		log, err := os.ReadFile(filepath.Join(dir, "appendonlydir", "appendonly.aof.1.incr.aof"))
-		if !strings.Contains(string(log), x.String()) {
-			t.Fatalf("the replica has set %v before the primary's log (%v)", x.Number, err)
+		if !a.hasLogged(x.String()) {
+			t.Fatalf("the replica has set %v before the primary's log", x.Number)
 		}
+	}
+}
+
+// TestStrictWriteIsInEveryLogBeforeItsReply, whichever disk is the slow one.
+func TestStrictWriteIsInEveryLogBeforeItsReply(t *testing.T) {
+	a, b, _ := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always", "--enable-debug-command", "yes")
+	c := a.Client(t)
+	for i, slow := range []*strictNode{a, b, a, b} {
+		value := fmt.Sprint("value-", i)
+		begins(t, slow.admin.Do("DEBUG", "AOF-FLUSH-SLEEP", "100000"), "OK")
+		begins(t, c.Do("SET", "k", value), "OK")
+		if !slow.hasLogged(value) {
+			t.Fatalf("%s is acknowledged before the log of %s has it", value, slow.Addr)
+		}
+		begins(t, slow.admin.Do("DEBUG", "AOF-FLUSH-SLEEP", "0"), "OK")
+	}
+}
+
+// hasLogged reports whether a text is in the append-only file. It does not ask the server.
+func (n *strictNode) hasLogged(text string) bool {
+	parts, _ := filepath.Glob(filepath.Join(n.Dir, "appendonlydir", "*.incr.aof")) // the pattern is valid
+	return slices.ContainsFunc(parts, func(name string) bool {
+		log, _ := os.ReadFile(name) // one that has gone has nothing
+		return strings.Contains(string(log), text)
+	})
+}
+
+func TestStrictIsRefusedInACluster(t *testing.T) {
+	t.Parallel()
+	const why = "min-sync-replicas cannot be used with cluster-enabled yes"
+	c := testenv.Start(t, "--cluster-enabled", "yes").Client(t)
+	if got := fmt.Sprint(c.Do("CONFIG", "SET", "min-sync-replicas", "1")); !strings.Contains(got, why) {
+		t.Errorf("CONFIG SET answers %s", got)
+	}
+	begins(t, c.Do("CONFIG", "GET", "min-sync-replicas"), "[min-sync-replicas 0]")
+	ctx, cancel := context.WithTimeout(t.Context(), deadline)
+	defer cancel()
+	start := exec.CommandContext(ctx, testenv.Ours.Tool(t, "valkey-server"), "--dir", t.TempDir(), "--port", "0",
+		"--cluster-enabled", "yes", "--min-sync-replicas", "1")
+	if out, err := start.CombinedOutput(); err == nil || !strings.Contains(string(out), why) {
+		t.Errorf("the start ends with %v: %s", err, out)
 	}
 }

@@ -4,6 +4,8 @@ package ha_test
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -76,6 +78,7 @@ func (f strictFleet) survives(name string, fault func(primary, replica *ha.Node)
 // TestStrictFleet switches strict mode on in a running fleet, takes it through the faults that need no operator and
 // through one that does, and switches it off.
 func TestStrictFleet(t *testing.T) {
+	t.Parallel()
 	bin := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
 	f := strictFleet{start(t, ha.Options{Servers: bin, Sentinels: bin, DownAfter: time.Second}), t}
 	primary, sentinel := healthy(t, f.Fleet), f.Sentinels[0]
@@ -127,4 +130,55 @@ func TestStrictFleet(t *testing.T) {
 	testenv.Eventually(t, time.Minute, "the set is released", func() bool {
 		return !strings.Contains(f.ask(sentinel, "SENTINEL", "MASTER", ha.Name), "sync-set")
 	})
+}
+
+// configure adds a line to the file of a node that is down.
+func (f strictFleet) configure(n *ha.Node, line string) {
+	f.t.Helper()
+	file := filepath.Join(f.Dir, n.Name, "node.conf")
+	text, err := os.ReadFile(file)
+	f.must(err)
+	f.must(os.WriteFile(file, fmt.Appendf(text, "\n%s\n", line), 0o644))
+}
+
+// TestStrictRestarts has servers return in ways that silence does not show, since down-after is never reached.
+func TestStrictRestarts(t *testing.T) {
+	t.Parallel()
+	bin := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
+	f := strictFleet{start(t, ha.Options{Servers: bin, Sentinels: bin, DownAfter: time.Hour, Strict: true}), t}
+	old, _ := f.whole()
+	sentinel := f.Sentinels[0]
+	out, err := exec.Command(testenv.Ours.Tool(t, "valkey-cli"), "--sentinel", sentinel.Addr, "topology").Output()
+	_, row, _ := strings.Cut(string(out), "in sync")
+	row, _, _ = strings.Cut(row, "\n")
+	if words := strings.Fields(row); len(words) != 7 || words[0] != old.Addr || !strings.HasSuffix(row, "lease held") {
+		t.Errorf("topology (%v) shows no set of three:\n%s", err, out)
+	}
+
+	f.ask(old, "EVAL", "for i = 1, 1000 do redis.call('SET', i, i) end", 0)
+	f.ask(old, "SAVE")
+	f.must(f.Kill(syscall.SIGKILL, old))
+	f.configure(old, "key-load-delay 1000000")
+	f.must(f.Start(old))
+	var primary *ha.Node
+	testenv.Eventually(t, time.Minute, "a primary that is still loading is replaced", func() bool {
+		primary, err = f.Primary(sentinel, time.Second)
+		return err == nil && primary != old && f.ask(primary, "INCR", 1000) == "1001"
+	})
+	if !strings.Contains(f.ask(old, "INFO", "persistence"), "\nloading:1") {
+		t.Error("the old primary is not loading")
+	}
+
+	f.must(f.Kill(syscall.SIGKILL, f.Servers...))
+	f.configure(primary, "min-sync-replicas 0")
+	f.must(f.Start(primary))
+	testenv.Eventually(t, time.Minute, "the group waits for the others", func() bool {
+		return strings.Contains(f.ask(sentinel, "SENTINEL", "CKQUORUM", ha.Name), "sync-waits")
+	})
+	testenv.Eventually(t, time.Minute, "FORCE is taken", func() bool {
+		return f.ask(sentinel, "SENTINEL", "FAILOVER", ha.Name, "FORCE") == "OK"
+	})
+	if history := f.ask(sentinel, "SENTINEL", "HISTORY", ha.Name); !strings.Contains(history, "release") {
+		t.Errorf("FORCE has not ended the mode: %s", history)
+	}
 }

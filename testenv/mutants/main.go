@@ -131,8 +131,14 @@ func (m *mutant) try(dir string) error {
 	if err := os.WriteFile(overlay, plan, 0o600); err != nil {
 		return err
 	}
-	args := append([]string{"test", "-count=1", "-vet=off", "-overlay", overlay}, m.test...)
-	out, err := exec.Command("go", args...).CombinedOutput()
+	flags, err := exec.Command("go", "env", "GOFLAGS").Output()
+	if err != nil {
+		return err
+	}
+	test := exec.Command("go", append([]string{"test", "-count=1", "-vet=off"}, m.test...)...)
+	// By the environment, so that the programs which a test builds have the fault too.
+	test.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(string(flags))+" -pgo=off -overlay="+overlay)
+	out, err := test.CombinedOutput()
 	switch text := string(out); {
 	case err == nil:
 		return errors.New("SURVIVES")
