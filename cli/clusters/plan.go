@@ -1,6 +1,9 @@
 package clusters
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // share divides the slots among so many nodes, in rows.
 func share(nodes int) []slotSet {
@@ -78,13 +81,20 @@ func balance(slots []int, weights []float64) (moves []move) {
 	if weight == 0 {
 		return nil
 	}
-	// Shares are rounded so that their sum stays.
-	surplus, end, given := make([]int, len(slots)), 0.0, 0
+	surplus, rest := make([]int, len(slots)), 0
 	for i := range slots {
-		end += float64(total) * weights[i] / weight
-		share := int(math.Round(end)) - given
-		given += share
-		surplus[i] = slots[i] - share
+		surplus[i] = slots[i] - int(float64(total)*weights[i]/weight)
+		rest += surplus[i]
+	}
+	// Shares are rounded down. As with Valkey's tool, the first nodes that have nothing to give get the rest.
+	before := slices.Clone(surplus)
+	for _, gives := range []bool{false, true} {
+		for i := 0; i < len(slots) && rest > 0; i++ {
+			if weights[i] > 0 && gives == (before[i] > 0) {
+				surplus[i]--
+				rest--
+			}
+		}
 	}
 	for from, to := 0, 0; ; {
 		for from < len(slots) && surplus[from] <= 0 {
