@@ -16,12 +16,14 @@ type primaryConn struct {
 	client *session.Client
 	wake   chan struct{} // primaryLink.wake
 	ahead  *int64        // primaryLink.ahead
+	killed func()        // is told when the link is ended here, which its goroutine may see much later
 }
 
 // Notify lets the stream go on, or ends it.
 func (c *primaryConn) Notify() {
 	if c.client.CloseASAP {
 		_ = c.conn.Close() // which ends the link
+		c.killed()
 	}
 	wake.Up(c.wake)
 }

@@ -38,6 +38,7 @@ type primaryLink struct {
 	discards  int64        // bytes of the history that it lacks
 
 	client     *session.Client // executes the stream; nil unless that is followed
+	down       bool            // the latest stream has ended, at Replica.downMs
 	ahead      int64           // bytes received and not yet part of the history
 	held       []byte          // of them, those of a transaction whose EXEC is to come
 	waited     bool            // the next command waited for a pause or a task: it has run, or is about to
@@ -261,6 +262,13 @@ func (f *primaryLink) leave() {
 	_ = f.disconnect(nil) // which can tell nothing
 }
 
+// noteDown records when the stream has ended, the first time that it is told.
+func (f *primaryLink) noteDown() {
+	if !f.down {
+		f.down, f.r.downMs = true, f.r.Engine.NowMs()
+	}
+}
+
 // disconnect puts down what belongs to a connection: what has been executed stays, what has not is forgotten.
 func (f *primaryLink) disconnect(err error) error {
 	r := f.r
@@ -274,7 +282,7 @@ func (f *primaryLink) disconnect(err error) error {
 			r.history.Renew()
 		}
 		r.Engine.Disconnect(cl)
-		r.downMs = r.Engine.NowMs()
+		f.noteDown()
 	}
 	if f.link != nil {
 		var held int64

@@ -174,7 +174,9 @@ func (r *Replica) Link() *engine.PrimaryLink {
 		return nil
 	}
 	state, downMs := f.core.State(), r.downMs
-	if state == core.Connected && f.link.HungUp() { // its goroutine is about to say so
+	if state == core.Connected && f.client != nil && f.down { // its goroutine is about to say so
+		state = core.Connect
+	} else if state == core.Connected && f.link.HungUp() { // likewise
 		state, downMs = core.Connect, r.Engine.NowMs()
 	}
 	p := &engine.PrimaryLink{

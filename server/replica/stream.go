@@ -18,7 +18,8 @@ func (f *primaryLink) begin(l *link.Link) error {
 	return f.locked(func() error {
 		r, e := f.r, f.r.Engine
 		cl := &session.Client{Obeyed: true}
-		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead}
+		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead, killed: f.noteDown}
+		f.down = false
 		e.Connect(cl)
 		e.Stats.Connections--                 // nobody connected to this server
 		cl.User, cl.Authenticated = nil, true // it may do everything
