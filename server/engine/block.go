@@ -149,7 +149,7 @@ func (e *Engine) endWait(cl *session.Client, with error, reply func(w *resp.Writ
 	s.Calls++
 	ns := e.Monotonic() - b.StartedNs
 	s.Ns += ns
-	e.endRoute(cl, ns, mark)
+	e.endRoute(cl, s, ns, mark)
 	session.Suppress(cl, mark, false)
 	cl.FlushPushes()
 	e.wake(cl)

@@ -30,6 +30,9 @@ func (e *Engine) admitObeyed(c *Call, known bool) bool {
 	if err := e.refuseControl(c); err != nil {
 		return e.reject(c, err)
 	}
+	if e.Config.ClusterSlotStatsEnabled && e.Clustered() && c.Client.Link != nil {
+		_, _ = e.router.locate(c) // a command in several slots counts for none
+	}
 	c.readScript()
 	flags := uint64(c.flags)
 	if c.Client.Multi != nil && isTop(c.Cmd, "exec") {

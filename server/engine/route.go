@@ -25,12 +25,18 @@ const noSlot = -1
 // route is the redirection or refusal of a client's command; nil if it runs here. The flags of EXEC include those of
 // its queue.
 func (r *router) route(c *Call, flags command.Flag) error {
-	n, err := r.slotOf(c)
-	c.Client.Route.Slot, c.Client.Route.Keyed = n, n != noSlot
+	n, err := r.locate(c)
 	if n == noSlot {
 		return err
 	}
 	return r.routeTo(n, c, flags)
+}
+
+// locate is slotOf that also books the command's cost to the slot.
+func (r *router) locate(c *Call) (n int, err error) {
+	n, err = r.slotOf(c)
+	c.Client.Route.Slot, c.Client.Route.Keyed = n, n != noSlot
+	return n, err
 }
 
 // routeInScript refuses a command of a script whose keys are not served here, or lie in a second slot. A script cannot

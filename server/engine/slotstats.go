@@ -8,7 +8,7 @@ import (
 )
 
 // SlotUsage is what the commands for a slot have cost since it came to this shard.
-type SlotUsage struct{ Ns, BytesIn, BytesOut int64 }
+type SlotUsage struct{ Us, BytesIn, BytesOut int64 }
 
 // slotStats has the usage of each slot; nil until cluster-slot-stats-enabled has counted something.
 type slotStats []SlotUsage
@@ -48,25 +48,29 @@ func (e *Engine) finishRoute(c *Call, mark int) {
 		if isTop(c.Cmd, "exec") {
 			cl.Route.BytesIn += len(wireMulti) // whose slot was not known when it came
 		}
-		e.countUsage(cl, e.LastNs-c.StartNs, bytesSince(c.Reply, mark)+e.replicatedBytes(c))
+		e.countUsage(cl, &e.PerCommand[c.Cmd.ID], e.LastNs-c.StartNs, bytesSince(c.Reply, mark)+e.replicatedBytes(c))
 	}
 	asks := cl.Route.Asking && (cl.Multi != nil || c.Cmd != nil && isTop(c.Cmd, "asking"))
 	cl.Route = session.Route{Asking: asks}
 }
 
 // endRoute is finishRoute for a wait that has ended without its command running again.
-func (e *Engine) endRoute(cl *session.Client, ns int64, mark int) {
+func (e *Engine) endRoute(cl *session.Client, of *CommandStats, ns int64, mark int) {
 	if cl.Route.Keyed && e.Config.ClusterSlotStatsEnabled {
-		e.countUsage(cl, ns, bytesSince(&cl.W, mark))
+		e.countUsage(cl, of, ns, bytesSince(&cl.W, mark))
 	}
 	cl.Route = session.Route{}
 }
 
-func (e *Engine) countUsage(cl *session.Client, ns int64, bytesOut int) {
+// countUsage adds a command whose time is in its statistics already. The slot gets the microseconds by which those have
+// grown, so that both add up to the same.
+func (e *Engine) countUsage(cl *session.Client, of *CommandStats, ns int64, bytesOut int) {
 	u := e.slotStats.of(cl.Route.Slot)
-	u.Ns += ns
+	u.Us += of.Ns/1000 - (of.Ns-ns)/1000
 	u.BytesIn += int64(cl.Route.BytesIn)
-	u.BytesOut += int64(bytesOut)
+	if !cl.Obeyed {
+		u.BytesOut += int64(bytesOut)
+	}
 }
 
 // replicatedBytes is what the pending effects of a command add to the links of all replicas.

@@ -19,7 +19,7 @@ type metric struct {
 // metrics are in the order of the reply. All but the first need cluster-slot-stats-enabled.
 var metrics = []metric{
 	{"key-count", func(c *engine.Call, n int) int64 { return int64(c.SlotKeys(n)) }},
-	{"cpu-usec", func(c *engine.Call, n int) int64 { return c.SlotUsage(n).Ns / 1000 }},
+	{"cpu-usec", func(c *engine.Call, n int) int64 { return c.SlotUsage(n).Us }},
 	{"network-bytes-in", func(c *engine.Call, n int) int64 { return c.SlotUsage(n).BytesIn }},
 	{"network-bytes-out", func(c *engine.Call, n int) int64 { return c.SlotUsage(n).BytesOut }},
 }
