@@ -268,6 +268,21 @@ func (v ClusterConfigSaveBehavior) String() string {
 	return enumName(clusterConfigSaveBehaviorNames, v)
 }
 
+// ClusterReplicaNoFailover is when a replica must not replace its primary by itself.
+type ClusterReplicaNoFailover int
+
+// The values of ClusterReplicaNoFailover.
+const (
+	NoFailoverNo ClusterReplicaNoFailover = iota
+	NoFailoverYes
+	NoFailoverIfEmpty
+)
+
+var clusterReplicaNoFailoverNames = []string{"no", "yes", "if-empty"}
+
+// String is the word that the configuration uses.
+func (v ClusterReplicaNoFailover) String() string { return enumName(clusterReplicaNoFailoverNames, v) }
+
 // ClusterPreferredEndpointType is what CLUSTER SLOTS and redirections call a node.
 type ClusterPreferredEndpointType int
 

@@ -224,7 +224,8 @@ type Server struct {
 	ClusterMigrationBarrier           int64
 	ClusterAllowReplicaMigration      bool
 	ClusterRequireFullCoverage        bool
-	ClusterReplicaNoFailover          bool
+	ClusterReplicaNoFailover          ClusterReplicaNoFailover
+	ClusterReplicaPriority            int64
 	ClusterAllowReadsWhenDown         bool
 	ClusterAllowPubsubshardWhenDown   bool
 	ClusterLinkSendbufLimit           uint64

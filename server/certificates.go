@@ -2,7 +2,6 @@ package server
 
 import (
 	"valkey/frontend/certs"
-	"valkey/server/cluster"
 	"valkey/server/engine"
 )
 
@@ -16,12 +15,7 @@ var tlsDirectives = []string{
 // watchTLS registers what changes of the configuration do.
 func (s *Server) watchTLS() {
 	c := s.config
-	c.OnChange(func() error {
-		if c.ClusterEnabled && c.TlsCluster {
-			return cluster.ErrBusTLS
-		}
-		return s.certificates.Update()
-	}, tlsDirectives...)
+	c.OnChange(s.certificates.Update, tlsDirectives...)
 	c.OnChange(s.rebindTLS, "tls-port")
 	c.OnChange(func() error { s.loops.SetAcceptTLSMax(int(c.MaxNewTlsConnectionsPerCycle)); return nil },
 		"max-new-tls-connections-per-cycle")

@@ -30,7 +30,7 @@ func (s *Server) openCluster() error {
 	s.engine.Hosts.Cluster = s.cluster
 	return s.cluster.Open(cluster.Options{
 		Context: s.ctx, Config: s.config, Engine: s.engine, Server: clusterMember{s}, FS: s.fs, Log: s.log,
-		Locked: s.storage.Locked, Seed: randomSeed(),
+		TLS: &s.certificates, Locked: s.storage.Locked, Seed: randomSeed(),
 	})
 }
 

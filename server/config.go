@@ -62,6 +62,9 @@ func (s *Server) rebind(listen func([]string, int) error, port int64, refusal st
 		s.log.Warn().Err(err).Msg("Failed listening on new addresses")
 		return errors.New(refusal)
 	}
+	if s.cluster != nil {
+		s.cluster.Configure()
+	}
 	return nil
 }
 

@@ -189,7 +189,7 @@ func (s *Server) run(ctx context.Context) error {
 		return err
 	}
 	if s.cluster != nil {
-		defer s.cluster.Close()
+		defer func() { s.cluster.Close(s.fatal == nil) }()
 		if err := s.cluster.Listen(); err != nil {
 			return err
 		}

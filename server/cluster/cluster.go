@@ -8,7 +8,9 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"valkey/configs"
@@ -39,6 +41,7 @@ type Options struct {
 	Server  Server
 	FS      vfs.FS
 	Log     *shell.Log
+	TLS     *shell.Certificates
 	Locked  func(func()) // runs a function under the engine lock, between batches
 	Seed    uint64       // unpredictable: the node's ID is drawn from it
 }
@@ -53,16 +56,24 @@ type Node struct {
 	file      nodesFile
 	listeners []net.Listener
 	links     map[core.LinkID]*link
+	unsent    []*link // that have packets which their writers have not been given
 	lastIn    core.LinkID
 	overflows int64 // links that were closed for their send buffer
 
-	hurry   chan struct{} // wakes the clock when the rules begin to wait for replication
-	running sync.WaitGroup
+	linked   context.Context // outlasts Context by the farewell
+	unlink   context.CancelFunc
+	warnedMs atomic.Int64 // when a link's fault was last logged as a warning
+
+	hurry     chan struct{} // wakes the clock when the rules begin to wait for replication
+	published chan struct{} // wakes it to send what clients have published, together, once their batch has ended
+	running   sync.WaitGroup
 }
 
 // Open reads the nodes file or makes one, and gives the server its role and the engine its topology.
 func (n *Node) Open(o Options) error {
-	n.Options, n.links, n.hurry = o, map[core.LinkID]*link{}, make(chan struct{}, 1)
+	n.Options, n.links = o, map[core.LinkID]*link{}
+	n.hurry, n.published = make(chan struct{}, 1), make(chan struct{}, 1)
+	n.linked, n.unlink = context.WithCancel(context.WithoutCancel(o.Context))
 	n.faults.DropType = dropNone
 	if err := n.checkConfig(); err != nil {
 		return err
@@ -70,6 +81,10 @@ func (n *Node) Open(o Options) error {
 	stored, err := n.file.open(o.FS, o.Config)
 	if err != nil {
 		return err
+	}
+	if stored != nil && len(stored.Readdressed) > 0 {
+		n.Log.Notef("The cluster config file was edited, and is accepted: only addresses have changed, in lines %v",
+			stored.Readdressed)
 	}
 	n.settings = n.readSettings()
 	n.rules = core.New(o.Engine.NowMs(), n.settings, stored, o.Seed)
@@ -91,6 +106,9 @@ func (n *Node) Begin() {
 		}
 	}
 	n.step(core.Loaded{WithKeys: &withKeys})
+	if ip := net.ParseIP(n.Report().View().Myself.IP); ip != nil && !n.listensOn(ip) {
+		n.step(core.Moved{})
+	}
 	n.running.Go(n.keepTime) // the Node's, see Close; ends with the context
 	n.running.Go(n.keepFile) // likewise
 	for _, ln := range n.listeners {
@@ -99,18 +117,37 @@ func (n *Node) Begin() {
 }
 
 // Close saves the node's state and waits for its goroutines, once the context has ended. It takes the engine lock.
-func (n *Node) Close() {
-	for _, ln := range n.listeners {
-		ln.Close()
-	}
-	n.running.Wait()
+// After an exit that is not orderly, the other nodes take this one to have crashed.
+func (n *Node) Close(orderly bool) {
 	n.Engine.Lock()
 	last := n.rules.Snapshot()
 	n.Engine.Unlock()
 	if err := n.file.write(last); err != nil {
 		n.Log.Warnf("Error saving the cluster config file at shutdown: %v", err)
+	} else if orderly {
+		n.sayFarewell()
 	}
+	for _, ln := range n.listeners {
+		ln.Close()
+	}
+	n.unlink()
+	n.running.Wait()
 	n.file.close()
+}
+
+// sayFarewell returns when the last packets are written, or after farewellMax.
+func (n *Node) sayFarewell() {
+	n.Engine.Lock()
+	for _, s := range n.rules.Farewell() {
+		n.send(s)
+	}
+	links := slices.Clone(n.unsent)
+	n.transmit()
+	n.Engine.Unlock()
+	writing := func(l *link) bool { return l.queuedBytes.Load() > 0 && l.ctx.Err() == nil }
+	for end := time.Now().Add(farewellMax); slices.ContainsFunc(links, writing) && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
 }
 
 // hurriedPoll is how often a replica looks at its offset while its primary holds writers back for it.
@@ -126,9 +163,14 @@ func (n *Node) keepTime() {
 			return
 		case <-ticker.C:
 			n.locked(func() {
-				n.configure()
+				n.Configure()
+				n.closeOverflowing()
 				n.step(core.Tick{})
 			})
+		case <-n.published:
+			n.Engine.Lock()
+			n.transmit()
+			n.Engine.Unlock()
 		case <-n.hurry:
 			poll = time.After(hurriedPoll)
 		case <-poll:
@@ -171,6 +213,12 @@ var logLevels = [...]int{
 }
 
 func (n *Node) perform(actions []core.Action) {
+	n.enact(actions)
+	n.transmit()
+}
+
+// enact is perform that leaves packets with their links, unsent.
+func (n *Node) enact(actions []core.Action) {
 	for _, action := range actions {
 		switch a := action.(type) {
 		case core.Dial:
@@ -205,10 +253,14 @@ func (n *Node) perform(actions []core.Action) {
 		}
 	}
 	if n.rules.Hurried() {
-		select {
-		case n.hurry <- struct{}{}:
-		default:
-		}
+		signal(n.hurry)
+	}
+}
+
+func signal(wake chan<- struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
 	}
 }
 

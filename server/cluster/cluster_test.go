@@ -51,7 +51,7 @@ func TestTheNodesFileHasOneOwnerAndNeverGoesBack(t *testing.T) {
 	if _, err := second.open(vfs.OS{}, &c); err == nil || !strings.Contains(err.Error(), "nodes.conf: line 1: ") {
 		t.Errorf("a damaged file: %v", err)
 	}
-	if text, err := os.ReadFile(first.name); string(text) != "later" {
+	if text, err := os.ReadFile(first.path()); string(text) != "later" {
 		t.Errorf("the file holds %q, %v", text, err)
 	}
 }

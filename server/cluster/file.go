@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"valkey/configs"
+	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/nodesfile"
@@ -15,14 +16,15 @@ import (
 
 const (
 	nodesFileMode = 0o644
-	complaintMs   = 30_000 // between warnings about a file that cannot be written
+	complaintMs   = 30_000 // between warnings about the same trouble
 )
 
 // nodesFile is nodes.conf on the disk.
 type nodesFile struct {
 	fs   vfs.FS
 	name string
-	lock vfs.File // beside the file, which every save replaces
+	home *configs.Config // has only the folder that the server was started in
+	lock vfs.File        // beside the file, which every save replaces
 
 	next    chan core.Save // the latest that waits
 	written chan uint64    // holds the serial on the disk; whoever has taken it may write
@@ -30,13 +32,11 @@ type nodesFile struct {
 
 // open takes the file for this process and reads it. It returns nil if there is none, or an empty one.
 func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File, err error) {
-	f.fs, f.name = fsys, c.ClusterConfigFile
-	if !filepath.IsAbs(f.name) {
-		f.name = filepath.Join(c.Dir, f.name)
-	}
+	f.fs, f.name, f.home = fsys, c.ClusterConfigFile, new(configs.Config)
+	f.home.Dir, f.home.InDir = c.Dir, c.InDir
 	f.next, f.written = make(chan core.Save, 1), make(chan uint64, 1)
 	f.written <- 0
-	if f.lock, err = fsys.OpenAppend(f.name+".lock", nodesFileMode); err != nil {
+	if f.lock, err = fsys.OpenAppend(f.path()+".lock", nodesFileMode); err != nil {
 		return nil, fmt.Errorf("cannot lock the cluster config file: %w", err)
 	}
 	defer func() {
@@ -48,17 +48,29 @@ func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File
 		return nil, fmt.Errorf("the cluster config file is already used by a different Cluster node; give each node its "+
 			"own cluster-config-file: %w", err)
 	}
-	text, err := vfs.ReadFile(fsys, f.name, nodesFileBytesMax)
+	text, err := vfs.ReadFile(fsys, f.path(), nodesFileBytesMax)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), err == nil && len(text) == 0:
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("cannot read the cluster config file: %w", err)
 	}
-	if stored, err = nodesfile.Parse(text); err != nil {
-		return nil, fmt.Errorf("corrupted cluster config file %s: %w", f.name, err)
+	stored, err = nodesfile.Parse(text, c.TlsCluster)
+	switch fault, ok := errors.AsType[*nodesfile.Error](err); {
+	case !ok:
+		return stored, nil
+	case fault.OnlySums:
+		return nil, fmt.Errorf("corrupted cluster config file %s: %w. If the file was edited on purpose, confirm that by "+
+			"deleting the line that begins with \"vars %s\"", f.path(), err, nodesfile.SumsVariable)
 	}
-	return stored, nil
+	return nil, fmt.Errorf("corrupted cluster config file %s: %w", f.path(), err)
+}
+
+func (f *nodesFile) path() string {
+	if filepath.IsAbs(f.name) {
+		return f.name
+	}
+	return shell.PathInDir(f.home, f.name)
 }
 
 func (f *nodesFile) close() { _ = f.lock.Close() } // nothing was written
@@ -76,7 +88,7 @@ func (f *nodesFile) schedule(save core.Save) {
 func (f *nodesFile) write(save core.Save) (err error) {
 	serial := <-f.written
 	if save.Serial > serial {
-		if err = vfs.Replace(f.fs, f.name, save.Text, nodesFileMode, false); err == nil {
+		if err = vfs.Replace(f.fs, f.path(), save.Text, nodesFileMode, false); err == nil {
 			serial = save.Serial
 		}
 	}

@@ -14,7 +14,8 @@ func (n *Node) Publish(channel, message []byte, shard bool) {
 		n.Log.Warnf("A published message of %d bytes is too large for the cluster bus and reaches only this node", size)
 		return
 	}
-	n.step(core.Published{Channel: channel, Payload: message, Shard: shard})
+	n.enact(n.rules.Step(n.now(), core.Published{Channel: channel, Payload: message, Shard: shard}))
+	signal(n.published)
 }
 
 // Order carries out a subcommand of CLUSTER.
@@ -48,6 +49,12 @@ func (r report) Info() string {
 // Report is how the node stands.
 func (n *Node) Report() engine.ClusterReport { return report{n.rules.Report(), n.overflows} }
 
+// ResetStats starts the counts of CLUSTER INFO again.
+func (n *Node) ResetStats() {
+	n.rules.ResetStats()
+	n.overflows = 0
+}
+
 // Links describes the connections with other nodes.
 func (n *Node) Links() (links []engine.ClusterLink) {
 	for _, l := range n.rules.Report().Links() {
@@ -69,7 +76,7 @@ const (
 // Impair changes DEBUG's switches.
 func (n *Node) Impair(change func(*engine.ClusterFaults)) {
 	change(&n.faults)
-	n.configure()
+	n.Configure()
 }
 
 // KillLinks is DEBUG CLUSTERLINK KILL.

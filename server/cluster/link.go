@@ -4,10 +4,12 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"syscall"
@@ -24,8 +26,12 @@ type link struct {
 	ctx    context.Context // until it is closed
 	cancel context.CancelFunc
 
-	queue       chan net.Buffers // all packets that wait, as one element; filled only under the engine lock
-	queuedBytes atomic.Int64     // also those being written
+	tls     *tls.Config   // nil for a plain one
+	timeout time.Duration // for connecting, and again for the handshake of TLS
+
+	unsent      net.Buffers      // guarded by the engine lock
+	queue       chan net.Buffers // all packets that wait for the writer, as one element; filled under the engine lock
+	queuedBytes atomic.Int64     // of both, and of those being written
 }
 
 // receivedBatchMax is how many messages that have come together take the engine lock together.
@@ -33,7 +39,15 @@ const receivedBatchMax = 64
 
 func (n *Node) newLink(id core.LinkID) *link {
 	l := &link{id: id, queue: make(chan net.Buffers, 1)}
-	l.ctx, l.cancel = context.WithCancel(n.Context)
+	l.ctx, l.cancel = context.WithCancel(n.linked)
+	l.timeout = max(time.Duration(n.settings.NodeTimeoutMs)*time.Millisecond, time.Second)
+	if n.Config.TlsCluster {
+		l.tls = n.TLS.Loaded().Client
+		if id < 0 { // a certificate is the bus's only password, whatever tls-auth-clients says
+			l.tls = n.TLS.Loaded().Server.Clone()
+			l.tls.ClientAuth, l.tls.SessionTicketsDisabled = tls.RequireAndVerifyClientCert, true
+		}
+	}
 	n.links[id] = l
 	return l
 }
@@ -47,7 +61,7 @@ func (n *Node) hangUp(id core.LinkID) {
 
 func (n *Node) dial(d core.Dial) {
 	l := n.newLink(d.Link)
-	dialer := net.Dialer{Timeout: max(time.Duration(n.settings.NodeTimeoutMs)*time.Millisecond, time.Second)}
+	dialer := net.Dialer{Timeout: l.timeout}
 	if source := net.ParseIP(n.Config.BindSourceAddr); source != nil {
 		dialer.LocalAddr = &net.TCPAddr{IP: source}
 	}
@@ -57,7 +71,6 @@ func (n *Node) dial(d core.Dial) {
 			n.post(core.Closed{Link: l.id, Refused: errors.Is(err, syscall.ECONNREFUSED)})
 			return
 		}
-		n.post(core.Connected{Link: l.id, RemoteIP: ipOf(conn.RemoteAddr())})
 		n.serve(l, conn)
 	})
 }
@@ -67,39 +80,99 @@ func (n *Node) send(s core.Send) {
 	if l == nil {
 		return
 	}
-	if limit, queued := n.Config.ClusterLinkSendbufLimit, l.queuedBytes.Load(); limit > 0 && uint64(queued) > limit {
-		n.Log.Warnf("Freeing cluster link(used memory: %d) due to exceeding send buffer memory limit.", queued)
-		n.overflows++
-		n.hangUp(l.id) // its reader tells the rules
+	if len(l.unsent) == 0 {
+		n.unsent = append(n.unsent, l)
+	}
+	l.unsent = append(l.unsent, s.Packet)
+	l.queuedBytes.Add(int64(len(s.Packet)))
+}
+
+// transmit hands the unsent packets to their writers.
+func (n *Node) transmit() {
+	for _, l := range n.unsent {
+		select {
+		case waiting := <-l.queue:
+			l.unsent = append(waiting, l.unsent...)
+		default:
+		}
+		l.queue <- l.unsent
+		l.unsent = nil
+	}
+	n.unsent = slices.Delete(n.unsent, 0, len(n.unsent))
+}
+
+// emptyQueueBytes is what Valkey counts for a send buffer that holds nothing.
+const emptyQueueBytes = 48
+
+// closeOverflowing enforces cluster-link-sendbuf-limit. It runs at ticks, so that a burst which the socket takes at
+// once does not count.
+func (n *Node) closeOverflowing() {
+	limit := n.Config.ClusterLinkSendbufLimit
+	if limit == 0 {
 		return
 	}
-	l.queuedBytes.Add(int64(len(s.Packet)))
-	var waiting net.Buffers
-	select {
-	case waiting = <-l.queue:
-	default:
+	for id, l := range n.links {
+		if used := l.queuedBytes.Load() + emptyQueueBytes; uint64(used) > limit {
+			n.Log.Warnf("Freeing cluster link(used memory: %d) due to exceeding send buffer memory limit.", used)
+			n.overflows++
+			n.step(core.Closed{Link: id})
+		}
 	}
-	l.queue <- append(waiting, s.Packet)
+}
+
+// complainOf logs what is wrong with a connection: as a warning now and then, since the other end will try again.
+func (n *Node) complainOf(conn net.Conn, what string, err error) {
+	level, now, last := session.LogVerbose, time.Now().UnixMilli(), n.warnedMs.Load()
+	if now-last > complaintMs && n.warnedMs.CompareAndSwap(last, now) {
+		level = session.LogWarning
+	}
+	n.Log.Line(level, fmt.Sprintf("%s on the cluster bus with %s: %v", what, conn.RemoteAddr(), err))
+}
+
+// secure makes the handshake of TLS, if the link has it.
+func (l *link) secure(conn net.Conn) (net.Conn, error) {
+	if l.tls == nil {
+		return conn, nil
+	}
+	wrap := tls.Client
+	if l.id < 0 {
+		wrap = tls.Server
+	}
+	ctx, cancel := context.WithTimeout(l.ctx, l.timeout)
+	defer cancel()
+	secured := wrap(conn, l.tls)
+	return secured, secured.HandshakeContext(ctx)
 }
 
 // serve runs a connection until either side ends it.
-func (n *Node) serve(l *link, conn net.Conn) {
-	context.AfterFunc(l.ctx, func() { conn.Close() })
+func (n *Node) serve(l *link, raw net.Conn) {
+	context.AfterFunc(l.ctx, func() { raw.Close() })
+	defer n.post(core.Closed{Link: l.id})
+	conn, err := l.secure(raw)
+	if err != nil {
+		if l.ctx.Err() == nil && !errors.Is(err, io.EOF) { // a probe of the port says nothing
+			n.complainOf(raw, "TLS has failed", err)
+		}
+		l.cancel()
+		return
+	}
+	if l.id > 0 {
+		n.post(core.Connected{Link: l.id, RemoteIP: ipOf(conn.RemoteAddr())})
+	}
 	n.running.Go(func() { l.write(conn) }) // the Node's, see Close; ends with the link
 	r := bufio.NewReader(conn)
 	for l.ctx.Err() == nil {
-		batch, err := n.readBatch(l, r)
+		batch, err := n.readBatch(l, conn, r)
 		if len(batch) > 0 {
 			n.locked(func() { n.receive(batch) })
 		}
 		if err != nil {
 			if errors.Is(err, errFraming) {
-				n.Log.Warnf("Closing the cluster bus connection with %s: %v", conn.RemoteAddr(), err)
+				n.complainOf(conn, "Closing the connection", err)
 			}
 			l.cancel()
 		}
 	}
-	n.post(core.Closed{Link: l.id})
 }
 
 func (l *link) write(conn net.Conn) {
@@ -118,17 +191,19 @@ func (l *link) write(conn net.Conn) {
 }
 
 // readBatch waits for a packet, and reads on while whole ones are buffered. A malformed one is dropped.
-func (n *Node) readBatch(l *link, r *bufio.Reader) (batch []core.Received, err error) {
+func (n *Node) readBatch(l *link, conn net.Conn, r *bufio.Reader) (batch []core.Received, err error) {
 	for range receivedBatchMax {
 		packet, err := readPacket(r)
 		if err != nil {
 			return batch, err
 		}
-		if m, err := wire.Decode(packet); err != nil {
-			n.Log.Line(session.LogVerbose, "Dropping an invalid cluster bus packet: "+err.Error())
-		} else {
-			batch = append(batch, core.Received{Link: l.id, Message: m, Bytes: len(packet)})
+		m, err := wire.Decode(packet)
+		if err != nil {
+			_, kind, _ := wire.Length([wire.PrefixLength]byte(packet)) // as readPacket has
+			m = &wire.Message{Type: kind}
+			n.complainOf(conn, "Dropping an invalid "+kind.String()+" packet", err)
 		}
+		batch = append(batch, core.Received{Link: l.id, Message: m, Bytes: len(packet), Dropped: err != nil})
 		if r.Buffered() < wire.PrefixLength {
 			break
 		}
@@ -173,9 +248,10 @@ func readPacket(r *bufio.Reader) ([]byte, error) {
 
 func (n *Node) receive(batch []core.Received) {
 	for _, r := range batch {
-		r.Dropped = n.faults.DropType == dropAll || n.faults.DropType == int(r.Message.Type)
+		filtered := n.faults.DropType == dropAll || n.faults.DropType == int(r.Message.Type)
+		r.Dropped = r.Dropped || filtered
 		n.step(r)
-		if r.Dropped && n.faults.CloseOnDrop {
+		if filtered && n.faults.CloseOnDrop {
 			n.Log.Warnf("Closing link for matching packet type %s", r.Message.Type)
 			n.step(core.Closed{Link: r.Link})
 		}

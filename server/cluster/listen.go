@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -46,6 +47,19 @@ func (n *Node) listeningPort() int64 {
 		return n.busPort()
 	}
 	return int64(n.listeners[0].Addr().(*net.TCPAddr).Port)
+}
+
+// listensOn reports whether other nodes can reach the bus at an address, or whether that cannot be told.
+func (n *Node) listensOn(ip net.IP) bool {
+	own, err := net.InterfaceAddrs()
+	isOwn := err != nil || ip.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(ip)
+	})
+	return slices.ContainsFunc(n.listeners, func(ln net.Listener) bool {
+		bound := ln.Addr().(*net.TCPAddr).IP
+		return bound.Equal(ip) || bound.IsUnspecified() && isOwn
+	})
 }
 
 func (n *Node) accept(ln net.Listener) {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 
@@ -13,34 +12,39 @@ import (
 
 const busPortOffset = 10000
 
-// ErrBusTLS refuses tls-cluster.
-var ErrBusTLS = errors.New("tls-cluster yes is not supported in cluster mode: the cluster bus has no TLS")
+// basePort is the port for clients that the bus lies above.
+func (n *Node) basePort() int64 {
+	if n.Config.TlsCluster {
+		return n.Config.TlsPort
+	}
+	return n.Config.Port
+}
 
-func (n *Node) busPort() int64 { return cmp.Or(n.Config.ClusterPort, n.Config.Port+busPortOffset) }
+func (n *Node) busPort() int64 { return cmp.Or(n.Config.ClusterPort, n.basePort()+busPortOffset) }
 
 func (n *Node) checkConfig() error {
-	switch c := n.Config; {
-	case c.TlsCluster:
-		return ErrBusTLS
-	case n.busPort() > math.MaxUint16:
+	if n.busPort() > math.MaxUint16 {
 		return fmt.Errorf("port %d is too high for a cluster bus 10000 above it: use 55535 or less, or set cluster-port",
-			c.Port)
+			n.basePort())
 	}
 	return nil
 }
 
-// watchConfig has what a node announces take effect at once. Every tick finds the other changes.
+// watchConfig has the directives of the rules take effect at once. Every tick finds changes of those that are not the
+// cluster's own.
 func (n *Node) watchConfig() {
-	n.Config.OnChange(func() error { n.configure(); return nil },
+	n.Config.OnChange(func() error { n.Configure(); return nil },
 		"cluster-announce-ip", "cluster-announce-port", "cluster-announce-tls-port", "cluster-announce-bus-port",
 		"cluster-announce-hostname", "cluster-announce-human-nodename", "cluster-announce-client-ipv4",
 		"cluster-announce-client-ipv6", "cluster-announce-client-port", "cluster-announce-client-tls-port",
 		"availability-zone", "cluster-replica-no-failover", "cluster-require-full-coverage", "cluster-node-timeout",
 		"cluster-allow-replica-migration", "cluster-manual-failover-timeout", "cluster-blacklist-ttl",
-		"cluster-replica-validity-factor")
+		"cluster-replica-validity-factor", "cluster-replica-priority", "cluster-message-gossip-perc",
+		"cluster-ping-interval", "cluster-migration-barrier", "cluster-detect-crashes")
 }
 
-func (n *Node) configure() {
+// Configure hands changed directives to the rules. It runs under the engine lock.
+func (n *Node) Configure() {
 	if s := n.readSettings(); s != n.settings {
 		n.settings = s
 		n.step(core.Configured{Settings: s})
@@ -67,7 +71,11 @@ func (n *Node) readSettings() core.Settings {
 		GossipPercent: int(c.ClusterMessageGossipPerc), MigrationBarrier: int(c.ClusterMigrationBarrier),
 
 		AllowMigration: c.ClusterAllowReplicaMigration, RequireCoverage: c.ClusterRequireFullCoverage,
-		NoFailover: c.ClusterReplicaNoFailover, ReplicateByTLS: c.TlsReplication, TrustRefusals: c.ClusterDetectCrashes,
+		NoFailover:      c.ClusterReplicaNoFailover == configs.NoFailoverYes,
+		NoEmptyFailover: c.ClusterReplicaNoFailover == configs.NoFailoverIfEmpty,
+		Priority:        uint32(c.ClusterReplicaPriority), DetectCrashes: c.ClusterDetectCrashes,
+
+		BusTLS: c.TlsCluster, ReplicateByTLS: c.TlsReplication,
 		LogPings:     c.Loglevel == configs.LogDebug,
 		NoRandomPing: n.faults.NoRandomPing, NoReconnection: n.faults.NoReconnection,
 	}

@@ -14,6 +14,8 @@ type Cluster interface {
 	Report() ClusterReport
 	// Links describes the connections of the bus.
 	Links() []ClusterLink
+	// ResetStats starts the counts of CLUSTER INFO again.
+	ResetStats()
 	// Impair makes the bus misbehave, for tests.
 	Impair(change func(*ClusterFaults))
 	// KillLinks closes the connections to a node, from it, or both. An empty id means all nodes.
@@ -24,8 +26,8 @@ type Cluster interface {
 type ClusterReport interface {
 	// Info is the text of CLUSTER INFO.
 	Info() string
-	// Describe is a node's line of CLUSTER NODES, with its TLS port or its plain one.
-	Describe(id string, tls bool) string
+	// Describe is a node's line of CLUSTER NODES, as a kind of client is to see it. An empty id means all nodes.
+	Describe(id string, client topology.Client) string
 	// View is the present topology.
 	View() *topology.View
 	// FailureReports is how many primaries report that a node is down.

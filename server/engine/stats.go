@@ -8,6 +8,9 @@ func (e *Engine) ResetStats() {
 	e.Storage.ResetStats()
 	clear(e.PerCommand)
 	clear(e.slotStats)
+	if e.Cluster != nil {
+		e.Cluster.ResetStats()
+	}
 	e.Store.ResetReclaimed()
 	r := e.Topology.Replication()
 	e.replicated = [2]uint64{r.ReadBytes, r.SentBytes}

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"cmp"
+	"net/netip"
 	"slices"
 
 	"valkey/server/cluster/wire"
@@ -10,11 +12,13 @@ import (
 type link struct {
 	id                LinkID
 	member            *member // nil while an inbound link's sender is unknown
+	stranger          string  // the ID that such a sender has given
 	localIP, remoteIP string
 	createdMs         int64
 	up                bool
 	answered          bool // a pong has come, so the other end knows who sends light messages here
 	extensible        bool
+	byName            bool // it was dialed by hostname
 }
 
 func (l *link) inbound() bool { return l.id < 0 }
@@ -60,9 +64,11 @@ func (b *bus) tick() {
 	}
 	for _, m := range n.members {
 		switch {
-		case m.is(wire.Myself | wire.NoAddress):
+		case m.is(wire.Myself):
 		case m.out == nil:
 			b.redial(m)
+		case m.out.byName && m.in != nil:
+			b.close(m.out) // the member has told its address meanwhile
 		case now-m.out.createdMs > timeout && m.pingSentMs != 0 && now-max(m.pingSentMs, m.heardMs) > timeout/2:
 			b.close(m.out) // the fault may be the connection's alone
 		case m.out.up && m.pingSentMs == 0 && now-m.pongMs > interval:
@@ -100,16 +106,34 @@ func (b *bus) redial(m *member) {
 // dial counts as a ping, so that a member that cannot be reached is timed from the first attempt.
 func (b *bus) dial(m *member) {
 	n := b.n
-	if n.settings.NoReconnection {
+	host := m.IP
+	addressTried := m.dialedMs != 0 && !m.byName || m.is(wire.NoAddress)
+	if m.byName = addressTried && b.mayHaveMoved(m); m.byName {
+		host = m.Hostname
+	}
+	if n.settings.NoReconnection || m.is(wire.NoAddress) && !m.byName {
 		return
 	}
 	b.lastID++
-	m.out = &link{id: b.lastID, member: m, createdMs: n.now.Ms}
+	m.out = &link{id: b.lastID, member: m, createdMs: n.now.Ms, byName: m.byName}
 	b.links[b.lastID], m.dialedMs = m.out, n.now.Ms
 	if m.pingSentMs == 0 {
 		m.pingSentMs = n.now.Ms
 	}
-	n.act(Dial{b.lastID, m.IP, m.BusPort})
+	n.act(Dial{b.lastID, host, m.BusPort})
+}
+
+// mayHaveMoved reports whether every other dial of a member should go to its hostname. A link by name changes no
+// address: it tells the member where this node is, and the member's own ping then tells its address.
+func (b *bus) mayHaveMoved(m *member) bool {
+	lost := m.in == nil && (m.failing() || m.heardMs == 0)
+	return lost && m.Hostname != "" && m.BusPort != 0 && !isLoopback(cmp.Or(m.IP, b.n.myself.IP))
+}
+
+// isLoopback reports whether an address is one that never moves. Clusters on it often announce names that do not exist.
+func isLoopback(ip string) bool {
+	parsed, err := netip.ParseAddr(ip)
+	return err == nil && parsed.IsLoopback()
 }
 
 func (b *bus) connected(e Connected) {
@@ -165,6 +189,19 @@ func (b *bus) bind(l *link, m *member) {
 	l.member, m.in = m, l
 }
 
+// adopt binds the link on which a member has spoken while it was a stranger. It pings there again only once answered.
+func (b *bus) adopt(m *member) {
+	var latest *link
+	for _, l := range b.links {
+		if l.member == nil && l.stranger == m.id && (latest == nil || l.id < latest.id) {
+			latest = l
+		}
+	}
+	if latest != nil {
+		b.bind(latest, m)
+	}
+}
+
 func (b *bus) sever(e Severed) {
 	for _, m := range b.n.members {
 		if e.ID != "" && e.ID != m.id {
@@ -184,8 +221,8 @@ func (b *bus) message(kind wire.Type) *wire.Message {
 	n := b.n
 	me, head := n.myself, n.myself.head()
 	m := &wire.Message{Type: kind, Header: wire.Header{
-		Sender: me.id, Address: me.wireAddress(), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
-		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok,
+		Sender: me.id, Address: n.addressOf(me), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
+		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok, Staying: n.settings.DetectCrashes,
 	}}
 	m.IP = n.settings.Endpoint.IP
 	m.Flags.Set(wire.PrimaryFailed, me.primary != nil && me.primary.is(wire.Failed))
@@ -198,16 +235,23 @@ func (b *bus) message(kind wire.Type) *wire.Message {
 	return m
 }
 
-func (m *member) wireAddress() wire.Address {
-	return wire.Address{IP: m.IP, Port: m.TCPPort, TLSPort: m.TLSPort, BusPort: m.BusPort}
-}
-
 // greet sends a ping, pong or meet, with gossip.
 func (b *bus) greet(l *link, kind wire.Type) {
-	n, m := b.n, b.message(kind)
+	n := b.n
 	if n.settings.LogPings && l.member != nil {
 		n.note(Debug, "Sending %s packet to node %s on link %d", kind, l.member, l.id)
 	}
+	if !l.inbound() && kind == wire.Ping && l.member.pingSentMs == 0 {
+		l.member.pingSentMs = n.now.Ms
+	}
+	if kind == wire.Meet {
+		l.member.metMs = n.now.Ms
+	}
+	b.send(l, b.greeting(l, kind))
+}
+
+func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
+	n, m := b.n, b.message(kind)
 	m.Hints |= wire.Extensible
 	m.Gossip = b.gossipFor(l.member)
 	if l.extensible || l.member != nil && l.member.is(wire.ReadsExtensions) {
@@ -216,14 +260,25 @@ func (b *bus) greet(l *link, kind wire.Type) {
 			Hostname: me.Hostname, Name: me.name, ClientIPv4: me.ClientIPv4, ClientIPv6: me.ClientIPv6, Zone: me.Zone,
 			ClientPort: me.ClientTCPPort, ClientTLSPort: me.ClientTLSPort, ShardID: me.shard, Bans: n.membership.listBans(),
 		}
+		if l.member != nil && l.member.is(wire.ReadsNack) { // Valkey 9.1 would log a warning for every ping
+			m.Extensions.Priority = me.priority
+		}
 	}
-	if !l.inbound() && kind == wire.Ping && l.member.pingSentMs == 0 {
-		l.member.pingSentMs = n.now.Ms
+	return m
+}
+
+// farewell is a pong on both links of every member, so that it is the last word whichever is read last.
+func (b *bus) farewell() (last []Send) {
+	for _, member := range b.n.members {
+		for _, l := range []*link{member.out, member.in} {
+			if l != nil && l.up && member.staying && b.n.settings.DetectCrashes {
+				m := b.greeting(l, wire.Pong)
+				m.Staying = false
+				last = append(last, Send{l.id, wire.Encode(m)})
+			}
+		}
 	}
-	if kind == wire.Meet {
-		l.member.metMs = n.now.Ms
-	}
-	b.send(l, m)
+	return last
 }
 
 // gossipFor describes a random share of the members, and all suspected ones so that reports reach a quorum soon.
@@ -248,7 +303,7 @@ func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	gossip := make([]wire.Gossip, len(chosen))
 	for i, m := range chosen {
 		gossip[i] = wire.Gossip{
-			ID: m.id, Address: m.wireAddress(), Flags: m.flags,
+			ID: m.id, Address: n.addressOf(m), Flags: m.flags,
 			PingSentSec: uint32(m.pingSentMs / 1000), PongReceivedSec: uint32(m.pongMs / 1000),
 		}
 	}

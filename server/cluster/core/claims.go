@@ -27,7 +27,6 @@ func (c *claims) fromPrimary(sender *member, m *wire.Message) {
 	if promoted || sender.slots != m.Slots {
 		c.apply(sender, m.ConfigEpoch, &m.Slots)
 		if owner := n.newerOwner(sender, &m.Slots, m.ConfigEpoch); owner != nil {
-			n.note(Verbose, "Node %s has old slots configuration, sending an UPDATE message about %s", sender, owner)
 			c.correct(sender, owner)
 		}
 	} else {
@@ -84,6 +83,7 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 
 // correct tells a member about the owner of slots that it claims.
 func (c *claims) correct(to, owner *member) {
+	c.n.note(Verbose, "Node %s has old slots configuration, sending an UPDATE message about %s", to, owner)
 	m := c.n.bus.message(wire.Update)
 	m.About, m.Claim = owner.id, &wire.Claim{Epoch: owner.epoch, Slots: owner.slots}
 	c.n.bus.send(to.out, m)

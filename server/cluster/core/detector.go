@@ -12,6 +12,7 @@ import (
 type detector struct {
 	n          *Node
 	ok         bool
+	trouble    string // why it is not, as last logged
 	startedMs  int64
 	minorityMs int64 // when this node last reached no majority
 	tickedMs   int64
@@ -58,10 +59,10 @@ func (d *detector) examine(m *member) {
 	d.tally(m)
 }
 
-// crashed reports whether a primary that was alive refuses connections, and a replica could take over. Without one the
-// verdict would gain nothing, and keep a primary that restarts out for longer than its restart takes.
+// crashed reports whether a primary refuses connections without having said farewell, and a replica could take over.
+// Without one the verdict would gain nothing, and keep a primary that restarts out for longer than its restart takes.
 func (d *detector) crashed(m *member) bool {
-	refuses := d.n.settings.TrustRefusals && m.refusals >= refusalsEnough && m.heardMs != 0 && m.in == nil
+	refuses := d.n.settings.DetectCrashes && m.staying && m.refusals >= refusalsEnough && m.in == nil
 	return refuses && m.votes() && slices.ContainsFunc(m.replicas, (*member).couldTakeOver)
 }
 
@@ -161,28 +162,29 @@ func (d *detector) judge() {
 			reachable++
 		}
 	}
-	uncovered, minority := n.settings.RequireCoverage && served < slot.Count, reachable < n.quorum()
-	if minority && n.voters() > 0 {
-		d.minorityMs = n.now.Ms
+	trouble := ""
+	switch {
+	case reachable < n.quorum():
+		if trouble = "I am part of a minority partition."; n.voters() > 0 {
+			d.minorityMs = n.now.Ms
+		}
+	case n.settings.RequireCoverage && served < slot.Count:
+		trouble = "At least one hash slot is not served by any available node. Please check the " +
+			"'cluster-require-full-coverage' configuration."
 	}
-	ok := !uncovered && !minority
 	// A primary that was cut off waits to hear whether it was replaced meanwhile.
 	rejoinMs := min(max(n.settings.NodeTimeoutMs, rejoinLeastMs), rejoinMostMs)
 	rejoining := n.myself.is(wire.Primary) && n.now.Ms-d.minorityMs < rejoinMs
-	if ok == d.ok || ok && (rejoining || d.warmingUp()) {
-		return
-	}
-	d.ok, n.view = ok, nil
-	if ok {
+	switch {
+	case trouble == "" && !d.ok && !rejoining && !d.warmingUp():
+		d.ok, d.trouble, n.view = true, "", nil
 		n.note(Notice, "Cluster state changed: ok")
-		return
+	case trouble != "" && d.ok:
+		d.ok, n.view = false, nil
+		n.note(Warning, "Cluster state changed: fail")
 	}
-	n.note(Warning, "Cluster state changed: fail")
-	if minority {
-		n.note(Warning, "Cluster is currently down: I am part of a minority partition.")
-	}
-	if uncovered {
-		n.note(Warning, "Cluster is currently down: At least one hash slot is not served by any available node. Please "+
-			"check the 'cluster-require-full-coverage' configuration.")
+	if trouble != "" && trouble != d.trouble && n.voters() > 0 && !d.warmingUp() {
+		d.trouble = trouble
+		n.note(Warning, "Cluster is currently down: %s", trouble)
 	}
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -14,7 +15,10 @@ type election struct {
 	startMs           int64 // when votes are asked for; 0 while there is no bid
 	rank, primaryRank int
 	epoch             uint64 // in which they were asked for; 0 before
-	voters            []*member
+	voters, deniers   []*member
+
+	defeats int   // bids in a row that were denied
+	retryMs int64 // before which none follows
 
 	obstacle string // the last one that was logged
 }
@@ -24,6 +28,7 @@ const (
 	delayDivisor   = 30 // of the node timeout
 	emptyDelayMs   = 500
 	attemptLeastMs = 2000
+	defeatsMax     = 16 // that lengthen the pause
 )
 
 func (e *election) reset() { *e = election{n: e.n} }
@@ -40,7 +45,10 @@ func (e *election) step() {
 		e.blocked(obstacle)
 		return
 	}
-	attemptMs := max(2*n.settings.NodeTimeoutMs, attemptLeastMs)
+	if n.now.Ms < e.retryMs {
+		return
+	}
+	attemptMs := e.attemptMs()
 	if e.startMs == 0 || n.now.Ms-e.startMs > 2*attemptMs {
 		e.schedule(manual)
 	}
@@ -57,6 +65,8 @@ func (e *election) step() {
 	}
 }
 
+func (e *election) attemptMs() int64 { return max(2*e.n.settings.NodeTimeoutMs, attemptLeastMs) }
+
 func (e *election) blocked(obstacle string) {
 	if obstacle != e.obstacle {
 		e.obstacle = obstacle
@@ -72,17 +82,29 @@ func (e *election) unfit() string {
 	case s.ValidityFactor > 0 && ageMs > s.ReplPingMs+s.NodeTimeoutMs*s.ValidityFactor:
 		return "Disconnected from primary for longer than allowed. Please check the 'cluster-replica-validity-factor' " +
 			"configuration option."
-	case n.myself.offset == 0 && slices.ContainsFunc(n.myself.primary.replicas, (*member).couldTakeOver):
+	case n.myself.offset == 0 && s.NoEmptyFailover:
+		return "This replica has no data. Please check the 'cluster-replica-no-failover' configuration option."
+	case n.myself.wouldLoseData():
 		return "This replica has no data, and another one has."
 	}
 	return ""
+}
+
+// wouldLoseData reports whether a replica is empty while one with data could take over.
+func (m *member) wouldLoseData() bool {
+	return m.offset == 0 && slices.ContainsFunc(m.primary.replicas, (*member).couldTakeOver)
+}
+
+// precedes reports whether a replica is elected before another one.
+func (m *member) precedes(o *member) bool {
+	return cmp.Or(cmp.Compare(o.offset, m.offset), cmp.Compare(m.priority, o.priority), byID(m, o)) < 0
 }
 
 // ranks counts the replicas of this shard, and the failed shards, whose elections come before this one.
 func (e *election) ranks() (rank, primaryRank int) {
 	n, me := e.n, e.n.myself
 	for _, m := range me.primary.replicas {
-		if !m.is(wire.NoFailover) && (m.offset > me.offset || m.offset == me.offset && m.id < me.id) {
+		if !m.is(wire.NoFailover) && m.precedes(me) {
 			rank++
 		}
 	}
@@ -116,8 +138,7 @@ func (e *election) postpone() {
 
 func (e *election) schedule(manual bool) {
 	n, me := e.n, e.n.myself
-	e.reset()
-	e.startMs = n.now.Ms
+	*e = election{n: n, startMs: n.now.Ms, defeats: e.defeats}
 	switch {
 	case manual:
 	case e.unrivaled():
@@ -165,6 +186,28 @@ func (e *election) acknowledged(voter *member, epoch uint64) {
 	}
 }
 
+// denied gives a bid up once it cannot reach a majority, as after a split vote. The next one follows after a random
+// pause that doubles, so that rivals part and a bid that nothing mends does not use up epochs.
+func (e *election) denied(voter *member, d wire.Denial) {
+	n := e.n
+	if e.epoch == 0 || d.Epoch != e.epoch || !d.Reason.Passing() || slices.Contains(e.deniers, voter) {
+		return
+	}
+	e.deniers = append(e.deniers, voter)
+	possible := 0
+	for _, m := range n.members {
+		mayYetVote := m.votes() && !m.is(wire.Failed) && !slices.Contains(e.deniers, m)
+		if mayYetVote || slices.Contains(e.voters, m) {
+			possible++
+		}
+	}
+	if possible < n.quorum() {
+		n.note(Notice, "Failover election for epoch %d cannot reach quorum. Resetting the election.", e.epoch)
+		pauseMs := min(int64(2*TickMs)<<min(e.defeats, defeatsMax), e.attemptMs())
+		*e = election{n: n, defeats: e.defeats + 1, retryMs: n.now.Ms + 1 + n.below(pauseMs)}
+	}
+}
+
 // overtaken gives a bid up whose epoch another primary has reached, so that the next one begins at once.
 func (e *election) overtaken(by *member) {
 	if e.epoch != 0 && by.epoch >= e.epoch {
@@ -174,43 +217,53 @@ func (e *election) overtaken(by *member) {
 	}
 }
 
-// vote answers a replica's request. A refusal is silent on the wire.
+// vote answers a replica's request. A refusal is silent to a replica that cannot read one.
 func (e *election) vote(candidate *member, m *wire.Message) {
 	n := e.n
 	if !n.myself.votes() {
 		return
 	}
-	if reason := e.objection(candidate, m); reason != "" {
-		n.note(Warning, "Failover auth denied to %s for epoch %d: %s", candidate, m.CurrentEpoch, reason)
+	reason, why := e.objection(candidate, m)
+	if reason == 0 {
+		n.lastVoteEpoch = n.currentEpoch
+		n.promise()
+		n.bus.send(candidate.out, n.bus.message(wire.AuthAck))
+		n.note(Notice, "Failover auth granted to %s for epoch %d", candidate, n.currentEpoch)
 		return
 	}
-	if owner := n.newerOwner(nil, &m.Slots, m.ConfigEpoch); owner != nil {
-		n.note(Warning, "Failover auth denied to %s for epoch %d: a slot of node %s has epoch (%d) > reqConfigEpoch (%d)",
-			candidate, m.CurrentEpoch, owner, owner.epoch, m.ConfigEpoch)
-		n.note(Verbose, "Node %s has old slots configuration, sending an UPDATE message about %s", candidate, owner)
-		n.claims.correct(candidate, owner)
-		return
+	n.note(Warning, "Failover auth denied to %s for epoch %d: %s", candidate, m.CurrentEpoch, why)
+	if reason == wire.StaleClaim {
+		n.claims.correct(candidate, n.newerOwner(nil, &m.Slots, m.ConfigEpoch))
 	}
-	n.lastVoteEpoch = n.currentEpoch
-	n.promise()
-	n.bus.send(candidate.out, n.bus.message(wire.AuthAck))
-	n.note(Notice, "Failover auth granted to %s for epoch %d", candidate, n.currentEpoch)
+	if candidate.is(wire.ReadsNack) {
+		nack := n.bus.message(wire.AuthNack)
+		nack.Denial = wire.Denial{Epoch: m.CurrentEpoch, Reason: reason}
+		n.bus.send(candidate.out, nack)
+	}
 }
 
-func (e *election) objection(candidate *member, m *wire.Message) string {
-	switch n := e.n; {
+// objection says why a request gets no vote; the reason is 0 if it gets one.
+func (e *election) objection(candidate *member, m *wire.Message) (reason wire.Reason, why string) {
+	n, forced := e.n, m.Hints&wire.ForceAck != 0
+	switch {
 	case n.detector.warmingUp():
-		return "it is not safe to vote in this moment as I have only just started"
+		return wire.NotSafe, "it is not safe to vote in this moment as I have only just started"
 	case m.CurrentEpoch < n.currentEpoch:
-		return fmt.Sprintf("reqEpoch (%d) < curEpoch(%d)", m.CurrentEpoch, n.currentEpoch)
+		return wire.OldEpoch, fmt.Sprintf("reqEpoch (%d) < curEpoch(%d)", m.CurrentEpoch, n.currentEpoch)
 	case n.lastVoteEpoch >= n.currentEpoch:
-		return fmt.Sprintf("already voted for epoch %d", n.currentEpoch)
+		return wire.AlreadyVoted, fmt.Sprintf("already voted for epoch %d", n.currentEpoch)
 	case candidate.is(wire.Primary):
-		return "it is a primary node"
+		return wire.IsPrimary, "it is a primary node"
 	case candidate.primary == nil:
-		return "I don't know its primary"
-	case !candidate.primary.is(wire.Failed) && m.Hints&wire.ForceAck == 0:
-		return "its primary is up"
+		return wire.UnknownPrimary, "I don't know its primary"
+	case !forced && !candidate.primary.is(wire.Failed):
+		return wire.PrimaryUp, "its primary is up"
+	case !forced && candidate.wouldLoseData():
+		return wire.NotSafe, "it has no data, and another replica has"
 	}
-	return ""
+	if owner := n.newerOwner(nil, &m.Slots, m.ConfigEpoch); owner != nil {
+		return wire.StaleClaim, fmt.Sprintf("a slot of node %s has epoch (%d) > reqConfigEpoch (%d)",
+			owner, owner.epoch, m.ConfigEpoch)
+	}
+	return 0, ""
 }

@@ -10,15 +10,13 @@ import (
 
 // membership is how nodes come to know each other, change their addresses, and are forgotten.
 type membership struct {
-	n           *Node
-	bans        map[string]int64 // until when gossip cannot bring a forgotten node back
-	cloneSeenMs int64
+	n    *Node
+	bans map[string]int64 // until when gossip cannot bring a forgotten node back
 }
 
 const (
 	handshakeLeastMs = 1000
 	clockSkewMs      = 500 // by which another node's time of a pong may lie ahead
-	cloneWarningMs   = 30_000
 )
 
 func (s *membership) handshakeMs() int64 { return max(s.n.settings.NodeTimeoutMs, handshakeLeastMs) }
@@ -32,7 +30,8 @@ func (s *membership) tick() {
 		switch {
 		case m.is(wire.Handshake):
 			if now-m.createdMs > s.handshakeMs() {
-				n.note(Warning, "Clusterbus handshake timeout %s:%d after %dms", m.IP, m.BusPort, now-m.createdMs)
+				n.note(Warning, "Clusterbus handshake timeout %s:%d after %dms. If a node runs there, its log may say why.",
+					m.IP, m.BusPort, now-m.createdMs)
 				s.drop(m)
 			}
 		case oneSided && m.is(wire.ReadsRepeatedMeet) && !m.failing():
@@ -70,19 +69,33 @@ func (s *membership) enroll(id string, flags wire.Flags, at wire.Address) *membe
 		return nil
 	}
 	m := s.n.newMember(id, flags)
-	m.setAddress(at)
+	s.n.setAddress(m, at)
 	s.n.bus.dial(m)
 	return m
 }
 
-func (m *member) setAddress(at wire.Address) {
-	m.IP, m.TCPPort, m.TLSPort, m.BusPort = at.IP, at.Port, at.TLSPort, at.BusPort
+// clientPorts returns a member's ports in the order of the wire.
+func (n *Node) clientPorts(m *member) (port, other *int) {
+	if n.settings.BusTLS {
+		return &m.TLSPort, &m.TCPPort
+	}
+	return &m.TCPPort, &m.TLSPort
+}
+
+func (n *Node) addressOf(m *member) wire.Address {
+	port, other := n.clientPorts(m)
+	return wire.Address{IP: m.IP, Port: *port, OtherPort: *other, BusPort: m.BusPort}
+}
+
+func (n *Node) setAddress(m *member, at wire.Address) {
+	port, other := n.clientPorts(m)
+	m.IP, *port, *other, m.BusPort = at.IP, at.Port, at.OtherPort, at.BusPort
 }
 
 // meet begins a handshake, unless one with that address is under way.
 func (s *membership) meet(at wire.Address) {
 	for _, m := range s.n.members {
-		if m.is(wire.Handshake) && m.wireAddress() == at {
+		if m.is(wire.Handshake) && s.n.addressOf(m) == at {
 			return
 		}
 	}
@@ -108,10 +121,11 @@ func (s *membership) identify(l *link, m *wire.Message) (sender *member, ok bool
 		s.mismatch(l)
 		return nil, false
 	case sender == n.myself:
-		s.warnOfClone(l, m)
 		return nil, true
 	case sender != nil && expected == nil:
 		n.bus.bind(l, sender)
+	case expected == nil:
+		l.stranger = m.Sender
 	}
 	return sender, true
 }
@@ -130,6 +144,7 @@ func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (s
 	}
 	n.rename(met, m.Sender)
 	met.flags = met.flags&^wire.Handshake | m.Flags&(wire.Primary|wire.Replica)
+	n.bus.adopt(met)
 	n.note(Notice, "Successfully completed handshake with %s", met)
 	n.bus.greet(l, wire.Ping) // the other side may have dropped what came before its own handshake ended
 	return met, true
@@ -139,26 +154,28 @@ func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (s
 func (s *membership) mismatch(l *link) {
 	n, m := s.n, l.member
 	n.bus.close(l)
-	if l.inbound() {
+	if l.inbound() || l.byName { // a name may lag behind its node
 		return
 	}
 	n.note(Notice, "PONG contains mismatching sender ID. About node %s in shard %s added %d ms ago, having flags %d",
 		m, m.shard, n.now.Ms-m.createdMs, m.flags)
 	m.flags |= wire.NoAddress
-	m.setAddress(wire.Address{})
+	var at wire.Address
+	if m.Hostname != "" {
+		at.BusPort = m.BusPort // to dial it by
+	}
+	n.setAddress(m, at)
 	n.changed = true
 	if !m.is(wire.Failed) {
 		n.detector.declare(m)
 	}
 }
 
-func (s *membership) warnOfClone(l *link, m *wire.Message) {
-	n := s.n
-	itself := m.BusPort == n.myself.BusPort && l.remoteIP == l.localIP
-	if !itself && n.now.Ms-s.cloneSeenMs > cloneWarningMs {
-		s.cloneSeenMs = n.now.Ms
-		n.note(Warning, "The node at %s:%d has this node's ID and is ignored. One of the two was started from a copy of "+
-			"the other's nodes file: run CLUSTER RESET HARD on that one.", l.remoteIP, m.Port)
+// moved has the node learn its address anew, from the next node that reaches it.
+func (s *membership) moved() {
+	if n := s.n; n.settings.Endpoint.IP == "" {
+		n.note(Notice, "This node no longer has the address %s.", n.myself.IP)
+		n.myself.IP, n.changed = "", true
 	}
 }
 
@@ -187,10 +204,10 @@ func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
 
 // move gives a member a new address.
 func (s *membership) move(m *member, at wire.Address) {
-	if at == m.wireAddress() || clean(at.IP) == "" {
+	if at == s.n.addressOf(m) || clean(at.IP) == "" {
 		return
 	}
-	m.setAddress(at)
+	s.n.setAddress(m, at)
 	m.flags &^= wire.NoAddress
 	m.dialedMs, m.refusals, s.n.changed = 0, 0, true
 	s.n.bus.close(m.out)
@@ -235,6 +252,7 @@ func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
 	if e = cleanEndpoint(e); e != sender.Endpoint || clean(x.Name) != sender.name {
 		sender.Endpoint, sender.name, n.changed = e, clean(x.Name), true
 	}
+	sender.priority = x.Priority
 	if x.ShardID != "" && sender.primary == nil {
 		n.setShard(sender, x.ShardID)
 	}

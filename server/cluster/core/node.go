@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -21,6 +22,7 @@ type Node struct {
 
 	bus        bus
 	membership membership
+	admission  admission
 	claims     claims
 	detector   detector
 	election   election
@@ -33,7 +35,7 @@ type Node struct {
 }
 
 // capabilities are the flags by which a node says what it reads.
-const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsRepeatedMeet
+const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.ReadsNack
 
 // New makes a node from its file, or a new one if that is nil. IDs and delays are drawn from the seed. The
 // first Step tells the shell the node's role and topology.
@@ -42,7 +44,7 @@ func New(nowMs int64, settings Settings, file *nodesfile.File, seed uint64) *Nod
 	n.index, n.migrating, n.importing = map[string]*member{}, map[int]*member{}, map[int]*member{}
 	n.bus = bus{n: n, links: map[LinkID]*link{}}
 	n.membership = membership{n: n, bans: map[string]int64{}}
-	n.claims.n, n.election.n, n.handover.n, n.role.n = n, n, n, n
+	n.admission.n, n.claims.n, n.election.n, n.handover.n, n.role.n = n, n, n, n, n
 	n.detector = detector{n: n, startedMs: nowMs}
 	if file == nil {
 		n.myself = n.newMember(n.newID(), wire.Myself|wire.Primary)
@@ -71,6 +73,8 @@ func (n *Node) Step(now Now, event Event) []Action {
 		n.configure(e.Settings)
 	case Loaded:
 		n.claims.reconcile(e.WithKeys)
+	case Moved:
+		n.membership.moved()
 	case Accepted:
 		n.bus.links[e.Link] = &link{id: e.Link, localIP: e.LocalIP, remoteIP: e.RemoteIP, createdMs: now.Ms, up: true}
 	case Connected:
@@ -94,6 +98,13 @@ func (n *Node) Step(now Now, event Event) []Action {
 
 // Hurried reports whether the node waits for replication to reach an offset while its primary holds writers back.
 func (n *Node) Hurried() bool { return n.handover.catchingUp() }
+
+// Farewell returns the last packets of a node that exits in order, after which the others give it the whole timeout to
+// come back. They may leave once a Snapshot is durable. No step follows.
+func (n *Node) Farewell() []Send { return n.bus.farewell() }
+
+// ResetStats starts the counts of packets again.
+func (n *Node) ResetStats() { n.bus.stats.sent, n.bus.stats.received = traffic{}, traffic{} }
 
 func (n *Node) begin(now Now) {
 	n.now = now
@@ -172,8 +183,8 @@ func (n *Node) configure(s Settings) {
 		endpoint.IP = me.IP
 	}
 	flags.Set(wire.NoFailover, s.NoFailover)
-	if endpoint != me.Endpoint || name != me.name || flags != me.flags {
-		me.Endpoint, me.name, me.flags = endpoint, name, flags
+	if endpoint != me.Endpoint || name != me.name || flags != me.flags || s.Priority != me.priority {
+		me.Endpoint, me.name, me.flags, me.priority = endpoint, name, flags, s.Priority
 		n.changed, n.bus.announcing = true, true
 	}
 	n.settings = s
@@ -194,9 +205,11 @@ func cleanEndpoint(e topology.Endpoint) topology.Endpoint {
 	return e
 }
 
+// address is how the log names a member's place.
 func (m *member) address() string {
+	port := cmp.Or(m.TCPPort, m.TLSPort)
 	if ip, err := netip.ParseAddr(m.IP); err == nil {
-		return netip.AddrPortFrom(ip, uint16(m.TCPPort)).String()
+		return netip.AddrPortFrom(ip, uint16(port)).String()
 	}
-	return m.IP + ":" + strconv.Itoa(m.TCPPort)
+	return m.IP + ":" + strconv.Itoa(port)
 }

@@ -7,7 +7,7 @@ import (
 
 // Snapshot returns a Save of the present state. Steps make one whenever it has changed.
 func (n *Node) Snapshot() Save {
-	f := nodesfile.File{CurrentEpoch: n.currentEpoch, LastVoteEpoch: n.lastVoteEpoch}
+	f := nodesfile.File{CurrentEpoch: n.currentEpoch, LastVoteEpoch: n.lastVoteEpoch, BusTLS: n.settings.BusTLS}
 	for _, m := range n.members {
 		if !m.is(wire.Handshake) {
 			f.Nodes = append(f.Nodes, n.line(m))

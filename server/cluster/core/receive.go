@@ -14,6 +14,9 @@ func (n *Node) receive(l *link, m *wire.Message) {
 		return
 	}
 	l.extensible = l.extensible || m.Hints&wire.Extensible != 0
+	if !n.admission.admits(l, m) {
+		return
+	}
 	sender, ok := n.membership.identify(l, m)
 	if !ok {
 		return
@@ -39,6 +42,8 @@ func (n *Node) receive(l *link, m *wire.Message) {
 		n.election.vote(sender, m)
 	case wire.AuthAck:
 		n.election.acknowledged(sender, m.CurrentEpoch)
+	case wire.AuthNack:
+		n.election.denied(sender, m.Denial)
 	case wire.ManualStart:
 		n.handover.requested(l, sender)
 	default:
@@ -54,12 +59,12 @@ func (n *Node) deliver(m *wire.Message) {
 
 // readHeader takes what any full message says about a known sender.
 func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
-	const copied = wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.PrimaryFailed
+	const copied = wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.PrimaryFailed | wire.ReadsNack
 	sender.flags = sender.flags&^copied | m.Flags&copied
 	if l.extensible {
 		sender.flags |= wire.ReadsExtensions
 	}
-	sender.heardMs, sender.refusals = n.now.Ms, 0
+	sender.heardMs, sender.refusals, sender.staying = n.now.Ms, 0, m.Staying
 	n.setOffset(sender, m.Offset)
 	if m.CurrentEpoch > n.currentEpoch {
 		n.currentEpoch, n.changed = m.CurrentEpoch, true

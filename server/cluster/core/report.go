@@ -1,7 +1,6 @@
 package core
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -71,19 +70,16 @@ func (r Report) FailureReports(id string) int {
 	return 0
 }
 
-// Describe is a node's line of CLUSTER NODES, with its TLS port or its plain one. Without an ID it is the lines of all
-// nodes, those being met included, each with its newline.
-func (r Report) Describe(id string, tls bool) string {
+// Describe is a node's line of CLUSTER NODES, with the address that a kind of client reaches it at. Without an ID it
+// is the lines of all nodes, those being met included, each with its newline.
+func (r Report) Describe(id string, client topology.Client) string {
 	if id != "" {
 		line := r.n.line(r.n.index[id])
-		if tls {
-			return line.Describe(cmp.Or(line.ClientTLSPort, line.TLSPort))
-		}
-		return line.Describe(cmp.Or(line.ClientTCPPort, line.TCPPort))
+		return line.Describe(client)
 	}
 	var b strings.Builder
 	for _, m := range r.n.members {
-		b.WriteString(r.Describe(m.id, tls) + "\n")
+		b.WriteString(r.Describe(m.id, client) + "\n")
 	}
 	return b.String()
 }

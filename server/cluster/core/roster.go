@@ -23,6 +23,8 @@ type member struct {
 	slotCount int
 	epoch     uint64 // of its own claim
 	offset    int64
+	priority  uint32
+	staying   bool // its last message said that it would not exit without a word
 
 	out, in *link
 
@@ -31,7 +33,9 @@ type member struct {
 	pingSentMs                 int64 // of the oldest ping that has no answer
 	pongMs, heardMs            int64
 	failedMs, orphanedMs       int64
+	doubtedMs                  int64             // when its ID last came from a second address
 	refusals                   int               // dials in a row that were refused
+	byName                     bool              // the last dial went to its hostname
 	reports                    map[*member]int64 // when each voter last said that it is down
 }
 

@@ -26,12 +26,15 @@ type Settings struct {
 	ValidityFactor   int64 // 0 lets a replica stand however old its data is
 	GossipPercent    int
 	MigrationBarrier int
+	Priority         uint32 // among replicas with equal offsets, the lowest is elected
 
 	AllowMigration  bool
 	RequireCoverage bool
 	NoFailover      bool
+	NoEmptyFailover bool // a replica without data never stands by itself
+	BusTLS          bool
 	ReplicateByTLS  bool
-	TrustRefusals   bool // refused connections count as evidence of a crash
+	DetectCrashes   bool // between two nodes that both have it, refused connections are evidence of a crash
 	LogPings        bool
 
 	NoRandomPing, NoReconnection bool // for tests
@@ -60,6 +63,8 @@ type (
 	Configured struct{ Settings Settings }
 	// Loaded says in which slots the data that was loaded at the start has keys.
 	Loaded struct{ WithKeys *topology.Slots }
+	// Moved says that the bus does not listen on the address that the node has learned as its own.
+	Moved struct{}
 	// Accepted is a connection that another node has opened.
 	Accepted struct {
 		Link              LinkID
@@ -80,7 +85,7 @@ type (
 		Link    LinkID
 		Message *wire.Message
 		Bytes   int
-		Dropped bool // by a test's filter: it is only counted
+		Dropped bool // as malformed, or by a test's filter: only its type is read, to count it
 	}
 	// Saved says that the Save with this number is durable.
 	Saved struct{ Serial uint64 }
@@ -100,6 +105,7 @@ func (Tick) event()       {}
 func (Poll) event()       {}
 func (Configured) event() {}
 func (Loaded) event()     {}
+func (Moved) event()      {}
 func (Accepted) event()   {}
 func (Connected) event()  {}
 func (Closed) event()     {}

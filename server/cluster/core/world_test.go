@@ -91,7 +91,7 @@ func (w *world) fail(format string, args ...any) {
 	var nodes string
 	for _, m := range w.machines {
 		if m.node != nil {
-			nodes += fmt.Sprintf("as %d sees it:\n%s", m.port, m.node.Report().Describe("", false))
+			nodes += fmt.Sprintf("as %d sees it:\n%s", m.port, m.node.Report().Describe("", topology.Client{}))
 		}
 	}
 	w.t.Fatalf("%s\n%s%s", strings.Join(w.log[max(0, len(w.log)-60):], "\n"), nodes, fmt.Sprintf(format, args...))
@@ -118,7 +118,7 @@ func (m *machine) start() {
 	m.node = core.New(w.ms, core.Settings{
 		Endpoint: topology.Endpoint{TCPPort: m.port, BusPort: m.port}, NodeTimeoutMs: timeoutMs, ManualTimeoutMs: 5000,
 		BanMs: 60_000, GossipPercent: 10, MigrationBarrier: 1, AllowMigration: true, RequireCoverage: true,
-		TrustRefusals: true,
+		DetectCrashes: true,
 	}, file, w.rand.Uint64())
 	m.step(core.Poll{})
 	var tick func()
@@ -141,7 +141,7 @@ func (m *machine) later(ms int64, do func()) {
 }
 
 func (m *machine) stored() *nodesfile.File {
-	file, err := nodesfile.Parse(m.disk)
+	file, err := nodesfile.Parse(m.disk, false)
 	if err != nil {
 		m.w.fail("%d has written an unreadable file: %v\n%s", m.port, err, m.disk)
 	}

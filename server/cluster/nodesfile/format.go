@@ -5,7 +5,6 @@ package nodesfile
 
 import (
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -33,11 +32,10 @@ type Node struct {
 type File struct {
 	Nodes                       []Node
 	CurrentEpoch, LastVoteEpoch uint64
+	BusTLS                      bool // an address has the TLS port, and the plain one follows it
+	// Readdressed numbers the lines in which Parse has found other addresses than this server had written.
+	Readdressed []int
 }
-
-// sumsVariable holds a CRC-32 of each line, the last of which ends before it. Valkey skips a variable that it does not
-// know, and writes the file without it.
-const sumsVariable = "lineSums"
 
 var flagWords = []struct {
 	flag wire.Flags
@@ -54,31 +52,31 @@ func IsText(s string) bool {
 	})
 }
 
-func sum(line string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(line))) }
-
 // Format returns the file's text.
 func (f *File) Format() []byte {
-	var lines, sums []string
+	var lines []string
 	for i := range f.Nodes {
 		n := &f.Nodes[i]
-		lines = append(lines, n.line(n.TCPPort, ","+n.Hostname+n.auxiliary()))
+		port := n.TCPPort
+		if f.BusTLS {
+			port = n.TLSPort
+		}
+		lines = append(lines, n.line(n.IP, port, ","+n.Hostname+n.auxiliary(f.BusTLS)))
 	}
 	lines = append(lines, fmt.Sprintf("vars currentEpoch %d lastVoteEpoch %d", f.CurrentEpoch, f.LastVoteEpoch))
-	for _, line := range lines {
-		sums = append(sums, sum(line))
-	}
-	return fmt.Appendf(nil, "%s %s %s\n", strings.Join(lines, "\n"), sumsVariable, strings.Join(sums, ","))
+	return []byte(strings.Join(slices.Insert(lines, len(f.Nodes), sumsLine(lines)), "\n") + "\n")
 }
 
-// Describe returns the node's line of CLUSTER NODES, which shows a port as given.
-func (n *Node) Describe(port int) string {
-	if n.Hostname == "" {
-		return n.line(port, "")
+// Describe returns the node's line of CLUSTER NODES.
+func (n *Node) Describe(client topology.Client) string {
+	names := ""
+	if n.Hostname != "" {
+		names = "," + n.Hostname
 	}
-	return n.line(port, ","+n.Hostname)
+	return n.line(n.IPFor(client), n.PortFor(client), names)
 }
 
-func (n *Node) auxiliary() string {
+func (n *Node) auxiliary(busTLS bool) string {
 	var b strings.Builder
 	add := func(name string, present bool, value string) {
 		if present {
@@ -90,13 +88,14 @@ func (n *Node) auxiliary() string {
 	add("client-tcp-port", n.ClientTCPPort != 0, fmt.Sprint(n.ClientTCPPort))
 	add("client-ipv6", n.ClientIPv6 != "", n.ClientIPv6)
 	add("client-ipv4", n.ClientIPv4 != "", n.ClientIPv4)
-	add("tls-port", true, fmt.Sprint(n.TLSPort))
+	add("tls-port", !busTLS, fmt.Sprint(n.TLSPort))
+	add("tcp-port", busTLS, fmt.Sprint(n.TCPPort))
 	add("nodename", n.Name != "", n.Name)
 	add("shard-id", true, n.ShardID)
 	return b.String()
 }
 
-func (n *Node) line(port int, names string) string {
+func (n *Node) line(ip string, port int, names string) string {
 	var words []string
 	for _, f := range flagWords {
 		if n.Flags.Has(f.flag) {
@@ -113,7 +112,7 @@ func (n *Node) line(port int, names string) string {
 	if n.Connected {
 		link = "connected"
 	}
-	b := fmt.Appendf(nil, "%s %s:%d@%d%s %s %s %d %d %d %s", n.ID, n.IP, port, n.BusPort, names, flags, primary,
+	b := fmt.Appendf(nil, "%s %s:%d@%d%s %s %s %d %d %d %s", n.ID, ip, port, n.BusPort, names, flags, primary,
 		n.PingSentMs, n.PongReceivedMs, n.Epoch, link)
 	for _, r := range n.Slots.Ranges() {
 		if b = fmt.Appendf(b, " %d", r.First); r.Last != r.First {

@@ -3,7 +3,6 @@ package nodesfile
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -16,11 +15,16 @@ import (
 type Error struct {
 	Line   int // from 1
 	Reason string
+	// OnlySums says that the file would be read without its checksums: it may have been edited on purpose.
+	OnlySums bool
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
 
-const busPortOffset = 10000
+const (
+	busPortOffset = 10000
+	byteOrderMark = "\ufeff"
+)
 
 // parser reads one line after the other, and keeps the first fault.
 type parser struct {
@@ -29,64 +33,46 @@ type parser struct {
 	lines map[string]int // by ID
 	owned topology.Slots
 	err   error
+
+	hasEpoch, hasVote bool
+	sums              string // the value of SumsVariable
+	sumsLine          int    // 0 without one
 }
 
 func (p *parser) fail(format string, args ...any) {
 	if p.err == nil {
-		p.err = &Error{p.line, fmt.Sprintf(format, args...)}
+		p.err = &Error{Line: max(p.line, 1), Reason: fmt.Sprintf(format, args...)}
 	}
 }
 
 // Parse reads a nodes file. Exactly one of its nodes has the flag Myself, and every ID that it refers to has a line.
-// The error is an *Error.
-func Parse(text []byte) (*File, error) {
-	p := parser{lines: map[string]int{}}
-	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
-	p.checkSums(lines)
-	var hasVars bool
-	for i, line := range lines {
-		p.line = i + 1
-		switch words := strings.Fields(line); {
+// busTLS says which port an address has in the old form, which does not tell. The error is an *Error.
+func Parse(text []byte, busTLS bool) (*File, error) {
+	p := parser{file: File{BusTLS: busTLS}, lines: map[string]int{}}
+	var lines [][]string
+	for line := range strings.Lines(strings.TrimPrefix(string(text), byteOrderMark)) {
+		words := strings.Fields(line)
+		lines = append(lines, words)
+		switch p.line = len(lines); {
 		case len(words) == 0:
-		case strings.EqualFold(words[0], "vars"):
+		case isVars(words):
 			p.vars(words[1:])
-			hasVars = true
 		default:
 			p.node(words)
 		}
 	}
-	if !hasVars || text[len(text)-1] != '\n' {
-		p.fail("the file ends before its vars line does")
+	if !p.hasEpoch || !p.hasVote {
+		p.fail("the file ends before it has given currentEpoch and lastVoteEpoch")
 	}
 	p.checkReferences()
+	p.checkSums(lines)
 	if p.err != nil {
 		return nil, p.err
 	}
 	return &p.file, nil
 }
 
-// checkSums finds damage that the grammar would not, in a file that has sums.
-func (p *parser) checkSums(lines []string) {
-	last := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, sumsVariable) })
-	if last < 0 {
-		return
-	}
-	head, list, _ := strings.Cut(lines[last], " "+sumsVariable+" ")
-	sums := strings.Split(list, ",")
-	p.line = last + 1
-	if list == "" {
-		p.fail("%s has no value", sumsVariable)
-	}
-	for i, line := range append(lines[:last:last], head) {
-		if p.line = i + 1; i >= len(sums) || sums[i] != sum(line) {
-			p.fail("the line does not match its checksum in line %d; after a deliberate edit, remove %s and its value",
-				last+1, sumsVariable)
-		}
-	}
-	if len(sums) != len(lines) {
-		p.fail("the file has %d lines and %d checksums", len(lines), len(sums))
-	}
-}
+func isVars(words []string) bool { return strings.EqualFold(words[0], "vars") }
 
 func (p *parser) number(word, what string, most uint64) uint64 {
 	n, err := strconv.ParseUint(word, 10, 64)
@@ -115,17 +101,18 @@ func (p *parser) text(word string) string {
 }
 
 func (p *parser) vars(words []string) {
-	if len(words) < 4 || len(words)%2 != 0 {
-		p.fail("vars needs currentEpoch and lastVoteEpoch, each with a value")
+	if len(words) == 0 || len(words)%2 != 0 {
+		p.fail("vars needs names, each with a value")
 		return
 	}
 	for i := 0; i < len(words); i += 2 {
 		switch words[i] {
 		case "currentEpoch":
-			p.file.CurrentEpoch = p.number(words[i+1], "epoch", math.MaxUint64)
+			p.file.CurrentEpoch, p.hasEpoch = p.number(words[i+1], "epoch", math.MaxUint64), true
 		case "lastVoteEpoch":
-			p.file.LastVoteEpoch = p.number(words[i+1], "epoch", math.MaxUint64)
-		case sumsVariable:
+			p.file.LastVoteEpoch, p.hasVote = p.number(words[i+1], "epoch", math.MaxUint64), true
+		case SumsVariable:
+			p.sums, p.sumsLine = words[i+1], p.line
 		default:
 			p.fail("the variable %.50q is unknown", words[i])
 		}
@@ -168,8 +155,11 @@ func (p *parser) address(n *Node, word string) {
 		return
 	}
 	port, bus, hasBus := strings.Cut(parts[0][colon+1:], "@")
-	n.IP, n.TCPPort = p.text(parts[0][:colon]), p.port(port)
-	if n.BusPort = min(n.TCPPort+busPortOffset, math.MaxUint16); hasBus {
+	first := p.port(port)
+	if n.IP, n.TCPPort = p.text(parts[0][:colon]), first; p.file.BusTLS {
+		n.TCPPort, n.TLSPort = 0, first
+	}
+	if n.BusPort = min(first+busPortOffset, math.MaxUint16); hasBus {
 		n.BusPort = p.port(bus)
 	}
 	if len(parts) == 1 {
@@ -192,10 +182,12 @@ func (p *parser) address(n *Node, word string) {
 			n.ClientTCPPort = p.port(value)
 		case "client-tls-port":
 			n.ClientTLSPort = p.port(value)
-		case "tls-port":
-			n.TLSPort = p.port(value)
-		case "tcp-port": // the address has the other one
-			n.TCPPort, n.TLSPort = p.port(value), p.port(port)
+		case "tls-port": // the address has the other one
+			n.TCPPort, n.TLSPort = first, p.port(value)
+		case "tcp-port":
+			n.TCPPort, n.TLSPort = p.port(value), first
+		case "replica-priority": // of Valkey 9.2. It is not written, as 9.1 would refuse it; every ping tells it anew.
+			p.number(value, "priority", math.MaxUint32)
 		default:
 			p.fail("the field %.50q is unknown", name)
 		}

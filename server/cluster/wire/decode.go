@@ -123,9 +123,9 @@ func (d *decoder) header(h *Header) (extensions int) {
 	}
 	h.IP, extensions = d.text(ipLength), d.u16()
 	d.raw(reservedLength)
-	h.TLSPort, h.BusPort, h.Flags = d.u16(), d.u16(), Flags(d.u16())
+	h.OtherPort, h.BusPort, h.Flags = d.u16(), d.u16(), Flags(d.u16())
 	h.Down, h.Hints = d.u8() != 0, Hints(d.u8())
-	d.raw(2)
+	h.Staying = d.u16()&stayingBit != 0
 	return extensions
 }
 
@@ -147,6 +147,9 @@ func (d *decoder) body(m *Message, gossip, extensions int) {
 		m.Claim = &Claim{Epoch: d.u64()}
 		m.About = d.id()
 		copy(m.Claim.Slots[:], d.raw(len(m.Claim.Slots)))
+	case AuthNack:
+		m.Denial = Denial{Epoch: d.u64(), Reason: Reason(d.u8())}
+		d.raw(denialPadding)
 	case Publish, PublishShard:
 		channel, payload := d.u32(), d.u32()
 		m.Channel, m.Payload = d.raw(channel), d.raw(payload)
@@ -163,7 +166,7 @@ func (d *decoder) gossip() (g Gossip) {
 	g.ID = d.id()
 	g.PingSentSec, g.PongReceivedSec = uint32(d.u32()), uint32(d.u32())
 	g.IP, g.Port, g.BusPort = d.text(ipLength), d.u16(), d.u16()
-	g.Flags, g.TLSPort = Flags(d.u16()), d.u16()
+	g.Flags, g.OtherPort = Flags(d.u16()), d.u16()
 	d.raw(2)
 	return g
 }
@@ -197,6 +200,8 @@ func (d *decoder) extension(x *Extensions) {
 		x.Bans = append(x.Bans, Ban{ID: value.id(), LeftSec: value.u64()})
 	case extShardID:
 		x.ShardID = value.id()
+	case extPriority:
+		x.Priority = uint32(value.u32())
 	}
 	if value.err != nil {
 		d.fail(value.err)

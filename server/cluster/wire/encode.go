@@ -45,6 +45,9 @@ func Encode(m *Message) []byte {
 		e.u64(m.Claim.Epoch)
 		e.text(m.About, IDLength)
 		e.raw(m.Claim.Slots[:])
+	case AuthNack:
+		e.u64(m.Denial.Epoch)
+		e.text(string([]byte{byte(m.Denial.Reason)}), 1+denialPadding)
 	case Publish, PublishShard:
 		e.u32(len(m.Channel))
 		e.u32(len(m.Payload))
@@ -68,14 +71,17 @@ func (e *encoder) header(m *Message, extensions int) {
 	e.text(m.IP, ipLength)
 	e.u16(extensions)
 	e.text("", reservedLength)
-	e.u16(m.TLSPort)
+	e.u16(m.OtherPort)
 	e.u16(m.BusPort)
 	e.u16(int(m.Flags))
-	var state byte
+	var state, last byte
 	if m.Down {
 		state = 1
 	}
-	e.raw([]byte{state, byte(m.Hints), 0, 0})
+	if m.Staying {
+		last = stayingBit
+	}
+	e.raw([]byte{state, byte(m.Hints), 0, last})
 }
 
 func (e *encoder) gossip(g *Gossip) {
@@ -86,7 +92,7 @@ func (e *encoder) gossip(g *Gossip) {
 	e.u16(g.Port)
 	e.u16(g.BusPort)
 	e.u16(int(g.Flags))
-	e.u16(g.TLSPort)
+	e.u16(g.OtherPort)
 	e.u16(0)
 }
 
@@ -125,6 +131,9 @@ func (e *encoder) extensions(x *Extensions) (count int) {
 	}
 	if x.ShardID != "" {
 		add(extShardID, x.ShardID)
+	}
+	if x.Priority != 0 {
+		add(extPriority, string(binary.BigEndian.AppendUint32(nil, x.Priority)))
 	}
 	return count
 }

@@ -21,11 +21,13 @@ const (
 	ManualStart
 	Module
 	PublishShard
+	AuthNack
 	Types // how many are known
 )
 
 var typeNames = [Types]string{
 	"ping", "pong", "meet", "fail", "publish", "auth-req", "auth-ack", "update", "mfstart", "module", "publishshard",
+	"auth-nack",
 }
 
 // String is the type's name in CLUSTER INFO.
@@ -58,6 +60,7 @@ const (
 	ReadsLightPublish
 	ReadsRepeatedMeet // the same bit says that it reads light messages of modules
 	PrimaryFailed     // it is a replica that has seen its primary fail
+	ReadsNack         // and the extension for priority, both of Valkey 9.2
 )
 
 // Has reports whether any of the flags g is set.
@@ -82,8 +85,10 @@ const (
 
 // Address is where a node listens.
 type Address struct {
-	IP                     string // empty in a header unless the sender announces one
-	Port, TLSPort, BusPort int
+	IP        string // empty in a header unless the sender announces one
+	Port      int    // for clients: the one with TLS if the bus has TLS, else the plain one
+	OtherPort int    // for clients: the one that Port is not
+	BusPort   int
 }
 
 // Header is what every full message says about its sender. A replica gives its primary's ConfigEpoch and Slots.
@@ -97,6 +102,9 @@ type Header struct {
 	Flags                     Flags
 	Hints                     Hints
 	Down                      bool // the cluster's state, as the sender sees it
+	// Staying says that the sender will take this back before it exits in order, so that it has crashed if it vanishes.
+	// Valkey has no such field: it writes zero to its byte and does not read it.
+	Staying bool
 }
 
 // Gossip is what the sender knows about a third node.
@@ -119,12 +127,36 @@ type Extensions struct {
 	ClientPort, ClientTLSPort                    int
 	Bans                                         []Ban
 	ShardID                                      string
+	Priority                                     uint32 // among replicas with equal offsets, the lowest is elected
 }
 
 // Claim is a primary's slots, with the epoch in which it claims them.
 type Claim struct {
 	Epoch uint64
 	Slots topology.Slots
+}
+
+// Reason is why a vote is denied.
+type Reason uint8
+
+// The reasons.
+const (
+	NotSafe Reason = iota + 1
+	OldEpoch
+	AlreadyVoted
+	IsPrimary
+	UnknownPrimary
+	PrimaryUp
+	StaleClaim
+)
+
+// Passing reports whether a request in a later epoch may get the vote.
+func (r Reason) Passing() bool { return r == OldEpoch || r == AlreadyVoted || r == StaleClaim }
+
+// Denial is a voter's no.
+type Denial struct {
+	Epoch  uint64 // of the request
+	Reason Reason
 }
 
 // Message is one packet of the bus.
@@ -138,6 +170,8 @@ type Message struct {
 
 	About string // Fail and Update: a node's ID
 	Claim *Claim // Update
+
+	Denial Denial // AuthNack
 
 	Channel, Payload []byte // Publish and PublishShard
 }
@@ -166,12 +200,15 @@ const (
 	reservedLength  = 30
 	extensionHeader = 8
 	moduleHeader    = 13
+	denialPadding   = 7
 )
 
 const (
 	signature = "RCmb"
 	version   = 1
 	lightBit  = 0x8000
+
+	stayingBit = 0x80 // of the header's last byte; Valkey fills the three bytes of hints from the other end
 )
 
 // The types of extensions.
@@ -185,4 +222,5 @@ const (
 	extClientPort
 	extClientTLSPort
 	extZone
+	extPriority
 )

@@ -66,6 +66,27 @@ func TestAPacketOfAnotherLengthIsRefused(t *testing.T) {
 	}
 }
 
+// TestAdditionsLieWhereValkeyExpectsThem has the layouts of Valkey 9.2, and the one bit that no Valkey reads.
+func TestAdditionsLieWhereValkeyExpectsThem(t *testing.T) {
+	header := Header{Sender: strings.Repeat("a", IDLength), Flags: ReadsNack, Hints: Extensible, Staying: true}
+	for tail, m := range map[string]*Message{
+		"\x00\x00\x00\x00\x00\x00\x01\x02\x03\x00\x00\x00\x00\x00\x00\x00": {
+			Type: 11, Header: header, Denial: Denial{Epoch: 0x102, Reason: AlreadyVoted},
+		},
+		"\x00\x00\x00\x10\x00\x09\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00": {
+			Type: Ping, Header: header, Extensions: &Extensions{Priority: 5},
+		},
+	} {
+		packet := Encode(m)
+		if got, want := string(packet[headerLength-6:]), "\x40\x00\x00\x04\x00\x80"+tail; got != want {
+			t.Errorf("%s ends in %x, not in %x", m.Type, got, want)
+		}
+		if again, err := Decode(packet); err != nil || !reflect.DeepEqual(m, again) {
+			t.Errorf("%+v became %+v, %v", m, again, err)
+		}
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	for _, kind := range captured {
 		f.Add(golden(f, kind))

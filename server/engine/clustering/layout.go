@@ -165,12 +165,12 @@ func (l layout) member(n *topology.Node) {
 	mark, count := l.Later(), l.text("id", n.ID)
 	if n.TCPPort != 0 {
 		l.BulkString("port")
-		l.Int(int64(engine.Addresses{}.Port(n)))
+		l.Int(int64(n.PortFor(topology.Client{})))
 		count++
 	}
 	if n.TLSPort != 0 {
 		l.BulkString("tls-port")
-		l.Int(int64(engine.Addresses{TLS: true}.Port(n)))
+		l.Int(int64(n.PortFor(topology.Client{TLS: true})))
 		count++
 	}
 	l.BulkString("ip")

@@ -3,7 +3,7 @@ package clustering
 import "valkey/server/engine"
 
 func listNodes(c *engine.Call) error {
-	c.Reply.Verbatim("txt", c.Cluster.Report().Describe("", c.Addresses().TLS))
+	c.Reply.Verbatim("txt", c.Cluster.Report().Describe("", c.Addresses().Client))
 	return nil
 }
 
@@ -17,7 +17,7 @@ func listReplicas(c *engine.Call) error {
 	default:
 		c.Reply.Array(len(primary.Replicas))
 		for _, r := range primary.Replicas {
-			c.Reply.BulkString(report.Describe(r.ID, c.Addresses().TLS))
+			c.Reply.BulkString(report.Describe(r.ID, c.Addresses().Client))
 		}
 		return nil
 	}

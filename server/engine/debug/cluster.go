@@ -37,7 +37,7 @@ func killLinks(c *engine.Call) error {
 		return errLinkDirection(c.Argv[3])
 	case c.Is(4, "all"):
 		id = ""
-	case !strings.Contains("\n"+c.Cluster.Report().Describe("", false), "\n"+id+" "): // also one that is being met
+	case !strings.Contains("\n"+c.Cluster.Report().Describe("", c.Addresses().Client), "\n"+id+" "): // or a handshake
 		return errLinkNode(c.Argv[4])
 	}
 	c.Cluster.KillLinks(id, to, from)

@@ -1,0 +1,93 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+
+	"valkey/server/cluster/wire"
+)
+
+// admission turns away the two kinds of node whose word would destroy data: a member of another cluster, whose claims
+// would take slots and their keys, and a second process with a member's ID. Neither gets an answer, so it takes nothing
+// from this node either.
+type admission struct {
+	n        *Node
+	warnedMs int64
+}
+
+const warningPauseMs = 30_000 // a node that is turned away keeps dialing
+
+// admits reports whether a full message may be read, and otherwise closes its link.
+func (a *admission) admits(l *link, m *wire.Message) bool {
+	n := a.n
+	if l.member != nil && !l.member.is(wire.Handshake) {
+		return true // its first message has decided
+	}
+	at := senderAddress(l, m)
+	switch known := n.known(m.Sender); {
+	case known == n.myself:
+		if itself := m.BusPort == n.myself.BusPort && l.remoteIP == l.localIP; l.inbound() && !itself {
+			a.warnOfClone(known, at)
+		}
+		return true // the answer ends its handshake
+	case known == nil && a.foreign(m):
+		a.warn("The node %s at %s:%d belongs to another cluster and is ignored: joining the two would delete keys. To add "+
+			"it to this one, move its data and run CLUSTER RESET on it.", m.Sender, at.IP, at.Port)
+	case known != nil && at != n.addressOf(known) && known.linked():
+		a.doubt(known, at)
+	default:
+		return true
+	}
+	n.bus.close(l)
+	if met := l.member; met != nil {
+		n.membership.drop(met)
+	}
+	return false
+}
+
+// foreign reports whether a stranger belongs to another cluster: it has heard from no member of this one, and has
+// other owners for the slots.
+func (a *admission) foreign(m *wire.Message) bool {
+	n := a.n
+	heardOfMember := func(g wire.Gossip) bool { return g.PongReceivedSec != 0 && n.known(g.ID) != nil }
+	if !m.Type.Gossips() || n.known(m.Primary) != nil || slices.ContainsFunc(m.Gossip, heardOfMember) {
+		return false
+	}
+	if m.Slots.Empty() { // then it serves only if the nodes that it knows own slots
+		return !m.Down && len(m.Gossip) > 0 && n.detector.ok
+	}
+	for s := range m.Slots.All() {
+		if owner := n.owners[s]; owner != nil && !owner.failing() { // a lost primary may be replaced in this way
+			return true
+		}
+	}
+	return false
+}
+
+// linked reports whether both links with a member stand. The bus closes one that stays silent for half the timeout.
+func (m *member) linked() bool { return m.in != nil && m.out != nil && m.out.answered }
+
+// doubt handles a member's ID from a second address. Either the member has moved and its old links are dead, or it
+// answers there once more and the newcomer is a clone.
+func (a *admission) doubt(m *member, at wire.Address) {
+	n := a.n
+	if m.doubtedMs != 0 && m.heardMs > m.doubtedMs && n.now.Ms-m.doubtedMs < n.membership.handshakeMs() {
+		a.warnOfClone(m, at)
+	}
+	m.doubtedMs = n.now.Ms
+	if m.pingSentMs == 0 {
+		n.bus.greet(m.out, wire.Ping)
+	}
+}
+
+func (a *admission) warnOfClone(of *member, at wire.Address) {
+	a.warn("The node at %s:%d has the ID of node %s and is ignored. It was started from a copy of that node's cluster "+
+		"config file: stop it and remove the copy.", at.IP, cmp.Or(at.Port, at.OtherPort), of)
+}
+
+func (a *admission) warn(format string, args ...any) {
+	if n := a.n; n.now.Ms-a.warnedMs > warningPauseMs {
+		a.warnedMs = n.now.Ms
+		n.note(Warning, format, args...)
+	}
+}
