@@ -38,16 +38,16 @@ func (n *Node) SaveNodes() error {
 // report adds what only the shell knows.
 type report struct {
 	core.Report
-	overflows int64
+	n *Node
 }
 
 // Info is the text of CLUSTER INFO.
 func (r report) Info() string {
-	return fmt.Sprintf("%stotal_cluster_links_buffer_limit_exceeded:%d\r\n", r.Report.Info(), r.overflows)
+	return fmt.Sprintf("%stotal_cluster_links_buffer_limit_exceeded:%d\r\n", r.Report.Info(), r.n.overflows)
 }
 
 // Report is how the node stands.
-func (n *Node) Report() engine.ClusterReport { return report{n.rules.Report(), n.overflows} }
+func (n *Node) Report() engine.ClusterReport { return report{n.rules.Report(), n} }
 
 // ResetStats starts the counts of CLUSTER INFO again.
 func (n *Node) ResetStats() {
@@ -56,10 +56,10 @@ func (n *Node) ResetStats() {
 }
 
 // Links describes the connections with other nodes.
-func (n *Node) Links() (links []engine.ClusterLink) {
-	for _, l := range n.rules.Report().Links() {
+func (r report) Links() (links []engine.ClusterLink) {
+	for _, l := range r.Report.Links() {
 		described := engine.ClusterLink{Node: l.Node, Inbound: l.ID < 0, CreatedMs: l.CreatedMs}
-		if open := n.links[l.ID]; open != nil {
+		if open := r.n.links[l.ID]; open != nil {
 			described.QueuedBytes = open.queuedBytes.Load()
 		}
 		links = append(links, described)

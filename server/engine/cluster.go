@@ -73,7 +73,7 @@ func (e *Engine) ClusterLinkBytes() (n int64) {
 	if e.Cluster == nil {
 		return 0
 	}
-	for _, l := range e.Cluster.Links() {
+	for _, l := range e.Cluster.Report().Links() {
 		n += l.QueuedBytes
 	}
 	return n

@@ -12,8 +12,6 @@ type Cluster interface {
 	SaveNodes() error
 	// Report is how the node stands.
 	Report() ClusterReport
-	// Links describes the connections of the bus.
-	Links() []ClusterLink
 	// ResetStats starts the counts of CLUSTER INFO again.
 	ResetStats()
 	// Impair makes the bus misbehave, for tests.
@@ -34,6 +32,8 @@ type ClusterReport interface {
 	FailureReports(id string) int
 	// ConfigEpoch is the epoch of this node's own claim.
 	ConfigEpoch() uint64
+	// Links describes the connections of the bus.
+	Links() []ClusterLink
 }
 
 // ClusterLink is a connection of the bus.

@@ -29,7 +29,7 @@ func clusterInfo(c *engine.Call) error {
 }
 
 func listLinks(c *engine.Call) error {
-	links, w := c.Cluster.Links(), c.Reply
+	links, w := c.Cluster.Report().Links(), c.Reply
 	c.Reply.Array(len(links))
 	for _, l := range links {
 		direction, events := "to", "r"
