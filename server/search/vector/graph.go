@@ -2,7 +2,6 @@ package vector
 
 import (
 	"errors"
-	"slices"
 
 	"valkey/internal/splitmix"
 	"valkey/server/search/offheap"
@@ -29,12 +28,15 @@ func (g *graph) list(node uint32, level int) []uint32 {
 	return g.upper.Items[int(g.upperAt.Items[node])+1+(level-1)*g.m:][:g.m]
 }
 
+// links returns the used places of a list. It finds the end by bisection, without a branch to mispredict.
 func (g *graph) links(node uint32, level int) []uint32 {
 	list := g.list(node, level)
-	if end := slices.Index(list, none); end >= 0 {
-		return list[:end]
+	used := func(i int) int { return 1 - int((uint64(list[i])+1)>>32) }
+	end := 0
+	for n := len(list); n > 1; n -= n / 2 {
+		end += n / 2 * used(end+n/2)
 	}
-	return list
+	return list[:end+used(end)]
 }
 
 func (g *graph) setLinks(node uint32, level int, links []uint32) {

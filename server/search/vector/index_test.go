@@ -270,7 +270,7 @@ func TestFilters(t *testing.T) {
 		"one half":   {func(_ uint32, v []float32) bool { return v[0] > 0 }, true, false},
 	} {
 		filter := m.where(c.keep)
-		p, walks := newPlan(&m.linked, m.options.M, m.options.EFRuntime, int(filter.GetCardinality()))
+		p, walks := newPlan(&m.linked, m.options.M, m.options.EFRuntime, int(filter.GetCardinality()), true)
 		if recall := m.meanRecall(filter); recall < 0.92 || walks != c.walks || p.bridging != c.bridging {
 			t.Errorf("%s: recall %.3f, walks %v, bridging %v", name, recall, walks, p.bridging)
 		}

@@ -35,7 +35,7 @@ type plan struct {
 }
 
 // newPlan chooses between the two walks, and reports whether that one is expected to cost less than a scan.
-func newPlan(t *table, m, ef, matching int) (p plan, worthwhile bool) {
+func newPlan(t *table, m, ef, matching int, filtered bool) (p plan, worthwhile bool) {
 	links := float64(2 * m)
 	share := float64(matching) / float64(t.size())
 	p = plan{
@@ -47,36 +47,34 @@ func newPlan(t *table, m, ef, matching int) (p plan, worthwhile bool) {
 	// A walk follows the links of about ef matching nodes, of which half are new to it.
 	fresh := float64(ef) * links / 2
 	cost := fresh / share
-	if p.bridging = p.shareMin <= share && share < bridgingShareMax; p.bridging {
+	if p.bridging = filtered && p.shareMin <= share && share < bridgingShareMax; p.bridging {
 		cost = fresh * (p.bridgeCost + share*links/2)
 	}
 	return p, cost+float64(descentDistances*m) < p.budget
 }
 
-func (p *plan) matches(node uint32) bool { return p.bit(node) != 0 }
-
-// bit is 1 for a node that matches.
-func (p *plan) bit(node uint32) int {
-	doc := p.docs[node]
-	switch {
-	case int(doc/64) < len(p.filter):
-		return int(p.filter[doc/64] >> (doc % 64) & 1)
-	case p.filter == nil && doc != none:
-		return 1
+func (p *plan) matches(node uint32) bool {
+	if p.filter == nil {
+		return p.docs[node] != none
 	}
-	return 0
+	return bitOf(p.filter, p.docs[node]) != 0
 }
 
-// appendMatching appends the nodes that match from a list with an end mark.
-func (p *plan) appendMatching(out, list []uint32) []uint32 {
-	start := len(out)
-	out = slices.Grow(out, len(list))[:start+len(list)]
-	n, tested := start, 0
-	for ; tested < len(list) && list[tested] != none; tested++ {
-		out[n] = list[tested]
-		n += p.bit(list[tested])
+// bitOf returns a document's bit in a filter, whose last word is zero and stands for all further ones.
+func bitOf(filter []uint64, doc uint32) int {
+	return int(filter[min(int(doc/64), len(filter)-1)] >> (doc % 64) & 1)
+}
+
+// appendMatching appends the nodes that pass the filter. No branch depends on them, so that their loads overlap.
+func (p *plan) appendMatching(out, nodes []uint32) []uint32 {
+	docs, filter, start := p.docs, p.filter, len(out)
+	out = slices.Grow(out, len(nodes))[:start+len(nodes)]
+	n := start
+	for _, node := range nodes {
+		out[n] = node
+		n += bitOf(filter, docs[node])
 	}
-	p.tested += tested
+	p.tested += len(nodes)
 	p.passed += n - start
 	return out[:n]
 }

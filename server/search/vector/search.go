@@ -76,13 +76,13 @@ func (ix *Index) walk(s *Scratch, q Query, matching int) bool {
 		q.EF = ix.efRuntime
 	}
 	ef := max(q.EF, q.K)
-	p, worthwhile := newPlan(t, w.graph.m, ef, matching)
+	p, worthwhile := newPlan(t, w.graph.m, ef, matching, q.Filter != nil)
 	if !worthwhile {
 		return false
 	}
 	p.poll = &s.poll
 	if q.Filter != nil {
-		words := int(q.Filter.DenseSize())
+		words := int(q.Filter.DenseSize()) + 1
 		s.filter = slices.Grow(s.filter[:0], words)[:words]
 		clear(s.filter)
 		q.Filter.WriteDenseTo(s.filter)

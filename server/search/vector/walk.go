@@ -13,6 +13,7 @@ type walker struct {
 	best     heap
 	batch    []uint32 // nodes to be measured
 	bridges  []uint32
+	beyond   []uint32 // the links of the bridges
 	measured []candidate
 }
 
@@ -116,10 +117,12 @@ func (w *walker) bridge(nodes []uint32, p *plan) []uint32 {
 			w.bridges = append(w.bridges, node)
 		}
 	}
-	direct := len(w.batch)
+	w.beyond = w.beyond[:0]
 	for _, bridge := range w.bridges {
-		w.batch = p.appendMatching(w.batch, w.graph.list(bridge, 0))
+		w.beyond = append(w.beyond, w.graph.links(bridge, 0)...)
 	}
+	direct := len(w.batch)
+	w.batch = p.appendMatching(w.batch, w.beyond)
 	p.bridges += len(w.bridges)
 	w.batch = append(w.batch[:direct], w.seen.addNew(w.batch[direct:])...)
 	return w.batch
