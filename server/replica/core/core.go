@@ -46,7 +46,7 @@ type Replica struct {
 	guard   lossGuard
 
 	failed bool // a copy has, or the stream behind it, since a stream last ended without a fault
-	brief  int  // streams in a row that ended within retryRefused of their try
+	brief  int  // streams in a row that ended within retryRefused of their try; in strict mode, handshakes too
 
 	own Own // of the present step
 	now time.Duration
@@ -147,6 +147,10 @@ const (
 // acknowledgements from the replica's user.
 const briefMax = 20
 
+// urgentTries is how many handshakes in a row may fail at once in strict mode, where writes wait for the replica. After
+// a failover one does, when the sentinels disconnect the new primary's clients.
+const urgentTries = 5
+
 // lost is the end of a connection.
 func (r *Replica) lost(ev Lost) {
 	wait := retryRefused
@@ -167,6 +171,11 @@ func (r *Replica) lost(ev Lost) {
 	default:
 		if ev.Silent {
 			r.warn("Timeout connecting to the PRIMARY...")
+		}
+		if r.own.Promised {
+			if r.brief++; r.brief <= urgentTries {
+				wait = retryServed
+			}
 		}
 	}
 	if ev.Followed {

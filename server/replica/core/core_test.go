@@ -17,6 +17,7 @@ import (
 //
 //	own id=A offset=100 second=Z keep=60 empty     what the server has
 //	own ... idle=14 heard=1000                     and what it knows of the stream's end
+//	own ... promised                               it is in strict mode, and its data has a set
 //	follow [resumes]                               another primary
 //	dial, meet, clear, copied, stream, caught-up   the event of that name
 //	answer copy|old|go-on id=B offset=7
@@ -99,8 +100,8 @@ func (s *script) line(line string) {
 	case "own":
 		s.own = core.Own{
 			ID: w["id"], Second: w["second"], Offset: w.number("offset"), Idle: max(w.number("idle"), 0), Empty: w.has("empty"),
-			Heard: w.number("heard"),
-			Keep:  time.Duration(w.number("keep")) * time.Second,
+			Heard: w.number("heard"), Strict: w.has("promised"), Promised: w.has("promised"),
+			Keep: time.Duration(w.number("keep")) * time.Second,
 		}
 		return
 	case "follow":
