@@ -65,12 +65,11 @@
 // says what holds before there is a group.
 //
 // One fleet in five is in strict mode (strictserver.go). Its servers have clients, values, clocks that are 1 % off and
-// late acknowledgements, and faults also hit them just after a pledge or a set. Its sentinels are all ours.
+// late acknowledgements and fsyncs, and faults also hit them just after a pledge or a set.
 //
 // # Checks
 //
-// Every check runs in every seed, except that strict fleets have their own in place of no-stall, best-candidate,
-// nothing-unread and epoch-told. Each judges from the simulated servers, disks and network (sight.go). What a sentinel
+// Every check runs in every seed. Each judges from the simulated servers, disks and network (sight.go). What a sentinel
 // says of itself, such as CKQUORUM or the evidence in an entry, excuses nothing.
 //
 //	equal-ledgers   equal indexes of a group's log give equal ledgers, also after a restart or a snapshot
@@ -119,7 +118,8 @@
 //
 // A check about time owes nothing for a sentinel that is stopped, on a slow disk, or where a stock one would be in TILT
 // mode. best-candidate compares only servers that have not changed in the last 2.5 s, and not across a restart of the
-// primary. A sentinel that gets REMOVE before it has its group's state casts no vote, like a stock one that watches
+// primary; in strict mode, only those whose last record is a second old. A
+// sentinel that gets REMOVE before it has its group's state casts no vote, like a stock one that watches
 // nothing. Beyond that, these are all the situations in which a check lets a violation pass. A run prints in how many
 // seeds each was needed.
 //
