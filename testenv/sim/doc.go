@@ -118,10 +118,9 @@
 //
 // A check about time owes nothing for a sentinel that is stopped, on a slow disk, or where a stock one would be in TILT
 // mode. best-candidate compares only servers that have not changed in the last 2.5 s, and not across a restart of the
-// primary; in strict mode, only those whose last record is a second old. A
-// sentinel that gets REMOVE before it has its group's state casts no vote, like a stock one that watches
-// nothing. Beyond that, these are all the situations in which a check lets a violation pass. A run prints in how many
-// seeds each was needed.
+// primary; in strict mode, only those whose last record is a second old. A sentinel that gets REMOVE before it has its
+// group's state casts no vote, like a stock one that watches nothing. Beyond that, these are all the situations in
+// which a check lets a violation pass. A run prints in how many seeds each was needed.
 //
 //	data-gone         no-stall: no candidate holds the primary's data; stock would promote one and lose it
 //	unproven-copy     no-stall, best-candidate: the replica has the data, but names no history that the group could

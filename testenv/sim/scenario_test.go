@@ -362,3 +362,22 @@ func TestStorm(t *testing.T) {
 		t.Fatalf("%s\nnot all ended: %s", f.Story(), f.check.failed)
 	}
 }
+
+// TestSurvivorOfASwitchoverIsFound: a sentinel whose group has lost its majority in mid-failover still sends hellos.
+func TestSurvivorOfASwitchoverIsFound(t *testing.T) {
+	f := small(t, 1)
+	survivor, newcomer := f.Nodes[0], f.Nodes[1]
+	survivor.ask(func(req uint64) monitor.Event {
+		return monitor.StartFailover{Req: req, Name: name(0), Coordinated: true}
+	})
+	for survivor.book.Primary(name(0)).Failover == nil && f.Step(f.Now+time.Second) {
+	}
+	for _, n := range f.Nodes[1:] {
+		n.kill()
+	}
+	f.install(newcomer)
+	f.revive(newcomer)
+	if !f.Until(10*time.Second, func() bool { return newcomer.hasMet(name(0), survivor) }) {
+		t.Fatalf("%s\n%s", f.Story(), f.check.failed)
+	}
+}

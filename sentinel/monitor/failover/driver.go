@@ -303,6 +303,9 @@ func (d *Driver) MayBePaused(s *observe.Server) bool {
 		return false
 	}
 	isOldPrimary := s != nil && f.Same(s.Addr, fo.From)
+	if !f.Standing.InContact { // the failover may never end, and new sentinels find this one by its hellos alone
+		return isOldPrimary && f.Now < d.state.since+max(f.Config.FailoverTimeout, switchoverMax)
+	}
 	return fo.State != ledger.Following || fo.Way == ledger.Switchover && !d.state.killed && isOldPrimary
 }
 
