@@ -61,6 +61,7 @@ type Server struct {
 	nextTickMs   int64 // when the first loop ticks next at the latest; guarded by the engine lock
 
 	migrator migrate.Migrator
+	workers  workers
 	primary  primary.Primary
 	replica  replica.Replica
 	strict   strict.Mode
@@ -160,10 +161,11 @@ func (s *Server) openEngine() error {
 		Config: c, Store: s.store, Commands: table, Modules: modules, Host: host{s}, Seed: randomSeed(),
 		Hosts: engine.Hosts{
 			Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
-			Debug: debugging{s, &s.storage},
+			Debug: debugging{s, &s.storage}, Workers: &s.workers,
 		},
 		StringMax: int(shell.Usage().MachineBytes),
 	})
+	s.workers.s = s
 	s.engine.Begin(time.Now())
 	return shell.ConfigureUsers(&s.engine.Front)
 }
@@ -228,6 +230,7 @@ func (s *Server) run(ctx context.Context) error {
 	<-load
 	s.replica.Wait()
 	s.migrator.Wait()
+	s.workers.running.Wait()
 	s.storage.Jobs.End()
 	<-keep
 	s.storage.CloseLog()
@@ -287,7 +290,12 @@ func (s *Server) Serve(ctx context.Context) error {
 
 // Close releases the data set and its terabyte of address space. It may be called once Serve has returned. A process
 // that exits then has no need to.
-func (s *Server) Close() error { return s.store.Close() }
+func (s *Server) Close() error {
+	if s.engine.Indexes != nil {
+		s.engine.Indexes.Close()
+	}
+	return s.store.Close()
+}
 
 // collectorFloor is the size of a block that is never touched, so it costs address space and no memory. It moves the
 // collector's goal: the Go heap is tiny, as the data lies outside it, and without the block the collector would run

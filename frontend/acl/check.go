@@ -1,6 +1,8 @@
 package acl
 
 import (
+	"slices"
+
 	"valkey/frontend/command"
 	"valkey/internal/integer"
 )
@@ -96,6 +98,23 @@ func (us *Users) CheckEveryKey(u *User, r Request, use command.KeyFlag) bool {
 	defer func() { us.keys = c.scratch }()
 	for _, s := range u.selectors {
 		if reason, _ := c.against(s); reason == Allowed && s.everyKeyAllowed(use) {
+			return true
+		}
+	}
+	return false
+}
+
+// CheckPrefixes decides whether a user may run a command that uses every key with one of some prefixes: those of a
+// search index. One selector must allow the command and all of them.
+func (us *Users) CheckPrefixes(u *User, r Request, prefixes []string, use command.KeyFlag) bool {
+	if u.unlimited {
+		return true
+	}
+	c := checking{Request: r, scratch: us.keys[:0]}
+	defer func() { us.keys = c.scratch }()
+	for _, s := range u.selectors {
+		denied := func(prefix string) bool { return !s.prefixAllowed(prefix, use) }
+		if reason, _ := c.against(s); reason == Allowed && !slices.ContainsFunc(prefixes, denied) {
 			return true
 		}
 	}

@@ -173,6 +173,28 @@ func (s *selector) everyKeyAllowed(use command.KeyFlag) bool {
 	})
 }
 
+// prefixAllowed reports whether all keys that begin with a prefix may be used so. A pattern that matches the prefix
+// and ends in a star matches whatever follows it.
+func (s *selector) prefixAllowed(prefix string, use command.KeyFlag) bool {
+	want := accessOf(use)
+	return s.everyKeyAllowed(use) || slices.ContainsFunc(s.keys, func(p keyPattern) bool {
+		return p.access&want == want && endsInStar(p.pattern) && p.matches([]byte(prefix))
+	})
+}
+
+// endsInStar reports whether the last byte of a pattern is a wildcard: not escaped, and not in a class left open.
+func endsInStar(pattern string) (star bool) {
+	inClass := false
+	for i := 0; i < len(pattern); i++ {
+		c := pattern[i]
+		star, inClass = c == '*' && !inClass, c == '[' || inClass && c != ']'
+		if c == '\\' {
+			i++
+		}
+	}
+	return star
+}
+
 func accessOf(use command.KeyFlag) (a access) {
 	if use&command.Access != 0 {
 		a |= reads

@@ -76,7 +76,13 @@ func appendItem(b []byte, it *rdb.Item, db *int) []byte {
 	switch it.Kind {
 	case rdb.ItemFunction:
 		return resp.AppendCommand(b, "FUNCTION", "LOAD", string(it.Text))
-	case rdb.ItemAux, rdb.ItemSelectDB, rdb.ItemResizeDB:
+	case rdb.ItemAux:
+		if string(it.Name) == rdb.AuxIndexes {
+			*db = -1
+			return append(b, it.Text...)
+		}
+		return b
+	case rdb.ItemSelectDB, rdb.ItemResizeDB:
 		return b
 	case rdb.ItemKey:
 	}

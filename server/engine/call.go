@@ -152,8 +152,9 @@ func (c *Call) Live(en store.Entry) bool {
 	return false
 }
 
-// signal tells transactions that watch a key, clients that wait for its end, and those that may have it in a cache of
-// their own, that it has changed or gone. by is the command of a client that did it, nil for the server's own doing.
+// signal tells transactions that watch a key, clients that wait for its end, those that may have it in a cache of their
+// own, and search indexes, that it has changed or gone. by is the command of a client that did it, nil for the server's
+// own doing.
 func (e *Engine) signal(db int, name []byte, by *session.Call) {
 	if e.watched.any() {
 		e.touchWatched(db, name)
@@ -163,6 +164,9 @@ func (e *Engine) signal(db int, name []byte, by *session.Call) {
 	}
 	if e.Trackers.Known > 0 {
 		e.invalidate(name, by)
+	}
+	if e.indexed {
+		e.Indexes.Changed(db, name)
 	}
 }
 

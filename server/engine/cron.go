@@ -66,8 +66,14 @@ func (e *Engine) After() (nextMs int64, more bool) {
 	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaimSlice)
 	more = e.stepTasks() || more
 	more = e.drops.active && e.stepDrops() || more
+	var indexMs int64
+	if e.indexed { // before endWaits, which runs the writers that have waited for an index
+		var behind bool
+		indexMs, behind = e.Indexes.Step()
+		more = more || behind
+	}
 	nextMs = e.endWaits()
-	for _, ms := range [...]int64{e.compact(), e.release()} {
+	for _, ms := range [...]int64{e.compact(), e.release(), indexMs} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {
 			nextMs = ms
 		}

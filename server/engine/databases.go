@@ -21,6 +21,9 @@ func (e *Engine) flush(db int, lazy bool) {
 	n := e.Store.DB(db).Flush(lazy)
 	e.settle()
 	e.own.forget(db)
+	if e.indexed {
+		e.Indexes.Flushed(db)
+	}
 	if e.blocked.onGone > 0 {
 		e.signalDB(db)
 	}
@@ -40,6 +43,9 @@ func (c *Call) SwapDB(a, b int) {
 	e.touchAllWatched(b, a)
 	e.Store.Swap(a, b)
 	e.settle()
+	if e.indexed {
+		e.Indexes.Swapped(a, b)
+	}
 	e.signalDB(a)
 	e.signalDB(b)
 	e.invalidateAll() // Valkey says nothing, and leaves its clients with values of the other database

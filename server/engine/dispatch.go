@@ -248,7 +248,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 		}
 		return true // it is never paused
 	}
-	if e.pause.actions != 0 && e.pausedFor(flags) || e.gates != 0 && e.awaitsStream(c) {
+	if e.pause.actions != 0 && e.pausedFor(flags) || e.gates != 0 && (e.awaitsStream(c) || e.awaitsIndex(c)) {
 		e.postpone(c)
 		return false
 	}

@@ -34,6 +34,9 @@ type Engine struct {
 	Scripts     Scripts
 	ScriptBytes int
 
+	// Indexes is nil without the search module.
+	Indexes Indexes
+
 	// Dirty counts changes of the data set since the last save: rdb_changes_since_last_save, and nothing else.
 	Dirty int64
 	// AOF takes what commands change, for the append-only file; nil while that is off.
@@ -75,6 +78,7 @@ type Engine struct {
 	diskError   error // why GateDisk is set
 	outOfMemory bool  // as the client's present command found it; see makeRoom
 	limited     bool  // the system may refuse memory; see demand.go
+	indexed     bool  // see SetIndexed
 	stringMax   int   // see StringMax
 
 	replayRefusal    error           // see RefuseValue
@@ -165,6 +169,11 @@ func New(o Options) *Engine {
 	e.expiry.active, e.limited = true, o.Store.Limited()
 	e.SetAging()
 	e.SetLimits()
+	for _, m := range o.Modules {
+		if m.Indexes != nil {
+			e.Indexes = m.Indexes(e)
+		}
+	}
 	return e
 }
 

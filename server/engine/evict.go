@@ -104,7 +104,7 @@ func evictionLimit(tenacity int64) time.Duration {
 // UsedMemory is used_memory.
 func (e *Engine) UsedMemory() uint64 {
 	return uint64(e.Store.Used()) + uint64(e.ClientMemory()) + uint64(e.History.Memory()) + uint64(e.ScriptBytes) +
-		baseMemory
+		e.indexBytes() + baseMemory
 }
 
 // NotEvictable is the part of it that does not count against maxmemory: what slow replicas keep of the stream. To

@@ -1,7 +1,7 @@
 package engine
 
 // AllGates are those that there are, but the one that holds an obeyed client back in place of refusing it.
-const AllGates = gateEnd - 1 - GateBusy - gateStrict
+const AllGates = gateEnd - 1 - GateBusy - gateStrict - GateIndexing
 
 // Deadlines is how many ends of waits are remembered.
 func (e *Engine) Deadlines() int { return len(e.blocked.deadlines) }

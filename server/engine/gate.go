@@ -22,6 +22,7 @@ const (
 	GateFewReplicas                   // fewer replicas are near than min-replicas-to-write asks for
 	GateBusy                          // a command has yielded; see Yield
 	gateStrict                        // a primary in strict mode lacks a set or the lease; see Barrier
+	GateIndexing                      // a search index is behind its writers; see awaitsIndex
 	gateEnd
 )
 

@@ -38,6 +38,8 @@ func (e *Engine) MemoryReport() MemoryReport {
 		Resident: e.Host.Usage().ResidentBytes,
 	}
 	r.Scripts = uint64(e.ScriptBytes)
+	searched := e.indexBytes() // counted as data, as Valkey counts what a module allocates
+	r.Dataset, r.Allocated, r.Active, r.Held = r.Dataset+searched, r.Allocated+searched, r.Active+searched, r.Held+searched
 	r.Backlog = uint64(e.History.Memory())
 	if limit := uint64(e.Config.ReplBacklogSize); len(e.Followers) > 0 && r.Backlog > limit {
 		r.Backlog, r.Replicas = limit, r.Backlog-limit

@@ -20,9 +20,10 @@ type Task interface {
 
 // tasks are the tasks of all clients.
 type tasks struct {
-	waiting []clientTask // in order of arrival; the first one is stepped until it is done
-	obeyed  clientTask   // of the primary's stream, which steps it itself
-	done    clientTask   // its command is running
+	waiting []clientTask                   // in order of arrival; the first one is stepped until it is done
+	obeyed  clientTask                     // of the primary's stream, which steps it itself
+	outside map[*session.Client]clientTask // that goroutines work on
+	done    clientTask                     // its command is running
 }
 
 type clientTask struct {
@@ -60,15 +61,35 @@ func (c *Call) MayDefer() bool {
 
 // Defer blocks the client until a task is done; the command then runs again. The handler returns nil without a reply.
 func (c *Call) Defer(t Task) {
+	if c.Client.Obeyed {
+		c.tasks.obeyed = c.blockFor(t)
+		return
+	}
+	c.tasks.waiting = append(c.tasks.waiting, c.blockFor(t))
+}
+
+// DeferOutside is Defer for a task that a goroutine works on, and that is never stepped. The goroutine calls finish
+// through Workers.Locked. If the client has left by then, the task has been ended and finish does nothing.
+func (c *Call) DeferOutside(t Task) (finish func()) {
+	e, waiting := c.Engine, c.blockFor(t)
+	if e.tasks.outside == nil {
+		e.tasks.outside = map[*session.Client]clientTask{}
+	}
+	e.tasks.outside[waiting.client] = waiting
+	return func() {
+		if e.tasks.outside[waiting.client].Task == t {
+			delete(e.tasks.outside, waiting.client)
+			e.finishTask(waiting)
+		}
+	}
+}
+
+func (c *Call) blockFor(t Task) clientTask {
 	cl, b := c.Client, &session.Block{Kind: session.BlockTask, StartedNs: c.StartNs}
 	var release func()
 	b.Argv, cl.ArgvBytes, release = c.keepArgv(true)
 	cl.Block = b
-	if cl.Obeyed {
-		c.tasks.obeyed = clientTask{t, cl, release}
-		return
-	}
-	c.tasks.waiting = append(c.tasks.waiting, clientTask{t, cl, release})
+	return clientTask{t, cl, release}
 }
 
 // keepArgv returns arguments that outlive the batch, with their size. Those of a huge request stay where they were
@@ -151,6 +172,9 @@ func (e *Engine) dropTask(cl *session.Client) {
 	if t.obeyed.client == cl {
 		t.obeyed.end()
 		t.obeyed = clientTask{}
+	} else if outside, ok := t.outside[cl]; ok {
+		outside.end()
+		delete(t.outside, cl)
 	} else if i := slices.IndexFunc(t.waiting, func(o clientTask) bool { return o.client == cl }); i >= 0 {
 		t.waiting[i].end()
 		t.waiting = slices.Delete(t.waiting, i, i+1)

@@ -270,13 +270,14 @@ func (l *loader) readFunctions(codes [][]byte) (*scripting.Libraries, error) {
 	return libraries, nil
 }
 
-// replaceFunctions puts them in the place of those that there are.
-func (l *loader) replaceFunctions(codes [][]byte) error {
-	libraries, err := l.readFunctions(codes)
-	if err == nil {
-		l.scripts.Replace(libraries)
+// replaceRest puts what a snapshot has beside keys, functions and search indexes, in the place of those that there are.
+func (l *loader) replaceRest(loaded snapshot.Loaded) error {
+	libraries, err := l.readFunctions(loaded.Functions)
+	if err != nil {
+		return err
 	}
-	return err
+	l.scripts.Replace(libraries)
+	return l.restoreIndexes(loaded, false)
 }
 
 // flushForLoad makes room for data that is about to be loaded. The engine lock is held.

@@ -3,6 +3,7 @@ package persist
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 
 	"valkey/configs"
@@ -42,7 +43,7 @@ func (j *Jobs) snapshotAux(aofBase bool) []snapshot.Aux {
 		{Name: "ctime", Value: strconv.FormatInt(j.engine.NowMs()/1000, 10)},
 		{Name: "used-mem", Value: strconv.FormatUint(j.engine.UsedMemory(), 10)},
 	}
-	return append(append(aux, j.historyAux()...), snapshot.Aux{Name: "aof-base", Value: base})
+	return slices.Concat(aux, j.historyAux(), []snapshot.Aux{{Name: "aof-base", Value: base}}, j.indexesAux())
 }
 
 // historyAux is what the head of a snapshot says of the history that its data belongs to, so that whoever loads it can

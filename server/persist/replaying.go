@@ -218,7 +218,7 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (in io.Reader, offset int64, 
 		s.log.Warn().Msg(fmt.Sprintf("Error reading the RDB base file %s, AOF loading aborted", p.Name))
 		return nil, 0, err
 	}
-	r.locked(func() { err = s.loader.replaceFunctions(loaded.Functions) })
+	r.locked(func() { err = s.loader.replaceRest(loaded) })
 	if err != nil {
 		return nil, 0, err
 	}

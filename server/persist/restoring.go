@@ -41,7 +41,7 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		s.log.Info().Msg(fmt.Sprintf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds()))
 	}
 	s.Locked(func() {
-		err = s.loader.replaceFunctions(loaded.Functions)
+		err = s.loader.replaceRest(loaded)
 		if s.restoreHistory(loaded.Aux); found && !s.history.Active() {
 			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // a file that does not tell is an old one
 			s.Jobs.unplaced = max(saved, 1)
@@ -89,7 +89,8 @@ func (s *Storage) Reload(r engine.Reload) error {
 		},
 	})
 	s.engine.Dirty = dirty
-	if err != nil || !found {
+	indexErr := s.loader.restoreIndexes(loaded, true) // also after a failure, which may have loaded some keys
+	if err != nil || indexErr != nil || !found {
 		return engine.ErrReloadFailed
 	}
 	libraries, err := s.loader.readFunctions(loaded.Functions)

@@ -140,3 +140,7 @@ const (
 	codeInt32 = 2
 	codeLZF   = 3
 )
+
+// AuxIndexes names the field of a file's head that defines its search indexes, as the commands that create them, in
+// wire form. Valkey passes over fields that it does not know, with or without its own search module.
+const AuxIndexes = "search-indexes"

@@ -89,6 +89,9 @@ func newServer(t testing.TB, o store.Options, modules []*engine.Module, families
 	s.Engine.Begin(Start)
 	t.Cleanup(func() {
 		s.endCut()
+		if s.Engine.Indexes != nil {
+			s.Engine.Indexes.Close()
+		}
 		if err := st.Check(); err != nil {
 			t.Error(err)
 		}

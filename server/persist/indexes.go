@@ -1,0 +1,41 @@
+package persist
+
+import (
+	"valkey/configs"
+	"valkey/server/snapshot"
+	"valkey/store/rdb"
+)
+
+// indexesAux is what the head of a snapshot says of search indexes: nothing without one, so that the file is then the
+// same as without the module.
+func (j *Jobs) indexesAux() []snapshot.Aux {
+	if j.engine.Indexes == nil {
+		return nil
+	}
+	definitions := j.engine.Indexes.Definitions()
+	if len(definitions) == 0 {
+		return nil
+	}
+	return []snapshot.Aux{{Name: rdb.AuxIndexes, Value: string(definitions)}}
+}
+
+// restoreIndexes replaces the search indexes by those of a snapshot whose keys have been loaded; with join, those that
+// exist stay beside them. The engine lock is held.
+func (l *loader) restoreIndexes(loaded snapshot.Loaded, join bool) error {
+	indexes, definitions := l.engine.Indexes, []byte(loaded.Aux[rdb.AuxIndexes])
+	if indexes == nil {
+		if len(definitions) > 0 {
+			l.log.Warn().Msg("Skipping the definitions of search indexes. No key is affected. To keep them, " +
+				configs.SearchModule.Advice() + " before the next save")
+		}
+		return nil
+	}
+	if join {
+		definitions = append(indexes.Definitions(), definitions...)
+	}
+	err := indexes.Restore(definitions)
+	if err != nil {
+		l.log.Warn().Err(err).Msg("Failed creating the search indexes of the RDB file")
+	}
+	return err
+}

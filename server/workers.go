@@ -1,0 +1,30 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"sync"
+)
+
+// workers are the engine's engine.Workers.
+type workers struct {
+	s       *Server
+	running sync.WaitGroup
+}
+
+// Go is engine.Workers'.
+func (w *workers) Go(f func(ctx context.Context)) {
+	w.running.Go(func() { // run waits for it; it ends with the server's context at the latest
+		defer w.s.reportCrash()
+		f(w.s.ctx)
+	})
+}
+
+// Hold is engine.Workers'.
+func (w *workers) Hold(f func()) { w.s.storage.Hold(f) }
+
+// Locked is engine.Workers'.
+func (w *workers) Locked(f func()) { w.s.storage.Locked(f) }
+
+// NodeTLS is engine.Workers'.
+func (w *workers) NodeTLS() *tls.Config { return w.s.certificates.MigrationClient() }
