@@ -46,7 +46,7 @@ func TestDefaults(t *testing.T) {
 	own := 0
 	for _, d := range Directives() {
 		if d.Has(Own) || d.Module != nil {
-			own++
+			own += len(strings.Fields(d.Name + " " + d.Alias))
 		}
 	}
 	if names := len(loadTable().byName); names != len(want)+len(hidden)+own {

@@ -266,6 +266,8 @@ type Server struct {
 	UseExitOnPanic                      bool
 	WatchdogPeriod                      int64 // milliseconds
 
+	SearchSettings
+
 	// Known to files and arguments alone: CONFIG GET and SET do not see these.
 	RenameCommand []Rename
 	Loadmodule    []LoadedModule

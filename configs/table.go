@@ -17,6 +17,7 @@ func topics() []topic {
 		eventsTopic(),
 		clusterTopic(),
 		bloomTopic(),
+		searchTopic(),
 		hiddenTopic(),
 	}
 }

@@ -49,6 +49,12 @@ var monitorStages = []string{
 // clusterParts are what the rules of a cluster's node build on, each on those before it.
 var clusterParts = []string{"server/cluster/topology", "server/cluster/wire", "server/cluster/nodesfile"}
 
+// searchParts are what a search index is made of.
+var searchParts = []string{
+	"store/...", "server/search/schema", "server/search/tag", "server/search/numeric", "server/search/text",
+	"server/search/vector", "server/search/query", "server/search/plan",
+}
+
 // rooms is the house, the most specific path of a package counting.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
@@ -113,6 +119,15 @@ var rooms = []room{
 	{path: "server/search/offheap", floor: 0, may: []string{}, pure: true},
 	{path: "server/search/vector", floor: 1, may: []string{"server/search/offheap"}, pure: true},
 	{path: "server/search/text", floor: 2, may: []string{"server/search/offheap", "store/..."}, pure: true},
+	{path: "server/search/schema", floor: 0, may: []string{}, pure: true},
+	{path: "server/search/tag", floor: 2, may: []string{"store/..."}, pure: true},
+	{path: "server/search/numeric", floor: 2, may: []string{"store/..."}, pure: true},
+	{path: "server/search/query", floor: 3, may: searchParts[:6], pure: true},
+	{path: "server/search/plan", floor: 3, may: searchParts[:7], pure: true},
+	{path: "server/search/peer", floor: 3, may: []string{"frontend/resp"}},
+	{path: "server/search", floor: 4, may: slices.Concat(searchParts, []string{
+		"frontend/resp", "server/cluster/topology", "server/engine",
+	})},
 	{path: "server/metrics", floor: 3, may: []string{}, pure: true},
 	{path: "server/repl/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
 	{path: "server/repl", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},

@@ -35,7 +35,7 @@ type Engine struct {
 	ScriptBytes int
 
 	// Indexes is nil without the search module.
-	Indexes Indexes
+	Indexes *Indexes
 
 	// Dirty counts changes of the data set since the last save: rdb_changes_since_last_save, and nothing else.
 	Dirty int64

@@ -18,7 +18,7 @@ const honestySeed, honestyCalls = 1, 50
 // holds the keys touched, the changes and the replies against the declaration.
 func TestDeclarationsAreHonest(t *testing.T) {
 	table := command.NewTable(families.AllModules().Commands()...)
-	s := enginetest.New(t, families.AllModules().Commands()...)
+	s := enginetest.NewModules(t, families.AllModules(), families.All()...)
 	g := commandtest.NewGenerator(honestySeed)
 	for id := range table.Len() {
 		d := table.Decl(id)

@@ -9,22 +9,30 @@ import (
 
 // Indexes are the search indexes, as the engine sees them. They are called under the engine lock, and never write to
 // the store.
-type Indexes interface {
+type Indexes struct {
 	KeyspaceListener
+	IndexBuilder
+	IndexDefinitions
+}
 
-	// Step does a slice of their work after a batch, and returns what After does.
+// IndexBuilder does the work that changes leave.
+type IndexBuilder interface {
+	// Step does a slice of it after a batch, and returns what After does.
 	Step() (nextMs int64, more bool)
 	// Behind reports whether an index that covers a key is so far behind that the key's writers must wait.
 	Behind(db int, key []byte) bool
-	// Bytes is the memory that they take.
+	// Bytes is the memory that the indexes take.
 	Bytes() int
+	// Close frees it, once nothing runs any more.
+	Close()
+}
 
+// IndexDefinitions are what a snapshot keeps of the indexes.
+type IndexDefinitions interface {
 	// Definitions returns the commands that create them, in wire form.
 	Definitions() []byte
 	// Restore replaces them by those that such commands create, after keys have been loaded without calls of Changed.
 	Restore(definitions []byte) error
-	// Close frees their memory, once nothing runs any more.
-	Close()
 }
 
 // KeyspaceListener hears of every change to the keyspace, after it has been made.

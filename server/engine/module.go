@@ -24,7 +24,7 @@ type Module struct {
 	// Types are the rows of package kinds that belong to it.
 	Types []store.Type
 	// Indexes makes the search indexes of an engine. It is nil for other modules.
-	Indexes func(*Engine) Indexes
+	Indexes func(*Engine) *Indexes
 	// Info returns its sections of INFO, whose names begin with the module's name and an underscore. It may be nil.
 	Info func(*Engine) []report.Section
 }

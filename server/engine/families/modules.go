@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/server/engine"
 	"valkey/server/engine/bloom"
+	"valkey/server/engine/search"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -18,6 +19,7 @@ type Modules []*engine.Module
 func AllModules() Modules {
 	return Modules{
 		&bloom.Module,
+		&search.Module,
 	}
 }
 

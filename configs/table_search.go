@@ -1,0 +1,91 @@
+package configs
+
+// SearchSettings are the directives of the search module.
+type SearchSettings struct {
+	SearchReaderThreads           int64
+	SearchWriterThreads           int64
+	SearchDefaultTimeoutMs        int64
+	SearchEnablePartialResults    bool
+	SearchEnableConsistentResults bool
+
+	SearchMaxIndexes              int64
+	SearchMaxPrefixes             int64
+	SearchMaxAttributes           int64
+	SearchMaxTagFieldLength       int64
+	SearchMaxNumericFieldLength   int64
+	SearchMaxVectorDimensions     int64
+	SearchMaxVectorM              int64
+	SearchMaxVectorEfConstruction int64
+	SearchMaxVectorEfRuntime      int64
+
+	SearchMaxVectorKnn          int64
+	SearchQueryStringBytes      int64
+	SearchQueryStringDepth      int64
+	SearchQueryStringTermsCount int64
+	SearchFuzzyMaxDistance      int64
+	SearchMaxTermExpansions     int64
+	SearchTagMinPrefixLength    int64
+
+	SearchUseCoordinator    bool
+	SearchUtilityThreads    int64
+	SearchBackfillBatchSize int64
+	SearchHnswBlockSize     int64
+	SearchSkipRdbLoad       bool
+	SearchLogLevel          string
+}
+
+func searchTopic() topic {
+	const threadsMax = 1024
+	return topic{title: "Search (loadmodule search)", module: &SearchModule, rows: []Directive{
+		{Name: "search.reader-threads", kind: number{0, 0, threadsMax, plain},
+			Doc: "Queries that run at once; 0 is one for each processor."},
+		{Name: "search.writer-threads", kind: number{0, 0, threadsMax, plain},
+			Doc: "Indexes that are built at once; 0 leaves one processor to commands."},
+		{Name: "search.default-timeout-ms", kind: number{50_000, 1, 60_000, plain},
+			Doc: "Milliseconds after which a query without TIMEOUT fails."},
+		{Name: "search.enable-partial-results", kind: yesno{},
+			Doc: "In a cluster, make SOMESHARDS the default of queries."},
+		{Name: "search.enable-consistent-results", kind: yesno{def: true},
+			Doc: "In a cluster, make CONSISTENT the default of queries."},
+
+		{Name: "search.max-indexes", kind: number{1000, 1, 10_000_000, plain}, Doc: "Indexes of all databases together."},
+		{Name: "search.max-prefixes", kind: number{8, 1, 16, plain}, Doc: "Prefixes of one index."},
+		{Name: "search.max-attributes", Alias: "search.max-vector-attributes", kind: number{1000, 1, 10_000, plain},
+			Doc: "Fields of one index."},
+		{Name: "search.max-tag-field-length", kind: number{256, 1, 10_000, plain},
+			Doc: "Bytes of the name or path of a TAG field."},
+		{Name: "search.max-numeric-field-length", kind: number{128, 1, 256, plain},
+			Doc: "Bytes of the name or path of a NUMERIC field."},
+		{Name: "search.max-vector-dimensions", kind: number{32_768, 1, 64_000, plain}, Doc: "Largest DIM of a vector."},
+		{Name: "search.max-vector-m", kind: number{512, 2, 2_000_000, plain},
+			Doc: "Largest M of a graph; values above 512 count as 512."},
+		{Name: "search.max-vector-ef-construction", kind: number{1_000_000, 1, 1_000_000, plain},
+			Doc: "Largest EF_CONSTRUCTION of a graph."},
+		{Name: "search.max-vector-ef-runtime", kind: number{1_000_000, 1, 1_000_000, plain},
+			Doc: "Largest EF_RUNTIME of a graph or a query."},
+
+		{Name: "search.max-vector-knn", kind: number{10_000, 1, 100_000, plain}, Doc: "Neighbours that a query may ask for."},
+		{Name: "search.query-string-bytes", kind: number{10_240, 1, 1<<32 - 1, plain}, Doc: "Length of a query."},
+		{Name: "search.query-string-depth", kind: number{1000, 1, 100_000, plain}, Doc: "Nested parentheses of a query."},
+		{Name: "search.query-string-terms-count", kind: number{1000, 1, 10_000, plain},
+			Doc: "Terms and operators of a query."},
+		{Name: "search.fuzzy-max-distance", kind: number{3, 1, 50, plain}, Doc: "Edits that a fuzzy term may allow."},
+		{Name: "search.max-term-expansions", kind: number{200, 1, 100_000, plain},
+			Doc: "Words that a prefix, suffix or fuzzy term stands for."},
+		{Name: "search.tag-min-prefix-length", kind: number{2, 0, intMax, plain},
+			Doc: "Bytes that a tag needs in front of a star."},
+
+		{Name: "search.use-coordinator", Flags: Immutable, kind: yesno{}, Doc: "Spread indexes over a cluster.",
+			Inert: "in a cluster, indexes always span all shards"},
+		{Name: "search.utility-threads", kind: number{1, 0, threadsMax, plain}, Doc: "Threads that free indexes.",
+			Inert: "each index is freed by its own goroutine"},
+		{Name: "search.backfill-batch-size", kind: number{10_240, 1, intMax, plain}, Doc: "Keys of a backfill's step.",
+			Inert: "a step is bounded by time"},
+		{Name: "search.hnsw-block-size", kind: number{10_240, 0, 1<<32 - 1, plain}, Doc: "Vectors that a graph grows by.",
+			Inert: "a graph grows vector by vector"},
+		{Name: "search.skip-rdb-load", kind: yesno{}, Doc: "Rebuild indexes instead of loading them.",
+			Inert: "indexes are always rebuilt from the keys"},
+		{Name: "search.log-level", kind: text{def: "notice"}, Doc: "What the module logs.",
+			Inert: "the module follows loglevel"},
+	}}
+}

@@ -1,0 +1,150 @@
+package search
+
+import (
+	"bytes"
+	"encoding/binary"
+	"unsafe"
+
+	"valkey/server/search/plan"
+	"valkey/store/index"
+	"valkey/store/mem"
+	"valkey/store/tree"
+)
+
+// documents gives the keys of an index their numbers, and remembers what was last read of each. Numbers are dense: that
+// of a deleted key goes to the next new one. All of it but the numbers lies in an arena of its own.
+type documents struct {
+	arena     *mem.Arena
+	byKey     index.Partitioned    // by slot, in a cluster
+	pages     []*[pageDocs]mem.Ref // by number; 0 where it is free
+	next      uint32               // no number from here on was ever used
+	free      []uint32
+	deadlines mem.Ref // a tree of the documents that change by themselves, by when
+}
+
+// pageDocs is how many numbers a page has. Pages keep growth from copying under the engine lock.
+const pageDocs = 4096
+
+// document lies in the arena, in front of its key.
+type document struct {
+	hash     uint64  // of the key, by the store's function
+	digest   uint64  // of the values that were last read
+	first    uint64  // the batch that brings it into the index; 0 before it has been read
+	last     uint64  // the batch that has its latest values
+	deadline mem.Ref // its entry in the tree of deadlines, or 0
+	number   uint32
+	keyBytes uint32
+	dirty    bool // the key has changed since it was read
+}
+
+const (
+	documentBytes = int(unsafe.Sizeof(document{}))
+	noDeadline    = -1
+)
+
+func newDocuments(partitions int) (*documents, error) {
+	arena, err := mem.New(mem.Options{ReserveBytes: plan.ArenaBytes})
+	if err != nil {
+		return nil, err
+	}
+	hash := func(r mem.Ref) uint64 { return mem.At[document](arena, r).hash }
+	return &documents{arena: arena, byKey: index.NewPartitioned(arena, hash, partitions), deadlines: tree.New(arena)}, nil
+}
+
+func (t *documents) close() { _ = t.arena.Close() } // unmapping what was mapped does not fail
+
+func (t *documents) bytes() int { return t.arena.Used() + 8*pageDocs*len(t.pages) + 4*cap(t.free) }
+
+func (t *documents) ref(number uint32) *mem.Ref { return &t.pages[number/pageDocs][number%pageDocs] }
+
+// at returns the document that has a number which was once given out, or nil.
+func (t *documents) at(number uint32) *document {
+	if r := *t.ref(number); r != 0 {
+		return mem.At[document](t.arena, r)
+	}
+	return nil
+}
+
+// key is good until the document is removed.
+func (t *documents) key(d *document) []byte {
+	return t.arena.Bytes(*t.ref(d.number), documentBytes+int(d.keyBytes))[documentBytes:]
+}
+
+// find returns the document of a key, or nil.
+func (t *documents) find(key []byte, hash uint64) *document {
+	p := t.byKey.In(hash).Probe(hash)
+	for r := p.Next(); r != 0; r = p.Next() {
+		if d := mem.At[document](t.arena, r); d.hash == hash && bytes.Equal(t.key(d), key) {
+			return d
+		}
+	}
+	return nil
+}
+
+// add makes the document of a key that has none.
+func (t *documents) add(key []byte, hash uint64) *document {
+	number := t.next
+	if n := len(t.free); n > 0 {
+		number, t.free = t.free[n-1], t.free[:n-1]
+	} else if t.next++; number%pageDocs == 0 {
+		t.pages = append(t.pages, new([pageDocs]mem.Ref))
+	}
+	r := t.arena.Alloc(documentBytes + len(key))
+	*t.ref(number) = r
+	d := mem.At[document](t.arena, r)
+	*d = document{hash: hash, number: number, keyBytes: uint32(len(key))}
+	copy(t.key(d), key)
+	t.byKey.Insert(hash, r)
+	return d
+}
+
+func (t *documents) remove(d *document) {
+	t.setDeadline(d, noDeadline)
+	r := t.ref(d.number)
+	t.byKey.Delete(d.hash, *r)
+	t.free = append(t.free, d.number)
+	t.arena.Free(*r, documentBytes+int(d.keyBytes))
+	*r = 0
+}
+
+// scanSlot visits the documents in one bucket of a slot, and returns the next cursor. visit may remove its document.
+func (t *documents) scanSlot(slot int, cursor uint64, visit func(*document)) (next uint64) {
+	return t.byKey.ScanOf(slot, cursor, func(r mem.Ref) { visit(mem.At[document](t.arena, r)) })
+}
+
+// setDeadline says after which Unix millisecond a document has to be read again, though nobody has written to it.
+func (t *documents) setDeadline(d *document, ms int64) {
+	order := tree.At(t.arena, t.deadlines)
+	if d.deadline != 0 {
+		if tree.Score(t.arena, d.deadline) == float64(ms) {
+			return
+		}
+		order.Remove(d.deadline)
+		tree.FreeEntry(t.arena, d.deadline)
+		d.deadline = 0
+	}
+	if ms != noDeadline {
+		var member [4]byte
+		binary.BigEndian.PutUint32(member[:], d.number)
+		d.deadline = tree.NewEntry(t.arena, float64(ms), member[:])
+		order.Insert(d.deadline)
+	}
+}
+
+// isDue reports whether a document's deadline lies before a time.
+func (t *documents) isDue(d *document, nowMs int64) bool {
+	return d.deadline != 0 && tree.Score(t.arena, d.deadline) < float64(nowMs)
+}
+
+// due returns a document whose deadline lies before a time, or nil.
+func (t *documents) due(nowMs int64) *document {
+	order := tree.At(t.arena, t.deadlines)
+	if order.Len() == 0 {
+		return nil
+	}
+	first, _ := order.Ends()
+	if d := t.at(binary.BigEndian.Uint32(tree.Member(t.arena, first))); t.isDue(d, nowMs) {
+		return d
+	}
+	return nil
+}

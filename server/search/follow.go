@@ -1,0 +1,151 @@
+package search
+
+import (
+	"hash/maphash"
+	"slices"
+
+	"valkey/server/search/plan"
+	"valkey/store"
+)
+
+// How an index follows the keyspace. A write only marks its key's document dirty. Between batches of commands, dirty
+// documents are read into a batch of changes, which the worker indexes outside the engine lock.
+
+// touch marks the document of a key that has changed or gone.
+func (ix *Index) touch(key []byte, hash uint64) {
+	d := ix.docs.find(key, hash)
+	if d == nil {
+		if !ix.holds(ix.db.Find(key, hash), hash) {
+			return
+		}
+		d = ix.docs.add(key, hash)
+	}
+	if !d.dirty {
+		d.dirty = true
+		ix.dirty.push(d.number)
+		ix.registry.schedule(ix)
+	}
+}
+
+// holds reports whether an entry with one of the prefixes is a document now.
+func (ix *Index) holds(en store.Entry, hash uint64) bool {
+	wanted := store.Hash
+	if ix.Schema.JSON {
+		wanted = store.JSON
+	}
+	return en.Exists() && en.Type() == wanted && !ix.registry.engine.Expired(en) && ix.registry.serves(hash)
+}
+
+// entry looks a document's key up, without any trace.
+func (ix *Index) entry(d *document) store.Entry { return ix.db.Find(ix.docs.key(d), d.hash) }
+
+// refresh reads a document from its entry, and adds it to the batch if its indexed values have changed. It reports
+// false if the document is gone.
+func (ix *Index) refresh(d *document, en store.Entry) (exists bool) {
+	r := ix.registry
+	if ix.filling.Len() == 0 {
+		ix.sinceMs = r.engine.NowMs()
+	}
+	if !ix.holds(en, d.hash) {
+		if d.first != 0 {
+			ix.filling.Delete(d.number)
+		}
+		ix.docs.remove(d)
+		return false
+	}
+	values, deadline := r.reader.indexed(ix, en, r.engine.NowMs())
+	ix.docs.setDeadline(d, deadline)
+	d.dirty = false
+	if digest := maphash.Bytes(r.seed, values); d.first == 0 || digest != d.digest {
+		ix.filling.Set(d.number, values)
+		d.digest, d.last = digest, ix.handed+1
+		if d.first == 0 {
+			d.first = d.last
+		}
+	}
+	return true
+}
+
+// advance does a little of each kind of work, so that none starves another, and reports whether there was any.
+func (ix *Index) advance() (worked bool) {
+	if ix.dirty.len() > 0 {
+		if d := ix.docs.at(ix.dirty.pop()); d != nil && d.dirty { // else a query has read it already
+			ix.refresh(d, ix.entry(d))
+		}
+		worked = true
+	}
+	// Expiry reaches the index as a deletion, but that may be late, and on a replica it is. Only queries mind.
+	if len(ix.turns) > 0 {
+		if d := ix.docs.due(ix.registry.engine.NowMs()); d != nil {
+			ix.refresh(d, ix.entry(d))
+			worked = true
+		}
+	}
+	if ix.backfill.active() && !ix.backfill.paused {
+		ix.scan()
+		worked = true
+	}
+	return worked
+}
+
+// pace says what an index waits for after a step.
+type pace uint8
+
+const (
+	idle    pace = iota // for the next change
+	waiting             // for time to pass: the worker is behind, the batch is young, or memory is short
+	working             // for its next slice
+)
+
+// step reads changes until none is left or the slice is over, and lets the queries go whose changes have all been
+// handed over.
+func (ix *Index) step(over func() bool) pace {
+	state := idle
+	for {
+		if ix.batchFull() && !ix.handOver() {
+			state = waiting
+			break
+		}
+		if !ix.advance() {
+			break
+		}
+		if over() {
+			state = working
+			break
+		}
+	}
+	ix.turns = slices.DeleteFunc(ix.turns, ix.admit)
+	if ix.filling.Len() > 0 && state != working && ix.batchOld() {
+		ix.handOver()
+	}
+	if ix.filling.Len() > 0 || len(ix.turns) > 0 || ix.backfill.active() {
+		return max(state, waiting)
+	}
+	return state
+}
+
+func (ix *Index) batchFull() bool {
+	return ix.filling.Len() >= batchChanges || ix.filling.Bytes() >= batchBytes
+}
+
+func (ix *Index) batchOld() bool {
+	age := ix.registry.engine.NowMs() - ix.sinceMs
+	return age >= batchAgeMs || age < 0
+}
+
+// handOver gives the worker the batch, unless that is empty. It reports false if the worker has no room for it.
+func (ix *Index) handOver() bool {
+	if ix.filling.Len() == 0 {
+		return true
+	}
+	if !ix.worker.offer(ix.filling) {
+		return false
+	}
+	ix.handed++
+	select {
+	case ix.filling = <-ix.worker.spare:
+	default:
+		ix.filling = new(plan.Batch)
+	}
+	return true
+}

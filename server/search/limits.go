@@ -1,0 +1,36 @@
+package search
+
+import "time"
+
+const (
+	// sliceMin is how long the indexes may read keys between two batches of commands. After a batch that took longer
+	// than twice that, they may take half of its time, so that they keep pace with pipelines.
+	sliceMin = 8 * time.Microsecond
+	// sliceSteps bounds a slice where the clock does not.
+	sliceSteps = 4096
+
+	// A batch of changes goes to the worker when it has so many changes or bytes, or is so old, or a query needs it.
+	batchChanges = 1024
+	batchBytes   = 256 << 10
+	batchAgeMs   = 5
+	// batchesMax is how many batches wait for the worker. Further changes wait as document numbers.
+	batchesMax = 4
+	// backlogMax is how many of those make the writers of an index's keys wait.
+	backlogMax = 1 << 14
+
+	// loansPerTurn is how many waiting queries go before the worker's next change.
+	loansPerTurn = 64
+
+	// recountMs is how often the memory of indexes is counted that only their workers have changed.
+	recountMs = 100
+
+	// inlineScanMax is how many keys a backfill may have left for a query in a transaction or script to finish it.
+	inlineScanMax = 10_000
+
+	// A query reads so many documents, or bytes of them, in one hold of the engine lock.
+	fetchRows  = 64
+	fetchBytes = 256 << 10
+
+	// bufferKept is the largest buffer that is kept for reuse.
+	bufferKept = 2 * batchBytes
+)

@@ -1,0 +1,140 @@
+// Package numeric indexes one number for each document, and finds the documents in a range.
+//
+// The numbers are kept twice: in a column by document, and in a counted tree in their order. The tree tells how many
+// documents a range has. A narrow range is then read from the tree, a wide one by scanning the column, which has no
+// cache misses.
+package numeric
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"valkey/store/mem"
+	"valkey/store/tree"
+)
+
+// Index holds the numbers of one field. Queries may run beside each other, but not beside a change.
+type Index struct {
+	arena  *mem.Arena
+	order  mem.Ref   // the tree; a member is a document
+	column []float64 // by document; NaN where there is no number
+}
+
+// Range is the numbers between two bounds.
+type Range struct {
+	Min, Max                 float64
+	MinExcluded, MaxExcluded bool
+}
+
+// Contains reports whether a number is in the range. NaN never is.
+func (r *Range) Contains(v float64) bool {
+	aboveMin := v > r.Min || v == r.Min && !r.MinExcluded
+	belowMax := v < r.Max || v == r.Max && !r.MaxExcluded
+	return aboveMin && belowMax
+}
+
+// scanFactor is how many cells of the column cost as much to scan as one entry of the tree costs to read and sort.
+const scanFactor = 32
+
+// New returns an empty index whose tree lies in an arena.
+func New(a *mem.Arena) *Index { return &Index{arena: a, order: tree.New(a)} }
+
+// Len returns how many documents have a number.
+func (x *Index) Len() int {
+	t := tree.At(x.arena, x.order)
+	return t.Len()
+}
+
+// HeapBytes returns the memory that the index takes beside the arena.
+func (x *Index) HeapBytes() int { return 8 * cap(x.column) }
+
+// Get returns a document's number, or NaN.
+func (x *Index) Get(doc uint32) float64 {
+	if int(doc) >= len(x.column) {
+		return math.NaN()
+	}
+	return x.column[doc]
+}
+
+// Set gives a document a number; NaN takes it away.
+func (x *Index) Set(doc uint32, v float64) {
+	old := x.Get(doc)
+	if old == v {
+		return
+	}
+	var member [4]byte
+	binary.BigEndian.PutUint32(member[:], doc)
+	t := tree.At(x.arena, x.order)
+	if !math.IsNaN(old) {
+		r := t.Find(old, member[:])
+		t.Remove(r)
+		tree.FreeEntry(x.arena, r)
+		x.column[doc] = math.NaN()
+	}
+	if math.IsNaN(v) {
+		return
+	}
+	t.Insert(tree.NewEntry(x.arena, v, member[:]))
+	for int(doc) >= len(x.column) {
+		x.column = append(x.column, math.NaN())
+	}
+	x.column[doc] = v
+}
+
+// Match returns the documents whose number is in a range.
+func (x *Index) Match(r Range) *roaring.Bitmap {
+	t := tree.At(x.arena, x.order)
+	from := t.Rank(tree.ScoreBound(r.Min, r.MinExcluded))
+	n := t.Rank(tree.ScoreBound(r.Max, !r.MaxExcluded)) - from
+	if n <= 0 {
+		return roaring.New()
+	}
+	if n*scanFactor > len(x.column) {
+		return x.scan(r)
+	}
+	docs, c := make([]uint32, n), t.Seek(from)
+	for i := range docs {
+		docs[i] = binary.BigEndian.Uint32(tree.Member(x.arena, c.Next()))
+	}
+	slices.Sort(docs)
+	return roaring.BitmapOf(docs...)
+}
+
+func (x *Index) scan(r Range) *roaring.Bitmap {
+	least, most := r.Min, r.Max
+	if r.MinExcluded {
+		least = math.Nextafter(least, math.Inf(1))
+	}
+	if r.MaxExcluded {
+		most = math.Nextafter(most, math.Inf(-1))
+	}
+	words := make([]uint64, (len(x.column)+63)/64)
+	for doc, v := range x.column {
+		words[doc/64] |= (bit(v >= least) & bit(v <= most)) << (doc % 64)
+	}
+	return roaring.FromDense(words, false)
+}
+
+// bit compiles to no branch, which would be mispredicted for half of the documents.
+func bit(b bool) uint64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// Parse returns the number that a text spells in decimal, or NaN. Too large a number is infinite.
+func Parse(text string) float64 {
+	text = strings.TrimSpace(text)
+	v, err := strconv.ParseFloat(text, 64)
+	if err != nil && !errors.Is(err, strconv.ErrRange) || strings.ContainsAny(text, "xX_") {
+		return math.NaN()
+	}
+	return v
+}

@@ -1,0 +1,131 @@
+package query
+
+import "valkey/server/search/schema"
+
+const (
+	errSyntax      = schema.Error("Invalid Query Syntax")
+	errOrTerm      = schema.Error("Missing OR term")
+	errNoOffsets   = schema.Error("Index does not support offsets")
+	errTooDeep     = schema.Error("Query string is too complex")
+	errNoText      = schema.Error("Index does not have any text field")
+	errFuzzy       = schema.Error("Invalid fuzzy '%' markers")
+	errWildcard    = schema.Error("Invalid wildcard '*' markers")
+	errEmpty       = schema.Error("Invalid query string syntax")
+	errOpenAll     = schema.Error("Missing `)`")
+	errOpenTags    = schema.Error("Missing closing TAG bracket, '}'")
+	errFieldSuffix = schema.Error("Field does not support suffix search")
+	errNoSuffix    = schema.Error("No fields support suffix search")
+	errEscape      = schema.Error("Invalid escape sequence: backslash at end of input")
+	errInfix       = schema.Error("Unsupported query operation")
+	errNoClause    = schema.Error("Vector query clause is missing")
+	errNotFinite   = schema.Error("query vector has an element that is NaN or infinite.")
+)
+
+func errTooLong(most int) error {
+	return schema.Errorf("Query string is too long, max length is %d bytes.", most)
+}
+
+func errFilter(filter string, why error) error {
+	return schema.Errorf("Invalid filter expression: `%s`. %v", filter, why)
+}
+
+func errNoParam(name string) error {
+	return schema.Errorf("Parameter %s not found.", name)
+}
+
+func errUnusedParam(name string) error {
+	return schema.Errorf("Parameter `%s` not used.", name)
+}
+
+func errCharacter(position int, c string) error {
+	return schema.Errorf("Unexpected character at position %d: `%s`", position, c)
+}
+
+func errNoColon(unexpected error) error {
+	return schema.Errorf("%v, expecting `:`", unexpected)
+}
+
+func errOpenGroup(got string, position int) error {
+	return schema.Errorf("Expected ')' after expression got '%s'. Position: %d", got, position)
+}
+
+func errEmptyGroup(position int) error {
+	return schema.Errorf("Empty brackets detected at Position: %d", position)
+}
+
+func errFieldType(alias, wanted string) error {
+	return schema.Errorf("`%s` is not indexed as a %s field", alias, wanted)
+}
+
+func errBetweenBounds(position int) error {
+	return schema.Errorf("Expected space or `,` between start and end values of a numeric field. Position: %d", position)
+}
+
+func errOpenRange(got string, position int) error {
+	return schema.Errorf("Expected ']' got '%s'. Position: %d", got, position)
+}
+
+func errEmptyRange(position int) error {
+	return schema.Errorf("Start and end values of a numeric field indicate an empty range. Position: %d", position)
+}
+
+func errNumber(word string) error {
+	return schema.Errorf("Invalid number: %s", word)
+}
+
+func errStars(tag string) error {
+	return schema.Errorf("Tag string `%s` ends with multiple *.", tag)
+}
+
+func errShortPrefix(tag string) error {
+	return schema.Errorf("Tag string `%s` is too short for prefix wildcard.", tag)
+}
+
+func errClause(clause string, why error) error {
+	return schema.Errorf("Error parsing vector similarity parameters: `%s`. %v", clause, why)
+}
+
+func errClauseValue(why error) error {
+	return schema.Errorf("Error parsing vector similarity parameters: %v", why)
+}
+
+func errNoVector(alias string) error {
+	return schema.Errorf("Index field `%s` is not a Vector index ", alias)
+}
+
+func errClauseEnd(got string) error {
+	return schema.Errorf("Expecting ']' got '%s'", got)
+}
+
+func errClauseStart(got string) error {
+	return schema.Errorf("Expecting '[' got '%s'", got)
+}
+
+func errNoKNN(got string) error {
+	return schema.Errorf("`%s`. Expecting `KNN`", got)
+}
+
+func errVectorName(got string) error {
+	return schema.Errorf("Unexpected argument `%s`. Expecting a vector field name, starting with '@'", got)
+}
+
+func errArgument(word string) error {
+	return schema.Errorf("Unexpected argument `%s`", word)
+}
+
+func errNoValue(option string) error {
+	return schema.Errorf("%s argument is missing", option)
+}
+
+func errBlobSize(got, want int) error {
+	return schema.Errorf("query vector blob size (%d) does not match index's expected size (%d).", got, want)
+}
+
+// ErrNoField refuses an alias that the schema does not have.
+func ErrNoField(alias string) error { return schema.Errorf("Index field `%s` does not exist", alias) }
+
+// errsShortClause refuse a vector clause by the number of its words.
+var errsShortClause = [...]schema.Error{
+	"Missing parameters", "KNN argument is missing", "Vector field argument is missing",
+	"Blob attribute argument is missing",
+}

@@ -1,0 +1,131 @@
+package search
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"valkey/server/search/numeric"
+	"valkey/server/search/plan"
+	"valkey/server/search/query"
+	"valkey/server/search/schema"
+)
+
+// All is the Count of a request for every match.
+const All = math.MaxInt / 2
+
+// Request is a query with what is wanted of its matches.
+type Request struct {
+	Query *query.Query
+	// Offset and Count choose the rows, after they have been ordered.
+	Offset, Count int
+	// SortBy orders the rows by a field; those without it come last. Nil orders them by distance.
+	SortBy     *schema.Field
+	Descending bool
+	// Load names the values of a row: fields of a hash, or JSON paths. LoadAll puts every field of a hash, or the whole
+	// JSON document as "$", in front of those.
+	Load    []string
+	LoadAll bool
+
+	// Expansions is how many words a prefix, suffix or fuzzy term may stand for.
+	Expansions int
+}
+
+// Result is the answer to a request.
+type Result struct {
+	Total int // of matches, whatever Offset and Count are
+	Rows  []Row
+}
+
+// Row is a document that matches.
+type Row struct {
+	Key    string
+	Score  float32 // the distance, for a query with a vector clause
+	Values []Value // those that the document has
+
+	SortKey    string // the value of SortBy
+	HasSortKey bool
+
+	doc uint32
+}
+
+// Get returns a value of the row by its name.
+func (r *Row) Get(name string) (text string, ok bool) {
+	for _, v := range r.Values {
+		if v.Name == name {
+			return v.Text, true
+		}
+	}
+	return "", false
+}
+
+// sort brings rows into the request's order. Rows that are equal in it keep theirs.
+func (r *Request) sort(rows []Row) {
+	switch {
+	case r.SortBy == nil && r.Query.KNN == nil:
+	case r.SortBy == nil:
+		slices.SortStableFunc(rows, func(a, b Row) int { return r.direct(cmp.Compare(a.Score, b.Score)) })
+	case r.SortBy.Type == schema.Numeric:
+		slices.SortStableFunc(rows, func(a, b Row) int {
+			return plan.CompareNumbers(numeric.Parse(a.SortKey), numeric.Parse(b.SortKey), r.Descending)
+		})
+	default:
+		slices.SortStableFunc(rows, func(a, b Row) int {
+			switch {
+			case a.HasSortKey == b.HasSortKey:
+				return r.direct(strings.Compare(a.SortKey, b.SortKey))
+			case a.HasSortKey:
+				return -1
+			}
+			return 1
+		})
+	}
+}
+
+func (r *Request) direct(order int) int {
+	if r.Descending {
+		return -order
+	}
+	return order
+}
+
+// page returns the part of an ordered list that a request wants.
+func page[T any](r *Request, list []T) []T {
+	list = list[min(r.Offset, len(list)):]
+	return list[:min(r.Count, len(list))]
+}
+
+// OfShard returns what each shard of a cluster is asked, so that Merge can answer the request. Which of a shard's
+// nearest neighbours count is known only when all have been merged.
+func (r *Request) OfShard() *Request {
+	part := *r
+	part.Offset, part.Count = 0, min(r.Offset+r.Count, All)
+	if r.Query.KNN != nil {
+		part.Count = All
+	}
+	return &part
+}
+
+// Merge joins the results of shards. Their order decides among equal rows, and must be the same for every page.
+func (r *Request) Merge(parts []*Result) *Result {
+	all, seen := &Result{}, map[string]bool{}
+	for _, part := range parts {
+		all.Total += part.Total
+		for _, row := range part.Rows {
+			if seen[row.Key] { // it is being migrated
+				all.Total--
+				continue
+			}
+			seen[row.Key], all.Rows = true, append(all.Rows, row)
+		}
+	}
+	if knn := r.Query.KNN; knn != nil {
+		(&Request{Query: r.Query}).sort(all.Rows)
+		all.Total = min(len(all.Rows), knn.K)
+		all.Rows = all.Rows[:all.Total]
+	}
+	r.sort(all.Rows)
+	all.Rows = page(r, all.Rows)
+	return all
+}

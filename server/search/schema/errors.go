@@ -1,0 +1,118 @@
+package schema
+
+import "fmt"
+
+// Error is an error for a client. Most are in the words of valkey-search, which have no code in front.
+type Error string
+
+// Error returns the text.
+func (e Error) Error() string { return string(e) }
+
+// Errorf formats an Error.
+func Errorf(format string, args ...any) error { return Error(fmt.Sprintf(format, args...)) }
+
+// ErrMissingArgument means that a command ends too early.
+const ErrMissingArgument = Error("Missing argument")
+
+// ValueError puts the name of an option in front of the error of its value; nil stays nil.
+func ValueError(option string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return Errorf("Error parsing value for the parameter `%s` - %v", option, err)
+}
+
+// badArguments is ValueError for the options that valkey-search words otherwise.
+func badArguments(option string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return Errorf("Bad arguments for %s: %v", option, err)
+}
+
+// InRange refuses a number outside of a range, with a sentence that explains the range.
+func InRange(n, least, most int, explanation string) error {
+	switch {
+	case n < least:
+		return Errorf("Invalid range: Value below minimum; %s", explanation)
+	case n > most:
+		return Errorf("Invalid range: Value above maximum; %s", explanation)
+	}
+	return nil
+}
+
+// Positive is InRange for a parameter that counts from 1.
+func Positive(name string, n, most int) error {
+	if n >= 1 && n <= most {
+		return nil
+	}
+	const explanation = "%s must be a positive integer greater than 0 and cannot exceed %d."
+	return InRange(n, 1, most, fmt.Sprintf(explanation, name, most))
+}
+
+const (
+	errStemSize  = Error("MINSTEMSIZE must be positive")
+	errStopWords = Error("Missing argument for STOPWORDS. The count does not match the number of arguments provided for " +
+		"STOPWORDS")
+	errPunctuation    = Error("PUNCTUATION string cannot be empty")
+	errNoTaggedPrefix = Error("PREFIX parameter is required for hash-tagged indexes")
+	errOtherTag       = Error("All PREFIX arguments must contain the same hash tag as the index")
+	errTaggedPrefix   = Error("PREFIX argument(s) must not contain a hash tag")
+	errNoField        = Error("Index schema must have at least one attribute")
+	errWeight         = Error("The `WEIGHT` clause with a value other than `1.0` is not supported.")
+	errNoDimensions   = Error("Missing dimensions parameter.")
+	errNoType         = Error("Missing vector TYPE parameter.")
+	errNoMetric       = Error("Missing DISTANCE_METRIC parameter.")
+)
+
+func errUnknown(word string) error {
+	return Errorf("Unknown argument `%s`", word)
+}
+
+func errBounds(word string) error {
+	return Errorf("`%s` is outside acceptable bounds", word)
+}
+
+func errNumber(word string) error {
+	return Errorf("`%s` is not a valid numeric value", word)
+}
+
+func errUnsupported(option string) error {
+	return Errorf("The parameter `%s` is not supported", option)
+}
+
+func errNoSchema(word string) error {
+	return Errorf("Unexpected parameter `%s`, expecting `SCHEMA`", word)
+}
+
+func errScore(word string) error {
+	return Errorf("`SCORE` parameter with a value `%s` is not supported. The only supported value is `1.0`", word)
+}
+
+func errField(identifier string, why error) error {
+	return Errorf("Invalid field type for field `%s`: %v", identifier, why)
+}
+
+func errDuplicate(identifier string) error {
+	return Errorf("Duplicate field in schema - %s", identifier)
+}
+
+func errAliasTaken(alias string) error {
+	return Errorf("Index field `%s` already exists", alias)
+}
+
+func errAlias(alias string, c byte) error {
+	return Errorf("Attribute alias `%s` contains invalid character `%c`", alias, c)
+}
+
+func errSeparator(word string) error {
+	return Errorf("The separator must be a single character, but got `%s`", word)
+}
+
+func errVectorCount(count, algorithm string, got int) error {
+	return Errorf("Expected %s parameters for %s but got %d parameters.", count, algorithm, got)
+}
+
+func errUnexpected(word string) error {
+	return Errorf("Unexpected argument `%s`", word)
+}

@@ -1,0 +1,226 @@
+// Package tag indexes the tags of documents, and finds the documents that have a tag or a prefix of one.
+//
+// All tags lie in one tree, in their order. A rare tag has an entry there for each of its documents, so that a field
+// with a different tag in every document costs no Go object per document. A tag that becomes common gets a bitmap, and
+// keeps a single entry that says so.
+package tag
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"valkey/store/mem"
+	"valkey/store/tree"
+)
+
+const (
+	// commonFrom is from how many documents on a tag has a bitmap. It keeps it until the last one is gone.
+	commonFrom = 64
+	// inBitmap stands for the document in the entry of a common tag.
+	inBitmap = math.MaxUint32
+	// suffixBytes follow the tag in an entry: a zero, which keeps the entries of one tag together, and the document.
+	suffixBytes = 5
+	// bitmapBytes and bitmapDocBytes estimate a bitmap: itself with its place in the map, and each document.
+	bitmapBytes    = 256
+	bitmapDocBytes = 2
+)
+
+// Index holds the tags of one field. Queries may run beside each other, but not beside a change.
+type Index struct {
+	arena         *mem.Arena
+	separator     byte
+	caseSensitive bool
+
+	order  mem.Ref // the tree
+	common map[string]*roaring.Bitmap
+	values []mem.Ref // by document: an entry, in no tree, with the field's folded value; 0 without a tag
+
+	documents  int
+	valueBytes int
+	heapBytes  int    // of common
+	folded     []byte // kept for reuse by changes
+	member     []byte // likewise
+}
+
+// Pattern is a tag, or the beginning of one.
+type Pattern struct {
+	Text   string
+	Prefix bool
+}
+
+// New returns an empty index that lies in an arena.
+func New(a *mem.Arena, separator byte, caseSensitive bool) *Index {
+	return &Index{
+		arena: a, separator: separator, caseSensitive: caseSensitive,
+		order: tree.New(a), common: map[string]*roaring.Bitmap{},
+	}
+}
+
+// Len returns how many documents have a tag.
+func (x *Index) Len() int { return x.documents }
+
+// ValueBytes returns the size of the tags of all documents.
+func (x *Index) ValueBytes() int { return x.valueBytes }
+
+// HeapBytes estimates the memory that the index takes beside the arena.
+func (x *Index) HeapBytes() int { return x.heapBytes + 8*cap(x.values) }
+
+// Set replaces the tags of a document by those of a field's value. An empty value has none.
+func (x *Index) Set(doc uint32, value []byte) {
+	x.folded = x.folded[:0]
+	for tag := range bytes.SplitSeq(value, []byte{x.separator}) {
+		if tag = bytes.Trim(tag, " \t\n\v\f\r"); len(tag) > 0 {
+			x.folded = x.fold(binary.AppendUvarint(x.folded, uint64(len(tag))), tag)
+		}
+	}
+	if int(doc) < len(x.values) && x.values[doc] != 0 {
+		old := tree.Member(x.arena, x.values[doc])
+		if bytes.Equal(old, x.folded) {
+			return
+		}
+		eachTag(old, func(tag []byte) { x.remove(tag, doc) })
+		tree.FreeEntry(x.arena, x.values[doc])
+		x.values[doc] = 0
+		x.valueBytes -= len(old)
+		x.documents--
+	}
+	if len(x.folded) == 0 {
+		return
+	}
+	for int(doc) >= len(x.values) {
+		x.values = append(x.values, 0)
+	}
+	x.values[doc] = tree.NewEntry(x.arena, 0, x.folded)
+	x.documents++
+	x.valueBytes += len(x.folded)
+	eachTag(x.folded, func(tag []byte) { x.add(tag, doc) })
+}
+
+// eachTag goes through tags that each follow their length.
+func eachTag(list []byte, visit func(tag []byte)) {
+	for len(list) > 0 {
+		n, at := binary.Uvarint(list)
+		visit(list[at : at+int(n)])
+		list = list[at+int(n):]
+	}
+}
+
+// fold appends a tag in the form in which it is compared. Only ASCII letters have a case, as in valkey-search.
+func (x *Index) fold(to, tag []byte) []byte {
+	if x.caseSensitive {
+		return append(to, tag...)
+	}
+	for _, c := range tag {
+		if 'A' <= c && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		to = append(to, c)
+	}
+	return to
+}
+
+// memberOf returns the entry's text for a tag of a document. It is good until the next call.
+func (x *Index) memberOf(tag []byte, doc uint32) []byte {
+	x.member = binary.BigEndian.AppendUint32(append(append(x.member[:0], tag...), 0), doc)
+	return x.member
+}
+
+func (x *Index) add(tag []byte, doc uint32) {
+	if docs := x.common[string(tag)]; docs != nil {
+		if docs.CheckedAdd(doc) {
+			x.heapBytes += bitmapDocBytes
+		}
+		return
+	}
+	t := tree.At(x.arena, x.order)
+	if t.Find(0, x.memberOf(tag, doc)) != 0 { // the value has the tag twice
+		return
+	}
+	t.Insert(tree.NewEntry(x.arena, 0, x.member))
+	from := t.Rank(tree.MemberBound(x.memberOf(tag, 0), false))
+	if t.Rank(tree.MemberBound(x.memberOf(tag, inBitmap), false))-from >= commonFrom {
+		x.promote(tag)
+	}
+}
+
+// promote replaces the entries of a tag by a bitmap, if it has enough of them.
+func (x *Index) promote(tag []byte) {
+	var docs []uint32
+	x.walk(tag, false, func(_ []byte, doc uint32) { docs = append(docs, doc) })
+	if len(docs) < commonFrom { // the others are of longer tags that go on with a zero
+		return
+	}
+	for _, doc := range docs {
+		x.removeEntry(tag, doc)
+	}
+	t := tree.At(x.arena, x.order)
+	t.Insert(tree.NewEntry(x.arena, 0, x.memberOf(tag, inBitmap)))
+	x.common[string(tag)] = roaring.BitmapOf(docs...)
+	x.heapBytes += bitmapBytes + len(tag) + bitmapDocBytes*len(docs)
+}
+
+func (x *Index) remove(tag []byte, doc uint32) {
+	docs := x.common[string(tag)]
+	if docs == nil {
+		x.removeEntry(tag, doc)
+		return
+	}
+	if docs.CheckedRemove(doc) {
+		x.heapBytes -= bitmapDocBytes
+	}
+	if docs.IsEmpty() {
+		delete(x.common, string(tag))
+		x.heapBytes -= bitmapBytes + len(tag)
+		x.removeEntry(tag, inBitmap)
+	}
+}
+
+func (x *Index) removeEntry(tag []byte, doc uint32) {
+	t := tree.At(x.arena, x.order)
+	if r := t.Find(0, x.memberOf(tag, doc)); r != 0 {
+		t.Remove(r)
+		tree.FreeEntry(x.arena, r)
+	}
+}
+
+// walk visits the entries of a tag or, with prefix, of all tags that begin with it.
+func (x *Index) walk(text []byte, prefix bool, visit func(tag []byte, doc uint32)) {
+	start := text
+	if !prefix {
+		start = append(slices.Clip(text), 0)
+	}
+	t, from := tree.At(x.arena, x.order), tree.MemberBound(start, false)
+	c := t.SeekBound(&from)
+	for r := c.Next(); r != 0; r = c.Next() {
+		member := tree.Member(x.arena, r)
+		if !bytes.HasPrefix(member, start) {
+			return
+		}
+		n := len(member) - suffixBytes
+		if n == len(text) || prefix && n > len(text) {
+			visit(member[:n], binary.BigEndian.Uint32(member[n+1:]))
+		}
+	}
+}
+
+// Match returns the documents that have a tag that matches any of some patterns. The bitmap is the caller's.
+func (x *Index) Match(patterns []Pattern) *roaring.Bitmap {
+	var rare []uint32
+	all := roaring.New()
+	for _, p := range patterns {
+		x.walk(x.fold(nil, []byte(p.Text)), p.Prefix, func(tag []byte, doc uint32) {
+			if doc == inBitmap {
+				all.Or(x.common[string(tag)])
+			} else {
+				rare = append(rare, doc)
+			}
+		})
+	}
+	slices.Sort(rare)
+	all.AddMany(rare)
+	return all
+}

@@ -1,0 +1,138 @@
+package search
+
+import (
+	"context"
+	"slices"
+
+	"valkey/server/search/plan"
+)
+
+// Turn is a command's place in the order of an index's changes. Once it is open, the worker has been handed every
+// change that was made before the command, and the index has every key.
+type Turn struct {
+	ix   *Index
+	hold func(func()) // runs a function under the engine lock
+	pool *pool        // nil for a command that runs under that lock
+
+	nowMs   int64  // what has expired by then must be gone
+	pushed  uint64 // so many documents had become dirty
+	partial bool   // it does not wait for a backfill
+
+	opened   chan struct{}
+	batch    uint64 // the last one that it needs
+	progress Progress
+	err      error
+}
+
+// Access says how a command waits for its turn.
+type Access struct {
+	// Inline is for a command that cannot wait, as in a transaction: the work is done at once, under the engine lock,
+	// and so is everything that the turn is then used for.
+	Inline bool
+	// Partial is for a command that only reports on the index.
+	Partial bool
+}
+
+// Enter takes a turn. The engine lock is held.
+func (ix *Index) Enter(a Access) *Turn {
+	r := ix.registry
+	r.followTopology()
+	r.resizePools()
+	t := &Turn{
+		ix: ix, hold: func(f func()) { f() }, nowMs: r.engine.NowMs(), pushed: ix.dirty.pushed, partial: a.Partial,
+		opened: make(chan struct{}),
+	}
+	if !a.Inline {
+		t.hold, t.pool = r.engine.Workers.Hold, &r.readers
+	}
+	b := &ix.backfill
+	switch {
+	case ix.dropped:
+		t.open(errDropped)
+		return t
+	case ix.admit(t):
+		return t
+	case a.Inline && !a.Partial && b.active() && b.keys-b.scanned > inlineScanMax:
+		t.open(errPartial(ix, "a transaction or script cannot wait for it"))
+		return t
+	}
+	ix.turns = append(ix.turns, t)
+	r.schedule(ix)
+	for a.Inline && slices.Contains(ix.turns, t) {
+		if _, err := ix.worker.read(context.Background(), ix.handed, func(*plan.Fields) {}); err != nil {
+			ix.leave(t)
+			t.open(err)
+			break
+		}
+		steps := 0
+		ix.step(func() bool { steps++; return steps >= batchChanges })
+	}
+	return t
+}
+
+// admit opens a turn if it need not wait any longer, and reports whether it has.
+func (ix *Index) admit(t *Turn) bool {
+	incomplete := ix.backfill.active() && !t.partial
+	switch {
+	case incomplete && ix.backfill.paused:
+		t.open(errPartial(ix, "is paused because used memory is above 'maxmemory'"))
+	case incomplete, ix.dirty.popped < t.pushed, ix.docs.due(t.nowMs) != nil, !ix.handOver():
+		return false
+	default:
+		t.batch, t.progress = ix.handed, ix.Progress()
+		t.open(nil)
+	}
+	return true
+}
+
+func (ix *Index) leave(t *Turn) {
+	ix.turns = slices.DeleteFunc(ix.turns, func(o *Turn) bool { return o == t })
+}
+
+func (t *Turn) open(err error) {
+	t.err = err
+	close(t.opened)
+}
+
+// wait waits until the turn is open, and for a seat among the readers.
+func (t *Turn) wait(ctx context.Context) (leave func(), err error) {
+	select {
+	case <-t.opened:
+	case <-ctx.Done():
+		return nil, t.giveUp()
+	}
+	if t.err != nil || t.pool == nil {
+		return func() {}, t.err
+	}
+	return t.pool.enter(ctx)
+}
+
+// giveUp leaves the queue, and says what the turn has waited for.
+func (t *Turn) giveUp() error {
+	var err error = ErrTimeout
+	t.hold(func() {
+		t.ix.leave(t)
+		if t.ix.backfill.active() && !t.partial {
+			err = errPartial(t.ix, "did not end within the timeout")
+		}
+	})
+	return err
+}
+
+// Report is the state of an index.
+type Report struct {
+	Progress
+	plan.Stats
+}
+
+// Report waits for the turn and takes stock.
+func (t *Turn) Report(ctx context.Context) (r Report, err error) {
+	leave, err := t.wait(ctx)
+	if err != nil {
+		return r, err
+	}
+	defer leave()
+	r.Progress = t.progress
+	_, err = t.ix.worker.read(ctx, t.batch, func(f *plan.Fields) { r.Stats = f.Stats() })
+	return r, err
+}
