@@ -119,7 +119,7 @@ var rooms = []room{
 	{path: "server/search/offheap", floor: 0, may: []string{}, pure: true},
 	{path: "server/search/vector", floor: 1, may: []string{"server/search/offheap"}, pure: true},
 	{path: "server/search/text", floor: 2, may: []string{"server/search/offheap", "store/..."}, pure: true},
-	{path: "server/search/schema", floor: 0, may: []string{}, pure: true},
+	{path: "server/search/schema", floor: 2, may: []string{"server/search/text"}, pure: true},
 	{path: "server/search/tag", floor: 2, may: []string{"store/..."}, pure: true},
 	{path: "server/search/numeric", floor: 2, may: []string{"store/..."}, pure: true},
 	{path: "server/search/query", floor: 3, may: searchParts[:6], pure: true},

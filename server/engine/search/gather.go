@@ -68,6 +68,11 @@ func (m *module) newRound(req *request) *round {
 func (m *module) gather(req *request) func(ctx context.Context) (*search.Result, error) {
 	r := m.newRound(req)
 	return func(ctx context.Context) (*search.Result, error) {
+		if req.options.someShards { // a silent shard must leave time to reply with what the others have
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, req.options.timeout-req.options.timeout/10)
+			defer cancel()
+		}
 		for {
 			res, err := r.run(ctx)
 			if !errors.Is(err, errInconsistent) {

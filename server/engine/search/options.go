@@ -158,8 +158,11 @@ func (o *options) request(ix *search.Index, source string) (*request, error) {
 	}, nil
 }
 
-// run answers a request, from all shards in a cluster. reply gets the result outside the engine lock.
-func (m *module) run(c *engine.Call, req *request, reply func(w *resp.Writer, res *search.Result) error) error {
+// replier writes the reply for a result, outside the engine lock. ctx ends with the command's time.
+type replier func(ctx context.Context, w *resp.Writer, res *search.Result) error
+
+// run answers a request, from all shards in a cluster.
+func (m *module) run(c *engine.Call, req *request, reply replier) error {
 	var find func(ctx context.Context) (*search.Result, error)
 	switch {
 	case req.options.localOnly || m.isLocal(req.ix):
@@ -176,6 +179,6 @@ func (m *module) run(c *engine.Call, req *request, reply func(w *resp.Writer, re
 		if err != nil {
 			return err
 		}
-		return reply(w, res)
+		return reply(ctx, w, res)
 	}})
 }

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -133,6 +134,9 @@ func (l *listing) isScore(name string) bool { return l.knn != nil && name == l.k
 
 // shape has a request ask for what the listing shows.
 func (l *listing) shape(req *request) error {
+	if unused := req.Query.Unused; len(unused) > 0 {
+		return query.ErrUnusedParam(unused[0])
+	}
 	l.knn = req.Query.KNN
 	req.Offset, req.Count, req.Descending = l.offset, l.count, l.descending
 	if l.sorted && !l.isScore(l.sortBy) {
@@ -153,7 +157,7 @@ func (l *listing) shape(req *request) error {
 }
 
 // write writes the number of matches, and for each row its key, its sort key and its values.
-func (l *listing) write(w *resp.Writer, res *search.Result) error {
+func (l *listing) write(_ context.Context, w *resp.Writer, res *search.Result) error {
 	parts := 1
 	if l.sortKeys {
 		parts++

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"context"
 	"hash/crc32"
 	"math"
 	"slices"
@@ -184,7 +185,7 @@ func takeRowsOption(c *engine.Call, args *schema.Args, s *schema.Schema, part *s
 // rowParts is how many elements of the reply a row has.
 const rowParts = 4
 
-func writeRows(w *resp.Writer, res *search.Result) error {
+func writeRows(_ context.Context, w *resp.Writer, res *search.Result) error {
 	w.Array(1 + rowParts*len(res.Rows))
 	w.Int(int64(res.Total))
 	for i := range res.Rows {

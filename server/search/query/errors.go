@@ -33,7 +33,8 @@ func errNoParam(name string) error {
 	return schema.Errorf("Parameter %s not found.", name)
 }
 
-func errUnusedParam(name string) error {
+// ErrUnusedParam refuses a parameter that nothing names, which is most likely a misspelling.
+func ErrUnusedParam(name string) error {
 	return schema.Errorf("Parameter `%s` not used.", name)
 }
 

@@ -21,6 +21,8 @@ import (
 type Query struct {
 	Filter *Node // nil matches every document
 	KNN    *KNN  // nil without a vector clause
+
+	Unused []string // the parameters that it does not name, in order
 }
 
 // Op is what a node does.
@@ -100,7 +102,13 @@ func Parse(source string, s *schema.Schema, lexer *text.Lexer, o Options, limits
 			return nil, err
 		}
 	}
-	return q, p.checkUsed()
+	for name := range o.Params {
+		if !p.used[name] {
+			q.Unused = append(q.Unused, name)
+		}
+	}
+	slices.Sort(q.Unused)
+	return q, nil
 }
 
 const blanks = " \t\n\v\f\r"
@@ -139,18 +147,4 @@ func (p *parser) value(word string) (string, error) {
 	}
 	p.used[name] = true
 	return v, nil
-}
-
-// checkUsed refuses a parameter that the query does not name, which is most likely a misspelling.
-func (p *parser) checkUsed() error {
-	var unused []string
-	for name := range p.Params {
-		if !p.used[name] {
-			unused = append(unused, name)
-		}
-	}
-	if len(unused) == 0 {
-		return nil
-	}
-	return errUnusedParam(slices.Min(unused))
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"valkey/server/search/text"
 )
 
 // fields reads what follows SCHEMA.
@@ -45,7 +47,7 @@ func (p *parser) field(f *Field) (err error) {
 			return badArguments("AS", err)
 		}
 	}
-	if i := strings.IndexAny(f.Alias, defaultPunctuation); i >= 0 {
+	if i := strings.IndexAny(f.Alias, text.DefaultPunctuation); i >= 0 {
 		return errAlias(f.Alias, f.Alias[i])
 	}
 	word, err := p.OneOf("TAG", "NUMERIC", "TEXT", "VECTOR")

@@ -5,19 +5,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"valkey/server/search/text"
 )
 
-const (
-	defaultPunctuation = ",.<>{}[]\"':;!@#$%^&*()-+=~/\\|"
-	defaultStopWords   = "a is the an and are as at be but by for if in into it no not of on or such that their then " +
-		"there these they this to was will with"
-	defaultMinStemSize = 4
-)
+const defaultMinStemSize = 4
 
 // Parse reads the arguments of FT.CREATE, from the name of the index on. The schema keeps words.
 func Parse(words []string, limits Limits) (*Schema, error) {
 	p := parser{Args: Args{Words: words}, limits: limits, s: &Schema{
-		Words: words, Punctuation: defaultPunctuation, StopWords: strings.Fields(defaultStopWords),
+		Words: words, Punctuation: text.DefaultPunctuation, StopWords: text.DefaultStopWords(),
 		MinStemSize: defaultMinStemSize, Offsets: true, byAlias: map[string]*Field{},
 	}}
 	var err error
