@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 )
@@ -49,6 +50,8 @@ func newVectorData(count, dim int) *vectorData {
 	}
 	return d
 }
+
+func (d *vectorData) name() string { return fmt.Sprintf("%d × %d: ", d.count, d.dim) }
 
 func (d *vectorData) vector(i int) []float32 { return d.floats[i*d.dim:][:d.dim] }
 

@@ -43,11 +43,18 @@ func benchVectors(o options) error {
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	for _, size := range []struct{ count, dim int }{{50_000, 768}, {200_000, 128}} {
+	for _, size := range []struct {
+		count, dim int
+		inServer   bool
+	}{{50_000, 768, true}, {200_000, 128, false}} {
 		if o.shortVectors {
 			size.count /= 5
 		}
-		if err := measureVectors(o, sides, newVectorData(size.count, size.dim)); err != nil {
+		d := newVectorData(size.count, size.dim)
+		if err = measureVectors(o, sides, d); err == nil && size.inServer {
+			err = measureVectorMemory(o, sides[0], d)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -68,7 +75,7 @@ func measureVectors(o options, sides []*side, d *vectorData) error {
 		indexes = append(indexes, theirs)
 	}
 	defer ours.close()
-	name := fmt.Sprintf("%d × %d: ", d.count, d.dim)
+	name := d.name()
 	for i, ix := range indexes {
 		seconds, err := ix.build(d)
 		if err != nil {
