@@ -32,7 +32,8 @@ func measureVectorMemory(o options, s *side, d *vectorData) error {
 				err, _ = reply.(error)
 			}
 		}
-		call("FT.CREATE", "index", "SCHEMA", "v", "VECTOR", "HNSW", 6, "TYPE", "FLOAT32", "DIM", d.dim, "DISTANCE_METRIC", "L2")
+		call("FT.CREATE", "index", "SCHEMA", "v", "VECTOR", "HNSW", 6,
+			"TYPE", "FLOAT32", "DIM", d.dim, "DISTANCE_METRIC", "L2")
 		for doc := 0; doc < d.count && err == nil; doc++ {
 			blob, _ := binary.Append(nil, binary.LittleEndian, d.vector(doc)) // floats have a fixed size
 			call("HSET", "doc:"+strconv.Itoa(doc), "v", blob)

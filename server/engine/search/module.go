@@ -31,7 +31,7 @@ var Module = engine.Module{
 }
 
 // Commands are the commands of the module.
-var Commands = []engine.Command{Create, DropIndex, Info, List, Search, Shard}
+var Commands = []engine.Command{Aggregate, Create, DropIndex, Info, List, Search, Shard}
 
 const since = "1.0.0"
 

@@ -1,0 +1,23 @@
+package aggregate
+
+const (
+	// stagesMax is the most stages of a pipeline, and columnsMax the most names that its rows can have.
+	stagesMax  = 1000
+	columnsMax = 10_000
+
+	// operandsMax is the most operands of all expressions of a pipeline, and depthMax how deeply they may nest.
+	operandsMax = 10_000
+	depthMax    = 1000
+
+	// bytesMax is the most memory that a pipeline may ask for: the strings that it makes and the values that it holds.
+	bytesMax = 1 << 30
+
+	// timeFormatBytesMax is the length of the longest format of timefmt and parsetime.
+	timeFormatBytesMax = 1024
+
+	// sortedRowsDefault is how many rows SORTBY keeps if neither MAX nor a later LIMIT says.
+	sortedRowsDefault = 10
+
+	// pollSteps is how many operands or comparisons are computed between two calls of stop.
+	pollSteps = 4096
+)

@@ -1,0 +1,69 @@
+package aggregate
+
+import "math"
+
+type operator struct {
+	token string
+	apply func(a, b Value) Value
+}
+
+// operators are the binary operators from the loosest to the tightest. Those of one level bind from left to right, as
+// in valkey-search: && is no tighter than ||, nor ^ than *. A token stands before those that it begins with.
+var operators = [][]operator{
+	{
+		{"||", func(a, b Value) Value { return boolean(a.isTrue() || b.isTrue()) }},
+		{"&&", func(a, b Value) Value { return boolean(a.isTrue() && b.isTrue()) }},
+	},
+	{
+		{"==", func(a, b Value) Value { return boolean(equal(a, b)) }},
+		{"!=", func(a, b Value) Value { return boolean(!equal(a, b)) }},
+		{"<=", comparison(func(c int) bool { return c <= 0 })},
+		{">=", comparison(func(c int) bool { return c >= 0 })},
+		{"<", comparison(func(c int) bool { return c < 0 })},
+		{">", comparison(func(c int) bool { return c > 0 })},
+	},
+	{
+		{"+", arithmetic(func(x, y float64) float64 { return x + y })},
+		{"-", arithmetic(func(x, y float64) float64 { return x - y })},
+	},
+	{
+		{"*", arithmetic(func(x, y float64) float64 { return x * y })},
+		{"/", arithmetic(divide)},
+		{"%", arithmetic(math.Mod)},
+		{"^", arithmetic(func(x, y float64) float64 { return signedNaN(math.Pow(x, y)) })},
+	},
+}
+
+func equal(a, b Value) bool {
+	return a.isNil() && b.isNil() || a.isScalar() && b.isScalar() && compare(a, b) == 0
+}
+
+func comparison(holds func(c int) bool) func(a, b Value) Value {
+	return func(a, b Value) Value { return boolean(a.isScalar() && b.isScalar() && holds(compare(a, b))) }
+}
+
+func arithmetic(f func(x, y float64) float64) func(a, b Value) Value {
+	return func(a, b Value) Value {
+		x, xOK := a.toNumber()
+		y, yOK := b.toNumber()
+		if !xOK || !yOK {
+			return null()
+		}
+		return number(f(x, y))
+	}
+}
+
+func divide(x, y float64) float64 {
+	if y == 0 {
+		return math.NaN()
+	}
+	return x / y
+}
+
+// signedNaN gives the NaN of an argument outside of a function's domain the sign that C's has, which replies show.
+func signedNaN(n float64) float64 {
+	if math.IsNaN(n) {
+		return math.Copysign(n, -1)
+	}
+	return n
+}

@@ -1,0 +1,159 @@
+package aggregate
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"valkey/server/search/schema"
+)
+
+// accumulator is the state of a reducer in one group.
+type accumulator interface {
+	// add is given the reducer's operands for a row; by is Missing except for FIRST_VALUE … BY.
+	add(r *run, v, by Value)
+	result() Value
+}
+
+// reduce is a REDUCE clause.
+type reduce struct {
+	operands []string
+	as       string
+	start    func() accumulator
+}
+
+// reducers has, by name, the counts of arguments that a reducer takes and its state before the first row.
+var reducers = map[string]struct {
+	counts []int
+	start  func() accumulator
+}{
+	"COUNT":          {[]int{0}, func() accumulator { return new(count) }},
+	"COUNT_DISTINCT": {[]int{1}, func() accumulator { return &distinct{} }},
+	"TOLIST":         {[]int{1}, func() accumulator { return &distinct{items: &[]Value{}} }},
+	"SUM":            {[]int{1}, func() accumulator { return &moments{of: (*moments).total} }},
+	"AVG":            {[]int{1}, func() accumulator { return &moments{of: (*moments).average} }},
+	"STDDEV":         {[]int{1}, func() accumulator { return &moments{of: (*moments).deviation} }},
+	"MIN":            {[]int{1}, func() accumulator { return &first{byValue: true} }},
+	"MAX":            {[]int{1}, func() accumulator { return &first{byValue: true, descending: true} }},
+	"FIRST_VALUE":    {[]int{1, 3, 4}, func() accumulator { return &first{} }},
+}
+
+func takeReduce(args *schema.Args) (r reduce, err error) {
+	word, err := args.Next()
+	if err != nil {
+		return r, inContext(err, "Missing Reducer name")
+	}
+	name := strings.ToUpper(word)
+	kind, ok := reducers[name]
+	if !ok {
+		return r, schema.Errorf("reducer function `%s` not found", word)
+	}
+	list, err := takeList(args)
+	if err != nil {
+		return r, err
+	}
+	if !slices.Contains(kind.counts, list.Left()) {
+		return r, schema.Errorf("incorrect number of arguments (%d) to reducer %s", list.Left(), name)
+	}
+	r.operands, r.start = list.Words, kind.start
+	if list.Left() > 1 {
+		err = r.takeOrder(list.Words)
+	}
+	if r.as = name + "(" + strings.Join(r.operands, ",") + ")"; err == nil && args.Take("AS") {
+		r.as, err = args.Next()
+	}
+	return r, err
+}
+
+// takeOrder reads the arguments of FIRST_VALUE: operand BY operand [ASC|DESC].
+func (r *reduce) takeOrder(words []string) error {
+	if !strings.EqualFold(words[1], "BY") {
+		return errFirstBy
+	}
+	rest := schema.Args{Words: words[3:]}
+	descending := !rest.Take("ASC") && rest.Take("DESC")
+	if rest.More() {
+		return errFirstOrder
+	}
+	r.operands = []string{words[0], words[2]}
+	r.start = func() accumulator { return &first{descending: descending} }
+	return nil
+}
+
+type count int
+
+func (c *count) add(*run, Value, Value) { *c++ }
+func (c *count) result() Value          { return number(float64(*c)) }
+
+// distinct counts different values, or lists them. A list counts as its items.
+type distinct struct {
+	seen  map[Value]bool
+	items *[]Value // nil for a count
+}
+
+func (d *distinct) add(r *run, v, _ Value) {
+	for _, item := range v.Items() {
+		d.add(r, item, Value{})
+	}
+	key := v
+	if math.IsNaN(v.number) { // unequal to itself
+		key = null()
+	}
+	if !v.isScalar() || d.seen[key] || !r.take(3*valueBytes) {
+		return
+	}
+	if d.seen == nil {
+		d.seen = map[Value]bool{}
+		r.take(8 * valueBytes)
+	}
+	if d.seen[key] = true; d.items != nil {
+		*d.items = append(*d.items, v)
+	}
+}
+
+func (d *distinct) result() Value {
+	if d.items != nil {
+		return Value{Kind: List, list: d.items}
+	}
+	return number(float64(len(d.seen)))
+}
+
+// moments sums the values that are numbers, and their squared deviations by Welford's method, which stays exact for
+// values that are large and close, such as timestamps.
+type moments struct {
+	count, sum, mean, squares float64
+	of                        func(*moments) float64
+}
+
+func (m *moments) add(_ *run, v, _ Value) {
+	if n, ok := v.toNumber(); ok {
+		m.count++
+		m.sum += n
+		step := n - m.mean
+		m.mean += step / m.count
+		m.squares += step * (n - m.mean)
+	}
+}
+
+func (m *moments) result() Value      { return number(m.of(m)) }
+func (m *moments) total() float64     { return m.sum }
+func (m *moments) average() float64   { return m.sum / max(m.count, 1) }
+func (m *moments) deviation() float64 { return math.Sqrt(m.squares / max(m.count-1, 1)) }
+
+// first keeps the value of the row that sorts first, and of equal rows that of the earliest.
+type first struct {
+	byValue, descending bool
+	seen                bool
+	value, by           Value
+}
+
+func (f *first) add(r *run, v, by Value) {
+	if f.byValue {
+		by = v
+	}
+	if !f.seen || order(r.read(by), f.by, f.descending) < 0 {
+		f.seen, f.value, f.by = true, v, by
+	}
+}
+
+func (f *first) result() Value { return f.value }
