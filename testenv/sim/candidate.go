@@ -36,6 +36,9 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	if old, _ := c.f.Net.places[p.Failover.From.String()].(*server); old != nil && old.bornAt > chosen.linkedAt {
 		return // it may hold data that the primary has lost in a restart, which no size of the others outweighs
 	}
+	if p.Failover.Target != (ledger.Addr{}) {
+		return // on-target holds it to the operator's choice
+	}
 	for _, s := range c.eligible(p, began) {
 		if s != chosen && outranks(s, began.sizes[s], chosen) {
 			c.failUnless(bestCandidate, c.passedOver(p, s, chosen),

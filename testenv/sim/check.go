@@ -57,6 +57,7 @@ type checker struct {
 	highest map[core.GroupID]uint64     // entry that anybody has applied
 
 	promises promises // of strict mode
+	control  control
 
 	able       int            // times that stock's rules would have had a sentinel fail over
 	faults     map[string]int // that happened
@@ -97,7 +98,7 @@ func newChecker(f *Fleet) *checker {
 		exempted: map[exemption]bool{},
 		refused:  map[[2]string]time.Duration{},
 	}
-	c.promises.check = c
+	c.promises.check, c.control = c, newControl(c)
 	return c
 }
 
@@ -247,6 +248,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			note(c.intents, era{group, p.Name}, p.Failover.Epoch, c.newIntent(p.Name, rec.Kind == ledger.Automatic))
 			if rec.Kind == ledger.Automatic {
 				c.defers(p)
+				c.control.began(group, ch)
 			}
 			if next := c.successor[group]; next != 0 {
 				c.fail(oneGroup, "group %s fails %s over, and an operator has put %s in its place", group, p.Name, next)
@@ -259,6 +261,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			c.fenced(ch, rec.Fence)
 			if c.once(c.agreedTo, era{group, p.Name}, p.ConfigEpoch, p.Addr) {
 				c.promotions++
+				c.control.promoted(n, p)
 				c.complete(p)
 				c.reinstated(p.Name, p.Addr.String())
 				c.depose(era{group, p.Name}, p)

@@ -59,6 +59,12 @@
 //	reset                  SENTINEL RESET                                        one-answer
 //	removed-and-watched    SENTINEL REMOVE, and MONITOR after a while            one-answer
 //	forged-hello           with the highest epochs that there are                agreed-answers
+//	paused                 controlled: PAUSE, and the primary or a sentinel ends  pause-holds, no-stall
+//	targeted-failover      controlled: FAILOVER TO any server, which may die     on-target, best-candidate
+//	flapping               controlled: one primary after the other is killed     budget-holds, no-stall
+//	firewall-rejects       controlled: a living primary's port looks closed      no-false-crash
+//
+// About one fleet in five is controlled (controlfaults.go): it has crash-after-milliseconds and a failover budget.
 //
 // Messages between sentinels are lost, doubled, late and in another order all the time. One sentinel at a time loses
 // its disk, and none before the others are voters again, but for the two faults that take a majority; operator.go
@@ -104,6 +110,10 @@
 //	                overwritten with that data
 //	equal-data      a replica that has all of its primary's stream has its data
 //	saves-in-time   a server begins to save when its save point says so, also after a failure
+//	pause-holds     from the OK for PAUSE until its time is over or RESUME is sent, no automatic failover begins
+//	budget-holds    nor does one while as many as the budget allows lie within its window
+//	on-target       a FAILOVER TO that was answered with OK promotes that server or none
+//	no-false-crash  with crash-after, a primary whose process lives is still found down only after down-after
 //	one-answer      once all is mended, the sentinels are the voters of one group and name one primary, which all
 //	                servers follow and copy
 //	nothing-lost    strict: an acknowledged write builds on every value that a client has written or read before
@@ -160,6 +170,10 @@
 //	                  sentinel that then claims the set, being new or reset, knows none of those that still have it
 //	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. It is no
 //	                  member of the last set or has restarted, or the group has yet to claim the set
+//	held-back         no-stall: a pause or the budget may stand, by what the operator was answered and has seen
+//	clock-jumped      pause-holds, budget-holds, no-stall: a wall clock is wrong. A sentinel that starts takes the age
+//	                  of a pause or a promotion from it
+//	rejected-alone    no-false-crash: a firewall refuses the sentinel, and no replica in its view has kept its link
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //
 // # Situations

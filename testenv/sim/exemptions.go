@@ -28,6 +28,9 @@ const (
 	newerElsewhere exemption = "newer-elsewhere"
 	besideStock    exemption = "beside-stock"
 	forgotten      exemption = "forgotten"
+	heldBack       exemption = "held-back"
+	clockJumped    exemption = "clock-jumped"
+	rejectedAlone  exemption = "rejected-alone"
 	rescued        exemption = "rescued"
 	noSpare        exemption = "no-spare"
 	voidedByForce  exemption = "voided-by-force"
@@ -36,6 +39,7 @@ const (
 )
 
 var exemptions = []exemption{
+	heldBack, clockJumped, rejectedAlone,
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, noSpare, voidedByForce, notInSync,

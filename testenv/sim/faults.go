@@ -73,6 +73,11 @@ var faults = []fault{
 	{"removed-and-watched", 4, false, (*Fleet).removeForAWhile},
 	{"forged-hello", 4, false, (*Fleet).forgeHello},
 	{"promoted-by-hand", 4, false, (*Fleet).promoteByHand},
+
+	{"paused", 12, false, (*Fleet).pauseFailover},
+	{"targeted-failover", 12, false, (*Fleet).orderTargeted},
+	{"flapping", 6, false, (*Fleet).flap},
+	{"firewall-rejects", 8, false, (*Fleet).reject},
 }
 
 // faultNamed is the fault of a name, nil for none.
@@ -92,6 +97,8 @@ func (f *Fleet) draw(early bool) *fault {
 		case early && !x.early, x.name == "swapped" && !f.Shape.Mixed, x.name == "address-reused" && !f.Shape.Neighbour:
 			return 0
 		case f.Shape.MinSync == 0 && slices.Contains(strictFaults, x.name):
+			return 0
+		case !f.Shape.controlled() && slices.Contains(controlFaults, x.name):
 			return 0
 		case asked && slices.Contains(f.Shape.Faults, x.name):
 			return 1

@@ -49,6 +49,9 @@ type Shape struct {
 	Stock      int      // so many are stock ones in the beginning
 	MinSync    int      // min-sync-replicas of the servers; above 0 they are in strict mode
 	Faults     []string // three of four that happen are among these; none: as they are drawn
+
+	CrashAfter time.Duration // above 0 the fleet is controlled: see controlfaults.go
+	Budget     monitor.Budget
 }
 
 // Fleet is a fleet in a world.
@@ -87,7 +90,8 @@ var names = func() (all [200]string) {
 // New builds a fleet and starts it. The servers of primary i are Servers[i*(1+Replicas)] and the ones after it.
 func New(s Shape) *Fleet {
 	w := virtual.NewWorld(s.Seed)
-	f := newFleet(w, &network{w: w, places: map[string]place{}, cuts: map[[2]string]bool{}}, s, 0)
+	net := &network{w: w, places: map[string]place{}, cuts: map[[2]string]bool{}, rejects: map[[2]string]time.Duration{}}
+	f := newFleet(w, net, s, 0)
 	f.newServer("other", otherHost)
 	f.begin()
 	if s.Neighbour {
@@ -185,7 +189,7 @@ func (f *Fleet) install(n *node) {
 		n.saved.Primaries = append(n.saved.Primaries, monitor.Settings{
 			Name: name(p), Addr: f.told(p, hostPort(f.of(p)[0].addr())), Quorum: f.Shape.Quorum,
 			DownAfter: f.Shape.DownAfter, FailoverTimeout: f.Shape.Timeout, ParallelSyncs: 1,
-			Notification: "pager", Reconfig: "clients",
+			Notification: "pager", Reconfig: "clients", CrashAfter: f.Shape.CrashAfter, Budget: f.Shape.Budget,
 		})
 	}
 }

@@ -26,15 +26,20 @@ type reply struct {
 
 // network says who reaches whom. Cuts are one-way.
 type network struct {
-	w      *virtual.World
-	places map[string]place
-	cuts   map[[2]string]bool
-	stock  []*stock // that listen for hellos
+	w       *virtual.World
+	places  map[string]place
+	cuts    map[[2]string]bool
+	rejects map[[2]string]time.Duration // until when a cut from a sentinel to a server refuses connections
+	stock   []*stock                    // that listen for hellos
 }
 
 func (n *network) reaches(from, to string) bool { return !n.cuts[[2]string{from, to}] }
 
 func (n *network) both(a, b string) bool { return n.reaches(a, b) && n.reaches(b, a) }
+
+func (n *network) rejected(from, to string) bool {
+	return !n.reaches(from, to) && n.w.Now < n.rejects[[2]string{from, to}]
+}
 
 func (n *network) cut(from, to string)  { n.cuts[[2]string{from, to}] = true }
 func (n *network) mend(from, to string) { delete(n.cuts, [2]string{from, to}) }
@@ -77,8 +82,8 @@ func (n *network) dial(from *node, link monitor.LinkID, kind monitor.Conn, addr 
 	try = func() {
 		switch {
 		case c.ended:
-		case c.to == nil, !c.to.running() && n.both(from.addr(), addr):
-			c.end("refused")
+		case c.to == nil, !c.to.running() && n.both(from.addr(), addr), n.rejected(from.addr(), addr):
+			c.end("connection refused")
 		case n.both(from.addr(), addr):
 			c.open = true
 			from.connected(c)

@@ -226,7 +226,7 @@ func (n *node) group() core.GroupID {
 
 // restore has the monitor see the ledger as it is, without news.
 func (n *node) restore() {
-	n.step(monitor.Restored{Epoch: n.book.Epoch(), Level: n.book.Level(), Primaries: n.book.Primaries()})
+	n.step(monitor.Restored{Epoch: n.book.Epoch(), Level: n.book.Level(), Primaries: n.book.Primaries(), At: n.wall()})
 }
 
 // effects does what the log's rules want done.
@@ -459,6 +459,7 @@ func (n *node) act(a monitor.Action) {
 			n.World.Logf("%s %s %s", n.addr(), a.Name, a.Payload)
 		}
 		n.gate.Emitted(n.World.Now, a)
+		n.check.control.foundDown(n, a)
 	case monitor.Note:
 		n.World.Logf("%s note: %s", n.addr(), a.Text)
 	case monitor.Script:
@@ -467,6 +468,7 @@ func (n *node) act(a monitor.Action) {
 		n.save()
 	case monitor.Answer:
 		n.answers[a.Req] = a
+		n.check.control.answered(n, a)
 	case monitor.Crash:
 		n.World.Logf("%s crashes as it was asked to", n.addr())
 		n.kill()

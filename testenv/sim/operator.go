@@ -181,6 +181,9 @@ func (f *Fleet) Mend() {
 	}
 	f.tidied = f.Now
 	f.tend(f.Now)
+	if f.Shape.controlled() {
+		f.keepResumed()
+	}
 }
 
 // outnumbered tells whether the fleet is no majority of all that its sentinels have seen. Stock ones then elect no

@@ -133,10 +133,10 @@ func (f *Fleet) watchAgain(n *node, p int, last ledger.Addr) {
 		return monitor.WatchPrimary{Req: req, Name: primary, Addr: a, Quorum: f.Shape.Quorum}
 	})
 	n.ask(func(req uint64) monitor.Event {
-		return monitor.SetPrimary{Req: req, Name: primary, Options: []monitor.Option{
+		return monitor.SetPrimary{Req: req, Name: primary, Options: append([]monitor.Option{
 			{Name: "down-after-milliseconds", Value: itoa(int(f.Shape.DownAfter.Milliseconds()))},
 			{Name: "failover-timeout", Value: itoa(int(f.Shape.Timeout.Milliseconds()))},
-		}}
+		}, f.Shape.controlOptions()...)}
 	})
 }
 

@@ -61,7 +61,7 @@ func shapeOf(seed uint64) Shape {
 		s.Primaries, s.Replicas = 1, 2+w.Rand.IntN(2)
 		s.MinSync = 1 + w.Rand.IntN(s.Replicas-1)
 	}
-	return s
+	return withControl(s)
 }
 
 // live lets a fleet live through faults, in half of the seeds from its first moment on, and through the time after them

@@ -29,6 +29,7 @@ const (
 func (c *checker) look() {
 	c.meet()
 	c.observe()
+	c.control.look()
 	c.apart()
 	c.stale()
 	c.refusals()
@@ -59,7 +60,8 @@ func (c *checker) stalled(n *node, p int) {
 		c.stalls[k] = s
 		c.able++
 	}
-	if e := cmp.Or(c.undecidable(n, s), c.unpromotable(n, name(p), candidates)); e != noExemption {
+	e := cmp.Or(c.undecidable(n, s), c.unpromotable(n, name(p), candidates), c.control.excuse(name(p)))
+	if e != noExemption {
 		s.excuse = e
 	} else {
 		s.owed += lookEvery

@@ -1,0 +1,171 @@
+package sim
+
+import (
+	"errors"
+	"time"
+
+	"valkey/sentinel/monitor"
+)
+
+// controlFaults happen to controlled fleets alone.
+var controlFaults = []string{"paused", "targeted-failover", "flapping", "firewall-rejects"}
+
+// controlled reports whether the sentinels have crash evidence and a failover budget, and the operator pauses them and
+// names targets.
+func (s Shape) controlled() bool { return s.CrashAfter != 0 }
+
+// controlOptions are those settings, as SENTINEL SET takes them.
+func (s Shape) controlOptions() []monitor.Option {
+	return []monitor.Option{
+		{Name: "crash-after-milliseconds", Value: itoa(int(s.CrashAfter.Milliseconds()))},
+		{Name: "failover-budget", Value: itoa(s.Budget.Failovers), Value2: itoa(int(s.Budget.Window / time.Second))},
+	}
+}
+
+// request gives a sentinel an operator's command. then gets the answer, if one ever comes.
+func (f *Fleet) request(n *node, command func(req uint64) monitor.Event, then func(err error)) {
+	f.check.control.awaited[awaited{n, n.req + 1}] = then
+	n.ask(command)
+}
+
+// settledBy reports whether an answer leaves no doubt about whether its entry is in the log.
+func settledBy(err error) bool { return !errors.Is(err, monitor.ErrUnknownOutcome) }
+
+// pauseFailover has an operator pause a primary for maintenance, which often means that it ends. Sentinels restart too.
+func (f *Fleet) pauseFailover(t target) {
+	if !t.n.Alive() {
+		return
+	}
+	h, asked, span := f.check.control.hold(name(t.p)), f.Now, time.Duration(0)
+	if f.Chance(2) {
+		span = t.away.Truncate(time.Second) + time.Second
+	} else {
+		f.After(2*t.away, func() { f.resumeEverywhere(t.p) })
+	}
+	f.Logf("%s is asked to pause %s for %v", t.n.addr(), name(t.p), span)
+	h.begin()
+	f.request(t.n, func(req uint64) monitor.Event {
+		return monitor.PauseFailover{Req: req, Name: name(t.p), For: span, Reason: "maintenance"}
+	}, func(err error) {
+		if settledBy(err) {
+			h.open--
+		}
+		if err == nil {
+			h.paused(t.n, name(t.p), asked, span)
+		}
+	})
+	f.After(f.Between(0, time.Second), func() {
+		if p := f.primaryOf(t); p != nil && p.up && !f.Chance(3) {
+			f.killServer(p, f.Shape.DownAfter+10*time.Second+2*t.away, withAll)
+		}
+	})
+	if f.Chance(3) {
+		f.killSentinel(target{n: f.Nodes[f.Rand.IntN(len(f.Nodes))], away: f.Between(0, t.away)})
+	}
+}
+
+// resume has the operator send RESUME to a sentinel.
+func (f *Fleet) resume(n *node, p int, then func(err error)) {
+	h := f.check.control.hold(name(p))
+	f.Logf("%s is asked to resume %s", n.addr(), name(p))
+	h.begin()
+	command := func(req uint64) monitor.Event { return monitor.ResumeFailover{Req: req, Name: name(p)} }
+	f.request(n, command, func(err error) {
+		if h.spent = nil; settledBy(err) {
+			h.open--
+		}
+		then(err)
+	})
+}
+
+// resumeEverywhere asks one sentinel after the other, until one says OK.
+func (f *Fleet) resumeEverywhere(p int) {
+	h, n, done := f.check.control.hold(name(p)), f.Nodes[f.Rand.IntN(len(f.Nodes))], false
+	if pauses := h.pauses; n.Alive() {
+		f.resume(n, p, func(err error) {
+			if done = err == nil; done && pauses == h.pauses {
+				h.mayLast = f.Now
+			}
+		})
+	}
+	f.After(time.Second, func() {
+		if !done {
+			f.resumeEverywhere(p)
+		}
+	})
+}
+
+// keepResumed is the operator of a mended fleet, who ends every pause that a sentinel shows.
+func (f *Fleet) keepResumed() {
+	for _, n := range f.Nodes {
+		for p := range f.Shape.Primaries {
+			if !n.Alive() {
+				continue
+			}
+			if c, _ := n.mon.Control(name(p)); c.Paused {
+				f.resume(n, p, func(error) {})
+			}
+		}
+	}
+	f.After(time.Second, f.keepResumed)
+}
+
+// orderTargeted has an operator name the next primary: any server, fit or not.
+func (f *Fleet) orderTargeted(t target) {
+	n, coordinated, all := t.n, f.Chance(2), f.of(t.p)
+	to := hostPort(all[f.Rand.IntN(len(all))].addr())
+	if !n.Alive() {
+		return
+	}
+	f.Logf("%s is asked to fail %s over to %s, coordinated: %t", n.addr(), name(t.p), to, coordinated)
+	f.request(n, func(req uint64) monitor.Event {
+		return monitor.StartFailover{Req: req, Name: name(t.p), Coordinated: coordinated, Target: to}
+	}, func(err error) {
+		if err == nil {
+			epoch := n.book.Primary(name(t.p)).Failover.Epoch
+			note(f.check.control.targets, era{n.group(), name(t.p)}, epoch, to)
+		}
+	})
+	if f.Chance(3) { // the driver or the target is lost on the way
+		f.After(f.Between(0, 10*time.Millisecond), func() {
+			if s, _ := f.Net.places[to.String()].(*server); s != nil && s.up && f.Chance(2) {
+				f.killServer(s, t.away, withAll)
+			} else {
+				f.killSentinel(t)
+			}
+		})
+	}
+}
+
+// flap kills whichever server is the primary, again and again.
+func (f *Fleet) flap(t target) {
+	every := f.Between(2*time.Second, 3*time.Second)
+	for i := range 4 {
+		f.After(time.Duration(i)*every, func() {
+			if p := f.primaryOf(t); p != nil && p.up {
+				f.killServer(p, every/2, withAll)
+			}
+		})
+	}
+}
+
+// reject has a firewall answer for a primary that lives: to some sentinels or to all, its port looks closed.
+func (f *Fleet) reject(t target) {
+	p, all := f.primaryOf(t), f.Chance(2)
+	if p == nil {
+		return
+	}
+	for _, n := range f.Nodes {
+		if !all && f.Chance(2) {
+			continue
+		}
+		f.Logf("a firewall rejects %s at %s", n.addr(), p.addr())
+		f.sever(n.addr(), p.addr(), false, t.away)
+		f.Net.rejects[[2]string{n.addr(), p.addr()}] = f.Now + t.away
+		for _, c := range p.conns {
+			if c.from == n {
+				c.end("reset")
+			}
+		}
+	}
+}
