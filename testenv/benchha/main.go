@@ -9,6 +9,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"slices"
@@ -25,6 +26,7 @@ type options struct {
 	downAfter    time.Duration
 	only         string
 	idle         time.Duration
+	port         int
 }
 
 func main() {
@@ -35,6 +37,7 @@ func main() {
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which a sentinel finds a server down")
 	flag.StringVar(&o.only, "only", strings.Join(kinds, ","), "what to measure; strict is every kind of that mode")
 	flag.DurationVar(&o.idle, "idle", 30*time.Second, "how long to watch idle sentinels")
+	flag.IntVar(&o.port, "port", 23000, "the first of the ports that front and mass use; mass needs 403")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -55,6 +58,11 @@ type side struct {
 var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle",
 	strictPrefix + "crash", strictPrefix + "replica", strictPrefix + "hung-replica", strictPrefix + "coordinated"}
 
+// extras are measured only when -only names them. Each sets its processes up itself.
+var extras = map[string]func(context.Context, options) error{
+	"crash-after": crashAfter, "front": frontPort, "mass": mass,
+}
+
 // strictPrefix marks the kinds that run in strict mode, which only our programs have.
 const strictPrefix = "strict-"
 
@@ -64,8 +72,16 @@ func bench(ctx context.Context, o options) error {
 	}
 	only := strings.Split(o.only, ",")
 	for _, k := range only {
-		if !slices.Contains(kinds, k) && k != "strict" {
-			return fmt.Errorf("nothing is called %s; there are %s", k, strings.Join(kinds, ", "))
+		if !slices.Contains(kinds, k) && k != "strict" && extras[k] == nil {
+			all := slices.Concat(kinds, slices.Sorted(maps.Keys(extras)))
+			return fmt.Errorf("nothing is called %s; there are %s", k, strings.Join(all, ", "))
+		}
+	}
+	for _, kind := range only {
+		if extra := extras[kind]; extra != nil {
+			if err := extra(ctx, o); err != nil {
+				return fmt.Errorf("%s: %w", kind, err)
+			}
 		}
 	}
 	for _, kind := range kinds {

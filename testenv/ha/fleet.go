@@ -44,6 +44,7 @@ type Options struct {
 	// User, with Password, is whom servers and sentinels let in, and nobody else; empty: they let everybody in.
 	User, Password string
 	Lines          string // more of the servers' configurations
+	SentinelLines  string // and of the sentinels'
 	Strict         bool   // the servers have min-sync-replicas 1
 }
 
@@ -122,7 +123,7 @@ func Create(dir string, o Options) (*Fleet, error) {
 	for i, port := range ports[servers:] {
 		text := fmt.Sprintf("sentinel monitor %s 127.0.0.1 %d 2\nsentinel down-after-milliseconds %s %d\n"+
 			"sentinel failover-timeout %s 10000\n", Name, primary, Name, o.DownAfter.Milliseconds(), Name) +
-			o.access("sentinel sentinel-user", "sentinel sentinel-pass")
+			o.access("sentinel sentinel-user", "sentinel sentinel-pass") + o.SentinelLines
 		if o.User != "" {
 			text += fmt.Sprintf("sentinel auth-user %s %s\nsentinel auth-pass %s %s\n", Name, o.User, Name, o.Password)
 		}
