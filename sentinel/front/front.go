@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -71,7 +72,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	// Each of these ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
 	for _, r := range f.relays {
-		f.running.Go(func() { r.run(ctx) })
+		f.running.Go(func() { r.run(ctx, runtime.GOMAXPROCS(0) > o.Threads) })
 	}
 	for _, l := range listeners {
 		f.running.Go(func() { f.accept(ctx, l) })

@@ -103,11 +103,18 @@ func (r *relay) wake() {
 }
 
 // run copies bytes until ctx ends and wake is called.
-func (r *relay) run(ctx context.Context) {
+//
+// Handing the P back at each wait costs more than the copying. So a busy loop keeps it, if there is one to spare.
+func (r *relay) run(ctx context.Context, keepP bool) {
 	var events [eventsMax]unix.EpollEvent
+	var ready []unix.EpollEvent
 	var via *route // of all pairs
 	for {
-		ready := events[:sockets.WaitYielding(r.epoll, events[:], time.Hour)]
+		if keepP && len(ready) > 0 {
+			ready = events[:sockets.Wait(r.epoll, events[:], busyWait)]
+		} else {
+			ready = events[:sockets.WaitYielding(r.epoll, events[:], time.Hour)]
+		}
 		// The bell comes first, so that nothing more is sent on a route that has ended.
 		if slices.ContainsFunc(ready, func(e unix.EpollEvent) bool { return e.Fd == int32(r.bell) }) {
 			if via = r.review(via); ctx.Err() != nil {

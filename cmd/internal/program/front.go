@@ -149,6 +149,7 @@ func runFront(ctx context.Context, args []string, out io.Writer) error {
 		listeners = append(listeners, l)
 		o.Log.Info().Stringer("address", l.Addr()).Str("name", o.Name).Msg("The front port is ready to accept connections")
 	}
+	shell.FitProcs(o.Threads)
 	shell.TellReady(o.Log, config)
 	return front.Serve(ctx, o, listeners...)
 }
