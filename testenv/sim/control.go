@@ -159,8 +159,12 @@ func (c *control) look() {
 	}
 }
 
-// rebornMax is how long after its start a primary may be found to lack data: its replicas' INFO may be late.
-const rebornMax = 15 * time.Second
+// mayLackData reports whether a restarted primary may be found down for having less than a replica: one has not copied
+// it since, or so lately that a sentinel's INFO may be older.
+func (f *Fleet) mayLackData(s *server) bool {
+	uncopied := func(r *server) bool { return r.primary == s.addr() && r.linkedAt < s.bornAt }
+	return s.bornAt > 0 && (f.Now-s.bornAt < discoverMax || slices.ContainsFunc(f.Servers, uncopied))
+}
 
 // foundDown holds that a primary whose process lives has all of down-after, whether it hangs, is cut off or is rejected.
 func (c *control) foundDown(n *node, e monitor.Emit) {
@@ -170,7 +174,7 @@ func (c *control) foundDown(n *node, e monitor.Emit) {
 	}
 	s, _ := f.Net.places[words[2]+":"+words[3]].(*server)
 	seen := c.steady[listing{n, s}]
-	if s == nil || !s.up || s.primary != "" || s.bornAt > 0 && f.Now-s.bornAt < rebornMax {
+	if s == nil || !s.up || s.primary != "" || f.mayLackData(s) {
 		return
 	}
 	witness := func(r *server) bool {
