@@ -166,7 +166,7 @@ func (f *Fleet) mayLackData(s *server) bool {
 	return s.bornAt > 0 && (f.Now-s.bornAt < discoverMax || slices.ContainsFunc(f.Servers, uncopied))
 }
 
-// foundDown holds that a primary whose process lives has all of down-after, whether it hangs, is cut off or is rejected.
+// foundDown holds that a primary whose process lives has all of down-after: hung, cut off or rejected.
 func (c *control) foundDown(n *node, e monitor.Emit) {
 	f, words := c.check.f, strings.Fields(e.Payload)
 	if !f.Shape.controlled() || f.Shape.MinSync > 0 || e.Name != "+sdown" || words[0] != "master" {
