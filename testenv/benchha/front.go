@@ -48,7 +48,7 @@ func frontPort(ctx context.Context, o options) error {
 	proxies, config := []*process{newProcess(o.port + 2), newProcess(o.port + 3)}, filepath.Join(dir, "haproxy.cfg")
 	defer kill(server, sentinel, proxies[0], proxies[1])
 	if err := errors.Join(
-		server.startServer(dir, o),
+		server.startServer(dir, o.ours),
 		sentinel.startSentinel(dir, o, "sentinel monitor m 127.0.0.1 "+server.port+" 1\n"),
 		proxies[0].start(dir, filepath.Join(o.ours, "valkey-sentinel"),
 			"front", "--sentinels", sentinel.Addr, "--name", "m", "--port", proxies[0].port),

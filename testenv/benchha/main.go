@@ -27,6 +27,7 @@ type options struct {
 	only         string
 	idle         time.Duration
 	port         int
+	primaries    int
 }
 
 func main() {
@@ -37,7 +38,8 @@ func main() {
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which a sentinel finds a server down")
 	flag.StringVar(&o.only, "only", strings.Join(kinds, ","), "what to measure; strict is every kind of that mode")
 	flag.DurationVar(&o.idle, "idle", 30*time.Second, "how long to watch idle sentinels")
-	flag.IntVar(&o.port, "port", 23000, "the first of the ports that front and mass use; mass needs 403")
+	flag.IntVar(&o.port, "port", 23000, "the first of the ports that front and mass use")
+	flag.IntVar(&o.primaries, "primaries", 200, "how many mass starts, each with a replica")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

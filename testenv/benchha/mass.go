@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,9 +17,8 @@ import (
 )
 
 const (
-	massPrimaries = 200 // half of them crash
-	massRuns      = 10
-	massLook      = 25 * time.Millisecond // between looks at the servers that are not promoted yet
+	massRuns = 10
+	massLook = 25 * time.Millisecond // between looks at the servers that are not promoted yet
 )
 
 // pair is a primary and its replica.
@@ -36,7 +36,8 @@ type crowd struct {
 	sentinels []*process
 }
 
-// mass kills half of 200 primaries at once. All are real servers, and what they say decides.
+// mass kills half of the primaries of our sentinels at once. All are real servers, and what they say decides. Hundreds
+// of them must leave the machine to the sentinels, so they are -theirs if that is given: those idle more cheaply.
 func mass(ctx context.Context, o options) (err error) {
 	c := &crowd{side: side{name: "ours", figures: map[string][]float64{}}, options: o}
 	if c.dir, err = os.MkdirTemp("", "valkey-ha-"); err != nil {
@@ -65,10 +66,10 @@ func mass(ctx context.Context, o options) (err error) {
 
 func (c *crowd) start(ctx context.Context) error {
 	var lines strings.Builder
-	for i := range massPrimaries {
+	for i := range c.primaries {
 		p := &pair{"m" + strconv.Itoa(i), newProcess(c.port + 2*i), newProcess(c.port + 2*i + 1)}
 		c.pairs = append(c.pairs, p)
-		if err := errors.Join(p.primary.startServer(c.dir, c.options), c.startReplica(p)); err != nil {
+		if err := errors.Join(c.startServer(ctx, p.primary), c.startReplica(ctx, p)); err != nil {
 			return err
 		}
 		fmt.Fprintf(&lines, "sentinel monitor %[1]s 127.0.0.1 %[2]s 2\nsentinel down-after-milliseconds %[1]s %[3]d\n",
@@ -78,7 +79,7 @@ func (c *crowd) start(ctx context.Context) error {
 		return err
 	}
 	for i := range 3 {
-		c.sentinels = append(c.sentinels, newProcess(c.port+2*massPrimaries+i))
+		c.sentinels = append(c.sentinels, newProcess(c.port+2*c.primaries+i))
 		if err := c.sentinels[i].startSentinel(c.dir, c.options, lines.String()); err != nil {
 			return err
 		}
@@ -86,8 +87,18 @@ func (c *crowd) start(ctx context.Context) error {
 	return nil
 }
 
-func (c *crowd) startReplica(p *pair) error {
-	return p.replica.startServer(c.dir, c.options, "--replicaof", "127.0.0.1", p.primary.port)
+// startServer starts one that does as little as it can while it is idle, and waits for it: all at once would starve the
+// sentinels.
+func (c *crowd) startServer(ctx context.Context, p *process, args ...string) error {
+	p.env = []string{"GOMAXPROCS=1"}
+	if err := p.startServer(c.dir, cmp.Or(c.theirs, c.ours), append(args, "--hz", "1")...); err != nil {
+		return err
+	}
+	return await(ctx, watchEvery, p.answers)
+}
+
+func (c *crowd) startReplica(ctx context.Context, p *pair) error {
+	return c.startServer(ctx, p.replica, "--replicaof", "127.0.0.1", p.primary.port)
 }
 
 func (c *crowd) awaitLinks(ctx context.Context) error {
@@ -138,7 +149,7 @@ func (c *crowd) run(ctx context.Context, random *rand.Rand) error {
 	}
 	for _, p := range hit {
 		p.primary, p.replica = p.replica, p.primary
-		if err := c.startReplica(p); err != nil {
+		if err := c.startReplica(ctx, p); err != nil {
 			return err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 type process struct {
 	ha.Node
 	port    string
+	env     []string  // more of its environment
 	command *exec.Cmd // nil while it does not run
 }
 
@@ -32,6 +33,7 @@ func (p *process) start(dir, program string, args ...string) error {
 	}
 	defer log.Close()
 	c := exec.Command(program, args...)
+	c.Env = append(os.Environ(), p.env...)
 	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := c.Start(); err != nil {
 		return err
@@ -40,9 +42,9 @@ func (p *process) start(dir, program string, args ...string) error {
 	return nil
 }
 
-// startServer runs one of our servers, which keeps nothing on disk.
-func (p *process) startServer(dir string, o options, args ...string) error {
-	return p.start(dir, filepath.Join(o.ours, "valkey-server"), append([]string{
+// startServer runs the server of a folder of binaries. It keeps nothing on disk.
+func (p *process) startServer(dir, bin string, args ...string) error {
+	return p.start(dir, filepath.Join(bin, "valkey-server"), append([]string{
 		"--port", p.port, "--bind", "127.0.0.1", "--dir", dir, "--dbfilename", p.port + ".rdb", "--save", "",
 		"--repl-diskless-sync-delay", "0", "--repl-diskless-load", "swapdb",
 	}, args...)...)
