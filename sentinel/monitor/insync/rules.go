@@ -45,7 +45,7 @@ func (s *Server) member(since syncset.Number) syncset.Member {
 //     which has shown the record with which it joined. From that record on nothing was acknowledged without it.
 //  2. A member leaves only if min-sync-replicas electable ones remain beside the primary ([Situation.Next]).
 //  3. A group issues sets only under a claim of its own. A ledger that it has inherited gives it none, as its
-//     predecessor may live on. It claims when it is new, is outbid, or has no electable member left
+//     predecessor may live on. It claims when it is new, is outbid, or has no member left that it may promote
 //     ([Situation.MustClaim]).
 //  4. A claim builds on the newest set that any server shows, and needs a pledge from every member, since the last
 //     owner could promote any one of them. If a member has a new data id, it may have forgotten a later set: then every
@@ -153,7 +153,8 @@ func (v *Situation) Electable(s *Server) bool {
 
 // MustClaim reports whether the group cannot continue under the claim of its last set.
 func (v *Situation) MustClaim() bool {
-	return v.Outbid() || v.find(func(s *Server) bool { return s.Answers && v.Electable(s) }) == nil
+	mayLead := func(s *Server) bool { return s.Answers && v.Electable(s) && !s.Shunned }
+	return v.Outbid() || v.find(mayLead) == nil
 }
 
 // Leads reports whether the primary has said that it leads the last set.

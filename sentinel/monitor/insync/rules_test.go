@@ -104,6 +104,7 @@ func TestMustClaim(t *testing.T) {
 		"one member is left": {func(v *scene) { restart(v.a, true); v.b.Answers = false }, false},
 		"the ledger lags":    {func(v *scene) { v.a.Report.Last.Number = number(3) }, false},
 		"none is left":       {func(v *scene) { restart(v.a, false); restart(v.b, false); v.c.Answers = false }, true},
+		"one has priority 0": {func(v *scene) { restart(v.a, true); v.b.Answers, v.c.Shunned = false, true }, true},
 		"a higher pledge":    {func(v *scene) { v.d.Report.Pledge = syncset.Number{Round: 6} }, true},
 		"an inherited set":   {func(v *scene) { v.Group++ }, true},
 	} {
