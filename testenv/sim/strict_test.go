@@ -55,3 +55,16 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 		t.Fatalf("%s\nthe neighbour's servers are claimed", f.Story())
 	}
 }
+
+// TestMemberThatLeadsIsThePrimary, even if it refuses the transaction that was to promote it.
+func TestMemberThatLeadsIsThePrimary(t *testing.T) {
+	f := smallStrict(t, false)
+	old := f.primary()
+	for _, s := range f.Servers {
+		s.refusedWord, s.refusal, s.refusedTill = "MULTI", "-NOPERM this user has no permissions", f.Now+time.Hour
+	}
+	old.kill()
+	if !f.Until(30*time.Second, func() bool { return f.primary() != old }) {
+		t.Fatalf("%s\n%s", f.Story(), f.check.failed)
+	}
+}

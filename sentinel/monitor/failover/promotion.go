@@ -89,8 +89,10 @@ func (d *Driver) promote(fo *ledger.Failover) {
 	giveUp := func(symptom string) {
 		d.abort(fo, "slave-timeout: "+s.Addr.String()+" "+cmp.Or(s.Troubles.First().String(), symptom))
 	}
+	// In strict mode a set promotes its primary, also one that refuses the other orders.
+	leadsAnyway := d.state.refusal != "" && fo.Way == ledger.Promote && d.Judge.Owner.Leads()
 	switch {
-	case obeyed():
+	case obeyed(), leadsAnyway:
 		d.Judge.Proposer.Offer(&ledger.Promoted{Ref: f.Agreed.Ref, Fence: fo.Fence})
 	case fo.Way == ledger.Switchover:
 		d.switchOver(fo, s)
