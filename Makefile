@@ -132,9 +132,10 @@ fuzz: ## every fuzz target in turn, FUZZTIME each (a number of runs, 20000x, or 
 	done
 
 .PHONY: sim
-sim: ## fleets of sentinels in virtual time: SEEDS fleets, from SEED on (FAULTS=a,b: mostly these)
+sim: ## sentinels and clusters in virtual time: SEEDS of each, from SEED on (FAULTS=a,b: mostly these)
 	go test -tags invariants -count=1 -timeout 0 ./quorum -run TestSim -seeds $(SEEDS) -seed $(SEED)
 	go test -tags invariants -count=1 -timeout 0 ./testenv/sim -run TestSeeds -v -seeds $(SEEDS) -seed $(SEED) -faults "$(FAULTS)"
+	go test -tags invariants -count=1 -timeout 0 ./server/cluster/core -run TestSeeds -seeds $(SEEDS) -seed $(SEED)
 
 .PHONY: mutants
 mutants: ## break the code on purpose, and want a test to fail for each (ARGS="part of a description")

@@ -1,6 +1,7 @@
 package slot
 
 import (
+	"encoding/binary"
 	"iter"
 	"math/bits"
 	"strconv"
@@ -32,9 +33,9 @@ func (s *Set) Len() (n int) {
 // All yields the slots in ascending order. The loop may remove the slot that it is given.
 func (s *Set) All() iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for i := range s {
-			for b := s[i]; b != 0; b &= b - 1 {
-				if !yield(i*8 + bits.TrailingZeros8(b)) {
+		for i := 0; i < len(s); i += 8 {
+			for word := binary.LittleEndian.Uint64(s[i:]); word != 0; word &= word - 1 {
+				if !yield(i*8 + bits.TrailingZeros64(word)) {
 					return
 				}
 			}

@@ -64,6 +64,9 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 			}
 			f.ahead = int64(len(f.held) + len(b.Raw) - done + b.Pending)
 			n, size := f.hold(b.Commands[at:], b.Raw[done:])
+			if f.client == nil { // CLUSTER SETSLOT in the stream has given the server another primary
+				return errReplaced
+			}
 			at, done = at+n, done+size
 			f.ahead = int64(len(f.held) + len(b.Raw) - done + b.Pending)
 			blocked = f.client.Block != nil && !f.r.Engine.StreamBusy()
@@ -148,7 +151,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 	}
 	start := e.Monotonic()
 	whole := 0 // bytes of raw up to the end of a command outside of transactions, or of a transaction
-	for n < len(cmds) && cl.Block == nil && !cl.CloseASAP && (n == 0 || e.Duration(start) < holdMax) {
+	for n < len(cmds) && cl.Block == nil && !cl.CloseASAP && f.client != nil && (n == 0 || e.Duration(start) < holdMax) {
 		ahead := cmds[n:min(len(cmds), n+engine.PrepareWindow)]
 		f.window = f.window[:0]
 		for i := range ahead {
@@ -161,7 +164,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 				e.Execute(&f.window[i])
 			}
 			cl.W.Buf = cl.W.Buf[:0] // a primary wants no replies
-			if f.waited = cl.Block != nil; f.waited || cl.CloseASAP {
+			if f.waited = cl.Block != nil; f.waited || cl.CloseASAP || f.client == nil {
 				break
 			}
 			n++
@@ -177,7 +180,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 		}
 	}
 	f.r.history.SetBehind(f.waited)
-	f.record(raw[:size], whole)
+	f.record(raw[:size], whole, cl.DB)
 	f.noteSource()
 	return n, size
 }
@@ -189,10 +192,10 @@ func keepsAlive(argv [][]byte) bool {
 
 // record adds executed bytes to the history, but those of a transaction only once it is whole: a link that breaks in
 // the middle of one goes on before it.
-func (f *primaryLink) record(raw []byte, whole int) {
+func (f *primaryLink) record(raw []byte, whole, db int) {
 	if whole > 0 {
-		f.r.history.AppendRaw(f.held, f.client.DB)
-		f.r.history.AppendRaw(raw[:whole], f.client.DB)
+		f.r.history.AppendRaw(f.held, db)
+		f.r.history.AppendRaw(raw[:whole], db)
 		f.held = f.held[:0]
 	}
 	f.held = append(f.held, raw[whole:]...)

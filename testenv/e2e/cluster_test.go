@@ -3,10 +3,21 @@
 package e2e
 
 import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"valkey/server/cluster/wire"
 	"valkey/testenv"
 )
 
@@ -37,5 +48,124 @@ func TestDebugRestartOfAReplica(t *testing.T) {
 	testenv.Linked(t, c)
 	if testenv.Info(t, c, "run_id") == run || testenv.Info(t, c, "maxmemory") != "1073741824" {
 		t.Errorf("after the restart: %v", c.Do("INFO", "server", "memory"))
+	}
+}
+
+// TestAShardFollowsItsLastSlot has a replica change its primary in the middle of that one's stream.
+func TestAShardFollowsItsLastSlot(t *testing.T) {
+	t.Parallel()
+	c := testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 4))
+	target, source, replica := c[0], c[1], c[3]
+	replica.Do(t, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", -2) // so that only the stream tells it
+	source.Do(t, "CONFIG", "SET", "cluster-allow-replica-migration", "no")
+	for _, n := range []*testenv.Node{source, replica} {
+		n.Order(t, "DELSLOTSRANGE", 8193, 16383)
+	}
+	source.Order(t, "SETSLOT", 8192, "NODE", target.ID)
+	testenv.Eventually(t, deadline, "the replica follows the slot", func() bool {
+		return replica.Members(t)[replica.ID].Primary == target.ID
+	})
+	testenv.Linked(t, replica.Client(t))
+}
+
+// pingBus sends packets and then a stranger's ping, and reports whether a pong comes.
+func pingBus(t *testing.T, conn net.Conn, before ...[]byte) bool {
+	t.Helper()
+	defer conn.Close()
+	must(t, conn.SetDeadline(time.Now().Add(deadline)))
+	ping := wire.Encode(&wire.Message{Header: wire.Header{Sender: strings.Repeat("a", wire.IDLength), Down: true}})
+	var prefix [wire.PrefixLength]byte
+	_, err := conn.Write(bytes.Join(append(before, ping), nil))
+	if err == nil {
+		_, err = io.ReadFull(conn, prefix[:])
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatal("the node neither answers nor hangs up")
+	}
+	_, kind, malformed := wire.Length(prefix)
+	return err == nil && malformed == nil && kind == wire.Pong
+}
+
+func dialBus(t *testing.T, n *testenv.Node) net.Conn {
+	t.Helper()
+	conn, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", n.BusPort))
+	must(t, err)
+	return conn
+}
+
+func TestMalformedBusPackets(t *testing.T) {
+	t.Parallel()
+	n := testenv.Ours.StartNode(t, "--loglevel", "verbose")
+	meet := wire.Encode(&wire.Message{Type: wire.Meet, Header: wire.Header{Sender: strings.Repeat("b", wire.IDLength)}})
+	with := func(at int, b ...byte) []byte { return slices.Concat(meet[:at], b, meet[at+len(b):]) }
+	for _, tc := range []struct {
+		packet   []byte
+		survives bool // the connection
+		logged   string
+	}{
+		{with(14, 0xff, 0xff), true, "the length does not match the content"},
+		{with(40, '!'), true, "an ID is not"},
+		{with(8, 0, 9), true, "version 9 of the protocol"},
+		{with(4, 0, 0, 0, 20), false, "20 bytes are less than a header"},
+		{with(4, 0x7f), false, "more than the limit"},
+		{[]byte("GET / HTTP/1.1\r\n\r\n"), false, "the signature is not"},
+	} {
+		if answered := pingBus(t, dialBus(t, n), tc.packet); answered != tc.survives {
+			t.Errorf("%s: the next ping is answered: %v", tc.logged, answered)
+		}
+		testenv.Eventually(t, deadline, "in the log: "+tc.logged, func() bool { return strings.Contains(n.Log(), tc.logged) })
+	}
+	if members := n.Members(t); len(members) != 1 {
+		t.Errorf("the node knows %v", members)
+	}
+}
+
+// TestTheBusWantsACertificate also where clients need none.
+func TestTheBusWantsACertificate(t *testing.T) {
+	t.Parallel()
+	a, err := testenv.NewAuthority(t.TempDir())
+	must(t, err)
+	pair, err := a.Issue("node", testenv.Identity{})
+	must(t, err)
+	c := testenv.StartCluster(t, 2, []testenv.Program{testenv.Ours, testenv.Ours}, "--tls-cluster", "yes",
+		"--tls-auth-clients", "no",
+		"--tls-cert-file", a.CertFile("node"), "--tls-key-file", a.KeyFile("node"), "--tls-ca-cert-file", a.CAFile())
+	if v := c[0].Do(t, "GET", "a"); !isError(v, "MOVED 15495 "+c[1].Addr) {
+		t.Errorf("GET: %v", v)
+	}
+	secured := func(shown ...tls.Certificate) net.Conn {
+		return tls.Client(dialBus(t, c[0]), &tls.Config{RootCAs: a.Pool, ServerName: "127.0.0.1", Certificates: shown})
+	}
+	with, without, plain := pingBus(t, secured(pair)), pingBus(t, secured()), pingBus(t, dialBus(t, c[0]))
+	if !with || without || plain {
+		t.Errorf("answered with a certificate: %v, without one: %v, without TLS: %v", with, without, plain)
+	}
+}
+
+// TestEditsOfTheNodesFile runs the line by which start scripts give a pod its new address, and then another edit.
+func TestEditsOfTheNodesFile(t *testing.T) {
+	t.Parallel()
+	n := testenv.Ours.StartNode(t, "--cluster-announce-ip", "10.0.0.1")
+	n.Order(t, "ADDSLOTSRANGE", 0, 100)
+	file := filepath.Join(n.Dir, "nodes.conf")
+	sed := func(script string) { must(t, exec.CommandContext(t.Context(), "sed", "-i", "-e", script, file).Run()) }
+
+	n.Stop(t)
+	sed(`/myself/ s/[0-9]\{1,3\}\.[0-9]\{1,3\}\.[0-9]\{1,3\}\.[0-9]\{1,3\}/10.20.30.40/`)
+	if n.Restart(t, testenv.Ours); !strings.Contains(n.Log(), "only addresses have changed, in lines [1]") {
+		t.Error("the edit is not logged")
+	}
+
+	n.Stop(t)
+	sed("s/ 0-100/ 0-200/")
+	path, _ := testenv.Ours.Find()
+	_, err := testenv.Run(path, n.Dir, "--cluster-enabled", "yes", "--cluster-port", n.BusPort)
+	if want := `line 1: the line does not match its checksum. If the file was edited on purpose, confirm that by ` +
+		`deleting the line that begins with "vars lineSums"`; !strings.Contains(fmt.Sprint(err), want) {
+		t.Fatalf("the start gives %v", err)
+	}
+	sed("/^vars lineSums/d")
+	if n.Restart(t, testenv.Ours); n.Members(t)[n.ID].Slots != "0-200" {
+		t.Errorf("after the confirmation: %v", n.Members(t))
 	}
 }

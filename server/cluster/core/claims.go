@@ -49,8 +49,11 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 	}
 	if !sender.is(wire.Replica) {
 		sameShard := primary != nil && primary.shard == sender.shard
+		// A word that moves no slots and promotes nobody is taken however old it may be, as the next one mends it. To
+		// doubt it could last for ever: an empty primary may have a later epoch than the primary that it joins.
+		weighty := sameShard && (sender.slotCount > 0 || primary.is(wire.Replica))
 		switch {
-		case sameShard && max(sender.epoch, primary.head().epoch) > m.ConfigEpoch:
+		case weighty && max(sender.epoch, primary.head().epoch) > m.ConfigEpoch:
 			n.note(Notice, "Ignore stale message from %s in shard %s; gossip config epoch: %d, current config epoch: %d",
 				sender, sender.shard, m.ConfigEpoch, max(sender.epoch, primary.head().epoch))
 			return true
@@ -65,7 +68,7 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 			fallthrough
 		case sameShard:
 			n.moveSlots(sender, primary)
-			n.redirectOpenSlots(sender, primary)
+			c.succeed(sender, primary)
 		case sender.slotCount > 0:
 			n.note(Notice, "Node %s is no longer primary of shard %s; removed all %d slot(s) it used to own",
 				sender, sender.shard, sender.slotCount)
@@ -79,6 +82,44 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 	}
 	n.role.leaveChain()
 	return false
+}
+
+// succeed has the slots that are open with a former primary go on with its successor.
+func (c *claims) succeed(former, successor *member) {
+	n := c.n
+	var imports, exports int
+	for _, s := range slices.Sorted(maps.Keys(n.importing)) {
+		if n.importing[s] == former {
+			c.changeSource(s, successor)
+			imports++
+		}
+	}
+	for _, s := range slices.Sorted(maps.Keys(n.migrating)) {
+		if n.migrating[s] == former {
+			c.changeTarget(s, successor)
+			exports++
+		}
+	}
+	if imports > 0 {
+		n.note(Notice, "A failover occurred in migration source. Update importing source of %d slot(s) to node %s in "+
+			"shard %s.", imports, successor, successor.shard)
+	}
+	if exports > 0 {
+		n.note(Notice, "A failover occurred in migration target. Update migrating target of %d slot(s) to node %s in "+
+			"shard %s.", exports, successor, successor.shard)
+	}
+}
+
+func (c *claims) changeSource(s int, to *member) {
+	c.n.note(Verbose, "Failover occurred in migration source. Update importing source for slot %d to node %s in "+
+		"shard %s.", s, to, to.shard)
+	c.n.importing[s], c.n.changed = to, true
+}
+
+func (c *claims) changeTarget(s int, to *member) {
+	c.n.note(Verbose, "Failover occurred in migration target. Slot %d is now being migrated to node %s in shard %s.",
+		s, to, to.shard)
+	c.n.migrating[s], c.n.changed = to, true
 }
 
 // correct tells a member about the owner of slots that it claims.
@@ -148,9 +189,9 @@ func (c *claims) closeTakenSlot(s int, owner *member, sameShard bool) {
 		delete(n.migrating, s)
 	}
 	switch source := n.importing[s]; {
-	case source == nil:
+	case source == nil || source == owner:
 	case source.shard == owner.shard:
-		n.importing[s] = owner
+		c.changeSource(s, owner)
 	default:
 		n.note(Notice, "Slot %d is no longer being imported from node %s in shard %s.", s, source, source.shard)
 		delete(n.importing, s)
@@ -164,7 +205,7 @@ func (c *claims) followOpenSlots(sender *member, epoch uint64, claimed *topology
 	for s, target := range n.migrating {
 		succeeded := target != sender && target.shard == sender.shard && (target.epoch < epoch || target.is(wire.Replica))
 		if succeeded && !claimed.Has(s) {
-			n.migrating[s], n.changed = sender, true
+			c.changeTarget(s, sender)
 		}
 	}
 	for _, s := range slices.Sorted(maps.Keys(n.importing)) {

@@ -38,7 +38,7 @@ func (e *election) step() {
 	manual := n.handover.ready
 	automatic := primary != nil && primary.is(wire.Failed) && !n.settings.NoFailover
 	if primary == nil || !automatic && !manual {
-		e.obstacle = ""
+		e.reset() // or the next failure would find this replica waiting for an old bid to run out
 		return
 	}
 	if obstacle := e.unfit(); obstacle != "" && !manual {
@@ -217,8 +217,9 @@ func (e *election) overtaken(by *member) {
 	}
 }
 
-// vote answers a replica's request. A refusal is silent to a replica that cannot read one.
-func (e *election) vote(candidate *member, m *wire.Message) {
+// vote answers a replica's request, on the link that has just carried it: the other one may be down. A refusal is
+// silent to a replica that cannot read one.
+func (e *election) vote(l *link, candidate *member, m *wire.Message) {
 	n := e.n
 	if !n.myself.votes() {
 		return
@@ -227,7 +228,7 @@ func (e *election) vote(candidate *member, m *wire.Message) {
 	if reason == 0 {
 		n.lastVoteEpoch = n.currentEpoch
 		n.promise()
-		n.bus.send(candidate.out, n.bus.message(wire.AuthAck))
+		n.bus.send(l, n.bus.message(wire.AuthAck))
 		n.note(Notice, "Failover auth granted to %s for epoch %d", candidate, n.currentEpoch)
 		return
 	}
@@ -238,7 +239,7 @@ func (e *election) vote(candidate *member, m *wire.Message) {
 	if candidate.is(wire.ReadsNack) {
 		nack := n.bus.message(wire.AuthNack)
 		nack.Denial = wire.Denial{Epoch: m.CurrentEpoch, Reason: reason}
-		n.bus.send(candidate.out, nack)
+		n.bus.send(l, nack)
 	}
 }
 

@@ -122,6 +122,8 @@ func (p operator) giveSlot(s int, owner *member, hasKeys bool) error {
 		n.note(Notice, "Lost my last slot during slot migration. Reconfiguring myself as a replica of %s in shard %s",
 			owner, owner.shard)
 		n.role.replicate(owner)
+	} else if old == me && me.slotCount == 0 {
+		n.note(Notice, "My last slot was migrated to node %s in shard %s. I am now an empty primary.", owner, owner.shard)
 	}
 	if owner == head && n.importing[s] != nil {
 		delete(n.importing, s)

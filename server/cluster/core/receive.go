@@ -39,7 +39,7 @@ func (n *Node) receive(l *link, m *wire.Message) {
 	case wire.Update:
 		n.claims.updated(sender, m)
 	case wire.AuthRequest:
-		n.election.vote(sender, m)
+		n.election.vote(l, sender, m)
 	case wire.AuthAck:
 		n.election.acknowledged(sender, m.CurrentEpoch)
 	case wire.AuthNack:

@@ -1,10 +1,6 @@
 package core
 
-import (
-	"slices"
-
-	"valkey/server/cluster/wire"
-)
+import "valkey/server/cluster/wire"
 
 // role changes whom this node replicates, and keeps the server's replication in step with the roster.
 type role struct {
@@ -108,8 +104,13 @@ func (r *role) enact() {
 	}
 }
 
-func (m *member) healthyReplicas() []*member {
-	return slices.DeleteFunc(slices.Clone(m.replicas), (*member).failing)
+func (m *member) healthyReplicas() (count int) {
+	for _, r := range m.replicas {
+		if !r.failing() {
+			count++
+		}
+	}
+	return count
 }
 
 // tick moves this replica to a primary that has lost all of its own, if its shard can best spare one.
@@ -118,7 +119,7 @@ func (r *role) tick() {
 	var orphan *member
 	most := 0
 	for _, m := range n.members {
-		healthy := len(m.healthyReplicas())
+		healthy := m.healthyReplicas()
 		most = max(most, healthy)
 		switch orphaned := m.votes() && !m.is(wire.Failed) && m.is(wire.HadReplicas) && healthy == 0; {
 		case !orphaned:
@@ -132,12 +133,12 @@ func (r *role) tick() {
 	if orphan == nil || me.primary == nil || !n.detector.ok || !n.settings.AllowMigration {
 		return
 	}
-	siblings := len(me.primary.healthyReplicas())
+	siblings := me.primary.healthyReplicas()
 	if siblings < most || siblings <= max(n.settings.MigrationBarrier, 1) {
 		return
 	}
 	for _, m := range n.members { // of all the replicas that could go, the one with the smallest ID does
-		if m.id < me.id && m.primary != nil && !m.failing() && len(m.primary.healthyReplicas()) == most {
+		if m.id < me.id && m.primary != nil && !m.failing() && m.primary.healthyReplicas() == most {
 			return
 		}
 	}

@@ -92,7 +92,9 @@ func (r *roster) rename(m *member, id string) {
 func (r *roster) remove(m *member) {
 	r.unlist(m)
 	r.moveSlots(m, nil)
-	r.redirectOpenSlots(m, nil)
+	for _, marks := range []map[int]*member{r.migrating, r.importing} {
+		maps.DeleteFunc(marks, func(_ int, end *member) bool { return end == m })
+	}
 	r.detach(m)
 	for _, o := range r.members {
 		delete(o.reports, m)
@@ -127,18 +129,6 @@ func (r *roster) assign(s int, m *member) {
 func (r *roster) moveSlots(from, to *member) {
 	for s := range from.slots.All() {
 		r.assign(s, to)
-	}
-}
-
-// redirectOpenSlots replaces the other end of open slots; nil closes them.
-func (r *roster) redirectOpenSlots(from, to *member) {
-	for _, marks := range []map[int]*member{r.migrating, r.importing} {
-		for s, m := range marks {
-			if m == from {
-				marks[s], r.changed = to, true
-			}
-		}
-		maps.DeleteFunc(marks, func(_ int, m *member) bool { return m == nil })
 	}
 }
 

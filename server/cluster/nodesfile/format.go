@@ -119,11 +119,14 @@ func (n *Node) line(ip string, port int, names string) string {
 			b = fmt.Appendf(b, "-%d", r.Last)
 		}
 	}
-	for _, s := range slices.Sorted(maps.Keys(n.Migrating)) {
-		b = fmt.Appendf(b, " [%d->-%s]", s, n.Migrating[s])
-	}
-	for _, s := range slices.Sorted(maps.Keys(n.Importing)) {
-		b = fmt.Appendf(b, " [%d-<-%s]", s, n.Importing[s])
+	open := slices.AppendSeq(slices.Collect(maps.Keys(n.Migrating)), maps.Keys(n.Importing))
+	slices.Sort(open)
+	for _, s := range slices.Compact(open) {
+		if target, ok := n.Migrating[s]; ok {
+			b = fmt.Appendf(b, " [%d->-%s]", s, target)
+		} else {
+			b = fmt.Appendf(b, " [%d-<-%s]", s, n.Importing[s])
+		}
 	}
 	return string(b)
 }

@@ -34,7 +34,10 @@ func TestValkeysFileIsWrittenBackWithOnlySumsAdded(t *testing.T) {
 	if f.LastVoteEpoch != 3 || f.Nodes[1].Slots.Len() != 16384 || f.Nodes[2].Primary != f.Nodes[1].ID {
 		t.Errorf("misread: %s", f.Format())
 	}
-	f.Nodes[2].Migrating, f.Nodes[2].Importing = map[int]string{1: f.Nodes[0].ID}, map[int]string{2: f.Nodes[0].ID}
+	f.Nodes[2].Migrating, f.Nodes[2].Importing = map[int]string{2: f.Nodes[0].ID}, map[int]string{1: f.Nodes[0].ID}
+	if line := f.Nodes[2].Describe(topology.Client{}); !regexp.MustCompile(` \[1-<-\w+] \[2->-\w+]$`).MatchString(line) {
+		t.Errorf("the open slots are out of order: %s", line)
+	}
 	if again, err := Parse(f.Format(), false); err != nil || !reflect.DeepEqual(f, again) {
 		t.Errorf("%s: %v", f.Format(), err)
 	}

@@ -1,0 +1,251 @@
+package core_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/core"
+	"valkey/server/cluster/nodesfile"
+	"valkey/server/cluster/topology"
+)
+
+const (
+	clientPort = 6379
+	busPort    = 16379
+)
+
+// machine runs a node: it has a disk that loses unsynced saves, a clock, and a model of replication in which a primary
+// that serves takes one write at every tick.
+type machine struct {
+	w        *world
+	name, ip string
+	change   func(*core.Settings) // may be nil
+	skewMs   int64
+
+	node    *core.Node // nil while it is down
+	life    int
+	stopped bool     // as by SIGSTOP
+	backlog []func() // what has come meanwhile
+	cut     bool     // on the smaller side of the network
+	ends    map[core.LinkID]*end
+	lastIn  core.LinkID
+
+	disk    []byte
+	parsed  *nodesfile.File // of disk; nil until asked for
+	savedMs int64           // when the latest save is durable
+
+	view     *topology.View
+	holds    bool
+	dropped  int // slots whose keys it has deleted
+	primary  *machine
+	offset   int64
+	heardMs  int64
+	syncless bool // replication never gets through
+
+	sentPackets, sentBytes int64
+}
+
+func (w *world) addMachine() *machine {
+	m := &machine{w: w, name: fmt.Sprint("node", len(w.machines))}
+	w.machines, w.hosts[m.name] = append(w.machines, m), m
+	m.readdress()
+	return m
+}
+
+// readdress gives the machine an IP address that none has had.
+func (m *machine) readdress() {
+	w := m.w
+	delete(w.hosts, m.ip)
+	w.lastIP++
+	m.ip = fmt.Sprintf("10.0.%d.%d", w.lastIP/256, w.lastIP%256)
+	w.hosts[m.ip] = m
+}
+
+func (m *machine) id() string { return m.view.Myself.ID }
+func (m *machine) runs() bool { return m.node != nil && !m.stopped }
+
+func (m *machine) record(text string) { m.w.log = append(m.w.log, entry{m.w.ms, m, text}) }
+
+func (m *machine) settings() core.Settings {
+	s := core.Settings{
+		Endpoint: topology.Endpoint{TCPPort: clientPort, BusPort: busPort, Hostname: m.name}, Name: m.name,
+		NodeTimeoutMs: m.w.timeoutMs, ManualTimeoutMs: 5000, BanMs: 60_000, GossipPercent: 10, MigrationBarrier: 1,
+		AllowMigration: true, RequireCoverage: m.w.slots == slot.Count, DetectCrashes: true,
+	}
+	for _, change := range []func(*core.Settings){m.w.change, m.change} {
+		if change != nil {
+			change(&s)
+		}
+	}
+	return s
+}
+
+func (m *machine) start() {
+	w := m.w
+	m.record("STARTS at " + m.ip)
+	var file *nodesfile.File
+	if m.disk != nil {
+		file = m.stored()
+	}
+	m.life++
+	m.ends, m.primary, m.holds = map[core.LinkID]*end{}, nil, false
+	m.node = core.New(w.ms+m.skewMs, m.settings(), file, w.rand.Uint64())
+	m.step(core.Poll{})
+	if ip := m.view.Myself.IP; ip != "" && ip != m.ip {
+		m.step(core.Moved{})
+	}
+	var tick func()
+	tick = func() {
+		m.replicate()
+		m.step(core.Tick{})
+		m.later(w.ms+core.TickMs, tick)
+	}
+	m.later(w.ms+w.rand.Int64N(core.TickMs), tick)
+}
+
+// later does something in the machine's process, unless that has ended by then.
+func (m *machine) later(ms int64, do func()) {
+	life := m.life
+	m.w.at(ms, func() {
+		if m.life == life {
+			m.execute(do)
+		}
+	})
+}
+
+// execute does something in the machine's process, once that runs.
+func (m *machine) execute(do func()) {
+	if m.stopped {
+		m.backlog = append(m.backlog, do)
+	} else {
+		do()
+	}
+}
+
+func (m *machine) stop() {
+	m.record("IS STOPPED")
+	m.stopped = true
+}
+
+func (m *machine) resume() {
+	m.record("RESUMES")
+	backlog := m.backlog
+	m.stopped, m.backlog = false, nil
+	for _, do := range backlog {
+		do()
+	}
+}
+
+func (m *machine) setCut(cut bool) {
+	m.record(fmt.Sprint("CUT OFF: ", cut))
+	m.cut = cut
+}
+
+func (m *machine) crash() {
+	m.record("ENDS")
+	for _, id := range slices.Sorted(maps.Keys(m.ends)) {
+		m.ends[id].close()
+	}
+	m.node, m.stopped, m.backlog = nil, false, nil
+	m.life++
+}
+
+// exit is an orderly shutdown.
+func (m *machine) exit() {
+	m.write(m.node.Snapshot().Text)
+	for _, s := range m.node.Farewell() {
+		m.send(s)
+	}
+	m.crash()
+}
+
+func (m *machine) write(text []byte) { m.disk, m.parsed = text, nil }
+
+func (m *machine) stored() *nodesfile.File {
+	if m.parsed == nil {
+		var err error
+		if m.parsed, err = nodesfile.Parse(m.disk, false); err != nil {
+			m.w.fail("%s has written an unreadable file: %v\n%s", m.name, err, m.disk)
+		}
+	}
+	return m.parsed
+}
+
+func (m *machine) following() bool {
+	return m.primary != nil && m.primary.runs() && m.cut == m.primary.cut && !m.syncless
+}
+
+func (m *machine) replicate() {
+	switch {
+	case m.following():
+		m.offset, m.heardMs = m.primary.offset, m.w.ms+m.skewMs
+	case m.primary == nil && m.view.OK && !m.holds:
+		m.offset++
+	}
+}
+
+func (m *machine) now() core.Now {
+	return core.Now{Ms: m.w.ms + m.skewMs, Offset: m.offset, Following: m.following(), PrimaryHeardMs: m.heardMs}
+}
+
+func (m *machine) step(e core.Event) { m.perform(m.node.Step(m.now(), e), false) }
+
+func (m *machine) try(o topology.Order) error {
+	actions, err := m.node.Order(m.now(), o)
+	if err == nil {
+		m.record(fmt.Sprint("ORDER ", o.Verb, " ", o.ID))
+	}
+	m.perform(actions, true)
+	return err
+}
+
+func (m *machine) order(o topology.Order) {
+	if err := m.try(o); err != nil {
+		m.w.fail("%s refuses order %d: %v", m.name, o.Verb, err)
+	}
+}
+
+func (m *machine) meet(other *machine) {
+	m.order(topology.Order{Verb: topology.Meet, IP: other.ip, Port: clientPort, BusPort: busPort})
+}
+
+func (m *machine) perform(actions []core.Action, ordered bool) {
+	w := m.w
+	for _, action := range actions {
+		switch a := action.(type) {
+		case core.Dial:
+			m.dial(a)
+		case core.Close:
+			if e := m.ends[a.Link]; e != nil {
+				e.close()
+			}
+		case core.Send:
+			m.send(a)
+		case core.Save:
+			m.savedMs = max(m.savedMs, w.ms+1+w.rand.Int64N(20))
+			m.later(m.savedMs, func() {
+				m.write(a.Text)
+				m.step(core.Saved{Serial: a.Serial})
+			})
+		case core.Follow:
+			if m.primary = w.hosts[a.Host]; m.primary == nil {
+				m.primary = &machine{w: w, view: &topology.View{Myself: new(topology.Node)}} // nobody is there
+			}
+		case core.Promote:
+			if !ordered {
+				w.referee.elected(m)
+			}
+			m.primary = nil
+		case core.Route:
+			m.view = a.View
+		case core.HoldWrites:
+			m.holds = a.On
+		case core.DropKeys:
+			m.dropped += a.Slots.Len()
+		case core.Note:
+			m.record(a.Text)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package core_test
+
+import (
+	"slices"
+
+	"valkey/server/cluster/nodesfile"
+	"valkey/server/cluster/topology"
+	"valkey/server/cluster/wire"
+)
+
+// referee holds a world to the rules of safety. It sees packets, disks and promotions, and asks no node.
+type referee struct {
+	w *world
+	// unvoted is set once an operator has raised an epoch without a vote, by a takeover or by moving a slot. Two nodes
+	// may then pick the same one, and disagree about who votes.
+	unvoted bool
+
+	voted    map[ballot]bool
+	standing map[*machine]uint64 // the epoch of its latest request
+	tally    map[ballot]int      // of a candidate: the votes that have reached it
+	winners  map[uint64]*machine
+	claims   map[uint64]map[string]topology.Slots // by epoch and claimant
+}
+
+type ballot struct {
+	of    *machine
+	epoch uint64
+}
+
+func newReferee(w *world) referee {
+	return referee{
+		w: w, voted: map[ballot]bool{}, standing: map[*machine]uint64{}, tally: map[ballot]int{},
+		winners: map[uint64]*machine{}, claims: map[uint64]map[string]topology.Slots{},
+	}
+}
+
+func (r *referee) sent(by *machine, m *wire.Message) {
+	switch {
+	case m.Type == wire.AuthAck:
+		vote := ballot{by, m.CurrentEpoch}
+		if r.voted[vote] || by.stored().LastVoteEpoch < vote.epoch {
+			r.w.fail("%s votes in epoch %d a second time, or before that is durable", by.name, vote.epoch)
+		}
+		r.voted[vote] = true
+	case m.Type == wire.AuthRequest:
+		if r.standing[by] = m.CurrentEpoch; by.stored().CurrentEpoch < m.CurrentEpoch {
+			r.w.fail("%s asks for votes in epoch %d before that is durable", by.name, m.CurrentEpoch)
+		}
+	case !m.Light && m.Primary == "":
+		r.claimed(by, m)
+	}
+}
+
+// claimed wants a primary's epoch to be durable, and no slot to have two owners in one epoch.
+func (r *referee) claimed(by *machine, m *wire.Message) {
+	claims := r.claims[m.ConfigEpoch]
+	if claims == nil {
+		claims = map[string]topology.Slots{}
+		r.claims[m.ConfigEpoch] = claims
+	}
+	before, known := claims[m.Sender]
+	if known && before == m.Slots {
+		return
+	}
+	nodes := by.stored().Nodes
+	own := nodes[slices.IndexFunc(nodes, func(n nodesfile.Node) bool { return n.Flags.Has(wire.Myself) })]
+	if own.Epoch < m.ConfigEpoch && own.Primary == "" { // it may have stepped down while the packet was held
+		r.w.fail("%s claims in epoch %d before that is durable", by.name, m.ConfigEpoch)
+	}
+	for other, slots := range claims {
+		for s := range m.Slots.All() {
+			if other != m.Sender && slots.Has(s) && !r.unvoted {
+				r.w.fail("%s and %s both claim slot %d in epoch %d", other, m.Sender, s, m.ConfigEpoch)
+			}
+		}
+	}
+	claims[m.Sender] = m.Slots
+}
+
+func (r *referee) delivered(to *machine, m *wire.Message) {
+	if m.Type == wire.AuthAck {
+		r.tally[ballot{to, m.CurrentEpoch}]++
+	}
+}
+
+// elected wants a replica that promotes itself to have got the votes of a majority, and to be alone in its epoch.
+func (r *referee) elected(m *machine) {
+	epoch := r.standing[m]
+	if votes := r.tally[ballot{m, epoch}]; !r.unvoted && (votes <= r.w.primaries/2 || r.winners[epoch] != nil) {
+		r.w.fail("%s is promoted in epoch %d by %d votes, or is the second one", m.name, epoch, votes)
+	}
+	r.winners[epoch] = m
+}

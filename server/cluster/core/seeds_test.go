@@ -1,0 +1,199 @@
+package core_test
+
+import (
+	"flag"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"testing"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/core"
+	"valkey/server/cluster/topology"
+)
+
+var (
+	seeds     = flag.Uint64("seeds", 10, "how many seeds TestSeeds tries")
+	firstSeed = flag.Uint64("seed", 1, "the first of them")
+	logLines  = flag.Int("lines", 80, "how much of the nodes' logs a failure shows")
+)
+
+// TestSeeds takes a cluster through a storm of faults and orders, under the eyes of the referee. It must then heal, and
+// still do each of its jobs in time.
+func TestSeeds(t *testing.T) {
+	percent := debug.SetGCPercent(1000) // the heap is small, and many views of 128 KiB pass through it
+	t.Cleanup(func() { debug.SetGCPercent(percent) })
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			l := layout{primaries: 3 + int(seed%3), slots: 60, timeoutMs: timeoutMs}
+			if l.replicas = l.primaries + int(seed%4); seed%50 == 1 {
+				l.slots = slot.Count
+			}
+			l.change = func(s *core.Settings) { s.BanMs = banTimeouts * timeoutMs }
+			w := newWorld(t, seed, l)
+			w.form()
+			w.storm(seed%5 == 0)
+			w.heal()
+			w.losePrimary()
+			w.handOver()
+			if seed%4 == 0 {
+				w.forgetReplica()
+			}
+		})
+	}
+}
+
+const (
+	stormFaults  = 25
+	healTimeouts = 15
+	banTimeouts  = 4
+)
+
+func (w *world) pick(machines []*machine) *machine { return machines[w.rand.IntN(len(machines))] }
+
+// storm strikes often in the middle of what the last fault has set off. With unvoted, operators also take over and move
+// slots.
+func (w *world) storm(unvoted bool) {
+	w.loss, w.referee.unvoted = 0.02, unvoted
+	restart := func(end func(*machine)) func(*machine) {
+		return func(m *machine) {
+			end(m)
+			m.start()
+		}
+	}
+	order := func(verb topology.Verb) func(*machine) {
+		return func(m *machine) { _ = m.try(topology.Order{Verb: verb}) } // a primary refuses
+	}
+	faults := []func(*machine){
+		(*machine).crash, (*machine).exit, (*machine).stop, restart((*machine).crash), restart((*machine).exit),
+		restart(func(m *machine) { m.crash(); m.readdress() }),
+		func(m *machine) { m.setCut(true) },
+		func(m *machine) { m.skewMs = w.rand.Int64N(2*w.timeoutMs) - w.timeoutMs },
+		order(topology.Failover), order(topology.Failover), order(topology.ForceFailover),
+	}
+	if unvoted {
+		faults = append(faults, order(topology.Takeover), w.takeSlot, w.takeSlot)
+	}
+	for range stormFaults {
+		if m := w.pick(w.machines); !m.mend() {
+			faults[w.rand.IntN(len(faults))](m)
+		}
+		w.run(w.rand.Int64N(2 << w.rand.IntN(12)))
+	}
+}
+
+// takeSlot has a primary end the import of a slot, if it is another one's.
+func (w *world) takeSlot(m *machine) {
+	s := w.rand.IntN(w.slots)
+	if source := m.view.Owners[s]; m.primary == nil && source != nil && source != m.view.Myself {
+		if m.try(topology.Order{Verb: topology.SlotImporting, Slot: s, ID: source.ID}) == nil {
+			m.order(topology.Order{Verb: topology.SlotNode, Slot: s, ID: m.id()})
+		}
+	}
+}
+
+// mend ends one of a machine's faults, and reports whether it had any.
+func (m *machine) mend() bool {
+	switch {
+	case m.node == nil:
+		m.start()
+	case m.stopped:
+		m.resume()
+	case m.cut:
+		m.setCut(false)
+	default:
+		return false
+	}
+	return true
+}
+
+// heal mends everything, and waits until the cluster has settled and all that was under way has ended.
+func (w *world) heal() {
+	w.t.Helper()
+	w.loss = 0
+	for _, m := range w.machines {
+		for m.skewMs = 0; m.mend(); { // gossip from a clock that is ahead delays suspicion by as much
+		}
+	}
+	unsettledMs := w.ms
+	w.await("the cluster heals", healTimeouts*w.timeoutMs, func() bool {
+		if !w.settled() {
+			unsettledMs = w.ms
+		}
+		return w.ms-unsettledMs > 2*w.timeoutMs
+	})
+}
+
+func (w *world) replicasOf(primary *machine) []*machine {
+	return slices.DeleteFunc(w.present(), func(m *machine) bool { return m.primary != primary })
+}
+
+// pickReplica returns a replica of a primary with slots, and one of those.
+func (w *world) pickReplica() (replica *machine, slot int) {
+	replica = w.pick(slices.DeleteFunc(w.present(), func(m *machine) bool {
+		return m.primary == nil || m.primary.view.Myself.Slots.Empty()
+	}))
+	return replica, replica.primary.view.Myself.Slots.Ranges()[0].First
+}
+
+// losePrimary wants a primary that is lost in any way to be replaced in time, and not by a replica that lags.
+func (w *world) losePrimary() {
+	w.t.Helper()
+	heir, slot := w.pickReplica()
+	old := heir.primary
+	for _, m := range w.replicasOf(old) {
+		m.syncless = m != heir
+	}
+	w.run(w.timeoutMs)
+	limitMs := 2 * w.timeoutMs
+	switch w.rand.IntN(4) {
+	case 0:
+		old.crash()
+		limitMs = 1000
+	case 1:
+		old.exit()
+	case 2:
+		old.stop()
+	default:
+		old.setCut(true)
+	}
+	w.await(heir.name+" replaces "+old.name, limitMs, func() bool { return w.routes(slot, heir) })
+	for _, m := range w.machines {
+		m.syncless = false
+	}
+	w.heal()
+}
+
+// handOver wants a manual failover to lose no write.
+func (w *world) handOver() {
+	w.t.Helper()
+	heir, slot := w.pickReplica()
+	old, written, got := heir.primary, int64(0), int64(0)
+	heir.order(topology.Order{Verb: topology.Failover})
+	for end := w.ms + 1000; old.primary != heir; w.run(1) {
+		if written = old.offset; heir.primary != nil {
+			got = heir.offset
+		}
+		if w.ms > end {
+			w.fail("%s has not taken over from %s", heir.name, old.name)
+		}
+	}
+	if got < written {
+		w.fail("%s has taken over with %d of %d writes", heir.name, got, written)
+	}
+	w.await("all know of the handover", 500, func() bool { return w.routes(slot, heir) })
+}
+
+// forgetReplica tells one node to forget a dead one, which must then stay forgotten by all, over lossy links.
+func (w *world) forgetReplica() {
+	w.t.Helper()
+	gone, _ := w.pickReplica()
+	gone.crash()
+	w.loss = 0.02
+	w.pick(w.present()).order(topology.Order{Verb: topology.Forget, ID: gone.id()})
+	w.run((banTimeouts + 2) * w.timeoutMs)
+	if !w.all(func(m *machine) bool { return m.view.Node(gone.id()) == nil }) {
+		w.fail("%s is still known", gone.name)
+	}
+}
