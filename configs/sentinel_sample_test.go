@@ -28,6 +28,12 @@ func sentinelSample() string {
 		d, _ := Lookup(s.Name)
 		b.WriteString("\n" + comment(d.Doc) + s.Name + " " + s.Value + "\n")
 	}
+	heading("HTTP. Valkey's own Sentinel refuses these directives.")
+	for _, s := range []Setting{{"http-port", "28379"}, {"http-bind", "127.0.0.1 -::1"}, {"http-token", "a-long-secret"},
+		{"http-tls", "no"}} {
+		d, _ := Lookup(s.Name)
+		b.WriteString("\n" + comment(d.Doc) + "# " + s.Name + " " + s.Value + "\n")
+	}
 	heading("Monitoring")
 	for _, d := range SentinelDirectives() {
 		if !d.State && !d.Own {

@@ -26,6 +26,12 @@ type Server struct {
 	RdmaRxSize                   int64
 	RdmaCompletionVector         int64
 
+	// HTTP.
+	HttpPort  int64
+	HttpBind  []string // like Bind
+	HttpToken string
+	HttpTls   bool
+
 	// TLS.
 	TlsPort                int64
 	TlsCertFile            string

@@ -5,6 +5,7 @@ func topics() []topic {
 	return []topic{
 		networkTopic(),
 		tlsTopic(),
+		httpTopic(),
 		processTopic(),
 		workTopic(),
 		securityTopic(),

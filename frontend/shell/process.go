@@ -123,10 +123,17 @@ func RemovePidfile(c *configs.Config) {
 // reservedFiles are descriptors for other things than clients: listeners, logs, files, links.
 const reservedFiles = 32
 
+// HTTPConnsMax is how many connections http-port keeps open. Their descriptors are reserved as well.
+const HTTPConnsMax = 128
+
 // RaiseFileLimit asks for enough descriptors for maxclients and gives what there is; what it cannot have lowers
 // maxclients, loudly.
 func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
-	want := uint64(c.Maxclients) + reservedFiles
+	reserved := int64(reservedFiles)
+	if c.HttpPort != 0 {
+		reserved += HTTPConnsMax
+	}
+	want := uint64(c.Maxclients + reserved)
 	var l syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
 		log.Warn().Err(err).Msg("Unable to obtain the current NOFILE limit")
@@ -144,7 +151,7 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	}
 	if got < want {
 		old := c.Maxclients
-		c.Maxclients = max(int64(got)-reservedFiles, 1)
+		c.Maxclients = max(int64(got)-reserved, 1)
 		log.Warn().Msg(fmt.Sprintf("maxclients %d needs %d open files, but the limit is %d, so it is lowered to %d. "+
 			"To allow more clients, raise the limit (ulimit -n, LimitNOFILE).", old, want, got, c.Maxclients))
 	}

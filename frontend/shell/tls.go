@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -18,14 +19,15 @@ import (
 )
 
 // Certificates are what TLS is configured with, for both sides of connections. The methods need the Front's lock, but
-// for Reload, which takes it.
+// for Reload, which takes it, and Serving.
 type Certificates struct {
 	front *session.Front
 	loops *netloop.Server
 	log   zerolog.Logger
 	fs    vfs.FS
 
-	state tlsState
+	state   tlsState
+	serving atomic.Pointer[tls.Config]
 }
 
 // tlsState is a set of certificates in use.
@@ -53,6 +55,9 @@ func (s *Certificates) settings() certs.Settings {
 		auth = tls.VerifyClientCertIfGiven
 	case configs.TlsAuthClientsYes:
 	}
+	if !speaksTLS(c) { // HTTPS alone verifies no peer, so it needs no authority
+		auth = tls.NoClientCert
+	}
 	return certs.Settings{
 		Cert: c.TlsCertFile, Key: c.TlsKeyFile, KeyPass: c.TlsKeyFilePass,
 		ClientCert: c.TlsClientCertFile, ClientKey: c.TlsClientKeyFile, ClientKeyPass: c.TlsClientKeyFilePass,
@@ -62,11 +67,14 @@ func (s *Certificates) settings() certs.Settings {
 	}
 }
 
+// speaksTLS reports whether clients or other nodes are spoken to over TLS.
+func speaksTLS(c *configs.Config) bool { return c.TlsPort != 0 || c.TlsReplication || c.TlsCluster }
+
 // Load reads the certificates if anything needs them; connections that are open keep what they have. On an error
 // everything stays as it was.
 func (s *Certificates) Load() error {
 	c := s.front.Config
-	if c.TlsPort == 0 && !c.TlsReplication && !c.TlsCluster {
+	if https := c.HttpTls && c.HttpPort != 0; !https && !speaksTLS(c) {
 		s.state = tlsState{}
 		return nil
 	}
@@ -100,7 +108,11 @@ func (s *Certificates) read(settings certs.Settings) (tlsState, error) {
 func (s *Certificates) use(state tlsState) {
 	s.state = state
 	s.loops.SetTLS(state.loaded.Server)
+	s.serving.Store(state.loaded.Server)
 }
+
+// Serving is what connections are accepted with now; nil until something has needed it.
+func (s *Certificates) Serving() *tls.Config { return s.serving.Load() }
 
 var errTLS = errors.New("Unable to update TLS configuration. Check server logs.") //nolint:staticcheck // wire text
 

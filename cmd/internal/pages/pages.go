@@ -4,6 +4,7 @@
 package pages
 
 import (
+	"slices"
 	"strings"
 
 	"valkey/cli/manual"
@@ -65,6 +66,7 @@ func Sentinel() manual.Page {
 			s.Terms = append(s.Terms, manual.Term{Names: []string{"sentinel " + d.Name}, Value: d.Form, Text: d.Doc})
 		}
 	}
+	http := slices.DeleteFunc(directives(), func(s manual.Section) bool { return s.Title != "HTTP" })
 	return manual.Page{
 		Name: "valkey-sentinel", Alias: "redis-sentinel", Summary: "watch primaries and replace those that fail",
 		Usage: []string{"/path/to/sentinel.conf [--DIRECTIVE VALUE...]...",
@@ -79,7 +81,7 @@ func Sentinel() manual.Page {
 			"/etc/valkey/sentinel.conf",
 			"front --sentinels 10.0.0.1,10.0.0.2,10.0.0.3 --name mymaster --port 6400",
 		},
-		Sections: []manual.Section{s},
+		Sections: append([]manual.Section{s}, http...),
 		See:      []string{"valkey-server", "valkey-cli"},
 	}
 }

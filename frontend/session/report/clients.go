@@ -9,17 +9,27 @@ var clientFields = []Field[*Reading]{
 	{"connected_clients", func(r *Reading) any { return r.Front.Clients.Len() - r.Extra.Replicas }},
 	{"cluster_connections", func(r *Reading) any { return r.Extra.ClusterLinks }},
 	{"maxclients", func(r *Reading) any { return r.Config.Maxclients }},
-	{"client_recent_max_input_buffer", func(r *Reading) any { return r.clients.inputMax }},
-	{"client_recent_max_output_buffer", func(r *Reading) any { return r.clients.outputMax }},
+	{"client_recent_max_input_buffer", counted(func(n *census) int { return n.inputMax })},
+	{"client_recent_max_output_buffer", counted(func(n *census) int { return n.outputMax })},
 	{"blocked_clients", func(r *Reading) any { return r.Extra.Blocked }},
-	{"tracking_clients", func(r *Reading) any { return r.clients.tracking }},
-	{"pubsub_clients", func(r *Reading) any { return r.clients.pubsub }},
-	{"watching_clients", func(r *Reading) any { return r.clients.watching }},
+	{"tracking_clients", counted(func(n *census) int { return n.tracking })},
+	{"pubsub_clients", counted(func(n *census) int { return n.pubsub })},
+	{"watching_clients", counted(func(n *census) int { return n.watching })},
 	{"clients_in_timeout_table", func(r *Reading) any { return r.Extra.Deadlines }},
-	{"total_watched_keys", func(r *Reading) any { return r.clients.watchedKeys }},
+	{"total_watched_keys", counted(func(n *census) int { return n.watchedKeys })},
 	{"total_blocking_keys", func(r *Reading) any { return r.Extra.BlockingKeys }},
 	{"total_blocking_keys_on_nokey", func(r *Reading) any { return r.Extra.KeysOnGone }},
 	{"paused_reason", func(r *Reading) any { return r.Extra.PausedReason }},
 	{"paused_actions", func(r *Reading) any { return r.Extra.PausedActions }},
 	{"paused_timeout_milliseconds", func(r *Reading) any { return r.Extra.PausedMs }},
+}
+
+// counted is a field of the census.
+func counted(value func(*census) int) func(*Reading) any {
+	return func(r *Reading) any {
+		if r.clients == nil {
+			return nil
+		}
+		return value(r.clients)
+	}
 }

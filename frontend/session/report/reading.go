@@ -14,7 +14,7 @@ type Reading struct {
 	Traffic session.Traffic
 	Extra   Extra
 
-	clients census
+	clients *census // nil after Glance
 }
 
 // Extra are figures of the common sections that only a server with data has; elsewhere they are zero.
@@ -40,9 +40,16 @@ type Extra struct {
 
 // Read takes a reading; what Extra has is still to be filled in.
 func Read(f *session.Front) Reading {
+	r := Glance(f)
+	r.clients = new(takeCensus(f))
+	return r
+}
+
+// Glance is Read in a time that does not grow with the number of clients. Its report lacks the fields of the census.
+func Glance(f *session.Front) Reading {
 	const none = "none"
 	return Reading{
-		Front: f, Facts: f.Host.Facts(), Usage: f.Host.Usage(), Traffic: f.Traffic(), clients: takeCensus(f),
+		Front: f, Facts: f.Host.Facts(), Usage: f.Host.Usage(), Traffic: f.Traffic(),
 		Extra: Extra{PausedReason: none, PausedActions: none},
 	}
 }

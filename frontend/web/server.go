@@ -1,0 +1,132 @@
+package web
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log" //nolint:depguard // net/http takes no other logger
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+
+	"valkey/configs"
+	"valkey/frontend/session"
+	"valkey/frontend/shell"
+)
+
+// Options are what Listen needs of the program.
+type Options struct {
+	Config       *configs.Config
+	Log          *shell.Log
+	Certificates *shell.Certificates
+	// Locked runs a function under the program's lock, with its clock set.
+	Locked func(func())
+}
+
+// Server is the HTTP interface of a program. Routes are added between Listen and Serve.
+type Server struct {
+	options   Options
+	listeners []net.Listener
+	access    access
+	routes    *http.ServeMux
+	turn      chan struct{} // of one: full while a request has the program's lock, or waits for it
+}
+
+// Listen opens http-port, which must not be 0, on the addresses of http-bind. Call it before clients can change the
+// configuration.
+func Listen(o Options) (*Server, error) {
+	c := o.Config
+	listeners, err := listenAll(c.HttpBind, int(c.HttpPort))
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{options: o, listeners: listeners, routes: http.NewServeMux(), turn: make(chan struct{}, 1)}
+	scheme := "http"
+	if c.HttpTls {
+		scheme = "https"
+	}
+	for _, l := range listeners {
+		s.access.exposed = s.access.exposed || !l.Addr().(*net.TCPAddr).IP.IsLoopback()
+		o.Log.Notef("Serving %s://%s/", scheme, l.Addr())
+	}
+	s.access.setToken(c.HttpToken)
+	c.OnChange(func() error { s.access.setToken(c.HttpToken); return nil }, "http-token")
+	if s.access.exposed && c.HttpToken == "" {
+		o.Log.Notef("HTTP answers health checks only: http-bind is not loopback, and http-token is not set")
+	}
+	return s, nil
+}
+
+// Serve answers requests until ctx ends, and then closes the listeners and all connections.
+func (s *Server) Serve(ctx context.Context) {
+	h := &http.Server{
+		Handler:     http.HandlerFunc(s.serve),
+		ReadTimeout: requestMax, WriteTimeout: replyMax, IdleTimeout: idleMax, MaxHeaderBytes: headerBytesMax,
+		BaseContext: func(net.Listener) context.Context { return ctx }, ConnContext: withConn,
+		ErrorLog: log.New(errorLog{s.options.Log}, "", 0), DisableGeneralOptionsHandler: true,
+	}
+	secure := s.options.Config.HttpTls // immutable
+	var accepting sync.WaitGroup
+	for _, l := range s.listeners {
+		l = &limitedListener{Listener: l, connsMax: shell.HTTPConnsMax / len(s.listeners), secure: secure}
+		if secure {
+			l = tls.NewListener(l, &tls.Config{GetConfigForClient: s.tlsConfig})
+		}
+		accepting.Go(func() { // ends with Close below
+			if err := h.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+				s.options.Log.Error().Err(err).Msg("An HTTP listener has failed")
+			}
+		})
+	}
+	<-ctx.Done()
+	_ = h.Close() // its error is that of a listener that is no longer needed
+	accepting.Wait()
+}
+
+// tlsConfig is the program's present one, so that reloaded certificates apply to the next handshake. It asks for no
+// client certificate: browsers and load balancers have none, and the token decides about access.
+func (s *Server) tlsConfig(*tls.ClientHelloInfo) (*tls.Config, error) {
+	c := s.options.Certificates.Serving().Clone()
+	c.ClientAuth = tls.NoClientCert
+	return c, nil
+}
+
+// serve sets the headers of every reply, and routes the request unless it could be meant to change something.
+func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
+	connOf(r).incomplete.Store(false)
+	h := w.Header()
+	h.Set("Content-Security-Policy", contentPolicy)
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Cache-Control", "no-store")
+	switch {
+	case r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions:
+		h.Set("Allow", "GET, HEAD, OPTIONS") // OPTIONS is HAProxy's default for checks
+		h.Set("Connection", "close")
+		Text(http.StatusMethodNotAllowed, "HTTP is read-only here; use GET").write(w)
+	case r.ContentLength != 0:
+		h.Set("Connection", "close") // else net/http would read the body first
+		Text(http.StatusRequestEntityTooLarge, "a request must have no body").write(w)
+	default:
+		s.routes.ServeHTTP(w, r)
+	}
+}
+
+// contentPolicy lets a page use files of its own origin and nothing else. Trusted types make the browser refuse every
+// assignment of markup, so a name cannot become an element.
+const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+
+// errorLog takes the messages of net/http. Any stranger can cause a failed handshake, so those are for debugging.
+type errorLog struct{ log *shell.Log }
+
+func (e errorLog) Write(p []byte) (int, error) {
+	level, text := session.LogWarning, strings.TrimSpace(string(p))
+	if strings.HasPrefix(text, "http: TLS handshake error") {
+		level = session.LogVerbose
+	}
+	e.log.Line(level, text)
+	return len(p), nil
+}
