@@ -196,6 +196,9 @@ func (s *Server) run(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := s.serveHTTP(ctx); err != nil {
+		return err
+	}
 	if err := shell.WritePidfile(s.config); err != nil {
 		s.log.Warn().Err(err).Msg("Failed to write PID file")
 	}

@@ -24,9 +24,12 @@ type field struct {
 
 func constant(v any) func(*reading) any { return report.Constant[*reading](v) }
 
-func read(e *engine.Engine) *reading {
+func read(e *engine.Engine) *reading { return complete(e, report.Read(&e.Front)) }
+
+// complete adds what only a server with data has to a reading.
+func complete(e *engine.Engine, common report.Reading) *reading {
 	r := &reading{
-		Engine: e, common: report.Read(&e.Front), memory: e.MemoryReport(), saving: e.Storage.Persistence(),
+		Engine: e, common: common, memory: e.MemoryReport(), saving: e.Storage.Persistence(),
 		repl: e.Topology.Replication(),
 	}
 	x := &r.common.Extra
