@@ -107,6 +107,9 @@ func (m machine) Apply(e quorum.Entry) any {
 	}
 	if s.caught {
 		s.step(monitor.Applied{Epoch: s.ledger.Epoch(), Level: s.ledger.Level(), Changes: r.Changes})
+		for i := range r.Changes {
+			s.feed.Publish("decision", r.Changes[i].Primary.Name)
+		}
 	}
 	return nil
 }
@@ -231,7 +234,7 @@ func (s *Sentinel) stand() {
 		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
 	}
 	s.gate.Stands(s.now(), next)
-	s.places, s.standing = places, next
+	s.places, s.members, s.standing = places, members, next
 	if !s.caught && !s.catching && st.InContact {
 		s.catchUp()
 	}

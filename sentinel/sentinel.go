@@ -15,6 +15,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/frontend/web"
 	"valkey/internal/vfs"
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
@@ -45,6 +46,8 @@ type Sentinel struct {
 	logs         *shell.Log // what log writes to
 	title        *shell.Title
 	fs           vfs.FS
+	http         *web.Server // nil without http-port
+	feed         *web.Feed   // of its /events
 
 	began   time.Time // the monitor's time zero
 	monitor *monitor.Monitor
@@ -69,6 +72,7 @@ type Sentinel struct {
 
 	logins     *logins
 	places     map[string]string // of the group's members, by id
+	members    []quorum.Member   // as of the last look at the group, at most a second ago
 	standing   monitor.Standing  // as the monitor was told
 	pruneUntil time.Time         // a RESET drops members that turn out to be gone
 	refounds   []ledger.Decision // the last time that this process replaced a stranded group, if it has, for HISTORY
@@ -135,6 +139,9 @@ func (s *Sentinel) Serve(ctx context.Context) error {
 		return err
 	}
 	defer s.loops.CloseListeners()
+	if err := s.listenHTTP(); err != nil {
+		return err
+	}
 	if err := shell.WritePidfile(s.config); err != nil {
 		s.log.Warn().Err(err).Msg("Failed to write PID file")
 	}
@@ -197,6 +204,9 @@ func (s *Sentinel) begin() {
 	})
 	certificates := make(chan struct{})
 	s.running.Go(func() { s.certificates.Reload(s.ctx, certificates) })
+	if s.http != nil {
+		s.running.Go(func() { s.http.Serve(s.ctx) })
+	}
 	s.restore()
 	s.gate.s, s.gate.timer = s, time.AfterFunc(time.Hour, s.gate.wake)
 	s.gate.Started(s.now(), s.group.Status().Formed)

@@ -60,13 +60,17 @@ var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) er
 
 // info always answers a plain string.
 var info = sentinelCommand{Spec: session.InfoSpec, Run: func(c *call) error {
-	r := report.Read(&c.s.front)
-	r.Extra.Blocked = len(c.s.waiting) + c.s.gate.Held()
-	c.Reply.Bulk(report.Write([]report.Section{
-		r.Server(), r.Clients(), r.Statistics(), r.CPU(), {Name: "sentinel", Title: "Sentinel", Rows: c.s.section},
-	}, c.Argv[1:]))
+	c.Reply.Bulk(report.Write(c.s.sections(report.Read(&c.s.front)), c.Argv[1:]))
 	return nil
 }}
+
+// sections are those of INFO.
+func (s *Sentinel) sections(r report.Reading) []report.Section {
+	r.Extra.Blocked = len(s.waiting) + s.gate.Held()
+	return []report.Section{
+		r.Server(), r.Clients(), r.Statistics(), r.CPU(), {Name: "sentinel", Title: "Sentinel", Rows: s.section},
+	}
+}
 
 // section is INFO's section about what is watched.
 func (s *Sentinel) section(b []byte) []byte {

@@ -91,6 +91,7 @@ func (s *Sentinel) emit(e monitor.Emit) {
 	s.logs.Line(logLevels[e.Level], e.Name+" "+e.Payload)
 	if e.Level != monitor.Debug {
 		s.front.Publish([]byte(e.Name), []byte(e.Payload))
+		s.feed.Publish(e.Name, e.Payload)
 	}
 }
 

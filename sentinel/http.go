@@ -1,0 +1,54 @@
+package sentinel
+
+import (
+	"valkey/frontend/session/report"
+	"valkey/frontend/web"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor"
+	"valkey/sentinel/page"
+)
+
+// listenHTTP opens http-port, if that is set. begin serves it.
+func (s *Sentinel) listenHTTP() (err error) {
+	if s.config.HttpPort == 0 {
+		return nil
+	}
+	s.http, err = web.Listen(web.Options{
+		Config: s.config, Log: s.logs, Certificates: &s.certificates, Locked: func(read func()) {
+			s.enter()
+			defer s.leave()
+			read()
+		},
+	})
+	if err == nil {
+		s.feed = page.Mount(s.http, views{s})
+	}
+	return err
+}
+
+// views is the sentinel as HTTP sees it: page.Source.
+type views struct{ s *Sentinel }
+
+func (v views) Monitor() *monitor.Monitor                       { return v.s.monitor }
+func (v views) Quorum(name string) (string, error)              { return v.s.quorumReply(name) }
+func (v views) Decisions(name string) ([]ledger.Decision, bool) { return v.s.decisions(name) }
+func (v views) Sentence(d *ledger.Decision) string              { return v.s.sentence(d) }
+
+func (v views) Info() []byte {
+	return report.Write(v.s.sections(report.Glance(&v.s.front)), nil)
+}
+
+func (v views) Group() page.Group {
+	s, st := v.s, v.s.group.Status()
+	g := page.Group{
+		Self: s.config.Sentinel.MyID, Address: s.address(), Role: roleIn(st), Term: st.Term, Text: s.sayGroup(st),
+		InContact: s.standing.InContact && st.InContact,
+	}
+	g.Tilted, _, _ = s.monitor.Tilt()
+	for _, m := range s.members {
+		g.Members = append(g.Members, page.Member{
+			ID: m.ID, Address: m.Addr, Voter: m.Voter, Leader: m.Leading, SilentMs: m.Silent.Milliseconds(),
+		})
+	}
+	return g
+}

@@ -1,0 +1,148 @@
+package page
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"valkey/frontend/web"
+	"valkey/sentinel/ledger"
+)
+
+// history is the reply of /history.
+type history struct {
+	TimeMs    int64      `json:"time-ms"`
+	Name      string     `json:"name"`
+	Decisions []decision `json:"decisions"` // oldest first
+	Failover  *timeline  `json:"last-failover,omitempty"`
+}
+
+// decision has the fields of an entry of SENTINEL HISTORY.
+type decision struct {
+	Index  uint64       `json:"index"`
+	TimeMs int64        `json:"time-ms"`
+	By     string       `json:"by"`
+	Epoch  ledger.Epoch `json:"epoch"`
+	What   string       `json:"what"`
+	Detail string       `json:"detail"`
+	Text   string       `json:"text"`
+}
+
+// readHistory needs the lock. last limits the decisions unless it is 0. It returns nil for an unknown name.
+func (s site) readHistory(name string, last int) *history {
+	all, known := s.Decisions(name)
+	if !known {
+		return nil
+	}
+	h := &history{TimeMs: time.Now().UnixMilli(), Name: web.Printable(name), Failover: lastFailover(all)}
+	if last > 0 {
+		all = all[max(len(all)-last, 0):]
+	}
+	h.Decisions = make([]decision, len(all))
+	for i := range all {
+		d := &all[i]
+		h.Decisions[i] = decision{
+			Index: d.Index, TimeMs: d.At.UnixMilli(), By: d.By, Epoch: d.Epoch, What: d.What,
+			Detail: web.Printable(d.Detail), Text: web.Printable(s.Sentence(d)),
+		}
+	}
+	return h
+}
+
+// timeline is one failover, from the first report that led to it.
+type timeline struct {
+	Epoch   ledger.Epoch `json:"epoch"`
+	StartMs int64        `json:"time-ms"`
+	Outcome string       `json:"outcome"` // running, completed or aborted
+	Phase   string       `json:"phase,omitempty"`
+	Steps   []step       `json:"steps"`
+}
+
+// step is an entry of the log. The time since the step before it belongs to its phase.
+type step struct {
+	What    string `json:"what"`
+	By      string `json:"by"`
+	Detail  string `json:"detail"`
+	AfterMs int64  `json:"after-ms"` // since the first step
+	Phase   string `json:"phase"`
+}
+
+// phases are those of a failover in order: the sentinels agree that the primary is down, choose a replica, promote it,
+// and repoint the other replicas.
+var phases = []string{"agree", "choose", "promote", "repoint"}
+
+// phaseAfter is the phase that an entry begins.
+var phaseAfter = map[string]string{"failover": phases[1], "candidate": phases[2], "promoted": phases[3]}
+
+// outcomes are the entries that end a failover.
+var outcomes = map[string]string{"end": "completed", "abort": "aborted"}
+
+// lastFailover finds the latest failover in a history, nil if it has none.
+func lastFailover(all []ledger.Decision) *timeline {
+	all = slices.DeleteFunc(slices.Clone(all), func(d ledger.Decision) bool { return d.Index == 0 }) // not agreed
+	// Only the log orders entries: their times are from the clocks of different sentinels.
+	slices.SortStableFunc(all, func(a, b ledger.Decision) int { return cmp.Compare(a.Index, b.Index) })
+	start := len(all) - 1
+	for start >= 0 && all[start].What != "failover" {
+		start--
+	}
+	if start < 0 {
+		return nil
+	}
+	t := &timeline{Epoch: all[start].Epoch, Outcome: "running", Phase: phases[0]}
+	for _, d := range evidence(all[:start]) {
+		t.add(d)
+	}
+	for _, d := range all[start:] {
+		if phaseAfter[d.What] != "" || outcomes[d.What] != "" || d.What == "takeover" || d.What == "fallback" {
+			t.add(d)
+		}
+	}
+	return t
+}
+
+// evidence is the agreement that the primary is down, if it stands at the end of a history, behind its reports.
+func evidence(all []ledger.Decision) []ledger.Decision {
+	var reports, agreed []ledger.Decision
+	for _, d := range all {
+		switch d.What {
+		case "report", "withdraw":
+			reports = slices.DeleteFunc(reports, func(r ledger.Decision) bool { return r.By == d.By })
+			if d.What == "report" {
+				reports = append(reports, d)
+			}
+		case "odown":
+			agreed = append(slices.Clone(reports), d)
+		case "-odown":
+			agreed = nil
+		case "promoted", "adopt", "open":
+			reports, agreed = nil, nil
+		}
+	}
+	return agreed
+}
+
+func (t *timeline) add(d ledger.Decision) {
+	s := step{What: d.What, By: d.By, Detail: web.Printable(d.Detail), Phase: t.Phase}
+	if len(t.Steps) == 0 {
+		t.StartMs = d.At.UnixMilli()
+	} else {
+		s.AfterMs = max(d.At.UnixMilli()-t.StartMs, t.Steps[len(t.Steps)-1].AfterMs) // clocks differ
+	}
+	t.Steps = append(t.Steps, s)
+	if next := phaseAfter[d.What]; next != "" {
+		t.Phase = next
+	} else if outcome := outcomes[d.What]; outcome != "" {
+		t.Outcome, t.Phase = outcome, ""
+	}
+}
+
+// spent is the time that a phase has taken up to the last step.
+func (t *timeline) spent(phase string) (d time.Duration) {
+	for i, s := range t.Steps[1:] {
+		if s.Phase == phase {
+			d += time.Duration(s.AfterMs-t.Steps[i].AfterMs) * time.Millisecond
+		}
+	}
+	return d
+}

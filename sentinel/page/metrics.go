@@ -1,0 +1,99 @@
+package page
+
+import (
+	"valkey/frontend/web"
+	"valkey/sentinel/ledger"
+)
+
+// metrics are the series of INFO, of the group, and of each primary.
+func (s site) metrics(r web.Request) web.Reply {
+	info, err := web.Read(r, s.Info)
+	if err != nil {
+		return web.Unavailable(err)
+	}
+	t, err := s.readTopology(r, "")
+	if err != nil {
+		return web.Unavailable(err)
+	}
+	var m web.Metrics
+	m.AddInfo(string(info))
+	addGroup(&m, &t.Group)
+	for i := range t.Primaries {
+		f := &t.Primaries[i]
+		all, err := web.Read(r, func() []ledger.Decision { all, _ := s.Decisions(f.name); return all })
+		if err != nil {
+			return web.Unavailable(err)
+		}
+		addFleet(&m, f)
+		addFailover(&m, f.name, lastFailover(all))
+	}
+	return m.Reply()
+}
+
+func addGroup(m *web.Metrics, g *Group) {
+	voters := count(g.Members, func(m Member) bool { return m.Voter })
+	m.Flag("sentinel_raft_is_leader", "Whether this sentinel leads its group.", g.Role == "leader")
+	m.Flag("sentinel_raft_in_contact", "Whether this sentinel has contact with a majority of its group.", g.InContact)
+	m.Gauge("sentinel_raft_voters", "Members of the group that have a vote.", float64(voters))
+	m.Gauge("sentinel_raft_learners", "Members of the group that have no vote.", float64(len(g.Members)-voters))
+}
+
+// addFleet adds the series of a primary. Those that redis_exporter has carry its labels.
+func addFleet(m *web.Metrics, f *fleet) {
+	r, named := f.Record, []string{"master_name", f.name}
+	placed := []string{"master_name", f.name, "master_address", f.Primary.Address}
+	m.Flag("sentinel_master_status", "Whether the primary is not found down.", !r.has("s_down") && !r.has("o_down"),
+		placed...)
+	for _, g := range []struct {
+		name, help string
+		value      int64
+	}{
+		{"slaves", "Known replicas.", int64(len(f.Replicas))},
+		{"ok_slaves", "Replicas that answer and follow the primary.", int64(f.replicasUp())},
+		{"sentinels", "Known sentinels of the primary, this one included.", int64(len(f.Sentinels))},
+		{"ok_sentinels", "Sentinels that answer, this one included.", int64(f.sentinelsUp())},
+		{"setting_ckquorum", "Sentinels that must agree that the primary is down.", r.number("quorum")},
+		{"config_epoch", "Epoch of the failover that chose the primary.", r.number("config-epoch")},
+	} {
+		m.Gauge("sentinel_master_"+g.name, g.help, float64(g.value), placed...)
+	}
+	m.Flag("sentinel_master_ckquorum_status", "Whether CKQUORUM passes.", f.Quorum, named...)
+	m.Flag("sentinel_failover_possible", "Whether CKQUORUM passes and a replica could be promoted.", f.Possible, named...)
+	m.Flag("sentinel_failover_paused", "Whether an operator or the budget holds failovers back.", r["paused-by"] != "",
+		named...)
+	lease, strict := r["sync-lease"]
+	if strict {
+		m.Flag("sentinel_sync_lease_held", "Whether the strict primary holds its lease.", lease == "held", named...)
+	}
+	for _, replica := range f.Replicas {
+		labels := []string{"master_name", f.name, "replica", replica.Address}
+		if replica.LagBytes != nil {
+			m.Gauge("sentinel_replica_lag_bytes", "Bytes that a replica had not acknowledged at the primary's last INFO.",
+				float64(*replica.LagBytes), labels...)
+		}
+		if strict {
+			m.Flag("sentinel_replica_in_sync", "Whether a replica is in the in-sync set.", replica.InSync, labels...)
+		}
+	}
+}
+
+// addFailover adds the phase that a primary's failover is in, and the times of its last one, which may be nil. They
+// come from the agreed history, so every sentinel shows the same, also after a restart.
+func addFailover(m *web.Metrics, name string, t *timeline) {
+	for _, phase := range phases {
+		labels := []string{"master_name", name, "phase", phase}
+		if phase != phases[0] { // which is over before a failover is agreed
+			m.Flag("sentinel_failover_phase", "Whether a failover is in a phase.", t != nil && t.Phase == phase, labels...)
+		}
+		if t != nil {
+			m.Gauge("sentinel_last_failover_phase_seconds", "Time that the last failover spent in a phase.",
+				t.spent(phase).Seconds(), labels...)
+		}
+	}
+	if t != nil {
+		m.Gauge("sentinel_last_failover_timestamp_seconds", "When the last failover began.", float64(t.StartMs)/1e3,
+			"master_name", name)
+		m.Flag("sentinel_last_failover_completed", "Whether it has completed.", t.Outcome == outcomes["end"],
+			"master_name", name)
+	}
+}

@@ -1,0 +1,257 @@
+// The page's state, and what keeps it fresh. An event from the sentinel only says that something has changed: what is
+// shown always comes from /topology and /history, so a lost event costs one poll's delay and nothing else.
+
+import * as views from "./views.js";
+
+const pollMs = 2000;
+const answerMs = 5000; // after which a request has failed
+const decisionsAtFirst = 12;
+
+const state = {
+  topology: null, // of all primaries
+  key: location.hash.slice(1), // of the selected one
+  selected: null, // { fleet, group, history, takenAt }, which is read more often than the rest
+  decisions: decisionsAtFirst,
+  failure: "", // why the last request has failed
+  streaming: false,
+};
+
+const $ = id => document.getElementById(id);
+
+// The document's own URL may carry the token, which fetch would refuse.
+const url = path => new URL(path, location.origin + location.pathname);
+
+// get returns null for a name that is not watched.
+async function get(path) {
+  const reply = await fetch(url(path), { signal: AbortSignal.timeout(answerMs) });
+  if (reply.status === 404) return null;
+  if (!reply.ok) throw new Error((await reply.text()).trim());
+  return reply.json();
+}
+
+// paced runs load whenever the result is called, but one at a time, and after each run it rests for at least restMs and
+// some multiple of the run's time: in a storm of failovers the sentinel has better things to do.
+function paced(load, restMs, restFactor) {
+  let running = false;
+  let wanted = false;
+  return async () => {
+    wanted = true;
+    if (running) return;
+    for (running = true; wanted;) {
+      wanted = false;
+      const began = performance.now();
+      try {
+        await load();
+        state.failure = "";
+      } catch (error) {
+        state.failure = error.name === "Error" ? error.message : "it does not answer";
+      }
+      const took = performance.now() - began;
+      render();
+      await new Promise(resolve => setTimeout(resolve, Math.min(Math.max(restMs, restFactor * took), pollMs)));
+    }
+    running = false;
+  };
+}
+
+const loadAll = paced(async () => {
+  state.topology = await get("topology");
+  if (!state.key) select(listed()[0]?.key);
+}, 250, 8);
+
+const loadSelected = paced(async () => {
+  const key = state.key;
+  if (!key) return;
+  const [topology, history] = await Promise.all([get(`topology?name=${key}`),
+    get(`history/?name=${key}&last=${state.decisions + 1}`)]);
+  if (key !== state.key) return;
+  state.selected = topology && history &&
+    { fleet: topology.primaries[0], group: topology.group, history, takenAt: performance.now() };
+}, 25, 1);
+
+function refresh() {
+  if (document.hidden) return;
+  loadSelected();
+  loadAll();
+}
+
+function select(key) {
+  if (!key || key === state.key) return;
+  state.key = key;
+  state.decisions = decisionsAtFirst;
+  history.replaceState(null, "", new URL(`#${key}`, document.URL));
+  loadSelected();
+  renderList();
+  options.get(key)?.scrollIntoView({ block: "nearest" });
+}
+
+// A hidden tab gives its stream up, as a browser opens only six connections to a host.
+let stream = null;
+function listen() {
+  if (document.hidden || stream?.readyState === EventSource.CLOSED) {
+    stream?.close();
+    stream = null;
+    state.streaming = false;
+  }
+  if (document.hidden || stream) return;
+  stream = new EventSource(url("events"));
+  stream.onmessage = refresh;
+  stream.onopen = stream.onerror = event => {
+    state.streaming = event.type === "open";
+    refresh();
+  };
+}
+
+// fill gives an element new children unless they equal the old ones, so that selected text survives a refresh.
+function fill(element, children) {
+  const next = element.cloneNode(false);
+  next.append(...children.filter(Boolean));
+  if (!next.isEqualNode(element)) element.replaceChildren(...next.childNodes);
+}
+
+const urgency = ["down", "not answering", "failing over", "unprotected", "paused", "degraded", "healthy"];
+const byName = new Intl.Collator("en", { numeric: true });
+
+function fleets() {
+  const fresh = state.selected?.fleet;
+  return (state.topology?.primaries ?? []).map(fleet => fleet.key === fresh?.key ? fresh : fleet);
+}
+
+// listed are the primaries that pass the filter, those in trouble first.
+function listed() {
+  const wanted = $("filter").value.trim().toLowerCase();
+  const words = fleet => [fleet.name, fleet.state, fleet.primary.address, ...fleet.replicas.map(r => r.address)];
+  return fleets().filter(fleet => words(fleet).some(word => word.toLowerCase().includes(wanted)))
+    .sort((a, b) => urgency.indexOf(a.state) - urgency.indexOf(b.state) || byName.compare(a.name, b.name));
+}
+
+// options are the list's elements by key. They are kept, so that a refresh cannot swallow a click.
+const options = new Map();
+
+function option(fleet) {
+  let item = options.get(fleet.key);
+  if (!item) {
+    item = views.h("li");
+    Object.assign(item, { id: `primary-${options.size}`, role: "option", title: fleet.name });
+    item.onclick = () => select(fleet.key);
+    options.set(fleet.key, item);
+  }
+  if (item.dataset.state !== fleet.state) item.replaceChildren(...views.listItem(fleet));
+  item.dataset.state = fleet.state;
+  item.ariaSelected = String(fleet.key === state.key);
+  return item;
+}
+
+function renderList() {
+  const all = fleets();
+  const list = $("list");
+  const items = listed().map(option);
+  const troubled = all.filter(fleet => fleet.state !== "healthy").length;
+  $("side").hidden = all.length < 2 && all.every(fleet => fleet.key === state.key);
+  fill($("tally"), [items.length < all.length ? `${items.length} of ${all.length} match` :
+    `${views.plural(all.length, "primary", "primaries")}, ${troubled ? `${troubled} in trouble` : "all healthy"}`]);
+  if (items.length !== list.children.length || items.some((item, i) => item !== list.children[i])) {
+    list.replaceChildren(...items);
+  }
+  list.setAttribute("aria-activedescendant", options.get(state.key)?.id ?? "");
+  const where = state.topology?.group.address;
+  document.title = `${troubled ? `(${troubled}) ` : ""}Valkey Sentinel${where ? ` ${where}` : ""}`;
+}
+
+function renderHeader() {
+  const group = state.selected?.group ?? state.topology?.group;
+  let banner = "";
+  if (state.failure) {
+    const since = state.topology ? ` What follows is from ${views.clock(state.topology["time-ms"])}.` : "";
+    banner = `This sentinel cannot be read: ${state.failure}.${since}`;
+  } else if (group?.tilt) {
+    banner = "This sentinel is in TILT mode: it has been stalled, and judges nothing for now.";
+  } else if (group && !group["in-contact"]) {
+    banner = `This sentinel's view may be out of date: ${group.text}`;
+  }
+  $("banner").hidden = !banner;
+  fill($("banner"), [banner]);
+  document.body.classList.toggle("stale", Boolean(state.failure));
+  fill($("self"), [group?.address]);
+  const [tone, word] = state.failure ? ["bad", "Offline"] : state.streaming ? ["good", "Live"] : ["warn", "Polling"];
+  $("live").className = `status quiet ${tone}`;
+  fill($("live"), [word]);
+}
+
+function renderTimeline() {
+  const { history, group, takenAt } = state.selected;
+  const nowMs = history["time-ms"] + (state.failure ? 0 : Math.round(performance.now() - takenAt));
+  fill($("timeline"), views.timeline(history["last-failover"], group, nowMs));
+}
+
+function render() {
+  renderHeader();
+  renderList();
+  const all = fleets();
+  const missing = state.topology !== null && !state.selected && !all.some(fleet => fleet.key === state.key);
+  $("fleet").hidden = !state.selected;
+  $("empty").hidden = !missing;
+  fill($("empty"), [all.length ? "This sentinel does not watch that primary. Choose one from the list." :
+    "This sentinel watches no primary. Add one with SENTINEL MONITOR."]);
+  if (!state.selected) return;
+  const { fleet, group, history } = state.selected;
+  fill($("heading"), views.heading(fleet));
+  fill($("verdict"), views.verdict(fleet));
+  fill($("picture"), views.picture(fleet));
+  fill($("facts"), views.facts(fleet, group));
+  fill($("decisions"), views.decisions(history.decisions.slice(-state.decisions)));
+  $("more").hidden = history.decisions.length <= state.decisions;
+  renderTimeline();
+}
+
+// move selects another primary of the list for an arrow or paging key.
+function move(event) {
+  const keys = listed().map(fleet => fleet.key);
+  const inList = event.currentTarget === $("list");
+  const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10 };
+  const step = (inList ? { ...steps, Home: -keys.length, End: keys.length } : { ...steps, Enter: 0 })[event.key];
+  if (step === undefined) return;
+  event.preventDefault();
+  select(keys[Math.min(Math.max(keys.indexOf(state.key) + step, 0), keys.length - 1)]);
+  if (event.key === "Enter") $("list").focus();
+}
+
+const themes = ["auto", "light", "dark"];
+
+// setTheme also remembers the choice, where the browser allows storage.
+function setTheme(theme) {
+  try {
+    theme ??= localStorage.theme;
+    localStorage.theme = theme = themes.includes(theme) ? theme : "auto";
+  } catch {
+    theme ??= "auto";
+  }
+  document.documentElement.dataset.theme = theme;
+  $("theme").textContent = `Theme: ${theme}`;
+}
+
+$("theme").onclick = () => setTheme(themes[(themes.indexOf(document.documentElement.dataset.theme) + 1) % themes.length]);
+$("more").onclick = () => {
+  state.decisions *= 4;
+  loadSelected();
+};
+$("filter").oninput = renderList;
+$("filter").onkeydown = $("list").onkeydown = move;
+addEventListener("keydown", event => {
+  if (event.key !== "/" || event.target === $("filter") || $("side").hidden) return;
+  event.preventDefault();
+  $("filter").select();
+  $("filter").focus();
+});
+addEventListener("hashchange", () => select(location.hash.slice(1)));
+
+function poll() {
+  listen();
+  refresh();
+}
+
+document.addEventListener("visibilitychange", poll);
+setInterval(poll, pollMs);
+setInterval(() => state.selected?.history["last-failover"]?.outcome === "running" && renderTimeline(), 100);
+setTheme();
+poll();

@@ -1,0 +1,194 @@
+// The parts of the page, as functions from the sentinel's JSON to elements. Text only ever becomes a text node.
+
+// h makes an element. Children that are false, null or empty are left out.
+export function h(tag, className, ...children) {
+  const element = document.createElement(tag);
+  if (className) element.className = className;
+  element.append(...children.flat(2).filter(Boolean));
+  return element;
+}
+
+// Each state and health has a tone: a colour and a shape.
+const tones = {
+  "healthy": "good", "up": "good", "completed": "good",
+  "failing over": "busy", "running": "busy",
+  "degraded": "warn", "unprotected": "warn", "paused": "warn", "not following": "warn", "aborted": "warn",
+  "not answering": "bad", "down": "bad",
+};
+
+const sentenceCase = text => text.charAt(0).toUpperCase() + text.slice(1);
+const status = (word, extra = "") => h("span", `status ${tones[word]} ${extra}`, sentenceCase(word));
+const tag = (text, tone = "") => h("span", `tag ${tone}`, text);
+const whole = n => n.toLocaleString("en-US");
+const two = n => String(n).padStart(2, "0");
+
+export const plural = (n, one, many = one + "s") => `${whole(n)} ${n === 1 ? one : many}`;
+
+export function clock(ms) {
+  const t = new Date(ms);
+  return `${two(t.getHours())}:${two(t.getMinutes())}:${two(t.getSeconds())}`;
+}
+
+function moment(ms) {
+  const t = new Date(ms);
+  const day = t.toDateString() === new Date().toDateString() ? "" :
+    `${t.getFullYear()}-${two(t.getMonth() + 1)}-${two(t.getDate())} `;
+  const element = h("time", "", `${day}${clock(ms)}.${String(t.getMilliseconds()).padStart(3, "0")}`);
+  element.dateTime = t.toISOString();
+  return element;
+}
+
+function bytes(n) {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(Math.floor(Math.log2(Math.max(n, 1)) / 10), units.length - 1);
+  return `${power ? (n / 1024 ** power).toFixed(1) : n} ${units[power]}`;
+}
+
+const duration = ms => ms >= 1000 && ms % 1000 === 0 ? `${whole(ms / 1000)} s` : `${whole(ms)} ms`;
+
+export function listItem(fleet) {
+  return [h("span", `status ${tones[fleet.state]}`), h("bdi", "name", fleet.name),
+    h("span", fleet.state === "healthy" ? "unseen" : `word ${tones[fleet.state]}`, fleet.state)];
+}
+
+export function heading(fleet) {
+  return [h("h1", "", h("bdi", "", fleet.name)), status(fleet.state, "pill")];
+}
+
+// pause returns a title and a text for failovers that are held back.
+function pause(record) {
+  const seconds = Math.ceil(Number(record["pause-left-milliseconds"] ?? 0) / 1000);
+  const left = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
+  const end = seconds ? `Failovers resume in ${left}, or at SENTINEL RESUME.` : "Failovers resume at SENTINEL RESUME.";
+  if (record["paused-by"] === "budget") return ["The failover budget is spent", end];
+  const reason = record["pause-reason"];
+  return ["Failovers are paused by an operator", [reason && ["“", h("bdi", "", reason), "” "], end]];
+}
+
+// verdict says whether a failover could happen now, and why not.
+export function verdict(fleet) {
+  const record = fleet.record;
+  const up = list => list.filter(instance => instance.health === "up").length;
+  const reports = fleet.sentinels.filter(s => s["reports-down"]).length;
+  let [tone, title, text] = ["good", "A failover could happen now",
+    `${up(fleet.sentinels)} of ${plural(fleet.sentinels.length, "sentinel")} in reach, ${record.quorum} needed. ` +
+    `${up(fleet.replicas)} of ${plural(fleet.replicas.length, "replica")} following.`];
+  if (fleet.state === "failing over") {
+    const target = record["failover-target"];
+    [tone, title, text] = ["busy", `A failover${target ? ` to ${target}` : ""} is under way`,
+      `Clients are told that the primary is ${fleet.primary.address}.`];
+  } else if (record["paused-by"]) {
+    [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", ...pause(record)];
+  } else if (!fleet["failover-possible"]) {
+    [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", "No failover could happen now",
+      sentenceCase(fleet["failover-obstacle"])];
+  } else if (fleet.primary.health !== "up") {
+    [tone, title, text] = ["bad", "The primary does not answer",
+      `A failover starts when ${record.quorum} of ${plural(fleet.sentinels.length, "sentinel")} report it down; ` +
+      `${reports} so far.`];
+  }
+  const notes = [["Warning", record.warnings], ["Not counted", record["uncounted-sentinels"]]];
+  return [h("div", `verdict ${tone}`, h("strong", "", title), h("p", "", text),
+    notes.map(([lead, note]) => note && h("p", "note", h("b", "", `${lead}: `), note)))];
+}
+
+// node is an instance's box; wire is the look of its line to the primary.
+function node(instance, wire, ...details) {
+  return h("li", `wire ${wire}`, h("div", `node ${tones[instance.health]}`,
+    h("div", "address", instance.address || "address not known yet"),
+    h("div", "details", status(instance.health), details),
+    instance.trouble && h("p", "trouble", sentenceCase(instance.trouble))));
+}
+
+export function picture(fleet) {
+  const roles = { leader: tag("leader", "accent"), learner: tag("no vote"), none: tag("not in the group") };
+  const sentinels = fleet.sentinels.map(s => node(s, s.health !== "up" ? "off" : s["reports-down"] ? "cut" : "",
+    roles[s.role]?.cloneNode(true), s.self && tag("this one"), s["reports-down"] && tag("reports down", "bad")));
+  const replicas = fleet.replicas.map(r => node(r, r.health === "up" ? "" : "cut",
+    "lag-bytes" in r && h("span", "lag", `lag ${bytes(r["lag-bytes"])}`), r["in-sync"] && tag("in sync", "accent"),
+    r.candidate && tag("chosen", "accent"), r.priority === 0 && tag("never promoted")));
+  const lease = fleet.record["sync-lease"];
+  const primary = node(fleet.primary, "", lease && tag(`lease: ${lease}`, lease === "held" ? "accent" : "bad"));
+  const column = (kind, title, nodes) => h("div", `column ${kind} ${nodes.length ? "" : "bare"}`, h("h3", "", title),
+    h("ul", "", nodes.length ? nodes : h("li", "node absent", "None is known")));
+  return [column("sentinels", "Sentinels", sentinels), column("primary", "Primary", [primary]),
+    column("replicas", "Replicas", replicas)];
+}
+
+export function facts(fleet, group) {
+  const record = fleet.record;
+  const optional = (field, show) => field in record && show(record[field]);
+  return [
+    ["Epoch", record["config-epoch"]],
+    ["Quorum", record.quorum],
+    ["Down after", duration(Number(record["down-after-milliseconds"]))],
+    ["Crash after", optional("crash-after-milliseconds", ms => duration(Number(ms)))],
+    ["Mode", "sync-set" in record ? `strict, set ${record["sync-set"]}` : "asynchronous"],
+    ["Lag limit", optional("max-lag-bytes", n => bytes(Number(n)))],
+    ["Budget", optional("failover-budget", n =>
+      `${record["failover-budget-spent"] ?? 0} of ${n} in ${whole(Number(record["failover-budget-seconds"]))} s`)],
+    ["Raft term", String(group.term)],
+  ].filter(([, value]) => value).map(([name, value]) => h("div", "", h("dt", "", name), h("dd", "", value)));
+}
+
+const stepNames = {
+  "report": "Reported down", "odown": "Quorum agrees", "failover": "Failover starts", "takeover": "New driver",
+  "candidate": "Replica chosen", "fallback": "Hand-over given up", "promoted": "New primary confirmed",
+  "end": "Replicas repointed", "abort": "Aborted",
+};
+
+const phaseNames = { choose: "Choosing a replica", promote: "Promoting the replica", repoint: "Repointing replicas" };
+
+// timeline draws each step of a failover as a bar from the step before. A running one has a last bar that grows.
+export function timeline(failover, group, nowMs) {
+  if (!failover) return [h("h2", "", "Last failover"), h("p", "none", "None is on record.")];
+  const running = failover.outcome === "running";
+  const addressOf = id => group.members.find(m => m.id === id)?.address || id.slice(0, 8);
+  const rows = failover.steps.map(step => ({
+    name: stepNames[step.what] ?? step.what, at: step["after-ms"], look: step.what,
+    about: ["candidate", "promoted"].includes(step.what) ? step.detail.split(" ")[0] : `by ${addressOf(step.by)}`,
+  }));
+  const promoted = rows.find(row => row.look === "promoted");
+  if (running) {
+    rows.push({ name: phaseNames[failover.phase], at: Math.max(nowMs - failover["time-ms"], rows.at(-1).at), look: "now" });
+  }
+  const total = Math.max(rows.at(-1).at, 1);
+  const items = rows.map((row, i) => {
+    const from = i ? rows[i - 1].at : 0;
+    const bar = h("span", "bar");
+    bar.style.left = `${100 * from / total}%`;
+    bar.style.width = `${100 * (row.at - from) / total}%`;
+    return h("li", `step-${row.look}`, h("span", "what", row.name), h("span", "about", row.about), h("span", "track", bar),
+      h("span", "ms", `${whole(row.at)} ms`));
+  });
+  const origin = failover.steps[0].what === "failover" ? "the request" : "the first report";
+  return [
+    h("h2", "", running ? "Failover" : "Last failover", h("small", "", `epoch ${failover.epoch}, `, moment(failover["time-ms"])),
+      status(failover.outcome)),
+    promoted && h("p", "headline", "New primary ", h("strong", "", `${whole(promoted.at)} ms`), ` after ${origin}`),
+    h("ol", "steps", items),
+  ];
+}
+
+// evidence takes the list off the end of a decision's sentence: the replicas considered, or the reports counted.
+function evidence({ what, text }) {
+  const considered = ["candidate", "abort"].includes(what) && /^(.*?)(?: of)? \[(.* priority .*)\](.*)$/.exec(text);
+  if (considered) return [considered[1] + considered[3], considered[2].split("; ")];
+  const counted = what === "odown" && /^(.*? quorum \d+\/\d+): (.*)$/.exec(text);
+  if (counted) return [counted[1], counted[2].split(/(?<= ms\)), /)];
+  return [text, []];
+}
+
+const decisionTones = {
+  report: "bad", odown: "bad", abort: "warn", remark: "warn", pause: "warn", budget: "warn", "doubtful-set": "warn", failover: "accent",
+  candidate: "accent", takeover: "accent", promoted: "good", end: "good", resume: "good",
+};
+
+export function decisions(list) {
+  if (!list.length) return [h("li", "none", "Nothing has been decided yet.")];
+  return list.toReversed().map(decision => {
+    const [text, items] = evidence(decision);
+    return h("li", "", moment(decision["time-ms"]), tag(decision.what, decisionTones[decision.what]),
+      h("div", "", sentenceCase(text), items.length > 0 && h("ul", "evidence", items.map(item => h("li", "", item)))));
+  });
+}

@@ -1,0 +1,288 @@
+package page
+
+import (
+	"cmp"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/frontend/web"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor"
+)
+
+// Group is the sentinels' group as one of them sees it.
+type Group struct {
+	Self      string   `json:"self"`    // its id
+	Address   string   `json:"address"` // empty until it has reached a server
+	Role      string   `json:"role"`    // leader, follower, learner or none
+	Term      uint64   `json:"term"`
+	InContact bool     `json:"in-contact"`
+	Tilted    bool     `json:"tilt"`
+	Text      string   `json:"text"`
+	Members   []Member `json:"members"`
+}
+
+// Member is one of a Group.
+type Member struct {
+	ID       string `json:"id"`
+	Address  string `json:"address"`
+	Voter    bool   `json:"voter"`
+	Leader   bool   `json:"leader"`
+	SilentMs int64  `json:"silent-ms"`
+}
+
+// topology is the reply of /topology.
+type topology struct {
+	TimeMs    int64   `json:"time-ms"`
+	Group     Group   `json:"group"`
+	Primaries []fleet `json:"primaries"`
+}
+
+// fleet is a primary with its replicas and sentinels.
+type fleet struct {
+	Name      string     `json:"name"`
+	Key       string     `json:"key"` // the exact name, escaped for a URL's query
+	State     string     `json:"state"`
+	Primary   server     `json:"primary"`
+	Replicas  []server   `json:"replicas"`
+	Sentinels []sentinel `json:"sentinels"`
+	Quorum    bool       `json:"quorum-ok"` // CKQUORUM passes
+	Possible  bool       `json:"failover-possible"`
+	Obstacle  string     `json:"failover-obstacle,omitempty"`
+	Record    record     `json:"record"` // of SENTINEL PRIMARY
+
+	name string // exact
+}
+
+type server struct {
+	Address   string `json:"address"`
+	Health    string `json:"health"`
+	Trouble   string `json:"trouble,omitempty"`
+	LagBytes  *int64 `json:"lag-bytes,omitempty"` // unless the primary's last INFO lacks the replica
+	Priority  *int64 `json:"priority,omitempty"`
+	InSync    bool   `json:"in-sync,omitempty"`
+	Candidate bool   `json:"candidate,omitempty"` // of the failover in progress
+}
+
+type sentinel struct {
+	ID          string `json:"id"`
+	Address     string `json:"address"`
+	Health      string `json:"health"`
+	Role        string `json:"role"` // leader, voter, learner, or none outside the group
+	Self        bool   `json:"self,omitempty"`
+	ReportsDown bool   `json:"reports-down,omitempty"`
+}
+
+// The health of an instance, in the words of `valkey-cli topology`.
+const (
+	up           = "up"
+	down         = "down" // agreed
+	notAnswering = "not answering"
+	notFollowing = "not following"
+)
+
+// record is the reply about an instance, made printable.
+type record map[string]string
+
+func newRecord(fields []monitor.Field) record {
+	r := make(record, len(fields))
+	for _, f := range fields {
+		r[f.Name] = web.Printable(f.Value)
+	}
+	return r
+}
+
+func (r record) address() string { return net.JoinHostPort(r["ip"], r["port"]) }
+
+func (r record) has(flag string) bool { return slices.Contains(strings.Split(r["flags"], ","), flag) }
+
+// number is a field's value, 0 if it is missing.
+func (r record) number(name string) int64 {
+	n, _ := strconv.ParseInt(r[name], 10, 64)
+	return n
+}
+
+func (r record) health() string {
+	switch {
+	case r.has("o_down"):
+		return down
+	case r.has("s_down"), r.has("disconnected"):
+		return notAnswering
+	case r["master-link-status"] == "err":
+		return notFollowing
+	}
+	return up
+}
+
+// views are what the SENTINEL commands would answer about a primary at one moment.
+type views struct {
+	name                string
+	address             ledger.Addr
+	primary             []monitor.Field
+	replicas, sentinels [][]monitor.Field
+	info                string // the primary's last INFO
+	noQuorum            error
+}
+
+// readViews needs the lock. It returns nil for a name that is not watched.
+func (s site) readViews(name string) *views {
+	m, v := s.Monitor(), &views{name: name}
+	var watched bool
+	if v.address, watched = m.Address(name); !watched {
+		return nil
+	}
+	v.primary, _ = m.Record(name)
+	v.replicas, _ = m.Replicas(name)
+	v.sentinels, _ = m.Sentinels(name)
+	infos, _ := m.InfoCache(name)
+	v.info = infos[0].Text
+	_, v.noQuorum = s.Quorum(name)
+	return v
+}
+
+// readTopology reads one primary, or all for the empty name. It holds the lock for one at a time, so a failover never
+// waits for more.
+func (s site) readTopology(r web.Request, name string) (topology, error) {
+	type head struct {
+		group Group
+		names []string
+	}
+	h, err := web.Read(r, func() head {
+		if name != "" {
+			return head{s.Group(), []string{name}}
+		}
+		return head{s.Group(), s.Monitor().Names()}
+	})
+	if err != nil {
+		return topology{}, err
+	}
+	t := topology{TimeMs: time.Now().UnixMilli(), Group: h.group, Primaries: []fleet{}}
+	t.Group.Text, t.Group.Members = web.Printable(t.Group.Text), append([]Member{}, t.Group.Members...)
+	for _, name := range h.names {
+		v, err := web.Read(r, func() *views { return s.readViews(name) })
+		if err != nil {
+			return topology{}, err
+		}
+		if v != nil {
+			t.Primaries = append(t.Primaries, v.fleet(&t.Group))
+		}
+	}
+	return t, nil
+}
+
+// fleet puts the views into shape.
+func (v *views) fleet(g *Group) fleet {
+	r := newRecord(v.primary)
+	f := fleet{
+		name: v.name, Name: web.Printable(v.name), Key: url.QueryEscape(v.name), Record: r, Quorum: v.noQuorum == nil,
+	}
+	f.Primary, f.Replicas = v.servers(r)
+	f.Sentinels = v.watchers(r, g)
+	if f.Obstacle = r["failover-obstacle"]; f.Obstacle == "" && v.noQuorum != nil {
+		f.Obstacle = web.Printable(v.noQuorum.Error())
+	}
+	if f.Obstacle == "" && g.Tilted {
+		f.Obstacle = "this sentinel is in TILT mode"
+	}
+	f.Possible, f.State = f.Obstacle == "", f.state()
+	return f
+}
+
+// servers are the primary that clients are told, and the rest. The driver of a failover keeps the old primary in its
+// record until the replicas follow, so the two need not be those of the records.
+func (v *views) servers(primary record) (server, []server) {
+	members := strings.Split(primary["sync-members"], ",")
+	describe := func(r record) server {
+		return server{
+			Address: r.address(), Health: r.health(), Trouble: r["link-trouble"], Candidate: r.has("promoted"),
+			InSync: slices.Contains(members, r.address()),
+		}
+	}
+	current, listed := describe(primary), web.Replicas(v.info)
+	replicas := make([]server, len(v.replicas))
+	for i, fields := range v.replicas {
+		r := newRecord(fields)
+		replicas[i] = describe(r)
+		replicas[i].Priority = new(r.number("slave-priority"))
+		at := slices.IndexFunc(listed, func(l web.Replica) bool { return l.Host == r["ip"] && l.Port == r["port"] })
+		if at >= 0 && replicas[i].Health == up {
+			replicas[i].LagBytes = &listed[at].LagBytes
+		}
+	}
+	told := net.JoinHostPort(v.address.Host, strconv.Itoa(v.address.Port))
+	if i := slices.IndexFunc(replicas, func(s server) bool { return s.Address == told }); i >= 0 {
+		promoted := replicas[i]
+		if promoted.Health == notFollowing {
+			promoted.Health = up
+		}
+		replicas[i], current = current, server{Address: told, Health: promoted.Health, InSync: promoted.InSync}
+	}
+	slices.SortFunc(replicas, func(a, b server) int { return cmp.Compare(a.Address, b.Address) })
+	return current, replicas
+}
+
+// watchers are this sentinel and the others that watch the primary.
+func (v *views) watchers(primary record, g *Group) []sentinel {
+	list := []sentinel{{ID: g.Self, Address: g.Address, Health: up, Self: true, ReportsDown: primary.has("s_down")}}
+	for _, fields := range v.sentinels {
+		r := newRecord(fields)
+		list = append(list, sentinel{
+			ID: r["runid"], Address: r.address(), Health: r.health(), ReportsDown: r.has("master_down"),
+		})
+	}
+	for i := range list {
+		list[i].Role = g.roleOf(list[i].ID)
+	}
+	slices.SortFunc(list, func(a, b sentinel) int { return cmp.Compare(a.Address, b.Address) })
+	return list
+}
+
+func (g *Group) roleOf(id string) string {
+	switch i := slices.IndexFunc(g.Members, func(m Member) bool { return m.ID == id }); {
+	case i < 0:
+		return "none"
+	case g.Members[i].Leader:
+		return "leader"
+	case g.Members[i].Voter:
+		return "voter"
+	}
+	return "learner"
+}
+
+// state is the worst that can be said of a fleet.
+func (f *fleet) state() string {
+	switch {
+	case f.Record.has("failover_in_progress"):
+		return "failing over"
+	case f.Primary.Health != up:
+		return f.Primary.Health
+	case f.Record["paused-by"] != "":
+		return "paused"
+	case f.Obstacle != "":
+		return "unprotected"
+	case f.replicasUp() < len(f.Replicas), f.sentinelsUp() < len(f.Sentinels):
+		return "degraded"
+	}
+	return "healthy"
+}
+
+func (f *fleet) replicasUp() int {
+	return count(f.Replicas, func(s server) bool { return s.Health == up })
+}
+
+func (f *fleet) sentinelsUp() int {
+	return count(f.Sentinels, func(s sentinel) bool { return s.Health == up })
+}
+
+func count[T any](list []T, match func(T) bool) (n int) {
+	for _, item := range list {
+		if match(item) {
+			n++
+		}
+	}
+	return n
+}
