@@ -143,7 +143,7 @@ mutants: ## break the code on purpose, and want a test to fail for each (ARGS="p
 
 .PHONY: e2e
 e2e: ## real processes on loopback
-	go test -tags e2e -count=1 ./testenv/e2e ./testenv/ha
+	go test -tags e2e -count=1 ./testenv/e2e ./testenv/ha ./testenv/monitoring
 
 .PHONY: dist-test
 dist-test: packages image ## packages and image as users install them (RUN=Image: some); needs root, Docker and debootstrap
@@ -160,7 +160,7 @@ bench: build ## Go benchmarks, then the server under load, beside another one wh
 	go run ./testenv/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
-FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
+FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
 
 .PHONY: fleet-tool up down status failover-demo
 fleet-tool:

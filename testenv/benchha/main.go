@@ -57,7 +57,7 @@ type side struct {
 }
 
 // kinds are what can be measured, in order.
-var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle",
+var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle", "http",
 	strictPrefix + "crash", strictPrefix + "replica", strictPrefix + "hung-replica", strictPrefix + "coordinated"}
 
 // extras are measured only when -only names them. Each sets its processes up itself.
@@ -100,6 +100,9 @@ func bench(ctx context.Context, o options) error {
 
 // compare measures one kind for each side, in turn, with a fleet of its own for each.
 func compare(ctx context.Context, o options, kind string) error {
+	if kind == "http" {
+		return measureHTTP(ctx, o)
+	}
 	sides := []*side{{name: "ours", figures: map[string][]float64{}}}
 	bins := []string{o.ours}
 	failure, strict := strings.CutPrefix(kind, strictPrefix)

@@ -38,6 +38,7 @@ func main() {
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
 	flag.IntVar(&o.port, "port", 6479, "port of the first server; the first free ones from there on are taken")
 	flag.BoolVar(&o.strict, "strict", false, "a new fleet runs in strict mode, which loses no acknowledged write")
+	flag.BoolVar(&o.http, "http", false, "a new fleet serves HTTP, which Valkey's programs cannot")
 	flag.BoolVar(&o.clean, "clean", false, "down: remove the folder too")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -61,6 +62,7 @@ type options struct {
 	downAfter time.Duration
 	port      int
 	strict    bool
+	http      bool
 	clean     bool
 }
 
@@ -69,7 +71,7 @@ func bring(ctx context.Context, o options) (*ha.Fleet, *ha.Node, error) {
 	f, err := ha.Open(o.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		f, err = ha.Create(o.dir, ha.Options{Servers: o.bin, Sentinels: o.bin, DownAfter: o.downAfter, Port: o.port,
-			Strict: o.strict})
+			Strict: o.strict, HTTP: o.http})
 	}
 	if err != nil {
 		return nil, nil, err
@@ -99,6 +101,9 @@ func up(ctx context.Context, o options) error {
 		return err
 	}
 	topology(f)
+	if s := f.Sentinels[0]; s.HTTP != "" {
+		fmt.Printf("\nWatch the fleet, and its failovers, in a browser:\n\n  %s\n", s.URL("/"))
+	}
 	connect(f, primary, o.bin)
 	return nil
 }

@@ -46,6 +46,7 @@ type Options struct {
 	Lines          string // more of the servers' configurations
 	SentinelLines  string // and of the sentinels'
 	Strict         bool   // the servers have min-sync-replicas 1
+	HTTP           bool   // every node has an http-port, which only our programs know
 }
 
 // access has a node let the user in alone, and come to others as that user by what the directives say.
@@ -69,6 +70,7 @@ func (o Options) program(n *Node) string {
 type Node struct {
 	Name string
 	Addr string // host:port
+	HTTP string `json:",omitempty"` // likewise, of its http-port
 	PID  int    // the last there was
 
 	User, Password string `json:",omitempty"` // as Options has them
@@ -129,6 +131,11 @@ func Create(dir string, o Options) (*Fleet, error) {
 		}
 		f.Sentinels = append(f.Sentinels, f.node("sentinel", i, port))
 		if err := f.configure(f.Sentinels[i], port, text); err != nil {
+			return nil, err
+		}
+	}
+	if o.HTTP {
+		if err := f.serveHTTP(ports); err != nil {
 			return nil, err
 		}
 	}

@@ -1,0 +1,61 @@
+package ha
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// httpOffset lies between a node's port and its http-port, in a fleet with chosen ports.
+const httpOffset = 2000
+
+// serveHTTP gives each node an http-port. ports are the nodes' own, which are still free.
+func (f *Fleet) serveHTTP(ports []int) error {
+	wanted := slices.Clone(ports)
+	for _, port := range ports {
+		wanted = append(wanted, port+httpOffset)
+	}
+	all, err := listenAll(slices.Concat(ports, make([]int, len(ports)))...)
+	if f.Options.Port != 0 {
+		if near, err := listenAll(wanted...); err == nil {
+			all = near
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for i, n := range f.All() {
+		port := strconv.Itoa(all[len(ports)+i])
+		n.HTTP = net.JoinHostPort("127.0.0.1", port)
+		text, err := os.ReadFile(f.config(n))
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(f.config(n), append(text, "http-port "+port+"\n"...), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Get asks for a URL. The status is 0 if there is no answer, and the body then says why.
+func Get(url string) (status int, body string) {
+	client := http.Client{Timeout: 30 * time.Second}
+	r, err := client.Get(url)
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer r.Body.Close() //nolint:errcheck // it has been read
+	text, err := io.ReadAll(r.Body)
+	if err != nil {
+		return 0, err.Error()
+	}
+	return r.StatusCode, string(text)
+}
+
+// URL is that of a path on a node's http-port.
+func (n *Node) URL(path string) string { return "http://" + n.HTTP + path }

@@ -1,0 +1,29 @@
+# For `promtool test rules`: the rules that join series fire for exactly the processes and primaries in trouble.
+rule_files: [../../../dist/monitoring/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="v",instance="dead"}', values: 1 0x10}
+      - {series: 'redis_up{job="v",instance="dead"}', values: 1 stale}
+      - {series: 'up{job="other",instance="not-valkey"}', values: 0x11}
+      - {series: 'redis_memory_used_bytes{job="v",instance="full"}', values: 95x11}
+      - {series: 'redis_memory_max_bytes{job="v",instance="full"}', values: 100x11}
+      - {series: 'redis_instance_info{job="v",instance="full",maxmemory_policy="noeviction"}', values: 1x11}
+      - {series: 'redis_memory_used_bytes{job="v",instance="cache"}', values: 99x11}
+      - {series: 'redis_memory_max_bytes{job="v",instance="cache"}', values: 100x11}
+      - {series: 'redis_instance_info{job="v",instance="cache",maxmemory_policy="allkeys-lru"}', values: 1x11}
+      - {series: 'redis_memory_used_bytes{job="v",instance="unlimited"}', values: 99x11}
+      - {series: 'redis_memory_max_bytes{job="v",instance="unlimited"}', values: 0x11}
+      - {series: 'redis_instance_info{job="v",instance="unlimited",maxmemory_policy="noeviction"}', values: 1x11}
+      - {series: 'redis_sentinel_failover_possible{job="v",instance="s1",master_name="exposed"}', values: 0x11}
+      - {series: 'redis_sentinel_failover_possible{job="v",instance="s1",master_name="paused"}', values: 0x11}
+      - {series: 'redis_sentinel_failover_paused{job="v",instance="s1",master_name="paused"}', values: 1x11}
+      - {series: 'redis_sentinel_failover_possible{job="v",instance="s1",master_name="one-cut-off"}', values: 0x11}
+      - {series: 'redis_sentinel_failover_possible{job="v",instance="s2",master_name="one-cut-off"}', values: 1x11}
+    promql_expr_test:
+      - expr: count by (alertname, instance, master_name) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ValkeyUnreachable",instance="dead"}', value: 1}
+          - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="full"}', value: 1}
+          - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
