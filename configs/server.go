@@ -279,6 +279,7 @@ type Server struct {
 	Loadmodule    []LoadedModule
 
 	// Modules.
+	JSONOptions
 	BloomOptions
 	User []UserLine
 }

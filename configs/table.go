@@ -17,6 +17,7 @@ func topics() []topic {
 		replicationTopic(),
 		eventsTopic(),
 		clusterTopic(),
+		jsonTopic(),
 		bloomTopic(),
 		searchTopic(),
 		hiddenTopic(),

@@ -23,6 +23,19 @@ var textForm = store.Form{
 	},
 }
 
+// indexedForm is what the previews of RedisJSON 2 write: the text, a flag, and with it the names of a search index.
+var indexedForm = store.Form{
+	Code: store.ModuleCode, Module: store.NewModuleID(store.JSON.String(), 2),
+	Read: func(from store.PartReader, add func(store.Element) error) error {
+		r := store.ModuleReader{From: from}
+		text := r.String()
+		if r.Unsigned() > 0 {
+			_, _ = r.String(), r.String()
+		}
+		return readText(&r, text, add)
+	},
+}
+
 // nodesForm is what RedisJSON 1 writes: each value as a code and its parts.
 var nodesForm = store.Form{
 	Code: store.ModuleCode, Module: store.NewModuleID(store.JSON.String(), 0),
@@ -32,8 +45,8 @@ var nodesForm = store.Form{
 	},
 }
 
-// Forms are the encoding versions 3 and 0.
-func (Kind) Forms() []store.Form { return []store.Form{textForm, nodesForm} }
+// Forms are the encoding versions 3, 2 and 0.
+func (Kind) Forms() []store.Form { return []store.Form{textForm, indexedForm, nodesForm} }
 
 // Form is version 3.
 func (Kind) Form(store.Value, int) store.Form { return textForm }

@@ -6,6 +6,7 @@ import (
 	"valkey/store"
 	"valkey/store/bloom"
 	"valkey/store/hashes"
+	"valkey/store/json"
 	"valkey/store/lists"
 	"valkey/store/sets"
 	"valkey/store/streams"
@@ -17,6 +18,7 @@ func All() []store.Kind {
 	return []store.Kind{
 		bloom.Kind{},
 		hashes.Kind{},
+		json.Kind{},
 		lists.Kind{},
 		sets.Kind{},
 		streams.Kind{},

@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/server/engine"
 	"valkey/server/engine/bloom"
+	"valkey/server/engine/json"
 	"valkey/server/engine/search"
 	"valkey/store"
 	"valkey/store/kinds"
@@ -18,6 +19,7 @@ type Modules []*engine.Module
 // AllModules returns the registrations of all modules, one per line.
 func AllModules() Modules {
 	return Modules{
+		&json.Module,
 		&bloom.Module,
 		&search.Module,
 	}
