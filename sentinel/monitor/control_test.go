@@ -209,3 +209,27 @@ func TestTargetIsPromotedOrRefused(t *testing.T) {
 		e.expect(want, "no +selected-slave slave "+second)
 	}
 }
+
+func TestStarvedSentinelReadsBeforeItJudges(t *testing.T) {
+	e, w := controlled(t, Option{Name: "down-after-milliseconds", Value: "1000"})
+	e.advance(20 * time.Second) // the connection is old enough to be given up
+	e.live[first], e.out = "", nil
+	for w.fleet.Primary.PingSince == 0 {
+		e.advance(time.Millisecond)
+	}
+	e.now += 1900 * time.Millisecond
+	e.step(Tick{})
+	e.expect("no +sdown", "no disconnect "+first, "no +tilt")
+	e.advance(500 * time.Millisecond)
+	e.expect("+sdown master")
+}
+
+func TestSentinelThatIsAlwaysLateStillJudges(t *testing.T) {
+	e, _ := controlled(t, Option{Name: "down-after-milliseconds", Value: "1000"})
+	e.live[first] = ""
+	for end := e.now + 6*time.Second; e.now < end; {
+		e.now = e.mon.Deadline() + 200*time.Millisecond
+		e.step(Tick{})
+	}
+	e.expect("+sdown master", "no +tilt")
+}

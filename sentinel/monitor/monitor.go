@@ -56,6 +56,9 @@ func (m *Monitor) Step(ev Event, now time.Duration) []Action {
 		m.tilts++
 		m.setTilt(true, "+tilt", "#tilt mode entered")
 	}
+	if m.deadline != 0 {
+		w.Late(w.Now - m.deadline)
+	}
 	m.take(ev)
 	m.deadline = w.RunTimers()
 	return w.TakeActions()

@@ -38,6 +38,8 @@ type Env struct {
 
 	Warnings warning.Log // those that are about no single primary
 
+	caughtUp time.Duration // until then replies that came while the process was late may be unread
+
 	timers  timerHeap
 	actions []Action
 	number  uint64
@@ -50,6 +52,24 @@ func New(id string, g Global, now time.Duration) *Env {
 		ID: id, Global: g, Timings: DefaultTimings(), Now: now, AgreedLevel: 1,
 		Hosts: map[string]string{}, Given: map[ledger.Addr]string{}, awaited: map[uint64]func(error){},
 	}
+}
+
+const (
+	lateMin    = 50 * time.Millisecond  // of a Step, from which the process counts as starved
+	catchUpMax = 500 * time.Millisecond // for reading what has come meanwhile
+)
+
+// Late notes by how much a Step has missed its deadline. Reading the backlog may take as long again.
+func (e *Env) Late(by time.Duration) {
+	if by >= lateMin {
+		e.caughtUp = max(e.caughtUp, e.Now+min(by, catchUpMax))
+	}
+}
+
+// Patient postpones the deadline for a reply while the process catches up, as the reply may be waiting in its socket.
+// There is a limit, so that a sentinel that is always late still finds instances down.
+func (e *Env) Patient(deadline time.Duration) time.Duration {
+	return max(deadline, min(e.caughtUp, deadline+e.Timings.TiltTrigger+catchUpMax))
 }
 
 // Do adds an action to the current Step.

@@ -23,7 +23,11 @@ func (i *Instance) Down() bool { return i.DownSince != 0 }
 // Silent reports whether the instance has owed an answer for down-after. If it is about to, the fleet is woken then.
 func (i *Instance) Silent() bool {
 	f, silence := i.Fleet, i.Silence()
-	return silence > 0 && f.Timer.Due(f.Now-silence+f.Config.DownAfter)
+	due := f.Now - silence + f.Config.DownAfter
+	if !i.Down() && !i.Troubles[Connecting].Found() {
+		due = f.Patient(due)
+	}
+	return silence > 0 && f.Timer.Due(due)
 }
 
 // Publish sends this sentinel's hello when it is due. hold postpones it for a moment.

@@ -293,7 +293,7 @@ func (l *Link) redial() {
 
 // expire closes a connection that looks alive and stays silent past a limit.
 func (l *Link) expire(c env.Conn, limit time.Duration) {
-	if l.timer.Due(limit + env.Resolution) {
+	if l.timer.Due(l.env.Patient(limit + env.Resolution)) {
 		l.disconnect(c)
 		l.to.touch()
 		l.timer.At(l.env.Now)
