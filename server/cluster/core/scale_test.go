@@ -6,36 +6,9 @@ import (
 	"testing"
 
 	"valkey/internal/slot"
-	"valkey/server/cluster/nodesfile"
-	"valkey/server/cluster/topology"
-	"valkey/server/cluster/wire"
 )
 
 var nodes = flag.Int("nodes", 24, "the size of TestLargeCluster's cluster")
-
-// install gives the machines of a cluster the files that they would have after forming it, and starts them.
-func (w *world) install() {
-	var file nodesfile.File
-	id := func(i int) string { return fmt.Sprintf("%040x", i+1) }
-	for i := range w.primaries + w.replicas {
-		m, shard := w.addMachine(), i%w.primaries
-		n := nodesfile.Node{ID: id(i), ShardID: id(shard), Name: m.name, Epoch: uint64(shard + 1)}
-		n.Endpoint = topology.Endpoint{IP: m.ip, TCPPort: clientPort, BusPort: busPort, Hostname: m.name}
-		if i < w.primaries {
-			n.Flags, n.Slots = wire.Primary, w.slotsOf(i)
-		} else {
-			n.Flags, n.Primary = wire.Replica, id(shard)
-		}
-		file.Nodes = append(file.Nodes, n)
-	}
-	for i, m := range w.machines {
-		file.Nodes[i].Flags |= wire.Myself
-		m.write(file.Format())
-		file.Nodes[i].Flags &^= wire.Myself
-		m.offset = 1
-		m.start()
-	}
-}
 
 // TestLargeCluster measures a cluster with the default timeout and one replica a primary; -v shows the figures.
 func TestLargeCluster(t *testing.T) {
@@ -43,7 +16,6 @@ func TestLargeCluster(t *testing.T) {
 	w := newWorld(t, 1, layout{primaries: *nodes / 2, replicas: *nodes / 2, slots: slot.Count, timeoutMs: timeoutMs})
 	w.install()
 	w.run(timeoutMs)
-	w.await("the cluster serves", timeoutMs, w.settled)
 
 	for _, m := range w.machines {
 		m.sentPackets, m.sentBytes = 0, 0

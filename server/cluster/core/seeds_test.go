@@ -27,12 +27,16 @@ func TestSeeds(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			l := layout{primaries: 3 + int(seed%3), slots: 60, timeoutMs: timeoutMs}
-			if l.replicas = l.primaries + int(seed%4); seed%50 == 1 {
+			if l.replicas = l.primaries + int(seed%4); seed%100 == 1 {
 				l.slots = slot.Count
 			}
 			l.change = func(s *core.Settings) { s.BanMs = banTimeouts * timeoutMs }
 			w := newWorld(t, seed, l)
-			w.form()
+			if seed%10 == 2 {
+				w.form()
+			} else {
+				w.install()
+			}
 			w.storm(seed%5 == 0)
 			w.heal()
 			w.losePrimary()

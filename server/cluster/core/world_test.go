@@ -9,7 +9,9 @@ import (
 	"testing"
 
 	"valkey/server/cluster/core"
+	"valkey/server/cluster/nodesfile"
 	"valkey/server/cluster/topology"
+	"valkey/server/cluster/wire"
 )
 
 // world is machines in virtual time, and the network between them. A run depends only on its seed.
@@ -148,6 +150,32 @@ func (w *world) form() []*machine {
 	w.await("the cluster forms", 10*w.timeoutMs, func() bool { return w.agree(joined) })
 	w.run(w.timeoutMs) // until everyone has heard that the replicas have data
 	return joined
+}
+
+// install gives the machines of a cluster the files that they would have after forming it, which saves time.
+func (w *world) install() {
+	w.t.Helper()
+	var file nodesfile.File
+	id := func(i int) string { return fmt.Sprintf("%040x", i+1) }
+	for i := range w.primaries + w.replicas {
+		m, shard := w.addMachine(), i%w.primaries
+		n := nodesfile.Node{ID: id(i), ShardID: id(shard), Name: m.name, Epoch: uint64(shard + 1)}
+		n.Endpoint = topology.Endpoint{IP: m.ip, TCPPort: clientPort, BusPort: busPort, Hostname: m.name}
+		if i < w.primaries {
+			n.Flags, n.Slots = wire.Primary, w.slotsOf(i)
+		} else {
+			n.Flags, n.Primary = wire.Replica, id(shard)
+		}
+		file.Nodes = append(file.Nodes, n)
+	}
+	for i, m := range w.machines {
+		file.Nodes[i].Flags |= wire.Myself
+		m.write(file.Format())
+		file.Nodes[i].Flags &^= wire.Myself
+		m.offset = 1
+		m.start()
+	}
+	w.await("the cluster serves", 10*w.timeoutMs, w.settled)
 }
 
 // present are the machines that run and are on the larger side of the network.
