@@ -5,13 +5,17 @@ import "valkey/server/engine"
 // after ends a batch, engine lock held: everything that follows from what has changed. Each part returns when it has to
 // run next at the latest, in Unix milliseconds, 0 for no such time. more says that the engine has work left right now.
 func (s *Server) after() (nextMs int64, more bool) {
+	var busMs int64
+	if s.cluster != nil { // first, as it may change the role or end a pause
+		busMs = s.cluster.Tend(s.engine.NowMs())
+	}
 	nextMs, more = s.engine.After()
 	now := s.engine.NowMs()
 	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && s.engine.Paused(engine.PauseReplicas) // the target would never be where we are
 	for _, ms := range [...]int64{
 		s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.primary.Feed(now, quiet),
-		s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now),
+		s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
 	} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {
 			nextMs = ms

@@ -42,7 +42,7 @@ type Options struct {
 	FS      vfs.FS
 	Log     *shell.Log
 	TLS     *shell.Certificates
-	Locked  func(func()) // runs a function under the engine lock, between batches
+	Locked  func(func()) // runs a function under the engine lock, as a batch of its own
 	Seed    uint64       // unpredictable: the node's ID is drawn from it
 }
 
@@ -64,15 +64,14 @@ type Node struct {
 	unlink   context.CancelFunc
 	warnedMs atomic.Int64 // when a link's fault was last logged as a warning
 
-	hurry     chan struct{} // wakes the clock when the rules begin to wait for replication
-	published chan struct{} // wakes it to send what clients have published, together, once their batch has ended
-	running   sync.WaitGroup
+	tickedMs int64 // 0 before Begin
+	stirred  bool  // an action has changed the server, and not only the bus
+	running  sync.WaitGroup
 }
 
 // Open reads the nodes file or makes one, and gives the server its role and the engine its topology.
 func (n *Node) Open(o Options) error {
 	n.Options, n.links = o, map[core.LinkID]*link{}
-	n.hurry, n.published = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.linked, n.unlink = context.WithCancel(context.WithoutCancel(o.Context))
 	n.faults.DropType = dropNone
 	if err := n.checkConfig(); err != nil {
@@ -109,8 +108,8 @@ func (n *Node) Begin() {
 	if ip := net.ParseIP(n.Report().View().Myself.IP); ip != nil && !n.listensOn(ip) {
 		n.step(core.Moved{})
 	}
-	n.running.Go(n.keepTime) // the Node's, see Close; ends with the context
-	n.running.Go(n.keepFile) // likewise
+	n.tickedMs = n.Engine.NowMs() - core.TickMs
+	n.running.Go(n.keepFile) // the Node's, see Close; ends with the context
 	for _, ln := range n.listeners {
 		n.running.Go(func() { n.accept(ln) }) // likewise; ends with the listener
 	}
@@ -150,42 +149,41 @@ func (n *Node) sayFarewell() {
 	}
 }
 
-// hurriedPoll is how often a replica looks at its offset while its primary holds writers back for it.
-const hurriedPoll = time.Millisecond
+// tickSlackMs is how early or late a tick may be, so that the server's own tick brings it and no second timer wakes.
+const tickSlackMs = core.TickMs / 10
 
-func (n *Node) keepTime() {
-	ticker := time.NewTicker(core.TickMs * time.Millisecond)
-	defer ticker.Stop()
-	var poll <-chan time.Time
-	for {
-		select {
-		case <-n.Context.Done():
-			return
-		case <-ticker.C:
-			n.locked(func() {
-				n.Configure()
-				n.closeOverflowing()
-				n.step(core.Tick{})
-			})
-		case <-n.published:
-			n.Engine.Lock()
-			n.transmit()
-			n.Engine.Unlock()
-		case <-n.hurry:
-			poll = time.After(hurriedPoll)
-		case <-poll:
-			n.post(core.Poll{})
-		}
+// Tend runs at the end of each of the server's batches, and returns when it has to run next at the latest; 0 for no
+// such time. What the batch has published leaves here, together.
+func (n *Node) Tend(nowMs int64) (nextMs int64) {
+	if n.tickedMs == 0 || n.Engine.Busy() || n.Context.Err() != nil {
+		return 0
 	}
+	switch sinceMs := nowMs - n.tickedMs; {
+	case sinceMs >= core.TickMs-tickSlackMs || sinceMs < -core.TickMs: // or the clock was set back
+		n.tickedMs = nowMs
+		n.Configure()
+		n.closeOverflowing()
+		n.step(core.Tick{})
+	case n.rules.Hurried():
+		n.step(core.Poll{})
+	}
+	n.transmit()
+	return n.tickedMs + core.TickMs + tickSlackMs
 }
 
-// locked runs f under the engine lock, unless the server is stopping.
+// locked runs f under the engine lock, unless the server is stopping. Only if f has changed the server does that end a
+// batch, which would cost more than a ping does.
 func (n *Node) locked(f func()) {
-	n.Locked(func() {
-		if n.Context.Err() == nil {
-			f()
-		}
-	})
+	n.Engine.LockIdle()
+	n.Engine.Begin(time.Now())
+	if n.stirred = false; n.Context.Err() == nil {
+		f()
+	}
+	stirred := n.stirred
+	n.Engine.Unlock()
+	if stirred {
+		n.Locked(func() {})
+	}
 }
 
 // post is step for those who do not hold the engine lock.
@@ -220,6 +218,11 @@ func (n *Node) perform(actions []core.Action) {
 // enact is perform that leaves packets with their links, unsent.
 func (n *Node) enact(actions []core.Action) {
 	for _, action := range actions {
+		switch action.(type) {
+		case core.Dial, core.Close, core.Send, core.Save, core.Note:
+		default:
+			n.stirred = true
+		}
 		switch a := action.(type) {
 		case core.Dial:
 			n.dial(a)
@@ -251,16 +254,6 @@ func (n *Node) enact(actions []core.Action) {
 		case core.Note:
 			n.Log.Line(logLevels[a.Level], a.Text)
 		}
-	}
-	if n.rules.Hurried() {
-		signal(n.hurry)
-	}
-}
-
-func signal(wake chan<- struct{}) {
-	select {
-	case wake <- struct{}{}:
-	default:
 	}
 }
 

@@ -8,14 +8,13 @@ import (
 	"valkey/server/engine"
 )
 
-// Publish sends a client's message to the other nodes.
+// Publish sends a client's message to the other nodes, once the batch has ended.
 func (n *Node) Publish(channel, message []byte, shard bool) {
 	if size := len(channel) + len(message); size > publishedBytesMax {
 		n.Log.Warnf("A published message of %d bytes is too large for the cluster bus and reaches only this node", size)
 		return
 	}
 	n.enact(n.rules.Step(n.now(), core.Published{Channel: channel, Payload: message, Shard: shard}))
-	signal(n.published)
 }
 
 // Order carries out a subcommand of CLUSTER.

@@ -33,7 +33,7 @@ func (a *admission) admits(l *link, m *wire.Message) bool {
 	case known == nil && a.foreign(m):
 		a.warn("The node %s at %s:%d belongs to another cluster and is ignored: joining the two would delete keys. To add "+
 			"it to this one, move its data and run CLUSTER RESET on it.", m.Sender, at.IP, at.Port)
-	case known != nil && at != n.addressOf(known) && known.linked():
+	case known != nil && at != known.wireAddress() && known.linked():
 		a.doubt(known, at)
 	default:
 		return true

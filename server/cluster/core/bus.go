@@ -221,7 +221,7 @@ func (b *bus) message(kind wire.Type) *wire.Message {
 	n := b.n
 	me, head := n.myself, n.myself.head()
 	m := &wire.Message{Type: kind, Header: wire.Header{
-		Sender: me.id, Address: n.addressOf(me), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
+		Sender: me.id, Address: me.wireAddress(), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
 		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok, Staying: n.settings.DetectCrashes,
 	}}
 	m.IP = n.settings.Endpoint.IP
@@ -303,7 +303,7 @@ func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	gossip := make([]wire.Gossip, len(chosen))
 	for i, m := range chosen {
 		gossip[i] = wire.Gossip{
-			ID: m.id, Address: n.addressOf(m), Flags: m.flags,
+			ID: m.id, Address: m.wireAddress(), Flags: m.flags,
 			PingSentSec: uint32(m.pingSentMs / 1000), PongReceivedSec: uint32(m.pongMs / 1000),
 		}
 	}

@@ -69,33 +69,33 @@ func (s *membership) enroll(id string, flags wire.Flags, at wire.Address) *membe
 		return nil
 	}
 	m := s.n.newMember(id, flags)
-	s.n.setAddress(m, at)
+	m.setAddress(at)
 	s.n.bus.dial(m)
 	return m
 }
 
 // clientPorts returns a member's ports in the order of the wire.
-func (n *Node) clientPorts(m *member) (port, other *int) {
-	if n.settings.BusTLS {
+func (m *member) clientPorts() (port, other *int) {
+	if m.settings.BusTLS {
 		return &m.TLSPort, &m.TCPPort
 	}
 	return &m.TCPPort, &m.TLSPort
 }
 
-func (n *Node) addressOf(m *member) wire.Address {
-	port, other := n.clientPorts(m)
+func (m *member) wireAddress() wire.Address {
+	port, other := m.clientPorts()
 	return wire.Address{IP: m.IP, Port: *port, OtherPort: *other, BusPort: m.BusPort}
 }
 
-func (n *Node) setAddress(m *member, at wire.Address) {
-	port, other := n.clientPorts(m)
+func (m *member) setAddress(at wire.Address) {
+	port, other := m.clientPorts()
 	m.IP, *port, *other, m.BusPort = at.IP, at.Port, at.OtherPort, at.BusPort
 }
 
 // meet begins a handshake, unless one with that address is under way.
 func (s *membership) meet(at wire.Address) {
 	for _, m := range s.n.members {
-		if m.is(wire.Handshake) && s.n.addressOf(m) == at {
+		if m.is(wire.Handshake) && m.wireAddress() == at {
 			return
 		}
 	}
@@ -164,7 +164,7 @@ func (s *membership) mismatch(l *link) {
 	if m.Hostname != "" {
 		at.BusPort = m.BusPort // to dial it by
 	}
-	n.setAddress(m, at)
+	m.setAddress(at)
 	n.changed = true
 	if !m.is(wire.Failed) {
 		n.detector.declare(m)
@@ -204,10 +204,10 @@ func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
 
 // move gives a member a new address.
 func (s *membership) move(m *member, at wire.Address) {
-	if at == s.n.addressOf(m) || clean(at.IP) == "" {
+	if at == m.wireAddress() || clean(at.IP) == "" {
 		return
 	}
-	s.n.setAddress(m, at)
+	m.setAddress(at)
 	m.flags &^= wire.NoAddress
 	m.dialedMs, m.refusals, s.n.changed = 0, 0, true
 	s.n.bus.close(m.out)

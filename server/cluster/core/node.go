@@ -1,7 +1,6 @@
 package core
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -163,7 +162,7 @@ func (n *Node) newID() string {
 
 // newMember adds a member. It has a shard of its own until it says otherwise.
 func (n *Node) newMember(id string, flags wire.Flags) *member {
-	m := &member{id: id, shard: n.newID(), flags: flags, createdMs: n.now.Ms, inboundLostMs: n.now.Ms}
+	m := &member{id: id, shard: n.newID(), settings: &n.settings, flags: flags, createdMs: n.now.Ms, inboundLostMs: n.now.Ms}
 	n.add(m)
 	return m
 }
@@ -207,7 +206,7 @@ func cleanEndpoint(e topology.Endpoint) topology.Endpoint {
 
 // address is how the log names a member's place.
 func (m *member) address() string {
-	port := cmp.Or(m.TCPPort, m.TLSPort)
+	port := m.wireAddress().Port
 	if ip, err := netip.ParseAddr(m.IP); err == nil {
 		return netip.AddrPortFrom(ip, uint16(port)).String()
 	}

@@ -14,6 +14,7 @@ import (
 // member is what this node knows about a node, itself included. Times are Unix milliseconds, 0 for never.
 type member struct {
 	id, shard, name string
+	settings        *Settings // the node's
 	topology.Endpoint
 	flags    wire.Flags
 	primary  *member

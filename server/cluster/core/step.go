@@ -57,7 +57,7 @@ type Event interface{ event() }
 type (
 	// Tick comes every TickMs.
 	Tick struct{}
-	// Poll says only that Now has changed. It is worth sending often while Node.Hurried.
+	// Poll says only that Now has changed. It is worth sending whenever it has while Node.Hurried.
 	Poll struct{}
 	// Configured brings new settings.
 	Configured struct{ Settings Settings }
