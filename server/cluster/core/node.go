@@ -162,7 +162,8 @@ func (n *Node) newID() string {
 
 // newMember adds a member. It has a shard of its own until it says otherwise.
 func (n *Node) newMember(id string, flags wire.Flags) *member {
-	m := &member{id: id, shard: n.newID(), settings: &n.settings, flags: flags, createdMs: n.now.Ms, inboundLostMs: n.now.Ms}
+	m := &member{id: id, shard: n.newID(), settings: &n.settings, flags: flags}
+	m.createdMs, m.inboundLostMs = n.now.Ms, n.now.Ms
 	n.add(m)
 	return m
 }
