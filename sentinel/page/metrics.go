@@ -1,9 +1,6 @@
 package page
 
-import (
-	"valkey/frontend/web"
-	"valkey/sentinel/ledger"
-)
+import "valkey/frontend/web"
 
 // metrics are the series of INFO, of the group, and of each primary.
 func (s site) metrics(r web.Request) web.Reply {
@@ -15,17 +12,23 @@ func (s site) metrics(r web.Request) web.Reply {
 	if err != nil {
 		return web.Unavailable(err)
 	}
+	names := make([]string, len(t.Primaries))
+	for i := range t.Primaries {
+		names[i] = t.Primaries[i].name
+	}
+	failovers, err := readEach(r, names, func(name string) *timeline {
+		all, _ := s.Decisions(name)
+		return lastFailover(all)
+	})
+	if err != nil {
+		return web.Unavailable(err)
+	}
 	var m web.Metrics
 	m.AddInfo(string(info))
 	addGroup(&m, &t.Group)
-	for i := range t.Primaries {
-		f := &t.Primaries[i]
-		all, err := web.Read(r, func() []ledger.Decision { all, _ := s.Decisions(f.name); return all })
-		if err != nil {
-			return web.Unavailable(err)
-		}
-		addFleet(&m, f)
-		addFailover(&m, f.name, lastFailover(all))
+	for i, name := range names {
+		addFleet(&m, &t.Primaries[i])
+		addFailover(&m, name, failovers[i])
 	}
 	return m.Reply()
 }

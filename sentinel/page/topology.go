@@ -144,8 +144,29 @@ func (s site) readViews(name string) *views {
 	return v
 }
 
-// readTopology reads one primary, or all for the empty name. It holds the lock for one at a time, so a failover never
-// waits for more.
+// holdMax is the time after which a request gives the lock back, so that a failover never waits long for it. One hold
+// per primary would make a request queue hundreds of times when the sentinel is busiest.
+const holdMax = time.Millisecond
+
+// readEach reads something under the lock for each name, in as many holds as that takes.
+func readEach[T any](r web.Request, names []string, read func(name string) T) (all []T, err error) {
+	for len(all) < len(names) {
+		left := names[len(all):]
+		some, err := web.Read(r, func() (some []T) {
+			for began := time.Now(); len(some) == 0 || len(some) < len(left) && time.Since(began) < holdMax; {
+				some = append(some, read(left[len(some)]))
+			}
+			return some
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
+// readTopology reads one primary, or all for the empty name.
 func (s site) readTopology(r web.Request, name string) (topology, error) {
 	type head struct {
 		group Group
@@ -162,16 +183,13 @@ func (s site) readTopology(r web.Request, name string) (topology, error) {
 	}
 	t := topology{TimeMs: time.Now().UnixMilli(), Group: h.group, Primaries: []fleet{}}
 	t.Group.Text, t.Group.Members = web.Printable(t.Group.Text), append([]Member{}, t.Group.Members...)
-	for _, name := range h.names {
-		v, err := web.Read(r, func() *views { return s.readViews(name) })
-		if err != nil {
-			return topology{}, err
-		}
+	all, err := readEach(r, h.names, s.readViews)
+	for _, v := range all {
 		if v != nil {
 			t.Primaries = append(t.Primaries, v.fleet(&t.Group))
 		}
 	}
-	return t, nil
+	return t, err
 }
 
 // fleet puts the views into shape.
@@ -209,7 +227,7 @@ func (v *views) servers(primary record) (server, []server) {
 		replicas[i] = describe(r)
 		replicas[i].Priority = new(r.number("slave-priority"))
 		at := slices.IndexFunc(listed, func(l web.Replica) bool { return l.Host == r["ip"] && l.Port == r["port"] })
-		if at >= 0 && replicas[i].Health == up {
+		if at >= 0 && listed[at].Offset > 0 && replicas[i].Health == up { // 0 until its first acknowledgement
 			replicas[i].LagBytes = &listed[at].LagBytes
 		}
 	}

@@ -60,7 +60,7 @@ func (b tab) shows(selector string, texts ...string) {
 	got, ok := "", false
 	defer func() {
 		if !ok {
-			b.Logf("%s showed %q", selector, got)
+			b.Logf("%s showed %q, on the page %.600q", selector, got, b.eval("document.body.innerText"))
 		}
 	}()
 	testenv.Eventually(b, patience, fmt.Sprintf("%s shows %q", selector, texts), func() bool {
@@ -123,7 +123,7 @@ func pageOfFailover(b tab) {
 	sentinel := f.Sentinels[0]
 	b.prefer("light")
 	b.do(chromedp.EmulateViewport(1200, 860), chromedp.Navigate(sentinel.URL("/")))
-	b.shows("#verdict", "A failover could happen now", "3 of 3 sentinels", "2 of 2 replicas")
+	b.shows("#verdict", "Ready to fail over", "3 of 3 sentinels", "2 of 2 replicas")
 	b.shows(".primary", old.Addr)
 	b.shows(".replicas", without(f.Servers, old)[0].Addr, without(f.Servers, old)[1].Addr, "lag ")
 	b.shows(".sentinels", append(f.SentinelAddrs(), "leader")...)
@@ -136,7 +136,7 @@ func pageOfFailover(b tab) {
 	b.shows("#timeline", "Completed", "Reported down", "Quorum agrees", "New primary confirmed", next.Addr, " ms")
 	b.shows(".evidence", next.Addr+" priority 100")
 	b.shows(".replicas .bad", old.Addr, "Not answering")
-	b.shows("#heading", "Degraded")
+	b.shows("#heading, #verdict", "Degraded", "1 of 2 replicas")
 	b.look("failed-over")
 	if err := f.Start(old); err != nil {
 		b.Fatal(err)
@@ -169,10 +169,10 @@ func pageOfFailover(b tab) {
 	b.look("paused")
 	do(b.T, sentinel, "SENTINEL", "RESUME", ha.Name)
 	do(b.T, sentinel, "SENTINEL", "SET", ha.Name, "crash-after-milliseconds", 200)
-	b.shows("main", "A failover could happen now", "Crash after200 ms")
+	b.shows("main", "Ready to fail over", "Crash after200 ms")
 
 	kill(b.T, f, f.Sentinels[1:]...)
-	b.shows("#verdict", "No failover could happen now")
+	b.shows("#verdict", "No failover is possible")
 	b.shows("#banner", "may be out of date")
 	want(b.T, sentinel.URL("/quorum/"+ha.Name), 503, "NOQUORUM")
 	want(b.T, sentinel.URL("/ready"), 503, "no contact with a majority")
@@ -199,7 +199,7 @@ func pageOfMany(b tab) {
 	b.do(chromedp.EmulateViewport(1400, 860), chromedp.Navigate("http://anyone:"+token+"@"+address+"/#sessions"))
 	b.shows("#tally", "200 primaries, 1 in trouble")
 	b.shows("#list li:first-child", "sessions", "unprotected")
-	b.shows("#verdict", "No failover could happen now")
+	b.shows("#verdict", "No failover is possible")
 	b.shows("#live", "Live")
 	b.look("many")
 

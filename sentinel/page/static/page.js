@@ -4,7 +4,7 @@
 import * as views from "./views.js";
 
 const pollMs = 2000;
-const answerMs = 5000; // after which a request has failed
+const answerMs = 10000; // after which a request has failed
 const decisionsAtFirst = 12;
 
 const state = {
@@ -167,7 +167,7 @@ function renderHeader() {
   } else if (group?.tilt) {
     banner = "This sentinel is in TILT mode: it has been stalled, and judges nothing for now.";
   } else if (group && !group["in-contact"]) {
-    banner = `This sentinel's view may be out of date: ${group.text}`;
+    banner = "This sentinel has no contact with a majority of its group, so its view may be out of date.";
   }
   $("banner").hidden = !banner;
   fill($("banner"), [banner]);

@@ -70,7 +70,7 @@ export function verdict(fleet) {
   const record = fleet.record;
   const up = list => list.filter(instance => instance.health === "up").length;
   const reports = fleet.sentinels.filter(s => s["reports-down"]).length;
-  let [tone, title, text] = ["good", "A failover could happen now",
+  let [tone, title, text] = ["good", "Ready to fail over if needed",
     `${up(fleet.sentinels)} of ${plural(fleet.sentinels.length, "sentinel")} in reach, ${record.quorum} needed. ` +
     `${up(fleet.replicas)} of ${plural(fleet.replicas.length, "replica")} following.`];
   if (fleet.state === "failing over") {
@@ -80,7 +80,7 @@ export function verdict(fleet) {
   } else if (record["paused-by"]) {
     [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", ...pause(record)];
   } else if (!fleet["failover-possible"]) {
-    [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", "No failover could happen now",
+    [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", "No failover is possible now",
       sentenceCase(fleet["failover-obstacle"])];
   } else if (fleet.primary.health !== "up") {
     [tone, title, text] = ["bad", "The primary does not answer",

@@ -1,0 +1,98 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor"
+)
+
+// entries makes a history from words such as report/a/5: what, by whom, and at which millisecond by that one's clock.
+// It is in the order of those times, as HISTORY is.
+func entries(text string) (all []ledger.Decision) {
+	for i, word := range strings.Fields(text) {
+		d, ms := ledger.Decision{Index: uint64(i + 1)}, int64(0)
+		if _, err := fmt.Sscan(strings.ReplaceAll(word, "/", " "), &d.What, &d.By, &ms); err != nil {
+			panic(err)
+		}
+		d.At = time.UnixMilli(ms)
+		all = append(all, d)
+	}
+	slices.SortStableFunc(all, func(a, b ledger.Decision) int { return a.At.Compare(b.At) })
+	return all
+}
+
+func TestLastFailover(t *testing.T) {
+	const crash = "report/a/100 report/b/102 odown/a/110 failover/a/111 "
+	for name, tc := range map[string]struct{ history, want string }{
+		"none": {"open/a/0 report/a/5", ""},
+		"completed": {
+			"report/c/1 withdraw/c/2 " + crash + "report/c/112 candidate/a/120 promoted/a/150 end/a/190 set/a/200",
+			"completed: report 0 report 2 odown 10 failover 11 candidate 20 promoted 50 end 90; 11ms 9ms 30ms 40ms",
+		},
+		"running": {crash + "candidate/a/120", "running promote: report 0 report 2 odown 10 failover 11 candidate 20; " +
+			"11ms 9ms 0s 0s"},
+		"requested after an earlier one": {
+			crash + "candidate/a/120 promoted/a/150 end/a/190 failover/b/900 abort/b/905",
+			"aborted: failover 0 abort 5; 0s 5ms 0s 0s",
+		},
+		"requested after a recovery": {"report/a/1 odown/a/2 -odown/a/3 failover/a/9", "running choose: failover 0; " +
+			"0s 0s 0s 0s"},
+		"a clock that is behind": {
+			"failover/a/100 candidate/a/110 takeover/b/20 promoted/b/130",
+			"running repoint: failover 0 candidate 10 takeover 10 promoted 30; 0s 10ms 20ms 0s",
+		},
+	} {
+		got := ""
+		if f := lastFailover(entries(tc.history)); f != nil {
+			got = strings.TrimSpace(f.Outcome+" "+f.Phase) + ":"
+			for _, s := range f.Steps {
+				got += fmt.Sprintf(" %s %d", s.What, s.AfterMs)
+			}
+			got += ";"
+			for _, phase := range phases {
+				got += " " + f.spent(phase).String()
+			}
+		}
+		if got != tc.want {
+			t.Errorf("%s:\n got %s\nwant %s", name, got, tc.want)
+		}
+	}
+}
+
+func fields(text string) (all []monitor.Field) {
+	for pair := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(pair, "=")
+		all = append(all, monitor.Field{Name: name, Value: value})
+	}
+	return all
+}
+
+func TestDriverShowsThePrimaryThatClientsAreTold(t *testing.T) {
+	v := views{
+		address:  ledger.Addr{Host: "b", Port: 2},
+		primary:  fields("ip=a port=1 flags=s_down,master,failover_in_progress"),
+		replicas: [][]monitor.Field{fields("ip=b port=2 flags=slave,promoted master-link-status=err")},
+	}
+	f := v.fleet(&Group{})
+	if f.State != "failing over" || f.Primary != (server{Address: "b:2", Health: up}) ||
+		!slices.Equal(f.Replicas, []server{{Address: "a:1", Health: notAnswering}}) {
+		t.Errorf("%s: %+v, %+v", f.State, f.Primary, f.Replicas)
+	}
+}
+
+func TestLagIsOfTheListedReplica(t *testing.T) {
+	v := views{
+		primary:  fields("ip=a port=1 flags=master"),
+		replicas: [][]monitor.Field{fields("ip=::1 port=2"), fields("ip=new port=2"), fields("ip=unlisted port=2")},
+		info:     "slave0:ip=new,port=2,offset=0\r\nslave1:ip=::1,port=2,offset=70\r\nmaster_repl_offset:100\r\n",
+	}
+	r := v.fleet(&Group{}).Replicas
+	if r[0].LagBytes == nil || *r[0].LagBytes != 30 || r[1].LagBytes != nil || r[2].LagBytes != nil {
+		t.Errorf("%+v", r)
+	}
+}
