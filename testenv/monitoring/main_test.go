@@ -156,11 +156,12 @@ func startWatcher(t *testing.T, primary string, names []string, lines ...string)
 	t.Helper()
 	port := must(testenv.FreePort())
 	lines = append(lines, "http-port "+port, "sentinel bootstrap-expect 1")
-	for _, name := range names {
+	for i, name := range names {
 		lines = append(lines, fmt.Sprintf("sentinel monitor %s %s 1", resp.AppendQuoted(nil, name),
-			strings.Replace(primary, ":", " ", 1)),
-			// The names share a server, where each would otherwise hear the hellos of all.
-			fmt.Sprintf("sentinel rename-command %s PUBLISH SPUBLISH", resp.AppendQuoted(nil, name)))
+			strings.Replace(primary, ":", " ", 1)))
+		if i > 0 { // the names share a server, where each would otherwise hear the hellos of all
+			lines = append(lines, fmt.Sprintf("sentinel rename-command %s PUBLISH SPUBLISH", resp.AppendQuoted(nil, name)))
+		}
 	}
 	return testenv.Ours.StartSentinel(t, lines...), "127.0.0.1:" + port
 }

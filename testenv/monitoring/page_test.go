@@ -149,10 +149,11 @@ func pageOfFailover(b tab) {
 		do(b.T, n, "CLIENT", "PAUSE", 600_000, "WRITE")
 	}
 	do(b.T, primary, "SET", "key", "value")
+	target := without(replicas, old)[0] // the sentinels may not know yet that the old primary has the data again
 	b.prefer("dark")
 	do(b.T, sentinel, "SENTINEL", "FAILOVER", ha.Name, "COORDINATED", "TO", "127.0.0.1",
-		strings.TrimPrefix(replicas[0].Addr, "127.0.0.1:"))
-	b.shows("main", "A failover to "+replicas[0].Addr+" is under way", "Promoting the replica")
+		strings.TrimPrefix(target.Addr, "127.0.0.1:"))
+	b.shows("main", "A failover to "+target.Addr+" is under way", "Promoting the replica")
 	began := b.text(".step-now .ms")
 	testenv.Eventually(b, patience, "the clock runs", func() bool { return b.text(".step-now .ms") != began })
 	b.look("failing-over")
