@@ -204,7 +204,8 @@ func pageOfMany(b tab) {
 	b.shows("#live", "Live")
 	b.look("many")
 
-	b.do(chromedp.KeyEvent("/"), chromedp.KeyEvent("orders-15"), chromedp.KeyEvent(kb.Enter))
+	// chromedp types the slash although the page has taken its key, hence the backspace.
+	b.do(chromedp.KeyEvent("/"), chromedp.KeyEvent(kb.Backspace), chromedp.KeyEvent("orders-15"+kb.Enter))
 	b.shows("#tally", "11 of 200 match")
 	b.shows("h1", "orders-15")
 	b.do(chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(kb.ArrowDown))
