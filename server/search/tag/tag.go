@@ -24,6 +24,7 @@ const (
 	inBitmap = math.MaxUint32
 	// suffixBytes follow the tag in an entry: a zero, which keeps the entries of one tag together, and the document.
 	suffixBytes = 5
+	anyLength   = -1
 	// bitmapBytes and bitmapDocBytes estimate a bitmap: itself with its place in the map, and each document.
 	bitmapBytes    = 256
 	bitmapDocBytes = 2
@@ -136,29 +137,24 @@ func (x *Index) add(tag []byte, doc uint32) {
 		}
 		return
 	}
-	t := tree.At(x.arena, x.order)
-	if t.Find(0, x.memberOf(tag, doc)) != 0 { // the value has the tag twice
-		return
-	}
-	t.Insert(tree.NewEntry(x.arena, 0, x.member))
-	from := t.Rank(tree.MemberBound(x.memberOf(tag, 0), false))
-	if t.Rank(tree.MemberBound(x.memberOf(tag, inBitmap), false))-from >= commonFrom {
-		x.promote(tag)
+	var room [commonFrom]uint32
+	docs := room[:0]
+	x.walk(append(append(x.member[:0], tag...), 0), len(tag), func(_ []byte, doc uint32) { docs = append(docs, doc) })
+	switch {
+	case slices.Contains(docs, doc): // the value has the tag twice
+	case len(docs)+1 < commonFrom:
+		x.insertEntry(tag, doc)
+	default:
+		x.promote(tag, append(docs, doc))
 	}
 }
 
-// promote replaces the entries of a tag by a bitmap, if it has enough of them.
-func (x *Index) promote(tag []byte) {
-	var docs []uint32
-	x.walk(tag, false, func(_ []byte, doc uint32) { docs = append(docs, doc) })
-	if len(docs) < commonFrom { // the others are of longer tags that go on with a zero
-		return
-	}
+// promote replaces the entries of a tag by a bitmap.
+func (x *Index) promote(tag []byte, docs []uint32) {
 	for _, doc := range docs {
 		x.removeEntry(tag, doc)
 	}
-	t := tree.At(x.arena, x.order)
-	t.Insert(tree.NewEntry(x.arena, 0, x.memberOf(tag, inBitmap)))
+	x.insertEntry(tag, inBitmap)
 	x.common[string(tag)] = roaring.BitmapOf(docs...)
 	x.heapBytes += bitmapBytes + len(tag) + bitmapDocBytes*len(docs)
 }
@@ -179,6 +175,11 @@ func (x *Index) remove(tag []byte, doc uint32) {
 	}
 }
 
+func (x *Index) insertEntry(tag []byte, doc uint32) {
+	t := tree.At(x.arena, x.order)
+	t.Insert(tree.NewEntry(x.arena, 0, x.memberOf(tag, doc)))
+}
+
 func (x *Index) removeEntry(tag []byte, doc uint32) {
 	t := tree.At(x.arena, x.order)
 	if r := t.Find(0, x.memberOf(tag, doc)); r != 0 {
@@ -187,12 +188,9 @@ func (x *Index) removeEntry(tag []byte, doc uint32) {
 	}
 }
 
-// walk visits the entries of a tag or, with prefix, of all tags that begin with it.
-func (x *Index) walk(text []byte, prefix bool, visit func(tag []byte, doc uint32)) {
-	start := text
-	if !prefix {
-		start = append(slices.Clip(text), 0)
-	}
+// walk visits the entries that begin with some bytes, if their tags have a length. For anyLength they must have all of
+// those bytes.
+func (x *Index) walk(start []byte, length int, visit func(tag []byte, doc uint32)) {
 	t, from := tree.At(x.arena, x.order), tree.MemberBound(start, false)
 	c := t.SeekBound(&from)
 	for r := c.Next(); r != 0; r = c.Next() {
@@ -201,7 +199,7 @@ func (x *Index) walk(text []byte, prefix bool, visit func(tag []byte, doc uint32
 			return
 		}
 		n := len(member) - suffixBytes
-		if n == len(text) || prefix && n > len(text) {
+		if n == length || length == anyLength && n >= len(start) {
 			visit(member[:n], binary.BigEndian.Uint32(member[n+1:]))
 		}
 	}
@@ -212,7 +210,11 @@ func (x *Index) Match(patterns []Pattern) *roaring.Bitmap {
 	var rare []uint32
 	all := roaring.New()
 	for _, p := range patterns {
-		x.walk(x.fold(nil, []byte(p.Text)), p.Prefix, func(tag []byte, doc uint32) {
+		start, length := x.fold(nil, []byte(p.Text)), anyLength
+		if !p.Prefix {
+			start, length = append(start, 0), len(start)
+		}
+		x.walk(start, length, func(tag []byte, doc uint32) {
 			if doc == inBitmap {
 				all.Or(x.common[string(tag)])
 			} else {
