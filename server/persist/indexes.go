@@ -20,22 +20,21 @@ func (j *Jobs) indexesAux() []snapshot.Aux {
 }
 
 // restoreIndexes replaces the search indexes by those of a snapshot whose keys have been loaded; with join, those that
-// exist stay beside them. The engine lock is held.
-func (l *loader) restoreIndexes(loaded snapshot.Loaded, join bool) error {
+// exist stay beside them. An index holds no data of its own, so one that cannot be created does not fail the load. The
+// engine lock is held.
+func (l *loader) restoreIndexes(loaded snapshot.Loaded, join bool) {
 	indexes, definitions := l.engine.Indexes, []byte(loaded.Aux[rdb.AuxIndexes])
 	if indexes == nil {
 		if len(definitions) > 0 {
 			l.log.Warn().Msg("Skipping the definitions of search indexes. No key is affected. To keep them, " +
 				configs.SearchModule.Advice() + " before the next save")
 		}
-		return nil
+		return
 	}
 	if join {
 		definitions = append(indexes.Definitions(), definitions...)
 	}
-	err := indexes.Restore(definitions)
-	if err != nil {
-		l.log.Warn().Err(err).Msg("Failed creating the search indexes of the RDB file")
+	if err := indexes.Restore(definitions); err != nil {
+		l.log.Warn().Err(err).Msg("Skipping search indexes of the RDB file. No key is affected; create them again")
 	}
-	return err
 }

@@ -277,7 +277,8 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 		return err
 	}
 	l.scripts.Replace(libraries)
-	return l.restoreIndexes(loaded, false)
+	l.restoreIndexes(loaded, false)
+	return nil
 }
 
 // flushForLoad makes room for data that is about to be loaded. The engine lock is held.

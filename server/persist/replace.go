@@ -216,7 +216,7 @@ func (r *replacement) end(err error) error {
 	r.Adopt(s.streamDB(r.loaded.Aux))
 	s.history.ReadRecord(r.loaded.Aux[snapshot.SyncSet])
 	s.scripts.Replace(r.libraries)
-	_ = s.loader.restoreIndexes(r.loaded, false) // it has logged why; the keys are the primary's all the same
+	s.loader.restoreIndexes(r.loaded, false)
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.engine.Dirty++ // a change that no save has seen
 	s.log.Notef("PRIMARY <-> REPLICA sync: Finished with success")

@@ -89,8 +89,8 @@ func (s *Storage) Reload(r engine.Reload) error {
 		},
 	})
 	s.engine.Dirty = dirty
-	indexErr := s.loader.restoreIndexes(loaded, true) // also after a failure, which may have loaded some keys
-	if err != nil || indexErr != nil || !found {
+	s.loader.restoreIndexes(loaded, true) // also after a failure, which may have loaded some keys
+	if err != nil || !found {
 		return engine.ErrReloadFailed
 	}
 	libraries, err := s.loader.readFunctions(loaded.Functions)

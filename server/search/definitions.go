@@ -24,36 +24,37 @@ func (r *Registry) Definitions() (commands []byte) {
 	return commands
 }
 
-// Restore is engine.Indexes'.
+// Restore is engine.Indexes'. A definition that is refused does not keep the others from being created.
 func (r *Registry) Restore(commands []byte) error {
 	for len(r.all) > 0 {
 		r.Drop(r.all[len(r.all)-1])
 	}
+	var refusals []error
 	for in := resp.NewReader(bytes.NewReader(commands)); ; {
-		words, err := readCommand(in, "SELECT")
+		selected, err := readCommand(in, "SELECT")
 		if errors.Is(err, io.EOF) {
-			return nil
+			return errors.Join(refusals...)
 		}
+		var words []string
 		if err == nil {
-			err = r.restoreNext(in, words[0])
+			words, err = readCommand(in, "FT.CREATE")
 		}
 		if err != nil {
-			return fmt.Errorf("the definition of a search index: %w", err)
+			return errors.Join(append(refusals, fmt.Errorf("the definitions are damaged: %w", err))...)
+		}
+		if err := r.restore(selected[0], words); err != nil {
+			refusals = append(refusals, fmt.Errorf("index %q: %w", words[0], err))
 		}
 	}
 }
 
-func (r *Registry) restoreNext(in *resp.Reader, database string) error {
+func (r *Registry) restore(database string, words []string) error {
 	db, err := schema.Count(database)
 	if err != nil {
 		return err
 	}
 	if db >= r.engine.Store.Databases() {
 		return fmt.Errorf("it belongs to database %d: raise 'databases' to %d or more", db, db+1)
-	}
-	words, err := readCommand(in, "FT.CREATE")
-	if err != nil {
-		return err
 	}
 	s, err := schema.Parse(words, schema.Widest)
 	if err != nil {

@@ -58,13 +58,27 @@ func (in *input) moduleEnd() error {
 	return err
 }
 
-// module skips a module's own data, and returns the name of its type.
-func (in *input) module() (name string, err error) {
-	id, err := in.count()
+// moduleAux reads a module's own data, and reports whether that makes an item. Of valkey-search's it takes the
+// definitions of indexes; all else is skipped.
+func (r *Reader) moduleAux(it *Item) (done bool, err error) {
+	n, err := r.in.count()
 	if err != nil {
-		return "", err
+		return false, err
 	}
-	return store.ModuleID(id).Name(), in.moduleParts()
+	id, sections := store.ModuleID(n), searchSections{}
+	if id == store.NewModuleID("Vk-Search", 1) {
+		err = r.in.moduleTexts(sections.take)
+	} else {
+		err = r.in.moduleParts()
+	}
+	if err == nil && sections.understood() {
+		it.Kind, it.Name, it.Text = ItemAux, []byte(AuxIndexes), sections.commands
+		return true, nil
+	}
+	if err == nil {
+		r.skipped("data of the module type %q", id.Name())
+	}
+	return false, err
 }
 
 // keyMeta skips what modules of Redis have attached to a key. It returns the name of the last class that may be
@@ -90,7 +104,10 @@ func (in *input) keyMeta() (optional, required string, err error) {
 func requiredMeta(class string) string { return fmt.Sprintf("metadata of the module class %q", class) }
 
 // moduleParts skips parts up to the end mark.
-func (in *input) moduleParts() error {
+func (in *input) moduleParts() error { return in.moduleTexts(func([]byte) {}) }
+
+// moduleTexts is moduleParts that hands over the strings among them.
+func (in *input) moduleTexts(take func(text []byte)) error {
 	for {
 		part, err := in.count()
 		if err != nil {
@@ -106,7 +123,10 @@ func (in *input) moduleParts() error {
 		case store.ModuleDouble:
 			_, err = in.take(8)
 		case store.ModuleString:
-			_, err = in.text()
+			var text []byte
+			if text, err = in.text(); err == nil {
+				take(text)
+			}
 		default:
 			err = in.corrupt("a part of kind %d in a module's value", part)
 		}

@@ -272,11 +272,7 @@ func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 	case opFunctionPreGA:
 		return false, r.foreign("functions in the form of a release candidate of Redis 7")
 	case opModuleAux:
-		name, err := in.module()
-		if err == nil {
-			r.skipped("data of the module type %q", name)
-		}
-		return false, err
+		return r.moduleAux(it)
 	case opSlotInfo:
 		return false, in.counts(3) // slot, keys, keys with a deadline: hints
 	case opSlotImport: // and opKeyMeta
