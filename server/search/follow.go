@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"valkey/server/engine"
 	"valkey/server/search/plan"
 	"valkey/store"
 )
@@ -25,7 +26,12 @@ func (ix *Index) touch(key []byte, hash uint64) {
 		ix.dirty.push(d.number)
 		ix.registry.schedule(ix)
 	}
+	if ix.behind() {
+		ix.registry.engine.SetGate(engine.GateIndexing, true) // until a step finds that no index is
+	}
 }
+
+func (ix *Index) behind() bool { return ix.dirty.len() > backlogMax }
 
 // holds reports whether an entry with one of the prefixes is a document now.
 func (ix *Index) holds(en store.Entry, hash uint64) bool {

@@ -166,7 +166,7 @@ func (r *Registry) Changed(db int, key []byte) {
 
 // Behind is engine.Indexes'.
 func (r *Registry) Behind(db int, key []byte) (behind bool) {
-	r.dbs[db].covering(key, func(ix *Index) { behind = behind || ix.dirty.len() > backlogMax })
+	r.dbs[db].covering(key, func(ix *Index) { behind = behind || ix.behind() })
 	return behind
 }
 
@@ -241,7 +241,7 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 			state = ix.step(over)
 			r.recount(ix)
 		}
-		more, behind = more || state == working, behind || ix.dirty.len() > backlogMax
+		more, behind = more || state == working, behind || ix.behind()
 		if state == waiting && (ix.filling.Len() > 0 || !short) {
 			nextMs = e.NowMs() + 1
 		}
