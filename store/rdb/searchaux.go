@@ -8,9 +8,9 @@ import (
 
 // searchSections reads the definitions of indexes out of valkey-search's data, and writes them as AuxIndexes has them.
 //
-// The strings of that data are Protocol Buffers messages. A section says how many supplements follow it, and one kind of
-// section is an index's schema. A supplement is a header and chunks, up to an empty string. Supplements are the contents
-// of an index, which a backfill makes again.
+// The strings of that data are Protocol Buffers messages. A section says how many supplements follow it, and one kind
+// of section is an index's schema. A supplement is a header and chunks, up to an empty string. Supplements are the
+// contents of an index, which a backfill makes again.
 type searchSections struct {
 	commands    []byte
 	supplements uint64 // that are left of the present section

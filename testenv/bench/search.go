@@ -71,7 +71,7 @@ func fillVectors(srv *testenv.Server) error {
 	return err
 }
 
-// measureBackfill compares the latency of one client's GETs before an index is created, and from then until it is built.
+// measureBackfill compares the latency of one client's GETs before an index is created, and while it is being built.
 func measureBackfill(o options, s *side, srv *testenv.Server, name, definition string) error {
 	l := load{addr: srv.Addr, command: get(o.valueBytes), clients: 1, pipeline: 1, keys: some}
 	quiet, err := l.run(time.Second)
@@ -111,7 +111,9 @@ func buildIndex(srv *testenv.Server, definition []string) error {
 	if reply, err := c.Call(create...); reply != testenv.Simple("OK") {
 		return errors.Join(err, fmt.Errorf("FT.CREATE replied %v", reply))
 	}
-	for ; ; time.Sleep(searchPoll) {
+	poll := time.NewTicker(searchPoll)
+	defer poll.Stop()
+	for ; ; <-poll.C {
 		reply, err := c.Call("FT.INFO", definition[0])
 		if refusal, refused := reply.(testenv.Error); err != nil || refused {
 			return errors.Join(err, fmt.Errorf("FT.INFO replied %q", refusal))

@@ -1,0 +1,28 @@
+package search_test
+
+import (
+	"testing"
+
+	"valkey/server/engine"
+	"valkey/server/engine/enginetest"
+)
+
+// TestStrictModeHoldsResults: a query names no key, so its reply waits until every earlier change is committed.
+func TestStrictModeHoldsResults(t *testing.T) {
+	s := newServer(t)
+	e := s.Engine
+	s.Do("FT.CREATE", "idx", "SCHEMA", "n", "NUMERIC")
+	e.History.Activate()
+	e.Barrier.Guard(engine.Access{HasSet: true, Serves: true})
+	s.Do("HSET", "k", "n", "1")
+	reader := s.Client("c2")
+	s.Exec(reader, enginetest.Words([]byte("*3\r\n$9\r\nFT.SEARCH\r\n$3\r\nidx\r\n$1\r\n*\r\n")))
+	e.Barrier.Commit(e.History.Offset() - 1)
+	if e.Barrier.Settle(); !reader.Holding() {
+		t.Fatal("the result shows a write that is not committed")
+	}
+	e.Barrier.Commit(e.History.Offset())
+	if e.Barrier.Settle(); reader.Holding() {
+		t.Fatal("the result is held though everything is committed")
+	}
+}

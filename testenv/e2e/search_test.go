@@ -1,0 +1,188 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv"
+)
+
+func floats(v ...float32) string {
+	b, _ := binary.Append(nil, binary.LittleEndian, v)
+	return string(b)
+}
+
+// TestGoRedisSearch uses the library's typed FT commands, in both protocols, and finds the index again after a crash.
+func TestGoRedisSearch(t *testing.T) {
+	t.Parallel()
+	s := testenv.Start(t, "--loadmodule", "/usr/lib/valkey/libsearch.so", "--appendonly", "yes")
+	c, ctx := redis.NewClient(&redis.Options{Addr: s.Addr}), t.Context()
+	defer c.Close()
+	is(t, c.FTCreate(ctx, "books", &redis.FTCreateOptions{OnHash: true, Prefix: []any{"book:"}},
+		&redis.FieldSchema{FieldName: "title", FieldType: redis.SearchFieldTypeText},
+		&redis.FieldSchema{FieldName: "genre", As: "g", FieldType: redis.SearchFieldTypeTag, Separator: ";"},
+		&redis.FieldSchema{FieldName: "year", FieldType: redis.SearchFieldTypeNumeric, Sortable: true},
+		&redis.FieldSchema{FieldName: "v", FieldType: redis.SearchFieldTypeVector, VectorArgs: &redis.FTVectorArgs{
+			HNSWOptions: &redis.FTHNSWOptions{Type: "FLOAT32", Dim: 2, DistanceMetric: "L2", MaxEdgesPerNode: 8},
+		}}), "OK")
+	for i, title := range []string{"running waters", "the long run", "still life"} {
+		must(t, c.HSet(ctx, "book:"+strconv.Itoa(i), "title", title, "genre", "a;b", "year", 2000+i,
+			"v", floats(float32(i), 0)).Err())
+	}
+	s.Kill()
+	s.Launch(t)
+	for _, protocol := range []int{2, 3} {
+		c := redis.NewClient(&redis.Options{Addr: s.Addr, Protocol: protocol})
+		defer c.Close()
+		found, err := c.FTSearchWithArgs(ctx, "books", "run @g:{b}", &redis.FTSearchOptions{
+			SortBy: []redis.FTSearchSortBy{{FieldName: "year", Desc: true}}, Limit: 1, Timeout: 30_000,
+			Return: []redis.FTSearchReturn{{FieldName: "year", As: "y"}},
+		}).Result()
+		if err != nil || found.Total != 2 || len(found.Docs) != 1 || found.Docs[0].Fields["y"] != "2001" {
+			t.Errorf("RESP%d, a filter: %+v, %v", protocol, found, err)
+		}
+		found, err = c.FTSearchWithArgs(ctx, "books", "*=>[KNN 2 @v $q AS d]", &redis.FTSearchOptions{
+			Params: map[string]any{"q": floats(3, 0)}, SortBy: []redis.FTSearchSortBy{{FieldName: "d", Asc: true}},
+		}).Result()
+		if err != nil || len(found.Docs) != 2 || found.Docs[0].ID != "book:2" || found.Docs[1].Fields["d"] != "4" {
+			t.Errorf("RESP%d, neighbours: %+v, %v", protocol, found, err)
+		}
+		info, err := c.FTInfo(ctx, "books").Result()
+		if err != nil || info.IndexName != "books" || info.NumDocs != 3 || len(info.Attributes) != 4 {
+			t.Errorf("RESP%d, FT.INFO: %+v, %v", protocol, info, err)
+		}
+		if names, err := c.FT_List(ctx).Result(); err != nil || !slices.Equal(names, []string{"books"}) {
+			t.Errorf("RESP%d, FT._LIST: %v, %v", protocol, names, err)
+		}
+	}
+	c = redis.NewClient(&redis.Options{Addr: s.Addr})
+	defer c.Close()
+	is(t, c.FTDropIndex(ctx, "books"), "OK")
+	if modules := fmt.Sprint(s.Client(t).Do("MODULE", "LIST")); !strings.Contains(modules, "name search ver 66049") {
+		t.Errorf("libraries look for the module in %s", modules)
+	}
+}
+
+// searchCluster has three shards, the first with a replica, and documents whose number is also their vector.
+type searchCluster struct {
+	testenv.Cluster
+	t *testing.T
+}
+
+const clusterDocuments = 60
+
+func (c searchCluster) want(n *testenv.Node, want, command string, more ...any) {
+	c.t.Helper()
+	var args []any
+	for word := range strings.FieldsSeq(command) {
+		args = append(args, word)
+	}
+	if got := fmt.Sprint(n.Do(c.t, append(args, more...)...)); !strings.Contains(got, want) {
+		c.t.Fatalf("%s: got %s, want %s", command, got, want)
+	}
+}
+
+// answersAll holds nodes to results from every shard.
+func (c searchCluster) answersAll(nodes ...*testenv.Node) {
+	c.t.Helper()
+	for _, n := range nodes {
+		c.want(n, "[60 d:57 d:56 d:55]", "FT.SEARCH idx * NOCONTENT SORTBY n DESC LIMIT 2 3")
+		c.want(n, "[30 d:1 [n 1] d:11 [n 11]]", "FT.SEARCH idx @odd:{true} RETURN 1 n SORTBY name LIMIT 0 2")
+		c.want(n, "[3 d:20 [d 0.0625] d:21 [d 0.5625] d:19 [d 1.5625]]", "FT.SEARCH idx",
+			"*=>[KNN 3 @v $q AS d]", "RETURN", 1, "d", "PARAMS", 2, "q", floats(20.25))
+		c.want(n, "[3 d:22 d:20 d:18]", "FT.SEARCH idx",
+			"@odd:{false}=>[KNN 3 @v $q]", "NOCONTENT", "SORTBY", "n", "DESC", "PARAMS", 2, "q", floats(20.25))
+	}
+}
+
+const createInCluster = "FT.CREATE idx PREFIX 1 d: SCHEMA n NUMERIC odd TAG name TAG " +
+	"v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2"
+
+func startSearchCluster(t *testing.T) searchCluster {
+	t.Helper()
+	c := searchCluster{testenv.StartCluster(t, 3, slices.Repeat([]testenv.Program{testenv.Ours}, 4), searchOptions...), t}
+	c.want(c.Cluster[1], "OK", createInCluster)
+	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs()})
+	defer client.Close()
+	for i := range clusterDocuments {
+		key := "d:" + strconv.Itoa(i)
+		odd := strconv.FormatBool(i%2 == 1)
+		must(t, client.HSet(t.Context(), key, "n", i, "odd", odd, "name", key, "v", floats(float32(i))).Err())
+	}
+	testenv.SamePlace(t, c.Cluster[0].Client(t), c.Cluster[3].Client(t))
+	return c
+}
+
+var searchOptions = []string{"--loadmodule", "search"}
+
+// TestSearchInCluster: every node answers for all shards, also after a failover. A missing shard is an error.
+func TestSearchInCluster(t *testing.T) {
+	t.Parallel()
+	c := startSearchCluster(t)
+	first, second, third, replica := c.Cluster[0], c.Cluster[1], c.Cluster[2], c.Cluster[3]
+	c.answersAll(c.Cluster...)
+	c.want(third, "already exists", createInCluster)
+	c.want(third, "num_docs 60", "FT.INFO idx PRIMARY")
+	c.want(third, "state ready", "FT.INFO idx CLUSTER")
+	c.want(third, "not supported in CME mode", "EVAL", "return redis.call('FT.SEARCH', 'idx', '*')", 0)
+
+	replica.Order(t, "FAILOVER")
+	testenv.Eventually(t, deadline, "the replica has taken over", func() bool {
+		return testenv.Info(t, replica.Client(t), "role") == "master"
+	})
+	c.answersAll(second, replica) // they wait until the shards agree
+	c.Settle(t)
+	c.answersAll(first)
+
+	lost := third.Do(t, "DBSIZE").(int64)
+	third.Kill()
+	c.want(second, "CLUSTERDOWN No result from the node "+third.Addr, "FT.SEARCH idx *")
+	c.want(second, fmt.Sprintf("[%d]", clusterDocuments-lost), "FT.SEARCH idx * LIMIT 0 0 SOMESHARDS")
+	c.want(second, "on some shards only", "FT.CREATE late SCHEMA n NUMERIC")
+	third.Restart(t, testenv.Ours)
+	c.Settle(t)
+	c.want(second, "repeat its FT.CREATE", "FT.SEARCH late *")
+	c.want(second, "OK", "FT.CREATE late SCHEMA n NUMERIC")
+	c.want(third, "[late]", "FT._LIST")
+	c.want(third, "OK", "FT.DROPINDEX idx") // which it has lost with its data
+	c.want(second, "[late]", "FT._LIST")
+}
+
+// TestSearchThroughResharding: a new node gets the definitions, and a key is found once wherever its slot is.
+func TestSearchThroughResharding(t *testing.T) {
+	t.Parallel()
+	c := startSearchCluster(t)
+	fresh := testenv.Ours.StartNode(t, searchOptions...)
+	for _, n := range c.Cluster {
+		fresh.Meet(t, n)
+	}
+	c.Cluster = append(c.Cluster, fresh)
+	c.Settle(t)
+	testenv.Eventually(t, deadline, "the new node has the index", func() bool {
+		return fmt.Sprint(fresh.Do(t, "FT._LIST")) == "[idx]"
+	})
+	const key = "d:20"
+	source := c.Owner(t, key)
+	slot := source.Do(t, "CLUSTER", "KEYSLOT", key)
+	fresh.Order(t, "SETSLOT", slot, "IMPORTING", source.ID)
+	source.Order(t, "SETSLOT", slot, "MIGRATING", fresh.ID)
+	c.want(source, "OK", "MIGRATE "+strings.Replace(fresh.Addr, ":", " ", 1)+" "+key+" 0 30000")
+	c.answersAll(source, fresh)
+	fresh.Order(t, "SETSLOT", slot, "NODE", fresh.ID)
+	source.Order(t, "SETSLOT", slot, "NODE", fresh.ID)
+	c.answersAll(source, fresh)
+
+	fresh.Order(t, "FLUSHSLOT", slot)
+	c.want(source, "[59]", "FT.SEARCH idx * LIMIT 0 0")
+	c.want(source, "OK", "FLUSHALL")
+	c.want(source, "[idx]", "FT._LIST")
+	c.want(source, "[0]", "FT.SEARCH idx * LOCALONLY")
+}
