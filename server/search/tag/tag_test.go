@@ -48,6 +48,6 @@ func TestAgainstList(t *testing.T) {
 		x.Set(uint32(doc), nil)
 	}
 	if x.Len() != 0 || x.ValueBytes() != 0 || arena.Used() > empty+1024 {
-		t.Errorf("%d documents, %d bytes of values and %d of the arena are left", x.Len(), x.ValueBytes(), arena.Used()-empty)
+		t.Errorf("left: %d documents, %d bytes of values, %d of the arena", x.Len(), x.ValueBytes(), arena.Used()-empty)
 	}
 }

@@ -1,0 +1,244 @@
+package server_test
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+)
+
+// startSearch starts a server with the module, and returns its socket and a client.
+func startSearch(t *testing.T, args ...string) (string, *testenv.Client) {
+	t.Helper()
+	socket := start(t, append(args, "--loadmodule", "search", "--enable-debug-command", "yes")...)
+	return socket, testenv.Connect(t, socket)
+}
+
+// fillHashes writes hashes with a number and a tag.
+func fillHashes(c *testenv.Client, n int) {
+	var commands [][]any
+	for i := range n {
+		commands = append(commands, []any{"HSET", "d:" + strconv.Itoa(i), "n", i, "t", "tag" + strconv.Itoa(i)})
+	}
+	for some := range slices.Chunk(commands, 1000) {
+		c.Pipeline(some...)
+	}
+}
+
+func indexInfo(c *testenv.Client, name string) any {
+	reply, _ := c.Do("FT.INFO", "idx").([]any)
+	return reply[slices.Index(reply, any(testenv.Simple(name)))+1]
+}
+
+func wantReply(t *testing.T, got any, want string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(got), want) {
+		t.Fatalf("got %v, want %q", got, want)
+	}
+}
+
+func infoNumber(t *testing.T, c *testenv.Client, field string) int {
+	t.Helper()
+	n, err := strconv.Atoi(testenv.Info(t, c, field))
+	if err != nil {
+		t.Fatal(field, err)
+	}
+	return n
+}
+
+var (
+	createIndex = words("FT.CREATE idx PREFIX 1 d: SCHEMA n NUMERIC t TAG")
+	countAll    = words("FT.SEARCH idx @n:[-inf,inf] LIMIT 0 0")
+)
+
+// TestSearchDuringBackfill: a query waits for the backfill, or says that it cannot.
+func TestSearchDuringBackfill(t *testing.T) {
+	const keys = 12_000
+	_, c := startSearch(t)
+	fillHashes(c, keys)
+	wantReply(t, c.Pipeline(createIndex, countAll), fmt.Sprintf("[OK [%d]]", keys))
+
+	c.Do("FT.DROPINDEX", "idx")
+	got := c.Pipeline([]any{"MULTI"}, createIndex, countAll, []any{"FT.INFO", "idx"}, []any{"EXEC"})
+	wantReply(t, got, "Index 'idx' is incomplete: its backfill is at 0% and a transaction or script cannot wait")
+	wantReply(t, got, "backfill_in_progress 1 backfill_complete_percent 0.000000")
+
+	c.Do("FT.DROPINDEX", "idx")
+	c.Pipeline([]any{"MULTI"}, createIndex, words("CONFIG SET maxmemory 1"), []any{"EXEC"})
+	wantReply(t, c.Do(countAll...), "is paused because used memory is above 'maxmemory'")
+	wantReply(t, indexInfo(c, "state"), "backfill_paused_by_oom")
+	c.Do("CONFIG", "SET", "maxmemory", 0)
+	testenv.Eventually(t, time.Minute, "the backfill ends", func() bool {
+		return indexInfo(c, "state") == testenv.Simple("ready")
+	})
+	wantReply(t, c.Do(countAll...), fmt.Sprintf("[%d]", keys))
+}
+
+// TestSearchMemoryCounts: an index is part of used_memory, shrinks with its keys and stops counting when it is dropped.
+func TestSearchMemoryCounts(t *testing.T) {
+	const keys, leastBytes = 5000, 100
+	_, c := startSearch(t)
+	fillHashes(c, keys)
+	before := infoNumber(t, c, "used_memory")
+	c.Pipeline(createIndex, countAll)
+	testenv.Eventually(t, time.Minute, "the index is counted", func() bool {
+		return infoNumber(t, c, "used_memory") > before+keys*leastBytes
+	})
+	full := infoNumber(t, c, "search_used_memory_bytes")
+	c.Do("EVAL", "for i = 0, ARGV[1] do redis.call('DEL', 'd:' .. i) end", 0, keys)
+	testenv.Eventually(t, time.Minute, "the index shrinks", func() bool {
+		return infoNumber(t, c, "search_used_memory_bytes") < full/2
+	})
+	wantReply(t, c.Pipeline(words("FT.DROPINDEX idx"), words("INFO search")), "search_used_memory_bytes:0\r")
+}
+
+// TestSearchBesideWriters: while others write, drop and hang up, each client reads its own writes, also in transactions
+// and scripts, and no reply shows a document that contradicts its query.
+func TestSearchBesideWriters(t *testing.T) {
+	const clients, rounds, keys = 4, 150, 200
+	socket, c := startSearch(t, "--io-threads", "2")
+	c.Do(slices.Concat(createIndex, words("v VECTOR HNSW 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2"))...)
+	var all sync.WaitGroup
+	for id := range clients {
+		own, m := testenv.Connect(t, socket), model{rand.New(rand.NewPCG(uint64(id), 1))}
+		all.Go(func() {
+			for round := range rounds {
+				var commands [][]any
+				for range 20 {
+					key := "d:" + strconv.Itoa(m.IntN(keys))
+					commands = append(commands,
+						[]any{"HSET", key, "n", m.IntN(2), "v", blob(m.vector())}, []any{"DEL", key + "0"})
+				}
+				tag := fmt.Sprintf("c%dr%d", id, round)
+				write, read := []any{"HSET", fmt.Sprint("d:own", id), "t", tag}, words("FT.SEARCH idx @t:{"+tag+"} NOCONTENT")
+				switch round % 3 {
+				case 0:
+					commands = append(commands, write, read)
+				case 1:
+					commands = append(commands, []any{"MULTI"}, write, read, []any{"EXEC"})
+				default:
+					commands = append(commands, write, append([]any{"EVAL", "return redis.call(unpack(ARGV))", 0}, read...))
+				}
+				nearest := []any{"FT.SEARCH", "idx", "@n:[1,1]=>[KNN 50 @v $v]", "RETURN", 1, "n", "PARAMS", 2, "v"}
+				got := own.Pipeline(append(commands,
+					words("FT.SEARCH idx @n:[1,1] RETURN 1 n LIMIT 0 1000"), append(nearest, blob(m.vector())))...)
+				mine, others := fmt.Sprint(got[len(got)-3]), fmt.Sprint(got[len(got)-2:])
+				if !strings.Contains(mine, fmt.Sprintf("[1 d:own%d]", id)) {
+					t.Errorf("round %d: a client's own write gave %s", round, mine)
+				}
+				if strings.Count(others, "[n 1]") != strings.Count(others, "d:") || !strings.HasPrefix(others, "[[") {
+					t.Errorf("round %d: a query for the number 1 gave %s", round, others)
+				}
+			}
+		})
+	}
+	for range rounds / 5 {
+		c.Do(words("FT.CREATE brief SCHEMA n NUMERIC")...)
+		leaver := testenv.Connect(t, socket)
+		if err := leaver.Send(testenv.AppendCommand(nil, "FT.SEARCH", "brief", "*")); err != nil {
+			t.Error(err)
+		}
+		leaver.Close()
+		c.Do("FT.DROPINDEX", "brief")
+	}
+	all.Wait()
+}
+
+// TestSearchKeepsPace: writers that outrun the index wait for it, and all of their writes arrive.
+func TestSearchKeepsPace(t *testing.T) {
+	const keys = 20_000
+	_, c := startSearch(t)
+	c.Do(createIndex...)
+	got := c.Pipeline([]any{"EVAL", "for i = 1, ARGV[1] do redis.call('HSET', 'd:' .. i, 'n', i) end", 0, keys},
+		words("SET other 1"), words("INFO search"), words("HSET d:0 n 0"), words("INFO search"), countAll)
+	backlog := func(info any) (n int) {
+		_, rest, _ := strings.Cut(fmt.Sprint(info), "search_writer_queue_size:")
+		_, _ = fmt.Sscan(rest, &n)
+		return n
+	}
+	if after := backlog(got[4]); after > 1<<14+1 {
+		t.Errorf("a write has passed a backlog of %d keys, which was %d before", after, backlog(got[2]))
+	}
+	wantReply(t, got[5], fmt.Sprintf("[%d]", keys+1))
+}
+
+// TestSearchIsCountedOnce: a query runs twice in the engine, but is one command, whose wait is not its time.
+func TestSearchIsCountedOnce(t *testing.T) {
+	_, c := startSearch(t)
+	c.Pipeline(createIndex, countAll, words("FT.SEARCH idx @n:{a}"))
+	stats := c.Do("INFO", "commandstats", "search")
+	wantReply(t, stats, ":calls=2,")
+	wantReply(t, stats, "search_successful_requests_count:1\r")
+}
+
+func TestSearchInScriptsObeysACL(t *testing.T) {
+	_, c := startSearch(t)
+	c.Pipeline(createIndex, words("ACL SETUSER u on nopass +@all ~other:*"), words("AUTH u any"))
+	wantReply(t, c.Do("EVAL", "return redis.call('FT.SEARCH', 'idx', '*')", 0), "permission to access the key prefix")
+}
+
+// TestSearchDefinitionsInFiles: a file has definitions only while there are indexes, and opens without the module too.
+func TestSearchDefinitionsInFiles(t *testing.T) {
+	dir := t.TempDir()
+	_, c := startSearch(t, "--dir", dir)
+	saved := func() []byte {
+		c.Do("SAVE")
+		file, err := os.ReadFile(filepath.Join(dir, "dump.rdb"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return file
+	}
+	c.Pipeline(createIndex, words("HSET d:1 n 1"))
+	if !bytes.Contains(saved(), []byte("search-indexes")) {
+		t.Error("the file has no definition")
+	}
+	log := filepath.Join(dir, "plain.log")
+	plain := testenv.Connect(t, start(t, "--dir", dir, "--logfile", log))
+	wantReply(t, plain.Do("HGET", "d:1", "n"), "1")
+	said, _ := os.ReadFile(log)
+	wantReply(t, string(said), "add the line 'loadmodule search'")
+
+	c.Do("FT.DROPINDEX", "idx")
+	if bytes.Contains(saved(), []byte("search")) {
+		t.Error("the file still speaks of search")
+	}
+}
+
+// TestSearchDefinitionsAsStored reads the first form of the field. A limit that has been lowered since does not apply.
+func TestSearchDefinitionsAsStored(t *testing.T) {
+	const stored = "*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\n" +
+		"*7\r\n$9\r\nFT.CREATE\r\n$3\r\nidx\r\n$6\r\nSCHEMA\r\n$1\r\nn\r\n$7\r\nNUMERIC\r\n$1\r\nt\r\n$3\r\nTAG\r\n"
+	file := slices.Concat([]byte("VALKEY080\xfa\x0esearch-indexes\x40"), []byte{byte(len(stored))}, []byte(stored),
+		[]byte("\xfe\x01\x04\x01k\x01\x01n\x017\xff\x00\x00\x00\x00\x00\x00\x00\x00"))
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "dump.rdb"), file, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	_, c := startSearch(t, "--dir", dir, "--search.max-attributes", "1")
+	wantReply(t, c.Pipeline(words("SELECT 1"), words("FT.SEARCH idx @n:[7,7]")), "[OK [1 k [n 7]]]")
+}
+
+// TestSearchOnReplicaIgnoresItsLimits: a replica takes its primary's definitions, whatever its users and limits.
+func TestSearchOnReplicaIgnoresItsLimits(t *testing.T) {
+	primary := startSearchNode(t)
+	replica := startSearchNode(t, "--search.max-attributes", "1")
+	replica.must(words("ACL SETUSER default resetkeys")...)
+	replica.follow(primary)
+	primary.must(createIndex...)
+	testenv.SamePlace(t, primary.Client, replica.Client)
+	wantReply(t, replica.Do("FT._LIST"), "[idx]")
+	wantReply(t, replica.Do("FT.DROPINDEX", "idx"), "READONLY")
+	primary.must("FT.DROPINDEX", "idx")
+	testenv.SamePlace(t, primary.Client, replica.Client)
+	wantReply(t, replica.Do("FT._LIST"), "[]")
+}
