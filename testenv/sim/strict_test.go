@@ -45,6 +45,8 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	f := smallStrict(t, true)
 	s, theirs := f.Servers[2], f.other.Servers[0]
 	theirs.strict.rules.Pledge(syncset.Number{Round: 1 << 50}, theirs.last.place()) // so that its sets are the newer ones
+	// Without hellos on it, nothing shows that other sentinels watch the server.
+	s.refusedWord, s.refusal, s.refusedTill = "PUBLISH", "-NOPERM this user has no permissions", f.Now+time.Hour
 	f.lendAddress(target{s: s, away: time.Minute})
 	if !f.Until(20*time.Second, func() bool { return s.last.place().Last.Index(s.runID) >= 0 }) {
 		t.Fatalf("%s\n%s has not joined the neighbour's set", f.Story(), s.addr())
