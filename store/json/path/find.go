@@ -90,7 +90,9 @@ func (f *Finder) Depth() int { return f.deepest }
 func (f *Finder) search(purpose Purpose, p *Path) error {
 	f.path, f.purpose, f.deepest = p, purpose, 0
 	f.hits, f.trails, f.additions, f.steps, f.names = f.hits[:0], f.trails[:0], f.additions[:0], f.steps[:0], f.names[:0]
-	if p.descents > 1 || p.repeats > 1 && (p.descents > 0 || purpose != ToRead) {
+	// After a recursive descent, a filter finds an object both as an element and as itself.
+	mayRepeat := p.descents > 1 || p.repeats > 1 || p.descents > 0 && len(p.tests) > 0
+	if mayRepeat && (p.descents > 0 || purpose != ToRead) {
 		f.seen = map[visit]struct{}{}
 	}
 	err := f.visit(f.root, 0)
@@ -238,7 +240,7 @@ func (f *Finder) element(v json.Value, i, at int) error {
 	return f.enter(json.Step{Index: i}, element, at+1)
 }
 
-// elements is the one fork that any error ends.
+// elements is the one fork that any error ends. It skips a missing element, unless the array is empty.
 func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 	for _, i := range indexes {
 		i = fromEnd(i, v)
@@ -246,6 +248,8 @@ func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 			if err := f.enter(json.Step{Index: i}, element, at+1); err != nil {
 				return err
 			}
+		} else if i >= 0 && v.Len() == 0 {
+			return ErrBounds
 		}
 	}
 	return nil
