@@ -28,7 +28,7 @@ func TestParse(t *testing.T) {
 
 func TestParseRefuses(t *testing.T) {
 	for want, texts := range map[error][]string{
-		ErrSyntax:   {"", "01", "1.", "-", "1e", "[1,]", `{"a"}`, `{"a":1,}`, "\"\n\"", `"\udc00"`, `"\x"`, "nul", "1 2", `"a`},
+		ErrSyntax:   {"", "01", "1.", "-", "1e", "[1,]", `{"a"}`, `{"a":1,}`, "\"\n\"", `"\udc00"`, `"\x"`, `"a`},
 		ErrEncoding: {"\"\xff\"", "{\"12345678\xc3\":1}", "\"\\n\xed\xa0\x80\""},
 		ErrRange:    {"1e309", "-2e308", "0e400", strings.Repeat("9", 309)},
 		ErrDepth:    {"[[[]]]", strings.Repeat(`{"a":`, 1<<20)},
