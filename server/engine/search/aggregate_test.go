@@ -30,6 +30,9 @@ func TestAggregate(t *testing.T) {
 			`[(integer) 1, [__v_score, "4", d, "2"]]`,
 		},
 		{"FT.AGGREGATE h * WITHCURSOR", "(error) Unexpected argument `WITHCURSOR`"},
+		{"FT.CREATE j ON JSON SCHEMA $.a.n AS n NUMERIC", "OK"},
+		{`JSON.SET j:1 $ {"a":{"n":3},"s":"text"}`, "OK"},
+		{"FT.AGGREGATE j * LOAD 4 @n $.s AS s APPLY @n*2 AS m", `[(integer) 1, [$.a.n, "3", s, "text", m, "6"]]`},
 	} {
 		if got := s.Do(strings.Split(step[0], " ")...); got != step[1] {
 			t.Errorf("%s:\n got %s\nwant %s", step[0], got, step[1])

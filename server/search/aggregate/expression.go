@@ -28,6 +28,9 @@ type parser struct {
 }
 
 func (s *scope) expression(text string) (expression, error) {
+	if s.expressionBytes += len(text); s.expressionBytes > expressionBytesMax {
+		return nil, errComplex
+	}
 	p := parser{scope: s, text: text}
 	e, err := p.level(0)
 	if p.skipSpaces(); err == nil && p.at < len(text) {

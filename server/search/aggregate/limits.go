@@ -9,6 +9,9 @@ const (
 	operandsMax = 10_000
 	depthMax    = 1000
 
+	// expressionBytesMax is the length of all expressions of a pipeline. It bounds the time of compiling them.
+	expressionBytesMax = 256 << 10
+
 	// bytesMax is the most memory that a pipeline may ask for: the strings that it makes and the values that it holds.
 	bytesMax = 1 << 30
 

@@ -28,7 +28,8 @@ type scope struct {
 	source   Source
 	pipeline *Pipeline
 	layout   *layout
-	operands int
+
+	operands, expressionBytes int // so far
 }
 
 // layout is the columns of the rows between two GROUPBY stages. It grows until all those stages are compiled.

@@ -5,7 +5,7 @@ const (
 	DimMax = 64000
 
 	// MMax bounds the time of one insert. A larger M acts as this one: recall gains nothing there.
-	MMax = 256
+	MMax = 512
 	// EFConstructionMax does the same for EFConstruction.
 	EFConstructionMax = 4096
 
