@@ -65,9 +65,8 @@ func clusterTopic() topic {
 			Doc: "Suspect a primary whose process has died at once, without waiting for cluster-node-timeout."},
 		{Name: "cluster-slot-stats-enabled", kind: yesno{}, Doc: "Collect resource statistics for each slot."},
 		{Name: "cluster-slot-migration-log-max-len", kind: number{1000, 0, longMax, plain},
-			Doc: "Maximum number of finished slot migrations to remember.", Pending: "atomic slot migration"},
+			Doc: "Maximum number of finished slot migrations to remember."},
 		{Name: "slot-migration-max-failover-repl-bytes", kind: number{0, -1, longMax, memorySigned},
-			Doc:     "Maximum unreplicated bytes at which a migrating slot changes owner; -1 means no limit.",
-			Pending: "atomic slot migration"},
+			Doc: "Maximum unreplicated bytes at which a migrating slot changes owner; -1 means no limit."},
 	}}
 }

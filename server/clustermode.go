@@ -3,6 +3,7 @@ package server
 import (
 	"valkey/configs"
 	"valkey/server/cluster"
+	"valkey/server/cluster/mover"
 	"valkey/server/engine"
 )
 
@@ -27,11 +28,22 @@ func (s *Server) openCluster() error {
 		return nil
 	}
 	s.cluster = new(cluster.Node)
-	s.engine.Hosts.Cluster = s.cluster
+	s.mover = mover.New(mover.Options{
+		Context: s.ctx, Config: s.config, Engine: s.engine, Storage: &s.storage, Log: s.log,
+		Certificates: s.certificates.Client, Seed: randomSeed(),
+	})
+	s.engine.Hosts.Cluster, s.engine.Hosts.Mover = s.cluster, s.mover
 	return s.cluster.Open(cluster.Options{
 		Context: s.ctx, Config: s.config, Engine: s.engine, Server: clusterMember{s}, FS: s.fs, Log: s.log,
 		TLS: &s.certificates, Locked: s.storage.Locked, Seed: randomSeed(),
 	})
+}
+
+func (s *Server) stepMover(nowMs int64) (nextMs int64) {
+	if s.mover == nil || !s.loaded {
+		return 0
+	}
+	return s.mover.Step(nowMs)
 }
 
 // clusterMember is the server as its cluster node sees it.

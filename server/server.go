@@ -19,6 +19,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/server/cluster"
+	"valkey/server/cluster/mover"
 	"valkey/server/engine"
 	"valkey/server/engine/families"
 	"valkey/server/migrate"
@@ -66,6 +67,7 @@ type Server struct {
 	replica  replica.Replica
 	strict   strict.Mode
 	cluster  *cluster.Node // nil unless cluster-enabled
+	mover    *mover.Mover  // likewise
 	pause    shell.Pause   // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
 
 	fs       vfs.FS
@@ -234,6 +236,9 @@ func (s *Server) run(ctx context.Context) error {
 	s.replica.Wait()
 	s.migrator.Wait()
 	s.workers.running.Wait()
+	if s.mover != nil {
+		s.mover.Wait()
+	}
 	s.storage.Jobs.End()
 	<-keep
 	s.storage.CloseLog()
@@ -271,6 +276,7 @@ func (s *Server) loadData(ctx context.Context) bool {
 			s.replica.BeginLoaded()
 		}
 		if s.loaded = true; s.cluster != nil {
+			s.mover.Tick()
 			s.cluster.Begin()
 		}
 	})

@@ -14,7 +14,7 @@ func (s *Server) after() (nextMs int64, more bool) {
 	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && s.engine.Paused(engine.PauseReplicas) // the target would never be where we are
 	for _, ms := range [...]int64{
-		s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.primary.Feed(now, quiet),
+		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.primary.Feed(now, quiet),
 		s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
 	} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {

@@ -54,6 +54,8 @@ const (
 	ClassReplica
 	ClassPubSub
 	ClassPrimary
+	ClassSlotImport
+	ClassSlotExport
 )
 
 // Client is one connected client.
@@ -105,6 +107,7 @@ type Client struct {
 	tracked  bool      // Trackers.Known counts it
 
 	Reply         ReplyMode
+	SlotLink      SlotLink
 	NoEvict       bool
 	NoTouch       bool
 	ImportSource  bool
@@ -132,6 +135,10 @@ type Client struct {
 // Class is the client's class for output limits.
 func (c *Client) Class() Class {
 	switch {
+	case c.SlotLink == SlotImport:
+		return ClassSlotImport
+	case c.SlotLink == SlotExport:
+		return ClassSlotExport
 	case c.Obeyed:
 		return ClassPrimary
 	case c.IsReplica():

@@ -73,6 +73,9 @@ func (f *Front) outputOf(c *Client) output {
 
 // memoryOf is the memory that a client holds now.
 func (f *Front) memoryOf(c *Client) int {
+	if c.SlotLink == SlotExport { // whose owner counts its queue
+		return clientBaseBytes
+	}
 	n := clientBaseBytes + c.ReplyCapacity + f.outputOf(c).beyond + c.waitingBytes() + f.argvBytesOf(c) + c.QueuedBytes +
 		c.WatchedBytes + subscriptionBytes*c.Subs.Count()
 	if f.current != nil && c == f.current.Client {
@@ -255,7 +258,7 @@ func (f *Front) OutputLimit(c *Client) configs.OutputLimit {
 	switch limits := &f.Config.ClientOutputBufferLimit; c.Class() {
 	case ClassNormal:
 		return limits[configs.OutputNormal]
-	case ClassReplica:
+	case ClassReplica, ClassSlotExport:
 		return limits[configs.OutputReplica]
 	case ClassPubSub:
 		return limits[configs.OutputPubsub]

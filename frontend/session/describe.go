@@ -122,7 +122,11 @@ const ClientFlagLetters = "OSMPxbtRBdcuAUreTIiEN"
 func HasClientFlag(c *Client, letter byte) bool {
 	switch letter {
 	case 'M':
-		return c.Obeyed
+		return c.Class() == ClassPrimary
+	case 'i':
+		return c.SlotLink == SlotImport
+	case 'E':
+		return c.SlotLink == SlotExport
 	case 'O':
 		return c.IsMonitor
 	case 'S':
@@ -162,7 +166,7 @@ func HasClientFlag(c *Client, letter byte) bool {
 }
 
 // shownFlags are the letters in the order of CLIENT LIST.
-const shownFlags = "OSMPxbtRBdcAUreTI"
+const shownFlags = "OSMPxbtRBdcAUreTIiE"
 
 func clientFlags(c *Client) string {
 	var b []byte

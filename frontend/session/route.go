@@ -12,7 +12,19 @@ type Route struct {
 	Keyed   bool
 	Asking  bool // ASKING came before the command, or before its transaction
 	BytesIn int  // of the request
+	// Replicated says that the replicas have run the command, for which it has waited: now this node does.
+	Replicated bool
 }
+
+// SlotLink says which end of an atomic slot migration a client stands for.
+type SlotLink uint8
+
+// The ends.
+const (
+	NoSlotLink SlotLink = iota
+	SlotImport          // the source's connection, at the target
+	SlotExport          // the same at the source
+)
 
 // DropShardChannels ends the subscriptions to the shard channels that lost selects, and tells each subscriber as if it
 // had sent SUNSUBSCRIBE.

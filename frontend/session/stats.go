@@ -33,6 +33,8 @@ type Stats struct {
 	PartialSyncs        uint64              // granted
 	PartialSyncsRefused uint64
 	ReserveDropped      uint64 // blocks of a primary's stream whose copy failed, left to the collector
+	SlotImportBytes     uint64
+	SlotExportBytes     uint64
 	QueryLimitClosed    uint64
 	OutputLimitClosed   uint64
 	ReplyShrinks        uint64 // of reply buffers

@@ -3,6 +3,7 @@ package shell
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"valkey/frontend/netloop"
 	"valkey/frontend/resp"
@@ -69,9 +70,14 @@ func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
 	l := k.limits
 	if k.front.MustAuthenticate(cl) {
 		l = k.unauthenticated
+	} else if cl.Obeyed {
+		l = &obeyedLimits
 	}
 	c.SetLimits(l)
 }
+
+// obeyedLimits are for the source of a slot import, whose values were accepted under its own proto-max-bulk-len.
+var obeyedLimits = resp.Limits{BulkMax: math.MaxInt32}
 
 // Lend gives a client a reply buffer that another has returned, if it has none.
 func (k *Conns) Lend(cl *session.Client) {

@@ -76,6 +76,16 @@ func (s *Set) Join(other *Set) {
 	}
 }
 
+// Meets reports whether two sets have a slot in common.
+func (s *Set) Meets(other *Set) bool {
+	for i, b := range other {
+		if s[i]&b != 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // RangesText writes ranges as "0-99 120-120".
 func RangesText(ranges []Range) string {
 	var b []byte

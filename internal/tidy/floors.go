@@ -154,6 +154,8 @@ var rooms = []room{
 	{path: "server/cluster/wire", floor: 1, may: clusterParts[:1], pure: true},
 	{path: "server/cluster/nodesfile", floor: 2, may: clusterParts[:2], pure: true},
 	{path: "server/cluster/core", floor: 3, may: append([]string{"frontend/resp"}, clusterParts...), pure: true},
+	{path: "server/cluster/migration", floor: 1, may: []string{"frontend/resp", "server/cluster/topology"}, pure: true},
+	{path: "server/cluster/mover", floor: 7, never: controlPlane},
 	{path: "server/cluster", floor: 7, never: controlPlane},
 	{path: "server/strict/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/strict", floor: 7, never: controlPlane},

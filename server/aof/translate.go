@@ -47,29 +47,57 @@ func (t *Translator) Finish(err error) error {
 }
 
 func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64) error {
-	r := rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds})
-	var b []byte
+	t := translation{out: out, db: -1}
 	if stamp > 0 {
-		b = append(strconv.AppendInt([]byte(stampPrefix), stamp, 10), '\r', '\n')
+		t.b = append(strconv.AppendInt([]byte(stampPrefix), stamp, 10), '\r', '\n')
 	}
-	db := -1
+	return t.run(rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds, Importing: t.importing}))
+}
+
+// Rebuild writes the commands that rebuild a snapshot's keys on another server. It holds only a piece of a big value at
+// a time. The values of modules go whole, by RESTORE, which every server with the module takes.
+func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds) error {
+	t := translation{out: out, db: -1}
+	return t.run(rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds, Pieces: t.item, Payloads: true}))
+}
+
+// translation turns the items of a snapshot into commands.
+type translation struct {
+	out io.Writer
+	b   []byte // commands that are not written yet
+	db  int    // that they have selected
+}
+
+func (t *translation) run(r *rdb.Reader) error {
 	for {
 		it, err := r.Next()
 		switch {
 		case errors.Is(err, io.EOF):
-			_, err = out.Write(b)
+			_, err = t.out.Write(t.b)
 			return err
 		case err != nil:
 			return fmt.Errorf("translate a snapshot: %w", err)
 		}
-		b = appendItem(b, &it, &db)
-		if len(b) >= translateBytes {
-			if _, err := out.Write(b); err != nil {
-				return err
-			}
-			b = b[:0]
+		if err := t.item(it); err != nil {
+			return err
 		}
 	}
+}
+
+func (t *translation) item(it rdb.Item) (err error) {
+	if t.b = appendItem(t.b, &it, &t.db); len(t.b) >= translateBytes {
+		_, err = t.out.Write(t.b)
+		t.b = t.b[:0]
+	}
+	return err
+}
+
+func (t *translation) importing(job rdb.SlotImport) {
+	argv := []string{"CLUSTER", "SYNCSLOTS", "ESTABLISH", "NAME", job.Name, "SLOTSRANGE"}
+	for _, r := range job.Ranges {
+		argv = append(argv, strconv.Itoa(r.First), strconv.Itoa(r.Last))
+	}
+	t.b = resp.AppendCommand(t.b, argv...)
 }
 
 func appendItem(b []byte, it *rdb.Item, db *int) []byte {
@@ -91,7 +119,7 @@ func appendItem(b []byte, it *rdb.Item, db *int) []byte {
 		b = resp.AppendCommand(b, "SELECT", strconv.Itoa(it.DB))
 	}
 	b = appendValue(b, it)
-	if it.ExpireAt != store.NoExpire {
+	if it.ExpireAt != store.NoExpire && !it.More {
 		b = resp.AppendCommand(b, []byte("PEXPIREAT"), it.Key, strconv.AppendInt(nil, it.ExpireAt, 10))
 	}
 	return b
@@ -105,6 +133,9 @@ func appendValue(b []byte, it *rdb.Item) []byte {
 	kind := it.Value.Kind()
 	if kind == nil {
 		return resp.AppendCommand(b, []byte("SET"), it.Key, it.Value.AppendText(nil))
+	}
+	if it.Payload != nil {
+		return resp.AppendCommand(b, []byte("RESTORE"), it.Key, []byte("0"), it.Payload, []byte("REPLACE"))
 	}
 	elements, size := it.Value.Elements(), commandElements
 	if kind.Type().Module() != "" {

@@ -16,6 +16,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/slot"
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/topology"
@@ -98,13 +99,7 @@ func (n *Node) Open(o Options) error {
 
 // Begin joins the bus once the data is loaded. It runs under the engine lock.
 func (n *Node) Begin() {
-	var withKeys topology.Slots
-	for s := range len(n.Report().View().Owners) {
-		if n.Engine.SlotKeys(s) > 0 {
-			withKeys.Add(s)
-		}
-	}
-	n.step(core.Loaded{WithKeys: &withKeys})
+	n.reconcile()
 	if ip := net.ParseIP(n.Report().View().Myself.IP); ip != nil && !n.listensOn(ip) {
 		n.step(core.Moved{})
 	}
@@ -113,6 +108,18 @@ func (n *Node) Begin() {
 	for _, ln := range n.listeners {
 		n.running.Go(func() { n.accept(ln) }) // likewise; ends with the listener
 	}
+}
+
+// reconcile compares the keys with the slots: after a load, and after a promotion, since the old primary may have died
+// before it passed on that it had lost a slot.
+func (n *Node) reconcile() {
+	var withKeys topology.Slots
+	for s := range slot.Count {
+		if n.Engine.SlotKeys(s) > 0 {
+			withKeys.Add(s)
+		}
+	}
+	n.step(core.Loaded{WithKeys: &withKeys})
 }
 
 // Close saves the node's state and waits for its goroutines, once the context has ended. It takes the engine lock.
@@ -192,7 +199,7 @@ func (n *Node) post(e core.Event) { n.locked(func() { n.step(e) }) }
 func (n *Node) step(e core.Event) { n.perform(n.rules.Step(n.now(), e)) }
 
 func (n *Node) now() core.Now {
-	now := core.Now{Ms: n.Engine.NowMs(), Offset: n.Engine.History.Offset()}
+	now := core.Now{Ms: n.Engine.NowMs(), Offset: n.Engine.History.Offset(), Grants: n.Engine.Mover.Jobs().Grants()}
 	if link := n.Server.PrimaryLink(); link != nil {
 		now.Following, now.PrimaryHeardMs = link.Up, link.DownMs
 		if link.Up {
@@ -217,6 +224,7 @@ func (n *Node) perform(actions []core.Action) {
 
 // enact is perform that leaves packets with their links, unsent.
 func (n *Node) enact(actions []core.Action) {
+	promoted := false
 	for _, action := range actions {
 		switch action.(type) {
 		case core.Dial, core.Close, core.Send, core.Save, core.Note:
@@ -236,8 +244,10 @@ func (n *Node) enact(actions []core.Action) {
 			n.Server.Follow(configs.HostPort{Host: a.Host, Port: int64(a.Port)})
 		case core.Promote:
 			n.Server.Promote()
+			promoted = true
 		case core.Flush:
 			n.Engine.FlushAll(n.Config.LazyfreeLazyUserFlush)
+			n.Engine.Record("FLUSHALL") // or the append-only file would bring the keys back
 			n.Engine.Storage.Flushed()
 		case core.Route:
 			n.Engine.SetTopology(a.View)
@@ -255,14 +265,15 @@ func (n *Node) enact(actions []core.Action) {
 			n.Log.Line(logLevels[a.Level], a.Text)
 		}
 	}
+	if promoted {
+		n.reconcile()
+	}
 }
 
 func (n *Node) dropKeys(slots *topology.Slots) {
-	me := n.Report().View().Myself
-	for s := range slots.All() {
-		if n.Engine.SlotKeys(s) > 0 {
-			n.Log.Notef("Deleting keys in dirty slot %d on node %s in shard %s", s, me.ID, me.ShardID)
-			n.Engine.DropSlot(s)
-		}
+	if dropped := n.Engine.DropSlots(slots); !dropped.Empty() {
+		me := n.Engine.ClusterView().Myself
+		n.Log.Notef("Deleting keys in dirty slot %s on node %s in shard %s", slot.RangesText(dropped.Ranges()), me.ID,
+			me.ShardID)
 	}
 }

@@ -80,7 +80,7 @@ func (c *Call) Block(o BlockOptions) {
 func (e *Engine) retry(cl *session.Client) {
 	b := cl.Block
 	entry, _ := e.Cmds.Lookup(b.Argv)
-	if e.pause.actions != 0 && e.pausedFor(uint64(entry.Flags)) {
+	if e.pause.actions != 0 && e.heldBack(cl, uint64(entry.Flags)) {
 		bytes := cl.ArgvBytes
 		e.unlink(cl, b)
 		e.holdBack(cl, b.Argv, b.StartedNs)
@@ -253,16 +253,22 @@ func (e *Engine) WaitCounts() WaitCounts {
 	}
 }
 
-// CheckReplicaWaits answers the clients whose WAIT is fulfilled.
+// CheckReplicaWaits answers the clients whose WAIT is fulfilled. A command that has waited to be Replicated runs again.
 func (e *Engine) CheckReplicaWaits() {
 	for _, w := range slices.Clone(e.blocked.replicas) {
 		cl := w.client
 		mark := len(cl.W.Buf)
-		if cl.Block == w.block && w.block.Ready(&cl.W) {
-			e.unlink(cl, w.block)
-			session.Suppress(cl, mark, false)
-			e.wake(cl)
+		if cl.Block != w.block || !w.block.Ready(&cl.W) {
+			continue
 		}
+		e.unlink(cl, w.block)
+		if cl.Route.Replicated {
+			e.holdBack(cl, w.block.Argv, w.block.StartedNs)
+			e.resumePostponed()
+			continue
+		}
+		session.Suppress(cl, mark, false)
+		e.wake(cl)
 	}
 }
 
@@ -287,7 +293,7 @@ func (e *Engine) endWaits() (nextMs int64) {
 		t.resumeAll = false
 		return nextMs
 	}
-	if e.paused(PauseWrites|PauseAll) && !t.resumeAll {
+	if e.paused(PauseWrites|PauseAll|pauseSlots) && !t.resumeAll {
 		if until := e.pausedUntil(); nextMs == 0 || until < nextMs {
 			nextMs = until
 		}

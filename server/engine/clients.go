@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
+	"valkey/server/cluster/migration"
 )
 
 // Disconnect forgets a client: what it waits for, watches, listens to. Its link is gone or going. It may be called
@@ -22,6 +23,9 @@ func (e *Engine) Disconnect(c *session.Client) {
 	}
 	if c.IsReplica() {
 		e.unfollow(c)
+	}
+	if c.SlotLink != session.NoSlotLink {
+		e.Mover.Post(c, migration.Closed{})
 	}
 	e.Forget(c)
 	if e.Trackers.Known == 0 {

@@ -19,9 +19,11 @@ func (e *Engine) SetTopology(v *topology.View) {
 	old := e.router.view
 	e.router.e, e.router.view = e, v
 	e.SetGate(gateCluster, true)
-	e.finishRegainedDrops(v)
 	if old == nil {
 		return
+	}
+	if e.Mover != nil {
+		e.Mover.Review()
 	}
 	had, has := &old.Myself.Shard().Slots, &v.Myself.Shard().Slots
 	moved := *had != *has
@@ -82,7 +84,7 @@ func (e *Engine) ClusterLinkBytes() (n int64) {
 // sentByPrimaries reports whether a subcommand of CLUSTER is one that a primary puts into its stream.
 func sentByPrimaries(cmd *command.Decl) bool {
 	switch cmd.FullName {
-	case "cluster|setslot", "cluster|flushslot", "cluster|failover":
+	case "cluster|setslot", "cluster|flushslot", "cluster|failover", "cluster|syncslots":
 		return true
 	}
 	return false

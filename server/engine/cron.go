@@ -65,7 +65,6 @@ func (e *Engine) After() (nextMs int64, more bool) {
 	}
 	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaimSlice)
 	more = e.stepTasks() || more
-	more = e.drops.active && e.stepDrops() || more
 	var indexMs int64
 	if e.indexed { // before endWaits, which runs the writers that have waited for an index
 		var behind bool

@@ -1,6 +1,9 @@
 package engine
 
-import "valkey/store"
+import (
+	"valkey/server/cluster/migration"
+	"valkey/store"
+)
 
 // FlushAll empties all databases.
 func (e *Engine) FlushAll(lazy bool) {
@@ -17,6 +20,9 @@ func (e *Engine) Flush(db int, lazy bool) {
 }
 
 func (e *Engine) flush(db int, lazy bool) {
+	if e.Mover != nil {
+		e.Mover.Flushing(migration.AllSlots)
+	}
 	e.touchAllWatched(db, none)
 	n := e.Store.DB(db).Flush(lazy)
 	e.settle()

@@ -248,7 +248,7 @@ func (e *Engine) admit(c *Call, known bool) bool {
 		}
 		return true // it is never paused
 	}
-	if e.pause.actions != 0 && e.pausedFor(flags) || e.gates != 0 && (e.awaitsStream(c) || e.awaitsIndex(c)) {
+	if e.pause.actions != 0 && e.heldBack(cl, flags) || e.gates != 0 && (e.awaitsStream(c) || e.awaitsIndex(c)) {
 		e.postpone(c)
 		return false
 	}
@@ -294,7 +294,9 @@ func (e *Engine) reject(c *Call, err error) bool {
 // fail writes an error reply and counts it.
 func (e *Engine) fail(c *Call, err error) {
 	e.Fail(&c.Call, err)
-	if (c.Client.Obeyed || c.Client.IsReplica()) && c.script == nil && !e.ClosedForMemory(c.Client) {
+	if c.Client.SlotLink == session.SlotImport {
+		e.importFailed(c, err)
+	} else if (c.Client.Obeyed || c.Client.IsReplica()) && c.script == nil && !e.ClosedForMemory(c.Client) {
 		e.unexpected(c, err.Error())
 	}
 }

@@ -77,7 +77,7 @@ func (c *Call) muted() Sinks {
 func (c *Call) NoEffect() { c.noEffect = true }
 
 // WantsEffects tells a handler whether building an effect is worth the work.
-func (e *Engine) WantsEffects() bool { return e.AOF != nil || e.streams() }
+func (e *Engine) WantsEffects() bool { return e.AOF != nil || e.streams() || e.exporting }
 
 // streams reports whether effects are added to the replication stream. A replica passes on its primary's bytes instead.
 // With an append-only file the offset has to grow even if nobody follows: who waits for the file is told by it.
@@ -87,7 +87,13 @@ func (e *Engine) streams() bool {
 
 // effect records a command. Between commands, where expiry and eviction work, it is handed over at once.
 func (e *Engine) effect(to Sinks, db int, argv [][]byte) {
-	if !e.WantsEffects() || to == 0 {
+	if !e.WantsEffects() {
+		return
+	}
+	if e.exporting { // whatever a script keeps from the sinks: the slot must arrive as it is
+		e.export(db, argv)
+	}
+	if to == 0 {
 		return
 	}
 	if e.Barrier.on && to&ToReplicas != 0 && !e.Barrier.streams(argv) {

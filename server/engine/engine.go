@@ -62,7 +62,6 @@ type Engine struct {
 	pause       pauseState
 	moving      moving
 	router      router
-	drops       slotDrops
 	slotStats   slotStats
 	promotion   promotion
 	loadGraceNs int64 // see GraceLoad; by Monotonic
@@ -76,6 +75,7 @@ type Engine struct {
 	pending     effects
 	gates       Gate
 	diskError   error // why GateDisk is set
+	exporting   bool  // see SetExporting
 	outOfMemory bool  // as the client's present command found it; see makeRoom
 	limited     bool  // the system may refuse memory; see demand.go
 	indexed     bool  // see SetIndexed

@@ -162,3 +162,5 @@ func errLostPermission(why string) resp.Error {
 func errScriptDenied(denied error) resp.Error {
 	return resp.Error("ERR ACL failure in script: " + strings.TrimPrefix(denied.Error(), "NOPERM "))
 }
+
+const errNotImported = resp.Error("ERR The command does not work on the slots that are being imported")

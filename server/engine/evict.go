@@ -104,13 +104,14 @@ func evictionLimit(tenacity int64) time.Duration {
 // UsedMemory is used_memory.
 func (e *Engine) UsedMemory() uint64 {
 	return uint64(e.Store.Used()) + uint64(e.ClientMemory()) + uint64(e.History.Memory()) + uint64(e.ScriptBytes) +
-		e.indexBytes() + baseMemory
+		e.indexBytes() + e.exportBytes() + baseMemory
 }
 
-// NotEvictable is the part of it that does not count against maxmemory: what slow replicas keep of the stream. To
-// evict for that would make the stream longer, and evict more.
+// NotEvictable is the part of it that does not count against maxmemory: what slow replicas, and the targets of
+// slots, keep of their streams. To evict for that would make the streams longer, and evict more.
 func (e *Engine) NotEvictable() uint64 {
-	return uint64(max(0, int64(e.History.Memory())-e.Config.ReplBacklogSize-e.Config.ReplBacklogSize/backlogSlack))
+	n := max(0, int64(e.History.Memory())-e.Config.ReplBacklogSize-e.Config.ReplBacklogSize/backlogSlack)
+	return uint64(n) + e.exportBytes()
 }
 
 // backlogSlack is the part of the backlog that its last block and its bookkeeping may take beyond its size.

@@ -50,8 +50,9 @@ func (e *Engine) deleteExpired(db int, name []byte, hash uint64) {
 
 // Past reports whether a deadline (Unix ms) that a client gives is over already: the key is deleted then instead of
 // being given one. During an import and on a replica it is given all the same, as its source will delete it.
-func (e *Engine) Past(at int64) bool {
-	return at <= e.NowMs() && !e.Config.ImportMode && !e.Gated(GateReplica|GateLoading)
+func (c *Call) Past(at int64) bool {
+	imports := c.Config.ImportMode || c.Client.SlotLink == session.SlotImport
+	return at <= c.NowMs() && !imports && !c.Gated(GateReplica|GateLoading)
 }
 
 // deleted tells everyone about a key that went without a client's asking. The name must outlive the entry.

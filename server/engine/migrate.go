@@ -149,7 +149,9 @@ func (m *Migration) Unpack(parcels []Parcel) {
 }
 
 // Paused reports whether Taken has to wait: the data must stand still while writes are paused, as for a failover.
-func (m *Migration) Paused() bool { return !m.Inside && !m.Copies && m.e.paused(PauseWrites) }
+func (m *Migration) Paused() bool {
+	return !m.Inside && !m.Copies && (m.e.paused(PauseWrites) || m.e.keysHeld(m.Keys))
+}
 
 // Taken deletes keys that are there now. A server that copies a primary since does not: its data is the primary's.
 func (m *Migration) Taken(keys [][]byte) {

@@ -20,10 +20,15 @@ import (
 //   - Call.StringMax lets a value be longer than proto-max-bulk-len.
 //
 // Only a lack of memory closes it: see Call.Starved. TestObeyedIsNeverRefused tries each of them.
+//
+// The source of a slot import is obeyed too, but has a gate of its own: admitImported.
 
 // admitObeyed is the gate before a command of a client that is obeyed: what nobody could run, or what no primary
 // sends, is refused; a pause holds the rest back for a while, and nothing else does.
 func (e *Engine) admitObeyed(c *Call, known bool) bool {
+	if c.Client.SlotLink == session.SlotImport {
+		return e.admitImported(c, known)
+	}
 	if err := e.CheckCommand(&c.Call, known); err != nil {
 		return !c.Client.CloseASAP && e.reject(c, err)
 	}

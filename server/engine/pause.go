@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/slot"
 )
 
 // PauseActions are what a pause holds back.
@@ -17,6 +18,7 @@ const (
 	PauseExpire
 	PauseEvict
 	PauseReplicas // the stream is not added to beside what commands change
+	pauseSlots    // commands that may write to some slots; see HoldSlots
 )
 
 // PauseReason is who holds clients back. Each does for itself; what any of them holds back is held back.
@@ -27,17 +29,21 @@ const (
 	PauseByClient PauseReason = iota
 	PauseForShutdown
 	PauseForFailover
+	pauseForSlots
 	pauseForSet // holds back no client; see Barrier
 	pauseReasons
 )
 
-var pauseReasonNames = [pauseReasons]string{"client_pause", "shutdown_in_progress", "failover_in_progress"}
+var pauseReasonNames = [pauseReasons]string{
+	"client_pause", "shutdown_in_progress", "failover_in_progress", "slot_migration_in_progress",
+}
 
 // pauseState are the pauses in force.
 type pauseState struct {
 	actions PauseActions // of all
 	by      [pauseReasons]pause
-	handing bool // writers are held, though this server is a replica by now, until the last pause ends
+	slots   slot.Set // of pauseForSlots
+	handing bool     // writers are held, though this server is a replica by now, until the last pause ends
 }
 
 type pause struct {
@@ -98,8 +104,8 @@ func (e *Engine) PauseInfo() (reason, actions string, leftMs int64) {
 	switch {
 	case e.paused(PauseAll):
 		actions = "all"
-	case e.paused(PauseWrites):
-		held, actions = PauseWrites, "write"
+	case e.paused(PauseWrites | pauseSlots):
+		held, actions = PauseWrites|pauseSlots, "write"
 	default:
 		return "none", "none", 0
 	}
@@ -145,6 +151,11 @@ func (e *Engine) pausedFor(flags uint64) bool {
 		return true
 	}
 	return command.Flag(flags)&(command.Write|command.MayReplicate) != 0 && e.paused(PauseWrites)
+}
+
+// heldBack is pausedFor for a client's command that has been routed.
+func (e *Engine) heldBack(cl *session.Client, flags uint64) bool {
+	return e.pausedFor(flags) || e.slotHeld(cl, command.Flag(flags))
 }
 
 // postpone keeps a command until the pause ends; it then runs from the beginning.

@@ -1,26 +1,13 @@
 package engine
 
 import (
+	"slices"
+	"strconv"
+
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/internal/slot"
-	"valkey/server/cluster/topology"
 	"valkey/store"
-)
-
-// slotDrops are the slots whose keys are being deleted between batches, because another shard owns them now. Routing
-// keeps clients away from those keys meanwhile.
-type slotDrops struct {
-	slots  topology.Slots
-	active bool   // slots is not empty
-	cursor uint64 // of the walk through the first of them
-}
-
-const (
-	// dropBuckets is how many buckets of a slot are emptied between two looks at the clock.
-	dropBuckets = 16
-	// dropSteps is how often that is done in a slice at most, whatever the clock says.
-	dropSteps = 64
 )
 
 // SlotKeys counts the keys of a slot in all databases.
@@ -46,99 +33,102 @@ func (c *Call) ScanSlots(first, last int, cursor uint64, emit func(store.Entry))
 	return next
 }
 
-// DropSlot has the keys of a slot that this primary has lost deleted, in slices between batches. Replicas and the
-// append-only file get a deletion for each key; there are no keyspace events, as the keys live on elsewhere.
-func (e *Engine) DropSlot(slot int) {
-	if e.SlotKeys(slot) > 0 {
-		e.drops.slots.Add(slot)
-		e.drops.active = true
-	}
-}
+// flushSlotSince is the first version, as in session.Replica, that has CLUSTER FLUSHSLOT.
+const flushSlotSince = 9 << 16
 
-// stepDrops runs a slice of the deletion and reports whether there is more.
-func (e *Engine) stepDrops() (more bool) {
-	d := &e.drops
-	if e.Gated(GateReplica) { // the data is the primary's now
-		*d = slotDrops{}
-		return false
+// DropSlots deletes the keys of slots that this primary does not own, and returns those that had any. The keys are gone
+// at once, and their memory is freed in the background. There are no keyspace events, as the keys live on elsewhere.
+//
+// Replicas and the append-only file get one CLUSTER FLUSHSLOT for each slot. While a replica is too old for that, they
+// get a deletion for each key, which takes as long as the keys are many.
+func (e *Engine) DropSlots(slots *slot.Set) (dropped slot.Set) {
+	byKey := slices.ContainsFunc(e.Followers, func(cl *session.Client) bool { return cl.Replica.Version < flushSlotSince })
+	var gone func(db int, name []byte)
+	if byKey {
+		gone = func(db int, name []byte) { e.effect(ToAll, db, [][]byte{wordUnlink, name}) }
 	}
-	if e.pause.by[PauseForFailover].actions != 0 { // the replica that takes over waits for the stream to stand still
-		return false
-	}
-	start, steps := e.Monotonic(), 0
-	for n := range d.slots.All() {
-		for e.SlotKeys(n) > 0 {
-			if steps++; steps > dropSteps || e.Monotonic()-start >= taskSliceNs && steps > 1 {
-				return true
-			}
-			d.cursor = e.dropSome(n, d.cursor)
+	dropped = e.flushSlots(slots, true, gone)
+	if !byKey && e.WantsEffects() {
+		for n := range dropped.All() {
+			e.Record("CLUSTER", "FLUSHSLOT", strconv.Itoa(n), "ASYNC")
 		}
-		d.slots.Remove(n)
-		d.cursor = 0
 	}
-	d.active = false
-	return false
-}
-
-// finishRegainedDrops deletes at once what is left in the slots that are served here again: their old keys must be gone
-// before the first new one arrives.
-func (e *Engine) finishRegainedDrops(v *topology.View) {
-	if !e.drops.active || e.Gated(GateReplica) {
-		return
-	}
-	for n := range e.drops.slots.All() {
-		if v.Owners[n] != v.Myself && v.Importing[n] == nil {
-			continue
-		}
-		for cursor := uint64(0); e.SlotKeys(n) > 0; {
-			cursor = e.dropSome(n, cursor)
-		}
-		e.drops.slots.Remove(n)
-	}
-}
-
-// dropSome empties some buckets of a slot in the first database that has keys of it. The walk goes round, so any cursor
-// will do.
-func (e *Engine) dropSome(slot int, cursor uint64) (next uint64) {
-	for db := range e.Store.Each {
-		if db.SlotLen(slot) == 0 {
-			continue
-		}
-		gone := func(name []byte) { e.deleted(db.ID(), name, 0, "", e.Config.LazyfreeLazyServerDel) }
-		for range dropBuckets {
-			if cursor = e.emptyBucket(db, slot, cursor, gone); cursor == 0 {
-				break
-			}
-		}
-		break
-	}
-	return cursor
-}
-
-// emptyBucket deletes the keys of one bucket of a slot, and calls gone with the name of each.
-func (e *Engine) emptyBucket(db *store.DB, slot int, cursor uint64, gone func(name []byte)) (next uint64) {
-	return db.ScanSlot(slot, cursor, func(en store.Entry) {
-		name := append(e.expiry.name[:0], en.Key()...) // the key's own dies with the entry
-		db.Remove(en)
-		e.settle()
-		e.Dirty++
-		gone(name)
-		e.expiry.name = session.Emptied(name)
-	})
+	return dropped
 }
 
 // FlushSlot deletes the keys of a slot in all databases, with the event of DEL for each. The command is its own effect.
-func (c *Call) FlushSlot(slot int) {
-	for db := range c.Store.Each {
-		gone := func(name []byte) {
-			c.changed = true
-			c.signal(db.ID(), name, nil)
-			if c.Config.NotifyKeyspaceEvents&configs.NotifyGeneric != 0 {
-				c.notify(configs.NotifyGeneric, "del", name, db.ID())
+func (c *Call) FlushSlot(n int, lazy bool) {
+	if c.Mover != nil {
+		c.Mover.Flushing(n)
+	}
+	var gone func(db int, name []byte)
+	if c.Config.NotifyKeyspaceEvents&configs.NotifyGeneric != 0 {
+		gone = func(db int, name []byte) { c.notify(configs.NotifyGeneric, "del", name, db) }
+	}
+	var one slot.Set
+	one.Add(n)
+	flushed := c.flushSlots(&one, lazy, gone)
+	c.changed = !flushed.Empty()
+}
+
+// flushSlots empties slots, and returns those that had keys. It walks the keys only if somebody needs their names:
+// gone, which may be nil, or a client that tracks prefixes. Others are found through what they watch or have read.
+func (e *Engine) flushSlots(slots *slot.Set, lazy bool, gone func(db int, name []byte)) (flushed slot.Set) {
+	named := gone != nil || e.Trackers.Prefixes() > 0
+	for db := range e.Store.Each {
+		watched := e.watchedIn(db.ID(), slots)
+		for n := range slots.All() {
+			if db.SlotLen(n) == 0 {
+				continue
 			}
+			if named {
+				e.nameKeys(db, n, gone)
+			}
+			flushed.Add(n)
+			e.Dirty += int64(db.FlushSlot(n, lazy))
+			e.settle()
 		}
-		for cursor := uint64(0); db.SlotLen(slot) > 0; {
-			cursor = c.emptyBucket(db, slot, cursor, gone)
+		for _, name := range watched {
+			e.touchWatched(db.ID(), name)
 		}
+		if e.blocked.onGone > 0 {
+			e.signalDB(db.ID())
+		}
+	}
+	if e.indexed {
+		for n := range flushed.All() {
+			e.Indexes.SlotChanged(n)
+		}
+	}
+	if e.readers.any() {
+		for n := range flushed.All() {
+			eachInSlot(e.readers.keys, n, func(en store.Entry) { e.tellReaders(en.Key(), nil) })
+		}
+	}
+	return flushed
+}
+
+func (e *Engine) nameKeys(db *store.DB, slot int, gone func(db int, name []byte)) {
+	eachInSlot(db, slot, func(en store.Entry) {
+		e.Trackers.Changed(en.Key(), nil)
+		if gone != nil {
+			gone(db.ID(), en.Key())
+		}
+	})
+}
+
+// watchedIn returns the keys of some slots that exist and are watched.
+func (e *Engine) watchedIn(db int, slots *slot.Set) (names [][]byte) {
+	for name := range e.watched.byDB[db] {
+		if key := []byte(name); slots.Has(slot.Of(key)) && e.exists(db, key) {
+			names = append(names, key)
+		}
+	}
+	return names
+}
+
+func eachInSlot(db *store.DB, slot int, emit func(store.Entry)) {
+	for cursor := db.ScanSlot(slot, 0, emit); cursor != 0; {
+		cursor = db.ScanSlot(slot, cursor, emit)
 	}
 }

@@ -61,7 +61,7 @@ func (c *Call) MayDefer() bool {
 
 // Defer blocks the client until a task is done; the command then runs again. The handler returns nil without a reply.
 func (c *Call) Defer(t Task) {
-	if c.Client.Obeyed {
+	if c.Client.Class() == session.ClassPrimary {
 		c.tasks.obeyed = c.blockFor(t)
 		return
 	}

@@ -16,10 +16,13 @@ const (
 	Save    Kind = iota // a file: BGSAVE
 	Sync                // replicas
 	Rewrite             // the base of the append-only file
+	Export              // the keys of slots that move to another node
 )
 
-// among reports whether it is one of some kinds. None stands for all.
-func (k Kind) among(kinds []Kind) bool { return len(kinds) == 0 || slices.Contains(kinds, k) }
+// among reports whether it is one of some kinds. None stands for all but Export, which nothing waits for.
+func (k Kind) among(kinds []Kind) bool {
+	return len(kinds) == 0 && k != Export || slices.Contains(kinds, k)
+}
 
 // Jobs are the snapshots that are being made, and how they have kept others waiting. Guarded by the engine lock.
 type Jobs struct {

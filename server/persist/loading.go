@@ -277,6 +277,7 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 		return err
 	}
 	l.scripts.Replace(libraries)
+	l.adoptSlots(loaded, false)
 	l.restoreIndexes(loaded, false)
 	return nil
 }

@@ -29,6 +29,7 @@ func (j *Jobs) Options(out snapshot.Target, v rdb.Version, aofBase bool) snapsho
 		o.Aging = rdb.AgingFreq
 	default:
 	}
+	j.addSlots(&o)
 	return o
 }
 

@@ -216,6 +216,7 @@ func (r *replacement) end(err error) error {
 	r.Adopt(s.streamDB(r.loaded.Aux))
 	s.history.ReadRecord(r.loaded.Aux[snapshot.SyncSet])
 	s.scripts.Replace(r.libraries)
+	s.adoptSlots(r.loaded, true)
 	s.loader.restoreIndexes(r.loaded, false)
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.engine.Dirty++ // a change that no save has seen

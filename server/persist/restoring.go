@@ -93,6 +93,7 @@ func (s *Storage) Reload(r engine.Reload) error {
 	if err != nil || !found {
 		return engine.ErrReloadFailed
 	}
+	s.adoptSlots(loaded, false)
 	libraries, err := s.loader.readFunctions(loaded.Functions)
 	if err == nil {
 		err = s.scripts.Join(libraries, r.Merge)

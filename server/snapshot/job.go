@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"valkey/internal/slot"
 	"valkey/internal/vfs"
 	"valkey/internal/wake"
 	"valkey/store"
@@ -24,6 +25,8 @@ var (
 	// its data for a copy that it then cannot load.
 	ErrFieldDeadlines = errors.New("hash fields with a TTL need RDB version 80: " +
 		"upgrade the replica to Valkey 9, or remove the TTLs with HPERSIST")
+	// ErrImports does the same for a version that cannot say which keys are being imported.
+	ErrImports = errors.New("slots that are being imported need RDB version 80: wait for the end of the migration")
 )
 
 // Aux is a field of the snapshot's head.
@@ -60,6 +63,8 @@ type Options struct {
 	Aging              rdb.Aging // what is written of the keys' ages
 	Aux                []Aux
 	Functions          [][]byte
+	Imports            []rdb.SlotImport
+	Slots              *slot.Set // whose keys it has; nil for all
 
 	// Out takes the bytes, from the job's goroutine; it may block. A Target is also opened and finished.
 	Out io.Writer
@@ -146,6 +151,9 @@ func Start(o Options) (*Job, error) {
 			return nil, ErrFieldDeadlines
 		}
 	}
+	if o.Version == rdb.V11 && len(o.Imports) > 0 {
+		return nil, ErrImports
+	}
 	o.limits.fill()
 	if o.KeyDelay == nil {
 		o.KeyDelay = func() int64 { return 0 }
@@ -162,7 +170,7 @@ func Start(o Options) (*Job, error) {
 		j.out = Plain{o.Out}
 	}
 	var err error
-	if j.cut, err = o.Store.Cut(j.save); err != nil {
+	if j.cut, err = o.Store.CutSlots(o.Slots, j.save); err != nil {
 		return nil, err
 	}
 	j.cut.Pieces = j.open
@@ -177,6 +185,9 @@ func Start(o Options) (*Job, error) {
 	}
 	for _, f := range o.Functions {
 		j.draft.Function(f)
+	}
+	for _, i := range o.Imports {
+		j.draft.SlotImport(i)
 	}
 	if j.draft.Len() > 0 {
 		j.hand() // or a value that comes in pieces could be written before the head, where Look would miss it

@@ -59,6 +59,7 @@ type Loaded struct {
 	Version   rdb.Version
 	Aux       map[string]string
 	Functions [][]byte
+	Imports   []rdb.SlotImport
 	Keys      int64
 	Expired   int64  // dropped
 	Hollow    int64  // hashes whose fields had all expired, dropped
@@ -77,6 +78,7 @@ func Load(o LoadOptions) (Loaded, error) {
 		full: make(chan *batch, loadBatches), free: make(chan *batch, loadBatches+2), quit: make(chan struct{}),
 	}
 	l.o.Read.Pieces = l.take
+	l.o.Read.Importing = func(i rdb.SlotImport) { l.loaded.Imports = append(l.loaded.Imports, i) }
 	l.r = rdb.NewReader(o.R, l.o.Read)
 	err := l.r.Begin()
 	l.loaded.Version = l.r.Version()

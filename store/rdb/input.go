@@ -23,6 +23,9 @@ type input struct {
 	summed   int
 
 	spare []byte // room for what does not lie in the stream as it is: digits, decompressed strings
+
+	tape  []byte // while it is not nil, what is taken is copied to it
+	taped int    // in buf, up to where that has happened
 }
 
 // offset returns how many bytes have been taken.
@@ -98,6 +101,9 @@ func (in *input) short(err error) error {
 // turn begins a new block with what is unread.
 func (in *input) turn(n int) {
 	in.sumUp()
+	if in.tape != nil {
+		in.tape, in.taped = append(in.tape, in.buf[in.taped:in.pos]...), 0
+	}
 	rest := in.buf[in.pos:in.end]
 	block := min(max(firstBlockBytes, 2*len(in.buf)), blockBytes)
 	fresh := make([]byte, max(block, min(n, 2*len(rest))))

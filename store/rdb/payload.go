@@ -65,8 +65,22 @@ func (p *Payload) Append(dst []byte, compress bool) []byte {
 		s.draft(&p.full[i], math.MaxInt)
 	}
 	s.draft(&p.draft, math.MaxInt)
-	out := binary.LittleEndian.AppendUint16(s.out, uint16(V80))
+	return appendFooter(s.out, start)
+}
+
+// appendFooter ends the payload that begins at start.
+func appendFooter(out []byte, start int) []byte {
+	out = binary.LittleEndian.AppendUint16(out, uint16(V80))
 	return binary.LittleEndian.AppendUint64(out, Checksum(0, out[start:]))
+}
+
+// valueWithPayload reads a value of a file of V80, and makes a payload of the bytes that it has read.
+func (in *input) valueWithPayload(t Type, kinds *store.Kinds) (Value, []byte, error) {
+	in.tape, in.taped = []byte{byte(t)}, in.pos
+	v, err := in.value(t, kinds, nil)
+	payload := append(in.tape, in.buf[in.taped:in.pos]...)
+	in.tape = nil
+	return v, appendFooter(payload, 0), err
 }
 
 // DumpPayload returns the payload of an entry's value.

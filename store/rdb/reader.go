@@ -22,6 +22,10 @@ type ReadOptions struct {
 	Pieces func(it Item) error
 	// Skipped, if any, is told what is passed over: data of a module that is no key's value, in a few words.
 	Skipped func(what string)
+	// Importing, if any, is told of each import of slots that was under way.
+	Importing func(SlotImport)
+	// Payloads has each value of a module come whole, and also as Item.Payload.
+	Payloads bool
 }
 
 // ItemKind is what an Item is.
@@ -50,8 +54,9 @@ type Item struct {
 	Idle     int64  // seconds, or -1
 	Freq     int    // counter of uses, or -1
 	Value    Value
-	Begun    bool // ItemKey: Pieces has had the beginning of the value
-	More     bool // ItemKey, of Pieces: more of the value follows, from the next ItemKey on
+	Payload  []byte // ItemKey: the value as DUMP gives it; see ReadOptions.Payloads
+	Begun    bool   // ItemKey: Pieces has had the beginning of the value
+	More     bool   // ItemKey, of Pieces: more of the value follows, from the next ItemKey on
 }
 
 // Put stores the key of an ItemKey in a database, with deadline and age. A key that is there already stays as it is,
@@ -226,6 +231,8 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 	}
 	if t == TypeString {
 		it.Value, err = r.in.stringValue()
+	} else if t == TypeModule2 && r.o.Payloads {
+		it.Value, it.Payload, err = r.in.valueWithPayload(t, r.o.Kinds)
 	} else {
 		r.large = *it
 		r.large.DB, r.large.More = r.db, true
@@ -343,25 +350,6 @@ func (r *Reader) selectDB() error {
 	r.db = int(n)
 	return err
 }
-
-// slotImport skips the state of a cluster's slots that were coming in when the file was written.
-func (r *Reader) slotImport() error {
-	in := &r.in
-	name, err := in.text()
-	if err != nil {
-		return err
-	}
-	if len(name) != slotJobNameBytes {
-		return in.corrupt("Invalid slot import job name length: %d", len(name))
-	}
-	ranges, err := in.count()
-	for ; ranges > 0 && err == nil; ranges-- {
-		err = in.counts(2)
-	}
-	return err
-}
-
-const slotJobNameBytes = 40
 
 // end checks the checksum.
 func (r *Reader) end() error {

@@ -178,6 +178,10 @@ func classByName(name string) (session.Class, bool) {
 		return session.ClassPubSub, true
 	case "primary", "master":
 		return session.ClassPrimary, true
+	case "slot-import":
+		return session.ClassSlotImport, true
+	case "slot-export":
+		return session.ClassSlotExport, true
 	}
 	return 0, false
 }

@@ -155,7 +155,7 @@ func (c *claims) apply(sender *member, epoch uint64, claimed *topology.Slots) {
 		switch owner := n.owners[s]; {
 		case owner == sender:
 			n.unclaimed.Remove(s)
-		case owner == nil || n.unclaimed.Has(s) || owner.epoch < epoch:
+		case owner == nil || n.unclaimed.Has(s) || owner.epoch < epoch || owner == n.myself && c.granted(sender, s):
 			if owner == head {
 				taken.Add(s)
 			}
@@ -179,6 +179,11 @@ func (c *claims) apply(sender *member, epoch uint64, claimed *topology.Slots) {
 		}
 		c.lost = &taken
 	}
+}
+
+// granted reports whether this node has told another to take a slot.
+func (c *claims) granted(to *member, s int) bool {
+	return slices.ContainsFunc(c.n.now.Grants, func(g topology.Grant) bool { return g.To == to.id && g.Slots.Has(s) })
 }
 
 // closeTakenSlot ends the migration of a slot that has got a new owner, unless that is a failover at either end.

@@ -59,6 +59,10 @@ func (p operator) order(o topology.Order) error {
 		return p.setEpoch(o.Epoch)
 	case topology.BumpEpoch:
 		n.claims.bumpEpoch()
+	case topology.TakeSlots:
+		p.assignAll(o.Slots, n.myself)
+		n.claims.bumpEpoch()
+		n.announce()
 	}
 	return nil
 }
@@ -71,16 +75,11 @@ func (p operator) assignAll(slots *topology.Slots, owner *member) {
 	p.n.promise()
 }
 
-func (p operator) setSlot(o topology.Order) error {
+func (p operator) checkSlot(o topology.Order) error {
 	n, s, other := p.n, o.Slot, p.n.known(o.ID)
-	head := n.myself.head()
 	switch {
 	case o.Verb == topology.SlotStable:
-		delete(n.migrating, s)
-		delete(n.importing, s)
-		n.changed = true
-		return nil
-	case o.Verb == topology.SlotMigrating && n.owners[s] != head && !o.FromPrimary:
+	case o.Verb == topology.SlotMigrating && n.owners[s] != n.myself.head() && !o.FromPrimary:
 		return errNotOwner(s)
 	case o.Verb == topology.SlotImporting && n.owners[s] == n.myself:
 		return errAlreadyOwner(s)
@@ -90,11 +89,26 @@ func (p operator) setSlot(o topology.Order) error {
 		return errUnknownPeer(o.ID)
 	case other.is(wire.Replica):
 		return errTargetIsReplica
-	case o.Verb == topology.SlotNode:
-		return p.giveSlot(s, other, o.HasKeys)
-	case other == n.myself:
+	case o.Verb != topology.SlotNode && other == n.myself:
 		return errTargetIsMyself
-	case o.Verb == topology.SlotMigrating:
+	case o.Verb == topology.SlotNode && n.owners[s] == n.myself && other != n.myself && o.HasKeys:
+		return errSlotHasKeys(s)
+	}
+	return nil
+}
+
+func (p operator) setSlot(o topology.Order) error {
+	if err := p.checkSlot(o); err != nil || o.DryRun {
+		return err
+	}
+	n, s, other := p.n, o.Slot, p.n.known(o.ID)
+	switch o.Verb {
+	case topology.SlotStable:
+		delete(n.migrating, s)
+		delete(n.importing, s)
+	case topology.SlotNode:
+		p.giveSlot(s, other, o.HasKeys)
+	case topology.SlotMigrating:
 		n.note(Notice, "Migrating slot %d to node %s", s, other)
 		n.migrating[s] = other
 	default:
@@ -106,12 +120,9 @@ func (p operator) setSlot(o topology.Order) error {
 }
 
 // giveSlot ends a migration, on any node.
-func (p operator) giveSlot(s int, owner *member, hasKeys bool) error {
+func (p operator) giveSlot(s int, owner *member, hasKeys bool) {
 	n, me := p.n, p.n.myself
 	head, old := me.head(), n.owners[s]
-	if old == me && owner != me && hasKeys {
-		return errSlotHasKeys(s)
-	}
 	n.note(Notice, "Assigning slot %d to node %s in shard %s", s, owner, owner.shard)
 	if !hasKeys {
 		delete(n.migrating, s)
@@ -133,7 +144,6 @@ func (p operator) giveSlot(s int, owner *member, hasKeys bool) error {
 			n.announce()
 		}
 	}
-	return nil
 }
 
 func (p operator) replicate(o topology.Order) error {

@@ -46,6 +46,8 @@ type Now struct {
 	Offset         int64 // written by a primary, executed by a replica; 0 for a replica without data
 	Following      bool  // the replication link is up
 	PrimaryHeardMs int64 // when that link last carried anything; 0 for never
+
+	Grants []topology.Grant // of this node's migrations
 }
 
 // LinkID names a connection. The node numbers those that it dials from 1 up; the shell those it accepts from -1 down.

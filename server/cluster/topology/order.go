@@ -23,6 +23,7 @@ const (
 	HardReset                      // none
 	SetConfigEpoch                 // Epoch
 	BumpEpoch                      // none
+	TakeSlots                      // Slots, which their owner has granted to this node
 )
 
 // Order is a subcommand of CLUSTER that changes the topology.
@@ -37,4 +38,11 @@ type Order struct {
 
 	FromPrimary bool // it came in the replication stream
 	HasKeys     bool // this node holds keys: in Slot if the verb reads that, else any
+	DryRun      bool // a verb that reads Slot is only checked
+}
+
+// Grant is slots that this node has told the target of a migration to take. That node's claim wins whatever its epoch.
+type Grant struct {
+	To    string
+	Slots *Slots
 }

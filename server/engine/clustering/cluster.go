@@ -44,13 +44,10 @@ var views = map[string]func(*engine.Call) error{
 	"slot-stats":      slotStats,
 	"slots":           listSlots,
 
-	"migrateslots":         func(*engine.Call) error { return errAtomicMigration },
-	"syncslots":            func(*engine.Call) error { return errAtomicMigration },
-	"cancelslotmigrations": func(*engine.Call) error { return errNoMigrations },
-	"getslotmigrations": func(c *engine.Call) error {
-		c.Reply.Array(0)
-		return nil
-	},
+	"migrateslots":         migrateSlots,
+	"syncslots":            syncSlots,
+	"cancelslotmigrations": cancelSlotMigrations,
+	"getslotmigrations":    getSlotMigrations,
 }
 
 // subcommands joins declarations with their handlers.

@@ -2,6 +2,7 @@ package clustering
 
 import (
 	"valkey/frontend/resp"
+	"valkey/server/cluster/migration"
 	"valkey/server/engine"
 )
 
@@ -24,10 +25,11 @@ const (
 	errSetSlotNegative  = resp.Error("ERR timeout is negative")
 	errSetSlotAction    = resp.Error("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
 
+	errImportRuns = resp.Error("ERR Slot import in progress.")
+	errExportRuns = resp.Error("ERR Slot export in progress.")
+
 	// Of our own.
-	errAtomicMigration = resp.Error("ERR Atomic slot migration is not supported by this server. Move slots with " +
-		"CLUSTER SETSLOT and MIGRATE, as valkey-cli --cluster reshard does")
-	errNoMigrations = resp.Error("ERR No migrations ongoing")
+	errEstablishInside = resp.Error("ERR CLUSTER SYNCSLOTS ESTABLISH needs a separate connection")
 )
 
 func errStatsRange(first, last int) resp.Error {
@@ -50,4 +52,8 @@ func errBackwardRange(first, last int) resp.Error {
 
 func errSavingNodes(err error) resp.Error {
 	return engine.Errorf("error saving the cluster node config: %v", err)
+}
+
+func errNotMigrating(w migration.Word) resp.Error {
+	return engine.Errorf("CLUSTER SYNCSLOTS %s should only be used by slot migration clients", w)
 }

@@ -56,7 +56,7 @@ func flushSlot(c *engine.Call) error {
 	if len(c.Argv) == 4 && !c.Is(3, "async") && !c.Is(3, "sync") {
 		return engine.ErrSyntax
 	}
-	c.FlushSlot(n)
+	c.FlushSlot(n, len(c.Argv) == 4 && c.Is(3, "async") || len(c.Argv) != 4 && c.Config.LazyfreeLazyUserFlush)
 	c.Reply.OK()
 	return nil
 }

@@ -2,7 +2,6 @@ package clustering
 
 import (
 	"strconv"
-	"strings"
 
 	"valkey/frontend/session"
 	"valkey/internal/integer"
@@ -118,51 +117,6 @@ func holdsKeys(c *engine.Call) bool {
 
 func flushSlots(c *engine.Call) error {
 	return order(c, topology.Order{Verb: topology.FlushSlots, HasKeys: holdsKeys(c)})
-}
-
-var slotVerbs = map[string]topology.Verb{
-	"migrating": topology.SlotMigrating, "importing": topology.SlotImporting, "node": topology.SlotNode,
-	"stable": topology.SlotStable,
-}
-
-// setSlot also hands the order to the replicas, so that an open slot survives a failover. It does not wait for them.
-func setSlot(c *engine.Call) (err error) {
-	o := topology.Order{Verb: slotVerbs[strings.ToLower(string(c.Argv[3]))], FromPrimary: c.Client.Obeyed}
-	if c.Cluster.Report().View().Myself.Replica && !o.FromPrimary {
-		return errSetSlotOnReplica
-	}
-	words := 5
-	if o.Verb == topology.SlotStable {
-		words = 4
-	}
-	if len(c.Argv) > words && c.Is(words, "timeout") {
-		if len(c.Argv) == words+1 {
-			return errMissingTimeout
-		}
-		if ms, ok := integer.Parse(c.Argv[words+1]); !ok {
-			return errSetSlotTimeout
-		} else if ms < 0 {
-			return errSetSlotNegative
-		}
-	}
-	if o.Slot, err = args.Slot(c.Argv[2]); err != nil {
-		return err
-	}
-	timed := len(c.Argv) == words+2 && c.Is(words, "timeout")
-	if o.Verb == 0 || len(c.Argv) != words && !timed {
-		return errSetSlotAction
-	}
-	if o.Verb != topology.SlotStable {
-		o.ID = string(c.Argv[4])
-	}
-	o.HasKeys = c.SlotKeys(o.Slot) > 0
-	if err := order(c, o); err != nil {
-		return err
-	}
-	if !c.Cluster.Report().View().Myself.Replica {
-		c.Replicate(c.Argv[:words]...)
-	}
-	return nil
 }
 
 func replicate(c *engine.Call) error {

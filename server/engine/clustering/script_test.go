@@ -107,63 +107,6 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// fillSlot gives the slot of {a} more keys than one slice deletes, and one key to that of {b}.
-func fillSlot(t *testing.T) (s *enginetest.Server, lost, count int) {
-	t.Helper()
-	s, lost, count = newNode(t), slot.Of([]byte("a")), 20_000
-	s.Engine.SetTopology(viewOf("a 0-16383"))
-	s.Do("SET", "{b}", "stays")
-	for i := range count {
-		if i == count/2 {
-			s.Do("SELECT", "3")
-		}
-		s.Do("SET", fmt.Sprint("{a}", i), "v")
-	}
-	s.Do("SELECT", "0")
-	s.Engine.SetTopology(viewOf("a 0-9999\nb 10000-16383"))
-	s.Engine.DropSlot(lost)
-	return s, lost, count
-}
-
-// deletions counts the effects that delete a key.
-type deletions int
-
-func (d *deletions) Append(_ int, wire []byte) {
-	if name := string(enginetest.Words(wire)[0]); name == "DEL" || name == "UNLINK" {
-		*d++
-	}
-}
-
-func TestLostSlotGoesInSlices(t *testing.T) {
-	s, lost, count := fillSlot(t)
-	var logged deletions
-	s.Engine.AOF = &logged
-	s.Advance(0)
-	if left := s.Engine.SlotKeys(lost); left == 0 || left == count {
-		t.Fatalf("one slice left %d of %d keys", left, count)
-	}
-	for i := 0; i < count && s.Engine.SlotKeys(lost) > 0; i++ {
-		s.Advance(0)
-	}
-	if got := s.Do("GET", "{b}"); int(logged) != count || s.Engine.SlotKeys(lost) != 0 || got != `"stays"` {
-		t.Errorf("%d of %d deletions logged, %d keys left, {b} is %s", logged, count, s.Engine.SlotKeys(lost), got)
-	}
-}
-
-func TestRegainedSlotIsEmptyAtOnceAndKeepsNewKeys(t *testing.T) {
-	s, lost, _ := fillSlot(t)
-	s.Advance(0)
-	s.Engine.SetTopology(viewOf("a 0-16383"))
-	if left := s.Engine.SlotKeys(lost); left != 0 {
-		t.Fatalf("%d old keys are left", left)
-	}
-	s.Do("SET", "{a}", "new")
-	s.Advance(0)
-	if got := s.Do("GET", "{a}"); got != `"new"` {
-		t.Errorf("the new key is %s", got)
-	}
-}
-
 func TestRoutingAllocatesNothing(t *testing.T) {
 	for _, words := range []string{"GET b", "MGET {b}1 {b}2", "PING"} {
 		s := newNode(t)

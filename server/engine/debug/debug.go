@@ -106,6 +106,8 @@ func subcommands() []subcommand {
 			"Let scripts call commands that are not for them."},
 		{"set-skip-checksum-validation", 3, 3, toggle((*engine.Engine).SetSkipChecksums),
 			"SET-SKIP-CHECKSUM-VALIDATION <0|1>", "Take data files and payloads of RESTORE whatever their checksum is."},
+		{"slotmigration", 4, 4, impairMigrations, "SLOTMIGRATION <PREVENT-PAUSE|PREVENT-FAILOVER> <0|1>",
+			"Keep exports of slots from holding their writers, or imports from taking their slots over."},
 		{"sleep", 3, 3, sleep, "SLEEP <seconds>", "Make the server, and everybody, wait."},
 		{"stringmatch-test", 2, 2, matchTest, "STRINGMATCH-TEST", "Match random patterns against random strings."},
 	}

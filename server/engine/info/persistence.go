@@ -36,7 +36,7 @@ var persistenceFields = []field{
 	{"aof_last_cow_size", func(r *reading) any { return r.saving.AOF.LastOldBytes }},
 	{"module_fork_in_progress", constant(0)},
 	{"module_fork_last_cow_size", constant(0)},
-	{"slot_migration_fork_in_progress", constant(0)},
+	{"slot_migration_fork_in_progress", func(r *reading) any { return r.SlotMoveUsage().Snapshotting }},
 
 	{"aof_current_size", ofAOF(func(a *engine.AOFState) any { return a.Size })},
 	{"aof_base_size", ofAOF(func(a *engine.AOFState) any { return a.BaseSize })},

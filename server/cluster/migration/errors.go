@@ -1,0 +1,73 @@
+package migration
+
+import (
+	"fmt"
+	"slices"
+
+	"valkey/frontend/resp"
+	"valkey/internal/slot"
+)
+
+// Wire errors.
+const (
+	errSyntax         = resp.Error("ERR syntax error")
+	errSlot           = resp.Error("ERR Invalid or out of range slot")
+	errNoEndSlot      = resp.Error("ERR No end slot for final slot range")
+	errNoRanges       = resp.Error("ERR No slot ranges specified")
+	errSeveralShards  = resp.Error("ERR Requested slots span multiple shards")
+	errOnReplica      = resp.Error("ERR Slot migration can only be used on primary nodes.")
+	errManualImport   = resp.Error("ERR Slots are being manually imported")
+	errManualExport   = resp.Error("ERR Slots are being manually migrated")
+	errNotMine        = resp.Error("ERR Slots are not served by this node.")
+	errJobsOverlap    = resp.Error("ERR Slot ranges in migrations overlap")
+	errTargetIsMyself = resp.Error("ERR Target node can not be this node.")
+	errNoMigrations   = resp.Error("ERR No migrations ongoing")
+	errUnknownSource  = resp.Error("ERR Target node does not know the source node")
+	errSourceIsMyself = resp.Error("ERR Source node is target node itself")
+	errImporting      = resp.Error("ERR Slot is already being imported on the target by a different migration")
+	errOtherOwner     = resp.Error("ERR Target node does not agree about current slot ownership")
+	errNoSuchJob      = resp.Error("ERR No such slot migration job")
+
+	// Of our own.
+	errNameInUse       = resp.Error("ERR A slot migration of that name is running")
+	errNotPrimarysWord = resp.Error("ERR CLUSTER SYNCSLOTS FINISH should only be sent by a primary to its replicas")
+)
+
+func errorf(format string, args ...any) resp.Error {
+	return resp.Error("ERR " + fmt.Sprintf(format, args...))
+}
+
+func errUnserved(n int) resp.Error  { return errorf("Slot %d has no node served.", n) }
+func errExporting(n int) resp.Error { return errorf("I am already migrating slot %d.", n) }
+
+func errNodeName(wrong, name string) resp.Error { return errorf("%s node name: %s", wrong, name) }
+
+func errBackwardRange(r slot.Range) resp.Error {
+	return errorf("Start slot number %d is greater than end slot number %d.", r.First, r.Last)
+}
+
+func errRangesOverlap(r slot.Range, earlier []slot.Range) resp.Error {
+	other := earlier[slices.IndexFunc(earlier, func(o slot.Range) bool { return o.First <= r.Last && r.First <= o.Last })]
+	return errorf("Slot range %d-%d overlaps with previous range %d-%d.", r.First, r.Last, other.First, other.Last)
+}
+
+// Why jobs fail, as CLUSTER GETSLOTMIGRATIONS tells.
+const (
+	whyUnknownWord   = "Unknown SYNCSLOTS subcommand used"
+	whyWrongState    = "Unexpected state machine transition"
+	whySilent        = "Timed out after too long with no interaction"
+	whyFlushed       = "Data was flushed"
+	whyStreamTooSlow = "Timed out before streaming completed"
+	whyUnpaused      = "Unpaused before failover completed"
+	whyNoClaim       = "Unpaused before migration completed (migration may have succeeded with lost writes)"
+	whyNotMine       = "Slots are no longer owned by myself"
+	whyNotSources    = "Slots are no longer owned by source node"
+	whyMine          = "Slots were unexpectedly assigned to myself during import"
+	whyPromoted      = "A failover occurred during slot import"
+	whyRestarted     = "Process restarted"
+	whyLoaded        = "A new RDB is being loaded"
+	whySuperseded    = "Another import of the slots has begun"
+
+	whyTargetLost = "Connection lost to target. Check CLUSTER GETSLOTMIGRATIONS on the target node for more information."
+	whySourceLost = "Connection lost to source. Check CLUSTER GETSLOTMIGRATIONS on the source node for more information."
+)

@@ -1,0 +1,121 @@
+package migration
+
+import (
+	"fmt"
+	"slices"
+
+	"valkey/internal/splitmix"
+)
+
+// claimWaitMs is how long writers are held at least after the failover is granted, for the target's claim to arrive.
+const claimWaitMs = 2000
+
+// Export begins the jobs that the arguments of CLUSTER MIGRATESLOTS ask for: all of them, or with an error none.
+func (js *Jobs) Export(now Now, args [][]byte) ([]Action, error) {
+	js.now = now
+	if err := mayBegin(now.View); err != nil {
+		return nil, err
+	}
+	jobs, err := js.parseExports(args)
+	if err != nil {
+		return nil, err
+	}
+	for _, j := range jobs {
+		r := &js.random
+		j.Name = fmt.Sprintf("%016x%016x%08x", splitmix.Next(r), splitmix.Next(r), uint32(splitmix.Next(r)))
+		j.Export, j.Source, j.State = true, now.View.Myself.ID, Connecting
+		js.add(j)
+		js.note("Slot migration initiated through CLUSTER MIGRATESLOTS command: %s", j)
+		js.act(Action{Verb: Dial, Job: j})
+	}
+	return js.take(), nil
+}
+
+// Cancel is CLUSTER CANCELSLOTMIGRATIONS. An export that has granted the failover may still succeed.
+func (js *Jobs) Cancel(now Now) ([]Action, error) {
+	js.now = now
+	if exports, _ := js.Running(); !exports {
+		return nil, errNoMigrations
+	}
+	for _, j := range slices.Clone(js.running) {
+		switch {
+		case j.granted():
+			j.cancelling = true
+		case j.Export:
+			js.end(j, Cancelled, "")
+		}
+	}
+	return js.take(), nil
+}
+
+func (js *Jobs) advanced(j *Job, to State) {
+	js.enter(j, to)
+	if to == WaitingToSnapshot {
+		j.pingedMs = js.now.Ms
+		js.send(j, Ack) // which starts the target's own
+	}
+}
+
+// trySnapshot begins the next snapshot. One runs at a time, which leaves the store's other cuts to saves and syncs.
+func (js *Jobs) trySnapshot() {
+	in := func(s State) int { return slices.IndexFunc(js.running, func(j *Job) bool { return j.State == s }) }
+	if next := in(WaitingToSnapshot); next >= 0 && in(Snapshotting) < 0 {
+		js.enter(js.running[next], Snapshotting)
+		js.act(Action{Verb: Snapshot, Job: js.running[next]})
+	}
+}
+
+// sourceHeard reports whether the word is the one that the export waits for.
+func (js *Jobs) sourceHeard(j *Job, w Word) bool {
+	switch {
+	case w == RequestPause && j.State == Replicating:
+		js.enter(j, WaitingToPause)
+		js.tryPause(j)
+	case w == RequestFailover && j.State == FailoverPaused && js.now.Ms >= j.heldUntilMs:
+		js.fail(j, whyUnpaused)
+	case w == RequestFailover && j.State == FailoverPaused:
+		j.heldUntilMs = max(j.heldUntilMs, js.now.Ms+claimWaitMs)
+		js.send(j, GrantFailover)
+		js.enter(j, FailoverGranted)
+	default:
+		return false
+	}
+	return true
+}
+
+// tryPause holds the writers of an export's slots once its connection has caught up, so that they wait only briefly.
+func (js *Jobs) tryPause(j *Job) {
+	lags := js.now.BacklogBytesMax >= 0 && j.BacklogBytes > js.now.BacklogBytesMax
+	if j.State != WaitingToPause || lags || js.now.PreventPause {
+		return
+	}
+	j.heldUntilMs = js.now.Ms + js.now.PauseMs
+	js.send(j, Paused)
+	js.note("Pausing writes (remaining_repl_size is %d) to allow slot migration %s to finalize failover.",
+		j.BacklogBytes, j)
+	js.enter(j, FailoverPaused)
+}
+
+func (js *Jobs) pauseEnded(j *Job) {
+	if !j.granted() {
+		js.fail(j, whyStreamTooSlow)
+		return
+	}
+	js.act(Action{Verb: Warn, Text: fmt.Sprintf("Write loss risk! The target of slot migration %s has not claimed the "+
+		"slots in time. If it does so later, the writes that this node accepts from now on are lost", j)})
+	if j.cancelling {
+		js.end(j, Cancelled, "")
+	} else {
+		js.end(j, Failed, whyNoClaim)
+	}
+}
+
+func (js *Jobs) reviewExport(j *Job) {
+	switch owner := ownerOf(js.now.View, j.Slots); {
+	case owner == js.now.View.Myself:
+	case owner != nil && owner.ID == j.Target && j.granted():
+		js.end(j, Success, "")
+	default:
+		js.end(j, Failed, whyNotMine)
+	}
+}

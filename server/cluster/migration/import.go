@@ -1,0 +1,173 @@
+package migration
+
+import (
+	"slices"
+
+	"valkey/internal/slot"
+)
+
+// Import begins the job that the arguments of a source's CLUSTER SYNCSLOTS ESTABLISH ask for.
+func (js *Jobs) Import(now Now, args [][]byte) (*Job, []Action, error) {
+	js.now = now
+	if err := mayBegin(now.View); err != nil {
+		return nil, nil, err
+	}
+	j, err := parseImport(args)
+	if err == nil {
+		err = js.checkImport(j)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	j.Target, j.State = now.View.Myself.ID, WaitingForAck
+	js.add(j)
+	js.note("New slot import job created: %s.", j)
+	js.act(Action{Verb: DropKeys, Job: j}) // what an abandoned SETSLOT migration has left would be merged with the import
+	js.act(Action{Verb: Announce, Job: j})
+	return j, js.take(), nil
+}
+
+func (js *Jobs) checkImport(j *Job) error {
+	v := js.now.View
+	source := v.Node(j.Source)
+	switch {
+	case j.Source == "":
+		return errSyntax
+	case source == nil:
+		return errUnknownSource
+	case source == v.Myself:
+		return errSourceIsMyself
+	case js.named(j.Name) != nil && len(js.overlapping(j.Ranges)) == 0:
+		return errNameInUse
+	case len(js.overlapping(j.Ranges)) > 0:
+		return errImporting
+	}
+	owner, err := commonOwner(v, j.Ranges)
+	if err == nil && owner != source {
+		return errOtherOwner
+	}
+	return err
+}
+
+// targetHeard reports whether the word is the one that the import waits for.
+func (js *Jobs) targetHeard(j *Job, w Word) bool {
+	switch {
+	case w == SnapshotEOF && j.State == ReceivingSnapshot:
+		js.send(j, RequestPause)
+		js.enter(j, WaitingForPaused)
+	case w == Paused && j.State == WaitingForPaused:
+		js.send(j, RequestFailover)
+		js.enter(j, FailoverRequested)
+	case w == GrantFailover && j.State == FailoverRequested:
+		js.enter(j, FailoverGranted)
+		js.tryTakeOver(j)
+	default:
+		return false
+	}
+	return true
+}
+
+func (js *Jobs) tryTakeOver(j *Job) {
+	if !j.Export && j.State == FailoverGranted && !js.now.PreventFailover {
+		js.act(Action{Verb: TakeOver, Job: j})
+		js.end(j, Success, "")
+	}
+}
+
+func (js *Jobs) reviewImport(j *Job) {
+	me := js.now.View.Myself
+	switch {
+	case j.Tracked && me.Replica:
+	case j.Tracked:
+		js.fail(j, whyPromoted)
+	case me.Replica: // its successor deletes the keys and ends the job, or sends a full copy
+		j.Tracked = true
+		js.enter(j, OccurringOnPrimary)
+		js.act(Action{Verb: HangUp, Job: j})
+	default:
+		if owner := ownerOf(js.now.View, j.Slots); owner == me {
+			js.fail(j, whyMine)
+		} else if owner == nil || owner.ID != j.Source {
+			js.fail(j, whyNotSources)
+		}
+	}
+}
+
+// Track notes an ESTABLISH of the primary's stream or the append-only file. The topology may be another than it was
+// there, so nothing is checked against it.
+func (js *Jobs) Track(now Now, args [][]byte) ([]Action, error) {
+	js.now = now
+	j, err := parseImport(args)
+	if err != nil {
+		return nil, err
+	}
+	js.track(j.Name, j.Ranges)
+	return js.take(), nil
+}
+
+func (js *Jobs) track(name string, ranges []slot.Range) {
+	js.untrack(js.overlapping(ranges), Failed, whySuperseded)
+	j := &Job{Name: name, Ranges: ranges, State: OccurringOnPrimary, Tracked: true}
+	js.add(j)
+	js.note("New slot import job created: %s.", j)
+}
+
+// untrack ends jobs whose keys are taken care of by the stream or the file that says so.
+func (js *Jobs) untrack(jobs []*Job, s State, why string) {
+	for _, j := range jobs {
+		js.enter(j, s)
+		j.Message = why
+		js.running = slices.DeleteFunc(js.running, func(other *Job) bool { return other == j })
+		js.act(Action{Verb: HangUp, Job: j})
+	}
+}
+
+// Finish is CLUSTER SYNCSLOTS FINISH, which ends a tracked import. It is obeyed only if it comes from the primary or
+// the append-only file, where a job that is unknown is one that a load has ended already.
+func (js *Jobs) Finish(now Now, args [][]byte, obeyed bool) ([]Action, error) {
+	js.now = now
+	f, err := parseFinish(args)
+	if err != nil {
+		return nil, err
+	}
+	switch j := js.named(f.name); {
+	case j == nil && !obeyed:
+		return nil, errNoSuchJob
+	case !obeyed:
+		return nil, errNotPrimarysWord
+	case j != nil && j.Tracked:
+		js.untrack([]*Job{j}, f.state, f.message)
+	}
+	return js.take(), nil
+}
+
+// Stored is an import as a snapshot keeps it.
+type Stored struct {
+	Name   string
+	Ranges []slot.Range
+}
+
+// Loaded replaces the imports by those of a snapshot that has become the data.
+func (js *Jobs) Loaded(now Now, imports []Stored) []Action {
+	js.now = now
+	js.untrack(js.Imports(), Failed, whyLoaded)
+	for _, stored := range imports {
+		js.track(stored.Name, stored.Ranges)
+	}
+	return js.take()
+}
+
+func (js *Jobs) named(name string) *Job {
+	for _, j := range js.running {
+		if j.Name == name {
+			return j
+		}
+	}
+	return nil
+}
+
+// overlapping returns the imports that have a slot of some ranges.
+func (js *Jobs) overlapping(ranges []slot.Range) []*Job {
+	slots := slot.SetOf(ranges...)
+	return slices.DeleteFunc(js.Imports(), func(j *Job) bool { return !j.Slots.Meets(slots) })
+}

@@ -1,0 +1,273 @@
+package migration
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/topology"
+)
+
+// ackPeriodMs is how often each end shows that it is alive.
+const ackPeriodMs = 1000
+
+// Jobs are the migrations of one node. The zero value has none.
+type Jobs struct {
+	running []*Job // oldest first
+	log     []*Job // all that are listed, oldest first
+
+	now     Now
+	actions []Action
+	random  uint64
+}
+
+// New returns the rules of a node. The seed, from which names are drawn, must be unpredictable.
+func New(seed uint64) *Jobs { return &Jobs{random: seed} }
+
+// All yields the jobs that are listed, newest first.
+func (js *Jobs) All() iter.Seq2[int, *Job] { return slices.Backward(js.log) }
+
+// Len is how many jobs are listed.
+func (js *Jobs) Len() int { return len(js.log) }
+
+// Running reports whether there are exports, and imports, that have not ended.
+func (js *Jobs) Running() (exports, imports bool) {
+	for _, j := range js.running {
+		exports, imports = exports || j.Export, imports || !j.Export
+	}
+	return exports, imports
+}
+
+// Imports returns the imports that have not ended. Their slots are hidden.
+func (js *Jobs) Imports() []*Job {
+	return slices.DeleteFunc(slices.Clone(js.running), func(j *Job) bool { return j.Export })
+}
+
+// Held returns the slots whose writers have to wait, and until when at most.
+func (js *Jobs) Held() (slots slot.Set, untilMs int64) {
+	for _, j := range js.running {
+		if j.heldUntilMs != 0 {
+			slots.Join(j.Slots)
+			untilMs = max(untilMs, j.heldUntilMs)
+		}
+	}
+	return slots, untilMs
+}
+
+// Grants returns the slots that targets have been told to take.
+func (js *Jobs) Grants() (grants []topology.Grant) {
+	for _, j := range js.running {
+		if j.granted() {
+			grants = append(grants, topology.Grant{To: j.Target, Slots: j.Slots})
+		}
+	}
+	return grants
+}
+
+// Step applies an event to a job. One that has ended ignores it.
+func (js *Jobs) Step(now Now, j *Job, event Event) []Action {
+	js.now = now
+	if j.Ended() || j.Tracked {
+		return nil
+	}
+	switch e := event.(type) {
+	case Advanced:
+		js.advanced(j, e.To)
+	case SnapshotPostponed:
+		js.enter(j, WaitingToSnapshot)
+	case SnapshotSent:
+		j.OldBytes = e.OldBytes
+		js.enter(j, Replicating)
+	case Lagging:
+		j.BacklogBytes = e.Bytes
+		js.tryPause(j)
+	case Received:
+		j.heardMs = now.Ms
+	case Heard:
+		js.heard(j, e.Word)
+	case Closed:
+		js.closed(j)
+	case Broken:
+		js.fail(j, e.Why)
+	}
+	if _, postponed := event.(SnapshotPostponed); !postponed {
+		js.trySnapshot()
+	}
+	return js.take()
+}
+
+func (js *Jobs) heard(j *Job, w Word) {
+	switch {
+	case w == Capabilities:
+	case w == Ack:
+		j.AckedMs, j.heardMs = js.now.Ms, js.now.Ms
+		if j.State == WaitingForAck {
+			js.enter(j, ReceivingSnapshot)
+		}
+	case !w.Known():
+		js.fail(j, whyUnknownWord)
+	case j.Export && js.sourceHeard(j, w), !j.Export && js.targetHeard(j, w):
+	default:
+		js.act(Action{Verb: Warn, Text: fmt.Sprintf("Slot migration %s received %s in state %s", j, w, j.State)})
+		js.fail(j, whyWrongState)
+	}
+}
+
+func (js *Jobs) closed(j *Job) {
+	if j.Export {
+		js.fail(j, whyTargetLost)
+	} else {
+		js.fail(j, whySourceLost)
+	}
+}
+
+// Tick sends acknowledgements, ends what has waited too long, and trims the log. It must not come during a load.
+func (js *Jobs) Tick(now Now) []Action {
+	js.now = now
+	for _, j := range slices.Clone(js.running) {
+		switch {
+		case j.Tracked && !now.View.Myself.Replica:
+			js.fail(j, whyRestarted)
+		case j.Tracked:
+		case j.heldUntilMs != 0 && now.Ms >= j.heldUntilMs:
+			js.pauseEnded(j)
+		case j.granted():
+		case now.Ms-j.heardMs > now.TimeoutMs:
+			js.fail(j, whySilent)
+		default:
+			js.ping(j)
+			js.tryPause(j)
+			js.tryTakeOver(j)
+		}
+	}
+	js.trySnapshot()
+	excess := len(js.log) - now.LogMax
+	js.log = slices.DeleteFunc(js.log, func(j *Job) bool {
+		if excess <= 0 || !j.Ended() {
+			return false
+		}
+		excess--
+		return true
+	})
+	return js.take()
+}
+
+// Idle reports whether Tick has nothing to do.
+func (js *Jobs) Idle(logMax int) bool { return len(js.running) == 0 && len(js.log) <= logMax }
+
+// ping sends an Ack if one is due. The reply to ESTABLISH must be the first thing that the source reads, and a snapshot
+// has the connection to itself.
+func (js *Jobs) ping(j *Job) {
+	switch j.State {
+	case Connecting, Authenticating, Establishing, Snapshotting, WaitingForAck:
+	default:
+		if js.now.Ms-j.pingedMs >= ackPeriodMs {
+			j.pingedMs = js.now.Ms
+			js.send(j, Ack)
+		}
+	}
+}
+
+// Review ends the jobs that a new topology has completed or made impossible.
+func (js *Jobs) Review(now Now) []Action {
+	js.now = now
+	for _, j := range slices.Clone(js.running) {
+		if j.Export {
+			js.reviewExport(j)
+		} else {
+			js.reviewImport(j)
+		}
+	}
+	return js.take()
+}
+
+// AllSlots is what Flushed is told of a flush that is not of one slot.
+const AllSlots = -1
+
+// Flushed fails the jobs that move a slot whose keys are about to be deleted. A replica waits for its primary's word.
+func (js *Jobs) Flushed(now Now, n int) []Action {
+	js.now = now
+	for _, j := range slices.Clone(js.running) {
+		if !j.Tracked && (n == AllSlots || j.Slots.Has(n)) {
+			js.fail(j, whyFlushed)
+		}
+	}
+	return js.take()
+}
+
+func (js *Jobs) add(j *Job) {
+	ms := js.now.Ms
+	j.Slots = slot.SetOf(j.Ranges...)
+	j.CreatedMs, j.UpdatedMs, j.AckedMs, j.heardMs, j.pingedMs = ms, ms, ms, ms, ms
+	js.log = slices.DeleteFunc(js.log, func(old *Job) bool { return old.Name == j.Name && old.Ended() })
+	js.running, js.log = append(js.running, j), append(js.log, j)
+}
+
+func (js *Jobs) enter(j *Job, s State) {
+	js.note("Slot migration %s state transition: %s -> %s", j, j.State, s)
+	j.State, j.UpdatedMs = s, js.now.Ms
+}
+
+// fail ends a job, unless it has granted the failover: the target may own the slots already, so that whatever else
+// happens, only its claim or the end of the pause may release their writers.
+func (js *Jobs) fail(j *Job, why string) {
+	if j.granted() {
+		js.act(Action{Verb: HangUp, Job: j})
+		return
+	}
+	js.end(j, Failed, why)
+}
+
+func (js *Jobs) end(j *Job, s State, why string) {
+	j.State, j.Message, j.UpdatedMs, j.heldUntilMs, j.BacklogBytes = s, why, js.now.Ms, 0, 0
+	js.running = slices.DeleteFunc(js.running, func(other *Job) bool { return other == j })
+	js.act(Action{Verb: HangUp, Job: j})
+	if s == Failed {
+		js.act(Action{Verb: Warn, Text: fmt.Sprintf("Slot migration %s finished. State: %s, Message: %s", j, s, why)})
+	} else {
+		js.note("Slot migration %s finished. State: %s, Message: none", j, s)
+	}
+	if j.Export || js.now.View.Myself.Replica {
+		return
+	}
+	if s == Failed {
+		js.act(Action{Verb: DropKeys, Job: j})
+	}
+	js.act(Action{Verb: Announce, Job: j})
+}
+
+func (js *Jobs) send(j *Job, w Word) { js.act(Action{Verb: Send, Job: j, Word: w}) }
+
+func (js *Jobs) note(format string, args ...any) {
+	js.act(Action{Verb: Note, Text: fmt.Sprintf(format, args...)})
+}
+
+func (js *Jobs) act(a Action) { js.actions = append(js.actions, a) }
+
+func (js *Jobs) take() []Action {
+	actions := js.actions
+	js.actions = nil
+	return actions
+}
+
+// moving returns a job that runs in a direction and has a slot, or nil.
+func (js *Jobs) moving(export bool, n int) *Job {
+	for _, j := range js.running {
+		if j.Export == export && j.Slots.Has(n) {
+			return j
+		}
+	}
+	return nil
+}
+
+// ownerOf returns the node that owns all of some slots, or nil.
+func ownerOf(v *topology.View, slots *slot.Set) (owner *topology.Node) {
+	for n := range slots.All() {
+		if v.Owners[n] == nil || owner != nil && v.Owners[n] != owner {
+			return nil
+		}
+		owner = v.Owners[n]
+	}
+	return owner
+}

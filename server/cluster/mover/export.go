@@ -1,0 +1,130 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"strconv"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/wake"
+	"valkey/server/cluster/migration"
+	"valkey/server/persist"
+	"valkey/server/snapshot"
+	"valkey/store"
+	"valkey/store/rdb"
+)
+
+// export is the source's end of a job, as the engine lock's side sees it. The goroutines are in link.go.
+type export struct {
+	m      *Mover
+	job    *migration.Job
+	client *session.Client // stands for the connection in CLIENT LIST; nil until there is one
+
+	ctx  context.Context // until the job hangs up
+	stop context.CancelFunc
+	wake chan struct{} // one place: there is something to write
+
+	queue   queue
+	db      int           // that the stream has selected; noDB at its start
+	pending *slotSnapshot // that the writer has yet to take
+}
+
+// slotSnapshot is the keys of a job's slots, on their way in the form of a data file.
+type slotSnapshot struct {
+	*io.PipeReader
+	job    *snapshot.Job
+	before []chunk // what has to be written first
+}
+
+const noDB = -1
+
+func (m *Mover) dial(j *migration.Job) {
+	x := &export{m: m, job: j, wake: make(chan struct{}, 1), db: noDB}
+	x.ctx, x.stop = context.WithCancel(m.Context)
+	m.exports = append(m.exports, x)
+	c, target := m.Config, m.Engine.ClusterView().Node(j.Target)
+	port := target.TCPPort
+	if c.TlsReplication {
+		port = target.TLSPort
+	}
+	l := &link{
+		export: x, address: net.JoinHostPort(target.IP, strconv.Itoa(port)), source: c.BindSourceAddr,
+		secured: m.Certificates(), establish: j.Announcement(),
+	}
+	switch {
+	case c.Primaryauth == "":
+	case c.Primaryuser == "":
+		l.auth = []string{"AUTH", c.Primaryauth}
+	default:
+		l.auth = []string{"AUTH", c.Primaryuser, c.Primaryauth}
+	}
+	m.running.Go(l.run) // the Mover's, see Wait; ends with the export's context or its connection
+}
+
+func (x *export) close() {
+	x.stop()
+	if x.client != nil {
+		x.m.Engine.Kill(x.client)
+	}
+}
+
+func (x *export) send(wire []byte) {
+	x.queue.add(x.m.Engine.NowMs(), func(b []byte) []byte { return append(b, wire...) })
+	wake.Up(x.wake)
+}
+
+// stream queues an effect. It runs in the middle of a command, so a queue beyond its limit only closes the connection,
+// and the job fails when the reader notices.
+func (x *export) stream(db int, argv [][]byte) {
+	if x.client.CloseASAP {
+		return
+	}
+	x.queue.add(x.m.Engine.NowMs(), func(b []byte) []byte {
+		if db != x.db {
+			b, x.db = resp.AppendCommand(b, "SELECT", strconv.Itoa(db)), db
+		}
+		return resp.AppendCommand(b, argv...)
+	})
+	x.m.Engine.CheckOutput(x.client)
+	wake.Up(x.wake)
+}
+
+func (x *export) reportLag() {
+	x.m.step(x.job, migration.Lagging{Bytes: int64(x.queue.lag(x.m.Engine.NowMs()))})
+}
+
+// beginSnapshot cuts the job's slots. What is written to them from now on queues up behind the snapshot.
+func (x *export) beginSnapshot() {
+	jobs := &x.m.Storage.Jobs
+	r, w := io.Pipe()
+	o := jobs.Options(pipeTarget{w}, rdb.V80, false)
+	o.Slots, o.Aux, o.Functions, o.Imports = x.job.Slots, nil, nil, nil
+	o.Compress, o.Checksum, o.Aging = false, false, rdb.AgingNone
+	job, err := jobs.Start(persist.Export, o, func(snapshot.Result) {})
+	if errors.Is(err, store.ErrCuts) {
+		x.m.step(x.job, migration.SnapshotPostponed{})
+		return
+	} else if err != nil {
+		x.m.step(x.job, migration.Broken{Why: "Failed to start snapshot: " + err.Error()})
+		return
+	}
+	context.AfterFunc(x.ctx, func() { _ = r.CloseWithError(persist.ErrUnwanted) }) // which ends the snapshot
+	x.pending = &slotSnapshot{PipeReader: r, job: job, before: x.queue.chunks}
+	x.queue.chunks = nil
+	wake.Up(x.wake)
+}
+
+// pipeTarget is a snapshot.Target whose reader learns how the snapshot has ended.
+type pipeTarget struct{ *io.PipeWriter }
+
+func (pipeTarget) Open() error { return nil }
+
+func (t pipeTarget) Finish(err error) error {
+	t.Cancel(err)
+	return err
+}
+
+func (t pipeTarget) Cancel(why error) { _ = t.CloseWithError(why) } // which never fails

@@ -1,0 +1,206 @@
+package mover
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"strings"
+	"syscall"
+	"time"
+
+	"valkey/configs"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/frontend/shell"
+	"valkey/server/aof"
+	"valkey/server/cluster/migration"
+)
+
+// link is the connection of an export, with a goroutine that reads and one that writes. Neither sets a deadline: the
+// rules end a job whose target is silent, which closes the connection.
+type link struct {
+	*export
+	address, source string
+	secured         *tls.Config
+	auth, establish []string // commands; auth may be nil
+
+	conn net.Conn
+	in   *resp.Reader
+}
+
+// What a target may send at most in one reply or word.
+const (
+	heardElementsMax = 64
+	heardBytesMax    = 16 << 10
+)
+
+// locked runs a function under the engine lock, unless the job has hung up.
+func (l *link) locked(f func()) {
+	l.m.Storage.Locked(func() {
+		if l.ctx.Err() == nil {
+			f()
+		}
+	})
+}
+
+func (l *link) post(e migration.Event) { l.locked(func() { l.m.step(l.job, e) }) }
+
+func (l *link) run() {
+	conn, err := shell.Dial(l.ctx, l.address, l.source, l.secured)
+	if err != nil {
+		l.post(migration.Broken{Why: "Unable to connect to target node: " + cause(err)})
+		return
+	}
+	context.AfterFunc(l.ctx, func() { _ = conn.Close() }) // the job is over, so nothing is lost
+	l.conn, l.in = conn, resp.NewReader(conn)
+	l.in.Bound(heardElementsMax, heardBytesMax)
+	l.locked(l.register)
+	if l.auth != nil && !l.ask(l.auth, migration.Authenticating, "Failed to AUTH to target node: ") ||
+		!l.ask(l.establish, migration.Establishing, "Received error during handshake to target: ") {
+		return
+	}
+	l.m.running.Go(l.write) // the Mover's, see Wait; ends like this one
+	l.post(migration.Advanced{To: migration.WaitingToSnapshot})
+	for l.hear() {
+		continue
+	}
+}
+
+func cause(err error) string {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return configs.Strerror(errno)
+	}
+	return err.Error()
+}
+
+// register makes the client through which operators see and close the connection.
+func (l *link) register() {
+	e := l.m.Engine
+	l.client = &session.Client{Link: clientLink{l}, SlotLink: session.SlotExport, NoEvict: true}
+	e.Connect(l.client)
+	e.Stats.Connections-- // nobody connected to this server
+	l.client.User, l.client.Authenticated = nil, true
+}
+
+// ask sends a command of the handshake, and reports whether the target has accepted it.
+func (l *link) ask(argv []string, waiting migration.State, refused string) bool {
+	l.post(migration.Advanced{To: waiting})
+	var reply resp.Value
+	_, err := l.conn.Write(resp.AppendCommand(nil, argv...))
+	if err == nil {
+		reply, err = l.in.Read()
+	}
+	switch {
+	case err != nil:
+		l.post(migration.Closed{})
+	case reply.IsError():
+		l.post(migration.Broken{Why: refused + "-" + reply.Str})
+	default:
+		return true
+	}
+	return false
+}
+
+// hear reads a word of the target, and reports whether more may come.
+func (l *link) hear() bool {
+	v, err := l.in.Read()
+	switch {
+	case err != nil:
+		l.post(migration.Closed{})
+	case v.IsError():
+		l.post(migration.Broken{Why: "Received error from target: -" + v.Str})
+	case len(v.Elems) < len(migration.Ack.Command()) || !strings.EqualFold(v.Elems[1].Str, "syncslots"):
+		l.post(migration.Heard{})
+	default:
+		l.locked(func() {
+			l.client.LastCommand, l.client.ActiveMs = "cluster|syncslots", l.m.Engine.NowMs()
+			l.reportLag()
+			l.m.step(l.job, migration.Heard{Word: migration.Word(strings.ToUpper(v.Elems[2].Str))})
+		})
+		return true
+	}
+	return false
+}
+
+// write sends the queue, and the snapshot in its place.
+func (l *link) write() {
+	for sent := 0; l.ctx.Err() == nil; {
+		var chunks []chunk
+		var pending *slotSnapshot
+		lagged := false
+		l.m.Storage.Hold(func() {
+			l.queue.written(sent)
+			l.count(sent)
+			if pending, l.pending = l.pending, nil; pending != nil {
+				chunks = pending.before
+			} else {
+				chunks = l.queue.take()
+			}
+			lagged = l.job.BacklogBytes > 0 && l.queue.lag(l.m.Engine.NowMs()) == 0
+		})
+		if lagged {
+			l.locked(l.reportLag)
+		}
+		sent = 0
+		for _, c := range chunks {
+			sent += len(c.wire)
+			l.put(c.wire)
+		}
+		if pending != nil {
+			l.writeSnapshot(pending)
+		} else if len(chunks) == 0 {
+			select {
+			case <-l.wake:
+			case <-l.ctx.Done():
+			}
+		}
+	}
+}
+
+func (l *link) count(bytes int) {
+	l.client.BytesOut += uint64(bytes)
+	l.m.Engine.Stats.SlotExportBytes += uint64(bytes)
+}
+
+func (l *link) put(wire []byte) {
+	if _, err := l.conn.Write(wire); err != nil {
+		l.post(migration.Closed{})
+	}
+}
+
+// Write sends a piece of the snapshot.
+func (l *link) Write(wire []byte) (int, error) {
+	l.put(wire)
+	l.m.Storage.Hold(func() { l.count(len(wire)) })
+	return len(wire), l.ctx.Err()
+}
+
+func (l *link) writeSnapshot(s *slotSnapshot) {
+	if err := aof.Rebuild(s, l, l.m.Engine.Store.Kinds()); err != nil {
+		l.post(migration.Broken{Why: "Failed to perform snapshot: " + err.Error()})
+		return
+	}
+	l.locked(func() { l.m.step(l.job, migration.SnapshotSent{OldBytes: s.job.OldBytes()}) })
+	l.put(resp.AppendCommand(nil, migration.SnapshotEOF.Command()...))
+}
+
+// clientLink is a link as its client has it: a session.Link, whose methods are called under the engine lock.
+type clientLink struct{ l *link }
+
+// Notify closes the connection of a client that has been killed. The reader then fails the job.
+func (c clientLink) Notify() {
+	if c.l.client.CloseASAP {
+		_ = c.l.conn.SetDeadline(time.Unix(1, 0)) // unlike Close, it never waits to send a TLS alert
+	}
+}
+
+func (c clientLink) Unsent() resp.Unsent {
+	return resp.Unsent{Bytes: c.l.queue.lag(c.l.m.Engine.NowMs())}
+}
+
+func (clientLink) QueryBuffer() (used, capacity int) { return 0, 0 }
+func (clientLink) FD() int                           { return -1 }
+func (c clientLink) Remote() string                  { return c.l.conn.RemoteAddr().String() }
+func (c clientLink) Local() string                   { return c.l.conn.LocalAddr().String() }
+func (clientLink) IsUnix() bool                      { return false }

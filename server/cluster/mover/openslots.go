@@ -1,0 +1,83 @@
+package mover
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/topology"
+)
+
+// primaryOrder is a CLUSTER SETSLOT that a replica has yet to apply. The stream may be ahead of the gossip, so that the
+// node that it names is unknown here, or still taken for a replica. Later orders wait behind it.
+type primaryOrder struct {
+	topology.Order
+	untilMs int64 // when it is given up
+}
+
+// Follow applies a CLUSTER SETSLOT of the primary, as soon as this replica can.
+func (m *Mover) Follow(o topology.Order) {
+	o.FromPrimary = true
+	m.orders = append(m.orders, primaryOrder{o, m.Engine.NowMs() + m.Config.ClusterNodeTimeout})
+	m.applyOrders()
+}
+
+func (m *Mover) applyOrders() {
+	for len(m.orders) > 0 {
+		o := m.orders[0]
+		o.HasKeys = m.Engine.SlotKeys(o.Slot) > 0
+		if err := m.Engine.Cluster.Order(o.Order); err != nil && m.Engine.NowMs() < o.untilMs {
+			return
+		} else if err != nil {
+			m.Log.Warnf("The primary's CLUSTER SETSLOT for slot %d cannot be applied: %v", o.Slot, err)
+		}
+		m.orders = m.orders[1:]
+	}
+}
+
+// The marks of open slots in a snapshot, which lists them as `609<id,13>id,`.
+const (
+	markImporting = "<"
+	markMigrating = ">"
+)
+
+// OpenSlots lists the open slots for a replica that joins.
+func (m *Mover) OpenSlots() string {
+	var text []byte
+	list := func(open map[int]*topology.Node, mark string) {
+		for _, n := range slices.Sorted(maps.Keys(open)) {
+			text = fmt.Appendf(text, "%d%s%s,", n, mark, open[n].ID)
+		}
+	}
+	list(m.Engine.ClusterView().Importing, markImporting)
+	list(m.Engine.ClusterView().Migrating, markMigrating)
+	return string(text)
+}
+
+// adoptOpenSlots makes the primary's open slots this replica's.
+func (m *Mover) adoptOpenSlots(text string) {
+	m.orders = nil
+	v := m.Engine.ClusterView()
+	for _, open := range []map[int]*topology.Node{v.Importing, v.Migrating} {
+		for n := range open {
+			m.Follow(topology.Order{Verb: topology.SlotStable, Slot: n})
+		}
+	}
+	for entry := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
+		verb := topology.SlotImporting
+		number, id, found := strings.Cut(entry, markImporting)
+		if !found {
+			verb = topology.SlotMigrating
+			number, id, found = strings.Cut(entry, markMigrating)
+		}
+		n, err := strconv.Atoi(number)
+		if !found || err != nil || n < 0 || n >= slot.Count {
+			m.Log.Warnf("The primary's snapshot has a malformed open slot, which is ignored: %.64q", entry)
+			continue
+		}
+		m.Follow(topology.Order{Verb: verb, Slot: n, ID: id})
+	}
+}

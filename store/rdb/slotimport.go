@@ -1,0 +1,49 @@
+package rdb
+
+import "valkey/internal/slot"
+
+// SlotImport is an atomic migration whose keys the file holds, and which had not ended when the file was written.
+type SlotImport struct {
+	Name   string // slotJobNameBytes long
+	Ranges []slot.Range
+}
+
+const slotJobNameBytes = 40
+
+// SlotImport notes one. The version must be V80.
+func (d *Draft) SlotImport(job SlotImport) {
+	d.op(opSlotImport)
+	d.text([]byte(job.Name))
+	d.len(len(job.Ranges))
+	for _, r := range job.Ranges {
+		d.len(r.First)
+		d.len(r.Last)
+	}
+}
+
+func (r *Reader) slotImport() error {
+	in := &r.in
+	name, err := in.text()
+	if err != nil {
+		return err
+	}
+	if len(name) != slotJobNameBytes {
+		return in.corrupt("Invalid slot import job name length: %d", len(name))
+	}
+	job := SlotImport{Name: string(name)}
+	ranges, err := in.count()
+	for ; ranges > 0 && err == nil; ranges-- {
+		var first, last uint64
+		if first, err = in.count(); err == nil {
+			last, err = in.count()
+		}
+		if err == nil && (first > last || last >= slot.Count) {
+			return in.corrupt("Invalid slot import range: %d-%d", first, last)
+		}
+		job.Ranges = append(job.Ranges, slot.Range{First: int(first), Last: int(last)})
+	}
+	if err == nil && r.o.Importing != nil {
+		r.o.Importing(job)
+	}
+	return err
+}
