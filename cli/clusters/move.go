@@ -41,8 +41,13 @@ func (m *manager) migrate(from, to *node, db string, keys []resp.Value, how tran
 
 // moveKeys sends all keys of a slot.
 func (m *manager) moveKeys(from, to *node, slot int, replace bool) error {
+	reported := time.Now()
 	return from.eachDatabase(func(db string) error {
 		for {
+			if time.Since(reported) >= progressEvery {
+				reported = time.Now()
+				m.print(".")
+			}
 			v, err := from.do("CLUSTER", "GETKEYSINSLOT", strconv.Itoa(slot), strconv.Itoa(max(m.pipeline, 1)))
 			if err != nil || len(v.Elems) == 0 {
 				return err
@@ -54,8 +59,11 @@ func (m *manager) moveKeys(from, to *node, slot int, replace bool) error {
 	})
 }
 
-// onlyPrimaries is in the refusal of a node that gave its last slot away, and has become a replica at once.
-const onlyPrimaries = "Please use SETSLOT only with"
+// turnedReplica reports whether an error is that of a node that gave its last slot away and has become a replica: before
+// the command, or while it waited for its own replicas.
+func turnedReplica(err error) bool {
+	return strings.Contains(err.Error(), "Please use SETSLOT only with") || strings.Contains(err.Error(), "UNBLOCKED")
+}
 
 // moveSlot gives a slot with its keys to another node. Clients are served all the while.
 func (m *manager) moveSlot(from, to *node, slot int) error {
@@ -76,7 +84,7 @@ func (m *manager) moveSlot(from, to *node, slot int) error {
 	}
 	for _, n := range told {
 		err := n.setSlot(slot, "NODE", to.id)
-		if err != nil && (n == to || !strings.Contains(err.Error(), onlyPrimaries)) {
+		if err != nil && (n == to || !turnedReplica(err)) {
 			return err
 		}
 	}
@@ -112,8 +120,9 @@ func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 	if _, err := from.do(append(args, "NODE", to.id)...); err != nil {
 		return err
 	}
+	sentBefore, reported := from.exportedBytes(), time.Now()
 	for {
-		state, message, err := from.lastMigration()
+		state, message, err := from.lastExport()
 		switch {
 		case err != nil:
 			return err
@@ -124,27 +133,42 @@ func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 			})
 		case state == "failed" || state == "cancelled":
 			return options.Sayf("[ERR] The migration has %s: %s", state, message)
+		case time.Since(reported) >= progressEvery:
+			reported = time.Now()
+			m.print("    %s, %d MiB sent\n", state, max(from.exportedBytes()-sentBefore, 0)>>20)
 		}
 		time.Sleep(pollEvery)
 	}
 }
 
-// lastMigration is the state of the latest migration that a node has begun.
-func (n *node) lastMigration() (state, message string, err error) {
+// progressEvery is how often a long move shows that it goes on.
+const progressEvery = 2 * time.Second
+
+// exportedBytes is what the node has sent in atomic migrations; 0 if it does not tell.
+func (n *node) exportedBytes() int {
+	v, _ := n.do("INFO", "stats") // only progress depends on it
+	_, rest, _ := strings.Cut(v.Str, "total_net_cluster_slot_export_bytes:")
+	number, _, _ := strings.Cut(rest, "\r")
+	bytes, _ := strconv.Atoi(number)
+	return bytes
+}
+
+// lastExport is the state of the latest migration that a node has begun as the source.
+func (n *node) lastExport() (state, message string, err error) {
 	v, err := n.do("CLUSTER", "GETSLOTMIGRATIONS")
-	if err != nil || len(v.Elems) == 0 {
+	if err != nil {
 		return "", "", err
 	}
-	entry := v.Elems[0].Elems
-	for i := 0; i+1 < len(entry); i += 2 {
-		switch entry[i].Str {
-		case "state":
-			state = entry[i+1].Str
-		case "message":
-			message = entry[i+1].Str
+	for _, entry := range v.Elems {
+		fields := map[string]string{}
+		for i := 0; i+1 < len(entry.Elems); i += 2 {
+			fields[entry.Elems[i].Str] = entry.Elems[i+1].Str
+		}
+		if fields["operation"] != "IMPORT" {
+			return fields["state"], fields["message"], nil
 		}
 	}
-	return state, message, nil
+	return "", "", options.Sayf("[ERR] %s does not list the migration: run --cluster check", n.addr())
 }
 
 // prepare loads a cluster that is to be changed, and wants it sound.
