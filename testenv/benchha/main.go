@@ -62,6 +62,7 @@ var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "i
 
 // extras are measured only when -only names them. Each sets its processes up itself.
 var extras = map[string]func(context.Context, options) error{
+	"migrate":     migrate,
 	"crash-after": crashAfter, "front": frontPort, "mass": mass,
 }
 

@@ -1,0 +1,218 @@
+package migration_test
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"valkey/internal/slot"
+	"valkey/server/cluster/migration"
+	"valkey/server/cluster/topology"
+)
+
+var sourceID, targetID = strings.Repeat("a", 40), strings.Repeat("b", 40)
+
+func fields(text string) [][]byte {
+	return bytes.Fields([]byte(strings.NewReplacer("$a", sourceID, "$b", targetID).Replace(text)))
+}
+
+// viewOf has the source own slots 0 to 9, unless they have moved, and the target slot 10.
+func viewOf(myself int, moved bool) *topology.View {
+	v := &topology.View{Nodes: []*topology.Node{{ID: sourceID}, {ID: targetID}}}
+	v.Myself = v.Nodes[myself]
+	for n := range 11 {
+		if v.Owners[n] = v.Nodes[0]; moved || n == 10 {
+			v.Owners[n] = v.Nodes[1]
+		}
+	}
+	return v
+}
+
+var (
+	before = [2]*topology.View{viewOf(0, false), viewOf(1, false)}
+	after  = [2]*topology.View{viewOf(0, true), viewOf(1, true)}
+)
+
+// end is a node with what is on its way to it.
+type end struct {
+	rules   *migration.Jobs
+	now     migration.Now
+	job     *migration.Job
+	inbox   []migration.Event
+	peer    *end
+	closed  bool
+	took    bool // the slots over
+	dropped int
+}
+
+func newEnd(myself int) *end {
+	return &end{rules: migration.New(1), now: migration.Now{
+		Ms: 1, View: before[myself], TimeoutMs: 60_000, PauseMs: 10_000, LogMax: 10,
+	}}
+}
+
+func (e *end) post(event migration.Event) {
+	if !e.closed {
+		e.peer.inbox = append(e.peer.inbox, event)
+	}
+}
+
+func (e *end) perform(actions []migration.Action) {
+	for _, a := range actions {
+		switch a.Verb {
+		case migration.Dial:
+			e.job = a.Job
+		case migration.Send:
+			e.post(migration.Heard{Word: a.Word})
+		case migration.Snapshot:
+			e.perform(e.rules.Step(e.now, e.job, migration.SnapshotSent{}))
+			e.post(migration.Heard{Word: migration.SnapshotEOF})
+		case migration.HangUp:
+			e.post(migration.Closed{})
+			e.closed = true
+		case migration.TakeOver:
+			e.took, e.now.View = true, after[1]
+		case migration.DropKeys:
+			e.dropped++
+		default:
+		}
+	}
+}
+
+// establish begins to move slots 0 to 9.
+func establish(t *testing.T) (source, target *end) {
+	t.Helper()
+	source, target = newEnd(0), newEnd(1)
+	source.peer, target.peer = target, source
+	actions, err := source.rules.Export(source.now, fields("SLOTSRANGE 0 9 NODE $b"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	source.perform(actions)
+	target.job, actions, err = target.rules.Import(target.now, fields(strings.Join(source.job.Announcement()[3:], " ")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	target.perform(actions)
+	source.perform(source.rules.Step(source.now, source.job, migration.Advanced{To: migration.WaitingToSnapshot}))
+	return source, target
+}
+
+// disturb does one of the things that can happen to an end at any moment.
+func (e *end) disturb(r *rand.Rand) {
+	switch r.IntN(4) {
+	case 0:
+		actions, _ := e.rules.Cancel(e.now)
+		e.perform(actions)
+	case 1:
+		e.perform(e.rules.Flushed(e.now, migration.AllSlots))
+	case 2:
+		e.perform(e.rules.Step(e.now, e.job, migration.Closed{}))
+	default:
+		e.perform(e.rules.Step(e.now, e.job, migration.Heard{Word: migration.SnapshotEOF + "?"}))
+	}
+}
+
+// TestOneWriterAtATime disturbs migrations at random. Words and the claim arrive within the pause, so the source must
+// never accept writes to slots that the target has taken, and both ends must agree on the outcome.
+func TestOneWriterAtATime(t *testing.T) {
+	outcomes := map[migration.State]int{}
+	for seed := range uint64(500) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		source, target := establish(t)
+		for step := 0; !source.job.Ended() || !target.job.Ended(); step++ {
+			if step > 10_000 {
+				t.Fatalf("seed %d: stuck in %s and %s", seed, source.job.State, target.job.State)
+			}
+			source.now.Ms, target.now.Ms = source.now.Ms+10, target.now.Ms+10
+			switch e, n := [2]*end{source, target}[r.IntN(2)], r.IntN(30); {
+			case n == 0:
+				e.disturb(r)
+			case n < 5 && target.took:
+				source.now.View = after[0]
+				source.perform(source.rules.Review(source.now))
+			case n < 10:
+				e.perform(e.rules.Tick(e.now))
+			case len(e.inbox) > 0:
+				event := e.inbox[0]
+				e.inbox = e.inbox[1:]
+				e.perform(e.rules.Step(e.now, e.job, event))
+			}
+			if held, _ := source.rules.Held(); target.took && source.now.View == before[0] && held.Len() != 10 {
+				t.Fatalf("seed %d: both ends accept writes, the source in state %s", seed, source.job.State)
+			}
+		}
+		held, _ := source.rules.Held()
+		if (source.job.State == migration.Success) != target.took || !held.Empty() || len(target.rules.Imports()) > 0 ||
+			!target.took && target.dropped != 2 {
+			t.Fatalf("seed %d: the source ends with %s, the target with %s", seed, source.job.State, target.job.State)
+		}
+		outcomes[source.job.State]++
+	}
+	if len(outcomes) != 3 {
+		t.Errorf("the outcomes are only %v", outcomes)
+	}
+}
+
+func TestSilenceEndsBothEnds(t *testing.T) {
+	source, target := establish(t)
+	for _, e := range []*end{source, target} {
+		e.now.Ms += e.now.TimeoutMs + 1
+		if e.perform(e.rules.Tick(e.now)); !strings.HasPrefix(e.job.Message, "Timed out") {
+			t.Errorf("the job is %s: %s", e.job.State, e.job.Message)
+		}
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	source, target := establish(t)
+	for args, want := range map[string]string{
+		"SLOTSRANGE 0":                 "No end slot",
+		"SLOTSRANGE x":                 "No slot ranges",
+		"SLOTSRANGE 0 16384":           "out of range",
+		"SLOTSRANGE 2 1":               "greater than",
+		"SLOTSRANGE 0 5 7 8 3 6":       "3-6 overlaps with previous range 0-5",
+		"SLOTSRANGE 9 10":              "multiple shards",
+		"SLOTSRANGE 11 11":             "Slot 11 has no node",
+		"SLOTSRANGE 10 10 NODE $b":     "not served by this node",
+		"SLOTSRANGE 5 5 NODE $b":       "already migrating slot 5",
+		"NODE $b SLOTSRANGE 5 5 SLOTS": "syntax",
+	} {
+		if _, err := source.rules.Export(source.now, fields(args)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("MIGRATESLOTS %s: %v, want %s", args, err, want)
+		}
+	}
+	for args, want := range map[string]string{
+		"NAME $a SLOTSRANGE 10 10":                   "syntax",
+		"SOURCE $a NAME $a NAME $a SLOTSRANGE 10 10": "syntax",
+		"SOURCE $b NAME $a SLOTSRANGE 10 10":         "itself",
+		"SOURCE $a NAME $a SLOTSRANGE 10 10":         "does not agree",
+		"SOURCE $a NAME $a SLOTSRANGE 9 9":           "already being imported",
+	} {
+		if _, _, err := target.rules.Import(target.now, fields(args)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("ESTABLISH %s: %v, want %s", args, err, want)
+		}
+	}
+	if _, err := target.rules.Finish(target.now, fields("STATE success NAME "+target.job.Name), false); err == nil {
+		t.Error("a client has ended an import")
+	}
+	if source.rules.Len() != 1 || target.rules.Len() != 1 || target.job.Ended() {
+		t.Error("a refusal has changed the jobs")
+	}
+}
+
+func TestPromotionFailsATrackedImport(t *testing.T) {
+	e := newEnd(1)
+	e.peer, e.now.View = newEnd(0), viewOf(1, false)
+	e.now.View.Myself.Replica = true
+	e.perform(e.rules.Loaded(e.now, []migration.Stored{{Name: sourceID, Ranges: []slot.Range{{First: 0, Last: 9}}}}))
+	e.perform(e.rules.Tick(e.now))
+	if e.perform(e.rules.Flushed(e.now, 0)); len(e.rules.Imports()) != 1 {
+		t.Fatal("the replica has not waited for its primary's word")
+	}
+	e.now.View = before[1]
+	if e.perform(e.rules.Review(e.now)); len(e.rules.Imports()) != 0 || e.dropped != 1 {
+		t.Errorf("the new primary has %d imports, and dropped keys %d times", len(e.rules.Imports()), e.dropped)
+	}
+}
