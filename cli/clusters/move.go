@@ -59,7 +59,7 @@ func (m *manager) moveKeys(from, to *node, slot int, replace bool) error {
 	})
 }
 
-// turnedReplica reports whether an error is that of a node that gave its last slot away and has become a replica: before
+// turnedReplica reports whether an error is that of a node that has become a replica with its last slot gone: before
 // the command, or while it waited for its own replicas.
 func turnedReplica(err error) bool {
 	return strings.Contains(err.Error(), "Please use SETSLOT only with") || strings.Contains(err.Error(), "UNBLOCKED")
