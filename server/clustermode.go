@@ -32,7 +32,8 @@ func (s *Server) openCluster() error {
 		Context: s.ctx, Config: s.config, Engine: s.engine, Storage: &s.storage, Log: s.log,
 		Certificates: s.certificates.Client, Seed: randomSeed(),
 	})
-	s.engine.Hosts.Cluster, s.engine.Hosts.Mover = s.cluster, s.mover
+	s.engine.Hosts.Cluster = s.cluster
+	s.engine.Hosts.Mover = &engine.SlotMover{SlotCommands: s.mover, SlotEvents: s.mover, SlotState: s.mover}
 	return s.cluster.Open(cluster.Options{
 		Context: s.ctx, Config: s.config, Engine: s.engine, Server: clusterMember{s}, FS: s.fs, Log: s.log,
 		TLS: &s.certificates, Locked: s.storage.Locked, Seed: randomSeed(),

@@ -16,7 +16,7 @@ type Hosts struct {
 	Migrator Migrator
 	Debug    Debug
 	Cluster  Cluster
-	Mover    SlotMover
+	Mover    *SlotMover
 	Workers  Workers // nil where all work is done under the engine lock
 }
 

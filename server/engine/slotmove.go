@@ -10,7 +10,7 @@ import (
 )
 
 // SlotMover moves slots between this node and others. Hosts has none unless cluster-enabled is set.
-type SlotMover interface {
+type SlotMover struct {
 	SlotCommands
 	SlotEvents
 	SlotState

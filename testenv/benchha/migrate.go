@@ -111,7 +111,9 @@ func startShardNode(bin string) (n *shardNode, err error) {
 
 // await repeats a command until its reply contains a text.
 func (n *shardNode) await(ctx context.Context, want string, args ...any) error {
-	for end := time.Now().Add(migrateWait); ; time.Sleep(10 * time.Millisecond) {
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for end := time.Now().Add(migrateWait); ; <-tick.C {
 		v, err := n.Call(args...)
 		if err != nil || strings.Contains(fmt.Sprint(v), want) {
 			return err

@@ -31,7 +31,7 @@ type Options struct {
 	Seed         uint64             // unpredictable
 }
 
-// Mover is a node's engine.SlotMover. The engine lock guards it.
+// Mover is all three parts of a node's engine.SlotMover. The engine lock guards it.
 type Mover struct {
 	Options
 	rules   *migration.Jobs
