@@ -21,7 +21,7 @@ var (
 // TestSeeds takes a cluster through a storm of faults and orders, under the eyes of the referee. It must then heal, and
 // still do each of its jobs in time.
 func TestSeeds(t *testing.T) {
-	percent := debug.SetGCPercent(1000) // the heap is small, and many views of 128 KiB pass through it
+	percent := debug.SetGCPercent(400) // the heap is small, and many views of 128 KiB pass through it
 	t.Cleanup(func() { debug.SetGCPercent(percent) })
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
