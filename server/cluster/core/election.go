@@ -38,7 +38,8 @@ func (e *election) step() {
 	manual := n.handover.ready
 	automatic := primary != nil && primary.is(wire.Failed) && !n.settings.NoFailover
 	if primary == nil || !automatic && !manual {
-		e.reset() // or the next failure would find this replica waiting for an old bid to run out
+		// The bid ends, or the next failure would find this replica waiting for it to run out. Its epoch is for the log.
+		*e = election{n: n, epoch: e.epoch}
 		return
 	}
 	if obstacle := e.unfit(); obstacle != "" && !manual {
