@@ -3,9 +3,9 @@ package search
 import "time"
 
 const (
-	// sliceMin is how long the indexes may read keys between two batches of commands. After a batch that took longer
-	// than twice that, they may take half of its time, so that they keep pace with pipelines.
-	sliceMin = 8 * time.Microsecond
+	// idleSlice is how long the indexes may read keys before the loop looks for commands again. Behind a batch of
+	// commands, whose replies wait, they take half of its time: little for one GET, and enough for pipelines.
+	idleSlice = 8 * time.Microsecond
 	// sliceSteps bounds a slice where the clock does not.
 	sliceSteps = 4096
 
@@ -30,6 +30,8 @@ const (
 	// A query reads so many documents, or bytes of them, in one hold of the engine lock.
 	fetchRows  = 64
 	fetchBytes = 256 << 10
+	// lookupBytes is what finding one value counts against those bytes.
+	lookupBytes = 64
 
 	// bufferKept is the largest buffer that is kept for reuse.
 	bufferKept = 2 * batchBytes

@@ -227,7 +227,7 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 	r.resizePools()
 	backfills := slices.ContainsFunc(r.busy, func(ix *Index) bool { return ix.backfill.active() })
 	short := backfills && !e.MakeRoom()
-	end, steps := e.Monotonic()+max(int64(sliceMin), (e.LastNs-e.BatchNs)/2), 0
+	end, steps := e.Monotonic()+cmp.Or((e.LastNs-e.BatchNs)/2, int64(idleSlice)), 0
 	over := func() bool {
 		steps++
 		return steps >= sliceSteps || e.Monotonic() >= end

@@ -178,7 +178,7 @@ func (r *run) fill(row *Row, en store.Entry, nowMs int64) (size int) {
 	for _, v := range row.Values {
 		size += len(v.Text)
 	}
-	return size + len(row.Key)
+	return size + len(row.Key) + lookupBytes*(len(r.load)+len(row.Values))
 }
 
 // recheck runs the query on an index of the changed rows alone. That needs no second way to evaluate a filter.

@@ -122,7 +122,7 @@ func (e evaluation) match(n *query.Node) (*roaring.Bitmap, error) {
 	}
 	switch n.Op {
 	case query.Tags:
-		return e.fields[n.Field.Number].tags.Match(n.Tags), nil
+		return e.tags(n)
 	case query.Range:
 		return e.fields[n.Field.Number].numbers.Match(n.Range), nil
 	case query.Not:
@@ -142,6 +142,18 @@ func (e evaluation) match(n *query.Node) (*roaring.Bitmap, error) {
 		return nil, err
 	}
 	return e.text.Search(q, text.Limits{Expansions: e.search.Expansions, Stop: e.search.Stop})
+}
+
+// tags polls between patterns: a query can have thousands, and each may walk most of the field.
+func (e evaluation) tags(n *query.Node) (*roaring.Bitmap, error) {
+	docs := roaring.New()
+	for _, p := range n.Tags {
+		if e.search.Stop() {
+			return nil, ErrStopped
+		}
+		e.fields[n.Field.Number].tags.Match(p, docs)
+	}
+	return docs, nil
 }
 
 // combine joins the children of an And or an Or. An And ends with the first empty set.

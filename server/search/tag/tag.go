@@ -205,24 +205,20 @@ func (x *Index) walk(start []byte, length int, visit func(tag []byte, doc uint32
 	}
 }
 
-// Match returns the documents that have a tag that matches any of some patterns. The bitmap is the caller's.
-func (x *Index) Match(patterns []Pattern) *roaring.Bitmap {
-	var rare []uint32
-	all := roaring.New()
-	for _, p := range patterns {
-		start, length := x.fold(nil, []byte(p.Text)), anyLength
-		if !p.Prefix {
-			start, length = append(start, 0), len(start)
-		}
-		x.walk(start, length, func(tag []byte, doc uint32) {
-			if doc == inBitmap {
-				all.Or(x.common[string(tag)])
-			} else {
-				rare = append(rare, doc)
-			}
-		})
+// Match adds the documents that have a tag which matches a pattern to a set.
+func (x *Index) Match(p Pattern, docs *roaring.Bitmap) {
+	start, length := x.fold(nil, []byte(p.Text)), anyLength
+	if !p.Prefix {
+		start, length = append(start, 0), len(start)
 	}
+	var rare []uint32
+	x.walk(start, length, func(tag []byte, doc uint32) {
+		if doc == inBitmap {
+			docs.Or(x.common[string(tag)])
+		} else {
+			rare = append(rare, doc)
+		}
+	})
 	slices.Sort(rare)
-	all.AddMany(rare)
-	return all
+	docs.AddMany(rare)
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/RoaringBitmap/roaring/v2"
+
 	"valkey/server/search/tag"
 	"valkey/store/mem"
 )
@@ -40,7 +42,8 @@ func TestAgainstList(t *testing.T) {
 				want = append(want, uint32(doc))
 			}
 		}
-		if got := x.Match([]tag.Pattern{p}).ToArray(); !slices.Equal(got, want) {
+		got := roaring.New()
+		if x.Match(p, got); !slices.Equal(got.ToArray(), want) {
 			t.Fatalf("step %d: %+v matches %v, want %v", step, p, got, want)
 		}
 	}
