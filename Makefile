@@ -174,10 +174,20 @@ failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary und
 down: ## stop the fleet; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down
 
+CLUSTER := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) -dir .cluster -port 7001 $(ARGS)
+
+.PHONY: cluster-up cluster-demo cluster-down
+cluster-up: $(if $(VALKEY),,build) fleet-tool ## start a cluster of three primaries and three replicas here, in .cluster/
+	@$(CLUSTER) cluster-up
+cluster-demo: $(if $(VALKEY),,build) fleet-tool ## kill a primary of that cluster and move slots, under a writing client
+	@$(CLUSTER) cluster-demo
+cluster-down: ## stop the cluster; the data stays (ARGS=-clean removes it)
+	@$(CLUSTER) down
+
 CHAOS := go run ./testenv/chaos -seed $(SEED)
 
 .PHONY: chaos partition-demo
-chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history checked (MINUTES=5 SEED=1 MODE=strict|async, VALKEY=<folder>)
+chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history checked (MINUTES=5 SEED=1 MODE=strict|async|cluster, VALKEY=<folder>)
 	@$(CHAOS) -minutes $(MINUTES) -mode '$(MODE)' -faults '$(FAULTS)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
 partition-demo: build ## cut a primary off with its clients: async mode loses writes, strict mode none; needs root and Docker
 	@$(CHAOS) -demo $(ARGS)

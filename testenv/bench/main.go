@@ -47,7 +47,7 @@ func main() {
 	flag.IntVar(&o.clients, "clients", 50, "connections")
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
 	flag.StringVar(&o.only, "only",
-		"speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,bloom,json,search,vectors",
+		"speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,cluster,bloom,json,search,vectors",
 		"what to measure; compaction and collector are for our server alone")
 	flag.BoolVar(&o.shortVectors, "short-vectors", false, "a fifth of the vectors: one minute instead of five")
 	match := flag.String("match", "", "of the commands, only those that a regular expression finds")
@@ -127,6 +127,7 @@ func measure(o options, s *side, rep int) error {
 		{"commands", func() error { return measureCommands(o, s) }},
 		{"slopes", func() error { return measureSlopes(o, s) }},
 		{"strict", func() error { return measureStrict(o, s, rep) }},
+		{"cluster", func() error { return measureCluster(o, s) }},
 		{"bloom", func() error { return measureBloom(o, s) }},
 		{"json", func() error { return measureJSON(o, s) }},
 		{"search", func() error { return measureSearch(o, s) }},

@@ -28,6 +28,7 @@ type options struct {
 	idle         time.Duration
 	port         int
 	primaries    int
+	clusterPort  int
 }
 
 func main() {
@@ -39,6 +40,7 @@ func main() {
 	flag.StringVar(&o.only, "only", strings.Join(kinds, ","), "what to measure; strict is every kind of that mode")
 	flag.DurationVar(&o.idle, "idle", 30*time.Second, "how long to watch idle sentinels")
 	flag.IntVar(&o.port, "port", 23000, "the first of the ports that front and mass use")
+	flag.IntVar(&o.clusterPort, "cluster-port", 7101, "the first of the ports of a cluster's nodes")
 	flag.IntVar(&o.primaries, "primaries", 200, "how many mass starts, each with a replica")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -64,6 +66,10 @@ var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "i
 var extras = map[string]func(context.Context, options) error{
 	"migrate":     migrate,
 	"crash-after": crashAfter, "front": frontPort, "mass": mass,
+	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
+	"cluster-crash-15": onCluster("cluster-crash-15", clusterNodes, "cluster-node-timeout 15000\n", clusterCrash),
+	"cluster-failover": onCluster("cluster-failover", clusterNodes, "", clusterFailover),
+	"cluster-idle":     onCluster("cluster-idle", idleClusterNodes, "", clusterIdle),
 }
 
 // strictPrefix marks the kinds that run in strict mode, which only our programs have.

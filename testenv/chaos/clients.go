@@ -211,7 +211,7 @@ func refuses(answer string) bool {
 
 func (c *libraryClient) do(commands ...[]any) (any, error) {
 	c.name, c.open = fmt.Appendf(nil, "\r\n%s\r\n", commands[0][0]), 0
-	reply, err := c.send(context.Background(), commands)
+	reply, err := sendByGoRedis(c.Client, commands)
 	switch {
 	case err == nil:
 		return reply, nil
@@ -224,7 +224,8 @@ func (c *libraryClient) do(commands ...[]any) (any, error) {
 
 func (c *libraryClient) repeats() int { return max(c.open-1, 0) }
 
-func (c *libraryClient) send(ctx context.Context, commands [][]any) (any, error) {
+func sendByGoRedis(c redis.UniversalClient, commands [][]any) (any, error) {
+	ctx := context.Background()
 	if len(commands) == 1 {
 		return libraryReply(c.Do(ctx, commands[0]...))
 	}

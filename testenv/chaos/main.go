@@ -3,7 +3,7 @@
 //
 // The parts know little of each other. Package lab has containers and cut links, and package history the checkers.
 // workload.go makes the requests, and trial.go is one run of any [fleet]. Only sentinels.go, faults.go and clients.go
-// know of Sentinel.
+// know of Sentinel, and only cluster.go and clusterclients.go of clusters.
 package main
 
 import (
@@ -23,8 +23,9 @@ import (
 
 // The modes of a fleet.
 const (
-	strict = "strict"
-	async  = "async"
+	strict  = "strict"
+	async   = "async"
+	cluster = "cluster"
 )
 
 type options struct {
@@ -50,7 +51,7 @@ func main() {
 	flag.StringVar(&o.image, "image", "", "an image from `make image`, in place of -bin")
 	flag.StringVar(&o.valkey, "valkey", "", "folder of other programs to run in place of ours")
 	flag.StringVar(&o.from, "from", "", "folder of the programs that the fleet runs until its first rolling upgrade")
-	flag.StringVar(&o.mode, "mode", "", "strict or async (default strict, and async with -valkey)")
+	flag.StringVar(&o.mode, "mode", "", "strict, async or cluster (default strict, and async with -valkey)")
 	flag.StringVar(&o.faults, "faults", "", "only these faults, with commas between them")
 	flag.Float64Var(&o.minutes, "minutes", 5, "for how long faults begin; 0 is each fault once")
 	flag.Uint64Var(&o.seed, "seed", 1, "chooses the faults, their victims and the requests")
@@ -82,8 +83,8 @@ func (o *options) complete() error {
 	switch {
 	case flag.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
-	case o.mode != strict && o.mode != async:
-		return fmt.Errorf("the mode is strict or async, not %q", o.mode)
+	case o.mode != strict && o.mode != async && o.mode != cluster:
+		return fmt.Errorf("the mode is strict, async or cluster, not %q", o.mode)
 	case o.valkey != "" && (o.mode == strict || o.demo):
 		return errors.New("stock Valkey has no strict mode")
 	case o.minutes < 0 || o.think < 0:

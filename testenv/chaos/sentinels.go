@@ -39,15 +39,7 @@ type sentinelFleet struct {
 }
 
 func (f *sentinelFleet) create() (err error) {
-	switch {
-	case f.image != "":
-		err = f.lab.UseImage(f.image)
-	case f.valkey != "":
-		err = f.lab.BuildImage()
-	default:
-		err = f.lab.BuildImage(filepath.Join(f.bin, serverProgram), filepath.Join(f.bin, sentinelProgram))
-	}
-	if err != nil {
+	if err := f.chooseImage(); err != nil {
 		return err
 	}
 	first, err1 := programFolder(cmp.Or(f.from, f.valkey))
@@ -71,11 +63,12 @@ func (f *sentinelFleet) create() (err error) {
 		f.view.Sentinels = append(f.view.Sentinels, node(sentinel, sentinelPort))
 		errs = append(errs, f.configureServer(server), f.configureSentinel(sentinel))
 	}
-	// A container needs a process. An idle server without a port is one that every image has.
-	idle := []string{"--port", "0", "--unixsocket", "/idle.sock", "--save", "", "--hz", "1"}
-	f.near, f.far = add("clients-near", serverProgram, idle...), add("clients-far", serverProgram, idle...)
+	f.near, f.far = add("clients-near", serverProgram, idleServer...), add("clients-far", serverProgram, idleServer...)
 	return errors.Join(errs...)
 }
+
+// idleServer is what a host for clients runs. A container needs a process, and every image has a server.
+var idleServer = []string{"--port", "0", "--unixsocket", "/idle.sock", "--save", "", "--hz", "1"}
 
 // programFolder makes a folder absolute, and checks that it has both programs.
 func programFolder(folder string) (string, error) {

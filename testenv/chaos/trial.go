@@ -26,6 +26,8 @@ const (
 
 // fleet is a deployment under test.
 type fleet interface {
+	// create makes the image, the hosts and their files.
+	create() error
 	// faults are those that the deployment promises to survive without an operator, one at a time.
 	faults() []fault
 	// repair starts every process that is down, or all of them the first time.
@@ -63,8 +65,9 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 	}
 	r.dir = filepath.Join(o.dir, fmt.Sprintf("%s-%s-%d", time.Now().Format("20060102-150405"), r.title, o.seed))
 	t := &trial{options: o, rng: rand.New(rand.NewPCG(o.seed, 0)), began: time.Now()}
-	sentinels := &sentinelFleet{trial: t}
-	t.fleet = sentinels
+	if t.fleet = (&sentinelFleet{trial: t}); o.mode == cluster {
+		t.fleet = &clusterFleet{trial: t}
+	}
 	faults, err := choose(t.fleet.faults(), o.faults)
 	if err != nil {
 		return nil, err
@@ -73,7 +76,7 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, t.lab.Close()) }()
-	if err := sentinels.create(); err != nil {
+	if err := t.fleet.create(); err != nil {
 		return nil, err
 	}
 	log, err := os.Create(filepath.Join(r.dir, "timeline"))
@@ -84,6 +87,17 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 	t.log = io.MultiWriter(log, os.Stdout)
 	t.say("starting a fleet: %s, seed %d, logs in %s", r.title, o.seed, r.dir)
 	return r, t.run(ctx, faults, r)
+}
+
+// chooseImage gives the lab the image that the options ask for.
+func (t *trial) chooseImage() error {
+	switch {
+	case t.image != "":
+		return t.lab.UseImage(t.image)
+	case t.valkey != "":
+		return t.lab.BuildImage()
+	}
+	return t.lab.BuildImage(filepath.Join(t.bin, serverProgram), filepath.Join(t.bin, sentinelProgram))
 }
 
 func (t *trial) run(ctx context.Context, faults []fault, r *result) error {

@@ -3,6 +3,8 @@
 //	fleet up              start what does not run; the first time also write the configurations
 //	fleet status          say who is what
 //	fleet failover-demo   kill the primary under a client that writes, and tell what happens when
+//	fleet cluster-up      the same as up, for a cluster of three primaries with a replica each
+//	fleet cluster-demo    kill a primary of the cluster and move slots, under a client that writes
 //	fleet down            stop everything; the data stays (-clean removes it)
 //
 // The Makefile has a target for each. -bin names another folder of valkey-server and valkey-sentinel.
@@ -44,10 +46,10 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	commands := map[string]func(context.Context, options) error{"up": up, "down": down, "status": status,
-		"failover-demo": demo}
+		"failover-demo": demo, "cluster-up": clusterUp, "cluster-demo": clusterDemo}
 	run, ok := commands[flag.Arg(0)]
 	if !ok || flag.NArg() != 1 {
-		fmt.Fprintln(os.Stderr, "usage: fleet [flags] up | status | failover-demo | down")
+		fmt.Fprintln(os.Stderr, "usage: fleet [flags] up | status | failover-demo | cluster-up | cluster-demo | down")
 		flag.PrintDefaults()
 		os.Exit(2)
 	}
@@ -79,20 +81,27 @@ func bring(ctx context.Context, o options) (*ha.Fleet, *ha.Node, error) {
 	if o.strict && !f.Options.Strict {
 		return nil, nil, fmt.Errorf("the fleet in %s is not strict; `make down ARGS=-clean` removes it, with its data", f.Dir)
 	}
-	for _, n := range f.All() {
-		if f.Alive(n) {
-			continue
-		}
-		if err := f.Start(n); err != nil {
-			return nil, nil, err
-		}
-		fmt.Printf("started %-10s  %s  (process %d, %s)\n", n.Name, n.Addr, n.PID, f.Dir+"/"+n.Name)
+	if err := startMissing(f); err != nil {
+		return nil, nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, healthyMax)
 	defer cancel()
 	fmt.Println("waiting until the sentinels have found each other and every replica ...")
 	primary, err := f.AwaitHealthy(ctx)
 	return f, primary, err
+}
+
+func startMissing(f *ha.Fleet) error {
+	for _, n := range f.All() {
+		if f.Alive(n) {
+			continue
+		}
+		if err := f.Start(n); err != nil {
+			return err
+		}
+		fmt.Printf("started %-10s  %s  (process %d, %s)\n", n.Name, n.Addr, n.PID, f.Dir+"/"+n.Name)
+	}
+	return nil
 }
 
 func up(ctx context.Context, o options) error {

@@ -5,6 +5,7 @@
 // Processes outlive the program that started them, and another one finds them by that file.
 //
 // fleet.go is the processes, health.go what they say about themselves, writer.go a client that follows the sentinels.
+// cluster.go and reshard.go do the same for a cluster.
 package ha
 
 import (
@@ -152,7 +153,8 @@ func Open(dir string) (*Fleet, error) {
 	if err := json.Unmarshal(data, f); err != nil {
 		return nil, fmt.Errorf("ha: %s: %w", filepath.Join(dir, stateFile), err)
 	}
-	if len(f.Servers) != servers || len(f.Sentinels) != sentinels {
+	isCluster := len(f.Sentinels) == 0 && len(f.Servers) > servers
+	if !isCluster && (len(f.Servers) != servers || len(f.Sentinels) != sentinels) {
 		return nil, fmt.Errorf("ha: %s is no fleet's", filepath.Join(dir, stateFile))
 	}
 	return f, nil

@@ -1,6 +1,7 @@
 package ha
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -9,8 +10,10 @@ import (
 	"valkey/testenv"
 )
 
+// WriteKey is the key that the writers of this package append to.
+const WriteKey = "ha:acknowledged"
+
 const (
-	writeKey     = "ha:acknowledged"
 	writeMax     = 500 * time.Millisecond
 	addressMax   = 200 * time.Millisecond
 	writerPause  = time.Millisecond
@@ -36,11 +39,11 @@ type Writer struct {
 
 // StartWriter empties a key and begins, as a client that asks the sentinels again after every error.
 func (f *Fleet) StartWriter(primary *Node) (*Writer, error) {
-	if _, err := Ask(primary, askMax, "DEL", writeKey); err != nil {
+	if _, err := Ask(primary, askMax, "DEL", WriteKey); err != nil {
 		return nil, err
 	}
 	follow := follower{fleet: f}
-	return WriteWith(writeKey, follow.append), nil
+	return WriteWith(WriteKey, follow.append), nil
 }
 
 // WriteWith begins with a client of any kind, which appends a value to the key or says why it could not.
@@ -52,6 +55,20 @@ func WriteWith(key string, write func(key, value string) error) *Writer {
 
 // Last is when a write was acknowledged last; any goroutine may ask.
 func (w *Writer) Last() time.Time { return time.Unix(0, w.last.Load()) }
+
+// Await waits until a write that begins from now on is acknowledged.
+func (w *Writer) Await(ctx context.Context) error {
+	for range 2 { // the first may have been on its way
+		for from := time.Now(); !w.Last().After(from); {
+			select {
+			case <-ctx.Done():
+				return fmt.Errorf("no write is acknowledged: %w", ctx.Err())
+			case <-time.After(writerPause):
+			}
+		}
+	}
+	return nil
+}
 
 // Stop ends the writer.
 func (w *Writer) Stop() {

@@ -85,6 +85,9 @@ func enter(namespace *os.File) error {
 	return errors.Join(err, refusal)
 }
 
+// Run starts a program of this machine in the host's network.
+func (h *Host) Run(cmd *exec.Cmd) error { return within(h.namespace.Load(), cmd.Start) }
+
 // Dial connects from the host to a numeric address. Any goroutine may call it.
 func (h *Host) Dial(ctx context.Context, addr string) (conn *net.TCPConn, err error) {
 	to, err := netip.ParseAddrPort(addr) // a name would be dialed by other threads, outside the namespace

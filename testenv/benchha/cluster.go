@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+const (
+	clusterNodes     = 6
+	idleClusterNodes = 30
+	clusterMax       = 3 * time.Minute // for one round
+)
+
+// clusterRound takes one figure of each of its rows.
+type clusterRound func(ctx context.Context, s *side, o options, layout ha.Layout) error
+
+// onCluster returns a measurement that runs rounds on a cluster of each side in turn.
+func onCluster(kind string, nodes int, lines string, round clusterRound) func(context.Context, options) error {
+	return func(ctx context.Context, o options) error {
+		if nodes == idleClusterNodes {
+			o.rounds = 1
+		}
+		var sides []*side
+		for _, bin := range [][2]string{{"ours", o.ours}, {"theirs", o.theirs}} {
+			if bin[1] == "" {
+				continue
+			}
+			s := &side{name: bin[0], figures: map[string][]float64{}}
+			if err := s.runCluster(ctx, o, ha.Options{Servers: bin[1], Port: o.clusterPort, Lines: lines}, nodes,
+				round); err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+			sides = append(sides, s)
+		}
+		report(kind, sides)
+		return nil
+	}
+}
+
+func (s *side) runCluster(ctx context.Context, o options, of ha.Options, nodes int, round clusterRound) error {
+	dir, err := os.MkdirTemp("", "valkey-ha-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // what stays in a temporary folder does not matter to a measurement
+	if s.fleet, err = ha.CreateCluster(dir, of, nodes); err != nil {
+		return err
+	}
+	defer func() { _ = s.fleet.Kill(syscall.SIGKILL, s.fleet.Servers...) }()
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(o.rounds)*clusterMax)
+	defer cancel()
+	cluster := ha.Cluster(s.fleet.Servers)
+	if err = s.fleet.Start(cluster...); err == nil {
+		err = cluster.Form(ctx)
+	}
+	for n := 0; n < o.rounds && err == nil; n++ {
+		var layout ha.Layout
+		if layout, err = cluster.AwaitWhole(ctx); err == nil {
+			err = round(ctx, s, o, layout)
+		}
+	}
+	return err
+}
+
+// clusterCrash kills the primary that a client writes to.
+func clusterCrash(ctx context.Context, s *side, _ options, layout ha.Layout) error {
+	shard, _ := layout.Of(ha.WriteKey)
+	err := s.underWriter(ctx, shard, func() error { return s.fleet.Kill(syscall.SIGKILL, shard.Primary) })
+	return errors.Join(err, s.fleet.Start(shard.Primary))
+}
+
+// clusterFailover has the replica of that primary take over by hand.
+func clusterFailover(ctx context.Context, s *side, _ options, layout ha.Layout) error {
+	shard, _ := layout.Of(ha.WriteKey)
+	return s.underWriter(ctx, shard, func() error {
+		if _, err := ha.Ask(shard.Replicas[0], time.Second, "CLUSTER", "FAILOVER"); err != nil {
+			return err
+		}
+		return pause(ctx, warmUp) // without a question to any node, which would wake it early
+	})
+}
+
+// underWriter records what a client sees of an event that makes the shard's replica its primary.
+func (s *side) underWriter(ctx context.Context, shard ha.Shard, event func() error) error {
+	w, err := ha.Cluster(s.fleet.Servers).StartWriter(shard.Primary)
+	if err != nil {
+		return err
+	}
+	stop := sync.OnceFunc(w.Stop)
+	defer stop()
+	if err := pause(ctx, settle); err != nil {
+		return err
+	}
+	at := time.Now()
+	if err := errors.Join(event(), w.Await(ctx)); err != nil {
+		return err
+	}
+	stop()
+	lost, err := w.Lost(shard.Replicas[0])
+	s.add("1 longest write gap, ms", ms(w.Gap(at)))
+	s.add("2 acknowledged writes lost", float64(lost))
+	return err
+}
+
+// clusterIdle measures what nodes cost that only gossip.
+func clusterIdle(ctx context.Context, s *side, o options, _ ha.Layout) error {
+	used := func() (sum time.Duration, err error) {
+		for _, n := range s.fleet.Servers {
+			d, failed := testenv.CPUTime(n.PID)
+			sum, err = sum+d, errors.Join(err, failed)
+		}
+		return sum, err
+	}
+	waited := pause(ctx, afterwards)
+	before, err1 := used()
+	waited = errors.Join(waited, pause(ctx, o.idle))
+	after, err2 := used()
+	s.add("CPU of a node, % of a core", float64(after-before)/float64(o.idle)*100/idleClusterNodes)
+	return errors.Join(waited, err1, err2)
+}

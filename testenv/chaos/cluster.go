@@ -1,0 +1,150 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"valkey/internal/slot"
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+const (
+	clusterNodes = 6
+	// movedLives is for how many objects of each kind, from the present one on, a resharding moves the slots.
+	movedLives = 3
+)
+
+// clusterFleet is three primaries with a replica each, and a host for clients.
+//
+// Its faults are those that lose nothing although replication is asynchronous. That includes the SIGKILL of our
+// primary, which writes to its replicas' sockets before it replies. It does not include partitions.
+type clusterFleet struct {
+	*trial
+	nodes  hosts
+	users  *lab.Host
+	view   ha.Cluster
+	formed bool
+	layout ha.Layout // when the cluster was last whole
+	// kills is raised before and after each kill, so a request during which it is odd or changes may have been cut off.
+	kills atomic.Int64
+}
+
+func (f *clusterFleet) create() error {
+	if err := f.chooseImage(); err != nil {
+		return err
+	}
+	folder, err := programFolder(f.valkey)
+	if err != nil {
+		return err
+	}
+	for i := range clusterNodes {
+		program := lab.Program{Folder: folder, Name: serverProgram, Args: []string{filepath.Join(lab.Home, configFile)}}
+		h, err := f.lab.AddHost(fmt.Sprintf("node-%d", i+1), program)
+		if err == nil {
+			err = configure(h, serverPort, "cluster-enabled yes\nappendonly yes\nsave \"\"\nrepl-diskless-sync-delay 0\n")
+		}
+		if err != nil {
+			return err
+		}
+		f.nodes, f.view = append(f.nodes, h), append(f.view, node(h, serverPort))
+	}
+	f.users, err = f.lab.AddHost("clients", lab.Program{Folder: folder, Name: serverProgram, Args: idleServer})
+	return err
+}
+
+func (f *clusterFleet) all() hosts { return append(slices.Clone(f.nodes), f.users) }
+
+func (f *clusterFleet) repair() error {
+	if err := lab.Each(f.all(), (*lab.Host).Start); err != nil || f.formed {
+		return err
+	}
+	f.formed = true
+	ctx, cancel := context.WithTimeout(context.Background(), recoveryMax)
+	defer cancel()
+	return f.view.Form(ctx)
+}
+
+func (f *clusterFleet) crashed() error { return lab.Each(f.all(), (*lab.Host).Crashed) }
+
+func (f *clusterFleet) whole() error {
+	layout, err := f.view.Whole()
+	if err == nil {
+		f.layout = layout
+	}
+	return err
+}
+
+func (f *clusterFleet) faults() []fault {
+	return []fault{
+		{"move-slots", func(ctx context.Context) error { return f.reshard(ctx, ha.MoveSlots) }},
+		{"move-keys", func(ctx context.Context) error { return f.reshard(ctx, ha.MoveKeys) }},
+		{"failover", f.failover},
+		{"kill-primary", func(ctx context.Context) error { return f.kill(ctx, f.journalShard().Primary) }},
+		{"kill-replica", func(ctx context.Context) error { return f.kill(ctx, f.journalShard().Replicas[0]) }},
+	}
+}
+
+// journalShard is the victim of every fault, as all clients write there all the time.
+func (f *clusterFleet) journalShard() ha.Shard {
+	s, _ := f.layout.Of(journalKey)
+	return s
+}
+
+// mover is a way to move slots.
+type mover func(ctx context.Context, from, to ha.Shard, slots ...int) error
+
+// reshard moves the slots of the journal and of the objects in use, each to the next shard.
+func (f *clusterFleet) reshard(ctx context.Context, move mover) error {
+	ctx, cancel := context.WithTimeout(ctx, recoveryMax)
+	defer cancel()
+	used := []int{slot.Of([]byte(journalKey))}
+	for life := range time.Duration(movedLives) {
+		for _, k := range kinds {
+			used = append(used, slot.Of([]byte(objectName(k, time.Since(f.began)+life*objectLife))))
+		}
+	}
+	slices.Sort(used)
+	for i, from := range f.layout {
+		to := f.layout[(i+1)%len(f.layout)]
+		slots := slices.DeleteFunc(slices.Compact(slices.Clone(used)), func(n int) bool { return !from.Owns(n) })
+		if len(slots) == 0 {
+			continue
+		}
+		f.say("  moving the slots %v from %s to %s", slots, from.Primary.Name, to.Primary.Name)
+		if err := move(ctx, from, to, slots...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *clusterFleet) failover(ctx context.Context) error {
+	replica := f.journalShard().Replicas[0]
+	if _, err := ha.Ask(replica, patient, "CLUSTER", "FAILOVER"); err != nil {
+		return err
+	}
+	return f.await(ctx, replica.Name+" is the primary", func() error {
+		if info, err := ha.Info(replica, "replication"); err != nil || info["role"] != "master" {
+			return errors.Join(err, errors.New("it is a replica"))
+		}
+		return nil
+	})
+}
+
+// kill requires service while the victim is down.
+func (f *clusterFleet) kill(ctx context.Context, victim *ha.Node) error {
+	f.say("  killing %s", victim.Name)
+	f.kills.Add(1)
+	err := f.nodes[slices.Index(f.view, victim)].Kill()
+	f.kills.Add(1)
+	if err != nil {
+		return err
+	}
+	return f.awaitWrites(ctx)
+}

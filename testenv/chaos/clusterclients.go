@@ -1,0 +1,188 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/valkey-io/valkey-go"
+
+	"valkey/testenv/chaos/lab"
+)
+
+// clients are two of each library, with the library's own redirections and retries.
+func (f *clusterFleet) clients() (all []*client, err error) {
+	redis.SetLogger(silent{})
+	for range 2 {
+		for _, open := range []func(*lab.Host, []string) (session, error){openRedisPy, openValkeyGo, openGoRedis} {
+			s, err := open(f.users, f.view.Addrs())
+			if errors.Is(err, errNoRedisPy) {
+				f.say("!!! SKIPPED a client: %v", err)
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			all = append(all, &client{host: f.users, session: &retrying{session: s, kills: &f.kills}})
+		}
+	}
+	return all, nil
+}
+
+// retrying is a library that sends a request again if its connection breaks. Only a kill breaks one here.
+type retrying struct {
+	session
+	kills  *atomic.Int64
+	cutOff bool // the last request overlapped a kill
+}
+
+func (r *retrying) do(commands ...[]any) (any, error) {
+	before := r.kills.Load()
+	reply, err := r.session.do(commands...)
+	r.cutOff = before%2 == 1 || r.kills.Load() != before
+	if err != nil {
+		err = fmt.Errorf("sent, and then: %w", err) // a refusal says nothing of earlier attempts
+	}
+	return reply, err
+}
+
+func (r *retrying) repeats() int {
+	if r.cutOff {
+		return 1
+	}
+	return 0
+}
+
+type goRedisCluster struct{ *redis.ClusterClient }
+
+func openGoRedis(h *lab.Host, addrs []string) (session, error) {
+	return goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
+		Addrs: addrs, DialTimeout: dialMax, ReadTimeout: patient,
+		Dialer: func(ctx context.Context, _, addr string) (net.Conn, error) { return dialFrom(ctx, h, addr) },
+	})}, nil
+}
+
+func dialFrom(ctx context.Context, h *lab.Host, addr string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialMax)
+	defer cancel()
+	conn, err := h.Dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	return conn, nil
+}
+
+func (c goRedisCluster) do(commands ...[]any) (any, error) { return sendByGoRedis(c, commands) }
+
+func (c goRedisCluster) close() { _ = c.Close() } // nothing is on its way
+
+type valkeyGoCluster struct{ valkey.Client }
+
+func openValkeyGo(h *lab.Host, addrs []string) (session, error) {
+	c, err := valkey.NewClient(valkey.ClientOption{
+		InitAddress: slices.Clone(addrs),
+		DialCtxFn: func(ctx context.Context, addr string, _ *net.Dialer, _ *tls.Config) (net.Conn, error) {
+			return dialFrom(ctx, h, addr)
+		},
+	})
+	return valkeyGoCluster{c}, err
+}
+
+func (c valkeyGoCluster) do(commands ...[]any) (any, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), patient)
+	defer cancel()
+	var batch valkey.Commands
+	for _, words := range texts(commands) {
+		key := 1
+		if words[0] == "EVAL" {
+			key = 3
+		}
+		batch = append(batch, c.B().Arbitrary(words[:key]...).Keys(words[key]).Args(words[key+1:]...).Build())
+	}
+	if len(batch) > 1 {
+		batch = slices.Concat(valkey.Commands{c.B().Multi().Build()}, batch, valkey.Commands{c.B().Exec().Build()})
+	}
+	reply, err := c.DoMulti(ctx, batch...)[len(batch)-1].ToAny()
+	if valkey.IsValkeyNil(err) {
+		return nil, nil
+	}
+	return reply, err
+}
+
+func (c valkeyGoCluster) close() { c.Close() }
+
+func texts(commands [][]any) (all [][]string) {
+	for _, command := range commands {
+		var words []string
+		for _, word := range command {
+			words = append(words, fmt.Sprint(word))
+		}
+		all = append(all, words)
+	}
+	return all
+}
+
+//go:embed testdata/cluster.py
+var redisPyProgram string
+
+var errNoRedisPy = errors.New("no Python has redis-py (apt-get install python3-redis)")
+
+// redisPy is a Python process on the clients' host. It reads a request and writes its reply as a line of JSON each.
+type redisPy struct {
+	process  *exec.Cmd
+	requests io.WriteCloser
+	replies  *json.Decoder
+}
+
+func openRedisPy(h *lab.Host, addrs []string) (session, error) {
+	pythons := []string{"python3", "/usr/bin/python3"}
+	hasLibrary := func(python string) bool { return exec.Command(python, "-c", "import redis.cluster").Run() == nil }
+	i := slices.IndexFunc(pythons, hasLibrary)
+	if i < 0 {
+		return nil, errNoRedisPy
+	}
+	cmd := exec.Command(pythons[i], "-c", redisPyProgram, strings.Join(addrs, ","))
+	cmd.Stderr = os.Stderr
+	in, err1 := cmd.StdinPipe()
+	out, err2 := cmd.StdoutPipe()
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+	p := &redisPy{process: cmd, requests: in, replies: json.NewDecoder(bufio.NewReader(out))}
+	p.replies.UseNumber()
+	if err := h.Run(cmd); err != nil {
+		return nil, err
+	}
+	_, err := p.do([]any{"GET", "probe"}) // a client that never works must not pass for one that loses nothing
+	return p, err
+}
+
+func (p *redisPy) do(commands ...[]any) (any, error) {
+	var answer struct {
+		Reply any
+		Error string
+	}
+	if err := json.NewEncoder(p.requests).Encode(texts(commands)); err != nil {
+		return nil, err
+	}
+	if err := p.replies.Decode(&answer); err != nil || answer.Error != "" {
+		return nil, errors.Join(err, errors.New(answer.Error))
+	}
+	return answer.Reply, nil
+}
+
+func (p *redisPy) close() {
+	_ = p.requests.Close() // which ends the process
+	_ = p.process.Wait()
+}

@@ -1,0 +1,34 @@
+"""redis-py's cluster client. Each line of the input is a list of commands, and gets a line with the reply or an error."""
+import json
+import sys
+
+from redis.cluster import ClusterNode, RedisCluster
+
+# This client has no transactions in a cluster, so a script stands in.
+TRANSACTION = """
+local replies = {}
+for i, command in ipairs(cjson.decode(ARGV[1])) do replies[i] = redis.call(unpack(command)) end
+return replies
+"""
+
+nodes = [ClusterNode(host, int(port)) for host, port in (a.split(":") for a in sys.argv[1].split(","))]
+client = RedisCluster(startup_nodes=nodes, decode_responses=True, socket_connect_timeout=0.5, socket_timeout=10)
+
+
+def plain(reply):
+    """Undoes the library's conversions: its booleans are OK for SET, and 0 or 1 otherwise."""
+    return [plain(r) for r in reply] if isinstance(reply, (list, tuple)) else int(reply) if isinstance(reply, bool) else reply
+
+
+for line in sys.stdin:
+    commands = json.loads(line)
+    try:
+        if len(commands) > 1:
+            keys = commands[0][1:]  # each transaction begins with an MGET of all its keys
+            reply = client.execute_command("EVAL", TRANSACTION, len(keys), *keys, json.dumps(commands))
+        else:
+            reply = client.execute_command(*commands[0])
+        answer = {"reply": "OK" if commands[0][0] == "SET" else plain(reply)}
+    except Exception as e:  # whatever it is, the outcome is unknown
+        answer = {"error": repr(e)}
+    print(json.dumps(answer), flush=True)

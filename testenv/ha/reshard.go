@@ -1,0 +1,109 @@
+package ha
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+
+	"valkey/testenv"
+)
+
+// keysPerMigrate is how many keys one MIGRATE moves.
+const keysPerMigrate = 100
+
+// MoveSlots moves slots of one shard to another by CLUSTER MIGRATESLOTS, and returns when the source has let them go.
+func MoveSlots(ctx context.Context, from, to Shard, slots ...int) error {
+	args := []any{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}
+	for _, n := range slots {
+		args = append(args, n, n)
+	}
+	if _, err := Ask(from.Primary, stopMax, append(args, "NODE", to.ID)...); err != nil {
+		return fmt.Errorf("MIGRATESLOTS on %s: %w", from.Primary.Name, err)
+	}
+	var job map[string]string
+	err := poll(ctx, func() error {
+		v, err := Ask(from.Primary, stopMax, "CLUSTER", "GETSLOTMIGRATIONS")
+		if jobs, _ := v.([]any); len(jobs) > 0 {
+			job = record(jobs[0]) // the newest
+		}
+		if state := job["state"]; err == nil && state != "success" && state != "failed" && state != "cancelled" {
+			err = fmt.Errorf("the migration is in the state %q", state)
+		}
+		return err
+	})
+	if err == nil && job["state"] != "success" {
+		err = fmt.Errorf("the migration has ended as %s: %s", job["state"], job["message"])
+	}
+	return err
+}
+
+// MoveKeys moves slots key by key, as valkey-cli --cluster reshard does.
+func MoveKeys(ctx context.Context, from, to Shard, slots ...int) error {
+	for _, n := range slots {
+		err := insist(ctx, to.Primary, "SETSLOT", n, "IMPORTING", from.ID)
+		if err == nil {
+			err = insist(ctx, from.Primary, "SETSLOT", n, "MIGRATING", to.ID)
+		}
+		for more := true; more && err == nil; {
+			more, err = migrateSome(from.Primary, to.Primary, n)
+		}
+		for _, node := range []*Node{to.Primary, from.Primary} {
+			if err == nil {
+				err = insist(ctx, node, "SETSLOT", n, "NODE", to.ID)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func migrateSome(from, to *Node, slot int) (more bool, err error) {
+	v, err := Ask(from, stopMax, "CLUSTER", "GETKEYSINSLOT", slot, keysPerMigrate)
+	keys, _ := v.([]any)
+	if err != nil || len(keys) == 0 {
+		return false, err
+	}
+	host, port, _ := net.SplitHostPort(to.Addr)
+	_, err = Ask(from, 2*stopMax, append([]any{"MIGRATE", host, port, "", 0, stopMax.Milliseconds(), "KEYS"}, keys...)...)
+	return true, err
+}
+
+// StartWriter empties a key and begins, as a client that follows MOVED and tries the next node after any other error.
+func (c Cluster) StartWriter(owner *Node) (*Writer, error) {
+	if _, err := Ask(owner, askMax, "DEL", WriteKey); err != nil {
+		return nil, err
+	}
+	r := redirected{cluster: c, node: owner}
+	return WriteWith(WriteKey, r.append), nil
+}
+
+// redirected is a connection to the node that was last said to own the key.
+type redirected struct {
+	cluster Cluster
+	node    *Node
+	conn    *testenv.Client // nil: not connected
+	tried   int
+}
+
+func (r *redirected) append(key, value string) (err error) {
+	if r.conn == nil {
+		r.conn, err = r.node.dial(writeMax)
+	}
+	if err == nil {
+		if _, err = call(r.conn, writeMax, "APPEND", key, value); err == nil {
+			return nil
+		}
+		r.conn.Close()
+	}
+	r.tried++
+	r.conn, r.node = nil, r.cluster[r.tried%len(r.cluster)]
+	for _, n := range r.cluster {
+		if strings.HasPrefix(err.Error(), "MOVED") && strings.HasSuffix(err.Error(), " "+n.Addr) {
+			r.node = n
+		}
+	}
+	return err
+}
