@@ -132,7 +132,7 @@ func (e *Engine) slotHeld(cl *session.Client, flags command.Flag) bool {
 	switch {
 	case flags&(command.Write|command.MayReplicate) == 0 || !e.paused(pauseSlots):
 		return false
-	case flags.Has(command.Yields):
+	case runsScript(flags):
 		return true
 	case cl.Route.Keyed:
 		return e.pause.slots.Has(cl.Route.Slot)
@@ -175,14 +175,14 @@ func (e *Engine) admitImported(c *Call, known bool) bool {
 }
 
 func (e *Engine) belongsToImport(c *Call) bool {
-	if c.hashed && !c.flags.Has(command.Yields) {
+	if c.hashed && !runsScript(c.flags) {
 		return e.Mover.Accepts(c.Client, store.SlotOf(c.hash))
 	}
 	if isTop(c.Cmd, "select") || c.Cmd.FullName == "cluster|syncslots" {
 		return true
 	}
 	n, _ := e.router.slotOf(c)
-	return n != noSlot && !c.flags.Has(command.Yields) && !isTop(c.Cmd, "migrate") && e.Mover.Accepts(c.Client, n)
+	return n != noSlot && !runsScript(c.flags) && !isTop(c.Cmd, "migrate") && e.Mover.Accepts(c.Client, n)
 }
 
 // importFailed fails the import whose source has sent a command that was answered with an error.
@@ -194,3 +194,7 @@ func (e *Engine) importFailed(c *Call, err error) {
 	e.Host.Log(session.LogWarning, "The command '"+name+"' of a slot import has failed: "+err.Error())
 	e.Mover.Post(c.Client, migration.Broken{Why: whyImportCommand})
 }
+
+// runsScript reports whether flags are those of EVAL, FCALL, or a transaction with one. Yields would not do, as a brief
+// script lacks it.
+func runsScript(flags command.Flag) bool { return flags.Has(command.NoMandatoryKeys) }

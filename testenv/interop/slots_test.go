@@ -102,7 +102,7 @@ func TestMixedClusterMovesSlots(t *testing.T) {
 				}
 				c.Settle(t)
 				if got := describeMoving(t, to); got != want {
-					t.Fatalf("after %v's valkey-cli %v the values are\n%swant\n%s", cli, args, got, want)
+					t.Fatalf("after %v's valkey-cli %v the values are\n%swant\n%s%v", cli, args, got, want, to.Members(t))
 				}
 			}
 			move(c[1], "reshard", c[0].Addr, "--cluster-from", c[0].ID, "--cluster-to", c[1].ID, "--cluster-slots", "4",

@@ -89,6 +89,7 @@ func TestDroppedKeysSpoilWatchesAndCaches(t *testing.T) {
 
 func TestHeldSlotHoldsOnlyItsWriters(t *testing.T) {
 	s, held := fillSlot(t)
+	s.Do("EVAL", "return 1", "0") // which is known to be brief from then on
 	s.Engine.HoldSlots(*held, s.Engine.NowMs()+1000)
 	clients := 1
 	for command, waits := range map[string]bool{
