@@ -85,7 +85,7 @@ func establish(t *testing.T) (source, target *end) {
 	t.Helper()
 	source, target = newEnd(0), newEnd(1)
 	source.peer, target.peer = target, source
-	actions, err := source.rules.Export(source.now, fields("SLOTSRANGE 0 9 NODE $b"))
+	actions, err := source.rules.Export(source.now, fields("SLOTSRANGE\x00 0 9 NODE $b"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,9 +20,9 @@ func (w *words) next() (word string) {
 	return word
 }
 
-// take reads a keyword if it comes next.
+// take reads a keyword if it comes next. Valkey's valkey-cli sends SLOTSRANGE with a NUL at its end.
 func (w *words) take(keyword string) bool {
-	if len(*w) == 0 || !strings.EqualFold(string((*w)[0]), keyword) {
+	if len(*w) == 0 || !strings.EqualFold(strings.TrimSuffix(string((*w)[0]), "\x00"), keyword) {
 		return false
 	}
 	w.next()
