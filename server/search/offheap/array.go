@@ -15,15 +15,15 @@ const (
 	mappedBytesMin = 64 << 10
 
 	// hugeBytesMin is the size from which a mapping asks for huge pages, which spare random reads most of their TLB
-	// misses. The last huge page is resident as a whole, and at this size wastes a third at most.
-	hugeBytesMin  = 4 * hugePageBytes
+	// misses. The last huge page is resident as a whole, and at this size wastes a ninth at most.
+	hugeBytesMin  = 16 * hugePageBytes
 	hugePageBytes = 2 << 20
 )
 
 // Array is a slice of T, which must be free of pointers. The zero value is empty. A large array grows by moving its
 // pages, not its bytes, and only the pages that were written are resident.
 type Array[T any] struct {
-	// Items is valid until the next Reserve or Free. The caller may append what it has reserved.
+	// Items is valid until the next Reserve, Truncate or Free. The caller may append what it has reserved.
 	Items []T
 
 	mapping       []byte
@@ -81,7 +81,10 @@ func (a *Array[T]) Truncate(n int) {
 	a.residentBytes = max(a.residentBytes, a.Bytes())
 	a.Items = a.Items[:n]
 	keep := (a.Bytes()/hugePageBytes + 1) * hugePageBytes
-	if a.residentBytes >= keep+hugePageBytes/2 {
+	switch {
+	case n == 0 && a.residentBytes >= hugePageBytes/2:
+		a.Free()
+	case a.residentBytes >= keep+hugePageBytes/2:
 		_ = unix.Madvise(a.mapping[keep:], unix.MADV_DONTNEED) // if refused, the pages stay
 		a.residentBytes = keep
 	}

@@ -5,7 +5,7 @@ import "testing"
 func TestItemsSurviveGrowth(t *testing.T) {
 	var a Array[[3]uint32]
 	defer a.Free()
-	const n = 2 * hugeBytesMin / 12
+	const n = (hugeBytesMin/2 + hugePageBytes) / 12
 	for i := range uint32(n) {
 		if err := a.Extend(int(i) + 1); err != nil || a.Items[i] != [3]uint32{} {
 			t.Fatal(err, a.Items[i])
@@ -23,6 +23,9 @@ func TestItemsSurviveGrowth(t *testing.T) {
 	}
 	if a.Bytes() != n/2*12 || a.mapping == nil {
 		t.Errorf("%d bytes, mapping of %d", a.Bytes(), len(a.mapping))
+	}
+	if a.Truncate(0); a.mapping != nil {
+		t.Error("an emptied array keeps its pages")
 	}
 }
 
