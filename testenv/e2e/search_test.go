@@ -180,7 +180,11 @@ func TestSearchThroughResharding(t *testing.T) {
 	source.Order(t, "SETSLOT", slot, "NODE", fresh.ID)
 	c.answersAll(source, fresh)
 
-	fresh.Order(t, "FLUSHSLOT", slot)
+	fresh.Order(t, "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", source.ID)
+	testenv.Eventually(t, deadline, "the slot is back", func() bool { return source.Do(t, "EXISTS", key) == int64(1) })
+	c.answersAll(source) // the other node has lost its last slot, and becomes a replica
+
+	source.Order(t, "FLUSHSLOT", slot)
 	c.want(source, "[59]", "FT.SEARCH idx * LIMIT 0 0")
 	c.want(source, "OK", "FLUSHALL")
 	c.want(source, "[idx]", "FT._LIST")
