@@ -33,7 +33,7 @@ linters:
     depguard:
       rules: # the same table as internal/tidy's, so that an editor shows a wrong import at once
         logger:
-          files: ["!**/frontend/netloop/**", "!**/frontend/shell/**", "!**/server/*.go", "!**/quorum/*.go", "!**/sentinel/*.go", "!**/cmd/**", "!**/testenv/**"]
+          files: ["!**/frontend/netloop/**", "!**/frontend/shell/**", "!**/server/*.go", "!**/quorum/*.go", "!**/sentinel/*.go", "!**/sentinel/front/**", "!**/cmd/**", "!**/testenv/**"]
           deny:
             - pkg: github.com/rs/zerolog
               desc: only the shells log; pure floors return what happened

@@ -135,10 +135,10 @@ func (s *Server) rewriteModules(r *rewriter) {
 		if m.inFile || named[m.Module] {
 			continue
 		}
-		text := Word(m.Path)
+		words := []string{Word(m.Path)}
 		for _, arg := range m.Args {
-			text += " " + Word(arg)
+			words = append(words, Word(arg))
 		}
-		r.put("loadmodule", line{text, true})
+		r.put("loadmodule", line{strings.Join(words, " "), true})
 	}
 }

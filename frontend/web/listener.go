@@ -64,7 +64,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	l.open = slices.DeleteFunc(l.open, func(c *conn) bool { return c.closed.Load() })
 	if len(l.open) >= l.connsMax {
 		oldest := slices.IndexFunc(l.open, func(c *conn) bool { return !c.streaming.Load() })
-		l.open[max(oldest, 0)].Close()
+		_ = l.open[max(oldest, 0)].Close()
 	}
 	c := &conn{Conn: accepted, secure: l.secure}
 	l.open = append(l.open, c)
@@ -90,7 +90,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.incomplete.Load() {
 		_ = c.SetWriteDeadline(time.Now().Add(time.Second)) // the connection is closed whatever fails
 		_, _ = io.WriteString(c.Conn, tooSlow)
-		c.Close()
+		_ = c.Close()
 	}
 	return n, err
 }

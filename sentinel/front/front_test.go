@@ -59,8 +59,8 @@ func serve(t *testing.T, handle func(net.Conn)) *net.TCPAddr {
 func echo(t *testing.T, name string) *net.TCPAddr {
 	t.Helper()
 	return serve(t, func(c net.Conn) {
-		io.WriteString(c, name)
-		io.Copy(c, c)
+		_, _ = io.WriteString(c, name)
+		_, _ = io.Copy(c, c)
 	})
 }
 
@@ -95,7 +95,7 @@ func (s *sentinel) handle(c net.Conn) {
 		default:
 			reply = string(resp.AppendCommand(nil, primary.IP.String(), fmt.Sprint(primary.Port)))
 		}
-		io.WriteString(c, reply)
+		_, _ = io.WriteString(c, reply)
 	}
 }
 
@@ -128,7 +128,7 @@ func connect(t *testing.T, l net.Listener) *net.TCPConn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	c.SetDeadline(time.Now().Add(patience))
+	_ = c.SetDeadline(time.Now().Add(patience))
 	return c.(*net.TCPConn)
 }
 
@@ -145,7 +145,7 @@ func lastWords(t *testing.T, l net.Listener) string {
 	t.Helper()
 	c := connect(t, l)
 	defer c.Close()
-	io.WriteString(c, "PING\r\n")
+	_, _ = io.WriteString(c, "PING\r\n")
 	text, err := io.ReadAll(c)
 	if err != nil {
 		t.Fatal(err)
@@ -158,14 +158,14 @@ func TestBytesSurviveBackPressureAndHalfClose(t *testing.T) {
 	l := listen(t)
 	start(t, l, echo(t, "a"), nil)
 	c, sent := connect(t, l), make([]byte, 48<<20)
-	rand.NewChaCha8([32]byte{}).Read(sent)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(sent)
 	expect(t, c, "a")
-	c.SetWriteDeadline(time.Now().Add(200 * time.Millisecond))
+	_ = c.SetWriteDeadline(time.Now().Add(200 * time.Millisecond))
 	n, _ := c.Write(sent)
-	c.SetWriteDeadline(time.Now().Add(patience))
+	_ = c.SetWriteDeadline(time.Now().Add(patience))
 	go func() {
-		c.Write(sent[n:])
-		c.CloseWrite()
+		_, _ = c.Write(sent[n:])
+		_ = c.CloseWrite()
 	}()
 	if got, err := io.ReadAll(c); err != nil || !bytes.Equal(got, sent) {
 		t.Fatalf("%d of %d bytes came back: %v", len(got), len(sent), err)
@@ -201,12 +201,12 @@ func TestClientWaitsForAPrimary(t *testing.T) {
 		l := listen(t)
 		s := start(t, l, first, nil)
 		c := connect(t, l)
-		io.WriteString(c, "early")
-		c.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
+		_, _ = io.WriteString(c, "early")
+		_ = c.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatal(err)
 		}
-		c.SetReadDeadline(time.Now().Add(patience))
+		_ = c.SetReadDeadline(time.Now().Add(patience))
 		s.name(echo(t, "b"))
 		expect(t, c, "bearly")
 	}

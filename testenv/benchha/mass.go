@@ -170,15 +170,15 @@ func (c *crowd) run(ctx context.Context, random *rand.Rand) error {
 // histories has the roles and replication ids of each pair. A promotion changes an id, even if it is undone.
 func histories(pairs []*pair) (all []string, err error) {
 	for _, p := range pairs {
-		text := ""
+		var states []string
 		for _, s := range []*process{p.primary, p.replica} {
 			info, err := ha.Info(&s.Node, "replication")
 			if err != nil {
 				return nil, err
 			}
-			text += info["role"] + info["master_replid"]
+			states = append(states, info["role"], info["master_replid"])
 		}
-		all = append(all, text)
+		all = append(all, strings.Join(states, " "))
 	}
 	return all, nil
 }

@@ -18,6 +18,8 @@ const (
 	clusterNodes = 6
 	// movedLives is for how many objects of each kind, from the present one on, a resharding moves the slots.
 	movedLives = 3
+	// dying is how long a process may still answer after SIGKILL was sent.
+	dying = 5 * time.Millisecond
 )
 
 // clusterFleet is three primaries with a replica each, and a host for clients.
@@ -140,10 +142,12 @@ func (f *clusterFleet) failover(ctx context.Context) error {
 // kill requires service while the victim is down.
 func (f *clusterFleet) kill(ctx context.Context, victim *ha.Node) error {
 	f.say("  killing %s", victim.Name)
+	host := f.nodes[slices.Index(f.view, victim)]
 	f.kills.Add(1)
-	err := f.nodes[slices.Index(f.view, victim)].Kill()
+	host.Strike()
+	err := pause(ctx, dying)
 	f.kills.Add(1)
-	if err != nil {
+	if err := errors.Join(err, host.Kill()); err != nil {
 		return err
 	}
 	return f.awaitWrites(ctx)

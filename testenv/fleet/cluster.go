@@ -81,7 +81,7 @@ func clusterDemo(ctx context.Context, o options) error {
 		return err
 	}
 	fmt.Printf("%6d ms  a replica has taken over, and writes are acknowledged\n\n", time.Since(killed).Milliseconds())
-	if f, layout, err = bringCluster(ctx, o); err != nil {
+	if _, layout, err = bringCluster(ctx, o); err != nil {
 		return err
 	}
 	moved := time.Now()

@@ -32,7 +32,7 @@ func startFront(t *testing.T, sentinelPassword string, args ...string) *ha.Node 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		c.Process.Signal(syscall.SIGTERM)
+		_ = c.Process.Signal(syscall.SIGTERM)
 		if err := c.Wait(); err != nil {
 			t.Errorf("the front port ends with %v", err)
 		}

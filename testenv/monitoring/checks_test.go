@@ -105,7 +105,7 @@ func TestCertificatesAreReloaded(t *testing.T) {
 		"tls-key-file " + ca.KeyFile("node")}
 	server, address := startServer(t, strings.Fields("--"+strings.Join(settings, " --"))...)
 	// With tls-port, clients of the other protocol need certificates.
-	_, sentinel := startWatcher(t, server.Addr, nil, append(settings, "tls-port "+must(testenv.FreePort()),
+	sentinel := startWatcher(t, server.Addr, nil, append(settings, "tls-port "+must(testenv.FreePort()),
 		"tls-ca-cert-file "+ca.CAFile())...)
 	serves := func(address string) bool {
 		client := http.Client{Transport: &http.Transport{
@@ -126,7 +126,7 @@ func TestCertificatesAreReloaded(t *testing.T) {
 
 func TestSentinelRoutes(t *testing.T) {
 	t.Parallel()
-	_, address := startWatcher(t, testenv.Start(t).Addr, hostileNames)
+	address := startWatcher(t, testenv.Start(t).Addr, hostileNames)
 	address = "http://" + address
 	await(t, address+"/ready", 200, "ok")
 	for _, name := range hostileNames {

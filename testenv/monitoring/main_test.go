@@ -151,8 +151,8 @@ var hostileNames = []string{
 	strings.Repeat("long", 100),
 }
 
-// startWatcher starts a lone sentinel that watches a primary under many names, and returns it with its HTTP address.
-func startWatcher(t *testing.T, primary string, names []string, lines ...string) (*testenv.Server, string) {
+// startWatcher starts a lone sentinel that watches a primary under many names, and returns its HTTP address.
+func startWatcher(t *testing.T, primary string, names []string, lines ...string) string {
 	t.Helper()
 	port := must(testenv.FreePort())
 	lines = append(lines, "http-port "+port, "sentinel bootstrap-expect 1")
@@ -163,5 +163,6 @@ func startWatcher(t *testing.T, primary string, names []string, lines ...string)
 			lines = append(lines, fmt.Sprintf("sentinel rename-command %s PUBLISH SPUBLISH", resp.AppendQuoted(nil, name)))
 		}
 	}
-	return testenv.Ours.StartSentinel(t, lines...), "127.0.0.1:" + port
+	testenv.Ours.StartSentinel(t, lines...)
+	return "127.0.0.1:" + port
 }

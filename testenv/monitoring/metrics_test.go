@@ -39,7 +39,7 @@ func scrapes(t *testing.T) (all []string) {
 	node.Do(t, "EVAL", `return {err='A"}\\\255 text'}`, 0)
 	all = append(all, await(t, "http://127.0.0.1:"+port+"/metrics", 200, `redis_errors_total{err="A\"}\\\\\\xff"} 1`))
 
-	_, watcher := startWatcher(t, testenv.Start(t).Addr, hostileNames)
+	watcher := startWatcher(t, testenv.Start(t).Addr, hostileNames)
 	hostile := await(t, "http://"+watcher+"/metrics", 200, "redis_sentinel_raft_is_leader 1")
 	if n := strings.Count(hostile, "\nredis_sentinel_failover_possible{"); n != len(hostileNames) {
 		t.Errorf("%d names have %d series", len(hostileNames), n)

@@ -194,7 +194,7 @@ func pageOfMany(b tab) {
 		names = append(names, fmt.Sprint("orders-", len(names)))
 	}
 	lone := strings.Replace(testenv.Start(b).Addr, ":", " ", 1)
-	_, address := startWatcher(b.T, server.Addr, names, "http-token "+token, "sentinel monitor sessions "+lone+" 1")
+	address := startWatcher(b.T, server.Addr, names, "http-token "+token, "sentinel monitor sessions "+lone+" 1")
 	await(b.T, "http://"+address+"/", 401, "http-token")
 	b.prefer("light")
 	b.do(chromedp.EmulateViewport(1400, 860), chromedp.Navigate("http://anyone:"+token+"@"+address+"/#sessions"))

@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/urfave/cli/v2"
-
 	"valkey/cli/manual"
 	"valkey/cmd/internal/pages"
 	"valkey/configs"
@@ -40,13 +38,8 @@ type Program struct {
 // Main runs the program and gives its exit code.
 func (p Program) Main() int {
 	title := shell.TakeTitle() // first of all: arguments and environment move
-	app := &cli.App{
-		Name:            p.Name,
-		SkipFlagParsing: true, // arguments are directives: package configs reads them
-		HideHelpCommand: true,
-		Action:          func(c *cli.Context) error { return p.run(c.Context, title, c.Args().Slice(), os.Stdout) },
-	}
-	if err := app.Run(os.Args); err != nil {
+	run := func(ctx context.Context, args []string) error { return p.run(ctx, title, args, os.Stdout) }
+	if err := withArguments(p.Name, run); err != nil {
 		if refused, ok := errors.AsType[*configs.LoadError](err); ok {
 			fmt.Fprint(os.Stderr, refused.Report(Version))
 		} else {

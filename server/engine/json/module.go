@@ -17,8 +17,8 @@ import (
 var Module = engine.Module{
 	Module: &configs.JSONModule, Version: 10002, Category: command.CategoryJSON,
 	Commands: Commands,
-	Types: []store.Type{store.JSON},
-	Info:  sections,
+	Types:    []store.Type{store.JSON},
+	Info:     sections,
 }
 
 // Commands are the commands of the module.

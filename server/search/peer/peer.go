@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -101,7 +102,7 @@ func (p *Peer) keep(c *conn) bool {
 // prepare runs what a command depends on, and waits for the replies: it must not run in the wrong database.
 func (c *conn) prepare(db int, commands [][]string) error {
 	if c.db != db {
-		c.db, commands = db, append(commands[:len(commands):len(commands)], []string{"SELECT", strconv.Itoa(db)})
+		c.db, commands = db, append(slices.Clip(commands), []string{"SELECT", strconv.Itoa(db)})
 	}
 	for _, command := range commands {
 		if _, err := c.exchange(command); err != nil {

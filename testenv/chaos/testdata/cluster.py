@@ -1,5 +1,6 @@
 """redis-py's cluster client. Each line of the input is a list of commands, and gets a line with the reply or an error."""
 import json
+import logging
 import sys
 
 from redis.cluster import ClusterNode, RedisCluster
@@ -11,6 +12,7 @@ for i, command in ipairs(cjson.decode(ARGV[1])) do replies[i] = redis.call(unpac
 return replies
 """
 
+logging.disable()  # the library logs every redirection
 nodes = [ClusterNode(host, int(port)) for host, port in (a.split(":") for a in sys.argv[1].split(","))]
 client = RedisCluster(startup_nodes=nodes, decode_responses=True, socket_connect_timeout=0.5, socket_timeout=10)
 
