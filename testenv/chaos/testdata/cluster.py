@@ -24,6 +24,8 @@ def plain(reply):
 
 for line in sys.stdin:
     commands = json.loads(line)
+    if commands[0][0] == "EVAL":
+        commands[0][2] = int(commands[0][2])  # the library counts with it
     try:
         if len(commands) > 1:
             keys = commands[0][1:]  # each transaction begins with an MGET of all its keys
