@@ -14,6 +14,7 @@ func TestModuleLines(t *testing.T) {
 		{file: "loadmodule bf\nloadmodule ./libvalkey_bloom.so", capacity: "100", warning: "Module name is busy"},
 		{file: "loadmodule redisbloom.so ERROR_RATE 0.1", capacity: "100", warning: "have no effect"},
 		{file: "loadmodule json"},
+		{file: "loadmodule search\nsearch.high-priority-weight 50", warning: "only in valkey-search"},
 		{file: "loadmodule json\nbf.bloom-capacity 5", refusal: "Add the line: loadmodule bf"},
 	} {
 		fsys := vfs.NewMem()

@@ -1,5 +1,18 @@
 package configs
 
+import "strings"
+
+// searchInternals are the directives of valkey-search that tune or debug parts which ours does not have. A line with
+// one is reported and skipped, so that a file written for that module still loads.
+var searchInternals = strings.Fields(`
+	search.cluster-map-expiration-ms search.coordinator-query-timeout-secs search.debug-mode
+	search.drain-mutation-queue-on-save search.ft-info-rpc-timeout-ms search.ft-info-timeout-ms
+	search.high-priority-weight search.hnsw-allow-replace-deleted search.info-developer-visible
+	search.local-fanout-queue-wait-threshold search.max-search-result-fields-count search.max-search-result-record-size
+	search.max-worker-suspension-secs search.prefiltering-threshold-ratio search.proximity-inorder-compat-mode
+	search.search-result-background-cleanup search.search-result-buffer-multiplier
+	search.skip-corrupted-internal-update-entries search.thread-pool-wait-time-samples`)
+
 // SearchSettings are the directives of the search module.
 type SearchSettings struct {
 	SearchReaderThreads           int64
