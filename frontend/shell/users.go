@@ -84,7 +84,6 @@ func readUsers(f *session.Front) (warnings []string, err error) {
 		text, err = textfile.Decode(data)
 	}
 	if err != nil {
-		//nolint:staticcheck // wire text
 		return nil, fmt.Errorf("Error loading ACLs, opening file '%s': %s", name, configs.Strerror(err))
 	}
 	return f.LoadUsers(name, text)
