@@ -36,6 +36,7 @@ PROGRESS = 2>&1 | { n=0; while IFS= read -r line; do case $$line in \
 # Pure packages, families of commands, simulations and the repository's rules.
 SEQUENTIAL := /store/[^m]|/(core|ledger|monitor|lua|resp|acl|command|tidy|sim|mutants)$$
 SEQUENTIAL := $(SEQUENTIAL)|/engine/(bitmaps|geo|hashes|hyperloglog|keys|lists|sets|sorting|streams|strings|zsets)$$
+SEQUENTIAL := $(SEQUENTIAL)|/engine/(bloom|json)$$|/search/(aggregate|numeric|plan|query|schema|tag)$$
 
 .PHONY: help
 help: ## list the targets

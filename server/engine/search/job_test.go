@@ -102,11 +102,13 @@ func TestChangesDuringAQuery(t *testing.T) {
 // TestTimeoutNamesTheBackfill: the engine takes one slice after each command here, far fewer than the backfill needs.
 func TestTimeoutNamesTheBackfill(t *testing.T) {
 	s := newStage(t)
-	keys := []string{"MSET"}
-	for i := range 100_000 {
-		keys = append(keys, strconv.Itoa(i), "")
+	for first := 0; first < 100_000; first += 100 { // invariants compare each key of a command with all others
+		keys := []string{"MSET"}
+		for i := range 100 {
+			keys = append(keys, strconv.Itoa(first+i), "")
+		}
+		s.Do(keys...)
 	}
-	s.Do(keys...)
 	s.do("FT.CREATE idx SCHEMA n NUMERIC")
 	got := s.query("FT.SEARCH idx * TIMEOUT 1")
 	if !strings.HasPrefix(got, "-Index 'idx' is incomplete") || !strings.HasSuffix(got, "within the timeout") {
