@@ -40,7 +40,7 @@ func (r Reply) write(w http.ResponseWriter) {
 	_, _ = w.Write(r.Body) // the client has gone
 }
 
-// Handle adds a route for those who have access. The pattern is that of http.ServeMux, without a method.
+// Handle adds a route for authorized requests. The pattern is that of http.ServeMux, without a method.
 func (s *Server) Handle(pattern string, handle func(Request) Reply) {
 	s.routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		reply, admitted := s.access.admit(r)
@@ -55,7 +55,7 @@ func (s *Server) Handle(pattern string, handle func(Request) Reply) {
 type Verdict struct {
 	Status int    // 0 is 200
 	Reason string // any client sees it, so it names no address and no primary
-	Detail string // only for those who have access
+	Detail string // only for authorized requests
 }
 
 // Failed is the verdict 503.

@@ -35,7 +35,7 @@ type IndexDefinitions interface {
 	Restore(definitions []byte) error
 }
 
-// KeyspaceListener hears of every change to the keyspace, after it has been made.
+// KeyspaceListener is told of every change to the keyspace, after it has been made.
 type KeyspaceListener interface {
 	// Changed says that a key has been written or is gone.
 	Changed(db int, key []byte)

@@ -171,7 +171,7 @@ func (s *membership) mismatch(l *link) {
 	}
 }
 
-// moved has the node learn its address anew, from the next node that reaches it.
+// moved has the node relearn its address, from the next node that reaches it.
 func (s *membership) moved() {
 	if n := s.n; n.settings.Endpoint.IP == "" {
 		n.note(Notice, "This node no longer has the address %s.", n.myself.IP)

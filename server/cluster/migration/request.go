@@ -80,7 +80,7 @@ func (w *words) ranges() (ranges []slot.Range, err error) {
 	return ranges, nil
 }
 
-// commonOwner is ownerOf, with the reason why there is none.
+// commonOwner is ownerOf, with the reason if there is no owner.
 func commonOwner(v *topology.View, ranges []slot.Range) (owner *topology.Node, err error) {
 	for n := range slot.SetOf(ranges...).All() {
 		switch {

@@ -186,7 +186,7 @@ func (p *parser) address(n *Node, word string) {
 			n.TCPPort, n.TLSPort = first, p.port(value)
 		case "tcp-port":
 			n.TCPPort, n.TLSPort = p.port(value), first
-		case "replica-priority": // of Valkey 9.2. It is not written, as 9.1 would refuse it; every ping tells it anew.
+		case "replica-priority": // of Valkey 9.2. It is not written, as 9.1 would refuse it; every ping carries it.
 			p.number(value, "priority", math.MaxUint32)
 		default:
 			p.fail("the field %.50q is unknown", name)
