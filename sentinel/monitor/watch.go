@@ -259,5 +259,8 @@ func (w *watch) reset() {
 	if f.Primary.Event(Warning, "+reset-master", ""); f.Agreed != nil {
 		w.registration.recall()
 	}
+	for s := range f.Servers {
+		s.Rest() // a script that checks its RESET has to find the lists empty
+	}
 	f.Timer.Touch()
 }

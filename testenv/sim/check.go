@@ -163,11 +163,15 @@ func (c *checker) member(n *node, st core.Status) {
 
 // bootedApart reports whether a sentinel may have formed its group without knowing of another one: its settings let a
 // minority form a group, and no member of the other has been in contact with it for long enough to be discovered.
+// Sentinels that have not met do so on the primary, which also leads them to its replicas.
 func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 	minority := 2*fewest(n.wanted(n.saved.Primaries)) <= c.f.Shape.Sentinels+c.f.lost
+	listens := slices.ContainsFunc(c.f.Servers, func(s *server) bool {
+		return c.f.answer(n, 0) == s.addr() && c.f.Now-n.steadySince(s) > discoverMax
+	})
 	return minority && !c.f.anyNode(func(o *node) bool {
 		since, met := c.contact[pair(n.addr(), o.addr())]
-		return o.group() == other && met && c.f.Now-since > discoverMax
+		return o.group() == other && met && c.f.Now-since > discoverMax && (listens || n.hasMet(name(0), o))
 	})
 }
 

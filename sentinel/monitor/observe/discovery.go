@@ -58,9 +58,9 @@ func (f *Fleet) superseded() (out []*Server) {
 		}
 	}
 	slices.Sort(arrivals)
-	slices.SortFunc(dead, func(a, b *Server) int { return cmp.Compare(a.LastGood, b.LastGood) })
+	slices.SortFunc(dead, func(a, b *Server) int { return cmp.Compare(a.lastAnswer(), b.lastAnswer()) })
 	for _, s := range dead {
-		if n, _ := slices.BinarySearch(arrivals, s.LastGood+1); n < len(arrivals) {
+		if n, _ := slices.BinarySearch(arrivals, s.lastAnswer()+1); n < len(arrivals) {
 			out, arrivals = append(out, s), arrivals[n+1:]
 		}
 	}

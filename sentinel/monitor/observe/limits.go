@@ -22,6 +22,7 @@ const (
 	savePeriod       = time.Second            // between saves of what hellos have shown
 	publishRetry     = 100 * time.Millisecond // after a hello could not be published
 	redialUrgent     = 100 * time.Millisecond // between tries to reach a server that may be back any moment
+	restMax          = 100 * time.Millisecond // between SENTINEL RESET and the next dial: a period of stock's timer
 	deposedUrgentFor = 10 * time.Minute       // after which a deposed server is dialled as rarely as others
 	scriptEnd        = 3 * time.Second / 2    // for a script to end after SCRIPT KILL
 	refusedFor       = time.Minute            // after which a server that refused an order is tried like others

@@ -69,6 +69,7 @@ type Link struct {
 	onPong    func(Reply) // pong, bound once
 	lastPing  time.Duration
 	lastHello time.Duration // any message on the hello channel
+	restUntil time.Duration // no dial is made before then
 	redialled bool          // a dial has failed since the command connection broke
 }
 
@@ -140,6 +141,9 @@ func (l *Link) Diagnose(failure, why string) warning.Warning {
 
 // Review has the link looked at in this Step, as its pace may have changed.
 func (l *Link) Review() { l.timer.Touch() }
+
+// Rest puts off the first dial of a new link, by too little for the instance to be found down.
+func (l *Link) Rest() { l.restUntil = l.env.Now + min(restMax, l.to.pace().downAfter/4) }
 
 // Reconnect closes the connections and makes them again at once: with other credentials, or to another address.
 func (l *Link) Reconnect() {
@@ -263,7 +267,7 @@ func (l *Link) run() {
 // the other must not wait for the other's next try.
 func (l *Link) dial(c env.Conn, urgent bool) {
 	e, conn, period := l.env, &l.conns[c], l.env.Timings.PingPeriod
-	if conn.up || l.Addr.Port == 0 {
+	if conn.up || l.Addr.Port == 0 || l.restUntil != 0 && !l.timer.Due(l.restUntil) {
 		return
 	}
 	if c == env.Commands && urgent {

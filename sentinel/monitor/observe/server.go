@@ -90,6 +90,9 @@ func (s *Server) Informed() bool { return s.conns[env.Commands].informed }
 // Identified reports whether the server has answered INFO on the present connection, if only with a refusal.
 func (s *Server) Identified() bool { return s.Informed() || s.Troubles[AskingInfo].Found() }
 
+// lastAnswer is when the server last answered PING or INFO.
+func (s *Server) lastAnswer() time.Duration { return max(s.LastGood, s.InfoAt) }
+
 // Gone reports whether the server is down, and silent or crashed. One that is down for another reason may take writes.
 func (s *Server) Gone() bool {
 	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.Refusing())

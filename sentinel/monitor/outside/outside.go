@@ -257,7 +257,8 @@ func (o *Outsiders) Follow() {
 
 // AnnouncesFailover reports whether a peer's hello announces a failover that no group can report to this sentinel,
 // which clients still ask. The servers must bear it out: the primary is lost, and the hello names one of its replicas
-// or the server that it follows.
+// or the server that it follows. A sentinel that has never reached a server has nothing to compare, and believes a peer
+// that answers and has no group which it could join.
 func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
 	f, primary := o.fleet, o.fleet.Current()
 	if f.Standing.InContact || !p.Announcing() || p.Hello.ConfigEpoch <= f.Config.ConfigEpoch {
@@ -265,7 +266,9 @@ func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
 	}
 	demoted := primary.Role == observe.RoleReplica
 	namesSuccessor := demoted && f.Same(primary.Upstream, p.Hello.Primary)
-	return namesSuccessor || (demoted || primary.Down()) && f.Replica(p.Hello.Primary) != nil
+	groupless := p.Genuine() && (p.Stock() || p.Ours && !p.InContact)
+	blind := primary.Down() && primary.InfoAt == 0 && len(f.Replicas) == 0
+	return namesSuccessor || blind && groupless || (demoted || primary.Down()) && f.Replica(p.Hello.Primary) != nil
 }
 
 // follow adopts the server that a peer names, once it shows itself as a primary with this fleet's data. Until then it
