@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -51,9 +52,14 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	if !f.Until(20*time.Second, func() bool { return s.last.place().Last.Index(s.runID) >= 0 }) {
 		t.Fatalf("%s\n%s has not joined the neighbour's set", f.Story(), s.addr())
 	}
+	for _, n := range f.other.Nodes {
+		n.kill() // or they take the server back before this fleet's sentinels have seen it
+	}
 	before := theirs.last.set.Number.Claim()
 	s.follow(f.primary().addr())
-	if f.Run(10 * time.Second); theirs.last.set.Number.Claim() != before || f.Nodes[0].knows(name(0), theirs.addr()) {
+	f.Run(10 * time.Second)
+	awaited := strings.Contains(f.Story(), "strict mode waits for "+theirs.addr())
+	if awaited || theirs.last.set.Number.Claim() != before || f.Nodes[0].knows(name(0), theirs.addr()) {
 		t.Fatalf("%s\nthe neighbour's servers are claimed", f.Story())
 	}
 }
