@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
-	"syscall"
 	"time"
 
 	"valkey/configs"
@@ -312,13 +310,10 @@ func (s *Server) Close() error {
 const collectorFloor = 16 << 20
 
 // prefault keeps a few megabytes of the arena touched ahead of its growth, so that no command waits for the kernel to
-// zero a page.
+// zero a page. Its thread must not have a lower priority: on a busy machine that would wait for seconds while it holds
+// one of the runtime's processors, and every collection would stop the whole server until it has run.
 func (s *Server) prefault(ctx context.Context, done chan<- struct{}) {
 	defer close(done)
-	runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine, and nobody inherits its priority
-	if err := syscall.Setpriority(syscall.PRIO_PROCESS, syscall.Gettid(), prefaultNice); err != nil {
-		s.log.Debug().Err(err).Msg("Prefaulting runs at normal priority")
-	}
 	wake := time.NewTimer(prefaultBusy)
 	defer wake.Stop()
 	for {
@@ -341,7 +336,6 @@ const (
 	prefaultBusy  = 10 * time.Millisecond
 	prefaultIdle  = 100 * time.Millisecond
 	prefaultBytes = 16 << 20
-	prefaultNice  = 19 // where cores are short, the loop goes first
 )
 
 // Ready is closed once the server serves all commands.
