@@ -51,8 +51,7 @@ func (d *detector) examine(m *member) {
 		return
 	}
 	n.note(Notice, "NODE %s possibly failing.", m)
-	m.flags |= wire.Suspected
-	n.changed = true
+	m.flags |= wire.Suspected // which no view shows and no restart keeps
 	if n.myself.votes() && m.votes() {
 		n.bus.inform((*member).votes)
 	}
@@ -131,8 +130,8 @@ func (d *detector) answered(m *member) {
 	n := d.n
 	m.pongMs, m.pingSentMs = n.now.Ms, 0
 	switch {
-	case m.is(wire.Suspected):
 	case !m.is(wire.Failed):
+		m.flags &^= wire.Suspected
 		return
 	case !m.votes():
 		n.note(Notice, "Clear FAIL state for node %s: it serves no slots and is reachable again.", m)
@@ -141,7 +140,7 @@ func (d *detector) answered(m *member) {
 	default:
 		return
 	}
-	m.flags &^= wire.Suspected | wire.Failed
+	m.flags &^= wire.Failed
 	n.changed = true
 }
 

@@ -35,6 +35,7 @@ type machine struct {
 	disk    []byte
 	parsed  *nodesfile.File // of disk; nil until asked for
 	savedMs int64           // when the latest save is durable
+	saves   int
 
 	view     *topology.View
 	holds    bool
@@ -224,6 +225,7 @@ func (m *machine) perform(actions []core.Action, ordered bool) {
 		case core.Send:
 			m.send(a)
 		case core.Save:
+			m.saves++
 			m.savedMs = max(m.savedMs, w.ms+1+w.rand.Int64N(20))
 			m.later(m.savedMs, func() {
 				m.write(a.Text)

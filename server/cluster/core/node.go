@@ -30,7 +30,9 @@ type Node struct {
 
 	view     *topology.View
 	viewedMs int64
-	serial   uint64 // of the latest Save
+	serial   uint64 // of the latest Snapshot
+	saving   uint64 // of the latest Save that a step has asked for
+	unsaved  bool   // the file has to be written again
 }
 
 // capabilities are the flags by which a node says what it reads.
@@ -107,7 +109,11 @@ func (n *Node) ResetStats() { n.bus.stats.sent, n.bus.stats.received = traffic{}
 
 func (n *Node) begin(now Now) {
 	n.now = now
-	n.setOffset(n.myself, n.role.offset())
+	me, offset := n.myself, n.role.offset()
+	if me.is(wire.Replica) && (me.offset == 0) != (offset == 0) {
+		n.bus.announcing = true // whether it has data decides how its primary's crash is handled
+	}
+	n.setOffset(me, offset)
 }
 
 // settle does what follows from a step. The order matters: the server has its new role before commands are routed by
@@ -117,9 +123,7 @@ func (n *Node) settle() []Action {
 	n.election.step()
 	n.detector.judge()
 	n.role.enact()
-	if n.changed {
-		n.act(n.Snapshot())
-	}
+	n.save()
 	if n.changed || n.view == nil || n.offsetsAreStale() {
 		n.view, n.viewedMs = n.buildView(), n.now.Ms
 		n.act(Route{n.view})

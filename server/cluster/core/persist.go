@@ -5,7 +5,16 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// Snapshot returns a Save of the present state. Steps make one whenever it has changed.
+// save asks for one Save at a time: in a large cluster, changes come faster than files can be formatted.
+func (n *Node) save() {
+	if n.unsaved = n.unsaved || n.changed; n.unsaved && n.bus.saved >= n.saving {
+		save := n.Snapshot()
+		n.saving, n.unsaved = save.Serial, false
+		n.act(save)
+	}
+}
+
+// Snapshot returns a Save of the present state.
 func (n *Node) Snapshot() Save {
 	f := nodesfile.File{CurrentEpoch: n.currentEpoch, LastVoteEpoch: n.lastVoteEpoch, BusTLS: n.settings.BusTLS}
 	for _, m := range n.members {

@@ -67,7 +67,7 @@ func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
 	sender.heardMs, sender.refusals, sender.staying = n.now.Ms, 0, m.Staying
 	n.setOffset(sender, m.Offset)
 	if m.CurrentEpoch > n.currentEpoch {
-		n.currentEpoch, n.changed = m.CurrentEpoch, true
+		n.currentEpoch, n.unsaved = m.CurrentEpoch, true
 	}
 	if m.Primary == "" && m.ConfigEpoch > sender.epoch {
 		sender.epoch, n.changed = m.ConfigEpoch, true

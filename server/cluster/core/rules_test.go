@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"valkey/internal/slot"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
@@ -40,6 +41,37 @@ func TestACrashIsFailedOverBeforeTheTimeout(t *testing.T) {
 	w.awaitOwner(600, w.machines[3])
 	w.machines[0].start()
 	w.await("the old primary follows", timeoutMs, func() bool { return w.machines[0].primary == w.machines[3] })
+}
+
+// TestAReplicaTellsAtOnceThatItHasData crashes a primary long before the next ping of its replica is due.
+func TestAReplicaTellsAtOnceThatItHasData(t *testing.T) {
+	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs, s.NoRandomPing = 60_000, true })
+	replica := w.machines[3]
+	replica.syncless, replica.offset = true, 0
+	w.await("all know that it is empty", 60_000, func() bool {
+		return w.all(func(m *machine) bool { return m.view.Node(replica.id()).Offset == 0 })
+	})
+	replica.syncless = false
+	w.run(2 * core.TickMs)
+	w.machines[0].crash()
+	w.awaitOwner(600, replica)
+}
+
+func TestChangesDuringASaveShareTheNextOne(t *testing.T) {
+	w := newCluster(t, 0)
+	m := w.machines[0]
+	before := m.saves
+	for s := w.slots; s < w.slots+100; s++ {
+		m.order(topology.Order{Verb: topology.AddSlots, Slots: slot.SetOf(slot.Range{First: s, Last: s})})
+	}
+	w.run(core.TickMs)
+	stored := 0
+	for _, n := range m.stored().Nodes {
+		stored += n.Slots.Len()
+	}
+	if m.saves-before != 2 || stored != w.slots+100 {
+		w.fail("%d saves have stored %d slots", m.saves-before, stored)
+	}
 }
 
 func TestAPartitionIsFailedOverAfterTheTimeout(t *testing.T) {
