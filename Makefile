@@ -156,9 +156,9 @@ compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links,
 	$(if $(REWRITE),,VALKEY=$(abspath $(VALKEY)) go test -tags compat -count=1 ./testenv/interop)
 
 .PHONY: bench
-bench: build ## Go benchmarks, then the server under load, beside another one when VALKEY=<its folder> is given
+bench: build ## Go benchmarks, then the server under load, beside an empty one, VALKEY=<its folder> and REDIS=<its folder>
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime 200ms $(PKG)
-	go run ./testenv/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
+	go run ./testenv/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)

@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -36,6 +37,10 @@ type options struct {
 }
 
 func main() {
+	if slices.Contains(os.Args, emptyFlag) {
+		fmt.Fprintln(os.Stderr, "bench:", serveEmpty())
+		os.Exit(1)
+	}
 	var o options
 	flag.StringVar(&o.ours, "ours", "bin", "folder of our valkey-server")
 	flag.StringVar(&o.theirs, "theirs", "", "folder of another valkey-server to compare with")
@@ -86,6 +91,13 @@ func bench(o options) error {
 	if o.redis != "" {
 		sides = append(sides, newSide("Redis", o.redis, "redis-server"))
 	}
+	if strings.Contains(o.only, "speed") {
+		self, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		sides = append(sides, newSide(emptySide, filepath.Dir(self), filepath.Base(self)))
+	}
 	fmt.Printf("%s/%s, %d CPUs, %d clients, %d keys (fill %d), %d-byte values, %d runs of %.1f s, server %s\n",
 		runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), o.clients, o.keys, o.fill, o.valueBytes, o.reps, o.seconds, o.server)
 	for rep := range o.reps {
@@ -107,6 +119,10 @@ func bench(o options) error {
 
 // measure starts a side's server for each kind of row and takes one figure of every row.
 func measure(o options, s *side, rep int) error {
+	if s.name == emptySide {
+		return withServer(o, s.path, func(srv *testenv.Server) error { return measureSpeed(o, s, srv) },
+			emptyFlag, strconv.Itoa(o.valueBytes))
+	}
 	for _, kind := range []struct {
 		name string
 		run  func() error
@@ -176,7 +192,7 @@ func measureSpeed(o options, s *side, srv *testenv.Server) error {
 	if err := fill(srv.Addr, o.keys, o.valueBytes); err != nil {
 		return err
 	}
-	for _, p := range []int{1, 16} {
+	for _, p := range []int{1, 16, 128} {
 		for _, c := range []command{set(o.valueBytes), get(o.valueBytes)} {
 			l := load{addr: srv.Addr, command: c, clients: o.clients, pipeline: p, keys: o.keys}
 			res, cpu, err := l.cost(o, srv)
