@@ -13,7 +13,7 @@ import (
 // handler is what the event loops call: netloop.Handler over the engine.
 type handler struct {
 	s      *Server
-	window []engine.Prepared // used under the engine lock
+	window [engine.PrepareWindow]engine.Prepared // used under the engine lock
 }
 
 // Open registers a new connection, or turns it away.
@@ -64,18 +64,16 @@ func (h *handler) runWindow(r *netloop.Round, at int) int {
 	cmds := r.Commands
 	e := h.s.engine
 	end := min(at+engine.PrepareWindow, len(cmds))
-	h.window = h.window[:0]
-	for i := at; i < end; i++ {
-		cmd := &cmds[i]
-		p := engine.Prepared{Client: cmd.Conn.State.(*session.Client), Size: cmd.Size}
-		if cmd.Err == nil {
-			p.Argv = cmd.Args
+	window := h.window[:end-at]
+	for i := range window {
+		cmd, p := &cmds[at+i], &window[i] // filled in place: a copy would wait for the stores that built it
+		if p.Client, p.Argv, p.Size = cmd.Conn.State.(*session.Client), cmd.Args, cmd.Size; cmd.Err != nil {
+			p.Argv = nil
 		}
-		h.window = append(h.window, p)
 	}
-	e.Prepare(h.window)
-	for i := range h.window {
-		cmd, p := &cmds[at+i], &h.window[i]
+	e.Prepare(window)
+	for i := range window {
+		cmd, p := &cmds[at+i], &window[i]
 		if r.Take(at + i) {
 			h.run(cmd, p)
 		}
@@ -133,6 +131,7 @@ func (h *handler) tick() time.Time {
 	h.s.strict.Begin()
 	if ms := e.NowMs(); ms >= h.s.nextCronMs {
 		h.s.nextCronMs = e.Cron()
+		h.s.pager.tend()
 	}
 	step, again := h.s.storage.Jobs.Step(e.NowMs())
 	next, more := h.s.after()

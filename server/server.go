@@ -15,6 +15,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/fastclock"
 	"valkey/internal/vfs"
 	"valkey/server/cluster"
 	"valkey/server/cluster/mover"
@@ -61,6 +62,7 @@ type Server struct {
 
 	migrator migrate.Migrator
 	workers  workers
+	pager    pager
 	primary  primary.Primary
 	replica  replica.Replica
 	strict   strict.Mode
@@ -163,9 +165,9 @@ func (s *Server) openEngine() error {
 			Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
 			Debug: debugging{s, &s.storage}, Workers: &s.workers,
 		},
-		StringMax: int(shell.Usage().MachineBytes),
+		StringMax: int(shell.Usage().MachineBytes), Monotonic: fastclock.New().Now,
 	})
-	s.workers.s = s
+	s.workers.s, s.pager = s, pager{s.store, make(chan struct{}, 1)}
 	s.engine.Begin(time.Now())
 	return shell.ConfigureUsers(&s.engine.Front)
 }
@@ -205,9 +207,9 @@ func (s *Server) run(ctx context.Context) error {
 	defer s.cleanup()
 	s.title.Show(s.config, "")
 	removeStaleFiles(s.log.Logger, s.config.Dir)
-	prefault, load, keep := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	go s.prefault(ctx, prefault) // owned by run, which waits for it; ends with ctx
-	go func() {                  // likewise
+	s.workers.Go(s.pager.run)
+	load, keep := make(chan struct{}), make(chan struct{})
+	go func() { // owned by run, which waits for it; ends with ctx
 		defer close(keep)
 		s.storage.KeepLog(ctx)
 	}()
@@ -228,7 +230,6 @@ func (s *Server) run(ctx context.Context) error {
 	shell.TellStopping(s.log.Logger, &began)
 	s.stop()
 	s.endBusy()
-	<-prefault
 	<-certificates
 	<-load
 	s.replica.Wait()
@@ -308,35 +309,6 @@ func (s *Server) Close() error {
 // collector's goal: the Go heap is tiny, as the data lies outside it, and without the block the collector would run
 // a dozen times a second over a few megabytes.
 const collectorFloor = 16 << 20
-
-// prefault keeps a few megabytes of the arena touched ahead of its growth, so that no command waits for the kernel to
-// zero a page. Its thread must not have a lower priority: on a busy machine that would wait for seconds while it holds
-// one of the runtime's processors, and every collection would stop the whole server until it has run.
-func (s *Server) prefault(ctx context.Context, done chan<- struct{}) {
-	defer close(done)
-	wake := time.NewTimer(prefaultBusy)
-	defer wake.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-wake.C:
-			next := prefaultIdle
-			if s.store.Prefault(prefaultBytes) > 0 {
-				next = prefaultBusy
-			}
-			wake.Reset(next)
-		}
-	}
-}
-
-// What is touched ahead of a big data set lasts for prefaultIdle at 160 MB/s of growth, faster than one loop fills
-// memory. While it grows, small steps keep each short.
-const (
-	prefaultBusy  = 10 * time.Millisecond
-	prefaultIdle  = 100 * time.Millisecond
-	prefaultBytes = 16 << 20
-)
 
 // Ready is closed once the server serves all commands.
 func (s *Server) Ready() <-chan struct{} { return s.ready }

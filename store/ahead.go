@@ -1,5 +1,20 @@
 package store
 
+import "valkey/store/index"
+
+// Lookahead collects keys that are about to be looked up, so that their memory is fetched together. The zero value is
+// ready.
+type Lookahead struct{ searches index.Lookahead }
+
+// Add announces a key by its hash. Nothing may be written before Fetch.
+func (l *Lookahead) Add(db *DB, hash uint64) { l.searches.Add(&db.keys, hash) }
+
+// Len is how many keys wait for Fetch.
+func (l *Lookahead) Len() int { return l.searches.Len() }
+
+// Fetch asks for the buckets and entries of those keys, and forgets them.
+func (l *Lookahead) Fetch(s *Store) { l.searches.Fetch(s.arena) }
+
 // Fetcher is a Kind whose big values can ask for the memory of an element before somebody looks for it.
 type Fetcher interface {
 	Kind

@@ -69,6 +69,7 @@ func (x *bench) set(b *testing.B) {
 func (x *bench) getGrouped(b *testing.B) {
 	var keys [benchGroup][]byte
 	var hashes [benchGroup]uint64
+	var ahead Lookahead
 	var scratch [20]byte
 	for i := range keys {
 		keys[i] = make([]byte, benchKey)
@@ -80,11 +81,9 @@ func (x *bench) getGrouped(b *testing.B) {
 		for i := range keys {
 			keys[i] = keyOf(keys[i], x.rng.IntN(x.keys))
 			hashes[i] = x.s.Hash(keys[i])
-			x.db.Prefetch(hashes[i])
+			ahead.Add(x.db, hashes[i])
 		}
-		for _, hash := range hashes {
-			x.db.PrefetchEntry(hash)
-		}
+		ahead.Fetch(x.s)
 		for i, hash := range hashes {
 			copy(x.text, x.db.Find(keys[i], hash).Bytes(&scratch))
 		}

@@ -32,12 +32,8 @@ func (db *DB) Len() int { return db.keys.Shown() }
 // Volatile returns how many of them have a deadline.
 func (db *DB) Volatile() int { return db.volatile.Shown() }
 
-// Prefetch asks for the memory of the hash's bucket, PrefetchEntry, some time later, for that of the entry. They only
-// make the next Find faster.
+// Prefetch asks for the memory of the hash's bucket. That only makes a later Find faster.
 func (db *DB) Prefetch(hash uint64) { db.keys.PrefetchBucket(hash) }
-
-// PrefetchEntry is the second step of Prefetch.
-func (db *DB) PrefetchEntry(hash uint64) { db.keys.PrefetchEntry(hash) }
 
 // Find returns the entry of a key as it is, expired or not, without touching its age.
 func (db *DB) Find(key []byte, hash uint64) Entry {

@@ -168,5 +168,8 @@ func (s *Store) Swap(i, j int) {
 // else it may run in another goroutine. It returns how many bytes it had to ready.
 func (s *Store) Prefault(n int) int { return s.arena.Prefault(n) }
 
+// Prefaultable reports whether Prefault has something to do.
+func (s *Store) Prefaultable(n int) bool { return s.arena.Prefaultable(n) }
+
 // random steps the store's generator.
 func (s *Store) random() uint64 { return splitmix.Next(&s.rng) }

@@ -145,13 +145,11 @@ func TestPrefetch(t *testing.T) {
 	for i := range 100 {
 		hash := s.Hash([]byte(strconv.Itoa(i)))
 		db.Prefetch(hash)
-		db.PrefetchEntry(hash)
 		put(s, 0, strconv.Itoa(i), "v", NoExpire)
 		db.Prefetch(hash)
-		db.PrefetchEntry(hash)
 	}
 	put(s, 0, "large", string(make([]byte, 4<<20)), NoExpire) // a small arena has nothing touched ahead
-	if s.Prefault(1<<20) == 0 || s.Prefault(1<<20) != 0 {
+	if !s.Prefaultable(1<<20) || s.Prefault(1<<20) == 0 || s.Prefaultable(1<<20) || s.Prefault(1<<20) != 0 {
 		t.Error("prefault did not touch, or touched twice")
 	}
 }

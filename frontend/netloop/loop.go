@@ -19,7 +19,7 @@ type Loop struct {
 
 	server *Server
 	epfd   int
-	parker *parker // nil unless Config.Park
+	parker *parker // nil if the system has refused one
 	inbox  inbox
 	events []unix.EpollEvent
 	conns  []*Conn // by descriptor
@@ -58,7 +58,9 @@ type Loop struct {
 	nextTick  time.Duration // loop 0
 	now       time.Duration // of the last look at the clock
 	pacer     pacer
-	ready     int // connections that the last turn had something to read from
+	turns     [2]int // that had something to do: since the last sweep, and between the two before
+	parked    bool   // the last wait was the parker's
+	ready     int    // connections that the last turn had something to read from
 
 	tally  tally
 	totals totals
@@ -84,10 +86,8 @@ func newLoop(s *Server, index int) (*Loop, error) {
 		shared:  make([]byte, sharedBytes),
 		iov:     make([]unix.Iovec, 0, chunksPerWrite),
 	}
-	if s.park {
-		if l.parker, err = newParker(epfd, eventfd, l.events); err != nil {
-			s.warn("the loop waits in a system call, which costs more while it is idle", err)
-		}
+	if l.parker, err = newParker(epfd, eventfd, l.events); err != nil {
+		s.warn("the loop waits in a system call, which costs more while it is idle", err)
 	}
 	return l, nil
 }
@@ -128,6 +128,7 @@ func (l *Loop) cycle() {
 	}
 	if now >= l.nextSweep {
 		l.sweep()
+		l.turns = [2]int{0, l.turns[0]}
 		l.server.countProcs()
 		l.server.retryAccept(l)
 		l.nextSweep = now + sweepEvery
@@ -151,13 +152,28 @@ func (l *Loop) wait() int {
 		}
 	}
 	defer l.inbox.waiting.Store(false)
-	if l.parker != nil {
-		return l.parker.wait(timeout > 0)
+	n := l.poll(timeout)
+	if n > 0 || timeout == 0 {
+		l.turns[0]++
 	}
-	if timeout > 0 {
-		if !l.server.keepP.Load() {
-			return sockets.WaitYielding(l.epfd, l.events, timeout)
-		}
+	return n
+}
+
+// poll waits in the way that costs least under the present load.
+func (l *Loop) poll(timeout time.Duration) int {
+	wasParked := l.parked
+	l.parked = l.parker != nil && (l.server.park || max(l.turns[0], l.turns[1]) <= idleTurns && timeout > 0)
+	switch {
+	case l.parked && l.server.park && timeout > 0:
+		return l.parker.wait(parkMax)
+	case l.parked:
+		return l.parker.wait(timeout)
+	case wasParked: // the runtime's monitor thread may be asleep, and this wakes it: it has to preempt the loop again
+		return sockets.WaitYielding(l.epfd, l.events, timeout)
+	case timeout == 0:
+	case !l.server.keepP.Load():
+		return sockets.WaitYielding(l.epfd, l.events, timeout)
+	default:
 		l.pacer.wait(l.ready)
 	}
 	return sockets.Wait(l.epfd, l.events, timeout)
@@ -166,8 +182,7 @@ func (l *Loop) wait() int {
 func (l *Loop) dispatch(ev *unix.EpollEvent) {
 	switch eventKind(ev.Pad) {
 	case wakeEvent:
-		var count [8]byte
-		_, _ = unix.Read(int(ev.Fd), count[:]) // only to empty it
+		sockets.Drain(uintptr(ev.Fd))
 	case listenerEvent:
 		l.server.accept(l, int(ev.Fd))
 	case connEvent:

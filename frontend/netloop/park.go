@@ -14,14 +14,15 @@ import (
 // parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that waits in a
 // system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
 type parker struct {
-	file     *os.File // a second descriptor of the loop's epoll, which is readable while that has events
+	timerfd  int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
+	due      time.Time // the timer is set to
+	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events
 	raw      syscall.RawConn
 	poll     func(uintptr) bool // made once, so that a wait allocates nothing
 	ready    int                // events that poll has found
 	yielding bool               // the next poll is to park the loop, whatever is ready
 	parked   bool               // the wait under way has
 	resumed  time.Time          // the loop last came back from being parked
-	deadline time.Time
 }
 
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
@@ -30,7 +31,13 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 		return nil, fmt.Errorf("duplicate epoll: %w", err)
 	}
 	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
-	p := &parker{file: os.NewFile(uintptr(fd), "epoll")}
+	p := &parker{timerfd: -1, file: os.NewFile(uintptr(fd), "epoll")}
+	if err == nil {
+		p.timerfd, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+	}
+	if err == nil {
+		err = epollAdd(epfd, p.timerfd, unix.EPOLLIN, wakeEvent)
+	}
 	if err == nil {
 		err = p.file.SetReadDeadline(time.Time{}) // fails unless it is registered
 	}
@@ -56,27 +63,29 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 }
 
 const (
-	// parkMax bounds a wait, so that the loop's own periodic work is done.
+	// parkMax bounds a wait under Config.Park, so that the loop's own periodic work is done.
 	parkMax = 2 * time.Second
 	// busyMax is how long a loop runs without parking. The runtime looks at other goroutines' sockets only when a P has
 	// nothing to run, and there may be a single P.
 	busyMax = time.Millisecond
+	// idleTurns is how many turns an idle loop has between two sweeps. Beyond that, parking costs more than it saves.
+	idleTurns = 8
 )
 
-// wait returns the number of events. If there are none it waits only with block, for parkMax at most.
-func (p *parker) wait(block bool) int {
+// wait returns the number of events. If there are none it waits, for the timeout at most.
+func (p *parker) wait(timeout time.Duration) int {
 	now := time.Now()
 	p.ready, p.parked, p.yielding = 0, false, now.Sub(p.resumed) > busyMax
-	if !block && !p.yielding {
+	if timeout == 0 && !p.yielding {
 		p.poll(0)
 		return p.ready
 	}
-	if !now.Before(p.deadline) {
-		p.deadline = now.Add(parkMax)
-		_ = p.file.SetReadDeadline(p.deadline) // newParker has seen it work
+	if due := now.Add(timeout); timeout > 0 && (!now.Before(p.due) || due.Before(p.due)) {
+		p.due = due
+		sockets.SetTimer(p.timerfd, timeout)
 	}
-	_ = p.raw.Read(p.poll) // the only error is the deadline
-	if p.parked || p.ready == 0 {
+	_ = p.raw.Read(p.poll) // it has no deadline, and the file is open
+	if p.parked {
 		p.resumed = time.Now()
 	}
 	return p.ready
@@ -85,5 +94,6 @@ func (p *parker) wait(block bool) int {
 func (p *parker) close() {
 	if p != nil {
 		_ = p.file.Close() // nothing was written
+		_ = unix.Close(p.timerfd)
 	}
 }

@@ -3,6 +3,7 @@ package netloop
 import (
 	"runtime"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,10 +39,33 @@ func TestBusyLoopParks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
-	for _, block := range []bool{true, false} {
+	for _, timeout := range []time.Duration{time.Hour, 0} {
 		p.resumed = p.resumed.Add(-2 * busyMax)
-		if n := p.wait(block); n != 1 || !p.parked {
-			t.Errorf("block %t: %d events, parked %t", block, n, p.parked)
+		if n := p.wait(timeout); n != 1 || !p.parked {
+			t.Errorf("timeout %v: %d events, parked %t", timeout, n, p.parked)
+		}
+	}
+}
+
+// TestOnlyAnIdleLoopParks, and its timer ends the wait.
+func TestOnlyAnIdleLoopParks(t *testing.T) {
+	s, err := New(Config{}, &echo{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := s.Loops()[0]
+	defer s.handshakers[0].end()
+	defer l.end()
+	for _, c := range []struct {
+		turns  [2]int
+		parked bool
+	}{{[2]int{0, 0}, true}, {[2]int{idleTurns + 1, 0}, false}, {[2]int{0, idleTurns + 1}, false}, {[2]int{1, 1}, true}} {
+		l.turns = c.turns
+		for i := range l.poll(time.Millisecond) {
+			l.dispatch(&l.events[i])
+		}
+		if l.parked != c.parked {
+			t.Errorf("after %v turns: parked %t", c.turns, l.parked)
 		}
 	}
 }

@@ -197,7 +197,9 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 		}
 		own := args[len(l.argv):len(args):len(args)]
 		l.argv = args
-		l.commands = append(l.commands, Command{Conn: c, Args: own, Size: t.seen - t.parsed})
+		l.commands = append(l.commands, Command{}) // and filled in place: a copy would wait for the stores that built it
+		cmd := &l.commands[len(l.commands)-1]
+		cmd.Conn, cmd.Args, cmd.Size = c, own, t.seen-t.parsed
 		t.parsed = t.seen
 		count++
 	}

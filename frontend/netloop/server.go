@@ -30,8 +30,8 @@ type Config struct {
 	Lend Lender
 	// Allowance, unless nil, says how many more bytes query buffers may map. A request beyond that becomes ErrNoMemory.
 	Allowance func() int
-	// Park is for a server that is mostly idle: loops wait in the Go runtime's poller, and Handler.Tick is called up to
-	// two seconds late.
+	// Park is for a server that is mostly idle: loops wait in the Go runtime's poller under any load, and Handler.Tick
+	// is called up to two seconds late.
 	Park bool
 
 	// Warn is told what an operator should know and what the server goes on after. It is called from any loop.

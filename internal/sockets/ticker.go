@@ -36,9 +36,16 @@ func NewTicker(period time.Duration) (*Ticker, error) {
 }
 
 // Wait waits for the next tick, and reports false once the ticker is stopped. Ticks that were missed count as one.
-func (t *Ticker) Wait() bool { return t.raw.Read(expired) == nil }
+func (t *Ticker) Wait() bool { return t.raw.Read(Drain) == nil }
 
-func expired(fd uintptr) bool {
+// SetTimer has a timerfd expire once, after a time.
+func SetTimer(fd int, after time.Duration) {
+	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(after))}
+	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(fd), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
+}
+
+// Drain empties a timerfd or an eventfd that does not block, and reports whether it had anything.
+func Drain(fd uintptr) bool {
 	var count uint64
 	_, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&count)), unsafe.Sizeof(count))
 	return errno == 0

@@ -70,6 +70,7 @@ var rooms = []room{
 	{path: "internal/golden", floor: 0, may: []string{}},
 	{path: "internal/vfs", floor: 0, may: []string{}},
 	{path: "internal/memnet", floor: 0, may: []string{}},
+	{path: "internal/fastclock", floor: 0, may: []string{}},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},

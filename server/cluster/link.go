@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/internal/sockets"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/wire"
 )
@@ -148,7 +149,7 @@ func (l *link) secure(conn net.Conn) (net.Conn, error) {
 func (n *Node) serve(l *link, raw net.Conn) {
 	context.AfterFunc(l.ctx, func() { raw.Close() })
 	defer n.post(core.Closed{Link: l.id})
-	conn, err := l.secure(raw)
+	conn, err := l.secure(sockets.Quiet(raw))
 	if err != nil {
 		if l.ctx.Err() == nil && !errors.Is(err, io.EOF) { // a probe of the port says nothing
 			n.complainOf(raw, "TLS has failed", err)

@@ -40,7 +40,7 @@ const PrepareWindow = 32
 //
 //go:noinline
 func (e *Engine) Prepare(batch []Prepared) {
-	e.ahead, e.elements = e.ahead[:0], e.elements[:0]
+	e.elements = e.elements[:0]
 	for i := range batch {
 		p := &batch[i]
 		if i > 0 && p.repeats(&batch[i-1]) {
@@ -57,22 +57,12 @@ func (e *Engine) Prepare(batch []Prepared) {
 			continue
 		}
 		p.hash, p.keyed = e.Store.Hash(p.Argv[p.entry.FirstKey]), true
-		if len(batch) > 1 {
-			e.Store.DB(p.Client.DB).Prefetch(p.hash)
-		}
+		e.ahead.Add(e.Store.DB(p.Client.DB), p.hash)
 	}
-	for _, a := range e.ahead {
-		e.Store.DB(a.db).PrefetchEntry(a.hash)
-	}
-	if len(batch) == 1 {
-		return
-	}
-	for i := range batch {
-		if p := &batch[i]; p.keyed {
-			e.Store.DB(p.Client.DB).PrefetchEntry(p.hash)
-			if p.entry.Element != 0 && i > 0 && p.hash == batch[i-1].hash {
-				e.fetchElement(p)
-			}
+	e.ahead.Fetch(e.Store)
+	for i := 1; i < len(batch); i++ {
+		if p := &batch[i]; p.keyed && p.entry.Element != 0 && p.hash == batch[i-1].hash {
+			e.fetchElement(p)
 		}
 	}
 	for i := range e.elements {
@@ -103,24 +93,16 @@ const aheadMax = 256
 // aheadArgsMax is up to how many arguments a command is looked through for them.
 const aheadArgsMax = 2048
 
-// keyAhead is a key whose memory is being fetched.
-type keyAhead struct {
-	db   int
-	hash uint64
-}
-
-// fetchKeys starts fetching the buckets of the keys of a command that may have several, such as MSET.
+// fetchKeys announces the keys of a command that may have several, such as MSET.
 func (e *Engine) fetchKeys(p *Prepared) {
 	n := len(p.Argv)
-	if len(p.entry.Keys) == 0 || n > aheadArgsMax || len(e.ahead) == aheadMax || !p.entry.ArityOK(n) {
+	if len(p.entry.Keys) == 0 || n > aheadArgsMax || e.ahead.Len() >= aheadMax || !p.entry.ArityOK(n) {
 		return
 	}
 	e.refs, _ = p.entry.AppendKeys(p.Argv, e.refs[:0]) // a call that is wrong is refused when it runs
 	db := e.Store.DB(p.Client.DB)
-	for _, ref := range e.refs[:min(len(e.refs), aheadMax-len(e.ahead))] {
-		hash := e.Store.Hash(p.Argv[ref.Index])
-		db.Prefetch(hash)
-		e.ahead = append(e.ahead, keyAhead{p.Client.DB, hash})
+	for _, ref := range e.refs[:min(len(e.refs), aheadMax-e.ahead.Len())] {
+		e.ahead.Add(db, e.Store.Hash(p.Argv[ref.Index]))
 	}
 }
 

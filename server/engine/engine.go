@@ -91,7 +91,7 @@ type Engine struct {
 
 	eventChannel []byte // of notify, kept for reuse
 
-	ahead    []keyAhead       // of Prepare, kept for reuse
+	ahead    store.Lookahead  // of Prepare, kept for reuse
 	elements []store.Ahead    // likewise
 	refs     []command.KeyRef // and of fetchKeys
 

@@ -83,10 +83,8 @@ func (ix Index) refOf(n uint64) mem.Ref {
 // home returns the number of the bucket that the hash belongs to; the table must have one.
 func (ix Index) home(hash uint64) uint64 {
 	n := hash & (ix.mask<<1 | 1)
-	if n >= ix.buckets {
-		n = hash & ix.mask
-	}
-	return n
+	unsplit := uint64(int64(ix.buckets-1-n) >> 63) // all ones if n is no bucket yet; a branch would be a coin toss
+	return n &^ (unsplit &^ ix.mask)
 }
 
 // Probe walks through the references whose tag agrees with a hash: the wanted one if it is there, and one in about 36

@@ -424,7 +424,7 @@ func TestAllocations(t *testing.T) {
 	n := testing.AllocsPerRun(2000, func() {
 		hash := *mem.At[uint64](x.arena, refs[i])
 		x.PrefetchBucket(hash)
-		x.PrefetchEntry(hash)
+		x.In(hash).PrefetchEntry(hash)
 		x.In(hash).Replace(hash, refs[i], refs[i])
 		x.Delete(hash, refs[i])
 		x.Insert(hash, refs[i])

@@ -122,15 +122,6 @@ func (x *Partitioned) PrefetchBucket(hash uint64) {
 	}
 }
 
-// PrefetchEntry is that of Index, for an index that is large as a whole.
-func (x *Partitioned) PrefetchEntry(hash uint64) {
-	if x.Len() >= prefetchEntries {
-		if ix := x.In(hash); ix.count > 0 {
-			ix.prefetchEntry(hash)
-		}
-	}
-}
-
 // cut takes a cursor apart.
 func (x *Partitioned) cut(cursor uint64) (partition int, within uint64) {
 	return int(cursor) & (len(x.states) - 1), cursor >> bits.Len(uint(len(x.states)-1))

@@ -259,6 +259,9 @@ func (a *Arena) Prefetch(r Ref) {
 	prefetch(unsafe.Add(a.base, uintptr(r)<<3))
 }
 
+// PrefetchAll is Prefetch of many, with so few instructions between them that the misses overlap.
+func (a *Arena) PrefetchAll(refs []Ref) { prefetchAll(a.base, refs) }
+
 // PrefetchRange is Prefetch of all lines that n bytes at r lie in.
 func (a *Arena) PrefetchRange(r Ref, n int) {
 	const lineUnits = 64 / 8

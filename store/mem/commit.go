@@ -100,10 +100,7 @@ func pagesOf(n int) uint64 { return (uint64(n) + pageBytes - 1) >> pageShift }
 // wait for the system to zero them. It may run in another goroutine beside all other methods except Close, one at a
 // time. A small arena gets less than n. It returns the bytes newly touched: zero when there was nothing to do.
 func (a *Arena) Prefault(n int) int {
-	top := a.top.Load()
-	from := max(top, a.populated.Load())
-	ahead := min(uint64(n)>>pageShift, uint64(top/prefaultParts))
-	to := uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
+	from, to := a.untouched(n)
 	touched := 0
 	for from < to {
 		step := min(to-from, prefaultChunkPages)
@@ -113,6 +110,19 @@ func (a *Arena) Prefault(n int) int {
 		touched += int(step) << pageShift
 	}
 	return touched
+}
+
+// Prefaultable reports whether Prefault has something to do. Any goroutine may call it.
+func (a *Arena) Prefaultable(n int) bool {
+	from, to := a.untouched(n)
+	return from < to
+}
+
+// untouched returns the pages that Prefault has yet to touch.
+func (a *Arena) untouched(n int) (from, to uint32) {
+	top := a.top.Load()
+	ahead := min(uint64(n)>>pageShift, uint64(top/prefaultParts))
+	return max(top, a.populated.Load()), uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
 }
 
 // populate makes bytes of the arena resident, beginning at a page. It does not change them, as another goroutine may be

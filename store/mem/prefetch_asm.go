@@ -8,3 +8,6 @@ import "unsafe"
 //
 //go:noescape
 func prefetch(p unsafe.Pointer)
+
+//go:noescape
+func prefetchAll(base unsafe.Pointer, refs []Ref)

@@ -1,0 +1,4 @@
+package fastclock
+
+// cycles reads the time stamp counter.
+func cycles() uint64

@@ -1,0 +1,30 @@
+package index
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// TestLookaheadReachesEntries follows each search to the level at which it ends, also behind a full bucket.
+func TestLookaheadReachesEntries(t *testing.T) {
+	x, rng := newTable(t, 1), rand.New(rand.NewPCG(9, 9))
+	var l Lookahead
+	if l.Add(&x.Partitioned, 1); l.Len() != 0 {
+		t.Error("an empty index is fetched from")
+	}
+	for range prefetchEntries {
+		x.add(rng.Uint64())
+	}
+	for tag := range uint64(3 * slots) { // all in one bucket and those linked to it
+		hash := tag << tagShift
+		r := x.add(hash)
+		home := x.In(hash).at(x.In(hash).refOf(0))
+		hidden := home.match(tagOf(hash)) != 0 && home.linked() // a stranger's tag may end the search early
+		l.Add(&x.Partitioned, hash)
+		l.Add(&x.Partitioned, hash)
+		if l.Fetch(x.arena); l.Len() != 0 || !hidden && !slices.Contains(l.lines, r) {
+			t.Fatalf("tag %d: %d searches are left, and %v were fetched for %d", tag, l.Len(), l.lines, r)
+		}
+	}
+}
