@@ -50,6 +50,7 @@ type bus struct {
 
 const (
 	redialsPerTimeout = 20
+	justLostMs        = 5 * TickMs
 	randomPingTicks   = 10
 	randomPingDraws   = 5
 	gossipLeast       = 3
@@ -97,7 +98,8 @@ func (b *bus) pingRandom() {
 
 // redial dials at every tick while there is reason to expect news, and else a few times in a timeout.
 func (b *bus) redial(m *member) {
-	urgent := m.in != nil || m.refusals > 0 && m.refusals < refusalsEnough
+	justLost := b.n.now.Ms-m.inboundLostMs < justLostMs // a process that dies may still accept a dial, and reset it
+	urgent := justLost || m.in != nil || m.refusals > 0 && m.refusals < refusalsEnough
 	if urgent || b.n.now.Ms-m.dialedMs >= b.n.settings.NodeTimeoutMs/redialsPerTimeout {
 		b.dial(m)
 	}

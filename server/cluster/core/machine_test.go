@@ -144,11 +144,15 @@ func (m *machine) setCut(cut bool) {
 	m.cut = cut
 }
 
-func (m *machine) crash() {
-	m.record("ENDS")
+func (m *machine) closeAll() {
 	for _, id := range slices.Sorted(maps.Keys(m.ends)) {
 		m.ends[id].close()
 	}
+}
+
+func (m *machine) crash() {
+	m.record("ENDS")
+	m.closeAll()
 	m.node, m.stopped, m.backlog = nil, false, nil
 	m.life++
 }

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
@@ -55,6 +56,17 @@ func TestAReplicaTellsAtOnceThatItHasData(t *testing.T) {
 	w.run(2 * core.TickMs)
 	w.machines[0].crash()
 	w.awaitOwner(600, replica)
+}
+
+// TestACrashIsHurriedThoughTheListenerClosesLast has the first dials reach a process that the kernel is taking apart.
+func TestACrashIsHurriedThoughTheListenerClosesLast(t *testing.T) {
+	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 60_000 })
+	dying := w.machines[0]
+	dying.stop()
+	dying.closeAll()
+	w.run(30)
+	dying.crash()
+	w.awaitOwner(600, w.machines[3])
 }
 
 func TestChangesDuringASaveShareTheNextOne(t *testing.T) {
@@ -187,6 +199,25 @@ func TestASplitVoteIsRepeatedAtOnce(t *testing.T) {
 		return !slices.ContainsFunc(w.machines[3:], func(m *machine) bool { return m.primary != nil })
 	})
 	if !slices.ContainsFunc(w.machines, func(m *machine) bool { return w.logged(m, "cannot reach quorum") }) {
+		w.fail("no vote was denied")
+	}
+}
+
+// TestADeniedStaleClaimIsRepeatedAtOnce has a replica stand that has missed its primary's latest epoch.
+func TestADeniedStaleClaimIsRepeatedAtOnce(t *testing.T) {
+	w := newCluster(t, 3)
+	old := slices.MinFunc(w.machines[:3], func(a, b *machine) int {
+		return cmp.Compare(a.node.Report().ConfigEpoch(), b.node.Report().ConfigEpoch())
+	})
+	heir, first := w.replicasOf(old)[0], old.view.Myself.Slots.Ranges()[0].First
+	heir.crash()
+	old.order(topology.Order{Verb: topology.BumpEpoch})
+	w.run(timeoutMs)
+	old.stop()
+	heir.start()
+	w.await("it stands", 3*timeoutMs, func() bool { return w.logged(heir, "Starting a failover election") })
+	w.await("it wins before its bid would expire", timeoutMs/2, func() bool { return w.routes(first, heir) })
+	if !slices.ContainsFunc(w.machines, func(m *machine) bool { return w.logged(m, "> reqConfigEpoch") }) {
 		w.fail("no vote was denied")
 	}
 }
