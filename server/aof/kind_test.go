@@ -2,10 +2,15 @@ package aof_test
 
 import (
 	"bytes"
+	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"testing"
 
+	"valkey/frontend/resp"
 	"valkey/server/aof"
 	"valkey/store"
 	"valkey/store/kindtest"
@@ -52,5 +57,39 @@ func TestAKindIsTranslated(t *testing.T) {
 	}
 	if out.String() != want.String() {
 		t.Errorf("got %q, want %q", out.String(), want.String())
+	}
+}
+
+// writes is a buffer that knows its longest write.
+type writes struct {
+	bytes.Buffer
+	longest int
+}
+
+func (w *writes) Write(p []byte) (int, error) {
+	w.longest = max(w.longest, len(p))
+	return w.Buffer.Write(p)
+}
+
+func TestALongStringIsRebuiltInPieces(t *testing.T) {
+	long := strings.Repeat("0123456789", 200_000)
+	file := slices.Concat([]byte("VALKEY080\xfe\x03\xfc"), binary.LittleEndian.AppendUint64(nil, 1<<50),
+		[]byte("\x00\x04long\x80"), binary.BigEndian.AppendUint32(nil, uint32(len(long))), []byte(long),
+		[]byte("\x00\x05short\x01v\xff"), make([]byte, 8))
+	var want []byte
+	for _, command := range [][]string{
+		{"SELECT", "3"}, {"SET", "long", long}, {"PEXPIREAT", "long", fmt.Sprint(1 << 50)}, {"SET", "short", "v"},
+	} {
+		want = resp.AppendCommand(want, command...)
+	}
+	var out writes
+	if err := aof.Rebuild(bytes.NewReader(file), &out, nil); err != nil || !bytes.Equal(out.Bytes(), want) {
+		t.Errorf("got %.80q, %v", out.Bytes(), err)
+	}
+	if out.longest > len(long)/4 {
+		t.Errorf("%d bytes were written at once", out.longest)
+	}
+	if err := aof.Rebuild(bytes.NewReader(file[:len(file)/2]), io.Discard, nil); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("half of the snapshot: %v", err)
 	}
 }

@@ -58,7 +58,8 @@ func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64) err
 // a time. The values of modules go whole, by RESTORE, which every server with the module takes.
 func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds) error {
 	t := translation{out: out, db: -1}
-	return t.run(rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds, Pieces: t.item, Payloads: true}))
+	o := rdb.ReadOptions{Kinds: kinds, Pieces: t.item, LongString: t.beginString, Payloads: true}
+	return t.run(rdb.NewReader(in, o))
 }
 
 // translation turns the items of a snapshot into commands.
@@ -84,12 +85,31 @@ func (t *translation) run(r *rdb.Reader) error {
 	}
 }
 
-func (t *translation) item(it rdb.Item) (err error) {
-	if t.b = appendItem(t.b, &it, &t.db); len(t.b) >= translateBytes {
+func (t *translation) item(it rdb.Item) error {
+	t.b = appendItem(t.b, &it, &t.db)
+	return t.flush()
+}
+
+func (t *translation) flush() (err error) {
+	if len(t.b) >= translateBytes {
 		_, err = t.out.Write(t.b)
 		t.b = t.b[:0]
 	}
 	return err
+}
+
+// beginString writes a SET up to the bytes of its value. To copy a long string whole would hold up the collector, and
+// with it every client.
+func (t *translation) beginString(it rdb.Item, size uint64) io.Writer {
+	t.b = appendSelect(t.b, it.DB, &t.db)
+	t.b = fmt.Appendf(t.b, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n", len(it.Key), it.Key, size)
+	return t
+}
+
+// Write takes a piece of that value.
+func (t *translation) Write(piece []byte) (int, error) {
+	t.b = append(t.b, piece...)
+	return len(piece), t.flush()
 }
 
 func (t *translation) importing(job rdb.SlotImport) {
@@ -114,15 +134,19 @@ func appendItem(b []byte, it *rdb.Item, db *int) []byte {
 		return b
 	case rdb.ItemKey:
 	}
-	if it.DB != *db {
-		*db = it.DB
-		b = resp.AppendCommand(b, "SELECT", strconv.Itoa(it.DB))
-	}
-	b = appendValue(b, it)
+	b = appendValue(appendSelect(b, it.DB, db), it)
 	if it.ExpireAt != store.NoExpire && !it.More {
 		b = resp.AppendCommand(b, []byte("PEXPIREAT"), it.Key, strconv.AppendInt(nil, it.ExpireAt, 10))
 	}
 	return b
+}
+
+func appendSelect(b []byte, db int, selected *int) []byte {
+	if db == *selected {
+		return b
+	}
+	*selected = db
+	return resp.AppendCommand(b, "SELECT", strconv.Itoa(db))
 }
 
 // commandElements is how many elements one command makes.
@@ -131,7 +155,9 @@ const commandElements = 64
 // appendValue appends the commands that make a value.
 func appendValue(b []byte, it *rdb.Item) []byte {
 	kind := it.Value.Kind()
-	if kind == nil {
+	if kind == nil && it.Begun {
+		return append(b, "\r\n"...) // which ends the command of beginString
+	} else if kind == nil {
 		return resp.AppendCommand(b, []byte("SET"), it.Key, it.Value.AppendText(nil))
 	}
 	if it.Payload != nil {

@@ -20,6 +20,9 @@ type ReadOptions struct {
 	// Pieces, if any, takes what has been read of a value that has many elements or bytes, and may end the reading by an
 	// error. The item that Next returns has the rest.
 	Pieces func(it Item) error
+	// LongString, if any, says where the bytes go of a key's string that is longer than a block and not compressed. The
+	// item that Next returns is then Begun, and has none of them.
+	LongString func(it Item, size uint64) io.Writer
 	// Skipped, if any, is told what is passed over: data of a module that is no key's value, in a few words.
 	Skipped func(what string)
 	// Importing, if any, is told of each import of slots that was under way.
@@ -55,7 +58,7 @@ type Item struct {
 	Freq     int    // counter of uses, or -1
 	Value    Value
 	Payload  []byte // ItemKey: the value as DUMP gives it; see ReadOptions.Payloads
-	Begun    bool   // ItemKey: Pieces has had the beginning of the value
+	Begun    bool   // ItemKey: Pieces or LongString has had the beginning of the value
 	More     bool   // ItemKey, of Pieces: more of the value follows, from the next ItemKey on
 }
 
@@ -230,7 +233,7 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 		return err
 	}
 	if t == TypeString {
-		it.Value, err = r.in.stringValue()
+		err = r.stringValue(it)
 	} else if t == TypeModule2 && r.o.Payloads {
 		it.Value, it.Payload, err = r.in.valueWithPayload(t, r.o.Kinds)
 	} else {
@@ -247,6 +250,26 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 	}
 	if refusal, ok := errors.AsType[*UnsupportedError](err); ok {
 		refusal.Key, refusal.DB, r.meta = it.Key, r.db, ""
+	}
+	return err
+}
+
+func (r *Reader) stringValue(it *Item) error {
+	n, coded, err := r.in.length()
+	if err != nil {
+		return err
+	}
+	if coded || n <= blockBytes || r.o.LongString == nil {
+		it.Value, err = r.in.stringBehind(n, coded)
+		return err
+	}
+	it.DB, it.Begun = r.db, true
+	for w := r.o.LongString(*it, n); n > 0 && err == nil; {
+		var piece []byte
+		if piece, err = r.in.take(min(n, blockBytes)); err == nil {
+			n -= uint64(len(piece))
+			_, err = w.Write(piece)
+		}
 	}
 	return err
 }

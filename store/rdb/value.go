@@ -234,11 +234,16 @@ func (r *partReader) Raw(n int) ([]byte, error) { return (*input)(r).take(uint64
 func (r *partReader) Corrupt(reason string) error { return (*input)(r).corrupt("%s", reason) }
 
 func (in *input) stringValue() (Value, error) {
-	var v Value
 	n, coded, err := in.length()
+	if err != nil {
+		return Value{}, err
+	}
+	return in.stringBehind(n, coded)
+}
+
+// stringBehind reads the rest of a string whose length or code has been read.
+func (in *input) stringBehind(n uint64, coded bool) (v Value, err error) {
 	switch {
-	case err != nil:
-		return v, err
 	case !coded:
 		v.text, err = in.take(n)
 	case n == codeLZF:
