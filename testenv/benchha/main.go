@@ -64,11 +64,11 @@ var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "i
 
 // extras are measured only when -only names them. Each sets its processes up itself.
 var extras = map[string]func(context.Context, options) error{
-	"migrate":     migrate,
 	"crash-after": crashAfter, "front": frontPort, "mass": mass,
 	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
 	"cluster-crash-15": onCluster("cluster-crash-15", clusterNodes, "cluster-node-timeout 15000\n", clusterCrash),
 	"cluster-failover": onCluster("cluster-failover", clusterNodes, "", clusterFailover),
+	"migrate":          onCluster("migrate", clusterNodes, "save \"\"\n", clusterMigrate),
 	"cluster-idle":     onCluster("cluster-idle", idleClusterNodes, "", clusterIdle),
 }
 

@@ -4,156 +4,61 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"valkey/internal/slot"
 	"valkey/testenv"
+	"valkey/testenv/ha"
 )
 
-// The move: the first half of the slots of one of three shards, with about 100,000 keys of 100 bytes.
+// The move: the first half of the slots of one of three shards, with 100,000 keys of 100 bytes.
 const (
-	migrateShards = 3
-	migrateSlots  = 2730
-	migrateKeys   = 100_000
-	migrateRounds = 7
-	migrateWait   = time.Minute
+	migrateSlots = 2730
+	migrateKeys  = 100_000
+	migrateWait  = 5 * time.Second // for a replica
 )
 
-// shardNode is a node of the cluster that migrate measures.
-type shardNode struct {
-	*testenv.Server
-	*testenv.Client
-	id, bus string
-}
-
-// migrate moves slots back and forth by CLUSTER MIGRATESLOTS under a writer, among 3 primaries with a replica each.
-func migrate(ctx context.Context, o options) error {
-	total, stall := "| 100,000 keys in 2,730 slots by MIGRATESLOTS under a writer: total |", "| the same: longest stall |"
-	head := "| median (worst), ms |"
-	for _, side := range [][2]string{{"ours", o.ours}, {"theirs", o.theirs}} {
-		if side[1] == "" {
-			continue
-		}
-		totals, stalls, err := migrateOn(ctx, side[1], min(o.rounds, migrateRounds))
-		if err != nil {
-			return fmt.Errorf("%s: %w", side[0], err)
-		}
-		head, total, stall = head+" "+side[0]+" |", total+migrateCell(totals), stall+migrateCell(stalls)
+// clusterMigrate moves slots between the first two shards by CLUSTER MIGRATESLOTS, under a writer.
+func clusterMigrate(ctx context.Context, s *side, _ options, layout ha.Layout) error {
+	from, to := layout[0], layout[1]
+	if to.Owns(0) {
+		from, to = to, from
 	}
-	fmt.Printf("%s\n%s|\n%s\n%s\n", head, strings.Repeat("|---", strings.Count(head, "|")-1), total, stall)
-	return nil
-}
-
-func migrateCell(d []time.Duration) string {
-	slices.Sort(d)
-	return fmt.Sprintf(" %.1f (%.1f) |", d[len(d)/2].Seconds()*1000, d[len(d)-1].Seconds()*1000)
-}
-
-func migrateOn(ctx context.Context, bin string, rounds int) (totals, stalls []time.Duration, err error) {
-	var nodes []*shardNode
-	defer func() {
-		for _, n := range nodes {
-			n.Kill()
-			_ = os.RemoveAll(n.Dir)
-		}
-	}()
-	for range 2 * migrateShards {
-		n, err := startShardNode(bin)
-		if err != nil {
-			return nil, nil, err
-		}
-		nodes = append(nodes, n)
+	source, err := testenv.Dial(from.Primary.Addr)
+	if err != nil {
+		return err
 	}
-	if err := joinShards(ctx, nodes); err != nil {
-		return nil, nil, err
+	defer source.Close()
+	target, err := testenv.Dial(to.Primary.Addr)
+	if err != nil {
+		return err
 	}
-	keys, err := nodes[0].fill()
-	for round := 0; round < rounds && err == nil; round++ {
-		from, to := nodes[round%2], nodes[1-round%2]
-		var total, stall time.Duration
-		if err = from.await(ctx, "1", "WAIT", 1, 100); err == nil {
-			total, stall, err = moveUnderWriter(ctx, from, to, keys)
-		}
-		totals, stalls = append(totals, total), append(stalls, stall)
-	}
-	return totals, stalls, err
-}
-
-func startShardNode(bin string) (n *shardNode, err error) {
-	n = new(shardNode)
-	dir, err := os.MkdirTemp("", "valkey-ha-")
+	defer target.Close()
+	keys, err := fillMovingSlots(source)
 	if err == nil {
-		n.bus, err = testenv.FreePort()
+		err = expect(source, int64(1), "WAIT", 1, migrateWait.Milliseconds())
 	}
 	if err == nil {
-		bin, err = filepath.Abs(filepath.Join(bin, "valkey-server"))
-	}
-	if err == nil {
-		n.Server, err = testenv.Run(bin, dir, "--cluster-enabled", "yes", "--cluster-port", n.bus, "--save", "",
-			"--repl-diskless-sync-delay", "0")
+		err = s.moveUnderWriter(ctx, source, target, to.ID, keys)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if n.Client, err = testenv.Dial(n.Addr); err != nil {
-		n.Kill()
-		return nil, err
-	}
-	id, _ := n.Call("CLUSTER", "MYID") // a failure shows when the ID is used
-	n.id = fmt.Sprint(id)
-	return n, nil
+	return errors.Join(expect(target, int64(len(keys)), "DBSIZE"),
+		expect(target, int64(1), "WAIT", 1, migrateWait.Milliseconds()))
 }
 
-// await repeats a command until its reply contains a text.
-func (n *shardNode) await(ctx context.Context, want string, args ...any) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(migrateWait); ; <-tick.C {
-		v, err := n.Call(args...)
-		if err != nil || strings.Contains(fmt.Sprint(v), want) {
-			return err
-		}
-		if time.Now().After(end) || ctx.Err() != nil {
-			return fmt.Errorf("%v on %s: %.200v", args, n.Addr, v)
-		}
-	}
-}
-
-func joinShards(ctx context.Context, nodes []*shardNode) (err error) {
-	do := func(n *shardNode, want string, args ...any) {
-		if err == nil {
-			err = n.await(ctx, want, args...)
-		}
-	}
-	for i, n := range nodes {
-		do(n, "OK", "CLUSTER", "SET-CONFIG-EPOCH", i+1)
-		if i < migrateShards {
-			do(n, "OK", "CLUSTER", "ADDSLOTSRANGE", i*slot.Count/migrateShards, (i+1)*slot.Count/migrateShards-1)
-		}
-		for _, earlier := range nodes[:i] {
-			host, port, _ := net.SplitHostPort(earlier.Addr)
-			do(n, "OK", "CLUSTER", "MEET", host, port, earlier.bus)
-		}
-	}
-	for i, n := range nodes[migrateShards:] {
-		do(n, "OK", "CLUSTER", "REPLICATE", nodes[i].id)
-	}
-	for _, n := range nodes {
-		do(n, "cluster_state:ok", "CLUSTER", "INFO")
-	}
-	for _, n := range nodes[migrateShards:] {
-		do(n, "master_link_status:up", "INFO", "replication")
+func expect(c *testenv.Client, want any, args ...any) error {
+	v, err := c.Call(args...)
+	if err == nil && v != want {
+		err = fmt.Errorf("%v: %v, want %v", args, v, want)
 	}
 	return err
 }
 
-// fill writes the keys of the moving slots, and returns their names.
-func (n *shardNode) fill() (keys []string, err error) {
+// fillMovingSlots writes their keys, and returns the names.
+func fillMovingSlots(c *testenv.Client) (keys []string, err error) {
 	const batch = 1000
 	var wire []byte
 	for i := 0; len(keys) < migrateKeys && err == nil; i++ {
@@ -163,9 +68,9 @@ func (n *shardNode) fill() (keys []string, err error) {
 		}
 		keys, wire = append(keys, key), testenv.AppendCommand(wire, "SET", key, strings.Repeat("v", 100))
 		if len(keys)%batch == 0 {
-			err, wire = n.Send(wire), wire[:0]
+			err, wire = c.Send(wire), wire[:0]
 			for read := 0; read < batch && err == nil; read++ {
-				_, err = n.Read()
+				_, err = c.Read()
 			}
 		}
 	}
@@ -174,32 +79,30 @@ func (n *shardNode) fill() (keys []string, err error) {
 
 // moveUnderWriter writes to the moving keys one by one, following MOVED. The total ends with the first write that the
 // target accepts; the stall is the longest time between two accepted writes.
-func moveUnderWriter(ctx context.Context, from, to *shardNode, keys []string) (total, stall time.Duration, err error) {
+func (s *side) moveUnderWriter(ctx context.Context, source, target *testenv.Client, id string, keys []string) error {
+	const ok = testenv.Simple("OK")
 	start := time.Now()
-	err = from.await(ctx, "OK", "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, migrateSlots-1, "NODE", to.id)
-	if err != nil {
-		return 0, 0, err
+	if err := expect(source, ok, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, migrateSlots-1, "NODE", id); err != nil {
+		return err
 	}
-	owner, last, value := from, start, strings.Repeat("w", 100)
-	for i := 0; total == 0; i++ {
+	owner, last, value := source, start, strings.Repeat("w", 100)
+	var stall time.Duration
+	for i := 0; ctx.Err() == nil; i++ {
 		v, err := owner.Call("SET", keys[i%len(keys)], value)
 		switch now := time.Now(); {
 		case err != nil:
-			return 0, 0, err
-		case now.Sub(start) > migrateWait || ctx.Err() != nil:
-			return 0, 0, errors.New("the slots have not moved")
+			return err
 		case strings.HasPrefix(fmt.Sprint(v), "MOVED"):
-			owner = to
-		case v != testenv.Simple("OK"):
-			return 0, 0, fmt.Errorf("SET: %v", v)
+			owner = target
+		case v != ok:
+			return fmt.Errorf("SET: %v", v)
 		default:
-			if stall, last = max(stall, now.Sub(last)), now; owner == to {
-				total = now.Sub(start)
+			if stall, last = max(stall, now.Sub(last)), now; owner == target {
+				s.add("1 total, ms", ms(now.Sub(start)))
+				s.add("2 longest stall, ms", ms(stall))
+				return nil
 			}
 		}
 	}
-	if n, err := to.Call("DBSIZE"); err != nil || n != int64(len(keys)) {
-		return 0, 0, errors.Join(fmt.Errorf("the target has %v of %d keys", n, len(keys)), err)
-	}
-	return total, stall, to.await(ctx, "1", "WAIT", 1, 100)
+	return fmt.Errorf("the slots have not moved: %w", ctx.Err())
 }
