@@ -4,6 +4,8 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -65,4 +67,155 @@ func TestAtomicMigration(t *testing.T) {
 		sourceReplica.Order(t, "FAILOVER", "TAKEOVER")
 		expectReply(t, sourceReplica, "0", "DBSIZE")
 	})
+}
+
+// startShards starts a source with slot 0, a target, and some replicas, the source's first.
+func startShards(t *testing.T, replicas int, args ...string) testenv.Cluster {
+	t.Helper()
+	return testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 2+replicas), args...)
+}
+
+// moveSlotZero calls a function once the target has the snapshot, and returns when the slot has moved.
+func moveSlotZero(t *testing.T, source, target *testenv.Node, meanwhile func()) {
+	t.Helper()
+	expectReply(t, source, "OK", "DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", 1)
+	source.Order(t, "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", target.ID)
+	awaitMigration(t, target, "waiting-for-paused")
+	meanwhile()
+	expectReply(t, source, "OK", "DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", 0)
+	awaitMigration(t, source, "success")
+}
+
+func TestAtomicMigrationOverTLS(t *testing.T) {
+	t.Parallel()
+	trusted, err := testenv.NewAuthority(t.TempDir())
+	must(t, err)
+	other, err := testenv.NewAuthority(t.TempDir())
+	must(t, err)
+	_, err = trusted.Issue("node", testenv.Identity{})
+	must(t, err)
+	c := startShards(t, 0, "--tls-replication", "yes", "--tls-cert-file", trusted.CertFile("node"),
+		"--tls-key-file", trusted.KeyFile("node"), "--tls-ca-cert-file", other.CAFile())
+	source, target := c[0], c[1]
+	port, err := testenv.FreePort()
+	must(t, err)
+	expectReply(t, target, "OK", "CONFIG", "SET", "tls-port", port, "tls-ca-cert-file", trusted.CAFile())
+	testenv.Eventually(t, deadline, "the source knows the target's TLS port", func() bool {
+		return strings.Contains(fmt.Sprint(source.Do(t, "CLUSTER", "SHARDS")), "tls-port "+port)
+	})
+	expectReply(t, source, "OK", "SET", "{06S}key", "before")
+
+	source.Order(t, "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", target.ID)
+	awaitMigration(t, source, "failed")
+	if job := fmt.Sprint(source.Do(t, "CLUSTER", "GETSLOTMIGRATIONS")); !strings.Contains(job, "unknown authority") {
+		t.Errorf("a target that the source does not trust: %s", job)
+	}
+
+	expectReply(t, source, "OK", "CONFIG", "SET", "tls-ca-cert-file", trusted.CAFile())
+	moveSlotZero(t, source, target, func() {
+		expectReply(t, target, "id=", "CLIENT", "LIST", "LADDR", "127.0.0.1:"+port)
+		expectReply(t, source, "16", "APPEND", "{06S}key", " and after")
+	})
+	expectReply(t, target, "before and after", "GET", "{06S}key")
+}
+
+// TestAtomicMigrationKeepsDatabases has the snapshot end in another database than the writes behind it begin in.
+func TestAtomicMigrationKeepsDatabases(t *testing.T) {
+	t.Parallel()
+	c := startShards(t, 0, "--cluster-databases", "4")
+	source, target := c[0], c[1]
+	expectValues := func(key, want string) {
+		t.Helper()
+		get := []any{"GET", key}
+		if got := fmt.Sprint(target.Client(t).Pipeline(get, []any{"SELECT", 3}, get)); got != want {
+			t.Errorf("databases 0 and 3 have %s, want %s", got, want)
+		}
+	}
+	source.Client(t).Pipeline([]any{"SET", "{06S}", "zero"}, []any{"SELECT", 3}, []any{"SET", "{06S}", "three"})
+	moveSlotZero(t, source, target, func() {
+		source.Client(t).Pipeline([]any{"APPEND", "{06S}", "+0"}, []any{"SELECT", 3}, []any{"APPEND", "{06S}", "+3"})
+	})
+	expectValues("{06S}", "[zero+0 OK three+3]")
+
+	// Valkey 9.1.2 sends no SELECT 0 between its snapshot and its writes. The slot of b is 3300.
+	link := target.Client(t)
+	link.Do("CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", source.ID, "NAME", source.ID, "SLOTSRANGE", 3300, 3300)
+	word := func(w string) []any { return []any{"CLUSTER", "SYNCSLOTS", w} }
+	for _, command := range [][]any{
+		word("ACK"), {"SELECT", 3}, {"SET", "b", "snapshot"}, word("SNAPSHOT-EOF"), {"SET", "b", "write"},
+		word("PAUSED"), word("FAILOVER-GRANTED"),
+	} {
+		must(t, link.Send(testenv.AppendCommand(nil, command...)))
+	}
+	testenv.Eventually(t, deadline, "the target owns the slot", func() bool {
+		return strings.Contains(target.Members(t)[target.ID].Slots, "3300")
+	})
+	expectValues("b", "[write OK snapshot]")
+}
+
+// TestAnImportEvictsOnReplicasToo has the source's commands ask for room, which only the target's own keys can give.
+func TestAnImportEvictsOnReplicasToo(t *testing.T) {
+	t.Parallel()
+	const own, imported, valueBytes = 200, 40, 20_000
+	c := startShards(t, 2, "--maxmemory-policy", "allkeys-random", "--repl-backlog-size", "16kb")
+	source, target, replica := c[0], c[1], c[3]
+	expectReply(t, source, "OK", "DEBUG", "POPULATE", imported, "{06S}", valueBytes)
+	client := target.Client(t)
+	for i := range own {
+		client.Do("SET", fmt.Sprint("{a}", i), strings.Repeat("v", valueBytes))
+	}
+	client.Do("WAIT", 1, deadline.Milliseconds())
+	used, err := strconv.Atoi(testenv.Info(t, client, "used_memory"))
+	must(t, err)
+	client.Do("CONFIG", "SET", "maxmemory", used+imported*valueBytes/4)
+	moveSlotZero(t, source, target, func() {})
+	client.Do("CONFIG", "SET", "maxmemory", 0)
+	expectReply(t, target, fmt.Sprint(imported), "CLUSTER", "COUNTKEYSINSLOT", 0)
+	if testenv.Info(t, client, "evicted_keys") == "0" {
+		t.Fatal("nothing was evicted")
+	}
+	testenv.Eventually(t, deadline, "the replica has the target's keys and no others", func() bool {
+		return replica.Do(t, "DEBUG", "DIGEST") == target.Do(t, "DEBUG", "DIGEST")
+	})
+}
+
+// TestABigValueMovesInPieces wants many small commands for a collection, since each holds the target.
+func TestABigValueMovesInPieces(t *testing.T) {
+	t.Parallel()
+	const elements, pieceMax = 3000, 100
+	c := startShards(t, 0)
+	source, target := c[0], c[1]
+	adders := map[string]func(i int) []any{
+		"hmset": func(i int) []any { return []any{"HSET", "{06S}hash", i, i} },
+		"rpush": func(i int) []any { return []any{"RPUSH", "{06S}list", i} },
+		"sadd":  func(i int) []any { return []any{"SADD", "{06S}set", i} },
+		"zadd":  func(i int) []any { return []any{"ZADD", "{06S}zset", i, i} },
+	}
+	writer, digest := source.Client(t), []any{"DEBUG", "DIGEST"}
+	for _, add := range adders {
+		for first := 0; first < elements; first += pieceMax {
+			command := add(first)
+			for i := first + 1; i < first+pieceMax; i++ {
+				command = append(command, add(i)[2:]...)
+			}
+			writer.Do(command...)
+		}
+	}
+	writer.Do("SET", "{06S}string", strings.Repeat("0123456789", 100_000), "EX", 1000)
+	var want any
+	moveSlotZero(t, source, target, func() {
+		for _, add := range adders {
+			writer.Do(add(elements)...)
+		}
+		want = writer.Do(digest...)
+	})
+	expectReply(t, target, fmt.Sprint(want), digest...)
+	stats := fmt.Sprint(target.Do(t, "INFO", "commandstats"))
+	for name := range adders {
+		_, rest, _ := strings.Cut(stats, "cmdstat_"+name+":calls=")
+		calls, _, _ := strings.Cut(rest, ",")
+		if n, _ := strconv.Atoi(calls); n < elements/pieceMax {
+			t.Errorf("%d elements have come in %d calls of %s", elements, n, name)
+		}
+	}
 }
