@@ -175,8 +175,14 @@ func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 	})
 }
 
-// tied reports whether groups that booted apart have promoted different servers in the same epoch.
+// tied reports whether groups that booted apart have promoted different servers in the same epoch, or one of them a
+// server that never was in the other's strict sets.
 func (c *checker) tied() bool {
+	inSet := func(s *server) bool { return s.strict != nil && len(s.last.place().Last.Members) > 0 }
+	primary, _ := c.f.Net.places[c.now[name(0)].String()].(*server)
+	if primary != nil && !inSet(primary) && slices.ContainsFunc(c.f.Servers, inSet) {
+		return c.exempted[bootedApart]
+	}
 	for a, ours := range c.agreedTo {
 		for b, theirs := range c.agreedTo {
 			for epoch, to := range ours {

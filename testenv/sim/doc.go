@@ -149,8 +149,8 @@
 //	first-pick-down   one-authority: the later one cannot reach the server that the first has promoted
 //	booted-apart      one-group: the settings let a minority form a group, and it had not met the other one
 //	split-at-boot     one-answer: groups that booted apart have promoted different servers in the same epoch. Stock
-//	                  sentinels never settle that either; an operator has to pick one. old-answers: the groups booted
-//	                  apart, and have yet to merge
+//	                  sentinels never settle that either; an operator has to pick one. So it is if the group that stays
+//	                  has a primary that never was in the other's strict sets. old-answers: the groups have yet to merge
 //	split-by-stock    agreed-answers: stock sentinels have promoted two servers in one epoch, and ours began with their
 //	                  files. Each keeps its address until the conflict is settled
 //	reused-address    fleets-apart: a new replica at an address that the other fleet knows may be claimed by it,

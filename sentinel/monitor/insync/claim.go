@@ -119,7 +119,7 @@ func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.
 	// is kept out of sets counts for nothing either: if it is ahead, then by writes that were not acknowledged.
 	first := c.Incumbent == "" && !v.Agreed.InForce()
 	offset := func(s *Server) int64 {
-		itself := func(m syncset.Member) bool { return m.Data == s.Report.Data }
+		itself := func(m syncset.Member) bool { return v.heir(m) == s }
 		if first || !s.fit() && !slices.ContainsFunc(s.Report.Last.Members, itself) {
 			return 0
 		}

@@ -185,6 +185,9 @@ func TestClaim(t *testing.T) {
 			before: func(v *scene) { powerCut(v, true); v.d.Report.Offset, v.d.Shunned = 200, true },
 			want:   "a' b' c', doubt true",
 		},
+		"a member with priority 0 is ahead, and has a new data id": {
+			before: func(v *scene) { powerCut(v, true); v.b.Report.Offset, v.b.Shunned = 200, true }, want: "sync-unfit",
+		},
 		"a member without the directive is ahead": {
 			before: func(v *scene) { powerCut(v, false); v.b.Report.Offset, v.b.Report.Min = 200, 0 }, want: "sync-unfit",
 		},
