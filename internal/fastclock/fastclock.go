@@ -14,7 +14,7 @@ const (
 	// rateCyclesMax is the longest time between two readings from which the rate is taken; it keeps the arithmetic in range.
 	rateCyclesMax = 1 << 30
 	// readCyclesMax is the most that a reading of the system's clock takes unless the thread is interrupted.
-	readCyclesMax = spanCycles / 256
+	readCyclesMax = spanCycles / 64
 	// rateShift is the binary places of a rate.
 	rateShift = 24
 	// rateMax is that of a counter of 250 MHz. A slower one is broken, or has stood still.

@@ -75,7 +75,11 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 	if t.lab, err = lab.Open(r.dir); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, t.lab.Close()) }()
+	defer func() {
+		if err := t.lab.Close(); err != nil { // the verdict stands all the same
+			fmt.Fprintln(os.Stderr, "chaos: not everything was removed:", err)
+		}
+	}()
 	if err := t.fleet.create(); err != nil {
 		return nil, err
 	}

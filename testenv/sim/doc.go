@@ -163,7 +163,8 @@
 //	forgotten         late-writes: the server shows another history, and it or a replica of it is unknown to the
 //	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
 //	no-spare          writes-resume: the faults have left a strict fleet only min-sync-replicas direct replicas, as
-//	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss
+//	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss.
+//	                  Or it has fewer, as the others are primaries that no sentinel knows any more
 //	voided-by-force   nothing-lost, fresh-values: an operator has forced a claim, and a server that it passed over made
 //	                  the promise or still serves
 //	unknown-keeper    nothing-lost, fresh-values: more than min-sync-replicas servers have lost the value, and the

@@ -31,7 +31,7 @@ func (f *Fleet) blackout(t target) {
 func (f *Fleet) strayOrder(t target) {
 	s, to := t.s, f.Servers[f.Rand.IntN(len(f.Servers))]
 	switch {
-	case s == to || !s.up || s.frozen:
+	case s == to || to.lent || !s.up || s.frozen: // an operator who names another fleet's server gets its data
 	case f.Chance(2):
 		f.Logf("%s follows %s, says an operator", s.addr(), to.addr())
 		s.follow(to.addr())
@@ -116,6 +116,13 @@ func (f *Fleet) hasSpareServer() bool {
 func (f *Fleet) lastFault() {
 	const calm, regroup = 12 * time.Second, 30 * time.Second        // calm is enough for every server to join the set
 	f.Until(time.Minute, func() bool { return len(f.guests) == 0 }) // two groups at once may stall a failover
+	lostSight := func(s *server) bool {
+		return s.primary == "" && s.addr() != f.check.now[name(0)].String() && !f.known(0, s.addr())
+	}
+	if len(slices.DeleteFunc(slices.Clone(f.Servers), lostSight)) <= f.Shape.MinSync {
+		f.check.failUnless(writesResume, noSpare, "the sentinels know too few servers for a set")
+		return
+	}
 	f.writesFlow("the faults", regroup)
 	f.Run(calm)
 	f.Until(regroup, func() bool { return !f.anyNode((*node).tilted) })
