@@ -92,6 +92,9 @@ func (c *checker) defers(p *ledger.Primary) {
 func (c *checker) mayOverrule(later, first act) exemption {
 	pick, _ := c.f.Net.places[first.to].(*server)
 	lost := pick == nil || !pick.up || pick.frozen || !c.f.Net.both(later.by, first.to)
+	if replaced, _ := c.f.Net.places[later.from].(*server); replaced != nil && !lost {
+		lost = pick.origin != replaced.origin
+	}
 	return cmp.Or(oneRoundTrip.when((later.began-first.began).Abs() < roundTripMax), outcomeLost.when(c.stuck(first)),
 		firstPickDown.when(lost))
 }

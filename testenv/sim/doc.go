@@ -146,7 +146,8 @@
 //	operators-pick    best-candidate: somebody has made the chosen replica a primary already
 //	one-round-trip    one-authority: both began within 100 ms, before either could ask the other; epochs settle it
 //	outcome-lost      one-authority: the first lost its majority or its process before it could announce the result
-//	first-pick-down   one-authority: the later one cannot reach the server that the first has promoted
+//	first-pick-down   one-authority: the later one cannot reach the server that the first has promoted, or that server
+//	                  lacks the primary's data
 //	booted-apart      one-group: the settings let a minority form a group, and it had not met the other one
 //	split-at-boot     one-answer: groups that booted apart have promoted different servers in the same epoch. Stock
 //	                  sentinels never settle that either; an operator has to pick one. So it is if the group that stays
@@ -164,7 +165,7 @@
 //	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
 //	no-spare          writes-resume: the faults have left a strict fleet only min-sync-replicas direct replicas, as
 //	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss.
-//	                  Or it has fewer, as the others are primaries that no sentinel knows any more
+//	                  Or it has fewer, as the others do not follow and no sentinel knows them any more
 //	voided-by-force   nothing-lost, fresh-values: an operator has forced a claim, and a server that it passed over made
 //	                  the promise or still serves
 //	unknown-keeper    nothing-lost, fresh-values: more than min-sync-replicas servers have lost the value, and the

@@ -338,7 +338,8 @@ func (s *server) promote() {
 	if s.primary == "" {
 		return
 	}
-	if s.cut = 0; s.linkUp && s.orphaned() {
+	// An order that comes within a millisecond of the primary's end was sent before it.
+	if s.cut = 0; s.linkUp && s.orphaned() && s.w.Now-s.n.places[s.primary].(*server).endedAt > time.Millisecond {
 		s.cut, _ = s.reader.Behind()
 	}
 	s.hangUp()

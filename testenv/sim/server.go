@@ -27,6 +27,7 @@ type server struct {
 
 	up        bool
 	bornAt    time.Duration // its process began
+	endedAt   time.Duration // its last process did
 	changedAt time.Duration // it last started, lost its connections, or got another role or priority
 	frozen    bool
 	runID     string
@@ -150,7 +151,7 @@ func (s *server) kill() {
 	if s.primary != "" {
 		s.hangUp()
 	}
-	s.up, s.frozen = false, false
+	s.up, s.frozen, s.endedAt = false, false, s.w.Now
 	s.breakConns("reset")
 }
 

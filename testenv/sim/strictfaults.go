@@ -117,7 +117,8 @@ func (f *Fleet) lastFault() {
 	const calm, regroup = 12 * time.Second, 30 * time.Second        // calm is enough for every server to join the set
 	f.Until(time.Minute, func() bool { return len(f.guests) == 0 }) // two groups at once may stall a failover
 	lostSight := func(s *server) bool {
-		return s.primary == "" && s.addr() != f.check.now[name(0)].String() && !f.known(0, s.addr())
+		at := f.check.now[name(0)].String()
+		return s.addr() != at && s.primary != at && !f.known(0, s.addr())
 	}
 	if len(slices.DeleteFunc(slices.Clone(f.Servers), lostSight)) <= f.Shape.MinSync {
 		f.check.failUnless(writesResume, noSpare, "the sentinels know too few servers for a set")

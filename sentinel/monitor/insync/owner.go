@@ -130,7 +130,8 @@ func (o *Owner) foreign(c *classify.Server) bool {
 		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
 	}
 	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
-	otherHistory := c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
+	replaced := len(last.Members) > 0 && c.Report.Run != c.RunID // the class is another process's
+	otherHistory := replaced || c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
 	return otherHistory && !related && (c.Attached || len(last.Members) > 0)
 }
 

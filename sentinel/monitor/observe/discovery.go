@@ -14,8 +14,8 @@ import (
 
 // Replicas are discovered in the primary's INFO, sentinels by their hellos.
 
-// discover adds the replicas that the primary lists.
-func (f *Fleet) discover() {
+// discover adds the replicas that the primary lists. Its INFO before this one came at previous.
+func (f *Fleet) discover(previous time.Duration) {
 	if fault := f.Primary.badReplica; fault != "" {
 		f.LogRarely(warning.ReplicaIgnored.With(fault))
 	}
@@ -32,6 +32,9 @@ func (f *Fleet) discover() {
 		if s := f.Inspect(a); s == nil {
 			f.LogRarely(warning.TooMany.With("replica"))
 		} else {
+			if s.Down() && (s.ListedAt == 0 || s.ListedAt < previous) {
+				f.saver.Touch() // the file may have left it out as superseded
+			}
 			s.ListedAt = f.Now
 			s.Reveal()
 		}

@@ -170,7 +170,7 @@ func (s *Server) Refuses() bool {
 
 // informed takes in the reply to an INFO.
 func (s *Server) informed(r Reply, asked time.Duration) {
-	f, before := s.Fleet, s.Info
+	f, before, previous := s.Fleet, s.Info, s.InfoAt
 	s.infosPending--
 	if s.note(AskingInfo, ""); r.Failed() {
 		s.note(AskingInfo, r.Text)
@@ -192,7 +192,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 		s.deposed = s.deposed && !s.LinkUp
 	}
 	if s.IsPrimary() {
-		f.discover()
+		f.discover(previous)
 	}
 	if s.Role != before.Role {
 		name := "-role-change"
