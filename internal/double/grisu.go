@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+	"strconv"
 )
 
 // Valkey finds a double's digits with Grisu2 (Florian Loitsch, "Printing Floating-Point Numbers Quickly and Accurately
@@ -109,17 +110,17 @@ func generate(b []byte, number uint64, upper scaled, lower uint64, exp10 int) ([
 	distance, interval := upper.f-number, upper.f-lower
 	whole, fraction := upper.f>>point, upper.f&(1<<point-1)
 
-	ten := uint64(1_000_000_000)
-	for kappa := 9; kappa >= 0; kappa, ten = kappa-1, ten/10 {
-		digit := whole / ten
-		whole %= ten
-		if digit > 0 || len(b) > start {
-			b = append(b, '0'+byte(digit))
+	if fraction <= interval { // the whole part is enough, less as many of its last digits as the interval allows
+		rest, unit := fraction, uint64(1)<<point
+		for whole >= 10 && rest+whole%10*unit <= interval {
+			whole, rest, unit, exp10 = whole/10, rest+whole%10*unit, unit*10, exp10+1
 		}
-		if rest := whole<<point + fraction; rest <= interval {
-			approach(b, distance, interval, rest, ten<<point)
-			return b, exp10 + kappa
-		}
+		b = strconv.AppendUint(b, whole, 10)
+		approach(b, distance, interval, rest, unit)
+		return b, exp10
+	}
+	if whole > 0 {
+		b = strconv.AppendUint(b, whole, 10)
 	}
 	for kappa, unit := -1, uint64(10); ; kappa, unit = kappa-1, unit*10 {
 		fraction *= 10
