@@ -5,18 +5,15 @@ import (
 	"math/big"
 
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 )
 
 // Timeout reads the seconds, which may have a fraction, for which a command waits, and returns the Unix time in
 // milliseconds when they are over; 0 is never.
 func Timeout(c *session.Call, i int) (deadline int64, err error) {
-	seconds, ok := ParseDecimal(c.Argv[i])
+	ms, ok := milliseconds(c.Argv[i])
 	if !ok {
 		return 0, errTimeout
-	}
-	ms, accuracy := seconds.Mul(seconds, big.NewFloat(1000)).Int64()
-	if accuracy == big.Below && ms < math.MaxInt64 { // a part of a millisecond is a whole one
-		ms++
 	}
 	switch now := c.Front.NowMs(); {
 	case ms < 0:
@@ -27,4 +24,19 @@ func Timeout(c *session.Call, i int) (deadline int64, err error) {
 		return now + ms, nil
 	}
 	return 0, nil
+}
+
+func milliseconds(text []byte) (ms int64, ok bool) {
+	if n, ok := integer.Parse(text); ok && n == int64(int32(n)) {
+		return n * 1000, true
+	}
+	seconds, ok := ParseDecimal(text)
+	if !ok {
+		return 0, false
+	}
+	ms, accuracy := seconds.Mul(seconds, big.NewFloat(1000)).Int64()
+	if accuracy == big.Below && ms < math.MaxInt64 { // a part of a millisecond is a whole one
+		ms++
+	}
+	return ms, true
 }

@@ -70,35 +70,45 @@ func hIncrBy(c *engine.Call) error {
 }
 
 func hIncrByFloat(c *engine.Call) error {
-	delta, ok := args.ParseDecimal(c.Argv[3])
-	if !ok {
-		return engine.ErrNotFloat
-	}
-	if delta.IsInf() {
-		return errInfinite
+	var room [32]byte
+	if _, short := args.AppendShortSum(room[:0], wordZero, c.Argv[3]); !short {
+		if delta, ok := args.ParseDecimal(c.Argv[3]); !ok {
+			return engine.ErrNotFloat
+		} else if delta.IsInf() {
+			return errInfinite
+		}
 	}
 	w, err := c.Write(c.Key(1), store.Hash)
 	if err != nil {
 		return err
 	}
 	v := viewOf(c, w.Entry())
-	sum := new(big.Float)
 	f, ok := v.find(c.Argv[2])
 	if !ok {
-		f.Deadline = hashes.NoDeadline
-	} else if sum, ok = args.ParseDecimal(f.Value); !ok {
-		return errValueFloat
+		f = hashes.Field{Value: wordZero, Deadline: hashes.NoDeadline}
 	}
-	if sum.IsInf() {
-		return engine.ErrNaNOrInfinity
+	text, ok := args.AppendShortSum(room[:0], f.Value, c.Argv[3])
+	if !ok {
+		if text, err = longSum(f.Value, c.Argv[3]); err != nil {
+			return err
+		}
 	}
-	if sum = new(big.Float).Add(sum, delta); args.TooLarge(sum) {
-		return engine.ErrNaNOrInfinity
-	}
-	text := args.AppendDecimal(nil, sum)
 	storeSum(c, &w, text, f.Deadline, "hincrbyfloat", true) // the sum: another machine might round it otherwise
 	c.Reply.Bulk(text)
 	return nil
+}
+
+// longSum adds a finite number to the value of a field.
+func longSum(value, finite []byte) ([]byte, error) {
+	sum, ok := args.ParseDecimal(value)
+	if !ok {
+		return nil, errValueFloat
+	}
+	delta, _ := args.ParseDecimal(finite)
+	if sum = new(big.Float).Add(sum, delta); args.TooLarge(sum) {
+		return nil, engine.ErrNaNOrInfinity
+	}
+	return args.AppendDecimal(nil, sum), nil
 }
 
 // storeSum stores the new value of the field that a command names. It goes elsewhere as a value, if asked, and with its
@@ -118,3 +128,5 @@ func storeSum(c *engine.Call, w *engine.Write, value []byte, deadline int64, eve
 }
 
 var wordHSetEx, wordPXAt, wordFields, wordOne = []byte("HSETEX"), []byte("PXAT"), []byte("FIELDS"), []byte("1")
+
+var wordZero = []byte("0")

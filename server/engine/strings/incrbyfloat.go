@@ -35,25 +35,32 @@ func incrByFloat(c *engine.Call) error {
 	if w.Exists() {
 		text = w.Entry().Bytes(&scratch)
 	}
-	value, ok := args.ParseDecimal(text)
+	var room [32]byte
+	out, ok := args.AppendShortSum(room[:0], text, c.Argv[2])
 	if !ok {
-		return engine.ErrNotFloat
+		if out, err = longSum(text, c.Argv[2]); err != nil {
+			return err
+		}
 	}
-	delta, ok := args.ParseDecimal(c.Argv[2])
-	if !ok {
-		return engine.ErrNotFloat
-	}
-	if value.IsInf() || delta.IsInf() {
-		return engine.ErrNaNOrInfinity
-	}
-	sum := new(big.Float).Add(value, delta)
-	if args.TooLarge(sum) {
-		return engine.ErrNaNOrInfinity
-	}
-	out := args.AppendDecimal(nil, sum)
 	w.SetText(out)
 	w.Done(configs.NotifyString, "incrbyfloat")
 	c.Reply.Bulk(out)
 	c.Effect(wordSet, k.Name, out, wordKeepTTL) // the sum: another machine might round it otherwise
 	return nil
+}
+
+func longSum(a, b []byte) ([]byte, error) {
+	value, okA := args.ParseDecimal(a)
+	delta, okB := args.ParseDecimal(b)
+	if !okA || !okB {
+		return nil, engine.ErrNotFloat
+	}
+	if value.IsInf() || delta.IsInf() {
+		return nil, engine.ErrNaNOrInfinity
+	}
+	sum := new(big.Float).Add(value, delta)
+	if args.TooLarge(sum) {
+		return nil, engine.ErrNaNOrInfinity
+	}
+	return args.AppendDecimal(nil, sum), nil
 }
