@@ -6,6 +6,9 @@ import "valkey/internal/invariant"
 // second allocation.
 const editEmbedMax = 512
 
+// batchMin is the number of changes from which it pays to take a body out of its entry for them, and to put it back.
+const batchMin = 5
+
 // Edit changes the value of a kind in place: it has told the cuts, and brings the accounting up to date at its End.
 // Between the two nothing else may write to the store.
 type Edit struct {
@@ -13,6 +16,7 @@ type Edit struct {
 	e     Entry
 	used  int  // what was allocated at Begin
 	timed bool // elements had deadlines then
+	batch bool // see Batch
 }
 
 // Edit begins a change of a value that is no string.
@@ -66,10 +70,18 @@ func (ed *Edit) Value() Value { return ed.e.Value() }
 // Entry returns the entry as it is now.
 func (ed *Edit) Entry() Entry { return ed.e }
 
+// Batch announces so many changes. During many, the body lies outside its entry, which would otherwise move with each.
+// End then moves it once more: no slice of it outlives the edit.
+func (ed *Edit) Batch(changes int) { ed.batch = ed.batch || changes >= batchMin }
+
 // Resize gives the body a length and an encoding, and returns the value: bytes that stay are as they were, new ones are
 // zero. The body may have moved.
 func (ed *Edit) Resize(enc Encoding, n int) Value {
-	ed.e, _ = ed.db.mutable(ed.e, enc, n, n, n, editEmbedMax)
+	embed := editEmbedMax
+	if ed.batch {
+		embed = rootBytesMax
+	}
+	ed.e, _ = ed.db.mutable(ed.e, enc, n, n, n, embed)
 	return ed.e.Value()
 }
 
@@ -94,6 +106,9 @@ func (ed *Edit) Drop(enc Encoding, body []byte) {
 
 // End ends the change and returns the entry.
 func (ed *Edit) End() Entry {
+	if ed.batch {
+		ed.endBatch()
+	}
 	if timed := ed.db.s.volatileElements(ed.e); timed != ed.timed {
 		hash := ed.db.s.Hash(ed.e.Key())
 		if timed {
@@ -104,4 +119,14 @@ func (ed *Edit) End() Entry {
 	}
 	ed.db.accountEntry(ed.used, ed.e)
 	return ed.e
+}
+
+// endBatch returns a short body into its entry.
+func (ed *Edit) endBatch() {
+	ed.batch = false
+	if h := ed.e.header(); h.has(flagOuter) {
+		if n := ed.e.outer(h).len; n <= editEmbedMax {
+			ed.e, _ = ed.db.embed(ed.e, h, h.encoding(), n)
+		}
+	}
 }

@@ -130,7 +130,7 @@ var DefaultLimits = Limits{
 // an element, a member with its score, a field with its value and deadline, a node of a stream, a small value.
 type Element struct {
 	Tag        uint8
-	Total      int32 // how many elements the value has, where a file announces it; not to be trusted
+	Total      int32 // how many elements the value has, where a file or a walk tells; not to be trusted
 	Key, Value []byte
 	Num        int64
 	Score      float64
@@ -159,6 +159,9 @@ type PartWriter interface {
 	Number(n uint64) // any number, in the form of a length
 	Text(p []byte)   // a string, which becomes whatever is shortest
 	Raw(p []byte)    // bytes as they are
+	Word(n uint64)   // eight bytes, the lowest first
+	// Listpack is Text of the listpack that a run of so many elements makes.
+	Listpack(run []byte, count int)
 }
 
 // PartReader gives the parts of a value back.
@@ -263,6 +266,19 @@ func (e Entry) Value() Value {
 		}
 	}
 	return v
+}
+
+// noded is a Kind whose Add also takes nodes of many elements, which WalkNodes hands over as Walk does elements.
+type noded interface {
+	WalkNodes(v Value, at uint64, n int, each func(Element)) (next uint64)
+}
+
+// WalkToCopy is Kind.Walk for a caller that only passes the elements to Add. It hands over whole nodes where it can.
+func (e Entry) WalkToCopy(at uint64, n int, each func(Element)) (next uint64) {
+	if k, ok := e.Kind().(noded); ok {
+		return k.WalkNodes(e.Value(), at, n, each)
+	}
+	return e.Kind().Walk(e.Value(), at, n, each)
 }
 
 // Elements returns how many elements a value has; a string is one.

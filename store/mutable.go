@@ -57,9 +57,7 @@ func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []b
 	if h.has(flagOuter) {
 		o := e.outer(h)
 		if n <= rootBytesMax && n < o.len { // a kind has put the value elsewhere
-			e, b := db.reshape(e, h, enc, db.s.arena.Bytes(o.ref, o.len), n, embed)
-			db.s.freeOuter(o)
-			return e, b
+			return db.embed(e, h, enc, n)
 		}
 		if n > o.len { // what is behind the old end is cleared: a value that was longer may be pinned there
 			from, to = min(from, o.len), n
@@ -80,6 +78,14 @@ func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []b
 		return e, b
 	}
 	return db.reshape(e, h, enc, e.body(h), n, embed)
+}
+
+// embed moves the first n bytes of an outer body into its entry.
+func (db *DB) embed(e Entry, h header, enc Encoding, n int) (Entry, []byte) {
+	o := e.outer(h)
+	e, b := db.reshape(e, h, enc, db.s.arena.Bytes(o.ref, o.len), n, n)
+	db.s.freeOuter(o)
+	return e, b
 }
 
 // reshape brings an int or embedded value into the form that suits a body of n bytes.

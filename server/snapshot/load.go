@@ -144,6 +144,9 @@ func (l *loader) begin() {
 	var b *batch
 	select {
 	case b = <-l.free:
+		for i := range b.items {
+			l.r.Reuse(&b.items[i].Value)
+		}
 		clear(b.items)
 		b.items, b.hashes, b.weight = b.items[:0], b.hashes[:0], 0
 	default:

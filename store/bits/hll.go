@@ -79,17 +79,26 @@ type run struct {
 	v       byte
 }
 
-func firstRun(p []byte) run {
-	switch c := p[0]; {
-	case c&runValue != 0:
-		return run{int(c&3) + 1, 1, c>>2&31 + 1}
-	case c&runLong == 0:
-		return run{int(c) + 1, 1, 0}
-	case len(p) < 2:
-		return run{}
-	default:
-		return run{(int(c&0x3f)<<8 | int(p[1])) + 1, 2, 0}
+// shortRuns are the runs of one byte; the others have an n of 0. A lookup is quicker than telling zeroes from values,
+// which take turns by chance.
+var shortRuns = func() (table [1 << 8]struct{ n, v byte }) {
+	for c := range byte(runLong) {
+		table[c].n = c + 1
 	}
+	for c := range byte(runValue) {
+		table[runValue|c].n, table[runValue|c].v = c&3+1, c>>2+1
+	}
+	return table
+}()
+
+func firstRun(p []byte) run {
+	if r := shortRuns[p[0]]; r.n != 0 {
+		return run{int(r.n), 1, r.v}
+	}
+	if len(p) < 2 {
+		return run{}
+	}
+	return run{(int(p[0]&0x3f)<<8 | int(p[1])) + 1, 2, 0}
 }
 
 func appendZeroes(dst []byte, n int) []byte {
@@ -228,6 +237,10 @@ func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bo
 func (b HLL) locate(register int) (at, before, first int, r run) {
 	at, before = hllHead, hllHead
 	for at < len(b) {
+		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n { // the next place does not wait for the lookup
+			before, at, first = at, at+1, first+n
+			continue
+		}
 		if r = firstRun(b[at:]); r.size == 0 || register < first+r.n {
 			return at, before, first, r
 		}

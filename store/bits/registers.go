@@ -100,8 +100,13 @@ func packGo(raw *Raw, dense []byte, from int) {
 // Histogram counts registers by what they hold.
 func (raw *Raw) Histogram(h *[RegisterMax + 1]int) {
 	var part [4][RegisterMax + 1]uint32 // so that equal neighbours do not wait for each other
+	zeros := 0
 	for i := 0; i < Registers; i += registerWord {
 		x := word(raw[i:])
+		if x == 0 { // as nearly all are of few elements
+			zeros += registerWord
+			continue
+		}
 		part[0][x&63]++
 		part[1][x>>8&63]++
 		part[2][x>>16&63]++
@@ -111,6 +116,7 @@ func (raw *Raw) Histogram(h *[RegisterMax + 1]int) {
 		part[2][x>>48&63]++
 		part[3][x>>56&63]++
 	}
+	h[0] += zeros
 	for i := range h {
 		h[i] += int(part[0][i] + part[1][i] + part[2][i] + part[3][i])
 	}

@@ -298,9 +298,12 @@ func (k *Block) Earliest() int64 {
 	if !k.special {
 		return earliest
 	}
-	for e := range k.Each {
-		if e.Deadline != NoDeadline && (earliest == NoDeadline || e.Deadline < earliest) {
-			earliest = e.Deadline
+	at := k.body()
+	for i := range k.count {
+		if at += k.elementBytes(i); k.hasDeadline(i) {
+			if d := deadlineAt(k.b[at-deadlineBytes:]); earliest == NoDeadline || d < earliest {
+				earliest = d
+			}
 		}
 	}
 	return earliest
@@ -312,6 +315,27 @@ type Element struct {
 	Tag        byte
 	Key, Value []byte
 	Deadline   int64
+}
+
+// Element returns the key, value and deadline of element i.
+func (k *Block) Element(i int) (key, value []byte, deadline int64) {
+	at, code := k.offset(i), k.keyCode(i)
+	key, value = k.part(at, code, outerKey), k.part(at+partLen(code, outerKey), k.valueCode(i), outerValue)
+	if !k.hasDeadline(i) {
+		return key, value, NoDeadline
+	}
+	return key, value, deadlineAt(k.b[at+k.elementBytes(i)-deadlineBytes:])
+}
+
+// Keys yields the keys in their order. It is quicker than Each, whose Element is too large for registers.
+func (k *Block) Keys(yield func(key []byte) bool) {
+	at := k.body()
+	for i := range k.count {
+		if !yield(k.part(at, k.keyCode(i), outerKey)) {
+			return
+		}
+		at += k.elementBytes(i)
+	}
 }
 
 // Each yields all elements in their order.

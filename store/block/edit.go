@@ -84,7 +84,8 @@ func (k *Block) Append(e *Edit, tag byte, key, value []byte, deadline int64) {
 
 // Delete prepares e to remove element i. What the element has elsewhere is freed at once.
 func (k *Block) Delete(e *Edit, i int) {
-	e.reset(k, i, k.offset(i), k.offset(i+1))
+	at := k.offset(i)
+	e.reset(k, i, at, at+k.elementBytes(i))
 	e.drop = 1
 	if k.keyCode(i) == outerKey {
 		e.outer -= k.freeAt(e.from)
@@ -96,8 +97,8 @@ func (k *Block) Delete(e *Edit, i int) {
 
 // Set prepares e to give element i another value and deadline. A value elsewhere that is replaced is freed at once.
 func (k *Block) Set(e *Edit, i int, value []byte, deadline int64) {
-	code := k.keyCode(i)
-	e.reset(k, i, k.offset(i)+partLen(code, outerKey), k.offset(i+1))
+	at, code := k.offset(i), k.keyCode(i)
+	e.reset(k, i, at+partLen(code, outerKey), at+k.elementBytes(i))
 	if k.valueCode(i) == outerValue {
 		e.outer -= k.freeAt(e.from)
 	}
@@ -116,6 +117,16 @@ func (k *Block) Overwrite(i int, value []byte, deadline int64) bool {
 	if deadline != NoDeadline {
 		putDeadline(k.b[at:], deadline)
 	}
+	return true
+}
+
+// Reschedule is Expire for an element that has a deadline and gets another: it writes at once, or reports false and has
+// done nothing.
+func (k *Block) Reschedule(i int, deadline int64) bool {
+	if deadline == NoDeadline || !k.hasDeadline(i) {
+		return false
+	}
+	putDeadline(k.b[k.offset(i+1)-deadlineBytes:], deadline)
 	return true
 }
 
@@ -183,9 +194,12 @@ func (e *Edit) Apply(dst []byte) {
 	same := len(dst) > 0 && len(k.b) > 0 && &dst[0] == &k.b[0]
 	to := head + count*k.places() // of the elements' bytes, as from
 	from := k.body()
-	if e.add == 1 && e.at == k.count && head == k.head {
+	switch {
+	case e.add == 1 && e.at == k.count && head == k.head:
 		e.open(dst, same, to, from)
-	} else {
+	case e.drop == 1:
+		e.close(dst, head)
+	default:
 		e.move(dst, same, head, count)
 	}
 	writeHead(dst, count, used, e.special)
@@ -219,6 +233,18 @@ func (e *Edit) open(dst []byte, same bool, to, from int) {
 	}
 }
 
+// close moves what lies between the places and the bytes of an element that is dropped.
+func (e *Edit) close(dst []byte, head int) {
+	k, to, from := &e.k, head, e.k.head
+	for p := range k.places() {
+		place := k.head + p*k.count + e.at
+		to += copy(dst[to:], k.b[from:place])
+		from = place + 1
+	}
+	to += copy(dst[to:], k.b[from:e.from])
+	copy(dst[to:], k.b[e.to:k.Size()])
+}
+
 // move moves the pieces of the block that stay, to where the changed one has them.
 func (e *Edit) move(dst []byte, same bool, head, count int) {
 	k := &e.k
@@ -227,10 +253,9 @@ func (e *Edit) move(dst []byte, same bool, head, count int) {
 	var moves [8]piece
 	n := 0
 	to, from := head, k.head
-	keep := e.at + e.drop
 	for range k.places() {
 		moves[n] = piece{to, from, e.at}
-		moves[n+1] = piece{to + e.at + e.add, from + keep, k.count - keep}
+		moves[n+1] = piece{to + e.at + e.add, from + e.at, k.count - e.at}
 		n += 2
 		to, from = to+count, from+k.count
 	}

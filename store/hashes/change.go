@@ -15,6 +15,7 @@ const (
 // Expect prepares a hash for so many fields that a command brings, which may be there already: too many for a listpack
 // make it a hashtable at once, as in Valkey.
 func Expect(ed *store.Edit, fields int) {
+	ed.Batch(fields)
 	h := Of(ed.Value())
 	if h.Encoding != store.Hashtable && fields > h.Limits.Hash.Entries {
 		become(ed, &h, fields)
@@ -94,7 +95,7 @@ func Expire(ed *store.Edit, name []byte, deadline int64) {
 		return
 	}
 	k := h.block()
-	if i := k.Find(block.TagOf(hash), name); i >= 0 {
+	if i := k.Find(block.TagOf(hash), name); i >= 0 && !k.Reschedule(i, deadline) {
 		var e block.Edit
 		k.Expire(&e, i, deadline)
 		apply(ed, &e, store.Hashtable, h.Body)

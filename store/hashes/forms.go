@@ -54,9 +54,7 @@ func writeListpack(w store.PartWriter, v store.Value) {
 	for e := range k.Each {
 		run = packed.Append(packed.Append(run, e.Key), e.Value)
 	}
-	n := len(run)
-	run = packed.AppendListpack(run, run, 2*k.Len())
-	w.Text(run[n:])
+	w.Listpack(run, 2*k.Len())
 	v.Scratch = run
 }
 
@@ -86,9 +84,7 @@ func writeTimedField(w store.PartWriter, e store.Element) {
 	if e.Num == 0 {
 		e.Num = NoDeadline
 	}
-	var at [8]byte
-	binary.LittleEndian.PutUint64(at[:], uint64(e.Num))
-	w.Raw(at[:])
+	w.Word(uint64(e.Num))
 }
 
 // readListpack hands an ordinary listpack over as one element.

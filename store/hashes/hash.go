@@ -124,14 +124,16 @@ func (h Hash) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 }
 
 // Random returns a field, each with the same probability; there must be one. rng is a random number.
-func (h Hash) Random(rng uint64) block.Element {
+func (h Hash) Random(rng uint64) (e block.Element) {
 	if t, big := h.table(); big {
 		it := t.Random(rng)
-		return block.Element{Key: it.Key(), Value: it.Value(), Deadline: it.Deadline()}
+		e.Key, e.Value, e.Deadline = it.Element(it.Index)
+		return e
 	}
 	k := h.block()
-	i := int(rng % uint64(k.Len()))
-	return block.Element{Index: i, Key: k.Key(i), Value: k.Value(i), Deadline: k.Deadline(i)}
+	e.Index = int(rng % uint64(k.Len()))
+	e.Key, e.Value, e.Deadline = k.Element(e.Index)
+	return e
 }
 
 // Earliest returns the earliest deadline of all fields, rounded down to a second in a big hash, or NoDeadline.

@@ -84,11 +84,13 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (nex
 		})
 		return uint64(last % max(k.Len(), 1))
 	}
-	for {
+	for total := announced(t.Len()).Total; ; {
 		at = t.Scan(at, func(k block.Block) {
 			n -= k.Len()
 			for e := range k.Each {
-				each(element(e))
+				field := element(e)
+				field.Total = total
+				each(field)
 			}
 		})
 		if n--; n <= 0 || at == 0 {
@@ -118,6 +120,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	case tagTable:
 		limits.Entries = 0
 	}
+	ed.Batch(int(e.Total))
 	if h.Encoding == store.Raw && int(e.Total) > max(limits.Entries, blockFields) {
 		become(ed, &h, int(e.Total))
 	}

@@ -158,6 +158,25 @@ func PushTail(ed *store.Edit, text []byte) {
 	put(ed, len(run), len(run), text, 1)
 }
 
+// PushAll pushes elements one after the other, at the tail or the head.
+func PushAll(ed *store.Edit, texts [][]byte, tail bool) {
+	v := ed.Value()
+	if v.Encoding == store.Quicklist {
+		l := spineOf(v)
+		l.PushAll(texts, tail)
+		return
+	}
+	at, bytes := 0, 0
+	if tail {
+		run, _ := listpack(v)
+		at = len(run)
+	}
+	for _, text := range texts {
+		bytes += packed.SizeOf(text)
+	}
+	packed.Fill(open(ed, at, at, bytes, len(texts)), texts, !tail)
+}
+
 // Insert adds an element before element i, or behind it.
 func Insert(ed *store.Edit, i int, behind bool, text []byte) {
 	v := ed.Value()

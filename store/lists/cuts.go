@@ -36,11 +36,7 @@ func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cut
 
 // keep keeps a node, also one that the walk is about to hand over.
 func (c *cuts) keep(cut int, p spine.Piece) {
-	e := store.Element{Tag: tagRun, Key: bytes.Clone(p.Run), Num: int64(p.Count)}
-	if p.Plain {
-		e.Tag = tagPlain
-	}
-	c.orders[cut].kept[p.Number] = e
+	c.orders[cut].kept[p.Number] = nodeElement(bytes.Clone(p.Run), p.Count, p.Plain)
 }
 
 // Begin begins a cut.

@@ -38,21 +38,19 @@ func write(w store.PartWriter, v store.Value) {
 		run, count := shortOf(v)
 		w.Count(1)
 		w.Count(containerPacked)
-		w.Text(packed.AppendListpack(make([]byte, 0, shortMax+packed.ListpackExtra), run, count))
+		w.Listpack(run, count)
 		return
 	}
 	writeCount(w, v)
 	l := spineOf(v)
-	var listpack []byte
 	for n, ok := l.First(), true; ok; n, ok = l.Next(n) {
 		if l.Plain(n) {
 			w.Count(containerPlain)
 			w.Text(l.Run(n))
 			continue
 		}
-		listpack = packed.AppendListpack(listpack[:0], l.Run(n), l.Count(n))
 		w.Count(containerPacked)
-		w.Text(listpack)
+		w.Listpack(l.Run(n), l.Count(n))
 	}
 }
 
@@ -68,7 +66,7 @@ func writeNode(w store.PartWriter, e store.Element) {
 		return
 	}
 	w.Count(containerPacked)
-	w.Text(packed.AppendListpack(nil, e.Key, int(e.Num)))
+	w.Listpack(e.Key, int(e.Num))
 }
 
 func each(r store.PartReader, read func() error) error {
@@ -135,8 +133,8 @@ func readNode(r store.PartReader, add func(store.Element) error) error {
 	case container == containerPlain:
 		return add(store.Element{Tag: tagPlain, Key: b, Num: 1})
 	}
-	n := 0
-	if why := packed.WalkListpack(b, func(packed.Element) { n++ }); why != "" {
+	n, why := packed.CheckListpack(b)
+	if why != "" {
 		return r.Corrupt(why)
 	}
 	return addRun(add, packed.Run(b), n)

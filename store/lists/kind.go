@@ -76,6 +76,29 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return at
 }
 
+// WalkNodes goes from the node of a number on.
+func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
+	if v.Encoding != store.Quicklist {
+		return k.Walk(v, at, n, each)
+	}
+	l := spineOf(v)
+	for end := at + uint64(max(n/walkNodes, 1)); at < uint64(l.Nodes()); at++ {
+		if at == end {
+			return at
+		}
+		node := l.Nth(int(at))
+		each(nodeElement(l.Run(node), l.Count(node), l.Plain(node)))
+	}
+	return 0
+}
+
+func nodeElement(run []byte, count int, plain bool) store.Element {
+	if plain {
+		return store.Element{Tag: tagPlain, Key: run, Num: 1}
+	}
+	return store.Element{Tag: tagRun, Key: run, Num: int64(count)}
+}
+
 // Add appends an element or a node. A list that is read has the nodes that it was written with; it is a listpack when
 // one is enough.
 func (Kind) Add(ed *store.Edit, e store.Element) error {

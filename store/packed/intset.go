@@ -2,7 +2,6 @@ package packed
 
 import (
 	"encoding/binary"
-	"sort"
 )
 
 // An intset is a set of numbers: their width (2, 4 or 8 bytes), their count, and the numbers in rising order.
@@ -41,7 +40,7 @@ func (s Intset) Len() int {
 	if len(s) == 0 {
 		return 0
 	}
-	return (len(s) - intsetHead) / s.width()
+	return int(binary.LittleEndian.Uint32(s[4:]))
 }
 
 func (s Intset) width() int { return int(s[0]) }
@@ -91,8 +90,34 @@ func (s Intset) Find(n int64) (at int, ok bool) {
 	if last := s.At(count - 1); n > last { // the usual place of a new one
 		return count, false
 	}
-	at = sort.Search(count, func(i int) bool { return s.At(i) >= n })
-	return at, s.At(at) == n
+	width := s.width()
+	for ; count > 1; count -= count / 2 { // the place is among count numbers from at on
+		if half := count / 2; s.at(width, at+half-1) < n {
+			at += half
+		}
+	}
+	return at, s.at(width, at) == n
+}
+
+// IntsetSize returns the bytes of a set of rising numbers.
+func IntsetSize(numbers []int64) int {
+	if len(numbers) == 0 {
+		return 0
+	}
+	return intsetHead + len(numbers)*max(widthOf(numbers[0]), widthOf(numbers[len(numbers)-1]))
+}
+
+// WriteIntset writes that set to s, which has its size.
+func WriteIntset(s Intset, numbers []int64) {
+	if len(numbers) == 0 {
+		return
+	}
+	width := (len(s) - intsetHead) / len(numbers)
+	binary.LittleEndian.PutUint32(s, uint32(width))
+	binary.LittleEndian.PutUint32(s[4:], uint32(len(numbers)))
+	for i, n := range numbers {
+		s.put(width, i, n)
+	}
 }
 
 // SizeWith returns the bytes of the set with one more number, which is n.

@@ -29,32 +29,52 @@ const (
 
 // WalkListpack follows a listpack and hands over its elements. It returns what is wrong, or "".
 func WalkListpack(b []byte, each func(Element)) (why string) {
+	_, why = walkListpack(b, each)
+	return why
+}
+
+// CheckListpack is WalkListpack that only counts the elements.
+func CheckListpack(b []byte) (count int, why string) { return walkListpack(b, nil) }
+
+func walkListpack(b []byte, each func(Element)) (n int, why string) {
 	if len(b) < ListpackExtra || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {
-		return "a listpack that tells another length"
+		return 0, "a listpack that tells another length"
 	}
-	p := b[ListpackHead:]
-	n := 0
-	for p[0] != end {
-		head, size := measure(p)
-		whole := uint64(head) + size
-		if head == 0 || whole >= uint64(len(p)) {
-			return "an element of a listpack reaches beyond its end"
+	at := ListpackHead
+	for ; b[at] != end; n++ {
+		size := int(sizes[b[at]])
+		if size == 0 || at+size >= len(b) || int(b[at+size-1]) != size-1 { // not short and sound
+			if size, why = checkElement(b[at:]); why != "" {
+				return n, why
+			}
 		}
-		back := uint64(toldBack(p[whole:len(p)-1], whole))
-		if back == 0 {
-			return "an element of a listpack tells two lengths"
+		if each != nil {
+			e, _ := First(b[at:])
+			each(e)
 		}
-		each(element(p[:whole], head))
-		n++
-		p = p[whole+back:]
+		at += size
 	}
-	if len(p) != 1 {
-		return "a listpack ends before its end"
+	if at != len(b)-1 {
+		return n, "a listpack ends before its end"
 	}
 	if told := int(binary.LittleEndian.Uint16(b[4:])); told != countUnknown && told != n {
-		return "a listpack tells another number of elements"
+		return n, "a listpack tells another number of elements"
 	}
-	return ""
+	return n, ""
+}
+
+// checkElement returns the bytes of the element that the rest of a listpack begins with, or what is wrong with it.
+func checkElement(p []byte) (size int, why string) {
+	head, rest := measure(p)
+	whole := uint64(head) + rest
+	if head == 0 || whole >= uint64(len(p)) {
+		return 0, "an element of a listpack reaches beyond its end"
+	}
+	back := toldBack(p[whole:len(p)-1], whole)
+	if back == 0 {
+		return 0, "an element of a listpack tells two lengths"
+	}
+	return int(whole) + back, ""
 }
 
 // Run returns the elements of a listpack that a walk has accepted. It is a part of the listpack, unless that has a

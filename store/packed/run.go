@@ -27,6 +27,17 @@ func EachBack(run []byte, n int, emit func(Element) bool) (left int, more bool) 
 	return n, true
 }
 
+// Fill writes texts to a run that has just their size, in their order or the last one first.
+func Fill(run []byte, texts [][]byte, backward bool) {
+	run = run[:0]
+	for i, text := range texts {
+		if backward {
+			text = texts[len(texts)-1-i]
+		}
+		run = Append(run, text)
+	}
+}
+
 // FirstText is First for an element that may be a text. With FirstInt it is quicker than an Element, which is too
 // large for registers.
 func FirstText(run []byte) (text []byte, ok bool) {
@@ -76,8 +87,7 @@ func shortSize(c byte) int {
 
 // CheckRun reports what is wrong with a run of so many elements.
 func CheckRun(run []byte, count int) error {
-	n := 0
-	why := WalkListpack(AppendListpack(nil, run, count), func(Element) { n++ })
+	n, why := CheckListpack(AppendListpack(nil, run, count))
 	if why != "" || n != count {
 		return fmt.Errorf("packed: %d elements, told %d: %s", n, count, why)
 	}

@@ -51,6 +51,10 @@ func (t *Table) Replace(hash uint64, key, value []byte, deadline int64) (was int
 func (t *Table) Expire(it *Item, deadline int64) {
 	rt := t.root()
 	t.before(rt, it.Bucket)
+	if it.Reschedule(it.Index, deadline) {
+		t.setDue(rt, it.Bucket, it.Block)
+		return
+	}
 	var e block.Edit
 	it.Block.Expire(&e, it.Index, deadline)
 	t.apply(rt, it.Bucket, &e)

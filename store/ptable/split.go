@@ -30,8 +30,8 @@ func (t *Table) grow(rt *root) {
 	var room [splitUsual]bool
 	side := room[:0]
 	splits := false
-	for e := range k.Each {
-		right := t.key.Sum64(e.Key)&bit != 0
+	for key := range k.Keys {
+		right := t.key.Sum64(key)&bit != 0
 		side = append(side, right)
 		splits = splits || right
 	}

@@ -7,6 +7,8 @@ import (
 	"io"
 	"math"
 	"strconv"
+
+	"valkey/store"
 )
 
 // input is a stream that is read in blocks. Slices of a block are handed out, and a block is never used twice: what was
@@ -22,7 +24,10 @@ type input struct {
 	sum      uint64 // over everything before summed
 	summed   int
 
-	spare []byte // room for what does not lie in the stream as it is: digits, decompressed strings
+	spare  []byte // room for what does not lie in the stream as it is: digits, decompressed strings
+	carved int    // bytes of it that were handed out
+
+	reusable [][]store.Element // empty, and nobody's
 
 	tape  []byte // while it is not nil, what is taken is copied to it
 	taped int    // in buf, up to where that has happened
@@ -126,11 +131,23 @@ func (in *input) carve(n int) []byte {
 		return make([]byte, n)
 	}
 	if n > len(in.spare) {
-		in.spare = make([]byte, blockBytes/4)
+		in.spare = make([]byte, max(n, min(in.carved+spareMin, blockBytes/4)))
 	}
+	in.carved += n
 	b := in.spare[:n:n]
 	in.spare = in.spare[n:]
 	return b
+}
+
+// elements returns an empty slice for about n elements.
+func (in *input) elements(n int) []store.Element {
+	last := len(in.reusable) - 1
+	if last < 0 {
+		return make([]store.Element, 0, n)
+	}
+	list := in.reusable[last]
+	in.reusable = in.reusable[:last]
+	return list
 }
 
 // length reads a length, or, if coded, the code of a string's form.

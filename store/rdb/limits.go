@@ -28,6 +28,10 @@ const (
 	// block that they came in.
 	blockBytes      = 256 << 10
 	firstBlockBytes = 8 << 10
+	// spareMin is the first room for digits and decompressed strings; it doubles as they come.
+	spareMin = 128
+	// shortPayloadMax is the longest payload for which a PayloadReader keeps memory.
+	shortPayloadMax = 16 << 10
 	// emptyReadsMax is how often an io.Reader may bring nothing.
 	emptyReadsMax = 100
 )

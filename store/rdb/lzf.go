@@ -1,6 +1,9 @@
 package rdb
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // LZF is a sequence of two kinds of pieces. A byte below 32 is followed by one literal more than it says. Any other
 // byte has in its upper three bits a length less 2 (7: another byte is to be added), and in its lower five, with the
@@ -87,6 +90,11 @@ func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 func matchLen(src []byte, from, i int) int {
 	end := min(len(src)-i, lzfMatchMax)
 	n := lzfMatchMin
+	for ; n+8 <= end; n += 8 {
+		if x := binary.LittleEndian.Uint64(src[from+n:]) ^ binary.LittleEndian.Uint64(src[i+n:]); x != 0 {
+			return n + bits.TrailingZeros64(x)/8
+		}
+	}
 	for n < end && src[from+n] == src[i+n] {
 		n++
 	}

@@ -83,12 +83,29 @@ func (in *input) valueWithPayload(t Type, kinds *store.Kinds) (Value, []byte, er
 	return v, appendFooter(payload, 0), err
 }
 
-// DumpPayload returns the payload of an entry's value.
-func DumpPayload(e store.Entry, compress bool) []byte {
-	p := Payload{draft: Draft{copies: true}}
-	p.Note(e)
-	return p.Append(nil, compress)
+// Dumper makes payloads, and keeps its memory for the next. The zero Dumper is ready.
+type Dumper struct {
+	payload Payload
+	sealer  Sealer
 }
+
+// Payload returns the payload of an entry's value, good until the next call.
+func (d *Dumper) Payload(e store.Entry, compress bool) []byte {
+	draft, s := &d.payload.draft, &d.sealer
+	draft.copies, s.encoder.compress = true, compress
+	d.payload.Note(e)
+	s.draft(draft, math.MaxInt)
+	out := appendFooter(s.out, 0)
+	if draft.Reset(); cap(draft.buf) > sealBufferKept {
+		draft.buf, s.out = nil, nil
+	} else {
+		s.out = out[:0]
+	}
+	return out
+}
+
+// DumpPayload returns the payload of an entry's value.
+func DumpPayload(e store.Entry, compress bool) []byte { return new(Dumper).Payload(e, compress) }
 
 // SerializedLen returns the length of an entry's value in a file without compression.
 func SerializedLen(e store.Entry) int { return len(DumpPayload(e, false)) - 1 - footerBytes }
@@ -97,7 +114,8 @@ func SerializedLen(e store.Entry) int { return len(DumpPayload(e, false)) - 1 - 
 var ErrPayloadSum = errors.New("the checksum of a payload is wrong")
 
 // PayloadPieces reads a payload in small pieces. It yields an empty Value for each piece that was
-// added to the checksum, unless that is ignored, and then the elements of the value. An error is the last it yields.
+// added to the checksum, unless that is ignored, and then the elements of the value, each piece good until the
+// next. An error is the last it yields.
 func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[Value, error] {
 	return func(yield func(Value, error) bool) {
 		if !ignoreChecksum {
@@ -118,6 +136,7 @@ func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[
 			if !yield(it.Value, nil) {
 				return errStopped
 			}
+			r.Reuse(&it.Value)
 			return nil
 		}
 		if v, err := r.in.payloadValue(kinds, &r); !errors.Is(err, errStopped) {
@@ -179,6 +198,33 @@ func PayloadType(p []byte) Type { return Type(p[0]) }
 func ReadPayload(p []byte, kinds *store.Kinds) (Value, error) {
 	in := payloadInput(p)
 	return in.payloadValue(kinds, nil)
+}
+
+// PayloadReader is ReadPayload that keeps its memory for the next short payload. The zero PayloadReader is ready.
+type PayloadReader struct {
+	in       input
+	spare    []byte
+	reusable [1][]store.Element
+}
+
+// Read returns the value of a payload, good until the next call.
+func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
+	if len(p) > shortPayloadMax {
+		return ReadPayload(p, kinds)
+	}
+	if r.spare == nil {
+		r.spare = make([]byte, blockBytes/4)
+	}
+	clear(r.reusable[0])
+	r.reusable[0] = r.reusable[0][:0]
+	r.in = payloadInput(p)
+	r.in.spare, r.in.reusable = r.spare, r.reusable[:]
+	v, err := r.in.payloadValue(kinds, nil)
+	if v.elements != nil && cap(v.elements) <= shortPayloadMax/4 {
+		r.reusable[0] = v.elements
+	}
+	r.in = input{}
+	return v, err
 }
 
 // DumpFunctions returns the payload of the code of libraries of functions, as FUNCTION DUMP replies it.

@@ -212,8 +212,17 @@ func (r *Reader) piece(v *Value) error {
 	}
 	it := r.large
 	it.Value = *v
-	v.elements, v.offset, r.large.Begun = make([]store.Element, 0, len(v.elements)), r.in.offset(), true
-	return r.o.Pieces(it)
+	err := r.o.Pieces(it)
+	v.elements, v.offset, r.large.Begun = r.in.elements(len(v.elements)), r.in.offset(), true
+	return err
+}
+
+// Reuse takes back the elements of a value that is no longer needed, for a later one.
+func (r *Reader) Reuse(v *Value) {
+	if v.elements != nil {
+		clear(v.elements)
+		r.in.reusable, v.elements = append(r.in.reusable, v.elements[:0]), nil
+	}
 }
 
 func (r *Reader) foreign(format string, args ...any) error {

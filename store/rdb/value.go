@@ -1,6 +1,7 @@
 package rdb
 
 import (
+	"encoding/binary"
 	"errors"
 	"math"
 	"strconv"
@@ -54,6 +55,17 @@ func (w *partWriter) Number(n uint64) {
 
 // Text notes a string.
 func (w *partWriter) Text(p []byte) { (*Draft)(w).text(p) }
+
+// Listpack notes a run as a listpack.
+func (w *partWriter) Listpack(run []byte, count int) {
+	(*Draft)(w).part(partText, uint64(len(run)+packed.ListpackExtra))
+	w.buf = packed.AppendListpack(w.buf, run, count)
+}
+
+// Word notes eight bytes.
+func (w *partWriter) Word(n uint64) {
+	w.buf = binary.LittleEndian.AppendUint64(append(w.buf, byte(tag(partRaw, 8))), n)
+}
 
 // Raw notes bytes as they are.
 func (w *partWriter) Raw(p []byte) {
@@ -178,6 +190,9 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 				return err
 			}
 			held = 0
+		}
+		if v.elements == nil {
+			v.elements = in.elements(1)
 		}
 		v.elements = append(v.elements, e)
 		held += int64(len(e.Key) + len(e.Value))

@@ -14,30 +14,32 @@ import (
 type sieve struct {
 	sets []Set
 	in   bool
-	keep []bool
 }
 
-// block tells of each member in a block whether it is kept.
-func (f *sieve) block(at ptable.Bucket, b block.Block) []bool {
-	f.keep = f.keep[:0]
+// siftUsual is how many members of a block are sifted without asking the Go heap for memory.
+const siftUsual = 128
+
+// block tells of each member in a block whether it is kept, in the memory of keep.
+func (f *sieve) block(at ptable.Bucket, b block.Block, keep []bool) []bool {
+	keep = keep[:0]
 	for range b.Len() {
-		f.keep = append(f.keep, true)
+		keep = append(keep, true)
 	}
 	for _, s := range f.sets {
 		switch s.v.Encoding {
 		case store.Hashtable:
 			t := s.table()
-			t.Sift(at, b, f.keep, f.in)
+			t.Sift(at, b, keep, f.in)
 		case store.Listpack:
 			k := s.block()
-			k.Sift(b, f.keep, f.in)
+			k.Sift(b, keep, f.in)
 		default:
 			for e := range b.Each {
-				f.keep[e.Index] = f.keep[e.Index] && s.Has(e.Key) == f.in
+				keep[e.Index] = keep[e.Index] && s.Has(e.Key) == f.in
 			}
 		}
 	}
-	return f.keep
+	return keep
 }
 
 func (f *sieve) number(m packed.Element) bool {
@@ -61,12 +63,15 @@ func (s Set) Sift(others []Set, in bool) iter.Seq[packed.Element] {
 			}
 			return
 		}
+		keep := make([]bool, 0, siftUsual)
 		for at, b := range s.blocks {
-			keep := f.block(at, b)
-			for e := range b.Each {
-				if keep[e.Index] && !yield(packed.Element{Text: e.Key}) {
+			keep = f.block(at, b, keep)
+			i := 0
+			for key := range b.Keys {
+				if keep[i] && !yield(packed.Element{Text: key}) {
 					return
 				}
+				i++
 			}
 		}
 	}
@@ -75,15 +80,23 @@ func (s Set) Sift(others []Set, in bool) iter.Seq[packed.Element] {
 // AddSifted adds to a set without members what Sift yields. Of a table it copies the blocks, if the result can only be
 // one too.
 func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
-	if !s.large() {
+	if s.Ints() && s.Len() <= intsLimit(s.v) && ed.Value().Encoding != store.Listpack {
+		numbers := make([]int64, 0, intsUsual)
+		for m := range s.Sift(others, in) {
+			numbers = append(numbers, m.Num)
+		}
+		setInts(ed, numbers)
+		return
+	}
+	if ed.Batch(s.Len()); !s.large() {
 		for m := range s.Sift(others, in) {
 			AddMember(ed, m)
 		}
 		return
 	}
-	f := sieve{sets: others, in: in}
+	f, keep := sieve{sets: others, in: in}, make([]bool, 0, siftUsual)
 	t := s.table()
-	r := t.Pick(f.block)
+	r := t.Pick(func(at ptable.Bucket, b block.Block) []bool { return f.block(at, b, keep) })
 	picked := Set{s.v.Loose(store.Hashtable, binary.LittleEndian.AppendUint64(nil, uint64(r)))}
 	if picked.large() {
 		copy(ed.Resize(store.Hashtable, rootBytes).Body, picked.v.Body)
@@ -118,6 +131,7 @@ func AddAll(ed *store.Edit, all []Set) {
 
 // merge adds the members of another set.
 func merge(ed *store.Edit, s Set) {
+	ed.Batch(s.Len())
 	to := Set{ed.Value()}
 	if s.Ints() || to.v.Encoding != store.Hashtable {
 		for m := range s.Each {

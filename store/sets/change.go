@@ -2,6 +2,7 @@ package sets
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"valkey/internal/integer"
 	"valkey/store"
@@ -18,6 +19,7 @@ func intsLimit(v store.Value) int { return min(v.Limits.Intset, intsMax) }
 // Expect readies a set for n members that a command is about to add, of which first is one. A new set gets its form
 // here, and a small one becomes a table at once if it might have to, as in Valkey.
 func Expect(ed *store.Edit, first []byte, n int) {
+	ed.Batch(n)
 	v := ed.Value()
 	_, isInt := integer.Parse(first)
 	switch {
@@ -71,6 +73,9 @@ func Add(ed *store.Edit, text []byte) bool {
 
 // AddMember adds what is a member of another set.
 func AddMember(ed *store.Edit, m packed.Element) bool {
+	if m.IsNum && ed.Value().Encoding == store.Intset {
+		return addInt(ed, m.Num)
+	}
 	var room [packed.IntTextMax]byte
 	return Add(ed, m.Bytes(&room))
 }
@@ -191,17 +196,26 @@ func Compact(ed *store.Edit) {
 	if s.Ints() || s.Len() > intsLimit(s.v) {
 		return
 	}
-	var ints packed.Intset
+	var room [intsUsual]int64
+	numbers := room[:0]
 	for m := range s.Each {
 		n, ok := integer.Parse(m.Text)
 		if !ok {
 			return
 		}
-		at, _ := ints.Find(n)
-		ints = ints.Insert(at, n)
+		numbers = append(numbers, n)
 	}
 	Clear(ed)
-	copy(ed.Resize(store.Intset, len(ints)).Body, ints)
+	slices.Sort(numbers)
+	setInts(ed, numbers)
+}
+
+// intsUsual is how many numbers are gathered without asking the Go heap for memory: the most of an intset by default.
+const intsUsual = 512
+
+// setInts makes a set without members one of some rising numbers.
+func setInts(ed *store.Edit, numbers []int64) {
+	packed.WriteIntset(ed.Resize(store.Intset, packed.IntsetSize(numbers)).Body, numbers)
 }
 
 // becomePacked gives a set of numbers the form listpack.

@@ -60,11 +60,12 @@ func writeCount(w store.PartWriter, v store.Value) { w.Count(Set{v}.Len()) }
 func writeMember(w store.PartWriter, e store.Element) { w.Text(e.Key) }
 
 func writeListpack(w store.PartWriter, v store.Value) {
-	run := make([]byte, 0, len(v.Body))
+	run := v.Scratch[:0]
 	for m := range (Set{v}).Each {
 		run = packed.Append(run, m.Text)
 	}
-	w.Text(packed.AppendListpack(nil, run, Set{v}.Len()))
+	w.Listpack(run, Set{v}.Len())
+	v.Scratch = run
 }
 
 func readMembers(r store.PartReader, add func(store.Element) error) error {
@@ -104,7 +105,7 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 	if plain {
 		return add(whole)
 	}
-	if why := packed.WalkListpack(blob, func(packed.Element) {}); why != "" {
+	if _, why := packed.CheckListpack(blob); why != "" {
 		return r.Corrupt(why)
 	}
 	return unpack(whole, add)

@@ -3,6 +3,7 @@ package sets
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"valkey/store"
 	"valkey/store/mem"
@@ -85,14 +86,14 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 // Walk hands over members in the order of a scan.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	var room []byte
-	for {
+	for total := int32(min(Set{v}.Len(), math.MaxInt32)); ; {
 		at = Set{v}.Scan(at, func(m packed.Element) {
 			n--
 			if m.IsNum {
 				room = m.Append(room[:0])
 				m.Text = room
 			}
-			each(store.Element{Key: m.Text})
+			each(store.Element{Key: m.Text, Total: total})
 		})
 		if at == 0 || n <= 0 {
 			return at

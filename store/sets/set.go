@@ -108,8 +108,8 @@ func (s Set) Each(yield func(packed.Element) bool) {
 		}
 	default:
 		for _, b := range s.blocks {
-			for e := range b.Each {
-				if !yield(packed.Element{Text: e.Key}) {
+			for key := range b.Keys {
+				if !yield(packed.Element{Text: key}) {
 					return
 				}
 			}
@@ -139,8 +139,8 @@ func (s Set) Scan(cursor uint64, each func(packed.Element)) (next uint64) {
 	}
 	t := s.table()
 	return t.Scan(cursor, func(b block.Block) {
-		for e := range b.Each {
-			each(packed.Element{Text: e.Key})
+		for key := range b.Keys {
+			each(packed.Element{Text: key})
 		}
 	})
 }

@@ -115,6 +115,33 @@ func (l *List) PushTail(text []byte) {
 	l.settle(l.Nodes() - 1)
 }
 
+// PushAll pushes elements one after the other, at the tail or the head. Those that share a node go there in one step.
+func (l *List) PushAll(texts [][]byte, tail bool) {
+	for len(texts) > 0 {
+		var n Node
+		at := 0
+		if tail {
+			l.PushTail(texts[0])
+			n = l.Last()
+			at = l.Size(n)
+		} else {
+			l.PushHead(texts[0])
+			n = l.First()
+		}
+		if texts = texts[1:]; len(texts) == 0 || l.Plain(n) {
+			continue
+		}
+		size, count, bytes, fit := l.Size(n), l.Count(n), 0, 0
+		for ; fit < len(texts) && l.Takes(size+bytes, count+fit, len(texts[fit])); fit++ {
+			bytes += packed.SizeOf(texts[fit])
+		}
+		if fit > 0 {
+			packed.Fill(l.Open(n, at, at, bytes, fit), texts[:fit], !tail)
+			texts = texts[fit:]
+		}
+	}
+}
+
 // Append puts a node behind all others: see Insert.
 func (l *List) Append(run []byte, count int, plain bool) {
 	l.Insert(l.End(), run, count, plain, [2]uint64{})

@@ -6,6 +6,7 @@ import (
 	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/mem"
+	"valkey/store/packed"
 )
 
 // checker is a cursor over a run that nobody vouches for, but whose elements are sound each.
@@ -18,20 +19,20 @@ func (c *checker) int() int64 {
 	if c.bad = c.bad || c.at == len(c.run); c.bad {
 		return 0
 	}
-	e := c.element()
-	if !e.IsNum {
-		var ok bool
-		e.Num, ok = integer.Parse(e.Text)
-		c.bad = !ok
+	if c.run[c.at] >= smallInt {
+		if text, ok := packed.FirstText(c.run[c.at:]); ok {
+			_, ok = integer.Parse(text)
+			c.bad = !ok
+		}
 	}
-	return e.Num
+	return c.cursor.int()
 }
 
 // skip skips elements; fewer than none are as bad as too many.
 func (c *checker) skip(n int64) {
 	for c.bad = c.bad || n < 0; n > 0 && !c.bad; n-- {
 		if c.bad = c.at == len(c.run); !c.bad {
-			c.cursor.skip(1)
+			c.at += packed.Size(c.run[c.at:])
 		}
 	}
 }

@@ -196,6 +196,12 @@ func (r *recorder) Text(p []byte) { r.part(partText, uint64(len(p)), p) }
 // Raw notes bytes.
 func (r *recorder) Raw(p []byte) { r.part(partRaw, uint64(len(p)), p) }
 
+// Word notes eight bytes.
+func (r *recorder) Word(n uint64) { r.Raw(binary.LittleEndian.AppendUint64(make([]byte, 0, 8), n)) }
+
+// Listpack notes a run as a listpack.
+func (r *recorder) Listpack(run []byte, count int) { r.Text(packed.AppendListpack(nil, run, count)) }
+
 // replay writes the parts that a recorder has noted.
 func replay(b []byte, w store.PartWriter) {
 	for len(b) > 0 {

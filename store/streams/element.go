@@ -12,7 +12,7 @@ import (
 
 // What a store.Element of a stream is, by its Tag. They come in this order; the consumers of a group follow it.
 const (
-	// tagNode is a node: Key is its ID, Value its listpack.
+	// tagNode is a node: Key is its ID, Value its listpack, Total the elements of that or 0.
 	tagNode = iota
 	// tagState is what is known of the stream itself: Value is its length, added entries, last, first and highest
 	// deleted ID. Num is 1 if the file does not know what it was added, nor the first ID.
@@ -162,7 +162,7 @@ func (s Stream) walkNodes(from, n int, each func(store.Element)) (moved, left in
 		h := readHead(run)
 		listpack = packed.AppendListpack(listpack[:0], run, sp.Count(at))
 		id = nodeID(&sp, at).appendBinary(id[:0])
-		each(store.Element{Tag: tagNode, Key: id, Value: listpack})
+		each(store.Element{Tag: tagNode, Key: id, Value: listpack, Total: int32(sp.Count(at))})
 		moved++
 		n -= max(h.live+h.dead, nodeEntriesUp)
 	}
@@ -186,7 +186,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	s := Open(ed)
 	switch e.Tag {
 	case tagNode:
-		return s.addNode(readID(e.Key), e.Value)
+		return s.addNode(readID(e.Key), e.Value, int(e.Total))
 	case tagState:
 		return s.setState(e)
 	case tagGroup:
@@ -209,7 +209,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 }
 
 // addNode adds a node that was read; usually they come in order.
-func (s Stream) addNode(id ID, listpack []byte) error {
+func (s Stream) addNode(id ID, listpack []byte, count int) error {
 	defer s.measure(s.a.Used())
 	sp, run := s.spine(), packed.Run(listpack)
 	place := sp.End()
@@ -221,7 +221,10 @@ func (s Stream) addNode(id ID, listpack []byte) error {
 	} else if sp.Nodes() > 0 {
 		place = sp.First()
 	}
-	sp.Insert(place, run, elements(run), false, id.words())
+	if count == 0 {
+		count = elements(run)
+	}
+	sp.Insert(place, run, count, false, id.words())
 	r := s.root()
 	r.length += uint64(readHead(run).live)
 	if id.Compare(r.last) > 0 {

@@ -2,7 +2,6 @@ package streams
 
 import (
 	"encoding/binary"
-	"math"
 	"slices"
 
 	"valkey/store"
@@ -17,28 +16,31 @@ const (
 	form86 = 26
 )
 
-// Forms has one that is written, and those that are only read.
-func (Kind) Forms() []store.Form {
-	return []store.Form{
-		{Code: form72, Write: write, Head: writeHead, Part: writePart, Read: reader(form72)},
-		{Code: form70, Read: reader(form70)},
-		{Code: form5, Read: reader(form5)},
-		{Code: form86, Redis: true, Read: reader(form86)},
-	}
+var forms = []store.Form{
+	{Code: form72, Write: write, Head: writeHead, Part: writePart, Read: reader(form72)},
+	{Code: form70, Read: reader(form70)},
+	{Code: form5, Read: reader(form5)},
+	{Code: form86, Redis: true, Read: reader(form86)},
 }
+
+// Forms has one that is written, and those that are only read.
+func (Kind) Forms() []store.Form { return forms }
 
 func reader(form byte) func(store.PartReader, func(store.Element) error) error {
 	return func(r store.PartReader, add func(store.Element) error) error { return read(r, form, add) }
 }
 
 // Form is the one that is written.
-func (k Kind) Form(store.Value, int) store.Form { return k.Forms()[0] }
+func (Kind) Form(store.Value, int) store.Form { return forms[0] }
 
 func write(w store.PartWriter, v store.Value) {
 	writeHead(w, v)
 	s := Of(v)
-	if s.Nodes() > 0 {
-		s.walkNodes(0, math.MaxInt, func(e store.Element) { writePart(w, e) })
+	sp := s.spine()
+	for n, ok := sp.First(), sp.Nodes() > 0; ok; n, ok = sp.Next(n) {
+		v.Scratch = nodeID(&sp, n).appendBinary(v.Scratch[:0])
+		w.Text(v.Scratch)
+		w.Listpack(sp.Run(n), sp.Count(n))
 	}
 	s.writeRest(w, func(q queue) {
 		for n, ok := q.First(), true; ok; n, ok = q.Next(n) {
@@ -85,12 +87,11 @@ func (g Group) write(w store.PartWriter, entries func(queue)) {
 	w.Number(g.LastID().Seq)
 	w.Number(uint64(g.Read()))
 	pending(g.queue())
-	var b []byte
 	w.Count(g.Consumers())
 	for c := range g.EachConsumer {
 		w.Text(c.Name())
-		b = binary.LittleEndian.AppendUint64(b[:0], uint64(c.Seen()))
-		w.Raw(binary.LittleEndian.AppendUint64(b, uint64(c.Active())))
+		w.Word(uint64(c.Seen()))
+		w.Word(uint64(c.Active()))
 		pending(c.queue())
 	}
 }
@@ -202,13 +203,14 @@ func readNode(r store.PartReader, add func(store.Element) error) error {
 	if err != nil {
 		return err
 	}
-	if why := packed.WalkListpack(listpack, func(packed.Element) {}); why != "" {
+	count, why := packed.CheckListpack(listpack)
+	if why != "" {
 		return r.Corrupt(why)
 	}
 	if !sound(packed.Run(listpack)) {
 		return r.Corrupt("a stream's node with entries that cannot be")
 	}
-	return add(store.Element{Tag: tagNode, Key: id, Value: listpack})
+	return add(store.Element{Tag: tagNode, Key: id, Value: listpack, Total: int32(count)})
 }
 
 func readGroup(r store.PartReader, form byte, add func(store.Element) error) error {

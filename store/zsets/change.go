@@ -13,6 +13,7 @@ import (
 // Expect prepares a set for so many new members, the longest of so many bytes: one that will not be small becomes big
 // at once. It reports whether it did; places that were found before are void then.
 func Expect(ed *store.Edit, members, longest int) (grown bool) {
+	ed.Batch(members)
 	s := Set{ed.Value()}
 	if s.big() || members <= s.Limits.ZSet.Entries && longest <= s.Limits.ZSet.Value {
 		return false

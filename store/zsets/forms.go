@@ -48,7 +48,7 @@ func (Kind) Form(v store.Value, _ int) store.Form {
 
 func writeListpack(w store.PartWriter, v store.Value) {
 	s := Set{v}
-	w.Text(packed.AppendListpack(nil, s.run(), 2*s.Len()))
+	w.Listpack(s.run(), 2*s.Len())
 }
 
 // writeDoubles goes down, as Valkey does, whose skip list then takes each member at its head.
@@ -64,10 +64,8 @@ func writeDoubles(w store.PartWriter, v store.Value) {
 func writeCount(w store.PartWriter, v store.Value) { w.Count(Set{v}.Len()) }
 
 func writeMember(w store.PartWriter, e store.Element) {
-	var score [8]byte
-	binary.LittleEndian.PutUint64(score[:], math.Float64bits(e.Score))
 	w.Text(e.Key)
-	w.Raw(score[:])
+	w.Word(math.Float64bits(e.Score))
 }
 
 func readDoubles(r store.PartReader, add func(store.Element) error) error {

@@ -78,7 +78,11 @@ func bitOp(c *engine.Call) error {
 		if err != nil {
 			return err
 		}
-		sources[i] = text(en, new([20]byte))
+		var digits *[20]byte
+		if en.Exists() && en.Encoding() == store.Int {
+			digits = new([20]byte)
+		}
+		sources[i] = text(en, digits)
 		longest = max(longest, len(sources[i]))
 	}
 	w := c.WriteAny(c.Key(2))

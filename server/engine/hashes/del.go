@@ -33,12 +33,17 @@ func hDel(c *engine.Call) error {
 	volatile := v.has && v.hash.Volatile()
 	n, gone := 0, [][]byte(nil)
 	for _, name := range c.Argv[2:] {
-		if _, ok := v.find(name); !ok {
+		if n == 0 || volatile { // the change begins with the first field that is there
+			v = viewOf(c, w.Entry())
+			if _, ok := v.find(name); !ok {
+				continue
+			}
+		}
+		ed := w.Edit(hashes.Kind{})
+		if ed.Batch(len(c.Argv) - 2); !hashes.Delete(ed, name) {
 			continue
 		}
-		hashes.Delete(w.Edit(hashes.Kind{}), name)
-		v = viewOf(c, w.Entry())
-		if n++; volatile {
+		if n++; volatile && c.WantsEffects() {
 			gone = append(gone, name)
 		}
 	}

@@ -89,7 +89,7 @@ func expire(c *engine.Call, l args.Lifetime) error {
 		default:
 			c.Reply.Int(replyDone)
 		}
-		f.apply(&w, name)
+		f.apply(c, &w, name)
 	}
 	f.done(c, &w, k)
 	return nil
@@ -130,7 +130,7 @@ func hPersist(c *engine.Call) error {
 			c.Reply.Int(replyNone)
 		default:
 			c.Reply.Int(replyDone)
-			f.apply(&w, name)
+			f.apply(c, &w, name)
 		}
 	}
 	f.done(c, &w, k)

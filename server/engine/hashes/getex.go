@@ -83,7 +83,7 @@ func hGetEx(c *engine.Call) error {
 		}
 		c.Reply.Bulk(old.Value)
 		if o.Timed() || o.Lifetime == args.Persist && old.Deadline != hashes.NoDeadline {
-			f.apply(&w, name)
+			f.apply(c, &w, name)
 		}
 	}
 	f.done(c, &w, k)

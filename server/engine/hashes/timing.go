@@ -90,42 +90,53 @@ func deadline(c *engine.Call, text []byte, l args.Lifetime) (int64, error) {
 
 // fate is what a command does to the deadlines of the fields that it names.
 type fate struct {
-	at      int64 // the new deadline, or hashes.NoDeadline
-	past    bool  // it is over already: the fields go
-	changed [][]byte
+	at      int64    // the new deadline, or hashes.NoDeadline
+	past    bool     // it is over already: the fields go
+	count   int      // of the fields that it has changed
+	changed [][]byte // their names, if effects are wanted
 }
 
 // apply does it to a field that is there.
-func (f *fate) apply(w *engine.Write, name []byte) {
+func (f *fate) apply(c *engine.Call, w *engine.Write, name []byte) {
 	ed := w.Edit(hashes.Kind{})
 	if f.past {
 		hashes.Delete(ed, name)
 	} else {
 		hashes.Expire(ed, name, f.at)
 	}
-	f.changed = append(f.changed, name)
+	if f.count++; c.WantsEffects() {
+		f.changed = append(f.changed, name)
+	}
 }
 
 // done ends the change, with the event of a new deadline or of one taken away, and records it: only the fields that
 // it changed, as one that has expired here may still be there elsewhere.
 func (f *fate) done(c *engine.Call, w *engine.Write, k engine.KeyName) {
-	n := len(f.changed)
-	if n == 0 {
+	if f.count == 0 {
 		return
 	}
-	event, effect := "hexpire", make([][]byte, 0, n+5)
+	event := "hexpire"
 	switch {
 	case f.past:
 		event = "hexpired"
-		c.Stats.ExpiredFields += uint64(n)
-		effect = append(effect, wordHDel, k.Name)
+		c.Stats.ExpiredFields += uint64(f.count)
 	case f.at == hashes.NoDeadline:
 		event = "hpersist"
-		effect = append(effect, wordHPersist, k.Name, wordFields, strconv.AppendInt(nil, int64(n), 10))
-	default:
-		effect = append(effect, wordHPExpireAt, k.Name, strconv.AppendInt(nil, f.at, 10),
-			wordFields, strconv.AppendInt(nil, int64(n), 10))
 	}
-	w.DoneMany(n, notifyHash, event)
-	c.Effect(append(effect, f.changed...)...)
+	if w.DoneMany(f.count, notifyHash, event); c.WantsEffects() {
+		c.Effect(f.effect(k.Name)...)
+	}
+}
+
+func (f *fate) effect(key []byte) [][]byte {
+	effect, count := make([][]byte, 0, f.count+5), strconv.AppendInt(nil, int64(f.count), 10)
+	switch {
+	case f.past:
+		effect = append(effect, wordHDel, key)
+	case f.at == hashes.NoDeadline:
+		effect = append(effect, wordHPersist, key, wordFields, count)
+	default:
+		effect = append(effect, wordHPExpireAt, key, strconv.AppendInt(nil, f.at, 10), wordFields, count)
+	}
+	return append(effect, f.changed...)
 }

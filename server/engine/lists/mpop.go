@@ -147,7 +147,9 @@ func (p *popFrom) run(c *engine.Call) (done bool, err error) {
 			return true, nil
 		}
 		n := take(c, &w, p.at, p.count)
-		c.Effect(p.at.pop(), c.Argv[i], strconv.AppendInt(nil, int64(n), 10))
+		if c.WantsEffects() {
+			c.Effect(p.at.pop(), c.Argv[i], strconv.AppendInt(nil, int64(n), 10))
+		}
 		return true, nil
 	}
 	return false, nil

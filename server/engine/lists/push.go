@@ -48,9 +48,7 @@ func pushAll(c *engine.Call, at end, existing bool) error {
 	}
 	ed := w.Edit(lists.Kind{})
 	lists.Grow(ed, size, len(elements))
-	for _, e := range elements {
-		push(ed, at, e)
-	}
+	lists.PushAll(ed, elements, at == right)
 	c.Reply.Int(int64(lists.Kind{}.Len(ed.Value())))
 	w.DoneMany(len(elements), configs.NotifyList, at.pushed())
 	return nil

@@ -74,6 +74,7 @@ func sRem(c *engine.Call) error {
 	}
 	if strange < len(members) {
 		ed := w.Edit(kind)
+		ed.Batch(len(members) - strange)
 		for _, m := range members[strange:] {
 			if sets.Remove(ed, m) {
 				removed++

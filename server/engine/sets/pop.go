@@ -87,7 +87,7 @@ func popMany(c *engine.Call) error {
 		gone := removals{c: c, key: k.Name}
 		c.Reply.Set(int(count))
 		ed := w.Edit(kind)
-		if count >= stay*popRest {
+		if ed.Batch(int(count)); count >= stay*popRest {
 			popMost(ed, int(stay), &gone)
 		} else {
 			for range count {
@@ -130,6 +130,7 @@ func (r *removals) take(text []byte) {
 	member := text[len(r.text):]
 	r.c.Reply.Bulk(member)
 	if !r.c.WantsEffects() {
+		r.text = text[:0]
 		return
 	}
 	r.text = text

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"sync"
 
 	"valkey/internal/double"
 	"valkey/internal/integer"
@@ -18,10 +19,24 @@ import (
 type elements struct {
 	text  []byte // of all elements, and of what they are sorted by
 	items []item
+	spare []item // for sortRanks
+	near  []byte // for each
+	room  scratch
+}
+
+// pool keeps the memory of small sorts, which would take as long to allocate as they take to run.
+var pool = sync.Pool{New: func() any { return new(elements) }}
+
+func (l *elements) release() {
+	const itemsMax, bytesMax = 4 << 10, 128 << 10
+	if cap(l.items) <= itemsMax && max(cap(l.text), cap(l.near), cap(l.room.name)) <= bytesMax {
+		l.text, l.items = l.text[:0], l.items[:0]
+		pool.Put(l)
+	}
 }
 
 type item struct {
-	rank       uint64 // as far as it differs, the order: the score, or how what it is sorted by begins
+	rank       uint64 // as far as it differs, the order: the score, or the first bytes that may differ
 	at, by     int    // in text
 	len, byLen int32  // byLen is missing where there is nothing to sort by
 }
@@ -36,9 +51,9 @@ func (l *elements) weight(it *item) []byte { return l.text[it.by : it.by+int(it.
 const walkStep = 1000
 
 // load reads the elements, brings them into their order and leaves those that LIMIT selects.
-func load(c *engine.Call, en store.Entry, o *options) (l elements, err error) {
+func (l *elements) load(c *engine.Call, en store.Entry, o *options) error {
 	if !en.Exists() {
-		return l, nil
+		return nil
 	}
 	n := en.Elements()
 	from, to := o.window(n)
@@ -47,10 +62,10 @@ func load(c *engine.Call, en store.Entry, o *options) (l elements, err error) {
 	if native && !o.desc {
 		enough = to
 	}
-	l.items = make([]item, 0, enough)
+	l.items = withRoom(l.items, enough)
 	k, v := en.Kind(), en.Value()
 	if enough == n {
-		l.text = make([]byte, 0, len(v.Body)+k.Outside(v)) // about enough
+		l.text = withRoom(l.text, len(v.Body)+k.Outside(v)) // about enough
 	}
 	for at, more := uint64(0), true; more && len(l.items) < enough; more = at != 0 {
 		at = k.Walk(v, at, walkStep, func(e store.Element) {
@@ -61,26 +76,49 @@ func load(c *engine.Call, en store.Entry, o *options) (l elements, err error) {
 	switch {
 	case !o.unsorted:
 		if err := l.weigh(c, o); err != nil {
-			return l, err
+			return err
 		}
 		l.sort(o)
 	case native && o.desc:
 		slices.Reverse(l.items)
 	}
-	l.items = l.items[from:to]
-	return l, nil
+	l.items = l.items[:copy(l.items, l.items[from:to])]
+	return nil
+}
+
+// withRoom returns an empty slice with room for n: s, if it has that.
+func withRoom[T byte | item](s []T, n int) []T {
+	if cap(s) < n {
+		return make([]T, 0, n)
+	}
+	return s[:0]
+}
+
+// sharedPrefix returns how many bytes all elements begin with alike.
+func (l *elements) sharedPrefix() int {
+	const most = 64 // bounds the work
+	first := l.element(&l.items[0])
+	first = first[:min(len(first), most)]
+	for i := range l.items {
+		for !bytes.HasPrefix(l.element(&l.items[i]), first) {
+			first = first[:len(first)-1]
+		}
+	}
+	return len(first)
 }
 
 // weigh finds what each element is sorted by.
 func (l *elements) weigh(c *engine.Call, o *options) error {
-	var room scratch
-	sound := true
+	sound, shared := true, 0
+	if o.alpha && !o.by.varies {
+		shared = l.sharedPrefix()
+	}
 	for i := range l.items {
 		it := &l.items[i]
 		var ok bool
 		weight := l.element(it)
 		if o.by.varies {
-			weight, ok = o.by.lookup(c, weight, &room)
+			weight, ok = o.by.lookup(c, weight, &l.room)
 			it.by, it.byLen = len(l.text), int32(len(weight))
 			if !ok {
 				it.byLen = missing
@@ -89,7 +127,7 @@ func (l *elements) weigh(c *engine.Call, o *options) error {
 		switch {
 		case o.alpha:
 			var begin [8]byte
-			copy(begin[:], weight)
+			copy(begin[:], weight[shared:])
 			it.rank = binary.BigEndian.Uint64(begin[:])
 			if o.by.varies {
 				l.text = append(l.text, weight...)
@@ -160,7 +198,7 @@ func (l *elements) sort(o *options) {
 }
 
 // manyItems is from how many items on sortRanks costs less than comparing them.
-const manyItems = 1000
+const manyItems = 256
 
 // sortRanks sorts by rank, byte by byte from the lowest (a radix sort). Bytes that are the same in all are left out.
 func (l *elements) sortRanks() {
@@ -171,7 +209,7 @@ func (l *elements) sortRanks() {
 			rank >>= 8
 		}
 	}
-	to := make([]item, len(l.items))
+	to := withRoom(l.spare, len(l.items))[:len(l.items)]
 	for b := range counts {
 		places := &counts[b]
 		if places[byte(l.items[0].rank>>(8*b))] == len(l.items) {
@@ -189,18 +227,17 @@ func (l *elements) sortRanks() {
 		}
 		l.items, to = to, l.items
 	}
+	l.spare = to
 }
 
 // each hands over what is to be replied or stored: the elements, or what GET asks for, which may be missing.
 func (l *elements) each(c *engine.Call, o *options, emit func(text []byte, ok bool)) {
-	var room scratch
-	var near []byte
 	for some := range slices.Chunk(l.items, gatherItems) {
-		near = near[:0]
+		l.near = l.near[:0]
 		for i := range some {
-			near = append(near, l.element(&some[i])...)
+			l.near = append(l.near, l.element(&some[i])...)
 		}
-		rest := near
+		rest := l.near
 		for i := range some {
 			element := rest[:some[i].len]
 			rest = rest[len(element):]
@@ -208,7 +245,7 @@ func (l *elements) each(c *engine.Call, o *options, emit func(text []byte, ok bo
 				emit(element, true)
 			}
 			for j := range o.get {
-				emit(o.get[j].lookup(c, element, &room))
+				emit(o.get[j].lookup(c, element, &l.room))
 			}
 		}
 	}

@@ -82,18 +82,21 @@ func sort(c *engine.Call, readOnly bool) error {
 	if o.total && o.unsorted {
 		o.unsorted, o.alpha, o.by = false, true, pattern{}
 	}
-	list, err := load(c, en, &o)
-	if err != nil {
+	list := pool.Get().(*elements)
+	defer list.release()
+	if err := list.load(c, en, &o); err != nil {
 		return err
 	}
 	if o.store == 0 {
-		reply(c, &list, &o)
+		reply(c, list, &o)
 		return nil
 	}
 	w := c.WriteAny(c.Key(o.store))
 	n := w.Result(c.Store.Kinds().Of(store.List), func(ed *store.Edit) {
+		k := ed.Entry().Kind()
+		ed.Batch(len(list.items))
 		list.each(c, &o, func(text []byte, _ bool) {
-			if err := ed.Entry().Kind().Add(ed, store.Element{Key: text}); err != nil {
+			if err := k.Add(ed, store.Element{Key: text}); err != nil {
 				panic("BUG: sorting: " + err.Error())
 			}
 		})

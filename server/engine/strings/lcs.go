@@ -106,9 +106,11 @@ type lcsTable struct {
 	up   []uint64 // bit i*len(b)+j: a[:i] and b[:j+1] have more in common than a[:i+1] and b[:j]
 }
 
-func newLCSTable(a, b []byte) *lcsTable {
-	t := &lcsTable{a: a, b: b, up: make([]uint64, (len(a)*len(b)+63)/64)}
-	above, row := make([]uint32, len(b)+1), make([]uint32, len(b)+1)
+func newLCSTable(a, b []byte) lcsTable {
+	t := lcsTable{a: a, b: b, up: make([]uint64, (len(a)*len(b)+63)/64)}
+	var room [128]uint32 // for short strings
+	rows := append(room[:0], make([]uint32, 2*(len(b)+1))...)
+	above, row := rows[:len(b)+1], rows[len(b)+1:]
 	for i := range a {
 		for j := range b {
 			switch {

@@ -254,7 +254,9 @@ func (o *multiPop) pop(c *engine.Call) (bool, error) {
 		c.Reply.Bulk(c.Argv[i])
 		c.Reply.Array(int(n))
 		o.from.take(c, &w, int(n), true)
-		c.Effect(o.from.word, c.Argv[i], strconv.AppendInt(nil, n, 10))
+		if c.WantsEffects() {
+			c.Effect(o.from.word, c.Argv[i], strconv.AppendInt(nil, n, 10))
+		}
 		return true, nil
 	}
 	return false, nil

@@ -31,7 +31,9 @@ func zRem(c *engine.Call) error {
 	n := 0
 	for _, member := range c.Argv[2:] {
 		if p := zsets.Of(w.Entry()).Find(member); p.Found {
-			zsets.Remove(w.Edit(kind), &p)
+			ed := w.Edit(kind)
+			ed.Batch(len(c.Argv) - 2)
+			zsets.Remove(ed, &p)
 			n++
 		}
 	}
