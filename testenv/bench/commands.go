@@ -23,52 +23,17 @@ const (
 	fillPipeline, commandPipeline = 1000, 16
 )
 
-// commandGroups are the commands whose cost is measured: first what they need, then themselves. A group has a server
-// of its own.
+// commandGroups are commands on values beyond the sizes of the sweep: first what they need, then themselves. A group
+// has a server of its own.
 var commandGroups = []struct{ fill, measure []times }{
 	{
-		fill: []times{{"SADD a element:#", 0, million}, {"SADD b element:#", million / 2, million}},
-		measure: []times{
-			{"SINTERCARD 2 a b", 0, 5}, {"SINTERSTORE d a b", 0, 5}, {"SUNIONSTORE d a b", 0, 5}, {"SDIFFSTORE d a b", 0, 5},
-			{"SINTER a b", 0, 5}, {"SUNION a b", 0, 3}, {"SMEMBERS a", 0, 3},
-		},
-	},
-	{measure: []times{
-		{"SADD new element:#", 0, million}, {"SISMEMBER new element:#", 0, some}, {"SPOP new", 0, some},
-	}},
-	{measure: []times{
-		{"HSET new element:# xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", 0, million},
-		{"HGET new element:#", 0, some},
-	}},
-	{
-		fill:    []times{{"ZADD a # element:#", 0, million}, {"ZADD b # element:#", million / 2, million}},
-		measure: []times{{"ZUNIONSTORE d 2 a b", 0, 2}, {"ZINTERSTORE d 2 a b", 0, 2}},
-	},
-	{measure: []times{
-		{"ZADD new # element:#", 0, million}, {"ZSCORE new element:#", 0, some}, {"ZRANK new element:#", 0, some},
-		{"ZPOPMIN new", 0, some},
-	}},
-	{
-		fill: []times{{"RPUSH a #", 0, million}},
-		measure: []times{
-			{"LPUSH new xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", 0, some}, {"LPOP new", 0, some},
-			{"LRANGE a 0 99", 0, some / 10}, {"LINDEX a 500000", 0, some},
-			{"SORT a LIMIT 0 10", 0, 3}, {"SORT a STORE d", 0, 3}, {"SORT a ALPHA STORE d", 0, 2},
-		},
+		fill:    []times{{"SADD a element:#", 0, million}, {"SADD b element:#", million / 2, million}},
+		measure: []times{{"SISMEMBER a element:#", 0, some}, {"SINTER a b", 0, 5}, {"SMEMBERS a", 0, 5}},
 	},
 	{
 		fill: []times{{"SETBIT a 799999999 1", 0, 1}, {"BITOP NOT a a", 0, 1}, {"BITOP NOT b a", 0, 1}},
 		measure: []times{
 			{"BITCOUNT a", 0, 50}, {"BITPOS a 0", 0, 50}, {"BITOP AND d a b", 0, 10}, {"BITOP XOR d a b", 0, 10},
-		},
-	},
-	{
-		fill: []times{
-			{"PFADD a #", 0, 50_000}, {"PFADD b #", 0, 60_000}, {"PFADD c #", 0, 70_000}, {"PFADD d #", 0, 80_000},
-			{"PFADD e #", 0, 90_000},
-		},
-		measure: []times{
-			{"PFCOUNT a b c d e a b c d e", 0, 20_000}, {"PFMERGE m a b c d e", 0, 20_000}, {"PFADD a #", 0, some},
 		},
 	},
 }

@@ -34,6 +34,7 @@ type options struct {
 	match        *regexp.Regexp
 	server       string
 	shortVectors bool
+	all          bool
 }
 
 func main() {
@@ -52,10 +53,12 @@ func main() {
 	flag.IntVar(&o.clients, "clients", 50, "connections")
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
 	flag.StringVar(&o.only, "only",
-		"speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,strict,cluster,bloom,json,search,vectors",
+		"speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,loading,strict,cluster,bloom,json,search,sweep,"+
+			"vectors",
 		"what to measure; compaction and collector are for our server alone")
 	flag.BoolVar(&o.shortVectors, "short-vectors", false, "a fifth of the vectors: one minute instead of five")
-	match := flag.String("match", "", "of the commands, only those that a regular expression finds")
+	flag.BoolVar(&o.all, "all", false, "print every row of the sweep, not only the worst")
+	match := flag.String("match", "", "of commands, slopes, loading and sweep, the rows that an expression finds")
 	flag.StringVar(&o.server, "server", "--io-threads 1", "arguments for both servers")
 	flag.Parse()
 	var err error
@@ -111,6 +114,11 @@ func bench(o options) error {
 	if len(sides[0].rows) > 0 {
 		fmt.Print(report(sides))
 	}
+	if strings.Contains(o.only, "sweep") {
+		if err := benchSweep(o, sides); err != nil {
+			return err
+		}
+	}
 	if strings.Contains(o.only, "vectors") {
 		return benchVectors(o)
 	}
@@ -142,6 +150,7 @@ func measure(o options, s *side, rep int) error {
 		{"tls", func() error { return measureTLS(o, s) }},
 		{"commands", func() error { return measureCommands(o, s) }},
 		{"slopes", func() error { return measureSlopes(o, s) }},
+		{"loading", func() error { return measureLoading(o, s) }},
 		{"strict", func() error { return measureStrict(o, s, rep) }},
 		{"cluster", func() error { return measureCluster(o, s) }},
 		{"bloom", func() error { return measureBloom(o, s) }},

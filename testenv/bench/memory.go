@@ -11,17 +11,21 @@ import (
 )
 
 // slopes are the rows of resident bytes per element. The first commands take what a server needs once, the second add
-// the elements that count.
+// the elements that count. If the first have a name, the growth of the process up to their end is a row too.
 var slopes = []struct {
-	row      string
-	first    []times
-	second   times
-	elements int
+	row, firstRow string
+	first         []times
+	second        times
+	elements      int
 }{
-	{"list element", []times{{"RPUSH l item#", 0, million}}, times{"RPUSH l item#", 0, 4 * million}, 4 * million},
-	{"stream entry", []times{{xadd, 0, million}}, times{xadd, 0, 4 * million}, 4 * million},
 	{
-		"pending entry", []times{{xadd, 0, 2 * million}, {"XGROUP CREATE x g 0", 0, 1}, {xreadgroup, 0, million / 10}},
+		"list element", "a list of 1 M", []times{{"RPUSH l item#", 0, million}},
+		times{"RPUSH l item#", 0, 4 * million}, 4 * million,
+	},
+	{"stream entry", "a stream of 1 M", []times{{xadd, 0, million}}, times{xadd, 0, 4 * million}, 4 * million},
+	{
+		"pending entry", "",
+		[]times{{xadd, 0, 2 * million}, {"XGROUP CREATE x g 0", 0, 1}, {xreadgroup, 0, million / 10}},
 		times{xreadgroup, 0, million / 10}, million,
 	},
 }
@@ -37,11 +41,18 @@ const (
 
 func measureSlopes(o options, s *side) error {
 	for _, slope := range slopes {
+		if !o.match.MatchString(slope.row) {
+			continue
+		}
 		err := withServer(o, s.path, func(srv *testenv.Server) error {
+			start, err0 := residentAfter(srv, time.Second)
 			before, err1 := residentAfter(srv, settleTime, slope.first...)
 			after, err2 := residentAfter(srv, settleTime, slope.second)
+			if slope.firstRow != "" {
+				s.add("resident MB for "+slope.firstRow, (before-start)/million)
+			}
 			s.add("resident bytes per "+slope.row, (after-before)/float64(slope.elements))
-			return errors.Join(err1, err2)
+			return errors.Join(err0, err1, err2)
 		})
 		if err != nil {
 			return err

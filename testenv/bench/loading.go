@@ -1,0 +1,71 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+
+	"valkey/testenv"
+)
+
+// loadingElements is how many elements each file has.
+const loadingElements = 2 * million
+
+// loadingTypes are the types in the files, each with a command that adds an element.
+var loadingTypes = []struct{ name, add string }{
+	{"hashes", "HSET $key $elem $score"}, {"sets", "SADD $key $elem"}, {"sorted sets", "ZADD $key $score $elem"},
+	{"lists", "RPUSH $key $elem"}, {"streams", "XADD $key $id name $elem score $score"},
+}
+
+// loadedIn finds in a server's log how long it has taken to load its file.
+var loadedIn = regexp.MustCompile(`DB loaded from disk: ([0-9.]+) seconds`)
+
+// measureLoading times the start from files that the server has saved itself: of many small values, and of few large.
+func measureLoading(o options, s *side) error {
+	dir, err := os.MkdirTemp("", "valkey-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // what stays in a temporary folder does not matter to a measurement
+	for _, t := range loadingTypes {
+		for _, size := range []int{20, 200_000} {
+			row := fmt.Sprintf("start with %d %s of %d", loadingElements/size, t.name, size)
+			if !o.match.MatchString(row) {
+				continue
+			}
+			d := newData(family{fill: t.add, ordered: t.name == "streams"}, size, forms[len(forms)-1])
+			d.keys = loadingElements / size
+			err := withMeter(o, s.path, func(m *meter) error { return save(m, d, dir) })
+			if err == nil {
+				err = withServer(o, s.path, func(srv *testenv.Server) error { return s.addStart(row, srv) }, "--dir", dir)
+			}
+			if err != nil {
+				return fmt.Errorf("%s: %w", row, err)
+			}
+		}
+	}
+	return nil
+}
+
+// save fills a server, and moves its snapshot to a folder.
+func save(m *meter, d *data, dir string) error {
+	_, err1 := m.cost(d.filling())
+	_, err2 := m.call("SAVE")
+	return errors.Join(err1, err2, os.Rename(filepath.Join(m.dir, "dump.rdb"), filepath.Join(dir, "dump.rdb")))
+}
+
+// addStart adds the time that a server has needed for its file, and the CPU time that it has used so far.
+func (s *side) addStart(row string, srv *testenv.Server) error {
+	found := loadedIn.FindStringSubmatch(srv.Log())
+	if found == nil {
+		return errors.New("the server's log shows no load")
+	}
+	seconds, err1 := strconv.ParseFloat(found[1], 64)
+	cpu, err2 := testenv.CPUTime(srv.PID())
+	s.add(row+", ms", seconds*1e3)
+	s.add(row+", CPU ms", micros(cpu)/1e3)
+	return errors.Join(err1, err2)
+}
