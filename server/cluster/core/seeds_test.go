@@ -141,15 +141,25 @@ func (w *world) pickReplica() (replica *machine, slot int) {
 	return replica, replica.primary.view.Myself.Slots.Ranges()[0].First
 }
 
+// pickHeir is pickReplica that also has the replica's siblings fall behind. It picks again if the replica leaves
+// meanwhile for a primary that the storm has left without any.
+func (w *world) pickHeir() (heir *machine, slot int) {
+	heir, slot = w.pickReplica()
+	old := heir.primary
+	for _, m := range w.machines {
+		m.syncless = m.primary == old && m != heir
+	}
+	if w.run(w.timeoutMs); heir.primary != old && w.logged(heir, "Migrating to orphaned primary") {
+		return w.pickHeir()
+	}
+	return heir, slot
+}
+
 // losePrimary wants a primary that is lost in any way to be replaced in time, and not by a replica that lags.
 func (w *world) losePrimary() {
 	w.t.Helper()
-	heir, slot := w.pickReplica()
+	heir, slot := w.pickHeir()
 	old := heir.primary
-	for _, m := range w.replicasOf(old) {
-		m.syncless = m != heir
-	}
-	w.run(w.timeoutMs)
 	limitMs := 2 * w.timeoutMs
 	switch w.rand.IntN(4) {
 	case 0:
