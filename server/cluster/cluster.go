@@ -205,7 +205,7 @@ func (n *Node) now() core.Now {
 		if link.Up {
 			now.PrimaryHeardMs = link.LastIOMs
 		}
-		if link.Syncing {
+		if link.Syncing && n.Engine.Gated(engine.GateLoading) { // until then it has its old data
 			now.Offset = 0
 		}
 	}
