@@ -221,7 +221,8 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	f, primary := w.fleet, w.fleet.Primary
 	if via != nil {
 		// Another server may have the address by now. A new subscription can show that before the old INFO is withdrawn.
-		current := via.IsPrimary() || via.LastGood >= via.SubscribedSince()
+		// One that refuses INFO may be any fleet's.
+		current := via.IsPrimary() || via.Informed() && via.LastGood >= via.SubscribedSince()
 		return via.CarriesHellos() && (current || f.Includes(h.Primary))
 	}
 	dead := primary.InfoAt == 0 && (primary.Down() || primary.Troubles[observe.Connecting].Found())

@@ -24,7 +24,8 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 		return // the process that was chosen has ended
 	}
 	if !c.data[p.Name][chosen.origin] {
-		c.failUnless(bestCandidate, neverHeard.when(len(c.heard[of]) == 0 && chosen.primary == p.Failover.From.String()),
+		plausible := chosen.primary == p.Failover.From.String() || chosen.primary == "" // or an operator's pick
+		c.failUnless(bestCandidate, neverHeard.when(len(c.heard[of]) == 0 && plausible),
 			"%s was chosen for %s, and has never had its data", r.Addr, p.Name)
 	}
 	if chosen.changedAt >= began.at-reconnectMax {
@@ -68,7 +69,7 @@ func (c *checker) passedOver(p *ledger.Primary, s, chosen *server) exemption {
 func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 	driver := c.f.sentinel(p.Failover.Driver)
 	primary, _ := c.f.Net.places[p.Failover.From.String()].(*server)
-	if driver == nil || primary == nil {
+	if driver == nil || primary == nil || driver.tilted() { // in TILT mode a replica that was down still counts as down
 		return nil
 	}
 	for _, s := range c.f.Servers {

@@ -46,7 +46,8 @@ func (c *checker) refusals() {
 			since, refused := c.refused[k]
 			switch {
 			case !refused:
-			case !there, c.f.Now >= s.refusedTill, s.refusedWord == "MULTI", !n.watches(p, s.addr()), since < n.startedAt:
+			case !there, c.f.Now >= s.refusedTill, s.refusedWord == "MULTI", !n.watches(p, s.addr()),
+				since < max(n.startedAt, s.bornAt):
 				delete(c.refused, k)
 			case c.f.Now-since >= tellMax && !n.tells(p, s.addr()):
 				c.fail(refusalsTold, "%s refuses %q of %s since %.3f, and that is told nowhere", s.addr(), s.refusedWord, n.addr(),

@@ -229,6 +229,7 @@ func (f *Fleet) pointAtPrimary(p int) {
 	}
 	f.Logf("every sentinel is told that %s is at %s", name(p), to)
 	f.tidied = f.Now
+	note(f.check.addresses, name(p), to, f.check.addresses[name(p)][to])
 	for _, n := range f.Nodes {
 		n.left[name(p)], n.resetAt = true, f.Now
 		n.ask(func(req uint64) monitor.Event { return monitor.RemovePrimary{Req: req, Name: name(p)} })
