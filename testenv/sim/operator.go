@@ -222,6 +222,11 @@ func (f *Fleet) pointAtPrimary(p int) {
 	if s == nil || s.primary == "" {
 		return
 	}
+	if next, _ := f.Net.places[s.primary].(*server); next != nil && next.primary == s.addr() {
+		f.Logf("%s and %s follow each other, and an operator ends that", s.addr(), next.addr())
+		s.promote()
+		return
+	}
 	to := hostPort(s.primary)
 	knows := func(w monitor.Settings) bool { return w.Addr == to || slices.Contains(w.Replicas, to) }
 	if slices.ContainsFunc(f.Nodes, func(n *node) bool { return slices.ContainsFunc(n.saved.Primaries, knows) }) {
