@@ -205,7 +205,7 @@ func (n *Node) now() core.Now {
 		if link.Up {
 			now.PrimaryHeardMs = link.LastIOMs
 		}
-		if link.Syncing && n.Engine.Gated(engine.GateLoading) { // until then it has its old data
+		if !n.Engine.History.Active() { // it has given up its data for a copy that is not loaded yet
 			now.Offset = 0
 		}
 	}
