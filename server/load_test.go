@@ -131,6 +131,13 @@ var loads = []load{
 	{"GET", func(i int) string { return wire("GET", fmt.Sprintf("key:%012d", i)) },
 		len("$64\r\n\r\n") + len(loadValue), nil},
 	{"INCR", func(i int) string { return wire("INCRBY", fmt.Sprintf("n:%d", i), "0") }, len(":0\r\n"), nil},
+	{"cache", func(i int) string {
+		key := fmt.Sprintf("n:cached:%d", i)
+		return wire("SET", key, "1", "EX", "3600") + wire("MGET", key, key) + wire("EXPIRE", key, "7200")
+	}, len("+OK\r\n*2\r\n$1\r\n1\r\n$1\r\n1\r\n:1\r\n"), nil},
+	{"script", func(i int) string {
+		return wire("EVAL", "return redis.call('INCRBY', KEYS[1], ARGV[1]) + 1", "1", fmt.Sprintf("n:%d", i), "0")
+	}, len(":1\r\n"), nil},
 	{"list", func(int) string { return wire("LPUSH", "list", loadValue) + wire("LPOP", "list") },
 		len(":200001\r\n$64\r\n\r\n") + len(loadValue), many("RPUSH", "list", loadValue)},
 	{"set", func(i int) string {

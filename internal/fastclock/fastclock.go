@@ -2,8 +2,8 @@
 //
 // The system's clock waits for all instructions before it, and so for every cache miss that is under way. This one
 // reads the processor's cycle counter, which does not wait, and trusts it only for a short span after each reading of
-// the system's clock. So it needs to know nothing about the counter: one that jumps, changes its rate or differs between
-// cores makes the time wrong by about that span at most.
+// the system's clock. So it needs to know nothing about the counter: one that jumps, changes its rate or differs
+// between cores makes the time wrong by about that span at most.
 package fastclock
 
 import "time"
@@ -11,7 +11,7 @@ import "time"
 const (
 	// spanCycles is for how long the counter is trusted: 0.1 to 0.3 ms.
 	spanCycles = 1 << 19
-	// rateCyclesMax is the longest time between two readings from which the rate is taken; it keeps the arithmetic in range.
+	// rateCyclesMax is the longest time between two readings from which the rate is taken.
 	rateCyclesMax = 1 << 30
 	// readCyclesMax is the most that a reading of the system's clock takes unless the thread is interrupted.
 	readCyclesMax = spanCycles / 64

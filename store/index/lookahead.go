@@ -13,8 +13,8 @@ const entryUnits = 96 / 8
 // Lookahead fetches the memory of many searches at once: their buckets, then their entries.
 //
 // A prefetch stays in the processor's window until its address is translated, which takes as long as a cache miss. So
-// misses overlap only if few instructions lie between them, and each level's addresses are collected before any is asked
-// for. The zero value is ready.
+// misses overlap only if few instructions lie between them, and each level's addresses are collected before any is
+// asked for. The zero value is ready.
 type Lookahead struct {
 	buckets []mem.Ref
 	tags    []byte // of the searches in those buckets
