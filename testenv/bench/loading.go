@@ -7,12 +7,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"time"
 
 	"valkey/testenv"
 )
 
 // loadingElements is how many elements each file has.
-const loadingElements = 2 * million
+const loadingElements = million
 
 // loadingTypes are the types in the files, each with a command that adds an element.
 var loadingTypes = []struct{ name, add string }{
@@ -22,6 +23,8 @@ var loadingTypes = []struct{ name, add string }{
 
 // loadedIn finds in a server's log how long it has taken to load its file.
 var loadedIn = regexp.MustCompile(`DB loaded from disk: ([0-9.]+) seconds`)
+
+const logLagMax = 5 * time.Second
 
 // measureLoading times the start from files that the server has saved itself: of many small values, and of few large.
 func measureLoading(o options, s *side) error {
@@ -52,16 +55,20 @@ func measureLoading(o options, s *side) error {
 
 // save fills a server, and moves its snapshot to a folder.
 func save(m *meter, d *data, dir string) error {
-	_, err1 := m.cost(d.filling())
-	_, err2 := m.call("SAVE")
-	return errors.Join(err1, err2, os.Rename(filepath.Join(m.dir, "dump.rdb"), filepath.Join(dir, "dump.rdb")))
+	commands, n := d.filling()
+	if _, err := m.cost(appendWords(commands, []string{"SAVE"}), n+1); err != nil {
+		return err
+	}
+	return os.Rename(filepath.Join(m.dir, "dump.rdb"), filepath.Join(dir, "dump.rdb"))
 }
 
 // addStart adds the time that a server has needed for its file, and the CPU time that it has used so far.
 func (s *side) addStart(row string, srv *testenv.Server) error {
-	found := loadedIn.FindStringSubmatch(srv.Log())
-	if found == nil {
-		return errors.New("the server's log shows no load")
+	var found []string
+	for start := time.Now(); found == nil; <-time.After(time.Millisecond) { // the log may lag behind the replies
+		if found = loadedIn.FindStringSubmatch(srv.Log()); found == nil && time.Since(start) > logLagMax {
+			return fmt.Errorf("the server's log shows no load:\n%s", srv.LogTail())
+		}
 	}
 	seconds, err1 := strconv.ParseFloat(found[1], 64)
 	cpu, err2 := testenv.CPUTime(srv.PID())

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -45,8 +46,12 @@ func (m *meter) call(words ...string) (string, error) {
 // cost sends n commands, none of which may fail, and returns the CPU time until the server is idle again.
 func (m *meter) cost(commands []byte, n int) (time.Duration, error) {
 	before, err1 := testenv.CPUTime(m.pid)
-	err2 := m.client.Conn().SetReadDeadline(time.Now().Add(time.Minute))
-	if err := errors.Join(err1, err2, m.client.Send(commands)); err != nil {
+	for part := range slices.Chunk(commands, 1<<20) { // each has a time limit
+		if err := m.client.Send(part); err != nil {
+			return 0, err
+		}
+	}
+	if err := errors.Join(err1, m.client.Conn().SetReadDeadline(time.Now().Add(time.Minute))); err != nil {
 		return 0, err
 	}
 	if err := skipReplies(m.replies, n); err != nil {
