@@ -226,9 +226,6 @@ func (l *loader) directive(place Place, name string, args []string) error {
 	case isRedisOnly(name) && len(args) >= 1:
 		l.warn(place, "%s exists only in Redis and is skipped", name)
 		return nil
-	case slices.Contains(searchInternals, name) && len(args) == 1:
-		l.warn(place, "%s exists only in valkey-search and is skipped", name)
-		return nil
 	case name == "sentinel" && len(args) == 0 && l.sentinel != nil:
 		return nil // the argument that chooses the program
 	case name == "sentinel" && l.sentinel == nil:

@@ -97,10 +97,28 @@ func (l *loader) loadModule(place Place, file string, args []string) error {
 	case l.server.HasModule(m):
 		l.warn(place, "Module name is busy: %s is on already, so the line is skipped", m.Name)
 	default:
-		if len(args) > 0 {
-			l.warn(place, "the arguments of the module have no effect: use its directives, %s.*", m.Name)
-		}
 		l.server.Loadmodule = append(l.server.Loadmodule, LoadedModule{m, file, args, place.File != ""})
+		return l.moduleArgs(place, m, args)
+	}
+	return nil
+}
+
+// moduleArgs takes the arguments of a module as valkey-search does: "--name value" sets its directive of that name.
+func (l *loader) moduleArgs(place Place, m *Module, args []string) error {
+	for len(args) > 0 {
+		if args[0] == "--use-coordinator" { // the only one without a value
+			args = slices.Concat(args[:1], []string{"yes"}, args[1:])
+		}
+		name, dashed := strings.CutPrefix(args[0], "--")
+		d, known := Lookup(m.Name + "." + name)
+		if !dashed || !known || len(args) < 2 {
+			l.warn(place, "the arguments from %s on have no effect: use the module's directives, %s.*", args[0], m.Name)
+			return nil
+		}
+		if err := l.set(place, d, args[1:2]); err != nil {
+			return err
+		}
+		args = args[2:]
 	}
 	return nil
 }

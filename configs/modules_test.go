@@ -14,7 +14,7 @@ func TestModuleLines(t *testing.T) {
 		{file: "loadmodule bf\nloadmodule ./libvalkey_bloom.so", capacity: "100", warning: "Module name is busy"},
 		{file: "loadmodule redisbloom.so ERROR_RATE 0.1", capacity: "100", warning: "have no effect"},
 		{file: "loadmodule json"},
-		{file: "loadmodule search\nsearch.high-priority-weight 50", warning: "only in valkey-search"},
+		{file: "loadmodule search --reader-threads many", refusal: "integer"},
 		{file: "loadmodule json\nbf.bloom-capacity 5", refusal: "Add the line: loadmodule bf"},
 	} {
 		fsys := vfs.NewMem()
@@ -36,6 +36,22 @@ func TestModuleLines(t *testing.T) {
 		if c.refusal != "" || !asWanted || !strings.Contains(warnings, c.warning) {
 			t.Errorf("%q: capacity %q, settable %v, warnings %q", c.file, capacity, settable, warnings)
 		}
+	}
+}
+
+func TestSettingsOfValkeySearch(t *testing.T) {
+	fsys := vfs.NewMem()
+	put(t, fsys, "f", "search.high-priority-weight 50\nloadmodule libsearch.so --use-coordinator --reader-threads 3\n")
+	c, err := Load(Source{FS: fsys, Dir: "/", Args: []string{"f"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.SearchHighPriorityWeight != 50 || !c.SearchUseCoordinator || c.SearchReaderThreads != 3 {
+		t.Errorf("got %+v, %+v", c.SearchSettings, c.SearchInternals)
+	}
+	setting := Setting{"search.info-developer-visible", "yes"}
+	if err := c.Set([]Setting{setting}, Situation{}); err != nil || c.Get(setting.Name)[0] != setting {
+		t.Errorf("%v: %v", setting, err)
 	}
 }
 

@@ -149,8 +149,7 @@ func lineName(text string, sentinel bool) (name string, ok bool) {
 		}
 	}
 	// Skipped lines stay too, so that the file still serves for going back.
-	skipped := isRedisOnly(name) || slices.Contains(searchInternals, name)
-	return name, skipped || slices.Contains([]string{"include", "loadmodule", "rename-command", "user"}, name)
+	return name, isRedisOnly(name) || slices.Contains([]string{"include", "loadmodule", "rename-command", "user"}, name)
 }
 
 // put writes a line of a directive in place of its next old one, or at the end if there is none and it is needed.

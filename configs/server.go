@@ -273,6 +273,7 @@ type Server struct {
 	WatchdogPeriod                      int64 // milliseconds
 
 	SearchSettings
+	SearchInternals
 
 	// Known to files and arguments alone: CONFIG GET and SET do not see these.
 	RenameCommand []Rename

@@ -20,6 +20,7 @@ func topics() []topic {
 		jsonTopic(),
 		bloomTopic(),
 		searchTopic(),
+		searchInternalsTopic(),
 		hiddenTopic(),
 	}
 }

@@ -1,18 +1,5 @@
 package configs
 
-import "strings"
-
-// searchInternals are the directives of valkey-search that tune or debug parts which ours does not have. A line with
-// one is reported and skipped, so that a file written for that module still loads.
-var searchInternals = strings.Fields(`
-	search.cluster-map-expiration-ms search.coordinator-query-timeout-secs search.debug-mode
-	search.drain-mutation-queue-on-save search.ft-info-rpc-timeout-ms search.ft-info-timeout-ms
-	search.high-priority-weight search.hnsw-allow-replace-deleted search.info-developer-visible
-	search.local-fanout-queue-wait-threshold search.max-search-result-fields-count search.max-search-result-record-size
-	search.max-worker-suspension-secs search.prefiltering-threshold-ratio search.proximity-inorder-compat-mode
-	search.search-result-background-cleanup search.search-result-buffer-multiplier
-	search.skip-corrupted-internal-update-entries search.thread-pool-wait-time-samples`)
-
 // SearchSettings are the directives of the search module.
 type SearchSettings struct {
 	SearchReaderThreads           int64
@@ -70,7 +57,7 @@ func searchTopic() topic {
 		{Name: "search.max-numeric-field-length", kind: number{128, 1, 256, plain},
 			Doc: "Bytes of the name or path of a NUMERIC field."},
 		{Name: "search.max-vector-dimensions", kind: number{32_768, 1, 64_000, plain}, Doc: "Largest DIM of a vector."},
-		{Name: "search.max-vector-m", kind: number{512, 2, 2_000_000, plain},
+		{Name: "search.max-vector-m", kind: number{2_000_000, 2, 2_000_000, plain},
 			Doc: "Largest M of a graph; values above 512 count as 512."},
 		{Name: "search.max-vector-ef-construction", kind: number{1_000_000, 1, 1_000_000, plain},
 			Doc: "Largest EF_CONSTRUCTION of a graph."},
@@ -79,13 +66,14 @@ func searchTopic() topic {
 
 		{Name: "search.max-vector-knn", kind: number{10_000, 1, 100_000, plain}, Doc: "Neighbours that a query may ask for."},
 		{Name: "search.query-string-bytes", kind: number{10_240, 1, 1<<32 - 1, plain}, Doc: "Length of a query."},
-		{Name: "search.query-string-depth", kind: number{1000, 1, 100_000, plain}, Doc: "Nested parentheses of a query."},
+		{Name: "search.query-string-depth", kind: number{1000, 1, 1<<32 - 1, plain},
+			Doc: "Nested parentheses of a query; values above 100000 count as 100000."},
 		{Name: "search.query-string-terms-count", kind: number{1000, 1, 10_000, plain},
 			Doc: "Terms and operators of a query."},
 		{Name: "search.fuzzy-max-distance", kind: number{3, 1, 50, plain}, Doc: "Edits that a fuzzy term may allow."},
 		{Name: "search.max-term-expansions", kind: number{200, 1, 100_000, plain},
 			Doc: "Words that a prefix, suffix or fuzzy term stands for."},
-		{Name: "search.tag-min-prefix-length", kind: number{2, 0, intMax, plain},
+		{Name: "search.tag-min-prefix-length", kind: number{2, 0, 1<<32 - 1, plain},
 			Doc: "Bytes that a tag needs in front of a star."},
 
 		{Name: "search.use-coordinator", Flags: Immutable, kind: yesno{}, Doc: "Spread indexes over a cluster.",

@@ -11,6 +11,9 @@ import (
 	"valkey/server/search/text"
 )
 
+// depthMax bounds the stack of the parser and of the evaluation, whatever the limits allow.
+const depthMax = 100_000
+
 // parser reads a filter by recursive descent.
 type parser struct {
 	Options
@@ -93,7 +96,7 @@ func (p *parser) filter() (*Node, error) {
 // or, and the functions below it, return nil for a part that has only stop words and punctuation. scope is the alias
 // of the field that words are looked for in, empty for all.
 func (p *parser) or(scope string) (*Node, error) {
-	if p.depth++; p.depth > p.limits.Depth {
+	if p.depth++; p.depth > min(p.limits.Depth, depthMax) {
 		return nil, errTooDeep
 	}
 	defer func() { p.depth-- }()
