@@ -126,23 +126,27 @@ func (p *parser) word() (*text.Query, error) {
 	return &text.Query{Op: text.Term, Word: word, Exact: p.Verbatim}, nil
 }
 
-// phrase reads words in quotes. Stop words have no place in the index, so they have none in a phrase either.
+// phrase reads words in quotes. Stop words have no place in the index, so they have none in a phrase either. A
+// phrase of nothing else stands for one of them, which no document has.
 func (p *parser) phrase() (*text.Query, error) {
 	var words []*text.Query
+	var stopWord *text.Query
 	for p.at++; p.more() && p.run('"', 1) == 0; {
 		start := p.at
 		word, err := p.letters(`"`)
 		if err != nil {
 			return nil, err
 		}
-		if word != "" && !p.lexer.IsStopWord(word) {
-			words = append(words, &text.Query{Op: text.Term, Word: word, Exact: true})
+		if term := (&text.Query{Op: text.Term, Word: word, Exact: true}); p.lexer.IsStopWord(word) {
+			stopWord = term
+		} else if word != "" {
+			words = append(words, term)
 		}
 		p.at = max(p.at, start+1)
 	}
 	switch {
 	case len(words) == 0:
-		return nil, nil
+		return stopWord, nil
 	case len(words) == 1:
 		return words[0], nil
 	case !p.schema.Offsets:

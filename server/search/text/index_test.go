@@ -176,7 +176,7 @@ type generator struct {
 
 func (g generator) word() string { return g.words[g.IntN(len(g.words))] }
 
-// query draws a query. Three children in any order are exact words: see chain.
+// query draws a query.
 func (g generator) query(depth int) *Query {
 	q := &Query{Op: Op(g.IntN(int(Docs) + 1)), Word: g.word(), Fields: 1 + g.Uint64N(7), Exact: g.IntN(3) == 0}
 	if depth == 0 {
@@ -196,13 +196,8 @@ func (g generator) query(depth int) *Query {
 		q.Docs.AddRange(0, g.Uint64N(100))
 	case And, Or:
 		q.Near, q.InOrder, q.Slop = g.IntN(5) > 0, g.IntN(2) == 0, g.IntN(5)-1
-		n := 1 + g.IntN(3)
-		for range n {
-			child := g.query(depth - 1)
-			if n == 3 && !q.InOrder {
-				child = &Query{Word: g.word(), Fields: allFields, Exact: true}
-			}
-			q.Children = append(q.Children, child)
+		for range 1 + g.IntN(3) {
+			q.Children = append(q.Children, g.query(depth-1))
 		}
 	case Term:
 	}
@@ -299,12 +294,22 @@ func TestLongPostings(t *testing.T) {
 	}
 }
 
-func TestAnyOrderServesTheChoosierChildFirst(t *testing.T) {
+// TestAnyOrderWithOverlaps: children that match the same words are each given one, wherever that is possible.
+func TestAnyOrderWithOverlaps(t *testing.T) {
 	ix := newIndex(t, Options{Fields: modelFields})
-	set(t, ix, 1, "sun cat cafe")
-	q := &Query{Op: And, Near: true, Children: []*Query{leaf(Prefix, "ca"), leaf(Term, "cat"), leaf(Term, "sun")}}
-	if len(search(t, ix, q, Limits{})) != 1 {
-		t.Error("no match")
+	set(t, ix, 1, "sun cat cafe fox")
+	set(t, ix, 2, "sun cat fox fox")
+	either := func(a, b string) *Query { return &Query{Op: Or, Children: []*Query{leaf(Term, a), leaf(Term, b)}} }
+	children := []*Query{leaf(Term, "sun"), leaf(Prefix, "ca"), either("cat", "fox"), leaf(Term, "cafe")}
+	for range children {
+		children = append(children[1:], children[0])
+		if got := search(t, ix, &Query{Op: And, Near: true, Children: children}, Limits{}); !slices.Equal(got, []uint32{1}) {
+			t.Errorf("got %v", got)
+		}
+	}
+	children = []*Query{leaf(Term, "sun"), either("cat", "fox"), leaf(Prefix, "ca"), leaf(Prefix, "c")}
+	if got := search(t, ix, &Query{Op: And, Near: true, Children: children}, Limits{}); !slices.Contains(got, 1) {
+		t.Errorf("got %v", got)
 	}
 }
 

@@ -109,7 +109,7 @@ func (s *searcher) matchAnd(n *node, doc uint32, all bool) verdict {
 	for leader, firsts := range leaders {
 		for _, first := range firsts {
 			s.others = append(append(s.others[:0], n.lists[:leader]...), n.lists[leader+1:]...)
-			if end := s.chain(n, first, s.others); end != nowhere {
+			if end := s.chain(n, first.end, n.lastStart(first), s.others); end != nowhere {
 				n.spans = append(n.spans, span{first.start, end})
 			}
 			if s.stops(len(n.lists)) || len(n.spans) > 0 && !all {
@@ -120,35 +120,50 @@ func (s *searcher) matchAnd(n *node, doc uint32, all bool) verdict {
 	return n.sortSpans()
 }
 
-// chain places a span of each list behind the first, and returns where the last ends, or nowhere. It reorders lists.
-//
-// Taking the span that ends soonest leaves most room for the rest, which is exact for a given order. Without one, the
-// list with that span comes next, and of two such lists the one whose next span is farther away. That is exact unless
-// different children match overlapping words, where the problem is one of scheduling and a match can be missed.
-func (s *searcher) chain(n *node, first span, lists [][]span) place {
-	lastStart := first.start | math.MaxUint32 // the end of the field
-	if n.Slop != AnySlop {
-		lastStart = min(lastStart, first.start+place(len(lists))+place(min(n.Slop, math.MaxUint32)))
+// lastStart returns where the last child's span may start at the latest, given the first.
+func (n *node) lastStart(first span) place {
+	fieldEnd := first.start | math.MaxUint32
+	if n.Slop == AnySlop {
+		return fieldEnd
 	}
-	end := first.end
-	for ; len(lists) > 0 && end != nowhere; lists = lists[1:] {
-		next, nextEnd := 0, soonestEnd(lists[0], end, lastStart)
-		for i := 1; i < len(lists) && !n.InOrder; i++ {
-			other := soonestEnd(lists[i], end, lastStart)
-			if other == nowhere {
-				return nowhere
-			}
-			isUrgent := other == nextEnd && soonestEnd(lists[i], other, lastStart) > soonestEnd(lists[next], other, lastStart)
-			if other < nextEnd || isUrgent {
-				next, nextEnd = i, other
-			}
-		}
-		if s.stops(len(lists)) {
+	return min(fieldEnd, first.start+place(len(n.lists)-1)+place(min(n.Slop, math.MaxUint32)))
+}
+
+// chain places a span of each list behind a place, and returns where the last ends at the soonest, or nowhere.
+//
+// Of a list, the span that ends soonest leaves most room for the rest. Without a given order, the list with the soonest
+// of those can come next, unless that overlaps a span of another list. Then each of those lists is tried, which can
+// take exponential time; Limits.Stop bounds it.
+func (s *searcher) chain(n *node, after, lastStart place, lists [][]span) place {
+	if len(lists) == 0 {
+		return after
+	}
+	choices := lists
+	if n.InOrder {
+		choices = lists[:1]
+	}
+	soonest := nowhere
+	for _, list := range choices {
+		end := soonestEnd(list, after, lastStart)
+		if end == nowhere || s.stops(1) {
 			return nowhere
 		}
-		lists[0], lists[next], end = lists[next], lists[0], nextEnd
+		soonest = min(soonest, end)
 	}
-	return end
+	best := nowhere
+	for i, list := range choices {
+		same := func(tried []span) bool { return slices.Equal(tried, list) }
+		if soonestEnd(list, after, min(lastStart, soonest)) == nowhere || slices.ContainsFunc(lists[:i], same) {
+			continue
+		}
+		lists[0], lists[i] = list, lists[0]
+		best = min(best, s.chain(n, soonestEnd(list, after, lastStart), lastStart, lists[1:]))
+		lists[0], lists[i] = lists[i], list
+		if best < soonest+place(len(lists)) { // the spans are side by side, so no order ends sooner
+			break
+		}
+	}
+	return best
 }
 
 // soonestEnd returns the least end of the spans that start after one place and not after another, or nowhere.
