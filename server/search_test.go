@@ -74,7 +74,7 @@ func TestSearchDuringBackfill(t *testing.T) {
 
 	c.Do("FT.DROPINDEX", "idx")
 	c.Pipeline([]any{"MULTI"}, createIndex, words("CONFIG SET maxmemory 1"), []any{"EXEC"})
-	wantReply(t, c.Do(countAll...), "is paused because used memory is above 'maxmemory'")
+	wantReply(t, c.Do(countAll...), "OOM command not allowed")
 	wantReply(t, indexInfo(c, "state"), "backfill_paused_by_oom")
 	c.Do("CONFIG", "SET", "maxmemory", 0)
 	testenv.Eventually(t, time.Minute, "the backfill ends", func() bool {
@@ -180,6 +180,42 @@ func TestSearchIsCountedOnce(t *testing.T) {
 	wantReply(t, stats, "search_successful_requests_count:1\r")
 }
 
+// TestSearchDistancesAreExact, though a graph rounds long vectors.
+func TestSearchDistancesAreExact(t *testing.T) {
+	const keys, dim = 200, 512
+	_, c := startSearch(t)
+	random := rand.New(rand.NewPCG(1, 2))
+	draw := func() string {
+		v := make([]float32, dim)
+		for i := range v {
+			v[i] = float32(random.NormFloat64())
+		}
+		return blob(v)
+	}
+	for i := range keys {
+		c.Do("HSET", fmt.Sprint("d:", i), "v", draw(), "t", "x")
+	}
+	for _, metric := range []string{"L2", "IP", "COSINE"} {
+		query := draw()
+		var replies []string
+		for _, algorithm := range []string{"FLAT", "HNSW"} {
+			c.Do(words(fmt.Sprintf("FT.CREATE idx SCHEMA t TAG v VECTOR %s 6 TYPE FLOAT32 DIM %d DISTANCE_METRIC %s",
+				algorithm, dim, metric))...)
+			c.Do("FT.SEARCH", "idx", "*", "LIMIT", 0, 0)
+			testenv.Eventually(t, time.Minute, "the graph is built", func() bool {
+				return indexInfo(c, "mutation_queue_size") == "0"
+			})
+			replies = append(replies, fmt.Sprint(c.Do("FT.SEARCH", "idx", "@t:{x}=>[KNN 5 @v $q EF_RUNTIME 200 AS d]",
+				"RETURN", 1, "d", "PARAMS", 2, "q", query)))
+			c.Do("FT.DROPINDEX", "idx")
+		}
+		if replies[0] != replies[1] || !strings.HasPrefix(replies[0], "[5 d:") {
+			t.Errorf("%s: FLAT gives %s, HNSW %s", metric, replies[0], replies[1])
+		}
+	}
+	wantReply(t, c.Do("INFO", "search"), "search_prefiltering_requests_count:6\r")
+}
+
 func TestSearchInScriptsObeysACL(t *testing.T) {
 	_, c := startSearch(t)
 	c.Pipeline(createIndex, words("ACL SETUSER u on nopass +@all ~other:*"), words("AUTH u any"))
@@ -241,4 +277,39 @@ func TestSearchOnReplicaIgnoresItsLimits(t *testing.T) {
 	primary.must("FT.DROPINDEX", "idx")
 	testenv.SamePlace(t, primary.Client, replica.Client)
 	wantReply(t, replica.Do("FT._LIST"), "[]")
+}
+
+// TestSearchLeavesTheCoreAlone: expiry and WAIT work beside an index, on a primary and on its replica.
+func TestSearchLeavesTheCoreAlone(t *testing.T) {
+	primary, replica := startSearchNode(t), startSearchNode(t)
+	replica.follow(primary)
+	primary.must(createIndex...)
+	primary.must(words("HSET d:1 n 1")...)
+	primary.must(words("HSET d:2 n 2")...)
+	wantReply(t, primary.Pipeline(words("PEXPIRE d:1 1"), countAll[:3], words("WAIT 1 0"))[2], "1")
+	testenv.Eventually(t, time.Minute, "the key expires unread", func() bool { return replica.Do("DBSIZE") == int64(1) })
+	wantReply(t, replica.Do(countAll...), "[1]")
+}
+
+// TestSearchServesWhileAGraphIsBuilt: after a load, writes and complete queries do not wait for the graph.
+func TestSearchServesWhileAGraphIsBuilt(t *testing.T) {
+	const keys = 5000
+	_, c := startSearch(t, "--dir", t.TempDir())
+	var commands [][]any
+	m := model{rand.New(rand.NewPCG(1, 1))}
+	for i := range keys {
+		commands = append(commands, []any{"HSET", fmt.Sprint("d:", i), "v", strings.Repeat(blob(m.vector()), 32)})
+	}
+	for some := range slices.Chunk(commands, 100) {
+		c.Pipeline(some...)
+	}
+	c.Do(words("FT.CREATE idx SCHEMA v VECTOR HNSW 10 TYPE FLOAT32 DIM 128 DISTANCE_METRIC L2 M 512 " +
+		"EF_CONSTRUCTION 4096")...)
+	far := strings.Repeat(blob([]float32{1e6}), 128)
+	got := c.Pipeline(words("DEBUG RELOAD"), []any{"HSET", "d:far", "v", far},
+		[]any{"FT.SEARCH", "idx", "*=>[KNN 10000 @v $q]", "NOCONTENT", "LIMIT", 0, 1, "PARAMS", 2, "q", far})
+	wantReply(t, got, fmt.Sprintf("[OK 1 [%d d:far]]", keys+1))
+	if indexInfo(c, "mutation_queue_size") == "0" {
+		t.Error("the query has waited for the graph")
+	}
 }

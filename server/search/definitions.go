@@ -17,6 +17,9 @@ import (
 
 // Definitions is engine.Indexes'.
 func (r *Registry) Definitions() (commands []byte) {
+	if len(r.all) > 0 {
+		r.Counts.Saved.Add(1)
+	}
 	for _, ix := range r.all {
 		commands = resp.AppendCommand(commands, "SELECT", strconv.Itoa(ix.DB()))
 		commands = resp.AppendCommand(commands, slices.Concat([]string{"FT.CREATE"}, ix.Schema.Words)...)
@@ -26,6 +29,16 @@ func (r *Registry) Definitions() (commands []byte) {
 
 // Restore is engine.Indexes'. A definition that is refused does not keep the others from being created.
 func (r *Registry) Restore(commands []byte) error {
+	err := r.replaceAll(commands)
+	if err != nil {
+		r.Counts.Refused.Add(1)
+	} else if len(commands) > 0 {
+		r.Counts.Loaded.Add(1)
+	}
+	return err
+}
+
+func (r *Registry) replaceAll(commands []byte) error {
 	for len(r.all) > 0 {
 		r.Drop(r.all[len(r.all)-1])
 	}

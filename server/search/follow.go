@@ -33,6 +33,11 @@ func (ix *Index) touch(key []byte, hash uint64) {
 
 func (ix *Index) behind() bool { return ix.dirty.len() > backlogMax }
 
+// onlyBackfills reports whether the index has no work that a client waits for.
+func (ix *Index) onlyBackfills() bool {
+	return ix.backfill.active() && ix.dirty.len()+len(ix.turns) == 0
+}
+
 // holds reports whether an entry with one of the prefixes is a document now.
 func (ix *Index) holds(en store.Entry, hash uint64) bool {
 	wanted := store.Hash

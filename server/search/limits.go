@@ -6,6 +6,9 @@ const (
 	// idleSlice is how long the indexes may read keys before the loop looks for commands again. Behind a batch of
 	// commands, whose replies wait, they take half of its time: little for one GET, and enough for pipelines.
 	idleSlice = 8 * time.Microsecond
+	// crowdedSpan is the time of two batches of commands below which a backfill makes do with the slices behind them. A
+	// loop that spins between such batches keeps a processor from the worker or from the clients.
+	crowdedSpan = 200 * time.Microsecond
 	// sliceSteps bounds a slice where the clock does not.
 	sliceSteps = 4096
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"sync/atomic"
 
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
@@ -24,13 +25,25 @@ type Registry struct {
 	bytes     int   // that they took when each was last counted
 	countedMs int64 // when all were
 
+	commandsNs [2]int64 // when the last two batches of commands began, the later one last
+
 	view   *topology.View // that served was taken from; nil outside a cluster
 	served topology.Slots // whose keys are documents
+
+	Counts Counts
 
 	reader           reader
 	seed             maphash.Seed
 	readers, writers pool
 	procs            int // that the process may use
+}
+
+// Counts are for INFO. Any goroutine may change them.
+type Counts struct {
+	Waiting         atomic.Int64 // commands that wait for their turn or for a seat
+	Walked, Scanned atomic.Int64 // filtered KNN queries, by their plan
+	Saved           atomic.Int64 // times that definitions were taken for a snapshot
+	Loaded, Refused atomic.Int64 // snapshots with definitions, by whether all were accepted
 }
 
 // catalog has the indexes of one database.
@@ -232,14 +245,17 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 		steps++
 		return steps >= sliceSteps || e.Monotonic() >= end
 	}
-	behind := false
+	behind, spent, crowded := false, false, r.crowded()
 	r.busy = append(r.busy[1:], r.busy[0])
 	r.busy = slices.DeleteFunc(r.busy, func(ix *Index) bool {
 		ix.backfill.paused = short
 		state := working
-		if !more {
+		if !spent {
 			state = ix.step(over)
 			r.recount(ix)
+		}
+		if spent = spent || state == working; state == working && crowded && ix.onlyBackfills() {
+			state = waiting
 		}
 		more, behind = more || state == working, behind || ix.behind()
 		if state == waiting && (ix.filling.Len() > 0 || !short) {
@@ -252,11 +268,24 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 	return nextMs, more
 }
 
+// crowded reports whether batches of commands follow each other closely. Each Step that has work calls it once.
+func (r *Registry) crowded() bool {
+	e := r.engine
+	if e.LastNs > e.BatchNs {
+		r.commandsNs = [2]int64{r.commandsNs[1], e.BatchNs}
+	}
+	return r.commandsNs[0] > 0 && e.BatchNs-r.commandsNs[0] < int64(crowdedSpan)
+}
+
+// Writers returns how many indexes may be built at once.
+func (r *Registry) Writers() int {
+	return cmp.Or(int(r.engine.Config.SearchWriterThreads), max(r.procs-1, 1))
+}
+
 // resizePools follows the directives. By default graphs are built on all processors but one, which serves commands.
 func (r *Registry) resizePools() {
-	c := r.engine.Config
-	r.readers.resize(cmp.Or(int(c.SearchReaderThreads), r.procs))
-	r.writers.resize(cmp.Or(int(c.SearchWriterThreads), max(r.procs-1, 1)))
+	r.readers.resize(cmp.Or(int(r.engine.Config.SearchReaderThreads), r.procs))
+	r.writers.resize(r.Writers())
 }
 
 // serves reports whether a key, known by its hash, is this shard's to answer for. One that is not may still lie here,

@@ -9,6 +9,7 @@ import (
 	"valkey/server/search/schema"
 	"valkey/server/search/vector"
 	"valkey/store"
+	"valkey/store/hashes"
 )
 
 // run is a request on its way: the index finds document numbers outside the engine lock, and their keys and values are
@@ -85,6 +86,13 @@ func (r *run) find() ([]Row, error) {
 	if err != nil {
 		return nil, err
 	}
+	if counts := &r.ix.registry.Counts; r.Query.KNN != nil && r.Query.Filter != nil {
+		chosen := &counts.Scanned
+		if r.search.Scratch.Walked {
+			chosen = &counts.Walked
+		}
+		chosen.Add(1)
+	}
 	rows := make([]Row, len(hits))
 	for i, h := range hits {
 		rows[i].doc, rows[i].Score = h.Doc, h.Distance
@@ -137,7 +145,7 @@ func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 			row.SortKey, row.HasSortKey = in.text(en, &ix.selectors[r.SortBy.Number], nowMs)
 		}
 		if whole {
-			size += r.fill(row, en, nowMs)
+			size += r.fill(row, en, nowMs) + r.rescore(row, en)
 		}
 		size += len(row.SortKey)
 	}
@@ -179,6 +187,18 @@ func (r *run) fill(row *Row, en store.Entry, nowMs int64) (size int) {
 		size += len(v.Text)
 	}
 	return size + len(row.Key) + lookupBytes*(len(r.load)+len(row.Values))
+}
+
+// rescore gives a row its exact distance where the index knows only an approximate one, and returns the bytes read.
+// A vector that has stopped fitting its field has changed, and is left to recheck.
+func (r *run) rescore(row *Row, en store.Entry) (size int) {
+	knn := r.Query.KNN
+	if knn == nil || !plan.IsPacked(r.ix.Schema, knn.Field) {
+		return 0
+	}
+	field, _ := hashes.Of(en.Value()).Find(r.ix.selectors[knn.Field.Number].raw)
+	row.Score, _ = r.search.Scratch.Distance(field.Value)
+	return len(field.Value)
 }
 
 // recheck runs the query on an index of the changed rows alone. That needs no second way to evaluate a filter.

@@ -96,6 +96,9 @@ func (t *Turn) open(err error) {
 
 // wait waits until the turn is open, and for a seat among the readers.
 func (t *Turn) wait(ctx context.Context) (leave func(), err error) {
+	waiting := &t.ix.registry.Counts.Waiting
+	waiting.Add(1)
+	defer waiting.Add(-1)
 	select {
 	case <-t.opened:
 	case <-ctx.Done():

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"unsafe"
 )
 
 const (
@@ -54,6 +55,11 @@ func newVectorData(count, dim int) *vectorData {
 func (d *vectorData) name() string { return fmt.Sprintf("%d × %d: ", d.count, d.dim) }
 
 func (d *vectorData) vector(i int) []float32 { return d.floats[i*d.dim:][:d.dim] }
+
+// blob is a vector as a hash stores it, on a little-endian machine.
+func (d *vectorData) blob(i int) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(&d.floats[i*d.dim])), 4*d.dim)
+}
 
 func (d *vectorData) query(i int) []float32 { return d.vector(d.count + i) }
 

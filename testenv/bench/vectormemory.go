@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"strconv"
@@ -35,8 +34,7 @@ func measureVectorMemory(o options, s *side, d *vectorData) error {
 		call("FT.CREATE", "index", "SCHEMA", "v", "VECTOR", "HNSW", 6,
 			"TYPE", "FLOAT32", "DIM", d.dim, "DISTANCE_METRIC", "L2")
 		for doc := 0; doc < d.count && err == nil; doc++ {
-			blob, _ := binary.Append(nil, binary.LittleEndian, d.vector(doc)) // floats have a fixed size
-			call("HSET", "doc:"+strconv.Itoa(doc), "v", blob)
+			call("HSET", "doc:"+strconv.Itoa(doc), "v", d.blob(doc))
 		}
 		if err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 	"golang.org/x/sys/unix"
 
+	"valkey/server/search/plan"
 	"valkey/server/search/vector"
 )
 
@@ -139,6 +140,9 @@ type ourIndex struct {
 	scratch vector.Scratch
 }
 
+// isPacked tells what a server does with such vectors in hashes.
+func isPacked(d *vectorData) bool { return d.dim >= plan.PackedDimMin }
+
 func threadSeconds() float64 {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // Linux has this clock
@@ -148,6 +152,7 @@ func threadSeconds() float64 {
 func (x *ourIndex) build(d *vectorData) (seconds float64, err error) {
 	x.index, err = vector.New(vector.Options{
 		Algorithm: vector.HNSW, Metric: vector.L2, Dim: d.dim, M: graphM, EFConstruction: graphEFConstruction,
+		Packed: isPacked(d),
 	})
 	start := threadSeconds()
 	for doc := 0; doc < d.count && err == nil; doc++ {
@@ -181,7 +186,9 @@ func (x *ourIndex) search(d *vectorData, ef, every, queries int) (seconds float6
 			return 0, nil, err
 		}
 		for j, hit := range hits {
-			docs[i*neighbours+j] = hit.Doc
+			if docs[i*neighbours+j] = hit.Doc; isPacked(d) {
+				_, _ = x.scratch.Distance(d.blob(int(hit.Doc))) // as a server does for its reply; the vector is valid
+			}
 		}
 	}
 	return threadSeconds() - start, docs, nil

@@ -134,6 +134,14 @@ func TestSearchInCluster(t *testing.T) {
 	c.want(third, "state ready", "FT.INFO idx CLUSTER")
 	c.want(third, "not supported in CME mode", "EVAL", "return redis.call('FT.SEARCH', 'idx', '*')", 0)
 
+	c.want(third, "attribute n user_indexed_memory 480 num_records 60", "FT.INFO idx PRIMARY")
+	c.want(third, "OK", "EVAL", `redis.call('FT.CREATE', 'brief', 'SCHEMA', 'x', 'TAG')
+		redis.call('FT.DROPINDEX', 'brief')
+		redis.call('FT.INFO', 'idx', 'CLUSTER')
+		return redis.call('FT.CREATE', 'brief', 'SCHEMA', 'n', 'NUMERIC')`, 0)
+	c.want(third, "[60]", "FT.SEARCH brief @n:[0,inf] LIMIT 0 0")
+	c.want(third, "OK", "FT.DROPINDEX brief")
+
 	replica.Order(t, "FAILOVER")
 	testenv.Eventually(t, deadline, "the replica has taken over", func() bool {
 		return testenv.Info(t, replica.Client(t), "role") == "master"
@@ -154,6 +162,57 @@ func TestSearchInCluster(t *testing.T) {
 	c.want(third, "[late]", "FT._LIST")
 	c.want(third, "OK", "FT.DROPINDEX idx") // which it has lost with its data
 	c.want(second, "[late]", "FT._LIST")
+}
+
+// TestSearchInSecuredCluster: shards ask each other over TLS, with the password or as the user of replication.
+func TestSearchInSecuredCluster(t *testing.T) {
+	t.Parallel()
+	a, err := testenv.NewAuthority(t.TempDir())
+	must(t, err)
+	_, err = a.Issue("node", testenv.Identity{})
+	must(t, err)
+	var nodes testenv.Cluster
+	for i := range 2 {
+		port, err := testenv.FreePort()
+		must(t, err)
+		n := testenv.Ours.StartNode(t, append([]string{"--tls-cluster", "yes", "--tls-port", port, "--tls-ca-cert-file",
+			a.CAFile(), "--tls-cert-file", a.CertFile("node"), "--tls-key-file", a.KeyFile("node")}, searchOptions...)...)
+		n.Order(t, "SET-CONFIG-EPOCH", i+1)
+		n.Order(t, "ADDSLOTSRANGE", i*8192, i*8192+8191)
+		nodes = append(nodes, n)
+	}
+	nodes[0].Meet(t, nodes[1])
+	nodes.Settle(t)
+	asker, asked := nodes[0].Client(t), nodes[1].Client(t)
+	want := func(c *testenv.Client, want string, commands ...string) {
+		t.Helper()
+		var got any
+		for _, command := range commands {
+			var args []any
+			for word := range strings.FieldsSeq(command) {
+				args = append(args, word)
+			}
+			got = c.Do(args...)
+		}
+		if !strings.Contains(fmt.Sprint(got), want) {
+			t.Fatalf("%s: got %v, want %s", commands, got, want)
+		}
+	}
+	const query, found = "FT.SEARCH idx * NOCONTENT", "[1 a]"
+	want(asked, "OK", "HSET a n 1", "CONFIG SET port 0 requirepass secret") // only TLS is left
+	want(asker, "NOAUTH", "FT.CREATE idx SCHEMA n NUMERIC")
+	want(asker, found, "CONFIG SET requirepass secret", "FT.CREATE idx SCHEMA n NUMERIC", query)
+
+	want(asked, "1", "ACL SETUSER shards on >other +@search +select ~*", "CLIENT KILL USER default")
+	want(asker, "WRONGPASS", "CONFIG SET primaryuser shards primaryauth wrong", query)
+	want(asker, found, "CONFIG SET primaryauth other", query)
+	want(asker, "num_docs 1", "FT.INFO idx PRIMARY")
+	want(asked, "OK", "ACL SETUSER shards -@search")
+	want(asker, "NOPERM", query)
+	want(asked, "OK", "ACL SETUSER shards +@search")
+	want(asker, "permission to access the key prefix", "ACL SETUSER narrow on nopass +@all ~b*", "AUTH narrow x", query)
+	want(asker, "OK", "AUTH default secret", "FT.DROPINDEX idx")
+	want(asked, "[]", "FT._LIST")
 }
 
 // TestSearchThroughResharding: a new node gets the definitions, and a key is found once wherever its slot is.

@@ -19,7 +19,7 @@ var Aggregate = engine.Command{
 		Complexity: "O(M) for M matches, and O(M log M) with SORTBY",
 		Summary:    "Computes, filters, groups and sorts the fields of the keys that match a query.",
 		Arity:      -3,
-		Flags:      command.Readonly,
+		Flags:      command.Readonly | command.DenyOOM,
 		Args: slices.Concat([]command.Arg{indexArg, command.Str("query")}, optionArgs, []command.Arg{
 			command.Token("addscores", "ADDSCORES").Opt(),
 			command.OneOf("load", command.Token("all", "*"),

@@ -23,6 +23,7 @@ type target struct {
 	address string
 	peer    *peer.Peer // nil for this node
 	access  peer.Access
+	behind  <-chan struct{} // see module.spreading
 }
 
 // targets returns the nodes that want accepts, in an order that is the same on every node.
@@ -34,7 +35,7 @@ func (m *module) targets(want func(*topology.Node) bool) (list []*target) {
 		if secured != nil {
 			port = n.TLSPort
 		}
-		t := &target{node: n, address: net.JoinHostPort(n.IP, strconv.Itoa(port))}
+		t := &target{node: n, address: net.JoinHostPort(n.IP, strconv.Itoa(port)), behind: m.spreading}
 		if n != v.Myself {
 			if t.peer = cmp.Or(known[t.address], m.peers[t.address]); t.peer == nil {
 				t.peer = peer.New()
@@ -77,6 +78,13 @@ func (t *target) do(ctx context.Context, db int, command []string) (resp.Value, 
 	if t.node.Failed {
 		return resp.Value{}, errNodeFailed
 	}
+	if t.behind != nil {
+		select {
+		case <-t.behind:
+		case <-ctx.Done():
+			return resp.Value{}, errNodeSilent
+		}
+	}
 	v, err := t.peer.Do(ctx, t.access, db, command)
 	if err != nil && ctx.Err() != nil {
 		err = errNodeSilent
@@ -112,6 +120,14 @@ func (m *module) spreads(c *engine.Call) bool {
 // spread has the other shards make a change that this one has made, or had no need to. Each of them replies whether it
 // has changed anything, so the command can be repeated until all have. If none has, the reply is the error unchanged.
 func (m *module) spread(c *engine.Call, command []string, changed bool, unchanged error) error {
+	if inline(c) {
+		if !changed {
+			return unchanged
+		}
+		m.spreadLater(c.Client.DB, command)
+		c.Reply.OK()
+		return nil
+	}
 	targets, db := m.targets(m.otherPrimary), c.Client.DB
 	return m.start(c, spreadTimeout, &job{work: func(ctx context.Context, w *resp.Writer) error {
 		replies, errs := askAll(targets, func(t *target) (resp.Value, error) { return t.do(ctx, db, command) })
@@ -127,6 +143,29 @@ func (m *module) spread(c *engine.Call, command []string, changed bool, unchange
 		w.OK()
 		return nil
 	}})
+}
+
+// spreadLater is spread for a transaction or script, which cannot wait. A failure goes to the log.
+func (m *module) spreadLater(db int, command []string) {
+	targets, done := m.targets(m.otherPrimary), make(chan struct{})
+	m.spreading = done
+	m.engine.Workers.Go(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
+		defer cancel()
+		_, errs := askAll(targets, func(t *target) (resp.Value, error) { return t.do(ctx, db, command) })
+		close(done)
+		for i, t := range targets {
+			if errs[i] != nil && !t.optional() {
+				m.warn("A change of the search index " + strconv.Quote(command[2]) + " has not reached the node " + t.address +
+					" (" + errs[i].Error() + "). Repeat its FT.CREATE or FT.DROPINDEX outside a transaction")
+			}
+		}
+	})
+}
+
+// warn logs from outside the engine lock.
+func (m *module) warn(text string) {
+	m.engine.Workers.Hold(func() { m.engine.Host.Log(session.LogWarning, text) })
 }
 
 const (
@@ -169,10 +208,8 @@ func (m *module) greet(ctx context.Context, t *target) {
 			continue
 		case <-ctx.Done():
 		}
-		m.engine.Workers.Hold(func() {
-			m.engine.Host.Log(session.LogWarning, "The new node "+t.address+" did not get the search indexes ("+err.Error()+
-				"). Repeat their FT.CREATE on any primary before it gets slots")
-		})
+		m.warn("The new node " + t.address + " did not get the search indexes (" + err.Error() +
+			"). Repeat their FT.CREATE on any primary before it gets slots")
 		return
 	}
 }

@@ -53,10 +53,6 @@ var definitionArgs = []command.Arg{
 }
 
 func (m *module) create(c *engine.Call) error {
-	spreads := m.spreads(c)
-	if spreads && inline(c) {
-		return errCannotWait
-	}
 	args := arguments(c)
 	created, err := m.createHere(c, args.Words)
 	if err != nil {
@@ -64,7 +60,7 @@ func (m *module) create(c *engine.Call) error {
 	}
 	exists := search.ErrExists(args.Words[0], c.Client.DB)
 	switch {
-	case spreads:
+	case m.spreads(c):
 		return m.spread(c, slices.Concat([]string{shardCommand, "CREATE"}, args.Words), created, exists)
 	case !created:
 		return exists

@@ -21,9 +21,6 @@ var DropIndex = engine.Command{
 
 func (m *module) dropIndex(c *engine.Call) error {
 	name, spreads := string(c.Argv[1]), m.spreads(c)
-	if spreads && inline(c) {
-		return errCannotWait
-	}
 	dropped, err := m.dropHere(c, name)
 	missing := search.ErrNoIndex(name, c.Client.DB)
 	switch {

@@ -50,14 +50,21 @@ func (m *module) info(c *engine.Call) error {
 			return errInfoOption(word)
 		}
 	}
-	if scope != "LOCAL" {
+	if scope != "LOCAL" && (!c.Clustered() || !inline(c)) { // a transaction gets this node's part, as in valkey-search
 		return m.clusterInfo(c, ix, scope, someShards)
 	}
+	return m.report(c, ix, writeInfo)
+}
+
+type reportWriter func(*resp.Writer, *schema.Schema, *search.Report)
+
+// report replies with the state of an index on this node.
+func (m *module) report(c *engine.Call, ix *search.Index, write reportWriter) error {
 	turn := ix.Enter(search.Access{Inline: inline(c), Partial: true})
 	return m.start(c, m.defaultTimeout(), &job{work: func(ctx context.Context, w *resp.Writer) error {
 		r, err := turn.Report(ctx)
 		if err == nil {
-			writeInfo(w, ix.Schema, &r)
+			write(w, ix.Schema, &r)
 		}
 		return err
 	}})
@@ -128,8 +135,7 @@ func writeInfo(w *resp.Writer, s *schema.Schema, r *search.Report) {
 	p.word("index_name", s.Name)
 	writeDefinition(p.name("index_definition"), s)
 	p.name("attributes").Array(len(s.Fields))
-	byAlias := func(a, b *schema.Field) int { return strings.Compare(a.Alias, b.Alias) }
-	for _, f := range slices.SortedFunc(slices.Values(s.Fields), byAlias) {
+	for _, f := range fieldsByAlias(s) {
 		writeField(w, f, r.Fields[f.Number])
 	}
 	p.number("num_docs", r.Documents)
@@ -151,6 +157,11 @@ func writeInfo(w *resp.Writer, s *schema.Schema, r *search.Report) {
 	p.word("language", "english")
 }
 
+func fieldsByAlias(s *schema.Schema) []*schema.Field {
+	byAlias := func(a, b *schema.Field) int { return strings.Compare(a.Alias, b.Alias) }
+	return slices.SortedFunc(slices.Values(s.Fields), byAlias)
+}
+
 func writeDefinition(w *resp.Writer, s *schema.Schema) {
 	p, keyType := beginPairs(w), "HASH"
 	defer p.end()
@@ -162,12 +173,17 @@ func writeDefinition(w *resp.Writer, s *schema.Schema) {
 	p.digits("default_score", 1)
 }
 
-func writeField(w *resp.Writer, f *schema.Field, stats plan.FieldStats) {
+func beginField(w *resp.Writer, f *schema.Field, stats plan.FieldStats) *pairs {
 	p := beginPairs(w)
-	defer p.end()
 	p.word("identifier", f.Identifier)
 	p.word("attribute", f.Alias)
 	p.number("user_indexed_memory", stats.Bytes)
+	return p
+}
+
+func writeField(w *resp.Writer, f *schema.Field, stats plan.FieldStats) {
+	p := beginField(w, f, stats)
+	defer p.end()
 	p.word("type", f.Type.String())
 	switch f.Type {
 	case schema.Tag:

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"valkey/server/engine/enginetest"
 )
@@ -19,6 +20,7 @@ type stage struct {
 	ctx     context.Context
 	running sync.WaitGroup
 	steps   chan step
+	pause   time.Duration // passes before each step
 }
 
 // step is what a job wants to run under the lock; the last one runs its command again.
@@ -61,8 +63,10 @@ func (s *stage) query(line string, meanwhile ...string) string {
 	s.Exec(c, bytes.Fields([]byte(line)))
 	for last := false; !last; meanwhile = nil {
 		next := <-s.steps
+		s.Sleep(s.pause)
 		s.do(meanwhile...)
 		s.Engine.Lock()
+		s.Engine.Begin(s.Now())
 		next.run()
 		s.Engine.Unlock()
 		close(next.done)
@@ -112,6 +116,18 @@ func TestTimeoutNamesTheBackfill(t *testing.T) {
 	s.do("FT.CREATE idx SCHEMA n NUMERIC")
 	got := s.query("FT.SEARCH idx * TIMEOUT 1")
 	if !strings.HasPrefix(got, "-Index 'idx' is incomplete") || !strings.HasSuffix(got, "within the timeout") {
+		t.Error(got)
+	}
+}
+
+// TestALongQueryHoldsNobodyUp: other clients are served while it runs, so its time is not logged as slow.
+func TestALongQueryHoldsNobodyUp(t *testing.T) {
+	s := newStage(t, "FT.CREATE idx SCHEMA n NUMERIC", "HSET a n 1")
+	s.pause = time.Second
+	if got := s.query("FT.SEARCH idx * NOCONTENT", "SET other 1"); got != "*2 :1 $1 a" {
+		t.Error(got)
+	}
+	if got := s.Do("GET", "other") + s.Do("SLOWLOG", "LEN"); got != `"1"(integer) 0` {
 		t.Error(got)
 	}
 }

@@ -45,6 +45,8 @@ type module struct {
 	peers   map[string]*peer.Peer // by address
 	greeted *topology.View        // see Step
 	queries queryCounts
+	// spreading is closed when the last change of spreadLater has been sent; later requests to other nodes wait for that.
+	spreading chan struct{}
 }
 
 func moduleOf(e *engine.Engine) *module { return e.Indexes.IndexBuilder.(*module) }

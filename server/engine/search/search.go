@@ -21,7 +21,7 @@ var Search = engine.Command{
 		Complexity: "O(M) for M matches; a KNN query on an HNSW field takes O(log N) for N vectors",
 		Summary:    "Returns the keys of an index that match a query.",
 		Arity:      -3,
-		Flags:      command.Readonly,
+		Flags:      command.Readonly | command.DenyOOM,
 		Args: slices.Concat([]command.Arg{indexArg, command.Str("query")}, optionArgs, []command.Arg{
 			command.Token("nocontent", "NOCONTENT").Opt(),
 			command.Token("withsortkeys", "WITHSORTKEYS").Opt(),

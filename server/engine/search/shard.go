@@ -28,7 +28,7 @@ var Shard = engine.Command{
 		Summary:    "Groups the commands that the shards of an index send each other.",
 		Arity:      -2,
 	},
-	Sub: []engine.Command{shardCreate, shardDrop, shardRows},
+	Sub: []engine.Command{shardCreate, shardDrop, shardInfo, shardRows},
 }
 
 var shardCreate = engine.Command{
@@ -80,7 +80,7 @@ var shardRows = engine.Command{
 		Complexity: "As FT.SEARCH.",
 		Summary:    "Returns this shard's matches of a query.",
 		Arity:      -6,
-		Flags:      command.Readonly,
+		Flags:      command.Readonly | command.DenyOOM,
 		Args: []command.Arg{
 			indexArg, command.Str("query"), command.Str("definition"), command.Int("count"),
 			command.Str("option").Many().Opt(),
@@ -124,17 +124,23 @@ func rowsCommand(req *request, part *search.Request, n *topology.Node) []string 
 	return slices.Concat(words, req.options.words)
 }
 
+// sharedIndex returns the index that another node asks about, if both have the same definition of it.
+func (m *module) sharedIndex(c *engine.Call, name, definition string) (*search.Index, error) {
+	if m.Find(c.Client.DB, name) == nil {
+		return nil, errNotHere
+	}
+	ix, err := m.index(c, name)
+	if err == nil && definitionChecksum(ix.Schema) != definition {
+		return nil, errOtherSchema
+	}
+	return ix, err
+}
+
 func (m *module) rows(c *engine.Call) error {
 	args := arguments(c)
-	if m.Find(c.Client.DB, args.Words[0]) == nil {
-		return errNotHere
-	}
-	ix, err := m.index(c, args.Words[0])
+	ix, err := m.sharedIndex(c, args.Words[0], args.Words[2])
 	if err != nil {
 		return err
-	}
-	if definitionChecksum(ix.Schema) != args.Words[2] {
-		return errOtherSchema
 	}
 	args.At = 3
 	var part search.Request

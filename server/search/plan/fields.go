@@ -61,7 +61,7 @@ func New(s *schema.Schema, lexer *text.Lexer) (*Fields, error) {
 		case schema.Text:
 			texts = append(texts, text.Field{NoStem: f.NoStem, Suffixes: f.Suffixes})
 		case schema.Vector:
-			if x.fields[i].vectors, err = vector.New(vectorOptions(&f.Vector)); err != nil {
+			if x.fields[i].vectors, err = vector.New(vectorOptions(s, f)); err != nil {
 				x.Close()
 				return nil, err
 			}
@@ -74,10 +74,20 @@ func New(s *schema.Schema, lexer *text.Lexer) (*Fields, error) {
 	return x, nil
 }
 
-func vectorOptions(v *schema.VectorOptions) vector.Options {
+// PackedDimMin is the length from which packing makes a graph faster as well as smaller.
+const PackedDimMin = 256
+
+// IsPacked reports whether the index of a field rounds its vectors, so that a hit's distance must be taken from its key.
+// The vector of a JSON document would take longer to read than the search.
+func IsPacked(s *schema.Schema, f *schema.Field) bool {
+	return f.Vector.HNSW && !s.JSON && f.Vector.Dimensions >= PackedDimMin
+}
+
+func vectorOptions(s *schema.Schema, f *schema.Field) vector.Options {
+	v := &f.Vector
 	o := vector.Options{
 		Algorithm: vector.Flat, Metric: vector.L2, Dim: v.Dimensions,
-		M: v.M, EFConstruction: v.EFConstruction, EFRuntime: v.EFRuntime,
+		M: v.M, EFConstruction: v.EFConstruction, EFRuntime: v.EFRuntime, Packed: IsPacked(s, f),
 	}
 	if v.HNSW {
 		o.Algorithm = vector.HNSW

@@ -16,7 +16,17 @@ func dotAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
 //go:noescape
 func squaresAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
 
-// prefetchLinks asks for the two cache lines from p on. It never faults.
+// dotPackedAVX2 is dotAVX2 for packed rows.
 //
 //go:noescape
-func prefetchLinks(p *uint32)
+func dotPackedAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
+
+// squaresPackedAVX2 is squaresAVX2 for packed rows.
+//
+//go:noescape
+func squaresPackedAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
+
+// prefetchRows asks for the first bytes of some rows of an array. It never faults.
+//
+//go:noescape
+func prefetchRows(base *uint32, rowBytes, bytes int, rows []uint32)

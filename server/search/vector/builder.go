@@ -12,24 +12,25 @@ type builder struct {
 	rivals     []candidate
 	kept       []uint32
 	former     []uint32
+	unpacked   []float32 // the vector that others are measured from
 }
 
-// insert puts a row into the place of a tombstone or into a new node, for which there must be room. A tombstone keeps
+// insert puts a vector into the place of a tombstone or into a new node, for which there must be room. A tombstone keeps
 // its height, so that links to it stay valid.
-func (b *builder) insert(row []float32) (node uint32) {
+func (b *builder) insert(v []float32) (node uint32) {
 	t, g := b.table, b.graph
 	if last := len(g.tombstones.Items) - 1; last >= 0 {
 		node, g.tombstones.Items = g.tombstones.Items[last], g.tombstones.Items[:last]
 	} else {
-		node = t.add(row)
+		node = t.add(v)
 		g.add(g.drawHeight())
 	}
 	top := min(g.height(node), g.height(g.entry))
-	b.findNeighbours(row, node, top) // may walk through the tombstone, which is still whole
+	b.findNeighbours(v, node, top) // may walk through the tombstone, which is still whole
 	for level := range top + 1 {
 		b.detach(node, level)
 	}
-	copy(t.row(node), row)
+	t.write(t.row(node), v)
 	for level := range top + 1 {
 		g.setLinks(node, level, b.neighbours[level])
 		for _, neighbour := range b.neighbours[level] {
@@ -42,8 +43,8 @@ func (b *builder) insert(row []float32) (node uint32) {
 	return node
 }
 
-func (b *builder) findNeighbours(row []float32, node uint32, top int) {
-	b.target = row
+func (b *builder) findNeighbours(v []float32, node uint32, top int) {
+	b.target = v
 	start := b.descend(top)
 	for level := top; level >= 0; level-- {
 		b.explore(start, level, b.ef, nil)
@@ -81,9 +82,9 @@ func (b *builder) diversify(chosen []uint32, sorted []candidate, n int) []uint32
 
 func (b *builder) isCovered(c candidate, chosen []uint32) bool {
 	var room [lanes]candidate
-	row, limit := b.table.row(c.node()), c.withNode(0)
+	v, limit := b.table.vector(&b.unpacked, c.node()), c.withNode(0)
 	for group := range slices.Chunk(chosen, lanes) {
-		if slices.Min(b.table.measure(room[:0], row, group)) < limit {
+		if slices.Min(b.table.measure(room[:0], v, group)) < limit {
 			return true
 		}
 	}
@@ -100,7 +101,7 @@ func (b *builder) link(from, to uint32, level int) {
 		list[len(links)] = to
 	default:
 		b.kept = append(append(b.kept[:0], links...), to)
-		b.rivals = t.measure(b.rivals[:0], t.row(from), b.kept)
+		b.rivals = t.measure(b.rivals[:0], t.vector(&b.unpacked, from), b.kept)
 		slices.Sort(b.rivals)
 		g.setLinks(from, level, b.diversify(b.kept[:0], b.rivals, len(list)))
 	}
@@ -127,7 +128,7 @@ func (b *builder) detach(node uint32, level int) {
 			}
 		}
 		if len(b.batch) > 0 {
-			b.measured = t.measure(b.measured[:0], t.row(neighbour), b.batch)
+			b.measured = t.measure(b.measured[:0], t.vector(&b.unpacked, neighbour), b.batch)
 			nearest := slices.Min(b.measured).node()
 			b.link(neighbour, nearest, level)
 			b.link(nearest, neighbour, level)

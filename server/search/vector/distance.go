@@ -5,36 +5,24 @@ import "math"
 const (
 	// lanes is how many rows a kernel compares with a query at once.
 	lanes = 4
-	// lineFloats is a cache line. Rows are padded with zeros to whole lines.
+	// lineFloats is a cache line. Vectors are padded with zeros to whole lines.
 	lineFloats = 16
 )
 
 // rowGroup is the beginnings of the rows for one call of a kernel.
-type rowGroup [lanes]*float32
+type rowGroup [lanes]*uint32
 
-// dotGo is the portable twin of dotAVX2, for one row.
-func dotGo(a, b []float32) float32 {
+// sumGo is the portable twin of the kernels, for one row.
+func sumGo[T float32 | int16](m Metric, a []float32, b []T, scale float32) float32 {
 	var s0, s1, s2, s3 float32
-	for len(a) >= 4 && len(b) >= 4 {
-		s0 += a[0] * b[0]
-		s1 += a[1] * b[1]
-		s2 += a[2] * b[2]
-		s3 += a[3] * b[3]
-		a, b = a[4:], b[4:]
-	}
-	return (s0 + s1) + (s2 + s3)
-}
-
-// squaresGo is the portable twin of squaresAVX2, for one row.
-func squaresGo(a, b []float32) float32 {
-	var s0, s1, s2, s3 float32
-	for len(a) >= 4 && len(b) >= 4 {
-		d0, d1, d2, d3 := a[0]-b[0], a[1]-b[1], a[2]-b[2], a[3]-b[3]
-		s0 += d0 * d0
-		s1 += d1 * d1
-		s2 += d2 * d2
-		s3 += d3 * d3
-		a, b = a[4:], b[4:]
+	for ; len(a) >= 4 && len(b) >= 4; a, b = a[4:], b[4:] {
+		b0, b1, b2, b3 := float32(b[0])*scale, float32(b[1])*scale, float32(b[2])*scale, float32(b[3])*scale
+		a0, a1, a2, a3 := a[0], a[1], a[2], a[3]
+		if m == L2 {
+			a0, a1, a2, a3 = a0-b0, a1-b1, a2-b2, a3-b3
+			b0, b1, b2, b3 = a0, a1, a2, a3
+		}
+		s0, s1, s2, s3 = s0+a0*b0, s1+a1*b1, s2+a2*b2, s3+a3*b3
 	}
 	return (s0 + s1) + (s2 + s3)
 }
@@ -54,13 +42,10 @@ func (t *table) measure(out []candidate, from []float32, nodes []uint32) []candi
 		if len(nodes) > 0 {
 			t.group(&next, nodes)
 		}
-		switch {
-		case !hasAVX2:
+		if hasAVX2 {
+			t.sumAVX2(&sums, from, &rows, &next)
+		} else {
 			t.sumGo(&sums, from, now)
-		case t.metric == L2:
-			squaresAVX2(&from[0], &rows, &next, t.stride, &sums)
-		default:
-			dotAVX2(&from[0], &rows, &next, t.stride, &sums)
 		}
 		for i, node := range now {
 			out = append(out, newCandidate(t.metric.distance(sums[i]), node))
@@ -72,16 +57,30 @@ func (t *table) measure(out []candidate, from []float32, nodes []uint32) []candi
 // group fills a rowGroup with the first nodes, repeating the last one if there are too few.
 func (t *table) group(g *rowGroup, nodes []uint32) {
 	for i := range g {
-		g[i] = &t.floats.Items[int(nodes[min(i, len(nodes)-1)])*t.stride]
+		g[i] = &t.words.Items[int(nodes[min(i, len(nodes)-1)])*t.stride()]
+	}
+}
+
+func (t *table) sumAVX2(sums *[lanes]float32, from []float32, rows, next *rowGroup) {
+	switch {
+	case t.packed && t.metric == L2:
+		squaresPackedAVX2(&from[0], rows, next, t.floats, sums)
+	case t.packed:
+		dotPackedAVX2(&from[0], rows, next, t.floats, sums)
+	case t.metric == L2:
+		squaresAVX2(&from[0], rows, next, t.floats, sums)
+	default:
+		dotAVX2(&from[0], rows, next, t.floats, sums)
 	}
 }
 
 func (t *table) sumGo(sums *[lanes]float32, from []float32, nodes []uint32) {
 	for i, node := range nodes {
-		if t.metric == L2 {
-			sums[i] = squaresGo(from, t.row(node))
+		row := t.row(node)
+		if t.packed {
+			sums[i] = sumGo(t.metric, from, view[int16](row, t.floats), math.Float32frombits(row[t.floats/2]))
 		} else {
-			sums[i] = dotGo(from, t.row(node))
+			sums[i] = sumGo(t.metric, from, view[float32](row, t.floats), 1)
 		}
 	}
 }

@@ -2,7 +2,8 @@
 // hierarchical navigable small world graph (HNSW; Malkov and Yashunin, 2018).
 //
 // Each vector lies in a node, a row of one array outside the Go heap. Distances are computed four rows at a time while
-// the next four are prefetched, since a search waits for memory rather than for arithmetic.
+// the next four are prefetched, since a search waits for memory rather than for arithmetic. A graph may keep its
+// vectors rounded to 16 bits (row.go). The caller then has the exact ones, for the few hits.
 //
 // A new vector waits in a flat table, where queries scan it, until Link moves it into the graph. So a write costs a
 // copy, and answers are complete while a graph is being built. A FLAT index is that table alone.

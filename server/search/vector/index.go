@@ -36,6 +36,10 @@ type Options struct {
 	EFConstruction int    // candidates for the links of a new node
 	EFRuntime      int    // candidates for the result of a query that names no EF
 	Seed           uint64 // the same seed and changes give the same graph
+
+	// Packed halves the vectors in a graph by rounding them. The distances of hits are then approximate, until the
+	// caller corrects them with Scratch.Distance.
+	Packed bool
 }
 
 // Index is the vectors of one field.
@@ -46,7 +50,8 @@ type Index struct {
 	evacuated int      // the nodes below this have left a sparse graph
 
 	efRuntime int
-	row       []float32 // the vector that is being set
+	vector    []float32 // that is being set or moved
+	row       []uint32  // the same as the graph would have it
 }
 
 // New returns an empty index, which takes memory only as it fills.
@@ -54,10 +59,11 @@ func New(o Options) (*Index, error) {
 	if o.Dim < 1 || o.Dim > DimMax {
 		return nil, fmt.Errorf("a vector must have 1 to %d dimensions, not %d", DimMax, o.Dim)
 	}
-	stride := (o.Dim + lineFloats - 1) / lineFloats * lineFloats
-	empty := table{metric: o.Metric, dim: o.Dim, stride: stride}
+	empty := table{metric: o.Metric, dim: o.Dim}
+	empty.floats = (o.Dim + lineFloats - 1) / lineFloats * lineFloats
 	ix := &Index{flat: empty, linked: empty, efRuntime: o.EFRuntime}
 	if o.Algorithm == HNSW {
+		ix.linked.packed = o.Packed
 		m := min(max(o.M, 2), MMax)
 		ix.builder = &builder{
 			walker: walker{table: &ix.linked, graph: &graph{m: m, random: o.Seed}},
@@ -82,15 +88,27 @@ func Decode(dst []float32, blob []byte) ([]float32, error) {
 // Set gives a document a vector, in the place of the one that it had. It only copies the vector, which queries find
 // at once. After an error the document has no vector.
 func (ix *Index) Set(doc uint32, v []float32) (err error) {
-	ix.row, err = ix.flat.prepare(ix.row, v)
-	if err == nil && ix.linked.holds(doc, ix.row) {
+	ix.vector, err = ix.flat.prepare(ix.vector, v)
+	if err == nil && ix.isLinked(doc, ix.vector) {
 		return nil
 	}
 	ix.Delete(doc)
 	if err != nil {
 		return err
 	}
-	return ix.flat.put(doc, ix.row)
+	return ix.flat.put(doc, ix.vector)
+}
+
+// isLinked reports whether the graph has a document with this vector.
+func (ix *Index) isLinked(doc uint32, v []float32) bool {
+	t := &ix.linked
+	node := t.nodeOf(doc)
+	if node == none {
+		return false
+	}
+	ix.row = slices.Grow(ix.row[:0], t.stride())[:t.stride()]
+	t.write(ix.row, v)
+	return slices.Equal(ix.row, t.row(node))
 }
 
 // Delete removes a document's vector, if it has one.
@@ -146,7 +164,7 @@ func (ix *Index) Link() (more bool) {
 	if ix.linked.reserve(doc) != nil || ix.builder.graph.reserve() != nil {
 		return false
 	}
-	ix.linked.bind(ix.builder.insert(ix.flat.row(last)), doc)
+	ix.linked.bind(ix.builder.insert(ix.flat.vector(&ix.vector, last)), doc)
 	ix.flat.remove(last)
 	return ix.flat.live > 0
 }
@@ -157,10 +175,10 @@ func (ix *Index) isSparse() bool { return ix.linked.live < ix.linked.size()/spar
 // evacuate moves some documents from the graph back to the flat table.
 func (ix *Index) evacuate() (more bool) {
 	t := &ix.linked
-	for n := 0; n < evacuateFloats && t.live > 0; n += t.stride {
+	for n := 0; n < evacuateFloats && t.live > 0; n += t.floats {
 		node := uint32(ix.evacuated)
 		doc := t.docs.Items[node]
-		if doc != none && ix.flat.put(doc, t.row(node)) != nil {
+		if doc != none && ix.flat.put(doc, t.vector(&ix.vector, node)) != nil {
 			return false
 		}
 		if ix.evacuated++; doc != none {

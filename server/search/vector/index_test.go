@@ -95,7 +95,7 @@ func trueDistance(metric Metric, a, b []float32) float64 {
 // recall checks what holds for every result, and returns the share of hits that are among the true nearest.
 func (m *model) recall(q Query) float64 {
 	m.t.Helper()
-	const tolerance = 1e-3
+	const tolerance = 2e-3
 	var truth []float64
 	for doc, v := range m.vectors {
 		if q.Filter == nil || q.Filter.Contains(doc) {
@@ -127,10 +127,11 @@ func (m *model) recall(q Query) float64 {
 	return 1 - float64(missed)/float64(max(len(hits), 1))
 }
 
-func (m *model) meanRecall(filter *roaring.Bitmap) (mean float64) {
-	const queries = 40
+func (m *model) meanRecall(filter *roaring.Bitmap) float64 { return m.meanRecallOf(40, filter) }
+
+func (m *model) meanRecallOf(queries int, filter *roaring.Bitmap) (mean float64) {
 	for range queries {
-		mean += m.recall(Query{Vector: m.draw(), K: 10, Filter: filter}) / queries
+		mean += m.recall(Query{Vector: m.draw(), K: 10, Filter: filter}) / float64(queries)
 	}
 	return mean
 }
@@ -155,17 +156,19 @@ func (m *model) checkGraph() {
 
 func TestKernelsEqualTheirTwins(t *testing.T) {
 	for _, dim := range []int{1, 15, 16, 17, 100, 768} {
-		for _, metric := range []Metric{L2, IP} {
-			m := newModel(t, Options{Algorithm: HNSW, Metric: metric, Dim: dim})
+		for _, o := range []Options{{Metric: L2}, {Metric: IP}, {Metric: L2, Packed: true}, {Metric: IP, Packed: true}} {
+			o.Algorithm, o.Dim = HNSW, dim
+			m := newModel(t, o)
 			m.fill(7)
-			from := m.linked.row(0)
-			for _, c := range m.linked.measure(nil, from, []uint32{6, 5, 4, 3, 2, 1, 0}) {
+			nodes := &m.linked
+			from := nodes.vector(new([]float32), 0)
+			for _, c := range nodes.measure(nil, from, []uint32{6, 5, 4, 3, 2, 1, 0}) {
 				var twin [lanes]float32
-				m.linked.sumGo(&twin, from, []uint32{c.node()})
-				if want := metric.distance(twin[0]); math.Abs(float64(c.distance()-want)) > 1e-5*float64(dim) {
-					t.Errorf("metric %d, %d dimensions: %v, want %v", metric, dim, c.distance(), want)
+				nodes.sumGo(&twin, from, []uint32{c.node()})
+				if want := o.Metric.distance(twin[0]); math.Abs(float64(c.distance()-want)) > 1e-5*float64(dim) {
+					t.Errorf("%+v: %v, want %v", o, c.distance(), want)
 				}
-				if back := m.linked.measure(nil, m.linked.row(c.node()), []uint32{0})[0]; back != c.withNode(0) {
+				if back := nodes.measure(nil, nodes.vector(new([]float32), c.node()), []uint32{0})[0]; back != c.withNode(0) {
 					t.Errorf("%v one way, %v the other", c.distance(), back.distance())
 				}
 			}
@@ -173,10 +176,38 @@ func TestKernelsEqualTheirTwins(t *testing.T) {
 	}
 }
 
+func TestPackingKeepsEveryMagnitude(t *testing.T) {
+	f := format{floats: lineFloats, packed: true}
+	for _, largest := range []float32{0, 1e-30, 0.99999994, -0.99999994, 1, 32767, 1e9, -math.MaxFloat32} {
+		v := append([]float32{largest, largest / 3, -largest / 1000}, make([]float32, lineFloats-3)...)
+		row, again := make([]uint32, f.stride()), make([]uint32, f.stride())
+		f.write(row, v)
+		got := f.read(new([]float32), row)
+		for i := range v {
+			if math.Abs(float64(got[i]-v[i])) > math.Abs(float64(largest))/(1<<14) {
+				t.Errorf("%v has become %v", v[i], got[i])
+			}
+		}
+		if f.write(again, got); !slices.Equal(row, again) {
+			t.Errorf("%v changes when it is packed again", got)
+		}
+	}
+}
+
+func TestPackingHalvesAGraph(t *testing.T) {
+	const n, dim = 50, 768
+	m := newModel(t, Options{Algorithm: HNSW, Dim: dim, M: 16, Packed: true})
+	if m.fill(n); m.Bytes() > n*4*dim*6/10 {
+		t.Errorf("%d bytes a vector", m.Bytes()/n)
+	}
+}
+
 func TestRandomChanges(t *testing.T) {
 	for _, metric := range []Metric{L2, IP, Cosine} {
 		graph := Options{Algorithm: HNSW, Metric: metric, Dim: 5, M: 4, EFConstruction: 30}
-		for _, o := range []Options{{Metric: metric, Dim: 19}, graph} {
+		packed := graph
+		packed.Packed = true
+		for _, o := range []Options{{Metric: metric, Dim: 19}, graph, packed} {
 			m := newModel(t, o)
 			var total float64
 			const rounds = 60
@@ -217,21 +248,22 @@ func TestRandomChanges(t *testing.T) {
 }
 
 func TestRecallSurvivesChurn(t *testing.T) {
-	const n = 3000
+	const n, queries = 3000, 150
 	m := newModel(t, graphOptions(L2))
 	m.fill(n)
-	fresh, size := m.meanRecall(nil), m.linked.size()
+	fresh, size := m.meanRecallOf(queries, nil), m.linked.size()
 	for round := range uint32(3) {
 		for doc := round % 2; doc < n; doc += 2 {
 			m.remove(doc)
 		}
-		halved := m.meanRecall(nil)
+		halved := m.meanRecallOf(queries, nil)
 		for doc := round % 2; doc < n; doc += 2 {
 			m.set(doc, m.draw())
 		}
 		m.link()
 		m.checkGraph()
-		if refilled := m.meanRecall(nil); fresh < 0.9 || min(halved, refilled) < 0.97*fresh || m.linked.size() != size {
+		refilled := m.meanRecallOf(queries, nil)
+		if fresh < 0.9 || min(halved, refilled) < 0.97*fresh || m.linked.size() != size {
 			t.Errorf("recall %.3f, halved %.3f, refilled %.3f; %d nodes", fresh, halved, refilled, m.linked.size())
 		}
 	}

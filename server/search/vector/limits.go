@@ -18,6 +18,12 @@ const (
 	// evacuateFloats is how many floats one Link moves out of a sparse graph at most.
 	evacuateFloats = 1 << 16
 
+	// stepNodes is how many candidates a walk follows at once. The second costs a few more distances, and halves the
+	// waits for memory.
+	stepNodes = 2
+	// prefetchBytes is how much of each row a step asks for beforehand. The kernels ask for the rest.
+	prefetchBytes = 512
+
 	// pollFloats is how many floats a search reads between two calls of Query.Stop: about 30 µs.
 	pollFloats = 1 << 18
 )

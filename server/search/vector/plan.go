@@ -40,7 +40,7 @@ func newPlan(t *table, m, ef, matching int, filtered bool) (p plan, worthwhile b
 	share := float64(matching) / float64(t.size())
 	p = plan{
 		docs:       t.docs.Items,
-		bridgeCost: (20 + links) / (10 + float64(t.stride)/10), // both in nanoseconds, from main memory
+		bridgeCost: (20 + links) / (10 + float64(t.stride())/10), // both in nanoseconds, from main memory
 		shareMin:   bridgedLinksMin / (links * links),
 		budget:     float64(matching),
 	}
@@ -65,18 +65,23 @@ func bitOf(filter []uint64, doc uint32) int {
 	return int(filter[min(int(doc/64), len(filter)-1)] >> (doc % 64) & 1)
 }
 
-// appendMatching appends the nodes that pass the filter. No branch depends on them, so that their loads overlap.
+// appendMatching appends the nodes that pass the filter. It looks all their documents up first, and no branch depends
+// on those, so that the loads overlap.
 func (p *plan) appendMatching(out, nodes []uint32) []uint32 {
-	docs, filter, start := p.docs, p.filter, len(out)
-	out = slices.Grow(out, len(nodes))[:start+len(nodes)]
-	n := start
-	for _, node := range nodes {
-		out[n] = node
-		n += bitOf(filter, docs[node])
+	start := len(out)
+	out = slices.Grow(out, len(nodes))
+	room, docs, filter, n := out[start:start+len(nodes)], p.docs, p.filter, 0
+	for i, node := range nodes {
+		room[i] = docs[node]
+	}
+	for i, node := range nodes {
+		doc := room[i]
+		room[n] = node
+		n += bitOf(filter, doc)
 	}
 	p.tested += len(nodes)
-	p.passed += n - start
-	return out[:n]
+	p.passed += n
+	return out[:start+n]
 }
 
 // spend accounts for distances, and reports whether the walk may continue.

@@ -23,11 +23,16 @@ type Hit struct {
 
 // Scratch is the memory of a search. The zero value is ready. It serves any index, one search at a time.
 type Scratch struct {
+	Walked bool // the last search was answered from the graph
+
 	walker walker
 	poll   poller
 	filter []uint64
 	docs   roaring.ManyIntIterator
 	hits   []Hit
+
+	exact  table // of one plain row, for Distance
+	vector []float32
 }
 
 // scanBatch is how many vectors a scan measures at a time.
@@ -40,6 +45,8 @@ func (ix *Index) Search(s *Scratch, q Query) (hits []Hit, err error) {
 	if w.target, err = ix.flat.prepare(w.target, q.Vector); err != nil {
 		return nil, err
 	}
+	s.exact.format, s.exact.metric, s.exact.dim = ix.flat.format, ix.flat.metric, ix.flat.dim
+	s.Walked = false
 	matching := ix.Len()
 	if q.Filter != nil {
 		matching = min(matching, int(q.Filter.GetCardinality()))
@@ -47,8 +54,8 @@ func (ix *Index) Search(s *Scratch, q Query) (hits []Hit, err error) {
 	if q.K = min(q.K, matching); q.K <= 0 {
 		return nil, nil
 	}
-	s.poll = poller{stop: q.Stop, stride: ix.flat.stride}
-	if !ix.walk(s, q, matching*ix.linked.live/ix.Len()) {
+	s.poll = poller{stop: q.Stop, stride: ix.flat.floats}
+	if s.Walked = ix.walk(s, q, matching*ix.linked.live/ix.Len()); !s.Walked {
 		w.best = w.best[:0]
 		s.scan(&ix.linked, q)
 	}
@@ -62,6 +69,21 @@ func (ix *Index) Search(s *Scratch, q Query) (hits []Hit, err error) {
 		s.hits = append(s.hits, Hit{Doc: c.node(), Distance: c.distance()})
 	}
 	return s.hits, nil
+}
+
+// Distance returns that of a blob from the last search's vector, to the bit as a Flat index would.
+func (s *Scratch) Distance(blob []byte) (distance float32, err error) {
+	t := &s.exact
+	if s.vector, err = Decode(s.vector, blob); err != nil {
+		return 0, err
+	}
+	if s.vector, err = t.prepare(s.vector, s.vector); err != nil {
+		return 0, err
+	}
+	t.words.Items = slices.Grow(t.words.Items[:0], t.stride())[:t.stride()]
+	t.write(t.row(0), s.vector)
+	var room [1]candidate
+	return t.measure(room[:0], s.walker.target, []uint32{0})[0].distance(), nil
 }
 
 // walk searches the graph if that pays, and reports whether it has left the K nearest in the walker, with
@@ -116,7 +138,8 @@ func (s *Scratch) scan(t *table, q Query) {
 		} else {
 			nodes, more = s.batchByTable(next, q.Filter)
 		}
-		for _, c := range w.measure(nodes) {
+		w.measured = t.measure(w.measured[:0], w.target, nodes)
+		for _, c := range w.measured {
 			if c.withNode(0) > bound {
 				continue
 			}

@@ -3,7 +3,6 @@ package vector
 import (
 	"errors"
 	"math"
-	"slices"
 
 	"valkey/server/search/offheap"
 )
@@ -13,20 +12,23 @@ const none = math.MaxUint32
 
 // table holds the vectors by node, and which document each node belongs to.
 type table struct {
+	format
 	metric Metric
 	dim    int
-	stride int // floats of a row
 
-	floats offheap.Array[float32]
-	docs   offheap.Array[uint32] // by node; none for a tombstone
-	nodes  offheap.Array[uint32] // by document: the complement of its node, so that zero is none
-	live   int                   // nodes that have a document
+	words offheap.Array[uint32] // by node: its row
+	docs  offheap.Array[uint32] // by node; none for a tombstone
+	nodes offheap.Array[uint32] // by document: the complement of its node, so that zero is none
+	live  int                   // nodes that have a document
 }
 
 // size returns the number of nodes, tombstones included.
 func (t *table) size() int { return len(t.docs.Items) }
 
-func (t *table) row(node uint32) []float32 { return t.floats.Items[int(node)*t.stride:][:t.stride] }
+func (t *table) row(node uint32) []uint32 { return t.words.Items[int(node)*t.stride():][:t.stride()] }
+
+// vector returns that of a node, perhaps in the memory of buf.
+func (t *table) vector(buf *[]float32, node uint32) []float32 { return t.read(buf, t.row(node)) }
 
 func (t *table) nodeOf(doc uint32) uint32 {
 	if int(doc) >= len(t.nodes.Items) {
@@ -35,7 +37,7 @@ func (t *table) nodeOf(doc uint32) uint32 {
 	return ^t.nodes.Items[doc]
 }
 
-// prepare checks a vector and returns it in the form of a row, in the memory of buf.
+// prepare checks a vector and returns it padded and, for Cosine, normalized, in the memory of buf.
 func (t *table) prepare(buf, v []float32) ([]float32, error) {
 	if len(v) != t.dim {
 		return buf, ErrDimension
@@ -47,7 +49,7 @@ func (t *table) prepare(buf, v []float32) ([]float32, error) {
 		}
 	}
 	var padding [lineFloats]float32
-	buf = append(append(buf[:0], v...), padding[:t.stride-t.dim]...)
+	buf = append(append(buf[:0], v...), padding[:t.floats-t.dim]...)
 	if t.metric == Cosine {
 		normalize(buf)
 	}
@@ -56,14 +58,16 @@ func (t *table) prepare(buf, v []float32) ([]float32, error) {
 
 // reserve makes room for one more node, and for a document to be bound.
 func (t *table) reserve(doc uint32) error {
-	return errors.Join(t.floats.Reserve(t.stride), t.docs.Reserve(1), t.nodes.Extend(int(doc)+1))
+	return errors.Join(t.words.Reserve(t.stride()), t.docs.Reserve(1), t.nodes.Extend(int(doc)+1))
 }
 
 // add appends a node without a document.
-func (t *table) add(row []float32) uint32 {
-	t.floats.Items = append(t.floats.Items, row...)
+func (t *table) add(v []float32) uint32 {
+	node := uint32(t.size())
+	t.words.Items = t.words.Items[:len(t.words.Items)+t.stride()]
 	t.docs.Items = append(t.docs.Items, none)
-	return uint32(t.size() - 1)
+	t.write(t.row(node), v)
+	return node
 }
 
 func (t *table) bind(node, doc uint32) {
@@ -77,11 +81,11 @@ func (t *table) unbind(node uint32) {
 	t.live--
 }
 
-// put adds a document with its row.
-func (t *table) put(doc uint32, row []float32) error {
+// put adds a document with its vector.
+func (t *table) put(doc uint32, v []float32) error {
 	err := t.reserve(doc)
 	if err == nil {
-		t.bind(t.add(row), doc)
+		t.bind(t.add(v), doc)
 	}
 	return err
 }
@@ -96,19 +100,13 @@ func (t *table) remove(node uint32) {
 		t.bind(node, doc)
 	}
 	t.docs.Truncate(int(last))
-	t.floats.Truncate(int(last) * t.stride)
+	t.words.Truncate(int(last) * t.stride())
 }
 
-// holds reports whether a document has this row.
-func (t *table) holds(doc uint32, row []float32) bool {
-	node := t.nodeOf(doc)
-	return node != none && slices.Equal(row, t.row(node))
-}
-
-func (t *table) bytes() int { return t.floats.Bytes() + t.docs.Bytes() + t.nodes.Bytes() }
+func (t *table) bytes() int { return t.words.Bytes() + t.docs.Bytes() + t.nodes.Bytes() }
 
 func (t *table) free() {
-	t.floats.Free()
+	t.words.Free()
 	t.docs.Free()
 	t.nodes.Free()
 	t.live = 0

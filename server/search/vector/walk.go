@@ -1,6 +1,9 @@
 package vector
 
-import "slices"
+import (
+	"slices"
+	"unsafe"
+)
 
 // walker searches a graph for the nodes nearest to a target. Its buffers are kept from one search to the next.
 type walker struct {
@@ -12,7 +15,6 @@ type walker struct {
 	frontier heap // complements of the candidates whose links are yet to be followed
 	best     heap
 	batch    []uint32 // nodes to be measured
-	bridges  []uint32
 	beyond   []uint32 // the links of the bridges
 	measured []candidate
 }
@@ -51,7 +53,16 @@ func (s *nodeSet) addNew(list []uint32) []uint32 {
 	return members[start:n]
 }
 
+// prefetch asks for the beginnings of some rows of an array all at once, so that the waits for memory overlap.
+func prefetch(words []uint32, stride int, rows []uint32) {
+	prefetchRows(unsafe.SliceData(words), 4*stride, min(4*stride, prefetchBytes), rows)
+}
+
+func (w *walker) prefetchLinks(nodes ...uint32) { prefetch(w.graph.base.Items, 2*w.graph.m, nodes) }
+
+// measure is for the few nodes of one step.
 func (w *walker) measure(nodes []uint32) []candidate {
+	prefetch(w.table.words.Items, w.table.stride(), nodes)
 	w.measured = w.table.measure(w.measured[:0], w.target, nodes)
 	return w.measured
 }
@@ -82,8 +93,8 @@ func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
 	if p == nil || p.matches(start.node()) {
 		bound = w.best.keep(start, ef)
 	}
-	for len(w.frontier) > 0 && ^w.frontier[0] <= bound {
-		nodes := w.seen.addNew(w.graph.list((^w.frontier.pop()).node(), level))
+	for w.isOpen(bound) {
+		nodes := w.follow(level, bound)
 		if p != nil {
 			if p.bridging {
 				nodes = w.bridge(nodes, p)
@@ -96,7 +107,7 @@ func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
 			if c >= bound {
 				continue
 			}
-			prefetchLinks(&w.graph.list(c.node(), level)[0])
+			w.prefetchLinks(c.node())
 			w.frontier.push(^c)
 			if p == nil || p.matches(c.node()) {
 				bound = w.best.keep(c, ef)
@@ -106,24 +117,32 @@ func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
 	return true
 }
 
+// isOpen reports whether the frontier has a candidate within the bound.
+func (w *walker) isOpen(bound candidate) bool { return len(w.frontier) > 0 && ^w.frontier[0] <= bound }
+
+// follow takes the nearest candidates from the frontier, and returns their neighbours that were not seen.
+func (w *walker) follow(level int, bound candidate) []uint32 {
+	start := len(w.seen.members)
+	for n := 0; n < stepNodes && w.isOpen(bound); n++ {
+		w.seen.addNew(w.graph.list((^w.frontier.pop()).node(), level))
+	}
+	return w.seen.members[start:]
+}
+
 // bridge replaces each node that does not match by those of its neighbours that do and were not seen.
 func (w *walker) bridge(nodes []uint32, p *plan) []uint32 {
-	w.batch, w.bridges = w.batch[:0], w.bridges[:0]
+	w.prefetchLinks(nodes...)
+	w.batch, w.beyond = w.batch[:0], w.beyond[:0]
 	for _, node := range nodes {
 		if p.matches(node) {
 			w.batch = append(w.batch, node)
 		} else {
-			prefetchLinks(&w.graph.list(node, 0)[0])
-			w.bridges = append(w.bridges, node)
+			w.beyond = append(w.beyond, w.graph.links(node, 0)...)
 		}
 	}
-	w.beyond = w.beyond[:0]
-	for _, bridge := range w.bridges {
-		w.beyond = append(w.beyond, w.graph.links(bridge, 0)...)
-	}
 	direct := len(w.batch)
+	p.bridges += len(nodes) - direct
 	w.batch = p.appendMatching(w.batch, w.beyond)
-	p.bridges += len(w.bridges)
 	w.batch = append(w.batch[:direct], w.seen.addNew(w.batch[direct:])...)
 	return w.batch
 }

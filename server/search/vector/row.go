@@ -1,0 +1,64 @@
+package vector
+
+import (
+	"math"
+	"slices"
+	"unsafe"
+)
+
+// format is how a vector lies in a row of 32-bit words. A plain row is its floats. A packed row is a 16-bit integer for
+// each of them, and then their scale: a power of two, so that unpacking is exact and packing again changes nothing.
+// Each value is then off by at most 2⁻¹⁴ of the largest.
+type format struct {
+	floats int // of a vector, padded
+	packed bool
+}
+
+// scaleWords is the room for a scale, which keeps rows aligned for the kernels.
+const scaleWords = 8
+
+// stride returns the words of a row.
+func (f format) stride() int {
+	if f.packed {
+		return f.floats/2 + scaleWords
+	}
+	return f.floats
+}
+
+func view[T float32 | int16](row []uint32, n int) []T {
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(row))), n)
+}
+
+// write fills a row with a padded vector.
+func (f format) write(row []uint32, v []float32) {
+	if !f.packed {
+		copy(view[float32](row, f.floats), v)
+		return
+	}
+	var largest uint32
+	for _, x := range v {
+		largest = max(largest, math.Float32bits(x)&^signBit)
+	}
+	const integerBits, exponentMin = 15, -126
+	_, exponent := math.Frexp(float64(math.Float32frombits(largest)))
+	scale := math.Ldexp(1, max(exponent-integerBits, exponentMin))
+	integers, inverse := view[int16](row, f.floats), 1/scale
+	for i, x := range v {
+		integers[i] = int16(min(max(int32(math.RoundToEven(float64(x)*inverse)), -math.MaxInt16), math.MaxInt16))
+	}
+	clear(row[f.floats/2:])
+	row[f.floats/2] = math.Float32bits(float32(scale))
+}
+
+// read returns the vector of a row: the row itself, or a copy in the memory of buf.
+func (f format) read(buf *[]float32, row []uint32) []float32 {
+	if !f.packed {
+		return view[float32](row, f.floats)
+	}
+	*buf = slices.Grow((*buf)[:0], f.floats)[:f.floats]
+	v, scale := *buf, math.Float32frombits(row[f.floats/2])
+	for i, x := range view[int16](row, len(v)) {
+		v[i] = float32(x) * scale
+	}
+	return v
+}
