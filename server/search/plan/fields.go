@@ -77,7 +77,7 @@ func New(s *schema.Schema, lexer *text.Lexer) (*Fields, error) {
 // PackedDimMin is the length from which packing makes a graph faster as well as smaller.
 const PackedDimMin = 256
 
-// IsPacked reports whether the index of a field rounds its vectors, so that a hit's distance must be taken from its key.
+// IsPacked reports whether the index of a field rounds its vectors, so that a hit's distance must come from its key.
 // The vector of a JSON document would take longer to read than the search.
 func IsPacked(s *schema.Schema, f *schema.Field) bool {
 	return f.Vector.HNSW && !s.JSON && f.Vector.Dimensions >= PackedDimMin

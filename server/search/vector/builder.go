@@ -15,8 +15,8 @@ type builder struct {
 	unpacked   []float32 // the vector that others are measured from
 }
 
-// insert puts a vector into the place of a tombstone or into a new node, for which there must be room. A tombstone keeps
-// its height, so that links to it stay valid.
+// insert puts a vector into the place of a tombstone or into a new node, for which there must be room. A tombstone
+// keeps its height, so that links to it stay valid.
 func (b *builder) insert(v []float32) (node uint32) {
 	t, g := b.table, b.graph
 	if last := len(g.tombstones.Items) - 1; last >= 0 {
