@@ -200,7 +200,7 @@ bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<it
 .PHONY: pgo
 pgo: ## record cmd/valkey-server/default.pgo, which the build optimises for, under load over a Unix socket
 	profile=$$(mktemp -d); trap 'rm -rf "$$profile"' EXIT; \
-	go test ./server -run '^$$' -bench Server -benchtime 5s -o "$$profile/test" -cpuprofile "$$profile/cpu"; \
+	go test ./server -run '^$$' -bench Server -benchtime 3s -o "$$profile/test" -cpuprofile "$$profile/cpu"; \
 	go tool pprof -proto -focus 'netloop|engine|store' "$$profile/test" "$$profile/cpu" >cmd/valkey-server/default.pgo
 
 .PHONY: bench-compare
