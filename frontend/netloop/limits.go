@@ -60,7 +60,7 @@ const (
 	coalesceMax = 4 << 10
 
 	// recycledMax is the largest reply buffer that is kept for reuse, recycledBytes what a loop keeps in all.
-	recycledMax   = 64 << 10
+	recycledMax   = 1 << 20
 	recycledBytes = 4 << 20
 
 	// argvKept is the most argument slots that stay allocated between rounds.

@@ -76,7 +76,7 @@ func (t *copying) copySome(elements int) (more bool) {
 		ed = to.Make(t.from.Name, t.from.Hash, k, store.NoExpire)
 	}
 	var err error
-	t.at = k.Walk(en.Value(), t.at, elements, func(e store.Element) {
+	t.at = en.WalkToCopy(t.at, elements, func(e store.Element) {
 		if err == nil {
 			err = k.Add(&ed, e)
 		}

@@ -17,7 +17,7 @@ func (c *Call) ReplyPayload(k KeyName, en store.Entry) {
 		k.Name = bytes.Clone(k.Name)
 		c.Defer(&dumping{e: c.Engine, db: c.Client.DB, key: k})
 	default:
-		c.Reply.Bulk(rdb.DumpPayload(en, c.Config.Rdbcompression))
+		c.Reply.Bulk(c.dumper.Payload(en, c.Config.Rdbcompression))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"valkey/server/metrics"
 	"valkey/server/repl"
 	"valkey/store"
+	"valkey/store/rdb"
 )
 
 // Engine executes commands against one store. All exported fields and methods are guarded by the lock of its Front: the
@@ -90,6 +91,8 @@ type Engine struct {
 	replicated [2]uint64 // bytes read and sent at the last reset of the statistics
 
 	eventChannel []byte // of notify, kept for reuse
+	dumper       rdb.Dumper
+	payloads     rdb.PayloadReader
 
 	ahead    store.Lookahead  // of Prepare, kept for reuse
 	elements []store.Ahead    // likewise

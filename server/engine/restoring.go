@@ -29,7 +29,7 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	if _, sound := rdb.PayloadFooter(p); !sound && !c.SkipChecksums() {
 		return rdb.Value{}, true, rdb.ErrPayloadSum
 	}
-	v, err = rdb.ReadPayload(p, kinds)
+	v, err = c.payloads.Read(p, kinds)
 	return v, true, err
 }
 
