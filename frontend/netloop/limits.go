@@ -63,7 +63,7 @@ const (
 	recycledMax   = 1 << 20
 	recycledBytes = 4 << 20
 
-	// argvKept is the most argument slots that stay allocated between rounds.
+	// argvKept is the most argument slots that stay allocated while no round needs them.
 	argvKept = 64 << 10
 
 	// sweepEvery is how often query buffers are looked through for memory that is no longer needed, sweepMax how many

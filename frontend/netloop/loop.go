@@ -29,6 +29,7 @@ type Loop struct {
 	shared     []byte // connections read into it, one behind the other
 	sharedUsed int
 	argv       [][]byte
+	argvUsedAt uint32 // the sweep after which it last had more than argvKept
 	commands   []Command
 	touched    []touch
 	notified   []*Conn

@@ -187,6 +187,9 @@ func (l *Loop) publishQuery(c *Conn) {
 // busy one what its last peak did not come near.
 func (l *Loop) sweep() {
 	l.sweeps++
+	if cap(l.argv) > argvKept && l.sweeps-l.argvUsedAt > 2 {
+		l.argv = nil
+	}
 	if l.server.sweepPaused.Load() {
 		return
 	}

@@ -75,8 +75,8 @@ func (l *Loop) reset() {
 	l.touched = l.touched[:0]
 	clear(l.commands)
 	l.commands = l.commands[:0]
-	if cap(l.argv) > argvKept {
-		l.argv = nil
+	if len(l.argv) > argvKept {
+		l.argvUsedAt = l.sweeps
 	}
 	clear(l.argv)
 	l.argv = l.argv[:0]

@@ -3,6 +3,7 @@ package engine_test
 import (
 	"bytes"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -362,5 +363,37 @@ func TestCopyKeepsItsName(t *testing.T) {
 	}
 	if s.Client("c1").Block != nil || s.Store.DB(1).Len() != 1 {
 		t.Error("the copy never ends")
+	}
+}
+
+// TestCopyOfTablesStandsAlone: a copy that is made bucket by bucket shares no long element with its source, and can be
+// changed like any other value.
+func TestCopyOfTablesStandsAlone(t *testing.T) {
+	for _, c := range []struct {
+		add, remove string
+		value       []string
+	}{{"SADD", "SREM", nil}, {"HSET", "HDEL", []string{"value"}}} {
+		s := enginetest.New(t, families.All()...)
+		element := func(i int) string { return strings.Repeat("x", i%7*100) + strconv.Itoa(i) }
+		for from := 0; from < hugeFields; from += 500 {
+			words := []string{c.add, "a"}
+			for i := range 500 {
+				words = append(append(words, element(from+i)), c.value...)
+			}
+			s.Do(words...)
+		}
+		if got := s.Step("run", "COPY a b"); strings.TrimSpace(got) != "" {
+			t.Fatalf("%s: the copy is made in one step: %s", c.add, got)
+		}
+		finish(t, s, "c1")
+		want := digest(s, "a")
+		s.Do("DEL", "a")
+		if got := s.Do(c.remove, "b", element(5), element(6)); got != "(integer) 2" {
+			t.Errorf("%s finds %s of two", c.remove, got)
+		}
+		s.Do(slices.Concat([]string{c.add, "b", element(5)}, c.value, []string{element(6)}, c.value)...)
+		if err := s.Store.Check(); err != nil || digest(s, "b") != want {
+			t.Errorf("%s: the copy differs (%v)", c.add, err)
+		}
 	}
 }

@@ -20,7 +20,8 @@ var errTwice = errors.New("a field that is there twice")
 const (
 	tagPacked = 1 + iota
 	tagTable
-	tagWhole // all fields of a small hash: Value is a plain listpack
+	tagWhole  // all fields of a small hash: Value is a plain listpack
+	tagBucket // Value is a bucket of a table: see WalkNodes
 )
 
 // Type is store.Hash.
@@ -99,14 +100,27 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (nex
 	}
 }
 
+// WalkNodes is Walk for a copy: of a table without deadlines it hands over whole buckets.
+func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) (next uint64) {
+	t, big := (&Hash{v}).table()
+	if !big || t.Volatile() {
+		return k.Walk(v, at, n, each)
+	}
+	return t.Buckets(at, n, func(memory []byte) { each(store.Element{Tag: tagBucket, Value: memory}) })
+}
+
 func element(e block.Element) store.Element {
 	return store.Element{Key: e.Key, Value: e.Value, Num: max(e.Deadline, 0)}
 }
 
 // Add adds a field, or all fields of a small hash.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
-	if e.Tag == tagWhole {
+	switch e.Tag {
+	case tagWhole:
 		return addWhole(ed, e)
+	case tagBucket:
+		addBucket(ed, e.Value)
+		return nil
 	}
 	deadline := int64(NoDeadline)
 	if e.Num != 0 {
@@ -128,6 +142,15 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errTwice
 	}
 	return nil
+}
+
+func addBucket(ed *store.Edit, memory []byte) {
+	h := Of(ed.Value())
+	t, big := h.table()
+	if !big {
+		t = become(ed, &h, 0)
+	}
+	t.Adopt(memory)
 }
 
 // addWhole makes a new hash in one step, if the limits let it stay small.

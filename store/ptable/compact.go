@@ -51,3 +51,32 @@ func (t *Table) Clone() mem.Ref {
 	}
 	return c.ref
 }
+
+// Buckets hands over the memory of buckets from number at on, until about n elements are done, and returns the next
+// number; 0 at the end. Adopt makes a copy of them.
+func (t *Table) Buckets(at uint64, n int, each func(memory []byte)) (next uint64) {
+	rt := t.root()
+	for ; at < rt.buckets; at++ {
+		if n <= 0 {
+			return at
+		}
+		s := *t.slot(rt, at)
+		n -= s.few() + 1
+		each(t.memory(s))
+	}
+	return 0
+}
+
+// Adopt appends a copy of a bucket that another table, without deadlines, has handed over. The table must have been
+// empty before the first, and can only be drained until it has them all.
+func (t *Table) Adopt(memory []byte) {
+	rt := t.root()
+	t.addBucket(rt)
+	s := t.slot(rt, rt.buckets-1)
+	copy(t.alloc(rt, s, len(memory)), memory)
+	k := t.block(rt, *s)
+	k.Clone()
+	*s |= slot(min(k.Len(), countMax)) << countShift
+	rt.count += uint64(k.Len())
+	rt.bytes += uint64(k.OuterBytes())
+}

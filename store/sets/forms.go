@@ -24,6 +24,8 @@ const (
 	// wholeIntset and wholeListpack have all of a small set in their Value, as the file has it.
 	wholeIntset
 	wholeListpack
+	// wholeBucket has a bucket of a table in its Value: see WalkNodes.
+	wholeBucket
 )
 
 var errTwice = errors.New("a set has a member twice")
@@ -134,6 +136,14 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return addWhole(ed, e)
 	}
 	v := ed.Value()
+	if e.Tag == wholeBucket {
+		if v.Encoding == store.Raw {
+			becomeTable(ed, 0)
+		}
+		t := Set{ed.Value()}.table()
+		t.Adopt(e.Value)
+		return nil
+	}
 	if v.Encoding == store.Raw {
 		switch n := int(e.Total); {
 		case e.Tag == fromListpack && n <= v.Limits.Set.Entries:

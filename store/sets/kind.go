@@ -101,6 +101,15 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	}
 }
 
+// WalkNodes is Walk for a copy: of a table it hands over whole buckets.
+func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
+	if v.Encoding != store.Hashtable {
+		return k.Walk(v, at, n, each)
+	}
+	t := Set{v}.table()
+	return t.Buckets(at, n, func(memory []byte) { each(store.Element{Tag: wholeBucket, Value: memory}) })
+}
+
 // Digest takes the members in whatever order.
 func (Kind) Digest(v store.Value, d *store.Digest) {
 	var room []byte
