@@ -60,7 +60,6 @@ type Loop struct {
 	now       time.Duration // of the last look at the clock
 	pacer     pacer
 	turns     [2]int // that had something to do: since the last sweep, and between the two before
-	parked    bool   // the last wait was the parker's
 	ready     int    // connections that the last turn had something to read from
 
 	tally  tally
@@ -162,14 +161,14 @@ func (l *Loop) wait() int {
 
 // poll waits in the way that costs least under the present load.
 func (l *Loop) poll(timeout time.Duration) int {
-	wasParked := l.parked
-	l.parked = l.parker != nil && (l.server.park || max(l.turns[0], l.turns[1]) <= idleTurns && timeout > 0)
+	idle := l.server.park || max(l.turns[0], l.turns[1]) <= idleTurns
 	switch {
-	case l.parked && l.server.park && timeout > 0:
-		return l.parker.wait(parkMax)
-	case l.parked:
+	case idle && l.parker != nil && l.parker.enter():
+		if l.server.park && timeout > 0 {
+			timeout = parkMax
+		}
 		return l.parker.wait(timeout)
-	case wasParked: // the runtime's monitor thread may be asleep, and this wakes it: it has to preempt the loop again
+	case l.parker.leave(): // this wait wakes the runtime's monitor thread, which has to preempt the loop again
 		return sockets.WaitYielding(l.epfd, l.events, timeout)
 	case timeout == 0:
 	case !l.server.keepP.Load():

@@ -14,9 +14,10 @@ import (
 // parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that waits in a
 // system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
 type parker struct {
+	epfd     int
 	timerfd  int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
 	due      time.Time // the timer is set to
-	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events
+	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
 	raw      syscall.RawConn
 	poll     func(uintptr) bool // made once, so that a wait allocates nothing
 	ready    int                // events that poll has found
@@ -26,28 +27,15 @@ type parker struct {
 }
 
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
-	fd, err := unix.FcntlInt(uintptr(epfd), unix.F_DUPFD_CLOEXEC, 0)
+	timerfd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("duplicate epoll: %w", err)
+		return nil, fmt.Errorf("create a timer: %w", err)
 	}
-	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
-	p := &parker{timerfd: -1, file: os.NewFile(uintptr(fd), "epoll")}
-	if err == nil {
-		p.timerfd, err = unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+	if err := epollAdd(epfd, timerfd, unix.EPOLLIN, wakeEvent); err != nil {
+		_ = unix.Close(timerfd)
+		return nil, fmt.Errorf("watch a timer: %w", err)
 	}
-	if err == nil {
-		err = epollAdd(epfd, p.timerfd, unix.EPOLLIN, wakeEvent)
-	}
-	if err == nil {
-		err = p.file.SetReadDeadline(time.Time{}) // fails unless it is registered
-	}
-	if err == nil {
-		p.raw, err = p.file.SyscallConn()
-	}
-	if err != nil {
-		p.close()
-		return nil, fmt.Errorf("watch epoll: %w", err)
-	}
+	p := &parker{epfd: epfd, timerfd: timerfd}
 	p.poll = func(uintptr) bool {
 		if p.yielding {
 			p.yielding = false
@@ -91,9 +79,43 @@ func (p *parker) wait(timeout time.Duration) int {
 	return p.ready
 }
 
+// enter has the runtime's poller watch the loop's epoll, unless it does, and reports whether wait may be called. That
+// fails without a free descriptor.
+func (p *parker) enter() bool {
+	if p.file != nil {
+		return true
+	}
+	fd, err := unix.FcntlInt(uintptr(p.epfd), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
+	if p.file = os.NewFile(uintptr(fd), "epoll"); err == nil {
+		err = p.file.SetReadDeadline(time.Time{}) // fails unless it is registered
+	}
+	if err == nil {
+		p.raw, err = p.file.SyscallConn()
+	}
+	if err != nil {
+		p.leave()
+	}
+	return err == nil
+}
+
+// leave undoes enter, and reports whether there was anything to undo. While the poller watches, each request wakes a
+// thread of the runtime, which costs a busy loop a quarter more.
+func (p *parker) leave() bool {
+	if p == nil || p.file == nil {
+		return false
+	}
+	_ = p.file.Close() // nothing was written
+	p.file = nil
+	return true
+}
+
 func (p *parker) close() {
 	if p != nil {
-		_ = p.file.Close() // nothing was written
+		p.leave()
 		_ = unix.Close(p.timerfd)
 	}
 }

@@ -39,6 +39,9 @@ func TestBusyLoopParks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
+	if !p.enter() {
+		t.Fatal("the runtime's poller does not take the epoll")
+	}
 	for _, timeout := range []time.Duration{time.Hour, 0} {
 		p.resumed = p.resumed.Add(-2 * busyMax)
 		if n := p.wait(timeout); n != 1 || !p.parked {
@@ -64,8 +67,8 @@ func TestOnlyAnIdleLoopParks(t *testing.T) {
 		for i := range l.poll(time.Millisecond) {
 			l.dispatch(&l.events[i])
 		}
-		if l.parked != c.parked {
-			t.Errorf("after %v turns: parked %t", c.turns, l.parked)
+		if watched := l.parker.file != nil; watched != c.parked {
+			t.Errorf("after %v turns: the runtime's poller watches the loop: %t", c.turns, watched)
 		}
 	}
 }
