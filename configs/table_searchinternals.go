@@ -13,7 +13,7 @@ type SearchInternals struct {
 	SearchCoordinatorQueryTimeoutSecs      int64
 	SearchFanoutDataUniformity             int64
 	SearchFanoutUniformityMinIndexSize     int64
-	SearchFtInfoRpcTimeoutMs               int64 //nolint:revive // a field is named after its directive
+	SearchFtInfoRpcTimeoutMs               int64
 	SearchFtInfoTimeoutMs                  int64
 	SearchHighPriorityWeight               int64
 	SearchLocalFanoutQueueWaitThreshold    int64
