@@ -6,7 +6,7 @@ import (
 )
 
 // jones has the tables for taking eight bytes at a time: jones[i] is for a byte that i more follow. The standard
-// library would build them again in each call, as the format's polynomial is none of its own.
+// library would build them again in each call, as it keeps tables only for the ISO and ECMA polynomials.
 var jones = func() (tables [8]crc64.Table) {
 	tables[0] = *crc64.MakeTable(0x95ac9329ac4bc9b5)
 	for i := 1; i < len(tables); i++ {

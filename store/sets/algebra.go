@@ -19,7 +19,7 @@ type sieve struct {
 // siftUsual is how many members of a block are sifted without asking the Go heap for memory.
 const siftUsual = 128
 
-// block tells of each member in a block whether it is kept, in the memory of keep.
+// block returns a flag for each member of a block: whether it is kept. The result reuses keep.
 func (f *sieve) block(at ptable.Bucket, b block.Block, keep []bool) []bool {
 	keep = keep[:0]
 	for range b.Len() {

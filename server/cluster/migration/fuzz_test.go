@@ -42,7 +42,7 @@ func FuzzArguments(f *testing.F) {
 	})
 }
 
-// try wants a command that is refused to have no effect.
+// try runs a command, and checks that a refusal has no effect.
 func (e *end) try(t *testing.T, command func() ([]migration.Action, error)) {
 	t.Helper()
 	listed, imports := e.rules.Len(), e.rules.Imports()

@@ -18,7 +18,7 @@ type table struct {
 
 	words offheap.Array[uint32] // by node: its row
 	docs  offheap.Array[uint32] // by node; none for a tombstone
-	nodes offheap.Array[uint32] // by document: the complement of its node, so that zero is none
+	nodes offheap.Array[uint32] // by document: the complement of its node, so that zero means no node
 	live  int                   // nodes that have a document
 }
 
