@@ -58,8 +58,8 @@ func (m clusterMember) Follow(primary configs.HostPort) {
 	m.s.follow(primary, nil)
 }
 
-func (m clusterMember) Promote()                         { m.s.promote() }
-func (m clusterMember) PrimaryLink() *engine.PrimaryLink { return m.s.replica.Link() }
+func (m clusterMember) Promote()                                   { m.s.promote() }
+func (m clusterMember) Contact() (up bool, heardMs int64, ok bool) { return m.s.replica.Contact() }
 
 func (m clusterMember) Fail(err error) {
 	m.s.fatal = err

@@ -132,6 +132,7 @@ func (h *handler) tick() time.Time {
 	if ms := e.NowMs(); ms >= h.s.nextCronMs {
 		h.s.nextCronMs = e.Cron()
 		h.s.pager.tend()
+		h.s.heap.tend(now)
 	}
 	step, again := h.s.storage.Jobs.Step(e.NowMs())
 	next, more := h.s.after()

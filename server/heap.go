@@ -1,9 +1,9 @@
 package server
 
 import (
-	"context"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 	"time"
 )
 
@@ -58,21 +58,27 @@ func (t *trimmer) due(r heapReading) bool {
 // done takes the reading after a trim.
 func (t *trimmer) done(r heapReading) { *t = trimmer{trimmed: r.held, allocated: r.allocated} }
 
-// trimHeap trims the heap when that is due, until ctx ends.
-func trimHeap(ctx context.Context) {
-	var t trimmer
-	t.done(readHeap())
-	for rest := heapPeriod; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(rest):
-		}
-		if rest = heapPeriod; t.due(readHeap()) {
-			start := time.Now()
-			debug.FreeOSMemory()
-			t.done(readHeap())
-			rest = max(rest, trimRest*time.Since(start))
-		}
+// heapKeeper trims the heap when that is due. The server's tick asks it: a timer of its own would be much of an idle
+// server's cost.
+type heapKeeper struct {
+	trimming atomic.Bool // meanwhile the other fields are the trimming goroutine's
+	trimmer  trimmer
+	next     time.Time // of the next reading
+}
+
+// tend runs under the engine lock.
+func (k *heapKeeper) tend(now time.Time) {
+	if k.trimming.Load() || now.Before(k.next) {
+		return
 	}
+	if k.next = now.Add(heapPeriod); !k.trimmer.due(readHeap()) {
+		return
+	}
+	k.trimming.Store(true)
+	go func() { // ends by itself
+		defer k.trimming.Store(false)
+		debug.FreeOSMemory()
+		k.trimmer.done(readHeap())
+		k.next = time.Now().Add(max(heapPeriod, trimRest*time.Since(now)))
+	}()
 }

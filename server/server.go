@@ -80,6 +80,7 @@ type Server struct {
 	stop    context.CancelFunc
 	ready   chan struct{} // closed when the data is loaded
 	ballast []byte        // see collectorFloor
+	heap    heapKeeper
 }
 
 // New makes a server out of a configuration: everything but listening.
@@ -292,7 +293,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	ctx = s.ctx
 	go s.onSignals(ctx, shell.CatchSignals()) // ends with ctx
 	go s.onCrashSignals(ctx)                  // likewise
-	go trimHeap(ctx)                          // ends with ctx
+	s.heap.trimmer.done(readHeap())
 	return s.run(ctx)
 }
 

@@ -16,6 +16,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/internal/vfs"
+	"valkey/internal/wake"
 )
 
 // Certificates are what TLS is configured with, for both sides of connections. The methods need the Front's lock, but
@@ -28,6 +29,7 @@ type Certificates struct {
 
 	state   tlsState
 	serving atomic.Pointer[tls.Config]
+	used    chan struct{} // tells Reload that there are certificates
 }
 
 // tlsState is a set of certificates in use.
@@ -39,6 +41,7 @@ type tlsState struct {
 // Open makes a zero Certificates ready to Load.
 func (s *Certificates) Open(f *session.Front, loops *netloop.Server, fs vfs.FS, log zerolog.Logger) {
 	s.front, s.loops, s.fs, s.log = f, loops, fs, log
+	s.used = make(chan struct{}, 1)
 }
 
 // Loaded is what is in use, nil while nothing needs it.
@@ -109,6 +112,7 @@ func (s *Certificates) use(state tlsState) {
 	s.state = state
 	s.loops.SetTLS(state.loaded.Server)
 	s.serving.Store(state.loaded.Server)
+	wake.Up(s.used)
 }
 
 // Serving is what connections are accepted with now; nil until something has needed it.
@@ -120,6 +124,11 @@ var errTLS = errors.New("Unable to update TLS configuration. Check server logs."
 // ends. A state that cannot be used, such as a certificate whose key has not come yet, is tried again.
 func (s *Certificates) Reload(ctx context.Context, done chan<- struct{}) {
 	defer close(done)
+	select { // the timer would be a good part of an idle server's cost
+	case <-ctx.Done():
+		return
+	case <-s.used:
+	}
 	looked := time.Now()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()

@@ -22,10 +22,11 @@ func Quiet(conn net.Conn) net.Conn {
 	if err != nil {
 		return conn
 	}
-	return &quiet{Conn: conn, raw: raw}
+	return &QuietConn{Conn: conn, raw: raw}
 }
 
-type quiet struct {
+// QuietConn is what Quiet makes of a TCP connection.
+type QuietConn struct {
 	net.Conn
 	raw syscall.RawConn
 }
@@ -33,7 +34,8 @@ type quiet struct {
 // stepMax bounds the bytes of one call, during which the goroutine cannot be preempted.
 const stepMax = 256 << 10
 
-func (c *quiet) Read(b []byte) (n int, err error) {
+// Read is net.Conn's.
+func (c *QuietConn) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
@@ -51,7 +53,8 @@ func (c *quiet) Read(b []byte) (n int, err error) {
 	return n, nil
 }
 
-func (c *quiet) Write(b []byte) (n int, err error) {
+// Write is net.Conn's.
+func (c *QuietConn) Write(b []byte) (n int, err error) {
 	var errno unix.Errno
 	err = c.raw.Write(func(fd uintptr) bool {
 		for errno = 0; n < len(b) && errno == 0; {
@@ -68,8 +71,18 @@ func (c *quiet) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
+// Offer writes as much of b as the socket takes now. It must not run beside Write, which reports what has failed.
+func (c *QuietConn) Offer(b []byte) (n int) {
+	_ = c.raw.Control(func(fd uintptr) {
+		if written, errno := Write(int32(fd), b[:min(len(b), stepMax)]); errno == 0 {
+			n = written
+		}
+	})
+	return n
+}
+
 // failed is the error that package net would give: of the wait if there is one, else of the call.
-func (c *quiet) failed(op string, wait error, errno unix.Errno) error {
+func (c *QuietConn) failed(op string, wait error, errno unix.Errno) error {
 	cause := os.NewSyscallError(op, errno)
 	if e, ok := errors.AsType[*net.OpError](wait); ok {
 		cause = e.Err

@@ -28,8 +28,8 @@ type Server interface {
 	// Follow makes the server a replica of another primary than now, and Promote a primary.
 	Follow(primary configs.HostPort)
 	Promote()
-	// PrimaryLink is how the server stands with its primary; nil on a primary.
-	PrimaryLink() *engine.PrimaryLink
+	// Contact is how the server stands with its primary; ok is false on a primary.
+	Contact() (up bool, heardMs int64, ok bool)
 	// Fail stops the server, which cannot go on.
 	Fail(err error)
 }
@@ -200,11 +200,8 @@ func (n *Node) step(e core.Event) { n.perform(n.rules.Step(n.now(), e)) }
 
 func (n *Node) now() core.Now {
 	now := core.Now{Ms: n.Engine.NowMs(), Offset: n.Engine.History.Offset(), Grants: n.Engine.Mover.Jobs().Grants()}
-	if link := n.Server.PrimaryLink(); link != nil {
-		now.Following, now.PrimaryHeardMs = link.Up, link.DownMs
-		if link.Up {
-			now.PrimaryHeardMs = link.LastIOMs
-		}
+	if up, heardMs, ok := n.Server.Contact(); ok {
+		now.Following, now.PrimaryHeardMs = up, heardMs
 		if !n.Engine.History.Active() { // it has given up its data for a copy that is not loaded yet
 			now.Offset = 0
 		}
@@ -219,6 +216,9 @@ var logLevels = [...]int{
 
 func (n *Node) perform(actions []core.Action) {
 	n.enact(actions)
+	for _, l := range n.unsent {
+		l.writeAtOnce()
+	}
 	n.transmit()
 }
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -18,7 +17,6 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/sockets"
 	"valkey/server/cluster/core"
-	"valkey/server/cluster/wire"
 )
 
 // link is one connection of the bus: a goroutine reads it, and another one writes it.
@@ -30,13 +28,11 @@ type link struct {
 	tls     *tls.Config   // nil for a plain one
 	timeout time.Duration // for connecting, and again for the handshake of TLS
 
-	unsent      net.Buffers      // guarded by the engine lock
-	queue       chan net.Buffers // all packets that wait for the writer, as one element; filled under the engine lock
-	queuedBytes atomic.Int64     // of both, and of those being written
+	plain       atomic.Pointer[sockets.QuietConn] // once it is connected, unless it has TLS
+	unsent      net.Buffers                       // guarded by the engine lock
+	queue       chan net.Buffers                  // all packets that wait for the writer, as one element; filled under the engine lock
+	queuedBytes atomic.Int64                      // of both, and of those being written
 }
-
-// receivedBatchMax is how many messages that have come together take the engine lock together.
-const receivedBatchMax = 64
 
 func (n *Node) newLink(id core.LinkID) *link {
 	l := &link{id: id, queue: make(chan net.Buffers, 1)}
@@ -88,9 +84,25 @@ func (n *Node) send(s core.Send) {
 	l.queuedBytes.Add(int64(len(s.Packet)))
 }
 
+// writeAtOnce writes a lone short packet as far as the socket takes it, unless the writer has any. Waking the writer
+// would cost more than the write.
+func (l *link) writeAtOnce() {
+	conn, packet := l.plain.Load(), l.unsent[0]
+	if conn == nil || l.queuedBytes.Load() != int64(len(packet)) || len(packet) > linkBufferBytes {
+		return
+	}
+	written := conn.Offer(packet)
+	l.unsent[0] = packet[written:]
+	l.queuedBytes.Add(-int64(written))
+}
+
 // transmit hands the unsent packets to their writers.
 func (n *Node) transmit() {
 	for _, l := range n.unsent {
+		if l.queuedBytes.Load() == 0 {
+			l.unsent = slices.Delete(l.unsent, 0, len(l.unsent))
+			continue
+		}
 		select {
 		case waiting := <-l.queue:
 			l.unsent = append(waiting, l.unsent...)
@@ -157,17 +169,16 @@ func (n *Node) serve(l *link, raw net.Conn) {
 		l.cancel()
 		return
 	}
+	if plain, ok := conn.(*sockets.QuietConn); ok {
+		l.plain.Store(plain)
+	}
 	if l.id > 0 {
 		n.post(core.Connected{Link: l.id, RemoteIP: ipOf(conn.RemoteAddr())})
 	}
 	n.running.Go(func() { l.write(conn) }) // the Node's, see Close; ends with the link
-	r := bufio.NewReader(conn)
+	r := bufio.NewReaderSize(conn, linkBufferBytes)
 	for l.ctx.Err() == nil {
-		batch, err := n.readBatch(l, conn, r)
-		if len(batch) > 0 {
-			n.locked(func() { n.receive(batch) })
-		}
-		if err != nil {
+		if err := n.receiveBatch(l, conn, r); err != nil {
 			if errors.Is(err, errFraming) {
 				n.complainOf(conn, "Closing the connection", err)
 			}
@@ -178,83 +189,17 @@ func (n *Node) serve(l *link, raw net.Conn) {
 
 func (l *link) write(conn net.Conn) {
 	defer l.cancel()
+	w := bufio.NewWriterSize(conn, linkBufferBytes)
 	for {
 		select {
 		case <-l.ctx.Done():
 			return
 		case packets := <-l.queue:
-			written, err := packets.WriteTo(conn)
-			if l.queuedBytes.Add(-written); err != nil {
+			written, err := packets.WriteTo(w)
+			if err != nil || w.Flush() != nil {
 				return
 			}
-		}
-	}
-}
-
-// readBatch waits for a packet, and reads on while whole ones are buffered. A malformed one is dropped.
-func (n *Node) readBatch(l *link, conn net.Conn, r *bufio.Reader) (batch []core.Received, err error) {
-	for range receivedBatchMax {
-		packet, err := readPacket(r)
-		if err != nil {
-			return batch, err
-		}
-		m, err := wire.Decode(packet)
-		if err != nil {
-			_, kind, _ := wire.Length([wire.PrefixLength]byte(packet)) // as readPacket has
-			m = &wire.Message{Type: kind}
-			n.complainOf(conn, "Dropping an invalid "+kind.String()+" packet", err)
-		}
-		batch = append(batch, core.Received{Link: l.id, Message: m, Bytes: len(packet), Dropped: err != nil})
-		if r.Buffered() < wire.PrefixLength {
-			break
-		}
-		if length, err := peekLength(r); err != nil || length > r.Buffered() {
-			break
-		}
-	}
-	return batch, nil
-}
-
-var errFraming = errors.New("bad message length or signature")
-
-func peekLength(r *bufio.Reader) (int, error) {
-	prefix, err := r.Peek(wire.PrefixLength)
-	if err != nil {
-		return 0, err
-	}
-	length, kind, err := wire.Length([wire.PrefixLength]byte(prefix))
-	if err != nil {
-		return 0, fmt.Errorf("%w: %w", errFraming, err)
-	}
-	limit := packetBytesMax
-	if kind == wire.Publish || kind == wire.PublishShard || kind == wire.Module {
-		limit += publishedBytesMax
-	}
-	if length > limit {
-		return 0, fmt.Errorf("%w: %d bytes are more than the limit of %d", errFraming, length, limit)
-	}
-	return length, nil
-}
-
-// readPacket takes memory as the bytes come, not as the length promises.
-func readPacket(r *bufio.Reader) ([]byte, error) {
-	length, err := peekLength(r)
-	if err != nil {
-		return nil, err
-	}
-	packet := bytes.NewBuffer(make([]byte, 0, min(length, r.Size())+bytes.MinRead))
-	_, err = io.CopyN(packet, r, int64(length))
-	return packet.Bytes(), err
-}
-
-func (n *Node) receive(batch []core.Received) {
-	for _, r := range batch {
-		filtered := n.faults.DropType == dropAll || n.faults.DropType == int(r.Message.Type)
-		r.Dropped = r.Dropped || filtered
-		n.step(r)
-		if filtered && n.faults.CloseOnDrop {
-			n.Log.Warnf("Closing link for matching packet type %s", r.Message.Type)
-			n.step(core.Closed{Link: r.Link})
+			l.queuedBytes.Add(-written)
 		}
 	}
 }

@@ -205,6 +205,16 @@ func (r *Replica) Link() *engine.PrimaryLink {
 	return p
 }
 
+// Contact is a part of Link that costs no system call: whether the link is up, and when it last carried anything, in
+// Unix milliseconds. ok is false on a primary.
+func (r *Replica) Contact() (up bool, heardMs int64, ok bool) {
+	f := r.primary
+	if f == nil || f.core.State() != core.Connected || f.client != nil && f.down {
+		return false, r.downMs, f != nil
+	}
+	return true, f.link.HeardMs(), true
+}
+
 // reserve is how much of the primary's stream waits for its copy to be loaded, and the most that the latest copy with a
 // second connection had wait.
 func (r *Replica) reserve() (held, peak int64) {

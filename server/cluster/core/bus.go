@@ -45,6 +45,7 @@ type bus struct {
 	awaited, saved uint64 // serials of saves
 	announcing     bool   // all members get a pong when the step ends
 
+	draft wire.Message // see message
 	stats struct{ sent, received traffic }
 }
 
@@ -218,11 +219,12 @@ func (b *bus) sever(e Severed) {
 	}
 }
 
-// message makes one with this node's header.
+// message makes one with this node's header. It is good until the next call.
 func (b *bus) message(kind wire.Type) *wire.Message {
 	n := b.n
 	me, head := n.myself, n.myself.head()
-	m := &wire.Message{Type: kind, Header: wire.Header{
+	m := &b.draft
+	*m = wire.Message{Type: kind, Header: wire.Header{
 		Sender: me.id, Address: me.wireAddress(), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
 		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok, Staying: n.settings.DetectCrashes,
 	}}
@@ -286,7 +288,7 @@ func (b *bus) farewell() (last []Send) {
 // gossipFor describes a random share of the members, and all suspected ones so that reports reach a quorum soon.
 func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	n := b.n
-	var chosen, others []*member
+	chosen, others := make([]*member, 0, 8), make([]*member, 0, 64) // on the stack, unless the cluster is large
 	for _, m := range n.members {
 		switch {
 		case m == receiver || m.is(wire.Myself|wire.Handshake|wire.NoAddress):

@@ -28,11 +28,10 @@ type Node struct {
 	handover   handover
 	role       role
 
-	view     *topology.View
-	viewedMs int64
-	serial   uint64 // of the latest Snapshot
-	saving   uint64 // of the latest Save that a step has asked for
-	unsaved  bool   // the file has to be written again
+	view    *topology.View
+	serial  uint64 // of the latest Snapshot
+	saving  uint64 // of the latest Save that a step has asked for
+	unsaved bool   // the file has to be written again
 }
 
 // capabilities are the flags by which a node says what it reads.
@@ -113,7 +112,7 @@ func (n *Node) begin(now Now) {
 	if me.is(wire.Replica) && (me.offset == 0) != (offset == 0) {
 		n.bus.announcing = true // whether it has data decides how its primary's crash is handled
 	}
-	n.setOffset(me, offset)
+	me.setOffset(offset)
 }
 
 // settle does what follows from a step. The order matters: the server has its new role before commands are routed by
@@ -124,8 +123,8 @@ func (n *Node) settle() []Action {
 	n.detector.judge()
 	n.role.enact()
 	n.save()
-	if n.changed || n.view == nil || n.offsetsAreStale() {
-		n.view, n.viewedMs = n.buildView(), n.now.Ms
+	if n.changed || n.view == nil {
+		n.view = n.buildView()
 		n.act(Route{n.view})
 	}
 	n.changed = false
@@ -170,14 +169,6 @@ func (n *Node) newMember(id string, flags wire.Flags) *member {
 	m.createdMs, m.inboundLostMs = n.now.Ms, n.now.Ms
 	n.add(m)
 	return m
-}
-
-// setOffset has a new view made at once when a node gets or loses its data: clients are told only of those with data.
-func (n *Node) setOffset(m *member, offset int64) {
-	if (m.offset == 0) != (offset == 0) {
-		n.view = nil
-	}
-	m.offset = offset
 }
 
 func (n *Node) configure(s Settings) {

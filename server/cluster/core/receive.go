@@ -65,7 +65,7 @@ func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
 		sender.flags |= wire.ReadsExtensions
 	}
 	sender.heardMs, sender.refusals, sender.staying = n.now.Ms, 0, m.Staying
-	n.setOffset(sender, m.Offset)
+	sender.setOffset(m.Offset)
 	if m.CurrentEpoch > n.currentEpoch {
 		n.currentEpoch, n.unsaved = m.CurrentEpoch, true
 	}

@@ -8,45 +8,29 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// offsetsAgeMs is how old the offsets in a view may get.
-const offsetsAgeMs = 1000
-
-func (n *Node) offsetsAreStale() bool {
-	if n.now.Ms-n.viewedMs < offsetsAgeMs {
-		return false
-	}
-	n.viewedMs = n.now.Ms
-	for _, shown := range n.view.Nodes {
-		if shown.Offset != n.index[shown.ID].offset {
-			return true
-		}
-	}
-	return false
-}
-
 func (n *Node) buildView() *topology.View {
 	v := &topology.View{OK: n.detector.ok}
-	nodes := make(map[*member]*topology.Node, len(n.members))
 	for _, m := range n.members {
-		if m.is(wire.Handshake) {
+		if m.shown = nil; m.is(wire.Handshake) {
 			continue
 		}
 		node := &topology.Node{
 			ID: m.id, ShardID: m.shard, Endpoint: m.Endpoint, Replica: m.is(wire.Replica), Failed: m.is(wire.Failed),
 			Offset: m.offset, Slots: m.slots,
 		}
-		nodes[m], v.Nodes = node, append(v.Nodes, node)
+		m.shown, v.Nodes = node, append(v.Nodes, node)
 		for s := range m.slots.All() {
 			v.Owners[s] = node
 		}
 	}
 	for _, m := range n.members {
-		if primary := nodes[m.primary]; primary != nil {
-			nodes[m].Primary, primary.Replicas = primary, append(primary.Replicas, nodes[m])
+		if m.primary != nil && m.primary.shown != nil {
+			primary := m.primary.shown
+			m.shown.Primary, primary.Replicas = primary, append(primary.Replicas, m.shown)
 		}
 	}
-	find := func(m *member) *topology.Node { return nodes[m] }
-	v.Myself, v.Migrating, v.Importing = nodes[n.myself], convertMarks(n.migrating, find), convertMarks(n.importing, find)
+	find := func(m *member) *topology.Node { return m.shown }
+	v.Myself, v.Migrating, v.Importing = n.myself.shown, convertMarks(n.migrating, find), convertMarks(n.importing, find)
 	return v
 }
 

@@ -35,7 +35,7 @@ func (r *role) replicate(primary *member) {
 	n := r.n
 	if primary.shard != n.myself.shard {
 		r.foreign = true
-		n.setOffset(n.myself, 0)
+		n.myself.setOffset(0)
 		n.closeSlots()
 	}
 	n.makeReplica(n.myself, primary)

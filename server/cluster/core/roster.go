@@ -28,6 +28,7 @@ type member struct {
 	staying   bool // its last message said that it would not exit without a word
 
 	out, in *link
+	shown   *topology.Node // in the latest view, if it is
 
 	createdMs, dialedMs, metMs int64
 	inboundLostMs              int64
@@ -46,6 +47,13 @@ func (m *member) is(f wire.Flags) bool { return m.flags.Has(f) }
 func (m *member) votes() bool { return m.is(wire.Primary) && m.slotCount > 0 }
 
 func (m *member) failing() bool { return m.is(wire.Suspected | wire.Failed) }
+
+// setOffset needs no new view: offsets change with every packet, and a view has an entry for every slot.
+func (m *member) setOffset(offset int64) {
+	if m.offset = offset; m.shown != nil {
+		m.shown.Offset = offset
+	}
+}
 
 // head is the member whose slots and epoch stand for m's shard.
 func (m *member) head() *member { return cmp.Or(m.primary, m) }

@@ -32,11 +32,11 @@ type Node struct {
 	Primary  *Node   // nil for a primary, and for a replica whose primary is unknown
 	Replicas []*Node // ordered by ID
 	Failed   bool    // a majority of the primaries holds it to be down
-	Offset   int64   // of replication, as the node last reported it
+	Offset   int64   // of replication, as the node last reported it; guarded by the engine lock
 	Slots    Slots   // that it owns; none for a replica
 }
 
-// View is the cluster at one moment. Nothing in it changes once it has been handed out.
+// View is the cluster at one moment. Once it has been handed out, only the nodes' offsets change.
 type View struct {
 	Myself *Node
 	Nodes  []*Node // ordered by ID, Myself included

@@ -80,19 +80,29 @@ func (d *decoder) id() string {
 
 // Decode reads a whole packet. Channel and Payload are slices of it. A message of an unknown type has only its header.
 func Decode(packet []byte) (*Message, error) {
+	m := new(Message)
+	if err := m.Decode(packet); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// Decode is the function Decode into a message that is used again. After an error its content is unspecified.
+func (m *Message) Decode(packet []byte) error {
 	if len(packet) < PrefixLength {
-		return nil, errLength
+		return errLength
 	}
 	length, kind, err := Length([PrefixLength]byte(packet))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if length != len(packet) {
-		return nil, errLength
+		return errLength
 	}
-	d, m := decoder{rest: packet[8:]}, &Message{Type: kind}
+	*m = Message{Type: kind, Gossip: m.Gossip[:0]}
+	d := decoder{rest: packet[8:]}
 	if v := d.u16(); v != version {
-		return nil, fmt.Errorf("version %d of the protocol is unknown", v)
+		return fmt.Errorf("version %d of the protocol is unknown", v)
 	}
 	port := d.u16()
 	m.Light = d.u16()&lightBit != 0
@@ -102,16 +112,13 @@ func Decode(packet []byte) (*Message, error) {
 		m.Port = port
 		extensions = d.header(&m.Header)
 	case kind != Publish && kind != PublishShard && kind != Module:
-		return nil, fmt.Errorf("a message of type %s needs a full header", kind)
+		return fmt.Errorf("a message of type %s needs a full header", kind)
 	}
 	d.body(m, gossip, extensions)
 	if len(d.rest) > 0 {
 		d.fail(errLength)
 	}
-	if d.err != nil {
-		return nil, d.err
-	}
-	return m, nil
+	return d.err
 }
 
 func (d *decoder) header(h *Header) (extensions int) {
