@@ -13,6 +13,7 @@ const (
 	connEvent eventKind = iota
 	listenerEvent
 	wakeEvent
+	timerEvent // edge-triggered, so the timer need not be read
 )
 
 // newPoller makes an epoll, and an eventfd that it watches.

@@ -183,6 +183,7 @@ func (l *Loop) dispatch(ev *unix.EpollEvent) {
 	switch eventKind(ev.Pad) {
 	case wakeEvent:
 		sockets.Drain(uintptr(ev.Fd))
+	case timerEvent:
 	case listenerEvent:
 		l.server.accept(l, int(ev.Fd))
 	case connEvent:

@@ -31,7 +31,7 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a timer: %w", err)
 	}
-	if err := epollAdd(epfd, timerfd, unix.EPOLLIN, wakeEvent); err != nil {
+	if err := epollAdd(epfd, timerfd, unix.EPOLLIN|unix.EPOLLET, timerEvent); err != nil {
 		_ = unix.Close(timerfd)
 		return nil, fmt.Errorf("watch a timer: %w", err)
 	}

@@ -31,8 +31,8 @@ type QuietConn struct {
 	raw syscall.RawConn
 }
 
-// stepMax bounds the bytes of one call, during which the goroutine cannot be preempted.
-const stepMax = 256 << 10
+// StepMax bounds the bytes of one call, during which the goroutine cannot be preempted.
+const StepMax = 256 << 10
 
 // Read is net.Conn's.
 func (c *QuietConn) Read(b []byte) (n int, err error) {
@@ -41,7 +41,7 @@ func (c *QuietConn) Read(b []byte) (n int, err error) {
 	}
 	var errno unix.Errno
 	err = c.raw.Read(func(fd uintptr) bool {
-		n, errno = Read(int32(fd), b[:min(len(b), stepMax)])
+		n, errno = Read(int32(fd), b[:min(len(b), StepMax)])
 		return errno != unix.EAGAIN
 	})
 	switch {
@@ -59,7 +59,7 @@ func (c *QuietConn) Write(b []byte) (n int, err error) {
 	err = c.raw.Write(func(fd uintptr) bool {
 		for errno = 0; n < len(b) && errno == 0; {
 			var written int
-			if written, errno = Write(int32(fd), b[n:min(len(b), n+stepMax)]); errno == 0 {
+			if written, errno = Write(int32(fd), b[n:min(len(b), n+StepMax)]); errno == 0 {
 				n += written
 			}
 		}
@@ -74,7 +74,7 @@ func (c *QuietConn) Write(b []byte) (n int, err error) {
 // Offer writes as much of b as the socket takes now. It must not run beside Write, which reports what has failed.
 func (c *QuietConn) Offer(b []byte) (n int) {
 	_ = c.raw.Control(func(fd uintptr) {
-		if written, errno := Write(int32(fd), b[:min(len(b), stepMax)]); errno == 0 {
+		if written, errno := Write(int32(fd), b[:min(len(b), StepMax)]); errno == 0 {
 			n = written
 		}
 	})

@@ -123,6 +123,6 @@ func clusterIdle(ctx context.Context, s *side, o options, _ ha.Layout) error {
 	before, err1 := used()
 	waited = errors.Join(waited, pause(ctx, o.idle))
 	after, err2 := used()
-	s.add("CPU of a node, % of a core", float64(after-before)/float64(o.idle)*100/idleClusterNodes)
+	s.add("CPU of a node, µs a second", float64((after-before).Microseconds())/o.idle.Seconds()/idleClusterNodes)
 	return errors.Join(waited, err1, err2)
 }

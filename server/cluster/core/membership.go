@@ -25,7 +25,7 @@ func (s *membership) tick() {
 	n := s.n
 	now := n.now.Ms
 	maps.DeleteFunc(s.bans, func(_ string, untilMs int64) bool { return untilMs < now })
-	for _, m := range slices.Clone(n.members) {
+	for _, m := range slices.Backward(n.members) { // which a drop does not disturb
 		oneSided := m.out != nil && m.out.up && m.in == nil && now-max(m.inboundLostMs, m.metMs) > s.handshakeMs()
 		switch {
 		case m.is(wire.Handshake):
@@ -55,11 +55,12 @@ func (s *membership) ban(id string, forMs int64) {
 }
 
 func (s *membership) listBans() (bans []wire.Ban) {
-	for _, id := range slices.Sorted(maps.Keys(s.bans)) {
-		if left := (s.bans[id] - s.n.now.Ms) / 1000; left > 0 {
+	for id, untilMs := range s.bans {
+		if left := (untilMs - s.n.now.Ms) / 1000; left > 0 {
 			bans = append(bans, wire.Ban{ID: id, LeftSec: uint64(left)})
 		}
 	}
+	slices.SortFunc(bans, func(a, b wire.Ban) int { return cmp.Compare(a.ID, b.ID) })
 	return bans
 }
 

@@ -28,10 +28,11 @@ type Node struct {
 	handover   handover
 	role       role
 
-	view    *topology.View
-	serial  uint64 // of the latest Snapshot
-	saving  uint64 // of the latest Save that a step has asked for
-	unsaved bool   // the file has to be written again
+	view     *topology.View
+	serial   uint64 // of the latest Snapshot
+	saving   uint64 // of the latest Save that a step has asked for
+	savingMs int64  // when it asked
+	unsaved  bool   // the file has to be written again
 }
 
 // capabilities are the flags by which a node says what it reads.

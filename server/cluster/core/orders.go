@@ -127,8 +127,9 @@ func (p operator) giveSlot(s int, owner *member, hasKeys bool) {
 	if !hasKeys {
 		delete(n.migrating, s)
 	}
-	n.assign(s, owner)
-	n.promise()
+	if n.assign(s, owner); old == me || owner == me {
+		n.promise()
+	}
 	if old == head && head.slotCount == 0 && n.settings.AllowMigration {
 		n.note(Notice, "Lost my last slot during slot migration. Reconfiguring myself as a replica of %s in shard %s",
 			owner, owner.shard)

@@ -5,11 +5,16 @@ import (
 	"valkey/server/cluster/wire"
 )
 
+// saveRestMs lies between saves that no packet waits for. In a resharding every node hears of every slot.
+const saveRestMs = 2 * TickMs
+
 // save asks for one Save at a time: in a large cluster, changes come faster than files can be formatted.
 func (n *Node) save() {
-	if n.unsaved = n.unsaved || n.changed; n.unsaved && n.bus.saved >= n.saving {
+	sinceMs := n.now.Ms - n.savingMs
+	due := n.bus.awaited > n.saving || sinceMs >= saveRestMs || sinceMs < 0
+	if n.unsaved = n.unsaved || n.changed; n.unsaved && due && n.bus.saved >= n.saving {
 		save := n.Snapshot()
-		n.saving, n.unsaved = save.Serial, false
+		n.saving, n.savingMs, n.unsaved = save.Serial, n.now.Ms, false
 		n.act(save)
 	}
 }

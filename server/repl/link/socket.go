@@ -39,18 +39,21 @@ func newSocket(c *net.TCPConn) (*socket, error) {
 
 // Read is that of a net.Conn.
 func (s *socket) Read(b []byte) (n int, err error) {
-	var failed error
+	if len(b) == 0 {
+		return 0, nil
+	}
+	var failed unix.Errno
 	s.done.Store(s.taken.Load())
 	err = s.raw.Read(func(fd uintptr) bool {
 		s.state.Store(readerBusy) // before anything is taken: see hungUp
 		for failed = unix.EINTR; failed == unix.EINTR; {
-			n, failed = unix.Read(int(fd), b)
+			n, failed = sockets.Read(int32(fd), b[:min(len(b), sockets.StepMax)])
 		}
 		switch {
 		case failed == unix.EAGAIN:
 			s.state.Store(readerWaits)
 			return false
-		case failed != nil || n == 0:
+		case failed != 0 || n == 0:
 			s.state.Store(readerEnded)
 		}
 		return true
@@ -58,7 +61,7 @@ func (s *socket) Read(b []byte) (n int, err error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case failed != nil:
+	case failed != 0:
 		return 0, &net.OpError{Op: "read", Net: "tcp", Source: s.LocalAddr(), Addr: s.RemoteAddr(), Err: failed}
 	case n == 0:
 		return 0, io.EOF
