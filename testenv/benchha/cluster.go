@@ -119,7 +119,7 @@ func clusterIdle(ctx context.Context, s *side, o options, _ ha.Layout) error {
 		}
 		return sum, err
 	}
-	waited := pause(ctx, afterwards)
+	waited := pause(ctx, idleSettle)
 	before, err1 := used()
 	waited = errors.Join(waited, pause(ctx, o.idle))
 	after, err2 := used()
