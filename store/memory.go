@@ -76,3 +76,9 @@ func (s *Store) Release(bytes int) { s.arena.Release(bytes) }
 
 // Purge gives all freed memory back to the system, however long that takes.
 func (s *Store) Purge() { s.arena.Purge() }
+
+// BeginFilling is mem.Arena's.
+func (s *Store) BeginFilling() { s.arena.BeginFilling() }
+
+// EndFilling is mem.Arena's.
+func (s *Store) EndFilling() { s.arena.EndFilling() }

@@ -162,7 +162,7 @@ func (w *Write) MoveTo(to *Write) {
 // payload makes no value or there is no memory for it.
 func (w *Write) Put(v *rdb.Value, at int64) error {
 	db := w.edit.DB()
-	if v.Kind() != nil {
+	if v.Kind() != nil && w.Exists() {
 		db = w.c.Store.Scratch()
 	} else if err := db.Ensure(v.Demand()); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -35,7 +36,7 @@ type LoadOptions struct {
 	Locked func(func())
 	// Begin is called under the lock when the head of the snapshot is accepted, and nothing stored yet; Aux for every
 	// field of the head, not under the lock; Progress under it, with the bytes that have been read; Expired under it
-	// for every key that is dropped. Each may be nil.
+	// for every key that is dropped, which it must not keep. Each may be nil.
 	Begin    func()
 	Aux      func(name, value string)
 	Progress func(bytes, keys, expired int64)
@@ -88,6 +89,7 @@ func Load(o LoadOptions) (Loaded, error) {
 	if o.Begin != nil {
 		o.Locked(o.Begin)
 	}
+	o.Store.BeginFilling()
 	go l.decode() // Load's own, which waits for it; it ends with the input or with quit
 	if err = l.storeAll(); err == nil && !o.KeepExpired {
 		l.sweep()
@@ -96,6 +98,7 @@ func Load(o LoadOptions) (Loaded, error) {
 	for range l.full { // until the goroutine has closed it
 		continue
 	}
+	o.Locked(o.Store.EndFilling)
 	l.loaded.Bytes, l.loaded.Unsummed = l.r.Offset(), l.r.Unsummed()
 	l.loaded.Rest = l.r.Rest()
 	return l.loaded, err
@@ -120,6 +123,7 @@ type batch struct {
 	limit  int      // of weight
 	hashes []uint64 // of the keys
 	offset int64    // in the input, behind the batch
+	whole  int64    // likewise, behind its last item that is no piece
 	err    error    // that ended the input behind the batch; io.EOF is its end
 }
 
@@ -147,6 +151,7 @@ func (l *loader) begin() {
 		for i := range b.items {
 			l.r.Reuse(&b.items[i].Value)
 		}
+		l.r.Release(b.whole)
 		clear(b.items)
 		b.items, b.hashes, b.weight = b.items[:0], b.hashes[:0], 0
 	default:
@@ -162,6 +167,7 @@ func (l *loader) begin() {
 // send hands the batch over.
 func (l *loader) send() error {
 	l.filling.offset = l.r.Offset()
+	l.o.Store.Prefault(prefaultBytes)
 	select {
 	case l.full <- l.filling:
 		return nil
@@ -182,6 +188,9 @@ func (l *loader) take(it rdb.Item) error {
 	}
 	b.items = append(b.items, it)
 	b.hashes = append(b.hashes, hash)
+	if !it.More {
+		b.whole = l.r.Offset()
+	}
 	b.weight += 1 + len(it.Value.Elements())
 	if len(b.items) < batchKeys && b.weight < b.limit && l.r.Offset()-b.offset < batchBytes {
 		return nil
@@ -243,7 +252,7 @@ func (l *loader) heads(b *batch) error {
 				l.o.Aux(name, value)
 			}
 		case rdb.ItemFunction:
-			l.loaded.Functions = append(l.loaded.Functions, it.Text)
+			l.loaded.Functions = append(l.loaded.Functions, bytes.Clone(it.Text))
 		case rdb.ItemSelectDB, rdb.ItemResizeDB, rdb.ItemKey:
 			if it.DB >= l.o.Store.Databases() {
 				return errDatabase(it.DB)

@@ -3,10 +3,7 @@ package mem
 import (
 	"fmt"
 	"math"
-	"sync/atomic"
 	"unsafe"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -17,10 +14,6 @@ const (
 	aheadPages = 16 << 20 >> pageShift
 	// stepPages is the least that is committed at a time.
 	stepPages = 1 << 20 >> pageShift
-
-	prefaultChunkPages = 2 << 20 >> pageShift
-	// prefaultParts bounds what is touched ahead, and may never be used, to one part in so many of the arena.
-	prefaultParts = 64
 
 	spanBytes  = int(unsafe.Sizeof(span{}))
 	ownerBytes = 4
@@ -95,47 +88,3 @@ func (a *Arena) hasFree(pages uint64) bool {
 }
 
 func pagesOf(n int) uint64 { return (uint64(n) + pageBytes - 1) >> pageShift }
-
-// Prefault touches the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
-// wait for the system to zero them. It may run in another goroutine beside all other methods except Close, one at a
-// time. A small arena gets less than n. It returns the bytes newly touched: zero when there was nothing to do.
-func (a *Arena) Prefault(n int) int {
-	from, to := a.untouched(n)
-	touched := 0
-	for from < to {
-		step := min(to-from, prefaultChunkPages)
-		a.populate(a.between(int(from)<<pageShift, int(from+step)<<pageShift))
-		from += step
-		a.populated.Store(from)
-		touched += int(step) << pageShift
-	}
-	return touched
-}
-
-// Prefaultable reports whether Prefault has something to do. Any goroutine may call it.
-func (a *Arena) Prefaultable(n int) bool {
-	from, to := a.untouched(n)
-	return from < to
-}
-
-// untouched returns the pages that Prefault has yet to touch.
-func (a *Arena) untouched(n int) (from, to uint32) {
-	top := a.top.Load()
-	ahead := min(uint64(n)>>pageShift, uint64(top/prefaultParts))
-	return max(top, a.populated.Load()), uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
-}
-
-// populate makes bytes of the arena resident, beginning at a page. It does not change them, as another goroutine may be
-// writing there.
-func (a *Arena) populate(b []byte) {
-	start := int(a.RefOf(b)) << 3
-	if a.advise(a.between(roundDown(start, a.systemPage), start+len(b)), unix.MADV_POPULATE_WRITE) == nil {
-		return
-	}
-	for at := 0; at < len(b); at += pageBytes { // Linux before 5.14
-		atomic.AddUint32((*uint32)(unsafe.Pointer(&b[at])), 0)
-	}
-}
-
-// between returns the bytes at offsets start..end.
-func (a *Arena) between(start, end int) []byte { return a.Bytes(Ref(start>>3), end-start) }

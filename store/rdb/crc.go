@@ -5,10 +5,13 @@ import (
 	"hash/crc64"
 )
 
+// polynomial is that of Jones, reflected: the highest bit stands for x⁰.
+const polynomial = 0x95ac9329ac4bc9b5
+
 // jones has the tables for taking eight bytes at a time: jones[i] is for a byte that i more follow. The standard
 // library would build them again in each call, as it keeps tables only for the ISO and ECMA polynomials.
 var jones = func() (tables [8]crc64.Table) {
-	tables[0] = *crc64.MakeTable(0x95ac9329ac4bc9b5)
+	tables[0] = *crc64.MakeTable(polynomial)
 	for i := 1; i < len(tables); i++ {
 		for c, sum := range &tables[i-1] {
 			tables[i][c] = tables[0][byte(sum)] ^ sum>>8
@@ -19,6 +22,40 @@ var jones = func() (tables [8]crc64.Table) {
 
 // Checksum continues the format's CRC over p. It begins with 0 and inverts nothing, unlike the standard library's.
 func Checksum(sum uint64, p []byte) uint64 {
+	if !canFold || len(p) < 2*foldBytes {
+		return byTables(sum, p)
+	}
+	rest := [foldBytes]byte(p)
+	binary.LittleEndian.PutUint64(rest[:], binary.LittleEndian.Uint64(p)^sum)
+	for p = p[foldBytes:]; len(p) >= foldBytes; {
+		n := min(len(p), foldStepMax) &^ (foldBytes - 1)
+		fold(&rest, p[:n], &foldFactors)
+		p = p[n:]
+	}
+	return byTables(byTables(0, rest[:]), p)
+}
+
+const (
+	// foldBytes are moved on at once by carry-less multiplication: Gopal et al., "Fast CRC Computation for Generic
+	// Polynomials Using PCLMULQDQ Instruction", 2009.
+	foldBytes = 64
+	// foldStepMax bounds a call of fold, which cannot be preempted.
+	foldStepMax = 256 << 10
+)
+
+// foldFactors move the first and the second word of 16 bytes. A product of reflected words brings one more x.
+var foldFactors = [2]uint64{power(8*foldBytes + 64 - 1), power(8*foldBytes - 1)}
+
+// power returns xⁿ modulo the polynomial.
+func power(n int) uint64 {
+	v := uint64(1) << 63
+	for range n {
+		v = v>>1 ^ v&1*polynomial
+	}
+	return v
+}
+
+func byTables(sum uint64, p []byte) uint64 {
 	for t := &jones; len(p) >= 8; p = p[8:] {
 		x := sum ^ binary.LittleEndian.Uint64(p)
 		sum = (t[7][byte(x)] ^ t[6][byte(x>>8)]) ^ (t[5][byte(x>>16)] ^ t[4][byte(x>>24)]) ^

@@ -284,6 +284,19 @@ func TestVersions(t *testing.T) {
 	}
 }
 
+func TestChecksumIsTheSameInAnyPieces(t *testing.T) {
+	p := make([]byte, 1<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(p)
+	const start = 0x0123456789abcdef
+	bytewise := uint64(start)
+	for n := 1; n <= len(p); n++ {
+		bytewise = rdb.Checksum(bytewise, p[n-1:n])
+		if (n < 600 || n%(1<<18) < 130) && rdb.Checksum(start, p[:n]) != bytewise {
+			t.Fatalf("the checksum of %d bytes differs from that of each in turn", n)
+		}
+	}
+}
+
 func TestChecksumOfTheFormat(t *testing.T) {
 	if got := rdb.Checksum(0, []byte("123456789")); got != 0xe9c6d914c4b8d9ca {
 		t.Fatalf("%016x", got)

@@ -9,10 +9,11 @@ import (
 	"strconv"
 
 	"valkey/store"
+	"valkey/store/packed"
 )
 
-// input is a stream that is read in blocks. Slices of a block are handed out, and a block is never used twice: what was
-// handed out stays as it is for as long as somebody holds it.
+// input is a stream that is read in blocks. Slices of a block are handed out, and stay as they are unless the
+// caller releases them.
 type input struct {
 	r        io.Reader
 	version  Version
@@ -24,8 +25,8 @@ type input struct {
 	sum      uint64 // over everything before summed
 	summed   int
 
-	spare  []byte // room for what does not lie in the stream as it is: digits, decompressed strings
-	carved int    // bytes of it that were handed out
+	spare  []byte // for what does not lie in the stream as it is: digits, decompressed strings; free behind its length
+	blocks blocks
 
 	reusable [][]store.Element // empty, and nobody's
 
@@ -111,7 +112,8 @@ func (in *input) turn(n int) {
 	}
 	rest := in.buf[in.pos:in.end]
 	block := min(max(firstBlockBytes, 2*len(in.buf)), blockBytes)
-	fresh := make([]byte, max(block, min(n, 2*len(rest))))
+	fresh := in.blocks.take(max(block, min(n, 2*len(rest))))
+	in.blocks.leave(in.buf, in.offset())
 	in.base += int64(in.pos)
 	in.buf, in.pos, in.end, in.summed = fresh, 0, copy(fresh, rest), 0
 }
@@ -130,13 +132,13 @@ func (in *input) carve(n int) []byte {
 	if n > blockBytes/8 {
 		return make([]byte, n)
 	}
-	if n > len(in.spare) {
-		in.spare = make([]byte, max(n, min(in.carved+spareMin, blockBytes/4)))
+	if n > cap(in.spare)-len(in.spare) {
+		in.blocks.leave(in.spare, in.offset())
+		in.spare = in.blocks.take(max(n, min(2*cap(in.spare)+spareMin, blockBytes)))[:0]
 	}
-	in.carved += n
-	b := in.spare[:n:n]
-	in.spare = in.spare[n:]
-	return b
+	from := len(in.spare)
+	in.spare = in.spare[:from+n]
+	return in.spare[from : from+n : from+n]
 }
 
 // elements returns an empty slice for about n elements.
@@ -223,7 +225,7 @@ func (in *input) number(code uint64) (int64, error) {
 
 // lzf reads a compressed string.
 func (in *input) lzf() ([]byte, error) {
-	packed, err := in.count()
+	length, err := in.count()
 	if err != nil {
 		return nil, err
 	}
@@ -231,12 +233,12 @@ func (in *input) lzf() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	src, err := in.take(packed)
+	src, err := in.take(length)
 	if err != nil {
 		return nil, err
 	}
-	if size > lzfRatioMax*packed {
-		return nil, in.corrupt("%d compressed bytes cannot become %d", packed, size)
+	if size > lzfRatioMax*length {
+		return nil, in.corrupt("%d compressed bytes cannot become %d", length, size)
 	}
 	dst := in.carve(int(size))
 	if !decompress(dst, src) {
@@ -247,6 +249,12 @@ func (in *input) lzf() ([]byte, error) {
 
 // text reads a string in any form.
 func (in *input) text() ([]byte, error) {
+	if at := in.pos; at < in.end && in.buf[at]>>6 == form6bit { // short, and usually all there
+		if end := at + 1 + int(in.buf[at]); end <= in.end {
+			in.pos = end
+			return in.buf[at+1 : end : end], nil
+		}
+	}
 	n, coded, err := in.length()
 	switch {
 	case err != nil:
@@ -260,7 +268,5 @@ func (in *input) text() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var digits [20]byte
-	b := strconv.AppendInt(digits[:0], num, 10)
-	return append(in.carve(len(b))[:0], b...), nil
+	return strconv.AppendInt(in.carve(packed.Digits(num))[:0], num, 10), nil
 }

@@ -28,6 +28,8 @@ const (
 	// block that they came in.
 	blockBytes      = 256 << 10
 	firstBlockBytes = 8 << 10
+	// leftBlocksMax is how many blocks a Reader keeps for reuse.
+	leftBlocksMax = 32
 	// spareMin is the first room for digits and decompressed strings; it doubles as they come.
 	spareMin = 128
 	// shortPayloadMax is the longest payload for which a PayloadReader keeps memory.

@@ -213,7 +213,7 @@ func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
 		return ReadPayload(p, kinds)
 	}
 	if r.spare == nil {
-		r.spare = make([]byte, blockBytes/4)
+		r.spare = make([]byte, 0, blockBytes/4)
 	}
 	clear(r.reusable[0])
 	r.reusable[0] = r.reusable[0][:0]

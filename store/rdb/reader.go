@@ -43,7 +43,7 @@ const (
 	ItemKey
 )
 
-// Item is a piece of a file. Its slices are the caller's to keep; they hold on to the block of the file they lie in.
+// Item is a piece of a file. Its slices are the caller's until Release; they hold on to the block that they lie in.
 type Item struct {
 	Kind ItemKind
 	DB   int // the database that is selected
