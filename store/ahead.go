@@ -56,19 +56,27 @@ func (db *DB) PrefetchElement(key []byte, hash uint64, element []byte, before *A
 // Fetch is the second step of PrefetchElement.
 func (a *Ahead) Fetch() { a.kind.Fetch(a.v, a.hash, true) }
 
-// PrefetchElements fetches the places of a few elements that are about to be added, so that their misses overlap.
-func (e Entry) PrefetchElements(elements []Element) {
-	k, ok := e.Kind().(Fetcher)
-	if !ok {
-		return
+// Filler is a Kind that adds many elements to a big value faster than one by one.
+type Filler interface {
+	// Fill is Add of each element, all of which one walk or form has given. It does nothing and reports false where it
+	// would gain nothing.
+	Fill(ed *Edit, elements []Element) (done bool, err error)
+}
+
+// AddAll is Add of each element, up to the first that is refused.
+func (ed *Edit) AddAll(elements []Element) error {
+	k := ed.e.Kind()
+	for i := range elements {
+		if i == 1 { // the first element has given the value its form
+			if f, ok := k.(Filler); ok {
+				if done, err := f.Fill(ed, elements[1:]); done {
+					return err
+				}
+			}
+		}
+		if err := k.Add(ed, elements[i]); err != nil {
+			return err
+		}
 	}
-	var room [64]uint64
-	v, hashes := e.Value(), room[:min(len(elements), len(room))]
-	for i := range hashes {
-		hashes[i] = e.s.env.Hash.Sum64(elements[i].Key)
-		k.Fetch(v, hashes[i], false)
-	}
-	for _, hash := range hashes {
-		k.Fetch(v, hash, true)
-	}
+	return nil
 }

@@ -147,6 +147,8 @@ type Form struct {
 	Write func(w PartWriter, v Value)
 	// Read reads a value, element by element, whose slices are good for as long as somebody holds them.
 	Read func(r PartReader, add func(Element) error) error
+	// Flat says that each element that Read gives is made only of what it has read since the one before.
+	Flat bool
 	// Head and Part write a value that comes in pieces: what stands before the elements, and each that Cuts hand over.
 	// Only a Piecewise kind has them.
 	Head func(w PartWriter, v Value)

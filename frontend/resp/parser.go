@@ -81,9 +81,13 @@ func (p *Parser) Next(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n 
 func (p *Parser) collect(buf []byte, argv [][]byte) [][]byte {
 	argv = slices.Grow(argv, p.count)
 	for at := p.first; at < p.pos; {
-		start := at + bytes.IndexByte(buf[at:], '\n') + 1
-		length, _ := integer.Parse(buf[at+1 : start-2])
-		end := start + int(length)
+		length, start := short(buf, at+1)
+		if length < 0 {
+			start = at + bytes.IndexByte(buf[at:], '\n') + 1
+			long, _ := integer.Parse(buf[at+1 : start-2])
+			length = int(long)
+		}
+		end := start + length
 		argv = append(argv, buf[start:end:end])
 		at = end + 2
 	}
@@ -224,7 +228,7 @@ func (p *Parser) arrayHeader(buf []byte, lim *Limits) (n int, err error) {
 func (p *Parser) arguments(buf []byte, lim *Limits) (done bool, err error) {
 	p.want = 0
 	for p.left > 0 {
-		if p.bulk < 0 {
+		if p.bulk < 0 && !p.shortHeader(buf, lim) {
 			cr, err := p.line(buf, lim, errBigLength)
 			if cr < 0 {
 				return false, err
@@ -245,6 +249,16 @@ func (p *Parser) arguments(buf []byte, lim *Limits) (done bool, err error) {
 		p.left--
 	}
 	return true, nil
+}
+
+// shortHeader is the fast way for the header of a short argument. It does nothing and reports false for any other.
+func (p *Parser) shortHeader(buf []byte, lim *Limits) bool {
+	length, start := short(buf, p.pos+1)
+	if length < 0 || buf[p.pos] != '$' || length > lim.bulkMax() {
+		return false
+	}
+	p.pos, p.seen, p.bulk = start, 0, length
+	return true
 }
 
 func (p *Parser) bulkHeader(buf []byte, cr int, lim *Limits) error {

@@ -45,7 +45,7 @@ const (
 	// by the last item.
 	batchKeys   = 512
 	batchWeight = 512
-	batchBytes  = 1 << 20
+	batchBytes  = 128 << 10
 	// prefaultBytes of the store are made resident ahead of the batches.
 	prefaultBytes = 4 << 20
 	// prefetchAhead is how many keys ahead their place is looked up.

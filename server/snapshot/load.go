@@ -89,7 +89,9 @@ func Load(o LoadOptions) (Loaded, error) {
 	if o.Begin != nil {
 		o.Locked(o.Begin)
 	}
-	o.Store.BeginFilling()
+	if _, beside := o.Into.(*store.Aside); !beside { // else clients are served meanwhile
+		o.Store.BeginFilling()
+	}
 	go l.decode() // Load's own, which waits for it; it ends with the input or with quit
 	if err = l.storeAll(); err == nil && !o.KeepExpired {
 		l.sweep()
@@ -123,7 +125,7 @@ type batch struct {
 	limit  int      // of weight
 	hashes []uint64 // of the keys
 	offset int64    // in the input, behind the batch
-	whole  int64    // likewise, behind its last item that is no piece
+	end    int64    // the greatest End of its items
 	err    error    // that ended the input behind the batch; io.EOF is its end
 }
 
@@ -151,7 +153,7 @@ func (l *loader) begin() {
 		for i := range b.items {
 			l.r.Reuse(&b.items[i].Value)
 		}
-		l.r.Release(b.whole)
+		l.r.Release(b.end)
 		clear(b.items)
 		b.items, b.hashes, b.weight = b.items[:0], b.hashes[:0], 0
 	default:
@@ -188,9 +190,7 @@ func (l *loader) take(it rdb.Item) error {
 	}
 	b.items = append(b.items, it)
 	b.hashes = append(b.hashes, hash)
-	if !it.More {
-		b.whole = l.r.Offset()
-	}
+	b.end = max(b.end, it.End)
 	b.weight += 1 + len(it.Value.Elements())
 	if len(b.items) < batchKeys && b.weight < b.limit && l.r.Offset()-b.offset < batchBytes {
 		return nil

@@ -3,6 +3,7 @@ package bits
 import (
 	"encoding/binary"
 	"math"
+	"math/bits"
 	"slices"
 )
 
@@ -197,6 +198,27 @@ func (b HLL) Add(element []byte, sparseMax int) (grown HLL, changed, ok bool) {
 
 // Set is Add for a register and the run that it is to hold at least; no run is 0.
 func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
+	return b.set(&runPlace{at: hllHead}, register, n, sparseMax)
+}
+
+// SetAll is Set of each raw register that is not zero, for a HyperLogLog whose registers are whole.
+func (b HLL) SetAll(raw *Raw, sparseMax int) HLL {
+	from := runPlace{at: hllHead}
+	for i := 0; i < Registers; i += registerWord {
+		for register, x := i, word(raw[i:]); x != 0; register, x = register+1, x>>8 {
+			if n := byte(x); n > 0 {
+				b, _, _ = b.set(&from, register, n, sparseMax)
+			}
+		}
+	}
+	return b
+}
+
+// runPlace is where a run is, and its first register.
+type runPlace struct{ at, first int }
+
+// set looks for the register from a run on, and leaves there one from which to look for a later register.
+func (b HLL) set(from *runPlace, register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
 	if b.Dense() {
 		if denseGet(b[hllHead:], register) >= n {
 			return b, false, true
@@ -208,9 +230,15 @@ func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bo
 	if n > valueMax {
 		return b.promote(register, n)
 	}
-	at, before, first, r := b.locate(register)
+	at, before, first, r := b.locate(*from, register)
 	if r.size == 0 {
 		return b, false, false
+	}
+	if at == before && at > hllHead { // the run before it is needed too
+		at, before, first, r = b.locate(runPlace{at: hllHead}, register)
+	}
+	if before < at {
+		*from = runPlace{before, first - firstRun(b[before:]).n} // no change begins earlier
 	}
 	if r.v >= n {
 		return b, false, true
@@ -234,12 +262,14 @@ func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bo
 
 // locate returns the run that has a register: where it is, where the one before it is, if there is one, and its first
 // register. A run of size 0 says that there is none.
-func (b HLL) locate(register int) (at, before, first int, r run) {
-	at, before = hllHead, hllHead
+func (b HLL) locate(from runPlace, register int) (at, before, first int, r run) {
+	at, before, first = from.at, from.at, from.first
 	for at < len(b) {
-		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n { // the next place does not wait for the lookup
-			before, at, first = at, at+1, first+n
-			continue
+		if at+8 <= len(b) {
+			if size, n := shortPrefix(word(b[at:])); size > 0 && register >= first+n {
+				before, at, first = at+size-1, at+size, first+n
+				continue
+			}
 		}
 		if r = firstRun(b[at:]); r.size == 0 || register < first+r.n {
 			return at, before, first, r
@@ -249,6 +279,15 @@ func (b HLL) locate(register int) (at, before, first int, r run) {
 		first += r.n
 	}
 	return at, before, first, run{}
+}
+
+// shortPrefix returns how many of eight bytes are runs of one byte before any other, and their registers.
+func shortPrefix(x uint64) (size, registers int) {
+	const lows, pairs = 0x0101010101010101, 0x00ff00ff00ff00ff
+	values := x >> 7 & lows
+	size = bits.TrailingZeros64(x>>6&lows&^values) / 8
+	n := (x&(lows*0x3f)&^(values*0x3c) + lows) & (1<<(8*size) - 1)
+	return size, int((n&pairs + n>>8&pairs) * 0x0001000100010001 >> 48)
 }
 
 // join joins runs of the same value, from one on.
@@ -289,8 +328,29 @@ func (b HLL) Count() (n uint64, ok bool) {
 		return raw.Count(), true
 	}
 	var h [RegisterMax + 1]int
-	ok = b.Runs(func(n int, v byte) { h[v] += n })
-	return estimate(&h), ok
+	zeros, p := 0, b[hllHead:] // apart from h, or every other run would wait for the one before
+	for at := 0; at < len(p); at++ {
+		switch c := p[at]; {
+		case c >= runValue:
+			h[c>>2&(valueMax-1)+1] += int(c&3) + 1
+		case c < runLong:
+			zeros += int(c) + 1
+		case at+1 == len(p):
+			return 0, false
+		default:
+			at++
+			zeros += (int(c&0x3f)<<8 | int(p[at])) + 1
+		}
+	}
+	h[0] = zeros
+	registers := 0
+	for _, n := range h[:valueMax+1] {
+		registers += n
+	}
+	if registers != Registers {
+		return 0, false
+	}
+	return estimate(&h), true
 }
 
 // Count estimates how many different elements were added.

@@ -120,6 +120,20 @@ func Delete(ed *store.Edit, name []byte) bool {
 	return true
 }
 
+// DeleteEach is Delete of each name, and returns how many fields there were.
+func DeleteEach(ed *store.Edit, names [][]byte) (deleted int) {
+	if t, big := (&Hash{ed.Value()}).table(); big && len(names) > 1 {
+		return t.DeleteAll(names)
+	}
+	ed.Batch(len(names))
+	for _, name := range names {
+		if Delete(ed, name) {
+			deleted++
+		}
+	}
+	return deleted
+}
+
 // apply makes a change of a block, which lies in body, and gives the value its encoding.
 func apply(ed *store.Edit, e *block.Edit, enc store.Encoding, body []byte) {
 	need := e.Need()

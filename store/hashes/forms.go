@@ -20,9 +20,11 @@ const (
 
 var (
 	formListpack = store.Form{Code: codeListpack, Write: writeListpack, Read: readListpack}
-	formFields   = store.Form{Code: codeFields, Write: writeFields, Read: readEach, Head: writeCount, Part: writeField}
-	formTimed    = store.Form{
-		Code: codeTimed, Write: writeTimed, Read: readTimed, Head: writeCount, Part: writeTimedField,
+	formFields   = store.Form{
+		Code: codeFields, Write: writeFields, Read: readEach, Flat: true, Head: writeCount, Part: writeField,
+	}
+	formTimed = store.Form{
+		Code: codeTimed, Write: writeTimed, Read: readTimed, Flat: true, Head: writeCount, Part: writeTimedField,
 	}
 )
 

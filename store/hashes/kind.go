@@ -1,6 +1,7 @@
 package hashes
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"strconv"
@@ -122,10 +123,6 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		addBucket(ed, e.Value)
 		return nil
 	}
-	deadline := int64(NoDeadline)
-	if e.Num != 0 {
-		deadline = e.Num
-	}
 	h := Of(ed.Value())
 	limits := h.Limits.Hash
 	switch e.Tag {
@@ -138,11 +135,28 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	if h.Encoding == store.Raw && int(e.Total) > max(limits.Entries, blockFields) {
 		become(ed, &h, int(e.Total))
 	}
-	if set(ed, &h, e.Key, e.Value, deadline, limits) != Missing {
+	if set(ed, &h, e.Key, e.Value, deadlineOf(&e), limits) != Missing {
 		return errTwice
 	}
 	return nil
 }
+
+// Fill is store.Filler's.
+func (Kind) Fill(ed *store.Edit, fields []store.Element) (done bool, err error) {
+	t, big := (&Hash{ed.Value()}).table()
+	if !big || fields[0].Tag > tagTable {
+		return false, nil
+	}
+	t.EachHashed(len(fields), func(i int) []byte { return fields[i].Key }, func(i int, hash uint64) bool {
+		if f := &fields[i]; !t.Put(hash, f.Key, f.Value, storable(deadlineOf(f))) {
+			err = errTwice
+		}
+		return err == nil
+	})
+	return true, err
+}
+
+func deadlineOf(field *store.Element) int64 { return cmp.Or(field.Num, NoDeadline) }
 
 func addBucket(ed *store.Edit, memory []byte) {
 	h := Of(ed.Value())

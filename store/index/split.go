@@ -157,7 +157,7 @@ func (ix Index) setBuckets(n uint64) {
 
 // Drain empties the index from its end and hands over at least n references, unless fewer are left, and all of a
 // chain at once. It reports whether there is more. Between the first and the last call nothing else may be done with
-// the index.
+// the index. emit may be nil.
 func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {
 	var room [chainUsual]item
 	for ix.buckets > 0 {
@@ -165,12 +165,15 @@ func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {
 			return true
 		}
 		items := ix.takeAll(ix.at(ix.refOf(ix.buckets-1)), room[:0])
-		for _, it := range items {
-			ix.arena.Prefetch(it.ref)
-		}
 		ix.dropBucket()
 		ix.count -= len(items)
 		n -= len(items) + 1 // an empty bucket is work too
+		if emit == nil {
+			continue
+		}
+		for _, it := range items {
+			ix.arena.Prefetch(it.ref)
+		}
 		for _, it := range items {
 			emit(it.ref)
 		}
@@ -180,7 +183,7 @@ func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {
 
 // Clear empties the index; it does not look at the entries.
 func (ix Index) Clear() {
-	for ix.Drain(segmentBuckets, func(mem.Ref) {}) {
+	for ix.Drain(segmentBuckets, nil) {
 		continue
 	}
 }

@@ -24,7 +24,7 @@ var forms = []store.Form{
 	}},
 	{Code: codeQuicklist2, Write: write, Read: func(r store.PartReader, add func(store.Element) error) error {
 		return each(r, func() error { return readNode(r, add) })
-	}, Head: writeCount, Part: writeNode},
+	}, Flat: true, Head: writeCount, Part: writeNode},
 }
 
 // Forms are those that there ever were.

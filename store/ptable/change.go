@@ -62,22 +62,28 @@ func (t *Table) Expire(it *Item, deadline int64) {
 
 // Delete removes the element with a key and its hash, and reports whether there was one.
 func (t *Table) Delete(hash uint64, key []byte) bool {
-	it, ok := t.Find(hash, key)
-	if ok {
-		t.Remove(&it)
+	rt := t.root()
+	found := t.delete(rt, hash, key)
+	if found {
+		t.empty(rt)
 	}
-	return ok
+	return found
 }
 
 // Remove removes an element.
 func (t *Table) Remove(it *Item) {
 	rt := t.root()
-	t.before(rt, it.Bucket)
-	var e block.Edit
-	it.Block.Delete(&e, it.Index)
-	t.apply(rt, it.Bucket, &e)
-	rt.count--
+	t.remove(rt, it.Bucket, &it.Block, it.Index)
 	t.empty(rt)
+}
+
+// remove takes element i out of the block of bucket n.
+func (t *Table) remove(rt *root, n uint64, k *block.Block, i int) {
+	t.before(rt, n)
+	var e block.Edit
+	k.Delete(&e, i)
+	t.apply(rt, n, &e)
+	rt.count--
 }
 
 // apply makes a change in the block of a bucket, in its place if there is room.
@@ -132,9 +138,13 @@ func (t *Table) full(rt *root) {
 
 // empty merges one bucket with another when the table has become too empty.
 func (t *Table) empty(rt *root) {
-	small := rt.count < rt.buckets*fillMin && rt.blocks < rt.buckets*bytesMin
-	few := rt.count < rt.buckets // they are large ones
-	if (small || few) && rt.buckets > 1 {
+	if rt.sparse() {
 		t.shrink(rt)
 	}
+}
+
+func (rt *root) sparse() bool {
+	small := rt.count < rt.buckets*fillMin && rt.blocks < rt.buckets*bytesMin
+	few := rt.count < rt.buckets // they are large ones
+	return (small || few) && rt.buckets > 1
 }

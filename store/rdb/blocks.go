@@ -31,5 +31,5 @@ func (b *blocks) take(n int) []byte {
 	return bytes
 }
 
-// Release says that no item is used any more that had ended when Offset returned end. Their memory then serves again.
+// Release says that no item is used any more up to one with this End. Their memory then serves again.
 func (r *Reader) Release(end int64) { r.in.blocks.released = max(r.in.blocks.released, end) }

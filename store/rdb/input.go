@@ -29,6 +29,7 @@ type input struct {
 	blocks blocks
 
 	reusable [][]store.Element // empty, and nobody's
+	gathered *gathering
 
 	tape  []byte // while it is not nil, what is taken is copied to it
 	taped int    // in buf, up to where that has happened

@@ -217,13 +217,14 @@ func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
 	}
 	clear(r.reusable[0])
 	r.reusable[0] = r.reusable[0][:0]
+	gathered := r.in.gathering()
 	r.in = payloadInput(p)
-	r.in.spare, r.in.reusable = r.spare, r.reusable[:]
+	r.in.spare, r.in.reusable, r.in.gathered = r.spare, r.reusable[:], gathered
 	v, err := r.in.payloadValue(kinds, nil)
 	if v.elements != nil && cap(v.elements) <= shortPayloadMax/4 {
 		r.reusable[0] = v.elements
 	}
-	r.in = input{}
+	r.in = input{gathered: gathered}
 	return v, err
 }
 

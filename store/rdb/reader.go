@@ -46,7 +46,8 @@ const (
 // Item is a piece of a file. Its slices are the caller's until Release; they hold on to the block that they lie in.
 type Item struct {
 	Kind ItemKind
-	DB   int // the database that is selected
+	DB   int   // the database that is selected
+	End  int64 // for Release: no later item refers to what lies before this offset
 
 	Name, Text     []byte // ItemAux: a field and its value; ItemFunction: Text is the code
 	Keys, Volatile uint64 // ItemResizeDB: what the writer had; only a hint
@@ -198,20 +199,23 @@ func (r *Reader) Next() (Item, error) {
 			done, err = r.op(&it, code)
 		}
 		if done || err != nil {
-			it.DB = r.db
+			it.DB, it.End = r.db, r.Offset()
 			return it, err
 		}
 	}
 	return it, io.EOF
 }
 
-// piece gives away what has been read of a value, if somebody takes it.
-func (r *Reader) piece(v *Value) error {
+// piece gives away what has been read of a value, if somebody takes it. end is its Item.End.
+func (r *Reader) piece(v *Value, end int64) error {
 	if r == nil || r.o.Pieces == nil {
 		return nil
 	}
+	if !r.large.Begun {
+		r.large.Key = bytes.Clone(r.large.Key) // it outlasts its block
+	}
 	it := r.large
-	it.Value = *v
+	it.Value, it.End = *v, end
 	err := r.o.Pieces(it)
 	v.elements, v.offset, r.large.Begun = r.in.elements(len(v.elements)), r.in.offset(), true
 	return err
@@ -249,7 +253,7 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 		r.large = *it
 		r.large.DB, r.large.More = r.db, true
 		it.Value, err = r.in.value(t, r.o.Kinds, r)
-		it.Begun = r.large.Begun
+		it.Key, it.Begun = r.large.Key, r.large.Begun
 	}
 	if err == nil && r.meta == "" {
 		return nil

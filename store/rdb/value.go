@@ -158,17 +158,14 @@ func (v *Value) Extend(db *store.DB, e store.Entry) (store.Entry, error) {
 		db.Remove(e)
 		return store.Entry{}, err
 	}
-	e.PrefetchElements(v.elements)
 	return v.add(db, db.Edit(e))
 }
 
 // add adds the elements and ends the change.
 func (v *Value) add(db *store.DB, ed store.Edit) (store.Entry, error) {
-	for _, e := range v.elements {
-		if err := v.kind.Add(&ed, e); err != nil {
-			db.Remove(ed.End())
-			return store.Entry{}, &CorruptError{Offset: v.offset, Reason: damaged + err.Error(), Kind: CorruptContent}
-		}
+	if err := ed.AddAll(v.elements); err != nil {
+		db.Remove(ed.End())
+		return store.Entry{}, &CorruptError{Offset: v.offset, Reason: damaged + err.Error(), Kind: CorruptContent}
 	}
 	return ed.End(), nil
 }
@@ -182,22 +179,11 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	v := Value{kind: kind, offset: in.offset()}
-	var held int64 // bytes of the piece's elements, which may be cut from a string that was read earlier
-	err = form.Read((*partReader)(in), func(e store.Element) error {
-		if len(v.elements) >= pieceElements || max(held, in.offset()-v.offset) >= pieceRead && len(v.elements) > 0 {
-			if err := to.piece(&v); err != nil {
-				return err
-			}
-			held = 0
-		}
-		if v.elements == nil {
-			v.elements = in.elements(1)
-		}
-		v.elements = append(v.elements, e)
-		held += int64(len(e.Key) + len(e.Value))
-		return nil
-	})
+	g := in.gathering()
+	g.value, g.to, g.held, g.flat, g.lastEnd = Value{kind: kind, offset: in.offset()}, to, 0, form.Flat, 0
+	err = form.Read((*partReader)(in), g.add)
+	v := g.value
+	g.value = Value{}
 	if err == nil && t == TypeModule2 {
 		err = in.moduleEnd()
 	}
@@ -205,6 +191,43 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 		corrupt.Reason = t.damage(in.version, corrupt.Reason)
 	}
 	return v, err
+}
+
+// gathering collects the elements of the value that is being read.
+type gathering struct {
+	in      *input
+	add     func(store.Element) error // made once, so that a value allocates nothing
+	value   Value
+	to      *Reader // takes pieces; may be nil
+	held    int64   // bytes of the piece's elements, which may be cut from a string that was read earlier
+	flat    bool    // as the store.Form is
+	lastEnd int64   // in a flat form, the offset behind the last element
+}
+
+func (in *input) gathering() *gathering {
+	if in.gathered == nil {
+		in.gathered = &gathering{in: in}
+		in.gathered.add = in.gathered.element
+	}
+	return in.gathered
+}
+
+func (g *gathering) element(e store.Element) error {
+	v, at := &g.value, g.in.offset()
+	if n := len(v.elements); n >= pieceElements || n > 0 && max(g.held, at-v.offset) >= pieceRead {
+		if err := g.to.piece(v, g.lastEnd); err != nil {
+			return err
+		}
+		g.held = 0
+	}
+	if v.elements == nil {
+		v.elements = g.in.elements(1)
+	}
+	v.elements = append(v.elements, e)
+	if g.held += int64(len(e.Key) + len(e.Value)); g.flat {
+		g.lastEnd = at
+	}
+	return nil
 }
 
 // form finds what reads the value that follows. A value that nothing reads is refused, and passed over if possible.

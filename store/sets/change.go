@@ -71,6 +71,46 @@ func Add(ed *store.Edit, text []byte) bool {
 	return Add(ed, text)
 }
 
+// AddEach is Add of each text, and returns how many are new.
+func AddEach(ed *store.Edit, texts [][]byte) (added int) {
+	for i, text := range texts {
+		if s := (Set{ed.Value()}); len(texts)-i > 1 && s.v.Encoding == store.Hashtable {
+			return added + putAll(s, len(texts)-i, func(j int) []byte { return texts[i+j] })
+		}
+		if Add(ed, text) {
+			added++
+		}
+	}
+	return added
+}
+
+// putAll adds n members to a table, and returns how many are new.
+func putAll(s Set, n int, member func(i int) []byte) (added int) {
+	t := s.table()
+	t.EachHashed(n, member, func(i int, hash uint64) bool {
+		if t.Put(hash, member(i), nil, block.NoDeadline) {
+			added++
+		}
+		return true
+	})
+	return added
+}
+
+// RemoveEach is Remove of each text, and returns how many there were.
+func RemoveEach(ed *store.Edit, texts [][]byte) (removed int) {
+	if s := (Set{ed.Value()}); len(texts) > 1 && s.v.Encoding == store.Hashtable {
+		t := s.table()
+		return t.DeleteAll(texts)
+	}
+	ed.Batch(len(texts))
+	for _, text := range texts {
+		if Remove(ed, text) {
+			removed++
+		}
+	}
+	return removed
+}
+
 // AddMember adds what is a member of another set.
 func AddMember(ed *store.Edit, m packed.Element) bool {
 	if m.IsNum && ed.Value().Encoding == store.Intset {

@@ -31,7 +31,7 @@ const (
 var errTwice = errors.New("a set has a member twice")
 
 var forms = []store.Form{
-	{Code: codeMembers, Write: writeMembers, Read: readMembers, Head: writeCount, Part: writeMember},
+	{Code: codeMembers, Write: writeMembers, Read: readMembers, Flat: true, Head: writeCount, Part: writeMember},
 	{Code: codeIntset, Write: func(w store.PartWriter, v store.Value) { w.Text(v.Body) }, Read: readIntset},
 	{Code: codeListpack, Write: writeListpack, Read: readListpack},
 }
@@ -163,6 +163,18 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errTwice
 	}
 	return nil
+}
+
+// Fill is store.Filler's.
+func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error) {
+	s := Set{ed.Value()}
+	if s.v.Encoding != store.Hashtable || members[0].Tag > fromListpack {
+		return false, nil
+	}
+	if putAll(s, len(members), func(i int) []byte { return members[i].Key }) < len(members) {
+		return true, errTwice
+	}
+	return true, nil
 }
 
 // addWhole makes a new set in one step, if the limits let it stay small.

@@ -219,11 +219,14 @@ func (t *Tree) Ends() (first, last mem.Ref) {
 // descend goes to the entry of a rank, or behind the last.
 func (t *Tree) descend(p *path, rank int) {
 	rt := t.root()
-	r := rt.top
+	r, atEnd := rt.top, rank >= int(rt.count)
 	p.depth = int(rt.depth)
 	for d := range p.depth {
 		n := t.inner(r)
 		i := 0
+		if atEnd {
+			i = int(n.count) - 1 // and the rank stays beyond every count
+		}
 		for ; i+1 < int(n.count) && rank >= int(n.counts[i]); i++ {
 			rank -= int(n.counts[i])
 		}

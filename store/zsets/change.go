@@ -18,7 +18,7 @@ func Expect(ed *store.Edit, members, longest int) (grown bool) {
 	if s.big() || members <= s.Limits.ZSet.Entries && longest <= s.Limits.ZSet.Value {
 		return false
 	}
-	grow(ed)
+	growFor(ed, members)
 	return true
 }
 
@@ -94,10 +94,18 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 }
 
 // grow turns a small set into a big one.
-func grow(ed *store.Edit) Set {
+func grow(ed *store.Edit) Set { return growFor(ed, 0) }
+
+// reserveMax is the most members that room is made for: a count that was read from a damaged file must not take all
+// memory.
+const reserveMax = 1 << 18
+
+// growFor is grow with room for about so many members.
+func growFor(ed *store.Edit, members int) Set {
 	s := Set{ed.Value()}
 	ref := newRoot(s.Arena)
 	big := Set{s.Loose(store.Skiplist, binary.LittleEndian.AppendUint64(nil, uint64(ref)))}
+	big.members(nil).Reserve(min(members, reserveMax))
 	var c Cursor
 	for c.Seek(s, 0, false); c.Next(); {
 		member := c.Member()

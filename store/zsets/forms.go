@@ -26,11 +26,13 @@ const (
 	fromPacked = 1 + iota
 	// wholeRun has all of a small set in its Value: a run that can be kept as it is.
 	wholeRun
+	// following is a new member that comes behind all others: see WalkNodes.
+	following
 )
 
 var forms = []store.Form{
 	{Code: codeListpack, Write: writeListpack, Read: readListpack},
-	{Code: codeDoubles, Write: writeDoubles, Read: readDoubles, Head: writeCount, Part: writeMember},
+	{Code: codeDoubles, Write: writeDoubles, Read: readDoubles, Flat: true, Head: writeCount, Part: writeMember},
 	{Code: codeTexts, Read: readTexts},
 	{Code: codeZiplist, Read: readZiplist},
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"valkey/internal/double"
 	"valkey/store"
@@ -62,7 +63,7 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 		return false
 	}
 	members, order := s.members(nil), s.order()
-	if members.Drain(n, func(mem.Ref) {}) {
+	if members.Drain(n, nil) {
 		return true
 	}
 	if order.Drain(n, func(r mem.Ref) { s.root().entries -= uint64(tree.FreeEntry(s.Arena, r)) }) {
@@ -80,7 +81,9 @@ func (Kind) Copy(v store.Value) {
 	}
 	var c Cursor
 	c.Seek(s, 0, false)
+	n := s.Len()
 	binary.LittleEndian.PutUint64(v.Body, uint64(newRoot(s.Arena)))
+	s.members(nil).Reserve(n)
 	for c.Next() {
 		s.append(s.Hash.Sum64(c.Member()), c.Member(), c.Score())
 	}
@@ -103,6 +106,18 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return at
 }
 
+// WalkNodes is Walk for a copy, which need not look for the place of a member.
+func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
+	total := int32(min(Set{v}.Len(), math.MaxInt32))
+	if int(total) <= v.Limits.ZSet.Entries {
+		return k.Walk(v, at, n, each)
+	}
+	return k.Walk(v, at, n, func(e store.Element) {
+		e.Tag, e.Total = following, total
+		each(e)
+	})
+}
+
 // Add adds a member that is not there yet, or all members of a small set.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
 	switch {
@@ -115,7 +130,11 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	// A small set has no -0, and only the last member settles whether the set is small.
 	mayKeepSign := isNegativeZero(e.Score) && e.Tag != fromPacked
 	if !s.big() && (mayKeepSign || int(e.Total) > s.Limits.ZSet.Entries) {
-		s = grow(ed)
+		s = growFor(ed, int(e.Total))
+	}
+	if e.Tag == following && s.big() {
+		Append(ed, e.Key, e.Score)
+		return nil
 	}
 	var p Place
 	if e.Tag != fromPacked || s.big() { // addPacked has looked for duplicates
@@ -134,6 +153,35 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		shrink(ed)
 	}
 	return nil
+}
+
+// fillGroup is how many members have their buckets fetched together.
+const fillGroup = 32
+
+// Fill is store.Filler's.
+func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error) {
+	s := Set{ed.Value()}
+	if !s.big() || members[0].Tag != 0 || int(members[0].Total) <= s.Limits.ZSet.Entries { // it may become small again
+		return false, nil
+	}
+	var hashes [fillGroup]uint64
+	for group := range slices.Chunk(members, fillGroup) {
+		for i := range group {
+			hashes[i] = s.Hash.Sum64(group[i].Key)
+			s.members(nil).PrefetchBucket(hashes[i])
+		}
+		for i := range group {
+			switch m := &group[i]; {
+			case math.IsNaN(m.Score):
+				return true, errNaN
+			case s.lookup(hashes[i], m.Key) != 0:
+				return true, errTwice
+			default:
+				s.insert(hashes[i], m.Key, m.Score)
+			}
+		}
+	}
+	return true, nil
 }
 
 // addWhole makes a new set in one step, if the limits let it stay small.

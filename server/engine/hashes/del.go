@@ -32,18 +32,18 @@ func hDel(c *engine.Call) error {
 	v := viewOf(c, w.Entry())
 	volatile := v.has && v.hash.Volatile()
 	n, gone := 0, [][]byte(nil)
-	for _, name := range c.Argv[2:] {
-		if n == 0 || volatile { // the change begins with the first field that is there
-			v = viewOf(c, w.Entry())
-			if _, ok := v.find(name); !ok {
-				continue
-			}
-		}
-		ed := w.Edit(hashes.Kind{})
-		if ed.Batch(len(c.Argv) - 2); !hashes.Delete(ed, name) {
+	for i, name := range c.Argv[2:] {
+		if _, ok := v.find(name); !ok { // the change begins with the first field that is there
 			continue
 		}
-		if n++; volatile && c.WantsEffects() {
+		ed := w.Edit(hashes.Kind{})
+		if !volatile {
+			n = hashes.DeleteEach(ed, c.Argv[2+i:])
+			break
+		}
+		ed.Batch(len(c.Argv) - 2)
+		hashes.Delete(ed, name)
+		if n, v = n+1, viewOf(c, w.Entry()); c.WantsEffects() {
 			gone = append(gone, name)
 		}
 	}

@@ -123,11 +123,7 @@ func pfMerge(c *engine.Call) error {
 	if dense {
 		b = all.Dense(b)
 	} else {
-		for register, n := range &all {
-			if n > 0 {
-				b, _, _ = b.Set(register, n, int(c.Config.HllSparseMaxBytes)) // merge has read all of it
-			}
-		}
+		b = b.SetAll(&all, int(c.Config.HllSparseMaxBytes)) // merge has read all of it
 	}
 	b.Stale()
 	keep(&w, b)

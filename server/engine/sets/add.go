@@ -52,11 +52,7 @@ func sAdd(c *engine.Call) error {
 	} else if known < len(members) {
 		ed := w.Edit(kind)
 		sets.Expect(ed, members[0], len(members))
-		for _, m := range members[known:] {
-			if sets.Add(ed, m) {
-				added++
-			}
-		}
+		added = sets.AddEach(ed, members[known:])
 		w.DoneMany(added, configs.NotifySet, "sadd")
 	}
 	c.Reply.Int(int64(added))
@@ -73,13 +69,7 @@ func sRem(c *engine.Call) error {
 		strange++
 	}
 	if strange < len(members) {
-		ed := w.Edit(kind)
-		ed.Batch(len(members) - strange)
-		for _, m := range members[strange:] {
-			if sets.Remove(ed, m) {
-				removed++
-			}
-		}
+		removed = sets.RemoveEach(w.Edit(kind), members[strange:])
 		w.DoneMany(removed, configs.NotifySet, "srem")
 	}
 	c.Reply.Int(int64(removed))

@@ -1,6 +1,9 @@
 package strings
 
 import (
+	"math"
+	"math/bits"
+
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/server/engine"
@@ -97,42 +100,56 @@ func bytesOf(en store.Entry, scratch *[20]byte) []byte {
 	return en.Bytes(scratch)
 }
 
-// lcsTable is the longest common subsequence of a and b, found by dynamic programming: quadratic in time, with two rows
-// of lengths and, per pair of prefixes, the one bit that the walk back from the whole strings needs. Whole rows of
-// lengths would be 32 times the garbage, from a single command.
+// lcsTable is the longest common subsequence of a and b, found by dynamic programming on 64 bytes of b at a time:
+// Crochemore et al., "A fast and practical bit-vector algorithm for the longest common subsequence problem", 2001. It
+// keeps one bit for each pair of prefixes, which is all that the walk back from the whole strings needs.
 type lcsTable struct {
-	a, b []byte
-	size uint32   // length of the longest common subsequence
-	up   []uint64 // bit i*len(b)+j: a[:i] and b[:j+1] have more in common than a[:i+1] and b[:j]
+	a, b  []byte
+	size  int      // length of the longest common subsequence
+	words int      // of a row
+	level []uint64 // bit j of row i: a[:i] has no more in common with b[:j+1] than with b[:j]
 }
 
 func newLCSTable(a, b []byte) lcsTable {
-	t := lcsTable{a: a, b: b, up: make([]uint64, (len(a)*len(b)+63)/64)}
-	var room [128]uint32 // for short strings
-	rows := append(room[:0], make([]uint32, 2*(len(b)+1))...)
-	above, row := rows[:len(b)+1], rows[len(b)+1:]
-	for i := range a {
-		for j := range b {
-			switch {
-			case a[i] == b[j]:
-				row[j+1] = above[j] + 1
-			case above[j+1] > row[j]:
-				row[j+1] = above[j+1]
-				t.up[(i*len(b)+j)/64] |= 1 << ((i*len(b) + j) % 64)
-			default:
-				row[j+1] = row[j]
-			}
-		}
-		above, row = row, above
+	t := lcsTable{a: a, b: b, words: (len(b) + 63) / 64}
+	t.level = make([]uint64, (len(a)+1)*t.words)
+	above := t.level[:t.words]
+	for w := range above {
+		above[w] = math.MaxUint64
 	}
-	t.size = above[len(b)]
+	var rowOf [1 << 8]uint16
+	matches := t.matches(&rowOf)
+	for i, c := range a {
+		row, match, carry := t.level[(i+1)*t.words:][:t.words], matches[int(rowOf[c])*t.words:], uint64(0)
+		for w, v := range above {
+			row[w], carry = bits.Add64(v, v&match[w], carry)
+			row[w] |= v &^ match[w]
+		}
+		above = row
+	}
+	for _, v := range above {
+		t.size += bits.OnesCount64(^v)
+	}
 	return t
 }
 
-func (t *lcsTable) goesUp(i, j int) bool {
-	at := (i-1)*len(t.b) + j - 1
-	return t.up[at/64]>>(at%64)&1 != 0
+// matches returns a row for each different byte of a, with its places in b, and notes which row that is.
+func (t *lcsTable) matches(rowOf *[1 << 8]uint16) []uint64 {
+	rows := uint16(1) // row 0 takes the other bytes
+	for _, c := range t.a {
+		if rowOf[c] == 0 {
+			rowOf[c], rows = rows, rows+1
+		}
+	}
+	matches := make([]uint64, int(rows)*t.words)
+	for j, c := range t.b {
+		matches[int(rowOf[c])*t.words+j/64] |= 1 << (j % 64)
+	}
+	return matches
 }
+
+// goesUp reports whether the last byte of b[:j] is needed, where that of a[:i] is another.
+func (t *lcsTable) goesUp(i, j int) bool { return t.level[i*t.words+(j-1)/64]>>((j-1)%64)&1 == 0 }
 
 // walk goes back along the subsequence and yields the place of each of its bytes in a and b, the last one first.
 func (t *lcsTable) walk(yield func(i, j int) bool) {

@@ -1,0 +1,58 @@
+package ptable
+
+import "valkey/store/block"
+
+// groupMax is how many keys have their memory fetched together.
+const groupMax = 32
+
+// EachHashed calls f with the number and the hash of each of n keys in turn, until it returns false. The buckets are
+// fetched in groups, so that their cache misses overlap. f may change the table.
+func (t *Table) EachHashed(n int, key func(i int) []byte, f func(i int, hash uint64) bool) {
+	var room [groupMax]uint64
+	for from := 0; from < n; from += groupMax {
+		hashes := room[:min(n-from, groupMax)]
+		for i := range hashes {
+			hashes[i] = t.Hash(key(from + i))
+			t.Prefetch(hashes[i], false)
+		}
+		for _, hash := range hashes {
+			t.Prefetch(hash, true)
+		}
+		for i, hash := range hashes {
+			if !f(from+i, hash) {
+				return
+			}
+		}
+	}
+}
+
+// DeleteAll is Delete of many keys, and returns how many there were. Buckets are merged at the end, and not at all if
+// nothing is left: the table is about to be freed then.
+func (t *Table) DeleteAll(keys [][]byte) (deleted int) {
+	rt := t.root()
+	t.EachHashed(len(keys), func(i int) []byte { return keys[i] }, func(i int, hash uint64) bool {
+		if t.delete(rt, hash, keys[i]) {
+			deleted++
+		}
+		return rt.count > 0
+	})
+	for i := 0; i < deleted && rt.count > 0 && rt.sparse(); i++ {
+		t.shrink(rt)
+	}
+	return deleted
+}
+
+// delete is Delete that merges no bucket.
+func (t *Table) delete(rt *root, hash uint64, key []byte) bool {
+	if rt.count == 0 {
+		return false
+	}
+	n := rt.home(hash)
+	var k block.Block
+	k.Open(t.a, t.memory(*t.slot(rt, n)), rt.shape)
+	i := k.Find(block.TagOf(hash), key)
+	if i >= 0 {
+		t.remove(rt, n, &k, i)
+	}
+	return i >= 0
+}
