@@ -152,7 +152,7 @@ type Form struct {
 	// Head and Part write a value that comes in pieces: what stands before the elements, and each that Cuts hand over.
 	// Only a Piecewise kind has them.
 	Head func(w PartWriter, v Value)
-	Part func(w PartWriter, e Element)
+	Part func(w PartWriter, e *Element)
 }
 
 // PartWriter takes the parts of a value.

@@ -17,7 +17,7 @@ type Piecewise interface {
 	Kind
 	// Follow returns what follows cuts through a value; from then on it is Value.Cuts, and whoever changes the value
 	// tells it first. save takes an element for a cut. Nil has the value handed over whole.
-	Follow(v Value, save func(cut int, e Element)) Cuts
+	Follow(v Value, save func(cut int, e *Element)) Cuts
 }
 
 // Cuts follow the cuts that go through one value. They hand over each element that there was at a cut's beginning, as
@@ -47,7 +47,7 @@ func (v *Value) Finish() {
 
 // Sink takes a value in pieces. It may not write to the store.
 type Sink interface {
-	Element(e Element) // good until it returns
+	Element(e *Element) // good until it returns
 	End()
 }
 
@@ -64,7 +64,7 @@ type opened struct {
 	gone   bool      // no table has it any more: the last cut leaves it to Reclaim
 }
 
-func (o *opened) save(cut int, e Element) {
+func (o *opened) save(cut int, e *Element) {
 	o.s.saving = true
 	o.sinks[cut].Element(e)
 	o.s.saving = false

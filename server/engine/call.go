@@ -83,13 +83,23 @@ func (c *Call) Look(k KeyName) store.Entry {
 func (c *Call) ReplyString(en store.Entry) {
 	var scratch [20]byte
 	b := en.Bytes(&scratch)
-	if !c.Engine.Shares(len(b)) || !c.lend(en) {
+	if !c.Engine.Shares(len(b)) || !c.lend(en, 0, len(b)) {
 		c.Reply.Bulk(b)
 	}
 }
 
+// ReplyRange is ReplyString for the bytes from..to. A minor part is copied: a write would have to copy all of a value
+// that is lent.
+func (c *Call) ReplyRange(en store.Entry, from, to int) {
+	var scratch [20]byte
+	b := en.Bytes(&scratch)
+	if n := to - from; 2*n < len(b) || !c.Engine.Shares(n) || !c.lend(en, from, to) {
+		c.Reply.Bulk(b[from:to])
+	}
+}
+
 // lend has the client's connection send a value from where it lies.
-func (c *Call) lend(en store.Entry) bool {
+func (c *Call) lend(en store.Entry, from, to int) bool {
 	cl := c.Client
 	if cl.Link == nil || c.Reply != &cl.W || cl.Reply != session.ReplyOn || cl.IsReplica() || cl.Obeyed {
 		return false // nobody sends the reply, or it may be taken back
@@ -97,7 +107,7 @@ func (c *Call) lend(en store.Entry) bool {
 	p, ok := en.Pin(nil)
 	if ok {
 		e := c.Engine
-		c.Reply.BulkShared(p.Bytes(), func() {
+		c.Reply.BulkShared(p.Bytes()[from:to], func() {
 			e.Lock()
 			defer e.Unlock()
 			e.Store.Unpin(p)

@@ -113,7 +113,7 @@ func (t *copying) End() {
 type unread struct{}
 
 // Element is store.Sink's.
-func (unread) Element(store.Element) {}
+func (unread) Element(*store.Element) {}
 
 // End is store.Sink's.
 func (unread) End() {}

@@ -34,7 +34,7 @@ func (j *Job) open(db int, e store.Entry) store.Sink {
 }
 
 // Element takes an element.
-func (p *piece) Element(e store.Element) {
+func (p *piece) Element(e *store.Element) {
 	j := p.job
 	if j.failed.Load() != nil {
 		return // the cut is given up at the next step

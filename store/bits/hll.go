@@ -3,7 +3,6 @@ package bits
 import (
 	"encoding/binary"
 	"math"
-	"math/bits"
 	"slices"
 )
 
@@ -196,6 +195,28 @@ func (b HLL) Add(element []byte, sparseMax int) (grown HLL, changed, ok bool) {
 	return b.Set(register, n, sparseMax)
 }
 
+// AddAll is Add of each element, and returns how many have changed a register.
+func (b HLL) AddAll(elements [][]byte, sparseMax int) (grown HLL, changes int, ok bool) {
+	from := runPlace{at: hllHead}
+	for _, element := range elements {
+		register, n := place(element)
+		if b.Dense() && denseGet(b[hllHead:], register) >= n {
+			continue
+		}
+		if register < from.first {
+			from = runPlace{at: hllHead}
+		}
+		var changed bool
+		if b, changed, ok = b.set(&from, register, n, sparseMax); !ok {
+			return b, changes, false
+		}
+		if changed {
+			changes++
+		}
+	}
+	return b, changes, true
+}
+
 // Set is Add for a register and the run that it is to hold at least; no run is 0.
 func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
 	return b.set(&runPlace{at: hllHead}, register, n, sparseMax)
@@ -265,11 +286,9 @@ func (b HLL) set(from *runPlace, register int, n byte, sparseMax int) (grown HLL
 func (b HLL) locate(from runPlace, register int) (at, before, first int, r run) {
 	at, before, first = from.at, from.at, from.first
 	for at < len(b) {
-		if at+8 <= len(b) {
-			if size, n := shortPrefix(word(b[at:])); size > 0 && register >= first+n {
-				before, at, first = at+size-1, at+size, first+n
-				continue
-			}
+		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n { // the next place does not wait for the lookup
+			before, at, first = at, at+1, first+n
+			continue
 		}
 		if r = firstRun(b[at:]); r.size == 0 || register < first+r.n {
 			return at, before, first, r
@@ -279,15 +298,6 @@ func (b HLL) locate(from runPlace, register int) (at, before, first int, r run) 
 		first += r.n
 	}
 	return at, before, first, run{}
-}
-
-// shortPrefix returns how many of eight bytes are runs of one byte before any other, and their registers.
-func shortPrefix(x uint64) (size, registers int) {
-	const lows, pairs = 0x0101010101010101, 0x00ff00ff00ff00ff
-	values := x >> 7 & lows
-	size = bits.TrailingZeros64(x>>6&lows&^values) / 8
-	n := (x&(lows*0x3f)&^(values*0x3c) + lows) & (1<<(8*size) - 1)
-	return size, int((n&pairs + n>>8&pairs) * 0x0001000100010001 >> 48)
 }
 
 // join joins runs of the same value, from one on.

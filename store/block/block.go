@@ -338,6 +338,18 @@ func (k *Block) Keys(yield func(key []byte) bool) {
 	}
 }
 
+// Pairs is Keys with the values.
+func (k *Block) Pairs(yield func(key, value []byte) bool) {
+	at := k.body()
+	for i := range k.count {
+		code := k.keyCode(i)
+		if !yield(k.part(at, code, outerKey), k.part(at+partLen(code, outerKey), k.valueCode(i), outerValue)) {
+			return
+		}
+		at += k.elementBytes(i)
+	}
+}
+
 // Each yields all elements in their order.
 func (k *Block) Each(yield func(Element) bool) { k.Range(0, k.count, yield) }
 

@@ -6,7 +6,7 @@ import "valkey/store"
 // page that changes ahead of its walk: it notes the bits that were set since its beginning, and clears them in what it
 // hands over. That takes 4 bytes for each such bit.
 type cuts struct {
-	save func(cut int, e store.Element)
+	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
 
 	key, page []byte // kept for reuse
@@ -25,7 +25,7 @@ type cut struct {
 }
 
 // Follow is store.Piecewise's.
-func (Kind) Follow(_ store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(_ store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	return &cuts{save: save}
 }
 
@@ -77,7 +77,7 @@ func (cs *cuts) Walk(v store.Value, i, n int) (more bool) {
 		}
 		e := d.element(cs.key, p.page, bits, isLast)
 		cs.key = e.Key
-		cs.save(i, e)
+		cs.save(i, &e)
 	})
 	if c.at == 0 {
 		*c = cut{}

@@ -21,7 +21,7 @@ func (Kind) Form(store.Value, int) store.Form { return form }
 
 func writeValue(w store.PartWriter, v store.Value) {
 	writeHead(w, v)
-	Kind{}.Walk(v, 0, math.MaxInt, func(e store.Element) { writePage(w, e) })
+	Kind{}.Walk(v, 0, math.MaxInt, func(e store.Element) { writePage(w, &e) })
 }
 
 func writeHead(to store.PartWriter, v store.Value) {
@@ -33,8 +33,8 @@ func writeHead(to store.PartWriter, v store.Value) {
 	w.Unsigned(uint64(s.randomFlag()))
 }
 
-func writePage(to store.PartWriter, e store.Element) {
-	w, d := store.ModuleWriter{To: to}, describedBy(e)
+func writePage(to store.PartWriter, e *store.Element) {
+	w, d := store.ModuleWriter{To: to}, describedBy(*e)
 	if e.Num == 0 {
 		w.BeginString(bitmapHeaderBytes + int(d.Bytes))
 		to.Raw(e.Key[settingsBytes:][:bitmapHeaderBytes])

@@ -10,14 +10,16 @@ import (
 type cuts struct{ ptable.Cuts }
 
 // Follow follows the table of a big hash.
-func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	h := Of(v)
 	if _, big := h.table(); !big {
 		return nil
 	}
+	var field store.Element
 	return &cuts{ptable.Cuts{Save: func(cut int, b block.Block) {
 		for e := range b.Each {
-			save(cut, element(e))
+			field.Key, field.Value, field.Num = e.Key, e.Value, max(e.Deadline, 0)
+			save(cut, &field)
 		}
 	}}}
 }

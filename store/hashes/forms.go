@@ -53,8 +53,8 @@ func writeListpack(w store.PartWriter, v store.Value) {
 	h := Of(v)
 	k := h.block()
 	run := v.Scratch[:0]
-	for e := range k.Each {
-		run = packed.Append(packed.Append(run, e.Key), e.Value)
+	for name, value := range k.Pairs {
+		run = packed.Append(packed.Append(run, name), value)
 	}
 	w.Listpack(run, 2*k.Len())
 	v.Scratch = run
@@ -63,30 +63,27 @@ func writeListpack(w store.PartWriter, v store.Value) {
 func writeFields(w store.PartWriter, v store.Value) {
 	writeCount(w, v)
 	for e := range Of(v).Each {
-		writeField(w, element(e))
+		writeField(w, &store.Element{Key: e.Key, Value: e.Value})
 	}
 }
 
 func writeTimed(w store.PartWriter, v store.Value) {
 	writeCount(w, v)
 	for e := range Of(v).Each {
-		writeTimedField(w, element(e))
+		writeTimedField(w, &store.Element{Key: e.Key, Value: e.Value, Num: max(e.Deadline, 0)})
 	}
 }
 
 func writeCount(w store.PartWriter, v store.Value) { w.Count(Of(v).Len()) }
 
-func writeField(w store.PartWriter, e store.Element) {
+func writeField(w store.PartWriter, e *store.Element) {
 	w.Text(e.Key)
 	w.Text(e.Value)
 }
 
-func writeTimedField(w store.PartWriter, e store.Element) {
+func writeTimedField(w store.PartWriter, e *store.Element) {
 	writeField(w, e)
-	if e.Num == 0 {
-		e.Num = NoDeadline
-	}
-	w.Word(uint64(e.Num))
+	w.Word(uint64(deadlineOf(e)))
 }
 
 // readListpack hands an ordinary listpack over as one element.

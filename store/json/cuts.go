@@ -12,7 +12,7 @@ import (
 // taken out of the document stays in the arena until the cuts have ended (store.Edit.Drop).
 type cuts struct {
 	root [handleBytes]byte // the body now, if it is a handle
-	save func(cut int, e store.Element)
+	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
 }
 
@@ -33,7 +33,7 @@ type keptNode struct {
 const valuesPerElement = 4
 
 // Follow follows a document that is a tree.
-func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !hasTree(v) {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (c *cuts) Walk(v store.Value, i, n int) (more bool) {
 	if k.at = (trees{v.Env, k.kept}).walk(k.root[:], k.at, n*valuesPerElement, k.add); k.at == 0 {
 		k.closeTo(0)
 	}
-	c.save(i, store.Element{Tag: elementText, Value: k.text})
+	c.save(i, &store.Element{Tag: elementText, Value: k.text})
 	if k.at == 0 {
 		c.Abort(i)
 	}

@@ -16,7 +16,7 @@ var textForm = store.Form{
 		v.Scratch = reuse(text)
 	},
 	Head: func(w store.PartWriter, v store.Value) { store.ModuleWriter{To: w}.BeginString(Of(v).TextLen()) },
-	Part: func(w store.PartWriter, e store.Element) { w.Raw(e.Value) },
+	Part: func(w store.PartWriter, e *store.Element) { w.Raw(e.Value) },
 	Read: func(from store.PartReader, add func(store.Element) error) error {
 		r := store.ModuleReader{From: from}
 		return readText(&r, r.String(), add)

@@ -67,8 +67,8 @@ func nodes(parts ...any) []byte {
 // textSink gathers what a cut writes.
 type textSink struct{ text []byte }
 
-func (s *textSink) Element(e store.Element) { s.text = append(s.text, e.Value...) }
-func (s *textSink) End()                    {}
+func (s *textSink) Element(e *store.Element) { s.text = append(s.text, e.Value...) }
+func (s *textSink) End()                     {}
 
 // shapes are documents whose trees have several levels.
 func shapes(r *rand.Rand) map[string]*model {

@@ -211,7 +211,7 @@ type arriving struct {
 	form  store.Form
 }
 
-func (a *arriving) Element(e store.Element) { a.draft.Element(a.form, e) }
+func (a *arriving) Element(e *store.Element) { a.draft.Element(a.form, e) }
 
 func (a *arriving) End() {
 	a.draft.Close(a.form)
@@ -271,5 +271,5 @@ func (s Subject) pieces(t *testing.T) {
 
 type counting struct{ elements, ends int }
 
-func (c *counting) Element(store.Element) { c.elements++ }
-func (c *counting) End()                  { c.ends++ }
+func (c *counting) Element(*store.Element) { c.elements++ }
+func (c *counting) End()                   { c.ends++ }

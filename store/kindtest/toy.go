@@ -217,7 +217,7 @@ func (k Toy) Check(v store.Value) error {
 
 // Forms has one form that is written, and an older one.
 func (k Toy) Forms() []store.Form {
-	part := func(w store.PartWriter, e store.Element) { w.Text(e.Key) }
+	part := func(w store.PartWriter, e *store.Element) { w.Text(e.Key) }
 	return []store.Form{
 		{Code: toyCode, Write: k.write, Read: readToy, Part: part, Head: func(w store.PartWriter, v store.Value) {
 			w.Count(k.Len(v))

@@ -5,7 +5,7 @@ import "valkey/store"
 // toyCuts follow cuts through a long value. It changes at its ends alone, so what a walk has passed lies in front, what
 // came after the cut behind.
 type toyCuts struct {
-	save    func(cut int, e store.Element)
+	save    func(cut int, e *store.Element)
 	running uint8
 	walks   [store.CutsMax]toyWalk
 }
@@ -17,7 +17,7 @@ type toyWalk struct {
 }
 
 // Follow follows long values.
-func (Toy) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Toy) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !(toyValue{v}).long() {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (c *toyCuts) Walk(v store.Value, cut, n int) (more bool) {
 		if w.next == 0 {
 			w.next = t.root(0)
 		}
-		c.save(cut, store.Element{Key: t.text(w.next)})
+		c.save(cut, &store.Element{Key: t.text(w.next)})
 		w.next = t.next(w.next)
 		w.passed++
 	}
@@ -58,7 +58,7 @@ func (c *toyCuts) removing(v toyValue, r int) {
 		case w.passed > 0:
 			w.passed--
 		case w.fresh < v.root(2):
-			c.save(cut, store.Element{Key: v.text(r)})
+			c.save(cut, &store.Element{Key: v.text(r)})
 			w.next = 0
 		default:
 			w.fresh--

@@ -11,7 +11,7 @@ import (
 // once: such nodes are kept until the walk comes to their numbers. There are at most as many as the cut has.
 type cuts struct {
 	spine.Cuts
-	save   func(cut int, e store.Element)
+	save   func(cut int, e *store.Element)
 	orders [store.CutsMax]order
 }
 
@@ -25,18 +25,28 @@ type order struct {
 const walkNodes = 32
 
 // Follow follows the spine of a long list.
-func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !isLong(v) {
 		return nil
 	}
 	c := &cuts{save: save}
-	c.Save = c.keep
+	c.Save = c.take
 	return c
 }
 
-// keep keeps a node, also one that the walk is about to hand over.
-func (c *cuts) keep(cut int, p spine.Piece) {
-	c.orders[cut].kept[p.Number] = nodeElement(bytes.Clone(p.Run), p.Count, p.Plain)
+// take hands a node over if it is the next, and else keeps it.
+func (c *cuts) take(cut int, p spine.Piece) {
+	o := &c.orders[cut]
+	if p.Number != o.next {
+		o.kept[p.Number] = nodeElement(bytes.Clone(p.Run), p.Count, p.Plain)
+		return
+	}
+	c.hand(cut, nodeElement(p.Run, p.Count, p.Plain))
+}
+
+func (c *cuts) hand(cut int, node store.Element) {
+	c.save(cut, &node)
+	c.orders[cut].next++
 }
 
 // Begin begins a cut.
@@ -52,15 +62,13 @@ func (c *cuts) Running(cut int) bool { return c.Cuts.Running(cut) || len(c.order
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	o := &c.orders[cut]
 	for nodes := max(n/walkNodes, 1); nodes > 0 && c.Running(cut); nodes-- {
-		if _, ok := o.kept[o.next]; !ok {
-			l := spineOf(v)
-			l.Walk(cut, 1)
-		}
 		if e, ok := o.kept[o.next]; ok {
-			c.save(cut, e)
 			delete(o.kept, o.next)
-			o.next++
+			c.hand(cut, e)
+			continue
 		}
+		l := spineOf(v)
+		l.Walk(cut, 1)
 	}
 	return c.Running(cut)
 }

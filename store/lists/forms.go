@@ -59,7 +59,7 @@ func writeCount(w store.PartWriter, v store.Value) {
 	w.Count(l.Nodes())
 }
 
-func writeNode(w store.PartWriter, e store.Element) {
+func writeNode(w store.PartWriter, e *store.Element) {
 	if e.Tag == tagPlain {
 		w.Count(containerPlain)
 		w.Text(e.Key)

@@ -52,14 +52,16 @@ func (t *Table) Walk(cut, elements int) (more bool) {
 			break
 		}
 		n, depth := rt.place(c.cursors[cut])
-		s := t.slot(rt, n)
+		s, next := t.slot(rt, n), after(c.cursors[cut], depth)
+		ahead, _ := rt.place(next)
+		t.prefetch(*t.slot(rt, ahead))
 		elements -= s.few() + 1
 		if *s&mark != 0 {
 			*s &^= mark
 		} else {
 			t.save(rt, cut, *s)
 		}
-		if c.cursors[cut] = after(c.cursors[cut], depth); c.cursors[cut] == 0 {
+		if c.cursors[cut] = next; next == 0 {
 			c.end(cut)
 		}
 	}

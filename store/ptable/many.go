@@ -1,9 +1,16 @@
 package ptable
 
-import "valkey/store/block"
+import (
+	"valkey/store/block"
+	"valkey/store/mem"
+)
 
-// groupMax is how many keys have their memory fetched together.
-const groupMax = 32
+const (
+	// groupMax is how many keys have their memory fetched together.
+	groupMax = 32
+	// cachedBytes is up to where a table is soon in the cache as a whole.
+	cachedBytes = 64 << 10
+)
 
 // EachHashed calls f with the number and the hash of each of n keys in turn, until it returns false. The buckets are
 // fetched in groups, so that their cache misses overlap. f may change the table.
@@ -13,10 +20,9 @@ func (t *Table) EachHashed(n int, key func(i int) []byte, f func(i int, hash uin
 		hashes := room[:min(n-from, groupMax)]
 		for i := range hashes {
 			hashes[i] = t.Hash(key(from + i))
-			t.Prefetch(hashes[i], false)
 		}
-		for _, hash := range hashes {
-			t.Prefetch(hash, true)
+		if t.Bytes() > cachedBytes {
+			t.prefetchAll(hashes)
 		}
 		for i, hash := range hashes {
 			if !f(from+i, hash) {
@@ -24,6 +30,21 @@ func (t *Table) EachHashed(n int, key func(i int) []byte, f func(i int, hash uin
 			}
 		}
 	}
+}
+
+func (t *Table) prefetchAll(hashes []uint64) {
+	const lineUnits = 64 / 8
+	rt := t.root()
+	var refs [3 * groupMax]mem.Ref
+	for i, hash := range hashes {
+		refs[i] = t.slotRef(rt, rt.home(hash))
+	}
+	t.a.PrefetchAll(refs[:len(hashes)])
+	for i := len(hashes) - 1; i >= 0; i-- { // the first, second and last line, with no branch on the block's size
+		s := *mem.At[slot](t.a, refs[i])
+		refs[3*i], refs[3*i+1], refs[3*i+2] = s.ref(), s.ref()+lineUnits, s.ref()+mem.Ref(s.size()/8)
+	}
+	t.a.PrefetchAll(refs[:3*len(hashes)])
 }
 
 // DeleteAll is Delete of many keys, and returns how many there were. Buckets are merged at the end, and not at all if

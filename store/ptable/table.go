@@ -179,9 +179,11 @@ func (t *Table) segment(rt *root, n uint64) *segment {
 	return mem.At[segment](t.a, rt.directory+mem.Ref(n*uint64(segmentBytes/8)))
 }
 
-func (t *Table) slot(rt *root, n uint64) *slot {
-	return mem.At[slot](t.a, t.segment(rt, n>>segmentBits).slots+mem.Ref(n&(segmentSlots-1)))
+func (t *Table) slotRef(rt *root, n uint64) mem.Ref {
+	return t.segment(rt, n>>segmentBits).slots + mem.Ref(n&(segmentSlots-1))
 }
+
+func (t *Table) slot(rt *root, n uint64) *slot { return mem.At[slot](t.a, t.slotRef(rt, n)) }
 
 // block returns the block of a slot, with all of its memory.
 func (t *Table) block(rt *root, s slot) block.Block { return block.At(t.a, t.memory(s), rt.shape) }
@@ -248,7 +250,7 @@ func (t *Table) Prefetch(hash uint64, found bool) {
 	if found {
 		t.prefetch(*t.slot(rt, n))
 	} else {
-		t.a.Prefetch(t.segment(rt, n>>segmentBits).slots + mem.Ref(n&(segmentSlots-1)))
+		t.a.Prefetch(t.slotRef(rt, n))
 	}
 }
 

@@ -107,7 +107,7 @@ func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 }
 
 // Element notes a piece of a value in the form that Open has returned.
-func (d *Draft) Element(f store.Form, e store.Element) { f.Part((*partWriter)(d), e) }
+func (d *Draft) Element(f store.Form, e *store.Element) { f.Part((*partWriter)(d), e) }
 
 func (d *Draft) key(e store.Entry, aging Aging) {
 	// Up to 17 raw bytes stand before the key: one part for all of them.

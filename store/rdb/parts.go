@@ -25,10 +25,11 @@ func NewPayloadParts(e store.Entry, compress bool) *PayloadParts {
 }
 
 // Element adds an element.
-func (p *PayloadParts) Element(e store.Element) {
-	p.Payload.Element(e)
-	p.sealer.draft(&p.draft, partBytes)
-	p.draft.Reset()
+func (p *PayloadParts) Element(e *store.Element) {
+	if p.draft.Element(p.form, e); p.draft.Len() >= partDraftBytes {
+		p.sealer.draft(&p.draft, partBytes)
+		p.draft.Reset()
+	}
 }
 
 // End adds the footer.

@@ -34,7 +34,7 @@ func (p *Payload) Open(e store.Entry) {
 }
 
 // Element is store.Sink's.
-func (p *Payload) Element(e store.Element) {
+func (p *Payload) Element(e *store.Element) {
 	if p.draft.Len() >= partBytes {
 		p.full = append(p.full, p.draft)
 		p.draft = Draft{}

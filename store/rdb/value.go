@@ -206,13 +206,14 @@ type gathering struct {
 
 func (in *input) gathering() *gathering {
 	if in.gathered == nil {
-		in.gathered = &gathering{in: in}
-		in.gathered.add = in.gathered.element
+		g := &gathering{in: in}
+		g.add = func(e store.Element) error { return g.element(&e) }
+		in.gathered = g
 	}
 	return in.gathered
 }
 
-func (g *gathering) element(e store.Element) error {
+func (g *gathering) element(e *store.Element) error {
 	v, at := &g.value, g.in.offset()
 	if n := len(v.elements); n >= pieceElements || n > 0 && max(g.held, at-v.offset) >= pieceRead {
 		if err := g.to.piece(v, g.lastEnd); err != nil {
@@ -223,7 +224,7 @@ func (g *gathering) element(e store.Element) error {
 	if v.elements == nil {
 		v.elements = g.in.elements(1)
 	}
-	v.elements = append(v.elements, e)
+	v.elements = append(v.elements, *e)
 	if g.held += int64(len(e.Key) + len(e.Value)); g.flat {
 		g.lastEnd = at
 	}

@@ -10,13 +10,14 @@ import (
 type cuts struct{ ptable.Cuts }
 
 // Follow follows a set that is a table.
-func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if v.Encoding != store.Hashtable {
 		return nil
 	}
+	var member store.Element
 	return &cuts{ptable.Cuts{Save: func(cut int, b block.Block) {
-		for e := range b.Each {
-			save(cut, store.Element{Key: e.Key})
+		for member.Key = range b.Keys {
+			save(cut, &member)
 		}
 	}}}
 }

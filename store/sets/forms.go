@@ -59,7 +59,7 @@ func writeMembers(w store.PartWriter, v store.Value) {
 
 func writeCount(w store.PartWriter, v store.Value) { w.Count(Set{v}.Len()) }
 
-func writeMember(w store.PartWriter, e store.Element) { w.Text(e.Key) }
+func writeMember(w store.PartWriter, e *store.Element) { w.Text(e.Key) }
 
 func writeListpack(w store.PartWriter, v store.Value) {
 	run := v.Scratch[:0]

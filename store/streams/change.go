@@ -129,11 +129,18 @@ func bury(sp *spine.Spine, n spine.Node, h head, entries int) {
 // Delete deletes an entry and reports whether it was there.
 func (s Stream) Delete(id ID) bool {
 	r := s.Range(id, id, false)
-	if !r.Next() {
-		return false
+	found := r.Next()
+	if found {
+		s.DeleteAt(&r, id)
 	}
+	return found
+}
+
+// DeleteAt deletes the entry that a range stands at. The range may be from before the stream was opened for a change.
+func (s Stream) DeleteAt(r *Range, id ID) {
 	defer s.measure(s.a.Used())
 	rt := s.root()
+	r.s = s.spine()
 	rt.length--
 	if r.head.live == 1 {
 		r.s.Remove(r.node)
@@ -147,5 +154,4 @@ func (s Stream) Delete(id ID) bool {
 	if id == rt.first {
 		s.findFirst()
 	}
-	return true
 }

@@ -20,7 +20,7 @@ type cuts struct {
 	queues map[mem.Ref]*queueCuts // by the root of the queue
 	rest   [store.CutsMax][]*section
 	s      Stream
-	save   func(cut int, e store.Element)
+	save   func(cut int, e *store.Element)
 	orders [store.CutsMax]order
 }
 
@@ -46,7 +46,7 @@ type queueCuts struct {
 }
 
 // Follow follows every stream that is worth it.
-func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	c := &cuts{s: Of(v), save: save, queues: map[mem.Ref]*queueCuts{}}
 	c.nodes = spine.Cuts{Save: c.saveNode, Unnumbered: true}
 	return c
@@ -74,7 +74,7 @@ func (c *cuts) nextNode(sp *spine.Spine, cut int) (more bool) {
 		o.walking = false
 	}
 	if o.due > 0 {
-		c.save(cut, o.kept[0])
+		c.save(cut, &o.kept[0])
 		o.spare, o.kept[0] = o.kept[0].Key[:0], store.Element{}
 		o.kept, o.due = o.kept[1:], o.due-1
 	}
@@ -123,7 +123,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	for ; n > 0 && c.Running(cut); n -= walkNodes {
 		switch s := c.rest[cut][0]; {
 		case len(s.noted) > 0:
-			c.save(cut, store.Element{Tag: tagRest, Value: s.noted[0]})
+			c.save(cut, &store.Element{Tag: tagRest, Value: s.noted[0]})
 			s.noted[0], s.noted = nil, s.noted[1:]
 		case s.queue != nil && s.queue.Running(cut):
 			s.queue.q.Walk(cut, 1)

@@ -52,7 +52,7 @@ func write(w store.PartWriter, v store.Value) {
 func writeHead(w store.PartWriter, v store.Value) { w.Count(Of(v).Nodes()) }
 
 // writePart writes a node, or a part of what follows the nodes.
-func writePart(w store.PartWriter, e store.Element) {
+func writePart(w store.PartWriter, e *store.Element) {
 	if e.Tag == tagRest {
 		replay(e.Value, w)
 		return

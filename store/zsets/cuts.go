@@ -10,13 +10,14 @@ import (
 type cuts struct{ tree.Cuts }
 
 // Follow follows a big sorted set.
-func (Kind) Follow(v store.Value, save func(cut int, e store.Element)) store.Cuts {
+func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !(Set{v}).big() {
 		return nil
 	}
-	a := v.Arena
+	a, member := v.Arena, new(store.Element)
 	return &cuts{tree.Cuts{Save: func(cut int, r mem.Ref) {
-		save(cut, store.Element{Key: tree.Member(a, r), Score: tree.Score(a, r)})
+		member.Key, member.Score = tree.Member(a, r), tree.Score(a, r)
+		save(cut, member)
 	}}}
 }
 

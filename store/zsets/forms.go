@@ -59,13 +59,13 @@ func writeDoubles(w store.PartWriter, v store.Value) {
 	writeCount(w, v)
 	var c Cursor
 	for c.Seek(s, s.Len()-1, true); c.Next(); {
-		writeMember(w, store.Element{Key: c.Member(), Score: c.Score()})
+		writeMember(w, &store.Element{Key: c.Member(), Score: c.Score()})
 	}
 }
 
 func writeCount(w store.PartWriter, v store.Value) { w.Count(Set{v}.Len()) }
 
-func writeMember(w store.PartWriter, e store.Element) {
+func writeMember(w store.PartWriter, e *store.Element) {
 	w.Text(e.Key)
 	w.Word(math.Float64bits(e.Score))
 }

@@ -62,11 +62,7 @@ func addDense(w *engine.Write, b bits.HLL, elements [][]byte) (changes int) {
 		return 0
 	}
 	b = w.Bytes(len(b), 0, len(b))
-	for _, e := range elements {
-		if _, changed, _ := b.Add(e, 0); changed {
-			changes++
-		}
-	}
+	_, changes, _ = b.AddAll(elements, 0)
 	return changes
 }
 
@@ -79,16 +75,11 @@ func addSparse(w *engine.Write, old bits.HLL, elements [][]byte, sparseMax int) 
 		b.Stale()
 		changes = 1
 	}
-	for _, e := range elements {
-		var changed, ok bool
-		if b, changed, ok = b.Add(e, sparseMax); !ok {
-			return 0, errCorrupt
-		}
-		if changed {
-			changes++
-		}
+	b, added, ok := b.AddAll(elements, sparseMax)
+	if !ok {
+		return 0, errCorrupt
 	}
-	if changes > 0 {
+	if changes += added; changes > 0 {
 		keep(w, b)
 	}
 	return changes, nil

@@ -38,10 +38,9 @@ func del(c *engine.Call) error {
 	}
 	s, n := streams.Of(w.Entry().Value()), 0
 	for _, id := range ids {
-		if n == 0 && !s.Has(id) {
-			continue // nothing is changed yet
-		}
-		if s = streams.Open(w.Edit(streams.Kind{})); s.Delete(id) {
+		if r := s.Range(id, id, false); r.Next() {
+			s = streams.Open(w.Edit(streams.Kind{}))
+			s.DeleteAt(&r, id)
 			n++
 		}
 	}

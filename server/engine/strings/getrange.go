@@ -48,20 +48,11 @@ func getRange(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	var part []byte
-	var scratch [20]byte
-	if en.Exists() {
-		part = between(en.Bytes(&scratch), start, end)
+	if !en.Exists() || start < 0 && end < 0 && start > end { // even where both lie before the beginning
+		c.Reply.Bulk(nil)
+		return nil
 	}
-	c.Reply.Bulk(part)
+	from, to := args.Range(start, end, en.Len())
+	c.ReplyRange(en, from, to)
 	return nil
-}
-
-// between is the part of b from start to end, both included; negative ones count from the end of b.
-func between(b []byte, start, end int64) []byte {
-	if start < 0 && end < 0 && start > end {
-		return nil // even where both lie before the beginning
-	}
-	from, to := args.Range(start, end, len(b))
-	return b[from:to]
 }
