@@ -148,7 +148,7 @@ func TestPrefetch(t *testing.T) {
 		put(s, 0, strconv.Itoa(i), "v", NoExpire)
 		db.Prefetch(hash)
 	}
-	put(s, 0, "large", string(make([]byte, 4<<20)), NoExpire) // a small arena has nothing touched ahead
+	put(s, 0, "large", string(make([]byte, 64<<20)), NoExpire) // a small arena has nothing touched ahead
 	if !s.Prefaultable(1<<20) || s.Prefault(1<<20) == 0 || s.Prefaultable(1<<20) || s.Prefault(1<<20) != 0 {
 		t.Error("prefault did not touch, or touched twice")
 	}

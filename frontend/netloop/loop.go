@@ -58,6 +58,7 @@ type Loop struct {
 	nextSweep time.Duration
 	nextTick  time.Duration // loop 0
 	now       time.Duration // of the last look at the clock
+	yielded   time.Duration // see stayOnThread
 	pacer     pacer
 	turns     [2]int // that had something to do: since the last sweep, and between the two before
 	ready     int    // connections that the last turn had something to read from
@@ -84,7 +85,10 @@ func newLoop(s *Server, index int) (*Loop, error) {
 		inbox:   inbox{eventfd: eventfd},
 		events:  make([]unix.EpollEvent, eventsMax),
 		shared:  make([]byte, sharedBytes),
-		iov:     make([]unix.Iovec, 0, chunksPerWrite),
+		// Room that is not used is not resident, where growing step by step would leave garbage that is.
+		commands: make([]Command, 0, commandsPerConnMax),
+		argv:     make([][]byte, 0, 4*commandsPerConnMax),
+		iov:      make([]unix.Iovec, 0, chunksPerWrite),
 	}
 	if l.parker, err = newParker(epfd, eventfd, l.events); err != nil {
 		s.warn("the loop waits in a system call, which costs more while it is idle", err)
@@ -170,11 +174,14 @@ func (l *Loop) poll(timeout time.Duration) int {
 		return l.parker.wait(timeout)
 	case l.parker.leave(): // this wait wakes the runtime's monitor thread, which has to preempt the loop again
 		return sockets.WaitYielding(l.epfd, l.events, timeout)
-	case timeout == 0:
 	case !l.server.keepP.Load():
-		return sockets.WaitYielding(l.epfd, l.events, timeout)
+		if timeout > 0 {
+			return sockets.WaitYielding(l.epfd, l.events, timeout)
+		}
 	default:
-		l.pacer.wait(l.ready)
+		if l.stayOnThread(); timeout > 0 {
+			l.pacer.wait(l.ready)
+		}
 	}
 	return sockets.Wait(l.epfd, l.events, timeout)
 }

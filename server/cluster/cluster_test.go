@@ -5,11 +5,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"io"
+	"net"
 	"os"
 	"strings"
 	"testing"
 
 	"valkey/configs"
+	"valkey/internal/sockets"
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/wire"
@@ -29,6 +32,45 @@ func TestPacketsAreReadUpToTheLimit(t *testing.T) {
 	}
 	if _, err := readPacket(bufio.NewReader(strings.NewReader("GET / HTTP/1.1\r\n"))); !errors.Is(err, errFraming) {
 		t.Errorf("another protocol: %v", err)
+	}
+}
+
+// TestPacketsKeepTheirOrder fills a socket, so that some are written at once, some in part, and some by the writer.
+func TestPacketsKeepTheirOrder(t *testing.T) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	near, err1 := net.Dial("tcp", ln.Addr().String())
+	far, err2 := ln.Accept()
+	if err := errors.Join(err1, err2); err != nil {
+		t.Fatal(err)
+	}
+	defer near.Close()
+	defer far.Close()
+	n := &Node{Options: Options{Config: new(configs.Config)}, links: map[core.LinkID]*link{}, linked: t.Context()}
+	l, conn := n.newLink(1), sockets.Quiet(near).(*sockets.QuietConn)
+	l.plain.Store(conn)
+	var want []byte
+	send := func(packets int) {
+		for i := range packets {
+			packet := bytes.Repeat([]byte{byte(i)}, 1+i*37%linkBufferBytes)
+			want = append(want, packet...)
+			n.perform([]core.Action{core.Send{Link: l.id, Packet: packet}})
+		}
+	}
+	if send(1); l.queuedBytes.Load() != 0 {
+		t.Error("a lone packet waits for the writer")
+	}
+	if send(3000); l.queuedBytes.Load() == 0 {
+		t.Fatal("the socket has taken everything")
+	}
+	go l.write(conn) // ends with the test
+	send(100)
+	got := make([]byte, len(want))
+	if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("other bytes have come: %v", err)
 	}
 }
 

@@ -128,7 +128,6 @@ func huge(b *testing.B, kind store.Kind, add func(ed *store.Edit, i int)) {
 		i++
 		waiting = max(waiting, j.Waiting())
 	}
-	to.Prefault(from.Used() * 5 / 4) // as a goroutine of the server does
 	o := loadOptions(to, nil)
 	o.R, o.Size, o.Locked = io.NewSectionReader(file, 0, 1<<40), 0, load.time
 	if _, err := snapshot.Load(o); err != nil {

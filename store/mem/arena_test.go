@@ -3,6 +3,9 @@ package mem
 import (
 	"math/rand/v2"
 	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 func newArena(t testing.TB, o Options) *Arena {
@@ -189,8 +192,14 @@ func TestPrefault(t *testing.T) {
 			}
 		}
 	}()
+	a.AllocZero(prefaultFromPages << pageShift)
 	var blocks []block
 	for i := range 20_000 {
+		if i%5000 == 1000 {
+			a.BeginFilling()
+		} else if i%5000 == 3000 {
+			a.EndFilling()
+		}
 		b := block{n: 1 + i%2000, seed: byte(i)}
 		b.ref = a.Alloc(b.n)
 		b.fill(a)
@@ -203,9 +212,33 @@ func TestPrefault(t *testing.T) {
 			t.Fatalf("block %+v changed", b)
 		}
 	}
-	a.Prefault(1 << 20)
-	if top := a.top.Load(); a.Prefault(1<<20) != 0 || a.Resident() != int(top+top/prefaultParts)<<pageShift {
+	a.Prefault(2 << 20)
+	if top := a.top.Load(); a.Prefault(2<<20) != 0 || a.Resident() != int(top+top/prefaultParts)<<pageShift {
 		t.Errorf("resident %d, top %d", a.Resident(), int(a.top.Load())<<pageShift)
+	}
+}
+
+func TestFillingTakesWholeChunksAndGivesTheRestBack(t *testing.T) {
+	a := newArena(t, Options{})
+	a.Alloc(1 << 20)
+	used := a.Resident()
+	if a.Prefault(4<<20) != 0 {
+		t.Error("a small arena is touched ahead outside a load")
+	}
+	var huge []uintptr
+	advise := a.advise
+	a.advise = func(b []byte, advice int) error {
+		if advice == unix.MADV_HUGEPAGE {
+			huge = append(huge, uintptr(unsafe.Pointer(&b[0]))|uintptr(len(b)))
+		}
+		return advise(b, advice)
+	}
+	a.BeginFilling()
+	if n := a.Prefault(4 << 20); n <= 2<<20 || n > 4<<20 || len(huge) == 0 || huge[0]%(2<<20) != 0 {
+		t.Errorf("%d bytes touched, huge pages at %x", n, huge)
+	}
+	if a.EndFilling(); a.Resident() > used+a.systemPage {
+		t.Errorf("%d bytes are resident for %d", a.Resident(), used)
 	}
 }
 

@@ -12,11 +12,13 @@ const (
 	chunkPages = 2 << 20 >> pageShift
 	// prefaultParts bounds what is touched ahead, and may never be used, to one part in so many of the arena.
 	prefaultParts = 64
+	// Below prefaultFromPages that part is used up too soon to spare commands anything.
+	prefaultFromPages = 64 << 20 >> pageShift
 )
 
 // Prefault touches the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
 // wait for the system to zero them. It may run in other goroutines beside all methods except Close. A small arena gets
-// less than n. It returns the bytes newly touched: zero when there was nothing to do.
+// less than n, or nothing. It returns the bytes newly touched: zero when there was nothing to do.
 func (a *Arena) Prefault(n int) int {
 	if !a.prefaulting.TryLock() {
 		return 0
@@ -70,8 +72,11 @@ func (a *Arena) Prefaultable(n int) bool {
 func (a *Arena) untouched(n int) (from, to uint32) {
 	top := a.top.Load()
 	ahead := min(uint64(n)>>pageShift, uint64(top/prefaultParts))
-	if a.filling.Load() && top >= chunkPages/4 {
+	switch {
+	case a.filling.Load() && top >= chunkPages/4:
 		ahead = uint64(a.chunkOf(top+uint32(max(n>>pageShift, chunkPages))) - top)
+	case top < prefaultFromPages:
+		ahead = 0
 	}
 	return max(top, a.populated.Load()), uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
 }

@@ -103,6 +103,10 @@ func (m *machine) step(what, n, size byte, keys int) {
 	case 0, 1:
 		m.put(key, value, deadline)
 	case 2, 3:
+		if size%16 == 0 {
+			m.deleteAll(int(n), int(size)/4, keys)
+			break
+		}
 		if m.tab.Delete(hash, []byte(key)) != had {
 			m.t.Fatalf("delete %q: it was there: %v", key, had)
 		}
@@ -118,6 +122,19 @@ func (m *machine) step(what, n, size byte, keys int) {
 		m.cuts(int(n)%CutsMax, int(size))
 	default:
 		m.other(n, size)
+	}
+}
+
+// deleteAll deletes count keys at once, of which some are missing or named twice.
+func (m *machine) deleteAll(first, count, keys int) {
+	var names [][]byte
+	before := len(m.model)
+	for i := range count {
+		names = append(names, fmt.Appendf(nil, "k%d", (first+i)*7%keys))
+		m.gone(string(names[i]))
+	}
+	if n := m.tab.DeleteAll(names); n != before-len(m.model) {
+		m.t.Fatalf("%d of %d deleted, want %d", n, count, before-len(m.model))
 	}
 }
 

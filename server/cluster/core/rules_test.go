@@ -69,6 +69,39 @@ func TestACrashIsHurriedThoughTheListenerClosesLast(t *testing.T) {
 	w.awaitOwner(600, w.machines[3])
 }
 
+func TestABystanderOfAReshardingSavesSeldomAndAll(t *testing.T) {
+	w := newCluster(t, 0)
+	bystander, to := w.machines[0], w.machines[2]
+	w.run(1000)
+	before, moved := bystander.saves, w.slotsOf(1)
+	for s := range moved.All() {
+		bystander.order(topology.Order{Verb: topology.SlotNode, Slot: s, ID: to.id()})
+		w.run(25)
+	}
+	w.run(4 * core.TickMs)
+	if saves := bystander.saves - before; saves > 5 {
+		t.Errorf("%d saves for 20 slots in half a second", saves)
+	}
+	for _, line := range bystander.stored().Nodes {
+		if line.Slots != bystander.view.Node(line.ID).Slots {
+			t.Errorf("the file has other slots for %s than the node routes by", line.ID)
+		}
+	}
+}
+
+func TestOffsetsAreShownWithoutANewView(t *testing.T) {
+	w := newCluster(t, 0)
+	w.run(timeoutMs)
+	watcher, other := w.machines[0], w.machines[1]
+	view := watcher.view
+	other.offset += 1000
+	grown := other.offset
+	w.await("the offset is shown", timeoutMs, func() bool { return view.Node(other.id()).Offset >= grown })
+	if watcher.view != view {
+		t.Error("the view was replaced")
+	}
+}
+
 func TestChangesDuringASaveShareTheNextOne(t *testing.T) {
 	w := newCluster(t, 0)
 	m := w.machines[0]

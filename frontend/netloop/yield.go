@@ -1,0 +1,23 @@
+package netloop
+
+import (
+	"time"
+	_ "unsafe" // for go:linkname
+)
+
+// yieldEvery is well below the 10 ms after which the runtime preempts a goroutine.
+const yieldEvery = 4 * time.Millisecond
+
+// goyield starts a new time slice and wakes no other thread. The runtime keeps it for such use: go.dev/issue/67401.
+//
+//go:linkname goyield runtime.goyield
+func goyield()
+
+// stayOnThread keeps a busy loop from being preempted. Preemption, like runtime.Gosched, often hands it to a thread on
+// another core, where its cache is cold and another process may be running; that costs a tenth of its throughput.
+func (l *Loop) stayOnThread() {
+	if l.now-l.yielded >= yieldEvery {
+		l.yielded = l.now
+		goyield()
+	}
+}
