@@ -16,7 +16,7 @@ const (
 	// readMax is how much one connection reads in one round.
 	readMax = 64 << 10
 
-	// readBigMax is how much it reads in one round into the middle of a big argument, where nothing is parsed.
+	// readBigMax is how much it reads in one round into the middle of a big argument, or after one.
 	readBigMax = 256 << 10
 
 	// commandsPerConnMax is how many requests of one connection one round executes; the rest waits for the next round.

@@ -24,7 +24,11 @@ func (l *Loop) readable(c *Conn) {
 
 // readShared reads into the loop's buffer, behind what is left of a torn request.
 func (l *Loop) readShared(c *Conn) {
-	if len(l.shared)-l.sharedUsed < carryMax+readMax {
+	most := readMax
+	if c.flags&hadBig != 0 { // its next big argument may then come whole, and is not copied
+		most = readBigMax
+	}
+	if len(l.shared)-l.sharedUsed < carryMax+most {
 		l.run()
 		if c.flags&(closed|closing|held|inBacklog) != 0 {
 			return
@@ -32,7 +36,7 @@ func (l *Loop) readShared(c *Conn) {
 	}
 	space := l.shared[l.sharedUsed:]
 	carried := copy(space, c.in[c.start:])
-	n := l.read(c, space[carried:carried+readMax])
+	n := l.read(c, space[carried:carried+most])
 	if n == 0 {
 		return
 	}

@@ -88,12 +88,15 @@ func (c *Call) ReplyString(en store.Entry) {
 	}
 }
 
+// minorParts says from where a part of a string is a minor one: below one in so many.
+const minorParts = 8
+
 // ReplyRange is ReplyString for the bytes from..to. A minor part is copied: a write would have to copy all of a value
 // that is lent.
 func (c *Call) ReplyRange(en store.Entry, from, to int) {
 	var scratch [20]byte
 	b := en.Bytes(&scratch)
-	if n := to - from; 2*n < len(b) || !c.Engine.Shares(n) || !c.lend(en, from, to) {
+	if n := to - from; n < len(b)/minorParts || !c.Engine.Shares(n) || !c.lend(en, from, to) {
 		c.Reply.Bulk(b[from:to])
 	}
 }

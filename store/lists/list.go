@@ -69,9 +69,9 @@ func rootOf(v store.Value) mem.Ref {
 	return mem.Ref(binary.LittleEndian.Uint64(v.Body) >> 16 & (1<<mem.RefBits - 1))
 }
 
-func spineOf(v store.Value) spine.List {
-	l := spine.ListAt(v.Arena, rootOf(v),
-		int(int16(binary.LittleEndian.Uint16(v.Body[fillAt:]))))
+func spineOf(v store.Value) (l spine.List) {
+	l.Bind(v.Arena, rootOf(v)) // in place: the copy of a List that was just written stalls (see store.Value)
+	l.Fill = int(int16(binary.LittleEndian.Uint16(v.Body[fillAt:])))
 	l.Large, l.Depth = v.Limits.ListLarge, int(binary.LittleEndian.Uint16(v.Body[depthAt:]))
 	if c, ok := v.Cuts.(*cuts); ok {
 		l.Cuts = &c.Cuts

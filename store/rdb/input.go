@@ -130,10 +130,10 @@ func (in *input) sumUp() uint64 {
 
 // carve returns room for n bytes that nobody else has.
 func (in *input) carve(n int) []byte {
-	if n > blockBytes/8 {
-		return make([]byte, n)
-	}
 	if n > cap(in.spare)-len(in.spare) {
+		if n > blockBytes/8 {
+			return make([]byte, n)
+		}
 		in.blocks.leave(in.spare, in.offset())
 		in.spare = in.blocks.take(max(n, min(2*cap(in.spare)+spareMin, blockBytes)))[:0]
 	}

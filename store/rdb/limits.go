@@ -34,8 +34,8 @@ const (
 	leftBlocksMax = 32
 	// spareMin is the first room for digits and decompressed strings; it doubles as they come.
 	spareMin = 128
-	// shortPayloadMax is the longest payload for which a PayloadReader keeps memory.
-	shortPayloadMax = 16 << 10
+	// keptElementsMax is for how many elements a PayloadReader keeps memory.
+	keptElementsMax = 4 << 10
 	// emptyReadsMax is how often an io.Reader may bring nothing.
 	emptyReadsMax = 100
 )

@@ -209,11 +209,11 @@ type PayloadReader struct {
 
 // Read returns the value of a payload, good until the next call.
 func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
-	if len(p) > shortPayloadMax {
+	if len(p) > blockBytes {
 		return ReadPayload(p, kinds)
 	}
 	if r.spare == nil {
-		r.spare = make([]byte, 0, blockBytes/4)
+		r.spare = make([]byte, 0, blockBytes)
 	}
 	clear(r.reusable[0])
 	r.reusable[0] = r.reusable[0][:0]
@@ -221,7 +221,7 @@ func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
 	r.in = payloadInput(p)
 	r.in.spare, r.in.reusable, r.in.gathered = r.spare, r.reusable[:], gathered
 	v, err := r.in.payloadValue(kinds, nil)
-	if v.elements != nil && cap(v.elements) <= shortPayloadMax/4 {
+	if v.elements != nil && cap(v.elements) <= keptElementsMax {
 		r.reusable[0] = v.elements
 	}
 	r.in = input{gathered: gathered}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"iter"
 
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/block"
 	"valkey/store/packed"
@@ -88,6 +89,9 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 		setInts(ed, numbers)
 		return
 	}
+	if s.v.Encoding == store.Listpack && copySifted(ed, s.block(), sieve{sets: others, in: in}) {
+		return
+	}
 	if ed.Batch(s.Len()); !s.large() {
 		for m := range s.Sift(others, in) {
 			AddMember(ed, m)
@@ -106,6 +110,28 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 		AddMember(ed, m)
 	}
 	release(picked.v)
+}
+
+// copySifted is AddSifted of a block in one step. It does nothing and reports false if the result might have another
+// form than listpack.
+func copySifted(ed *store.Edit, b block.Block, f sieve) bool {
+	v := ed.Value()
+	keep := f.block(ptable.Bucket{}, b, make([]bool, 0, siftUsual))
+	kept, i, begun := b.Halves(keep)[1], 0, v.Encoding == store.Listpack
+	for member := range b.Keys {
+		if keep[i] {
+			if _, isInt := integer.Parse(member); isInt && !begun || !fits(v, kept.Count-1, len(member), kept.Size) {
+				return false
+			}
+			begun = true
+		}
+		i++
+	}
+	if kept.Count == 0 || b.Special() {
+		return kept.Count == 0
+	}
+	b.WriteHalf(ed.Resize(store.Listpack, kept.Size).Body, kept, keep)
+	return true
 }
 
 // large reports whether the set has so many members that it can only be a table.

@@ -3,7 +3,6 @@ package spine
 import (
 	"math"
 
-	"valkey/store/mem"
 	"valkey/store/packed"
 )
 
@@ -28,9 +27,6 @@ type List struct {
 	// Depth is list-compress-depth: how many nodes at either end are not compressed; 0 compresses none.
 	Depth int
 }
-
-// ListAt returns the list that New has made at r.
-func ListAt(a *mem.Arena, r mem.Ref, fill int) List { return List{Spine: At(a, r), Fill: fill} }
 
 func (l *List) sizeMax() int { return fillSizes[min(-l.Fill, len(fillSizes))-1] }
 

@@ -53,7 +53,7 @@ type machine struct {
 func newMachine(t testing.TB, fill int, sizes []int) *machine {
 	t.Helper()
 	a := newArena(t)
-	m := &machine{t: t, a: a, list: ListAt(a, New(a, false), fill), sizes: sizes, send: func(...string) {}}
+	m := &machine{t: t, a: a, list: List{Spine: At(a, New(a, false)), Fill: fill}, sizes: sizes, send: func(...string) {}}
 	m.look = m.nodes
 	m.list.Cuts = &Cuts{Save: func(cut int, p Piece) {
 		for len(m.saved[cut]) <= p.Number {
@@ -347,7 +347,7 @@ func TestCopy(t *testing.T) {
 		m.step(byte(i%7), i*7, byte(i), 0)
 	}
 	want, used := m.nodes(), m.a.Used()
-	c := ListAt(m.a, m.list.Copy(), 3)
+	c := List{Spine: At(m.a, m.list.Copy()), Fill: 3}
 	if added := m.a.Used() - used; added != c.Bytes() {
 		t.Errorf("a copy takes %d bytes and tells %d", added, c.Bytes())
 	}
@@ -371,7 +371,7 @@ func TestNoAllocation(t *testing.T) {
 		t.Skip("assertions allocate")
 	}
 	a := newArena(t)
-	l := ListAt(a, New(a, false), -2)
+	l := List{Spine: At(a, New(a, false)), Fill: -2}
 	short, long := []byte("some text"), bytes.Repeat([]byte("l"), 3000)
 	if n := testing.AllocsPerRun(3000, func() {
 		l.PushHead(short)
@@ -423,7 +423,7 @@ func TestSearch(t *testing.T) {
 func BenchmarkList(b *testing.B) {
 	const elements = 1_000_000
 	a := newArena(b)
-	l := ListAt(a, New(a, false), -2)
+	l := List{Spine: At(a, New(a, false)), Fill: -2}
 	text := []byte("element:00000000")
 	for range elements {
 		l.PushTail(text)

@@ -95,6 +95,9 @@ func New(a *mem.Arena, ids bool) mem.Ref {
 // At returns the spine that New has made at r.
 func At(a *mem.Arena, r mem.Ref) Spine { return Spine{a: a, ref: r} }
 
+// Bind is At in place, for a zero Spine.
+func (s *Spine) Bind(a *mem.Arena, r mem.Ref) { s.a, s.ref = a, r }
+
 // Ref returns where the spine is.
 func (s *Spine) Ref() mem.Ref { return s.ref }
 

@@ -103,7 +103,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	nodes := s.Nodes()
 	if place < nodes {
 		var moved int
-		if moved, n = s.walkNodes(place, n, each); n <= 0 {
+		if moved, n = s.walkNodes(place, n, v.Env, each); n <= 0 {
 			return at + uint64(moved)
 		}
 		place += moved
@@ -154,15 +154,15 @@ func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, mor
 
 // walkNodes hands over nodes from one number on until they have n entries. It returns how many nodes those were, and
 // what is left of n.
-func (s Stream) walkNodes(from, n int, each func(store.Element)) (moved, left int) {
-	sp := s.spine()
-	var listpack, id []byte
+func (s Stream) walkNodes(from, n int, env *store.Env, each func(store.Element)) (moved, left int) {
+	sp, b := s.spine(), env.Scratch
+	env.Scratch = nil // each may use it too
+	defer func() { env.Scratch = b }()
 	for at, ok := sp.Nth(from), true; ok && n > 0; at, ok = sp.Next(at) {
 		run := sp.Run(at)
 		h := readHead(run)
-		listpack = packed.AppendListpack(listpack[:0], run, sp.Count(at))
-		id = nodeID(&sp, at).appendBinary(id[:0])
-		each(store.Element{Tag: tagNode, Key: id, Value: listpack, Total: int32(sp.Count(at))})
+		b = packed.AppendListpack(nodeID(&sp, at).appendBinary(b[:0]), run, sp.Count(at))
+		each(store.Element{Tag: tagNode, Key: b[:idBytes], Value: b[idBytes:], Total: int32(sp.Count(at))})
 		moved++
 		n -= max(h.live+h.dead, nodeEntriesUp)
 	}

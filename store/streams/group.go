@@ -94,8 +94,11 @@ func (s Stream) CreateGroup(name []byte, last ID, read int64) (Group, bool) {
 	return Group{s, s.root().groups.add(s.a, name, group{last: last, read: read, pending: spine.New(s.a, true)})}, true
 }
 
-// Destroy removes the group with all that is pending. To free that may take long, so it becomes a stream of its own,
-// without entries, which goes as deleted ones do.
+// smallGroupBytes is the most that a group takes if it is freed at once.
+const smallGroupBytes = 8 << 10
+
+// Destroy removes the group with all that is pending. To free a large one takes long, so it becomes a stream of its
+// own, without entries, which goes as deleted ones do.
 func (g Group) Destroy(ed *store.Edit) {
 	g = g.In(ed)
 	s, bytes := g.s, mem.Cap(recordBytes[group](g.Name()))+g.outside()
@@ -104,6 +107,12 @@ func (g Group) Destroy(ed *store.Edit) {
 		s.finish(c.queue())
 	}
 	used := s.a.Used()
+	if bytes <= smallGroupBytes {
+		g.drain(new(math.MaxInt))
+		s.root().groups.remove(s.a, g.ref)
+		s.measure(used)
+		return
+	}
 	s.root().groups.unlink(s.a, g.ref)
 	s.measure(used)
 	s.root().bytes -= uint64(bytes)

@@ -149,6 +149,18 @@ func (r *randomReply) repeated(v *view, count int64) {
 
 // distinct replies up to count different fields.
 func (r *randomReply) distinct(v *view, count int) {
+	if left := v.hash.Len(); count*drawShare > left && !v.hash.Volatile() {
+		for e := range v.all { // Knuth's algorithm S: each is taken with the chance that it needs
+			if r.c.Rand.IntN(left) < count {
+				r.add(e)
+				count--
+			}
+			if left--; count == 0 {
+				break
+			}
+		}
+		return
+	}
 	list := v.draw(r.c, count)
 	if len(list) < count { // too many to draw, or of too few whose time has not passed
 		list = v.sample(r.c, count)
