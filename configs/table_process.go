@@ -63,7 +63,7 @@ func processTopic() topic {
 				"fork, so the third is unused."},
 		{Name: "disable-thp", Flags: Immutable, kind: yesno{def: true},
 			Doc:   "Disable transparent huge pages for the process.",
-			Inert: "the runtime manages huge pages"},
+			Inert: "nothing forks; only loads and large search indexes ask for huge pages"},
 		{Name: "server-cpulist", Alias: "server_cpulist", Flags: Immutable, kind: text{unset: true},
 			Doc:   "Cores for the event loops.",
 			Inert: "the Go runtime schedules all threads"},

@@ -1,0 +1,29 @@
+package insync
+
+import (
+	"testing"
+
+	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor/classify"
+	"valkey/sentinel/monitor/observe"
+)
+
+// TestASetIsJudgedByTheProcessThatHasShownIt has an address come back from a neighbouring fleet: INFO is of a server of
+// ours, while the last report is still that of the neighbour's.
+func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
+	v := newScene()
+	o := &Owner{Situation: v.Situation, fleet: &observe.Fleet{Agreed: &ledger.Primary{Addr: v.a.Addr}}}
+	c := &classify.Server{Server: &observe.Server{Instance: observe.Instance{Link: new(observe.Link)}}}
+	c.Addr, c.RunID, c.Role = v.d.Addr, "d", observe.RolePrimary
+	c.Report = syncset.Report{Run: "x", Last: syncset.Set{
+		Number:  syncset.Number{Round: 9, Group: ourGroup + 1, Count: 1},
+		Members: []syncset.Member{(&Server{Addr: v.d.Addr, Report: syncset.Report{Run: "x", Data: "x"}}).member(number(1))},
+	}}
+	if !o.foreign(c) {
+		t.Error("the neighbour's set counts")
+	}
+	if c.RunID = "x"; o.foreign(c) {
+		t.Error("an earlier group's set does not count, though a server with our history has shown it")
+	}
+}
