@@ -82,3 +82,6 @@ func (s *Store) BeginFilling() { s.arena.BeginFilling() }
 
 // EndFilling is mem.Arena's.
 func (s *Store) EndFilling() { s.arena.EndFilling() }
+
+// ReleasePrefaulted is mem.Arena's.
+func (s *Store) ReleasePrefaulted() { s.arena.ReleasePrefaulted() }

@@ -100,7 +100,8 @@ func Load(o LoadOptions) (Loaded, error) {
 	for range l.full { // until the goroutine has closed it
 		continue
 	}
-	o.Locked(o.Store.EndFilling)
+	o.Store.EndFilling()
+	o.Locked(o.Store.ReleasePrefaulted)
 	l.loaded.Bytes, l.loaded.Unsummed = l.r.Offset(), l.r.Unsummed()
 	l.loaded.Rest = l.r.Rest()
 	return l.loaded, err

@@ -199,6 +199,7 @@ func TestPrefault(t *testing.T) {
 			a.BeginFilling()
 		} else if i%5000 == 3000 {
 			a.EndFilling()
+			a.ReleasePrefaulted()
 		}
 		b := block{n: 1 + i%2000, seed: byte(i)}
 		b.ref = a.Alloc(b.n)
@@ -237,7 +238,8 @@ func TestFillingTakesWholeChunksAndGivesTheRestBack(t *testing.T) {
 	if n := a.Prefault(4 << 20); n <= 2<<20 || n > 4<<20 || len(huge) == 0 || huge[0]%(2<<20) != 0 {
 		t.Errorf("%d bytes touched, huge pages at %x", n, huge)
 	}
-	if a.EndFilling(); a.Resident() > used+a.systemPage {
+	a.EndFilling()
+	if a.ReleasePrefaulted(); a.Resident() > used+a.systemPage {
 		t.Errorf("%d bytes are resident for %d", a.Resident(), used)
 	}
 }

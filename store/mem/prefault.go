@@ -51,11 +51,13 @@ func (a *Arena) chunkOf(page uint32) uint32 {
 // commands would wait meanwhile.
 func (a *Arena) BeginFilling() { a.filling.Store(true) }
 
-// EndFilling ends that, and gives back what was touched in vain.
-func (a *Arena) EndFilling() {
+// EndFilling ends that. Any goroutine may call the two.
+func (a *Arena) EndFilling() { a.filling.Store(false) }
+
+// ReleasePrefaulted gives back what Prefault has touched and nothing has used.
+func (a *Arena) ReleasePrefaulted() {
 	a.prefaulting.Lock()
 	defer a.prefaulting.Unlock()
-	a.filling.Store(false)
 	from, to := roundUp(int(a.top.Load())<<pageShift, a.systemPage), int(a.populated.Load())<<pageShift
 	if from < to && a.advise(a.between(from, to), unix.MADV_DONTNEED) == nil {
 		a.populated.Store(uint32(from >> pageShift))
