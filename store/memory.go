@@ -77,11 +77,8 @@ func (s *Store) Release(bytes int) { s.arena.Release(bytes) }
 // Purge gives all freed memory back to the system, however long that takes.
 func (s *Store) Purge() { s.arena.Purge() }
 
-// BeginFilling is mem.Arena's.
-func (s *Store) BeginFilling() { s.arena.BeginFilling() }
-
-// EndFilling is mem.Arena's.
-func (s *Store) EndFilling() { s.arena.EndFilling() }
+// PrefaultForLoad is mem.Arena's.
+func (s *Store) PrefaultForLoad() { s.arena.PrefaultForLoad() }
 
 // ReleasePrefaulted is mem.Arena's.
 func (s *Store) ReleasePrefaulted() { s.arena.ReleasePrefaulted() }

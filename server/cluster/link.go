@@ -28,10 +28,11 @@ type link struct {
 	tls     *tls.Config   // nil for a plain one
 	timeout time.Duration // for connecting, and again for the handshake of TLS
 
-	plain       atomic.Pointer[sockets.QuietConn] // once it is connected, unless it has TLS
-	unsent      net.Buffers                       // guarded by the engine lock
-	queue       chan net.Buffers                  // all packets that wait for the writer, as one element; filled under the engine lock
-	queuedBytes atomic.Int64                      // of both, and of those being written
+	plain atomic.Pointer[sockets.QuietConn] // once it is connected, unless it has TLS
+
+	unsent      net.Buffers      // guarded by the engine lock
+	queue       chan net.Buffers // all packets that wait for the writer, as one element; filled under the engine lock
+	queuedBytes atomic.Int64     // of both, and of those being written
 }
 
 func (n *Node) newLink(id core.LinkID) *link {

@@ -46,8 +46,6 @@ const (
 	batchKeys   = 512
 	batchWeight = 512
 	batchBytes  = 128 << 10
-	// prefaultBytes of the store are made resident ahead of the batches.
-	prefaultBytes = 4 << 20
 	// prefetchAhead is how many keys ahead their place is looked up.
 	prefetchAhead = 8
 	// reserveKeysMax bounds the room that is made because a stream says that so many keys follow; keyBytesMin, the least

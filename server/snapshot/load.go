@@ -89,9 +89,6 @@ func Load(o LoadOptions) (Loaded, error) {
 	if o.Begin != nil {
 		o.Locked(o.Begin)
 	}
-	if _, beside := o.Into.(*store.Aside); !beside { // else clients are served meanwhile
-		o.Store.BeginFilling()
-	}
 	go l.decode() // Load's own, which waits for it; it ends with the input or with quit
 	if err = l.storeAll(); err == nil && !o.KeepExpired {
 		l.sweep()
@@ -100,7 +97,6 @@ func Load(o LoadOptions) (Loaded, error) {
 	for range l.full { // until the goroutine has closed it
 		continue
 	}
-	o.Store.EndFilling()
 	o.Locked(o.Store.ReleasePrefaulted)
 	l.loaded.Bytes, l.loaded.Unsummed = l.r.Offset(), l.r.Unsummed()
 	l.loaded.Rest = l.r.Rest()
@@ -170,7 +166,9 @@ func (l *loader) begin() {
 // send hands the batch over.
 func (l *loader) send() error {
 	l.filling.offset = l.r.Offset()
-	l.o.Store.Prefault(prefaultBytes)
+	if _, beside := l.o.Into.(*store.Aside); !beside { // else clients are served meanwhile
+		l.o.Store.PrefaultForLoad()
+	}
 	select {
 	case l.full <- l.filling:
 		return nil

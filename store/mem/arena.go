@@ -3,7 +3,6 @@ package mem
 import (
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"unsafe"
 
@@ -65,9 +64,6 @@ type Arena struct {
 	populated atomic.Uint32 // pages below this were touched ahead by Prefault
 	committed atomic.Uint32 // pages below this can be accessed
 	pages     uint32        // how many the arena has
-
-	prefaulting sync.Mutex  // held while populated is changed
-	filling     atomic.Bool // see BeginFilling
 
 	regions    [3]region // of the pages, spans and owner
 	allowance  func() int

@@ -196,9 +196,8 @@ func TestPrefault(t *testing.T) {
 	var blocks []block
 	for i := range 20_000 {
 		if i%5000 == 1000 {
-			a.BeginFilling()
+			a.PrefaultForLoad()
 		} else if i%5000 == 3000 {
-			a.EndFilling()
 			a.ReleasePrefaulted()
 		}
 		b := block{n: 1 + i%2000, seed: byte(i)}
@@ -213,13 +212,14 @@ func TestPrefault(t *testing.T) {
 			t.Fatalf("block %+v changed", b)
 		}
 	}
+	a.ReleasePrefaulted()
 	a.Prefault(2 << 20)
 	if top := a.top.Load(); a.Prefault(2<<20) != 0 || a.Resident() != int(top+top/prefaultParts)<<pageShift {
 		t.Errorf("resident %d, top %d", a.Resident(), int(a.top.Load())<<pageShift)
 	}
 }
 
-func TestFillingTakesWholeChunksAndGivesTheRestBack(t *testing.T) {
+func TestALoadTakesWholeChunksAndGivesTheRestBack(t *testing.T) {
 	a := newArena(t, Options{})
 	a.Alloc(1 << 20)
 	used := a.Resident()
@@ -234,11 +234,10 @@ func TestFillingTakesWholeChunksAndGivesTheRestBack(t *testing.T) {
 		}
 		return advise(b, advice)
 	}
-	a.BeginFilling()
-	if n := a.Prefault(4 << 20); n <= 2<<20 || n > 4<<20 || len(huge) == 0 || huge[0]%(2<<20) != 0 {
+	a.PrefaultForLoad()
+	if n := a.Resident() - used; n <= 2<<20 || n > 5<<20 || len(huge) == 0 || huge[0]%(2<<20) != 0 {
 		t.Errorf("%d bytes touched, huge pages at %x", n, huge)
 	}
-	a.EndFilling()
 	if a.ReleasePrefaulted(); a.Resident() > used+a.systemPage {
 		t.Errorf("%d bytes are resident for %d", a.Resident(), used)
 	}

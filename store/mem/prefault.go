@@ -14,22 +14,33 @@ const (
 	prefaultParts = 64
 	// Below prefaultFromPages that part is used up too soon to spare commands anything.
 	prefaultFromPages = 64 << 20 >> pageShift
+	// loadAheadPagesMax is all that is usually committed above the top.
+	loadAheadPagesMax = 2 * aheadPages
 )
 
 // Prefault touches the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
 // wait for the system to zero them. It may run in other goroutines beside all methods except Close. A small arena gets
 // less than n, or nothing. It returns the bytes newly touched: zero when there was nothing to do.
 func (a *Arena) Prefault(n int) int {
-	if !a.prefaulting.TryLock() {
-		return 0
-	}
-	defer a.prefaulting.Unlock()
 	from, to := a.untouched(n)
-	touched := 0
+	return a.touch(from, to, false)
+}
+
+// PrefaultForLoad is Prefault for an arena that grows as fast as it can. It stays ahead of Prefault, and takes huge
+// pages, which cost a fraction of as many small ones. At other times they are not worth the risk: the kernel may have
+// to compact memory for one, and commands would wait meanwhile.
+func (a *Arena) PrefaultForLoad() {
+	if top := a.top.Load(); top >= chunkPages/4 {
+		ahead := min(2*chunkPages+top/prefaultParts, loadAheadPagesMax)
+		a.touch(max(top, a.populated.Load()), min(a.chunkOf(top+ahead), a.committed.Load()), true)
+	}
+}
+
+func (a *Arena) touch(from, to uint32, huge bool) (touched int) {
 	for from < to {
 		end := min(to, a.chunkOf(from)+chunkPages)
 		b := a.between(int(from)<<pageShift, int(end)<<pageShift)
-		if end-from == chunkPages && a.filling.Load() {
+		if huge && end-from == chunkPages {
 			a.populateHuge(b)
 		} else {
 			a.populate(b)
@@ -46,18 +57,8 @@ func (a *Arena) chunkOf(page uint32) uint32 {
 	return page - (uint32(uintptr(a.base)>>pageShift)+page)%chunkPages
 }
 
-// BeginFilling announces that the arena grows as fast as it can, as in a load. Prefault then takes huge pages, which
-// cost a fraction of as many small ones. It does not at other times: the kernel may have to compact memory for one, and
-// commands would wait meanwhile.
-func (a *Arena) BeginFilling() { a.filling.Store(true) }
-
-// EndFilling ends that. Any goroutine may call the two.
-func (a *Arena) EndFilling() { a.filling.Store(false) }
-
 // ReleasePrefaulted gives back what Prefault has touched and nothing has used.
 func (a *Arena) ReleasePrefaulted() {
-	a.prefaulting.Lock()
-	defer a.prefaulting.Unlock()
 	from, to := roundUp(int(a.top.Load())<<pageShift, a.systemPage), int(a.populated.Load())<<pageShift
 	if from < to && a.advise(a.between(from, to), unix.MADV_DONTNEED) == nil {
 		a.populated.Store(uint32(from >> pageShift))
@@ -74,10 +75,7 @@ func (a *Arena) Prefaultable(n int) bool {
 func (a *Arena) untouched(n int) (from, to uint32) {
 	top := a.top.Load()
 	ahead := min(uint64(n)>>pageShift, uint64(top/prefaultParts))
-	switch {
-	case a.filling.Load() && top >= chunkPages/4:
-		ahead = uint64(a.chunkOf(top+uint32(max(n>>pageShift, chunkPages))) - top)
-	case top < prefaultFromPages:
+	if top < prefaultFromPages {
 		ahead = 0
 	}
 	return max(top, a.populated.Load()), uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
