@@ -35,16 +35,17 @@ func (t *Table) EachHashed(n int, key func(i int) []byte, f func(i int, hash uin
 func (t *Table) prefetchAll(hashes []uint64) {
 	const lineUnits = 64 / 8
 	rt := t.root()
-	var refs [3 * groupMax]mem.Ref
+	var slots [groupMax]mem.Ref
+	var lines [3 * groupMax]mem.Ref
 	for i, hash := range hashes {
-		refs[i] = t.slotRef(rt, rt.home(hash))
+		slots[i] = t.slotRef(rt, rt.home(hash))
 	}
-	t.a.PrefetchAll(refs[:len(hashes)])
-	for i := len(hashes) - 1; i >= 0; i-- { // the first, second and last line, with no branch on the block's size
-		s := *mem.At[slot](t.a, refs[i])
-		refs[3*i], refs[3*i+1], refs[3*i+2] = s.ref(), s.ref()+lineUnits, s.ref()+mem.Ref(s.size()/8)
+	t.a.PrefetchAll(slots[:len(hashes)])
+	for i := range hashes { // the first, second and last line, with no branch on the block's size
+		s := *mem.At[slot](t.a, slots[i])
+		lines[3*i], lines[3*i+1], lines[3*i+2] = s.ref(), s.ref()+lineUnits, s.ref()+mem.Ref(s.size()/8)
 	}
-	t.a.PrefetchAll(refs[:3*len(hashes)])
+	t.a.PrefetchAll(lines[:3*len(hashes)])
 }
 
 // DeleteAll is Delete of many keys, and returns how many there were. Buckets are merged at the end, and not at all if
