@@ -291,8 +291,11 @@ func (m *manager) rebalance(args []string) error {
 	weights := map[*node]float64{}
 	for id, weight := range m.weights {
 		n := m.find(id)
-		if n == nil || !n.isPrimary() {
+		if n == nil {
 			return options.Sayf("*** No such primary node %s", id)
+		}
+		if !n.isPrimary() { // as one is that has given up its last slot
+			m.say(warn, "*** Node %s is a replica, so its weight is ignored.", n.addr())
 		}
 		weights[n] = weight
 	}

@@ -107,7 +107,8 @@ func TestMixedClusterMovesSlots(t *testing.T) {
 			}
 			move(c[1], "reshard", c[0].Addr, "--cluster-from", c[0].ID, "--cluster-to", c[1].ID, "--cluster-slots", "4",
 				"--cluster-yes")
-			move(c[0], "rebalance", c[0].Addr, "--cluster-threshold", "0.001")
+			move(c[0], "rebalance", c[0].Addr, "--cluster-threshold", "0.001",
+				"--cluster-weight", c[2].ID+"=5") // of a replica, which is ignored
 		}
 	}
 	stop()

@@ -15,6 +15,7 @@ type election struct {
 	startMs           int64 // when votes are asked for; 0 while there is no bid
 	rank, primaryRank int
 	epoch             uint64 // in which they were asked for; 0 before
+	quorum            int    // at that time
 	voters, deniers   []*member
 
 	defeats int   // bids in a row that were denied
@@ -58,13 +59,17 @@ func (e *election) step() {
 		e.ask(manual)
 	case n.now.Ms-e.startMs > attemptMs:
 		e.blocked("Failover attempt expired.")
-	case len(e.voters) >= n.quorum():
+	case len(e.voters) >= e.needed():
 		n.note(Notice, "Failover election won: I'm the new primary.")
 		n.myself.epoch = max(n.myself.epoch, e.epoch)
 		n.note(Notice, "configEpoch set to %d after successful failover", n.myself.epoch)
 		n.role.takeOver()
 	}
 }
+
+// needed is how many votes win. It does not fall during a bid: a voter that drops out of this node's roster may have a
+// successor that the node has yet to hear of.
+func (e *election) needed() int { return max(e.quorum, e.n.quorum()) }
 
 func (e *election) attemptMs() int64 { return max(2*e.n.settings.NodeTimeoutMs, attemptLeastMs) }
 
@@ -170,7 +175,7 @@ func (e *election) ask(manual bool) {
 		n.note(Notice, "Myself become the best ranked replica, initiate the election immediately.")
 	}
 	n.currentEpoch++
-	e.epoch, e.startMs = n.currentEpoch, n.now.Ms
+	e.epoch, e.startMs, e.quorum = n.currentEpoch, n.now.Ms, n.quorum()
 	n.promise()
 	n.note(Notice, "Starting a failover election for epoch %d, node config epoch is %d", e.epoch, n.myself.primary.epoch)
 	m := n.bus.message(wire.AuthRequest)
@@ -202,7 +207,7 @@ func (e *election) denied(voter *member, d wire.Denial) {
 			possible++
 		}
 	}
-	if possible < n.quorum() {
+	if possible < e.needed() {
 		n.note(Notice, "Failover election for epoch %d cannot reach quorum. Resetting the election.", e.epoch)
 		pauseMs := min(int64(2*TickMs)<<min(e.defeats, defeatsMax), e.attemptMs())
 		*e = election{n: n, defeats: e.defeats + 1, retryMs: n.now.Ms + 1 + n.below(pauseMs)}

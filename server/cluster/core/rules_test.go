@@ -223,6 +223,20 @@ func TestOnlyACrashIsHurried(t *testing.T) {
 	}
 }
 
+func TestABidDoesNotWinBecauseAVoterDropsOut(t *testing.T) {
+	w := newWorld(t, 1, layout{primaries: 4, replicas: 4, slots: 60, timeoutMs: timeoutMs})
+	w.form()
+	heir := w.replicasOf(w.machines[0])[0]
+	w.machines[0].stop()
+	w.machines[1].stop()
+	heir.order(topology.Order{Verb: topology.ForceFailover})
+	w.run(2 * core.TickMs)
+	heir.order(topology.Order{Verb: topology.Forget, ID: w.machines[1].id()})
+	if w.run(2 * core.TickMs); heir.primary == nil || !w.logged(w.machines[3], "Failover auth granted") {
+		w.fail("two votes of four have won, or were not given")
+	}
+}
+
 func TestASplitVoteIsRepeatedAtOnce(t *testing.T) {
 	w := newCluster(t, 3)
 	for _, m := range w.machines[3:] {
