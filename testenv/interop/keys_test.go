@@ -4,6 +4,7 @@ package interop
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"valkey/frontend/command"
@@ -17,9 +18,10 @@ import (
 func TestSameKeysAsValkey(t *testing.T) {
 	theirs, ours := testenv.StartValkey(t).Client(t), testenv.Start(t).Client(t)
 	gen, table := commandtest.NewGenerator(1), command.NewTable(families.All()...)
+	ofRedis := []string{"delex", "digest", "xackdel", "xcfgset", "xdelex", "xidmprecord"} // which Valkey lacks
 	for id := range table.Len() {
 		d := table.Decl(id)
-		if d.IsContainer() || d.Name == "pfmerge" {
+		if d.IsContainer() || d.Name == "pfmerge" || slices.Contains(ofRedis, d.Name) {
 			continue
 		}
 		for range 50 {
