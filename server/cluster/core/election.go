@@ -68,7 +68,7 @@ func (e *election) step() {
 }
 
 // needed is how many votes win. It does not fall during a bid: a voter that drops out of this node's roster may have a
-// successor that the node has yet to hear of.
+// successor that is not in the roster yet.
 func (e *election) needed() int { return max(e.quorum, e.n.quorum()) }
 
 func (e *election) attemptMs() int64 { return max(2*e.n.settings.NodeTimeoutMs, attemptLeastMs) }

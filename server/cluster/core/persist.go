@@ -5,7 +5,7 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// saveRestMs lies between saves that no packet waits for. In a resharding every node hears of every slot.
+// saveRestMs is the minimum interval between saves that no packet waits for: a resharding changes every roster often.
 const saveRestMs = 2 * TickMs
 
 // save asks for one Save at a time: in a large cluster, changes come faster than files can be formatted.
