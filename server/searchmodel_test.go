@@ -170,32 +170,47 @@ func records(t *testing.T, c *testenv.Client, index string) (all []*record) {
 	var reads [][]any
 	for _, key := range keys {
 		if index == "hash" {
-			reads = append(reads, []any{"HMGET", key, "t", "n", "w", "v"})
+			reads = append(reads, []any{"HGETALL", key})
 		} else {
 			reads = append(reads, []any{"JSON.GET", key})
 		}
 	}
 	for i, reply := range c.Pipeline(reads...) {
 		r := &record{key: keys[i].(string)}
-		all = append(all, r)
-		fields, isHash := reply.([]any)
-		if !isHash {
+		switch pairs, isHash := reply.([]any); {
+		case !isHash:
 			if err := json.Unmarshal([]byte(reply.(string)), r); err != nil {
 				t.Fatal(err)
 			}
-			continue
+		case len(pairs) == 0:
+			continue // its fields have expired, and the key is yet to be deleted
+		default:
+			for pair := range slices.Chunk(pairs, 2) {
+				r.set(pair[0].(string), pair[1].(string))
+			}
 		}
-		r.T, _ = fields[0].(string)
-		r.W, _ = fields[2].(string)
-		if n, err := strconv.ParseFloat(fmt.Sprint(fields[1]), 64); err == nil {
-			r.N = &n
-		}
-		if v, _ := fields[3].(string); len(v) == 4*modelDim {
-			r.V = make([]float32, modelDim)
-			_, _ = binary.Decode([]byte(v), binary.LittleEndian, r.V)
-		}
+		all = append(all, r)
 	}
 	return all
+}
+
+// set takes a field of a hash, if its value fits.
+func (r *record) set(field, value string) {
+	switch field {
+	case "t":
+		r.T = value
+	case "w":
+		r.W = value
+	case "n":
+		if n, err := strconv.ParseFloat(value, 64); err == nil {
+			r.N = &n
+		}
+	case "v":
+		if len(value) == 4*modelDim {
+			r.V = make([]float32, modelDim)
+			_, _ = binary.Decode([]byte(value), binary.LittleEndian, r.V)
+		}
+	}
 }
 
 // check compares random queries with brute force, and returns how many matches they had. The queries go first, as

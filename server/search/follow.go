@@ -7,6 +7,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/search/plan"
 	"valkey/store"
+	"valkey/store/hashes"
 )
 
 // How an index follows the keyspace. A write only marks its key's document dirty. Between batches of commands, dirty
@@ -44,7 +45,15 @@ func (ix *Index) holds(en store.Entry, hash uint64) bool {
 	if ix.Schema.JSON {
 		wanted = store.JSON
 	}
-	return en.Exists() && en.Type() == wanted && !ix.registry.engine.Expired(en) && ix.registry.serves(hash)
+	r := ix.registry
+	if !en.Exists() || en.Type() != wanted || r.engine.Expired(en) || !r.serves(hash) {
+		return false
+	}
+	if ix.Schema.JSON {
+		return true
+	}
+	_, hasField := hashes.Of(en.Value()).Survivor(r.engine.NowMs()) // a hash expires with its last field
+	return hasField
 }
 
 // entry looks a document's key up, without any trace.

@@ -39,26 +39,35 @@ type reader struct {
 	values          []byte
 }
 
-// indexed returns the values of a schema's fields as a batch takes them, and the earliest deadline among the key's and
-// theirs. Fields whose time has passed are left out.
+// indexed returns the values of a schema's fields as a batch takes them, and the earliest time at which one of them or
+// the key may expire. Fields whose time has passed are left out.
 func (r *reader) indexed(ix *Index, en store.Entry, nowMs int64) (values []byte, deadline int64) {
 	if cap(r.values) > bufferKept {
 		*r = reader{}
 	}
 	r.values, deadline = r.values[:0], en.ExpireAt()
+	if !ix.Schema.JSON {
+		lastsUntil, _ := hashes.Of(en.Value()).Survivor(nowMs)
+		deadline = earlier(deadline, lastsUntil)
+	}
 	for i, f := range ix.Schema.Fields {
 		var value []byte
 		if ix.Schema.JSON {
 			value = r.indexedJSON(f, r.find(en, &ix.selectors[i]))
 		} else if field, ok := hashes.Of(en.Value()).Find(ix.selectors[i].raw); ok && !field.Past(nowMs) {
-			value = field.Value
-			if field.Deadline != hashes.NoDeadline && (deadline == noDeadline || field.Deadline < deadline) {
-				deadline = field.Deadline
-			}
+			value, deadline = field.Value, earlier(deadline, field.Deadline)
 		}
 		r.values = plan.AppendValue(r.values, value)
 	}
 	return r.values, deadline
+}
+
+// earlier returns the earlier of a document's deadline and a field's.
+func earlier(document, field int64) int64 {
+	if field != hashes.NoDeadline && (document == noDeadline || field < document) {
+		return field
+	}
+	return document
 }
 
 func (r *reader) find(en store.Entry, sel *selector) []json.Value {

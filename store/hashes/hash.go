@@ -145,6 +145,20 @@ func (h Hash) Earliest() int64 {
 	return k.Earliest()
 }
 
+// Survivor returns the deadline of some field whose time has not passed, so the hash has a field at least until then.
+// It reports false if there is none.
+func (h Hash) Survivor(now int64) (deadline int64, ok bool) {
+	if !h.Volatile() {
+		return NoDeadline, true
+	}
+	for e := range h.Each {
+		if f := (Field{Deadline: e.Deadline}); !f.Past(now) {
+			return e.Deadline, true
+		}
+	}
+	return NoDeadline, false
+}
+
 // Volatile reports whether any field has a deadline.
 func (h Hash) Volatile() bool {
 	if t, big := h.table(); big {
