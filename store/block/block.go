@@ -121,12 +121,14 @@ func (k *Block) Bytes() []byte { return k.b[:k.Size()] }
 func (k *Block) Special() bool { return k.special }
 
 // places is how many bytes each element has in front.
-func (k *Block) places() int {
-	if k.shape == Pairs {
+func (s Shape) places() int {
+	if s == Pairs {
 		return 3
 	}
 	return 2
 }
+
+func (k *Block) places() int { return k.shape.places() }
 
 func (k *Block) tags() []byte { return k.b[k.head : k.head+k.count] }
 

@@ -27,3 +27,72 @@ func FromRun(room []byte, shape Shape, hash *siphash.Key, run []byte, count int)
 	writeHead(b, count, len(b)-k.body(), false)
 	return b
 }
+
+// Bytes returns what an element adds to a block.
+func (s Shape) Bytes(key, value []byte, deadline int64) int {
+	n := s.places() + partLen(min(len(key), outerKey), outerKey) + partLen(min(len(value), outerValue), outerValue)
+	if deadline != NoDeadline {
+		n += deadlineBytes
+	}
+	return n
+}
+
+// Draft gathers the elements of a new block, which is then written once.
+type Draft struct {
+	Shape    Shape
+	count    int
+	used     int
+	special  bool
+	elements [draftMax]Element
+}
+
+// draftMax is how many elements a Draft takes: more than a bucket usually has.
+const draftMax = 32
+
+// Reset empties the draft.
+func (d *Draft) Reset() { d.count, d.used, d.special = 0, 0, false }
+
+// Len returns how many elements there are.
+func (d *Draft) Len() int { return d.count }
+
+// Add adds an element. It does nothing and reports false if the draft is full, or has the key, or the element is long.
+func (d *Draft) Add(tag byte, key, value []byte, deadline int64) bool {
+	if d.count == draftMax || len(key) > KeyInlineMax || len(value) > ValueInlineMax {
+		return false
+	}
+	for i := range d.count {
+		if e := &d.elements[i]; e.Tag == tag && string(e.Key) == string(key) {
+			return false
+		}
+	}
+	e := &d.elements[d.count]
+	e.Tag, e.Key, e.Value, e.Deadline = tag, key, value, deadline
+	d.count, d.used = d.count+1, d.used+len(key)+len(value)
+	if deadline != NoDeadline {
+		d.used, d.special = d.used+deadlineBytes, true
+	}
+	return true
+}
+
+// Size returns the bytes of the block.
+func (d *Draft) Size() int { return headBytes + d.count*d.Shape.places() + d.used }
+
+// Write writes the block to dst, which has room for its Size.
+func (d *Draft) Write(dst []byte) {
+	writeHead(dst, d.count, d.used, d.special)
+	places, at := dst[headBytes:], headBytes+d.count*d.Shape.places()
+	for i := range d.count {
+		e := &d.elements[i]
+		places[i], places[d.count+i] = e.Tag, byte(len(e.Key))
+		at += copy(dst[at:], e.Key)
+		if d.Shape == Pairs {
+			places[2*d.count+i] = byte(len(e.Value))
+			at += copy(dst[at:], e.Value)
+		}
+		if e.Deadline != NoDeadline {
+			places[d.count+i] |= deadlineBit
+			putDeadline(dst[at:], e.Deadline)
+			at += deadlineBytes
+		}
+	}
+}

@@ -147,13 +147,13 @@ func (Kind) Fill(ed *store.Edit, fields []store.Element) (done bool, err error) 
 	if !big || fields[0].Tag > tagTable {
 		return false, nil
 	}
-	t.EachHashed(len(fields), func(i int) []byte { return fields[i].Key }, func(i int, hash uint64) bool {
-		if f := &fields[i]; !t.Put(hash, f.Key, f.Value, storable(deadlineOf(f))) {
-			err = errTwice
-		}
-		return err == nil
+	added := t.PutAll(len(fields), func(i int) ([]byte, []byte, int64) {
+		return fields[i].Key, fields[i].Value, storable(deadlineOf(&fields[i]))
 	})
-	return true, err
+	if added < len(fields) {
+		return true, errTwice
+	}
+	return true, nil
 }
 
 func deadlineOf(field *store.Element) int64 { return cmp.Or(field.Num, NoDeadline) }

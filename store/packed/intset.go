@@ -99,6 +99,23 @@ func (s Intset) Find(n int64) (at int, ok bool) {
 	return at, s.at(width, at) == n
 }
 
+// Sift keeps those of some rising numbers that the set has, or with in false those that it lacks.
+func (s Intset) Sift(numbers []int64, in bool) []int64 {
+	const stepsMax = 4 // beyond which a search costs less
+	count, at, kept := s.Len(), 0, numbers[:0]
+	for _, n := range numbers {
+		for steps := 0; at < count && s.At(at) < n; steps++ {
+			if at++; steps == stepsMax {
+				at, _ = s.Find(n)
+			}
+		}
+		if found := at < count && s.At(at) == n; found == in {
+			kept = append(kept, n)
+		}
+	}
+	return kept
+}
+
 // IntsetSize returns the bytes of a set of rising numbers.
 func IntsetSize(numbers []int64) int {
 	if len(numbers) == 0 {

@@ -138,6 +138,27 @@ func TestIntsetModel(t *testing.T) {
 	}
 }
 
+// TestIntsetSift compares with a search for each number, in sets that are sparser and denser than the numbers.
+func TestIntsetSift(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	rising := func(n int) (numbers []int64) {
+		for range n {
+			numbers = append(numbers, rng.Int64N(600)-300)
+		}
+		slices.Sort(numbers)
+		return slices.Compact(numbers)
+	}
+	for range 500 {
+		members, numbers, in := rising(rng.IntN(1<<rng.IntN(10))), rising(rng.IntN(1<<rng.IntN(10))), rng.IntN(2) == 0
+		s := make(Intset, IntsetSize(members))
+		WriteIntset(s, members)
+		want := slices.DeleteFunc(slices.Clone(numbers), func(n int64) bool { return slices.Contains(members, n) != in })
+		if got := s.Sift(slices.Clone(numbers), in); !slices.Equal(got, want) {
+			t.Fatalf("%v sifted by %v, in: %v: got %v", numbers, members, in, got)
+		}
+	}
+}
+
 // TestIntsetWidths: the width follows the widest number that was ever there.
 func TestIntsetWidths(t *testing.T) {
 	var s Intset

@@ -131,9 +131,13 @@ func (t *Table) free(rt *root, s slot) {
 
 // full splits one bucket when the table has become too full.
 func (t *Table) full(rt *root) {
-	if rt.count > rt.buckets*fillMax || rt.blocks > rt.buckets*bytesMax && rt.count > rt.buckets*fillFloor {
+	if rt.tooSmallFor(rt.count, rt.blocks) {
 		t.grow(rt)
 	}
+}
+
+func (rt *root) tooSmallFor(count, blockBytes uint64) bool {
+	return count > rt.buckets*fillMax || blockBytes > rt.buckets*bytesMax && count > rt.buckets*fillFloor
 }
 
 // empty merges one bucket with another when the table has become too empty.

@@ -12,9 +12,9 @@ const (
 	cachedBytes = 64 << 10
 )
 
-// EachHashed calls f with the number and the hash of each of n keys in turn, until it returns false. The buckets are
+// eachHashed calls f with the number and the hash of each of n keys in turn, until it returns false. The buckets are
 // fetched in groups, so that their cache misses overlap. f may change the table.
-func (t *Table) EachHashed(n int, key func(i int) []byte, f func(i int, hash uint64) bool) {
+func (t *Table) eachHashed(n int, key func(i int) []byte, f func(i int, hash uint64) bool) {
 	var room [groupMax]uint64
 	for from := 0; from < n; from += groupMax {
 		hashes := room[:min(n-from, groupMax)]
@@ -52,7 +52,7 @@ func (t *Table) prefetchAll(hashes []uint64) {
 // nothing is left: the table is about to be freed then.
 func (t *Table) DeleteAll(keys [][]byte) (deleted int) {
 	rt := t.root()
-	t.EachHashed(len(keys), func(i int) []byte { return keys[i] }, func(i int, hash uint64) bool {
+	t.eachHashed(len(keys), func(i int) []byte { return keys[i] }, func(i int, hash uint64) bool {
 		if t.delete(rt, hash, keys[i]) {
 			deleted++
 		}

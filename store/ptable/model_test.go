@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"valkey/internal/invariant"
@@ -286,6 +287,52 @@ func TestModel(t *testing.T) {
 			}
 			m.drain()
 		}
+	}
+}
+
+// TestPutAll fills nearly empty tables, beside a cut, with keys that come twice and with long keys and values.
+func TestPutAll(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	for _, shape := range []block.Shape{block.Keys, block.Pairs} {
+		for _, n := range []int{1, fillFrom - 1, fillFrom, 200, 1000, fillUpTo, fillUpTo + 1} {
+			for had := range 4 {
+				m := newMachine(t, shape)
+				m.tab.Reserve(n * had)
+				for i := range had {
+					m.put(fmt.Sprintf("k%d", i), "", block.NoDeadline)
+				}
+				m.cuts(0, 100)
+				m.putAll(rng, n)
+				m.check()
+				for m.tab.Cuts.Running(0) {
+					m.cuts(0, 29)
+				}
+				m.drain()
+			}
+		}
+	}
+}
+
+func (m *machine) putAll(rng *rand.Rand, n int) {
+	keys, records, before := make([]string, n), make([]record, n), len(m.model)
+	for i := range keys {
+		keys[i], records[i].deadline = fmt.Sprintf("k%d", rng.IntN(4*n)), block.NoDeadline
+		if rng.IntN(50) == 0 {
+			keys[i] += strings.Repeat("long", 40)
+		}
+		if size := rng.IntN(280); m.tab.root().shape == block.Pairs {
+			records[i].value = strings.Repeat("v", size*size/280)
+		}
+		if rng.IntN(4) == 0 {
+			records[i].deadline = rng.Int64N(1e6)
+		}
+		m.model[keys[i]] = records[i]
+	}
+	added := m.tab.PutAll(n, func(i int) ([]byte, []byte, int64) {
+		return []byte(keys[i]), []byte(records[i].value), records[i].deadline
+	})
+	if added != len(m.model)-before {
+		m.t.Fatalf("%d of %d are new, want %d", added, n, len(m.model)-before)
 	}
 }
 

@@ -3,6 +3,7 @@ package sets
 import (
 	"encoding/binary"
 	"iter"
+	"slices"
 
 	"valkey/internal/integer"
 	"valkey/store"
@@ -43,13 +44,27 @@ func (f *sieve) block(at ptable.Bucket, b block.Block, keep []bool) []bool {
 	return keep
 }
 
-func (f *sieve) number(m packed.Element) bool {
-	for _, s := range f.sets {
-		if s.Contains(m) != f.in {
-			return false
+// numbers yields the numbers of an intset that are kept.
+func (f *sieve) numbers(ints packed.Intset, yield func(int64) bool) {
+	var room [siftUsual]int64
+	for from := 0; from < ints.Len(); from += len(room) {
+		kept := room[:min(len(room), ints.Len()-from)]
+		for i := range kept {
+			kept[i] = ints.At(from + i)
+		}
+		for _, s := range f.sets {
+			if s.Ints() {
+				kept = s.ints().Sift(kept, f.in)
+				continue
+			}
+			kept = slices.DeleteFunc(kept, func(n int64) bool { return s.Contains(packed.Element{Num: n, IsNum: true}) != f.in })
+		}
+		for _, n := range kept {
+			if !yield(n) {
+				return
+			}
 		}
 	}
-	return true
 }
 
 // Sift yields the members that all other sets have, or with in false those that none of them has.
@@ -57,11 +72,7 @@ func (s Set) Sift(others []Set, in bool) iter.Seq[packed.Element] {
 	return func(yield func(packed.Element) bool) {
 		f := sieve{sets: others, in: in}
 		if s.Ints() {
-			for m := range s.Each {
-				if f.number(m) && !yield(m) {
-					return
-				}
-			}
+			f.numbers(s.ints(), func(n int64) bool { return yield(packed.Element{Num: n, IsNum: true}) })
 			return
 		}
 		keep := make([]bool, 0, siftUsual)

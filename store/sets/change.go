@@ -87,13 +87,7 @@ func AddEach(ed *store.Edit, texts [][]byte) (added int) {
 // putAll adds n members to a table, and returns how many are new.
 func putAll(s Set, n int, member func(i int) []byte) (added int) {
 	t := s.table()
-	t.EachHashed(n, member, func(i int, hash uint64) bool {
-		if t.Put(hash, member(i), nil, block.NoDeadline) {
-			added++
-		}
-		return true
-	})
-	return added
+	return t.PutAll(n, func(i int) ([]byte, []byte, int64) { return member(i), nil, block.NoDeadline })
 }
 
 // RemoveEach is Remove of each text, and returns how many there were.

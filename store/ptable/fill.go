@@ -1,0 +1,94 @@
+package ptable
+
+import "valkey/store/block"
+
+// A nearly empty table takes fillFrom to fillUpTo elements bucket by bucket. The upper bound sizes arrays on the stack.
+const (
+	fillFrom = 32
+	fillUpTo = 4096
+)
+
+// Elements returns one of some elements by its number.
+type Elements func(i int) (key, value []byte, deadline int64)
+
+// PutAll is Put of n elements in turn, and returns how many are new.
+func (t *Table) PutAll(n int, element Elements) (added int) {
+	rt := t.root()
+	before := rt.count
+	if n >= fillFrom && n <= fillUpTo && rt.count <= uint64(n/fillMax) && rt.buckets <= uint64(n) {
+		t.fill(rt, n, element)
+		return int(rt.count - before)
+	}
+	keyOf := func(i int) []byte {
+		key, _, _ := element(i)
+		return key
+	}
+	t.eachHashed(n, keyOf, func(i int, hash uint64) bool {
+		key, value, deadline := element(i)
+		t.Put(hash, key, value, deadline)
+		return true
+	})
+	return int(rt.count - before)
+}
+
+// fill writes the block of each empty bucket once, where Put would move it with every other element.
+func (t *Table) fill(rt *root, n int, element Elements) {
+	t.makeRoom(rt, n, element)
+	// The elements of a bucket are a list in their order. Links are numbers of elements plus one.
+	var first, next [fillUpTo]uint16
+	var tags [fillUpTo]byte
+	for i := n - 1; i >= 0; i-- {
+		key, _, _ := element(i)
+		hash := t.Hash(key)
+		home := rt.home(hash)
+		tags[i], next[i], first[home] = block.TagOf(hash), first[home], uint16(i+1)
+	}
+	buckets, d := rt.buckets, block.Draft{Shape: rt.shape}
+	for b := range buckets {
+		if t.slot(rt, b).ref() != 0 {
+			continue
+		}
+		for d.Reset(); first[b] != 0; first[b] = next[first[b]-1] {
+			if key, value, deadline := element(int(first[b] - 1)); !d.Add(tags[first[b]-1], key, value, deadline) {
+				break
+			}
+		}
+		t.write(rt, b, &d)
+	}
+	for _, link := range first[:buckets] { // what is left, now that buckets may split
+		for ; link != 0; link = next[link-1] {
+			key, value, deadline := element(int(link - 1))
+			t.Put(t.Hash(key), key, value, deadline)
+		}
+	}
+}
+
+// makeRoom splits buckets while they are still empty, and that costs little.
+func (t *Table) makeRoom(rt *root, n int, element Elements) {
+	bytes := rt.blocks
+	for i := range n {
+		key, value, deadline := element(i)
+		bytes += uint64(rt.shape.Bytes(key, value, deadline))
+	}
+	if rt.buckets == 0 {
+		t.addBucket(rt)
+	}
+	for rt.tooSmallFor(rt.count+uint64(n), bytes) {
+		t.grow(rt)
+	}
+}
+
+// write gives an empty bucket the elements of a draft.
+func (t *Table) write(rt *root, n uint64, d *block.Draft) {
+	if d.Len() == 0 {
+		return
+	}
+	t.before(rt, n)
+	s := t.slot(rt, n)
+	d.Write(t.alloc(rt, s, d.Size()))
+	*s |= slot(d.Len()) << countShift
+	rt.count += uint64(d.Len())
+	if k := t.block(rt, *s); k.Special() {
+		t.setDue(rt, n, k)
+	}
+}
