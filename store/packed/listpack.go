@@ -205,17 +205,9 @@ func End(run []byte, last bool) (e Element, size int) {
 // Skip returns where element n of a run begins; it walks from the nearer end. The run has count elements.
 func Skip(run []byte, n, count int) int {
 	if n <= count/2 {
-		at := 0
-		for ; n > 0; n-- {
-			at += Size(run[at:])
-		}
-		return at
+		return Advance(run, 0, n)
 	}
-	at := len(run)
-	for ; n < count; n++ {
-		at -= LastSize(run[:at])
-	}
-	return at
+	return Retreat(run, count-n)
 }
 
 // SizeOf returns the bytes that a text takes as an element.

@@ -59,19 +59,25 @@ func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 	base := z.base
 	literal, misses := had, 0
 	for i := had; i+4 <= len(src); {
-		seen := binary.LittleEndian.Uint32(src[i:]) << 8
+		seen := binary.LittleEndian.Uint32(src[i:i+4:i+4]) << 8
 		slot := seen * 2654435761 >> (32 - lzfTableBits)
 		was := z.table[slot]
 		z.table[slot] = base + uint32(i)
 		from := int(was) - int(base)
-		if from < 0 || i-from > lzfDistanceMax || binary.LittleEndian.Uint32(src[from:])<<8 != seen {
+		// Whether a slot is stale is a matter of chance, so the bytes are compared first: at 0 if from is negative.
+		at := from &^ (from >> 63)
+		if binary.LittleEndian.Uint32(src[at:at+4:at+4])<<8 != seen || from < 0 || i-from > lzfDistanceMax {
 			misses++
 			i += min(1+misses>>lzfPatienceBits, lzfStepMax)
 			continue
 		}
 		misses = 0
 		n := matchLen(src, from, i)
-		dst = appendLiterals(dst, src[literal:i])
+		if count := i - literal; count <= lzfShort && cap(dst)-len(dst) > lzfShort && len(src)-literal >= lzfShort {
+			dst = appendFewLiterals(dst, src[literal:], count)
+		} else {
+			dst = appendLiterals(dst, src[literal:i])
+		}
 		dst = appendMatch(dst, i-from-1, n)
 		if len(dst) > limit {
 			return dst, false
@@ -91,7 +97,7 @@ func matchLen(src []byte, from, i int) int {
 	end := min(len(src)-i, lzfMatchMax)
 	n := lzfMatchMin
 	for ; n+8 <= end; n += 8 {
-		if x := binary.LittleEndian.Uint64(src[from+n:]) ^ binary.LittleEndian.Uint64(src[i+n:]); x != 0 {
+		if x := word(src, from+n) ^ word(src, i+n); x != 0 {
 			return n + bits.TrailingZeros64(x)/8
 		}
 	}
@@ -101,6 +107,9 @@ func matchLen(src []byte, from, i int) int {
 	return n
 }
 
+// word gives both ends of its slice, which spares the compiler's care for an empty one.
+func word(p []byte, at int) uint64 { return binary.LittleEndian.Uint64(p[at : at+8 : at+8]) }
+
 func appendLiterals(dst, p []byte) []byte {
 	for len(p) > 0 {
 		n := min(len(p), lzfLiteralMax)
@@ -109,6 +118,13 @@ func appendLiterals(dst, p []byte) []byte {
 		p = p[n:]
 	}
 	return dst
+}
+
+// appendFewLiterals appends n literals without a call or a branch. p has lzfShort bytes, and dst room for one more.
+func appendFewLiterals(dst, p []byte, n int) []byte {
+	room := dst[len(dst):][:1+lzfShort]
+	room[0], *(*[lzfShort]byte)(room[1:]) = byte(n-1), [lzfShort]byte(p)
+	return dst[:len(dst)+n+min(n, 1)]
 }
 
 func appendMatch(dst []byte, back, n int) []byte {

@@ -57,7 +57,9 @@ func (f *sieve) numbers(ints packed.Intset, yield func(int64) bool) {
 				kept = s.ints().Sift(kept, f.in)
 				continue
 			}
-			kept = slices.DeleteFunc(kept, func(n int64) bool { return s.Contains(packed.Element{Num: n, IsNum: true}) != f.in })
+			kept = slices.DeleteFunc(kept, func(n int64) bool {
+				return s.Contains(packed.Element{Num: n, IsNum: true}) != f.in
+			})
 		}
 		for _, n := range kept {
 			if !yield(n) {
@@ -117,10 +119,15 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 		copy(ed.Resize(store.Hashtable, rootBytes).Body, picked.v.Body)
 		return
 	}
+	defer release(picked.v)
+	numbers, ok := picked.asInts(make([]int64, 0, intsUsual))
+	if ok && len(numbers) > 0 && ed.Value().Encoding != store.Listpack {
+		setInts(ed, numbers)
+		return
+	}
 	for m := range picked.Each {
 		AddMember(ed, m)
 	}
-	release(picked.v)
 }
 
 // copySifted is AddSifted of a block in one step. It does nothing and reports false if the result might have another

@@ -227,21 +227,30 @@ func release(v store.Value) {
 // Compact gives a set the form of numbers alone if it may have it.
 func Compact(ed *store.Edit) {
 	s := Set{ed.Value()}
-	if s.Ints() || s.Len() > intsLimit(s.v) {
+	if s.Ints() {
 		return
 	}
 	var room [intsUsual]int64
-	numbers := room[:0]
+	if numbers, ok := s.asInts(room[:0]); ok {
+		Clear(ed)
+		setInts(ed, numbers)
+	}
+}
+
+// asInts appends the members of a set of texts as rising numbers. It reports false if they would not make an intset.
+func (s Set) asInts(numbers []int64) (_ []int64, ok bool) {
+	if s.Len() > intsLimit(s.v) {
+		return nil, false
+	}
 	for m := range s.Each {
 		n, ok := integer.Parse(m.Text)
 		if !ok {
-			return
+			return nil, false
 		}
 		numbers = append(numbers, n)
 	}
-	Clear(ed)
 	slices.Sort(numbers)
-	setInts(ed, numbers)
+	return numbers, true
 }
 
 // intsUsual is how many numbers are gathered without asking the Go heap for memory: the most of an intset by default.

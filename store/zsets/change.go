@@ -254,8 +254,8 @@ const removeBatch = 64
 func RemoveRange(ed *store.Edit, from, to int) {
 	s := Set{ed.Value()}
 	if !s.big() {
-		n := 2 * s.Len()
-		cut(ed, packed.Skip(s.run(), 2*from, n), packed.Skip(s.run(), 2*to, n), to-from)
+		start := packed.Skip(s.run(), 2*from, 2*s.Len())
+		cut(ed, start, start+packed.Skip(s.run()[start:], 2*(to-from), 2*(s.Len()-from)), to-from)
 		return
 	}
 	var room [removeBatch]mem.Ref

@@ -99,8 +99,7 @@ func hGetDel(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	deleted := make([][]byte, 0, len(fields)+2)
-	deleted = append(deleted, wordHDel, c.Argv[1])
+	n, gone := 0, [][]byte(nil)
 	c.Reply.Array(len(fields))
 	for _, name := range fields {
 		v := viewOf(c, w.Entry())
@@ -111,11 +110,15 @@ func hGetDel(c *engine.Call) error {
 		}
 		c.Reply.Bulk(old.Value)
 		hashes.Delete(w.Edit(hashes.Kind{}), name)
-		deleted = append(deleted, name)
+		if n++; c.WantsEffects() {
+			gone = append(gone, name)
+		}
 	}
-	if n := len(deleted) - 2; n > 0 {
+	if n > 0 {
 		w.DoneMany(n, notifyHash, "hdel")
-		c.Effect(deleted...)
+	}
+	if len(gone) > 0 {
+		c.Effect(append([][]byte{wordHDel, c.Argv[1]}, gone...)...)
 	}
 	return nil
 }

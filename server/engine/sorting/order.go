@@ -78,7 +78,7 @@ func (l *elements) load(c *engine.Call, en store.Entry, o *options) error {
 		if err := l.weigh(c, o); err != nil {
 			return err
 		}
-		l.sort(o)
+		l.sort(o, to)
 	case native && o.desc:
 		slices.Reverse(l.items)
 	}
@@ -157,7 +157,8 @@ func number(text []byte) (f float64, ok bool) {
 	return f, err == nil && !math.IsNaN(f)
 }
 
-func (l *elements) sort(o *options) {
+// sort brings at least so many items into their final places, from the first on.
+func (l *elements) sort(o *options, first int) {
 	order := func(a, b item) int { return bytes.Compare(l.element(&a), l.element(&b)) } // the same on every machine
 	sort := slices.SortFunc[[]item]
 	if o.alpha && o.by.varies {
@@ -177,13 +178,19 @@ func (l *elements) sort(o *options) {
 		up := order
 		order = func(a, b item) int { return up(b, a) }
 	}
-	if len(l.items) < manyItems {
-		sort(l.items, func(a, b item) int {
-			if a.rank != b.rank {
-				return cmp.Compare(a.rank, b.rank)
-			}
-			return order(a, b)
-		})
+	byRank := func(a, b item) int {
+		if a.rank != b.rank {
+			return cmp.Compare(a.rank, b.rank)
+		}
+		return order(a, b)
+	}
+	switch {
+	case len(l.items) >= manyItems:
+	case first <= fewItems:
+		selectFirst(l.items, first, byRank)
+		return
+	default:
+		sort(l.items, byRank)
 		return
 	}
 	l.sortRanks()
@@ -194,6 +201,20 @@ func (l *elements) sort(o *options) {
 		if to > from+1 {
 			sort(l.items[from:to], order)
 		}
+	}
+}
+
+// fewItems is up to how many items are selected by insertion.
+const fewItems = 16
+
+// selectFirst puts the n least items in front, in a stable order. It overwrites the others.
+func selectFirst(items []item, n int, order func(a, b item) int) {
+	for i, it := range items {
+		at := min(i, n)
+		for ; at > 0 && order(it, items[at-1]) < 0; at-- {
+			items[at] = items[at-1]
+		}
+		items[at] = it
 	}
 }
 

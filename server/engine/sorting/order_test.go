@@ -13,7 +13,7 @@ import (
 // TestSort sorts few and many elements, with equal ones among them, and compares with a plain sort.
 func TestSort(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	for _, n := range []int{1, 2, 100, manyItems, 5 * manyItems} {
+	for _, n := range []int{1, 2, fewItems, 40, 100, 200, manyItems, 5 * manyItems} {
 		for _, o := range []options{{}, {desc: true}, {alpha: true}, {alpha: true, desc: true}} {
 			var l elements
 			var want []string
@@ -43,8 +43,9 @@ func TestSort(t *testing.T) {
 			if err := l.weigh(nil, &o); err != nil {
 				t.Fatal(err)
 			}
-			l.sort(&o)
-			for i := range l.items {
+			first := []int{n, min(n, rng.IntN(2*fewItems))}[rng.IntN(2)]
+			l.sort(&o, first)
+			for i := range first {
 				if !bytes.Equal(l.element(&l.items[i]), []byte(want[i])) {
 					t.Fatalf("%d elements, %+v: %q is at %d, want %q", n, o, l.element(&l.items[i]), i, want[i])
 				}
