@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"valkey/configs"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/server/engine"
@@ -56,6 +57,7 @@ func (h *handler) execute(r *netloop.Round) {
 		h.s.nextTickMs = next
 		h.s.loops.Wake()
 	}
+	r.Synced = e.Config.Appendonly && e.Config.Appendfsync == configs.FsyncAlways
 	e.EndCycle(r.Loop.Index, time.Since(start), len(r.Commands))
 }
 

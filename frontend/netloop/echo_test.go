@@ -17,7 +17,8 @@ import (
 
 // echo is a handler with a handful of commands. What is guarded by mu may be looked at by tests.
 type echo struct {
-	spare []byte // one loop only uses it under mu
+	spare  []byte // one loop only uses it under mu
+	synced bool   // what it says of its rounds
 
 	mu struct {
 		sync.Mutex
@@ -30,6 +31,7 @@ type echo struct {
 		parked   *Conn
 	}
 	commands atomic.Int64
+	runs     atomic.Int64 // that have begun
 	onOpen   func(c *Conn) []byte
 	onGrow   func() // runs under mu, and is set under it
 	outMax   int    // unsent bytes that close a connection
@@ -67,9 +69,11 @@ func (h *echo) Closed(c *Conn) {
 func (h *echo) Tick(now time.Time) time.Time { return now.Add(time.Hour) }
 
 func (h *echo) Run(r *Round) {
+	h.runs.Add(1)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.mu.rounds++
+	r.Synced = h.synced
 	h.mu.largest = max(h.mu.largest, len(r.Commands))
 	for i := 0; i < len(r.Commands); {
 		c := r.Commands[i].Conn

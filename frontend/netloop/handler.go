@@ -51,6 +51,9 @@ type Round struct {
 	Commands []Command
 	Notified []*Conn
 	Grown    []*Conn // have got a larger query buffer, for a handler that limits the memory of its clients
+
+	// Synced is set by a handler that ends each round with an fsync. The next round then collects more requests.
+	Synced bool
 }
 
 // Take reports whether command i is to be executed now and, if so, counts it as executed. It must be asked exactly once

@@ -22,8 +22,12 @@ const (
 	// commandsPerConnMax is how many requests of one connection one round executes; the rest waits for the next round.
 	commandsPerConnMax = 1024
 
-	// commandsMax is how many requests a round collects before it executes them.
-	commandsMax = 8192
+	// commandsMax is how many requests a round collects before it executes them. More would save next to nothing, and
+	// would keep the first clients of a deep pipeline waiting for their replies.
+	commandsMax = 1024
+
+	// commandsSyncedMax takes its place while each round pays for an fsync.
+	commandsSyncedMax = 8192
 
 	// carryMax is the longest incomplete request that is copied in front of what the next read brings. What is longer
 	// stays where it is and is read onto.

@@ -31,6 +31,7 @@ type Loop struct {
 	argv       [][]byte
 	argvUsedAt uint32 // the sweep after which it last had more than argvKept
 	commands   []Command
+	roundMax   int // commands from which the round is executed at once
 	touched    []touch
 	notified   []*Conn
 	late       []*Conn // notified during Run
@@ -86,8 +87,9 @@ func newLoop(s *Server, index int) (*Loop, error) {
 		events:  make([]unix.EpollEvent, eventsMax),
 		shared:  make([]byte, sharedBytes),
 		// Room that is not used is not resident, where growing step by step would leave garbage that is.
-		commands: make([]Command, 0, commandsPerConnMax),
+		commands: make([]Command, 0, commandsMax+commandsPerConnMax),
 		argv:     make([][]byte, 0, 4*commandsPerConnMax),
+		roundMax: commandsMax,
 		iov:      make([]unix.Iovec, 0, chunksPerWrite),
 	}
 	if l.parker, err = newParker(epfd, eventfd, l.events); err != nil {

@@ -209,7 +209,7 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 	}
 	t.again = t.again || count == commandsPerConnMax
 	l.touched = append(l.touched, t)
-	if len(l.commands) >= commandsMax {
+	if len(l.commands) >= l.roundMax {
 		l.run()
 	}
 }

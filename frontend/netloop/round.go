@@ -27,6 +27,10 @@ func (l *Loop) run() {
 	if len(l.commands) > 0 || len(l.notified) > 0 || len(l.growing) > 0 {
 		l.round = Round{Loop: l, Commands: l.commands, Notified: l.notified, Grown: l.growing}
 		l.server.handler.Run(&l.round)
+		l.roundMax = commandsMax
+		if l.round.Synced {
+			l.roundMax = commandsSyncedMax
+		}
 	}
 	for i := range l.touched {
 		l.settle(&l.touched[i])

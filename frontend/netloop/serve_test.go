@@ -95,6 +95,38 @@ func TestMillionCommandPipeline(t *testing.T) {
 	}
 }
 
+// TestRoundsThatSyncAreLarger lets requests pile up behind a round that cannot run.
+func TestRoundsThatSyncAreLarger(t *testing.T) {
+	const clients, each = 8, commandsMax / 2
+	for synced, want := range map[bool]int{false: commandsMax, true: clients * each} {
+		h := &echo{synced: synced}
+		s := start(t, Config{Loops: 1}, h)
+		var all []*client
+		for range clients + 1 {
+			c := dial(t, s)
+			c.send("PING\r\n")
+			c.expect("+PONG")
+			all = append(all, c)
+		}
+		h.mu.Lock()
+		runs := h.runs.Load()
+		all[clients].send("PING\r\n")
+		eventually(t, "a round waits", func() bool { return h.runs.Load() > runs })
+		for _, c := range all[:clients] {
+			c.send(strings.Repeat("PING\r\n", each))
+		}
+		h.mu.Unlock()
+		for i := range clients * each {
+			all[i/each].expect("+PONG")
+		}
+		h.mu.Lock()
+		if h.mu.largest != want {
+			t.Errorf("synced: %v: the largest round has %d commands, want %d", synced, h.mu.largest, want)
+		}
+		h.mu.Unlock()
+	}
+}
+
 func TestTenThousandConnections(t *testing.T) {
 	h := &echo{}
 	s := start(t, Config{Loops: 2, AcceptMax: 1000, Backlog: 4096}, h)

@@ -114,20 +114,27 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 	f, keep := sieve{sets: others, in: in}, make([]bool, 0, siftUsual)
 	t := s.table()
 	r := t.Pick(func(at ptable.Bucket, b block.Block) []bool { return f.block(at, b, keep) })
-	picked := Set{s.v.Loose(store.Hashtable, binary.LittleEndian.AppendUint64(nil, uint64(r)))}
-	if picked.large() {
-		copy(ed.Resize(store.Hashtable, rootBytes).Body, picked.v.Body)
-		return
+	adopt(ed, Set{s.v.Loose(store.Hashtable, binary.LittleEndian.AppendUint64(nil, uint64(r)))})
+}
+
+// adopt gives a set without members those of a loose table, in the form that adding them would give it.
+func adopt(ed *store.Edit, table Set) {
+	var numbers []int64
+	if ed.Value().Encoding != store.Listpack {
+		numbers, _ = table.asInts(make([]int64, 0, intsUsual))
 	}
-	defer release(picked.v)
-	numbers, ok := picked.asInts(make([]int64, 0, intsUsual))
-	if ok && len(numbers) > 0 && ed.Value().Encoding != store.Listpack {
+	switch {
+	case len(numbers) > 0:
 		setInts(ed, numbers)
+	case table.Len() > table.v.Limits.Set.Entries:
+		copy(ed.Resize(store.Hashtable, rootBytes).Body, table.v.Body)
 		return
+	default:
+		for m := range table.Each {
+			AddMember(ed, m)
+		}
 	}
-	for m := range picked.Each {
-		AddMember(ed, m)
-	}
+	release(table.v)
 }
 
 // copySifted is AddSifted of a block in one step. It does nothing and reports false if the result might have another
