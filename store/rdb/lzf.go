@@ -151,53 +151,64 @@ const lzfShort = 16
 
 // decompress fills dst exactly from src, and reports whether that is what src says.
 func decompress(dst, src []byte) bool {
-	at := 0
-	for len(src) > 0 {
-		c := int(src[0])
-		src = src[1:]
-		if c < lzfLiteralMax {
-			c++
-			if c > len(src) || c > len(dst)-at {
-				return false
-			}
-			if c <= lzfShort && len(src) >= lzfShort && len(dst)-at >= lzfShort {
-				*(*[lzfShort]byte)(dst[at:]) = [lzfShort]byte(src)
-			} else {
-				copy(dst[at:], src[:c])
-			}
-			at, src = at+c, src[c:]
-			continue
+	at, in := 0, 0
+	for {
+		if at, in = shortPieces(dst, src, at, in); in == len(src) {
+			return at == len(dst)
 		}
-		n := c >> 5
-		if n == 7 {
-			if len(src) == 0 {
-				return false
-			}
-			n += int(src[0])
-			src = src[1:]
-		}
-		n += 2
-		if len(src) == 0 {
+		if at, in = anyPiece(dst, src, at, in); in < 0 {
 			return false
-		}
-		from := at - (c&31<<8 | int(src[0])) - 1
-		src = src[1:]
-		if from < 0 || n > len(dst)-at {
-			return false
-		}
-		if from+n <= at {
-			if n <= lzfShort && len(dst)-at >= lzfShort {
-				*(*[lzfShort]byte)(dst[at:]) = [lzfShort]byte(dst[from:])
-			} else {
-				copy(dst[at:], dst[from:from+n])
-			}
-			at += n
-			continue
-		}
-		for end := at + n; at < end; at++ { // the copy feeds on itself
-			dst[at] = dst[from]
-			from++
 		}
 	}
-	return at == len(dst)
+}
+
+// shortPieces decodes from src[in] to dst[at] as long as pieces are short, sound and far from both ends. It calls
+// nothing, and so keeps its state in registers.
+func shortPieces(dst, src []byte, at, in int) (int, int) {
+	for at+lzfShort <= len(dst) && in+1+lzfShort <= len(src) {
+		to, piece := (*[lzfShort]byte)(dst[at:at+lzfShort]), (*[1 + lzfShort]byte)(src[in:in+1+lzfShort])
+		c := int(piece[0])
+		if c < lzfShort {
+			*to = [lzfShort]byte(piece[1:])
+			at, in = at+c+1, in+c+2
+			continue
+		}
+		n, back, size := c>>5+2, int(piece[1]), 2
+		if c >= 7<<5 {
+			n, back, size = n+back, int(piece[2]), 3
+		}
+		from := at - (c&31<<8 | back) - 1
+		if c < lzfLiteralMax || n > lzfShort || from < 0 || from+n > at {
+			break
+		}
+		*to = [lzfShort]byte(dst[from : from+lzfShort])
+		at, in = at+n, in+size
+	}
+	return at, in
+}
+
+// anyPiece decodes one piece. The place in src that it returns is negative if the piece is wrong.
+func anyPiece(dst, src []byte, at, in int) (int, int) {
+	c, rest := int(src[in]), src[in+1:]
+	if c < lzfLiteralMax {
+		if c++; c > len(rest) || c > len(dst)-at {
+			return at, -1
+		}
+		return at + copy(dst[at:], rest[:c]), in + 1 + c
+	}
+	n := c>>5 + 2
+	if c >= 7<<5 && len(rest) > 0 {
+		n, rest = n+int(rest[0]), rest[1:]
+	}
+	if len(rest) == 0 {
+		return at, -1
+	}
+	from, end := at-(c&31<<8|int(rest[0]))-1, at+n
+	if from < 0 || end > len(dst) {
+		return at, -1
+	}
+	for at < end { // a copy that feeds on itself doubles with each turn
+		at += copy(dst[at:end], dst[from:at])
+	}
+	return at, len(src) - len(rest) + 1
 }

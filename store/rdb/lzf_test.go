@@ -99,7 +99,46 @@ func FuzzDecompress(f *testing.F) {
 		if rdb.Decompress(dst, packed) && size > rdb.RatioMax*len(packed) {
 			t.Fatalf("%d bytes became %d", len(packed), size)
 		}
+		want, sound := expand(packed)
+		for _, size := range []int{size, len(want)} {
+			got := make([]byte, size)
+			if ok := rdb.Decompress(got, packed); ok != (sound && size == len(want)) || ok && !bytes.Equal(got, want) {
+				t.Fatalf("%x into %d bytes: %v, %x; want %v, %x", packed, size, ok, got, sound, want)
+			}
+		}
 	})
+}
+
+// expand decodes LZF byte by byte.
+func expand(packed []byte) (text []byte, ok bool) {
+	ok = true
+	next := func() (c int) {
+		if ok = ok && len(packed) > 0; ok {
+			c, packed = int(packed[0]), packed[1:]
+		}
+		return c
+	}
+	for ok && len(packed) > 0 {
+		c := next()
+		if c < 32 {
+			for range c + 1 {
+				text = append(text, byte(next()))
+			}
+			continue
+		}
+		n := c >> 5
+		if n == 7 {
+			n += next()
+		}
+		back := c&31<<8 + next() + 1
+		if back > len(text) {
+			return text, false
+		}
+		for range n + 2 {
+			text = append(text, text[len(text)-back])
+		}
+	}
+	return text, ok
 }
 
 func BenchmarkSeal(b *testing.B) {
