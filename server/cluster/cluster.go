@@ -21,6 +21,7 @@ import (
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
+	"valkey/server/repl"
 )
 
 // Server is what a node needs of the server that it is part of. All of it is called under the engine lock.
@@ -199,14 +200,21 @@ func (n *Node) post(e core.Event) { n.locked(func() { n.step(e) }) }
 func (n *Node) step(e core.Event) { n.perform(n.rules.Step(n.now(), e)) }
 
 func (n *Node) now() core.Now {
-	now := core.Now{Ms: n.Engine.NowMs(), Offset: n.Engine.History.Offset(), Grants: n.Engine.Mover.Jobs().Grants()}
-	if up, heardMs, ok := n.Server.Contact(); ok {
+	now := core.Now{Ms: n.Engine.NowMs(), Grants: n.Engine.Mover.Jobs().Grants()}
+	up, heardMs, isReplica := n.Server.Contact()
+	if isReplica {
 		now.Following, now.PrimaryHeardMs = up, heardMs
-		if !n.Engine.History.Active() { // it has given up its data for a copy that is not loaded yet
-			now.Offset = 0
-		}
 	}
+	now.Offset = announcedOffset(n.Engine.History, isReplica)
 	return now
+}
+
+// announcedOffset is 0 for a replica that has given up its data for a copy that is not loaded yet.
+func announcedOffset(h *repl.History, isReplica bool) int64 {
+	if isReplica && !h.Active() {
+		return 0
+	}
+	return h.Offset()
 }
 
 var logLevels = [...]int{

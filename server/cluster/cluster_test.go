@@ -16,6 +16,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/wire"
+	"valkey/server/repl"
 )
 
 func TestPacketsAreReadUpToTheLimit(t *testing.T) {
@@ -95,5 +96,21 @@ func TestTheNodesFileHasOneOwnerAndNeverGoesBack(t *testing.T) {
 	}
 	if text, err := os.ReadFile(first.path()); string(text) != "later" {
 		t.Errorf("the file holds %q, %v", text, err)
+	}
+}
+
+// A replica ranks in elections by its offset, which must not outlast the data that it has dropped for a full sync.
+func TestAnEmptiedReplicaHasNoOffset(t *testing.T) {
+	h := repl.New(repl.NoID, 1<<20)
+	h.Adopt(strings.Repeat("a", len(repl.NoID)), 1000, 0)
+	if got := announcedOffset(h, true); got != 1000 {
+		t.Errorf("a replica with its data announces %d", got)
+	}
+	h.Stop()
+	if got := announcedOffset(h, true); got != 0 {
+		t.Errorf("a replica without its data announces %d", got)
+	}
+	if got := announcedOffset(h, false); got != 1000 {
+		t.Errorf("a primary without a backlog announces %d", got)
 	}
 }
