@@ -184,13 +184,12 @@ func (l *elements) sort(o *options, first int) {
 		}
 		return order(a, b)
 	}
-	switch {
-	case len(l.items) >= manyItems:
-	case first <= fewItems:
-		selectFirst(l.items, first, byRank)
-		return
-	default:
-		sort(l.items, byRank)
+	if len(l.items) < manyItems {
+		if first <= fewItems {
+			selectFirst(l.items, first, byRank)
+		} else {
+			sort(l.items, byRank)
+		}
 		return
 	}
 	l.sortRanks()
