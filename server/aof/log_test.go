@@ -227,8 +227,9 @@ func TestSyncErrorIsToldAndHeals(t *testing.T) {
 	<-g.begun
 	g.end <- struct{}{}
 	wait(t, "the error", func() bool { s := r.log.Status(); return s.Err != nil && s.Syncs && s.Doubtful })
-	if r.log.Synced() == 1 || !r.told("Fail to fsync the AOF file: Input/output error") {
-		t.Errorf("synced up to %d, lines %q", r.log.Synced(), r.lines)
+	wait(t, "its line in the log", func() bool { return r.told("Fail to fsync the AOF file: Input/output error") })
+	if r.log.Synced() == 1 {
+		t.Error("what the failed sync covered counts as synced")
 	}
 	r.pass(time.Second)
 	r.log.Commit()
