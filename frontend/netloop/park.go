@@ -39,6 +39,7 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 	p.poll = func(uintptr) bool {
 		if p.yielding {
 			p.yielding = false
+			wakeIdleP() // this thread finds the loop ready again before it looks at other Ps
 			one := [8]byte{1}
 			_, _ = unix.Write(eventfd, one[:]) // a new event, which ends the wait at the poller's next look
 		} else {

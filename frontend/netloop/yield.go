@@ -13,11 +13,19 @@ const yieldEvery = 4 * time.Millisecond
 //go:linkname goyield runtime.goyield
 func goyield()
 
+// wakeIdleP has another thread run the timers of idle Ps, and then wait for the next one. The runtime leaves that to
+// the preemption of busy goroutines, so a loop that avoids preemption must call this, or those timers never fire. The
+// runtime keeps it for such use, too.
+//
+//go:linkname wakeIdleP runtime.wakep
+func wakeIdleP()
+
 // stayOnThread keeps a busy loop from being preempted. Preemption, like runtime.Gosched, often hands it to a thread on
 // another core, where its cache is cold and another process may be running; that costs a tenth of its throughput.
 func (l *Loop) stayOnThread() {
 	if l.now-l.yielded >= yieldEvery {
 		l.yielded = l.now
 		goyield()
+		wakeIdleP() // afterwards, or the thread could steal the loop
 	}
 }
