@@ -60,6 +60,7 @@ type Loop struct {
 	nextTick  time.Duration // loop 0
 	now       time.Duration // of the last look at the clock
 	yielded   time.Duration // see stayOnThread
+	woken     time.Duration // likewise
 	pacer     pacer
 	turns     [2]int // that had something to do: since the last sweep, and between the two before
 	ready     int    // connections that the last turn had something to read from

@@ -5,8 +5,13 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// yieldEvery is well below the 10 ms after which the runtime preempts a goroutine.
-const yieldEvery = 4 * time.Millisecond
+const (
+	// yieldEvery is well below the 10 ms after which the runtime preempts a goroutine.
+	yieldEvery = 4 * time.Millisecond
+	// wakeEvery bounds how late a timer of an idle P can be. That is rare, as a thread that was woken keeps waiting for
+	// timers. A wake-up at every yield would cost 2 % of the loop's CPU.
+	wakeEvery = 50 * time.Millisecond
+)
 
 // goyield starts a new time slice and wakes no other thread. The runtime keeps it for such use: go.dev/issue/67401.
 //
@@ -26,6 +31,9 @@ func (l *Loop) stayOnThread() {
 	if l.now-l.yielded >= yieldEvery {
 		l.yielded = l.now
 		goyield()
-		wakeIdleP() // afterwards, or the thread could steal the loop
+		if l.now-l.woken >= wakeEvery {
+			l.woken = l.now
+			wakeIdleP() // after the yield, during which the thread could steal the loop
+		}
 	}
 }
