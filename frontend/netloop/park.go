@@ -15,6 +15,7 @@ import (
 // system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
 type parker struct {
 	epfd     int
+	events   []unix.EpollEvent
 	timerfd  int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
 	due      time.Time // the timer is set to
 	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
@@ -24,6 +25,7 @@ type parker struct {
 	yielding bool               // the next poll is to park the loop, whatever is ready
 	parked   bool               // the wait under way has
 	resumed  time.Time          // the loop last came back from being parked
+	relieved bool               // another thread has been woken since; see relieve
 }
 
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
@@ -35,11 +37,10 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 		_ = unix.Close(timerfd)
 		return nil, fmt.Errorf("watch a timer: %w", err)
 	}
-	p := &parker{epfd: epfd, timerfd: timerfd}
+	p := &parker{epfd: epfd, events: events, timerfd: timerfd}
 	p.poll = func(uintptr) bool {
 		if p.yielding {
 			p.yielding = false
-			wakeIdleP() // this thread finds the loop ready again before it looks at other Ps
 			one := [8]byte{1}
 			_, _ = unix.Write(eventfd, one[:]) // a new event, which ends the wait at the poller's next look
 		} else {
@@ -65,19 +66,30 @@ const (
 func (p *parker) wait(timeout time.Duration) int {
 	now := time.Now()
 	p.ready, p.parked, p.yielding = 0, false, now.Sub(p.resumed) > busyMax
-	if timeout == 0 && !p.yielding {
-		p.poll(0)
-		return p.ready
-	}
 	if due := now.Add(timeout); timeout > 0 && (!now.Before(p.due) || due.Before(p.due)) {
 		p.due = due
 		sockets.SetTimer(p.timerfd, timeout)
 	}
-	_ = p.raw.Read(p.poll) // it has no deadline, and the file is open
-	if p.parked {
-		p.resumed = time.Now()
+	if timeout == 0 && !p.yielding {
+		p.poll(0)
+	} else {
+		_ = p.raw.Read(p.poll) // it has no deadline, and the file is open
+		if p.parked {
+			p.resumed, p.relieved = time.Now(), false
+		}
 	}
+	p.relieve()
 	return p.ready
+}
+
+// relieve has another thread take over the runtime's poller: a resumed loop runs on the thread that was polling, so no
+// goroutine would hear of its socket during a long command. A tick alone is too short to be worth a wake-up.
+func (p *parker) relieve() {
+	onlyTimer := p.ready == 1 && eventKind(p.events[0].Pad) == timerEvent
+	if p.ready > 0 && !onlyTimer && !p.relieved {
+		p.relieved = true
+		wakeIdleP()
+	}
 }
 
 // enter has the runtime's poller watch the loop's epoll, unless it does, and reports whether wait may be called. That

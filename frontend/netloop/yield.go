@@ -18,9 +18,8 @@ const (
 //go:linkname goyield runtime.goyield
 func goyield()
 
-// wakeIdleP has another thread run the timers of idle Ps, and then wait for the next one. The runtime leaves that to
-// the preemption of busy goroutines, so a loop that avoids preemption must call this, or those timers never fire. The
-// runtime keeps it for such use, too.
+// wakeIdleP has another thread run the timers of idle Ps, and then wait in the runtime's poller. The runtime relies on
+// system calls and preemption for that, and a loop avoids both. It is kept for such use like goyield.
 //
 //go:linkname wakeIdleP runtime.wakep
 func wakeIdleP()

@@ -44,6 +44,30 @@ func TestTimersFireBesideABusyLoop(t *testing.T) {
 	}
 }
 
+// TestSocketsAreServedBesideALongCommand has a parked loop run a command on the thread that was the runtime's poller.
+// The test makes no system call that the runtime knows of, which would wake its monitor thread.
+func TestSocketsAreServedBesideALongCommand(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
+	var served atomic.Bool
+	c := dial(t, start(t, Config{Loops: 1}, &echo{onGrow: func() {
+		if !spin(patience/4, &served) {
+			t.Error("a goroutine whose descriptor is ready has not run")
+		}
+	}}))
+	socket, err := sockets.NewTicker(50 * time.Millisecond)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Stop()
+	socket.Wait()
+	if _, err := sockets.Quiet(c.Conn).Write([]byte("GROW\r\n")); err != nil {
+		t.Fatal(err)
+	}
+	socket.Wait()
+	served.Store(true)
+	c.expect("+OK")
+}
+
 // onAnotherP keeps the caller's P busy until do has run and the P that ran it has had time to fall idle.
 func onAnotherP(do func()) {
 	var done atomic.Bool
@@ -51,8 +75,16 @@ func onAnotherP(do func()) {
 		do()
 		done.Store(true)
 	}()
-	for !done.Load() { //nolint:revive // waiting in any other way would give the P up
+	spin(patience, &done)
+	spin(2*time.Millisecond, new(atomic.Bool))
+}
+
+// spin waits for a flag without giving the P up, and reports whether it was set in time.
+func spin(limit time.Duration, flag *atomic.Bool) bool {
+	for begun := time.Now(); time.Since(begun) < limit; {
+		if flag.Load() {
+			return true
+		}
 	}
-	for begun := time.Now(); time.Since(begun) < 2*time.Millisecond; { //nolint:revive // likewise
-	}
+	return false
 }
