@@ -60,7 +60,7 @@ type Loop struct {
 	nextTick  time.Duration // loop 0
 	now       time.Duration // of the last look at the clock
 	yielded   time.Duration // see stayOnThread
-	woken     time.Duration // likewise
+	lastWake  time.Duration // when stayOnThread last called wakeIdleP
 	pacer     pacer
 	turns     [2]int // that had something to do: since the last sweep, and between the two before
 	ready     int    // connections that the last turn had something to read from

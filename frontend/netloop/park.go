@@ -14,18 +14,18 @@ import (
 // parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that waits in a
 // system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
 type parker struct {
-	epfd     int
-	events   []unix.EpollEvent
-	timerfd  int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
-	due      time.Time // the timer is set to
-	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
-	raw      syscall.RawConn
-	poll     func(uintptr) bool // made once, so that a wait allocates nothing
-	ready    int                // events that poll has found
-	yielding bool               // the next poll is to park the loop, whatever is ready
-	parked   bool               // the wait under way has
-	resumed  time.Time          // the loop last came back from being parked
-	relieved bool               // another thread has been woken since; see relieve
+	epfd      int
+	events    []unix.EpollEvent
+	timerfd   int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
+	due       time.Time // the timer is set to
+	file      *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
+	raw       syscall.RawConn
+	poll      func(uintptr) bool // made once, so that a wait allocates nothing
+	ready     int                // events that poll has found
+	yielding  bool               // the next poll is to park the loop, whatever is ready
+	parked    bool               // the wait under way has
+	resumed   time.Time          // the loop last came back from being parked
+	handedOff bool               // handOffPoller has woken a thread since then
 }
 
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
@@ -75,19 +75,19 @@ func (p *parker) wait(timeout time.Duration) int {
 	} else {
 		_ = p.raw.Read(p.poll) // it has no deadline, and the file is open
 		if p.parked {
-			p.resumed, p.relieved = time.Now(), false
+			p.resumed, p.handedOff = time.Now(), false
 		}
 	}
-	p.relieve()
+	p.handOffPoller()
 	return p.ready
 }
 
-// relieve has another thread take over the runtime's poller: a resumed loop runs on the thread that was polling, so no
-// goroutine would hear of its socket during a long command. A tick alone is too short to be worth a wake-up.
-func (p *parker) relieve() {
+// handOffPoller wakes another thread to run the runtime's poller. A resumed loop occupies the thread that was polling,
+// so a long command would block all other network I/O. Timer ticks are short, and skip the wake-up.
+func (p *parker) handOffPoller() {
 	onlyTimer := p.ready == 1 && eventKind(p.events[0].Pad) == timerEvent
-	if p.ready > 0 && !onlyTimer && !p.relieved {
-		p.relieved = true
+	if p.ready > 0 && !onlyTimer && !p.handedOff {
+		p.handedOff = true
 		wakeIdleP()
 	}
 }

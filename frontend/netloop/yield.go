@@ -8,8 +8,8 @@ import (
 const (
 	// yieldEvery is well below the 10 ms after which the runtime preempts a goroutine.
 	yieldEvery = 4 * time.Millisecond
-	// wakeEvery bounds how late a timer of an idle P can be. That is rare, as a thread that was woken keeps waiting for
-	// timers. A wake-up at every yield would cost 2 % of the loop's CPU.
+	// wakeEvery bounds the delay of a timer on an idle P. Delays are rare, as a woken thread keeps waiting for timers.
+	// A wake-up at every yield would cost 2 % of the loop's CPU.
 	wakeEvery = 50 * time.Millisecond
 )
 
@@ -18,8 +18,8 @@ const (
 //go:linkname goyield runtime.goyield
 func goyield()
 
-// wakeIdleP has another thread run the timers of idle Ps, and then wait in the runtime's poller. The runtime relies on
-// system calls and preemption for that, and a loop avoids both. It is kept for such use like goyield.
+// wakeIdleP wakes a thread, which runs the timers of idle Ps and then blocks in the runtime's poller. The runtime does
+// this at system calls and preemptions, both of which a loop avoids. go.dev/issue/67401 covers it as well.
 //
 //go:linkname wakeIdleP runtime.wakep
 func wakeIdleP()
@@ -30,8 +30,8 @@ func (l *Loop) stayOnThread() {
 	if l.now-l.yielded >= yieldEvery {
 		l.yielded = l.now
 		goyield()
-		if l.now-l.woken >= wakeEvery {
-			l.woken = l.now
+		if l.now-l.lastWake >= wakeEvery {
+			l.lastWake = l.now
 			wakeIdleP() // after the yield, during which the thread could steal the loop
 		}
 	}

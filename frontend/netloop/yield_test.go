@@ -11,8 +11,8 @@ import (
 	"valkey/internal/sockets"
 )
 
-// TestTimersFireBesideABusyLoop has a parked loop turn busy on the thread that was waiting for the runtime's timers.
-// Any other goroutine would rescue them, so the load and the deadline come from timers of the kernel.
+// TestTimersFireBesideABusyLoop makes a parked loop busy on the thread that was waiting for the runtime's timers.
+// The load and the deadline are timerfds, because scheduling any other goroutine would run the overdue timers.
 func TestTimersFireBesideABusyLoop(t *testing.T) {
 	const busyAfter, dueAfter = 30 * time.Millisecond, 150 * time.Millisecond
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
@@ -44,8 +44,8 @@ func TestTimersFireBesideABusyLoop(t *testing.T) {
 	}
 }
 
-// TestSocketsAreServedBesideALongCommand has a parked loop run a command on the thread that was the runtime's poller.
-// The test makes no system call that the runtime knows of, which would wake its monitor thread.
+// TestSocketsAreServedBesideALongCommand runs a command in a parked loop, on the thread that was polling.
+// The test uses raw system calls only, as any other would wake the runtime's monitor thread.
 func TestSocketsAreServedBesideALongCommand(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 	var served atomic.Bool
