@@ -1,5 +1,12 @@
 package store
 
+import (
+	"sync/atomic"
+
+	"valkey/internal/splitmix"
+	"valkey/store/mem"
+)
+
 // Every entry keeps 24 bits that say how lately (LRU) or how often (LFU) it was used: the seconds of its last use, or
 // its minutes (16 bits) and a counter (8 bits) that grows with the logarithm of the uses and decays with time. Both
 // wrap: an age is a difference. Which of the two they are is the policy's business; entries are not converted when it
@@ -39,13 +46,29 @@ func (s *Store) freshAge() uint32 {
 
 // Touch notes a use of the entry.
 func (e Entry) Touch() {
-	s := e.s
-	h := e.header()
-	if !s.aging.LFU {
-		e.setHeader(h.withAge(s.seconds))
-		return
+	e.setHeader(e.s.touched(e.header(), &e.s.rng))
+}
+
+// TouchShared is Touch for goroutines that read the store at the same time, each with its own random state. Those that
+// only load the header meanwhile see other bits than the age unchanged. It writes only a header that changes, so that
+// the cores share a hot key's cache line.
+func (e Entry) TouchShared(rng *uint64) {
+	at := mem.At[uint64](e.s.arena, e.ref)
+	for {
+		old := atomic.LoadUint64(at)
+		now := uint64(e.s.touched(header(old), rng))
+		if now == old || atomic.CompareAndSwapUint64(at, old, now) {
+			return
+		}
 	}
-	e.setHeader(h.withAge(uint32(s.minutes)<<8 | uint32(s.bump(s.decayed(h.age())))))
+}
+
+// touched returns a header after one more use.
+func (s *Store) touched(h header, rng *uint64) header {
+	if !s.aging.LFU {
+		return h.withAge(s.seconds)
+	}
+	return h.withAge(uint32(s.minutes)<<8 | uint32(s.bump(s.decayed(h.age()), rng)))
 }
 
 // Idle returns the seconds since the last use, under LRU.
@@ -81,12 +104,12 @@ func (s *Store) decayed(age uint32) uint8 {
 }
 
 // bump counts a use with a probability that falls as the counter rises.
-func (s *Store) bump(count uint8) uint8 {
+func (s *Store) bump(count uint8, rng *uint64) uint8 {
 	if count == lfuMax {
 		return count
 	}
 	above := max(0, float64(count)-lfuFresh)
-	if p := 1 / (above*float64(s.aging.LogFactor) + 1); float64(s.random()>>11)*unitInterval < p {
+	if p := 1 / (above*float64(s.aging.LogFactor) + 1); float64(splitmix.Next(rng)>>11)*unitInterval < p {
 		count++
 	}
 	return count

@@ -1,13 +1,56 @@
 package store
 
-import "valkey/store/mem"
+import (
+	"valkey/store/index"
+	"valkey/store/mem"
+)
 
-// compaction is how far Compact has come in a round through all keys.
+const (
+	// Writes pay for compaction while slabs have more holes than one part in holeParts of the data, and than holesMin.
+	holeParts = 24
+	holesMin  = 2 << 20
+	// They pay one element for so many bytes of new slabs. With elements of 32 bytes, a round through all of them then
+	// ends before the data has grown by a sixteenth.
+	bytesPerElement = 2
+	// A command pays for paymentMax bytes at most, which takes about 0.2 ms. Later ones pay the rest, up to debtMax.
+	paymentMax = 8 << 10
+	debtMax    = 2 << 20
+
+	// compactBuckets is how many buckets of keys are fetched together.
+	compactBuckets = 8
+)
+
+// Moves counts what compaction has looked at.
+type Moves struct {
+	Moved, Stayed         uint64 // allocations
+	KeysMoved, KeysStayed uint64 // keys of which something has moved, and nothing
+}
+
+// compaction is how far Compact has come in a round through all keys, and what writes owe it.
 type compaction struct {
 	db     int
+	stage  stage
 	cursor uint64
 	begun  []begun
+	refs   []mem.Ref // kept for reuse
+
+	keysMoved, keysStayed uint64
+	atReset               Moves // the arena's counts then
+
+	paidFor    int    // how much of the arena's SlabBytesMade
+	holesFloor int    // holes that a whole round could not close; they are not paid for again
+	roundMoves uint64 // the arena's moves as the round began
 }
+
+// stage is the index of a database that a round goes through. Entries move with the first.
+type stage uint8
+
+const (
+	stageKeys stage = iota
+	stageVolatile
+	stageTimed
+	stages
+)
 
 // begun is a value of which a part was looked at. It goes by its key: meanwhile it may move, change or go.
 type begun struct {
@@ -16,8 +59,26 @@ type begun struct {
 	at  uint64
 }
 
-// Compact goes on through all keys, about n elements further, and moves what lies in slabs that are not nearly full
-// into fuller ones, so that the system gets pages back. It reports whether the round goes on; the first call begins
+// owesCompaction reports whether writes have made slabs that they have not paid for.
+func (s *Store) owesCompaction() bool { return s.compacting.paidFor != s.arena.SlabBytesMade() }
+
+// payCompaction compacts in proportion to the slabs that writes have made, while other slabs have many holes. A pass
+// that moves every entry to another size would otherwise hold both sizes until it ends.
+func (s *Store) payCompaction() {
+	c, made, holes := &s.compacting, s.arena.SlabBytesMade(), s.arena.Holes()
+	c.holesFloor = min(c.holesFloor, holes)
+	if holes-c.holesFloor < max(s.arena.Used()/holeParts, holesMin) {
+		c.paidFor = made
+		return
+	}
+	debt := min(made-c.paidFor, debtMax)
+	payment := min(debt, paymentMax)
+	c.paidFor = made - debt + payment
+	s.Compact(payment / bytesPerElement)
+}
+
+// Compact goes on through all keys, about n elements further, and moves what lies in slabs that can be emptied, so that
+// their pages serve other sizes or go back to the system. It reports whether the round goes on; the first call begins
 // one. While a cut runs nothing moves, and a pinned value never does: they are known by where they are.
 func (s *Store) Compact(n int) (more bool) {
 	if s.marks != 0 {
@@ -34,21 +95,57 @@ func (s *Store) Compact(n int) (more bool) {
 			continue
 		}
 		if c.db == len(s.dbs) {
-			*c = compaction{}
-			s.arena.FreeEmpty()
+			s.endRound()
 			return false
 		}
 		if db := s.dbs[c.db]; db != nil {
-			c.cursor = db.keys.Scan(c.cursor, func(r mem.Ref) { n -= s.compactValue(c.db, db.compact(Entry{s, r}), 0, n) })
+			n -= db.compactBuckets(n)
 		}
-		if c.cursor == 0 {
-			c.db++
+		if c.cursor != 0 {
+			continue
+		}
+		c.stage++
+		if c.stage == stages {
+			c.db, c.stage = c.db+1, stageKeys
 		}
 	}
 	return true
 }
 
-// compact moves an entry, and a string that is outside it.
+// endRound notes the holes as a floor if the round has moved nothing.
+func (s *Store) endRound() {
+	c := &s.compacting
+	s.arena.FreeEmpty()
+	moved, _ := s.arena.Moves()
+	if moved == c.roundMoves {
+		c.holesFloor = s.arena.Holes()
+	}
+	c.db, c.roundMoves = 0, moved
+}
+
+// compactBuckets takes the round's next step in a database, and returns about how many elements it has looked at.
+func (db *DB) compactBuckets(budget int) (n int) {
+	s, c := db.s, &db.s.compacting
+	if c.stage != stageKeys {
+		ix := [...]*index.Partitioned{stageVolatile: &db.volatile, stageTimed: &db.timed}[c.stage]
+		c.cursor = ix.Compact(c.cursor, compactBuckets)
+		return compactBuckets
+	}
+	db.keys.Compact(c.cursor, compactBuckets)
+	c.refs, c.cursor = db.keys.Gather(c.cursor, compactBuckets, c.refs[:0])
+	for _, r := range c.refs {
+		before, _ := s.arena.Moves()
+		n += 1 + s.compactValue(c.db, db.compact(Entry{s, r}), 0, budget-n)
+		if after, _ := s.arena.Moves(); after != before {
+			c.keysMoved++
+		} else {
+			c.keysStayed++
+		}
+	}
+	return n
+}
+
+// compact moves an entry, and a body that is outside it.
 func (db *DB) compact(e Entry) Entry {
 	s, h := db.s, e.header()
 	if to, moved := s.arena.Move(e.ref, e.size(h)); moved {
@@ -80,11 +177,27 @@ func (s *Store) compactValue(db int, e Entry, at uint64, n int) int {
 		return 0
 	}
 	k, v := s.kinds.byType[h.typ()], e.Value()
-	if next := k.Compact(v, at, max(n, 1)); next != 0 {
+	n = max(n, 1)
+	if next := k.Compact(v, at, n); next != 0 {
 		s.compacting.begun = append(s.compacting.begun, begun{db, append([]byte(nil), e.Key()...), next})
+		return n
+	}
+	if enc := h.encoding(); enc == Listpack || enc == Intset { // has moved with its entry
+		return 0
 	}
 	return min(n, k.Len(v))
 }
 
-// Moves returns how often something was moved by Compact, and how often it was left where it was.
-func (s *Store) Moves() (moved, stayed uint64) { return s.arena.Moves() }
+// Moves returns the counts of compaction since the last ResetMoves.
+func (s *Store) Moves() Moves {
+	c := &s.compacting
+	moved, stayed := s.arena.Moves()
+	return Moves{moved - c.atReset.Moved, stayed - c.atReset.Stayed, c.keysMoved, c.keysStayed}
+}
+
+// ResetMoves sets them to zero.
+func (s *Store) ResetMoves() {
+	c := &s.compacting
+	c.atReset.Moved, c.atReset.Stayed = s.arena.Moves()
+	c.keysMoved, c.keysStayed = 0, 0
+}

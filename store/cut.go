@@ -10,8 +10,8 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut is the data set of one moment, handed over while writing goes on. A walk hands over what is as it was; a write
-// to what the walk has not reached hands over the old value first and leaves a mark, so that the walk passes it by.
+// A cut is the data set of one moment, emitted while writes continue. A walk emits what is as it was; a write
+// to what the walk has not reached emits the old value first and leaves a mark, so that the walk passes it by.
 // DESIGN.md says why it works this way.
 
 // CutsMax is how many cuts can run at once: each has a bit in the header of an entry.
@@ -38,7 +38,7 @@ type Cut struct {
 	save func(db int, e Entry)
 	// Pieces, if set before the first Step and the first write, takes large values in place of save: it is called once
 	// for each, may not abort the cut, and returns what gets the elements. They stand together: Step finishes one value
-	// before it begins the next. What writes have handed over of a value by then comes before its turn.
+	// before it begins the next. What writes have emitted of a value by then comes before its turn.
 	Pieces func(db int, e Entry) Sink
 
 	databases []CutDB
@@ -71,7 +71,7 @@ const (
 // Cut begins a cut: the databases as they are now. save is called once for every key that there is, with the number
 // that the database has now and the entry with its value and deadline of now: by Step, or by a write that is about to
 // change the entry. It may read the entry, which is good until it returns, pin it, and abort the cut, and must not
-// write to the store. Keys that have expired are handed over like others.
+// write to the store. Keys that have expired are emitted like others.
 func (s *Store) Cut(save func(db int, e Entry)) (*Cut, error) { return s.CutSlots(nil, save) }
 
 // CutSlots is Cut for the keys of some slots; nil stands for all. The set must not change while the cut runs.
@@ -166,16 +166,16 @@ func (c *Cut) Abort() {
 // Keys returns how many keys there were at the cut.
 func (c *Cut) Keys() int { return c.keys }
 
-// Saved returns how many keys have been handed over so far.
+// Saved returns how many keys have been emitted so far.
 func (c *Cut) Saved() int { return c.saved }
 
-// Done reports whether the cut is over: all keys were handed over, or it was aborted.
+// Done reports whether the cut is over: all keys were emitted, or it was aborted.
 func (c *Cut) Done() bool { return c.state != cutRunning }
 
 // Databases returns the databases that had keys at the cut, in the order of their numbers then.
 func (c *Cut) Databases() []CutDB { return c.databases }
 
-// walk hands over, or, in a cut that was aborted, only clears marks.
+// walk emits, or, in a cut that was aborted, only clears marks.
 func (c *Cut) walk(entries int) {
 	for entries > 0 && (c.at < len(c.tables) || len(c.values) > 0) {
 		if len(c.values) > 0 {
@@ -190,7 +190,8 @@ func (c *Cut) walk(entries int) {
 		buckets := min(walkBuckets, entries/walkBuckets+1)
 		group, next := t.keys.GatherOf(c.only, t.from, buckets, c.group[:0])
 		c.group = group
-		if t.from = next; next == 0 {
+		t.from = next
+		if next == 0 {
 			c.at++
 		}
 		entries -= len(group) + buckets*bucketWork

@@ -324,13 +324,15 @@ func TestPinChanging(t *testing.T) {
 	write("shorter", 100, 0, 0)
 	write("longer again", 300, 200, 201, "100..300", "100..300")
 	third, _ := s.Pin(e, nil)
-	if told = nil; third != nil {
+	told = nil
+	if third != nil {
 		t.Error("a short value is pinned")
 	}
 	e, _ = db.Mutable(e, size, 0, 0)
 	third, _ = s.Pin(e, nil)
 	told = nil
-	if e, _ = db.Mutable(e, size, 0, size); len(told) != 0 || s.Memory().Kept == 0 {
+	e, _ = db.Mutable(e, size, 0, size)
+	if len(told) != 0 || s.Memory().Kept == 0 {
 		t.Errorf("one holder wants the value whole; told of %v, %+v", told, s.Memory())
 	}
 	for _, p := range []*Pinned{first, second, third} {
@@ -412,7 +414,8 @@ func TestReserve(t *testing.T) {
 		if err := s.Check(); err != nil {
 			t.Fatal(err)
 		}
-		if db.Flush(false); s.Used() != 0 {
+		db.Flush(false)
+		if s.Used() != 0 {
 			t.Errorf("%d keys: %d bytes left", n, s.Used())
 		}
 	}
@@ -473,12 +476,14 @@ func TestAgesRestored(t *testing.T) {
 	s.SetClock(1_000_000_000)
 	e := put(s, 0, "k", "v", NoExpire)
 	e.SetIdle(77)
-	if e.SetFreq(9); e.Idle() != 77 {
+	e.SetFreq(9)
+	if e.Idle() != 77 {
 		t.Errorf("idle for %d s", e.Idle())
 	}
 	s.SetAging(Aging{LFU: true, LogFactor: 10, DecayMinutes: 1})
 	e.SetFreq(200)
-	if e.SetIdle(5); e.Freq() != 200 || string(e.Key()) != "k" {
+	e.SetIdle(5)
+	if e.Freq() != 200 || string(e.Key()) != "k" {
 		t.Errorf("%q has %d", e.Key(), e.Freq())
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// sighting is what the model knows of a cut: what there was when it began, less what has been handed over.
+// sighting is what the model knows of a cut: what there was when it began, less what has been emitted.
 type sighting struct {
 	cut  *Cut
 	left [modelDatabases]map[string]record
@@ -74,7 +74,7 @@ func (m *machine) beginCut() {
 		m.t.Helper()
 		want, ok := x.left[i][string(e.Key())]
 		if !ok {
-			m.t.Fatalf("%.20q of database %d was not there, or was handed over before", e.Key(), i)
+			m.t.Fatalf("%.20q of database %d was not there, or was emitted before", e.Key(), i)
 		}
 		delete(x.left[i], string(e.Key()))
 		m.compare(e, e.Key(), want, true)
@@ -105,7 +105,7 @@ func (m *machine) beginCut() {
 	}
 }
 
-// closeCut looks whether a cut that is over has handed over everything, unless it was aborted.
+// closeCut looks whether a cut that is over has emitted everything, unless it was aborted.
 func (m *machine) closeCut(at int, aborted bool) {
 	m.t.Helper()
 	x := m.cuts[at]

@@ -130,7 +130,8 @@ func (db *DB) link(e Entry, hash uint64, at int64) {
 
 // overwrite replaces the value and the deadline and keeps the age. The entry stays where it is when its memory suits.
 func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entry {
-	if db.s.wrote(); db.s.marks != 0 {
+	db.s.wrote()
+	if db.s.marks != 0 {
 		db.s.preserve(db.table, e)
 		h = e.header()
 	}

@@ -9,10 +9,10 @@ import (
 // The door that every write to an entry goes through while cuts are running. What changes an entry or takes it away
 // calls before; what puts one into a database calls stamp.
 //
-// An entry has a cut's mark if the cut's walk has yet to pass it and must not hand it over then: it came after the
-// cut, or its old value was handed over already. Entries that the walk has passed, or will never see, have none.
+// An entry has a cut's mark if the cut's walk has yet to pass it and must not emit it then: it came after the
+// cut, or its old value was emitted already. Entries that the walk has passed, or will never see, have none.
 
-// before hands the entry's value over to the cuts that need it. Headers read earlier are stale after it.
+// before emits the entry's value to the cuts that need it. Headers read earlier are stale after it.
 func (db *DB) before(e Entry) {
 	db.s.wrote()
 	if db.s.marks != 0 {
@@ -66,6 +66,15 @@ func (s *Store) wrote() {
 // Writes counts what was written to the data, in builds with invariants: whoever writes on behalf of commands can show
 // that every write has had what must follow it.
 func (s *Store) Writes() uint64 { return s.writes }
+
+// Version differs after a write, an allocation, a pin or a lease. It counts writes only in builds with invariants.
+type Version struct {
+	writes                 uint64
+	allocated, pins, lease int
+}
+
+// Version returns the present version.
+func (s *Store) Version() Version { return Version{s.writes, s.arena.Used(), len(s.pins), s.leased} }
 
 // unclean returns a cut that was aborted and has left marks, or nil.
 func (s *Store) unclean() *Cut {

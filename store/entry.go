@@ -72,6 +72,12 @@ func (e Entry) ExpireAt() int64 {
 	return int64(*mem.At[uint64](e.s.arena, e.ref+1))
 }
 
+// ExpiredAt reports whether the entry has a deadline that lies before a time in milliseconds.
+func (e Entry) ExpiredAt(nowMs int64) bool {
+	at := e.ExpireAt()
+	return at >= 0 && nowMs > at
+}
+
 func (e Entry) setDeadline(at int64) { *mem.At[uint64](e.s.arena, e.ref+1) = uint64(at) }
 
 // body returns the bytes behind the key.

@@ -130,3 +130,28 @@ func (p *pool) offer(score uint64, db int, key []byte) {
 	}
 	p.candidates[at] = candidate{score: score, db: db, key: append(spare[:0], key...)}
 }
+
+// evictableSamples is from how many keys of a database EvictableBytes estimates the size of those with a deadline.
+const evictableSamples = 1024
+
+// EvictableBytes estimates the bytes that evicting under a policy can free. Where every key of a database can be
+// evicted the figure is exact, and includes hidden slots.
+func (s *Store) EvictableBytes(p Policy) (bytes int) {
+	if p == NoEviction {
+		return 0
+	}
+	for db := range s.Each {
+		switch n := db.evictable(p).Shown(); n {
+		case 0:
+		case db.Len():
+			bytes += db.bytes
+		default:
+			sampled := 0
+			for range evictableSamples {
+				sampled += db.RandomVolatile().MemoryUsage()
+			}
+			bytes += min(sampled/evictableSamples*n, db.bytes)
+		}
+	}
+	return bytes
+}

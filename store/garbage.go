@@ -26,10 +26,11 @@ func (s *Store) Reclaimed() uint64 { return s.reclaimed }
 // ResetReclaimed sets that count to zero.
 func (s *Store) ResetReclaimed() { s.reclaimed = 0 }
 
-// KeepPace frees garbage until no more is allocated than when the garbage began. Called after each write, it keeps
-// memory from growing while there is garbage, however fast the writes come.
+// KeepPace frees garbage until no more is allocated than when the garbage began, and compacts for the slabs that were
+// made. Called after each write, it keeps memory from growing for garbage or holes, however fast the writes come. Like
+// a write, it invalidates entries.
 func (s *Store) KeepPace() {
-	if s.garbage != 0 {
+	if s.garbage != 0 || s.owesCompaction() {
 		s.keepPace()
 	}
 }
@@ -40,6 +41,9 @@ func (s *Store) KeepPace() {
 func (s *Store) keepPace() {
 	for s.allocated() > s.ceiling && s.freeGarbage(freeAtOnce) {
 		continue
+	}
+	if s.owesCompaction() {
+		s.payCompaction()
 	}
 }
 

@@ -29,8 +29,8 @@ type Kind interface {
 	Free(v Value, n int) (more bool)
 	// Copy makes a body that was copied byte by byte a value of its own: what it refers to is copied.
 	Copy(v Value)
-	// Walk hands over elements from a place on, about n, and returns the place that continues; 0 is the beginning and the
-	// end. A value that is changed meanwhile may have its elements handed over twice or never, unless its kind promises
+	// Walk emits elements from a place on, about n, and returns the place that continues; 0 is the beginning and the
+	// end. A value that is changed meanwhile may have its elements emitted twice or never, unless its kind promises
 	// more. The slices are good until each returns.
 	Walk(v Value, at uint64, n int, each func(Element)) (next uint64)
 	// Add adds an element that was written by Walk: to a value that is being loaded, from the first element on. It refuses
@@ -50,6 +50,16 @@ type Kind interface {
 	// format.
 	Forms() []Form
 	Form(v Value, version int) Form
+}
+
+// Skeletal is a Kind whose values have a part that no command can make: the skeleton. A value is rebuilt by a RESTORE
+// of its skeleton, followed by the Commands of its other elements.
+type Skeletal interface {
+	Kind
+	// InSkeleton reports whether an element belongs to the skeleton.
+	InSkeleton(e *Element) bool
+	// WriteSkeleton writes the code of a form, and in that form a value that has only those elements.
+	WriteSkeleton(w PartWriter, parts []Element)
 }
 
 // Value is a value as its kind sees it: a body, with its Env, Encoding and Cuts.
@@ -126,7 +136,7 @@ var DefaultLimits = Limits{
 	ListNode: -2, StreamBytes: 4096, StreamEntries: 100,
 }
 
-// Element is a part of a value, as files hold it and walks hand it over. What its fields mean is the kind's business:
+// Element is a part of a value, as files hold it and walks emit it. What its fields mean is the kind's business:
 // an element, a member with its score, a field with its value and deadline, a node of a stream, a small value.
 type Element struct {
 	Tag        uint8
@@ -149,7 +159,7 @@ type Form struct {
 	Read func(r PartReader, add func(Element) error) error
 	// Flat says that each element that Read gives is made only of what it has read since the one before.
 	Flat bool
-	// Head and Part write a value that comes in pieces: what stands before the elements, and each that Cuts hand over.
+	// Head and Part write a value that comes in pieces: what stands before the elements, and each that Cuts emit.
 	// Only a Piecewise kind has them.
 	Head func(w PartWriter, v Value)
 	Part func(w PartWriter, e *Element)
@@ -270,12 +280,12 @@ func (e Entry) Value() Value {
 	return v
 }
 
-// noded is a Kind whose Add also takes nodes of many elements, which WalkNodes hands over as Walk does elements.
+// noded is a Kind whose Add also takes nodes of many elements, which WalkNodes emits as Walk does elements.
 type noded interface {
 	WalkNodes(v Value, at uint64, n int, each func(Element)) (next uint64)
 }
 
-// WalkToCopy is Kind.Walk for a caller that only passes the elements to Add. It hands over whole nodes where it can.
+// WalkToCopy is Kind.Walk for a caller that only passes the elements to Add. It emits whole nodes where it can.
 func (e Entry) WalkToCopy(at uint64, n int, each func(Element)) (next uint64) {
 	if k, ok := e.Kind().(noded); ok {
 		return k.WalkNodes(e.Value(), at, n, each)

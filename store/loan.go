@@ -46,3 +46,29 @@ func (s *Store) adopt(text []byte) outer {
 	s.freedPins -= p.cap
 	return outer{ref: ref, len: len(text), cap: p.cap}
 }
+
+// Lease is memory of the arena that holds something other than data, and does not count as used.
+type Lease struct {
+	s     *Store
+	ref   mem.Ref
+	bytes int
+}
+
+// Lease takes n bytes, and reports false if memory is scarce. Before it takes pages that are not resident it asks
+// mayGrow. It changes no entry, so it may be called in the middle of a command.
+func (s *Store) Lease(n int, mayGrow func(n int) bool) (Lease, bool) {
+	if !s.arena.HasResident(n) && (!mayGrow(n) || !s.arena.Ensure(n, SpareForChanges)) {
+		return Lease{}, false
+	}
+	s.leased += mem.Cap(n)
+	return Lease{s, s.arena.Alloc(n), n}, true
+}
+
+// Bytes returns the memory, which any goroutine may use until End.
+func (l Lease) Bytes() []byte { return l.s.arena.Bytes(l.ref, l.bytes) }
+
+// End frees it.
+func (l Lease) End() {
+	l.s.leased -= mem.Cap(l.bytes)
+	l.s.arena.Free(l.ref, l.bytes)
+}

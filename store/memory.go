@@ -5,7 +5,7 @@ import (
 	"valkey/store/mem"
 )
 
-// Memory is where the store's memory goes, in bytes.
+// Memory is where the store's memory goes, in bytes. Leases are left out: their holders count them.
 type Memory struct {
 	Used     int // handed out by the arena, without Kept: Index + Dataset
 	Kept     int // given up by commands, but held for a cut or a pin, or not yet reclaimed since
@@ -19,14 +19,14 @@ type Memory struct {
 // Used returns the bytes in use, what maxmemory compares.
 func (s *Store) Used() int { return s.allocated() - s.kept }
 
-// allocated returns the bytes in use, less those that wait for a pin to be freed.
-func (s *Store) allocated() int { return s.arena.Used() - s.freedPins }
+// allocated returns the bytes in use, less leases and those that wait for a pin to be freed.
+func (s *Store) allocated() int { return s.arena.Used() - s.freedPins - s.leased }
 
 // Memory returns where the memory goes.
 func (s *Store) Memory() Memory {
 	m := Memory{
 		Used: s.Used(), Kept: s.freedPins + s.kept,
-		Active: s.arena.Active(), Resident: s.arena.Resident(), Reserved: s.arena.Reserved(),
+		Active: s.arena.Active() - s.leased, Resident: s.arena.Resident() - s.leased, Reserved: s.arena.Reserved(),
 	}
 	for t := range s.tables {
 		m.Index += t.indexBytes()
@@ -49,8 +49,10 @@ func (db *DB) Stats(walk bool) (keys, volatile index.Stats) {
 	return db.keys.Stats(walk), db.volatile.Stats(walk)
 }
 
-// MemoryUsage returns the bytes that the entry takes, key and value. It has no share of the indexes, as in Valkey: how
-// many other keys there are changes nothing.
+// SlotBytes is what a key takes of the index of its database, however full that is.
+const SlotBytes = index.SlotBytes
+
+// MemoryUsage returns the bytes that the entry takes, key and value.
 func (e Entry) MemoryUsage() int { return e.allocated(e.header()) }
 
 // allocated returns the bytes that the entry and its value take.
@@ -77,8 +79,8 @@ func (s *Store) Release(bytes int) { s.arena.Release(bytes) }
 // Purge gives all freed memory back to the system, however long that takes.
 func (s *Store) Purge() { s.arena.Purge() }
 
-// PrefaultForLoad is mem.Arena's.
+// PrefaultForLoad calls the arena's method of that name.
 func (s *Store) PrefaultForLoad() { s.arena.PrefaultForLoad() }
 
-// ReleasePrefaulted is mem.Arena's.
+// ReleasePrefaulted calls the arena's method of that name.
 func (s *Store) ReleasePrefaulted() { s.arena.ReleasePrefaulted() }

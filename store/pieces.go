@@ -8,32 +8,32 @@ import (
 	"valkey/store/mem"
 )
 
-// wholeBytes is how much memory a value refers to at most if a cut hands it over whole: what is copied in some 20 µs.
+// wholeBytes is how much memory a value refers to at most if a cut emits it whole: what is copied in some 20 µs.
 const wholeBytes = 64 << 10
 
 // Piecewise is what a Kind may be, too: a cut takes its large values element by element, beside writes to them. Without
-// it a value is handed over whole, however long that takes.
+// it a value is emitted whole, however long that takes.
 type Piecewise interface {
 	Kind
 	// Follow returns what follows cuts through a value; from then on it is Value.Cuts, and whoever changes the value
-	// tells it first. save takes an element for a cut. Nil has the value handed over whole.
+	// tells it first. save takes an element for a cut. Nil has the value emitted whole.
 	Follow(v Value, save func(cut int, e *Element)) Cuts
 }
 
-// Cuts follow the cuts that go through one value. They hand over each element that there was at a cut's beginning, as
+// Cuts follow the cuts that go through one value. They emit each element that there was at a cut's beginning, as
 // it was: as the walk comes to it, or before a change. The cuts of packages ptable, tree and spine need Walk alone.
 type Cuts interface {
 	// Begin begins a cut, one of CutsMax.
 	Begin(cut int)
-	// Running reports whether a cut has more to walk. A value that becomes small hands over the rest and ends them all.
+	// Running reports whether a cut has more to walk. A value that becomes small emits the rest and ends them all.
 	Running(cut int) bool
 	// Walk takes a cut that is running about so many elements further, and reports whether there is more.
 	Walk(v Value, cut, n int) (more bool)
-	// Abort ends the handing over; the walk goes on to clear what marks there are.
+	// Abort stops the output; the walk continues to clear what marks there are.
 	Abort(cut int)
 }
 
-// Finish hands over all that cuts have yet to take of a value, however long that takes: it is about to be taken apart.
+// Finish emits all that cuts have yet to take of a value, however long that takes: it is about to be taken apart.
 func (v *Value) Finish() {
 	if v.Cuts == nil {
 		return
@@ -80,7 +80,7 @@ func (e Entry) Huge() bool {
 	return ok && k.Outside(e.Value()) > e.s.wholeBytes && k.Follow(e.Value(), nil) != nil
 }
 
-// open begins to hand over a value in pieces, if it is one that is worth it.
+// open begins to emit a value in pieces, if it is one that is worth it.
 func (c *Cut) open(db int, e Entry) bool {
 	if c.Pieces == nil || !e.Huge() {
 		return false
@@ -148,7 +148,8 @@ func (c *Cut) stream(elements int) {
 	c.values[0] = nil
 	c.values = c.values[1:]
 	o.sinks[c.slot] = nil
-	if o.using &^= 1 << c.slot; o.using == 0 {
+	o.using &^= 1 << c.slot
+	if o.using == 0 {
 		c.s.close(o)
 	}
 }

@@ -10,6 +10,19 @@ import (
 // SlotLen returns how many keys a slot has, hidden or not, expired ones included.
 func (db *DB) SlotLen(slot int) int { return db.keys.LenOf(slot) }
 
+// SlotBytes returns the bytes that the keys of some slots take in all databases.
+func (s *Store) SlotBytes(slots *slot.Set) (bytes int) {
+	for db := range s.Each {
+		if db.slots.each == nil {
+			continue
+		}
+		for n := range slots.All() {
+			bytes += db.slots.each[n]
+		}
+	}
+	return bytes
+}
+
 // ScanSlot is Scan over the keys of one slot alone, hidden or not, with cursors of that slot.
 func (db *DB) ScanSlot(slot int, cursor uint64, emit func(Entry)) uint64 {
 	return db.keys.ScanOf(slot, cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
@@ -21,7 +34,8 @@ func (s *Store) HideSlots(slots slot.Set) {
 	if s.hidden == nil && slots.Empty() || s.hidden != nil && *s.hidden == slots {
 		return
 	}
-	if s.hidden = nil; !slots.Empty() {
+	s.hidden = nil
+	if !slots.Empty() {
 		s.hidden = new(slots)
 	}
 	for db := range s.Each {

@@ -22,7 +22,7 @@ type Options struct {
 	// alone.
 	Slots bool
 
-	// WholeBytes is how much a value may refer to and still be handed over whole by a cut: 0 is the default, tests say -1
+	// WholeBytes is how much a value may refer to and still be emitted whole by a cut: 0 is the default, tests say -1
 	// to have all values go in pieces that can.
 	WholeBytes int
 
@@ -66,6 +66,7 @@ type Store struct {
 	pins        map[mem.Ref]pin
 	pinnedBytes int
 	freedPins   int // bytes of pinned values that no entry has, loans among them
+	leased      int // bytes of leases
 
 	compacting compaction
 
@@ -138,6 +139,9 @@ func (s *Store) DB(i int) *DB {
 	}
 	return s.openDB(i)
 }
+
+// Opened returns database i, or nil if it has never been used. Unlike DB, it changes nothing.
+func (s *Store) Opened(i int) *DB { return s.dbs[i] }
 
 // openDB stays out of line so that DB, which every command calls several times, is inlined.
 //

@@ -10,7 +10,7 @@ type Timed interface {
 	Volatile(v Value) bool
 	// Due reports whether the deadline of some element may lie before a time in milliseconds.
 	Due(v Value, now int64) bool
-	// Sweep removes up to n elements whose deadline does, hands over the key of each, which is good until gone returns,
+	// Sweep removes up to n elements whose deadline does, emits the key of each, which is good until gone returns,
 	// and reports whether it has yet to look at a part of the value.
 	Sweep(ed *Edit, now int64, n int, gone func(key []byte)) (more bool)
 }

@@ -2,7 +2,7 @@ package store
 
 import "valkey/store/mem"
 
-// Scan hands over the entries of one bucket and returns the cursor that continues, zero at the end; see package index
+// Scan emits the entries of one bucket and returns the cursor that continues, zero at the end; see package index
 // for what it guarantees and for the order, that of reversed hashes. emit may delete the entry that it is given, and
 // write nothing else.
 func (db *DB) Scan(cursor uint64, emit func(Entry)) uint64 {

@@ -115,7 +115,8 @@ func exactPower(x, y float64) (z float64, ok bool) {
 		if p.lo != 0 {
 			return 0, false
 		}
-		if p = product(p.hi, p.hi); n&bit == 0 {
+		p = product(p.hi, p.hi)
+		if n&bit == 0 {
 			continue
 		}
 		if p.lo != 0 {

@@ -1,6 +1,7 @@
 package double
 
 import (
+	"encoding/binary"
 	"errors"
 	"math"
 	"math/bits"
@@ -53,30 +54,55 @@ var divisors = func() (powers [shortMax]uint64) {
 	return powers
 }()
 
-// parseShort reads the usual number: an optional minus, and digits with an optional point among them.
+// parseShort reads the usual number: an optional minus, and digits with an optional point among them. An exponent of
+// one digit may move the point to the right, as Shortest writes numbers with many decimals.
 func parseShort(text []byte) (f float64, ok bool) {
-	sign := 1.0
+	sign, exponent := 1.0, 0
 	if len(text) > 0 && text[0] == '-' {
 		sign, text = -1, text[1:]
+	}
+	if e := len(text) - len("e+0"); e > 0 && text[e] == 'e' && text[e+1] == '+' && text[e+2]-'0' <= 9 {
+		text, exponent = text[:e], int(text[e+2]-'0')
 	}
 	if len(text) == 0 || len(text) > shortMax {
 		return 0, false
 	}
-	digits, decimals := uint64(0), 0
-	for i, c := range text {
-		switch {
-		case c-'0' <= 9:
-			digits = digits*10 + uint64(c-'0')
-		case c == '.' && decimals == 0 && i+1 < len(text):
-			decimals = len(text) - 1 - i
-		default:
-			return 0, false
-		}
+	digits, rest := takeDigits(0, text)
+	decimals := 0
+	if len(rest) > 1 && rest[0] == '.' {
+		decimals = len(rest) - 1
+		digits, rest = takeDigits(digits, rest[1:])
 	}
-	if decimals == 0 || digits == 0 {
+	decimals -= exponent
+	switch {
+	case len(rest) > 0 || decimals < 0:
+		return 0, false
+	case decimals == 0 || digits == 0:
 		return sign * float64(digits), true
 	}
 	return sign * quotient(digits, divisors[decimals]), true
+}
+
+// takeDigits continues a number with the digits that a text begins with, eight at a time where it can: Daniel Lemire,
+// "Number Parsing at a Gigabyte per Second", 2021.
+func takeDigits(n uint64, text []byte) (_ uint64, rest []byte) {
+	const ones = 0x0101010101010101
+	for ; len(text) >= 8; text = text[8:] {
+		w := binary.LittleEndian.Uint64(text) ^ '0'*ones
+		if (w|(w+6*ones))&(0xf0*ones) != 0 {
+			break
+		}
+		w = (w*10 + w>>8) & 0x00ff00ff00ff00ff
+		w = (w*100 + w>>16) & 0x0000ffff0000ffff
+		n = n*1e8 + (w*1e4+w>>32)&math.MaxUint32
+	}
+	for i, c := range text {
+		if c-'0' > 9 {
+			return n, text[i:]
+		}
+		n = n*10 + uint64(c-'0')
+	}
+	return n, nil
 }
 
 // quotient is a/b, rounded once: it takes at least 61 bits by integer division, with the last one set for a remainder.

@@ -41,7 +41,8 @@ func match(pattern, s []byte, fold bool) bool {
 			if len(pattern) == 0 {
 				return true
 			}
-			if stars++; stars > starsMax {
+			stars++
+			if stars > starsMax {
 				return false
 			}
 			retryPattern, retryText = pattern, s

@@ -20,7 +20,8 @@ func Parse(b []byte) (n int64, ok bool) {
 	}
 	var u uint64
 	for _, c := range digits {
-		if c -= '0'; c > 9 {
+		c -= '0'
+		if c > 9 {
 			return 0, false
 		}
 		u = u*10 + uint64(c)

@@ -48,12 +48,17 @@ type Range struct{ First, Last int }
 
 // Ranges returns the set as the fewest ranges, in ascending order.
 func (s *Set) Ranges() (ranges []Range) {
-	for n := range s.All() {
-		if last := len(ranges) - 1; last >= 0 && ranges[last].Last == n-1 {
-			ranges[last].Last = n
-		} else {
-			ranges = append(ranges, Range{n, n})
+	var carry uint64 // the previous word's last bit
+	for i := 0; i < len(s); i += 8 {
+		word := binary.LittleEndian.Uint64(s[i:])
+		for edges := word ^ (word<<1 | carry); edges != 0; edges &= edges - 1 { // the slots unlike the one before
+			if n := i*8 + bits.TrailingZeros64(edges); s.Has(n) {
+				ranges = append(ranges, Range{n, Count - 1})
+			} else {
+				ranges[len(ranges)-1].Last = n - 1
+			}
 		}
+		carry = word >> 63
 	}
 	return ranges
 }

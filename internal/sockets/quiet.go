@@ -34,7 +34,7 @@ type QuietConn struct {
 // StepMax bounds the bytes of one call, during which the goroutine cannot be preempted.
 const StepMax = 256 << 10
 
-// Read is net.Conn's.
+// Read implements net.Conn.
 func (c *QuietConn) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
@@ -53,7 +53,7 @@ func (c *QuietConn) Read(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// Write is net.Conn's.
+// Write implements net.Conn.
 func (c *QuietConn) Write(b []byte) (n int, err error) {
 	var errno unix.Errno
 	err = c.raw.Write(func(fd uintptr) bool {

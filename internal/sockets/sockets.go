@@ -1,12 +1,11 @@
-// Package sockets reads and writes non-blocking sockets, and waits for them, without telling the Go scheduler: it would
-// take the P away and give it back, which costs more than the call. So each call must be short or bounded, and its
-// caller is a loop that has little beside it.
+// Package sockets reads and writes non-blocking sockets with raw system calls, which the Go scheduler is not told of:
+// telling it wakes the runtime's monitor thread, which costs more than a small message. A call that can block is never
+// raw. A program that waits in the runtime's poller between raw calls must bound the monitor's sleep, as netloop does.
 //
 // Linux only.
 package sockets
 
 import (
-	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -17,7 +16,7 @@ import (
 var otherMask uint64 = 1 << (unix.SIGWINCH - 1)
 
 // HonorStop stops the calling thread if the process has been sent SIGSTOP. Called between a read and its use, it keeps
-// the process from answering what was sent after kill(2) had returned. Wait and WaitYielding include it.
+// the process from answering what was sent after kill(2) had returned. Waiter.Wait and Poll include it.
 //
 // Linux hands the signal to the main thread, and the others keep running until that one is scheduled: milliseconds on
 // a busy machine. But a thread that changes its signal mask checks the signals pending for the whole process, and
@@ -26,29 +25,6 @@ func HonorStop() {
 	var timeout unix.Timespec
 	_, _, _ = unix.RawSyscall6(unix.SYS_PPOLL, 0, 0, uintptr(unsafe.Pointer(&timeout)),
 		uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask), 0) // it can only be interrupted
-}
-
-// Wait fills events and returns how many; 0 after the timeout or an interruption, such as the scheduler's own signal
-// when it wants to stop the world.
-func Wait(epfd int, events []unix.EpollEvent, timeout time.Duration) int {
-	return ready(unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(epfd), uintptr(unsafe.Pointer(&events[0])),
-		uintptr(len(events)), ceilMs(timeout), uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask)))
-}
-
-// WaitYielding is Wait for a caller whose P is needed meanwhile. It is the one call here that tells the scheduler.
-func WaitYielding(epfd int, events []unix.EpollEvent, timeout time.Duration) int {
-	return ready(unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(epfd), uintptr(unsafe.Pointer(&events[0])),
-		uintptr(len(events)), ceilMs(timeout), uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask)))
-}
-
-func ceilMs(d time.Duration) uintptr { return uintptr((d + time.Millisecond - 1) / time.Millisecond) }
-
-// ready turns the result of epoll_pwait into a number of events.
-func ready(n, _ uintptr, errno unix.Errno) int {
-	if errno != 0 {
-		return 0
-	}
-	return int(n)
 }
 
 // Read receives into b, which must not be empty.

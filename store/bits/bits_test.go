@@ -108,12 +108,14 @@ func FuzzTwins(f *testing.F) {
 		plain, inGo := raw, raw
 		mergePlain(&plain, dense)
 		mergeGo(&inGo, dense, 0)
-		if raw.Merge(dense); raw != plain || inGo != plain {
+		raw.Merge(dense)
+		if raw != plain || inGo != plain {
 			t.Fatal("merged registers differ")
 		}
 		packed, packedInGo := make([]byte, DenseBytes), make([]byte, DenseBytes)
 		raw.Pack(packed)
-		if packGo(&raw, packedInGo, 0); !bytes.Equal(packed, packedInGo) {
+		packGo(&raw, packedInGo, 0)
+		if !bytes.Equal(packed, packedInGo) {
 			t.Fatal("packed registers differ")
 		}
 		var h, want [RegisterMax + 1]int
@@ -146,12 +148,14 @@ func TestTwins(t *testing.T) {
 		mergePlain(&plain, dense)
 		inGo := raw
 		mergeGo(&inGo, dense, 0)
-		if raw.Merge(dense); raw != plain || inGo != plain {
+		raw.Merge(dense)
+		if raw != plain || inGo != plain {
 			t.Fatalf("seed %d: merged registers differ", seed)
 		}
 		packed, packedInGo := make([]byte, DenseBytes), make([]byte, DenseBytes)
 		raw.Pack(packed)
-		if packGo(&raw, packedInGo, 0); !bytes.Equal(packed, packedInGo) {
+		packGo(&raw, packedInGo, 0)
+		if !bytes.Equal(packed, packedInGo) {
 			t.Fatalf("seed %d: packed registers differ", seed)
 		}
 	}
@@ -301,7 +305,8 @@ func TestNoAllocation(t *testing.T) {
 	var raw Raw
 	if n := testing.AllocsPerRun(5000, func() {
 		for i := len(element) - 1; ; i-- {
-			if element[i]++; element[i] <= '9' {
+			element[i]++
+			if element[i] <= '9' {
 				break
 			}
 			element[i] = '0'

@@ -389,7 +389,8 @@ func sigma(x float64) float64 {
 	for y, z := 1.0, x; ; y += y {
 		x *= x
 		last := z
-		if z += float64(x * y); z == last {
+		z += float64(x * y)
+		if z == last {
 			return z
 		}
 	}
@@ -403,7 +404,8 @@ func tau(x float64) float64 {
 		x = math.Sqrt(x)
 		last := z
 		y *= 0.5
-		if z -= float64(float64((1-x)*(1-x)) * y); z == last {
+		z -= float64(float64((1-x)*(1-x)) * y)
+		if z == last {
 			return z / 3
 		}
 	}

@@ -302,7 +302,8 @@ func (k *Block) Earliest() int64 {
 	}
 	at := k.body()
 	for i := range k.count {
-		if at += k.elementBytes(i); k.hasDeadline(i) {
+		at += k.elementBytes(i)
+		if k.hasDeadline(i) {
 			if d := deadlineAt(k.b[at-deadlineBytes:]); earliest == NoDeadline || d < earliest {
 				earliest = d
 			}

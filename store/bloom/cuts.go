@@ -4,7 +4,7 @@ import "valkey/store"
 
 // cuts follows cuts through a value. Bits are only ever set, and only in the last filter. So a cut needs no copy of a
 // page that changes ahead of its walk: it notes the bits that were set since its beginning, and clears them in what it
-// hands over. That takes 4 bytes for each such bit.
+// emits. That takes 4 bytes for each such bit.
 type cuts struct {
 	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
@@ -24,18 +24,18 @@ type cut struct {
 	setSince map[int][]uint32 // bits of the last of those filters, by page
 }
 
-// Follow is store.Piecewise's.
+// Follow implements store.Piecewise.
 func (Kind) Follow(_ store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	return &cuts{save: save}
 }
 
-// Begin is store.Cuts'.
+// Begin implements store.Cuts.
 func (cs *cuts) Begin(i int) { cs.each[i] = cut{running: true} }
 
-// Running is store.Cuts'.
+// Running implements store.Cuts.
 func (cs *cuts) Running(i int) bool { return cs.each[i].running }
 
-// Abort is store.Cuts'.
+// Abort implements store.Cuts.
 func (cs *cuts) Abort(i int) { cs.each[i] = cut{} }
 
 // fix notes the state of the value for the cuts that have begun since it last changed.
@@ -64,7 +64,7 @@ func (cs *cuts) setting(filter int, bit uint64) {
 	}
 }
 
-// Walk is store.Cuts'.
+// Walk implements store.Cuts.
 func (cs *cuts) Walk(v store.Value, i, n int) (more bool) {
 	b, c := At(v), &cs.each[i]
 	cs.fix(b)

@@ -147,7 +147,7 @@ func (d *decoder) accept(bitmap []byte) error {
 	return d.check(d.left == 0)
 }
 
-// emit hands over the pages of the filter that was accepted.
+// emit passes on the pages of the filter that was accepted.
 func (d *decoder) emit(bitmap []byte) error {
 	e, bits := d.element(nil, 0, nil, d.left == 0), bitmap[bitmapHeaderBytes:]
 	for page := range d.pages() {

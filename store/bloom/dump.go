@@ -32,7 +32,8 @@ func appendDump(b []byte, elements []store.Element) []byte {
 			b = le.AppendUint64(b, uint64(bitmapHeaderBytes)+uint64(d.Bytes))
 			b = appendBitmapHeader(b, d.Shape, &d.Seed)
 		}
-		if b = append(b, e.Value...); int(e.Num) == d.pages()-1 {
+		b = append(b, e.Value...)
+		if int(e.Num) == d.pages()-1 {
 			b = d.appendCounts(b)
 		}
 	}

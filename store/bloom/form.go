@@ -13,10 +13,10 @@ var form = store.Form{
 	Write: writeValue, Read: readValue, Head: writeHead, Part: writePage,
 }
 
-// Forms is store.Kind's.
+// Forms implements store.Kind.
 func (Kind) Forms() []store.Form { return []store.Form{form} }
 
-// Form is store.Kind's.
+// Form implements store.Kind.
 func (Kind) Form(store.Value, int) store.Form { return form }
 
 func writeValue(w store.PartWriter, v store.Value) {
@@ -66,7 +66,8 @@ func readValue(from store.PartReader, add func(store.Element) error) error {
 	for d.left > 0 {
 		bitmap := r.String()
 		d.Capacity = r.Signed()
-		if d.items = d.Capacity; d.left == 1 {
+		d.items = d.Capacity
+		if d.left == 1 {
 			d.items = r.Signed()
 		}
 		if r.Err != nil {

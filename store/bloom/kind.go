@@ -18,10 +18,10 @@ type Kind struct{}
 
 const lastFilter = 1
 
-// Type is store.Kind's.
+// Type implements store.Kind.
 func (Kind) Type() store.Type { return store.Bloom }
 
-// DropsEmpty is store.Kind's.
+// DropsEmpty implements store.Kind.
 func (Kind) DropsEmpty() bool { return true }
 
 // Len is the number of pages.
@@ -32,7 +32,7 @@ func (Kind) Len(v store.Value) int {
 	return At(v).head().pages
 }
 
-// Outside is store.Kind's.
+// Outside implements store.Kind.
 func (Kind) Outside(v store.Value) int {
 	if len(v.Body) == 0 {
 		return 0
@@ -59,7 +59,8 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 		if f.filled > 0 {
 			continue
 		}
-		if i--; f.hasTable() {
+		i--
+		if f.hasTable() {
 			free(f.ref, f.pages()*refBytes)
 		}
 	}
@@ -76,7 +77,7 @@ func (b Bloom) lastFilled() int {
 	return sort.Search(b.Filters(), func(i int) bool { return b.filter(i).filled == 0 }) - 1
 }
 
-// Copy is store.Kind's.
+// Copy implements store.Kind.
 func (Kind) Copy(v store.Value) {
 	le.PutUint64(v.Body, uint64(v.Arena.Copy(At(v).block, blockBytes(At(v).Filters()))))
 	b := At(v)
@@ -90,7 +91,7 @@ func (Kind) Copy(v store.Value) {
 	b.tally(1)
 }
 
-// Walk is store.Kind's.
+// Walk implements store.Kind.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (next uint64) {
 	b := At(v)
 	key := make([]byte, 0, descriptionBytes)
@@ -143,7 +144,7 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	emit([]byte("BF.LOAD"), key, appendDump(nil, batch))
 }
 
-// Compact is store.Kind's.
+// Compact implements store.Kind.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	tally := v.Tally(store.Bloom)
 	move := func(r mem.Ref, bytes int) mem.Ref {

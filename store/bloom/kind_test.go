@@ -60,7 +60,8 @@ func TestCutsOfManyPages(t *testing.T) {
 	write := func() {
 		ed := st.DB(0).Edit(e)
 		for range 150 {
-			if added++; bloom.At(ed.Value()).Full() {
+			added++
+			if bloom.At(ed.Value()).Full() {
 				bloom.Grow(&ed, shape)
 			}
 			bloom.Insert(&ed, bloom.At(ed.Value()).Hash([]byte(strconv.Itoa(added))))

@@ -152,7 +152,8 @@ func (b Bloom) walk(at uint64, filters, n int, visit func(f *filter, p place)) (
 			visit(f, p)
 			n -= 1 + f.pageLen(p.page)>>10 // an element is worth a KiB
 		}
-		if p.page++; p.page >= f.filled {
+		p.page++
+		if p.page >= f.filled {
 			p = place{p.filter + 1, 0}
 		}
 	}

@@ -89,10 +89,12 @@ func (b Bloom) SizeWith(next Shape) int64 { return b.Size() + filterOverhead + n
 func (s *Settings) Reach(first, goal, limit int64) (total int64, err error) {
 	var bytes int64
 	for shape, filters := ShapeOf(first, s.Rate), 1; ; filters++ {
-		if bytes += shape.Bytes; Size(filters, bytes) > min(limit, bytesMax) {
+		bytes += shape.Bytes
+		if Size(filters, bytes) > min(limit, bytesMax) {
 			return total, ErrSize
 		}
-		if total += shape.Capacity; total >= goal {
+		total += shape.Capacity
+		if total >= goal {
 			return total, nil
 		}
 		if shape, err = s.next(filters, shape.Capacity, total); err != nil {

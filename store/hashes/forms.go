@@ -86,7 +86,7 @@ func writeTimedField(w store.PartWriter, e *store.Element) {
 	w.Word(uint64(deadlineOf(e)))
 }
 
-// readListpack hands an ordinary listpack over as one element.
+// readListpack emits an ordinary listpack as one element.
 func readListpack(r store.PartReader, add func(store.Element) error) error {
 	b, err := r.Text()
 	if err != nil {
@@ -112,7 +112,7 @@ func readPacked(walk walker, tag uint8) func(store.PartReader, func(store.Elemen
 	}
 }
 
-// addPacked hands over the fields of such a string.
+// addPacked emits the fields of such a string.
 func addPacked(r store.PartReader, b []byte, walk walker, tag uint8, add func(store.Element) error) (err error) {
 	field, odd := store.Element{Tag: tag}, false
 	why := walk(b, func(e packed.Element) {

@@ -110,8 +110,8 @@ func (h Hash) Each(yield func(block.Element) bool) {
 	}
 }
 
-// Scan hands over some fields from a cursor on and returns the cursor that continues, 0 at the end: all of a small
-// hash, a bucket of a big one. A field that is there from the first call to the last is handed over at least once,
+// Scan emits some fields from a cursor on and returns the cursor that continues, 0 at the end: all of a small
+// hash, a bucket of a big one. A field that is there from the first call to the last is emitted at least once,
 // whatever is written between them.
 func (h Hash) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 	if t, big := h.table(); big {

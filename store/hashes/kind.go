@@ -95,13 +95,14 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (nex
 				each(field)
 			}
 		})
-		if n--; n <= 0 || at == 0 {
+		n--
+		if n <= 0 || at == 0 {
 			return at
 		}
 	}
 }
 
-// WalkNodes is Walk for a copy: of a table without deadlines it hands over whole buckets.
+// WalkNodes is Walk for a copy: of a table without deadlines it emits whole buckets.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) (next uint64) {
 	t, big := (&Hash{v}).table()
 	if !big || t.Volatile() {
@@ -141,7 +142,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	return nil
 }
 
-// Fill is store.Filler's.
+// Fill implements store.Filler.
 func (Kind) Fill(ed *store.Edit, fields []store.Element) (done bool, err error) {
 	t, big := (&Hash{ed.Value()}).table()
 	if !big || fields[0].Tag > tagTable {

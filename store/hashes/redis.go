@@ -74,7 +74,8 @@ func readRedisListpack(r store.PartReader, add adder) error {
 	}
 	field, n := store.Element{Tag: tagTable}, 0
 	why := packed.WalkListpack(b, func(e packed.Element) {
-		switch n++; {
+		n++
+		switch {
 		case err != nil:
 		case n%3 == 1:
 			field.Key = text(e)

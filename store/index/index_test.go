@@ -326,7 +326,7 @@ func TestScanDeletes(t *testing.T) {
 	for cursor, first := uint64(0), true; first || cursor != 0; first = false {
 		cursor = x.Scan(cursor, func(ref mem.Ref) {
 			if !x.Delete(*mem.At[uint64](x.arena, ref), ref) {
-				t.Fatal("handed over twice")
+				t.Fatal("emitted twice")
 			}
 		})
 	}

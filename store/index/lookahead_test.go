@@ -10,7 +10,8 @@ import (
 func TestLookaheadReachesEntries(t *testing.T) {
 	x, rng := newTable(t, 1), rand.New(rand.NewPCG(9, 9))
 	var l Lookahead
-	if l.Add(&x.Partitioned, 1); l.Len() != 0 {
+	l.Add(&x.Partitioned, 1)
+	if l.Len() != 0 {
 		t.Error("an empty index is fetched from")
 	}
 	for range prefetchEntries {
@@ -23,7 +24,8 @@ func TestLookaheadReachesEntries(t *testing.T) {
 		hidden := home.match(tagOf(hash)) != 0 && home.linked() // a stranger's tag may end the search early
 		l.Add(&x.Partitioned, hash)
 		l.Add(&x.Partitioned, hash)
-		if l.Fetch(x.arena); l.Len() != 0 || !hidden && !slices.Contains(l.lines, r) {
+		l.Fetch(x.arena)
+		if l.Len() != 0 || !hidden && !slices.Contains(l.lines, r) {
 			t.Fatalf("tag %d: %d searches are left, and %v were fetched for %d", tag, l.Len(), l.lines, r)
 		}
 	}

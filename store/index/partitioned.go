@@ -140,7 +140,7 @@ func (x *Partitioned) join(partition int, within uint64) uint64 {
 	return 0
 }
 
-// Scan hands over the references of one bucket and returns the cursor of the next; see Index.
+// Scan emits the references of one bucket and returns the cursor of the next; see Index.
 func (x *Partitioned) Scan(cursor uint64, emit func(mem.Ref)) (next uint64) {
 	if x.Len() == 0 {
 		return 0
@@ -190,14 +190,15 @@ func (x *Partitioned) Random(rng uint64) mem.Ref {
 	return x.partition(x.draw(&rng)).Random(rng)
 }
 
-// Sample hands over up to n references of neighbouring buckets, beginning at a random one; see Index.
+// Sample emits up to n references of neighbouring buckets, beginning at a random one; see Index.
 func (x *Partitioned) Sample(rng uint64, n int, emit func(mem.Ref)) {
 	if x.Shown() == 0 {
 		return
 	}
 	first := x.draw(&rng)
 	for p := first; n > 0; {
-		if ix := x.partition(p); !x.hides(p) {
+		ix := x.partition(p)
+		if !x.hides(p) {
 			ix.Sample(rng, n, emit)
 			n -= ix.Len()
 		}

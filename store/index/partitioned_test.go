@@ -17,7 +17,8 @@ func TestPartitions(t *testing.T) {
 	put := map[int]map[mem.Ref]bool{0: {}, 5: {}, 6: {}, PartitionsMax - 1: {}}
 	for range 5000 {
 		for n, in := range put {
-			if hash := InPartition(r.Uint64(), n); r.IntN(2+n%5) == 0 {
+			hash := InPartition(r.Uint64(), n)
+			if r.IntN(2+n%5) == 0 {
 				in[x.add(hash)] = true
 			}
 		}

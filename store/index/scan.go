@@ -16,7 +16,7 @@ const (
 	sampleBucketsPerEntry = 10
 )
 
-// Scan hands over the references of one bucket and returns the cursor of the next, zero after the last; a scan begins
+// Scan emits the references of one bucket and returns the cursor of the next, zero after the last; a scan begins
 // with zero. Any number is a good cursor. emit may delete what it is given from this index, and nothing else.
 func (ix Index) Scan(cursor uint64, emit func(mem.Ref)) (next uint64) {
 	if ix.count == 0 {
@@ -127,7 +127,7 @@ func (ix Index) Random(rng uint64) mem.Ref {
 	return ix.at(ix.refOf(n)).ref(0)
 }
 
-// Sample hands over up to n references of neighbouring buckets, beginning at a random one.
+// Sample emits up to n references of neighbouring buckets, beginning at a random one.
 func (ix Index) Sample(rng uint64, n int, emit func(mem.Ref)) {
 	if ix.count == 0 {
 		return

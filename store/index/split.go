@@ -155,7 +155,7 @@ func (ix Index) setBuckets(n uint64) {
 	}
 }
 
-// Drain empties the index from its end and hands over at least n references, unless fewer are left, and all of a
+// Drain empties the index from its end and emits at least n references, unless fewer are left, and all of a
 // chain at once. It reports whether there is more. Between the first and the last call nothing else may be done with
 // the index. emit may be nil.
 func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {

@@ -67,7 +67,8 @@ type checking struct {
 func (c *checking) node(typ Type, r mem.Ref, height int) error {
 	n, items := c.read(r)
 	want := c.sum(typ, height, items)
-	if want.bytes += allocated(n.size); *n != want {
+	want.bytes += allocated(n.size)
+	if *n != want {
 		return fmt.Errorf("json: a node says %v, want %v", *n, want)
 	}
 	if fitting(typ, height, items, 8) != len(items) || n.count == 0 && r != rootOf(c.handle) {

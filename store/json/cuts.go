@@ -8,7 +8,7 @@ import (
 )
 
 // cuts write a large document as the text that it was when each began. A file needs the text in order, so a change
-// cannot hand anything over early: it leaves a copy of each node that it touches, which the cut reads instead. What is
+// cannot emit anything early: it leaves a copy of each node that it touches, which the cut reads instead. What is
 // taken out of the document stays in the arena until the cuts have ended (store.Edit.Drop).
 type cuts struct {
 	root [handleBytes]byte // the body now, if it is a handle
@@ -49,7 +49,7 @@ func (c *cuts) Running(i int) bool { return c.each[i].kept != nil }
 // Abort ends a cut.
 func (c *cuts) Abort(i int) { c.each[i] = cut{} }
 
-// Walk hands over the next piece of text.
+// Walk emits the next piece of text.
 func (c *cuts) Walk(v store.Value, i, n int) (more bool) {
 	k := &c.each[i]
 	k.text = k.text[:0]

@@ -144,7 +144,7 @@ func (e *Editor) begin(ed *store.Edit) []byte {
 // finish stores the new root, if there is one.
 func (e *Editor) finish(body, root []byte) {
 	if root != nil {
-		root = e.settle(root)
+		root = e.storedForm(root)
 		if len(root) < len(body)/2 {
 			e.ed.Resize(store.Raw, 0) // or the body would keep its room
 		}
@@ -205,7 +205,7 @@ func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
 	if now == nil {
 		return nil
 	}
-	now = e.join(old[:len(old)-len(child)], e.settle(now), nil)
+	now = e.join(old[:len(old)-len(child)], e.storedForm(now), nil)
 	return e.indexed(e.handle(typ, e.replace(&p, typ, gone, now), indexOf(v)))
 }
 
@@ -223,12 +223,13 @@ func (e *Editor) putMember(handle, name, value []byte) []byte {
 	}
 	var now []byte
 	if value != nil {
-		value = e.settle(value)
+		value = e.storedForm(value)
 		start := len(e.buf)
 		e.buf = append(appendString(binary.AppendUvarint(e.buf, uint64(p.serial)), name), value...)
 		now = e.buf[start:]
 	}
-	if index := e.index(handle); indexOf(handle) != 0 && old == nil {
+	index := e.index(handle)
+	if indexOf(handle) != 0 && old == nil {
 		addToIndex(&index, name, p.serial)
 	} else if indexOf(handle) != 0 && value == nil {
 		index.Delete(index.Hash(name), name)
@@ -242,12 +243,14 @@ func (e *Editor) splice(handle []byte, c *change) []byte {
 	if c.to != end && c.to > root.count {
 		return nil
 	}
-	if height := root.height; c.to-c.from > 1 {
+	height := root.height
+	if c.to-c.from > 1 {
 		return e.handle(Array, e.crown(Array, height, e.removeRange(rootOf(handle), c.from, c.to)), 0)
 	}
 	var p place
 	var gone node
-	if old := e.find(&p, Array, rootOf(handle), c.from); c.to > c.from {
+	old := e.find(&p, Array, rootOf(handle), c.from)
+	if c.to > c.from {
 		gone = e.sum(Array, 0, old)
 		e.drop(old)
 	} else {
@@ -256,8 +259,8 @@ func (e *Editor) splice(handle []byte, c *change) []byte {
 	return e.handle(Array, e.replace(&p, Array, gone, e.itemsOf(Array, c.data)), 0)
 }
 
-// settle returns a value as it is stored: an oversized one is made a tree.
-func (e *Editor) settle(v []byte) []byte {
+// storedForm returns a value as it is stored: an oversized one is made a tree.
+func (e *Editor) storedForm(v []byte) []byte {
 	if !oversized(v) {
 		return v
 	}
@@ -275,12 +278,13 @@ func (e *Editor) itemsOf(typ Type, content []byte) []byte {
 	start := len(e.buf)
 	for serial := uint64(0); len(content) > 0; serial++ {
 		var v []byte
-		if v, content = split(content); typ == Object {
+		v, content = split(content)
+		if typ == Object {
 			e.buf = append(binary.AppendUvarint(e.buf, serial), v...)
 			v, content = split(content)
 		}
 		if oversized(v) {
-			e.settle(v) // leaves the handle on the stack, and nothing else
+			e.storedForm(v) // leaves the handle on the stack, and nothing else
 		} else {
 			e.buf = append(e.buf, v...)
 		}

@@ -35,7 +35,8 @@ func appendEscaped(b, s []byte) []byte {
 	const hex = "0123456789ABCDEF"
 	for {
 		n, _ := plainLen(s)
-		if b = append(b, s[:n]...); n == len(s) {
+		b = append(b, s[:n]...)
+		if n == len(s) {
 			return b
 		}
 		if c := s[n]; escapes[c] != 0 {
@@ -51,7 +52,8 @@ func appendEscaped(b, s []byte) []byte {
 func escapedLen(s []byte) (size int) {
 	for {
 		n, _ := plainLen(s)
-		if size += n; n == len(s) {
+		size += n
+		if n == len(s) {
 			return size
 		}
 		if escapes[s[n]] != 0 {

@@ -51,7 +51,7 @@ func (Kind) Forms() []store.Form { return []store.Form{textForm, indexedForm, no
 // Form is version 3.
 func (Kind) Form(store.Value, int) store.Form { return textForm }
 
-// readText hands over the document that has been read. The configured limits do not apply to what was stored once.
+// readText emits the document that has been read. The configured limits do not apply to what was stored once.
 func readText(r *store.ModuleReader, text []byte, add func(store.Element) error) error {
 	if r.Err != nil {
 		return r.Err

@@ -51,7 +51,8 @@ func (Kind) Outside(v store.Value) int {
 // eachTree calls f with each handle among the items of a leaf, until it returns false.
 func eachTree(typ Type, n *node, items []byte, f func(handle []byte) bool) bool {
 	for it := (item{}); n.bytes > allocated(n.size) && len(items) > 0; {
-		if items = it.next(typ, items); isTree(it.value) && !f(it.value) {
+		items = it.next(typ, items)
+		if isTree(it.value) && !f(it.value) {
 			return false
 		}
 	}
@@ -139,7 +140,8 @@ func (Kind) Copy(v store.Value) {
 }
 
 func (t trees) copyTree(handle []byte) bool {
-	if index := t.index(handle); indexOf(handle) != 0 {
+	index := t.index(handle)
+	if indexOf(handle) != 0 {
 		setIndex(handle, index.Clone())
 	}
 	setRoot(handle, t.copyNode(typeOf(handle), rootOf(handle)))
@@ -181,7 +183,8 @@ type compacting struct {
 func (c *compacting) tree(handle []byte) bool {
 	stop := c.at + c.weigh(handle).bytes
 	root, done := c.node(typeOf(handle), rootOf(handle))
-	if setRoot(handle, root); done {
+	setRoot(handle, root)
+	if done {
 		c.at = stop
 	}
 	return done
@@ -200,13 +203,15 @@ func (c *compacting) node(typ Type, r mem.Ref) (to mem.Ref, done bool) {
 		c.budget -= nodeCost
 	}
 	n, items := c.read(r)
-	if c.at += allocated(n.size); n.height == 0 {
+	c.at += allocated(n.size)
+	if n.height == 0 {
 		return r, eachTree(typ, n, items, c.tree)
 	}
 	for slot := range len(items) / childBytes {
 		child, mark := childOf(items, slot)
 		child, done = c.node(typ, child)
-		if setChild(items, slot, child, mark); !done {
+		setChild(items, slot, child, mark)
+		if !done {
 			break
 		}
 	}

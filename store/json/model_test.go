@@ -142,7 +142,7 @@ func (m *model) change(e *Editor, ed *store.Edit, r *rand.Rand, size int) {
 	}
 }
 
-// elements appends what a walk must hand over; e says where the value belongs.
+// elements appends what a walk must emit; e says where the value belongs.
 func (m *model) elements(list []store.Element, e store.Element, depth int64) []store.Element {
 	long := m.typ == String && len(m.text) > packedMax
 	switch {

@@ -131,7 +131,8 @@ func openHead(b []byte) []byte { return slices.Grow(b, wideHeadBytes)[:len(b)+wi
 // closeHead writes the head that was opened at an offset. Only short content has to move for it.
 func closeHead(b []byte, at int, tag byte) []byte {
 	content := b[at+wideHeadBytes:]
-	if head := appendHead(b[:at], tag, len(content)); len(content) <= narrowMax {
+	head := appendHead(b[:at], tag, len(content))
+	if len(content) <= narrowMax {
 		return append(head, content...)
 	}
 	return b

@@ -40,7 +40,8 @@ func (p *Parser) Parse(text []byte, depthMax int) (Value, error) {
 	p.out, p.names = slices.Grow(p.out, len(text)), p.names[:0]
 	i := p.value(0, 0)
 	whole := i != failed && p.skipSpace(i) == len(p.text)
-	if p.text = nil; !whole {
+	p.text = nil
+	if !whole {
 		p.out = p.out[:start]
 		return Value{}, p.err
 	}
@@ -235,7 +236,8 @@ func (p *Parser) string(i int) int {
 	if !ok {
 		return failed
 	}
-	if i += len(run); p.at(i) == '"' {
+	i += len(run)
+	if p.at(i) == '"' {
 		p.out = append(appendStringHead(p.out, len(run), false), run...)
 		return i + 1
 	}
@@ -273,7 +275,8 @@ func (p *Parser) escape(i int) int {
 		return i + 2
 	}
 	r, ok := p.codeUnit(i)
-	if i += len(`\u0000`); ok && utf16.IsSurrogate(r) {
+	i += len(`\u0000`)
+	if ok && utf16.IsSurrogate(r) {
 		low, _ := p.codeUnit(i)
 		r, i = utf16.DecodeRune(r, low), i+len(`\u0000`)
 		ok = r != utf8.RuneError

@@ -42,7 +42,8 @@ func appendPacked(b, v []byte) []byte {
 	case Array:
 		for b = append(b, '['); len(content) > 0; {
 			v, content = split(content)
-			if b = appendPacked(b, v); len(content) > 0 {
+			b = appendPacked(b, v)
+			if len(content) > 0 {
 				b = append(b, ',')
 			}
 		}
@@ -52,7 +53,8 @@ func appendPacked(b, v []byte) []byte {
 			v, content = split(content)
 			b = append(appendPacked(b, v), ':')
 			v, content = split(content)
-			if b = appendPacked(b, v); len(content) > 0 {
+			b = appendPacked(b, v)
+			if len(content) > 0 {
 				b = append(b, ',')
 			}
 		}
@@ -71,6 +73,40 @@ type Format struct {
 	// BytesMax bounds the white space of all texts that are written with this Format. Beyond it none is written.
 	BytesMax int
 	spent    int
+
+	// HasRoom, unless nil, is asked before a long text grows. Once it has refused, the text is dropped.
+	HasRoom func(n int) bool
+	starved bool
+}
+
+// Starved reports whether text was left out because of HasRoom.
+func (f *Format) Starved() bool { return f.starved }
+
+// reserve makes room for n more bytes, and reports whether they should be written.
+func (f *Format) reserve(b []byte, n int) ([]byte, bool) {
+	const long, brackets = 256 << 10, 32 << 10 // what closes a text is appended without asking
+	if f.starved {
+		return b[:0], false
+	}
+	need := len(b) + n + brackets
+	if need <= max(cap(b), long) || f.HasRoom == nil {
+		return b, true
+	}
+	size := max(need+long, 2*len(b))
+	f.starved = !f.HasRoom(size)
+	if f.starved {
+		return b[:0], false
+	}
+	return append(make([]byte, 0, size), b...), true
+}
+
+// textMax bounds the length of the value's text without white space, and takes no walk.
+func (v Value) textMax() int {
+	const expansion = 6 // a control character becomes \u0000, and a tag of one byte "false,"
+	if isTree(v.b) {
+		return v.TextLen()
+	}
+	return expansion * len(v.b)
 }
 
 // Exceeded reports whether white space was left out because of BytesMax.
@@ -78,8 +114,11 @@ func (f *Format) Exceeded() bool { return f.spent > f.BytesMax }
 
 // Append appends a value that stands at a level of indentation.
 func (f *Format) Append(b []byte, v Value, level int) []byte {
+	b, ok := f.reserve(b, v.textMax())
 	typ, empty := v.Type(), true
 	switch {
+	case !ok:
+		return b
 	case !isTree(v.b) && (!typ.Container() || len(f.Indent)+len(f.Newline)+len(f.Space) == 0):
 		return appendPacked(b, v.b)
 	case typ == String:
@@ -109,7 +148,7 @@ func closerOf(typ Type) byte { return `"]}`[typ-String] }
 
 // AppendSeparator appends what stands before an element or member.
 func (f *Format) AppendSeparator(b []byte, first bool, level int) []byte {
-	if !first {
+	if !first && !f.starved {
 		b = append(b, ',')
 	}
 	return f.AppendBreak(b, level)
@@ -118,7 +157,12 @@ func (f *Format) AppendSeparator(b []byte, first bool, level int) []byte {
 // AppendBreak begins a line.
 func (f *Format) AppendBreak(b []byte, level int) []byte {
 	n := len(f.Newline) + level*len(f.Indent)
-	if f.spent += n; n == 0 || f.Exceeded() {
+	f.spent += n
+	if n == 0 || f.Exceeded() {
+		return b
+	}
+	b, ok := f.reserve(b, n)
+	if !ok {
 		return b
 	}
 	b = append(b, f.Newline...)
@@ -130,8 +174,13 @@ func (f *Format) AppendBreak(b []byte, level int) []byte {
 
 // AppendName appends what stands before the value of a member.
 func (f *Format) AppendName(b, name []byte) []byte {
+	b, ok := f.reserve(b, len(name)+len(f.Space))
+	if !ok {
+		return b
+	}
 	b = append(AppendQuoted(b, name), ':')
-	if f.spent += len(f.Space); f.Exceeded() {
+	f.spent += len(f.Space)
+	if f.Exceeded() {
 		return b
 	}
 	return append(b, f.Space...)

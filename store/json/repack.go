@@ -84,7 +84,8 @@ func (c *change) within(content []byte) (from, to int, ok bool) {
 		if to == len(content) {
 			return 0, 0, false
 		}
-		if to += sizeOf(content[to:]); i < c.from {
+		to += sizeOf(content[to:])
+		if i < c.from {
 			from = to
 		}
 	}

@@ -39,7 +39,7 @@ const (
 
 // weight is what a node or value sums up of all that is within it, nested trees included.
 type weight struct {
-	elements int // that a walk hands over
+	elements int // that a walk emits
 	text     int // bytes as JSON; a node counts a comma for each element or member
 	bytes    int // of the arena
 }

@@ -24,7 +24,7 @@ const (
 	pieceCost  = 8
 )
 
-// Walk hands over one element for each value, in the order of the text; a container is empty in it. A long string is
+// Walk emits one element for each value, in the order of the text; a container is empty in it. A long string is
 // empty too, and followed by its pieces. The place is the number of an element.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	return uint64(trees{env: v.Env}.walk(v.Body, int(at), n, each))
@@ -35,7 +35,8 @@ func (t trees) walk(root []byte, at, n int, each func(store.Element)) (next int)
 		return 0
 	}
 	w := walker{trees: t, skip: at, budget: max(n, 1), each: each}
-	if w.value(store.Element{Tag: elementRoot}, root, 0); at+w.handed >= t.elements(root) {
+	w.value(store.Element{Tag: elementRoot}, root, 0)
+	if at+w.handed >= t.elements(root) {
 		return 0
 	}
 	return at + w.handed
@@ -70,7 +71,8 @@ func (w *walker) value(e store.Element, v []byte, depth int) {
 		return
 	}
 	typ := typeOf(v)
-	if e.Value = v; isTree(v) || typ.Container() {
+	e.Value = v
+	if isTree(v) || typ.Container() {
 		e.Value = packedZeros[typ]
 	}
 	if !w.skips(1) {
@@ -108,7 +110,8 @@ func (w *walker) items(typ Type, run []byte, numbered bool, depth int) {
 		}
 		e := store.Element{Tag: elementItems, Num: int64(depth)}
 		var v []byte
-		if v, run = split(run); typ == Object {
+		v, run = split(run)
+		if typ == Object {
 			e.Tag, e.Key = elementMember, contentOf(v)
 			v, run = split(run)
 		}
@@ -130,9 +133,10 @@ func (w *walker) pieces(root mem.Ref, depth int) {
 	}
 }
 
-// eachPart hands over a packed value of any size as few elements, none of them oversized; e says where it belongs.
+// eachPart emits a packed value of any size as few elements, none of them oversized; e says where it belongs.
 func eachPart(e store.Element, v []byte, depth int, add func(store.Element) error) error {
-	if e.Value = v; !oversized(v) {
+	e.Value = v
+	if !oversized(v) {
 		return add(e)
 	}
 	typ := typeOf(v)
@@ -211,7 +215,8 @@ func (p *printer) add(e store.Element) {
 		return
 	}
 	for rest := e.Value; len(rest) > 0; {
-		if p.closeTo(int(e.Num) + 1); e.Tag != elementRoot && !p.fresh {
+		p.closeTo(int(e.Num) + 1)
+		if e.Tag != elementRoot && !p.fresh {
 			p.text = append(p.text, ',')
 		}
 		if e.Tag == elementMember {

@@ -85,7 +85,8 @@ func (t trees) sum(typ Type, height int, items []byte) node {
 		for it := (item{}); len(items) > 0; n.count++ {
 			items = it.next(typ, items)
 			n.weight = n.plus(t.weigh(it.value))
-			if n.text += len(`,`); typ == Object {
+			n.text += len(`,`)
+			if typ == Object {
 				n.text += weighPacked(it.name).text + len(`:`)
 			}
 		}

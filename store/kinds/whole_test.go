@@ -43,7 +43,8 @@ func TestSmallValuesLoadWhole(t *testing.T) {
 			if form != rdb.TypeSetListpack {
 				pair = append(pair, fmt.Sprint(i, []string{"", ".5"}[r.IntN(2)]))
 			}
-			if elements = append(elements, pair...); form == rdb.TypeZSetListpack {
+			elements = append(elements, pair...)
+			if form == rdb.TypeZSetListpack {
 				slices.Reverse(pair)
 			}
 			want = append(want, pair)
@@ -71,7 +72,8 @@ func TestSmallValuesLoadWhole(t *testing.T) {
 					got = append(got, []string{string(pair[0]), string(pair[len(pair)-1])}[:len(pair)])
 				}
 			})
-			if slices.SortFunc(got, slices.Compare); !slices.EqualFunc(got, want, slices.Equal) {
+			slices.SortFunc(got, slices.Compare)
+			if !slices.EqualFunc(got, want, slices.Equal) {
 				t.Fatalf("%s: %q, want %q", form, got, want)
 			}
 		}

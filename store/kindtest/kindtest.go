@@ -23,7 +23,7 @@ type Subject struct {
 	Big func(i int) store.Element
 	// Count is how many of the elements that Len counts one element stands for; one if it is nil.
 	Count func(store.Element) int
-	// Unordered says that walks may hand elements over in any order.
+	// Unordered says that walks may emit elements in any order.
 	Unordered bool
 	// Samples are payloads without a footer of forms that are only read, with what they hold.
 	Samples []Sample
@@ -101,7 +101,7 @@ func (s Subject) content(list []store.Element) []string {
 	return out
 }
 
-// walked lists the elements that a walk in slices hands over.
+// walked lists the elements that a walk in slices emits.
 func (s Subject) walked(v store.Value) []string {
 	var list []store.Element
 	for at, more := uint64(0), true; more; more = at != 0 {
@@ -324,7 +324,7 @@ func (s Subject) compact(t *testing.T) {
 			continue
 		}
 	}
-	if moved, _ := st.Moves(); moved == 0 {
+	if st.Moves().Moved == 0 {
 		t.Error("nothing was moved")
 	}
 	for key, want := range kept {

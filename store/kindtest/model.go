@@ -50,7 +50,7 @@ func (w *world) len() (n int) {
 	return n
 }
 
-// model runs random operations on keys beside cuts, each of which must hand over what there was at its beginning:
+// model runs random operations on keys beside cuts, each of which must emit what there was at its beginning:
 // whole, or in pieces where the kind can.
 func (s Subject) model(t *testing.T) {
 	for seed := range uint64(seeds) {
@@ -153,7 +153,7 @@ func (s Subject) step(t *testing.T, st *store.Store, now *world, r *rand.Rand) {
 	}
 }
 
-// cutting is a cut of the model, with what it has yet to hand over.
+// cutting is a cut of the model, with what it has yet to emit.
 type cutting struct {
 	Subject
 	t    *testing.T
@@ -186,7 +186,7 @@ func (c *cutting) take(db int, e store.Entry) (record, bool) {
 	c.t.Helper()
 	want, ok := c.left[db][string(e.Key())]
 	if !ok || want.at != e.ExpireAt() {
-		c.t.Errorf("a cut hands over %q with deadline %d, want %v, %d", e.Key(), e.ExpireAt(), ok, want.at)
+		c.t.Errorf("a cut emits %q with deadline %d, want %v, %d", e.Key(), e.ExpireAt(), ok, want.at)
 	}
 	delete(c.left[db], string(e.Key()))
 	return want, ok
@@ -238,18 +238,18 @@ func (a *arriving) End() {
 // pieces has a cut take a big value, and holds each step to its share.
 func (s Subject) pieces(t *testing.T) {
 	if _, ok := s.Kind.(store.Piecewise); !ok {
-		t.Skip("its values are handed over whole")
+		t.Skip("its values are emitted whole")
 	}
 	st := newStore(t, s.Kind)
 	s.fill(st, []byte("many"), many)
 	took := &counting{}
-	cut, _ := st.Cut(func(int, store.Entry) { t.Error("a big value is handed over whole") })
+	cut, _ := st.Cut(func(int, store.Entry) { t.Error("a big value is emitted whole") })
 	cut.Pieces = func(int, store.Entry) store.Sink { return took }
 	for more := true; more; {
 		before := took.elements
 		more = cut.Step(slice)
 		if n := took.elements - before; n > slice*sliceSlack {
-			t.Fatalf("a step of %d hands over %d elements", slice, n)
+			t.Fatalf("a step of %d emits %d elements", slice, n)
 		}
 	}
 	if took.ends != 1 || took.elements == 0 {

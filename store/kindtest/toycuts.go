@@ -11,7 +11,7 @@ type toyCuts struct {
 }
 
 type toyWalk struct {
-	next   int // the node to hand over next; 0 for the first
+	next   int // the node to emit next; 0 for the first
 	passed int // nodes in front of it
 	fresh  int // nodes that came after the cut
 }
@@ -50,7 +50,7 @@ func (c *toyCuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// removing hands the first node over where a walk has yet to come to it.
+// removing emits the first node where a walk has yet to come to it.
 func (c *toyCuts) removing(v toyValue, r int) {
 	for cut := range c.walks {
 		switch w := &c.walks[cut]; {

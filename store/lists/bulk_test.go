@@ -35,7 +35,8 @@ func TestPushAllAndCopyKeepTheNodes(t *testing.T) {
 				}
 			}
 			lists.Grow(all, size, len(texts))
-			if lists.PushAll(all, texts, tail); !bytes.Equal(payload(all), payload(single)) {
+			lists.PushAll(all, texts, tail)
+			if !bytes.Equal(payload(all), payload(single)) {
 				t.Fatalf("fill %d: PushAll has made another list than single pushes", fill)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"valkey/store/spine"
 )
 
-// cuts go through the spine of a long list, node by node. Files have nodes in order, but a write hands over its node at
+// cuts go through the spine of a long list, node by node. Files have nodes in order, but a write emits its node at
 // once: such nodes are kept until the walk comes to their numbers. There are at most as many as the cut has.
 type cuts struct {
 	spine.Cuts
@@ -34,7 +34,7 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 	return c
 }
 
-// take hands a node over if it is the next, and else keeps it.
+// take emits a node if it is the next, and else keeps it.
 func (c *cuts) take(cut int, p spine.Piece) {
 	o := &c.orders[cut]
 	if p.Number != o.next {
@@ -55,10 +55,10 @@ func (c *cuts) Begin(cut int) {
 	c.orders[cut] = order{kept: make(map[int]store.Element)}
 }
 
-// Running reports whether a cut has more to walk or to hand over.
+// Running reports whether a cut has more to walk or to emit.
 func (c *cuts) Running(cut int) bool { return c.Cuts.Running(cut) || len(c.orders[cut].kept) > 0 }
 
-// Walk hands over the next nodes.
+// Walk emits the next nodes.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	o := &c.orders[cut]
 	for nodes := max(n/walkNodes, 1); nodes > 0 && c.Running(cut); nodes-- {
@@ -73,7 +73,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// Abort ends the handing over.
+// Abort stops the output.
 func (c *cuts) Abort(cut int) {
 	c.Cuts.Abort(cut)
 	clear(c.orders[cut].kept)

@@ -211,7 +211,8 @@ func (Kind) Shape(v store.Value, fast bool) string {
 	}
 	size := 0
 	for n, ok := l.First(), true; ok; n, ok = l.Next(n) {
-		if size += l.Size(n); !l.Plain(n) {
+		size += l.Size(n)
+		if !l.Plain(n) {
 			size += packed.ListpackExtra
 		}
 	}

@@ -100,7 +100,7 @@ func (l *List) Get(i int) packed.Element {
 	return e
 }
 
-// Each hands over up to n elements from i on, until emit returns false.
+// Each visits up to n elements from i on, until emit returns false.
 func (l *List) Each(i, n int, emit func(packed.Element) bool) {
 	if l.long {
 		l.spine.Each(i, n, emit)
@@ -109,7 +109,7 @@ func (l *List) Each(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
-// EachBack hands over up to n elements from i on towards the head, until emit returns false.
+// EachBack visits up to n elements from i on towards the head, until emit returns false.
 func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	if l.long {
 		l.spine.EachBack(i, n, emit)

@@ -48,7 +48,7 @@ type Arena struct {
 
 	spans   []span   // records by id; id 0 is none
 	owner   []uint32 // by page: the id of the span whose first or last page it is, of the slab whose page it is
-	partial [classes]uint32
+	classes [classes]slabClass
 	free    [2]bins // by state: dirty, clean
 
 	spanNext uint32 // lowest id never used
@@ -70,7 +70,8 @@ type Arena struct {
 	systemPage int                              // bytes, a power of two and at least pageBytes
 	advise     func(b []byte, advice int) error // madvise; tests play kernels with other page sizes
 
-	moves, stays uint64 // see Moves
+	moves, stays  uint64 // see Moves
+	slabBytesMade int
 }
 
 // New reserves an arena. It fails only when the system grants not even a small range of addresses.
@@ -107,7 +108,8 @@ func (a *Arena) open(size, limit int) (err error) {
 	pages := roundDown(size>>pageShift, stepPages)
 	spans, owner := roundUp(pages*spanBytes, a.systemPage), roundUp(pages*ownerBytes, a.systemPage)
 	var all region
-	if total := pages<<pageShift + spans + owner; limit > 0 {
+	total := pages<<pageShift + spans + owner
+	if limit > 0 {
 		all, err = locate(total, limit, a.systemPage)
 	} else {
 		all, err = reserve(total)

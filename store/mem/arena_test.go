@@ -238,7 +238,8 @@ func TestALoadTakesWholeChunksAndGivesTheRestBack(t *testing.T) {
 	if n := a.Resident() - used; n <= 2<<20 || n > 5<<20 || len(huge) == 0 || huge[0]%(2<<20) != 0 {
 		t.Errorf("%d bytes touched, huge pages at %x", n, huge)
 	}
-	if a.ReleasePrefaulted(); a.Resident() > used+a.systemPage {
+	a.ReleasePrefaulted()
+	if a.Resident() > used+a.systemPage {
 		t.Errorf("%d bytes are resident for %d", a.Resident(), used)
 	}
 }

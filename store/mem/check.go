@@ -64,7 +64,8 @@ func (a *Arena) checkSlab(id uint32) (int64, error) {
 	seen := make([]bool, sp.fresh/units)
 	freed := uint32(0)
 	for at := sp.free; at != 0; freed++ {
-		if at--; at%units != 0 || at >= sp.fresh || seen[at/units] {
+		at--
+		if at%units != 0 || at >= sp.fresh || seen[at/units] {
 			return 0, fmt.Errorf("mem: slab %d %+v: bad or repeated free object at %d", id, *sp, at)
 		}
 		seen[at/units] = true
@@ -90,11 +91,9 @@ func classUnits(class int) uint32 {
 
 // checkLists verifies that the lists hold the right spans, and that the bins hold all free pages.
 func (a *Arena) checkLists(dirty, clean int64) error {
-	for class, id := range a.partial {
-		for prev := uint32(0); id != 0; prev, id = id, a.spans[id].next {
-			if sp := &a.spans[id]; sp.state != spanSlab || int(sp.class) != class || sp.prev != prev {
-				return fmt.Errorf("mem: span %d %+v is in the list of class %d after %d", id, *sp, class, prev)
-			}
+	for class := range a.classes {
+		if err := a.checkClass(class); err != nil {
+			return err
 		}
 	}
 	for state := range a.free {
@@ -114,6 +113,26 @@ func (a *Arena) checkLists(dirty, clean int64) error {
 		if want := [2]int64{dirty, clean}[state]; pages != want {
 			return fmt.Errorf("mem: bins of state %d hold %d pages of %d", state, pages, want)
 		}
+	}
+	return nil
+}
+
+// checkClass verifies the two lists of a class and its counts.
+func (a *Arena) checkClass(class int) error {
+	c := &a.classes[class]
+	var holes, drained int64
+	for i, id := range [...]uint32{c.partial, c.draining} {
+		for prev := uint32(0); id != 0; prev, id = id, a.spans[id].next {
+			sp := &a.spans[id]
+			if sp.state != spanSlab || int(sp.class) != class || sp.prev != prev || sp.draining != (i == 1) {
+				return fmt.Errorf("mem: span %d %+v is in list %d of class %d after %d", id, *sp, i, class, prev)
+			}
+			holes += c.perSlab - int64(sp.used)
+			drained += int64(i)
+		}
+	}
+	if holes != c.holes || drained != c.drained {
+		return fmt.Errorf("mem: class %d %+v has %d holes and %d draining slabs", class, *c, holes, drained)
 	}
 	return nil
 }

@@ -11,7 +11,9 @@ const (
 	Unlimited = math.MaxInt
 
 	// aheadPages is how much is kept committed above the top, for Prefault, while the allowance has room for it.
+	// A small arena keeps at most aheadTimes its size: a process may have thousands.
 	aheadPages = 16 << 20 >> pageShift
+	aheadTimes = 4
 	// stepPages is the least that is committed at a time.
 	stepPages = 1 << 20 >> pageShift
 
@@ -48,7 +50,8 @@ func (a *Arena) tryCommit(end uint64) bool {
 func (a *Arena) extend(pages uint64) uint32 {
 	top := a.top.Load()
 	end := uint64(top) + pages
-	if end+aheadPages > uint64(a.committed.Load()) && !a.tryCommit(end+2*aheadPages) {
+	ahead := min(aheadPages, aheadTimes*end)
+	if end+ahead > uint64(a.committed.Load()) && !a.tryCommit(end+2*ahead) {
 		if err := a.commit(end); err != nil {
 			panic(fmt.Sprintf("mem: out of memory: %d bytes wanted, %d in use: %v", pages<<pageShift, a.used, err))
 		}
@@ -88,3 +91,9 @@ func (a *Arena) hasFree(pages uint64) bool {
 }
 
 func pagesOf(n int) uint64 { return (uint64(n) + pageBytes - 1) >> pageShift }
+
+// HasResident reports whether freed pages that the system does not have back can hold n bytes.
+func (a *Arena) HasResident(n int) bool {
+	pages := pagesOf(n)
+	return n > mediumMax && pages < uint64(a.pages) && a.findFree(spanDirty, uint32(pages)) != 0
+}

@@ -59,7 +59,8 @@ func TestArenaWithoutReservation(t *testing.T) {
 		for i := range 100 {
 			b := block{n: 1 << 20, seed: byte(i)}
 			b.ref = a.AllocRoom(b.n, 0)
-			if b.fill(a); !b.intact(a) {
+			b.fill(a)
+			if !b.intact(a) {
 				t.Fatalf("block %+v has changed", b)
 			}
 		}

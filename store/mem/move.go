@@ -1,16 +1,15 @@
 package mem
 
-const (
-	// moveTries is how many slabs with room are looked at for one that is fuller.
-	moveTries = 8
-)
+// Compaction empties slabs so that their pages can serve other sizes. Once the holes of a class add up to a slab, one
+// slab is drained: it takes no new objects, and Move carries each of its objects to a hole elsewhere. An object thus
+// moves only to free its slab, so there is at most one move for each hole.
 
-// Move moves an allocation of n bytes out of a slab that is less than seven eighths full, into one of its class that
-// is fuller, so that slabs come back empty after much has been freed. It returns where the allocation is now; false
-// says that moving does not pay, and that nothing has changed. Who calls it for all allocations, again while any moves,
-// is left with few slabs that are not full.
+// Move moves an allocation of n bytes out of its slab if the other slabs of its class have room for all that is in it.
+// It returns where the allocation is now, and whether that is a new place. Calling it for all allocations, again while
+// any moves, leaves each class with less than a slab of holes.
 func (a *Arena) Move(r Ref, n int) (to Ref, moved bool) {
-	if to, moved = a.move(r, n); moved {
+	to, moved = a.move(r, n)
+	if moved {
 		a.moves++
 	} else {
 		a.stays++
@@ -21,32 +20,40 @@ func (a *Arena) Move(r Ref, n int) (to Ref, moved bool) {
 // Moves returns how often Move has moved something, and how often not.
 func (a *Arena) Moves() (moved, stayed uint64) { return a.moves, a.stays }
 
+// Holes returns the bytes of slabs that no object lies in.
+func (a *Arena) Holes() int { return a.Active() - a.Used() }
+
+// SlabBytesMade returns the bytes of all slabs that were ever made.
+func (a *Arena) SlabBytesMade() int { return a.slabBytesMade }
+
 func (a *Arena) move(r Ref, n int) (to Ref, moved bool) {
 	if n > mediumMax {
 		return r, false
 	}
 	class, size := classOf(n)
+	c := &a.classes[class]
+	if c.draining == 0 && c.holes < c.perSlab {
+		return r, false
+	}
 	id := a.owner[uint32(r/pageUnits)]
-	sp := &a.spans[id]
-	if uint64(sp.used)*uint64(size)*8 >= uint64(sp.pages)<<pageShift*7 {
+	if sp := &a.spans[id]; !sp.draining {
+		if sp.full(size) || c.holes < (c.drained+1)*c.perSlab {
+			return r, false
+		}
+		a.setDraining(id, true)
+	}
+	if c.partial == 0 { // allocations have taken the holes
 		return r, false
 	}
-	var best uint32
-	other := a.partial[class]
-	for range moveTries {
-		if other == 0 {
-			break
-		}
-		if o := &a.spans[other]; other != id && o.used >= sp.used && (best == 0 || o.used > a.spans[best].used) {
-			best = other
-		}
-		other = a.spans[other].next
-	}
-	if best == 0 || a.spans[best].used == sp.used && best > id {
-		return r, false
-	}
-	to = a.takeObject(best, size)
+	to = a.takeObject(c.partial, size)
 	copy(a.Bytes(to, n), a.Bytes(r, n))
 	a.Free(r, n)
 	return to, true
+}
+
+// setDraining moves a slab with room from one list of its class to the other.
+func (a *Arena) setDraining(id uint32, on bool) {
+	a.unlinkSlab(id)
+	a.spans[id].draining = on
+	a.linkSlab(id)
 }

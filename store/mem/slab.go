@@ -4,14 +4,23 @@ import "valkey/internal/invariant"
 
 // A slab is a span cut into objects of one class. Objects that were used before and freed are chained through their
 // first four bytes (the offset in units of the next one, plus one); those never used are above span.fresh, so that a
-// new slab's pages are touched one by one. Slabs with room are in their class's list; full ones are in none.
+// new slab's pages are touched one by one. Slabs with room are in a list of their class; full ones are in none.
+
+// slabClass is the slabs of one size.
+type slabClass struct {
+	partial  uint32 // list of slabs that take new objects
+	draining uint32 // list of slabs that Move is emptying
+	holes    int64  // objects that its slabs have room for
+	drained  int64  // slabs in draining
+	perSlab  int64  // objects
+}
 
 func (a *Arena) allocSlab(class, size int) Ref {
-	id := a.partial[class]
-	if id == 0 {
-		id = a.newSlab(class, size)
+	c := &a.classes[class]
+	if c.partial == 0 {
+		a.addSlab(class, size)
 	}
-	return a.takeObject(id, size)
+	return a.takeObject(c.partial, size)
 }
 
 // takeObject returns an object of a slab with room.
@@ -29,9 +38,10 @@ func (a *Arena) takeObject(id uint32, size int) Ref {
 		sp.fresh += uint32(size >> 3)
 	}
 	sp.used++
+	a.classes[sp.class].holes--
 	a.used += int64(size)
 	if sp.full(size) {
-		a.unlinkPartial(id)
+		a.unlinkSlab(id)
 	}
 	return sp.ref(at)
 }
@@ -44,27 +54,43 @@ func (a *Arena) freeSlab(id uint32, r Ref, size int) {
 	*At[uint32](a, r) = sp.free
 	sp.free = at + 1
 	sp.used--
+	a.classes[sp.class].holes++
 	a.used -= int64(size)
 	if wasFull {
-		a.linkPartial(id)
+		a.linkSlab(id)
 	}
 	// The last slab with room stays, lest a class around the edge takes and gives pages with every call.
-	if sp.used == 0 && (sp.next != 0 || sp.prev != 0) {
-		a.unlinkPartial(id)
-		a.givePages(id, spanDirty)
+	if sp.used == 0 && (sp.next != 0 || sp.prev != 0 || sp.draining) {
+		a.dropSlab(id)
 	}
 }
 
-func (a *Arena) newSlab(class, size int) uint32 {
+// dropSlab frees an empty slab.
+func (a *Arena) dropSlab(id uint32) {
+	c := &a.classes[a.spans[id].class]
+	c.holes -= c.perSlab
+	a.unlinkSlab(id)
+	a.givePages(id, spanDirty)
+}
+
+// addSlab gives a class a slab that takes new objects: one that was being drained, or else a new one.
+func (a *Arena) addSlab(class, size int) {
+	c := &a.classes[class]
+	if c.draining != 0 {
+		a.setDraining(c.draining, false)
+		return
+	}
 	id := a.takePages(uint64(slabPages(size)))
 	sp := &a.spans[id]
-	sp.state, sp.class = spanSlab, uint16(class)
+	sp.state, sp.class, sp.draining = spanSlab, uint8(class), false
 	sp.free, sp.fresh, sp.used = 0, 0, 0
 	for page := sp.start; page < sp.start+sp.pages; page++ {
 		a.owner[page] = id
 	}
-	a.linkPartial(id)
-	return id
+	a.linkSlab(id)
+	c.perSlab = int64(sp.pages) << pageShift / int64(size)
+	c.holes += c.perSlab
+	a.slabBytesMade += int(sp.pages) << pageShift
 }
 
 // full reports whether a slab has room for no further object of its size.
@@ -74,22 +100,34 @@ func (sp *span) full(size int) bool {
 
 func (sp *span) ref(at uint32) Ref { return Ref(sp.start)*pageUnits + Ref(at) }
 
-func (a *Arena) linkPartial(id uint32) {
+// listOf returns the head of the list that a slab with room belongs in, and counts the slab in or out of it.
+func (a *Arena) listOf(sp *span, change int64) *uint32 {
+	c := &a.classes[sp.class]
+	if sp.draining {
+		c.drained += change
+		return &c.draining
+	}
+	return &c.partial
+}
+
+func (a *Arena) linkSlab(id uint32) {
 	sp := &a.spans[id]
-	head := a.partial[sp.class]
+	list := a.listOf(sp, 1)
+	head := *list
 	sp.prev, sp.next = 0, head
 	if head != 0 {
 		a.spans[head].prev = id
 	}
-	a.partial[sp.class] = id
+	*list = id
 }
 
-func (a *Arena) unlinkPartial(id uint32) {
+func (a *Arena) unlinkSlab(id uint32) {
 	sp := &a.spans[id]
+	list := a.listOf(sp, -1)
 	if sp.prev != 0 {
 		a.spans[sp.prev].next = sp.next
 	} else {
-		a.partial[sp.class] = sp.next
+		*list = sp.next
 	}
 	if sp.next != 0 {
 		a.spans[sp.next].prev = sp.prev
@@ -99,10 +137,9 @@ func (a *Arena) unlinkPartial(id uint32) {
 
 // FreeEmpty gives up the one slab that each class may keep though it is empty.
 func (a *Arena) FreeEmpty() {
-	for class := range a.partial {
-		if id := a.partial[class]; id != 0 && a.spans[id].used == 0 {
-			a.unlinkPartial(id)
-			a.givePages(id, spanDirty)
+	for class := range a.classes {
+		if id := a.classes[class].partial; id != 0 && a.spans[id].used == 0 {
+			a.dropSlab(id)
 		}
 	}
 }

@@ -16,10 +16,11 @@ const (
 // span is the record of a run of pages. Free neighbours of the same state are always merged.
 type span struct {
 	start, pages uint32
-	prev, next   uint32 // in a class's list of slabs with room, or in a bin of free spans
+	prev, next   uint32 // in a list of its class, or in a bin of free spans
 	free, fresh  uint32 // slab only: see slab.go
 	used         uint32 // slab only: objects in use
-	class        uint16
+	class        uint8
+	draining     bool // slab only: see move.go
 	state        spanState
 	lead         uint8 // large only: pages in front of the allocation, see AllocLed
 }
@@ -63,7 +64,8 @@ func (b *bins) firstFrom(bin int) (int, bool) {
 	word := bin / 64
 	m := b.filled[word] &^ (1<<(bin%64) - 1)
 	for m == 0 {
-		if word++; word == len(b.filled) {
+		word++
+		if word == len(b.filled) {
 			return 0, false
 		}
 		m = b.filled[word]
@@ -170,8 +172,11 @@ func (a *Arena) unlinkFree(id uint32) {
 	bin, _ := binOf(sp.pages)
 	if sp.prev != 0 {
 		a.spans[sp.prev].next = sp.next
-	} else if b.heads[bin] = sp.next; sp.next == 0 {
-		b.filled[bin/64] &^= 1 << (bin % 64)
+	} else {
+		b.heads[bin] = sp.next
+		if sp.next == 0 {
+			b.filled[bin/64] &^= 1 << (bin % 64)
+		}
 	}
 	if sp.next != 0 {
 		a.spans[sp.next].prev = sp.prev

@@ -10,7 +10,7 @@ const intsetHead = 8
 // Intset is the bytes of one that a walk has accepted or that was made here. An empty slice is an empty set.
 type Intset []byte
 
-// WalkIntset follows an intset and hands over its numbers. It returns what is wrong, or "".
+// WalkIntset follows an intset and emits its numbers. It returns what is wrong, or "".
 func WalkIntset(b []byte, each func(Element)) (why string) {
 	if len(b) < intsetHead {
 		return "an intset without a head"
@@ -105,7 +105,8 @@ func (s Intset) Sift(numbers []int64, in bool) []int64 {
 	count, at, kept := s.Len(), 0, numbers[:0]
 	for _, n := range numbers {
 		for steps := 0; at < count && s.At(at) < n; steps++ {
-			if at++; steps == stepsMax {
+			at++
+			if steps == stepsMax {
 				at, _ = s.Find(n)
 			}
 		}

@@ -27,7 +27,7 @@ const (
 	int64At = 0xf4
 )
 
-// WalkListpack follows a listpack and hands over its elements. It returns what is wrong, or "".
+// WalkListpack follows a listpack and emits its elements. It returns what is wrong, or "".
 func WalkListpack(b []byte, each func(Element)) (why string) {
 	_, why = walkListpack(b, each)
 	return why
@@ -41,6 +41,9 @@ func walkListpack(b []byte, each func(Element)) (n int, why string) {
 		return 0, "a listpack that tells another length"
 	}
 	at := ListpackHead
+	if each == nil {
+		at, n = skipShort(b, at)
+	}
 	for ; b[at] != end; n++ {
 		size := int(sizes[b[at]])
 		if size == 0 || at+size >= len(b) || int(b[at+size-1]) != size-1 { // not short and sound
@@ -61,6 +64,21 @@ func walkListpack(b []byte, each func(Element)) (n int, why string) {
 		return n, "a listpack tells another number of elements"
 	}
 	return n, ""
+}
+
+// skipShort passes the short and sound elements from b[at] on, and counts them. While they begin alike, it need not
+// wait for the load that tells where the next one is.
+func skipShort(b []byte, at int) (next, n int) {
+	for {
+		first, from := b[at], at
+		size := int(sizes[first])
+		for size > 0 && at+size < len(b) && b[at] == first && int(b[at+size-1]) == size-1 {
+			at, n = at+size, n+1
+		}
+		if at == from {
+			return at, n
+		}
+	}
 }
 
 // checkElement returns the bytes of the element that the rest of a listpack begins with, or what is wrong with it.
@@ -181,7 +199,8 @@ func LastSize(run []byte) int {
 	whole, n := 0, 0
 	for at := len(run) - 1; ; at-- {
 		whole |= int(run[at]&127) << (7 * n)
-		if n++; run[at] < 128 {
+		n++
+		if run[at] < 128 {
 			return whole + n
 		}
 	}

@@ -118,7 +118,8 @@ func TestIntsetModel(t *testing.T) {
 				}
 				was := s
 				s = s.Insert(i, n)
-				if want = slices.Insert(want, i, n); len(s) != size || cap(was) >= size && &s[0] != &was[:1][0] {
+				want = slices.Insert(want, i, n)
+				if len(s) != size || cap(was) >= size && &s[0] != &was[:1][0] {
 					t.Fatalf("seed %d: %d bytes with %d, told %d", seed, len(s), n, size)
 				}
 			case rng.IntN(3) == 0:

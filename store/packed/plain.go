@@ -16,19 +16,35 @@ const PlainKeysMax = 512
 // longer than keyMax bytes, no other element than valueMax. Keys are compared by their hashes, so one ordinary listpack
 // in some thousands is taken for odd: the caller needs a way for those, too.
 func Plain(listpack []byte, stride, keyMax, valueMax int) (keys int, ok bool) {
+	count, why := CheckListpack(listpack)
+	keys = count / stride
+	if why != "" || keys == 0 || keys > PlainKeysMax || count%stride != 0 {
+		return keys, false
+	}
 	var seen fingerprints
-	ok, toKey := true, 0
-	why := WalkListpack(listpack, func(e Element) {
-		if toKey > 0 {
-			toKey--
-			ok = ok && len(e.Text) <= valueMax
-			return
+	for run := Run(listpack); len(run) > 0; {
+		text, isText := FirstText(run)
+		num := int64(0)
+		if !isText {
+			num, _ = FirstInt(run)
+		} else if _, disguised := integer.Parse(text); disguised || len(text) > keyMax {
+			return keys, false
 		}
-		keys, toKey = keys+1, stride-1
-		_, disguised := integer.Parse(e.Text)
-		ok = ok && keys <= PlainKeysMax && len(e.Text) <= keyMax && !disguised && seen.add(e.hash())
-	})
-	return keys, ok && why == "" && keys > 0 && toKey == 0
+		if !seen.add(hashOf(num, text)) {
+			return keys, false
+		}
+		run = run[Size(run):]
+		for range stride - 1 {
+			size := Size(run)
+			if size > valueMax {
+				if value, _ := FirstText(run); len(value) > valueMax {
+					return keys, false
+				}
+			}
+			run = run[size:]
+		}
+	}
+	return keys, true
 }
 
 // fingerprints is a set of up to PlainKeysMax hashes, by 26 bits of each.
@@ -48,16 +64,20 @@ func (f *fingerprints) add(hash uint64) bool {
 	}
 }
 
-// hash needs no secret seed: colliding keys cost little where there are so few.
-func (e Element) hash() uint64 {
+// hashOf hashes a number or a text. It needs no secret seed: colliding keys cost little where there are so few.
+func hashOf(num int64, text []byte) uint64 {
 	const odd = 0x9e3779b97f4a7c15
-	h, p := uint64(e.Num)+uint64(len(e.Text)), e.Text
-	for ; len(p) >= 8; p = p[8:] {
-		h = (h ^ binary.LittleEndian.Uint64(p)) * odd
-		h ^= h >> 29
-	}
-	for _, c := range p {
-		h = h*257 + uint64(c)
+	h := uint64(num) + uint64(len(text))
+	if last := len(text) - 8; last >= 0 {
+		for at := 0; at < last; at += 8 {
+			h = (h ^ binary.LittleEndian.Uint64(text[at:])) * odd
+			h ^= h >> 29
+		}
+		h ^= binary.LittleEndian.Uint64(text[last:])
+	} else {
+		for _, c := range text {
+			h = h<<8 + uint64(c)
+		}
 	}
 	h *= odd
 	return (h ^ h>>29) * odd

@@ -2,7 +2,7 @@ package packed
 
 import "fmt"
 
-// Each hands over up to n elements of a run, until emit returns false. It returns how many of n are left, and whether
+// Each visits up to n elements of a run, until emit returns false. It returns how many of n are left, and whether
 // emit wants more.
 func Each(run []byte, n int, emit func(Element) bool) (left int, more bool) {
 	for ; len(run) > 0 && n > 0; n-- {

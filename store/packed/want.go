@@ -159,10 +159,12 @@ func (w *Want) Search(run []byte, limit int, back bool, found func(i int) bool) 
 		if !ok {
 			return true
 		}
-		if i += m.Passed; !found(i) {
+		i += m.Passed
+		if !found(i) {
 			return false
 		}
-		if at = m.To; back {
+		at = m.To
+		if back {
 			at = m.From
 		}
 	}

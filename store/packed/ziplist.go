@@ -7,7 +7,7 @@ const (
 	ziplistBigLen = 254
 )
 
-// WalkZiplist follows a ziplist and hands over its elements. It returns what is wrong, or "". Total bytes, the place of
+// WalkZiplist follows a ziplist and emits its elements. It returns what is wrong, or "". Total bytes, the place of
 // the last element and the count are in front; an element begins with the length of the one before.
 func WalkZiplist(b []byte, each func(Element)) (why string) {
 	if len(b) < ziplistHead+1 || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {

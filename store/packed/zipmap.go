@@ -4,7 +4,7 @@ import "encoding/binary"
 
 const zipmapBigLen = 254
 
-// WalkZipmap follows a zipmap and hands over fields and values in turn; a value may have free bytes behind it. It
+// WalkZipmap follows a zipmap and emits fields and values in turn; a value may have free bytes behind it. It
 // returns what is wrong, or "".
 func WalkZipmap(b []byte, each func(Element)) (why string) {
 	if len(b) < 2 {

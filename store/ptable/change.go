@@ -95,7 +95,8 @@ func (t *Table) apply(rt *root, n uint64, e *block.Edit) {
 	if old.ref() != 0 && need > 0 && need <= old.size() && old.size()-need < shrinkSlack {
 		e.Apply(t.memory(old))
 	} else {
-		if dst := t.alloc(rt, s, need); need > 0 {
+		dst := t.alloc(rt, s, need)
+		if need > 0 {
 			e.Apply(dst)
 		}
 		t.free(rt, old)

@@ -52,7 +52,7 @@ func (t *Table) Clone() mem.Ref {
 	return c.ref
 }
 
-// Buckets hands over the memory of buckets from number at on, until about n elements are done, and returns the next
+// Buckets emits the memory of buckets from number at on, until about n elements are done, and returns the next
 // number; 0 at the end. Adopt makes a copy of them.
 func (t *Table) Buckets(at uint64, n int, each func(memory []byte)) (next uint64) {
 	rt := t.root()
@@ -67,7 +67,7 @@ func (t *Table) Buckets(at uint64, n int, each func(memory []byte)) (next uint64
 	return 0
 }
 
-// Adopt appends a copy of a bucket that another table, without deadlines, has handed over. The table must have been
+// Adopt appends a copy of a bucket that another table, without deadlines, has emitted. The table must have been
 // empty before the first, and can only be drained until it has them all.
 func (t *Table) Adopt(memory []byte) {
 	rt := t.root()

@@ -7,9 +7,9 @@ import (
 	"valkey/store/block"
 )
 
-// A cut of a table is its elements at one moment, handed over while writing goes on, as store.Cut is of a database. The
-// unit is the block: the walk hands blocks over in the order of a scan, and a change to a block that the walk has not
-// reached hands the block over as it was, and marks its slot so that the walk passes it by. There are marks only ahead
+// A cut of a table is its elements at one moment, emitted while writes continue, as store.Cut is of a database. The
+// unit is the block: the walk emits blocks in the order of a scan, and a change to a block that the walk has not
+// reached emits the block as it was, and marks its slot so that the walk passes it by. There are marks only ahead
 // of a walk.
 
 const (
@@ -36,7 +36,7 @@ func (c *Cuts) Begin(cut int) {
 	c.cursors[cut] = 0
 }
 
-// Abort ends the handing over; the walk goes on until it has cleared its marks.
+// Abort stops the output; the walk continues until it has cleared its marks.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
@@ -61,7 +61,8 @@ func (t *Table) Walk(cut, elements int) (more bool) {
 		} else {
 			t.save(rt, cut, *s)
 		}
-		if c.cursors[cut] = next; next == 0 {
+		c.cursors[cut] = next
+		if next == 0 {
 			c.end(cut)
 		}
 	}
@@ -94,8 +95,8 @@ func (t *Table) before(rt *root, n uint64) {
 	}
 }
 
-// level makes two buckets that are about to be one agree about each cut: what only one of them still has to hand over
-// is handed over now.
+// level makes two buckets that are about to be one agree about each cut: what only one of them still has to emit
+// is emitted now.
 func (t *Table) level(rt *root, n, last uint64) {
 	if t.Cuts == nil || t.Cuts.running == 0 {
 		return

@@ -109,8 +109,8 @@ func (t *Table) Earliest() int64 {
 // second may have nothing due yet.
 const dueBlocksPerElement = 4
 
-// Due hands over up to limit elements whose deadline is not after now, in milliseconds. It continues where the last
-// call stopped, and reports whether it has stopped before the end of the table again. After the end it hands over
+// Due emits up to limit elements whose deadline is not after now, in milliseconds. It continues where the last
+// call stopped, and reports whether it has stopped before the end of the table again. After the end it emits
 // nothing more until the time changes. emit must not change the table.
 func (t *Table) Due(now int64, limit int, emit func(block.Element)) (more bool) {
 	rt := t.root()
@@ -121,7 +121,8 @@ func (t *Table) Due(now int64, limit int, emit func(block.Element)) (more bool) 
 	blocks := limit * dueBlocksPerElement
 	for n := t.nextDue(rt, uint64(rt.dueNext), second); n < rt.buckets; n = t.nextDue(rt, n+1, second) {
 		rt.dueNext = uint32(n)
-		if blocks--; blocks < 0 {
+		blocks--
+		if blocks < 0 {
 			return true
 		}
 		k := t.block(rt, *t.slot(rt, n))
@@ -129,7 +130,8 @@ func (t *Table) Due(now int64, limit int, emit func(block.Element)) (more bool) 
 			if e.Deadline == block.NoDeadline || e.Deadline > now {
 				continue
 			}
-			if limit--; limit < 0 {
+			limit--
+			if limit < 0 {
 				return true
 			}
 			emit(e)

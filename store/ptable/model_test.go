@@ -166,7 +166,7 @@ func (m *machine) cuts(cut, size int) {
 		c.Abort(cut)
 		m.cut[cut] = nil
 	case !m.tab.Walk(cut, size%30) && m.cut[cut] != nil && !maps.Equal(m.cut[cut], m.saved[cut]):
-		m.t.Fatalf("a cut of %d elements handed over %d", len(m.cut[cut]), len(m.saved[cut]))
+		m.t.Fatalf("a cut of %d elements emitted %d", len(m.cut[cut]), len(m.saved[cut]))
 	}
 }
 
@@ -320,7 +320,8 @@ func (m *machine) putAll(rng *rand.Rand, n int) {
 		if rng.IntN(50) == 0 {
 			keys[i] += strings.Repeat("long", 40)
 		}
-		if size := rng.IntN(280); m.tab.root().shape == block.Pairs {
+		size := rng.IntN(280)
+		if m.tab.root().shape == block.Pairs {
 			records[i].value = strings.Repeat("v", size*size/280)
 		}
 		if rng.IntN(4) == 0 {
@@ -473,7 +474,8 @@ func TestReserve(t *testing.T) {
 		t.Error(err)
 	}
 	tab = At(a, &testKey, New(a, block.Keys))
-	if tab.Reserve(1 << 40); tab.root().buckets > reserveMax {
+	tab.Reserve(1 << 40)
+	if tab.root().buckets > reserveMax {
 		t.Errorf("%d buckets", tab.root().buckets)
 	}
 }
@@ -529,7 +531,8 @@ func TestCutBetweenHalves(t *testing.T) {
 		for m.tab.Walk(1, 1) {
 			m.check()
 		}
-		if m.check(); !maps.Equal(m.cut[1], m.saved[1]) {
+		m.check()
+		if !maps.Equal(m.cut[1], m.saved[1]) {
 			t.Fatalf("stopped after %d buckets: %d elements of %d", stop, len(m.saved[1]), len(m.cut[1]))
 		}
 	}

@@ -16,7 +16,7 @@ const (
 	randomTries   = 1000
 )
 
-// Scan hands over the block of one bucket, if it has elements, and returns the cursor of the next, zero after the last;
+// Scan emits the block of one bucket, if it has elements, and returns the cursor of the next, zero after the last;
 // a scan begins with zero. Any number is a good cursor. emit must not change the table.
 func (t *Table) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 	rt := t.root()

@@ -60,7 +60,8 @@ func TestOnlyReleasedItemsGiveUpTheirMemory(t *testing.T) {
 				if itemSum(held) != heldSum {
 					t.Fatalf("the item before offset %d has changed", r.Offset())
 				}
-				if r.Reuse(&held.Value); release {
+				r.Reuse(&held.Value)
+				if release {
 					r.Release(held.End)
 				}
 			}

@@ -128,6 +128,25 @@ func TestDeadlinesThatRedisCannotHaveWritten(t *testing.T) {
 	}
 }
 
+func TestAnExpiredFieldTwiceIsRefused(t *testing.T) {
+	for _, second := range []uint64{1, 1 << 42} {
+		body := "\x16\x02\x01f\x01v" + millis(1) + "\x01f\x01v" + millis(second)
+		if _, err := restored(t, body, 80); !errors.As(err, new(*rdb.CorruptError)) {
+			t.Errorf("with the deadlines 1 and %d: %v", second, err)
+		}
+	}
+}
+
+// TestALibraryOfOver4GiBIsNotCutShort declares lengths whose lowest 32 bits are those of the bytes that follow.
+func TestALibraryOfOver4GiBIsNotCutShort(t *testing.T) {
+	footer := string(make([]byte, 10))
+	for _, body := range []string{"\xf5" + number(1<<32+4) + "code", "\xf5\xc3\x05" + number(1<<32+4) + "\x03code"} {
+		if libraries, err := rdb.ReadFunctions([]byte(body + footer)); err == nil {
+			t.Errorf("%q is read as %q", body, libraries)
+		}
+	}
+}
+
 // told reads a file and lists its keys, what is skipped and what is refused.
 func told(t *testing.T, file []byte) string {
 	t.Helper()

@@ -177,9 +177,8 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		rest, _ := io.ReadAll(io.MultiReader(bytes.NewReader(rd.Rest()), strings.NewReader("")))
-		if rd.Offset() != int64(len(file)) || !strings.HasPrefix("tail", string(rest)) {
-			t.Fatalf("seed %d: %d bytes used of %d, then %q", seed, rd.Offset(), len(file), rest)
+		if rd.Offset() != int64(len(file)) {
+			t.Fatalf("seed %d: %d bytes used of %d", seed, rd.Offset(), len(file))
 		}
 		if rd.Version() != o.Version || rd.Unsummed() == o.Checksum {
 			t.Fatalf("seed %d: version %d, unsummed %v", seed, rd.Version(), rd.Unsummed())
@@ -206,7 +205,7 @@ func TestAStreamOfSingleBytesIsRead(t *testing.T) {
 	fill(a, rand.New(rand.NewPCG(1, 1)), 100)
 	file := save(t, a, rdb.SealOptions{Version: rdb.V80, Compress: true, Checksum: true}, rdb.AgingNone)
 	rd, _, err := load(oneByte{bytes.NewReader(file)}, b, rdb.ReadOptions{})
-	if err != nil || rd.Offset() != int64(len(file)) || len(rd.Rest()) != 0 {
+	if err != nil || rd.Offset() != int64(len(file)) {
 		t.Fatal(rd.Offset(), err)
 	}
 	equal(t, a, b, false)

@@ -86,8 +86,11 @@ func (in *input) fill(n uint64) error {
 		in.end += k
 		if k > 0 {
 			empty = 0
-		} else if empty++; empty > emptyReadsMax && err == nil {
-			err = io.ErrNoProgress
+		} else {
+			empty++
+			if empty > emptyReadsMax && err == nil {
+				err = io.ErrNoProgress
+			}
 		}
 		if err != nil && uint64(in.end-in.pos) < n {
 			return in.short(err)

@@ -5,8 +5,6 @@ const (
 	sealFlushBytes = 256 << 10
 	// partBytes is the size of the parts of a PayloadParts: copying one and adding it to the checksum takes some 0.1 ms.
 	partBytes = 64 << 10
-	// partDraftBytes of elements are sealed together for it.
-	partDraftBytes = 4 << 10
 	// sealBufferKept is the largest buffer that a Sealer keeps between writes.
 	sealBufferKept = 1 << 20
 

@@ -72,7 +72,10 @@ func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 			continue
 		}
 		misses = 0
-		n := matchLen(src, from, i)
+		n := lzfMatchMin
+		if src[from+n] == src[i+n] { // a branch that is guessed right lets the search go on before these loads end
+			n = matchLen(src, from, i)
+		}
 		if count := i - literal; count <= lzfShort && cap(dst)-len(dst) > lzfShort && len(src)-literal >= lzfShort {
 			dst = appendFewLiterals(dst, src[literal:], count)
 		} else {
@@ -191,7 +194,8 @@ func shortPieces(dst, src []byte, at, in int) (int, int) {
 func anyPiece(dst, src []byte, at, in int) (int, int) {
 	c, rest := int(src[in]), src[in+1:]
 	if c < lzfLiteralMax {
-		if c++; c > len(rest) || c > len(dst)-at {
+		c++
+		if c > len(rest) || c > len(dst)-at {
 			return at, -1
 		}
 		return at + copy(dst[at:], rest[:c]), in + 1 + c

@@ -91,7 +91,8 @@ func (in *input) keyMeta() (optional, required string, err error) {
 			break
 		}
 		class := binary.LittleEndian.Uint32(b)
-		if name := className(class >> 8); class&classOptional != 0 { // flags and a version are lowest
+		name := className(class >> 8)
+		if class&classOptional != 0 { // flags and a version are lowest
 			optional = name
 		} else {
 			required = name
@@ -106,7 +107,7 @@ func requiredMeta(class string) string { return fmt.Sprintf("metadata of the mod
 // moduleParts skips parts up to the end mark.
 func (in *input) moduleParts() error { return in.moduleTexts(func([]byte) {}) }
 
-// moduleTexts is moduleParts that hands over the strings among them.
+// moduleTexts is moduleParts that emits the strings among them.
 func (in *input) moduleTexts(take func(text []byte)) error {
 	for {
 		part, err := in.count()

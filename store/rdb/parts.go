@@ -5,13 +5,14 @@ import (
 	"encoding/binary"
 
 	"valkey/store"
+	"valkey/store/packed"
 )
 
 // PayloadParts is a store.Sink that builds the payload of a value from its elements. The payload is in parts, too, so
 // that a long one is never copied as a whole.
 type PayloadParts struct {
 	Payload
-	sealer Sealer
+	sealer sealingWriter
 	parts  [][]byte
 	ended  bool
 }
@@ -19,16 +20,20 @@ type PayloadParts struct {
 // NewPayloadParts begins the payload of an entry's value as it is now.
 func NewPayloadParts(e store.Entry, compress bool) *PayloadParts {
 	p := &PayloadParts{}
-	p.sealer = Sealer{w: p, o: SealOptions{Checksum: true, Read: readInPlace}, encoder: encoder{compress: compress}}
+	s := &p.sealer
+	s.w, s.o, s.encoder.compress = p, SealOptions{Checksum: true, Read: readInPlace}, compress
+	s.out = make([]byte, 0, partBytes+partBytes/4)
 	p.Open(e)
+	s.draft(&p.draft, partBytes)
+	p.draft.Reset()
 	return p
 }
 
 // Element adds an element.
 func (p *PayloadParts) Element(e *store.Element) {
-	if p.draft.Element(p.form, e); p.draft.Len() >= partDraftBytes {
-		p.sealer.draft(&p.draft, partBytes)
-		p.draft.Reset()
+	p.form.Part(&p.sealer, e)
+	if len(p.sealer.out) >= partBytes {
+		_ = p.sealer.Flush() // Write never fails
 	}
 }
 
@@ -54,4 +59,31 @@ func (p *PayloadParts) Parts() [][]byte {
 		return nil
 	}
 	return p.parts
+}
+
+// sealingWriter is a store.PartWriter that needs no draft: it seals each part at once.
+type sealingWriter struct {
+	Sealer
+	listpack []byte
+}
+
+// Count writes a length.
+func (w *sealingWriter) Count(n int) { w.Number(uint64(n)) }
+
+// Number writes a number in the form of a length.
+func (w *sealingWriter) Number(n uint64) { w.out = appendLength(w.out, n) }
+
+// Text writes a string.
+func (w *sealingWriter) Text(p []byte) { w.out = w.encoder.appendText(w.out, p) }
+
+// Raw writes bytes as they are.
+func (w *sealingWriter) Raw(p []byte) { w.out = append(w.out, p...) }
+
+// Word writes eight bytes.
+func (w *sealingWriter) Word(n uint64) { w.out = binary.LittleEndian.AppendUint64(w.out, n) }
+
+// Listpack writes a run as a listpack.
+func (w *sealingWriter) Listpack(run []byte, count int) {
+	w.listpack = packed.AppendListpack(w.listpack[:0], run, count)
+	w.Text(w.listpack)
 }

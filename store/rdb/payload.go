@@ -33,7 +33,7 @@ func (p *Payload) Open(e store.Entry) {
 	p.form.Head((*partWriter)(&p.draft), e.Value())
 }
 
-// Element is store.Sink's.
+// Element implements store.Sink.
 func (p *Payload) Element(e *store.Element) {
 	if p.draft.Len() >= partBytes {
 		p.full = append(p.full, p.draft)
@@ -42,7 +42,7 @@ func (p *Payload) Element(e *store.Element) {
 	p.draft.Element(p.form, e)
 }
 
-// End is store.Sink's.
+// End implements store.Sink.
 func (p *Payload) End() { p.draft.Close(p.form) }
 
 // Len returns about how long the payload will be.
@@ -65,12 +65,21 @@ func (p *Payload) Append(dst []byte, compress bool) []byte {
 		s.draft(&p.full[i], math.MaxInt)
 	}
 	s.draft(&p.draft, math.MaxInt)
-	return appendFooter(s.out, start)
+	return appendFooter(s.out, start, V80)
+}
+
+// PayloadOf makes a payload of what a function writes: the code of a form of V11, and the value. Valkey 7.2 and Redis
+// 7.2 accept it too.
+func PayloadOf(write func(store.PartWriter)) []byte {
+	d, s := Draft{copies: true}, Sealer{o: SealOptions{Read: readInPlace}}
+	write((*partWriter)(&d))
+	s.draft(&d, math.MaxInt)
+	return appendFooter(s.out, 0, V11)
 }
 
 // appendFooter ends the payload that begins at start.
-func appendFooter(out []byte, start int) []byte {
-	out = binary.LittleEndian.AppendUint16(out, uint16(V80))
+func appendFooter(out []byte, start int, v Version) []byte {
+	out = binary.LittleEndian.AppendUint16(out, uint16(v))
 	return binary.LittleEndian.AppendUint64(out, Checksum(0, out[start:]))
 }
 
@@ -80,7 +89,7 @@ func (in *input) valueWithPayload(t Type, kinds *store.Kinds) (Value, []byte, er
 	v, err := in.value(t, kinds, nil)
 	payload := append(in.tape, in.buf[in.taped:in.pos]...)
 	in.tape = nil
-	return v, appendFooter(payload, 0), err
+	return v, appendFooter(payload, 0, V80), err
 }
 
 // Dumper makes payloads, and keeps its memory for the next. The zero Dumper is ready.
@@ -95,8 +104,9 @@ func (d *Dumper) Payload(e store.Entry, compress bool) []byte {
 	draft.copies, s.encoder.compress = true, compress
 	d.payload.Note(e)
 	s.draft(draft, math.MaxInt)
-	out := appendFooter(s.out, 0)
-	if draft.Reset(); cap(draft.buf) > sealBufferKept {
+	out := appendFooter(s.out, 0, V80)
+	draft.Reset()
+	if cap(draft.buf) > sealBufferKept {
 		draft.buf, s.out = nil, nil
 	} else {
 		s.out = out[:0]
@@ -137,6 +147,7 @@ func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[
 				return errStopped
 			}
 			r.Reuse(&it.Value)
+			r.Release(it.End)
 			return nil
 		}
 		if v, err := r.in.payloadValue(kinds, &r); !errors.Is(err, errStopped) {

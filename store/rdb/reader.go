@@ -103,7 +103,7 @@ func (it *Item) age(e store.Entry) {
 	}
 }
 
-// Reader takes a file apart, item by item. It reads ahead: what it has read and not used is Rest.
+// Reader takes a file apart, item by item. It reads ahead, also beyond the end of the file.
 type Reader struct {
 	in      input
 	o       ReadOptions
@@ -170,9 +170,6 @@ func (r *Reader) Version() Version { return r.in.version }
 
 // Offset returns how many bytes of the stream are used.
 func (r *Reader) Offset() int64 { return r.in.offset() }
-
-// Rest returns what was read behind what is used. After the end of the file it is the beginning of what follows it.
-func (r *Reader) Rest() []byte { return r.in.buf[r.in.pos:r.in.end] }
 
 // Ended reports whether the end of the data was seen, though the checksum may be missing or wrong.
 func (r *Reader) Ended() bool { return r.stage == stageEnd }

@@ -155,7 +155,8 @@ func (z *encoder) appendText(dst, p []byte) []byte {
 	}
 	if z.compress && len(p) >= compressMin {
 		packed, ok := z.lzf.compress(z.scratch[:0], p, min(len(p)-compressGain, compressedMax))
-		if z.scratch = packed[:0]; cap(packed) > sealBufferKept {
+		z.scratch = packed[:0]
+		if cap(packed) > sealBufferKept {
 			z.scratch = nil
 		}
 		if ok {
@@ -183,7 +184,8 @@ func (z *encoder) appendPinned(dst []byte, p *store.Pinned, read func([]byte, *s
 	}
 	z.lzf.base += uint32(len(piece))
 	z.piece = piece[:0]
-	if z.scratch = packed[:0]; cap(packed) > sealBufferKept {
+	z.scratch = packed[:0]
+	if cap(packed) > sealBufferKept {
 		z.scratch = nil
 	}
 	if !ok {

@@ -1,8 +1,10 @@
 package rdb
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"strconv"
 )
 
@@ -52,17 +54,21 @@ const (
 
 	schemaName, schemaPrefixes, schemaKeyType, schemaAttributes, schemaDB         = 1, 2, 3, 6, 8
 	schemaPunctuation, schemaOffsets, schemaStopWords, schemaStemSize, schemaSkip = 9, 10, 11, 12, 13
+	schemaScore, schemaScoreField                                                 = 5, 14
 	keyTypeJSON                                                                   = 2
 
 	attributeAlias, attributeIdentifier, attributeIndex = 1, 2, 3
 	indexVector, indexNumeric, indexTag, indexText      = 1, 2, 3, 4
 	tagSeparator, tagCaseSensitive                      = 1, 2
-	textSuffixes, textNoStem                            = 1, 2
+	textSuffixes, textNoStem, textWeight                = 1, 2, 3
 
 	vectorDimensions, vectorMetric, vectorElements, vectorCapacity, vectorHNSW, vectorFlat = 1, 3, 4, 5, 6, 7
 	hnswM, hnswEFConstruction, hnswEFRuntime, flatBlockSize                                = 1, 2, 3, 1
 	elementsFloat32                                                                        = 1
 )
+
+// stemSizeDefault stands for a size that a file does not have.
+const stemSizeDefault = 4
 
 // create returns the FT.CREATE of a schema. What has no word here gets one that FT.CREATE refuses.
 func (s *searchSections) create(schema message) []string {
@@ -72,10 +78,14 @@ func (s *searchSections) create(schema message) []string {
 	}
 	words = schema.list(words, schemaPrefixes, "PREFIX")
 	if punctuation := schema.text(schemaPunctuation); punctuation != "" { // version 1.0 has no text
-		words = append(words, "PUNCTUATION", punctuation, "MINSTEMSIZE", schema.digits(schemaStemSize), "NOOFFSETS")
+		stemSize := strconv.FormatUint(cmp.Or(schema.number(schemaStemSize), stemSizeDefault), 10)
+		words = append(words, "PUNCTUATION", punctuation, "MINSTEMSIZE", stemSize, "NOOFFSETS")
 		words = schema.list(schema.flag(words, schemaOffsets, "WITHOFFSETS"), schemaStopWords, "STOPWORDS")
 	}
-	words = append(words, "SCHEMA")
+	if field := schema.text(schemaScoreField); field != "" {
+		words = append(words, "SCORE_FIELD", field)
+	}
+	words = append(schema.factor(words, schemaScore, "SCORE"), "SCHEMA")
 	for _, f := range schema[schemaAttributes] {
 		a := s.parse(f.bytes)
 		index, _ := s.part(a, attributeIndex)
@@ -89,7 +99,8 @@ func (s *searchSections) fieldType(words []string, index message) []string {
 		return tag.flag(append(words, "TAG", "SEPARATOR", tag.text(tagSeparator)), tagCaseSensitive, "CASESENSITIVE")
 	}
 	if text, ok := s.part(index, indexText); ok {
-		return text.flag(text.flag(append(words, "TEXT"), textSuffixes, "WITHSUFFIXTRIE"), textNoStem, "NOSTEM")
+		words = text.factor(append(words, "TEXT"), textWeight, "WEIGHT")
+		return text.flag(text.flag(words, textSuffixes, "WITHSUFFIXTRIE"), textNoStem, "NOSTEM")
 	}
 	if _, ok := s.part(index, indexNumeric); ok {
 		return append(words, "NUMERIC")
@@ -176,6 +187,21 @@ func (m message) flag(words []string, field uint64, word string) []string {
 		return append(words, word)
 	}
 	return words
+}
+
+// factor appends a word and the value of a float or a double, unless that is missing or 1.
+func (m message) factor(words []string, field uint64, word string) []string {
+	value, b := 1.0, m.last(field).bytes
+	switch len(b) {
+	case 4:
+		value = float64(math.Float32frombits(binary.LittleEndian.Uint32(b)))
+	case 8:
+		value = math.Float64frombits(binary.LittleEndian.Uint64(b))
+	}
+	if value == 1 {
+		return words
+	}
+	return append(words, word, strconv.FormatFloat(value, 'f', -1, 8*len(b)))
 }
 
 // list appends a word, the number of a field's strings, and those.

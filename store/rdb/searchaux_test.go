@@ -55,18 +55,20 @@ func TestDefinitionsOfValkeySearch(t *testing.T) {
 	documents := protoNumber(1, 1) + protoNumber(2, 2) + protoBytes(3,
 		protoBytes(1, "one"), protoBytes(2, "a:"), protoBytes(2, "b:"), protoNumber(3, 2), "\x2d\x00\x00\x80\x3f",
 		field("t", protoBytes(3, protoBytes(1, ";"), protoNumber(2, 1))), field("n", protoBytes(2)),
-		field("w", protoBytes(4, protoNumber(2, 1))),
+		field("w", protoBytes(4, protoNumber(2, 1), "\x19\x00\x00\x00\x00\x00\x00\x04\x40")),
 		field("h", protoBytes(1, vector, protoBytes(6, protoNumber(1, 8), protoNumber(2, 200), protoNumber(3, 10)))),
 		protoNumber(8, 3), protoBytes(9, ",."), protoNumber(10, 1), protoBytes(11, "the"), protoNumber(12, 4))
 	hashes := protoNumber(1, 1) + protoBytes(3, protoBytes(1, "two"), protoNumber(3, 1),
+		"\x2d\x00\x00\x00\x3f", protoBytes(14, "s"),
 		field("f", protoBytes(1, vector, protoBytes(7, protoNumber(1, 1024)))))
 	texts := []string{documents, "header", "\xff chunk", "", "header", "", hashes}
 
 	const options = "TYPE FLOAT32 DIM 768 INITIAL_CAP 100 DISTANCE_METRIC COSINE "
 	const want = "SELECT 3 FT.CREATE one ON JSON PREFIX 2 a: b: PUNCTUATION ,. MINSTEMSIZE 4 NOOFFSETS WITHOFFSETS " +
-		"STOPWORDS 1 the SCHEMA $.t AS t TAG SEPARATOR ; CASESENSITIVE $.n AS n NUMERIC $.w AS w TEXT NOSTEM " +
+		"STOPWORDS 1 the SCHEMA $.t AS t TAG SEPARATOR ; CASESENSITIVE $.n AS n NUMERIC $.w AS w TEXT WEIGHT 2.5 NOSTEM " +
 		"$.h AS h VECTOR HNSW 14 " + options + "M 8 EF_CONSTRUCTION 200 EF_RUNTIME 10 " +
-		"SELECT 0 FT.CREATE two PREFIX 0 SCHEMA $.f AS f VECTOR FLAT 10 " + options + "BLOCK_SIZE 1024"
+		"SELECT 0 FT.CREATE two PREFIX 0 SCORE_FIELD s SCORE 0.5 SCHEMA $.f AS f VECTOR FLAT 10 " + options +
+		"BLOCK_SIZE 1024"
 	if got, skipped := readSearchAux(t, texts...); got != want || skipped {
 		t.Errorf("skipped: %v\n got %s\nwant %s", skipped, got, want)
 	}

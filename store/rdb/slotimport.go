@@ -28,6 +28,7 @@ func (r *Reader) slotImport() error {
 		return err
 	}
 	if len(name) != slotJobNameBytes {
+		// Matched by Valkey's tests: the whole text.
 		return in.corrupt("Invalid slot import job name length: %d", len(name))
 	}
 	job := SlotImport{Name: string(name)}

@@ -225,7 +225,8 @@ func (g *gathering) element(e *store.Element) error {
 		v.elements = g.in.elements(1)
 	}
 	v.elements = append(v.elements, *e)
-	if g.held += int64(len(e.Key) + len(e.Value)); g.flat {
+	g.held += int64(len(e.Key) + len(e.Value))
+	if g.flat {
 		g.lastEnd = at
 	}
 	return nil

@@ -105,7 +105,8 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 	if s.v.Encoding == store.Listpack && copySifted(ed, s.block(), sieve{sets: others, in: in}) {
 		return
 	}
-	if ed.Batch(s.Len()); !s.large() {
+	ed.Batch(s.Len())
+	if !s.large() {
 		for m := range s.Sift(others, in) {
 			AddMember(ed, m)
 		}

@@ -113,14 +113,15 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 	return unpack(whole, add)
 }
 
-// unpack hands over the members of a whole set one by one.
+// unpack emits the members of a whole set one by one.
 func unpack(whole store.Element, add func(store.Element) error) (err error) {
 	walk, member := packed.WalkIntset, store.Element{Total: whole.Total}
 	if whole.Tag == wholeListpack {
 		walk, member.Tag = packed.WalkListpack, fromListpack
 	}
 	walk(whole.Value, func(m packed.Element) {
-		if member.Key = m.Text; m.IsNum {
+		member.Key = m.Text
+		if m.IsNum {
 			member.Key = m.Append(nil)
 		}
 		if err == nil {
@@ -165,7 +166,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	return nil
 }
 
-// Fill is store.Filler's.
+// Fill implements store.Filler.
 func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error) {
 	s := Set{ed.Value()}
 	if s.v.Encoding != store.Hashtable || members[0].Tag > fromListpack {

@@ -83,7 +83,7 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	return 0
 }
 
-// Walk hands over members in the order of a scan.
+// Walk emits members in the order of a scan.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	var room []byte
 	for total := int32(min(Set{v}.Len(), math.MaxInt32)); ; {
@@ -101,7 +101,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	}
 }
 
-// WalkNodes is Walk for a copy: of a table it hands over whole buckets.
+// WalkNodes is Walk for a copy: of a table it emits whole buckets.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	if v.Encoding != store.Hashtable {
 		return k.Walk(v, at, n, each)

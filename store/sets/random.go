@@ -57,7 +57,8 @@ func (s Set) Sample(n int, r *rand.Rand) iter.Seq[packed.Element] {
 		left, n := s.Len(), n
 		for m := range s.Each { // Knuth's algorithm S: each is taken with the chance that it needs
 			if r.IntN(left) < n {
-				if n--; !yield(m) || n == 0 {
+				n--
+				if !yield(m) || n == 0 {
 					return
 				}
 			}

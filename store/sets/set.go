@@ -128,7 +128,7 @@ func (s Set) blocks(yield func(ptable.Bucket, block.Block) bool) {
 	}
 }
 
-// Scan hands over some members and returns the cursor for the next, 0 after the last; a scan begins with 0. A small set
+// Scan emits some members and returns the cursor for the next, 0 after the last; a scan begins with 0. A small set
 // comes whole, a table by buckets: who is a member from the first call to the last comes at least once.
 func (s Set) Scan(cursor uint64, each func(packed.Element)) (next uint64) {
 	if s.v.Encoding != store.Hashtable {

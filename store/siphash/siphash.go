@@ -76,7 +76,8 @@ func (k Key) SumCounted13(data []byte) uint64 {
 	last := uint64(8+len(data)) << 56
 	for m := uint64(len(data)); ; m, data = binary.LittleEndian.Uint64(data), data[8:] {
 		v0, v1, v2, v3 = round(v0, v1, v2, v3^m)
-		if v0 ^= m; len(data) < 8 {
+		v0 ^= m
+		if len(data) < 8 {
 			break
 		}
 	}

@@ -73,10 +73,10 @@ func decompress(to, from []byte) {
 	invariant.Check(ok, "spine: a compressed node is not what it was")
 }
 
-// settleRound is how far from the place of a change nodes may have been written to.
-const settleRound = 3
+// recompressRadius is how far from the place of a change nodes may have been written to.
+const recompressRadius = 3
 
-// changing returns the number of a node that is about to change, for settle.
+// changing returns the number of a node that is about to change, for recompress.
 func (l *List) changing(n Node) int {
 	if l.Depth == 0 {
 		return 0
@@ -84,9 +84,9 @@ func (l *List) changing(n Node) int {
 	return l.number(n)
 }
 
-// settle gives nodes the form that Depth asks for, after a change round node i: so many at either end are as they are,
-// the others are compressed.
-func (l *List) settle(i int) {
+// recompress gives nodes the form that Depth asks for, after a change round node i: so many at either end are as they
+// are, the others are compressed.
+func (l *List) recompress(i int) {
 	if l.Depth == 0 || l.Nodes() == 0 {
 		return
 	}
@@ -97,7 +97,7 @@ func (l *List) settle(i int) {
 		n, _ = l.Next(n)
 		m, _ = l.Prev(m)
 	}
-	for k := max(i-settleRound, 0); k <= i+settleRound && k < l.Nodes(); k++ {
+	for k := max(i-recompressRadius, 0); k <= i+recompressRadius && k < l.Nodes(); k++ {
 		l.form(l.Nth(k), k)
 	}
 }

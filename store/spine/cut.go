@@ -7,12 +7,12 @@ import (
 	"valkey/internal/invariant"
 )
 
-// A cut of a spine is its nodes at one moment, handed over while writing goes on, each with its number at that moment:
-// a write to a node ahead of the walk hands it over out of turn, and the owner of the cut puts it where it belongs. A
-// mark says that a node ahead of the walk is not to be handed over: it has been, or it is new.
+// A cut of a spine is its nodes at one moment, emitted while writes continue, each with its number at that moment:
+// a write to a node ahead of the walk emits it out of turn, and the owner of the cut puts it where it belongs. A
+// mark says that a node ahead of the walk is not to be emitted: it has been, or it is new.
 //
 // A number is found by counting: the nodes without a mark keep their order, so the one that has j of them between the
-// walk and itself has the j-th of the numbers that were not yet handed over.
+// walk and itself has the j-th of the numbers that were not yet emitted.
 
 // CutsMax is how many cuts can walk over a spine at once.
 const CutsMax = 5
@@ -40,7 +40,7 @@ type Cuts struct {
 
 type walk struct {
 	at    int   // the node to look at next, as it is counted now
-	next  int   // the first number that may not have been handed over
+	next  int   // the first number that may not have been emitted
 	early []int // numbers beyond that were, in order
 }
 
@@ -51,7 +51,7 @@ func (c *Cuts) Begin(cut int) {
 	c.walks[cut] = walk{early: c.walks[cut].early[:0]}
 }
 
-// Abort ends the handing over; the walk goes on until it has cleared its marks.
+// Abort stops the output; the walk continues until it has cleared its marks.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
@@ -78,7 +78,7 @@ func (s *Spine) Walk(cut, nodes int) (more bool) {
 	return c.Running(cut)
 }
 
-// take returns the j-th number that was not handed over, and counts it as such.
+// take returns the j-th number that was not emitted, and counts it as such.
 func (w *walk) take(j int) int {
 	number, i := w.next+j, 0
 	for ; i < len(w.early) && w.early[i] <= number; i++ {
@@ -98,7 +98,8 @@ func (s *Spine) save(cut int, n Node) {
 		return
 	}
 	p := Piece{Run: s.Run(n), Count: s.Count(n), Plain: s.Plain(n)}
-	if w := &s.Cuts.walks[cut]; !s.Cuts.Unnumbered {
+	w := &s.Cuts.walks[cut]
+	if !s.Cuts.Unnumbered {
 		p.Number = w.take(s.unmarked(cut, w.at, n))
 	}
 	if s.root().words == wideWords {
@@ -140,7 +141,7 @@ func (s *Spine) numberForCuts(n Node) int {
 	return s.number(n)
 }
 
-// inserted tells the cuts of a new node, which none of them has to hand over.
+// inserted tells the cuts of a new node, which none of them has to emit.
 func (s *Spine) inserted(n Node, number int) {
 	if s.Cuts == nil {
 		return

@@ -92,7 +92,7 @@ func (l *List) PushHead(text []byte) {
 		l.Trim(l.First())
 	}
 	l.add(l.First(), text)
-	l.settle(0)
+	l.recompress(0)
 }
 
 // PushTail adds an element behind all others.
@@ -108,7 +108,7 @@ func (l *List) PushTail(text []byte) {
 	}
 	l.Trim(n)
 	l.add(After(n), text)
-	l.settle(l.Nodes() - 1)
+	l.recompress(l.Nodes() - 1)
 }
 
 // PushAll pushes elements one after the other, at the tail or the head. Those that share a node go there in one step.
@@ -141,7 +141,7 @@ func (l *List) PushAll(texts [][]byte, tail bool) {
 // Append puts a node behind all others: see Insert.
 func (l *List) Append(run []byte, count int, plain bool) {
 	l.Insert(l.End(), run, count, plain, [2]uint64{})
-	l.settle(l.Nodes() - 1)
+	l.recompress(l.Nodes() - 1)
 }
 
 // Get returns element i, good until the list changes.
@@ -166,7 +166,8 @@ func (l *List) Pop(last bool, emit func(packed.Element)) {
 		emit(packed.Element{Text: run})
 	} else {
 		var e packed.Element
-		if e, size = packed.End(run, last); last {
+		e, size = packed.End(run, last)
+		if last {
 			from = len(run) - size
 		}
 		emit(e)
@@ -176,10 +177,10 @@ func (l *List) Pop(last bool, emit func(packed.Element)) {
 	} else {
 		l.Open(n, from, from+size, 0, -1)
 	}
-	l.settle(changing)
+	l.recompress(changing)
 }
 
-// Each hands over elements from i on, up to n of them, until emit returns false.
+// Each visits elements from i on, up to n of them, until emit returns false.
 func (l *List) Each(i, n int, emit func(packed.Element) bool) {
 	if i >= l.Len() || n <= 0 {
 		return
@@ -196,7 +197,7 @@ func (l *List) Each(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
-// EachBack hands over elements from i on towards the head, up to n of them, until emit returns false.
+// EachBack visits elements from i on towards the head, up to n of them, until emit returns false.
 func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	if i < 0 || n <= 0 {
 		return
@@ -231,7 +232,8 @@ func (l *List) Search(want *packed.Want, limit int, back bool, found func(i int)
 		} else if !want.Search(l.Run(node), limit-passed, back, foundInNode) {
 			return
 		}
-		if passed += l.Count(node); back {
+		passed += l.Count(node)
+		if back {
 			node, ok = l.Prev(node)
 		} else {
 			node, ok = l.Next(node)
@@ -245,7 +247,7 @@ func (l *List) Delete(i, n int) {
 		return
 	}
 	node, within := l.Locate(i)
-	defer l.settle(l.changing(node))
+	defer l.recompress(l.changing(node))
 	for n > 0 {
 		count := l.Count(node)
 		take := min(count-within, n)
@@ -286,7 +288,7 @@ func (l *List) DeleteEqual(i int, want *packed.Want, n int, back bool) (removed 
 		if empty {
 			l.Remove(node)
 		}
-		l.settle(number)
+		l.recompress(number)
 		if back {
 			number--
 		} else if !empty {
@@ -315,7 +317,7 @@ func (l *List) InsertAfter(i int, text []byte) { l.insertAt(i, text, true) }
 
 func (l *List) insertAt(i int, text []byte, after bool) {
 	n, within := l.Locate(i)
-	defer l.settle(l.changing(n))
+	defer l.recompress(l.changing(n))
 	count := l.Count(n)
 	k, place := within, n // of the new element within the node, and of a new node beside
 	if after {
@@ -409,7 +411,7 @@ func (l *List) join(i int) bool {
 // Set gives element i another text.
 func (l *List) Set(i int, text []byte) {
 	n, within := l.Locate(i)
-	defer l.settle(l.changing(n))
+	defer l.recompress(l.changing(n))
 	large, plain, count := l.large(len(text)), l.Plain(n), l.Count(n)
 	switch {
 	case !plain && !large:

@@ -180,8 +180,9 @@ func (m *machine) cuts(cut, size int) {
 		c.Abort(cut)
 		m.cut[cut] = nil
 	case !m.list.Walk(cut, size%4+1) && m.cut[cut] != nil:
-		if m.ended++; !slices.Equal(m.saved[cut], m.cut[cut]) {
-			m.t.Fatalf("a cut of %d nodes handed over %d, or others", len(m.cut[cut]), len(m.saved[cut]))
+		m.ended++
+		if !slices.Equal(m.saved[cut], m.cut[cut]) {
+			m.t.Fatalf("a cut of %d nodes emitted %d, or others", len(m.cut[cut]), len(m.saved[cut]))
 		}
 	}
 }
@@ -356,7 +357,8 @@ func TestCopy(t *testing.T) {
 	if err := c.Check(); err != nil {
 		t.Fatal(err)
 	}
-	if m.list = c; !slices.Equal(m.nodes(), want) {
+	m.list = c
+	if !slices.Equal(m.nodes(), want) {
 		t.Error("a copy has other nodes")
 	}
 	for c.Drain(100) {

@@ -183,7 +183,8 @@ func (s *Spine) Trim(n Node) {
 func (s *Spine) Drain(n int) (more bool) {
 	s.Cuts = nil
 	for s.root().nodes > 0 {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			return true
 		}
 		s.Remove(s.Last())

@@ -155,7 +155,8 @@ func After(n Node) Node { return Node{n.segment, n.at + 1} }
 
 // Next returns the node behind one, and whether there is one.
 func (s *Spine) Next(n Node) (Node, bool) {
-	if n.at++; n.at < int(s.segment(n.segment).nodes) {
+	n.at++
+	if n.at < int(s.segment(n.segment).nodes) {
 		return n, true
 	}
 	n = Node{n.segment + 1, 0}
@@ -211,7 +212,8 @@ func (s *Spine) Locate(i int) (n Node, within int) {
 	}
 	rest := int(g.elements)
 	for n.at = int(g.nodes) - 1; ; n.at-- {
-		if rest -= s.Count(n); i >= rest {
+		rest -= s.Count(n)
+		if i >= rest {
 			return n, i - rest
 		}
 	}
@@ -360,7 +362,8 @@ func (s *Spine) removeSegment(i int) {
 	s.give(g.ref, int(g.room)*int(rt.words)*8)
 	const words = segmentBytes / 8
 	s.copyWords(rt.directory, i*words, rt.directory, (i+1)*words, (int(rt.segments)-i-1)*words)
-	switch rt.segments--; {
+	rt.segments--
+	switch {
 	case rt.segments == 0:
 		s.resizeDirectory(0)
 	case rt.segments <= rt.room/4:

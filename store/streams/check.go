@@ -134,7 +134,8 @@ func (q *queue) check() error {
 	var last ID
 	n := 0
 	q.each(ID{}, func(p Pending) bool {
-		if n++; n > 1 && p.ID.Compare(last) <= 0 {
+		n++
+		if n > 1 && p.ID.Compare(last) <= 0 {
 			return false
 		}
 		last = p.ID

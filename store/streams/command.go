@@ -1,14 +1,13 @@
 package streams
 
 import (
-	"encoding/binary"
 	"strconv"
 
 	"valkey/store"
 	"valkey/store/packed"
 )
 
-// Commands adds entry by entry, then sets what is known of the stream, and makes its groups.
+// Commands adds entry by entry, then sets what is known of the stream. Groups are in the skeleton.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	for i := range batch {
 		switch e := &batch[i]; e.Tag {
@@ -25,19 +24,11 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 				added = length
 			}
 			emit(words("XSETID", key, last, "ENTRIESADDED", int64(added), "MAXDELETEDID", deleted)...)
-		case tagGroup:
-			read := int64(binary.BigEndian.Uint64(e.Value[idBytes:]))
-			if e.Num == numUnknown {
-				read = ReadUnknown
-			}
-			emit(words("XGROUP", "CREATE", key, e.Key, readID(e.Value), "ENTRIESREAD", read)...)
-		case tagConsumer:
-			consumerCommands(key, e, emit)
 		}
 	}
 }
 
-// eachEntry hands over the entries of a node that are not deleted; pairs is good until emit returns.
+// eachEntry visits the entries of a node that are not deleted; pairs is good until emit returns.
 func eachEntry(base ID, run []byte, emit func(id ID, pairs [][]byte)) {
 	h := readHead(run)
 	var pairs [][]byte
@@ -59,17 +50,6 @@ func eachEntry(base ID, run []byte, emit func(id ID, pairs [][]byte)) {
 		if flags&flagTombstone == 0 {
 			emit(id, pairs)
 		}
-	}
-}
-
-func consumerCommands(key []byte, e *store.Element, emit func(argv ...[]byte)) {
-	_, _, group, pending := readConsumer(e.Value)
-	if len(pending) == 0 && e.Num == 0 {
-		emit(words("XGROUP", "CREATECONSUMER", key, group, e.Key)...)
-	}
-	for ; len(pending) > 0; pending = pending[pendingBytes:] {
-		p := readPending(pending)
-		emit(words("XCLAIM", key, group, e.Key, "0", p.ID, "TIME", p.At, "RETRYCOUNT", p.Count, "JUSTID", "FORCE")...)
 	}
 }
 

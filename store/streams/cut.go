@@ -13,7 +13,7 @@ import (
 )
 
 // cuts follow cuts through a stream: through its nodes, then through the queues of its groups and consumers. Nodes are
-// handed over in order, because a reader of the file may turn them into XADD. The order within a queue is free. Names,
+// emitted in order, because a reader of the file may turn them into XADD. The order within a queue is free. Names,
 // counts and IDs are noted when a cut begins.
 type cuts struct {
 	nodes  spine.Cuts
@@ -63,7 +63,7 @@ func (c *cuts) saveNode(cut int, p spine.Piece) {
 	}
 }
 
-// nextNode hands over at most one node, and reports whether there are more.
+// nextNode emits at most one node, and reports whether there are more.
 func (c *cuts) nextNode(sp *spine.Spine, cut int) (more bool) {
 	o := &c.orders[cut]
 	if o.due == 0 {
@@ -116,7 +116,8 @@ func (c *cuts) Running(cut int) bool { return len(c.rest[cut]) > 0 }
 // Walk takes a cut some nodes or runs further.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	for sp := Of(v).spine(); c.nextNode(&sp, cut); {
-		if n -= walkNodes; n <= 0 {
+		n -= walkNodes
+		if n <= 0 {
 			return true
 		}
 	}
@@ -137,12 +138,13 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 // walkNodes is how many elements a node counts for: copying it takes as long.
 const walkNodes = 16
 
-// Abort ends the handing over.
+// Abort stops the output.
 func (c *cuts) Abort(cut int) {
 	c.nodes.Abort(cut)
 	c.orders[cut] = order{}
 	for _, s := range c.rest[cut] {
-		if s.noted = nil; s.queue != nil {
+		s.noted = nil
+		if s.queue != nil {
 			s.queue.Abort(cut)
 		}
 	}

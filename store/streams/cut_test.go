@@ -41,14 +41,16 @@ func TestPendingInPieces(t *testing.T) {
 			before := got.Len()
 			ed := db.Edit(en)
 			s := Open(&ed)
-			if g := s.GroupAt(r.IntN(s.Groups())); s.Groups() > 1 && r.IntN(300) == 0 {
+			g := s.GroupAt(r.IntN(s.Groups()))
+			if s.Groups() > 1 && r.IntN(300) == 0 {
 				g.Destroy(&ed)
 			} else {
 				changeGroup(g, ID{r.Uint64N(entries), r.Uint64N(2)}, r)
 			}
 			en = ed.End()
-			if more = cut.Step(32); got.Len()-before > stepBytesMax {
-				t.Fatalf("seed %d: a step hands over %d bytes", seed, got.Len()-before)
+			more = cut.Step(32)
+			if got.Len()-before > stepBytesMax {
+				t.Fatalf("seed %d: a step emits %d bytes", seed, got.Len()-before)
 			}
 		}
 

@@ -116,7 +116,8 @@ func (d *dedup) add(a *mem.Arena, producerName, messageName []byte, id ID) mem.R
 		mem.At[message](a, m).id = id
 		return ref
 	}
-	if m = p.messages.add(a, messageName, message{id: id}); p.oldest == 0 {
+	m = p.messages.add(a, messageName, message{id: id})
+	if p.oldest == 0 {
 		p.oldest = m
 	} else {
 		mem.At[message](a, p.newest).next = m

@@ -19,7 +19,8 @@ func TestMessagesAreRecalledWithinTheWindow(t *testing.T) {
 	if recalls("a", 20_002) || !recalls("b", 30_000) || recalls("b", 30_001) || !recalls("c", 30_001) {
 		t.Error("the latest two messages are not recalled for exactly ten seconds")
 	}
-	if s.SetWindow(Window{Seconds: 11, Messages: 2}); recalls("c", 20_002) {
+	s.SetWindow(Window{Seconds: 11, Messages: 2})
+	if recalls("c", 20_002) {
 		t.Error("a message is recalled after the window has changed")
 	}
 }

@@ -58,7 +58,7 @@ func (d *directory[T]) at(a *mem.Arena, i int) mem.Ref {
 	return c.Next() - entryAt[T]()
 }
 
-// each hands over the records until yield returns false. The directory must not change meanwhile.
+// each visits the records until yield returns false. The directory must not change meanwhile.
 func (d *directory[T]) each(a *mem.Arena, yield func(mem.Ref) bool) {
 	if d.tree == 0 {
 		return
@@ -97,7 +97,8 @@ func (d *directory[T]) link(a *mem.Arena, record mem.Ref) {
 // unlink takes a record out without freeing it.
 func (d *directory[T]) unlink(a *mem.Arena, record mem.Ref) {
 	t := tree.At(a, d.tree)
-	if t.Remove(record + entryAt[T]()); t.Len() == 0 {
+	t.Remove(record + entryAt[T]())
+	if t.Len() == 0 {
 		t.Drain(1, func(mem.Ref) {})
 		d.tree = 0
 	}
@@ -124,7 +125,8 @@ func (d *directory[T]) bytes(a *mem.Arena, outside func(mem.Ref) int) int {
 	t := tree.At(a, d.tree)
 	sum := t.Bytes()
 	d.each(a, func(record mem.Ref) bool {
-		if sum += mem.Cap(recordBytes[T](nameOf[T](a, record))); outside != nil {
+		sum += mem.Cap(recordBytes[T](nameOf[T](a, record)))
+		if outside != nil {
 			sum += outside(record)
 		}
 		return true

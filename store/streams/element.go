@@ -96,7 +96,7 @@ func readPending(b []byte) Pending {
 	}
 }
 
-// Walk hands over nodes, the state, and each group with its consumers. A place is how many elements came before,
+// Walk emits nodes, the state, and each group with its consumers. A place is how many elements came before,
 // up to the first group; see walkGroups for the others.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	s, place := Of(v), int(at)
@@ -121,7 +121,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return uint64(nodes + 1 + next)
 }
 
-// walkGroups hands over groups and consumers from a place on, until they count for n. A place has three digits in a
+// walkGroups emits groups and consumers from a place on, until they count for n. A place has three digits in a
 // mixed radix, so that a step finds it without counting: the group, 0 or 1 + its consumer, and that consumer's element.
 func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, more bool) {
 	groups := s.Groups()
@@ -135,7 +135,8 @@ func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, mor
 			if rest = j + rows*part; n <= 0 && rest < math.MaxInt/2/groups {
 				return i + groups*rest, true
 			}
-			if n--; j == 0 {
+			n--
+			if j == 0 {
 				each(groupElement(g.Name(), g.LastID(), g.Read()))
 				j++
 				continue
@@ -144,7 +145,8 @@ func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, mor
 			e := c.element(part * pendingOfOne)
 			each(e)
 			n -= len(e.Value) / pendingBytes
-			if part++; part*pendingOfOne > c.Pending() {
+			part++
+			if part*pendingOfOne > c.Pending() {
 				j, part = j+1, 0
 			}
 		}
@@ -152,7 +154,7 @@ func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, mor
 	return 0, false
 }
 
-// walkNodes hands over nodes from one number on until they have n entries. It returns how many nodes those were, and
+// walkNodes emits nodes from one number on until they have n entries. It returns how many nodes those were, and
 // what is left of n.
 func (s Stream) walkNodes(from, n int, env *store.Env, each func(store.Element)) (moved, left int) {
 	sp, b := s.spine(), env.Scratch

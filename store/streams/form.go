@@ -78,7 +78,8 @@ func (s Stream) writeRest(w store.PartWriter, entries func(queue)) {
 
 func (g Group) write(w store.PartWriter, entries func(queue)) {
 	pending := func(q queue) {
-		if w.Count(q.Len()); q.Len() > 0 {
+		w.Count(q.Len())
+		if q.Len() > 0 {
 			entries(q)
 		}
 	}
@@ -101,7 +102,8 @@ func (q *queue) writeRun(w store.PartWriter, base ID, run []byte) {
 	b := make([]byte, 0, idBytes+8)
 	for len(run) > 0 {
 		var p Pending
-		if p, run = readEntry(run, base); q.ofConsumer {
+		p, run = readEntry(run, base)
+		if q.ofConsumer {
 			w.Raw(p.ID.appendBinary(b))
 			continue
 		}
@@ -284,7 +286,7 @@ func readPendings(r store.PartReader) (l pendings, err error) {
 	return l, nil
 }
 
-// readConsumer reads a consumer and hands it over with its entries, some at a time.
+// readConsumer reads a consumer and emits it with its entries, some at a time.
 func (l *pendings) readConsumer(r store.PartReader, form byte, group []byte, add func(store.Element) error) error {
 	name, err := r.Text()
 	if err != nil {

@@ -65,7 +65,8 @@ func (m *model) delete(id ID) bool {
 			if n[j].id != id || n[j].dead {
 				continue
 			}
-			if n[j].dead = true; live(n) == 0 {
+			n[j].dead = true
+			if live(n) == 0 {
 				m.nodes = slices.Delete(m.nodes, i, i+1)
 			}
 			if id.Compare(m.deleted) > 0 {
@@ -284,7 +285,8 @@ func compare(t *testing.T, s Stream, g Group, m *model, r *rand.Rand) {
 			left = left[1:]
 		}
 		owner := string(g.Owner(p).Name())
-		if p.consumer = 0; len(left) == 0 || left[0] != (modelPending{p, owner}) {
+		p.consumer = 0
+		if len(left) == 0 || left[0] != (modelPending{p, owner}) {
 			t.Fatalf("%+v of %s is pending, want %+v", p, owner, left)
 		}
 		left = left[1:]

@@ -90,7 +90,7 @@ type Range struct {
 	node       spine.Node
 	more       bool // there is a node, or another one
 	backward   bool
-	tombstones bool // are handed over as well
+	tombstones bool // are emitted as well
 	from, to   ID
 
 	base  ID

@@ -33,7 +33,7 @@ func (g Group) From(id ID) (Pending, bool) {
 	return q.from(id)
 }
 
-// Each hands over the pending entries from an ID on until emit returns false. Nothing must change meanwhile.
+// Each visits the pending entries from an ID on until emit returns false. Nothing must change meanwhile.
 func (g Group) Each(from ID, emit func(Pending) bool) {
 	q := g.queue()
 	q.each(from, emit)
@@ -74,7 +74,7 @@ func (c Consumer) Deliver(p Pending) (again bool) {
 	return again
 }
 
-// Redeliver hands over up to n entries of the consumer from an ID on, and stores what update makes of their time and
+// Redeliver emits up to n entries of the consumer from an ID on, and stores what update makes of their time and
 // count. update must not change the group.
 func (c Consumer) Redeliver(from ID, n int64, update func(p Pending) Pending) {
 	defer c.g.s.measure(c.g.s.a.Used())

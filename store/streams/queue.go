@@ -51,7 +51,8 @@ func appendEntry(b []byte, base ID, p *Pending) []byte {
 // uvarint reads a number that was written here, and returns what follows it.
 func uvarint(b []byte) (n uint64, rest []byte) {
 	for i := 0; ; i++ {
-		if n |= uint64(b[i]&0x7f) << (7 * i & 63); b[i] < 0x80 {
+		n |= uint64(b[i]&0x7f) << (7 * i & 63)
+		if b[i] < 0x80 {
 			return n, b[i+1:]
 		}
 	}
@@ -126,7 +127,7 @@ func (q *queue) from(id ID) (p Pending, ok bool) {
 	return p, ok
 }
 
-// each hands over the entries from an ID on, until emit returns false. The queue must not change meanwhile.
+// each visits the entries from an ID on, until emit returns false. The queue must not change meanwhile.
 func (q *queue) each(id ID, emit func(Pending) bool) {
 	pl, _ := q.seek(id)
 	q.eachAt(pl.node, pl.at, emit)
@@ -206,7 +207,8 @@ func (q *queue) remove(id ID) (Pending, bool) {
 	case q.Count(n) == 1:
 		q.Remove(n)
 	default:
-		if q.Edit(n, pl.at, pl.end, nil, -1); q.Count(n) <= queueSparse {
+		q.Edit(n, pl.at, pl.end, nil, -1)
+		if q.Count(n) <= queueSparse {
 			q.join(n)
 		}
 	}

@@ -133,7 +133,8 @@ func (s Stream) setLast(last ID) (ok bool) {
 		sp.Remove(n)
 	}
 	s.measure(used)
-	if r.last = (ID{}); sp.Nodes() > 0 {
+	r.last = (ID{})
+	if sp.Nodes() > 0 {
 		r.last = nodeID(&sp, sp.Last())
 	}
 	added, ok := r.added, true

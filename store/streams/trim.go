@@ -39,7 +39,8 @@ func (s Stream) Trim(t Trim) (gone int64) {
 		case selects || !t.Whole:
 			went = s.trimWithin(&t, &sp, n, h)
 		}
-		switch gone += went; {
+		gone += went
+		switch {
 		case !due:
 			more = false
 		case went == live:
@@ -123,7 +124,8 @@ func (s Stream) trimWithin(t *Trim, sp *spine.Spine, n spine.Node, h head) (gone
 		c.at += setInt(sp, n, start, flags|flagTombstone)
 		c.run = sp.Run(n)
 		rt.length--
-		if gone++; t.Gone != nil {
+		gone++
+		if t.Gone != nil {
 			t.Gone(id)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut of a tree is its entries at one moment, handed over while writing goes on. The unit is the leaf: the walk goes
-// from leaf to leaf, and a change to a leaf with entries ahead of it hands those over first, and marks the leaf. A mark
-// says that nothing of this leaf is to be handed over; there are marks only on leaves with an entry ahead of the walk.
+// A cut of a tree is its entries at one moment, emitted while writes continue. The unit is the leaf: the walk goes
+// from leaf to leaf, and a change to a leaf with entries ahead of it emits those first, and marks the leaf. A mark
+// says that nothing of this leaf is to be emitted; there are marks only on leaves with an entry ahead of the walk.
 
 // CutsMax is how many cuts can walk over a tree at once.
 const CutsMax = 5
@@ -39,7 +39,7 @@ func (c *Cuts) Begin(cut int) {
 	c.passed[cut].any = false
 }
 
-// Abort ends the handing over; the walk goes on until it has cleared its marks.
+// Abort stops the output; the walk continues until it has cleared its marks.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
@@ -58,7 +58,8 @@ func (t *Tree) Walk(cut, entries int) (more bool) {
 	for entries > 0 && c.Running(cut) {
 		at := &c.passed[cut]
 		var p path
-		if b := (Bound{key: at.key, member: at.member, score: true, text: true, after: true}); at.any {
+		b := (Bound{key: at.key, member: at.member, score: true, text: true, after: true})
+		if at.any {
 			t.find(&p, &b)
 		} else {
 			t.descend(&p, 0)
@@ -84,7 +85,7 @@ func (t *Tree) Walk(cut, entries int) (more bool) {
 	return c.Running(cut)
 }
 
-// save hands over the entries of a leaf that are ahead of a walk.
+// save emits the entries of a leaf that are ahead of a walk.
 func (t *Tree) save(cut int, r mem.Ref) {
 	if t.Cuts.aborted>>cut&1 != 0 {
 		return
@@ -117,8 +118,8 @@ func (t *Tree) beforeChange(r, comes mem.Ref) {
 	}
 }
 
-// settle clears the marks of a leaf that is behind their walks now.
-func (t *Tree) settle(r mem.Ref) {
+// clearPassedMarks clears the marks of a leaf that is behind their walks now.
+func (t *Tree) clearPassedMarks(r mem.Ref) {
 	h := t.leaf(r)
 	if h.marks == 0 {
 		return

@@ -10,7 +10,8 @@ import (
 func (t *Tree) Find(score float64, member []byte) mem.Ref {
 	var p path
 	b := EntryBound(score, member, true)
-	if t.find(&p, &b); p.at == 0 {
+	t.find(&p, &b)
+	if p.at == 0 {
 		return 0
 	}
 	r := t.at(p.leaf, p.at-1)

@@ -163,8 +163,8 @@ func (t *Tree) splitLeaf(p *path, e mem.Ref, key uint64) {
 			t.newFirst(p, e, key)
 		}
 	}
-	t.settle(left)
-	t.settle(right)
+	t.clearPassedMarks(left)
+	t.clearPassedMarks(right)
 	first := t.at(right, 0)
 	t.insertChild(p, p.depth-1, right, int(t.leaf(right).count), first, t.key(first))
 }

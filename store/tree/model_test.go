@@ -180,7 +180,7 @@ func (m *machine) cuts(cut, size int) {
 		m.ended++
 		slices.SortFunc(m.saved[cut], compare)
 		if !slices.Equal(m.saved[cut], m.cut[cut]) {
-			m.t.Fatalf("a cut of %d entries handed over %d", len(m.cut[cut]), len(m.saved[cut]))
+			m.t.Fatalf("a cut of %d entries emitted %d", len(m.cut[cut]), len(m.saved[cut]))
 		}
 	}
 }
@@ -360,7 +360,8 @@ func TestEntry(t *testing.T) {
 		if Score(a, r) != -1.5 || !bytes.Equal(Member(a, r), member) || a.Used() != mem.Cap(EntryBytes(a, r)) {
 			t.Errorf("entry of %d bytes", n)
 		}
-		if FreeEntry(a, r); a.Used() != 0 {
+		FreeEntry(a, r)
+		if a.Used() != 0 {
 			t.Errorf("%d bytes are left of an entry of %d", a.Used(), n)
 		}
 	}

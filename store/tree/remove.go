@@ -72,7 +72,7 @@ func (t *Tree) removeAt(p *path, entries int) {
 		first := t.at(p.leaf, 0)
 		t.newFirst(p, first, t.key(first))
 	}
-	t.settle(p.leaf)
+	t.clearPassedMarks(p.leaf)
 	if h.count < nodeMin && t.joinLeaf(p) {
 		t.joinInner(p)
 		t.lower()
@@ -172,7 +172,7 @@ func (t *Tree) joinLeaf(p *path) bool {
 	n.remove(j)
 	t.freeLeaf(l)
 	t.freeLeaf(r)
-	t.settle(to)
+	t.clearPassedMarks(to)
 	return true
 }
 
@@ -199,7 +199,7 @@ func (t *Tree) joinAt(p *path, d int) {
 	}
 }
 
-// Drain frees the tree from its end and hands over its entries, at least n of them unless fewer are left, for the
+// Drain frees the tree from its end and emits its entries, at least n of them unless fewer are left, for the
 // caller to free. It reports whether there is more; at last the root is freed. Nothing else may be done with the tree
 // after the first call.
 func (t *Tree) Drain(n int, emit func(mem.Ref)) (more bool) {
@@ -230,7 +230,8 @@ func (t *Tree) Drain(n int, emit func(mem.Ref)) (more bool) {
 func (t *Tree) dropLast(p *path) {
 	for d := p.depth - 1; d >= 0; d-- {
 		n := t.inner(p.steps[d].node)
-		if n.count--; n.count > 0 {
+		n.count--
+		if n.count > 0 {
 			return
 		}
 		t.freeInner(p.steps[d].node)

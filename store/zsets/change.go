@@ -219,7 +219,7 @@ func cut(ed *store.Edit, from, to, members int) {
 const popBatchMin = 8
 
 // Pop removes so many members, of which there must be as many, from the highest on down or from the lowest on up. Each
-// is handed over before it goes.
+// is emitted before it goes.
 func Pop(ed *store.Edit, n int, high bool, emit func(member []byte, score float64)) {
 	s := Set{ed.Value()}
 	if s.big() && n < popBatchMin {

@@ -32,14 +32,16 @@ func (c *Cursor) Seek(s Set, rank int, down bool) {
 	}
 	run, n := s.run(), s.Len()
 	at := packed.Skip(run, 2*min(rank, n), 2*n)
-	if c.arena, c.run = nil, run[at:]; down {
+	c.arena, c.run = nil, run[at:]
+	if down {
 		c.run = run[:at]
 	}
 }
 
 // SeekBound puts a cursor before the first member behind a bound, from where Next goes up.
 func (c *Cursor) SeekBound(s Set, b tree.Bound) {
-	if c.down, c.arena = false, nil; s.big() {
+	c.down, c.arena = false, nil
+	if s.big() {
 		t := s.order()
 		c.arena, c.tree = s.Arena, t.SeekBound(&b)
 	} else {
@@ -56,7 +58,8 @@ type Index struct {
 // Open prepares for so many seeks in a set.
 func (x *Index) Open(s Set, seeks int64) {
 	const seeksPerWalk = 4 // a seek walks from the nearer end
-	if x.set, x.offsets = s, nil; s.big() || seeks <= seeksPerWalk {
+	x.set, x.offsets = s, nil
+	if s.big() || seeks <= seeksPerWalk {
 		return
 	}
 	x.offsets = make([]int32, s.Len())

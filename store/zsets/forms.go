@@ -144,24 +144,25 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 
 // inOrder reports whether a run of different members and their scores is in order, with scores as a small set has them.
 func inOrder(run []byte) bool {
-	var last packed.Element
+	var last []byte // the run from the member before on
 	var room [2][packed.IntTextMax]byte
-	for first, lastScore := true, 0.0; len(run) > 0; first = false {
-		member, size := packed.First(run)
-		e, more := packed.First(run[size:])
-		score := float64(e.Num)
-		if !e.IsNum {
+	for lastScore := 0.0; len(run) > 0; {
+		rest := run[packed.Size(run):]
+		var score float64
+		if text, isText := packed.FirstText(rest); isText {
 			var err error
-			if score, err = double.Parse(e.Text); err != nil || score == 0 || math.IsNaN(score) {
+			if score, err = double.Parse(text); err != nil || score == 0 {
+				return false
+			}
+		} else {
+			score = firstScore(rest)
+		}
+		if last != nil && score <= lastScore {
+			if score < lastScore || bytes.Compare(firstText(run, &room[0]), firstText(last, &room[1])) < 0 {
 				return false
 			}
 		}
-		if !first && score <= lastScore {
-			if score < lastScore || bytes.Compare(member.Bytes(&room[0]), last.Bytes(&room[1])) < 0 {
-				return false
-			}
-		}
-		last, lastScore, run = member, score, run[size+more:]
+		last, lastScore, run = run, score, rest[packed.Size(rest):]
 	}
 	return true
 }
@@ -185,24 +186,27 @@ func readZiplist(r store.PartReader, add func(store.Element) error) error {
 	return addPacked(r, b, packed.WalkZiplist, add)
 }
 
-// addPacked hands over the members of one string that has members and scores in turn.
+// addPacked emits the members of one string that has members and scores in turn.
 func addPacked(
 	r store.PartReader, b []byte, walk func([]byte, func(packed.Element)) string, add func(store.Element) error,
 ) (err error) {
 	n, member := 0, store.Element{Tag: fromPacked}
 	seen := make(map[string]struct{}, min(len(b)/16, store.DefaultLimits.ZSet.Entries))
 	why := walk(b, func(e packed.Element) {
-		if n++; n%2 == 1 || err != nil {
+		n++
+		if n%2 == 1 || err != nil {
 			member.Key = e.Append(nil)
 			return
 		}
-		if member.Score = float64(e.Num); !e.IsNum {
+		member.Score = float64(e.Num)
+		if !e.IsNum {
 			if member.Score, err = double.Parse(e.Text); errors.Is(err, double.ErrSyntax) {
 				err = r.Corrupt("a score that is not a number")
 				return
 			}
 		}
-		if seen[string(member.Key)] = struct{}{}; len(seen) < n/2 {
+		seen[string(member.Key)] = struct{}{}
+		if len(seen) < n/2 {
 			err = r.Corrupt(errTwice.Error())
 			return
 		}

@@ -127,7 +127,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errNaN
 	}
 	s := Set{ed.Value()}
-	// A small set has no -0, and only the last member settles whether the set is small.
+	// A small set has no -0, and only the last member decides whether the set is small.
 	mayKeepSign := isNegativeZero(e.Score) && e.Tag != fromPacked
 	if !s.big() && (mayKeepSign || int(e.Total) > s.Limits.ZSet.Entries) {
 		s = growFor(ed, int(e.Total))
@@ -158,7 +158,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 // fillGroup is how many members have their buckets fetched together.
 const fillGroup = 32
 
-// Fill is store.Filler's.
+// Fill implements store.Filler.
 func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error) {
 	s := Set{ed.Value()}
 	if !s.big() || members[0].Tag != 0 || int(members[0].Total) <= s.Limits.ZSet.Entries { // it may become small again

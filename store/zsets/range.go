@@ -103,7 +103,8 @@ func (w *walk) probe(b *tree.Bound, n int) bool {
 	if before == w.down {
 		return false
 	}
-	if w.left -= n; w.down {
+	w.left -= n
+	if w.down {
 		w.run = w.run[:at]
 	} else {
 		w.run = w.run[scoreAt+packed.Size(w.run[scoreAt:]):]

@@ -79,7 +79,8 @@ func pop(ed *store.Edit, want []store.Element, high bool, n int) []store.Element
 		if high {
 			e = want[len(want)-1-i]
 		}
-		if i++; !bytes.Equal(member, e.Key) || score != e.Score {
+		i++
+		if !bytes.Equal(member, e.Key) || score != e.Score {
 			panic(fmt.Sprintf("%q, %v is popped, want %q, %v", member, score, e.Key, e.Score))
 		}
 	})
@@ -203,7 +204,8 @@ func TestEncodings(t *testing.T) {
 		}
 		if e.Encoding() != c.want || e.Elements() != c.members {
 			t.Errorf("%s: %v of %d", c.name, e.Encoding(), e.Elements())
-		} else if ed := st.DB(0).Edit(e); c.members > 2 {
+		} else if c.members > 2 {
+			ed := st.DB(0).Edit(e)
 			zsets.RemoveRange(&ed, 0, c.members-1)
 			if e = ed.End(); e.Encoding() != c.want {
 				t.Errorf("%s: %v after most have gone", c.name, e.Encoding())
@@ -250,7 +252,8 @@ func TestRanks(t *testing.T) {
 					if !bytes.Equal(c.Member(), want[n].Key) || c.Score() != want[n].Score {
 						t.Fatalf("from %d, down %v: %q at %d", i, down, c.Member(), n)
 					}
-					if n++; down {
+					n++
+					if down {
 						n -= 2
 					}
 				}
@@ -338,7 +341,8 @@ func FuzzForms(f *testing.F) {
 		}
 		again, err := rdb.ReadPayload(rdb.DumpPayload(e, false), st.Kinds())
 		n := e.Elements()
-		if st.DB(0).Remove(e); err == nil {
+		st.DB(0).Remove(e)
+		if err == nil {
 			e, err = again.Put(st.DB(0), key, st.Hash(key), store.NoExpire)
 		}
 		if err != nil || e.Elements() != n {
@@ -418,7 +422,8 @@ func TestPagesOfSmallSetsAreThoseOfBigOnes(t *testing.T) {
 		bound := func() tree.Bound { return tree.ScoreBound(float64(r.IntN(n/2+3)-1)/7, r.IntN(2) == 0) }
 		for range 500 {
 			span, page := zsets.Range{Min: bound(), Max: bound()}, zsets.All
-			if page.Down = r.IntN(2) == 0; r.IntN(2) == 0 {
+			page.Down = r.IntN(2) == 0
+			if r.IntN(2) == 0 {
 				page.Offset, page.Count = r.IntN(5), r.IntN(n+1)
 			}
 			from, to := small.Ranks(&span, page)

@@ -100,7 +100,8 @@ func (c *compiler) path() (err error) {
 }
 
 func (c *compiler) descent() error {
-	if c.descents++; c.descents > descentsMax {
+	c.descents++
+	if c.descents > descentsMax {
 		return errDescents
 	}
 	if c.sees(".") {
@@ -122,7 +123,8 @@ func (c *compiler) selector() error {
 		}
 		return err
 	}
-	if c.takeDot(); c.take("[?") { // the wildcard adds nothing to a filter
+	c.takeDot()
+	if c.take("[?") { // the wildcard adds nothing to a filter
 		c.add(step{op: opArray, err: ErrSyntax})
 		return c.filter()
 	}
@@ -146,7 +148,8 @@ func (c *compiler) bareName() ([]byte, error) {
 
 // bracket reads from behind the opening bracket.
 func (c *compiler) bracket() error {
-	switch c.skipSpaces(); {
+	c.skipSpaces()
+	switch {
 	case len(c.text) == 0:
 		return errEmpty
 	case c.sees(","):
@@ -180,8 +183,11 @@ func (c *compiler) members() error {
 	}
 	if s.to = len(c.names); s.to-s.from == 1 {
 		s.op = opMember
-	} else if c.repeats *= mostEqual(c.names[s.from:], bytes.Compare); c.repeats > repeatsMax {
-		return errRepeats
+	} else {
+		c.repeats *= mostEqual(c.names[s.from:], bytes.Compare)
+		if c.repeats > repeatsMax {
+			return errRepeats
+		}
 	}
 	c.add(s)
 	return nil
@@ -276,7 +282,8 @@ func (c *compiler) index() (n int, err error) {
 	for _, d := range digits {
 		n = min(n*10+int(d-'0'), indexMax)
 	}
-	if c.skipSpaces(); negative {
+	c.skipSpaces()
+	if negative {
 		return -n, nil
 	}
 	return n, nil
@@ -343,7 +350,8 @@ func (c *compiler) union(first int) error {
 	}
 	s.to = len(c.indexes)
 	list := c.indexes[s.from:]
-	if c.repeats *= mostEqual(list, cmp.Compare[int]); slices.Min(list) < 0 && slices.Max(list) >= 0 {
+	c.repeats *= mostEqual(list, cmp.Compare[int])
+	if slices.Min(list) < 0 && slices.Max(list) >= 0 {
 		c.repeats *= 2 // an element has an index from each end
 	}
 	if c.repeats > repeatsMax {

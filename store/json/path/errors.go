@@ -27,6 +27,7 @@ var (
 )
 
 var (
+	errNoMemory    error = &Error{"OOM The path selects more values than there is memory for", true}
 	errName        error = &Error{"SYNTAXERR Invalid object member name", true}
 	errNumber      error = &Error{"SYNTAXERR Invalid number", true}
 	errIdentifier  error = &Error{"SYNTAXERR Invalid identifier", true}

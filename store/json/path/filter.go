@@ -133,7 +133,8 @@ func (c *compiler) operandFirst(t *test) error {
 	if err := c.reversedComparison(t); err != nil {
 		return err
 	}
-	if c.skipSpaces(); c.sees(")") || c.sees("&&") || c.sees("||") {
+	c.skipSpaces()
+	if c.sees(")") || c.sees("&&") || c.sees("||") {
 		return nil
 	}
 	if err := c.subjectName(t); err != nil || !c.takeSpaced("[") {
@@ -247,7 +248,8 @@ func (c *compiler) operand(t *test) (err error) {
 
 // doubleQuoted turns a string in single quotes into JSON.
 func doubleQuoted(text []byte, closed bool) []byte {
-	if text = text[1:]; closed {
+	text = text[1:]
+	if closed {
 		text = text[:len(text)-1]
 	}
 	text = bytes.ReplaceAll(bytes.ReplaceAll(text, []byte(`\'`), []byte(`'`)), []byte(`"`), []byte(`\"`))
@@ -258,7 +260,8 @@ func doubleQuoted(text []byte, closed bool) []byte {
 func (c *compiler) operandPath(t *test) error {
 	start := c.text
 	for {
-		if c.takeWhile(func(b byte) bool { return b == '.' || !endsName[b] }); !c.take("[") {
+		c.takeWhile(func(b byte) bool { return b == '.' || !endsName[b] })
+		if !c.take("[") {
 			break
 		}
 		for len(c.text) > 0 && !c.take("]") {

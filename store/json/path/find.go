@@ -20,6 +20,9 @@ const (
 
 // Finder searches documents. What it returns is good until its next search. The zero value is ready.
 type Finder struct {
+	// HasRoom, unless nil, is asked before a long list of hits grows.
+	HasRoom func(n int) bool
+
 	path    *Path
 	root    json.Value
 	purpose Purpose
@@ -62,7 +65,7 @@ func (f *Finder) Find(p *Path, doc json.Value) ([]json.Value, error) {
 // FindFor is Find for a purpose.
 func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value, error) {
 	if cap(f.hits) > scratchMax || cap(f.steps) > scratchMax || cap(f.passed) > scratchMax || cap(f.names) > BytesMax {
-		*f = Finder{}
+		*f = Finder{HasRoom: f.HasRoom}
 	}
 	f.root, f.operands = doc, f.operands[:0]
 	for _, sub := range p.operands {
@@ -115,7 +118,11 @@ func (f *Finder) again(v json.Value, at int) bool {
 func (f *Finder) visit(v json.Value, at int) error {
 	if at == len(f.path.steps) {
 		if !f.again(v, at) {
-			if f.hits = append(f.hits, v); f.purpose != ToRead {
+			if !f.roomForHit() {
+				return errNoMemory
+			}
+			f.hits = append(f.hits, v)
+			if f.purpose != ToRead {
 				f.trails = append(f.trails, f.keepTrail())
 			}
 		}
@@ -336,4 +343,11 @@ func (f *Finder) filter(v json.Value, test, at int) error {
 	}
 	f.passed = f.passed[:start]
 	return fatal
+}
+
+// roomForHit reports whether there is memory for another hit: unions can select each value a thousand times.
+func (f *Finder) roomForHit() bool {
+	const hitBytes = 256 // with its trail, and what a command keeps for it
+	n := len(f.hits)
+	return n < cap(f.hits) || n < scratchMax || f.HasRoom == nil || f.HasRoom(n/4*hitBytes)
 }

@@ -31,6 +31,7 @@ type Report struct {
 	Relaxed bool  // sound, but only rdb-version-check relaxed loads it
 	// Obstacles counts the keys and other parts that the server cannot represent, and refuses the file for.
 	Obstacles int
+	Databases int // that the file needs
 
 	keys, expires, expired, functions, scripts uint64
 	stats                                      *stats
@@ -38,6 +39,12 @@ type Report struct {
 
 // Loads reports whether the server loads the file.
 func (r *Report) Loads() bool { return r.Sound && r.Obstacles == 0 }
+
+// Keys is how many keys the file has.
+func (r *Report) Keys() uint64 { return r.keys }
+
+// Functions is how many libraries of functions the file has.
+func (r *Report) Functions() uint64 { return r.functions }
 
 // checker is a check under way.
 type checker struct {
@@ -49,8 +56,7 @@ type checker struct {
 	hash  uint64    // of that key
 	value store.Entry
 
-	told      map[string]bool // what was reported as skipped
-	databases int             // that the file needs
+	told map[string]bool // what was reported as skipped
 }
 
 // Check reads a file to its end and writes what it sees on the way, and the verdict.
@@ -158,7 +164,7 @@ func (c *checker) item(it *rdb.Item) {
 		c.say("AUX FIELD %s = '%s'", it.Name, it.Text)
 	case rdb.ItemSelectDB:
 		c.say("Selecting DB ID %d", it.DB)
-		c.databases = max(c.databases, it.DB+1)
+		c.Databases = max(c.Databases, it.DB+1)
 	case rdb.ItemFunction:
 		c.functions++
 	case rdb.ItemResizeDB:
@@ -191,7 +197,8 @@ func (c *checker) key(it *rdb.Item) {
 		p.measure(c.value)
 		return
 	}
-	if p.counts.add(1); t == store.String {
+	p.counts.add(1)
+	if t == store.String {
 		p.sizes.add(uint64(it.Value.TextLen()))
 	}
 }
@@ -225,8 +232,8 @@ func (c *checker) verdict(it *rdb.Item, err error) {
 		c.info()
 	}
 	c.say("Check RDB returned error code %d (0 means success)", one(!c.Loads()))
-	if c.databases > defaultDatabases {
-		c.say("Loading requires config 'databases %d' or more", c.databases)
+	if c.Databases > defaultDatabases {
+		c.say("Loading requires config 'databases %d' or more", c.Databases)
 	}
 	switch {
 	case c.Obstacles > 0:
@@ -246,7 +253,7 @@ func (c *checker) checksum() {
 	switch {
 	case !c.r.Version().Summed():
 	case c.r.Unsummed():
-		c.say("RDB file was saved with checksum disabled: no check performed.")
+		c.say("The file has no checksum to verify.")
 	default:
 		c.say("Checksum OK")
 	}

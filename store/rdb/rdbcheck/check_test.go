@@ -97,7 +97,7 @@ func TestStatisticsOfTypes(t *testing.T) {
 func TestTableAndCSV(t *testing.T) {
 	p := file(t, rdb.SealOptions{Version: rdb.V11})
 	told, stats, _ := check(p, rdbcheck.CSV)
-	if !strings.Contains(told, "saved with checksum disabled") ||
+	if !strings.Contains(told, "has no checksum") ||
 		!strings.Contains(stats, "db.0.type.name,string,list,set,zset,hash,module,stream\ndb.0.keys.total,2,0,0,0,0,0,0\n") {
 		t.Errorf("%s%s", told, stats)
 	}
