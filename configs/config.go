@@ -15,6 +15,9 @@ type Config struct {
 	// Sentinel holds what the sentinel lines of the file say and a rewrite puts there; nil in a data server.
 	Sentinel *Sentinel
 
+	// HasState says that a sentinel's file had a current-epoch line, which every rewrite adds and a template lacks.
+	HasState bool
+
 	// Detached says that the process runs in the background, and that the one that started it waits for it to be ready.
 	Detached bool
 
@@ -25,11 +28,27 @@ type Config struct {
 	// lines of the file stay as they are.
 	UserLines func() []string
 
+	includesDefaultUser bool    // an included file defines the default user
+	outsidePassword     *string // requirepass, if an included file or the command line has set it
+
 	// inherited has the values that directives take without a line in File, where that is not their default: an
 	// included file sets them, or this program has another default.
 	inherited map[*Directive]string
+	included  map[*Directive]bool // those of them that an included file sets
 
 	hooks map[*Directive]*hook
+}
+
+// NeedsDefaultUser reports whether File needs a line for the default user to override what stands outside it, even if
+// that user follows from requirepass.
+func (c *Config) NeedsDefaultUser() bool {
+	return c.includesDefaultUser || c.outsidePassword != nil && *c.outsidePassword != c.Requirepass
+}
+
+// HasImageHttpBind reports whether http-bind has the default of container images.
+func (c *Config) HasImageHttpBind() bool {
+	d, _ := Lookup("http-bind")
+	return c.isInherited(d) && !c.included[d]
 }
 
 // hook is what follows a change of some directives.

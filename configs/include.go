@@ -19,7 +19,8 @@ func (l *loader) include(place Place, name string) error {
 			l.warn(place, "include %s matches no file", name)
 		}
 	}
-	if l.depth++; l.depth > includeDepthMax {
+	l.depth++
+	if l.depth > includeDepthMax {
 		return refusal("include files are nested too deeply")
 	}
 	for _, name := range names {
@@ -63,7 +64,8 @@ func (l *loader) glob(pattern string) []string {
 }
 
 func (l *loader) readFile(name string) (string, error) {
-	if l.files++; l.files > includeFilesMax {
+	l.files++
+	if l.files > includeFilesMax {
 		return "", refusal("too many configuration files")
 	}
 	data, err := l.texts.get(name, func() ([]byte, error) { return vfs.ReadFile(l.fs, name, fileBytesMax) })
@@ -72,7 +74,7 @@ func (l *loader) readFile(name string) (string, error) {
 		text, err = textfile.Decode(data)
 	}
 	if err != nil {
-		return "", &LoadError{Reason: "Fatal error, can't open config file '" + name + "': " + Strerror(err)}
+		return "", &LoadError{Reason: "Cannot read the configuration file '" + name + "': " + Strerror(err)}
 	}
 	return text, nil
 }

@@ -84,3 +84,48 @@ func TestARewriteKeepsTheLinesOfRedis(t *testing.T) {
 		t.Errorf("rewritten as %q", got)
 	}
 }
+
+func TestEditsOfAnIncludedFileSurviveARewrite(t *testing.T) {
+	src := Source{FS: vfs.NewMem(), Dir: "/srv", Args: []string{"main"}}
+	put(t, src.FS, "/srv/base", "requirepass first\nhz 20\n")
+	put(t, src.FS, "/srv/main", "include base\n")
+	c, err := Load(src)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Hz = 30
+	restart(t, c, src)
+	put(t, src.FS, "/srv/base", "requirepass second\nhz 40\n")
+	if c, err = Load(src); err != nil {
+		t.Fatal(err)
+	}
+	if c.Requirepass != "second" || c.Hz != 30 || len(c.Warnings) != 1 ||
+		!strings.HasPrefix(c.Warnings[0], "line 2 of /srv/base: hz has no effect here: line 5 of /srv/main") {
+		t.Errorf("requirepass %q, hz %d, warnings %q", c.Requirepass, c.Hz, c.Warnings)
+	}
+}
+
+func TestOverruledEditsAreWarnedOf(t *testing.T) {
+	const mark = rewriteMark + "\n"
+	const watch = "sentinel monitor a 10.0.0.1 1 2\nsentinel monitor b 10.0.0.2 1 2\n"
+	for text, overruled := range map[string]string{
+		"requirepass secret1\n" + mark + "requirepass secret2\n":                           "requirepass",
+		"sentinel auth-pass a secret1\n" + mark + "sentinel auth-pass a secret2\n":         "sentinel auth-pass a",
+		"sentinel announce-port 1\n" + mark + "sentinel announce-port 2\n":                 "sentinel announce-port",
+		"sentinel auth-pass a secret1\n" + mark + "sentinel auth-pass b secret2\n":         "",
+		"sentinel current-epoch 1\n" + mark + "sentinel current-epoch 2\n":                 "",
+		"hz 20\nhz 30\nmaxmemory 1mb\nsave 1 1\n" + mark + "maxmemory 1048576\nsave 2 2\n": "",
+	} {
+		src := Source{FS: vfs.NewMem(), Dir: "/srv", Args: []string{"main", "--hz", "40"}, Sentinel: true}
+		put(t, src.FS, "/srv/main", watch+text)
+		c, err := Load(src)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(c.Warnings, "\n")
+		warned := strings.Contains(got, ": "+overruled+" has no effect")
+		if overruled == "" && got != "" || overruled != "" && !warned || strings.Contains(got, "secret") {
+			t.Errorf("%q: warnings %q", text, got)
+		}
+	}
+}

@@ -26,7 +26,7 @@ type Source struct {
 	// Sentinel says that the program is a sentinel: sentinel lines are read, and the file must be there for state.
 	Sentinel bool
 
-	// Unprotected makes protected-mode default to no, as it does in container images.
+	// Unprotected makes protected-mode default to no, and http-bind to all addresses, as in container images.
 	Unprotected bool
 }
 
@@ -51,7 +51,8 @@ func (t Texts) get(name string, read func() ([]byte, error)) ([]byte, error) {
 func Load(src Source) (*Config, error) {
 	c := New()
 	c.Dir = src.Dir
-	l := &loader{fs: src.FS, texts: src.Texts, server: &c.Server, inherited: map[*Directive]string{}}
+	l := &loader{fs: src.FS, texts: src.Texts, server: &c.Server, inherited: map[*Directive]string{},
+		included: map[*Directive]bool{}, overruling: overruling{last: map[string]setting{}}}
 	if src.Sentinel {
 		c.Sentinel = NewSentinel()
 		l.sentinel = c.Sentinel
@@ -60,13 +61,17 @@ func Load(src Source) (*Config, error) {
 	if src.Sentinel || src.Unprotected {
 		l.setDefault("protected-mode", "no")
 	}
+	if src.Unprotected {
+		l.setDefault("http-bind", "*", "-::*")
+	}
 	if err := l.load(c, src); err != nil {
 		if refused, ok := errors.AsType[*LoadError](err); ok {
 			refused.Partial = c
 		}
 		return nil, err
 	}
-	c.Warnings, c.inherited = l.warnings, l.inherited
+	c.Warnings, c.inherited, c.included = l.warnings, l.inherited, l.included
+	c.HasState = l.hasState()
 	if l.unreported > 0 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%d more warnings about the configuration are not shown", l.unreported))
 	}
@@ -75,14 +80,16 @@ func Load(src Source) (*Config, error) {
 
 // loader fills a Server from lines.
 type loader struct {
-	fs        vfs.FS
-	texts     Texts
-	server    *Server
-	inherited map[*Directive]string // see Config
-	saved     bool                  // a save line was read: those of the defaults are gone, and further ones add to it
-	depth     int                   // of the include being read
-	files     int                   // read so far
-	refused   *LoadError            // the first line that was refused
+	fs         vfs.FS
+	texts      Texts
+	server     *Server
+	inherited  map[*Directive]string // see Config
+	included   map[*Directive]bool   // see Config
+	overruling overruling
+	saved      bool       // a save line was read: those of the defaults are gone, and further ones add to it
+	depth      int        // of the include being read
+	files      int        // read so far
+	refused    *LoadError // the first line that was refused
 
 	moduleLines []moduleLine
 
@@ -94,12 +101,12 @@ type loader struct {
 }
 
 // setDefault gives a directive another default than the table's.
-func (l *loader) setDefault(name, value string) {
+func (l *loader) setDefault(name string, values ...string) {
 	d, _ := Lookup(name)
-	if err := d.set(l.server, []string{value}); err != nil {
+	if err := d.set(l.server, values); err != nil {
 		panic("BUG: configs: default of " + name + ": " + err.Error())
 	}
-	l.inherited[d] = value
+	l.inherited[d] = strings.Join(values, " ")
 }
 
 func (l *loader) load(c *Config, src Source) (err error) {
@@ -119,8 +126,15 @@ func (l *loader) load(c *Config, src Source) (err error) {
 		}
 		text += piped
 	}
-	if l.parse(c.File, fileLines, text+"\n"+args.lines); l.refused != nil {
+	l.parse(c.File, fileLines, text+"\n"+args.lines)
+	if l.refused != nil {
 		return l.refused
+	}
+	c.includesDefaultUser = slices.ContainsFunc(c.User, func(u UserLine) bool {
+		return u.Words[0] == "default" && u.Place.File != c.File && u.Place.File != ""
+	})
+	if s, ok := l.overruling.last["requirepass"]; ok && s.place.File != c.File {
+		c.outsidePassword = &s.value
 	}
 	l.resolveDuplicates(c.File)
 	if err := l.finish(); err != nil || l.sentinel == nil {
@@ -173,10 +187,14 @@ func (l *loader) parse(file string, fileLines int, text string) {
 }
 
 // logging are the directives that are still read after a refusal, so that it can be written to the log.
-var logging = []string{"dir", "include", "logfile", "log-format", "log-timestamp-format"}
+var logging = []string{"dir", "include", "logfile", "log-format", "log-timestamp-format", "syslog-enabled",
+	"syslog-ident", "syslog-facility"}
 
 func (l *loader) parseLine(place Place) error {
 	if place.Text == "" || place.Text[0] == '#' {
+		if place.Text == rewriteMark && l.depth == 0 {
+			l.overruling.marked = place.File
+		}
 		if strings.Contains(place.Text, "\r") {
 			l.warn(place, "the comment continues past a carriage return: end each line with LF or CRLF")
 		}
@@ -264,7 +282,10 @@ func (l *loader) set(place Place, d *Directive, args []string) error {
 		return l.checkDir()
 	}
 	if l.depth > 0 {
-		l.inherited[d] = d.get(l.server)
+		l.inherited[d], l.included[d] = d.get(l.server), true
+	}
+	if !slices.Contains(cumulative, d.Name) {
+		l.noteSetting(place, d.Name, d.get(l.server))
 	}
 	return nil
 }

@@ -180,17 +180,18 @@ func TestLoadRefusals(t *testing.T) {
 		{[]string{"loop"}, report("/srv/loop", 1, "include /srv/loop", "include files are nested too deeply")},
 		{[]string{"many.conf"}, report("/srv/many.conf", 1024, "include /srv/m*y", "too many configuration files")},
 		{[]string{"nosuch.conf"}, "\n*** FATAL CONFIG FILE ERROR (Version 9.1.2) ***\n" +
-			"Fatal error, can't open config file '/srv/nosuch.conf': No such file or directory\n"},
+			"Cannot read the configuration file '/srv/nosuch.conf': No such file or directory\n"},
 		{[]string{"gone.conf"}, "\n*** FATAL CONFIG FILE ERROR (Version 9.1.2) ***\n" +
-			"Fatal error, can't open config file '/srv/nosuch.conf': No such file or directory\n"},
+			"Cannot read the configuration file '/srv/nosuch.conf': No such file or directory\n"},
 		{[]string{"big.conf"}, "\n*** FATAL CONFIG FILE ERROR (Version 9.1.2) ***\n" +
-			"Fatal error, can't open config file '/srv/big.conf': File too large\n"},
+			"Cannot read the configuration file '/srv/big.conf': File too large\n"},
 		{[]string{"--logfile", "/no/log"}, "\n*** FATAL CONFIG FILE ERROR (Version 9.1.2) ***\n" +
 			"Can't open the log file: No such file or directory\n"},
 		{[]string{"--cluster-enabled", "yes", "--replicaof", "h", "1"}, "\n*** FATAL CONFIG FILE ERROR " +
 			"(Version 9.1.2) ***\nreplicaof directive not allowed in cluster mode\n"},
 	} {
-		if delete(files, "/srv/big.conf"); tc.args[0] == "big.conf" {
+		delete(files, "/srv/big.conf")
+		if tc.args[0] == "big.conf" {
 			files["/srv/big.conf"] = strings.Repeat("#", fileBytesMax+1)
 		}
 		_, err := load(t, files, "", tc.args...)

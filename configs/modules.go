@@ -11,17 +11,21 @@ import (
 type Module struct {
 	// Name is the name in MODULE LIST. The names of its directives begin with it and a dot.
 	Name string
-	// Files are the usual file names of the libraries that it stands in for. No file needs to exist.
-	Files []string
+	// File is the usual file name of Valkey's library that it stands in for. No file needs to exist.
+	File string
+	// RedisFiles are those of Redis's library. Under them the module answers as Redis does; see Server.AsRedis.
+	RedisFiles []string
 	// Prefix begins the names of its commands, in lower case.
 	Prefix string
 }
 
 // The modules.
 var (
-	JSONModule   = Module{Name: "json", Prefix: "json.", Files: []string{"libjson.so", "rejson.so", "librejson.so"}}
-	BloomModule  = Module{Name: "bf", Prefix: "bf.", Files: []string{"libvalkey_bloom.so", "redisbloom.so"}}
-	SearchModule = Module{Name: "search", Prefix: "ft.", Files: []string{"libsearch.so", "redisearch.so"}}
+	JSONModule = Module{
+		Name: "json", Prefix: "json.", File: "libjson.so", RedisFiles: []string{"rejson.so", "librejson.so"},
+	}
+	BloomModule  = Module{Name: "bf", Prefix: "bf.", File: "libvalkey_bloom.so", RedisFiles: []string{"redisbloom.so"}}
+	SearchModule = Module{Name: "search", Prefix: "ft.", File: "libsearch.so", RedisFiles: []string{"redisearch.so"}}
 )
 
 // Modules returns all modules.
@@ -30,12 +34,14 @@ func Modules() []*Module { return []*Module{&JSONModule, &BloomModule, &SearchMo
 // ModuleAt returns the module that loadmodule means by a name or a path, or nil.
 func ModuleAt(file string) *Module {
 	for _, m := range Modules() {
-		if strings.EqualFold(file, m.Name) || slices.Contains(m.Files, path.Base(file)) {
+		if strings.EqualFold(file, m.Name) || path.Base(file) == m.File || m.isRedisFile(file) {
 			return m
 		}
 	}
 	return nil
 }
+
+func (m *Module) isRedisFile(file string) bool { return slices.Contains(m.RedisFiles, path.Base(file)) }
 
 // ModuleOfCommand returns the module that a command would belong to, or nil.
 func ModuleOfCommand(name string) *Module {
@@ -56,7 +62,7 @@ func (m *Module) Advice() string {
 func ModuleList() string {
 	var names []string
 	for _, m := range Modules() {
-		names = append(names, fmt.Sprintf("%s (%s)", m.Name, m.Files[0]))
+		names = append(names, fmt.Sprintf("%s (%s)", m.Name, m.File))
 	}
 	return strings.Join(names, ", ")
 }
@@ -74,6 +80,15 @@ type LoadedModule struct {
 func (s *Server) HasModule(m *Module) bool {
 	return slices.ContainsFunc(s.Loadmodule, func(l LoadedModule) bool { return l.Module == m })
 }
+
+// AsRedis reports whether a module is on under the name of Redis's library. Where Redis's module and Valkey's answer
+// differently, this alone decides.
+func (s *Server) AsRedis(m *Module) bool {
+	return slices.ContainsFunc(s.Loadmodule, func(l LoadedModule) bool { return l.Module == m && l.AsRedis() })
+}
+
+// AsRedis reports whether the line names Redis's library.
+func (l LoadedModule) AsRedis() bool { return l.isRedisFile(l.Path) }
 
 // has reports whether a directive exists in this server: those of a module do while it is on.
 func (s *Server) has(d *Directive) bool { return d.Module == nil || s.HasModule(d.Module) }
@@ -133,7 +148,7 @@ type moduleLine struct {
 func (l *loader) checkModuleLines() error {
 	for _, line := range l.moduleLines {
 		if !l.server.HasModule(line.module) {
-			return &LoadError{Place: line.place, Reason: "Module Configuration detected without loadmodule directive",
+			return &LoadError{Place: line.place, Reason: "This directive belongs to a module that no loadmodule line names",
 				Hint: fmt.Sprintf("Add the line: loadmodule %s", line.module.Name)}
 		}
 	}

@@ -30,7 +30,6 @@ func isRedisOnly(name string) bool {
 // installations load them and never use them; a dump with keys of their types is still refused.
 var redisModuleCommands = map[string]string{
 	"redisbloom.so":      "BF.SCANDUMP, BF.LOADCHUNK, CF.*, CMS.*, TDIGEST.* and TOPK.*",
-	"redisearch.so":      "FT.* beyond those of valkey-search",
 	"redistimeseries.so": "TS.*",
 }
 

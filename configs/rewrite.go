@@ -25,6 +25,29 @@ func (c *Config) Rewrite(fsys vfs.FS, path string) error { return c.rewrite(fsys
 func (c *Config) RewriteAll(fsys vfs.FS, path string) error { return c.rewrite(fsys, path, true) }
 
 func (c *Config) rewrite(fsys vfs.FS, path string, all bool) error {
+	return edit(fsys, path, func(old string) string { return c.rewritten(old, all) })
+}
+
+// RewriteUsers is Rewrite for a server's users alone, which are given as Config.UserLines gives them. All other lines
+// stay as they are.
+func RewriteUsers(fsys vfs.FS, path string, users []string) error {
+	return edit(fsys, path, func(old string) string {
+		r := readLinesBy(old, func(text string) (name string, ok bool) {
+			if end := strings.IndexAny(text, " \t"); end > 0 {
+				name = strings.ToLower(text[:end])
+			}
+			return name, true
+		})
+		for _, user := range users {
+			r.put("user", line{user, true})
+		}
+		r.blank("user")
+		return r.text()
+	})
+}
+
+// edit replaces a file by what a function makes of its text.
+func edit(fsys vfs.FS, path string, change func(old string) string) error {
 	mode := fs.FileMode(0o644)
 	info, err := fsys.Stat(path)
 	exists := err == nil
@@ -42,7 +65,7 @@ func (c *Config) rewrite(fsys vfs.FS, path string, all bool) error {
 	if err != nil {
 		return err
 	}
-	text = c.rewritten(text, all)
+	text = change(text)
 	if len(text) > fileBytesMax {
 		return errFileSize
 	}
@@ -64,6 +87,9 @@ func (c *Config) rewritten(old string, all bool) string {
 		if c.ClusterEnabled && d.Name == "replicaof" {
 			r.blank(d.Name) // the nodes file names the primary, and a node does not start with this line
 			continue
+		}
+		if onlyIncluded := c.included[d] && len(r.free[d.Name]) == 0; onlyIncluded && !all && c.isInherited(d) {
+			continue // a copy would override later edits of the included file
 		}
 		if _, ok := c.inherited[d]; ok {
 			r.blankAboveInclude(d.Name)
@@ -87,6 +113,12 @@ func (c *Config) rewritten(old string, all bool) string {
 		c.Sentinel.rewriteSentinel(r)
 	}
 	return r.text()
+}
+
+// isInherited reports whether a directive has the value that it takes without a line in the file.
+func (c *Config) isInherited(d *Directive) bool {
+	inherited, ok := c.inherited[d]
+	return ok && d.get(&c.Server) == inherited
 }
 
 // linesOf gives the lines of a directive. A value that differs from an inherited one needs a line even if it is the
@@ -117,10 +149,15 @@ type rewriter struct {
 }
 
 func readLines(old string, sentinel bool) *rewriter {
+	return readLinesBy(old, func(text string) (string, bool) { return lineName(text, sentinel) })
+}
+
+// readLinesBy takes the function that does the work of lineName.
+func readLinesBy(old string, nameOf func(text string) (name string, ok bool)) *rewriter {
 	r := &rewriter{free: map[string][]int{}}
 	for _, text := range textfile.Lines(old) {
 		if text != "" && text[0] != '#' {
-			if name, ok := lineName(text, sentinel); ok {
+			if name, ok := nameOf(text); ok {
 				r.free[name] = append(r.free[name], len(r.lines))
 			} else {
 				text = "# ??? " + text

@@ -31,6 +31,10 @@ func (l *loader) queueSentinel(place Place, args []string) error {
 		return l.unless(d.drops, place, errSentinelStatement)
 	}
 	l.queued = append(l.queued, sentinelLine{place, d, args})
+	if isSetting := !d.State && d.phase != phaseMonitor && n == 1; isSetting {
+		last := len(args) - 1
+		l.noteSetting(place, strings.Join(append([]string{d.key()}, args[:last]...), " "), args[last])
+	}
 	return nil
 }
 
@@ -53,6 +57,11 @@ func (l *loader) loadSentinel() error {
 		l.sentinel.CurrentEpoch = max(l.sentinel.CurrentEpoch, l.sentinel.Primaries[i].ConfigEpoch)
 	}
 	return nil
+}
+
+// hasState is for Config.HasState.
+func (l *loader) hasState() bool {
+	return slices.ContainsFunc(l.queued, func(line sentinelLine) bool { return line.directive.Name == "current-epoch" })
 }
 
 // refuseSentinel adds the hints that depend on other lines.
@@ -130,7 +139,7 @@ func (l *loader) setSentinel(d *SentinelDirective, args []string) error {
 // have the file mounted into a read-only folder.
 func checkStateFile(fsys vfs.FS, file string) error {
 	if file == "" {
-		return &LoadError{Reason: "Sentinel needs config file on disk to save state. Exiting..."}
+		return &LoadError{Reason: "A sentinel saves its state in its configuration file, so it cannot start without one"}
 	}
 	f, err := fsys.OpenAppend(file, 0o644)
 	if err != nil {

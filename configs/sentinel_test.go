@@ -203,7 +203,7 @@ func TestSentinelNeedsItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Load(Source{FS: mem, Dir: "/", Sentinel: true})
-	if err == nil || !strings.Contains(err.Error(), "Sentinel needs config file on disk to save state") {
+	if err == nil || !strings.Contains(err.Error(), "cannot start without one") {
 		t.Errorf("without a file: %v", err)
 	}
 	if names, _ := mem.ReadDir("/etc/valkey"); len(names) != 1 {

@@ -173,6 +173,7 @@ type Server struct {
 	AofLoadTruncated           bool
 	AofUseRdbPreamble          bool
 	AofTimestampEnabled        bool
+	AofKeepReplacedSeconds     int64
 	AofRewriteIncrementalFsync bool
 
 	// Replication.
@@ -205,6 +206,7 @@ type Server struct {
 	MinReplicasToWrite            int64
 	MinReplicasMaxLag             int64 // seconds
 	MinSyncReplicas               int64
+	ReplicateAcl                  bool
 	ImportMode                    bool
 
 	// Logs, latency and notifications.

@@ -62,7 +62,7 @@ func clusterTopic() topic {
 		{Name: "cluster-manual-failover-timeout", kind: number{5000, 1, intMax, plain},
 			Doc: "Timeout of a manual failover, in milliseconds."},
 		{Name: "cluster-detect-crashes", Flags: Own, kind: yesno{def: true},
-			Doc: "Suspect a primary whose process has died at once, without waiting for cluster-node-timeout."},
+			Doc: "Replace a crashed primary before cluster-node-timeout, if a replica has all its writes."},
 		{Name: "cluster-slot-stats-enabled", kind: yesno{}, Doc: "Collect resource statistics for each slot."},
 		{Name: "cluster-slot-migration-log-max-len", kind: number{1000, 0, longMax, plain},
 			Doc: "Maximum number of finished slot migrations to remember."},

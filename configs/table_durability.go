@@ -49,6 +49,9 @@ func aofTopic() topic {
 		{Name: "aof-use-rdb-preamble", kind: yesno{def: true}, Doc: "Begin rewritten files with a snapshot."},
 		{Name: "aof-timestamp-enabled", kind: yesno{},
 			Doc: "Record timestamps in the append-only file, for point-in-time recovery."},
+		{Name: "aof-keep-replaced-seconds", Flags: Own, kind: number{0, 0, intMax, plain},
+			Doc: "Seconds for which the files that a rewrite replaces are kept, so that valkey-check-aof can go back to " +
+				"a time before it. 0 keeps none."},
 		{Name: "aof-rewrite-incremental-fsync", kind: yesno{def: true},
 			Doc: "Sync a rewritten file to disk as it is written, not only at the end."},
 	}}
@@ -122,6 +125,9 @@ func replicationTopic() topic {
 		{Name: "min-sync-replicas", Flags: Own, kind: number{0, 0, syncset.MembersMax - 1, plain},
 			Doc: "Replicas that must hold a write before it is acknowledged. Above 0 this is strict mode, in which " +
 				"no acknowledged write is lost; it needs this project's sentinels, and the same value on every server."},
+		{Name: "replicate-acl", Flags: Own, kind: yesno{},
+			Doc: "Keep the users of replicas those of their primary, and save every change of them to the aclfile, or " +
+				"else to this file. Set it on every server."},
 		{Name: "import-mode", Flags: Debug, kind: yesno{},
 			Doc: "Do not expire or evict keys, while data is being imported."},
 	}}

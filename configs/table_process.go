@@ -1,10 +1,5 @@
 package configs
 
-// Why directives that speak to the system have no effect.
-const (
-	noSyslog = "the log goes to a file or the standard output"
-)
-
 func processTopic() topic {
 	return topic{title: "Process", rows: []Directive{
 		{Name: "daemonize", Flags: Immutable, kind: yesno{}, Doc: "Run in the background."},
@@ -21,11 +16,11 @@ func processTopic() topic {
 		{Name: "log-timestamp-format", kind: enum[LogTimestampFormat]{logTimestampFormatNames, LogTimestampLegacy},
 			Doc: "Format of the timestamp in log lines."},
 		{Name: "logfile", Flags: Immutable, kind: text{}, Doc: "Log file; empty logs to standard output."},
-		{Name: "syslog-enabled", Flags: Immutable, kind: yesno{}, Doc: "Log to the system log too.", Inert: noSyslog},
+		{Name: "syslog-enabled", Flags: Immutable, kind: yesno{}, Doc: "Log to the system log (/dev/log) too."},
 		{Name: "syslog-ident", Flags: Immutable, kind: text{def: "valkey"},
-			Doc: "Program name in the system log.", Inert: noSyslog},
+			Doc: "Program name in the system log."},
 		{Name: "syslog-facility", Flags: Immutable, kind: enum[SyslogFacility]{syslogFacilityNames, SyslogLocal0},
-			Doc: "Facility of the messages in the system log.", Inert: noSyslog},
+			Doc: "Facility of the messages in the system log."},
 		{Name: "crash-log-enabled", kind: yesno{def: true}, Doc: "Write a report when the server crashes.",
 			Inert: "a crash is always reported by the runtime"},
 		{Name: "crash-memcheck-enabled", kind: yesno{def: true},
@@ -65,11 +60,9 @@ func processTopic() topic {
 			Doc:   "Disable transparent huge pages for the process.",
 			Inert: "nothing forks; only loads and large search indexes ask for huge pages"},
 		{Name: "server-cpulist", Alias: "server_cpulist", Flags: Immutable, kind: text{unset: true},
-			Doc:   "Cores for the event loops.",
-			Inert: "the Go runtime schedules all threads"},
+			Doc: "CPUs for the event loops, as taskset lists them: 0,2-3,8-15:2."},
 		{Name: "bio-cpulist", Alias: "bio_cpulist", Flags: Immutable, kind: text{unset: true},
-			Doc:   "Cores for background work.",
-			Inert: "the Go runtime schedules all threads"},
+			Doc: "CPUs for all threads that run no event loop."},
 		{Name: "aof-rewrite-cpulist", Alias: "aof_rewrite_cpulist", Flags: Immutable, kind: text{unset: true},
 			Doc:   "Cores for rewriting the append-only file.",
 			Inert: "saves and rewrites are not separate processes"},
@@ -88,7 +81,7 @@ func processTopic() topic {
 func workTopic() topic {
 	return topic{title: "Threads and background work", rows: []Directive{
 		{Name: "io-threads", Flags: Debug, kind: number{1, 1, 256, plain},
-			Doc: "Number of event loops that read, parse and write. Commands always run one at a time."},
+			Doc: "Number of event loops. They serve sockets and common reads in parallel; other commands run one at a time."},
 		{Name: "prefetch-batch-max-size", kind: number{16, 0, 128, plain},
 			Doc:   "Number of commands whose keys are prefetched together; 0 or 1 disables prefetching.",
 			Inert: "a batch is whatever one read returns"},

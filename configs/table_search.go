@@ -34,11 +34,30 @@ type SearchSettings struct {
 	SearchLogLevel          string
 }
 
+// The bounds of a query that valkey-search has by default, and those that take their place under Redis's name.
+const (
+	queryBytesDefault, queryBytesAsRedis = 10_240, 1 << 20
+	queryTermsDefault, queryTermsMax     = 1000, 10_000
+)
+
+// SearchQueryBounds returns what the directives for the bytes and terms of a query stand for. RediSearch has no such
+// limits, and its libraries send long lists of tags and whole passages, so under its name the defaults are wider.
+func (s *Server) SearchQueryBounds(bytes, terms int64) (bytesMax, termsMax int) {
+	asRedis := s.AsRedis(&SearchModule)
+	if asRedis && bytes == queryBytesDefault {
+		bytes = queryBytesAsRedis
+	}
+	if asRedis && terms == queryTermsDefault {
+		terms = queryTermsMax
+	}
+	return int(bytes), int(terms)
+}
+
 func searchTopic() topic {
 	const threadsMax = 1024
 	return topic{title: "Search (loadmodule search)", module: &SearchModule, rows: []Directive{
 		{Name: "search.reader-threads", kind: number{0, 0, threadsMax, plain},
-			Doc: "Queries that run at once; 0 is one for each processor."},
+			Doc: "Queries that run at once on each index; 0 is one for each processor."},
 		{Name: "search.writer-threads", kind: number{0, 0, threadsMax, plain},
 			Doc: "Indexes that are built at once; 0 leaves one processor to commands."},
 		{Name: "search.default-timeout-ms", kind: number{50_000, 1, 60_000, plain},
@@ -65,11 +84,12 @@ func searchTopic() topic {
 			Doc: "Largest EF_RUNTIME of a graph or a query."},
 
 		{Name: "search.max-vector-knn", kind: number{10_000, 1, 100_000, plain}, Doc: "Neighbours that a query may ask for."},
-		{Name: "search.query-string-bytes", kind: number{10_240, 1, 1<<32 - 1, plain}, Doc: "Length of a query."},
+		{Name: "search.query-string-bytes", kind: number{queryBytesDefault, 1, 1<<32 - 1, plain},
+			Doc: "Length of a query. Under redisearch.so the default stands for 1048576."},
 		{Name: "search.query-string-depth", kind: number{1000, 1, 1<<32 - 1, plain},
 			Doc: "Nested parentheses of a query; values above 100000 count as 100000."},
-		{Name: "search.query-string-terms-count", kind: number{1000, 1, 10_000, plain},
-			Doc: "Terms and operators of a query."},
+		{Name: "search.query-string-terms-count", kind: number{queryTermsDefault, 1, queryTermsMax, plain},
+			Doc: "Terms and operators of a query. Under redisearch.so the default stands for 10000."},
 		{Name: "search.fuzzy-max-distance", kind: number{3, 1, 50, plain}, Doc: "Edits that a fuzzy term may allow."},
 		{Name: "search.max-term-expansions", kind: number{200, 1, 100_000, plain},
 			Doc: "Words that a prefix, suffix or fuzzy term stands for."},

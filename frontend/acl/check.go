@@ -54,30 +54,39 @@ type Request struct {
 // Check decides whether a user may run a command. If not it tells why, and the argument that is to blame: 0 if it is
 // the command.
 func (us *Users) Check(u *User, r Request) (why Reason, at int) {
+	why, at, us.keys = u.check(&r, us.keys)
+	return why, at
+}
+
+// Allows is Check for concurrent callers. Each brings its own scratch space, and gets it back.
+func (u *User) Allows(r Request, scratch []command.KeyRef) (bool, []command.KeyRef) {
+	why, _, scratch := u.check(&r, scratch)
+	return why == Allowed, scratch
+}
+
+func (u *User) check(r *Request, scratch []command.KeyRef) (why Reason, at int, _ []command.KeyRef) {
 	if u.unlimited {
-		return Allowed, 0
+		return Allowed, 0, scratch
 	}
 	if r.Command.OnlyKey {
 		for _, s := range u.selectors {
-			if s.allowsOnlyKey(&r) {
-				return Allowed, 0
+			if s.allowsOnlyKey(r) {
+				return Allowed, 0, scratch
 			}
 		}
 	}
 	why = DeniedDatabase
-	c := checking{Request: r, scratch: us.keys[:0]}
+	c := checking{Request: *r, scratch: scratch[:0]}
 	for _, s := range u.selectors {
 		reason, arg := c.against(s)
 		if reason == Allowed {
-			why, at = Allowed, 0
-			break
+			return Allowed, 0, c.scratch
 		}
 		if reason > why || reason == why && arg > at {
 			why, at = reason, arg
 		}
 	}
-	us.keys = c.scratch
-	return why, at
+	return why, at, c.scratch
 }
 
 // allowsOnlyKey is against for most of all calls: those that have one key and nothing else to ask for. It tells no

@@ -21,7 +21,7 @@ type Loaded struct {
 // Load replaces all users by those of an ACL file, or none if anything in the file is wrong; the error then lists every
 // bad line. file is the name that messages use. A file without the default user leaves it as a new server has it.
 func (us *Users) Load(file, text string) (Loaded, error) {
-	fresh := &Users{commands: us.commands, anyChannel: us.anyChannel, byName: make(map[string]*User)}
+	fresh := us.emptied()
 	var problems strings.Builder
 	var warnings []string
 	for number, line := range textfile.Lines(text) {
@@ -59,6 +59,7 @@ func (us *Users) Load(file, text string) (Loaded, error) {
 	us.Default.become(def)
 	fresh.byName[DefaultUser] = us.Default
 	us.byName = fresh.byName
+	us.changed()
 	return Loaded{replaced, narrowed, warnings}, nil
 }
 

@@ -50,7 +50,8 @@ func (n naive) key(key []byte, use command.KeyFlag) bool {
 		letters := kind
 		for _, other := range n.rules {
 			if k, p, _ := strings.Cut(other, "~"); p == pattern && (other[0] == '~' || other[0] == '%') {
-				if letters += k; k == "" {
+				letters += k
+				if k == "" {
 					letters += "RW"
 				}
 			}

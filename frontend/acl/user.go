@@ -16,6 +16,13 @@ type User struct {
 	passwords []passwordHash
 	selectors []*selector // the first is the user's own, the others are those in parentheses
 	unlimited bool
+	cached    cached
+}
+
+// cached is what is derived from a user at some cost, and kept until the user changes. The zero value has nothing.
+type cached struct {
+	line string
+	sum  []byte
 }
 
 // Name is the user's name.
@@ -35,6 +42,11 @@ func (u *User) Authenticate(password []byte) bool {
 	return u.enabled && (u.noPass || u.matches(password))
 }
 
+// HasPassword reports whether a password is one of the user's. The empty one stands for none at all, as in requirepass.
+func (u *User) HasPassword(password string) bool {
+	return password == "" && u.noPass || u.matches([]byte(password))
+}
+
 func (u *User) clone() *User {
 	out := *u
 	out.passwords = slices.Clone(u.passwords)
@@ -49,7 +61,7 @@ func (u *User) clone() *User {
 func (u *User) become(other *User) {
 	name := u.name
 	*u = *other
-	u.name = name
+	u.name, u.cached = name, cached{}
 	u.unlimited = slices.ContainsFunc(u.selectors, (*selector).unlimited)
 }
 
@@ -100,6 +112,14 @@ func (u *User) Describe() string {
 		words = append(words, text)
 	}
 	return strings.Join(words, " ")
+}
+
+// line is the user as a line of an ACL file.
+func (u *User) line() string {
+	if u.cached.line == "" {
+		u.cached.line = "user " + u.name + " " + u.Describe()
+	}
+	return u.cached.line
 }
 
 // quoteRules quotes the rules of a selector that contain quotes: unlike others, they are unquoted when they are read.

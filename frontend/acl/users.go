@@ -21,15 +21,24 @@ type Users struct {
 	// Default is the user of connections that have not logged in. The pointer stays the same.
 	Default *User
 
-	keys []command.KeyRef // scratch of Check
+	changed func()           // see OnChange
+	keys    []command.KeyRef // scratch of Check
 }
 
 // New makes the users of a new server: the default user, who may do everything without a password.
 func New(c *Commands, anyChannel bool) *Users {
-	us := &Users{commands: c, anyChannel: anyChannel, byName: make(map[string]*User)}
+	us := &Users{commands: c, anyChannel: anyChannel, byName: make(map[string]*User), changed: func() {}}
 	us.Default = us.create(DefaultUser)
 	us.Default.become(us.freshDefault())
 	return us
+}
+
+// OnChange has a function called after users have been set, loaded or deleted, even if they are as they were.
+func (us *Users) OnChange(changed func()) { us.changed = changed }
+
+// emptied has the settings of the users, but no user.
+func (us *Users) emptied() *Users {
+	return &Users{commands: us.commands, anyChannel: us.anyChannel, byName: make(map[string]*User)}
 }
 
 // freshDefault is the default user as a server begins with it.
@@ -75,8 +84,19 @@ func ValidName(name string) bool { return !hasBlanks(name) }
 
 // SetPassword makes a password the only one of the default user; an empty one lets everyone in (requirepass).
 func (us *Users) SetPassword(password string) {
-	u := us.Default
-	u.passwords, u.noPass = nil, password == ""
+	us.Default.setPassword(password)
+	us.changed()
+}
+
+// DefaultIsPlain reports whether the default user is what SetPassword makes of that of a new server.
+func (us *Users) DefaultIsPlain(password string) bool {
+	plain := us.freshDefault()
+	plain.setPassword(password)
+	return plain.Describe() == us.Default.Describe()
+}
+
+func (u *User) setPassword(password string) {
+	u.passwords, u.noPass, u.cached = nil, password == "", cached{}
 	if password != "" {
 		u.passwords = []passwordHash{sha256.Sum256([]byte(password))}
 	}
@@ -127,6 +147,7 @@ func (us *Users) Set(name string, words []string) (u *User, narrowed bool, err e
 		narrowed = narrows(u, draft)
 	}
 	u.become(draft)
+	us.changed()
 	return u, narrowed, nil
 }
 
@@ -155,6 +176,7 @@ func narrows(from, to *User) bool {
 // Delete removes a user and returns it, or nil if there is none. Its connections must be closed. The default user
 // cannot be removed.
 func (us *Users) Delete(name []byte) *User {
+	defer us.changed()
 	u := us.byName[string(name)]
 	if u == nil || u == us.Default {
 		return nil
@@ -167,7 +189,7 @@ func (us *Users) Delete(name []byte) *User {
 func (us *Users) Lines() []string {
 	var out []string
 	for _, u := range us.All() {
-		out = append(out, "user "+u.name+" "+u.Describe())
+		out = append(out, u.line())
 	}
 	return out
 }

@@ -274,3 +274,33 @@ func TestFingerprint(t *testing.T) {
 		t.Error("a missing key is not seen")
 	}
 }
+
+func TestRenewingFollowsItsFiles(t *testing.T) {
+	f := newFiles(t)
+	f.pair("server", 1, "")
+	r, err := certs.NewRenewing(f, settings())
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, _ := r.Current()
+	f.put("server.key", "half written")
+	if got, err := r.Current(); err == nil || got != first {
+		t.Errorf("with a broken key: %v, and the old configuration is kept: %t", err, got == first)
+	}
+	renewed := newFiles(t)
+	renewed.pair("server", 2, "")
+	for _, name := range []string{"ca.crt", "server.crt", "server.key"} {
+		f.put(name, renewed.read(name)+"\n")
+	}
+	server, err := certs.Load(renewed, settings())
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := r.Current()
+	if err = errors.Join(err, talk(t, server.Server, client)); err != nil {
+		t.Errorf("after the renewal: %v", err)
+	}
+	if again, _ := r.Current(); again != client {
+		t.Error("unchanged files are read again")
+	}
+}

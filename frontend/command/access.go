@@ -47,7 +47,8 @@ func (a *DatabaseArgs) Each(argv [][]byte, yield func(at int) bool) {
 	}
 	for i := a.From; i+1 < len(argv); i++ {
 		if equalFold(argv[i], a.After) {
-			if i++; !yield(i) {
+			i++
+			if !yield(i) {
 				return
 			}
 		}

@@ -39,6 +39,9 @@ func (s *Spec) Check() error {
 	if s.Flags >= flagEnd || s.Flags&(MovableKeys|OfModule) != 0 {
 		failf("flags %b include unknown or derived ones", s.Flags)
 	}
+	if s.Flags.Has(Parallel) && (!s.Flags.Has(Readonly) || s.Flags&(Blocking|DynamicKeys|MayReplicate) != 0) {
+		failf("only a plain read of declared keys can run in parallel")
+	}
 	if s.Flags.Has(Write | Readonly) {
 		failf("both write and readonly")
 	}
@@ -67,7 +70,7 @@ func (s *Spec) checkKeys() error {
 	var errs []error
 	used := make([]bool, len(s.Keys))
 	markKeySpecs(s.Args, used)
-	ownFinder := false
+	ownFinder, movable := false, false
 	for i := range s.Keys {
 		k := &s.Keys[i]
 		failf := func(format string, args ...any) {
@@ -94,10 +97,12 @@ func (s *Spec) checkKeys() error {
 		if !used[i] && k.Flags&NotKey == 0 {
 			failf("no argument uses it")
 		}
+		movable = movable || k.Begin == BeginKeyword || k.Find == FindKeyNum
 		ownFinder = ownFinder || k.Begin == BeginUnknown || k.Flags&(VariableFlags|Incomplete) != 0
 	}
-	if ownFinder != (s.FindKeys != nil) {
-		errs = append(errs, errors.New("FindKeys goes with key specs that are incomplete or vary, and no others"))
+	missing, needless := ownFinder && s.FindKeys == nil, !ownFinder && !movable && s.FindKeys != nil
+	if missing || needless {
+		errs = append(errs, errors.New("FindKeys goes with key specs that are incomplete or vary, and not with fixed ones"))
 	}
 	return errors.Join(errs...)
 }

@@ -38,6 +38,9 @@ func (d *Decl) ArityOK(n int) bool {
 // IsContainer reports whether the command has subcommands.
 func (d *Decl) IsContainer() bool { return len(d.Subs) > 0 }
 
+// Is reports whether the command has a name in lower case, and is not a subcommand.
+func (d *Decl) Is(name string) bool { return d.Parent == nil && d.Name == name }
+
 // HasKeys reports whether a call can name keys.
 func (d *Decl) HasKeys() bool {
 	if d.FindKeys != nil {

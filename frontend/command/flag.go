@@ -36,6 +36,7 @@ const (
 	NoMandatoryReply                      // hidden: may end without a reply, as servers among themselves do
 	NotesReaders                          // hidden: notes at the keys that it reads who has read them, as XREADGROUP does
 	Yields                                // hidden: may let others be served in its middle
+	Parallel                              // hidden: a read whose handler may run beside others, under the shared lock
 	flagEnd
 )
 

@@ -17,7 +17,7 @@ type Spec struct {
 
 	Keys []KeySpec
 	// FindKeys replaces Keys for finding keys where key specs cannot tell them or their flags apart
-	// (KeySpec flags VariableFlags and Incomplete, unknown searches).
+	// (KeySpec flags VariableFlags and Incomplete, unknown searches), or would take other arguments for keys.
 	FindKeys KeyFinder
 	// Channels says which arguments are channels of pub/sub, Databases which are numbers of databases: access control
 	// asks.

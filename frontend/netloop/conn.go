@@ -32,6 +32,7 @@ const (
 	skipping                         // the request under way is thrown away as it comes
 	owed                             // the handler keeps replies back; see Owe
 	inputEnded                       // the peer has closed its side while replies were owed
+	stalled                          // held and owed, with owedInputMax queued: it is not read
 )
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
@@ -78,7 +79,7 @@ type Conn struct {
 	unix          bool
 }
 
-// Send hands a filled buffer of replies over, to be written when Run returns; the connection owns it from then on. The
+// Send queues a filled buffer of replies, to be written when Run returns; the connection owns it from then on. The
 // returned buffer is empty and the caller's, one that has been written before, or nil.
 func (c *Conn) Send(buf []byte) (empty []byte) {
 	if len(buf) == 0 {
@@ -100,25 +101,31 @@ func (c *Conn) Send(buf []byte) (empty []byte) {
 }
 
 // SendShared is Send of a buffer that has parts elsewhere. Their Done is called on the loop, after Run.
-func (c *Conn) SendShared(buf []byte, parts []resp.Shared) {
+func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	l := c.loop
 	if c.flags&(closed|closeNow) != 0 {
 		c.Discard(parts)
-		return
+		return buf[:0]
 	}
 	at := 0
-	for _, p := range parts {
+	for i, p := range parts {
+		if len(p.Bytes) == 0 { // of a reply that was taken back
+			c.Discard(parts[i : i+1])
+			continue
+		}
 		if p.At > at {
-			c.out.push(chunk{bytes: buf[at:p.At:p.At]})
+			c.out.push(chunk{bytes: buf[at:p.At:p.At], piece: true})
 			at = p.At
 		}
-		c.out.push(chunk{slices.Clip(p.Bytes), p.Done, p.Message})
+		shared := p.Done != nil && !p.Own
+		c.out.push(chunk{bytes: slices.Clip(p.Bytes), done: p.Done, shared: shared, message: p.Message, piece: true})
 	}
 	if at < len(buf) {
 		c.out.push(chunk{bytes: buf[at:]})
 	}
 	c.publishUnsent()
 	l.queueFlush(c)
+	return l.recycled()
 }
 
 // Discard ends the use of parts that will not be sent. Their Done is called on the loop, after Run.
@@ -166,13 +173,30 @@ func (c *Conn) Hold() { c.flags |= held }
 func (c *Conn) Release() {
 	was := c.flags & held
 	c.flags &^= held
+	c.readAgain()
 	if was != 0 && c.flags&(closed|inRound) == 0 && c.queued() > 0 {
 		c.loop.queueBacklog(c)
 	}
 }
 
-// Owe says whether the handler keeps replies back. While it does, a peer that closes only its own side stays connected.
+// readAgain ends a stall.
+func (c *Conn) readAgain() {
+	if c.flags&stalled == 0 {
+		return
+	}
+	c.flags &^= stalled
+	c.loop.queueFlush(c) // which has epoll watch for input
+	if c.tls != nil {
+		c.loop.queueReread(c)
+	}
+}
+
+// Owe says whether the handler keeps replies back. While it does, a peer that closes only its own side stays connected,
+// and one that is held is slowed down by TCP instead of running into the query buffer limit.
 func (c *Conn) Owe(replies bool) {
+	if !replies {
+		c.readAgain()
+	}
 	switch {
 	case replies:
 		c.flags |= owed
@@ -199,7 +223,7 @@ func (c *Conn) SetLimits(lim *resp.Limits) {
 	}
 }
 
-// Unsent gives what was handed over and the socket has not taken. Any goroutine may call it.
+// Unsent gives what was queued and the socket has not taken. Any goroutine may call it.
 func (c *Conn) Unsent() resp.Unsent {
 	u := resp.Unsent{Bytes: int(c.unsentBytes.Load()), Chunks: int(c.unsentChunks.Load())}
 	if shared := int(c.sharedBytes.Load()); shared > 0 {
@@ -249,7 +273,7 @@ func (c *Conn) IsUnix() bool { return c.unix }
 // Loop is the loop that the connection belongs to, for good. Any goroutine may call it.
 func (c *Conn) Loop() *Loop { return c.loop }
 
-// sentAll reports whether nothing that was handed over is left to write.
+// sentAll reports whether nothing that was queued is left to write.
 func (c *Conn) sentAll() bool {
 	return c.out.bytes == 0 && (c.tls == nil || len(c.tls.unsent()) == 0)
 }
@@ -265,7 +289,7 @@ func (c *Conn) publishUnsent() {
 	c.unsentBytes.Store(int64(bytes))
 	if c.out.shared != 0 || c.sharedBytes.Load() != 0 {
 		held := 0
-		if c.out.first.done != nil {
+		if c.out.first.shared {
 			held = c.out.sent // all of a value is held until its last byte is sent
 		}
 		c.sharedBytes.Store(int64(c.out.shared + held))

@@ -125,6 +125,11 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 		w.OK()
 		h.mu.parked = c
 		c.Hold()
+	case "OWE": // as HOLD, with replies kept back
+		w.OK()
+		h.mu.parked = c
+		c.Hold()
+		c.Owe(true)
 	case "LATER": // once
 		if h.mu.parked != c {
 			h.mu.parked = c

@@ -48,7 +48,7 @@ func epollAdd(epfd, fd int, events uint32, kind eventKind) error {
 // watch has epoll report what c waits for now: input while more may come, room while it has something to send.
 func (l *Loop) watch(c *Conn) {
 	var want uint32
-	if c.flags&(closing|inputEnded) == 0 {
+	if c.flags&(closing|inputEnded|stalled) == 0 {
 		want = unix.EPOLLIN
 	}
 	if !c.sentAll() || c.flags&sourceFull != 0 {

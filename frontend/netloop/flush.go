@@ -31,6 +31,9 @@ func (l *Loop) flushNow(c *Conn) {
 	if c.flags&closed == 0 && c.events&unix.EPOLLOUT == 0 {
 		l.flush(c)
 	}
+	if c.out.bytes > 0 {
+		c.out.tighten(l.recycle)
+	}
 }
 
 // flush writes until queue and source are empty, the socket full, or the connection has had its share of the round.
@@ -88,10 +91,9 @@ func (l *Loop) write(c *Conn) (n int, errno unix.Errno) {
 func (l *Loop) recycle(c chunk) {
 	if c.done != nil {
 		l.done = append(l.done, c.done)
-		return
 	}
 	buf := c.bytes
-	if cap(buf) <= recycledMax && l.spareBytes+cap(buf) <= recycledBytes {
+	if !c.piece && cap(buf) <= recycledMax && l.spareBytes+cap(buf) <= recycledBytes {
 		l.spares = append(l.spares, buf[:0])
 		l.spareBytes += cap(buf)
 	}

@@ -14,7 +14,7 @@ type Handler interface {
 	// closed; Closed is then not called.
 	Open(c *Conn) (reject []byte)
 
-	// Run executes r.Commands in order, asking r.Take before each, and hands the replies over with Conn.Send. It is
+	// Run executes r.Commands in order, asking r.Take before each, and queues the replies with Conn.Send. It is
 	// also called without commands when connections were notified or have got a larger query buffer.
 	Run(r *Round)
 
@@ -40,8 +40,8 @@ type Command struct {
 	Size int // bytes on the wire
 
 	// Err is set when the stream cannot be read on: a *resp.ProtocolError, to be replied to, with what cannot be read as
-	// the only one of Args, or ErrQueryBuffer. The loop closes the connection once the replies are written.
-	// Or it is ErrNoMemory.
+	// the only one of Args, or ErrQueryBuffer. The loop closes the connection once the replies are written,
+	// unless the handler owes some (see Conn.Owe). Or it is ErrNoMemory.
 	Err error
 }
 
@@ -73,6 +73,9 @@ func (r *Round) Take(i int) bool {
 	}
 	return true
 }
+
+// Ready reports whether Take would say yes to a command without an error. It counts nothing.
+func (r *Round) Ready(i int) bool { return r.Commands[i].Conn.flags&(held|closing|refused) == 0 }
 
 // Last reports whether command i is the last one of its connection, whose replies can then be sent.
 func (r *Round) Last(i int) bool {

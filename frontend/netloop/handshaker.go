@@ -150,7 +150,7 @@ func (h *handshake) begin() {
 	})
 }
 
-// finish hands a connection over to its loop, or closes it.
+// finish passes a connection to its loop, or closes it.
 func (k *handshaker) finish(h *handshake, err error) {
 	delete(k.running, h.conn.fd)
 	if h.cancel != nil {
@@ -162,6 +162,7 @@ func (k *handshaker) finish(h *handshake, err error) {
 		return
 	}
 	k.server.handshakes.Add(-1)
+	k.server.secured.Add(1)
 	h.conn.loop.inbox.adopt(h.conn)
 }
 

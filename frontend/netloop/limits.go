@@ -3,7 +3,7 @@ package netloop
 import "time"
 
 const (
-	// waitMax bounds a loop's wait for sockets. The wait keeps the Go scheduler's P, so it must end by itself.
+	// waitMax bounds a loop's wait for sockets. Its periodic work is done between waits.
 	waitMax = 100 * time.Millisecond
 
 	// eventsMax is how many ready descriptors one wait returns.
@@ -47,6 +47,10 @@ const (
 	// Those are rare, where clients that send one big argument send others.
 	queryLarge = 256 << 10
 
+	// owedInputMax is how much is read ahead from a held connection to which replies are owed. It is well below the
+	// smallest query buffer limit.
+	owedInputMax = 128 << 10
+
 	// mappedMin is the smallest query buffer that is mapped instead of taken from the heap.
 	mappedMin = 1 << 20
 
@@ -62,6 +66,9 @@ const (
 	// coalesceMax is the longest reply that is copied into the room behind the reply before it instead of becoming a
 	// chunk of its own.
 	coalesceMax = 4 << 10
+
+	// coalesceBytes is the buffer that such replies may share while they wait for a full socket.
+	coalesceBytes = 2 * coalesceMax
 
 	// recycledMax is the largest reply buffer that is kept for reuse, recycledBytes what a loop keeps in all.
 	recycledMax   = 1 << 20

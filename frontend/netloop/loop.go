@@ -19,6 +19,7 @@ type Loop struct {
 
 	server *Server
 	epfd   int
+	waiter sockets.Waiter
 	parker *parker // nil if the system has refused one
 	inbox  inbox
 	events []unix.EpollEvent
@@ -59,20 +60,23 @@ type Loop struct {
 	nextSweep time.Duration
 	nextTick  time.Duration // loop 0
 	now       time.Duration // of the last look at the clock
-	yielded   time.Duration // see stayOnThread
-	lastWake  time.Duration // when stayOnThread last called wakeIdleP
 	pacer     pacer
 	turns     [2]int // that had something to do: since the last sweep, and between the two before
 	ready     int    // connections that the last turn had something to read from
+
+	turnBegan atomic.Int64 // a time of the loop, or 0 while it waits
+
+	tid        atomic.Int64 // of the thread on which the loop has last found itself; 0 until it has looked
+	nextFollow time.Duration
 
 	tally  tally
 	totals totals
 }
 
 // tally counts in the loop's goroutine, totals is its copy for others.
-type tally struct{ received, written, reads, writes uint64 }
+type tally struct{ received, written, reads, writes, polls uint64 }
 
-type totals struct{ received, written, reads, writes atomic.Uint64 }
+type totals struct{ received, written, reads, writes, polls atomic.Uint64 }
 
 func newLoop(s *Server, index int) (*Loop, error) {
 	epfd, eventfd, err := newPoller()
@@ -111,6 +115,7 @@ func (l *Loop) serve() {
 func (l *Loop) cycle() {
 	n := l.wait()
 	woke := time.Since(l.started)
+	l.turnBegan.Store(int64(woke))
 	for _, c := range l.inbox.takeFresh() {
 		l.open(c)
 	}
@@ -127,6 +132,7 @@ func (l *Loop) cycle() {
 	l.now = now
 	l.ready = n
 	l.pacer.end(now, now-woke)
+	l.followThread()
 	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
 		wall := time.Now()
@@ -136,10 +142,10 @@ func (l *Loop) cycle() {
 	if now >= l.nextSweep {
 		l.sweep()
 		l.turns = [2]int{0, l.turns[0]}
-		l.server.countProcs()
 		l.server.retryAccept(l)
 		l.nextSweep = now + sweepEvery
 	}
+	l.turnBegan.Store(0)
 }
 
 // wait returns the number of events. It does not wait when there is work that no event will announce.
@@ -162,6 +168,7 @@ func (l *Loop) wait() int {
 	n := l.poll(timeout)
 	if n > 0 || timeout == 0 {
 		l.turns[0]++
+		l.tally.polls++
 	}
 	return n
 }
@@ -169,24 +176,17 @@ func (l *Loop) wait() int {
 // poll waits in the way that costs least under the present load.
 func (l *Loop) poll(timeout time.Duration) int {
 	idle := l.server.park || max(l.turns[0], l.turns[1]) <= idleTurns
-	switch {
-	case idle && l.parker != nil && l.parker.enter():
+	if idle && l.parker != nil && l.parker.enter() {
 		if l.server.park && timeout > 0 {
 			timeout = parkMax
 		}
 		return l.parker.wait(timeout)
-	case l.parker.leave(): // this wait wakes the runtime's monitor thread, which has to preempt the loop again
-		return sockets.WaitYielding(l.epfd, l.events, timeout)
-	case !l.server.keepP.Load():
-		if timeout > 0 {
-			return sockets.WaitYielding(l.epfd, l.events, timeout)
-		}
-	default:
-		if l.stayOnThread(); timeout > 0 {
-			l.pacer.wait(l.ready)
-		}
 	}
-	return sockets.Wait(l.epfd, l.events, timeout)
+	l.parker.leave()
+	if timeout > 0 {
+		l.pacer.wait(l.ready)
+	}
+	return l.waiter.Wait(l.epfd, l.events, timeout)
 }
 
 func (l *Loop) dispatch(ev *unix.EpollEvent) {
@@ -207,7 +207,7 @@ func (l *Loop) dispatch(ev *unix.EpollEvent) {
 		l.pacer.serve(c)
 		switch {
 		case c.flags&closed != 0 || ev.Events&^unix.EPOLLOUT == 0:
-		case c.flags&(closing|inputEnded) == 0:
+		case c.flags&(closing|inputEnded|stalled) == 0:
 			l.readable(c)
 		case ev.Events&(unix.EPOLLHUP|unix.EPOLLERR) != 0:
 			l.drop(c) // nothing is read from it any more, so no read will tell
@@ -285,6 +285,7 @@ func (l *Loop) publish() {
 		l.totals.written.Store(t.written)
 		l.totals.reads.Store(t.reads)
 		l.totals.writes.Store(t.writes)
+		l.totals.polls.Store(t.polls)
 	}
 }
 

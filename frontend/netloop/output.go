@@ -13,12 +13,13 @@ type outQueue struct {
 	offered int // of these what the last write offered to the socket
 }
 
-// chunk is a buffer that the connection owns, or one that it shares: then done ends its use, and nothing may be written
-// behind it.
+// chunk is a buffer that the connection owns, or a piece of a reply, which has no room behind it.
 type chunk struct {
 	bytes   []byte
-	done    func()
-	message bool // see resp.Shared
+	done    func() // ends the use of a piece that is not on the heap
+	piece   bool   // it is not recycled
+	shared  bool   // others hold the same bytes
+	message bool   // see resp.Shared
 }
 
 // append copies a short buffer behind the last chunk if that has room, so that a slow reader of many small messages
@@ -36,8 +37,27 @@ func (q *outQueue) append(buf []byte) bool {
 	return true
 }
 
+// tighten copies the last chunk into a smaller buffer if most of its own is unused. A short reply may come in a large
+// recycled buffer, which a slow reader would keep without its being counted.
+func (q *outQueue) tighten(recycle func(chunk)) {
+	last := &q.first
+	if len(q.rest) > 0 {
+		last = &q.rest[len(q.rest)-1]
+	}
+	size := len(last.bytes)
+	if size <= coalesceMax {
+		size = coalesceBytes
+	}
+	if last.piece || cap(last.bytes) <= max(size+size/4, coalesceBytes) {
+		return
+	}
+	loose := *last
+	last.bytes = append(make([]byte, 0, size), loose.bytes...)
+	recycle(loose)
+}
+
 func (q *outQueue) push(c chunk) {
-	if c.done != nil {
+	if c.shared {
 		q.shared += len(c.bytes)
 	}
 	if q.bytes == 0 {
@@ -70,11 +90,11 @@ func (q *outQueue) offer(n int) {
 	if q.shared == 0 {
 		return
 	}
-	if q.first.done != nil {
+	if q.first.shared {
 		q.offered = len(q.first.bytes) - q.sent
 	}
 	for _, c := range q.rest[:n-1] {
-		if c.done != nil && !c.message {
+		if c.shared && !c.message {
 			q.offered += len(c.bytes)
 		}
 	}
@@ -109,7 +129,7 @@ func (q *outQueue) advance(n int, recycle func(chunk)) {
 
 // took counts n bytes of the first chunk as sent.
 func (q *outQueue) took(n int) {
-	if q.first.done != nil {
+	if q.first.shared {
 		q.shared -= n
 		q.offered = max(q.offered-n, 0)
 	}

@@ -54,6 +54,18 @@ func TestOutQueueAgainstBuffer(t *testing.T) {
 	}
 }
 
+func TestOutQueueGivesUpLooseBuffers(t *testing.T) {
+	var q outQueue
+	recycled := 0
+	for _, n := range []int{10, 5000, 120 << 10} {
+		q.push(chunk{bytes: make([]byte, n, 128<<10)})
+		q.tighten(func(chunk) { recycled++ })
+	}
+	if recycled != 2 || cap(q.first.bytes) != coalesceBytes || len(q.first.bytes) != 10 || cap(q.rest[0].bytes) != 5000 {
+		t.Errorf("%d recycled; buffers of %d and %d bytes", recycled, cap(q.first.bytes), cap(q.rest[0].bytes))
+	}
+}
+
 func TestOutQueueCoalescesSmallReplies(t *testing.T) {
 	var q outQueue
 	q.push(chunk{bytes: append(make([]byte, 0, 1000), "first"...)})
@@ -73,8 +85,8 @@ func TestOutQueueCoalescesSmallReplies(t *testing.T) {
 // TestPartOfSharedValue: others cannot free a value of which a part is sent, so all of it counts for its reader.
 func TestPartOfSharedValue(t *testing.T) {
 	var c Conn
-	c.out.push(chunk{bytes: make([]byte, 100), done: func() {}})
-	c.out.push(chunk{bytes: make([]byte, 50), done: func() {}})
+	c.out.push(chunk{bytes: make([]byte, 100), shared: true})
+	c.out.push(chunk{bytes: make([]byte, 50), shared: true})
 	c.out.offer(1)
 	for _, step := range []struct {
 		n    int
@@ -85,7 +97,8 @@ func TestPartOfSharedValue(t *testing.T) {
 		{50, resp.Unsent{}},
 	} {
 		c.out.advance(step.n, func(chunk) {})
-		if c.publishUnsent(); c.Unsent() != step.want {
+		c.publishUnsent()
+		if c.Unsent() != step.want {
 			t.Errorf("after %d bytes more: %+v, want %+v", step.n, c.Unsent(), step.want)
 		}
 	}

@@ -49,7 +49,8 @@ func TestPacerCountsEachWindow(t *testing.T) {
 	for range 3 {
 		p.serve(&c)
 		p.serve(&c)
-		if p.end(p.begun+paceWindow, 0); p.crowd != 1 {
+		p.end(p.begun+paceWindow, 0)
+		if p.crowd != 1 {
 			t.Fatalf("crowd %d", p.crowd)
 		}
 	}

@@ -14,18 +14,17 @@ import (
 // parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that waits in a
 // system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
 type parker struct {
-	epfd      int
-	events    []unix.EpollEvent
-	timerfd   int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
-	due       time.Time // the timer is set to
-	file      *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
-	raw       syscall.RawConn
-	poll      func(uintptr) bool // made once, so that a wait allocates nothing
-	ready     int                // events that poll has found
-	yielding  bool               // the next poll is to park the loop, whatever is ready
-	parked    bool               // the wait under way has
-	resumed   time.Time          // the loop last came back from being parked
-	handedOff bool               // handOffPoller has woken a thread since then
+	epfd     int
+	events   []unix.EpollEvent
+	timerfd  int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
+	due      time.Time // the timer is set to
+	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
+	raw      syscall.RawConn
+	poll     func(uintptr) bool // made once, so that a wait allocates nothing
+	ready    int                // events that poll has found
+	yielding bool               // the next poll is to park the loop, whatever is ready
+	parked   bool               // the wait under way has
+	resumed  time.Time          // the loop last came back from being parked
 }
 
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
@@ -44,7 +43,7 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 			one := [8]byte{1}
 			_, _ = unix.Write(eventfd, one[:]) // a new event, which ends the wait at the poller's next look
 		} else {
-			p.ready = sockets.Wait(epfd, events, 0)
+			p.ready = sockets.Poll(epfd, events)
 		}
 		p.parked = p.parked || p.ready == 0
 		return p.ready > 0
@@ -75,21 +74,14 @@ func (p *parker) wait(timeout time.Duration) int {
 	} else {
 		_ = p.raw.Read(p.poll) // it has no deadline, and the file is open
 		if p.parked {
-			p.resumed, p.handedOff = time.Now(), false
+			p.resumed = time.Now()
 		}
 	}
-	p.handOffPoller()
-	return p.ready
-}
-
-// handOffPoller wakes another thread to run the runtime's poller. A resumed loop occupies the thread that was polling,
-// so a long command would block all other network I/O. Timer ticks are short, and skip the wake-up.
-func (p *parker) handOffPoller() {
 	onlyTimer := p.ready == 1 && eventKind(p.events[0].Pad) == timerEvent
-	if p.ready > 0 && !onlyTimer && !p.handedOff {
-		p.handedOff = true
-		wakeIdleP()
+	if p.ready > 0 && !onlyTimer {
+		wakeMonitor() // a request may start long work, beside which others are to be served without delay
 	}
+	return p.ready
 }
 
 // enter has the runtime's poller watch the loop's epoll, unless it does, and reports whether wait may be called. That
@@ -103,7 +95,8 @@ func (p *parker) enter() bool {
 		return false
 	}
 	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
-	if p.file = os.NewFile(uintptr(fd), "epoll"); err == nil {
+	p.file = os.NewFile(uintptr(fd), "epoll")
+	if err == nil {
 		err = p.file.SetReadDeadline(time.Time{}) // fails unless it is registered
 	}
 	if err == nil {
@@ -115,15 +108,14 @@ func (p *parker) enter() bool {
 	return err == nil
 }
 
-// leave undoes enter, and reports whether there was anything to undo. While the poller watches, each request wakes a
-// thread of the runtime, which costs a busy loop a quarter more.
-func (p *parker) leave() bool {
+// leave undoes enter. While the poller watches, each request wakes a thread of the runtime, which costs a busy loop a
+// quarter more.
+func (p *parker) leave() {
 	if p == nil || p.file == nil {
-		return false
+		return
 	}
 	_ = p.file.Close() // nothing was written
 	p.file = nil
-	return true
 }
 
 func (p *parker) close() {

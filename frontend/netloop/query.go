@@ -154,7 +154,7 @@ func (c *Conn) Retain(size int) (release func()) {
 	if !t.own || len(t.data)-c.taken > size {
 		return nil
 	}
-	t.own = false // settle copies what follows the command
+	t.own = false // carryOver copies what follows the command
 	free := l.takeBuffer(c)
 	var released atomic.Bool // by one of the two: the caller and the round
 	release = func() {

@@ -9,6 +9,9 @@ import (
 // readable reads c's socket once. The requests it completes join the round.
 func (l *Loop) readable(c *Conn) {
 	switch {
+	case c.flags&(held|owed) == held|owed && c.queued() >= owedInputMax:
+		c.flags |= stalled
+		l.watch(c)
 	case c.flags&held != 0:
 		l.readOnto(c) // kept until Release
 	case c.flags&inBacklog != 0:
@@ -135,7 +138,7 @@ func (l *Loop) discard(c *Conn) {
 	case err != nil:
 		c.flags &^= skipping
 		l.report(Command{Conn: c, Err: err, Args: [][]byte{c.in[c.start:]}})
-	case done: // settle ends the skipping
+	case done: // carryOver ends the skipping
 		l.report(Command{Conn: c, Err: ErrNoMemory})
 	}
 }

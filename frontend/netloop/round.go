@@ -33,7 +33,7 @@ func (l *Loop) run() {
 		}
 	}
 	for i := range l.touched {
-		l.settle(&l.touched[i])
+		l.carryOver(&l.touched[i])
 	}
 	l.flushPulled() // before any reply: what it acknowledges is on its way to the replicas
 	l.dropKilled()
@@ -42,8 +42,8 @@ func (l *Loop) run() {
 	l.reset()
 }
 
-// settle keeps what a connection's part in the round has left: a torn request, and commands that were not executed.
-func (l *Loop) settle(t *touch) {
+// carryOver keeps what a connection's part in the round has left: a torn request, and commands that were not executed.
+func (l *Loop) carryOver(t *touch) {
 	c := t.conn
 	waiting := c.flags&refused != 0 || t.again
 	c.flags &^= inRound | refused
@@ -63,7 +63,7 @@ func (l *Loop) settle(t *touch) {
 		l.keep(c, rest)
 	}
 	if c.flags&failed != 0 {
-		if c.flags&skipping == 0 {
+		if c.flags&(skipping|owed) == 0 { // a handler that owes replies closes it once they are sent
 			c.CloseAfterFlush()
 		}
 		c.flags &^= failed | skipping

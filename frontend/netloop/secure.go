@@ -251,7 +251,8 @@ func (l *Loop) flushSecure(c *Conn) {
 			return
 		}
 		l.tally.writes++
-		if t.sent += n; t.sent == len(t.out) {
+		t.sent += n
+		if t.sent == len(t.out) {
 			t.out, t.sent = t.out[:0], 0
 			if cap(t.out) > recycledMax {
 				t.out = nil

@@ -130,7 +130,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// slow hands bytes over one at a time, in both directions.
+// slow passes bytes one at a time, in both directions.
 type slow struct{ net.Conn }
 
 func (s slow) Write(p []byte) (int, error) {
@@ -474,7 +474,8 @@ func TestTLSReloadUnderConnections(t *testing.T) {
 				if _, err = conn.Write([]byte("PING\r\n")); err == nil {
 					_, err = io.ReadFull(conn, reply)
 				}
-				if conn.Close(); err != nil || string(reply) != "+PONG\r\n" {
+				conn.Close()
+				if err != nil || string(reply) != "+PONG\r\n" {
 					t.Errorf("%q, %v", reply, err)
 				}
 			}

@@ -245,6 +245,38 @@ func TestQueryBufferLimit(t *testing.T) {
 	eventually(t, "the connection is closed", func() bool { return h.opened() == 0 })
 }
 
+func TestOwedClientIsSlowedNotClosed(t *testing.T) {
+	const requests = 64
+	h := &echo{}
+	s := start(t, Config{QueryBufferMax: 1 << 20}, h)
+	c, other := dial(t, s), dial(t, s)
+	c.send("OWE\r\n")
+	c.expect("+OK")
+	request := resp.AppendCommand(nil, []byte("LEN"), make([]byte, 64<<10))
+	sent := make(chan error, 1)
+	go func() { // ends when the server has read everything, or has closed the connection
+		_, err := c.Write(bytes.Repeat(request, requests))
+		sent <- err
+	}()
+	eventually(t, "the server has read ahead", func() bool {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		return h.mu.parked.NetIn() >= owedInputMax
+	})
+	for range 2 * requests { // rounds in which it could read on
+		other.send("PING\r\n")
+		other.expect("+PONG")
+	}
+	other.send("RELEASE\r\n")
+	c.expect("+notified")
+	for range requests {
+		c.expect(":65536")
+	}
+	if err := <-sent; err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestRequestMayExceedQueryBufferLimit: as in Valkey, the limit is on one argument and not on their sum.
 func TestRequestMayExceedQueryBufferLimit(t *testing.T) {
 	c := dial(t, start(t, Config{QueryBufferMax: 1 << 20}, &echo{}))
@@ -442,4 +474,15 @@ func (h *ticker) Tick(now time.Time) time.Time {
 	default: // nobody counts any more
 	}
 	return now.Add(time.Hour)
+}
+
+func TestLongestTurnIsThatOfAStuckLoop(t *testing.T) {
+	release := make(chan struct{})
+	s := start(t, Config{Loops: 2}, &echo{onGrow: func() { <-release }})
+	c := dial(t, s)
+	c.send("GROW\r\n")
+	eventually(t, "the turn grows long", func() bool { return s.LongestTurn() > 2*waitMax })
+	close(release)
+	c.expect("+OK")
+	eventually(t, "all loops wait", func() bool { return s.LongestTurn() == 0 })
 }

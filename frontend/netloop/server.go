@@ -25,6 +25,7 @@ type Config struct {
 	SocketMark     int           // SO_MARK of what listens, 0 none
 	AcceptTLSMax   int           // connections with TLS accepted in one turn of a loop, 1 by default
 	HandshakeMax   time.Duration // how long a TLS handshake may take, 10 s by default
+	Affinity       *Affinity     // nil leaves the CPUs of threads alone
 
 	// Lend, unless nil, is asked for the memory of requests with a big argument.
 	Lend Lender
@@ -49,6 +50,7 @@ type Server struct {
 	lend      Lender
 	allowance func() int
 	park      bool
+	threads   threads
 	stopping  atomic.Bool
 	tickNow   atomic.Bool
 
@@ -64,7 +66,6 @@ type Server struct {
 	backlog      atomic.Int64
 	sweepPaused  atomic.Bool
 	active       atomic.Int64 // loops that get new connections, from the first
-	keepP        atomic.Bool  // loops wait without giving the P up
 
 	handshakers []*handshaker // one from the beginning, more from Run on
 
@@ -73,6 +74,7 @@ type Server struct {
 	handshakeMax time.Duration
 
 	accepted atomic.Uint64
+	secured  atomic.Uint64 // handshakes that succeeded
 
 	// Loop 0's: where the next connection goes, and whether and until when listeners are not watched.
 	nextLoop  int
@@ -95,6 +97,10 @@ type Stats struct {
 	NetIn, NetOut uint64 // bytes
 	Reads, Writes uint64 // system calls that moved bytes
 	Accepted      uint64 // connections
+	Handshakes    uint64 // of TLS that succeeded
+
+	// Of the loops beyond the first.
+	ThreadReads, ThreadWrites, ThreadPolls uint64
 }
 
 // New makes a server that does not listen yet. The loops exist from here on, so Listen may come before Run.
@@ -102,6 +108,7 @@ func New(cfg Config, h Handler) (*Server, error) {
 	s := &Server{
 		handler: h, warn: cfg.Warn, refused: cfg.Refused, limits: cfg.Limits, mptcp: cfg.MPTCP, mark: cfg.SocketMark,
 		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance, park: cfg.Park,
+		threads: newThreads(cfg.Affinity),
 	}
 	if cfg.HandshakeMax > 0 {
 		s.handshakeMax = cfg.HandshakeMax
@@ -151,22 +158,16 @@ func (s *Server) SetLoops(n int) error {
 		}
 	}
 	s.active.Store(int64(n))
-	s.countProcs()
 	return nil
 }
 
-// countProcs decides whether the loops keep their P. The runtime changes GOMAXPROCS with a container's CPU limit.
-func (s *Server) countProcs() { s.keepP.Store(runtime.GOMAXPROCS(0) > len(s.Loops())) }
-
 // Run serves until ctx ends. Then every connection is closed, the handler told, and all goroutines are gone.
-//
-// While GOMAXPROCS is larger than the number of loops, a loop keeps its P when it waits, which halves the cost of a
-// request on a server that is not busy. Otherwise it gives the P up, since nothing else could run.
 func (s *Server) Run(ctx context.Context) error {
 	if s.stopping.Load() {
 		return fmt.Errorf("run: %w", context.Canceled)
 	}
 	s.start()
+	s.group.Go(func() { boundMonitorSleep(ctx) }) // owned by Run; ends with ctx
 	stop := context.AfterFunc(ctx, func() {
 		s.stopping.Store(true)
 		for _, l := range s.Loops() {
@@ -201,7 +202,6 @@ func (s *Server) start() {
 	for _, k := range s.handshakers {
 		s.group.Go(k.serve) // owned by Run; ends when stopping is set, within one step of a handshake
 	}
-	s.countProcs()
 	for _, l := range s.Loops() {
 		s.group.Go(l.serve) // owned by Run; ends when stopping is set, within one turn
 	}
@@ -216,14 +216,31 @@ func (s *Server) Wake() {
 // Loops returns the event loops, whose State may be set before Run. Any goroutine may call it.
 func (s *Server) Loops() []*Loop { return *s.loops.Load() }
 
+// LongestTurn is how long the slowest loop has been in its present turn, during which none of its connections is
+// served. Any goroutine may call it.
+func (s *Server) LongestTurn() (longest time.Duration) {
+	for _, l := range s.Loops() {
+		now := time.Since(l.started)
+		if began := time.Duration(l.turnBegan.Load()); began != 0 {
+			longest = max(longest, now-began)
+		}
+	}
+	return longest
+}
+
 // Stats adds up the loops' counters. Any goroutine may call it.
 func (s *Server) Stats() Stats {
-	st := Stats{Accepted: s.accepted.Load()}
+	st := Stats{Accepted: s.accepted.Load(), Handshakes: s.secured.Load()}
 	for _, l := range s.Loops() {
 		st.NetIn += l.totals.received.Load()
 		st.NetOut += l.totals.written.Load()
 		st.Reads += l.totals.reads.Load()
 		st.Writes += l.totals.writes.Load()
+		if l.Index > 0 {
+			st.ThreadReads += l.totals.reads.Load()
+			st.ThreadWrites += l.totals.writes.Load()
+			st.ThreadPolls += l.totals.polls.Load()
+		}
 	}
 	return st
 }

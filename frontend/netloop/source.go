@@ -7,7 +7,7 @@ import (
 )
 
 // Source feeds a connection bytes that are not its own: those of a stream that many connections send, each from its
-// own place in it. The connection's loop pulls from it, outside of any lock, whenever nothing that was handed over with
+// own place in it. The connection's loop pulls from it, outside of any lock, whenever nothing that was queued with
 // Send is left to write, so a byte is copied once, by the kernel, however many connections send it.
 type Source interface {
 	// Next gives what is to be written next, at most limit bytes; nothing if there is none now. The bytes stay as they

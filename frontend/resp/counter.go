@@ -26,7 +26,8 @@ func (c *Counter) Count(b []byte) (replies int, err error) {
 		if c.skip > 0 {
 			n := min(c.skip, len(b))
 			b = b[n:]
-			if c.skip -= n; c.skip == 0 {
+			c.skip -= n
+			if c.skip == 0 {
 				replies += c.end()
 			}
 			continue

@@ -1,9 +1,9 @@
 package resp
 
 const (
-	// longReply is the length from which the Writer grows Buf itself. append adds a quarter, and so would copy a reply
-	// of a million elements five times over.
-	longReply = 128 << 10
+	// longReply is the length from which the Writer makes parts, or else grows Buf itself. append adds a quarter, and so
+	// would copy a reply of a million elements five times over.
+	longReply = 64 << 10
 
 	// forecastMin is the fewest elements of an aggregate whose length is forecast.
 	forecastMin = 256
@@ -27,8 +27,8 @@ func (w *Writer) expect(n int) {
 	}
 }
 
-// reserve makes room for a string of n bytes and for the headers around it.
-func (w *Writer) reserve(n int) {
+// reserve makes room for a string of n bytes and for the headers around it. It reports false if Space has none.
+func (w *Writer) reserve(n int) bool {
 	const headers = 64
 	f, used := &w.long, len(w.Buf)
 	if f.seen == 0 {
@@ -37,9 +37,14 @@ func (w *Writer) reserve(n int) {
 		*f = forecast{from: used}
 	}
 	if need := used + n + headers; need > cap(w.Buf) {
-		w.Buf = append(make([]byte, 0, max(need, 2*used, f.capacity(used))), w.Buf...)
+		size := max(need, 2*used, f.capacity(used))
+		if !w.HasRoom(size) {
+			return false
+		}
+		w.Buf = append(make([]byte, 0, size), w.Buf...)
 	}
 	f.seen, f.left = f.seen+1, f.left-1
+	return true
 }
 
 // capacity returns the next size for a buffer with so many bytes used. It approaches the estimate in steps of which the

@@ -11,7 +11,8 @@ func TestLongReplyIsSizedAhead(t *testing.T) {
 		allocated, element := 0, make([]byte, c.length)
 		for range c.elements {
 			before := cap(w.Buf)
-			if w.Bulk(element); cap(w.Buf) != before {
+			w.Bulk(element)
+			if cap(w.Buf) != before {
 				allocated += cap(w.Buf)
 			}
 		}

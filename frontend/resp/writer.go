@@ -16,16 +16,23 @@ type Writer struct {
 	Proto  int
 	Late   bool // a header was put in afterwards (see Later); the owner clears it
 
-	long forecast
+	Space   Space // nil keeps every reply in Buf
+	Refused bool  // Space had no memory, and the reply under way is incomplete: the owner has to Cut it
+
+	marked int // the highest Mark that may be open
+	long   forecast
 }
 
-// Shared is a part of the replies that is not copied into Buf, since others hold the same bytes: it stands in front of
-// Buf[At].
+// Shared is a part of the replies that is not in Buf, mostly since others hold the same bytes: it stands in front of
+// Buf[At]. It is added with Share.
 type Shared struct {
 	At      int
 	Bytes   []byte
 	Message bool   // pub/sub: limits count it when it is the next to be sent
+	Own     bool   // a part of a long reply, which counts as Buf does
 	Done    func() // ends the use of Bytes, once; it may take locks. Nil if the connection owns them
+
+	allBefore, ownBefore int // running totals of the parts in front of it
 }
 
 // Unsent is what a connection was handed and its peer has not taken.
@@ -42,11 +49,8 @@ const SharedMin = 16 << 10
 
 // Len is the length of all that was written.
 func (w *Writer) Len() int {
-	n := len(w.Buf)
-	for i := range w.Shared {
-		n += len(w.Shared[i].Bytes)
-	}
-	return n
+	all, _ := w.Outside()
+	return len(w.Buf) + all
 }
 
 // Joined gives what was written from Buf[from] on in one piece: for checks and tests.
@@ -70,7 +74,7 @@ func (w *Writer) Split(at int) Writer {
 	for n < len(w.Shared) && w.Shared[n].At < at {
 		n++
 	}
-	first := Writer{Buf: slices.Clone(w.Buf[:at]), Shared: w.Shared[:n:n], Proto: w.Proto}
+	first := Writer{Buf: slices.Clone(w.Buf[:at]), Shared: w.Shared[:n:n], Proto: w.Proto, Space: w.Space}
 	w.Shared = w.Shared[n:]
 	return first
 }
@@ -79,7 +83,7 @@ func (w *Writer) Split(at int) Writer {
 func (w *Writer) Join(o *Writer, at int) {
 	for _, s := range o.Shared {
 		s.At += len(w.Buf) - at
-		w.Shared = append(w.Shared, s)
+		w.Share(s)
 	}
 	w.Buf = append(w.Buf, o.Buf[at:]...)
 }
@@ -87,7 +91,7 @@ func (w *Writer) Join(o *Writer, at int) {
 // BulkShared is Bulk of bytes that stay as they are until done is called.
 func (w *Writer) BulkShared(b []byte, done func()) {
 	w.header('$', len(b))
-	w.Shared = append(w.Shared, Shared{At: len(w.Buf), Bytes: b, Done: done})
+	w.Share(Shared{At: len(w.Buf), Bytes: b, Done: done})
 	w.crlf()
 }
 
@@ -99,7 +103,7 @@ func (w *Writer) BulkParts(parts [][]byte) {
 	}
 	w.header('$', n)
 	for _, p := range parts {
-		w.Shared = append(w.Shared, Shared{At: len(w.Buf), Bytes: p})
+		w.Share(Shared{At: len(w.Buf), Bytes: p})
 	}
 	w.crlf()
 }
@@ -144,18 +148,32 @@ func (w *Writer) Int(n int64) {
 
 // Bulk writes a string of any bytes. A nil slice is the empty string; absence is Null.
 func (w *Writer) Bulk(b []byte) {
-	if len(w.Buf) >= longReply {
-		w.reserve(len(b))
-	}
 	w.header('$', len(b))
+	if len(w.Buf)+len(b) >= longReply {
+		appendLong(w, b)
+	} else {
+		w.Buf = append(w.Buf, b...)
+	}
+	w.crlf()
+}
+
+// BulkKept is Bulk that leaves the string in Buf. It returns that copy, which is valid until the next write.
+func (w *Writer) BulkKept(b []byte) []byte {
+	w.header('$', len(b))
+	at := len(w.Buf)
 	w.Buf = append(w.Buf, b...)
 	w.crlf()
+	return w.Buf[at : at+len(b)]
 }
 
 // BulkString writes a string of any bytes.
 func (w *Writer) BulkString(s string) {
 	w.header('$', len(s))
-	w.Buf = append(w.Buf, s...)
+	if len(w.Buf)+len(s) >= longReply {
+		appendLong(w, s)
+	} else {
+		w.Buf = append(w.Buf, s...)
+	}
 	w.crlf()
 }
 
@@ -247,6 +265,19 @@ func (w *Writer) Verbatim(format, text string) {
 		w.BulkString(text)
 		return
 	}
+	verbatim(w, format, text)
+}
+
+// VerbatimBytes is Verbatim of bytes.
+func (w *Writer) VerbatimBytes(format string, text []byte) {
+	if w.Proto != 3 {
+		w.Bulk(text)
+		return
+	}
+	verbatim(w, format, text)
+}
+
+func verbatim[S []byte | string](w *Writer, format string, text S) {
 	w.header('=', len(text)+4)
 	for i := range 3 {
 		if i < len(format) {
@@ -279,12 +310,30 @@ func (w *Writer) Command(argv [][]byte) {
 	}
 }
 
+// CommandWithout is Command without the bytes of one argument. It returns where in Buf they belong.
+func (w *Writer) CommandWithout(argv [][]byte, missing int) (at int) {
+	w.Array(len(argv))
+	for _, a := range argv[:missing] {
+		w.Bulk(a)
+	}
+	w.header('$', len(argv[missing]))
+	at = len(w.Buf)
+	w.crlf()
+	for _, a := range argv[missing+1:] {
+		w.Bulk(a)
+	}
+	return at
+}
+
 // Raw appends bytes that are protocol already.
 func (w *Writer) Raw(b []byte) { w.Buf = append(w.Buf, b...) }
 
 // Later marks the place of an aggregate whose length is not known yet. Write its elements, then call EndArray, EndMap
 // or EndSet with the mark: the header is put in place and the elements move behind it, so nested marks end inside out.
-func (w *Writer) Later() Mark { return Mark(len(w.Buf)) }
+func (w *Writer) Later() Mark {
+	w.marked = len(w.Buf)
+	return Mark(w.marked)
+}
 
 // EndArray puts the header of an array of n elements at m.
 func (w *Writer) EndArray(m Mark, n int) { w.insertHeader(m, '*', n) }
@@ -314,16 +363,19 @@ func (w *Writer) setKind() byte {
 
 func (w *Writer) insertHeader(m Mark, kind byte, n int) {
 	var space [headerLenMax]byte
-	head := appendHeader(space[:0], kind, n)
-	end := len(w.Buf)
 	w.Late = true
+	w.Insert(m, appendHeader(space[:0], kind, n))
+}
+
+// Insert puts protocol at a mark, in front of what was written since.
+func (w *Writer) Insert(m Mark, head []byte) {
+	end := len(w.Buf)
+	w.marked = int(m)
 	w.Buf = append(w.Buf, head...)
 	copy(w.Buf[int(m)+len(head):], w.Buf[m:end])
 	copy(w.Buf[m:], head)
-	for i := range w.Shared {
-		if w.Shared[i].At > int(m) {
-			w.Shared[i].At += len(head)
-		}
+	for i := len(w.Shared) - 1; i >= 0 && w.Shared[i].At > int(m); i-- {
+		w.Shared[i].At += len(head)
 	}
 }
 

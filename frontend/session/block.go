@@ -19,7 +19,7 @@ const (
 	BlockMigrate             // that its keys have been taken elsewhere (MIGRATE)
 	BlockMoving              // for another's MIGRATE of its keys; the command runs again then
 	BlockAnswer              // what a sentinel's group or disk says
-	BlockYield               // for its own command, which lets others be served in its middle
+	BlockYield               // for its own command, which has yielded to other clients
 	BlockTask                // for the long part of its own command; the command runs again then
 )
 
@@ -28,6 +28,9 @@ type Block struct {
 	Kind     BlockKind
 	Argv     [][]byte // the command, copied; runs again when what it waits for has come
 	Deadline int64    // Unix time in milliseconds; 0 waits for ever
+
+	Strict bool  // strict mode has postponed the command
+	Mark   int64 // in strict mode, the offset that has to be committed before the wait may end with a reply
 
 	// Where the wait stands in the engine's tables: among the deadlines, among the waits for replicas, and in the queues
 	// of its keys; OnGone is BlockOptions.OnGone.

@@ -12,7 +12,7 @@ import (
 type Link interface {
 	// Notify asks the connection's owner to look at the client again: it has replies to send, or its state changed.
 	Notify()
-	// Unsent gives what was handed over and the peer has not taken yet.
+	// Unsent gives what was queued and the peer has not taken yet.
 	Unsent() resp.Unsent
 	// QueryBuffer gives the bytes received and not executed yet, and the capacity that holds them.
 	QueryBuffer() (used, capacity int)
@@ -68,6 +68,7 @@ type Client struct {
 	// User is whom the client has logged in as, or the default user before it has; nil for a client that the server made
 	// for itself, which may do everything.
 	User              *acl.User
+	Password          acl.Fingerprint // that it has last logged in with
 	Authenticated     bool
 	EverAuthenticated bool
 	DB                int
@@ -101,7 +102,8 @@ type Client struct {
 
 	Replica     *Replica // what it told with REPLCONF, and its state as a replica; nil for others
 	WriteOffset int64    // of the replication stream after its last command that added to it
-	Held        Held     // in strict mode
+	WriteMs     int64    // when that command ran; 0 once its pipeline is known to have ended
+	Held        Held
 
 	Tracking *Tracking // nil: no keys are tracked for it
 	tracked  bool      // Trackers.Known counts it
@@ -117,7 +119,7 @@ type Client struct {
 	DenyBlocking  bool // inside EXEC: a blocking command must not wait
 	CloseASAP     bool // to be closed without sending what is pending
 	CloseAfter    bool // to be closed once the pending replies are sent
-	Obeyed        bool // it brings the primary's commands, or the append-only file's: see the engine's obeyed.go
+	Obeyed        bool // it brings the primary's commands, or the append-only file's: see the engine's stream.go
 	Executing     bool // a command of it is on the stack: pushes wait until its reply is complete
 	SoftLimitMs   int64
 	waiting       int    // what of its output no limit counted when the cron last came by
@@ -175,7 +177,7 @@ func (c *Client) PushShared(message []byte) {
 		c.Push(message)
 		return
 	}
-	c.W.Shared = append(c.W.Shared, resp.Shared{At: len(c.W.Buf), Bytes: message, Message: true, Done: func() {}})
+	c.W.Share(resp.Shared{At: len(c.W.Buf), Bytes: message, Message: true, Done: func() {}})
 	c.Link.Notify()
 }
 
@@ -199,7 +201,7 @@ func (c *Client) FlushPushes() {
 }
 
 // Pending is what the client's link has not been given yet.
-func (c *Client) Pending() int { return len(c.W.Buf) + len(c.pendingPush) + len(c.pendingInvalid) }
+func (c *Client) Pending() int { return c.W.OwnLen() + len(c.pendingPush) + len(c.pendingInvalid) }
 
 // chunkBytes is what a link keeps for each chunk behind the first.
 const chunkBytes = 40
@@ -213,6 +215,13 @@ func (c *Client) OutputBytes() int {
 		n += u.Bytes + u.Offered + max(u.Chunks-1, 0)*chunkBytes
 	}
 	return n
+}
+
+// Wake has the client's link send new output, and continue with the requests that it has received during a wait.
+func (c *Client) Wake() {
+	if c.Link != nil {
+		c.Link.Notify()
+	}
 }
 
 // Kill marks the client to be closed without waiting for its output, and wakes its link.

@@ -26,7 +26,7 @@ func (f *Front) clientCron(c *Client) {
 	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor &&
 		now-c.ActiveMs > t*1000 {
-		f.Host.Log(LogVerbose, "Closing idle client")
+		f.Host.Log(LogVerbose, "A client has been idle for longer than timeout, and is disconnected")
 		c.Kill()
 		return
 	}

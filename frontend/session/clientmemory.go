@@ -12,7 +12,7 @@ type clientMemory struct {
 	all, evictable int
 	lent           int       // part of all that is no memory of clients: values that they are being sent
 	queue          []*Client // of EvictClients, kept for reuse
-	sending        []*Client // settled with output that may have been sent since
+	sending        []*Client // accounted with output that may have been sent since
 }
 
 func (m *clientMemory) drop(c *Client) {
@@ -126,7 +126,7 @@ func (f *Front) AccountMemory(c *Client) {
 	}
 }
 
-// RecountSent brings the shares of those up to date who had output when they were last settled. Whoever evicts keys
+// RecountSent updates the shares of the clients that had output when they were last accounted. Whoever evicts keys
 // asks for it first: clients are told of keys that go, and to evict for what they have read would tell them more.
 func (f *Front) RecountSent() {
 	for i, c := range f.memory.sending {
@@ -164,14 +164,21 @@ func (f *Front) clientLimit() int {
 	return max(v, clientLimitMin)
 }
 
-// EvictClients disconnects the largest clients while all together hold more than maxmemory-clients.
+// EvictClients disconnects the largest clients while all together hold more than maxmemory-clients. Sockets take output
+// without the engine's knowledge, so shares are counted again before anyone is closed: first the few that are likely to
+// have shrunk, and then all.
 func (f *Front) EvictClients() {
 	limit := f.clientLimit()
 	if limit == 0 || f.memory.all <= limit || f.memory.evictable <= 0 {
 		return
 	}
+	f.RecountSent()
+	if f.memory.all <= limit {
+		return
+	}
 	q := f.memory.queue[:0]
 	for c := range f.Clients.All {
+		f.AccountMemory(c)
 		if c.Counted && !c.CloseASAP {
 			q = append(q, c)
 		}
@@ -215,9 +222,7 @@ func (f *Front) Shares(n int) bool {
 
 // waitingBytes is the output that OutputBytes leaves out.
 func (c *Client) waitingBytes() (n int) {
-	for i := range c.W.Shared {
-		n += len(c.W.Shared[i].Bytes)
-	}
+	n = c.W.Len() - c.W.OwnLen()
 	if c.Link != nil {
 		n += c.Link.Unsent().Waiting
 	}
@@ -245,8 +250,9 @@ func (f *Front) CheckOutput(c *Client) {
 	if !f.overLimit(c, int64(used)) {
 		return
 	}
+	// Matched by Valkey's tests: "Client * closed * for overcoming of output buffer limits".
 	f.Host.Log(LogWarning,
-		"Client "+f.ClientForLog(c)+" scheduled to be closed ASAP for overcoming of output buffer limits.")
+		"Client "+f.ClientForLog(c)+" is closed now for overcoming of output buffer limits.")
 	f.Stats.OutputLimitClosed++
 	f.memory.drop(c)
 	c.Kill() // not Front.Kill: this may happen in the middle of a walk over subscribers
@@ -312,7 +318,7 @@ const outputCheckBytes = 16 << 10
 // its query buffer or in its transaction.
 func (f *Front) CloseForQuery(c *Client) {
 	f.Stats.QueryLimitClosed++
-	f.Host.Log(LogWarning, "Closing client that reached max query buffer length: "+f.ClientForLog(c))
+	f.Host.Log(LogWarning, "Closing a client whose input exceeds client-query-buffer-limit: "+f.ClientForLog(c))
 	c.CloseASAP = true
 }
 
@@ -356,8 +362,15 @@ func (f *Front) replyPeakPeriodMs() int64 {
 	return f.replies.peakMs
 }
 
+// MayKeepBuffer reports whether a client's empty reply buffer is in proportion to the size that it is counted with, or
+// to the bytes that it has just been sent.
+func (c *Client) MayKeepBuffer(sent int) bool { return cap(c.W.Buf) <= 2*max(c.ReplyCapacity, sent) }
+
 // resizeReply adapts the reply buffer's size once a second.
 func (f *Front) resizeReply(c *Client) {
+	if len(c.W.Buf) == 0 && !c.MayKeepBuffer(0) {
+		c.W.Buf = nil
+	}
 	if f.replies.fixed {
 		return
 	}

@@ -10,6 +10,9 @@ func (f *Front) Connect(c *Client) {
 	f.Stats.Connections++
 	c.CreatedMs, c.ActiveMs = f.NowMs(), f.NowMs()
 	c.W.Proto = int(f.Config.ClientDefaultResp)
+	if f.ReplySpace != nil {
+		c.W.Space = f.ReplySpace(c)
+	}
 	f.LogInDefault(c)
 	c.ReplyCapacity, c.ReplyPeakMs = replyBufferMax, f.NowMs()
 	f.AccountMemory(c)
@@ -63,10 +66,10 @@ func (f *Front) AgeSeconds(c *Client) int64 { return f.NowMs()/1000 - c.CreatedM
 // IdleSeconds is how long ago a client last sent or was sent something; see AgeSeconds.
 func (f *Front) IdleSeconds(c *Client) int64 { return f.NowMs()/1000 - c.ActiveMs/1000 }
 
-// Settle accounts a client after its share of a batch: its memory, its output limits.
-func (f *Front) Settle(c *Client) {
+// AccountClient updates a client's memory usage and checks its output limits, after its share of a batch.
+func (f *Front) AccountClient(c *Client) {
 	f.AccountMemory(c)
-	if f.Config.Maxmemory > 0 {
+	if f.Config.Maxmemory > 0 || f.Config.MaxmemoryClients != 0 {
 		f.noteSending(c)
 	}
 	if !c.IsReplica() { // what it gets is looked at when the stream grows: it may have come for more than its limit

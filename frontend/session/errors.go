@@ -85,3 +85,6 @@ func ErrUnknown(argv [][]byte) resp.Error {
 }
 
 func clip(b []byte) []byte { return b[:min(len(b), errorTextMax)] }
+
+// ErrUncommitted takes the place of a reply that strict mode has held in vain.
+const ErrUncommitted = resp.Error("UNCOMMITTED The replicas have not confirmed the command: its outcome is unknown")

@@ -32,15 +32,19 @@ type Listener struct {
 	Port  int
 }
 
-// Usage is what the process has taken of the machine.
+// Usage is what the process has taken of the machine's processors.
 type Usage struct {
-	ResidentBytes  uint64
-	MachineBytes   uint64 // the machine's memory
 	CPU, ThreadCPU CPUTime
+	ChildrenCPU    CPUTime // of those that have ended: a sentinel's scripts
 }
 
 // CPUTime is time spent by a process or thread, in the kernel and outside of it.
 type CPUTime struct{ System, User time.Duration }
 
 // Traffic counts bytes received and sent, and the calls that it took.
-type Traffic struct{ In, Out, Reads, Writes uint64 }
+type Traffic struct {
+	In, Out, Reads, Writes uint64
+	Handshakes             uint64 // of TLS, which run beside the event loops
+
+	ThreadReads, ThreadWrites, ThreadPolls uint64 // of the event loops beyond the first
+}

@@ -2,16 +2,20 @@ package session
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"valkey/configs"
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
+	"valkey/frontend/resp"
 )
 
 // Front is what a server knows of its clients, and what commands about clients, users and messages work on. It is a
 // part of the data engine, and of a sentinel. All exported fields and methods are guarded by its lock.
 type Front struct {
-	lock sync.Mutex
+	lock    sync.RWMutex // only lanes share it
+	writers atomic.Int32 // lanes that wait for the exclusive lock, to which the others give way
+	merging sync.Mutex   // orders the lanes' writes to Stats and memory, which they make under the shared lock
 	Clock
 
 	Config   *configs.Config
@@ -27,6 +31,9 @@ type Front struct {
 	// Listed are the modules that MODULE LIST and HELLO show.
 	Listed []Module
 
+	// ReplySpace gives a client the memory for long replies; nil leaves that to the heap.
+	ReplySpace func(*Client) resp.Space
+
 	// Owner is the server that this is a part of.
 	Owner Owner
 
@@ -35,6 +42,8 @@ type Front struct {
 	replies replySettings
 	traffic Traffic // at the last reset of the statistics
 	next    *Client // whose turn it is in ClientsCron
+
+	draining []*Client
 }
 
 // Owner is the server that a Front is a part of, as commands about clients need it.

@@ -1,23 +1,37 @@
 package session
 
-// Hold keeps a client's replies from W.Buf[From] on in W, until the replication stream is committed up to Mark.
+// Hold keeps a client's output from W.Buf[From] on in W, until the replication stream is committed up to Mark.
 type Hold struct {
 	From int
+	To   int // the end of the one reply that depends on Mark, or OpenEnded
 	Mark int64
 }
 
-// Held is what strict mode keeps back of a client's output. The engine adds holds and releases them from the front;
-// whoever sends the output moves From along.
+// OpenEnded is the To of a hold that is not about one reply: it covers keyspace events, MONITOR's lines, or a command
+// whose reply is switched off. No error can stand in for those, so the connection ends if the hold fails.
+const OpenEnded = -1
+
+// Held is what the server keeps back of a client's output. Strict mode adds holds and releases them from the front; the
+// code that sends the output moves their positions along.
 type Held struct {
 	Holds  []Hold // by From, ascending
-	Failed error  // takes the place of the first held reply, and ends the connection; no hold is released any more
+	Failed []Hold // never committed: each reply is sent as ErrUncommitted. They precede Holds
+	drain  drain
 }
 
 // heldBytesMax is how much output a client may have held before its further commands wait.
 const heldBytesMax = 1 << 20
 
-// Holding reports whether output is kept back.
+// Holding reports whether output waits for a commit.
 func (c *Client) Holding() bool { return len(c.Held.Holds) > 0 }
 
 // HoldsTooMuch reports whether the client's commands have to wait until output is released.
 func (c *Client) HoldsTooMuch() bool { return c.Holding() && c.W.Len() > heldBytesMax }
+
+// Withholding reports whether any of the output cannot be sent as it is.
+func (c *Client) Withholding() bool { return c.Holding() || len(c.Held.Failed) > 0 || c.Draining() }
+
+// Owed reports whether the server has put off a reply or a command for reasons of its own, and will answer soon.
+func (c *Client) Owed() bool { return c.Withholding() || c.awaitsReplicas() }
+
+func (c *Client) awaitsReplicas() bool { return c.Block != nil && c.Block.Strict }

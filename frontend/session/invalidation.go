@@ -50,7 +50,8 @@ func (t *Trackers) leave(c *Client, prefix string) {
 	}
 	delete(t.changed, of)
 	at, _ := t.lengthAt(len(prefix))
-	if t.lengths[at].count--; t.lengths[at].count == 0 {
+	t.lengths[at].count--
+	if t.lengths[at].count == 0 {
 		t.lengths = slices.Delete(t.lengths, at, at+1)
 	}
 }

@@ -65,7 +65,8 @@ func (t *Topics) add(name []byte, c *Client) string {
 
 func (t *Topics) remove(name string, c *Client) {
 	s := t.byName[name]
-	if s.subscribers.remove(c); s.subscribers.Len() > 0 {
+	s.subscribers.remove(c)
+	if s.subscribers.Len() > 0 {
 		return
 	}
 	delete(t.byName, name)

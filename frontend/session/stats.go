@@ -10,49 +10,54 @@ import (
 // Stats are the server-wide counters behind INFO. They are plain fields: one writer, under the lock. INFO has one list
 // of them for every server, so they stand together: those about data remain at zero where there is none.
 type Stats struct {
-	Connections         uint64
-	RejectedConnections uint64
-	Commands            uint64
-	KeyspaceHits        uint64
-	KeyspaceMisses      uint64
-	ExpiredKeys         uint64
-	ExpiredFields       uint64 // of hashes
-	ExpiredTimeCapped   uint64
-	ExpiredStalePerc    float64
-	ExpireCycleCPUNs    int64
-	CompactNs           int64 // spent on activedefrag
-	EvictedKeys         uint64
-	EvictedClients      uint64
-	EvictedScripts      uint64 // from the cache of EVAL
-	EvictionExceeded    int64  // total ns spent above maxmemory
-	EvictionSinceNs     int64  // monotonic start of the current stay above maxmemory, 0 when below
-	UnexpectedErrors    uint64
-	ErrorReplies        uint64
-	Denied              [acl.Reasons]uint64 // by reason
-	FullSyncs           uint64              // begun
-	PartialSyncs        uint64              // granted
-	PartialSyncsRefused uint64
-	ReserveDropped      uint64 // blocks of a primary's stream whose copy failed, left to the collector
-	SlotImportBytes     uint64
-	SlotExportBytes     uint64
-	QueryLimitClosed    uint64
-	OutputLimitClosed   uint64
-	ReplyShrinks        uint64 // of reply buffers
-	ReplyExpands        uint64
-	PeakMemory          uint64
-	EventLoopCycles     uint64
-	EventLoopNs         int64
-	Loops               []LoopStats // never reset
-	EventLoopCommandsNs int64
-	EventLoopNsMax      int64  // of one cycle
-	LoopCommandsMax     uint64 // of one cycle
-	CronNs              int64
-	Errors              map[string]uint64 // by code
-	OpsPerSecond        Rate
-	InputPerSecond      Rate
-	OutputPerSecond     Rate
-	CyclesPerSecond     Rate
-	NsPerCycle          Rate
+	Connections             uint64
+	RejectedConnections     uint64
+	Commands                uint64
+	KeyspaceHits            uint64
+	KeyspaceMisses          uint64
+	ExpiredKeys             uint64
+	ExpiredFields           uint64 // of hashes
+	ExpiredTimeCapped       uint64
+	ExpiredStalePerc        float64
+	ExpireCycleCPUNs        int64
+	CompactNs               int64 // spent on activedefrag
+	EvictedKeys             uint64
+	EvictedClients          uint64
+	EvictedScripts          uint64 // from the cache of EVAL
+	EvictionExceeded        int64  // total ns spent above maxmemory
+	EvictionSinceNs         int64  // monotonic start of the current stay above maxmemory, 0 when below
+	UnexpectedErrors        uint64
+	ErrorReplies            uint64
+	Denied                  [acl.Reasons]uint64 // by reason
+	FullSyncs               uint64              // begun
+	PartialSyncs            uint64              // granted
+	PartialSyncsRefused     uint64
+	ReserveDropped          uint64 // blocks of a primary's stream whose copy failed, left to the collector
+	SlotImportBytes         uint64
+	SlotExportBytes         uint64
+	QueryLimitClosed        uint64
+	OutputLimitClosed       uint64
+	ReplyShrinks            uint64 // of reply buffers
+	ReplyExpands            uint64
+	PayloadsChecked         uint64 // by RESTORE
+	PrefetchBatches         uint64 // by the event loops beyond the first
+	PrefetchCommands        uint64 // in those batches
+	PeakMemory              uint64
+	EventLoopCycles         uint64
+	EventLoopNs             int64
+	Loops                   []LoopStats // never reset
+	EventLoopCommandsNs     int64
+	EventLoopNsMax          int64  // of one cycle
+	LoopCommandsMax         uint64 // of one cycle
+	CronNs                  int64
+	Errors                  map[string]uint64 // by code
+	OpsPerSecond            Rate
+	InputPerSecond          Rate
+	OutputPerSecond         Rate
+	ReplicationInPerSecond  Rate
+	ReplicationOutPerSecond Rate
+	CyclesPerSecond         Rate
+	NsPerCycle              Rate
 }
 
 // LoopStats are the counters of one event loop.
@@ -74,7 +79,11 @@ func (f *Front) ResetStats() {
 // Traffic is what went over clients' connections since the last reset of the statistics.
 func (f *Front) Traffic() Traffic {
 	now, then := f.Host.Traffic(), f.traffic
-	return Traffic{now.In - then.In, now.Out - then.Out, now.Reads - then.Reads, now.Writes - then.Writes}
+	return Traffic{
+		In: now.In - then.In, Out: now.Out - then.Out, Reads: now.Reads - then.Reads, Writes: now.Writes - then.Writes,
+		Handshakes: now.Handshakes - then.Handshakes, ThreadReads: now.ThreadReads - then.ThreadReads,
+		ThreadWrites: now.ThreadWrites - then.ThreadWrites, ThreadPolls: now.ThreadPolls - then.ThreadPolls,
+	}
 }
 
 // EndCycle counts one cycle of an event loop: how long it was busy, and how many commands it had to execute.

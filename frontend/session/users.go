@@ -77,12 +77,29 @@ func (f *Front) DeleteUser(name []byte) bool {
 	if u == nil {
 		return false
 	}
+	f.expelAll(u)
+	return true
+}
+
+func (f *Front) expelAll(u *acl.User) {
 	for cl := range f.Clients.All {
 		if cl.User == u {
 			f.expel(cl)
 		}
 	}
-	return true
+}
+
+// FollowUsers takes over the users of another server, as acl.Users.Follow does, and disconnects the clients that
+// SetUser and DeleteUser would. It returns why some users still differ.
+func (f *Front) FollowUsers(text string, logins []acl.Login) (differs []string) {
+	done := f.Users.Follow(text, logins)
+	for _, u := range done.Removed {
+		f.expelAll(u)
+	}
+	for _, u := range done.Narrowed {
+		f.killSubscribers(u)
+	}
+	return done.Differs
 }
 
 // LoadUsers replaces all users by those of a file's text, or none if anything is wrong with it. Clients whose user is

@@ -5,7 +5,6 @@ import (
 	"math"
 	"os"
 	"runtime/metrics"
-	"strconv"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -73,11 +72,5 @@ var strictOvercommit = sync.OnceValue(func() bool {
 func commitLimit(meminfo []byte) (limit, used int) {
 	// The kernel holds this much back for the administrator and for other processes, by default.
 	const reserves = (8 + 128) << 20
-	figure := func(name string) int {
-		_, rest, _ := bytes.Cut(meminfo, []byte("\n"+name+":"))
-		kb, _, _ := bytes.Cut(rest, []byte("kB"))
-		n, _ := strconv.Atoi(string(bytes.TrimSpace(kb))) // every kernel has both figures
-		return n << 10
-	}
-	return figure("CommitLimit"), figure("Committed_AS") + reserves
+	return figure(meminfo, "CommitLimit:") << 10, figure(meminfo, "Committed_AS:")<<10 + reserves
 }

@@ -13,16 +13,25 @@ import (
 // Conns is what lies between connections and clients, but for the execution of commands: a connection's State is its
 // client. Its methods need the Front's lock.
 type Conns struct {
-	front                   *session.Front
-	limits, unauthenticated *resp.Limits // loops read what they point to
-	spare                   []byte       // a reply buffer for the next client that needs one: one at rest has none
+	front  *session.Front
+	parser *parserLimits // shared with those of ForLoop
+	spare  []byte        // a reply buffer for the next client that needs one: one at rest has none
 }
+
+// parserLimits are what the parser accepts. Loops read what the fields point to.
+type parserLimits struct{ authenticated, unauthenticated *resp.Limits }
 
 // Open begins to serve the clients of a Front.
 func (k *Conns) Open(f *session.Front) {
-	k.front = f
+	k.front, k.parser = f, new(parserLimits)
 	k.SetLimits()
 }
+
+// ForLoop returns a Conns with its own spare buffer, for the rounds of one event loop.
+func (k *Conns) ForLoop() Conns { return Conns{front: k.front, parser: k.parser} }
+
+// AccountTo names the Front whose lock is held from now on. That of a session.Lane serves only plain clients.
+func (k *Conns) AccountTo(f *session.Front) { k.front = f }
 
 // Connect makes a client of a new connection, or says why it is turned away. Limit follows, once it is known who it is.
 func (k *Conns) Connect(c *netloop.Conn) (cl *session.Client, reject []byte) {
@@ -50,14 +59,14 @@ func (k *Conns) rejected() {
 }
 
 // Unauthenticated is what the parser accepts of a client before anything is known of it.
-func (k *Conns) Unauthenticated() *resp.Limits { return k.unauthenticated }
+func (k *Conns) Unauthenticated() *resp.Limits { return k.parser.unauthenticated }
 
 // SetLimits makes new limits, after a change of proto-max-bulk-len or of who needs a password, instead of changing
 // those that the loops are reading. They hold for every client's next request.
 func (k *Conns) SetLimits() {
 	bulkMax := int(k.front.Config.ProtoMaxBulkLen)
-	k.limits = &resp.Limits{BulkMax: bulkMax}
-	k.unauthenticated = &resp.Limits{BulkMax: bulkMax, Unauthenticated: true}
+	k.parser.authenticated = &resp.Limits{BulkMax: bulkMax}
+	k.parser.unauthenticated = &resp.Limits{BulkMax: bulkMax, Unauthenticated: true}
 	for cl := range k.front.Clients.All {
 		if c, ok := cl.Link.(*netloop.Conn); ok {
 			k.Limit(c, cl)
@@ -67,9 +76,9 @@ func (k *Conns) SetLimits() {
 
 // Limit sets what the parser accepts from a client: very little while it has to show a password first.
 func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
-	l := k.limits
+	l := k.parser.authenticated
 	if k.front.MustAuthenticate(cl) {
-		l = k.unauthenticated
+		l = k.parser.unauthenticated
 	} else if cl.Obeyed {
 		l = &obeyedLimits
 	}
@@ -100,7 +109,7 @@ func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 		c.Hold()
 		return
 	}
-	if len(cl.W.Buf) > replyChunk {
+	if cl.W.OwnLen() > replyChunk {
 		k.Send(c, cl)
 		k.front.CheckOutput(cl)
 		if cl.HoldsTooMuch() || cl.CloseAfter {
@@ -116,23 +125,25 @@ const replyChunk = 64 << 10
 // spareMax is the largest reply buffer that is kept for another client.
 const spareMax = 2 * replyChunk
 
-// Flush hands a connection's replies over and lets its state follow the client's.
+// Flush queues a connection's replies and lets its state follow the client's.
 func (k *Conns) Flush(c *netloop.Conn) {
 	cl, ok := c.State.(*session.Client)
 	if !ok {
 		return
 	}
+	sent := len(cl.W.Buf)
 	k.Send(c, cl)
-	c.Owe(cl.Holding())
+	c.Owe(cl.Owed())
 	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
 	case cap(cl.W.Buf) > spareMax: // of a reply that was taken back
 		cl.W.Buf = nil
-	case cl.W.Buf != nil && cl.Subs.Count() == 0:
+	case cl.Subs.Count() > 0 && cl.MayKeepBuffer(sent): // one message may need a buffer for every subscriber at once
+	case cl.W.Buf != nil:
 		k.spare, cl.W.Buf = cl.W.Buf, nil
 	}
-	k.front.Settle(cl)
+	k.front.AccountClient(cl)
 	switch {
 	case cl.CloseASAP:
 		c.CloseNow()
@@ -159,12 +170,11 @@ func (k *Conns) FlushAll(lists ...[]*netloop.Conn) {
 func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	n := cl.W.Len()
 	switch {
-	case cl.Holding():
+	case cl.Withholding():
 		k.sendReleased(c, cl)
 		return
 	case len(cl.W.Shared) > 0:
-		c.SendShared(cl.W.Buf, cl.W.Shared)
-		cl.W.Buf, cl.W.Shared = nil, nil
+		cl.W.Buf, cl.W.Shared = c.SendShared(cl.W.Buf, cl.W.Shared), nil
 	case n > 0:
 		cl.W.Buf = c.Send(cl.W.Buf)
 	default:
@@ -181,7 +191,8 @@ func (k *Conns) ProtocolError(cmd *netloop.Command) {
 		f.CloseForQuery(cl)
 		return
 	}
-	f.Host.Log(session.LogVerbose, fmt.Sprintf("Protocol error (%s) from client: %s. Query buffer: %s", cmd.Err,
+	// Matched by Valkey's tests: "Query buffer:".
+	f.Host.Log(session.LogVerbose, fmt.Sprintf("Malformed request (%s) sent by %s. Query buffer: %s", cmd.Err,
 		f.ClientForLog(cl), Excerpt(cmd.Args[0], f.Config.HideUserDataFromLog)))
 	f.WriteError(cl, resp.Error("ERR "+cmd.Err.Error()))
 	cl.CloseAfter = true

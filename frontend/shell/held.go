@@ -6,23 +6,61 @@ import (
 	"valkey/frontend/session"
 )
 
-// sendReleased is Send for a client with held output: it hands over what stands before the first hold.
+// sendReleased is Send for a client with withheld output: it queues what stands before the first hold.
 func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 	held, w := &cl.Held, &cl.W
-	at := held.Holds[0].From
-	if at == 0 && held.Failed == nil {
+	if cl.Draining() || len(held.Failed) == 0 && held.Holds[0].From == 0 {
 		return
 	}
-	released := w.Split(at)
-	if held.Failed != nil {
-		released.Error(held.Failed.Error())
-		k.Discard(c, cl)
-		cl.CloseAfter = true
-	} else {
+	var released resp.Writer
+	if cl.Holding() {
+		at := held.Holds[0].From
+		released = w.Split(at)
 		dropFront(w, held.Holds, at)
+	} else {
+		released, w.Buf, w.Shared = *w, nil, nil
+	}
+	if failed := held.Failed; len(failed) > 0 {
+		var dropped []resp.Shared
+		released, dropped = replaceFailed(released, failed)
+		c.Discard(dropped)
+		held.Failed = nil
+		if failed[len(failed)-1].To == session.OpenEnded {
+			k.Discard(c, cl)
+		}
 	}
 	k.front.Replied(cl, released.Len())
 	c.SendShared(released.Buf, released.Shared)
+}
+
+// replaceFailed copies output with an error in place of each failed reply, and returns the shared parts of those
+// replies as dropped. The copy ends at a hold that is open-ended.
+func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropped []resp.Shared) {
+	out.Proto = w.Proto
+	at, parts := 0, w.Shared
+	keepUpTo := func(end, lastPartAt int) {
+		for ; len(parts) > 0 && parts[0].At <= lastPartAt; parts = parts[1:] {
+			part := parts[0]
+			part.At += len(out.Buf) - at
+			out.Share(part)
+		}
+		out.Buf = append(out.Buf, w.Buf[at:end]...)
+	}
+	for _, h := range failed {
+		if h.To == session.OpenEnded { // a part at From may be the event that it covers
+			keepUpTo(h.From, h.From-1)
+			out.Error(session.ErrUncommitted.Error())
+			return out, append(dropped, parts...)
+		}
+		keepUpTo(h.From, h.From) // a part at either end of a reply is a message
+		out.Error(session.ErrUncommitted.Error())
+		for ; len(parts) > 0 && parts[0].At < h.To; parts = parts[1:] {
+			dropped = append(dropped, parts[0])
+		}
+		at = h.To
+	}
+	keepUpTo(len(w.Buf), len(w.Buf))
+	return out, dropped
 }
 
 // dropFront takes n bytes off the front of a writer that has no shared part before them.
@@ -32,19 +70,23 @@ func dropFront(w *resp.Writer, holds []session.Hold, n int) {
 		w.Shared[i].At -= n
 	}
 	for i := range holds {
-		holds[i].From -= n
+		h := &holds[i]
+		h.From -= n
+		if h.To != session.OpenEnded {
+			h.To -= n
+		}
 	}
 }
 
-// Discard forgets the output that a client has not handed over, and ends the use of the values in it.
+// Discard forgets the output that is not queued for sending yet, and ends the use of the values in it.
 func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 	c.Discard(cl.W.Shared)
-	cl.W.Buf, cl.W.Shared, cl.Held.Holds = nil, nil, nil
+	cl.W.Buf, cl.W.Shared, cl.Held.Holds, cl.Held.Failed = nil, nil, nil, nil
 }
 
 // closeAfterReplies closes a connection once its replies are sent. Held ones keep it open, but it executes no more.
 func closeAfterReplies(c *netloop.Conn, cl *session.Client) {
-	if cl.Holding() {
+	if cl.Withholding() {
 		c.Hold()
 	} else {
 		c.CloseAfterFlush()

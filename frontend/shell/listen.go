@@ -20,12 +20,12 @@ func Network(log zerolog.Logger, c *configs.Config, conns *Conns) netloop.Config
 		Loops: int(c.IoThreads), Backlog: int(c.TcpBacklog), AcceptMax: int(c.MaxNewConnectionsPerCycle),
 		KeepAlive: time.Duration(c.TcpKeepalive) * time.Second, QueryBufferMax: int(c.ClientQueryBufferLimit),
 		Limits: conns.Unauthenticated(), MPTCP: c.Mptcp, SocketMark: int(c.SocketMarkId),
-		AcceptTLSMax: int(c.MaxNewTlsConnectionsPerCycle),
+		AcceptTLSMax: int(c.MaxNewTlsConnectionsPerCycle), Affinity: affinity(log, c),
 		Refused: func(remote string, err error) {
 			if errors.Is(err, netloop.ErrFull) {
 				conns.rejected()
 			}
-			log.Debug().Err(err).Str("addr", remote).Msg("Error accepting a client connection")
+			log.Debug().Err(err).Str("addr", remote).Msg("A new connection could not be accepted")
 		},
 		Warn: func(msg string, err error) { log.Warn().Err(err).Str("component", "netloop").Msg(msg) },
 	}
@@ -52,7 +52,7 @@ func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error 
 		}
 	}
 	if len(loops.Addrs()) == 0 { // bind "", only optional addresses that are absent, or no port at all
-		log.Warn().Msg("Configured to not listen anywhere, exiting.")
+		log.Warn().Msg("Cannot start: the configuration leaves no address to listen on")
 		return errNowhere
 	}
 	return nil

@@ -33,6 +33,7 @@ func OpenLog(c *configs.Server, role byte) (*Log, error) {
 	l := &Log{}
 	l.SetFormat(c)
 	l.SetRole(role)
+	l.sink.mu.system = newSyslog(c)
 	if err := l.sink.reopen(c.Logfile); err != nil {
 		return nil, err
 	}
@@ -40,14 +41,14 @@ func OpenLog(c *configs.Server, role byte) (*Log, error) {
 	return l, nil
 }
 
-// LogFatal writes the error that ends the process to the log file, if there is one: standard error, where it goes too,
-// is often lost.
+// LogFatal writes the error that ends the process to the log file and the system log, if there are any: standard
+// error, where it goes too, is often lost.
 func LogFatal(c *configs.Config, err error) {
-	if c.Logfile == "" {
+	if c.Logfile == "" && !c.SyslogEnabled {
 		return
 	}
 	settings, role := c.Server, byte('M')
-	if !filepath.IsAbs(settings.Logfile) {
+	if c.Logfile != "" && !filepath.IsAbs(c.Logfile) {
 		settings.Logfile = filepath.Join(c.Dir, c.Logfile)
 	}
 	if c.Sentinel != nil {
@@ -103,22 +104,23 @@ func (f *logFormat) set(c *configs.Server) {
 
 // logWriter turns zerolog's events into lines. Log lines are rare: clarity goes before speed here.
 type logWriter struct {
-	out    io.Writer
+	out    *logSink
 	format *logFormat
 }
 
 // zerolog's levels in the order of Valkey's four, with the character that a legacy line shows.
 var levels = []struct {
-	zero  string
-	name  string
-	mark  byte
-	level configs.Loglevel
+	zero   string
+	name   string
+	mark   byte
+	level  configs.Loglevel
+	system severity
 }{
-	{"debug", "debug", '.', configs.LogDebug},
-	{"trace", "verbose", '-', configs.LogVerbose},
-	{"info", "notice", '*', configs.LogNotice},
-	{"warn", "warning", '#', configs.LogWarning},
-	{"error", "warning", '#', configs.LogWarning},
+	{"debug", "debug", '.', configs.LogDebug, severityDebug},
+	{"trace", "verbose", '-', configs.LogVerbose, severityInfo},
+	{"info", "notice", '*', configs.LogNotice, severityNotice},
+	{"warn", "warning", '#', configs.LogWarning, severityWarning},
+	{"error", "warning", '#', configs.LogWarning, severityWarning},
 }
 
 // Write formats one event.
@@ -139,7 +141,9 @@ func (w *logWriter) Write(event []byte) (int, error) {
 		return len(event), nil
 	}
 	message, _ := fields[zerolog.MessageFieldName].(string)
-	line := w.line(at, message, extra(fields))
+	own := extra(fields)
+	w.out.toSystem(levels[at].system, message+own)
+	line := w.line(at, message, own)
 	if _, err := io.WriteString(w.out, line); err != nil {
 		return 0, fmt.Errorf("write the log: %w", err)
 	}

@@ -12,12 +12,13 @@ import (
 	"valkey/configs"
 )
 
-// logSink is where the log goes: standard output, or a file that CONFIG SET logfile may change.
+// logSink is where the log goes: standard output, or a file that CONFIG SET logfile may change; and the system log.
 type logSink struct {
 	mu struct {
 		sync.Mutex // held while a line is written, so that lines never mix
 		out        io.Writer
 		file       *os.File
+		system     *syslog // nil for none
 	}
 }
 
@@ -59,6 +60,15 @@ func (l *logSink) Write(line []byte) (int, error) {
 		_ = l.reopenLocked(f.Name()) // if there can be no new file, the old one is better than none
 	}
 	return l.mu.out.Write(line)
+}
+
+// toSystem sends a message to the system log, if that is on.
+func (l *logSink) toSystem(level severity, message string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.mu.system != nil {
+		l.mu.system.send(level, oneLine(message))
+	}
 }
 
 // hasItsName reports whether the name by which a file was opened still leads to it.

@@ -43,7 +43,8 @@ func TestOOMScore(t *testing.T) {
 	if err := o.Apply(zerolog.Nop(), &c, false); err != nil {
 		t.Error("the score is touched while it is not to be set:", err)
 	}
-	if c.OomScoreAdj = configs.OomScoreRelative; o.Apply(zerolog.Nop(), &c, false) == nil {
+	c.OomScoreAdj = configs.OomScoreRelative
+	if o.Apply(zerolog.Nop(), &c, false) == nil {
 		t.Error("a score that cannot be read is no error")
 	}
 }

@@ -47,10 +47,9 @@ func RandomID() string {
 	return hex.EncodeToString(id[:])
 }
 
-// Greet writes the first lines of the log; the words that start-up scripts wait for are Valkey's.
+// Greet writes the first lines of the log.
 func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
-	log.Info().Msg("oO0OoO0OoO0Oo Valkey is starting oO0OoO0OoO0Oo")
-	log.Info().Msg(fmt.Sprintf("Valkey version=%s, bits=64, build=%s, pid=%d, just started", f.Version, f.Build, f.PID))
+	log.Info().Msg(fmt.Sprintf("Starting Valkey %s (build %s) as process %d", f.Version, f.Build, f.PID))
 	if c.File == "" {
 		log.Warn().Msg("No configuration file: using the defaults.")
 	} else {
@@ -136,7 +135,7 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	want := uint64(c.Maxclients + reserved)
 	var l syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
-		log.Warn().Err(err).Msg("Unable to obtain the current NOFILE limit")
+		log.Warn().Err(err).Msg("Cannot read the limit on open files")
 		return 0
 	}
 	if l.Cur >= want {
@@ -172,7 +171,7 @@ func TellSignal(log zerolog.Logger, sig os.Signal) {
 	if sig == syscall.SIGINT {
 		name = "SIGINT"
 	}
-	log.Warn().Msg(fmt.Sprintf("Received %s scheduling shutdown...", name))
+	log.Warn().Msg(fmt.Sprintf("Shutting down on %s", name))
 }
 
 // TellReady tells systemd, or the process that started this one in the background, that the server is ready.

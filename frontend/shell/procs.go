@@ -5,9 +5,9 @@ import (
 	"runtime"
 )
 
-// FitProcs gives the runtime one P more than there are event loops, as a loop is fastest if it keeps its P while it
-// waits. It does so only where nothing limits the process but the CPUs that it runs on: the environment variable
-// GOMAXPROCS and a container's CPU limit stand, and the loops then give their P up when they wait.
+// FitProcs gives the runtime one P more than there are event loops: without an idle P it takes a loop's away at nearly
+// every wait, which is slow. It does so only where nothing limits the process but the CPUs that it runs on: the
+// environment variable GOMAXPROCS and a container's CPU limit stand.
 func FitProcs(loops int) {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return

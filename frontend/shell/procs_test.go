@@ -22,7 +22,8 @@ func TestProcsStayWithinAContainersLimit(t *testing.T) {
 func TestProcsFollowTheEnvironment(t *testing.T) {
 	t.Setenv("GOMAXPROCS", "1")
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	if FitProcs(8); runtime.GOMAXPROCS(0) != 1 {
+	FitProcs(8)
+	if runtime.GOMAXPROCS(0) != 1 {
 		t.Errorf("GOMAXPROCS is %d", runtime.GOMAXPROCS(0))
 	}
 }

@@ -166,6 +166,7 @@ func (s *Certificates) reloadChanged(settings certs.Settings, was tlsState) {
 	s.holding(func() {
 		if s.state == was {
 			s.use(state)
+			// Matched by Valkey's tests: the whole text.
 			s.log.Info().Msg("TLS materials reloaded successfully")
 		}
 	})

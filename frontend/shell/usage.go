@@ -3,26 +3,45 @@ package shell
 import (
 	"bytes"
 	"os"
-	"strconv"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"valkey/frontend/netloop"
 	"valkey/frontend/session"
+	"valkey/internal/integer"
 )
 
-// Usage asks the system what the process has taken of the machine. What cannot be found out is zero. The thread is
-// that of the event loop which executes INFO.
+// Usage asks the system for the process's CPU time. What cannot be found out is zero. The thread is that of the event
+// loop which executes INFO.
 func Usage() session.Usage {
-	u := session.Usage{
-		ResidentBytes: statm(statmResident),
-		CPU:           cpuTime(unix.RUSAGE_SELF), ThreadCPU: cpuTime(unix.RUSAGE_THREAD),
+	return session.Usage{
+		CPU: cpuTime(unix.RUSAGE_SELF), ThreadCPU: cpuTime(unix.RUSAGE_THREAD), ChildrenCPU: cpuTime(unix.RUSAGE_CHILDREN),
 	}
+}
+
+// ResidentBytes is the process's resident memory now; 0 if the system does not tell.
+func ResidentBytes() uint64 { return statm(statmResident) }
+
+// MachineBytes is the machine's memory. It is read once, as in Valkey.
+func MachineBytes() uint64 { return machineBytes() }
+
+var machineBytes = sync.OnceValue(func() uint64 {
 	var info unix.Sysinfo_t
-	if unix.Sysinfo(&info) == nil {
-		u.MachineBytes = info.Totalram * uint64(info.Unit)
+	if unix.Sysinfo(&info) != nil {
+		return 0
 	}
-	return u
+	return info.Totalram * uint64(info.Unit)
+})
+
+// Traffic adds up the counters of the event loops.
+func Traffic(loops *netloop.Server) session.Traffic {
+	t := loops.Stats()
+	return session.Traffic{
+		In: t.NetIn, Out: t.NetOut, Reads: t.Reads, Writes: t.Writes, Handshakes: t.Handshakes,
+		ThreadReads: t.ThreadReads, ThreadWrites: t.ThreadWrites, ThreadPolls: t.ThreadPolls,
+	}
 }
 
 func cpuTime(who int) session.CPUTime {
@@ -40,21 +59,28 @@ const (
 	statmData     = 5
 )
 
+// statmFile stays open: opening it costs several times as much as reading it, and would fail when clients have taken
+// all descriptors. It is negative without /proc.
+var statmFile = sync.OnceValue(func() int {
+	fd, _ := unix.Open("/proc/self/statm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	return fd
+})
+
 // statm returns one of them in bytes.
 func statm(figure int) uint64 {
-	text, err := os.ReadFile("/proc/self/statm")
+	var text [160]byte // seven numbers
+	n, err := unix.Pread(statmFile(), text[:], 0)
 	if err != nil {
 		return 0
 	}
-	fields := bytes.Fields(text)
-	if len(fields) <= figure {
-		return 0
+	for field := range bytes.FieldsSeq(text[:n]) {
+		if figure == 0 {
+			pages, _ := integer.Parse(field)
+			return uint64(pages) * uint64(os.Getpagesize())
+		}
+		figure--
 	}
-	pages, err := strconv.ParseUint(string(fields[figure]), 10, 64)
-	if err != nil {
-		return 0
-	}
-	return pages * uint64(os.Getpagesize())
+	return 0
 }
 
 // SystemName is the system's name, release and machine, as uname has them.

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -36,7 +37,7 @@ func ConfigureUsers(f *session.Front) error {
 			c.Warnings = append(c.Warnings, u.Place.String()+": "+w)
 		}
 	}
-	c.UserLines = func() []string { return userLines(f) }
+	c.UserLines = func() []string { return new(UsersKeeper).lines(f) }
 	if c.Aclfile != "" {
 		warnings, err := readUsers(f)
 		if err != nil {
@@ -44,27 +45,90 @@ func ConfigureUsers(f *session.Front) error {
 		}
 		c.Warnings = append(c.Warnings, warnings...)
 	}
-	if def := f.Users.Default; c.Requirepass != "" && def.Enabled() && def.NoPass() {
-		c.Warnings = append(c.Warnings, "requirepass has no effect, and clients need no password: the aclfile or a "+
-			`"user default" line overrides it. Give the default user its password there.`)
+	if text := overruledPassword(f); text != "" {
+		c.Warnings = append(c.Warnings, text)
 	}
 	return nil
 }
 
-// userLines are the users as CONFIG REWRITE writes them: none if they have a file of their own.
-func userLines(f *session.Front) []string {
+// overruledPassword is the warning for a requirepass that the definition of the default user overrides, or "". The
+// definition stands, as in Valkey: it may be the newer of the two, and the old password must not work again.
+func overruledPassword(f *session.Front) string {
+	c, def := f.Config, f.Users.Default
+	source := "the aclfile"
+	for _, u := range c.User {
+		if u.Words[0] == acl.DefaultUser {
+			source = `"user default" in ` + u.Place.String()
+		}
+	}
+	switch {
+	case c.Requirepass == "" || !def.Enabled():
+		return ""
+	case def.NoPass():
+		return "requirepass has no effect, and clients need no password: " + source + " overrides it. " +
+			"Give the default user its password there."
+	case !def.Authenticate([]byte(c.Requirepass)):
+		return "requirepass has no effect, and clients need another password: " + source + " overrides it. " +
+			"Change the default user's password there."
+	}
+	return ""
+}
+
+// UsersKeeper writes users where the next start reads them. The zero value is ready for use.
+type UsersKeeper struct {
+	// PasswordSet says that the requirepass of the configuration file may be out of date.
+	PasswordSet bool
+
+	quoted map[string]string // the lines of the last call of lines, by those of the ACL file
+}
+
+var errNoUsersFile = errors.New("the server has neither an aclfile nor a configuration file")
+
+// Keep writes the ACL file, or else the users of the configuration file, in which nothing else changes.
+func (k *UsersKeeper) Keep(f *session.Front) error {
+	c := f.Config
+	switch {
+	case c.Aclfile != "":
+		return SaveUsers(f)
+	case c.File == "":
+		return errNoUsersFile
+	}
+	if err := configs.RewriteUsers(vfs.OS{}, c.File, k.lines(f)); err != nil {
+		return fmt.Errorf("cannot write %s: %s", c.File, configs.Strerror(err))
+	}
+	return nil
+}
+
+// lines are the users as a configuration file has them: none if they have a separate file. A default user who follows
+// from requirepass gets no line, which would override a later edit of that directive.
+func (k *UsersKeeper) lines(f *session.Front) (lines []string) {
 	if f.Config.Aclfile != "" {
 		return nil
 	}
-	var lines []string
-	for _, u := range f.Users.All() {
-		words := append([]string{u.Name()}, strings.Split(u.Describe(), " ")...)
-		for i, w := range words {
-			words[i] = configs.Word(w) // a name or a pattern may have quotes in it
+	implied := f.Users.DefaultIsPlain(f.Config.Requirepass) && !f.Config.NeedsDefaultUser() && !k.PasswordSet
+	quoted := make(map[string]string, f.Users.Len())
+	for _, line := range f.Users.Lines() {
+		line = strings.TrimPrefix(line, "user ")
+		if implied && strings.HasPrefix(line, acl.DefaultUser+" ") {
+			continue
 		}
-		lines = append(lines, strings.Join(words, " "))
+		text, known := k.quoted[line]
+		if !known {
+			text = quoteWords(line)
+		}
+		lines, quoted[line] = append(lines, text), text
 	}
+	k.quoted = quoted
 	return lines
+}
+
+// quoteWords quotes the names and patterns that have quotes in them.
+func quoteWords(line string) string {
+	words := strings.Split(line, " ")
+	for i, w := range words {
+		words[i] = configs.Word(w)
+	}
+	return strings.Join(words, " ")
 }
 
 // LoadUsers reads the ACL file again.

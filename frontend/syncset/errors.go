@@ -3,12 +3,13 @@ package syncset
 import "errors"
 
 var (
-	errNumber  = errors.New("a number is not round.group.count")
-	errMember  = errors.New("a member is not address,run,data,since")
-	errMembers = errors.New("the set has too many members")
-	errTwice   = errors.New("the set names a run id twice")
-	errOrder   = errors.New("the order must be ask, named, claim:<number> or lead:<set>")
-	errClaim   = errors.New("a claim needs a round, and a count of 0")
-	errLead    = errors.New("a set to lead needs a primary, and a count above 0")
-	errReport  = errors.New("the report lacks a field or has an invalid one")
+	errNumber   = errors.New("a number is not round.group.count")
+	errPosition = errors.New("a position is not set@offset")
+	errMember   = errors.New("a member is not address,run,data,since")
+	errMembers  = errors.New("the set has too many members")
+	errTwice    = errors.New("the set names a run id twice")
+	errOrder    = errors.New("the order must be ask, named, claim:<number>, lead:<set> or renew:<run>")
+	errClaim    = errors.New("a claim needs a round, and a count of 0")
+	errLead     = errors.New("a set to lead needs a primary, and a count above 0")
+	errReport   = errors.New("the report lacks a field or has an invalid one")
 )

@@ -11,25 +11,38 @@ const (
 	Named Verb = "named" // the same, and it says that some sentinel sends the primary's clients to this server
 	Claim Verb = "claim" // a pledge to lead no set of a lower claim
 	Lead  Verb = "lead"  // that the server become the primary of a set; it implies REPLICAOF NO ONE
+	Renew Verb = "renew" // that a process take its run id as its data id, since another server has the same
+
+	// Detach has a replica stop reading its primary's stream for DetachFor, while a successor is chosen.
+	Detach Verb = "detach"
 )
+
+// DetachFor is how long a detached replica waits for a new primary before it returns to the old one.
+const DetachFor = 2 * Lease
 
 // Order is the word of "SLAVEOF SYNC". Orders may be lost, late or repeated.
 type Order struct {
 	Verb  Verb
 	Claim Number // with Claim
 	Set   Set    // with Lead
+	Run   string // with Renew
+	Last  Number // with Detach: the last set that was issued
 }
 
 // Command is the order as a sentinel sends it.
 func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
 
-// String is ask, named, claim:<number> or lead:<set>.
+// String is ask, named, claim:<number>, lead:<set>, renew:<run> or detach:<number>.
 func (o Order) String() string {
 	switch o.Verb {
 	case Claim:
 		return string(Claim) + ":" + o.Claim.String()
 	case Lead:
 		return string(Lead) + ":" + o.Set.String()
+	case Renew:
+		return string(Renew) + ":" + o.Run
+	case Detach:
+		return string(Detach) + ":" + o.Last.String()
 	default:
 		return string(o.Verb)
 	}
@@ -55,6 +68,10 @@ func ParseOrder(word string) (Order, error) {
 		if o.Set, err = ParseSet(rest); err == nil && (len(o.Set.Members) == 0 || o.Set.Number.Count == 0) {
 			err = errLead
 		}
+	case o.Verb == Renew && isToken(rest):
+		o.Run = rest
+	case o.Verb == Detach:
+		o.Last, err = ParseNumber(rest)
 	default:
 		err = errOrder
 	}

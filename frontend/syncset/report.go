@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // State is what a server does about sets.
@@ -31,6 +32,15 @@ type Report struct {
 	Next   Number   // while Waiting: the set that it will lead
 	Leased bool     // while Leading: it holds the lease, and so serves
 	Silent []string // while Leading: run ids of the members that have been silent for a lease, or have hung up
+
+	// HasAncestry is false for a release that reports neither of the following, and does not know [Renew].
+	HasAncestry bool
+	Ancestry    Ancestry
+	Stake       Position // what a copy has to descend from; zero if the server has no promised data
+
+	// Delays are, while Leading, how long each of Last.Replicas has lately taken to acknowledge, in whole milliseconds.
+	// The list is empty until all are measured, and from servers of earlier releases.
+	Delays []time.Duration
 }
 
 // Position is how new the server's data is.
@@ -38,8 +48,16 @@ func (r Report) Position() Position { return Position{Set: r.Last.Number, Offset
 
 // String is name=value pairs with spaces between them. Later versions may add pairs.
 func (r Report) String() string {
-	return fmt.Sprintf("run=%s data=%s min=%d state=%s pledge=%s last=%s offset=%d next=%s leased=%t silent=%s",
+	text := fmt.Sprintf("run=%s data=%s min=%d state=%s pledge=%s last=%s offset=%d next=%s leased=%t silent=%s",
 		r.Run, r.Data, r.Min, r.State, r.Pledge, r.Last, r.Offset, r.Next, r.Leased, strings.Join(r.Silent, ","))
+	if r.HasAncestry {
+		text += " ancestry=" + r.Ancestry.String() + " stake=" + r.Stake.String()
+	}
+	separator := " delays="
+	for _, d := range r.Delays {
+		text, separator = text+separator+strconv.FormatInt(d.Milliseconds(), 10), ","
+	}
+	return text
 }
 
 // ParseReport reads what [Report.String] writes, and skips pairs that it does not know.
@@ -50,13 +68,19 @@ func ParseReport(text string) (Report, error) {
 		f[name] = value
 	}
 	r := Report{Run: f["run"], Data: f["data"], State: State(f["state"])}
-	var errs [6]error
+	var errs [9]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])
 	r.Pledge, errs[1] = ParseNumber(f["pledge"])
 	r.Last, errs[2] = ParseSet(f["last"])
 	r.Offset, errs[3] = strconv.ParseInt(f["offset"], 10, 64)
 	r.Next, errs[4] = ParseNumber(f["next"])
 	r.Leased, errs[5] = strconv.ParseBool(f["leased"])
+	r.Ancestry, errs[6] = ParseAncestry(f["ancestry"], r.Last.Number)
+	r.HasAncestry = f["ancestry"] != ""
+	if r.HasAncestry {
+		r.Stake, errs[7] = ParsePosition(f["stake"])
+	}
+	r.Delays, errs[8] = parseDelays(f["delays"], len(r.Last.Replicas()))
 	if f["silent"] != "" {
 		r.Silent = strings.SplitN(f["silent"], ",", MembersMax)
 	}
@@ -64,6 +88,24 @@ func ParseReport(text string) (Report, error) {
 		return Report{}, errReport
 	}
 	return r, nil
+}
+
+// parseDelays reads a list of milliseconds that is empty or has one for each replica.
+func parseDelays(list string, replicas int) (delays []time.Duration, err error) {
+	if list == "" {
+		return nil, nil
+	}
+	for word := range strings.SplitSeq(list, ",") {
+		ms, err := strconv.ParseUint(word, 10, 32)
+		if err != nil {
+			return nil, errReport
+		}
+		delays = append(delays, time.Duration(ms)*time.Millisecond)
+	}
+	if len(delays) != replicas {
+		return nil, errReport
+	}
+	return delays, nil
 }
 
 func (r Report) valid() bool {

@@ -70,12 +70,24 @@ func (p Position) Older(o Position) bool { return p.Compare(o) < 0 }
 // String is set@offset.
 func (p Position) String() string { return p.Set.String() + "@" + strconv.FormatInt(p.Offset, 10) }
 
+// ParsePosition reads what [Position.String] writes.
+func ParsePosition(text string) (Position, error) {
+	set, offset, _ := strings.Cut(text, "@")
+	var p Position
+	p.Set, _ = ParseNumber(set)
+	p.Offset, _ = strconv.ParseInt(offset, 10, 64)
+	if p.String() != text || p.Offset < 0 { // which covers every error above
+		return Position{}, errPosition
+	}
+	return p, nil
+}
+
 // Member is one server process in a set.
 type Member struct {
 	Address string // host:port, as the sentinels know it; servers only show it
 	Run     string // the run id, which names the process
 	Data    string // the data id, which changes when the server may have forgotten something
-	Since   Number // of the set with which it joined; zero if it needs no record to be electable
+	Since   Number // of the set with which it joined; zero if it needs no record to be electable; see [Set.Forced]
 }
 
 // Set names the servers that hold every acknowledged write. Its members are never modified once it is issued.
@@ -101,6 +113,12 @@ func (s Set) Replicas() []Member { return s.Members[min(1, len(s.Members)):] }
 // Index is the place in Members of the process with a run id, or -1.
 func (s Set) Index(run string) int {
 	return slices.IndexFunc(s.Members, func(m Member) bool { return m.Run == run })
+}
+
+// Forced reports whether the set shows that an operator has forced its claim. The replicas of such a claim's first set
+// have joined with the claim itself, which orders like that set for every release.
+func (s Set) Forced() bool {
+	return slices.ContainsFunc(s.Replicas(), func(m Member) bool { return m.Since == s.Number.Claim() })
 }
 
 // Equal reports whether two sets have the same number and members.

@@ -13,6 +13,7 @@ const (
 	goldenSet    = "1700000000000.ab.2;10.0.0.1:6379,r1,d1,0.0.0;[::1]:6380,r2,d2,1700000000000.ab.1"
 	goldenReport = "run=r1 data=d1 min=1 state=leading pledge=1700000000000.ab.0 last=" + goldenSet +
 		" offset=77 next=0.0.0 leased=true silent=r2"
+	goldenAncestry = " ancestry=5.1.0;6.1.3@70;9.2.1@75 stake=1700000000000.ab.2@76"
 )
 
 var (
@@ -21,9 +22,11 @@ var (
 		{"10.0.0.1:6379", "r1", "d1", Number{}}, {"[::1]:6380", "r2", "d2", claim.Next()},
 	}}
 	goldenOrders = map[string]Order{
-		"ask":                      {Verb: Ask},
-		"claim:1700000000000.ab.0": {Verb: Claim, Claim: claim},
-		"lead:" + goldenSet:        {Verb: Lead, Set: sample},
+		"ask":                       {Verb: Ask},
+		"claim:1700000000000.ab.0":  {Verb: Claim, Claim: claim},
+		"renew:r1":                  {Verb: Renew, Run: "r1"},
+		"lead:" + goldenSet:         {Verb: Lead, Set: sample},
+		"detach:1700000000000.ab.1": {Verb: Detach, Last: claim.Next()},
 	}
 )
 
@@ -42,14 +45,35 @@ func TestGoldenOrders(t *testing.T) {
 func TestGoldenReport(t *testing.T) {
 	want := Report{
 		Run: "r1", Data: "d1", Min: 1, State: Leading, Pledge: claim, Last: sample, Offset: 77, Leased: true,
-		Silent: []string{"r2"},
+		Silent: []string{"r2"}, Ancestry: Ancestry{Floor: claim},
 	}
 	got, err := ParseReport(goldenReport + " later=1")
 	if err != nil || !reflect.DeepEqual(got, want) || want.String() != goldenReport {
 		t.Errorf("read as %v (%v), written as %s", got, err, want)
 	}
+	want.HasAncestry, want.Stake = true, Position{sample.Number, 76}
+	want.Ancestry = Ancestry{Number{5, 1, 0}, []Position{{Number{6, 1, 3}, 70}, {Number{9, 2, 1}, 75}}}
+	got, err = ParseReport(goldenReport + goldenAncestry)
+	if err != nil || !reflect.DeepEqual(got, want) || want.String() != goldenReport+goldenAncestry {
+		t.Errorf("read as %v (%v), written as %s", got, err, want)
+	}
 	if _, err := ParseReport(strings.Replace(goldenReport, "offset=77 ", "", 1)); err == nil {
 		t.Error("a report without an offset is accepted")
+	}
+}
+
+func TestReportHasOneDelayPerReplica(t *testing.T) {
+	got, err := ParseReport(goldenReport + " delays=120")
+	if err != nil || len(got.Delays) != 1 || got.Delays[0].Milliseconds() != 120 {
+		t.Errorf("read as %v (%v)", got.Delays, err)
+	}
+	if text := got.String(); text != goldenReport+" delays=120" {
+		t.Errorf("written as %s", text)
+	}
+	for _, bad := range []string{"1,2", "-1", "x"} {
+		if _, err := ParseReport(goldenReport + " delays=" + bad); err == nil {
+			t.Errorf("the delays %s are accepted", bad)
+		}
 	}
 }
 
@@ -85,6 +109,7 @@ func TestPositionsOrderBySetFirst(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add(goldenReport)
+	f.Add(goldenReport + goldenAncestry)
 	for word := range goldenOrders {
 		f.Add(word)
 	}

@@ -16,6 +16,11 @@ func (m *Metrics) AddInfo(info string) {
 			m.addField(name, value, fields)
 		}
 	}
+	for _, directive := range []string{"maxclients", "maxmemory"} { // which redis_exporter also reads from CONFIG
+		if n, ok := number(fields[directive]); ok {
+			m.Gauge("config_"+directive, "The directive "+directive+".", n)
+		}
+	}
 	m.addIdentity(fields)
 	m.addReplication(info, fields)
 }

@@ -19,6 +19,7 @@ server_mode:standalone
 run_id:1234
 availability_zone:12
 os:Linux "6" \
+maxclients:10
 used_memory:1048576
 used_memory_human:1.00M
 used_memory_peak_perc:99.50%
@@ -50,6 +51,7 @@ json_num_documents:7
 		`redis_commands_processed_total 9007199254740992`,
 		`redis_commands_rejected_calls_total{cmd="client|list"} 0`,
 		`redis_commands_total{cmd="client|list"} 2`,
+		`redis_config_maxclients 10`,
 		`redis_connected_slave_lag_bytes` + replica + ` 30`,
 		`redis_connected_slave_lag_seconds` + replica + ` 1`,
 		`redis_connected_slave_offset_bytes` + replica + ` 70`,
@@ -66,6 +68,7 @@ json_num_documents:7
 		`redis_master_link_up{master_host="db",master_port="6379"} 1`,
 		`redis_master_port 6379`,
 		`redis_master_repl_offset 100`,
+		`redis_max_clients 10`,
 		`redis_memory_used_bytes 1048576`,
 		`redis_rdb_last_bgsave_status 0`,
 		`redis_sync_lease_seconds 1.5`,

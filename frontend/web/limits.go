@@ -2,6 +2,9 @@ package web
 
 import "time"
 
+// StallMax is how long a command may have to wait while checks pass.
+const StallMax = 2 * time.Second
+
 // What a client may take. shell.HTTPConnsMax limits the connections.
 const (
 	headerBytesMax = 16 << 10 // of a request; browsers send the cookies of all other programs on localhost
@@ -9,7 +12,6 @@ const (
 	backlogMax     = 8192     // events that a stream may fall behind; 200 failovers at once make about half as many
 
 	requestMax = 3 * time.Second  // until a request has arrived, with its TLS handshake
-	lockMax    = 2 * time.Second  // of a wait for the program's lock
 	replyMax   = 10 * time.Second // until a reply, or a batch of events, has been written
 	idleMax    = 2 * time.Minute  // between requests; longer than the usual scrape intervals
 

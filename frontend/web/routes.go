@@ -75,8 +75,11 @@ func (s *Server) Check(pattern string, check func(Request) Verdict) {
 	})
 }
 
-// Judge runs a check under the program's lock. It fails if the lock is not to be had.
+// Judge runs a check under the program's lock. It fails if the lock is not to be had, or an event loop is stuck.
 func (r Request) Judge(check func() Verdict) Verdict {
+	if r.server.options.LongestTurn() > StallMax {
+		return Failed(errStalled.Error())
+	}
 	v, err := Read(r, check)
 	if err != nil {
 		return Failed(err.Error())
@@ -87,12 +90,12 @@ func (r Request) Judge(check func() Verdict) Verdict {
 // Health is the check that passes while the program could execute a command.
 func Health(r Request) Verdict { return r.Judge(func() Verdict { return Verdict{} }) }
 
-var errStalled = errors.New("the process has been busy with one task for more than " + lockMax.String())
+var errStalled = errors.New("the process has been busy with one task for more than " + StallMax.String())
 
-// Read runs a function under the program's lock, and fails if that takes longer than lockMax. The function may then
+// Read runs a function under the program's lock, and fails if that takes longer than StallMax. The function may then
 // still run later, so it must change nothing that its caller sees.
 func Read[T any](r Request, read func() T) (value T, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), lockMax)
+	ctx, cancel := context.WithTimeout(context.Background(), StallMax)
 	defer cancel()
 	s := r.server
 	select {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"valkey/configs"
 	"valkey/frontend/session"
@@ -22,6 +23,8 @@ type Options struct {
 	Certificates *shell.Certificates
 	// Locked runs a function under the program's lock, with its clock set.
 	Locked func(func())
+	// LongestTurn comes from netloop.Server. A loop can be stuck without the lock, as in a write to a hung disk.
+	LongestTurn func() time.Duration
 }
 
 // Server is the HTTP interface of a program. Routes are added between Listen and Serve.
@@ -50,6 +53,7 @@ func Listen(o Options) (*Server, error) {
 		s.access.exposed = s.access.exposed || !l.Addr().(*net.TCPAddr).IP.IsLoopback()
 		o.Log.Notef("Serving %s://%s/", scheme, l.Addr())
 	}
+	s.access.inImage = c.HasImageHttpBind()
 	s.access.setToken(c.HttpToken)
 	c.OnChange(func() error { s.access.setToken(c.HttpToken); return nil }, "http-token")
 	if s.access.exposed && c.HttpToken == "" {
@@ -106,12 +110,26 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		h.Set("Allow", "GET, HEAD, OPTIONS") // OPTIONS is HAProxy's default for checks
 		h.Set("Connection", "close")
 		Text(http.StatusMethodNotAllowed, "HTTP is read-only here; use GET").write(w)
+	case headerBytes(r) > headerBytesMax:
+		h.Set("Connection", "close")
+		Text(http.StatusRequestHeaderFieldsTooLarge, "the request's headers are too large").write(w)
 	case r.ContentLength != 0:
 		h.Set("Connection", "close") // else net/http would read the body first
 		Text(http.StatusRequestEntityTooLarge, "a request must have no body").write(w)
 	default:
 		s.routes.ServeHTTP(w, r)
 	}
+}
+
+// headerBytes is the size of a request's first line and headers. The limit of net/http is up to 8 KiB too generous.
+func headerBytes(r *http.Request) int {
+	n := len(r.Method+" "+r.RequestURI+" "+r.Proto+"\r\n") + len("Host: "+r.Host+"\r\n") + len("\r\n")
+	for name, values := range r.Header {
+		for _, value := range values {
+			n += len(name) + len(": \r\n") + len(value)
+		}
+	}
+	return n
 }
 
 // contentPolicy lets a page use files of its own origin and nothing else. Trusted types make the browser refuse every

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 
 // fixture is a server with a check, a page and a stream.
 type fixture struct {
+	turnNs atomic.Int64
 	*Server
 	address string
 	lock    sync.Mutex
@@ -35,7 +37,8 @@ func start(t *testing.T, token string, exposed bool) *fixture {
 		t.Fatal(err)
 	}
 	f := &fixture{}
-	if f.Server, err = Listen(Options{Config: c, Log: log, Locked: func(read func()) {
+	longestTurn := func() time.Duration { return time.Duration(f.turnNs.Load()) }
+	if f.Server, err = Listen(Options{Config: c, Log: log, LongestTurn: longestTurn, Locked: func(read func()) {
 		f.lock.Lock()
 		defer f.lock.Unlock()
 		read()
@@ -141,7 +144,8 @@ func TestRequests(t *testing.T) {
 		{"OPTIONS /health HTTP/1.0\r\n\r\n", "200 ok"}, // as HAProxy asks
 		{"POST /health HTTP/1.1\r\nHost: localhost\r\n\r\n", "405 HTTP is read-only here; use GET"},
 		{get("/health", "localhost", "Content-Length: 1000000000"), "413 a request must have no body"},
-		{get("/health", "localhost", "Cookie: "+strings.Repeat("a", headerBytesMax-100)), "200 ok"},
+		{sized(headerBytesMax), "200 ok"},
+		{sized(headerBytesMax + 1), "431 the request's headers are too large"},
 		{get("/health", "localhost", "Cookie: "+strings.Repeat("a", 2*headerBytesMax)),
 			"431 431 Request Header Fields Too Large"},
 		{"*1\r\n$4\r\nPING\r\n", "400 400 Bad Request"},
@@ -254,6 +258,21 @@ func TestListenAll(t *testing.T) {
 	for _, binds := range [][]string{nil, {"-" + absent}, {absent}, {"-127.0.0.1"}} {
 		if _, err := listenAll(binds, taken); err == nil || !strings.Contains(err.Error(), "http-bind") {
 			t.Errorf("%q: %v", binds, err)
+		}
+	}
+}
+
+// sized is a request of exactly n bytes.
+func sized(n int) string {
+	return get("/health", "localhost", "Cookie: "+strings.Repeat("a", n-len(get("/health", "localhost", "Cookie: "))))
+}
+
+func TestChecksFailWhileALoopIsStuck(t *testing.T) {
+	f := start(t, "", false)
+	for turn, want := range map[time.Duration]string{StallMax: "200 ok", StallMax + 1: "503 " + errStalled.Error()} {
+		f.turnNs.Store(int64(turn))
+		if got := f.ask(t, get("/health", "localhost")); got != want {
+			t.Errorf("after a turn of %v: %s", turn, got)
 		}
 	}
 }

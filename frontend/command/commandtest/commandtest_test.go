@@ -59,7 +59,8 @@ func TestCheckArity(t *testing.T) {
 	if err := CheckArity(config); err != nil {
 		t.Error(err)
 	}
-	if config.Arity = -3; CheckArity(config) == nil {
+	config.Arity = -3
+	if CheckArity(config) == nil {
 		t.Error("a wrong container passed")
 	}
 }

@@ -61,5 +61,6 @@ func logIn(c *session.Call, user, password []byte) error {
 		return session.ErrWrongPass
 	}
 	c.Front.LogIn(c.Client, u)
+	c.Client.Password = acl.FingerprintOf(password)
 	return nil
 }

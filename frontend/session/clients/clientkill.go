@@ -66,9 +66,12 @@ func kill(c *session.Call) error {
 			continue
 		}
 		killed++
-		if cl == c.Client {
+		switch {
+		case cl == c.Client:
 			cl.CloseAfter = true // it is to read the reply yet
-		} else {
+		case endsFailover(c) && c.Front.MidPipeline(cl):
+			c.Front.Dismiss(cl)
+		default:
 			c.Front.Kill(cl)
 		}
 	}
@@ -81,4 +84,10 @@ func kill(c *session.Call) error {
 		c.Reply.OK()
 	}
 	return nil
+}
+
+// endsFailover reports whether a call is the one with which sentinels send clients to look for the primary again:
+// CLIENT KILL TYPE normal, in a transaction.
+func endsFailover(c *session.Call) bool {
+	return c.Client.Multi != nil && len(c.Argv) == 4 && c.Is(2, "type") && c.Is(3, "normal")
 }

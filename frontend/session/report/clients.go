@@ -2,7 +2,12 @@ package report
 
 // Clients is the section about connections.
 func (r *Reading) Clients() Section {
-	return Section{Name: "clients", Title: "Clients", Rows: func(b []byte) []byte { return Rows(b, clientFields, r) }}
+	return Section{Name: "clients", Title: "Clients", Rows: func(b []byte) []byte {
+		if !r.glance {
+			r.clients = takeCensus(r.Front)
+		}
+		return Rows(b, clientFields, r)
+	}}
 }
 
 var clientFields = []Field[*Reading]{
@@ -26,10 +31,5 @@ var clientFields = []Field[*Reading]{
 
 // counted is a field of the census.
 func counted(value func(*census) int) func(*Reading) any {
-	return func(r *Reading) any {
-		if r.clients == nil {
-			return nil
-		}
-		return value(r.clients)
-	}
+	return func(r *Reading) any { return Unless(r.glance, value(&r.clients)) }
 }

@@ -55,16 +55,26 @@ func appendValue(b []byte, v any) []byte {
 		}
 		return append(b, '0')
 	case Percent:
-		return fmt.Appendf(b, "%.2f%%", float64(v))
+		return append(appendHundredths(b, float64(v)), '%')
 	case Ratio:
-		return fmt.Appendf(b, "%.2f", float64(v))
+		return appendHundredths(b, float64(v))
 	case CPU:
-		us := time.Duration(v).Microseconds()
-		return fmt.Appendf(b, "%d.%06d", us/1e6, us%1e6)
+		return appendSeconds(b, time.Duration(v))
 	case Human:
 		return appendHuman(b, uint64(v))
 	}
 	panic(fmt.Sprintf("BUG: report: a value of type %T", v))
+}
+
+func appendHundredths(b []byte, f float64) []byte { return strconv.AppendFloat(b, f, 'f', 2, 64) }
+
+// appendSeconds writes a duration that is not negative.
+func appendSeconds(b []byte, d time.Duration) []byte {
+	b = strconv.AppendInt(b, int64(d/time.Second), 10)
+	point := len(b)
+	b = strconv.AppendInt(b, (time.Second + d%time.Second).Microseconds(), 10) // the 1 keeps the leading zeros
+	b[point] = '.'
+	return b
 }
 
 // appendText writes a text that may be a client's or an operator's: it cannot end its line and begin another field.
@@ -81,12 +91,13 @@ func appendText(b []byte, v string) []byte {
 
 func appendHuman(b []byte, n uint64) []byte {
 	if n < 1024 {
-		return fmt.Appendf(b, "%dB", n)
+		return append(strconv.AppendUint(b, n, 10), 'B')
 	}
 	f := float64(n)
 	for _, unit := range "KMGTP" {
-		if f /= 1024; f < 1024 || unit == 'P' {
-			return fmt.Appendf(b, "%.2f%c", f, unit)
+		f /= 1024
+		if f < 1024 || unit == 'P' {
+			return append(appendHundredths(b, f), byte(unit))
 		}
 	}
 	return b

@@ -6,15 +6,17 @@ import (
 	"valkey/frontend/session"
 )
 
-// Reading is the state that one report is made from, as far as every server has it.
+// Reading is the state that one report is made from, as far as every server has it. Each section takes what it needs
+// when it is written, so a report costs no more than its sections do.
 type Reading struct {
 	*session.Front
-	Facts   session.Facts
-	Usage   session.Usage
-	Traffic session.Traffic
-	Extra   Extra
+	Extra Extra
 
-	clients *census // nil after Glance
+	facts   session.Facts
+	usage   session.Usage
+	traffic session.Traffic
+	clients census
+	glance  bool // no census is taken
 }
 
 // Extra are figures of the common sections that only a server with data has; elsewhere they are zero.
@@ -33,25 +35,24 @@ type Extra struct {
 	AboveLimit                    time.Duration // how long memory has been above its limit
 	LatestStallUs, Snapshots      int64
 	MigrationLinks                int
-	Moved, Stayed                 uint64 // what activedefrag has looked at
+	Moved, Stayed                 uint64 // allocations that compaction has looked at
+	KeysMoved, KeysStayed         uint64 // and keys
+	CompactingMs                  int64  // how long the current round of activedefrag has run
 	OwnDeadlines                  int    // keys that a replica itself has to expire
 	ReadKeys, Readers             int    // keys that clients hear of as they have read them, and those clients for each
 }
 
-// Read takes a reading; what Extra has is still to be filled in.
+// Read begins a reading; what Extra has is still to be filled in.
 func Read(f *session.Front) Reading {
-	r := Glance(f)
-	r.clients = new(takeCensus(f))
-	return r
+	const none = "none"
+	return Reading{Front: f, Extra: Extra{PausedReason: none, PausedActions: none}}
 }
 
 // Glance is Read in a time that does not grow with the number of clients. Its report lacks the fields of the census.
 func Glance(f *session.Front) Reading {
-	const none = "none"
-	return Reading{
-		Front: f, Facts: f.Host.Facts(), Usage: f.Host.Usage(), Traffic: f.Traffic(),
-		Extra: Extra{PausedReason: none, PausedActions: none},
-	}
+	r := Read(f)
+	r.glance = true
+	return r
 }
 
 // census is what a look at every client gives.

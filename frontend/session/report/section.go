@@ -1,6 +1,6 @@
 package report
 
-import "bytes"
+import "strings"
 
 // Section is a heading and what stands below it.
 type Section struct {
@@ -21,27 +21,37 @@ const (
 	ByName            // only when its name is
 )
 
-// Write writes the sections that were asked for, each once, in their order.
-func Write(sections []Section, names [][]byte) []byte {
-	asked, all := map[string]bool{"default": len(names) == 0}, false
-	for _, n := range names {
-		name := string(bytes.ToLower(n))
-		asked[name] = true
-		all = all || name == "all" || name == "everything"
+// Names reports whether the arguments of INFO name any of these sections or sets of sections.
+func Names(args [][]byte, names ...string) bool {
+	for _, arg := range args {
+		for _, name := range names {
+			if len(arg) == len(name) && strings.EqualFold(string(arg), name) {
+				return true
+			}
+		}
 	}
-	var b []byte
-	for _, s := range sections {
-		switch {
-		case asked[s.Name], s.Alias != "" && asked[s.Alias]:
-		case s.Usage == WithModules && (asked["everything"] || asked["modules"]):
-		case all && s.Usage <= InAll, asked["default"] && s.Usage == ByDefault:
-		default:
+	return false
+}
+
+// Write writes the sections that were asked for, each once, in their order.
+func Write(sections []Section, names [][]byte) []byte { return Append(nil, sections, names) }
+
+// Append is Write that continues a report.
+func Append(b []byte, sections []Section, names [][]byte) []byte {
+	shown := [ByName + 1]bool{
+		ByDefault:   len(names) == 0 || Names(names, "default", "all", "everything"),
+		InAll:       Names(names, "all", "everything"),
+		WithModules: Names(names, "modules", "everything"),
+	}
+	for i := range sections {
+		s := &sections[i]
+		if !shown[s.Usage] && !Names(names, s.Name) && (s.Alias == "" || !Names(names, s.Alias)) {
 			continue
 		}
 		if len(b) > 0 {
 			b = append(b, "\r\n"...)
 		}
-		b = append(b, "# "+s.Title+"\r\n"...)
+		b = append(append(append(b, "# "...), s.Title...), "\r\n"...)
 		if s.Rows != nil {
 			b = s.Rows(b)
 		}

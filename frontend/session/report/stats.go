@@ -8,23 +8,30 @@ import (
 
 // Statistics is the section of counters.
 func (r *Reading) Statistics() Section {
-	return Section{Name: "stats", Title: "Stats", Rows: func(b []byte) []byte { return Rows(b, statsFields, r) }}
+	return Section{Name: "stats", Title: "Stats", Rows: func(b []byte) []byte {
+		r.traffic = r.Traffic()
+		return Rows(b, statsFields, r)
+	}}
 }
 
 var statsFields = []Field[*Reading]{
 	{"total_connections_received", func(r *Reading) any { return r.Stats.Connections }},
 	{"total_commands_processed", func(r *Reading) any { return r.Stats.Commands }},
 	{"instantaneous_ops_per_sec", func(r *Reading) any { return int64(r.Stats.OpsPerSecond.Average()) }},
-	{"total_net_input_bytes", func(r *Reading) any { return r.Traffic.In }},
-	{"total_net_output_bytes", func(r *Reading) any { return r.Traffic.Out }},
+	{"total_net_input_bytes", func(r *Reading) any { return r.traffic.In }},
+	{"total_net_output_bytes", func(r *Reading) any { return r.traffic.Out }},
 	{"total_net_repl_input_bytes", func(r *Reading) any { return r.Extra.ReplicationIn }},
 	{"total_net_repl_output_bytes", func(r *Reading) any { return r.Extra.ReplicationOut }},
 	{"total_net_cluster_slot_import_bytes", func(r *Reading) any { return r.Stats.SlotImportBytes }},
 	{"total_net_cluster_slot_export_bytes", func(r *Reading) any { return r.Stats.SlotExportBytes }},
 	{"instantaneous_input_kbps", func(r *Reading) any { return Ratio(r.Stats.InputPerSecond.Average() / 1024) }},
 	{"instantaneous_output_kbps", func(r *Reading) any { return Ratio(r.Stats.OutputPerSecond.Average() / 1024) }},
-	{"instantaneous_input_repl_kbps", Constant[*Reading](Ratio(0))},
-	{"instantaneous_output_repl_kbps", Constant[*Reading](Ratio(0))},
+	{"instantaneous_input_repl_kbps", func(r *Reading) any {
+		return Ratio(r.Stats.ReplicationInPerSecond.Average() / 1024)
+	}},
+	{"instantaneous_output_repl_kbps", func(r *Reading) any {
+		return Ratio(r.Stats.ReplicationOutPerSecond.Average() / 1024)
+	}},
 	{"rejected_connections", func(r *Reading) any { return r.Stats.RejectedConnections }},
 	{"sync_full", func(r *Reading) any { return r.Stats.FullSyncs }},
 	{"sync_partial_ok", func(r *Reading) any { return r.Stats.PartialSyncs }},
@@ -55,25 +62,25 @@ var statsFields = []Field[*Reading]{
 	{"slave_expires_tracked_keys", func(r *Reading) any { return r.Extra.OwnDeadlines }},
 	{"active_defrag_hits", func(r *Reading) any { return r.Extra.Moved }},
 	{"active_defrag_misses", func(r *Reading) any { return r.Extra.Stayed }},
-	{"active_defrag_key_hits", Constant[*Reading](0)},
-	{"active_defrag_key_misses", Constant[*Reading](0)},
+	{"active_defrag_key_hits", func(r *Reading) any { return r.Extra.KeysMoved }},
+	{"active_defrag_key_misses", func(r *Reading) any { return r.Extra.KeysStayed }},
 	{"total_active_defrag_time", func(r *Reading) any { return r.Stats.CompactNs / 1e6 }},
-	{"current_active_defrag_time", Constant[*Reading](0)},
+	{"current_active_defrag_time", func(r *Reading) any { return r.Extra.CompactingMs }},
 	{"tracking_total_keys", func(r *Reading) any { return r.Extra.ReadKeys }},
 	{"tracking_total_items", func(r *Reading) any { return r.Extra.Readers }},
 	{"tracking_total_prefixes", func(r *Reading) any { return r.Trackers.Prefixes() }},
 	{"unexpected_error_replies", func(r *Reading) any { return r.Stats.UnexpectedErrors }},
 	{"total_error_replies", func(r *Reading) any { return r.Stats.ErrorReplies }},
-	{"dump_payload_sanitizations", Constant[*Reading](0)},
-	{"total_reads_processed", func(r *Reading) any { return r.Traffic.Reads }},
-	{"total_writes_processed", func(r *Reading) any { return r.Traffic.Writes }},
-	{"io_threaded_reads_processed", Constant[*Reading](0)},
-	{"io_threaded_writes_processed", Constant[*Reading](0)},
+	{"dump_payload_sanitizations", func(r *Reading) any { return r.Stats.PayloadsChecked }},
+	{"total_reads_processed", func(r *Reading) any { return r.traffic.Reads }},
+	{"total_writes_processed", func(r *Reading) any { return r.traffic.Writes }},
+	{"io_threaded_reads_processed", func(r *Reading) any { return r.traffic.ThreadReads }},
+	{"io_threaded_writes_processed", func(r *Reading) any { return r.traffic.ThreadWrites }},
 	{"io_threaded_freed_objects", Constant[*Reading](0)},
-	{"io_threaded_accept_processed", Constant[*Reading](0)},
-	{"io_threaded_poll_processed", Constant[*Reading](0)},
-	{"io_threaded_total_prefetch_batches", Constant[*Reading](0)},
-	{"io_threaded_total_prefetch_entries", Constant[*Reading](0)},
+	{"io_threaded_accept_processed", func(r *Reading) any { return r.traffic.Handshakes }},
+	{"io_threaded_poll_processed", func(r *Reading) any { return r.traffic.ThreadPolls }},
+	{"io_threaded_total_prefetch_batches", func(r *Reading) any { return r.Stats.PrefetchBatches }},
+	{"io_threaded_total_prefetch_entries", func(r *Reading) any { return r.Stats.PrefetchCommands }},
 	{"client_query_buffer_limit_disconnections", func(r *Reading) any { return r.Stats.QueryLimitClosed }},
 	{"client_output_buffer_limit_disconnections", func(r *Reading) any { return r.Stats.OutputLimitClosed }},
 	{"reply_buffer_shrinks", func(r *Reading) any { return r.Stats.ReplyShrinks }},

@@ -1,7 +1,9 @@
 package netloop
 
 import (
+	"fmt"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,7 +18,7 @@ import (
 func TestTimersFireBesideABusyLoop(t *testing.T) {
 	const busyAfter, dueAfter = 30 * time.Millisecond, 150 * time.Millisecond
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
-	for name, park := range map[string]bool{"keeping its P": false, "parking": true} {
+	for name, park := range map[string]bool{"waiting in a system call": false, "parking": true} {
 		t.Run(name, func(t *testing.T) {
 			load, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC)
 			if err != nil {
@@ -44,28 +46,57 @@ func TestTimersFireBesideABusyLoop(t *testing.T) {
 	}
 }
 
-// TestSocketsAreServedBesideALongCommand runs a command in a parked loop, on the thread that was polling.
-// The test uses raw system calls only, as any other would wake the runtime's monitor thread.
-func TestSocketsAreServedBesideALongCommand(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
-	var served atomic.Bool
-	c := dial(t, start(t, Config{Loops: 1}, &echo{onGrow: func() {
-		if !spin(patience/4, &served) {
-			t.Error("a goroutine whose descriptor is ready has not run")
+// TestSocketsAreServedBesideLongWork occupies every P of an idle process, and expects a goroutine whose descriptor is
+// ready to run all the same. It uses raw system calls only, as any other would wake the runtime's monitor thread.
+func TestSocketsAreServedBesideLongWork(t *testing.T) {
+	for _, procs := range []int{1, 2} {
+		for _, origin := range []string{"command", "goroutines of a command", "goroutines of a link"} {
+			t.Run(fmt.Sprintf("%s on %d Ps", origin, procs), func(t *testing.T) {
+				defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(procs))
+				var served atomic.Bool
+				var working sync.WaitGroup
+				work := func() {
+					if !spin(patience/4, &served) {
+						t.Error("a goroutine whose descriptor is ready has not run")
+					}
+				}
+				workOnEveryP := func() {
+					for range procs {
+						go func() {
+							defer working.Done()
+							work()
+						}()
+					}
+				}
+				handler := &echo{onGrow: workOnEveryP}
+				if origin == "command" {
+					handler.onGrow = work
+				} else {
+					working.Add(procs) // here, since raw system calls do not order the loop's goroutine before Wait
+				}
+				c := dial(t, start(t, Config{Loops: 1}, handler))
+				socket, err := sockets.NewTicker(50 * time.Millisecond)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer socket.Stop()
+				socket.Wait() // the monitor falls asleep
+				request, reply := "GROW\r\n", "+OK"
+				if origin == "goroutines of a link" {
+					workOnEveryP()
+					socket.Wait()
+					request, reply = "PING\r\n", "+PONG"
+				}
+				if _, err := sockets.Quiet(c.Conn).Write([]byte(request)); err != nil {
+					t.Fatal(err)
+				}
+				socket.Wait()
+				served.Store(true)
+				c.expect(reply)
+				working.Wait()
+			})
 		}
-	}}))
-	socket, err := sockets.NewTicker(50 * time.Millisecond)
-	if err != nil {
-		t.Fatal(err)
 	}
-	defer socket.Stop()
-	socket.Wait()
-	if _, err := sockets.Quiet(c.Conn).Write([]byte("GROW\r\n")); err != nil {
-		t.Fatal(err)
-	}
-	socket.Wait()
-	served.Store(true)
-	c.expect("+OK")
 }
 
 // onAnotherP keeps the caller's P busy until do has run and the P that ran it has had time to fall idle.

@@ -1,0 +1,148 @@
+package acl
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Fingerprint tells which of a user's passwords a connection has logged in with. It is zero if it gave none.
+type Fingerprint uint64
+
+// FingerprintOf returns that of a password.
+func FingerprintOf(password []byte) Fingerprint {
+	return passwordHash(sha256.Sum256(password)).fingerprint()
+}
+
+func (h passwordHash) fingerprint() Fingerprint { return Fingerprint(binary.BigEndian.Uint64(h[:])) }
+
+// Login is a way in that Follow must not close.
+type Login struct {
+	Owner    string // for the log, such as "a sentinel"
+	User     string
+	Password Fingerprint
+	// Commands are what the owner runs, each as a full name and its arguments. A user who may not run the first cannot
+	// be the owner's, whatever a connection claims.
+	Commands []string
+}
+
+// Followed is what Follow has done.
+type Followed struct {
+	Removed  []*User  // their connections must be closed
+	Narrowed []*User  // their subscribers must be looked at again
+	Differs  []string // why users are not as the text has them, a sentence for each
+}
+
+// Follow makes the users those of another server's Text, one by one, as far as that closes none of some logins.
+func (us *Users) Follow(text string, logins []Login) (done Followed) {
+	named, changed := make(map[string]bool, len(us.byName)), false
+	for line := range strings.Lines(text) {
+		line = strings.TrimSuffix(line, "\n")
+		name, _, _ := strings.Cut(strings.TrimPrefix(line, "user "), " ")
+		named[name] = true
+		if old := us.byName[name]; old == nil || old.line() != line {
+			changed = us.followLine(name, line, logins, &done) || changed
+		}
+	}
+	for name, u := range us.byName {
+		if named[name] || u == us.Default {
+			continue
+		}
+		if owner := us.lockedOut(u, us.blank(name), logins); owner != "" {
+			done.differs(name, "is not removed, as that would lock out %s", owner)
+			continue
+		}
+		delete(us.byName, name)
+		done.Removed, changed = append(done.Removed, u), true
+	}
+	slices.Sort(done.Differs)
+	if changed {
+		us.changed()
+	}
+	return done
+}
+
+func (f *Followed) differs(user, format string, args ...any) {
+	f.Differs = append(f.Differs, fmt.Sprintf("user %q ", user)+fmt.Sprintf(format, args...))
+}
+
+// followLine sets one user, and reports whether that has changed anything.
+func (us *Users) followLine(name, line string, logins []Login, done *Followed) (changed bool) {
+	l := us.emptied().readWords("primary", 1, strings.Split(line, " "))
+	if l.problems != "" {
+		done.differs(name, "is not taken over, as this server does not understand its rules (%s)",
+			strings.TrimSpace(l.problems))
+		return false
+	}
+	old, draft := us.byName[name], l.user
+	if old == nil {
+		us.create(name).become(draft)
+		return true
+	}
+	spared := us.sparePasswords(old, draft, logins)
+	if owner := us.lockedOut(old, draft, logins); owner != "" {
+		done.differs(name, "stays as it is, as the change would lock out %s", owner)
+		return false
+	}
+	if spared != "" {
+		done.differs(name, "keeps a former password, which %s still uses", spared)
+	}
+	if draft.Describe() == old.Describe() {
+		return false
+	}
+	if narrows(old, draft) {
+		done.Narrowed = append(done.Narrowed, old)
+	}
+	old.become(draft)
+	return true
+}
+
+// sparePasswords adds the passwords that logins use to the new form of a user. It returns the owner of one, or "".
+func (us *Users) sparePasswords(old, draft *User, logins []Login) (owner string) {
+	for _, h := range old.passwords {
+		n := slices.IndexFunc(logins, func(l Login) bool { return l.Password == h.fingerprint() && us.serves(old, l) })
+		if n >= 0 && !draft.takes(h.fingerprint()) {
+			draft.passwords, owner = append(draft.passwords, h), logins[n].Owner
+		}
+	}
+	return owner
+}
+
+// lockedOut returns the owner of a login that can do less with the new form of a user than with the old, or "".
+func (us *Users) lockedOut(old, draft *User, logins []Login) (owner string) {
+	loses := func(words string) bool { return us.permits(old, words) && !us.permits(draft, words) }
+	for _, l := range logins {
+		if !us.serves(old, l) {
+			continue
+		}
+		if !draft.enabled || old.takes(l.Password) && !draft.takes(l.Password) || slices.ContainsFunc(l.Commands, loses) {
+			return l.Owner
+		}
+	}
+	return ""
+}
+
+// serves reports whether a user is that of a login.
+func (us *Users) serves(u *User, l Login) bool {
+	return u.name == l.User && u.enabled && us.permits(u, l.Commands[0])
+}
+
+// permits reports whether a user may run a command, given as its full name and its arguments.
+func (us *Users) permits(u *User, words string) bool {
+	name, _, _ := strings.Cut(words, " ")
+	r := Request{Command: us.commands.find(name), Databases: 1}
+	if r.Command == nil {
+		return false
+	}
+	for word := range strings.FieldsFuncSeq(words, func(c rune) bool { return c == ' ' || c == '|' }) {
+		r.Argv = append(r.Argv, []byte(word))
+	}
+	why, _ := us.Check(u, r)
+	return why == Allowed
+}
+
+func (u *User) takes(password Fingerprint) bool {
+	return u.noPass || slices.ContainsFunc(u.passwords, func(h passwordHash) bool { return h.fingerprint() == password })
+}

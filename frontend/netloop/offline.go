@@ -1,0 +1,36 @@
+package netloop
+
+// Offline stands in for a loop where a benchmark drives a Handler without sockets. No program uses it.
+type Offline struct {
+	loop    Loop
+	handler Handler
+}
+
+// NewOffline returns the stand-in for the loop with an index.
+func NewOffline(h Handler, index int) *Offline { return &Offline{loop: Loop{Index: index}, handler: h} }
+
+// Open gives the handler a connection, as from a Unix socket. It returns nil if the handler rejects that.
+func (o *Offline) Open() *Conn {
+	c := &Conn{loop: &o.loop, fd: -1, bufferPos: -1, unix: true}
+	if o.handler.Open(c) != nil {
+		return nil
+	}
+	return c
+}
+
+// Run has the handler execute a round, and drops the replies. It returns their length.
+func (o *Offline) Run(commands []Command) (replyBytes int) {
+	l := &o.loop
+	l.notified = l.inbox.takeNotified(l.notified[:0])
+	l.round = Round{Loop: l, Commands: commands, Notified: l.notified}
+	o.handler.Run(&l.round)
+	for _, c := range l.flushes {
+		replyBytes += c.out.bytes
+		c.flags &^= inFlush
+		c.out.drop(l.recycle)
+		c.publishUnsent()
+	}
+	l.flushes = l.flushes[:0]
+	l.endShared()
+	return replyBytes
+}

@@ -1,0 +1,131 @@
+package session
+
+import "slices"
+
+// A client library that loses its connection in the middle of a pipeline repeats all of it, also the commands that were
+// executed. So before a failover pauses or disconnects a client, the server drains it: it executes what the client
+// sends, and withholds the replies until the input has dried up. The protocol does not mark the end of a pipeline, but
+// a client that waits for its replies cannot have begun the next one.
+
+const (
+	// drainRecentMs is how long after a write its client may still be in the same pipeline.
+	drainRecentMs = 250
+	// drainQuietMs is the silence that ends a drain.
+	drainQuietMs = 25
+	// drainBusyMs is when a drain stops waiting for silence, and ends between any two requests. Clients that share one
+	// connection among independent callers are never silent.
+	drainBusyMs = 250
+	// FinishPipelinesMs is the longest that a failover waits for pipelines.
+	FinishPipelinesMs = 750
+	// drainToCloseMs is the longest that a dismissed client stays. It outlasts a command's wait for strict mode's lease.
+	drainToCloseMs = 3000
+)
+
+// drain is the state of a client that is being drained; zero for all others.
+type drain struct {
+	goal    drainGoal
+	sinceMs int64
+	heardMs int64  // when the last request came
+	bytesIn uint64 // Client.BytesIn at that time
+}
+
+type drainGoal uint8
+
+const (
+	notDraining drainGoal = iota
+	drainToPause
+	drainToClose
+)
+
+// Draining reports whether the client's replies are withheld until its pipeline has ended.
+func (c *Client) Draining() bool { return c.Held.drain.goal != notDraining }
+
+// FinishesPipeline reports whether the client may go on writing although a failover has paused writes.
+func (c *Client) FinishesPipeline() bool { return c.Held.drain.goal == drainToPause }
+
+// MidPipeline reports whether a client may have sent a pipeline of which some writes are executed and some commands
+// unanswered.
+func (f *Front) MidPipeline(c *Client) bool {
+	switch {
+	case c.Class() != ClassNormal || c.Link == nil:
+		return false
+	case c.Owed():
+		return true
+	default:
+		return c.WriteMs != 0 && (f.NowMs()-c.WriteMs < drainRecentMs || c.hasInput())
+	}
+}
+
+// hasInput reports whether the client has sent something that is about to be executed.
+func (c *Client) hasInput() bool {
+	if c.Block != nil || c.Link == nil {
+		return c.awaitsReplicas()
+	}
+	unread, _ := c.Link.QueryBuffer()
+	return unread > 0
+}
+
+// FinishPipelines lets the pipelines that have begun run to their end, ahead of a failover's pause.
+func (f *Front) FinishPipelines() {
+	for c := range f.Clients.All {
+		switch {
+		case c.Executing, c.Draining():
+		case f.MidPipeline(c):
+			f.startDrain(c, drainToPause)
+		default:
+			c.WriteMs = 0
+		}
+	}
+}
+
+// PipelinesFinished reports whether FinishPipelines is done.
+func (f *Front) PipelinesFinished() bool {
+	return !slices.ContainsFunc(f.draining, (*Client).FinishesPipeline)
+}
+
+// Dismiss closes a client's connection once every command of its present pipeline is answered.
+func (f *Front) Dismiss(c *Client) { f.startDrain(c, drainToClose) }
+
+func (f *Front) startDrain(c *Client, goal drainGoal) {
+	if !c.Draining() {
+		c.Held.drain = drain{sinceMs: f.NowMs(), heardMs: f.NowMs(), bytesIn: c.BytesIn}
+		f.draining = append(f.draining, c)
+	}
+	c.Held.drain.goal = goal
+}
+
+// EndDrains ends the drains that are over. It returns when to look again, in Unix milliseconds, or 0.
+func (f *Front) EndDrains() (nextMs int64) {
+	if len(f.draining) == 0 {
+		return 0
+	}
+	now := f.NowMs()
+	f.draining = slices.DeleteFunc(f.draining, func(c *Client) bool { return c.endDrain(now) })
+	return now + drainQuietMs/2
+}
+
+func (c *Client) endDrain(nowMs int64) (ended bool) {
+	d := &c.Held.drain
+	if d.bytesIn != c.BytesIn {
+		d.bytesIn, d.heardMs = c.BytesIn, nowMs
+	}
+	age, limit := nowMs-d.sinceMs, int64(FinishPipelinesMs)
+	if d.goal == drainToClose {
+		limit = drainToCloseMs
+	}
+	quiet := nowMs-d.heardMs >= drainQuietMs
+	dry := !c.hasInput() && (quiet || age >= drainBusyMs)
+	overdue := age >= limit || age < 0 // the clock may have been set back
+	if !dry && !overdue && !c.CloseASAP && !c.CloseAfter {
+		return false
+	}
+	if dry {
+		c.WriteMs = 0
+	}
+	c.CloseAfter = c.CloseAfter || d.goal == drainToClose
+	*d = drain{}
+	if c.Link != nil {
+		c.Link.Notify()
+	}
+	return true
+}

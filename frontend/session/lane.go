@@ -1,0 +1,135 @@
+package session
+
+import (
+	"slices"
+	"time"
+
+	"valkey/frontend/acl"
+	"valkey/frontend/command"
+)
+
+// Lane is the Front of one event loop while that holds the shared lock. It has its own clock, and collects counts and
+// changes of the clients' memory until Unlock adds them to the server's Front. It has no subscriptions and no tracking.
+type Lane struct {
+	Front
+	main *Front
+}
+
+// NewLane returns a lane for one event loop. monotonic is as in Options, but the lane's own: lanes read their clocks at
+// the same time, and use only the differences of the readings.
+func (f *Front) NewLane(monotonic func() int64) *Lane {
+	return &Lane{main: f, Front: Front{
+		Clock: Clock{read: monotonic}, Config: f.Config, Commands: f.Commands, Clients: f.Clients, Host: f.Host,
+	}}
+}
+
+// spinMax is how long a lane spins for the lock before it sleeps. The lock is idle while a sleeper wakes, which takes
+// longer than most rounds, so that the other loops would fall asleep too.
+const spinMax = 50 * time.Microsecond
+
+// Lock takes the server's lock in shared mode. Unless wait is set, it fails rather than wait.
+func (l *Lane) Lock(wait bool) bool {
+	if !wait {
+		return l.tryShared()
+	}
+	if !l.spin(l.tryShared) {
+		l.main.lock.RLock()
+	}
+	return true
+}
+
+func (l *Lane) tryShared() bool { return l.main.writers.Load() == 0 && l.main.lock.TryRLock() }
+
+// LockExclusive is the server's Lock, for the loop of this lane.
+func (l *Lane) LockExclusive() {
+	l.main.writers.Add(1)
+	if !l.spin(l.main.lock.TryLock) {
+		l.main.lock.Lock()
+	}
+	l.main.writers.Add(-1)
+}
+
+// spin tries something until it succeeds, for spinMax at most.
+func (l *Lane) spin(try func() bool) bool {
+	if try() {
+		return true
+	}
+	for began := l.Monotonic(); l.Duration(began) < spinMax; {
+		if try() {
+			return true
+		}
+	}
+	return false
+}
+
+// Begin starts a batch at a time, with the server's present settings.
+func (l *Lane) Begin(now time.Time) {
+	l.Users, l.replies = l.main.Users, l.main.replies
+	l.Clock.Begin(now)
+}
+
+// Serialize runs f, which may write to the server's statistics, apart from all other lanes.
+func (l *Lane) Serialize(f func()) {
+	l.main.merging.Lock()
+	defer l.main.merging.Unlock()
+	f()
+}
+
+// Unlock ends the batch as a cycle of a loop, and releases the shared lock. It reports whether the clients hold more
+// than maxmemory-clients.
+func (l *Lane) Unlock(loop, commands int) (overLimit bool) {
+	busy := l.Duration(l.BatchNs)
+	l.Serialize(func() {
+		l.mergeStats()
+		l.mergeMemory()
+		l.main.EndCycle(loop, busy, commands)
+		limit := l.clientLimit()
+		overLimit = limit != 0 && l.main.memory.all > limit
+	})
+	l.main.lock.RUnlock()
+	return overLimit
+}
+
+// mergeStats moves every counter that reads and their replies can raise.
+func (l *Lane) mergeStats() {
+	all, own := &l.main.Stats, &l.Stats
+	move(&all.Commands, &own.Commands)
+	move(&all.EventLoopCommandsNs, &own.EventLoopCommandsNs)
+	move(&all.KeyspaceHits, &own.KeyspaceHits)
+	move(&all.KeyspaceMisses, &own.KeyspaceMisses)
+	move(&all.PrefetchBatches, &own.PrefetchBatches)
+	move(&all.PrefetchCommands, &own.PrefetchCommands)
+	move(&all.OutputLimitClosed, &own.OutputLimitClosed)
+}
+
+// mergeMemory moves the differences that accounting the lane's clients has made.
+func (l *Lane) mergeMemory() {
+	all, own := &l.main.memory, &l.memory
+	move(&all.all, &own.all)
+	move(&all.evictable, &own.evictable)
+	move(&all.lent, &own.lent)
+	all.sending = append(all.sending, own.sending...)
+	if len(all.sending) > 2*l.Clients.Len() { // most of them have gone
+		all.sending = slices.DeleteFunc(all.sending, func(c *Client) bool { return l.Clients.ByID(c.ID) != c })
+	}
+	clear(own.sending)
+	own.sending = own.sending[:0]
+}
+
+func move[N int | int64 | uint64](to, from *N) {
+	*to += *from
+	*from = 0
+}
+
+// Plain reports whether a client only sends commands and gets their replies at once, so that a lane can serve it.
+func (c *Client) Plain() bool {
+	return c.Multi == nil && c.Block == nil && c.Tracking == nil && c.Replica == nil &&
+		c.Reply == ReplyOn && !c.Obeyed && !c.IsMonitor && !c.CloseASAP && !c.CloseAfter && !c.Withholding() &&
+		c.Subs.Count() == 0
+}
+
+// Allows is Denied for a lane: it logs nothing, and finds keys in the caller's scratch space, which it returns.
+func (f *Front) Allows(c *Call, scratch []command.KeyRef) (bool, []command.KeyRef) {
+	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(f.Config.Databases)}
+	return c.Client.User.Allows(r, scratch)
+}
