@@ -181,7 +181,8 @@ func TestReplicaRestartsFromLog(t *testing.T) {
 	socket, stop = relaunch(t, stop, dir, func() { increment = stockAppends(t, dir, stockSet) }, replica...)
 	goesOn("before what has no note")
 	in := asked(t, socket, "SELECT 1", "EXISTS stock")
-	if readLine(t, in); readLine(t, in) != ":0" {
+	readLine(t, in)
+	if readLine(t, in) != ":0" {
 		t.Error("what belongs to no history is in the data")
 	}
 	if tail, err := os.ReadFile(increment + ".tail"); err != nil || string(tail) != stockSet {

@@ -5,7 +5,9 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/server/cluster/routing"
 	"valkey/server/engine"
+	"valkey/server/engine/effects"
 )
 
 // heirVersionMin is the first version of Valkey, 9.0.0, whose replicas know CLUSTER FAILOVER REPLICAID.
@@ -15,29 +17,30 @@ var errOwnsSlots = errors.New("this primary owns slots")
 
 // checkSafeExit refuses SHUTDOWN SAFE on a primary that owns slots, unless it is forced.
 func (s *Server) checkSafeExit(o engine.ShutdownOptions) error {
-	const risk = "This is a voting primary. Shutting down may cause the cluster to go down. "
-	switch v := s.engine.ClusterView(); {
+	const risk = "This primary owns slots and votes, so its exit may make the cluster unavailable: "
+	switch v := routing.View(&s.engine.Parts); {
 	case !o.Safe || v == nil || v.Myself.Slots.Empty():
 		return nil
 	case o.Force:
-		s.log.Warn().Msg(risk + "Exit anyway.")
+		s.log.Warn().Msg(risk + "exiting because of FORCE")
 		return nil
 	}
-	s.log.Warn().Msg(risk + "Can't exit.")
+	s.log.Warn().Msg(risk + "SHUTDOWN SAFE is refused")
 	return errOwnsSlots
 }
 
 // nameHeir is SHUTDOWN FAILOVER: the last command of the stream tells a replica that has all of it to take over. If
 // that does not arrive, the cluster fails over as it does after a crash.
 func (s *Server) nameHeir() {
-	v := s.engine.ClusterView()
+	v := routing.View(&s.engine.Parts)
 	if v == nil || v.Myself.Replica {
 		return
 	}
 	heir := ""
-	for _, c := range s.engine.Followers {
+	for _, c := range s.engine.Repl.Replicas() {
 		r := c.Replica
 		if r.Version < heirVersionMin {
+			// Matched by Valkey's tests: the whole sentence.
 			s.log.Info().Msg("Unable to perform auto failover on shutdown since there are legacy replicas.")
 			return
 		}
@@ -46,9 +49,10 @@ func (s *Server) nameHeir() {
 		}
 	}
 	if heir == "" {
+		// Matched by Valkey's tests: the whole sentence.
 		s.log.Info().Msg("Unable to find a replica to perform the auto failover on shutdown.")
 		return
 	}
-	s.engine.History.Append(engine.AnyDB, resp.AppendCommand(nil, "CLUSTER", "FAILOVER", "FORCE", "REPLICAID", heir))
-	s.log.Info().Msg("Perform auto failover to replica " + heir + " on shutdown.")
+	s.engine.History.Append(effects.AnyDB, resp.AppendCommand(nil, "CLUSTER", "FAILOVER", "FORCE", "REPLICAID", heir))
+	s.log.Info().Msg("Handing over to replica " + heir + " before the shutdown")
 }

@@ -3,8 +3,8 @@ package server
 import (
 	"valkey/configs"
 	"valkey/server/cluster"
-	"valkey/server/cluster/mover"
-	"valkey/server/engine"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotmove"
 )
 
 // mode is what INFO calls the server.
@@ -27,18 +27,21 @@ func (s *Server) openCluster() error {
 	if !s.config.ClusterEnabled {
 		return nil
 	}
+	router := routing.Attach(s.engine)
 	s.cluster = new(cluster.Node)
-	s.mover = mover.New(mover.Options{
-		Context: s.ctx, Config: s.config, Engine: s.engine, Storage: &s.storage, Log: s.log,
+	s.mover = slotmove.New(slotmove.Options{
+		Context: s.ctx, Config: s.config, Engine: s.engine, Router: router, Node: s.cluster, Storage: &s.storage,
+		Log:          s.log,
 		Certificates: s.certificates.Client, Seed: randomSeed(),
 	})
-	s.engine.Hosts.Cluster = s.cluster
-	s.engine.Hosts.Mover = &engine.SlotMover{SlotCommands: s.mover, SlotEvents: s.mover, SlotState: s.mover}
 	return s.cluster.Open(cluster.Options{
-		Context: s.ctx, Config: s.config, Engine: s.engine, Server: clusterMember{s}, FS: s.fs, Log: s.log,
-		TLS: &s.certificates, Locked: s.storage.Locked, Seed: randomSeed(),
+		Context: s.ctx, Config: s.config, Engine: s.engine, Router: router, Mover: s.mover, Server: clusterMember{s},
+		FS: s.fs, Log: s.log, TLS: &s.certificates, Wake: s.loops.Wake, Seed: randomSeed(),
 	})
 }
+
+// awaitsReplicas reports whether the server is a restarted primary of a cluster whose clients wait for a full sync.
+func (s *Server) awaitsReplicas() bool { return s.cluster != nil && s.cluster.AwaitsReplicas() }
 
 func (s *Server) stepMover(nowMs int64) (nextMs int64) {
 	if s.mover == nil || !s.loaded {
@@ -50,16 +53,24 @@ func (s *Server) stepMover(nowMs int64) (nextMs int64) {
 // clusterMember is the server as its cluster node sees it.
 type clusterMember struct{ s *Server }
 
-func (m clusterMember) Follow(primary configs.HostPort) {
-	if !m.s.loaded {
+func (m clusterMember) Follow(primary configs.HostPort, moved bool) {
+	switch {
+	case !m.s.loaded:
 		m.s.replica.Follow(primary, nil) // BeginLoaded comes when the data is loaded
-		return
+	case moved:
+		m.s.replica.Readdress(primary)
+	default:
+		m.s.follow(primary, nil)
 	}
-	m.s.follow(primary, nil)
 }
 
+func (m clusterMember) Acknowledge()                               { m.s.replica.Acknowledge() }
 func (m clusterMember) Promote()                                   { m.s.promote() }
 func (m clusterMember) Contact() (up bool, heardMs int64, ok bool) { return m.s.replica.Contact() }
+
+func (m clusterMember) CopyVerdict() (accepted bool, refusedMs int64) {
+	return m.s.replica.CopyVerdict()
+}
 
 func (m clusterMember) Fail(err error) {
 	m.s.fatal = err

@@ -14,16 +14,22 @@ func (s *Server) watchConfig() {
 	c, e := s.config, s.engine
 	c.OnChange(func() error { s.log.SetFormat(&c.Server); return nil }, "loglevel", "log-format", "log-timestamp-format")
 	c.OnChange(func() error { return s.log.Reopen(c.Logfile) }, "logfile")
-	c.OnChange(func() error { e.SetAging(); return nil }, "maxmemory-policy", "lfu-log-factor", "lfu-decay-time")
+	c.OnChange(func() error { e.Evictor.SetAging(); return nil }, "maxmemory-policy", "lfu-log-factor", "lfu-decay-time")
 	c.OnChange(func() error { e.SetLimits(); return nil }, "hash-max-listpack-entries", "hash-max-listpack-value",
 		"set-max-intset-entries", "set-max-listpack-entries", "set-max-listpack-value",
 		"zset-max-listpack-entries", "zset-max-listpack-value", "list-max-listpack-size", "list-compress-depth",
 		"stream-node-max-bytes", "stream-node-max-entries")
-	c.OnChange(func() error { e.StartEviction(); return nil }, "maxmemory")
+	c.OnChange(func() error { e.Evictor.Start(); return nil }, "maxmemory")
 	c.OnChange(s.setMaxclients, "maxclients")
 	c.OnChange(func() error { s.conns.SetLimits(); return nil }, "proto-max-bulk-len")
-	c.OnChange(func() error { e.Users.SetPassword(c.Requirepass); s.conns.SetLimits(); return nil }, "requirepass")
-	c.OnChange(func() error { e.Users.SetPubSubDefault(c.AclPubsubDefault == configs.PubsubAllChannels); return nil },
+	c.OnChange(func() error {
+		defer s.conns.SetLimits()
+		return s.users.SetPassword()
+	}, "requirepass")
+	c.OnChange(func() error {
+		e.Front.Users.SetPubSubDefault(c.AclPubsubDefault == configs.PubsubAllChannels)
+		return nil
+	},
 		"acl-pubsub-default")
 	c.OnChange(func() error { s.loops.SetQueryBufferMax(int(c.ClientQueryBufferLimit)); return nil },
 		"client-query-buffer-limit")
@@ -42,7 +48,7 @@ func (s *Server) watchConfig() {
 	c.OnChange(s.setLoops, "io-threads")
 	c.OnChange(func() error { s.title.Show(c, ""); return nil }, "proc-title-template")
 	c.OnChange(func() error { s.history.SetLimit(c.ReplBacklogSize); return nil }, "repl-backlog-size")
-	c.OnChange(func() error { e.RefreshGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
+	c.OnChange(func() error { e.Repl.RefreshGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
 	c.OnChange(func() error { return shell.EnterDir(c) }, "dir")
 }
 

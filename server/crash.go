@@ -55,6 +55,7 @@ func (s *Server) onCrashSignals(ctx context.Context) {
 			return
 		case sig := <-ch:
 			if sig == syscall.SIGALRM {
+				// Matched by Valkey's tests: the whole text.
 				s.log.Warn().Msg("Received SIGALRM")
 				s.stacks("SIGALRM")
 				continue

@@ -17,7 +17,7 @@ func TestDamagedDataFile(t *testing.T) {
 		log    []string
 	}{
 		"a set without a member": {"\x02\x04gone\x00", true, []string{
-			"skipping empty key: gone", "keys loaded: 0, keys expired: 0, empty keys skipped: 1, all fields",
+			"skipping empty key: gone", "0 keys; left out: 0 expired keys, empty keys skipped: 1, 0 expired hashes",
 		}},
 		"a zipmap without an end": {"\x09\x01z\x01\x00", false, []string{
 			"Internal error in RDB reading offset", "Zipmap integrity check failed",

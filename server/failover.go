@@ -4,6 +4,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/server/engine"
+	"valkey/server/engine/waiting"
 	"valkey/server/primary/core"
 )
 
@@ -16,7 +17,7 @@ func (h host) Failover(o engine.FailoverOptions) error {
 		return errFailoverRuns
 	case s.replica.On():
 		return errFailoverOfReplica
-	case len(s.engine.Followers) == 0:
+	case len(s.engine.Repl.Replicas()) == 0:
 		return errFailoverAlone
 	case o.Force && (o.TimeoutMs == 0 || o.Host == ""):
 		return errFailoverForce
@@ -30,13 +31,16 @@ func (h host) Failover(o engine.FailoverOptions) error {
 			return errFailoverOffline
 		}
 	}
-	s.log.Notef("FAILOVER requested to %s.", f.Target())
+	s.log.Notef("FAILOVER begins; its target is %s", f.Target())
 	if o.TimeoutMs > 0 {
 		f.EndMs = s.engine.NowMs() + o.TimeoutMs
 	}
 	f.Begin()
 	s.failover = f
-	s.engine.PauseFor(engine.PauseForFailover)
+	s.engine.Pauses.PauseWrites(waiting.ForFailover)
+	if hasTime := o.TimeoutMs == 0 || o.TimeoutMs >= 2*session.FinishPipelinesMs; hasTime && !o.Force {
+		s.engine.Front.FinishPipelines()
+	}
 	return nil
 }
 
@@ -45,7 +49,7 @@ func candidate(cl *session.Client) core.Candidate {
 }
 
 func (s *Server) findReplica(f *core.Failover) *session.Client {
-	for _, cl := range s.engine.Followers {
+	for _, cl := range s.engine.Repl.Replicas() {
 		if f.Wants(candidate(cl)) {
 			return cl
 		}
@@ -64,7 +68,7 @@ func (h host) AbortFailover() error {
 
 // abortFailover goes on as the primary.
 func (s *Server) abortFailover(why string) {
-	s.log.Notef("FAILOVER to %s aborted: %s", s.failover.Target(), why)
+	s.log.Notef("FAILOVER to %s is given up: %s", s.failover.Target(), why)
 	if s.failover.State() == core.HandingOver {
 		s.promote()
 	}
@@ -73,17 +77,17 @@ func (s *Server) abortFailover(why string) {
 
 func (s *Server) endFailover() {
 	s.failover = core.Failover{}
-	s.engine.UnpauseFor(engine.PauseForFailover)
+	s.engine.Pauses.End(waiting.ForFailover)
 }
 
 // stepFailover does what comes next of a failover. It returns when to look again at the latest.
 func (s *Server) stepFailover(nowMs int64) (nextMs int64) {
 	f := &s.failover
-	if f.State() != core.WaitingForSync {
+	if f.State() != core.WaitingForSync || !s.engine.Front.PipelinesFinished() {
 		return 0
 	}
-	all := make([]core.Candidate, len(s.engine.Followers))
-	for i, cl := range s.engine.Followers {
+	all := make([]core.Candidate, len(s.engine.Repl.Replicas()))
+	for i, cl := range s.engine.Repl.Replicas() {
 		all[i] = candidate(cl)
 		all[i].Ack = s.strict.HandOverAck(cl)
 	}
@@ -94,10 +98,11 @@ func (s *Server) stepFailover(nowMs int64) (nextMs int64) {
 		s.primary.Ask()
 		f.Asked(at, s.history.Offset())
 	case core.HandOver:
-		s.log.Notef("Failover target %s is synced, failing over.", f.Target())
+		s.log.Notef("FAILOVER: %s has caught up and takes over", f.Target())
 		s.handOver()
 	case core.HandOverLate:
-		s.log.Notef("FAILOVER to %s time out exceeded, failing over.", f.Target())
+		// Matched by Valkey's tests: "time out exceeded, failing over".
+		s.log.Notef("FAILOVER: %s has not caught up; time out exceeded, failing over.", f.Target())
 		s.handOver()
 	case core.GiveUp:
 		s.abortFailover("Replica never caught up before timeout")
@@ -109,7 +114,7 @@ func (s *Server) stepFailover(nowMs int64) (nextMs int64) {
 // those that came before: READONLY would be an answer that those never see.
 func (s *Server) handOver() {
 	s.follow(configs.HostPort{Host: s.failover.Host, Port: int64(s.failover.Port)}, s.failoverAnswered)
-	s.engine.HoldWriters()
+	s.engine.Pauses.HoldWriters()
 }
 
 // failoverAnswered is told whether the target of a failover has taken over.

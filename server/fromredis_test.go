@@ -91,9 +91,10 @@ func TestReplicaThatMissesACommandIsNotHealthy(t *testing.T) {
 	for name, c := range map[string]struct {
 		command    []string
 		appendonly string
+		copies     int // a known command is worth one more at once
 	}{
-		"vadd": {[]string{"VADD", "v", "VALUES", "1", "1", "e"}, "no"},
-		"set":  {[]string{"SET", "k", "v", "AN-OPTION-OF-THE-FUTURE"}, "yes"},
+		"vadd": {[]string{"VADD", "v", "VALUES", "1", "1", "e"}, "no", 1},
+		"set":  {[]string{"SET", "k", "v", "AN-OPTION-OF-THE-FUTURE"}, "yes", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newCopying(t)
@@ -109,7 +110,9 @@ func TestReplicaThatMissesACommandIsNotHealthy(t *testing.T) {
 				t.Fatal(err)
 			}
 			testenv.Eventually(t, time.Minute, "the stream goes on", func() bool {
-				return readLine(t, asked(t, socket, "EXISTS after")) == ":1"
+				stats := readBulk(t, asked(t, socket, "INFO stats"))
+				failed := strings.Contains(stats, fmt.Sprintf("unexpected_error_replies:%d\r\n", c.copies))
+				return failed && readLine(t, asked(t, socket, "EXISTS after")) == ":1"
 			})
 			for field, want := range map[string]string{
 				"master_link_status": "down", "slave_priority": "0",

@@ -8,14 +8,12 @@ import (
 	"valkey/configs"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
+	"valkey/frontend/shell"
 	"valkey/server/engine"
 )
 
 // handler is what the event loops call: netloop.Handler over the engine.
-type handler struct {
-	s      *Server
-	window [engine.PrepareWindow]engine.Prepared // used under the engine lock
-}
+type handler struct{ s *Server }
 
 // Open registers a new connection, or turns it away.
 func (h *handler) Open(c *netloop.Conn) (reject []byte) {
@@ -33,75 +31,104 @@ func (h *handler) Open(c *netloop.Conn) (reject []byte) {
 
 // Run executes a round: everything that one loop has read from all its connections.
 func (h *handler) Run(r *netloop.Round) {
-	h.execute(r)
+	debug.SetPanicOnFault(true) // of this goroutine: an invalid access is reported like any other panic
+	l, ok := r.Loop.State.(*lane)
+	if !ok {
+		l = &lane{conns: h.s.conns.ForLoop()}
+		r.Loop.State = l
+	}
+	reads := l.resolve(h.s.engine, r)
+	// Without reads, the shared lock only moves the prefetching out of the exclusive one, which is not worth a wait.
+	shared := l.parallel && len(r.Commands) > 0 && l.reader.Enter(reads, time.Now)
+	afterDue := shared && h.share(r, l)
+	if !shared || afterDue || len(l.rest)+len(r.Notified)+len(r.Grown) > 0 {
+		l.lockExclusive(h.s.engine)
+		h.execute(r, l, shared)
+	}
+	clear(l.requests) // which would keep clients and their arguments alive
+	l.rest = l.rest[:0]
 	h.s.storage.Commit()
 }
 
-// execute is Run under the engine lock.
-func (h *handler) execute(r *netloop.Round) {
+// share is the part of a round under the shared lock, which it releases. It returns what Reader.Leave does.
+func (h *handler) share(r *netloop.Round, l *lane) (afterDue bool) {
+	defer h.s.reportCrash()
+	l.read(r, !h.s.shutdown.Done && h.s.strict.Steady())
+	return l.reader.Leave(r.Loop.Index, len(r.Commands)-len(l.rest))
+}
+
+// execute is the part of a round under the exclusive lock, which it releases: what share has left, or else all of it.
+func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	e := h.s.engine
-	e.Lock()
 	defer e.Unlock()
 	defer h.s.reportCrash()
-	debug.SetPanicOnFault(true) // of this goroutine: an invalid access is reported like any other panic
 	start := time.Now()
 	e.Begin(start)
 	h.s.strict.Begin()
-	for at := 0; at < len(r.Commands); {
-		at = h.runWindow(r, at)
+	l.conns.AccountTo(&e.Front)
+	commands := len(l.rest)
+	for _, i := range l.rest {
+		h.runAt(r, l, i)
 	}
-	h.s.conns.FlushAll(r.Notified, r.Grown)
+	if !shared {
+		commands = len(l.requests)
+		h.runAll(r, l)
+	}
+	l.conns.FlushAll(r.Notified, r.Grown)
+	l.setParallel(e, h.s.Loops() > 1)
+	if l.parallel { // above maxmemory the next reads could not run in parallel
+		e.Evictor.Start()
+	}
 	next, more := h.s.after()
-	h.s.conns.FlushAll(r.TakeNotified())
+	l.conns.FlushAll(r.TakeNotified())
 	if more || next > 0 && next < h.s.nextTickMs {
 		h.s.nextTickMs = next
 		h.s.loops.Wake()
 	}
 	r.Synced = e.Config.Appendonly && e.Config.Appendfsync == configs.FsyncAlways
-	e.EndCycle(r.Loop.Index, time.Since(start), len(r.Commands))
+	e.Front.EndCycle(r.Loop.Index, time.Since(start), commands)
 }
 
-// runWindow executes the commands from index at on, as many as one window holds, and returns the next index.
-func (h *handler) runWindow(r *netloop.Round, at int) int {
-	cmds := r.Commands
-	e := h.s.engine
-	end := min(at+engine.PrepareWindow, len(cmds))
-	window := h.window[:end-at]
-	for i := range window {
-		cmd, p := &cmds[at+i], &window[i] // filled in place: a copy would wait for the stores that built it
-		if p.Client, p.Argv, p.Size = cmd.Conn.State.(*session.Client), cmd.Args, cmd.Size; cmd.Err != nil {
-			p.Argv = nil
+// runAll executes a whole round, prefetching for one window of commands at a time.
+func (h *handler) runAll(r *netloop.Round, l *lane) {
+	e, requests := h.s.engine, l.requests
+	for from := 0; from < len(requests); from += engine.PrepareWindow {
+		window := requests[from:min(from+engine.PrepareWindow, len(requests))]
+		e.Prefetch(window)
+		countPrefetch(e.Stats, r, window)
+		for i := range window {
+			h.runAt(r, l, from+i)
 		}
 	}
-	e.Prepare(window)
-	for i := range window {
-		cmd, p := &cmds[at+i], &window[i]
-		if r.Take(at + i) {
-			h.run(cmd, p)
-		}
-		if r.Last(at + i) {
-			h.s.conns.Flush(cmd.Conn)
-		}
+}
+
+// runAt executes command i of a round if its connection is ready, and sends the replies after the connection's last.
+func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
+	cmd := &r.Commands[i]
+	if r.Take(i) {
+		h.run(&l.conns, cmd, &l.requests[i])
 	}
-	return end
+	if r.Last(i) {
+		l.conns.Flush(cmd.Conn)
+	}
 }
 
 // run executes a command, unless another client's command of the same round has killed its client.
-func (h *handler) run(cmd *netloop.Command, p *engine.Prepared) {
+func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepared) {
 	cl := p.Client
 	switch {
 	case cl.CloseASAP:
 	case h.s.shutdown.Done: // the data is on its disk as it is: no write may be acknowledged any more
 		cl.CloseASAP = true
 	case cmd.Err == nil:
-		h.s.conns.Lend(cl)
+		conns.Lend(cl)
 		h.s.engine.Execute(p)
 	case errors.Is(cmd.Err, netloop.ErrNoMemory):
 		h.s.engine.RefuseUnread(cl)
 	default:
-		h.s.conns.ProtocolError(cmd)
+		conns.ProtocolError(cmd)
 	}
-	h.s.conns.After(cmd.Conn, cl)
+	conns.After(cmd.Conn, cl)
 }
 
 // Closed forgets a connection's client.
@@ -138,7 +165,7 @@ func (h *handler) tick() time.Time {
 	}
 	step, again := h.s.storage.Jobs.Step(e.NowMs())
 	next, more := h.s.after()
-	e.EndCycle(0, time.Since(now), 0)
+	e.Front.EndCycle(0, time.Since(now), 0)
 	if more || again {
 		return time.Time{} // at once: now lies behind the loop's look at the clock, and a wait for it takes a millisecond
 	}

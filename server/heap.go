@@ -5,6 +5,8 @@ import (
 	"runtime/metrics"
 	"sync/atomic"
 	"time"
+
+	"valkey/frontend/shell"
 )
 
 // The collector runs when the Go heap has grown, and commands allocate next to nothing on it. So what a big reply, a
@@ -48,7 +50,8 @@ type trimmer struct {
 
 // due takes the reading at the end of a period.
 func (t *trimmer) due(r heapReading) bool {
-	if t.quiet++; r.allocated-t.allocated > r.held/quietParts {
+	t.quiet++
+	if r.allocated-t.allocated > r.held/quietParts {
 		t.quiet = 0
 	}
 	t.allocated, t.trimmed = r.allocated, min(t.trimmed, r.held)
@@ -61,7 +64,8 @@ func (t *trimmer) done(r heapReading) { *t = trimmer{trimmed: r.held, allocated:
 // heapKeeper trims the heap when that is due. The server's tick asks it: a timer of its own would be much of an idle
 // server's cost.
 type heapKeeper struct {
-	trimming atomic.Bool // meanwhile the other fields are the trimming goroutine's
+	headroom shell.Headroom
+	trimming atomic.Bool // meanwhile the fields below are the trimming goroutine's
 	trimmer  trimmer
 	next     time.Time // of the next reading
 }
@@ -71,7 +75,8 @@ func (k *heapKeeper) tend(now time.Time) {
 	if k.trimming.Load() || now.Before(k.next) {
 		return
 	}
-	if k.next = now.Add(heapPeriod); !k.trimmer.due(readHeap()) {
+	k.next = now.Add(heapPeriod)
+	if !k.headroom.Age() && !k.trimmer.due(readHeap()) {
 		return
 	}
 	k.trimming.Store(true)

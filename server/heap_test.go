@@ -21,7 +21,8 @@ func TestHeapIsTrimmedWhenQuiet(t *testing.T) {
 		trim.done(heapReading{held: base})
 		r, got := heapReading{held: c.held}, []int(nil)
 		for period := 1; period < 30; period++ {
-			if r.allocated += c.rate; trim.due(r) {
+			r.allocated += c.rate
+			if trim.due(r) {
 				got, r.held = append(got, period), c.left
 				trim.done(r)
 			}

@@ -9,8 +9,8 @@ import (
 	"valkey/server/persist"
 )
 
-// host is the process as the engine sees it: session.Host, and most of engine.Hosts. Its methods run under the engine
-// lock.
+// host is the process as the engine sees it: session.Host, engine.Process, engine.Topology and engine.Replicas. Its
+// methods run under the engine lock.
 type host struct{ s *Server }
 
 // Log writes a line.
@@ -34,6 +34,11 @@ func (h host) Facts() session.Facts {
 // Usage is what the process has taken of the machine.
 func (host) Usage() session.Usage { return shell.Usage() }
 
+// SystemMemory is the resident memory of the process, and that of the machine.
+func (host) SystemMemory() (resident, machine uint64) {
+	return shell.ResidentBytes(), shell.MachineBytes()
+}
+
 // LoadUsers reads the ACL file.
 func (h host) LoadUsers() error { return shell.LoadUsers(&h.s.engine.Front) }
 
@@ -41,10 +46,7 @@ func (h host) LoadUsers() error { return shell.LoadUsers(&h.s.engine.Front) }
 func (h host) SaveUsers() error { return shell.SaveUsers(&h.s.engine.Front) }
 
 // Traffic adds up the loops' counters.
-func (h host) Traffic() session.Traffic {
-	t := h.s.loops.Stats()
-	return session.Traffic{In: t.NetIn, Out: t.NetOut, Reads: t.Reads, Writes: t.Writes}
-}
+func (h host) Traffic() session.Traffic { return shell.Traffic(h.s.loops) }
 
 // RewriteConfig writes the present configuration to the file that the server was started with.
 func (h host) RewriteConfig(all bool) error {
@@ -53,10 +55,10 @@ func (h host) RewriteConfig(all bool) error {
 		rewrite = h.s.config.RewriteAll
 	}
 	if err := rewrite(vfs.OS{}, h.s.config.File); err != nil {
-		h.s.log.Warn().Err(err).Msg("CONFIG REWRITE failed")
+		h.s.log.Warn().Err(err).Msg("Cannot rewrite the configuration file")
 		return err
 	}
-	h.s.log.Info().Msg("CONFIG REWRITE executed with success.")
+	h.s.log.Info().Msg("Rewrote the configuration file")
 	return nil
 }
 

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,9 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"valkey/frontend/resp"
-	"valkey/frontend/shell"
 	"valkey/frontend/web"
+	"valkey/server/peer"
 )
 
 const (
@@ -50,12 +48,6 @@ func (p *lagProbe) measure(r web.Request, s *Server) (int64, error) {
 	return sample.bytes, sample.err
 }
 
-// upstream is how a replica reaches its primary.
-type upstream struct {
-	address, source, user, password string
-	tls                             *tls.Config
-}
-
 // streamPlace is a place in the replication stream.
 type streamPlace struct {
 	id     string
@@ -64,18 +56,20 @@ type streamPlace struct {
 
 // measureLag reads the replica's offset after the primary's, so the time between the two cannot count as lag.
 func measureLag(r web.Request, s *Server) (int64, error) {
-	u, err := web.Read(r, func() upstream {
+	primary, err := web.Read(r, func() peer.Access {
 		c := s.config
-		u := upstream{source: c.BindSourceAddr, user: c.Primaryuser, password: c.Primaryauth, tls: s.certificates.Client()}
-		if link := s.replica.Link(); link != nil {
-			u.address = net.JoinHostPort(link.Host, strconv.FormatInt(link.Port, 10))
+		a := peer.Access{
+			Source: c.BindSourceAddr, TLS: s.certificates.Client(), User: c.Primaryuser, Password: c.Primaryauth,
 		}
-		return u
+		if link := s.replica.Link(); link != nil {
+			a.Address = net.JoinHostPort(link.Host, strconv.FormatInt(link.Port, 10))
+		}
+		return a
 	})
 	if err != nil {
 		return 0, err
 	}
-	theirs, err := u.place(s.ctx)
+	theirs, err := askPlace(s.ctx, primary)
 	if err != nil {
 		return 0, err
 	}
@@ -86,36 +80,23 @@ func measureLag(r web.Request, s *Server) (int64, error) {
 	return max(theirs.offset-ours.offset, 0), err
 }
 
-// place asks the primary where its stream ends.
-func (u upstream) place(ctx context.Context) (p streamPlace, err error) {
-	deadline := time.Now().Add(probeMax)
-	ctx, cancel := context.WithDeadline(ctx, deadline)
+// askPlace asks the primary where its stream ends.
+func askPlace(ctx context.Context, primary peer.Access) (p streamPlace, err error) {
+	ctx, cancel := context.WithTimeout(ctx, probeMax)
 	defer cancel()
-	conn, err := shell.Dial(ctx, u.address, u.source, u.tls)
+	conn, err := primary.Dial(ctx)
 	if err != nil {
 		return p, err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(deadline) // fails only where the write does
-	commands := [][]string{{"INFO", "replication"}}
-	if u.password != "" && u.user != "" {
-		commands = [][]string{{"AUTH", u.user, u.password}, commands[0]}
-	} else if u.password != "" {
-		commands = [][]string{{"AUTH", u.password}, commands[0]}
+	defer context.AfterFunc(ctx, conn.Interrupt)()
+	conn.Replies.Bound(1, probeBytesMax)
+	if err := conn.Login(primary); err != nil {
+		return p, fmt.Errorf("AUTH: %w", err)
 	}
-	in := resp.NewReader(conn)
-	in.Bound(1, probeBytesMax)
-	var reply resp.Value
-	for _, words := range commands {
-		if _, err := conn.Write(resp.AppendCommand(nil, words...)); err != nil {
-			return p, err
-		}
-		if reply, err = in.Read(); err != nil {
-			return p, err
-		}
-		if reply.IsError() {
-			return p, fmt.Errorf("%s: %s", words[0], reply.Str)
-		}
+	reply, err := conn.Ask("INFO", "replication")
+	if err != nil {
+		return p, fmt.Errorf("INFO: %w", err)
 	}
 	fields := maps.Collect(web.InfoFields(reply.Str))
 	p.id = fields["master_replid"]

@@ -20,7 +20,7 @@ func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) 
 	if handover == nil { // else when it has taken place: until then it may be aborted
 		s.engine.EndWaits()
 	}
-	s.engine.RefreshGoodReplicas()
+	s.engine.Repl.RefreshGoodReplicas()
 	_ = s.scoreOOM() // which logs why it failed, here and below
 }
 
@@ -31,10 +31,10 @@ func (s *Server) promote() {
 	}
 	s.history.Shift()
 	second, upTo := s.history.Second()
-	s.log.Notef("Setting secondary replication ID to %s, valid up to offset: %d. New replication ID is %s", second, upTo,
+	s.log.Notef("Replication history %s ends at offset %d and continues as %s", second, upTo,
 		s.history.ID())
 	s.primary.DropAll() // they go on under the new id
-	s.engine.RefreshGoodReplicas()
+	s.engine.Repl.RefreshGoodReplicas()
 	_ = s.scoreOOM()
 	s.storage.RestartLog()
 	s.strict.Promoted()
@@ -77,7 +77,7 @@ func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
 // requestTakeover makes this replica the primary, as its primary asks. It reports whether that, and the answer, have to
 // wait for the stream.
 func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool, err error) {
-	s.log.Notef("Failover request received for replid %s.", y.ID)
+	s.log.Notef("The primary of history %s asks this replica to take over", y.ID)
 	switch {
 	case s.strict.Awaited(): // the sentinels' order came first
 		s.strict.Release(y.Ended)
@@ -98,13 +98,13 @@ func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool,
 func (s *Server) takeOver(cl *session.Client, y engine.Sync) {
 	s.promote()
 	s.strict.Release(y.Ended)
-	s.log.Notef("PRIMARY MODE enabled (failover request from '%s')", s.engine.ClientForLog(cl))
+	s.log.Notef("Now a primary (FAILOVER from '%s')", s.engine.Front.ClientForLog(cl))
 }
 
 // dropTakeover closes the connection of a takeover that waits: the server has got other orders.
 func (s *Server) dropTakeover() {
 	if s.takeover != nil {
-		s.engine.Kill(s.takeover.client)
+		s.engine.Front.Kill(s.takeover.client)
 		s.takeover = nil
 	}
 }
@@ -121,7 +121,7 @@ func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
 		s.takeover = nil
 		return 0
 	}
-	if s.engine.StreamBusy() {
+	if s.engine.Waiting.StreamBusy() {
 		t.untilMs = nowMs + takeoverWait.Milliseconds()
 	}
 	if missing := t.sync.Offset - 1 - s.history.Offset(); s.replica.On() && missing > 0 {
@@ -158,7 +158,7 @@ func (h host) Replication() engine.Replication {
 	input, discarded := s.replica.Traffic()
 	return engine.Replication{
 		Primary: s.replica.Link(), Failover: string(s.failover.State()), SentBytes: s.primary.Traffic(),
-		WaitingPSync: s.primary.Claims(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
+		WaitingPSync: s.primary.Reservations(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
 		Strict: s.strict.Status(),
 	}
 }

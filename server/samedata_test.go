@@ -35,7 +35,7 @@ var conditions = []condition{
 	{name: "limits of 3", args: limits("3")},
 	{name: "no append-only file", args: strings.Fields("--appendonly no")},
 	{name: "compaction", args: strings.Fields("--activedefrag yes --active-defrag-ignore-bytes 1")},
-	{name: "several loops", args: strings.Fields("--io-threads 2")},
+	{name: "several loops", args: strings.Fields("--io-threads 4")},
 	{name: "a limit on memory", args: strings.Fields("--maxmemory 1gb --maxmemory-policy allkeys-lru")},
 	{name: "lazy freeing", args: strings.Fields("--lazyfree-lazy-user-del yes --lazyfree-lazy-server-del yes")},
 	{name: "saves", every: 3, say: []any{"BGSAVE"}},
@@ -144,7 +144,7 @@ func onDisk(t *testing.T, disk vfs.FS, dir string, args ...string) (c *testenv.C
 	}
 	c = testenv.Connect(t, socket)
 	c.Do("PING")
-	runtime.GOMAXPROCS(sameDataProcs) // a loop keeps its own while it waits, and each server has allowed for itself alone
+	runtime.GOMAXPROCS(sameDataProcs) // each server has allowed for itself alone
 	return c, func() {
 		if err := end(); err != nil {
 			t.Error(err)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/frontend/resp"
 	"valkey/testenv"
 )
 
@@ -99,6 +100,54 @@ func TestSearchMemoryCounts(t *testing.T) {
 		return infoNumber(t, c, "search_used_memory_bytes") < full/2
 	})
 	wantReply(t, c.Pipeline(words("FT.DROPINDEX idx"), words("INFO search")), "search_used_memory_bytes:0\r")
+}
+
+// TestSearchEvictsOnlyTheExcess: what an evicted key frees in an index counts at once, also in a graph.
+func TestSearchEvictsOnlyTheExcess(t *testing.T) {
+	const keys = 4000
+	for _, field := range []string{
+		"t TAG", "t TEXT", "n NUMERIC", "v VECTOR HNSW 8 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2 EF_CONSTRUCTION 16",
+	} {
+		_, c := startSearch(t, "--maxmemory-policy", "allkeys-random", "--maxmemory-eviction-tenacity", "100")
+		c.Do(words("FT.CREATE idx SCHEMA " + field)...)
+		var commands [][]any
+		for i := range keys {
+			commands = append(commands,
+				[]any{"HSET", "d:" + strconv.Itoa(i), "n", i, "t", "tag" + strconv.Itoa(i), "v", blob([]float32{float32(i), 1})})
+		}
+		for some := range slices.Chunk(commands, 100) {
+			c.Pipeline(some...)
+		}
+		testenv.Eventually(t, time.Minute, "the index is built", func() bool {
+			return indexInfo(c, "mutation_queue_size") == "0"
+		})
+		c.Do("FT.SEARCH", "idx", "*", "LIMIT", 0, 0)
+		const freed = keys * 100 // more than the keys take without their index
+		c.Do("CONFIG", "SET", "maxmemory", infoNumber(t, c, "used_memory")-freed)
+		left := c.Do("DBSIZE").(int64)
+		// A numeric index keeps 35 % of its keys, or 30 % if its worker reports meanwhile that its arrays did not shrink.
+		if left == keys || left < keys/5 {
+			t.Errorf("%s: %d of %d keys are left", field, left, keys)
+		}
+	}
+}
+
+// TestSearchSharesTheBackfill: every index gets all of its keys, wherever the scan for the others is at its start.
+func TestSearchSharesTheBackfill(t *testing.T) {
+	const keys, indexes = 5000, 9
+	_, c := startSearch(t)
+	fillHashes(c, keys)
+	c.Do(words("FT.CREATE skipping SKIPINITIALSCAN SCHEMA n NUMERIC")...)
+	for i := 1; i <= indexes; i++ {
+		c.Pipeline(words(fmt.Sprintf("FT.CREATE i%d PREFIX 2 d:%d d:%d0 SCHEMA n NUMERIC", i, i, i)),
+			words("FT.CREATE brief SCHEMA t TAG"))
+		c.Do("FT.DROPINDEX", "brief")
+	}
+	for i := 1; i <= indexes; i++ {
+		want := len(c.Do("KEYS", fmt.Sprintf("d:%d*", i)).([]any))
+		wantReply(t, c.Do("FT.SEARCH", "i"+strconv.Itoa(i), "*", "LIMIT", 0, 0), fmt.Sprintf("[%d]", want))
+	}
+	wantReply(t, c.Do("FT.SEARCH", "skipping", "*"), "[0]")
 }
 
 // TestSearchBesideWriters: while others write, drop and hang up, each client reads its own writes, also in transactions
@@ -262,6 +311,33 @@ func TestSearchDefinitionsAsStored(t *testing.T) {
 	}
 	_, c := startSearch(t, "--dir", dir, "--search.max-attributes", "1")
 	wantReply(t, c.Pipeline(words("SELECT 1"), words("FT.SEARCH idx @n:[7,7]")), "[OK [1 k [n 7]]]")
+}
+
+// TestSearchVersionsAsStored reads what follows the indexes in that field, in a cluster.
+func TestSearchVersionsAsStored(t *testing.T) {
+	var stored []byte
+	for _, command := range [][]string{
+		{"SELECT", "0"}, {"FT.CREATE", "idx", "SCHEMA", "n", "NUMERIC"},
+		{"SELECT", "0"}, {"FT.ALIASUPDATE", "a", "idx"}, {"FT._SHARD", "DROP", "\x00stamp 5 false alias a"},
+		{"FT._SHARD", "DROP", "\x00stamp 6 true alias b c"}, {"FT._SHARD", "LIST", "dictionary", "d", "word"},
+	} {
+		stored = resp.AppendCommand(stored, command...)
+	}
+	length := []byte{0x40 | byte(len(stored)>>8), byte(len(stored))}
+	file := slices.Concat([]byte("VALKEY080\xfa\x0esearch-indexes"), length,
+		stored, []byte("\xff\x00\x00\x00\x00\x00\x00\x00\x00"))
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "dump.rdb"), file, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	bus, err := testenv.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, c := startSearch(t, "--dir", dir, "--cluster-enabled", "yes", "--cluster-port", bus)
+	wantReply(t, c.Do("FT._SHARD", "VERSIONS", ""),
+		" d dictionary 0 1 word idx 58115411517fdc3d3c996794945f3f6f 0 4 idx SCHEMA n NUMERIC"+
+			" a alias 5 1 idx b c alias 6 0]")
 }
 
 // TestSearchOnReplicaIgnoresItsLimits: a replica takes its primary's definitions, whatever its users and limits.

@@ -190,3 +190,40 @@ func (f *searchFleet) check(t *testing.T, m model, when string) (matches int) {
 	}
 	return matches
 }
+
+// TestSearchDefinitionsLast: added fields, aliases and the deletions of a drop outlast whatever happens to a fleet.
+func TestSearchDefinitionsLast(t *testing.T) {
+	const keys = 1000 // several slices
+	for _, args := range [][]string{
+		{"--appendonly", "yes", "--aof-use-rdb-preamble", "no"}, {"--appendonly", "no"},
+	} {
+		f := &searchFleet{startSearchNode(t, args...), startSearchNode(t, args...)}
+		f.replica.follow(f.primary)
+		fillHashes(f.primary.Client, keys)
+		for _, command := range []string{
+			"HSET kept n 7", "FT.CREATE idx PREFIX 1 k SKIPINITIALSCAN SCHEMA t TAG", "FT.ALIASADD deleted idx",
+			"FT.ALIASDEL deleted", "FT.CREATE purged PREFIX 1 d: SCHEMA n NUMERIC", "FT.ALIASADD orphan purged",
+			"FT.ALIASADD moved purged", "FT.SEARCH purged *", "FT.ALIASUPDATE moved idx", "FT.ALTER moved SCHEMA ADD n NUMERIC",
+			"FT.DROPINDEX orphan DD",
+		} {
+			f.primary.must(words(command)...)
+		}
+		fillHashes(f.primary.Client, keys)
+		f.primary.Pipeline(words("FT.CREATE unfilled PREFIX 1 d: SCHEMA n NUMERIC"), words("FT.DROP unfilled"))
+		events := f.events()
+		events["nothing"] = func() {}
+		for _, name := range []string{"nothing", "a restart of the replica", "a failover", "a rewrite and a restart"} {
+			events[name]()
+			f.primary.must("DEL", "diverged")
+			testenv.SamePlace(t, f.primary.Client, f.replica.Client)
+			for _, n := range []*searchNode{f.primary, f.replica} {
+				got := fmt.Sprint(n.Pipeline(words("DBSIZE"), words("FT._LIST"), words("FT.SEARCH moved @n:[7,7] NOCONTENT")))
+				if got != "[1 [idx] [1 kept]]" {
+					t.Fatalf("%v, after %s: %s", args, name, got)
+				}
+				wantReply(t, n.Do("FT.INFO", "deleted"), "not found")
+				wantReply(t, n.Do("FT.INFO", "orphan"), "not found")
+			}
+		}
+	}
+}

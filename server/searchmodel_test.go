@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -33,9 +34,10 @@ var (
 func modelIndexes() (commands [][]any) {
 	const vector = " VECTOR %s 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2"
 	for _, line := range []string{
-		"FT.CREATE hash PREFIX 2 d: d:1 SCHEMA t TAG n NUMERIC w TEXT v" + fmt.Sprintf(vector, "HNSW"),
-		"FT.CREATE ReJSON-RL ON JSON PREFIX 1 d: SCHEMA $.t AS t TAG $.n AS n NUMERIC $.w AS w TEXT $.v AS v" +
-			fmt.Sprintf(vector, "FLAT"),
+		"FT.CREATE hash PREFIX 2 d: d:1 SCHEMA t TAG INDEXMISSING n NUMERIC w TEXT WEIGHT 2 g GEO v" +
+			fmt.Sprintf(vector, "HNSW"),
+		"FT.CREATE ReJSON-RL ON JSON PREFIX 1 d: SCHEMA $.t AS t TAG INDEXMISSING $.n AS n NUMERIC " +
+			"$.w AS w TEXT WEIGHT 2 $.g AS g GEO $.v AS v" + fmt.Sprintf(vector, "FLAT"),
 	} {
 		commands = append(commands, words(line))
 	}
@@ -55,6 +57,7 @@ type record struct {
 	T   string    `json:"t,omitempty"`
 	N   *float64  `json:"n,omitempty"`
 	W   string    `json:"w,omitempty"`
+	G   string    `json:"g,omitempty"`
 	V   []float32 `json:"v,omitempty"`
 }
 
@@ -87,9 +90,17 @@ func (m model) vector() []float32 {
 	return v
 }
 
+// text may begin with a word that is longer than what the index keeps to sort by.
+func (m model) text() string {
+	return m.pick([]string{"", strings.Repeat("z", 40) + " "}) + m.some(modelWords, " ")
+}
+
+// place is on the equator, where a degree is 111.2 km.
+func (m model) place() string { return strconv.Itoa(m.IntN(20)) + ",0" }
+
 // write returns a command that changes a key. It may fail, as on a key of another type.
 func (m model) write() []any {
-	key, field, n := m.key(), m.pick([]string{"t", "n", "w", "v"}), m.IntN(50)
+	key, field, n := m.key(), m.pick([]string{"t", "n", "w", "g", "v"}), m.IntN(50)
 	switch m.IntN(24) {
 	case 0:
 		return []any{"DEL", key}
@@ -110,7 +121,7 @@ func (m model) write() []any {
 	case 8:
 		return []any{"HDEL", key, field}
 	case 9:
-		return []any{"HSET", key, m.pick([]string{"n", "v", "other"}), "misfit"}
+		return []any{"HSET", key, m.pick([]string{"n", "g", "v", "other"}), "misfit"}
 	case 10:
 		return []any{"HINCRBY", key, "n", 1}
 	case 11:
@@ -118,49 +129,92 @@ func (m model) write() []any {
 	case 12:
 		return []any{"JSON.NUMINCRBY", key, "$.n", 1}
 	case 13, 14, 15, 16:
-		doc, _ := json.Marshal(record{"", m.some(modelTags, ","), new(float64(n)), m.some(modelWords, " "), m.vector()})
+		doc, _ := json.Marshal(record{"", m.some(modelTags, ","), new(float64(n)), m.text(), m.place(), m.vector()})
 		return []any{"JSON.SET", key, "$", doc}
 	}
-	return []any{"HSET", key, "t", m.some(modelTags, ","), "n", n, "w", m.some(modelWords, " "), "v", blob(m.vector())}
+	return []any{"HSET", key, "t", m.some(modelTags, ","), "n", n, "w", m.text(), "g", m.place(), "v", blob(m.vector())}
 }
 
 // filter returns a random filter as text and as a function.
-func (m model) filter(depth int) (string, func(*record) bool) {
-	has := func(text, between string, match func(string) bool) bool {
-		return slices.ContainsFunc(strings.Split(strings.ToLower(text), between), match)
+func (m model) filter(depth int, near []float32) (string, func(*record) bool) {
+	if depth == 0 || m.IntN(2) == 0 {
+		if m.IntN(2) == 0 {
+			return m.wordsFilter()
+		}
+		return m.rangeFilter(near)
 	}
-	kinds := 8
-	if depth == 0 {
-		kinds = 5
+	a, f := m.filter(depth-1, near)
+	b, g := m.filter(depth-1, near)
+	switch m.IntN(5) {
+	case 0:
+		return "-(" + a + ")", func(r *record) bool { return !f(r) }
+	case 1:
+		return "((" + a + ")=>{$weight: 3} ~(" + b + "))", f
+	case 2:
+		return "(" + a + " " + b + ")", func(r *record) bool { return f(r) && g(r) }
+	}
+	return "(" + a + " | " + b + ")", func(r *record) bool { return f(r) || g(r) }
+}
+
+// wordsFilter is filter for one condition on the tags or the text.
+func (m model) wordsFilter() (string, func(*record) bool) {
+	hasTag := func(match func(tag, part string) bool, part string) func(*record) bool {
+		return func(r *record) bool {
+			tags := strings.Split(strings.ToLower(r.T), ",")
+			return slices.ContainsFunc(tags, func(tag string) bool { return match(tag, part) })
+		}
+	}
+	hasText := func(part string) func(*record) bool {
+		return func(r *record) bool { return strings.Contains(r.W, part) }
 	}
 	tag, word := strings.ToLower(m.pick(modelTags)), m.pick(modelWords)
-	switch kind := m.IntN(kinds); kind {
+	switch m.IntN(9) {
 	case 0:
-		return "@t:{" + tag + "}", func(r *record) bool { return has(r.T, ",", func(s string) bool { return s == tag }) }
+		return "@t:{" + m.pick([]string{tag, `"` + tag + `"`}) + "}", hasTag(strings.EqualFold, tag)
 	case 1:
-		starts := func(s string) bool { return strings.HasPrefix(s, tag[:2]) }
-		return "@t:{" + tag[:2] + "*}", func(r *record) bool { return has(r.T, ",", starts) }
+		return "@t:{" + tag[:2] + "*}", hasTag(strings.HasPrefix, tag[:2])
 	case 2:
-		low := float64(m.IntN(50))
-		high := low + float64(1+m.IntN(2)*m.IntN(30))
-		within := func(r *record) bool { return r.N != nil && *r.N > low && *r.N <= high }
-		return fmt.Sprintf("@n:[(%v %v]", low, high), within
+		return "@t:{*" + tag[2:] + "}", hasTag(strings.HasSuffix, tag[2:])
 	case 3:
-		return word, func(r *record) bool { return strings.Contains(r.W, word) }
+		return "@t:{" + fmt.Sprintf(m.pick([]string{"*%s*", "w'*%s*'"}), tag[1:3]) + "}", hasTag(strings.Contains, tag[1:3])
 	case 4:
-		phrase := word + " " + m.pick(modelWords)
-		return `@w:"` + phrase + `"`, func(r *record) bool { return strings.Contains(r.W, phrase) }
+		return "ismissing(@t)", func(r *record) bool { return r.T == "" }
 	case 5:
-		text, f := m.filter(depth - 1)
-		return "-(" + text + ")", func(r *record) bool { return !f(r) }
-	default:
-		a, f := m.filter(depth - 1)
-		b, g := m.filter(depth - 1)
-		if kind == 6 {
-			return "(" + a + " " + b + ")", func(r *record) bool { return f(r) && g(r) }
-		}
-		return "(" + a + " | " + b + ")", func(r *record) bool { return f(r) || g(r) }
+		return m.pick([]string{"*" + word[1:] + "*", "w'?" + word[1:] + "'"}), hasText(word[1:])
+	case 6:
+		phrase := word + " " + m.pick(modelWords)
+		return `@w:"` + phrase + `"`, hasText(phrase)
 	}
+	return word, hasText(word)
+}
+
+// rangeFilter is filter for one condition on the number, the place or the vector.
+func (m model) rangeFilter(near []float32) (string, func(*record) bool) {
+	n := float64(m.IntN(50))
+	switch m.IntN(5) {
+	case 0:
+		return fmt.Sprintf("@n<%v", n), func(r *record) bool { return r.N != nil && *r.N < n }
+	case 1:
+		return fmt.Sprintf("@n!=%v", n), func(r *record) bool { return r.N == nil || *r.N != n }
+	case 2:
+		center, degrees := m.IntN(20), m.IntN(5)
+		return fmt.Sprintf("@g:[%d 0 %d km]", center, 111*degrees+50), func(r *record) bool {
+			lon, err := strconv.Atoi(strings.TrimSuffix(r.G, ",0"))
+			return err == nil && max(lon-center, center-lon) <= degrees
+		}
+	case 3: // with this epsilon a graph misses nothing
+		return fmt.Sprintf("@v:[VECTOR_RANGE %v $v]=>{$epsilon: 1e9}", n*10_000+1),
+			func(r *record) bool { return r.V != nil && r.distance(near) <= n*10_000+1 }
+	}
+	high := n + float64(1+m.IntN(2)*m.IntN(30))
+	return fmt.Sprintf("@n:[(%v %v]", n, high), func(r *record) bool { return r.N != nil && *r.N > n && *r.N <= high }
+}
+
+func (r *record) distance(from []float32) (sum float64) {
+	for i, v := range r.V {
+		sum += float64((v - from[i]) * (v - from[i]))
+	}
+	return sum
 }
 
 // records reads the documents of an index, which is named after their type, with plain commands.
@@ -201,6 +255,8 @@ func (r *record) set(field, value string) {
 		r.T = value
 	case "w":
 		r.W = value
+	case "g":
+		r.G = value
 	case "n":
 		if n, err := strconv.ParseFloat(value, 64); err == nil {
 			r.N = &n
@@ -217,22 +273,30 @@ func (r *record) set(field, value string) {
 // reading a key would delete it if it has expired.
 func (m model) check(t *testing.T, what string, c *testenv.Client, index string) (matches int) {
 	t.Helper()
-	const queries, k = 8, 10
+	const queries, k, each = 8, 10, 5
 	var commands [][]any
 	var filters []func(*record) bool
 	near := m.vector()
 	for i := range queries {
-		text, f := m.filter(i % 4)
+		text, f := m.filter(i%4, near)
 		if i == 0 {
 			text, f = "*", func(*record) bool { return true }
 		}
+		search := func(clause, options string) []any {
+			command := append([]any{"FT.SEARCH", index, text + clause, "NOCONTENT"}, words(options)...)
+			if strings.Contains(text+clause, "$v") {
+				command = append(command, "PARAMS", 2, "v", blob(near))
+			}
+			return command
+		}
 		filters = append(filters, f)
 		commands = append(commands,
-			[]any{"FT.SEARCH", index, text, "NOCONTENT", "LIMIT", 0, 2 * modelKeys},
-			[]any{"FT.SEARCH", index, text, "NOCONTENT", "SORTBY", "n", "DESC", "LIMIT", 2, 5},
-			[]any{"FT.SEARCH", index, text + "=>[KNN 10 @v $v EF_RUNTIME 100]", "NOCONTENT", "PARAMS", 2, "v", blob(near)})
+			search("", "LIMIT 0 "+strconv.Itoa(2*modelKeys)), search("", "SORTBY n DESC LIMIT 2 5"),
+			search("", "SORTBY t LIMIT 3 4"), search("", "SORTBY w DESC LIMIT 1 6"),
+			search("=>[KNN 10 @v $v EF_RUNTIME 100]", ""))
 	}
-	replies := c.Pipeline(commands...)
+	ranked := rankedQuery{m.pick(modelWords[:2]), m.pick(modelWords[2:4]), m.pick(modelWords[4:])}
+	replies := c.Pipeline(append(commands, ranked.command(index))...)
 	all := records(t, c, index)
 	number := func(r *record) float64 {
 		if r.N == nil {
@@ -240,22 +304,89 @@ func (m model) check(t *testing.T, what string, c *testenv.Client, index string)
 		}
 		return -*r.N
 	}
-	distance := func(r *record) (sum float64) {
-		for i, v := range r.V {
-			sum += float64((v - near[i]) * (v - near[i]))
-		}
-		return sum
-	}
+	byTags := placesOf(all, func(r *record) string { return r.T }, 1)
+	byText := placesOf(all, func(r *record) string { return r.W }, -1)
 	for i, f := range filters {
 		want := slices.DeleteFunc(slices.Clone(all), func(r *record) bool { return !f(r) })
 		matches += len(want)
-		r := ranking{t: t, what: fmt.Sprintf("%s: %q", what, commands[3*i]), want: want}
-		r.check(replies[3*i], len(want), 0, len(want), func(*record) float64 { return 0 })
-		r.check(replies[3*i+1], len(want), 2, 5, number)
+		r, got := ranking{t: t, what: fmt.Sprintf("%s: %q", what, commands[each*i]), want: want}, replies[each*i:]
+		r.check(got[0], len(want), 0, len(want), func(*record) float64 { return 0 })
+		r.check(got[1], len(want), 2, 5, number)
+		r.check(got[2], len(want), 3, 4, byTags)
+		r.check(got[3], len(want), 1, 6, byText)
 		r.want = slices.DeleteFunc(want, func(r *record) bool { return r.V == nil })
-		r.check(replies[3*i+2], min(k, len(r.want)), 0, k, distance) // at this size and EF, a graph misses nothing
+		// At this size and EF, a graph misses nothing.
+		r.check(got[4], min(k, len(r.want)), 0, k, func(r *record) float64 { return r.distance(near) })
 	}
+	ranked.check(t, what, replies[len(commands)], all)
 	return matches
+}
+
+// placesOf returns the rank of records by a text, in a direction. Those without one are last.
+func placesOf(all []*record, text func(*record) string, direction float64) func(*record) float64 {
+	var texts []string
+	for _, r := range all {
+		texts = append(texts, text(r))
+	}
+	slices.Sort(texts)
+	return func(r *record) float64 {
+		if text(r) == "" {
+			return math.Inf(1)
+		}
+		place, _ := slices.BinarySearch(texts, text(r))
+		return direction * float64(place)
+	}
+}
+
+// rankedQuery asks for either of two different words, of which the first counts three times, and prefers a third.
+type rankedQuery struct{ heavy, light, optional string }
+
+const rankedCount = 7
+
+func (q rankedQuery) command(index string) []any {
+	text := fmt.Sprintf("(%s=>{$weight: 3} | %s) ~%s", q.heavy, q.light, q.optional)
+	return []any{"FT.SEARCH", index, text, "VERBATIM", "NOCONTENT", "WITHSCORES", "LIMIT", 0, rankedCount}
+}
+
+// bm25 returns the score of a word by the textbook, for a field of weight 2.
+func bm25(all []*record, word string) func(*record) float64 {
+	const k1, b, weight = 1.2, 0.75, 2
+	length := func(r *record) float64 { return weight * float64(len(strings.Fields(r.W))) }
+	var having, meanLength float64
+	for _, r := range all {
+		having += float64(min(strings.Count(r.W, word), 1))
+		meanLength += length(r) / float64(len(all))
+	}
+	idf := math.Log(1 + (float64(len(all))-having+0.5)/(having+0.5))
+	return func(r *record) float64 {
+		f := weight * float64(strings.Count(r.W, word))
+		return idf * f * (k1 + 1) / (f + k1*(1-b+b*length(r)/meanLength))
+	}
+}
+
+// check holds a reply to have the best scores in order, each with a key that has it.
+func (q rankedQuery) check(t *testing.T, what string, reply any, all []*record) {
+	t.Helper()
+	heavy, light, optional := bm25(all, q.heavy), bm25(all, q.light), bm25(all, q.optional)
+	scores := map[any]float64{}
+	for _, r := range all {
+		if required := 3*heavy(r) + light(r); required > 0 {
+			scores[r.key] = required + optional(r)
+		}
+	}
+	best := slices.SortedFunc(maps.Values(scores), func(a, b float64) int { return cmp.Compare(b, a) })
+	best = best[:min(len(best), rankedCount)]
+	got, _ := reply.([]any)
+	if len(got) != 1+2*len(best) || got[0] != int64(len(scores)) {
+		t.Fatalf("%s: %v: want %d of %d matches, got %v", what, q, len(best), len(scores), reply)
+	}
+	for i, want := range best {
+		key := got[1+2*i]
+		score, err := strconv.ParseFloat(fmt.Sprint(got[2+2*i]), 64)
+		if err != nil || math.Abs(score/want-1) > 1e-6 || math.Abs(scores[key]/want-1) > 1e-6 {
+			t.Fatalf("%s: %v: want the scores %v, and %v for %v; got %v", what, q, best, scores[key], key, got)
+		}
+	}
 }
 
 type ranking struct {

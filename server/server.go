@@ -17,11 +17,12 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/fastclock"
 	"valkey/internal/vfs"
+	"valkey/server/aclsync"
 	"valkey/server/cluster"
-	"valkey/server/cluster/mover"
+	"valkey/server/cluster/slotmove"
+	"valkey/server/commands/families"
 	"valkey/server/engine"
-	"valkey/server/engine/families"
-	"valkey/server/migrate"
+	"valkey/server/keytransfer"
 	"valkey/server/persist"
 	"valkey/server/primary"
 	"valkey/server/primary/core"
@@ -60,18 +61,20 @@ type Server struct {
 	nextCronMs   int64 // guarded by the engine lock
 	nextTickMs   int64 // when the first loop ticks next at the latest; guarded by the engine lock
 
-	migrator migrate.Migrator
+	migrator keytransfer.Migrator
 	workers  workers
 	pager    pager
 	primary  primary.Primary
 	replica  replica.Replica
 	strict   strict.Mode
-	cluster  *cluster.Node // nil unless cluster-enabled
-	mover    *mover.Mover  // likewise
-	pause    shell.Pause   // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
+	users    aclsync.Sync
+	cluster  *cluster.Node   // nil unless cluster-enabled
+	mover    *slotmove.Mover // likewise
+	pause    shell.Pause     // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
 
 	fs       vfs.FS
 	storage  persist.Storage
+	uploads  persist.Uploads
 	shutdown shutdown
 	loaded   bool  // the data is; guarded by the engine lock
 	fatal    error // why the server cannot go on; guarded by the engine lock
@@ -116,19 +119,23 @@ func New(o Options) (*Server, error) {
 	})
 	s.pause.Log = s.log
 	s.ctx, s.stop = context.WithCancel(context.Background()) // Serve ends it
-	s.migrator.Open(migrate.Options{
+	s.migrator.Open(keytransfer.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Locked: s.storage.Locked, Certificates: s.certificates.MigrationClient,
 	})
 	s.primary.Open(primary.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Wake: s.loops.Wake, Pause: &s.pause,
+		Awaited: func() bool { return s.awaitsReplicas() || s.uploads.HoldsWrites() }, Users: &s.users,
 	})
+	s.uploads.Open(&s.storage, s.primary.DropAll)
 	s.replica.Open(replica.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Version: s.facts.Version,
 		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause, Strict: &s.strict,
+		Users: &s.users,
 	})
+	s.users.Open(aclsync.Options{Config: c, Engine: s.engine, Log: s.log, Announce: s.primary.AnnounceUsers})
 	if err := s.strict.Open(strict.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, Log: s.log, RunID: s.facts.RunID, Promote: s.promote,
-		Introduce: s.replica.Introduce,
+		Introduce: s.replica.Introduce, Detach: s.replica.Detach,
 	}); err != nil {
 		return nil, err
 	}
@@ -162,11 +169,9 @@ func (s *Server) openEngine() error {
 	}
 	s.engine = engine.New(engine.Options{
 		Config: c, Store: s.store, Commands: table, Modules: modules, Host: host{s}, Seed: randomSeed(),
-		Hosts: engine.Hosts{
-			Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
-			Debug: debugging{s, &s.storage}, Workers: &s.workers,
-		},
-		StringMax: int(shell.Usage().MachineBytes), Monotonic: fastclock.New().Now,
+		Process: host{s}, Storage: &s.storage, Topology: host{s}, Replicas: host{s}, Migrator: &s.migrator,
+		Debug: debugging{s, &s.storage}, Workers: &s.workers, Headroom: &s.heap.headroom,
+		StringMax: int(shell.MachineBytes()), Monotonic: fastclock.New().Now,
 	})
 	s.workers.s, s.pager = s, pager{s.store, make(chan struct{}, 1)}
 	s.engine.Begin(time.Now())
@@ -203,7 +208,7 @@ func (s *Server) run(ctx context.Context) error {
 		return err
 	}
 	if err := shell.WritePidfile(s.config); err != nil {
-		s.log.Warn().Err(err).Msg("Failed to write PID file")
+		s.log.Warn().Err(err).Msg("Cannot write the pidfile")
 	}
 	defer s.cleanup()
 	s.title.Show(s.config, "")
@@ -217,7 +222,10 @@ func (s *Server) run(ctx context.Context) error {
 	certificates := make(chan struct{})
 	go s.certificates.Reload(ctx, certificates) // likewise
 	began := *s.config                          // which others change from now on
-	go func() {                                 // likewise; ends with the load, or with ctx
+	if s.cluster != nil {
+		s.cluster.BeginLoading()
+	}
+	go func() { // likewise; ends with the load, or with ctx
 		defer close(load)
 		if s.loadData(ctx) {
 			shell.TellReady(s.log.Logger, &began)
@@ -245,6 +253,7 @@ func (s *Server) run(ctx context.Context) error {
 	if s.fatal != nil {
 		return s.fatal
 	}
+	// Matched by Valkey's tests: the whole text.
 	s.log.Info().Msg("Valkey is now ready to exit, bye bye...")
 	if d := &s.shutdown; err == nil && d.Done && d.options.Restart {
 		return &shell.RestartError{Delay: time.Duration(d.options.RestartDelayMs) * time.Millisecond}
@@ -261,9 +270,11 @@ func (s *Server) loadData(ctx context.Context) bool {
 	}
 	if err != nil {
 		if corrupt := new(rdb.CorruptError); errors.As(err, &corrupt) && corrupt.Kind == rdb.CorruptContent {
+			// Matched by Valkey's tests: the whole text.
 			s.log.Warn().Err(err).Msg("Terminating server after rdb file reading failure.")
 		} else {
-			s.log.Warn().Msg("Fatal error loading the DB, check server logs. Exiting.")
+			// Matched by Valkey's tests: "Fatal error loading the DB".
+			s.log.Warn().Msg("Fatal error loading the DB; the lines above give the cause")
 		}
 		s.storage.Locked(func() { s.fatal = fmt.Errorf("cannot load the data: %w", err) })
 		s.stop()
@@ -275,11 +286,13 @@ func (s *Server) loadData(ctx context.Context) bool {
 		if s.replica.On() {
 			s.replica.BeginLoaded()
 		}
-		if s.loaded = true; s.cluster != nil {
+		s.loaded = true
+		if s.cluster != nil {
 			s.mover.Tick()
 			s.cluster.Begin()
 		}
 	})
+	// Matched by start-up scripts, Testcontainers and Valkey's tests: the whole text.
 	s.log.Info().Msg("Ready to accept connections")
 	close(s.ready)
 	return true
@@ -293,6 +306,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	ctx = s.ctx
 	go s.onSignals(ctx, shell.CatchSignals()) // ends with ctx
 	go s.onCrashSignals(ctx)                  // likewise
+	paceCollector()
 	s.heap.trimmer.done(readHeap())
 	return s.run(ctx)
 }
@@ -300,16 +314,9 @@ func (s *Server) Serve(ctx context.Context) error {
 // Close releases the data set and its terabyte of address space. It may be called once Serve has returned. A process
 // that exits then has no need to.
 func (s *Server) Close() error {
-	if s.engine.Indexes != nil {
-		s.engine.Indexes.Close()
-	}
+	s.engine.Close()
 	return s.store.Close()
 }
-
-// collectorFloor is the size of a block that is never touched, so it costs address space and no memory. It moves the
-// collector's goal: the Go heap is tiny, as the data lies outside it, and without the block the collector would run
-// a dozen times a second over a few megabytes.
-const collectorFloor = 16 << 20
 
 // Ready is closed once the server serves all commands.
 func (s *Server) Ready() <-chan struct{} { return s.ready }

@@ -15,6 +15,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/shell"
 	"valkey/server/engine"
+	"valkey/server/engine/waiting"
 	"valkey/server/persist"
 	"valkey/server/primary/core"
 )
@@ -29,7 +30,7 @@ type shutdown struct {
 }
 
 // Shutdown is SHUTDOWN. It reports whether the client has to wait for the outcome.
-func (h host) Shutdown(o engine.ShutdownOptions, by string) (waiting bool, err error) {
+func (h host) Shutdown(o engine.ShutdownOptions, by string) (waits bool, err error) {
 	return h.s.prepareShutdown(o, by)
 }
 
@@ -41,6 +42,7 @@ func (h host) CancelShutdown() bool {
 		return false
 	}
 	s.cancelShutdown()
+	// Matched by Valkey's tests: the whole text.
 	s.log.Info().Msg("Shutdown manually aborted.")
 	return true
 }
@@ -49,12 +51,12 @@ func (h host) CancelShutdown() bool {
 func (s *Server) ending() core.Ending {
 	return core.Ending{
 		Signalled: s.shutdown.signal.Load() != 0, Lagging: s.primary.Lagging(), Scripting: s.engine.Busy(),
-		Loading: s.storage.Loading(), Paused: s.engine.CronPaused(),
+		Loading: s.storage.Loading(), Paused: s.engine.Switches.CronPaused,
 	}
 }
 
 // prepareShutdown ends the server, or begins to wait for its replicas.
-func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waiting bool, err error) {
+func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits bool, err error) {
 	d, timeoutMs := &s.shutdown, s.config.ShutdownTimeout*1000
 	if o.Now {
 		timeoutMs = 0
@@ -64,13 +66,13 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waiting b
 		return true, nil
 	}
 	d.options = o
-	s.log.Info().Msg("User requested shutdown..." + by)
+	s.log.Info().Msg("Shutting down" + by)
 	if step == core.Finish {
 		return false, s.finishShutdown()
 	}
 	s.primary.AskIfQuiet()
-	s.engine.PauseFor(engine.PauseForShutdown)
-	s.log.Info().Msg("Waiting for replicas before shutting down.")
+	s.engine.Pauses.PauseWrites(waiting.ForShutdown)
+	s.log.Info().Msg("Shutdown: writes are paused until the replicas catch up")
 	return true, nil
 }
 
@@ -101,7 +103,7 @@ func (s *Server) shutdownCron(nowMs int64) (nextMs int64) {
 // half of its changes must not be saved.
 func (s *Server) stopScript() {
 	d := &s.shutdown
-	if err := s.engine.Scripts.Stop(); err != nil && !d.held {
+	if err := s.engine.Scripts().Stop(); err != nil && !d.held {
 		d.held = true
 		s.log.Warn().Msg("The shutdown waits for a script that has changed data. SHUTDOWN NOSAVE ends the server at once, " +
 			"without a final snapshot.")
@@ -125,7 +127,8 @@ func (s *Server) finishShutdown() error {
 	d := &s.shutdown
 	s.primary.TellLagging()
 	if err := s.makeSafe(d.options); err != nil {
-		s.log.Warn().Msg("Errors trying to shut down the server. Check the logs for more information.")
+		// Matched by Valkey's tests: "Errors trying to shut down".
+		s.log.Warn().Msg("Errors trying to shut down, so the server keeps running; the lines above give the cause")
 		s.cancelShutdown()
 		return engine.ErrShutdown
 	}
@@ -133,8 +136,8 @@ func (s *Server) finishShutdown() error {
 		s.nameHeir()
 	}
 	d.Done = true
-	s.engine.PauseFor(engine.PauseForShutdown) // commands that were waiting must not write either
-	s.loops.CloseListeners()                   // who sees its connection end must not find another one
+	s.engine.Pauses.PauseWrites(waiting.ForShutdown) // commands that were waiting must not write either
+	s.loops.CloseListeners()                         // who sees its connection end must not find another one
 	s.stop()
 	return nil
 }
@@ -152,12 +155,13 @@ func (s *Server) makeSafe(o engine.ShutdownOptions) error {
 	if !s.ending().Saves(o.Save, o.NoSave, len(s.config.Save) > 0) {
 		return nil
 	}
-	s.log.Info().Msg("Saving the final RDB snapshot before exiting.")
+	s.log.Info().Msg("Shutdown: saving a snapshot")
 	err := s.storage.SaveNow()
 	switch {
 	case err != nil && o.Force:
-		s.log.Warn().Msg("Error trying to save the DB. Exit anyway.")
+		s.log.Warn().Msg("The snapshot could not be saved, but the shutdown is forced")
 	case err != nil:
+		// Matched by Valkey's tests: the whole text.
 		s.log.Warn().Msg("Error trying to save the DB, can't exit.")
 		return err
 	}
@@ -170,9 +174,9 @@ func (s *Server) cancelShutdown() {
 	d.signal.Store(0)
 	d.held = false
 	if d.Cancel() {
-		s.engine.UnpauseFor(engine.PauseForShutdown)
+		s.engine.Pauses.End(waiting.ForShutdown)
 	}
-	s.engine.EndShutdownWaits(engine.ErrShutdown)
+	s.engine.Waiting.EndShutdownWaits(engine.ErrShutdown)
 }
 
 // onSignals asks for a shutdown at SIGTERM or SIGINT, as shutdown-on-sigterm and shutdown-on-sigint say. A SIGINT while
@@ -186,7 +190,7 @@ func (s *Server) onSignals(ctx context.Context, ch chan os.Signal) {
 		case sig := <-ch:
 			was := s.shutdown.signal.Swap(int32(sig.(syscall.Signal)))
 			if was != 0 && sig == syscall.SIGINT {
-				s.log.Warn().Msg("You insist... exiting now.")
+				s.log.Warn().Msg("A second signal ends the process at once")
 				removeTempFiles()
 				os.Exit(1)
 			}

@@ -1,6 +1,6 @@
 package server
 
-import "valkey/server/engine"
+import "valkey/server/engine/waiting"
 
 // after ends a batch, engine lock held: everything that follows from what has changed. Each part returns when it has to
 // run next at the latest, in Unix milliseconds, 0 for no such time. more says that the engine has work left right now.
@@ -12,10 +12,10 @@ func (s *Server) after() (nextMs int64, more bool) {
 	nextMs, more = s.engine.After()
 	now := s.engine.NowMs()
 	s.replica.Synced(s.storage.Durable())
-	quiet := s.failover.EndMs > 0 && s.engine.Paused(engine.PauseReplicas) // the target would never be where we are
+	quiet := s.failover.EndMs > 0 && s.engine.Pauses.Holds(waiting.Heartbeats) // the target would never be where we are
 	for _, ms := range [...]int64{
-		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.primary.Feed(now, quiet),
-		s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
+		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.users.Step(now),
+		s.primary.Feed(now, quiet), s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
 	} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {
 			nextMs = ms
@@ -28,5 +28,5 @@ func (s *Server) after() (nextMs int64, more bool) {
 func (s *Server) endBusy() {
 	s.engine.Lock()
 	defer s.engine.Unlock()
-	s.engine.EndAside()
+	s.engine.EndBusy()
 }

@@ -12,7 +12,7 @@ type workers struct {
 	running sync.WaitGroup
 }
 
-// Go is engine.Workers'.
+// Go implements engine.Workers.
 func (w *workers) Go(f func(ctx context.Context)) {
 	w.running.Go(func() { // run waits for it; it ends with the server's context at the latest
 		defer w.s.reportCrash()
@@ -20,11 +20,11 @@ func (w *workers) Go(f func(ctx context.Context)) {
 	})
 }
 
-// Hold is engine.Workers'.
+// Hold implements engine.Workers.
 func (w *workers) Hold(f func()) { w.s.storage.Hold(f) }
 
-// Locked is engine.Workers'.
+// Locked implements engine.Workers.
 func (w *workers) Locked(f func()) { w.s.storage.Locked(f) }
 
-// NodeTLS is engine.Workers'.
+// NodeTLS implements engine.Workers.
 func (w *workers) NodeTLS() *tls.Config { return w.s.certificates.MigrationClient() }

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"valkey/internal/invariant"
+	"valkey/server/commands/hyperloglog"
+	setsfamily "valkey/server/commands/sets"
+	zsetsfamily "valkey/server/commands/zsets"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/hyperloglog"
-	setsfamily "valkey/server/engine/sets"
-	zsetsfamily "valkey/server/engine/zsets"
 )
 
 // TestNoAllocations holds usual commands of the families that have no such test of their own to allocate nothing.

@@ -9,9 +9,9 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // secured are all commands, and one of the tests' own.
@@ -61,15 +61,7 @@ func (a *attack) must(want string, argv ...string) {
 
 // seen is what a call may not change: how often keys were looked for, and how much was changed.
 func (a *attack) seen() [3]int64 {
-	return [3]int64{int64(a.Engine.Stats.KeyspaceHits), int64(a.Engine.Stats.KeyspaceMisses), a.Engine.Dirty}
-}
-
-func stringsOf(argv [][]byte) []string {
-	out := make([]string, len(argv))
-	for i, w := range argv {
-		out[i] = string(w)
-	}
-	return out
+	return [3]int64{int64(a.Engine.Stats.KeyspaceHits), int64(a.Engine.Stats.KeyspaceMisses), a.Engine.Keyspace.Dirty()}
 }
 
 const attackSeed, attackCalls = 7, 20
@@ -92,7 +84,7 @@ func TestNothingBeforeAuth(t *testing.T) {
 		calls := [][]string{names, append(slices.Clip(names), strings.Fields("a b c d e f g h")...)}
 		if !d.IsContainer() {
 			for range attackCalls {
-				calls = append(calls, stringsOf(g.Valid(d)))
+				calls = append(calls, enginetest.Strings(g.Valid(d)))
 			}
 		}
 		for _, call := range calls {
@@ -135,7 +127,7 @@ func TestHiddenKeysStayHidden(t *testing.T) {
 				continue
 			}
 			for hidden := range keys {
-				call := stringsOf(argv)
+				call := enginetest.Strings(argv)
 				for i, k := range keys {
 					call[k.Index] = []string{"open", "hidden"}[b2i(i == hidden)]
 				}
@@ -174,7 +166,7 @@ func TestHiddenDatabaseStaysHidden(t *testing.T) {
 			continue
 		}
 		for range attackCalls {
-			call := stringsOf(g.Valid(d))
+			call := enginetest.Strings(g.Valid(d))
 			before := a.seen()
 			if got := a.try(call...); got != "-NOPERM No permissions to access database\r\n" || a.seen() != before {
 				t.Fatalf("%q: %q", call, got)
@@ -239,8 +231,8 @@ func TestNamesWithControlCharacters(t *testing.T) {
 			t.Errorf("%q: %q", call, got)
 		}
 	}
-	text := a.Engine.Users.Text()
-	if _, err := a.Engine.Users.Load("file", text); err != nil || a.Engine.Users.Text() != text {
+	text := a.Engine.Front.Users.Text()
+	if _, err := a.Engine.Front.Users.Load("file", text); err != nil || a.Engine.Front.Users.Text() != text {
 		t.Errorf("what the users are saved as is read as something else: %v\n%q", err, text)
 	}
 }
@@ -269,7 +261,7 @@ func TestUserDeletedInItsTransaction(t *testing.T) {
 	}
 }
 
-// TestBlockedClientLosesItsRights: what a client was allowed to wait for is not handed over when its rules have
+// TestBlockedClientLosesItsRights: what a client was allowed to wait for is not delivered when its rules have
 // changed.
 func TestBlockedClientLosesItsRights(t *testing.T) {
 	for _, lost := range []string{"-shift", "resetkeys", "db=1"} {
@@ -286,7 +278,7 @@ func TestBlockedClientLosesItsRights(t *testing.T) {
 		}
 		a.must(`"v"`, "GET", "from")
 		a.must("(nil)", "GET", "to")
-		log := a.Engine.ACLLog.Latest(9)
+		log := a.Engine.Front.ACLLog.Latest(9)
 		if len(log) != 1 || log[0].User != "mallory" || log[0].Context != acl.TopLevel {
 			t.Errorf("%s: %+v", lost, log)
 		}
@@ -317,7 +309,8 @@ func TestDenialsAreCounted(t *testing.T) {
 		want = append(want, step.field+":2")
 		got := counts()
 		slices.Sort(got)
-		if slices.Sort(want); !slices.Equal(got, want) {
+		slices.Sort(want)
+		if !slices.Equal(got, want) {
 			t.Fatalf("after %s: %v, want %v", step.call, got, want)
 		}
 	}
@@ -391,7 +384,7 @@ func FuzzForbiddenCalls(f *testing.F) {
 			if got := a.try(words...); got != "" && got[0] != '-' && !harmless(words[0]) {
 				t.Fatalf("%q: %q", words, got)
 			}
-			if u := a.client.User; u == a.Engine.Users.Default || a.client.CloseASAP || a.client.CloseAfter {
+			if u := a.client.User; u == a.Engine.Front.Users.Default || a.client.CloseASAP || a.client.CloseAfter {
 				return // gone, or no longer this user
 			}
 		}

@@ -11,9 +11,11 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
 	"valkey/store"
 )
 
@@ -106,13 +108,13 @@ func TestWaitsLeaveNothingBehind(t *testing.T) {
 		s.Do("CLIENT", "UNBLOCK", fmt.Sprint(s.Client("w").ID))
 		s.Step("run", "w: PING")
 	}
-	if n := s.Engine.Deadlines(); n != 0 {
+	if n := s.Engine.Waiting.Counts().Deadlines; n != 0 {
 		t.Errorf("%d deadlines are kept", n)
 	}
 	s.Step("run", "a: WAIT 1 30\nb: WAIT 1 10\nc: WAIT 1 20\nd: WAIT 1 0")
 	s.Do("CLIENT", "UNBLOCK", fmt.Sprint(s.Client("c").ID))
-	if n := s.Engine.WaitCounts().Deadlines; n != 2 || s.Engine.Deadlines() != 2 {
-		t.Errorf("%d clients wait with a deadline, %d deadlines are kept", n, s.Engine.Deadlines())
+	if n := s.Engine.Waiting.Counts().Deadlines; n != 2 {
+		t.Errorf("%d deadlines are kept", n)
 	}
 	want := "c <- (integer) 0\nb <- (integer) 0\na <- (integer) 0\n"
 	if got := s.Step("advance", "1ms\n10ms\n20ms"); got != want {
@@ -132,18 +134,19 @@ func TestWaitsEndInAnyOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	r.Shuffle(clients, func(i, j int) { names[i], names[j] = names[j], names[i] })
 	for i, name := range names[:clients/2] {
-		if c := s.Client(name); i%2 == 0 {
+		c := s.Client(name)
+		if i%2 == 0 {
 			s.Engine.Disconnect(c)
 		} else {
 			s.Do("CLIENT", "UNBLOCK", fmt.Sprint(c.ID))
 		}
 		s.Engine.CheckReplicaWaits()
 	}
-	if n := s.Engine.WaitCounts(); n.Clients != clients/2 || n.Deadlines != clients/2 {
+	if n := s.Engine.Waiting.Counts(); n.Clients != clients/2 || n.Deadlines != clients/2 {
 		t.Errorf("%d clients wait, %d with a deadline", n.Clients, n.Deadlines)
 	}
 	s.Advance(time.Second)
-	if n := s.Engine.WaitCounts(); n.Clients != 0 || n.Deadlines != 0 {
+	if n := s.Engine.Waiting.Counts(); n.Clients != 0 || n.Deadlines != 0 {
 		t.Errorf("%d clients wait, %d with a deadline", n.Clients, n.Deadlines)
 	}
 	for _, name := range names[clients/2:] {
@@ -164,12 +167,12 @@ func TestPostponedAgain(t *testing.T) {
 	if got := s.Do("GET", "n"); got != `"10"` {
 		t.Errorf("n is %s during the second pause", got)
 	}
-	if n := s.Engine.WaitCounts().Clients; n != 3 {
+	if n := s.Engine.Waiting.Counts().Clients; n != 3 {
 		t.Errorf("%d clients are held back", n)
 	}
 	s.Engine.Disconnect(s.Client("c"))
 	s.Advance(time.Second)
-	if n := s.Engine.WaitCounts().Clients; n != 0 {
+	if n := s.Engine.Waiting.Counts().Clients; n != 0 {
 		t.Errorf("%d clients are held back", n)
 	}
 	if got := s.Do("GET", "n"); got != `"110"` {
@@ -177,18 +180,18 @@ func TestPostponedAgain(t *testing.T) {
 	}
 }
 
-// TestHeldThroughDemotion: who comes to a primary that hands over is held, also when it is a replica already, until
+// TestHeldThroughDemotion: a writer that arrives during a failover waits, even after the demotion, until
 // the last pause ends.
 func TestHeldThroughDemotion(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Do("CLIENT", "PAUSE", "1000", "WRITE")
-	s.Engine.PauseFor(engine.PauseForFailover)
-	s.Engine.SetGate(engine.GateReplica, true)
-	s.Engine.HoldWriters()
+	s.Engine.Pauses.PauseWrites(waiting.ForFailover)
+	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.Pauses.HoldWriters()
 	s.Step("run", "a: SET n 10")
-	s.Engine.UnpauseFor(engine.PauseForFailover)
+	s.Engine.Pauses.End(waiting.ForFailover)
 	s.Step("run", "b: SET n 20")
-	if n := s.Engine.WaitCounts().Clients; n != 2 {
+	if n := s.Engine.Waiting.Counts().Clients; n != 2 {
 		t.Errorf("%d clients are held back", n)
 	}
 	s.Do("CLIENT", "UNPAUSE")

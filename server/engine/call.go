@@ -1,200 +1,169 @@
 package engine
 
 import (
-	"bytes"
+	"math/rand/v2"
 
 	"valkey/configs"
+	"valkey/frontend/acl"
 	"valkey/frontend/command"
+	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/server/engine/waiting"
 	"valkey/store"
 )
 
-// Call is one command being executed: what a handler sees. It is valid until the handler returns.
+// Call is one command being executed: what a handler or a check sees. It is valid until the handler returns.
 type Call struct {
 	session.Call
-	*Engine
-	DB *store.DB
+	DB *store.DB // the client's database
 
-	run          Handler
-	mark         int          // where the reply to the client begins
-	flags        command.Flag // the command's, or what the script that it names makes of them
-	script       *Script      // that has called the command
-	hash         uint64       // of the first key, computed ahead of execution
+	Config *configs.Config
+	Store  *store.Store // to be read; changes go through a Write
+	Stats  *session.Stats
+	Rand   *rand.Rand
+	// Server is for the commands that administer or describe the server. Commands on data do not use it.
+	Server *Parts
+
+	frame
+	engine  *Engine      // nil in a parallel read
+	reader  *Reader      // only in a parallel read
+	touched []touchedKey // under invariants: the keys that the call has reached
+}
+
+// frame is the dispatcher's state of one call. It is zero when the call begins.
+type frame struct {
+	run        Handler
+	script     *Script      // that has called the command, or nil
+	flags      command.Flag // the declared flags, or for EVAL and FCALL those of the script once the request is valid
+	hash       uint64       // of the only key, if hashed
+	mark       int          // where the reply begins in Reply.Buf
+	replyShift int          // how far the reply will move when a suspended call's output is joined to the client's
+
+	known        bool // Cmd is the command, and not nil or the container of an unknown subcommand
 	hashed       bool
-	retry        bool // runs again after a wait
-	blockedAgain bool // and found nothing: it waits on
-	changed      bool // it has ended a change, see Write
-	noEffect     bool
-	effects      int   // effects recorded in place of the command itself
-	waits        int64 // in strict mode, the mark of a client's command on data; else 0
-
-	touched []touchedKey // under invariants: keys reached through the doors
+	inExec       bool // EXEC runs the command
+	retry        bool // the command runs again after blocking for keys
+	blockedAgain bool // that run has found nothing
+	changed      bool // the handler has ended a change; see Write
+	ownEffects   bool // the handler has recorded the effects, or said that there are no effects
 }
 
-// KeyName is a key of a call with its hash.
-type KeyName struct {
-	Name []byte
-	Hash uint64
-}
+// NowMs is the time of the command, in Unix milliseconds. It stands still while the command runs.
+func (c *Call) NowMs() int64 { return c.Front.NowMs() }
 
-// Key gives the key at argument i.
-func (c *Call) Key(i int) KeyName {
-	if c.hashed && i == c.Cmd.FirstKey {
-		return KeyName{c.Argv[i], c.hash}
+// Caller is the client that has sent the command, or the script that has called it.
+func (c *Call) Caller() *session.Client {
+	if c.script != nil {
+		return c.script.Caller()
 	}
-	return c.KeyOf(c.Argv[i])
+	return c.Client
 }
 
-// KeyOf gives the key of a name that is declared, but not at a place of its own.
-func (c *Call) KeyOf(name []byte) KeyName { return KeyName{name, c.Store.Hash(name)} }
+// Obeys reports whether the command comes from the primary or the append-only file, so that limits for clients do not
+// apply.
+func (c *Call) Obeys() bool { return c.Caller().Obeyed }
 
-// DynamicKey gives a key that the declaration cannot name, as its name comes from data: for commands that declare such
-// accesses.
-func (c *Call) DynamicKey(name []byte) KeyName {
-	c.declareDynamic(name)
-	return c.KeyOf(name)
-}
+// ObeysRedis reports whether the command comes from a primary that is a Redis, or from a file that a Redis wrote.
+func (c *Call) ObeysRedis() bool { return c.Obeys() && c.Server.FromRedis }
 
-// Read is the door for reading: the live entry at a key, or the zero Entry. It counts hit or miss and touches the
-// entry's LRU or LFU unless the client asked not to (CLIENT NO-TOUCH).
-func (c *Call) Read(k KeyName) store.Entry {
-	en := c.Look(k)
-	if en.Exists() {
-		c.touch(en)
+// Flags says what the call may do. For EXEC it includes the flags of every queued command.
+func (c *Call) Flags() command.Flag {
+	if c.runsQueue() {
+		return c.flags | command.Flag(c.Client.Multi.Flags)
 	}
-	return en
+	return c.flags
 }
 
-// Look is Read that leaves the LRU or LFU alone: for EXISTS, TYPE and TTL, which ask about a key and do not use its
-// value.
-func (c *Call) Look(k KeyName) store.Entry {
-	en := c.Peek(k)
-	if !en.Exists() {
-		c.Stats.KeyspaceMisses++
-		c.Event(configs.NotifyKeyMiss, "keymiss", k)
-		return en
+// commonFlags is for flags that permit something: EXEC has one only if every queued command does.
+func (c *Call) commonFlags() command.Flag {
+	if c.runsQueue() {
+		return c.flags &^ command.Flag(c.Client.Multi.Lacks)
 	}
-	c.Stats.KeyspaceHits++
-	return en
+	return c.flags
 }
 
-// ReplyString replies a string that exists. A large one is not copied: the connection sends it from where it lies, so
-// unread replies cost nothing, however many there are.
-func (c *Call) ReplyString(en store.Entry) {
-	var scratch [20]byte
-	b := en.Bytes(&scratch)
-	if !c.Engine.Shares(len(b)) || !c.lend(en, 0, len(b)) {
-		c.Reply.Bulk(b)
-	}
-}
-
-// minorParts says from where a part of a string is a minor one: below one in so many.
-const minorParts = 8
-
-// ReplyRange is ReplyString for the bytes from..to. A minor part is copied: a write would have to copy all of a value
-// that is lent.
-func (c *Call) ReplyRange(en store.Entry, from, to int) {
-	var scratch [20]byte
-	b := en.Bytes(&scratch)
-	if n := to - from; n < len(b)/minorParts || !c.Engine.Shares(n) || !c.lend(en, from, to) {
-		c.Reply.Bulk(b[from:to])
-	}
-}
-
-// lend has the client's connection send a value from where it lies.
-func (c *Call) lend(en store.Entry, from, to int) bool {
-	cl := c.Client
-	if cl.Link == nil || c.Reply != &cl.W || cl.Reply != session.ReplyOn || cl.IsReplica() || cl.Obeyed {
-		return false // nobody sends the reply, or it may be taken back
-	}
-	p, ok := en.Pin(nil)
-	if ok {
-		e := c.Engine
-		c.Reply.BulkShared(p.Bytes()[from:to], func() {
-			e.Lock()
-			defer e.Unlock()
-			e.Store.Unpin(p)
-		})
-	}
-	return ok
-}
-
-// Peek is Read without any trace: no statistics, no event, no LRU.
-func (c *Call) Peek(k KeyName) store.Entry { return c.lookup(c.DB, k) }
-
-// Stored is Peek for commands that show how a key is kept: one whose time has passed is found until it is deleted.
-func (c *Call) Stored(k KeyName) store.Entry {
-	c.touches(k)
-	return c.DB.Find(k.Name, k.Hash)
-}
-
-// ReadTyped is Read for a key that must hold a value of a type or nothing.
-func (c *Call) ReadTyped(k KeyName, t store.Type) (store.Entry, error) { return mustBe(c.Read(k), t) }
-
-func mustBe(en store.Entry, t store.Type) (store.Entry, error) {
-	if en.Exists() && en.Type() != t {
-		return store.Entry{}, ErrWrongType
-	}
-	return en, nil
-}
-
-func (c *Call) touch(en store.Entry) {
-	if c.Client.NoTouch && c.Cmd.Name != "touch" {
+// Commands yields what the call would run: its own command, or for EXEC the queued commands.
+func (c *Call) Commands(yield func(cmd *command.Decl, argv [][]byte) bool) {
+	if !c.runsQueue() {
+		yield(c.Cmd, c.Argv)
 		return
 	}
-	en.Touch()
-}
-
-func (c *Call) lookup(db *store.DB, k KeyName) store.Entry {
-	c.touches(k)
-	en := db.Find(k.Name, k.Hash)
-	if en.Exists() && c.Hidden(en) {
-		c.expired(db.ID(), k)
-		return store.Entry{}
-	}
-	return en
-}
-
-// Live reports whether an entry that a walk through the database found is there for this client. One whose time has
-// passed is deleted, as Read would; the walk may go on.
-func (c *Call) Live(en store.Entry) bool {
-	if !c.Hidden(en) {
-		return true
-	}
-	c.expired(c.Client.DB, c.KeyOf(bytes.Clone(en.Key()))) // the name dies with the entry
-	return false
-}
-
-// signal tells transactions that watch a key, clients that wait for its end, those that may have it in a cache of their
-// own, and search indexes, that it has changed or gone. by is the command of a client that did it, nil for the server's
-// own doing.
-func (e *Engine) signal(db int, name []byte, by *session.Call) {
-	if e.watched.any() {
-		e.touchWatched(db, name)
-	}
-	if e.blocked.onGone > 0 {
-		e.signalGone(db, name)
-	}
-	if e.Trackers.Known > 0 {
-		e.invalidate(name, by)
-	}
-	if e.indexed {
-		e.Indexes.Changed(db, name)
+	for _, q := range c.Client.Multi.Queue {
+		if cmd, known := c.Front.Commands.Find(q.Argv); known && !yield(cmd, q.Argv) {
+			return
+		}
 	}
 }
 
-// Event publishes a keyspace event about a key of the current database, if notify-keyspace-events wants its class.
-func (c *Call) Event(class configs.NotifyFlags, event string, k KeyName) {
-	if c.Config.NotifyKeyspaceEvents&class != 0 {
-		c.notify(class, event, k.Name, c.Client.DB)
-	}
-}
-
-// Retrying is true when the command runs again because what it waited for may have come.
-func (c *Call) Retrying() bool { return c.retry }
+// OnlyKeyHash returns the hash of the call's key, if the command has exactly one and Prepare has hashed it.
+func (c *Call) OnlyKeyHash() (hash uint64, ok bool) { return c.hash, c.hashed }
 
 // SelectDB changes the client's database.
 func (c *Call) SelectDB(db int) {
 	c.Client.DB = db
 	c.DB = c.Store.DB(db)
 }
+
+// SwapDB exchanges the keys of two databases.
+func (c *Call) SwapDB(a, b int) {
+	c.changed = true
+	c.Server.Keyspace.Swap(a, b)
+}
+
+// FlushSlot deletes the keys of a slot in all databases. The command is its own effect.
+func (c *Call) FlushSlot(n int, lazy bool) { c.changed = c.Server.Keyspace.FlushSlot(n, lazy) }
+
+// MayReadAnyKey reports whether the client's user may run the command on keys of any name. A command whose keys come
+// from data needs that permission.
+func (c *Call) MayReadAnyKey() bool {
+	u := c.Client.User
+	return u == nil || c.Front.Users.CheckEveryKey(u, acl.Request{
+		Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: c.Store.Databases(),
+	}, command.Access)
+}
+
+// BlockOptions say what a client waits for.
+type BlockOptions = waiting.For
+
+// Block makes the client wait. The handler returns nil without a reply, which comes when the wait ends. A command that
+// runs again and finds nothing calls Block again: it keeps its deadline, but not its place. A client that must not
+// wait, as in EXEC, gets the reply of a timeout.
+func (c *Call) Block(o BlockOptions) {
+	if o.Kind == session.BlockKeys && o.TimedOut == nil {
+		o.TimedOut = (*resp.Writer).NullArray
+	}
+	switch {
+	case c.retry:
+		c.blockedAgain = true
+		c.Server.Waiting.SetAlarms(c.Client.DB, &o)
+	case o.TimedOut != nil && !c.MayBlock():
+		o.TimedOut(c.Reply)
+	default:
+		c.Server.Waiting.Block(&c.Call, &o)
+	}
+}
+
+// Retrying reports whether the command runs again because one of the keys that it blocks for has changed.
+func (c *Call) Retrying() bool { return c.retry }
+
+// MayDefer reports whether the command may leave its long part to a task. It may not in EXEC, in scripts, in the
+// append-only file, or after CLIENT REPLY SKIP, which would not cover its second run.
+func (c *Call) MayDefer() bool {
+	cl := c.Client
+	return !cl.DenyBlocking && !replaysAOF(cl) && cl.Reply != session.ReplySkip
+}
+
+// Defer blocks the client until a task is done, and then runs the command again. The handler returns nil without a
+// reply.
+func (c *Call) Defer(t waiting.Task) { c.Server.Waiting.Defer(&c.Call, t) }
+
+// DeferOutside is Defer for a task that a goroutine works on, and that is never stepped. The goroutine calls finish
+// through Workers.Locked. If the client has left by then, the task has been ended and finish does nothing.
+func (c *Call) DeferOutside(t waiting.Task) (finish func()) {
+	e, cl := c.engine, c.Client
+	e.Waiting.DeferOutside(&c.Call, t)
+	return func() { e.Waiting.FinishOutside(cl, t, e.run) }
+}
+
+// Deferred returns the finished task of the command, or nil.
+func (c *Call) Deferred() waiting.Task { return c.Server.Waiting.FinishedTask(c.Client) }

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"valkey/frontend/resp"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // outputLimit is the limit under which the tests put clients.
@@ -86,9 +86,9 @@ func TestLargeOutputIsOfferedFirst(t *testing.T) {
 			link(s, "reader").unsent = test.unsent
 			s.Engine.Lock()
 			defer s.Engine.Unlock()
-			s.Engine.CheckOutput(c)
+			s.Engine.Front.CheckOutput(c)
 			for range test.seconds {
-				s.Engine.ClientsCron(1)
+				s.Engine.Front.ClientsCron(1)
 			}
 			if c.CloseASAP != test.closed {
 				t.Errorf("closed: %v", c.CloseASAP)

@@ -1,53 +1,92 @@
 package engine
 
 import (
-	"slices"
-
+	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/server/cluster/migration"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
 )
 
-// Disconnect forgets a client: what it waits for, watches, listens to. Its link is gone or going. It may be called
-// again.
-func (e *Engine) Disconnect(c *session.Client) {
-	c.CloseASAP = true
-	if c.Block != nil {
-		e.unlink(c, c.Block)
+// Role implements session.Owner.
+func (e *Engine) Role() string {
+	if e.Gates.Any(gate.Replica) {
+		return "replica"
 	}
-	if e.Busy() && e.aside.call.Client == c {
-		e.StopWaiting()
+	return "master"
+}
+
+// Pause implements session.Owner.
+func (e *Engine) Pause(untilMs int64, all bool) { e.Pauses.PauseClients(untilMs, all) }
+
+// Unpause implements session.Owner.
+func (e *Engine) Unpause() { e.Pauses.End(waiting.ByClient) }
+
+// Unblock implements session.Owner.
+func (e *Engine) Unblock(cl *session.Client, with error) bool { return e.Waiting.Unblock(cl, with) }
+
+// Disconnect forgets a client whose link is closed or closing, with its waits, watches and subscriptions. It may be
+// called more than once.
+func (e *Engine) Disconnect(cl *session.Client) {
+	cl.CloseASAP = true
+	if cl.Block != nil {
+		e.Waiting.Remove(cl, cl.Block)
 	}
-	e.Discard(c)
-	if c.IsMonitor {
-		e.Monitors = slices.DeleteFunc(e.Monitors, func(o *session.Client) bool { return o == c })
+	if s := &e.suspended; e.Busy() && s.call.Client == cl {
+		s.listening = false
 	}
-	if c.IsReplica() {
-		e.unfollow(c)
+	e.discard(cl)
+	e.Monitors.Remove(cl)
+	if cl.IsReplica() && e.Repl.Remove(cl) {
+		e.Replicas.Dropped(cl)
 	}
-	if c.SlotLink != session.NoSlotLink {
-		e.Mover.Post(c, migration.Closed{})
-	}
-	e.Forget(c)
-	if e.Trackers.Known == 0 {
-		e.dropRead()
+	e.Observers.Disconnected(cl)
+	e.Front.Forget(cl)
+	if e.Front.Trackers.Known == 0 {
+		e.Tracking.Clear()
 	}
 }
 
-// Reset brings a client back to the state of a new connection: RESET.
-func (e *Engine) Reset(c *session.Client) {
-	if c.IsMonitor {
-		c.IsMonitor = false
-		e.Monitors = slices.DeleteFunc(e.Monitors, func(o *session.Client) bool { return o == c })
+// Reset brings the client back to the state of a new connection: RESET.
+func (c *Call) Reset() {
+	e, cl := c.engine, c.Client
+	e.Monitors.Remove(cl)
+	e.discard(cl)
+	e.Front.UnsubscribeAll(cl)
+	e.Front.Untrack(cl)
+	cl.DB, cl.Route.Asking = 0, false
+	cl.W.Proto = 2
+	cl.Name = "" // what CLIENT SETINFO and CAPA said about the library stays true
+	cl.ReadOnly, cl.ImportSource, cl.NoEvict, cl.NoTouch = false, false, false, false
+	if cl.Reply == session.ReplyOff { // a skipped reply may be this command's
+		cl.Reply = session.ReplyOn
 	}
-	e.Discard(c)
-	e.UnsubscribeAll(c)
-	e.Untrack(c)
-	c.DB, c.Route.Asking = 0, false
-	c.W.Proto = 2
-	c.Name = "" // what CLIENT SETINFO and CAPA told of the library stays true
-	c.ReadOnly, c.ImportSource, c.NoEvict, c.NoTouch = false, false, false, false
-	if c.Reply == session.ReplyOff { // one that is skipped may be this command's
-		c.Reply = session.ReplyOn
+	e.Front.LogInDefault(cl)
+}
+
+// EndWaits ends the waits of blocked clients when the server has become a replica. A client that follows redirections
+// and waits for a key is redirected. The others get an error and are closed. Postponed commands are admitted again
+// later, and a node of a cluster redirects by slots.
+func (e *Engine) EndWaits() {
+	for cl := range e.Front.Clients.All {
+		b := cl.Block
+		if b == nil || b.TimedOut == nil {
+			continue
+		}
+		forKeys := b.Kind == session.BlockKeys
+		cmd, known := e.Cmds.Lookup(b.Argv)
+		readsReplica := cl.ReadOnly && known && !cmd.Flags.Has(command.Write)
+		switch {
+		case forKeys && e.Config.ClusterEnabled, readsReplica:
+		case forKeys && cl.Redirect:
+			e.Unblock(cl, errRedirect(e.Topology.Primary()))
+		default:
+			midPipeline := e.Front.MidPipeline(cl)
+			e.Unblock(cl, ErrRoleChanged)
+			if midPipeline {
+				e.Front.Dismiss(cl)
+			} else {
+				cl.CloseAfter = true
+			}
+		}
 	}
-	e.LogInDefault(c)
 }

@@ -8,8 +8,8 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // fakeLink is a connection whose peer reads nothing.
@@ -40,20 +40,20 @@ func withLinks(s *enginetest.Server, names ...string) {
 	}
 }
 
-// settle is what the shell does at the end of a client's round.
-func settle(s *enginetest.Server, names ...string) {
+// endRound is what the shell does at the end of a client's round.
+func endRound(s *enginetest.Server, names ...string) {
 	s.Engine.Lock()
 	defer s.Engine.Unlock()
 	s.Engine.Begin(s.Now())
 	for _, name := range names {
-		s.Engine.Settle(s.Client(name))
+		s.Engine.Front.AccountClient(s.Client(name))
 	}
 	s.Engine.After()
 }
 
 func alive(s *enginetest.Server) string {
 	var names []string
-	for c := range s.Engine.Clients.All {
+	for c := range s.Engine.Front.Clients.All {
 		names = append(names, c.Name)
 	}
 	return strings.Join(names, " ")
@@ -68,22 +68,51 @@ func TestLargestClientsAreEvictedFirst(t *testing.T) {
 	link(s, "kept").query = 3 << 20
 	s.Step("run", "kept: CLIENT NO-EVICT ON")
 	s.Step("config", "maxmemory-clients 4mb")
-	settle(s, "small", "middle", "large", "kept", "c1")
+	endRound(s, "small", "middle", "large", "kept", "c1")
 	if got := alive(s); got != "small kept c1" {
 		t.Errorf("%s are left", got)
 	}
 	if n := s.Engine.Stats.EvictedClients; n != 2 {
 		t.Errorf("%d evictions are counted", n)
 	}
-	if n := s.Engine.ClientMemory(); n > 4<<20 {
+	if n := s.Engine.Front.ClientMemory(); n > 4<<20 {
 		t.Errorf("clients hold %d bytes", n)
 	}
 	// No limit is so low that nobody could raise it again.
 	s.Step("run", "kept: CLIENT NO-EVICT OFF")
 	s.Step("config", "maxmemory-clients 1")
-	settle(s, "small", "kept", "c1")
+	endRound(s, "small", "kept", "c1")
 	if got := alive(s); got != "small c1" && got != "c1" {
 		t.Errorf("%s are left", got)
+	}
+}
+
+// TestClientsAreNotEvictedForWhatTheyHaveRead: clients take turns, and each has read its reply before the next asks.
+func TestClientsAreNotEvictedForWhatTheyHaveRead(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	names := []string{"a", "b", "c", "d", "e"}
+	withLinks(s, names...)
+	s.Step("config", "maxmemory-clients 1mb")
+	for _, name := range names {
+		link(s, name).unsent.Bytes, link(s, name).query = 400<<10, 400<<10
+		endRound(s, name)
+		link(s, name).unsent.Bytes, link(s, name).query = 0, 0
+	}
+	if got := alive(s); got != "a b c d e" {
+		t.Errorf("%s are left", got)
+	}
+}
+
+func TestIdleClientGivesUpItsBuffer(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	withLinks(s, "subscriber")
+	c := s.Client("subscriber")
+	c.W.Buf = make([]byte, 0, 16<<10)
+	for range 10 {
+		s.Advance(time.Second)
+	}
+	if cap(c.W.Buf) > c.Memory {
+		t.Errorf("a buffer of %d bytes is counted as %d", cap(c.W.Buf), c.Memory)
 	}
 }
 
@@ -92,12 +121,12 @@ func TestEvictionLimitIsAShareOfMaxmemory(t *testing.T) {
 	withLinks(s, "a", "b")
 	s.Step("config", "maxmemory 100mb\nmaxmemory-clients 1%")
 	link(s, "a").query = 900 << 10
-	settle(s, "a", "b")
+	endRound(s, "a", "b")
 	if got := alive(s); got != "a b" {
 		t.Errorf("%s are left", got)
 	}
 	link(s, "a").query = 1 << 20
-	settle(s, "a", "b")
+	endRound(s, "a", "b")
 	if got := alive(s); got != "b" {
 		t.Errorf("%s are left", got)
 	}
@@ -112,25 +141,25 @@ func TestMemoryIsNotCountedTwice(t *testing.T) {
 		link(s, name).query = i << 16
 		s.Step("run", name+": WATCH k1 k2\n"+name+": SUBSCRIBE x y")
 	}
-	settle(s, names...)
-	settle(s, names...)
+	endRound(s, names...)
+	endRound(s, names...)
 	sum := 0
-	for c := range s.Engine.Clients.All {
+	for c := range s.Engine.Front.Clients.All {
 		sum += c.Memory
 	}
-	if got := s.Engine.ClientMemory(); got != sum || sum < 3<<16 {
+	if got := s.Engine.Front.ClientMemory(); got != sum || sum < 3<<16 {
 		t.Errorf("%d bytes in all, each together %d", got, sum)
 	}
 	for _, name := range names {
-		s.Engine.Kill(s.Client(name))
+		s.Engine.Front.Kill(s.Client(name))
 		s.Engine.Disconnect(s.Client(name)) // what the link's end does, too
-		settle(s, name)
+		endRound(s, name)
 	}
-	if got := s.Engine.ClientMemory(); got != 0 {
+	if got := s.Engine.Front.ClientMemory(); got != 0 {
 		t.Errorf("%d bytes are left", got)
 	}
-	if clients, keys := s.Engine.WatchCounts(); clients+keys+s.Engine.PubSub.Clients != 0 {
-		t.Errorf("%d clients watch, %d keys are watched, %d are subscribed", clients, keys, s.Engine.PubSub.Clients)
+	if clients, keys := s.Engine.Watches.Counts(); clients+keys+s.Engine.Front.PubSub.Clients != 0 {
+		t.Errorf("%d clients watch, %d keys are watched, %d are subscribed", clients, keys, s.Engine.Front.PubSub.Clients)
 	}
 }
 
@@ -138,12 +167,12 @@ func TestHardAndSoftOutputLimit(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Step("config", "client-output-buffer-limit normal 2mb 1mb 3")
 	withLinks(s, "hard", "soft", "slow")
-	s.Engine.SetReplyResizing(false)
+	s.Engine.Front.SetReplyResizing(false)
 	reply := s.Client("hard").ReplyCapacity // counts as the client's own
 	link(s, "hard").unsent.Bytes = 2<<20 + reply
 	link(s, "soft").unsent.Bytes = 1<<20 + reply
 	link(s, "slow").unsent.Bytes = 1<<20 + reply - 1
-	settle(s, "hard", "soft", "slow")
+	endRound(s, "hard", "soft", "slow")
 	closed := func() (out string) {
 		for _, name := range []string{"hard", "soft", "slow"} {
 			if s.Client(name).CloseASAP {
@@ -167,14 +196,14 @@ func TestHardAndSoftOutputLimit(t *testing.T) {
 	}
 	// Who gets below the limit in between has its time again.
 	link(s, "slow").unsent.Bytes++
-	settle(s, "slow")
+	endRound(s, "slow")
 	s.Advance(2 * time.Second)
 	link(s, "slow").unsent.Bytes--
-	settle(s, "slow")
+	endRound(s, "slow")
 	link(s, "slow").unsent.Bytes++
-	settle(s, "slow")
+	endRound(s, "slow")
 	s.Advance(2 * time.Second)
-	settle(s, "slow")
+	endRound(s, "slow")
 	if got := closed(); got != "hard soft " {
 		t.Fatalf("with a pause: %s", got)
 	}
@@ -194,13 +223,13 @@ func TestTrafficIsNoIdleness(t *testing.T) {
 			link(s, "sends").traffic++
 			link(s, "reads").traffic++
 			s.Step("advance", "1s")
-			settle(s)
+			endRound(s)
 		}
 	}
 	open := func(want string) {
 		t.Helper()
 		var names []string
-		for c := range s.Engine.Clients.All {
+		for c := range s.Engine.Front.Clients.All {
 			if !c.CloseASAP {
 				names = append(names, c.Name)
 			}
@@ -211,8 +240,8 @@ func TestTrafficIsNoIdleness(t *testing.T) {
 	}
 	pass(6)
 	s.Sleep(time.Second)
-	settle(s)
-	s.Engine.Replied(s.Client("answered"), len("*-1\r\n"))
+	endRound(s)
+	s.Engine.Front.Replied(s.Client("answered"), len("*-1\r\n"))
 	pass(2)
 	open("sends reads answered")
 	s.Step("advance", "5s")
@@ -226,7 +255,7 @@ func TestReplyBufferFollowsItsUse(t *testing.T) {
 	if c.ReplyCapacity != 16<<10 {
 		t.Errorf("a new client's is %d", c.ReplyCapacity)
 	}
-	s.Engine.Replied(c, 5)
+	s.Engine.Front.Replied(c, 5)
 	for range 12 { // the peak of the first period is forgotten after five seconds
 		s.Advance(time.Second)
 	}
@@ -234,13 +263,13 @@ func TestReplyBufferFollowsItsUse(t *testing.T) {
 		t.Errorf("an idle client's is %d", c.ReplyCapacity)
 	}
 	for range 6 {
-		s.Engine.Replied(c, 100<<10)
+		s.Engine.Front.Replied(c, 100<<10)
 		s.Advance(100 * time.Millisecond)
 	}
 	if c.ReplyCapacity != 16<<10 || c.ReplyPeak != 16<<10 {
 		t.Errorf("a busy client's is %d, its peak %d", c.ReplyCapacity, c.ReplyPeak)
 	}
-	s.Engine.SetReplyResizing(false)
+	s.Engine.Front.SetReplyResizing(false)
 	for range 12 {
 		s.Advance(time.Second)
 	}
@@ -256,7 +285,7 @@ func TestDescribeClient(t *testing.T) {
 	link(s, "a").unsent.Bytes = 20 << 10
 	link(s, "a").query = 100
 	s.Step("run", "a: SELECT 3\na: WATCH k\na: MULTI\na: SET k v\na: CLIENT NO-TOUCH on")
-	got := string(s.Engine.DescribeClient(nil, c))
+	got := string(s.Engine.Front.DescribeClient(nil, c))
 	for _, want := range []string{
 		"id=1 addr=10.0.0.1:1000 laddr=127.0.0.1:6379 fd=7 name=a age=0 idle=0 flags=x capa= db=3 sub=0 psub=0 ",
 		" ssub=0 multi=2 watch=1 qbuf=100 qbuf-free=0 ", " rbs=16384 ", " obl=16384 oll=1 omem=4096 ",
@@ -267,24 +296,24 @@ func TestDescribeClient(t *testing.T) {
 		}
 	}
 	s.Config.HideUserDataFromLog = true
-	if got := s.Engine.ClientForLog(c); !strings.Contains(got, " name=*redacted* ") ||
+	if got := s.Engine.Front.ClientForLog(c); !strings.Contains(got, " name=*redacted* ") ||
 		!strings.Contains(got, " user=*redacted* ") {
 		t.Errorf("the log shows %s", got)
 	}
 	// Once there was a transaction, a client outside one has an empty queue, no longer none.
 	s.Step("run", "a: DISCARD")
-	if got := string(s.Engine.DescribeClient(nil, c)); !strings.Contains(got, " multi=0 watch=0 ") {
+	if got := string(s.Engine.Front.DescribeClient(nil, c)); !strings.Contains(got, " multi=0 watch=0 ") {
 		t.Errorf("after DISCARD: %s", got)
 	}
 	for last, shown := range map[string]string{
 		"NOSUCH": "NULL", "CLIENT nosuch": "NULL", "CLIENT": "client", "GET": "get", "CLIENT ID": "client|id",
 	} {
 		s.Step("run", "a: "+last)
-		if got := string(s.Engine.DescribeClient(nil, c)); !strings.Contains(got, " cmd="+shown+" ") {
+		if got := string(s.Engine.Front.DescribeClient(nil, c)); !strings.Contains(got, " cmd="+shown+" ") {
 			t.Errorf("after %s: %s", last, got)
 		}
 	}
-	if got := string(s.Engine.DescribeClient(nil, s.Client("b"))); !strings.Contains(got, " multi=-1 watch=0 ") {
+	if got := string(s.Engine.Front.DescribeClient(nil, s.Client("b"))); !strings.Contains(got, " multi=-1 watch=0 ") {
 		t.Errorf("a new client: %s", got)
 	}
 }

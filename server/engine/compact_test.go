@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // TestActiveDefrag deletes much and has the rest moved: the pages come back, and nothing else changes.
@@ -37,7 +37,7 @@ func TestActiveDefrag(t *testing.T) {
 	}
 	digest, before := s.Do("DEBUG", "DIGEST"), s.Store.Memory()
 	s.Advance(time.Second)
-	if moved, _ := s.Store.Moves(); moved > 0 {
+	if moved := s.Store.Moves().Moved; moved > 0 {
 		t.Errorf("%d allocations were moved without activedefrag", moved)
 	}
 	s.Config.Activedefrag = true
@@ -51,9 +51,13 @@ func TestActiveDefrag(t *testing.T) {
 	if got := s.Do("DEBUG", "DIGEST"); got != digest {
 		t.Errorf("the data was %s, is %s", digest, got)
 	}
-	moved, _ := s.Store.Moves()
+	if info := s.Do("INFO", "stats"); strings.Contains(info, "active_defrag_key_hits:0") ||
+		strings.Contains(info, "active_defrag_key_misses:0") {
+		t.Errorf("keys are not counted: %s", info)
+	}
+	moved := s.Store.Moves().Moved
 	s.Advance(time.Second)
-	if again, _ := s.Store.Moves(); again != moved {
+	if again := s.Store.Moves().Moved; again != moved {
 		t.Errorf("%d allocations were moved when all was done", again-moved)
 	}
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 
+	"valkey/server/engine/gate"
 	"valkey/store"
 )
 
@@ -14,7 +15,7 @@ func (w *Write) CopyOf(from KeyName) bool {
 	en := c.DB.Find(from.Name, from.Hash)
 	if !done && en.Huge() && c.MayDefer() {
 		from.Name = bytes.Clone(from.Name)
-		c.Defer(&copying{e: c.Engine, db: c.Client.DB, from: from})
+		c.Defer(&copying{server: c.Server, db: c.Client.DB, from: from})
 		return false
 	}
 	w.Delete()
@@ -35,17 +36,17 @@ func (w *Write) CopyOf(from KeyName) bool {
 // equal the source at that time, as replicas execute the same COPY. If the source changes nevertheless, the copy is not
 // used. DESIGN.md says how that can happen.
 type copying struct {
-	e     *Engine
-	db    int
-	from  KeyName
-	cut   *store.Cut   // tells whether the source has changed
-	aside *store.Aside // has the copy, under the same name
-	at    uint64       // of store.Kind.Walk
-	whole bool
-	holds bool // the source against writes
+	server *Parts
+	db     int
+	from   KeyName
+	cut    *store.Cut   // tells whether the source has changed
+	aside  *store.Aside // has the copy, under the same name
+	at     uint64       // of store.Kind.Walk
+	whole  bool
+	holds  bool // the source against writes
 }
 
-// Step is Task's.
+// Step implements waiting.Task.
 func (t *copying) Step(elements int) (more bool) {
 	if more = t.copySome(elements); !more {
 		t.release() // COPY runs next, and must not wait for itself if the destination has the same name
@@ -56,17 +57,17 @@ func (t *copying) Step(elements int) (more bool) {
 func (t *copying) release() {
 	if t.holds {
 		t.holds = false
-		t.e.moving.release(t.from.Name)
+		t.server.locks.Unlock(t.from.Name)
 	}
 }
 
 func (t *copying) copySome(elements int) (more bool) {
-	en := t.e.Store.DB(t.db).Find(t.from.Name, t.from.Hash)
+	en := t.server.Store.DB(t.db).Find(t.from.Name, t.from.Hash)
 	if !en.Exists() || t.cut == nil && !t.begin(en) || !t.cut.Holds(en) {
 		return false
 	}
 	to, k := t.aside.DB(0), en.Kind()
-	if t.e.limited && to.Ensure(en.MemoryUsage()/max(en.Elements(), 1)*elements) != nil {
+	if t.server.Gates.Any(gate.MemoryLimited) && to.Ensure(en.MemoryUsage()/max(en.Elements(), 1)*elements) != nil {
 		return false
 	}
 	ed := to.At(to.Find(t.from.Name, t.from.Hash))
@@ -87,19 +88,19 @@ func (t *copying) copySome(elements int) (more bool) {
 }
 
 func (t *copying) begin(en store.Entry) bool {
-	if _, held := t.e.moving.keys[string(t.from.Name)]; held || !en.Huge() {
+	if t.server.locks.Locked(t.from.Name) || !en.Huge() {
 		return false
 	}
-	if t.cut = t.e.Store.CutValue(en, unread{}); t.cut == nil {
+	if t.cut = t.server.Store.CutValue(en, unread{}); t.cut == nil {
 		return false
 	}
-	t.aside = t.e.Store.Aside()
-	t.e.moving.hold(t.from.Name, true)
+	t.aside = t.server.Store.Aside()
+	t.server.locks.Lock(t.from.Name, true)
 	t.holds = true
 	return true
 }
 
-// End is Task's.
+// End implements waiting.Task.
 func (t *copying) End() {
 	if t.cut == nil {
 		return
@@ -112,8 +113,8 @@ func (t *copying) End() {
 // unread is the store.Sink of a cut whose elements are not used.
 type unread struct{}
 
-// Element is store.Sink's.
+// Element implements store.Sink.
 func (unread) Element(*store.Element) {}
 
-// End is store.Sink's.
+// End implements store.Sink.
 func (unread) End() {}

@@ -1,108 +1,93 @@
 package engine
 
-import "time"
+import (
+	"time"
 
-// Cron does the background work of a tick: hz times a second, engine lock held. It returns the Unix time in
-// milliseconds by which it wants to be called again, at the latest.
+	"valkey/server/engine/gate"
+	"valkey/server/engine/reclaim"
+	"valkey/server/engine/waiting"
+)
+
+// Stepper is a feature's work at the end of a batch. It does not run while a command has yielded.
+type Stepper struct {
+	// When arms the stepper: it runs only while one of these gates is set.
+	When gate.Set
+	// Step does a bounded slice of work, and returns what After does. run is for the commands that the feature has kept
+	// in a waiting.Line.
+	Step func(run waiting.Run) (nextMs int64, more bool)
+}
+
+// AddStepper attaches a stepper for the life of the engine. Steppers run in the order in which they were added.
+func (e *Engine) AddStepper(s Stepper) { e.steppers = append(e.steppers, s) }
+
+// samplePeriodMs is the time between two samples of the rates in INFO.
+const samplePeriodMs = 100
+
+// Cron does the background work of a tick, hz times a second. It returns when to call it again, in Unix milliseconds.
 func (e *Engine) Cron() (nextMs int64) {
 	now := e.NowMs()
 	hz := max(e.Config.Hz, 1)
 	tick := 1000 / hz
-	if e.debug.cronPaused || e.Busy() {
+	if e.Switches.CronPaused || e.Busy() {
 		return now + tick
 	}
-	start := e.Monotonic()
-	e.expireSlow(time.Duration(tick) * time.Millisecond)
-	e.ClientsCron(hz)
-	if now-e.cron.agedMs >= freedPeriodMs || now < e.cron.agedMs {
-		e.cron.agedMs = now
-		e.Store.AgeFreed()
+	start := e.Front.Monotonic()
+	e.Expirer.SlowCycle(time.Duration(tick) * time.Millisecond)
+	e.Front.ClientsCron(hz)
+	e.Compactor.AgeFreed()
+	e.Gates.Set(gate.MemoryLimited, e.Store.Limited())
+	e.Tracking.Limit()
+	e.Evictor.Continue()
+	e.Stats.PeakMemory = max(e.Stats.PeakMemory, e.Memory.Used())
+	if now-e.sampledMs >= samplePeriodMs {
+		e.sampledMs = now
+		e.Front.SampleRates(now)
+		read, sent := e.Replicated()
+		e.Stats.ReplicationInPerSecond.Sample(read, now)
+		e.Stats.ReplicationOutPerSecond.Sample(sent, now)
 	}
-	e.limited = e.Store.Limited()
-	e.limitRead()
-	if e.Config.Maxmemory > 0 && e.evictable.running {
-		e.makeRoom()
-	}
-	s := &e.Stats
-	s.PeakMemory = max(s.PeakMemory, e.UsedMemory())
-	if now-e.cron.sampledMs >= samplePeriodMs {
-		e.cron.sampledMs = now
-		e.SampleRates(now)
-	}
-	s.CronNs += e.Monotonic() - start
+	e.Stats.CronNs += e.Front.Monotonic() - start
 	return now + tick
 }
 
-// cronState is the tick's memory.
-type cronState struct {
-	sampledMs int64
-	agedMs    int64 // when the present period of freed memory began, Unix milliseconds
-	releaseNs int64 // when the next slice of it may be released, by Monotonic
-}
-
-const samplePeriodMs = 100
-
-// After ends a batch: waits that are over or have their keys, a fast expire cycle if the slow one could not keep up. It
-// returns the Unix time in milliseconds of the next deadline, 0 when there is none, and whether more work waits right
-// now.
+// After ends a batch: it continues background work, and serves the clients whose wait is over. It returns the next
+// deadline in Unix milliseconds, or 0, and whether more work is ready right now.
 func (e *Engine) After() (nextMs int64, more bool) {
 	if e.Busy() {
-		if !e.aside.waits {
-			e.resumeAside()
+		if !e.suspended.listening {
+			e.resume()
 		}
 		if e.Busy() {
-			return 0, !e.aside.waits
+			return 0, !e.suspended.listening
 		}
 	}
-	if e.Config.Maxmemory > 0 && e.evictable.running {
-		e.makeRoom()
+	e.Evictor.Continue()
+	e.Expirer.FastCycle()
+	if e.Waiting.AnyReady() { // keys that were deleted in the background, or loaded
+		e.Waiting.ServeReady(e.retry)
 	}
-	if e.expiry.active {
-		e.expireFast()
-	}
-	if e.blocked.anyReady() { // keys that went in the background, or were loaded
-		e.serveReady()
-	}
-	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaimSlice)
-	more = e.stepTasks() || more
-	var indexMs int64
-	if e.indexed { // before endWaits, which runs the writers that have waited for an index
-		var behind bool
-		indexMs, behind = e.Indexes.Step()
-		more = more || behind
-	}
-	nextMs = e.endWaits()
-	for _, ms := range [...]int64{e.compact(), e.release(), indexMs} {
-		if ms > 0 && (nextMs == 0 || ms < nextMs) {
-			nextMs = ms
+	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaim.GarbageSlice)
+	more = e.Waiting.StepTasks(e.run) || more
+	for _, s := range e.steppers { // before Resume, so that commands which a feature has postponed see its progress
+		if e.Gates.Any(s.When) {
+			ms, again := s.Step(e.run)
+			nextMs, more = waiting.Earlier(nextMs, ms), more || again
 		}
 	}
-	e.Broadcast()
-	e.EvictClients()
-	return nextMs, more || e.evictable.running
+	for _, ms := range [...]int64{
+		e.Waiting.RingAlarms(e.retry), e.Waiting.TimeOut(), e.Waiting.Resume(e.run),
+		e.Compactor.Compact(), e.Compactor.Release(), e.Front.EndDrains(),
+	} {
+		nextMs = waiting.Earlier(nextMs, ms)
+	}
+	e.Front.Broadcast()
+	e.Front.EvictClients()
+	return nextMs, more || e.Evictor.Running()
 }
 
-const (
-	// freedPeriodMs is how long freed memory is kept for reuse at least; it is kept twice as long at most.
-	freedPeriodMs = 3000
-	// releaseSlice is how many bytes go back to the system at a time: about 0.4 ms of work. Slices are releasePause
-	// apart, so that they take a tenth of the time.
-	releaseSlice = 4 << 20
-	releasePause = 4 * time.Millisecond
-)
+// CheckReplicaWaits serves the clients that wait for replicas, after an acknowledgement.
+func (e *Engine) CheckReplicaWaits() { e.Waiting.ServeReplicaWaits(e.run) }
 
-// release gives a slice of idle memory back to the system. It returns the time of the next one in Unix milliseconds, 0
-// without one.
-func (e *Engine) release() (nextMs int64) {
-	if e.Store.Idle() == 0 {
-		return 0
-	}
-	if e.BatchNs >= e.cron.releaseNs {
-		e.Store.Release(releaseSlice)
-		e.cron.releaseNs = e.BatchNs + int64(releasePause)
-	}
-	return e.NowMs() + time.Duration(e.cron.releaseNs-e.BatchNs).Milliseconds() + 1
-}
-
-// reclaimSlice is how many keys or elements of garbage one slice frees: well below a millisecond.
-const reclaimSlice = 2048
+// StepStream runs a slice of the task that a command of the primary's stream waits for, and reports whether there is
+// more. The command takes effect in the last slice, so the caller can count it under the same hold of the lock.
+func (e *Engine) StepStream() (more bool) { return e.Waiting.StepStream(e.run) }

@@ -15,50 +15,49 @@ const (
 	elementBytes = 64
 	// offsetMax bounds offsets so that sums of them do not overflow; no string is that long.
 	offsetMax = 1 << 48
+	// paddingMin is the growth of a string, in bytes, from which AffordPadding consults the headroom.
+	paddingMin = 1 << 20
 	// starvedWarningMs is the time between two warnings in the log.
 	starvedWarningMs = 60_000
 )
 
-// affordable reports whether there is memory for a command.
-func (e *Engine) affordable(c *Call) bool {
-	if t, done := c.Deferred().(*copying); done && t.whole {
-		return true
+// affordable is the rule that refuses a command for which the system has no memory. EXEC is judged by its whole queue.
+func affordable(c *Call) Verdict {
+	if t, done := c.Deferred().(*copying); done && t.whole || c.Queueing() {
+		return Proceed()
 	}
-	n, spare := e.demand(c.DB, c.Cmd, c.Argv), store.SpareForChanges
-	if c.Cmd.Flags.Has(command.DenyOOM) && e.depth == 1 { // a transaction or script that has begun should end
+	n, spare := 0, store.SpareForChanges
+	for cmd, argv := range c.Commands {
+		n += c.engine.demand.of(c.DB, cmd, argv)
+	}
+	if c.Flags().Has(command.DenyOOM) && c.engine.depth == 1 { // a transaction or script that has begun should end
 		spare = store.SpareForWrites
 	}
-	return n == 0 || e.Store.Ensure(n, spare)
+	if n == 0 || c.Store.Ensure(n, spare) {
+		return Proceed()
+	}
+	return Refuse(c.Starved())
 }
 
-// affordableQueue reports whether there is memory for all commands of a client's transaction.
-func (e *Engine) affordableQueue(cl *session.Client) bool {
-	n := 0
-	for _, q := range cl.Multi.Queue {
-		if entry, known := e.Cmds.Lookup(q.Argv); known {
-			n += e.demand(e.Store.DB(cl.DB), &entry.Decl, q.Argv)
-		}
-	}
-	spare := store.SpareForChanges
-	if command.Flag(cl.Multi.Flags).Has(command.DenyOOM) {
-		spare = store.SpareForWrites
-	}
-	return n == 0 || e.Store.Ensure(n, spare)
+// estimator estimates the demand of commands.
+type estimator struct {
+	store *store.Store
+	refs  []command.KeyRef // scratch space
 }
 
 // combines are the commands that only read, but build their reply as a value (Call.Scratch).
 var combines = map[string]bool{"sunion": true, "sdiff": true, "zunion": true, "zinter": true, "zdiff": true}
 
-// demand estimates how many bytes a command allocates; 0 for one that only reads or removes.
-func (e *Engine) demand(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) {
+// of estimates how many bytes a command allocates; 0 for one that only reads or removes.
+func (x *estimator) of(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) {
 	adds := combines[cmd.Name]
 	if !adds && !cmd.Flags.Has(command.Write) {
 		return 0
 	}
-	e.refs, _ = cmd.AppendKeys(argv, e.refs[:0]) // a call that is wrong is refused when it runs
-	for _, ref := range e.refs {
+	x.refs, _ = cmd.AppendKeys(argv, x.refs[:0]) // a call that is wrong is refused when it runs
+	for _, ref := range x.refs {
 		name := argv[ref.Index]
-		en := db.Find(name, e.Store.Hash(name))
+		en := db.Find(name, x.store.Hash(name))
 		if ref.Flags&(command.Insert|command.Update) != 0 {
 			adds = true
 			n += stringDemand(cmd, argv, en)
@@ -71,7 +70,7 @@ func (e *Engine) demand(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) 
 	}
 	for _, arg := range argv {
 		n += elementBytes
-		if adopted := cmd.Group == command.GroupString && e.Store.Lent(arg); !adopted {
+		if adopted := cmd.Group == command.GroupString && x.store.Lent(arg); !adopted {
 			n += len(arg) + len(arg)/8
 		}
 	}
@@ -81,7 +80,7 @@ func (e *Engine) demand(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) 
 // sourceDemand is for a value that the command takes elements from.
 func sourceDemand(cmd *command.Decl, flags command.KeyFlag, en store.Entry) int {
 	switch {
-	case flags&command.Delete == 0 && isTop(cmd, "copy"):
+	case flags&command.Delete == 0 && cmd.Is("copy"):
 		return en.MemoryUsage()
 	case flags&command.Delete == 0: // the result may have a less compact encoding
 		return en.MemoryUsage() + en.Elements()*elementBytes
@@ -136,15 +135,16 @@ func offsetOf(arg []byte) int {
 
 // Starved returns the error for a command that the system has no memory for.
 //
-// A client that is obeyed must not skip a command, so it is closed. A replica then keeps the data that it
-// has, and asks for the stream from that command on; if a part of a transaction has run, it asks for a full copy.
+// A replay client must not skip a command, so it is closed. A replica then keeps its data, and asks for the stream from
+// that command on. If a part of a transaction has run, the replica asks for a full copy.
 func (c *Call) Starved() error {
-	c.warnStarved()
-	if cl := c.asker(); cl.Obeyed {
-		cl.CloseASAP, c.starved = true, cl
-		if cl.Link != nil && c.depth > 1 {
-			c.History.Renew()
-			c.History.Void()
+	e := c.engine
+	e.warnStarved()
+	if cl := c.Caller(); cl.Obeyed {
+		cl.CloseASAP, e.starved = true, cl
+		if cl.Link != nil && e.depth > 1 {
+			e.History.Renew()
+			e.History.Void()
 		}
 	}
 	return ErrNoMemory
@@ -152,15 +152,29 @@ func (c *Call) Starved() error {
 
 // Afford refuses an allocation that does not follow from the size of the request, unless there is memory for it.
 func (c *Call) Afford(bytes int64) error {
-	if bytes > int64(c.stringMax) || !c.Store.Ensure(int(bytes), store.SpareForChanges) {
+	if bytes > int64(c.engine.stringMax) || !c.Store.Ensure(int(bytes), store.SpareForChanges) {
 		return c.Starved()
 	}
 	return nil
 }
 
-// Obeys reports whether the command comes from the primary or the append-only file, which limits for clients do not
-// bind.
-func (c *Call) Obeys() bool { return c.asker().Obeyed }
+// AffordPadding refuses to lengthen the string by n bytes that the process has no room for. A cgroup refuses no
+// allocation, but ends the process, and maxmemory is checked only before a command.
+func (w *Write) AffordPadding(n int) error {
+	c := w.c
+	if n < paddingMin || c.Obeys() {
+		return nil
+	}
+	headroom := c.engine.Memory.Headroom()
+	if headroom.Pages(n) {
+		return nil
+	}
+	c.Store.Purge()
+	if headroom.Pages(n) {
+		return nil
+	}
+	return ErrNoMemory
+}
 
 // ClosedForMemory reports whether Starved has closed that client.
 func (e *Engine) ClosedForMemory(cl *session.Client) bool { return cl != nil && cl == e.starved }
@@ -171,13 +185,13 @@ func (e *Engine) RefuseUnread(cl *session.Client) {
 	if cl.Multi != nil {
 		cl.Multi.Dirty = true
 	}
-	e.WriteError(cl, ErrNoMemory)
+	e.Front.WriteError(cl, ErrNoMemory)
 }
 
 func (e *Engine) warnStarved() {
 	if now := e.NowMs(); now >= e.starvedWarningMs {
 		e.starvedWarningMs = now + starvedWarningMs
-		e.Host.Log(session.LogWarning, "Writes are refused: "+store.ErrNoMemory.Error())
+		e.Front.Host.Log(session.LogWarning, "Writes are refused: "+store.ErrNoMemory.Error())
 	}
 }
 

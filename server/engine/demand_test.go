@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -28,7 +28,7 @@ func TestSmallRequestsForMuchMemoryAreRefused(t *testing.T) {
 	s.Do("SETRANGE", "text", "40000000", "x")
 	s.Do("EVAL", "for i = 1, 400 do redis.call('SADD', 'set', i .. string.rep('m', 100000)) end", "0")
 	exhaust()
-	used, dirty := s.Store.Used(), s.Engine.Dirty
+	used, dirty := s.Store.Used(), s.Engine.Keyspace.Dirty()
 	for _, call := range []string{
 		"SETRANGE new 50000000 x", "SETBIT new 400000000 1", "BITFIELD new GET u8 0 SET u8 #50000000 1",
 		"BITFIELD text INCRBY i5 400000000 1", "APPEND text " + strings.Repeat("x", 5000), "COPY text new", "COPY set new",
@@ -48,8 +48,8 @@ func TestSmallRequestsForMuchMemoryAreRefused(t *testing.T) {
 	if got := s.Do("EVAL", "redis.call('COPY', 'text', 'new')", "0"); !strings.HasPrefix(got, noMemory) {
 		t.Errorf("EVAL: %s", got)
 	}
-	if s.Store.Used() != used || s.Engine.Dirty != dirty {
-		t.Errorf("refused commands have made %d changes", s.Engine.Dirty-dirty)
+	if s.Store.Used() != used || s.Engine.Keyspace.Dirty() != dirty {
+		t.Errorf("refused commands have made %d changes", s.Engine.Keyspace.Dirty()-dirty)
 	}
 	for _, call := range []string{"SETBIT text 7 1", "RENAME text other", "EXPIRE set 100", "SET small v", "DEL set"} {
 		if got := s.Do(strings.Fields(call)...); strings.Contains(got, "error") {
@@ -89,7 +89,7 @@ func TestGarbageIsFreedBeforeAWriteIsRefused(t *testing.T) {
 	exhaust()
 	fillUp(t, s)
 	s.Engine.Lock()
-	s.Engine.FlushAll(true)
+	s.Engine.Keyspace.FlushAll(true)
 	s.Engine.Unlock()
 	if got := s.Do("SET", "k", strings.Repeat("v", 5<<20)); got != "OK" {
 		t.Errorf("%s: %+v", got, s.Store.Memory())
@@ -102,7 +102,7 @@ func TestObeyedClientEndsWithoutMemory(t *testing.T) {
 		o := &obeyed{Server: s, replay: replay, client: s.Engine.NewReplayClient()}
 		if !replay {
 			o.client = &session.Client{Link: &fakeLink{}, Obeyed: true}
-			s.Engine.Connect(o.client)
+			s.Engine.Front.Connect(o.client)
 		}
 		o.run(t, []string{"SET", "k", "v"})
 		exhaust()

@@ -1,13 +1,12 @@
 // Package engine executes one command at a time against the data, in order.
 //
-// Everything in it runs under one lock, the engine lock (Engine.Lock), taken once for a batch of commands by the
-// event loop that has read them. Inside it there is no other lock, no goroutine, no socket and no clock: the time
-// comes in with Begin and through Options.Monotonic, replies go out into session.Client.W.
+// Everything in it runs under one lock, the engine lock (Engine.Lock), which an event loop takes once for a batch of
+// commands. The engine has no other lock, no goroutine, no socket and no clock: the time comes in with Begin and
+// through Options.Monotonic, and replies go out into session.Client.W.
 //
-// A command is a declaration with a handler (Command); the families below this folder hold them, one file a command
-// or tight group. A handler gets a *Call and reaches values only through its doors: Read and its kin for reading, Write
-// for changes. The doors do what must never be forgotten: expiry, hit and miss counts, WATCH, blocked clients, the
-// effect. DESIGN.md has the rules.
+// A command is a declaration with a handler (Command). The handler gets a *Call, reads through Call.Read and changes
+// data through a Write. The packages below this one are the engine's parts, listed in Parts. Cluster mode, strict mode
+// and modules attach from outside, as checks, observers and steppers.
 //
-// Start reading at Engine.Execute (what is checked before a command runs), then call (what surrounds it), then Call.
+// Start reading at dispatch.go, then checks.go and call.go. DESIGN.md has the rules.
 package engine

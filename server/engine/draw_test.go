@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // TestFairDraws: every element is drawn equally often, in small and big encodings, after most were removed.
@@ -86,7 +86,8 @@ func TestLateReplyCountsInFull(t *testing.T) {
 	s.Do("CONFIG", "SET", "client-output-buffer-limit", "normal 100000 0 0")
 	c := s.Client("c2")
 	s.Exec(c, bytes.Fields([]byte("KEYS *")))
-	if s.Engine.CheckOutput(c); !c.CloseASAP {
+	s.Engine.Front.CheckOutput(c)
+	if !c.CloseASAP {
 		t.Errorf("a reply of %d bytes is within the limit", len(c.W.Buf))
 	}
 }

@@ -15,22 +15,22 @@ func (c *Call) ReplyPayload(k KeyName, en store.Entry) {
 		c.Reply.BulkParts(d.payload.Parts())
 	case !done && en.Huge() && c.MayDefer() && c.Client.Tracking == nil: // a cache would miss a change made meanwhile
 		k.Name = bytes.Clone(k.Name)
-		c.Defer(&dumping{e: c.Engine, db: c.Client.DB, key: k})
+		c.Defer(&dumping{server: c.Server, db: c.Client.DB, key: k})
 	default:
-		c.Reply.Bulk(c.dumper.Payload(en, c.Config.Rdbcompression))
+		c.Reply.Bulk(c.engine.dumper.Payload(en, c.Config.Rdbcompression))
 	}
 }
 
 // dumping builds the payload of a value as it is at the first step. A cut keeps that value when the key changes.
 type dumping struct {
-	e       *Engine
+	server  *Parts
 	db      int
 	key     KeyName
 	cut     *store.Cut
 	payload *rdb.PayloadParts // nil if the value could not be taken in pieces
 }
 
-// Step is Task's.
+// Step implements waiting.Task.
 func (d *dumping) Step(elements int) (more bool) {
 	if d.cut == nil && !d.begin() {
 		return false
@@ -39,19 +39,19 @@ func (d *dumping) Step(elements int) (more bool) {
 }
 
 func (d *dumping) begin() bool {
-	en := d.e.Store.DB(d.db).Find(d.key.Name, d.key.Hash)
+	en := d.server.Store.DB(d.db).Find(d.key.Name, d.key.Hash)
 	if !en.Exists() || !en.Huge() {
 		return false
 	}
-	p := rdb.NewPayloadParts(en, d.e.Config.Rdbcompression)
-	if d.cut = d.e.Store.CutValue(en, p); d.cut == nil {
+	p := rdb.NewPayloadParts(en, d.server.Config.Rdbcompression)
+	if d.cut = d.server.Store.CutValue(en, p); d.cut == nil {
 		return false
 	}
 	d.payload = p
 	return true
 }
 
-// End is Task's.
+// End implements waiting.Task.
 func (d *dumping) End() {
 	if d.cut != nil {
 		d.cut.Abort()

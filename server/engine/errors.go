@@ -1,10 +1,9 @@
 package engine
 
 import (
-	"fmt"
-
 	"strings"
 
+	"valkey/frontend/acl"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 )
@@ -46,10 +45,6 @@ const (
 	ErrRoleChanged  = resp.Error("UNBLOCKED force unblock from blocking operation, " +
 		"instance state changed (master -> replica?)")
 	ErrStaleEpoch    = resp.Error("STALEEPOCH A later epoch has given this server its role") // of our own
-	ErrNoSet         = resp.Error("NOSYNCREPLICAS The sentinels have given this server no set to lead")
-	errUncommitted   = resp.Error("UNCOMMITTED The replicas have not confirmed the command: its outcome is unknown")
-	errDiverged      = resp.Error("READONLY This former primary serves no data until it has synchronized again")
-	errMisled        = resp.Error("READONLY This server is not the primary. To read it as a replica, send READONLY first")
 	ErrTooBigString  = resp.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 	ErrIntOverflow   = resp.Error("ERR increment or decrement would overflow")
 	ErrSaveRunning   = resp.Error("ERR Background save already in progress")
@@ -63,7 +58,6 @@ const (
 	ErrReloadOption  = resp.Error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.")
 	ErrShutdown      = resp.Error("ERR Errors trying to SHUTDOWN. Check logs.")
 	errControl       = resp.Error("ERR A primary's stream cannot control its replica") // of our own
-	ErrNoCluster     = resp.Error("ERR This instance has cluster support disabled")
 	ErrNaNOrInfinity = resp.Error("ERR increment would produce NaN or Infinity")
 )
 
@@ -78,32 +72,6 @@ const (
 	errScriptWrites  = resp.Error("ERR Write commands are not allowed from read-only scripts.")
 	errScriptStale   = resp.Error("ERR Can not execute the command on a stale replica")
 )
-
-// Wire errors of a cluster's nodes.
-const (
-	errCrossSlot       = resp.Error("CROSSSLOT Keys in request don't hash to the same slot")
-	errTryAgain        = resp.Error("TRYAGAIN Multiple keys request during rehashing of slot")
-	errSlotUnserved    = resp.Error("CLUSTERDOWN Hash slot not served")
-	errClusterDown     = resp.Error("CLUSTERDOWN The cluster is down")
-	errClusterReadOnly = resp.Error("CLUSTERDOWN The cluster is down and only accepts read commands")
-	errScriptNonLocal  = resp.Error("ERR Attempted to access a non local key in a cluster node")
-	errScriptCrossSlot = resp.Error("ERR Script attempted to access keys that do not hash to the same slot")
-)
-
-// errRedirection is MOVED or ASK. Clients split the address at its last colon: one of IPv6 has no brackets.
-func errRedirection(word string, slot int, endpoint string, port int) resp.Error {
-	return resp.Error(fmt.Sprintf("%s %d %s:%d", word, slot, endpoint, port))
-}
-
-// errScriptDown refuses a command of a script while the cluster is down.
-func errScriptDown(name string) resp.Error {
-	return Errorf("Can not execute a command '%s' while the cluster is down", name)
-}
-
-// errScriptDownWrite does so where reads are still served.
-func errScriptDownWrite(name string) resp.Error {
-	return Errorf("Can not execute a write command '%s' while the cluster is down and readonly", name)
-}
 
 // ErrDiskLog refuses writes while the append-only file takes none.
 func ErrDiskLog(reason string) resp.Error {
@@ -153,7 +121,17 @@ func errExecRefused(why error) resp.Error {
 }
 
 // errLostPermission answers EXEC for a command that was permitted when it was queued.
-func errLostPermission(why string) resp.Error {
+func errLostPermission(reason acl.Reason) resp.Error {
+	why := "no permission"
+	switch reason {
+	case acl.DeniedCommand:
+		why = "no permission to execute the command or subcommand"
+	case acl.DeniedKey:
+		why = "no permission to touch the specified keys"
+	case acl.DeniedChannel:
+		why = "no permission to access one of the channels used as arguments"
+	default:
+	}
 	return resp.Error("NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
 		"This command is no longer allowed for the following reason: " + why)
 }
@@ -162,5 +140,3 @@ func errLostPermission(why string) resp.Error {
 func errScriptDenied(denied error) resp.Error {
 	return resp.Error("ERR ACL failure in script: " + strings.TrimPrefix(denied.Error(), "NOPERM "))
 }
-
-const errNotImported = resp.Error("ERR The command does not work on the slots that are being imported")

@@ -8,9 +8,9 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/resp"
-	"valkey/server/engine"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/gate"
 )
 
 const (
@@ -34,7 +34,7 @@ func fill(t *testing.T) *enginetest.Server {
 
 // squeeze takes a share of the memory for data away, and gives the server time to evict that much.
 func squeeze(s *enginetest.Server, percent uint64) {
-	s.Config.Maxmemory = s.Engine.UsedMemory() - uint64(s.Store.Used())*percent/100
+	s.Config.Maxmemory = s.Engine.Memory.Used() - uint64(s.Store.Used())*percent/100
 	for range evictKeys {
 		s.Do("PING")
 		s.Advance(time.Millisecond)
@@ -71,8 +71,8 @@ func TestEvictionKeepsMemoryBelowTheLimit(t *testing.T) {
 				}
 				return
 			}
-			if s.Engine.UsedMemory() > s.Config.Maxmemory || reply != "OK" {
-				t.Errorf("%d bytes used of %d, SET replies %s", s.Engine.UsedMemory(), s.Config.Maxmemory, reply)
+			if s.Engine.Memory.Used() > s.Config.Maxmemory || reply != "OK" {
+				t.Errorf("%d bytes used of %d, SET replies %s", s.Engine.Memory.Used(), s.Config.Maxmemory, reply)
 			}
 			if volatile+lasting < evictKeys/2 {
 				t.Errorf("only %d keys are left", volatile+lasting)
@@ -89,7 +89,7 @@ func TestEvictionKeepsMemoryBelowTheLimit(t *testing.T) {
 
 func setPolicy(s *enginetest.Server, policy configs.MaxmemoryPolicy) {
 	s.Config.MaxmemoryPolicy = policy
-	s.Engine.SetAging()
+	s.Engine.Evictor.SetAging()
 }
 
 // TestEvictionPrefersColdKeys compares what is left of keys that are used and of those that are not.
@@ -133,14 +133,14 @@ func TestEvictionInSlices(t *testing.T) {
 	s := fill(t)
 	setPolicy(s, configs.PolicyAllkeysRandom)
 	s.Config.MaxmemoryEvictionTenacity = 0
-	s.Config.Maxmemory = s.Engine.UsedMemory() - uint64(s.Store.Used())/2
-	if reply := s.Do("SET", "new", "v"); reply != "OK" || s.Engine.UsedMemory() < s.Config.Maxmemory {
-		t.Fatalf("SET replies %s, with %d bytes used of %d", reply, s.Engine.UsedMemory(), s.Config.Maxmemory)
+	s.Config.Maxmemory = s.Engine.Memory.Used() - uint64(s.Store.Used())/2
+	if reply := s.Do("SET", "new", "v"); reply != "OK" || s.Engine.Memory.Used() < s.Config.Maxmemory {
+		t.Fatalf("SET replies %s, with %d bytes used of %d", reply, s.Engine.Memory.Used(), s.Config.Maxmemory)
 	}
 	for range evictKeys {
 		s.Advance(time.Millisecond)
 	}
-	if used := s.Engine.UsedMemory(); used > s.Config.Maxmemory {
+	if used := s.Engine.Memory.Used(); used > s.Config.Maxmemory {
 		t.Errorf("%d bytes used of %d", used, s.Config.Maxmemory)
 	}
 }
@@ -154,10 +154,10 @@ func TestSentMessagesEvictNothing(t *testing.T) {
 		t.Fatal(out)
 	}
 	withLinks(s, "reader")
-	s.Config.Maxmemory = s.Engine.UsedMemory() + 100_000
+	s.Config.Maxmemory = s.Engine.Memory.Used() + 100_000
 	link(s, "reader").unsent = resp.Unsent{Bytes: 1 << 20, Chunks: 1}
-	settle(s, "reader")
-	if got := s.Engine.UsedMemory(); got < s.Config.Maxmemory {
+	endRound(s, "reader")
+	if got := s.Engine.Memory.Used(); got < s.Config.Maxmemory {
 		t.Fatalf("%d bytes: the message does not count", got)
 	}
 	link(s, "reader").unsent = resp.Unsent{}
@@ -165,7 +165,7 @@ func TestSentMessagesEvictNothing(t *testing.T) {
 		t.Error(got)
 	}
 	link(s, "reader").unsent = resp.Unsent{Bytes: 1 << 20, Chunks: 1}
-	settle(s, "reader")
+	endRound(s, "reader")
 	if got := s.Do("GET", "k"); got == `"v"` {
 		t.Error("a message that is not read evicts nothing")
 	}
@@ -174,7 +174,7 @@ func TestSentMessagesEvictNothing(t *testing.T) {
 func TestNoEvictionDuringALoad(t *testing.T) {
 	s := fill(t)
 	s.Do("CONFIG", "SET", "maxmemory-policy", "allkeys-random")
-	s.Engine.SetGate(engine.GateLoading, true)
+	s.Engine.SetGate(gate.Loading, true)
 	s.Config.Maxmemory = 1
 	s.Do("SELECT", "0")
 	if n := s.Store.DB(0).Len(); n != evictKeys {

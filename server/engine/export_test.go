@@ -1,12 +1,10 @@
 package engine
 
-import "valkey/frontend/session"
+import (
+	"slices"
 
-// AllGates are those that there are, but the one that holds an obeyed client back in place of refusing it.
-const AllGates = gateEnd - 1 - GateBusy - gateStrict - GateIndexing
-
-// Deadlines is how many ends of waits are remembered.
-func (e *Engine) Deadlines() int { return len(e.blocked.deadlines) }
+	"valkey/frontend/session"
+)
 
 // Ahead is how many keys of a command with several are fetched ahead.
 func (e *Engine) Ahead(words ...string) int {
@@ -15,13 +13,31 @@ func (e *Engine) Ahead(words ...string) int {
 		p.Argv = append(p.Argv, []byte(word))
 	}
 	p.entry, _ = e.Cmds.Lookup(p.Argv)
-	e.fetchKeys(&p)
-	defer e.ahead.Fetch(e.Store)
-	return e.ahead.Len()
+	e.prefetch.fetchKeys(e.Store.DB(0), &p)
+	defer e.prefetch.ahead.Fetch(e.Store)
+	return e.prefetch.ahead.Len()
 }
 
 // Elements is how many elements of big values the last batch has fetched ahead.
-func (e *Engine) Elements() int { return len(e.elements) }
+func (e *Engine) Elements() int { return len(e.prefetch.elements) }
 
-// GateCluster is set by SetTopology.
-const GateCluster = gateCluster
+// ResetClient is RESET without a command.
+func (e *Engine) ResetClient(cl *session.Client) {
+	(&Call{Call: session.Call{Client: cl}, engine: e}).Reset()
+}
+
+// Checks returns the rows of the admission table.
+func (e *Engine) Checks() []Check { return e.admission.rows }
+
+// HasRule reports whether a row has a rule for an origin.
+func (k *Check) HasRule(from Origin) bool { return k.cells()[from] != nil }
+
+// TakeCheck empties the admission table, and returns one of its rows.
+func (e *Engine) TakeCheck(name string) Check {
+	rows := e.admission.rows
+	e.admission = admission{}
+	return rows[slices.IndexFunc(rows, func(k Check) bool { return k.Name == name })]
+}
+
+// LockKey locks a key as MIGRATE does.
+func (e *Engine) LockKey(key string) { e.locks.Lock([]byte(key), false) }

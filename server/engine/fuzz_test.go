@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"valkey/frontend/resp"
+	"valkey/server/commands/keys"
+	stringsfamily "valkey/server/commands/strings"
+	"valkey/server/commands/transactions"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/keys"
-	stringsfamily "valkey/server/engine/strings"
-	"valkey/server/engine/transactions"
 )
 
 // FuzzCommands runs lines of any words on an engine. Every one gets one whole reply, unless it waits, and the store

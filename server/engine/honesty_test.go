@@ -7,8 +7,8 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 const honestySeed, honestyCalls = 1, 50
@@ -56,7 +56,7 @@ func outcome(s *enginetest.Server, argv [][]byte) commandtest.Outcome {
 	if c.Block != nil {
 		s.Engine.Unblock(c, nil)
 	}
-	s.Engine.Reset(c)
+	s.Engine.ResetClient(c)
 	s.Engine.Unpause()
 	s.Engine.Unlock()
 	c.W.Buf = c.W.Buf[:0]

@@ -1,24 +1,16 @@
 package engine
 
 import (
+	"context"
+	"crypto/tls"
 	"time"
 
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
 )
 
-// Hosts are what commands ask of the process around the engine, beside session.Host. The shell implements them.
-type Hosts struct {
-	Process  Process
-	Storage  Storage
-	Topology Topology
-	Replicas Replicas
-	Migrator Migrator
-	Debug    Debug
-	Cluster  Cluster
-	Mover    *SlotMover
-	Workers  Workers // nil where all work is done under the engine lock
-}
+// The interfaces in this file are what commands ask of the process around the engine, beside session.Host. The shell
+// implements them.
 
 // Process is the process itself.
 type Process interface {
@@ -32,6 +24,8 @@ type Process interface {
 	RewriteConfig(all bool) error
 	// Certificates describes the certificates that TLS is configured with.
 	Certificates() Certificates
+	// SystemMemory asks the system how many bytes of the process are resident, and how many the machine has.
+	SystemMemory() (resident, machine uint64)
 }
 
 // Storage is what the server keeps of its data on the disk.
@@ -107,6 +101,17 @@ type Debug interface {
 	KeepStreams(d time.Duration)
 	// PauseSweep stops taking memory back from idle connections, or lets it go on.
 	PauseSweep(on bool)
+}
+
+// Workers are the goroutines that a command's work can be left to.
+type Workers interface {
+	// Go runs f on a goroutine. The server ends ctx when it stops, and waits for f.
+	Go(f func(ctx context.Context))
+	// Hold runs f under the engine lock, to read. Locked does so for an f that runs commands.
+	Hold(f func())
+	Locked(f func())
+	// NodeTLS secures a connection to another server's client port; it is nil for a plain one. The lock is held.
+	NodeTLS() *tls.Config
 }
 
 // ShutdownOptions are SHUTDOWN's words.

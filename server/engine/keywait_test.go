@@ -8,9 +8,10 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/waiting"
 	"valkey/store"
 	"valkey/store/lists"
 )
@@ -77,7 +78,7 @@ func TestWokenByKind(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, runs := takers(t)
-			s.Engine.SetSkipChecksums(true)
+			s.Engine.Switches.SkipChecksums = true
 			s.Step("run", "w: AWAIT no k k")
 			if out := s.Step("run", other); *runs != 1 || strings.Contains(out, "w <-") {
 				t.Fatalf("%d runs without a list: %s", *runs, out)
@@ -85,7 +86,7 @@ func TestWokenByKind(t *testing.T) {
 			if out := s.Step("run", script); *runs != 2 || !strings.Contains(out, "w <- (integer) 1") {
 				t.Errorf("%d runs: %s", *runs, out)
 			}
-			if n := s.Engine.WaitCounts(); n != (engine.WaitCounts{}) {
+			if n := s.Engine.Waiting.Counts(); n != (waiting.Counts{}) {
 				t.Errorf("left: %+v", n)
 			}
 		})
@@ -96,11 +97,11 @@ func TestWokenByKind(t *testing.T) {
 func TestKeysAreCountedOnce(t *testing.T) {
 	s, _ := takers(t)
 	s.Step("run", "a: AWAIT k\nb: XREAD BLOCK 1000 STREAMS k 0\nc: XREAD BLOCK 1000 STREAMS k l 0 0")
-	if n := s.Engine.WaitCounts().Keys; n != 2 {
+	if n := s.Engine.Waiting.Counts().Keys; n != 2 {
 		t.Errorf("%d keys, want 2", n)
 	}
 	s.Step("advance", "2s")
-	if n := s.Engine.WaitCounts().Keys; n != 1 {
+	if n := s.Engine.Waiting.Counts().Keys; n != 1 {
 		t.Errorf("%d keys when two clients have gone, want 1", n)
 	}
 }
@@ -115,14 +116,14 @@ func TestWokenByTheEnd(t *testing.T) {
 		t.Run(script, func(t *testing.T) {
 			s, runs := takers(t)
 			s.Step("run", "RPUSH k a\nv: AWAIT l\nw: AWAITGROUP k\nSET other v\nDEL other")
-			if n := s.Engine.WaitCounts(); *runs != 2 || n.Keys != 2 || n.KeysOnGone != 1 {
+			if n := s.Engine.Waiting.Counts(); *runs != 2 || n.Keys != 2 || n.KeysOnGone != 1 {
 				t.Fatalf("%d runs, %+v", *runs, n)
 			}
 			out := s.Step("run", script) + s.Step("advance", "1s")
 			if !strings.Contains(out, want) {
 				t.Errorf("%q, want %q", out, want)
 			}
-			if s.Engine.WaitCounts().KeysOnGone != 0 {
+			if s.Engine.Waiting.Counts().KeysOnGone != 0 {
 				t.Error("the key's end is still waited for")
 			}
 		})
@@ -177,7 +178,7 @@ func BenchmarkWaiters(b *testing.B) {
 		}
 		for i := range clients {
 			clients[i] = &session.Client{}
-			s.Engine.Connect(clients[i])
+			s.Engine.Front.Connect(clients[i])
 			await(i)
 		}
 		served := 0
@@ -197,7 +198,7 @@ func BenchmarkWaiters(b *testing.B) {
 				await(at)
 			}
 		})
-		if n := s.Engine.WaitCounts().Clients; n != waiters {
+		if n := s.Engine.Waiting.Counts().Clients; n != waiters {
 			b.Fatalf("%d clients wait", n)
 		}
 	}
@@ -209,7 +210,7 @@ func TestUnblockedWithAnError(t *testing.T) {
 	s.Step("run", "w: AWAIT k")
 	s.Do("CLIENT", "UNBLOCK", fmt.Sprint(s.Client("w").ID), "ERROR")
 	entry, _ := s.Engine.Cmds.Lookup([][]byte{[]byte("await")})
-	if c := s.Engine.PerCommand[entry.ID]; c.Calls != 1 || c.Rejected != 1 || c.Failed != 0 {
+	if c := s.Engine.Metrics.Of(entry.ID); c.Calls != 1 || c.Rejected != 1 || c.Failed != 0 {
 		t.Errorf("%d calls, %d rejected, %d failed", c.Calls, c.Rejected, c.Failed)
 	}
 }

@@ -8,10 +8,10 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/command"
+	"valkey/server/commands/families"
+	"valkey/server/commands/lists"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
-	"valkey/server/engine/lists"
 	"valkey/store"
 	"valkey/store/kindtest"
 )

@@ -1,17 +1,16 @@
 package engine
 
 import (
-	"valkey/configs"
-	"valkey/frontend/command"
-	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/slot"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
 	"valkey/store"
 	"valkey/store/rdb"
 )
 
-// Migration is a MIGRATE under way. Until it ends, commands that touch its keys wait, so that no client sees a key
-// twice or writes to one that is about to be deleted; everything else runs. The shell carries the keys; the methods
-// need the engine lock.
+// Migration is a running MIGRATE. Its keys are locked until it ends, so that no client sees a key on both servers or
+// writes to a key that is about to be deleted. The Migrator transfers the keys. The methods need the engine lock.
 type Migration struct {
 	Address  string // host:port
 	DB       int64  // there
@@ -23,19 +22,19 @@ type Migration struct {
 
 	Keys [][]byte
 
-	// Inside says that a transaction runs the command, so that nothing else may run before it has ended: Host.Migrate
-	// carries the keys before it returns, and the server stands still meanwhile, as Valkey's does for every MIGRATE.
+	// Inside says that a transaction or script runs the command. Migrator.Migrate then transfers the keys before it
+	// returns, and the server stalls meanwhile, as Valkey does for every MIGRATE.
 	Inside bool
 
-	e      *Engine
+	server *Parts
 	client *session.Client
-	block  *session.Block
-	from   int // database
-	next   int // in Keys
-	huge   *Parcel
-	cut    *store.Cut // that fills huge
-	lost   bool
-	err    error // of one inside a transaction
+	block  *session.Block // the client's wait; nil if Inside
+	from   int            // the database of Keys
+	next   int            // the index in Keys at which Pack continues
+	huge   *Parcel        // the parcel that Pack is in the middle of, or nil
+	cut    *store.Cut     // fills huge; nil if huge is
+	lost   bool           // Taken could not delete its keys
+	err    error          // the result, if Inside
 }
 
 // Parcel is a key with its value as it leaves.
@@ -53,32 +52,12 @@ const (
 	packElements = 512
 )
 
-// moving has the keys that a migration or a copy is reading, in whichever database. Commands that touch them wait.
-type moving struct {
-	keys    map[string]bool // true: only commands that write to the key wait
-	waiting []*session.Client
-	leaving int  // migrations that will delete their keys
-	ended   bool // a key was released since waiting was looked at
-}
-
-func (m *moving) hold(key []byte, readable bool) {
-	if m.keys == nil {
-		m.keys = make(map[string]bool)
-	}
-	m.keys[string(key)] = readable
-}
-
-func (m *moving) release(key []byte) {
-	delete(m.keys, string(key))
-	m.ended = true
-}
-
 // Migrate makes the client wait until its keys have gone. m's keys must be the caller's own, not the call's arguments.
 func (c *Call) Migrate(m *Migration) error {
-	m.e, m.client, m.from = c.Engine, c.Client, c.Client.DB
-	c.noEffect = true // what was taken there is deleted and recorded by Taken
+	m.server, m.client, m.from = c.Server, c.Client, c.Client.DB
+	c.NoEffect() // what was taken there is deleted and recorded by Taken
 	if m.Inside = !c.MayBlock(); m.Inside {
-		c.Migrator.Migrate(m)
+		c.Server.Migrator.Migrate(m)
 		if m.err == nil {
 			c.Reply.OK()
 		}
@@ -86,13 +65,10 @@ func (c *Call) Migrate(m *Migration) error {
 	}
 	c.Block(BlockOptions{Kind: session.BlockMigrate})
 	m.block = c.Client.Block
-	if !m.Copies {
-		c.moving.leaving++
-	}
 	for _, k := range m.Keys {
-		c.moving.hold(k, m.Copies)
+		c.Server.locks.Lock(k, m.Copies)
 	}
-	c.Migrator.Migrate(m)
+	c.Server.Migrator.Migrate(m)
 	return nil
 }
 
@@ -102,7 +78,7 @@ func (m *Migration) Rewind() { m.next = 0 }
 // Pack notes the next keys and their values. It returns more for as long as it is in the middle of a huge value: the
 // caller releases the lock and calls it again. Otherwise no parcels mean that there are no more keys.
 func (m *Migration) Pack() (parcels []Parcel, more bool) {
-	e := m.e
+	s := m.server
 	if m.huge != nil {
 		if m.cut.Step(packElements) {
 			return nil, true
@@ -113,19 +89,19 @@ func (m *Migration) Pack() (parcels []Parcel, more bool) {
 	}
 	for bytes := 0; m.next < len(m.Keys) && len(parcels) < parcelsMax && bytes < parcelBytesMax; m.next++ {
 		name := m.Keys[m.next]
-		en := e.Store.DB(m.from).Find(name, e.Store.Hash(name))
-		if !en.Exists() || e.Expired(en) {
+		en := s.Store.DB(m.from).Find(name, s.Store.Hash(name))
+		if !en.Exists() || en.ExpiredAt(s.NowMs()) {
 			continue
 		}
 		p := Parcel{Key: name}
 		if at := en.ExpireAt(); at >= 0 {
-			p.TTL = max(at-e.NowMs(), 1)
+			p.TTL = max(at-s.NowMs(), 1)
 		}
 		if en.Huge() && !m.Inside {
 			if len(parcels) > 0 {
 				break
 			}
-			if m.cut = e.Store.CutValue(en, &p.Payload); m.cut != nil {
+			if m.cut = s.Store.CutValue(en, &p.Payload); m.cut != nil {
 				p.Payload.Open(en)
 				m.huge = &p
 				m.next++
@@ -143,47 +119,31 @@ func (m *Migration) Pack() (parcels []Parcel, more bool) {
 func (m *Migration) Unpack(parcels []Parcel) {
 	for i := range parcels {
 		for _, p := range parcels[i].Payload.Pins() {
-			m.e.Store.Unpin(p)
+			m.server.Store.Unpin(p)
 		}
 	}
 }
 
-// Paused reports whether Taken has to wait: the data must stand still while writes are paused, as for a failover.
+// Paused reports whether Taken has to wait, because the data must not change while writes are paused.
 func (m *Migration) Paused() bool {
-	return !m.Inside && !m.Copies && (m.e.paused(PauseWrites) || m.e.keysHeld(m.Keys))
+	pauses := m.server.Pauses
+	return !m.Inside && !m.Copies && (pauses.Holds(waiting.Writes) || pauses.HoldsSlot(slot.Of(m.Keys[0])))
 }
 
-// Taken deletes keys that are there now. A server that copies a primary since does not: its data is the primary's.
+// Taken deletes keys that have reached the target. A server that has stopped taking writes meanwhile keeps them, and
+// the migration fails.
 func (m *Migration) Taken(keys [][]byte) {
-	e := m.e
-	if m.Copies || len(keys) == 0 {
-		return
-	}
-	if e.Gated(GateReplica) || e.Barrier.Mute() {
+	switch {
+	case m.Copies || len(keys) == 0:
+	case m.server.Gates.Any(gate.Replica | gate.StreamBlocked):
 		m.lost = true
-		return
-	}
-	argv := [][]byte{wordDel}
-	for _, k := range keys {
-		if !e.Store.DB(m.from).Unlink(k, e.Store.Hash(k)) {
-			continue
-		}
-		e.settle()
-		e.Dirty++
-		e.signal(m.from, k, nil)
-		if e.Config.NotifyKeyspaceEvents&configs.NotifyGeneric != 0 {
-			e.notify(configs.NotifyGeneric, "del", k, m.from)
-		}
-		argv = append(argv, k)
-	}
-	if len(argv) > 1 {
-		e.effect(ToAll, m.from, argv)
+	default:
+		m.server.Keyspace.Delete(m.from, keys)
 	}
 }
 
-// End answers the client, if it still waits, and resumes the commands that waited for the keys.
+// End unlocks the keys, and answers the client if it still waits.
 func (m *Migration) End(err error) {
-	e := m.e
 	if err == nil && m.lost {
 		err = ErrRoleChanged
 	}
@@ -192,77 +152,10 @@ func (m *Migration) End(err error) {
 		return
 	}
 	for _, k := range m.Keys {
-		e.moving.release(k)
-	}
-	if !m.Copies {
-		e.moving.leaving--
+		m.server.locks.Unlock(k)
 	}
 	if m.client.Block == m.block {
-		if e.Barrier.on {
-			e.Barrier.tell(m.client)
-		}
-		s := e.endWait(m.client, err, func(w *resp.Writer) { w.OK() })
-		if err != nil {
-			s.Failed++
-		}
+		m.block.Mark = m.server.History.Offset() // the reply shows that keys were deleted
+		m.server.Waiting.Complete(m.client, err)
 	}
-}
-
-// touchesMoving reports whether a call, or what its EXEC would run, touches a key that is on its way.
-func (e *Engine) touchesMoving(c *Call) bool {
-	cl := c.Client
-	if cl.Obeyed {
-		return false // the keys are the primary's now
-	}
-	if c.Cmd.Name == "exec" && cl.Multi != nil {
-		for _, q := range cl.Multi.Queue {
-			if cmd, ok := e.Cmds.Lookup(q.Argv); ok && e.callMoves(&cmd.Decl, q.Argv) {
-				return true
-			}
-		}
-		return false
-	}
-	return cl.Multi == nil && e.callMoves(c.Cmd, c.Argv)
-}
-
-func (e *Engine) callMoves(cmd *command.Decl, argv [][]byte) bool {
-	switch {
-	case cmd.Name == "swapdb":
-		return true // would exchange the database under them
-	case !cmd.HasKeys():
-		return false
-	case e.moving.leaving == 0:
-	case cmd.Group == command.GroupScripting && !cmd.Flags.Has(command.Readonly):
-		return true // may write to a key that it does not declare
-	case cmd.Name == "migrate" && len(e.moving.waiting) > 0:
-		return true // or overlapping migrations would starve scripts
-	}
-	var space [4]command.KeyRef
-	keys, err := cmd.AppendKeys(argv, space[:0])
-	if err != nil {
-		return false // a syntax error, which the handler tells
-	}
-	for _, k := range keys {
-		readable, on := e.moving.keys[string(argv[k.Index])]
-		if on && !(readable && k.Flags&command.RO != 0 && !cmd.Flags.Has(command.NotesReaders)) {
-			return true
-		}
-	}
-	return false
-}
-
-// awaitMoving keeps a command until a migration has ended; it then runs from the beginning.
-func (e *Engine) awaitMoving(c *Call) {
-	argv, n := session.CopyArgv(c.Argv)
-	c.Client.ArgvBytes = n
-	c.Client.Block = &session.Block{Kind: session.BlockMoving, Argv: argv, StartedNs: c.StartNs}
-	e.moving.waiting = append(e.moving.waiting, c.Client)
-}
-
-// resumeMoving runs what waited for migrations; what another one concerns waits on.
-func (e *Engine) resumeMoving() {
-	m := &e.moving
-	list := m.waiting
-	m.waiting, m.ended = nil, false
-	e.rerun(list, session.BlockMoving)
 }

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"valkey/server/engine"
+	"valkey/server/commands/families"
+	"valkey/server/engine/effects"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/gate"
 )
 
 const (
@@ -30,10 +31,10 @@ func TestModel(t *testing.T) {
 	for seed := range uint64(modelSeeds) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			primary, replica := enginetest.New(t, families.All()...), enginetest.New(t, families.All()...)
-			primary.Engine.SetActiveExpire(seed%2 == 0)
-			primary.Engine.Stream = replicaSink{replica}
+			primary.Engine.Expirer.SetActive(seed%2 == 0)
+			primary.Engine.Effects.SetStream(replicaSink{replica})
 			primary.Engine.History.Activate()
-			replica.Engine.SetGate(engine.GateReplica, true)
+			replica.Engine.SetGate(gate.Replica, true)
 			replica.Client("primary").Obeyed = true
 			m := newModel()
 			r := rand.New(rand.NewPCG(seed, 0))
@@ -67,7 +68,7 @@ type replicaSink struct{ s *enginetest.Server }
 
 func (r replicaSink) Append(db int, wire []byte) {
 	c := r.s.Client("primary")
-	if db != engine.AnyDB {
+	if db != effects.AnyDB {
 		c.DB = db
 	}
 	argv := enginetest.Words(wire)

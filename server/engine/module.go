@@ -17,16 +17,19 @@ type Module struct {
 	*configs.Module
 	// Version is the release of the outside module whose commands and files this one has, as MODULE LIST numbers it.
 	Version int
+	// RedisName and RedisVersion, unless empty, are listed instead where loadmodule names Redis's library.
+	RedisName    string
+	RedisVersion int
 	// Category is the ACL category that each of its commands has.
 	Category command.Category
 	// Commands leave Group and Module out; see Family.
 	Commands []Command
 	// Types are the rows of package kinds that belong to it.
 	Types []store.Type
-	// Indexes makes the search indexes of an engine. It is nil for other modules.
-	Indexes func(*Engine) *Indexes
+	// Attach adds its state, checks, observers and steppers to a new engine. It may be nil.
+	Attach func(*Engine)
 	// Info returns its sections of INFO, whose names begin with the module's name and an underscore. It may be nil.
-	Info func(*Engine) []report.Section
+	Info func(*Parts) []report.Section
 }
 
 // Family returns the module's commands, completed for the command table.
@@ -48,8 +51,12 @@ func listModules(modules []*Module, lines []configs.LoadedModule) []session.Modu
 	for _, m := range modules {
 		listed := session.Module{Name: m.Name, Version: m.Version, Path: m.Name}
 		for _, line := range lines {
-			if line.Module == m.Module {
-				listed.Path, listed.Args = line.Path, line.Args
+			if line.Module != m.Module {
+				continue
+			}
+			listed.Path, listed.Args = line.Path, line.Args
+			if line.AsRedis() && m.RedisName != "" {
+				listed.Name, listed.Version = m.RedisName, m.RedisVersion
 			}
 		}
 		list = append(list, listed)

@@ -11,9 +11,11 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
 	"valkey/frontend/session"
+	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
+	"valkey/server/engine/gate"
 )
 
 // obeyed is a server with a client whose commands are obeyed: that of a primary's stream, or of the append-only file.
@@ -30,13 +32,13 @@ func newObeyed(t *testing.T, replay bool) *obeyed {
 	defer s.Engine.Unlock()
 	if replay {
 		o.client = s.Engine.NewReplayClient()
-		s.Engine.SetGate(engine.GateLoading, true)
+		s.Engine.SetGate(gate.Loading, true)
 		return o
 	}
 	o.client = &session.Client{Link: &fakeLink{}, Obeyed: true}
-	s.Engine.Connect(o.client)
+	s.Engine.Front.Connect(o.client)
 	o.client.User, o.client.Authenticated = nil, true
-	s.Engine.SetGate(engine.GateReplica, true)
+	s.Engine.SetGate(gate.Replica, true)
 	return o
 }
 
@@ -77,7 +79,7 @@ func (o *obeyed) try(call []string) (string, error) {
 // digest is of all data.
 func (o *obeyed) digest() string {
 	o.Engine.Lock()
-	o.Engine.SetGate(engine.AllGates, false)
+	o.Engine.SetGate(refusingGates, false)
 	o.Engine.Unlock()
 	for _, name := range []string{"maxmemory 0", "requirepass \"\""} {
 		o.Step("config", name)
@@ -88,7 +90,7 @@ func (o *obeyed) digest() string {
 // A refusal is something for which clients are refused, or closed.
 type refusal struct {
 	name   string
-	gate   engine.Gate
+	gate   gate.Set
 	config string // directives, one a line
 	arm    func(o *obeyed, c *session.Client)
 	calls  [][]string
@@ -102,15 +104,18 @@ var (
 		[][]string{{"EXEC"}})
 )
 
-// refusals are all that there are; a new gate has to be added, as the test compares them with AllGates.
+// refusingGates are those that refusals set.
+const refusingGates = gate.Loading | gate.AsyncLoading | gate.Replica | gate.Stale | gate.FewReplicas | gate.Disk
+
+// refusals are the rows of the admission table that refuse a client's write, and the limits outside that table.
 var refusals = []refusal{
-	{name: "loading", gate: engine.GateLoading, calls: setCall},
-	{name: "loading beside", gate: engine.GateAsyncLoading, calls: setCall, client: [][]string{{"SYNC"}}},
-	{name: "replica", gate: engine.GateReplica, calls: setCall},
-	{name: "stale", gate: engine.GateStale | engine.GateReplica, config: "replica-serve-stale-data no", calls: setCall},
-	{name: "few replicas", gate: engine.GateFewReplicas, calls: setCall},
-	{name: "disk", gate: engine.GateDisk, config: "replica-ignore-disk-write-errors yes", calls: setCall,
-		arm: func(o *obeyed, _ *session.Client) { o.Engine.SetDiskError(engine.ErrDiskLog("full")) }},
+	{name: "loading", gate: gate.Loading, calls: setCall},
+	{name: "loading beside", gate: gate.AsyncLoading, calls: setCall, client: [][]string{{"SYNC"}}},
+	{name: "replica", gate: gate.Replica, calls: setCall},
+	{name: "stale", gate: gate.Stale | gate.Replica, config: "replica-serve-stale-data no", calls: setCall},
+	{name: "few replicas", gate: gate.FewReplicas, calls: setCall},
+	{name: "disk", gate: gate.Disk, config: "replica-ignore-disk-write-errors yes", calls: setCall,
+		arm: func(o *obeyed, _ *session.Client) { o.Engine.Gates.SetDiskError(engine.ErrDiskLog("full")) }},
 	{name: "maxmemory", config: "maxmemory 1\nreplica-ignore-maxmemory no", calls: setCall},
 	{name: "password", config: "requirepass secret", calls: setCall,
 		arm: func(_ *obeyed, c *session.Client) { c.Authenticated = c.Obeyed }},
@@ -122,7 +127,7 @@ var refusals = []refusal{
 		calls: [][]string{{"MULTI"}, {"SET", "k", bigValue}, {"SET", "k", bigValue}, {"EXEC"}}},
 	{name: "length of a reply", config: "client-output-buffer-limit normal 1kb 1kb 1", calls: longMulti},
 	{name: "memory of clients", config: "maxmemory-clients 128kb", calls: setCall,
-		arm: func(o *obeyed, c *session.Client) { c.WatchedBytes = 1 << 20; o.Engine.AccountMemory(c) }},
+		arm: func(o *obeyed, c *session.Client) { c.WatchedBytes = 1 << 20; o.Engine.Front.AccountMemory(c) }},
 	{name: "subscriptions", calls: setCall, arm: func(o *obeyed, c *session.Client) {
 		call := session.Call{Front: &o.Engine.Front, Client: c, Reply: &c.W}
 		call.Subscribe(session.Pattern, []byte("p"))
@@ -131,13 +136,15 @@ var refusals = []refusal{
 	{name: "permissions", calls: setCall, arm: func(o *obeyed, c *session.Client) {
 		if !c.Obeyed {
 			o.Do("ACL", "SETUSER", "u", "on", "nopass")
-			c.User = o.Engine.Users.Find([]byte("u"))
+			c.User = o.Engine.Front.Users.Find([]byte("u"))
 		}
 	}},
-	{name: "redirection", gate: engine.GateReplica, calls: setCall,
+	{name: "redirection", gate: gate.Replica, calls: setCall,
 		arm: func(_ *obeyed, c *session.Client) { c.Redirect = true }},
-	{name: "unserved slot", gate: engine.GateCluster, calls: setCall,
-		arm: func(o *obeyed, _ *session.Client) { o.Engine.SetTopology(&topology.View{Myself: &topology.Node{}}) }},
+	{name: "unserved slot", calls: setCall,
+		arm: func(o *obeyed, _ *session.Client) {
+			routing.Attach(o.Engine).SetTopology(&topology.View{Myself: &topology.Node{}})
+		}},
 }
 
 func (r *refusal) set(o *obeyed, c *session.Client) {
@@ -152,9 +159,7 @@ func (r *refusal) set(o *obeyed, c *session.Client) {
 
 // TestObeyedIsNeverRefused: what refuses a client, or ends it, neither refuses nor ends one that is obeyed.
 func TestObeyedIsNeverRefused(t *testing.T) {
-	var gates engine.Gate
 	for _, r := range refusals {
-		gates |= r.gate
 		t.Run(r.name, func(t *testing.T) {
 			refusedClient(t, &r)
 			for _, replay := range []bool{false, true} {
@@ -173,9 +178,6 @@ func TestObeyedIsNeverRefused(t *testing.T) {
 				}
 			}
 		})
-	}
-	if gates != engine.AllGates {
-		t.Errorf("gates %b are tried, there are %b", gates, engine.AllGates)
 	}
 }
 
@@ -202,7 +204,7 @@ func TestObeyedRunsEverything(t *testing.T) {
 		o, free := newObeyed(t, replay), newObeyed(t, replay)
 		for i := range refusals {
 			// A stream cannot subscribe, and a cluster has other commands than the server that is compared with.
-			if r := &refusals[i]; r.name != "subscriptions" && r.gate != engine.GateCluster {
+			if r := &refusals[i]; r.name != "subscriptions" && r.name != "unserved slot" {
 				r.set(o, o.client)
 			}
 		}
@@ -214,7 +216,7 @@ func TestObeyedRunsEverything(t *testing.T) {
 				continue
 			}
 			for range honestyCalls {
-				call := stringsOf(g.Valid(d))
+				call := enginetest.Strings(g.Valid(d))
 				got, want := o.run(t, call), free.run(t, call)
 				if got != want || o.client.CloseASAP {
 					t.Fatalf("%q: %.80q, with no limit %.80q", call, got, want)
@@ -239,7 +241,7 @@ func TestStreamControlsNothing(t *testing.T) {
 			data && d.Name != "migrate" && !d.Flags.Has(command.Admin) {
 			continue
 		}
-		if reply := o.run(t, stringsOf(g.Valid(d))); !strings.HasPrefix(reply, "-ERR A primary's stream") {
+		if reply := o.run(t, enginetest.Strings(g.Valid(d))); !strings.HasPrefix(reply, "-ERR A primary's stream") {
 			t.Errorf("%s: %.80q", d.FullName, reply)
 		}
 	}
@@ -281,10 +283,10 @@ func TestWokenPrimary(t *testing.T) {
 	replica := &session.Client{Link: &fakeLink{}, Replica: &session.Replica{}}
 	s.Engine.Lock()
 	s.Engine.Begin(s.Now())
-	s.Engine.Connect(replica)
-	s.Engine.Follow(replica, session.ReplicaOnline)
+	s.Engine.Front.Connect(replica)
+	s.Engine.Repl.Add(replica, session.ReplicaOnline)
 	replica.Replica.AckMs = s.Engine.NowMs()
-	s.Engine.RefreshGoodReplicas()
+	s.Engine.Repl.RefreshGoodReplicas()
 	s.Engine.Unlock()
 	if got := s.Do("SET", "k", "v"); got != "OK" {
 		t.Fatal(got)
@@ -306,7 +308,7 @@ func TestObeyedSurvivesEverything(t *testing.T) {
 				continue
 			}
 			for range 20 {
-				call := stringsOf(g.Valid(d))
+				call := enginetest.Strings(g.Valid(d))
 				o.survives(t, call)
 				o.survives(t, []string{"MULTI"}, call, []string{"EXEC"})
 				o.survives(t, append([]string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}, call...))

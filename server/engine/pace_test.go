@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"valkey/configs"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // bigValues are commands that add one element to a value of each type; the element's number replaces #.
@@ -60,10 +60,10 @@ func TestEvictionTakesNoKeyForGarbage(t *testing.T) {
 			}
 			s.Do("EXEC")
 			setPolicy(s, configs.PolicyAllkeysLRU)
-			s.Config.Maxmemory = s.Engine.UsedMemory() - uint64(bytes)*3/2
+			s.Config.Maxmemory = s.Engine.Memory.Used() - uint64(bytes)*3/2
 			s.Do("PING")
-			if n := s.Engine.Stats.EvictedKeys; n != 2 || s.Engine.UsedMemory() > s.Config.Maxmemory {
-				t.Errorf("%d keys were evicted; %d bytes used of %d", n, s.Engine.UsedMemory(), s.Config.Maxmemory)
+			if n := s.Engine.Stats.EvictedKeys; n != 2 || s.Engine.Memory.Used() > s.Config.Maxmemory {
+				t.Errorf("%d keys were evicted; %d bytes used of %d", n, s.Engine.Memory.Used(), s.Config.Maxmemory)
 			}
 		})
 	}
@@ -75,10 +75,10 @@ func TestGarbageRefusesNoWrite(t *testing.T) {
 		s.Do("SET", strconv.Itoa(i), "value")
 	}
 	s.Config.MaxmemoryEvictionTenacity = 0
-	s.Config.Maxmemory = s.Engine.UsedMemory() - uint64(s.Store.Used())*9/10
+	s.Config.Maxmemory = s.Engine.Memory.Used() - uint64(s.Store.Used())*9/10
 	s.Do("FLUSHALL", "ASYNC")
-	if reply := s.Do("SET", "k", "v"); reply != "OK" || s.Engine.UsedMemory() <= s.Config.Maxmemory {
-		t.Errorf("SET replies %s with %d bytes used of %d", reply, s.Engine.UsedMemory(), s.Config.Maxmemory)
+	if reply := s.Do("SET", "k", "v"); reply != "OK" || s.Engine.Memory.Used() <= s.Config.Maxmemory {
+		t.Errorf("SET replies %s with %d bytes used of %d", reply, s.Engine.Memory.Used(), s.Config.Maxmemory)
 	}
 }
 

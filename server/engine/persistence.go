@@ -45,6 +45,7 @@ type AOFState struct {
 	LastOldBytes     int64
 	Size, BaseSize   int64
 	BufferBytes      int64
+	BufferMemory     int64 // bytes that the buffers take, filled or not
 	PendingFsyncs    int64
 	DelayedFsyncs    int64
 	FsyncNs          int64 // spent writing and syncing, for INFO debug

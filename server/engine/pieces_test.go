@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 	"valkey/store"
 	"valkey/store/kinds"
 	"valkey/store/rdb"
@@ -55,7 +55,7 @@ func TestFirstWriteToAGroup(t *testing.T) {
 	}
 }
 
-// firstWrite begins a cut, runs a command, and checks that the cut hands over the data from before the command.
+// firstWrite begins a cut, runs a command, and checks that the cut emits the data from before the command.
 func firstWrite(t *testing.T, s *enginetest.Server, call []string) {
 	t.Helper()
 	want, got, pieces := map[string]string{}, map[string]string{}, map[string]*rdb.Payload{}
@@ -88,13 +88,14 @@ func firstWrite(t *testing.T, s *enginetest.Server, call []string) {
 		if err != nil {
 			t.Fatalf("%q: key %s of the cut does not load: %v", call, key, err)
 		}
-		if got[key] = contentOf(e); e.Type() == store.Stream && !sameElements(&v, want[key], s.Store.Kinds()) {
+		got[key] = contentOf(e)
+		if e.Type() == store.Stream && !sameElements(&v, want[key], s.Store.Kinds()) {
 			t.Fatalf("%q: the nodes of stream %s are out of order", call, key)
 		}
 		s.Store.Scratch().Unlink(nil, s.Store.Hash(nil))
 	}
 	if !maps.Equal(got, want) {
-		t.Fatalf("%q changed what the cut hands over", call)
+		t.Fatalf("%q changed what the cut emits", call)
 	}
 }
 

@@ -19,22 +19,18 @@ const (
 	prefaultPage = 4 << 10
 )
 
-// prepareMemory gives a call another handler if the system has no memory for it, or if it should wait for a task.
-func (e *Engine) prepareMemory(c *Call) {
-	if e.limited && !e.affordable(c) {
-		c.run = (*Call).Starved
+// prefault replaces the handler of a huge request by one that waits for such a task, if the request needs it.
+func (c *Call) prefault() {
+	if !c.MayDefer() || c.waitsByItself() {
 		return
 	}
-	if c.Size < prefaultMin || !c.MayDefer() || c.waitsByItself() {
-		return
-	}
-	n := e.demand(c.DB, c.Cmd, c.Argv)
+	n := c.engine.demand.of(c.DB, c.Cmd, c.Argv)
 	if n < prefaultMin || n > 2*c.Size { // the demand for other keys' elements is too rough an estimate
 		return
 	}
-	if loan := e.Store.Borrow(0, n); loan != nil {
+	if loan := c.Store.Borrow(0, n); loan != nil {
 		c.run = func(c *Call) error {
-			c.Defer(&prefaulting{store: e.Store, loan: loan, left: loan.Bytes()})
+			c.Defer(&prefaulting{store: c.Store, loan: loan, left: loan.Bytes()})
 			return nil
 		}
 	}
@@ -43,8 +39,8 @@ func (e *Engine) prepareMemory(c *Call) {
 // waitsByItself reports whether the handler may block its client, or defer to a task.
 func (c *Call) waitsByItself() bool {
 	const payloadAt = 3
-	restores := isTop(c.Cmd, "restore") || isTop(c.Cmd, "restore-asking")
-	return c.Cmd.Flags.Has(command.Blocking) || isTop(c.Cmd, "copy") ||
+	restores := c.Cmd.Is("restore") || c.Cmd.Is("restore-asking")
+	return c.Cmd.Flags.Has(command.Blocking) || c.Cmd.Is("copy") ||
 		restores && rdb.PayloadType(c.Argv[payloadAt]) != rdb.TypeString
 }
 
@@ -55,7 +51,7 @@ type prefaulting struct {
 	left  []byte        // of the loan
 }
 
-// Step is Task's.
+// Step implements waiting.Task.
 func (t *prefaulting) Step(int) (more bool) {
 	n := min(len(t.left), prefaultStep)
 	for at := 0; at < n; at += prefaultPage {
@@ -67,7 +63,7 @@ func (t *prefaulting) Step(int) (more bool) {
 	return len(t.left) > 0
 }
 
-// End is Task's.
+// End implements waiting.Task.
 func (t *prefaulting) End() {
 	if t.loan != nil {
 		t.store.Unpin(t.loan)

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 func TestHugeArgumentIsCopiedIntoPreparedMemory(t *testing.T) {

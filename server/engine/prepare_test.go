@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"testing"
 
+	hashesfamily "valkey/server/commands/hashes"
+	setsfamily "valkey/server/commands/sets"
+	stringsfamily "valkey/server/commands/strings"
+	zsetsfamily "valkey/server/commands/zsets"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	hashesfamily "valkey/server/engine/hashes"
-	setsfamily "valkey/server/engine/sets"
-	stringsfamily "valkey/server/engine/strings"
-	zsetsfamily "valkey/server/engine/zsets"
 )
 
 // TestKeysAhead: the keys of a command with several are fetched ahead, up to a limit, and a wrong call is no harm.
@@ -29,7 +29,8 @@ func TestKeysAhead(t *testing.T) {
 		}
 	}
 	for _, call := range [][]string{{"MSET"}, {"LCS", "a"}, {"MSETEX", "x", "a"}, {"MGET"}} {
-		if s.Do(call...); s.Engine.Ahead(call...) != 0 {
+		s.Do(call...)
+		if s.Engine.Ahead(call...) != 0 {
 			t.Errorf("%v: keys are fetched ahead", call)
 		}
 	}
@@ -57,7 +58,8 @@ func TestElementsAhead(t *testing.T) {
 		for i := range batch {
 			batch[i] = engine.Prepared{Client: s.Client("c1"), Argv: bytes.Fields([]byte(c.call))}
 		}
-		if s.Engine.Prepare(batch); s.Engine.Elements() != c.ahead {
+		s.Engine.Prepare(batch)
+		if s.Engine.Elements() != c.ahead {
 			t.Errorf("%s, three times: %d elements ahead, want %d", c.call, s.Engine.Elements(), c.ahead)
 		}
 	}

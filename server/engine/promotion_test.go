@@ -3,9 +3,10 @@ package engine_test
 import (
 	"testing"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/gate"
 )
 
 // following is the Topology of a replica whose stream goes on as the test says.
@@ -27,7 +28,7 @@ func TestPromotionWaitsOnce(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	f := &following{Topology: s.Engine.Topology, link: engine.PrimaryLink{Executed: 1 << 20, Came: 6 << 20}}
 	s.Engine.Topology = f
-	s.Engine.SetGate(engine.GateReplica, true)
+	s.Engine.SetGate(gate.Replica, true)
 	s.Step("run", "c: REPLICAOF NO ONE")
 	for executed := int64(2); executed <= 20; executed++ {
 		f.link.Executed, f.link.Came = executed<<20, (executed+5)<<20

@@ -8,8 +8,8 @@ import (
 
 	"valkey/frontend/session"
 	"valkey/internal/glob"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // subscriptions is what TestPubSubModel expects: for each client the names that it listens to, by kind.
@@ -66,17 +66,17 @@ func TestPubSubModel(t *testing.T) {
 			call.UnsubscribeAll(k)
 			clear(want[c][k])
 		case 7:
-			e.Kill(c)
+			e.Front.Kill(c)
 			delete(want, c)
 		}
 		channel := names[session.Channel][r.IntN(4)]
-		if got := e.Publish([]byte(channel), []byte("m")); got != want.receivers(channel) {
+		if got := e.Front.Publish([]byte(channel), []byte("m")); got != want.receivers(channel) {
 			t.Fatalf("%s reaches %d, want %d", channel, got, want.receivers(channel))
 		}
-		if got := e.PubSub.Patterns.Subscribers([]byte("a*")); got != want.count(session.Pattern, "a*") {
+		if got := e.Front.PubSub.Patterns.Subscribers([]byte("a*")); got != want.count(session.Pattern, "a*") {
 			t.Fatalf("%d listen to a*", got)
 		}
-		if got := e.PublishShard([]byte("a"), nil); got != want.count(session.Shard, "a") {
+		if got := e.Front.PublishShard([]byte("a"), nil); got != want.count(session.Shard, "a") {
 			t.Fatalf("shard channel a reaches %d", got)
 		}
 		for _, c := range clients {
@@ -84,9 +84,10 @@ func TestPubSubModel(t *testing.T) {
 		}
 	}
 	for c := range want {
-		e.Kill(c)
+		e.Front.Kill(c)
 	}
-	if n := e.PubSub.Channels.Len() + e.PubSub.Patterns.Len() + e.PubSub.Shards.Len() + e.PubSub.Clients; n != 0 {
+	subs := &e.Front.PubSub
+	if n := subs.Channels.Len() + subs.Patterns.Len() + subs.Shards.Len() + subs.Clients; n != 0 {
 		t.Errorf("%d names or clients are left", n)
 	}
 }
@@ -121,7 +122,7 @@ func TestFanOutAllocatesNothing(t *testing.T) {
 	s, clients := fanOut(t, 100)
 	channel, message := []byte("news"), []byte("hello")
 	n := testing.AllocsPerRun(100, func() {
-		if s.Engine.Publish(channel, message) != len(clients) {
+		if s.Engine.Front.Publish(channel, message) != len(clients) {
 			t.Error("somebody got nothing")
 		}
 		for _, c := range clients {
@@ -137,7 +138,7 @@ func BenchmarkFanOut10000(b *testing.B) {
 	s, clients := fanOut(b, 10000)
 	channel, message := []byte("news"), make([]byte, 100)
 	for b.Loop() {
-		s.Engine.Publish(channel, message)
+		s.Engine.Front.Publish(channel, message)
 		for _, c := range clients {
 			c.W.Buf = c.W.Buf[:0]
 		}
@@ -154,7 +155,7 @@ func BenchmarkPublishPast1000Patterns(b *testing.B) {
 	c.W.Buf = make([]byte, 0, 1<<10)
 	channel := []byte("room:777:chat")
 	for b.Loop() {
-		s.Engine.Publish(channel, channel)
+		s.Engine.Front.Publish(channel, channel)
 		c.W.Buf = c.W.Buf[:0]
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // TestReleaseKeepsUp frees far more than one slice gives back to the system.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"valkey/server/engine"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/gate"
 )
 
 // TestOwnKeysOfAReplicaExpire: what clients write to a replica has no primary that would delete it; what the primary
@@ -16,10 +16,10 @@ func TestOwnKeysOfAReplicaExpire(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Config.ReplicaReadOnly = false
 	s.Do("SET", "theirs", "v", "PX", "1000")
-	s.Engine.SetGate(engine.GateReplica, true)
+	s.Engine.SetGate(gate.Replica, true)
 	tracked := func(what string, want int) {
 		t.Helper()
-		if n := s.Engine.OwnDeadlines(); n != want {
+		if n := s.Engine.Expirer.LocalDeadlines(); n != want {
 			t.Errorf("%s: %d keys are tracked, want %d", what, n, want)
 		}
 	}
@@ -52,11 +52,11 @@ func TestOwnKeysOfAReplicaExpire(t *testing.T) {
 	s.Do("FLUSHALL")
 	tracked("flushed", 0)
 	s.Do("SET", "again", "v", "EX", "1")
-	s.Engine.SetGate(engine.GateLoading, true)
-	s.Engine.SetGate(engine.GateLoading, false)
+	s.Engine.SetGate(gate.Loading, true)
+	s.Engine.SetGate(gate.Loading, false)
 	tracked("a copy was loaded", 0)
 	s.Do("SET", "again", "v", "EX", "1")
-	s.Engine.SetGate(engine.GateReplica, false)
+	s.Engine.SetGate(gate.Replica, false)
 	tracked("promoted", 1)
 	s.Advance(time.Millisecond)
 	tracked("a tick later", 0)

@@ -1,8 +1,10 @@
 package engine
 
+import "valkey/server/engine/reclaim"
+
 // MemoryReport says where memory goes, in bytes: the figures behind INFO memory, MEMORY STATS and MEMORY DOCTOR.
 //
-// Used = Startup + Clients + Backlog + Replicas + Scripts + Reserve + Index + Dataset.
+// Used = Startup + Clients + Backlog + Replicas + Scripts + Reserve + AOF + Index + Dataset.
 // Resident is what the system counts for the whole process; it includes the
 // Go runtime, whose garbage is no part of Used.
 type MemoryReport struct {
@@ -13,12 +15,14 @@ type MemoryReport struct {
 	Replicas   uint64 // what slow ones keep beyond that
 	Scripts    uint64 // texts of scripts and functions
 	Reserve    uint64 // of the primary's stream, until the copy that it continues is loaded
+	AOF        uint64 // buffers of the append-only file
 	Index      uint64 // hash tables
 	Dataset    uint64 // keys and values
-	Allocated  uint64 // handed out by the data's allocator: Index + Dataset
-	Active     uint64 // of the pages that it lies in
-	Held       uint64 // what the allocator holds from the system
+	Allocated  uint64 // Used, and deleted values that snapshots or replies still read
+	Active     uint64 // Allocated, and the holes in the slabs of the data
+	Held       uint64 // Active, and freed pages that the system does not have back yet
 	Resident   uint64
+	Machine    uint64 // all that the machine has
 	Keys       int
 	Databases  []DatabaseReport // those in use
 }
@@ -30,27 +34,30 @@ type DatabaseReport struct {
 }
 
 // MemoryReport takes stock. It also brings the peak up to date, which otherwise lags a tick behind.
-func (e *Engine) MemoryReport() MemoryReport {
-	m := e.Store.Memory()
+func (p *Parts) MemoryReport() MemoryReport {
+	m := p.Store.Memory()
 	r := MemoryReport{
-		Used: e.UsedMemory(), Startup: baseMemory, Clients: uint64(e.ClientMemory()), Index: uint64(m.Index),
-		Dataset: uint64(m.Dataset), Allocated: uint64(m.Used), Active: uint64(m.Active), Held: uint64(m.Resident),
-		Resident: e.Host.Usage().ResidentBytes,
+		Used: p.Memory.Used(), Startup: reclaim.BaseMemory, Clients: uint64(p.Front.ClientMemory()), Index: uint64(m.Index),
+		Dataset: uint64(m.Dataset), AOF: uint64(p.Storage.Persistence().AOF.BufferMemory),
 	}
-	r.Scripts = uint64(e.ScriptBytes)
-	searched := e.indexBytes() // counted as data, as Valkey counts what a module allocates
-	r.Dataset, r.Allocated, r.Active, r.Held = r.Dataset+searched, r.Allocated+searched, r.Active+searched, r.Held+searched
-	r.Backlog = uint64(e.History.Memory())
-	if limit := uint64(e.Config.ReplBacklogSize); len(e.Followers) > 0 && r.Backlog > limit {
+	r.Resident, r.Machine = p.Process.SystemMemory()
+	r.Scripts = uint64(p.Memory.ScriptBytes())
+	r.Dataset += p.Observers.Memory().Dataset // as Valkey counts what a module allocates
+	r.Used += r.AOF
+	r.Backlog = uint64(p.History.Memory())
+	if limit := uint64(p.Config.ReplBacklogSize); len(p.Repl.Replicas()) > 0 && r.Backlog > limit {
 		r.Backlog, r.Replicas = limit, r.Backlog-limit
 	}
-	if p := e.Topology.Replication().Primary; p != nil {
-		r.Reserve = uint64(p.BufferBytes)
+	if link := p.Topology.Replication().Primary; link != nil {
+		r.Reserve = uint64(link.BufferBytes)
 		r.Used += r.Reserve
 	}
-	e.Stats.PeakMemory = max(e.Stats.PeakMemory, r.Used)
-	r.Peak = e.Stats.PeakMemory
-	for db := range e.Store.Each {
+	r.Allocated = r.Used + uint64(m.Kept)
+	r.Active = r.Allocated + uint64(m.Active-m.Used-m.Kept)
+	r.Held = r.Active + uint64(m.Resident-m.Active)
+	p.Stats.PeakMemory = max(p.Stats.PeakMemory, r.Used)
+	r.Peak = p.Stats.PeakMemory
+	for db := range p.Store.Each {
 		keys, volatile := db.Overhead()
 		r.Keys += db.Len()
 		r.Databases = append(r.Databases, DatabaseReport{db.ID(), keys, volatile})
@@ -60,7 +67,7 @@ func (e *Engine) MemoryReport() MemoryReport {
 
 // Overhead is everything but the data itself.
 func (r *MemoryReport) Overhead() uint64 {
-	return r.Startup + r.Clients + r.Backlog + r.Replicas + r.Scripts + r.Reserve + r.Index
+	return r.Startup + r.Clients + r.Backlog + r.Replicas + r.Scripts + r.Reserve + r.AOF + r.Index
 }
 
 // DatasetPercent is the data's share of what was taken since the start.
@@ -84,10 +91,5 @@ func Ratio(part, whole uint64) float64 {
 	return float64(part) / float64(whole)
 }
 
-// AllocatorFragmentation is the pages that data lies in, in relation to the data.
-func (r *MemoryReport) AllocatorFragmentation() float64 {
-	if r.Allocated == 0 {
-		return 1
-	}
-	return Ratio(r.Active, r.Allocated)
-}
+// AllocatorFragmentation is allocated memory with the holes in it, in relation to that without.
+func (r *MemoryReport) AllocatorFragmentation() float64 { return Ratio(r.Active, r.Allocated) }

@@ -19,17 +19,17 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 		return t.value, true, t.err
 	}
 	if len(p) >= payloadLong && rdb.PayloadType(p) != rdb.TypeString && c.MayDefer() {
-		t := &restoring{e: c.Engine}
+		t := &restoring{store: c.Store}
 		c.Defer(t)
 		argv := c.Client.Block.Argv // which outlive the batch
 		t.key = KeyName{argv[key], c.Store.Hash(argv[key])}
-		t.next, t.stop = iter.Pull2(rdb.PayloadPieces(argv[i], kinds, c.SkipChecksums()))
+		t.next, t.stop = iter.Pull2(rdb.PayloadPieces(argv[i], kinds, c.Server.Switches.SkipChecksums))
 		return rdb.Value{}, false, nil
 	}
-	if _, sound := rdb.PayloadFooter(p); !sound && !c.SkipChecksums() {
+	if _, sound := rdb.PayloadFooter(p); !sound && !c.Server.Switches.SkipChecksums {
 		return rdb.Value{}, true, rdb.ErrPayloadSum
 	}
-	v, err = c.payloads.Read(p, kinds)
+	v, err = c.engine.payloads.Read(p, kinds)
 	return v, true, err
 }
 
@@ -37,15 +37,15 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 // In the append-only file it ends the load, which would otherwise lose the key.
 func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
 	why.Key, why.DB = bytes.Clone(c.Argv[key]), c.Client.DB
-	if c.Client.Obeyed && c.Client.Link == nil {
-		c.replayRefusal = why
+	if replaysAOF(c.Client) {
+		c.engine.replayRefusal = why
 	}
 	return Errorf("%s", why.Error())
 }
 
 // restoring reads a payload and builds its value where no client sees it, under the key that it will have.
 type restoring struct {
-	e     *Engine
+	store *store.Store
 	key   KeyName
 	next  func() (rdb.Value, error, bool)
 	stop  func()
@@ -54,7 +54,7 @@ type restoring struct {
 	err   error
 }
 
-// Step is Task's. The reader decides how large a piece is.
+// Step implements waiting.Task. The reader decides how large a piece is.
 func (t *restoring) Step(int) (more bool) {
 	v, err, ok := t.next()
 	if !ok || err != nil {
@@ -63,7 +63,7 @@ func (t *restoring) Step(int) (more bool) {
 	}
 	switch {
 	case len(v.Elements()) > 0 && t.aside == nil:
-		t.aside = t.e.Store.Aside()
+		t.aside = t.store.Aside()
 		t.value = rdb.Built(v.Kind(), t.aside.DB(0))
 		_, t.err = v.Put(t.aside.DB(0), t.key.Name, t.key.Hash, store.NoExpire)
 	case len(v.Elements()) > 0:
@@ -75,7 +75,7 @@ func (t *restoring) Step(int) (more bool) {
 	return t.err == nil
 }
 
-// End is Task's.
+// End implements waiting.Task.
 func (t *restoring) End() {
 	t.stop()
 	if t.aside != nil {

@@ -54,7 +54,7 @@ func (w *Write) ResultText(n int, reads bool, fill func([]byte), class configs.N
 		db, hash := w.c.Store.Scratch(), w.c.Store.Hash(scratchKey)
 		en, b := db.Blank(scratchKey, hash, n)
 		fill(b)
-		w.c.settle()
+		w.c.acceptWrites()
 		w.replace(en, existed)
 	}
 	w.endResult(n > 0, class, event)
@@ -86,15 +86,15 @@ var scratchKey = []byte("scratch")
 func (c *Call) Scratch(k store.Kind, fill func(*store.Edit), use func(store.Entry)) {
 	db, hash := c.Store.Scratch(), c.Store.Hash(scratchKey)
 	ed := db.Make(scratchKey, hash, k, store.NoExpire)
-	c.making = true
+	c.engine.making = true
 	fill(&ed)
-	c.making = false
+	c.engine.making = false
 	en := ed.End()
-	c.settle()
+	c.acceptWrites()
 	use(en)
 	if en = db.Find(scratchKey, hash); en.Exists() {
 		db.Unlink(scratchKey, hash)
-		c.settle()
+		c.acceptWrites()
 	}
 }
 
@@ -104,7 +104,7 @@ func (w *Write) Reform(change func(*store.Edit)) {
 	ed.Begin()
 	change(&ed)
 	w.edit.Became(ed.End())
-	w.c.settle()
+	w.c.acceptWrites()
 }
 
 // Unshare gives a string that a command was about to write to, and did not, the encoding of one that was written to, as

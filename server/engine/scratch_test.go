@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // TestScratchBuffersShrink does everything once with something large and then looks at what is kept of it: buffers that
@@ -29,7 +29,7 @@ func TestScratchBuffersShrink(t *testing.T) {
 	s.Config.Maxmemory = 1 << 20
 	s.Do("PING")
 	s.Config.Maxmemory = 0
-	if st := &s.Engine.Stats; st.ExpiredKeys != 1 || st.EvictedKeys != 1 {
+	if st := s.Engine.Stats; st.ExpiredKeys != 1 || st.EvictedKeys != 1 {
 		t.Fatalf("%d keys expired, %d were evicted", st.ExpiredKeys, st.EvictedKeys)
 	}
 	for _, name := range []string{"c1", "two"} {

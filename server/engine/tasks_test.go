@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine"
+	"valkey/server/engine/effects"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
+	"valkey/server/engine/gate"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -68,7 +70,8 @@ func TestDumpInSlices(t *testing.T) {
 		s := enginetest.New(t, families.All()...)
 		fillHash(s, "c1", "h", "old")
 		want := digest(s, "h")
-		if s.Step("run", "d: DUMP h"); s.Client("d").Block == nil {
+		s.Step("run", "d: DUMP h")
+		if s.Client("d").Block == nil {
 			t.Fatal("a huge value is dumped in one step")
 		}
 		s.Step("run", "c1: "+change)
@@ -118,7 +121,7 @@ func TestDamagedPayload(t *testing.T) {
 	fillHash(s, "c1", "h", "value")
 	good := payloadOf(s, "h")
 	for _, skip := range []bool{false, true} {
-		s.Engine.SetSkipChecksums(skip)
+		s.Engine.Switches.SkipChecksums = skip
 		for _, at := range []int{0, 1, 3, len(good) / 2, len(good)/2 + 1, len(good) - 11, len(good) - 1} {
 			for _, with := range []byte{0, 0xff} {
 				bad := bytes.Clone(good)
@@ -181,7 +184,7 @@ func TestTaskOfStream(t *testing.T) {
 	restore(s, "primary", "restored", payloadOf(s, "h"))
 	slices := 0
 	for s.Advance(0); s.Engine.StepStream(); slices++ {
-		if digest(s, "restored") != (store.Digest{}) || !s.Engine.StreamBusy() {
+		if digest(s, "restored") != (store.Digest{}) || !s.Engine.Waiting.StreamBusy() {
 			t.Fatal("the key is there before the last slice")
 		}
 	}
@@ -191,7 +194,8 @@ func TestTaskOfStream(t *testing.T) {
 	s.Exec(primary, bytes.Fields([]byte("COPY h copy")))
 	s.Engine.StepStream()
 	s.Engine.Disconnect(primary)
-	if got := s.Step("run", "HSET h new v\nEXISTS copy"); s.Engine.StreamBusy() || s.Client("c1").Block != nil {
+	got := s.Step("run", "HSET h new v\nEXISTS copy")
+	if s.Engine.Waiting.StreamBusy() || s.Client("c1").Block != nil {
 		t.Errorf("the task outlives its link: %s", got)
 	}
 	for s.Store.Reclaimable() {
@@ -220,9 +224,9 @@ func newMirror(t *testing.T) *mirror {
 	return &mirror{t: t, s: s, client: s.Engine.NewReplayClient()}
 }
 
-// Append is engine.EffectSink's.
+// Append implements effects.Sink.
 func (m *mirror) Append(db int, wire []byte) {
-	if db != engine.AnyDB {
+	if db != effects.AnyDB {
 		m.client.DB = db
 	}
 	batch := []engine.Prepared{{Client: m.client, Argv: enginetest.Words(wire)}}
@@ -239,7 +243,7 @@ func TestHugeValuesInOrder(t *testing.T) {
 	for seed := range uint64(2) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		s, m := enginetest.New(t, families.All()...), newMirror(t)
-		s.Engine.AOF = m
+		s.Engine.Effects.SetAOF(m)
 		key := func() string { return string(rune('a' + r.IntN(3))) }
 		for i := range 160 {
 			client := "c" + strconv.Itoa(r.IntN(5))
@@ -329,7 +333,8 @@ func TestPackInSlices(t *testing.T) {
 		t.Fatalf("%d parcels in %d holds", len(parcels), holds)
 	}
 	restore(s, "c2", "back", parcels[0].Payload.Append(nil, true))
-	if finish(t, s, "c2"); digest(s, "back") != digest(s, "h") {
+	finish(t, s, "c2")
+	if digest(s, "back") != digest(s, "h") {
 		t.Error("another value is packed")
 	}
 	p.m.End(nil)
@@ -342,7 +347,7 @@ func TestRoleChangesMeanwhile(t *testing.T) {
 	fillHash(s, "c1", "h", "v")
 	s.Step("run", "c1: COPY h copy\nr: DUMP h")
 	restore(s, "c2", "back", payloadOf(s, "h"))
-	s.Engine.SetGate(engine.GateReplica, true)
+	s.Engine.SetGate(gate.Replica, true)
 	for _, name := range []string{"c1", "c2"} {
 		if got := finish(t, s, name); !strings.HasPrefix(got, "-READONLY") {
 			t.Errorf("%s is told %.80q", name, got)

@@ -11,8 +11,8 @@ import (
 	"valkey/configs"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // cachingClient keeps what it has read until it is told that it has changed.
@@ -100,7 +100,8 @@ func (m *caches) listen(all ...*cachingClient) {
 }
 
 func (c *cachingClient) keep(key string, v resp.Value) {
-	if c.cache[key] = v.Str; v.Kind == resp.KindNull {
+	c.cache[key] = v.Str
+	if v.Kind == resp.KindNull {
 		c.cache[key] = missing
 	}
 }
@@ -188,7 +189,7 @@ func TestCachesAreNeverStale(t *testing.T) {
 		case n < 96:
 			m.s.Advance(time.Duration(m.rng.IntN(20)) * time.Millisecond)
 		case n < 98:
-			m.s.Config.Maxmemory = m.s.Engine.UsedMemory() - 1
+			m.s.Config.Maxmemory = m.s.Engine.Memory.Used() - 1
 			m.do(c, "PING")
 			m.s.Config.Maxmemory = 0
 		default:
@@ -214,7 +215,7 @@ func TestReadersThatLeave(t *testing.T) {
 		c := m.connect("")
 		m.do(c, "MGET a b")
 		e.Disconnect(c.Client)
-		_, readers := e.ReadCounts()
+		_, readers := e.Tracking.Counts()
 		most = max(most, readers)
 	}
 	if most > 100 {
@@ -222,8 +223,8 @@ func TestReadersThatLeave(t *testing.T) {
 	}
 	m.do(stays, "GET a")
 	e.Disconnect(stays.Client)
-	if keys, readers := e.ReadCounts(); keys+readers != 0 || e.Trackers.Known != 0 {
-		t.Errorf("%d keys and %d readers are left, and %d clients", keys, readers, e.Trackers.Known)
+	if keys, readers := e.Tracking.Counts(); keys+readers != 0 || e.Front.Trackers.Known != 0 {
+		t.Errorf("%d keys and %d readers are left, and %d clients", keys, readers, e.Front.Trackers.Known)
 	}
 }
 

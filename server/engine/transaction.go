@@ -1,32 +1,10 @@
 package engine
 
 import (
-	"valkey/frontend/acl"
 	"valkey/frontend/session"
 	"valkey/internal/integer"
+	"valkey/server/engine/waiting"
 )
-
-// queue keeps a command for EXEC.
-func (e *Engine) queue(c *Call) {
-	tx := c.Client.Multi
-	if !tx.Dirty && !c.Client.DirtyCAS {
-		argv, n, release := c.keepArgv(!c.Client.Obeyed) // a primary's stream keeps a request only while it waits
-		tx.Queue = append(tx.Queue, session.Queued{Argv: argv})
-		if release != nil {
-			tx.Releases = append(tx.Releases, release)
-		}
-		c.Client.QueuedBytes += n + len(argv)*sliceBytes
-		tx.Add(uint64(c.flags))
-		if db, ok := selected(c); ok {
-			tx.DB = db
-		}
-		if int64(c.Client.QueuedBytes) > e.Config.ClientQueryBufferLimit && !c.Client.Obeyed {
-			e.CloseForQuery(c.Client)
-			return
-		}
-	}
-	c.Reply.Simple("QUEUED")
-}
 
 // sliceBytes is what a slice header costs, for the accounting of client memory.
 const sliceBytes = 24
@@ -37,65 +15,105 @@ func (c *Call) BeginMulti() {
 	c.Client.MultiUsed = true
 }
 
-// Discard ends the transaction and its watches without running anything.
-func (e *Engine) Discard(cl *session.Client) {
+// Queueing reports whether the command, once admitted, is queued for EXEC instead of being run.
+func (c *Call) Queueing() bool { return c.Client.Multi != nil && c.queuedInMulti() }
+
+func (c *Call) queuedInMulti() bool {
+	cmd := c.Cmd
+	controls := cmd.Is("exec") || cmd.Is("discard") || cmd.Is("quit") || cmd.Is("reset")
+	return !controls && !c.inExec
+}
+
+// runsQueue reports whether the call is the EXEC of an open transaction.
+func (c *Call) runsQueue() bool { return c.Client.Multi != nil && c.Cmd.Is("exec") }
+
+// queue keeps a command for EXEC.
+func (e *Engine) queue(c *Call) {
+	cl, tx := c.Client, c.Client.Multi
+	if !tx.Dirty && !cl.DirtyCAS {
+		argv, n, release := waiting.KeepArgv(&c.Call, !cl.Obeyed) // a primary's stream keeps a request only while it waits
+		tx.Queue = append(tx.Queue, session.Queued{Argv: argv})
+		if release != nil {
+			tx.Releases = append(tx.Releases, release)
+		}
+		cl.QueuedBytes += n + len(argv)*sliceBytes
+		tx.Add(uint64(c.flags))
+		if db, ok := selected(c); ok {
+			tx.DB = db
+		}
+		if int64(cl.QueuedBytes) > e.Config.ClientQueryBufferLimit && !cl.Obeyed {
+			e.Front.CloseForQuery(cl)
+			return
+		}
+	}
+	c.Reply.Simple("QUEUED")
+}
+
+// selected is the database that a queued SELECT will change to.
+func selected(c *Call) (db int, ok bool) {
+	if !c.Cmd.Is("select") {
+		return 0, false
+	}
+	n, ok := integer.Parse(c.Argv[1])
+	return int(n), ok && n >= 0 && n < int64(c.Store.Databases())
+}
+
+// Discard ends the client's transaction and its watches without running anything.
+func (c *Call) Discard() { c.engine.discard(c.Client) }
+
+func (e *Engine) discard(cl *session.Client) {
 	if cl.Multi != nil {
 		cl.Multi.Forget()
 	}
 	cl.Multi = nil
 	cl.QueuedBytes = 0
 	cl.DirtyCAS = false
-	e.Unwatch(cl)
+	e.Watches.Unwatch(cl)
 }
 
-// abortExec answers an EXEC that was refused before it ran.
+// abortExec answers an EXEC that admission has refused.
 func (e *Engine) abortExec(c *Call, err error) {
-	e.Discard(c.Client)
+	e.discard(c.Client)
 	text := errExecRefused(err).Error()
 	c.Reply.Error(text)
 	e.Stats.CountError(text)
-	if len(e.Monitors) > 0 {
-		e.feedMonitors(c)
-	}
+	c.ShowMonitors()
 }
 
-// Exec runs the transaction: all of it, or nothing if a watched key changed or a command was refused while queueing.
-func (e *Engine) Exec(c *Call) error {
-	cl := c.Client
-	if cl.Multi == nil {
+// Exec runs the transaction: all of it, or nothing if a watched key has changed or a command was refused when queued.
+func (c *Call) Exec() error {
+	e, cl := c.engine, c.Client
+	switch {
+	case cl.Multi == nil:
 		return ErrExecAlone
-	}
-	if e.watchedExpired(cl) {
-		cl.DirtyCAS = true
-	}
-	if cl.Multi.Dirty {
-		e.Discard(cl)
+	case cl.Multi.Dirty:
+		e.discard(cl)
 		return ErrExecAbort
-	}
-	if cl.DirtyCAS {
-		e.Discard(cl)
+	case cl.DirtyCAS || e.Watches.AnyExpired(cl):
+		e.discard(cl)
 		c.Reply.NullArray()
 		return nil
-	}
-	if e.limited && !e.affordableQueue(cl) {
-		e.Discard(cl)
-		return errExecRefused(c.Starved())
 	}
 	tx := *cl.Multi // the client may be disconnected while a script has yielded
 	cl.Multi.Releases = nil
 	defer tx.Forget()
-	e.Unwatch(cl)
+	e.Watches.Unwatch(cl)
 	cl.DenyBlocking = true
 	mark := len(c.Reply.Buf)
 	c.Reply.Array(len(tx.Queue))
 	for i := range tx.Queue {
 		e.execQueued(cl, tx.Queue[i].Argv)
-		if e.OutputGrew(cl); cl.CloseASAP || cl.Obeyed {
-			c.Reply.Buf = c.Reply.Buf[:mark] // nobody will read it
+		if !c.Reply.Spill() && !cl.CloseASAP { // the writes have to run, so only the connection can be given up
+			e.Front.Host.Log(session.LogWarning, "No memory for the replies of a transaction; closing "+e.Front.ClientForLog(cl))
+			cl.Kill()
+		}
+		e.Front.OutputGrew(cl)
+		if cl.CloseASAP || cl.Obeyed {
+			c.Reply.Cut(mark) // the reply has no reader
 		}
 	}
 	cl.DenyBlocking = false
-	e.Discard(cl)
+	e.discard(cl)
 	c.NoEffect()
 	return nil
 }
@@ -104,24 +122,17 @@ func (e *Engine) Exec(c *Call) error {
 func (e *Engine) execQueued(cl *session.Client, argv [][]byte) {
 	c := e.push(cl, argv)
 	defer e.pop()
-	entry, _ := e.Cmds.Lookup(argv)
-	c.runs(entry)
-	c.StartNs = e.LastNs
-	if why := e.Denied(&c.Call, cl.DB, acl.InMulti); why != acl.Allowed {
-		e.fail(c, lostPermission(why))
+	c.bind(e.Cmds.Lookup(argv))
+	c.StartNs, c.inExec = e.Front.LastNs, true
+	if err := e.admitNow(c, FromExec); err != nil {
+		e.fail(c, err)
 		return
 	}
 	e.call(c)
 }
 
-// selected is the database that a queued SELECT will change to.
-func selected(c *Call) (db int, ok bool) {
-	if c.Cmd.Name != "select" || c.Cmd.Parent != nil {
-		return 0, false
-	}
-	n, ok := integer.Parse(c.Argv[1])
-	return int(n), ok && n >= 0 && n < int64(c.Store.Databases())
-}
-
 // InExec reports whether a transaction is being executed.
-func (e *Engine) InExec() bool { return e.Current() != nil && e.Current().Client.DenyBlocking }
+func (e *Engine) InExec() bool {
+	c := e.Front.Current()
+	return c != nil && c.Client.DenyBlocking
+}

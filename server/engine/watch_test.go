@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 )
 
 // TestWatchModel runs random commands of several clients and expects EXEC to fail exactly if a key that the client
@@ -58,7 +58,7 @@ func TestWatchModel(t *testing.T) {
 	for c := range clients {
 		run(c, "RESET")
 	}
-	if clients, keys := s.Engine.WatchCounts(); clients+keys != 0 {
+	if clients, keys := s.Engine.Watches.Counts(); clients+keys != 0 {
 		t.Errorf("%d clients and %d keys are left", clients, keys)
 	}
 }

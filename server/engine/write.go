@@ -3,6 +3,8 @@ package engine
 import (
 	"valkey/configs"
 	"valkey/internal/invariant"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -171,7 +173,7 @@ func (w *Write) Put(v *rdb.Value, at int64) error {
 	}
 	en, err := v.Put(db, w.key.Name, w.key.Hash, at)
 	if err != nil {
-		w.c.settle() // nobody sees what became of it
+		w.c.acceptWrites() // nobody sees what became of it
 		return err
 	}
 	if db != w.edit.DB() {
@@ -211,8 +213,8 @@ func (w *Write) created() {
 // Wake wakes the clients that wait for a value of this type at the key. A new key does so by itself; others do where
 // there is more for a client that has had what was there, as in a stream.
 func (w *Write) Wake() {
-	if t := &w.c.blocked; len(t.queues) > 0 {
-		t.signal(w.edit.DB().ID(), w.key.Name, w.edit.Entry().Type())
+	if t := w.c.Server.Waiting; t.AnyKeys() {
+		t.KeyFilled(w.edit.DB().ID(), w.key.Name, w.edit.Entry().Type())
 	}
 }
 
@@ -236,7 +238,7 @@ func (w *Write) Also(class configs.NotifyFlags, event string) { w.end(0, class, 
 func (w *Write) end(changes int64, class configs.NotifyFlags, event string) {
 	c := w.c
 	w.finish(changes)
-	c.signal(w.edit.DB().ID(), w.key.Name, c.Current())
+	c.Server.Keyspace.Changed(w.edit.DB().ID(), w.key.Name, c.Front.Current())
 	if c.Config.NotifyKeyspaceEvents&class != 0 {
 		w.publish(class, event)
 	}
@@ -254,9 +256,9 @@ func (w *Write) finish(changes int64) {
 		w.endEdit()
 	}
 	c.changed = true
-	c.Dirty += changes
-	if c.gates&GateReplica != 0 {
-		c.noteOwn(w.edit.DB().ID(), w.key.Name)
+	c.Server.Keyspace.AddDirty(changes)
+	if c.Server.Gates.Any(gate.Replica) {
+		c.Server.Expirer.WrittenOnReplica(w.edit.DB().ID(), w.key.Name)
 	}
 }
 
@@ -268,7 +270,7 @@ func (w *Write) endEdit() {
 		w.edit.DB().Unlink(w.key.Name, w.key.Hash)
 		w.edit.Became(store.Entry{})
 		w.emptied = true
-		w.c.settle()
+		w.c.acceptWrites()
 	}
 }
 
@@ -280,7 +282,7 @@ func (w *Write) Event(class configs.NotifyFlags, event string) {
 }
 
 func (w *Write) publish(class configs.NotifyFlags, event string) {
-	w.c.notify(class, event, w.key.Name, w.edit.DB().ID())
+	w.c.Server.Events.Publish(class, event, w.edit.DB().ID(), w.key.Name)
 }
 
 // DeletePast deletes the key, which exists and which a client has given a deadline that is over already, and ends the
@@ -289,7 +291,7 @@ func (w *Write) DeletePast() {
 	c := w.c
 	w.Delete()
 	c.Stats.ExpiredKeys++
-	c.Effect(Deletion(c.Config.LazyfreeLazyExpire), w.key.Name)
+	c.Effect(effects.Deletion(c.Config.LazyfreeLazyExpire), w.key.Name)
 	w.Done(configs.NotifyExpired, "expired")
 }
 

@@ -42,7 +42,8 @@ func (s *State) OpenDeprecated() {
 func baseAssert(s *State) int {
 	if !s.ArgAny(1).Truthy() {
 		message := s.Arg(2)
-		if text := s.OptString(2, "assertion failed!"); !message.IsString() {
+		text := s.OptString(2, "assertion failed!")
+		if !message.IsString() {
 			message = s.NewString(text)
 		}
 		return s.Throw(s.withPosition(1, message))
@@ -208,7 +209,8 @@ func basePcall(s *State) int {
 		return s.protected(s.place(Bool(true), nil), 0, Value{})
 	}
 	n := s.protected(s.base, s.args-1, Value{})
-	if last := &s.stack[s.top-1]; n == 2 && !s.stack[s.top-2].Truthy() {
+	last := &s.stack[s.top-1]
+	if n == 2 && !s.stack[s.top-2].Truthy() {
 		if t := last.Table(); t != nil {
 			if text := t.GetText("err"); text.IsString() || text.IsNumber() {
 				*last = text

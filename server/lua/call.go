@@ -72,7 +72,7 @@ const (
 	returned progress = iota // the function has run
 	entered                  // a Lua function has its frame, for execute
 	yielded                  // the coroutine is to be left
-	thrown                   // a Go function has ended with machine.thrown; its frame is still there
+	thrown                   // a function has ended with machine.thrown; its frame is still there
 )
 
 // What a Go function returns in place of a number of results.
@@ -102,7 +102,7 @@ func (s *State) callable(at, n int) *Function {
 	v := s.stack[at]
 	h := s.handler(v, eventCall)
 	if h.Kind() != KindFunction {
-		s.typeError("call", v, at-int(s.frames[s.depth].base))
+		panic(s.typeError("call", v, at-int(s.frames[s.depth].base)))
 	}
 	if at+n+2 > s.room {
 		s.extend(at + n + 2)
@@ -217,7 +217,8 @@ func (s *State) callAt(at, n, want int) {
 // callOrThrow is callAt that returns the error of a Throw, with nothing unwound yet.
 func (s *State) callOrThrow(at, n, want int) *Error {
 	m := s.machine
-	if m.nested++; m.nested >= nestedMax {
+	m.nested++
+	if m.nested >= nestedMax {
 		s.nestedTooDeep()
 	}
 	p := s.begin(at, n, want)

@@ -1,6 +1,9 @@
 package lua
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // jsonToken is a token's kind, under the name that error texts give it.
 type jsonToken string
@@ -53,8 +56,11 @@ func (c *jsonSettings) decode(s *State) int {
 	return 1
 }
 
-func (d *jsonDecoder) fail(expected string, found jsonToken) {
-	d.state.Errorf("Expected %s but found %s at character %d", expected, found, d.start+1)
+func (d *jsonDecoder) fail(expected string, found jsonToken) { panic(d.unexpected(expected, found)) }
+
+func (d *jsonDecoder) unexpected(expected string, found jsonToken) *Error {
+	place := strconv.Itoa(d.start + 1)
+	return d.state.failure(1, "Expected ", expected, " but found ", string(found), " at character ", place)
 }
 
 // read gives the value that begins with a token. depth tables are around it.

@@ -85,7 +85,8 @@ func (e *jsonEncoder) value(v Value, depth, slots int) {
 			e.b = append(e.b, "false"...)
 		}
 	case KindTable:
-		if depth++; depth > e.encodeDepth || slots+3 > resultSlotsMax {
+		depth++
+		if depth > e.encodeDepth || slots+3 > resultSlotsMax {
 			e.state.Errorf("Cannot serialise, excessive nesting (%d)", depth)
 		}
 		if t := v.Table(); t != nil {
@@ -113,7 +114,8 @@ func (e *jsonEncoder) arrayLength(t *Table) int {
 			return -1
 		}
 		if f > float64(last) {
-			if last = math.MinInt32; f <= math.MaxInt32 { // as C cuts what is too large
+			last = math.MinInt32
+			if f <= math.MaxInt32 { // as C cuts what is too large
 				last = int32(f)
 			}
 		}

@@ -44,7 +44,8 @@ func (p *packer) value(v Value, depth int) {
 	switch v.Kind() {
 	case KindString:
 		t := v.Text()
-		if p.size(len(t), 0xa0, 32, 0xd9, 0xda); len(t) > 0 {
+		p.size(len(t), 0xa0, 32, 0xd9, 0xda)
+		if len(t) > 0 {
 			p.b = append(p.state.space(p.b, len(t)), t...)
 		}
 	case KindBool:

@@ -8,7 +8,8 @@ import (
 // collect marks all that scripts can reach and replaces the heap's count by its size. Then it drops the references that
 // would keep anything else alive for Go's collector: stale stack slots, the keys of removed pairs, and weak references.
 func (h *heap) collect() {
-	if h.epoch++; h.epoch == 0 {
+	h.epoch++
+	if h.epoch == 0 {
 		h.epoch = 1 // new objects have 0
 	}
 	c := collector{epoch: h.epoch, bytes: int(unsafe.Sizeof(*h))}
@@ -31,6 +32,7 @@ func (h *heap) collect() {
 		c.sweep(t)
 	}
 	h.used, h.live, h.work, h.runs = c.bytes, c.bytes, c.work, 0
+	h.checkAt = min(h.checkAt, h.used+checkBytes)
 	h.main.machine.steps -= c.work / valuesPerStep
 }
 
@@ -52,7 +54,8 @@ func (c *collector) unmarked(v Value) bool {
 }
 
 func (c *collector) mark(v Value) {
-	if c.work++; !c.unmarked(v) {
+	c.work++
+	if !c.unmarked(v) {
 		return
 	}
 	(*object)(v.p).mark = c.epoch

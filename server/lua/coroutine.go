@@ -121,7 +121,7 @@ func coStatus(s *State) int {
 	return 1
 }
 
-// resume runs a coroutine until it yields or ends, and gives what it hands over: values on its own stack.
+// resume runs a coroutine until it yields or ends, and returns its results: values on its own stack.
 func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 	m := s.machine
 	if co.routine.status != suspended {

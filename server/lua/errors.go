@@ -93,28 +93,52 @@ func (s *State) withPosition(level int, v Value) Value {
 
 // Errorf raises a text behind the position of whoever called the running Go function, as in "user_script:1: text". It
 // does not return.
-func (s *State) Errorf(format string, args ...any) {
-	s.Raise(s.NewString(s.Where(1) + fmt.Sprintf(format, args...)))
-}
+func (s *State) Errorf(format string, args ...any) { panic(s.formatted(1, format, args)) }
 
 // Failf raises an error of the language itself, behind the position of the running function if that is one of Lua. It
 // does not return.
-func (s *State) Failf(format string, args ...any) {
-	s.Raise(s.NewString(s.Where(0) + fmt.Sprintf(format, args...)))
+func (s *State) Failf(format string, args ...any) { panic(s.formatted(0, format, args)) }
+
+// messageBytes is room on the stack for the usual message.
+const messageBytes = 128
+
+// formatted makes an error of a text behind the position of the function at a level.
+func (s *State) formatted(level int, format string, args []any) *Error {
+	var room [messageBytes]byte
+	return s.raised(s.NewBytes(fmt.Appendf(s.appendWhere(room[:0], level), format, args...)))
+}
+
+// failure is formatted for a text in parts. It serves the errors that scripts often catch, as it costs far less.
+func (s *State) failure(level int, parts ...string) *Error {
+	var room [messageBytes]byte
+	text := s.appendWhere(room[:0], level)
+	for _, part := range parts {
+		text = append(text, part...)
+	}
+	return s.raised(s.NewBytes(text))
+}
+
+// throw is how execute ends with an error and spares the panic: see Throw.
+func (s *State) throw(err *Error) progress {
+	s.machine.thrown = err
+	return thrown
 }
 
 // ArgError raises that argument i is wrong: bad argument #1 to 'name' (text). It does not return.
-func (s *State) ArgError(i int, text string) {
+func (s *State) ArgError(i int, text string) { panic(s.badArgument(i, text)) }
+
+func (s *State) badArgument(i int, text string) *Error {
 	name, what := s.calledAs(s.depth)
 	if what == "method" {
-		if i--; i == 0 {
-			s.Errorf("calling '%s' on bad self (%s)", name, text)
+		i--
+		if i == 0 {
+			return s.failure(1, "calling '", name, "' on bad self (", text, ")")
 		}
 	}
 	if name == "" {
 		name = "?"
 	}
-	s.Errorf("bad argument #%d to '%s' (%s)", i, name, text)
+	return s.failure(1, "bad argument #", strconv.Itoa(i), " to '", name, "' (", text, ")")
 }
 
 // badOption raises that an argument is none of the words that it may be. It quotes no more than the start of it.
@@ -123,15 +147,15 @@ func (s *State) badOption(i int, word string) {
 	s.ArgError(i, "invalid option '"+word[:min(len(word), shownMax)]+"'")
 }
 
-// typeError raises that a value is not fit for what was to be done with it. reg is the register where the running
+// typeError says that a value is not fit for what was to be done with it. reg is the register where the running
 // function has it, or -1: the variable's name comes from there.
-func (s *State) typeError(what string, v Value, reg int) {
+func (s *State) typeError(what string, v Value, reg int) *Error {
 	if f := &s.frames[s.depth]; f.lua() && reg >= 0 && reg < f.fn.proto.registers {
 		if name, kind := f.fn.proto.nameOf(reg, f.pc-1); kind != "" {
-			s.Failf("attempt to %s %s '%s' (a %s value)", what, kind, name, v.Kind())
+			return s.failure(0, "attempt to ", what, " ", kind, " '", name, "' (a ", v.Kind().String(), " value)")
 		}
 	}
-	s.Failf("attempt to %s a %s value", what, v.Kind())
+	return s.failure(0, "attempt to ", what, " a ", v.Kind().String(), " value")
 }
 
 // compareError raises that two values have no order. Two kinds count as one when the third letter of their names is

@@ -89,7 +89,7 @@ func (s *State) index(v, key Value, reg int) Value {
 				return h
 			}
 		} else if h = s.handler(v, eventIndex); h.IsNil() {
-			s.typeError("index", v, reg)
+			panic(s.typeError("index", v, reg))
 		}
 		if h.Kind() == KindFunction {
 			return s.Call1(h, v, key)
@@ -114,7 +114,7 @@ func (s *State) setIndex(v, key, x Value, reg int) {
 			}
 			s.RawSet(t, key, Value{}) // PUC makes the place first, which shows in the table's order
 		} else if h = s.handler(v, eventNewIndex); h.IsNil() {
-			s.typeError("index", v, reg)
+			panic(s.typeError("index", v, reg))
 		}
 		if h.Kind() == KindFunction {
 			s.Call1(h, v, key, x)

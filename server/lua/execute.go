@@ -6,7 +6,7 @@ import (
 )
 
 // execute runs the Lua function of the current frame, and those that it calls, until the frame stop is the current one
-// again, or until a Go function yields or throws.
+// again, or until a function yields or throws.
 //
 // What the loop needs at each instruction lives in local variables. The registers are an array of 256 behind a
 // pointer, so that an index of one byte needs no check. Whatever may call a function may move stack and frames: it
@@ -68,9 +68,7 @@ reload:
 					continue
 				}
 			}
-			f.pc = pc
-			s.setRegister(a, s.index(r[i.rb()], k[i.c()-constantBit], i.b()))
-			goto reload
+			goto general
 		case opGetIndex:
 			key := operand(r, k, i.c())
 			if t := r[i.rb()].Table(); t != nil {
@@ -88,9 +86,7 @@ reload:
 					continue
 				}
 			}
-			f.pc = pc
-			s.setRegister(a, s.index(r[i.rb()], *key, i.b()))
-			goto reload
+			goto general
 		case opSetField:
 			v := operand(r, k, i.c())
 			f.pc = pc
@@ -141,48 +137,48 @@ reload:
 				r[a].setNumber(x.n + y.n)
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opSub:
 			x, y := operand(r, k, i.b()), operand(r, k, i.c())
 			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
 				r[a].setNumber(x.n - y.n)
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opMul:
 			x, y := operand(r, k, i.b()), operand(r, k, i.c())
 			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
 				r[a].setNumber(x.n * y.n)
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opDiv:
 			x, y := operand(r, k, i.b()), operand(r, k, i.c())
 			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
 				r[a].setNumber(x.n / y.n)
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opMod:
 			x, y := operand(r, k, i.b()), operand(r, k, i.c())
 			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
 				r[a].setNumber(modulo(x.n, y.n))
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opPow:
 			x, y := operand(r, k, i.b()), operand(r, k, i.c())
 			if x.p == unsafe.Pointer(&numberTag) && y.p == unsafe.Pointer(&numberTag) {
 				r[a].setNumber(power(x.n, y.n))
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opMinus:
 			if x := &r[i.rb()]; x.p == unsafe.Pointer(&numberTag) {
 				r[a].setNumber(-x.n)
 				continue
 			}
-			goto arithmetic
+			goto general
 		case opNot:
 			r[a] = Bool(!r[i.rb()].Truthy())
 		case opLen:
@@ -201,7 +197,8 @@ reload:
 			x := i.x()
 			pc += x
 			if x < 0 {
-				if m.steps--; m.steps < 0 {
+				m.steps--
+				if m.steps < 0 {
 					f.pc = pc
 					s.callHook()
 					goto load
@@ -253,7 +250,8 @@ reload:
 				n = s.top - at - 1
 			}
 			f.pc = pc
-			if m.steps--; m.steps < 0 {
+			m.steps--
+			if m.steps < 0 {
 				s.callHook()
 			}
 			if i.op() == opTailCall && s.replace(at, n) {
@@ -295,7 +293,8 @@ reload:
 				pc += i.x()
 				r[a].n = x
 				r[a+3].setNumber(x)
-				if m.steps--; m.steps < 0 {
+				m.steps--
+				if m.steps < 0 {
 					f.pc = pc
 					s.callHook()
 					goto load
@@ -331,11 +330,33 @@ reload:
 			goto load
 		}
 		continue
-	arithmetic:
+
+		// What the cases above have not done themselves: operands of other types, and metamethods.
+	general:
 		f.pc = pc
-		s.setRegister(a, s.arithmetic(i))
+		if err := s.evaluate(i); err != nil {
+			return s.throw(err)
+		}
 		goto reload
 	}
+}
+
+// evaluate runs an instruction that indexes or calculates, on any values. It returns the errors that scripts catch
+// most; the others are panics.
+func (s *State) evaluate(i instruction) (err *Error) {
+	v := s.operand(i.b())
+	switch {
+	case i.op() != opGetField && i.op() != opGetIndex:
+		v, err = s.arithmetic(i)
+	case v.IsNil():
+		err = s.typeError("index", v, i.b())
+	default:
+		v = s.index(v, s.operand(i.c()), i.b())
+	}
+	if err == nil {
+		s.setRegister(i.a(), v)
+	}
+	return err
 }
 
 // iterate takes a step of a loop over pairs or ipairs without calling them, and reports whether it could. Registers a

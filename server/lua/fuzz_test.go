@@ -44,7 +44,8 @@ func FuzzRun(f *testing.F) {
 		s := newState(lua.Options{MemoryMax: limit})
 		left := 50
 		s.SetHook(2000, func() error {
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				return stop
 			}
 			return nil

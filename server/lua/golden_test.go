@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -68,13 +70,25 @@ func TestGolden(t *testing.T) {
 				return
 			}
 			for _, g := range all {
-				if got := escape(answer(t, g.script)); got != g.answer {
+				if got := escape(answer(t, g.script)); portable(got) != portable(g.answer) {
 					t.Errorf("%s:%d:\n%s\n got %s\nwant %s", path, g.line, g.script, got, g.answer)
 				}
 			}
 		})
 	}
 }
+
+// portable drops the signs of NaNs unless the processor is that of the recording. The NaN that a calculation makes is
+// negative on amd64 and positive on arm64, in Valkey too.
+func portable(answer string) string {
+	if runtime.GOARCH == "amd64" {
+		return answer
+	}
+	return signedNaN.ReplaceAllString(answer, "NaN")
+}
+
+// signedNaN matches a NaN as text, with its padding, or in hexadecimal as cmsgpack and struct pack it.
+var signedNaN = regexp.MustCompile(`(?i) *[-+]?nan *|cb[7f]ff80{12}|0000c0[7f]f`)
 
 // answer runs a script in a state of its own.
 func answer(t *testing.T, script string) string {

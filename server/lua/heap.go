@@ -6,15 +6,17 @@ import "unsafe"
 // without telling. So what is allocated is added up, and a collection (collect.go) replaces the sum by the truth: when
 // it has doubled, when the host asks, and before a script is refused memory.
 type heap struct {
-	used      int    // live, and all that was allocated since
-	live      int    // bytes that the last collection found
-	work      int    // values that it visited
-	runs      int    // scripts and changes of the roots since then, each of which may have dropped something
-	collectAt int    // used at which to collect again
-	max       int    // the cap
-	epoch     uint16 // number of the last collection, which the objects that it reached carry as their mark
-	ids       uint32 // numbers given to objects
-	twins     uint64 // numbers given to equal strings
+	used      int              // live, and all that was allocated since
+	live      int              // bytes that the last collection found
+	work      int              // values that it visited
+	runs      int              // scripts and changes of the roots since then, each of which may have dropped something
+	collectAt int              // used at which to collect again
+	checkAt   int              // used at which to collect or to ask for room; never above collectAt
+	max       int              // the cap
+	hasRoom   func(n int) bool // see Options
+	epoch     uint16           // number of the last collection, which the objects that it reached carry as their mark
+	ids       uint32           // numbers given to objects
+	twins     uint64           // numbers given to equal strings
 	roots     func(keep func(Value))
 	main      *State
 	running   *State
@@ -31,20 +33,46 @@ const (
 	recentBits      = 9
 	recentBytesMax  = 32
 	nameBytesMax    = 40
-	collectBytesMin = 1 << 20 // no collection for less than this
-	cheapWork       = 20_000  // values that a collection may visit whenever someone asks for the count
-	workPerRun      = 16      // and how many more for each script that has run
+	collectBytesMin = 1 << 20   // no collection for less than this
+	checkBytes      = 256 << 10 // allocated between two questions to the process
+	cheapWork       = 20_000    // values that a collection may visit whenever someone asks for the count
+	workPerRun      = 16        // and how many more for each script that has run
 )
 
 // grow accounts for n bytes more, and raises "not enough memory" when they do not fit.
 func (h *heap) grow(n int) {
-	if h.used += n; h.used > h.collectAt {
-		h.settle(n)
+	h.used += n
+	if h.used > h.checkAt {
+		h.check(n)
 	}
 }
 
-// settle collects. What is being allocated is not reachable yet: it is added again.
-func (h *heap) settle(n int) {
+// check collects if that is due, and makes sure that the process has room for n bytes and for what follows them until
+// the next check.
+func (h *heap) check(n int) {
+	if h.used > h.collectAt {
+		h.collectFor(n)
+	}
+	h.used -= n
+	h.needRoom(n + checkBytes)
+	h.used += n
+	h.checkAt = min(h.collectAt, h.used+checkBytes)
+}
+
+// needRoom raises "not enough memory" unless the process can allocate n bytes. Only a running script is refused: the
+// host's own few allocations are not protected.
+func (h *heap) needRoom(n int) {
+	if h.hasRoom == nil || n < checkBytes || h.main.depth == 0 || h.hasRoom(n) {
+		return
+	}
+	h.collect()
+	if !h.hasRoom(n) {
+		h.running.Raise(h.memoryError())
+	}
+}
+
+// collectFor collects garbage to fit an allocation of n bytes. These are not reachable yet, so they are counted again.
+func (h *heap) collectFor(n int) {
 	h.collect()
 	if h.used+n > h.max {
 		h.running.Raise(h.memoryError())
@@ -64,7 +92,8 @@ func (h *heap) nearly() int {
 // step stands for a step of an incremental collector, of so many KiB. It collects when the steps have paid for that.
 func (h *heap) step(size int) (collected bool) {
 	const runsPerKiB = 8
-	if h.runs += (size + 1) * runsPerKiB; h.work > h.runs*workPerRun {
+	h.runs += (size + 1) * runsPerKiB
+	if h.work > h.runs*workPerRun {
 		return false
 	}
 	h.collect()
@@ -93,10 +122,12 @@ func (s *State) RootsDropped() { s.heap.runs, s.heap.work = s.heap.runs+1, 0 }
 // memory asks here first.
 func (s *State) Reserve(n int) {
 	if h := s.heap; n < 0 || n > h.max-h.used {
-		if h.collect(); n < 0 || n > h.max-h.used {
+		h.collect()
+		if n < 0 || n > h.max-h.used {
 			s.Raise(h.memoryError())
 		}
 	}
+	s.heap.needRoom(n)
 }
 
 // hold counts n bytes that the running function keeps in Go memory while other code allocates. They count until the
@@ -133,6 +164,7 @@ func (s *State) enlarge(b []byte, need int) []byte {
 	if len(b) > 0 && size > most/2 {
 		size = most
 	}
+	s.heap.needRoom(size)
 	return append(make([]byte, 0, size), b...)
 }
 

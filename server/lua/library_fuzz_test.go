@@ -123,7 +123,8 @@ func FuzzPattern(f *testing.F) {
 		c := newCallee(fuzzMemory)
 		calls := 0
 		c.SetHook(100_000, func() error {
-			if calls++; calls > 20 {
+			calls++
+			if calls > 20 {
 				return errors.New("it takes too long")
 			}
 			return nil

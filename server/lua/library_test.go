@@ -65,7 +65,8 @@ func same(a, b lua.Value) bool {
 // repeatable tells values that a library must give back: without NaN, the negative zero, tables as keys, and nesting
 // beyond a depth.
 func repeatable(v lua.Value, depth int) bool {
-	if f := v.Float(); v.IsNumber() {
+	f := v.Float()
+	if v.IsNumber() {
 		return !math.IsNaN(f) && (f != 0 || !math.Signbit(f))
 	}
 	if v.Kind() != lua.KindTable {

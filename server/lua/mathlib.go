@@ -33,7 +33,7 @@ var mathFunctions = []mathFunction{
 	unary("atan", partial(crmath.Atan, math.NaN())),
 	unary("ceil", math.Ceil),
 	unary("cosh", partial(crmath.Cosh, math.NaN())),
-	unary("cos", partial(crmath.Cos, minusNaN())),
+	unary("cos", partial(crmath.Cos, invalidNaN())),
 	unary("deg", func(x float64) float64 { return x / (math.Pi / 180) }),
 	unary("exp", partial(crmath.Exp, math.NaN())),
 	unary("floor", math.Floor),
@@ -41,7 +41,7 @@ var mathFunctions = []mathFunction{
 	{name: "frexp", f: mathFrexp},
 	{name: "ldexp", f: mathLdexp},
 	unary("log10", partial(crmath.Log10, math.NaN())),
-	unary("log", partial(crmath.Log, minusNaN())),
+	unary("log", partial(crmath.Log, invalidNaN())),
 	{name: "max", f: mathMax},
 	{name: "min", f: mathMin},
 	{name: "modf", f: mathModf},
@@ -50,10 +50,10 @@ var mathFunctions = []mathFunction{
 	{name: "random", f: mathRandom},
 	{name: "randomseed", f: mathRandomSeed},
 	unary("sinh", partial(crmath.Sinh, math.NaN())),
-	unary("sin", partial(crmath.Sin, minusNaN())),
-	unary("sqrt", partial(math.Sqrt, minusNaN())),
+	unary("sin", partial(crmath.Sin, invalidNaN())),
+	unary("sqrt", partial(math.Sqrt, invalidNaN())),
 	unary("tanh", crmath.Tanh),
-	unary("tan", partial(crmath.Tan, minusNaN())),
+	unary("tan", partial(crmath.Tan, invalidNaN())),
 }
 
 func unary(name string, f func(float64) float64) mathFunction {
@@ -71,8 +71,17 @@ func ofTwo(f func(x, y float64) float64) GoFunction {
 	}
 }
 
-// minusNaN is what C makes of impossible calculations on amd64. It prints as -nan, where Go's own NaN is nan.
-func minusNaN() float64 { return math.Float64frombits(0xFFF8 << 48) }
+// invalidNaN is what C makes of impossible calculations: the processor's own NaN, which prints as -nan on amd64 and as
+// nan on arm64.
+func invalidNaN() float64 {
+	infinity := math.Inf(1)
+	return difference(infinity, infinity)
+}
+
+// difference is not inlined, so that the processor computes it and not the compiler.
+//
+//go:noinline
+func difference(x, y float64) float64 { return x - y }
 
 // partial gives a function C's NaNs: one that goes in comes out as it is, and undefined stands where f has no value.
 func partial(f func(float64) float64, undefined float64) func(float64) float64 {
@@ -97,7 +106,7 @@ func withNaN(r, x, y float64) float64 {
 	case y != y:
 		return y
 	}
-	return minusNaN()
+	return invalidNaN()
 }
 
 func power(x, y float64) float64 {

@@ -31,11 +31,17 @@ func (s *State) at(level int) (f *frame, ok bool) {
 // Where is the position of a running function as a prefix of messages, "user_script:1: ", and "" for a Go function.
 // Levels count as in Level.
 func (s *State) Where(level int) string {
+	var room [messageBytes]byte
+	return string(s.appendWhere(room[:0], level))
+}
+
+func (s *State) appendWhere(b []byte, level int) []byte {
 	f, _ := s.at(level)
 	if f == nil || !f.lua() || f.line() <= 0 {
-		return ""
+		return b
 	}
-	return f.fn.proto.chunk + ":" + strconv.Itoa(f.line()) + ": "
+	b = append(append(b, f.fn.proto.chunk...), ':')
+	return append(strconv.AppendInt(b, int64(f.line()), 10), ": "...)
 }
 
 // Level describes a running function.

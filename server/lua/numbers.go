@@ -135,7 +135,8 @@ func skipExponent(t string, n int, mark byte) int {
 	if i == len(t) || t[i]|0x20 != mark {
 		return n
 	}
-	if i++; i < len(t) && (t[i] == '-' || t[i] == '+') {
+	i++
+	if i < len(t) && (t[i] == '-' || t[i] == '+') {
 		i++
 	}
 	if i == len(t) || !isDigit(t[i]) {

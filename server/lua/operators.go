@@ -20,7 +20,7 @@ func calculate(op opcode, a, b float64) float64 {
 }
 
 // arithmetic is an operator on values that are not both numbers: strings that read as numbers, or a metamethod.
-func (s *State) arithmetic(i instruction) Value {
+func (s *State) arithmetic(i instruction) (Value, *Error) {
 	a, b := s.operand(i.b()), s.operand(i.c())
 	if i.op() == opMinus {
 		b = a
@@ -28,7 +28,7 @@ func (s *State) arithmetic(i instruction) Value {
 	x, okX := a.ToNumber()
 	y, okY := b.ToNumber()
 	if okX && okY {
-		return Number(calculate(i.op(), x, y))
+		return Number(calculate(i.op(), x, y)), nil
 	}
 	e := eventAdd + event(i.op()-opAdd)
 	h := s.handler(a, e)
@@ -40,9 +40,9 @@ func (s *State) arithmetic(i instruction) Value {
 		if okX {
 			reg, v = i.c(), b
 		}
-		s.typeError("perform arithmetic on", v, reg)
+		return Value{}, s.typeError("perform arithmetic on", v, reg)
 	}
-	return s.Call1(h, a, b)
+	return s.Call1(h, a, b), nil
 }
 
 // operand is the value of a register or constant of the running function.
@@ -61,8 +61,7 @@ func (s *State) length(v Value, reg int) int {
 	case KindTable:
 		return (*Table)(v.p).Len()
 	}
-	s.typeError("get length of", v, reg)
-	return 0
+	panic(s.typeError("get length of", v, reg))
 }
 
 // equal is a == b.
@@ -138,7 +137,8 @@ func (s *State) concat(from, to int) Value {
 			n += size
 			first--
 		}
-		if first++; first < to {
+		first++
+		if first < to {
 			r[first] = s.join(r[first:to+1], n)
 		} else {
 			first = to - 1
@@ -216,7 +216,7 @@ func (s *State) concatWith(a, b Value, reg int) Value {
 		if _, ok := textSize(a); ok {
 			v, reg = b, reg+1
 		}
-		s.typeError("concatenate", v, reg)
+		panic(s.typeError("concatenate", v, reg))
 	}
 	return s.Call1(h, a, b)
 }

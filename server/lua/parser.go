@@ -124,7 +124,8 @@ func (p *parser) expectEnd(t, opener token, line int) {
 }
 
 func (p *parser) enter() {
-	if p.depth++; p.depth > syntaxDepthMax {
+	p.depth++
+	if p.depth > syntaxDepthMax {
 		p.fail("chunk has too many syntax levels", "")
 	}
 }

@@ -69,7 +69,8 @@ func byteAt(t string, i int) byte {
 
 // spend counts steps and lets the host interrupt a match that takes long.
 func (m *matcher) spend(n int) {
-	if m.steps += n; m.steps >= 1024 {
+	m.steps += n
+	if m.steps >= 1024 {
 		m.report()
 	}
 }
@@ -244,7 +245,8 @@ func (m *matcher) balance(at, p int) int {
 	}
 	for i, depth := at+1, 1; i < len(m.src); i++ {
 		if c := m.src[i]; c == end {
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				m.spend(i - at)
 				return i + 1
 			}
@@ -285,7 +287,8 @@ func (m *matcher) classEnd(p int) int {
 			if p >= len(m.pat) {
 				m.state.Errorf("malformed pattern (missing ']')")
 			}
-			if p++; m.pat[p-1] == '%' && p < len(m.pat) {
+			p++
+			if m.pat[p-1] == '%' && p < len(m.pat) {
 				p++
 			}
 		}
@@ -315,17 +318,20 @@ func (m *matcher) single(at, p, end int) bool {
 func (m *matcher) inSet(c byte, p, end int) bool {
 	in := true
 	m.steps += (end - p) >> 3 // a long set costs as much as many characters
-	if p++; m.pat[p] == '^' {
+	p++
+	if m.pat[p] == '^' {
 		in = false
 		p++
 	}
 	for ; p < end; p++ {
 		if x := m.pat[p]; x == '%' {
-			if p++; inClass(c, m.pat[p]) {
+			p++
+			if inClass(c, m.pat[p]) {
 				return in
 			}
 		} else if p+2 < end && m.pat[p+1] == '-' {
-			if p += 2; x <= c && c <= m.pat[p] {
+			p += 2
+			if x <= c && c <= m.pat[p] {
 				return in
 			}
 		} else if x == c {

@@ -5,6 +5,7 @@ import "time"
 // Options are what a state needs from its host.
 type Options struct {
 	MemoryMax int                  // bytes that strings, tables and functions may take; 0: 1 GiB
+	HasRoom   func(n int) bool     // whether the process can allocate n bytes more; nil: always
 	Random    *Random              // the sequence behind math.random; nil: one of its own
 	Clock     func() time.Duration // processor time behind os.clock; nil: always 0
 }
@@ -54,7 +55,8 @@ func New(o Options) *State {
 	if o.Clock == nil {
 		o.Clock = func() time.Duration { return 0 }
 	}
-	h := &heap{max: o.MemoryMax, collectAt: min(collectBytesMin, o.MemoryMax)}
+	h := &heap{max: o.MemoryMax, collectAt: min(collectBytesMin, o.MemoryMax), hasRoom: o.HasRoom}
+	h.checkAt = min(checkBytes, h.collectAt)
 	m := &machine{random: o.Random, clock: o.Clock}
 	s := newThread(h, m, nil, stackSlotsMin, framesMin)
 	h.main, h.running = s, s
@@ -130,7 +132,8 @@ func (s *State) SetHook(n int, f func() error) {
 
 // Spend counts steps of work that a Go function does by itself: a loop that a script can make long.
 func (s *State) Spend(steps int) {
-	if s.machine.steps -= steps; s.machine.steps < 0 {
+	s.machine.steps -= steps
+	if s.machine.steps < 0 {
 		s.callHook()
 	}
 }

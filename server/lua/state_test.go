@@ -170,7 +170,8 @@ func TestHookEndsScript(t *testing.T) {
 		s := newState(lua.Options{})
 		calls := 0
 		s.SetHook(1000, func() error {
-			if calls++; calls < 5 {
+			calls++
+			if calls < 5 {
 				return nil
 			}
 			return killed

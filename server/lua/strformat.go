@@ -34,7 +34,8 @@ func formatString(s *State) int {
 			format = format[1:]
 			continue
 		}
-		if arg++; arg > s.Args() {
+		arg++
+		if arg > s.Args() {
 			s.ArgError(arg, "no value")
 		}
 		d, n := s.scanDirective(format)
@@ -113,7 +114,8 @@ func (s *State) appendArg(b []byte, d *directive, arg int) []byte {
 		if d.precision < 0 && len(t) >= 100 {
 			return append(s.space(b, len(t)), t...) // longer than PUC formats: it is taken as it is
 		}
-		if t = cString(t); d.precision >= 0 {
+		t = cString(t)
+		if d.precision >= 0 {
 			t = t[:min(d.precision, len(t))]
 		}
 		d.zero = false
@@ -216,10 +218,13 @@ func (d *directive) float(b []byte, f float64) []byte {
 		if d.alt && precision == 0 {
 			t = withPoint(t)
 		}
-	} else if precision = max(precision, 1); d.alt {
-		t = appendGeneral(t, f, d.verb, precision)
 	} else {
-		t = strconv.AppendFloat(t, f, d.verb, precision, 64)
+		precision = max(precision, 1)
+		if d.alt {
+			t = appendGeneral(t, f, d.verb, precision)
+		} else {
+			t = strconv.AppendFloat(t, f, d.verb, precision, 64)
+		}
 	}
 	return pad(d, b, sign, t)
 }

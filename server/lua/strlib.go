@@ -233,7 +233,8 @@ func stringReplace(s *State) int {
 		}
 		n++
 		b = m.replace(append(s.space(b, start-copied), src[copied:start]...), by, start, end)
-		if copied, at = end, max(end, start+1); anchored { // past an empty match
+		copied, at = end, max(end, start+1)
+		if anchored { // past an empty match
 			break
 		}
 	}

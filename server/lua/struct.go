@@ -111,7 +111,8 @@ func structPack(s *State) int {
 			if len(t) < size {
 				s.ArgError(arg+1, "string too short")
 			}
-			if b = append(s.space(b, size+1), t[:size]...); letter == 's' {
+			b = append(s.space(b, size+1), t[:size]...)
+			if letter == 's' {
 				b = append(b, 0)
 			}
 		default:

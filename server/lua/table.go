@@ -56,7 +56,8 @@ func (t *Table) Renew(array int) {
 		t.array = nil
 	}
 	clear(t.array)
-	if t.array = t.array[:0]; array > 0 {
+	t.array = t.array[:0]
+	if array > 0 {
 		t.growArray(array)
 	}
 }
@@ -260,7 +261,8 @@ func (t *Table) border(lo int) int {
 	hi := lo + 1
 	for !t.GetInt(hi).IsNil() {
 		lo = hi
-		if hi *= 2; hi > math.MaxInt32 { // a table that was made to mislead: count
+		hi *= 2
+		if hi > math.MaxInt32 { // a table that was made to mislead: count
 			i := 1
 			for !t.GetInt(i).IsNil() {
 				i++
@@ -503,7 +505,8 @@ func (c *census) arraySize(ints int) (size, used int) {
 	sum := 0
 	for b, n := 0, 1; n/2 < ints; b, n = b+1, n*2 {
 		if c[b] > 0 {
-			if sum += c[b]; sum > n/2 {
+			sum += c[b]
+			if sum > n/2 {
 				size, used = n, sum
 			}
 		}
@@ -556,6 +559,7 @@ func (t *Table) growArray(n int) {
 }
 
 func (t *Table) reserve(room int) {
+	t.heap.needRoom(room * valueBytes)
 	t.heap.grow((room - cap(t.array)) * valueBytes)
 	array := make([]Value, len(t.array), room)
 	copy(array, t.array)

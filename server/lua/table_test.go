@@ -22,7 +22,8 @@ func TestRenew(t *testing.T) {
 			t.Errorf("%d: something is left", size)
 		}
 		for i := range 40 {
-			if used.SetInt(i+1, lua.Int(i)); used.Len() != i+1 {
+			used.SetInt(i+1, lua.Int(i))
+			if used.Len() != i+1 {
 				t.Fatalf("%d: the length is %d after %d elements", size, used.Len(), i+1)
 			}
 		}

@@ -25,6 +25,16 @@ func (h *Histogram) Record(ns int64) {
 	h.max = max(h.max, v)
 }
 
+// Take moves the durations of another histogram into this one.
+func (h *Histogram) Take(from *Histogram) {
+	for i, n := range &from.counts {
+		h.counts[i] += n
+	}
+	h.total += from.total
+	h.max = max(h.max, from.max)
+	*from = Histogram{}
+}
+
 // bucketOf: values below 2^(bits+1) have a bucket each; above, the top bits+1 bits select it.
 func bucketOf(v uint64) int {
 	shift := bits.Len64(v) - histogramBits - 1
@@ -55,7 +65,8 @@ func (h *Histogram) Quantile(percent float64) uint64 {
 	want = min(max(want, 1), h.total)
 	seen := uint64(0)
 	for i, n := range h.counts {
-		if seen += n; seen >= want {
+		seen += n
+		if seen >= want {
 			return min(upper(i), h.max)
 		}
 	}

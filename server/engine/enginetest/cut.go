@@ -24,7 +24,7 @@ type kept struct {
 // that its writes pass the store's door; scripts must not notice.
 type cut struct {
 	running *store.Cut
-	left    map[named]kept // what has not been handed over yet
+	left    map[named]kept // what has not been emitted yet
 	lines   int            // of scripts, so far
 }
 
@@ -55,7 +55,7 @@ func (s *Server) nextCut() {
 		name := named{db, string(e.Key())}
 		want, ok := c.left[name]
 		if got := keptOf(e); !ok || got != want {
-			s.t.Errorf("enginetest: a cut hands over %+v as %q until %d, want %q until %d, %v",
+			s.t.Errorf("enginetest: a cut emits %+v as %q until %d, want %q until %d, %v",
 				name, got.payload, got.at, want.payload, want.at, ok)
 		}
 		delete(c.left, name)
@@ -66,13 +66,13 @@ func (s *Server) nextCut() {
 	c.running = running
 }
 
-// stepCut walks on, and at the end looks whether everything was handed over.
+// stepCut walks on, and at the end looks whether everything was emitted.
 func (s *Server) stepCut(entries int) {
 	if s.cut.running.Step(entries) {
 		return
 	}
 	if len(s.cut.left) > 0 {
-		s.t.Errorf("enginetest: a cut did not hand over %v", s.cut.left)
+		s.t.Errorf("enginetest: a cut did not emit %v", s.cut.left)
 	}
 	s.cut.running = nil
 }

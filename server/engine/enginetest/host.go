@@ -20,6 +20,7 @@ func (host) Log(int, string)      {}
 func (host) Facts() session.Facts {
 	return session.Facts{Mode: "standalone", StartedMs: Start.UnixMilli()}
 }
+func (host) SystemMemory() (_, _ uint64)       { return 0, 0 }
 func (host) Usage() session.Usage              { return session.Usage{} }
 func (host) Traffic() session.Traffic          { return session.Traffic{} }
 func (host) Primary() string                   { return "" }

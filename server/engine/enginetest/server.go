@@ -13,7 +13,9 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/invariant"
 	"valkey/server/engine"
+	"valkey/server/engine/effects"
 	"valkey/store"
 	"valkey/store/kinds"
 )
@@ -31,8 +33,9 @@ type Server struct {
 	Config *configs.Config
 
 	t       testing.TB
-	elapsed time.Duration // since Start
-	names   []string      // of the clients, in order
+	elapsed time.Duration  // since Start
+	reader  *engine.Reader // nil until a read may run in parallel
+	names   []string       // of the clients, in order
 	clients map[string]*session.Client
 	events  *session.Client // listens to keyspace events; nil before the first such step
 	effects []string
@@ -57,16 +60,17 @@ func NewWith(t testing.TB, kinds []store.Kind, families ...[]engine.Command) *Se
 // NewOver is New over a store with the given Kinds and WholeBytes.
 func NewOver(t testing.TB, o store.Options, families ...[]engine.Command) *Server {
 	t.Helper()
-	return newServer(t, o, nil, families)
+	return NewModulesOver(t, o, nil, families...)
 }
 
 // NewModules is New with some modules switched on, whose commands it adds.
 func NewModules(t testing.TB, modules []*engine.Module, families ...[]engine.Command) *Server {
 	t.Helper()
-	return newServer(t, store.Options{Kinds: kinds.All()}, modules, families)
+	return NewModulesOver(t, store.Options{Kinds: kinds.All()}, modules, families...)
 }
 
-func newServer(t testing.TB, o store.Options, modules []*engine.Module, families [][]engine.Command) *Server {
+// NewModulesOver combines NewModules and NewOver.
+func NewModulesOver(t testing.TB, o store.Options, modules []*engine.Module, families ...[]engine.Command) *Server {
 	t.Helper()
 	config := configs.New()
 	for _, m := range modules {
@@ -81,17 +85,13 @@ func newServer(t testing.TB, o store.Options, modules []*engine.Module, families
 	s := &Server{t: t, Store: st, Config: config, clients: make(map[string]*session.Client)}
 	s.Engine = engine.New(engine.Options{
 		Config: config, Store: st, Commands: command.NewTable(families...), Modules: modules, Host: host{}, Seed: 1,
-		Hosts: engine.Hosts{
-			Process: host{}, Storage: host{}, Topology: host{}, Replicas: host{}, Migrator: host{}, Debug: host{},
-		},
+		Process: host{}, Storage: host{}, Topology: host{}, Replicas: host{}, Migrator: host{}, Debug: host{},
 		Monotonic: func() int64 { return int64(s.elapsed) },
 	})
 	s.Engine.Begin(Start)
 	t.Cleanup(func() {
 		s.endCut()
-		if s.Engine.Indexes != nil {
-			s.Engine.Indexes.Close()
-		}
+		s.Engine.Close()
 		if err := st.Check(); err != nil {
 			t.Error(err)
 		}
@@ -104,7 +104,7 @@ func newServer(t testing.TB, o store.Options, modules []*engine.Module, families
 
 func (s *Server) connect() *session.Client {
 	c := &session.Client{}
-	s.Engine.Connect(c)
+	s.Engine.Front.Connect(c)
 	return c
 }
 
@@ -135,20 +135,42 @@ func (s *Server) Do(args ...string) string {
 }
 
 // Exec runs one command of a client; its reply is in the client's buffer. The arguments are destroyed afterwards, as
-// a read buffer's are.
+// a read buffer's are. Builds with invariants try the parallel path first, so every script holds both paths to the same
+// replies.
 func (s *Server) Exec(c *session.Client, argv [][]byte) {
+	batch := []engine.Prepared{{Client: c, Argv: argv, Size: len(resp.AppendCommand(nil, argv...))}}
+	done := invariant.Enabled && s.ReadInParallel(batch)
 	s.Engine.Lock()
 	defer s.Engine.Unlock()
 	s.Engine.Begin(s.Now())
-	batch := []engine.Prepared{{Client: c, Argv: argv, Size: len(resp.AppendCommand(nil, argv...))}}
-	s.Engine.Prepare(batch)
-	s.Engine.Execute(&batch[0])
+	if !done {
+		s.Engine.Prepare(batch)
+		s.Engine.Execute(&batch[0])
+	}
 	for _, a := range argv {
 		for i := range a {
 			a[i] = '?'
 		}
 	}
 	s.Engine.After()
+}
+
+// ReadInParallel tries a batch of one command under the shared lock, and reports whether it has run.
+func (s *Server) ReadInParallel(batch []engine.Prepared) (done bool) {
+	s.Engine.Resolve(batch)
+	if !batch[0].Parallel() {
+		return false
+	}
+	s.Engine.Lock()
+	s.Engine.Begin(s.Now()) // as a tick does, for the ages of keys
+	if s.reader == nil {
+		s.reader = s.Engine.NewReader(0, s.Engine.Front.Monotonic)
+	}
+	s.Engine.Unlock()
+	s.reader.Enter(true, s.Now)
+	defer s.reader.Leave(0, 1)
+	s.reader.Prefetch(batch)
+	return s.reader.Execute(&batch[0])
 }
 
 // Sleep lets time pass in which the server does nothing.
@@ -188,10 +210,10 @@ func (s *Server) Step(verb, input string) string {
 			if err := s.Config.Set([]configs.Setting{{Name: name, Value: value}}, configs.Situation{}); err != nil {
 				out = append(out, err.Error())
 			}
-			s.Engine.SetAging()
+			s.Engine.Evictor.SetAging()
 			s.Engine.SetLimits()
 			if name == "requirepass" {
-				s.Engine.Users.SetPassword(value)
+				s.Engine.Front.Users.SetPassword(value)
 			}
 		default:
 			s.t.Fatalf("enginetest: unknown step %q", verb)
@@ -201,7 +223,7 @@ func (s *Server) Step(verb, input string) string {
 	case "stats":
 		out = append(out, s.stats())
 	case "hold":
-		s.Engine.SetActiveExpire(false)
+		s.Engine.Expirer.SetActive(false)
 	}
 	if len(out) == 0 {
 		return ""
@@ -224,8 +246,11 @@ func (s *Server) line(verb, line string) []string {
 		defer s.deafen()
 	}
 	if verb == "effects" || verb == "all" {
-		s.Engine.AOF, s.Engine.Stream = (*sink)(s), (*replicaSink)(s)
-		defer func() { s.Engine.AOF, s.Engine.Stream = nil, s.Engine.History }()
+		log := s.Engine.Effects
+		log.SetAOF((*sink)(s))
+		log.SetStream((*replicaSink)(s))
+		defer log.SetAOF(nil)
+		defer log.SetStream(s.Engine.History)
 	}
 	c := s.Client(name)
 	s.Engine.Lock()
@@ -264,11 +289,11 @@ func (s *Server) unasked() []string {
 
 // stats tells what has been counted since it was last called.
 func (s *Server) stats() string {
-	now, was := &s.Engine.Stats, &s.before
+	now, was := s.Engine.Stats, &s.before
 	text := fmt.Sprintf("hits %d, misses %d, expired %d, evicted %d, changes %d",
 		now.KeyspaceHits-was.KeyspaceHits, now.KeyspaceMisses-was.KeyspaceMisses, now.ExpiredKeys-was.ExpiredKeys,
-		now.EvictedKeys-was.EvictedKeys, s.Engine.Dirty-s.dirty)
-	s.before, s.dirty = *now, s.Engine.Dirty
+		now.EvictedKeys-was.EvictedKeys, s.Engine.Keyspace.Dirty()-s.dirty)
+	s.before, s.dirty = *now, s.Engine.Keyspace.Dirty()
 	return text
 }
 
@@ -309,13 +334,13 @@ func (s *Server) heard() []string {
 // sink keeps effects for the append-only file as lines.
 type sink Server
 
-// Append is engine.EffectSink's.
+// Append implements effects.Sink.
 func (s *sink) Append(db int, wire []byte) { s.effects = append(s.effects, effectLine(db, wire)) }
 
 // replicaSink keeps those effects that only replicas get, marked.
 type replicaSink Server
 
-// Append is engine.EffectSink's.
+// Append implements effects.Sink.
 func (s *replicaSink) Append(db int, wire []byte) {
 	if text := effectLine(db, wire); len(s.effects) == 0 || s.effects[len(s.effects)-1] != text {
 		s.effects = append(s.effects, text+" (replicas)")
@@ -325,7 +350,7 @@ func (s *replicaSink) Append(db int, wire []byte) {
 func effectLine(db int, wire []byte) string {
 	argv := Words(wire)
 	text := string(bytes.Join(quoted(argv), []byte(" ")))
-	if db == engine.AnyDB {
+	if db == effects.AnyDB {
 		return "> " + text
 	}
 	return "> " + strconv.Itoa(db) + " " + text
@@ -343,6 +368,15 @@ func Words(wire []byte) [][]byte {
 		argv[i] = []byte(v.Elems[i].Str)
 	}
 	return argv
+}
+
+// Strings converts arguments to strings.
+func Strings(argv [][]byte) []string {
+	out := make([]string, len(argv))
+	for i, w := range argv {
+		out[i] = string(w)
+	}
+	return out
 }
 
 // quoted puts those arguments into quotes that need it.

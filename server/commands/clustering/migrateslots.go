@@ -1,0 +1,111 @@
+package clustering
+
+import (
+	"strings"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/slot"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotjob"
+	"valkey/server/engine"
+	"valkey/server/engine/effects"
+)
+
+func replyOK(c *engine.Call, err error) error {
+	if err == nil {
+		c.Reply.OK()
+	}
+	return err
+}
+
+func migrateSlots(c *engine.Call) error {
+	return replyOK(c, routing.OrdersOf(c.Server).Export(c.Argv[2:]))
+}
+
+func cancelSlotMigrations(c *engine.Call) error {
+	return replyOK(c, routing.OrdersOf(c.Server).Cancel())
+}
+
+func getSlotMigrations(c *engine.Call) error {
+	jobs := routing.JobsOf(c.Server).Jobs()
+	c.Reply.Array(jobs.Len())
+	for _, j := range jobs.All() {
+		describeJob(c.Reply, j)
+	}
+	return nil
+}
+
+func describeJob(w *resp.Writer, j *slotjob.Job) {
+	mark, fields := w.Later(), 0
+	text := func(name, value string) { fields++; w.BulkString(name); w.BulkString(value) }
+	number := func(name string, value int64) { fields++; w.BulkString(name); w.Int(value) }
+	operation := "IMPORT"
+	if j.Export {
+		operation = "EXPORT"
+	}
+	text("name", j.Name)
+	text("operation", operation)
+	text("slot_ranges", slot.RangesText(j.Ranges))
+	if !j.Tracked {
+		text("target_node", j.Target)
+		text("source_node", j.Source)
+	}
+	number("create_time", j.CreatedMs/1000)
+	number("last_update_time", j.UpdatedMs/1000)
+	number("last_ack_time", j.AckedMs/1000)
+	text("state", string(j.State))
+	text("message", j.Message)
+	number("cow_size", j.OldBytes)
+	number("remaining_repl_size", j.BacklogBytes)
+	w.EndMap(mark, fields)
+}
+
+func syncSlots(c *engine.Call) error {
+	cl, word := c.Client, slotjob.Word(strings.ToUpper(string(c.Argv[2])))
+	switch {
+	case cl.SlotLink == session.SlotImport && word == slotjob.Capabilities:
+		routing.ImportsOf(c.Server).Announced(cl, c.Argv[3:])
+		return nil
+	case cl.SlotLink == session.SlotImport:
+		if word == slotjob.SnapshotEOF {
+			c.SelectDB(0) // where Valkey 9.1.2 takes its stream to begin, whichever database its snapshot has ended in
+		}
+		routing.ImportsOf(c.Server).Post(cl, slotjob.Heard{Word: word})
+		return nil
+	case c.Is(2, "establish") && cl.Obeyed:
+		return passOn(c, routing.OrdersOf(c.Server).Track(c.Argv[3:]))
+	case c.Is(2, "establish"):
+		return establish(c)
+	case c.Is(2, "finish"):
+		return passOn(c, routing.OrdersOf(c.Server).Finish(c.Argv[3:], cl.Obeyed))
+	case cl.Obeyed, word == slotjob.Capabilities: // a Valkey target passes all that its source sends to its replicas
+		return replyOK(c, nil)
+	case word.Known():
+		return errNotMigrating(word)
+	}
+	return engine.ErrSyntax
+}
+
+// passOn records a command of the primary for this replica's append-only file.
+func passOn(c *engine.Call, err error) error {
+	if err == nil {
+		c.EffectIn(effects.AnyDB, c.Argv...)
+	}
+	return replyOK(c, err)
+}
+
+// establish gives the client its last reply.
+func establish(c *engine.Call) error {
+	cl := c.Client
+	if !c.MayBlock() || cl.IsReplica() || cl.IsMonitor {
+		return errEstablishInside
+	}
+	if err := routing.ImportsOf(c.Server).Import(cl, c.Argv[3:]); err != nil {
+		return err
+	}
+	cl.Obeyed, cl.SlotLink, cl.Reply = true, session.SlotImport, session.ReplyOff
+	c.SelectDB(0)
+	cl.Push([]byte("+OK\r\n"))
+	return nil
+}

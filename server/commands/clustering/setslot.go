@@ -1,0 +1,145 @@
+package clustering
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/integer"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/topology"
+	"valkey/server/commands/args"
+	"valkey/server/engine"
+)
+
+var slotVerbs = map[string]topology.Verb{
+	"migrating": topology.SlotMigrating, "importing": topology.SlotImporting, "node": topology.SlotNode,
+	"stable": topology.SlotStable,
+}
+
+const (
+	// setSlotWaitMs is the default of TIMEOUT.
+	setSlotWaitMs = 2000
+	// setSlotSince is the first version, as in session.Replica, that takes CLUSTER SETSLOT from its primary.
+	setSlotSince = 7<<16 | 3<<8
+)
+
+// setSlot has the replicas apply the order before their primary does, so that no failover loses what the other nodes
+// may have heard. The command runs again once they have. Where it cannot wait, as in EXEC, it only passes the order on.
+func setSlot(c *engine.Call) error {
+	cl := c.Client
+	switch exports, imports := routing.JobsOf(c.Server).Jobs().Running(); {
+	case cl.Obeyed:
+	case routing.View(c.Server).Myself.Replica:
+		return errSetSlotOnReplica
+	case imports:
+		return errImportRuns
+	case exports:
+		return errExportRuns
+	}
+	o, words, waitMs, err := parseSetSlot(c)
+	if err != nil {
+		return err
+	}
+	if cl.Obeyed {
+		routing.OrdersOf(c.Server).Follow(o)
+		return replyOK(c, nil)
+	}
+	o.HasKeys = c.Server.Keyspace.SlotKeys(o.Slot) > 0
+	o.DryRun = !cl.Route.Replicated && c.MayBlock() && slices.ContainsFunc(c.Server.Repl.Replicas(), takesSetSlot)
+	if err := routing.BusOf(c.Server).Order(o); err != nil {
+		return err
+	}
+	if !cl.Route.Replicated {
+		c.Replicate(c.Argv[:words]...)
+	}
+	switch {
+	case o.DryRun:
+		awaitReplicas(c, waitMs)
+	case o.Verb == topology.SlotImporting, o.Verb == topology.SlotMigrating:
+		awaitSave(c)
+	default:
+		c.Reply.OK()
+	}
+	return nil
+}
+
+// awaitSave replies once the open slot is in the nodes file, so that no key moves before. A target that restarts
+// without the mark deletes the keys that it has received, and a source without it answers for keys that have left.
+func awaitSave(c *engine.Call) {
+	saved := routing.BusOf(c.Server).AwaitSave()
+	c.Client.Route.Replicated = false // or the command would run once more
+	c.Block(engine.BlockOptions{
+		Kind: session.BlockReplicas, TimedOut: (*resp.Writer).OK,
+		Ready: func(w *resp.Writer) bool {
+			if !saved() {
+				return false
+			}
+			w.OK()
+			return true
+		},
+	})
+}
+
+func takesSetSlot(cl *session.Client) bool {
+	return cl.Replica.State == session.ReplicaOnline && cl.Replica.Version >= setSlotSince
+}
+
+// awaitReplicas does not wait for a replica that leaves, as one does that follows its shard's last slot.
+func awaitReplicas(c *engine.Call, waitMs int64) {
+	e, cl := c.Server, c.Client
+	var deadline int64
+	if waitMs > 0 {
+		deadline = c.NowMs() + min(waitMs, math.MaxInt64-c.NowMs())
+	}
+	behind := func(r *session.Client) bool { return takesSetSlot(r) && r.Replica.AckOffset < cl.WriteOffset }
+	c.Block(engine.BlockOptions{
+		Kind: session.BlockReplicas, Deadline: deadline,
+		TimedOut: func(w *resp.Writer) { w.Error(engine.ErrNoReplicas.Error()) },
+		Ready: func(*resp.Writer) bool {
+			cl.Route.Replicated = !slices.ContainsFunc(e.Repl.Replicas(), behind)
+			return cl.Route.Replicated
+		},
+	})
+	e.Repl.RequestAcks()
+}
+
+// parseSetSlot also returns how many arguments stand before TIMEOUT.
+func parseSetSlot(c *engine.Call) (o topology.Order, words int, waitMs int64, err error) {
+	o.Verb, words, waitMs = slotVerbs[strings.ToLower(string(c.Argv[3]))], 5, setSlotWaitMs
+	if o.Verb == topology.SlotStable {
+		words = 4
+	}
+	timed := len(c.Argv) > words && c.Is(words, "timeout")
+	if timed {
+		if waitMs, err = parseTimeout(c.Argv[words+1:]); err != nil {
+			return o, 0, 0, err
+		}
+	}
+	if o.Slot, err = args.Slot(c.Argv[2]); err != nil {
+		return o, 0, 0, err
+	}
+	if whole := len(c.Argv) == words || timed && len(c.Argv) == words+2; o.Verb == 0 || !whole {
+		return o, 0, 0, errSetSlotAction
+	}
+	if o.Verb != topology.SlotStable {
+		o.ID = string(c.Argv[4])
+	}
+	return o, words, waitMs, nil
+}
+
+func parseTimeout(rest [][]byte) (ms int64, err error) {
+	if len(rest) == 0 {
+		return 0, errMissingTimeout
+	}
+	ms, ok := integer.Parse(rest[0])
+	switch {
+	case !ok:
+		return 0, errSetSlotTimeout
+	case ms < 0:
+		return 0, errSetSlotNegative
+	}
+	return ms, nil
+}

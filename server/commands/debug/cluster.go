@@ -1,0 +1,48 @@
+package debug
+
+import (
+	"strings"
+
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+)
+
+// impair makes a subcommand that sets one of the bus's faults to a number. Without a bus there is nothing to impair.
+func impair(set func(f *routing.Faults, n int64)) func(*engine.Call) error {
+	return func(c *engine.Call) error {
+		n, err := c.Int(2)
+		if err != nil {
+			return err
+		}
+		if bus := routing.BusOf(c.Server); bus != nil {
+			bus.Impair(func(f *routing.Faults) { set(f, n) })
+		}
+		c.Reply.OK()
+		return nil
+	}
+}
+
+func dropPackets(f *routing.Faults, n int64)    { f.DropType = int(n) }
+func closeOnDrop(f *routing.Faults, n int64)    { f.CloseOnDrop = n != 0 }
+func noRandomPing(f *routing.Faults, n int64)   { f.NoRandomPing = n != 0 }
+func noReconnection(f *routing.Faults, n int64) { f.NoReconnection = n != 0 }
+
+func killLinks(c *engine.Call) error {
+	to, from, id := c.Is(3, "to") || c.Is(3, "all"), c.Is(3, "from") || c.Is(3, "all"), string(c.Argv[4])
+	bus := routing.BusOf(c.Server)
+	switch {
+	case !c.Is(2, "kill"):
+		return c.ErrSubcommandSyntax()
+	case bus == nil:
+		return errLinksStandalone
+	case !to && !from:
+		return errLinkDirection(c.Argv[3])
+	case c.Is(4, "all"):
+		id = ""
+	case !strings.Contains("\n"+bus.Report().Describe("", routing.AddressesOf(c).Client), "\n"+id+" "): // or a handshake
+		return errLinkNode(c.Argv[4])
+	}
+	bus.KillLinks(id, to, from)
+	c.Reply.OK()
+	return nil
+}

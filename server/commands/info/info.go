@@ -1,0 +1,102 @@
+package info
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"valkey/frontend/session"
+	"valkey/frontend/session/report"
+	"valkey/server/engine"
+)
+
+// Info reports on the state of the server.
+var Info = engine.Command{
+	Spec: session.InfoSpec,
+	Run: func(c *engine.Call) error {
+		w := writers.Get().(*writer)
+		defer w.release()
+		w.reading = reading{Parts: c.Server, common: report.Read(&c.Server.Front)}
+		w.formerNames = c.Client.SentinelID() != "" || report.Names(c.Argv[1:], "everything")
+		c.Reply.VerbatimBytes("txt", w.write(c.Argv[1:]))
+		return nil
+	},
+}
+
+// writer is a reading with the sections that are bound to it, and room for their text.
+type writer struct {
+	reading
+	sections []report.Section
+	text     []byte
+}
+
+// writers spares a report the making of all sections, which costs more than writing a short one.
+var writers = sync.Pool{New: func() any { return newWriter() }}
+
+func newWriter() *writer {
+	w := new(writer)
+	w.sections = sections(&w.reading)
+	return w
+}
+
+func (w *writer) release() {
+	w.reading = reading{}
+	writers.Put(w)
+}
+
+// write returns the sections of these names. The text is good until the next call.
+func (w *writer) write(names [][]byte) []byte {
+	w.text = report.Append(w.text[:0], w.sections, names)
+	if slices.ContainsFunc(names, w.mayNameModule) {
+		w.text = report.Append(w.text, moduleSections(w.Parts), names)
+	}
+	return w.text
+}
+
+// mayNameModule reports whether an argument of INFO can ask for more than the server's own sections.
+func (w *writer) mayNameModule(name []byte) bool {
+	arg := [][]byte{name}
+	return !report.Names(arg, "default", "all") &&
+		!slices.ContainsFunc(w.sections, func(s report.Section) bool { return report.Names(arg, s.Name) })
+}
+
+func sections(r *reading) []report.Section {
+	of := func(fields ...field) func([]byte) []byte {
+		return func(b []byte) []byte { return report.Rows(b, fields, r) }
+	}
+	rows := func(write func(*reading, []byte) []byte) func([]byte) []byte {
+		return func(b []byte) []byte { return write(r, b) }
+	}
+	return []report.Section{
+		r.common.Server(),
+		{Name: "tls", Title: "TLS", Usage: report.InAll, Rows: of(tlsFields...)},
+		after(r.readClients, r.common.Clients()),
+		after(r.readMemory, report.Section{Name: "memory", Title: "Memory", Rows: of(memoryFields...)}),
+		after(r.readSaving, report.Section{Name: "persistence", Title: "Persistence", Rows: of(persistenceFields...)}),
+		after(r.readStatistics, r.common.Statistics()),
+		after(r.readReplication, report.Section{Name: "replication", Title: "Replication", Rows: rows(replication)}),
+		r.common.CPU(),
+		{Name: "module_list", Alias: "modules", Title: "Modules", Rows: rows(moduleList)},
+		{Name: "commandstats", Title: "Commandstats", Usage: report.InAll, Rows: rows(commandStats)},
+		{Name: "errorstats", Title: "Errorstats", Rows: rows(errorStats)},
+		{Name: "latencystats", Title: "Latencystats", Usage: report.InAll, Rows: rows(latencyStats)},
+		{Name: "cluster", Title: "Cluster", Rows: of(clusterFields...)},
+		{Name: "cluster_info", Title: "Cluster Info", Usage: report.InAll, Rows: rows(clusterInfo)},
+		{Name: "scriptingengines", Title: "Scripting Engines", Usage: report.InAll, Rows: of(scriptingFields...)},
+		{Name: "keyspace", Title: "Keyspace", Rows: rows(keyspace)},
+		after(r.readSaving, report.Section{Name: "debug", Title: "Debug", Usage: report.ByName, Rows: of(debugFields...)}),
+	}
+}
+
+// after returns a section that first reads what its rows show.
+func after(read func(), s report.Section) report.Section {
+	rows := s.Rows
+	s.Rows = func(b []byte) []byte {
+		read()
+		return rows(b)
+	}
+	return s
+}
+
+// safe replaces the characters that would tear a line.
+var safe = strings.NewReplacer("#", "_", ":", "_", "\n", "_", "\r", "_")

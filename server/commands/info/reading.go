@@ -1,0 +1,70 @@
+package info
+
+import (
+	"time"
+
+	"valkey/frontend/session/report"
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+)
+
+// reading is the state that one report is made from. Each section reads its part when it is written.
+type reading struct {
+	*engine.Parts
+	common  report.Reading
+	memory  engine.MemoryReport
+	scripts engine.ScriptUsage
+	saving  engine.Persistence
+	repl    engine.Replication
+
+	// formerNames adds role_epoch, which earlier sentinels read. Scripts that run `INFO | grep role` must not see it.
+	formerNames bool
+}
+
+// field is one row of it: a report.Field.
+type field struct {
+	Name  string
+	Value func(*reading) any
+}
+
+func constant(v any) func(*reading) any { return report.Constant[*reading](v) }
+
+func (r *reading) readMemory()      { r.memory, r.scripts = r.MemoryReport(), r.ScriptUsage() }
+func (r *reading) readSaving()      { r.saving = r.Storage.Persistence() }
+func (r *reading) readReplication() { r.repl = r.Topology.Replication() }
+
+// readClients adds what only a server with data has to the section about connections.
+func (r *reading) readClients() {
+	e, x := r.Parts, &r.common.Extra
+	x.Replicas = len(e.Repl.Replicas())
+	if v := routing.View(e); v != nil {
+		x.ClusterLinks = 2 * (len(v.Nodes) - 1)
+	}
+	waits := e.Waiting.Counts()
+	x.Blocked, x.BlockingKeys, x.KeysOnGone, x.Deadlines = waits.Clients, waits.Keys, waits.KeysOnGone, waits.Deadlines
+	x.PausedReason, x.PausedActions, x.PausedMs = e.Pauses.Info()
+}
+
+// readStatistics does the same for the section of counters.
+func (r *reading) readStatistics() {
+	e, x := r.Parts, &r.common.Extra
+	x.ReplicationIn, x.ReplicationOut = e.Replicated()
+	x.StalePercent, x.AboveLimit = e.Store.StalePercent(), aboveLimit(e)
+	x.StaleElementsPercent = e.Store.StaleElementsPercent()
+	r.readSaving()
+	x.LatestStallUs, x.Snapshots = r.saving.LatestStall, r.saving.Snapshots
+	x.MigrationLinks = e.Migrator.MigrationLinks()
+	moves := e.Store.Moves()
+	x.Moved, x.Stayed, x.KeysMoved, x.KeysStayed = moves.Moved, moves.Stayed, moves.KeysMoved, moves.KeysStayed
+	x.CompactingMs = e.Compactor.RunningMs()
+	x.OwnDeadlines = e.Expirer.LocalDeadlines()
+	x.ReadKeys, x.Readers = e.Tracking.Counts()
+}
+
+// aboveLimit is how long memory has been above maxmemory until now.
+func aboveLimit(e *engine.Parts) time.Duration {
+	if e.Stats.EvictionSinceNs == 0 {
+		return 0
+	}
+	return e.Front.Duration(e.Stats.EvictionSinceNs)
+}

@@ -1,0 +1,201 @@
+package info
+
+import (
+	"fmt"
+
+	"valkey/frontend/session"
+	"valkey/frontend/session/report"
+	"valkey/server/engine"
+	"valkey/server/strict/barrier"
+)
+
+var roleFields = []field{{"role", func(r *reading) any {
+	if r.repl.Primary != nil {
+		return "slave"
+	}
+	return "master"
+}}}
+
+// copying is a field of a replica only.
+func copying(name string, value func(*reading) any) field {
+	return field{name, func(r *reading) any {
+		if r.repl.Primary == nil {
+			return nil
+		}
+		return value(r)
+	}}
+}
+
+// receiving is a field of a replica while it receives a snapshot.
+func receiving(name string, value func(*reading) any) field {
+	return copying(name, func(r *reading) any {
+		if !r.repl.Primary.Syncing {
+			return nil
+		}
+		return value(r)
+	})
+}
+
+// missing is a field of a replica on which commands of its primary have failed.
+func missing(name string, value func(*reading) any) field {
+	return copying(name, func(r *reading) any { return report.Unless(r.History.Missed().Commands == 0, value(r)) })
+}
+
+var replicaFields = []field{
+	copying("master_host", func(r *reading) any { return r.repl.Primary.Host }),
+	copying("master_port", func(r *reading) any { return r.repl.Primary.Port }),
+	copying("master_link_status", func(r *reading) any {
+		if r.repl.Primary.Up && r.History.Missed().Commands == 0 {
+			return "up"
+		}
+		return "down"
+	}),
+	copying("master_last_io_seconds_ago", func(r *reading) any { return secondsSince(r, r.repl.Primary.LastIOMs) }),
+	copying("master_sync_in_progress", func(r *reading) any { return r.repl.Primary.Syncing }),
+	copying("slave_read_repl_offset", func(r *reading) any { return r.repl.Primary.ReadOffset }),
+	copying("slave_repl_offset", func(r *reading) any { return r.repl.Primary.Offset }),
+	copying("replicas_repl_buffer_size", func(r *reading) any { return r.repl.Primary.BufferBytes }),
+	copying("replicas_repl_buffer_peak", func(r *reading) any { return r.repl.Primary.BufferPeak }),
+	receiving("master_sync_total_bytes", func(r *reading) any { return r.repl.Primary.SyncTotal }),
+	receiving("master_sync_read_bytes", func(r *reading) any { return r.repl.Primary.SyncRead }),
+	receiving("master_sync_left_bytes", func(r *reading) any {
+		return r.repl.Primary.SyncTotal - r.repl.Primary.SyncRead
+	}),
+	receiving("master_sync_perc", func(r *reading) any {
+		if r.repl.Primary.SyncTotal == 0 {
+			return report.Ratio(0)
+		}
+		return report.Ratio(100 * float64(r.repl.Primary.SyncRead) / float64(r.repl.Primary.SyncTotal))
+	}),
+	receiving("master_sync_last_io_seconds_ago", func(r *reading) any {
+		return secondsSince(r, r.repl.Primary.SyncLastIOMs)
+	}),
+	copying("master_link_down_since_seconds", func(r *reading) any {
+		if r.repl.Primary.Up {
+			return nil
+		}
+		return secondsSince(r, r.repl.Primary.DownMs)
+	}),
+	copying("replica_keeps_data_seconds", func(r *reading) any {
+		if r.repl.Primary.KeepsMs == 0 {
+			return nil
+		}
+		return (r.repl.Primary.KeepsMs + 999) / 1000
+	}),
+	missing("replica_failed_commands", func(r *reading) any { return r.History.Missed().Commands }),
+	missing("replica_first_failed_command", func(r *reading) any { return r.History.Missed().First }),
+	copying("slave_priority", func(r *reading) any {
+		if r.History.Missed().Commands > 0 {
+			return 0 // no sentinel promotes it
+		}
+		return r.Config.ReplicaPriority
+	}),
+	copying("slave_read_only", func(r *reading) any { return r.Config.ReplicaReadOnly }),
+	copying("replica_announced", func(r *reading) any { return r.Config.ReplicaAnnounced }),
+}
+
+func secondsSince(r *reading, ms int64) int64 {
+	if ms == 0 {
+		return -1
+	}
+	return r.NowMs()/1000 - ms/1000
+}
+
+var followerFields = []field{
+	{"connected_slaves", func(r *reading) any { return len(r.Repl.Replicas()) }},
+	{"min_slaves_good_slaves", func(r *reading) any {
+		return report.Unless(r.Config.MinReplicasToWrite == 0 || r.Config.MinReplicasMaxLag == 0, r.Repl.GoodReplicas())
+	}},
+}
+
+// strict is a field of strict mode.
+func strict(name string, value func(*reading, *engine.StrictStatus) any) field {
+	return field{name, func(r *reading) any {
+		if r.repl.Strict == nil {
+			return nil
+		}
+		return value(r, r.repl.Strict)
+	}}
+}
+
+var strictFields = []field{
+	strict("min_sync_replicas", func(r *reading, _ *engine.StrictStatus) any { return r.Config.MinSyncReplicas }),
+	strict("sync_state", func(_ *reading, s *engine.StrictStatus) any { return s.State }),
+	strict("sync_set", func(_ *reading, s *engine.StrictStatus) any { return s.Set }),
+	strict("sync_members", func(_ *reading, s *engine.StrictStatus) any { return s.Members }),
+	strict("sync_lease_ms", func(_ *reading, s *engine.StrictStatus) any { return s.LeaseMs }),
+	strict("sync_committed_offset", func(_ *reading, s *engine.StrictStatus) any { return s.Committed }),
+	strict("sync_held_clients", func(r *reading, _ *engine.StrictStatus) any { return barrier.Of(r.Parts).Holding() }),
+	strict("sync_throttled_clients", func(r *reading, _ *engine.StrictStatus) any {
+		return barrier.Of(r.Parts).Throttled()
+	}),
+	strict("sync_obstacle", func(_ *reading, s *engine.StrictStatus) any {
+		return report.Unless(s.Obstacle == "", s.Obstacle)
+	}),
+}
+
+var historyFields = []field{
+	{"replicas_waiting_psync", func(r *reading) any { return r.repl.WaitingPSync }},
+	{"master_failover_state", func(r *reading) any { return r.repl.Failover }},
+	{"master_replid", func(r *reading) any { return r.History.ID() }},
+	{"master_replid2", func(r *reading) any { id, _ := r.History.Second(); return id }},
+	{"master_repl_offset", func(r *reading) any { return r.History.Offset() }},
+	{"second_repl_offset", func(r *reading) any { _, at := r.History.Second(); return at }},
+	{"fencing_epoch", func(r *reading) any { return r.Repl.RoleEpoch() }},
+	{"role_epoch", func(r *reading) any { return report.Unless(!r.formerNames, r.Repl.RoleEpoch()) }},
+	{"acl_digest", usersDigest},
+	{"discarded_bytes", func(r *reading) any {
+		if r.repl.Discarded == 0 {
+			return nil
+		}
+		return r.repl.Discarded
+	}},
+	{"repl_backlog_active", func(r *reading) any { return r.History.Active() }},
+	{"repl_backlog_size", func(r *reading) any { return r.Config.ReplBacklogSize }},
+	{"repl_backlog_first_byte_offset", func(r *reading) any { return r.History.First() }},
+	{"repl_backlog_histlen", func(r *reading) any { return r.History.Len() }},
+}
+
+// digester is replicate-acl, as far as INFO shows it.
+type digester interface{ UsersDigest() string }
+
+// usersDigest is shown only where there is another server to compare it with.
+func usersDigest(r *reading) any {
+	if r.repl.Primary == nil && len(r.Repl.Replicas()) == 0 {
+		return nil
+	}
+	if users := engine.Feature[digester](r.Parts); users != nil {
+		return users.UsersDigest()
+	}
+	return nil
+}
+
+// replication has what follows the role: the fields of a replica, a line for each that copies this server, the stream.
+func replication(r *reading, b []byte) []byte {
+	b = report.Rows(b, roleFields, r)
+	b = report.Rows(b, replicaFields, r)
+	b = report.Rows(b, strictFields, r)
+	b = report.Rows(b, followerFields, r)
+	for i, c := range r.Repl.Replicas() {
+		b = appendFollower(b, r.Parts, i, c)
+	}
+	b = report.Rows(b, historyFields, r)
+	return b
+}
+
+func appendFollower(b []byte, e *engine.Parts, i int, c *session.Client) []byte {
+	rep := c.Replica
+	lag := int64(0)
+	if rep.State == session.ReplicaOnline {
+		lag = e.NowMs()/1000 - rep.AckMs/1000
+	}
+	kind := "replica"
+	switch {
+	case rep.RDBChannel:
+		kind = "rdb-channel"
+	case rep.State == session.ReplicaLoads:
+		kind = "main-channel"
+	}
+	return fmt.Appendf(b, "slave%d:ip=%s,port=%d,state=%s,offset=%d,lag=%d,type=%s\r\n", i, engine.ReplicaAddress(c),
+		rep.Port, rep.State, rep.AckOffset, lag, kind)
+}

@@ -1,0 +1,39 @@
+package info
+
+import (
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+)
+
+var tlsFields = []field{
+	{"tls_server_cert_serial", func(r *reading) any { return serial(r.Process.Certificates().Server) }},
+	{"tls_server_cert_expires_in_seconds", func(r *reading) any { return expiresIn(r, r.Process.Certificates().Server) }},
+	{"tls_client_cert_serial", func(r *reading) any { return serial(r.Process.Certificates().Client) }},
+	{"tls_client_cert_expires_in_seconds", func(r *reading) any { return expiresIn(r, r.Process.Certificates().Client) }},
+	{"tls_ca_cert_serial", func(r *reading) any { return serial(r.Process.Certificates().CA) }},
+	{"tls_ca_cert_expires_in_seconds", func(r *reading) any { return expiresIn(r, r.Process.Certificates().CA) }},
+}
+
+func serial(c engine.Certificate) string {
+	if c.Serial == "" {
+		return "none"
+	}
+	return c.Serial
+}
+
+func expiresIn(r *reading, c engine.Certificate) int64 {
+	if c.Serial == "" {
+		return 0
+	}
+	return (c.ExpiresMs - r.NowMs()) / 1000
+}
+
+var clusterFields = []field{{"cluster_enabled", func(r *reading) any { return r.Config.ClusterEnabled }}}
+
+// clusterInfo writes what CLUSTER INFO replies.
+func clusterInfo(r *reading, b []byte) []byte {
+	if routing.BusOf(r.Parts) == nil {
+		return b
+	}
+	return append(b, routing.BusOf(r.Parts).Report().Info()...)
+}

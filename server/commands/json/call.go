@@ -1,0 +1,317 @@
+package json
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+
+	"valkey/configs"
+	"valkey/frontend/resp"
+	"valkey/internal/integer"
+	"valkey/server/engine"
+	"valkey/store"
+	"valkey/store/json"
+	"valkey/store/json/path"
+)
+
+// call is a command with the buffers that it works in.
+type call struct {
+	*engine.Call
+	parser json.Parser
+	path   path.Path
+	finder path.Finder
+	editor json.Editor
+
+	redis bool // see asRedis
+
+	door    engine.Write
+	text    []byte
+	numbers []int        // a reply for each value at the path, or wrongType
+	values  []json.Value // that are about to be stored
+
+	beyondDoubles bool // one of them is a product that valkey-json would round
+}
+
+// wrongType stands for the null that a value of another type gets.
+const wrongType = math.MinInt
+
+var calls = sync.Pool{New: func() any {
+	c := new(call)
+	c.finder.HasRoom = func(n int) bool { return c.Obeys() || c.Reply.HasRoom(n) }
+	return c
+}}
+
+// handler runs a command of at most so many words; 0 leaves that to its arity.
+func handler(wordsMax int, run func(*call) error) engine.Handler {
+	return func(of *engine.Call) error {
+		if wordsMax > 0 && len(of.Argv) > wordsMax {
+			return errArity(of)
+		}
+		c := calls.Get().(*call)
+		c.Call, c.parser.Lenient = of, of.Obeys()
+		c.redis = asRedis(of)
+		err := run(c)
+		if err != nil && c.redis {
+			err = redisError(err)
+		}
+		c.release()
+		if err == nil {
+			return nil
+		}
+		if e, ok := errors.AsType[*path.Error](err); ok {
+			return resp.Error(e.Error())
+		}
+		return err
+	}
+}
+
+func (c *call) release() {
+	c.parser.Reset()
+	clear(c.values)
+	c.Call, c.text, c.numbers, c.values = nil, c.text[:0], c.numbers[:0], c.values[:0]
+	if cap(c.text) <= textBytesMax {
+		calls.Put(c)
+	}
+}
+
+var root = []byte(".")
+
+// pathAt returns the path that is an optional argument.
+func (c *call) pathAt(i int) []byte {
+	if i < len(c.Argv) {
+		return c.Argv[i]
+	}
+	return root
+}
+
+// intAt returns an argument, or what stands for a missing one.
+func (c *call) intAt(i, missing int) (int, error) {
+	if i >= len(c.Argv) {
+		return missing, nil
+	}
+	n, ok := integer.Parse(c.Argv[i])
+	if !ok {
+		return 0, errValueNotInteger
+	}
+	return int(n), nil
+}
+
+// read returns the document at the key in an argument; errNoKey says that there is none.
+func (c *call) read(i int) (json.Value, error) {
+	switch en := c.Read(c.Key(i)); {
+	case !en.Exists():
+		return json.Value{}, errNoKey
+	case en.Type() != store.JSON:
+		return json.Value{}, errNoDocument
+	default:
+		return json.Of(en.Value()), nil
+	}
+}
+
+// open opens the door to the key in an argument, which holds a document or nothing.
+func (c *call) open(i int) (err error) {
+	if c.door, err = c.Write(c.Key(i), store.JSON); err != nil {
+		return errNoDocument
+	}
+	return nil
+}
+
+// document returns what is behind the door.
+func (c *call) document() json.Value { return json.Of(c.door.Entry().Value()) }
+
+// edit begins or continues the change of that document.
+func (c *call) edit() *store.Edit { return c.door.Edit(json.Kind{}) }
+
+// done ends the change. One that has found nothing to do is announced too, as in valkey-json.
+func (c *call) done(event string) {
+	c.edit()
+	c.door.Done(configs.NotifyGeneric, event)
+}
+
+// find searches for the compiled path. A JSONPath may find nothing, and fails only by a fatal error.
+func (c *call) find(purpose path.Purpose, doc json.Value) ([]json.Value, error) {
+	hits, err := c.finder.FindFor(purpose, &c.path, doc)
+	switch {
+	case !c.path.Legacy() && !path.IsFatal(err):
+		return hits, nil
+	case err == nil && len(hits) == 0:
+		return nil, path.ErrMissing
+	}
+	return hits, err
+}
+
+// lookUp returns the values at the key in an argument and the optional path behind it.
+func (c *call) lookUp(i int) ([]json.Value, error) {
+	doc, err := c.read(i)
+	if err != nil {
+		return nil, err
+	}
+	c.path.Reset(c.pathAt(i + 1))
+	return c.find(path.ToRead, doc)
+}
+
+// openDocument opens the door to the first key, which must exist.
+func (c *call) openDocument() error {
+	if err := c.open(1); err != nil || c.door.Exists() {
+		return err
+	}
+	return errNoKey
+}
+
+// targets opens the door to the first key, and returns the values that a command is to change there. Any error of the
+// search fails it, but in RedisJSON a JSONPath may find nothing for any reason.
+func (c *call) targets(text []byte, want types) ([]json.Value, error) {
+	if err := c.openDocument(); err != nil {
+		return nil, err
+	}
+	c.path.Reset(text)
+	hits, err := c.finder.FindFor(path.ToChange, &c.path, c.document())
+	if err != nil && c.redis && len(hits) == 0 && !c.path.Legacy() && !path.IsFatal(err) {
+		c.NoEffect()
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return hits, c.expect(hits, want)
+}
+
+// types are those that a command applies to, from one to another, and its error for the rest.
+type types struct {
+	first, last json.Type
+	err         error
+}
+
+var (
+	booleans = types{json.Bool, json.Bool, errNotBool}
+	numbers  = types{json.Integer, json.Number, errNotNumber}
+	strings  = types{json.String, json.String, errNotString}
+	arrays   = types{json.Array, json.Array, errNotArray}
+	objects  = types{json.Object, json.Object, errNotObject}
+)
+
+func (t types) has(v json.Value) bool { return t.first <= v.Type() && v.Type() <= t.last }
+
+// expect fails a legacy path that has found nothing of some types.
+func (c *call) expect(hits []json.Value, want types) error {
+	switch {
+	case !c.path.Legacy() || slices.ContainsFunc(hits, want.has):
+		return nil
+	case len(hits) == 0:
+		return path.ErrMissing
+	}
+	return want.err
+}
+
+// measure notes a number for each value of some types, and returns how many there are.
+func (c *call) measure(hits []json.Value, want types, number func(json.Value) int) (n int) {
+	for _, v := range hits {
+		if want.has(v) {
+			c.numbers, n = append(c.numbers, number(v)), n+1
+		} else {
+			c.numbers = append(c.numbers, wrongType)
+		}
+	}
+	return n
+}
+
+// change calls f with the trail and the number of each value that measure has counted. Inner values come first, so that
+// no change moves a value that is still to be changed.
+func (c *call) change(f func(trail json.Trail, number int)) {
+	trails := c.finder.Trails()
+	if len(trails) == 1 && c.numbers[0] != wrongType {
+		f(trails[0], c.numbers[0])
+		return
+	}
+	order := make([]int, 0, len(trails))
+	for i, n := range c.numbers {
+		if n != wrongType {
+			order = append(order, i)
+		}
+	}
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(len(trails[j]), len(trails[i])) })
+	for _, i := range order {
+		f(trails[i], c.numbers[i])
+	}
+}
+
+// replyNumbers replies what measure has noted: for a legacy path, the first that is no null.
+func (c *call) replyNumbers() {
+	if c.path.Legacy() {
+		c.Reply.Int(int64(c.firstNumber()))
+		return
+	}
+	c.Reply.Array(len(c.numbers))
+	for _, n := range c.numbers {
+		if n == wrongType {
+			c.Reply.Null()
+		} else {
+			c.Reply.Int(int64(n))
+		}
+	}
+}
+
+// replyChanged is replyNumbers for a change of arrays, of which RedisJSON gives a legacy path the last.
+func (c *call) replyChanged() {
+	if c.redis && c.path.Legacy() {
+		slices.Reverse(c.numbers)
+	}
+	c.replyNumbers()
+}
+
+func (c *call) firstNumber() int {
+	return c.numbers[slices.IndexFunc(c.numbers, func(n int) bool { return n != wrongType })]
+}
+
+// nullIf replies null in place of an error that is harmless.
+func (c *call) nullIf(harmless bool, err error) error {
+	if !harmless {
+		return err
+	}
+	c.Reply.Null()
+	return nil
+}
+
+// nullIfNoKey replies null in place of errNoKey.
+func (c *call) nullIfNoKey(err error) error { return c.nullIf(errors.Is(err, errNoKey), err) }
+
+// nullUnlessJSONPath is nullIf for a command whose second argument is a path. In RedisJSON a JSONPath needs the key.
+func (c *call) nullUnlessJSONPath(harmless bool, err error) error {
+	return c.nullIf(harmless && (!c.redis || path.IsLegacy(c.pathAt(2))), err)
+}
+
+// depthMax returns json.max-path-limit. What a primary or the log has accepted is held only to the limit of the store,
+// less the level that an array adds to its new elements.
+func (c *call) depthMax() int {
+	if c.Obeys() {
+		return json.DepthMax - 1
+	}
+	return int(min(c.Config.JsonMaxPathLimit, json.DepthMax-1))
+}
+
+func (c *call) parse(text []byte) (json.Value, error) {
+	v, err := c.parser.Parse(text, c.depthMax())
+	return v, parseError(err)
+}
+
+// admit checks that so many copies of a value fit into the document behind the door, as deep as the search has gone.
+func (c *call) admit(v json.Value, copies int) error {
+	if c.finder.Depth()+c.parser.Depth() > c.depthMax() {
+		return errDepth
+	}
+	return c.afford(c.document().Bytes(), copies*v.Bytes())
+}
+
+// afford checks that a document of some bytes may grow by more.
+func (c *call) afford(bytes, more int) error {
+	const overhead = 3 // at most: small members of a large object have a number and a place in its index
+	switch limit := int(c.Config.JsonMaxDocumentSize); {
+	case limit > 0 && bytes+more > limit && !c.Obeys():
+		return errSize
+	case more > smallBytesMax:
+		return c.Afford(int64(more) * overhead)
+	}
+	return nil
+}

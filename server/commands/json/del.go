@@ -1,0 +1,121 @@
+package json
+
+import (
+	"cmp"
+	"slices"
+
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/server/engine"
+	"valkey/store/json"
+	"valkey/store/json/path"
+)
+
+// The commands that remove.
+var (
+	Del    = removing("json.del", "Deletes the values at a path, or the key.", del)
+	Forget = removing("json.forget", "Is JSON.DEL.", del)
+	Clear  = removing("json.clear", "Makes the values at a path empty, zero or false.", clearValues)
+)
+
+func removing(name, summary string, run func(*call) error) engine.Command {
+	return engine.Command{
+		Spec: command.Spec{
+			Name: name, Since: since, Complexity: forValues, Summary: summary,
+			Arity: -2, Flags: changes, Keys: firstKey(command.RW, command.Delete), Args: keyAndPath,
+		},
+		Run: handler(3, run),
+	}
+}
+
+func del(c *call) error {
+	n, err := c.delete(c.pathAt(2))
+	if err != nil && !isAbsence(err) {
+		return err
+	}
+	c.Reply.Int(int64(n))
+	return nil
+}
+
+func (c *call) delete(text []byte) (n int, err error) {
+	if err := c.openDocument(); err != nil {
+		return 0, err
+	}
+	if path.IsRoot(text) {
+		c.deleteKey()
+		return 1, nil
+	}
+	c.path.Reset(text)
+	hits, err := c.finder.FindFor(path.ToDelete, &c.path, c.document())
+	if err != nil || len(hits) == 0 && c.path.Legacy() {
+		return 0, err
+	}
+	for _, trail := range innermostFirst(c.finder.Trails()) {
+		if c.editor.Delete(c.edit(), trail) {
+			n++
+		}
+	}
+	if c.redis && n > 1 {
+		n = outermost(c.finder.Trails())
+	}
+	if doc := c.document(); c.redis && n > 0 && doc.Type().Container() && doc.Len() == 0 {
+		c.deleteKey() // RedisJSON keeps no document that a deletion has emptied
+		c.Effect(c.Argv[0], c.Argv[1])
+		return n, nil
+	}
+	c.done("json.del")
+	return n, nil
+}
+
+func (c *call) deleteKey() {
+	c.door.Delete()
+	c.door.Done(configs.NotifyGeneric, "json.del")
+}
+
+// innermostFirst sorts trails so that deleting what one leads to moves nothing that a later one leads to.
+func innermostFirst(trails []json.Trail) []json.Trail {
+	slices.SortFunc(trails, func(a, b json.Trail) int {
+		if len(a) != len(b) || len(a) == 0 {
+			return cmp.Compare(len(b), len(a))
+		}
+		return cmp.Compare(b[len(b)-1].Index, a[len(a)-1].Index)
+	})
+	return trails
+}
+
+func clearValues(c *call) error {
+	if err := c.openDocument(); err != nil {
+		return err
+	}
+	c.path.Reset(c.pathAt(2))
+	if _, err := c.finder.FindFor(path.ToChange, &c.path, c.document()); err != nil {
+		return err
+	}
+	n, spared := 0, false
+	for _, trail := range c.finder.Trails() {
+		switch v, ok := c.document().At(trail); {
+		case !ok || isZero(v): // it may have gone with a value around it
+		case c.redis && (strings.has(v) || booleans.has(v)):
+			spared = true
+		default:
+			c.editor.Set(c.edit(), trail, json.Zero(v.Type()))
+			n++
+		}
+	}
+	c.done("json.clear")
+	if spared {
+		c.recordDocument()
+	}
+	c.Reply.Int(int64(n))
+	return nil
+}
+
+func isZero(v json.Value) bool {
+	switch typ := v.Type(); {
+	case typ.Numeric():
+		return v.Float() == 0
+	case typ >= json.String:
+		return v.Len() == 0
+	}
+	return !v.Bool()
+}

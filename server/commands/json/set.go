@@ -1,0 +1,216 @@
+package json
+
+import (
+	"bytes"
+	"errors"
+
+	"valkey/frontend/command"
+	"valkey/server/engine"
+	"valkey/store"
+	"valkey/store/json"
+	"valkey/store/json/path"
+)
+
+// Set is JSON.SET.
+var Set = engine.Command{
+	Spec: command.Spec{
+		Name: "json.set", Since: since, Complexity: "O(N) for N bytes that are stored",
+		Summary: "Stores a document, replaces the values at a path, or adds a member.",
+		Arity:   -4, Flags: command.Write | command.DenyOOM, Keys: firstKey(command.RW, command.Update),
+		Args: []command.Arg{
+			keyArg, pathArg, valueArg, command.OneOf("condition", command.Token("nx", "NX"), command.Token("xx", "XX")).Opt(),
+		},
+	},
+	Run: handler(5, set),
+}
+
+// MSet is JSON.MSET.
+var MSet = engine.Command{
+	Spec: command.Spec{
+		Name: "json.mset", Since: since, Complexity: "O(N) for N bytes that are stored",
+		Summary: "Does JSON.SET several times, or not at all if one is wrong.",
+		Arity:   -4, Flags: command.Write | command.DenyOOM,
+		Keys: []command.KeySpec{command.KeyRange(1, -3, 3, command.RW, command.Update)},
+		Args: []command.Arg{command.Block("data", keyArg, pathArg, valueArg).Many()},
+	},
+	Run: handler(0, mset),
+}
+
+// Merge is JSON.MERGE.
+var Merge = engine.Command{
+	Spec: command.Spec{
+		Name: "json.merge", Since: since, Complexity: "O(N) for N bytes of the patch, for each value at the path",
+		Summary: "Applies a merge patch (RFC 7396) to the values at a path.",
+		Arity:   4, Flags: command.Write | command.DenyOOM, Keys: firstKey(command.RW, command.Update),
+		Args: []command.Arg{keyArg, pathArg, valueArg},
+	},
+	Run: handler(0, merge),
+}
+
+func set(c *call) error {
+	var nx, xx bool
+	if len(c.Argv) == 5 {
+		if nx, xx = command.IsToken(c.Argv[4], "NX"), command.IsToken(c.Argv[4], "XX"); !nx && !xx {
+			return errSyntax
+		}
+	}
+	replaces, adds, err := c.locate(1, errNotRoot)
+	if err != nil {
+		return c.nullIf(c.redis && errors.Is(err, path.ErrMissing), err)
+	}
+	if nx && replaces > 0 || xx && adds > 0 || c.redis && replaces+adds == 0 {
+		c.Reply.Null()
+		return nil
+	}
+	v, err := c.accept(1, replaces+adds)
+	if err != nil {
+		return err
+	}
+	c.store(1, v)
+	c.done("json.set")
+	if c.keepsDeadline(1) {
+		c.Effect(c.Argv...)
+		c.recordDeadline(c.Argv[1])
+	}
+	c.Reply.OK()
+	return nil
+}
+
+// locate, accept and store are the steps of setting the key, path and value that begin at an argument.
+
+// locate opens the door, and counts the values that are replaced and those that are added.
+func (c *call) locate(i int, errNewKey error) (replaces, adds int, err error) {
+	switch err := c.open(i); {
+	case err != nil:
+		return 0, 0, err
+	case path.IsRoot(c.Argv[i+1]) && c.door.Exists():
+		return 1, 0, nil
+	case path.IsRoot(c.Argv[i+1]):
+		return 0, 1, nil
+	case !c.door.Exists():
+		return 0, 0, errNewKey
+	}
+	c.path.Reset(c.Argv[i+1])
+	hits, err := c.finder.FindFor(path.ToSet, &c.path, c.document())
+	return len(hits), len(c.finder.Additions()), err
+}
+
+// accept parses the value, and checks the limits for so many copies of it.
+func (c *call) accept(i, copies int) (json.Value, error) {
+	c.parser.Reset()
+	v, err := c.parse(c.Argv[i+2])
+	switch {
+	case err != nil:
+		return v, err
+	case path.IsRoot(c.Argv[i+1]):
+		return v, c.afford(0, v.Bytes())
+	}
+	return v, c.admit(v, copies)
+}
+
+func (c *call) store(i int, v json.Value) {
+	if path.IsRoot(c.Argv[i+1]) {
+		if !c.redis && c.door.Exists() && c.door.Entry().ExpireAt() != store.NoExpire {
+			c.door.SetExpire(store.NoExpire)
+		}
+		c.editor.Set(c.edit(), nil, v)
+		return
+	}
+	for n, trail := range c.finder.Trails() {
+		if n == 0 || c.leadsSomewhere(trail) { // a value that encloses this one may have been replaced
+			c.editor.Set(c.edit(), trail, v)
+		}
+	}
+	for _, trail := range c.finder.Additions() {
+		c.editor.Set(c.edit(), c.aliased(trail), v)
+	}
+}
+
+// keepsDeadline reports whether store has replaced a document and left its key's deadline, as RedisJSON does.
+func (c *call) keepsDeadline(i int) bool {
+	return c.redis && path.IsRoot(c.Argv[i+1]) && c.door.Entry().ExpireAt() != store.NoExpire
+}
+
+func (c *call) leadsSomewhere(trail json.Trail) bool {
+	_, ok := c.document().At(trail)
+	return ok
+}
+
+// aliased returns the trail of a member that exists, if the new one spells its name as a JSON Pointer would: "a~1b" for
+// "a/b". valkey-json sets that member.
+func (c *call) aliased(trail json.Trail) json.Trail {
+	last := &trail[len(trail)-1]
+	if name := last.Name; bytes.IndexByte(name, '~') >= 0 {
+		last.Name = bytes.ReplaceAll(bytes.ReplaceAll(name, []byte("~1"), []byte("/")), []byte("~0"), []byte("~"))
+		if !c.leadsSomewhere(trail) {
+			last.Name = name
+		}
+	}
+	return trail
+}
+
+// mset checks each part against the data as it is, then applies them in turn. A part that earlier ones have made wrong
+// is skipped, and left out of the effect: a replica is not held to the limits.
+func mset(c *call) error {
+	if len(c.Argv)%3 != 1 {
+		return errArity(c.Call)
+	}
+	for i := 1; i < len(c.Argv); i += 3 {
+		if _, err := c.prepare(i); err != nil {
+			return err
+		}
+	}
+	applied := append(make([][]byte, 0, len(c.Argv)), c.Argv[0])
+	for i := 1; i < len(c.Argv); i += 3 {
+		if v, err := c.prepare(i); err == nil {
+			c.store(i, v)
+			c.done("json.mset")
+			applied = append(applied, c.Argv[i:i+3]...)
+			if c.keepsDeadline(i) {
+				c.Effect(applied...)
+				c.recordDeadline(c.Argv[i])
+				applied = applied[:1]
+			}
+		}
+	}
+	if len(applied) < len(c.Argv) && len(applied) > 1 {
+		c.Effect(applied...)
+	}
+	c.Reply.OK()
+	return nil
+}
+
+func (c *call) prepare(i int) (json.Value, error) {
+	replaces, adds, err := c.locate(i, errSyntax)
+	if err != nil {
+		return json.Value{}, err
+	}
+	return c.accept(i, replaces+adds)
+}
+
+func merge(c *call) error {
+	replaces, adds, err := c.locate(1, errNotRoot)
+	if err != nil {
+		return err
+	}
+	patch, err := c.accept(1, replaces+adds)
+	if err != nil {
+		return err
+	}
+	switch whole := path.IsRoot(c.Argv[2]); {
+	case whole && replaces > 0 && patch.Type() == json.Object:
+		if err := c.afford(c.document().Bytes(), patch.Bytes()); err != nil {
+			return err
+		}
+		fallthrough
+	case whole:
+		c.editor.Merge(c.edit(), nil, patch)
+	default:
+		for _, trail := range append(innermostFirst(c.finder.Trails()), c.finder.Additions()...) {
+			c.editor.Merge(c.edit(), trail, patch)
+		}
+	}
+	c.done("json.merge")
+	c.Reply.OK()
+	return nil
+}

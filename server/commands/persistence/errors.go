@@ -1,0 +1,21 @@
+package persistence
+
+import (
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+)
+
+// Wire errors of LOADRDB.
+const (
+	ErrUploadRole    = resp.Error("ERR LOADRDB needs a primary that is not in cluster mode")
+	ErrUploadTaken   = resp.Error("ERR another client is loading a file")
+	ErrNoUpload      = resp.Error("ERR this client is loading no file")
+	ErrUploadSize    = resp.Error("ERR the size of the file is not what LOADRDB BEGIN has announced")
+	ErrUploadNotDone = resp.Error("ERR the file is not loaded yet")
+	ErrWritesHeld    = resp.Error("LOADING the data is being replaced by a backup")
+)
+
+// ErrUploadFailed is the answer to every step of LOADRDB after its file has failed.
+func ErrUploadFailed(cause error) error {
+	return engine.Errorf("loading the file has failed: %s", cause)
+}

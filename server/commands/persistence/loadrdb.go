@@ -1,0 +1,123 @@
+package persistence
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/engine"
+)
+
+// LoadRDB replaces a primary's data by a file that the client sends. `valkey-cli --sentinel … restore` uses it.
+var LoadRDB = engine.Command{
+	Spec: command.Spec{
+		Name: "loadrdb", Group: command.GroupServer, Since: "9.1.0",
+		Complexity: "O(N) for N bytes sent; the file is loaded in the background",
+		Summary:    "Loads an RDB file beside the data, and then puts it in the data's place.",
+		Arity:      -2,
+		Flags:      command.Admin | command.NoScript | command.NoMulti | command.AllDBs,
+		Categories: command.CategoryKeyspace,
+		Args: []command.Arg{
+			command.OneOf("step",
+				command.Int("size").Tok("BEGIN"),
+				command.Str("bytes").Tok("APPEND"),
+				command.Token("status", "STATUS"),
+				command.Token("hold", "HOLD"),
+				command.Token("commit", "COMMIT"),
+				command.Token("end", "END")),
+		},
+	},
+	Run: loadRDB,
+}
+
+// Uploads is the part of the server that does what LOADRDB asks. An upload belongs to the client that began it, and
+// ends with that client's connection.
+type Uploads interface {
+	// Begin expects a file of so many bytes.
+	Begin(cl *session.Client, size int64) error
+	// Append takes the next part of the file, or reports that the client has to send it again later.
+	Append(cl *session.Client, part []byte) (taken bool, err error)
+	// Status tells how far the upload is, or why it has failed.
+	Status(cl *session.Client) (UploadStatus, error)
+	// HoldWrites refuses all writes until the upload ends.
+	HoldWrites(cl *session.Client) error
+	// Commit has the loaded file replace the data soon.
+	Commit(cl *session.Client) error
+	// End drops a file that was not committed, and allows writes again.
+	End(cl *session.Client)
+}
+
+// UploadStatus is the reply to LOADRDB STATUS.
+type UploadStatus struct {
+	State   string // loading, loaded or committed
+	Keys    int64
+	Expired int64  // keys of the file that were left out
+	Warning string // about what else was
+	History string // the replication id that began with the commit
+}
+
+func loadRDB(c *engine.Call) error {
+	var step func(Uploads) error
+	switch n := len(c.Argv); {
+	case n == 3 && c.Is(1, "begin"):
+		size, err := c.Int(2)
+		if err != nil {
+			return err
+		}
+		step = func(u Uploads) error { return confirm(c, u.Begin(c.Client, size)) }
+	case n == 3 && c.Is(1, "append"):
+		c.Redact(2)
+		step = func(u Uploads) error { return appendPart(c, u) }
+	case n == 2 && c.Is(1, "status"):
+		step = func(u Uploads) error { return uploadStatus(c, u) }
+	case n == 2 && c.Is(1, "hold"):
+		step = func(u Uploads) error { return confirm(c, u.HoldWrites(c.Client)) }
+	case n == 2 && c.Is(1, "commit"):
+		step = func(u Uploads) error { return confirm(c, u.Commit(c.Client)) }
+	case n == 2 && c.Is(1, "end"):
+		step = func(u Uploads) error { u.End(c.Client); return confirm(c, nil) }
+	default:
+		return engine.ErrSyntax
+	}
+	uploads := engine.Feature[Uploads](c.Server)
+	if uploads == nil {
+		return ErrUploadRole
+	}
+	return step(uploads)
+}
+
+func confirm(c *engine.Call, err error) error {
+	if err == nil {
+		c.Reply.OK()
+	}
+	return err
+}
+
+func appendPart(c *engine.Call, u Uploads) error {
+	switch taken, err := u.Append(c.Client, c.Argv[2]); {
+	case err != nil:
+		return err
+	case taken:
+		c.Reply.Int(1)
+	default:
+		c.Reply.Int(0)
+	}
+	return nil
+}
+
+func uploadStatus(c *engine.Call, u Uploads) error {
+	s, err := u.Status(c.Client)
+	if err != nil {
+		return err
+	}
+	c.Reply.Map(5)
+	c.Reply.BulkString("state")
+	c.Reply.BulkString(s.State)
+	c.Reply.BulkString("keys")
+	c.Reply.Int(s.Keys)
+	c.Reply.BulkString("expired")
+	c.Reply.Int(s.Expired)
+	c.Reply.BulkString("warning")
+	c.Reply.BulkString(s.Warning)
+	c.Reply.BulkString("replid")
+	c.Reply.BulkString(s.History)
+	return nil
+}

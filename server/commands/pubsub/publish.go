@@ -1,0 +1,42 @@
+package pubsub
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+	"valkey/server/engine/effects"
+)
+
+// Publish is the command PUBLISH.
+var Publish = engine.Command{
+	Spec: session.PublishSpec,
+	Run:  func(c *engine.Call) error { return publish(c, false) },
+}
+
+// publish replies how many subscribers of this server got the message. In a cluster it reaches other nodes over the
+// bus, elsewhere the replicas by their stream.
+func publish(c *engine.Call, shard bool) error {
+	c.Reply.Int(int64(routing.Deliver(c.Server, c.Argv[1], c.Argv[2], shard)))
+	if bus := routing.BusOf(c.Server); bus != nil {
+		bus.Publish(c.Argv[1], c.Argv[2], shard)
+	} else {
+		c.EffectTo(effects.ToReplicas)
+	}
+	return nil
+}
+
+// SPublish is the command SPUBLISH.
+var SPublish = engine.Command{
+	Spec: command.Spec{
+		Name: "spublish", Group: command.GroupPubsub, Since: "7.0.0",
+		Complexity: "O(N) for N subscribers of the shard channel",
+		Summary:    "Sends a message to the subscribers of a shard channel.",
+		Arity:      3,
+		Flags:      command.Pubsub | command.Loading | command.Stale | command.Fast | command.MayReplicate,
+		Channels:   command.PublishesTo,
+		Keys:       []command.KeySpec{command.KeyAt(1, 0, command.NotKey)},
+		Args:       []command.Arg{command.Str("shardchannel"), command.Str("message")},
+	},
+	Run: func(c *engine.Call) error { return publish(c, true) },
+}

@@ -1,0 +1,240 @@
+package replication
+
+import (
+	"bytes"
+	"strings"
+
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/internal/hosts"
+	"valkey/internal/integer"
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+)
+
+// ReplConf is how a replica tells about itself before PSYNC, and how far it is after that.
+var ReplConf = engine.Command{
+	Spec: command.Spec{
+		Name: "replconf", Group: command.GroupServer, Since: "3.0.0",
+		Complexity: "O(1)",
+		Summary:    "Tells a server about the replica at the other end, or asks a replica how far it is.",
+		Arity:      -1,
+		Flags: command.Admin | command.NoScript | command.Loading | command.Stale | command.AllowBusy |
+			command.NoMandatoryReply,
+		DocFlags: command.DocSyscmd,
+	},
+	Run: replconf,
+}
+
+// addressMax is the longest address that a replica may announce.
+const addressMax = 255
+
+func replconf(c *engine.Call) error {
+	if len(c.Argv)%2 == 0 {
+		return engine.ErrSyntax
+	}
+	r := c.Client.Replica
+	if r == nil {
+		r = &session.Replica{}
+		c.Client.Replica = r
+	}
+	answer := "OK"
+	for i := 1; i < len(c.Argv); i += 2 {
+		value := c.Argv[i+1]
+		var err error
+		switch {
+		case c.Is(i, "listening-port"):
+			var port int64
+			if port, err = c.Int(i + 1); err == nil && (port < 0 || port > portMax) {
+				err = engine.ErrNotInteger
+			}
+			if err == nil {
+				r.Port = int(port)
+			}
+		case c.Is(i, "ip-address"):
+			if len(value) > addressMax {
+				return errAddressLength(len(value))
+			}
+			if len(value) > 0 && !hosts.IsHost(string(value), true) { // INFO shows it to those who decide by INFO
+				return errAddress
+			}
+			r.Address = string(value)
+		case c.Is(i, "capa") && c.Is(i+1, "acl-users"):
+			answer = offerUsers(c, r)
+		case c.Is(i, "capa"):
+			capability(c, r, value)
+		case c.Is(i, "ack"):
+			acknowledge(c, r, i)
+			return nil
+		case c.Is(i, "getack"):
+			if c.Client.Obeyed { // what comes from others means nothing
+				c.Server.Topology.SendAck()
+			}
+			return nil
+		case c.Is(i, "rdb-only"):
+			r.RDBOnly, err = flag(value)
+		case c.Is(i, "rdb-channel"):
+			r.RDBChannel, err = flag(value)
+		case c.Is(i, "rdb-filter-only"):
+			err = filter(r, value)
+		case c.Is(i, "version"):
+			var ok bool
+			if r.Version, ok = parseVersion(value, r.Version); !ok {
+				return errVersion(value)
+			}
+		case c.Is(i, "set-rdb-client-id"):
+			err = rdbClient(c, r, i+1)
+		case c.Is(i, "set-cluster-node-id"):
+			err = nodeID(c, r, string(value))
+		default:
+			return errReplconfOption(c.Argv[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	c.Reply.Simple(answer)
+	return nil
+}
+
+// usersSource is replicate-acl, as far as the handshake needs it.
+type usersSource interface {
+	Offer() (key string, shares bool)
+}
+
+// offerUsers answers a replica that understands replicate-acl: with the key of the digest in INFO, and with the word
+// "users" if those will come at the start of the stream.
+func offerUsers(c *engine.Call, r *session.Replica) string {
+	source := engine.Feature[usersSource](c.Server)
+	if source == nil {
+		return "OK"
+	}
+	key, shares := source.Offer()
+	r.TakesUsers, r.AwaitsUsers = true, shares
+	if shares {
+		return "OK " + key + " users"
+	}
+	return "OK " + key
+}
+
+// nodeID notes which node of the cluster a replica is, even one that gossip has yet to introduce: it is not
+// told again.
+func nodeID(c *engine.Call, r *session.Replica, id string) error {
+	if !c.Config.ClusterEnabled {
+		return routing.ErrNoCluster
+	}
+	if len(id) == len(routing.View(c.Server).Myself.ID) {
+		r.NodeID = id
+	}
+	if routing.View(c.Server).Node(id) == nil {
+		return errUnknownNode(id)
+	}
+	return nil
+}
+
+// capability notes what a replica can; what is not known is left alone.
+func capability(c *engine.Call, r *session.Replica, word []byte) {
+	switch strings.ToLower(string(word)) {
+	case "eof":
+		r.EOF = true
+	case "psync2":
+		r.PSync2 = true
+	case "skip-rdb-checksum":
+		r.NoChecksum = true
+	case "dual-channel":
+		if !c.Config.DualChannelReplicationEnabled {
+			return
+		}
+		if !c.Config.ReplDisklessSync {
+			c.Front.Host.Log(session.LogNotice, "The replica offers a dual-channel sync, which needs repl-diskless-sync yes; "+
+				"using one channel")
+			return
+		}
+		r.DualChannel = true
+	}
+}
+
+// acknowledge notes how far a replica is. It has no reply, whatever it says.
+func acknowledge(c *engine.Call, r *session.Replica, i int) {
+	if !c.Client.IsReplica() {
+		return
+	}
+	offset, ok := integer.Parse(c.Argv[i+1])
+	if !ok {
+		return
+	}
+	r.AckOffset = max(r.AckOffset, offset)
+	if i+3 < len(c.Argv) && c.Is(i+2, "fack") {
+		if offset, ok = integer.Parse(c.Argv[i+3]); !ok {
+			return
+		}
+		r.AckFileOffset = max(r.AckFileOffset, offset)
+	}
+	if i+3 < len(c.Argv) && c.Is(i+2, "sync") && len(c.Argv[i+3]) <= addressMax {
+		r.SyncOffset = offset
+		if r.Run != string(c.Argv[i+3]) {
+			r.Run = string(c.Argv[i+3])
+		}
+	}
+	r.AckMs = c.NowMs()
+	c.Server.Replicas.Acknowledged(c.Client)
+}
+
+func flag(value []byte) (bool, error) {
+	n, ok := integer.Parse(value)
+	if !ok {
+		return false, engine.ErrNotInteger
+	}
+	if n < 0 || n > 1 {
+		return false, errNoFlag
+	}
+	return n == 1, nil
+}
+
+// filter reads which parts of a snapshot are wanted: none but those that are named.
+func filter(r *session.Replica, value []byte) error {
+	r.NoData, r.NoFunctions = true, true
+	for word := range bytes.FieldsSeq(value) {
+		if !session.EqualFold(word, "functions") {
+			return errFilter(word)
+		}
+		r.NoFunctions = false
+	}
+	return nil
+}
+
+// parseVersion reads major.minor.patch, each a byte; it gives the old value if it is not that.
+func parseVersion(text []byte, old int) (int, bool) {
+	parts := bytes.Split(text, []byte("."))
+	if len(parts) != 3 {
+		return old, false
+	}
+	v := 0
+	for _, p := range parts {
+		n := 0
+		for _, d := range p {
+			if d < '0' || d > '9' || n > 255 {
+				return old, false
+			}
+			n = n*10 + int(d-'0')
+		}
+		if n > 255 {
+			return old, false
+		}
+		v = v<<8 | n
+	}
+	return v, true
+}
+
+// rdbClient joins the connection of a replica with the other one that its snapshot comes over.
+func rdbClient(c *engine.Call, r *session.Replica, i int) error {
+	id, err := c.Int(i)
+	if err != nil {
+		return err
+	}
+	if !c.Server.Replicas.AwaitsStream(uint64(id)) {
+		return errRDBClient(id)
+	}
+	r.RDBClient = uint64(id)
+	return nil
+}

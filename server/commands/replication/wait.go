@@ -1,0 +1,169 @@
+package replication
+
+import (
+	"math"
+
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/integer"
+	"valkey/server/engine"
+)
+
+// Wait waits until replicas have what the connection wrote.
+var Wait = engine.Command{
+	Spec: command.Spec{
+		Name: "wait", Group: command.GroupGeneric, Since: "3.0.0",
+		Complexity: "O(1)",
+		Summary:    "Waits until replicas have acknowledged the connection's writes so far.",
+		Arity:      3,
+		Flags:      command.Blocking,
+		Categories: command.CategoryConnection,
+		Args:       []command.Arg{command.Int("numreplicas"), command.Int("timeout")},
+		Tips:       []string{"request_policy:all_shards", "response_policy:agg_min"},
+	},
+	Run: wait,
+}
+
+// WaitAOF waits until append-only files hold what the connection wrote.
+var WaitAOF = engine.Command{
+	Spec: command.Spec{
+		Name: "waitaof", Group: command.GroupGeneric, Since: "7.2.0",
+		Complexity: "O(1)",
+		Summary:    "Waits until the connection's writes so far are on disk, here or at replicas.",
+		Arity:      4,
+		Flags:      command.Blocking,
+		Categories: command.CategoryConnection,
+		Args: []command.Arg{
+			command.Int("numlocal"), command.Int("numreplicas"), command.Int("timeout"),
+		},
+		Tips: []string{"request_policy:all_shards", "response_policy:agg_min"},
+	},
+	Run: waitAOF,
+}
+
+func wait(c *engine.Call) error {
+	if c.Server.Topology.Replication().Primary != nil {
+		return engine.ErrWaitOnReplica
+	}
+	want, err := c.Int(1)
+	if err != nil {
+		return err
+	}
+	deadline, err := timeout(c, 2)
+	if err != nil {
+		return err
+	}
+	e, offset := c.Server, c.Client.WriteOffset
+	if n := e.Repl.Acked(offset); n >= want || !c.MayBlock() {
+		c.Reply.Int(n)
+		return nil
+	}
+	c.Block(engine.BlockOptions{
+		Kind: session.BlockReplicas, Deadline: deadline,
+		TimedOut: func(w *resp.Writer) { w.Int(e.Repl.Acked(offset)) },
+		Ready: func(w *resp.Writer) bool {
+			n := e.Repl.Acked(offset)
+			if n < want {
+				return false
+			}
+			w.Int(n)
+			return true
+		},
+	})
+	e.Repl.RequestAcks()
+	return nil
+}
+
+// syncGraceMs is how long WAITAOF waits for a local sync that it has started and was not asked to wait for. With
+// appendfsync everysec Valkey 9.1.2 counts the local file before the sync. Here the reply is the same, and true.
+const syncGraceMs = 100
+
+func waitAOF(c *engine.Call) error {
+	local, ok := integer.Parse(c.Argv[1])
+	if !ok {
+		return engine.ErrNotInteger
+	}
+	if local < 0 || local > 1 {
+		return errNoFlag
+	}
+	want, ok := integer.Parse(c.Argv[2])
+	if !ok {
+		return engine.ErrNotInteger
+	}
+	if want < 0 {
+		return engine.ErrNotPositive
+	}
+	deadline, err := timeout(c, 3)
+	switch {
+	case err != nil:
+		return err
+	case c.Server.Topology.Replication().Primary != nil:
+		return engine.ErrWaitAOFOnReplica
+	case local > 0 && !c.Config.Appendonly:
+		return engine.ErrWaitAOFWithoutFile
+	}
+	e, offset := c.Server, c.Client.WriteOffset
+	var syncedBy int64
+	if inFile(e, offset) == 0 && c.Config.Appendonly && c.Config.Appendfsync == configs.FsyncEverysec {
+		c.Server.Storage.HurryLog()
+		syncedBy = c.NowMs() + syncGraceMs
+	}
+	reply := func(w *resp.Writer) {
+		w.Array(2)
+		w.Int(inFile(e, offset))
+		w.Int(e.Repl.AckedInFile(offset))
+	}
+	enough := func() bool { return inFile(e, offset) >= local && e.Repl.AckedInFile(offset) >= want }
+	ready := func() bool { return enough() && (inFile(e, offset) == 1 || e.NowMs() >= syncedBy) }
+	if ready() || !c.MayBlock() {
+		reply(c.Reply)
+		return nil
+	}
+	if enough() && (deadline == 0 || deadline > syncedBy) {
+		deadline = syncedBy
+	}
+	c.Block(engine.BlockOptions{
+		Kind: session.BlockReplicas, Deadline: deadline, TimedOut: reply,
+		Ready: func(w *resp.Writer) bool {
+			if local > 0 && !e.Config.Appendonly { // it was switched off meanwhile
+				w.Error(engine.ErrWaitAOFWithoutFile.Error())
+				return true
+			}
+			if !ready() {
+				return false
+			}
+			reply(w)
+			return true
+		},
+	})
+	if e.Repl.AckedInFile(offset) < want {
+		e.Repl.RequestAcks()
+	}
+	return nil
+}
+
+// inFile is 1 when this server's own file holds the stream up to an offset for good.
+func inFile(e *engine.Parts, offset int64) int64 {
+	if e.Topology.Replication().FileOffset >= offset {
+		return 1
+	}
+	return 0
+}
+
+// timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
+func timeout(c *engine.Call, i int) (deadline int64, err error) {
+	ms, ok := integer.Parse(c.Argv[i])
+	switch {
+	case !ok:
+		return 0, engine.ErrTimeoutInt
+	case ms < 0:
+		return 0, engine.ErrTimeoutNeg
+	case ms > math.MaxInt64-c.NowMs():
+		return 0, engine.ErrTimeoutRange
+	case ms == 0:
+		return 0, nil
+	}
+	return c.NowMs() + ms, nil
+}

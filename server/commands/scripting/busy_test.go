@@ -1,0 +1,189 @@
+package scripting_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/server/commands/admin"
+	"valkey/server/commands/connection"
+	"valkey/server/commands/scripting"
+	stringfamily "valkey/server/commands/strings"
+	"valkey/server/commands/transactions"
+	"valkey/server/engine"
+	"valkey/server/engine/enginetest"
+	"valkey/store/rdb"
+)
+
+// newBusyServer has a command LATER, after which a script has run for longer than the server waits.
+func newBusyServer(t *testing.T) *enginetest.Server {
+	var s *enginetest.Server
+	later := engine.Command{
+		Spec: command.Spec{
+			Name: "later", Group: command.GroupGeneric, Since: "1.0.0", Complexity: "O(1)", Summary: "Lets time pass.",
+			Arity: 1,
+		},
+		Run: func(c *engine.Call) error {
+			s.Sleep(6 * time.Second)
+			c.Reply.OK()
+			return nil
+		},
+	}
+	s = enginetest.New(t, []engine.Command{later}, connection.Commands, scripting.Commands, stringfamily.Commands,
+		transactions.Commands, []engine.Command{admin.Time})
+	return s
+}
+
+const loop = `"redis.call('later') while true do end"`
+
+// steps runs lines and compares what each shows.
+func steps(t *testing.T, s *enginetest.Server, lines [][2]string) {
+	t.Helper()
+	for _, line := range lines {
+		if got := strings.TrimSpace(s.Step("run", line[0])); got != line[1] {
+			t.Errorf("%s\n%s\nwant\n%s", line[0], got, line[1])
+		}
+	}
+}
+
+const (
+	busyScript   = "(error) BUSY Valkey is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
+	busyFunction = "(error) BUSY Valkey is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE."
+	killed       = "(error) ERR Script killed by user with SCRIPT KILL. script: on @user_script:1."
+)
+
+func TestBusyScript(t *testing.T) {
+	s := newBusyServer(t)
+	steps(t, s, [][2]string{
+		{"EVAL " + loop + " 0", ""},
+		{"c2: GET a", busyScript},
+		{"c2: FUNCTION KILL", busyScript},
+		{"c2: FUNCTION STATS", busyScript},
+		{"c2: SCRIPT KILL", "OK\nc1 <- " + killed},
+		{"c2: SCRIPT KILL", "(error) NOTBUSY No scripts in execution right now."},
+		// No pcall saves it.
+		{`EVAL "redis.call('later') while true do pcall(function() while true do end end) end" 0`, ""},
+		{"c2: SCRIPT KILL", "OK\nc1 <- " + killed},
+		// In a transaction it takes the others with it.
+		{"MULTI", "OK"},
+		{"SET k v", "QUEUED"},
+		{"EVAL " + loop + " 0", "QUEUED"},
+		{"EXEC", ""},
+		{"c2: GET k", busyScript},
+		{"c2: SCRIPT KILL", "OK\nc1 <- [OK, " + killed + "]"},
+		{"c2: GET k", `"v"`},
+	})
+}
+
+// TestBusyHidden: loops that the script's text does not show, and that of a pattern, end as others do.
+func TestBusyHidden(t *testing.T) {
+	s := newBusyServer(t)
+	for _, endless := range []string{
+		"_G['lo' .. 'adstring']('while true do end', '@user_script')()",
+		"string.rep('a', 60):find(string.rep('.-', 30) .. 'b')",
+	} {
+		steps(t, s, [][2]string{
+			{`EVAL "redis.call('later') ` + endless + `" 0`, ""},
+			{"c2: GET a", busyScript},
+			{"c2: SCRIPT KILL", "OK\nc1 <- " + killed},
+		})
+	}
+}
+
+func TestBusyFunction(t *testing.T) {
+	s := newBusyServer(t)
+	steps(t, s, [][2]string{
+		{`FUNCTION LOAD "#!lua name=l\nredis.register_function('f', function() redis.call('later') while true do end end)"`,
+			`"l"`},
+		{"FCALL f 0", ""},
+		{"c2: SCRIPT KILL", busyFunction},
+		{"c2: FUNCTION STATS", `["running_script", ["name", "f", "command", ["FCALL", "f", "0"], "duration_ms", ` +
+			`(integer) 6000], "engines", ["LUA", ["libraries_count", (integer) 1, "functions_count", (integer) 1]]]`},
+		{"c2: FUNCTION KILL", "OK\nc1 <- (error) ERR Script killed by user with FUNCTION KILL. script: on @user_function:2."},
+	})
+}
+
+// TestBusyWriter: what has written cannot be undone.
+func TestBusyWriter(t *testing.T) {
+	s := newBusyServer(t)
+	steps(t, s, [][2]string{
+		{`EVAL "redis.call('SET', 'a', 1) redis.call('later') for i = 1, 100000 do end redis.call('SET', 'b', 2)" 0`, ""},
+		{"c2: SCRIPT KILL", "(error) UNKILLABLE Sorry the script already executed write commands against the dataset. You " +
+			"can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command."},
+	})
+	for s.Engine.Busy() {
+		s.Advance(0)
+	}
+	// The first reply is the script's.
+	steps(t, s, [][2]string{{"GET b", "(nil)\n" + `"2"`}})
+}
+
+// TestStop: the end of the server ends a script that has changed nothing, and no other.
+func TestStop(t *testing.T) {
+	s := newBusyServer(t)
+	steps(t, s, [][2]string{{"EVAL " + loop + " 0", ""}})
+	if err := s.Engine.Scripts().Stop(); err != nil {
+		t.Error(err)
+	}
+	steps(t, s, [][2]string{
+		{"c2: GET a", busyScript + "\nc1 <- " + killed},
+		{`EVAL "redis.call('SET', 'a', 1) redis.call('later') for i = 1, 100000 do end" 0`, ""},
+	})
+	if err := s.Engine.Scripts().Stop(); err == nil {
+		t.Error("a script that has changed data was ended")
+	}
+}
+
+// TestBusyClientGone: the script of a client that hangs up goes on, and leaves nothing behind.
+func TestBusyClientGone(t *testing.T) {
+	s := newBusyServer(t)
+	steps(t, s, [][2]string{{"c2: EVAL " + loop + " 0", ""}})
+	s.Engine.Disconnect(s.Client("c2"))
+	steps(t, s, [][2]string{{"GET a", busyScript}, {"SCRIPT KILL", "OK\nc2 <- " + killed}, {"GET a", "(nil)"}})
+}
+
+// TestEndlessLibrary has clients bring code that does not end: both ways of loading it give up.
+func TestEndlessLibrary(t *testing.T) {
+	const code = "#!lua name=l\nwhile true do end"
+	s := newBusyServer(t)
+	for _, args := range [][]string{
+		{"FUNCTION", "LOAD", code}, {"FUNCTION", "RESTORE", string(rdb.DumpFunctions([][]byte{[]byte(code)}))},
+	} {
+		var line []byte
+		for _, a := range args {
+			line = append(resp.AppendQuoted(line, []byte(a)), ' ')
+		}
+		if got := s.Step("run", string(line)); !strings.Contains(got, "FUNCTION LOAD timeout") {
+			t.Errorf("%q: %s", args[:2], got)
+		}
+	}
+}
+
+// TestEndlessLibraryOfAPrimary: a library that never ends does not hold a replica for good.
+func TestEndlessLibraryOfAPrimary(t *testing.T) {
+	const code = "#!lua name=endless\nwhile true do end"
+	scripting.SetLoadTimeObeyed(t, time.Millisecond)
+	s := newBusyServer(t)
+	primary := s.Client("primary")
+	primary.Obeyed = true
+	for verb, arg := range map[string][]byte{"LOAD": []byte(code), "RESTORE": rdb.DumpFunctions([][]byte{[]byte(code)})} {
+		primary.W.Buf = nil
+		s.Exec(primary, [][]byte{[]byte("FUNCTION"), []byte(verb), arg})
+		if reply := string(primary.W.Buf); !strings.Contains(reply, "FUNCTION LOAD timeout") {
+			t.Errorf("%s: %q", verb, reply)
+		}
+	}
+}
+
+// TestBusyScriptSeesTimePass: TIME moves once a script has run for too long. Its keys still do not expire.
+func TestBusyScriptSeesTimePass(t *testing.T) {
+	s := newBusyServer(t)
+	const script = `"redis.call('set', 'k', 'v', 'px', 1) local was = redis.call('time')[1] redis.call('later') ` +
+		`while redis.call('time')[1] == was do end return redis.call('get', 'k')"`
+	got := s.Step("run", "EVAL "+script+" 0") + s.Step("advance", "1s")
+	if !strings.Contains(got, `"v"`) {
+		t.Errorf("the script has not ended with its value: %s", got)
+	}
+}

@@ -1,0 +1,334 @@
+package scripting
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/frontend/session"
+	"valkey/server/lua"
+)
+
+// functions are the functions that clients call by name, and the state that they live in.
+type functions struct {
+	Libraries
+	state *lua.State
+	scope *lua.Table // metatable of the globals: its __index is what code finds
+	calls lua.Value  // that is for functions
+	loads lua.Value  // and that for a library that is being loaded
+
+	keys, values *lua.Table // arguments of functions that cannot keep them, made anew for each
+
+	loading  *library   // takes what is registered; nil when no library is being loaded
+	target   *Libraries // the set that it is loaded into
+	deadline time.Time  // of the load; zero: none
+}
+
+// Libraries is a set of libraries whose functions all have different names.
+type Libraries struct {
+	libraries map[string]*library
+	byName    map[string]*function // in lower case: case does not matter
+	bytes     int
+}
+
+type library struct {
+	name, code string
+	functions  []*function
+	bytes      int // of what its functions say of themselves
+}
+
+type function struct {
+	name, description string
+	described         bool
+	main              *lua.Function
+	flags             flags
+}
+
+// libraryBytes and functionBytes are what each costs beside its text.
+const (
+	libraryBytes  = 200
+	functionBytes = 300
+)
+
+// loadTime is how long a library may take to register its functions.
+const loadTime = 500 * time.Millisecond
+
+// loadTimeObeyed is that time for a library from a primary or a file. It was quick enough once, so only one that never
+// ends is to be stopped, however slow this machine is. Tests shorten it.
+var loadTimeObeyed = 20 * loadTime
+
+func newLibraries() Libraries {
+	return Libraries{libraries: make(map[string]*library), byName: make(map[string]*function)}
+}
+
+// sorted lists the libraries by name.
+func (l *Libraries) sorted() []*library {
+	list := make([]*library, 0, len(l.libraries))
+	for _, name := range slices.Sorted(maps.Keys(l.libraries)) {
+		list = append(list, l.libraries[name])
+	}
+	return list
+}
+
+func (l *Libraries) find(name []byte) *function {
+	if f := l.byName[string(name)]; f != nil {
+		return f
+	}
+	return l.byName[strings.ToLower(string(name))]
+}
+
+// add adds a library, unless one of its functions has the name of another one's; then it returns that.
+func (l *Libraries) add(lib *library) (taken string) {
+	for _, f := range lib.functions {
+		if l.byName[strings.ToLower(f.name)] != nil {
+			return f.name
+		}
+	}
+	l.libraries[lib.name] = lib
+	l.bytes += libraryBytes + len(lib.code)
+	for _, f := range lib.functions {
+		l.byName[strings.ToLower(f.name)] = f
+		l.bytes += functionBytes + len(f.name)
+	}
+	return ""
+}
+
+func (l *Libraries) remove(lib *library) {
+	delete(l.libraries, lib.name)
+	l.bytes -= libraryBytes + len(lib.code)
+	for _, f := range lib.functions {
+		delete(l.byName, strings.ToLower(f.name))
+		l.bytes -= functionBytes + len(f.name)
+	}
+}
+
+// join adds the libraries of another set: all of them, or none and the reason. With replace one of the same name makes
+// room.
+func (l *Libraries) join(o *Libraries, replace bool) error {
+	next := Libraries{libraries: maps.Clone(l.libraries), byName: maps.Clone(l.byName), bytes: l.bytes}
+	list := o.sorted()
+	for _, lib := range list {
+		old := next.libraries[lib.name]
+		if old != nil && !replace {
+			return errRestoredExists(lib.name)
+		}
+		if old != nil {
+			next.remove(old)
+		}
+	}
+	for _, lib := range list {
+		if taken := next.add(lib); taken != "" {
+			return errFunctionExists(taken)
+		}
+	}
+	*l = next
+	return nil
+}
+
+// flushFunctions forgets all libraries, and all that they have left in their state.
+func (s *Scripts) flushFunctions() {
+	f := &s.functions
+	f.Libraries = newLibraries()
+	f.state = s.newState(false)
+	real := f.state.Globals()
+	f.calls = real.Value()
+	f.loads = s.newLoadScope(f.state).Value()
+	// Code sees a table of its own without a field, whose metatable leads to either scope.
+	globals := f.state.NewTable(0, 0)
+	f.scope = f.state.NewTable(0, 1)
+	f.scope.SetText("__index", f.calls)
+	globals.SetMetatable(f.scope)
+	globals.SetReadOnly(true)
+	f.scope.SetReadOnly(true)
+	f.state.SetGlobals(globals)
+	f.keys, f.values = f.state.NewTable(0, 0), f.state.NewTable(0, 0)
+	f.state.SetRoots(f.roots)
+	s.librariesChanged()
+}
+
+// roots names the values that are kept here rather than in the state.
+func (f *functions) roots(keep func(lua.Value)) {
+	for _, v := range []lua.Value{f.calls, f.loads, f.keys.Value(), f.values.Value()} {
+		keep(v)
+	}
+	for _, set := range []*Libraries{&f.Libraries, f.target} {
+		if set != nil {
+			for _, fn := range set.byName {
+				keep(fn.main.Value())
+			}
+		}
+	}
+	if f.loading != nil {
+		for _, fn := range f.loading.functions {
+			keep(fn.main.Value())
+		}
+	}
+}
+
+// newLoadScope makes what a library finds while it is being loaded: it can register functions, and look at nothing that
+// may be different when they run.
+func (s *Scripts) newLoadScope(state *lua.State) *lua.Table {
+	api := state.NewTable(0, 0)
+	state.Register(api, "register_function", s.registerFunction)
+	s.addFacts(state, api)
+	refuseMissing(state, api)
+	scope := state.NewTable(0, 2)
+	scope.SetText("server", api.Value())
+	scope.SetText("redis", api.Value())
+	refuseMissing(state, scope)
+	lock(scope)
+	return scope
+}
+
+// loadLibrary makes a library of its code and adds it to a set. A client's has to be quick.
+func (s *Scripts) loadLibrary(to *Libraries, code string, replace, quick bool) (*library, error) {
+	name, body, err := readLibraryShebang(code)
+	if err != nil {
+		return nil, err
+	}
+	old := to.libraries[name]
+	if old != nil && !replace {
+		return nil, errLibraryExists(name)
+	}
+	lib := &library{name: name, code: code}
+	if err := s.register(to, lib, body, quick); err != nil {
+		return nil, err
+	}
+	if len(lib.functions) == 0 {
+		return nil, errNoneRegistered
+	}
+	if old != nil {
+		to.remove(old)
+	}
+	if taken := to.add(lib); taken != "" {
+		if old != nil {
+			to.add(old)
+		}
+		return nil, errFunctionExists(taken)
+	}
+	s.librariesChanged()
+	return lib, nil
+}
+
+// register runs a library's code, which registers its functions.
+func (s *Scripts) register(to *Libraries, lib *library, body string, quick bool) error {
+	f := &s.functions
+	f.scope.SetText("__index", f.loads)
+	f.loading, f.target = lib, to
+	limit := loadTimeObeyed
+	if quick {
+		limit = loadTime
+	}
+	f.deadline = time.Now().Add(limit)
+	defer func() {
+		f.scope.SetText("__index", f.calls)
+		f.loading, f.target, f.deadline = nil, nil, time.Time{}
+	}()
+	main, err := f.state.Load("@user_function", body)
+	if err != nil {
+		return errCompileFunction(err)
+	}
+	_, err = f.state.Run(main)
+	if raised, ok := errors.AsType[*lua.Error](err); ok {
+		text, _ := errorOf(raised.Value)
+		if raised.Cause != nil {
+			text = raised.Cause.Error()
+		}
+		if !quick && errors.Is(raised.Cause, errLoadTime) {
+			s.server.Front.Host.Log(session.LogWarning, fmt.Sprintf("== CRITICAL == The library '%s', from the primary or from "+
+				"a file, has not registered its functions within %v and is NOT loaded. No server accepts such a library: "+
+				"check where it came from", lib.name, limit))
+		}
+		return errRegister(text)
+	}
+	seen := map[string]bool{}
+	for _, of := range lib.functions {
+		of.flags = of.flags.of(of.main)
+		switch {
+		case !isName(of.name):
+			return errFunctionName
+		case seen[of.name]:
+			return errFunctionTwice
+		}
+		seen[of.name] = true
+	}
+	return nil
+}
+
+// readLibraryShebang reads the name of a library from its first line.
+func readLibraryShebang(code string) (name, body string, err error) {
+	if !strings.HasPrefix(code, "#!") {
+		return "", "", errNoMetadata
+	}
+	words, body, ok := cutShebang(code)
+	if !ok || len(words) == 0 {
+		return "", "", errMetadata
+	}
+	named := false
+	for _, word := range words[1:] {
+		switch {
+		case len(word) < len("name=") || !strings.EqualFold(word[:len("name=")], "name="):
+			return "", "", errMetadataValue(word)
+		case named:
+			return "", "", errNameTwice
+		}
+		name, named = word[len("name="):], true
+	}
+	switch language := words[0][len("#!"):]; {
+	case !named:
+		return "", "", errNoName
+	case !isName(name):
+		return "", "", errLibraryName
+	case !strings.EqualFold(language, engineName):
+		return "", "", errNoEngine(language)
+	}
+	return name, body, nil
+}
+
+func isName(s string) bool {
+	for _, c := range []byte(s) {
+		if c != '_' && (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') {
+			return false
+		}
+	}
+	return s != ""
+}
+
+// Read compiles libraries, beside those that are in use. Those of a client have to be quick.
+func (s *Scripts) Read(codes [][]byte, quick bool) (*Libraries, error) {
+	l := newLibraries()
+	for _, code := range codes {
+		if _, err := s.loadLibrary(&l, string(code), false, quick); err != nil {
+			return nil, err
+		}
+	}
+	return &l, nil
+}
+
+// Replace puts libraries in the place of those that there are; nil is none.
+func (s *Scripts) Replace(l *Libraries) {
+	if l == nil {
+		none := newLibraries()
+		l = &none
+	}
+	s.functions.Libraries = *l
+	s.librariesChanged()
+}
+
+// Join adds libraries to those that there are. With replace one of the same name makes room, else it is an error, and
+// none is added.
+func (s *Scripts) Join(l *Libraries, replace bool) error {
+	defer s.librariesChanged()
+	return s.functions.join(l, replace)
+}
+
+// Codes gives the code of every library.
+func (s *Scripts) Codes() (codes [][]byte) {
+	for _, lib := range s.functions.sorted() {
+		codes = append(codes, []byte(lib.code))
+	}
+	return codes
+}

@@ -1,0 +1,252 @@
+package scripting
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"valkey/frontend/session"
+	"valkey/server/engine"
+	"valkey/server/engine/gate"
+	"valkey/server/lua"
+)
+
+// run is a script that runs.
+type run struct {
+	engine.Script
+	program
+	scripts *Scripts
+	call    *engine.Call // nil: nothing runs
+	resp    int          // the protocol version of replies to the script
+	slow    bool         // others are let in
+	killed  bool
+}
+
+// program is what is to run: a script of EVAL, or a function.
+type program struct {
+	state    *lua.State
+	main     *lua.Function
+	name     string // of the script or function
+	function bool
+	flags    flags
+
+	keys, values *lua.Table // take its arguments; nil for a function that may keep them
+}
+
+// tickSteps is after how many steps of a script the time is looked at, and others are let in: some 300 µs.
+const tickSteps = 20_000
+
+// run runs a program with the first arguments behind the third as keys and replies its result. With readOnly the
+// command permits no writes.
+func (s *Scripts) runProgram(c *engine.Call, p program, keys int, readOnly bool) error {
+	if err := s.admit(c, p.flags, readOnly); err != nil {
+		return err
+	}
+	c.NoEffect()
+	r := &s.run
+	r.program, r.call, r.resp, r.slow, r.killed = p, c, 2, false, false
+	r.ReadOnly = readOnly || !p.flags.has(silent) && p.flags.has(noWrites)
+	r.AllowsOOM = !p.flags.has(silent) && p.flags.has(allowOOM)
+	r.CrossSlot = p.flags.has(silent | allowCrossSlot)
+	r.Begin(c)
+	result, err := p.run(c.Argv[3:3+keys], c.Argv[3+keys:])
+	r.call, r.program = nil, program{}
+	r.End()
+	if err != nil {
+		return fail(c, err)
+	}
+	return reply(c, result, r.resp)
+}
+
+// run hands a program its arguments, runs it and returns its first result.
+func (p *program) run(keys, values [][]byte) (lua.Value, error) {
+	err := p.state.Protect(func() {
+		p.keys, p.values = fill(p.state, p.keys, keys), fill(p.state, p.values, values)
+	})
+	var results []lua.Value
+	if err == nil && p.function {
+		results, err = p.state.Run(p.main, p.keys.Value(), p.values.Value())
+	} else if err == nil {
+		results, err = p.state.Run(p.main)
+	}
+	if len(results) == 0 {
+		return lua.Value{}, err
+	}
+	return results[0], nil
+}
+
+// fill renews a table, or makes one in place of nil, with words as its elements.
+func fill(state *lua.State, t *lua.Table, words [][]byte) *lua.Table {
+	if t == nil {
+		t = state.NewTable(len(words), 0)
+	} else {
+		t.Renew(len(words))
+	}
+	for i, word := range words {
+		t.SetInt(i+1, state.NewBytes(word))
+	}
+	return t
+}
+
+// admit refuses a script whose flags do not fit the state of the server, or the command. Most of it only happens inside
+// EXEC: otherwise the flags were the command's when that was admitted.
+func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
+	stale := c.Server.Gates.Any(gate.Stale) && !c.Config.ReplicaServeStaleData
+	obeyed := c.Client.Obeyed
+	switch {
+	case f.has(silent) && stale:
+		return engine.ErrPrimaryDown
+	case f.has(silent):
+		return nil
+	case f.has(noCluster) && c.Config.ClusterEnabled:
+		return errNoCluster
+	case stale && !f.has(allowStale):
+		return errStale
+	case f.has(noWrites):
+		return nil
+	case c.Server.Gates.Any(gate.Replica) && c.Config.ReplicaReadOnly && !obeyed:
+		return errReadOnly
+	case c.Server.Gates.Any(gate.Disk) && !obeyed:
+		return errDisk(s.product(), c.Server.Gates.DiskError().Error())
+	case readOnly:
+		return errWrites
+	case c.Server.Gates.Any(gate.FewReplicas) && !obeyed:
+		return engine.ErrNoReplicas
+	case c.Server.Evictor.OutOfMemory() && !f.has(allowOOM) && !obeyed:
+		return errOOM
+	}
+	return nil
+}
+
+func (s *Scripts) product() string {
+	if s.server.Config.ExtendedRedisCompatibility {
+		return "Redis"
+	}
+	return "Valkey"
+}
+
+// tick is called now and then while a script runs. One that takes long lets others be served.
+func (r *run) tick() error {
+	s := r.scripts
+	if !s.functions.deadline.IsZero() && time.Now().After(s.functions.deadline) {
+		return errLoadTime
+	}
+	if r.call == nil {
+		return nil
+	}
+	if !r.slow {
+		limit := s.server.Config.BusyReplyThreshold
+		took := s.server.Front.Duration(r.call.StartNs).Milliseconds()
+		if limit == 0 || took < limit {
+			return nil
+		}
+		r.slow = true
+		// Matched by Valkey's tests: "Slow script detected".
+		s.server.Front.Host.Log(session.LogWarning, fmt.Sprintf("Slow script detected: it has run for %d ms, and "+
+			"%s KILL may stop it. Its name is %s.", took, r.container(), r.name))
+	}
+	r.call.Yield(errBusy(s.product(), r.container()))
+	switch {
+	case !r.killed:
+		return nil
+	case r.function:
+		return errKilledFunction
+	}
+	return errKilledScript
+}
+
+// container is the command whose KILL ends the script.
+func (r *run) container() string {
+	if r.function {
+		return "FUNCTION"
+	}
+	return "SCRIPT"
+}
+
+// kill is SCRIPT KILL, or FUNCTION KILL.
+func (r *run) kill(c *engine.Call, functions bool) error {
+	if err := r.unkillable(); err != nil {
+		return err
+	}
+	if r.function != functions {
+		return errBusy(r.scripts.product(), r.container())
+	}
+	r.stop()
+	c.Reply.OK()
+	return nil
+}
+
+// unkillable is why no script may be ended now: its changes would stay by half.
+func (r *run) unkillable() error {
+	switch {
+	case r.call == nil:
+		return errNotBusy
+	case r.Caller().Obeyed:
+		return errObeyed
+	case r.Wrote:
+		return errWrote
+	}
+	return nil
+}
+
+// stop has the script end at its next tick.
+func (r *run) stop() {
+	r.killed = true
+	r.call.StopListening()
+}
+
+// Stop implements engine.Scripts.
+func (s *Scripts) Stop() error {
+	if err := s.run.unkillable(); err != nil {
+		return err
+	}
+	s.run.stop()
+	return nil
+}
+
+// fail replies the error that has ended a script, and where that was.
+func fail(c *engine.Call, err error) error {
+	var e *lua.Error
+	if !errors.As(err, &e) {
+		return engine.Errorf("%v", err)
+	}
+	text, counted := errorOf(e.Value)
+	if e.Cause != nil {
+		text = e.Cause.Error()
+		c.Front.Host.Log(session.LogNotice, strings.TrimPrefix(text, "ERR "))
+	}
+	if e.Source != "" {
+		text += fmt.Sprintf(" script: on %s:%d.", e.Source, e.Line)
+	}
+	w := writer{Writer: c.Reply, c: c}
+	w.error(text, counted)
+	return nil
+}
+
+// errorOf gives the text of an error value, and whether the error is still to be counted: those of commands are counted
+// when they fail.
+func errorOf(v lua.Value) (text string, counted bool) {
+	t := v.Table()
+	if t == nil {
+		return "ERR " + cText(v), true
+	}
+	text = errUnknown
+	if err := t.GetText("err"); err.IsString() || err.IsNumber() {
+		text = cText(err)
+	}
+	ignored := t.GetText("ignore_error_stats_update")
+	return text, !(ignored.Kind() == lua.KindBool && ignored.Truthy())
+}
+
+// cText is cString for an error value of any kind. It allocates nothing in the state, which may be full.
+func cText(v lua.Value) string {
+	text, _, _ := strings.Cut(v.String(), "\x00")
+	return text[:min(len(text), lineBytesMax)]
+}
+
+// cString is a string as C sees it: up to its first zero byte.
+func cString(v lua.Value) string {
+	text, _, _ := strings.Cut(v.Text(), "\x00")
+	return text
+}

@@ -1,0 +1,21 @@
+package sets_test
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+
+	"valkey/server/commands/keys"
+	"valkey/server/commands/sets"
+	"valkey/server/commands/strings"
+	"valkey/server/engine/enginetest"
+)
+
+func TestScripts(t *testing.T) {
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		s := enginetest.New(t, sets.Commands, keys.Commands, strings.Commands)
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			return s.Step(d.Cmd, d.Input)
+		})
+	})
+}

@@ -1,0 +1,350 @@
+package engine_test
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/slot"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotmove"
+	"valkey/server/cluster/topology"
+	"valkey/server/commands/connection"
+	"valkey/server/commands/hashes"
+	"valkey/server/commands/lists"
+	"valkey/server/commands/scripting"
+	"valkey/server/commands/search"
+	"valkey/server/commands/transactions"
+	"valkey/server/engine"
+	"valkey/server/engine/enginetest"
+	"valkey/server/engine/gate"
+	"valkey/server/strict/barrier"
+	"valkey/store"
+	"valkey/store/kinds"
+)
+
+var originNames = []string{
+	engine.FromClient: "client", engine.FromRetry: "retry", engine.FromExec: "EXEC", engine.FromScript: "script",
+	engine.FromPrimary: "primary", engine.FromAOF: "AOF", engine.FromImport: "import",
+}
+
+// situation is a state of the server in which one row of the admission table objects to a probe: a command that only
+// notes that it has run.
+type situation struct {
+	call  string       // of the probe; "probe k" by default
+	flags command.Flag // of the probe; Write and DenyOOM by default
+	// prepare runs commands beforehand. arm runs inside a command, just before the probe is admitted.
+	prepare func(*trial)
+	arm     func(*trial, *engine.Call)
+	// trace names what a rule that lets the probe run has left behind, or is empty.
+	trace      func(*trial) string
+	impossible []engine.Origin // that no command has in this state
+}
+
+// trial is a server with every feature attached, on which one cell is tried.
+type trial struct {
+	*enginetest.Server
+	router    *routing.Router
+	barrier   *barrier.Barrier
+	allowance int // of the store, in bytes
+
+	client *session.Client // of the probe
+	onArm  func(*engine.Call)
+	blocks bool // the probe blocks for the key "wake", unless it is being retried
+	ran    bool
+}
+
+func setGates(g gate.Set) func(*trial, *engine.Call) {
+	return func(x *trial, _ *engine.Call) { x.Engine.Gates.Set(g, true) }
+}
+
+func traceIf(word string, happened func(*trial) bool) func(*trial) string {
+	return func(x *trial) string {
+		if happened(x) {
+			return word
+		}
+		return ""
+	}
+}
+
+var situations = map[string]situation{
+	"request":            {call: "probe"},
+	"protected command":  {flags: command.Protected},
+	"not in scripts":     {flags: command.NoScript},
+	"not from a primary": {flags: command.Admin},
+	"not in MULTI": {flags: command.NoMulti, arm: func(x *trial, _ *engine.Call) {
+		x.client.Multi = cmp.Or(x.client.Multi, &session.Transaction{})
+	}},
+	"maxmemory in scripts": {arm: func(x *trial, _ *engine.Call) {
+		x.Config.Maxmemory = 1
+		x.Engine.Evictor.Admit()
+	}},
+	"ACL": {
+		prepare: func(x *trial) {
+			_ = x.Engine.Front.SetUser("u", []string{"on", "nopass", "~*", "+@all"})
+			x.client.User = x.Engine.Front.Users.Find([]byte("u"))
+		},
+		arm: func(x *trial, _ *engine.Call) { _ = x.Engine.Front.SetUser("u", []string{"-probe"}) },
+	},
+	"redirect to primary": {prepare: func(x *trial) { x.client.Redirect = true }, arm: setGates(gate.Replica)},
+	"slot owner": {
+		arm: func(x *trial, _ *engine.Call) {
+			v := &topology.View{OK: true, Myself: &topology.Node{}, Nodes: []*topology.Node{{}}}
+			for n := range slot.Count {
+				v.Nodes[0].Slots.Add(n)
+			}
+			v.IndexSlots(nil)
+			x.Config.ClusterSlotStatsEnabled = true
+			x.router.SetTopology(v)
+		},
+		trace: traceIf("counts", func(x *trial) bool {
+			return x.router.Usage(store.SlotOf(x.Store.Hash([]byte("k")))).BytesIn > 0
+		}),
+	},
+	"imported slots": {},
+	"maxmemory-clients": {arm: func(x *trial, _ *engine.Call) {
+		x.Config.MaxmemoryClients, x.client.WatchedBytes = 128<<10, 1<<20
+		x.Engine.Front.AccountMemory(x.client)
+	}},
+	"maxmemory": {
+		prepare: func(x *trial) { x.send(x.Client("other"), "HSET victim f v") },
+		arm: func(x *trial, _ *engine.Call) {
+			x.Config.Maxmemory, x.Config.MaxmemoryPolicy = 1, configs.PolicyAllkeysRandom
+		},
+		trace: traceIf("evicts", func(x *trial) bool { return x.Engine.Stats.EvictedKeys > 0 }),
+	},
+	"tracking table": {
+		prepare: func(x *trial) { x.send(x.Client("other"), "HELLO 3", "CLIENT TRACKING ON", "HLEN a", "HLEN b") },
+		arm:     func(x *trial, _ *engine.Call) { x.Config.TrackingTableMaxKeys = 1 },
+		trace: traceIf("trims", func(x *trial) bool {
+			keys, _ := x.Engine.Tracking.Counts()
+			return keys == 1
+		}),
+	},
+	"read-only script": {arm: func(_ *trial, c *engine.Call) {
+		if c.Script() != nil {
+			c.Script().ReadOnly = true
+		}
+	}},
+	"min-replicas in scripts": {arm: setGates(gate.FewReplicas)},
+	"disk error": {arm: func(x *trial, _ *engine.Call) {
+		x.Engine.Gates.SetDiskError(engine.ErrDiskLog("full"))
+	}},
+	"min-replicas":      {arm: setGates(gate.FewReplicas)},
+	"read-only replica": {arm: setGates(gate.Replica)},
+	"subscribed": {arm: func(x *trial, _ *engine.Call) {
+		call := session.Call{Front: &x.Engine.Front, Client: x.client, Reply: &resp.Writer{}}
+		call.Subscribe(session.Pattern, []byte("p"))
+	}},
+	"start of a load": {prepare: func(x *trial) { x.Engine.GraceLoad() }, arm: setGates(gate.Loading)},
+	"stale replica":   {prepare: func(x *trial) { x.Config.ReplicaServeStaleData = false }, arm: setGates(gate.Stale)},
+	"loading":         {arm: setGates(gate.Loading)},
+	"async loading":   {flags: command.NoAsyncLoading, arm: setGates(gate.AsyncLoading)},
+	"busy script": {
+		prepare:    func(x *trial) { x.send(x.Client("other"), "SLOW 1 a b") },
+		impossible: []engine.Origin{engine.FromRetry, engine.FromExec, engine.FromScript},
+	},
+	"replica link": {arm: func(x *trial, _ *engine.Call) { x.client.IsMonitor = true }},
+	"pause":        {arm: func(x *trial, c *engine.Call) { x.Engine.Pause(c.NowMs()+1000, true) }},
+	"promotion": {
+		call: "replicaof no one",
+		prepare: func(x *trial) {
+			x.Engine.Topology = &following{Topology: x.Engine.Topology, link: engine.PrimaryLink{Came: 1}}
+		},
+		arm: setGates(gate.Replica),
+	},
+	"locked keys": {arm: func(x *trial, _ *engine.Call) { x.Engine.LockKey("k") }},
+	"index backlog": {prepare: func(x *trial) {
+		x.send(x.Client("other"), "FT.CREATE i ON HASH PREFIX 1 k SCHEMA f TAG")
+		for i := range 1<<14 + 1 {
+			x.send(x.Client("other"), "HSET k"+strconv.Itoa(i)+" f v")
+		}
+	}},
+	"paused slot": {arm: func(x *trial, c *engine.Call) {
+		var slots slot.Set
+		slots.Add(slot.Of([]byte("k")))
+		x.Engine.Pauses.PauseSlots(slots, c.NowMs()+1000)
+	}},
+	"former primary": {prepare: func(x *trial) { x.barrier.Named(true) }, arm: setGates(gate.Replica)},
+	"lease":          {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{HasSet: true}) }},
+	"write window": {prepare: func(x *trial) {
+		x.Engine.History.Activate()
+		x.barrier.Enable(barrier.Access{HasSet: true, Serves: true})
+		big := "HSET big f " + strings.Repeat("v", 100<<10)
+		x.send(x.Client("other"), big, big)
+	}},
+	"system memory":      {call: "setrange k 50000000 x", arm: func(x *trial, _ *engine.Call) { x.allowance = 0 }},
+	"room for an import": {arm: func(x *trial, _ *engine.Call) { x.Config.Maxmemory = 1 }},
+	"commit mark":        {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{}) }},
+}
+
+func newTrial(t *testing.T, probeName string, flags command.Flag) *trial {
+	x := &trial{allowance: 1 << 30}
+	spec := command.Spec{Group: command.GroupGeneric, Since: "1.0.0", Complexity: "O(1)", Summary: "Is a part of a test."}
+	arm, probe := engine.Command{Spec: spec}, engine.Command{Spec: spec}
+	arm.Name, arm.Arity = "arm", 1
+	arm.Run = func(c *engine.Call) error {
+		x.onArm(c)
+		c.Reply.OK()
+		return nil
+	}
+	probe.Name, probe.Arity, probe.Flags = probeName, -2, flags
+	probe.Keys = []command.KeySpec{command.KeyAt(1, 0, command.RW|command.Update)}
+	if flags.Has(command.Readonly) {
+		probe.Keys = []command.KeySpec{command.KeyAt(1, command.RO, command.Access)}
+	}
+	probe.Args = []command.Arg{command.KeyArg("key", 0), command.Str("word").Opt().Many()}
+	probe.Run = func(c *engine.Call) error {
+		if x.blocks && !c.Retrying() {
+			c.Block(engine.BlockOptions{Kind: session.BlockKeys, Keys: [][]byte{[]byte("wake")}, Type: store.List})
+			return nil
+		}
+		x.ran = true
+		c.Reply.OK()
+		return nil
+	}
+	o := store.Options{Kinds: kinds.All(), Allowance: func() int { return x.allowance }}
+	x.Server = enginetest.NewModulesOver(t, o, []*engine.Module{&search.Module},
+		[]engine.Command{arm, probe, enginetest.Slow},
+		connection.Commands, hashes.Commands, lists.Commands, scripting.Commands, transactions.Commands)
+	x.barrier, x.router = barrier.Attach(x.Engine), routing.Attach(x.Engine)
+	slotmove.New(slotmove.Options{Config: x.Config, Engine: x.Engine, Router: x.router})
+	return x
+}
+
+func (x *trial) prepared(cl *session.Client, call string) *engine.Prepared {
+	argv := bytes.Fields([]byte(call))
+	batch := []engine.Prepared{{Client: cl, Argv: argv, Size: len(call)}}
+	x.Engine.Prepare(batch)
+	return &batch[0]
+}
+
+// send executes commands without ending the batch, so that no background work changes the situation.
+func (x *trial) send(cl *session.Client, calls ...string) {
+	for _, call := range calls {
+		x.Engine.Execute(x.prepared(cl, call))
+	}
+}
+
+// probe has the probe arrive from an origin, directly after the command ARM.
+func (x *trial) probe(from engine.Origin, call string) (loadErr error) {
+	operator := x.Client("operator")
+	switch from {
+	case engine.FromRetry:
+		x.blocks = true
+		x.send(x.client, call)
+		x.send(operator, "MULTI", "RPUSH wake x", "ARM", "EXEC")
+	case engine.FromExec:
+		x.send(x.client, "MULTI", "ARM", call, "EXEC")
+	case engine.FromScript:
+		x.send(x.client, "EVAL redis.call('arm');return(redis.pcall(unpack(ARGV))) 0 "+call)
+	case engine.FromAOF:
+		x.send(operator, "ARM")
+		return x.Engine.Replay(x.prepared(x.client, call))
+	default:
+		x.send(operator, "ARM")
+		x.send(x.client, call)
+	}
+	return nil
+}
+
+var errorCode = regexp.MustCompile(`(?m)^-([A-Z]+)`)
+
+// tryCell returns what happens to the probe when only one row is in force. It is empty if the probe just runs.
+func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string) {
+	s := situations[row.Name]
+	call := cmp.Or(s.call, "probe k")
+	x := newTrial(t, strings.Fields(call)[0], cmp.Or(s.flags, command.Write|command.DenyOOM))
+	if from == engine.FromAOF {
+		x.client = x.Engine.NewReplayClient()
+	} else {
+		x.client = x.Client("c1")
+		x.client.Link, x.client.Obeyed = &fakeLink{}, from == engine.FromPrimary || from == engine.FromImport
+	}
+	if from == engine.FromImport {
+		x.client.SlotLink = session.SlotImport
+	}
+	own := x.Engine.TakeCheck(row.Name)
+	x.onArm = func(c *engine.Call) {
+		x.Engine.AddCheck(own)
+		if s.arm != nil {
+			s.arm(x, c)
+		}
+	}
+	if s.prepare != nil {
+		s.prepare(x)
+	}
+	defer func() {
+		if why := recover(); why != nil {
+			t.Logf("%s, %s: %v", row.Name, originNames[from], why)
+			outcome = "panics"
+		}
+	}()
+	loadErr := x.probe(from, call)
+	code := errorCode.FindSubmatch(x.client.W.Buf)
+	switch {
+	case x.ran && s.trace != nil:
+		return s.trace(x)
+	case x.ran, bytes.HasSuffix(x.client.W.Buf, []byte("+QUEUED\r\n")), from == engine.FromAOF && loadErr == nil:
+		return ""
+	case loadErr != nil:
+		return "fails"
+	case code != nil:
+		return string(code[1])
+	case x.client.Block != nil && x.client.Block.Kind != session.BlockKeys:
+		return "waits"
+	}
+	return "drops"
+}
+
+// TestAdmissionTable tries every cell of the admission table, the empty ones included, on a server with all features.
+// The outcomes must be the table in DESIGN.md, and every row must have a mutant.
+func TestAdmissionTable(t *testing.T) {
+	mutants, err := os.ReadFile("../../testenv/mutants/mutants.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := newTrial(t, "probe", command.Write).Engine.Checks()
+	table := "| check | " + strings.Join(originNames, " | ") + " |\n" + strings.Repeat("|---", 1+len(originNames)) + "|\n"
+	for _, row := range rows {
+		s, ok := situations[row.Name]
+		if !ok {
+			t.Fatalf("the row %q has no situation", row.Name)
+		}
+		if !bytes.Contains(mutants, []byte("\nadmission skips the check: "+row.Name+"\n")) {
+			t.Errorf("the row %q has no mutant", row.Name)
+		}
+		table += "| " + row.Name
+		for i, name := range originNames {
+			from, outcome := engine.Origin(i), ""
+			if !slices.Contains(s.impossible, from) {
+				t.Run(row.Name+"/"+name, func(t *testing.T) { outcome = tryCell(t, row, from) })
+			}
+			if row.HasRule(from) != (outcome != "") {
+				t.Errorf("%s, %s: has a rule: %t, outcome: %q", row.Name, name, row.HasRule(from), outcome)
+			}
+			table += strings.TrimRight(fmt.Sprintf(" | %s", outcome), " ")
+		}
+		table += " |\n"
+	}
+	if len(rows) != len(situations) {
+		t.Errorf("%d rows, %d situations", len(rows), len(situations))
+	}
+	design, err := os.ReadFile("DESIGN.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Contains(design, []byte("\n\n"+table+"\n")) {
+		t.Errorf("DESIGN.md must have this table:\n%s", table)
+	}
+}

@@ -1,0 +1,27 @@
+// Package audit finds writes to the store that bypass the engine, in builds with the tag invariants. In other builds it
+// compiles to nothing.
+package audit
+
+import (
+	"valkey/internal/invariant"
+	"valkey/store"
+)
+
+// Writes compares the store's count of writes with the count that the engine can account for.
+type Writes struct {
+	store    *store.Store
+	accepted uint64 // the store's count at the last Accept
+}
+
+// New returns the audit of a store.
+func New(st *store.Store) *Writes { return &Writes{store: st} }
+
+// Accept declares all writes so far legitimate. A part of the engine calls it after it has changed the store.
+func (w *Writes) Accept() {
+	if invariant.Enabled {
+		w.accepted = w.store.Writes()
+	}
+}
+
+// Clean reports whether the store is unchanged since the last Accept.
+func (w *Writes) Clean() bool { return w.store.Writes() == w.accepted }

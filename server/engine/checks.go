@@ -1,0 +1,331 @@
+package engine
+
+import (
+	"fmt"
+
+	"valkey/configs"
+	"valkey/frontend/acl"
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
+)
+
+// builtinChecks returns the engine's rows of the admission table. DESIGN.md shows them with the rows of the features.
+func builtinChecks() []Check {
+	return []Check{
+		{Name: "request", Stage: StageRequest, When: traitUnverified,
+			Client: validRequest, Script: validInScript, Primary: validRequest, AOF: validInAOF, Import: validRequest},
+		{Name: "protected command", Stage: StageRequest, When: traitProtected, Client: protectedCommand},
+		{Name: "not in MULTI", Stage: StageRequest, When: traitInMulti, Client: notInMulti},
+		{Name: "not in scripts", Stage: StageRequest, When: traitRestricted, Script: notInScripts},
+		{Name: "not from a primary", Stage: StageRequest, When: gate.Always, Primary: notFromPrimary},
+		{Name: "maxmemory in scripts", Stage: StageRequest, When: traitMaxmemory, Script: scriptOutOfMemory},
+
+		{Name: "ACL", Stage: StagePermission, When: traitLimitedUser, Parallel: permittedInParallel,
+			Client: permitted, Retry: permitted, Exec: stillPermitted, Script: permittedInScript, Import: permitted},
+
+		{Name: "redirect to primary", Stage: StageRouting, When: gate.Replica, Parallel: notRedirected,
+			Client: redirectToPrimary},
+
+		{Name: "maxmemory-clients", Stage: StageMemory, When: traitClientMemory, Parallel: smallRequest,
+			Client: evictClients},
+		{Name: "maxmemory", Stage: StageMemory, When: traitMaxmemory, Parallel: withinMaxmemory,
+			Client: evictOrRefuse, Primary: evictOnly},
+		{Name: "tracking table", Stage: StageMemory, When: traitTracking, Parallel: PassesReads, Client: limitTracking},
+
+		{Name: "read-only script", Stage: StageState, When: traitRestricted, Script: readOnlyScript},
+		{Name: "min-replicas in scripts", Stage: StageState, When: gate.FewReplicas, Script: firstWrite(fewReplicas)},
+		{Name: "disk error", Stage: StageState, When: gate.Disk, Parallel: PassesReads,
+			Client: diskError, Script: firstWrite(diskError), Primary: onReplicaDiskError, Import: diskError},
+		{Name: "min-replicas", Stage: StageState, When: gate.FewReplicas, Parallel: PassesReads, Client: fewReplicas},
+		{Name: "read-only replica", Stage: StageState, When: gate.Replica, Parallel: PassesReads,
+			Client: readOnlyReplica, Script: firstWrite(readOnlyReplica)},
+		{Name: "subscribed", Stage: StageState, When: traitSubscribed, Client: subscribed},
+		{Name: "start of a load", Stage: StageState, When: gate.Loading, Client: awaitLoad},
+		{Name: "stale replica", Stage: StageState, When: gate.Stale, Parallel: servesStaleData,
+			Client: staleReplica, Script: staleInScript},
+		{Name: "loading", Stage: StageState, When: gate.Loading, Client: loading},
+		{Name: "async loading", Stage: StageState, When: gate.AsyncLoading, Client: asyncLoading},
+		{Name: "busy script", Stage: StageState, When: gate.Busy, Client: busy, Primary: awaitIdle, Import: awaitIdle},
+		{Name: "replica link", Stage: StageState, When: traitReplicaLink, Client: replicaLink},
+
+		{Name: "pause", Stage: StageDelay, When: gate.Paused,
+			Client: pausedClient, Retry: pausedClient, Primary: paused, Import: paused},
+		{Name: "promotion", Stage: StageDelay, When: gate.Replica, Parallel: PassesReads, Client: awaitStream},
+		{Name: "locked keys", Stage: StageDelay, When: gate.KeysLocked, Client: lockedKeys, Retry: lockedKeys},
+
+		{Name: "system memory", Stage: StageRun, When: gate.MemoryLimited, Parallel: PassesReads,
+			Client: affordable, Retry: affordable, Exec: affordable, Script: affordable, Primary: affordable,
+			AOF: affordable, Import: affordable},
+	}
+}
+
+// validRequest checks authentication, name and arity. For a command that names a script, the later rows then judge by
+// the script's flags.
+func validRequest(c *Call) Verdict {
+	if err := c.Front.CheckCommand(&c.Call, c.known); err != nil {
+		if c.Client.CloseASAP {
+			return Drop()
+		}
+		return Refuse(err)
+	}
+	if scripts := c.Server.scripts; c.flags.Has(command.Yields) && scripts != nil {
+		c.flags = scripts.Flags(c)
+	}
+	return Proceed()
+}
+
+func validInScript(c *Call) Verdict {
+	switch {
+	case c.Cmd == nil:
+		return Refuse(errScriptUnknown)
+	case !c.known:
+		return Refuse(session.ErrSubcommand(c.Cmd.FullName, c.Argv[1]))
+	case !c.Cmd.ArityOK(len(c.Argv)):
+		return Refuse(errScriptArity)
+	}
+	return Proceed()
+}
+
+func validInAOF(c *Call) Verdict {
+	switch {
+	case c.Cmd == nil:
+		if m := configs.ModuleOfCommand(string(c.Argv[0])); m != nil && !c.Config.HasModule(m) {
+			return Refuse(fmt.Errorf("the command %.64q belongs to a module that is off: %s", c.Argv[0], m.Advice()))
+		}
+		return Refuse(session.ErrUnknown(c.Argv))
+	case !c.known:
+		return Refuse(session.ErrSubcommand(c.Cmd.FullName, c.Argv[1]))
+	case !c.Cmd.ArityOK(len(c.Argv)):
+		return Refuse(session.ErrArity(c.Cmd))
+	}
+	return Proceed()
+}
+
+// ProtectedAllowed applies enable-debug-command, enable-module-command or enable-protected-configs to a client.
+func ProtectedAllowed(setting configs.ProtectedAction, cl *session.Client) bool {
+	switch setting {
+	case configs.ProtectedYes:
+		return true
+	case configs.ProtectedLocal:
+		return cl.Link == nil || session.IsLocal(cl.Link)
+	}
+	return false
+}
+
+func protectedCommand(c *Call) Verdict {
+	name, directive, setting := "DEBUG", "enable-debug-command", c.Config.EnableDebugCommand
+	if c.Cmd.Is("module") || c.Cmd.Parent != nil && c.Cmd.Parent.Is("module") {
+		name, directive, setting = "MODULE", "enable-module-command", c.Config.EnableModuleCommand
+	}
+	if ProtectedAllowed(setting, c.Client) {
+		return Proceed()
+	}
+	return Refuse(errProtected(name, directive))
+}
+
+func notInMulti(c *Call) Verdict {
+	if c.Cmd.Flags.Has(command.NoMulti) {
+		return Refuse(errNoMulti(c.Cmd.FullName))
+	}
+	return Proceed()
+}
+
+func notInScripts(c *Call) Verdict {
+	freed := c.Server.Switches.FreeScripts && c.Cmd.Group != command.GroupScripting
+	return refuseIf(c.flags.Has(command.NoScript) && !freed, errNotInScript)
+}
+
+// scriptOutOfMemory evicts nothing, because keys must not vanish in the middle of a script.
+func scriptOutOfMemory(c *Call) Verdict {
+	exempt := c.script.AllowsOOM || c.script.Wrote || c.Client.Obeyed
+	return refuseIf(c.flags.Has(command.DenyOOM) && !exempt && c.Server.Evictor.OutOfMemory(), ErrOOM)
+}
+
+func permitted(c *Call) Verdict {
+	db, context := c.Client.DB, acl.TopLevel
+	if tx := c.Client.Multi; tx != nil {
+		db, context = tx.DB, acl.InMulti
+	}
+	if why := c.Front.Denied(&c.Call, db, context); why != acl.Allowed {
+		return Refuse(session.ErrPermission(c.Client.User, c.Cmd, why))
+	}
+	return Proceed()
+}
+
+// stillPermitted checks a queued command again, as the user's rules may have changed since it was queued.
+func stillPermitted(c *Call) Verdict {
+	if why := c.Front.Denied(&c.Call, c.Client.DB, acl.InMulti); why != acl.Allowed {
+		return Refuse(errLostPermission(why))
+	}
+	return Proceed()
+}
+
+func permittedInScript(c *Call) Verdict {
+	asCaller := session.Call{Client: c.Caller(), Cmd: c.Cmd, Argv: c.Argv}
+	if why := c.Front.Denied(&asCaller, c.Client.DB, acl.InLua); why != acl.Allowed {
+		return Refuse(errScriptDenied(session.ErrPermission(c.Client.User, c.Cmd, why)))
+	}
+	return Proceed()
+}
+
+// failoverInProgress is INFO's word for the state in which both sides of a FAILOVER are replicas.
+const failoverInProgress = "failover-in-progress"
+
+// redirectToPrimary serves clients with CLIENT CAPA redirect. During a FAILOVER they wait, as the target would send
+// them back. A node of a cluster redirects by slots instead.
+func redirectToPrimary(c *Call) Verdict {
+	cl := c.Client
+	if !cl.Redirect || c.Config.ClusterEnabled {
+		return Proceed()
+	}
+	flags := c.Flags()
+	needsPrimary := flags.Has(command.Write) || flags.Has(command.Readonly) && !cl.ReadOnly
+	switch {
+	case !needsPrimary:
+		return Proceed()
+	case c.Server.Topology.Replication().Failover == failoverInProgress:
+		return Wait()
+	}
+	return Redirect(errRedirect(c.Server.Topology.Primary()))
+}
+
+func evictClients(c *Call) Verdict {
+	if c.Size >= session.BigRequest {
+		c.Front.AccountMemory(c.Client)
+	}
+	c.Front.EvictClients()
+	if c.Client.CloseASAP {
+		return Drop()
+	}
+	return Proceed()
+}
+
+func evictOrRefuse(c *Call) Verdict {
+	if c.engine.Busy() {
+		return Proceed()
+	}
+	room := c.Server.Evictor.Admit()
+	c.replyBehindPushes()
+	return refuseIf(!room && c.Flags().Has(command.DenyOOM), ErrOOM)
+}
+
+func evictOnly(c *Call) Verdict {
+	if !c.engine.Busy() {
+		c.Server.Evictor.MakeRoom()
+	}
+	return Proceed()
+}
+
+func limitTracking(c *Call) Verdict {
+	c.Server.Tracking.Limit()
+	c.replyBehindPushes()
+	return Proceed()
+}
+
+// replyBehindPushes sends the invalidations that admission has caused. After the reply, they would seem to be about
+// what the command has read.
+func (c *Call) replyBehindPushes() {
+	c.Client.FlushPushes()
+	c.mark = len(c.Reply.Buf)
+}
+
+func readOnlyScript(c *Call) Verdict {
+	return refuseIf(c.script.ReadOnly && c.flags&(command.Write|command.MayReplicate) != 0, errScriptWrites)
+}
+
+// firstWrite applies a rule to the first write of a client's script only. A script that has changed data must finish.
+func firstWrite(rule Rule) Rule {
+	return func(c *Call) Verdict {
+		if !c.flags.Has(command.Write) || c.script.Wrote || c.Client.Obeyed {
+			return Proceed()
+		}
+		return rule(c)
+	}
+}
+
+// diskError refuses PING too, so that health checks notice the failure.
+func diskError(c *Call) Verdict {
+	return refuseIf(c.Flags().Has(command.Write) || c.Cmd.Is("ping"), c.Server.Gates.DiskError())
+}
+
+func fewReplicas(c *Call) Verdict { return refuseIf(c.Flags().Has(command.Write), ErrNoReplicas) }
+
+func readOnlyReplica(c *Call) Verdict {
+	if !c.Flags().Has(command.Write) || !c.Config.ReplicaReadOnly {
+		return Proceed()
+	}
+	return refuseIf(c.inScript() || !c.Server.Pauses.HoldsWriters(), ErrReadOnly)
+}
+
+func subscribed(c *Call) Verdict { return Refuse(session.CheckSubscribed(&c.Call)) }
+
+func awaitLoad(c *Call) Verdict {
+	return waitIf(!c.commonFlags().Has(command.Loading) && c.Front.Monotonic() < c.engine.loadGraceNs)
+}
+
+func staleReplica(c *Call) Verdict {
+	return refuseIf(!c.Config.ReplicaServeStaleData && !c.commonFlags().Has(command.Stale), ErrPrimaryDown)
+}
+
+func staleInScript(c *Call) Verdict {
+	return refuseIf(!c.Config.ReplicaServeStaleData && !c.flags.Has(command.Stale), errScriptStale)
+}
+
+func loading(c *Call) Verdict {
+	return refuseIf(!c.commonFlags().Has(command.Loading), c.Server.LoadingError())
+}
+
+func asyncLoading(c *Call) Verdict {
+	return refuseIf(c.Flags().Has(command.NoAsyncLoading), c.Server.LoadingError())
+}
+
+func busy(c *Call) Verdict { return refuseIf(!c.Cmd.Flags.Has(command.AllowBusy), c.BusyError()) }
+
+func awaitIdle(*Call) Verdict { return Wait() }
+
+// replicaLink keeps replicas away from the data, and monitors too, which Valkey counts as replicas.
+func replicaLink(c *Call) Verdict {
+	return refuseIf(c.Flags()&(command.Write|command.Readonly|command.MayReplicate) != 0, ErrReplicaKeys)
+}
+
+func paused(c *Call) Verdict { return waitIf(c.Server.Pauses.HoldsCommand(c.Flags())) }
+
+// pausedClient never holds a replica, whose acknowledgements a failover waits for. It also lets a pipeline finish ahead
+// of a failover. A sentinel begins one with CLIENT PAUSE WRITE, so that pause counts as a failover's.
+func pausedClient(c *Call) Verdict {
+	cl, pauses := c.Client, c.Server.Pauses
+	finishes := cl.FinishesPipeline() && !pauses.Holds(waiting.All) && !pauses.Has(waiting.ForShutdown)
+	if cl.IsReplica() || cl.IsMonitor || finishes {
+		return Proceed()
+	}
+	return paused(c)
+}
+
+// lockedKeys checks the commands of a transaction at its EXEC, and not while they are queued.
+func lockedKeys(c *Call) Verdict {
+	if c.Queueing() {
+		return Proceed()
+	}
+	for cmd, argv := range c.Commands {
+		if c.Server.locks.Conflict(cmd, argv) {
+			return Verdict{action: waitForUnlock}
+		}
+	}
+	return Proceed()
+}
+
+func refuseIf(condition bool, err error) Verdict {
+	if condition {
+		return Refuse(err)
+	}
+	return Proceed()
+}
+
+func waitIf(condition bool) Verdict {
+	if condition {
+		return Wait()
+	}
+	return Proceed()
+}

@@ -1,0 +1,209 @@
+// Package cmdstats measures commands: the counters of INFO commandstats, the command logs and the latency monitor.
+package cmdstats
+
+import (
+	"strconv"
+	"time"
+
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/metrics"
+)
+
+// Counters are those of one command.
+type Counters struct {
+	Calls, Rejected, Failed uint64
+	Ns                      int64
+	Histogram               *metrics.Histogram // nil until the first call with latency-tracking
+}
+
+// take moves the calls that a lane has counted, all of which have succeeded.
+func (s *Counters) take(from *Counters) {
+	if from.Calls == 0 {
+		return
+	}
+	s.Calls += from.Calls
+	s.Ns += from.Ns
+	from.Calls, from.Ns = 0, 0
+	if from.Histogram != nil {
+		s.histogram().Take(from.Histogram)
+	}
+}
+
+func (s *Counters) histogram() *metrics.Histogram {
+	if s.Histogram == nil {
+		s.Histogram = new(metrics.Histogram)
+	}
+	return s.Histogram
+}
+
+// LogKind is one of the command logs.
+type LogKind int
+
+// The command logs.
+const (
+	LogSlow LogKind = iota
+	LogLargeRequest
+	LogLargeReply
+	LogKinds
+)
+
+// Recorder keeps the measurements of one engine. The engine lock guards it.
+type Recorder struct {
+	front    *session.Front
+	counters []Counters // by Decl.ID
+	logs     [LogKinds]metrics.CommandLog
+	latency  metrics.LatencyMonitor
+	lanes    []*Recorder // whose counters belong to these
+}
+
+// New returns a Recorder for a table of so many commands.
+func New(front *session.Front, commands int) *Recorder {
+	return &Recorder{front: front, counters: make([]Counters, commands)}
+}
+
+// Of returns the counters of the command with an ID, to be read at once.
+func (r *Recorder) Of(id int) *Counters {
+	for _, lane := range r.lanes {
+		r.counters[id].take(&lane.counters[id])
+	}
+	return &r.counters[id]
+}
+
+// NewLane returns a recorder on which one event loop calls Count under the shared lock.
+func (r *Recorder) NewLane(front *session.Front) *Recorder {
+	lane := New(front, len(r.counters))
+	r.lanes = append(r.lanes, lane)
+	return lane
+}
+
+// Log returns a command log.
+func (r *Recorder) Log(kind LogKind) *metrics.CommandLog { return &r.logs[kind] }
+
+// Latency returns the latency monitor.
+func (r *Recorder) Latency() *metrics.LatencyMonitor { return &r.latency }
+
+// Reset zeroes the counters of all commands.
+func (r *Recorder) Reset() {
+	clear(r.counters)
+	for _, lane := range r.lanes {
+		lane.Reset()
+	}
+}
+
+// CountRejected counts a call that was refused.
+func (r *Recorder) CountRejected(cmd *command.Decl) { r.counters[cmd.ID].Rejected++ }
+
+// CountFailed counts a call that ended with an error after it had blocked.
+func (r *Recorder) CountFailed(cmd *command.Decl) { r.counters[cmd.ID].Failed++ }
+
+// CountWait counts a call that was answered after blocking for ns nanoseconds, without running again.
+func (r *Recorder) CountWait(cmd *command.Decl, ns int64) {
+	s := &r.counters[cmd.ID]
+	s.Calls++
+	s.Ns += ns
+}
+
+// Record adds a call that has run for ns nanoseconds. caller sent the request, which for a command of a transaction or
+// script is the outer command.
+func (r *Recorder) Record(c *session.Call, caller *session.Client, ns int64, requestBytes, replyBytes int) {
+	if r.Count(c, caller, ns, requestBytes, replyBytes) {
+		r.Note(c, caller, ns, requestBytes, replyBytes)
+	}
+}
+
+// Count is the part of Record that every call needs. It reports whether Note has to follow.
+func (r *Recorder) Count(c *session.Call, caller *session.Client, ns int64, requestBytes, replyBytes int) bool {
+	r.front.Stats.Commands++
+	r.front.Stats.EventLoopCommandsNs += ns
+	caller.Commands++
+	s := &r.counters[c.Cmd.ID]
+	s.Calls++
+	s.Ns += ns
+	if c.Failed {
+		s.Failed++
+	}
+	cfg, us := r.front.Config, ns/1000
+	if cfg.LatencyTracking {
+		s.histogram().Record(ns)
+	}
+	return isSpike(cfg, us) || reaches(us, cfg.CommandlogExecutionSlowerThan) ||
+		reaches(int64(requestBytes), cfg.CommandlogRequestLargerThan) ||
+		reaches(int64(replyBytes), cfg.CommandlogReplyLargerThan)
+}
+
+func isSpike(cfg *configs.Config, us int64) bool {
+	return cfg.LatencyMonitorThreshold > 0 && us >= cfg.LatencyMonitorThreshold*1000
+}
+
+// reaches compares a value with the threshold of a command log, which is off if that is negative.
+func reaches(value, threshold int64) bool { return threshold >= 0 && value >= threshold }
+
+// Note adds a call to the latency monitor and to the command logs whose thresholds it has reached.
+func (r *Recorder) Note(c *session.Call, caller *session.Client, ns int64, requestBytes, replyBytes int) {
+	cfg, us := r.front.Config, ns/1000
+	if isSpike(cfg, us) {
+		event := "command"
+		if c.Cmd.Flags.Has(command.Fast) {
+			event = "fast-command"
+		}
+		r.LatencyEvent(event, time.Duration(ns))
+	}
+	if c.Cmd.Flags.Has(command.SkipCommandlog) {
+		return
+	}
+	if reaches(us, cfg.CommandlogExecutionSlowerThan) {
+		r.log(LogSlow, c, caller, us, cfg.CommandlogSlowExecutionMaxLen)
+	}
+	if reaches(int64(requestBytes), cfg.CommandlogRequestLargerThan) {
+		r.log(LogLargeRequest, c, caller, int64(requestBytes), cfg.CommandlogLargeRequestMaxLen)
+	}
+	if reaches(int64(replyBytes), cfg.CommandlogReplyLargerThan) {
+		r.log(LogLargeReply, c, caller, int64(replyBytes), cfg.CommandlogLargeReplyMaxLen)
+	}
+}
+
+// LatencyEvent adds an event to the latency monitor if its duration has reached the threshold.
+func (r *Recorder) LatencyEvent(event string, d time.Duration) {
+	if t := r.front.Config.LatencyMonitorThreshold; t > 0 && d.Milliseconds() >= t {
+		r.latency.Add(event, d.Milliseconds(), r.front.NowMs()/1000)
+	}
+}
+
+func (r *Recorder) log(kind LogKind, c *session.Call, caller *session.Client, value, capacity int64) {
+	if capacity <= 0 {
+		return
+	}
+	peer := ""
+	if caller.Link != nil {
+		peer = caller.Link.Remote()
+	}
+	r.logs[kind].Add(metrics.LogEntry{
+		UnixTime: r.front.NowMs() / 1000, Value: value, Argv: clipArgv(c), Peer: peer, Name: caller.Name,
+	}, int(capacity))
+}
+
+const redactedText = "(redacted)"
+
+// clipArgv copies arguments for a log: at most LogArgsMax of them, each at most LogBytesMax long, with a note on the
+// rest.
+func clipArgv(c *session.Call) []string {
+	argv := c.Logged()
+	n := min(len(argv), metrics.LogArgsMax)
+	out := make([]string, n)
+	for i := range n {
+		switch {
+		case n < len(argv) && i == n-1:
+			out[i] = "... (" + strconv.Itoa(len(argv)-n+1) + " more arguments)"
+		case c.Redacted(i):
+			out[i] = redactedText
+		case len(argv[i]) > metrics.LogBytesMax:
+			out[i] = string(argv[i][:metrics.LogBytesMax]) + "... (" +
+				strconv.Itoa(len(argv[i])-metrics.LogBytesMax) + " more bytes)"
+		default:
+			out[i] = string(argv[i])
+		}
+	}
+	return out
+}

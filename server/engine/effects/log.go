@@ -1,0 +1,329 @@
+// Package effects collects what commands change, as commands in deterministic form, and propagates it to the
+// append-only file and the replication stream.
+package effects
+
+import (
+	"slices"
+
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/observe"
+	"valkey/server/repl"
+	"valkey/store"
+)
+
+// Sink receives effects under the engine lock, in the order of execution.
+type Sink interface {
+	// Append takes one command in wire form, which runs in a database or in AnyDB. The bytes are valid only during the
+	// call.
+	Append(db int, command []byte)
+}
+
+// PieceSink is a Sink that takes a command in pieces, so that a long argument needs no copy on its way.
+type PieceSink interface {
+	Sink
+	// Continue adds to the command that Append has begun.
+	Continue(piece []byte)
+}
+
+// LongArgumentMin is the length from which an argument is left in its request.
+const LongArgumentMin = 16 << 10
+
+// AnyDB is the database of a command that works on no database, such as MULTI.
+const AnyDB = -1
+
+// Sinks says which sinks an effect is for.
+type Sinks uint8
+
+// The sinks: the append-only file, and the replicas with their backlog.
+const (
+	ToAOF Sinks = 1 << iota
+	ToReplicas
+	ToAll = ToAOF | ToReplicas
+)
+
+// Options are what a Log needs.
+type Options struct {
+	Commands  *command.Catalog
+	Store     *store.Store
+	History   *repl.History
+	Gates     *gate.State
+	Observers *observe.List
+}
+
+// Log records effects and propagates them. The engine lock guards it.
+type Log struct {
+	commands  *command.Catalog
+	store     *store.Store
+	history   *repl.History
+	gates     *gate.State
+	observers *observe.List
+
+	aof     Sink // nil while the append-only file is off
+	stream  Sink // the history, except in tests; nil while effects must not reach it
+	pending Pending
+
+	parsed observe.Effect   // scratch space of report
+	refs   []command.KeyRef // scratch space of parse
+}
+
+// Pending is what the outermost running command has recorded. Its effects are propagated together when it ends, so that
+// a reader of the file or the stream never stops between them.
+type Pending struct {
+	wire  []byte   // the commands in wire form, back to back
+	list  []effect // in the order of wire
+	holds int      // Hold calls without their Release; at 0 an effect is propagated at once
+}
+
+type effect struct {
+	db  int
+	to  Sinks
+	end int // of the command in Pending.wire
+
+	long   []byte // an argument that is left in the request, and missing from the wire; nil for none
+	longAt int    // where in the wire it belongs
+}
+
+// wireKept is the largest buffer that is kept for the next effects, in bytes.
+const wireKept = 1 << 20
+
+var wireMulti, wireExec = []byte("*1\r\n$5\r\nMULTI\r\n"), []byte("*1\r\n$4\r\nEXEC\r\n")
+
+// New returns a Log whose only sink is the history.
+func New(o Options) *Log {
+	return &Log{
+		commands: o.Commands, store: o.Store, history: o.History, gates: o.Gates, observers: o.Observers, stream: o.History,
+	}
+}
+
+// AOF returns the sink of the append-only file, or nil.
+func (l *Log) AOF() Sink { return l.aof }
+
+// SetAOF sets the sink of the append-only file; nil switches it off.
+func (l *Log) SetAOF(s Sink) { l.aof = s }
+
+// Stream returns the sink of the replicas, or nil.
+func (l *Log) Stream() Sink { return l.stream }
+
+// SetStream replaces the sink of the replicas; nil switches it off.
+func (l *Log) SetStream(s Sink) { l.stream = s }
+
+// Wanted reports whether a sink or an observer takes effects, so that building one is worth the work.
+func (l *Log) Wanted() bool { return l.aof != nil || l.streams() || l.observers.WantEffects() }
+
+// streams reports whether effects are added to the replication stream. A replica forwards its primary's bytes instead.
+// With an append-only file the offset must grow even without replicas, because WAITAOF compares offsets.
+func (l *Log) streams() bool {
+	return l.stream != nil && !l.gates.Any(gate.Replica) && (l.aof != nil || l.history.Active())
+}
+
+// Record adds an effect.
+func (l *Log) Record(to Sinks, db int, argv [][]byte) { l.RecordCommand(to, db, argv, Known{}) }
+
+// RecordWords adds a command that the server issues itself, and that works on no database, for all sinks.
+func (l *Log) RecordWords(words ...string) {
+	argv := make([][]byte, len(words))
+	for i, word := range words {
+		argv[i] = []byte(word)
+	}
+	l.Record(ToAll, AnyDB, argv)
+}
+
+// Known is what the dispatcher has already found out about an effect.
+type Known struct {
+	Cmd    *command.Decl // nil if the command has not been looked up
+	Hash   uint64        // of the command's only key, if Hashed
+	Hashed bool
+
+	Request [][]byte // arguments that stay intact until Propagate, and need no copy before
+}
+
+// RecordCommand is Record for a command that has been looked up before.
+func (l *Log) RecordCommand(to Sinks, db int, argv [][]byte, known Known) {
+	if !l.Wanted() {
+		return
+	}
+	if l.observers.WantEffects() || l.gates.Any(gate.StreamBlocked) {
+		to = l.report(to, db, argv, known)
+	}
+	if to == 0 {
+		return
+	}
+	p := &l.pending
+	w := resp.Writer{Buf: p.wire}
+	p.list = append(p.list, effect{db: db, to: to})
+	f := &p.list[len(p.list)-1]
+	if long := l.longArgument(argv, known.Request); long > 0 {
+		f.long, f.longAt = argv[long], w.CommandWithout(argv, long)
+	} else {
+		w.Command(argv)
+	}
+	p.wire, f.end = w.Buf, len(w.Buf)
+	if p.holds == 0 {
+		l.propagate(true)
+	}
+}
+
+// longArgument returns the index of an effect's longest argument if the sinks can take it from the request; else 0.
+func (l *Log) longArgument(argv, request [][]byte) (long int) {
+	if request == nil || !takesPieces(l.aof) || !takesPieces(l.stream) {
+		return 0
+	}
+	for i, arg := range argv {
+		if len(arg) > len(argv[long]) {
+			long = i
+		}
+	}
+	same := func(arg []byte) bool { return len(arg) > 0 && &arg[0] == &argv[long][0] }
+	if len(argv[long]) < LongArgumentMin || !slices.ContainsFunc(request, same) {
+		return 0
+	}
+	return long
+}
+
+func takesPieces(s Sink) bool {
+	_, ok := s.(PieceSink)
+	return ok || s == nil
+}
+
+// report shows an effect to the observers, and returns the sinks that get it. While the stream is blocked no data
+// changes, and messages such as PUBLISH are dropped.
+func (l *Log) report(to Sinks, db int, argv [][]byte, known Known) Sinks {
+	e := &l.parsed
+	e.DB, e.Argv, e.Replicated = db, argv, to&ToReplicas != 0
+	l.parse(e, known)
+	message := e.Cmd != nil && e.Cmd.Flags&(command.Write|command.Readonly) == 0 && len(e.Keys) == 0
+	if message && e.Replicated && l.gates.Any(gate.StreamBlocked) {
+		to = 0
+	} else {
+		l.observers.Effect(e)
+	}
+	e.Argv = nil
+	return to
+}
+
+// parse finds the command and the keys of an effect.
+func (l *Log) parse(e *observe.Effect, known Known) {
+	e.Cmd, e.Keys, e.Malformed = known.Cmd, e.Keys[:0], false
+	if known.Hashed {
+		e.Keys = append(e.Keys, observe.Key{Hash: known.Hash, Written: true})
+		return
+	}
+	if e.Cmd == nil {
+		cmd, found := l.commands.Find(e.Argv)
+		if !found {
+			if len(e.Argv) > 1 {
+				e.Keys = append(e.Keys, observe.Key{Hash: l.store.Hash(e.Argv[1]), Written: true})
+			}
+			return
+		}
+		e.Cmd = cmd
+	}
+	var err error
+	l.refs, err = e.Cmd.AppendKeys(e.Argv, l.refs[:0])
+	e.Malformed = err != nil
+	for _, ref := range l.refs {
+		written := ref.Flags&command.RO == 0 || e.Cmd.Flags.Has(command.NotesReaders)
+		e.Keys = append(e.Keys, observe.Key{Hash: l.store.Hash(e.Argv[ref.Index]), Written: written})
+	}
+}
+
+// Hold keeps the effects that follow until Propagate. Each Hold is paired with a Release.
+func (l *Log) Hold() { l.pending.holds++ }
+
+// Release undoes a Hold. It propagates nothing.
+func (l *Log) Release() { l.pending.holds-- }
+
+// Held reports whether a command is running whose effects may be incomplete.
+func (l *Log) Held() bool { return l.pending.holds > 0 }
+
+// Propagate gives the pending effects to their sinks, and returns their size on the wire. With atomic, several effects
+// form a transaction.
+func (l *Log) Propagate(atomic bool) (bytes int) {
+	if len(l.pending.list) == 0 {
+		return 0
+	}
+	return l.propagate(atomic)
+}
+
+func (l *Log) propagate(atomic bool) (bytes int) {
+	p := &l.pending
+	bytes = len(p.wire)
+	bracketed := atomic && len(p.list) > 1
+	if bracketed {
+		bytes += len(wireMulti) + len(wireExec)
+		l.send(ToAll, AnyDB, wireMulti)
+	}
+	start := 0
+	for i := range p.list {
+		f := &p.list[i]
+		if f.long == nil {
+			l.send(f.to, f.db, p.wire[start:f.end])
+		} else {
+			l.send(f.to, f.db, p.wire[start:f.longAt])
+			l.sendPiece(f.to, f.long)
+			l.sendPiece(f.to, p.wire[f.longAt:f.end])
+			bytes += len(f.long)
+			f.long = nil
+		}
+		start = f.end
+	}
+	if bracketed {
+		l.send(ToAll, AnyDB, wireExec)
+	}
+	if l.observers.WantEffects() {
+		l.observers.Propagated(l.history.Offset())
+	}
+	p.list, p.wire = p.list[:0], p.wire[:0]
+	if cap(p.wire) > wireKept {
+		p.wire = nil
+	}
+	return bytes
+}
+
+func (l *Log) send(to Sinks, db int, wire []byte) {
+	if l.aof != nil && to&ToAOF != 0 {
+		l.aof.Append(db, wire)
+	}
+	if to&ToReplicas != 0 && l.streams() {
+		l.stream.Append(db, wire)
+	}
+}
+
+func (l *Log) sendPiece(to Sinks, piece []byte) {
+	if l.aof != nil && to&ToAOF != 0 {
+		l.aof.(PieceSink).Continue(piece)
+	}
+	if to&ToReplicas != 0 && l.streams() {
+		l.stream.(PieceSink).Continue(piece)
+	}
+}
+
+// Count is the number of pending effects.
+func (l *Log) Count() int { return len(l.pending.list) }
+
+// Truncate drops all pending effects but the first n.
+func (l *Log) Truncate(n int) {
+	p, end := &l.pending, 0
+	if n > 0 {
+		end = p.list[n-1].end
+	}
+	p.list, p.wire = p.list[:n], p.wire[:end]
+}
+
+// Exchange swaps the pending effects with other ones, when a command is suspended or resumed.
+func (l *Log) Exchange(other *Pending) { l.pending, *other = *other, l.pending }
+
+// HeldOnce returns a Pending without effects and with one Hold: that of a command which has just begun.
+func HeldOnce() Pending { return Pending{holds: 1} }
+
+// Deletion is the name of the command that deletes a key on a replica as it was deleted here.
+func Deletion(lazy bool) []byte {
+	if lazy {
+		return wordUnlink
+	}
+	return wordDel
+}
+
+var wordDel, wordUnlink = []byte("DEL"), []byte("UNLINK")

@@ -1,0 +1,62 @@
+package keyspace
+
+import (
+	"valkey/server/engine/observe"
+	"valkey/server/engine/watching"
+	"valkey/store"
+)
+
+// FlushAll empties all databases. With lazy, the memory of the keys is freed later, in slices.
+func (k *Keyspace) FlushAll(lazy bool) {
+	for db := range k.store.Each {
+		k.flush(db.ID(), lazy)
+	}
+	k.tracking.InvalidateAll()
+}
+
+// Flush is FlushAll for one database.
+func (k *Keyspace) Flush(db int, lazy bool) {
+	k.flush(db, lazy)
+	k.tracking.InvalidateAll()
+}
+
+func (k *Keyspace) flush(db int, lazy bool) {
+	k.observers.Flushing(observe.AllSlots)
+	k.watches.Replacing(db, watching.NoDB)
+	n := k.store.DB(db).Flush(lazy)
+	k.audit.Accept()
+	k.observers.Flushed(db)
+	if k.waiting.AnyOnGone() {
+		k.waiting.DatabaseChanged(db)
+	}
+	k.dirty += int64(n)
+}
+
+// Swap exchanges the keys of two databases. Clients keep their database, so a watched key may change and an awaited key
+// may appear.
+func (k *Keyspace) Swap(a, b int) {
+	k.dirty++
+	if a == b {
+		return
+	}
+	k.watches.Replacing(a, b)
+	k.watches.Replacing(b, a)
+	k.store.Swap(a, b)
+	k.audit.Accept()
+	k.observers.Swapped(a, b)
+	k.waiting.DatabaseChanged(a)
+	k.waiting.DatabaseChanged(b)
+	k.tracking.InvalidateAll() // Valkey does not, and leaves its clients with values of the other database
+}
+
+// Exchange swaps the keys of a second set of databases with the live ones.
+func (k *Keyspace) Exchange(a *store.Aside) {
+	k.dirty++
+	k.watches.ReplacingAll(a)
+	a.Swap()
+	k.audit.Accept()
+	for db := range k.store.Databases() {
+		k.waiting.DatabaseChanged(db)
+	}
+	k.tracking.InvalidateAll()
+}

@@ -1,0 +1,109 @@
+// Package keyspace announces changes of the data. Every change passes through it, whether a command, expiry or eviction
+// made it, so that WATCH, blocked clients, client-side caches and observers miss none.
+package keyspace
+
+import (
+	"valkey/configs"
+	"valkey/frontend/session"
+	"valkey/server/engine/audit"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/observe"
+	"valkey/server/engine/waiting"
+	"valkey/server/engine/watching"
+	"valkey/store"
+)
+
+// Options are what a Keyspace needs.
+type Options struct {
+	Front     *session.Front
+	Store     *store.Store
+	Audit     *audit.Writes
+	Observers *observe.List
+	Effects   *effects.Log
+	Waiting   *waiting.Table
+	Watches   *watching.Watches
+	Tracking  *watching.Tracking
+	Events    *watching.Events
+}
+
+// Keyspace is the store together with all that follows its changes. The engine lock guards it.
+type Keyspace struct {
+	front     *session.Front
+	store     *store.Store
+	audit     *audit.Writes
+	observers *observe.List
+	effects   *effects.Log
+	waiting   *waiting.Table
+	watches   *watching.Watches
+	tracking  *watching.Tracking
+	events    *watching.Events
+
+	dirty int64 // changes since the last save
+}
+
+// New returns the keyspace of a store.
+func New(o Options) *Keyspace {
+	return &Keyspace{
+		front: o.Front, store: o.Store, audit: o.Audit, observers: o.Observers, effects: o.Effects, waiting: o.Waiting,
+		watches: o.Watches, tracking: o.Tracking, events: o.Events,
+	}
+}
+
+// Dirty is rdb_changes_since_last_save. A save lowers it, so it does not show whether a command has changed data.
+func (k *Keyspace) Dirty() int64 { return k.dirty }
+
+// AddDirty counts changes. A negative number subtracts those that have been saved.
+func (k *Keyspace) AddDirty(changes int64) { k.dirty += changes }
+
+// SetDirty replaces the count, after a load.
+func (k *Keyspace) SetDirty(changes int64) { k.dirty = changes }
+
+// Changed announces a key that has been written or deleted. by is the client's command that did it, or nil for the
+// server.
+func (k *Keyspace) Changed(db int, key []byte, by *session.Call) {
+	if k.watches.Any() {
+		k.watches.KeyChanged(db, key)
+	}
+	if k.waiting.AnyOnGone() {
+		k.waiting.KeyChanged(db, key)
+	}
+	if k.front.Trackers.Known > 0 {
+		var client *session.Client
+		if by != nil {
+			client = by.Client
+		}
+		k.tracking.KeyChanged(key, client)
+	}
+	if k.observers.WantKeys() {
+		k.observers.KeyChanged(db, key)
+	}
+}
+
+// Deleted announces a key that the server has deleted by itself, and records the deletion as an effect. The name must
+// outlive the entry.
+func (k *Keyspace) Deleted(db int, key []byte, class configs.NotifyFlags, event string, lazy bool) {
+	k.audit.Accept()
+	k.Changed(db, key, nil)
+	k.events.Publish(class, event, db, key)
+	if k.effects.Wanted() {
+		k.effects.Record(effects.ToAll, db, [][]byte{effects.Deletion(lazy), key})
+	}
+}
+
+// Delete deletes keys on behalf of the server, with the event and the effect of one DEL.
+func (k *Keyspace) Delete(db int, keys [][]byte) {
+	argv := [][]byte{effects.Deletion(false)}
+	for _, key := range keys {
+		if !k.store.DB(db).Unlink(key, k.store.Hash(key)) {
+			continue
+		}
+		k.audit.Accept()
+		k.dirty++
+		k.Changed(db, key, nil)
+		k.events.Publish(configs.NotifyGeneric, "del", db, key)
+		argv = append(argv, key)
+	}
+	if len(argv) > 1 {
+		k.effects.Record(effects.ToAll, db, argv)
+	}
+}

@@ -1,0 +1,184 @@
+package observe
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/engine/gate"
+)
+
+// List is the observers of one engine. Each of its reporting methods runs the callback of the same name in every armed
+// observer, in the order in which the observers were added.
+type List struct {
+	gates *gate.State
+	all   []*Observer
+
+	// The gates that arm at least one observer with a callback on the hot path.
+	keys, effects, commands, pushes, memory gate.Set
+}
+
+// Open makes a zero List ready.
+func (l *List) Open(gates *gate.State) { l.gates = gates }
+
+// Add attaches an observer for the life of the engine.
+func (l *List) Add(o Observer) {
+	l.all = append(l.all, &o)
+	if o.KeyChanged != nil {
+		l.keys |= o.When
+	}
+	if o.Effect != nil || o.Propagated != nil {
+		l.effects |= o.When
+	}
+	if o.Finished != nil {
+		l.commands |= o.When
+	}
+	if o.Pushing != nil {
+		l.pushes |= o.When
+	}
+	if o.Memory != nil {
+		l.memory |= o.When
+	}
+}
+
+// WantKeys reports whether KeyChanged would reach an observer.
+func (l *List) WantKeys() bool { return l.gates.Any(l.keys) }
+
+// WantEffects reports whether Effect or Propagated would reach an observer.
+func (l *List) WantEffects() bool { return l.gates.Any(l.effects) }
+
+// WantCommands reports whether Finished would reach an observer.
+func (l *List) WantCommands() bool { return l.gates.Any(l.commands) }
+
+// WantPushes reports whether Pushing would reach an observer.
+func (l *List) WantPushes() bool { return l.gates.Any(l.pushes) }
+
+// KeyChanged reports a written or deleted key.
+func (l *List) KeyChanged(db int, key []byte) {
+	for _, o := range l.all {
+		if o.KeyChanged != nil && l.gates.Any(o.When) {
+			o.KeyChanged(db, key)
+		}
+	}
+}
+
+// Flushing reports a flush that is about to happen.
+func (l *List) Flushing(slot int) {
+	for _, o := range l.all {
+		if o.Flushing != nil && l.gates.Any(o.When) {
+			o.Flushing(slot)
+		}
+	}
+}
+
+// Flushed reports an emptied database.
+func (l *List) Flushed(db int) {
+	for _, o := range l.all {
+		if o.Flushed != nil && l.gates.Any(o.When) {
+			o.Flushed(db)
+		}
+	}
+}
+
+// SlotFlushed reports an emptied slot.
+func (l *List) SlotFlushed(slot int) {
+	for _, o := range l.all {
+		if o.SlotFlushed != nil && l.gates.Any(o.When) {
+			o.SlotFlushed(slot)
+		}
+	}
+}
+
+// Swapped reports two exchanged databases.
+func (l *List) Swapped(a, b int) {
+	for _, o := range l.all {
+		if o.Swapped != nil && l.gates.Any(o.When) {
+			o.Swapped(a, b)
+		}
+	}
+}
+
+// Effect reports a recorded effect.
+func (l *List) Effect(e *Effect) {
+	for _, o := range l.all {
+		if o.Effect != nil && l.gates.Any(o.When) {
+			o.Effect(e)
+		}
+	}
+}
+
+// Propagated reports that the recorded effects have reached their sinks.
+func (l *List) Propagated(offset int64) {
+	for _, o := range l.all {
+		if o.Propagated != nil && l.gates.Any(o.When) {
+			o.Propagated(offset)
+		}
+	}
+}
+
+// Finished reports the end of a client's command.
+func (l *List) Finished(c *Completion) {
+	for _, o := range l.all {
+		if o.Finished != nil && l.gates.Any(o.When) {
+			o.Finished(c)
+		}
+	}
+}
+
+// Unblocked reports the answer to a blocked command.
+func (l *List) Unblocked(c *Completion) {
+	for _, o := range l.all {
+		if o.Unblocked != nil && l.gates.Any(o.When) {
+			o.Unblocked(c)
+		}
+	}
+}
+
+// Failed reports an error reply.
+func (l *List) Failed(cl *session.Client, cmd *command.Decl, err error) {
+	for _, o := range l.all {
+		if o.Failed != nil && l.gates.Any(o.When) {
+			o.Failed(cl, cmd, err)
+		}
+	}
+}
+
+// Pushing reports that a client is about to be sent news of a change.
+func (l *List) Pushing(cl *session.Client) {
+	for _, o := range l.all {
+		if o.Pushing != nil && l.gates.Any(o.When) {
+			o.Pushing(cl)
+		}
+	}
+}
+
+// Disconnected reports a client that has left.
+func (l *List) Disconnected(cl *session.Client) {
+	for _, o := range l.all {
+		if o.Disconnected != nil && l.gates.Any(o.When) {
+			o.Disconnected(cl)
+		}
+	}
+}
+
+// StatsReset reports CONFIG RESETSTAT.
+func (l *List) StatsReset() {
+	for _, o := range l.all {
+		if o.StatsReset != nil && l.gates.Any(o.When) {
+			o.StatsReset()
+		}
+	}
+}
+
+// Memory adds up what the features hold.
+func (l *List) Memory() (sum Memory) {
+	if !l.gates.Any(l.memory) {
+		return sum
+	}
+	for _, o := range l.all {
+		if o.Memory != nil && l.gates.Any(o.When) {
+			m := o.Memory()
+			sum.Dataset += m.Dataset
+			sum.Streams += m.Streams
+		}
+	}
+	return sum
+}

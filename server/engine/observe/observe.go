@@ -1,0 +1,112 @@
+// Package observe is the point at which features learn what the engine does. A feature adds an Observer, and the parts
+// of the engine report to the List of all observers.
+package observe
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/engine/gate"
+	"valkey/store"
+)
+
+// Observer is a set of callbacks, each of which may be nil. They run under the engine lock, often in the middle of a
+// command. They must not keep their arguments or run commands.
+type Observer struct {
+	// When arms the observer: the callbacks run only while one of these gates is set.
+	When gate.Set
+
+	// KeyChanged runs after a key has been written or deleted.
+	KeyChanged func(db int, key []byte)
+	// Flushing runs before a command deletes the keys of a slot, or with AllSlots those of a database.
+	Flushing func(slot int)
+	// Flushed runs after a database has been emptied, and SlotFlushed after a slot has been emptied in all databases.
+	// KeyChanged does not run for their keys.
+	Flushed     func(db int)
+	SlotFlushed func(slot int)
+	// Swapped runs after two databases have exchanged their keys.
+	Swapped func(a, b int)
+
+	// Effect runs when an effect is recorded. Propagated runs when the effects recorded so far have reached their sinks,
+	// with the offset at which the replication stream then ends.
+	Effect     func(*Effect)
+	Propagated func(offset int64)
+
+	// Finished runs when a client's command has been answered, queued, refused or blocked, after its effects have been
+	// propagated. Unblocked runs when a blocked command has been answered without running again.
+	Finished  func(*Completion)
+	Unblocked func(*Completion)
+	// Failed runs after an error reply. cmd is nil for an unknown command.
+	Failed func(cl *session.Client, cmd *command.Decl, err error)
+	// Pushing runs before a client is sent a keyspace event or a line of MONITOR.
+	Pushing func(cl *session.Client)
+	// Disconnected runs when the engine forgets a client. It may run more than once for the same client.
+	Disconnected func(cl *session.Client)
+
+	// Memory returns what the feature adds to used_memory.
+	Memory func() Memory
+	// StatsReset runs for CONFIG RESETSTAT.
+	StatsReset func()
+}
+
+// AllSlots is the slot of a flush that is not limited to one slot.
+const AllSlots = -1
+
+// Memory is what features hold outside the store, in bytes.
+type Memory struct {
+	Dataset uint64 // counts as data, and against maxmemory
+	Streams uint64 // on its way out: effects, and rows of aggregations. It does not count against maxmemory
+}
+
+// Effect is a command that replicas and the append-only file are to run, parsed once for all observers.
+type Effect struct {
+	DB         int // negative for a command that works on no database
+	Argv       [][]byte
+	Replicated bool // false if a script, or the command, keeps the effect from the replicas
+
+	// Cmd is nil if rename-command has removed the command. Keys then holds the first argument, as a guess.
+	Cmd  *command.Decl
+	Keys []Key
+	// Malformed says that the arguments do not fit the declaration, so Keys may be incomplete.
+	Malformed bool
+}
+
+// Key is a key that an effect names.
+type Key struct {
+	Hash    uint64 // by the store's hash function
+	Written bool   // false if the command only reads the key
+}
+
+// Slot returns the hash slot of the effect's keys, and false if it has no key. The store must keep its keys by slots.
+func (e *Effect) Slot() (slot int, ok bool) {
+	if len(e.Keys) == 0 {
+		return 0, false
+	}
+	return store.SlotOf(e.Keys[0].Hash), true
+}
+
+// Completion describes the end of a client's command. Client.Block is set if the command has yet to be answered.
+type Completion struct {
+	Client *session.Client
+	Cmd    *command.Decl // nil for an unknown command
+	Ns     int64         // how long the command ran, or for Unblocked how long it waited
+
+	RequestBytes      int  // on the wire; 0 for a command that has waited
+	ReplyAt, ReplyEnd int  // where the reply lies in the buffer that the client is sent
+	ReplyBytes        int  // including values that are sent without a copy
+	EffectBytes       int  // of the command's effects in wire form, with MULTI and EXEC around several
+	Streamed          bool // the replication stream has grown
+
+	// For Unblocked: the wait that has ended, and the error that it was answered with, or nil.
+	Wait *session.Block
+	Err  error
+}
+
+// ReplyBytes is the size of the reply that begins at mark, including values that are sent without a copy.
+func ReplyBytes(cl *session.Client, mark int) int {
+	w := &cl.W
+	n := max(len(w.Buf)-mark, 0)
+	for i := len(w.Shared) - 1; i >= 0 && w.Shared[i].At > mark; i-- {
+		n += len(w.Shared[i].Bytes)
+	}
+	return n
+}

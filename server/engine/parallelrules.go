@@ -1,0 +1,34 @@
+package engine
+
+import (
+	"valkey/frontend/session"
+	"valkey/server/engine/gate"
+)
+
+// ParallelRule reports whether a row lets a read with these keys pass under the shared lock. It changes nothing, and
+// says true only if the row's rule for clients would proceed and do nothing else that matters.
+type ParallelRule func(c *Call, keys []KeyName) bool
+
+// PassesReads is the ParallelRule of a row that never objects to a read.
+func PassesReads(*Call, []KeyName) bool { return true }
+
+func permittedInParallel(c *Call, _ []KeyName) (ok bool) {
+	ok, c.reader.refs = c.Front.Allows(&c.Call, c.reader.refs)
+	return ok
+}
+
+func notRedirected(c *Call, _ []KeyName) bool {
+	return !c.Client.Redirect || c.Client.ReadOnly || c.Config.ClusterEnabled
+}
+
+func smallRequest(c *Call, _ []KeyName) bool { return c.Size < session.BigRequest }
+
+func withinMaxmemory(c *Call, _ []KeyName) bool { return !c.reader.overMaxmemory }
+
+// exceedsMaxmemory reports whether a command would have to make room first.
+func (e *Engine) exceedsMaxmemory() bool {
+	ignores := e.Gates.Any(gate.Replica) && e.Config.ReplicaIgnoreMaxmemory
+	return !ignores && e.Memory.Used()-e.Memory.NotEvictable() > e.Config.Maxmemory
+}
+
+func servesStaleData(c *Call, _ []KeyName) bool { return c.Config.ReplicaServeStaleData }

@@ -1,0 +1,175 @@
+package engine
+
+import (
+	"cmp"
+	"math/rand/v2"
+
+	"valkey/configs"
+	"valkey/frontend/session"
+	"valkey/server/engine/audit"
+	"valkey/server/engine/cmdstats"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/keyspace"
+	"valkey/server/engine/observe"
+	"valkey/server/engine/reclaim"
+	"valkey/server/engine/replicating"
+	"valkey/server/engine/waiting"
+	"valkey/server/engine/watching"
+	"valkey/server/repl"
+	"valkey/store"
+)
+
+// Parts is the state of a server, without the means to run a command. Features keep a pointer to it, and the commands
+// that administer the server reach it as Call.Server. New sets the pointers, and the engine lock guards what they point
+// to. Each part knows only parts that are listed before it.
+type Parts struct {
+	Front   session.Front // clients, users, subscriptions, the clock and the lock
+	Config  *configs.Config
+	Stats   *session.Stats // those of Front
+	Store   *store.Store
+	History *repl.History // the replication stream with its backlog
+	Cmds    *Table
+	Modules []*Module // that are on
+	Rand    *rand.Rand
+
+	Gates     gate.State
+	Observers observe.List
+	Metrics   *cmdstats.Recorder
+	Repl      *replicating.State
+	Effects   *effects.Log
+	Pauses    *waiting.Pauses
+	Waiting   *waiting.Table
+	Watches   *watching.Watches
+	Tracking  *watching.Tracking
+	Events    *watching.Events
+	Monitors  *watching.Monitors
+	Keyspace  *keyspace.Keyspace
+	Memory    *reclaim.Memory
+	Expirer   *reclaim.Expirer
+	Evictor   *reclaim.Evictor
+	Compactor *reclaim.Compactor
+
+	// The process around the engine.
+	Process  Process
+	Storage  Storage
+	Topology Topology
+	Replicas Replicas
+	Migrator Migrator
+	Debug    Debug
+	Workers  Workers // nil where all work is done under the engine lock
+
+	Switches Switches
+	// FromRedis says that Redis has written the last snapshot that was loaded, and so may have the commands behind it.
+	FromRedis bool
+
+	audit      *audit.Writes
+	locks      *waiting.KeyLocks
+	scripts    Scripts   // nil until a script needs to run
+	features   []any     // see Register
+	replicated [2]uint64 // bytes read and sent at the last reset of the statistics
+}
+
+// Switches are the settings that DEBUG changes for tests.
+type Switches struct {
+	SkipChecksums bool // files and payloads are accepted whatever their checksum
+	CronPaused    bool // ticks do no background work
+	FreeScripts   bool // scripts may call every command
+	NoSIMD        bool // HyperLogLogs are merged without vector instructions
+	ListLarge     int  // bytes from which a list element has a separate node; 0 follows the node size. See SetLimits
+}
+
+// open builds the parts on an open Front.
+func (p *Parts) open(o Options) {
+	front, st, gates, observers := &p.Front, o.Store, &p.Gates, &p.Observers
+	p.Config, p.Stats, p.Store, p.Cmds, p.Modules = o.Config, &front.Stats, st, o.Commands, o.Modules
+	p.Process, p.Storage, p.Topology, p.Replicas = o.Process, o.Storage, o.Topology, o.Replicas
+	p.Migrator, p.Debug, p.Workers = o.Migrator, o.Debug, o.Workers
+	p.History = repl.New(repl.NewID(), o.Config.ReplBacklogSize)
+	p.Rand = rand.New(rand.NewPCG(o.Seed, o.Seed^0x9e3779b97f4a7c15))
+	gates.Open()
+	observers.Open(gates)
+	p.audit, p.locks = audit.New(st), waiting.NewKeyLocks(gates)
+	p.Metrics = cmdstats.New(front, o.Commands.Len())
+	p.Repl = replicating.New(front, gates)
+	p.Effects = effects.New(effects.Options{
+		Commands: front.Commands, Store: st, History: p.History, Gates: gates, Observers: observers,
+	})
+	p.Pauses = waiting.NewPauses(&front.Clock, gates)
+	p.Waiting = waiting.NewTable(waiting.Options{
+		Front: front, Store: st, Pauses: p.Pauses, Locks: p.locks, Metrics: p.Metrics, Observers: observers, Audit: p.audit,
+	})
+	p.Watches = watching.NewWatches(&front.Clock, st)
+	p.Tracking = watching.NewTracking(front, st, gates, p.audit)
+	p.Events = watching.NewEvents(front, observers)
+	p.Monitors = watching.NewMonitors(front, observers)
+	p.Keyspace = keyspace.New(keyspace.Options{
+		Front: front, Store: st, Audit: p.audit, Observers: observers, Effects: p.Effects, Waiting: p.Waiting,
+		Watches: p.Watches, Tracking: p.Tracking, Events: p.Events,
+	})
+	headroom := cmp.Or[reclaim.Headroom](o.Headroom, reclaim.Boundless{})
+	p.Memory = reclaim.NewMemory(front, st, p.History, observers, headroom)
+	reclaiming := reclaim.Options{
+		Front: front, Store: st, Gates: gates, Audit: p.audit, Pauses: p.Pauses, Keyspace: p.Keyspace, Effects: p.Effects,
+		Events: p.Events, Metrics: p.Metrics,
+	}
+	p.Expirer, p.Evictor = reclaim.NewExpirer(reclaiming), reclaim.NewEvictor(reclaiming, p.Memory)
+	p.Compactor = reclaim.NewCompactor(front, st)
+	observers.Add(observe.Observer{When: gate.Always, Flushed: p.Expirer.Flushed})
+}
+
+// Feature returns the first registered feature that is a T, or the zero T. That is how a feature's commands find its
+// state, of whose type the engine knows nothing.
+func Feature[T any](p *Parts) (found T) {
+	for _, f := range p.features {
+		if found, ok := f.(T); ok {
+			return found
+		}
+	}
+	return found
+}
+
+// NowMs is the time of the current command or batch, in Unix milliseconds.
+func (p *Parts) NowMs() int64 { return p.Front.NowMs() }
+
+// SetLimits tells the store up to which sizes values keep their small encodings, after the configuration has changed.
+func (p *Parts) SetLimits() {
+	c := p.Config
+	p.Store.SetLimits(store.Limits{
+		Hash:          store.PackedLimits{Entries: int(c.HashMaxListpackEntries), Value: int(c.HashMaxListpackValue)},
+		Set:           store.PackedLimits{Entries: int(c.SetMaxListpackEntries), Value: int(c.SetMaxListpackValue)},
+		ZSet:          store.PackedLimits{Entries: int(c.ZsetMaxListpackEntries), Value: int(c.ZsetMaxListpackValue)},
+		Intset:        int(c.SetMaxIntsetEntries),
+		ListNode:      int(c.ListMaxListpackSize),
+		ListDepth:     int(c.ListCompressDepth),
+		ListLarge:     p.Switches.ListLarge,
+		StreamBytes:   int(c.StreamNodeMaxBytes),
+		StreamEntries: int(c.StreamNodeMaxEntries),
+	})
+}
+
+// ResetStats is CONFIG RESETSTAT. It leaves the counts of refusals by access control.
+func (p *Parts) ResetStats() {
+	p.Front.ResetStats()
+	p.Storage.ResetStats()
+	p.Metrics.Reset()
+	p.Observers.StatsReset()
+	p.Store.ResetReclaimed()
+	p.Store.ResetMoves()
+	r := p.Topology.Replication()
+	p.replicated = [2]uint64{r.ReadBytes, r.SentBytes}
+}
+
+// Replicated is how many bytes came from primaries and went to replicas since the last reset of the statistics.
+func (p *Parts) Replicated() (read, sent uint64) {
+	r := p.Topology.Replication()
+	return r.ReadBytes - p.replicated[0], r.SentBytes - p.replicated[1]
+}
+
+// LoadingError refuses what cannot be done during a load. Clients that were made for Redis may compare the whole text.
+func (p *Parts) LoadingError() error {
+	if p.Config.ExtendedRedisCompatibility {
+		return errLoadingRedis
+	}
+	return errLoading
+}

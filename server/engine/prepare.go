@@ -1,0 +1,129 @@
+package engine
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/store"
+)
+
+// Prepared is a command of a batch on its way to execution.
+type Prepared struct {
+	Client *session.Client
+	Argv   [][]byte
+	Size   int // bytes on the wire
+
+	entry *Entry
+	known bool // false: unknown command or subcommand
+	hash  uint64
+	keyed bool
+}
+
+// repeats reports whether a command has the name of one before it that has a key and is no subcommand.
+func (p *Prepared) repeats(before *Prepared) bool {
+	return before.keyed && before.entry.Parent == nil && len(p.Argv) > 0 && string(p.Argv[0]) == string(before.Argv[0])
+}
+
+// PrepareWindow is how many commands are worth preparing together; more than the processor can fetch at once gains
+// nothing.
+const PrepareWindow = 32
+
+// prefetcher is the scratch space of Prefetch.
+type prefetcher struct {
+	store    *store.Store
+	ahead    store.Lookahead
+	elements []store.Ahead
+	refs     []command.KeyRef
+}
+
+// Parallel reports whether a resolved command is a read that a Reader may try.
+func (p *Prepared) Parallel() bool { return p.known && p.entry.Flags.Has(command.Parallel) }
+
+// Prepare is Resolve and Prefetch.
+func (e *Engine) Prepare(batch []Prepared) {
+	e.Resolve(batch)
+	e.Prefetch(batch)
+}
+
+// Resolve looks commands up and hashes their keys. It needs no lock.
+//
+// Inlined, it would make its caller so big that the compiler inlines nothing else there: 60 instructions a command.
+//
+//go:noinline
+func (e *Engine) Resolve(batch []Prepared) {
+	for i := range batch {
+		p := &batch[i]
+		if i > 0 && p.repeats(&batch[i-1]) {
+			p.entry, p.known = batch[i-1].entry, true
+		} else {
+			p.entry, p.known = e.Cmds.Lookup(p.Argv)
+		}
+		p.keyed = p.entry != nil && p.entry.FirstKey != 0 && p.entry.FirstKey < len(p.Argv)
+		if p.keyed {
+			p.hash = e.Store.Hash(p.Argv[p.entry.FirstKey])
+		}
+	}
+}
+
+// Prefetch starts fetching the memory that resolved commands will touch: first the index buckets of all, then the
+// entries. With a data set far larger than the caches this halves the cost of a command (ADR 0003). It changes nothing.
+func (e *Engine) Prefetch(batch []Prepared) { e.prefetch.fetch(batch) }
+
+//go:noinline
+func (f *prefetcher) fetch(batch []Prepared) {
+	f.elements = f.elements[:0]
+	for i := range batch {
+		p := &batch[i]
+		switch db := f.store.Opened(p.Client.DB); {
+		case db == nil || p.entry == nil:
+		case p.keyed:
+			f.ahead.Add(db, p.hash)
+		default:
+			f.fetchKeys(db, p)
+		}
+	}
+	f.ahead.Fetch(f.store)
+	for i := 1; i < len(batch); i++ {
+		if p := &batch[i]; p.keyed && p.entry.Element != 0 && p.hash == batch[i-1].hash {
+			f.fetchElement(p)
+		}
+	}
+	for i := range f.elements {
+		f.elements[i].Fetch()
+	}
+}
+
+// fetchElement starts fetching the element that a command names, if it is one of several commands in a row for the same
+// key: only then is the entry at hand, and the value likely a big one.
+func (f *prefetcher) fetchElement(p *Prepared) {
+	db := f.store.Opened(p.Client.DB)
+	if db == nil || p.entry.Element >= len(p.Argv) {
+		return
+	}
+	var before *store.Ahead
+	if n := len(f.elements); n > 0 {
+		before = &f.elements[n-1]
+	}
+	key := p.Argv[p.entry.FirstKey]
+	if a, ok := db.PrefetchElement(key, p.hash, p.Argv[p.entry.Element], before); ok {
+		f.elements = append(f.elements, a)
+	}
+}
+
+// aheadMax is how many keys of commands with several a batch fetches ahead: what comes first must still be in the cache
+// when its turn comes.
+const aheadMax = 256
+
+// aheadArgsMax is up to how many arguments a command is looked through for them.
+const aheadArgsMax = 2048
+
+// fetchKeys announces the keys of a command that may have several, such as MSET.
+func (f *prefetcher) fetchKeys(db *store.DB, p *Prepared) {
+	n := len(p.Argv)
+	if len(p.entry.Keys) == 0 || n > aheadArgsMax || f.ahead.Len() >= aheadMax || !p.entry.ArityOK(n) {
+		return
+	}
+	f.refs, _ = p.entry.AppendKeys(p.Argv, f.refs[:0]) // a call that is wrong is refused when it runs
+	for _, ref := range f.refs[:min(len(f.refs), aheadMax-f.ahead.Len())] {
+		f.ahead.Add(db, f.store.Hash(p.Argv[ref.Index]))
+	}
+}

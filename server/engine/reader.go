@@ -1,0 +1,199 @@
+package engine
+
+import (
+	"time"
+
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/invariant"
+	"valkey/server/engine/cmdstats"
+	"valkey/store"
+)
+
+// Reader runs the reads of one event loop under the shared lock, beside the readers of other loops. Between Enter and
+// Leave the server stands still: a reader writes only to itself, to the clients of its loop, and to the ages of keys.
+//
+// A read that needs more, such as deleting an expired key or lending a large value, gives up without a trace. The loop
+// then runs it under the exclusive lock.
+type Reader struct {
+	engine   *Engine
+	lane     *session.Lane
+	metrics  *cmdstats.Recorder
+	call     Call
+	prefetch prefetcher
+	random   uint64        // state for the counters of LFU
+	version  store.Version // at Enter, under invariants
+
+	overMaxmemory bool // at Enter
+
+	// Of the running read.
+	gaveUp bool
+	used   []store.Entry // whose ages it sets if it succeeds
+	refs   []command.KeyRef
+	keys   []KeyName
+}
+
+// NewReader returns a reader for one event loop. The seed is that of its random numbers, and monotonic a clock that no
+// other loop reads.
+func (e *Engine) NewReader(seed uint64, monotonic func() int64) *Reader {
+	r := &Reader{engine: e, lane: e.Front.NewLane(monotonic), prefetch: prefetcher{store: e.Store}, random: seed}
+	r.metrics = e.Metrics.NewLane(&r.lane.Front)
+	r.call = Call{Config: e.Config, Store: e.Store, Stats: &r.lane.Stats, Server: &e.Parts, reader: r}
+	return r
+}
+
+// Front is what the loop's clients are accounted to between Enter and Leave.
+func (r *Reader) Front() *session.Front { return &r.lane.Front }
+
+// Enter takes the shared lock. Unless wait is set, it fails rather than wait for a writer. now is called under the
+// lock, so that no read has an earlier time than a write that it sees.
+func (r *Reader) Enter(wait bool, now func() time.Time) bool {
+	if !r.lane.Lock(wait) {
+		return false
+	}
+	r.lane.Begin(now())
+	if r.engine.Config.Maxmemory > 0 {
+		r.lane.Serialize(func() { r.overMaxmemory = r.engine.exceedsMaxmemory() })
+	}
+	if invariant.Enabled {
+		r.version = r.engine.Store.Version()
+	}
+	return true
+}
+
+// Leave adds the reader's counts to the server's, as a cycle of a loop with so many commands, and releases the shared
+// lock. It reports whether clients now hold too much memory, which only After can remedy.
+func (r *Reader) Leave(loop, commands int) (afterDue bool) {
+	if invariant.Enabled {
+		invariant.Check(r.version == r.engine.Store.Version(), "engine: the store was written under the shared lock")
+	}
+	return r.lane.Unlock(loop, commands)
+}
+
+// LockExclusive is Engine.Lock for the reader's loop.
+func (r *Reader) LockExclusive() { r.lane.LockExclusive() }
+
+// Prefetch is Engine.Prefetch under the shared lock.
+func (r *Reader) Prefetch(batch []Prepared) { r.prefetch.fetch(batch) }
+
+// Execute runs a command if it can run in parallel. Otherwise it changes nothing and reports false.
+func (r *Reader) Execute(p *Prepared) (done bool) {
+	cl, e := p.Client, r.engine
+	if !p.Parallel() || !cl.Plain() || e.Monitors.Any() {
+		return false
+	}
+	c := &r.call
+	c.Call, c.frame = session.Call{}, frame{}
+	c.Front, c.Client, c.Argv, c.Reply = &r.lane.Front, cl, p.Argv, &cl.W
+	c.take(p)
+	c.mark, c.DB = len(c.Reply.Buf), e.Store.Opened(cl.DB)
+	if c.DB == nil || !r.admit(c) {
+		return false
+	}
+	before := c.Reply.Len()
+	c.StartNs = r.lane.LastNs
+	r.lane.Advance(c.StartNs)
+	if !r.attempt(c) {
+		return false
+	}
+	for _, en := range r.used {
+		en.TouchShared(&r.random)
+	}
+	cl.ActiveMs, cl.LastCommand = c.NowMs(), c.Cmd.FullName
+	cl.BytesIn += uint64(p.Size)
+	r.lane.LastNs = r.lane.Monotonic()
+	ns, replyBytes := r.lane.LastNs-c.StartNs, c.Reply.Len()-before
+	if r.metrics.Count(&c.Call, cl, ns, c.Size, replyBytes) {
+		r.lane.Serialize(func() { e.Metrics.Note(&c.Call, cl, ns, c.Size, replyBytes) })
+	}
+	return true
+}
+
+// admit asks every armed row of the clients' column whether the read may pass in parallel.
+func (r *Reader) admit(c *Call) bool {
+	table := &r.engine.admission
+	rows := table.columns[FromClient].armed(r.engine.Gates.Current() | c.traits())
+	if rows == 0 {
+		return true
+	}
+	if !c.Cmd.ArityOK(len(c.Argv)) {
+		return false
+	}
+	keys := r.keysOf(c)
+	for row := range rows.all {
+		if rule := table.rows[row].Parallel; rule == nil || !rule(c, keys) {
+			return false
+		}
+	}
+	return true
+}
+
+// keysOf returns the keys of a call. A malformed call has none, and fails when it runs.
+func (r *Reader) keysOf(c *Call) []KeyName {
+	r.keys = r.keys[:0]
+	if c.hashed {
+		r.keys = append(r.keys, c.Key(c.Cmd.FirstKey))
+		return r.keys
+	}
+	r.refs, _ = c.Cmd.AppendKeys(c.Argv, r.refs[:0])
+	for _, ref := range r.refs {
+		r.keys = append(r.keys, c.Key(ref.Index))
+	}
+	return r.keys
+}
+
+// attempt runs the handler. If that fails or gives up, its reply and its counts are taken back.
+func (r *Reader) attempt(c *Call) (ok bool) {
+	w, stats := c.Reply, c.Stats
+	space, hits, misses := w.Space, stats.KeyspaceHits, stats.KeyspaceMisses
+	w.Space, r.used, r.gaveUp = (*readerSpace)(r), r.used[:0], false
+	defer func() {
+		if r.gaveUp { // any other panic is a crash
+			_ = recover()
+		}
+		w.Space = space
+		if !ok {
+			w.Cut(c.mark)
+			stats.KeyspaceHits, stats.KeyspaceMisses = hits, misses
+		}
+	}()
+	return c.run(c) == nil
+}
+
+// giveUp ends a read in the middle of its handler, which holds nothing. Unwinding keeps the handlers free of a second
+// kind of failure, and stops a long reply at once.
+func (r *Reader) giveUp() {
+	r.gaveUp = true
+	panic("a read needs the exclusive lock")
+}
+
+// needsExclusive marks a step that changes the server. A parallel read ends here.
+func (c *Call) needsExclusive() {
+	if c.reader != nil {
+		c.reader.giveUp()
+	}
+}
+
+// readerSpace is the resp.Space of a parallel read. Long replies take their memory from the store, so it has none.
+type readerSpace Reader
+
+// readerRoomMax is the most that a parallel read allocates without asking whether the process has it.
+const readerRoomMax = 256 << 10
+
+// Terms is resp.Space's.
+func (s *readerSpace) Terms() resp.Terms { return resp.Terms{Start: s.call.mark, InParts: true} }
+
+// Part is resp.Space's.
+func (s *readerSpace) Part(int) (part []byte, free func()) {
+	(*Reader)(s).giveUp()
+	return nil, nil
+}
+
+// HasRoom is resp.Space's.
+func (s *readerSpace) HasRoom(n int) bool {
+	if n > readerRoomMax {
+		(*Reader)(s).giveUp()
+	}
+	return true
+}

@@ -1,0 +1,95 @@
+package reclaim
+
+import (
+	"time"
+
+	"valkey/frontend/session"
+	"valkey/store"
+)
+
+// Compactor returns unused memory to the system. With activedefrag it first moves the data that survived many deletions
+// closer together.
+type Compactor struct {
+	front *session.Front
+	store *store.Store
+
+	running bool   // a round through all keys is under way
+	nextMs  int64  // when to measure the waste again, or to continue the round; Unix ms
+	begunMs int64  // when the current round began; Unix ms
+	moved   uint64 // the store's count of moves at that time
+
+	agedMs    int64 // when the current period of freed memory began; Unix ms
+	releaseNs int64 // when the next slice of idle memory may be released; monotonic
+}
+
+const (
+	compactSlice    = 256  // elements between two readings of the clock
+	compactLookMs   = 1000 // between two measurements of the waste
+	compactRestTime = 10   // a round that moved nothing is followed by a rest of so many times its length
+)
+
+// NewCompactor returns a Compactor for a store.
+func NewCompactor(front *session.Front, st *store.Store) *Compactor {
+	return &Compactor{front: front, store: st}
+}
+
+// Compact moves data for active-defrag-cycle-us, and returns when to call it again, in Unix milliseconds, or 0. It
+// takes active-defrag-cycle-max percent of the time.
+func (c *Compactor) Compact() (nextMs int64) {
+	cfg, now := c.front.Config, c.front.NowMs()
+	if !cfg.Activedefrag {
+		c.running = false
+		return 0
+	}
+	if now < c.nextMs {
+		return c.nextMs
+	}
+	if !c.running {
+		c.nextMs = now + compactLookMs
+		if !c.wasteful() {
+			return c.nextMs
+		}
+		c.running, c.begunMs = true, now
+		c.moved = c.store.Moves().Moved
+	}
+	start := c.front.Monotonic()
+	slice := cfg.ActiveDefragCycleUs * int64(time.Microsecond)
+	more := true
+	for more && c.front.Monotonic()-start <= slice {
+		more = c.store.Compact(compactSlice)
+	}
+	took := c.front.Monotonic() - start
+	c.front.Stats.CompactNs += took
+	pause := took * (100 - cfg.ActiveDefragCycleMax) / cfg.ActiveDefragCycleMax
+	c.nextMs = now + max(1, time.Duration(pause).Milliseconds())
+	if !more {
+		c.running = false
+		if c.store.Moves().Moved == c.moved {
+			c.nextMs = now + compactLookMs + compactRestTime*(now-c.begunMs)
+		}
+	}
+	return c.nextMs
+}
+
+// wasteful reports whether the unused part of the pages that hold data exceeds both configured limits.
+func (c *Compactor) wasteful() bool {
+	m, cfg := c.store.Memory(), c.front.Config
+	waste := int64(m.Active - m.Used - m.Kept)
+	return waste > cfg.ActiveDefragIgnoreBytes && waste*100 > cfg.ActiveDefragThresholdLower*int64(m.Used)
+}
+
+// Percent is the share of a core that activedefrag takes at the moment.
+func (c *Compactor) Percent() int64 {
+	if !c.running {
+		return 0
+	}
+	return c.front.Config.ActiveDefragCycleMax
+}
+
+// RunningMs is for how long the current round of activedefrag has run; 0 between rounds.
+func (c *Compactor) RunningMs() int64 {
+	if !c.running {
+		return 0
+	}
+	return max(c.front.NowMs()-c.begunMs, 0)
+}

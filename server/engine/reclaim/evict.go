@@ -1,0 +1,180 @@
+package reclaim
+
+import (
+	"time"
+
+	"valkey/configs"
+	"valkey/frontend/session"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
+	"valkey/store"
+)
+
+// Evictor deletes keys while memory is above maxmemory.
+type Evictor struct {
+	with   Options
+	memory *Memory
+
+	running     bool   // an eviction has used up its slice, and continues after the batch
+	outOfMemory bool   // as the last call of Admit found it
+	name        []byte // scratch space
+}
+
+const (
+	// evictionSlice is the time that a command may spend evicting, at the default tenacity.
+	evictionSlice = 500 * time.Microsecond
+	// evictionBatch is how many keys are evicted between two readings of the clock.
+	evictionBatch = 16
+)
+
+// NewEvictor returns the evictor of one engine.
+func NewEvictor(o Options, memory *Memory) *Evictor { return &Evictor{with: o, memory: memory} }
+
+// Admit makes room for a client's command, and remembers the result for the scripts that the command runs.
+func (v *Evictor) Admit() (ok bool) {
+	ok = v.MakeRoom()
+	v.outOfMemory = !ok
+	return ok
+}
+
+// OutOfMemory reports whether nothing more could be evicted when the client's command was admitted.
+func (v *Evictor) OutOfMemory() bool { return v.outOfMemory && v.with.Front.Config.Maxmemory > 0 }
+
+// Start has memory checked after the next batch, although no command asks for room.
+func (v *Evictor) Start() { v.running = v.with.Front.Config.Maxmemory > 0 }
+
+// Running reports whether an eviction is unfinished.
+func (v *Evictor) Running() bool { return v.running }
+
+// Continue runs the next slice of an unfinished eviction.
+func (v *Evictor) Continue() {
+	if v.running {
+		v.MakeRoom()
+	}
+}
+
+// MakeRoom evicts keys for a bounded time to bring memory below maxmemory. It returns false if nothing more can be
+// evicted, so that memory must not grow. Running out of time is no failure: the eviction continues later.
+func (v *Evictor) MakeRoom() bool {
+	front, cfg := v.with.Front, v.with.Front.Config
+	v.running = false
+	if cfg.Maxmemory == 0 {
+		return true
+	}
+	if v.with.Gates.Any(gate.Loading | gate.AsyncLoading) {
+		return true // the rest of an append-only file would be applied to missing keys
+	}
+	if v.with.Pauses.Holds(waiting.Eviction) || v.with.Gates.Any(gate.Replica) && cfg.ReplicaIgnoreMaxmemory {
+		return true
+	}
+	ok := v.memory.limited() <= cfg.Maxmemory
+	if !ok {
+		front.RecountSent()
+		ok = v.memory.limited() <= cfg.Maxmemory || v.evict()
+	}
+	switch stats, exceeded := &front.Stats, !ok || v.running; {
+	case !exceeded && stats.EvictionSinceNs != 0:
+		stats.EvictionExceeded += front.Monotonic() - stats.EvictionSinceNs
+		stats.EvictionSinceNs = 0
+	case exceeded && stats.EvictionSinceNs == 0:
+		stats.EvictionSinceNs = front.Monotonic()
+	}
+	return ok
+}
+
+// HasRoom reports whether what maxmemory limits is within some bytes, garbage aside. It evicts nothing.
+func (v *Evictor) HasRoom(limit uint64) bool {
+	if v.memory.limited() <= limit {
+		return true
+	}
+	v.with.Front.RecountSent()
+	return v.memory.limited()-uint64(v.with.Store.Garbage()) <= limit
+}
+
+// Unevictable estimates what would count against maxmemory after every key that the policy allows was evicted. The keys
+// of hidden slots may be left out.
+func (v *Evictor) Unevictable() uint64 {
+	st := v.with.Store
+	freed := st.Garbage() + st.EvictableBytes(policies[v.with.Front.Config.MaxmemoryPolicy])
+	used := v.memory.limited()
+	return used - min(used-BaseMemory, uint64(freed))
+}
+
+// evict makes room for a slice of time, and reports false if it cannot. Garbage never costs a key or a refusal: the
+// part of it above the limit is freed, and memory does not grow until the rest has been (store.Store.KeepPace).
+func (v *Evictor) evict() bool {
+	front, st, cfg := v.with.Front, v.with.Store, v.with.Front.Config
+	start := front.Monotonic()
+	limit := start + int64(evictionLimit(cfg.MaxmemoryEvictionTenacity))
+	defer func() { v.with.Metrics.LatencyEvent("eviction-cycle", time.Duration(front.Monotonic()-start)) }()
+	for n := 1; v.memory.limited() > cfg.Maxmemory; n++ {
+		if v.memory.limited()-uint64(st.Garbage()) <= cfg.Maxmemory {
+			st.Reclaim(GarbageSlice / evictionBatch)
+		} else if !v.evictOne() {
+			return false
+		}
+		if n%evictionBatch == 0 && front.Monotonic() >= limit {
+			v.running = true
+			break
+		}
+	}
+	return true
+}
+
+// evictOne evicts a key, if the policy finds one.
+func (v *Evictor) evictOne() bool {
+	st, cfg := v.with.Store, v.with.Front.Config
+	if cfg.ImportMode {
+		return false
+	}
+	db, en, ok := st.Victim(policies[cfg.MaxmemoryPolicy], int(cfg.MaxmemorySamples))
+	if !ok {
+		return false
+	}
+	name := append(v.name[:0], en.Key()...)
+	db.Delete(name, st.Hash(name))
+	v.with.Front.Stats.EvictedKeys++
+	v.with.Keyspace.Deleted(db.ID(), name, configs.NotifyEvicted, "evicted", cfg.LazyfreeLazyEviction)
+	v.with.Effects.Propagate(false) // ahead of the command that asked for room, and not in a transaction with it
+	v.name = session.Emptied(name)
+	return true
+}
+
+// evictionLimit is the time that a command may spend evicting: 500 µs at the default tenacity of 10, linearly less
+// below, growing by 15 % a step above, without end at 100 (maxmemory-eviction-tenacity).
+func evictionLimit(tenacity int64) time.Duration {
+	switch {
+	case tenacity <= 10:
+		return time.Duration(tenacity) * evictionSlice / 10
+	case tenacity < 100:
+		d := float64(evictionSlice)
+		for range tenacity - 10 {
+			d *= 1.15
+		}
+		return time.Duration(d)
+	}
+	return 1 << 62
+}
+
+// policies are the store's names for maxmemory-policy.
+var policies = [...]store.Policy{
+	configs.PolicyVolatileLRU:    store.VolatileLRU,
+	configs.PolicyVolatileLFU:    store.VolatileLFU,
+	configs.PolicyVolatileRandom: store.VolatileRandom,
+	configs.PolicyVolatileTTL:    store.VolatileTTL,
+	configs.PolicyAllkeysLRU:     store.AllKeysLRU,
+	configs.PolicyAllkeysLFU:     store.AllKeysLFU,
+	configs.PolicyAllkeysRandom:  store.AllKeysRandom,
+	configs.PolicyNoEviction:     store.NoEviction,
+}
+
+// AgesByFrequency reports whether the eviction policy ages keys by how often they are used, and not by how recently.
+func (v *Evictor) AgesByFrequency() bool { return policies[v.with.Front.Config.MaxmemoryPolicy].LFU() }
+
+// SetAging tells the store how keys age, after the configuration has changed.
+func (v *Evictor) SetAging() {
+	cfg := v.with.Front.Config
+	v.with.Store.SetAging(store.Aging{
+		LFU: v.AgesByFrequency(), LogFactor: int(cfg.LfuLogFactor), DecayMinutes: int(cfg.LfuDecayTime),
+	})
+}

@@ -1,0 +1,38 @@
+package reclaim
+
+import "math"
+
+// Headroom says whether the process has the memory for the work of a request. Any goroutine may ask.
+type Headroom interface {
+	// Heap reports whether n more bytes may be allocated on the Go heap.
+	Heap(n int) bool
+	// Pages reports whether n more bytes of the arena may become resident.
+	Pages(n int) bool
+	// Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
+	Mappable() int
+}
+
+// Boundless is the Headroom of a process without limits.
+type Boundless struct{}
+
+// Heap is always true.
+func (Boundless) Heap(int) bool { return true }
+
+// Pages is always true.
+func (Boundless) Pages(int) bool { return true }
+
+// Mappable is math.MaxInt.
+func (Boundless) Mappable() int { return math.MaxInt }
+
+// Headroom is for work outside the engine lock, and needs no lock itself.
+func (m *Memory) Headroom() Headroom { return m.headroom }
+
+// CanAllocate reports whether a command may allocate n bytes on the heap. The store gives its freed pages back before
+// the answer is no.
+func (m *Memory) CanAllocate(n int) bool {
+	if m.headroom.Heap(n) {
+		return true
+	}
+	m.store.Purge()
+	return m.headroom.Heap(n)
+}

@@ -1,0 +1,34 @@
+package reclaim
+
+import "time"
+
+const (
+	// freedPeriodMs is how long freed memory is kept for reuse at least; it is kept twice as long at most.
+	freedPeriodMs = 3000
+	// releaseSlice is how many bytes go back to the system at a time: about 0.4 ms of work. Slices are releasePause
+	// apart, so that they take a tenth of the time.
+	releaseSlice = 4 << 20
+	releasePause = 4 * time.Millisecond
+)
+
+// AgeFreed marks freed memory as idle once it has not been reused for a whole period. Each tick calls it.
+func (c *Compactor) AgeFreed() {
+	if now := c.front.NowMs(); now-c.agedMs >= freedPeriodMs || now < c.agedMs {
+		c.agedMs = now
+		c.store.AgeFreed()
+	}
+}
+
+// Release gives a slice of idle memory back to the system. It returns the time of the next slice in Unix milliseconds,
+// or 0 if no memory is idle.
+func (c *Compactor) Release() (nextMs int64) {
+	if c.store.Idle() == 0 {
+		return 0
+	}
+	batchNs := c.front.BatchNs
+	if batchNs >= c.releaseNs {
+		c.store.Release(releaseSlice)
+		c.releaseNs = batchNs + int64(releasePause)
+	}
+	return c.front.NowMs() + time.Duration(c.releaseNs-batchNs).Milliseconds() + 1
+}

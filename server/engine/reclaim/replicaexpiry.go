@@ -1,0 +1,99 @@
+package reclaim
+
+import "valkey/server/engine/gate"
+
+// localDeadlines are the keys with a deadline that clients have written to a writable replica, each with a bit for
+// every database that has it. The primary does not know these keys, so the replica expires them itself. As in Valkey,
+// databases from 64 on are left out. A name stays until a pass finds the key deleted.
+type localDeadlines map[string]uint64
+
+const (
+	localDatabases = 64
+	// A pass continues while at least localGoneMin of each localPerLook names could be forgotten.
+	localPerLook = 32
+	localGoneMin = 3
+)
+
+// LocalDeadlines is how many keys the replica has to expire itself.
+func (x *Expirer) LocalDeadlines() int { return len(x.local) }
+
+// WrittenOnReplica notes a key that was written on a replica, if a client wrote it and it has a deadline.
+func (x *Expirer) WrittenOnReplica(db int, name []byte) {
+	call, st := x.with.Front.Current(), x.with.Store
+	byClient := call != nil && !call.Client.Obeyed
+	if x.with.Front.Config.ReplicaReadOnly || db >= localDatabases || !byClient {
+		return
+	}
+	if en := st.DB(db).Find(name, st.Hash(name)); !en.Exists() || en.ExpireAt() < 0 {
+		return
+	}
+	if x.local == nil {
+		x.local = make(localDeadlines)
+	}
+	x.local[string(name)] |= 1 << db
+}
+
+// ForgetLocal forgets all local keys, when a load replaces the data.
+func (x *Expirer) ForgetLocal() { x.local = nil }
+
+// Flushed forgets the local keys of an emptied database, whose next keys may be the primary's.
+func (x *Expirer) Flushed(db int) {
+	for name, in := range x.local {
+		in &^= 1 << db
+		if in == 0 {
+			delete(x.local, name)
+		} else {
+			x.local[name] = in
+		}
+	}
+}
+
+// expireLocal deletes expired local keys until a monotonic time, and reports whether it ran out of time. A primary
+// expires all of its keys in the same way, and needs no such list.
+func (x *Expirer) expireLocal(limitNs int64) (overtime bool) {
+	if !x.with.Gates.Any(gate.Replica) {
+		x.local = nil
+		return false
+	}
+	gone, looked := 0, 0
+	for name, in := range x.local {
+		in = x.expireIn([]byte(name), in)
+		if in == 0 {
+			delete(x.local, name)
+			gone++
+		} else {
+			x.local[name] = in
+		}
+		looked++
+		if looked < localPerLook {
+			continue
+		}
+		if gone < localGoneMin {
+			return false
+		}
+		if x.with.Front.Monotonic() > limitNs {
+			return true
+		}
+		gone, looked = 0, 0
+	}
+	return false
+}
+
+// expireIn expires a key in a set of databases, and returns those in which the key still has a deadline.
+func (x *Expirer) expireIn(key []byte, in uint64) (left uint64) {
+	st := x.with.Store
+	hash := st.Hash(key)
+	for db := range min(localDatabases, st.Databases()) {
+		if in&(1<<db) == 0 {
+			continue
+		}
+		switch en := st.DB(db).Find(key, hash); {
+		case !en.Exists() || en.ExpireAt() < 0:
+		case en.ExpiredAt(x.with.Front.NowMs()):
+			x.Delete(db, key, hash)
+		default:
+			left |= 1 << db
+		}
+	}
+	return left
+}

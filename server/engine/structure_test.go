@@ -1,0 +1,145 @@
+package engine_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"valkey/server/engine"
+)
+
+// inspect visits the syntax of the files that match a pattern, except tests.
+func inspect(t *testing.T, pattern string, visit func(file string, n ast.Node)) {
+	t.Helper()
+	files, err := filepath.Glob(pattern)
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%s: %d files, %v", pattern, len(files), err)
+	}
+	for _, name := range files {
+		if strings.HasSuffix(name, "_test.go") || filepath.Dir(name) == "enginetest" {
+			continue
+		}
+		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for n := range ast.Preorder(f) {
+			visit(name, n)
+		}
+	}
+}
+
+func TestEngineKnowsNoFeature(t *testing.T) {
+	deps, err := exec.Command("go", "list", "-deps", ".").Output()
+	if err != nil || !strings.Contains(string(deps), "valkey/server/engine/waiting\n") {
+		t.Fatalf("go list: %v: %s", err, deps)
+	}
+	for _, dep := range regexp.MustCompile(`valkey/.*(cluster|strict|search).*`).FindAll(deps, -1) {
+		t.Errorf("the engine depends on %s", dep)
+	}
+	feature := regexp.MustCompile(`(?i)barrier|mover|router|indexes`)
+	for _, pattern := range []string{"*.go", "*/*.go"} {
+		inspect(t, pattern, func(file string, n ast.Node) {
+			if id, ok := n.(*ast.Ident); ok && feature.MatchString(id.Name) {
+				t.Errorf("%s names %s", file, id.Name)
+			}
+		})
+	}
+}
+
+func TestCallIsNarrow(t *testing.T) {
+	const methodsMax = 80
+	call, whole := reflect.TypeFor[*engine.Call](), reflect.TypeFor[*engine.Engine]()
+	if n := call.NumMethod(); n > methodsMax {
+		t.Errorf("Call has %d exported methods, promoted ones included; the limit is %d", n, methodsMax)
+	}
+	for _, offers := range []reflect.Type{call, reflect.TypeFor[*engine.Parts](), reflect.TypeFor[*engine.Script]()} {
+		for _, f := range reflect.VisibleFields(offers.Elem()) {
+			if f.IsExported() && f.Type == whole {
+				t.Errorf("%s gives a handler the engine in its field %s", offers, f.Name)
+			}
+		}
+		for m := range offers.Methods() {
+			if slices.Contains(slices.Collect(m.Type.Outs()), whole) {
+				t.Errorf("%s gives a handler the engine through %s", offers, m.Name)
+			}
+		}
+	}
+}
+
+// TestEngineIsSmall counts unexported and promoted methods too.
+func TestEngineIsSmall(t *testing.T) {
+	const methodsMax = 90
+	receivers := []string{"Engine"}
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[engine.Engine]()) {
+		if f.Anonymous && f.Type != reflect.TypeFor[engine.Parts]() {
+			t.Errorf("Engine embeds %s, whose methods this test does not count", f.Type)
+		} else if f.Anonymous {
+			receivers = append(receivers, f.Name)
+		}
+	}
+	n := 0
+	inspect(t, "*.go", func(_ string, node ast.Node) {
+		if fn, ok := node.(*ast.FuncDecl); ok && fn.Recv != nil {
+			for part := range ast.Preorder(fn.Recv.List[0].Type) {
+				if id, ok := part.(*ast.Ident); ok && slices.Contains(receivers, id.Name) {
+					n++
+				}
+			}
+		}
+	})
+	t.Logf("Engine has %d methods, and Call %d exported ones", n, reflect.TypeFor[*engine.Call]().NumMethod())
+	if n == 0 || n > methodsMax {
+		t.Errorf("Engine has %d methods; the limit is %d", n, methodsMax)
+	}
+}
+
+// TestPartsOwnTheirFields: the compiler then keeps other packages from writing them. No part can name Engine, since
+// this package imports them all.
+func TestPartsOwnTheirFields(t *testing.T) {
+	parts := 0
+	for f := range reflect.TypeFor[engine.Parts]().Fields() {
+		part := f.Type
+		if part.Kind() == reflect.Pointer {
+			part = part.Elem()
+		}
+		if !strings.HasPrefix(part.PkgPath(), "valkey/server/engine/") {
+			continue
+		}
+		parts++
+		for field := range part.Fields() {
+			if field.IsExported() {
+				t.Errorf("%s exports the field %s", part, field.Name)
+			}
+		}
+	}
+	if parts == 0 {
+		t.Error("no part was found")
+	}
+}
+
+// TestDataCommandsNeedOnlyTheCall keeps the families of the data types away from Call.Server, except for DEBUG's
+// switches.
+func TestDataCommandsNeedOnlyTheCall(t *testing.T) {
+	for _, family := range []string{
+		"bitmaps", "bloom", "geo", "hashes", "hyperloglog", "json", "lists", "sets", "sorting", "streams", "strings", "zsets",
+	} {
+		allowed := map[ast.Node]bool{}
+		inspect(t, "../commands/"+family+"/*.go", func(file string, n ast.Node) {
+			switch sel, ok := n.(*ast.SelectorExpr); {
+			case !ok:
+			case sel.Sel.Name == "Switches":
+				allowed[sel.X] = true
+			case sel.Sel.Name == "Server" && !allowed[sel]:
+				t.Errorf("%s uses Call.Server", file)
+			}
+		})
+	}
+}

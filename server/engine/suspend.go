@@ -1,0 +1,225 @@
+package engine
+
+import (
+	"iter"
+	"runtime/debug"
+
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+)
+
+// suspendedCall is a command that may yield: a slow script. It runs on a coroutine, whose stack stays in place while
+// the loop serves other clients. There is at most one, because no command that may yield is admitted meanwhile.
+type suspendedCall struct {
+	next    func() (struct{}, bool) // continues the coroutine; nil until the first such command
+	yield   func(struct{}) bool
+	running bool  // the coroutine has the processor
+	call    *Call // nil unless the coroutine is in the middle of a command
+
+	busy  error         // the reply to other clients
+	block session.Block // the client's Block while the command is suspended and not listening
+	saved callState     // the command's state while others run, and theirs while it does
+
+	// The exchange of Converse.
+	output    []byte   // not yet given to the client
+	listening bool     // the command waits for its client's next request
+	input     [][]byte // that request
+}
+
+// callState is the part of the engine that belongs to the running command.
+type callState struct {
+	calls   *callStack
+	depth   int
+	pending effects.Pending
+	clock   session.Clock
+	current *session.Call
+	reply   resp.Writer
+}
+
+// Busy reports whether a command has yielded. Until it ends, the data is in the middle of a change: nothing may expire,
+// be evicted, be saved, or be applied from a primary.
+func (e *Engine) Busy() bool { return e.Gates.Any(gate.Busy) }
+
+// LockIdle takes the engine lock once no command has yielded. Work that is not a client's uses it.
+func (e *Engine) LockIdle() {
+	e.Lock()
+	for e.Busy() {
+		e.idle.Wait()
+	}
+}
+
+// EndBusy releases all who wait for the suspended command. The server calls it at its exit, when that command will not
+// continue.
+func (e *Engine) EndBusy() {
+	e.Gates.Set(gate.Busy, false)
+	e.Pauses.Recheck() // the primary's commands were postponed
+	e.idle.Broadcast()
+}
+
+// BusyError is the reply to other clients while a command has yielded, or nil.
+func (c *Call) BusyError() error {
+	if !c.engine.Busy() {
+		return nil
+	}
+	return c.engine.suspended.busy
+}
+
+// Yield lets the loop serve other clients in the middle of a command that declares Yields. They get the error busy,
+// unless their command has AllowBusy. The data's clock stands still, and c.Argv may be a copy afterwards. Where no
+// client can be served, as under DEBUG LOADAOF, Yield returns at once.
+func (c *Call) Yield(busy error) { c.engine.Yield(busy) }
+
+// Yield is Call.Yield for work that the shell does on behalf of the running command.
+func (e *Engine) Yield(busy error) {
+	if s := &e.suspended; s.running {
+		s.busy = busy
+		s.yield(struct{}{})
+	}
+}
+
+// Converse sends the client a reply in the middle of its command. With listen it yields until the client's next
+// request, which it returns instead of executing. nil means that the client has left, or StopListening was called.
+func (c *Call) Converse(reply []byte, listen bool, busy error) [][]byte {
+	s := &c.engine.suspended
+	s.output, s.listening, s.input = reply, listen, nil
+	c.Yield(busy)
+	return s.input
+}
+
+// StopListening continues a Converse without the client's request.
+func (c *Call) StopListening() { c.engine.suspended.listening = false }
+
+// TimeUs is the time that TIME replies, in Unix microseconds. As in Valkey, it stands still until the command has
+// yielded and then moves with the other clients' time. Otherwise a script that waits for a time would never end.
+func (c *Call) TimeUs() int64 { return c.engine.TimeUs() }
+
+// TimeUs is Call.TimeUs for the shell.
+func (e *Engine) TimeUs() int64 {
+	if s := &e.suspended; s.running && e.Busy() {
+		return s.saved.clock.NowUs()
+	}
+	return e.Front.NowUs()
+}
+
+// passToSuspended gives a request to the command that listens for it, and reports whether there was one.
+func (e *Engine) passToSuspended(p *Prepared) bool {
+	s := &e.suspended
+	if !s.listening || s.call.Client != p.Client {
+		return false
+	}
+	s.input, _ = session.CopyArgv(p.Argv)
+	s.listening = false
+	e.resume()
+	return true
+}
+
+// mayYield reports whether a command that declares Yields needs the coroutine. EXEC does only if it runs such a
+// command.
+func (e *Engine) mayYield(c *Call) bool {
+	if e.depth > 1 || e.Busy() {
+		return false
+	}
+	return !c.Cmd.Is("exec") || c.Client.Multi != nil && command.Flag(c.Client.Multi.Flags).Has(command.Yields)
+}
+
+// callOnCoroutine is call for a command that may yield. It reports whether the command has ended.
+func (e *Engine) callOnCoroutine(c *Call) bool {
+	s := &e.suspended
+	if s.next == nil {
+		s.next, _ = iter.Pull(e.coroutine)
+	}
+	s.call = c
+	if s.step() {
+		return true
+	}
+	cl := c.Client
+	c.keepTouched()
+	c.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	s.block = session.Block{Kind: session.BlockYield, Argv: c.Argv, StartedNs: c.StartNs}
+	// The new state has one call open, which the caller's deferred pop closes.
+	s.saved = callState{
+		calls: e.newStack(), depth: 1, pending: effects.HeldOnce(), clock: e.Front.Clock, reply: cl.W.Split(c.mark),
+	}
+	e.Gates.Set(gate.Busy, true)
+	e.suspend(cl)
+	return false
+}
+
+// coroutine lives as long as the engine.
+func (e *Engine) coroutine(yield func(struct{}) bool) {
+	debug.SetPanicOnFault(true) // as the loops do
+	s := &e.suspended
+	s.yield = yield
+	for {
+		if replaysAOF(s.call.Client) {
+			e.callReplayed(s.call)
+		} else {
+			e.call(s.call)
+		}
+		s.call = nil
+		if !yield(struct{}{}) {
+			return
+		}
+	}
+}
+
+// step runs the coroutine until its command yields or ends, and reports whether it has ended.
+func (s *suspendedCall) step() bool {
+	s.running = true
+	s.next()
+	s.running = false
+	return s.call == nil
+}
+
+// resume continues the suspended command.
+func (e *Engine) resume() {
+	s := &e.suspended
+	c := s.call
+	cl := c.Client
+	cl.Block = nil
+	e.swapState(cl)
+	e.audit.Accept()
+	if !s.step() {
+		e.suspend(cl)
+		return
+	}
+	c.replyShift = len(s.saved.reply.Buf) - c.mark
+	e.finish(c, c.mark)
+	e.pop()
+	e.swapState(cl)
+	cl.W.Join(&s.saved.reply, c.mark)
+	s.saved = callState{}
+	e.EndBusy()
+	cl.Wake()
+}
+
+// suspend returns the engine to the other clients.
+func (e *Engine) suspend(cl *session.Client) {
+	s := &e.suspended
+	e.swapState(cl)
+	if !s.listening {
+		cl.Block = &s.block
+	}
+	if len(s.output) > 0 {
+		cl.W.Raw(s.output)
+		s.output = nil
+		cl.Wake()
+	}
+	e.Front.LastNs = e.Front.Monotonic()
+}
+
+// swapState exchanges the state of the suspended command with that of the other clients.
+func (e *Engine) swapState(cl *session.Client) {
+	s, current := &e.suspended.saved, e.Front.Current()
+	e.calls, s.calls = s.calls, e.calls
+	e.depth, s.depth = s.depth, e.depth
+	e.Effects.Exchange(&s.pending)
+	e.Front.Clock, s.clock = s.clock, e.Front.Clock
+	cl.W, s.reply = s.reply, cl.W
+	e.Front.Resume(s.current)
+	s.current = current
+	e.Store.SetClock(e.NowMs())
+}

@@ -1,0 +1,186 @@
+package waiting
+
+import (
+	"math"
+
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/internal/slot"
+	"valkey/server/engine/gate"
+)
+
+// Actions are what a pause holds back.
+type Actions uint8
+
+// The actions of a pause.
+const (
+	Writes     Actions = 1 << iota // commands that may change or publish something
+	All                            // every command
+	Expiry                         // the deletion of expired keys
+	Eviction                       // the deletion of keys above maxmemory
+	Heartbeats                     // additions to the replication stream that no command makes
+	slotWrites                     // commands that may write to Pauses.slots
+
+	background = Expiry | Eviction | Heartbeats
+)
+
+// Reason is why there is a pause. Each reason has a separate pause, and an action is held back if any pause holds it.
+type Reason uint8
+
+// The reasons of a pause.
+const (
+	ByClient Reason = iota
+	ForShutdown
+	ForFailover
+	forSlots
+	forStream // holds back no client
+	reasons
+)
+
+var reasonNames = [reasons]string{
+	"client_pause", "shutdown_in_progress", "failover_in_progress", "slot_migration_in_progress",
+}
+
+// Pauses are the pauses in force. gate.Paused is set while actions is not empty.
+type Pauses struct {
+	clock *session.Clock
+	gates *gate.State
+
+	by       [reasons]pause
+	actions  Actions  // of all pauses together, including expired ones that Holds has yet to remove
+	slots    slot.Set // of the pause forSlots
+	demoting bool     // writers wait instead of getting READONLY; implies Writes in actions
+	recheck  bool     // postponed commands have to be admitted again, even if a pause continues
+}
+
+type pause struct {
+	actions Actions // empty if there is no pause
+	until   int64   // Unix ms
+}
+
+// NewPauses returns the state without a pause.
+func NewPauses(clock *session.Clock, gates *gate.State) *Pauses {
+	return &Pauses{clock: clock, gates: gates}
+}
+
+// PauseClients is CLIENT PAUSE. It never shortens or weakens an earlier CLIENT PAUSE.
+func (p *Pauses) PauseClients(untilMs int64, all bool) {
+	actions := Writes
+	if all || p.Holds(All) && p.by[ByClient].actions&All != 0 {
+		actions = All
+	}
+	p.start(ByClient, untilMs, actions|background)
+}
+
+// PauseWrites holds writes back until End.
+func (p *Pauses) PauseWrites(r Reason) { p.start(r, math.MaxInt64, Writes|background) }
+
+// PauseSlots holds back the writers of some slots until a time. It replaces the previous set of slots.
+func (p *Pauses) PauseSlots(slots slot.Set, untilMs int64) {
+	if slots == p.slots && untilMs == p.by[forSlots].until {
+		return
+	}
+	p.slots = slots
+	p.End(forSlots)
+	if !slots.Empty() {
+		p.start(forSlots, untilMs, slotWrites)
+	}
+}
+
+// BlockStream sets or clears gate.StreamBlocked, and pauses the background work that would add to the stream. The
+// caller keeps writers out with a check.
+func (p *Pauses) BlockStream(on bool) {
+	p.gates.Set(gate.StreamBlocked, on)
+	if on {
+		p.start(forStream, math.MaxInt64, background)
+	} else {
+		p.End(forStream)
+	}
+}
+
+func (p *Pauses) start(r Reason, untilMs int64, actions Actions) {
+	p.by[r] = pause{actions, max(p.by[r].until, untilMs)}
+	p.actions |= actions
+	p.gates.Set(gate.Paused, true)
+}
+
+// End ends the pause for a reason.
+func (p *Pauses) End(r Reason) {
+	was := p.actions
+	p.by[r], p.actions = pause{}, 0
+	for _, other := range p.by {
+		p.actions |= other.actions
+	}
+	p.gates.Set(gate.Paused, p.actions != 0)
+	p.demoting = p.demoting && p.actions&Writes != 0
+	// While another pause holds the same actions, a server that has become a replica must not answer READONLY yet.
+	p.recheck = p.recheck || p.actions != was
+}
+
+// Recheck has the postponed commands admitted again after this batch, even during a pause.
+func (p *Pauses) Recheck() { p.recheck = true }
+
+// HoldWriters keeps writers waiting until the current pause ends, although the server becomes a replica. Otherwise they
+// would get READONLY, which admission checks first.
+func (p *Pauses) HoldWriters() { p.demoting = p.Holds(Writes) }
+
+// HoldsWriters reports whether HoldWriters is in effect.
+func (p *Pauses) HoldsWriters() bool { return p.demoting && p.Holds(Writes) }
+
+// Holds reports whether any of the actions is held back now. It removes the pauses that have expired.
+func (p *Pauses) Holds(a Actions) bool {
+	if p.actions&a == 0 {
+		return false
+	}
+	for r, each := range p.by {
+		if each.actions != 0 && p.clock.NowMs() >= each.until {
+			p.End(Reason(r))
+		}
+	}
+	return p.actions&a != 0
+}
+
+// Has reports whether there is a pause for a reason.
+func (p *Pauses) Has(r Reason) bool { return p.by[r].actions != 0 }
+
+// HoldsCommand reports whether a command with these flags has to wait, whatever its keys.
+func (p *Pauses) HoldsCommand(flags command.Flag) bool {
+	return p.Holds(All) || flags&(command.Write|command.MayReplicate) != 0 && p.Holds(Writes)
+}
+
+// HoldsAnySlot reports whether PauseSlots is in effect.
+func (p *Pauses) HoldsAnySlot() bool { return p.Holds(slotWrites) }
+
+// HoldsSlot reports whether PauseSlots holds back the writers of a slot.
+func (p *Pauses) HoldsSlot(n int) bool { return p.HoldsAnySlot() && p.slots.Has(n) }
+
+// Info describes the pause that lasts longest, in the words of INFO.
+func (p *Pauses) Info() (reason, actions string, leftMs int64) {
+	held := All
+	switch {
+	case p.Holds(All):
+		actions = "all"
+	case p.Holds(Writes | slotWrites):
+		held, actions = Writes|slotWrites, "write"
+	default:
+		return "none", "none", 0
+	}
+	until := int64(-1)
+	for r, each := range p.by {
+		if each.actions&held != 0 && each.until > until {
+			until, reason = each.until, reasonNames[r]
+		}
+	}
+	return reason, actions, max(0, until-p.clock.NowMs())
+}
+
+// firstEnd is when the first pause ends, in Unix ms.
+func (p *Pauses) firstEnd() int64 {
+	until := int64(math.MaxInt64)
+	for _, each := range p.by {
+		if each.actions != 0 {
+			until = min(until, each.until)
+		}
+	}
+	return until
+}

@@ -1,0 +1,94 @@
+package waiting
+
+import "valkey/frontend/session"
+
+// Run executes a client's command from its beginning, admission included.
+type Run func(cl *session.Client, argv [][]byte)
+
+// Line is a queue of postponed commands that a feature resumes one at a time.
+type Line struct {
+	table   *Table
+	waiters []waiter // in the order of arrival; may include clients that have left
+}
+
+// NewLine returns an empty line, whose clients Counts includes.
+func (t *Table) NewLine() *Line {
+	l := &Line{table: t}
+	t.lines = append(t.lines, l)
+	return l
+}
+
+// Len is the length of the line.
+func (l *Line) Len() int { return len(l.waiters) }
+
+// First returns the client at the head of a line that is not empty.
+func (l *Line) First() *session.Client { return l.waiters[0].client }
+
+// ResumeFirst removes the head of the line and runs its command. It reports false if that client had left.
+func (l *Line) ResumeFirst(run Run) bool {
+	first := l.waiters[0]
+	l.waiters[0], l.waiters = waiter{}, l.waiters[1:]
+	if first.client.Block != first.block {
+		return false
+	}
+	l.table.rerun([]*session.Client{first.client}, session.BlockPostponed, run)
+	return true
+}
+
+// Postpone keeps a command that admission has held back, in a line or else for Resume. Resume runs the command again
+// after each batch, or during a pause when the pause changes.
+func (t *Table) Postpone(c *session.Call, in *Line) {
+	cl, b := c.Client, &session.Block{Kind: session.BlockPostponed, StartedNs: c.StartNs}
+	b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	cl.Block = b
+	if in != nil {
+		in.waiters = append(in.waiters, waiter{cl, b})
+	} else {
+		t.postponed = append(t.postponed, cl)
+	}
+}
+
+// AwaitUnlock keeps a command that needs a locked key. Resume runs it again when any key has been unlocked.
+func (t *Table) AwaitUnlock(c *session.Call) {
+	b := &session.Block{Kind: session.BlockMoving, StartedNs: c.StartNs}
+	b.Argv, c.Client.ArgvBytes = session.CopyArgv(c.Argv)
+	c.Client.Block = b
+	t.locks.waiting = append(t.locks.waiting, c.Client)
+}
+
+// Resume runs the postponed commands that may be admitted now. If a pause holds them, it returns the end of the first
+// pause in Unix ms, and otherwise 0.
+func (t *Table) Resume(run Run) (nextMs int64) {
+	if l := t.locks; l.unlocked {
+		list := l.waiting
+		l.waiting, l.unlocked = nil, false
+		t.rerun(list, session.BlockMoving, run)
+	}
+	if len(t.postponed) == 0 {
+		t.pauses.recheck = false
+		return 0
+	}
+	if t.pauses.Holds(Writes|All|slotWrites) && !t.pauses.recheck {
+		return t.pauses.firstEnd()
+	}
+	t.resumePostponed(run)
+	return 0
+}
+
+func (t *Table) resumePostponed(run Run) {
+	t.pauses.recheck = false
+	list := t.postponed
+	t.postponed = nil // commands that are postponed again form a new list; removing each from the old one is quadratic
+	t.rerun(list, session.BlockPostponed, run)
+}
+
+// rerun runs the commands of the clients that still have a wait of one kind.
+func (t *Table) rerun(list []*session.Client, kind session.BlockKind, run Run) {
+	for _, cl := range list {
+		if b := cl.Block; b != nil && b.Kind == kind {
+			t.Remove(cl, b)
+			run(cl, b.Argv)
+			cl.Wake()
+		}
+	}
+}

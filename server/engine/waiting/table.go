@@ -1,0 +1,253 @@
+package waiting
+
+import (
+	"container/heap"
+	"slices"
+
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/internal/invariant"
+	"valkey/server/engine/audit"
+	"valkey/server/engine/cmdstats"
+	"valkey/server/engine/observe"
+	"valkey/store"
+)
+
+// Options are what a Table needs.
+type Options struct {
+	Front     *session.Front
+	Store     *store.Store
+	Pauses    *Pauses
+	Locks     *KeyLocks
+	Metrics   *cmdstats.Recorder
+	Observers *observe.List
+	Audit     *audit.Writes
+}
+
+// Table holds every client whose Block is set, except one whose command has yielded.
+type Table struct {
+	front     *session.Front
+	store     *store.Store
+	pauses    *Pauses
+	locks     *KeyLocks
+	metrics   *cmdstats.Recorder
+	observers *observe.List
+	audit     *audit.Writes
+
+	blocked   int // clients that Block has added
+	keys      keyQueues
+	deadlines deadlineHeap
+	replicas  []waiter          // of kind BlockReplicas; Block.Slot is the index
+	postponed []*session.Client // of kind BlockPostponed, in the order of arrival
+	lines     []*Line           // of features
+	tasks     tasks
+}
+
+// waiter is a client with its wait. The wait is over once Client.Block differs from block.
+type waiter struct {
+	client *session.Client
+	block  *session.Block
+}
+
+// NewTable returns a table without clients.
+func NewTable(o Options) *Table {
+	return &Table{
+		front: o.Front, store: o.Store, pauses: o.Pauses, locks: o.Locks, metrics: o.Metrics, observers: o.Observers,
+		audit: o.Audit,
+	}
+}
+
+// For says what a client blocks for.
+type For struct {
+	Kind     session.BlockKind
+	Deadline int64 // Unix ms; 0 waits forever
+	// TimedOut writes the reply of a wait that ends without success. For BlockKeys, nil writes a null array.
+	TimedOut func(w *resp.Writer)
+	// Ready, for BlockReplicas, reports whether the wait is over, and then writes the reply.
+	Ready func(w *resp.Writer) bool
+
+	// Keys, for BlockKeys, wake the client when one of them gets a value of Type, or with OnGone also when it loses one.
+	Keys   [][]byte
+	Type   store.Type
+	OnGone bool
+	// RetryAt, unless 0, is a Unix time in ms from which the command may succeed although none of its keys has changed.
+	RetryAt int64
+}
+
+// Block blocks the client of a call.
+func (t *Table) Block(c *session.Call, o *For) {
+	cl := c.Client
+	b := &session.Block{Kind: o.Kind, Deadline: o.Deadline, TimedOut: o.TimedOut, Ready: o.Ready, StartedNs: c.StartNs}
+	b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	w := waiter{cl, b}
+	t.keys.join(w, o)
+	t.SetAlarms(cl.DB, o)
+	if o.Kind == session.BlockReplicas {
+		b.Slot = len(t.replicas)
+		t.replicas = append(t.replicas, w)
+	}
+	cl.Block = b
+	t.blocked++
+	if b.Deadline > 0 {
+		heap.Push(&t.deadlines, w)
+	}
+}
+
+// Remove ends a client's wait without a reply.
+func (t *Table) Remove(cl *session.Client, b *session.Block) {
+	cl.Block, cl.ArgvBytes = nil, 0
+	isClient := func(o *session.Client) bool { return o == cl }
+	switch b.Kind {
+	case session.BlockYield:
+	case session.BlockTask:
+		t.dropTask(cl)
+	case session.BlockPostponed:
+		t.postponed = slices.DeleteFunc(t.postponed, isClient)
+	case session.BlockMoving:
+		t.locks.waiting = slices.DeleteFunc(t.locks.waiting, isClient)
+	default:
+		t.removeBlocked(b)
+	}
+}
+
+func (t *Table) removeBlocked(b *session.Block) {
+	t.blocked--
+	if b.Deadline > 0 {
+		heap.Remove(&t.deadlines, b.Place)
+	}
+	if b.Kind == session.BlockReplicas {
+		last := len(t.replicas) - 1
+		moved := t.replicas[last]
+		t.replicas[b.Slot], moved.block.Slot = moved, b.Slot
+		t.replicas[last] = waiter{}
+		t.replicas = t.replicas[:last]
+	}
+	t.keys.leave(b)
+}
+
+// Unblock ends a wait without success: with an error, or if that is nil with the reply of a timeout. It returns false
+// if the client does not wait in a way that can time out.
+func (t *Table) Unblock(cl *session.Client, with error) bool {
+	b := cl.Block
+	if b == nil || b.TimedOut == nil {
+		return false
+	}
+	cmd := t.answer(cl, with, b.TimedOut)
+	if with != nil {
+		t.metrics.CountRejected(cmd)
+	}
+	return true
+}
+
+// Complete answers a blocked client whose work was done elsewhere: with OK, or with the error of that work.
+func (t *Table) Complete(cl *session.Client, err error) {
+	cmd := t.answer(cl, err, (*resp.Writer).OK)
+	if err != nil {
+		t.metrics.CountFailed(cmd)
+	}
+}
+
+// answer ends a wait with an error, or if that is nil with a reply. It returns the command that waited.
+func (t *Table) answer(cl *session.Client, err error, reply func(w *resp.Writer)) *command.Decl {
+	b := cl.Block
+	t.Remove(cl, b)
+	mark := len(cl.W.Buf)
+	if err != nil {
+		t.writeError(cl, err)
+	} else {
+		reply(&cl.W)
+	}
+	cmd, _ := t.front.Commands.Find(b.Argv) // a command that blocks is known
+	ns := t.front.Monotonic() - b.StartedNs
+	t.metrics.CountWait(cmd, ns)
+	t.observers.Unblocked(&observe.Completion{
+		Client: cl, Cmd: cmd, Ns: ns, ReplyAt: mark, ReplyEnd: len(cl.W.Buf), ReplyBytes: observe.ReplyBytes(cl, mark),
+		Wait: b, Err: err,
+	})
+	deliver(cl, mark)
+	return cmd
+}
+
+func (t *Table) writeError(cl *session.Client, err error) {
+	cl.W.Error(err.Error())
+	t.front.Stats.CountError(err.Error())
+}
+
+// deliver sends the reply that begins at mark, unless CLIENT REPLY suppresses it.
+func deliver(cl *session.Client, mark int) {
+	session.Suppress(cl, mark, false)
+	cl.FlushPushes()
+	cl.Wake()
+}
+
+// EndShutdownWaits answers the clients that wait for a shutdown which has failed or been cancelled.
+func (t *Table) EndShutdownWaits(err error) {
+	for cl := range t.front.Clients.All {
+		if b := cl.Block; b != nil && b.Kind == session.BlockShutdown {
+			t.Remove(cl, b)
+			mark := len(cl.W.Buf)
+			t.writeError(cl, err)
+			deliver(cl, mark)
+		}
+	}
+}
+
+// ServeReplicaWaits answers the clients whose wait for replicas is over. A command that has set Route.Replicated runs
+// again instead.
+func (t *Table) ServeReplicaWaits(run Run) {
+	for _, w := range slices.Clone(t.replicas) {
+		cl := w.client
+		mark := len(cl.W.Buf)
+		if cl.Block != w.block || !w.block.Ready(&cl.W) {
+			continue
+		}
+		t.Remove(cl, w.block)
+		if cl.Route.Replicated {
+			cl.Block = &session.Block{Kind: session.BlockPostponed, Argv: w.block.Argv, StartedNs: w.block.StartedNs}
+			t.postponed = append(t.postponed, cl)
+			t.resumePostponed(run)
+			continue
+		}
+		session.Suppress(cl, mark, false)
+		cl.Wake()
+	}
+}
+
+// TimeOut answers the clients whose deadline has passed. It returns the next deadline in Unix ms, or 0.
+func (t *Table) TimeOut() (nextMs int64) {
+	for len(t.deadlines) > 0 {
+		first := t.deadlines[0]
+		if first.block.Deadline > t.front.NowMs() {
+			return first.block.Deadline
+		}
+		ended := t.Unblock(first.client, nil)
+		invariant.Check(ended, "waiting: client %d has a deadline without a reply for it", first.client.ID)
+	}
+	return 0
+}
+
+// Counts are for INFO.
+type Counts struct {
+	Clients    int // that are blocked or postponed
+	Keys       int // that clients wait for
+	KeysOnGone int // of those, the keys whose deletion wakes a client
+	Deadlines  int // clients that wait until a deadline
+}
+
+// Counts counts the waiting clients.
+func (t *Table) Counts() Counts {
+	clients := t.blocked + len(t.postponed) + len(t.locks.waiting)
+	for _, l := range t.lines {
+		clients += l.Len()
+	}
+	return Counts{Clients: clients, Keys: t.keys.names, KeysOnGone: t.keys.onGone, Deadlines: len(t.deadlines)}
+}
+
+// Earlier returns the earlier of two times, of which 0 means never.
+func Earlier(a, b int64) int64 {
+	if a == 0 || b != 0 && b < a {
+		return b
+	}
+	return a
+}

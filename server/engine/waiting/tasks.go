@@ -1,0 +1,175 @@
+package waiting
+
+import (
+	"slices"
+
+	"valkey/frontend/session"
+)
+
+// Task is the long part of a command on a huge value: what the command reads or builds before it takes effect. Slices
+// of the task run between batches. Its client waits, and other clients are served as if the command had not arrived.
+// When the task is done, the command runs again from its beginning and uses the result. Permissions, the server's role,
+// memory and keys are therefore checked at that time, and the command's effects and events are ordered there.
+type Task interface {
+	// Step processes about so many elements and reports whether there are more. Other tasks may have run before the first
+	// call, and commands between any two.
+	Step(elements int) (more bool)
+	// End releases what the task holds, whether the command has used it or not.
+	End()
+}
+
+// tasks are those of all clients. A client has at most one, in exactly one of the fields.
+type tasks struct {
+	queue   []clientTask                   // in the order of arrival; only the first is stepped
+	stream  clientTask                     // of the primary's stream, which steps it through StepStream
+	outside map[*session.Client]clientTask // that goroutines work on
+	done    clientTask                     // whose command is running again
+}
+
+type clientTask struct {
+	Task
+	client  *session.Client
+	release func() // frees the command's arguments; nil if they are a copy
+}
+
+func (t clientTask) end() {
+	t.End()
+	if t.release != nil {
+		t.release()
+	}
+}
+
+// retainer is a session.Link that can leave a huge request where it was received: see netloop.Conn.Retain.
+type retainer interface {
+	Retain(size int) (release func())
+}
+
+const (
+	// taskElements is how many elements a step gets, and taskSteps how many steps a slice has at most.
+	taskElements = 16
+	taskSteps    = 32
+	// taskSliceNs is the time after which a slice begins no further step.
+	taskSliceNs = 300_000
+)
+
+// KeepArgv returns arguments that outlive the batch, with their size. With inPlace, those of a huge request stay where
+// they were received until release is called. Otherwise they are a copy, and release is nil.
+func KeepArgv(c *session.Call, inPlace bool) (argv [][]byte, size int, release func()) {
+	// A command that has waited has no size, and is a copy already.
+	if r, ok := c.Client.Link.(retainer); ok && inPlace && c.Size > 0 {
+		if release = r.Retain(c.Size); release != nil {
+			return slices.Clone(c.Argv), c.Size, release
+		}
+	}
+	argv, size = session.CopyArgv(c.Argv)
+	return argv, size, nil
+}
+
+func blockFor(c *session.Call, task Task) clientTask {
+	cl, b := c.Client, &session.Block{Kind: session.BlockTask, StartedNs: c.StartNs}
+	var release func()
+	b.Argv, cl.ArgvBytes, release = KeepArgv(c, true)
+	cl.Block = b
+	return clientTask{task, cl, release}
+}
+
+// Defer blocks the client of a call until its task is done.
+func (t *Table) Defer(c *session.Call, task Task) {
+	if c.Client.Class() == session.ClassPrimary {
+		t.tasks.stream = blockFor(c, task)
+		return
+	}
+	t.tasks.queue = append(t.tasks.queue, blockFor(c, task))
+}
+
+// DeferOutside is Defer for a task that a goroutine works on, and that is never stepped.
+func (t *Table) DeferOutside(c *session.Call, task Task) {
+	if t.tasks.outside == nil {
+		t.tasks.outside = map[*session.Client]clientTask{}
+	}
+	t.tasks.outside[c.Client] = blockFor(c, task)
+}
+
+// FinishOutside runs the command of such a task. If the client has left, the task has been ended, and nothing happens.
+func (t *Table) FinishOutside(cl *session.Client, task Task, run Run) {
+	if waiting := t.tasks.outside[cl]; waiting.Task == task {
+		delete(t.tasks.outside, cl)
+		t.finishTask(waiting, run)
+	}
+}
+
+// FinishedTask returns the task for which a client's command is running again, or nil.
+func (t *Table) FinishedTask(cl *session.Client) Task {
+	if done := &t.tasks.done; done.client == cl {
+		return done.Task
+	}
+	return nil
+}
+
+// StepTasks runs a slice of the first task, and its command once the task is done. It reports whether tasks are left.
+func (t *Table) StepTasks(run Run) (more bool) {
+	if len(t.tasks.queue) == 0 {
+		return false
+	}
+	first := t.tasks.queue[0]
+	if t.stepTask(first) {
+		return true
+	}
+	t.tasks.queue = slices.Delete(t.tasks.queue, 0, 1)
+	t.finishTask(first, run)
+	return len(t.tasks.queue) > 0
+}
+
+// StreamBusy reports whether a command of the primary's stream waits for its task.
+func (t *Table) StreamBusy() bool { return t.tasks.stream.Task != nil }
+
+// StepStream is StepTasks for the task of the primary's stream.
+func (t *Table) StepStream(run Run) (more bool) {
+	task := t.tasks.stream
+	if task.Task == nil {
+		return false
+	}
+	if t.stepTask(task) {
+		return true
+	}
+	t.tasks.stream = clientTask{}
+	t.finishTask(task, run)
+	return false
+}
+
+func (t *Table) stepTask(task clientTask) (more bool) {
+	start := t.front.Monotonic()
+	for range taskSteps {
+		more = task.Step(taskElements)
+		if !more || t.front.Monotonic()-start >= taskSliceNs {
+			break
+		}
+	}
+	t.audit.Accept()
+	return more
+}
+
+// finishTask runs the command of a task that is done and has left its list.
+func (t *Table) finishTask(task clientTask, run Run) {
+	t.tasks.done = task
+	t.rerun([]*session.Client{task.client}, session.BlockTask, run)
+	t.tasks.done = clientTask{}
+	task.end()
+	t.audit.Accept()
+}
+
+// dropTask ends the task of a client that no longer waits.
+func (t *Table) dropTask(cl *session.Client) {
+	all := &t.tasks
+	if all.stream.client == cl {
+		all.stream.end()
+		all.stream = clientTask{}
+	} else if outside, ok := all.outside[cl]; ok {
+		outside.end()
+		delete(all.outside, cl)
+	} else if i := slices.IndexFunc(all.queue, func(o clientTask) bool { return o.client == cl }); i >= 0 {
+		all.queue[i].end()
+		all.queue = slices.Delete(all.queue, i, i+1)
+	}
+	t.audit.Accept()
+}

@@ -1,0 +1,50 @@
+package watching
+
+import (
+	"strconv"
+
+	"valkey/configs"
+	"valkey/frontend/session"
+	"valkey/server/engine/observe"
+)
+
+// Events publishes keyspace events.
+type Events struct {
+	front     *session.Front
+	observers *observe.List
+	channel   []byte // scratch space
+}
+
+// NewEvents returns a publisher to the subscribers of front.
+func NewEvents(front *session.Front, observers *observe.List) *Events {
+	return &Events{front: front, observers: observers}
+}
+
+// Publish sends an event on the channels that notify-keyspace-events asks for, if that includes the event's class.
+func (v *Events) Publish(class configs.NotifyFlags, event string, db int, key []byte) {
+	flags, subs := v.front.Config.NotifyKeyspaceEvents, &v.front.PubSub
+	if flags&class == 0 || subs.Channels.Len()+subs.Patterns.Len() == 0 {
+		return
+	}
+	if flags&configs.NotifyKeyspace != 0 {
+		v.channel = append(appendChannel(v.channel[:0], "__keyspace@", db), key...)
+		v.send([]byte(event))
+	}
+	if flags&configs.NotifyKeyevent != 0 {
+		v.channel = append(appendChannel(v.channel[:0], "__keyevent@", db), event...)
+		v.send(key)
+	}
+	v.channel = session.Emptied(v.channel)
+}
+
+func (v *Events) send(message []byte) {
+	if v.observers.WantPushes() {
+		v.front.PubSub.Listeners(v.channel, v.observers.Pushing)
+	}
+	v.front.Publish(v.channel, message)
+}
+
+func appendChannel(b []byte, prefix string, db int) []byte {
+	b = strconv.AppendInt(append(b, prefix...), int64(db), 10)
+	return append(b, "__:"...)
+}

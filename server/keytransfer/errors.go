@@ -1,0 +1,17 @@
+package keytransfer
+
+import (
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+)
+
+// The stages of a migration that the network can fail in, as clients are told.
+const (
+	errConnecting = resp.Error("IOERR error or timeout connecting to the client")
+	errWriting    = resp.Error("IOERR error or timeout writing to target instance")
+	errReading    = resp.Error("IOERR error or timeout reading to target instance")
+)
+
+func errTarget(reply []byte) resp.Error {
+	return engine.Errorf("Target instance replied with error: %s", reply)
+}

@@ -1,0 +1,328 @@
+package keytransfer
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"syscall"
+	"time"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/shell"
+	"valkey/server/engine"
+)
+
+// sender carries keys to one other server, one migration after the other, over a connection that it keeps for a while
+// when it has nothing to do. Migrations hold the engine lock only to pack keys and to delete what has arrived.
+type sender struct {
+	m       *Migrator
+	address string
+	hold    func(func()) // runs a function under the engine lock
+
+	queue []*engine.Migration // guarded by the engine lock; each stands for a client that waits, or has gone since
+	wake  chan struct{}       // one place: there is something in the queue
+
+	// The rest is the sender's own.
+	conn net.Conn
+	stop func() bool // of the conn's being closed with the Migrator's context
+	in   *bufio.Reader
+	db   int64 // that is selected there; -1 if that is not known
+	buf  []byte
+}
+
+const (
+	// courierIdle is how long a connection without work is kept.
+	courierIdle = 10 * time.Second
+	// couriersKept is how many connections are kept without work.
+	couriersKept = 64
+	// courierChunk is how much is written at once: each chunk has the migration's whole timeout.
+	courierChunk = 64 << 10
+	// courierLine bounds a line of a reply.
+	courierLine = 4 << 10
+	// pausePoll is how often a migration checks whether writes are still paused.
+	pausePoll = 10 * time.Millisecond
+)
+
+func (c *sender) run() {
+	defer c.hangUp()
+	idle := time.NewTimer(courierIdle)
+	defer idle.Stop()
+	for {
+		m, stay := c.take(false)
+		for m != nil {
+			c.carry(m)
+			m, stay = c.take(false)
+		}
+		if !stay {
+			return
+		}
+		idle.Reset(courierIdle)
+		select {
+		case <-c.wake:
+		case <-idle.C:
+			if m, stay := c.take(true); m != nil {
+				c.carry(m)
+			} else if !stay {
+				return
+			}
+		case <-c.m.Context.Done():
+			return
+		}
+	}
+}
+
+// take takes the next migration. Without one it reports whether the sender is to stay: it has not been idle for long,
+// and there are not too many. One that does not stay is nobody's any more.
+func (c *sender) take(long bool) (m *engine.Migration, stay bool) {
+	e := c.m.Engine
+	e.Lock()
+	defer e.Unlock()
+	if len(c.queue) > 0 {
+		m, c.queue = c.queue[0], c.queue[1:]
+		return m, true
+	}
+	if long || len(c.m.senders) > couriersKept {
+		delete(c.m.senders, c.address)
+		return nil, false
+	}
+	return nil, true
+}
+
+func (c *sender) hangUp() {
+	if c.conn != nil {
+		c.stop()
+		_ = c.conn.Close() // nothing is under way on it
+		c.conn = nil
+	}
+	c.db = -1
+}
+
+// carry brings a migration to its end. A connection that turns out to be broken before anything was answered is
+// replaced once: the other side may have closed it long ago.
+func (c *sender) carry(m *engine.Migration) {
+	t := attempt{c: c, m: m, timeout: time.Duration(m.Timeout) * time.Millisecond}
+	err := t.send()
+	if t.broken && !t.answered && !errors.Is(t.cause, os.ErrDeadlineExceeded) && !errors.Is(err, errConnecting) {
+		c.hangUp()
+		t = attempt{c: c, m: m, timeout: t.timeout}
+		c.hold(m.Rewind)
+		err = t.send()
+	}
+	if t.broken {
+		if secured, ok := c.conn.(*tls.Conn); ok {
+			_ = secured.NetConn().Close() // a close_notify would wait five more seconds for a target that does not read
+		}
+		c.hangUp()
+	}
+	c.hold(func() { m.End(err) })
+}
+
+// attempt is one try to carry a migration.
+type attempt struct {
+	c        *sender
+	m        *engine.Migration
+	timeout  time.Duration
+	compress bool
+	broken   bool  // the connection is of no use any more
+	cause    error // why
+	answered bool  // the other side has taken note of something
+	refused  error // the first error that it replied
+}
+
+// send takes parcels until there are no more.
+func (t *attempt) send() error {
+	if err := t.connect(); err != nil {
+		return err
+	}
+	for first := true; ; first = false {
+		var parcels []engine.Parcel
+		for more := true; more; {
+			t.c.hold(func() {
+				parcels, more = t.m.Pack()
+				t.compress = t.c.m.Config.Rdbcompression
+			})
+		}
+		if len(parcels) == 0 {
+			break
+		}
+		arrived, err := t.deliver(parcels, first)
+		t.c.hold(func() { t.m.Unpack(parcels) })
+		if len(arrived) > 0 && !t.delete(arrived) {
+			err = errReading
+		}
+		if err != nil {
+			t.refuse(err) // unless the other side said something before
+			break
+		}
+	}
+	if t.refused != nil {
+		t.c.db = -1
+	}
+	return t.refused
+}
+
+// delete deletes the keys that have arrived, once writes are not paused. It returns false if the server stops first.
+func (t *attempt) delete(keys [][]byte) (done bool) {
+	for {
+		t.c.hold(func() {
+			if done = !t.m.Paused(); done {
+				t.m.Taken(keys)
+			}
+		})
+		if done {
+			return true
+		}
+		select {
+		case <-time.After(pausePoll):
+		case <-t.c.m.Context.Done():
+			return false
+		}
+	}
+}
+
+func (t *attempt) connect() error {
+	if t.c.conn != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(t.c.m.Context, t.timeout)
+	defer cancel()
+	var secured *tls.Config
+	t.c.hold(func() { secured = t.c.m.Certificates() })
+	conn, err := shell.Dial(ctx, t.c.address, "", secured)
+	if err != nil {
+		t.fail(err)
+		// Valkey does not check the outcome of a plain connect, and learns of a refusal when it writes.
+		if secured == nil && errors.Is(err, syscall.ECONNREFUSED) {
+			return errWriting
+		}
+		return errConnecting
+	}
+	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() }) // ends what the sender waits for
+	t.c.conn, t.c.in, t.c.db = conn, bufio.NewReaderSize(conn, courierLine), -1
+	return nil
+}
+
+func (t *attempt) fail(err error) { t.broken, t.cause = true, err }
+
+// deliver sends parcels and returns the keys that were accepted. The first ones go behind what opens the conversation.
+func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte, err error) {
+	c := t.c
+	w := resp.Writer{Buf: c.buf[:0]}
+	opening := 0
+	if first && t.m.Auth != nil {
+		w.Command(t.m.Auth)
+		opening++
+	}
+	if c.db != t.m.DB {
+		w.Command([][]byte{[]byte("SELECT"), fmt.Append(nil, t.m.DB)})
+		opening++
+	}
+	restore := []byte("RESTORE")
+	if t.m.Asking {
+		restore = []byte("RESTORE-ASKING")
+	}
+	var payload []byte
+	for i := range parcels {
+		p := &parcels[i]
+		payload = p.Payload.Append(payload[:0], t.compress)
+		argv := [][]byte{restore, p.Key, fmt.Append(nil, p.TTL), payload}
+		if t.m.Replaces {
+			argv = append(argv, []byte("REPLACE"))
+		}
+		w.Command(argv)
+	}
+	if c.buf = w.Buf; cap(c.buf) > courierKept {
+		c.buf = nil
+	}
+	if err := t.write(w.Buf); err != nil {
+		return nil, errWriting
+	}
+	var refusal error // of the opening: what follows it is refused with it
+	for range opening {
+		line, err := t.read()
+		if err != nil {
+			return nil, errReading
+		}
+		if refusal == nil {
+			refusal = refusedBy(line)
+		}
+	}
+	for i := range parcels {
+		line, err := t.read()
+		if err != nil {
+			return arrived, errReading
+		}
+		switch err := refusedBy(line); {
+		case refusal != nil:
+			t.refuse(refusal)
+		case err != nil:
+			t.refuse(err)
+		default:
+			arrived = append(arrived, parcels[i].Key)
+		}
+	}
+	if refusal == nil {
+		c.db = t.m.DB
+	}
+	return arrived, nil
+}
+
+// courierKept is the largest buffer that is kept between parcels.
+const courierKept = 1 << 20
+
+func (t *attempt) refuse(err error) {
+	if t.refused == nil {
+		t.refused = err
+	}
+}
+
+// refusedBy makes the client's error of a reply that is one.
+func refusedBy(line []byte) error {
+	if len(line) == 0 || line[0] != '-' {
+		return nil
+	}
+	return errTarget(line[1:])
+}
+
+func (t *attempt) write(p []byte) error {
+	for len(p) > 0 {
+		n := min(len(p), courierChunk)
+		err := t.c.conn.SetWriteDeadline(time.Now().Add(t.timeout))
+		if err == nil {
+			_, err = t.c.conn.Write(p[:n])
+		}
+		if err != nil {
+			t.fail(err)
+			return err
+		}
+		p = p[n:]
+	}
+	return nil
+}
+
+// read reads a line, which is good until the next; one that is longer than courierLine breaks the connection.
+func (t *attempt) read() ([]byte, error) {
+	err := t.c.conn.SetReadDeadline(time.Now().Add(t.timeout))
+	var line []byte
+	if err == nil {
+		line, err = t.c.in.ReadSlice('\n')
+	}
+	if err != nil {
+		t.fail(err)
+		return nil, err
+	}
+	t.answered = true
+	return trimLineEnd(line), nil
+}
+
+func trimLineEnd(line []byte) []byte {
+	line = line[:len(line)-1]
+	if n := len(line); n > 0 && line[n-1] == '\r' {
+		line = line[:n-1]
+	}
+	return line
+}

@@ -1,0 +1,80 @@
+package peer_test
+
+import (
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+
+	"valkey/frontend/resp"
+	"valkey/server/peer"
+)
+
+// serve answers OK to every command but a wrong AUTH, and passes the commands on before it answers.
+func serve(t *testing.T) (address string, heard chan string) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	heard = make(chan string, 16)
+	go func() { // ends with the listener
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			in := resp.NewReader(conn)
+			for v, err := in.Read(); err == nil; v, err = in.Read() {
+				var words []string
+				for _, word := range v.Elems {
+					words = append(words, word.Str)
+				}
+				heard <- strings.Join(words, " ")
+				reply := "+OK\r\n"
+				if slices.Contains(words, "wrong") {
+					reply = "-WRONGPASS\r\n"
+				}
+				_, _ = conn.Write([]byte(reply)) // the client's test fails if this does
+			}
+			conn.Close()
+		}
+	}()
+	return l.Addr().String(), heard
+}
+
+func taken(heard chan string) (commands []string) {
+	for len(heard) > 0 {
+		commands = append(commands, <-heard)
+	}
+	return commands
+}
+
+func TestAPoolLogsInOnceAndSelects(t *testing.T) {
+	address, heard := serve(t)
+	pool := peer.NewPool()
+	defer pool.Close()
+	access := peer.Access{Address: address, User: "u", Password: "p"}
+	for _, db := range []int{0, 2, 2} {
+		if _, err := pool.Do(t.Context(), access, db, []string{"PING"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := taken(heard), []string{"AUTH u p", "PING", "SELECT 2", "PING", "PING"}; !slices.Equal(got, want) {
+		t.Errorf("the server got %q, want %q", got, want)
+	}
+}
+
+func TestNoCommandFollowsARefusedLogin(t *testing.T) {
+	address, heard := serve(t)
+	_, err := peer.NewPool().Do(t.Context(), peer.Access{Address: address, Password: "wrong"}, 0, []string{"PING"})
+	if got := taken(heard); !errors.Is(err, resp.Error("WRONGPASS")) || !slices.Equal(got, []string{"AUTH wrong"}) {
+		t.Errorf("%v; the server got %q", err, got)
+	}
+}
+
+func TestAnUnknownHostIsNotThisMachine(t *testing.T) {
+	address, heard := serve(t)
+	access := peer.Access{Address: strings.TrimPrefix(address, "127.0.0.1"), Password: "p"}
+	if _, err := peer.NewPool().Do(t.Context(), access, 0, []string{"PING"}); err == nil || len(heard) > 0 {
+		t.Errorf("%v; the server got %q", err, taken(heard))
+	}
+}
