@@ -62,6 +62,7 @@ func (p *Primary) start(s core.Start) {
 // made hears that a copy is written, though not all of it may be on its way, or that it failed.
 func (p *Primary) made(c *core.Copy, err error) {
 	if err != nil && !c.ByFile {
+		// Matched by Valkey's tests: the whole text.
 		p.Log.Warn().Err(err).Msg("Background RDB transfer error")
 	}
 	delete(p.copies, c)
@@ -119,7 +120,7 @@ func (p *Primary) writeHead(c *core.Copy, t *transfer, o snapshot.Options) {
 func (p *Primary) await(f *follower, c *core.Copy) {
 	switch {
 	case f.RDBChannel:
-		p.claim(f, c.Offset)
+		p.reserve(f, c.Offset)
 	case !f.RDBOnly:
 		f.reader = p.history.Read(c.Offset)
 		p.history.ForceSelect()
@@ -160,8 +161,8 @@ func (p *Primary) sendFile(f *follower) {
 		}
 	}
 	if err != nil {
-		p.Log.Warnf("SYNC failed. Can't open DB after BGSAVE: %s", err)
-		p.Engine.Kill(f.client)
+		p.Log.Warnf("Full sync failed: cannot open the saved snapshot: %s", err)
+		p.Engine.Front.Kill(f.client)
 		return
 	}
 	f.file = newFileFeed(file, size, p.Wake)
@@ -172,7 +173,7 @@ func (p *Primary) sendFile(f *follower) {
 
 // lookAfterCopies moves on the replicas that have been sent their copy.
 func (p *Primary) lookAfterCopies() {
-	for _, cl := range slices.Backward(p.Engine.Followers) {
+	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) {
 		p.lookAfterCopy(followerOf(cl))
 	}
 }
@@ -181,18 +182,17 @@ func (p *Primary) lookAfterCopy(f *follower) {
 	switch {
 	case f.Refused():
 		if f.outlet.Empty() {
-			p.Engine.Kill(f.client)
+			p.Engine.Front.Kill(f.client)
 		}
 		return
 	case f.file != nil && f.file.failed.Load():
-		p.Log.Warnf("Read error sending DB to replica: %s", f.Name)
-		p.Engine.Kill(f.client)
+		p.Log.Warnf("Full sync of replica %s failed: cannot read the saved snapshot", f.Name)
+		p.Engine.Front.Kill(f.client)
 		return
 	case f.file != nil && f.file.done.Load():
 		f.endCopy()
 	case f.State == session.ReplicaWaitEnd && f.piece != nil && f.piece.Done():
-		p.Log.Notef("Streamed RDB transfer with replica %s succeeded (socket). Waiting for REPLCONF ACK from replica to "+
-			"enable streaming", f.Name)
+		p.Log.Notef("Replica %s has been sent the snapshot; the stream starts at its first REPLCONF ACK", f.Name)
 		f.endCopy()
 		f.outlet.Switch(nil)
 		p.Pause.Here()

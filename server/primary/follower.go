@@ -17,6 +17,7 @@ type follower struct {
 	conn   *netloop.Conn
 	outlet *repl.Outlet
 	reader *repl.Reader // its place in the stream; nil before its snapshot begins
+	users  *usersFeed   // around reader, once that is sent to a replica that takes users
 
 	// While its copy is made and sent.
 	transfer *transfer // nil for one that goes through the data file

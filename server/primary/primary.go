@@ -11,9 +11,13 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/server/engine"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
 	"valkey/server/persist"
 	"valkey/server/primary/core"
 	"valkey/server/repl"
+	"valkey/server/strict/barrier"
 )
 
 // Options are what a Primary needs.
@@ -25,6 +29,8 @@ type Options struct {
 	Log     *shell.Log
 	Wake    func()       // has the first loop tick soon; from any goroutine
 	Pause   *shell.Pause // where a test stops the process, when a copy has been sent
+	Awaited func() bool  // whether clients wait for a full sync, which is not delayed then
+	Users   Users
 }
 
 // Primary is the server as those see it who copy it. The engine lock guards it; all methods want that.
@@ -33,14 +39,15 @@ type Primary struct {
 	core    core.Primary
 	history *repl.History
 
-	copies map[*core.Copy]*transfer // that go straight to replicas, until they are written
-	claims map[uint64]*claim        // by the client that gets the snapshot
-	// claimTime is how long the stream is kept for a replica whose snapshot has been sent, or broken off.
-	claimTime time.Duration
+	copies       map[*core.Copy]*transfer // that go straight to replicas, until they are written
+	reservations map[uint64]*reservation  // by the client that gets the snapshot
+	// reservationTime is how long the stream is kept for a replica whose snapshot has been sent, or broken off.
+	reservationTime time.Duration
 
 	sent         atomic.Uint64 // bytes, to replicas
 	nextSecondMs int64
 	quiet        bool  // see Feed
+	usersDue     bool  // see AnnounceUsers
 	progress     bool  // a replica, or the append-only file, has got further
 	grownTo      int64 // where the stream ended at the last look
 	inFile       int64 // where the append-only file was
@@ -49,8 +56,8 @@ type Primary struct {
 
 // Open makes a zero Primary ready.
 func (p *Primary) Open(o Options) {
-	p.Options, p.history, p.claimTime = o, o.Engine.History, claimTime
-	p.copies, p.claims = make(map[*core.Copy]*transfer), make(map[uint64]*claim)
+	p.Options, p.history, p.reservationTime = o, o.Engine.History, reservationTime
+	p.copies, p.reservations = make(map[*core.Copy]*transfer), make(map[uint64]*reservation)
 }
 
 // Feed ends a batch: what that has added to the stream goes out, and what is due is done. It returns when it has to run
@@ -61,13 +68,17 @@ func (p *Primary) Feed(nowMs int64, quiet bool) (nextMs int64) {
 	if nowMs >= p.nextSecondMs {
 		p.nextSecondMs = nowMs + 1000
 		p.second()
+		h.Age()
 	}
 	if n := p.Storage.Jobs.Ended(); n != p.ended {
 		p.ended = n
 		p.step(core.Idle{})
 	}
-	if p.mayAsk() && e.TakeAcksWanted() { // else once it may
+	if p.mayAsk() && e.Repl.TakeAcksWanted() { // else once it may
 		p.Ask()
+	}
+	if p.usersDue {
+		p.sendUsers()
 	}
 	if h.TakeGrown() {
 		p.pull()
@@ -79,7 +90,7 @@ func (p *Primary) Feed(nowMs int64, quiet bool) (nextMs int64) {
 	}
 	if p.progress {
 		p.progress = false
-		e.RefreshGoodReplicas()
+		e.Repl.RefreshGoodReplicas()
 		e.CheckReplicaWaits()
 	}
 	return p.nextSecondMs
@@ -87,16 +98,16 @@ func (p *Primary) Feed(nowMs int64, quiet bool) (nextMs int64) {
 
 // pull has every replica's connection look for what is new in the stream.
 func (p *Primary) pull() {
-	for _, cl := range slices.Backward(p.Engine.Followers) { // one may be closed on the way
+	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) { // one may be closed on the way
 		f := followerOf(cl)
 		if f.reader == nil {
 			continue
 		}
 		if f.reader.Offset() < p.grownTo { // what this batch has added, nobody has had a chance to take
-			p.Engine.CheckOutput(cl)
+			p.Engine.Front.CheckOutput(cl)
 		}
 		if cl.CloseASAP {
-			p.releaseClaim(cl.ID)
+			p.releaseReservation(cl.ID)
 		}
 		f.conn.Pull()
 	}
@@ -104,7 +115,7 @@ func (p *Primary) pull() {
 }
 
 func (p *Primary) second() {
-	for _, cl := range p.Engine.Followers {
+	for _, cl := range p.Engine.Repl.Replicas() {
 		f := followerOf(cl)
 		switch {
 		case f.piece != nil:
@@ -114,10 +125,10 @@ func (p *Primary) second() {
 		}
 		f.Received = f.conn.NetIn()
 		f.CopyBeside = f.State == session.ReplicaLoads &&
-			slices.ContainsFunc(p.Engine.Followers, func(other *session.Client) bool { return other.ID == f.RDBClient })
+			slices.ContainsFunc(p.Engine.Repl.Replicas(), func(other *session.Client) bool { return other.ID == f.RDBClient })
 	}
 	p.step(core.Second{})
-	p.releaseLateClaims()
+	p.expireReservations()
 	p.Engine.CheckReplicaWaits() // the append-only file may have been switched off
 }
 
@@ -126,16 +137,19 @@ func (p *Primary) world() core.World {
 	c, e, s := p.Config, p.Engine, p.Storage
 	w := core.World{
 		Saving: s.Running(persist.Save), Copying: s.Running(persist.Sync), Busy: s.Running() || e.Busy(),
-		Replica: e.Gated(engine.GateReplica), Loading: s.Loading(),
+		Replica: e.Gates.Any(gate.Replica), Loading: s.Loading(),
 		Keys: s.Keys(), Bytes: int64(e.Store.Used()), SlowSave: c.RdbKeySaveDelay != 0,
 		Diskless: c.ReplDisklessSync, DelaySeconds: c.ReplDisklessSyncDelay, Enough: c.ReplDisklessSyncMaxReplicas,
 		Timeout: c.ReplTimeout, PingPeriod: c.ReplPingReplicaPeriod,
-		SavePoints: len(c.Save) > 0, Persistent: len(c.Save) > 0 || e.AOF != nil, RemoveFiles: c.RdbDelSyncFiles,
+		SavePoints: len(c.Save) > 0, Persistent: len(c.Save) > 0 || e.Effects.AOF() != nil, RemoveFiles: c.RdbDelSyncFiles,
 		Backlog: p.history.Active(), BacklogTTL: c.ReplBacklogTtl, Quiet: p.quiet,
+	}
+	if p.Awaited() {
+		w.DelaySeconds = 0
 	}
 	if c.MinSyncReplicas > 0 {
 		w.BacklogTTL = 0 // the position lives in the history
-		if !e.Barrier.Serves() {
+		if !barrier.Of(&e.Parts).Serves() {
 			w.DelaySeconds = 0 // clients may be waiting for this replica
 		}
 	}
@@ -147,7 +161,7 @@ func (p *Primary) step(ev core.Event) {
 	for _, a := range p.core.Step(ev, p.world(), p.Engine.NowMs()) {
 		p.do(a)
 	}
-	p.Engine.RefreshGoodReplicas()
+	p.Engine.Repl.RefreshGoodReplicas()
 }
 
 func (p *Primary) do(a core.Action) {
@@ -171,7 +185,7 @@ func (p *Primary) do(a core.Action) {
 	case core.SignOfLife:
 		shellOf(a.F).say("\n")
 	case core.Drop:
-		p.Engine.Kill(shellOf(a.F).client)
+		p.Engine.Front.Kill(shellOf(a.F).client)
 	case core.Abort:
 		p.abort(a.Copy)
 	case core.Ping:
@@ -194,8 +208,8 @@ func (p *Primary) Ask() { p.add(wireGetAck) }
 
 // add appends what changes no data to the stream, unless strict mode forbids that.
 func (p *Primary) add(wire []byte) {
-	if !p.Engine.Barrier.Mute() {
-		p.history.Append(engine.AnyDB, wire)
+	if !p.Engine.Gates.Any(gate.StreamBlocked) {
+		p.history.Append(effects.AnyDB, wire)
 	}
 }
 
@@ -208,7 +222,7 @@ func (p *Primary) AskIfQuiet() {
 
 func (p *Primary) mayAsk() bool {
 	e := p.Engine
-	return len(e.Followers) > 0 && !e.Gated(engine.GateReplica) && !e.Paused(engine.PauseReplicas)
+	return len(e.Repl.Replicas()) > 0 && !e.Gates.Any(gate.Replica) && !e.Pauses.Holds(waiting.Heartbeats)
 }
 
 // Acknowledged is told that a replica has said how far it is.
@@ -235,11 +249,11 @@ func (p *Primary) Dropped(cl *session.Client) {
 
 // DropAll closes the links to all replicas. They come back and ask how to go on.
 func (p *Primary) DropAll() {
-	for _, cl := range slices.Clone(p.Engine.Followers) {
-		p.Engine.Kill(cl)
+	for _, cl := range slices.Clone(p.Engine.Repl.Replicas()) {
+		p.Engine.Front.Kill(cl)
 	}
-	for id := range p.claims {
-		p.releaseClaim(id)
+	for id := range p.reservations {
+		p.releaseReservation(id)
 	}
 }
 
@@ -248,7 +262,7 @@ func (p *Primary) Traffic() uint64 { return p.sent.Load() }
 
 // Lagging reports whether a replica lacks something that it may still get before the server ends.
 func (p *Primary) Lagging() bool {
-	return slices.ContainsFunc(p.Engine.Followers, func(cl *session.Client) bool {
+	return slices.ContainsFunc(p.Engine.Repl.Replicas(), func(cl *session.Client) bool {
 		return cl.Replica.AckOffset != p.history.Offset()
 	})
 }
@@ -256,7 +270,7 @@ func (p *Primary) Lagging() bool {
 // TellLagging logs what replicas lack when the server ends.
 func (p *Primary) TellLagging() {
 	lagging, nowMs := 0, p.Engine.NowMs()
-	for _, cl := range p.Engine.Followers {
+	for _, cl := range p.Engine.Repl.Replicas() {
 		r := cl.Replica
 		if r.AckOffset == p.history.Offset() {
 			continue
@@ -266,10 +280,12 @@ func (p *Primary) TellLagging() {
 		if r.State == session.ReplicaOnline {
 			seconds = nowMs/1000 - r.AckMs/1000
 		}
-		p.Log.Notef("Lagging replica %s reported offset %d behind master, lag=%d, state=%s.", name(cl),
+		// Matched by Valkey's tests: "Lagging replica".
+		p.Log.Notef("Lagging replica %s: %d bytes behind, last ACK %d s ago, state %s", name(cl),
 			p.history.Offset()-r.AckOffset, seconds, r.State)
 	}
-	if n := len(p.Engine.Followers); n > 0 {
-		p.Log.Notef("%d of %d replicas are in sync when shutting down.", n-lagging, n)
+	if n := len(p.Engine.Repl.Replicas()); n > 0 {
+		// Matched by Valkey's tests: "N of M replicas are in sync".
+		p.Log.Notef("%d of %d replicas are in sync at shutdown", n-lagging, n)
 	}
 }

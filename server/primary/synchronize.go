@@ -6,6 +6,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/primary/core"
 	"valkey/server/repl"
 )
@@ -19,8 +20,9 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	if err := p.mayFollow(cl); err != nil {
 		return err
 	}
-	p.Log.Notef("Replica %s asks for synchronization", name(cl))
+	p.Log.Notef("Replica %s asks to synchronize", name(cl))
 	if y.WrongOffset != nil {
+		// Matched by Valkey's tests: the whole text.
 		p.Log.Warnf("Replica %s asks for synchronization but with a wrong offset", name(cl))
 		return y.WrongOffset
 	}
@@ -37,8 +39,7 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 			p.Engine.Stats.PartialSyncsRefused++
 		}
 		if cl.Replica.DualChannel {
-			p.Log.Notef("Replica %s is capable of dual channel synchronization, and partial sync isn't possible. Full sync "+
-				"will continue with dedicated RDB channel.", name(cl))
+			p.Log.Notef("Replica %s needs a full sync, and will get its snapshot over a second connection", name(cl))
 			cl.W.Simple("DUALCHANNELSYNC")
 			return nil
 		}
@@ -51,7 +52,7 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 func (p *Primary) mayFollow(cl *session.Client) error {
 	r := cl.Replica
 	switch {
-	case p.Engine.Gated(engine.GateStale):
+	case p.Engine.Gates.Any(gate.Stale):
 		return errNoPrimaryLink
 	case cl.OutputBytes() > 0:
 		return errPendingOutput
@@ -70,23 +71,24 @@ func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 		return true
 	case repl.OtherHistory:
 		if strings.HasPrefix(y.ID, "?") {
-			log.Notef("Full resync requested by replica %s", name(cl))
+			log.Notef("Replica %s asks for a full sync", name(cl))
 		} else {
-			log.Notef("Partial resynchronization not accepted: Replication ID mismatch (Replica asked for '%s', "+
-				"my replication IDs are '%s' and '%s')", y.ID, h.ID(), second)
+			log.Notef("A full sync is needed: the replica follows history '%s', and this server knows '%s' and '%s'",
+				y.ID, h.ID(), second)
 		}
 	case repl.BeyondSecond:
-		log.Notef("Partial resynchronization not accepted: Requested offset for second ID was %d, "+
-			"but I can reply up to %d", y.Offset, upTo)
+		log.Notef("A full sync is needed: the replica is at offset %d of the previous history, which this server left at %d",
+			y.Offset, upTo)
 	case repl.NoBacklog:
-		log.Notef("Unable to partial resync with replica %s for lack of backlog (Replica request was: %s:%d).",
+		// Matched by Valkey's tests: the text up to the colon.
+		log.Notef("Unable to partial resync with replica %s for lack of backlog: it is at %s:%d, and no backlog is kept",
 			name(cl), y.ID, y.Offset)
 	case repl.OutsideBacklog:
-		log.Notef("Unable to partial resync with replica %s for lack of backlog (Replica request was %s:%d, "+
-			"and I can only reply with the range [%d, %d]).", name(cl), y.ID, y.Offset, h.First(), h.First()+h.Len())
+		// Matched by Valkey's tests: the text up to the colon.
+		log.Notef("Unable to partial resync with replica %s for lack of backlog: it is at %s:%d, and the backlog "+
+			"holds %d to %d", name(cl), y.ID, y.Offset, h.First(), h.First()+h.Len())
 		if y.Offset > h.Offset() {
-			log.Warnf("Warning: replica %s tried to PSYNC with an offset (%d) that is greater than the primary "+
-				"replication offset (%d)", name(cl), y.Offset, h.Offset())
+			log.Warnf("Replica %s is at offset %d, ahead of this primary at %d", name(cl), y.Offset, h.Offset())
 		}
 	}
 	return false
@@ -100,17 +102,17 @@ func (p *Primary) resume(f *follower, offset int64) {
 		f.outlet.Say("+CONTINUE\r\n")
 	}
 	f.reader = p.history.Read(offset - 1)
-	f.outlet.Switch(f.reader)
+	p.feedStream(f)
 	f.conn.Pull()
 	state := session.ReplicaOnline
 	if p.joined(f.RDBClient) {
 		state = session.ReplicaLoads
 	}
-	p.Engine.Follow(f.client, state)
+	p.Engine.Repl.Add(f.client, state)
 	p.Engine.Stats.PartialSyncs++
 	p.step(core.Resumed{F: &f.Follower})
 	behind, _ := f.reader.Behind()
-	p.Log.Notef("Partial resynchronization request from %s accepted. Sending %d bytes of backlog starting from offset %d.",
+	p.Log.Notef("Replica %s resumes from the backlog: %d bytes from offset %d",
 		f.Name, behind, offset)
 }
 
@@ -118,12 +120,12 @@ func (p *Primary) resume(f *follower, offset int64) {
 func (p *Primary) copyTo(f *follower) {
 	e, h := p.Engine, p.history
 	e.Stats.FullSyncs++
-	e.Follow(f.client, session.ReplicaWaitStart)
-	if len(e.Followers) == 1 && !h.Active() {
+	e.Repl.Add(f.client, session.ReplicaWaitStart)
+	if len(e.Repl.Replicas()) == 1 && !h.Active() {
 		h.Renew()
 		h.Activate()
 		second, _ := h.Second()
-		p.Log.Notef("Replication backlog created, my new replication IDs are '%s' and '%s'", h.ID(), second)
+		p.Log.Notef("Keeping a backlog from now on, for the histories '%s' and '%s'", h.ID(), second)
 	}
 	p.step(core.Asked{F: &f.Follower})
 }
@@ -133,6 +135,6 @@ func (p *Primary) stream(f *follower) {
 	if p.history.Offset() == 0 { // so that the offset says that it is there
 		p.add(wirePing)
 	}
-	f.outlet.Switch(f.reader)
+	p.feedStream(f)
 	f.conn.Pull()
 }

@@ -3,7 +3,7 @@ package repl
 import "sync/atomic"
 
 // block is a piece of the stream. The writer, under the engine lock, fills it and then raises used; readers in other
-// goroutines look at no byte beyond used. A full block's successor is set once, before anything is in it.
+// goroutines look at no byte beyond used. A block is closed by its successor, which is set once, while still empty.
 type block struct {
 	start int64 // offset in the stream of the first byte
 	data  []byte

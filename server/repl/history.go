@@ -47,6 +47,7 @@ type History struct {
 	shared     atomic.Pointer[block] // the tail, for readers
 	readers    []*Reader
 	spares     []*block
+	sparesIdle int   // how many of them were not needed since the last Age
 	dubious    int64 // a reader that was ended may still look at the block of this place
 	grown      bool
 }
@@ -89,6 +90,11 @@ func (h *History) Memory() int { return h.memory }
 // SetLimit changes how many bytes the backlog keeps beyond what readers need.
 func (h *History) SetLimit(bytes int64) {
 	h.limit = bytes
+	if h.tail != nil && len(h.tail.data) > h.blockBytes() {
+		// The tail is never trimmed, and may have room for many times the new limit.
+		h.spares, h.sparesIdle = nil, 0
+		h.extend()
+	}
 	h.trim()
 }
 
@@ -105,7 +111,7 @@ func (h *History) Activate() {
 // Stop drops the backlog. No reader may be left.
 func (h *History) Stop() {
 	invariant.Check(len(h.readers) == 0, "repl: the backlog is dropped under %d readers", len(h.readers))
-	h.head, h.spares = nil, nil
+	h.head, h.spares, h.sparesIdle = nil, nil, 0
 	h.setTail(nil)
 	h.bytes, h.memory = 0, 0
 	h.db, h.dubious = AnyDB, -1
@@ -167,7 +173,7 @@ func (h *History) SetBehind(on bool) { h.behind = on }
 // Behind reports whether that is so.
 func (h *History) Behind() bool { return h.behind }
 
-// Append adds a command: engine.EffectSink. Without a backlog it only counts, as who waits for the append-only file
+// Append adds a command: effects.Sink. Without a backlog it only counts, as who waits for the append-only file
 // needs an offset that grows.
 func (h *History) Append(db int, wire []byte) {
 	if h.tail == nil {
@@ -179,6 +185,13 @@ func (h *History) Append(db int, wire []byte) {
 		h.write(appendSelect(make([]byte, 0, selectBytes), db))
 	}
 	h.write(wire)
+}
+
+// Continue adds to the command that Append has begun: effects.PieceSink.
+func (h *History) Continue(piece []byte) {
+	if h.tail != nil {
+		h.write(piece)
+	}
 }
 
 // AppendRaw adds bytes as they came from the primary, so that those who copy us see its very stream. They leave a
@@ -212,13 +225,18 @@ func (h *History) write(p []byte) {
 		if p = p[n:]; len(p) == 0 {
 			return
 		}
-		b := h.newBlock()
-		b.start = h.tail.end()
-		h.tail.next.Store(b)
-		h.setTail(b)
-		h.memory += b.memory()
+		h.extend()
 		h.trim()
 	}
+}
+
+// extend closes the tail, and makes an empty block its successor.
+func (h *History) extend() {
+	b := h.newBlock()
+	b.start = h.tail.end()
+	h.tail.next.Store(b)
+	h.setTail(b)
+	h.memory += b.memory()
 }
 
 func (h *History) setTail(b *block) {
@@ -240,7 +258,7 @@ func (h *History) newBlock() *block {
 	if last := len(h.spares) - 1; last >= 0 {
 		b := h.spares[last]
 		h.spares[last] = nil
-		h.spares = h.spares[:last]
+		h.spares, h.sparesIdle = h.spares[:last], min(h.sparesIdle, last)
 		if len(b.data) == h.blockBytes() {
 			b.start = h.offset
 			b.next.Store(nil)
@@ -254,6 +272,12 @@ func (h *History) newBlock() *block {
 // Trim goes on with dropping what nobody needs, for a bounded time: after a reader that lagged far behind has gone.
 func (h *History) Trim() { h.trim() }
 
+// Age ends a period of the caller's choice, and drops the spare blocks that it has not needed.
+func (h *History) Age() {
+	h.spares = slices.Delete(h.spares, 0, h.sparesIdle)
+	h.sparesIdle = len(h.spares)
+}
+
 // trim drops the oldest blocks that neither the limit nor a reader keeps.
 func (h *History) trim() {
 	if h.tail == nil {
@@ -262,7 +286,7 @@ func (h *History) trim() {
 	needed := h.oldest()
 	for range trimMax {
 		b := h.head
-		size := int64(len(b.data))
+		size := b.used.Load()
 		// A reader whose place is the very end of a block may still have to find the next one through it.
 		if b == h.tail || h.bytes-size <= h.limit || needed <= b.start+size {
 			return
@@ -270,7 +294,7 @@ func (h *History) trim() {
 		h.head = b.next.Load()
 		h.bytes -= size
 		h.memory -= b.memory()
-		if len(h.spares) < sparesMax && b.start > h.dubious {
+		if len(b.data) == h.blockBytes() && len(h.spares)*len(b.data) < spareBytesMax && b.start > h.dubious {
 			h.spares = append(h.spares, b)
 		}
 	}
@@ -298,7 +322,7 @@ func (h *History) Read(offset int64) *Reader {
 	return r
 }
 
-// End ends a reader's claim on the backlog. It may be called again, and while the reader's goroutine is in the middle
+// End ends a reader's hold on the backlog. It may be called again, and while the reader's goroutine is in the middle
 // of sending what Next gave.
 func (h *History) End(r *Reader) {
 	r.ended.Store(true)

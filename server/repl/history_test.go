@@ -319,3 +319,29 @@ func TestReadersBesideTheWriter(t *testing.T) {
 	group.Wait()
 	h.End(ended)
 }
+
+func TestSmallerBacklogTakesEffectAtOnce(t *testing.T) {
+	const limit = 16 << 10
+	h := repl.New(repl.NewID(), 10<<20)
+	h.Activate()
+	reader := h.Read(0)
+	h.AppendRaw([]byte("before"), 0)
+	h.SetLimit(limit)
+	h.AppendRaw([]byte(" and after"), 0)
+	var got []byte
+	for p := reader.Next(limit); len(p) > 0; p = reader.Next(limit) {
+		got = append(got, p...)
+		reader.Sent(len(p))
+	}
+	if string(got) != "before and after" {
+		t.Errorf("across the change of the limit, a reader gets %q", got)
+	}
+	h.End(reader)
+
+	for range 10 {
+		h.AppendRaw(make([]byte, limit), 0)
+	}
+	if h.Len() < limit || h.Len() > 4*limit || h.Memory() > 5*limit {
+		t.Errorf("a backlog of 16 KiB keeps %d bytes in %d", h.Len(), h.Memory())
+	}
+}

@@ -14,7 +14,8 @@ func (h *History) Missed() Missed { return h.missed }
 // Miss notes a command of the primary's stream that failed.
 func (h *History) Miss(command string) {
 	h.Void()
-	if h.missed.Commands++; h.missed.Commands == 1 {
+	h.missed.Commands++
+	if h.missed.Commands == 1 {
 		h.missed.First, h.missed.dataID = command, NewID()
 	}
 }

@@ -56,7 +56,8 @@ func (o *Outlet) Next(limit int) []byte {
 		o.from = nil
 		return said[:min(len(said), limit)]
 	}
-	if o.from = feed; feed == nil {
+	o.from = feed
+	if feed == nil {
 		return nil
 	}
 	b := feed.Next(limit)

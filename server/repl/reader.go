@@ -16,7 +16,7 @@ func (r *Reader) Next(limit int) []byte {
 	at := r.at.Load()
 	for !r.ended.Load() {
 		b := r.block
-		next := b.next.Load() // before used: a block that has a successor is full, and nothing of it is missed
+		next := b.next.Load() // before used: a block that has a successor is closed, and nothing of it is missed
 		from, used := at-b.start, b.used.Load()
 		if from < used {
 			return b.data[from:min(used, from+int64(limit))]

@@ -9,7 +9,11 @@ type Holder struct{ Run, Data string }
 type record struct {
 	set  syncset.Set
 	text string // of set; empty for none
-	void bool   // the data is not the stream's, so no record counts until the next full copy
+
+	ancestry     syncset.Ancestry
+	ancestryText string // empty if text is
+
+	void bool // the data is not the stream's, so no record counts until the next full copy
 }
 
 // Record is the last set in the data: zero if it was never under strict mode.
@@ -18,25 +22,46 @@ func (h *History) Record() syncset.Set { return h.record.set }
 // RecordText is Record as files keep it, empty for none.
 func (h *History) RecordText() string { return h.record.text }
 
-// SetRecord says that the data has reached the record of a set.
-func (h *History) SetRecord(x syncset.Set) {
+// Ancestry says which earlier claims the data descends from.
+func (h *History) Ancestry() syncset.Ancestry { return h.record.ancestry }
+
+// AncestryText is Ancestry as files keep it, empty if there is no record.
+func (h *History) AncestryText() string { return h.record.ancestryText }
+
+// SetRecord says that the data has reached the record of a set, which follows an offset of the stream.
+func (h *History) SetRecord(x syncset.Set, after int64) {
+	h.keepRecord(x, h.record.ancestry.After(h.record.set, after, x))
+}
+
+func (h *History) keepRecord(x syncset.Set, a syncset.Ancestry) {
 	if h.record.void {
 		return
 	}
-	h.record = record{set: x}
+	h.record = record{set: x, ancestry: a}
 	if !x.Number.IsZero() {
-		h.record.text = x.String()
+		h.record.text, h.record.ancestryText = x.String(), a.String()
 	}
 }
 
-// ReadRecord is SetRecord for what a stream or a file says. Empty text is no record; unreadable text voids the data.
-func (h *History) ReadRecord(text string) {
+// ReadRecord is SetRecord for what a stream says. Unreadable text voids the data.
+func (h *History) ReadRecord(text string, after int64) {
 	x, err := syncset.ParseSet(text)
-	if err != nil && text != "" {
+	if err != nil {
 		h.Void()
 		return
 	}
-	h.SetRecord(x)
+	h.SetRecord(x, after)
+}
+
+// RestoreRecord takes over the RecordText and AncestryText of a file. Unreadable text voids the data.
+func (h *History) RestoreRecord(set, ancestry string) {
+	x, setErr := syncset.ParseSet(set)
+	a, ancestryErr := syncset.ParseAncestry(ancestry, x.Number)
+	if setErr != nil && set != "" || ancestryErr != nil {
+		h.Void()
+		return
+	}
+	h.keepRecord(x, a)
 }
 
 // Void says that the data lacks something of the history. The server has no position until its next full copy, and no

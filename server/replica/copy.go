@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync/atomic"
+	"time"
 
 	"valkey/frontend/syncset"
 	"valkey/server/persist"
@@ -40,9 +41,9 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 		return err
 	}
 	if p.Size > 0 {
-		r.Log.Notef("PRIMARY <-> REPLICA sync: receiving %d bytes from primary to %s", p.Size, how)
+		r.Log.Notef("Full sync: a snapshot of %d bytes goes to %s", p.Size, how)
 	} else {
-		r.Log.Notef("PRIMARY <-> REPLICA sync: receiving streamed RDB from primary with EOF to %s", how)
+		r.Log.Notef("Full sync: a snapshot of unknown length goes to %s", how)
 	}
 	received, version, err := f.examine(&counted{from: p, counts: [2]*atomic.Int64{&f.copied, &r.input}})
 	if err != nil {
@@ -60,21 +61,30 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 func (f *primaryLink) examine(copied io.Reader) (io.Reader, rdb.Version, error) {
 	copied, head, broken := snapshot.Look(copied)
 	var l loss
-	err := f.locked(func() error {
-		if err := f.r.Strict.Examine(head.SyncSet, f.answer.Offset); err != nil {
+	var stay time.Duration
+	err := f.locked(func() (err error) {
+		stay, err = f.r.Strict.Examine(head.SyncSet, head.SyncAncestry, f.answer.Offset)
+		if err != nil {
 			return cmp.Or(broken, err)
 		}
 		set, _ := syncset.ParseSet(head.SyncSet) // none or unreadable: no members
-		err := f.step(core.Opened{
+		err = f.step(core.Opened{
 			Lost: head.Lost, SecondID: head.SecondID, SecondOffset: head.SecondOffset, Broken: broken != nil,
 			Empty: head.Empty, Unplaced: head.Unplaced, HasSet: len(set.Members) > 0,
 		})
-		if err == nil && f.discards > 0 {
+		f.accepted = err == nil
+		if f.accepted && f.discards > 0 {
 			l = f.r.discard(f.discards)
 		}
 		return err
 	})
 	f.r.keep(l)
+	if stay > 0 {
+		select {
+		case <-f.ctx.Done():
+		case <-time.After(stay):
+		}
+	}
 	return copied, head.Version, err
 }
 
@@ -83,7 +93,7 @@ func (f *primaryLink) clear() {
 	_ = f.step(core.Cleared{}) // which asks for nothing
 	f.r.DropReplicas()
 	f.r.history.Stop()
-	f.r.history.ReadRecord("")
+	f.r.history.RestoreRecord("", "")
 }
 
 // adopt makes the primary's history this server's, once its data is. The head of the copy names the database that the

@@ -12,7 +12,9 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/server/cluster/routing"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
 	"valkey/store/rdb"
@@ -36,6 +38,8 @@ type primaryLink struct {
 	copyBytes int64        // of the copy that is under way; 0 if nobody knows
 	copied    atomic.Int64 // bytes of it, counted as they come
 	discards  int64        // bytes of the history that it lacks
+	accepted  bool         // its head has been examined, and it will replace the data
+	leftMs    int64        // when the core last turned the primary down
 
 	client     *session.Client // executes the stream; nil unless that is followed
 	down       bool            // the latest stream has ended, at Replica.downMs
@@ -47,6 +51,9 @@ type primaryLink struct {
 	fileWanted int64 // up to where the primary waits for the append-only file; 0 when it does not
 	window     []engine.Prepared
 	wake       chan struct{} // holds one signal that the client may go on; more are the same signal
+
+	live        bool // all that came before the replica could take it has been executed
+	awaitsUsers bool // the primary's users have yet to come; until then the link is not up, and acknowledges for no set
 }
 
 // run follows the primary until there is another one.
@@ -153,7 +160,7 @@ func (f *primaryLink) step(ev core.Event) (err error) {
 		case core.Retry:
 			f.retry = a.After
 		case core.Leave:
-			err = errors.New(a.Why)
+			err, f.leftMs = errors.New(a.Why), f.r.Engine.NowMs()
 		}
 	}
 	return err
@@ -170,6 +177,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 	}); err != nil {
 		return nil, err
 	}
+	// Matched by Valkey's tests: the whole text.
 	r.Log.Notef("Connecting to PRIMARY %s", f.name())
 	return link.Dial(f.ctx, link.Options{
 		Dial: func(ctx context.Context) (net.Conn, error) {
@@ -178,7 +186,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 		Secure:  func(ctx context.Context, c net.Conn) (net.Conn, error) { return shell.Secure(ctx, c, secured) },
 		Note:    func(text string) { r.Log.Line(session.LogNotice, text) },
 		Durable: r.Storage.Synced,
-		Claimed: r.Pause.Here,
+		Paired:  r.Pause.Here,
 		Lend:    r.Engine.Lend,
 		Limits:  &r.limits,
 	})
@@ -192,6 +200,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		who = link.Introduction{
 			User: c.Primaryuser, Password: c.Primaryauth, Address: c.ReplicaAnnounceIp, Port: c.Port, Version: r.Version,
 			Offset: link.NoOffset, DualChannel: c.DualChannelReplicationEnabled, Failover: f.handover != nil,
+			Users: true,
 		}
 		if ended := r.Strict.Ended(); !ended.IsZero() {
 			who.Ended = ended.String()
@@ -202,7 +211,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		case c.TlsReplication && c.TlsPort != 0:
 			who.Port = c.TlsPort // what it would be reached by if it were the primary
 		}
-		if v := r.Engine.ClusterView(); v != nil {
+		if v := routing.View(&r.Engine.Parts); v != nil {
 			who.NodeID = v.Myself.ID
 		}
 		if f.core.Resumes() {
@@ -250,7 +259,7 @@ func (f *primaryLink) resume(id string) {
 		f.r.DropReplicas()
 	}
 	h.Activate()
-	f.r.Log.Notef("PRIMARY <-> REPLICA sync: Primary accepted a Partial Resynchronization.")
+	f.r.Log.Notef("The primary resumes the stream from its backlog")
 }
 
 // leave ends the work for good.
@@ -273,7 +282,10 @@ func (f *primaryLink) noteDown() {
 func (f *primaryLink) disconnect(err error) error {
 	r := f.r
 	var corrupt *link.StreamError
-	lost := core.Lost{Corrupt: errors.As(err, &corrupt), Silent: errors.Is(err, link.ErrSilent)}
+	lost := core.Lost{
+		Corrupt: errors.As(err, &corrupt) || errors.Is(err, errDiverged),
+		Silent:  errors.Is(err, link.ErrSilent),
+	}
 	if cl := f.client; cl != nil {
 		f.client, lost.Followed = nil, true
 		r.lastCommand = cl.LastCommand
@@ -291,7 +303,8 @@ func (f *primaryLink) disconnect(err error) error {
 		f.link = nil
 	}
 	f.ahead, f.held, f.waited, f.fileWanted, f.copyBytes = 0, nil, false, 0, 0
+	f.accepted = false
 	r.history.SetBehind(false)
-	r.Engine.SetGate(engine.GateStale, true)
+	r.Engine.SetGate(gate.Stale, true)
 	return f.step(lost)
 }

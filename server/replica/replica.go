@@ -13,6 +13,7 @@ import (
 	"valkey/frontend/syncset"
 	"valkey/internal/vfs"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/persist"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
@@ -33,6 +34,7 @@ type Options struct {
 	DropReplicas func()             // closes the links of those who copy this server: its history is another one
 	Pause        *shell.Pause       // where a test stops the process, before a stream is asked for
 	Strict       Strict
+	Users        Users
 }
 
 // Strict is what a replica asks of strict mode.
@@ -40,8 +42,9 @@ type Strict interface {
 	// Grant is told that the replica has taken something from its primary. It returns the run id under which that is
 	// acknowledged as a member of a set, or "" if it is not.
 	Grant() (run string)
-	// Examine says why a copy with a record and an offset must not replace the data.
-	Examine(record string, offset int64) error
+	// Examine says why a copy with a record, an ancestry and an offset must not replace the data, and for how long the
+	// link should then stay open.
+	Examine(record, ancestry string, offset int64) (stay time.Duration, err error)
 	// Ended is the set that the server led until it became a replica, or zero.
 	Ended() syncset.Number
 }
@@ -55,6 +58,7 @@ type Replica struct {
 
 	primary *primaryLink // nil on a primary
 	running sync.WaitGroup
+	repairs core.Repairs
 
 	lastCommand string       // of the stream, for CLIENT LIST
 	downMs      int64        // since when there has been no stream; 0 while there is one, or never was
@@ -86,7 +90,7 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 		resumes = old.core.Resumes()
 	}
 	r.Config.Replicaof = address
-	r.Engine.SetGate(engine.GateReplica|engine.GateStale, true)
+	r.Engine.SetGate(gate.Replica|gate.Stale, true)
 	r.Log.SetRole('S')
 	f := &primaryLink{r: r, address: address, handover: handover, wake: make(chan struct{}, 1)}
 	f.core, f.fingerprint = core.New(f.name(), resumes), repl.Fingerprint(f.name())
@@ -96,6 +100,24 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 
 // Begin connects to the primary.
 func (r *Replica) Begin() { r.running.Go(r.primary.run) } // the Replica's, see Wait; ends with the link's ctx
+
+// Detach ends the stream from the primary, and connects again after a pause. The offset stands still from now until
+// then. Without a stream it does nothing.
+func (r *Replica) Detach(pause time.Duration) {
+	if r.primary == nil || r.primary.client == nil {
+		return
+	}
+	r.Log.Notef("Leaving the primary's stream while the sentinels choose its successor")
+	r.Follow(r.primary.address, nil)
+	f := r.primary
+	r.running.Go(func() { // the Replica's, see Wait; ends with the link's ctx
+		select {
+		case <-f.ctx.Done():
+		case <-time.After(pause):
+			f.run()
+		}
+	})
+}
 
 // BeginLoaded connects to it at the start, when the server has loaded what it had. Data that came from this
 // primary is guarded as it was before the restart.
@@ -108,6 +130,18 @@ func (r *Replica) BeginLoaded() {
 	r.Begin()
 }
 
+// Readdress is Follow and Begin for the same primary at a new address. The data stays guarded against its copies.
+func (r *Replica) Readdress(address configs.HostPort) {
+	old := r.primary
+	r.Follow(address, nil)
+	if old != nil && old.core.Resumes() && r.history.Source().Primary == old.fingerprint {
+		f, source := r.primary, r.history.Source()
+		f.core, f.idle, source.Primary = core.Restarted(f.name()), old.idle, f.fingerprint
+		r.history.SetSource(source)
+	}
+	r.Begin()
+}
+
 // Leave makes the server a primary. It reports whether it was none.
 func (r *Replica) Leave() bool {
 	if r.primary == nil {
@@ -116,7 +150,7 @@ func (r *Replica) Leave() bool {
 	r.primary.leave()
 	r.primary, r.lastCommand = nil, ""
 	r.Config.Replicaof = configs.HostPort{}
-	r.Engine.SetGate(engine.GateReplica|engine.GateStale, false)
+	r.Engine.SetGate(gate.Replica|gate.Stale, false)
 	r.Log.SetRole('M')
 	return true
 }
@@ -145,6 +179,26 @@ func (r *Replica) SendAck() {
 	if r.primary != nil {
 		r.primary.ackWanted = true
 	}
+}
+
+// Acknowledge tells the primary soon what has been executed.
+func (r *Replica) Acknowledge() {
+	if f := r.primary; f != nil && f.client != nil {
+		f.link.Acknowledge()
+	}
+}
+
+// CopyVerdict reports whether a full copy on the present connection has been accepted. While the data is kept from a
+// primary that has lost it, refusedMs is when a copy was last refused, in Unix milliseconds; otherwise it is 0.
+func (r *Replica) CopyVerdict() (accepted bool, refusedMs int64) {
+	f := r.primary
+	switch {
+	case f == nil:
+		return false, 0
+	case !f.accepted && f.core.Refuses() && f.core.KeepsFor(r.own(), r.now()) > 0:
+		return false, f.leftMs
+	}
+	return f.accepted, 0
 }
 
 // Introduce tells the primary that the replica has entered strict mode. A link that is made later says so by itself.
@@ -238,7 +292,7 @@ func (r *Replica) own() core.Own {
 	}
 }
 
-func (r *Replica) now() time.Duration { return time.Duration(r.Engine.Monotonic()) }
+func (r *Replica) now() time.Duration { return time.Duration(r.Engine.Front.Monotonic()) }
 
 func (f *primaryLink) name() string {
 	return f.address.Host + ":" + strconv.FormatInt(f.address.Port, 10)

@@ -7,9 +7,11 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
+	"valkey/server/strict/barrier"
 	"valkey/store"
 )
 
@@ -20,11 +22,14 @@ func (f *primaryLink) begin(l *link.Link) error {
 		cl := &session.Client{Obeyed: true}
 		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead, killed: f.noteDown}
 		f.down = false
-		e.Connect(cl)
+		e.Front.Connect(cl)
 		e.Stats.Connections--                 // nobody connected to this server
 		cl.User, cl.Authenticated = nil, true // it may do everything
 		cl.DB, cl.LastCommand = max(r.history.DB(), 0), r.lastCommand
 		f.client = cl
+		offer := l.Offer()
+		r.Users.Linked(offer.Key, offer.Shares)
+		f.live, f.awaitsUsers = false, offer.Shares && r.Config.ReplicateAcl
 		f.noteApplied()
 		f.noteSource()
 		return f.step(core.Streams{})
@@ -46,15 +51,31 @@ func (f *primaryLink) noteSource() {
 // errLinkKilled means that somebody has closed the link with CLIENT KILL.
 var errLinkKilled = errors.New("the link was closed by CLIENT KILL")
 
-// execute runs a batch of the stream. It holds the lock for a bounded time, again and again.
+// execute takes a batch: commands of the stream, and messages with the primary's users between them.
 func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 	if len(b.Commands) == 0 {
 		return f.caughtUp(l)
 	}
 	f.r.input.Add(int64(len(b.Raw)))
+	for cmds, raw := b.Commands, b.Raw; ; {
+		n, size := beforeUsers(cmds)
+		part := link.Batch{Raw: raw[:size], Commands: cmds[:n], Pending: len(raw) - size + b.Pending}
+		if err := f.executeCommands(l, &part); err != nil || n == len(cmds) {
+			return err
+		}
+		message := cmds[n]
+		cmds, raw = cmds[n+1:], raw[size+message.Size:]
+		if err := f.takeUsers(l, message, len(raw)+b.Pending); err != nil {
+			return err
+		}
+	}
+}
+
+// executeCommands runs commands of the stream. It holds the lock for a bounded time, again and again.
+func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 	for at, done := 0, 0; at < len(b.Commands); {
 		var blocked, ack bool
-		var v voucher
+		var v syncAck
 		if err := f.locked(func() error {
 			if f.r.Engine.ClosedForMemory(f.client) {
 				return store.ErrNoMemory
@@ -67,19 +88,22 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 			if f.client == nil { // CLUSTER SETSLOT in the stream has given the server another primary
 				return errReplaced
 			}
+			if f.r.beginsRepair() {
+				return errDiverged
+			}
 			at, done = at+n, done+size
 			f.ahead = int64(len(f.held) + len(b.Raw) - done + b.Pending)
-			blocked = f.client.Block != nil && !f.r.Engine.StreamBusy()
+			blocked = f.client.Block != nil && !f.r.Engine.Waiting.StreamBusy()
 			if ack, f.ackWanted = f.ackWanted, false; ack {
 				f.fileWanted = f.r.history.Offset()
 			}
 			f.noteApplied()
-			v = f.voucher()
+			v = f.syncAck()
 			return nil
 		}); err != nil {
 			return err
 		}
-		if err := f.vouch(l, v); err != nil {
+		if err := f.sendSyncAck(l, v); err != nil {
 			return err
 		}
 		if ack {
@@ -96,47 +120,51 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 
 // caughtUp: the data is the primary's.
 func (f *primaryLink) caughtUp(l *link.Link) error {
-	var v voucher
+	var v syncAck
 	err := f.locked(func() error {
-		f.r.downMs, v = 0, f.voucher()
-		f.r.Engine.SetGate(engine.GateStale, false)
-		f.r.Engine.Barrier.CaughtUp()
+		f.live = true
+		if f.awaitsUsers { // which the primary may send only after the first acknowledgement
+			return nil
+		}
+		f.r.downMs, v = 0, f.syncAck()
+		f.r.Engine.SetGate(gate.Stale, false)
+		barrier.Of(&f.r.Engine.Parts).CaughtUp()
 		return f.step(core.CaughtUp{})
 	})
 	if err != nil {
 		return err
 	}
 	l.Live()
-	return f.vouch(l, v)
+	return f.sendSyncAck(l, v)
 }
 
-// voucher is what a replica in strict mode is about to acknowledge as a member of a set.
-type voucher struct {
+// syncAck is what a replica in strict mode is about to acknowledge as a member of a set.
+type syncAck struct {
 	run    string // empty: nothing
 	offset int64
 	synced bool // it counts only once the append-only file holds it
 }
 
-func (f *primaryLink) voucher() voucher {
-	if f.core.Legacy() {
-		return voucher{}
+func (f *primaryLink) syncAck() syncAck {
+	if f.core.Legacy() || f.awaitsUsers {
+		return syncAck{}
 	}
-	v := voucher{run: f.r.Strict.Grant(), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+	v := syncAck{run: f.r.Strict.Grant(), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
 	if v.synced && f.r.Storage.Durable() < 0 { // the log waits for its first base
 		v.offset = 0
 	}
 	return v
 }
 
-// vouch sends a voucher, after the commit and without the lock.
-func (f *primaryLink) vouch(l *link.Link, v voucher) error {
+// sendSyncAck sends the acknowledgement, after the commit and without the lock.
+func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 	if v.run == "" {
 		return nil
 	}
 	if v.synced && f.r.Storage.Synced() < v.offset {
 		v.offset = 0
 	}
-	return l.Vouch(v.run, v.offset)
+	return l.SendSyncAck(v.run, v.offset)
 }
 
 // holdMax is how long a batch keeps others from the data.
@@ -149,9 +177,12 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 	if e.StepStream() {
 		return 0, 0
 	}
-	start := e.Monotonic()
+	start := e.Front.Monotonic()
 	whole := 0 // bytes of raw up to the end of a command outside of transactions, or of a transaction
-	for n < len(cmds) && cl.Block == nil && !cl.CloseASAP && f.client != nil && (n == 0 || e.Duration(start) < holdMax) {
+	for n < len(cmds) && cl.Block == nil && !cl.CloseASAP && f.client != nil {
+		if n > 0 && e.Front.Duration(start) >= holdMax {
+			break
+		}
 		ahead := cmds[n:min(len(cmds), n+engine.PrepareWindow)]
 		f.window = f.window[:0]
 		for i := range ahead {
@@ -169,10 +200,12 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 			}
 			n++
 			size += ahead[i].Size
-			if f.idle += int64(ahead[i].Size); !idle {
+			f.idle += int64(ahead[i].Size)
+			if !idle {
 				f.idle = 0
 			} else if argv := ahead[i].Argv; len(argv) == 2 && command.IsToken(argv[0], "PING") {
-				f.r.history.ReadRecord(string(argv[1]))
+				before := len(f.held) + size - ahead[i].Size // executed, and not yet in the history
+				f.r.history.ReadRecord(string(argv[1]), f.r.history.Offset()+int64(before))
 			}
 			if cl.Multi == nil {
 				whole = size

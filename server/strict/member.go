@@ -2,6 +2,7 @@ package strict
 
 import (
 	"fmt"
+	"time"
 
 	"valkey/frontend/syncset"
 	"valkey/server/strict/core"
@@ -20,14 +21,17 @@ func (m *Mode) Grant() (run string) {
 // Ended is the set that this server led until it became a replica, or zero.
 func (m *Mode) Ended() syncset.Number { return m.ended }
 
-// Examine says why a copy with a record and an offset must not replace the data.
-func (m *Mode) Examine(record string, offset int64) error {
+// Examine says why a copy with a record, an ancestry and an offset must not replace the data, and for how long the link
+// should then stay open.
+func (m *Mode) Examine(record, ancestry string, offset int64) (stay time.Duration, err error) {
 	last, _ := syncset.ParseSet(record) // none or unreadable: older than all
-	offered, own := core.Data{Last: last, Offset: offset}, m.data()
+	offered, own := core.Data{Last: last, Offset: offset}, m.holdings()
+	offered.Ancestry, _ = syncset.ParseAncestry(ancestry, last.Number) // unreadable: it descends from no other claim
 	if m.rules.Welcomes(offered, own) {
-		return nil
+		return 0, nil
 	}
 	m.Log.Warn().Str("offered", offered.Position().String()).Str("own", own.Position().String()).
 		Msg("Strict mode refuses a full sync that may lack acknowledged writes. Set min-sync-replicas 0 to take it")
-	return fmt.Errorf("strict mode keeps the data at %s, and refuses a copy at %s", own.Position(), offered.Position())
+	return m.rules.StaysListed(offered, own), fmt.Errorf("strict mode keeps the data at %s, and refuses a copy at %s",
+		own.Position(), offered.Position())
 }

@@ -11,8 +11,10 @@ import (
 	"valkey/frontend/shell"
 	"valkey/frontend/syncset"
 	"valkey/server/engine"
+	"valkey/server/engine/effects"
 	"valkey/server/persist"
 	"valkey/server/repl"
+	"valkey/server/strict/barrier"
 	"valkey/server/strict/core"
 )
 
@@ -25,6 +27,8 @@ type Options struct {
 	RunID     string
 	Promote   func()           // makes a replica a primary, and calls Mode.Promoted
 	Introduce func(run string) // tells the primary, if there is one, that this replica has entered strict mode
+
+	Detach func(pause time.Duration) // closes a replica's link, and delays the next one
 }
 
 // Mode is strict mode in one server, be it on or off. The engine lock guards it; all methods want that.
@@ -32,7 +36,7 @@ type Mode struct {
 	Options
 	rules   *core.Server
 	history *repl.History
-	barrier *engine.Barrier
+	barrier *barrier.Barrier
 
 	on      bool
 	asked   bool          // a sentinel has sent an order
@@ -47,7 +51,7 @@ type Mode struct {
 
 // Open makes a zero Mode ready.
 func (m *Mode) Open(o Options) error {
-	m.Options, m.history, m.barrier = o, o.Engine.History, &o.Engine.Barrier
+	m.Options, m.history, m.barrier = o, o.Engine.History, barrier.Attach(o.Engine)
 	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
 	m.rules = core.New(core.Identity(m.history.Holder()), 0)
 	if o.Config.Replicaof.Host != "" {
@@ -71,7 +75,7 @@ func (m *Mode) configure() error {
 	}
 	m.rules.SetMin(n)
 	if m.on && n == 0 {
-		m.barrier.Lift()
+		m.barrier.Disable()
 		m.Log.Notef("Strict mode is off: acknowledged writes may be lost in a failover")
 	}
 	if !m.on && n > 0 {
@@ -91,6 +95,13 @@ func clock() time.Duration {
 
 func (m *Mode) data() core.Data {
 	return core.Data{Last: m.history.Record(), Offset: m.history.Offset()}
+}
+
+// holdings is data with all that the judgment of a copy needs. Counting keys is too slow for every batch.
+func (m *Mode) holdings() core.Data {
+	d := m.data()
+	d.Ancestry, d.Idle, d.Empty = m.history.Ancestry(), m.history.Source().Idle, m.Storage.Empty()
+	return d
 }
 
 func (m *Mode) following() bool { return m.rules.State() == syncset.Following }
@@ -116,18 +127,18 @@ func (m *Mode) judge() {
 		return
 	}
 	m.verdict = m.rules.Admit(m.now)
-	a := engine.Access{HasSet: m.rules.State() == syncset.Leading, Serves: m.verdict == core.Serve}
+	a := barrier.Access{HasSet: m.rules.State() == syncset.Leading, Serves: m.verdict == core.Serve}
 	if !a.Serves {
 		if why, lasting := m.obstacle(); lasting || m.verdict == core.Refuse {
-			a.Refusal = why
+			a.Refusal, a.Fenced = why, m.data().Promised()
 		}
 	}
-	m.barrier.Guard(a)
+	m.barrier.Enable(a)
 	m.tell(a)
 }
 
 // tell logs when the server begins to refuse commands, or for another reason, and when it serves again.
-func (m *Mode) tell(a engine.Access) {
+func (m *Mode) tell(a barrier.Access) {
 	switch {
 	case a.Refusal != nil && a.Refusal != m.refusal && !m.Storage.Loading(): //nolint:errorlint // constants
 		m.refusal = a.Refusal
@@ -151,12 +162,12 @@ func (m *Mode) obstacle() (why error, lasting bool) {
 	case state == syncset.Idle && m.strictReplicas() < needed:
 		return errFewReplicas, !m.data().Promised() // else replicas are on their way to a new primary
 	default:
-		return engine.ErrNoSet, false
+		return barrier.ErrNoSet, false
 	}
 }
 
 func (m *Mode) strictReplicas() (n int) {
-	for _, cl := range m.Engine.Followers {
+	for _, cl := range m.Engine.Repl.Replicas() {
 		if cl.Replica.Run != "" {
 			n++
 		}
@@ -177,7 +188,7 @@ func (m *Mode) Step(nowMs int64) (nextMs int64) {
 	wait := m.lead()
 	if m.rules.State() == syncset.Leading {
 		if m.rules.NextProbe(m.now) == 0 {
-			m.history.Append(engine.AnyDB, wireProbe)
+			m.history.Append(effects.AnyDB, wireProbe)
 			m.rules.Probed(m.history.Offset(), m.now)
 		}
 		wait = m.rules.NextProbe(m.now)
@@ -185,7 +196,7 @@ func (m *Mode) Step(nowMs int64) (nextMs int64) {
 	if m.verdict == core.Refuse {
 		m.barrier.GiveUp()
 	}
-	m.barrier.Settle()
+	m.barrier.Release()
 	if wait == 0 {
 		return 0
 	}
@@ -204,7 +215,8 @@ func (m *Mode) lead() (wait time.Duration) {
 	if m.Storage.KeepsAll() {
 		m.history.Withhold(true)
 	}
-	if m.record(x); m.Storage.KeepsAll() {
+	m.record(x)
+	if m.Storage.KeepsAll() {
 		m.unsynced = m.history.Offset()
 	}
 	m.rules.Lead(m.history.Offset(), m.now)
@@ -230,8 +242,9 @@ func (m *Mode) record(x syncset.Set) {
 		h.Renew()
 		h.Activate()
 	}
-	h.Append(engine.AnyDB, resp.AppendCommand(nil, "PING", x.String()))
-	h.SetRecord(x)
+	after := h.Offset()
+	h.Append(effects.AnyDB, resp.AppendCommand(nil, "PING", x.String()))
+	h.SetRecord(x, after)
 }
 
 // Obey carries out a sentinel's order. mayLead is false while the role must stay as it is.
@@ -249,8 +262,14 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 		m.Promote()
 		m.lead()
 	}
+	if o.Verb == syncset.Renew {
+		m.history.SetHolder(repl.Holder(m.rules.Identity()))
+	}
+	if m.rules.Detaches(o, m.data()) {
+		m.Detach(syncset.DetachFor)
+	}
 	m.Begin()
-	return m.rules.Report(m.data(), m.now)
+	return m.rules.Report(m.holdings(), m.now)
 }
 
 // Following is told that the server has become a replica, or follows another primary.
@@ -263,7 +282,7 @@ func (m *Mode) Following() {
 		m.naming.Named(clock())
 	}
 	m.rules.Follow()
-	m.barrier.Depose()
+	m.barrier.Demote()
 	m.Begin()
 }
 
@@ -290,6 +309,7 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 		return
 	}
 	m.rules.Acknowledged(r.Run, r.SyncOffset)
+	m.rules.Measure(r.Run, m.now)
 	m.barrier.Commit(m.rules.Committed())
 	if m.verdict != core.Serve {
 		m.judge()

@@ -56,11 +56,12 @@ func (p *Primary) asked(f *Follower) {
 	case w.Saving:
 		p.joinSave(f)
 	case w.Copying:
+		// Matched by Valkey's tests: the whole text.
 		p.note("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC")
 	case w.Diskless && f.EOF && w.DelaySeconds > 0 && w.waitForOthers():
-		p.note("Delay next BGSAVE for diskless SYNC")
+		p.note("The full sync waits repl-diskless-sync-delay for more replicas")
 	case w.Busy:
-		p.note("No BGSAVE in progress, but another BG operation is active. BGSAVE for replication delayed")
+		p.note("The full sync waits for another snapshot to end")
 	default:
 		p.start(wantsOf(f.Replica))
 	}
@@ -76,11 +77,11 @@ func (p *Primary) joinSave(f *Follower) {
 		if o.copy.Wants == wantsOf(f.Replica) && (!o.EOF || f.EOF) && (!o.PSync2 || f.PSync2) &&
 			(!o.RDBOnly || f.RDBOnly) {
 			p.await(f, o.copy)
-			p.note("Waiting for end of BGSAVE for SYNC")
+			p.note("The full sync uses the snapshot that is being saved")
 			return
 		}
 	}
-	p.note("Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC")
+	p.note("The running snapshot does not suit this replica, which waits for the next")
 }
 
 func (p *Primary) await(f *Follower, c *Copy) {
@@ -137,7 +138,7 @@ func (p *Primary) start(want Wants) {
 	if want.Channel {
 		how = "dual-channel"
 	}
-	p.note("Starting BGSAVE for SYNC with target: %s using: %s", target, how)
+	p.note("Starting a snapshot for a full sync (to %s, %s)", target, how)
 	p.do(Start{Copy: c, Group: group})
 }
 
@@ -166,7 +167,8 @@ func (p *Primary) waitFor(c *Copy) (n int) {
 func (p *Primary) made(c *Copy, failed bool) {
 	c.over = true
 	if !c.ByFile && !failed {
-		p.note("Background RDB transfer terminated with success")
+		p.note("The snapshot for a diskless sync is complete")
+		// Matched by Valkey's tests: the whole text.
 		p.note("Diskless rdb transfer, done reading from pipe, %d replicas still up.", p.waitFor(c))
 		return // what is written may not be sent yet
 	}
@@ -174,7 +176,7 @@ func (p *Primary) made(c *Copy, failed bool) {
 		switch {
 		case f.copy != c || f.State != session.ReplicaWaitEnd:
 		case failed:
-			p.warn("SYNC failed. BGSAVE child returned an error")
+			p.warn("Full sync failed: the snapshot could not be made")
 			p.do(Drop{F: f})
 		default:
 			f.State = session.ReplicaSendBulk

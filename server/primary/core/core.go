@@ -58,7 +58,7 @@ func (p *Primary) Step(ev Event, w World, nowMs int64) []Action {
 	case Begun:
 		p.begun(ev.Copy, ev.Group)
 	case Refused:
-		p.warn("BGSAVE for replication failed")
+		p.warn("Cannot start the snapshot for a full sync")
 		for _, f := range ev.Group {
 			f.refused = true
 			p.do(Refuse{F: f})
@@ -117,12 +117,12 @@ func (p *Primary) putOnline(f *Follower) bool {
 	f.copy = nil
 	if f.RDBOnly {
 		f.State = session.ReplicaTransmitted
-		p.note("RDB transfer completed, rdb only replica (%s) should be disconnected asap", f.Name)
+		p.note("%s has the snapshot and asked for nothing more, so its connection ends", f.Name)
 		p.do(Drop{F: f})
 		return false
 	}
 	f.State, f.AckMs = session.ReplicaOnline, p.now
-	p.note("Synchronization with replica %s succeeded", f.Name)
+	p.note("Replica %s has completed its full sync", f.Name)
 	return true
 }
 
@@ -139,11 +139,12 @@ func (p *Primary) gone(f *Follower) {
 	}
 	switch {
 	case !c.ByFile:
+		// Matched by Valkey's tests: the whole text.
 		p.note("Diskless rdb transfer, last replica dropped, killing fork child.")
 	case p.w.SavePoints:
 		return // it is a save as good as any
 	default:
-		p.note("Background saving, persistence disabled, last replica dropped, killing fork child.")
+		p.note("Stopping the save: no replica waits for it, and persistence is off")
 	}
 	p.do(Abort{Copy: c})
 }
@@ -165,7 +166,7 @@ func (p *Primary) second() {
 		p.aloneMs = p.now
 	case w.BacklogTTL > 0 && p.secondsSince(p.aloneMs) > w.BacklogTTL:
 		p.do(FreeBacklog{})
-		p.note("Replication backlog freed after %d seconds without connected replicas.", w.BacklogTTL)
+		p.note("No replica has connected for %d s (repl-backlog-ttl): releasing the backlog", w.BacklogTTL)
 	}
 }
 
@@ -179,7 +180,7 @@ func (p *Primary) lookAfter(f *Follower) {
 	switch {
 	case f.refused:
 	case speaks && p.secondsSince(max(f.AckMs, f.heardMs)) > p.w.Timeout:
-		p.warn("Disconnecting timedout replica (streaming sync): %s", f.Name)
+		p.warn("Replica %s has been silent for repl-timeout and is disconnected", f.Name)
 		p.do(Drop{F: f})
 	case f.State == session.ReplicaWaitStart, f.State == session.ReplicaWaitEnd && f.copy.ByFile:
 		p.do(SignOfLife{F: f})
@@ -188,6 +189,7 @@ func (p *Primary) lookAfter(f *Follower) {
 		f.movedAt, f.movedMs = f.CopyAt, p.now
 	case f.State == session.ReplicaSendBulk && p.secondsSince(f.heardMs) <= p.w.Timeout: // slow, and in no one's way
 	case p.secondsSince(f.movedMs) > p.w.Timeout:
+		// Matched by Valkey's tests: the whole text.
 		p.warn("Disconnecting timedout replica (full sync): %s", f.Name)
 		p.do(Drop{F: f})
 	}
@@ -210,6 +212,6 @@ func (p *Primary) removeFile() {
 		}
 	}
 	p.fileOurs = false
-	p.note("Removing the RDB file used to feed replicas in a persistence-less instance")
+	p.note("Deleting the snapshot that was saved for replicas, as rdb-del-sync-files asks")
 	p.do(RemoveFile{})
 }

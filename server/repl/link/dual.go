@@ -19,18 +19,18 @@ func (l *Link) AskBeside() (Answer, error) {
 	}
 	l.second.Store(second)
 	at, err := l.talk(second, NewSecond(l.who))
-	l.filling = &filling{l: l, at: at, claimed: make(chan struct{}), ended: make(chan error, 1)}
+	l.filling = &filling{l: l, at: at, streaming: make(chan struct{}), ended: make(chan error, 1)}
 	return at, l.cause(err)
 }
 
 // filling takes the stream that goes on from a copy into the reserve, for as long as that comes over the second
 // connection.
 type filling struct {
-	l       *Link
-	at      Answer
-	claimed chan struct{} // closed when the stream comes
-	resting atomic.Bool   // the reserve is to be filled no further
-	ended   chan error    // nil if the reserve is full, or at rest
+	l         *Link
+	at        Answer
+	streaming chan struct{} // closed when the stream comes
+	resting   atomic.Bool   // the reserve is to be filled no further
+	ended     chan error    // nil if the reserve is full, or at rest
 }
 
 // fill begins that.
@@ -59,7 +59,7 @@ func (f *filling) end(err error) error {
 	}
 	select {
 	case err = <-f.ended:
-	case <-f.claimed:
+	case <-f.streaming:
 		f.resting.Store(true)
 		if l.main.conn.SetReadDeadline(time.Now()) != nil {
 			l.main.close()
@@ -76,12 +76,11 @@ func (f *filling) end(err error) error {
 // run asks for the stream and takes it into the reserve, as far as that goes: then the primary has to hold it.
 func (f *filling) run() error {
 	l := f.l
-	if _, err := l.talk(l.main, NewClaim(f.at)); err != nil {
+	if _, err := l.talk(l.main, NewPairing(f.at)); err != nil {
 		return err
 	}
-	l.o.Claimed()
-	l.o.Note(fmt.Sprintf("Dual channel replication: Trying a partial resynchronization using main channel "+
-		"(request %s:%d).", f.at.ID, f.at.Offset+1))
+	l.o.Paired()
+	l.o.Note(fmt.Sprintf("Dual channel sync: asking for the stream of %s from offset %d", f.at.ID, f.at.Offset+1))
 	a, err := l.talk(l.main, NewStream(f.at))
 	if err != nil {
 		return err
@@ -89,15 +88,16 @@ func (f *filling) run() error {
 	if a.Verdict != Continue {
 		return errNoStream
 	}
-	l.o.Note("PRIMARY <-> REPLICA sync: Primary accepted a Partial Resynchronization, RDB load in background.")
-	close(f.claimed)
+	l.o.Note("Full sync: buffering the stream while the snapshot loads")
+	close(f.streaming)
 	for {
 		limit := l.o.Limits.Reserve.Load()
 		full, err := l.reserve.fill(l.main, limit)
 		switch {
 		case full:
-			l.o.Note(fmt.Sprintf("Dual channel replication: Replication buffer limit reached (%d bytes), stopping "+
-				"buffering. Further accumulation will occur on primary side.", limit))
+			// Matched by Valkey's tests: "Replication buffer limit reached (*), stopping buffering".
+			l.o.Note(fmt.Sprintf("Dual channel sync: Replication buffer limit reached (%d bytes), stopping "+
+				"buffering; the primary keeps the rest", limit))
 			return nil
 		case err == nil:
 		case f.resting.Load() && errors.Is(err, os.ErrDeadlineExceeded):

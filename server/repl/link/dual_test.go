@@ -29,9 +29,9 @@ type pair struct {
 }
 
 const (
-	alone  = welcome + "+DUALCHANNELSYNC\r\n"
-	claims = "+OK\r\n\n+CONTINUE\r\n"
-	placed = "+OK\r\n\n$ENDOFF:7 " + id + " 3 44\r\n\n$EOF:" + mark + "\r\n"
+	alone     = welcome + "+DUALCHANNELSYNC\r\n"
+	continues = "+OK\r\n\n+CONTINUE\r\n"
+	placed    = "+OK\r\n\n$ENDOFF:7 " + id + " 3 44\r\n\n$EOF:" + mark + "\r\n"
 )
 
 func newPair(main, second string) *pair {
@@ -94,7 +94,7 @@ func dualFollower() *follower {
 // only behind a copy that is whole.
 func TestDualEveryCut(t *testing.T) {
 	copied, full := strings.Repeat("copy ff ", 40), set+ping+"\r\n"+set
-	main, second := alone+claims+full, placed+copied+mark
+	main, second := alone+continues+full, placed+copied+mark
 	for which, says := range []string{main, second} {
 		for cut := range len(says) + 1 {
 			synctest.Test(t, func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestDualDialogue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := dualFollower()
 		f.who.User, f.who.Password, f.who.Address = "u", "p", "10.0.0.9"
-		p := newPair("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+DUALCHANNELSYNC\r\n"+claims+set,
+		p := newPair("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+DUALCHANNELSYNC\r\n"+continues+set,
 			"+OK\r\n+OK\r\n"+placed+"x"+mark)
 		if err := p.follow(t, f); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Error(err)
@@ -155,10 +155,10 @@ func TestDualDialogue(t *testing.T) {
 func TestDualRefusals(t *testing.T) {
 	good := placed + "x" + mark
 	for _, says := range [][2]string{
-		{alone + claims, "-ERR no\r\n"}, {alone + claims, "+OK\r\n-ERR no\r\n"},
-		{alone + claims, "+OK\r\n$ENDOFF:7 " + id + " 3\r\n"}, {alone + claims, "+OK\r\n$ENDOFF:7 abc 3 44\r\n"},
-		{alone + claims, "+OK\r\n$ENDOFF:-7 " + id + " 3 44\r\n"}, {alone + claims, "+OK\r\n$EOF:" + mark + "\r\n"},
-		{alone + claims, "+OK\r\n$ENDOFF:7 " + id + " 3 44x\r\n"},
+		{alone + continues, "-ERR no\r\n"}, {alone + continues, "+OK\r\n-ERR no\r\n"},
+		{alone + continues, "+OK\r\n$ENDOFF:7 " + id + " 3\r\n"}, {alone + continues, "+OK\r\n$ENDOFF:7 abc 3 44\r\n"},
+		{alone + continues, "+OK\r\n$ENDOFF:-7 " + id + " 3 44\r\n"}, {alone + continues, "+OK\r\n$EOF:" + mark + "\r\n"},
+		{alone + continues, "+OK\r\n$ENDOFF:7 " + id + " 3 44x\r\n"},
 		{alone + "-ERR gone\r\n", good}, {alone + "+OK\r\n+FULLRESYNC " + id + " 9\r\n", good},
 		{alone + "+OK\r\n+DUALCHANNELSYNC\r\n", good}, {alone + "+OK\r\n-ERR no\r\n", good},
 		{alone + "+OK\r\n-LOADING x\r\n", good},
@@ -178,7 +178,7 @@ func TestReserve(t *testing.T) {
 	const block, input, limit = 16 << 10, 64 << 10, 40 << 10
 	full := strings.Repeat(set, 10_000)
 	synctest.Test(t, func(t *testing.T) {
-		f, p := dualFollower(), newPair(alone+claims+full, placed+"x"+mark)
+		f, p := dualFollower(), newPair(alone+continues+full, placed+"x"+mark)
 		f.slow, f.room = 5*time.Second, limit
 		most := int64(0)
 		err := p.follow(t, f, func(l *link.Link) {
@@ -215,7 +215,7 @@ func TestReserve(t *testing.T) {
 func TestReserveUnlimited(t *testing.T) {
 	full := strings.Repeat(set, 10_000)
 	synctest.Test(t, func(t *testing.T) {
-		f, p := dualFollower(), newPair(alone+claims+full, placed+"x"+mark)
+		f, p := dualFollower(), newPair(alone+continues+full, placed+"x"+mark)
 		f.slow = 5 * time.Second
 		_ = p.follow(t, f, func(l *link.Link) {
 			if held, _ := l.Reserve(); held < int64(len(full))-64<<10 {
@@ -235,9 +235,9 @@ func TestReserveUnlimited(t *testing.T) {
 func TestDualSilence(t *testing.T) {
 	for name, says := range map[string][2]string{
 		"dialogue": {alone, "+OK\r\n"},
-		"copy":     {alone + claims, placed + "x"},
-		"claim":    {alone + "+OK\r\n", placed + "x" + mark},
-		"stream":   {alone + claims, placed + "x" + mark},
+		"copy":     {alone + continues, placed + "x"},
+		"pairing":  {alone + "+OK\r\n", placed + "x" + mark},
+		"stream":   {alone + continues, placed + "x" + mark},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f, p := dualFollower(), newPair(says[0], says[1])
@@ -258,8 +258,8 @@ func TestDualSilence(t *testing.T) {
 // TestDualStops: the end of a context ends both connections, whichever is waited for.
 func TestDualStops(t *testing.T) {
 	for _, says := range [][2]string{
-		{alone, ""}, {alone, "+OK\r\n"}, {alone + claims, placed + "x"}, {alone, placed + "x" + mark},
-		{alone + claims + set, placed + "x" + mark},
+		{alone, ""}, {alone, "+OK\r\n"}, {alone + continues, placed + "x"}, {alone, placed + "x" + mark},
+		{alone + continues + set, placed + "x" + mark},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f, p := dualFollower(), newPair(says[0], says[1])

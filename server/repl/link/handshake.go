@@ -3,6 +3,7 @@ package link
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,6 +25,13 @@ type Introduction struct {
 	Failover       bool   // the primary is to take over from this server, which hands its role to it
 	Ended          string // with Failover: the number of the set that this server has ended; empty for none
 	DualChannel    bool   // a copy may come over a second connection, beside the stream
+	Users          bool   // the primary may send its users between the commands of the stream
+}
+
+// Offer is a primary's answer to Introduction.Users. It is zero if the primary does not understand that.
+type Offer struct {
+	Key    string // of the digest of the users in INFO
+	Shares bool   // its users come at the start of the stream
 }
 
 // Verdict is what a primary decided.
@@ -46,7 +54,7 @@ type Answer struct {
 	Offset int64  // at which the copy is made
 	DB     int    // that the stream has selected there; NoDB if the copy says it
 
-	claim string // with which a stream is asked for whose copy comes over a second connection
+	clientID string // the primary's id of the second connection, under which it reserves the stream
 }
 
 // NoDB is the database of an answer that names none.
@@ -64,6 +72,7 @@ type Handshake struct {
 	who    Introduction
 	hello  []byte
 	awaits []question // whose replies are to come, in order
+	offer  Offer
 }
 
 // question is what a line of the primary answers.
@@ -78,9 +87,9 @@ const (
 	askNode
 	askVersion
 	askSync
-	askSecond // and these three with two connections, see NewSecond and NewClaim
+	askSecond // and these three with two connections, see NewSecond and NewPairing
 	askPlace
-	askClaim
+	askPairing
 )
 
 // NewHandshake begins a dialogue.
@@ -115,6 +124,7 @@ func (h *Handshake) Line(line string) (Step, error) {
 		return Step{Send: h.introduce()}, nil
 	case askAuth:
 		if refused {
+			// Matched by Valkey's tests: the whole text.
 			return Step{}, fmt.Errorf("Unable to AUTH to PRIMARY: %s", line) //nolint:staticcheck // Valkey's words
 		}
 		return Step{}, nil
@@ -122,9 +132,13 @@ func (h *Handshake) Line(line string) (Step, error) {
 		return Step{Send: h.psync(), Note: refusal(q, line)}, nil
 	case askSync:
 		return h.verdict(line)
-	case askSecond, askPlace, askClaim:
+	case askSecond, askPlace, askPairing:
 		return h.dual(q, line)
-	case askPort, askAddress, askCapabilities, askNode:
+	case askCapabilities:
+		if words := strings.Fields(line); h.who.Users && len(words) > 1 && words[0] == "+OK" {
+			h.offer = Offer{Key: words[1], Shares: slices.Contains(words[2:], "users")}
+		}
+	case askPort, askAddress, askNode:
 	}
 	return Step{Note: refusal(q, line)}, nil
 }
@@ -162,6 +176,9 @@ func (h *Handshake) introduce() []byte {
 	capabilities := []string{"REPLCONF", "capa", "eof", "capa", "psync2"}
 	if who.DualChannel {
 		capabilities = append(capabilities, "capa", "dual-channel")
+	}
+	if who.Users {
+		capabilities = append(capabilities, "capa", "acl-users")
 	}
 	b = h.ask(b, askCapabilities, capabilities...)
 	if who.NodeID != "" {
@@ -209,7 +226,7 @@ func (h *Handshake) verdict(line string) (Step, error) {
 		if len(words) == 3 && len(words[1]) == idBytes {
 			if n, err := strconv.ParseInt(words[2], 10, 64); err == nil {
 				a.ID, a.Offset = words[1], n
-				return Step{Answer: a, Note: fmt.Sprintf("Full resync from primary: %s:%d", a.ID, a.Offset)}, nil
+				return Step{Answer: a, Note: fmt.Sprintf("The primary starts a full sync at %s:%d", a.ID, a.Offset)}, nil
 			}
 		}
 		return Step{Answer: a, Note: "The primary names no history with its full copy: " + line}, nil
@@ -225,7 +242,7 @@ func (h *Handshake) verdict(line string) (Step, error) {
 		}
 		return Step{
 			Answer: Answer{Verdict: DualChannel},
-			Note:   "Dual channel replication: PSYNC is not possible, initialize RDB channel.",
+			Note:   "Dual channel sync: a full sync is needed; opening a second connection for the snapshot",
 		}, nil
 	case strings.HasPrefix(line, "-NOMASTERLINK"), strings.HasPrefix(line, "-LOADING"):
 		return Step{

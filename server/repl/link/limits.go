@@ -10,8 +10,8 @@ const (
 	// readMin is the least room for what is read at once.
 	readMin = 16 << 10
 	// bufferKept is the largest buffer that stays when a command is done with it.
-	bufferKept = 1 << 20
-	// batchMax is how many commands are handed over together.
+	bufferKept = 2 << 20
+	// batchMax is how many commands are delivered together.
 	batchMax = 1024
 	// lifePeriod is the time between two signs of life, and between two looks at the clock for a silent primary.
 	lifePeriod = time.Second

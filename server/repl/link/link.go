@@ -23,8 +23,8 @@ type Options struct {
 	Note func(text string)
 	// Durable is up to which offset the history is safely on disk, NoOffset if that is nowhere.
 	Durable func() int64
-	// Claimed hears that the primary keeps the stream from a copy on, which is about to be asked for.
-	Claimed func()
+	// Paired hears that the primary keeps the stream from a copy on, which is about to be asked for.
+	Paired func()
 	// Lend, unless nil, is asked for memory for a command whose argument of n bytes begins behind head bytes, so that
 	// the argument can be stored without a copy. It may return nil.
 	Lend   func(head, n int) (buf []byte, giveBack func())
@@ -51,13 +51,14 @@ type Link struct {
 
 	main   *wire
 	stream stream
-	vouch  []byte // of Vouch, kept for reuse
+	ackBuf []byte // of SendSyncAck, kept for reuse
 	live   bool   // nothing is read any more that came before the replica could take it
 
 	second  atomic.Pointer[wire] // of the copy; nil while there is none
 	payload *Payload
 	filling *filling // of the reserve, beside the copy; nil if there is none
 	reserve reserve
+	offer   Offer
 
 	phase   atomic.Int32
 	applied atomic.Int64  // what is acknowledged; NoOffset for nothing
@@ -73,7 +74,7 @@ type Link struct {
 // The phases of the first connection.
 const (
 	phaseDialogue  int32 = iota // the caller writes, and nobody else
-	phaseCopy                   // nobody writes but the dialogue that claims the stream
+	phaseCopy                   // nobody writes but the dialogue that asks for the stream
 	phaseLoading                // keep writes signs of life, too
 	phaseStreaming              // keep writes acknowledgements
 )
@@ -125,29 +126,29 @@ func (l *Link) Acknowledge() {
 	wake.Up(l.urgent)
 }
 
-// Vouch acknowledges an offset as a member of a set: the process with a run id has the stream up to there, as durably
-// as it has promised. It is for the goroutine that goes through the link, and writes at once, which saves the primary's
-// clients the time that another goroutine takes to wake up.
-func (l *Link) Vouch(run string, offset int64) error {
+// SendSyncAck acknowledges an offset as a member of a set: the process with a run id has the stream up to there, as
+// durably as it has promised. It is for the goroutine that goes through the link, and writes at once, which saves the
+// primary's clients the time that another goroutine takes to wake up.
+func (l *Link) SendSyncAck(run string, offset int64) error {
 	if l.phase.Load() != phaseStreaming {
 		return nil
 	}
-	l.vouch = appendVoucher(l.vouch[:0], run, offset)
-	if _, err := l.main.conn.Write(l.vouch); breaksLink(err) {
+	l.ackBuf = appendSyncAck(l.ackBuf[:0], run, offset)
+	if _, err := l.main.conn.Write(l.ackBuf); breaksLink(err) {
 		return l.cause(err)
 	}
 	return nil
 }
 
-// Introduce tells the primary soon that the replica is in strict mode now, and vouches for nothing. Any goroutine may
+// Introduce tells the primary soon that the replica is in strict mode now, and acknowledges no data. Any goroutine may
 // call it.
 func (l *Link) Introduce(run string) {
 	l.run.Store(&run)
 	l.Acknowledge()
 }
 
-// appendVoucher adds REPLCONF ACK <offset> SYNC <run>. A primary that knows no sets takes it for a plain ACK.
-func appendVoucher(b []byte, run string, offset int64) []byte {
+// appendSyncAck adds REPLCONF ACK <offset> SYNC <run>. A primary that knows no sets takes it for a plain ACK.
+func appendSyncAck(b []byte, run string, offset int64) []byte {
 	w := resp.Writer{Buf: append(b, "*5\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n"...)}
 	w.BulkInt(offset)
 	w.BulkString("SYNC")
@@ -192,9 +193,14 @@ func (l *Link) timeout() time.Duration { return time.Duration(l.o.Limits.Timeout
 // Legacy by Copy, Continue by Next.
 func (l *Link) Ask(who Introduction) (Answer, error) {
 	l.who = who
-	a, err := l.talk(l.main, NewHandshake(who))
+	h := NewHandshake(who)
+	a, err := l.talk(l.main, h)
+	l.offer = h.offer
 	return a, l.cause(err)
 }
+
+// Offer is what the primary has said about its users during Ask.
+func (l *Link) Offer() Offer { return l.offer }
 
 // Copy begins to receive the copy that the primary has announced. Copied follows.
 func (l *Link) Copy() (*Payload, error) {
@@ -235,7 +241,7 @@ func (l *Link) Next() (*Batch, error) {
 	}
 	b, err := l.stream.next()
 	if errors.Is(err, errDrained) {
-		l.o.Note("Dual channel replication: Successfully streamed replication data into memory")
+		l.o.Note("Dual channel sync: applied the stream that was buffered during the load")
 		l.live, l.main.in.from = true, l.main
 		return &Batch{}, nil
 	}
@@ -345,7 +351,7 @@ func (l *Link) acknowledge() error {
 	}
 	b := command(nil, words...)
 	if run := l.run.Swap(nil); run != nil {
-		b = appendVoucher(b, *run, 0)
+		b = appendSyncAck(b, *run, 0)
 	}
 	_, err := l.main.conn.Write(b)
 	return err

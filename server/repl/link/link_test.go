@@ -44,7 +44,7 @@ func (f *follower) run(ctx context.Context, dial func(context.Context) (net.Conn
 	f.limits.Timeout.Store(int64(f.timeout))
 	f.limits.Reserve.Store(f.room)
 	l, err := link.Dial(ctx, link.Options{
-		Dial: dial, Note: f.note, Limits: &f.limits, Claimed: func() {},
+		Dial: dial, Note: f.note, Limits: &f.limits, Paired: func() {},
 		Durable: func() int64 { return link.NoOffset },
 	})
 	if err != nil {

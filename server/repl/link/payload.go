@@ -54,7 +54,7 @@ func payloadHeader(in *input) (*Payload, error) {
 	}
 }
 
-// Read is io.Reader's. A connection that breaks gives io.ErrUnexpectedEOF or its own error, never io.EOF.
+// Read implements io.Reader. A connection that breaks gives io.ErrUnexpectedEOF or its own error, never io.EOF.
 func (p *Payload) Read(b []byte) (int, error) {
 	for {
 		if p.done {

@@ -7,7 +7,7 @@ import (
 )
 
 // A copy over a second connection takes more dialogues: NewSecond on the new connection, up to where the copy begins,
-// and then NewClaim and NewStream on the first one, up to where the stream does. Whatever is refused ends both
+// and then NewPairing and NewStream on the first one, up to where the stream does. Whatever is refused ends both
 // connections.
 
 // NewSecond begins the dialogue on the second connection. Its answer is the place in the history at which the copy is
@@ -24,14 +24,15 @@ func NewSecond(who Introduction) *Handshake {
 	return h
 }
 
-// NewClaim begins the dialogue that goes on on the first connection, with the answer of the second.
-func NewClaim(place Answer) *Handshake {
+// NewPairing begins the dialogue that names the second connection on the first, so that the primary finds the stream
+// that it has reserved.
+func NewPairing(place Answer) *Handshake {
 	h := &Handshake{}
-	h.hello = h.ask(nil, askClaim, "REPLCONF", "set-rdb-client-id", place.claim)
+	h.hello = h.ask(nil, askPairing, "REPLCONF", "set-rdb-client-id", place.clientID)
 	return h
 }
 
-// NewStream asks for the stream from that place on, once it is claimed.
+// NewStream asks for the stream from that place on, once the connections are paired.
 func NewStream(place Answer) *Handshake {
 	h := &Handshake{who: Introduction{ID: place.ID, Offset: place.Offset}}
 	h.hello = h.psync()
@@ -46,7 +47,7 @@ func (h *Handshake) dual(q question, line string) (Step, error) {
 	case q == askPlace:
 		a, err := place(line)
 		return Step{Answer: a}, err
-	case q == askClaim:
+	case q == askPairing:
 		return Step{Answer: Answer{Verdict: Continue}}, nil
 	case len(h.awaits) > 0:
 		return Step{}, nil
@@ -55,7 +56,7 @@ func (h *Handshake) dual(q question, line string) (Step, error) {
 	return Step{Send: []byte("SYNC\r\n")}, nil
 }
 
-// place reads $ENDOFF:<offset> <id> <database> <claim>.
+// place reads $ENDOFF:<offset> <id> <database> <client id>.
 func place(line string) (Answer, error) {
 	a := Answer{Verdict: FullSync}
 	rest, found := strings.CutPrefix(line, "$ENDOFF:")
@@ -65,11 +66,11 @@ func place(line string) (Answer, error) {
 	}
 	offset, errOffset := strconv.ParseInt(words[0], 10, 64)
 	db, errDB := strconv.Atoi(words[2])
-	_, errClaim := strconv.ParseUint(words[3], 10, 64)
-	if errOffset != nil || errDB != nil || errClaim != nil || offset < 0 {
+	_, errClientID := strconv.ParseUint(words[3], 10, 64)
+	if errOffset != nil || errDB != nil || errClientID != nil || offset < 0 {
 		return Answer{}, fmt.Errorf("not the place of a copy in its history: %q", line)
 	}
-	a.ID, a.Offset, a.claim = words[1], offset, words[3]
+	a.ID, a.Offset, a.clientID = words[1], offset, words[3]
 	a.DB = max(db, 0) // -1 says that the stream selects one first
 	return a, nil
 }

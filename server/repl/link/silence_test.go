@@ -45,7 +45,7 @@ func TestSilenceAfterEveryByte(t *testing.T) {
 }
 
 func TestSilenceAfterEveryByteOfTwoConnections(t *testing.T) {
-	first, second := alone+claims+set, placed+"x"+mark
+	first, second := alone+continues+set, placed+"x"+mark
 	var cuts [][2]string
 	for cut := 1; cut <= len(first); cut++ {
 		cuts = append(cuts, [2]string{first[:cut], second})

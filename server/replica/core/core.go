@@ -117,12 +117,13 @@ func (r *Replica) answered(ev Answered) {
 		// It would leave this server with half a data set.
 		r.do(Leave{Why: "the primary continues a history that this replica does not have"})
 	case ev.Verdict == GoOn:
-		r.note("Successful partial resynchronization with primary.")
+		// Matched by Valkey's tests: "Successful partial resynchronization".
+		r.note("Successful partial resynchronization: the stream resumes")
 		if ev.Place.ID == "" || ev.Place.ID == r.own.ID {
 			r.do(Resume{})
 			return
 		}
-		r.note("Primary replication ID changed to %s", ev.Place.ID)
+		r.note("The primary's history continues under the id %s", ev.Place.ID)
 		r.do(Resume{ID: ev.Place.ID})
 	case r.refusedBefore(ev.Place):
 		r.do(Leave{Why: reborn})
@@ -162,7 +163,8 @@ func (r *Replica) lost(ev Lost) {
 		r.failed = true
 	case r.state == Connected:
 		r.failed = false
-		if r.brief++; r.now-r.tried >= retryRefused {
+		r.brief++
+		if r.now-r.tried >= retryRefused {
 			r.brief = 0
 		}
 		if r.brief <= briefMax {
@@ -170,10 +172,12 @@ func (r *Replica) lost(ev Lost) {
 		}
 	default:
 		if ev.Silent {
-			r.warn("Timeout connecting to the PRIMARY...")
+			// Matched by Valkey's tests: the whole text.
+			r.warn("Timeout connecting to the PRIMARY")
 		}
 		if r.own.Promised {
-			if r.brief++; r.brief <= urgentTries {
+			r.brief++
+			if r.brief <= urgentTries {
 				wait = retryServed
 			}
 		}

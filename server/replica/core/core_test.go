@@ -56,7 +56,8 @@ func TestBriefStreams(t *testing.T) {
 	if tries != 30 {
 		t.Errorf("%d tries in ten seconds", tries)
 	}
-	if try(time.Second); try(0) != 20*time.Millisecond {
+	try(time.Second)
+	if try(0) != 20*time.Millisecond {
 		t.Error("a stream that has lasted is not asked for again at once")
 	}
 }

@@ -33,7 +33,7 @@ func leader(t *testing.T) (*Server, Data) {
 		t.Fatal("the set is refused")
 	}
 	s.Lead(100, t0)
-	return s, Data{x, 100}
+	return s, Data{Last: x, Offset: 100}
 }
 
 func want[T comparable](t *testing.T, what string, got, want T) {
@@ -99,7 +99,7 @@ func TestLeaseCountsFromTheSending(t *testing.T) {
 }
 
 func TestWaitsOutItsGrant(t *testing.T) {
-	s, d := New(Identity{Run: "b"}, 1), Data{set(5, 2, "a", "b"), 100}
+	s, d := New(Identity{Run: "b"}, 1), Data{Last: set(5, 2, "a", "b"), Offset: 100}
 	s.Follow()
 	s.Grant(t0)
 	s.Obey(syncset.Order{Verb: syncset.Lead, Set: set(5, 3, "b", "c")}, d)
@@ -128,16 +128,41 @@ func TestPledge(t *testing.T) {
 }
 
 func TestWelcomes(t *testing.T) {
-	s, own := New(Identity{Run: "b"}, 1), Data{set(5, 2, "a", "b"), 100}
+	s, own := New(Identity{Run: "b"}, 1), Data{Last: set(5, 2, "a", "b"), Offset: 100}
 	want(t, "no record", s.Welcomes(Data{Offset: 900}, own), false)
-	want(t, "older set", s.Welcomes(Data{set(5, 1, "a"), 900}, own), false)
-	want(t, "lower offset", s.Welcomes(Data{own.Last, 99}, own), false)
-	want(t, "left strict mode", s.Welcomes(Data{set(5, 2), 900}, own), false)
+	want(t, "older set", s.Welcomes(Data{Last: set(5, 1, "a"), Offset: 900}, own), false)
+	want(t, "lower offset", s.Welcomes(Data{Last: own.Last, Offset: 99}, own), false)
+	want(t, "left strict mode", s.Welcomes(Data{Last: set(5, 2), Offset: 900}, own), false)
 	want(t, "the same", s.Welcomes(own, own), true)
-	want(t, "newer set", s.Welcomes(Data{set(5, 3, "a"), 1}, own), true)
-	want(t, "nothing promised", s.Welcomes(Data{}, Data{set(5, 2), 100}), true)
+	want(t, "newer set", s.Welcomes(Data{Last: set(5, 3, "a"), Offset: 1}, own), true)
+	want(t, "nothing promised", s.Welcomes(Data{}, Data{Last: set(5, 2), Offset: 100}), true)
 	s.SetMin(0)
 	want(t, "asynchronous", s.Welcomes(Data{}, own), true)
+}
+
+func TestWelcomesOnlyDescendants(t *testing.T) {
+	s, own := New(Identity{Run: "b"}, 1), Data{Last: set(5, 2, "a", "b"), Offset: 100}
+	later := func(end int64) Data {
+		x := set(7, 1, "a", "c")
+		return Data{Last: x, Offset: 900, Ancestry: syncset.Ancestry{}.After(own.Last, end, x)}
+	}
+	anew := Data{Last: set(7, 1, "a", "c"), Offset: 900}
+	want(t, "begun from nothing", s.Welcomes(anew, own), false)
+	want(t, "a descendant", s.Welcomes(later(100), own), true)
+	want(t, "begun from less", s.Welcomes(later(90), own), false)
+	own.Idle = 10
+	want(t, "less only by probes", s.Welcomes(later(90), own), true)
+	own.Empty = true
+	want(t, "nothing to keep", s.Welcomes(anew, own), true)
+}
+
+func TestRenewsItsDataID(t *testing.T) {
+	s, d := leader(t)
+	s.Obey(syncset.Order{Verb: syncset.Renew, Run: "b"}, d)
+	want(t, "another process's order", s.Identity().Data, "")
+	s.Obey(syncset.Order{Verb: syncset.Renew, Run: "a"}, d)
+	want(t, "its own", s.Identity().Data, "a")
+	want(t, "the set that it leads", s.State(), syncset.Leading)
 }
 
 func TestNaming(t *testing.T) {
@@ -156,4 +181,13 @@ func TestNaming(t *testing.T) {
 	n.Start(t0)
 	n.Loading(t0 + Linger)
 	want(t, "without sentinels", n.Current(t0+Linger), false)
+}
+
+func TestStaysListedWhereSentinelsMayNotKnowIt(t *testing.T) {
+	s, own := New(Identity{Run: "c"}, 1), Data{Last: set(5, 2, "a", "c"), Offset: 100}
+	want(t, "a primary that has never had a set", s.StaysListed(Data{}, own), staysListed)
+	want(t, "another history", s.StaysListed(Data{Last: set(6, 1, "x", "y")}, own), staysListed)
+	want(t, "an older copy of this history", s.StaysListed(Data{Last: set(5, 1, "a", "c")}, own), 0)
+	own.Empty = true
+	want(t, "with nothing to keep", s.StaysListed(Data{}, own), 0)
 }

@@ -14,6 +14,10 @@ const never = time.Duration(math.MinInt64 / 2)
 type Data struct {
 	Last   syncset.Set // the last record
 	Offset int64       // of the replication stream
+
+	Ancestry syncset.Ancestry
+	Idle     int64 // the last bytes of the stream, which are known to hold no write
+	Empty    bool  // there is no key and no function
 }
 
 // Position orders it.
@@ -40,8 +44,9 @@ type Identity struct{ Run, Data string }
 //  3. The primary serves only while every member has acknowledged something that was sent less than a lease ago
 //     ([Server.Admit]). A member leads no sooner than a lease after it last took from the stream ([Server.Grant]). So a
 //     primary's reads end before its successor's writes begin.
-//  4. A position never goes back: a replica refuses a copy that is older than its data ([Server.Welcomes]). So whoever
-//     redirects servers can interrupt service, but destroys nothing.
+//  4. A position never goes back: a replica refuses a copy that is older than its data, or does not descend from it
+//     ([Server.Welcomes]). So whoever redirects servers can interrupt service, but destroys nothing. Only a claim that
+//     an operator has forced replaces data that it does not descend from.
 //  5. After a pledge the server takes no set of a lower claim ([Server.Pledge]). So a group that has the pledge of
 //     every member knows that its predecessor can promote none of them.
 //
@@ -74,7 +79,8 @@ func (s *Server) Rename(id Identity) {
 
 // SetMin changes min-sync-replicas. With 0 the set ends; pledge and grant still bind the process.
 func (s *Server) SetMin(n int) {
-	if s.min = n; n == 0 {
+	s.min = n
+	if n == 0 {
 		s.resign()
 	}
 }
@@ -162,6 +168,8 @@ func (s *Server) Welcomes(offered, own Data) bool {
 	switch {
 	case s.min == 0 || !own.Promised():
 		return true
+	case s.Diverges(offered, own):
+		return false
 	case offered.Last.Number != own.Last.Number:
 		return offered.Last.Number.Above(own.Last.Number)
 	default: // a primary that left strict mode may have begun from less than this server has
@@ -169,25 +177,60 @@ func (s *Server) Welcomes(offered, own Data) bool {
 	}
 }
 
+// staysListed outlasts the second after which sentinels ask a primary for its replicas again.
+const staysListed = 3 * time.Second / 2
+
+// StaysListed is how long a replica keeps the link over which it has refused a copy. If the primary has another
+// history, or has never had a set, its sentinels may have no other way to learn of this replica.
+func (s *Server) StaysListed(offered, own Data) time.Duration {
+	mayBeUnknown := offered.Promised() || offered.Last.Number.IsZero()
+	if mayBeUnknown && s.Diverges(offered, own) {
+		return staysListed
+	}
+	return 0
+}
+
+// Diverges reports whether a copy is of a claim that does not descend from the server's data.
+func (s *Server) Diverges(offered, own Data) bool {
+	return !offered.Ancestry.Includes(offered.Last.Number, s.stake(own))
+}
+
+// stake is the position of the last write that the server may be the only one to have kept; zero for none.
+func (s *Server) stake(d Data) syncset.Position {
+	if s.min == 0 || !d.Promised() || d.Empty {
+		return syncset.Position{}
+	}
+	return syncset.Position{Set: d.Last.Number, Offset: max(d.Offset-d.Idle, 0)}
+}
+
 // Obey carries out an order. With true, the caller does what [Server.Take] asks for. It answers with [Server.Report].
 func (s *Server) Obey(o syncset.Order, d Data) (taken bool) {
 	if o.Verb == syncset.Claim {
 		s.Pledge(o.Claim, d)
 	}
+	if o.Verb == syncset.Renew && o.Run == s.id.Run {
+		s.id.Data = s.id.Run
+	}
 	return o.Verb == syncset.Lead && s.Take(o.Set, d)
+}
+
+// Detaches reports whether an order has this replica leave its primary's stream for [syncset.DetachFor]. That is as
+// safe as a broken link. A replica that has the record of a later set ignores the order, which is then late.
+func (s *Server) Detaches(o syncset.Order, d Data) bool {
+	return o.Verb == syncset.Detach && s.min > 0 && s.following && !d.Last.Number.Above(o.Last)
 }
 
 // Report is what a sentinel is told.
 func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 	r := syncset.Report{
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
-		Leased: s.LeaseLeft(now) > 0,
+		Leased: s.LeaseLeft(now) > 0, HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d),
 	}
 	if s.next != nil {
 		r.Next = s.next.Number
 	}
 	if s.term != nil {
-		r.Silent = s.term.silent(now)
+		r.Silent, r.Delays = s.term.silent(now), s.term.delays()
 	}
 	return r
 }

@@ -31,6 +31,7 @@ type replica struct {
 	acked  int64         // 0 until it has the record
 	heard  time.Duration // when the newest probe that it has acknowledged was sent
 	hungUp bool
+	delays delays
 }
 
 // probe says that the byte before an offset was not sent before a time.

@@ -1,0 +1,194 @@
+package aclsync
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/frontend/shell"
+	"valkey/server/engine"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
+	"valkey/server/strict/barrier"
+)
+
+// Options are what a Sync needs.
+type Options struct {
+	Config   *configs.Config
+	Engine   *engine.Engine
+	Log      *shell.Log
+	Announce func() // has Message sent to the replicas, before anything that the stream gets from now on
+}
+
+// Sync is replicate-acl in one server, be it on or off. The engine lock guards it; all methods want that.
+type Sync struct {
+	Options
+	on gate.Set
+
+	key     string // of the digest
+	digest  string // empty if it is out of date
+	message []byte // nil if it is out of date
+
+	unsaved     bool
+	saveFailure string // as last logged
+	keeper      shell.UsersKeeper
+
+	wanted  string   // the users that the primary has sent last; empty for none
+	differs []string // why this server's are not those, as last logged
+	retryMs int64    // when to try again what differs or has failed
+}
+
+// retryPeriodMs is the time between two tries to take over a user or to save the users.
+const retryPeriodMs = 1000
+
+// Open makes a zero Sync ready, once the users are configured.
+func (s *Sync) Open(o Options) {
+	e := o.Engine
+	s.Options, s.on, s.key = o, e.Gates.New(), rand.Text()
+	e.Gates.Set(s.on, o.Config.ReplicateAcl)
+	e.Register(s)
+	e.Front.Users.OnChange(s.changed)
+	e.AddCheck(engine.Check{
+		Name: "replicated users", Stage: engine.StageDelay, When: s.on, Parallel: engine.PassesReads,
+		Client: admitChange, Exec: refuseOnReplica,
+	})
+	o.Config.OnChange(s.configure, "replicate-acl")
+}
+
+// configure follows the directive.
+func (s *Sync) configure() error {
+	on := s.Config.ReplicateAcl
+	s.Engine.Gates.Set(s.on, on)
+	s.message, s.unsaved, s.differs = nil, on, nil
+	s.Announce()
+	s.follow()
+	return nil
+}
+
+func (s *Sync) isReplica() bool { return s.Engine.Gates.Any(gate.Replica) }
+
+func changesUsers(c *engine.Call) bool {
+	for cmd := range c.Commands {
+		if isChange(cmd) {
+			return true
+		}
+	}
+	return false
+}
+
+func isChange(cmd *command.Decl) bool {
+	return cmd.FullName == "acl|setuser" || cmd.FullName == "acl|deluser" || cmd.FullName == "acl|load"
+}
+
+// admitChange has a change of users wait out a pause of writes, which may end with another primary.
+func admitChange(c *engine.Call) engine.Verdict {
+	if c.Server.Pauses.Holds(waiting.Writes) && !c.Queueing() && changesUsers(c) {
+		return engine.Wait()
+	}
+	return refuseOnReplica(c)
+}
+
+// refuseOnReplica refuses a change that the primary's next message would undo.
+func refuseOnReplica(c *engine.Call) engine.Verdict {
+	if c.Server.Gates.Any(gate.Replica) && changesUsers(c) {
+		return engine.Refuse(errReplica)
+	}
+	return engine.Proceed()
+}
+
+// SetPassword follows requirepass. On a replica that takes its users from its primary, the directive can only be
+// brought into line with the default user.
+func (s *Sync) SetPassword() error {
+	users, password := s.Engine.Front.Users, s.Config.Requirepass
+	s.keeper.PasswordSet = true
+	if !s.Config.ReplicateAcl || !s.isReplica() {
+		users.SetPassword(password)
+		return nil
+	}
+	if !users.Default.HasPassword(password) {
+		return errPassword
+	}
+	return nil
+}
+
+// changed is told that users have been set, loaded or removed.
+func (s *Sync) changed() {
+	s.digest, s.message = "", nil
+	if !s.Config.ReplicateAcl {
+		return
+	}
+	e, call := s.Engine, s.Engine.Front.Current()
+	s.unsaved = call == nil || call.Cmd.FullName != "acl|load" // that file is saved already, with its comments
+	s.retryMs = 0
+	s.Announce()
+	if call == nil || s.isReplica() {
+		return
+	}
+	if !e.Gates.Any(gate.Loading) {
+		e.Effects.Record(effects.ToReplicas, effects.AnyDB, [][]byte{[]byte("PING")})
+	}
+	barrier.Of(&e.Parts).AwaitCommit(call.Client)
+}
+
+// Step ends a batch, before its replies and its part of the stream are sent. It returns when it has to run next, in
+// Unix milliseconds, or 0.
+func (s *Sync) Step(nowMs int64) (nextMs int64) {
+	if s.wanted != "" && !s.isReplica() {
+		s.wanted, s.differs = "", nil
+	}
+	if !s.unsaved && len(s.differs) == 0 {
+		return 0
+	}
+	if nowMs >= s.retryMs {
+		if len(s.differs) > 0 {
+			s.follow()
+		}
+		s.save()
+		s.retryMs = nowMs + retryPeriodMs
+	}
+	return s.retryMs
+}
+
+// save writes the users to the file that a restart reads them from, if they have changed.
+func (s *Sync) save() {
+	if !s.unsaved {
+		return
+	}
+	failure := ""
+	if err := s.keeper.Keep(&s.Engine.Front); err != nil {
+		failure = err.Error()
+	}
+	if failure != "" && failure != s.saveFailure {
+		s.Log.Warn().Str("reason", failure).Msg("The users are not saved, so a restart brings back the former ones")
+	}
+	hasFile := s.Config.Aclfile != "" || s.Config.File != ""
+	s.saveFailure, s.unsaved = failure, failure != "" && hasFile
+}
+
+// Offer returns the key of the digest for a replica's handshake, and whether the server shares its users.
+func (s *Sync) Offer() (key string, shares bool) { return s.key, s.Config.ReplicateAcl }
+
+// Message is what a replica is sent: the users, or no text if the server does not share them. It is never changed.
+func (s *Sync) Message() []byte {
+	if s.message == nil {
+		text := ""
+		if s.Config.ReplicateAcl {
+			text = s.Engine.Front.Users.Text()
+		}
+		s.message = resp.AppendCommand(nil, "REPLCONF", "USERS", text)
+	}
+	return s.message
+}
+
+// UsersDigest is the field of INFO: a name of the key, a dash, and the digest.
+func (s *Sync) UsersDigest() string {
+	if s.digest == "" {
+		name := sha256.Sum256([]byte(s.key))
+		s.digest = fmt.Sprintf("%x-%x", name[:4], s.Engine.Front.Users.Digest(s.key)[:8])
+	}
+	return s.digest
+}

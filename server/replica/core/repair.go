@@ -1,0 +1,35 @@
+package core
+
+import "time"
+
+// Repairs paces the full syncs that a replica takes because a command of its primary has failed on it. The first one is
+// due at once. If the failure keeps coming back, they get rarer, as each costs the primary a snapshot.
+type Repairs struct {
+	last  time.Duration // when the last one began
+	pause time.Duration // from then to the next; 0 before the first
+}
+
+// pauseRange is the first pause between two repairs, and the longest.
+type pauseRange struct{ first, longest time.Duration }
+
+var (
+	strictPauses = pauseRange{250 * time.Millisecond, 4 * time.Second} // writes may be waiting for this replica
+	asyncPauses  = pauseRange{time.Minute, time.Hour}
+)
+
+// Begin reports whether a repair is due, and notes that it begins if so.
+func (r *Repairs) Begin(now time.Duration, strict bool) bool {
+	pauses := asyncPauses
+	if strict {
+		pauses = strictPauses
+	}
+	since := now - r.last
+	if since < min(r.pause, pauses.longest) {
+		return false
+	}
+	if healed := since > 2*pauses.longest; healed {
+		r.pause = 0
+	}
+	r.last, r.pause = now, min(max(2*r.pause, pauses.first), pauses.longest)
+	return true
+}

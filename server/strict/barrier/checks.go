@@ -1,0 +1,140 @@
+package barrier
+
+import (
+	"slices"
+
+	"valkey/frontend/command"
+	"valkey/server/engine"
+	"valkey/server/engine/observe"
+)
+
+// reach is what a command can read or change of the data.
+type reach uint8
+
+const (
+	reachNothing reach = iota
+	reachKeys          // the keys that it declares
+	reachAll
+)
+
+func reachOf(d *command.Decl) reach {
+	onData := d.Flags&(command.Write|command.Readonly) != 0 && d.Name != "lolwut"
+	switch {
+	case d.HasKeys() && !d.Flags.Has(command.DynamicKeys):
+		return reachKeys
+	case onData, d.FullName == "function|list", d.FullName == "function|dump":
+		return reachAll
+	default:
+		return reachNothing
+	}
+}
+
+// reach is that of a call. The reply of EXEC shows whether watched keys have changed. Its commands are judged
+// separately.
+func (b *Barrier) reach(c *engine.Call) reach {
+	if cl := c.Client; (cl.DirtyCAS || len(cl.Watched) > 0) && c.Cmd.Is("exec") {
+		return reachAll
+	}
+	return b.reaches[c.Cmd.ID]
+}
+
+// runsOnData reports whether a client's command, or its transaction, would reach data now.
+func (b *Barrier) runsOnData(c *engine.Call) bool {
+	if c.Queueing() {
+		return false
+	}
+	for cmd := range c.Commands {
+		if b.reaches[cmd.ID] != reachNothing {
+			return true
+		}
+	}
+	return b.reach(c) != reachNothing
+}
+
+// formerPrimary keeps a replica from serving data to clients that take it for the primary, or data that may never have
+// been committed.
+func (b *Barrier) formerPrimary(c *engine.Call) engine.Verdict {
+	misled := b.former.misleads(c.Client)
+	switch {
+	case !misled && !b.former.diverged, !b.runsOnData(c):
+		return engine.Proceed()
+	case misled:
+		c.Front.Dismiss(c.Client)
+		return engine.Refuse(errMisled)
+	}
+	return engine.Refuse(errDiverged)
+}
+
+// misleadsNobody is formerPrimary for a parallel read.
+func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
+	return !b.former.misleads(c.Client) && !b.former.diverged
+}
+
+// awaitLease delays or refuses commands on data while the primary does not serve.
+func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
+	switch {
+	case !b.runsOnData(c):
+		return engine.Proceed()
+	case b.access.Refusal == nil:
+		return engine.WaitOwed(nil)
+	case b.access.Fenced:
+		c.Front.Dismiss(c.Client)
+	}
+	return engine.Refuse(b.access.Refusal)
+}
+
+// mark raises the mark of the client's command by what a call is about to read. It refuses a call without a set, which
+// awaitLease has not seen if a transaction has changed the role.
+func (b *Barrier) mark(c *engine.Call) engine.Verdict {
+	r := b.reach(c)
+	if r == reachNothing || c.Client.Obeyed || c.Queueing() {
+		return engine.Proceed()
+	}
+	if !b.access.HasSet {
+		return engine.Refuse(ErrNoSet)
+	}
+	running := b.commandOf(c.Caller())
+	hash, single := c.OnlyKeyHash()
+	switch {
+	case b.dirty.end <= b.committed:
+	case r == reachAll:
+		running.mark = max(running.mark, b.dirty.end)
+	case single:
+		running.mark = max(running.mark, b.dirty.mark(hash))
+	default:
+		running.mark = max(running.mark, b.dirty.floor)
+		b.refs, _ = c.Cmd.AppendKeys(c.Argv, b.refs[:0]) // a malformed call reads nothing
+		for _, ref := range b.refs {
+			running.mark = max(running.mark, b.dirty.mark(c.Key(ref.Index).Hash))
+		}
+	}
+	return engine.Proceed()
+}
+
+// allCommitted is mark for a parallel read, whose reply cannot be held.
+func (b *Barrier) allCommitted(_ *engine.Call, keys []engine.KeyName) bool {
+	if !b.access.HasSet {
+		return false
+	}
+	uncommitted := func(k engine.KeyName) bool { return b.dirty.mark(k.Hash) > b.committed }
+	return b.dirty.end <= b.committed || !slices.ContainsFunc(keys, uncommitted)
+}
+
+// noteEffect notes the keys that an effect changes.
+func (b *Barrier) noteEffect(e *observe.Effect) {
+	r := reachAll
+	if e.Cmd != nil && !e.Malformed {
+		r = b.reaches[e.Cmd.ID]
+	}
+	switch {
+	case !e.Replicated, r == reachNothing: // a message changes no data
+	case r == reachAll:
+		b.dirty.changedAll = true
+	default:
+		for _, key := range e.Keys {
+			if key.Written {
+				b.dirty.change(key.Hash)
+			}
+		}
+	}
+}

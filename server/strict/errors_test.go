@@ -1,0 +1,17 @@
+package strict
+
+import (
+	"testing"
+
+	"valkey/internal/searched"
+	"valkey/server/strict/barrier"
+)
+
+// TestObstaclesHaveNoSearchedWord holds for the texts that INFO shows as sync_obstacle.
+func TestObstaclesHaveNoSearchedWord(t *testing.T) {
+	for _, err := range []error{errNoSentinel, errFewReplicas, errSmallSet, errNoLease, barrier.ErrNoSet} {
+		if word := searched.InInfo(err.Error()); word != "" {
+			t.Errorf("scripts search for %q, which is in: %v", word, err)
+		}
+	}
+}
