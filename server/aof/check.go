@@ -87,9 +87,9 @@ func (c *checker) parts(name string) error {
 	c.say("Start checking Multi Part AOF")
 	m, err := ReadManifest(c.fs, name)
 	if bad, ok := errors.AsType[*ManifestError](err); ok {
-		c.say("*** FATAL AOF MANIFEST FILE ERROR ***")
+		c.say("The AOF manifest is invalid")
 		if bad.Text != "" {
-			c.say("Reading the manifest file, at line %d\n>>> '%s'", bad.Line, bad.Text)
+			c.say("Line %d: '%s'", bad.Line, bad.Text)
 		}
 		return c.fail("%s", bad.Reason)
 	}
@@ -143,7 +143,11 @@ func (c *checker) one(file, name, kind string, last bool) error {
 	if err != nil {
 		return err
 	}
-	s := newScanner(io.NewSectionReader(f, start, size-start), start, c.o.Until)
+	end, err := writtenEnd(f, start, size)
+	if err != nil {
+		return c.fail("Failed to read from AOF %s, aborting...", name)
+	}
+	s := newScanner(io.NewSectionReader(f, start, end-start), start, c.o.Until)
 	if err := s.scan(); err != nil {
 		return c.fail("Failed to read from AOF %s, aborting...", name)
 	}
@@ -152,6 +156,9 @@ func (c *checker) one(file, name, kind string, last bool) error {
 	}
 	if s.fault != "" {
 		c.say("%s", s.fault)
+	}
+	if end < size {
+		c.say("The file ends in %d zero bytes, which a power cut can leave in place of the last write", size-end)
 	}
 	bad := size - s.good
 	if bad == 0 && c.o.Until > 0 {
@@ -166,6 +173,7 @@ func (c *checker) one(file, name, kind string, last bool) error {
 	case !c.o.Fix:
 		return c.fail("AOF %s is not valid. Use the --fix option to try fixing it.", name)
 	case !last:
+		// Matched by Valkey's tests: "Failed to truncate AOF", "because it is not the last file".
 		return c.fail("Failed to truncate AOF %s because it is not the last file", name)
 	}
 	return c.repair(file, name, size, s.good)
@@ -205,13 +213,16 @@ func (c *checker) cutAt(offset int64, file, name string, last bool) error {
 	case offset == 0:
 		return c.fail("AOF %s has nothing before timestamp %d, aborting...", name, c.o.Until)
 	case !last:
+		// Matched by Valkey's tests: the whole text.
 		c.say("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.", name, c.o.Until,
 			offset)
 		return c.fail("If you insist, delete the files that follow it in the manifest, and their lines there, and run this " +
 			"again.")
 	}
 	if err := truncate(c.fs, file, offset); err != nil {
-		return c.fail("Failed to truncate AOF %s to timestamp %d", name, c.o.Until)
+		// Matched by Valkey's tests: the whole text.
+		return c.fail("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.",
+			name, c.o.Until)
 	}
 	c.say("Successfully truncated AOF %s to timestamp %d", name, c.o.Until)
 	return nil

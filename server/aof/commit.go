@@ -74,8 +74,7 @@ func (l *Log) postpone(told *event) bool {
 		return true
 	}
 	m.delayed++
-	told.add(false, "Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without waiting "+
-		"for fsync to complete, this may slow down the server.")
+	told.add(false, "The AOF's background fsync is overdue. Writes continue beside it and may block on the slow disk.")
 	return false
 }
 
@@ -127,9 +126,10 @@ func (l *Log) writeBuffer(told *event) bool {
 		l.writeFailed(err, told)
 		return false
 	}
-	if l.recycle(p); m.writeErr != nil {
+	l.recycle(p)
+	if m.writeErr != nil {
 		m.writeErr = nil
-		told.add(false, "AOF write error looks solved. The server can write again.")
+		told.add(false, "The AOF is writable again, so clients' writes are accepted.")
 	}
 	m.markWritten = mark
 	if sync {
@@ -156,11 +156,11 @@ func write(file vfs.File, p []byte, size int64) (n int, err error) {
 // die ends the process: the effects are in memory, where others may have seen them, and cannot be made durable.
 func (l *Log) die(writeErr, syncErr error) {
 	if writeErr != nil {
-		l.o.Log(true, fmt.Sprintf("Error writing to the AOF file: %s", reason(writeErr)))
-		l.o.Log(true, "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...")
+		l.o.Log(true, fmt.Sprintf("Cannot append to the AOF: %s", reason(writeErr)))
+		l.o.Log(true, "Exiting: with appendfsync always, a write that is not on disk must not be acknowledged.")
 		l.o.Fatal(writeErr)
 	}
-	l.o.Log(true, fmt.Sprintf("Can't persist AOF for fsync error when the AOF fsync policy is 'always': %s. Exiting...",
+	l.o.Log(true, fmt.Sprintf("Exiting: appendfsync is always, and the AOF cannot be synced: %s",
 		reason(syncErr)))
 	l.o.Fatal(syncErr)
 	panic("BUG: aof: the process continues without its log")
@@ -171,14 +171,15 @@ func (l *Log) writeFailed(err error, told *event) {
 	m.writeErr = err
 	if now := l.o.Now(); now.Sub(m.toldErr) > errorPeriod {
 		m.toldErr = now
-		told.add(true, fmt.Sprintf("Error writing to the AOF file: %s", reason(err)))
+		told.add(true, fmt.Sprintf("Cannot append to the AOF: %s", reason(err)))
 	}
 }
 
 // syncedUpTo takes note of a sync that went well, up to a position and the mark that belongs to it.
 func (l *Log) syncedUpTo(position, mark int64, told *event) {
 	m := &l.mu
-	if m.synced = max(m.synced, position); mark > m.markSynced {
+	m.synced = max(m.synced, position)
+	if mark > m.markSynced {
 		m.markSynced = mark
 	}
 	m.syncErr = nil
@@ -267,14 +268,15 @@ func (l *Log) syncNow(told *event) {
 		return
 	}
 	if m.syncErr == nil {
-		told.add(true, fmt.Sprintf("Fail to fsync the AOF file: %s", reason(err)))
+		told.add(true, fmt.Sprintf("Cannot sync the AOF: %s", reason(err)))
 	}
 	m.syncErr, m.doubtful = err, true
 }
 
 func (l *Log) measure(duringSync bool, write, sync time.Duration, synced bool) {
 	s := &l.mu.slow
-	if s.Write = max(s.Write, write); duringSync {
+	s.Write = max(s.Write, write)
+	if duringSync {
 		s.WriteDuringSync = max(s.WriteDuringSync, write)
 	}
 	if synced {

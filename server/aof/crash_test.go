@@ -33,6 +33,8 @@ type rig struct {
 	lines  []string
 	keep   bool // history stays when a rewrite is finished
 
+	keepReplaced bool // a rewrite keeps the parts that it replaces in a folder
+
 	mu       sync.Mutex // guards what follows and lines: the background goroutine reads them too
 	appended int64
 	kept     int64 // what was on the disk when the log was turned off; it stays until there is a new base
@@ -140,6 +142,9 @@ func (r *rig) rewrite(starts bool) error {
 	r.add()
 	err = r.base(cut)(folder, w.BaseName())
 	r.add()
+	if err == nil && r.keepReplaced {
+		_ = w.KeepReplaced() // the rewrite continues in any case
+	}
 	if err == nil {
 		err = w.Finish(r.keep)
 	}

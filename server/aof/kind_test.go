@@ -83,13 +83,14 @@ func TestALongStringIsRebuiltInPieces(t *testing.T) {
 		want = resp.AppendCommand(want, command...)
 	}
 	var out writes
-	if err := aof.Rebuild(bytes.NewReader(file), &out, nil); err != nil || !bytes.Equal(out.Bytes(), want) {
+	if err := aof.Rebuild(bytes.NewReader(file), &out, nil, nil, ""); err != nil || !bytes.Equal(out.Bytes(), want) {
 		t.Errorf("got %.80q, %v", out.Bytes(), err)
 	}
 	if out.longest > len(long)/4 {
 		t.Errorf("%d bytes were written at once", out.longest)
 	}
-	if err := aof.Rebuild(bytes.NewReader(file[:len(file)/2]), io.Discard, nil); !errors.Is(err, io.ErrUnexpectedEOF) {
+	err := aof.Rebuild(bytes.NewReader(file[:len(file)/2]), io.Discard, nil, nil, "")
+	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("half of the snapshot: %v", err)
 	}
 }

@@ -10,6 +10,9 @@ const (
 	postponeMax = 2 * time.Second
 	// bufferMax is how many bytes wait for that before a Commit waits as well.
 	bufferMax = 64 << 20
+	// commandTail is the room that is left behind a long argument when the buffer grows for it.
+	commandTail = 1 << 10
+
 	// bufferKept is the largest buffer that is kept for the next batch.
 	bufferKept = 1 << 20
 	// errorPeriod is how often a write error that lasts is told.

@@ -1,6 +1,7 @@
 package aof
 
 import (
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -114,6 +115,21 @@ func (l *Log) Append(db int, command []byte) {
 		l.db = db
 		l.mu.buf = resp.AppendCommand(l.mu.buf, "SELECT", strconv.Itoa(db))
 	}
+	l.add(command, before)
+}
+
+// Continue adds to the command that Append has begun; engine lock held.
+func (l *Log) Continue(piece []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.add(piece, len(l.mu.buf))
+}
+
+// add appends bytes of a command, and counts all that stands in the buffer behind an offset.
+func (l *Log) add(command []byte, before int) {
+	if len(command) > cap(l.mu.buf)-len(l.mu.buf) { // with room for the rest of the command
+		l.mu.buf = slices.Grow(l.mu.buf, len(command)+commandTail)
+	}
 	l.mu.buf = append(l.mu.buf, command...)
 	l.mu.appended += int64(len(l.mu.buf) - before)
 	l.mu.effects = l.mu.appended
@@ -138,7 +154,8 @@ func (l *Log) SetTimestamps(on bool) { l.stamps = on }
 func (l *Log) SetPolicy(p Policy) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.mu.policy = p; p == Never {
+	l.mu.policy = p
+	if p == Never {
 		l.mu.syncErr = nil
 	}
 }
@@ -179,6 +196,7 @@ type Status struct {
 	Size       int64 // of all parts
 	BaseSize   int64 // of all parts after the last rewrite
 	Buffered   int   // bytes that wait to be written
+	Memory     int   // bytes of the buffers
 	Syncing    int   // syncs that are under way or wanted
 	Delayed    uint64
 	Err        error // why what is appended is not safe at present
@@ -194,10 +212,11 @@ func (l *Log) Status() Status {
 	m := &l.mu
 	s := Status{
 		Size: m.older + m.size, BaseSize: m.baseSize, Buffered: len(m.buf), Delayed: m.delayed, Err: m.writeErr,
-		Doubtful: m.doubtful, Increments: len(m.manifest.Increments),
+		Doubtful: m.doubtful, Increments: len(m.manifest.Increments), Memory: cap(m.buf) + cap(m.spare),
 	}
 	if m.change != nil {
 		s.Buffered += len(m.change.tail)
+		s.Memory += cap(m.change.tail)
 	}
 	if m.syncing || m.wantSync {
 		s.Syncing = 1

@@ -160,7 +160,8 @@ func TestHurry(t *testing.T) {
 			t.Errorf("%d is synced, want %d", got, want)
 		}
 	}
-	if r.add(); r.log.Status().Syncing != 0 {
+	r.add()
+	if r.log.Status().Syncing != 0 {
 		t.Error("a write that no client waits for is synced early")
 	}
 	close(g.end)
@@ -185,7 +186,7 @@ func TestEverysecSyncsInTheBackground(t *testing.T) {
 	r.add()
 	r.pass(2 * time.Second)
 	r.add()
-	if s := r.log.Status(); s.Delayed != 1 || s.Buffered != 0 || !r.told("fsync is taking too long") {
+	if s := r.log.Status(); s.Delayed != 1 || s.Buffered != 0 || !r.told("fsync is overdue") {
 		t.Errorf("two seconds later: %+v", s)
 	}
 	if got := r.log.Synced(); got != 0 {
@@ -227,7 +228,7 @@ func TestSyncErrorIsToldAndHeals(t *testing.T) {
 	<-g.begun
 	g.end <- struct{}{}
 	wait(t, "the error", func() bool { s := r.log.Status(); return s.Err != nil && s.Syncs && s.Doubtful })
-	wait(t, "its line in the log", func() bool { return r.told("Fail to fsync the AOF file: Input/output error") })
+	wait(t, "its line in the log", func() bool { return r.told("Cannot sync the AOF: Input/output error") })
 	if r.log.Synced() == 1 {
 		t.Error("what the failed sync covered counts as synced")
 	}
@@ -292,12 +293,12 @@ func TestFullDisk(t *testing.T) {
 	if got := content(t, d); !strings.HasSuffix(got, "$1 1 ") {
 		t.Errorf("a torn command stays: %q", got)
 	}
-	if n := strings.Count(strings.Join(r.lines, "|"), "Error writing to the AOF file: No space left on device"); n != 1 {
+	if n := strings.Count(strings.Join(r.lines, "|"), "Cannot append to the AOF: No space left on device"); n != 1 {
 		t.Errorf("the error was told %d times: %q", n, r.lines)
 	}
 	d.on = false
 	r.log.Commit()
-	if s := r.log.Status(); s.Err != nil || s.Buffered != 0 || !r.told("AOF write error looks solved") {
+	if s := r.log.Status(); s.Err != nil || s.Buffered != 0 || !r.told("AOF is writable again") {
 		t.Errorf("with room again: %+v", s)
 	}
 	if err := r.log.Close(); err != nil {

@@ -46,7 +46,8 @@ func (l *Log) writeManifest(m *Manifest) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	if closeErr := f.Close(); err == nil {
+	closeErr := f.Close()
+	if err == nil {
 		err = closeErr
 	}
 	if err == nil {
@@ -131,7 +132,7 @@ func (l *Log) RemoveHistory() error {
 		return nil
 	}
 	for _, p := range m.History {
-		l.o.Log(false, fmt.Sprintf("Removing the history file %s in the background", p.Name))
+		l.o.Log(false, fmt.Sprintf("Deleting %s, which a rewrite has replaced", p.Name))
 		if err := l.o.FS.Remove(l.path(p.Name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -34,7 +34,7 @@ func (l *Log) old() string { return path.Join(path.Dir(l.o.Folder), l.o.Name) }
 
 // Reread reads the manifest of a log that may be open: what DEBUG LOADAOF loads.
 func (l *Log) Reread() error {
-	if err := l.settle(); err != nil {
+	if err := l.awaitNewIncrement(); err != nil {
 		return err
 	}
 	m, err := ReadManifest(l.o.FS, l.path(l.manifestName()))
@@ -83,7 +83,7 @@ func (l *Log) upgrade() (Manifest, error) {
 	if err := l.move(l.old(), l.path(l.o.Name)); err != nil {
 		return m, fmt.Errorf("move the old AOF into its folder: %w", err)
 	}
-	l.o.Log(false, fmt.Sprintf("Successfully migrated an old-style AOF file (%s) into the AOF directory (%s).",
+	l.o.Log(false, fmt.Sprintf("Moved the single-file AOF %s into the folder %s",
 		l.o.Name, path.Base(l.o.Folder)))
 	return m, nil
 }
@@ -193,7 +193,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 			return err
 		}
 		changed = true
-		l.o.Log(false, fmt.Sprintf("Creating AOF base file %s on server start", base.Name))
+		l.o.Log(false, fmt.Sprintf("Starting a new AOF with the base file %s", base.Name))
 	}
 	verb := "Opening"
 	if len(m.Increments) == 0 {
@@ -217,7 +217,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 		_ = f.Close() // nothing was written
 		return err
 	}
-	l.o.Log(false, fmt.Sprintf("%s AOF incr file %s on server start", verb, last.Name))
+	l.o.Log(false, fmt.Sprintf("%s %s to append writes", verb, last.Name))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.file, l.mu.manifest = f, m

@@ -16,9 +16,10 @@ type Position struct {
 	DB     int    // that the stream has selected there
 	Source Source // from whom a replica has it
 
-	// For strict mode; both are empty or one word.
-	Set  string // the last record in the data
-	Data string // the data id, as long as the log holds all that the server has acknowledged
+	// For strict mode; each is empty or one word.
+	Set      string // the last record in the data
+	Ancestry string // the claims that the data descends from; it changes only with Set
+	Data     string // the data id, as long as the log holds all that the server has acknowledged
 }
 
 // A note is an annotation with a position, "#RH:<start> <id> <offset> <db>", or "#RH:<start> <offset>" in the history
@@ -28,14 +29,17 @@ type Position struct {
 // start, the place in the file at which it was written.
 //
 // A position with a set or a data id is noted in the same way as "#RS:". The two stand before it whenever they change,
-// as "#SET:<data id> <set>", and go on in "#SET+" lines, since an annotation's length is limited.
+// as "#SET:<data id> <set>", and go on in "#SET+" lines, since an annotation's length is limited. An ancestry
+// follows them in the same way, as "#ANC:" and "#ANC+".
 const (
-	notePrefix       = "#RH:"
-	strictNotePrefix = "#RS:"
-	setPrefix        = "#SET:"
-	setMorePrefix    = "#SET+"
-	setLineBytes     = 900
-	setBytesMax      = 64 << 10
+	notePrefix         = "#RH:"
+	strictNotePrefix   = "#RS:"
+	setPrefix          = "#SET:"
+	setMorePrefix      = "#SET+"
+	ancestryPrefix     = "#ANC:"
+	ancestryMorePrefix = "#ANC+"
+	setLineBytes       = 900
+	setBytesMax        = 64 << 10
 )
 
 func (p *Position) strict() bool { return p.Set != "" || p.Data != "" }
@@ -87,8 +91,10 @@ func (l *Log) note(full bool) {
 	before := len(l.mu.buf)
 	b, prefix := l.mu.buf, notePrefix
 	if n.at.strict() {
-		if prefix = strictNotePrefix; setChanged {
-			b = appendSet(b, n.at.Data+" "+n.at.Set)
+		prefix = strictNotePrefix
+		if setChanged {
+			b = appendLines(b, setPrefix, setMorePrefix, n.at.Data+" "+n.at.Set)
+			b = appendLines(b, ancestryPrefix, ancestryMorePrefix, n.at.Ancestry)
 		}
 	}
 	start := l.mu.appended - l.mu.origin + int64(len(b)-before)
@@ -112,8 +118,8 @@ func (l *Log) note(full bool) {
 	n.written, n.behind = n.at, false
 }
 
-func appendSet(b []byte, text string) []byte {
-	for prefix := setPrefix; text != ""; prefix = setMorePrefix {
+func appendLines(b []byte, first, more, text string) []byte {
+	for prefix := first; text != ""; prefix = more {
 		n := min(len(text), setLineBytes)
 		b = append(append(append(b, prefix...), text[:n]...), '\r', '\n')
 		text = text[n:]
@@ -123,8 +129,9 @@ func appendSet(b []byte, text string) []byte {
 
 // noteReader reads the annotations of one part.
 type noteReader struct {
-	last Position // of the last note
-	set  string   // what the last "#SET" lines say
+	last     Position // of the last note
+	set      string   // what the last "#SET" lines say
+	ancestry string   // and the "#ANC" lines after them
 }
 
 // read takes an annotation that starts at a place of the file. It is not ok if that is no note.
@@ -132,16 +139,19 @@ func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 	prefix := string(line[:min(len(line), len(setPrefix))])
 	switch {
 	case prefix == setPrefix:
-		r.set = ""
+		r.set, r.ancestry = "", ""
 		fallthrough
 	case prefix == setMorePrefix && len(r.set) < setBytesMax:
 		r.set += string(bytes.TrimRight(line[len(prefix):], "\r\n"))
+	case (prefix == ancestryPrefix || prefix == ancestryMorePrefix) && len(r.ancestry) < setBytesMax:
+		r.ancestry += string(bytes.TrimRight(line[len(prefix):], "\r\n"))
 	case strings.HasPrefix(prefix, notePrefix):
 		p, ok = parseNote(line[len(notePrefix):], start, r.last)
-		p.Data, p.Set = "", ""
+		p.Data, p.Set, p.Ancestry = "", "", ""
 	case strings.HasPrefix(prefix, strictNotePrefix):
 		if p, ok = parseNote(line[len(strictNotePrefix):], start, r.last); p.ID != "" {
 			p.Data, p.Set, _ = strings.Cut(r.set, " ")
+			p.Ancestry = r.ancestry
 		}
 	}
 	if ok {
@@ -153,6 +163,12 @@ func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 // beginNotes begins a file with a note, if anything is known to be noted; the lock is held.
 func (l *Log) beginNotes() {
 	l.notes, l.mu.origin = notes{at: l.notes.at}, l.mu.appended
+	if l.stamps { // the time from which the new base holds
+		before := len(l.mu.buf)
+		l.stampAt = 0
+		l.stamp()
+		l.mu.appended += int64(len(l.mu.buf) - before)
+	}
 	l.note(true)
 }
 

@@ -312,3 +312,21 @@ func TestStrictNotesOfAFile(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// ancestryNotes has the form of an ancestry, which never changes. The next set has none.
+const ancestryNotes = "#SET:d1 3.1.1\r\n#ANC:0.0.0;1.1\r\n#ANC+.2@5\r\n" +
+	"#RS:42 0000000000000000000000000000000000000001 7 2\r\n#SET:d1 3.1.2\r\n#RS:110 21\r\n"
+
+func TestAncestryOfAFile(t *testing.T) {
+	var b aof.Batch
+	if err := aof.NewReader(strings.NewReader(ancestryNotes), 0).Next(&b); !errors.Is(err, io.EOF) {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, n := range b.Notes {
+		got = append(got, n.Set+"/"+n.Ancestry)
+	}
+	if want := "3.1.1/0.0.0;1.1.2@5 3.1.2/"; strings.Join(got, " ") != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"valkey/frontend/resp"
+	"valkey/internal/integer"
 )
 
 // Command is one command of a part.
@@ -20,8 +21,15 @@ type Command struct {
 type Batch struct {
 	Commands []Command
 	Notes    []Note
+	Stamps   []Stamp
 	buf      []byte
 	args     [][]byte
+}
+
+// Stamp is an annotation with the time of the commands that follow it.
+type Stamp struct {
+	Unix   int64
+	Before int // how many commands of the batch stand before it
 }
 
 // FormatError is a part that is not made of commands.
@@ -69,7 +77,7 @@ var aofLimits = resp.Limits{BulkMax: 1<<62 - 1}
 // Next fills a batch with the next commands: those that one read brought, at least one. Besides io.EOF, which comes
 // alone, there are ErrTruncated, a *FormatError and the errors of the file; the commands before it come with the error.
 func (r *Reader) Next(b *Batch) error {
-	b.Commands, b.Notes, b.args = b.Commands[:0], b.Notes[:0], b.args[:0]
+	b.Commands, b.Notes, b.Stamps, b.args = b.Commands[:0], b.Notes[:0], b.Stamps[:0], b.args[:0]
 	b.buf = append(b.buf[:0], r.rest...)
 	for {
 		if err := r.parse(b); err != nil || len(b.Commands) > 0 {
@@ -80,6 +88,9 @@ func (r *Reader) Next(b *Batch) error {
 				return io.EOF // with notes, perhaps
 			}
 			return ErrTruncated
+		}
+		if len(r.rest) < len(b.buf) { // annotations have been taken, which must not be read and counted again
+			b.buf = append(b.buf[:0], r.rest...)
 		}
 		if err := r.fill(b); err != nil {
 			return err
@@ -129,16 +140,20 @@ func (r *Reader) parse(b *Batch) error {
 				return r.bad(at, "an annotation is too long")
 			case end < 0:
 				return nil
+			case bytes.IndexByte(p[at:at+end], 0) >= 0: // they may hide commands
+				return r.bad(at, "an annotation contains zeros")
 			}
 			line, start := p[at:at+end+1], r.offset+int64(at)
 			at += end + 1
 			if pos, ok := r.notes.read(line, start); ok {
 				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.offset + int64(at)})
+			} else if unix, ok := parseStamp(line); ok {
+				b.Stamps = append(b.Stamps, Stamp{unix, len(b.Commands)})
 			}
 			continue
 		}
 		if p[at] != '*' {
-			return r.bad(at, fmt.Sprintf("expected '*', got '%c'", p[at]))
+			return r.bad(at, fmt.Sprintf("expected '*', got %q", p[at]))
 		}
 		first := len(b.args)
 		args, n, err := r.parser.Next(p[at:], b.args, &aofLimits)
@@ -158,6 +173,14 @@ func (r *Reader) parse(b *Batch) error {
 		})
 	}
 	return nil
+}
+
+func parseStamp(line []byte) (unix int64, ok bool) {
+	digits, ok := bytes.CutPrefix(line, []byte(stampPrefix))
+	if !ok {
+		return 0, false
+	}
+	return integer.Parse(bytes.TrimSuffix(digits, []byte("\r\n")))
 }
 
 func (r *Reader) bad(at int, reason string) error {

@@ -102,3 +102,14 @@ func FuzzReader(f *testing.F) {
 		}
 	})
 }
+
+// TestReaderCountsAnnotationsOnce when a read brings no whole command behind them.
+func TestReaderCountsAnnotationsOnce(t *testing.T) {
+	notes := strings.Repeat("#TS:1700000000\r\n", 40_000)
+	const command = "*1\r\n$4\r\nPING\r\n"
+	lines, end, err := readAll(strings.NewReader(notes + command))
+	want := fmt.Sprintf("%d-%d PING", len(notes), len(notes+command))
+	if !errors.Is(err, io.EOF) || len(lines) != 1 || lines[0] != want || end != int64(len(notes+command)) {
+		t.Errorf("%q up to %d (%v), want %s", lines, end, err, want)
+	}
+}

@@ -31,11 +31,12 @@ type Rewrite struct {
 	log    *Log
 	format string
 	base   string
-	next   vfs.File // nil when the log is off and stays so
-	name   string   // of next
-	starts bool     // the log is off until this rewrite is finished
-	on     bool     // Switch has been called
-	mark   int64    // of the stream, at Switch: the base has all of that
+	next   vfs.File  // nil when the log is off and stays so
+	name   string    // of next
+	starts bool      // the log is off until this rewrite is finished
+	on     bool      // Switch has been called
+	mark   int64     // of the stream, at Switch: the base has all of that
+	cutAt  time.Time // of Switch
 }
 
 // change is step 3.
@@ -49,7 +50,7 @@ type change struct {
 
 // Begin makes ready for a rewrite into a base of a format; starts turns on a log that is off. It may block.
 func (l *Log) Begin(format string, starts bool) (*Rewrite, error) {
-	if err := l.settle(); err != nil { // the rewrite before may have failed in the middle of it
+	if err := l.awaitNewIncrement(); err != nil { // the rewrite before may have failed in the middle of it
 		return nil, err
 	}
 	if err := l.makeFolder(); err != nil {
@@ -118,13 +119,13 @@ func (l *Log) AddBase(from, base string) error {
 // held. It does not block.
 func (w *Rewrite) Switch(at Position) {
 	l := w.log
-	w.on, w.mark = true, at.Offset
+	w.on, w.mark, w.cutAt = true, at.Offset, l.o.Now()
 	if w.next == nil {
 		return
 	}
 	l.Mark(at)
 	l.db = -1
-	l.o.Log(false, fmt.Sprintf("Creating AOF incr file %s on background rewrite", w.name))
+	l.o.Log(false, fmt.Sprintf("Appending to %s from the start of the rewrite", w.name))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	m := &l.mu
@@ -176,13 +177,14 @@ func (l *Log) exchange(told *event) bool {
 	return true
 }
 
-// settle waits for step 3 of the latest rewrite.
-func (l *Log) settle() error {
+// awaitNewIncrement waits for step 3 of the latest rewrite.
+func (l *Log) awaitNewIncrement() error {
 	var told event
 	var err error
 	l.mu.Lock()
 	for err == nil && l.mu.change != nil {
-		if l.waitIdle(); l.mu.change != nil && !l.writeOnce(&told) {
+		l.waitIdle()
+		if l.mu.change != nil && !l.writeOnce(&told) {
 			err = fmt.Errorf("exchange the increments: %w", l.mu.writeErr)
 		}
 	}
@@ -195,7 +197,7 @@ func (l *Log) settle() error {
 // if the rewrite had not been, one increment longer.
 func (w *Rewrite) Finish(keepHistory bool) error {
 	l := w.log
-	if err := l.settle(); err != nil {
+	if err := l.awaitNewIncrement(); err != nil {
 		return err
 	}
 	l.mu.Lock()
@@ -215,7 +217,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 		if err := l.o.FS.Rename(l.path(w.name), l.path(p.Name)); err != nil {
 			return err
 		}
-		l.o.Log(false, fmt.Sprintf("Successfully renamed the temporary AOF incr file %s into %s", w.name, p.Name))
+		l.o.Log(false, fmt.Sprintf("The temporary file %s joins the AOF as %s", w.name, p.Name))
 	}
 	m.replace(kept)
 	if err := l.writeManifest(&m); err != nil {
@@ -252,7 +254,8 @@ func (w *Rewrite) Abort() {
 		} else {
 			_ = w.next.Close() // nothing was written
 		}
-		l.o.Log(false, fmt.Sprintf("Removing the temp incr aof file %s in the background", w.name))
+		// Matched by Valkey's tests: "Removing the temp incr aof file".
+		l.o.Log(false, fmt.Sprintf("Removing the temp incr aof file %s", w.name))
 		l.remove(w.name)
 	case !w.on:
 		_ = w.next.Close() // nothing was written

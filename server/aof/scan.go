@@ -52,7 +52,7 @@ func (s *scanner) scan() error {
 		case next[0] == '*':
 			err = s.command()
 		default:
-			s.bad(s.offset, fmt.Sprintf("Expected a command or an annotation, got: '%c'", next[0]))
+			s.bad(s.offset, fmt.Sprintf("Expected a command or an annotation, got: %q", next[0]))
 		}
 		if err != nil || s.fault != "" || s.cut >= 0 {
 			return err
@@ -86,10 +86,14 @@ func (s *scanner) annotation() error {
 	if err != nil || s.fault != "" {
 		return err
 	}
+	if bytes.IndexByte(line, 0) >= 0 {
+		s.bad(start, "An annotation contains zeros")
+		return nil
+	}
 	if s.until == 0 || !bytes.HasPrefix(line, []byte(stampPrefix)) {
 		return nil
 	}
-	at, ok := integer.Parse(bytes.TrimSuffix(line[len(stampPrefix):], []byte("\r\n")))
+	at, ok := parseStamp(line)
 	if !ok {
 		s.bad(start, "Invalid timestamp annotation")
 		return nil

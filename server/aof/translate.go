@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"valkey/frontend/resp"
+	"valkey/internal/vfs"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -40,7 +41,8 @@ func (t *Translator) Write(p []byte) (int, error) { return t.in.Write(p) }
 // Finish ends the snapshot, as its error says or well, and gives the first error of both.
 func (t *Translator) Finish(err error) error {
 	_ = t.in.CloseWithError(err) // never fails; nil is io.EOF
-	if end := <-t.end; err == nil {
+	end := <-t.end
+	if err == nil {
 		err = end
 	}
 	return err
@@ -55,9 +57,11 @@ func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64) err
 }
 
 // Rebuild writes the commands that rebuild a snapshot's keys on another server. It holds only a piece of a big value at
-// a time. The values of modules go whole, by RESTORE, which every server with the module takes.
-func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds) error {
-	t := translation{out: out, db: -1}
+// a time; the pieces of a store.Skeletal wait for their skeleton in a temporary file. The values of modules go whole,
+// by RESTORE, which every server with the module takes.
+func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds, fsys vfs.FS, tempFile string) error {
+	t := translation{out: out, db: -1, waiting: spool{fs: fsys, name: tempFile}}
+	defer t.waiting.reset()
 	o := rdb.ReadOptions{Kinds: kinds, Pieces: t.item, LongString: t.beginString, Payloads: true}
 	return t.run(rdb.NewReader(in, o))
 }
@@ -67,6 +71,10 @@ type translation struct {
 	out io.Writer
 	b   []byte // commands that are not written yet
 	db  int    // that they have selected
+
+	// The value of a store.Skeletal that is being read: its skeleton, and the other elements of its earlier pieces.
+	skeleton []store.Element
+	waiting  spool
 }
 
 func (t *translation) run(r *rdb.Reader) error {
@@ -86,7 +94,50 @@ func (t *translation) run(r *rdb.Reader) error {
 }
 
 func (t *translation) item(it rdb.Item) error {
+	if kind, ok := it.Value.Kind().(store.Skeletal); ok {
+		return t.skeletal(kind, &it)
+	}
 	t.b = appendItem(t.b, &it, &t.db)
+	return t.flush()
+}
+
+// skeletal takes a piece of a value whose skeleton has to be restored first, although a snapshot has it last.
+func (t *translation) skeletal(kind store.Skeletal, it *rdb.Item) error {
+	var rest []store.Element
+	for _, e := range it.Value.Elements() {
+		switch {
+		case kind.InSkeleton(&e):
+			t.skeleton = append(t.skeleton, e)
+		case !it.More:
+			rest = append(rest, e)
+		case t.waiting.add(&e): // a huge value takes long, and the receiver must not time out
+			if _, err := t.out.Write(resp.AppendCommand(t.b, "SELECT", strconv.Itoa(it.DB))); err != nil {
+				return err
+			}
+			t.b, t.db = t.b[:0], it.DB
+		}
+	}
+	if it.More {
+		return nil
+	}
+	t.b = appendSelect(t.b, it.DB, &t.db)
+	if len(t.skeleton) > 0 {
+		payload := rdb.PayloadOf(func(w store.PartWriter) { kind.WriteSkeleton(w, t.skeleton) })
+		t.b, t.skeleton = appendRestore(t.b, it.Key, payload), nil
+	}
+	send := func(e store.Element) error {
+		kind.Commands(it.Key, []store.Element{e}, func(argv ...[]byte) { t.b = resp.AppendCommand(t.b, argv...) })
+		return t.flush()
+	}
+	if err := t.waiting.drain(send); err != nil {
+		return err
+	}
+	for _, e := range rest {
+		if err := send(e); err != nil {
+			return err
+		}
+	}
+	t.b = appendDeadline(t.b, it)
 	return t.flush()
 }
 
@@ -134,7 +185,14 @@ func appendItem(b []byte, it *rdb.Item, db *int) []byte {
 		return b
 	case rdb.ItemKey:
 	}
-	b = appendValue(appendSelect(b, it.DB, db), it)
+	return appendDeadline(appendValue(appendSelect(b, it.DB, db), it), it)
+}
+
+func appendRestore(b, key, payload []byte) []byte {
+	return resp.AppendCommand(b, []byte("RESTORE"), key, []byte("0"), payload, []byte("REPLACE"))
+}
+
+func appendDeadline(b []byte, it *rdb.Item) []byte {
 	if it.ExpireAt != store.NoExpire && !it.More {
 		b = resp.AppendCommand(b, []byte("PEXPIREAT"), it.Key, strconv.AppendInt(nil, it.ExpireAt, 10))
 	}
@@ -161,7 +219,7 @@ func appendValue(b []byte, it *rdb.Item) []byte {
 		return resp.AppendCommand(b, []byte("SET"), it.Key, it.Value.AppendText(nil))
 	}
 	if it.Payload != nil {
-		return resp.AppendCommand(b, []byte("RESTORE"), it.Key, []byte("0"), it.Payload, []byte("REPLACE"))
+		return appendRestore(b, it.Key, it.Payload)
 	}
 	elements, size := it.Value.Elements(), commandElements
 	if kind.Type().Module() != "" {

@@ -133,13 +133,14 @@ func (s *Storage) feedLog(on bool) {
 // routeEffects alone tells the engine where effects go. Those of a log that is reloaded go nowhere: they are old.
 func (s *Storage) routeEffects() {
 	a, e := &s.appending, s.engine
-	e.AOF, e.Stream = nil, nil
+	e.Effects.SetAOF(nil)
+	e.Effects.SetStream(nil)
 	if a.reloads {
 		return
 	}
-	e.Stream = s.history
+	e.Effects.SetStream(s.history)
 	if a.fed {
-		e.AOF = a.log
+		e.Effects.SetAOF(a.log)
 	}
 }
 
@@ -154,13 +155,16 @@ func (s *Storage) wakeKeeper() {
 	wake.Up(s.appending.wake)
 }
 
-// KeepLog does what blocks: it closes and rewrites the log. It ends with ctx, and with what it has begun.
+// KeepLog does what blocks: it closes and rewrites the log, and removes replaced files. It ends with ctx, and with what
+// it has begun.
 func (s *Storage) KeepLog(ctx context.Context) {
 	a := &s.appending
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-s.removeReplaced():
+			continue
 		case <-a.wake:
 		}
 		a.files <- struct{}{}
@@ -191,15 +195,16 @@ func (s *Storage) FinishLog(force bool) error {
 	l := &s.schedule.Log
 	switch {
 	case l.Rewriting && l.Waiting && !force:
+		// Matched by Valkey's tests: the whole text.
 		s.log.Warn().Msg("Writing initial AOF, can't exit.")
 		return errFirstBase
 	case l.Rewriting && l.Waiting:
-		s.log.Warn().Msg("Writing initial AOF. Exit anyway.")
+		s.log.Warn().Msg("The first AOF is incomplete, but the shutdown is forced")
 	case l.Rewriting:
 		s.log.Warn().Msg("There is an AOF rewrite. Cancelling it!")
 	}
 	if l.On {
-		s.log.Info().Msg("Calling fsync() on the AOF file.") // CloseLog does
+		s.log.Info().Msg("Syncing the AOF to disk") // CloseLog does
 	}
 	return nil
 }
@@ -234,7 +239,7 @@ func (s *Storage) TendLog(nowMs int64) (nextMs int64) {
 		return a.nextCheckMs
 	}
 	a.nextCheckMs = nowMs + core.TickMs
-	if s.engine.AOF != nil {
+	if s.engine.Effects.AOF() != nil {
 		a.log.Note()
 	}
 	a.seen = st
@@ -245,7 +250,7 @@ func (s *Storage) TendLog(nowMs int64) (nextMs int64) {
 // markLog tells the log up to where the replication stream goes of what has been appended: before every commit, as what
 // that makes durable is known by the mark that it finds. The engine lock is held.
 func (s *Storage) markLog() {
-	if s.engine.AOF != nil && !s.history.Behind() {
+	if s.engine.Effects.AOF() != nil && !s.history.Behind() {
 		s.appending.log.Mark(s.position())
 	}
 }
@@ -258,6 +263,7 @@ func (s *Storage) position() aof.Position {
 	}
 	p := aof.Position{
 		ID: h.DataID(), Offset: h.Offset(), DB: max(h.DB(), 0), Source: aof.Source(h.Source()), Set: h.RecordText(),
+		Ancestry: h.AncestryText(),
 	}
 	if s.KeepsAll() {
 		p.Data = h.Holder().Data
@@ -288,7 +294,7 @@ func (s *Storage) aofLatency(slow aof.Slowness) {
 		{"aof-fsync-always", slow.SyncAlways},
 	} {
 		if l.took > 0 {
-			s.engine.LatencyEvent(l.event, l.took)
+			s.engine.Metrics.LatencyEvent(l.event, l.took)
 		}
 	}
 }
@@ -302,6 +308,7 @@ func (s *Storage) aofState() engine.AOFState {
 		RewriteTime: -1, LastRewriteOK: !l.Failed, Rewrites: a.rewrites, RewriteFailures: l.Failures,
 		LastWriteOK: st.Err == nil && !a.endedBadly, LastOldBytes: a.lastOld, Size: st.Size, BaseSize: st.BaseSize,
 		BufferBytes: int64(st.Buffered), PendingFsyncs: int64(st.Syncing), DelayedFsyncs: int64(st.Delayed),
+		BufferMemory: int64(st.Memory),
 	}
 	if l.Rewriting {
 		out.RewriteTime = max(s.engine.NowMs()/1000-a.startedAt, 0)
@@ -319,6 +326,7 @@ func (s *Storage) HurryLog() { s.appending.log.Hurry() }
 func (s *Storage) RewriteLog(inExec bool) (string, error) {
 	switch s.step(core.RewriteAsked{InExec: inExec}) {
 	case core.Started:
+		// Matched by clients: this text and the next are BGREWRITEAOF's replies.
 		return "Background append only file rewriting started", nil
 	case core.Scheduled:
 		return "Background append only file rewriting scheduled", nil
@@ -340,6 +348,6 @@ func (s *Storage) LoadLog() error {
 		s.log.Warn().Err(err).Msg("DEBUG LOADAOF")
 		return engine.ErrLoadLog
 	}
-	s.log.Info().Msg("Append Only File loaded by DEBUG LOADAOF")
+	s.log.Info().Msg("DEBUG LOADAOF has reloaded the data")
 	return nil
 }

@@ -46,7 +46,8 @@ func (c *copyFile) write(r io.Reader) error {
 		if err == nil && n == c.syncBytes {
 			continue
 		}
-		if cerr := f.Close(); errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		cerr := f.Close()
+		if errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			err = cerr
 		}
 		return err

@@ -5,6 +5,7 @@ import (
 
 	"valkey/configs"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/persist/core"
 )
 
@@ -18,14 +19,14 @@ func (s *Storage) stepAt(ev core.Event, nowMs int64) (answer core.Answer) {
 			answer, _ = s.startSave(a, nil) // it has logged why not
 		case core.AbortSave:
 			s.Jobs.Abort(ErrUnwanted, Save, Sync)
-		case core.Settle:
-			s.engine.Dirty -= a.Changes
+		case core.DeductSaved:
+			s.engine.Keyspace.AddDirty(-a.Changes)
 		case core.Rewrite:
 			s.startRewrite(a.First)
 		case core.AbortRewrite:
 			s.abortRewrite()
 		case core.Writes:
-			s.engine.SetDiskError(s.diskError(a))
+			s.engine.Gates.SetDiskError(s.diskError(a))
 		case core.Answer:
 			answer = a
 		case core.Note:
@@ -38,8 +39,8 @@ func (s *Storage) stepAt(ev core.Event, nowMs int64) (answer core.Answer) {
 func (s *Storage) world() core.World {
 	c, e, a := s.config, s.engine, &s.appending
 	return core.World{
-		Changes: e.Dirty, Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
-		Held:       e.CronPaused() || e.Gated(engine.GateLoading|engine.GateAsyncLoading),
+		Changes: e.Keyspace.Dirty(), Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
+		Held:       e.Switches.CronPaused || e.Gates.Any(gate.Loading|gate.AsyncLoading),
 		SavePoints: c.Save, StopWrites: c.StopWritesOnBgsaveError,
 		LogSize: a.seen.Size, BaseSize: a.seen.BaseSize, LogBroken: a.seen.Err != nil, LogDoubtful: a.seen.Doubtful,
 		Growth: c.AutoAofRewritePercentage, MinSize: c.AutoAofRewriteMinSize,

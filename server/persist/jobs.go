@@ -87,7 +87,7 @@ func (j *Jobs) reap(job runningJob) {
 	j.latestStall = r.LongestStall
 	j.ended++
 	j.oldBytesPeak = max(j.oldBytesPeak, r.OldBytes)
-	j.engine.LatencyEvent("fork", r.LongestStall) // what a fork is to Valkey: the time that a snapshot holds everybody up
+	j.engine.Metrics.LatencyEvent("fork", r.LongestStall) // in Valkey, the fork is what stalls clients
 	job.done(r)
 }
 

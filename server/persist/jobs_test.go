@@ -24,7 +24,8 @@ func TestSlicesLeaveTimeToClients(t *testing.T) {
 			t.Fatalf("a slice of %v", d)
 		}
 		walked[at] += d
-		if now = now.Add(d); d > 0 {
+		now = now.Add(d)
+		if d > 0 {
 			j.sliceEnd = now
 		}
 	}

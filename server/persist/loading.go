@@ -14,8 +14,10 @@ import (
 	"valkey/configs"
 	"valkey/frontend/resp"
 	"valkey/internal/vfs"
+	"valkey/server/commands/scripting"
 	"valkey/server/engine"
-	"valkey/server/engine/scripting"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -47,16 +49,16 @@ func (l *loader) report(p *engine.Persistence) {
 func (l *loader) beginLoading(total int64, async bool) {
 	l.loading = loading{on: true, async: async, started: time.Now().Unix(), total: total}
 	if async {
-		l.engine.SetGate(engine.GateAsyncLoading, true)
+		l.engine.SetGate(gate.AsyncLoading, true)
 	} else {
-		l.engine.SetGate(engine.GateLoading, true)
+		l.engine.SetGate(gate.Loading, true)
 	}
 }
 
 // endLoading ends that.
 func (l *loader) endLoading() {
 	l.on, l.async = false, false
-	l.engine.SetGate(engine.GateLoading|engine.GateAsyncLoading, false)
+	l.engine.SetGate(gate.Loading|gate.AsyncLoading, false)
 }
 
 // load is what differs from one load to another.
@@ -73,8 +75,14 @@ type load struct {
 	tellExpired bool // what is dropped is added to the history
 }
 
-// alreadyLocked is locked for a load by a command, which has the lock.
-func alreadyLocked(f func()) { f() }
+// alreadyLocked is locked for a load by a command, which has the lock. A node of a cluster yields after each part, or
+// the other nodes would take its silence on the bus for a failure.
+func (s *server) alreadyLocked(f func()) {
+	f()
+	if s.config.ClusterEnabled {
+		s.engine.Yield(s.engine.LoadingError())
+	}
+}
 
 // loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known.
 func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
@@ -125,19 +133,20 @@ func (l *loader) vet(f vfs.File, o rdb.ReadOptions, quit <-chan struct{}) error 
 func (l *loader) tellAux(name, value string) {
 	switch name {
 	case "valkey-ver":
+		// Matched by Valkey's tests: the whole text.
 		l.log.Info().Msg("Loading RDB produced by Valkey version " + value)
 	case "redis-ver":
-		l.log.Info().Msg("Loading RDB produced by Redis version " + value)
+		l.log.Info().Msg("Loading a snapshot of Redis " + value)
 	case "ctime":
 		t, _ := strconv.ParseInt(value, 10, 64)
-		l.log.Info().Msg(fmt.Sprintf("RDB age %d seconds", max(time.Now().Unix()-t, 0)))
+		l.log.Info().Msg(fmt.Sprintf("The snapshot is %d s old", max(time.Now().Unix()-t, 0)))
 	case "used-mem":
 		n, _ := strconv.ParseInt(value, 10, 64)
-		l.log.Info().Msg(fmt.Sprintf("RDB memory usage when created %.2f Mb", float64(n)/(1<<20)))
+		l.log.Info().Msg(fmt.Sprintf("The server that saved the snapshot used %.2f MiB", float64(n)/(1<<20)))
 		l.usedMem.Store(n)
 	case "aof-base":
 		if value == "1" {
-			l.log.Info().Msg("RDB is base AOF")
+			l.log.Info().Msg("The snapshot is the base of an AOF")
 		}
 	default:
 		if len(name) > 0 && name[0] == '%' {
@@ -153,7 +162,8 @@ const emptyKeysTold = 10
 func (l *loader) tellEmpty() func(key []byte) {
 	told := 0
 	return func(key []byte) {
-		if told++; told > emptyKeysTold {
+		told++
+		if told > emptyKeysTold {
 			return
 		}
 		name := ""
@@ -172,13 +182,14 @@ func (l *loader) loadStream(o snapshot.LoadOptions) (snapshot.Loaded, error) {
 		return loaded, err
 	}
 	if loaded.Unsummed && !o.Read.IgnoreChecksum {
-		l.log.Info().Msg("RDB file was saved with checksum disabled: no check performed.")
+		l.log.Info().Msg("The snapshot has no checksum to verify")
 	}
 	empty := ""
 	if loaded.Empty > 0 {
 		empty = fmt.Sprintf("empty keys skipped: %d, ", loaded.Empty)
 	}
-	l.log.Info().Msg(fmt.Sprintf("Done loading RDB, keys loaded: %d, keys expired: %d, %sall fields expired hashes: %d.",
+	// Matched by Valkey's tests: "Done loading RDB", "empty keys skipped: N".
+	l.log.Info().Msg(fmt.Sprintf("Done loading RDB: %d keys; left out: %d expired keys, %s%d expired hashes",
 		loaded.Keys, loaded.Expired, empty, loaded.Hollow))
 	return loaded, nil
 }
@@ -191,27 +202,32 @@ func (l *loader) logLoadError(v rdb.Version, err error) {
 	var unsupported *rdb.UnsupportedError
 	switch {
 	case rdb.Refused(err) && v > 0:
+		// Matched by Valkey's tests: the whole text.
 		warn(fmt.Sprintf("Can't handle RDB format version %d", v))
 	case rdb.Refused(err):
-		warn("Wrong signature trying to load DB from file")
+		warn("The file does not begin like an RDB file")
 	case errors.As(err, &unsupported) && unsupported.Module != "":
-		warn("The RDB file contains module data I can't load: no matching module type")
+		warn("The snapshot holds values of a module that is not loaded")
 	case errors.As(err, &unsupported):
 		warn("The RDB is refused. valkey-check-rdb lists the keys that are in the way: delete or convert them on the " +
 			"server that wrote it")
 	case errors.Is(err, snapshot.ErrAborted):
 		warn("Loading was given up")
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		warn("Short read or OOM loading DB. Unrecoverable error, aborting now.")
+		// Matched by Valkey's tests: "Short read or OOM loading DB".
+		warn("Short read or OOM loading DB: the snapshot ends too early")
 	case errors.As(err, &corrupt) && corrupt.Kind == rdb.CorruptChecksum:
 		warn("RDB CRC error")
 	case errors.As(err, &corrupt) && corrupt.Kind == rdb.CorruptType:
+		// Matched by Valkey's tests: the whole text.
 		warn("Unknown type or opcode when loading DB. Unrecoverable error, aborting now.")
 	case errors.As(err, &corrupt):
 		warn("The RDB file is corrupt")
 	case errors.As(err, &foreign) && foreign.Code > 0 && v.Foreign():
+		// Matched by Valkey's tests: the whole text.
 		warn(fmt.Sprintf("Can't handle foreign type or opcode %d in RDB with version %d", foreign.Code, v))
 	case errors.As(err, &foreign) && foreign.Code > 0:
+		// Matched by Valkey's tests: the whole text.
 		warn("Unknown type or opcode when loading DB. Unrecoverable error, aborting now.")
 	default:
 		warn("Error loading the RDB file")
@@ -226,7 +242,7 @@ func (l *loader) loadFile(how load) (snapshot.Loaded, bool, error) {
 		return snapshot.Loaded{}, false, nil
 	}
 	if err != nil {
-		l.log.Warn().Err(err).Msg("Can't open the RDB file for reading")
+		l.log.Warn().Err(err).Msg("Cannot open the RDB file")
 		return snapshot.Loaded{}, true, err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
@@ -247,7 +263,7 @@ func (l *loader) loadFile(how load) (snapshot.Loaded, bool, error) {
 
 // tellExpired has replicas that go on from before the restart delete what was not loaded. The engine lock is held.
 func (l *loader) tellExpired(db int, key []byte) {
-	l.history.Append(db, resp.AppendCommand(nil, engine.Deletion(l.config.LazyfreeLazyExpire), key))
+	l.history.Append(db, resp.AppendCommand(nil, effects.Deletion(l.config.LazyfreeLazyExpire), key))
 }
 
 // fieldsPerDeletion is how many fields one HDEL names at most.
@@ -279,11 +295,18 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 	l.scripts.Replace(libraries)
 	l.adoptSlots(loaded, false)
 	l.restoreIndexes(loaded, false)
+	l.noteWriter(loaded)
 	return nil
+}
+
+// noteWriter tells the engine whose commands follow a snapshot that has become the data.
+func (l *loader) noteWriter(loaded snapshot.Loaded) {
+	l.engine.FromRedis = loaded.Aux["redis-ver"] != "" && loaded.Aux["valkey-ver"] == ""
 }
 
 // flushForLoad makes room for data that is about to be loaded. The engine lock is held.
 func (l *loader) flushForLoad() {
-	l.log.Info().Msg("RDB signature and version check passed. Flushing old data")
-	l.engine.FlushAll(l.config.ReplicaLazyFlush)
+	// Matched by Valkey's tests: "RDB signature and version check passed".
+	l.log.Info().Msg("RDB signature and version check passed; the snapshot replaces the current data")
+	l.engine.Keyspace.FlushAll(l.config.ReplicaLazyFlush)
 }

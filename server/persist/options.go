@@ -42,7 +42,7 @@ func (j *Jobs) snapshotAux(aofBase bool) []snapshot.Aux {
 		{Name: "valkey-ver", Value: j.version},
 		{Name: "redis-bits", Value: strconv.Itoa(strconv.IntSize)},
 		{Name: "ctime", Value: strconv.FormatInt(j.engine.NowMs()/1000, 10)},
-		{Name: "used-mem", Value: strconv.FormatUint(j.engine.UsedMemory(), 10)},
+		{Name: "used-mem", Value: strconv.FormatUint(j.engine.Memory.Used(), 10)},
 	}
 	return slices.Concat(aux, j.historyAux(), []snapshot.Aux{{Name: "aof-base", Value: base}}, j.indexesAux())
 }
@@ -67,7 +67,8 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 		aux = append(aux, snapshot.Aux{Name: auxSource, Value: string(from.Append(nil))})
 	}
 	if text := h.RecordText(); text != "" {
-		aux = append(aux, snapshot.Aux{Name: snapshot.SyncSet, Value: text})
+		aux = append(aux, snapshot.Aux{Name: snapshot.SyncSet, Value: text},
+			snapshot.Aux{Name: snapshot.SyncAncestry, Value: h.AncestryText()})
 	}
 	if j.unplaced > 0 {
 		aux = append(aux, snapshot.Aux{Name: snapshot.UnplacedStart, Value: strconv.FormatInt(j.unplaced, 10)})

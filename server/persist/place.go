@@ -11,7 +11,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/integer"
 	"valkey/server/aof"
-	"valkey/server/engine"
+	"valkey/server/engine/effects"
 	"valkey/server/repl"
 	"valkey/server/snapshot"
 )
@@ -26,7 +26,7 @@ func (s *Storage) restoreHistory(aux map[string]string) {
 		return
 	}
 	h.Restore(id, offset, s.streamDB(aux), s.isReplica())
-	h.ReadRecord(aux[snapshot.SyncSet])
+	h.RestoreRecord(aux[snapshot.SyncSet], aux[snapshot.SyncAncestry])
 	if s.isReplica() {
 		h.SetSource(repl.Source(aof.ParseSource(aux[auxSource])))
 	}
@@ -88,7 +88,7 @@ func (s *Storage) restoreRecord(p aof.Position) {
 	if p.Data != "" && s.KeepsAll() {
 		h.SetHolder(repl.Holder{Run: h.Holder().Run, Data: p.Data})
 	}
-	h.ReadRecord(p.Set)
+	h.RestoreRecord(p.Set, p.Ancestry)
 }
 
 // dropTail takes what stands behind the note out of the file and loads what is left.
@@ -101,7 +101,7 @@ func (s *Storage) dropTail(r *replay) error {
 	}
 	s.log.Warnf("The last %d bytes of the AOF belong to no place of history %s: they are moved to %s, and the stream "+
 		"resumes at offset %d", p.end-p.at, p.ID, name, p.Offset)
-	s.Locked(func() { s.engine.FlushAll(false) })
+	s.Locked(func() { s.engine.Keyspace.FlushAll(false) })
 	r.before = 0
 	if _, err = r.all(); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (s *Storage) appendAgain(db int, argv [][]byte) int {
 		n, _ := integer.Parse(argv[1]) // it has been run
 		return int(n)
 	case session.EqualFold(argv[0], "multi"), session.EqualFold(argv[0], "exec"):
-		s.history.Append(engine.AnyDB, resp.AppendCommand(nil, argv...))
+		s.history.Append(effects.AnyDB, resp.AppendCommand(nil, argv...))
 	default:
 		s.history.Append(db, resp.AppendCommand(nil, argv...))
 	}

@@ -7,7 +7,7 @@ import (
 
 	"valkey/configs"
 	"valkey/internal/vfs"
-	"valkey/server/engine/scripting"
+	"valkey/server/commands/scripting"
 	"valkey/server/snapshot"
 	"valkey/store"
 	"valkey/store/rdb"
@@ -67,7 +67,8 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 	}
 	var saves int64
 	s.Locked(func() {
-		if saves = s.saving.saves; !c.Wanted() {
+		saves = s.saving.saves
+		if !c.Wanted() {
 			err = ErrUnwanted
 			return
 		}
@@ -78,7 +79,8 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 		return err
 	}
 	if err := f.install(); err != nil {
-		s.log.Warnf("Failed trying to rename the temp DB into %s in PRIMARY <-> REPLICA synchronization: %s",
+		// Matched by Valkey's tests: the text up to the file's name.
+		s.log.Warnf("Failed trying to rename the temp DB into %s after a full sync: %s",
 			filepath.Base(f.name), configs.Strerror(err))
 		return err
 	}
@@ -89,7 +91,7 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 	}
 	err = (&replacement{Copy: &whole, s: s, file: f.name, saves: saves}).run()
 	if !persistent {
-		s.log.Notef("Removing the RDB file obtained from the primary. This replica has persistence disabled")
+		s.log.Notef("Deleting the snapshot received from the primary, as rdb-del-sync-files asks")
 		_ = s.fs.Remove(f.name) // it is of no further use, and no harm
 	}
 	return err
@@ -128,7 +130,8 @@ func (r *replacement) run() error {
 	r.Loading()
 	var o snapshot.LoadOptions
 	s.Locked(func() { o = r.prepare() })
-	s.log.Notef("PRIMARY <-> REPLICA sync: Loading DB in memory")
+	// Matched by Valkey's tests: "Loading DB in memory".
+	s.log.Notef("Full sync: Loading DB in memory")
 	loaded, err := s.loader.loadStream(o)
 	if err == nil && r.file == "" {
 		err = r.Finish()
@@ -138,6 +141,7 @@ func (r *replacement) run() error {
 	}
 	if err != nil {
 		from := map[bool]string{false: "disk", true: "socket"}[r.file == ""]
+		// Matched by Valkey's tests: the whole text.
 		s.log.Warn().Err(err).Msg("Failed trying to load the PRIMARY synchronization DB from " + from)
 	}
 	r.loaded = loaded
@@ -209,18 +213,20 @@ func (r *replacement) end(err error) error {
 	}
 	if r.aside != nil {
 		r.Clear()
-		s.log.Notef("PRIMARY <-> REPLICA sync: Swapping active DB with loaded DB")
-		s.engine.Exchange(r.aside)
+		s.log.Notef("Full sync: the loaded data replaces the old")
+		s.engine.Keyspace.Exchange(r.aside)
 		r.aside.Drop(true)
 	}
 	r.Adopt(s.streamDB(r.loaded.Aux))
-	s.history.ReadRecord(r.loaded.Aux[snapshot.SyncSet])
+	s.history.RestoreRecord(r.loaded.Aux[snapshot.SyncSet], r.loaded.Aux[snapshot.SyncAncestry])
 	s.scripts.Replace(r.libraries)
 	s.adoptSlots(r.loaded, true)
 	s.loader.restoreIndexes(r.loaded, false)
+	s.loader.noteWriter(r.loaded)
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
-	s.engine.Dirty++ // a change that no save has seen
-	s.log.Notef("PRIMARY <-> REPLICA sync: Finished with success")
+	s.engine.Keyspace.AddDirty(1) // a change that no save has seen
+	// Matched by Valkey's tests: "Finished with success".
+	s.log.Notef("Full sync: Finished with success")
 	return nil
 }
 
@@ -233,12 +239,12 @@ func (r *replacement) discard(err error) {
 	switch {
 	case r.aside != nil:
 		r.aside.Drop(true)
-		s.log.Notef("PRIMARY <-> REPLICA sync: Discarding temporary DB in background")
+		s.log.Notef("Full sync: dropping the incomplete copy; the old data stays")
 	case rdb.Refused(err) || !r.begun:
 		s.log.Notef(oldDataStays)
 	default:
-		s.log.Notef("PRIMARY <-> REPLICA sync: Discarding the half-loaded data")
-		s.engine.FlushAll(s.config.ReplicaLazyFlush)
+		s.log.Notef("Full sync: dropping the incomplete data")
+		s.engine.Keyspace.FlushAll(s.config.ReplicaLazyFlush)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/persist/core"
 )
 
@@ -96,9 +97,10 @@ func (s *Storage) reloadLog() error {
 	}
 	s.appending.reloads = true
 	s.routeEffects()
-	s.engine.FlushAll(false)
-	_, err := (&replay{s: s, locked: alreadyLocked}).all()
-	s.engine.Dirty, s.appending.reloads = 0, false
+	s.engine.Keyspace.FlushAll(false)
+	_, err := (&replay{s: s, locked: s.alreadyLocked}).all()
+	s.engine.Keyspace.SetDirty(0)
+	s.appending.reloads = false
 	s.routeEffects()
 	return err
 }
@@ -109,7 +111,7 @@ func (s *Storage) tellManifestError(err error) {
 		s.log.Warn().Err(err).Msg("The append-only file cannot be read")
 		return
 	}
-	text := "*** FATAL AOF MANIFEST FILE ERROR *** "
+	text := "The AOF manifest is invalid: "
 	if bad.Text != "" {
 		text += fmt.Sprintf("At line %d, '%s': ", bad.Line, bad.Text)
 	}
@@ -125,7 +127,7 @@ func (r *replay) all() (found bool, err error) {
 		if e, ok := errors.AsType[*fs.PathError](err); ok {
 			name = filepath.Base(e.Path)
 		}
-		s.log.Warn().Msg(fmt.Sprintf("Unable to obtain the AOF file %s length: %s", name, configs.Strerror(err)))
+		s.log.Warn().Msg(fmt.Sprintf("Cannot find the size of %s in the AOF: %s", name, configs.Strerror(err)))
 		return true, err
 	}
 	total := int64(0)
@@ -137,7 +139,7 @@ func (r *replay) all() (found bool, err error) {
 	}
 	wasLoading := false
 	r.locked(func() {
-		wasLoading = s.engine.Gated(engine.GateLoading)
+		wasLoading = s.engine.Gates.Any(gate.Loading)
 		s.loader.beginLoading(total, false)
 	})
 	defer func() {
@@ -163,69 +165,85 @@ func (r *replay) all() (found bool, err error) {
 // part loads one part. Only the last may be torn.
 func (r *replay) part(p aof.Sized, last bool) error {
 	s := r.s
-	if p.Size == 0 && r.place.Set != "" && r.place.at == r.place.end {
-		return nil // a rewrite had just begun it: the note that ends the part before still holds
-	}
-	r.place = place{part: p.Part}
 	f, err := s.fs.Open(s.appending.log.Path(p.Part))
 	if err != nil {
 		s.log.Warn().Err(err).Msg("Cannot open an AOF file")
 		return err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
-	in, offset, err := r.preamble(f, p)
+	return r.content(f, p, last)
+}
+
+// content is part for a file that is open.
+func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
+	s, before := r.s, r.place
+	r.place = place{part: p.Part}
+	offset, err := r.preamble(f, p)
 	if err != nil {
 		return err
 	}
-	valid, err := r.commands(p, aof.NewReader(in, offset), offset)
+	in, err := aof.NewPartReader(f, offset, p.Size)
+	if err != nil {
+		s.log.Warn().Err(err).Msg("Cannot read an AOF file")
+		return err
+	}
+	valid, err := r.commands(p, in, offset)
 	r.place.end = valid
+	if valid == 0 && before.Set != "" && before.at == before.end {
+		r.place = before // a rewrite had just begun this part: the note that ends the previous one still holds
+	}
 	bad, isBad := errors.AsType[*aof.FormatError](err)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, aof.ErrTruncated):
+		if zeros := in.Zeros(); zeros > 0 {
+			s.log.Warn().Str("file", p.Name).Int64("bytes", zeros).
+				Msg("The AOF ends in zeros, which a power cut can leave in place of the last write")
+		}
 		return r.truncated(p, valid, last)
 	case isBad:
-		s.log.Warn().Msg(fmt.Sprintf("Bad file format reading the append only file %s at offset %d (%s): make a backup of "+
-			"your AOF file, then use ./valkey-check-aof --fix <filename.manifest>", p.Name, bad.Offset, bad.Reason))
+		// Matched by Valkey's tests: "Bad file format reading the append only file".
+		s.log.Warn().Msg(fmt.Sprintf("Bad file format reading the append only file %s at offset %d (%s). Copy the folder, "+
+			"then run valkey-check-aof --fix on its manifest.", p.Name, bad.Offset, bad.Reason))
 	case errors.Is(err, context.Canceled):
 	default:
-		s.log.Warn().Msg(fmt.Sprintf("Error reading the append only file %s, error: %v", p.Name, err))
+		s.log.Warn().Msg(fmt.Sprintf("Cannot read %s of the AOF: %v", p.Name, err))
 	}
 	return err
 }
 
-// preamble loads the snapshot that a part may begin with, and gives what stands behind it.
-func (r *replay) preamble(f vfs.File, p aof.Sized) (in io.Reader, offset int64, err error) {
+// preamble loads the snapshot that a part may begin with, and returns where it ends.
+func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 	s := r.s
 	head := make([]byte, len("VALKEY"))
 	n, err := f.ReadAt(head, 0)
 	if n < len(head) || !bytes.Equal(head, []byte("VALKEY")) && !bytes.HasPrefix(head, []byte("REDIS0")) {
 		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, 0, err
+			return 0, err
 		}
-		return f, 0, nil
+		return 0, nil
 	}
 	old := p.Name == s.config.Appendfilename
 	if old {
-		s.log.Info().Msg("Reading RDB preamble from AOF file...")
+		s.log.Info().Msg("Loading the snapshot at the start of the AOF")
 	} else {
-		s.log.Info().Msg("Reading RDB base file on AOF loading...")
+		s.log.Info().Msg("Loading the AOF's base snapshot")
 	}
 	how := load{into: s.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true}
 	loaded, err := s.loader.loadStream(s.loader.loadOptions(f, p.Size, how))
 	if err != nil {
-		s.log.Warn().Msg(fmt.Sprintf("Error reading the RDB base file %s, AOF loading aborted", p.Name))
-		return nil, 0, err
+		s.log.Warn().Msg(fmt.Sprintf("Cannot load the AOF: its base snapshot %s is unreadable", p.Name))
+		return 0, err
 	}
 	r.locked(func() { err = s.loader.replaceRest(loaded) })
 	if err != nil {
-		return nil, 0, err
+		return 0, err
 	}
 	if old {
-		s.log.Info().Msg("Reading the remaining AOF tail...")
+		s.log.Info().Msg("Replaying the commands after the snapshot")
 	}
-	return io.MultiReader(bytes.NewReader(loaded.Rest), f), loaded.Bytes, nil
+	return loaded.Bytes, nil
 }
 
 // decoded is a batch that was read, and how the part ended behind it.
@@ -235,7 +253,7 @@ type decoded struct {
 }
 
 // commands runs what a part holds from an offset on. valid is where it could be cut off if it is torn.
-func (r *replay) commands(p aof.Sized, in *aof.Reader, offset int64) (valid int64, err error) {
+func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid int64, err error) {
 	full, free := make(chan decoded, replayBatches), make(chan *aof.Batch, replayBatches+2)
 	quit := make(chan struct{})
 	go decode(in, full, free, quit) // commands' own, which waits for it; it ends with the part or with quit
@@ -279,7 +297,7 @@ func (r *replay) commands(p aof.Sized, in *aof.Reader, offset int64) (valid int6
 		}
 		ended := errors.Is(d.err, io.EOF)
 		if r.client.Multi != nil && (ended || errors.Is(d.err, aof.ErrTruncated)) {
-			r.s.log.Warn().Msg(fmt.Sprintf("Revert incomplete MULTI/EXEC transaction in AOF file %s", p.Name))
+			r.s.log.Warn().Msg(fmt.Sprintf("%s ends inside a transaction, which is left out", p.Name))
 			return beforeMulti, aof.ErrTruncated
 		}
 		if ended {
@@ -290,7 +308,7 @@ func (r *replay) commands(p aof.Sized, in *aof.Reader, offset int64) (valid int6
 }
 
 // decode reads batches until the part ends.
-func decode(in *aof.Reader, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}) {
+func decode(in *aof.PartReader, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}) {
 	defer close(full)
 	for {
 		d := decoded{}
@@ -314,7 +332,8 @@ func decode(in *aof.Reader, full chan<- decoded, free <-chan *aof.Batch, quit <-
 // pass takes the notes that stand before the command of an index. What stands inside a transaction is none of ours.
 func (r *replay) pass(index int, valid *int64) {
 	for len(r.notes) > 0 && r.notes[0].Before <= index {
-		if n := r.notes[0]; r.client.Multi == nil {
+		n := r.notes[0]
+		if r.client.Multi == nil {
 			r.place.Position, r.place.at, r.place.db = n.Position, n.At, r.client.DB
 			*valid = n.At
 		}
@@ -361,21 +380,22 @@ func (r *replay) truncated(p aof.Sized, valid int64, last bool) error {
 	s := r.s
 	warn := func(format string, args ...any) { s.log.Warn().Msg(fmt.Sprintf(format, args...)) }
 	if !s.config.AofLoadTruncated {
-		warn("Unexpected end of file reading the append only file %s, whose last whole command ends at offset %d. You can: "+
-			"1) Make a backup of your AOF file, then use ./valkey-check-aof --fix <filename.manifest>. 2) Alternatively you "+
-			"can set the 'aof-load-truncated' configuration option to yes and restart the server.", p.Name, valid)
+		// Matched by Valkey's tests: "Unexpected end of file reading the append only file".
+		warn("Unexpected end of file reading the append only file %s, whose last whole command ends at offset %d. To start "+
+			"without the rest, set aof-load-truncated yes, or copy the folder and run valkey-check-aof --fix on "+
+			"its manifest.", p.Name, valid)
 		return errTruncated
 	}
 	if !last {
-		warn("Fatal error: the truncated file %s (at offset %d) is not the last file", p.Name, valid)
+		warn("Cannot load the AOF: %s breaks off at offset %d, and other files follow it", p.Name, valid)
 		return errTruncated
 	}
-	warn("!!! Warning: short read while loading the AOF file %s!!!", p.Name)
-	warn("!!! Truncating the AOF %s at offset %d !!!", p.Name, valid)
+	warn("%s has a torn end, as after a crash during a write", p.Name)
+	warn("Cutting %s back to offset %d", p.Name, valid)
 	if err := s.appending.log.Truncate(p.Part, valid); err != nil {
-		warn("Error truncating the AOF file %s: %v", p.Name, err)
+		warn("Cannot cut off the torn end of %s: %v", p.Name, err)
 		return err
 	}
-	warn("AOF %s loaded anyway because aof-load-truncated is enabled", p.Name)
+	warn("Loaded %s without its torn end, as aof-load-truncated allows", p.Name)
 	return nil
 }

@@ -17,7 +17,7 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 	if s.config.Appendonly {
 		found, err := s.loadLog(ctx)
 		if err == nil && found {
-			s.log.Info().Msg(fmt.Sprintf("DB loaded from append only file: %.3f seconds", time.Since(start).Seconds()))
+			s.log.Info().Msg(fmt.Sprintf("Loaded the AOF in %.3f s", time.Since(start).Seconds()))
 		}
 		if err == nil && !found {
 			s.warnOfIgnoredDump()
@@ -38,11 +38,13 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		return err
 	}
 	if found {
+		// Matched by tools/bench, which reads this line from every server that it compares.
 		s.log.Info().Msg(fmt.Sprintf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds()))
 	}
 	s.Locked(func() {
 		err = s.loader.replaceRest(loaded)
-		if s.restoreHistory(loaded.Aux); found && !s.history.Active() {
+		s.restoreHistory(loaded.Aux)
+		if found && !s.history.Active() {
 			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // a file that does not tell is an old one
 			s.Jobs.unplaced = max(saved, 1)
 		}
@@ -78,9 +80,9 @@ func (s *Storage) Reload(r engine.Reload) error {
 			return engine.ErrSaveFailed
 		}
 	}
-	dirty := s.engine.Dirty
+	dirty := s.engine.Keyspace.Dirty()
 	loaded, found, err := s.loader.loadFile(load{
-		into: s.store, locked: alreadyLocked, merges: r.Merge, vets: true,
+		into: s.store, locked: s.alreadyLocked, merges: r.Merge, vets: true,
 		begin: func() {
 			if r.Flush {
 				s.loader.flushForLoad()
@@ -88,7 +90,7 @@ func (s *Storage) Reload(r engine.Reload) error {
 			}
 		},
 	})
-	s.engine.Dirty = dirty
+	s.engine.Keyspace.SetDirty(dirty)
 	s.loader.restoreIndexes(loaded, true) // also after a failure, which may have loaded some keys
 	if err != nil || !found {
 		return engine.ErrReloadFailed
@@ -101,6 +103,6 @@ func (s *Storage) Reload(r engine.Reload) error {
 	if err != nil {
 		return engine.ErrReloadFailed
 	}
-	s.log.Info().Msg("DB reloaded by DEBUG RELOAD")
+	s.log.Info().Msg("DEBUG RELOAD has reloaded the data")
 	return nil
 }

@@ -102,7 +102,7 @@ func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r sna
 		err = r.Err
 	}
 	if err == nil {
-		s.log.Info().Msg("Background AOF rewrite terminated with success")
+		s.log.Info().Msg("AOF rewrite: the new base file is written")
 	}
 	return r, s.finishRewrite(w, request, err)
 }
@@ -110,11 +110,14 @@ func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r sna
 // finishRewrite puts the new parts of the log in the place of the old ones, unless an error or somebody ended the
 // rewrite.
 func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
-	keep := false
+	keep, keepReplaced := false, false
 	s.Hold(func() {
-		keep = s.config.AofDisableAutoGc
+		keep, keepReplaced = s.config.AofDisableAutoGc, s.config.AofKeepReplacedSeconds > 0
 		err = cmp.Or(err, s.appending.request.ended)
 	})
+	if err == nil && keepReplaced {
+		s.keepReplaced(w)
+	}
 	if err == nil {
 		err = w.Finish(keep)
 	}
@@ -185,6 +188,7 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 		if logErr = cmp.Or(logErr, a.request.ended); logErr == nil {
 			w.Switch(s.position())
 			s.feedLog(true)
+			// Matched by Valkey's tests: the whole text.
 			s.log.Notef("Reused RDB file from primary sync as AOF base file: %s", w.BaseName())
 		}
 	})
@@ -230,7 +234,7 @@ func (s *Storage) rewritten(r snapshot.Result, err error) {
 	a.lastOld = r.OldBytes
 	if err == nil {
 		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("longest_stall_us", r.LongestStall.Microseconds()).
-			Msg("Background AOF rewrite finished successfully")
+			Msg("AOF rewrite complete")
 	}
 	s.rewriteEnded(err)
 }
@@ -243,7 +247,7 @@ func (s *Storage) rewriteEnded(err error) {
 	case core.Unwanted:
 		s.log.Warn().Msg("Background AOF rewrite was cancelled")
 	case core.Failed:
-		s.log.Warn().Err(err).Msg("Background AOF rewrite terminated with error")
+		s.log.Warn().Err(err).Msg("AOF rewrite failed")
 	}
 	s.appending.job = nil
 	s.step(core.RewriteEnded{Outcome: outcome})

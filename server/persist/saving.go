@@ -51,7 +51,7 @@ func (s *Storage) SaveNow() error {
 		s.log.Warn().Err(err).Msg("Error saving the DB")
 		return err
 	}
-	s.log.Info().Msg("DB saved on disk")
+	s.log.Info().Msg("Saved the RDB file")
 	s.stepAt(core.SavedNow{}, time.Now().UnixMilli()) // the batch began long ago
 	return nil
 }
@@ -85,15 +85,15 @@ func (s *Storage) saved(r snapshot.Result) {
 	v, outcome := &s.saving, outcomeOf(r.Err)
 	switch outcome {
 	case core.Succeeded:
-		s.log.Info().Msg("DB saved on disk")
+		s.log.Info().Msg("Saved the RDB file")
 		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("old_bytes", r.OldBytes).
 			Int64("took_ms", r.Took.Milliseconds()).Int64("longest_stall_us", r.LongestStall.Microseconds()).
-			Msg("Background saving terminated with success")
+			Msg("Background save complete")
 		v.lastOld = r.OldBytes
 	case core.Unwanted:
 		s.log.Warn().Msg("Background saving was cancelled")
 	case core.Failed:
-		s.log.Warn().Err(r.Err).Msg("Background saving error")
+		s.log.Warn().Err(r.Err).Msg("Background save failed")
 	}
 	v.lastTook = s.engine.NowMs()/1000 - v.startedAt
 	s.step(core.SaveEnded{Outcome: outcome})

@@ -6,8 +6,9 @@ import (
 	"valkey/configs"
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
+	"valkey/server/commands/scripting"
 	"valkey/server/engine"
-	"valkey/server/engine/scripting"
+	"valkey/server/engine/gate"
 	"valkey/server/repl"
 	"valkey/store"
 )
@@ -44,8 +45,11 @@ func (s *server) Keys() (n int) {
 	return n
 }
 
+// Empty reports whether there is no key and no function.
+func (s *server) Empty() bool { return s.Keys() == 0 && len(s.scripts.Codes()) == 0 }
+
 // isReplica reports whether the data is a primary's.
-func (s *server) isReplica() bool { return s.engine.Gated(engine.GateReplica) }
+func (s *server) isReplica() bool { return s.engine.Gates.Any(gate.Replica) }
 
 // known is a database of a stream, if there is one of that number.
 func (s *server) known(db int) int {

@@ -1,7 +1,8 @@
 package persist
 
 import (
-	"valkey/server/cluster/migration"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotjob"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -11,7 +12,7 @@ const auxOpenSlots = "cluster-slot-states"
 
 // addSlots has a snapshot of a cluster's node say which slots are moving.
 func (s *server) addSlots(o *snapshot.Options) {
-	mover := s.engine.Mover
+	mover := routing.JobsOf(&s.engine.Parts)
 	if mover == nil {
 		return
 	}
@@ -25,12 +26,13 @@ func (s *server) addSlots(o *snapshot.Options) {
 
 // adoptSlots is the reverse, for a snapshot that has become the data. The engine lock is held.
 func (s *server) adoptSlots(loaded snapshot.Loaded, fromPrimary bool) {
-	if s.engine.Mover == nil {
+	mover := routing.JobsOf(&s.engine.Parts)
+	if mover == nil {
 		return
 	}
-	imports := make([]migration.Stored, len(loaded.Imports))
+	imports := make([]slotjob.Stored, len(loaded.Imports))
 	for i, job := range loaded.Imports {
-		imports[i] = migration.Stored(job)
+		imports[i] = slotjob.Stored(job)
 	}
-	s.engine.Mover.Loaded(imports, loaded.Aux[auxOpenSlots], fromPrimary)
+	mover.Loaded(imports, loaded.Aux[auxOpenSlots], fromPrimary)
 }

@@ -6,8 +6,8 @@ import (
 	"valkey/configs"
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
+	"valkey/server/commands/scripting"
 	"valkey/server/engine"
-	"valkey/server/engine/scripting"
 	"valkey/server/persist/core"
 )
 
@@ -37,7 +37,7 @@ type Storage struct {
 // Open makes a zero Storage ready. Until Serve the server counts as loading.
 func (s *Storage) Open(o Options) {
 	s.server = &server{
-		config: o.Config, engine: o.Engine, scripts: scripting.Open(o.Engine), store: o.Engine.Store,
+		config: o.Config, engine: o.Engine, scripts: scripting.Open(&o.Engine.Parts), store: o.Engine.Store,
 		history: o.Engine.History, fs: o.FS, log: o.Log, version: o.Version, wake: o.Wake,
 	}
 	s.Jobs.server, s.loader.server = s.server, s.server
@@ -58,6 +58,7 @@ func (s *Storage) watchConfig() {
 	c.OnChange(func() error { s.setAppendfsync(); return nil }, "appendfsync")
 	c.OnChange(func() error { log.SetTimestamps(c.AofTimestampEnabled); return nil }, "aof-timestamp-enabled")
 	c.OnChange(s.setAutoGC, "aof-disable-auto-gc")
+	c.OnChange(func() error { s.wakeKeeper(); return nil }, "aof-keep-replaced-seconds")
 }
 
 func (s *Storage) setKeyDelays() {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"valkey/configs"
+	"valkey/server/commands/keys"
+	enginestrings "valkey/server/commands/strings"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/keys"
-	enginestrings "valkey/server/engine/strings"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )

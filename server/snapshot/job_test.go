@@ -419,7 +419,8 @@ func TestLimits(t *testing.T) {
 type failing struct{ after int }
 
 func (f *failing) Write(p []byte) (int, error) {
-	if f.after -= len(p); f.after < 0 {
+	f.after -= len(p)
+	if f.after < 0 {
 		return 0, errBroken
 	}
 	return len(p), nil

@@ -6,7 +6,7 @@ const (
 	// DraftBytes is the size at which a draft is handed to the encoding goroutine.
 	DraftBytes = 128 << 10
 
-	// looseDrafts is how many drafts' worth of old elements lie with their values before they are handed over.
+	// looseDrafts is how many drafts' worth of old elements lie with their values before they are emitted.
 	looseDrafts = 8
 
 	// QueueBytesMax is what waits for the encoding goroutine at most before the walk pauses.

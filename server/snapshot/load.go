@@ -62,12 +62,11 @@ type Loaded struct {
 	Functions [][]byte
 	Imports   []rdb.SlotImport
 	Keys      int64
-	Expired   int64  // dropped
-	Hollow    int64  // hashes whose fields had all expired, dropped
-	Empty     int64  // keys without an element, dropped
-	Bytes     int64  // of the snapshot
-	Rest      []byte // what was read behind its end
-	Unsummed  bool   // it has no checksum
+	Expired   int64 // dropped
+	Hollow    int64 // hashes whose fields had all expired, dropped
+	Empty     int64 // keys without an element, dropped
+	Bytes     int64 // of the snapshot
+	Unsummed  bool  // it has no checksum
 }
 
 // Load reads a snapshot. A goroutine decodes, batches are stored under the lock. On an error, keys may have been stored
@@ -99,7 +98,6 @@ func Load(o LoadOptions) (Loaded, error) {
 	}
 	o.Locked(o.Store.ReleasePrefaulted)
 	l.loaded.Bytes, l.loaded.Unsummed = l.r.Offset(), l.r.Unsummed()
-	l.loaded.Rest = l.r.Rest()
 	return l.loaded, err
 }
 
@@ -163,7 +161,7 @@ func (l *loader) begin() {
 	l.filling = b
 }
 
-// send hands the batch over.
+// send passes the batch to the goroutine that stores it.
 func (l *loader) send() error {
 	l.filling.offset = l.r.Offset()
 	if _, beside := l.o.Into.(*store.Aside); !beside { // else clients are served meanwhile
@@ -307,7 +305,8 @@ func (l *loader) put(it *rdb.Item, hash uint64) error {
 	}
 	db := l.o.Into.DB(it.DB)
 	if it.Value.Empty() {
-		if l.loaded.Empty++; l.o.Empty != nil {
+		l.loaded.Empty++
+		if l.o.Empty != nil {
 			l.o.Empty(it.Key)
 		}
 		return nil

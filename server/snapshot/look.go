@@ -19,8 +19,11 @@ const (
 	SecondOffset  = "repl-second-offset"
 )
 
-// SyncSet is the field with the last record of strict mode in the data.
-const SyncSet = "repl-sync-set"
+// The fields of strict mode: the last record in the data, and the claims that the data descends from.
+const (
+	SyncSet      = "repl-sync-set"
+	SyncAncestry = "repl-sync-ancestry"
+)
 
 // Head is what the beginning of a snapshot tells of its writer.
 type Head struct {
@@ -31,6 +34,7 @@ type Head struct {
 	SecondID     string // empty for none
 	SecondOffset int64
 	SyncSet      string // empty for none
+	SyncAncestry string
 }
 
 // Look reads the beginning of a snapshot, up to the first key. The reader that it returns gives the whole snapshot. A
@@ -68,6 +72,8 @@ func (h *Head) take(name, text string) {
 		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // else 0
 	case SyncSet:
 		h.SyncSet = text
+	case SyncAncestry:
+		h.SyncAncestry = text
 	case SecondID:
 		h.SecondID = text
 	case SecondOffset:

@@ -7,7 +7,7 @@ import (
 )
 
 // pieces are the values that come in pieces and have not ended. The cut finishes them one after the other; until its
-// turn comes a value gathers what writes hand over of it.
+// turn comes a value gathers what writes emit of it.
 type pieces struct {
 	open  []*piece
 	loose int // bytes that lie in their drafts since the last gather, and count as nobody's yet
@@ -57,7 +57,7 @@ func (p *piece) Element(e *store.Element) {
 	j.press()
 }
 
-// End hands the last of the value over.
+// End emits the last of the value.
 func (p *piece) End() {
 	p.draft.Close(p.form)
 	p.hand(1, true)
@@ -67,15 +67,17 @@ func (p *piece) End() {
 func (p *piece) hand(keys int, last bool) {
 	full := p.draft.Len() >= DraftBytes
 	p.job.queue.push(p.draft, keys, p.line, last)
-	if p.draft = nil; !last {
-		if p.draft = p.job.queue.empty(); full {
+	p.draft = nil
+	if !last {
+		p.draft = p.job.queue.empty()
+		if full {
 			p.draft.Grow(DraftBytes + DraftBytes/8) // the last element passes the limit
 		}
 	}
 	wake.Up(p.job.wake)
 }
 
-// gather hands over what many values have a little of, so that it counts, and can be spilled.
+// gather emits what many values have a little of, so that it counts, and can be spilled.
 func (j *Job) gather() {
 	j.pieces.loose = 0
 	for _, p := range j.pieces.open {

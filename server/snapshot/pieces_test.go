@@ -225,7 +225,8 @@ func TestLoadInPieces(t *testing.T) {
 			if n := elements() - before; n > 2*snapshot.BatchWeight {
 				t.Errorf("%s: %d elements under one hold", c.what, n)
 			}
-			if holds++; holds == c.evict {
+			holds++
+			if holds == c.evict {
 				to.DB(0).Delete(key, to.Hash(key))
 			}
 		}

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"valkey/internal/vfs"
+	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/families"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )

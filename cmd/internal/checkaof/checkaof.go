@@ -1,4 +1,4 @@
-// Package checkaof is valkey-check-aof, which checks an append-only file and repairs its end.
+// Package checkaof is valkey-check-aof, which checks and repairs an append-only file, and dumps its earlier states.
 package checkaof
 
 import (
@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/cli/manual"
 	"valkey/cmd/internal/pages"
 	"valkey/cmd/internal/stamp"
 	"valkey/internal/vfs"
@@ -33,6 +34,13 @@ func run(version string, argv []string, in io.Reader, out io.Writer) int {
 	case len(words) == 1 && (words[0] == "-h" || words[0] == "--help"):
 		page := pages.CheckAOF()
 		page.WriteHelp(out, filepath.Base(argv[0]))
+		return 0
+	case asksForPast(words):
+		p := past{version: manual.Version, out: out}
+		if err := p.run(words); err != nil {
+			_, _ = fmt.Fprintf(out, "Error: %v\n", err)
+			return 1
+		}
 		return 0
 	case len(words) == 1:
 	case len(words) == 2 && words[0] == "--fix":

@@ -45,7 +45,7 @@ func (s *Schedule) Step(ev Event, w World, nowMs int64) []Action {
 	switch ev := ev.(type) {
 	case Loaded:
 		s.File.LastSave = s.now
-		s.do(Settle{w.Changes})
+		s.do(DeductSaved{w.Changes})
 	case SaveTick:
 		s.saveIfDue()
 	case SaveAsked:

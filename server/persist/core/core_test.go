@@ -131,7 +131,7 @@ func (s *script) step(ev core.Event) {
 			text = "answer: " + string(a)
 		case core.Writes:
 			text = "writes: " + string(a)
-		case core.Settle:
+		case core.DeductSaved:
 			s.world.Changes -= a.Changes
 		}
 		fmt.Fprintf(&s.out, "  %v %s\n", s.now, text)

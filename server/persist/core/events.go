@@ -81,8 +81,8 @@ type (
 	Save struct{ Scheduled bool }
 	// AbortSave gives up the snapshots that BGSAVE counts as its own.
 	AbortSave struct{}
-	// Settle takes changes that are saved off the count of those that are not.
-	Settle struct{ Changes int64 }
+	// DeductSaved takes changes that are saved off the count of those that are not.
+	DeductSaved struct{ Changes int64 }
 	// Rewrite starts a rewrite. With First the log takes effects only from its cut on.
 	Rewrite struct{ First bool }
 	// AbortRewrite gives it up. It counts as running until RewriteEnded.
@@ -119,7 +119,7 @@ const (
 
 func (Save) action()         {}
 func (AbortSave) action()    {}
-func (Settle) action()       {}
+func (DeductSaved) action()  {}
 func (Rewrite) action()      {}
 func (AbortRewrite) action() {}
 func (Writes) action()       {}

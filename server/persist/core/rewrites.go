@@ -25,7 +25,7 @@ func (l *Log) begin() { l.Rewriting, l.Scheduled, l.first = true, false, l.Waiti
 
 func (s *Schedule) rewrite() {
 	s.Log.begin()
-	s.note("Background append only file rewriting started")
+	s.note("AOF rewrite started")
 	s.do(Rewrite{First: s.Log.first})
 }
 
@@ -38,14 +38,13 @@ func (s *Schedule) logOn(ev LogOn) {
 	}
 	switch {
 	case l.Rewriting:
-		s.note("AOF was enabled but there is already an AOF rewriting in background. Stopping background AOF " +
-			"and starting a rewrite now.")
+		s.note("appendonly is now on: the running AOF rewrite starts again")
 		s.do(AbortRewrite{})
 	case ev.InExec:
-		s.note("AOF was enabled during a transaction. An AOF background was scheduled to start when possible.")
+		// Matched by Valkey's tests: "AOF background was scheduled".
+		s.note("appendonly is now on, so the first AOF is written after EXEC (AOF background was scheduled)")
 	case s.busy():
-		s.note("AOF was enabled but there is already another background operation. An AOF background was " +
-			"scheduled to start when possible.")
+		s.note("appendonly is now on: the first AOF is written when the running snapshot ends")
 	default:
 		s.rewrite()
 	}
@@ -58,7 +57,7 @@ func (s *Schedule) logOff() {
 	s.gate()
 	if l.Scheduled {
 		l.Scheduled = false
-		s.note("AOF was disabled but there is a scheduled AOF background, cancel it.")
+		s.note("appendonly is now off: the scheduled AOF rewrite is dropped")
 	}
 	if l.Rewriting {
 		s.note("Killing the running AOF rewrite (it is no child process here)")
@@ -72,7 +71,7 @@ func (s *Schedule) rewriteAsked(ev RewriteAsked) {
 		s.do(Runs)
 	case s.busy(), ev.InExec:
 		l.Scheduled, l.Failures = true, 0 // asked for by hand, it need not wait
-		s.note("Background append only file rewriting scheduled.")
+		s.note("AOF rewrite scheduled")
 		s.do(Scheduled)
 	default:
 		s.rewrite()
@@ -97,7 +96,7 @@ func (s *Schedule) rewriteIfDue() {
 			s.rewrite()
 		}
 	case w.Growth != 0 && w.LogSize > w.MinSize && growth >= w.Growth && !s.limited():
-		s.note("Starting automatic rewriting of AOF on %d%% growth", growth)
+		s.note("The AOF has grown by %d%% since its last rewrite, so it is rewritten", growth)
 		s.rewrite()
 	}
 }
@@ -113,7 +112,8 @@ func (s *Schedule) limited() bool {
 	case l.resumesAt == 0:
 		l.delayMin = min(max(l.delayMin*2, 1), rewriteDelayMax)
 		l.resumesAt = s.now + l.delayMin*60
-		s.warn("Background AOF rewrite has repeatedly failed and triggered the limit, will retry in %d minutes", l.delayMin)
+		// Matched by Valkey's tests: "triggered the limit".
+		s.warn("Failed AOF rewrites have triggered the limit on retries; the next one is in %d min", l.delayMin)
 		return true
 	case s.now < l.resumesAt:
 		return true

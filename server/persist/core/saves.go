@@ -21,7 +21,7 @@ func (s *Schedule) saveIfDue() {
 	}
 	for _, p := range w.SavePoints {
 		if w.Changes >= p.Changes && s.now-f.LastSave > p.Seconds {
-			s.note("%d changes in %d seconds. Saving...", p.Changes, p.Seconds)
+			s.note("Reached the save point of %d changes in %d s", p.Changes, p.Seconds)
 			s.do(Save{})
 			return
 		}
@@ -50,11 +50,11 @@ func (s *Schedule) cancelAsked() {
 	switch {
 	case s.w.Saving:
 		s.do(AbortSave{})
-		s.note("Background saving will be aborted due to user request")
+		s.note("BGSAVE CANCEL stops the running save")
 		s.do(Cancelled)
 	case s.File.scheduled:
 		s.File.scheduled = false
-		s.note("Scheduled background saving will be cancelled due to user request")
+		s.note("BGSAVE CANCEL drops the scheduled save")
 		s.do(Unscheduled)
 	default:
 		s.do(NoneRuns)
@@ -79,7 +79,7 @@ func (s *Schedule) saveEnded(o Outcome) {
 	f := &s.File
 	switch o {
 	case Succeeded:
-		s.do(Settle{f.covered})
+		s.do(DeductSaved{f.covered})
 		f.LastSave, f.Failed, f.covered = s.now, false, 0
 	case Failed:
 		f.Failed = true

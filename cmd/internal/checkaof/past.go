@@ -1,0 +1,220 @@
+package checkaof
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	_ "time/tzdata" // for --at, as containers have no names of zones
+
+	"valkey/internal/vfs"
+	"valkey/server"
+	"valkey/server/aof"
+)
+
+// pastFlags are the options that look at the past of a log, and change nothing in its folder.
+var pastFlags = []string{"--list", "--dump", "--at", "--before-flush"}
+
+func asksForPast(words []string) bool {
+	return slices.ContainsFunc(words, func(word string) bool {
+		name, _, _ := strings.Cut(word, "=")
+		return slices.Contains(pastFlags, name)
+	})
+}
+
+// past is a command line with those options.
+type past struct {
+	list            bool
+	dump, at, flush string
+	log             string
+
+	version string // of Valkey, which the dump says that it is written by
+	out     io.Writer
+}
+
+var errPastUsage = errors.New("use --list FOLDER, or --dump FILE FOLDER with one of --at TIME and --before-flush " +
+	"last|NUMBER; put a time with spaces in quotes")
+
+func (p *past) parse(words []string) error {
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	flags.BoolVar(&p.list, "list", false, "")
+	flags.StringVar(&p.dump, "dump", "", "")
+	flags.StringVar(&p.at, "at", "", "")
+	flags.StringVar(&p.flush, "before-flush", "", "")
+	var operands []string
+	for len(words) > 0 { // options may follow the folder
+		if err := flags.Parse(words); err != nil {
+			return fmt.Errorf("%w: %w", err, errPastUsage)
+		}
+		if words = flags.Args(); len(words) > 0 {
+			operands, words = append(operands, words[0]), words[1:]
+		}
+	}
+	lists := p.list && p.dump+p.at+p.flush == ""
+	dumps := !p.list && p.dump != "" && (p.at == "") != (p.flush == "")
+	if len(operands) != 1 || !lists && !dumps {
+		return errPastUsage
+	}
+	p.log = operands[0]
+	return nil
+}
+
+func (p *past) say(format string, args ...any) {
+	_, _ = fmt.Fprintf(p.out, format+"\n", args...) // a failure could not be reported either
+}
+
+func (p *past) run(words []string) error {
+	if err := p.parse(words); err != nil {
+		return err
+	}
+	archive, err := aof.OpenArchive(vfs.OS{}, p.log)
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	if p.list {
+		return p.listSpans(archive)
+	}
+	return p.writeDump(archive)
+}
+
+func (p *past) listSpans(archive *aof.Archive) (damage error) {
+	flushes := 0
+	for _, s := range archive.Spans() {
+		if s.From == 0 {
+			p.say("No timestamps (see aof-timestamp-enabled): %s", s.Name)
+		} else {
+			p.say("From %s to %s: %s", aof.FormatTime(s.From), aof.FormatTime(s.To), s.Name)
+		}
+		for _, f := range s.Flushes {
+			flushes++
+			p.say("  flush %d: %s", flushes, describe(f))
+		}
+		damage = errors.Join(damage, s.Damage)
+	}
+	if flushes == 0 {
+		p.say("There is no FLUSHALL or FLUSHDB.")
+	}
+	return damage
+}
+
+func describe(f aof.Flush) string {
+	if f.Unix == 0 {
+		return f.What + " at an unknown time"
+	}
+	return f.What + " at " + aof.FormatTime(f.Unix)
+}
+
+func (p *past) writeDump(archive *aof.Archive) error {
+	dump, err := checkTarget(p.dump, p.log, archive.Folder)
+	if err != nil {
+		return err
+	}
+	find := p.beforeFlush
+	if p.at != "" {
+		find = p.atTime
+	}
+	point, err := find(archive)
+	if err != nil {
+		return err
+	}
+	got, err := server.Recover(point, dump, p.version)
+	if err != nil {
+		return err
+	}
+	p.say("Wrote %s with %d keys.", p.dump, got.Keys)
+	if point.Unix != 0 {
+		p.say("It has the writes up to %s.", aof.FormatTime(point.Unix))
+	}
+	if got.Expired > 0 {
+		p.say("The deadlines of %d keys have passed by now, so a server will drop those.", got.Expired)
+	}
+	return nil
+}
+
+// checkTarget refuses a dump that cannot be written or would change the log, before any work is done for it. It returns
+// its absolute path.
+func checkTarget(dump, log, logFolder string) (string, error) {
+	dump, err := filepath.Abs(dump)
+	if err != nil {
+		return "", err
+	}
+	folder, err := filepath.EvalSymlinks(filepath.Dir(dump))
+	if err != nil {
+		return "", fmt.Errorf("cannot write the dump: %w", err)
+	}
+	if info, err := os.Stat(dump); err == nil && !info.Mode().IsRegular() {
+		return "", fmt.Errorf("cannot write the dump: %s is not a file", dump)
+	}
+	inLog := sameFile(dump, log)
+	for ; !inLog && folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
+		manifests, _ := filepath.Glob(filepath.Join(folder, "*.manifest")) // a single file's folder is not the log's own
+		inLog = len(manifests) > 0 && sameFile(folder, logFolder)
+	}
+	if inLog {
+		return "", errors.New("the dump must not be written among the append-only files: name a file in another folder")
+	}
+	return dump, nil
+}
+
+func sameFile(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}
+
+func (p *past) atTime(archive *aof.Archive) (aof.Point, error) {
+	if strings.EqualFold(p.at, "now") {
+		return archive.Latest()
+	}
+	now := time.Now()
+	at, err := aof.ParseTime(p.at, now)
+	if err != nil {
+		return aof.Point{}, err
+	}
+	if at.Unix() > now.Unix() {
+		return aof.Point{}, fmt.Errorf("%s is in the future: check its zone", aof.FormatTime(at.Unix()))
+	}
+	point, flushes, err := archive.At(at.Unix())
+	if err != nil {
+		return point, err
+	}
+	p.say("Going back to the end of the second %s.", aof.FormatTime(at.Unix()))
+	for _, f := range flushes {
+		p.say("That is after the %s: see --before-flush.", describe(f))
+	}
+	return point, nil
+}
+
+func (p *past) beforeFlush(archive *aof.Archive) (aof.Point, error) {
+	f, err := p.findFlush(archive)
+	if err == nil {
+		p.say("Going back to just before the %s.", describe(f))
+	}
+	return f.Before, err
+}
+
+func (p *past) findFlush(archive *aof.Archive) (aof.Flush, error) {
+	if strings.EqualFold(p.flush, "last") {
+		return archive.LastFlush()
+	}
+	n, err := strconv.Atoi(p.flush)
+	if err != nil || n < 1 {
+		return aof.Flush{}, fmt.Errorf("--before-flush takes 'last' or a number from --list, not %q", p.flush)
+	}
+	var all []aof.Flush
+	for _, s := range archive.Spans() {
+		all = append(all, s.Flushes...)
+	}
+	if n > len(all) {
+		return aof.Flush{}, fmt.Errorf("there is no flush %d: --list shows %d", n, len(all))
+	}
+	return all[n-1], nil
+}

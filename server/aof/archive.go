@@ -1,0 +1,160 @@
+package aof
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+
+	"valkey/internal/vfs"
+)
+
+// Archive is a log and the replaced ones that are kept beside it, as they were at one moment. It changes no file, and
+// holds all of them open, so that a server may keep appending to them, rewriting and removing them.
+type Archive struct {
+	Folder      string        // of the log
+	generations []*generation // the oldest first; the last is the log itself
+}
+
+// generation is a base and its increments.
+type generation struct {
+	name  string // of the manifest or the single file
+	parts []Extent
+	until int64 // Unix seconds of the rewrite that has replaced it; 0 for the log itself
+}
+
+// Extent is the first Size bytes of a part.
+type Extent struct {
+	Sized
+	File vfs.File
+}
+
+// openTries is how often an archive is opened before a server that keeps changing it is given up on.
+const openTries = 20
+
+// OpenArchive opens a log, given its manifest, its folder, a server's folder with an appendonlydir, or an old log that
+// is one file.
+func OpenArchive(fsys vfs.FS, name string) (a *Archive, err error) {
+	if name, err = findLog(fsys, name); err != nil {
+		return nil, err
+	}
+	for range openTries {
+		a = &Archive{Folder: path.Dir(name)}
+		if err = a.open(fsys, name); err == nil {
+			return a, nil
+		}
+		a.Close()
+		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errRewritten) {
+			break
+		}
+	}
+	return nil, err
+}
+
+// findLog returns the manifest that a name means, or the name itself if it is a file's.
+func findLog(fsys vfs.FS, name string) (string, error) {
+	if info, err := fsys.Stat(name); err != nil || !info.IsDir() {
+		return name, err
+	}
+	names, err := fsys.ReadDir(name)
+	if err != nil {
+		return "", err
+	}
+	const usual = "appendonlydir"
+	hasUsual := slices.Contains(names, usual)
+	switch names = slices.DeleteFunc(names, func(n string) bool { return !isManifestName(n) }); {
+	case len(names) == 1:
+		return path.Join(name, names[0]), nil
+	case len(names) > 1:
+		return "", fmt.Errorf("%s has several manifests, %q: name one", name, names)
+	case hasUsual:
+		return findLog(fsys, path.Join(name, usual))
+	}
+	return "", fmt.Errorf("%s has no manifest of an append-only file", name)
+}
+
+var errRewritten = errors.New("the append-only file is rewritten all the time")
+
+func (a *Archive) open(fsys vfs.FS, name string) error {
+	if !isManifestName(path.Base(name)) {
+		return a.add(fsys, &generation{name: name}, []Part{{Name: path.Base(name), Kind: Base}})
+	}
+	m, err := ReadManifest(fsys, name)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if err := a.addReplaced(fsys, path.Base(name)); err != nil {
+		return err
+	}
+	if len(m.Parts()) == 0 {
+		return fmt.Errorf("%s names no file", name)
+	}
+	if err := a.add(fsys, &generation{name: name}, m.Parts()); err != nil {
+		return err
+	}
+	again, err := ReadManifest(fsys, name)
+	if err == nil && !slices.Equal(again.Parts(), m.Parts()) {
+		return errRewritten
+	}
+	return err
+}
+
+func (a *Archive) addReplaced(fsys vfs.FS, manifestName string) error {
+	list, err := replacedLogs(fsys, a.Folder)
+	if err != nil {
+		return err
+	}
+	for _, r := range list {
+		g := &generation{name: path.Join(r.folder, manifestName), until: r.until.Unix()}
+		m, err := ReadManifest(fsys, g.name)
+		if err == nil && len(m.Parts()) > 0 { // else it is being made or removed
+			err = a.add(fsys, g, m.Parts())
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", g.name, err)
+		}
+	}
+	return nil
+}
+
+// add opens the parts of a generation. It takes the place of a beginning of itself, which a rewrite has kept that then
+// failed or has not finished yet.
+func (a *Archive) add(fsys vfs.FS, g *generation, parts []Part) error {
+	a.generations = append(a.generations, g)
+	for _, p := range parts {
+		f, err := fsys.Open(path.Join(path.Dir(g.name), p.Name))
+		if err != nil {
+			return err
+		}
+		info, err := f.Stat()
+		if err != nil {
+			return errors.Join(err, f.Close())
+		}
+		g.parts = append(g.parts, Extent{Sized{p, info.Size()}, f})
+	}
+	if n := len(a.generations) - 2; n >= 0 && a.generations[n].begins(g) {
+		a.generations[n].close()
+		a.generations = slices.Delete(a.generations, n, n+1)
+	}
+	return nil
+}
+
+// begins reports whether another generation has the same parts, and perhaps more.
+func (g *generation) begins(other *generation) bool {
+	same := func(a, b Extent) bool { return a.Sized == b.Sized }
+	return len(g.parts) <= len(other.parts) && slices.EqualFunc(g.parts, other.parts[:len(g.parts)], same)
+}
+
+func (g *generation) close() {
+	for _, p := range g.parts {
+		_ = p.File.Close() // nothing was written
+	}
+}
+
+// Close closes the files.
+func (a *Archive) Close() {
+	for _, g := range a.generations {
+		g.close()
+	}
+}

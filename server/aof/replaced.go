@@ -1,0 +1,145 @@
+package aof
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/internal/vfs"
+)
+
+// Parts that a rewrite has replaced are kept in a separate folder, with a manifest, as
+// "replaced/<time of the rewrite's cut>-<number of the new base>". Each such folder is a whole log. The log's own
+// manifest does not name them, so programs that do not know of them leave them alone.
+const (
+	replacedFolder = "replaced"
+	replacedLayout = "20060102T150405Z"
+)
+
+// replacedLog is one such folder.
+type replacedLog struct {
+	folder string
+	until  time.Time // it holds the writes up to then
+	seq    int64
+}
+
+// replacedLogs lists those in a log's folder, the oldest first.
+func replacedLogs(fsys vfs.FS, folder string) (list []replacedLog, err error) {
+	names, err := fsys.ReadDir(path.Join(folder, replacedFolder))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, name := range names {
+		when, number, _ := strings.Cut(name, "-")
+		until, timeErr := time.Parse(replacedLayout, when)
+		seq, seqErr := strconv.ParseInt(number, 10, 64)
+		if timeErr == nil && seqErr == nil {
+			list = append(list, replacedLog{path.Join(folder, replacedFolder, name), until, seq})
+		}
+	}
+	slices.SortFunc(list, func(a, b replacedLog) int {
+		if a.until.Equal(b.until) {
+			return int(a.seq - b.seq)
+		}
+		return a.until.Compare(b.until)
+	})
+	return list, err
+}
+
+// KeepReplaced comes before Finish, and keeps the parts that this is going to remove. It may block.
+func (w *Rewrite) KeepReplaced() error {
+	l := w.log
+	if err := l.awaitNewIncrement(); err != nil {
+		return err
+	}
+	l.mu.Lock()
+	m := l.mu.manifest.Clone()
+	l.mu.Unlock()
+	m.History, m.Increments = nil, slices.DeleteFunc(m.Increments, func(p Part) bool { return p.Name == w.name })
+	if len(m.Parts()) == 0 {
+		return nil
+	}
+	fsys, parent := l.o.FS, l.path(replacedFolder)
+	folder := path.Join(parent, fmt.Sprintf("%s-%d", w.cutAt.UTC().Format(replacedLayout), m.baseSeq+1))
+	err := fsys.MkdirAll(folder, 0o755)
+	for _, p := range m.Parts() {
+		if err == nil {
+			err = linkOrCopy(fsys, l.path(p.Name), path.Join(folder, p.Name))
+		}
+	}
+	if err == nil {
+		err = errors.Join(fsys.SyncDir(folder), fsys.SyncDir(parent), fsys.SyncDir(l.o.Folder))
+	}
+	if err == nil { // last, as it makes the folder a log
+		err = vfs.Replace(fsys, path.Join(folder, l.manifestName()), m.Append(nil), 0o666, false)
+	}
+	if err != nil {
+		_ = removeLog(fsys, folder) // what stays goes when it is due
+	}
+	return err
+}
+
+// linkOrCopy gives a file a second name, or copies it on a file system that knows none.
+func linkOrCopy(fsys vfs.FS, from, to string) error {
+	err := fsys.Link(from, to)
+	if err == nil || errors.Is(err, fs.ErrExist) { // which must not be emptied, as it may be the file itself
+		return err
+	}
+	in, err := fsys.Open(from)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }() // nothing was written
+	out, err := fsys.Create(to, 0o666)
+	if err != nil {
+		return err
+	}
+	if _, err = io.Copy(out, in); err == nil {
+		err = out.Sync()
+	}
+	return errors.Join(err, out.Close())
+}
+
+// RemoveReplaced removes the kept logs in a log's folder that end before a time. It returns when the oldest of the
+// others ends, or zero without one.
+func RemoveReplaced(fsys vfs.FS, folder string, before time.Time) (oldest time.Time, err error) {
+	list, err := replacedLogs(fsys, folder)
+	if len(list) == 0 {
+		return oldest, err
+	}
+	for _, r := range list {
+		if !r.until.Before(before) {
+			return r.until, err
+		}
+		err = errors.Join(err, removeLog(fsys, r.folder))
+	}
+	_ = fsys.Remove(path.Join(folder, replacedFolder)) // unless something else is in it
+	return oldest, err
+}
+
+// removeLog removes a folder, its manifest first: without that, the rest is no log.
+func removeLog(fsys vfs.FS, folder string) error {
+	names, err := fsys.ReadDir(folder)
+	if n := slices.IndexFunc(names, isManifestName); n > 0 {
+		names[0], names[n] = names[n], names[0]
+	}
+	for _, name := range names {
+		if err == nil {
+			err = fsys.Remove(path.Join(folder, name))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return fsys.Remove(folder)
+}
+
+func isManifestName(name string) bool {
+	return strings.HasSuffix(name, ".manifest") && !strings.HasPrefix(name, "temp-")
+}

@@ -1,0 +1,102 @@
+package aof
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+var (
+	// agoPattern matches "10 minutes ago" and "2h ago".
+	agoPattern = regexp.MustCompile(`^(\d{1,6}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?) ago$`)
+	// zonePattern matches a time of day with all before it, and a zone behind it.
+	zonePattern = regexp.MustCompile(`^(.*?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?([A-Za-z+-].*)$`)
+	// offsetPattern matches "+01:00", "-0800", "UTC+1" and Go's "+0100 CET".
+	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?: [A-Z]+)?$`)
+)
+
+// layouts are ISO 8601, that of the server's log, and a time of today. Each may have a fraction behind its seconds.
+var layouts = []string{
+	"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02",
+	"2 Jan 2006 15:04:05", "2 Jan 2006 15:04", "15:04:05", "15:04",
+}
+
+// Unix times have so many digits in seconds from 1973 on, and in milliseconds from 2001 on.
+const secondsDigitsMin, millisecondsDigits = 9, 13
+
+// FormatTime gives Unix seconds as people read them, with the local zone.
+func FormatTime(unix int64) string { return time.Unix(unix, 0).Format("2006-01-02 15:04:05 -0700") }
+
+// ParseTime reads a time as people write it. Without a zone it is in that of now.
+func ParseTime(text string, now time.Time) (time.Time, error) {
+	text = strings.Join(strings.Fields(text), " ")
+	digits := strings.TrimPrefix(text, "@")
+	if n, err := strconv.ParseUint(digits, 10, 63); err == nil && len(digits) == millisecondsDigits {
+		return time.UnixMilli(int64(n)), nil
+	} else if err == nil && len(digits) >= secondsDigitsMin && len(digits) < millisecondsDigits {
+		return time.Unix(int64(n), 0), nil
+	}
+	if m := agoPattern.FindStringSubmatch(strings.ToLower(text)); m != nil {
+		n, _ := strconv.ParseInt(m[1], 10, 64) // it has matched
+		return time.Unix(now.Unix()-n*map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400}[m[2][0]], 0), nil
+	}
+	if strings.EqualFold(text, "now") {
+		return now, nil
+	}
+	clock, zone := text, now.Location()
+	if m := zonePattern.FindStringSubmatch(text); m != nil {
+		var err error
+		if zone, err = parseZone(m[2], now); err != nil {
+			return now, err
+		}
+		clock = m[1]
+	}
+	for _, layout := range layouts {
+		if wall, err := time.Parse(layout, clock); err == nil {
+			return inZone(wall, now.In(zone))
+		}
+	}
+	return now, fmt.Errorf("cannot read the time %q: write it like '2026-12-27 14:30:00', '2026-12-27T14:30:00+01:00', "+
+		"'14:30 Europe/Berlin', '10 minutes ago' or in Unix seconds", text)
+}
+
+// parseZone refuses abbreviations other than the machine's own, as most stand for several zones.
+func parseZone(name string, now time.Time) (*time.Location, error) {
+	if m := offsetPattern.FindStringSubmatch(name); m != nil {
+		hours, _ := strconv.Atoi(m[2])
+		minutes, _ := strconv.Atoi(m[3]) // none is 0
+		seconds := hours*3600 + minutes*60
+		if m[1] == "-" {
+			seconds = -seconds
+		}
+		return time.FixedZone(name, seconds), nil
+	}
+	switch local, offset := now.Zone(); strings.ToUpper(name) {
+	case "Z", "UTC", "GMT":
+		return time.UTC, nil
+	case local:
+		return time.FixedZone(local, offset), nil
+	}
+	if zone, err := time.LoadLocation(name); err == nil && strings.Contains(name, "/") {
+		return zone, nil
+	}
+	return nil, fmt.Errorf("unknown or ambiguous zone %q: write UTC, an offset like +01:00, or a name like Europe/Berlin",
+		name)
+}
+
+// inZone is the moment at which the clocks in the zone of now show a time. One without a date is today's.
+func inZone(wall, now time.Time) (time.Time, error) {
+	day := wall
+	if wall.Year() == 0 {
+		day = now
+	}
+	t := time.Date(day.Year(), day.Month(), day.Day(), wall.Hour(), wall.Minute(), wall.Second(), 0, now.Location())
+	shows := func(t time.Time) bool { return t.Format(time.TimeOnly) == wall.Format(time.TimeOnly) }
+	if !shows(t) || shows(t.Add(time.Hour)) || shows(t.Add(-time.Hour)) {
+		return t, fmt.Errorf("the clocks change at %s, so it is no single moment: add an offset like +01:00",
+			wall.Format(time.TimeOnly))
+	}
+	return t, nil
+}

@@ -1,0 +1,82 @@
+package aof
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+)
+
+// A power cut can leave a file with the length of its last, unsynced write, but with zeros in place of some or all of
+// the data. Every command and annotation ends in a line feed, so zeros at the end of a part were never written.
+
+// PartReader is a Reader of a whole file that reports such an end as ErrTruncated.
+type PartReader struct {
+	*Reader
+	file      io.ReaderAt
+	end, size int64 // without and with the zeros at the end
+}
+
+// NewPartReader reads a file of a size from an offset on.
+func NewPartReader(file io.ReaderAt, offset, size int64) (*PartReader, error) {
+	end, err := writtenEnd(file, offset, size)
+	if err != nil {
+		return nil, err
+	}
+	return &PartReader{NewReader(io.NewSectionReader(file, offset, end-offset), offset), file, end, size}, nil
+}
+
+// Zeros is how many zero bytes the file ends in.
+func (r *PartReader) Zeros() int64 { return r.size - r.end }
+
+// Next is Reader.Next.
+func (r *PartReader) Next(b *Batch) error {
+	err := r.Reader.Next(b)
+	bad, isBad := errors.AsType[*FormatError](err)
+	if errors.Is(err, io.EOF) && r.Zeros() > 0 || isBad && tornInside(r.file, bad.Offset, r.end) {
+		return ErrTruncated
+	}
+	return err
+}
+
+// writtenEnd is where the zeros begin that a file ends in, but no earlier than from.
+func writtenEnd(file io.ReaderAt, from, size int64) (int64, error) {
+	block := make([]byte, 4<<10)
+	for end := size; end > from; {
+		p := block[:min(int64(len(block)), end-from)]
+		end -= int64(len(p))
+		if n, err := file.ReadAt(p, end); n < len(p) {
+			return 0, err
+		}
+		if written := len(bytes.TrimRight(p, "\x00")); written > 0 {
+			return end + int64(written), nil
+		}
+	}
+	return from, nil
+}
+
+// tornInsideMax is the longest damaged end that is examined.
+const tornInsideMax = 64 << 20
+
+// commandStart matches the beginning of a command, and the first letters of its name.
+var commandStart = regexp.MustCompile(`\*\d+\r\n\$\d+\r\n([A-Za-z]{1,6})`)
+
+// tornInside reports whether the unreadable bytes from one offset to the end are the last command or transaction, with
+// zeros in it. If other commands follow the zeros, the damage may be to data that was synced, and is not a torn end.
+func tornInside(file io.ReaderAt, from, end int64) bool {
+	if end-from > tornInsideMax {
+		return false
+	}
+	rest := make([]byte, end-from)
+	if n, _ := file.ReadAt(rest, from); n < len(rest) || bytes.IndexByte(rest, 0) < 0 {
+		return false // the caller reports the damage
+	}
+	later := commandStart.FindAllSubmatch(rest[1:], -1)
+	for i, match := range later {
+		isExec, isLast := bytes.EqualFold(match[1], []byte("EXEC")), i == len(later)-1
+		if isExec != isLast || bytes.EqualFold(match[1], []byte("MULTI")) {
+			return false
+		}
+	}
+	return true
+}

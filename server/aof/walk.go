@@ -1,0 +1,154 @@
+package aof
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"valkey/store/rdb"
+	"valkey/store/rdb/rdbcheck"
+)
+
+// walk is a pass over the commands of a generation, without running them.
+type walk struct {
+	until int64 // it stops at the first timestamp above this
+
+	point     Point // behind the last command that is in no open transaction
+	commands  int64
+	stamp     int64 // the latest timestamp up to until; 0 before the first
+	stoppedAt int64 // the timestamp above until; 0 for none
+	flushes   []Flush
+	damage    error
+
+	db    string
+	multi bool
+}
+
+func (g *generation) walk(until int64) *walk {
+	w := &walk{until: until}
+	for i, p := range g.parts {
+		err := w.part(p)
+		tornEnd := errors.Is(err, ErrTruncated) && i == len(g.parts)-1 // or a write that is under way
+		if err != nil && !tornEnd {
+			w.damage = fmt.Errorf("%s: %w", p.Name, err)
+		}
+		if err != nil || w.stoppedAt != 0 {
+			break
+		}
+	}
+	return w
+}
+
+// end is the last part of the point.
+func (w *walk) end() *Extent { return &w.point.Parts[len(w.point.Parts)-1] }
+
+func (w *walk) part(p Extent) error {
+	w.point.Parts = append(w.point.Parts, p)
+	start, err := w.skipSnapshot(p)
+	if err != nil {
+		return err
+	}
+	w.end().Size, w.db = start, "0"
+	in, err := NewPartReader(p.File, start, p.Size)
+	if err != nil {
+		return err
+	}
+	for b := new(Batch); err == nil; {
+		err = in.Next(b)
+		if !w.batch(b) {
+			return nil
+		}
+	}
+	switch {
+	case !errors.Is(err, io.EOF):
+		return err
+	case w.multi:
+		return ErrTruncated
+	}
+	return nil
+}
+
+// skipSnapshot returns where the commands of a part begin, and notes the time of a snapshot before them.
+func (w *walk) skipSnapshot(p Extent) (start int64, err error) {
+	head, err := io.ReadAll(io.NewSectionReader(p.File, 0, int64(len("VALKEY"))))
+	if err != nil || !isSnapshot(head) {
+		return 0, err
+	}
+	w.point.Unix = baseTime(io.NewSectionReader(p.File, 0, p.Size))
+	if strings.HasSuffix(p.Name, FormatRDB) {
+		return p.Size, nil
+	}
+	report := rdbcheck.Check(io.NewSectionReader(p.File, 0, p.Size), rdbcheck.Options{Name: p.Name}, io.Discard)
+	if !report.Sound {
+		return 0, errors.New("its snapshot is damaged")
+	}
+	return report.Bytes, nil
+}
+
+// baseTime is when a snapshot was cut as the base of a log. It is 0 for one that was made for another purpose, and may
+// have been loaded much later.
+func baseTime(snapshot io.Reader) (unix int64) {
+	in := rdb.NewReader(snapshot, rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true})
+	for {
+		it, err := in.Next()
+		if err != nil || it.Kind != rdb.ItemAux {
+			return 0
+		}
+		switch string(it.Name) {
+		case "ctime":
+			unix, _ = strconv.ParseInt(string(it.Text), 10, 64) // else 0
+		case "aof-base":
+			if string(it.Text) == "1" {
+				return unix
+			}
+		}
+	}
+}
+
+// batch reports whether the walk continues.
+func (w *walk) batch(b *Batch) bool {
+	stamps := b.Stamps
+	for i := 0; i <= len(b.Commands); i++ {
+		for ; len(stamps) > 0 && stamps[0].Before == i; stamps = stamps[1:] {
+			if stamps[0].Unix > w.until {
+				w.stoppedAt = stamps[0].Unix
+				return false
+			}
+			w.stamp = stamps[0].Unix
+		}
+		if i < len(b.Commands) {
+			w.command(&b.Commands[i])
+		}
+	}
+	return true
+}
+
+func (w *walk) command(c *Command) {
+	w.commands++
+	is := func(name string) bool { return bytes.EqualFold(c.Argv[0], []byte(name)) }
+	switch {
+	case is("SELECT") && len(c.Argv) == 2:
+		w.db = string(c.Argv[1])
+		return // which stands before a write, and may be the only command of its second so far
+	case is("MULTI"):
+		w.multi = true
+	case is("EXEC"):
+		w.multi = false
+	case is("FLUSHALL"):
+		w.flushed("FLUSHALL")
+	case is("FLUSHDB"):
+		w.flushed("FLUSHDB of database " + w.db)
+	}
+	if !w.multi {
+		w.end().Size, w.point.Unix = c.End, w.stamp
+	}
+}
+
+func (w *walk) flushed(what string) {
+	before := Point{slices.Clone(w.point.Parts), w.point.Unix}
+	w.flushes = append(w.flushes, Flush{What: what, Unix: w.stamp, Before: before})
+}

@@ -1,0 +1,50 @@
+package persist
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"valkey/server/aof"
+	"valkey/server/snapshot"
+	"valkey/store/rdb"
+)
+
+// Recovered says what a dump of an earlier state has.
+type Recovered struct {
+	Keys    int
+	Expired int // of them: their deadline has passed by now
+}
+
+// Recover loads a point of an append-only file, and saves it as a dump, whole or not at all. It is for a server that is
+// new and never serves. That counts as loading throughout, so no key expires. It takes the engine lock itself.
+func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err error) {
+	r := &replay{s: s, locked: s.Hold}
+	for _, p := range point.Parts {
+		if err := r.content(p.File, p.Sized, false); err != nil {
+			return got, fmt.Errorf("%s: %w", p.Name, err)
+		}
+	}
+	s.Hold(func() {
+		if failed := s.engine.Stats.UnexpectedErrors; failed > 0 {
+			err = fmt.Errorf("%d commands of the append-only file have failed, so the dump would be wrong", failed)
+			return
+		}
+		got = s.count(time.Now().UnixMilli())
+		f := &snapshot.File{FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", dump, os.Getpid()), Name: dump, Incremental: true}
+		err = snapshotNow(s.Jobs.Options(f, rdb.V80, false))
+	})
+	return got, err
+}
+
+func (s *Storage) count(nowMs int64) (got Recovered) {
+	for db := range s.store.Each {
+		for e := range db.All {
+			got.Keys++
+			if e.ExpiredAt(nowMs) {
+				got.Expired++
+			}
+		}
+	}
+	return got
+}

@@ -1,0 +1,317 @@
+package persist
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/commands/persistence"
+	"valkey/server/commands/scripting"
+	"valkey/server/engine"
+	"valkey/server/engine/gate"
+	"valkey/server/snapshot"
+	"valkey/store"
+	"valkey/store/rdb"
+)
+
+const (
+	// uploadPartsMax is how many parts of a file wait for the loader.
+	uploadPartsMax = 16
+	// uploadSilenceMax ends an upload whose client has vanished without closing its connection.
+	uploadSilenceMax = 30 * time.Second
+	// uploadCheckEvery is how soon the end of that connection is noticed.
+	uploadCheckEvery = 100 * time.Millisecond
+)
+
+// Why an upload fails.
+var (
+	errUploadDemoted = errors.New("the server has become a replica")
+	errUploadBlocked = errors.New("the server takes no writes: it is paused, or has no set of strict mode")
+	errUploadSilent  = errors.New("the client was silent for too long")
+	errUploadTooBig  = errors.New("it does not fit into maxmemory beside the present data: raise maxmemory for a while")
+)
+
+// Uploads replaces a primary's data by a file that a client sends: persistence.Uploads. The file is loaded beside the
+// data, so clients see all of the old data or all of the new, and a file that fails changes nothing. The engine lock
+// guards it.
+type Uploads struct {
+	s            *Storage
+	dropReplicas func()
+	holding      gate.Set // is set while writes are refused
+	current      *upload  // the latest; may be nil
+}
+
+// upload is one file on its way.
+type upload struct {
+	client  uint64
+	heardMs int64
+	missing int64         // bytes that have yet to come
+	parts   chan []byte   // closed behind the last; when it is full, the client sends its part again
+	commit  chan struct{} // capacity 1
+	ended   chan struct{} // closed when err is set
+	err     error
+	status  persistence.UploadStatus
+}
+
+// Open makes a zero Uploads ready, and attaches it to the engine.
+func (u *Uploads) Open(s *Storage, dropReplicas func()) {
+	u.s, u.dropReplicas, u.holding = s, dropReplicas, s.engine.Gates.New()
+	s.engine.Register(u)
+	s.engine.AddCheck(engine.Check{
+		Name: "restore", Stage: engine.StageState, When: u.holding, Parallel: engine.PassesReads,
+		Client: refuseWrite, Script: refuseWrite,
+	})
+}
+
+// refuseWrite lets PUBLISH pass, unlike CLIENT PAUSE: sentinels would wait behind their hellos, and find the server
+// down.
+func refuseWrite(c *engine.Call) engine.Verdict {
+	if c.Flags().Has(command.Write) {
+		return engine.Refuse(persistence.ErrWritesHeld)
+	}
+	return engine.Proceed()
+}
+
+// HoldsWrites reports whether clients are waiting for an upload to end.
+func (u *Uploads) HoldsWrites() bool { return u.s.engine.Gates.Any(u.holding) }
+
+// Begin implements persistence.Uploads.
+func (u *Uploads) Begin(cl *session.Client, size int64) error {
+	s := u.s
+	u.End(cl)
+	u.check()
+	switch {
+	case s.isReplica() || s.config.ClusterEnabled:
+		return persistence.ErrUploadRole
+	case u.current != nil && u.current.err == nil:
+		return persistence.ErrUploadTaken
+	case size <= 0:
+		return persistence.ErrUploadSize
+	}
+	up := &upload{
+		client: cl.ID, heardMs: s.engine.NowMs(), missing: size, status: persistence.UploadStatus{State: "loading"},
+		parts: make(chan []byte, uploadPartsMax), commit: make(chan struct{}, 1), ended: make(chan struct{}),
+	}
+	u.current = up
+	s.log.Notef("LOADRDB from '%s': loading %d bytes beside the data", s.engine.Front.ClientForLog(cl), size)
+	s.engine.Workers.Go(func(ctx context.Context) { u.watch(ctx, up) })
+	s.engine.Workers.Go(func(context.Context) { u.run(up, size) })
+	return nil
+}
+
+// of returns a client's upload, unless that has failed.
+func (u *Uploads) of(cl *session.Client) (*upload, error) {
+	up := u.current
+	switch {
+	case up == nil || up.client != cl.ID:
+		return nil, persistence.ErrNoUpload
+	case up.err != nil:
+		return nil, persistence.ErrUploadFailed(up.err)
+	}
+	up.heardMs = u.s.engine.NowMs()
+	return up, nil
+}
+
+// Append implements persistence.Uploads.
+func (u *Uploads) Append(cl *session.Client, part []byte) (taken bool, err error) {
+	up, err := u.of(cl)
+	switch {
+	case err != nil:
+		return false, err
+	case len(part) == 0 || int64(len(part)) > up.missing:
+		return false, persistence.ErrUploadSize
+	case up.status.State != "loading": // the loader has seen the end, and ignores what follows it
+		return true, nil
+	case len(up.parts) == cap(up.parts):
+		return false, nil
+	}
+	up.parts <- bytes.Clone(part)
+	up.missing -= int64(len(part))
+	if up.missing == 0 {
+		close(up.parts)
+	}
+	return true, nil
+}
+
+// Status implements persistence.Uploads.
+func (u *Uploads) Status(cl *session.Client) (persistence.UploadStatus, error) {
+	up, err := u.of(cl)
+	if err != nil {
+		return persistence.UploadStatus{}, err
+	}
+	return up.status, nil
+}
+
+// HoldWrites implements persistence.Uploads.
+func (u *Uploads) HoldWrites(cl *session.Client) error {
+	_, err := u.of(cl)
+	if err == nil {
+		u.s.engine.Gates.Set(u.holding, true)
+	}
+	return err
+}
+
+// Commit implements persistence.Uploads. It leaves the work to run, since in strict mode the reply to a command that
+// did it would wait for the replicas' full syncs.
+func (u *Uploads) Commit(cl *session.Client) error {
+	up, err := u.of(cl)
+	switch {
+	case err != nil:
+		return err
+	case up.status.State == "loading":
+		return persistence.ErrUploadNotDone
+	case len(up.commit) == 0:
+		up.commit <- struct{}{}
+	}
+	return nil
+}
+
+// End implements persistence.Uploads.
+func (u *Uploads) End(cl *session.Client) {
+	if up := u.current; up != nil && up.client == cl.ID {
+		u.end(up, ErrUnwanted)
+		u.current = nil
+	}
+}
+
+func (u *Uploads) end(up *upload, why error) {
+	if up.err != nil {
+		return
+	}
+	up.err = why
+	close(up.ended)
+	u.s.engine.Gates.Set(u.holding, false)
+	if up.status.State != "committed" {
+		u.s.log.Notef("LOADRDB is given up, and the data stays as it is: %v", why)
+	}
+}
+
+// check ends the current upload if it cannot continue.
+func (u *Uploads) check() {
+	switch up, e := u.current, u.s.engine; {
+	case up == nil:
+	case e.Front.Clients.ByID(up.client) == nil:
+		u.end(up, ErrUnwanted)
+	case u.s.isReplica():
+		u.end(up, errUploadDemoted)
+	case e.NowMs()-up.heardMs > uploadSilenceMax.Milliseconds():
+		u.end(up, errUploadSilent)
+	}
+}
+
+// watch runs until the upload has ended, or the server.
+func (u *Uploads) watch(ctx context.Context, up *upload) {
+	for {
+		select {
+		case <-up.ended:
+			return
+		case <-ctx.Done():
+			u.s.Hold(func() { u.end(up, ErrUnwanted) })
+		case <-time.After(uploadCheckEvery):
+			u.s.Hold(u.check)
+		}
+	}
+}
+
+// run loads the file, and puts it in place if the client commits it. It takes the engine lock itself.
+func (u *Uploads) run(up *upload, size int64) {
+	s := u.s
+	var aside *store.Aside
+	var o snapshot.LoadOptions
+	s.Hold(func() {
+		aside = s.store.Aside()
+		o = s.loader.loadOptions(&partReader{up: up}, size, load{into: aside, locked: s.Hold, quit: up.ended})
+	})
+	defer s.Locked(func() { aside.Drop(true) })
+	o.Progress = func(_, keys, expired int64) {
+		up.status.Keys, up.status.Expired = keys, expired
+		if limit, m := s.config.Maxmemory, s.engine.Memory; limit > 0 && m.Used() > limit+m.NotEvictable() {
+			u.end(up, errUploadTooBig) // or the data that may have to stay would be evicted for it
+		}
+	}
+	loaded, err := s.loader.loadStream(o)
+	var libraries *scripting.Libraries
+	s.Hold(func() {
+		if err == nil {
+			libraries, err = s.loader.readFunctions(loaded.Functions)
+		}
+		if err != nil {
+			u.end(up, err)
+			return
+		}
+		up.status = persistence.UploadStatus{State: "loaded", Keys: loaded.Keys, Expired: loaded.Expired}
+		if loaded.Aux[rdb.AuxIndexes] != "" && engine.Feature[IndexDefinitions](&s.engine.Parts) == nil {
+			up.status.Warning = "the file's search indexes are left out, as the search module is not loaded"
+		}
+	})
+	select {
+	case <-up.ended:
+	case <-up.commit:
+		s.Locked(func() {
+			u.check()
+			if s.engine.Gates.Any(gate.StreamBlocked) || s.engine.Pauses.HoldsCommand(command.Write) {
+				u.end(up, errUploadBlocked)
+			}
+			if up.err == nil {
+				u.exchange(aside, loaded, libraries)
+				up.status.State, up.status.History = "committed", s.history.ID()
+			}
+		})
+	}
+}
+
+// exchange makes a loaded file the data. What the file says of its place in a history is ignored. The server begins a
+// history that continues no other, so every replica takes a full sync, but keeps its offset and its set: to strict
+// mode and to the loss guard the restore is a write like any other, and newer than all that the replicas have.
+func (u *Uploads) exchange(aside *store.Aside, loaded snapshot.Loaded, libraries *scripting.Libraries) {
+	s, e := u.s, u.s.engine
+	if e.Effects.AOF() != nil {
+		last := s.position()
+		last.Data = "" // the files fall behind from now on
+		s.appending.log.Mark(last)
+	}
+	s.stopLog()
+	s.Jobs.Abort(ErrUnwanted)
+	u.dropReplicas()
+	s.history.Renew()
+	// No replica gets this effect. It moves the offset, and has strict mode hold reads until the members have the copy.
+	e.Effects.RecordWords("FLUSHALL")
+	e.Effects.Propagate(false)
+
+	e.Keyspace.Exchange(aside)
+	e.Keyspace.AddDirty(loaded.Keys)
+	s.scripts.Replace(libraries)
+	s.loader.restoreIndexes(loaded, false)
+	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
+	s.RestartLog()
+	if len(s.config.Save) > 0 { // replicas would not recognize the old dump as older data of their history
+		_, _ = s.BackgroundSave(engine.SaveSchedule, false) // it logs a failure, and the save points try again
+	}
+	s.log.Notef("LOADRDB: %d keys have replaced the data, which continues as history %s", loaded.Keys, s.history.ID())
+}
+
+// partReader reads the parts of an upload as they come.
+type partReader struct {
+	up   *upload
+	rest []byte
+}
+
+func (r *partReader) Read(b []byte) (int, error) {
+	if len(r.rest) == 0 {
+		select {
+		case r.rest = <-r.up.parts:
+		case <-r.up.ended:
+			return 0, snapshot.ErrAborted
+		}
+	}
+	if len(r.rest) == 0 {
+		return 0, io.EOF
+	}
+	n := copy(b, r.rest)
+	r.rest = r.rest[n:]
+	return n, nil
+}
