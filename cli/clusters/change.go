@@ -210,9 +210,7 @@ func (m *manager) importKeys(args []string) error {
 }
 
 func (m *manager) openSource() (*node, error) {
-	host, port, _ := strings.Cut(m.from, ":")
 	t := m.target
-	t.Socket, t.DB, t.Host, t.Port = "", 0, host, options.Atoi(port)
 	if m.askPassword {
 		var err error
 		if m.password, err = m.AskPassword("Please input import source node password: "); err != nil {
@@ -220,16 +218,7 @@ func (m *manager) openSource() (*node, error) {
 		}
 	}
 	t.User, t.Password, t.Auth = m.user, m.password, m.password != ""
-	conn, err := client.Dial(&t)
-	if err != nil {
-		return nil, options.Sayf("Could not connect to Valkey at %s: %s", t.Address(), client.Explain(err))
-	}
-	n := &node{conn: conn, host: t.Host, port: t.Port}
-	m.opened = append(m.opened, n)
-	if err := conn.Greet(&t); err != nil {
-		return nil, options.Sayf("%s", client.Explain(err))
-	}
-	return n, nil
+	return m.open(m.from, t)
 }
 
 // importBatch sends each key to the owner of its slot.
@@ -254,7 +243,9 @@ func (m *manager) importBatch(source *node, keys []resp.Value) error {
 	for to, all := range byOwner {
 		for batch := range slices.Chunk(all, max(m.pipeline, 1)) {
 			m.print("Migrating %d keys to %s\n", len(batch), to.addr())
-			if err := m.migrate(source, to, "0", batch, transfer{m.copy, m.replace}); err != nil {
+			if err := m.migrate(source, to, "0", batch, transfer{m.copy, m.replace}); isDuplicate(err) {
+				return options.Sayf("%v\n*** The target has some of the keys. --cluster-replace overwrites them.", err)
+			} else if err != nil {
 				return err
 			}
 		}
@@ -284,7 +275,8 @@ func (m *manager) backup(args []string) error {
 	for i, n := range m.nodes {
 		s := saved{n.id, n.host, n.port, nil, append([][2]int{}, n.slots.ranges()...), n.slots.count(), n.flags,
 			options.Atoi(n.epoch)}
-		if list[i] = s; !n.isPrimary() {
+		list[i] = s
+		if !n.isPrimary() {
 			list[i].Replicate = &n.primary
 			continue
 		}

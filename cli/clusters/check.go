@@ -23,7 +23,7 @@ func (m *manager) summary() error {
 	total := int64(0)
 	primaries := m.primaries()
 	for _, n := range primaries {
-		v, err := n.do("DBSIZE")
+		v, err := n.try("DBSIZE")
 		if err != nil {
 			return err
 		}
@@ -148,7 +148,7 @@ func (m *manager) fix(args []string) error {
 	m.inspect(true)
 	for _, slot := range m.openSlots(false) {
 		m.say(info, ">>> Fixing open slot %d", slot)
-		if err := m.settle(slot); err != nil {
+		if err := m.fixSlotOwner(slot); err != nil {
 			return err
 		}
 	}
@@ -163,7 +163,7 @@ func (m *manager) fix(args []string) error {
 	}
 	if m.manyOwners {
 		for _, slot := range m.contested() {
-			if err := m.settle(slot); err != nil {
+			if err := m.fixSlotOwner(slot); err != nil {
 				return err
 			}
 		}
@@ -194,7 +194,7 @@ func (m *manager) cover(missing []int) error {
 	primaries, parts := m.primaries(), make([]slotSet, len(m.primaries()))
 	for i, slot := range missing {
 		if keys[slot] {
-			if err := m.settle(slot); err != nil {
+			if err := m.fixSlotOwner(slot); err != nil {
 				return err
 			}
 		} else {
@@ -249,9 +249,9 @@ func (m *manager) holders(slot int) ([]*node, error) {
 	return slices.SortedFunc(maps.Keys(keys), func(a, b *node) int { return cmp.Compare(keys[b], keys[a]) }), nil
 }
 
-// settle makes one node the only one that has a slot, with all its keys. A move between two nodes that both know of it
-// is brought to its end.
-func (m *manager) settle(slot int) error {
+// fixSlotOwner makes one node the only one that has a slot, with all its keys. A move between two nodes that both know
+// of it is brought to its end.
+func (m *manager) fixSlotOwner(slot int) error {
 	holders, err := m.holders(slot)
 	if err != nil {
 		return err
@@ -288,7 +288,7 @@ func (m *manager) settle(slot int) error {
 			}
 			n.importing[slot] = owner.id
 		}
-		if err := m.moveKeys(n, owner, slot, true); err != nil {
+		if err := m.moveKeys(n, owner, slot); err != nil {
 			return err
 		}
 	}

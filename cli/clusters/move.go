@@ -33,14 +33,14 @@ func (m *manager) migrate(from, to *node, db string, keys []resp.Value, how tran
 		args = append(args, k.Str)
 	}
 	_, err := from.do(args...)
-	if err != nil && strings.Contains(err.Error(), "BUSYKEY") {
-		return options.Sayf("%v\n*** The target has some of the keys. --cluster-replace overwrites them.", err)
-	}
 	return err
 }
 
-// moveKeys sends all keys of a slot.
-func (m *manager) moveKeys(from, to *node, slot int, replace bool) error {
+// isDuplicate reports whether a MIGRATE has failed because the target has one of the keys.
+func isDuplicate(err error) bool { return err != nil && strings.Contains(err.Error(), "BUSYKEY") }
+
+// moveKeys sends all keys of a slot. An interrupted MIGRATE leaves keys on both nodes; equal copies are no conflict.
+func (m *manager) moveKeys(from, to *node, slot int) error {
 	reported := time.Now()
 	return from.eachDatabase(func(db string) error {
 		for {
@@ -52,17 +52,27 @@ func (m *manager) moveKeys(from, to *node, slot int, replace bool) error {
 			if err != nil || len(v.Elems) == 0 {
 				return err
 			}
-			if err := m.migrate(from, to, db, v.Elems, transfer{replace: replace}); err != nil {
+			err = m.migrate(from, to, db, v.Elems, transfer{replace: m.replace})
+			if isDuplicate(err) {
+				if err = wantEqualDuplicates(from, to, db, v.Elems); err == nil {
+					err = m.migrate(from, to, db, v.Elems, transfer{replace: true})
+				}
+			}
+			if err != nil {
 				return err
 			}
 		}
 	})
 }
 
-// turnedReplica reports whether an error is that of a node that has become a replica with its last slot gone: before
-// the command, or while it waited for its own replicas.
-func turnedReplica(err error) bool {
-	return strings.Contains(err.Error(), "Please use SETSLOT only with") || strings.Contains(err.Error(), "UNBLOCKED")
+// announceOwner tells a node that a slot has a new owner, which has claimed it already. A node that has become a
+// replica, or whose replicas do not answer, learns that from the cluster bus instead.
+func (n *node) announceOwner(slot int, owner *node) error {
+	v, err := n.try("CLUSTER", "SETSLOT", strconv.Itoa(slot), "NODE", owner.id)
+	if refusedWith(v, "ERR Please use SETSLOT only with", "UNBLOCKED", "LOADING", "NOREPLICAS", "MASTERDOWN") {
+		return nil
+	}
+	return err
 }
 
 // moveSlot gives a slot with its keys to another node. Clients are served all the while.
@@ -73,18 +83,20 @@ func (m *manager) moveSlot(from, to *node, slot int) error {
 	if err := from.setSlot(slot, "MIGRATING", to.id); err != nil {
 		return err
 	}
-	if err := m.moveKeys(from, to, slot, m.replace); err != nil {
+	if err := m.moveKeys(from, to, slot); err != nil {
 		return err
 	}
-	told := []*node{to, from} // in this order no moment has none that takes the slot
+	if err := to.setSlot(slot, "NODE", to.id); err != nil { // first, so that some node always serves the slot
+		return err
+	}
+	told := []*node{from}
 	for _, n := range m.primaries() {
 		if n != to && n != from {
 			told = append(told, n)
 		}
 	}
 	for _, n := range told {
-		err := n.setSlot(slot, "NODE", to.id)
-		if err != nil && (n == to || !turnedReplica(err)) {
+		if err := n.announceOwner(slot, to); err != nil {
 			return err
 		}
 	}
@@ -124,13 +136,15 @@ func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 	for {
 		state, message, err := from.lastExport()
 		switch {
-		case err != nil:
-			return err
 		case state == "success":
-			return m.wait("the taking over of the slots", func() (bool, error) {
-				err := m.reload()
-				return to.slots[slots.ranges()[0][0]], err
-			})
+			from.drop(slots)
+			return m.wait("the taking over of the slots", func() (bool, error) { return to.owns(slots) })
+		case err != nil: // as from a source that has given up its last slot, and loads the data of its new primary
+			if moved, _ := to.owns(slots); !moved {
+				return err
+			}
+			from.drop(slots)
+			return nil
 		case state == "failed" || state == "cancelled":
 			return options.Sayf("[ERR] The migration has %s: %s", state, message)
 		case time.Since(reported) >= progressEvery:
@@ -139,6 +153,12 @@ func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 		}
 		time.Sleep(pollEvery)
 	}
+}
+
+// owns asks a node whether it has taken over the slots of an atomic move.
+func (n *node) owns(slots *slotSet) (bool, error) {
+	err := n.look()
+	return err == nil && n.slots[slots.ranges()[0][0]], err
 }
 
 // progressEvery is how often a long move shows that it goes on.
@@ -155,7 +175,7 @@ func (n *node) exportedBytes() int {
 
 // lastExport is the state of the latest migration that a node has begun as the source.
 func (n *node) lastExport() (state, message string, err error) {
-	v, err := n.do("CLUSTER", "GETSLOTMIGRATIONS")
+	v, err := n.try("CLUSTER", "GETSLOTMIGRATIONS")
 	if err != nil {
 		return "", "", err
 	}
@@ -249,7 +269,8 @@ func (m *manager) sources(to *node) (list []*node, err error) {
 			if id == "done" || id == "" {
 				break
 			}
-			if ids = append(ids, id); id == "all" {
+			ids = append(ids, id)
+			if id == "all" {
 				break
 			}
 		}

@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,11 +15,12 @@ import (
 
 // node is a server of a cluster, as it sees itself.
 type node struct {
-	conn *client.Conn
-	host string
-	port int
-	bus  string // port of the nodes' own protocol
-	dbs  int    // databases that it has
+	conn  *client.Conn
+	notes io.Writer // for the operator
+	host  string
+	port  int
+	bus   string // port of the nodes' own protocol
+	dbs   int    // databases that it has
 
 	id        string
 	flags     string
@@ -37,8 +39,28 @@ func (n *node) addr() string { return n.host + ":" + strconv.Itoa(n.port) }
 
 func (n *node) isPrimary() bool { return n.primary == "" }
 
-// do runs a command. A refusal is an error.
+// do runs a command, and repeats it for a while if the node is loading or waits for a replica. Both happen whenever a
+// primary that has given up its last slot becomes a replica. Any other refusal is an error.
 func (n *node) do(args ...string) (resp.Value, error) {
+	for start, said := time.Now(), false; ; time.Sleep(pollEvery) {
+		v, err := n.try(args...)
+		if !refusedWith(v, "LOADING", "NOREPLICAS") || time.Since(start) > syncMax {
+			return v, err
+		}
+		if !said {
+			said = true
+			fmt.Fprintf(n.notes, "\nWaiting up to %v for %s: %s\n", syncMax, n.addr(), v.Str)
+		}
+	}
+}
+
+// refusedWith reports whether a reply is an error that begins with one of some texts.
+func refusedWith(v resp.Value, prefixes ...string) bool {
+	return v.IsError() && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(v.Str, p) })
+}
+
+// try runs a command once. A refusal is an error.
+func (n *node) try(args ...string) (resp.Value, error) {
 	v, err := n.conn.Do(args...)
 	if err != nil {
 		return v, options.Sayf("Node %s: %s", n.addr(), client.Explain(err))
@@ -49,12 +71,10 @@ func (n *node) do(args ...string) (resp.Value, error) {
 	return v, nil
 }
 
-// dial connects to a node, which must be one of a cluster.
-func (m *manager) dial(addr string) (*node, error) {
-	colon := strings.LastIndexByte(addr, ':')
-	t := m.target
+// open connects to a server at host:port and logs in.
+func (m *manager) open(addr string, t client.Target) (*node, error) {
 	t.Socket, t.DB = "", 0
-	t.Host, t.Port = strings.Trim(addr[:max(colon, 0)], "[]"), options.Atoi(addr[colon+1:])
+	t.Host, t.Port = client.SplitAddress(addr)
 	if t.Host == "" || t.Port == 0 {
 		return nil, errAddress
 	}
@@ -62,10 +82,19 @@ func (m *manager) dial(addr string) (*node, error) {
 	if err != nil {
 		return nil, options.Sayf("Could not connect to Valkey at %s: %s", t.Address(), client.Explain(err))
 	}
-	n := &node{conn: conn, host: t.Host, port: t.Port}
+	n := &node{conn: conn, notes: m.Out, host: t.Host, port: t.Port}
 	m.opened = append(m.opened, n)
 	if err := conn.Greet(&t); err != nil {
 		return nil, options.Sayf("%s", client.Explain(err))
+	}
+	return n, nil
+}
+
+// dial connects to a node, which must be one of a cluster.
+func (m *manager) dial(addr string) (*node, error) {
+	n, err := m.open(addr, m.target)
+	if err != nil {
+		return nil, err
 	}
 	info, err := n.do("INFO", "cluster")
 	if err != nil {
@@ -78,7 +107,8 @@ func (m *manager) dial(addr string) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.dbs = 1; len(v.Elems) == 2 {
+	n.dbs = 1
+	if len(v.Elems) == 2 {
 		n.dbs = options.Atoi(v.Elems[1].Str)
 	}
 	return n, n.look()
@@ -141,10 +171,9 @@ func (n *node) read(text string) {
 			n.bus, _, _ = strings.Cut(bus, ",")
 			n.flags = strings.TrimPrefix(f[2], "myself,")
 			n.primary = strings.TrimPrefix(f[3], "-")
-		case f[7] != "connected" || strings.Contains(f[2], "fail") || strings.Contains(f[2], "noaddr"):
+		case f[7] != "connected" || !reachable(f[2]):
 			gone := &node{id: f[0], primary: strings.TrimPrefix(f[3], "-"), slots: slots}
-			colon := strings.LastIndexByte(addr, ':')
-			gone.host, gone.port = addr[:max(colon, 0)], options.Atoi(addr[colon+1:])
+			gone.host, gone.port = client.SplitAddress(addr)
 			n.lost = append(n.lost, gone)
 		default:
 			n.others = append(n.others, addr)
@@ -152,6 +181,14 @@ func (n *node) read(text string) {
 	}
 	slices.Sort(views)
 	n.view = strings.Join(views, "|")
+}
+
+// reachable reports whether the flags of CLUSTER NODES are those of a member that answers. An address in a handshake
+// belongs to no member yet, and must not be sent the password.
+func reachable(flags string) bool {
+	return !slices.ContainsFunc(strings.Split(flags, ","), func(flag string) bool {
+		return flag == "fail" || flag == "fail?" || flag == "noaddr" || flag == "handshake"
+	})
 }
 
 // readOpen takes a slot that is on its way: 5->-id, or 5-<-id.

@@ -35,7 +35,8 @@ func TestReplicasLieOnOtherHosts(t *testing.T) {
 				primaries++
 				continue
 			}
-			if count[p]++; hosts[i] == hosts[p] {
+			count[p]++
+			if hosts[i] == hosts[p] {
 				beside++
 			}
 			if primaryOf[p] >= 0 {
@@ -83,11 +84,12 @@ func TestNodeReadsItsView(t *testing.T) {
 	var n node
 	n.read("aa 10.0.0.1:7000@17000,host myself,master - 0 0 3 connected 0-5 7 [9->-bb] [11-<-cc]\n" +
 		"bb 10.0.0.2:7000@17000 master - 0 0 2 connected 8-9 99999 x-y\n" +
-		"cc 10.0.0.3:7000@17000 slave,fail bb 0 0 2 disconnected\nnonsense\n")
+		"cc 10.0.0.3:7000@17000 slave,fail bb 0 0 2 disconnected\nnonsense\n" +
+		"dd 10.0.0.4:7000@17000 handshake - 0 0 0 connected\n")
 	if n.id != "aa" || n.flags != "master" || n.bus != "17000" || n.slots.String() != "[0-5],[7]" ||
 		n.migrating[9] != "bb" ||
 		n.importing[11] != "cc" || n.view != "aa:[0-5],[7]|bb:[8-9]" || !slices.Equal(n.others, []string{"10.0.0.2:7000"}) ||
-		len(n.lost) != 1 || n.lost[0].addr() != "10.0.0.3:7000" || !n.isPrimary() {
+		len(n.lost) != 2 || n.lost[0].addr() != "10.0.0.3:7000" || !n.isPrimary() {
 		t.Errorf("%+v", n)
 	}
 }

@@ -36,7 +36,9 @@ type manager struct {
 
 const (
 	// waitMax is how long nodes may take to agree after a change.
-	waitMax   = time.Minute
+	waitMax = time.Minute
+	// syncMax is how long a node may take to load its data, or to copy it to a new replica.
+	syncMax   = 30 * time.Minute
 	pollEvery = 200 * time.Millisecond
 )
 

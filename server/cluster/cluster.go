@@ -19,20 +19,37 @@ import (
 	"valkey/internal/slot"
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotjob"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
-	"valkey/server/repl"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/observe"
+	"valkey/server/engine/waiting"
 )
 
 // Server is what a node needs of the server that it is part of. All of it is called under the engine lock.
 type Server interface {
-	// Follow makes the server a replica of another primary than now, and Promote a primary.
-	Follow(primary configs.HostPort)
+	// Follow makes the server a replica of another primary than now, and Promote a primary. moved says that the
+	// primary is the same node at a new address.
+	Follow(primary configs.HostPort, moved bool)
 	Promote()
 	// Contact is how the server stands with its primary; ok is false on a primary.
 	Contact() (up bool, heardMs int64, ok bool)
+	// CopyVerdict is whether a replica has accepted its primary's full copy, or when it last refused one.
+	CopyVerdict() (accepted bool, refusedMs int64)
+	// Acknowledge has a replica tell its primary its offset.
+	Acknowledge()
 	// Fail stops the server, which cannot go on.
 	Fail(err error)
+}
+
+// SlotMover is what a node needs of the mover of its slots. It is called under the engine lock.
+type SlotMover interface {
+	// Jobs returns the atomic migrations, to be read.
+	Jobs() *slotjob.Jobs
+	// Review ends the jobs that a new topology has completed or made impossible.
+	Review()
 }
 
 // Options are what Open needs.
@@ -40,12 +57,14 @@ type Options struct {
 	Context context.Context // until the server stops
 	Config  *configs.Config
 	Engine  *engine.Engine
+	Router  *routing.Router
+	Mover   SlotMover
 	Server  Server
 	FS      vfs.FS
 	Log     *shell.Log
 	TLS     *shell.Certificates
-	Locked  func(func()) // runs a function under the engine lock, as a batch of its own
-	Seed    uint64       // unpredictable: the node's ID is drawn from it
+	Wake    func() // has the server end a batch soon; called without the engine lock
+	Seed    uint64 // unpredictable: the node's ID is drawn from it
 }
 
 // Node is this server's membership of a cluster. Its fields are guarded by the engine lock.
@@ -53,7 +72,8 @@ type Node struct {
 	Options
 	rules    *core.Node
 	settings core.Settings
-	faults   engine.ClusterFaults
+	faults   routing.Faults
+	seen     observed
 
 	file      nodesFile
 	listeners []net.Listener
@@ -66,7 +86,9 @@ type Node struct {
 	unlink   context.CancelFunc
 	warnedMs atomic.Int64 // when a link's fault was last logged as a warning
 
-	tickedMs int64 // 0 before Begin
+	awaitedSave uint64 // the latest that a client waits for; 0 for none
+
+	tickedMs int64 // 0 until the node has joined the bus
 	stirred  bool  // an action has changed the server, and not only the bus
 	running  sync.WaitGroup
 }
@@ -83,10 +105,13 @@ func (n *Node) Open(o Options) error {
 	if err != nil {
 		return err
 	}
-	if stored != nil && len(stored.Readdressed) > 0 {
-		n.Log.Notef("The cluster config file was edited, and is accepted: only addresses have changed, in lines %v",
-			stored.Readdressed)
+	if stored != nil {
+		for _, warning := range stored.Warnings {
+			n.Log.Warnf("Starting from the cluster config file as it is, but check %s", warning)
+		}
 	}
+	o.Engine.Register(n)
+	o.Engine.Observers.Add(observe.Observer{When: gate.Always, StatsReset: n.resetStats})
 	n.settings = n.readSettings()
 	n.rules = core.New(o.Engine.NowMs(), n.settings, stored, o.Seed)
 	n.step(core.Poll{})
@@ -98,9 +123,32 @@ func (n *Node) Open(o Options) error {
 	return nil
 }
 
-// Begin joins the bus once the data is loaded. It runs under the engine lock.
+// BeginLoading joins the bus for the load at the start, unless the node is a primary with replicas. Such a primary
+// stays silent, as in Valkey, so that a replica takes over if the load outlasts the node timeout. It takes the engine
+// lock.
+func (n *Node) BeginLoading() {
+	n.locked(func() {
+		if len(n.Report().View().Myself.Replicas) == 0 {
+			n.join()
+		}
+	})
+}
+
+// Begin says that the data is loaded. It runs under the engine lock.
 func (n *Node) Begin() {
+	n.seen.loaded, n.seen.dirty = true, n.Engine.Keyspace.Dirty()
 	n.reconcile()
+	if !n.joined() {
+		n.join()
+	}
+}
+
+// AwaitsReplicas reports whether this primary has restarted, and serves no client until its replicas have seen a copy.
+func (n *Node) AwaitsReplicas() bool { return n.rules.AwaitsReplicas() }
+
+func (n *Node) joined() bool { return n.tickedMs != 0 }
+
+func (n *Node) join() {
 	if ip := net.ParseIP(n.Report().View().Myself.IP); ip != nil && !n.listensOn(ip) {
 		n.step(core.Moved{})
 	}
@@ -116,7 +164,7 @@ func (n *Node) Begin() {
 func (n *Node) reconcile() {
 	var withKeys topology.Slots
 	for s := range slot.Count {
-		if n.Engine.SlotKeys(s) > 0 {
+		if n.Engine.Keyspace.SlotKeys(s) > 0 {
 			withKeys.Add(s)
 		}
 	}
@@ -130,7 +178,7 @@ func (n *Node) Close(orderly bool) {
 	last := n.rules.Snapshot()
 	n.Engine.Unlock()
 	if err := n.file.write(last); err != nil {
-		n.Log.Warnf("Error saving the cluster config file at shutdown: %v", err)
+		n.Log.Warnf("The cluster config file could not be written at shutdown: %v", err)
 	} else if orderly {
 		n.sayFarewell()
 	}
@@ -163,34 +211,42 @@ const tickSlackMs = core.TickMs / 10
 // Tend runs at the end of each of the server's batches, and returns when it has to run next at the latest; 0 for no
 // such time. What the batch has published leaves here, together.
 func (n *Node) Tend(nowMs int64) (nextMs int64) {
-	if n.tickedMs == 0 || n.Engine.Busy() || n.Context.Err() != nil {
+	if !n.joined() || n.Context.Err() != nil {
 		return 0
 	}
+	n.noteWrites()
 	switch sinceMs := nowMs - n.tickedMs; {
 	case sinceMs >= core.TickMs-tickSlackMs || sinceMs < -core.TickMs: // or the clock was set back
 		n.tickedMs = nowMs
 		n.Configure()
 		n.closeOverflowing()
 		n.step(core.Tick{})
-	case n.rules.Hurried():
+	case n.rules.Hurried() || n.replicationChanged():
 		n.step(core.Poll{})
+	}
+	if n.awaitedSave != 0 {
+		if n.rules.Durable(n.awaitedSave) {
+			n.awaitedSave = 0
+		}
+		n.Engine.CheckReplicaWaits()
 	}
 	n.transmit()
 	return n.tickedMs + core.TickMs + tickSlackMs
 }
 
-// locked runs f under the engine lock, unless the server is stopping. Only if f has changed the server does that end a
-// batch, which would cost more than a ping does.
+// locked runs f under the engine lock, also while a script has yielded, unless the server is stopping. Only if f has
+// changed the server does that end a batch, which would cost more than a ping does.
 func (n *Node) locked(f func()) {
-	n.Engine.LockIdle()
+	n.Engine.Lock()
 	n.Engine.Begin(time.Now())
-	if n.stirred = false; n.Context.Err() == nil {
+	n.stirred = false
+	if n.Context.Err() == nil {
 		f()
 	}
 	stirred := n.stirred
 	n.Engine.Unlock()
 	if stirred {
-		n.Locked(func() {})
+		n.Wake()
 	}
 }
 
@@ -198,24 +254,6 @@ func (n *Node) locked(f func()) {
 func (n *Node) post(e core.Event) { n.locked(func() { n.step(e) }) }
 
 func (n *Node) step(e core.Event) { n.perform(n.rules.Step(n.now(), e)) }
-
-func (n *Node) now() core.Now {
-	now := core.Now{Ms: n.Engine.NowMs(), Grants: n.Engine.Mover.Jobs().Grants()}
-	up, heardMs, isReplica := n.Server.Contact()
-	if isReplica {
-		now.Following, now.PrimaryHeardMs = up, heardMs
-	}
-	now.Offset = announcedOffset(n.Engine.History, isReplica)
-	return now
-}
-
-// announcedOffset is 0 for a replica that has given up its data for a copy that is not loaded yet.
-func announcedOffset(h *repl.History, isReplica bool) int64 {
-	if isReplica && !h.Active() {
-		return 0
-	}
-	return h.Offset()
-}
 
 var logLevels = [...]int{
 	core.Debug:   session.LogDebug,
@@ -235,7 +273,7 @@ func (n *Node) enact(actions []core.Action) {
 	promoted := false
 	for _, action := range actions {
 		switch action.(type) {
-		case core.Dial, core.Close, core.Send, core.Save, core.Note:
+		case core.Dial, core.Close, core.Send, core.Save, core.Note, core.Acknowledge:
 		default:
 			n.stirred = true
 		}
@@ -249,26 +287,29 @@ func (n *Node) enact(actions []core.Action) {
 		case core.Save:
 			n.file.schedule(a)
 		case core.Follow:
-			n.Server.Follow(configs.HostPort{Host: a.Host, Port: int64(a.Port)})
+			n.Server.Follow(configs.HostPort{Host: a.Host, Port: int64(a.Port)}, a.Moved)
+		case core.Acknowledge:
+			n.Server.Acknowledge()
 		case core.Promote:
 			n.Server.Promote()
 			promoted = true
 		case core.Flush:
-			n.Engine.FlushAll(n.Config.LazyfreeLazyUserFlush)
-			n.Engine.Record("FLUSHALL") // or the append-only file would bring the keys back
+			n.Engine.Keyspace.FlushAll(n.Config.LazyfreeLazyUserFlush)
+			n.Engine.Effects.RecordWords("FLUSHALL") // or the append-only file would bring the keys back
 			n.Engine.Storage.Flushed()
 		case core.Route:
-			n.Engine.SetTopology(a.View)
+			n.Router.SetTopology(a.View)
+			n.Mover.Review()
 		case core.DropKeys:
 			n.dropKeys(a.Slots)
 		case core.HoldWrites:
 			if a.On {
-				n.Engine.PauseFor(engine.PauseForFailover)
+				n.Engine.Pauses.PauseWrites(waiting.ForFailover)
 			} else {
-				n.Engine.UnpauseFor(engine.PauseForFailover)
+				n.Engine.Pauses.End(waiting.ForFailover)
 			}
 		case core.Deliver:
-			n.Engine.Deliver(a.Channel, a.Payload, a.Shard)
+			routing.Deliver(&n.Engine.Parts, a.Channel, a.Payload, a.Shard)
 		case core.Note:
 			n.Log.Line(logLevels[a.Level], a.Text)
 		}
@@ -279,9 +320,8 @@ func (n *Node) enact(actions []core.Action) {
 }
 
 func (n *Node) dropKeys(slots *topology.Slots) {
-	if dropped := n.Engine.DropSlots(slots); !dropped.Empty() {
-		me := n.Engine.ClusterView().Myself
-		n.Log.Notef("Deleting keys in dirty slot %s on node %s in shard %s", slot.RangesText(dropped.Ranges()), me.ID,
-			me.ShardID)
+	if dropped := n.Router.DropSlots(slots); !dropped.Empty() {
+		// Matched by Valkey's test suite: "Deleting keys in dirty slot 0".
+		n.Log.Notef("Deleting keys in dirty slot %s, which another shard owns", slot.RangesText(dropped.Ranges()))
 	}
 }

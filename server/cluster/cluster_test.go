@@ -61,10 +61,12 @@ func TestPacketsKeepTheirOrder(t *testing.T) {
 			n.perform([]core.Action{core.Send{Link: l.id, Packet: packet}})
 		}
 	}
-	if send(1); l.queuedBytes.Load() != 0 {
+	send(1)
+	if l.queuedBytes.Load() != 0 {
 		t.Error("a lone packet waits for the writer")
 	}
-	if send(3000); l.queuedBytes.Load() == 0 {
+	send(3000)
+	if l.queuedBytes.Load() == 0 {
 		t.Fatal("the socket has taken everything")
 	}
 	go l.write(conn) // ends with the test
@@ -82,7 +84,7 @@ func TestTheNodesFileHasOneOwnerAndNeverGoesBack(t *testing.T) {
 	if stored, err := first.open(vfs.OS{}, &c); stored != nil || err != nil {
 		t.Fatal(stored, err)
 	}
-	if _, err := second.open(vfs.OS{}, &c); err == nil || !strings.Contains(err.Error(), "already used") {
+	if _, err := second.open(vfs.OS{}, &c); err == nil || !strings.Contains(err.Error(), "another process has locked") {
 		t.Errorf("a second owner: %v", err)
 	}
 	for _, save := range []core.Save{{Serial: 2, Text: []byte("later")}, {Serial: 1, Text: []byte("earlier")}} {

@@ -45,7 +45,7 @@ func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File
 		}
 	}()
 	if err := vfs.Lock(f.lock); err != nil {
-		return nil, fmt.Errorf("the cluster config file is already used by a different Cluster node; give each node its "+
+		return nil, fmt.Errorf("another process has locked the cluster config file; give each node its "+
 			"own cluster-config-file: %w", err)
 	}
 	text, err := vfs.ReadFile(fsys, f.path(), nodesFileBytesMax)
@@ -56,14 +56,10 @@ func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File
 		return nil, fmt.Errorf("cannot read the cluster config file: %w", err)
 	}
 	stored, err = nodesfile.Parse(text, c.TlsCluster)
-	switch fault, ok := errors.AsType[*nodesfile.Error](err); {
-	case !ok:
-		return stored, nil
-	case fault.OnlySums:
-		return nil, fmt.Errorf("corrupted cluster config file %s: %w. If the file was edited on purpose, confirm that by "+
-			"deleting the line that begins with \"vars %s\"", f.path(), err, nodesfile.SumsVariable)
+	if err != nil {
+		return nil, fmt.Errorf("corrupted cluster config file %s: %w", f.path(), err)
 	}
-	return nil, fmt.Errorf("corrupted cluster config file %s: %w", f.path(), err)
+	return stored, nil
 }
 
 func (f *nodesFile) path() string {
@@ -106,19 +102,24 @@ func (n *Node) keepFile() {
 		case save := <-n.file.next:
 			err := n.file.write(save)
 			if rename := new(os.LinkError); errors.As(err, &rename) {
+				// Matched by Valkey's test suite: "Could not rename tmp cluster config file".
 				n.Log.Warnf("Could not rename tmp cluster config file: %v", rename.Err)
 			}
 			n.locked(func() {
 				if err != nil && n.Config.ClusterConfigSaveBehavior == configs.ClusterSaveSync {
+					// Matched by Valkey's test suite: "Fatal: can't update cluster config file".
 					n.Log.Warnf("Fatal: can't update cluster config file: %v", err)
 					n.Server.Fail(fmt.Errorf("cannot write the cluster config file: %w", err))
 					return
 				}
 				if now := n.Engine.NowMs(); err != nil && now-complainedMs > complaintMs {
 					complainedMs = now
+					// Matched by Valkey's test suite: "Cluster config updated even though writing the cluster config file to disk
+					// failed".
 					n.Log.Warnf("Cluster config updated even though writing the cluster config file to disk failed: %v", err)
 				}
 				n.step(core.Saved{Serial: save.Serial})
+				n.stirred = n.stirred || n.awaitedSave != 0
 			})
 		}
 	}

@@ -4,9 +4,11 @@ import (
 	"fmt"
 
 	"valkey/server/cluster/core"
+	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
-	"valkey/server/engine"
 )
+
+var _ routing.Bus = (*Node)(nil)
 
 // Publish sends a client's message to the other nodes, once the batch has ended.
 func (n *Node) Publish(channel, message []byte, shard bool) {
@@ -14,7 +16,9 @@ func (n *Node) Publish(channel, message []byte, shard bool) {
 		n.Log.Warnf("A published message of %d bytes is too large for the cluster bus and reaches only this node", size)
 		return
 	}
-	n.enact(n.rules.Step(n.now(), core.Published{Channel: channel, Payload: message, Shard: shard}))
+	now := n.now()
+	now.Busy = true // the caller may be a script
+	n.enact(n.rules.Step(now, core.Published{Channel: channel, Payload: message, Shard: shard}))
 }
 
 // Order carries out a subcommand of CLUSTER.
@@ -34,6 +38,13 @@ func (n *Node) SaveNodes() error {
 	return nil
 }
 
+// AwaitSave returns a check of whether all that the node has promised so far is in the nodes file.
+func (n *Node) AwaitSave() (saved func() bool) {
+	serial := n.rules.Promised()
+	n.awaitedSave = serial
+	return func() bool { return n.rules.Durable(serial) }
+}
+
 // report adds what only the shell knows.
 type report struct {
 	core.Report
@@ -46,18 +57,18 @@ func (r report) Info() string {
 }
 
 // Report is how the node stands.
-func (n *Node) Report() engine.ClusterReport { return report{n.rules.Report(), n} }
+func (n *Node) Report() routing.Report { return report{n.rules.Report(), n} }
 
-// ResetStats starts the counts of CLUSTER INFO again.
-func (n *Node) ResetStats() {
+// resetStats starts the counts of CLUSTER INFO again.
+func (n *Node) resetStats() {
 	n.rules.ResetStats()
 	n.overflows = 0
 }
 
 // Links describes the connections with other nodes.
-func (r report) Links() (links []engine.ClusterLink) {
+func (r report) Links() (links []routing.Link) {
 	for _, l := range r.Report.Links() {
-		described := engine.ClusterLink{Node: l.Node, Inbound: l.ID < 0, CreatedMs: l.CreatedMs}
+		described := routing.Link{Node: l.Node, Inbound: l.ID < 0, CreatedMs: l.CreatedMs}
 		if open := r.n.links[l.ID]; open != nil {
 			described.QueuedBytes = open.queuedBytes.Load()
 		}
@@ -66,14 +77,14 @@ func (r report) Links() (links []engine.ClusterLink) {
 	return links
 }
 
-// The values of engine.ClusterFaults.DropType that are no type.
+// The values of routing.Faults.DropType that are no type.
 const (
 	dropNone = -1
 	dropAll  = -2
 )
 
 // Impair changes DEBUG's switches.
-func (n *Node) Impair(change func(*engine.ClusterFaults)) {
+func (n *Node) Impair(change func(*routing.Faults)) {
 	change(&n.faults)
 	n.Configure()
 }

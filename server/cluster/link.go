@@ -127,7 +127,7 @@ func (n *Node) closeOverflowing() {
 	}
 	for id, l := range n.links {
 		if used := l.queuedBytes.Load() + emptyQueueBytes; uint64(used) > limit {
-			n.Log.Warnf("Freeing cluster link(used memory: %d) due to exceeding send buffer memory limit.", used)
+			n.Log.Warnf("A link of the cluster bus is closed: its %d unsent bytes exceed cluster-link-sendbuf-limit", used)
 			n.overflows++
 			n.step(core.Closed{Link: id})
 		}

@@ -16,7 +16,7 @@ import (
 // acceptPause is the wait after a failed accept, which most likely lacked a file descriptor.
 const acceptPause = 100 * time.Millisecond
 
-// Listen opens the bus port on the addresses of bind. Connections wait there until Begin.
+// Listen opens the bus port on the addresses of bind. Connections wait there until the node joins the bus.
 func (n *Node) Listen() error {
 	port := strconv.FormatInt(n.busPort(), 10)
 	for _, bind := range n.Config.Bind {
@@ -31,7 +31,8 @@ func (n *Node) Listen() error {
 			n.listeners = append(n.listeners, ln)
 		case errors.Is(err, syscall.EAFNOSUPPORT), optional && errors.Is(err, syscall.EADDRNOTAVAIL):
 		default:
-			n.Log.Warnf("Failed listening on port %s (cluster), aborting.", port)
+			// Matched by Valkey's test suite: "Failed listening on port".
+			n.Log.Warnf("Failed listening on port %s for the cluster bus", port)
 			return fmt.Errorf("cannot open the cluster bus; cluster-port chooses another port: %w", err)
 		}
 	}

@@ -60,7 +60,7 @@ func hasPacket(r *bufio.Reader) bool {
 	return err == nil && length <= r.Buffered()
 }
 
-var errFraming = errors.New("bad message length or signature")
+var errFraming = errors.New("the bytes are no packet of the bus")
 
 func peekLength(r *bufio.Reader) (int, error) {
 	prefix, err := r.Peek(wire.PrefixLength)
@@ -104,7 +104,7 @@ func (n *Node) receive(batch []core.Received) {
 		r.Dropped = r.Dropped || filtered
 		n.step(r)
 		if filtered && n.faults.CloseOnDrop {
-			n.Log.Warnf("Closing link for matching packet type %s", r.Message.Type)
+			n.Log.Warnf("DEBUG has dropped a %s packet, and closes its link", r.Message.Type)
 			n.step(core.Closed{Link: r.Link})
 		}
 	}

@@ -75,7 +75,7 @@ func (n *Node) readSettings() core.Settings {
 		NoEmptyFailover: c.ClusterReplicaNoFailover == configs.NoFailoverIfEmpty,
 		Priority:        uint32(c.ClusterReplicaPriority), DetectCrashes: c.ClusterDetectCrashes,
 
-		BusTLS: c.TlsCluster, ReplicateByTLS: c.TlsReplication,
+		AppendOnly: c.Appendonly, BusTLS: c.TlsCluster, ReplicateByTLS: c.TlsReplication,
 		LogPings:     c.Loglevel == configs.LogDebug,
 		NoRandomPing: n.faults.NoRandomPing, NoReconnection: n.faults.NoReconnection,
 	}

@@ -7,15 +7,18 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// admission turns away the two kinds of node whose word would destroy data: a member of another cluster, whose claims
-// would take slots and their keys, and a second process with a member's ID. Neither gets an answer, so it takes nothing
-// from this node either.
+// admission turns away the two kinds of node whose messages would destroy data: a member of another cluster, whose
+// claims would take slots and their keys, and a second process with a member's ID. Neither gets an answer, so it takes
+// nothing from this node either.
 type admission struct {
 	n        *Node
 	warnedMs int64
 }
 
-const warningPauseMs = 30_000 // a node that is turned away keeps dialing
+const (
+	warningPauseMs = 30_000 // a node that is turned away keeps dialing
+	probeStageMs   = 80     // the least wait for an answer from the old address of a member; a tick ends it
+)
 
 // admits reports whether a full message may be read, and otherwise closes its link.
 func (a *admission) admits(l *link, m *wire.Message) bool {
@@ -33,7 +36,7 @@ func (a *admission) admits(l *link, m *wire.Message) bool {
 	case known == nil && a.foreign(m):
 		a.warn("The node %s at %s:%d belongs to another cluster and is ignored: joining the two would delete keys. To add "+
 			"it to this one, move its data and run CLUSTER RESET on it.", m.Sender, at.IP, at.Port)
-	case known != nil && at != known.wireAddress() && known.linked():
+	case known != nil && at != known.wireAddress() && (known.linked() || known.doubted()):
 		a.doubt(known, at)
 	default:
 		return true
@@ -64,19 +67,47 @@ func (a *admission) foreign(m *wire.Message) bool {
 	return false
 }
 
-// linked reports whether both links with a member stand. The bus closes one that stays silent for half the timeout.
-func (m *member) linked() bool { return m.in != nil && m.out != nil && m.out.answered }
+// linked reports whether both links with a member stand, and it has not been silent for the timeout.
+func (m *member) linked() bool { return m.in != nil && m.out != nil && m.out.up && !m.failing() }
 
-// doubt handles a member's ID from a second address. Either the member has moved and its old links are dead, or it
-// answers there once more and the newcomer is a clone.
+func (m *member) doubted() bool { return m.rival != wire.Address{} }
+
+// doubt handles a member's ID from a second address. Either the member has moved and left its old links hanging, or the
+// newcomer is a clone. A probe of the old address tells which: first a ping, then a new dial, which the kernel accepts
+// even for a process that is stalled.
 func (a *admission) doubt(m *member, at wire.Address) {
-	n := a.n
-	if m.doubtedMs != 0 && m.heardMs > m.doubtedMs && n.now.Ms-m.doubtedMs < n.membership.handshakeMs() {
-		a.warnOfClone(m, at)
+	if !m.doubted() {
+		m.rival, m.doubtedMs = at, a.n.now.Ms
+		a.n.bus.greet(m.out, wire.Ping)
 	}
-	m.doubtedMs = n.now.Ms
-	if m.pingSentMs == 0 {
-		n.bus.greet(m.out, wire.Ping)
+}
+
+// tick advances the probes.
+func (a *admission) tick() {
+	n := a.n
+	for _, m := range n.members {
+		if !m.doubted() {
+			continue
+		}
+		ageMs := n.now.Ms - m.doubtedMs
+		redialed := m.out != nil && m.out.createdMs > m.doubtedMs
+		switch {
+		case m.heardMs > m.doubtedMs:
+			a.warnOfClone(m, m.rival)
+		case ageMs >= 0 && ageMs < probeStageMs:
+			continue
+		case m.out != nil && !redialed:
+			n.bus.close(m.out)
+			n.bus.dial(m)
+			continue
+		case redialed && m.out.up:
+		case redialed && n.now.Ms-m.out.createdMs < probeStageMs:
+			continue
+		default:
+			n.bus.close(m.in)
+			n.membership.move(m, m.rival)
+		}
+		m.rival = wire.Address{}
 	}
 }
 

@@ -52,6 +52,7 @@ type bus struct {
 const (
 	redialsPerTimeout = 20
 	justLostMs        = 5 * TickMs
+	addressWaitMs     = 1000 // for a dial by address, if a dial by name could follow
 	randomPingTicks   = 10
 	randomPingDraws   = 5
 	gossipLeast       = 3
@@ -71,13 +72,16 @@ func (b *bus) tick() {
 			b.redial(m)
 		case m.out.byName && m.in != nil:
 			b.close(m.out) // the member has told its address meanwhile
+		case !m.out.up && !m.out.byName && b.mayHaveMoved(m) && now-m.out.createdMs > min(timeout/4, addressWaitMs):
+			b.close(m.out) // so that its name is tried before it is suspected
 		case now-m.out.createdMs > timeout && m.pingSentMs != 0 && now-max(m.pingSentMs, m.heardMs) > timeout/2:
 			b.close(m.out) // the fault may be the connection's alone
 		case m.out.up && m.pingSentMs == 0 && now-m.pongMs > interval:
 			b.greet(m.out, wire.Ping)
 		}
 	}
-	if b.ticks++; b.ticks%randomPingTicks == 0 && !n.settings.NoRandomPing {
+	b.ticks++
+	if b.ticks%randomPingTicks == 0 && !n.settings.NoRandomPing {
 		b.pingRandom()
 	}
 }
@@ -100,7 +104,7 @@ func (b *bus) pingRandom() {
 // redial dials at every tick while there is reason to expect news, and else a few times in a timeout.
 func (b *bus) redial(m *member) {
 	justLost := b.n.now.Ms-m.inboundLostMs < justLostMs // a process that dies may still accept a dial, and reset it
-	urgent := justLost || m.in != nil || m.refusals > 0 && m.refusals < refusalsEnough
+	urgent := justLost || m.in != nil || b.n.crashWatch.watches(m)
 	if urgent || b.n.now.Ms-m.dialedMs >= b.n.settings.NodeTimeoutMs/redialsPerTimeout {
 		b.dial(m)
 	}
@@ -129,7 +133,7 @@ func (b *bus) dial(m *member) {
 // mayHaveMoved reports whether every other dial of a member should go to its hostname. A link by name changes no
 // address: it tells the member where this node is, and the member's own ping then tells its address.
 func (b *bus) mayHaveMoved(m *member) bool {
-	lost := m.in == nil && (m.failing() || m.heardMs == 0)
+	lost := m.in == nil && (m.failing() || m.displaced || m.heardMs == 0)
 	return lost && m.Hostname != "" && m.BusPort != 0 && !isLoopback(cmp.Or(m.IP, b.n.myself.IP))
 }
 
@@ -161,8 +165,7 @@ func (b *bus) closed(e Closed) {
 	switch m := l.member; {
 	case l.inbound():
 	case e.Refused:
-		m.refusals++
-		b.n.detector.examine(m)
+		b.n.crashWatch.refused(m)
 	case l.answered && b.n.now.Ms-m.dialedMs >= TickMs: // find out at once whether the process has gone
 		b.dial(m)
 	default:
@@ -226,14 +229,17 @@ func (b *bus) message(kind wire.Type) *wire.Message {
 	m := &b.draft
 	*m = wire.Message{Type: kind, Header: wire.Header{
 		Sender: me.id, Address: me.wireAddress(), CurrentEpoch: n.currentEpoch, ConfigEpoch: head.epoch,
-		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok, Staying: n.settings.DetectCrashes,
+		Offset: me.offset, Slots: head.slots, Flags: me.flags, Down: !n.detector.ok,
 	}}
 	m.IP = n.settings.Endpoint.IP
-	m.Flags.Set(wire.PrimaryFailed, me.primary != nil && me.primary.is(wire.Failed))
+	m.Flags.Set(wire.PrimaryFailed, me.primary != nil && me.primary.is(wire.Failed) || n.crashWatch.hasWholeStream())
+	m.Marks.Set(wire.ElectsEarly, n.settings.DetectCrashes)
+	m.Marks.Set(wire.Unwritten, n.restart.unwritten())
+	m.Marks.Set(wire.Unsynced, n.restart.unsynced)
 	if me.primary != nil {
 		m.Primary = me.primary.id
 	}
-	if n.handover.heir != nil {
+	if n.handover.heir != nil && !n.now.Busy { // a script that has begun may still write
 		m.Hints |= wire.Paused
 	}
 	return m
@@ -243,7 +249,8 @@ func (b *bus) message(kind wire.Type) *wire.Message {
 func (b *bus) greet(l *link, kind wire.Type) {
 	n := b.n
 	if n.settings.LogPings && l.member != nil {
-		n.note(Debug, "Sending %s packet to node %s on link %d", kind, l.member, l.id)
+		// Matched by Valkey's test suite: "Sending ping packet to node ID (name) ".
+		n.note(Debug, "Sending %s packet to node %s over link %d", kind, l.member, l.id)
 	}
 	if !l.inbound() && kind == wire.Ping && l.member.pingSentMs == 0 {
 		l.member.pingSentMs = n.now.Ms
@@ -257,6 +264,7 @@ func (b *bus) greet(l *link, kind wire.Type) {
 func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
 	n, m := b.n, b.message(kind)
 	m.Hints |= wire.Extensible
+	m.Marks.Set(wire.InSync, l.member != nil && l.member.toldInSync)
 	m.Gossip = b.gossipFor(l.member)
 	if l.extensible || l.member != nil && l.member.is(wire.ReadsExtensions) {
 		me := n.myself
@@ -271,13 +279,13 @@ func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
 	return m
 }
 
-// farewell is a pong on both links of every member, so that it is the last word whichever is read last.
+// farewell is a pong without ElectsEarly on both links of every member, so that no older packet is read after it.
 func (b *bus) farewell() (last []Send) {
 	for _, member := range b.n.members {
-		for _, l := range []*link{member.out, member.in} {
-			if l != nil && l.up && member.staying && b.n.settings.DetectCrashes {
+		for _, l := range member.openLinks() {
+			if b.n.crashWatch.electsEarly(member) {
 				m := b.greeting(l, wire.Pong)
-				m.Staying = false
+				m.Marks = 0
 				last = append(last, Send{l.id, wire.Encode(m)})
 			}
 		}

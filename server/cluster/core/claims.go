@@ -11,7 +11,11 @@ import (
 // claims decides who owns a slot: the primary that claims it in the latest epoch.
 type claims struct {
 	n    *Node
-	lost *topology.Slots // whose keys have to go when the step ends; nil for none
+	lost *topology.Slots // whose keys have to go once the server is not busy; nil for none
+
+	// taken is the Save that records the slots of the last atomic import. Writers wait for it, because a node that
+	// restarts without it deletes the keys of those slots.
+	taken uint64
 }
 
 // fromPrimary applies the greeting of a member that says it is a primary.
@@ -37,7 +41,7 @@ func (c *claims) fromPrimary(sender *member, m *wire.Message) {
 	// Of two primaries with one epoch, the one with the smaller ID takes a new one.
 	if me := n.myself; me.is(wire.Primary) && m.ConfigEpoch == me.epoch && me.id < sender.id {
 		c.takeNextEpoch()
-		n.note(Notice, "configEpoch collision with node %s. configEpoch set to %d", sender, me.epoch)
+		n.note(Notice, "Node %s has the same config epoch as this one, which moves on to epoch %d", sender, me.epoch)
 	}
 }
 
@@ -49,17 +53,18 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 	}
 	if !sender.is(wire.Replica) {
 		sameShard := primary != nil && primary.shard == sender.shard
-		// A word that moves no slots and promotes nobody is taken however old it may be, as the next one mends it. To
-		// doubt it could last for ever: an empty primary may have a later epoch than the primary that it joins.
-		weighty := sameShard && (sender.slotCount > 0 || primary.is(wire.Replica))
+		// A stale message is accepted if it moves no slots and promotes no node; the next message corrects it. Rejecting
+		// it could go on for ever, since an empty primary may have a later epoch than the primary that it joins.
+		changesOwner := sameShard && (sender.slotCount > 0 || primary.is(wire.Replica))
 		switch {
-		case weighty && max(sender.epoch, primary.head().epoch) > m.ConfigEpoch:
-			n.note(Notice, "Ignore stale message from %s in shard %s; gossip config epoch: %d, current config epoch: %d",
-				sender, sender.shard, m.ConfigEpoch, max(sender.epoch, primary.head().epoch))
+		case changesOwner && max(sender.epoch, primary.head().epoch) > m.ConfigEpoch:
+			n.note(Notice, "Node %s says that it is a replica as of epoch %d, which is ignored: its shard has reached epoch %d",
+				sender, m.ConfigEpoch, max(sender.epoch, primary.head().epoch))
 			return true
 		case sameShard && primary.is(wire.Replica):
-			n.note(Notice, "A failover occurred in shard %s; node %s lost %d slot(s) and failed over to node %s with a "+
-				"config epoch of %d", sender.shard, sender, sender.slotCount, primary, m.ConfigEpoch)
+			// Matched by Valkey's test suite: "A failover occurred in shard … lost … slot(s) and failed over to node".
+			n.note(Notice, "A failover occurred in shard %s; node %s lost %d slot(s) and failed over to node %s (epoch %d)",
+				sender.shard, sender, sender.slotCount, primary, m.ConfigEpoch)
 			n.makePrimary(primary)
 			primary.epoch = m.ConfigEpoch
 			if primary == n.myself {
@@ -70,14 +75,14 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 			n.moveSlots(sender, primary)
 			c.succeed(sender, primary)
 		case sender.slotCount > 0:
-			n.note(Notice, "Node %s is no longer primary of shard %s; removed all %d slot(s) it used to own",
+			n.note(Notice, "Node %s has left shard %s to become a replica, so its %d slots have no owner",
 				sender, sender.shard, sender.slotCount)
 			n.moveSlots(sender, nil)
 		}
 		n.makeReplica(sender, nil)
 	}
 	if primary != nil && sender.primary != primary {
-		n.note(Notice, "Node %s is now a replica of node %s in shard %s", sender, primary, primary.shard)
+		n.note(Notice, "Node %s replicates %s from now on (shard %s)", sender, primary, primary.shard)
 		n.makeReplica(sender, primary)
 	}
 	n.role.leaveChain()
@@ -101,22 +106,26 @@ func (c *claims) succeed(former, successor *member) {
 		}
 	}
 	if imports > 0 {
+		// Matched by Valkey's test suite: "A failover occurred in migration source. Update importing source of … in shard".
 		n.note(Notice, "A failover occurred in migration source. Update importing source of %d slot(s) to node %s in "+
 			"shard %s.", imports, successor, successor.shard)
 	}
 	if exports > 0 {
+		// Matched by Valkey's test suite: "A failover occurred in migration target. Update migrating target of … in shard".
 		n.note(Notice, "A failover occurred in migration target. Update migrating target of %d slot(s) to node %s in "+
 			"shard %s.", exports, successor, successor.shard)
 	}
 }
 
 func (c *claims) changeSource(s int, to *member) {
+	// Matched by Valkey's test suite: "Failover occurred in migration source. Update importing source for … in shard".
 	c.n.note(Verbose, "Failover occurred in migration source. Update importing source for slot %d to node %s in "+
 		"shard %s.", s, to, to.shard)
 	c.n.importing[s], c.n.changed = to, true
 }
 
 func (c *claims) changeTarget(s int, to *member) {
+	// Matched by Valkey's test suite: "Failover occurred in migration target. Slot … migrated to node … in shard".
 	c.n.note(Verbose, "Failover occurred in migration target. Slot %d is now being migrated to node %s in shard %s.",
 		s, to, to.shard)
 	c.n.migrating[s], c.n.changed = to, true
@@ -124,6 +133,7 @@ func (c *claims) changeTarget(s int, to *member) {
 
 // correct tells a member about the owner of slots that it claims.
 func (c *claims) correct(to, owner *member) {
+	// Matched by Valkey's test suite: "has old slots configuration, sending an UPDATE message about".
 	c.n.note(Verbose, "Node %s has old slots configuration, sending an UPDATE message about %s", to, owner)
 	m := c.n.bus.message(wire.Update)
 	m.About, m.Claim = owner.id, &wire.Claim{Epoch: owner.epoch, Slots: owner.slots}
@@ -136,8 +146,8 @@ func (c *claims) updated(sender *member, m *wire.Message) {
 	if owner == nil || owner == n.myself || owner.epoch >= m.Claim.Epoch {
 		return
 	}
-	n.note(Notice, "Processing UPDATE message received from %s in shard %s about node %s in shard %s. old configEpoch "+
-		"%d, new configEpoch %d", sender, sender.shard, owner, owner.shard, owner.epoch, m.Claim.Epoch)
+	n.note(Notice, "Node %s reports that the claim of node %s has advanced from epoch %d to %d",
+		sender, owner, owner.epoch, m.Claim.Epoch)
 	n.makePrimary(owner)
 	owner.epoch = m.Claim.Epoch
 	c.apply(owner, m.Claim.Epoch, &m.Claim.Slots)
@@ -169,15 +179,15 @@ func (c *claims) apply(sender *member, epoch uint64, claimed *topology.Slots) {
 	superseded := head.slotCount == 0 && (!taken.Empty() || emptyFailover)
 	switch {
 	case superseded && (sameShard || n.settings.AllowMigration):
-		n.note(Notice, "Configuration change detected. Reconfiguring myself as a replica of node %s in shard %s",
+		n.note(Notice, "Node %s of shard %s has taken over this shard's slots, so this node becomes its replica",
 			sender, sender.shard)
 		n.role.replicate(sender)
 	case head == n.myself && !taken.Empty():
 		if superseded {
-			n.note(Notice, "My last slot was migrated to node %s in shard %s. I am now an empty primary.",
-				sender, sender.shard)
+			// Matched by Valkey's test suite: "I am now an empty primary".
+			n.note(Notice, "I am now an empty primary: node %s of shard %s has got the last slot", sender, sender.shard)
 		}
-		c.lost = &taken
+		c.lose(&taken)
 	}
 }
 
@@ -190,7 +200,7 @@ func (c *claims) granted(to *member, s int) bool {
 func (c *claims) closeTakenSlot(s int, owner *member, sameShard bool) {
 	n := c.n
 	if target := n.migrating[s]; target != nil && !sameShard {
-		n.note(Notice, "Slot %d is no longer being migrated to node %s in shard %s.", s, target, target.shard)
+		n.note(Notice, "Slot %d has a new owner, which ends its export to node %s of shard %s", s, target, target.shard)
 		delete(n.migrating, s)
 	}
 	switch source := n.importing[s]; {
@@ -198,7 +208,7 @@ func (c *claims) closeTakenSlot(s int, owner *member, sameShard bool) {
 	case source.shard == owner.shard:
 		c.changeSource(s, owner)
 	default:
-		n.note(Notice, "Slot %d is no longer being imported from node %s in shard %s.", s, source, source.shard)
+		n.note(Notice, "Slot %d has a new owner, which ends its import from node %s of shard %s", s, source, source.shard)
 		delete(n.importing, s)
 	}
 }
@@ -217,8 +227,8 @@ func (c *claims) followOpenSlots(sender *member, epoch uint64, claimed *topology
 		if n.importing[s] != sender || claimed.Has(s) || !n.myself.is(wire.Primary) {
 			continue
 		}
-		n.note(Notice, "Slot %d is no longer being imported from node %s in shard %s; Clear my importing source for the "+
-			"slot.", s, sender, sender.shard)
+		n.note(Notice, "Slot %d has been given up by node %s of shard %s, which completes its import",
+			s, sender, sender.shard)
 		delete(n.importing, s)
 		n.announce()
 		if n.owners[s] != n.myself {
@@ -243,7 +253,7 @@ func (c *claims) bumpEpoch() {
 	}
 	if n.myself.epoch == 0 || n.myself.epoch != n.currentEpoch {
 		c.takeNextEpoch()
-		n.note(Notice, "New configEpoch set to %d", n.myself.epoch)
+		n.note(Notice, "This node takes config epoch %d without a vote", n.myself.epoch)
 	}
 }
 
@@ -253,23 +263,38 @@ func (c *claims) reconcile(withKeys *topology.Slots) {
 	if !n.myself.is(wire.Primary) {
 		return
 	}
-	c.lost = new(topology.Slots)
+	var foreign topology.Slots
 	for s := range withKeys.All() {
 		switch owner := n.owners[s]; {
 		case owner == n.myself || n.importing[s] != nil:
 		case owner == nil:
-			n.note(Notice, "I have keys for unassigned slot %d. Taking responsibility for it.", s)
+			n.note(Notice, "This node claims slot %d, which has keys here and no owner", s)
 			n.assign(s, n.myself)
 			n.promise()
 		default:
-			c.lost.Add(s)
+			foreign.Add(s)
 		}
 	}
+	c.lose(&foreign)
+}
+
+func (c *claims) lose(slots *topology.Slots) {
+	if c.lost == nil {
+		c.lost = new(topology.Slots)
+	}
+	c.lost.Join(slots)
 }
 
 func (c *claims) enact() {
-	if c.lost != nil {
-		c.n.act(DropKeys{c.lost})
-		c.lost = nil
+	n := c.n
+	if c.lost == nil || n.now.Busy {
+		return
 	}
+	for s := range n.myself.slots.All() { // a slot may have come back while the server was busy
+		c.lost.Remove(s)
+	}
+	if n.myself.is(wire.Primary) { // a replica's keys are its primary's business
+		n.act(DropKeys{c.lost})
+	}
+	c.lost = nil
 }

@@ -2,7 +2,6 @@ package core
 
 import (
 	"maps"
-	"slices"
 
 	"valkey/internal/slot"
 	"valkey/server/cluster/wire"
@@ -13,13 +12,12 @@ type detector struct {
 	n          *Node
 	ok         bool
 	trouble    string // why it is not, as last logged
-	startedMs  int64
-	minorityMs int64 // when this node last reached no majority
+	startedMs  int64  // when the load at the start ended
+	minorityMs int64  // when this node last reached no majority
 	tickedMs   int64
 }
 
 const (
-	refusalsEnough = 3    // refused dials in a row that count as a crash
 	startDelayMs   = 2000 // in which a restarted primary may hear that it was replaced
 	rejoinLeastMs  = 500
 	rejoinMostMs   = 5000
@@ -40,39 +38,31 @@ func (d *detector) tick() {
 	}
 }
 
-// examine suspects a member that has been silent for the timeout, or has crashed.
+// examine suspects a member that has been silent for the timeout, or has been replaced after a crash.
 func (d *detector) examine(m *member) {
 	n := d.n
 	if m.is(wire.Myself|wire.Handshake) || m.failing() {
 		return
 	}
 	silent := m.pingSentMs != 0 && n.now.Ms-max(m.pingSentMs, m.heardMs) > n.settings.NodeTimeoutMs
-	if !silent && !d.crashed(m) {
+	replaced := n.crashWatch.replaced(m)
+	if !silent && !replaced {
 		return
 	}
-	n.note(Notice, "NODE %s possibly failing.", m)
+	n.note(Notice, "Node %s does not answer, and is suspected (PFAIL)", m)
 	m.flags |= wire.Suspected // which no view shows and no restart keeps
-	if n.myself.votes() && m.votes() {
+	if n.myself.votes() && (m.votes() || replaced) {
 		n.bus.inform((*member).votes)
 	}
 	d.tally(m)
 }
-
-// crashed reports whether a primary refuses connections without having said farewell, and a replica could take over.
-// Without one the verdict would gain nothing, and keep a primary that restarts out for longer than its restart takes.
-func (d *detector) crashed(m *member) bool {
-	refuses := d.n.settings.DetectCrashes && m.staying && m.refusals >= refusalsEnough && m.in == nil
-	return refuses && m.votes() && slices.ContainsFunc(m.replicas, (*member).couldTakeOver)
-}
-
-func (m *member) couldTakeOver() bool { return m.offset > 0 && !m.failing() && !m.is(wire.NoFailover) }
 
 func (d *detector) expireReports(m *member) {
 	oldestMs := d.n.now.Ms - reportTimeouts*d.n.settings.NodeTimeoutMs
 	maps.DeleteFunc(m.reports, func(by *member, ms int64) bool { return ms < oldestMs || !by.votes() })
 }
 
-// reported takes a member's word on whether another one is down.
+// reported records a member's report on whether another one is down.
 func (d *detector) reported(by, about *member, down bool) {
 	if !down || !by.votes() || about.is(wire.Failed) {
 		delete(about.reports, by)
@@ -82,6 +72,7 @@ func (d *detector) reported(by, about *member, down bool) {
 		about.reports = map[*member]int64{}
 	}
 	if about.reports[by] == 0 {
+		// Matched by Valkey's test suite: "Node … reported node … as not reachable".
 		d.n.note(Verbose, "Node %s reported node %s as not reachable.", by, about)
 	}
 	about.reports[by] = d.n.now.Ms
@@ -100,7 +91,7 @@ func (d *detector) tally(m *member) {
 		reports++
 	}
 	if reports >= n.quorum() {
-		n.note(Notice, "Marking node %s as failing (quorum reached).", m)
+		n.note(Notice, "A majority of the primaries suspects node %s, so it has failed (FAIL)", m)
 		d.declare(m)
 	}
 }
@@ -120,7 +111,7 @@ func (d *detector) markFailed(m *member) {
 // told believes another node's verdict.
 func (d *detector) told(by *member, id string) {
 	if m := d.n.known(id); m != nil && !m.is(wire.Failed|wire.Myself) {
-		d.n.note(Notice, "FAIL message received from %s about %s", by, m)
+		d.n.note(Notice, "Node %s declares that node %s has failed (FAIL)", by, m)
 		d.markFailed(m)
 	}
 }
@@ -134,9 +125,9 @@ func (d *detector) answered(m *member) {
 		m.flags &^= wire.Suspected
 		return
 	case !m.votes():
-		n.note(Notice, "Clear FAIL state for node %s: it serves no slots and is reachable again.", m)
+		n.note(Notice, "Node %s, which owns no slots, answers again and no longer counts as failed", m)
 	case n.now.Ms-m.failedMs > undoTimeouts*n.settings.NodeTimeoutMs:
-		n.note(Notice, "Clear FAIL state for node %s: is reachable again and no replica has taken over its slots.", m)
+		n.note(Notice, "Node %s answers again and has not been replaced, so it no longer counts as failed", m)
 	default:
 		return
 	}
@@ -164,26 +155,29 @@ func (d *detector) judge() {
 	trouble := ""
 	switch {
 	case reachable < n.quorum():
-		if trouble = "I am part of a minority partition."; n.voters() > 0 {
+		// Matched by Valkey's test suite: "minority partition".
+		trouble = "This node is in a minority partition: it reaches no majority of the primaries."
+		if n.voters() > 0 {
 			d.minorityMs = n.now.Ms
 		}
 	case n.settings.RequireCoverage && served < slot.Count:
-		trouble = "At least one hash slot is not served by any available node. Please check the " +
-			"'cluster-require-full-coverage' configuration."
+		// Matched by Valkey's test suite: "At least one hash slot is not served by any available node".
+		trouble = "At least one hash slot is not served by any available node, and cluster-require-full-coverage is on."
 	}
 	// A primary that was cut off waits to hear whether it was replaced meanwhile.
 	rejoinMs := min(max(n.settings.NodeTimeoutMs, rejoinLeastMs), rejoinMostMs)
 	rejoining := n.myself.is(wire.Primary) && n.now.Ms-d.minorityMs < rejoinMs
 	switch {
-	case trouble == "" && !d.ok && !rejoining && !d.warmingUp():
+	case trouble == "" && !d.ok && !rejoining && !d.warmingUp() && !n.restart.waiting():
 		d.ok, d.trouble, n.view = true, "", nil
+		// Matched by Testcontainers setups and the test harness of redis-rs: "Cluster state changed: ok".
 		n.note(Notice, "Cluster state changed: ok")
 	case trouble != "" && d.ok:
 		d.ok, n.view = false, nil
-		n.note(Warning, "Cluster state changed: fail")
+		n.note(Warning, "This node stops serving, because the cluster is down")
 	}
 	if trouble != "" && trouble != d.trouble && n.voters() > 0 && !d.warmingUp() {
 		d.trouble = trouble
-		n.note(Warning, "Cluster is currently down: %s", trouble)
+		n.note(Warning, "The cluster is down. %s", trouble)
 	}
 }

@@ -12,6 +12,7 @@ import (
 type election struct {
 	n *Node
 
+	early             bool  // the primary has crashed, and is not flagged as failed; see crashWatch
 	startMs           int64 // when votes are asked for; 0 while there is no bid
 	rank, primaryRank int
 	epoch             uint64 // in which they were asked for; 0 before
@@ -37,11 +38,18 @@ func (e *election) reset() { *e = election{n: e.n} }
 func (e *election) step() {
 	n, primary := e.n, e.n.myself.primary
 	manual := n.handover.ready
-	automatic := primary != nil && primary.is(wire.Failed) && !n.settings.NoFailover
+	if n.now.Busy { // the server could not be promoted
+		return
+	}
+	early := !manual && n.crashWatch.mayStand()
+	automatic := primary != nil && (primary.is(wire.Failed) || early) && !n.settings.NoFailover
 	if primary == nil || !automatic && !manual {
 		// The bid ends, or the next failure would find this replica waiting for it to run out. Its epoch is for the log.
 		*e = election{n: n, epoch: e.epoch}
 		return
+	}
+	if early != e.early { // an early election that was lost must not delay the regular one
+		*e = election{n: n, early: early}
 	}
 	if obstacle := e.unfit(); obstacle != "" && !manual {
 		e.blocked(obstacle)
@@ -58,11 +66,11 @@ func (e *election) step() {
 	case e.epoch == 0:
 		e.ask(manual)
 	case n.now.Ms-e.startMs > attemptMs:
+		// Matched by Valkey's test suite: "Failover attempt expired".
 		e.blocked("Failover attempt expired.")
 	case len(e.voters) >= e.needed():
-		n.note(Notice, "Failover election won: I'm the new primary.")
+		n.note(Notice, "This replica has won the election of epoch %d, and is the primary now", e.epoch)
 		n.myself.epoch = max(n.myself.epoch, e.epoch)
-		n.note(Notice, "configEpoch set to %d after successful failover", n.myself.epoch)
 		n.role.takeOver()
 	}
 }
@@ -71,27 +79,35 @@ func (e *election) step() {
 // successor that is not in the roster yet.
 func (e *election) needed() int { return max(e.quorum, e.n.quorum()) }
 
-func (e *election) attemptMs() int64 { return max(2*e.n.settings.NodeTimeoutMs, attemptLeastMs) }
+// persistent reports whether the bid is repeated soon after any denial. Such a bid often meets voters that have only
+// just started, or have not seen the crash yet.
+func (e *election) persistent() bool { return e.early || e.n.handover.automatic }
+
+func (e *election) attemptMs() int64 {
+	if e.persistent() {
+		return attemptLeastMs
+	}
+	return max(2*e.n.settings.NodeTimeoutMs, attemptLeastMs)
+}
 
 func (e *election) blocked(obstacle string) {
 	if obstacle != e.obstacle {
 		e.obstacle = obstacle
-		e.n.note(Notice, "Currently unable to failover: %s", obstacle)
+		e.n.note(Notice, "This replica cannot take over. %s", obstacle)
 	}
 }
 
-// unfit says why this replica must not stand by itself, or "".
+// unfit says why this replica must not start an election by itself, or "".
 func (e *election) unfit() string {
 	n, s := e.n, &e.n.settings
 	ageMs := n.now.Ms - n.role.primaryHeardMs() - s.NodeTimeoutMs
 	switch {
 	case s.ValidityFactor > 0 && ageMs > s.ReplPingMs+s.NodeTimeoutMs*s.ValidityFactor:
-		return "Disconnected from primary for longer than allowed. Please check the 'cluster-replica-validity-factor' " +
-			"configuration option."
+		return "Its link has been down for longer than cluster-replica-validity-factor allows."
 	case n.myself.offset == 0 && s.NoEmptyFailover:
-		return "This replica has no data. Please check the 'cluster-replica-no-failover' configuration option."
+		return "It has no data, and cluster-replica-no-failover is if-empty."
 	case n.myself.wouldLoseData():
-		return "This replica has no data, and another one has."
+		return "It has no data, and another replica has."
 	}
 	return ""
 }
@@ -117,7 +133,8 @@ func (e *election) ranks() (rank, primaryRank int) {
 	abandonedMs := n.settings.NodeTimeoutMs * n.settings.ValidityFactor
 	for _, m := range n.members {
 		abandoned := abandonedMs > 0 && n.now.Ms-m.failedMs > abandonedMs
-		if m.is(wire.Failed) && m.votes() && len(m.replicas) > 0 && m.shard < me.shard && !abandoned {
+		awaitsElection := m.is(wire.Failed) && !abandoned || e.early && m.gone() && !m.is(wire.Failed)
+		if awaitsElection && m.votes() && len(m.replicas) > 0 && m.shard < me.shard {
 			primaryRank++
 		}
 	}
@@ -144,10 +161,11 @@ func (e *election) postpone() {
 
 func (e *election) schedule(manual bool) {
 	n, me := e.n, e.n.myself
-	*e = election{n: n, startMs: n.now.Ms, defeats: e.defeats}
+	*e = election{n: n, early: e.early, startMs: n.now.Ms, defeats: e.defeats}
 	switch {
 	case manual:
 	case e.unrivaled():
+		// Matched by Valkey's test suite: "This is the best ranked replica and can initiate the election immediately".
 		n.note(Notice, "This is the best ranked replica and can initiate the election immediately.")
 	default:
 		e.startMs += e.delayMs() + n.below(e.delayMs())
@@ -156,6 +174,7 @@ func (e *election) schedule(manual bool) {
 		}
 		e.postpone()
 	}
+	// Matched by Valkey's test suite: "Start of election delayed for … milliseconds (rank #…, primary rank #…, offset …)".
 	n.note(Notice, "Start of election delayed for %d milliseconds (rank #%d, primary rank #%d, offset %d).",
 		e.startMs-n.now.Ms, e.rank, e.primaryRank, me.offset)
 	n.bus.inform(func(m *member) bool { return m.primary == me.primary })
@@ -172,14 +191,18 @@ func (e *election) ask(manual bool) {
 		if !unrivaled && !manual {
 			return
 		}
+		// Matched by Valkey's test suite: "Myself become the best ranked replica, initiate the election immediately".
 		n.note(Notice, "Myself become the best ranked replica, initiate the election immediately.")
 	}
 	n.currentEpoch++
 	e.epoch, e.startMs, e.quorum = n.currentEpoch, n.now.Ms, n.quorum()
 	n.promise()
-	n.note(Notice, "Starting a failover election for epoch %d, node config epoch is %d", e.epoch, n.myself.primary.epoch)
+	n.note(Notice, "Asking for votes in epoch %d, to replace the claim of epoch %d", e.epoch, n.myself.primary.epoch)
 	m := n.bus.message(wire.AuthRequest)
-	if manual || unrivaled { // the request may overtake the verdict on its way to a voter
+	switch {
+	case e.early:
+		m.Marks |= wire.Early
+	case manual || unrivaled: // the request may overtake the verdict on its way to a voter
 		m.Hints |= wire.ForceAck
 	}
 	n.bus.broadcast(m)
@@ -193,32 +216,35 @@ func (e *election) acknowledged(voter *member, epoch uint64) {
 }
 
 // denied gives a bid up once it cannot reach a majority, as after a split vote. The next one follows after a random
-// pause that doubles, so that rivals part and a bid that nothing mends does not use up epochs.
+// pause that doubles, so that candidates stop colliding and a hopeless bid does not use up epochs.
 func (e *election) denied(voter *member, d wire.Denial) {
 	n := e.n
-	if e.epoch == 0 || d.Epoch != e.epoch || !d.Reason.Passing() || slices.Contains(e.deniers, voter) {
+	worthRepeating := d.Reason.Passing() || e.persistent()
+	if e.epoch == 0 || d.Epoch != e.epoch || !worthRepeating || slices.Contains(e.deniers, voter) {
 		return
 	}
 	e.deniers = append(e.deniers, voter)
 	possible := 0
 	for _, m := range n.members {
-		mayYetVote := m.votes() && !m.is(wire.Failed) && !slices.Contains(e.deniers, m)
+		takesPart := m.votes() && !m.is(wire.Failed) && (!e.early || n.crashWatch.votesEarly(m))
+		mayYetVote := takesPart && !slices.Contains(e.deniers, m)
 		if mayYetVote || slices.Contains(e.voters, m) {
 			possible++
 		}
 	}
 	if possible < e.needed() {
-		n.note(Notice, "Failover election for epoch %d cannot reach quorum. Resetting the election.", e.epoch)
+		n.note(Notice, "Too many votes were denied in epoch %d; another election follows", e.epoch)
 		pauseMs := min(int64(2*TickMs)<<min(e.defeats, defeatsMax), e.attemptMs())
-		*e = election{n: n, defeats: e.defeats + 1, retryMs: n.now.Ms + 1 + n.below(pauseMs)}
+		*e = election{n: n, early: e.early, defeats: e.defeats + 1, retryMs: n.now.Ms + 1 + n.below(pauseMs)}
 	}
 }
 
 // overtaken gives a bid up whose epoch another primary has reached, so that the next one begins at once.
 func (e *election) overtaken(by *member) {
 	if e.epoch != 0 && by.epoch >= e.epoch {
-		e.n.note(Warning, "Failover election in progress for epoch %d, but received a claim from node %s with an equal or "+
-			"higher epoch %d. Resetting the election since we cannot win an election in the past.", e.epoch, by, by.epoch)
+		// Matched by Valkey's test suite: "Failover election in progress for epoch", "Resetting the election".
+		e.n.note(Warning, "Failover election in progress for epoch %d is too late: node %s has reached epoch %d. Resetting "+
+			"the election.", e.epoch, by, by.epoch)
 		e.reset()
 	}
 }
@@ -235,10 +261,11 @@ func (e *election) vote(l *link, candidate *member, m *wire.Message) {
 		n.lastVoteEpoch = n.currentEpoch
 		n.promise()
 		n.bus.send(l, n.bus.message(wire.AuthAck))
-		n.note(Notice, "Failover auth granted to %s for epoch %d", candidate, n.currentEpoch)
+		n.note(Notice, "Voting for %s in epoch %d", candidate, n.currentEpoch)
 		return
 	}
-	n.note(Warning, "Failover auth denied to %s for epoch %d: %s", candidate, m.CurrentEpoch, why)
+	// Matched by Valkey's test suite: "Failover auth denied to".
+	n.note(Warning, "Failover auth denied to %s in epoch %d: %s", candidate, m.CurrentEpoch, why)
 	if reason == wire.StaleClaim {
 		n.claims.correct(candidate, n.newerOwner(nil, &m.Slots, m.ConfigEpoch))
 	}
@@ -251,26 +278,30 @@ func (e *election) vote(l *link, candidate *member, m *wire.Message) {
 
 // objection says why a request gets no vote; the reason is 0 if it gets one.
 func (e *election) objection(candidate *member, m *wire.Message) (reason wire.Reason, why string) {
-	n, forced := e.n, m.Hints&wire.ForceAck != 0
+	n, forceAck, early := e.n, m.Hints&wire.ForceAck != 0, m.Marks.Has(wire.Early)
 	switch {
 	case n.detector.warmingUp():
-		return wire.NotSafe, "it is not safe to vote in this moment as I have only just started"
+		return wire.NotSafe, "this node has only just started"
 	case m.CurrentEpoch < n.currentEpoch:
-		return wire.OldEpoch, fmt.Sprintf("reqEpoch (%d) < curEpoch(%d)", m.CurrentEpoch, n.currentEpoch)
+		return wire.OldEpoch, fmt.Sprintf("the cluster has reached epoch %d", n.currentEpoch)
 	case n.lastVoteEpoch >= n.currentEpoch:
-		return wire.AlreadyVoted, fmt.Sprintf("already voted for epoch %d", n.currentEpoch)
+		return wire.AlreadyVoted, "this node has given its vote of that epoch"
 	case candidate.is(wire.Primary):
-		return wire.IsPrimary, "it is a primary node"
+		return wire.IsPrimary, "it is not a replica"
 	case candidate.primary == nil:
-		return wire.UnknownPrimary, "I don't know its primary"
-	case !forced && !candidate.primary.is(wire.Failed):
-		return wire.PrimaryUp, "its primary is up"
-	case !forced && candidate.wouldLoseData():
+		return wire.UnknownPrimary, "its primary is unknown here"
+	case !forceAck && !early && !candidate.primary.is(wire.Failed):
+		return wire.PrimaryUp, "its primary has not failed"
+	case !forceAck && candidate.wouldLoseData():
 		return wire.NotSafe, "it has no data, and another replica has"
 	}
 	if owner := n.newerOwner(nil, &m.Slots, m.ConfigEpoch); owner != nil {
+		// Matched by Valkey's test suite: " epoch … > reqConfigEpoch".
 		return wire.StaleClaim, fmt.Sprintf("a slot of node %s has epoch (%d) > reqConfigEpoch (%d)",
 			owner, owner.epoch, m.ConfigEpoch)
+	}
+	if why := n.crashWatch.objection(candidate, m); early && why != "" {
+		return wire.PrimaryUp, why
 	}
 	return 0, ""
 }

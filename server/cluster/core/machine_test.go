@@ -16,8 +16,7 @@ const (
 	busPort    = 16379
 )
 
-// machine runs a node: it has a disk that loses unsynced saves, a clock, and a model of replication in which a primary
-// that serves takes one write at every tick.
+// machine runs a node: it has a disk that loses unsynced saves, a clock, and a model of a server's data.
 type machine struct {
 	w        *world
 	name, ip string
@@ -32,18 +31,20 @@ type machine struct {
 	ends    map[core.LinkID]*end
 	lastIn  core.LinkID
 
+	deafTo     *machine // whose packets it drops
+	rejectedBy *machine // whose firewall refuses its dials
+
 	disk    []byte
 	parsed  *nodesfile.File // of disk; nil until asked for
 	savedMs int64           // when the latest save is durable
 	saves   int
 
-	view     *topology.View
-	holds    bool
-	dropped  int // slots whose keys it has deleted
-	primary  *machine
-	offset   int64
-	heardMs  int64
-	syncless bool // replication never gets through
+	view    *topology.View
+	holds   bool
+	dropped int  // slots whose keys it has deleted
+	loading bool // at its start
+	busy    bool // with a script
+	replication
 
 	sentPackets, sentBytes int64
 }
@@ -73,7 +74,7 @@ func (m *machine) settings() core.Settings {
 	s := core.Settings{
 		Endpoint: topology.Endpoint{TCPPort: clientPort, BusPort: busPort, Hostname: m.name}, Name: m.name,
 		NodeTimeoutMs: m.w.timeoutMs, ManualTimeoutMs: 5000, BanMs: 60_000, GossipPercent: 10, MigrationBarrier: 1,
-		AllowMigration: true, RequireCoverage: m.w.slots == slot.Count, DetectCrashes: true,
+		AllowMigration: true, RequireCoverage: m.w.slots == slot.Count, DetectCrashes: true, AppendOnly: true,
 	}
 	for _, change := range []func(*core.Settings){m.w.change, m.change} {
 		if change != nil {
@@ -91,9 +92,12 @@ func (m *machine) start() {
 		file = m.stored()
 	}
 	m.life++
-	m.ends, m.primary, m.holds = map[core.LinkID]*end{}, nil, false
+	m.ends, m.holds, m.busy, m.loaded, m.written = map[core.LinkID]*end{}, false, false, m.data, false
+	source, guarded := m.primary, m.guarded
+	m.follow(nil, false)
 	m.node = core.New(w.ms+m.skewMs, m.settings(), file, w.rand.Uint64())
 	m.step(core.Poll{})
+	m.guarded = guarded && m.primary == source // the data file names where the data came from
 	if ip := m.view.Myself.IP; ip != "" && ip != m.ip {
 		m.step(core.Moved{})
 	}
@@ -150,8 +154,19 @@ func (m *machine) closeAll() {
 	}
 }
 
+// closeLinksWith resets the connections with another machine.
+func (m *machine) closeLinksWith(other *machine) {
+	for _, id := range slices.Sorted(maps.Keys(m.ends)) {
+		if e := m.ends[id]; e != nil && e.other != nil && e.other.m == other {
+			e.close()
+			m.step(core.Closed{Link: id})
+		}
+	}
+}
+
 func (m *machine) crash() {
 	m.record("ENDS")
+	m.endStreams()
 	m.closeAll()
 	m.node, m.stopped, m.backlog = nil, false, nil
 	m.life++
@@ -178,21 +193,11 @@ func (m *machine) stored() *nodesfile.File {
 	return m.parsed
 }
 
-func (m *machine) following() bool {
-	return m.primary != nil && m.primary.runs() && m.cut == m.primary.cut && !m.syncless
-}
-
-func (m *machine) replicate() {
-	switch {
-	case m.following():
-		m.offset, m.heardMs = m.primary.offset, m.w.ms+m.skewMs
-	case m.primary == nil && m.view.OK && !m.holds:
-		m.offset++
-	}
-}
-
 func (m *machine) now() core.Now {
-	return core.Now{Ms: m.w.ms + m.skewMs, Offset: m.offset, Following: m.following(), PrimaryHeardMs: m.heardMs}
+	return core.Now{
+		Ms: m.w.ms + m.skewMs, Offset: m.offset, Following: m.following(), PrimaryHeardMs: m.heardMs,
+		CopyRefusedMs: m.lastRefusalMs(), Loading: m.loading, Written: m.written, Busy: m.busy, Acks: m.acks(),
+	}
 }
 
 func (m *machine) step(e core.Event) { m.perform(m.node.Step(m.now(), e), false) }
@@ -201,6 +206,7 @@ func (m *machine) try(o topology.Order) error {
 	actions, err := m.node.Order(m.now(), o)
 	if err == nil {
 		m.record(fmt.Sprint("ORDER ", o.Verb, " ", o.ID))
+		m.w.referee.ordered(m, o)
 	}
 	m.perform(actions, true)
 	return err
@@ -219,6 +225,12 @@ func (m *machine) meet(other *machine) {
 func (m *machine) perform(actions []core.Action, ordered bool) {
 	w := m.w
 	for _, action := range actions {
+		switch action.(type) {
+		case core.Follow, core.Promote, core.Flush, core.DropKeys:
+			if m.busy {
+				w.fail("%s gets %T in the middle of a script", m.name, action)
+			}
+		}
 		switch a := action.(type) {
 		case core.Dial:
 			m.dial(a)
@@ -236,18 +248,24 @@ func (m *machine) perform(actions []core.Action, ordered bool) {
 				m.step(core.Saved{Serial: a.Serial})
 			})
 		case core.Follow:
-			if m.primary = w.hosts[a.Host]; m.primary == nil {
-				m.primary = &machine{w: w, view: &topology.View{Myself: new(topology.Node)}} // nobody is there
+			primary := w.hosts[a.Host]
+			if primary == nil {
+				primary = &machine{w: w, view: &topology.View{Myself: new(topology.Node)}} // nobody is there
 			}
+			m.follow(primary, m.guarded && a.Moved)
+			m.dialsIP, m.dialsPort = a.Host, a.Port
 		case core.Promote:
 			if !ordered {
 				w.referee.elected(m)
 			}
-			m.primary = nil
+			m.follow(nil, false)
+		case core.Acknowledge:
+			m.acknowledge()
 		case core.Route:
 			m.view = a.View
 		case core.HoldWrites:
 			m.holds = a.On
+			m.later(w.ms, m.releaseWriters)
 		case core.DropKeys:
 			m.dropped += a.Slots.Len()
 		case core.Note:

@@ -12,6 +12,8 @@ import (
 type membership struct {
 	n    *Node
 	bans map[string]int64 // until when gossip cannot bring a forgotten node back
+	// bannedUntilMs is the end of the others' ban on this node. Until then it sends no MEET that no operator asked for.
+	bannedUntilMs int64
 }
 
 const (
@@ -30,12 +32,12 @@ func (s *membership) tick() {
 		switch {
 		case m.is(wire.Handshake):
 			if now-m.createdMs > s.handshakeMs() {
-				n.note(Warning, "Clusterbus handshake timeout %s:%d after %dms. If a node runs there, its log may say why.",
-					m.IP, m.BusPort, now-m.createdMs)
+				n.note(Warning, "No node has answered at %s:%d within %d ms, so the handshake ends. If a node runs there, its log "+
+					"may say why.", m.IP, m.BusPort, now-m.createdMs)
 				s.drop(m)
 			}
-		case oneSided && m.is(wire.ReadsRepeatedMeet) && !m.failing():
-			n.note(Notice, "Sending MEET packet to node %s because there is no inbound link for it", m)
+		case oneSided && m.is(wire.ReadsRepeatedMeet) && !m.failing() && now > s.bannedUntilMs:
+			n.note(Notice, "Node %s has not connected to this one, and is sent another MEET", m)
 			n.bus.greet(m.out, wire.Meet)
 		}
 	}
@@ -119,7 +121,7 @@ func (s *membership) identify(l *link, m *wire.Message) (sender *member, ok bool
 	case expected != nil && expected.is(wire.Handshake) && !l.inbound():
 		return s.finishHandshake(l, sender, m)
 	case expected != nil && !expected.is(wire.Handshake) && sender != expected:
-		s.mismatch(l)
+		s.mismatch(l, sender)
 		return nil, false
 	case sender == n.myself:
 		return nil, true
@@ -146,20 +148,30 @@ func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (s
 	n.rename(met, m.Sender)
 	met.flags = met.flags&^wire.Handshake | m.Flags&(wire.Primary|wire.Replica)
 	n.bus.adopt(met)
-	n.note(Notice, "Successfully completed handshake with %s", met)
+	n.note(Notice, "Met node %s", met)
 	n.bus.greet(l, wire.Ping) // the other side may have dropped what came before its own handshake ended
 	return met, true
 }
 
-// mismatch handles a link on which another node answers than the one that it belongs to.
-func (s *membership) mismatch(l *link) {
+// mismatch handles a link on which another node answers than the one that it belongs to. answerer is nil for a
+// stranger, which has most likely been installed in the member's place: the member has failed then. If a known node
+// answers, addresses have been shuffled, and the member has the node timeout to tell its new one.
+func (s *membership) mismatch(l *link, answerer *member) {
 	n, m := s.n, l.member
 	n.bus.close(l)
 	if l.inbound() || l.byName { // a name may lag behind its node
 		return
 	}
-	n.note(Notice, "PONG contains mismatching sender ID. About node %s in shard %s added %d ms ago, having flags %d",
-		m, m.shard, n.now.Ms-m.createdMs, m.flags)
+	if answerer != nil {
+		if !m.displaced {
+			n.note(Notice, "Node %s answers at the address of node %s", answerer, m)
+		}
+		m.displaced = true
+		n.role.displaced(m)
+		return
+	}
+	// Matched by Valkey's test suite: "PONG contains mismatching sender ID".
+	n.note(Notice, "PONG contains mismatching sender ID: another node answers at the address of %s", m)
 	m.flags |= wire.NoAddress
 	var at wire.Address
 	if m.Hostname != "" {
@@ -186,7 +198,7 @@ func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
 	learns := n.settings.Endpoint.IP == "" && (m.Type == wire.Meet || me.IP == "")
 	if ip := clean(l.localIP); learns && ip != "" && ip != me.IP {
 		me.IP, n.changed = ip, true
-		n.note(Notice, "IP address for this node updated to %s", ip)
+		n.note(Notice, "Other nodes reach this one at %s", ip)
 	}
 	switch {
 	case m.Type != wire.Meet || m.Sender == me.id:
@@ -198,7 +210,7 @@ func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
 		}
 		s.readGossip(nil, m.Gossip)
 	case l.inbound() && sender.out != nil && n.now.Ms-sender.out.createdMs > s.handshakeMs():
-		n.note(Notice, "Freeing outbound link to node %s after receiving a MEET packet from this known node", sender)
+		n.note(Notice, "Node %s asks to meet again, so the link to it is dialed again", sender)
 		n.bus.close(sender.out)
 	}
 }
@@ -210,9 +222,9 @@ func (s *membership) move(m *member, at wire.Address) {
 	}
 	m.setAddress(at)
 	m.flags &^= wire.NoAddress
-	m.dialedMs, m.refusals, s.n.changed = 0, 0, true
+	m.dialedMs, m.refusals, m.displaced, s.n.changed = 0, 0, false, true
 	s.n.bus.close(m.out)
-	s.n.note(Notice, "Address updated for node %s, now %s", m, m.address())
+	s.n.note(Notice, "Node %s has moved to %s", m, m.address())
 }
 
 // readGossip takes what a sender says about others. Of a stranger's meet, nil, it takes no reports.
@@ -258,8 +270,12 @@ func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
 		n.setShard(sender, x.ShardID)
 	}
 	for _, b := range x.Bans {
-		if m := n.index[b.ID]; m != nil && m != n.myself && m != n.myself.primary && m != sender {
-			s.ban(b.ID, int64(min(b.LeftSec, banSecMax))*1000)
+		leftMs := int64(min(b.LeftSec, banSecMax)) * 1000
+		switch m := n.index[b.ID]; {
+		case m == n.myself:
+			s.bannedUntilMs = max(s.bannedUntilMs, n.now.Ms+leftMs+1000) // the seconds are rounded down
+		case m != nil && m != n.myself.primary && m != sender:
+			s.ban(b.ID, leftMs)
 			s.drop(m)
 		}
 	}

@@ -31,7 +31,7 @@ func (m *machine) dial(d core.Dial) {
 		case !e.open():
 		case target == nil || target.cut != m.cut:
 			m.later(w.ms+w.timeoutMs, func() { failed(false) })
-		case target.node == nil:
+		case target.node == nil || m.rejectedBy == target || target.rejectedBy == m:
 			failed(true)
 		default:
 			target.accept(e)
@@ -88,6 +88,9 @@ func (e *end) send(r core.Received) {
 		e.m.later(w.ms+1, func() { e.m.step(core.Closed{Link: e.id}) })
 	default:
 		e.transmit(func() {
+			if e.other.m.deafTo == e.m {
+				return
+			}
 			r.Link = e.other.id
 			w.referee.delivered(e.other.m, r.Message)
 			e.other.m.step(r)

@@ -19,11 +19,15 @@ type Node struct {
 	random   uint64
 	actions  []Action
 
+	stalledMs int64 // when this process last resumed after a stall
+
 	bus        bus
 	membership membership
 	admission  admission
 	claims     claims
 	detector   detector
+	crashWatch crashWatch
+	restart    restart
 	election   election
 	handover   handover
 	role       role
@@ -34,6 +38,9 @@ type Node struct {
 	savingMs int64  // when it asked
 	unsaved  bool   // the file has to be written again
 }
+
+// stallMs is the longest pause between two steps that is not a stall.
+const stallMs = 5 * TickMs
 
 // capabilities are the flags by which a node says what it reads.
 const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.ReadsNack
@@ -46,13 +53,14 @@ func New(nowMs int64, settings Settings, file *nodesfile.File, seed uint64) *Nod
 	n.bus = bus{n: n, links: map[LinkID]*link{}}
 	n.membership = membership{n: n, bans: map[string]int64{}}
 	n.admission.n, n.claims.n, n.election.n, n.handover.n, n.role.n = n, n, n, n, n
+	n.crashWatch.n, n.restart.n = n, n
 	n.detector = detector{n: n, startedMs: nowMs}
 	if file == nil {
 		n.myself = n.newMember(n.newID(), wire.Myself|wire.Primary)
-		n.note(Notice, "No cluster configuration found, I'm %s", n.myself.id)
+		n.note(Notice, "Starting as a new node with the ID %s, as the cluster config file is missing or empty", n.myself.id)
 	} else {
 		n.restore(file)
-		n.note(Notice, "Node configuration loaded, I'm %s", n.myself.id)
+		n.note(Notice, "Starting as node %s from the cluster config file", n.myself.id)
 	}
 	n.myself.flags |= capabilities
 	n.configure(settings)
@@ -65,9 +73,11 @@ func (n *Node) Step(now Now, event Event) []Action {
 	n.begin(now)
 	switch e := event.(type) {
 	case Tick:
+		n.admission.tick()
 		n.membership.tick()
 		n.bus.tick()
 		n.detector.tick()
+		n.crashWatch.tick()
 		n.handover.tick()
 		n.role.tick()
 	case Configured:
@@ -94,11 +104,21 @@ func (n *Node) Step(now Now, event Event) []Action {
 	case Severed:
 		n.bus.sever(e)
 	}
-	return n.settle()
+	return n.finishStep()
 }
 
-// Hurried reports whether the node waits for replication to reach an offset while its primary holds writers back.
-func (n *Node) Hurried() bool { return n.handover.catchingUp() }
+// Hurried reports whether the node waits for the server: for the end of a script, or for replication to reach an offset
+// while the primary holds writers back.
+func (n *Node) Hurried() bool { return n.now.Busy || n.handover.catchingUp() }
+
+// AwaitsReplicas reports whether this primary has restarted, and serves no client until its replicas have seen a copy.
+func (n *Node) AwaitsReplicas() bool { return n.restart.waiting() }
+
+// Promised returns the number of the Save that has all promises so far.
+func (n *Node) Promised() uint64 { return n.bus.awaited }
+
+// Durable reports whether the Save with a number, or a later one, is on the disk.
+func (n *Node) Durable(serial uint64) bool { return n.bus.saved >= serial }
 
 // Farewell returns the last packets of a node that exits in order, after which the others give it the whole timeout to
 // come back. They may leave once a Snapshot is durable. No step follows.
@@ -108,17 +128,26 @@ func (n *Node) Farewell() []Send { return n.bus.farewell() }
 func (n *Node) ResetStats() { n.bus.stats.sent, n.bus.stats.received = traffic{}, traffic{} }
 
 func (n *Node) begin(now Now) {
+	if now.Ms-n.now.Ms > stallMs {
+		n.stalledMs = now.Ms
+	}
+	if n.now.Loading || now.Loading {
+		n.detector.startedMs = now.Ms
+	}
 	n.now = now
+	n.role.observe()
 	me, offset := n.myself, n.role.offset()
 	if me.is(wire.Replica) && (me.offset == 0) != (offset == 0) {
-		n.bus.announcing = true // whether it has data decides how its primary's crash is handled
+		n.bus.announcing = true // voters refuse a replica without data while a sibling has some
 	}
 	me.setOffset(offset)
 }
 
-// settle does what follows from a step. The order matters: the server has its new role before commands are routed by
-// it, writers that were held are routed anew, and a packet leaves only behind the save that it depends on.
-func (n *Node) settle() []Action {
+// finishStep does what follows from a step. The order matters: the server has its new role before commands are routed
+// by it, writers that were held are routed anew, and a packet leaves only behind the save that it depends on.
+func (n *Node) finishStep() []Action {
+	n.crashWatch.step()
+	n.restart.step()
 	n.handover.step()
 	n.election.step()
 	n.detector.judge()

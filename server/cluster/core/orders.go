@@ -12,7 +12,7 @@ import (
 func (n *Node) Order(now Now, o topology.Order) ([]Action, error) {
 	n.begin(now)
 	err := operator{n}.order(o)
-	return n.settle(), err
+	return n.finishStep(), err
 }
 
 // operator checks orders and carries them out.
@@ -46,7 +46,7 @@ func (p operator) order(o topology.Order) error {
 		return p.replicate(o)
 	case topology.ReplicateNoOne:
 		if primary := n.myself.primary; primary != nil {
-			n.note(Notice, "Stop replication and turning myself into empty primary.")
+			n.note(Notice, "CLUSTER REPLICATE NO ONE: this node becomes a primary without data or slots")
 			n.role.secede()
 		}
 	case topology.Failover, topology.ForceFailover, topology.Takeover:
@@ -63,6 +63,7 @@ func (p operator) order(o topology.Order) error {
 		p.assignAll(o.Slots, n.myself)
 		n.claims.bumpEpoch()
 		n.announce()
+		n.claims.taken = n.Promised()
 	}
 	return nil
 }
@@ -109,11 +110,15 @@ func (p operator) setSlot(o topology.Order) error {
 	case topology.SlotNode:
 		p.giveSlot(s, other, o.HasKeys)
 	case topology.SlotMigrating:
-		n.note(Notice, "Migrating slot %d to node %s", s, other)
+		n.note(Notice, "Slot %d is open for export to node %s", s, other)
 		n.migrating[s] = other
 	default:
-		n.note(Notice, "Importing slot %d from node %s", s, other)
+		n.note(Notice, "Slot %d is open for import from node %s", s, other)
 		n.importing[s] = other
+	}
+	opened := o.Verb == topology.SlotMigrating || o.Verb == topology.SlotImporting
+	if opened && !o.FromPrimary { // a replica deletes no keys at its start
+		n.promise()
 	}
 	n.changed = true
 	return nil
@@ -123,25 +128,27 @@ func (p operator) setSlot(o topology.Order) error {
 func (p operator) giveSlot(s int, owner *member, hasKeys bool) {
 	n, me := p.n, p.n.myself
 	head, old := me.head(), n.owners[s]
-	n.note(Notice, "Assigning slot %d to node %s in shard %s", s, owner, owner.shard)
+	n.note(Notice, "CLUSTER SETSLOT: slot %d belongs to node %s of shard %s", s, owner, owner.shard)
 	if !hasKeys {
 		delete(n.migrating, s)
 	}
-	if n.assign(s, owner); old == me || owner == me {
+	n.assign(s, owner)
+	if old == me || owner == me {
 		n.promise()
 	}
 	if old == head && head.slotCount == 0 && n.settings.AllowMigration {
-		n.note(Notice, "Lost my last slot during slot migration. Reconfiguring myself as a replica of %s in shard %s",
+		n.note(Notice, "Node %s of shard %s has got this shard's last slot, so this node becomes its replica",
 			owner, owner.shard)
 		n.role.replicate(owner)
 	} else if old == me && me.slotCount == 0 {
-		n.note(Notice, "My last slot was migrated to node %s in shard %s. I am now an empty primary.", owner, owner.shard)
+		// Matched by Valkey's test suite: "I am now an empty primary".
+		n.note(Notice, "I am now an empty primary: node %s of shard %s has got the last slot", owner, owner.shard)
 	}
 	if owner == head && n.importing[s] != nil {
 		delete(n.importing, s)
 		if head == me {
 			n.claims.bumpEpoch()
-			n.note(Notice, "configEpoch updated after importing slot %d", s)
+			n.note(Notice, "The import of slot %d is complete", s)
 			n.announce()
 		}
 	}
@@ -172,20 +179,21 @@ func (p operator) failover(o topology.Order) error {
 	case primary == nil:
 		return errPrimaryUnknown
 	case o.Verb == topology.Takeover:
-		n.note(Notice, "Taking over the primary (user request).")
+		n.note(Notice, "CLUSTER FAILOVER TAKEOVER: this replica becomes the primary without a vote")
 		n.claims.bumpEpoch()
 		n.role.takeOver()
 	case o.Verb == topology.ForceFailover && o.FromPrimary:
-		n.note(Notice, "Forced failover primary request accepted (primary request).")
-		n.handover.start(true)
+		// Matched by Valkey's test suite: "Forced failover primary request accepted".
+		n.note(Notice, "Forced failover primary request accepted: the primary is shutting down")
+		n.handover.start(forced)
 	case o.Verb == topology.ForceFailover:
-		n.note(Notice, "Forced failover user request accepted (user request).")
-		n.handover.start(true)
+		n.note(Notice, "CLUSTER FAILOVER FORCE: this replica holds an election without asking its primary")
+		n.handover.start(forced)
 	case primary.is(wire.Failed) || primary.out == nil:
 		return errPrimaryDown
 	default:
-		n.note(Notice, "Manual failover user request accepted (user request).")
-		n.handover.start(false)
+		n.note(Notice, "CLUSTER FAILOVER: this replica asks its primary to hold writers back")
+		n.handover.start(coordinated)
 	}
 	return nil
 }
@@ -202,7 +210,7 @@ func (p operator) forget(id string) error {
 	case m == n.myself.primary:
 		return errForgetPrimary
 	}
-	n.note(Notice, "Cluster forget %s (user request).", m)
+	n.note(Notice, "CLUSTER FORGET: node %s is removed and banned", m)
 	n.membership.ban(id, min(n.settings.BanMs, banSecMax*1000))
 	n.membership.drop(m)
 	return nil
@@ -224,7 +232,7 @@ func (p operator) reset(o topology.Order) error {
 	if o.Verb == topology.HardReset {
 		n.currentEpoch, n.lastVoteEpoch, me.epoch = 0, 0, 0
 		n.rename(me, n.newID())
-		n.note(Notice, "Node hard reset, now I'm %s", me.id)
+		n.note(Notice, "CLUSTER RESET HARD: this node's new ID is %s", me.id)
 	}
 	return nil
 }
@@ -237,7 +245,7 @@ func (p operator) setEpoch(epoch uint64) error {
 		return errEpochNotZero
 	default:
 		n.myself.epoch, n.currentEpoch = epoch, max(n.currentEpoch, epoch)
-		n.note(Notice, "configEpoch set to %d via CLUSTER SET-CONFIG-EPOCH", epoch)
+		n.note(Notice, "CLUSTER SET-CONFIG-EPOCH: this node's config epoch is %d", epoch)
 		n.promise()
 		return nil
 	}

@@ -45,7 +45,7 @@ func (n *Node) receive(l *link, m *wire.Message) {
 	case wire.AuthNack:
 		n.election.denied(sender, m.Denial)
 	case wire.ManualStart:
-		n.handover.requested(l, sender)
+		n.handover.requested(l, sender, m.Marks)
 	default:
 		n.deliver(m)
 	}
@@ -64,7 +64,10 @@ func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
 	if l.extensible {
 		sender.flags |= wire.ReadsExtensions
 	}
-	sender.heardMs, sender.refusals, sender.staying = n.now.Ms, 0, m.Staying
+	sender.heardMs, sender.refusals = n.now.Ms, 0
+	if m.Type.Gossips() { // other messages are broadcast, and have no marks for one receiver
+		sender.marks = m.Marks
+	}
 	sender.setOffset(m.Offset)
 	if m.CurrentEpoch > n.currentEpoch {
 		n.currentEpoch, n.unsaved = m.CurrentEpoch, true
@@ -89,7 +92,7 @@ func (n *Node) readGreeting(l *link, sender *member, m *wire.Message) {
 		n.membership.move(sender, senderAddress(l, m))
 	}
 	if m.Type == wire.Pong && !l.inbound() {
-		l.answered = true
+		l.answered, sender.displaced = true, sender.displaced && l.byName
 		n.detector.answered(sender)
 	}
 	if m.Primary == "" {

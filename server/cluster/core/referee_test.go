@@ -15,11 +15,12 @@ type referee struct {
 	// may then pick the same one, and disagree about who votes.
 	unvoted bool
 
-	voted    map[ballot]bool
-	standing map[*machine]uint64 // the epoch of its latest request
-	tally    map[ballot]int      // of a candidate: the votes that have reached it
-	winners  map[uint64]*machine
-	claims   map[uint64]map[string]topology.Slots // by epoch and claimant
+	voted     map[ballot]bool
+	standing  map[*machine]uint64 // the epoch of its latest request
+	tally     map[ballot]int      // of a candidate: the votes that have reached it
+	winners   map[uint64]*machine
+	orderedMs map[*machine]int64                   // when an operator last told it to fail over
+	claims    map[uint64]map[string]topology.Slots // by epoch and claimant
 }
 
 type ballot struct {
@@ -30,7 +31,8 @@ type ballot struct {
 func newReferee(w *world) referee {
 	return referee{
 		w: w, voted: map[ballot]bool{}, standing: map[*machine]uint64{}, tally: map[ballot]int{},
-		winners: map[uint64]*machine{}, claims: map[uint64]map[string]topology.Slots{},
+		winners: map[uint64]*machine{}, orderedMs: map[*machine]int64{},
+		claims: map[uint64]map[string]topology.Slots{},
 	}
 }
 
@@ -43,7 +45,8 @@ func (r *referee) sent(by *machine, m *wire.Message) {
 		}
 		r.voted[vote] = true
 	case m.Type == wire.AuthRequest:
-		if r.standing[by] = m.CurrentEpoch; by.stored().CurrentEpoch < m.CurrentEpoch {
+		r.standing[by] = m.CurrentEpoch
+		if by.stored().CurrentEpoch < m.CurrentEpoch {
 			r.w.fail("%s asks for votes in epoch %d before that is durable", by.name, m.CurrentEpoch)
 		}
 	case !m.Light && m.Primary == "":
@@ -90,4 +93,21 @@ func (r *referee) elected(m *machine) {
 		r.w.fail("%s is promoted in epoch %d by %d votes, or is the second one", m.name, epoch, votes)
 	}
 	r.winners[epoch] = m
+	r.keptWrites(m)
+}
+
+func (r *referee) ordered(m *machine, o topology.Order) {
+	if o.Verb == topology.Failover || o.Verb == topology.ForceFailover {
+		r.orderedMs[m] = r.w.ms
+	}
+}
+
+// keptWrites wants a promotion that Valkey would not have made to discard no write of the old primary. Valkey promotes
+// on an operator's order, and once the old primary is flagged as failed; restartInTime checks that no flag comes early.
+func (r *referee) keptWrites(m *machine) {
+	old := m.primary
+	ordered := r.w.ms-r.orderedMs[m] <= m.settings().ManualTimeoutMs+2*r.w.timeoutMs // its clock may jump by as much
+	if !ordered && !m.view.Myself.Shard().Failed && !m.has(old.last) {
+		r.w.fail("%s replaces %s, which has not failed, and lacks its writes", m.name, old.name)
+	}
 }

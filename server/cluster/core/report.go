@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"valkey/server/cluster/topology"
@@ -11,7 +12,8 @@ import (
 func (n *Node) buildView() *topology.View {
 	v := &topology.View{OK: n.detector.ok}
 	for _, m := range n.members {
-		if m.shown = nil; m.is(wire.Handshake) {
+		m.shown = nil
+		if m.is(wire.Handshake) {
 			continue
 		}
 		node := &topology.Node{
@@ -19,9 +21,6 @@ func (n *Node) buildView() *topology.View {
 			Offset: m.offset, Slots: m.slots,
 		}
 		m.shown, v.Nodes = node, append(v.Nodes, node)
-		for s := range m.slots.All() {
-			v.Owners[s] = node
-		}
 	}
 	for _, m := range n.members {
 		if m.primary != nil && m.primary.shown != nil {
@@ -29,6 +28,7 @@ func (n *Node) buildView() *topology.View {
 			m.shown.Primary, primary.Replicas = primary, append(primary.Replicas, m.shown)
 		}
 	}
+	v.IndexSlots(n.view)
 	find := func(m *member) *topology.Node { return m.shown }
 	v.Myself, v.Migrating, v.Importing = n.myself.shown, convertMarks(n.migrating, find), convertMarks(n.importing, find)
 	return v
@@ -108,8 +108,11 @@ func (r Report) Info() string {
 	if n.detector.ok {
 		state = "ok"
 	}
-	b := fmt.Appendf(nil, "cluster_state:%s\r\n", state)
-	field := func(name string, value int64) { b = fmt.Appendf(b, "cluster_%s:%d\r\n", name, value) }
+	b := fmt.Appendf(make([]byte, 0, 1<<10), "cluster_state:%s\r\n", state)
+	field := func(name string, value int64) {
+		b = append(append(append(b, "cluster_"...), name...), ':')
+		b = append(strconv.AppendInt(b, value, 10), "\r\n"...)
+	}
 	for _, f := range []struct {
 		name  string
 		value int

@@ -10,6 +10,7 @@ type role struct {
 	followedID string
 	foreign    bool // the data is another shard's until the replication link has been up
 	flushing   bool
+	linkedMs   int64 // since when the replica has taken data over its present link; 0 without one
 }
 
 // orphanedLeastMs is how long a primary lacks replicas before one migrates to it: after a failover they take a moment.
@@ -17,10 +18,27 @@ const orphanedLeastMs = 5000
 
 // offset is the one that this node announces. Another shard's data counts as none.
 func (r *role) offset() int64 {
-	if r.foreign = r.foreign && !r.n.now.Following; r.foreign {
+	r.foreign = r.foreign && !(r.enacted() && r.n.now.Following)
+	if r.foreign {
 		return 0
 	}
 	return r.n.now.Offset
+}
+
+// enacted reports whether the server follows the primary that the roster names. It may not while it is busy.
+func (r *role) enacted() bool {
+	primary := r.n.myself.primary
+	return primary != nil && primary.id == r.followedID
+}
+
+// refusesCopy reports whether this replica keeps data that its primary has lost. The refused copy must have come from
+// the process that answers on the bus: not from an earlier one, nor from another node at its address.
+func (r *role) refusesCopy() bool {
+	if !r.enacted() || r.foreign {
+		return false
+	}
+	l := r.n.myself.primary.out
+	return l != nil && l.answered && r.n.now.CopyRefusedMs >= l.createdMs
 }
 
 func (r *role) primaryHeardMs() int64 {
@@ -44,6 +62,24 @@ func (r *role) replicate(primary *member) {
 	n.announce()
 }
 
+// observe notes when the replica begins to take data from its primary's address.
+func (r *role) observe() {
+	switch now := r.n.now; {
+	case !now.Following && !now.CopyAccepted:
+		r.linkedMs = 0
+	case r.linkedMs == 0:
+		r.linkedMs = now.Ms
+	}
+}
+
+// displaced handles a member at whose address another one answers. If this replica has connected there since it last
+// heard from its primary, the data may be the other node's.
+func (r *role) displaced(m *member) {
+	if m == r.n.myself.primary && r.linkedMs > m.heardMs {
+		r.foreign = true
+	}
+}
+
 // leaveChain follows the primary's primary if the primary has become a replica.
 func (r *role) leaveChain() {
 	me := r.n.myself
@@ -51,6 +87,7 @@ func (r *role) leaveChain() {
 		return
 	}
 	if top := me.primary.primary; top != nil && top != me && top.primary == nil {
+		// Matched by Valkey's test suite: "I'm a sub-replica! Reconfiguring myself as a replica of … from".
 		r.n.note(Notice, "I'm a sub-replica! Reconfiguring myself as a replica of %s from %s", top.id, me.primary.id)
 		r.replicate(top)
 	}
@@ -84,18 +121,25 @@ func (r *role) secede() {
 
 func (r *role) enact() {
 	n, primary := r.n, r.n.myself.primary
+	if n.now.Busy {
+		return
+	}
 	switch {
 	case n.myself.is(wire.Primary) && r.followedID != "":
 		r.following, r.followedID = Follow{}, ""
 		n.act(Promote{})
 	case primary != nil && primary.IP != "":
-		want := Follow{primary.IP, primary.TCPPort}
+		want := Follow{Host: primary.IP, Port: primary.TCPPort}
 		if n.settings.ReplicateByTLS {
 			want.Port = primary.TLSPort
 		}
+		if primary.displaced {
+			want.Port = 0 // nothing listens there, so the replica cannot copy another shard's data
+		}
 		if want != r.following || primary.id != r.followedID {
+			moved := primary.id == r.followedID && !r.foreign
 			r.following, r.followedID = want, primary.id
-			n.act(want)
+			n.act(Follow{want.Host, want.Port, moved})
 		}
 	}
 	if r.flushing {
@@ -142,6 +186,7 @@ func (r *role) tick() {
 			return
 		}
 	}
-	n.note(Notice, "Migrating to orphaned primary %s in shard %s", orphan, orphan.shard)
+	// Matched by Valkey's test suite: "Migrating to orphaned primary".
+	n.note(Notice, "Migrating to orphaned primary %s of shard %s", orphan, orphan.shard)
 	r.replicate(orphan)
 }

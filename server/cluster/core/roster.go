@@ -13,32 +13,47 @@ import (
 
 // member is what this node knows about a node, itself included. Times are Unix milliseconds, 0 for never.
 type member struct {
-	id, shard, name string
-	settings        *Settings // the node's
+	id       string    // unique in the roster; a random placeholder during a handshake
+	shard    string    // equal to its primary's if it has one
+	name     string    // for people; may be empty
+	settings *Settings // this node's, shared by all members
 	topology.Endpoint
-	flags    wire.Flags
-	primary  *member
-	replicas []*member // ordered by ID
 
-	slots     topology.Slots
-	slotCount int
-	epoch     uint64 // of its own claim
-	offset    int64
-	priority  uint32
-	staying   bool // its last message said that it would not exit without a word
+	flags    wire.Flags // never both Primary and Replica, nor both Suspected and Failed
+	marks    wire.Marks // of its latest ping, pong or meet
+	primary  *member    // nil unless it is a replica whose primary is known
+	replicas []*member  // exactly the members whose primary it is, ordered by ID
 
-	out, in *link
-	shown   *topology.Node // in the latest view, if it is
+	slots     topology.Slots // exactly those that roster.owners gives it; only roster.assign changes them
+	slotCount int            // the size of slots
+	epoch     uint64         // of its own claim; a replica's is unused, see head
+	offset    int64          // of replication, as it last announced; 0 for a replica without data
+	priority  uint32         // among replicas with equal offsets, the lowest is elected
 
-	createdMs, dialedMs, metMs int64
-	inboundLostMs              int64
-	pingSentMs                 int64 // of the oldest ping that has no answer
-	pongMs, heardMs            int64
-	failedMs, orphanedMs       int64
-	doubtedMs                  int64             // when its ID last came from a second address
-	refusals                   int               // dials in a row that were refused
-	byName                     bool              // the last dial went to its hostname
-	reports                    map[*member]int64 // when each voter last said that it is down
+	out, in *link          // dialed by this node and by the member; each is nil or listed in bus.links
+	shown   *topology.Node // its entry in the latest view; nil during a handshake
+
+	createdMs     int64 // when it was added; a handshake expires from then on
+	dialedMs      int64 // of the latest dial; 0 again once its address changes
+	byName        bool  // that dial went to its hostname
+	metMs         int64 // when it was last sent a MEET
+	inboundLostMs int64 // when in last became nil; at first, createdMs
+	pingSentMs    int64 // of the oldest ping or dial that has no pong; 0 if there is none
+	pongMs        int64 // of the latest pong, received by this node or reported in gossip
+	heardMs       int64 // of the latest message that this node received from it
+
+	failedMs   int64             // when it was last flagged Failed; 0 if the flag came from the file
+	reports    map[*member]int64 // when each voter last said that it is down; empty while it is flagged Failed
+	orphanedMs int64             // since when it has owned slots without a healthy replica; 0 otherwise
+
+	refusals   int   // dials in a row that were refused; any message or other outcome resets the count
+	refusedMs  int64 // of the latest refusal
+	toldInSync bool  // what this node tells it; false unless it replicates this node
+
+	displaced bool // another member has answered at its address, and it has neither moved nor answered since
+
+	rival     wire.Address // a second address that has shown its ID; zero unless admission is probing the first
+	doubtedMs int64        // when that probe began
 }
 
 func (m *member) is(f wire.Flags) bool { return m.flags.Has(f) }
@@ -48,9 +63,17 @@ func (m *member) votes() bool { return m.is(wire.Primary) && m.slotCount > 0 }
 
 func (m *member) failing() bool { return m.is(wire.Suspected | wire.Failed) }
 
+func (m *member) couldTakeOver() bool { return m.offset > 0 && !m.failing() && !m.is(wire.NoFailover) }
+
+// openLinks returns the links with a member that are connected.
+func (m *member) openLinks() []*link {
+	return slices.DeleteFunc([]*link{m.out, m.in}, func(l *link) bool { return l == nil || !l.up })
+}
+
 // setOffset needs no new view: offsets change with every packet, and a view has an entry for every slot.
 func (m *member) setOffset(offset int64) {
-	if m.offset = offset; m.shown != nil {
+	m.offset = offset
+	if m.shown != nil {
 		m.shown.Offset = offset
 	}
 }
@@ -127,7 +150,8 @@ func (r *roster) assign(s int, m *member) {
 		old.slots.Remove(s)
 		old.slotCount--
 	}
-	if r.owners[s] = m; m != nil {
+	r.owners[s] = m
+	if m != nil {
 		m.slots.Add(s)
 		m.slotCount++
 	}
@@ -151,7 +175,7 @@ func (r *roster) detach(m *member) {
 	if p := m.primary; p != nil {
 		p.replicas = slices.DeleteFunc(p.replicas, func(o *member) bool { return o == m })
 		p.flags.Set(wire.HadReplicas, len(p.replicas) > 0)
-		m.primary = nil
+		m.primary, m.toldInSync = nil, false
 	}
 }
 

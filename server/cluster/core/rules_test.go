@@ -48,12 +48,12 @@ func TestACrashIsFailedOverBeforeTheTimeout(t *testing.T) {
 func TestAReplicaTellsAtOnceThatItHasData(t *testing.T) {
 	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs, s.NoRandomPing = 60_000, true })
 	replica := w.machines[3]
-	replica.syncless, replica.offset = true, 0
+	replica.empty()
 	w.await("all know that it is empty", 60_000, func() bool {
 		return w.all(func(m *machine) bool { return m.view.Node(replica.id()).Offset == 0 })
 	})
 	replica.syncless = false
-	w.run(2 * core.TickMs)
+	w.run(3 * core.TickMs)
 	w.machines[0].crash()
 	w.awaitOwner(600, replica)
 }
@@ -123,7 +123,8 @@ func TestAPartitionIsFailedOverAfterTheTimeout(t *testing.T) {
 	w := newCluster(t, 3)
 	old := w.machines[0]
 	old.cut = true
-	if w.run(timeoutMs - 100); w.machines[3].primary != old {
+	w.run(timeoutMs - 100)
+	if w.machines[3].primary != old {
 		w.fail("replaced before the timeout")
 	}
 	w.awaitOwner(timeoutMs, w.machines[3])
@@ -133,7 +134,8 @@ func TestAPartitionIsFailedOverAfterTheTimeout(t *testing.T) {
 func TestAPrimaryWithoutReplicasMayRestart(t *testing.T) {
 	w := newCluster(t, 0)
 	w.machines[0].crash()
-	if w.run(timeoutMs / 2); !w.all(func(m *machine) bool { return !m.view.Owners[0].Failed }) {
+	w.run(timeoutMs / 2)
+	if !w.all(func(m *machine) bool { return !m.view.Owner(0).Failed }) {
 		w.fail("failed although nobody can take over")
 	}
 }
@@ -143,7 +145,8 @@ func TestAMinorityElectsNobody(t *testing.T) {
 	w.machines[0].crash()
 	w.machines[1].crash()
 	w.machines[3].order(topology.Order{Verb: topology.ForceFailover})
-	if w.run(5 * timeoutMs); w.machines[3].primary == nil || w.machines[4].primary == nil {
+	w.run(5 * timeoutMs)
+	if w.machines[3].primary == nil || w.machines[4].primary == nil {
 		w.fail("a replica was promoted by one vote of three")
 	}
 }
@@ -154,7 +157,8 @@ func TestAManualFailoverWaitsForTheStream(t *testing.T) {
 	heir.syncless = true
 	w.run(500)
 	heir.order(topology.Order{Verb: topology.Failover})
-	if w.run(1000); !old.holds || heir.primary != old {
+	w.run(1000)
+	if !old.holds || heir.primary != old {
 		w.fail("the primary must hold writers, and the replica wait")
 	}
 	written := old.offset
@@ -168,11 +172,12 @@ func TestAManualFailoverWaitsForTheStream(t *testing.T) {
 func TestAnEmptyReplicaLeavesTheElectionToOneWithData(t *testing.T) {
 	w := newCluster(t, 4)
 	full, empty := w.machines[3], w.machines[6]
-	empty.syncless, empty.offset = true, 0
+	empty.empty()
 	w.run(timeoutMs)
 	w.machines[0].crash()
 	full.cut = true
-	if w.run(timeoutMs - 100); empty.primary == nil {
+	w.run(timeoutMs - 100)
+	if empty.primary == nil {
 		w.fail("the empty replica has won")
 	}
 	full.cut = false
@@ -197,8 +202,24 @@ func TestASlotMoves(t *testing.T) {
 		w.fail("a slot was given away with its keys")
 	}
 	target.order(topology.Order{Verb: topology.SlotNode, ID: target.id()})
-	if w.awaitOwner(500, target); len(source.view.Migrating)+len(target.view.Importing) > 0 {
+	w.awaitOwner(500, target)
+	if len(source.view.Migrating)+len(target.view.Importing) > 0 {
 		w.fail("the slot is still open")
+	}
+}
+
+func TestWritersWaitUntilImportedSlotsAreSaved(t *testing.T) {
+	w := newCluster(t, 3)
+	target := w.machines[1]
+	var slots topology.Slots
+	slots.Add(0)
+	target.order(topology.Order{Verb: topology.TakeSlots, Slots: &slots})
+	if !target.holds {
+		w.fail("the target takes writes that a restart would delete")
+	}
+	w.awaitOwner(500, target)
+	if target.holds {
+		w.fail("the target still holds its writers back")
 	}
 }
 
@@ -217,7 +238,8 @@ func TestOnlyACrashIsHurried(t *testing.T) {
 		end(primary)
 		w.run(timeoutMs * 3 / 4)
 		primary.start()
-		if w.run(2 * timeoutMs); !w.routes(0, primary) {
+		w.run(2 * timeoutMs)
+		if !w.routes(0, primary) {
 			w.fail("%s was failed over", name)
 		}
 	}
@@ -232,7 +254,8 @@ func TestABidDoesNotWinBecauseAVoterDropsOut(t *testing.T) {
 	heir.order(topology.Order{Verb: topology.ForceFailover})
 	w.run(2 * core.TickMs)
 	heir.order(topology.Order{Verb: topology.Forget, ID: w.machines[1].id()})
-	if w.run(2 * core.TickMs); heir.primary == nil || !w.logged(w.machines[3], "Failover auth granted") {
+	w.run(2 * core.TickMs)
+	if heir.primary == nil || !w.logged(w.machines[3], "Voting for") {
 		w.fail("two votes of four have won, or were not given")
 	}
 }
@@ -245,7 +268,7 @@ func TestASplitVoteIsRepeatedAtOnce(t *testing.T) {
 	w.await("all three win", timeoutMs/2, func() bool {
 		return !slices.ContainsFunc(w.machines[3:], func(m *machine) bool { return m.primary != nil })
 	})
-	if !slices.ContainsFunc(w.machines, func(m *machine) bool { return w.logged(m, "cannot reach quorum") }) {
+	if !slices.ContainsFunc(w.machines, func(m *machine) bool { return w.logged(m, "Too many votes were denied") }) {
 		w.fail("no vote was denied")
 	}
 }
@@ -262,7 +285,7 @@ func TestADeniedStaleClaimIsRepeatedAtOnce(t *testing.T) {
 	w.run(timeoutMs)
 	old.stop()
 	heir.start()
-	w.await("it stands", 3*timeoutMs, func() bool { return w.logged(heir, "Starting a failover election") })
+	w.await("it stands", 3*timeoutMs, func() bool { return w.logged(heir, "Asking for votes") })
 	w.await("it wins before its bid would expire", timeoutMs/2, func() bool { return w.routes(first, heir) })
 	if !slices.ContainsFunc(w.machines, func(m *machine) bool { return w.logged(m, "> reqConfigEpoch") }) {
 		w.fail("no vote was denied")
@@ -284,9 +307,10 @@ func TestALoneEmptyReplicaStandsUnlessToldNotTo(t *testing.T) {
 	for _, refuses := range []bool{false, true} {
 		w := newCluster(t, 3, func(s *core.Settings) { s.NoEmptyFailover = refuses })
 		empty := w.machines[3]
-		empty.syncless, empty.offset = true, 0
+		empty.empty()
 		w.machines[0].crash()
-		if w.run(3 * timeoutMs); (empty.primary != nil) != refuses {
+		w.run(3 * timeoutMs)
+		if (empty.primary != nil) != refuses {
 			w.fail("with if-empty %v", refuses)
 		}
 	}
@@ -296,13 +320,13 @@ func TestALoneEmptyReplicaStandsUnlessToldNotTo(t *testing.T) {
 func TestVotersRefuseAnEmptyReplica(t *testing.T) {
 	w := newCluster(t, 4)
 	full, empty := w.machines[3], w.machines[6]
-	empty.syncless, empty.offset = true, 0
-	w.run(timeoutMs)
-	full.stop()
+	empty.empty()
+	empty.deafTo = full
+	w.run(2 * timeoutMs)
+	full.runScript(5 * timeoutMs) // so that it does not stand itself
 	w.machines[0].crash()
-	empty.configure(func(s *core.Settings) { s.BanMs = 999 }) // too short to be passed on
-	empty.order(topology.Order{Verb: topology.Forget, ID: full.id()})
-	if w.run(990); empty.primary == nil || !w.logged(w.machines[1], "it has no data") {
+	w.run(3 * timeoutMs)
+	if empty.primary == nil || !w.logged(w.machines[1], "it has no data") {
 		w.fail("the empty replica was not refused")
 	}
 }
@@ -331,7 +355,10 @@ func TestNodesFindEachOtherByNameWhenAllAddressesChange(t *testing.T) {
 		for _, m := range w.machines {
 			m.start()
 		}
-		w.await("the cluster serves after a move "+name, 4*timeoutMs, w.settled)
+		w.await("the cluster serves after a move "+name, startMs+timeoutMs/2, w.settled)
+		for i, m := range w.machines[3:] {
+			w.await(m.name+" follows its primary", timeoutMs, func() bool { return m.primary == w.machines[i] && m.following() })
+		}
 	}
 }
 
@@ -376,8 +403,53 @@ func TestACloneIsTurnedAway(t *testing.T) {
 	}
 }
 
-func TestANodeReturnsAtAnotherAddressWhileItsOldLinksHang(t *testing.T) {
+func TestACloneOfAStalledNodeIsTurnedAway(t *testing.T) {
 	w := newCluster(t, 3)
+	original, clone := w.machines[0], w.addMachine()
+	original.stop()
+	clone.write(original.disk)
+	clone.start()
+	w.run(timeoutMs * 3 / 4)
+	if w.machines[1].view.Node(original.id()).IP != original.ip {
+		w.fail("the clone was taken for the node")
+	}
+}
+
+func TestAForgottenNodeStaysAwayDuringItsBan(t *testing.T) {
+	w := newCluster(t, 3)
+	forgotten := w.machines[3]
+	knows := func(m *machine) bool { return m != forgotten && m.view.Node(forgotten.id()) != nil }
+	for _, m := range w.machines {
+		if knows(m) {
+			m.order(topology.Order{Verb: topology.Forget, ID: forgotten.id()})
+		}
+	}
+	for end := w.ms + 5*timeoutMs; w.ms < end; w.run(10) {
+		if slices.ContainsFunc(w.machines, knows) {
+			w.fail("the forgotten node is back")
+		}
+	}
+}
+
+// TestAReplicaCopiesNoOtherShard has another primary get the address of the replica's own.
+func TestAReplicaCopiesNoOtherShard(t *testing.T) {
+	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 15_000 })
+	gone, mover, replica := w.machines[0], w.machines[1], w.machines[3]
+	gone.exit()
+	mover.exit()
+	mover.ip, gone.ip = gone.ip, mover.ip
+	w.hosts[mover.ip], w.hosts[gone.ip] = mover, gone
+	mover.start()
+	w.run(2 * retryMs)
+	if replica.following() || replica.dialsPort == clientPort || replica.seesFailure() {
+		w.fail("the replica dials the old address, or has flagged its primary before the timeout")
+	}
+	gone.start()
+	w.await("it follows again", timeoutMs, func() bool { return replica.primary == gone && replica.following() })
+}
+
+func TestANodeReturnsAtAnotherAddressWhileItsOldLinksHang(t *testing.T) {
+	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 15_000 })
 	moved := w.machines[3]
 	moved.cut = true
 	moved.crash()
@@ -385,7 +457,8 @@ func TestANodeReturnsAtAnotherAddressWhileItsOldLinksHang(t *testing.T) {
 	moved.readdress()
 	moved.cut = false
 	moved.start()
-	if w.await("the others follow it", timeoutMs, w.settled); w.logged(w.machines[0], "was started from a copy") {
+	w.await("the others follow it", 6*core.TickMs, w.settled)
+	if w.logged(w.machines[0], "was started from a copy") {
 		w.fail("it was taken for a clone")
 	}
 }

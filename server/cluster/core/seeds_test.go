@@ -27,7 +27,8 @@ func TestSeeds(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			l := layout{primaries: 3 + int(seed%3), slots: 60, timeoutMs: timeoutMs}
-			if l.replicas = l.primaries + int(seed%4); seed%100 == 1 {
+			l.replicas = l.primaries + int(seed%4)
+			if seed%100 == 1 {
 				l.slots = slot.Count
 			}
 			l.change = func(s *core.Settings) { s.BanMs = banTimeouts * timeoutMs }
@@ -40,6 +41,7 @@ func TestSeeds(t *testing.T) {
 			w.storm(seed%5 == 0)
 			w.heal()
 			w.losePrimary()
+			w.restartOnce()
 			w.handOver()
 			if seed%4 == 0 {
 				w.forgetReplica()
@@ -67,13 +69,23 @@ func (w *world) storm(unvoted bool) {
 		}
 	}
 	order := func(verb topology.Verb) func(*machine) {
-		return func(m *machine) { _ = m.try(topology.Order{Verb: verb}) } // a primary refuses
+		return func(m *machine) {
+			if !m.busy {
+				_ = m.try(topology.Order{Verb: verb}) // a primary refuses
+			}
+		}
 	}
 	faults := []func(*machine){
 		(*machine).crash, (*machine).exit, (*machine).stop, restart((*machine).crash), restart((*machine).exit),
 		restart(func(m *machine) { m.crash(); m.readdress() }),
 		func(m *machine) { m.setCut(true) },
 		func(m *machine) { m.skewMs = w.rand.Int64N(2*w.timeoutMs) - w.timeoutMs },
+		restart(func(m *machine) { m.crash(); m.data = data{} }),
+		restart(func(m *machine) { m.exit(); m.data = m.loaded }),
+		(*machine).fallBehind,
+		func(m *machine) { m.fallBehind(); w.crashPrimaryOf(m) },
+		func(m *machine) { m.hang(1000 + w.rand.Int64N(w.timeoutMs)) },
+		func(m *machine) { m.runScript(w.rand.Int64N(2 * w.timeoutMs)) },
 		order(topology.Failover), order(topology.Failover), order(topology.ForceFailover),
 	}
 	if unvoted {
@@ -87,10 +99,16 @@ func (w *world) storm(unvoted bool) {
 	}
 }
 
+func (w *world) crashPrimaryOf(m *machine) {
+	if m.primary != nil && m.primary.node != nil {
+		m.primary.crash()
+	}
+}
+
 // takeSlot has a primary end the import of a slot, if it is another one's.
 func (w *world) takeSlot(m *machine) {
 	s := w.rand.IntN(w.slots)
-	if source := m.view.Owners[s]; m.primary == nil && source != nil && source != m.view.Myself {
+	if source := m.view.Owner(s); m.primary == nil && !m.busy && source != nil && source != m.view.Myself {
 		if m.try(topology.Order{Verb: topology.SlotImporting, Slot: s, ID: source.ID}) == nil {
 			m.order(topology.Order{Verb: topology.SlotNode, Slot: s, ID: m.id()})
 		}
@@ -106,6 +124,8 @@ func (m *machine) mend() bool {
 		m.resume()
 	case m.cut:
 		m.setCut(false)
+	case m.lagging:
+		m.lagging = false
 	default:
 		return false
 	}
@@ -122,7 +142,7 @@ func (w *world) heal() {
 	}
 	unsettledMs := w.ms
 	w.await("the cluster heals", healTimeouts*w.timeoutMs, func() bool {
-		if !w.settled() {
+		if !w.settled() || !w.all(func(m *machine) bool { return !m.busy && (m.primary == nil || m.following()) }) {
 			unsettledMs = w.ms
 		}
 		return w.ms-unsettledMs > 2*w.timeoutMs
@@ -149,7 +169,8 @@ func (w *world) pickHeir() (heir *machine, slot int) {
 	for _, m := range w.machines {
 		m.syncless = m.primary == old && m != heir
 	}
-	if w.run(w.timeoutMs); heir.primary != old && w.logged(heir, "Migrating to orphaned primary") {
+	w.run(w.timeoutMs)
+	if heir.primary != old && w.logged(heir, "Migrating to orphaned primary") {
 		return w.pickHeir()
 	}
 	return heir, slot
@@ -186,7 +207,8 @@ func (w *world) handOver() {
 	old, written, got := heir.primary, int64(0), int64(0)
 	heir.order(topology.Order{Verb: topology.Failover})
 	for end := w.ms + 1000; old.primary != heir; w.run(1) {
-		if written = old.offset; heir.primary != nil {
+		written = old.offset
+		if heir.primary != nil {
 			got = heir.offset
 		}
 		if w.ms > end {

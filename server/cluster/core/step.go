@@ -34,7 +34,8 @@ type Settings struct {
 	NoEmptyFailover bool // a replica without data never stands by itself
 	BusTLS          bool
 	ReplicateByTLS  bool
-	DetectCrashes   bool // between two nodes that both have it, refused connections are evidence of a crash
+	DetectCrashes   bool // the node takes part in early elections
+	AppendOnly      bool // a crashed primary would restart with all its writes
 	LogPings        bool
 
 	NoRandomPing, NoReconnection bool // for tests
@@ -47,7 +48,25 @@ type Now struct {
 	Following      bool  // the replication link is up
 	PrimaryHeardMs int64 // when that link last carried anything; 0 for never
 
+	CopyAccepted bool // a replica is receiving or loading a full copy that will replace its data
+	// CopyRefusedMs is when a replica last refused a full copy, because the primary had lost data that the replica has.
+	// It is 0 once the replica no longer keeps that data.
+	CopyRefusedMs int64
+
+	Loading bool // the load at the start has not ended
+	Written bool // the data has changed since then
+	// Busy says that a script or a load is in the middle of changing the data. The offset is not final then, and Follow,
+	// Promote, Flush and DropKeys wait.
+	Busy bool
+
+	Acks   []Ack            // of the replicas that receive this primary's stream
 	Grants []topology.Grant // of this node's migrations
+}
+
+// Ack is the offset up to which a replica has acknowledged the stream.
+type Ack struct {
+	ID     string
+	Offset int64
 }
 
 // LinkID names a connection. The node numbers those that it dials from 1 up; the shell those it accepts from -1 down.
@@ -59,7 +78,8 @@ type Event interface{ event() }
 type (
 	// Tick comes every TickMs.
 	Tick struct{}
-	// Poll says only that Now has changed. It is worth sending whenever it has while Node.Hurried.
+	// Poll says only that Now has changed. It is due whenever that happens while Node.Hurried, when the offset has
+	// moved by AckBytes, and when a replica has disconnected.
 	Poll struct{}
 	// Configured brings new settings.
 	Configured struct{ Settings Settings }
@@ -140,9 +160,12 @@ type (
 	}
 	// Follow makes the server a replica of an address.
 	Follow struct {
-		Host string
-		Port int
+		Host  string
+		Port  int
+		Moved bool // the primary is the same node as before, so the data is still guarded against its copies
 	}
+	// Acknowledge has a replica tell its primary its offset.
+	Acknowledge struct{}
 	// Promote makes the server a primary.
 	Promote struct{}
 	// Flush deletes all keys.
@@ -162,18 +185,19 @@ type (
 	}
 )
 
-func (Dial) action()       {}
-func (Close) action()      {}
-func (Send) action()       {}
-func (Save) action()       {}
-func (Follow) action()     {}
-func (Promote) action()    {}
-func (Flush) action()      {}
-func (Route) action()      {}
-func (DropKeys) action()   {}
-func (HoldWrites) action() {}
-func (Deliver) action()    {}
-func (Note) action()       {}
+func (Dial) action()        {}
+func (Close) action()       {}
+func (Send) action()        {}
+func (Save) action()        {}
+func (Follow) action()      {}
+func (Acknowledge) action() {}
+func (Promote) action()     {}
+func (Flush) action()       {}
+func (Route) action()       {}
+func (DropKeys) action()    {}
+func (HoldWrites) action()  {}
+func (Deliver) action()     {}
+func (Note) action()        {}
 
 // Level is how much a Note matters.
 type Level int

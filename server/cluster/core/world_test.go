@@ -135,7 +135,8 @@ func (w *world) form() []*machine {
 	for i := range w.primaries + w.replicas {
 		m := w.addMachine()
 		joined = append(joined, m)
-		if m.start(); i < w.primaries {
+		m.start()
+		if i < w.primaries {
 			slots := w.slotsOf(i)
 			m.order(topology.Order{Verb: topology.AddSlots, Slots: &slots})
 		}
@@ -218,6 +219,6 @@ func (w *world) agree(machines []*machine) bool {
 // routes reports whether all machines that are present serve, and send a slot to an owner.
 func (w *world) routes(slot int, owner *machine) bool {
 	return w.all(func(m *machine) bool {
-		return m.view.OK && m.view.Owners[slot] != nil && m.view.Owners[slot].ID == owner.id()
+		return m.view.OK && m.view.Owner(slot) != nil && m.view.Owner(slot).ID == owner.id()
 	})
 }

@@ -33,9 +33,11 @@ type File struct {
 	Nodes                       []Node
 	CurrentEpoch, LastVoteEpoch uint64
 	BusTLS                      bool // an address has the TLS port, and the plain one follows it
-	// Readdressed numbers the lines in which Parse has found other addresses than this server had written.
-	Readdressed []int
+	// Warnings tell, each with its line, what Parse has found edited, or has had to repair or leave out.
+	Warnings []string
 }
+
+func (n *Node) isMyself() bool { return n.Flags.Has(wire.Myself) }
 
 var flagWords = []struct {
 	flag wire.Flags
@@ -48,7 +50,7 @@ var flagWords = []struct {
 // IsText reports whether s can stand in a line without being taken for part of the format.
 func IsText(s string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool {
-		return c <= ',' || c > 'z' || strings.ContainsRune(";<=>?@[]^`\\", c)
+		return c <= ',' || strings.ContainsRune(";<=>?@[]^{|}~\\\x7f", c)
 	})
 }
 
@@ -64,7 +66,7 @@ func (f *File) Format() []byte {
 		lines = append(lines, n.line(n.IP, port, ","+n.Hostname+n.auxiliary(f.BusTLS)))
 	}
 	lines = append(lines, fmt.Sprintf("vars currentEpoch %d lastVoteEpoch %d", f.CurrentEpoch, f.LastVoteEpoch))
-	return []byte(strings.Join(slices.Insert(lines, len(f.Nodes), sumsLine(lines)), "\n") + "\n")
+	return []byte(strings.Join(slices.Insert(lines, len(f.Nodes), sumsLine(lines, f.LastVoteEpoch)), "\n") + "\n")
 }
 
 // Describe returns the node's line of CLUSTER NODES.
@@ -115,7 +117,8 @@ func (n *Node) line(ip string, port int, names string) string {
 	b := fmt.Appendf(nil, "%s %s:%d@%d%s %s %s %d %d %d %s", n.ID, ip, port, n.BusPort, names, flags, primary,
 		n.PingSentMs, n.PongReceivedMs, n.Epoch, link)
 	for _, r := range n.Slots.Ranges() {
-		if b = fmt.Appendf(b, " %d", r.First); r.Last != r.First {
+		b = fmt.Appendf(b, " %d", r.First)
+		if r.Last != r.First {
 			b = fmt.Appendf(b, "-%d", r.Last)
 		}
 	}

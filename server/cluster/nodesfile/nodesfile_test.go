@@ -43,7 +43,7 @@ func TestValkeysFileIsWrittenBackWithOnlySumsAdded(t *testing.T) {
 	}
 }
 
-// confirm deletes the sums, as the refusal tells an operator to.
+// confirm deletes the sums, as a refusal may tell an operator to.
 func confirm(text []byte) []byte {
 	return regexp.MustCompile(`vars lineSums .*\n`).ReplaceAll(text, nil)
 }
@@ -62,38 +62,31 @@ func TestThePortsFollowTheBus(t *testing.T) {
 	}
 }
 
-// withoutAddresses is what a file says, apart from where its nodes are.
-func withoutAddresses(f *File) File {
-	rest := File{Nodes: slices.Clone(f.Nodes), CurrentEpoch: f.CurrentEpoch, LastVoteEpoch: f.LastVoteEpoch}
-	for i := range rest.Nodes {
-		n := &rest.Nodes[i]
-		n.Endpoint = topology.Endpoint{Zone: n.Zone, ClientTCPPort: n.ClientTCPPort, ClientTLSPort: n.ClientTLSPort}
-	}
-	return rest
-}
-
-// TestDamageAtAnyByteIsFound wants a refusal, unless the file says what it said before, or has another address in the
-// damaged line and reports that.
+// TestDamageAtAnyByteIsFound wants a refusal or a warning, unless the file says what it said before. The vote is never
+// lost.
 func TestDamageAtAnyByteIsFound(t *testing.T) {
 	_, f := valkeysFile(t)
-	f.Nodes[1].Slots, f.LastVoteEpoch = topology.Slots{0xff}, 12
+	me := slices.IndexFunc(f.Nodes, func(n Node) bool { return n.isMyself() })
+	f.Nodes[1].Slots, f.Nodes[me].Slots = topology.Slots{0xf0}, topology.Slots{0x0f}
+	f.CurrentEpoch, f.LastVoteEpoch = 12, 12
 	text := f.Format()
 	for i, was := range text {
-		damaged := [][]byte{append(text[:i:i], text[i+1:]...), text[:i]}
+		damaged := [][]byte{append(text[:i:i], text[i+1:]...)}
+		if i > bytes.Index(text, []byte(" 0-3"))+2 { // a shorter file has no slot to vote for
+			damaged = append(damaged, text[:i])
+		}
 		for _, b := range []byte{was ^ 1, was ^ 0x20, 0, ' ', '\n', '7'} {
 			if b != was {
 				damaged = append(damaged, append(append(text[:i:i], b), text[i+1:]...))
 			}
 		}
-		line := 1 + bytes.Count(text[:i], []byte("\n"))
 		for _, d := range damaged {
 			got, err := Parse(d, false)
 			fault, refused := errors.AsType[*Error](err)
 			switch {
 			case refused && fault.Line >= 1 && fault.Reason != "":
 			case err == nil && reflect.DeepEqual(got, f):
-			case err == nil && slices.Equal(got.Readdressed, []int{line}) &&
-				reflect.DeepEqual(withoutAddresses(got), withoutAddresses(f)):
+			case err == nil && len(got.Warnings) > 0 && got.LastVoteEpoch >= f.LastVoteEpoch:
 			default:
 				t.Fatalf("byte %d: %v for\n%s", i, err, d)
 			}
@@ -104,36 +97,59 @@ func TestDamageAtAnyByteIsFound(t *testing.T) {
 func TestEdits(t *testing.T) {
 	_, f := valkeysFile(t)
 	text := string(f.Format())
-	for _, tc := range []struct {
-		name, pattern, with string
-		readdressed         []int
-		refusal             string
-	}{
-		{name: "a pod's new address", pattern: `[\d.]+(:\S+ myself)`, with: "10.1.22.133$1", readdressed: []int{3}},
-		{name: "all addresses", pattern: `127.0.0.1|192.0.2.1`, with: "10.0.0.9", readdressed: []int{1, 2, 3}},
-		{name: "IPv6 and a port", pattern: `127.0.0.1:7402`, with: "fd00::2:6379", readdressed: []int{2}},
-		{name: "an editor's line ends", pattern: `\n`, with: " \r\n\r\n"},
-		{name: "a byte order mark", pattern: `^`, with: "\ufeff"},
-		{name: "an unset variable", pattern: `127.0.0.1:7401`, with: ":7401", refusal: "line 3: an address has been"},
-		{name: "half an address", pattern: `127.0.0.1:7402`, with: "127.0.1:7402", refusal: "line 2: an address has been"},
-		{name: "fewer slots", pattern: `0-16383`, with: "0-100", refusal: "line 2: the line does not match"},
-		{name: "an older vote", pattern: `VoteEpoch 3`, with: "VoteEpoch 2", refusal: "line 5: the line does not match"},
-		{name: "a node removed", pattern: `^.*\n`, refusal: "line 1: the line does not match"},
+	for _, tc := range []struct{ name, pattern, with, want string }{
+		{"an editor's line ends", `\n`, " \r\n\r\n", ""},
+		{"a byte order mark", `^`, "\ufeff", ""},
+		{"a comment", `^`, "# moved on Monday\n", ""},
+		{"zeros after a power cut", `$`, "\x00\x00\x00", ""},
+		{"another order", `^(.*\n)(.*\n)`, "$2$1", ""},
+		{"a pod's new address", `[\d.]+(:\S+ myself)`, "10.1.22.133$1", "line 3: the line was edited"},
+		{"a name for an address", `127.0.0.1:7402`, "node-2.local:7402", "line 2: the line was edited"},
+		{"an empty address", `127.0.0.1:7402`, ":7402", "line 2: the node has no address"},
+		{"a variable", `127.0.0.1:7401`, "$$IP:7401", `line 3: "$IP" is left out`},
+		{"fewer slots", `0-16383`, "0-100", "line 2: the line was edited"},
+		{"a node removed", `^.*\n`, "", "line 3: 1 of the lines"},
+		{"the primary removed", `.*0-16383\n`, "", "line 2: the node " + f.Nodes[1].ID + " has no line"},
+		{"a later epoch", `currentEpoch \d+`, "currentEpoch 100", "line 5: the line was edited"},
+		{"a later vote", `VoteEpoch 3`, "VoteEpoch 9", "line 5: the line was edited"},
+		{"an older vote", `VoteEpoch 3`, "VoteEpoch 2", "refused: line 5: the node has voted in epoch 3"},
+		{"no vote", `vars cur.*\n`, "", "refused: line 4: the node has voted in epoch 3"},
+		{"two owners", `^(.*)\n`, "$1 5\n", "refused: line 2: slot 5 is assigned twice"},
 	} {
-		edited := []byte(regexp.MustCompile(tc.pattern).ReplaceAllString(text, tc.with))
-		got, err := Parse(edited, false)
-		if tc.refusal == "" {
-			if err != nil || !slices.Equal(got.Readdressed, tc.readdressed) {
-				t.Errorf("%s: %+v, %v", tc.name, got, err)
-			}
-			continue
+		edited := regexp.MustCompile(tc.pattern).ReplaceAllString(text, tc.with)
+		if got := verdict(edited); !strings.HasPrefix(got, tc.want) || tc.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
 		}
-		if fault, ok := errors.AsType[*Error](err); !ok || !fault.OnlySums || !strings.HasPrefix(err.Error(), tc.refusal) {
-			t.Errorf("%s: got %v, want %s", tc.name, err, tc.refusal)
-		}
-		if _, err := Parse(confirm(edited), false); err != nil {
-			t.Errorf("%s, confirmed: %v", tc.name, err)
-		}
+	}
+}
+
+// verdict is the refusal of a file, or its warnings.
+func verdict(text string) string {
+	f, err := Parse([]byte(text), false)
+	if err != nil {
+		return "refused: " + err.Error()
+	}
+	return strings.Join(f.Warnings, "; ")
+}
+
+// TestFileOfRelease16e15aba has sums without a copy of the vote, so an edit of its epochs needs a confirmation.
+func TestFileOfRelease16e15aba(t *testing.T) {
+	text, err := os.ReadFile("testdata/16e15aba.conf")
+	if got := verdict(string(text)); err != nil || got != "" {
+		t.Fatal(err, got)
+	}
+	edited := bytes.Replace(text, []byte("currentEpoch 1"), []byte("currentEpoch 5"), 1)
+	got := verdict(string(edited))
+	if !strings.Contains(got, "vote may be lost") || verdict(string(confirm(edited))) != "" {
+		t.Errorf("edited epochs: %q", got)
+	}
+}
+
+func TestNamesBeyondASCII(t *testing.T) {
+	_, f := valkeysFile(t)
+	f.Nodes[0].Name, f.Nodes[0].Zone = "München\u00a01`", "z\xfcrich"
+	if again, err := Parse(f.Format(), false); err != nil || !reflect.DeepEqual(f, again) {
+		t.Errorf("%s: %v", f.Format(), err)
 	}
 }
 
@@ -143,21 +159,22 @@ func TestFilesWithoutSums(t *testing.T) {
 	if f, err := Parse([]byte(me+vars), false); err != nil || f.Nodes[0].IP != "::1" || f.Nodes[0].BusPort != 17000 {
 		t.Errorf("the oldest form: %v", err)
 	}
-	of92 := strings.Replace(me, ":7000", ":7000@17000,,replica-priority=5", 1)
-	if _, err := Parse([]byte(of92+strings.TrimSuffix(vars, "\n")), false); err != nil {
-		t.Errorf("with a priority, and without the last newline: %v", err)
-	}
-	for text, want := range map[string]string{
-		me + "\n":                      "line 1: the file ends before",
-		me + "\n" + me + vars:          "line 2: line 1 has the same ID",
-		me + " 9" + vars:               "line 1: slot 9 is assigned twice",
-		me + " 16384" + vars:           `line 1: "16384" is not a valid slot`,
-		me + " [1->-" + b + "]" + vars: "line 1: the node " + b,
-		me + "\n" + b + " :0@0 boss - 0 0 0 connected" + vars: `line 2: the flag "boss" is unknown`,
-		b + " :0@0 master - 0 0 0 connected" + vars:           "line 2: no node has the flag myself",
+	with := func(field string) string { return strings.Replace(me, ":7000", ":7000@17000,,"+field, 1) }
+	for _, tc := range [][2]string{
+		{with("replica-priority=5") + strings.TrimSuffix(vars, "\n"), ""},
+		{me + " 9" + strings.ToUpper(vars), ""},
+		{with("client-ipv4="+b) + vars, "line 1: an address for clients is left out"},
+		{me + vars + "vars colour red", `line 3: the unknown variable "colour"`},
+		{me + " [1->-" + b + "]" + vars, "line 1: the node " + b},
+		{strings.TrimSuffix(me, "0-9"), "line 1: lastVoteEpoch is missing"},
+		{me + "\n", "refused: line 1: the file ends before"},
+		{me + "\n" + me + vars, "refused: line 2: line 1 has the same ID"},
+		{me + " 16384" + vars, `refused: line 1: "16384" is not a valid slot`},
+		{me + "\n" + b + " :0@0 boss - 0 0 0 connected" + vars, `refused: line 2: the flag "boss" is unknown`},
+		{b + " :0@0 master - 0 0 0 connected" + vars, "refused: line 2: no node has the flag myself"},
 	} {
-		if _, err := Parse([]byte(text), false); err == nil || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%q: got %v, want %s", text, err, want)
+		if got := verdict(tc[0]); !strings.HasPrefix(got, tc[1]) || tc[1] == "" && got != "" {
+			t.Errorf("%q: got %q, want %q", tc[0], got, tc[1])
 		}
 	}
 }

@@ -1,12 +1,16 @@
 package nodesfile
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"valkey/internal/slot"
+	"valkey/internal/textfile"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
 )
@@ -15,16 +19,11 @@ import (
 type Error struct {
 	Line   int // from 1
 	Reason string
-	// OnlySums says that the file would be read without its checksums: it may have been edited on purpose.
-	OnlySums bool
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
 
-const (
-	busPortOffset = 10000
-	byteOrderMark = "\ufeff"
-)
+const busPortOffset = 10000
 
 // parser reads one line after the other, and keeps the first fault.
 type parser struct {
@@ -34,10 +33,18 @@ type parser struct {
 	owned topology.Slots
 	err   error
 
-	hasEpoch, hasVote bool
-	sums              string // the value of SumsVariable
-	sumsLine          int    // 0 without one
+	voteLine int // that has given lastVoteEpoch; 0 until one has
+	sums     sums
 }
+
+func (p *parser) warn(format string, args ...any) {
+	if len(p.file.Warnings) < warningsMax {
+		p.file.Warnings = append(p.file.Warnings, fmt.Sprintf("line %d: %s", p.line, fmt.Sprintf(format, args...)))
+	}
+}
+
+// warningsMax bounds what one file adds to the log.
+const warningsMax = 20
 
 func (p *parser) fail(format string, args ...any) {
 	if p.err == nil {
@@ -45,15 +52,21 @@ func (p *parser) fail(format string, args ...any) {
 	}
 }
 
-// Parse reads a nodes file. Exactly one of its nodes has the flag Myself, and every ID that it refers to has a line.
-// busTLS says which port an address has in the old form, which does not tell. The error is an *Error.
-func Parse(text []byte, busTLS bool) (*File, error) {
+// Parse reads a nodes file. It accepts what Valkey does, unless a vote would be lost or a slot have two owners. Exactly
+// one node of the result has the flag Myself, and every ID that it refers to is that of a node. busTLS says which port
+// an address has in the old form, which does not tell. The error is an *Error.
+func Parse(data []byte, busTLS bool) (*File, error) {
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return nil, &Error{Line: 1, Reason: err.Error()}
+	}
 	p := parser{file: File{BusTLS: busTLS}, lines: map[string]int{}}
 	var lines [][]string
-	for line := range strings.Lines(strings.TrimPrefix(string(text), byteOrderMark)) {
-		words := strings.Fields(line)
+	for line := range strings.Lines(text) {
+		words := fields(textfile.TrimMark(line))
 		lines = append(lines, words)
-		switch p.line = len(lines); {
+		p.line = len(lines)
+		switch {
 		case len(words) == 0:
 		case isVars(words):
 			p.vars(words[1:])
@@ -61,30 +74,56 @@ func Parse(text []byte, busTLS bool) (*File, error) {
 			p.node(words)
 		}
 	}
-	if !p.hasEpoch || !p.hasVote {
-		p.fail("the file ends before it has given currentEpoch and lastVoteEpoch")
+	p.resolveReferences()
+	if p.err == nil {
+		p.checkVote(len(lines), p.findEdits(lines))
 	}
-	p.checkReferences()
-	p.checkSums(lines)
 	if p.err != nil {
 		return nil, p.err
 	}
 	return &p.file, nil
 }
 
+// fields returns the words of a line without their quotes, and none of a comment. A name may contain a space that is
+// not ASCII's. A zero byte ends the line, as in Valkey.
+func fields(line string) []string {
+	line, _, _ = strings.Cut(line, "\x00")
+	words := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c >= '\t' && c <= '\r' })
+	if len(words) == 0 || words[0][0] == '#' {
+		return nil
+	}
+	for i, word := range words {
+		words[i] = strings.Trim(word, `"'`)
+	}
+	return words
+}
+
 func isVars(words []string) bool { return strings.EqualFold(words[0], "vars") }
 
+// number reads the digits that a word begins with, as Valkey does. It returns 0 in place of more than a limit.
 func (p *parser) number(word, what string, most uint64) uint64 {
-	n, err := strconv.ParseUint(word, 10, 64)
+	digits := strings.TrimSuffix(word, strings.TrimLeft(word, "0123456789"))
+	n, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || n > most {
-		p.fail("%.50q is not a valid %s", word, what)
-		return 0
+		n, digits = 0, "0"
+	}
+	if digits != word {
+		p.warn("the %s %.50q is read as %d", what, word, n)
 	}
 	return n
 }
 
 func (p *parser) port(word string) int { return int(p.number(word, "port", math.MaxUint16)) }
-func (p *parser) slot(word string) int { return int(p.number(word, "slot", slot.Count-1)) }
+
+// slot fails on a word that is no slot: to guess would give the node a slot of another.
+func (p *parser) slot(word string) int {
+	n, err := strconv.ParseUint(word, 10, 64)
+	if err != nil || n >= slot.Count {
+		p.fail("%.50q is not a valid slot", word)
+		return 0
+	}
+	return int(n)
+}
 
 func (p *parser) id(word string) string {
 	if !wire.IsID(word) {
@@ -93,28 +132,43 @@ func (p *parser) id(word string) string {
 	return word
 }
 
+// text leaves out a name or address that cannot be one. The bus tells the right one.
 func (p *parser) text(word string) string {
 	if !IsText(word) {
-		p.fail("%.50q has a character that an address or name cannot have", word)
+		p.warn("%.50q is left out: it has a character that an address or name cannot have", word)
+		return ""
+	}
+	return word
+}
+
+// clientIP does not quote a wrong value, which may be the internal secret of a Redis node.
+func (p *parser) clientIP(word string) string {
+	if word != "" && !wire.IsIP(word) {
+		p.warn("an address for clients is left out: it is no IP address")
+		return ""
 	}
 	return word
 }
 
 func (p *parser) vars(words []string) {
-	if len(words) == 0 || len(words)%2 != 0 {
+	if len(words)%2 != 0 {
 		p.fail("vars needs names, each with a value")
 		return
 	}
 	for i := 0; i < len(words); i += 2 {
-		switch words[i] {
-		case "currentEpoch":
-			p.file.CurrentEpoch, p.hasEpoch = p.number(words[i+1], "epoch", math.MaxUint64), true
-		case "lastVoteEpoch":
-			p.file.LastVoteEpoch, p.hasVote = p.number(words[i+1], "epoch", math.MaxUint64), true
-		case SumsVariable:
-			p.sums, p.sumsLine = words[i+1], p.line
+		switch name, value := words[i], words[i+1]; {
+		case strings.EqualFold(name, "currentEpoch"):
+			p.file.CurrentEpoch = p.number(value, "epoch", math.MaxUint64)
+		case strings.EqualFold(name, "lastVoteEpoch"):
+			vote, err := strconv.ParseUint(value, 10, 64)
+			if err != nil {
+				p.fail("%.50q is not a valid lastVoteEpoch", value)
+			}
+			p.file.LastVoteEpoch, p.voteLine = max(p.file.LastVoteEpoch, vote), p.line
+		case name == sumsVariable:
+			p.sums.read(value, p.line)
 		default:
-			p.fail("the variable %.50q is unknown", words[i])
+			p.warn("the unknown variable %.50q is left out", name)
 		}
 	}
 }
@@ -131,14 +185,17 @@ func (p *parser) node(words []string) {
 	p.lines[n.ID] = p.line
 	p.address(&n, words[1])
 	n.Flags = p.flags(words[2])
-	if words[3] != "-" {
+	if !strings.HasPrefix(words[3], "-") {
 		n.Primary = p.id(words[3])
 	}
 	n.PingSentMs = int64(p.number(words[4], "time", math.MaxInt64))
 	n.PongReceivedMs = int64(p.number(words[5], "time", math.MaxInt64))
 	n.Epoch = p.number(words[6], "epoch", math.MaxUint64)
-	if !n.Connected && words[7] != "disconnected" {
-		p.fail("%.50q is not the state of a link", words[7])
+	if n.isMyself() {
+		n.Flags &^= wire.Handshake
+	} else if n.IP == "" && !n.Flags.Has(wire.NoAddress) {
+		p.warn("the node has no address until it makes contact")
+		n.Flags |= wire.NoAddress
 	}
 	for _, word := range words[8:] {
 		p.slots(&n, word)
@@ -156,10 +213,12 @@ func (p *parser) address(n *Node, word string) {
 	}
 	port, bus, hasBus := strings.Cut(parts[0][colon+1:], "@")
 	first := p.port(port)
-	if n.IP, n.TCPPort = p.text(parts[0][:colon]), first; p.file.BusTLS {
+	n.IP, n.TCPPort = p.text(parts[0][:colon]), first
+	if p.file.BusTLS {
 		n.TCPPort, n.TLSPort = 0, first
 	}
-	if n.BusPort = min(first+busPortOffset, math.MaxUint16); hasBus {
+	n.BusPort = min(first+busPortOffset, math.MaxUint16)
+	if hasBus {
 		n.BusPort = p.port(bus)
 	}
 	if len(parts) == 1 {
@@ -175,9 +234,9 @@ func (p *parser) address(n *Node, word string) {
 		case "availability-zone":
 			n.Zone = p.text(value)
 		case "client-ipv4":
-			n.ClientIPv4 = p.text(value)
+			n.ClientIPv4 = p.clientIP(value)
 		case "client-ipv6":
-			n.ClientIPv6 = p.text(value)
+			n.ClientIPv6 = p.clientIP(value)
 		case "client-tcp-port":
 			n.ClientTCPPort = p.port(value)
 		case "client-tls-port":
@@ -189,13 +248,13 @@ func (p *parser) address(n *Node, word string) {
 		case "replica-priority": // of Valkey 9.2. It is not written, as 9.1 would refuse it; every ping carries it.
 			p.number(value, "priority", math.MaxUint32)
 		default:
-			p.fail("the field %.50q is unknown", name)
+			p.warn("the unknown field %.50q is left out", name)
 		}
 	}
 }
 
 func (p *parser) flags(list string) (flags wire.Flags) {
-	for word := range strings.SplitSeq(list, ",") {
+	for word := range strings.SplitSeq(strings.ToLower(list), ",") {
 		word = strings.NewReplacer("primary", "master", "replica", "slave").Replace(word)
 		known := word == "noflags"
 		for _, f := range flagWords {
@@ -231,10 +290,10 @@ func (p *parser) slots(n *Node, word string) {
 	}
 	first, last := p.slot(from), p.slot(to)
 	if first > last {
-		p.fail("the range %s runs backward", word)
+		p.warn("the range %s runs backward, and is left out", word)
 	}
 	for s := first; s <= last && p.err == nil; s++ {
-		if p.owned.Has(s) {
+		if p.owned.Has(s) && !n.Slots.Has(s) {
 			p.fail("slot %d is assigned twice", s)
 		}
 		p.owned.Add(s)
@@ -242,31 +301,40 @@ func (p *parser) slots(n *Node, word string) {
 	}
 }
 
-func (p *parser) checkReferences() {
+// resolveReferences wants one line for the node itself, and adds the nodes that are named but have no line.
+func (p *parser) resolveReferences() {
 	end, selves := p.line, 0
+	var added []Node
+	resolve := func(id, shard string) {
+		if p.lines[id] == 0 {
+			p.warn("the node %s has no line, and no address until it makes contact", id)
+			p.lines[id] = p.line
+			added = append(added, Node{ID: id, ShardID: cmp.Or(shard, id), Flags: wire.Primary | wire.NoAddress})
+		}
+	}
 	for i := range p.file.Nodes {
 		n := &p.file.Nodes[i]
 		p.line = p.lines[n.ID]
-		if n.Flags.Has(wire.Myself) {
-			if selves++; selves > 1 {
+		if n.isMyself() {
+			selves++
+			if selves > 1 {
 				p.fail("a second node has the flag myself")
 			}
 		}
 		if n.Primary == n.ID {
-			p.fail("the node replicates itself")
-		}
-		if n.Primary != "" && p.lines[n.Primary] == 0 {
-			p.fail("the primary %s has no line", n.Primary)
+			p.warn("the node cannot replicate itself")
+			n.Primary = ""
+		} else if n.Primary != "" {
+			resolve(n.Primary, n.ShardID)
 		}
 		for _, marks := range []map[int]string{n.Migrating, n.Importing} {
-			for s, id := range marks {
-				if p.lines[id] == 0 {
-					p.fail("the node %s, with which slot %d is open, has no line", id, s)
-				}
+			for _, id := range slices.Sorted(maps.Values(marks)) {
+				resolve(id, "")
 			}
 		}
 	}
-	if p.line = end; selves == 0 {
+	p.file.Nodes, p.line = append(p.file.Nodes, added...), end
+	if selves == 0 {
 		p.fail("no node has the flag myself")
 	}
 }

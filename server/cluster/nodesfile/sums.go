@@ -3,101 +3,127 @@ package nodesfile
 import (
 	"fmt"
 	"hash/crc32"
-	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// SumsVariable holds checksums, by which damage is found that the grammar would let through. Valkey skips a variable
-// that it does not know, and writes the file without it. The variable has a line of its own before the last one:
+// sumsVariable holds what shows that a file was edited. Valkey skips a variable that it does not know, and writes the
+// file without it. The variable has a line of its own before the last one:
 //
-//	vars lineSums <line>/<addresses>,...,<list>
+//	vars lineSums vote:<lastVoteEpoch> lineSums <line>/<addresses>,...,<list>
 //
-// Each other line has two CRC-32s of its words: one without its addresses, and one of them alone, since start scripts
-// put a pod's new address into the file. The last sum is that of the list before it.
-const SumsVariable = "lineSums"
+// Each other line has two CRC-32s of its words: one without its addresses, and one of them alone. The last sum is that
+// of the list before it. The copy of the vote stands under the same name because release 16e15aba refuses any other
+// variable, and reads only the last value.
+const sumsVariable = "lineSums"
+
+const votePrefix = "vote:"
+
+// sums are the values of sumsVariable in a file.
+type sums struct {
+	line    int // 0 in a file without them
+	list    string
+	vote    uint64
+	hasVote bool
+}
+
+func (s *sums) read(value string, line int) {
+	s.line = line
+	if number, isVote := strings.CutPrefix(value, votePrefix); isVote {
+		vote, err := strconv.ParseUint(number, 10, 64)
+		s.vote, s.hasVote = vote, err == nil
+	} else {
+		s.list = value
+	}
+}
 
 func sum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 
-func sumsLine(lines []string) string {
+func sumsLine(lines []string, vote uint64) string {
 	var list strings.Builder
 	for _, line := range lines {
-		rest, addresses := splitAddresses(strings.Fields(line))
-		list.WriteString(sum(rest) + "/" + sum(strings.Join(addresses, ",")) + ",")
+		list.WriteString(sumsOf(fields(line)) + ",")
 	}
-	return "vars " + SumsVariable + " " + list.String() + sum(list.String())
+	return fmt.Sprintf("vars %s %s%d %[1]s %[4]s%s", sumsVariable, votePrefix, vote, list.String(), sum(list.String()))
 }
 
 // addressFields are the auxiliary fields that say where a node is.
 var addressFields = []string{"client-ipv4", "client-ipv6", "tls-port", "tcp-port"}
 
-// splitAddresses takes ip:port@busport, the hostname and the values of addressFields out of a line.
-func splitAddresses(words []string) (rest string, addresses []string) {
+// sumsOf is a line's entry in the list. Its addresses are ip:port@busport, the hostname and the addressFields.
+func sumsOf(words []string) string {
 	if isVars(words) {
-		return strings.Join(words, " "), nil
+		return sum(strings.Join(words, " ")) + "/" + sum("")
 	}
+	var addresses []string
 	parts := strings.Split(words[1], ",")
 	for i, part := range parts {
-		if name, value, _ := strings.Cut(part, "="); i < 2 {
+		name, value, _ := strings.Cut(part, "=")
+		if i < 2 {
 			parts[i], addresses = "", append(addresses, part)
 		} else if slices.Contains(addressFields, name) {
 			parts[i], addresses = name, append(addresses, value)
 		}
 	}
-	return words[0] + " " + strings.Join(parts, ",") + " " + strings.Join(words[2:], " "), addresses
+	rest := words[0] + " " + strings.Join(parts, ",") + " " + strings.Join(words[2:], " ")
+	return sum(rest) + "/" + sum(strings.Join(addresses, ","))
 }
 
-// checkSums holds the lines of a file that has sums, and whose grammar is right, to them.
-func (p *parser) checkSums(lines [][]string) {
-	if p.sumsLine == 0 || p.err != nil {
-		return
+// findEdits warns of the lines that differ from those that this server wrote. It reports whether the file has sums
+// that vouch for its epochs.
+func (p *parser) findEdits(lines [][]string) (epochsIntact bool) {
+	if p.sums.line == 0 {
+		return false
 	}
-	sums := strings.Split(p.sums, ",")
-	sums, own := sums[:len(sums)-1], sums[len(sums)-1]
-	if p.line = p.sumsLine; own != sum(strings.TrimSuffix(p.sums, own)) {
-		p.mismatch("the checksums are damaged")
+	entries := strings.Split(p.sums.list, ",")
+	entries, own := entries[:len(entries)-1], entries[len(entries)-1]
+	p.line = p.sums.line
+	if own != sum(strings.TrimSuffix(p.sums.list, own)) {
+		p.warn("the checksums were edited")
 	}
-	nodes := p.file.Nodes
+	written, missing := map[string]bool{}, len(entries)
+	for _, entry := range entries {
+		written[entry] = true
+	}
 	for i, words := range lines {
-		if p.line = i + 1; len(words) == 0 || p.line == p.sumsLine {
+		p.line = i + 1
+		if len(words) == 0 || p.line == p.sums.line {
 			continue
 		}
-		if len(sums) == 0 {
-			p.mismatch("the line has no checksum")
-			return
-		}
-		rest, addresses := splitAddresses(words)
-		ofRest, ofAddresses, _ := strings.Cut(sums[0], "/")
-		switch {
-		case ofRest != sum(rest):
-			p.mismatch("the line does not match its checksum")
-		case ofAddresses == sum(strings.Join(addresses, ",")):
-		case isVars(words) || !nodes[0].wellAddressed():
-			p.mismatch("an address has been changed into one that is not well formed")
-		default:
-			p.file.Readdressed = append(p.file.Readdressed, p.line)
-		}
-		if sums = sums[1:]; !isVars(words) {
-			nodes = nodes[1:]
+		missing--
+		if !written[sumsOf(words)] {
+			p.warn("the line was edited")
+		} else if p.line == p.voteLine {
+			epochsIntact = true
 		}
 	}
-	if len(sums) > 0 {
-		p.mismatch("a line is missing")
+	p.line = p.sums.line
+	if missing > 0 {
+		p.warn("%d of the lines that this line counts were deleted", missing)
 	}
+	return epochsIntact
 }
 
-func (p *parser) mismatch(reason string) {
-	if p.err == nil {
-		p.err = &Error{Line: p.line, Reason: reason, OnlySums: true}
+// checkVote refuses a file with which the node could vote twice in one epoch.
+func (p *parser) checkVote(lastLine int, epochsIntact bool) {
+	f, edited := &p.file, p.sums.line != 0 && !epochsIntact
+	voter := slices.ContainsFunc(f.Nodes, func(n Node) bool { return n.isMyself() && !n.Slots.Empty() })
+	p.line = lastLine
+	switch {
+	case edited && p.sums.hasVote && f.LastVoteEpoch < p.sums.vote:
+		p.fail("the node has voted in epoch %d, and the file no longer says so. End it with the line "+
+			"\"vars currentEpoch %d lastVoteEpoch %[1]d\"", p.sums.vote, max(f.CurrentEpoch, p.sums.vote))
+	case p.sums.hasVote || !voter:
+		if p.voteLine == 0 {
+			p.warn("lastVoteEpoch is missing")
+		}
+	case p.voteLine == 0:
+		p.fail("the file ends before it has given lastVoteEpoch, so the node could vote twice. End it with the line " +
+			"\"vars currentEpoch N lastVoteEpoch N\", where N is cluster_current_epoch in another node's CLUSTER INFO")
+	case edited:
+		p.fail("the epochs were edited, and the node's last vote may be lost. If lastVoteEpoch was not lowered, confirm "+
+			"that by deleting the line that begins with \"vars %s\"", sumsVariable)
 	}
-}
-
-func (n *Node) wellAddressed() bool {
-	isIP := func(s string) bool {
-		_, err := netip.ParseAddr(s)
-		return err == nil
-	}
-	isOptionalIP := func(s string) bool { return s == "" || isIP(s) }
-	isName := !strings.ContainsAny(n.Hostname, ":/") // IsText has refused the rest
-	return isIP(n.IP) && isOptionalIP(n.ClientIPv4) && isOptionalIP(n.ClientIPv6) && isName
+	f.CurrentEpoch = max(f.CurrentEpoch, f.LastVoteEpoch)
 }

@@ -2,7 +2,11 @@
 // slot. The node's rules produce a View, and the engine routes commands by it.
 package topology
 
-import "valkey/internal/slot"
+import (
+	"slices"
+
+	"valkey/internal/slot"
+)
 
 type (
 	// Slots is a set of hash slots.
@@ -36,15 +40,69 @@ type Node struct {
 	Slots    Slots   // that it owns; none for a replica
 }
 
-// View is the cluster at one moment. Once it has been handed out, only the nodes' offsets change.
+// View is the cluster at one moment. Once it has been handed out, only the nodes' offsets and the cache change.
 type View struct {
 	Myself *Node
 	Nodes  []*Node // ordered by ID, Myself included
 	OK     bool    // false while the cluster is down
 
-	Owners [slot.Count]*Node // nil for a slot that nobody serves
 	// Migrating and Importing are the open slots of Myself's shard, with the node at the other end.
 	Migrating, Importing map[int]*Node
+
+	Runs  []Run     // the slots that have an owner, in ascending order; set by IndexSlots
+	runOf *runIndex // nil before IndexSlots
+
+	// SlotsReplies caches the replies to CLUSTER SLOTS, which clients poll. The engine lock guards it.
+	SlotsReplies map[string][]byte
+}
+
+// Run is a longest range of slots with one owner.
+type Run struct {
+	Range
+	Owner *Node
+}
+
+// runIndex has for each slot 1 + its place in View.Runs, or 0 if nobody serves the slot. It holds no pointers, so that
+// views can share it and the collector skips it: a resharding makes several views for every slot.
+type runIndex [slot.Count]uint16
+
+// IndexSlots derives the owners of the slots from the nodes. The previous view, which may be nil, saves work.
+func (v *View) IndexSlots(previous *View) {
+	v.Runs = nil
+	for _, n := range v.Nodes {
+		for _, r := range n.Slots.Ranges() {
+			v.Runs = append(v.Runs, Run{r, n})
+		}
+	}
+	slices.SortFunc(v.Runs, func(a, b Run) int { return a.First - b.First })
+	if previous != nil && slices.EqualFunc(v.Runs, previous.Runs, func(a, b Run) bool { return a.Range == b.Range }) {
+		v.runOf = previous.runOf
+		return
+	}
+	v.runOf = new(runIndex)
+	for i, r := range v.Runs {
+		places := v.runOf[r.First : r.Last+1]
+		places[0] = uint16(i + 1)
+		for filled := 1; filled < len(places); filled *= 2 {
+			copy(places[filled:], places[:filled])
+		}
+	}
+}
+
+// Owner returns the node that serves a slot, or nil.
+func (v *View) Owner(slot int) *Node {
+	if v.runOf == nil || v.runOf[slot] == 0 {
+		return nil
+	}
+	return v.Runs[v.runOf[slot]-1].Owner
+}
+
+// LastOfRun returns the last of the slots from one on that all have the same owner. It is that slot if it has none.
+func (v *View) LastOfRun(slot int) int {
+	if v.Owner(slot) == nil {
+		return slot
+	}
+	return v.Runs[v.runOf[slot]-1].Last
 }
 
 // Node returns the node with an ID, or nil.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"net/netip"
 )
 
 var (
@@ -70,6 +71,20 @@ func (d *decoder) text(width int) string {
 	return string(s)
 }
 
+// IsIP reports whether a text is an IP address.
+func IsIP(s string) bool {
+	_, err := netip.ParseAddr(s)
+	return err == nil
+}
+
+// ip returns an empty text in place of one that is no IP address.
+func (d *decoder) ip(width int) string {
+	if s := d.text(width); IsIP(s) {
+		return s
+	}
+	return ""
+}
+
 func (d *decoder) id() string {
 	s := d.text(IDLength)
 	if !IsID(s) {
@@ -132,7 +147,7 @@ func (d *decoder) header(h *Header) (extensions int) {
 	d.raw(reservedLength)
 	h.OtherPort, h.BusPort, h.Flags = d.u16(), d.u16(), Flags(d.u16())
 	h.Down, h.Hints = d.u8() != 0, Hints(d.u8())
-	h.Staying = d.u16()&stayingBit != 0
+	h.Marks = Marks(d.u16())
 	return extensions
 }
 
@@ -194,9 +209,9 @@ func (d *decoder) extension(x *Extensions) {
 	case extName:
 		x.Name = value.text(whole)
 	case extClientIPv4:
-		x.ClientIPv4 = value.text(whole)
+		x.ClientIPv4 = value.ip(whole) // Redis 8 sends its internal secret under this number
 	case extClientIPv6:
-		x.ClientIPv6 = value.text(whole)
+		x.ClientIPv6 = value.ip(whole)
 	case extZone:
 		x.Zone = value.text(whole)
 	case extClientPort:

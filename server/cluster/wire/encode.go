@@ -74,14 +74,11 @@ func (e *encoder) header(m *Message, extensions int) {
 	e.u16(m.OtherPort)
 	e.u16(m.BusPort)
 	e.u16(int(m.Flags))
-	var state, last byte
+	var state byte
 	if m.Down {
 		state = 1
 	}
-	if m.Staying {
-		last = stayingBit
-	}
-	e.raw([]byte{state, byte(m.Hints), 0, last})
+	e.raw([]byte{state, byte(m.Hints), 0, byte(m.Marks)})
 }
 
 func (e *encoder) gossip(g *Gossip) {

@@ -68,7 +68,8 @@ func (f Flags) Has(g Flags) bool { return f&g != 0 }
 
 // Set sets or clears the flags g.
 func (f *Flags) Set(g Flags, on bool) {
-	if *f &^= g; on {
+	*f &^= g
+	if on {
 		*f |= g
 	}
 }
@@ -82,6 +83,31 @@ const (
 	ForceAck                     // vote although the sender's primary has not failed
 	Extensible                   // the sender reads extensions
 )
+
+// Marks are this server's additions to a header. They fill its last byte, which Valkey sets to zero and does not read.
+// Valkey fills the three bytes of hints from the other end. The highest bit must stay clear: earlier releases take it
+// as leave to fail the sender over as soon as it crashes, whatever its replicas have.
+type Marks uint8
+
+// The marks of a message.
+const (
+	ElectsEarly Marks = 0x40 >> iota // the sender takes part in early elections
+	InSync                           // the receiver is the sender's replica, and keeps up with its stream
+	Early                            // the request for votes belongs to an early election
+	Unwritten                        // the shard's primary has taken no write since its start; on ManualStart, a condition
+	Unsynced                         // the sender is a replica that has not compared its data with its primary's yet
+)
+
+// Has reports whether any of the marks g is set.
+func (m Marks) Has(g Marks) bool { return m&g != 0 }
+
+// Set sets or clears the marks g.
+func (m *Marks) Set(g Marks, on bool) {
+	*m &^= g
+	if on {
+		*m |= g
+	}
+}
 
 // Address is where a node listens.
 type Address struct {
@@ -102,9 +128,7 @@ type Header struct {
 	Flags                     Flags
 	Hints                     Hints
 	Down                      bool // the cluster's state, as the sender sees it
-	// Staying says that the sender will take this back before it exits in order, so that it has crashed if it vanishes.
-	// Valkey has no such field: it writes zero to its byte and does not read it.
-	Staying bool
+	Marks                     Marks
 }
 
 // Gossip is what the sender knows about a third node.
@@ -207,8 +231,6 @@ const (
 	signature = "RCmb"
 	version   = 1
 	lightBit  = 0x8000
-
-	stayingBit = 0x80 // of the header's last byte; Valkey fills the three bytes of hints from the other end
 )
 
 // The types of extensions.

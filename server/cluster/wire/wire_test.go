@@ -66,9 +66,9 @@ func TestAPacketOfAnotherLengthIsRefused(t *testing.T) {
 	}
 }
 
-// TestAdditionsLieWhereValkeyExpectsThem has the layouts of Valkey 9.2, and the one bit that no Valkey reads.
+// TestAdditionsLieWhereValkeyExpectsThem has the layouts of Valkey 9.2, and the marks that no Valkey reads.
 func TestAdditionsLieWhereValkeyExpectsThem(t *testing.T) {
-	header := Header{Sender: strings.Repeat("a", IDLength), Flags: ReadsNack, Hints: Extensible, Staying: true}
+	header := Header{Sender: strings.Repeat("a", IDLength), Flags: ReadsNack, Hints: Extensible, Marks: InSync}
 	for tail, m := range map[string]*Message{
 		"\x00\x00\x00\x00\x00\x00\x01\x02\x03\x00\x00\x00\x00\x00\x00\x00": {
 			Type: 11, Header: header, Denial: Denial{Epoch: 0x102, Reason: AlreadyVoted},
@@ -78,11 +78,25 @@ func TestAdditionsLieWhereValkeyExpectsThem(t *testing.T) {
 		},
 	} {
 		packet := Encode(m)
-		if got, want := string(packet[headerLength-6:]), "\x40\x00\x00\x04\x00\x80"+tail; got != want {
+		if got, want := string(packet[headerLength-6:]), "\x40\x00\x00\x04\x00\x20"+tail; got != want {
 			t.Errorf("%s ends in %x, not in %x", m.Type, got, want)
 		}
 		if again, err := Decode(packet); err != nil || !reflect.DeepEqual(m, again) {
 			t.Errorf("%+v became %+v, %v", m, again, err)
+		}
+	}
+}
+
+// TestRedisSecretIsNoAddress: Redis 8 sends 40 hex digits under the number of Valkey's cluster-announce-client-ipv4.
+func TestRedisSecretIsNoAddress(t *testing.T) {
+	for sent, want := range map[string]string{strings.Repeat("5e", 20): "", "192.0.2.1": "192.0.2.1"} {
+		m, err := Decode(golden(t, Ping))
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.Hints, m.Extensions = m.Hints|Extensible, &Extensions{ClientIPv4: sent}
+		if got, err := Decode(Encode(m)); err != nil || got.Extensions.ClientIPv4 != want {
+			t.Errorf("%s: %+v, %v", sent, got, err)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package migration
+package slotjob
 
 import (
 	"slices"
@@ -21,7 +21,7 @@ func (js *Jobs) Import(now Now, args [][]byte) (*Job, []Action, error) {
 	}
 	j.Target, j.State = now.View.Myself.ID, WaitingForAck
 	js.add(j)
-	js.note("New slot import job created: %s.", j)
+	js.note("Importing slots: %s", j)
 	js.act(Action{Verb: DropKeys, Job: j}) // what an abandoned SETSLOT migration has left would be merged with the import
 	js.act(Action{Verb: Announce, Job: j})
 	return j, js.take(), nil
@@ -109,7 +109,7 @@ func (js *Jobs) track(name string, ranges []slot.Range) {
 	js.untrack(js.overlapping(ranges), Failed, whySuperseded)
 	j := &Job{Name: name, Ranges: ranges, State: OccurringOnPrimary, Tracked: true}
 	js.add(j)
-	js.note("New slot import job created: %s.", j)
+	js.note("Importing slots: %s", j)
 }
 
 // untrack ends jobs whose keys are taken care of by the stream or the file that says so.

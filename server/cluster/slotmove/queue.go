@@ -1,4 +1,4 @@
-package mover
+package slotmove
 
 const (
 	// chunkBytes is the size from which a queue begins a new chunk, so that none grows by copying much.
@@ -39,7 +39,8 @@ func (q *queue) take() (taken []chunk) {
 	n := min(len(q.chunks), takeChunks)
 	taken = append(taken, q.chunks[:n]...)
 	clear(q.chunks[:n])
-	if q.chunks = q.chunks[n:]; n > 0 {
+	q.chunks = q.chunks[n:]
+	if n > 0 {
 		q.sentMs = taken[0].begunMs
 	}
 	return taken

@@ -1,4 +1,4 @@
-package migration_test
+package slotjob_test
 
 import (
 	"bytes"
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"valkey/internal/slot"
-	"valkey/server/cluster/migration"
+	"valkey/server/cluster/slotjob"
 	"valkey/server/cluster/topology"
 )
 
@@ -22,10 +22,13 @@ func viewOf(myself int, moved bool) *topology.View {
 	v := &topology.View{Nodes: []*topology.Node{{ID: sourceID}, {ID: targetID}}}
 	v.Myself = v.Nodes[myself]
 	for n := range 11 {
-		if v.Owners[n] = v.Nodes[0]; moved || n == 10 {
-			v.Owners[n] = v.Nodes[1]
+		if moved || n == 10 {
+			v.Nodes[1].Slots.Add(n)
+		} else {
+			v.Nodes[0].Slots.Add(n)
 		}
 	}
+	v.IndexSlots(nil)
 	return v
 }
 
@@ -36,10 +39,10 @@ var (
 
 // end is a node with what is on its way to it.
 type end struct {
-	rules   *migration.Jobs
-	now     migration.Now
-	job     *migration.Job
-	inbox   []migration.Event
+	rules   *slotjob.Jobs
+	now     slotjob.Now
+	job     *slotjob.Job
+	inbox   []slotjob.Event
 	peer    *end
 	closed  bool
 	took    bool // the slots over
@@ -47,33 +50,33 @@ type end struct {
 }
 
 func newEnd(myself int) *end {
-	return &end{rules: migration.New(1), now: migration.Now{
+	return &end{rules: slotjob.New(1), now: slotjob.Now{
 		Ms: 1, View: before[myself], TimeoutMs: 60_000, PauseMs: 10_000, LogMax: 10,
 	}}
 }
 
-func (e *end) post(event migration.Event) {
+func (e *end) post(event slotjob.Event) {
 	if !e.closed {
 		e.peer.inbox = append(e.peer.inbox, event)
 	}
 }
 
-func (e *end) perform(actions []migration.Action) {
+func (e *end) perform(actions []slotjob.Action) {
 	for _, a := range actions {
 		switch a.Verb {
-		case migration.Dial:
+		case slotjob.Dial:
 			e.job = a.Job
-		case migration.Send:
-			e.post(migration.Heard{Word: a.Word})
-		case migration.Snapshot:
-			e.perform(e.rules.Step(e.now, e.job, migration.SnapshotSent{}))
-			e.post(migration.Heard{Word: migration.SnapshotEOF})
-		case migration.HangUp:
-			e.post(migration.Closed{})
+		case slotjob.Send:
+			e.post(slotjob.Heard{Word: a.Word})
+		case slotjob.Snapshot:
+			e.perform(e.rules.Step(e.now, e.job, slotjob.SnapshotSent{}))
+			e.post(slotjob.Heard{Word: slotjob.SnapshotEOF})
+		case slotjob.HangUp:
+			e.post(slotjob.Closed{})
 			e.closed = true
-		case migration.TakeOver:
+		case slotjob.TakeOver:
 			e.took, e.now.View = true, after[1]
-		case migration.DropKeys:
+		case slotjob.DropKeys:
 			e.dropped++
 		default:
 		}
@@ -95,7 +98,7 @@ func establish(t *testing.T) (source, target *end) {
 		t.Fatal(err)
 	}
 	target.perform(actions)
-	source.perform(source.rules.Step(source.now, source.job, migration.Advanced{To: migration.WaitingToSnapshot}))
+	source.perform(source.rules.Step(source.now, source.job, slotjob.Advanced{To: slotjob.WaitingToSnapshot}))
 	return source, target
 }
 
@@ -106,18 +109,18 @@ func (e *end) disturb(r *rand.Rand) {
 		actions, _ := e.rules.Cancel(e.now)
 		e.perform(actions)
 	case 1:
-		e.perform(e.rules.Flushed(e.now, migration.AllSlots))
+		e.perform(e.rules.Flushed(e.now, slotjob.AllSlots))
 	case 2:
-		e.perform(e.rules.Step(e.now, e.job, migration.Closed{}))
+		e.perform(e.rules.Step(e.now, e.job, slotjob.Closed{}))
 	default:
-		e.perform(e.rules.Step(e.now, e.job, migration.Heard{Word: migration.SnapshotEOF + "?"}))
+		e.perform(e.rules.Step(e.now, e.job, slotjob.Heard{Word: slotjob.SnapshotEOF + "?"}))
 	}
 }
 
 // TestOneWriterAtATime disturbs migrations at random. Words and the claim arrive within the pause, so the source must
 // never accept writes to slots that the target has taken, and both ends must agree on the outcome.
 func TestOneWriterAtATime(t *testing.T) {
-	outcomes := map[migration.State]int{}
+	outcomes := map[slotjob.State]int{}
 	for seed := range uint64(500) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		source, target := establish(t)
@@ -144,7 +147,7 @@ func TestOneWriterAtATime(t *testing.T) {
 			}
 		}
 		held, _ := source.rules.Held()
-		if (source.job.State == migration.Success) != target.took || !held.Empty() || len(target.rules.Imports()) > 0 ||
+		if (source.job.State == slotjob.Success) != target.took || !held.Empty() || len(target.rules.Imports()) > 0 ||
 			!target.took && target.dropped != 2 {
 			t.Fatalf("seed %d: the source ends with %s, the target with %s", seed, source.job.State, target.job.State)
 		}
@@ -159,7 +162,8 @@ func TestSilenceEndsBothEnds(t *testing.T) {
 	source, target := establish(t)
 	for _, e := range []*end{source, target} {
 		e.now.Ms += e.now.TimeoutMs + 1
-		if e.perform(e.rules.Tick(e.now)); !strings.HasPrefix(e.job.Message, "Timed out") {
+		e.perform(e.rules.Tick(e.now))
+		if !strings.HasPrefix(e.job.Message, "Timed out") {
 			t.Errorf("the job is %s: %s", e.job.State, e.job.Message)
 		}
 	}
@@ -206,13 +210,15 @@ func TestPromotionFailsATrackedImport(t *testing.T) {
 	e := newEnd(1)
 	e.peer, e.now.View = newEnd(0), viewOf(1, false)
 	e.now.View.Myself.Replica = true
-	e.perform(e.rules.Loaded(e.now, []migration.Stored{{Name: sourceID, Ranges: []slot.Range{{First: 0, Last: 9}}}}))
+	e.perform(e.rules.Loaded(e.now, []slotjob.Stored{{Name: sourceID, Ranges: []slot.Range{{First: 0, Last: 9}}}}))
 	e.perform(e.rules.Tick(e.now))
-	if e.perform(e.rules.Flushed(e.now, 0)); len(e.rules.Imports()) != 1 {
+	e.perform(e.rules.Flushed(e.now, 0))
+	if len(e.rules.Imports()) != 1 {
 		t.Fatal("the replica has not waited for its primary's word")
 	}
 	e.now.View = before[1]
-	if e.perform(e.rules.Review(e.now)); len(e.rules.Imports()) != 0 || e.dropped != 1 {
+	e.perform(e.rules.Review(e.now))
+	if len(e.rules.Imports()) != 0 || e.dropped != 1 {
 		t.Errorf("the new primary has %d imports, and dropped keys %d times", len(e.rules.Imports()), e.dropped)
 	}
 }

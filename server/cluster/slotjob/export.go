@@ -1,4 +1,4 @@
-package migration
+package slotjob
 
 import (
 	"fmt"
@@ -25,7 +25,7 @@ func (js *Jobs) Export(now Now, args [][]byte) ([]Action, error) {
 		j.Name = fmt.Sprintf("%016x%016x%08x", splitmix.Next(r), splitmix.Next(r), uint32(splitmix.Next(r)))
 		j.Export, j.Source, j.State = true, now.View.Myself.ID, Connecting
 		js.add(j)
-		js.note("Slot migration initiated through CLUSTER MIGRATESLOTS command: %s", j)
+		js.note("Exporting slots for CLUSTER MIGRATESLOTS: %s", j)
 		js.act(Action{Verb: Dial, Job: j})
 	}
 	return js.take(), nil
@@ -91,7 +91,8 @@ func (js *Jobs) tryPause(j *Job) {
 	}
 	j.heldUntilMs = js.now.Ms + js.now.PauseMs
 	js.send(j, Paused)
-	js.note("Pausing writes (remaining_repl_size is %d) to allow slot migration %s to finalize failover.",
+	// Matched by Valkey's tests: "Pausing writes (remaining_repl_size is 0) to allow slot migration".
+	js.note("Pausing writes (remaining_repl_size is %d) to allow slot migration %s to complete",
 		j.BacklogBytes, j)
 	js.enter(j, FailoverPaused)
 }

@@ -1,4 +1,4 @@
-package mover
+package slotmove
 
 import (
 	"fmt"
@@ -28,8 +28,8 @@ func (m *Mover) Follow(o topology.Order) {
 func (m *Mover) applyOrders() {
 	for len(m.orders) > 0 {
 		o := m.orders[0]
-		o.HasKeys = m.Engine.SlotKeys(o.Slot) > 0
-		if err := m.Engine.Cluster.Order(o.Order); err != nil && m.Engine.NowMs() < o.untilMs {
+		o.HasKeys = m.Engine.Keyspace.SlotKeys(o.Slot) > 0
+		if err := m.Node.Order(o.Order); err != nil && m.Engine.NowMs() < o.untilMs {
 			return
 		} else if err != nil {
 			m.Log.Warnf("The primary's CLUSTER SETSLOT for slot %d cannot be applied: %v", o.Slot, err)
@@ -52,15 +52,15 @@ func (m *Mover) OpenSlots() string {
 			text = fmt.Appendf(text, "%d%s%s,", n, mark, open[n].ID)
 		}
 	}
-	list(m.Engine.ClusterView().Importing, markImporting)
-	list(m.Engine.ClusterView().Migrating, markMigrating)
+	list(m.Router.View().Importing, markImporting)
+	list(m.Router.View().Migrating, markMigrating)
 	return string(text)
 }
 
 // adoptOpenSlots makes the primary's open slots this replica's.
 func (m *Mover) adoptOpenSlots(text string) {
 	m.orders = nil
-	v := m.Engine.ClusterView()
+	v := m.Router.View()
 	for _, open := range []map[int]*topology.Node{v.Importing, v.Migrating} {
 		for n := range open {
 			m.Follow(topology.Order{Verb: topology.SlotStable, Slot: n})

@@ -1,32 +1,26 @@
-package mover
+package slotmove
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"net"
 	"strings"
 	"syscall"
-	"time"
 
 	"valkey/configs"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
-	"valkey/frontend/shell"
 	"valkey/server/aof"
-	"valkey/server/cluster/migration"
+	"valkey/server/cluster/slotjob"
+	"valkey/server/peer"
 )
 
 // link is the connection of an export, with a goroutine that reads and one that writes. Neither sets a deadline: the
 // rules end a job whose target is silent, which closes the connection.
 type link struct {
 	*export
-	address, source string
-	secured         *tls.Config
-	auth, establish []string // commands; auth may be nil
-
-	conn net.Conn
-	in   *resp.Reader
+	target    peer.Access
+	establish []string // the command
+	conn      *peer.Conn
 }
 
 // What a target may send at most in one reply or word.
@@ -44,24 +38,23 @@ func (l *link) locked(f func()) {
 	})
 }
 
-func (l *link) post(e migration.Event) { l.locked(func() { l.m.step(l.job, e) }) }
+func (l *link) post(e slotjob.Event) { l.locked(func() { l.m.step(l.job, e) }) }
 
 func (l *link) run() {
-	conn, err := shell.Dial(l.ctx, l.address, l.source, l.secured)
+	conn, err := l.target.Dial(l.ctx)
 	if err != nil {
-		l.post(migration.Broken{Why: "Unable to connect to target node: " + cause(err)})
+		l.post(slotjob.Broken{Why: "Unable to connect to target node: " + cause(err)})
 		return
 	}
 	context.AfterFunc(l.ctx, func() { _ = conn.Close() }) // the job is over, so nothing is lost
-	l.conn, l.in = conn, resp.NewReader(conn)
-	l.in.Bound(heardElementsMax, heardBytesMax)
+	l.conn = conn
+	conn.Replies.Bound(heardElementsMax, heardBytesMax)
 	l.locked(l.register)
-	if l.auth != nil && !l.ask(l.auth, migration.Authenticating, "Failed to AUTH to target node: ") ||
-		!l.ask(l.establish, migration.Establishing, "Received error during handshake to target: ") {
+	if !l.handshake() {
 		return
 	}
 	l.m.running.Go(l.write) // the Mover's, see Wait; ends like this one
-	l.post(migration.Advanced{To: migration.WaitingToSnapshot})
+	l.post(slotjob.Advanced{To: slotjob.WaitingToSnapshot})
 	for l.hear() {
 		continue
 	}
@@ -78,45 +71,49 @@ func cause(err error) string {
 func (l *link) register() {
 	e := l.m.Engine
 	l.client = &session.Client{Link: clientLink{l}, SlotLink: session.SlotExport, NoEvict: true}
-	e.Connect(l.client)
+	e.Front.Connect(l.client)
 	e.Stats.Connections-- // nobody connected to this server
 	l.client.User, l.client.Authenticated = nil, true
 }
 
-// ask sends a command of the handshake, and reports whether the target has accepted it.
-func (l *link) ask(argv []string, waiting migration.State, refused string) bool {
-	l.post(migration.Advanced{To: waiting})
-	var reply resp.Value
-	_, err := l.conn.Write(resp.AppendCommand(nil, argv...))
-	if err == nil {
-		reply, err = l.in.Read()
+// handshake logs in and establishes the job, and reports whether the target has accepted both.
+func (l *link) handshake() bool {
+	if l.target.Password != "" {
+		l.post(slotjob.Advanced{To: slotjob.Authenticating})
+		if !l.accepted(l.conn.Login(l.target), "Failed to AUTH to target node: ") {
+			return false
+		}
 	}
-	switch {
-	case err != nil:
-		l.post(migration.Closed{})
-	case reply.IsError():
-		l.post(migration.Broken{Why: refused + "-" + reply.Str})
-	default:
-		return true
+	l.post(slotjob.Advanced{To: slotjob.Establishing})
+	_, err := l.conn.Ask(l.establish...)
+	return l.accepted(err, "Received error during handshake to target: ")
+}
+
+// accepted fails the job if a command of the handshake has ended in an error.
+func (l *link) accepted(err error, refused string) bool {
+	if reply, answered := errors.AsType[resp.Error](err); answered {
+		l.post(slotjob.Broken{Why: refused + "-" + string(reply)})
+	} else if err != nil {
+		l.post(slotjob.Closed{})
 	}
-	return false
+	return err == nil
 }
 
 // hear reads a word of the target, and reports whether more may come.
 func (l *link) hear() bool {
-	v, err := l.in.Read()
+	v, err := l.conn.Replies.Read()
 	switch {
 	case err != nil:
-		l.post(migration.Closed{})
+		l.post(slotjob.Closed{})
 	case v.IsError():
-		l.post(migration.Broken{Why: "Received error from target: -" + v.Str})
-	case len(v.Elems) < len(migration.Ack.Command()) || !strings.EqualFold(v.Elems[1].Str, "syncslots"):
-		l.post(migration.Heard{})
+		l.post(slotjob.Broken{Why: "Received error from target: -" + v.Str})
+	case len(v.Elems) < len(slotjob.Ack.Command()) || !strings.EqualFold(v.Elems[1].Str, "syncslots"):
+		l.post(slotjob.Heard{})
 	default:
 		l.locked(func() {
 			l.client.LastCommand, l.client.ActiveMs = "cluster|syncslots", l.m.Engine.NowMs()
 			l.reportLag()
-			l.m.step(l.job, migration.Heard{Word: migration.Word(strings.ToUpper(v.Elems[2].Str))})
+			l.m.step(l.job, slotjob.Heard{Word: slotjob.Word(strings.ToUpper(v.Elems[2].Str))})
 		})
 		return true
 	}
@@ -165,7 +162,7 @@ func (l *link) count(bytes int) {
 
 func (l *link) put(wire []byte) {
 	if _, err := l.conn.Write(wire); err != nil {
-		l.post(migration.Closed{})
+		l.post(slotjob.Closed{})
 	}
 }
 
@@ -177,12 +174,12 @@ func (l *link) Write(wire []byte) (int, error) {
 }
 
 func (l *link) writeSnapshot(s *slotSnapshot) {
-	if err := aof.Rebuild(s, l, l.m.Engine.Store.Kinds()); err != nil {
-		l.post(migration.Broken{Why: "Failed to perform snapshot: " + err.Error()})
+	if err := aof.Rebuild(s, l, l.m.Engine.Store.Kinds(), s.fs, s.tempFile); err != nil {
+		l.post(slotjob.Broken{Why: "Failed to perform snapshot: " + err.Error()})
 		return
 	}
-	l.locked(func() { l.m.step(l.job, migration.SnapshotSent{OldBytes: s.job.OldBytes()}) })
-	l.put(resp.AppendCommand(nil, migration.SnapshotEOF.Command()...))
+	l.locked(func() { l.m.step(l.job, slotjob.SnapshotSent{OldBytes: s.job.OldBytes()}) })
+	l.put(resp.AppendCommand(nil, slotjob.SnapshotEOF.Command()...))
 }
 
 // clientLink is a link as its client has it: a session.Link, whose methods are called under the engine lock.
@@ -191,7 +188,7 @@ type clientLink struct{ l *link }
 // Notify closes the connection of a client that has been killed. The reader then fails the job.
 func (c clientLink) Notify() {
 	if c.l.client.CloseASAP {
-		_ = c.l.conn.SetDeadline(time.Unix(1, 0)) // unlike Close, it never waits to send a TLS alert
+		c.l.conn.Interrupt()
 	}
 }
 

@@ -1,13 +1,14 @@
-package mover
+package slotmove
 
 import (
 	"valkey/frontend/session"
-	"valkey/server/cluster/migration"
-	"valkey/server/engine"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotjob"
+	"valkey/server/engine/gate"
 )
 
 // Jobs are the atomic migrations, to be read.
-func (m *Mover) Jobs() *migration.Jobs { return m.rules }
+func (m *Mover) Jobs() *slotjob.Jobs { return m.rules }
 
 // Export is CLUSTER MIGRATESLOTS.
 func (m *Mover) Export(args [][]byte) error { return m.obey(m.rules.Export(m.now(), args)) }
@@ -24,7 +25,7 @@ func (m *Mover) Import(cl *session.Client, args [][]byte) error {
 	return m.obey(actions, err)
 }
 
-// Track is the same of the primary or the append-only file.
+// Track handles ESTABLISH from the replication stream or the append-only file.
 func (m *Mover) Track(args [][]byte) error { return m.obey(m.rules.Track(m.now(), args)) }
 
 // Finish is CLUSTER SYNCSLOTS FINISH.
@@ -32,41 +33,29 @@ func (m *Mover) Finish(args [][]byte, obeyed bool) error {
 	return m.obey(m.rules.Finish(m.now(), args, obeyed))
 }
 
-func (m *Mover) obey(actions []migration.Action, err error) error {
+func (m *Mover) obey(actions []slotjob.Action, err error) error {
 	m.perform(actions)
 	return err
 }
 
 // Post tells a job what has happened to its client.
-func (m *Mover) Post(cl *session.Client, e migration.Event) {
+func (m *Mover) Post(cl *session.Client, e slotjob.Event) {
 	if j := m.jobOf(cl); j != nil {
 		m.step(j, e)
 	}
 }
 
-// Accepts reports whether the job of a client imports a slot.
-func (m *Mover) Accepts(cl *session.Client, slot int) bool {
-	j := m.jobOf(cl)
-	return j != nil && j.Slots.Has(slot)
-}
-
-// Wrote passes an effect on to the target of its slot, if there is one.
-func (m *Mover) Wrote(slot, db int, argv [][]byte) {
-	for _, x := range m.exports {
-		if x.job.Slots.Has(slot) && x.job.Streams() {
-			x.stream(db, argv)
-		}
+// Review ends the jobs that a new topology has completed or made impossible.
+// During a script or a load that is left to the first Step after it, since a job that fails deletes keys.
+func (m *Mover) Review() {
+	m.reviewDue = m.Engine.Busy() || m.Engine.Gates.Any(gate.Loading)
+	if !m.reviewDue {
+		m.perform(m.rules.Review(m.now()))
 	}
 }
 
-// Flushing fails the jobs whose keys are about to be deleted.
-func (m *Mover) Flushing(slot int) { m.perform(m.rules.Flushed(m.now(), slot)) }
-
-// Review ends the jobs that a new topology has completed or made impossible.
-func (m *Mover) Review() { m.perform(m.rules.Review(m.now())) }
-
 // Loaded takes over what a snapshot says of slots.
-func (m *Mover) Loaded(imports []migration.Stored, openSlots string, fromPrimary bool) {
+func (m *Mover) Loaded(imports []slotjob.Stored, openSlots string, fromPrimary bool) {
 	m.perform(m.rules.Loaded(m.now(), imports))
 	if fromPrimary {
 		m.adoptOpenSlots(openSlots)
@@ -74,19 +63,19 @@ func (m *Mover) Loaded(imports []migration.Stored, openSlots string, fromPrimary
 }
 
 // Usage is what the jobs take now.
-func (m *Mover) Usage() (u engine.SlotMoveUsage) {
+func (m *Mover) Usage() (u routing.MoveUsage) {
 	for _, i := range m.imports {
 		u.ImportBytes += i.client.Memory
 	}
 	for _, x := range m.exports {
 		u.ExportBytes += x.queue.bytes
-		u.Snapshotting = u.Snapshotting || x.job.State == migration.Snapshotting
+		u.Snapshotting = u.Snapshotting || x.job.State == slotjob.Snapshotting
 	}
 	return u
 }
 
 // Impair changes DEBUG's switches.
-func (m *Mover) Impair(change func(*migration.Faults)) {
+func (m *Mover) Impair(change func(*slotjob.Faults)) {
 	change(&m.faults)
 	m.tickMs = 0
 }

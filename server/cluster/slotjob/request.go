@@ -1,4 +1,4 @@
-package migration
+package slotjob
 
 import (
 	"strconv"
@@ -84,12 +84,12 @@ func (w *words) ranges() (ranges []slot.Range, err error) {
 func commonOwner(v *topology.View, ranges []slot.Range) (owner *topology.Node, err error) {
 	for n := range slot.SetOf(ranges...).All() {
 		switch {
-		case v.Owners[n] == nil:
+		case v.Owner(n) == nil:
 			return nil, errUnserved(n)
-		case owner != nil && v.Owners[n] != owner:
+		case owner != nil && v.Owner(n) != owner:
 			return nil, errSeveralShards
 		}
-		owner = v.Owners[n]
+		owner = v.Owner(n)
 	}
 	return owner, nil
 }

@@ -1,4 +1,4 @@
-package migration_test
+package slotjob_test
 
 import (
 	"slices"
@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"valkey/internal/slot"
-	"valkey/server/cluster/migration"
+	"valkey/server/cluster/slotjob"
 )
 
 // FuzzArguments gives each line to MIGRATESLOTS at the source, and to SYNCSLOTS ESTABLISH and FINISH at the target. A
@@ -25,16 +25,16 @@ func FuzzArguments(f *testing.F) {
 		source, target, replica := newEnd(0), newEnd(1), newEnd(1)
 		for line := range strings.Lines(text) {
 			args := fields(line)
-			source.try(t, func() ([]migration.Action, error) { return source.rules.Export(source.now, args) })
-			target.try(t, func() ([]migration.Action, error) {
+			source.try(t, func() ([]slotjob.Action, error) { return source.rules.Export(source.now, args) })
+			target.try(t, func() ([]slotjob.Action, error) {
 				_, actions, err := target.rules.Import(target.now, args)
 				return actions, err
 			})
 			if _, err := target.rules.Finish(target.now, args, false); err == nil {
 				t.Fatal("a client has ended an import")
 			}
-			replica.try(t, func() ([]migration.Action, error) { return replica.rules.Track(replica.now, args) })
-			replica.try(t, func() ([]migration.Action, error) { return replica.rules.Finish(replica.now, args, true) })
+			replica.try(t, func() ([]slotjob.Action, error) { return replica.rules.Track(replica.now, args) })
+			replica.try(t, func() ([]slotjob.Action, error) { return replica.rules.Finish(replica.now, args, true) })
 		}
 		for _, e := range []*end{source, target, replica} {
 			e.checkJobs(t)
@@ -43,7 +43,7 @@ func FuzzArguments(f *testing.F) {
 }
 
 // try runs a command, and checks that a refusal has no effect.
-func (e *end) try(t *testing.T, command func() ([]migration.Action, error)) {
+func (e *end) try(t *testing.T, command func() ([]slotjob.Action, error)) {
 	t.Helper()
 	listed, imports := e.rules.Len(), e.rules.Imports()
 	actions, err := command()

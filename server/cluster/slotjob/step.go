@@ -1,4 +1,4 @@
-package migration
+package slotjob
 
 import "valkey/server/cluster/topology"
 

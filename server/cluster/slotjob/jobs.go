@@ -1,4 +1,4 @@
-package migration
+package slotjob
 
 import (
 	"fmt"
@@ -205,7 +205,7 @@ func (js *Jobs) add(j *Job) {
 }
 
 func (js *Jobs) enter(j *Job, s State) {
-	js.note("Slot migration %s state transition: %s -> %s", j, j.State, s)
+	js.note("Slot move %s passes from %s to %s", j, j.State, s)
 	j.State, j.UpdatedMs = s, js.now.Ms
 }
 
@@ -224,9 +224,9 @@ func (js *Jobs) end(j *Job, s State, why string) {
 	js.running = slices.DeleteFunc(js.running, func(other *Job) bool { return other == j })
 	js.act(Action{Verb: HangUp, Job: j})
 	if s == Failed {
-		js.act(Action{Verb: Warn, Text: fmt.Sprintf("Slot migration %s finished. State: %s, Message: %s", j, s, why)})
+		js.act(Action{Verb: Warn, Text: fmt.Sprintf("Slot migration %s has ended (%s): %s", j, s, why)})
 	} else {
-		js.note("Slot migration %s finished. State: %s, Message: none", j, s)
+		js.note("Slot migration %s has ended (%s)", j, s)
 	}
 	if j.Export || js.now.View.Myself.Replica {
 		return
@@ -264,10 +264,10 @@ func (js *Jobs) moving(export bool, n int) *Job {
 // ownerOf returns the node that owns all of some slots, or nil.
 func ownerOf(v *topology.View, slots *slot.Set) (owner *topology.Node) {
 	for n := range slots.All() {
-		if v.Owners[n] == nil || owner != nil && v.Owners[n] != owner {
+		if v.Owner(n) == nil || owner != nil && v.Owner(n) != owner {
 			return nil
 		}
-		owner = v.Owners[n]
+		owner = v.Owner(n)
 	}
 	return owner
 }

@@ -1,4 +1,4 @@
-package mover
+package slotmove
 
 import (
 	"context"
@@ -9,8 +9,10 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/vfs"
 	"valkey/internal/wake"
-	"valkey/server/cluster/migration"
+	"valkey/server/cluster/slotjob"
+	"valkey/server/peer"
 	"valkey/server/persist"
 	"valkey/server/snapshot"
 	"valkey/store"
@@ -20,7 +22,7 @@ import (
 // export is the source's end of a job, as the engine lock's side sees it. The goroutines are in link.go.
 type export struct {
 	m      *Mover
-	job    *migration.Job
+	job    *slotjob.Job
 	client *session.Client // stands for the connection in CLIENT LIST; nil until there is one
 
 	ctx  context.Context // until the job hangs up
@@ -37,37 +39,33 @@ type slotSnapshot struct {
 	*io.PipeReader
 	job    *snapshot.Job
 	before []chunk // what has to be written first
+
+	fs       vfs.FS
+	tempFile string // for aof.Rebuild
 }
 
 const noDB = -1
 
-func (m *Mover) dial(j *migration.Job) {
+func (m *Mover) dial(j *slotjob.Job) {
 	x := &export{m: m, job: j, wake: make(chan struct{}, 1), db: noDB}
 	x.ctx, x.stop = context.WithCancel(m.Context)
 	m.exports = append(m.exports, x)
-	c, target := m.Config, m.Engine.ClusterView().Node(j.Target)
+	c, target := m.Config, m.Router.View().Node(j.Target)
 	port := target.TCPPort
 	if c.TlsReplication {
 		port = target.TLSPort
 	}
-	l := &link{
-		export: x, address: net.JoinHostPort(target.IP, strconv.Itoa(port)), source: c.BindSourceAddr,
-		secured: m.Certificates(), establish: j.Announcement(),
-	}
-	switch {
-	case c.Primaryauth == "":
-	case c.Primaryuser == "":
-		l.auth = []string{"AUTH", c.Primaryauth}
-	default:
-		l.auth = []string{"AUTH", c.Primaryuser, c.Primaryauth}
-	}
+	l := &link{export: x, establish: j.Announcement(), target: peer.Access{
+		Address: net.JoinHostPort(target.IP, strconv.Itoa(port)), Source: c.BindSourceAddr, TLS: m.Certificates(),
+		User: c.Primaryuser, Password: c.Primaryauth,
+	}}
 	m.running.Go(l.run) // the Mover's, see Wait; ends with the export's context or its connection
 }
 
 func (x *export) close() {
 	x.stop()
 	if x.client != nil {
-		x.m.Engine.Kill(x.client)
+		x.m.Engine.Front.Kill(x.client)
 	}
 }
 
@@ -88,12 +86,12 @@ func (x *export) stream(db int, argv [][]byte) {
 		}
 		return resp.AppendCommand(b, argv...)
 	})
-	x.m.Engine.CheckOutput(x.client)
+	x.m.Engine.Front.CheckOutput(x.client)
 	wake.Up(x.wake)
 }
 
 func (x *export) reportLag() {
-	x.m.step(x.job, migration.Lagging{Bytes: int64(x.queue.lag(x.m.Engine.NowMs()))})
+	x.m.step(x.job, slotjob.Lagging{Bytes: int64(x.queue.lag(x.m.Engine.NowMs()))})
 }
 
 // beginSnapshot cuts the job's slots. What is written to them from now on queues up behind the snapshot.
@@ -105,14 +103,15 @@ func (x *export) beginSnapshot() {
 	o.Compress, o.Checksum, o.Aging = false, false, rdb.AgingNone
 	job, err := jobs.Start(persist.Export, o, func(snapshot.Result) {})
 	if errors.Is(err, store.ErrCuts) {
-		x.m.step(x.job, migration.SnapshotPostponed{})
+		x.m.step(x.job, slotjob.SnapshotPostponed{})
 		return
 	} else if err != nil {
-		x.m.step(x.job, migration.Broken{Why: "Failed to start snapshot: " + err.Error()})
+		x.m.step(x.job, slotjob.Broken{Why: "Failed to start snapshot: " + err.Error()})
 		return
 	}
 	context.AfterFunc(x.ctx, func() { _ = r.CloseWithError(persist.ErrUnwanted) }) // which ends the snapshot
-	x.pending = &slotSnapshot{PipeReader: r, job: job, before: x.queue.chunks}
+	x.send(resp.AppendCommand(nil, x.m.sizeAnnouncement(x.job.Slots)...))
+	x.pending = &slotSnapshot{PipeReader: r, job: job, before: x.queue.chunks, fs: o.FS, tempFile: o.Spill + "-value"}
 	x.queue.chunks = nil
 	wake.Up(x.wake)
 }

@@ -1,8 +1,8 @@
-// Package mover moves slots between the nodes of a cluster. It is the shell around the rules in package migration: the
+// Package slotmove moves slots between the nodes of a cluster. It is the shell around the rules in package slotjob: the
 // connections, the snapshot and the clock. See DESIGN.md.
 //
 // Start reading at mover.go.
-package mover
+package slotmove
 
 import (
 	"context"
@@ -14,44 +14,65 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/slot"
-	"valkey/server/cluster/migration"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotjob"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/server/persist"
 )
+
+// Node is the cluster node whose slots move.
+type Node interface {
+	// Order changes the topology.
+	Order(o topology.Order) error
+}
 
 // Options are what a Mover needs.
 type Options struct {
 	Context      context.Context // until the server stops
 	Config       *configs.Config
 	Engine       *engine.Engine
+	Router       *routing.Router
+	Node         Node
 	Storage      *persist.Storage
 	Log          *shell.Log
 	Certificates func() *tls.Config // for connections to targets; nil is without TLS
 	Seed         uint64             // unpredictable
 }
 
-// Mover is all three parts of a node's engine.SlotMover. The engine lock guards it.
+// Mover moves slots between this node and others. The engine lock guards it.
 type Mover struct {
 	Options
-	rules   *migration.Jobs
-	faults  migration.Faults
-	exports []*export
-	imports []*imported
-	orders  []primaryOrder
-	tickMs  int64 // when the rules are ticked next
-	running sync.WaitGroup
+	exporting gate.Set // is set while exports is not empty
+	rules     *slotjob.Jobs
+	faults    slotjob.Faults
+	exports   []*export
+	imports   []*imported
+	orders    []primaryOrder
+	tickMs    int64 // when the rules are ticked next
+	running   sync.WaitGroup
+
+	reviewDue bool // the topology has changed during a script or a load
 }
 
 // imported is the source's end of an import, which is a client like any other.
 type imported struct {
-	job    *migration.Job
+	job    *slotjob.Job
 	client *session.Client
 	bytes  uint64 // that had come from it at the last tick
+
+	sizeBytes   uint64 // of the slots, as the source has announced it
+	neededBytes uint64 // the least maxmemory under which the import fits; 0 without an announcement
+	hasEvicted  bool
 }
 
-// New returns a Mover without jobs.
-func New(o Options) *Mover { return &Mover{Options: o, rules: migration.New(o.Seed)} }
+// New returns a Mover without jobs, attached to the engine.
+func New(o Options) *Mover {
+	m := &Mover{Options: o, rules: slotjob.New(o.Seed)}
+	m.attach()
+	return m
+}
 
 // Wait waits for the goroutines of the exports, once the server's context has ended. It takes no lock.
 func (m *Mover) Wait() { m.running.Wait() }
@@ -59,10 +80,10 @@ func (m *Mover) Wait() { m.running.Wait() }
 // pauseTimeouts is for how many times cluster-manual-failover-timeout writers are held at most.
 const pauseTimeouts = 2
 
-func (m *Mover) now() migration.Now {
+func (m *Mover) now() slotjob.Now {
 	c := m.Config
-	return migration.Now{
-		Ms: m.Engine.NowMs(), View: m.Engine.ClusterView(), Faults: m.faults,
+	return slotjob.Now{
+		Ms: m.Engine.NowMs(), View: m.Router.View(), Faults: m.faults,
 		TimeoutMs: c.ReplTimeout * 1000, PauseMs: c.ClusterManualFailoverTimeout * pauseTimeouts,
 		BacklogBytesMax: c.SlotMigrationMaxFailoverReplBytes, LogMax: int(c.ClusterSlotMigrationLogMaxLen),
 	}
@@ -70,14 +91,17 @@ func (m *Mover) now() migration.Now {
 
 // Step does what is due at the end of a batch, and returns when it has to run next; 0 for no such time.
 func (m *Mover) Step(nowMs int64) (nextMs int64) {
+	if m.reviewDue {
+		m.Review()
+	}
 	if len(m.orders) == 0 && m.rules.Idle(int(m.Config.ClusterSlotMigrationLogMaxLen)) {
 		return 0
 	}
-	if nowMs < m.tickMs && m.tickMs-nowMs <= migration.TickMs {
+	if nowMs < m.tickMs && m.tickMs-nowMs <= slotjob.TickMs {
 		return m.tickMs
 	}
-	m.tickMs = nowMs + migration.TickMs
-	if !m.Engine.Busy() && !m.Engine.Gated(engine.GateLoading) {
+	m.tickMs = nowMs + slotjob.TickMs
+	if !m.Engine.Busy() && !m.Engine.Gates.Any(gate.Loading) {
 		m.Tick()
 	}
 	return m.tickMs
@@ -90,7 +114,7 @@ func (m *Mover) Tick() {
 		unread, _ := i.client.Link.QueryBuffer()
 		if bytes := i.client.BytesIn + uint64(unread); bytes != i.bytes || i.client.Block != nil {
 			i.bytes = bytes
-			m.step(i.job, migration.Received{})
+			m.step(i.job, slotjob.Received{})
 		}
 	}
 	for _, x := range m.exports {
@@ -99,10 +123,10 @@ func (m *Mover) Tick() {
 	m.perform(m.rules.Tick(m.now()))
 }
 
-func (m *Mover) step(j *migration.Job, e migration.Event) { m.perform(m.rules.Step(m.now(), j, e)) }
+func (m *Mover) step(j *slotjob.Job, e slotjob.Event) { m.perform(m.rules.Step(m.now(), j, e)) }
 
 // perform carries actions out, and brings the engine in line with the jobs. Either may step the rules again.
-func (m *Mover) perform(actions []migration.Action) {
+func (m *Mover) perform(actions []slotjob.Action) {
 	if len(actions) == 0 {
 		return
 	}
@@ -114,40 +138,41 @@ func (m *Mover) perform(actions []migration.Action) {
 		hidden.Join(j.Slots)
 	}
 	m.Engine.Store.HideSlots(hidden)
-	m.Engine.HoldSlots(m.rules.Held())
-	m.Engine.SetExporting(len(m.exports) > 0)
+	m.Engine.Pauses.PauseSlots(m.rules.Held())
+	m.Engine.Gates.Set(m.exporting, len(m.exports) > 0)
 }
 
-func (m *Mover) act(a migration.Action) {
+func (m *Mover) act(a slotjob.Action) {
 	x, i := m.exportOf(a.Job), m.importOf(a.Job)
 	switch a.Verb {
-	case migration.Dial:
+	case slotjob.Dial:
 		m.dial(a.Job)
-	case migration.Send:
-		if wire := resp.AppendCommand(nil, a.Word.Command()...); x != nil {
+	case slotjob.Send:
+		wire := resp.AppendCommand(nil, a.Word.Command()...)
+		if x != nil {
 			x.send(wire)
 		} else if i != nil {
 			i.client.Push(wire)
 		}
-	case migration.Snapshot:
+	case slotjob.Snapshot:
 		if x != nil {
 			x.beginSnapshot()
 		}
-	case migration.HangUp:
+	case slotjob.HangUp:
 		m.hangUp(x, i)
-	case migration.DropKeys:
-		foreign, me := *a.Job.Slots, m.Engine.ClusterView().Myself
+	case slotjob.DropKeys:
+		foreign, me := *a.Job.Slots, m.Router.View().Myself
 		for n := range me.Slots.All() {
 			foreign.Remove(n)
 		}
-		m.Engine.DropSlots(&foreign)
-	case migration.Announce:
-		m.Engine.Record(a.Job.Announcement()...)
-	case migration.TakeOver:
-		_ = m.Engine.Cluster.Order(topology.Order{Verb: topology.TakeSlots, Slots: a.Job.Slots}) // which is never refused
-	case migration.Note:
+		m.Router.DropSlots(&foreign)
+	case slotjob.Announce:
+		m.Engine.Effects.RecordWords(a.Job.Announcement()...)
+	case slotjob.TakeOver:
+		_ = m.Node.Order(topology.Order{Verb: topology.TakeSlots, Slots: a.Job.Slots}) // which is never refused
+	case slotjob.Note:
 		m.Log.Line(session.LogNotice, a.Text)
-	case migration.Warn:
+	case slotjob.Warn:
 		m.Log.Line(session.LogWarning, a.Text)
 	}
 }
@@ -160,7 +185,7 @@ func (m *Mover) hangUp(x *export, i *imported) {
 	}
 	if i != nil {
 		m.imports = without(m.imports, i)
-		m.Engine.Kill(i.client)
+		m.Engine.Front.Kill(i.client)
 	}
 }
 
@@ -173,7 +198,7 @@ func without[T comparable](list []T, gone T) (rest []T) {
 	return rest
 }
 
-func (m *Mover) exportOf(j *migration.Job) *export {
+func (m *Mover) exportOf(j *slotjob.Job) *export {
 	for _, x := range m.exports {
 		if x.job == j {
 			return x
@@ -182,7 +207,7 @@ func (m *Mover) exportOf(j *migration.Job) *export {
 	return nil
 }
 
-func (m *Mover) importOf(j *migration.Job) *imported {
+func (m *Mover) importOf(j *slotjob.Job) *imported {
 	for _, i := range m.imports {
 		if i.job == j {
 			return i
@@ -192,7 +217,7 @@ func (m *Mover) importOf(j *migration.Job) *imported {
 }
 
 // jobOf returns the job that a client belongs to; nil once that has hung up.
-func (m *Mover) jobOf(cl *session.Client) *migration.Job {
+func (m *Mover) jobOf(cl *session.Client) *slotjob.Job {
 	for _, i := range m.imports {
 		if i.client == cl {
 			return i.job

@@ -1,8 +1,8 @@
-// Package migration is the rules of atomic slot migration, as a state machine: events and the time go in, actions come
+// Package slotjob is the rules of atomic slot migration, as a state machine: events and the time go in, actions come
 // out. It speaks Valkey's protocol; see ../mover/DESIGN.md.
 //
 // Start reading at job.go, then export.go and import.go.
-package migration
+package slotjob
 
 import (
 	"fmt"

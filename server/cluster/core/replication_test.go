@@ -1,0 +1,250 @@
+package core_test
+
+import (
+	"slices"
+
+	"valkey/server/cluster/core"
+)
+
+const (
+	retryMs    = 1000    // between a replica's attempts to sync
+	keepMs     = 8000    // replica-keep-data-seconds
+	burstBytes = 1 << 20 // more than the sockets between a primary and its replica hold
+)
+
+// write is an acknowledged write, and through its predecessors a whole history.
+type write struct {
+	before *write
+	count  int // of writes up to this one
+}
+
+// data is what a server holds. It is on the disk before it is acknowledged, as with appendfsync always.
+type data struct {
+	offset int64
+	last   *write // nil for none
+}
+
+// has reports whether the data contains a write and all before it.
+func (d data) has(w *write) bool {
+	own := d.last
+	for w != nil && own != nil && own.count > w.count {
+		own = own.before
+	}
+	return w == nil || own == w
+}
+
+// replication is a machine's data, and the model of its link with its primary. A primary that serves takes one write at
+// every tick, and gives it to the replicas' sockets before it replies.
+type replication struct {
+	data
+	loaded  data // what the process started with
+	written bool // the process has taken a write
+
+	primary   *machine
+	dialsIP   string // where it was told that the primary is
+	dialsPort int
+	stream    *stream // nil while the link is down
+	heardMs   int64   // by the machine's clock
+	retryMs   int64
+
+	guarded   bool  // the data came from this primary
+	refusedMs int64 // since when its copies are refused; 0 if they are not
+	againMs   int64 // of the latest refusal, by the machine's clock
+
+	syncless bool // the primary closes the link and refuses a new one, as after a change of password
+	lagging  bool // the link carries nothing, though its end gets through
+	hung     bool // the link carries nothing at all
+}
+
+// stream is a replication link.
+type stream struct {
+	life    int   // of the primary's process
+	arrived data  // in the replica's socket
+	acked   int64 // as the primary has received it
+}
+
+func (m *machine) following() bool { return m.stream != nil }
+
+// reaches reports whether packets of the replication link get through.
+func (m *machine) reaches() bool { return m.cut == m.primary.cut && !m.hung }
+
+// followers are the replicas that this machine's process streams to.
+func (m *machine) followers() []*machine {
+	return slices.DeleteFunc(slices.Clone(m.w.machines), func(r *machine) bool {
+		return r.primary != m || r.stream == nil || r.stream.life != m.life
+	})
+}
+
+func (m *machine) acks() (acks []core.Ack) {
+	for _, r := range m.w.machines {
+		if r.primary == m && r.stream != nil && r.stream.life == m.life {
+			acks = append(acks, core.Ack{ID: r.id(), Offset: r.stream.acked})
+		}
+	}
+	return acks
+}
+
+// take acknowledges a write of some size.
+func (m *machine) take(bytes int64) {
+	next := &write{before: m.last, count: 1}
+	if m.last != nil {
+		next.count += m.last.count
+	}
+	m.data, m.written = data{m.offset + bytes, next}, true
+	if bytes >= core.AckBytes {
+		m.step(core.Poll{})
+	}
+	for _, r := range m.followers() {
+		r.receive()
+	}
+}
+
+func (m *machine) serves() bool {
+	return m.runs() && m.primary == nil && !m.view.Myself.Replica && m.view.OK && !m.holds && !m.busy
+}
+
+// releaseWriters runs a write that was held back, as soon as the pause has ended.
+func (m *machine) releaseWriters() {
+	if m.serves() {
+		m.take(1)
+	}
+}
+
+// receive moves the primary's stream to the replica, as far as the link and the replica's process allow.
+func (m *machine) receive() {
+	if m.reaches() && !m.lagging && m.stream.life == m.primary.life {
+		m.stream.arrived, m.heardMs = m.primary.data, m.w.ms+m.skewMs
+	}
+	if m.runs() && !m.busy {
+		m.data = m.stream.arrived
+	}
+}
+
+func (m *machine) acknowledge() {
+	if m.stream != nil && m.reaches() {
+		m.stream.acked = m.offset
+	}
+}
+
+// replicate is the server's work of one tick.
+func (m *machine) replicate() {
+	switch {
+	case m.serves():
+		m.take(1)
+	case m.primary == nil || m.busy:
+	case m.stream == nil:
+		m.connect()
+	case m.syncless || m.stream.life != m.primary.life && m.reaches():
+		m.disconnect()
+	default:
+		m.receive()
+	}
+}
+
+// connect models the handshake, and the guard against a primary that started with a part of the replica's history.
+func (m *machine) connect() {
+	w, p := m.w, m.primary
+	if m.syncless || w.ms < m.retryMs {
+		return
+	}
+	m.retryMs = w.ms + retryMs
+	listens := p.runs() && p.ip == m.dialsIP && m.dialsPort == clientPort
+	if !listens || !m.reaches() || p.busy {
+		return
+	}
+	restartedBehind := m.has(p.loaded.last) && !p.has(m.last) && (p.loaded.last != nil || p.offset < m.offset)
+	if m.guarded && restartedBehind && (m.refusedMs == 0 || m.refuses()) {
+		if m.refusedMs == 0 {
+			m.record("REFUSES THE COPY")
+			m.refusedMs = w.ms
+		}
+		m.againMs = w.ms + m.skewMs
+		return
+	}
+	m.stream = &stream{life: p.life, arrived: p.data, acked: p.offset}
+	m.data, m.heardMs, m.guarded, m.refusedMs, m.retryMs = p.data, w.ms+m.skewMs, true, 0, 0
+}
+
+func (m *machine) refuses() bool { return m.refusedMs != 0 && m.w.ms-m.refusedMs < keepMs }
+
+func (m *machine) lastRefusalMs() int64 {
+	if !m.refuses() {
+		return 0
+	}
+	return m.againMs
+}
+
+// disconnect ends the link. The primary notices at once if it can be reached.
+func (m *machine) disconnect() {
+	if m.stream == nil {
+		return
+	}
+	p, life := m.primary, m.stream.life
+	m.stream, m.heardMs = nil, m.w.ms+m.skewMs
+	if p.life == life && m.reaches() {
+		p.later(m.w.ms, func() { p.step(core.Poll{}) })
+	}
+}
+
+// endStreams closes the sockets of a process that ends.
+func (m *machine) endStreams() {
+	for _, r := range m.followers() {
+		r.receive()
+		ended := r.stream
+		if r.reaches() {
+			r.later(m.w.ms+1, func() {
+				if r.stream == ended && !r.busy {
+					r.receive()
+					r.disconnect()
+				}
+			})
+		}
+	}
+	m.disconnect()
+}
+
+// follow gives the server another primary, or none.
+func (m *machine) follow(primary *machine, guarded bool) {
+	m.disconnect()
+	m.primary, m.guarded, m.refusedMs, m.retryMs = primary, guarded, 0, 0
+}
+
+// empty has a replica lose its data, and get no new copy.
+func (m *machine) empty() {
+	m.disconnect()
+	m.data, m.syncless = data{}, true
+}
+
+// fallBehind has a replica miss a burst of writes, and all that follows it.
+func (m *machine) fallBehind() {
+	if m.stream != nil && m.primary.serves() {
+		m.record("FALLS BEHIND")
+		m.lagging = true
+		m.primary.take(burstBytes)
+	}
+}
+
+// hang stops a replication link for a while, without a word to either end.
+func (m *machine) hang(forMs int64) {
+	if !m.hung {
+		m.record("ITS STREAM HANGS")
+		m.hung = true
+		m.w.at(m.w.ms+forMs, func() { m.hung = false })
+	}
+}
+
+// runScript keeps the server busy for a while. On a primary that still serves then, the script ends with a write.
+func (m *machine) runScript(forMs int64) {
+	if m.busy || m.holds {
+		return
+	}
+	m.record("RUNS A SCRIPT")
+	m.busy = true
+	m.later(m.w.ms+forMs, func() {
+		m.busy = false
+		if m.primary == nil && !m.view.Myself.Replica && m.view.OK {
+			m.take(1)
+		}
+		m.step(core.Poll{})
+	})
+}

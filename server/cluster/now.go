@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"valkey/frontend/session"
+	"valkey/server/cluster/core"
+	"valkey/server/repl"
+)
+
+// observed is what the shell remembers of the server between steps.
+type observed struct {
+	loaded  bool  // the load at the start has ended
+	dirty   int64 // Keyspace.Dirty at that time
+	written bool  // it has been different at the end of a batch
+
+	offset    int64      // at the last step
+	followers int        // likewise
+	acks      []core.Ack // reused by each step
+}
+
+// now describes the server to the rules.
+func (n *Node) now() core.Now {
+	e, seen := n.Engine, &n.seen
+	n.noteWrites()
+	seen.offset, seen.followers, seen.acks = e.History.Offset(), len(e.Repl.Replicas()), seen.acks[:0]
+	for _, cl := range e.Repl.Replicas() {
+		if r := cl.Replica; r.State == session.ReplicaOnline && !cl.CloseASAP {
+			seen.acks = append(seen.acks, core.Ack{ID: r.NodeID, Offset: r.AckOffset})
+		}
+	}
+	now := core.Now{
+		Ms: e.TimeUs() / 1000, Loading: !seen.loaded, Written: seen.written, Acks: seen.acks,
+		Busy: e.Busy() || n.joined() && !seen.loaded, Grants: n.Mover.Jobs().Grants(),
+	}
+	up, heardMs, isReplica := n.Server.Contact()
+	if isReplica {
+		now.Following, now.PrimaryHeardMs = up, heardMs
+		now.CopyAccepted, now.CopyRefusedMs = n.Server.CopyVerdict()
+	}
+	now.Offset = announcedOffset(e.History, isReplica)
+	return now
+}
+
+// noteWrites has to run after every batch, since a save resets Keyspace.Dirty.
+func (n *Node) noteWrites() {
+	if n.seen.loaded && n.Engine.Keyspace.Dirty() != n.seen.dirty {
+		n.seen.written = true
+	}
+}
+
+// replicationChanged reports whether the rules have to look at replication before the next tick.
+func (n *Node) replicationChanged() bool {
+	return n.Engine.History.Offset()-n.seen.offset >= core.AckBytes || len(n.Engine.Repl.Replicas()) != n.seen.followers
+}
+
+// announcedOffset is 0 for a replica that has given up its data for a copy that is not loaded yet.
+func announcedOffset(h *repl.History, isReplica bool) int64 {
+	if isReplica && !h.Active() {
+		return 0
+	}
+	return h.Offset()
+}

@@ -1,0 +1,70 @@
+package routing
+
+import (
+	"valkey/server/cluster/topology"
+	"valkey/server/engine"
+)
+
+// BusOf returns a server's bus, or nil outside cluster mode.
+func BusOf(server *engine.Parts) Bus { return engine.Feature[Bus](server) }
+
+// LinkBytes is what waits to be sent on the links of a server's bus.
+func LinkBytes(server *engine.Parts) (n int64) {
+	if bus := BusOf(server); bus != nil {
+		for _, l := range bus.Report().Links() {
+			n += l.QueuedBytes
+		}
+	}
+	return n
+}
+
+// Bus is this node's membership of a cluster, as commands use it.
+type Bus interface {
+	// Publish sends a message to the subscribers of all other nodes, or to those of this node's shard.
+	Publish(channel, message []byte, shard bool)
+	// Order changes the topology, or returns an error that the client is told.
+	Order(o topology.Order) error
+	// SaveNodes writes the nodes file under the engine lock.
+	SaveNodes() error
+	// AwaitSave returns a check of whether the nodes file has this node's present slots, open ones included. Clients
+	// that wait for replicas are looked at again after that save.
+	AwaitSave() (saved func() bool)
+	// Report describes the state of the node.
+	Report() Report
+	// Impair makes the bus misbehave, for tests.
+	Impair(change func(*Faults))
+	// KillLinks closes the connections to a node, from it, or both. An empty id means all nodes.
+	KillLinks(id string, to, from bool)
+}
+
+// Report answers questions about the cluster that a topology.View does not.
+type Report interface {
+	// Info is the text of CLUSTER INFO.
+	Info() string
+	// Describe is a node's line of CLUSTER NODES, as a kind of client is to see it. An empty id means all nodes.
+	Describe(id string, client topology.Client) string
+	// View is the present topology.
+	View() *topology.View
+	// FailureReports is how many primaries report that a node is down.
+	FailureReports(id string) int
+	// ConfigEpoch is this node's configuration epoch.
+	ConfigEpoch() uint64
+	// Links describes the connections of the bus.
+	Links() []Link
+}
+
+// Link is a connection of the bus.
+type Link struct {
+	Node        string
+	Inbound     bool
+	CreatedMs   int64 // Unix time
+	QueuedBytes int64
+}
+
+// Faults are DEBUG's switches of the bus.
+type Faults struct {
+	DropType       int // of the messages that are dropped on arrival; -1 for none, -2 for all
+	CloseOnDrop    bool
+	NoRandomPing   bool
+	NoReconnection bool
+}

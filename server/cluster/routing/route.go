@@ -1,0 +1,262 @@
+package routing
+
+import (
+	"bytes"
+	"errors"
+
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/internal/integer"
+	"valkey/internal/slot"
+	"valkey/server/cluster/topology"
+	"valkey/server/engine"
+	"valkey/store"
+)
+
+// NoSlot is the slot of a command without keys.
+const NoSlot = -1
+
+// route redirects or refuses a client's command unless this node serves its keys. It runs again whenever the command
+// does, so a writer that has waited is never executed on a former owner.
+func (r *Router) route(c *engine.Call) engine.Verdict {
+	n, err := r.locate(c)
+	if n != NoSlot {
+		err = r.routeTo(n, c)
+	}
+	return engine.Redirect(err)
+}
+
+// servesAtOnce is route for a parallel read. It passes only what leaves no trace in the router or the client:
+// keys of one slot that is served here and not on the move, while no slot is counted.
+func (r *Router) servesAtOnce(c *engine.Call, keys []engine.KeyName) bool {
+	v, cl := r.view, c.Client
+	if len(keys) == 0 || !v.OK || c.Config.ClusterSlotStatsEnabled || cl.Route != (session.Route{}) {
+		return false
+	}
+	n := store.SlotOf(keys[0].Hash)
+	for _, k := range keys[1:] {
+		if store.SlotOf(k.Hash) != n {
+			return false
+		}
+	}
+	owner := v.Owner(n)
+	return (owner == v.Myself || cl.ReadOnly && owner == v.Myself.Shard()) && v.Migrating[n] == nil
+}
+
+// locate is SlotOf that also books the command's cost to the slot.
+func (r *Router) locate(c *engine.Call) (n int, err error) {
+	n, err = r.SlotOf(c)
+	c.Client.Route.Slot, c.Client.Route.Keyed = n, n != NoSlot
+	return n, err
+}
+
+// routeInScript refuses a command of a script whose keys are not served here, or lie in a second slot. A script cannot
+// be redirected, as it may have written already.
+func (r *Router) routeInScript(c *engine.Call) engine.Verdict {
+	if c.Client.Obeyed {
+		return engine.Proceed()
+	}
+	n, err := r.SlotOf(c)
+	if n != NoSlot {
+		err = r.routeTo(n, c)
+	}
+	switch {
+	case err == nil:
+	case errors.Is(err, errClusterDown):
+		return engine.Refuse(errScriptDown(c.Cmd.FullName))
+	case errors.Is(err, errClusterReadOnly):
+		return engine.Refuse(errScriptDownWrite(c.Cmd.FullName))
+	default:
+		return engine.Refuse(errScriptNonLocal)
+	}
+	switch caller := &c.Caller().Route; {
+	case c.Script().CrossSlot:
+		caller.Keyed = false // the script's cost belongs to no single slot
+	case n == NoSlot:
+	case caller.Keyed && caller.Slot != n:
+		return engine.Refuse(errScriptCrossSlot)
+	default:
+		caller.Slot, caller.Keyed = n, true
+	}
+	return engine.Proceed()
+}
+
+// routeBlocked returns the error that ends a client's wait for keys in the current topology, or nil.
+func (r *Router) routeBlocked(cl *session.Client) error {
+	v, n := r.view, cl.Route.Slot
+	cmd, _ := r.server.Cmds.Lookup(cl.Block.Argv)
+	reads := cl.ReadOnly && !cmd.Flags.Has(command.Write)
+	switch owner := v.Owner(n); {
+	case !v.OK:
+		return errClusterDown
+	case owner == v.Myself, reads && owner == v.Myself.Shard(), !v.Myself.Replica && v.Importing[n] != nil:
+		return nil
+	case owner == nil:
+		return errSlotUnserved
+	default:
+		return r.redirection("MOVED", n, owner, cl)
+	}
+}
+
+// routeTo is route for a command whose keys are all in slot n.
+func (r *Router) routeTo(n int, c *engine.Call) error {
+	v, cl := r.view, c.Caller()
+	owner := v.Owner(n)
+	if owner == v.Myself && v.OK && len(v.Migrating)+len(v.Importing) == 0 {
+		return nil
+	}
+	if owner == nil {
+		return errSlotUnserved
+	}
+	flags := c.Flags()
+	target, importing := r.openSlot(n, cl)
+	open := target != nil || importing
+	var keys census
+	if open {
+		keys = r.count(c, flags)
+	}
+	if keys.changesDB {
+		return errTryAgain
+	}
+	if err := r.refuseWhileDown(flags); err != nil {
+		return err
+	}
+	asking := importing && (cl.Route.Asking || c.Cmd.Flags.Has(command.Asking))
+	readsCopy := (cl.ReadOnly || flags.Has(command.Pubsub)) && !flags.Has(command.Write)
+	switch {
+	case open && !v.Myself.Replica && c.Cmd.Is("migrate"):
+		return nil
+	case target != nil && keys.missing && keys.present, asking && keys.missing && keys.several:
+		return errTryAgain
+	case target != nil && keys.missing:
+		return r.redirection("ASK", n, target, cl)
+	case asking, owner == v.Myself, readsCopy && owner == v.Myself.Shard():
+		return nil
+	}
+	return r.redirection("MOVED", n, owner, cl)
+}
+
+// openSlot returns the node that a slot is moving to, or whether it is moving here. A replica follows its primary in
+// this only for clients that read from it.
+func (r *Router) openSlot(n int, cl *session.Client) (target *topology.Node, importing bool) {
+	v := r.view
+	if v.Myself.Replica && !cl.ReadOnly {
+		return nil, false
+	}
+	if to := v.Migrating[n]; to != nil && v.Owner(n) == v.Myself.Shard() {
+		return to, false
+	}
+	return nil, v.Importing[n] != nil
+}
+
+func (r *Router) refuseWhileDown(flags command.Flag) error {
+	cfg := r.server.Config
+	switch {
+	case r.view.OK:
+		return nil
+	case flags.Has(command.Pubsub) && !flags.Has(command.Write):
+		if cfg.ClusterAllowPubsubshardWhenDown {
+			return nil
+		}
+		return errClusterDown
+	case !cfg.ClusterAllowReadsWhenDown:
+		return errClusterDown
+	case flags.Has(command.Write):
+		return errClusterReadOnly
+	}
+	return nil
+}
+
+func (r *Router) redirection(word string, n int, to *topology.Node, cl *session.Client) error {
+	a := AddressesFor(r.server.Config, cl)
+	return errRedirection(word, n, a.Endpoint(to), a.Port(to))
+}
+
+// SlotOf returns the slot of a call's keys, or of those that its EXEC would use. It is NoSlot if there are none, and
+// with an error.
+func (r *Router) SlotOf(c *engine.Call) (n int, err error) {
+	if hash, ok := c.OnlyKeyHash(); ok {
+		return store.SlotOf(hash), nil
+	}
+	n = NoSlot
+	for cmd, argv := range c.Commands {
+		for _, ref := range r.keys(cmd, argv) {
+			of := slot.Of(argv[ref.Index])
+			if n != NoSlot && of != n {
+				return NoSlot, errCrossSlot
+			}
+			n = of
+		}
+	}
+	return n, nil
+}
+
+// keys returns the arguments that a command is routed by: its keys, its shard channels, or the cursor of CLUSTERSCAN.
+// They are valid until the next call.
+func (r *Router) keys(cmd *command.Decl, argv [][]byte) []command.KeyRef {
+	r.refs = r.refs[:0]
+	if len(cmd.Keys) == 0 || cmd.Keys[0].Flags&command.NotKey == 0 {
+		r.refs, _ = cmd.AppendKeys(argv, r.refs) // a malformed call is refused when it runs
+		return r.refs
+	}
+	first, last := cmd.Keys[0].Index, cmd.Keys[0].Index
+	if cmd.Keys[0].LastKey < 0 {
+		last = len(argv) - 1
+	}
+	for i := first; i <= last; i++ {
+		r.refs = append(r.refs, command.KeyRef{Index: i, Flags: command.NotKey})
+	}
+	return r.refs
+}
+
+// census is what a command finds of its keys in a slot that is being moved.
+type census struct {
+	present, missing bool // at least one key exists, or does not
+	several          bool // the keys have more than one name
+	changesDB        bool // a key would go to another database, which the migration may have finished
+}
+
+// count looks a call's keys up without a trace. A command that is only being queued is counted by its EXEC.
+func (r *Router) count(c *engine.Call, flags command.Flag) (found census) {
+	db := c.Client.DB
+	queued := c.Client.Multi != nil && !c.Cmd.Is("exec")
+	var first []byte
+	for cmd, argv := range c.Commands {
+		if cmd.Is("select") {
+			if n, ok := integer.Parse(argv[1]); ok && n >= 0 && n < int64(c.Store.Databases()) {
+				db = int(n)
+			}
+		}
+		found.changesDB = found.changesDB || leavesDB(cmd, argv, db)
+		for _, ref := range r.keys(cmd, argv) {
+			key := argv[ref.Index]
+			if first == nil {
+				first = key
+			}
+			found.several = found.several || !bytes.Equal(key, first)
+			if queued || ref.Flags&command.NotKey != 0 && flags.Has(command.Pubsub) {
+				continue
+			}
+			en := c.Store.DB(db).Find(key, c.Store.Hash(key))
+			there := en.Exists() && !en.ExpiredAt(c.NowMs())
+			found.present, found.missing = found.present || there, found.missing || !there
+		}
+	}
+	return found
+}
+
+// leavesDB reports whether a command is a MOVE, or a COPY to another database than db.
+func leavesDB(cmd *command.Decl, argv [][]byte, db int) bool {
+	if !cmd.Is("copy") {
+		return cmd.Is("move")
+	}
+	for i := 3; i+1 < len(argv); i++ {
+		if session.EqualFold(argv[i], "db") {
+			i++
+			if n, ok := integer.Parse(argv[i]); !ok || n != int64(db) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,148 @@
+// Package routing is the part of cluster mode that commands meet. It decides whether this node runs a command or
+// redirects it (route.go), counts what each slot costs (slotstats.go), and declares what the CLUSTER commands need from
+// the bus (bus.go) and from the slot mover (mover.go).
+package routing
+
+import (
+	"slices"
+	"strconv"
+
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/internal/slot"
+	"valkey/server/cluster/topology"
+	"valkey/server/engine"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/observe"
+)
+
+// Router routes the commands of one node. The engine lock guards it.
+type Router struct {
+	server *engine.Parts
+	on     gate.Set       // is set from the first SetTopology on
+	view   *topology.View // immutable; nil until then
+	usage  []SlotUsage    // by slot; nil until cluster-slot-stats-enabled has counted something
+
+	refs []command.KeyRef // scratch space
+}
+
+// Attach adds a router to an engine, whose store must keep its keys by slots. Routing begins with SetTopology.
+func Attach(e *engine.Engine) *Router {
+	r := &Router{server: &e.Parts, on: e.Gates.New()}
+	e.Register(r)
+	e.AcceptFromPrimary("cluster|setslot", "cluster|flushslot", "cluster|failover", "cluster|syncslots")
+	e.AddCheck(engine.Check{
+		Name: "slot owner", Stage: engine.StageRouting, When: r.on, Parallel: r.servesAtOnce,
+		Client: r.route, Retry: r.route, Script: r.routeInScript, Primary: r.locateForStats,
+	})
+	e.AddCheck(engine.Check{
+		Name: "paused slot", Stage: engine.StageDelay, When: gate.Paused, Client: pausedSlot, Retry: pausedSlot,
+	})
+	e.Observers.Add(observe.Observer{
+		When: r.on, Finished: r.finished, Unblocked: r.unblocked, StatsReset: func() { clear(r.usage) },
+	})
+	return r
+}
+
+// Of returns the router of a server, or nil outside cluster mode.
+func Of(server *engine.Parts) *Router { return engine.Feature[*Router](server) }
+
+// View returns the current topology, or nil before the first SetTopology.
+func (r *Router) View() *topology.View { return r.view }
+
+// View returns the topology that a server routes by, or nil outside cluster mode.
+func View(server *engine.Parts) *topology.View {
+	if r := Of(server); r != nil {
+		return r.view
+	}
+	return nil
+}
+
+// SetTopology routes by a view from now on. Clients that block for keys, or subscribe to shard channels, of a slot that
+// is no longer served here are notified.
+func (r *Router) SetTopology(v *topology.View) {
+	old := r.view
+	r.view = v
+	r.server.Gates.Set(r.on, true)
+	if old == nil {
+		return
+	}
+	had, has := &old.Myself.Shard().Slots, &v.Myself.Shard().Slots
+	moved := *had != *has
+	if moved {
+		r.forgetMoved(had, has)
+		r.server.Front.DropShardChannels(func(channel []byte) bool { return !has.Has(slot.Of(channel)) })
+	}
+	roleChanged := old.Myself.Replica != v.Myself.Replica
+	if moved || roleChanged || !v.OK || len(old.Importing) > 0 {
+		r.redirectBlocked()
+	}
+}
+
+// redirectBlocked ends the waits for keys that can no longer be served here.
+func (r *Router) redirectBlocked() {
+	if !r.server.Waiting.AnyKeys() {
+		return
+	}
+	for cl := range r.server.Front.Clients.All {
+		if b := cl.Block; b != nil && b.Kind == session.BlockKeys {
+			if err := r.routeBlocked(cl); err != nil {
+				r.server.Waiting.Unblock(cl, err)
+			}
+		}
+	}
+}
+
+// pausedSlot delays a routed command that might write to a slot whose ownership is being transferred. Any script might,
+// whatever keys it declares, and so might a write without keys.
+func pausedSlot(c *engine.Call) engine.Verdict {
+	flags, route, pauses := c.Flags(), &c.Client.Route, c.Server.Pauses
+	if flags&(command.Write|command.MayReplicate) == 0 || !pauses.HoldsAnySlot() {
+		return engine.Proceed()
+	}
+	held := flags.Has(command.Write)
+	if route.Keyed {
+		held = pauses.HoldsSlot(route.Slot)
+	}
+	if held || RunsScript(c) {
+		return engine.Wait()
+	}
+	return engine.Proceed()
+}
+
+// RunsScript reports whether a call is EVAL, FCALL, one of their variants, or the EXEC of a transaction with one.
+func RunsScript(c *engine.Call) bool {
+	for cmd := range c.Commands {
+		if cmd.Group == command.GroupScripting && cmd.Parent == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// flushSlotSince is the first version, as in session.Replica, that has CLUSTER FLUSHSLOT.
+const flushSlotSince = 9 << 16
+
+// DropSlots deletes the keys of slots that this primary does not own, and returns the slots that had keys. The keys
+// vanish at once, and their memory is freed in the background. There are no keyspace events, as the keys still exist on
+// another node.
+//
+// Replicas and the append-only file get one CLUSTER FLUSHSLOT for each slot. While a replica is too old for that, they
+// get one deletion for each key, in time proportional to the number of keys.
+func (r *Router) DropSlots(slots *slot.Set) (dropped slot.Set) {
+	log := r.server.Effects
+	tooOld := func(cl *session.Client) bool { return cl.Replica.Version < flushSlotSince }
+	if slices.ContainsFunc(r.server.Repl.Replicas(), tooOld) {
+		return r.server.Keyspace.DropSlots(slots, true, func(db int, key []byte) {
+			log.Record(effects.ToAll, db, [][]byte{effects.Deletion(true), key})
+		})
+	}
+	dropped = r.server.Keyspace.DropSlots(slots, true, nil)
+	if log.Wanted() {
+		for n := range dropped.All() {
+			log.RecordWords("CLUSTER", "FLUSHSLOT", strconv.Itoa(n), "ASYNC")
+		}
+	}
+	return dropped
+}

@@ -1,0 +1,111 @@
+package slotmove
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/slotjob"
+	"valkey/server/engine"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/observe"
+)
+
+// The roles in which commands and snapshots find the mover.
+var (
+	_ routing.SlotOrders  = (*Mover)(nil)
+	_ routing.SlotImports = (*Mover)(nil)
+	_ routing.SlotJobs    = (*Mover)(nil)
+)
+
+// Why an import fails. Matched by Valkey's tests: the whole texts.
+const (
+	whyImportOOM     = "Ran out of memory (OOM) during slot import"
+	whyImportCommand = "Failed to process command during slot migration. Check logs for more information"
+)
+
+// attach adds the mover's checks and observers to the engine.
+//
+// The writes of an import were accepted at its source, so the role of this node refuses none of them. But any user who
+// may send SYNCSLOTS can be a source. ACLs therefore apply, only the job's slots may be written, and memory is limited.
+// A refusal fails the job.
+func (m *Mover) attach() {
+	e := m.Engine
+	m.exporting = e.Gates.New()
+	e.Register(m)
+	e.AddCheck(engine.Check{Name: "imported slots", Stage: engine.StageRouting, When: gate.Always, Import: m.inSlots})
+	e.AddCheck(engine.Check{Name: "room for an import", Stage: engine.StageRun, When: gate.Always, Import: m.hasRoom})
+	e.Observers.Add(observe.Observer{
+		When: gate.Always, Flushing: m.flushing, Failed: m.failed, Disconnected: m.disconnected,
+	})
+	e.Observers.Add(observe.Observer{When: m.exporting, Effect: m.forward, Memory: m.queued})
+}
+
+// inSlots refuses a source's command unless it works on the slots of the source's job.
+func (m *Mover) inSlots(c *engine.Call) engine.Verdict {
+	c.Stats.SlotImportBytes += uint64(c.Size)
+	if c.Cmd.Is("select") || c.Cmd.FullName == "cluster|syncslots" {
+		return engine.Proceed()
+	}
+	n, _ := m.Router.SlotOf(c) // an error comes with NoSlot
+	j := m.jobOf(c.Client)
+	inJob := n != routing.NoSlot && j != nil && j.Slots.Has(n)
+	if !inJob || routing.RunsScript(c) || c.Cmd.Is("migrate") {
+		return engine.Refuse(errNotImported)
+	}
+	return engine.Proceed()
+}
+
+// hasRoom fails an import whose next command does not fit under maxmemory.
+func (m *Mover) hasRoom(c *engine.Call) engine.Verdict {
+	if m.Config.Maxmemory == 0 || !c.Flags().Has(command.DenyOOM) || m.makeRoom(c.Client, c.Size) {
+		return engine.Proceed()
+	}
+	m.Post(c.Client, slotjob.Broken{Why: whyImportOOM})
+	return engine.Drop()
+}
+
+// failed fails the import whose source has sent a command that was answered with an error.
+func (m *Mover) failed(cl *session.Client, cmd *command.Decl, err error) {
+	if cl.SlotLink != session.SlotImport {
+		return
+	}
+	name := "<unknown>"
+	if cmd != nil {
+		name = cmd.FullName
+	}
+	m.Engine.Front.Host.Log(session.LogWarning, "The command '"+name+"' of a slot import has failed: "+err.Error())
+	m.Post(cl, slotjob.Broken{Why: whyImportCommand})
+}
+
+func (m *Mover) disconnected(cl *session.Client) {
+	if cl.SlotLink != session.NoSlotLink {
+		m.Post(cl, slotjob.Closed{})
+	}
+}
+
+// flushing fails the jobs whose keys are about to be deleted.
+func (m *Mover) flushing(slot int) {
+	if slot == observe.AllSlots {
+		slot = slotjob.AllSlots
+	}
+	m.perform(m.rules.Flushed(m.now(), slot))
+}
+
+// forward sends an effect to the target of its slot, even if a script keeps it from the replicas: the slot must arrive
+// as it is. An effect without a key stays on this node.
+func (m *Mover) forward(e *observe.Effect) {
+	n, keyed := e.Slot()
+	if !keyed || e.DB == effects.AnyDB {
+		return
+	}
+	for _, x := range m.exports {
+		if x.job.Slots.Has(n) && x.job.Streams() {
+			x.stream(e.DB, e.Argv)
+		}
+	}
+}
+
+func (m *Mover) queued() observe.Memory {
+	return observe.Memory{Streams: uint64(m.Usage().ExportBytes)}
+}
