@@ -13,9 +13,10 @@ import (
 )
 
 // A snapshot keeps the definitions of indexes, and not their contents, which a backfill makes from the keys. They are
-// stored as the commands that create them, in wire form: SELECT and FT.CREATE for each index.
+// stored as the commands that create them, in wire form: SELECT and FT.CREATE for each index. Aliases, lists and
+// stamps follow all of those, because a release without them stops reading there.
 
-// Definitions is engine.Indexes'.
+// Definitions implements persist.IndexDefinitions.
 func (r *Registry) Definitions() (commands []byte) {
 	if len(r.all) > 0 {
 		r.Counts.Saved.Add(1)
@@ -24,10 +25,28 @@ func (r *Registry) Definitions() (commands []byte) {
 		commands = resp.AppendCommand(commands, "SELECT", strconv.Itoa(ix.DB()))
 		commands = resp.AppendCommand(commands, slices.Concat([]string{"FT.CREATE"}, ix.Schema.Words)...)
 	}
+	for _, db := range r.Databases() {
+		var further []byte
+		for _, v := range r.Versions(db) {
+			switch {
+			case v.IsTombstone():
+			case v.IsAlias():
+				further = resp.AppendCommand(further, "FT.ALIASUPDATE", v.Name, v.Words[0])
+			case v.IsList():
+				further = resp.AppendCommand(further, ListCommand(v.Subject, v.Words)...)
+			}
+			if v.Ms != 0 || v.IsTombstone() {
+				further = resp.AppendCommand(further, StampCommand(v)...)
+			}
+		}
+		if len(further) > 0 {
+			commands = append(resp.AppendCommand(commands, "SELECT", strconv.Itoa(db)), further...)
+		}
+	}
 	return commands
 }
 
-// Restore is engine.Indexes'. A definition that is refused does not keep the others from being created.
+// Restore implements persist.IndexDefinitions. A refused definition does not stop the others.
 func (r *Registry) Restore(commands []byte) error {
 	err := r.replaceAll(commands)
 	if err != nil {
@@ -42,31 +61,49 @@ func (r *Registry) replaceAll(commands []byte) error {
 	for len(r.all) > 0 {
 		r.Drop(r.all[len(r.all)-1])
 	}
+	clear(r.lists)
+	clear(r.stamps)
+	clear(r.digests)
 	var refusals []error
-	for in := resp.NewReader(bytes.NewReader(commands)); ; {
-		selected, err := readCommand(in, "SELECT")
+	for in, db := resp.NewReader(bytes.NewReader(commands)), 0; ; {
+		words, err := readCommand(in)
 		if errors.Is(err, io.EOF) {
 			return errors.Join(refusals...)
 		}
-		var words []string
-		if err == nil {
-			words, err = readCommand(in, "FT.CREATE")
+		if err == nil && words[0] == "SELECT" {
+			db, err = schema.Count(words[1])
+		} else if err == nil {
+			refusals = append(refusals, r.restore(db, words[0], words[1:]))
 		}
 		if err != nil {
 			return errors.Join(append(refusals, fmt.Errorf("the definitions are damaged: %w", err))...)
 		}
-		if err := r.restore(selected[0], words); err != nil {
-			refusals = append(refusals, fmt.Errorf("index %q: %w", words[0], err))
-		}
 	}
 }
 
-func (r *Registry) restore(database string, words []string) error {
-	db, err := schema.Count(database)
-	if err != nil {
-		return err
+// restore runs a stored command other than SELECT.
+func (r *Registry) restore(db int, command string, args []string) error {
+	last := args[len(args)-1]
+	switch {
+	case command == "FT.CREATE":
+		if err := r.restoreIndex(db, args); err != nil {
+			return fmt.Errorf("index %q: %w", args[0], err)
+		}
+	case db >= r.server.Store.Databases(): // the refusal of its indexes says why
+	case command == "FT.ALIASUPDATE":
+		if ix := r.Named(db, last); ix != nil { // else it was refused
+			r.SetAlias(ix, args[0])
+		}
+	case args[0] == "LIST" && len(args) > 3:
+		r.SetList(db, Subject{Scope: args[1], Name: args[2]}, args[3:])
+	case !r.ReplayStamp(db, last):
+		return fmt.Errorf("the command %.64q is unknown", command)
 	}
-	if db >= r.engine.Store.Databases() {
+	return nil
+}
+
+func (r *Registry) restoreIndex(db int, words []string) error {
+	if db >= r.server.Store.Databases() {
 		return fmt.Errorf("it belongs to database %d: raise 'databases' to %d or more", db, db+1)
 	}
 	s, err := schema.Parse(words, schema.Widest)
@@ -76,16 +113,16 @@ func (r *Registry) restore(database string, words []string) error {
 	return r.Create(db, s, true)
 }
 
-// readCommand returns the arguments of the next command, which must have a name and at least one of them.
-func readCommand(in *resp.Reader, name string) (words []string, err error) {
+// readCommand returns the next command, which must have an argument.
+func readCommand(in *resp.Reader) (words []string, err error) {
 	v, err := in.Read()
 	if err != nil {
 		return nil, err
 	}
-	if len(v.Elems) < 2 || v.Elems[0].Str != name {
-		return nil, fmt.Errorf("%s is expected", name)
+	if len(v.Elems) < 2 {
+		return nil, errors.New("a command is expected")
 	}
-	for _, word := range v.Elems[1:] {
+	for _, word := range v.Elems {
 		words = append(words, word.Str)
 	}
 	return words, nil

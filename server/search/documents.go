@@ -15,7 +15,7 @@ import (
 // of a deleted key goes to the next new one. All of it but the numbers lies in an arena of its own.
 type documents struct {
 	arena     *mem.Arena
-	byKey     index.Partitioned    // by slot, in a cluster
+	byKey     index.Partitioned    // by group of slots, in a cluster
 	pages     []*[pageDocs]mem.Ref // by number; 0 where it is free
 	next      uint32               // no number from here on was ever used
 	free      []uint32
@@ -86,8 +86,11 @@ func (t *documents) add(key []byte, hash uint64) *document {
 	number := t.next
 	if n := len(t.free); n > 0 {
 		number, t.free = t.free[n-1], t.free[:n-1]
-	} else if t.next++; number%pageDocs == 0 {
-		t.pages = append(t.pages, new([pageDocs]mem.Ref))
+	} else {
+		t.next++
+		if number%pageDocs == 0 {
+			t.pages = append(t.pages, new([pageDocs]mem.Ref))
+		}
 	}
 	r := t.arena.Alloc(documentBytes + len(key))
 	*t.ref(number) = r
@@ -107,9 +110,12 @@ func (t *documents) remove(d *document) {
 	*r = 0
 }
 
-// scanSlot visits the documents in one bucket of a slot, and returns the next cursor. visit may remove its document.
+// nearSlot returns how many documents the group of a slot has.
+func (t *documents) nearSlot(slot int) int { return t.byKey.LenOf(slot % slotGroups) }
+
+// scanSlot visits those in one bucket of that group, and returns the next cursor. visit may remove its document.
 func (t *documents) scanSlot(slot int, cursor uint64, visit func(*document)) (next uint64) {
-	return t.byKey.ScanOf(slot, cursor, func(r mem.Ref) { visit(mem.At[document](t.arena, r)) })
+	return t.byKey.ScanOf(slot%slotGroups, cursor, func(r mem.Ref) { visit(mem.At[document](t.arena, r)) })
 }
 
 // setDeadline says after which Unix millisecond a document has to be read again, though nobody has written to it.

@@ -6,7 +6,13 @@ const (
 	// ErrTimeout ends a query that has taken longer than its TIMEOUT.
 	ErrTimeout = schema.Error("Search operation cancelled due to timeout")
 
-	errDropped = schema.Error("ERR the index was dropped or flushed while the query ran")
+	// ErrNoRoom ends a query whose rows or reply the process has no memory for.
+	ErrNoRoom = schema.Error("OOM the query needs more memory than the process has left")
+
+	errVersion = schema.Error("ERR malformed version of a definition")
+
+	// ErrDropped ends a query whose index has gone, or has been replaced by another of its name.
+	ErrDropped = schema.Error("ERR the index was dropped or flushed while the query ran")
 )
 
 // ErrNoIndex refuses a name that a database has no index of.

@@ -4,7 +4,6 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"valkey/server/engine"
 	"valkey/server/search/plan"
 	"valkey/store"
 	"valkey/store/hashes"
@@ -13,14 +12,20 @@ import (
 // How an index follows the keyspace. A write only marks its key's document dirty. Between batches of commands, dirty
 // documents are read into a batch of changes, which the worker indexes outside the engine lock.
 
-// touch marks the document of a key that has changed or gone.
+// touch marks the document of a key that has changed. That of a deleted key goes at once, so that eviction sees what
+// it has gained.
 func (ix *Index) touch(key []byte, hash uint64) {
-	d := ix.docs.find(key, hash)
-	if d == nil {
-		if !ix.holds(ix.db.Find(key, hash), hash) {
-			return
-		}
+	d, en := ix.docs.find(key, hash), ix.db.Find(key, hash)
+	switch {
+	case d == nil && !ix.holds(en, hash):
+		return
+	case d == nil:
 		d = ix.docs.add(key, hash)
+	case !en.Exists():
+		ix.refresh(d, en)
+		ix.registry.recount(ix)
+		ix.registry.schedule(ix)
+		return
 	}
 	if !d.dirty {
 		d.dirty = true
@@ -28,7 +33,7 @@ func (ix *Index) touch(key []byte, hash uint64) {
 		ix.registry.schedule(ix)
 	}
 	if ix.behind() {
-		ix.registry.engine.SetGate(engine.GateIndexing, true) // until a step finds that no index is
+		ix.registry.server.Gates.Set(ix.registry.lagging, true) // until a step finds that no index is
 	}
 }
 
@@ -46,13 +51,13 @@ func (ix *Index) holds(en store.Entry, hash uint64) bool {
 		wanted = store.JSON
 	}
 	r := ix.registry
-	if !en.Exists() || en.Type() != wanted || r.engine.Expired(en) || !r.serves(hash) {
+	if !en.Exists() || en.Type() != wanted || en.ExpiredAt(r.server.NowMs()) || !r.serves(hash) {
 		return false
 	}
 	if ix.Schema.JSON {
 		return true
 	}
-	_, hasField := hashes.Of(en.Value()).Survivor(r.engine.NowMs()) // a hash expires with its last field
+	_, hasField := hashes.Of(en.Value()).Survivor(r.server.NowMs()) // a hash expires with its last field
 	return hasField
 }
 
@@ -64,23 +69,25 @@ func (ix *Index) entry(d *document) store.Entry { return ix.db.Find(ix.docs.key(
 func (ix *Index) refresh(d *document, en store.Entry) (exists bool) {
 	r := ix.registry
 	if ix.filling.Len() == 0 {
-		ix.sinceMs = r.engine.NowMs()
+		ix.sinceMs = r.server.NowMs()
 	}
 	if !ix.holds(en, d.hash) {
 		if d.first != 0 {
 			ix.filling.Delete(d.number)
+			ix.held--
 		}
 		ix.docs.remove(d)
 		return false
 	}
-	values, deadline := r.reader.indexed(ix, en, r.engine.NowMs())
+	values, deadline := r.reader.indexed(ix, en, r.server.NowMs())
 	ix.docs.setDeadline(d, deadline)
 	d.dirty = false
 	if digest := maphash.Bytes(r.seed, values); d.first == 0 || digest != d.digest {
 		ix.filling.Set(d.number, values)
-		d.digest, d.last = digest, ix.handed+1
+		d.digest, d.last = digest, ix.submitted+1
 		if d.first == 0 {
 			d.first = d.last
+			ix.held++
 		}
 	}
 	return true
@@ -96,12 +103,12 @@ func (ix *Index) advance() (worked bool) {
 	}
 	// Expiry reaches the index as a deletion, but that may be late, and on a replica it is. Only queries mind.
 	if len(ix.turns) > 0 {
-		if d := ix.docs.due(ix.registry.engine.NowMs()); d != nil {
+		if d := ix.docs.due(ix.registry.server.NowMs()); d != nil {
 			ix.refresh(d, ix.entry(d))
 			worked = true
 		}
 	}
-	if ix.backfill.active() && !ix.backfill.paused {
+	if ix.backfill.active() && !ix.registry.paused {
 		ix.scan()
 		worked = true
 	}
@@ -118,11 +125,11 @@ const (
 )
 
 // step reads changes until none is left or the slice is over, and lets the queries go whose changes have all been
-// handed over.
+// submitted.
 func (ix *Index) step(over func() bool) pace {
 	state := idle
 	for {
-		if ix.batchFull() && !ix.handOver() {
+		if ix.batchFull() && !ix.submitBatch() {
 			state = waiting
 			break
 		}
@@ -136,7 +143,7 @@ func (ix *Index) step(over func() bool) pace {
 	}
 	ix.turns = slices.DeleteFunc(ix.turns, ix.admit)
 	if ix.filling.Len() > 0 && state != working && ix.batchOld() {
-		ix.handOver()
+		ix.submitBatch()
 	}
 	if ix.filling.Len() > 0 || len(ix.turns) > 0 || ix.backfill.active() {
 		return max(state, waiting)
@@ -149,19 +156,19 @@ func (ix *Index) batchFull() bool {
 }
 
 func (ix *Index) batchOld() bool {
-	age := ix.registry.engine.NowMs() - ix.sinceMs
+	age := ix.registry.server.NowMs() - ix.sinceMs
 	return age >= batchAgeMs || age < 0
 }
 
-// handOver gives the worker the batch, unless that is empty. It reports false if the worker has no room for it.
-func (ix *Index) handOver() bool {
+// submitBatch gives the worker the batch, unless it is empty. It reports false if the worker has no room for it.
+func (ix *Index) submitBatch() bool {
 	if ix.filling.Len() == 0 {
 		return true
 	}
-	if !ix.worker.offer(ix.filling) {
+	if !ix.worker.offer(delivery{ix.filling, ix.held}) {
 		return false
 	}
-	ix.handed++
+	ix.submitted++
 	select {
 	case ix.filling = <-ix.worker.spare:
 	default:

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"valkey/internal/slot"
 	"valkey/server/search/plan"
 	"valkey/server/search/schema"
 	"valkey/server/search/text"
@@ -14,17 +13,20 @@ type Index struct {
 	Lexer  *text.Lexer
 
 	registry  *Registry
+	subject   Subject
 	db        *store.DB
 	selectors []selector // of the schema's fields
 	worker    *worker
+	readers   pool // each index has its own, so that slow queries hold up no other
 
-	docs     *documents
-	dirty    queue
-	backfill backfill
-	filling  *plan.Batch // the changes that were read since the last batch was handed over
-	sinceMs  int64       // when the first of them was
-	handed   uint64      // batches that the worker has been given; they are numbered from 1
-	turns    []*Turn     // of the queries that wait for changes to be read
+	docs      *documents
+	held      int // documents that the worker has once it has applied all that was read
+	dirty     queue
+	backfill  backfill
+	filling   *plan.Batch // the changes that were read since the last batch was submitted
+	sinceMs   int64       // when the first of them was
+	submitted uint64      // batches that the worker has been given; they are numbered from 1
+	turns     []*Turn     // of the queries that wait for changes to be read
 
 	busy    bool // it is in the registry's list of those with work
 	dropped bool
@@ -34,28 +36,25 @@ type Index struct {
 func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
 	ix := &Index{
 		Schema: s, Lexer: text.NewLexer(s.Punctuation, s.StopWords),
-		registry: r, db: r.engine.Store.DB(db), filling: new(plan.Batch),
+		registry: r, subject: IndexSubject(s), db: r.server.Store.DB(db), filling: new(plan.Batch),
 	}
-	for _, f := range s.Fields {
-		sel := newSelector(s, f.Identifier)
-		if s.JSON && sel.path == nil {
-			return nil, errPath(f.Identifier)
-		}
-		ix.selectors = append(ix.selectors, sel)
+	var err error
+	if ix.selectors, err = newSelectors(s); err != nil {
+		return nil, err
 	}
-	fields, err := plan.New(s, ix.Lexer)
+	fields, err := plan.New(s, ix.Lexer, r.server.Memory.Headroom().Mappable)
 	if err != nil {
 		return nil, errNoMemory(err)
 	}
 	partitions := 1
-	if r.engine.Config.ClusterEnabled {
-		partitions = slot.Count
+	if r.server.Config.ClusterEnabled {
+		partitions = slotGroups
 	}
 	if ix.docs, err = newDocuments(partitions); err != nil {
 		fields.Close()
 		return nil, errNoMemory(err)
 	}
-	ix.worker = newWorker(fields, r.engine.Workers == nil)
+	ix.worker = newWorker(fields, r.server.Workers == nil)
 	return ix, nil
 }
 
@@ -65,9 +64,15 @@ func (ix *Index) DB() int { return ix.db.ID() }
 // Len returns how many keys the index has, or is about to read.
 func (ix *Index) Len() int { return ix.docs.byKey.Len() }
 
-// bytes returns the memory that the index takes.
+// bytes returns the memory that the index takes. Documents that are gone stop counting at once, at their average size,
+// or eviction would go on until the worker had caught up. Batches are few and pass, so they cost no key either.
 func (ix *Index) bytes() int {
-	return ix.docs.bytes() + ix.dirty.bytes() + ix.filling.Bytes() + int(ix.worker.bytes.Load())
+	u := ix.worker.usage.Load()
+	fields := u.bytes
+	if ix.held < u.documents {
+		fields = int(float64(fields) * float64(ix.held) / float64(u.documents))
+	}
+	return ix.docs.bytes() + ix.dirty.bytes() + fields
 }
 
 // Progress is how far an index has followed the keyspace.
@@ -81,9 +86,9 @@ type Progress struct {
 // Progress takes stock.
 func (ix *Index) Progress() Progress {
 	b := &ix.backfill
-	p := Progress{Backfilling: b.active(), Paused: b.active() && b.paused, Done: 1, Backlog: ix.dirty.len()}
+	p := Progress{Backfilling: b.active(), Paused: b.active() && ix.registry.paused, Done: 1, Backlog: ix.dirty.len()}
 	if p.Backfilling {
-		p.Done = min(float64(b.scanned)/float64(max(b.keys, 1)), almostDone)
+		p.Done = min(max(1-float64(ix.unscanned())/float64(max(b.keys, 1)), 0), almostDone)
 	}
 	return p
 }
@@ -109,7 +114,8 @@ func (q *queue) push(number uint32) {
 func (q *queue) pop() uint32 {
 	number := q.numbers[q.head]
 	q.popped++
-	if q.head++; q.head*2 >= len(q.numbers) {
+	q.head++
+	if q.head*2 >= len(q.numbers) {
 		q.numbers, q.head = q.numbers[:copy(q.numbers, q.numbers[q.head:])], 0
 	}
 	if len(q.numbers) == 0 && cap(q.numbers) > 2*backlogMax {

@@ -24,15 +24,30 @@ const (
 	// loansPerTurn is how many waiting queries go before the worker's next change.
 	loansPerTurn = 64
 
+	// linkingMax is the longest that queries wait for the linking that earlier ones have held up.
+	linkingMax = 250 * time.Millisecond
+
 	// recountMs is how often the memory of indexes is counted that only their workers have changed.
 	recountMs = 100
 
 	// inlineScanMax is how many keys a backfill may have left for a query in a transaction or script to finish it.
 	inlineScanMax = 10_000
 
+	// listedKeys is about how many keys one call of Keys returns.
+	listedKeys = 256
+
+	// slotGroups is how many tables the documents of an index have in a cluster, by the low bits of their slots. One for
+	// each slot would take most of a megabyte for the smallest index.
+	slotGroups = 1024
+
+	// tombstonesMax is how many drops a database of a cluster remembers.
+	tombstonesMax = 4096
+
 	// A query reads so many documents, or bytes of them, in one hold of the engine lock.
 	fetchRows  = 64
 	fetchBytes = 256 << 10
+	// rowBytes is what a row takes without its key and values.
+	rowBytes = 80
 	// lookupBytes is what finding one value counts against those bytes.
 	lookupBytes = 64
 

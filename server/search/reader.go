@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"strings"
 
 	"valkey/server/search/plan"
@@ -31,6 +32,22 @@ func newSelector(s *schema.Schema, name string) selector {
 	return sel
 }
 
+// newSelectors returns those of a schema's fields, and then that of its ScoreField, if it has one.
+func newSelectors(s *schema.Schema) (selectors []selector, err error) {
+	for _, f := range s.Fields {
+		selectors = append(selectors, newSelector(s, f.Identifier))
+	}
+	if s.ScoreField != "" {
+		selectors = append(selectors, newSelector(s, s.ScoreField))
+	}
+	for _, sel := range selectors {
+		if s.JSON && sel.path == nil {
+			return nil, errPath(sel.name)
+		}
+	}
+	return selectors, nil
+}
+
 // reader takes values out of the keyspace. The engine lock guards it, and what it returns is good until its next call
 // or the next write.
 type reader struct {
@@ -50,16 +67,47 @@ func (r *reader) indexed(ix *Index, en store.Entry, nowMs int64) (values []byte,
 		lastsUntil, _ := hashes.Of(en.Value()).Survivor(nowMs)
 		deadline = earlier(deadline, lastsUntil)
 	}
-	for i, f := range ix.Schema.Fields {
-		var value []byte
-		if ix.Schema.JSON {
-			value = r.indexedJSON(f, r.find(en, &ix.selectors[i]))
-		} else if field, ok := hashes.Of(en.Value()).Find(ix.selectors[i].raw); ok && !field.Past(nowMs) {
-			value, deadline = field.Value, earlier(deadline, field.Deadline)
-		}
-		r.values = plan.AppendValue(r.values, value)
+	for i := range ix.selectors {
+		value, expiry := r.value(ix, i, en, nowMs)
+		r.values, deadline = plan.AppendValue(r.values, value), earlier(deadline, expiry)
 	}
 	return r.values, deadline
+}
+
+// value returns what one of an index's selectors finds, nil for nothing, and when that expires.
+func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs int64) (value []byte, deadline int64) {
+	sel := &ix.selectors[selector]
+	if ix.Schema.JSON {
+		f := &scoreField
+		if selector < len(ix.Schema.Fields) {
+			f = ix.Schema.Fields[selector]
+		}
+		return r.indexedJSON(f, r.find(en, sel)), hashes.NoDeadline
+	}
+	field, ok := hashes.Of(en.Value()).Find(sel.raw)
+	if !ok || field.Past(nowMs) {
+		return nil, hashes.NoDeadline
+	}
+	return orEmpty(field.Value), field.Deadline
+}
+
+// scoreField is how the ScoreField of a schema is read.
+var scoreField = schema.Field{Type: schema.Numeric}
+
+func orEmpty(value []byte) []byte {
+	if value == nil {
+		return []byte{}
+	}
+	return value
+}
+
+// sortKey returns the value of a field as the index has it. Of several numbers the first counts.
+func (r *reader) sortKey(ix *Index, f *schema.Field, en store.Entry, nowMs int64) (key string, ok bool) {
+	value, _ := r.value(ix, f.Number, en, nowMs)
+	if ix.Schema.JSON && f.Type == schema.Numeric {
+		value, _, _ = bytes.Cut(value, []byte{plan.Between})
+	}
+	return string(value), value != nil
 }
 
 // earlier returns the earlier of a document's deadline and a field's.
@@ -79,18 +127,20 @@ func (r *reader) find(en store.Entry, sel *selector) []json.Value {
 }
 
 // indexedJSON turns what a path has found into the value of a field. Several values, and the elements of an array, are
-// several tags, or one text. A number or a vector has only one value, so that several do not fit.
+// several tags, texts, numbers or places. For a vector, each array is one, and numbers are the elements of one. A null
+// is no value; an empty array is an empty one.
 func (r *reader) indexedJSON(f *schema.Field, hits []json.Value) []byte {
-	between := byte(',')
-	switch f.Type {
-	case schema.Tag:
+	between := byte(plan.Between)
+	switch {
+	case f.Type == schema.Tag:
 		between = f.Separator
-	case schema.Text:
-		between = ' '
-	case schema.Numeric, schema.Vector:
+	case f.Type == schema.Vector && len(hits) > 0 && hits[0].Type() != json.Array && hits[0].Type() != json.Null:
+		between = ','
 	}
 	r.joined = r.joined[:0]
+	found := false
 	for _, v := range hits {
+		found = found || v.Type() != json.Null
 		if v.Type() != json.Array || f.Type == schema.Vector {
 			r.join(v, between)
 			continue
@@ -99,17 +149,18 @@ func (r *reader) indexedJSON(f *schema.Field, hits []json.Value) []byte {
 			r.join(element, between)
 		}
 	}
-	return r.joined
+	if !found {
+		return nil
+	}
+	return orEmpty(r.joined[:max(len(r.joined)-1, 0)])
 }
 
-func (r *reader) join(v json.Value, between byte) {
-	if v.Type() == json.Null {
-		return
+// join adds a value and a byte behind it.
+func (r *reader) join(v json.Value, behind byte) {
+	if v.Type() != json.Null {
+		r.appendText(v)
+		r.joined = append(r.joined, behind)
 	}
-	if len(r.joined) > 0 {
-		r.joined = append(r.joined, between)
-	}
-	r.appendText(v)
 }
 
 // appendText adds a string as it is, and any other value as JSON.
@@ -121,8 +172,9 @@ func (r *reader) appendText(v json.Value) {
 	}
 }
 
-// text returns a field of a document for a result.
-func (r *reader) text(en store.Entry, sel *selector, nowMs int64) (text string, ok bool) {
+// text returns a field of a document for the result of a request. Of several values that a path finds, valkey-search
+// gives all and RediSearch the first, unless it is asked for arrays.
+func (r *reader) text(req *Request, en store.Entry, sel *selector, nowMs int64) (text string, ok bool) {
 	if en.Type() == store.Hash {
 		field, ok := hashes.Of(en.Value()).Find(sel.raw)
 		if !ok || field.Past(nowMs) {
@@ -131,7 +183,11 @@ func (r *reader) text(en store.Entry, sel *selector, nowMs int64) (text string, 
 		return string(field.Value), true
 	}
 	hits := r.find(en, sel)
-	if r.joined = r.joined[:0]; len(hits) == 1 && sel.name != wholeDocument {
+	if req.Query.Redis && !req.Arrays {
+		hits = hits[:min(len(hits), 1)]
+	}
+	r.joined = r.joined[:0]
+	if len(hits) == 1 && sel.name != wholeDocument && !req.Arrays {
 		r.appendText(hits[0])
 		return string(r.joined), true
 	}
@@ -139,16 +195,23 @@ func (r *reader) text(en store.Entry, sel *selector, nowMs int64) (text string, 
 	for _, v := range hits {
 		all = append(all, string(v.AppendJSON(nil)))
 	}
-	return strings.Join(all, ","), len(hits) > 0
+	return bracket(strings.Join(all, ","), req.Arrays), len(hits) > 0
+}
+
+func bracket(elements string, array bool) string {
+	if array {
+		return "[" + elements + "]"
+	}
+	return elements
 }
 
 // wholeDocument names a JSON document as a field of itself.
 const wholeDocument = "$"
 
 // all appends every field of a hash, or a JSON document as one value.
-func (r *reader) all(values []Value, en store.Entry, nowMs int64) []Value {
+func (r *reader) all(values []Value, en store.Entry, nowMs int64, array bool) []Value {
 	if en.Type() != store.Hash {
-		return append(values, Value{wholeDocument, string(json.Of(en.Value()).AppendJSON(nil))})
+		return append(values, Value{wholeDocument, bracket(string(json.Of(en.Value()).AppendJSON(nil)), array)})
 	}
 	for e := range hashes.Of(en.Value()).Each {
 		if field := (hashes.Field{Value: e.Value, Deadline: e.Deadline}); !field.Past(nowMs) {

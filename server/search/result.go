@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"valkey/server/search/numeric"
 	"valkey/server/search/plan"
@@ -20,13 +19,17 @@ type Request struct {
 	Query *query.Query
 	// Offset and Count choose the rows, after they have been ordered.
 	Offset, Count int
-	// SortBy orders the rows by a field; those without it come last. Nil orders them by distance.
-	SortBy     *schema.Field
-	Descending bool
+	// SortBy orders the rows by a field, and SortByDistance by one of Query.Distances; those without it come last.
+	// Without either they come by the distance of KNN, or by relevance if the query is ranked.
+	SortBy         *schema.Field
+	SortByDistance string
+	Descending     bool
 	// Load names the values of a row: fields of a hash, or JSON paths. LoadAll puts every field of a hash, or the whole
 	// JSON document as "$", in front of those.
 	Load    []string
 	LoadAll bool
+	// Arrays makes each value of a JSON document an array of all that its path finds.
+	Arrays bool
 
 	// Expansions is how many words a prefix, suffix or fuzzy term may stand for.
 	Expansions int
@@ -41,8 +44,10 @@ type Result struct {
 // Row is a document that matches.
 type Row struct {
 	Key    string
-	Score  float32 // the distance, for a query with a vector clause
 	Values []Value // those that the document has
+
+	Distances []float32 // by Query.Distances; NaN where the row matches without that part of the query
+	Relevance float64   // of a query that is Scored
 
 	SortKey    string // the value of SortBy
 	HasSortKey bool
@@ -63,18 +68,24 @@ func (r *Row) Get(name string) (text string, ok bool) {
 // sort brings rows into the request's order. Rows that are equal in it keep theirs.
 func (r *Request) sort(rows []Row) {
 	switch {
-	case r.SortBy == nil && r.Query.KNN == nil:
+	case r.SortBy == nil && (r.SortByDistance != "" || r.Query.KNN != nil):
+		i := max(slices.Index(r.Query.Distances, r.SortByDistance), 0)
+		slices.SortStableFunc(rows, func(a, b Row) int {
+			return plan.CompareNumbers(float64(a.Distances[i]), float64(b.Distances[i]), r.Descending)
+		})
+	case r.SortBy == nil && r.Query.Ranked:
+		slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Relevance, a.Relevance) })
 	case r.SortBy == nil:
-		slices.SortStableFunc(rows, func(a, b Row) int { return r.direct(cmp.Compare(a.Score, b.Score)) })
 	case r.SortBy.Type == schema.Numeric:
 		slices.SortStableFunc(rows, func(a, b Row) int {
 			return plan.CompareNumbers(numeric.Parse(a.SortKey), numeric.Parse(b.SortKey), r.Descending)
 		})
 	default:
+		order := plan.TextOrder(r.Query, r.SortBy)
 		slices.SortStableFunc(rows, func(a, b Row) int {
 			switch {
 			case a.HasSortKey == b.HasSortKey:
-				return r.direct(strings.Compare(a.SortKey, b.SortKey))
+				return r.direct(order(a.SortKey, b.SortKey))
 			case a.HasSortKey:
 				return -1
 			}

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -37,29 +38,30 @@ type Access struct {
 func (ix *Index) Enter(a Access) *Turn {
 	r := ix.registry
 	r.followTopology()
-	r.resizePools()
+	r.recount(ix)
+	ix.readers.resize(cmp.Or(int(r.server.Config.SearchReaderThreads), r.procs))
 	t := &Turn{
-		ix: ix, hold: func(f func()) { f() }, nowMs: r.engine.NowMs(), pushed: ix.dirty.pushed, partial: a.Partial,
+		ix: ix, hold: func(f func()) { f() }, nowMs: r.server.NowMs(), pushed: ix.dirty.pushed, partial: a.Partial,
 		opened: make(chan struct{}),
 	}
 	if !a.Inline {
-		t.hold, t.pool = r.engine.Workers.Hold, &r.readers
+		t.hold, t.pool = r.server.Workers.Hold, &ix.readers
 	}
 	b := &ix.backfill
 	switch {
 	case ix.dropped:
-		t.open(errDropped)
+		t.open(ErrDropped)
 		return t
 	case ix.admit(t):
 		return t
-	case a.Inline && !a.Partial && b.active() && b.keys-b.scanned > inlineScanMax:
+	case a.Inline && !a.Partial && b.active() && ix.unscanned() > inlineScanMax:
 		t.open(errPartial(ix, "a transaction or script cannot wait for it"))
 		return t
 	}
 	ix.turns = append(ix.turns, t)
 	r.schedule(ix)
 	for a.Inline && slices.Contains(ix.turns, t) {
-		if _, err := ix.worker.read(context.Background(), ix.handed, func(*plan.Fields) {}); err != nil {
+		if _, err := ix.worker.read(context.Background(), ix.submitted, func(*plan.Fields) {}); err != nil {
 			ix.leave(t)
 			t.open(err)
 			break
@@ -74,12 +76,12 @@ func (ix *Index) Enter(a Access) *Turn {
 func (ix *Index) admit(t *Turn) bool {
 	incomplete := ix.backfill.active() && !t.partial
 	switch {
-	case incomplete && ix.backfill.paused:
+	case incomplete && ix.registry.paused:
 		t.open(errPartial(ix, "is paused because used memory is above 'maxmemory'"))
-	case incomplete, ix.dirty.popped < t.pushed, ix.docs.due(t.nowMs) != nil, !ix.handOver():
+	case incomplete, ix.dirty.popped < t.pushed, ix.docs.due(t.nowMs) != nil, !ix.submitBatch():
 		return false
 	default:
-		t.batch, t.progress = ix.handed, ix.Progress()
+		t.batch, t.progress = ix.submitted, ix.Progress()
 		t.open(nil)
 	}
 	return true
@@ -94,7 +96,7 @@ func (t *Turn) open(err error) {
 	close(t.opened)
 }
 
-// wait waits until the turn is open, and for a seat among the readers.
+// wait waits until the turn is open, and takes the index's reader semaphore.
 func (t *Turn) wait(ctx context.Context) (leave func(), err error) {
 	waiting := &t.ix.registry.Counts.Waiting
 	waiting.Add(1)
@@ -115,7 +117,7 @@ func (t *Turn) giveUp() error {
 	var err error = ErrTimeout
 	t.hold(func() {
 		t.ix.leave(t)
-		if t.ix.backfill.active() && !t.partial {
+		if t.ix.backfill.active() && !t.partial && !t.ix.dropped {
 			err = errPartial(t.ix, "did not end within the timeout")
 		}
 	})
@@ -130,12 +132,19 @@ type Report struct {
 
 // Report waits for the turn and takes stock.
 func (t *Turn) Report(ctx context.Context) (r Report, err error) {
+	if err = t.Read(ctx, func(f *plan.Fields) { r.Stats = f.Stats() }); err == nil {
+		r.Progress = t.progress
+	}
+	return r, err
+}
+
+// Read waits for the turn and lends the indexes of the fields to f, which must not change or keep them.
+func (t *Turn) Read(ctx context.Context, f func(*plan.Fields)) error {
 	leave, err := t.wait(ctx)
 	if err != nil {
-		return r, err
+		return err
 	}
 	defer leave()
-	r.Progress = t.progress
-	_, err = t.ix.worker.read(ctx, t.batch, func(f *plan.Fields) { r.Stats = f.Stats() })
-	return r, err
+	_, err = t.ix.worker.read(ctx, t.batch, f)
+	return err
 }

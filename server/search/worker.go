@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"valkey/internal/wake"
 	"valkey/server/search/plan"
@@ -14,15 +15,16 @@ import (
 // alone changes them, and between two changes it lends them to any number of queries. It never takes the engine lock,
 // so a command may wait for it under that lock.
 type worker struct {
-	fields  *plan.Fields
-	applied uint64         // the number of the last batch in fields
-	linking bool           // vectors may be waiting for their graphs
-	counted int            // the share of fields in bytes
-	readers sync.WaitGroup // that have fields on loan
+	fields    *plan.Fields
+	applied   uint64         // the number of the last batch in fields
+	linking   bool           // vectors may be waiting for their graphs
+	documents int            // in fields
+	readers   sync.WaitGroup // that have fields on loan
 
-	batches chan *plan.Batch
+	batches chan delivery
 	spare   chan *plan.Batch // applied ones, for reuse
-	bytes   atomic.Int64     // of fields and batches
+	usage   atomic.Pointer[usage]
+	lentNs  atomic.Int64 // that queries have had the fields since a vector was last linked
 	loans   chan loan
 	wake    chan struct{}
 	quit    chan struct{} // closed when the index is dropped
@@ -31,6 +33,15 @@ type worker struct {
 	alone bool // there is no goroutine: callers do its work, under the engine lock
 }
 
+// delivery is a batch, with the number of documents that the fields have after it.
+type delivery struct {
+	*plan.Batch
+	documents int
+}
+
+// usage is the size of the fields at one moment.
+type usage struct{ bytes, documents int }
+
 // loan asks for the fields, once they have a batch that has been offered. It is granted with the last one they have.
 type loan struct {
 	batch   uint64
@@ -38,19 +49,20 @@ type loan struct {
 }
 
 func newWorker(fields *plan.Fields, alone bool) *worker {
-	return &worker{
-		fields: fields, batches: make(chan *plan.Batch, batchesMax), spare: make(chan *plan.Batch, 1),
+	w := &worker{
+		fields: fields, batches: make(chan delivery, batchesMax), spare: make(chan *plan.Batch, 1),
 		loans: make(chan loan), wake: make(chan struct{}, 1), quit: make(chan struct{}), ended: make(chan struct{}),
 		alone: alone,
 	}
+	w.usage.Store(new(usage))
+	return w
 }
 
 // offer takes a batch if there is room. The engine lock is held.
-func (w *worker) offer(b *plan.Batch) bool {
+func (w *worker) offer(b delivery) bool {
 	if len(w.batches) == cap(w.batches) {
 		return false
 	}
-	w.bytes.Add(int64(b.Bytes()))
 	w.batches <- b
 	wake.Up(w.wake)
 	for w.alone && w.hasWork() {
@@ -69,25 +81,28 @@ func (w *worker) read(ctx context.Context, batch uint64, f func(*plan.Fields)) (
 	select {
 	case w.loans <- l:
 	case <-w.ended:
-		return 0, errDropped
+		return 0, ErrDropped
 	case <-ctx.Done():
 		return 0, ErrTimeout
 	}
 	seen = <-l.granted
 	defer w.readers.Done()
+	start := time.Now()
 	f(w.fields)
+	w.lentNs.Add(int64(time.Since(start)))
 	return seen, nil
 }
 
 // run is the goroutine. It reports whether it has ended because the index was dropped. Work that no query waits for
-// needs a seat among the writers.
+// takes the writer semaphore.
 func (w *worker) run(ctx context.Context, writers *pool) (dropped bool) {
 	defer w.readers.Wait()
 	defer close(w.ended)
 	for {
-		var seats chan struct{}
+		var tokens chan struct{}
 		if w.hasWork() {
-			seats = *writers.seats.Load()
+			w.readers.Wait() // without the semaphore, which other indexes can use meanwhile
+			tokens = *writers.tokens.Load()
 		}
 		select {
 		case <-w.quit:
@@ -98,9 +113,9 @@ func (w *worker) run(ctx context.Context, writers *pool) (dropped bool) {
 		case l := <-w.loans:
 			w.lend(l)
 			w.lendToWaiting()
-		case seats <- struct{}{}:
-			w.step()
-			<-seats
+		case tokens <- struct{}{}:
+			w.catchUp()
+			<-tokens
 			runtime.Gosched() // or a query could wait 10 ms for a processor
 			w.lendToWaiting()
 		}
@@ -137,38 +152,49 @@ func (w *worker) step() {
 	} else {
 		w.linking = w.fields.Link()
 	}
-	n := w.fields.Bytes()
-	w.bytes.Add(int64(n - w.counted))
-	w.counted = n
+	w.usage.Store(&usage{w.fields.Bytes(), w.documents})
 }
 
-func (w *worker) apply(b *plan.Batch) {
-	w.fields.Apply(b)
-	w.applied++
-	w.linking = w.fields.Unlinked() > 0
-	w.bytes.Add(-int64(b.Bytes()))
-	if b.Bytes() <= bufferKept && len(w.spare) == 0 {
-		b.Reset()
-		w.spare <- b
+// catchUp does a step, and goes on linking for as long as queries have had the fields. Each of them scans all vectors
+// that are not linked, so with one step between two queries a graph would take quadratic time.
+func (w *worker) catchUp() {
+	w.step()
+	owed := min(time.Duration(w.lentNs.Swap(0)), linkingMax)
+	for start := time.Now(); w.linking && time.Since(start) < owed; {
+		w.step()
 	}
 }
 
-// pool bounds how many goroutines work at once. Each puts a token into seats, and takes one out when it is done.
-type pool struct{ seats atomic.Pointer[chan struct{}] }
+func (w *worker) apply(b delivery) {
+	if !w.linking {
+		w.lentNs.Store(0) // those queries have held nothing up
+	}
+	w.fields.Apply(b.Batch)
+	w.applied++
+	w.documents, w.linking = b.documents, w.fields.Unlinked() > 0
+	if b.Bytes() <= bufferKept && len(w.spare) == 0 {
+		b.Reset()
+		w.spare <- b.Batch
+	}
+}
+
+// pool is a semaphore that bounds how many goroutines work at once. Each sends to tokens before its work and receives
+// from it afterwards.
+type pool struct{ tokens atomic.Pointer[chan struct{}] }
 
 // resize sets that number. Goroutines that are at work, or wait already, do not count against the new one.
 func (p *pool) resize(n int) {
-	if seats := p.seats.Load(); seats == nil || cap(*seats) != n {
-		p.seats.Store(new(make(chan struct{}, n)))
+	if tokens := p.tokens.Load(); tokens == nil || cap(*tokens) != n {
+		p.tokens.Store(new(make(chan struct{}, n)))
 	}
 }
 
-// enter waits for a seat, or for the end of ctx.
+// enter takes the semaphore, unless ctx ends first.
 func (p *pool) enter(ctx context.Context) (leave func(), err error) {
-	seats := *p.seats.Load()
+	tokens := *p.tokens.Load()
 	select {
-	case seats <- struct{}{}:
-		return func() { <-seats }, nil
+	case tokens <- struct{}{}:
+		return func() { <-tokens }, nil
 	case <-ctx.Done():
 		return nil, ErrTimeout
 	}

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"slices"
 	"strings"
 
 	"valkey/server/search/schema"
@@ -8,9 +9,10 @@ import (
 
 // Clauses are the LOAD clauses and the stages of a command as they were written. The zero value has none.
 type Clauses struct {
-	loadAll bool
-	loads   []load
-	stages  []clause
+	loadAll   bool
+	addScores bool
+	loads     []load
+	stages    []clause
 }
 
 // load is a name in LOAD, with what AS gives it or "".
@@ -29,7 +31,8 @@ func (c *Clauses) Take(args *schema.Args) (taken bool, err error) {
 		name = strings.ToUpper(args.Words[args.At])
 	}
 	switch {
-	case args.Take("ADDSCORES"): // matches of text have no score, and distances are always added
+	case args.Take("ADDSCORES"):
+		c.addScores = true
 		return true, nil
 	case args.Take("LOAD"):
 		return true, schema.ValueError(name, c.takeLoad(args))
@@ -84,24 +87,27 @@ func (c *Clauses) takeLoad(args *schema.Args) error {
 
 // Compile binds the clauses to a query.
 func (c *Clauses) Compile(source Source) (*Pipeline, error) {
-	p := &Pipeline{LoadAll: c.loadAll, RowsNeeded: unlimited, inputs: map[string][]input{}}
+	p := &Pipeline{
+		LoadAll: c.loadAll, RowsNeeded: unlimited, WantsRank: c.addScores,
+		inputs: map[string][]input{}, redis: source.Redis,
+	}
 	s := &scope{source: source, pipeline: p, layout: &p.first}
-	loads := c.loads
-	if len(loads) > columnsMax {
+	if len(c.loads) > columnsMax {
 		return nil, errColumns
 	}
-	if source.ScoreName != "" {
-		loads = append([]load{{name: source.ScoreName}}, loads...)
-	}
-	for _, l := range loads {
+	for _, l := range append(c.implicitLoads(source), c.loads...) {
 		if _, err := s.load(l); err != nil {
 			return nil, err
 		}
 	}
-	for i, next := range c.stages {
+	stages, err := c.arrange(source)
+	if err != nil {
+		return nil, err
+	}
+	for i, next := range stages {
 		switch stage := next.(type) {
 		case sortBy:
-			next = stage.before(c.stages[i+1:])
+			next = stage.before(stages[i+1:])
 		case limit:
 			if i == 0 {
 				p.RowsNeeded = stage.end()
@@ -113,6 +119,51 @@ func (c *Clauses) Compile(source Source) (*Pipeline, error) {
 		}
 		p.stages = append(p.stages, stage)
 	}
-	p.last = s.layout
+	p.last, p.Order = s.layout, s.order(stages)
 	return p, nil
+}
+
+// implicitLoads returns the columns that rows have without LOAD.
+func (c *Clauses) implicitLoads(source Source) (loads []load) {
+	for _, name := range source.Numbers {
+		loads = append(loads, load{name: name})
+	}
+	if c.addScores {
+		loads = append(loads, load{name: rankName})
+	}
+	return loads
+}
+
+// arrange returns the stages in the order in which they run, with their parameters filled in.
+func (c *Clauses) arrange(source Source) (stages []clause, err error) {
+	countAt := 0
+	for _, next := range c.stages {
+		at := len(stages)
+		switch stage := next.(type) {
+		case limit:
+			if next, err = stage.resolve(source.Params); err != nil {
+				return nil, schema.ValueError("LIMIT", err)
+			}
+		case sortBy:
+			if err = stage.rows.resolve(source.Params); err != nil {
+				return nil, schema.ValueError("SORTBY", err)
+			}
+			next = stage
+			if source.Redis && at > 0 && isLimit(stages[at-1]) { // to Redis the two are one stage
+				at--
+			}
+		case filter, groupBy:
+			countAt = at + 1
+		}
+		stages = slices.Insert(stages, at, next)
+	}
+	if source.Count {
+		stages = slices.Insert(stages, countAt, clause(counter{}))
+	}
+	return stages, nil
+}
+
+func isLimit(c clause) bool {
+	_, ok := c.(limit)
+	return ok
 }

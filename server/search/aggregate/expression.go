@@ -22,18 +22,24 @@ var numberPattern = regexp.MustCompile(`^[+-]?((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|
 //	operand  = number | string | @field | $parameter | name(level(0), …) | (level(0)) | !operand | -operand
 type parser struct {
 	scope *scope
+	*grammar
 	text  string
 	at    int
 	depth int
 }
 
 func (s *scope) expression(text string) (expression, error) {
-	if s.expressionBytes += len(text); s.expressionBytes > expressionBytesMax {
+	s.expressionBytes += len(text)
+	if s.expressionBytes > expressionBytesMax {
 		return nil, errComplex
 	}
-	p := parser{scope: s, text: text}
+	p := parser{scope: s, grammar: &valkeyGrammar, text: text}
+	if s.source.Redis {
+		p.grammar = &redisGrammar
+	}
 	e, err := p.level(0)
-	if p.skipSpaces(); err == nil && p.at < len(text) {
+	p.skipSpaces()
+	if err == nil && p.at < len(text) {
 		return nil, schema.Errorf("Extra characters at or near position %d", p.at)
 	}
 	return e, err
@@ -52,7 +58,7 @@ func (p *parser) take(token string) bool {
 }
 
 func (p *parser) level(i int) (expression, error) {
-	if i == len(operators) {
+	if i == len(p.levels) {
 		return p.operand()
 	}
 	e, err := p.level(i + 1)
@@ -62,15 +68,26 @@ func (p *parser) level(i int) (expression, error) {
 			break
 		}
 		var right expression
-		right, err = p.level(i + 1)
+		if i == p.fromRight {
+			right, err = p.nested(i)
+		} else {
+			right, err = p.level(i + 1)
+		}
 		left := e
 		e = func(r *run, row Row) Value { return apply(r.read(left(r, row)), r.read(right(r, row))) }
 	}
 	return e, err
 }
 
+// nested reads a level within the limit on depth.
+func (p *parser) nested(level int) (expression, error) {
+	p.depth++
+	defer func() { p.depth-- }()
+	return p.level(level)
+}
+
 func (p *parser) operator(level int) func(a, b Value) Value {
-	for _, op := range operators[level] {
+	for _, op := range p.levels[level] {
 		if p.take(op.token) {
 			return op.apply
 		}
@@ -85,7 +102,8 @@ func columnValue(column int) expression { return func(_ *run, row Row) Value { r
 func (p *parser) operand() (expression, error) {
 	p.depth++
 	defer func() { p.depth-- }()
-	if p.scope.operands++; p.scope.operands > operandsMax || p.depth > depthMax {
+	p.scope.operands++
+	if p.scope.operands > operandsMax || p.depth > depthMax {
 		return nil, errComplex
 	}
 	p.skipSpaces()
@@ -105,7 +123,7 @@ func (p *parser) operand() (expression, error) {
 		}
 		return e, err
 	case p.take("!"):
-		e, err := p.operand()
+		e, err := p.level(p.negated)
 		return func(r *run, row Row) Value { return boolean(!e(r, row).isTrue()) }, err
 	case p.take("-"):
 		e, err := p.operand()
@@ -120,7 +138,7 @@ func (p *parser) operand() (expression, error) {
 		if value, ok := p.scope.source.Params[name]; ok {
 			return constant(text(value)), nil
 		}
-		return nil, schema.Errorf("parameter %s not found.", name)
+		return nil, errNoParameter(name)
 	case p.take(`"`), p.take("'"):
 		return p.quoted(p.text[p.at-1])
 	}

@@ -2,10 +2,11 @@ package aggregate
 
 import (
 	"math"
-	"strings"
 	"time"
 
 	"github.com/itchyny/timefmt-go"
+
+	"valkey/server/search/geo"
 )
 
 // function is one that an expression can call. Unless it takes any value, an argument that is neither a number nor a
@@ -17,7 +18,12 @@ type function struct {
 }
 
 var functions = map[string]function{
-	"exists": {1, 1, func(_ *run, a []Value) Value { return boolean(!a[0].isNil()) }, true},
+	"exists":    {1, 1, func(_ *run, a []Value) Value { return boolean(!a[0].isNil()) }, true},
+	"case":      {3, 3, choose, true},
+	"to_number": {argsMin: 1, argsMax: 1, call: toNumber},
+	"to_str":    {1, 1, func(_ *run, a []Value) Value { return text(a[0].String()) }, true},
+
+	"geodistance": {argsMin: 2, argsMax: 4, call: geoDistance},
 
 	"abs":   numeric(math.Abs),
 	"ceil":  numeric(math.Ceil),
@@ -34,6 +40,8 @@ var functions = map[string]function{
 	"contains":   {argsMin: 2, argsMax: 2, call: contains},
 	"substr":     {argsMin: 3, argsMax: 3, call: substr},
 	"concat":     {argsMin: 0, argsMax: 50, call: concat},
+	"format":     {1, operandsMax, formatString, true},
+	"split":      {argsMin: 1, argsMax: 3, call: split},
 
 	"dayofweek":   calendar(func(t time.Time) int64 { return int64(t.Weekday()) }),
 	"dayofmonth":  calendar(func(t time.Time) int64 { return int64(t.Day()) }),
@@ -48,6 +56,43 @@ var functions = map[string]function{
 	"parsetime":   {argsMin: 1, argsMax: 2, call: parseTime},
 }
 
+func choose(_ *run, a []Value) Value {
+	if a[0].isTrue() {
+		return a[1]
+	}
+	return a[2]
+}
+
+func toNumber(_ *run, a []Value) Value {
+	if n, ok := a[0].toNumber(); ok {
+		return number(n)
+	}
+	return null()
+}
+
+// geoDistance returns the metres, to two decimals, between two points. Each is a string or two numbers.
+func geoDistance(_ *run, a []Value) Value {
+	from, rest, fromOK := takePoint(a)
+	to, rest, toOK := takePoint(rest)
+	if !fromOK || !toOK || len(rest) > 0 {
+		return number(math.NaN())
+	}
+	return number(math.Round(geo.Distance(from, to)*100) / 100)
+}
+
+func takePoint(a []Value) (p geo.Point, rest []Value, ok bool) {
+	if len(a) == 0 {
+		return p, nil, false
+	}
+	lon, isNumber := a[0].toNumber()
+	if !isNumber || len(a) == 1 {
+		p, ok = geo.Parse(a[0].text)
+		return p, a[1:], ok
+	}
+	lat, ok := a[1].toNumber()
+	return geo.Point{Lon: lon, Lat: lat}, a[2:], ok
+}
+
 func numeric(f func(float64) float64) function {
 	return function{argsMin: 1, argsMax: 1, call: func(_ *run, a []Value) Value {
 		if n, ok := a[0].toNumber(); ok {
@@ -55,68 +100,6 @@ func numeric(f func(float64) float64) function {
 		}
 		return number(math.NaN())
 	}}
-}
-
-// letters moves the ASCII letters from one case to the other.
-func letters(from, to byte) function {
-	return function{argsMin: 1, argsMax: 1, call: func(r *run, a []Value) Value {
-		if a[0].Kind != String || !r.take(len(a[0].text)) {
-			return null()
-		}
-		b := []byte(a[0].text)
-		for i, c := range b {
-			if c-from < 26 {
-				b[i] = c - from + to
-			}
-		}
-		return text(string(b))
-	}}
-}
-
-func strlen(_ *run, a []Value) Value { return number(float64(len(a[0].String()))) }
-
-func startsWith(_ *run, a []Value) Value {
-	return boolean(strings.HasPrefix(a[0].String(), a[1].String()))
-}
-
-// contains counts occurrences. The empty string occurs around every byte.
-func contains(_ *run, a []Value) Value {
-	s, part := a[0].String(), a[1].String()
-	if part == "" {
-		return number(float64(len(s) + 1))
-	}
-	return number(float64(strings.Count(s, part)))
-}
-
-// substr counts bytes. A negative offset is from the end, and a negative length leaves out so many at the end.
-func substr(_ *run, a []Value) Value {
-	s := a[0].String()
-	offset, offsetOK := a[1].toNumber()
-	length, lengthOK := a[2].toNumber()
-	if !offsetOK || !lengthOK || math.IsNaN(offset) || math.IsNaN(length) {
-		return null()
-	}
-	if offset = math.Trunc(offset); offset < 0 {
-		offset += float64(len(s))
-	}
-	if offset < 0 || offset > float64(len(s)) {
-		return text("")
-	}
-	s = s[int(offset):]
-	if length = math.Trunc(length); length < 0 {
-		length += float64(len(s))
-	}
-	return text(s[:int(min(max(length, 0), float64(len(s))))])
-}
-
-func concat(r *run, a []Value) Value {
-	parts := make([]string, len(a))
-	for i, v := range a {
-		if parts[i] = v.String(); !r.take(len(parts[i])) {
-			return null()
-		}
-	}
-	return text(strings.Join(parts, ""))
 }
 
 // toTime converts seconds since 1970, in UTC.
@@ -149,7 +132,7 @@ func timeFormat(a []Value) (format string, ok bool) {
 func formatTime(r *run, a []Value) Value {
 	t, timeOK := a[0].toTime()
 	if format, ok := timeFormat(a); ok && timeOK {
-		if s := timefmt.Format(t, format); r.take(len(s)) {
+		if s := timefmt.Format(t, format); r.takeForRow(len(s)) {
 			return text(s)
 		}
 	}

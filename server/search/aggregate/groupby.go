@@ -35,6 +35,7 @@ type grouping struct {
 	keys     []groupKey
 	reducers []reducer
 	out      *layout
+	redis    bool
 }
 
 // groupKey is a column before and after the stage.
@@ -51,7 +52,7 @@ func (g groupBy) compile(s *scope) (stage, error) {
 	if len(g.names)+len(g.reduces) > columnsMax {
 		return nil, errColumns
 	}
-	c := &grouping{out: &layout{}}
+	c := &grouping{out: &layout{}, redis: s.source.Redis}
 	for _, name := range g.names {
 		from, err := s.find(name)
 		if err != nil {
@@ -68,7 +69,10 @@ func (g groupBy) compile(s *scope) (stage, error) {
 				return nil, schema.ValueError("GROUPBY", inContext(err, "in GROUPBY stage"))
 			}
 		}
-		column, _ := c.out.define(r.as, r.as)
+		if start := redisReducers[r.name]; start != nil && c.redis {
+			r.start = start
+		}
+		column, _ := c.out.define(r.label(c.redis), r.label(c.redis))
 		c.reducers = append(c.reducers, reducer{r, operands[0], operands[1], column})
 	}
 	s.layout = c.out
@@ -82,8 +86,14 @@ type group struct {
 
 // stage yields the groups in the order of their first rows.
 func (g *grouping) stage(r *run, in iter.Seq[Row]) iter.Seq[Row] {
+	if g.redis {
+		for _, k := range g.keys {
+			in = unnest(r, in, k.from)
+		}
+	}
 	return func(yield func(Row) bool) {
 		for _, group := range g.collect(r, in) {
+			r.nextRow()
 			for i, reducer := range g.reducers {
 				group.row[reducer.column] = group.accumulators[i].result()
 			}
@@ -94,12 +104,38 @@ func (g *grouping) stage(r *run, in iter.Seq[Row]) iter.Seq[Row] {
 	}
 }
 
+// unnest yields a row once for each item of the list that it has in a column, and gives it Null there for no value. The
+// rows are valid until the next.
+func unnest(r *run, in iter.Seq[Row], column int) iter.Seq[Row] {
+	return func(yield func(Row) bool) {
+		for row := range in {
+			v := row[column]
+			items := v.Items()
+			if v.isScalar() {
+				items = []Value{v}
+			} else if len(items) == 0 {
+				items = []Value{null()}
+			}
+			for _, item := range items {
+				row[column] = item
+				if !r.step(1) || !yield(row) {
+					return
+				}
+			}
+			row[column] = v
+		}
+	}
+}
+
 func (g *grouping) collect(r *run, in iter.Seq[Row]) (groups []group) {
 	places := map[string]int{}
 	var key []byte
 	for row := range in {
 		key = key[:0]
 		for _, k := range g.keys {
+			if n := len(key) + len(row[k.from].text); n > cap(key) {
+				r.afford(2 * n)
+			}
 			key = r.read(row[k.from]).appendKey(key)
 			if r.bytes+len(key) > bytesMax {
 				r.err = errMemory
@@ -107,7 +143,7 @@ func (g *grouping) collect(r *run, in iter.Seq[Row]) (groups []group) {
 		}
 		place, ok := places[string(key)]
 		if !ok {
-			if !r.take(len(key) + (3+len(g.out.labels)+2*len(g.reducers))*valueBytes) {
+			if !r.take(2*len(key) + (3+len(g.out.labels)+2*len(g.reducers))*valueBytes) { // its row has the key too
 				break
 			}
 			place, places[string(key)] = len(groups), len(groups)

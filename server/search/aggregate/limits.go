@@ -12,11 +12,14 @@ const (
 	// expressionBytesMax is the length of all expressions of a pipeline. It bounds the time of compiling them.
 	expressionBytesMax = 256 << 10
 
-	// bytesMax is the most memory that a pipeline may ask for: the strings that it makes and the values that it holds.
+	// bytesMax is the most memory that a pipeline may hold: the values that it keeps, and those made for one row.
 	bytesMax = 1 << 30
 
 	// timeFormatBytesMax is the length of the longest format of timefmt and parsetime.
 	timeFormatBytesMax = 1024
+
+	// sampleMax is the most values of RANDOM_SAMPLE.
+	sampleMax = 1000
 
 	// sortedRowsDefault is how many rows SORTBY keeps if neither MAX nor a later LIMIT says.
 	sortedRowsDefault = 10

@@ -7,32 +7,45 @@ type operator struct {
 	apply func(a, b Value) Value
 }
 
-// operators are the binary operators from the loosest to the tightest. Those of one level bind from left to right, as
-// in valkey-search: && is no tighter than ||, nor ^ than *. A token stands before those that it begins with.
-var operators = [][]operator{
-	{
-		{"||", func(a, b Value) Value { return boolean(a.isTrue() || b.isTrue()) }},
-		{"&&", func(a, b Value) Value { return boolean(a.isTrue() && b.isTrue()) }},
-	},
-	{
+// grammar is how tightly operators bind.
+type grammar struct {
+	levels    [][]operator // of binary operators, from the loosest to the tightest
+	fromRight int          // the level that binds from right to left, or -1
+	negated   int          // the level of what ! applies to
+}
+
+// In valkey-search, && is no tighter than ||, nor ^ than *, and a division by zero is NaN.
+var (
+	valkeyGrammar = grammar{
+		levels:    [][]operator{{or, and}, comparisons, sums, {times, {"/", arithmetic(divideOrNaN)}, modulo, power}},
+		fromRight: -1, negated: 4,
+	}
+	redisGrammar = grammar{
+		levels:    [][]operator{{or}, {and}, comparisons, sums, {times, {"/", arithmetic(divide)}, modulo}, {power}},
+		fromRight: 5, negated: 2,
+	}
+)
+
+var (
+	or  = operator{"||", func(a, b Value) Value { return boolean(a.isTrue() || b.isTrue()) }}
+	and = operator{"&&", func(a, b Value) Value { return boolean(a.isTrue() && b.isTrue()) }}
+	// A token stands before those that it begins with.
+	comparisons = []operator{
 		{"==", func(a, b Value) Value { return boolean(equal(a, b)) }},
 		{"!=", func(a, b Value) Value { return boolean(!equal(a, b)) }},
 		{"<=", comparison(func(c int) bool { return c <= 0 })},
 		{">=", comparison(func(c int) bool { return c >= 0 })},
 		{"<", comparison(func(c int) bool { return c < 0 })},
 		{">", comparison(func(c int) bool { return c > 0 })},
-	},
-	{
+	}
+	sums = []operator{
 		{"+", arithmetic(func(x, y float64) float64 { return x + y })},
 		{"-", arithmetic(func(x, y float64) float64 { return x - y })},
-	},
-	{
-		{"*", arithmetic(func(x, y float64) float64 { return x * y })},
-		{"/", arithmetic(divide)},
-		{"%", arithmetic(math.Mod)},
-		{"^", arithmetic(func(x, y float64) float64 { return signedNaN(math.Pow(x, y)) })},
-	},
-}
+	}
+	times  = operator{"*", arithmetic(func(x, y float64) float64 { return x * y })}
+	modulo = operator{"%", arithmetic(math.Mod)}
+	power  = operator{"^", arithmetic(func(x, y float64) float64 { return signedNaN(math.Pow(x, y)) })}
+)
 
 func equal(a, b Value) bool {
 	return a.isNil() && b.isNil() || a.isScalar() && b.isScalar() && compare(a, b) == 0
@@ -53,7 +66,9 @@ func arithmetic(f func(x, y float64) float64) func(a, b Value) Value {
 	}
 }
 
-func divide(x, y float64) float64 {
+func divide(x, y float64) float64 { return signedNaN(x / y) }
+
+func divideOrNaN(x, y float64) float64 {
 	if y == 0 {
 		return math.NaN()
 	}

@@ -3,6 +3,8 @@ package aggregate
 import (
 	"iter"
 	"math"
+
+	"valkey/server/search/schema"
 )
 
 // unlimited is a number of rows that no index has, and that can be added to another.
@@ -14,20 +16,41 @@ type Pipeline struct {
 	Load       []string
 	LoadAll    bool
 	RowsNeeded int
+	WantsRank  bool // Document.Rank is used
+	// Order, unless nil, says that the result depends on only the first rows by one field.
+	Order *Order
 
-	inputs                   map[string][]input // by identifier
-	keyColumns, scoreColumns []int
+	// HasRoom, unless nil, says whether the process can allocate n more bytes.
+	HasRoom func(n int) bool
+	// Claim, unless nil, says whether a run may hold n bytes more than it has held at any time before.
+	Claim func(n int) bool
+	// Seed decides what RANDOM_SAMPLE chooses.
+	Seed uint64
+
+	inputs                  map[string][]input // by identifier
+	keyColumns, rankColumns []int
+	numberInputs            []numberInput
+	redis                   bool
 
 	first  layout
 	stages []stage
 	last   *layout
 }
 
+// Order is a SORTBY that comes before all other stages, and that the index can do as well.
+type Order struct {
+	Field      *schema.Field
+	Descending bool
+	Rows       int
+	Counted    bool // the total is the number of all matches
+}
+
 // Document is a match of the query.
 type Document struct {
-	Key    string
-	Score  float32
-	Fields iter.Seq2[string, string] // by identifier
+	Key     string
+	Rank    float64                   // its relevance
+	Numbers []float64                 // as Source names them; NaN is none
+	Fields  iter.Seq2[string, string] // by identifier
 }
 
 // Row is the values of a layout's columns. Behind them stand the other fields of LOAD *, each a name and a value.
@@ -36,46 +59,13 @@ type Row []Value
 // stage turns rows into others. It owns the rows that it is given.
 type stage func(r *run, in iter.Seq[Row]) iter.Seq[Row]
 
-// run is the state of one execution. After an error every stage ends as soon as it can.
-type run struct {
-	stop  func() bool
-	steps int
-	bytes int
-	err   error
-	stack []Value // arguments of functions
-}
-
-// step counts work, and reports whether the run continues.
-func (r *run) step(n int) bool {
-	if r.steps += n; r.steps >= pollSteps {
-		if r.steps = 0; r.err == nil && r.stop != nil && r.stop() {
-			r.err = ErrStopped
-		}
-	}
-	return r.err == nil
-}
-
-// read counts the work of looking at a value, and returns it unless the run has ended.
-func (r *run) read(v Value) Value {
-	if !r.step(1 + len(v.text)/64 + len(v.Items())) {
-		return null()
-	}
-	return v
-}
-
-// take counts memory, and reports whether the run continues.
-func (r *run) take(bytes int) bool {
-	if r.bytes += bytes; r.bytes > bytesMax && r.err == nil {
-		r.err = errMemory
-	}
-	return r.err == nil
-}
-
-// Run returns the rows that come out of the last stage. It polls stop, which may be nil.
-func (p *Pipeline) Run(docs iter.Seq[Document], stop func() bool) ([]Row, error) {
-	r := &run{stop: stop}
+// RunCounting returns the rows that come out of the last stage, and their number. With Source.Count that includes those
+// left out by a LIMIT or SORTBY behind the last FILTER or GROUPBY. It polls stop, which may be nil.
+func (p *Pipeline) RunCounting(docs iter.Seq[Document], stop func() bool) (out []Row, total int, err error) {
+	r := &run{stop: stop, hasRoom: p.HasRoom, claim: p.Claim, random: p.Seed}
 	rows := iter.Seq[Row](func(yield func(Row) bool) {
 		for doc := range docs {
+			r.nextRow()
 			if row := p.rowOf(doc); !r.step(len(row)+len(p.stages)) || !yield(row) {
 				return
 			}
@@ -84,24 +74,23 @@ func (p *Pipeline) Run(docs iter.Seq[Document], stop func() bool) ([]Row, error)
 	for _, stage := range p.stages {
 		rows = stage(r, rows)
 	}
-	var out []Row
 	for row := range rows {
-		if !r.take(row.replyBytes()) {
+		if !r.take(row.Bytes()) {
 			break
 		}
 		out = append(out, row)
 	}
 	if r.err != nil {
-		return nil, r.err
+		return nil, 0, r.err
 	}
-	return out, nil
+	return out, max(r.total, len(out)), nil
 }
 
-// replyBytes counts strings too: many columns can share one, which a reply repeats.
-func (row Row) replyBytes() int {
+// Bytes returns the size of a row. It counts strings too: many columns can share one, which a reply repeats.
+func (row Row) Bytes() int {
 	n := len(row) * valueBytes
 	for _, v := range row {
-		n += len(v.text) + Row(v.Items()).replyBytes()
+		n += v.bytes()
 	}
 	return n
 }
@@ -111,17 +100,23 @@ func (p *Pipeline) rowOf(doc Document) Row {
 	for _, column := range p.keyColumns {
 		row[column] = text(doc.Key)
 	}
-	for _, column := range p.scoreColumns {
-		row[column] = number(float64(doc.Score))
+	for _, column := range p.rankColumns {
+		row[column] = number(doc.Rank)
+	}
+	for _, in := range p.numberInputs {
+		if n := doc.Numbers[in.index]; !math.IsNaN(n) {
+			row[in.column] = number(n)
+		}
 	}
 	for identifier, content := range doc.Fields {
 		v := text(content)
 		for _, in := range p.inputs[identifier] {
-			if row[in.column] = v; in.numeric {
+			row[in.column] = v
+			if in.numeric {
 				row[in.column] = numericField(v)
 			}
 		}
-		if _, named := p.first.columns[identifier]; p.LoadAll && !named && p.inputs[identifier] == nil {
+		if _, named := p.first.columns[identifier]; p.LoadAll && !named && (p.redis || p.inputs[identifier] == nil) {
 			row = append(row, text(identifier), v)
 		}
 	}
@@ -135,7 +130,7 @@ func numericField(v Value) Value {
 	return Value{}
 }
 
-// Fields yields the names and values of a row that Run has returned, but for those that are Missing.
+// Fields yields the names and values of a row that RunCounting has returned, but for those that are Missing.
 func (p *Pipeline) Fields(row Row) iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		for column, name := range p.last.labels {

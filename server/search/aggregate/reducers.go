@@ -17,25 +17,30 @@ type accumulator interface {
 
 // reduce is a REDUCE clause.
 type reduce struct {
-	operands []string
-	as       string
+	name     string   // in upper case
+	words    []string // its arguments
+	operands []string // those of them that are computed for each row
+	as       string   // or ""
 	start    func() accumulator
 }
 
 // reducers has, by name, the counts of arguments that a reducer takes and its state before the first row.
 var reducers = map[string]struct {
 	counts []int
-	start  func() accumulator
+	start  func() accumulator // nil where it depends on the arguments
 }{
-	"COUNT":          {[]int{0}, func() accumulator { return new(count) }},
-	"COUNT_DISTINCT": {[]int{1}, func() accumulator { return &distinct{} }},
-	"TOLIST":         {[]int{1}, func() accumulator { return &distinct{items: &[]Value{}} }},
-	"SUM":            {[]int{1}, func() accumulator { return &moments{of: (*moments).total} }},
-	"AVG":            {[]int{1}, func() accumulator { return &moments{of: (*moments).average} }},
-	"STDDEV":         {[]int{1}, func() accumulator { return &moments{of: (*moments).deviation} }},
-	"MIN":            {[]int{1}, func() accumulator { return &first{byValue: true} }},
-	"MAX":            {[]int{1}, func() accumulator { return &first{byValue: true, descending: true} }},
-	"FIRST_VALUE":    {[]int{1, 3, 4}, func() accumulator { return &first{} }},
+	"QUANTILE":          {[]int{2, 3}, nil},
+	"RANDOM_SAMPLE":     {[]int{2}, nil},
+	"COUNT_DISTINCTISH": {[]int{1}, func() accumulator { return &distinct{} }},
+	"COUNT":             {[]int{0}, func() accumulator { return new(count) }},
+	"COUNT_DISTINCT":    {[]int{1}, func() accumulator { return &distinct{} }},
+	"TOLIST":            {[]int{1}, func() accumulator { return &distinct{items: &[]Value{}} }},
+	"SUM":               {[]int{1}, func() accumulator { return &moments{of: (*moments).total} }},
+	"AVG":               {[]int{1}, func() accumulator { return &moments{of: (*moments).average} }},
+	"STDDEV":            {[]int{1}, func() accumulator { return &moments{of: (*moments).deviation} }},
+	"MIN":               {[]int{1}, func() accumulator { return &first{byValue: true} }},
+	"MAX":               {[]int{1}, func() accumulator { return &first{byValue: true, descending: true} }},
+	"FIRST_VALUE":       {[]int{1, 3, 4}, func() accumulator { return &first{} }},
 }
 
 func takeReduce(args *schema.Args) (r reduce, err error) {
@@ -55,14 +60,36 @@ func takeReduce(args *schema.Args) (r reduce, err error) {
 	if !slices.Contains(kind.counts, list.Left()) {
 		return r, schema.Errorf("incorrect number of arguments (%d) to reducer %s", list.Left(), name)
 	}
-	r.operands, r.start = list.Words, kind.start
-	if list.Left() > 1 {
-		err = r.takeOrder(list.Words)
+	r = reduce{name: name, words: list.Words, operands: list.Words[:min(1, list.Left())], start: kind.start}
+	switch {
+	case name == "QUANTILE":
+		r.start, err = startQuantile(r.words[1])
+	case name == "RANDOM_SAMPLE":
+		r.start, err = startSample(r.words[1])
+	case len(r.words) > 1:
+		err = r.takeOrder(r.words)
 	}
-	if r.as = name + "(" + strings.Join(r.operands, ",") + ")"; err == nil && args.Take("AS") {
+	if err == nil && args.Take("AS") {
 		r.as, err = args.Next()
 	}
 	return r, err
+}
+
+// label returns the name of the reducer's column.
+func (r *reduce) label(redis bool) string {
+	switch {
+	case r.as != "":
+		return r.as
+	case redis:
+		words := make([]string, len(r.words))
+		for i, word := range r.words {
+			words[i] = strings.TrimLeft(word, "@")
+		}
+		return "__generated_alias" + strings.ToLower(r.name+strings.Join(words, ","))
+	case r.name == "FIRST_VALUE":
+		return r.name + "(" + strings.Join(r.operands, ",") + ")"
+	}
+	return r.name + "(" + strings.Join(r.words, ",") + ")"
 }
 
 // takeOrder reads the arguments of FIRST_VALUE: operand BY operand [ASC|DESC].
@@ -99,14 +126,15 @@ func (d *distinct) add(r *run, v, _ Value) {
 	if math.IsNaN(v.number) { // unequal to itself
 		key = null()
 	}
-	if !v.isScalar() || d.seen[key] || !r.take(3*valueBytes) {
+	if !v.isScalar() || d.seen[key] || !r.take(3*valueBytes+len(v.text)) {
 		return
 	}
 	if d.seen == nil {
 		d.seen = map[Value]bool{}
 		r.take(8 * valueBytes)
 	}
-	if d.seen[key] = true; d.items != nil {
+	d.seen[key] = true
+	if d.items != nil {
 		*d.items = append(*d.items, v)
 	}
 }
@@ -140,6 +168,16 @@ func (m *moments) total() float64     { return m.sum }
 func (m *moments) average() float64   { return m.sum / max(m.count, 1) }
 func (m *moments) deviation() float64 { return math.Sqrt(m.squares / max(m.count-1, 1)) }
 
+// orNaN makes a result NaN for a group without a number.
+func orNaN(of func(*moments) float64) func(*moments) float64 {
+	return func(m *moments) float64 {
+		if m.count == 0 {
+			return math.NaN()
+		}
+		return of(m)
+	}
+}
+
 // first keeps the value of the row that sorts first, and of equal rows that of the earliest.
 type first struct {
 	byValue, descending bool
@@ -152,8 +190,33 @@ func (f *first) add(r *run, v, by Value) {
 		by = v
 	}
 	if !f.seen || order(r.read(by), f.by, f.descending) < 0 {
+		r.release(f.value.bytes() + f.by.bytes())
+		r.take(v.bytes() + by.bytes())
 		f.seen, f.value, f.by = true, v, by
 	}
 }
 
 func (f *first) result() Value { return f.value }
+
+// extreme is MIN or MAX as Redis has them: of the values that convert to numbers, and infinite without any.
+type extreme struct {
+	n    float64
+	pick func(a, b float64) float64
+}
+
+// redisReducers are the reducers that differ under Redis's name. They take only numbers, and do not give 0 for a group
+// without any.
+var redisReducers = map[string]func() accumulator{
+	"SUM": func() accumulator { return &moments{of: orNaN((*moments).total)} },
+	"AVG": func() accumulator { return &moments{of: orNaN((*moments).average)} },
+	"MIN": func() accumulator { return &extreme{math.Inf(1), math.Min} },
+	"MAX": func() accumulator { return &extreme{math.Inf(-1), math.Max} },
+}
+
+func (e *extreme) add(_ *run, v, _ Value) {
+	if n, ok := v.toNumber(); ok && !math.IsNaN(n) {
+		e.n = e.pick(e.n, n)
+	}
+}
+
+func (e *extreme) result() Value { return number(e.n) }

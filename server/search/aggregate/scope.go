@@ -2,19 +2,29 @@ package aggregate
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"valkey/server/search/schema"
 )
 
-// keyName is the name under which a row can have its document's key.
-const keyName = "__key"
+// The names under which a row can have its document's key, and after ADDSCORES its relevance.
+const (
+	keyName  = "__key"
+	rankName = "__score"
+)
 
 // Source is the query that feeds a pipeline.
 type Source struct {
-	Schema    *schema.Schema
-	ScoreName string // of the distance; empty without a vector clause
-	Params    map[string]string
+	Schema  *schema.Schema
+	Numbers []string // the names of Document.Numbers, such as distances; every row has them
+	Params  map[string]string
+
+	// Redis asks for the answers of Redis where valkey-search gives others: names of columns, the precedence of
+	// operators, MIN and MAX, and groups of absent values and of lists.
+	Redis bool
+	// Count asks for the total of RunCounting, for which rows are read beyond a LIMIT.
+	Count bool
 }
 
 // input is a column that is filled from a document.
@@ -22,6 +32,9 @@ type input struct {
 	column  int
 	numeric bool
 }
+
+// numberInput is a column that is filled from one of a document's Numbers.
+type numberInput struct{ column, index int }
 
 // scope gives names their columns while a pipeline is compiled. GROUPBY begins a new set of them.
 type scope struct {
@@ -60,7 +73,9 @@ func (s *scope) find(name string) (int, error) {
 	if column, ok := s.layout.columns[name]; ok {
 		return column, nil
 	}
-	if column, ok := s.layout.columns[s.field(name).Identifier]; ok {
+	// Redis names a column as it was asked for, so it loads a field again under its alias.
+	loadsAgain := s.source.Redis && s.layout == &s.pipeline.first
+	if column, ok := s.layout.columns[s.field(name).Identifier]; ok && !loadsAgain {
 		return column, nil
 	}
 	if s.layout != &s.pipeline.first {
@@ -73,23 +88,29 @@ func (s *scope) find(name string) (int, error) {
 	return s.load(load{name: name})
 }
 
-// load fills a column from a field of the schema, a field of the hash, a JSON path, the key or the distance. Without
-// AS, a reply names a field by its identifier, as valkey-search does.
+// load fills a column from a field of the schema, a field of the hash, a JSON path, the key or one of the numbers.
+// Without AS, valkey-search names a field by its identifier.
 func (s *scope) load(l load) (int, error) {
 	p, name, field := s.pipeline, l.name, s.field(l.name)
 	if column, ok := p.first.columns[cmp.Or(l.as, name)]; ok {
 		return column, nil
 	}
-	column, err := p.first.define(cmp.Or(l.as, name), cmp.Or(l.as, field.Identifier))
-	switch name {
-	case keyName:
+	label := field.Identifier
+	if s.source.Redis {
+		label = name
+	}
+	column, err := p.first.define(cmp.Or(l.as, name), cmp.Or(l.as, label))
+	switch index := slices.Index(s.source.Numbers, name); {
+	case name == keyName:
 		p.keyColumns = append(p.keyColumns, column)
 		return column, err
-	case s.source.ScoreName:
-		p.scoreColumns = append(p.scoreColumns, column)
+	case index >= 0:
+		p.numberInputs = append(p.numberInputs, numberInput{column, index})
 		return column, err
-	}
-	if field.Type == schema.Vector {
+	case name == rankName && p.WantsRank:
+		p.rankColumns = append(p.rankColumns, column)
+		return column, err
+	case field.Type == schema.Vector && !s.source.Redis:
 		return 0, schema.Errorf("Loading of vector fields is not supported (field `%s`)", name)
 	}
 	if p.inputs[field.Identifier] == nil {
@@ -112,11 +133,13 @@ func (s *scope) field(name string) *schema.Field {
 	return &schema.Field{Identifier: name, Type: schema.Text}
 }
 
-// operand compiles an argument of SORTBY or REDUCE: an expression, or a name with any characters in it.
+// operand compiles an argument of SORTBY or REDUCE: an expression, or a name with any characters in it and
+// with or without @.
 func (s *scope) operand(word string) (expression, error) {
-	name, isReference := strings.CutPrefix(word, "@")
-	if _, known := s.layout.columns[name]; known || isReference && s.source.Schema.Field(name) != nil {
-		if s.operands++; s.operands > operandsMax {
+	name := strings.TrimPrefix(word, "@")
+	if _, known := s.layout.columns[name]; known || name == keyName || s.source.Schema.Field(name) != nil {
+		s.operands++
+		if s.operands > operandsMax {
 			return nil, errComplex
 		}
 		column, err := s.find(name)

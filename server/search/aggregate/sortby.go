@@ -3,6 +3,7 @@ package aggregate
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"valkey/server/search/schema"
 )
@@ -11,7 +12,7 @@ import (
 type sortBy struct {
 	operands   []string
 	descending []bool
-	rows       int // 0 until it is known
+	rows       amount // 0 until it is known
 }
 
 func takeSortBy(args *schema.Args) (s sortBy, err error) {
@@ -26,21 +27,22 @@ func takeSortBy(args *schema.Args) (s sortBy, err error) {
 		s.descending = append(s.descending, !direction.Take("ASC") && direction.Take("DESC"))
 	}
 	if err == nil && args.Take("MAX") {
-		s.rows, err = args.Int()
+		s.rows, err = takeAmount(args)
 	}
 	return s, err
 }
 
-// before settles the number of rows by the stages that follow, if there is no MAX.
+// before determines the number of rows by the stages that follow, if there is no MAX.
 func (s sortBy) before(later []clause) sortBy {
-	if s.rows > 0 {
+	if s.rows.n > 0 {
 		return s
 	}
-	s.rows = sortedRowsDefault
+	s.rows.n = sortedRowsDefault
 	for i, next := range later {
 		if l, ok := next.(limit); ok {
-			if s.rows = unlimited; i == 0 {
-				s.rows = l.end()
+			s.rows.n = unlimited
+			if i == 0 {
+				s.rows.n = l.end()
 			}
 			break
 		}
@@ -55,6 +57,8 @@ type sortedRow struct {
 	arrival int
 }
 
+func (s sortedRow) bytes() int { return s.row.Bytes() + Row(s.keys).Bytes() + 2*valueBytes }
+
 func (s sortBy) compile(scope *scope) (stage, error) {
 	keys := make([]expression, len(s.operands))
 	for i, word := range s.operands {
@@ -65,7 +69,11 @@ func (s sortBy) compile(scope *scope) (stage, error) {
 	}
 	return func(r *run, in iter.Seq[Row]) iter.Seq[Row] {
 		return func(yield func(Row) bool) {
-			for _, sorted := range s.collect(r, keys, in) {
+			held := s.collect(r, keys, in)
+			for i, sorted := range held {
+				r.nextRow()
+				r.release(sorted.bytes())
+				clear(held[i : i+1])
 				if !r.step(len(sorted.row)) || !yield(sorted.row) {
 					return
 				}
@@ -78,24 +86,22 @@ func (s sortBy) compile(scope *scope) (stage, error) {
 func (s sortBy) collect(r *run, keys []expression, in iter.Seq[Row]) []sortedRow {
 	const batch = 256
 	var held []sortedRow
-	arrival, most := 0, 0
+	arrival := 0
 	for row := range in {
 		next := sortedRow{row, make([]Value, len(keys)), arrival}
 		for i, key := range keys {
 			next.keys[i] = key(r, row)
 		}
 		arrival++
-		if held = append(held, next); len(held) > most {
-			most = len(held)
-			r.take((2 + len(row) + len(keys)) * valueBytes)
-		}
-		if len(held)-s.rows >= max(s.rows, batch) {
+		r.take(next.bytes())
+		if held = append(held, next); len(held)-s.rows.n >= max(s.rows.n, batch) {
 			held = s.first(r, held)
 		}
 	}
 	return s.first(r, held)
 }
 
+// first sorts rows, and drops those that are not wanted.
 func (s sortBy) first(r *run, rows []sortedRow) []sortedRow {
 	slices.SortFunc(rows, func(a, b sortedRow) int {
 		if r.err != nil {
@@ -108,5 +114,36 @@ func (s sortBy) first(r *run, rows []sortedRow) []sortedRow {
 		}
 		return a.arrival - b.arrival
 	})
-	return rows[:min(s.rows, len(rows))]
+	kept := min(s.rows.n, len(rows))
+	for _, dropped := range rows[kept:] {
+		r.release(dropped.bytes())
+	}
+	clear(rows[kept:])
+	return rows[:kept]
+}
+
+// order returns the Order of compiled stages, or nil. A JSON document has none, since a row has the text of an array
+// where the index has its elements.
+func (s *scope) order(stages []clause) *Order {
+	counted := len(stages) > 0 && stages[0] == (counter{})
+	if counted {
+		stages = stages[1:]
+	}
+	if len(stages) == 0 || s.source.Schema.JSON {
+		return nil
+	}
+	by, ok := stages[0].(sortBy)
+	if !ok || len(by.operands) != 1 {
+		return nil
+	}
+	name := strings.TrimPrefix(by.operands[0], "@")
+	f := s.source.Schema.Field(name)
+	if f == nil || f.Type == schema.Vector || f.Type == schema.Geo {
+		return nil
+	}
+	column, loaded := s.pipeline.first.columns[name]
+	if !loaded || !slices.Contains(s.pipeline.inputs[f.Identifier], input{column, f.Type == schema.Numeric}) {
+		return nil // LOAD has given the name to something else
+	}
+	return &Order{Field: f, Descending: by.descending[0], Rows: by.before(stages[1:]).rows.n, Counted: counted}
 }

@@ -2,6 +2,7 @@ package aggregate
 
 import (
 	"iter"
+	"strings"
 
 	"valkey/server/search/schema"
 )
@@ -29,7 +30,8 @@ func (a apply) compile(s *scope) (stage, error) {
 	return func(r *run, in iter.Seq[Row]) iter.Seq[Row] {
 		return func(yield func(Row) bool) {
 			for row := range in {
-				if row[column] = e(r, row); !yield(row) {
+				row[column] = e(r, row)
+				if !yield(row) {
 					return
 				}
 			}
@@ -58,26 +60,76 @@ func (f filter) compile(s *scope) (stage, error) {
 	}, schema.ValueError("FILTER", err)
 }
 
+// amount is a number of rows, or a parameter for one until that is resolved.
+type amount struct {
+	n     int
+	param string // with its $
+}
+
+func takeAmount(args *schema.Args) (a amount, err error) {
+	if args.More() && strings.HasPrefix(args.Words[args.At], "$") {
+		a.param, err = args.Next()
+	} else {
+		a.n, err = args.Int()
+	}
+	return a, err
+}
+
+func (a *amount) resolve(params map[string]string) (err error) {
+	if a.param == "" {
+		return nil
+	}
+	word, ok := params[a.param[1:]]
+	if !ok {
+		return errNoParameter(a.param[1:])
+	}
+	a.n, err = schema.Count(word)
+	return err
+}
+
 // limit is LIMIT offset count.
-type limit struct{ offset, count int }
+type limit struct{ offset, count amount }
 
 func takeLimit(args *schema.Args) (l limit, err error) {
-	if l.offset, err = args.Int(); err == nil {
-		l.count, err = args.Int()
+	if l.offset, err = takeAmount(args); err == nil {
+		l.count, err = takeAmount(args)
 	}
 	return l, err
 }
 
-func (l limit) end() int { return min(l.offset+l.count, unlimited) }
+func (l limit) resolve(params map[string]string) (_ limit, err error) {
+	if err = l.offset.resolve(params); err == nil {
+		err = l.count.resolve(params)
+	}
+	return l, err
+}
+
+func (l limit) end() int { return min(l.offset.n+l.count.n, unlimited) }
 
 func (l limit) compile(*scope) (stage, error) {
 	return func(_ *run, in iter.Seq[Row]) iter.Seq[Row] {
 		return func(yield func(Row) bool) {
 			seen := 0
 			for row := range in {
-				if seen++; seen > l.end() || seen > l.offset && !yield(row) {
+				seen++
+				if seen > l.end() || seen > l.offset.n && !yield(row) {
 					return
 				}
+			}
+		}
+	}, nil
+}
+
+// counter counts all of its rows, also those that the next stage no longer takes.
+type counter struct{}
+
+func (counter) compile(*scope) (stage, error) {
+	return func(r *run, in iter.Seq[Row]) iter.Seq[Row] {
+		return func(yield func(Row) bool) {
+			wanted := true
+			for row := range in {
+				r.total++
+				wanted = wanted && yield(row)
 			}
 		}
 	}, nil

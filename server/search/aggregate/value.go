@@ -32,9 +32,10 @@ type Value struct {
 
 const valueBytes = int(unsafe.Sizeof(Value{}))
 
-func null() Value            { return Value{Kind: Null} }
-func number(n float64) Value { return Value{Kind: Number, number: n} }
-func text(s string) Value    { return Value{Kind: String, text: s} }
+func null() Value                { return Value{Kind: Null} }
+func number(n float64) Value     { return Value{Kind: Number, number: n} }
+func text(s string) Value        { return Value{Kind: String, text: s} }
+func listOf(items []Value) Value { return Value{Kind: List, list: &items} }
 
 func boolean(b bool) Value {
 	if b {
@@ -56,6 +57,9 @@ func (v Value) Items() []Value {
 	}
 	return *v.list
 }
+
+// bytes returns the size of what a value points to.
+func (v Value) bytes() int { return len(v.text) + Row(v.Items()).Bytes() }
 
 // String returns a String, or a Number as a reply has it: an integer in full, any other with 12 digits.
 func (v Value) String() string {

@@ -1,8 +1,8 @@
-// Package numeric indexes one number for each document, and finds the documents in a range.
+// Package numeric indexes the numbers of documents, and finds the documents in a range.
 //
 // The numbers are kept twice: in a column by document, and in a counted tree in their order. The tree tells how many
 // documents a range has. A narrow range is then read from the tree, a wide one by scanning the column, which has no
-// cache misses.
+// cache misses. Further numbers of a document, from a JSON array, lie in a second tree.
 package numeric
 
 import (
@@ -24,6 +24,7 @@ type Index struct {
 	arena  *mem.Arena
 	order  mem.Ref   // the tree; a member is a document
 	column []float64 // by document; NaN where there is no number
+	more   further
 }
 
 // Range is the numbers between two bounds.
@@ -52,9 +53,9 @@ func (x *Index) Len() int {
 }
 
 // HeapBytes returns the memory that the index takes beside the arena.
-func (x *Index) HeapBytes() int { return 8 * cap(x.column) }
+func (x *Index) HeapBytes() int { return 8 * (cap(x.column) + cap(x.more.values)) }
 
-// Get returns a document's number, or NaN.
+// Get returns a document's first number, or NaN.
 func (x *Index) Get(doc uint32) float64 {
 	if int(doc) >= len(x.column) {
 		return math.NaN()
@@ -62,8 +63,19 @@ func (x *Index) Get(doc uint32) float64 {
 	return x.column[doc]
 }
 
-// Set gives a document a number; NaN takes it away.
+// SetAll replaces the numbers of a document by any count of them, of which none is NaN.
+func (x *Index) SetAll(doc uint32, numbers []float64) {
+	if len(numbers) == 0 {
+		x.Set(doc, math.NaN())
+		return
+	}
+	x.Set(doc, numbers[0])
+	x.more.add(x.arena, doc, numbers[1:])
+}
+
+// Set replaces the numbers of a document by one, or by none for NaN.
 func (x *Index) Set(doc uint32, v float64) {
+	x.more.remove(x.arena, doc)
 	old := x.Get(doc)
 	if old == v {
 		return
@@ -87,15 +99,23 @@ func (x *Index) Set(doc uint32, v float64) {
 	x.column[doc] = v
 }
 
-// Match returns the documents whose number is in a range.
+// Match returns the documents that have a number in a range.
 func (x *Index) Match(r Range) *roaring.Bitmap {
-	t := tree.At(x.arena, x.order)
+	docs := x.match(x.order, r)
+	if x.more.order != 0 {
+		docs.Or(x.match(x.more.order, r))
+	}
+	return docs
+}
+
+func (x *Index) match(order mem.Ref, r Range) *roaring.Bitmap {
+	t := tree.At(x.arena, order)
 	from := t.Rank(tree.ScoreBound(r.Min, r.MinExcluded))
 	n := t.Rank(tree.ScoreBound(r.Max, !r.MaxExcluded)) - from
 	if n <= 0 {
 		return roaring.New()
 	}
-	if n*scanFactor > len(x.column) {
+	if order == x.order && n*scanFactor > len(x.column) {
 		return x.scan(r)
 	}
 	docs, c := make([]uint32, n), t.Seek(from)

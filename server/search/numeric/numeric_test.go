@@ -25,19 +25,30 @@ func TestAgainstList(t *testing.T) {
 		}
 		return float64(rng.IntN(200)-100) / 2
 	}
-	docs := slices.Repeat([]float64{math.NaN()}, 1000)
+	docs := make([][]float64, 1000)
 	for step := range 4000 {
 		doc := rng.IntN(len(docs))
-		docs[doc] = draw(len(special))
-		x.Set(uint32(doc), docs[doc])
+		if step%4 > 0 {
+			docs[doc] = []float64{draw(len(special))}
+			x.Set(uint32(doc), docs[doc][0])
+		} else {
+			docs[doc] = nil
+			for range rng.IntN(6) {
+				docs[doc] = append(docs[doc], draw(len(special)-1))
+			}
+			x.SetAll(uint32(doc), docs[doc])
+		}
 
 		r := numeric.Range{Min: draw(len(special) - 1), MinExcluded: rng.IntN(2) == 0, MaxExcluded: rng.IntN(2) == 0}
-		if r.Max = r.Min + float64(rng.IntN(3))/2; step%2 == 0 {
+		r.Max = r.Min + float64(rng.IntN(3))/2
+		if step%2 == 0 {
 			r.Max = draw(len(special) - 1)
 		}
 		var want []uint32
-		for doc, v := range docs {
-			if v >= r.Min && v <= r.Max && (v != r.Min || !r.MinExcluded) && (v != r.Max || !r.MaxExcluded) {
+		for doc, numbers := range docs {
+			if slices.ContainsFunc(numbers, func(v float64) bool {
+				return v >= r.Min && v <= r.Max && (v != r.Min || !r.MinExcluded) && (v != r.Max || !r.MaxExcluded)
+			}) {
 				want = append(want, uint32(doc))
 			}
 		}

@@ -24,7 +24,8 @@ func TestItemsSurviveGrowth(t *testing.T) {
 	if a.Bytes() != n/2*12 || a.mapping == nil {
 		t.Errorf("%d bytes, mapping of %d", a.Bytes(), len(a.mapping))
 	}
-	if a.Truncate(0); a.mapping != nil {
+	a.Truncate(0)
+	if a.mapping != nil {
 		t.Error("an emptied array keeps its pages")
 	}
 }

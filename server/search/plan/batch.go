@@ -3,8 +3,8 @@ package plan
 import "encoding/binary"
 
 // Batch is a run of changes to documents, copied out of the keyspace so that they can be indexed outside the engine
-// lock. A change is a document's number, whether the document exists, and for one that does the value of each field of
-// the schema, behind its length.
+// lock. A change is a document's number, whether the document exists, and for one that does its values: one for each
+// field of the schema, and then that of its ScoreField, if it has one.
 type Batch struct {
 	buf     []byte
 	changes int
@@ -30,22 +30,29 @@ func (b *Batch) add(doc uint32, exists byte, values []byte) {
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() { b.buf, b.changes = b.buf[:0], 0 }
 
-// AppendValue appends the value of a document's next field. An empty value is the same as none.
+// AppendValue appends the value of a document's next field; nil is none.
 func AppendValue(values, value []byte) []byte {
-	return append(binary.AppendUvarint(values, uint64(len(value))), value...)
+	if value == nil {
+		return append(values, 0)
+	}
+	return append(binary.AppendUvarint(values, uint64(len(value))+1), value...)
 }
 
 // each yields the changes. values has room for every field, and is nil for a document that is gone.
 func (b *Batch) each(values [][]byte, yield func(doc uint32, values [][]byte)) {
 	for rest := b.buf; len(rest) > 0; {
 		doc, exists := binary.LittleEndian.Uint32(rest), rest[4] == 1
-		if rest = rest[5:]; !exists {
+		rest = rest[5:]
+		if !exists {
 			yield(doc, nil)
 			continue
 		}
 		for i := range values {
 			n, at := binary.Uvarint(rest)
-			values[i], rest = rest[at:at+int(n)], rest[at+int(n):]
+			values[i], rest = nil, rest[at:]
+			if n > 0 {
+				values[i], rest = rest[:n-1], rest[n-1:]
+			}
 		}
 		yield(doc, values)
 	}

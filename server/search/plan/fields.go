@@ -3,17 +3,17 @@
 package plan
 
 import (
-	"bytes"
+	"iter"
 	"math"
-	"strconv"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
+	"valkey/server/search/geo"
 	"valkey/server/search/numeric"
+	"valkey/server/search/offheap"
 	"valkey/server/search/schema"
 	"valkey/server/search/tag"
 	"valkey/server/search/text"
-	"valkey/server/search/vector"
 	"valkey/store/mem"
 )
 
@@ -25,186 +25,101 @@ const ArenaBytes = 32 << 30
 // beside each other.
 type Fields struct {
 	schema   *schema.Schema
-	arena    *mem.Arena      // of tags and numbers
-	all      *roaring.Bitmap // every document, also one without any field
-	fields   []field         // by number
-	text     *text.Index     // of all TEXT fields; nil without one
+	arena    *mem.Arena             // of tags, numbers, places and sort keys
+	all      *roaring.Bitmap        // every document, also one without any field
+	fields   []field                // by number
+	text     *text.Index            // of all TEXT fields
+	scores   offheap.Array[float32] // by document, if the schema has a ScoreField
 	failures int
+	starved  roaring.Bitmap // documents of which a value is left out for lack of memory
 
 	// Kept for reuse by Apply.
 	values, texts [][]byte
-	floats        []float32
+	numbers       []float64
+	points        []geo.Point
 }
 
 // field has the index of its type, unless that is TEXT.
 type field struct {
 	tags    *tag.Index
 	numbers *numeric.Index
-	vectors *vector.Index
+	vectors *vectors
+	places  *geo.Index
+
+	sortKeys sortKeys       // of TAG and TEXT
+	missing  roaring.Bitmap // with INDEXMISSING
+	empty    roaring.Bitmap // of TEXT with INDEXEMPTY
 }
 
-// New returns empty indexes. The lexer is that of the schema's TEXT fields.
-func New(s *schema.Schema, lexer *text.Lexer) (*Fields, error) {
-	arena, err := mem.New(mem.Options{ReserveBytes: ArenaBytes})
+// New returns empty indexes. The lexer is that of the schema's TEXT fields; the allowance is mem.Options'.
+func New(s *schema.Schema, lexer *text.Lexer, allowance func() int) (*Fields, error) {
+	arena, err := mem.New(mem.Options{ReserveBytes: ArenaBytes, Allowance: allowance})
 	if err != nil {
 		return nil, err
 	}
 	n := len(s.Fields)
 	x := &Fields{schema: s, arena: arena, all: roaring.New(), fields: make([]field, n), values: make([][]byte, n)}
+	if s.ScoreField != "" {
+		x.values = append(x.values, nil)
+	}
 	var texts []text.Field
-	for i, f := range s.Fields {
-		switch f.Type {
-		case schema.Tag:
-			x.fields[i].tags = tag.New(arena, f.Separator, f.CaseSensitive)
-		case schema.Numeric:
-			x.fields[i].numbers = numeric.New(arena)
-		case schema.Text:
-			texts = append(texts, text.Field{NoStem: f.NoStem, Suffixes: f.Suffixes})
-		case schema.Vector:
-			if x.fields[i].vectors, err = vector.New(vectorOptions(s, f)); err != nil {
-				x.Close()
-				return nil, err
-			}
+	for _, f := range s.Fields {
+		if f.Type == schema.Text {
+			texts = append(texts, text.Field{NoStem: f.NoStem, Suffixes: f.Suffixes, Weight: f.Weight})
 		}
 	}
-	if len(texts) > 0 {
-		x.text = text.New(text.Options{Lexer: lexer, Fields: texts, MinStemSize: s.MinStemSize, NoOffsets: !s.Offsets})
-		x.texts = make([][]byte, len(texts))
+	x.texts = make([][]byte, len(texts))
+	x.text = text.New(text.Options{
+		Lexer: lexer, Fields: texts, Language: text.Language(s.Language), MinStemSize: s.MinStemSize,
+		NoOffsets: !s.Offsets, Allowance: allowance,
+	})
+	for _, f := range s.Fields {
+		if err := x.open(f); err != nil {
+			x.Close()
+			return nil, err
+		}
 	}
 	return x, nil
 }
 
-// PackedDimMin is the length from which packing makes a graph faster as well as smaller.
-const PackedDimMin = 256
-
-// IsPacked reports whether the index of a field rounds its vectors, so that a hit's distance must come from its key.
-// The vector of a JSON document would take longer to read than the search.
-func IsPacked(s *schema.Schema, f *schema.Field) bool {
-	return f.Vector.HNSW && !s.JSON && f.Vector.Dimensions >= PackedDimMin
-}
-
-func vectorOptions(s *schema.Schema, f *schema.Field) vector.Options {
-	v := &f.Vector
-	o := vector.Options{
-		Algorithm: vector.Flat, Metric: vector.L2, Dim: v.Dimensions,
-		M: v.M, EFConstruction: v.EFConstruction, EFRuntime: v.EFRuntime, Packed: IsPacked(s, f),
+// open makes the index of a field.
+func (x *Fields) open(f *schema.Field) (err error) {
+	index := &x.fields[f.Number]
+	index.sortKeys = newSortKeys(x.arena, f)
+	switch f.Type {
+	case schema.Tag:
+		index.tags = tag.New(x.arena, f.Separator, f.CaseSensitive)
+		index.tags.KeepEmpty = f.IndexEmpty
+	case schema.Numeric:
+		index.numbers = numeric.New(x.arena)
+	case schema.Geo:
+		index.places = geo.New(x.arena)
+	case schema.Vector:
+		index.vectors, err = newVectors(x.schema, f)
+	case schema.Text:
 	}
-	if v.HNSW {
-		o.Algorithm = vector.HNSW
-	}
-	switch v.Metric {
-	case "IP":
-		o.Metric = vector.IP
-	case "COSINE":
-		o.Metric = vector.Cosine
-	}
-	return o
+	return err
 }
 
 // Close gives the memory back. Nothing may be called afterwards.
 func (x *Fields) Close() {
-	for _, f := range x.fields {
+	for i := range x.fields {
+		f := &x.fields[i]
+		f.sortKeys.column.Free()
 		if f.vectors != nil {
-			f.vectors.Close()
+			f.vectors.close()
 		}
 	}
-	if x.text != nil {
-		x.text.Close()
-	}
+	x.text.Close()
+	x.scores.Free()
 	_ = x.arena.Close() // unmapping what was mapped does not fail
 }
 
-// Apply makes the changes of a batch. A value that does not fit its field counts as a failure, and is left out; the
-// other fields of its document are indexed.
-func (x *Fields) Apply(b *Batch) {
-	b.each(x.values, func(doc uint32, values [][]byte) {
-		if values == nil {
-			x.all.Remove(doc)
-			clear(x.values)
-		} else {
-			x.all.Add(doc)
-		}
-		fits := true
-		for i, f := range x.schema.Fields {
-			fits = x.set(f, doc, x.values[i]) && fits
-		}
-		if x.text != nil {
-			fits = x.setTexts(doc, values != nil) && fits
-		}
-		if !fits {
-			x.failures++
-		}
-	})
-	clear(x.values) // which would keep the batch
-	clear(x.texts)
-}
-
-// set gives a document a value, or none if that is empty, and reports whether it fits the field.
-func (x *Fields) set(f *schema.Field, doc uint32, value []byte) (fits bool) {
-	switch index := &x.fields[f.Number]; f.Type {
-	case schema.Tag:
-		index.tags.Set(doc, value)
-	case schema.Numeric:
-		v := math.NaN()
-		if len(value) > 0 {
-			v = numeric.Parse(string(value))
-		}
-		index.numbers.Set(doc, v)
-		return len(value) == 0 || !math.IsNaN(v)
-	case schema.Text:
-		if x.texts[f.TextNumber] = value; len(value) == 0 {
-			x.texts[f.TextNumber] = nil
-		}
-	case schema.Vector:
-		if len(value) > 0 && x.decode(value) && index.vectors.Set(doc, x.floats) == nil {
-			return true
-		}
-		index.vectors.Delete(doc)
-		return len(value) == 0
-	}
-	return true
-}
-
-func (x *Fields) setTexts(doc uint32, exists bool) (fits bool) {
-	if exists {
-		return x.text.Set(doc, x.texts) == nil
-	}
-	x.text.Delete(doc)
-	return true
-}
-
-// decode reads a vector into floats: the bytes of a hash's field, or numbers between commas from a JSON document.
-func (x *Fields) decode(value []byte) (ok bool) {
-	if len(value) > vectorBytesMax {
-		return false
-	}
-	if !x.schema.JSON {
-		var err error
-		x.floats, err = vector.Decode(x.floats[:0], value)
-		return err == nil
-	}
-	x.floats = x.floats[:0]
-	for word := range bytes.SplitSeq(bytes.Trim(value, "[] "), []byte{','}) {
-		if word = bytes.TrimSpace(word); len(word) == 0 {
-			continue
-		}
-		v, err := strconv.ParseFloat(string(word), 32)
-		if err != nil {
-			return false
-		}
-		x.floats = append(x.floats, float32(v))
-	}
-	return true
-}
-
-// vectorBytesMax is more than the text of the longest vector needs.
-const vectorBytesMax = 4 << 20
-
 // Unlinked returns how many vectors are not in their graphs yet.
 func (x *Fields) Unlinked() (n int) {
-	for _, f := range x.fields {
-		if f.vectors != nil {
-			n += f.vectors.Unlinked()
+	for i := range x.fields {
+		if v := x.fields[i].vectors; v != nil {
+			n += v.index.Unlinked()
 		}
 	}
 	return n
@@ -212,70 +127,20 @@ func (x *Fields) Unlinked() (n int) {
 
 // Link inserts one vector into its graph, and reports whether more of them wait.
 func (x *Fields) Link() (more bool) {
-	for _, f := range x.fields {
-		if f.vectors != nil && f.vectors.Link() {
+	for i := range x.fields {
+		if v := x.fields[i].vectors; v != nil && v.index.Link() {
 			return true
 		}
 	}
 	return false
 }
 
-// Bytes returns the memory in use.
-func (x *Fields) Bytes() int {
-	n := x.arena.Used() + int(x.all.GetSizeInBytes())
-	for _, f := range x.fields {
-		switch {
-		case f.tags != nil:
-			n += f.tags.HeapBytes()
-		case f.numbers != nil:
-			n += f.numbers.HeapBytes()
-		case f.vectors != nil:
-			n += f.vectors.Bytes()
-		}
-	}
-	if x.text != nil {
-		n += x.text.Stats().Bytes
-	}
-	return n
-}
+// TagValues yields the different tags of a TAG field in order, each valid until the next.
+func (x *Fields) TagValues(f *schema.Field) iter.Seq[[]byte] { return x.fields[f.Number].tags.Values() }
 
-// Stats describe the contents of the indexes.
-type Stats struct {
-	Documents          int
-	Failures           int // changes of documents that had a value which did not fit
-	Terms, Occurrences int // of words
-	Unlinked           int // vectors that are not in their graphs yet
-	Fields             []FieldStats
-}
-
-// FieldStats describe one field.
-type FieldStats struct {
-	Documents int // that have a value
-	Bytes     int // of those values, as they are indexed; TEXT fields share their index evenly
-}
-
-// Stats takes stock.
-func (x *Fields) Stats() Stats {
-	s := Stats{Documents: int(x.all.GetCardinality()), Failures: x.failures, Fields: make([]FieldStats, len(x.fields))}
-	s.Unlinked = x.Unlinked()
-	var words text.Stats
-	if x.text != nil {
-		words = x.text.Stats()
-		s.Terms, s.Occurrences = words.Terms, words.Occurrences
-	}
-	for i, f := range x.schema.Fields {
-		switch index := &x.fields[i]; f.Type {
-		case schema.Tag:
-			s.Fields[i] = FieldStats{index.tags.Len(), index.tags.ValueBytes()}
-		case schema.Numeric:
-			s.Fields[i] = FieldStats{index.numbers.Len(), 8 * index.numbers.Len()}
-		case schema.Text:
-			s.Fields[i] = FieldStats{x.text.FieldLen(f.TextNumber), words.Bytes / len(x.texts)}
-		case schema.Vector:
-			s.Fields[i] = FieldStats{index.vectors.Len(), 4 * f.Vector.Dimensions * index.vectors.Len()}
-		}
-	}
-	return s
+// Similar returns the words of all TEXT fields that are at most so many edits from one.
+func (x *Fields) Similar(word string, distance int, limits text.Limits) ([]text.Suggestion, error) {
+	return x.text.Similar(word, distance, math.MaxUint64, limits)
 }
 
 // Documents yields the numbers of all documents.

@@ -3,22 +3,25 @@ package query
 import "valkey/server/search/schema"
 
 const (
-	errSyntax      = schema.Error("Invalid Query Syntax")
-	errOrTerm      = schema.Error("Missing OR term")
-	errNoOffsets   = schema.Error("Index does not support offsets")
-	errTooDeep     = schema.Error("Query string is too complex")
-	errNoText      = schema.Error("Index does not have any text field")
-	errFuzzy       = schema.Error("Invalid fuzzy '%' markers")
-	errWildcard    = schema.Error("Invalid wildcard '*' markers")
-	errEmpty       = schema.Error("Invalid query string syntax")
-	errOpenAll     = schema.Error("Missing `)`")
-	errOpenTags    = schema.Error("Missing closing TAG bracket, '}'")
-	errFieldSuffix = schema.Error("Field does not support suffix search")
-	errNoSuffix    = schema.Error("No fields support suffix search")
-	errEscape      = schema.Error("Invalid escape sequence: backslash at end of input")
-	errInfix       = schema.Error("Unsupported query operation")
-	errNoClause    = schema.Error("Vector query clause is missing")
-	errNotFinite   = schema.Error("query vector has an element that is NaN or infinite.")
+	errOrTerm         = schema.Error("Missing OR term")
+	errNoOffsets      = schema.Error("Index does not support offsets")
+	errTooDeep        = schema.Error("Query string is too complex")
+	errNoText         = schema.Error("Index does not have any text field")
+	errFuzzy          = schema.Error("Invalid fuzzy '%' markers")
+	errWildcard       = schema.Error("Invalid wildcard '*' markers")
+	errEmpty          = schema.Error("Invalid query string syntax")
+	errOpenAll        = schema.Error("Missing `)`")
+	errOpenTags       = schema.Error("Missing closing TAG bracket, '}'")
+	errFieldSuffix    = schema.Error("Field does not support suffix search")
+	errNoSuffix       = schema.Error("No fields support suffix search")
+	errEscape         = schema.Error("Invalid escape sequence: backslash at end of input")
+	errNoClause       = schema.Error("Vector query clause is missing")
+	errOpenAttributes = schema.Error("Attributes are written =>{$name: value; ...}")
+	errNoTag          = schema.Error(`A tag is missing between the braces; the empty one is written ""`)
+	errCircle         = schema.Error("Invalid GeoFilter: expected a longitude, a latitude, a radius and m, km, mi or ft")
+	errVectorRange    = schema.Error("A vector field is asked for with [VECTOR_RANGE radius $vector], or in =>[KNN ...]")
+	errNegativeRadius = schema.Error("The radius of VECTOR_RANGE must not be negative")
+	errNotFinite      = schema.Error("query vector has an element that is NaN or infinite.")
 )
 
 func errTooLong(most int) error {
@@ -27,6 +30,47 @@ func errTooLong(most int) error {
 
 func errFilter(filter string, why error) error {
 	return schema.Errorf("Invalid filter expression: `%s`. %v", filter, why)
+}
+
+// errSyntaxAt is errFilter in the words that RediSearch's clients look for.
+func errSyntaxAt(offset int, why error) error {
+	return schema.Errorf("Syntax error at offset %d: %v", offset, why)
+}
+
+func errNoOperand(alias string) error { return schema.Errorf("Nothing follows `@%s:`", alias) }
+
+func errUnknownField(alias string) error { return schema.Errorf("Unknown field `%s`", alias) }
+
+func errScorer(name string) error { return schema.Errorf("No such scorer `%s`", name) }
+
+func errLanguage(name string) error { return schema.Errorf("No such language `%s`", name) }
+
+func errNeedsOption(alias, option string) error {
+	return schema.Errorf("Use `%s` in field creation to run this query on `%s`", option, alias)
+}
+
+func errAttribute(name string) error {
+	return schema.Errorf("Invalid attribute `%s` for this part of a query", name)
+}
+
+func errAttributeValue(name string, why error) error {
+	return schema.Errorf("Invalid value for `%s`: %v", name, why)
+}
+
+func errDistanceTwice(name string) error {
+	return schema.Errorf("Property `%s` specified more than once", name)
+}
+
+func errTooManyYields(most int) error {
+	return schema.Errorf("A query can yield at most %d distances", most)
+}
+
+func errTagOperator(tag string) error {
+	return schema.Errorf("Tag string `%s` begins with an operator that tags do not have: escape it", tag)
+}
+
+func errInnerStar(tag string) error {
+	return schema.Errorf("Tag string `%s` has a * inside: escape it, or write w'%[1]s'", tag)
 }
 
 func errNoParam(name string) error {

@@ -1,131 +1,132 @@
 package query
 
 import (
-	"math"
 	"strconv"
 	"strings"
 
-	"valkey/server/search/numeric"
 	"valkey/server/search/schema"
-	"valkey/server/search/tag"
 	"valkey/server/search/text"
 )
 
 // depthMax bounds the stack of the parser and of the evaluation, whatever the limits allow.
 const depthMax = 100_000
 
-// parser reads a filter by recursive descent.
+// parser reads a query by recursive descent.
 type parser struct {
+	scanner
 	Options
-	schema *schema.Schema
-	lexer  *text.Lexer
-	limits Limits
+	schema   *schema.Schema
+	lexer    *text.Lexer
+	limits   Limits
+	language text.Language
+	query    *Query
 
-	source       string
-	at           int
-	depth, terms int
-	used         map[string]bool // parameters
+	depth, prefixes int // that are open: groups, and what applies to an operand
+	terms           int
+	used            map[string]bool // parameters
+	hasWords        bool
 }
 
-func (p *parser) more() bool { return p.at < len(p.source) }
-
-// here is the next byte as text, empty at the end.
-func (p *parser) here() string { return p.source[p.at:min(p.at+1, len(p.source))] }
-
-func (p *parser) skipBlanks() {
-	p.at = len(p.source) - len(strings.TrimLeft(p.source[p.at:], blanks))
-}
-
-// sees reports whether a byte comes next, after blanks.
-func (p *parser) sees(c byte) bool {
-	p.skipBlanks()
-	return p.more() && p.source[p.at] == c
-}
-
-// take skips a byte if it comes next, after blanks.
-func (p *parser) take(c byte) bool {
-	seen := p.sees(c)
-	if seen {
-		p.at++
-	}
-	return seen
-}
-
-// until returns the text up to any of some bytes.
-func (p *parser) until(ends string) string {
-	start := p.at
-	for p.more() && strings.IndexByte(ends, p.source[p.at]) < 0 {
-		p.at++
-	}
-	return p.source[start:p.at]
-}
-
-func (p *parser) unexpected() error {
-	return errCharacter(p.at+1, p.here())
-}
+// scope is the aliases of the fields that words are looked for in; none is all.
+type scope []string
 
 // count notes further nodes of the tree.
 func (p *parser) count(nodes int) error {
-	if p.terms += nodes; p.terms <= p.limits.Terms {
+	p.terms += nodes
+	if p.terms <= p.limits.Terms {
 		return nil
 	}
-	return schema.InRange(p.terms, 0, p.limits.Terms,
+	err := schema.InRange(p.terms, 0, p.limits.Terms,
 		"Query string is too complex: max number of terms can't exceed "+strconv.Itoa(p.limits.Terms))
+	return p.advise(err, "search.query-string-terms-count")
 }
 
-// filter reads all of the source.
+// nested reads a part that lies one level deeper.
+func (p *parser) nested(read func(scope) (*Node, error), in scope) (*Node, error) {
+	p.depth++
+	defer func() { p.depth-- }()
+	if p.depth > min(p.limits.Depth, depthMax) {
+		return nil, errTooDeep
+	}
+	return read(in)
+}
+
+// value returns a word or, if it begins with a dollar sign, the parameter that it names.
+func (p *parser) value(word string) (string, error) {
+	name, isParam := strings.CutPrefix(word, "$")
+	if !isParam {
+		return word, nil
+	}
+	v, ok := p.Params[name]
+	if !ok {
+		return "", errNoParam(name)
+	}
+	p.used[name] = true
+	return v, nil
+}
+
+// filter reads up to the vector clause or the end. A filter of stop words alone matches nothing, but leaves a vector
+// clause all documents to choose from.
 func (p *parser) filter() (*Node, error) {
-	switch strings.Join(strings.Fields(p.source), "") {
-	case "", "*", "(*)":
-		return nil, nil
-	case "(*":
+	if strings.Join(strings.Fields(withoutClause(p.source)), "") == "(*" {
 		return nil, errOpenAll
 	}
-	n, err := p.or("")
-	switch {
+	n, err := p.nested(p.group, nil)
+	switch hasClause := p.seesArrow(); {
 	case err != nil:
 		return nil, err
-	case p.more():
+	case p.more() && !hasClause:
 		return nil, p.unexpected()
-	case n == nil:
-		return nil, errSyntax
+	case n == nil && !hasClause:
+		return &Node{Op: None}, nil
+	case n == nil, n.Op == All:
+		return nil, nil
 	}
 	return n, nil
 }
 
-// or, and the functions below it, return nil for a part that has only stop words and punctuation. scope is the alias
-// of the field that words are looked for in, empty for all.
-func (p *parser) or(scope string) (*Node, error) {
-	if p.depth++; p.depth > min(p.limits.Depth, depthMax) {
-		return nil, errTooDeep
+// group reads a whole filter, or what stands in parentheses. It and the functions below it return nil for a part that
+// has only stop words and punctuation, which is left out of what it stands in.
+func (p *parser) group(in scope) (*Node, error) {
+	if ahead := p.scanner; in == nil && (p.Dialect != 1 || p.depth == 1) && ahead.take('*') && ahead.atGroupEnd() {
+		p.scanner = ahead
+		return &Node{Op: All}, nil
 	}
-	defer func() { p.depth-- }()
-	var parts []*Node
-	for more := true; more; {
-		n, err := p.and(scope)
-		if err != nil {
-			return nil, err
-		}
-		if more = p.take('|'); n == nil && (more || len(parts) > 0) {
-			return nil, errOrTerm
-		}
-		parts = append(parts, n)
+	if p.Dialect == 1 {
+		return p.sequence1(in, "")
 	}
-	return p.join(&Node{Op: Or, Children: parts})
+	return p.or(p.and, in)
 }
 
-func (p *parser) and(scope string) (*Node, error) {
-	var parts []*Node
-	for !p.sees('|') && !p.sees(')') && p.more() {
-		n, err := p.not(scope)
-		if err != nil {
+func (p *parser) or(alternative func(scope) (*Node, error), in scope) (*Node, error) {
+	n := &Node{Op: Or}
+	for first := true; first || p.take('|'); first = false {
+		if p.sees('|') || !first && p.atGroupEnd() {
+			return nil, errOrTerm
+		}
+		if err := n.add(alternative(in)); err != nil {
 			return nil, err
 		}
-		if n != nil {
-			parts = append(parts, n)
+	}
+	return p.join(n)
+}
+
+func (p *parser) and(in scope) (*Node, error) {
+	n := &Node{Op: And, Near: p.Near}
+	for !p.sees('|') && !p.atGroupEnd() {
+		if err := n.add(p.operand(in)); err != nil {
+			return nil, err
 		}
 	}
-	return p.join(&Node{Op: And, Children: parts, Near: p.Near})
+	return p.join(n)
+}
+
+// add takes what was read as a further child, and passes its error on.
+func (n *Node) add(child *Node, err error) error {
+	if child != nil {
+		n.Children = append(n.Children, child)
+	}
+	return err
 }
 
 // join returns an And or an Or, unless it has fewer than two children.
@@ -139,142 +140,162 @@ func (p *parser) join(n *Node) (*Node, error) {
 	return n, p.count(len(n.Children) - 1)
 }
 
-func (p *parser) not(scope string) (*Node, error) {
-	negated := false
-	for p.take('-') {
-		if negated = !negated; p.sees('|') {
-			return nil, p.unexpected()
-		}
+func (p *parser) operand(in scope) (*Node, error) {
+	switch {
+	case p.take('-'):
+		return p.unary(Not, in)
+	case p.seesTilde():
+		p.at++
+		return p.unary(Optional, in)
+	case p.take('@'):
+		return p.ofField()
+	case p.take('('):
+		return p.withAttributes(p.parentheses(in))
+	case p.takeMissing():
+		return p.withAttributes(p.missing())
+	case p.takeConnective():
+		return nil, nil
 	}
-	n, err := p.matcher(scope)
-	if n == nil || !negated {
-		return n, err
-	}
-	return &Node{Op: Not, Children: []*Node{n}}, err
+	return p.withAttributes(p.words(in))
 }
 
-func (p *parser) matcher(scope string) (*Node, error) {
-	if p.take('@') {
-		if scope = p.until(":" + blanks); !p.take(':') {
-			return nil, errNoColon(p.unexpected())
-		}
-		switch {
-		case p.take('['):
-			return p.numbers(scope)
-		case p.take('{'):
-			return p.tags(scope)
-		case scope == "":
-			return nil, errNoText
-		}
+// seesTilde reports whether an optional part comes next. To valkey-search a tilde is punctuation, and it stays that
+// where it does not lead a word, as in "1~2" or "a ~ b".
+func (p *parser) seesTilde() bool {
+	if !p.sees('~') || p.Redis {
+		return p.here() == "~"
 	}
-	if !p.take('(') {
-		return p.words(scope)
+	leads := p.at+1 < len(p.source) && strings.IndexByte(blanks+")|", p.source[p.at+1]) < 0
+	return leads && p.atWordStart() && p.lexer.IsPunctuation('~')
+}
+
+// takeConnective skips an AND in front of a field or a group. Libraries write it there and count on its being a stop
+// word, which it is not in every index.
+func (p *parser) takeConnective() bool {
+	ahead := p.scanner
+	ahead.at += len("AND ")
+	if !strings.HasPrefix(p.rest(), "AND ") || !ahead.sees('@') && !ahead.sees('(') && !ahead.takeMissing() {
+		return false
 	}
-	n, err := p.or(scope)
-	switch {
-	case err != nil:
-		return nil, err
-	case !p.take(')'):
+	p.at += len("AND ")
+	return true
+}
+
+// unary reads what a minus or a tilde applies to. Two minuses cancel out.
+func (p *parser) unary(op Op, in scope) (*Node, error) {
+	read := p.operand
+	if p.Dialect == 1 {
+		read = p.reach1(op)
+	}
+	cancelled := false
+	for op == Not && p.take('-') {
+		cancelled = !cancelled
+	}
+	if p.sees('|') {
+		return nil, p.unexpected()
+	}
+	n, err := p.prefixed(read, in)
+	if n == nil || cancelled {
+		return n, err
+	}
+	return above(op, n), err
+}
+
+func (p *parser) parentheses(in scope) (*Node, error) {
+	if p.sees(')') {
+		return nil, errEmptyGroup(p.at)
+	}
+	n, err := p.nested(p.group, in)
+	if err == nil && !p.take(')') {
 		return nil, errOpenGroup(p.here(), p.at)
-	case n == nil:
-		return nil, errEmptyGroup(p.at - 1)
 	}
-	return n, nil
+	return n, err
+}
+
+// ofField reads what begins with a field, behind its @.
+func (p *parser) ofField() (*Node, error) {
+	in := scope{p.alias()}
+	if operator := p.comparison(); operator != "" {
+		return p.withAttributes(p.compare(in[0], operator))
+	}
+	for p.take('|') {
+		p.take('@')
+		in = append(in, p.alias())
+	}
+	switch {
+	case !p.take(':'):
+		return nil, errNoColon(p.unexpected())
+	case len(in) == 1 && p.take('['):
+		return p.withAttributes(p.brackets(in[0]))
+	case len(in) == 1 && p.take('{'):
+		return p.withAttributes(p.tags(in[0]))
+	case p.Dialect == 1:
+		return p.prefixed(p.alternatives1, in)
+	case !p.Redis: // valkey-search minds a field only when a word follows
+	case p.sees('|') || p.atGroupEnd():
+		return nil, errNoOperand(in[len(in)-1])
+	default:
+		if err := p.checkScope(in); err != nil {
+			return nil, err
+		}
+	}
+	return p.prefixed(p.operand, in)
+}
+
+// prefixed reads what a field, a minus or a tilde applies to. Those are no level of the limit on parentheses.
+func (p *parser) prefixed(read func(scope) (*Node, error), in scope) (*Node, error) {
+	p.prefixes++
+	defer func() { p.prefixes-- }()
+	if p.prefixes > depthMax {
+		return nil, errTooDeep
+	}
+	return read(in)
+}
+
+func (p *parser) alias() string { return unescape(p.untilUnescaped(":|<>=!)" + blanks)) }
+
+// field returns the field of an alias, which must be of a type.
+func (p *parser) field(alias string, t schema.Type) (*schema.Field, error) {
+	switch f := p.schema.Field(alias); {
+	case f == nil && p.Redis:
+		return nil, errUnknownField(alias)
+	case f != nil && f.Type == t:
+		return f, nil
+	case t == schema.Text && !p.Redis:
+		return nil, errNoText
+	}
+	return nil, errFieldType(alias, strings.ToLower(t.String()))
 }
 
 // leaf begins a node for a field, which must be of a type.
 func (p *parser) leaf(op Op, alias string, t schema.Type) (*Node, error) {
-	f := p.schema.Field(alias)
-	if f == nil || f.Type != t {
-		return nil, errFieldType(alias, strings.ToLower(t.String()))
+	f, err := p.field(alias, t)
+	if err != nil {
+		return nil, err
 	}
 	return &Node{Op: op, Field: f}, p.count(1)
 }
 
-// numbers reads a range, behind its opening bracket.
-func (p *parser) numbers(alias string) (*Node, error) {
-	n, err := p.leaf(Range, alias, schema.Numeric)
-	if err != nil {
-		return nil, err
+// takeMissing skips "ismissing(@" if that comes next.
+func (p *scanner) takeMissing() bool {
+	ahead := *p
+	seen := ahead.takeWord("ismissing") && ahead.take('(') && ahead.take('@')
+	if seen {
+		*p = ahead
 	}
-	r := &n.Range
-	if r.Min, r.MinExcluded, err = p.bound(); err != nil {
-		return nil, err
-	}
-	if end := p.at; !p.take(',') && p.at == end {
-		return nil, errBetweenBounds(end)
-	}
-	if r.Max, r.MaxExcluded, err = p.bound(); err != nil {
-		return nil, err
-	}
-	if !p.take(']') {
-		return nil, errOpenRange(p.here(), p.at)
-	}
-	if r.Min > r.Max || r.Min == r.Max && !r.Contains(r.Min) {
-		return nil, errEmptyRange(p.at)
-	}
-	return n, nil
+	return seen
 }
 
-func (p *parser) bound() (v float64, excluded bool, err error) {
-	excluded = p.take('(')
-	p.skipBlanks()
-	word, err := p.value(p.until(",]()" + blanks))
-	if err != nil {
-		return 0, false, err
+func (p *parser) missing() (*Node, error) {
+	alias := p.alias()
+	switch f := p.schema.Field(alias); {
+	case f == nil:
+		return nil, errUnknownField(alias)
+	case !f.IndexMissing:
+		return nil, errNeedsOption(alias, "INDEXMISSING")
+	case !p.take(')'):
+		return nil, errOpenGroup(p.here(), p.at)
+	default:
+		return &Node{Op: Missing, Field: f}, p.count(1)
 	}
-	if v = numeric.Parse(word); math.IsNaN(v) {
-		return 0, false, errNumber(word)
-	}
-	return v, excluded, nil
-}
-
-// tags reads alternatives of tags, behind their opening brace.
-func (p *parser) tags(alias string) (*Node, error) {
-	n, err := p.leaf(Tags, alias, schema.Tag)
-	if err != nil {
-		return nil, err
-	}
-	for start := p.at; p.more(); p.at++ {
-		c := p.source[p.at]
-		if c == '\\' && p.at+1 < len(p.source) {
-			p.at++
-		} else if c == '|' || c == '}' {
-			if err := p.addTag(n, strings.Trim(p.source[start:p.at], blanks)); err != nil {
-				return nil, err
-			}
-			if start = p.at + 1; c == '}' {
-				p.at++
-				return n, nil
-			}
-		}
-	}
-	return nil, errOpenTags
-}
-
-func (p *parser) addTag(n *Node, written string) error {
-	if v, err := p.value(written); err == nil && v != written { // a dollar sign that names no parameter is text
-		n.Tags = append(n.Tags, tag.Pattern{Text: v})
-		return nil
-	}
-	var b []byte
-	stars := 0 // that end the tag and are not escaped
-	for i := 0; i < len(written); i++ {
-		if stars++; written[i] != '*' {
-			stars = 0
-		}
-		if written[i] == '\\' && i+1 < len(written) {
-			i++
-		}
-		b = append(b, written[i])
-	}
-	switch {
-	case stars > 1:
-		return errStars(written)
-	case stars == 1 && len(b)-1 < p.limits.TagPrefixBytes:
-		return errShortPrefix(written)
-	case len(b) > 0:
-		n.Tags = append(n.Tags, tag.Pattern{Text: string(b[:len(b)-stars]), Prefix: stars == 1})
-	}
-	return nil
 }

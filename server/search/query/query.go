@@ -1,19 +1,22 @@
 // Package query parses the query language of FT.SEARCH and FT.AGGREGATE against the schema of an index.
 //
-//	query  = filter [ "=>" "[" "KNN" k "@" field "$" name { "EF_RUNTIME" n | "AS" name } "]" ]
-//	filter = "*" | or
-//	or     = and { "|" and }
-//	and    = not { not }
-//	not    = { "-" } [ "@" field ":" ] ( "(" or ")" | "[" range "]" | "{" tags "}" | phrase | word )
+//	query      = or [ "=>" "[" "KNN" k "@" field "$" name { option value } "]" [ attributes ] ]
+//	or         = and { "|" and }
+//	and        = operand { operand }
+//	operand    = ( "-" | "~" | "@" field { "|" field } ":" ) operand | primary { attributes }
+//	primary    = "(" or ")" | "*" | "ismissing(@" field ")" | "@" field ( comparison number | ":" condition ) | words
+//	condition  = "{" tags "}" | "[" ( range | lon lat radius unit | "VECTOR_RANGE" radius "$" name ) "]"
+//	attributes = "=>" "{" { "$" name ":" value ";" } "}"
+//
+// That is dialects 2 to 4. Dialect 1 has the same operands and binds them otherwise; see dialect1.go.
 package query
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
-	"valkey/server/search/numeric"
 	"valkey/server/search/schema"
-	"valkey/server/search/tag"
 	"valkey/server/search/text"
 )
 
@@ -22,46 +25,21 @@ type Query struct {
 	Filter *Node // nil matches every document
 	KNN    *KNN  // nil without a vector clause
 
+	// Distances name the distances that a match has: that of KNN first, then those that VECTOR_RANGE yields.
+	Distances []string
+	Yields    []*Node // the VectorRange nodes that have those last names, in order
+	// Keys, unless nil, are the only keys that can match, in order.
+	Keys []string
+
+	Redis      bool // as in Options
+	Normalized bool // a SORTABLE field without UNF is ordered regardless of case, which an aggregation never does
+	Scorer     text.Scorer
+	Scored     bool // matches get their relevance, whatever their order is
+	Ranked     bool // matches come by falling relevance, unless KNN or the request orders them
+
 	Unused []string // the parameters that it does not name, in order
-}
 
-// Op is what a node does.
-type Op uint8
-
-// The operations.
-const (
-	And Op = iota + 1
-	Or
-	Not
-	Tags
-	Range
-	Text
-)
-
-// Node is a part of a filter.
-type Node struct {
-	Op       Op
-	Children []*Node       // of And, Or and Not
-	Field    *schema.Field // of Tags and Range
-	Tags     []tag.Pattern
-	Range    numeric.Range
-	Text     *text.Query // a word or a phrase
-	Near     *Near       // of an And whose words must stand close together, or in order
-}
-
-// Near is what SLOP and INORDER ask of the words of an And.
-type Near struct {
-	Slop    int // words that may lie between; text.AnySlop for any number
-	InOrder bool
-}
-
-// KNN asks for the documents whose vectors are nearest to one.
-type KNN struct {
-	Field  *schema.Field
-	Vector []float32
-	K      int
-	EF     int    // 0 is the field's EF_RUNTIME
-	As     string // the name of the distance in replies
+	ranges int // of vectors
 }
 
 // Options are the arguments of a command that bear on its query.
@@ -69,6 +47,24 @@ type Options struct {
 	Params   map[string]string
 	Verbatim bool  // words are not stemmed
 	Near     *Near // nil without SLOP and INORDER
+
+	// Redis reads the query as RediSearch does where valkey-search differs, and ranks the matches of words.
+	Redis   bool
+	Dialect int // 0 is 2
+
+	NoStopWords bool       // stop words count as words, which no document has
+	Language    string     // that words are stemmed in; empty for that of the index
+	InFields    []string   // the TEXT fields that words are looked for in; none is all
+	InKeys      []string   // nil is all
+	Filters     [][]string // of FILTER (field, least, most) and GEOFILTER (field, longitude, latitude, radius, unit)
+
+	// Synonyms, unless nil, returns the other words that a folded word matches.
+	Synonyms func(word string) []string
+
+	Scorer       string // empty is BM25STD
+	Scores       bool   // the reply shows each match's relevance: WITHSCORES or ADDSCORES
+	UnscoredTags bool   // a tag that matches adds no relevance, as in FT.HYBRID
+	Unranked     bool   // the order of matches does not matter, as in an aggregation
 }
 
 // Limits bound a query.
@@ -82,26 +78,26 @@ type Limits struct {
 // Parse parses a query. The lexer is that of the schema's TEXT fields.
 func Parse(source string, s *schema.Schema, lexer *text.Lexer, o Options, limits Limits) (*Query, error) {
 	if len(source) > limits.Bytes {
-		return nil, errTooLong(limits.Bytes)
+		return nil, o.advise(errTooLong(limits.Bytes), "search.query-string-bytes")
 	}
-	if o.Near != nil && (!s.Offsets || !s.HasText()) {
-		return nil, errNoOffsets
+	q := &Query{Redis: o.Redis, Normalized: o.Redis && !o.Unranked}
+	p := parser{Options: o, schema: s, lexer: lexer, limits: limits, query: q, used: map[string]bool{}}
+	p.source = strings.TrimLeft(source, blanks)
+	if err := p.readOptions(); err != nil {
+		return nil, err
 	}
-	filter, clause, hasClause := splitClause(source)
-	p := parser{source: filter, schema: s, lexer: lexer, Options: o, limits: limits, used: map[string]bool{}}
-	q := &Query{}
-	var err error
-	if q.Filter, err = p.filter(); err != nil {
-		return nil, errFilter(filter, err)
+	if err := p.readSource(); err != nil {
+		return nil, err
 	}
-	if filter == "" && !hasClause {
-		return nil, errEmpty
+	if err := p.addFilters(); err != nil {
+		return nil, err
 	}
-	if hasClause {
-		if q.KNN, err = p.knn(clause); err != nil {
-			return nil, err
-		}
+	if err := q.nameDistances(); err != nil {
+		return nil, err
 	}
+	wantsRanks := (o.Redis || o.Scorer != "") && (p.hasWords || s.ScoreField != "")
+	q.Ranked = !o.Unranked && (o.Scores || wantsRanks)
+	q.Scored = o.Scores
 	for name := range o.Params {
 		if !p.used[name] {
 			q.Unused = append(q.Unused, name)
@@ -111,40 +107,112 @@ func Parse(source string, s *schema.Schema, lexer *text.Lexer, o Options, limits
 	return q, nil
 }
 
-const blanks = " \t\n\v\f\r"
-
-// splitClause cuts a query at the arrow in front of its vector clause. An arrow in a tag or phrase is none.
-func splitClause(source string) (filter, clause string, found bool) {
-	var closer byte
-	for i := 0; i < len(source); i++ {
-		switch c := source[i]; {
-		case c == '\\':
-			i++
-		case closer != 0:
-			if c == closer {
-				closer = 0
-			}
-		case c == '{':
-			closer = '}'
-		case c == '"':
-			closer = '"'
-		case strings.HasPrefix(source[i:], "=>"):
-			return strings.Trim(source[:i], blanks), strings.Trim(source[i+2:], blanks), true
-		}
+// advise names the directive of a limit. valkey-search's clients get its words alone.
+func (o *Options) advise(err error, directive string) error {
+	if !o.Redis {
+		return err
 	}
-	return strings.Trim(source, blanks), "", false
+	return schema.Errorf("%v (see %s)", err, directive)
 }
 
-// value returns a word or, if it begins with a dollar sign, the parameter that it names.
-func (p *parser) value(word string) (string, error) {
-	name, isParam := strings.CutPrefix(word, "$")
-	if !isParam {
-		return word, nil
+// readOptions checks the options, and turns their names into what they stand for.
+func (p *parser) readOptions() error {
+	var ok bool
+	if p.query.Scorer, ok = text.ParseScorer(cmp.Or(p.Scorer, text.BM25Std.String())); !ok {
+		return errScorer(p.Scorer)
 	}
-	v, ok := p.Params[name]
-	if !ok {
-		return "", errNoParam(name)
+	if p.language, ok = text.ParseLanguage(p.Language); !ok && p.Language != "" {
+		return errLanguage(p.Language)
 	}
-	p.used[name] = true
-	return v, nil
+	switch hasPositions := p.schema.Offsets && p.schema.HasText(); {
+	case p.Redis && !p.schema.HasText():
+		p.Near = nil
+	case p.Near != nil && !hasPositions:
+		return errNoOffsets
+	}
+	for _, alias := range p.InFields {
+		if f := p.schema.Field(alias); f == nil || f.Type != schema.Text {
+			return errFieldType(alias, "text")
+		}
+	}
+	if p.InKeys != nil {
+		p.query.Keys = append([]string{}, p.InKeys...)
+		slices.Sort(p.query.Keys)
+	}
+	return nil
+}
+
+// readSource reads the filter and the vector clause.
+func (p *parser) readSource() (err error) {
+	if p.source == "" && !p.Redis {
+		return errEmpty
+	}
+	if p.query.Filter, err = p.filter(); err != nil {
+		if p.Redis {
+			return errSyntaxAt(p.at, err)
+		}
+		return errFilter(withoutClause(p.source), err)
+	}
+	if p.takeWord(arrow) {
+		p.query.KNN, err = p.knn()
+	}
+	return err
+}
+
+// withoutClause returns a query without what looks like its vector clause, for an error.
+func withoutClause(source string) string {
+	if at := strings.LastIndex(source, arrow); at >= 0 {
+		if behind := (scanner{source: source, at: at + len(arrow)}); behind.sees('[') {
+			source = source[:at]
+		}
+	}
+	return strings.TrimRight(source, blanks)
+}
+
+func (q *Query) nameDistances() error {
+	if q.KNN != nil {
+		q.Distances = []string{q.KNN.As}
+	}
+	for _, n := range q.Yields {
+		if slices.Contains(q.Distances, n.Within.As) {
+			return errDistanceTwice(n.Within.As)
+		}
+		q.Distances = append(q.Distances, n.Within.As)
+	}
+	return nil
+}
+
+// Measured returns the field of one of the Distances and, unless that is the distance of KNN, its node.
+func (q *Query) Measured(i int) (*schema.Field, *Node) {
+	i -= len(q.Distances) - len(q.Yields)
+	if i >= 0 {
+		return q.Yields[i].Field, q.Yields[i]
+	}
+	return q.KNN.Field, nil
+}
+
+// Searches returns how many searches for vectors must be kept apart: one for each of the Distances, and one for all
+// ranges that yield none.
+func (q *Query) Searches() int {
+	if q.ranges > len(q.Yields) {
+		return len(q.Distances) + 1
+	}
+	return len(q.Distances)
+}
+
+// Leaves returns the words and phrases that a match may have: all that are not negated.
+func (q *Query) Leaves() []*text.Query {
+	if q.Filter == nil {
+		return nil
+	}
+	return q.Filter.appendLeaves(nil)
+}
+
+// Admits reports whether a key is one that can match.
+func (q *Query) Admits(key []byte) bool {
+	if q.Keys == nil {
+		return true
+	}
+	_, ok := slices.BinarySearch(q.Keys, string(key))
+	return ok
 }

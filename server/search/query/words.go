@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"strings"
 
 	"valkey/server/search/schema"
@@ -10,55 +11,149 @@ import (
 const (
 	operators = "()|@-"   // they end a run of words; a minus only in front of one
 	reserved  = "{}[]:;$" // they must be escaped outside of a phrase
+	wordEnds  = `()|@"%*` + reserved
 )
 
-// words reads the next phrase or word. Stop words and punctuation in front of it are skipped, so a field or a minus
-// applies to the first word that counts.
-func (p *parser) words(scope string) (*Node, error) {
-	if !p.schema.HasText() {
-		return nil, errNoText
-	}
-	for p.more() && strings.IndexByte(operators, p.source[p.at]) < 0 {
-		read := p.word
-		if p.source[p.at] == '"' {
-			read = p.phrase
+// words reads the next phrase or word, and the punctuation in front of it. valkey-search skips stop words there too, so
+// that a field or a minus applies to the first word that counts. To RediSearch it applies to the stop word.
+func (p *parser) words(in scope) (*Node, error) {
+	for first := true; first || p.continuesWords(); first = false {
+		if p.atGroupEnd() || strings.IndexByte(operators, p.source[p.at]) >= 0 {
+			break
 		}
 		start := p.at
-		q, err := read()
-		if err != nil {
-			return nil, err
-		}
-		if q != nil {
-			return p.inFields(q, scope)
+		n, err := p.term(in)
+		if n != nil || err != nil || p.at > start && p.Redis {
+			return n, err
 		}
 		p.at = max(p.at, start+1)
 	}
 	return nil, nil
 }
 
-// inFields makes a node of a word or phrase that is looked for in one field, or in all.
-func (p *parser) inFields(q *text.Query, scope string) (*Node, error) {
-	suffix := q.Op == text.Suffix
-	for _, f := range p.schema.Fields {
-		if f.Type != schema.Text || scope != "" && f.Alias != scope {
-			continue
-		}
-		if !suffix || f.Suffixes {
-			q.Fields |= 1 << f.TextNumber
-		} else if scope != "" {
-			return nil, errFieldSuffix
+// continuesWords reports whether what comes next is no operand of another kind.
+func (p *parser) continuesWords() bool {
+	ahead := p.scanner
+	return !p.seesTilde() && !ahead.takeMissing()
+}
+
+// atWordStart reports whether no word ends directly in front of here. A quote behind a word is an apostrophe.
+func (p *scanner) atWordStart() bool {
+	return p.at == 0 || strings.IndexByte(blanks+"(|:-~", p.source[p.at-1]) >= 0
+}
+
+// term reads a pattern, a phrase or a word. It returns nil for a stop word, and where none of them begins.
+func (p *parser) term(in scope) (*Node, error) {
+	if p.atWordStart() {
+		if pattern, ok := p.wildcard(); ok {
+			pattern, err := p.value(pattern)
+			if err != nil {
+				return nil, err
+			}
+			return p.inFields(&text.Query{Op: text.Wildcard, Word: text.Fold(pattern)}, in)
 		}
 	}
-	switch {
-	case q.Fields == 0 && suffix && scope == "":
-		return nil, errNoSuffix
-	case q.Fields == 0:
+	ahead := p.scanner
+	inner, isQuoted := ahead.quoted()
+	switch inSingleQuotes := isQuoted && p.here() == "'" && p.atWordStart(); {
+	case isQuoted && inner == "" && (p.here() == `"` || inSingleQuotes):
+		p.scanner = ahead
+		return p.emptyText(in)
+	case p.here() == `"`, inSingleQuotes && p.Redis:
+		return p.phrase(in)
+	}
+	return p.word(in)
+}
+
+func (p *parser) checkScope(in scope) error {
+	for _, alias := range in {
+		if _, err := p.field(alias, schema.Text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// textFields returns the fields of a scope that INFIELDS leaves, and that are indexed.
+func (p *parser) textFields(in scope) (fields []*schema.Field, err error) {
+	if !p.schema.HasText() && !p.Redis {
 		return nil, errNoText
+	}
+	has := func(aliases []string, f *schema.Field) bool {
+		return len(aliases) == 0 || slices.Contains(aliases, f.Alias)
+	}
+	for _, f := range p.schema.Fields {
+		if f.Type == schema.Text && !f.NoIndex && has(in, f) && has(p.InFields, f) {
+			fields = append(fields, f)
+		}
+	}
+	return fields, p.checkScope(in)
+}
+
+// emptyText makes a node for the empty string. To valkey-search that is punctuation, unless a field has INDEXEMPTY.
+func (p *parser) emptyText(in scope) (*Node, error) {
+	fields, err := p.textFields(in)
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{Op: Or}
+	for _, f := range fields {
+		if f.IndexEmpty {
+			n.Children = append(n.Children, &Node{Op: Empty, Field: f})
+		} else if in != nil && p.Redis {
+			return nil, errNeedsOption(f.Alias, "INDEXEMPTY")
+		}
+	}
+	if err := p.count(len(n.Children)); err != nil {
+		return nil, err
+	}
+	return p.join(n)
+}
+
+// inFields makes a node of a word or phrase that is looked for in a scope.
+func (p *parser) inFields(q *text.Query, in scope) (*Node, error) {
+	fields, err := p.textFields(in)
+	if err != nil {
+		return nil, err
+	}
+	if q.Op == text.Suffix {
+		if fields, err = p.suffixFields(q, fields, in); err != nil {
+			return nil, err
+		}
+	}
+	for _, f := range fields {
+		q.Fields |= 1 << f.TextNumber
 	}
 	for _, word := range q.Children {
 		word.Fields = q.Fields
 	}
+	if isWord := q.Op != text.And && !(q.Exact && p.lexer.IsStopWord(q.Word)); isWord {
+		if q = p.lexer.Split(q, p.schema.Offsets); q == nil {
+			return nil, nil
+		}
+	}
+	if len(fields) == 0 {
+		return &Node{Op: None}, p.count(1)
+	}
+	p.hasWords = true
 	return &Node{Op: Text, Text: q}, p.count(1 + len(q.Children))
+}
+
+// suffixFields returns the fields that a suffix is looked for in. valkey-search takes only those with WITHSUFFIXTRIE.
+// RediSearch takes all, so the suffix becomes a pattern.
+func (p *parser) suffixFields(q *text.Query, fields []*schema.Field, in scope) ([]*schema.Field, error) {
+	prepared := slices.DeleteFunc(slices.Clone(fields), func(f *schema.Field) bool { return !f.Suffixes })
+	switch {
+	case len(prepared) == len(fields):
+	case p.Redis:
+		q.Op, q.Word = text.Wildcard, affix{before: true}.wildcard(q.Word)
+		return fields, nil
+	case in != nil:
+		return nil, errFieldSuffix
+	case len(prepared) == 0:
+		return nil, errNoSuffix
+	}
+	return prepared, nil
 }
 
 // letters reads up to punctuation or any of some other bytes, and returns the word folded. A backslash makes the
@@ -68,13 +163,14 @@ func (p *parser) letters(ends string) (string, error) {
 	for ; p.more(); p.at++ {
 		c := p.source[p.at]
 		if c != '\\' {
-			if p.lexer.IsPunctuation(c) || strings.IndexByte(ends, c) >= 0 {
+			if p.lexer.IsPunctuation(c) || strings.IndexByte(ends, c) >= 0 || ends == wordEnds && p.atArrow() {
 				break
 			}
 			b = append(b, c)
 			continue
 		}
-		if p.at++; !p.more() {
+		p.at++
+		if !p.more() {
 			return "", errEscape
 		}
 		if c = p.source[p.at]; p.lexer.IsPunctuation('\\') && !p.lexer.IsPunctuation(c) {
@@ -85,72 +181,124 @@ func (p *parser) letters(ends string) (string, error) {
 	return text.Fold(string(b)), nil
 }
 
-// run skips up to so many of a byte, and counts them.
-func (p *parser) run(c byte, most int) (n int) {
-	for n < most && p.more() && p.source[p.at] == c {
-		p.at++
-		n++
+// spelling reads the letters of a word, or a parameter that has them.
+func (p *parser) spelling() (word string, isParam bool, err error) {
+	if isParam = p.here() == "$"; isParam {
+		word, err = p.value(p.until(`()|@"%*~=,-{}[]:;` + blanks))
+		word = text.Fold(word)
+	} else {
+		word, err = p.letters(wordEnds)
 	}
-	return n
+	if err == nil && p.more() && strings.IndexByte(reserved, p.source[p.at]) >= 0 {
+		err = p.unexpected()
+	}
+	return word, isParam, err
 }
 
-// word reads a term, prefix*, *suffix or %fuzzy%. It returns nil for a stop word, and where no word begins.
-func (p *parser) word() (*text.Query, error) {
-	distance := p.run('%', p.limits.Fuzziness+1)
-	suffix := p.run('*', 1) == 1
-	word, err := p.letters(`()|@"%*` + reserved)
+// word reads a term, prefix*, *suffix, *infix* or %fuzzy%.
+func (p *parser) word(in scope) (*Node, error) {
+	q := &text.Query{Distance: p.run('%', p.limits.Fuzziness+1), Language: p.language}
+	stars := affix{before: p.run('*', 1) == 1}
+	word, isParam, err := p.spelling()
 	if err != nil {
 		return nil, err
 	}
-	if p.more() && strings.IndexByte(reserved, p.source[p.at]) >= 0 {
-		return nil, p.unexpected()
-	}
-	if distance > 0 {
-		if word == "" || distance > p.limits.Fuzziness || p.run('%', distance) != distance {
+	q.Word, stars.behind = word, q.Distance == 0 && p.run('*', 1) == 1
+	switch {
+	case q.Distance > 0:
+		if word == "" || stars.before || q.Distance > p.limits.Fuzziness || p.run('%', q.Distance) != q.Distance {
 			return nil, errFuzzy
 		}
-		return &text.Query{Op: text.Fuzzy, Word: word, Distance: distance}, nil
-	}
-	switch prefix := p.run('*', 1) == 1; {
-	case word == "" && (prefix || suffix):
+		q.Op = text.Fuzzy
+	case word == "" && stars != affix{}:
 		return nil, errWildcard
-	case prefix && suffix:
-		return nil, errInfix
-	case prefix:
-		return &text.Query{Op: text.Prefix, Word: word}, nil
-	case suffix:
-		return &text.Query{Op: text.Suffix, Word: word}, nil
-	case word == "" || p.lexer.IsStopWord(word):
+	case stars.before && stars.behind:
+		q.Op, q.Word = text.Wildcard, stars.wildcard(word)
+	case stars.behind:
+		q.Op = text.Prefix
+	case stars.before:
+		q.Op = text.Suffix
+	case isParam:
+		return p.parameterWords(word, in)
+	default:
+		return p.plainWord(word, in)
+	}
+	return p.inFields(q, in)
+}
+
+func (p *parser) plainWord(word string, in scope) (*Node, error) {
+	isStopWord := p.lexer.IsStopWord(word)
+	if word == "" || isStopWord && !p.NoStopWords {
 		return nil, nil
 	}
-	return &text.Query{Op: text.Term, Word: word, Exact: p.Verbatim}, nil
+	n, err := p.inFields(&text.Query{Op: text.Term, Word: word, Exact: p.Verbatim || isStopWord, Language: p.language}, in)
+	if n == nil || err != nil || p.Verbatim || p.Synonyms == nil {
+		return n, err
+	}
+	either := above(Or, n)
+	for _, synonym := range p.Synonyms(word) {
+		if err := either.add(p.inFields(&text.Query{Op: text.Term, Word: synonym, Exact: true}, in)); err != nil {
+			return nil, err
+		}
+	}
+	return p.join(either)
+}
+
+// parameterWords makes a node of a parameter's value, in which nothing is an operator. If it has punctuation, it
+// matches as one word that a document has escaped, and as all of its words.
+func (p *parser) parameterWords(value string, in scope) (*Node, error) {
+	if value == "" {
+		return p.emptyText(in)
+	}
+	words := strings.FieldsFunc(value, func(c rune) bool { return c < 0x80 && p.lexer.IsPunctuation(byte(c)) })
+	whole, err := p.plainWord(value, in)
+	if whole == nil || err != nil || len(words) == 1 && words[0] == value {
+		return whole, err
+	}
+	each := &Node{Op: And, Near: p.Near}
+	for _, word := range words {
+		if err := each.add(p.plainWord(word, in)); err != nil {
+			return nil, err
+		}
+	}
+	either := above(Or, whole)
+	if err := either.add(p.join(each)); err != nil {
+		return nil, err
+	}
+	return p.join(either)
 }
 
 // phrase reads words in quotes. Stop words have no place in the index, so they have none in a phrase either. A
 // phrase of nothing else stands for one of them, which no document has.
-func (p *parser) phrase() (*text.Query, error) {
+func (p *parser) phrase(in scope) (*Node, error) {
 	var words []*text.Query
 	var stopWord *text.Query
-	for p.at++; p.more() && p.run('"', 1) == 0; {
+	quote := p.here()
+	for p.at++; p.more() && p.run(quote[0], 1) == 0; {
 		start := p.at
-		word, err := p.letters(`"`)
+		letters, err := p.letters(quote)
 		if err != nil {
 			return nil, err
 		}
-		if term := (&text.Query{Op: text.Term, Word: word, Exact: true}); p.lexer.IsStopWord(word) {
-			stopWord = term
-		} else if word != "" {
-			words = append(words, term)
+		for _, word := range p.lexer.Parts(letters) {
+			term := &text.Query{Op: text.Term, Word: word, Exact: true}
+			if p.lexer.IsStopWord(word) {
+				stopWord = term
+			} else {
+				words = append(words, term)
+			}
 		}
 		p.at = max(p.at, start+1)
 	}
 	switch {
+	case len(words) == 0 && stopWord == nil:
+		return nil, nil
 	case len(words) == 0:
-		return stopWord, nil
+		return p.inFields(stopWord, in)
 	case len(words) == 1:
-		return words[0], nil
+		return p.inFields(words[0], in)
 	case !p.schema.Offsets:
 		return nil, errNoOffsets
 	}
-	return &text.Query{Op: text.And, Children: words, Near: true, InOrder: true}, nil
+	return p.inFields(&text.Query{Op: text.And, Children: words, Near: true, InOrder: true}, in)
 }

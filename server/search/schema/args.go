@@ -55,6 +55,15 @@ func (a *Args) Int() (int, error) {
 	return Count(word)
 }
 
+// Float returns the next word as a number from 0 to a bound.
+func (a *Args) Float(most float64) (float64, error) {
+	word, err := a.Next()
+	if err != nil {
+		return 0, err
+	}
+	return Amount(word, most)
+}
+
 // OneOf returns the next word in upper case, if it is one of some.
 func (a *Args) OneOf(words ...string) (string, error) {
 	for _, w := range words {
@@ -77,6 +86,18 @@ func (a *Args) List() (words []string, whole bool, err error) {
 	}
 	a.At += n
 	return a.Words[a.At-n : a.At], true, nil
+}
+
+// Amount parses a number from 0 to a bound, which may have a fraction.
+func Amount(word string, most float64) (float64, error) {
+	switch v, err := strconv.ParseFloat(word, 64); {
+	case err != nil, math.IsNaN(v):
+		return 0, errNumber(word)
+	case v < 0, v > most:
+		return 0, errBounds(word)
+	default:
+		return v, nil
+	}
 }
 
 // Count parses a number that is not negative. It is small enough that two can be added.

@@ -59,7 +59,6 @@ const (
 	errOtherTag       = Error("All PREFIX arguments must contain the same hash tag as the index")
 	errTaggedPrefix   = Error("PREFIX argument(s) must not contain a hash tag")
 	errNoField        = Error("Index schema must have at least one attribute")
-	errWeight         = Error("The `WEIGHT` clause with a value other than `1.0` is not supported.")
 	errNoDimensions   = Error("Missing dimensions parameter.")
 	errNoType         = Error("Missing vector TYPE parameter.")
 	errNoMetric       = Error("Missing DISTANCE_METRIC parameter.")
@@ -83,10 +82,6 @@ func errUnsupported(option string) error {
 
 func errNoSchema(word string) error {
 	return Errorf("Unexpected parameter `%s`, expecting `SCHEMA`", word)
-}
-
-func errScore(word string) error {
-	return Errorf("`SCORE` parameter with a value `%s` is not supported. The only supported value is `1.0`", word)
 }
 
 func errField(identifier string, why error) error {

@@ -3,6 +3,7 @@ package schema
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"valkey/server/search/text"
@@ -13,23 +14,33 @@ func (p *parser) fields() error {
 	if !p.More() {
 		return errNoField
 	}
-	s, texts, identifiers := p.s, 0, map[string]bool{}
+	s, texts := p.s, 0
+	for _, f := range s.Fields {
+		if f.Type == Text {
+			texts++
+		}
+	}
 	for p.More() {
+		start := p.At
 		identifier, _ := p.Next()
 		f := &Field{Number: len(s.Fields), Identifier: identifier, Alias: identifier}
 		if err := p.field(f); err != nil {
 			return errField(identifier, err)
 		}
-		switch {
-		case identifiers[identifier]:
+		s.Words = append(s.Words, p.Words[start:p.At]...)
+		if f.Type == Tag && s.JSON && p.limits.WholeJSONTags && !p.hasSeparator {
+			f.Separator, s.Words = NoSeparator, append(s.Words, "SEPARATOR", string(rune(NoSeparator)))
+		}
+		switch other := s.byAlias[f.Alias]; {
+		case other != nil && other.Identifier == identifier:
 			return errDuplicate(identifier)
-		case s.byAlias[f.Alias] != nil:
+		case other != nil:
 			return errAliasTaken(f.Alias)
 		case f.Type == Text:
 			f.TextNumber = texts
 			texts++
 		}
-		s.Fields, s.byAlias[f.Alias], identifiers[identifier] = append(s.Fields, f), f, true
+		s.Fields, s.byAlias[f.Alias] = append(s.Fields, f), f
 		const tooMany = "The maximum number of %s cannot exceed %d."
 		if err := cmp.Or(
 			InRange(len(s.Fields), 0, p.limits.Fields, fmt.Sprintf(tooMany, "attributes", p.limits.Fields)),
@@ -47,144 +58,89 @@ func (p *parser) field(f *Field) (err error) {
 			return badArguments("AS", err)
 		}
 	}
-	if i := strings.IndexAny(f.Alias, text.DefaultPunctuation); i >= 0 {
+	if i := strings.IndexAny(f.Alias, text.DefaultPunctuation); i >= 0 && !p.limits.Lenient {
 		return errAlias(f.Alias, f.Alias[i])
 	}
-	word, err := p.OneOf("TAG", "NUMERIC", "TEXT", "VECTOR")
+	p.hasSeparator = false
+	word, err := p.OneOf(typeWords...)
 	switch word {
 	case "TAG":
-		f.Type, err = Tag, p.tag(f)
+		f.Type, f.Separator, err = Tag, ',', nameLength(f, "tag", p.limits.TagNameBytes)
 	case "NUMERIC":
 		f.Type, err = Numeric, nameLength(f, "numeric", p.limits.NumberNameBytes)
 	case "TEXT":
-		f.Type, err = Text, p.text(f)
+		f.Type, f.NoStem, f.Weight = Text, p.s.noStem, 1
 	case "VECTOR":
 		f.Type, err = Vector, p.vector(&f.Vector)
+	case "GEO":
+		f.Type = Geo
 	}
-	if p.Take("SORTABLE") { // every field is
-		p.Take("UNF")
+	for taken := true; taken && err == nil && p.More() && !p.atIdentifier(); {
+		taken, err = p.fieldOption(f)
 	}
 	return err
+}
+
+var typeWords = []string{"TAG", "NUMERIC", "TEXT", "VECTOR", "GEO"}
+
+// atIdentifier reports whether the next word begins a field, even if it is spelled like an option. An identifier is
+// followed by one type or AS, and each further name that is spelled like those brings a second: so "weight NUMERIC" is
+// a field, and "SORTABLE text TEXT" an option and a field.
+func (p *parser) atIdentifier() bool {
+	behind := Args{Words: p.Words[p.At+1:]}
+	for behind.Take("AS") || slices.ContainsFunc(typeWords, behind.Take) {
+		continue
+	}
+	return behind.At%2 == 1
 }
 
 func nameLength(f *Field, kind string, most int) error {
 	return InRange(len(f.Identifier), 0, most, fmt.Sprintf("A %s field can have a maximum length of %d.", kind, most))
 }
 
-func (p *parser) tag(f *Field) error {
-	f.Separator = ','
-	for {
-		switch {
-		case p.Take("CASESENSITIVE"):
-			f.CaseSensitive = true
-		case p.Take("SEPARATOR"):
-			word, err := p.Next()
-			if err != nil {
-				return ValueError("SEPARATOR", err)
-			}
-			if len(word) != 1 {
-				return errSeparator(word)
-			}
-			f.Separator = word[0]
-		default:
-			return nameLength(f, "tag", p.limits.TagNameBytes)
-		}
-	}
-}
-
-func (p *parser) text(f *Field) error {
-	f.NoStem = p.noStem
-	for {
-		switch {
-		case p.Take("NOSTEM"):
-			f.NoStem = true
-		case p.Take("WITHSUFFIXTRIE"):
-			f.Suffixes = true
-		case p.Take("NOSUFFIXTRIE"):
-			f.Suffixes = false
-		case p.Take("WEIGHT"):
-			if word, _ := p.Next(); !isOne(word) {
-				return errWeight
-			}
-		default:
-			return nil
-		}
-	}
-}
-
-// The defaults of a VECTOR field.
-const (
-	defaultInitialCap     = 10 << 10
-	defaultBlockSize      = 1024
-	defaultM              = 16
-	defaultEFConstruction = 200
-	defaultEFRuntime      = 10
-)
-
-func (p *parser) vector(v *VectorOptions) error {
-	algorithm, err := p.OneOf("HNSW", "FLAT")
-	if err != nil {
-		return err
-	}
-	words, whole, err := p.List()
-	if err != nil {
-		return err
-	}
-	if !whole {
-		return errVectorCount(p.Words[p.At-1], algorithm, p.Left())
-	}
-	*v = VectorOptions{
-		HNSW: algorithm == "HNSW", Dimensions: -1, InitialCap: defaultInitialCap, BlockSize: defaultBlockSize,
-		M: defaultM, EFConstruction: defaultEFConstruction, EFRuntime: defaultEFRuntime,
-	}
-	numbers := map[string]*int{"DIM": &v.Dimensions, "INITIAL_CAP": &v.InitialCap}
-	if v.HNSW {
-		numbers["M"], numbers["EF_CONSTRUCTION"], numbers["EF_RUNTIME"] = &v.M, &v.EFConstruction, &v.EFRuntime
-	} else {
-		numbers["BLOCK_SIZE"] = &v.BlockSize
-	}
-	elements := ""
-	for args := (Args{Words: words}); args.More(); {
-		word, _ := args.Next()
-		switch option := strings.ToUpper(word); {
-		case option == "TYPE":
-			elements, err = args.OneOf("FLOAT32")
-		case option == "DISTANCE_METRIC":
-			v.Metric, err = args.OneOf("L2", "IP", "COSINE")
-		case numbers[option] != nil:
-			*numbers[option], err = args.Int()
-		default:
-			return errUnexpected(word)
-		}
-		if err != nil {
-			return ValueError(word, err)
-		}
-	}
+// fieldOption reads the next word if it is an option of the field, and reports whether it was.
+func (p *parser) fieldOption(f *Field) (taken bool, err error) {
+	isTag, isText := f.Type == Tag, f.Type == Text
 	switch {
-	case v.Dimensions < 0:
-		return errNoDimensions
-	case elements == "":
-		return errNoType
-	case v.Metric == "":
-		return errNoMetric
+	case p.Take("SORTABLE"):
+		f.Sortable = true
+	case p.Take("UNF"):
+		f.Unnormalized = true
+	case p.Take("NOINDEX"):
+		f.NoIndex = true
+	case p.Take("INDEXMISSING"):
+		f.IndexMissing = true
+	case (isTag || isText) && p.Take("INDEXEMPTY"):
+		f.IndexEmpty = true
+	case (isTag || isText) && p.Take("WITHSUFFIXTRIE"):
+		f.Suffixes = true
+	case isTag && p.Take("CASESENSITIVE"):
+		f.CaseSensitive = true
+	case isTag && p.Take("SEPARATOR"):
+		f.Separator, err = p.separator()
+		p.hasSeparator = true
+	case isText && p.Take("NOSUFFIXTRIE"):
+		f.Suffixes = false
+	case isText && p.Take("NOSTEM"):
+		f.NoStem = true
+	case isText && p.Take("WEIGHT"):
+		f.Weight, err = p.Float(WeightMax)
+		err = ValueError("WEIGHT", err)
+	case isText && p.Take("PHONETIC"):
+		err = errUnsupported("PHONETIC")
+	default:
+		return false, nil
 	}
-	return v.check(p.limits)
+	return true, err
 }
 
-func (v *VectorOptions) check(l Limits) error {
-	err := cmp.Or(
-		InRange(v.Dimensions, 1, l.Dimensions, fmt.Sprintf(
-			"The dimensions value must be a positive integer greater than 0 and less than or equal to %d.", l.Dimensions)),
-		Positive("INITIAL_CAP", v.InitialCap, capacityMax),
-		Positive("BLOCK_SIZE", v.BlockSize, capacityMax),
-	)
-	if err != nil || !v.HNSW {
-		return err
+func (p *parser) separator() (byte, error) {
+	switch word, err := p.Next(); {
+	case err != nil:
+		return 0, ValueError("SEPARATOR", err)
+	case len(word) != 1:
+		return 0, errSeparator(word)
+	default:
+		return word[0], nil
 	}
-	most := min(l.M, MMax)
-	return cmp.Or(
-		InRange(v.M, 2, most, fmt.Sprintf("M must be a positive integer greater than 2 and cannot exceed %d.", most)),
-		Positive("EF_CONSTRUCTION", v.EFConstruction, l.EFConstruction),
-		Positive("EF_RUNTIME", v.EFRuntime, l.EFRuntime),
-	)
 }

@@ -1,25 +1,34 @@
 package schema
 
+import "math"
+
 // Limits bound a definition.
 type Limits struct {
 	Prefixes, Fields              int
 	TagNameBytes, NumberNameBytes int // of a field's identifier
 	Dimensions                    int
 	M, EFConstruction, EFRuntime  int
+
+	// Lenient lifts the rules that valkey-search has for new indexes alone, and RediSearch not at all: about
+	// punctuation in aliases, hash tags in names and prefixes, and INITIAL_CAP and BLOCK_SIZE.
+	Lenient bool
+	// WholeJSONTags is RediSearch's rule that a TAG field of JSON documents splits no string unless it has a SEPARATOR.
+	// The schema's Words spell that out, so that they mean the same without it.
+	WholeJSONTags bool
 }
 
-// Widest are the most that directives can allow. A definition that was accepted once, by a primary or before a restart,
-// is held only to these.
+// Widest are the limits of a definition that was accepted once: by a primary, before a restart, or by any release of
+// valkey-search.
 var Widest = Limits{
-	Prefixes: 16, Fields: 10_000, TagNameBytes: 10_000, NumberNameBytes: 256, Dimensions: 64_000,
-	M: MMax, EFConstruction: 1_000_000, EFRuntime: 1_000_000,
+	Prefixes: math.MaxInt, Fields: 10_000, TagNameBytes: math.MaxInt, NumberNameBytes: math.MaxInt, Dimensions: 64_000,
+	M: math.MaxInt, EFConstruction: math.MaxInt, EFRuntime: math.MaxInt, Lenient: true,
 }
 
 const (
-	// MMax bounds the links of a vector in a graph: each vector has room for twice as many, at four bytes each.
-	MMax = 512
 	// TextFieldsMax is how many TEXT fields an index can have: each has a bit in a mask.
 	TextFieldsMax = 64
+	// WeightMax bounds the weight of a field or of a part of a query.
+	WeightMax = 1e9
 
 	capacityMax = 10_000_000 // INITIAL_CAP and BLOCK_SIZE
 )

@@ -2,8 +2,8 @@ package schema
 
 import (
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"valkey/server/search/text"
@@ -11,11 +11,11 @@ import (
 
 const defaultMinStemSize = 4
 
-// Parse reads the arguments of FT.CREATE, from the name of the index on. The schema keeps words.
+// Parse reads the arguments of FT.CREATE, from the name of the index on.
 func Parse(words []string, limits Limits) (*Schema, error) {
 	p := parser{Args: Args{Words: words}, limits: limits, s: &Schema{
-		Words: words, Punctuation: text.DefaultPunctuation, StopWords: text.DefaultStopWords(),
-		MinStemSize: defaultMinStemSize, Offsets: true, byAlias: map[string]*Field{},
+		Punctuation: text.DefaultPunctuation, StopWords: text.DefaultStopWords(),
+		Score: 1, Language: "english", MinStemSize: defaultMinStemSize, Offsets: true, byAlias: map[string]*Field{},
 	}}
 	var err error
 	if p.s.Name, err = p.Next(); err != nil {
@@ -29,17 +29,37 @@ func Parse(words []string, limits Limits) (*Schema, error) {
 	if err := p.checkOptions(); err != nil {
 		return nil, err
 	}
+	p.s.Words = slices.Clone(words[:p.At])
 	if err := p.fields(); err != nil {
 		return nil, err
 	}
 	return p.s, nil
 }
 
+// Alter returns the schema with further fields, which are written as behind SCHEMA. Its Words define all of it.
+func (s *Schema) Alter(fields []string, limits Limits) (*Schema, error) {
+	if len(fields) == 0 {
+		return nil, errNoField
+	}
+	p := parser{Args: Args{Words: fields}, limits: limits, s: new(*s)}
+	p.s.Words, p.s.Fields, p.s.byAlias = slices.Clone(s.Words), slices.Clone(s.Fields), maps.Clone(s.byAlias)
+	if err := p.fields(); err != nil {
+		return nil, err
+	}
+	// The stored form must mean the same, though the first new word could pass for an option of the last old field.
+	stored, err := Parse(p.s.Words, Widest)
+	if err != nil || !slices.EqualFunc(stored.Fields, p.s.Fields, func(a, b *Field) bool { return *a == *b }) {
+		return nil, errUnexpected(fields[0])
+	}
+	return stored, nil
+}
+
 type parser struct {
 	Args
 	limits Limits
 	s      *Schema
-	noStem bool // for every TEXT field
+
+	hasSeparator bool // of the last field
 }
 
 // option reads one option of the index as a whole.
@@ -57,10 +77,18 @@ func (p *parser) option() error {
 	case "PREFIX":
 		return p.prefixes()
 	case "LANGUAGE":
-		_, err = p.OneOf("ENGLISH")
-		return badArguments(option, err)
+		return badArguments(option, p.language())
 	case "SCORE":
-		return p.score()
+		s.Score, err = p.Float(1)
+		return badArguments(option, err)
+	case "SCORE_FIELD":
+		s.ScoreField, err = p.Next()
+		return badArguments(option, err)
+	case "MAXTEXTFIELDS", "NOFIELDS", "NOFREQS", "NOHL":
+		s.Hints = append(s.Hints, option)
+	case "INDEXALL": // a negation or a star never needs a scan of the keys here
+		_, err = p.OneOf("ENABLE", "DISABLE")
+		return badArguments(option, err)
 	case "PUNCTUATION":
 		s.Punctuation, err = p.Next()
 		return ValueError(option, err)
@@ -78,8 +106,8 @@ func (p *parser) option() error {
 	case "NOSTOPWORDS":
 		s.StopWords = nil
 	case "NOSTEM":
-		p.noStem = true
-	case "FILTER", "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD":
+		s.noStem = true
+	case "FILTER", "LANGUAGE_FIELD", "PAYLOAD_FIELD", "TEMPORARY":
 		return errUnsupported(option)
 	default:
 		return errNoSchema(word)
@@ -100,17 +128,14 @@ func (p *parser) prefixes() error {
 		fmt.Sprintf("Number of prefixes (%d) exceeds the maximum allowed (%d)", len(list), p.limits.Prefixes))
 }
 
-func (p *parser) score() error {
+func (p *parser) language() error {
 	word, err := p.Next()
-	if err == nil && !isOne(word) {
-		return errScore(word)
+	language, ok := text.ParseLanguage(word)
+	if err == nil && !ok {
+		return errUnknown(word)
 	}
-	return badArguments("SCORE", err)
-}
-
-func isOne(word string) bool {
-	f, err := strconv.ParseFloat(word, 64)
-	return err == nil && f == 1
+	p.s.Language = string(language)
+	return err
 }
 
 func (p *parser) stopWords() error {
@@ -130,13 +155,15 @@ func (p *parser) checkOptions() error {
 	switch {
 	case s.Punctuation == "":
 		return errPunctuation
+	case p.limits.Lenient:
 	case tag != "" && len(s.Prefixes) == 0:
 		return errNoTaggedPrefix
 	case tag != "" && otherTag:
 		return errOtherTag
 	case otherTag:
 		return errTaggedPrefix
-	case len(s.Prefixes) == 0:
+	}
+	if len(s.Prefixes) == 0 {
 		s.Prefixes = []string{""}
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Package tag indexes the tags of documents, and finds the documents that have a tag or a prefix of one.
+// Package tag indexes the tags of documents, and finds the documents that have a tag, or one that matches a pattern.
 //
 // All tags lie in one tree, in their order. A rare tag has an entry there for each of its documents, so that a field
 // with a different tag in every document costs no Go object per document. A tag that becomes common gets a bitmap, and
@@ -8,11 +8,14 @@ package tag
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
 	"math"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
+	"valkey/server/search/text"
 	"valkey/store/mem"
 	"valkey/store/tree"
 )
@@ -32,6 +35,9 @@ const (
 
 // Index holds the tags of one field. Queries may run beside each other, but not beside a change.
 type Index struct {
+	// KeepEmpty makes the empty text a tag like any other. It is set before the first document.
+	KeepEmpty bool
+
 	arena         *mem.Arena
 	separator     byte
 	caseSensitive bool
@@ -44,13 +50,15 @@ type Index struct {
 	valueBytes int
 	heapBytes  int    // of common
 	folded     []byte // kept for reuse by changes
+	tag        []byte // likewise
 	member     []byte // likewise
 }
 
-// Pattern is a tag, or the beginning of one.
+// Pattern is a tag, the beginning of one, or a pattern of text.MatchWildcard.
 type Pattern struct {
-	Text   string
-	Prefix bool
+	Text     string
+	Prefix   bool
+	Wildcard bool
 }
 
 // New returns an empty index that lies in an arena.
@@ -70,12 +78,13 @@ func (x *Index) ValueBytes() int { return x.valueBytes }
 // HeapBytes estimates the memory that the index takes beside the arena.
 func (x *Index) HeapBytes() int { return x.heapBytes + 8*cap(x.values) }
 
-// Set replaces the tags of a document by those of a field's value. An empty value has none.
+// Set replaces the tags of a document by those of a field's value. A nil value has none.
 func (x *Index) Set(doc uint32, value []byte) {
 	x.folded = x.folded[:0]
 	for tag := range bytes.SplitSeq(value, []byte{x.separator}) {
-		if tag = bytes.Trim(tag, " \t\n\v\f\r"); len(tag) > 0 {
-			x.folded = x.fold(binary.AppendUvarint(x.folded, uint64(len(tag))), tag)
+		if tag = bytes.Trim(tag, " \t\n\v\f\r"); len(tag) > 0 || x.KeepEmpty && value != nil {
+			x.tag = x.fold(x.tag[:0], tag)
+			x.folded = append(binary.AppendUvarint(x.folded, uint64(len(x.tag))), x.tag...)
 		}
 	}
 	if int(doc) < len(x.values) && x.values[doc] != 0 {
@@ -110,10 +119,13 @@ func eachTag(list []byte, visit func(tag []byte)) {
 	}
 }
 
-// fold appends a tag in the form in which it is compared. Only ASCII letters have a case, as in valkey-search.
+// fold appends a tag in the form in which it is compared. In one that is not UTF-8, only ASCII has a case.
 func (x *Index) fold(to, tag []byte) []byte {
 	if x.caseSensitive {
 		return append(to, tag...)
+	}
+	if slices.ContainsFunc(tag, func(c byte) bool { return c >= utf8.RuneSelf }) && utf8.Valid(tag) {
+		return append(to, text.Fold(string(tag))...)
 	}
 	for _, c := range tag {
 		if 'A' <= c && c <= 'Z' {
@@ -139,7 +151,9 @@ func (x *Index) add(tag []byte, doc uint32) {
 	}
 	var room [commonFrom]uint32
 	docs := room[:0]
-	x.walk(append(append(x.member[:0], tag...), 0), len(tag), func(_ []byte, doc uint32) { docs = append(docs, doc) })
+	for _, doc := range x.entries(append(append(x.member[:0], tag...), 0), len(tag)) {
+		docs = append(docs, doc)
+	}
 	switch {
 	case slices.Contains(docs, doc): // the value has the tag twice
 	case len(docs)+1 < commonFrom:
@@ -188,19 +202,22 @@ func (x *Index) removeEntry(tag []byte, doc uint32) {
 	}
 }
 
-// walk visits the entries that begin with some bytes, if their tags have a length. For anyLength they must have all of
-// those bytes.
-func (x *Index) walk(start []byte, length int, visit func(tag []byte, doc uint32)) {
-	t, from := tree.At(x.arena, x.order), tree.MemberBound(start, false)
-	c := t.SeekBound(&from)
-	for r := c.Next(); r != 0; r = c.Next() {
-		member := tree.Member(x.arena, r)
-		if !bytes.HasPrefix(member, start) {
-			return
-		}
-		n := len(member) - suffixBytes
-		if n == length || length == anyLength && n >= len(start) {
-			visit(member[:n], binary.BigEndian.Uint32(member[n+1:]))
+// entries yields the tags and documents of the entries that begin with some bytes, if their tags have a length. For
+// anyLength they must have all of those bytes.
+func (x *Index) entries(start []byte, length int) iter.Seq2[[]byte, uint32] {
+	return func(yield func([]byte, uint32) bool) {
+		t, from := tree.At(x.arena, x.order), tree.MemberBound(start, false)
+		c := t.SeekBound(&from)
+		for r := c.Next(); r != 0; r = c.Next() {
+			member := tree.Member(x.arena, r)
+			if !bytes.HasPrefix(member, start) {
+				return
+			}
+			n := len(member) - suffixBytes
+			fits := n == length || length == anyLength && n >= len(start)
+			if fits && !yield(member[:n], binary.BigEndian.Uint32(member[n+1:])) {
+				return
+			}
 		}
 	}
 }
@@ -208,17 +225,41 @@ func (x *Index) walk(start []byte, length int, visit func(tag []byte, doc uint32
 // Match adds the documents that have a tag which matches a pattern to a set.
 func (x *Index) Match(p Pattern, docs *roaring.Bitmap) {
 	start, length := x.fold(nil, []byte(p.Text)), anyLength
-	if !p.Prefix {
+	pattern := string(start)
+	if p.Wildcard {
+		start = text.WildcardPrefix(pattern)
+	} else if !p.Prefix {
 		start, length = append(start, 0), len(start)
 	}
 	var rare []uint32
-	x.walk(start, length, func(tag []byte, doc uint32) {
-		if doc == inBitmap {
+	for tag, doc := range x.entries(start, length) {
+		switch {
+		case p.Wildcard && !text.MatchWildcard(pattern, tag):
+		case doc == inBitmap:
 			docs.Or(x.common[string(tag)])
-		} else {
+		default:
 			rare = append(rare, doc)
 		}
-	})
+	}
 	slices.Sort(rare)
 	docs.AddMany(rare)
+}
+
+// Values yields each tag once, folded, and valid until the next change. Tags without a zero byte are in order.
+func (x *Index) Values() iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		var previous []byte
+		seen := map[string]bool{} // the entries of a tag with a zero byte can lie among those of other tags
+		for tag := range x.entries(nil, anyLength) {
+			var repeated bool
+			if bytes.IndexByte(tag, 0) < 0 {
+				repeated, previous = previous != nil && bytes.Equal(tag, previous), tag
+			} else {
+				repeated, seen[string(tag)] = seen[string(tag)], true
+			}
+			if !repeated && !yield(tag) {
+				return
+			}
+		}
+	}
 }

@@ -12,14 +12,57 @@ import (
 	"valkey/store/mem"
 )
 
-// TestAgainstList makes tags common and rare again. Some differ only behind a zero byte, which also ends a tag in the
-// tree.
-func TestAgainstList(t *testing.T) {
+func newArena(t *testing.T) *mem.Arena {
+	t.Helper()
 	arena, err := mem.New(mem.Options{ReserveBytes: 1 << 30})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer arena.Close()
+	t.Cleanup(func() { arena.Close() })
+	return arena
+}
+
+// checkValues wants each of some tags listed once. An empty one stands for none, unless the index keeps it.
+func checkValues(t *testing.T, x *tag.Index, want []string) {
+	t.Helper()
+	var got []string
+	for value := range x.Values() {
+		got = append(got, string(value))
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	want = slices.DeleteFunc(slices.Compact(want), func(s string) bool { return s == "" && !x.KeepEmpty })
+	if !slices.Equal(got, want) {
+		t.Fatalf("the values are %q, want %q", got, want)
+	}
+}
+
+func TestCaseEmptyTagsAndWildcards(t *testing.T) {
+	x := tag.New(newArena(t), ',', false)
+	x.KeepEmpty = true
+	for doc, value := range []string{"Österreich,МОСКВА", "Straße, ΟΔΟΣ", "", "a*b,,", "\xffÖA"} {
+		x.Set(uint32(doc), []byte(value))
+	}
+	x.Set(9, nil)
+	for p, want := range map[tag.Pattern][]uint32{
+		{Text: "österreich"}: {0}, {Text: "Моск", Prefix: true}: {0}, {Text: "STRASSE"}: {1}, {Text: "οδος"}: {1},
+		{Text: "osterreich"}: {}, {Text: ""}: {2, 3}, {Text: "\xffÖa"}: {4},
+		{Text: "*REICH", Wildcard: true}: {0}, {Text: "*st*", Wildcard: true}: {0, 1}, {Text: "м?сква", Wildcard: true}: {0},
+		{Text: `*\**`, Wildcard: true}: {3}, {Text: "stra", Wildcard: true}: {},
+	} {
+		got := roaring.New()
+		x.Match(p, got)
+		if !slices.Equal(got.ToArray(), want) {
+			t.Errorf("%+v matches %v, want %v", p, got, want)
+		}
+	}
+	checkValues(t, x, []string{"", "a*b", "strasse", "österreich", "οδοσ", "москва", "\xffÖa"})
+}
+
+// TestAgainstList makes tags common and rare again. Some differ only behind a zero byte, which also ends a tag in the
+// tree.
+func TestAgainstList(t *testing.T) {
+	arena := newArena(t)
 	x, rng := tag.New(arena, ',', false), rand.New(rand.NewPCG(1, 2))
 	empty := arena.Used()
 	names := []string{"a", "A", "ab", "a\x00", "a\x00\x00\x00\x00\x00", "a\x00\x00\x00\x00\x01z", "b", "b c", "\xff"}
@@ -43,8 +86,12 @@ func TestAgainstList(t *testing.T) {
 			}
 		}
 		got := roaring.New()
-		if x.Match(p, got); !slices.Equal(got.ToArray(), want) {
+		x.Match(p, got)
+		if !slices.Equal(got.ToArray(), want) {
 			t.Fatalf("step %d: %+v matches %v, want %v", step, p, got, want)
+		}
+		if step%50 == 0 {
+			checkValues(t, x, strings.Split(strings.ReplaceAll(strings.Join(slices.Concat(docs...), ","), "A", "a"), ","))
 		}
 	}
 	for doc := range docs {

@@ -27,7 +27,8 @@ func newDictionary(a *mem.Arena) dictionary { return dictionary{a, tree.At(a, tr
 func scoreOf(key []byte) float64 {
 	var score uint64
 	for i := range 6 {
-		if score <<= 8; i < len(key) {
+		score <<= 8
+		if i < len(key) {
 			score |= uint64(key[i])
 		}
 	}

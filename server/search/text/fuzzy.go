@@ -64,6 +64,34 @@ func (s *speller) spell(word []byte) (matches bool, hopeless []byte) {
 	return s.cell(index, len(s.pattern)) <= s.limit, nil
 }
 
+// Suggestion is a word of the index.
+type Suggestion struct {
+	Word      string
+	Documents int // that have it in one of the fields
+}
+
+// Similar returns, in order, the words of some fields that are within a distance of a folded word, itself included.
+func (ix *Index) Similar(word string, distance int, fields uint64, limits Limits) (words []Suggestion, err error) {
+	if ix.arena == nil {
+		return nil, nil
+	}
+	s := searcher{ix: ix, limits: limits}
+	for item := range s.similar(word, distance) {
+		var found node
+		if !s.addWord(&found, item, fields) {
+			continue
+		}
+		words = append(words, Suggestion{string(ix.words.key(item)), s.countDocs(found.postings)})
+		if len(words) == limits.Expansions {
+			break
+		}
+	}
+	if s.stopped {
+		return nil, ErrStopped
+	}
+	return words, nil
+}
+
 // similar yields the words within a distance of a pattern, in order. It skips all words with a hopeless beginning.
 func (s *searcher) similar(pattern string, distance int) iter.Seq[ref] {
 	return func(yield func(ref) bool) {

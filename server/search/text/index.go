@@ -1,6 +1,8 @@
 package text
 
 import (
+	"bytes"
+	"math"
 	"math/bits"
 	"slices"
 	"unicode/utf8"
@@ -13,14 +15,23 @@ import (
 type Field struct {
 	NoStem   bool // only by the words as written
 	Suffixes bool // by the ends of words too
+	// Weight is how many times each word of the field counts for a score. As in Redis, it is rounded down, to 1 at least.
+	Weight float64
+}
+
+// repeats returns what an occurrence of a word counts for, at a share of the field's weight.
+func (f Field) repeats(share float32) float64 {
+	return max(1, math.Floor(float64(float32(min(f.Weight, weightMax))*share)))
 }
 
 // Options says how an index is made.
 type Options struct {
 	Lexer       *Lexer
-	Fields      []Field // at most FieldsMax
-	MinStemSize int     // bytes of the shortest word that is found by its stem
-	NoOffsets   bool    // positions are not kept
+	Fields      []Field    // at most FieldsMax
+	Language    Language   // of the stems; English if empty
+	MinStemSize int        // bytes of the shortest word that is found by its stem
+	NoOffsets   bool       // positions are not kept
+	Allowance   func() int // see mem.Options
 }
 
 // Index is the words of all text fields of a schema.
@@ -38,11 +49,18 @@ type Index struct {
 	docs        int
 	fieldDocs   [FieldsMax]int
 	occurrences int
+	length      int // of all records
 	removals    int
 
 	tokens []token
 	writer recordWriter
 }
+
+// ValueSeparator joins several values of one field. A phrase does not reach from one into the next.
+const ValueSeparator = 0x1e
+
+// valueGap is the positions between two values: more than a usual SLOP.
+const valueGap = 100
 
 // beyond is a byte that UTF-8 does not have, above all that it has.
 const beyond = "\xff"
@@ -89,7 +107,7 @@ func (ix *Index) Set(doc uint32, values [][]byte) (err error) {
 // reserve makes sure of the memory for a document with so many bytes of text.
 func (ix *Index) reserve(doc uint32, size int) error {
 	if ix.arena == nil {
-		a, err := mem.New(mem.Options{ReserveBytes: indexBytesMax})
+		a, err := mem.New(mem.Options{ReserveBytes: indexBytesMax, Allowance: ix.options.Allowance})
 		if err != nil {
 			return ErrFull
 		}
@@ -103,26 +121,40 @@ func (ix *Index) reserve(doc uint32, size int) error {
 
 func (ix *Index) add(doc uint32, fields uint64, values [][]byte) {
 	ix.tokens = ix.tokens[:0]
+	length := 0.0
 	for field, value := range values {
 		if fields>>field&1 == 0 {
 			continue
 		}
 		ix.fieldDocs[field]++
-		position := uint32(0)
-		for word := range ix.options.Lexer.words(value) {
-			ix.tokens = append(ix.tokens, newToken(ix.openPosting(word, uint32(field)), position))
-			position++
-		}
+		before := len(ix.tokens)
+		ix.addTokens(uint32(field), value)
+		length += float64(len(ix.tokens)-before) * ix.options.Fields[field].repeats(1)
 	}
+	head := record{fields: fields, length: uint32(min(length, math.MaxUint32))}
 	slices.Sort(ix.tokens)
-	ix.records.Items[doc] = ix.writer.write(ix.arena, fields, ix.tokens, !ix.options.NoOffsets)
+	ix.records.Items[doc] = ix.writer.write(ix.arena, head, ix.tokens, !ix.options.NoOffsets)
 	for _, u := range ix.writer.uses {
 		ix.posting(u.posting).add(ix.arena, doc)
 	}
 	ix.docs++
+	ix.length += int(head.length)
 	ix.occurrences += len(ix.tokens)
 	if len(ix.tokens) > keptTokensMax {
 		ix.tokens, ix.writer = nil, recordWriter{}
+	}
+}
+
+func (ix *Index) addTokens(field uint32, values []byte) {
+	position := uint32(0)
+	for value := range bytes.SplitSeq(values, []byte{ValueSeparator}) {
+		for word := range ix.options.Lexer.Words(value) {
+			ix.tokens = append(ix.tokens, newToken(ix.openPosting(word, field), position))
+			position++
+		}
+		if position < math.MaxInt32 { // leaves room for all the words of the longest value
+			position += valueGap
+		}
 	}
 }
 
@@ -164,7 +196,7 @@ func (ix *Index) closePosting(r ref) {
 // eachAlias visits the keys that lead to a word in the other dictionaries.
 func (ix *Index) eachAlias(word []byte, visit func(d *dictionary, key []byte)) {
 	if ix.stemmed != 0 && len(word) >= ix.options.MinStemSize {
-		if root := stem(string(word)); root != string(word) {
+		if root := ix.options.Language.Stem(string(word)); root != string(word) {
 			visit(&ix.stems, append([]byte(root+beyond), word...))
 		}
 	}
@@ -181,7 +213,8 @@ func reverse(word []byte) []byte {
 
 // Delete removes a document, if it is there.
 func (ix *Index) Delete(doc uint32) {
-	if ix.remove(doc); ix.docs == 0 {
+	ix.remove(doc)
+	if ix.docs == 0 {
 		ix.Close()
 	}
 }
@@ -201,7 +234,8 @@ func (ix *Index) remove(doc uint32) {
 	uses, _ := body(ix.arena, r)
 	for _, u := range uses {
 		p := ix.posting(u.posting)
-		if p.remove(ix.arena, doc); p.blocks.len == 0 {
+		p.remove(ix.arena, doc)
+		if p.blocks.len == 0 {
 			ix.closePosting(u.posting)
 		}
 	}
@@ -210,10 +244,12 @@ func (ix *Index) remove(doc uint32) {
 		ix.fieldDocs[bits.TrailingZeros64(fields)]--
 	}
 	ix.docs--
+	ix.length -= int(head.length)
 	ix.occurrences -= int(head.occurrences)
 	ix.arena.Free(mem.Ref(r), head.bytes())
 	ix.records.Items[doc] = 0
-	if ix.removals++; ix.removals%releaseEvery == 0 {
+	ix.removals++
+	if ix.removals%releaseEvery == 0 {
 		ix.arena.Age()
 		ix.arena.Release(releaseBytes)
 	}

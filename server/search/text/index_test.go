@@ -45,13 +45,16 @@ func leaf(op Op, word string) *Query { return &Query{Op: op, Word: word, Fields:
 func TestWords(t *testing.T) {
 	for _, c := range []struct{ punctuation, text, want string }{
 		{DefaultPunctuation, "The Quick,brown\tfox_1 is\x00out!", "quick|brown|fox_1|out"},
-		{DefaultPunctuation, "Straße ÉCOLE Σίσυφος 世界", "strasse|école|σίσυφοσ|世界"},
+		{DefaultPunctuation, "Straße ÉCOLE Σίσυφος 世界", "strasse|école|σίσυφοσ|世|界"},
+		{DefaultPunctuation, "“Don’t”—the\u00a0«end»… 1–2\u200b3", "don|t|end|1|2|3"},
+		{DefaultPunctuation, "Go言語、コーヒー。서울 Acme™ ❤️x हिन्दी", "go|言|語|コ|ー|ヒ|ー|서|울|acme|™|❤|x|हिन्दी"},
+		{"…", "a…b don’t\u3000c\\é", "a|b|don’t|cé"},
 		{DefaultPunctuation, `a\,b c\\d e\f \-g h\ i j\`, `a,b|c\d|e|f|-g|h i|j`},
 		{",", `e\f a\,b c\\d x.y j\`, `ef|a,b|c\d|x.y|j\`},
 		{DefaultPunctuation, " ... ", ""},
 	} {
 		var words []string
-		for word := range NewLexer(c.punctuation, []string{"THE", "is"}).words([]byte(c.text)) {
+		for word := range NewLexer(c.punctuation, []string{"THE", "is"}).Words([]byte(c.text)) {
 			words = append(words, string(word))
 		}
 		if got := strings.Join(words, "|"); got != c.want {
@@ -79,7 +82,8 @@ func editDistance(a, b []rune) int {
 	for i := range d {
 		d[i] = make([]int, len(b)+1)
 		for j := range d[i] {
-			if d[i][j] = i + j; i == 0 || j == 0 {
+			d[i][j] = i + j
+			if i == 0 || j == 0 {
 				continue
 			}
 			d[i][j] = min(d[i-1][j], d[i][j-1], d[i-1][j-1]) + 1
@@ -289,7 +293,8 @@ func TestLongPostings(t *testing.T) {
 	if err := ix.arena.Check(); err != nil || ix.arena.Used() != empty || ix.FieldLen(0) != 1 {
 		t.Errorf("%d bytes, at first %d; %d documents; %v", ix.arena.Used(), empty, ix.FieldLen(0), err)
 	}
-	if ix.Delete(n); ix.Stats() != (Stats{}) || len(search(t, ix, leaf(Fuzzy, "w"), Limits{})) != 0 {
+	ix.Delete(n)
+	if ix.Stats() != (Stats{}) || len(search(t, ix, leaf(Fuzzy, "w"), Limits{})) != 0 {
 		t.Errorf("left: %+v", ix.Stats())
 	}
 }

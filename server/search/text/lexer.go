@@ -5,12 +5,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/blevesearch/snowballstem"
-	"github.com/blevesearch/snowballstem/english"
 	"golang.org/x/text/cases"
 )
 
-// DefaultPunctuation separates words, besides spaces and control characters.
+// DefaultPunctuation separates words, besides spaces and control characters. It stands for Unicode's punctuation too.
 const DefaultPunctuation = `,.<>{}[]"':;!@#$%^&*()-+=~/\|?`
 
 // DefaultStopWords returns the words that are not indexed unless a schema names others.
@@ -21,15 +19,16 @@ func DefaultStopWords() []string {
 
 // Lexer splits text into words. It never changes, so any goroutine may use it.
 type Lexer struct {
-	punctuation [256]bool
+	punctuation [256]bool // only ASCII
+	listed      string    // the punctuation as it was given
 	stopWords   map[string]bool
 }
 
-// NewLexer returns a lexer for which each byte of punctuation separates words.
+// NewLexer returns a lexer for which each character of punctuation separates words.
 func NewLexer(punctuation string, stopWords []string) *Lexer {
 	const del = 0x7f
-	l := &Lexer{stopWords: make(map[string]bool, len(stopWords))}
-	for c := range l.punctuation {
+	l := &Lexer{listed: punctuation, stopWords: make(map[string]bool, len(stopWords))}
+	for c := range utf8.RuneSelf {
 		l.punctuation[c] = c <= ' ' || c == del || strings.IndexByte(punctuation, byte(c)) >= 0
 	}
 	for _, word := range stopWords {
@@ -38,36 +37,61 @@ func NewLexer(punctuation string, stopWords []string) *Lexer {
 	return l
 }
 
-// IsPunctuation reports whether a byte separates words.
+// IsPunctuation reports whether a byte is an ASCII character that separates words.
 func (l *Lexer) IsPunctuation(c byte) bool { return l.punctuation[c] }
 
 // IsStopWord reports whether a folded word is left out of the index.
 func (l *Lexer) IsStopWord(folded string) bool { return l.stopWords[folded] }
 
-// words yields the folded words of a text but for the stop words, each valid until the next.
+// Extent is where a word stands in a text, in bytes.
+type Extent struct{ Start, End int }
+
+// Words yields the folded words of a text but for the stop words, each valid until the next.
 //
-// A backslash makes the punctuation behind it part of the word. Before any other byte it is dropped, and ends the word
-// if it is punctuation itself.
-func (l *Lexer) words(text []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+// A backslash makes the ASCII punctuation behind it part of the word. Before any other byte it is dropped, and ends the
+// word if it is punctuation itself.
+func (l *Lexer) Words(text []byte) iter.Seq2[[]byte, Extent] {
+	return func(yield func([]byte, Extent) bool) {
 		word := make([]byte, 0, 64)
-		for i := 0; i <= len(text); i++ {
-			if i < len(text) {
-				escapes := text[i] == '\\' && i+1 < len(text) && (l.punctuation[text[i+1]] || !l.punctuation['\\'])
-				if escapes {
-					i++
-				}
-				if escapes || !l.punctuation[text[i]] {
-					word = append(word, text[i])
-					continue
-				}
-			}
-			if word = fold(word); len(word) > 0 && !l.stopWords[string(word)] && !yield(word) {
+		for i := 0; i < len(text); {
+			var where Extent
+			word, where, i = l.nextWord(word[:0], text, i)
+			if word = fold(word); len(word) > 0 && !l.stopWords[string(word)] && !yield(word, where) {
 				return
 			}
-			word = word[:0]
 		}
 	}
+}
+
+// nextWord appends the word that begins at an index, which may be empty, and returns where the next may begin.
+func (l *Lexer) nextWord(word, text []byte, start int) (_ []byte, where Extent, next int) {
+	for i := start; i < len(text); {
+		c := text[i]
+		escapes := c == '\\' && i+1 < len(text) && (l.punctuation[text[i+1]] || !l.punctuation['\\'])
+		switch {
+		case escapes && text[i+1] < utf8.RuneSelf:
+			word, i = append(word, text[i+1]), i+2
+		case escapes:
+			i++
+		case l.punctuation[c]:
+			return word, Extent{start, i}, i + 1
+		case c < utf8.RuneSelf:
+			word, i = append(word, c), i+1
+		default:
+			r, size := utf8.DecodeRune(text[i:])
+			switch class := l.classOf(r); {
+			case class == letter:
+				word, i = append(word, text[i:i+size]...), i+size
+			case class == separator:
+				return word, Extent{start, i}, i + size
+			case len(word) > 0:
+				return word, Extent{start, i}, i
+			default:
+				return append(word, text[i:i+size]...), Extent{i, i + size}, i + size
+			}
+		}
+	}
+	return word, Extent{start, len(text)}, len(text)
 }
 
 // Fold returns a word in the case in which it is indexed: Unicode's full case folding.
@@ -84,14 +108,4 @@ func fold(word []byte) []byte {
 		}
 	}
 	return word
-}
-
-// stem returns the English stem of a folded word.
-func stem(word string) string {
-	if len(word) > stemBytesMax || !utf8.ValidString(word) {
-		return word
-	}
-	env := snowballstem.NewEnv(word)
-	english.Stem(env)
-	return env.Current()
 }

@@ -64,10 +64,12 @@ func (p *posting) remove(a *mem.Arena, doc uint32) {
 	i := blockOf(blocks, doc)
 	b := &blocks[i]
 	place, _ := slices.BinarySearch(b.docs.items(a), doc)
-	if b.docs.delete(a, place); b.docs.len > 0 {
+	b.docs.delete(a, place)
+	if b.docs.len > 0 {
 		return
 	}
-	if p.blocks.delete(a, i); p.blocks.len > 0 {
+	p.blocks.delete(a, i)
+	if p.blocks.len > 0 {
 		p.blocks.items(a)[0].floor = 0
 	}
 }
@@ -89,10 +91,12 @@ func (s *array[T]) capBytes() int {
 
 func (s *array[T]) resize(a *mem.Arena, n uint32) {
 	old := *s
-	if s.len = n; s.capBytes() == old.capBytes() {
+	s.len = n
+	if s.capBytes() == old.capBytes() {
 		return
 	}
-	if s.ref = 0; n > 0 {
+	s.ref = 0
+	if n > 0 {
 		s.ref = ref(a.Alloc(s.capBytes()))
 		copy(s.items(a), old.items(a))
 	}

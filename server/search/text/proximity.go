@@ -2,7 +2,6 @@ package text
 
 import (
 	"cmp"
-	"encoding/binary"
 	"math"
 	"slices"
 	"sort"
@@ -46,7 +45,7 @@ func (s *searcher) match(n *node, doc uint32, all bool) verdict {
 			case noMatch:
 			}
 		}
-	case Term, Prefix, Suffix, Fuzzy:
+	case Term, Prefix, Suffix, Fuzzy, Wildcard:
 		s.readSpans(n, doc)
 	}
 	return n.sortSpans()
@@ -71,24 +70,47 @@ func (s *searcher) readSpans(n *node, doc uint32) {
 	}
 	uses, positions := body(s.ix.arena, r)
 	for _, posting := range n.postings {
-		i, found := slices.BinarySearchFunc(uses, posting, func(u use, r ref) int { return cmp.Compare(u.posting, r) })
-		if !found {
+		i := findUse(uses, posting)
+		if i < 0 {
 			continue
 		}
-		varints := positions[:uses[i].end]
-		if i > 0 {
-			varints = varints[uses[i-1].end:]
+		field := s.ix.posting(posting).field
+		start := place(field) << 32
+		if len(s.fieldStarts) > 0 {
+			start = s.fieldStarts[field]
 		}
-		for p := place(s.ix.posting(posting).field) << 32; len(varints) > 0; {
-			step, size := binary.Uvarint(varints)
-			p, varints = p+place(step), varints[size:]
-			n.spans = append(n.spans, span{p, p})
+		for p := range positionsOf(uses, positions, i) {
+			n.spans = append(n.spans, span{start + place(p), start + place(p)})
 		}
 	}
 	s.stops(len(n.spans))
 }
 
+// joinFields makes readSpans take the fields of a document as one text, until splitFields.
+func (s *searcher) joinFields(doc uint32) {
+	s.fieldStarts = append(s.fieldStarts[:0], make([]place, 1+len(s.ix.options.Fields))...)
+	if r := s.ix.recordOf(doc); r != 0 {
+		uses, positions := body(s.ix.arena, r)
+		s.stops(len(positions))
+		for i, u := range uses {
+			length := &s.fieldStarts[1+s.ix.posting(u.posting).field]
+			for p := range positionsOf(uses, positions, i) {
+				*length = max(*length, place(p)+1)
+			}
+		}
+	}
+	for field := range s.ix.options.Fields {
+		s.fieldStarts[field+1] += s.fieldStarts[field]
+	}
+}
+
+func (s *searcher) splitFields() { s.fieldStarts = s.fieldStarts[:0] }
+
 func (s *searcher) matchAnd(n *node, doc uint32, all bool) verdict {
+	if n.AcrossFields && len(s.fieldStarts) == 0 {
+		s.joinFields(doc)
+		defer s.splitFields()
+	}
 	n.lists = n.lists[:0]
 	for _, child := range n.children {
 		switch s.match(child, doc, true) {

@@ -5,7 +5,7 @@ import "github.com/RoaringBitmap/roaring/v2"
 // Op is the kind of a query.
 type Op uint8
 
-// The kinds. The first four match words.
+// The kinds. All but And, Or and Docs match words.
 const (
 	Term   Op = iota // the word, and those with the same stem
 	Prefix           // words that begin with Word
@@ -13,7 +13,19 @@ const (
 	Fuzzy            // words at most Distance edits from Word
 	And
 	Or
-	Docs // documents that the caller has chosen by other means
+	Docs     // documents that the caller has chosen by other means
+	Wildcard // words that match the pattern Word; see MatchWildcard
+)
+
+// Role is what the documents of a Docs node stand for, which decides their score.
+type Role uint8
+
+// The roles.
+const (
+	Unscored Role = iota
+	AsRange       // a range of numbers or places, which the variants of BM25STD do not count
+	AsTag         // a tag, which counts as a word that occurs once
+	AsAll         // the query *, which counts as such a word with an IDF of 1
 )
 
 // AnySlop is the Slop that sets no limit.
@@ -23,10 +35,15 @@ const AnySlop = -1
 type Query struct {
 	Op Op
 
-	Word     string // folded
-	Fields   uint64 // a bit for each field to look in
-	Exact    bool   // a Term does not match by its stem
-	Distance int    // an edit inserts, deletes or replaces a character, or swaps two neighbours
+	Word     string   // folded
+	Fields   uint64   // a bit for each field to look in
+	Exact    bool     // a Term does not match by its stem
+	Distance int      // an edit inserts, deletes or replaces a character, or swaps two neighbours
+	Language Language // stems a Term, if not empty, in place of the index's language
+
+	// Weight multiplies the node's score, if Weighted.
+	Weighted bool
+	Weight   float64
 
 	Children []*Query
 
@@ -37,8 +54,11 @@ type Query struct {
 	Near    bool
 	Slop    int
 	InOrder bool
+	// AcrossFields makes Near, also of the nodes below, take a document's fields as one text in their order.
+	AcrossFields bool
 
 	Docs *roaring.Bitmap
+	As   Role
 }
 
 // Limits bounds the work of a search.

@@ -2,6 +2,7 @@ package text
 
 import (
 	"encoding/binary"
+	"iter"
 	"unsafe"
 
 	"valkey/store/mem"
@@ -14,12 +15,15 @@ type record struct {
 	uses          uint32
 	positionBytes uint32
 	occurrences   uint32
+	length        uint32 // the occurrences, each times the weight of its field
 }
 
 // use is a posting that has the document.
 type use struct {
 	posting ref
-	end     uint32 // of its positions; they begin at the end of the use before
+	// end is that of its positions, which begin at the end of the use before. An index without positions counts as if
+	// each took one byte.
+	end uint32
 }
 
 // token is an occurrence of a word: its posting, then its position in the field.
@@ -38,21 +42,23 @@ type recordWriter struct {
 	positions []byte
 }
 
-// write stores the record of sorted tokens.
-func (w *recordWriter) write(a *mem.Arena, fields uint64, tokens []token, withPositions bool) ref {
+// write stores the record of sorted tokens, under a head that has its fields and length.
+func (w *recordWriter) write(a *mem.Arena, head record, tokens []token, withPositions bool) ref {
 	w.uses, w.positions = w.uses[:0], w.positions[:0]
 	var previous token
-	for _, t := range tokens {
+	for i, t := range tokens {
 		if posting := ref(t >> 32); posting != ref(previous>>32) {
 			w.uses = append(w.uses, use{posting: posting})
 			previous = newToken(posting, 0)
 		}
+		end := i + 1
 		if withPositions {
 			w.positions = binary.AppendUvarint(w.positions, uint64(t-previous))
+			end = len(w.positions)
 		}
-		w.uses[len(w.uses)-1].end, previous = uint32(len(w.positions)), t
+		w.uses[len(w.uses)-1].end, previous = uint32(end), t
 	}
-	head := record{fields, uint32(len(w.uses)), uint32(len(w.positions)), uint32(len(tokens))}
+	head.uses, head.positionBytes, head.occurrences = uint32(len(w.uses)), uint32(len(w.positions)), uint32(len(tokens))
 	r := ref(a.Alloc(head.bytes()))
 	*at[record](a, r) = head
 	uses, positions := body(a, r)
@@ -68,4 +74,54 @@ func body(a *mem.Arena, r ref) (uses []use, positions []byte) {
 	head := at[record](a, r)
 	all := a.Bytes(mem.Ref(r), head.bytes())
 	return unsafe.Slice(at[use](a, r+ref(recordBytes/8)), head.uses), all[len(all)-int(head.positionBytes):]
+}
+
+// findUse returns the index of a posting's use, or -1.
+func findUse(uses []use, posting ref) int {
+	low, high := 0, len(uses)
+	for low < high {
+		if middle := (low + high) / 2; uses[middle].posting < posting {
+			low = middle + 1
+		} else {
+			high = middle
+		}
+	}
+	if low == len(uses) || uses[low].posting != posting {
+		return -1
+	}
+	return low
+}
+
+// boundsOf returns where the positions of a use lie.
+func boundsOf(uses []use, i int) (start, end uint32) {
+	if i > 0 {
+		start = uses[i-1].end
+	}
+	return start, uses[i].end
+}
+
+// positionsOf yields the positions of a use, in order.
+func positionsOf(uses []use, positions []byte, i int) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		start, end := boundsOf(uses, i)
+		for p, varints := uint64(0), positions[start:end]; len(varints) > 0; {
+			step, size := binary.Uvarint(varints)
+			p, varints = p+step, varints[size:]
+			if !yield(p) {
+				return
+			}
+		}
+	}
+}
+
+// frequencyOf returns how often the word of a use occurs in its field.
+func frequencyOf(uses []use, positions []byte, i int) int {
+	start, end := boundsOf(uses, i)
+	n := int(end - start)
+	if n > 1 && len(positions) > 0 {
+		for _, c := range positions[start:end] {
+			n -= int(c >> 7) // the varint goes on
+		}
+	}
+	return n
 }

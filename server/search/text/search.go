@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"iter"
 
 	"github.com/RoaringBitmap/roaring/v2"
@@ -13,15 +14,20 @@ type searcher struct {
 	steps   int
 	stopped bool
 	others  [][]span // the argument of chain
+	// fieldStarts is where each field of the document begins while they are taken as one text, and else empty.
+	fieldStarts []place
 }
 
 // node is a query with its words looked up.
 type node struct {
 	*Query
 	children []*node
+	fields   uint64 // those of the query that can have a match
 	postings []ref
 	spans    []span   // its matches in the document that is being checked
 	lists    [][]span // those of the children that have positions
+	terms    []int    // a leaf's, in a ranker
+	matched  bool     // by the document that a ranker has scored last
 }
 
 // Search returns the documents that match, in a new bitmap.
@@ -50,7 +56,8 @@ func (q *Query) isProximity() bool { return q.Op == And && q.Near && len(q.Child
 
 // stops counts work and reports whether the search is to end.
 func (s *searcher) stops(steps int) bool {
-	if s.steps += steps; s.steps >= pollSteps && s.limits.Stop != nil {
+	s.steps += steps
+	if s.steps >= pollSteps && s.limits.Stop != nil {
 		s.steps = 0
 		s.stopped = s.stopped || s.limits.Stop()
 	}
@@ -58,7 +65,7 @@ func (s *searcher) stops(steps int) bool {
 }
 
 func (s *searcher) compile(q *Query) *node {
-	n := &node{Query: q}
+	n := &node{Query: q, fields: q.Fields}
 	for _, child := range q.Children {
 		n.children = append(n.children, s.compile(child))
 	}
@@ -71,18 +78,24 @@ func (s *searcher) compile(q *Query) *node {
 	case Term:
 		s.addWord(n, ix.words.find(word), q.Fields)
 		if fields := q.Fields & ix.stemmed; fields != 0 && !q.Exact {
-			s.expand(n, s.sameStem(q.Word), fields)
+			s.expand(n, s.sameStem(q.Word, q.stem(ix.options.Language)), fields)
 		}
 	case Prefix:
 		s.expand(n, ix.words.withPrefix(word), q.Fields)
 	case Suffix:
-		s.expand(n, aliased(&ix.reversals, reverse(word)), q.Fields&ix.reversed)
+		n.fields &= ix.reversed
+		s.expand(n, aliased(&ix.reversals, reverse(word)), n.fields)
 	case Fuzzy:
 		s.expand(n, s.similar(q.Word, q.Distance), q.Fields)
+	case Wildcard:
+		s.expand(n, s.matching(q.Word), q.Fields)
 	case And, Or, Docs:
 	}
 	return n
 }
+
+// stem returns the stem of a Term for an index of a language.
+func (q *Query) stem(indexed Language) string { return cmp.Or(q.Language, indexed).Stem(q.Word) }
 
 // aliased yields the words that the keys with a prefix lead to.
 func aliased(d *dictionary, prefix []byte) iter.Seq[ref] {
@@ -96,8 +109,8 @@ func aliased(d *dictionary, prefix []byte) iter.Seq[ref] {
 }
 
 // sameStem yields a word's stem and the words with that stem, but for the word itself.
-func (s *searcher) sameStem(word string) iter.Seq[ref] {
-	words, root := &s.ix.words, stem(word)
+func (s *searcher) sameStem(word, root string) iter.Seq[ref] {
+	words := &s.ix.words
 	return func(yield func(ref) bool) {
 		if root != word && !yield(words.find([]byte(root))) {
 			return
@@ -115,7 +128,8 @@ func (s *searcher) expand(n *node, words iter.Seq[ref], fields uint64) {
 	count := 0
 	for word := range words {
 		if s.addWord(n, word, fields) {
-			if count++; count == s.limits.Expansions {
+			count++
+			if count == s.limits.Expansions {
 				return
 			}
 		}
@@ -164,24 +178,50 @@ func (s *searcher) docs(n *node, checked bool) *roaring.Bitmap {
 			docs.Or(s.docs(child, checked))
 		}
 	default:
-		for i, r := range n.postings {
-			if i == 0 {
-				docs = s.postingDocs(r)
-			} else {
-				docs.Or(s.postingDocs(r))
-			}
-		}
+		docs = s.union(n.postings)
 	}
 	return docs
 }
 
-func (s *searcher) postingDocs(r ref) *roaring.Bitmap {
-	docs, a := roaring.New(), s.ix.arena
-	for _, b := range s.ix.posting(r).blocks.items(a) {
-		if s.stops(16) {
-			break
+// union returns the documents of some postings. If they are many for their range, it sets their bits in one array,
+// which is quicker than adding them to a bitmap.
+func (s *searcher) union(postings []ref) *roaring.Bitmap {
+	words := (len(s.ix.records.Items) + 63) / 64
+	if s.entries(postings) < max(words, 1) {
+		docs := roaring.New()
+		for block := range s.blocks(postings) {
+			docs.AddMany(block)
 		}
-		docs.AddMany(b.docs.items(a))
+		return docs
 	}
-	return docs
+	dense := make([]uint64, words)
+	for block := range s.blocks(postings) {
+		for _, doc := range block {
+			dense[doc/64] |= 1 << (doc % 64)
+		}
+	}
+	return roaring.FromDense(dense, false)
+}
+
+// entries returns the sum of the lengths of some postings.
+func (s *searcher) entries(postings []ref) (n int) {
+	for _, r := range postings {
+		for _, b := range s.ix.posting(r).blocks.items(s.ix.arena) {
+			n += int(b.docs.len)
+		}
+	}
+	return n
+}
+
+// blocks yields the documents of some postings, until the search is stopped.
+func (s *searcher) blocks(postings []ref) iter.Seq[[]uint32] {
+	return func(yield func([]uint32) bool) {
+		for _, r := range postings {
+			for _, b := range s.ix.posting(r).blocks.items(s.ix.arena) {
+				if s.stops(16) || !yield(b.docs.items(s.ix.arena)) {
+					return
+				}
+			}
+		}
+	}
 }

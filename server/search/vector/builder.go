@@ -71,7 +71,8 @@ func (b *builder) diversify(chosen []uint32, sorted []candidate, n int) []uint32
 			continue
 		}
 		if len(chosen) > 0 && slices.Equal(t.row(c.node()), t.row(chosen[len(chosen)-1])) {
-			if copies++; copies >= n/2 {
+			copies++
+			if copies >= n/2 {
 				continue
 			}
 		}

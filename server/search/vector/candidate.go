@@ -8,7 +8,11 @@ type candidate uint64
 // farthest is behind every candidate.
 const farthest = candidate(math.MaxUint64)
 
-const signBit = 1 << 31
+// Parts of a float32.
+const (
+	signBit      = 1 << 31
+	exponentBits = 0xff << 23
+)
 
 func newCandidate(distance float32, node uint32) candidate {
 	b := math.Float32bits(distance)

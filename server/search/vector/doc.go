@@ -2,7 +2,7 @@
 // hierarchical navigable small world graph (HNSW; Malkov and Yashunin, 2018).
 //
 // Each vector lies in a node, a row of one array outside the Go heap. Distances are computed four rows at a time while
-// the next four are prefetched, since a search waits for memory rather than for arithmetic. A graph may keep its
+// the next four are prefetched, since a search waits for memory rather than for arithmetic. An HNSW index may keep its
 // vectors rounded to 16 bits (row.go). The caller then has the exact ones, for the few hits.
 //
 // A new vector waits in a flat table, where queries scan it, until Link moves it into the graph. So a write costs a
@@ -14,7 +14,8 @@
 //
 // A query runs by the cheapest of three plans (plan.go): a scan of the matching vectors, a walk through the graph, or a
 // walk that steps over the nodes that do not match without computing their distances (ACORN-1; Patel et al., 2024). A
-// walk that turns out to cost more than the scan, or finds too little, is abandoned for the scan.
+// walk that turns out to cost more than the scan, or finds too little, is abandoned for the scan. A range
+// (within.go) is the same search, for ever more neighbours.
 //
 // Set, Delete, Link and Close need exclusive access to an Index. All other methods may run concurrently.
 package vector

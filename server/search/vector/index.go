@@ -1,9 +1,7 @@
 package vector
 
 import (
-	"encoding/binary"
 	"fmt"
-	"math"
 	"slices"
 )
 
@@ -26,18 +24,19 @@ const (
 	Cosine               // 1 − the cosine of the angle
 )
 
-// Options says how an index is made. Flat needs only Metric and Dim.
+// Options says how an index is made. Flat needs only Metric, Dim and Element.
 type Options struct {
 	Algorithm Algorithm
 	Metric    Metric
 	Dim       int
+	Element   Element // of the blobs that Scratch.Distance gets
 
 	M              int    // links of a node on each upper level; twice as many on level 0
 	EFConstruction int    // candidates for the links of a new node
 	EFRuntime      int    // candidates for the result of a query that names no EF
 	Seed           uint64 // the same seed and changes give the same graph
 
-	// Packed halves the vectors in a graph by rounding them. The distances of hits are then approximate, until the
+	// Packed halves the vectors of an HNSW index by rounding them. The distances of hits are then approximate, until the
 	// caller corrects them with Scratch.Distance.
 	Packed bool
 }
@@ -49,6 +48,7 @@ type Index struct {
 	builder   *builder // nil for Flat
 	evacuated int      // the nodes below this have left a sparse graph
 
+	element   Element
 	efRuntime int
 	vector    []float32 // that is being set or moved
 	row       []uint32  // the same as the graph would have it
@@ -61,9 +61,9 @@ func New(o Options) (*Index, error) {
 	}
 	empty := table{metric: o.Metric, dim: o.Dim}
 	empty.floats = (o.Dim + lineFloats - 1) / lineFloats * lineFloats
-	ix := &Index{flat: empty, linked: empty, efRuntime: o.EFRuntime}
+	ix := &Index{flat: empty, linked: empty, element: o.Element, efRuntime: o.EFRuntime}
 	if o.Algorithm == HNSW {
-		ix.linked.packed = o.Packed
+		ix.flat.packed, ix.linked.packed = o.Packed, o.Packed
 		m := min(max(o.M, 2), MMax)
 		ix.builder = &builder{
 			walker: walker{table: &ix.linked, graph: &graph{m: m, random: o.Seed}},
@@ -71,18 +71,6 @@ func New(o Options) (*Index, error) {
 		}
 	}
 	return ix, nil
-}
-
-// Decode returns the little-endian floats of a blob in the memory of dst.
-func Decode(dst []float32, blob []byte) ([]float32, error) {
-	if len(blob)%4 != 0 || len(blob) > 4*DimMax {
-		return dst[:0], ErrDimension
-	}
-	dst = slices.Grow(dst[:0], len(blob)/4)[:len(blob)/4]
-	for i := range dst {
-		dst[i] = math.Float32frombits(binary.LittleEndian.Uint32(blob[4*i:]))
-	}
-	return dst, nil
 }
 
 // Set gives a document a vector, in the place of the one that it had. It only copies the vector, which queries find
@@ -181,7 +169,8 @@ func (ix *Index) evacuate() (more bool) {
 		if doc != none && ix.flat.put(doc, t.vector(&ix.vector, node)) != nil {
 			return false
 		}
-		if ix.evacuated++; doc != none {
+		ix.evacuated++
+		if doc != none {
 			ix.bury(node)
 		}
 	}
@@ -196,12 +185,14 @@ func (ix *Index) Has(doc uint32) bool {
 // Len returns the number of documents that have a vector.
 func (ix *Index) Len() int { return ix.flat.live + ix.linked.live }
 
-// Bytes returns the memory in use.
+// Bytes returns the memory in use. Tombstones are left out as an allocator's free blocks are: the next vectors take
+// their places. To count them would make eviction go on until the graph is sparse.
 func (ix *Index) Bytes() int {
-	if ix.builder == nil {
+	t := &ix.linked
+	if t.live == 0 {
 		return ix.flat.bytes()
 	}
-	return ix.flat.bytes() + ix.linked.bytes() + ix.builder.graph.bytes()
+	return ix.flat.bytes() + (t.bytes()+ix.builder.graph.bytes())/t.size()*t.live
 }
 
 // Close gives all memory back and leaves an empty index.

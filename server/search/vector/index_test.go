@@ -188,7 +188,8 @@ func TestPackingKeepsEveryMagnitude(t *testing.T) {
 				t.Errorf("%v has become %v", v[i], got[i])
 			}
 		}
-		if f.write(again, got); !slices.Equal(row, again) {
+		f.write(again, got)
+		if !slices.Equal(row, again) {
 			t.Errorf("%v changes when it is packed again", got)
 		}
 	}
@@ -197,7 +198,8 @@ func TestPackingKeepsEveryMagnitude(t *testing.T) {
 func TestPackingHalvesAGraph(t *testing.T) {
 	const n, dim = 50, 768
 	m := newModel(t, Options{Algorithm: HNSW, Dim: dim, M: 16, Packed: true})
-	if m.fill(n); m.Bytes() > n*4*dim*6/10 {
+	m.fill(n)
+	if m.Bytes() > n*4*dim*6/10 {
 		t.Errorf("%d bytes a vector", m.Bytes()/n)
 	}
 }
@@ -213,7 +215,8 @@ func TestRandomChanges(t *testing.T) {
 			const rounds = 60
 			for round := range rounds {
 				for range 60 {
-					if doc := m.random.Uint32N(700); m.random.IntN(rounds) < round {
+					doc := m.random.Uint32N(700)
+					if m.random.IntN(rounds) < round {
 						m.remove(doc)
 					} else {
 						m.set(doc, m.draw())
@@ -366,10 +369,10 @@ func TestBadInput(t *testing.T) {
 			t.Errorf("%d dimensions were accepted", dim)
 		}
 	}
-	if _, err := Decode(nil, make([]byte, 7)); !errors.Is(err, ErrDimension) {
+	if _, err := Float32.Decode(nil, make([]byte, 7)); !errors.Is(err, ErrDimension) {
 		t.Errorf("7 bytes: %v", err)
 	}
-	if v, _ := Decode(nil, []byte{0, 0, 0xc0, 0x3f}); !slices.Equal(v, []float32{1.5}) {
+	if v, _ := Float32.Decode(nil, []byte{0, 0, 0xc0, 0x3f}); !slices.Equal(v, []float32{1.5}) {
 		t.Errorf("decoded %v", v)
 	}
 	m := newModel(t, Options{Algorithm: HNSW, Metric: IP, Dim: 2, M: math.MaxInt, EFConstruction: math.MaxInt})

@@ -9,6 +9,12 @@ const (
 	// EFConstructionMax does the same for EFConstruction.
 	EFConstructionMax = 4096
 
+	// EpsilonDefault is that of a RangeQuery that names none.
+	EpsilonDefault = 0.01
+	// A range's first walk keeps at least rangeCandidatesMin candidates, and each further one rangeGrowth times as many.
+	rangeCandidatesMin = 64
+	rangeGrowth        = 4
+
 	// levelMax is the highest level of a graph; one node in 2^levelMax reaches it at the smallest M.
 	levelMax = 24
 

@@ -105,7 +105,8 @@ type poller struct {
 }
 
 func (p *poller) stops(distances int) bool {
-	if p.floats += (distances + 1) * (p.stride + 64); p.floats >= pollFloats && p.stop != nil {
+	p.floats += (distances + 1) * (p.stride + 64)
+	if p.floats >= pollFloats && p.stop != nil {
 		p.floats = 0
 		p.stopped = p.stopped || p.stop()
 	}

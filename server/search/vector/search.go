@@ -31,8 +31,9 @@ type Scratch struct {
 	docs   roaring.ManyIntIterator
 	hits   []Hit
 
-	exact  table // of one plain row, for Distance
-	vector []float32
+	single  table // of one row, for measureAs
+	element Element
+	vector  []float32
 }
 
 // scanBatch is how many vectors a scan measures at a time.
@@ -40,32 +41,41 @@ const scanBatch = 256
 
 // Search returns the hits by distance and then by document: K of them, or all that match if those are fewer. They are
 // valid until the scratch is used again.
-func (ix *Index) Search(s *Scratch, q Query) (hits []Hit, err error) {
-	w := &s.walker
-	if w.target, err = ix.flat.prepare(w.target, q.Vector); err != nil {
+func (ix *Index) Search(s *Scratch, q Query) ([]Hit, error) {
+	matching, err := ix.begin(s, q)
+	if q.K = min(q.K, matching); err != nil || q.K <= 0 {
 		return nil, err
 	}
-	s.exact.format, s.exact.metric, s.exact.dim = ix.flat.format, ix.flat.metric, ix.flat.dim
-	s.Walked = false
-	matching := ix.Len()
-	if q.Filter != nil {
-		matching = min(matching, int(q.Filter.GetCardinality()))
-	}
-	if q.K = min(q.K, matching); q.K <= 0 {
-		return nil, nil
-	}
-	s.poll = poller{stop: q.Stop, stride: ix.flat.floats}
 	if s.Walked = ix.walk(s, q, matching*ix.linked.live/ix.Len()); !s.Walked {
-		w.best = w.best[:0]
-		s.scan(&ix.linked, q)
+		s.walker.best = s.walker.best[:0]
+		s.scan(&ix.linked, q, farthest)
 	}
-	s.scan(&ix.flat, q)
+	s.scan(&ix.flat, q, farthest)
+	return s.end()
+}
+
+// begin readies a scratch for a query, and returns the most documents that can match.
+func (ix *Index) begin(s *Scratch, q Query) (matching int, err error) {
+	if s.walker.target, err = ix.flat.prepare(s.walker.target, q.Vector); err != nil {
+		return 0, err
+	}
+	s.single.format, s.single.metric, s.single.dim = ix.flat.format, ix.flat.metric, ix.flat.dim
+	s.element, s.Walked = ix.element, false
+	s.poll = poller{stop: q.Stop, stride: ix.flat.floats}
+	if q.Filter != nil {
+		return min(ix.Len(), int(q.Filter.GetCardinality())), nil
+	}
+	return ix.Len(), nil
+}
+
+// end returns the walker's candidates as hits.
+func (s *Scratch) end() ([]Hit, error) {
 	if s.poll.stopped {
 		return nil, ErrStopped
 	}
-	slices.Sort(w.best)
+	slices.Sort(s.walker.best)
 	s.hits = s.hits[:0]
-	for _, c := range w.best {
+	for _, c := range s.walker.best {
 		s.hits = append(s.hits, Hit{Doc: c.node(), Distance: c.distance()})
 	}
 	return s.hits, nil
@@ -73,17 +83,23 @@ func (ix *Index) Search(s *Scratch, q Query) (hits []Hit, err error) {
 
 // Distance returns that of a blob from the last search's vector, to the bit as a Flat index would.
 func (s *Scratch) Distance(blob []byte) (distance float32, err error) {
-	t := &s.exact
-	if s.vector, err = Decode(s.vector, blob); err != nil {
+	if s.vector, err = s.element.Decode(s.vector, blob); err != nil {
 		return 0, err
 	}
-	if s.vector, err = t.prepare(s.vector, s.vector); err != nil {
+	if s.vector, err = s.single.prepare(s.vector, s.vector); err != nil {
 		return 0, err
 	}
+	return s.measureAs(format{floats: s.single.floats}, s.vector), nil
+}
+
+// measureAs returns the distance of the target from a prepared vector in a row of some format.
+func (s *Scratch) measureAs(f format, v []float32) float32 {
+	t := &s.single
+	t.format = f
 	t.words.Items = slices.Grow(t.words.Items[:0], t.stride())[:t.stride()]
-	t.write(t.row(0), s.vector)
+	t.write(t.row(0), v)
 	var room [1]candidate
-	return t.measure(room[:0], s.walker.target, []uint32{0})[0].distance(), nil
+	return t.measure(room[:0], s.walker.target, []uint32{0})[0].distance()
 }
 
 // walk searches the graph if that pays, and reports whether it has left the K nearest in the walker, with
@@ -122,15 +138,15 @@ func (ix *Index) walk(s *Scratch, q Query, matching int) bool {
 	return true
 }
 
-// scan measures every matching vector of a table, and merges them into the K nearest that the walker has.
-func (s *Scratch) scan(t *table, q Query) {
+// scan measures the matching vectors of a table, and merges those below a limit into the K nearest that the walker has.
+func (s *Scratch) scan(t *table, q Query, limit candidate) {
 	w := &s.walker
 	w.table, w.batch = t, slices.Grow(w.batch[:0], scanBatch)
 	byFilter := q.Filter != nil && int(q.Filter.GetCardinality()) < 4*t.size() // a table is quicker to ask than a bitmap
 	if byFilter {
 		s.docs.Initialize(q.Filter)
 	}
-	bound := w.best.bound(q.K)
+	bound := min(w.best.bound(q.K), limit)
 	for next, more := 0, t.live > 0; more && !s.poll.stopped; next += scanBatch {
 		var nodes []uint32
 		if byFilter {
@@ -144,7 +160,7 @@ func (s *Scratch) scan(t *table, q Query) {
 				continue
 			}
 			if c = c.withNode(t.docs.Items[c.node()]); c < bound {
-				bound = w.best.keep(c, q.K)
+				bound = min(w.best.keep(c, q.K), limit)
 			}
 		}
 		s.poll.stops(len(nodes))

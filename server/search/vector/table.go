@@ -42,9 +42,8 @@ func (t *table) prepare(buf, v []float32) ([]float32, error) {
 	if len(v) != t.dim {
 		return buf, ErrDimension
 	}
-	const exponent = 0x7f800000
 	for _, x := range v {
-		if math.Float32bits(x)&exponent == exponent {
+		if math.Float32bits(x)&exponentBits == exponentBits {
 			return buf, ErrNotFinite
 		}
 	}
@@ -94,7 +93,8 @@ func (t *table) put(doc uint32, v []float32) error {
 func (t *table) remove(node uint32) {
 	t.unbind(node)
 	last := uint32(t.size() - 1)
-	if doc := t.docs.Items[last]; last != node {
+	doc := t.docs.Items[last]
+	if last != node {
 		copy(t.row(node), t.row(last))
 		t.unbind(last)
 		t.bind(node, doc)

@@ -1,0 +1,76 @@
+package search
+
+import (
+	"math"
+	"sync/atomic"
+
+	"valkey/server/engine"
+	"valkey/server/engine/reclaim"
+	"valkey/server/search"
+)
+
+// Aggregations and cursors together may hold one part in budgetShare of maxmemory, but always budgetMin bytes.
+const (
+	budgetShare = 4
+	budgetMin   = 8 << 20
+)
+
+// budget counts the bytes that aggregations and cursors hold. They are part of used_memory, but no key is evicted for
+// them: a report must not empty a cache.
+type budget struct{ used atomic.Int64 }
+
+// budgetOf needs the engine lock.
+func budgetOf(server *engine.Parts) int {
+	if server.Config.Maxmemory == 0 {
+		return math.MaxInt
+	}
+	return max(int(server.Config.Maxmemory)/budgetShare, budgetMin)
+}
+
+// claim is one command's part of the budget. Any goroutine may use it.
+type claim struct {
+	budget   *budget
+	headroom reclaim.Headroom
+	most     int // of the whole budget
+	held     atomic.Int64
+	exceeded atomic.Bool
+}
+
+func (m *module) newClaim() *claim {
+	return &claim{budget: &m.budget, headroom: m.server.Memory.Headroom(), most: budgetOf(m.server)}
+}
+
+// grow counts more bytes, and reports whether the budget and the process have them.
+func (c *claim) grow(n int) bool {
+	c.held.Add(int64(n))
+	if c.budget.used.Add(int64(n)) > int64(c.most) && n > 0 {
+		c.exceeded.Store(true)
+		return false
+	}
+	return c.headroom.Heap(n)
+}
+
+// growBy counts rows.
+func (c *claim) growBy(rows ...search.Row) error {
+	const rowBytes, valueBytes = 128, 32
+	n := 0
+	for i := range rows {
+		n += rowBytes + len(rows[i].Key)
+		for _, v := range rows[i].Values {
+			n += valueBytes + len(v.Name) + len(v.Text)
+		}
+	}
+	if !c.grow(n) {
+		return search.ErrNoRoom
+	}
+	return nil
+}
+
+// end gives everything back, and returns the command's error: the budget's, if that is why it has failed.
+func (c *claim) end(err error) error {
+	c.budget.used.Add(-c.held.Swap(0))
+	if err != nil && c.exceeded.Load() {
+		return errBudget(c.most)
+	}
+	return err
+}

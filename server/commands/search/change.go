@@ -1,0 +1,135 @@
+package search
+
+import (
+	"context"
+
+	"valkey/frontend/command"
+	"valkey/server/engine"
+	"valkey/server/search"
+)
+
+// definingCommands are the commands that change definitions. Those with an underscore are what RediSearch replicates.
+var definingCommands = []engine.Command{
+	Create, createIfMissing, Alter, alterIfMissing, DropIndex, dropIndexIfExists, Drop, dropIfExists,
+	AliasAdd, aliasAddIfMissing, AliasUpdate, AliasDel, aliasDelIfExists,
+}
+
+// change is one run of such a command. The command may run several times, each time through all checks of admission:
+// in a cluster it first catches up with the other shards, and it deletes keys in slices.
+type change struct {
+	m    *module
+	c    *engine.Call
+	db   int
+	args []string
+	progress
+}
+
+// progress is what one run of a change leaves to the next. It is a waiting.Task.
+type progress struct {
+	cancel context.CancelFunc // of the goroutine that the next run waits for, or nil
+	err    error              // of that goroutine
+
+	heard    []search.Version // of the other shards, to be merged
+	silent   map[string]error // why a node has not told them, by its id
+	outdated error            // says which shard exchanges no versions
+
+	purging *search.Index // whose keys are gone on the other shards, and are being deleted here
+	cursor  string
+}
+
+// Step has no work of its own: the next run does it.
+func (*progress) Step(int) bool { return false }
+
+// End stops the goroutine of a command whose client has left.
+func (p *progress) End() {
+	if p.cancel != nil {
+		p.cancel()
+	}
+}
+
+// changing makes the handler of a command that changes definitions.
+func changing(run func(*change) error) engine.Handler {
+	return handler(func(m *module, c *engine.Call) error {
+		ch := m.newChange(c)
+		if ch.err != nil {
+			return ch.err
+		}
+		if _, resumed := c.Deferred().(*progress); !resumed && m.spreads(c) && !inline(c) {
+			ch.consult()
+			return nil
+		}
+		_, _ = m.merge(c, ch.heard) // what cannot be merged is logged by the node that has it
+		ch.heard = nil
+		return run(ch)
+	})
+}
+
+func (m *module) newChange(c *engine.Call) *change {
+	ch := &change{m: m, c: c, db: c.Client.DB, args: arguments(c).Words}
+	if p, resumed := c.Deferred().(*progress); resumed {
+		ch.progress, ch.cancel = *p, nil
+	}
+	return ch
+}
+
+// await has the command run again when some work outside the engine lock is done. The handler returns nil.
+func (ch *change) await(work func(context.Context, *progress) error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	next, workers := ch.progress, ch.c.Server.Workers
+	next.cancel = cancel
+	finish := ch.c.DeferOutside(&next)
+	workers.Go(func(server context.Context) {
+		defer context.AfterFunc(server, cancel)()
+		next.err = work(ctx, &next)
+		workers.Locked(finish)
+	})
+}
+
+// quietForm derives a command that replies OK where there is nothing to do.
+func quietForm(base engine.Command, run func(*change) error, name, summary string,
+	done func(*change) bool,
+) engine.Command {
+	base.Name, base.Summary, base.DocFlags = name, summary, command.DocSyscmd
+	base.Run = changing(func(ch *change) error {
+		if !done(ch) {
+			return run(ch)
+		}
+		ch.c.Reply.OK()
+		return nil
+	})
+	return base
+}
+
+// writable returns the index that has a name or an alias, if the client may write all of its keys.
+func (ch *change) writable(name string) (*search.Index, error) {
+	ix := ch.m.Find(ch.db, name)
+	if ix == nil {
+		return nil, ch.m.errNoIndex(name, ch.db)
+	}
+	return ix, permit(ch.c, ix.Schema.Prefixes, command.Update)
+}
+
+// recordChange counts a change of the definitions, and gives replicas and the append-only file its command.
+func recordChange(c *engine.Call, words ...string) {
+	argv := make([][]byte, len(words))
+	for i, word := range words {
+		argv[i] = []byte(word)
+	}
+	c.Server.Keyspace.AddDirty(1)
+	c.Effect(argv...)
+}
+
+// stampNow stamps a subject that a client has just changed: later than before, whatever the clocks of the nodes say.
+func (m *module) stampNow(c *engine.Call, s search.Subject) {
+	v, _ := m.Version(c.Client.DB, s)
+	v.Ms = max(c.NowMs(), v.Ms+1)
+	m.stamp(c, v)
+}
+
+// stamp notes a version in a cluster. A primary's stream and the append-only file bring their own stamps.
+func (m *module) stamp(c *engine.Call, v search.Version) {
+	if c.Config.ClusterEnabled && !c.Client.Obeyed {
+		m.Stamp(c.Client.DB, v)
+		recordChange(c, search.StampCommand(v)...)
+	}
+}

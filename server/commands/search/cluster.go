@@ -1,0 +1,114 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"strconv"
+	"sync"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/topology"
+	"valkey/server/peer"
+)
+
+// target is a node that a command asks. It is made under the engine lock, and used outside.
+type target struct {
+	node    *topology.Node
+	address string
+	peer    *peer.Pool // nil for this node
+	access  peer.Access
+	behind  <-chan struct{} // see module.spreading
+}
+
+// targets returns the nodes that want accepts, in an order that is the same on every node.
+func (m *module) targets(want func(*topology.Node) bool) (list []*target) {
+	v, c, secured := routing.View(m.server), m.server.Config, m.server.Workers.NodeTLS()
+	known := make(map[string]*peer.Pool, len(v.Nodes))
+	for _, n := range v.Nodes {
+		port := n.TCPPort
+		if secured != nil {
+			port = n.TLSPort
+		}
+		t := &target{node: n, address: net.JoinHostPort(n.IP, strconv.Itoa(port)), behind: m.spreading}
+		if n != v.Myself {
+			if t.peer = cmp.Or(known[t.address], m.peers[t.address]); t.peer == nil {
+				t.peer = peer.NewPool()
+			}
+			known[t.address] = t.peer
+			t.access = peer.Access{
+				Address: t.address, Source: c.BindSourceAddr, TLS: secured,
+				User: c.Primaryuser, Password: cmp.Or(c.Primaryauth, c.Requirepass),
+			}
+		}
+		if want(n) {
+			list = append(list, t)
+		}
+	}
+	m.keepPeers(known)
+	return list
+}
+
+// keepPeers hangs up on all other peers.
+func (m *module) keepPeers(kept map[string]*peer.Pool) {
+	for address, p := range m.peers {
+		if kept[address] == nil {
+			m.server.Workers.Go(func(context.Context) { p.Close() }) // closing may write
+		}
+	}
+	m.peers = kept
+}
+
+// Close ends the connections to other nodes, and frees the indexes.
+func (m *module) Close() {
+	for _, p := range m.peers {
+		p.Close()
+	}
+	m.Registry.Close()
+}
+
+// do runs a command on another node.
+func (t *target) do(ctx context.Context, db int, command []string) (resp.Value, error) {
+	if t.node.Failed {
+		return resp.Value{}, errNodeFailed
+	}
+	if t.behind != nil {
+		select {
+		case <-t.behind:
+		case <-ctx.Done():
+			return resp.Value{}, errNodeSilent
+		}
+	}
+	v, err := t.peer.Do(ctx, t.access, db, command)
+	if err != nil && ctx.Err() != nil {
+		err = errNodeSilent
+	}
+	return v, err
+}
+
+// optional reports whether a command succeeds without the node: one without slots holds keys only while they are being
+// migrated to it, and may be about to become a replica.
+func (t *target) optional() bool { return t.node.Shard().Slots.Empty() }
+
+// askAll calls ask for all targets at once, and returns the results in their order.
+func askAll[T any](targets []*target, ask func(*target) (T, error)) ([]T, []error) {
+	results, errs := make([]T, len(targets)), make([]error, len(targets))
+	var asking sync.WaitGroup
+	for i, t := range targets {
+		asking.Go(func() { results[i], errs[i] = ask(t) }) // askAll waits for it; it ends with the job's context
+	}
+	asking.Wait()
+	return results, errs
+}
+
+// otherPrimary accepts the primaries of the other shards.
+func (m *module) otherPrimary(n *topology.Node) bool {
+	return !n.Replica && n != routing.View(m.server).Myself.Shard()
+}
+
+// warn logs from outside the engine lock.
+func (m *module) warn(text string) {
+	m.server.Workers.Hold(func() { m.server.Front.Host.Log(session.LogWarning, text) })
+}

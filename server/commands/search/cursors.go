@@ -1,0 +1,168 @@
+package search
+
+import (
+	"slices"
+
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
+	"valkey/server/search"
+)
+
+const (
+	cursorsMax     = 128     // of one index
+	cursorBytesMax = 1 << 30 // of all, unless the budget is less
+
+	cursorIDMax = 1 << 53 // JavaScript and Lua keep such numbers exactly
+	sweepMs     = 1000    // between two searches for cursors whose time is up or whose index is gone
+)
+
+// cursor holds the rows of an aggregation that its client has yet to read. They are those of the time of its query.
+type cursor struct {
+	paging
+	id   int
+	ix   *search.Index
+	user string
+
+	rest    table
+	bytes   int // of rest
+	untilMs int64
+}
+
+// page is a part of a cursor's rows.
+type page struct {
+	table
+	next int // the cursor's id, or 0 after its last row
+}
+
+// fill gives a cursor its rows, and returns the first page.
+func (k *cursor) fill(all table) page {
+	k.rest = all
+	for _, row := range all.rows {
+		k.bytes += row.Bytes()
+	}
+	return k.take(k.count)
+}
+
+// take removes the next rows.
+func (k *cursor) take(count int) page {
+	p, taken := page{table: k.rest}, k.rest.rows[:min(count, len(k.rest.rows))]
+	p.rows, k.rest.rows = slices.Clone(taken), k.rest.rows[len(taken):]
+	clear(taken)
+	for _, row := range p.rows {
+		k.bytes -= row.Bytes()
+	}
+	if len(k.rest.rows) > 0 {
+		p.next = k.id
+	}
+	return p
+}
+
+func (p page) write(w *resp.Writer, l layout) {
+	w.Array(2)
+	p.table.write(w, l)
+	w.Int(int64(p.next))
+}
+
+// cursors are the open cursors of one engine. The engine lock guards them.
+type cursors struct {
+	server  *engine.Parts
+	indexes *search.Registry
+	budget  *budget
+	open    gate.Set // is set while there are any
+
+	byID    map[int]*cursor
+	counts  map[*search.Index]int
+	bytes   int // which the budget counts too
+	sweptMs int64
+}
+
+func attachCursors(e *engine.Engine, indexes *search.Registry, b *budget) *cursors {
+	cs := &cursors{
+		server: &e.Parts, indexes: indexes, budget: b, open: e.Gates.New(),
+		byID: map[int]*cursor{}, counts: map[*search.Index]int{},
+	}
+	e.AddStepper(engine.Stepper{When: cs.open, Step: cs.sweep})
+	return cs
+}
+
+func userOf(c *engine.Call) string {
+	if c.Client.User == nil {
+		return ""
+	}
+	return c.Client.User.Name()
+}
+
+// prepare returns a cursor without rows. Its id is random, so that one from before a restart or from another node finds
+// nothing.
+func (cs *cursors) prepare(c *engine.Call, ix *search.Index, p paging) *cursor {
+	return &cursor{paging: p, id: 1 + cs.server.Rand.IntN(cursorIDMax-1), ix: ix, user: userOf(c)}
+}
+
+// keep opens a cursor if it has rows left.
+func (cs *cursors) keep(k *cursor) error {
+	most := min(cursorBytesMax, budgetOf(cs.server))
+	switch {
+	case len(k.rest.rows) == 0:
+		return nil
+	case cs.counts[k.ix] >= cursorsMax:
+		return errTooManyCursors
+	case cs.bytes+k.bytes > most:
+		return errBudget(most)
+	}
+	cs.add(k)
+	return nil
+}
+
+func (cs *cursors) add(k *cursor) {
+	k.untilMs = cs.server.NowMs() + int64(k.idleMs)
+	cs.byID[k.id] = k
+	cs.counts[k.ix]++
+	cs.bytes += k.bytes
+	cs.budget.used.Add(int64(k.bytes))
+	cs.server.Gates.Set(cs.open, true)
+}
+
+func (cs *cursors) remove(k *cursor) {
+	delete(cs.byID, k.id)
+	cs.counts[k.ix]--
+	if cs.counts[k.ix] == 0 {
+		delete(cs.counts, k.ix)
+	}
+	cs.bytes -= k.bytes
+	cs.budget.used.Add(-int64(k.bytes))
+	cs.server.Gates.Set(cs.open, len(cs.byID) > 0)
+}
+
+// find returns an open cursor that the client's user has made on an index, or nil.
+func (cs *cursors) find(c *engine.Call, ix *search.Index, id int) *cursor {
+	if k := cs.byID[id]; k != nil && k.ix == ix && k.user == userOf(c) && cs.server.NowMs() < k.untilMs {
+		return k
+	}
+	return nil
+}
+
+// read takes a page from a cursor, whose idle time begins again.
+func (cs *cursors) read(k *cursor, count int) page {
+	cs.remove(k)
+	p := k.take(count)
+	if p.next != 0 {
+		cs.add(k)
+	}
+	return p
+}
+
+func (cs *cursors) sweep(waiting.Run) (nextMs int64, more bool) {
+	nowMs := cs.server.NowMs()
+	if age := nowMs - cs.sweptMs; 0 <= age && age < sweepMs {
+		return 0, false
+	}
+	cs.sweptMs = nowMs
+	for _, k := range cs.byID {
+		if nowMs >= k.untilMs || cs.indexes.Find(k.ix.DB(), k.ix.Schema.Name) != k.ix {
+			cs.remove(k)
+		}
+	}
+	return 0, false
+}

@@ -1,0 +1,84 @@
+package search
+
+import (
+	"context"
+	"time"
+
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+	"valkey/server/engine/reclaim"
+	"valkey/server/search"
+)
+
+// job is the part of a command that runs outside the engine lock, up to its finished reply. It is an waiting.Task.
+type job struct {
+	work   func(ctx context.Context, w *resp.Writer) error
+	query  bool // it counts as one in INFO
+	cancel context.CancelFunc
+	// keep, unless nil, runs under the engine lock when the work has succeeded, and can still fail the command.
+	keep func() error
+
+	reply resp.Writer
+	err   error
+}
+
+// jobSpace is the resp.Space of a job's reply, which stays in one piece on the heap.
+type jobSpace struct{ reclaim.Headroom }
+
+func (jobSpace) Terms() resp.Terms         { return resp.Terms{Refusable: true} }
+func (jobSpace) Part(int) ([]byte, func()) { return nil, nil }
+func (s jobSpace) HasRoom(n int) bool      { return s.Heap(n) }
+
+// Step is never called.
+func (*job) Step(int) bool { return false }
+
+// End stops a job whose client has left.
+func (j *job) End() { j.cancel() }
+
+// inline reports whether a command has to do its work at once, under the engine lock.
+func inline(c *engine.Call) bool { return c.Server.Workers == nil || !c.MayDefer() || c.Client.Obeyed }
+
+// enter takes a command's turn at an index.
+func enter(c *engine.Call, ix *search.Index) *search.Turn {
+	return ix.Enter(search.Access{Inline: inline(c)})
+}
+
+// start runs a job, for a limited time. The handler returns what start does.
+func (m *module) start(c *engine.Call, timeout time.Duration, j *job) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	j.cancel, j.reply.Proto, j.reply.Space = cancel, c.Reply.Proto, jobSpace{c.Server.Memory.Headroom()}
+	if inline(c) {
+		defer cancel()
+		j.err = j.work(ctx, &j.reply)
+		return m.answer(c, j)
+	}
+	finish, workers := c.DeferOutside(j), c.Server.Workers
+	workers.Go(func(server context.Context) {
+		defer context.AfterFunc(server, cancel)()
+		j.err = j.work(ctx, &j.reply)
+		workers.Locked(finish)
+	})
+	return nil
+}
+
+// answer replies for a job that is done.
+func (m *module) answer(c *engine.Call, j *job) error {
+	if j.err == nil && j.reply.Refused {
+		j.err = search.ErrNoRoom
+	}
+	if j.err == nil && j.keep != nil {
+		j.err = j.keep()
+	}
+	if j.query {
+		m.queries.count(j.err)
+	}
+	if j.err == nil {
+		c.Reply.Long(j.reply.Buf)
+	}
+	return j.err
+}
+
+// defaultTimeout is the time of a command that names none.
+func (m *module) defaultTimeout() time.Duration {
+	return time.Duration(m.server.Config.SearchDefaultTimeoutMs) * time.Millisecond
+}

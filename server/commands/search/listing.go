@@ -1,0 +1,121 @@
+package search
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strconv"
+
+	"valkey/frontend/resp"
+	"valkey/server/search"
+	"valkey/server/search/schema"
+)
+
+// listing is what FT.SEARCH shows of its matches.
+type listing struct {
+	layout
+	schema *schema.Schema
+
+	offset, count string // numbers or parameters
+	noContent     bool
+	scores        bool
+	payloads      bool // no document has one
+	sortKeys      bool
+	returns       []returned // nil for every field
+	sortBy        string
+	sorted        bool
+	descending    bool
+	marking       marking
+
+	distances []string // the names of a row's
+}
+
+// returned is a value in a reply.
+type returned struct{ identifier, name string }
+
+// write writes the number of matches, and for each row its key, what the options add, and its values.
+func (l *listing) write(ctx context.Context, w *resp.Writer, res *search.Result) error {
+	if err := l.marking.applyAll(ctx, res.Rows); err != nil {
+		return err
+	}
+	var values []search.Value
+	writeRow := func(row *search.Row, part func(name string) *resp.Writer) {
+		part("id").BulkString(row.Key)
+		if l.scores {
+			part("score").Double(row.Relevance)
+		}
+		if l.payloads {
+			part("payload").Null()
+		}
+		if l.sortKeys {
+			l.writeSortKey(part("sortkey"), row)
+		}
+		if !l.noContent {
+			values = l.appendValues(values[:0], row)
+			l.beginValues(part("extra_attributes"), len(values))
+			writeValues(w, values)
+		}
+	}
+	if l.maps {
+		l.writeRowMaps(w, res.Total, len(res.Rows), func(i int, p *pairs) { writeRow(&res.Rows[i], p.name) })
+		return nil
+	}
+	w.Array(1 + (1+oneIf(l.scores)+oneIf(l.payloads)+oneIf(l.sortKeys)+oneIf(!l.noContent))*len(res.Rows))
+	w.Int(int64(res.Total))
+	for i := range res.Rows {
+		writeRow(&res.Rows[i], func(string) *resp.Writer { return w })
+	}
+	return nil
+}
+
+// writeSortKey puts # in front of every key as valkey-search does, or as RediSearch does of numbers, and $ of strings.
+func (l *listing) writeSortKey(w *resp.Writer, row *search.Row) {
+	switch distance, isDistance := l.distance(row, l.sortBy); {
+	case isDistance:
+		w.BulkString("#" + distance)
+	case l.redis && !row.HasSortKey:
+		w.Null()
+	case l.redis && l.schema.Field(l.sortBy).Type != schema.Numeric:
+		w.BulkString("$" + row.SortKey)
+	default:
+		w.BulkString("#" + row.SortKey)
+	}
+}
+
+// distance returns one of a row's distances by its name. It has twelve digits, as in both upstream modules: more than a
+// float32 needs to be read back exactly.
+func (l *listing) distance(row *search.Row, name string) (text string, ok bool) {
+	i := slices.Index(l.distances, name)
+	if i < 0 || math.IsNaN(float64(row.Distances[i])) {
+		return "", false
+	}
+	return strconv.FormatFloat(float64(row.Distances[i]), 'g', 12, 64), true
+}
+
+func (l *listing) appendValues(values []search.Value, row *search.Row) []search.Value {
+	if l.returns == nil {
+		for _, name := range l.distances {
+			if text, ok := l.distance(row, name); ok {
+				values = append(values, search.Value{Name: name, Text: text})
+			}
+		}
+		return append(values, row.Values...)
+	}
+	for _, r := range l.returns {
+		text, ok := l.distance(row, r.identifier)
+		if !ok {
+			text, ok = row.Get(r.identifier)
+		}
+		if ok {
+			values = append(values, search.Value{Name: r.name, Text: text})
+		}
+	}
+	return values
+}
+
+func writeValues(w *resp.Writer, values []search.Value) {
+	for _, v := range values {
+		w.BulkString(v.Name)
+		w.BulkString(v.Text)
+	}
+}

@@ -1,0 +1,206 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"valkey/frontend/acl"
+	"valkey/frontend/command"
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+	"valkey/server/search"
+	"valkey/server/search/schema"
+)
+
+// shardVersions replies with the versions of the database's definitions, or with nil if they have a digest:
+//
+//	FT._SHARD VERSIONS digest
+//
+// The reply is their digest and then the words of search.AppendVersions.
+var shardVersions = engine.Command{
+	Spec: command.Spec{
+		Name: "versions", Since: since, DocFlags: command.DocSyscmd,
+		Complexity: "O(1) if the digest is right, else O(N) for N definitions",
+		Summary:    "Returns this shard's definitions, unless the sender has the same.",
+		Arity:      3,
+		Flags:      command.Readonly | command.Fast | command.SkipMonitor,
+		Args:       []command.Arg{command.Str("digest")},
+	},
+	Run: handler(func(m *module, c *engine.Call) error {
+		if err := permit(c, allKeys, command.Access); err != nil {
+			return err
+		}
+		digest := m.Digest(c.Client.DB)
+		if digest == string(c.Argv[2]) {
+			c.Reply.Null()
+			return nil
+		}
+		words := search.AppendVersions([]string{digest}, m.Versions(c.Client.DB))
+		c.Reply.Array(len(words))
+		for _, word := range words {
+			c.Reply.BulkString(word)
+		}
+		return nil
+	}),
+}
+
+// shardMerge takes the versions that supersede this shard's, and replies whether a definition has changed:
+//
+//	FT._SHARD MERGE digest versions...
+//
+// With a digest that is not empty they are all that the cluster has. A node without slots and keys, whose own still
+// have that digest, takes exactly those: what it has may be from another life.
+var shardMerge = engine.Command{
+	Spec: command.Spec{
+		Name: "merge", Since: since, DocFlags: command.DocSyscmd,
+		Complexity: "O(N) for N definitions",
+		Summary:    "Takes over the definitions of another shard that are newer than this one's.",
+		Arity:      -3,
+		Flags:      command.Write,
+		Args:       []command.Arg{command.Str("digest"), command.Str("version").Many().Opt()},
+	},
+	Run: handler(func(m *module, c *engine.Call) error {
+		if !c.Config.ClusterEnabled {
+			return errScope("MERGE")
+		}
+		if err := permit(c, allKeys, command.Update); err != nil {
+			return err
+		}
+		args := arguments(c).Words
+		versions, err := search.ParseVersions(args[1:])
+		if err != nil {
+			return err
+		}
+		take := m.merge
+		if args[0] == m.Digest(c.Client.DB) && routing.View(c.Server).Myself.Slots.Empty() && c.DB.Len() == 0 {
+			take = m.adopt
+		}
+		changed, err := take(c, versions)
+		return replyChanged(c, changed, err)
+	}),
+}
+
+// allKeys are the prefixes that cover every key.
+var allKeys = []string{""}
+
+// mayWriteAll is permit for every key, without a trace in the log of denials.
+func mayWriteAll(c *engine.Call) bool {
+	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(c.Config.Databases)}
+	return c.Client.User == nil || c.Front.Users.CheckPrefixes(c.Client.User, r, allKeys, command.Update)
+}
+
+// merge applies the versions that supersede this node's, and reports whether a definition has changed.
+func (m *module) merge(c *engine.Call, versions []search.Version) (changed bool, err error) {
+	return m.applyAll(c, versions, func(v search.Version) bool {
+		own, known := m.Version(c.Client.DB, v.Subject)
+		return !known || v.Supersedes(own)
+	})
+}
+
+// adopt is merge for a node whose own versions count for nothing. It leaves no tombstones of those.
+func (m *module) adopt(c *engine.Call, versions []search.Version) (changed bool, err error) {
+	given := bySubject(versions)
+	for _, own := range m.Versions(c.Client.DB) {
+		if given[own.Subject].IsTombstone() {
+			changed = m.undefine(c, own.Subject) || changed
+		}
+	}
+	applied, err := m.applyAll(c, versions, func(search.Version) bool { return true })
+	return changed || applied, err
+}
+
+func bySubject(versions []search.Version) map[search.Subject]search.Version {
+	table := make(map[search.Subject]search.Version, len(versions))
+	for _, v := range versions {
+		table[v.Subject] = v
+	}
+	return table
+}
+
+// applyAll applies the versions that want accepts. One that fails does not stop the others, and the first error counts.
+func (m *module) applyAll(c *engine.Call, versions []search.Version, want func(search.Version) bool) (bool, error) {
+	var changed bool
+	var failure error
+	// Tombstones free the names of indexes, and aliases and synonyms need their indexes.
+	rank := func(v search.Version) int { return oneIf(!v.IsTombstone()) * (1 + oneIf(!v.IsIndex())) }
+	slices.SortStableFunc(versions, func(a, b search.Version) int { return cmp.Compare(rank(a), rank(b)) })
+	for _, v := range versions {
+		if !want(v) {
+			continue
+		}
+		applied, err := m.apply(c, v)
+		changed = changed || applied
+		if err != nil && failure == nil {
+			failure = errMerge(v.Name, err)
+		}
+	}
+	return changed, failure
+}
+
+func (m *module) apply(c *engine.Call, v search.Version) (changed bool, err error) {
+	own, _ := m.Version(c.Client.DB, v.Subject)
+	switch {
+	case slices.Equal(own.Words, v.Words):
+	case v.IsTombstone():
+		changed = m.undefine(c, v.Subject)
+	case v.IsList():
+		if changed = m.replaceList(c, v.Subject, v.Words); !changed {
+			return false, nil
+		}
+	case v.IsAlias():
+		ix := m.Named(c.Client.DB, v.Words[0])
+		if ix == nil { // either it or its tombstone is on its way
+			return false, nil
+		}
+		m.setAlias(c, ix, v.Name)
+		changed = true
+	default:
+		return m.applyIndex(c, v)
+	}
+	m.stamp(c, v)
+	return changed, nil
+}
+
+var errOtherSubject = errors.New("its definition has another name or other prefixes")
+
+func (m *module) applyIndex(c *engine.Call, v search.Version) (changed bool, err error) {
+	s, err := schema.Parse(v.Words, schema.Widest)
+	if err != nil {
+		return false, err
+	}
+	if search.IndexSubject(s) != v.Subject {
+		return false, errOtherSubject
+	}
+	if old := m.Named(c.Client.DB, v.Name); old != nil && search.IndexSubject(old.Schema) != v.Subject {
+		rival, _ := m.Version(c.Client.DB, search.IndexSubject(old.Schema))
+		if rival.Outranks(v) {
+			m.stamp(c, v.Tombstone())
+			return false, nil
+		}
+		m.remove(c, old)
+		m.stamp(c, rival.Tombstone())
+	}
+	late := c.NowMs()-v.Ms > spreadTimeout.Milliseconds() // so keys have been written that it must not skip
+	if err := m.define(c, s, late || !s.SkipInitialScan); err != nil {
+		return false, err
+	}
+	m.stamp(c, v)
+	return true, nil
+}
+
+// undefine removes a subject, and reports whether it was there.
+func (m *module) undefine(c *engine.Call, s search.Subject) bool {
+	db := c.Client.DB
+	switch own, _ := m.Version(db, s); {
+	case own.IsTombstone():
+		return false
+	case s.IsList():
+		m.replaceList(c, s, nil)
+	case s.IsAlias():
+		m.unsetAlias(c, m.Aliased(db, s.Name), s.Name)
+	default:
+		m.remove(c, m.Named(db, s.Name))
+	}
+	return true
+}

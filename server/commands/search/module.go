@@ -1,0 +1,123 @@
+// Package search has the commands of the search module, FT.*. They parse and check under the engine lock, and leave
+// the rest to a job (job.go). In a cluster a job asks every shard (cluster.go, shard.go). The indexes themselves are in
+// package server/search, whose DESIGN.md describes both.
+package search
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"valkey/configs"
+	"valkey/frontend/acl"
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+	"valkey/server/engine/observe"
+	"valkey/server/peer"
+	"valkey/server/search"
+	"valkey/server/search/schema"
+)
+
+// Module is the registration of the module.
+var Module = engine.Module{
+	Module: &configs.SearchModule, Version: 1<<16 | 2<<8 | 1, Category: command.CategorySearch,
+	RedisName: "search", RedisVersion: 80000,
+	Commands: Commands,
+	Attach:   attach,
+	Info:     sections,
+}
+
+// Commands are the commands of the module.
+var Commands = slices.Concat(definingCommands, []engine.Command{
+	Aggregate, AliasList, Config, Cursor, Del, DictAdd, DictDel, DictDump, Explain, ExplainCLI, Get, Hybrid, Info,
+	List, MGet, Profile, Search, Shard, SpellCheck, SugAdd, SugDel, SugGet, SugLen, SynDump, SynUpdate, TagVals,
+})
+
+const (
+	since      = "1.0.0"
+	sinceAdded = "1.2.1" // of the commands that valkey-search lacks
+)
+
+var indexArg = command.Str("index")
+
+// module is the module's state in one engine. The engine lock guards it.
+type module struct {
+	*search.Registry
+	server *engine.Parts
+
+	peers   map[string]*peer.Pool // by address
+	rounds  rounds
+	queries queryCounts
+	cursors *cursors
+	budget  budget
+	dialect int // of a query that names none
+	// spreading is closed when the last change of spreadLater has been sent; later requests to other nodes wait for that.
+	spreading chan struct{}
+}
+
+func attach(e *engine.Engine) {
+	m := &module{Registry: search.Attach(e), server: &e.Parts, dialect: defaultDialect}
+	m.cursors = attachCursors(e, m.Registry, &m.budget)
+	e.Observers.Add(observe.Observer{When: m.Indexed(), Memory: func() observe.Memory {
+		return observe.Memory{Streams: uint64(m.budget.used.Load())}
+	}})
+	e.Register(m)
+	e.AddStepper(engine.Stepper{When: m.Indexed(), Step: m.step})
+}
+
+func moduleOf(server *engine.Parts) *module { return engine.Feature[*module](server) }
+
+// handler makes a command's handler of a method. When the command runs again for its job, the job replies.
+func handler(run func(*module, *engine.Call) error) engine.Handler {
+	return func(c *engine.Call) error {
+		m := moduleOf(c.Server)
+		if j, done := c.Deferred().(*job); done && !m.wasReplaced(c, j) {
+			return coded(m.answer(c, j))
+		}
+		return coded(run(m, c))
+	}
+}
+
+// wasReplaced reports whether a job has failed because FT.ALTER has replaced its index. Its command starts again.
+func (m *module) wasReplaced(c *engine.Call, j *job) bool {
+	return errors.Is(j.err, search.ErrDropped) && c.Cmd.Parent == nil && m.Find(c.Client.DB, string(c.Argv[1])) != nil
+}
+
+// index returns the index that an argument names, if the client may read all of its keys.
+func (m *module) index(c *engine.Call, name string) (*search.Index, error) {
+	ix := m.Find(c.Client.DB, name)
+	if ix == nil {
+		return nil, m.errNoIndex(name, c.Client.DB)
+	}
+	return ix, permit(c, ix.Schema.Prefixes, command.Access)
+}
+
+// permit refuses a client that may not use every key with one of some prefixes in a way.
+func permit(c *engine.Call, prefixes []string, use command.KeyFlag) error {
+	u := c.Client.User
+	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(c.Config.Databases)}
+	if u == nil || c.Client.Obeyed || c.Front.Users.CheckPrefixes(u, r, prefixes, use) {
+		return nil
+	}
+	patterns := strings.Join(prefixes, "* ") + "*"
+	c.Front.LogDenial(c.Client, acl.Entry{Reason: acl.DeniedKey, Object: patterns, User: u.Name()})
+	return errPrefix
+}
+
+// simple writes a name as a simple string, as valkey-search does, unless it cannot be one.
+func simple(w *resp.Writer, text string) {
+	if strings.ContainsAny(text, "\r\n") {
+		w.BulkString(text)
+	} else {
+		w.Simple(text)
+	}
+}
+
+// arguments returns a copy of what follows the command's name and that of its subcommand.
+func arguments(c *engine.Call) *schema.Args {
+	if c.Cmd.Parent != nil {
+		return schema.ArgsOf(c.Argv[2:])
+	}
+	return schema.ArgsOf(c.Argv[1:])
+}

@@ -1,0 +1,212 @@
+package search
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/configs"
+	"valkey/frontend/command"
+	"valkey/server/search"
+	"valkey/server/search/query"
+	"valkey/server/search/schema"
+	"valkey/server/search/text"
+)
+
+const (
+	timeoutMaxMs = 60_000 // the longest TIMEOUT
+
+	defaultDialect = 2
+	arraysDialect  = 3 // from which on RediSearch returns all that a JSON path finds, as an array
+	dialectMax     = 4
+)
+
+// options are the arguments that FT.SEARCH and FT.AGGREGATE have in common.
+type options struct {
+	query.Options
+	config   *configs.Config
+	synonyms func(*search.Index) synonyms
+
+	timeout    time.Duration
+	someShards bool
+	consistent bool
+	localOnly  bool
+	withCount  bool     // an aggregation counts the rows beyond its last LIMIT too; a search always does
+	words      []string // that they were read from, for other shards
+}
+
+// optionArgs declares them.
+var optionArgs = []command.Arg{
+	command.OneOf("shards", command.Token("allshards", "ALLSHARDS"), command.Token("someshards", "SOMESHARDS")).Opt(),
+	command.OneOf("consistency",
+		command.Token("consistent", "CONSISTENT"), command.Token("inconsistent", "INCONSISTENT")).Opt(),
+	command.Token("localonly", "LOCALONLY").Opt(),
+	command.Int("dialect").Tok("DIALECT").Opt(),
+	command.Int("timeout").Tok("TIMEOUT").Opt(),
+	command.Token("verbatim", "VERBATIM").Opt(),
+	command.Token("inorder", "INORDER").Opt(),
+	command.Int("slop").Tok("SLOP").Opt(),
+	command.Token("nostopwords", "NOSTOPWORDS").Opt(),
+	command.Str("language").Tok("LANGUAGE").Opt(),
+	command.Str("scorer").Tok("SCORER").Opt(),
+	command.Block("infields", command.Int("count"), command.Str("field").Many()).Tok("INFIELDS").Opt(),
+	command.Block("inkeys", command.Int("count"), command.Str("name").Many()).Tok("INKEYS").Opt(),
+	command.OneOf("counting",
+		command.Token("withcount", "WITHCOUNT"), command.Token("withoutcount", "WITHOUTCOUNT")).Opt(),
+	command.Block("params", command.Int("count"),
+		command.Block("param", command.Str("name"), command.Str("value")).Many()).Tok("PARAMS").Opt(),
+}
+
+func (m *module) newOptions() *options {
+	c := m.server.Config
+	o := &options{
+		Options: query.Options{Redis: m.asRedis()}, config: c, synonyms: m.synonyms, timeout: m.defaultTimeout(),
+		someShards: c.SearchEnablePartialResults, consistent: c.SearchEnableConsistentResults,
+	}
+	if m.dialect != defaultDialect {
+		o.Dialect, o.words = m.dialect, []string{"DIALECT", strconv.Itoa(m.dialect)}
+	}
+	return o
+}
+
+// takeAll reads the rest of a command. own reads the next argument if it is one of that command alone.
+func (o *options) takeAll(args *schema.Args, own func(*schema.Args) (taken bool, err error)) error {
+	for args.More() {
+		taken, err := own(args)
+		if !taken {
+			taken, err = o.take(args)
+		}
+		if err != nil {
+			return err
+		}
+		if !taken {
+			return errUnexpected(args.Words[args.At])
+		}
+	}
+	return nil
+}
+
+// take reads the next argument if it is one of the options, and reports whether it was.
+func (o *options) take(args *schema.Args) (taken bool, err error) {
+	start := args.At
+	word, _ := args.Next()
+	switch option := strings.ToUpper(word); option {
+	case "ALLSHARDS", "SOMESHARDS":
+		o.someShards = option == "SOMESHARDS"
+	case "CONSISTENT", "INCONSISTENT":
+		o.consistent = option == "CONSISTENT"
+	case "LOCALONLY":
+		o.localOnly = true
+	case "VERBATIM":
+		o.Verbatim = true
+	case "INORDER":
+		o.near().InOrder = true
+	case "SLOP":
+		o.near().Slop, err = args.Int()
+		err = schema.ValueError(option, err)
+	case "DIALECT":
+		o.Dialect, err = takeDialect(args)
+	case "WITHCOUNT", "WITHOUTCOUNT":
+		o.withCount = option == "WITHCOUNT"
+		return true, nil
+	case "TIMEOUT":
+		err = o.takeTimeout(args)
+	case "PARAMS":
+		err = schema.ValueError(option, o.takeParams(args))
+	default:
+		taken, err = o.takeMatching(option, args)
+		if !taken {
+			args.At = start
+			return false, nil
+		}
+	}
+	o.words = append(o.words, args.Words[start:args.At]...)
+	return true, err
+}
+
+// takeMatching reads the values of an option that narrows or ranks the matches.
+func (o *options) takeMatching(option string, args *schema.Args) (taken bool, err error) {
+	switch option {
+	case "NOSTOPWORDS":
+		o.NoStopWords = true
+	case "LANGUAGE":
+		o.Language, err = args.Next()
+	case "SCORER":
+		o.Scorer, err = args.Next()
+	case "INFIELDS":
+		o.InFields, err = takeList(args)
+	case "INKEYS":
+		o.InKeys, err = takeList(args)
+	case "FILTER":
+		err = o.takeFilter(args, 3)
+	case "GEOFILTER":
+		err = o.takeFilter(args, 5)
+	default:
+		return false, nil
+	}
+	return true, schema.ValueError(option, err)
+}
+
+// takeList reads a count and as many words.
+func takeList(args *schema.Args) ([]string, error) {
+	words, whole, err := args.List()
+	if err == nil && !whole {
+		err = schema.ErrMissingArgument
+	}
+	return words, err
+}
+
+func (o *options) takeFilter(args *schema.Args, words int) error {
+	if args.Left() < words {
+		return schema.ErrMissingArgument
+	}
+	o.Filters = append(o.Filters, args.Words[args.At:args.At+words])
+	args.At += words
+	return nil
+}
+
+func (o *options) near() *query.Near {
+	if o.Near == nil {
+		o.Near = &query.Near{Slop: text.AnySlop}
+	}
+	return o.Near
+}
+
+func takeDialect(args *schema.Args) (int, error) {
+	n, err := args.Int()
+	if err == nil && (n < 1 || n > dialectMax) {
+		return 0, errDialect
+	}
+	return n, schema.ValueError("DIALECT", err)
+}
+
+// takeTimeout takes 0, which is no limit to RediSearch's clients, for the longest time, and under that module's name
+// any longer time too.
+func (o *options) takeTimeout(args *schema.Args) error {
+	ms, err := args.Int()
+	if ms > timeoutMaxMs && !o.Redis {
+		return errTimeoutRange(timeoutMaxMs)
+	}
+	o.timeout = time.Duration(min(cmp.Or(ms, timeoutMaxMs), timeoutMaxMs)) * time.Millisecond
+	return schema.ValueError("TIMEOUT", err)
+}
+
+func (o *options) takeParams(args *schema.Args) error {
+	words, err := takeList(args)
+	switch {
+	case err != nil:
+		return err
+	case len(words)%2 != 0:
+		return errOddParams
+	case o.Params == nil:
+		o.Params = map[string]string{}
+	}
+	for ; len(words) > 0; words = words[2:] {
+		if _, defined := o.Params[words[0]]; defined {
+			return errParamTwice(words[0])
+		}
+		o.Params[words[0]] = words[1]
+	}
+	return nil
+}

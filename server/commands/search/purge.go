@@ -1,0 +1,103 @@
+package search
+
+import (
+	"context"
+
+	"valkey/frontend/command"
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+	"valkey/server/search"
+)
+
+// The keys of an index are deleted before it is dropped, in slices. So a command that is cut short can be repeated, and
+// a drop that reaches a node late never deletes a key there. Replicas and files get a DEL for each key.
+
+// shardPurge deletes a slice of this shard's keys of an index:
+//
+//	FT._SHARD PURGE index definition cursor
+//
+// The reply is the next cursor. The empty one begins and ends.
+var shardPurge = engine.Command{
+	Spec: command.Spec{
+		Name: "purge", Since: since, DocFlags: command.DocSyscmd,
+		Complexity: "O(1) for each call",
+		Summary:    "Deletes some of this shard's keys of an index, and replies with the next cursor.",
+		Arity:      5,
+		Flags:      command.Write | command.DynamicKeys,
+		Args:       []command.Arg{indexArg, command.Str("definition"), command.Str("cursor")},
+	},
+	Run: handler(func(m *module, c *engine.Call) error {
+		args := arguments(c).Words
+		ix := m.Named(c.Client.DB, args[0])
+		switch {
+		case ix == nil:
+			return errNotHere
+		case definitionChecksum(ix.Schema) != args[1]:
+			return errOtherSchema
+		}
+		if err := permit(c, ix.Schema.Prefixes, command.Update); err != nil {
+			return err
+		}
+		c.Reply.BulkString(deleteSlice(c, ix, args[2]))
+		return nil
+	}),
+}
+
+func deleteSlice(c *engine.Call, ix *search.Index, cursor string) (next string) {
+	keys, next := ix.Keys(cursor)
+	for _, key := range keys {
+		if w := c.WriteAny(c.DynamicKey(key)); w.Exists() {
+			w.Remove()
+		}
+	}
+	return next
+}
+
+// purge deletes the keys of an index on all shards. Until it is done, the handler returns its error and runs again.
+func (ch *change) purge(ix *search.Index) (done bool, err error) {
+	if err := permit(ch.c, ix.Schema.Prefixes, command.Update); err != nil {
+		return false, err
+	}
+	if ch.purging == nil && !ch.c.Client.Obeyed && !ch.m.isLocal(ix) {
+		return false, ch.purgeElsewhere(ix)
+	}
+	ch.purging = ix
+	for {
+		if ch.cursor = deleteSlice(ch.c, ix, ch.cursor); ch.cursor == "" {
+			return true, nil
+		}
+		if !inline(ch.c) {
+			ch.c.Defer(new(ch.progress))
+			return false, nil
+		}
+	}
+}
+
+func (ch *change) purgeElsewhere(ix *search.Index) error {
+	if inline(ch.c) {
+		return errPurgeCannotWait
+	}
+	if ch.outdated != nil {
+		return ch.outdated
+	}
+	targets := ch.m.targets(ch.m.otherPrimary)
+	for _, t := range targets {
+		if err := ch.silent[t.node.ID]; err != nil && !t.optional() {
+			return errShard(t, err)
+		}
+	}
+	ch.purging = ix
+	db, name, definition := ch.db, ix.Schema.Name, definitionChecksum(ix.Schema)
+	ch.await(func(ctx context.Context, _ *progress) error {
+		_, errs := askAll(targets, func(t *target) (v resp.Value, err error) {
+			for first := true; err == nil && (first || v.Str != ""); first = false {
+				slice, cancel := context.WithTimeout(ctx, spreadTimeout)
+				v, err = t.do(slice, db, []string{shardCommand, "PURGE", name, definition, v.Str})
+				cancel()
+			}
+			return v, err
+		})
+		return unspread(targets, errs)
+	})
+	return nil
+}

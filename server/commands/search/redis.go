@@ -1,0 +1,103 @@
+package search
+
+import (
+	"valkey/configs"
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+	"valkey/server/search"
+)
+
+// asRedis reports whether the module answers as RediSearch does, and not as valkey-search.
+func (m *module) asRedis() bool { return m.server.Config.AsRedis(&configs.SearchModule) }
+
+// errNoIndex refuses a name that a database has no index of. Libraries decide by its words to create the index.
+func (m *module) errNoIndex(name string, db int) error {
+	err := search.ErrNoIndex(name, db)
+	if m.asRedis() {
+		return errUnknownIndex(err)
+	}
+	return err
+}
+
+// errNothingToDrop is errNoIndex for FT.DROPINDEX.
+func (m *module) errNothingToDrop(name string, db int) error {
+	if m.asRedis() {
+		return errUnknownIndexName
+	}
+	return errAlsoUnknownIndexName(search.ErrNoIndex(name, db))
+}
+
+// errExists refuses a second index of a name.
+func (m *module) errExists(name string, db int) error {
+	if m.asRedis() {
+		return errIndexExists
+	}
+	return search.ErrExists(name, db)
+}
+
+// layout is the form of the replies to one command.
+type layout struct {
+	redis    bool // RediSearch's, not valkey-search's
+	maps     bool // and for a RESP3 client. valkey-search sends arrays to both protocols
+	profiled bool // FT.PROFILE adds a member to the map of a query's reply
+}
+
+func (m *module) layout(c *engine.Call) layout {
+	return layout{redis: m.asRedis(), maps: m.asRedis() && c.Reply.Proto == 3, profiled: c.Cmd.Name == profileCommand}
+}
+
+// beginValues begins a list of n names, each with its value.
+func (l layout) beginValues(w *resp.Writer, n int) {
+	if l.maps {
+		w.Map(n)
+	} else {
+		w.Array(2 * n)
+	}
+}
+
+// writeSet writes some different strings.
+func (l layout) writeSet(w *resp.Writer, members []string) {
+	if l.maps {
+		w.Set(len(members))
+	} else {
+		w.Array(len(members))
+	}
+	for _, member := range members {
+		w.BulkString(member)
+	}
+}
+
+// beginTuples begins a map of n members, which without maps is an array of an array for each.
+func (l layout) beginTuples(w *resp.Writer, n int) {
+	if l.maps {
+		w.Map(n)
+	} else {
+		w.Array(n)
+	}
+}
+
+// beginTuple writes the name of such a member.
+func (l layout) beginTuple(w *resp.Writer, name string) {
+	if !l.maps {
+		w.Array(2)
+	}
+	w.Simple(name)
+}
+
+// writeRowMaps writes RediSearch's RESP3 reply to a query. row adds the members of a row's map.
+func (l layout) writeRowMaps(w *resp.Writer, total, rows int, row func(i int, p *pairs)) {
+	reply := beginMap(w)
+	defer reply.end()
+	reply.name("attributes").Array(0)
+	reply.word("format", "STRING")
+	reply.name("results").Array(rows)
+	for i := range rows {
+		p := beginMap(w)
+		row(i, p)
+		p.name("values").Array(0)
+		p.end()
+	}
+	reply.number("total_results", total)
+	reply.name("warning").Array(0)
+	reply.n += oneIf(l.profiled)
+}

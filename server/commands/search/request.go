@@ -1,0 +1,133 @@
+package search
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"valkey/frontend/resp"
+	"valkey/server/engine"
+	"valkey/server/search"
+	"valkey/server/search/query"
+)
+
+// request is a query on an index, with how it is to be run.
+type request struct {
+	search.Request
+	ix      *search.Index
+	source  string // of the query
+	options *options
+
+	// stream, unless nil, takes the place of the replier where rows can be read as they are needed.
+	stream func(ctx context.Context, w *resp.Writer, rows iter.Seq[search.Row]) error
+	// claim counts the memory of an aggregation, and is nil for other queries.
+	claim *claim
+	// keep is the job's.
+	keep func() error
+}
+
+// request parses a query into a request for all of its matches, without any values.
+func (o *options) request(ix *search.Index, source string) (*request, error) {
+	c := o.config
+	if all := o.synonyms(ix); len(all) > 0 {
+		o.Synonyms = all.of
+	}
+	bytes, terms := c.SearchQueryBounds(c.SearchQueryStringBytes, c.SearchQueryStringTermsCount)
+	q, err := query.Parse(source, ix.Schema, ix.Lexer, o.Options, query.Limits{
+		Bytes: bytes, Depth: int(c.SearchQueryStringDepth),
+		Terms: terms, Fuzziness: int(c.SearchFuzzyMaxDistance),
+		TagPrefixBytes: int(c.SearchTagMinPrefixLength), K: int(c.SearchMaxVectorKnn), EF: int(c.SearchMaxVectorEfRuntime),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &request{
+		Request: search.Request{
+			Query: q, Count: search.All, Expansions: int(c.SearchMaxTermExpansions),
+			Arrays: o.Redis && o.Dialect >= arraysDialect && ix.Schema.JSON,
+		},
+		ix: ix, source: source, options: o,
+	}, nil
+}
+
+// replier writes the reply for a result, outside the engine lock. ctx ends with the command's time.
+type replier func(ctx context.Context, w *resp.Writer, res *search.Result) error
+
+// streamResult is the replier of a request that has a stream.
+func (req *request) streamResult(ctx context.Context, w *resp.Writer, res *search.Result) error {
+	return req.stream(ctx, w, slices.Values(res.Rows))
+}
+
+// isOrdered reports whether the rows must all be known before the first, so that they cannot be streamed.
+func (req *request) isOrdered() bool { return req.Query.KNN != nil || req.SortBy != nil }
+
+// finder finds the result of a request, outside the engine lock.
+type finder func(ctx context.Context) (*search.Result, error)
+
+func (m *module) answersAlone(req *request) bool { return req.options.localOnly || m.isLocal(req.ix) }
+
+// finder takes a request's turn at its index, on all shards in a cluster.
+func (m *module) finder(c *engine.Call, req *request) (finder, error) {
+	switch {
+	case m.answersAlone(req):
+		turn := enter(c, req.ix)
+		return func(ctx context.Context) (*search.Result, error) { return req.search(ctx, turn, &req.Request) }, nil
+	case inline(c):
+		return nil, errCannotWait
+	}
+	return m.gather(req), nil
+}
+
+// search returns this node's rows. Those of an aggregation are counted as they are read, since they may be all there
+// are.
+func (req *request) search(ctx context.Context, turn *search.Turn, part *search.Request) (*search.Result, error) {
+	if req.claim == nil || req.isOrdered() {
+		return turn.Search(ctx, part)
+	}
+	res := &search.Result{}
+	err := turn.Stream(ctx, part, func(rows iter.Seq[search.Row]) error {
+		for row := range rows {
+			if err := req.claim.growBy(row); err != nil {
+				return err
+			}
+			res.Rows, res.Total = append(res.Rows, row), res.Total+1
+		}
+		return nil
+	})
+	return res, err
+}
+
+// run answers a request, by its stream if it can.
+func (m *module) run(c *engine.Call, req *request, reply replier) error {
+	if req.stream == nil || req.isOrdered() || !m.answersAlone(req) {
+		return m.runWhole(c, req, reply)
+	}
+	turn := enter(c, req.ix)
+	return m.startQuery(c, req, func(ctx context.Context, w *resp.Writer) error {
+		return turn.Stream(ctx, &req.Request, func(rows iter.Seq[search.Row]) error { return req.stream(ctx, w, rows) })
+	})
+}
+
+// runWhole answers a request from its whole result.
+func (m *module) runWhole(c *engine.Call, req *request, reply replier) error {
+	find, err := m.finder(c, req)
+	if err != nil {
+		return err
+	}
+	return m.startQuery(c, req, func(ctx context.Context, w *resp.Writer) error {
+		res, err := find(ctx)
+		if err != nil {
+			return err
+		}
+		return reply(ctx, w, res)
+	})
+}
+
+func (m *module) startQuery(c *engine.Call, req *request, work func(context.Context, *resp.Writer) error) error {
+	j := &job{query: true, work: work, keep: req.keep}
+	if req.claim != nil {
+		j.work = func(ctx context.Context, w *resp.Writer) error { return req.claim.end(work(ctx, w)) }
+	}
+	m.queries.begin(req.Query)
+	return m.start(c, req.options.timeout, j)
+}

@@ -1,0 +1,169 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/frontend/resp"
+	"valkey/server/cluster/routing"
+	"valkey/server/cluster/topology"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
+	"valkey/server/search"
+)
+
+// rounds are the visits that make the definitions of a cluster converge. A primary that has slots and any version
+// visits the other primaries in turn, and sends each the versions that it lacks.
+type rounds struct {
+	visiting bool
+	lastMs   int64              // when the last visit began
+	visits   map[string]visited // by the node's id
+}
+
+// visited is what the last visit of a node has left.
+type visited struct {
+	atMs, pauseMs int64
+	complaint     string // that has been logged
+}
+
+const (
+	// roundPauseMs lies between any two visits, and visitPauseMs between two of one node.
+	roundPauseMs = 100
+	visitPauseMs = 1000
+	// refusedPauseMs is for a node that has refused, since each refusal goes to its logs and counters.
+	refusedPauseMs = 10_000
+	// visitTimeout bounds how long a silent node delays the visits of the others.
+	visitTimeout = 3 * time.Second
+)
+
+// step steps the registry, and begins a visit if one is due.
+func (m *module) step(waiting.Run) (nextMs int64, more bool) {
+	r, now := &m.rounds, m.server.NowMs()
+	if m.server.Config.ClusterEnabled && !r.visiting && hasPassed(roundPauseMs, r.lastMs, now) {
+		r.lastMs = now
+		m.beginVisit(now)
+	}
+	return m.Registry.Step()
+}
+
+// hasPassed reports whether a pause is over, or the clock was set back.
+func hasPassed(pauseMs, sinceMs, nowMs int64) bool {
+	return nowMs-sinceMs >= pauseMs || nowMs < sinceMs
+}
+
+// beginVisit chooses the node that has waited longest. So a new one comes first.
+func (m *module) beginVisit(nowMs int64) {
+	v, r := routing.View(m.server), &m.rounds
+	if v == nil || m.server.Workers == nil || v.Myself.Slots.Empty() || m.server.Gates.Any(gate.Loading|gate.Replica) {
+		return
+	}
+	maps.DeleteFunc(r.visits, func(id string, _ visited) bool { return v.Node(id) == nil })
+	var due *topology.Node
+	for _, n := range v.Nodes {
+		last := r.visits[n.ID]
+		wanted := m.otherPrimary(n) && !n.Failed && hasPassed(last.pauseMs, last.atMs, nowMs)
+		if wanted && (due == nil || last.atMs < r.visits[due.ID].atMs) {
+			due = n
+		}
+	}
+	if due == nil {
+		return
+	}
+	t := m.targets(func(n *topology.Node) bool { return n == due })[0]
+	dbs, complaint := m.Databases(), r.visits[due.ID].complaint
+	r.visiting = true
+	m.server.Workers.Go(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, visitTimeout)
+		defer cancel()
+		var err error
+		for _, db := range dbs {
+			err = cmp.Or(err, m.visit(ctx, t, db))
+		}
+		m.endVisit(t, err, complaint)
+	})
+}
+
+// endVisit logs a refusal, unless it is the complaint that was logged last. It runs outside the engine lock.
+func (m *module) endVisit(t *target, err error, complaint string) {
+	outcome := visited{pauseMs: visitPauseMs}
+	if isRefusal(err) {
+		outcome = visited{pauseMs: refusedPauseMs, complaint: err.Error()}
+	}
+	if outcome.complaint != "" && outcome.complaint != complaint {
+		m.warn("The search indexes of the node " + t.address + " cannot be kept up to date (" + outcome.complaint +
+			"). If it misses an FT.CREATE or FT.DROPINDEX, repeat that command")
+	}
+	m.server.Workers.Hold(func() {
+		r := &m.rounds
+		if r.visits == nil {
+			r.visits = map[string]visited{}
+		}
+		outcome.atMs = m.server.NowMs()
+		r.visiting, r.visits[t.node.ID] = false, outcome
+	})
+}
+
+// isRefusal reports whether an error is a node's reply that will not pass by itself.
+func isRefusal(err error) bool {
+	reply, ok := errors.AsType[resp.Error](err)
+	code, _, _ := strings.Cut(string(reply), " ")
+	return ok && (reply == errPrefix || slices.Contains([]string{"ERR", "NOAUTH", "NOPERM", "WRONGPASS"}, code))
+}
+
+// visit brings one database of a node up to date. It runs outside the engine lock.
+func (m *module) visit(ctx context.Context, t *target, db int) error {
+	var digest string
+	m.server.Workers.Hold(func() { digest = m.Digest(db) })
+	theirs, err := t.holdings(ctx, db, digest)
+	joining := t.optional()
+	if theirs.digest == digest && (!joining || !lacksVersions(err)) {
+		return err
+	}
+	var own []search.Version
+	m.server.Workers.Hold(func() { own = m.Versions(db) })
+	switch {
+	case lacksVersions(err):
+		return cmp.Or(t.greet(ctx, db, own), err)
+	case err != nil:
+		return err
+	case joining && differ(own, theirs.versions):
+		_, err = t.do(ctx, db, search.AppendVersions([]string{shardCommand, "MERGE", theirs.digest}, own))
+		return err
+	}
+	known := bySubject(theirs.versions)
+	own = slices.DeleteFunc(own, func(v search.Version) bool {
+		other, ok := known[v.Subject]
+		return ok && !v.Supersedes(other)
+	})
+	if len(own) > 0 {
+		_, err = t.do(ctx, db, search.AppendVersions([]string{shardCommand, "MERGE", ""}, own))
+	}
+	return err
+}
+
+// differ reports whether another node's versions are not these, apart from further tombstones.
+func differ(own, theirs []search.Version) bool {
+	known := bySubject(own)
+	theirs = slices.DeleteFunc(slices.Clone(theirs), func(v search.Version) bool {
+		_, ok := known[v.Subject]
+		return !ok && v.IsTombstone()
+	})
+	return !slices.Equal(search.AppendVersions(nil, own), search.AppendVersions(nil, theirs))
+}
+
+// greet creates every index on a node that lacks versions and has no slots yet. One with slots is left alone: it may
+// know of a drop that this node has missed.
+func (t *target) greet(ctx context.Context, db int, versions []search.Version) (err error) {
+	for _, v := range versions {
+		if v.IsIndex() && !v.IsTombstone() {
+			_, failure := t.do(ctx, db, slices.Concat([]string{shardCommand, "CREATE"}, v.Words))
+			err = cmp.Or(err, failure)
+		}
+	}
+	return err
+}

@@ -1,0 +1,171 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/frontend/resp"
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+	"valkey/server/search"
+)
+
+// spreadTimeout is how long a change of the definitions waits for a shard.
+const spreadTimeout = 10 * time.Second
+
+// spreads reports whether a client's change of the definitions has other shards to reach.
+func (m *module) spreads(c *engine.Call) bool {
+	return c.Config.ClusterEnabled && !c.Client.Obeyed && slices.ContainsFunc(routing.View(c.Server).Nodes, m.otherPrimary)
+}
+
+// consult fetches the versions of the other shards, so that a command is checked against all that they know.
+func (ch *change) consult() {
+	targets, db, digest := ch.m.targets(ch.m.otherPrimary), ch.db, ch.m.Digest(ch.db)
+	ch.await(func(ctx context.Context, p *progress) error {
+		answers, errs := askAll(targets, func(t *target) (holdings, error) { return t.holdings(ctx, db, digest) })
+		p.silent = map[string]error{}
+		for i, t := range targets {
+			switch err := errs[i]; {
+			case lacksVersions(err):
+				p.outdated = errOutdated(t, err)
+			case err != nil:
+				p.silent[t.node.ID] = err
+			case !t.optional():
+				p.heard = append(p.heard, answers[i].versions...)
+			}
+		}
+		return nil
+	})
+}
+
+// holdings are the definitions that a node has in one database.
+type holdings struct {
+	digest   string
+	versions []search.Version // nil if the digest is the asker's
+}
+
+func (t *target) holdings(ctx context.Context, db int, digest string) (h holdings, err error) {
+	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
+	defer cancel()
+	v, err := t.do(ctx, db, []string{shardCommand, "VERSIONS", digest})
+	if err != nil || len(v.Elems) == 0 {
+		return holdings{digest: digest}, err
+	}
+	var words []string
+	for _, word := range v.Elems[1:] {
+		words = append(words, word.Str)
+	}
+	h.digest = v.Elems[0].Str
+	h.versions, err = search.ParseVersions(words)
+	return h, err
+}
+
+// lacksVersions reports whether a node's error says that it takes only FT._SHARD CREATE and DROP: it is of a release
+// without versions, or its permissions were written for one.
+func lacksVersions(err error) bool {
+	reply, ok := errors.AsType[resp.Error](err)
+	return ok && (reply == errPrefix || strings.HasPrefix(string(reply), unknownSubcommand) ||
+		strings.HasPrefix(string(reply), "NOPERM"))
+}
+
+// notice is a change that this node has made, or had no need to.
+type notice struct {
+	name      string // of the subject
+	changed   bool
+	unchanged error              // the reply if no node has changed anything
+	reply     func(*resp.Writer) // nil for OK
+	older     [][]string         // the commands for a node that lacks versions; nil if there are none that would do
+}
+
+// announce has the other shards make a change, and replies. A shard that it misses gets it in a later round.
+func (ch *change) announce(n notice) error {
+	m, c := ch.m, ch.c
+	if n.reply == nil {
+		n.reply = (*resp.Writer).OK
+	}
+	if !m.spreads(c) || inline(c) {
+		if !n.changed {
+			return n.unchanged
+		}
+		if m.spreads(c) {
+			m.spreadLater(n.name, ch.sender(n))
+		}
+		n.reply(c.Reply)
+		return nil
+	}
+	send := ch.sender(n)
+	return m.start(c, spreadTimeout, &job{work: func(ctx context.Context, w *resp.Writer) error {
+		changed, err := send(ctx)
+		switch {
+		case err != nil:
+			return err
+		case !changed && !n.changed:
+			return n.unchanged
+		}
+		n.reply(w)
+		return nil
+	}})
+}
+
+// sender returns what brings a notice to the other shards from outside the engine lock, and reports whether any of them
+// has changed. It does not wait a second time for one that was silent.
+func (ch *change) sender(n notice) func(context.Context) (changed bool, err error) {
+	targets, db, silent := ch.m.targets(ch.m.otherPrimary), ch.db, ch.silent
+	named := slices.DeleteFunc(ch.m.Versions(db), func(v search.Version) bool { return v.Name != n.name })
+	merge := search.AppendVersions([]string{shardCommand, "MERGE", ""}, named)
+	return func(ctx context.Context) (bool, error) {
+		changed, errs := askAll(targets, func(t *target) (bool, error) {
+			if err := silent[t.node.ID]; err != nil {
+				return false, err
+			}
+			v, err := t.do(ctx, db, merge)
+			if lacksVersions(err) && n.older != nil {
+				return t.doAll(ctx, db, n.older)
+			}
+			return v.Int == 1, err
+		})
+		return slices.Contains(changed, true), unspread(targets, errs)
+	}
+}
+
+// doAll runs commands until one fails or finds no index, and reports whether the last has changed anything.
+func (t *target) doAll(ctx context.Context, db int, commands [][]string) (changed bool, err error) {
+	var v resp.Value
+	for _, command := range commands {
+		if v, err = t.do(ctx, db, command); errors.Is(err, errNotHere) {
+			return false, nil
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return v.Int == 1, nil
+}
+
+// unspread returns the error of the first node that a change needs and has not reached.
+func unspread(targets []*target, errs []error) error {
+	for i, t := range targets {
+		if errs[i] != nil && !t.optional() {
+			return errUnspread(t, errs[i])
+		}
+	}
+	return nil
+}
+
+// spreadLater sends the notice of a transaction or script, which cannot wait. A failure goes to the log.
+func (m *module) spreadLater(name string, send func(context.Context) (bool, error)) {
+	done := make(chan struct{})
+	m.spreading = done
+	m.server.Workers.Go(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
+		defer cancel()
+		_, err := send(ctx)
+		close(done)
+		if err != nil {
+			m.warn("A transaction or script has changed the search index " + strconv.Quote(name) + ": " + err.Error())
+		}
+	})
+}

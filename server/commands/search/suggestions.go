@@ -1,0 +1,139 @@
+package search
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"valkey/store/tree"
+	"valkey/store/zsets"
+)
+
+// suggestion is an entry of FT.SUGADD. The entries of a key are the members of a sorted set whose scores are all 0, so
+// those of a prefix are a range, and every file and replica can hold them. A member is the text in lower case, the
+// text, the score and the payload, with suggestionBreak between them.
+type suggestion struct {
+	text, payload string
+	score         float64
+}
+
+const (
+	suggestionBreak = "\x00"
+	prefixBytesMax  = 256 // of FT.SUGGET
+)
+
+func suggestionKey(text string) string {
+	return strings.ToLower(text) + suggestionBreak + text + suggestionBreak
+}
+
+func (s suggestion) member() []byte {
+	return []byte(suggestionKey(s.text) + formatNumber(s.score) + suggestionBreak + s.payload)
+}
+
+// parseSuggestion reports false for a member that ZADD has put there.
+func parseSuggestion(member []byte) (s suggestion, ok bool) {
+	_, rest, _ := strings.Cut(string(member), suggestionBreak)
+	s.text, rest, _ = strings.Cut(rest, suggestionBreak)
+	score, payload, ok := strings.Cut(rest, suggestionBreak)
+	n, err := strconv.ParseFloat(score, 64)
+	s.score, s.payload = n, payload
+	return s, ok && err == nil
+}
+
+// span is some ranks; to is not among them.
+type span struct{ from, to int }
+
+// prefixed returns the ranks of the members that begin with a prefix. Text in lower case is UTF-8, and so has no byte
+// 0xff; nor does a score.
+func prefixed(set zsets.Set, prefix string) (s span) {
+	if set.Len() > 0 {
+		s.from, s.to = set.LexRanks(&zsets.Range{
+			Min: tree.MemberBound([]byte(prefix), false), Max: tree.MemberBound([]byte(prefix+"\xff"), false),
+		}, zsets.All)
+	}
+	return s
+}
+
+func memberAt(set zsets.Set, rank int) []byte {
+	var at zsets.Cursor
+	at.Seek(set, rank, false)
+	at.Next()
+	return slices.Clone(at.Member())
+}
+
+// findSuggestion returns the entry of a text and its member, or nil.
+func findSuggestion(set zsets.Set, text string) (suggestion, []byte) {
+	if ranks := prefixed(set, suggestionKey(text)); ranks.from < ranks.to {
+		member := memberAt(set, ranks.from)
+		if s, ok := parseSuggestion(member); ok && s.text == text {
+			return s, member
+		}
+	}
+	return suggestion{}, nil
+}
+
+// nearPrefixes returns the ranks of the members that begin with something one edit away from a prefix. It tries only
+// the characters that some member has at the place of the edit.
+func nearPrefixes(set zsets.Set, prefix string) (spans []span) {
+	for i, c := range prefix {
+		head, tail := prefix[:i], prefix[i+utf8.RuneLen(c):]
+		spans = append(spans, prefixed(set, head+tail))
+		for left := prefixed(set, head); left.from < left.to; {
+			other, _ := utf8.DecodeRuneInString(strings.TrimPrefix(string(memberAt(set, left.from)), head))
+			edited := head + string(other)
+			spans = append(spans, prefixed(set, edited+tail), prefixed(set, edited+prefix[i:]))
+			left.from = max(prefixed(set, edited).to, left.from+1)
+		}
+	}
+	return spans
+}
+
+// complete returns the best entries for a prefix, with scores that fall with the characters left to type and with a
+// typing error. An entry that is typed in full comes first.
+func complete(set zsets.Set, prefix string, fuzzy bool, count int) (best []suggestion) {
+	prefix = strings.ToLower(prefix)
+	exact, typed := prefixed(set, prefix), utf8.RuneCountInString(prefix)
+	spans := []span{exact}
+	if fuzzy {
+		spans = append(spans, nearPrefixes(set, prefix)...)
+	}
+	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	trim := func() {
+		slices.SortStableFunc(best, func(a, b suggestion) int { return cmp.Compare(b.score, a.score) })
+		best = best[:min(count, len(best))]
+	}
+	var at zsets.Cursor
+	rank := 0
+	for _, ranks := range spans {
+		if rank = max(rank, ranks.from); rank < ranks.to {
+			at.Seek(set, rank, false)
+		}
+		for ; rank < ranks.to && at.Next(); rank++ {
+			s, ok := parseSuggestion(at.Member())
+			if !ok {
+				continue
+			}
+			s.score = weigh(s, typed, exact.from <= rank && rank < exact.to)
+			if best = append(best, s); len(best)/2 > count {
+				trim()
+			}
+		}
+	}
+	trim()
+	return best
+}
+
+// weigh returns the score of an entry as RediSearch reports it.
+func weigh(s suggestion, typed int, exact bool) float64 {
+	left := utf8.RuneCountInString(s.text) - typed
+	switch {
+	case exact && left == 0:
+		return math.MaxInt32 + 1
+	case exact:
+		return s.score / math.Sqrt(float64(1+left))
+	}
+	return s.score * math.Exp(-2) / math.Sqrt(1+math.Abs(float64(left)))
+}

@@ -1,0 +1,75 @@
+package aggregate
+
+// run is the state of one execution. After an error every stage ends as soon as it can.
+type run struct {
+	stop           func() bool
+	hasRoom, claim func(n int) bool
+	steps          int
+	err            error
+
+	bytes     int // that are held now
+	peakBytes int
+	rowBytes  int // of bytes: what expressions have made for the row that is passing
+
+	total  int     // see RunCounting
+	random uint64  // the state of splitmix
+	stack  []Value // arguments of functions
+}
+
+// step counts work, and reports whether the run continues.
+func (r *run) step(n int) bool {
+	r.steps += n
+	if r.steps >= pollSteps {
+		r.steps = 0
+		if r.err == nil && r.stop != nil && r.stop() {
+			r.err = ErrStopped
+		}
+	}
+	return r.err == nil
+}
+
+// read counts the work of looking at a value, and returns it unless the run has ended.
+func (r *run) read(v Value) Value {
+	if !r.step(1 + len(v.text)/64 + len(v.Items())) {
+		return null()
+	}
+	return v
+}
+
+// take counts memory that a stage keeps, and reports whether the run continues.
+func (r *run) take(bytes int) bool {
+	r.bytes += bytes
+	more := r.bytes - r.peakBytes
+	r.peakBytes = max(r.peakBytes, r.bytes)
+	switch {
+	case r.err != nil:
+	case r.bytes > bytesMax:
+		r.err = errMemory
+	case more > 0 && r.claim != nil && !r.claim(more):
+		r.err = errNoRoom
+	}
+	return r.afford(bytes)
+}
+
+func (r *run) release(bytes int) { r.bytes -= bytes }
+
+// takeForRow is take for the result of an expression, which counts until the next row. A stage that keeps it longer
+// counts it again.
+func (r *run) takeForRow(bytes int) bool {
+	r.rowBytes += bytes
+	return r.take(bytes)
+}
+
+// nextRow is called by the stages that rows start from.
+func (r *run) nextRow() {
+	r.release(r.rowBytes)
+	r.rowBytes = 0
+}
+
+// afford asks the process for memory, and reports whether the run continues.
+func (r *run) afford(bytes int) bool {
+	if r.err == nil && r.hasRoom != nil && !r.hasRoom(bytes) {
+		r.err = errNoRoom
+	}
+	return r.err == nil
+}

@@ -1,0 +1,49 @@
+package search
+
+import "slices"
+
+// catalog has the indexes of one database.
+type catalog struct {
+	byName   map[string]*Index
+	aliases  map[string]string // each to the name of an index that exists
+	byPrefix map[string][]*Index
+	lengths  []int // of those prefixes, ascending, so that a write costs a lookup for each and not one for each index
+	sweep    sweep
+}
+
+func newCatalog() *catalog {
+	return &catalog{byName: map[string]*Index{}, aliases: map[string]string{}, byPrefix: map[string][]*Index{}}
+}
+
+func (c *catalog) add(ix *Index) {
+	c.byName[ix.Schema.Name] = ix
+	for _, p := range ix.Schema.Prefixes {
+		c.byPrefix[p] = append(c.byPrefix[p], ix)
+		if at, found := slices.BinarySearch(c.lengths, len(p)); !found {
+			c.lengths = slices.Insert(c.lengths, at, len(p))
+		}
+	}
+}
+
+func (c *catalog) remove(ix *Index) {
+	delete(c.byName, ix.Schema.Name)
+	c.byPrefix, c.lengths = map[string][]*Index{}, nil
+	for _, o := range c.byName {
+		c.add(o)
+	}
+}
+
+// covering yields the indexes that have a prefix of a key, once for each such prefix.
+func (c *catalog) covering(key []byte, yield func(*Index)) {
+	if c == nil {
+		return
+	}
+	for _, n := range c.lengths {
+		if n > len(key) {
+			return
+		}
+		for _, ix := range c.byPrefix[string(key[:n])] {
+			yield(ix)
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package search
+
+import (
+	"bytes"
+	"strconv"
+
+	"valkey/store"
+)
+
+// Kinds of cursors of Keys, by their first byte. The rest is a number.
+const (
+	documentCursor = 'd' // of the next document
+	keyspaceCursor = 'k' // of a scan, for an index that lacks documents because its backfill has not ended
+)
+
+// Keys returns some of the index's keys, and the cursor of the next call. The empty cursor begins and ends the walk.
+// Every key that the index has throughout is returned, also if the caller deletes them as it goes.
+func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
+	ix.registry.followTopology()
+	kind, at := byte(documentCursor), uint64(0)
+	if cursor != "" {
+		kind = cursor[0]
+		at, _ = strconv.ParseUint(cursor[1:], 10, 64) // a malformed one begins again
+	} else if ix.backfill.active() {
+		kind = keyspaceCursor
+	}
+	take := func(en store.Entry) {
+		if en.Exists() && ix.Schema.Covers(en.Key()) && ix.holds(en, ix.registry.server.Store.Hash(en.Key())) {
+			keys = append(keys, bytes.Clone(en.Key()))
+		}
+	}
+	for steps := 0; steps < sliceSteps && len(keys) < listedKeys; steps++ {
+		if kind == keyspaceCursor {
+			if at = ix.db.Scan(at, take); at == 0 {
+				return keys, ""
+			}
+			continue
+		}
+		if at >= uint64(ix.docs.next) {
+			return keys, ""
+		}
+		if d := ix.docs.at(uint32(at)); d != nil {
+			take(ix.entry(d))
+		}
+		at++
+	}
+	return keys, string(kind) + strconv.FormatUint(at, 10)
+}

@@ -1,0 +1,162 @@
+package plan
+
+import (
+	"bytes"
+	"errors"
+	"math"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"valkey/server/search/geo"
+	"valkey/server/search/numeric"
+	"valkey/server/search/schema"
+	"valkey/server/search/text"
+	"valkey/server/search/vector"
+)
+
+// The indexes in the arena grow by at most growthMax for a byte of a value, beyond spareBytes.
+const (
+	growthMax  = 64
+	spareBytes = 512 << 10
+)
+
+// Between stands between the numbers, places, texts or vectors that a JSON document has for one field.
+const Between = text.ValueSeparator
+
+// Apply makes the changes of a batch. A value that does not fit its field counts as a failure, and is left out; the
+// other fields of its document are indexed.
+func (x *Fields) Apply(b *Batch) {
+	b.each(x.values, func(doc uint32, values [][]byte) {
+		exists := values != nil
+		if !exists {
+			clear(x.values)
+		}
+		mark(x.all, doc, exists)
+		x.starved.Remove(doc)
+		fits := true
+		for i, f := range x.schema.Fields {
+			if f.IndexMissing {
+				mark(&x.fields[i].missing, doc, exists && x.values[i] == nil)
+			}
+			fits = x.set(f, doc, x.values[i]) && fits
+		}
+		if !x.setTexts(doc, exists) || !fits {
+			x.failures++
+		}
+		if x.schema.ScoreField != "" && exists {
+			x.setScore(doc, values[len(x.fields)])
+		}
+	})
+	clear(x.values) // which would keep the batch
+	clear(x.texts)
+}
+
+func mark(set *roaring.Bitmap, doc uint32, member bool) {
+	if member {
+		set.Add(doc)
+	} else {
+		set.Remove(doc)
+	}
+}
+
+// set gives a document a value, or none if that is nil, and reports whether it fits the field. An empty value always
+// does.
+func (x *Fields) set(f *schema.Field, doc uint32, value []byte) (fits bool) {
+	index := &x.fields[f.Number]
+	if value != nil && f.Type != schema.Vector && !x.arena.Ensure(arenaGrowth(f, value), spareBytes) {
+		x.starved.Add(doc)
+		value = nil
+	}
+	if index.sortKeys.set(doc, value) != nil {
+		x.starved.Add(doc)
+	}
+	if f.NoIndex && f.Type != schema.Numeric { // whose index is its order too
+		return true
+	}
+	switch f.Type {
+	case schema.Tag:
+		index.tags.Set(doc, value)
+	case schema.Numeric:
+		x.numbers, fits = parseEach(x.numbers[:0], value, x.schema.JSON, parseNumber)
+		index.numbers.SetAll(doc, x.numbers)
+		return fits
+	case schema.Geo:
+		x.points, fits = parseEach(x.points[:0], value, x.schema.JSON, parsePoint)
+		index.places.Set(doc, x.points)
+		return fits
+	case schema.Text:
+		if f.IndexEmpty {
+			mark(&index.empty, doc, value != nil && len(value) == 0)
+		}
+		x.texts[f.TextNumber] = value
+		if len(value) == 0 {
+			x.texts[f.TextNumber] = nil
+		}
+	case schema.Vector:
+		err := index.vectors.set(doc, value)
+		if err != nil && !errors.Is(err, vector.ErrDimension) && !errors.Is(err, vector.ErrNotFinite) {
+			x.starved.Add(doc)
+		}
+		return err == nil
+	}
+	return true
+}
+
+// arenaGrowth returns by how much a value can make the arena grow. Of a text it has only the sort key.
+func arenaGrowth(f *schema.Field, value []byte) int {
+	if f.Type == schema.Text {
+		return 0
+	}
+	return len(value) * growthMax
+}
+
+// parseEach appends the one element of a value, or each of several. If any does not fit, it appends none.
+func parseEach[T any](to []T, value []byte, several bool, parse func([]byte) (T, bool)) (_ []T, fits bool) {
+	for more := len(value) > 0; more; {
+		element := value
+		if more = several; more {
+			element, value, more = bytes.Cut(value, []byte{Between})
+		}
+		v, ok := parse(element)
+		if !ok {
+			return to[:0], false
+		}
+		to = append(to, v)
+	}
+	return to, true
+}
+
+func parseNumber(b []byte) (float64, bool) {
+	v := numeric.Parse(string(b))
+	return v, !math.IsNaN(v)
+}
+
+func parsePoint(b []byte) (geo.Point, bool) { return geo.Parse(string(b)) }
+
+func (x *Fields) setTexts(doc uint32, exists bool) (fits bool) {
+	if len(x.texts) == 0 {
+		return true
+	}
+	if !exists {
+		x.text.Delete(doc)
+		return true
+	}
+	err := x.text.Set(doc, x.texts)
+	if errors.Is(err, text.ErrFull) {
+		x.starved.Add(doc)
+	}
+	return err == nil
+}
+
+// setScore gives a document the number in its ScoreField, or else the schema's.
+func (x *Fields) setScore(doc uint32, value []byte) {
+	score, ok := parseNumber(value)
+	if !ok || score < 0 || score > math.MaxFloat32 {
+		score = x.schema.Score
+	}
+	if x.scores.Extend(int(doc)+1) != nil {
+		x.starved.Add(doc)
+		return
+	}
+	x.scores.Items[doc] = float32(score)
+}

@@ -1,0 +1,140 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"valkey/server/search/query"
+	"valkey/server/search/schema"
+	"valkey/server/search/vector"
+)
+
+// ErrStopped ends a search whose Stop has returned true.
+var ErrStopped = errors.New("the search was stopped")
+
+// Search is a query with what is wanted of its result.
+type Search struct {
+	*query.Query
+	// Among, unless nil, are the only documents that can match.
+	Among *roaring.Bitmap
+	// Count is how many hits are wanted.
+	Count int
+	// OrderBy is a field, and OrderByDistance one of the query's Distances. Documents without it come last, in both
+	// directions. Without either, hits come by the distance of KNN, by relevance if the query is ranked, or by document.
+	OrderBy         *schema.Field
+	OrderByDistance string
+	Descending      bool
+
+	Expansions int         // words that a prefix, suffix or fuzzy term may stand for
+	Stop       func() bool // is polled; true ends the search
+	// Scratches has one for each of the query's Searches, which is left in it.
+	Scratches []*vector.Scratch
+}
+
+// Hit is a document that matches.
+type Hit struct {
+	Doc       uint32
+	Relevance float64 // 0 unless the query is scored, or the hits are in its order
+}
+
+// Found is the result of a search.
+type Found struct {
+	Total int
+	Hits  []Hit
+	// Unordered says that the index cannot tell the order. Hits then has all that may be among the first.
+	Unordered bool
+
+	distances [][]vector.Hit // for each of the query's, by document
+}
+
+// Distance returns one of the query's Distances for a hit, or NaN if it matches without that part of the query.
+func (f *Found) Distance(i int, doc uint32) float32 {
+	at, ok := slices.BinarySearchFunc(f.distances[i], doc, func(h vector.Hit, doc uint32) int {
+		return cmp.Compare(h.Doc, doc)
+	})
+	if !ok {
+		return float32(math.NaN())
+	}
+	return f.distances[i][at].Distance
+}
+
+// keep notes the hits of one of the query's Distances.
+func (f *Found) keep(i int, hits []vector.Hit) {
+	f.distances[i] = slices.Clone(hits)
+	slices.SortFunc(f.distances[i], func(a, b vector.Hit) int { return cmp.Compare(a.Doc, b.Doc) })
+}
+
+// Search returns how many documents match, and the first of them.
+func (x *Fields) Search(s *Search) (*Found, error) {
+	if !x.starved.IsEmpty() {
+		return nil, errStarved(x.schema.Name, x.starved.GetCardinality())
+	}
+	e := &evaluation{Fields: x, search: s, found: &Found{distances: make([][]vector.Hit, len(s.Distances))}}
+	docs, err := e.filter()
+	if err != nil {
+		return nil, err
+	}
+	if s.KNN != nil {
+		err = e.nearest(docs)
+	} else {
+		err = e.choose(docs)
+	}
+	return e.found, err
+}
+
+// filter returns the documents that match, but for KNN. They must not be changed.
+func (e *evaluation) filter() (docs *roaring.Bitmap, err error) {
+	s := e.search
+	docs = e.all
+	if s.Filter != nil {
+		if docs, err = e.match(s.Filter, nil); err != nil {
+			return nil, err
+		}
+	}
+	if s.Among != nil {
+		docs = roaring.And(docs, s.Among)
+	}
+	for _, n := range s.Yields { // an optional one has not been needed so far
+		if _, evaluated := e.kept[n]; !evaluated {
+			if _, err := e.match(n, docs); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return docs, nil
+}
+
+// nearest finds the neighbours among some documents. There are few, so any other order is left to the caller.
+func (e *evaluation) nearest(among *roaring.Bitmap) error {
+	s, found := e.search, e.found
+	q := vector.Query{Vector: s.KNN.Vector, K: s.KNN.K, EF: s.KNN.EF, Stop: s.Stop}
+	if among != e.all {
+		q.Filter = among
+	}
+	neighbours, err := e.fields[s.KNN.Field.Number].vectors.nearest(s.Scratches[0], q)
+	if err != nil {
+		return err
+	}
+	found.keep(0, neighbours)
+	found.Total, found.Hits = len(neighbours), make([]Hit, len(neighbours))
+	for i, h := range neighbours {
+		found.Hits[i].Doc = h.Doc
+	}
+	switch {
+	case s.OrderBy != nil && s.OrderBy.Type == schema.Numeric:
+		numbers := e.fields[s.OrderBy.Number].numbers
+		slices.SortStableFunc(found.Hits, func(a, b Hit) int {
+			return CompareNumbers(numbers.Get(a.Doc), numbers.Get(b.Doc), s.Descending)
+		})
+	case s.OrderBy != nil, s.Descending, cmp.Or(s.OrderByDistance, s.KNN.As) != s.KNN.As:
+		found.Unordered = s.Count > 0
+	}
+	if !found.Unordered {
+		found.Hits = found.Hits[:min(found.Total, s.Count)]
+	}
+	return e.score(found.Hits)
+}

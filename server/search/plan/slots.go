@@ -1,0 +1,89 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2"
+
+	"valkey/server/search/offheap"
+)
+
+// slots gives each vector of a document a dense number of its own. A document keeps its slots when it changes, so that
+// a vector that stays the same stays in the graph.
+type slots struct {
+	all       offheap.Array[slot]
+	first     offheap.Array[uint32] // by document
+	unused    uint32                // the first of the slots that are free
+	documents int
+}
+
+// slot is a link in the list of a document, or in that of the free slots.
+type slot struct{ doc, next uint32 }
+
+// none ends a list. No vector has this slot.
+const none uint32 = 0
+
+func (s *slots) bytes() int { return s.all.Bytes() + s.first.Bytes() }
+
+func (s *slots) free() {
+	s.all.Free()
+	s.first.Free()
+}
+
+// behind returns the slot of a document that follows another, or its first after none. It adds one if necessary.
+func (s *slots) behind(doc, previous uint32) (uint32, error) {
+	if s.unused == none {
+		added := max(len(s.all.Items), 1)
+		if err := s.all.Extend(added + 1); err != nil {
+			return none, err
+		}
+		s.unused = uint32(added)
+	}
+	if err := s.first.Extend(int(doc) + 1); err != nil {
+		return none, err
+	}
+	link := &s.first.Items[doc]
+	if previous != none {
+		link = &s.all.Items[previous].next
+	} else if *link == none {
+		s.documents++
+	}
+	if *link == none {
+		*link, s.unused = s.unused, s.all.Items[s.unused].next
+		s.all.Items[*link] = slot{doc: doc}
+	}
+	return *link, nil
+}
+
+// cut frees all but the first slots of a document, and tells which.
+func (s *slots) cut(doc uint32, kept int, freed func(number uint32)) {
+	if int(doc) >= len(s.first.Items) || s.first.Items[doc] == none {
+		return
+	}
+	link := &s.first.Items[doc]
+	for range kept {
+		link = &s.all.Items[*link].next
+	}
+	for number := *link; number != none; number = *link {
+		freed(number)
+		*link, s.all.Items[number].next, s.unused = s.all.Items[number].next, s.unused, number
+	}
+	if kept == 0 {
+		s.documents--
+	}
+}
+
+// of returns the slots of some documents; nil is all.
+func (s *slots) of(docs *roaring.Bitmap) *roaring.Bitmap {
+	if docs == nil {
+		return nil
+	}
+	var numbers []uint32
+	for it := docs.Iterator(); it.HasNext() && int(it.PeekNext()) < len(s.first.Items); {
+		for number := s.first.Items[it.Next()]; number != none; number = s.all.Items[number].next {
+			numbers = append(numbers, number)
+		}
+	}
+	slices.Sort(numbers)
+	return roaring.BitmapOf(numbers...)
+}

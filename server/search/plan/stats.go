@@ -1,0 +1,63 @@
+package plan
+
+import (
+	"valkey/server/search/schema"
+)
+
+// Bytes returns the memory in use.
+func (x *Fields) Bytes() int {
+	n := x.arena.Used() + int(x.all.GetSizeInBytes()) + x.scores.Bytes() + x.text.Bytes()
+	for i := range x.fields {
+		f := &x.fields[i]
+		n += f.sortKeys.column.Bytes() + int(f.missing.GetSizeInBytes()+f.empty.GetSizeInBytes())
+		switch {
+		case f.tags != nil:
+			n += f.tags.HeapBytes()
+		case f.numbers != nil:
+			n += f.numbers.HeapBytes()
+		case f.vectors != nil:
+			n += f.vectors.bytes()
+		case f.places != nil:
+			n += f.places.HeapBytes()
+		}
+	}
+	return n
+}
+
+// Stats describe the contents of the indexes.
+type Stats struct {
+	Documents          int
+	Failures           int // changes of documents that had a value which did not fit
+	Terms, Occurrences int // of words
+	Unlinked           int // vectors that are not in their graphs yet
+	Fields             []FieldStats
+}
+
+// FieldStats describe one field.
+type FieldStats struct {
+	Documents int // that have a value
+	Bytes     int // of those values, as they are indexed; TEXT fields share their index evenly
+}
+
+// Stats takes stock.
+func (x *Fields) Stats() Stats {
+	s := Stats{Documents: int(x.all.GetCardinality()), Failures: x.failures, Fields: make([]FieldStats, len(x.fields))}
+	s.Unlinked = x.Unlinked()
+	words := x.text.Stats()
+	s.Terms, s.Occurrences = words.Terms, words.Occurrences
+	for i, f := range x.schema.Fields {
+		switch index := &x.fields[i]; f.Type {
+		case schema.Tag:
+			s.Fields[i] = FieldStats{index.tags.Len(), index.tags.ValueBytes()}
+		case schema.Numeric:
+			s.Fields[i] = FieldStats{index.numbers.Len(), 8 * index.numbers.Len()}
+		case schema.Text:
+			s.Fields[i] = FieldStats{x.text.FieldLen(f.TextNumber), words.Bytes / len(x.texts)}
+		case schema.Vector:
+			s.Fields[i] = FieldStats{index.vectors.documents(), 4 * f.Vector.Dimensions * index.vectors.index.Len()}
+		case schema.Geo:
+			s.Fields[i] = FieldStats{index.places.Len(), index.places.ValueBytes()}
+		}
+	}
+	return s
+}

@@ -1,0 +1,198 @@
+package query
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"valkey/server/search/schema"
+	"valkey/server/search/vector"
+)
+
+// yieldsMax bounds the distances of ranges that a query names. Each takes the memory of a search.
+const yieldsMax = 32
+
+// knnWords are the parts of a vector clause as they were written; each but the field may name a parameter.
+type knnWords struct {
+	k, field, blob string
+	options        []attribute
+}
+
+// knnOptions are the options of a vector clause, with the attributes that mean the same.
+var knnOptions = map[string]string{
+	"AS": "yield_distance_as", "EF_RUNTIME": "ef_runtime", "HYBRID_POLICY": "hybrid_policy", "BATCH_SIZE": "batch_size",
+}
+
+// knn reads a vector clause with its attributes, behind the arrow.
+func (p *parser) knn() (*KNN, error) {
+	clause := strings.Trim(p.rest(), blanks)
+	p.at = len(p.source)
+	if inner, behind, closed := strings.Cut(clause, "]"); closed && (&scanner{source: behind}).seesArrow() {
+		clause, p.scanner = inner+"]", scanner{source: behind}
+	}
+	w, err := splitKNN(clause)
+	if err != nil {
+		return nil, errClause(clause, err)
+	}
+	knn := &KNN{Field: p.schema.Field(w.field), As: "__" + w.field + "_score", EF: -1}
+	switch {
+	case knn.Field == nil:
+		return nil, ErrNoField(w.field)
+	case knn.Field.Type != schema.Vector:
+		return nil, errNoVector(w.field)
+	}
+	if err := p.fillKNN(knn, w); err != nil {
+		return nil, errClauseValue(err)
+	}
+	if knn.EF >= 0 {
+		err = schema.Positive("`EF_RUNTIME`", knn.EF, p.limits.EF)
+	}
+	knn.EF = max(knn.EF, 0)
+	if knn.K == 0 && p.Redis {
+		return knn, err
+	}
+	return knn, cmp.Or(err, schema.Positive("KNN parameter", knn.K, p.limits.K))
+}
+
+func splitKNN(clause string) (w knnWords, err error) {
+	switch {
+	case clause == "":
+		return w, errNoClause
+	case !strings.HasSuffix(clause, "]"):
+		return w, errClauseEnd(clause[len(clause)-1:])
+	case clause[0] != '[':
+		return w, errClauseStart(clause[:1])
+	}
+	args := schema.Args{Words: strings.Fields(clause[1 : len(clause)-1])}
+	if args.More() && !args.Take("KNN") {
+		return w, errNoKNN(args.Words[0])
+	}
+	if len(args.Words) < len(errsShortClause) {
+		return w, errsShortClause[len(args.Words)]
+	}
+	field, isField := strings.CutPrefix(args.Words[2], "@")
+	if field == "" || !isField {
+		return w, errVectorName(args.Words[2])
+	}
+	w.k, w.field, w.blob = args.Words[1], unescape(field), args.Words[3]
+	for args.At = len(errsShortClause); args.More(); {
+		option, _ := args.Next()
+		a := attribute{name: knnOptions[strings.ToUpper(option)]}
+		if a.name == "" {
+			return w, errArgument(option)
+		}
+		if a.value, err = args.Next(); err != nil {
+			return w, errNoValue(strings.ToUpper(option))
+		}
+		w.options = append(w.options, a)
+	}
+	return w, nil
+}
+
+func (p *parser) fillKNN(knn *KNN, w knnWords) (err error) {
+	if w.k, err = p.value(w.k); err != nil {
+		return err
+	}
+	if knn.K, err = schema.Count(w.k); err != nil {
+		return err
+	}
+	for _, a := range w.options {
+		if a.value, err = p.value(a.value); err != nil {
+			return err
+		}
+		if _, err := knn.set(a); err != nil {
+			return err
+		}
+	}
+	list, err := p.attributes()
+	if err != nil {
+		return err
+	}
+	for _, a := range list {
+		if err := a.check(knn.set(a)); err != nil {
+			return err
+		}
+	}
+	p.skipBlanks()
+	if p.more() {
+		return errArgument(p.rest())
+	}
+	knn.Vector, err = p.vector(knn.Field, w.blob)
+	return err
+}
+
+// set takes an option. Those that say how to apply a filter, or how few neighbours a shard may return, are checked and
+// not followed: the index chooses by the filter's size, and every shard returns all.
+func (knn *KNN) set(a attribute) (known bool, err error) {
+	switch a.name {
+	case "yield_distance_as":
+		knn.As = cmp.Or(a.value, knn.As)
+	case "ef_runtime":
+		knn.EF, err = schema.Count(a.value)
+	case "hybrid_policy":
+		_, err = (&schema.Args{Words: []string{a.value}}).OneOf("ADHOC_BF", "BATCHES")
+	case "batch_size":
+		_, err = schema.Count(a.value)
+	case "shard_k_ratio":
+		_, err = schema.Amount(a.value, 1)
+	default:
+		return false, nil
+	}
+	return true, err
+}
+
+// vector decodes the blob that a word names.
+func (p *parser) vector(f *schema.Field, word string) ([]float32, error) {
+	blob, err := p.value(word)
+	if err != nil {
+		return nil, err
+	}
+	element, _ := vector.ElementNamed(f.Vector.Element)
+	if want := element.Bytes() * f.Vector.Dimensions; len(blob) != want {
+		return nil, errBlobSize(len(blob), want)
+	}
+	v, err := element.Decode(nil, []byte(blob))
+	if slices.ContainsFunc(v, func(x float32) bool { return x-x != 0 }) {
+		return nil, errNotFinite
+	}
+	return v, err
+}
+
+// vectorRange makes a node of VECTOR_RANGE, a radius and a vector.
+func (p *parser) vectorRange(f *schema.Field, words []string) (*Node, error) {
+	if len(words) != 3 || !strings.EqualFold(words[0], "VECTOR_RANGE") {
+		return nil, errVectorRange
+	}
+	radius, err := p.number(words[1])
+	if err != nil {
+		return nil, err
+	}
+	if radius < 0 && f.Vector.Metric != "IP" { // only an inner product gives a distance below 0
+		return nil, errNegativeRadius
+	}
+	within := &Within{Radius: float32(min(radius, math.MaxFloat32)), Epsilon: f.Vector.Epsilon}
+	if within.Vector, err = p.vector(f, words[2]); err != nil {
+		return nil, err
+	}
+	p.query.ranges++
+	return &Node{Op: VectorRange, Field: f, Within: within}, p.count(1)
+}
+
+func (p *parser) setWithin(n *Node, a attribute) (known bool, err error) {
+	switch a.name {
+	case "yield_distance_as":
+		if !slices.Contains(p.query.Yields, n) {
+			p.query.Yields = append(p.query.Yields, n)
+		}
+		n.Within.As = a.value
+		if len(p.query.Yields) > yieldsMax {
+			err = errTooManyYields(yieldsMax)
+		}
+	case "epsilon":
+		n.Within.Epsilon, err = schema.Amount(a.value, math.MaxFloat32)
+	default:
+		return false, nil
+	}
+	return true, err
+}

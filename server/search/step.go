@@ -1,0 +1,78 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+
+	"valkey/server/engine/gate"
+)
+
+// schedule has an index stepped.
+func (r *Registry) schedule(ix *Index) {
+	if !ix.busy {
+		ix.busy = true
+		r.busy = append(r.busy, ix)
+	}
+}
+
+// Step does a slice of the work that changes have left. The indexes take turns, so its cost does not grow with them.
+func (r *Registry) Step() (nextMs int64, more bool) {
+	e := r.server
+	r.recountAll()
+	r.followTopology()
+	if len(r.busy) == 0 || e.Gates.Any(gate.Loading) {
+		e.Gates.Set(r.lagging, false)
+		r.paused = false
+		return 0, false
+	}
+	r.writers.resize(r.Writers())
+	r.paused = slices.ContainsFunc(r.busy, func(ix *Index) bool { return ix.backfill.active() }) && !e.Evictor.MakeRoom()
+	end, steps := e.Front.Monotonic()+cmp.Or((e.Front.LastNs-e.Front.BatchNs)/2, int64(idleSlice)), 0
+	over := func() bool {
+		steps++
+		return steps >= sliceSteps || e.Front.Monotonic() >= end
+	}
+	crowded, state := r.crowded(), idle
+	for n := len(r.busy); n > 0 && state != working; n-- {
+		ix := r.busy[0]
+		state = ix.step(over)
+		r.recount(ix)
+		r.busy, ix.busy = slices.Delete(r.busy, 0, 1), state != idle
+		if ix.busy {
+			r.busy = append(r.busy, ix)
+		}
+		if state == waiting && (ix.filling.Len() > 0 || !r.paused) {
+			nextMs = e.NowMs() + 1
+		}
+	}
+	if state == working {
+		nextMs = e.NowMs() + 1
+		more = !crowded || slices.ContainsFunc(r.busy, func(ix *Index) bool { return !ix.onlyBackfills() })
+	}
+	if e.Gates.Any(r.lagging) {
+		e.Gates.Set(r.lagging, slices.ContainsFunc(r.busy, (*Index).behind))
+	}
+	return nextMs, more
+}
+
+// recountAll counts what the workers have changed, now and then.
+func (r *Registry) recountAll() {
+	now, before := r.server.NowMs(), r.bytes
+	if age := now - r.countedMs; age >= 0 && age < recountMs {
+		return
+	}
+	r.countedMs = now
+	r.recount(r.all...)
+	if r.bytes > before { // no command may come that would make room
+		r.server.Evictor.Start()
+	}
+}
+
+// crowded reports whether batches of commands follow each other closely. Each Step that has work calls it once.
+func (r *Registry) crowded() bool {
+	e := r.server
+	if e.Front.LastNs > e.Front.BatchNs {
+		r.commandsNs = [2]int64{r.commandsNs[1], e.Front.BatchNs}
+	}
+	return r.commandsNs[0] > 0 && e.Front.BatchNs-r.commandsNs[0] < int64(crowdedSpan)
+}

@@ -1,0 +1,82 @@
+package text
+
+import (
+	"math"
+	"slices"
+	"strings"
+)
+
+// Scorer is a formula for how well a document matches. The formulas are those of Redis 8.
+type Scorer uint8
+
+// The scorers.
+const (
+	BM25Std      Scorer = iota // Okapi BM25
+	BM25StdNorm                // divided by the best score
+	BM25StdTanh                // brought below 1 by tanh
+	BM25                       // Redis's older variant, which ignores a document's length
+	TFIDF                      // divided by the frequency of the document's most frequent word
+	TFIDFDocNorm               // divided by the document's length
+	DisMax                     // frequencies: the sum for an And, the greatest for an Or
+	DocScore                   // the document's own score
+)
+
+var scorerNames = []string{
+	"BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE",
+}
+
+// ParseScorer returns the scorer of a name in any case.
+func ParseScorer(name string) (s Scorer, ok bool) {
+	i := slices.Index(scorerNames, strings.ToUpper(name))
+	return Scorer(max(i, 0)), i >= 0
+}
+
+func (s Scorer) String() string { return scorerNames[s] }
+
+func (s Scorer) isOkapi() bool { return s <= BM25StdTanh }
+
+const (
+	// k1 is how slowly repetitions of a word stop counting. Redis has it and k1 + 1 in single precision.
+	k1        = float64(float32(1.2))
+	k1PlusOne = float64(float32(k1 + 1))
+	// lengthShare is BM25's b: how much of a frequency is set against the document's length.
+	lengthShare    = 0.75
+	oldLengthShare = 0.5
+	// stemShare is the share of a field's weight with which a word counts for its stem.
+	stemShare = 0.2
+
+	defaultTanhFactor = 4
+)
+
+// idf returns the inverse document frequency of a term that some of all documents have.
+func (s Scorer) idf(some, all int) float64 {
+	switch {
+	case s.isOkapi():
+		return math.Log(1 + (float64(max(all-some, 0))+0.5)/(float64(some)+0.5))
+	case s == DisMax:
+		return 1
+	}
+	return math.Logb(1 + float64(all+1)/float64(max(some, 1)))
+}
+
+// damping returns the frequency at which a term has half of its greatest score, for the scorers that have a greatest.
+func (s Scorer) damping(length, meanLength float64) float64 {
+	switch {
+	case s == BM25:
+		return k1 * (1 - oldLengthShare + oldLengthShare*meanLength)
+	case meanLength == 0:
+		return k1
+	}
+	return k1 * (1 - lengthShare + lengthShare*length/meanLength)
+}
+
+// term returns the score of one term.
+func (s Scorer) term(idf, frequency, damping float64) float64 {
+	switch {
+	case s.isOkapi():
+		return idf * frequency * k1PlusOne / (frequency + damping)
+	case s == BM25:
+		return idf * frequency / (frequency + damping)
+	}
+	return idf * frequency
+}

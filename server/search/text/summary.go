@@ -1,0 +1,131 @@
+package text
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Rendering is HIGHLIGHT and SUMMARIZE for one field. The caller bounds the length of its strings.
+type Rendering struct {
+	NoStem bool // of the field
+
+	Highlight   bool
+	Open, Close string // stand around each word that matches
+
+	Summarize bool
+	Fragments int    // at most
+	Words     int    // around the matches of a fragment
+	Separator string // follows each fragment
+}
+
+const (
+	// wordBytes turns the words of a summary into bytes, as Redis does.
+	wordBytes = 6
+	// fragmentGapBytes is the most text between two matches of one fragment.
+	fragmentGapBytes = 8 * wordBytes
+)
+
+// Render returns the value of a field with its matches highlighted, or its summary: the fragments that have the most
+// different words of the query, in the order of the text. Without a match, the summary is the beginning.
+func (m *Marker) Render(value string, field int, r Rendering) string {
+	if !r.Highlight {
+		r.Open, r.Close = "", ""
+	}
+	marks := m.find(value, field, r.NoStem)
+	var b strings.Builder
+	if !r.Summarize {
+		r.write(&b, value, Extent{0, len(value)}, marks)
+		return b.String()
+	}
+	words := min(r.Words, len(value))
+	if len(marks) == 0 {
+		head := m.wholeWords(value, Extent{}, Extent{0, min(r.Fragments, len(value)) * words * wordBytes})
+		r.write(&b, value, head, nil)
+		return b.String()
+	}
+	fragments, written := bestFragments(marks, r.Fragments, words*wordBytes), 0
+	for i, f := range fragments {
+		core, context := Extent{f[0].Start, f[len(f)-1].End}, words/2*wordBytes
+		room := Extent{max(core.Start-context, written), core.End + context}
+		if i+1 < len(fragments) {
+			room.End = min(room.End, fragments[i+1][0].Start)
+		}
+		shown := m.wholeWords(value, core, room)
+		first, _ := slices.BinarySearchFunc(marks, shown.Start, func(k mark, at int) int { return k.Start - at })
+		r.write(&b, value, shown, marks[first:])
+		b.WriteString(r.Separator)
+		written = shown.End
+	}
+	return b.String()
+}
+
+// bestFragments cuts marks into runs that begin within some bytes, and returns the best n of those in order.
+func bestFragments(marks []mark, n, bytes int) (best [][]mark) {
+	type fragment struct{ from, to, patterns int }
+	var all []fragment
+	seenIn := map[int]int{} // by pattern: the last fragment that has it, from 1
+	for i, k := range marks {
+		if i == 0 || k.Start-marks[i-1].End > fragmentGapBytes || k.Start-marks[all[len(all)-1].from].Start > bytes {
+			all = append(all, fragment{from: i})
+		}
+		f := &all[len(all)-1]
+		f.to = i + 1
+		if seenIn[k.pattern] != len(all) {
+			seenIn[k.pattern] = len(all)
+			f.patterns++
+		}
+	}
+	slices.SortFunc(all, func(a, b fragment) int { return cmp.Or(b.patterns-a.patterns, a.from-b.from) })
+	all = all[:min(n, len(all))]
+	slices.SortFunc(all, func(a, b fragment) int { return a.from - b.from })
+	for _, f := range all {
+		best = append(best, marks[f.from:f.to])
+	}
+	return best
+}
+
+// wholeWords widens a part of a value by the words that lie wholly within some room around it.
+func (m *Marker) wholeWords(value string, part, room Extent) Extent {
+	// A margin of the longest character shows whether a word goes on beyond the room.
+	const margin = 4
+	offset := max(room.Start-margin, 0)
+	text := []byte(value[offset:min(room.End+margin, len(value))])
+	var word []byte
+	for i := 0; i < len(text); {
+		var w Extent
+		word, w, i = m.lexer.nextWord(word[:0], text, i)
+		if len(word) > 0 && offset+w.Start >= room.Start && offset+w.End <= room.End {
+			part = Extent{min(part.Start, offset+w.Start), max(part.End, offset+w.End)}
+		}
+	}
+	return part
+}
+
+// write writes a part of a value, with tags around those of the first marks that lie in it.
+func (r *Rendering) write(b *strings.Builder, value string, part Extent, marks []mark) {
+	at := part.Start
+	for _, k := range marks {
+		if k.End > part.End {
+			break
+		}
+		r.writeText(b, value[at:k.Start])
+		b.WriteString(r.Open + value[k.Start:k.End] + r.Close)
+		at = k.End
+	}
+	r.writeText(b, value[at:part.End])
+}
+
+// writeText writes what lies between marks. In a summary, each run of white space is one space.
+func (r *Rendering) writeText(b *strings.Builder, text string) {
+	for r.Summarize {
+		i := strings.IndexFunc(text, unicode.IsSpace)
+		if i < 0 {
+			break
+		}
+		b.WriteString(text[:i] + " ")
+		text = strings.TrimLeftFunc(text[i:], unicode.IsSpace)
+	}
+	b.WriteString(text)
+}

@@ -1,0 +1,88 @@
+package text
+
+import (
+	"math"
+	"slices"
+)
+
+// This file has the divisors of TFIDF and of the older BM25. They read the whole record of the document being scored.
+
+// greatestFrequency returns the frequency of the document's most frequent word, over all fields.
+func (r *ranker) greatestFrequency() (greatest float64) {
+	uses, positions := body(r.ix.arena, r.ix.recordOf(r.doc))
+	r.stops(len(uses))
+	for _, u := range uses {
+		sum := 0.0
+		for p := u.posting; p != 0; p = r.ix.posting(p).next { // the word's first use sums all of them
+			if i := findUse(uses, p); i >= 0 {
+				sum += float64(frequencyOf(uses, positions, i)) * r.ix.options.Fields[r.ix.posting(p).field].repeats(1)
+			}
+		}
+		greatest = max(greatest, sum)
+	}
+	return greatest
+}
+
+// spread returns how far apart the parts of the query stand in the document: the root of the summed squares of the
+// least distances between each part and the next, rounded down. Fields count as one text.
+func (r *ranker) spread() float64 {
+	if len(r.root.children) < 2 {
+		return 1
+	}
+	hasPositions := !r.ix.options.NoOffsets
+	if hasPositions {
+		r.joinFields(r.doc)
+		defer r.splitFields()
+	}
+	parts, squares := 0, 0.0
+	var previous []int
+	for _, child := range r.root.children {
+		if !child.matched {
+			continue
+		}
+		parts++
+		if !hasPositions {
+			continue
+		}
+		if places := r.appendPlaces(nil, child); len(places) > 0 {
+			slices.Sort(places)
+			if previous != nil {
+				d := float64(leastDistance(previous, places))
+				squares += d * d
+			}
+			previous = places
+		}
+	}
+	if squares == 0 {
+		return float64(max(parts-1, 1))
+	}
+	return math.Floor(math.Sqrt(squares))
+}
+
+// appendPlaces appends where the words stand by which a node has matched.
+func (r *ranker) appendPlaces(places []int, n *node) []int {
+	if !n.matched {
+		return places
+	}
+	for _, child := range n.children {
+		places = r.appendPlaces(places, child)
+	}
+	n.spans = n.spans[:0]
+	r.readSpans(n, r.doc)
+	for _, s := range n.spans {
+		places = append(places, int(s.start))
+	}
+	return places
+}
+
+// leastDistance returns the least difference between numbers of two sorted lists.
+func leastDistance(a, b []int) int {
+	least := math.MaxInt
+	for len(a) > 0 && len(b) > 0 {
+		if a[0] > b[0] {
+			a, b = b, a
+		}
+		least, a = min(least, b[0]-a[0]), a[1:]
+	}
+	return least
+}

@@ -1,0 +1,237 @@
+package search
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"valkey/frontend/resp"
+	"valkey/server/search/schema"
+)
+
+// In a cluster each change of a definition is stamped with its time, and a drop leaves a tombstone. So two nodes can
+// tell which of them has missed a change. Outside a cluster there are no stamps.
+
+// Subject is what a version is of: an alias, a list, or an index with certain prefixes. One of that name over other
+// prefixes is another subject, so no change reaches beyond the keys that its user was allowed to write.
+type Subject struct{ Name, Scope string }
+
+const aliasScope = "alias"
+
+// AliasSubject returns the subject of an alias.
+func AliasSubject(alias string) Subject { return Subject{alias, aliasScope} }
+
+// IndexSubject returns the subject of an index.
+func IndexSubject(s *schema.Schema) Subject {
+	return Subject{s.Name, digestOf(slices.Sorted(slices.Values(s.Prefixes)))}
+}
+
+// IsAlias reports whether the subject is an alias.
+func (s Subject) IsAlias() bool { return s.Scope == aliasScope }
+
+// IsIndex reports whether the subject is an index.
+func (s Subject) IsIndex() bool { return !s.IsAlias() && !s.IsList() }
+
+func digestOf(words []string) string {
+	sum := sha256.Sum256(resp.AppendCommand(nil, words...))
+	return hex.EncodeToString(sum[:sha256.Size/2])
+}
+
+// Version is a subject as it has been since some time.
+type Version struct {
+	Subject
+	Ms    int64    // Unix time; 0 for a definition from outside a cluster, or from a release without stamps
+	Words []string // the arguments of FT.CREATE, the name of an alias's index, or a list; none for a tombstone
+}
+
+// IsTombstone reports whether the subject was dropped.
+func (v Version) IsTombstone() bool { return len(v.Words) == 0 }
+
+// Tombstone returns the earliest version that ends this one. It is the same on every node.
+func (v Version) Tombstone() Version { return Version{Subject: v.Subject, Ms: v.Ms} }
+
+// Supersedes reports whether a version replaces another of its subject.
+func (v Version) Supersedes(o Version) bool {
+	switch {
+	case v.Ms != o.Ms:
+		return v.Ms > o.Ms
+	case v.IsTombstone() || o.IsTombstone():
+		return !o.IsTombstone()
+	}
+	return slices.Compare(v.Words, o.Words) > 0
+}
+
+// Outranks reports whether an index keeps its name against another over other prefixes. The first one does, as if the
+// second had been refused. One without a stamp is a leftover.
+func (v Version) Outranks(o Version) bool {
+	if (v.Ms == 0) != (o.Ms == 0) {
+		return o.Ms == 0
+	}
+	return v.compare(o) < 0
+}
+
+func (v Version) compare(o Version) int {
+	return cmp.Or(cmp.Compare(v.Ms, o.Ms), strings.Compare(v.Name, o.Name), strings.Compare(v.Scope, o.Scope))
+}
+
+// AppendVersions appends the form in which nodes send versions: name, scope, time, the number of words, and those.
+func AppendVersions(words []string, versions []Version) []string {
+	for _, v := range versions {
+		words = append(words, v.Name, v.Scope, strconv.FormatInt(v.Ms, 10), strconv.Itoa(len(v.Words)))
+		words = append(words, v.Words...)
+	}
+	return words
+}
+
+// ParseVersions reads that form.
+func ParseVersions(words []string) (versions []Version, err error) {
+	for len(words) > 0 {
+		const head = 4
+		if len(words) < head {
+			return nil, errVersion
+		}
+		v, err := parseHead(words[0], words[1], words[2])
+		n, errCount := strconv.Atoi(words[3])
+		if words = words[head:]; err != nil || errCount != nil || n < 0 || n > len(words) {
+			return nil, errVersion
+		}
+		v.Words, words = slices.Clone(words[:n]), words[n:]
+		versions = append(versions, v)
+	}
+	return versions, nil
+}
+
+func parseHead(name, scope, ms string) (Version, error) {
+	const msBits = 62 // leaves room for later versions
+	n, err := strconv.ParseUint(ms, 10, msBits)
+	if err != nil || strings.Contains(scope, " ") {
+		return Version{}, errVersion
+	}
+	return Version{Subject: Subject{name, scope}, Ms: int64(n)}, nil
+}
+
+// stamp is what is kept of a version beside the definition itself.
+type stamp struct {
+	ms        int64
+	tombstone bool
+}
+
+// Version returns the present version of a subject, if there is one.
+func (r *Registry) Version(db int, s Subject) (v Version, known bool) {
+	st := r.stamps[db][s]
+	v = Version{Subject: s, Ms: st.ms, Words: r.List(db, s)}
+	if ix := r.Aliased(db, s.Name); ix != nil && s.IsAlias() {
+		v.Words = []string{ix.Schema.Name}
+	} else if ix := r.Named(db, s.Name); ix != nil && ix.subject == s {
+		v.Words = ix.Schema.Words
+	}
+	if st.tombstone && !v.IsTombstone() { // a primary without stamps has created it again
+		v.Ms++
+	}
+	return v, st.tombstone || !v.IsTombstone()
+}
+
+// Versions returns those of a database, oldest first.
+func (r *Registry) Versions(db int) (versions []Version) {
+	subjects := map[Subject]stamp{}
+	maps.Copy(subjects, r.stamps[db])
+	for s := range r.lists[db] {
+		subjects[s] = stamp{}
+	}
+	if c := r.dbs[db]; c != nil {
+		for _, ix := range c.byName {
+			subjects[ix.subject] = stamp{}
+		}
+		for alias := range c.aliases {
+			subjects[AliasSubject(alias)] = stamp{}
+		}
+	}
+	for s := range subjects {
+		if v, known := r.Version(db, s); known {
+			versions = append(versions, v)
+		}
+	}
+	slices.SortFunc(versions, Version.compare)
+	return versions
+}
+
+// Digest is equal on two nodes if the versions of a database are.
+func (r *Registry) Digest(db int) string {
+	if r.digests[db] == "" {
+		r.digests[db] = digestOf(AppendVersions(nil, r.Versions(db)))
+	}
+	return r.digests[db]
+}
+
+// Databases returns those that may have a version, in order.
+func (r *Registry) Databases() []int {
+	dbs := slices.AppendSeq(slices.Collect(maps.Keys(r.dbs)), maps.Keys(r.stamps))
+	dbs = slices.AppendSeq(dbs, maps.Keys(r.lists))
+	slices.Sort(dbs)
+	return slices.Compact(dbs)
+}
+
+// Stamp notes the time of a version, whose definition the caller has made or removed.
+func (r *Registry) Stamp(db int, v Version) { r.setStamp(db, v.Subject, stamp{v.Ms, v.IsTombstone()}) }
+
+func (r *Registry) setStamp(db int, s Subject, st stamp) {
+	if !r.server.Config.ClusterEnabled {
+		return
+	}
+	if r.stamps[db] == nil {
+		r.stamps[db] = map[Subject]stamp{}
+	}
+	r.stamps[db][s] = st
+	r.server.Gates.Set(r.stamped, true)
+	clear(r.digests)
+	if st.tombstone && len(r.stamps[db]) > tombstonesMax {
+		r.forgetTombstone(db)
+	}
+}
+
+// forgetTombstone removes the oldest one if there are too many. Every node chooses the same.
+func (r *Registry) forgetTombstone(db int) {
+	var oldest Version
+	n := 0
+	for s, st := range r.stamps[db] {
+		if !st.tombstone {
+			continue
+		}
+		if v := (Version{Subject: s, Ms: st.ms}); n == 0 || v.compare(oldest) < 0 {
+			oldest = v
+		}
+		n++
+	}
+	if n > tombstonesMax {
+		delete(r.stamps[db], oldest.Subject)
+	}
+}
+
+// stampMark begins the argument of a stamp's command.
+const stampMark = "\x00stamp "
+
+// StampCommand returns what carries the stamp of a version to replicas and files. A replica of a release without
+// stamps must be able to run it, so it has the form of a drop, of an index that does not exist.
+func StampCommand(v Version) []string {
+	return []string{"FT._SHARD", "DROP", fmt.Sprintf("%s%d %t %s %s", stampMark, v.Ms, v.IsTombstone(), v.Scope, v.Name)}
+}
+
+// ReplayStamp notes the stamp in the argument of such a command, and reports whether it has one.
+func (r *Registry) ReplayStamp(db int, argument string) bool {
+	const parts = 4
+	rest, marked := strings.CutPrefix(argument, stampMark)
+	words := strings.SplitN(rest, " ", parts)
+	if !marked || len(words) != parts {
+		return false
+	}
+	v, err := parseHead(words[3], words[2], words[0])
+	if err == nil {
+		r.setStamp(db, v.Subject, stamp{v.Ms, words[1] == "true"})
+	}
+	return err == nil
+}
