@@ -44,7 +44,8 @@ func (l *loop) tell(e core.Event) {
 	if a := l.incoming[e.Peer]; a != nil && e.Kind == core.EventRefused {
 		_ = a.conn.Close() // whoever sends what no member does has to dial again
 	}
-	if key := string(e.Kind) + e.Peer; repeats[e.Kind] {
+	key := string(e.Kind) + e.Peer
+	if repeats[e.Kind] {
 		if at, ok := l.told[key]; ok && now-at < tellEvery {
 			return
 		}

@@ -244,6 +244,8 @@ func (n *node) act(e core.Effects) {
 		if ev.Kind == core.EventRefounded && f.stranded { // one group may take the place of the old one
 			f.stranded, f.formed[ev.Group] = false, n.id
 			f.replaced++
+		} else if ev.Kind == core.EventRefounded {
+			f.recovered(n)
 		}
 	}
 	for _, g := range n.Node.Announcement().Retired {
@@ -253,10 +255,32 @@ func (n *node) act(e core.Effects) {
 		}
 	}
 	if s := n.Node.Status(f.Now); s.Formed {
-		if f.formed[s.Group] = n.id; len(f.formed) > 1+f.replaced+len(f.dissolved) && !f.forced {
+		n.NoteStall(s)
+		f.formed[s.Group] = n.id
+		if len(f.formed) > 1+f.replaced+len(f.dissolved) && !f.forced {
 			f.t.Fatalf("%v: two groups were formed: %v\n%s", f.Now, f.formed, f.describe())
 		}
 	}
+}
+
+// recovered lets a survivor's new group take the place of one that is beyond repair. The new group has to keep every
+// acknowledged entry that a running survivor has applied.
+func (f *fleet) recovered(n *node) {
+	survivors, beyondRepair := n.Survivors(func(id string) *virtual.Member {
+		if o := f.node(id); !o.left {
+			return &o.Member
+		}
+		return nil
+	})
+	if !beyondRepair {
+		return
+	}
+	f.dissolved[n.Stall.Group] = true
+	maps.DeleteFunc(f.acked, func(data string, _ quorum.GroupID) bool {
+		return !slices.ContainsFunc(f.nodes, func(o *node) bool {
+			return o.Up && slices.Contains(survivors, &o.Member) && o.machine.have[data]
+		})
+	})
 }
 
 // store puts a write on the disk.
@@ -282,7 +306,8 @@ func (n *node) crash() {
 	}
 	n.mem = n.mem.CrashClone(torn)
 	for _, p := range f.nodes {
-		if delete(p.linked, n.id); !f.cut[[2]string{n.id, p.id}] {
+		delete(p.linked, n.id)
+		if !f.cut[[2]string{n.id, p.id}] {
 			p.Arrive(f.Delay(), core.LinkDown{ID: n.id})
 		}
 	}
@@ -337,7 +362,8 @@ func (f *fleet) whole() bool {
 			continue
 		}
 		s := f.status(n)
-		if here++; !s.Formed || s.Group != want.Group || s.Leader != l.id || !s.InContact || s.Applied != want.Applied {
+		here++
+		if !s.Formed || s.Group != want.Group || s.Leader != l.id || !s.InContact || s.Applied != want.Applied {
 			return false
 		}
 	}

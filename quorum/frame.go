@@ -91,7 +91,8 @@ func decodeGreeting(b []byte) (g greeting, err error) {
 	}
 	form, purpose, rest := b[0], int(b[1]), b[2:]
 	var whole bool
-	if g.from, rest, whole = cutName(rest); form > greetingForm {
+	g.from, rest, whole = cutName(rest)
+	if form > greetingForm {
 		return g, errTooNew
 	}
 	if whole {
@@ -100,7 +101,8 @@ func decodeGreeting(b []byte) (g greeting, err error) {
 	if form != greetingForm || !whole || len(rest) > 0 || g.from == "" {
 		return greeting{}, errFrame
 	}
-	if g.snapshot = purpose == purposeSnapshot; purpose > WireLegacy {
+	g.snapshot = purpose == purposeSnapshot
+	if purpose > WireLegacy {
 		g.version = purpose
 	}
 	return g, nil

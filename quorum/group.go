@@ -29,7 +29,7 @@ type Group struct {
 
 	inbox   chan core.Input   // messages and requests; full, it makes links and callers wait
 	calls   chan func()       // run by the loop
-	arrived chan incoming     // connections that Accept hands over; full, it closes them
+	arrived chan incoming     // connections that Accept passes in; full, it closes them
 	writes  chan []wire.Batch // at most one, as the node has at most one under way
 	written chan struct{}
 	done    chan struct{} // closed when Run has ended

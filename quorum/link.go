@@ -68,7 +68,8 @@ func (l *loop) relink() {
 		if p.ID != "" || addrs[p.Addr] {
 			continue
 		}
-		if addrs[p.Addr] = true; l.probes[p.Addr] == nil {
+		addrs[p.Addr] = true
+		if l.probes[p.Addr] == nil {
 			l.probes[p.Addr] = l.dialling(p)
 		}
 		wanted[p.Addr] = true
@@ -233,7 +234,8 @@ func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{},
 	defer idle.Stop()
 	var frame []byte
 	for {
-		if idle.Stop(); keepalive {
+		idle.Stop()
+		if keepalive {
 			idle.Reset(time.Until(about(keepaliveAfter)))
 		}
 		var b []byte

@@ -34,6 +34,8 @@ const (
 
 	// sector is the unit in which a disk writes or does not.
 	sector = 512
+	// tornZerosMin is how many zeros at the end of a damaged frame show a torn write; a whole frame may end in fewer.
+	tornZerosMin = 4
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -206,7 +208,7 @@ func frameSum(head, payload []byte) uint32 {
 }
 
 // damaged tells a write that a crash tore, which nobody was told of, from damage. Only the last frame can be torn, as
-// each is synced before the next is written; and a tear leaves the end of the file missing, or sectors that are zero.
+// each is synced before the next is written; and a tear leaves the end of the file missing or zero, or zero sectors.
 func damaged(tail []byte, offset int64, number uint64) string {
 	for i := 1; ; i++ {
 		k := bytes.Index(tail[i:], []byte(frameMagic))
@@ -222,6 +224,9 @@ func damaged(tail []byte, offset int64, number uint64) string {
 				return "a later write is whole"
 			}
 		}
+	}
+	if bytes.HasSuffix(tail, make([]byte, tornZerosMin)) {
+		return ""
 	}
 	if len(tail) < frameHeader || uint64(binary.LittleEndian.Uint32(tail[12:])) > uint64(len(tail)-frameHeader) {
 		return ""

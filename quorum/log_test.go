@@ -147,6 +147,12 @@ func TestLogCutsATornWrite(t *testing.T) {
 			if got, _ = reopen(t, mem); fix(got) != fix(want) && (torn[n] != 0 || fix(got) != fix(show(l.state))) {
 				t.Fatalf("step %d, zeros after %d bytes:\n%s\nwant\n%s", step, n, got, want)
 			}
+			if zeros := strings.Repeat("\x00", len(torn)-n); len(zeros) >= tornZerosMin && torn[n:] != zeros {
+				place(t, mem, whole+torn[:n]+zeros)
+				if got, _ = reopen(t, mem); fix(got) != fix(want) {
+					t.Fatalf("step %d, zeros from byte %d to the write's end:\n%s\nwant\n%s", step, n, got, want)
+				}
+			}
 		}
 	}
 }

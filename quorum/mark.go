@@ -31,7 +31,8 @@ func (m *mark) open(fsys vfs.FS, name string) (durable uint64, err error) {
 		return 0, err
 	}
 	for m.size = len(b); len(b) >= markRecord; b = b[markRecord:] {
-		if n := binary.LittleEndian.Uint64(b); binary.LittleEndian.Uint32(b[8:]) == crc32.Checksum(b[:8], castagnoli) {
+		n := binary.LittleEndian.Uint64(b)
+		if binary.LittleEndian.Uint32(b[8:]) == crc32.Checksum(b[:8], castagnoli) {
 			durable = max(durable, n)
 		}
 	}
@@ -49,7 +50,8 @@ func (m *mark) set(number uint64) {
 	b := binary.LittleEndian.AppendUint64(nil, number)
 	b = binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 	n, err := m.file.Write(b)
-	if m.size += n; err != nil {
+	m.size += n
+	if err != nil {
 		m.size = markMax
 	}
 }

@@ -43,7 +43,7 @@ const (
 var (
 	// ErrNoQuorum says that a request was not accepted and will have no effect: no group yet, or no leader in reach.
 	ErrNoQuorum = core.ErrNoQuorum
-	// ErrUnknown says that a proposal was handed over and that its fate is not known: it may be applied yet.
+	// ErrUnknown says that a proposal was submitted and that its fate is not known: it may be applied yet.
 	ErrUnknown = core.ErrUnknown
 	// ErrNoMember says that no member of that name belongs to the group.
 	ErrNoMember = core.ErrNoMember

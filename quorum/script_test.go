@@ -250,7 +250,8 @@ func (s *script) news() {
 		if text == last && strings.Contains(text, ": message refused") {
 			continue
 		}
-		if last = text; !strings.Contains(text, ": new leader") && !strings.Contains(text, ": no leader") {
+		last = text
+		if !strings.Contains(text, ": new leader") && !strings.Contains(text, ": no leader") {
 			fmt.Fprintln(&s.out, "  "+text)
 		}
 	}

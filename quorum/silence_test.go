@@ -27,7 +27,8 @@ func (c *lossy) Write(b []byte) (int, error) {
 }
 
 func (c *lossy) Close() error {
-	if c.closed.Store(true); c.dropped.Load() {
+	c.closed.Store(true)
+	if c.dropped.Load() {
 		return c.SetDeadline(time.Unix(1, 0))
 	}
 	return c.Conn.Close()
@@ -154,7 +155,8 @@ func TestSilentSnapshotIsGivenUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		if _, _ = io.Copy(io.Discard, conn); (time.Since(began) - idleTimeout).Abs() > time.Second/2 {
+		_, _ = io.Copy(io.Discard, conn)
+		if (time.Since(began) - idleTimeout).Abs() > time.Second/2 {
 			t.Errorf("the receiver waited %v", time.Since(began))
 		}
 

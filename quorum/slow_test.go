@@ -101,7 +101,8 @@ func TestStatusNamesTheDisksOfOthers(t *testing.T) {
 			}
 		}
 		n.propose("entry", 0, func(core.Answer) {})
-		if f.run(time.Second); f.status(n).Disk != quorum.DiskOK {
+		f.run(time.Second)
+		if f.status(n).Disk != quorum.DiskOK {
 			t.Errorf("blamed after a second\n%s", f.describe())
 		}
 		f.run(30 * time.Second)

@@ -107,7 +107,8 @@ func TestNewGroupNeverHasALegacyMember(t *testing.T) {
 			return s.leader() != nil
 		})
 		s.stop()
-		if a.start(); a.g.HasLegacyMember() {
+		a.start()
+		if a.g.HasLegacyMember() {
 			t.Error("after a restart")
 		}
 	})
@@ -117,7 +118,8 @@ func TestRollingUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, a, b, c := newLegacyShell(t)
 		defer s.stop()
-		if a.restart(); !a.g.HasLegacyMember() {
+		a.restart()
+		if !a.g.HasLegacyMember() {
 			t.Error("an upgraded member shuts the others out")
 		}
 		a.expectOlder("bc")
@@ -145,7 +147,8 @@ func TestRollingUpgrade(t *testing.T) {
 			p.expectOlder("")
 		}
 		s.stop()
-		if a.start(); a.g.HasLegacyMember() {
+		a.start()
+		if a.g.HasLegacyMember() {
 			t.Error("a restart after the upgrade lets the older version in again")
 		}
 
@@ -199,7 +202,8 @@ func TestIncompatiblePeerIsNamed(t *testing.T) {
 			if len(got) != 1 || got[0].Addr != "b" || !strings.Contains(got[0].String(), want) || len(a.log.about(want)) != 1 {
 				t.Errorf("%v; logged: %q", got, a.log.about("version"))
 			}
-			if time.Sleep(versionKept + time.Second); len(a.g.OtherVersions()) > 0 || a.g.HasLegacyMember() {
+			time.Sleep(versionKept + time.Second)
+			if len(a.g.OtherVersions()) > 0 || a.g.HasLegacyMember() {
 				t.Error("a peer that is gone is still named")
 			}
 		})

@@ -41,7 +41,8 @@ const (
 	errUnknown      = resp.Error("NOQUORUM The Sentinels' group has not answered in time, the request may be done yet")
 	errOlder        = resp.Error("ERR FORCE needs a group whose Sentinels all know it; upgrade the others")
 	errUnsupported  = resp.Error("ERR Not all Sentinels of the group can read this request, nothing was done")
-	errForcedTarget = resp.Error("ERR FORCE cannot be combined with TO")
+	errForcedTarget = resp.Error("ERR FORCE cannot be combined with TO unless the servers have two histories")
+	errTargetUsage  = resp.Error("ERR TO takes <host> <port> or <host>:<port>")
 	errPauseSeconds = resp.Error("ERR The time of a pause is a whole number of seconds from 1 to 31536000")
 	errPauseReason  = resp.Error("ERR The reason for a pause has at most 256 bytes")
 	errNoMember     = resp.Error("ERR No such member of the Sentinels' group; SENTINEL QUORUM MEMBERS shows their ids")
@@ -112,6 +113,7 @@ var refusals = []struct {
 	{monitor.ErrInProgress, errInProgress},
 	{monitor.ErrNoGoodReplica, errNoGoodReplica},
 	{monitor.ErrNoGoodPrimary, errNoGoodPrimary},
+	{monitor.ErrForcedTarget, errForcedTarget},
 	{monitor.ErrOlderMember, errOlder},
 	{monitor.ErrUnsupported, errUnsupported},
 	{monitor.ErrNoQuorum, errNoQuorum},

@@ -29,6 +29,13 @@ func (s *Sentinel) MyID() string {
 	return s.config.Sentinel.MyID
 }
 
+// Templated reports whether the sentinel has found its file replaced by a template.
+func (s *Sentinel) Templated() bool {
+	s.enter()
+	defer s.leave()
+	return s.templated
+}
+
 // Apply applies an entry at the next index, as the log does.
 func (s *Sentinel) Apply(data []byte) {
 	s.enter()

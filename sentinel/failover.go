@@ -3,6 +3,7 @@ package sentinel
 import (
 	"fmt"
 	"math"
+	"net"
 	"slices"
 	"strconv"
 
@@ -45,6 +46,9 @@ func (s *Sentinel) quorumReply(name string) (string, error) {
 	text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable) +
 		clause("A failover would wait some seconds: ", u.Why) + notes
 	st := s.group.Status()
+	if !st.Formed { // stock sentinels decide, so there are no votes to wait for
+		return text, nil
+	}
 	if bears := (st.Voters - 1) / 2; bears < (u.Usable-1)/2 {
 		text += clause("", warning.FewVotes.With(strconv.Itoa(st.Voters), strconv.Itoa(bears)).String())
 	}
@@ -66,37 +70,63 @@ var failoverSub = func() sentinelCommand {
 
 // failover answers FAILOVER once the group has agreed to it.
 func failover(c *call) error {
-	wish, words := monitor.StartFailover{Name: string(c.Argv[2])}, len(c.Argv)
-	_, known := c.s.monitor.Address(wish.Name)
-	targeted := words >= 6 && c.Is(words-3, "to")
-	if targeted {
-		words -= 3
+	wish := monitor.StartFailover{Name: string(c.Argv[2])}
+	var ways []int // the indexes of the words that are not about the target
+	for i := 3; i < len(c.Argv); i++ {
+		if !c.Is(i, "to") || i == len(c.Argv)-1 || wish.Target.Port != 0 {
+			ways = append(ways, i)
+			continue
+		}
+		target, words, err := parseTarget(c.Argv[i+1:])
+		if err != nil {
+			return err
+		}
+		wish.Target, i = target, i+words
 	}
-	wish.Coordinated, wish.Force = words == 4 && c.Is(3, "coordinated"), words == 4 && c.Is(3, "force")
-	switch {
-	case words > 4:
+	if len(ways) == 1 {
+		wish.Coordinated, wish.Force = c.Is(ways[0], "coordinated"), c.Is(ways[0], "force")
+	}
+	switch _, known := c.s.monitor.Address(wish.Name); {
+	case len(ways) > 1:
 		return session.ErrArity(c.Cmd)
 	case !known:
 		return errNoSuchPrimary
-	case words == 4 && !wish.Coordinated && !wish.Force:
+	case len(ways) == 1 && !wish.Coordinated && !wish.Force:
 		return errFailoverOption
-	case targeted && wish.Force:
-		return errForcedTarget
+	case wish.Force:
+		return c.force(wish)
 	}
-	if targeted {
-		host := string(c.Argv[words+1])
-		port, ok := integer.Parse(c.Argv[words+2])
-		if !ok || port < 1 || port > math.MaxUint16 {
-			return errPortNumber
-		} else if !hosts.IsHost(host, true) {
-			return errHost
-		}
-		wish.Target = ledger.Addr{Host: host, Port: int(port)}
-	}
-	return c.request(func(req uint64) monitor.Event {
+	return c.request(numbered(wish))
+}
+
+// numbered makes a wish into what request takes.
+func numbered(wish monitor.StartFailover) func(req uint64) monitor.Event {
+	return func(req uint64) monitor.Event {
 		wish.Req = req
 		return wish
-	})
+	}
+}
+
+// parseTarget reads what follows TO: a host and a port, or host:port as replicas are named. It returns how many words
+// that took.
+func parseTarget(args [][]byte) (target ledger.Addr, words int, err error) {
+	host, portText, err := net.SplitHostPort(string(args[0]))
+	switch {
+	case err == nil:
+		words = 1
+	case len(args) > 1:
+		host, portText, words = string(args[0]), string(args[1]), 2
+	default:
+		return target, 0, errTargetUsage
+	}
+	port, ok := integer.Parse([]byte(portText))
+	switch {
+	case !ok || port < 1 || port > math.MaxUint16:
+		return target, 0, errPortNumber
+	case !hosts.IsHost(host, true):
+		return target, 0, errHost
+	}
+	return ledger.Addr{Host: host, Port: int(port)}, words, nil
 }
 
 // isDown answers IS-PRIMARY-DOWN-BY-ADDR.
@@ -139,10 +169,10 @@ func simulate(c *call) error {
 		switch {
 		case c.Is(i, "crash-after-election"):
 			wish.AfterElection = true
-			c.s.log.Warn().Msg("Failure simulation: this Sentinel will crash after being elected to drive a failover")
+			c.s.log.Warn().Msg("SIMULATE-FAILURE is armed: the process will exit once it is chosen to drive a failover")
 		case c.Is(i, "crash-after-promotion"):
 			wish.AfterPromotion = true
-			c.s.log.Warn().Msg("Failure simulation: this Sentinel will crash after promoting a replica")
+			c.s.log.Warn().Msg("SIMULATE-FAILURE is armed: the process will exit once it has promoted a replica")
 		case c.Is(i, "help"):
 			c.Reply.Array(2)
 			c.Reply.BulkString("crash-after-election")

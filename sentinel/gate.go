@@ -92,7 +92,8 @@ func (g *gatekeeper) step() {
 func (g *gatekeeper) wake() {
 	g.s.enter()
 	defer g.s.leave()
-	if g.wakeAt = 0; !g.s.ended {
+	g.wakeAt = 0
+	if !g.s.ended {
 		g.step()
 	}
 }
@@ -104,7 +105,8 @@ func (g *gatekeeper) ask(question uint64) {
 		defer cancel()
 		return g.s.group.Confirm(ctx)
 	}, func(err error) {
-		if g.Answered(g.s.now(), question, err == nil); !g.s.ended {
+		g.Answered(g.s.now(), question, err == nil)
+		if !g.s.ended {
 			g.step()
 		}
 	})

@@ -34,7 +34,7 @@ func (s *Sentinel) join() error {
 		static = append(static, quorum.Peer{Addr: net.JoinHostPort(p.Host, strconv.FormatInt(p.Port, 10))})
 	}
 	o := quorum.Options{
-		FS: s.fs, Dir: s.config.File + ".quorum", ID: f.MyID, Addr: s.address(), Machine: machine{s},
+		FS: s.fs, Dir: s.folder(), ID: f.MyID, Addr: s.address(), Machine: machine{s},
 		Expect: quorum.Expect{Sentinels: int(f.BootstrapExpect)}, Static: static, Forget: f.QuorumForgetAfter,
 		Dial: s.logins.dialPeer, Applied: s.afterApply, Changed: func(quorum.Status) { s.lookAtGroup() },
 		Log: s.log, Ticks: s.pulse.ticks,
@@ -182,7 +182,8 @@ func (s *Sentinel) afterApply() {
 func (s *Sentinel) catchUp() {
 	s.catching = true
 	s.inGroup(s.group.Confirm, func(err error) {
-		if s.catching = false; err == nil && !s.caught {
+		s.catching = false
+		if err == nil && !s.caught {
 			s.restore()
 			s.caught = true
 			s.lookAtGroup()
@@ -230,6 +231,10 @@ func (s *Sentinel) stand() {
 	s.enter()
 	defer s.leave()
 	next.InContact = st.InContact && s.caught
+	if next.InContact || s.standing.InContact || s.contactAt.IsZero() {
+		s.contactAt = time.Now()
+	}
+	next.PeersLogIn = !s.wasOpen && s.global().Pass != ""
 	if st.Refounded && next.Group != s.standing.Group {
 		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
 	}
@@ -289,7 +294,7 @@ func (s *Sentinel) confirm(c monitor.Confirm) {
 	s.inGroup(s.group.Confirm, func(err error) { s.step(monitor.Confirmed{ID: c.ID, Err: err}) })
 }
 
-// inGroup puts a request to the group, in a goroutine that ends with its answer, and hands that over under the lock.
+// inGroup puts a request to the group, in a goroutine that ends with its answer, and delivers that under the lock.
 func (s *Sentinel) inGroup(request func(context.Context) error, then func(error)) {
 	s.running.Go(func() {
 		err := request(s.ctx)

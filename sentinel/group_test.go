@@ -2,7 +2,10 @@ package sentinel_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +20,12 @@ import (
 func group(t *testing.T, size int) (all []*subject, line string) {
 	t.Helper()
 	line = fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect %d", newInstance(t, 0).port, size)
+	return groupOf(t, size, line), line
+}
+
+// groupOf is group with the given line.
+func groupOf(t *testing.T, size int, line string) (all []*subject) {
+	t.Helper()
 	for range size {
 		all = append(all, start(t, line))
 	}
@@ -28,7 +37,7 @@ func group(t *testing.T, size int) (all []*subject, line string) {
 	for _, s := range all {
 		s.await("SENTINEL QUORUM STATUS", fmt.Sprintf("%d sentinels have a vote", size))
 	}
-	return all, line
+	return all
 }
 
 // introduce sends a sentinel the hello of another.
@@ -107,6 +116,62 @@ func TestRefoundingIsInHistory(t *testing.T) {
 		startOn(t, vfs.OS{}, old.port, line)
 	}
 	all[0].await("SENTINEL HISTORY m", all[0].where()+" finds half of the voters or more replaced by empty sentinels")
+}
+
+// TestTemplateKeepsIdentity writes a member's file again without its myid. The folder is its own at the same address,
+// and a copy at another.
+func TestTemplateKeepsIdentity(t *testing.T) {
+	t.Parallel()
+	all, line := group(t, 3)
+	old := all[0]
+	id, dir := old.MyID(), filepath.Dir(old.file)
+	old.shutDown()
+	copied := t.TempDir()
+	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+	if got := startIn(t, vfs.OS{}, dir, old.port, line).MyID(); got != id {
+		t.Errorf("with its own folder the sentinel is %s, and was %s", got, id)
+	}
+	if startIn(t, vfs.OS{}, copied, freePort(t), line).MyID() == id {
+		t.Error("a copy of the folder has passed the id on")
+	}
+}
+
+// TestTemplateWithPinnedID tells a template that names the sentinel's id from a file that the sentinel has saved.
+func TestTemplateWithPinnedID(t *testing.T) {
+	t.Parallel()
+	all, line := group(t, 3)
+	for i, state := range []string{"", "sentinel current-epoch 0"} {
+		old := all[i]
+		id := "sentinel myid " + old.MyID()
+		old.shutDown()
+		s := startIn(t, vfs.OS{}, filepath.Dir(old.file), old.port, line, id, state)
+		if got, want := s.Templated(), state == ""; got != want {
+			t.Errorf("with the state %q: templated is %t, want %t", state, got, want)
+		}
+	}
+}
+
+// TestForceNeedsNoMajority has one sentinel of three left.
+func TestForceNeedsNoMajority(t *testing.T) {
+	t.Parallel()
+	primary := newInstance(t, 0)
+	replica := newInstance(t, primary.port)
+	primary.change(func(s *instanceState) { s.replicas = []int{replica.port} })
+	all := groupOf(t, 3, fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2", primary.port))
+	all[0].await("SENTINEL REPLICAS m", "master-link-status ok")
+	all[1].shutDown()
+	all[2].shutDown()
+	all[0].await("SENTINEL QUORUM STATUS", "in-contact no")
+	c := all[0].client()
+	if reply := say(c, "SENTINEL FAILOVER m"); !strings.Contains(reply, "NOQUORUM") {
+		t.Errorf("without FORCE: %s", reply)
+	}
+	if reply := say(c, "SENTINEL FAILOVER m FORCE"); reply != "OK" {
+		t.Fatalf("with FORCE: %s", reply)
+	}
+	all[0].await("SENTINEL GET-PRIMARY-ADDR-BY-NAME m", strconv.Itoa(replica.port))
 }
 
 // TestUnknownHostIsNotAnnounced has a sentinel without any link. A bare port would replace the address at which the

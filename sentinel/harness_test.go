@@ -38,7 +38,12 @@ func start(t testing.TB, lines ...string) *subject {
 // startOn starts one that writes to a file system of the test's, on a port.
 func startOn(t testing.TB, fsys vfs.FS, port int, lines ...string) *subject {
 	t.Helper()
-	dir := t.TempDir()
+	return startIn(t, fsys, t.TempDir(), port, lines...)
+}
+
+// startIn starts one in a folder that may have been used before.
+func startIn(t testing.TB, fsys vfs.FS, dir string, port int, lines ...string) *subject {
+	t.Helper()
 	s := &subject{t: t, file: filepath.Join(dir, "sentinel.conf"), port: port}
 	text := fmt.Sprintf("port %d\nbind 127.0.0.1\nlogfile %s\n%s\n", s.port, filepath.Join(dir, "log"),
 		strings.Join(lines, "\n"))
@@ -218,7 +223,8 @@ func (i *instance) accept() {
 			return
 		}
 		i.change(func(s *instanceState) {
-			if s.open = append(s.open, c); s.away {
+			s.open = append(s.open, c)
+			if s.away {
 				_ = c.Close()
 			}
 		})
@@ -288,7 +294,8 @@ func (i *instance) obey(words []string) {
 		if words[0] != "SLAVEOF" {
 			return
 		}
-		if s.primary = 0; words[1] != "NO" {
+		s.primary = 0
+		if words[1] != "NO" {
 			s.primary, _ = strconv.Atoi(words[2])
 		}
 	})

@@ -25,10 +25,7 @@ func (h host) Facts() session.Facts {
 func (host) Usage() session.Usage { return shell.Usage() }
 
 // Traffic adds up the loops' counters.
-func (h host) Traffic() session.Traffic {
-	t := h.s.loops.Stats()
-	return session.Traffic{In: t.NetIn, Out: t.NetOut, Reads: t.Reads, Writes: t.Writes}
-}
+func (h host) Traffic() session.Traffic { return shell.Traffic(h.s.loops) }
 
 // LoadUsers reads the ACL file.
 func (h host) LoadUsers() error { return shell.LoadUsers(&h.s.front) }

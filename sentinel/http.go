@@ -14,7 +14,8 @@ func (s *Sentinel) listenHTTP() (err error) {
 		return nil
 	}
 	s.http, err = web.Listen(web.Options{
-		Config: s.config, Log: s.logs, Certificates: &s.certificates, Locked: func(read func()) {
+		Config: s.config, Log: s.logs, Certificates: &s.certificates, LongestTurn: s.loops.LongestTurn,
+		Locked: func(read func()) {
 			s.enter()
 			defer s.leave()
 			read()
@@ -35,7 +36,7 @@ func (v views) Decisions(name string) ([]ledger.Decision, bool) { return v.s.dec
 func (v views) Sentence(d *ledger.Decision) string              { return v.s.sentence(d) }
 
 func (v views) Info() []byte {
-	return report.Write(v.s.sections(report.Glance(&v.s.front)), nil)
+	return report.Write(v.s.sections(report.Glance(&v.s.front), true), nil)
 }
 
 func (v views) Group() page.Group {

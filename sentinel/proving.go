@@ -274,10 +274,13 @@ func (l *logins) impliedByVote(u *acl.User, name string) bool {
 		l.permits(u, "sentinel is-primary-down-by-addr host 1 0 *")
 }
 
-// permits reports whether a user may run a command, which has to be in the table.
+// permits reports whether a user may run a command. No user may run one that rename-command has removed.
 func (l *logins) permits(u *acl.User, words string) bool {
 	argv := bytes.Fields([]byte(words))
-	cmd, _ := l.s.table.Find(argv)
+	cmd, found := l.s.table.Find(argv)
+	if !found {
+		return false
+	}
 	why, _ := l.s.front.Users.Check(u, acl.Request{Command: cmd, Argv: argv, Databases: 1})
 	return why == acl.Allowed
 }

@@ -203,7 +203,7 @@ func TestLegacyProofEndsWithTheUpgrade(t *testing.T) {
 	}
 }
 
-// TestNoDowngrade has a sentinel dial a stranger that claims to know only the legacy proof.
+// TestNoDowngrade has a sentinel dial a stranger that pretends to know only the legacy proof.
 func TestNoDowngrade(t *testing.T) {
 	t.Parallel()
 	port, heard := stock(t, "-ERR syntax error")
@@ -239,7 +239,8 @@ func TestPasswordIsNotRevealedToAStranger(t *testing.T) {
 		_, _ = resp.NewReader(conn).Read() // PROVE; an error shows below
 		_, _ = io.WriteString(conn, "+OK\r\n")
 		guest, err := link.Receive(conn, link.Account{User: "default", Hashes: []string{link.HashOf("secret")}})
-		if _ = conn.Close(); err == nil || guest.Hash != "" {
+		_ = conn.Close()
+		if err == nil || guest.Hash != "" {
 			t.Fatal("the stranger got the password")
 		}
 	}
@@ -387,4 +388,23 @@ func pairOn(t *testing.T, ports [2]int, first, second string) (a, b *subject) {
 		return formed
 	})
 	return a, b
+}
+
+func TestPasswordIsSetAtRunTime(t *testing.T) {
+	t.Parallel()
+	s := start(t, "requirepass former", "user limited on nopass +sentinel")
+	c := s.client()
+	for _, step := range []struct{ say, want string }{
+		{"AUTH limited x", "OK"}, {"SENTINEL CONFIG SET requirepass mine", "NOPERM"},
+		{"AUTH former", "OK"}, {"SENTINEL CONFIG SET requirepass latter", "OK"}, {"SENTINEL CONFIG GET requirepass", "[]"},
+		{"AUTH former", "WRONGPASS"}, {"AUTH latter", "OK"},
+	} {
+		if got := say(c, step.say); !strings.HasPrefix(got, step.want) {
+			t.Errorf("%s: %s, want %s", step.say, got, step.want)
+		}
+	}
+	if text, err := os.ReadFile(s.file); err != nil || strings.Contains(string(text), "former") ||
+		!strings.Contains(string(text), "latter") {
+		t.Errorf("the file has %s (%v)", text, err)
+	}
 }

@@ -58,7 +58,8 @@ func (p *pulse) beat() {
 	s.gate.step()
 	p.wakeAt(p.deadline)
 	s.front.SampleRates(s.front.NowMs())
-	if p.beats++; p.beats%int64(time.Second/quorum.TickEvery) == 0 {
+	p.beats++
+	if p.beats%int64(time.Second/quorum.TickEvery) == 0 {
 		s.front.ClientsCron(1)
 		wake.Up(s.acquaintDue)
 	}

@@ -267,7 +267,8 @@ func TestWhatIsSavedLoadsAgain(t *testing.T) {
 				r.begin()
 			}
 		}
-		if r.check(); t.Failed() {
+		r.check()
+		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
 	}

@@ -80,10 +80,10 @@ func (s *Sentinel) writeFile() {
 // saved tells how a writing went.
 func (s *Sentinel) saved(err error) {
 	if err != nil {
-		s.log.Warn().Msg("WARNING: Sentinel was not able to save the new configuration on disk!!!: " + configs.Strerror(err))
+		s.log.Warn().Msg("Cannot save the sentinel's state to its configuration file: " + configs.Strerror(err))
 		return
 	}
-	s.log.Info().Msg("Sentinel new configuration saved on disk")
+	s.log.Info().Msg("Saved the sentinel's state to its configuration file")
 }
 
 // saveReply answers a command whose changes were written, or not.
@@ -107,6 +107,7 @@ func (c *call) replySaved() error {
 func (s *Sentinel) settings() monitor.Config {
 	f := s.config.Sentinel
 	c := monitor.Config{ID: f.MyID, CurrentEpoch: ledger.Epoch(f.CurrentEpoch), Level: ledger.LevelMax, Global: s.global()}
+	c.Templated = s.templated
 	for i := range f.Primaries {
 		p := &f.Primaries[i]
 		t := monitor.Settings{

@@ -76,6 +76,8 @@ type Sentinel struct {
 	standing   monitor.Standing  // as the monitor was told
 	pruneUntil time.Time         // a RESET drops members that turn out to be gone
 	refounds   []ledger.Decision // the last time that this process replaced a stranded group, if it has, for HISTORY
+	templated  bool              // the file has lost its state since the last run, and the folder has not
+	contactAt  time.Time         // this sentinel was last in contact with a majority, or has started
 	wasOpen    bool              // anybody could have a link, once in this process' life
 
 	saving    saving
@@ -143,7 +145,7 @@ func (s *Sentinel) Serve(ctx context.Context) error {
 		return err
 	}
 	if err := shell.WritePidfile(s.config); err != nil {
-		s.log.Warn().Err(err).Msg("Failed to write PID file")
+		s.log.Warn().Err(err).Msg("Cannot write the pidfile")
 	}
 	defer shell.RemovePidfile(s.config)
 	s.identify()
@@ -169,15 +171,6 @@ func (s *Sentinel) hasCrashed() bool {
 	s.enter()
 	defer s.leave()
 	return s.crashed
-}
-
-// identify gives the sentinel an id that stays, if it has none yet.
-func (s *Sentinel) identify() {
-	if s.config.Sentinel.MyID == "" {
-		s.config.Sentinel.MyID = shell.RandomID()
-		s.saved(s.config.Rewrite(s.fs, s.config.File))
-	}
-	s.log.Info().Msg("Sentinel ID is " + s.config.Sentinel.MyID)
 }
 
 // begin starts to watch: from here on the lock guards everything.
@@ -224,7 +217,7 @@ func (s *Sentinel) end() {
 	s.leave()
 	s.links.Close()
 	s.running.Wait()
-	s.log.Info().Msg("Sentinel is now ready to exit, bye bye...")
+	s.log.Info().Msg("Shutdown complete")
 }
 
 // onSignals ends the sentinel at SIGTERM or SIGINT. It returns when ctx ends.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"valkey/frontend/command/commandtest"
+	"valkey/internal/searched"
 	"valkey/internal/vfs"
 	"valkey/sentinel"
 	"valkey/sentinel/monitor"
@@ -483,5 +484,14 @@ func TestAddressAllocatesNothing(t *testing.T) {
 	}
 	if got != "*2\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestInfoHasNoSearchedWord(t *testing.T) {
+	t.Parallel()
+	for line := range strings.Lines(say(start(t).client(), "INFO")) {
+		if name, _, _ := strings.Cut(line, ":"); searched.InInfo(name) != "" {
+			t.Errorf("scripts search for a word in %s", name)
+		}
 	}
 }

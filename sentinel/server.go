@@ -52,7 +52,7 @@ var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) er
 	case said["abort"]:
 		return errNoShutdown
 	}
-	c.s.log.Info().Msg("User requested shutdown... (user request from '" + c.Front.ClientForLog(c.Client) + "')")
+	c.s.log.Info().Msg("Shutting down at a client's request ('" + c.Front.ClientForLog(c.Client) + "')")
 	c.Client.CloseASAP = true // the reply to a shutdown is the end of the connection
 	c.s.stop()
 	return nil
@@ -60,20 +60,22 @@ var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) er
 
 // info always answers a plain string.
 var info = sentinelCommand{Spec: session.InfoSpec, Run: func(c *call) error {
-	c.Reply.Bulk(report.Write(c.s.sections(report.Read(&c.s.front)), c.Argv[1:]))
+	withRole := report.Names(c.Argv[1:], "sentinel", "all", "everything")
+	c.Reply.Bulk(report.Write(c.s.sections(report.Read(&c.s.front), withRole), c.Argv[1:]))
 	return nil
 }}
 
-// sections are those of INFO.
-func (s *Sentinel) sections(r report.Reading) []report.Section {
+// sections are those of INFO. withRole adds sentinel_raft_role, which scripts that run `INFO | grep role` must not see.
+func (s *Sentinel) sections(r report.Reading, withRole bool) []report.Section {
 	r.Extra.Blocked = len(s.waiting) + s.gate.Held()
+	rows := func(b []byte) []byte { return s.section(b, withRole) }
 	return []report.Section{
-		r.Server(), r.Clients(), r.Statistics(), r.CPU(), {Name: "sentinel", Title: "Sentinel", Rows: s.section},
+		r.Server(), r.Clients(), r.Statistics(), r.CPU(), {Name: "sentinel", Title: "Sentinel", Rows: rows},
 	}
 }
 
 // section is INFO's section about what is watched.
-func (s *Sentinel) section(b []byte) []byte {
+func (s *Sentinel) section(b []byte, withRole bool) []byte {
 	names := s.monitor.Names()
 	tilted, since, total := s.monitor.Tilt()
 	tilt, seconds := 0, int64(-1)
@@ -86,9 +88,12 @@ func (s *Sentinel) section(b []byte) []byte {
 		"sentinel_simulate_failure_flags:%d\r\n",
 		len(names), tilt, seconds, total, running, queued, s.monitor.SimulatedFailures())
 	st := s.group.Status()
-	b = fmt.Appendf(b, "sentinel_raft_role:%s\r\nsentinel_raft_term:%d\r\nsentinel_raft_commit_index:%d\r\n"+
+	if withRole {
+		b = fmt.Appendf(b, "sentinel_raft_role:%s\r\n", roleIn(st))
+	}
+	b = fmt.Appendf(b, "sentinel_raft_term:%d\r\nsentinel_raft_commit_index:%d\r\n"+
 		"sentinel_raft_last_applied:%d\r\nsentinel_raft_leader:%s\r\n",
-		roleIn(st), st.Term, st.Commit, st.Applied, s.places[st.Leader])
+		st.Term, st.Commit, st.Applied, s.places[st.Leader])
 	for i, name := range names {
 		b = fmt.Appendf(b, "master%d:%s\r\n", i, s.monitor.Line(name))
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/configs"
+	"valkey/frontend/acl"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/glob"
@@ -26,7 +27,7 @@ var configSub = func() sentinelCommand {
 // setting is one that CONFIG knows; set changes the Sentinel of the file, or the Server for one that is every server's.
 type setting struct {
 	name string
-	get  func(*configs.Config) string
+	get  func(*configs.Config) string       // nil for one that is never shown
 	set  func(*configs.Config, string) bool // false: the value is none
 }
 
@@ -57,6 +58,11 @@ var settings = []setting{
 		func(c *configs.Config, v string) bool { c.Sentinel.User = v; return len(v) <= credentialBytesMax }},
 	{"sentinel-pass", func(c *configs.Config) string { return c.Sentinel.Pass },
 		func(c *configs.Config, v string) bool { c.Sentinel.Pass = v; return len(v) <= credentialBytesMax }},
+	{"requirepass", nil,
+		func(c *configs.Config, v string) bool {
+			c.Requirepass = v
+			return v != "" && len(v) <= credentialBytesMax
+		}},
 	{"loglevel", func(c *configs.Config) string { return c.Loglevel.String() },
 		func(c *configs.Config, v string) bool {
 			return c.Set([]configs.Setting{{Name: "loglevel", Value: v}}, configs.Situation{}) == nil
@@ -95,7 +101,7 @@ func getConfig(c *call) {
 	shown := map[string]bool{}
 	for _, pattern := range c.Argv[3:] {
 		for _, o := range settings {
-			if shown[o.name] || !glob.MatchFold(pattern, []byte(o.name)) {
+			if o.get == nil || shown[o.name] || !glob.MatchFold(pattern, []byte(o.name)) {
 				continue
 			}
 			shown[o.name] = true
@@ -127,12 +133,15 @@ func setConfig(c *call) error {
 			return errConfigMissing(c.Argv[i])
 		}
 		seen[o.name] = true
-		if o.name == "sentinel-pass" {
+		if o.name == "sentinel-pass" || o.name == "requirepass" {
 			c.Redact(i + 1)
 		}
 		if !o.set(&trial, string(c.Argv[i+1])) {
 			return errConfigValue(c.Argv[i+1], c.Argv[i])
 		}
+	}
+	if u := c.Client.User; seen["requirepass"] && !s.logins.permits(u, "acl setuser default") {
+		return session.ErrPermission(u, c.Cmd, acl.DeniedCommand) // or it could make itself the default user
 	}
 	if s.config.Sentinel.ResolveHostnames && !file.ResolveHostnames {
 		if err := s.needsNames(); err != nil {
@@ -141,6 +150,9 @@ func setConfig(c *call) error {
 	}
 	s.config.Server, s.config.Sentinel = trial.Server, trial.Sentinel
 	s.logs.SetFormat(&s.config.Server)
+	if seen["requirepass"] {
+		s.front.Users.SetPassword(s.config.Requirepass)
+	}
 	s.step(monitor.SetGlobal{Global: s.global()})
 	return c.replySaved()
 }

@@ -30,7 +30,8 @@ func TestSilentConnectionsAreReplaced(t *testing.T) {
 		}
 		for kind := range missing {
 			if first, ok := strings.CutPrefix(kind, from); ok && strings.HasSuffix(words, first) {
-				if missing[kind]--; missing[kind] == 0 {
+				missing[kind]--
+				if missing[kind] == 0 {
 					delete(missing, kind)
 				}
 			}

@@ -31,7 +31,8 @@ func (s *Sentinel) step(ev monitor.Event) {
 		return
 	}
 	for _, a := range s.monitor.Step(ev, s.now()) {
-		if s.perform(a); s.crashed {
+		s.perform(a)
+		if s.crashed {
 			return
 		}
 	}
@@ -98,7 +99,7 @@ func (s *Sentinel) emit(e monitor.Emit) {
 // eventsPerHold is how many events of links are taken in one hold of the lock.
 const eventsPerHold = 64
 
-// followLinks hands over what comes from links until ctx ends.
+// followLinks delivers what comes from links until ctx ends.
 func (s *Sentinel) followLinks() {
 	for {
 		select {

@@ -58,7 +58,7 @@ func sayVotes(st quorum.Status) (text string) {
 	if st.Unwelcome {
 		text += clause("", warning.VotesWithheld.With().String())
 	}
-	if !st.Steady {
+	if st.Formed && !st.Steady {
 		text += clause("", warning.VotesChanging.With().String())
 	}
 	return text
@@ -122,7 +122,7 @@ var sentences = map[string]string{
 	"pause":        "%s pauses automatic failover ",
 	"budget":       "%s pauses automatic failover ",
 	"resume":       "%s resumes automatic failover: ",
-	"refound":      "%s finds half of the voters or more replaced by empty sentinels, and makes a new group: ",
+	"refound":      "%s finds half of the voters or more replaced by empty sentinels or silent, and makes a new group: ",
 	"remark":       "%s notes: ",
 }
 

@@ -97,14 +97,14 @@ func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c
 	return c, err
 }
 
-// settled reports whether this member leads and has applied an entry of its own term, and so all that was agreed
+// leaderCaughtUp reports whether this member leads and has applied an entry of its own term, and so all that was agreed
 // before it.
-func (c *consensus) settled() bool { return c.lead != nil && c.state.appliedTerm >= c.term }
+func (c *consensus) leaderCaughtUp() bool { return c.lead != nil && c.state.appliedTerm >= c.term }
 
-// mayRead reports whether raft may be asked for a read. It holds reads back until a new leader is settled, except
+// mayRead reports whether raft may be asked for a read. It holds reads back until a new leader has caught up, except
 // where that leader is the only voter.
 func (c *consensus) mayRead() bool {
-	return c.lead == nil || c.settled() || len(c.state.roster.Conf.GetVoters()) > 1 || c.state.roster.Joint()
+	return c.lead == nil || c.leaderCaughtUp() || len(c.state.roster.Conf.GetVoters()) > 1 || c.state.roster.Joint()
 }
 
 // inContact reports whether decisions can be had: the leader is active and hears this member, or this member leads and
@@ -175,7 +175,8 @@ func (c *consensus) handle(rd raft.Ready) {
 		case m.GetTo() == raft.LocalApplyThread:
 			c.apply(m)
 		default:
-			if position, _ := readPosition(m); m.GetType() == pb.MsgHeartbeat {
+			position, _ := readPosition(m)
+			if m.GetType() == pb.MsgHeartbeat {
 				c.reads = max(c.reads, position)
 			}
 			c.ballot.sent(c.table.Now, m)

@@ -11,7 +11,7 @@ import (
 var (
 	// ErrNoQuorum says that a request was not accepted and will have no effect: no group yet, or no leader in reach.
 	ErrNoQuorum = errors.New("no group, or no leader in reach")
-	// ErrUnknown says that a proposal was handed over and that its fate is not known: it may be applied yet.
+	// ErrUnknown says that a proposal was submitted and that its fate is not known: it may be applied yet.
 	ErrUnknown = errors.New("the outcome is not known")
 	// ErrNoMember says that no member of that name belongs to the group.
 	ErrNoMember = roster.ErrNoMember

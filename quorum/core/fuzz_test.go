@@ -122,7 +122,8 @@ func converse(t *testing.T, script []byte) {
 		default:
 			in = r.message(d.disk)
 		}
-		if d.node.Step(d.now, in); r.roll(3) > 0 { // else the next input finds a write waiting
+		d.node.Step(d.now, in)
+		if r.roll(3) > 0 { // else the next input finds a write waiting
 			d.act()
 		}
 		d.node.Members(d.now)

@@ -68,7 +68,7 @@ func (n *Node) takeAnnouncement(from string, a *wire.Announcement) error {
 	}
 	if p := n.table.Announced(a); p != nil {
 		n.decide()
-		if n.log != nil && n.log.settled() {
+		if n.log != nil && n.log.leaderCaughtUp() {
 			n.log.answerOutsider(p)
 		}
 	}

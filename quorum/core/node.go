@@ -73,7 +73,7 @@ func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
 		return nil, err
 	}
 	cfg.Expect.happen(n)
-	n.settle()
+	n.finishStep()
 	return n, nil
 }
 
@@ -81,7 +81,7 @@ func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
 func (n *Node) Step(now time.Duration, in Input) {
 	n.observe(now)
 	in.happen(n)
-	n.settle()
+	n.finishStep()
 }
 
 // Take gives what is to be done since the last Take.
@@ -129,8 +129,8 @@ func (n *Node) logView() lifecycle.Log {
 	return view
 }
 
-// settle lets raft finish its work, and brings the other parts up to date with it.
-func (n *Node) settle() {
+// finishStep lets raft finish its work, and brings the other parts up to date with it.
+func (n *Node) finishStep() {
 	if n.log != nil {
 		n.log.drain()
 		n.followLog(n.log)
@@ -157,13 +157,13 @@ func (n *Node) followLog(log *consensus) {
 
 // decide makes the transition or the change of membership that the peers' status calls for.
 func (n *Node) decide() {
-	n.settle()
+	n.finishStep()
 	if n.paused() {
 		return
 	}
 	if next := n.life.Next(n.logView()); next.Cause != lifecycle.None {
 		n.transit(next, nil)
-	} else if n.log != nil && n.log.settled() {
+	} else if n.log != nil && n.log.leaderCaughtUp() {
 		n.log.changeMembers()
 		n.log.yield()
 	}

@@ -303,7 +303,8 @@ func TestStaticPeers(t *testing.T) {
 		c := wire.Announcement{ID: id, Addr: id, Group: 9, Raft: idC, Formed: true, Need: 9}
 		d.hear(id, c)
 	}
-	if d.ticks(20); d.disk.Meta.Group != 0 {
+	d.ticks(20)
+	if d.disk.Meta.Group != 0 {
 		t.Error("it joined the group of a peer that is not on the list")
 	}
 	if need := d.node.Status(d.now).Need; need != 2 {
@@ -318,7 +319,8 @@ func TestStaticPeers(t *testing.T) {
 	}
 	d.step(Saw{Peers: []Peer{{ID: "e", Addr: "host:3"}}}) // who answers at an address of the list is on it
 	d.hear("e", wire.Announcement{ID: "e", Addr: "e", Group: 9, Raft: idC, Formed: true})
-	if d.ticks(20); d.disk.Meta.Group != 9 {
+	d.ticks(20)
+	if d.disk.Meta.Group != 9 {
 		t.Error("it did not join the group of a peer that is on the list")
 	}
 }
@@ -337,18 +339,22 @@ func TestAnotherGroup(t *testing.T) {
 		if links := d.node.Links(); len(links) != 3 || links[2].ID != "x" {
 			t.Errorf("list %v: x is not shown this member's announcement: %v", static, links)
 		}
-		if show(wire.Announcement{Group: 99}); d.node.Status(d.now).Foreign != 99 {
+		show(wire.Announcement{Group: 99})
+		if d.node.Status(d.now).Foreign != 99 {
 			t.Errorf("list %v: another formed group is not seen", static)
 		}
-		if d.ticks(int(30 * time.Second / TickEvery)); d.node.Status(d.now).Foreign != 0 {
+		d.ticks(int(30 * time.Second / TickEvery))
+		if d.node.Status(d.now).Foreign != 0 {
 			t.Errorf("list %v: seen for ever", static)
 		}
-		if show(wire.Announcement{Group: 99, Retired: []wire.GroupID{5}}); !d.node.Status(d.now).Formed {
+		show(wire.Announcement{Group: 99, Retired: []wire.GroupID{5}})
+		if !d.node.Status(d.now).Formed {
 			t.Errorf("list %v: a stranger ends this member's group", static)
 		}
 		cryptotest.SetGlobalRandom(t, 1)
 		d.step(Force{Token: 1})
-		if show(wire.Announcement{Group: 99}); !slices.Equal(d.node.table.Self.Roster.Replaces, []wire.GroupID{5}) {
+		show(wire.Announcement{Group: 99})
+		if !slices.Equal(d.node.table.Self.Roster.Replaces, []wire.GroupID{5}) {
 			t.Errorf("list %v: the new group is in the place of %v", static, d.node.table.Self.Roster.Replaces)
 		}
 		mine := d.node.Status(d.now).Group
@@ -391,10 +397,12 @@ func TestLatePledge(t *testing.T) {
 		d.step(Saw{Peers: []Peer{{ID: "a", Addr: "a"}}})
 		d.hear("a", wire.Announcement{ID: "a", Addr: "a", Group: 9, Raft: idC, Formed: formed,
 			IsFounder: true, Founder: "a", Need: 3})
-		if d.ticks(20); d.disk.Meta.Group != 9 {
+		d.ticks(20)
+		if d.disk.Meta.Group != 9 {
 			t.Fatal("it has not pledged itself")
 		}
-		if d.ticks(int(2 * peers.RecentFor / TickEvery)); (d.disk.Meta.Group == 0) != formed {
+		d.ticks(int(2 * peers.RecentFor / TickEvery))
+		if (d.disk.Meta.Group == 0) != formed {
 			t.Errorf("formed %v: bound to %s", formed, d.disk.Meta.Group)
 		}
 	}
@@ -498,16 +506,19 @@ func TestWokenMemberIsNotSteady(t *testing.T) {
 		}
 	}
 	d.ticks(1)
-	if announcements(); !d.node.Status(d.now).Steady {
+	announcements()
+	if !d.node.Status(d.now).Steady {
 		t.Fatal("all are there")
 	}
 	d.now += time.Minute
 	d.step(Tick{})
-	if announcements(); d.node.Status(d.now).Steady {
+	announcements()
+	if d.node.Status(d.now).Steady {
 		t.Error("what was said during the sleep counts")
 	}
 	d.ticks(int(peers.PresentFor/TickEvery) + 1)
-	if announcements(); !d.node.Status(d.now).Steady {
+	announcements()
+	if !d.node.Status(d.now).Steady {
 		t.Error("all are there again")
 	}
 }
@@ -521,7 +532,8 @@ func TestForceAfterARemoval(t *testing.T) {
 		"pledged to another group": func(d *desk) {
 			d.step(Saw{Peers: []Peer{{ID: "b", Addr: "b"}}})
 			d.hear("b", wire.Announcement{ID: "b", Group: 8, Raft: idB, Formed: true})
-			if d.ticks(25); d.node.Status(d.now).Group != 8 {
+			d.ticks(25)
+			if d.node.Status(d.now).Group != 8 {
 				t.Fatal("it has not pledged itself")
 			}
 		},
@@ -538,7 +550,8 @@ func TestForceAfterARemoval(t *testing.T) {
 			t.Errorf("%s: applied %d, and the machine counts %d", name, st.Applied, d.machine.n)
 		}
 		again := newDesk(t, d.disk)
-		if again.ticks(20); again.machine.n != 8 || again.node.Status(again.now).Applied <= 501 {
+		again.ticks(20)
+		if again.machine.n != 8 || again.node.Status(again.now).Applied <= 501 {
 			t.Errorf("%s: after a restart the machine counts %d", name, again.machine.n)
 		}
 	}
@@ -581,7 +594,8 @@ func TestForgottenPeersCountNoMore(t *testing.T) {
 		t.Errorf("said %d times in 100 s: %v", n, d.got.Events)
 	}
 	d.step(Saw{Peers: []Peer{b}})
-	if d.ticks(200); d.node.Status(d.now).Need != 3 {
+	d.ticks(200)
+	if d.node.Status(d.now).Need != 3 {
 		t.Error("who is not seen for a while counts no more")
 	}
 	d.step(Forgot{IDs: []string{"b", "x", "y", "z"}})
@@ -599,11 +613,13 @@ func TestWhoExpectsNobodyFormsNoGroup(t *testing.T) {
 	d := newDesk(t, wire.State{Meta: meta})
 	d.step(Expect{Sentinels: 0})
 	d.step(Saw{Peers: []Peer{{ID: "b", Addr: "b:1"}, {ID: "c", Addr: "c:1"}}})
-	if d.ticks(200); d.node.Status(d.now).Formed {
+	d.ticks(200)
+	if d.node.Status(d.now).Formed {
 		t.Error("it is a group")
 	}
 	d.step(Expect{Sentinels: 1})
-	if d.ticks(200); d.node.Status(d.now).Formed {
+	d.ticks(200)
+	if d.node.Status(d.now).Formed {
 		t.Error("it is a group of one of three")
 	}
 }

@@ -78,7 +78,8 @@ func TestOnlyMembersSpeak(t *testing.T) {
 					Peers: []wire.Neighbor{{ID: "x", Raft: idX}}})
 				d.got = Effects{}
 				before := d.node.Status(d.now)
-				if say(d, by.from, by.raft, kind); d.events(EventRefused) != 1 || d.node.Status(d.now) != before {
+				say(d, by.from, by.raft, kind)
+				if d.events(EventRefused) != 1 || d.node.Status(d.now) != before {
 					t.Errorf("%s: %s of %s as %x: %v", where, kind, by.from, by.raft, d.got.Events)
 				}
 			}
@@ -87,10 +88,12 @@ func TestOnlyMembersSpeak(t *testing.T) {
 	d := at(t, following)
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
 		Peers: []wire.Neighbor{{ID: "x", Addr: "x", Raft: idX}}})
-	if say(d, "x", idX, pb.MsgHeartbeat); d.node.Status(d.now).Leader != "x" {
+	say(d, "x", idX, pb.MsgHeartbeat)
+	if d.node.Status(d.now).Leader != "x" {
 		t.Errorf("a leader that joined later: %+v, %v", d.node.Status(d.now), d.got.Events)
 	}
-	if say(d, "b", idB, pb.MsgHeartbeat); d.events(EventRefused) != 1 {
+	say(d, "b", idB, pb.MsgHeartbeat)
+	if d.events(EventRefused) != 1 {
 		t.Error("two lead in one term")
 	}
 }
@@ -281,18 +284,20 @@ func TestAnnouncementsOfStrangersAreIgnored(t *testing.T) {
 	} {
 		d.raft(m)
 	}
-	if !d.node.log.settled() {
+	if !d.node.log.leaderCaughtUp() {
 		t.Fatal("the leader does not admit anybody yet")
 	}
 	d.hear("x", wire.Announcement{ID: "y", Group: 8, Raft: idC + 1, Formed: true})
 	d.hear("x", wire.Announcement{ID: "y", Group: 5, Raft: idC + 1})
 	last := func() uint64 { i, _ := d.node.log.state.LastIndex(); return i }
 	before := last()
-	if d.ticks(5); d.node.Status(d.now).Foreign != 0 || last() != before {
+	d.ticks(5)
+	if d.node.Status(d.now).Foreign != 0 || last() != before {
 		t.Error("an announcement under another's name is believed")
 	}
 	d.hear("x", wire.Announcement{ID: "x", Group: 5, Raft: idC + 1})
-	if d.ticks(5); last() != before+1 {
+	d.ticks(5)
+	if last() != before+1 {
 		t.Error("one who shows its own announcement is not admitted")
 	}
 }

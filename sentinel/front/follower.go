@@ -55,10 +55,12 @@ type follower struct {
 	sources []source // the index is the number of the link
 	views   []view   // likewise
 	route   atomic.Pointer[route]
+
+	tlsTrouble string // why the certificate files were unusable at the last dial
 }
 
 func newFollower(ctx context.Context, o *Options, moved func()) *follower {
-	f := &follower{options: o, log: o.Log, moved: moved, links: link.New(link.Dialer{TLS: o.TLS})}
+	f := &follower{options: o, log: o.Log, moved: moved, links: link.New(link.Dialer{})}
 	for _, a := range o.Sentinels {
 		f.sources, f.views = append(f.sources, source{Address: a}), append(f.views, view{trouble: unasked})
 	}
@@ -106,7 +108,23 @@ func (f *follower) tend() {
 func (f *follower) dial(n int, role link.Role, setup ...[]string) {
 	s := &f.sources[n]
 	s.dialled[role] = true
+	f.renewTLS()
 	f.links.Connect(link.Target{Link: uint64(n), Role: role, Host: s.Host, Port: s.Port, Setup: setup})
+}
+
+// renewTLS has the next connection use the certificates as they are now, and logs new trouble with them.
+func (f *follower) renewTLS() {
+	if f.options.TLS == nil {
+		return
+	}
+	config, err := f.options.TLS()
+	f.links.SetDialer(link.Dialer{TLS: config})
+	if err == nil {
+		f.tlsTrouble = ""
+	} else if err.Error() != f.tlsTrouble {
+		f.tlsTrouble = err.Error()
+		f.log.Warn().Err(err).Msg("The changed certificate files cannot be used; keeping the previous certificates")
+	}
 }
 
 // login is the AUTH command, if there is a password.
@@ -242,7 +260,8 @@ func (f *follower) publish(ctx context.Context) {
 	}
 	next.ctx, next.end = context.WithCancel(ctx)
 	old.end() // first, so that two routes are never alive
-	if f.route.Store(next); old.primary != "" {
+	f.route.Store(next)
+	if old.primary != "" {
 		f.moved()
 	}
 	if next.primary != "" {

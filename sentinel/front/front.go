@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -31,8 +30,10 @@ func (a Address) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(
 type Options struct {
 	Name           string // of the primary
 	Sentinels      []Address
-	User, Password string      // for the sentinels; "" for none
-	TLS            *tls.Config // towards the sentinels; nil for none
+	User, Password string // for the sentinels; "" for none
+	// TLS, unless nil, gives the configuration for each new connection to a sentinel. With an error it gives the last
+	// one that was good.
+	TLS func() (*tls.Config, error)
 
 	Wait       time.Duration // for a primary, before a new client is turned away
 	MaxClients int           // waiting ones included
@@ -72,7 +73,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	// Each of these ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
 	for _, r := range f.relays {
-		f.running.Go(func() { r.run(ctx, runtime.GOMAXPROCS(0) > o.Threads) })
+		f.running.Go(func() { r.run(ctx) })
 	}
 	for _, l := range listeners {
 		f.running.Go(func() { f.accept(ctx, l) })

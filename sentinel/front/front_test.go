@@ -3,6 +3,7 @@ package front
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -297,4 +298,18 @@ func TestRemoteClientIsNeverMadeLocal(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestEachDialAsksForTheCertificates(t *testing.T) {
+	l := listen(t)
+	var dials atomic.Int64
+	start(t, l, echo(t, "a"), func(o *Options) {
+		o.TLS = func() (*tls.Config, error) {
+			if dials.Add(1) == 1 {
+				return &tls.Config{ServerName: "outdated"}, nil
+			}
+			return nil, nil // which speaks plainly, as the fake sentinel does
+		}
+	})
+	expect(t, connect(t, l), "a")
 }

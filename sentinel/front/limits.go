@@ -8,7 +8,6 @@ const (
 	eventsMax  = 256 // of one round of a relay
 	handedMax  = 256 // connections on their way to a relay
 
-	busyWait    = 5 * time.Millisecond   // without traffic, after which a relay counts as idle
 	askPeriod   = 250 * time.Millisecond // between questions to a sentinel, beside those that its events cause
 	answerMax   = 2 * time.Second        // for a sentinel's answer, before its connections are made again
 	viewMemory  = 10 * time.Second       // for which a lost sentinel's answer counts beside those of a majority

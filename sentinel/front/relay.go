@@ -66,7 +66,8 @@ func (r *relay) adopt(client, server net.Conn, via *route) error {
 	s, c := &end{via: via, isServer: true}, &end{via: via}
 	s.peer, c.peer = c, s
 	err := s.duplicate(server)
-	if _ = server.Close(); err != nil { // the duplicate keeps the socket open
+	_ = server.Close()
+	if err != nil { // the duplicate keeps the socket open
 		return err
 	}
 	if err := c.duplicate(client); err != nil {
@@ -103,21 +104,16 @@ func (r *relay) wake() {
 }
 
 // run copies bytes until ctx ends and wake is called.
-//
-// Handing the P back at each wait costs more than the copying. So a busy loop keeps it, if there is one to spare.
-func (r *relay) run(ctx context.Context, keepP bool) {
+func (r *relay) run(ctx context.Context) {
+	var waiter sockets.Waiter
 	var events [eventsMax]unix.EpollEvent
-	var ready []unix.EpollEvent
 	var via *route // of all pairs
 	for {
-		if keepP && len(ready) > 0 {
-			ready = events[:sockets.Wait(r.epoll, events[:], busyWait)]
-		} else {
-			ready = events[:sockets.WaitYielding(r.epoll, events[:], time.Hour)]
-		}
+		ready := events[:waiter.Wait(r.epoll, events[:], time.Hour)]
 		// The bell comes first, so that nothing more is sent on a route that has ended.
 		if slices.ContainsFunc(ready, func(e unix.EpollEvent) bool { return e.Fd == int32(r.bell) }) {
-			if via = r.review(via); ctx.Err() != nil {
+			via = r.review(via)
+			if ctx.Err() != nil {
 				return
 			}
 		}
@@ -219,7 +215,8 @@ func (r *relay) watch(one *end) {
 		case events == 0:
 			op = unix.EPOLL_CTL_DEL
 		}
-		if e.events = events; unix.EpollCtl(r.epoll, op, int(e.fd), &unix.EpollEvent{Events: events, Fd: e.fd}) != nil {
+		e.events = events
+		if unix.EpollCtl(r.epoll, op, int(e.fd), &unix.EpollEvent{Events: events, Fd: e.fd}) != nil {
 			r.drop(e)
 			return
 		}

@@ -43,7 +43,8 @@ func (b *bench) send(client string, kind gate.Kind) {
 
 func (b *bench) step() {
 	e := b.Step(b.now)
-	if b.wake = e.Wake; e.Ask != 0 {
+	b.wake = e.Wake
+	if e.Ask != 0 {
 		b.asked = append(b.asked, e.Ask)
 		if b.failing {
 			b.answer(e.Ask, false)

@@ -65,7 +65,8 @@ func parseClaims(data []byte) map[string]claim {
 		var name string
 		var epoch Epoch
 		c.text(&name)
-		if c.epoch(&epoch); c.bad {
+		c.epoch(&epoch)
+		if c.bad {
 			return nil
 		}
 		identity, isIdentity := strings.CutPrefix(name, identityMark)

@@ -217,7 +217,8 @@ func (r *Intent) code(c *codec) {
 	c.ref(&r.Ref)
 	small(c, &tag, (Forced|targetFollows)+1)
 	c.epoch(&r.EpochSeen)
-	if r.Kind = tag &^ targetFollows; tag&targetFollows != 0 {
+	r.Kind = tag &^ targetFollows
+	if tag&targetFollows != 0 {
 		c.addr(&r.Target)
 		c.bad = c.bad || r.Target.Host == "" || r.Target.Port == 0
 	}

@@ -257,7 +257,8 @@ func TestLargestSnapshot(t *testing.T) {
 	ref := Ref{Name: strings.Repeat("n", 1000)}
 	from := Addr{host, 65535}
 	for i := range sentinels {
-		if at := apply(i, &Watch{Name: ref.Name, Addr: from, ConfigEpoch: 1 << 31}); i == 0 {
+		at := apply(i, &Watch{Name: ref.Name, Addr: from, ConfigEpoch: 1 << 31})
+		if i == 0 {
 			ref.Incarnation = at
 		}
 	}

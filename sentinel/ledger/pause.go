@@ -85,7 +85,8 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 		return refuse("the pause of %q is from entry %d, not %d", r.Name, p.Paused.Index, r.Expired)
 	}
 	next, detail := p.clone(), "requested by an operator"
-	if next.Paused, next.Automatic = nil, nil; r.Expired != 0 {
+	next.Paused, next.Automatic = nil, nil
+	if r.Expired != 0 {
 		// A sentinel whose clock is a little behind must not find the same budget spent again.
 		outlived := func(s Stamp) bool { return s.Index <= p.Paused.Budget }
 		next.Automatic, detail = slices.DeleteFunc(slices.Clone(p.Automatic), outlived), "the time of the pause is over"

@@ -164,7 +164,7 @@ func (c *conn) write() {
 	}
 }
 
-// read hands over what comes until the connection ends.
+// read delivers what comes until the connection ends.
 func (c *conn) read(open net.Conn) error {
 	in := resp.NewReaderSize(open, readerBytes)
 	in.Bound(elemsMax, map[Role]int{Commands: replyBytesMax, PubSub: messageBytesMax}[c.target.Role])
@@ -175,7 +175,8 @@ func (c *conn) read(open net.Conn) error {
 		case err != nil:
 			return err
 		case c.target.Role == PubSub && setup > 0:
-			if setup--; setup == 0 && v.IsError() {
+			setup--
+			if setup == 0 && v.IsError() {
 				return fmt.Errorf("the subscription is refused: %.*s", reasonBytesMax, v.Str)
 			}
 		case c.target.Role == PubSub:

@@ -231,7 +231,8 @@ func TestUnread(t *testing.T) {
 	expectEvent(t, l, link.Up, 0, "")
 	big, sent := strings.Repeat("x", 64<<10), 0
 	for l.Send(1, 1, [][]string{{"PUBLISH", big}}) {
-		if sent++; sent > 10_000 {
+		sent++
+		if sent > 10_000 {
 			t.Fatal("no limit")
 		}
 	}

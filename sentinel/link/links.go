@@ -207,7 +207,8 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 	if err != nil {
 		return nil, err
 	}
-	if c = sockets.Quiet(c); d.TLS == nil {
+	c = sockets.Quiet(c)
+	if d.TLS == nil {
 		return c, nil
 	}
 	secured := tls.Client(c, d.TLS)

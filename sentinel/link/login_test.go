@@ -110,7 +110,8 @@ func TestProofOfTheHashLogsNobodyIn(t *testing.T) {
 		t.Errorf("AUTH with the hash: %q", line)
 	}
 	_, _ = Ask(ch, string(ForLog)) // the callee hangs up
-	if <-done; g.Hash != "" || !g.Failed || g.Purpose != ForLog {
+	<-done
+	if g.Hash != "" || !g.Failed || g.Purpose != ForLog {
 		t.Errorf("%+v", g)
 	}
 }
@@ -192,7 +193,8 @@ func TestImpostorIsRefused(t *testing.T) {
 			}
 		})
 		_, err := Login{User: "u", Password: "secret", Purpose: ForLog, Reveal: true}.Run(conn)
-		if _ = conn.Close(); err == nil || !strings.Contains(err.Error(), want) {
+		_ = conn.Close()
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s iterations: %v", iterations, err)
 		}
 		<-done
@@ -209,7 +211,8 @@ func TestSilentLoginEnds(t *testing.T) {
 			} else if _, err := Ask(conn, "PROVE"); err != nil {
 				t.Fatal(err)
 			}
-			if <-done; time.Since(began) != dialTimeout {
+			<-done
+			if time.Since(began) != dialTimeout {
 				t.Errorf("the callee waited %v", time.Since(began))
 			}
 		}
@@ -231,7 +234,8 @@ func FuzzReceive(f *testing.F) {
 		go func() { _, _ = io.Copy(io.Discard, ch) }() // ends with the pipe
 		_, _ = ch.Write(data)
 		_ = conn.Close()
-		if <-done; g.Hash != "" {
+		<-done
+		if g.Hash != "" {
 			t.Errorf("logged in with %q", data)
 		}
 	})

@@ -67,6 +67,9 @@ type Config struct {
 	Level        int // of the ledger's records that this sentinel reads
 	Global       Global
 	Primaries    []Settings
+
+	// Templated says that the file has lost its state since the last run, while the log was kept.
+	Templated bool
 }
 
 // State is what the configuration file has to remember.
@@ -88,6 +91,7 @@ var (
 	ErrUnsupported    = errors.New("a member of the group is not known to read the entry")
 	ErrNoQuorum       = errors.New("no majority of the group is in contact")
 	ErrUnknownOption  = errors.New("no option has that name, or its arguments are too few")
+	ErrForcedTarget   = errors.New("FORCE takes a target only to choose between two histories")
 	ErrBadValue       = errors.New("an option's value is out of its range")
 	ErrScriptsDenied  = errors.New("scripts must not be changed at run time")
 	ErrUnknownOutcome = errors.New("the group has not said whether it took the request")

@@ -81,11 +81,13 @@ func TestCrashEvidence(t *testing.T) {
 			e.end(first, c.dialError)
 			e.advance(249 * time.Millisecond)
 			e.expect("no +sdown")
-			if e.advance(time.Millisecond); c.down {
+			e.advance(time.Millisecond)
+			if c.down {
 				e.expect("+sdown master", "Reason:refuses connections", "propose Candidate")
 				return
 			}
-			if e.advance(29 * time.Second); w.fleet.Primary.Down() {
+			e.advance(29 * time.Second)
+			if w.fleet.Primary.Down() {
 				t.Fatal("the primary is down before down-after")
 			}
 			e.advance(time.Second)

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -38,6 +39,8 @@ func (d *diagnosis) noAuthority() warning.Warning {
 	switch w := f.Standing.Obstacle(); {
 	case w.Kind == warning.NoServer:
 		return cmp.Or(d.loginTrouble(), w)
+	case d.outsiders.HasStock() && (w.Kind == warning.NoGroup || w.Kind == warning.NoLeader && d.allAnswer()):
+		return warning.AmongStock.With(d.outsiders.StockNames())
 	case w.Found():
 		return w
 	case d.registration.inConflict():
@@ -50,6 +53,32 @@ func (d *diagnosis) noAuthority() warning.Warning {
 		return warning.BelowQuorum.With(strconv.Itoa(f.Config.Quorum), strconv.Itoa(n))
 	}
 	return d.outsiders.Overtaken()
+}
+
+// allAnswer reports whether no known sentinel is down.
+func (d *diagnosis) allAnswer() bool {
+	return !slices.ContainsFunc(d.fleet.Peers, (*observe.Peer).Down)
+}
+
+// stockDecides reports whether ours are too few to form a group, so that they vote in the stock sentinels' elections.
+func (d *diagnosis) stockDecides() bool {
+	f, ours := d.fleet, 1
+	for _, p := range f.Peers {
+		if p.Ours {
+			ours++
+		}
+	}
+	tooFew := ours < f.Config.Quorum || 2*ours <= len(f.Peers)+1
+	return tooFew && !f.Standing.Formed && d.outsiders.HasStock()
+}
+
+// misdirection warns if clients are sent to a server that is a replica, and no failover is changing that.
+func (d *diagnosis) misdirection() (none warning.Warning) {
+	f, s := d.fleet, d.fleet.Current()
+	if s.Role != observe.RoleReplica || !s.Informed() || s.InfoAsked < f.MovedAt || f.Failover() != nil {
+		return none
+	}
+	return warning.PrimaryIsReplica.With(f.Shown(s.Addr).String(), s.Upstream.String())
 }
 
 // loginTrouble is the primary's refusal of this sentinel's password, if that is why it cannot be used.
@@ -67,7 +96,7 @@ func (d *diagnosis) obstacle() warning.Warning {
 	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle(), d.pauses.Obstacle()); w.Found() {
 		return w
 	}
-	return d.chooser.Obstacle()
+	return cmp.Or(d.chooser.Obstacle(), d.owner.NoSpare())
 }
 
 // mistakes are the faults in settings and surroundings that this sentinel has noticed.
@@ -79,7 +108,13 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if f.Standing.DiskSlow && f.Standing.InContact {
 		list = append(list, warning.DiskSlow.With())
 	}
-	if w := d.owner.Unready(); w.Found() {
+	if w := d.owner.Divergence(); w.Found() {
+		list = append(list, w)
+	}
+	if w := cmp.Or(d.owner.Unready(), d.owner.Slow()); w.Found() {
+		list = append(list, w)
+	}
+	if w := d.otherUsers(); w.Found() {
 		list = append(list, w)
 	}
 	if f.Config.Budget.Failovers != 0 && f.AgreedLevel < ledger.LevelControl {
@@ -88,6 +123,22 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 		}
 	}
 	return f.Clashes(list)
+}
+
+// otherUsers warns if a failover would change who can log in, or what they may do.
+func (d *diagnosis) otherUsers() (none warning.Warning) {
+	f := d.fleet
+	if f.Failover() != nil || !slices.ContainsFunc(f.Replicas, (*observe.Server).HasOtherUsers) {
+		return none
+	}
+	equals := d.chooser.Choose(0, false).Equals()
+	equals = slices.DeleteFunc(equals, func(s *observe.Server) bool { return !s.HasOtherUsers() })
+	if len(equals) == 0 {
+		return none
+	}
+	return warning.OtherUsers.With(warning.List(equals, ", ", func(s *observe.Server) string {
+		return f.Shown(s.Addr).String()
+	}))
 }
 
 // run logs the problems that have lasted, and repeats them each hour. An obstacle is logged sooner and each minute

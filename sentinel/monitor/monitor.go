@@ -44,7 +44,7 @@ func New(c Config, now time.Duration) *Monitor {
 	m := &Monitor{world: r.world, registry: r, watches: map[string]*watch{}}
 	m.tiltEnd = e.NewTimer(m.endTilt)
 	for _, s := range c.Primaries {
-		m.watch(s)
+		m.watch(s).registration.templated = c.Templated
 	}
 	return m
 }
@@ -149,7 +149,7 @@ func (m *Monitor) heard(ev HelloHeard) {
 	if ok && l != nil && l.Server() != nil {
 		host := m.watches[l.Server().Fleet.Name]
 		via = host.survey.Of(l.Server())
-		host.cede(via, h)
+		host.dropForeign(via, h)
 	}
 	if w := m.watches[h.Name]; ok && w != nil {
 		w.heard(h, via)
@@ -165,7 +165,8 @@ func (m *Monitor) resolved(ev Resolved) {
 	if w.Hosts[ev.Host] == "" && len(w.Hosts) >= hostsMax {
 		used := map[string]bool{}
 		for _, l := range w.Links {
-			if used[l.Addr.Host] = true; l.Server() != nil {
+			used[l.Addr.Host] = true
+			if l.Server() != nil {
 				s, f := l.Server(), l.Server().Fleet
 				used[s.Upstream.Host], used[f.Config.Addr.Host], used[f.Address().Host] = true, true, true
 			}
@@ -183,14 +184,16 @@ func (m *Monitor) resolved(ev Resolved) {
 // stand takes in this sentinel's place in the group, which the shell repeats each second.
 func (m *Monitor) stand(s env.Standing) {
 	was, r := m.world.Standing, m.registry
-	if slices.Sort(s.Members); s.Removed {
+	slices.Sort(s.Members)
+	if s.Removed {
 		m.world.LogRarely(warning.Removed.With())
 	}
 	m.world.Standing, m.standingSeen = s, true
 	if !reflect.DeepEqual(&was, &m.world.Standing) {
 		regained := s.InContact && (!was.InContact || s.Leader != was.Leader || !was.Formed)
 		wake := func(p *env.Proposer) {
-			if p.Timer.Touch(); regained {
+			p.Timer.Touch()
+			if regained {
 				p.Pause(0)
 			}
 		}
@@ -209,7 +212,8 @@ func (m *Monitor) stand(s env.Standing) {
 // applied takes in an entry that the ledger has applied.
 func (m *Monitor) applied(ev Applied) {
 	r := m.registry
-	if m.world.AgreedEpoch = ev.Epoch; ev.Level > m.world.AgreedLevel {
+	m.world.AgreedEpoch = ev.Epoch
+	if ev.Level > m.world.AgreedLevel {
 		m.world.AgreedLevel = ev.Level
 		m.touchAll()
 	}
@@ -220,10 +224,12 @@ func (m *Monitor) applied(ev Applied) {
 	m.world.RaiseEpoch(ev.Epoch, about)
 	for _, ch := range ev.Changes {
 		name := ch.Primary.Name
-		if r.primaries[name] = ch.Primary; ch.Closed {
+		r.primaries[name] = ch.Primary
+		if ch.Closed {
 			delete(r.primaries, name)
 		}
-		if r.endLeaving(); m.watches[name] != nil {
+		r.endLeaving()
+		if m.watches[name] != nil {
 			m.watches[name].applied(ch)
 		} else {
 			r.leave(name, nil) // it was removed here while the log was out of reach
@@ -236,12 +242,14 @@ func (m *Monitor) applied(ev Applied) {
 func (m *Monitor) restored(ev Restored) {
 	r := m.registry
 	m.world.AgreedEpoch, m.world.AgreedLevel = ev.Epoch, max(1, ev.Level)
-	if m.world.RaiseEpoch(ev.Epoch, nil); !ev.At.IsZero() {
+	m.world.RaiseEpoch(ev.Epoch, nil)
+	if !ev.At.IsZero() {
 		m.world.Origin = ev.At.Add(-m.world.Now)
 	}
 	clear(r.primaries)
 	for _, p := range ev.Primaries {
-		if r.primaries[p.Name] = p; m.watches[p.Name] == nil {
+		r.primaries[p.Name] = p
+		if m.watches[p.Name] == nil {
 			r.leave(p.Name, nil)
 		}
 	}

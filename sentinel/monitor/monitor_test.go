@@ -97,7 +97,8 @@ func TestReplicaThatRefusesInfoIsNoCandidate(t *testing.T) {
 		t.Fatal(why)
 	}
 	e.infos["10.0.0.2:6379"] = "-NOPERM"
-	if e.advance(11 * time.Second); !w.chooser.Obstacle().Found() {
+	e.advance(11 * time.Second)
+	if !w.chooser.Obstacle().Found() {
 		t.Error("it would be promoted")
 	}
 }

@@ -132,7 +132,8 @@ func (m *Monitor) vote(ev AskVote) env.Vote {
 	groupless := m.standingSeen && !s.Formed && !s.Pledged && !s.Removed
 	free := groupless || s.Needed && !s.InContact
 	if ev.Epoch < observe.EpochMax && (ev.RunID == f.ID || free && f.IsID(ev.RunID)) {
-		if f.RaiseEpoch(ev.Epoch, f); f.Config.LeaderEpoch < ev.Epoch && f.Epoch <= ev.Epoch {
+		f.RaiseEpoch(ev.Epoch, f)
+		if f.Config.LeaderEpoch < ev.Epoch && f.Epoch <= ev.Epoch {
 			f.Vote(ev.RunID, ev.Epoch)
 		}
 	}
@@ -226,7 +227,8 @@ func setBudget(budget *Budget, failovers, seconds string) error {
 	if err := setNumber(&b.Window, seconds, least, int64(PauseMax/time.Second), time.Second); err != nil {
 		return err
 	}
-	if *budget = b; b.Failovers == 0 {
+	*budget = b
+	if b.Failovers == 0 {
 		*budget = Budget{}
 	}
 	return nil
@@ -256,7 +258,8 @@ func rename(names map[string]string, command, to string) error {
 	if command == "" || to == "" || !ascii || names[from] == "" && len(names) >= renamesMax {
 		return ErrBadValue
 	}
-	if names[from] = to; from == strings.ToUpper(to) {
+	names[from] = to
+	if from == strings.ToUpper(to) {
 		delete(names, from)
 	}
 	return nil

@@ -71,7 +71,8 @@ func (r *record) head(i *observe.Instance, name, runID string, users int, state 
 	r.optional("failover-state", state)
 	r.number("last-ping-sent", ageMs(r.now, i.PingSince))
 	r.since("last-ok-ping-reply", i.LastGood)
-	if r.since("last-ping-reply", i.LastPong); i.Down() {
+	r.since("last-ping-reply", i.LastPong)
+	if i.Down() {
 		r.since("s-down-time", i.DownSince)
 	}
 	if i == &f.Primary.Instance && f.AgreedDown() {
@@ -107,7 +108,8 @@ func (w *watch) serverRecord(s *observe.Server, kind, name string, fo *ledger.Fa
 	r.flag("promoted", s == w.fleet.Candidate)
 	r.flag("reconf_sent", stage == failover.Sent)
 	r.flag("reconf_inprog", stage == failover.Syncing)
-	if r.flag("reconf_done", stage == failover.Done); fo != nil {
+	r.flag("reconf_done", stage == failover.Done)
+	if fo != nil {
 		state = w.driver.StateName(fo)
 		r.flag("force_failover", fo.Kind == ledger.Manual || fo.Kind == ledger.Forced)
 		r.flag("coordinated_failover", fo.Kind == ledger.Coordinated)
@@ -123,7 +125,8 @@ func (w *watch) serverRecord(s *observe.Server, kind, name string, fo *ledger.Fa
 
 func (w *watch) replicaRecord(s *observe.Server) []Field {
 	r, status := w.serverRecord(s, "slave", w.fleet.Shown(s.Addr).String(), nil), "err"
-	if r.duration("master-link-down-time", s.LinkDown); s.LinkUp {
+	r.duration("master-link-down-time", s.LinkDown)
+	if s.LinkUp {
 		status = "ok"
 	}
 	r.text("master-link-status", status)
@@ -145,7 +148,8 @@ func (w *watch) primaryRecord() []Field {
 	r.duration("failover-timeout", c.FailoverTimeout)
 	r.number("parallel-syncs", int64(c.ParallelSyncs))
 	r.optional("notification-script", c.Notification)
-	if r.optional("client-reconfig-script", c.Reconfig); c.MaxLagBytes != 0 {
+	r.optional("client-reconfig-script", c.Reconfig)
+	if c.MaxLagBytes != 0 {
 		r.number("max-lag-bytes", int64(c.MaxLagBytes))
 	}
 	r.addControl(w.control())
@@ -173,7 +177,8 @@ func (r *record) addControl(c Control) {
 	if c.Paused {
 		r.text("paused-by", map[bool]string{false: "operator", true: "budget"}[c.ByBudget])
 	}
-	if r.optional("pause-reason", c.Reason); c.Left != 0 {
+	r.optional("pause-reason", c.Reason)
+	if c.Left != 0 {
 		r.duration("pause-left-milliseconds", c.Left)
 	}
 	if c.Target != (ledger.Addr{}) {

@@ -33,9 +33,10 @@ type registration struct {
 	proposer *env.Proposer
 
 	incarnation uint64          // of the record that the fleet last followed; a conflict is possible only while it is 0
-	accepted    uint64          // the incarnation that it has asked to join: a conflict with that one is settled
+	accepted    uint64          // the incarnation that it has asked to join: a conflict with that one is resolved
 	toldUntil   time.Duration   // until then the address of MONITOR holds against a newer epoch
 	probe       *observe.Server // what answers at the agreed address, during a conflict
+	templated   bool            // see Config.Templated
 }
 
 // record is the ledger's record of the name, nil if no sentinel watches it.
@@ -48,7 +49,8 @@ func (r *registration) leaving() bool { return r.registry.leaving[r.fleet.Name] 
 func (r *registration) refresh() {
 	f, p := r.fleet, r.record()
 	registered := r.registry.watches(f.Name) && !r.leaving()
-	if f.Agreed = nil; registered && p.ConfigEpoch >= f.Config.ConfigEpoch && !r.inConflict() {
+	f.Agreed = nil
+	if registered && p.ConfigEpoch >= f.Config.ConfigEpoch && !r.inConflict() {
 		f.Agreed = p
 	}
 }
@@ -80,14 +82,16 @@ func (r *registration) follow(by string) {
 	switch {
 	case f.Deferred:
 	case same:
-		if f.Primary.Addr = p.Addr; len(p.Lineages) == 0 {
+		f.Primary.Addr = p.Addr
+		if len(p.Lineages) == 0 {
 			r.survey.Hear() // what it said before it was agreed
 		}
 	default:
 		if peer := f.Peer(by); peer != nil {
 			peer.Event(Warning, "+config-update-from", "")
 		}
-		if f.SwitchTo(p.Addr); unrelated { // these servers are another fleet's, and an order would take their data
+		f.SwitchTo(p.Addr)
+		if unrelated { // these servers are another fleet's, and an order would take their data
 			f.Warn(warning.AddressOverruled.With(f.Name, p.Addr.String(), f.Previous.String()))
 			f.DropReplicas(func(*observe.Server) bool { return true })
 			r.recall()
@@ -130,6 +134,7 @@ func (r *registration) run() {
 	if r.probe != nil {
 		r.probe.Ask(f.Timings.InfoPeriod)
 	}
+	r.seekPrimary()
 	if r.incarnation == 0 {
 		r.follow("") // the conflict may have ended before this sentinel has left
 	}
@@ -141,13 +146,33 @@ func (r *registration) run() {
 		r.contest(p, watch)
 		return
 	}
-	if r.toldUntil = 0; p != nil {
+	r.toldUntil = 0
+	if p != nil {
 		r.accepted = p.Incarnation // what is agreed before Watch is applied must not leave a watcher on another address
 	}
 	if r.orphaned(p) {
 		r.proposer.Offer(&ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
 	} else {
 		r.proposer.Offer(watch)
+	}
+}
+
+// seekPrimary handles files that name a replica as the primary, as a template from before a failover does. If the group
+// has never seen that server as a primary, and no other sentinels are in charge, the server that it copies is added to
+// the fleet. The two then look like a pair whose roles were swapped by hand, and an ordinary failover follows.
+func (r *registration) seekPrimary() {
+	f, s := r.fleet, r.fleet.Primary
+	neverLed := f.Agreed != nil && f.AgreedLevel >= 2 && f.Agreed.RunID == "" && f.Agreed.ConfigEpoch == 0
+	copies := s.Role == observe.RoleReplica && s.LinkUp && f.Accepts(s.Upstream.Host)
+	if !neverLed || !copies || slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return !p.Member() }) {
+		return
+	}
+	// The sentinels of another fleet get the time to show themselves.
+	if !f.Timer.Due(s.UpSince() + 2*f.Timings.PublishPeriod) {
+		return
+	}
+	if up := f.Inspect(s.Upstream); up != nil && up.Role == observe.RolePrimary && up.ReplID == s.ReplID {
+		up.Reveal()
 	}
 }
 
@@ -200,7 +225,20 @@ func (r *registration) outdated(p *ledger.Primary) bool {
 	alive := r.probe != nil && r.probe.Addr == p.Addr && slices.Contains(p.Lineages, r.probe.ReplID) && r.asked(f.Primary)
 	plausible := alive || len(p.Lineages) == 0 || !r.unrelated(p)
 	explained := slices.Contains(p.Lineages, f.Primary.ReplID) || r.succeeds(p) || plausible && f.Now >= r.toldUntil
-	return p.ConfigEpoch > f.Config.ConfigEpoch && explained
+	return p.ConfigEpoch > f.Config.ConfigEpoch && explained && !r.mayBeRebuilt(p)
+}
+
+// mayBeRebuilt reports whether the servers may have been reset to their first roles, together with this sentinel's
+// file: the agreed primary follows the file's, or has yet to answer. That may take long, as the pods of a set start one
+// after the other, and each asks the running sentinels whom to follow.
+func (r *registration) mayBeRebuilt(p *ledger.Primary) bool {
+	if !r.templated {
+		return false
+	}
+	if r.probe == nil || r.probe.Addr != p.Addr || r.probe.InfoAt == 0 {
+		return true
+	}
+	return r.probe.Role == observe.RoleReplica && r.fleet.Same(r.probe.Upstream, r.fleet.Primary.Addr)
 }
 
 // succeeds reports whether the agreed primary has forked from the history of this sentinel's primary. The group may
@@ -239,7 +277,8 @@ func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 	probeMayEnd := slices.Contains(p.Lineages, f.Primary.ReplID) || p.ConfigEpoch > f.Config.ConfigEpoch
 	unasked := func(s *observe.Server) bool { return !r.asked(s) }
 	ownMayEnd := p.ConfigEpoch != f.Config.ConfigEpoch && (unasked(f.Primary) || slices.ContainsFunc(f.Replicas, unasked))
-	if probeMayEnd && unasked(r.probe) || ownMayEnd || r.nameless(p) {
+	serversAbsent := r.templated && r.probe.InfoAt == 0 && f.Primary.InfoAt == 0 && p.ConfigEpoch > f.Config.ConfigEpoch
+	if probeMayEnd && unasked(r.probe) || ownMayEnd || serversAbsent || r.nameless(p) {
 		return // an answer may yet end the conflict
 	}
 	if p.Watches(f.ID) {

@@ -121,7 +121,8 @@ func (r *registry) checkCoverage() {
 	}
 	if len(gaps) > 0 && w.Standing.Formed {
 		uneven := warning.UnevenCoverage.With(warning.List(gaps, "; ", strings.Clone))
-		if r.coverage.At(w.Now + time.Minute); w.Warnings.Lasts(uneven, w.Now, time.Minute, time.Hour) {
+		r.coverage.At(w.Now + time.Minute)
+		if w.Warnings.Lasts(uneven, w.Now, time.Minute, time.Hour) {
 			w.Log(uneven)
 		}
 	}

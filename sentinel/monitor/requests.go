@@ -77,17 +77,24 @@ func (r request) startFailover(ev StartFailover) {
 		kind = ledger.Forced
 	}
 	choice := r.chooser.Choose(0, ev.Force).Only(ev.Target)
+	forked := len(r.owner.Diverged()) > 0
 	switch why := failover.WhyNoSwitchover(f.Primary); {
+	case ev.Force && targeted && !forked:
+		r.answer(ErrForcedTarget, "")
+	case ev.Force && r.cutOff() && (f.Failover() != nil || choice.Best != nil):
+		r.noQuorum() // which the shell takes for the reason to form a new group
 	case f.Failover() != nil || r.driver.Requested:
 		r.answer(ErrInProgress, "")
 	case ev.Coordinated && why != "":
 		r.answer(ErrNoGoodPrimary, why)
-	case ev.Force && f.AgreedLevel < 2:
+	case ev.Force && f.AgreedLevel < 2 && !r.cutOff():
 		r.answer(ErrOlderMember, "")
+	case ev.Force && forked:
+		r.forceClaim(ev.Target)
 	case targeted && choice.Best == nil:
 		r.answer(ErrNoGoodReplica, warning.UnfitTarget.With(ev.Target.String(), choice.Unfit).String())
 	case ev.Force && r.owner.Promised() && choice.Best == nil:
-		r.forceClaim()
+		r.forceClaim(ledger.Addr{})
 	case choice.Best == nil:
 		r.answer(ErrNoGoodReplica, cmp.Or(r.owner.Obstacle(), r.chooser.Obstacle()).String())
 	case r.cutOff():
@@ -96,7 +103,8 @@ func (r request) startFailover(ev StartFailover) {
 		r.upgrade("FAILOVER TO", func() { r.startFailover(ev) })
 	default:
 		intent := r.judge.Intent(kind)
-		if r.driver.Requested = true; targeted {
+		r.driver.Requested = true
+		if targeted {
 			intent.Target = choice.Best.Addr
 		}
 		f.Propose(func(err error) {
@@ -108,20 +116,30 @@ func (r request) startFailover(ev StartFailover) {
 }
 
 // forceClaim claims the in-sync set with the servers that answer. If the newest data among them is not the primary's, a
-// failover follows by itself.
-func (r request) forceClaim() {
-	if r.cutOff() {
+// failover follows by itself. A target's data leads whether or not it is the newest.
+func (r request) forceClaim(target ledger.Addr) {
+	if r.fleet.Agreed == nil {
 		r.noQuorum()
 		return
 	}
 	record, obstacle := r.owner.Force()
+	if target != (ledger.Addr{}) {
+		record, obstacle = r.owner.ForceTo(target)
+	}
 	if obstacle.Found() {
 		r.answer(ErrNoGoodReplica, obstacle.String())
+		return
+	}
+	if r.cutOff() {
+		r.noQuorum()
 		return
 	}
 	r.fleet.Propose(func(err error) {
 		agreed := r.owner.Agreed
 		taken := agreed.Claim != nil && agreed.Claim.Forced || agreed.Claim == nil && !agreed.InForce()
+		if taken && err == nil {
+			r.driver.FinishForce()
+		}
 		r.conclude(err, taken, ErrInProgress) // another entry about the set may have been faster
 	}, record)
 }

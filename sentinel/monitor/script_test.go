@@ -429,7 +429,8 @@ func (e *stage) other(words []string) {
 		s := &ledger.Synced{Ref: ref, Addr: addr, RunID: words[3]}
 		for _, w := range words[4:] {
 			at, runID, copied := strings.Cut(w, "/")
-			if s.Durable = s.Durable || !copied; copied {
+			s.Durable = s.Durable || !copied
+			if copied {
 				s.Replicas = append(s.Replicas, ledger.Copy{Addr: address(at), RunID: runID})
 			}
 		}

@@ -106,7 +106,11 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 				usable++
 			}
 		}
-		obstacle, warnings := cmp.Or(d.noAuthority(), w.owner.Obstacle()), d.mistakes()
+		obstacle, warnings := cmp.Or(d.noAuthority(), w.owner.Obstacle()), append(d.mistakes(), w.owner.NoSpare())
+		if obstacle.Kind == warning.AmongStock && d.stockDecides() {
+			obstacle, warnings = warning.Warning{}, append(warnings, obstacle)
+		}
+		obstacle = cmp.Or(obstacle, d.misdirection())
 		if candidates := w.chooser.Obstacle(); candidates.Kind == warning.PromotionRefused {
 			obstacle = cmp.Or(obstacle, candidates)
 		} else if f.Primary.Down() {
@@ -128,6 +132,17 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 			Uncounted: warning.Join(w.outsiders.Uncounted()...), Warnings: warning.Join(warnings...),
 		}
 	})
+}
+
+// Settled reports whether a new group has done what it can by itself about a primary: it lists this sentinel as a
+// watcher, can read FORCE, and has the in-sync set unless that takes an operator.
+func (m *Monitor) Settled(name string) bool {
+	settled, _ := view(m, name, func(w *watch) bool {
+		f, o := w.fleet, w.owner
+		claiming := o.Promised() && !o.Owns() && !o.Obstacle().Found()
+		return f.Standing.InContact && f.Agreed != nil && f.AgreedLevel >= 2 && !claiming
+	})
+	return settled
 }
 
 // Control is how operators have restricted the failovers of a primary.

@@ -60,7 +60,8 @@ func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
 func (w *watch) run() {
 	f := w.fleet
 	w.survey.Update()
-	if w.owner.Update(); !f.Tilted {
+	w.owner.Update()
+	if !f.Tilted {
 		w.judge.Examine()
 	}
 	w.poll()
@@ -72,7 +73,8 @@ func (w *watch) run() {
 	if !deciding && !w.registration.leaving() {
 		w.outsiders.Follow()
 	}
-	if w.registration.run(); f.Primary != primary || f.Agreed != agreed {
+	w.registration.run()
+	if f.Primary != primary || f.Agreed != agreed {
 		f.Answered = nil
 		f.Timer.Touch()
 		return
@@ -80,7 +82,8 @@ func (w *watch) run() {
 
 	w.judge.Propose()
 	w.driver.Run()
-	if w.keeper.Run(); f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
+	w.keeper.Run()
+	if f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
 		w.registration.registry.upgradeTo(ledger.LevelStrict)
 	}
 	if f.AgreedLevel < ledger.LevelControl && f.Config.Budget.Failovers != 0 {
@@ -95,7 +98,8 @@ func (w *watch) run() {
 func (w *watch) poll() {
 	f := w.fleet
 	for s := range w.survey.Servers {
-		if s.Ask(w.judge.WitnessPeriod(s.Server, w.infoPeriod(s))); s.CarriesHellos() {
+		s.Ask(w.judge.WitnessPeriod(s.Server, w.infoPeriod(s)))
+		if s.CarriesHellos() {
 			s.Publish(s.InFailover || w.driver.MayBePaused(s.Server))
 		}
 	}
@@ -125,7 +129,8 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	if s.IsPrimary() && !f.Deferred {
 		// Its history gets a new id with the first replica, which must be known before it dies. And while a replica calls
 		// itself a primary, an operator may point the primary at it at any moment, which must not be corrected.
-		if s.NoReplicas || w.owner.Active || f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges) {
+		challenged := f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges)
+		if s.NoReplicas || w.owner.Active || challenged || s.UsersInDoubt() {
 			return degraded
 		}
 		return f.Timings.InfoPeriod
@@ -134,7 +139,7 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 		return 0
 	}
 	troubled := f.Primary.Down() || f.AgreedDown() || f.Failover() != nil
-	odd := s.LinkDown != 0 || s.Role == observe.RolePrimary || s.Troubles[observe.AskingInfo].Found()
+	odd := s.LinkDown != 0 || s.Role == observe.RolePrimary || s.Troubles[observe.AskingInfo].Found() || s.UsersInDoubt()
 	if !s.IsPrimary() && (troubled || odd || w.owner.Active) {
 		return w.driver.InfoPeriod(s.Server, degraded)
 	}
@@ -152,7 +157,8 @@ func (w *watch) applied(ch ledger.Change) {
 	w.proposer.Changed()
 	w.pauses.Applied(ch)
 	f.Timer.Touch()
-	if w.registration.refresh(); f.Agreed == nil {
+	w.registration.refresh()
+	if f.Agreed == nil {
 		w.registration.follow("")
 		w.driver.Forget()
 		return
@@ -231,8 +237,9 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || lost
 }
 
-// cede hides an attached stranger for good when a hello on it shows that other sentinels watch it, or its primary.
-func (w *watch) cede(s *classify.Server, h observe.Hello) {
+// dropForeign stops managing a server of another fleet, permanently. The evidence is a hello on that server from other
+// sentinels that watch it or its primary.
+func (w *watch) dropForeign(s *classify.Server, h observe.Hello) {
 	f, head := w.fleet, s.Addr
 	if !s.Attached || s.IsPrimary() || s.Hidden {
 		return
@@ -257,7 +264,8 @@ func (w *watch) reset() {
 	f.Primary, f.Deferred, f.DownAgreedAt = f.NewServer(a, observe.RolePrimary), false, 0
 	w.driver.Forget()
 	w.chooser.Reset()
-	if f.Primary.Event(Warning, "+reset-master", ""); f.Agreed != nil {
+	f.Primary.Event(Warning, "+reset-master", "")
+	if f.Agreed != nil {
 		w.registration.recall()
 	}
 	for s := range f.Servers {

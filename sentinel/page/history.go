@@ -7,6 +7,7 @@ import (
 
 	"valkey/frontend/web"
 	"valkey/sentinel/ledger"
+	"valkey/sentinel/warning"
 )
 
 // history is the reply of /history.
@@ -26,6 +27,10 @@ type decision struct {
 	What   string       `json:"what"`
 	Detail string       `json:"detail"`
 	Text   string       `json:"text"`
+
+	// Code and Problem are those of a remark's warning. Its remedy may no longer be right.
+	Code    string `json:"code,omitempty"`
+	Problem string `json:"problem,omitempty"`
 }
 
 // readHistory needs the lock. last limits the decisions unless it is 0. It returns nil for an unknown name.
@@ -45,8 +50,17 @@ func (s site) readHistory(name string, last int) *history {
 			Index: d.Index, TimeMs: d.At.UnixMilli(), By: d.By, Epoch: d.Epoch, What: d.What,
 			Detail: web.Printable(d.Detail), Text: web.Printable(s.Sentence(d)),
 		}
+		if d.What == "remark" {
+			h.Decisions[i].describeWarning()
+		}
 	}
 	return h
+}
+
+func (d *decision) describeWarning() {
+	if parts := warning.Parse(d.Detail); len(parts) > 0 {
+		d.Code, d.Problem = parts[0].Code, parts[0].Problem
+	}
 }
 
 // timeline is one failover, from the first report that led to it.

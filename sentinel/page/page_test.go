@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
+	"valkey/sentinel/warning"
 )
 
 // entries makes a history from words such as report/a/5: what, by whom, and at which millisecond by that one's clock.
@@ -94,5 +96,36 @@ func TestLagIsOfTheListedReplica(t *testing.T) {
 	r := v.fleet(&Group{}).Replicas
 	if r[0].LagBytes == nil || *r[0].LagBytes != 30 || r[1].LagBytes != nil || r[2].LagBytes != nil {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestProblemsStandOnce(t *testing.T) {
+	refused := monitor.Field{Name: "link-trouble", Value: warning.Refused.With("cannot be reached", "refused").String()}
+	unfit := warning.NoCandidate.With("b:2 is down (" + refused.Value + ")")
+	obstacle := monitor.Field{Name: "failover-obstacle", Value: unfit.String()}
+	problems := func(flags string) []problem {
+		v := views{
+			primary:  append(fields("ip=a port=1 "+flags), obstacle),
+			replicas: [][]monitor.Field{append(fields("ip=b port=2"), refused), append(fields("ip=c port=3"), refused)},
+		}
+		return v.fleet(&Group{}).Problems
+	}
+	want := []problem{
+		{
+			"no-candidate", true, "no replica can be promoted",
+			[]string{"no replica can be promoted: b:2 is down"}, "repair one",
+		},
+		{
+			"connection-refused", false, "b:2 cannot be reached",
+			[]string{"b:2 cannot be reached: refused", "c:3 cannot be reached: refused"}, warning.Refused.Remedy,
+		},
+	}
+	if got := problems("flags=master"); !reflect.DeepEqual(got, want) {
+		t.Errorf("beside a healthy primary: %+v", got)
+	}
+	for _, flags := range []string{"flags=master,s_down", "flags=master sync-lease=lost"} {
+		if got := problems(flags)[0].Remedy; !strings.Contains(got, "FORCE") {
+			t.Errorf("with %s, the remedy is %q", flags, got)
+		}
 	}
 }

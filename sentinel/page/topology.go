@@ -53,6 +53,7 @@ type fleet struct {
 	Quorum    bool       `json:"quorum-ok"` // CKQUORUM passes
 	Possible  bool       `json:"failover-possible"`
 	Obstacle  string     `json:"failover-obstacle,omitempty"`
+	Problems  []problem  `json:"problems"`
 	Record    record     `json:"record"` // of SENTINEL PRIMARY
 
 	name string // exact
@@ -199,7 +200,11 @@ func (v *views) fleet(g *Group) fleet {
 		name: v.name, Name: web.Printable(v.name), Key: url.QueryEscape(v.name), Record: r, Quorum: v.noQuorum == nil,
 	}
 	f.Primary, f.Replicas = v.servers(r)
-	f.Sentinels = v.watchers(r, g)
+	others := make([]record, len(v.sentinels))
+	for i, fields := range v.sentinels {
+		others[i] = newRecord(fields)
+	}
+	f.Sentinels = g.watchers(r, others)
 	if f.Obstacle = r["failover-obstacle"]; f.Obstacle == "" && v.noQuorum != nil {
 		f.Obstacle = web.Printable(v.noQuorum.Error())
 	}
@@ -207,6 +212,7 @@ func (v *views) fleet(g *Group) fleet {
 		f.Obstacle = "this sentinel is in TILT mode"
 	}
 	f.Possible, f.State = f.Obstacle == "", f.state()
+	f.Problems = f.problems(others)
 	return f
 }
 
@@ -244,10 +250,9 @@ func (v *views) servers(primary record) (server, []server) {
 }
 
 // watchers are this sentinel and the others that watch the primary.
-func (v *views) watchers(primary record, g *Group) []sentinel {
+func (g *Group) watchers(primary record, others []record) []sentinel {
 	list := []sentinel{{ID: g.Self, Address: g.Address, Health: up, Self: true, ReportsDown: primary.has("s_down")}}
-	for _, fields := range v.sentinels {
-		r := newRecord(fields)
+	for _, r := range others {
 		list = append(list, sentinel{
 			ID: r["runid"], Address: r.address(), Health: r.health(), ReportsDown: r.has("master_down"),
 		})

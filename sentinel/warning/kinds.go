@@ -17,7 +17,9 @@ var (
 	Listening = declare(blocks, "group-listening",
 		"there is no group of sentinels yet: this one listens for others first, and decides alone if none appears", wait)
 	NoGroup = declare(blocks, "no-group", "there is no group of sentinels yet: it takes <n>, and <m> are known",
-		"start the others and check their passwords, or SENTINEL RESET if some are gone for good")
+		"start those that are down, replace stock ones and check the passwords, or SENTINEL RESET if some are gone for good")
+	AmongStock = declare(blocks, "among-stock", "this sentinel has no group that can decide, and leaves failovers to the "+
+		"stock sentinels <list>", "send SENTINEL FAILOVER to one of them, and replace them one at a time to get a group")
 	Joining = declare(blocks, "group-joining", "this sentinel waits for its group to form or to let it in",
 		"if that lasts, "+findMajority)
 	NoLeader = declare(blocks, "no-leader", "no leader with a majority of the group is in reach, so failover is "+
@@ -56,9 +58,11 @@ var (
 		"the group has agreed on <address>", "give most sentinels one address, by SENTINEL REMOVE and MONITOR")
 	BelowQuorum = declare(blocks, "below-quorum", "the quorum is <n>, and <m> sentinels that could report the primary "+
 		"down are in contact", "start more, or lower it by SENTINEL SET")
+	PrimaryIsReplica = declare(blocks, "primary-is-replica", "clients are sent to <address>, which is a replica of "+
+		"<address>", "if no failover follows, name the real primary by SENTINEL REMOVE and MONITOR on all sentinels")
 	NoReplica   = declare(blocks, "no-replica", "no replica is known", "start one")
 	NoCandidate = declare(blocks, "no-candidate", "no replica can be promoted: <reasons>",
-		"repair one, or accept a loss of data with SENTINEL FAILOVER ... FORCE")
+		"repair one; if the primary is lost, SENTINEL FAILOVER ... FORCE accepts a loss of data")
 	PromotionRefused = declare(blocks, "promotion-refused", "the replicas refuse their promotion: <replica and error>",
 		"the sentinels try again by themselves")
 	ProposalsRefused = declare(warns, "proposals-refused", "the group refuses entries about <name>", "see loglevel debug")
@@ -91,13 +95,23 @@ var (
 		"start them or mend the network to them; SENTINEL RESET forgets a former replica; SENTINEL FAILOVER ... FORCE "+
 			"continues without them, and may lose writes")
 	SyncTooFew = declare(blocks, "sync-too-few", "strict mode needs <n> replicas, and <m> can be in sync",
-		"start more, with min-sync-replicas set and a replica-priority above 0")
+		"start more, with min-sync-replicas set and a replica-priority above 0; or set it to 0 on those that run, and "+
+			"leave strict mode with SENTINEL FAILOVER ... FORCE")
 	SyncStalled = declare(blocks, "sync-stalled", "nothing is served: strict mode needs <n> replicas, <m> are in sync, "+
 		"and the primary waits for <servers>", "start them or another replica, or lower min-sync-replicas")
 	SyncUnfit = declare(blocks, "sync-unfit", "<server> has the newest data and may not be promoted",
-		"set its min-sync-replicas and replica-priority above 0, or accept a loss with SENTINEL FAILOVER ... FORCE")
+		"set its min-sync-replicas and replica-priority above 0; SENTINEL FAILOVER ... FORCE accepts a loss of data")
 	SyncOlderSentinel = declare(blocks, "sync-older-sentinel", "a member of the group is not known to support strict mode",
 		"upgrade or start it, or SENTINEL QUORUM REMOVE it")
+	SyncDiverged = declare(warns, "sync-diverged", "the primary may lack acknowledged writes that are only on <servers>",
+		"save the data of both; then SENTINEL FAILOVER ... FORCE keeps the primary's, and FORCE TO a server keeps that one's")
+	SyncNoSpare = declare(blocks, "sync-no-spare", "without this primary nothing would be served: strict mode needs "+
+		"<n> other servers, and <m> can be in sync", "start another, with min-sync-replicas set and a replica-priority "+
+		"above 0")
+	SyncSlow = declare(warns, "sync-slow", "every write waits for <servers>, whose acknowledgements take over <n> ms",
+		"check its CPU, disk and network, or take it out of the set with replica-priority 0")
+	PriorityRestored = declare(warns, "priority-restored", "hands over to <server>, which has the better priority and "+
+		"was behind at the failover", "give the replicas equal priorities to avoid the second switch")
 	SyncDoubt = declare(warns, "sync-doubt", "acknowledged writes to <name> may be lost: <cause>",
 		"check the data; with appendfsync always, restarts lose nothing")
 )
@@ -127,6 +141,11 @@ var (
 		"if it is meant to be a replica here, send it REPLICAOF")
 	OtherHistory = declare(warns, "other-history", "is not followed: sentinel <id> names it the primary, and it has "+
 		"another history", "if that sentinel watches another fleet now, run SENTINEL RESET here")
+	OtherUsers = declare(warns, "other-users", "a failover may promote <replicas>, whose users or passwords are not "+
+		"the primary's", "compare ACL LIST, or set replicate-acl yes on all servers; with that, the replica's log says why")
+	UnknownAddress = declare(warns, "unknown-address", "is kept: sentinel <id> names <address> as the primary, and no "+
+		"server of the fleet knows that address, so it gets no password",
+		"if it is right, run SENTINEL REMOVE and MONITOR here; otherwise find the client that sends such hellos")
 	NewerEpoch = declare(warns, "newer-epoch", "is not corrected: it obeyed epoch <n>, and the group has agreed on none "+
 		"above <m>", "REPLICAOF by hand settles it, and so does SENTINEL FAILOVER")
 	Reinstated = declare(warns, "reinstated", "had been told to follow <host>, and is told again that it is the primary",
@@ -156,14 +175,18 @@ var (
 // Kinds lists all declared problems, in the order above.
 func Kinds() []*Kind {
 	return []*Kind{
-		NoServer, Listening, NoGroup, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck, OtherDisksStuck,
-		DiskSlow, LogInMemory, OtherVersion, FewVotes, VotesWithheld, VotesChanging, MemberSilent, UnevenCoverage,
-		NotRegistered, AddressConflict, BelowQuorum, NoReplica, NoCandidate, PromotionRefused, ProposalsRefused,
-		FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, NotSaved,
+		NoServer, Listening, NoGroup, AmongStock, Joining, NoLeader, SlowElection, Removed, NewerLog, DiskStuck,
+		OtherDisksStuck, DiskSlow, LogInMemory, OtherVersion, FewVotes, VotesWithheld, VotesChanging,
+		MemberSilent, UnevenCoverage,
+		NotRegistered, AddressConflict, BelowQuorum, PrimaryIsReplica, NoReplica, NoCandidate, PromotionRefused,
+		ProposalsRefused, FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, NotSaved,
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,
-		SyncWaits, SyncTooFew, SyncStalled, SyncUnfit, SyncOlderSentinel, SyncDoubt, StockFirst, GroupFirst, Overtaken,
-		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory, NewerEpoch,
-		Reinstated, ReplicaByName, ReplicaIgnored, TooMany, AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
+		SyncWaits, SyncTooFew, SyncStalled, SyncUnfit, SyncOlderSentinel, SyncDiverged, SyncDoubt,
+		SyncNoSpare, SyncSlow, PriorityRestored,
+		StockFirst, GroupFirst, Overtaken,
+		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory,
+		OtherUsers, UnknownAddress, NewerEpoch, Reinstated, ReplicaByName, ReplicaIgnored, TooMany,
+		AuthPassMissing, AuthPassWrong, SentinelPass, Denied, Renamed,
 		NoSuchHost, TLS, Refused, TimedOut, LinkError,
 	}
 }

@@ -39,12 +39,14 @@ func (l *Log) Lasts(w Warning, now, after, every time.Duration) bool {
 		if len(l.lasting) >= trackedMax {
 			return false
 		}
-		if s.since = now; l.lasting == nil {
+		s.since = now
+		if l.lasting == nil {
 			l.lasting = map[Warning]span{}
 		}
 	}
 	due := now-s.since >= after && (s.written == 0 || now-s.written >= every)
-	if s.seen = now; due {
+	s.seen = now
+	if due {
 		s.written = now
 	}
 	l.lasting[w] = s

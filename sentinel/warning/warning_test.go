@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"valkey/internal/searched"
 )
 
 //go:embed kinds.go
@@ -25,6 +27,14 @@ func TestKindsAreComplete(t *testing.T) {
 	}
 	if declared := strings.Count(source, "= declare("); declared != len(seen) {
 		t.Errorf("%d kinds are declared, and Kinds lists %d", declared, len(seen))
+	}
+}
+
+func TestKindsHaveNoSearchedWord(t *testing.T) {
+	for _, k := range Kinds() {
+		if word := searched.InSentinel(k.With().String()); word != "" {
+			t.Errorf("scripts search for %q, which %s contains", word, k.Code)
+		}
 	}
 }
 
@@ -71,7 +81,8 @@ func TestLogIsBounded(t *testing.T) {
 	}
 	l.Sweep(1 + time.Minute)
 	first := l.Throttle(NoLeader.With(), 1+time.Minute)
-	if l.Sweep(2 * time.Minute); !first || l.Throttle(NoLeader.With(), 2*time.Minute) {
+	l.Sweep(2 * time.Minute)
+	if !first || l.Throttle(NoLeader.With(), 2*time.Minute) {
 		t.Error("an incident is not written once a minute")
 	}
 }

@@ -89,7 +89,7 @@ func (b *bootstrap) noNewcomers() bool { return b.table.Now-b.table.NewsAt >= se
 
 func (b *bootstrap) stableFor(d time.Duration) bool { return b.table.Now-b.table.ChangedAt >= d }
 
-// outranks reports whether a has the better claim to found a group. A group begins with its founder's state, so the
+// outranks reports whether a comes before b as the founder of a group. A group begins with its founder's state, so the
 // sentinel that has applied most goes first, and then the lowest myid.
 func outranks(a, b *wire.Announcement) bool {
 	return cmp.Or(cmp.Compare(b.Applied, a.Applied), cmp.Compare(a.ID, b.ID)) < 0
@@ -178,7 +178,7 @@ func (b *bootstrap) hasEnded(g wire.GroupID) bool {
 	return slices.Contains(b.table.Self.Retired, g) || slices.ContainsFunc(b.table.Live, knows)
 }
 
-// whileFounding forms the group when enough have pledged themselves, or abandons it for one with a better claim.
+// whileFounding forms the group when enough have pledged themselves, or abandons it for a founder of higher rank.
 func (b *bootstrap) whileFounding(own *wire.Announcement) Transition {
 	t := b.table
 	formed, undecided := b.groupToJoin()

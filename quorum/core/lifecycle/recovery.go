@@ -17,8 +17,10 @@ import (
 // as FORCE-NEW-GROUP would, and the others join it.
 //
 // The old group decides nothing more, because each of its majorities needs a lost vote. Two survivors do not both
-// recover: each needs the other's announcement and must be ahead of it, and without a leader neither applies more. A
-// survivor that is merely silent may know more, so the others wait for it or for an operator.
+// recover: each needs the other's announcement and must be ahead of it, and without a leader neither applies more.
+//
+// A member that is merely silent may know more, so the others wait for it, but only for [peers.GiveUpAfter]. From then
+// on it counts like a lost one, provided that such voters are a minority: they cannot decide without the survivors.
 //
 // A group of one or two votes tolerates no failure, however many sentinels belong to it. It is dissolved when the vote
 // that it needs is silent and most sentinels are present. They then bootstrap again, which takes a majority's pledges.
@@ -78,19 +80,40 @@ func (r *recovery) leftBehind(log Log) Transition {
 	return Transition{}
 }
 
-// quorumLost reports whether the voters that are not lost are no majority. A sentinel that answers at an address
-// stands for one vote, however many voters had that address.
+// quorumLost reports whether the voters that are neither lost nor given up are no majority. A sentinel that answers at
+// an address stands for one vote, however many voters had that address.
 func (r *recovery) quorumLost(voters []uint64) bool {
-	lost := map[string]bool{}
+	lost, givenUp := map[string]bool{}, 0
 	for _, m := range r.table.Members {
-		if m.Status == peers.Lost && slices.Contains(voters, m.Raft) {
+		switch {
+		case !slices.Contains(voters, m.Raft):
+		case m.Status == peers.Lost:
 			lost[m.Addr] = true
+		case r.givenUp(m):
+			givenUp++
 		}
 	}
 	if slices.Contains(voters, r.table.Self.Raft) {
 		delete(lost, r.table.Addr)
 	}
-	return len(voters) > 0 && len(voters)-len(lost) <= len(voters)/2
+	return len(lost) > 0 && len(voters)-len(lost)-givenUp <= len(voters)/2
+}
+
+// givenUp reports whether recovery no longer waits for a silent member. No sentinel in reach may hear it, and the
+// voters that answer, or in whose place a newcomer does, have to be a majority.
+func (r *recovery) givenUp(m peers.Member) bool {
+	t := r.table
+	hearsIt := func(p *peers.Peer) bool {
+		n, _ := p.Said.Neighbor(m.ID)
+		return p.Status == peers.Present && n.Heard
+	}
+	seatTaken := func(raft uint64) bool {
+		return slices.ContainsFunc(t.Members, func(v peers.Member) bool {
+			return v.Raft == raft && (v.Status == peers.Lost || v.Status >= peers.Present)
+		})
+	}
+	silent := m.Status == peers.Absent && m.Silence >= peers.GiveUpAfter
+	return silent && !slices.ContainsFunc(t.Live, hearsIt) && t.Self.Roster.HasQuorum(seatTaken)
 }
 
 // overtaken reports whether a sentinel at a member's address belongs to a working other group. That group was formed
@@ -102,12 +125,14 @@ func (r *recovery) overtaken(old *roster.Roster) bool {
 	})
 }
 
-// firstSurvivor reports whether recovery falls to this member: every other member is lost or present, and all that
-// hold the group's state find the quorum lost too, know this member, and rank behind it.
+// firstSurvivor reports whether recovery falls to this member: every other member is lost, given up or present, and
+// all that hold the group's state find the quorum lost too, know this member, and rank behind it.
 func (r *recovery) firstSurvivor() bool {
 	t := r.table
 	here := func(p *peers.Peer) bool { return p != nil && p.Status == peers.Present && t.InGroup(p) }
-	unaccounted := func(m peers.Member) bool { return m.Raft != t.Self.Raft && m.Status != peers.Lost && !here(m.Peer) }
+	unaccounted := func(m peers.Member) bool {
+		return m.Raft != t.Self.Raft && m.Status != peers.Lost && !here(m.Peer) && !r.givenUp(m)
+	}
 	objects := func(p *peers.Peer) bool {
 		_, knowsUs := p.Said.Neighbor(t.Self.MyID)
 		ahead := cmp.Or(cmp.Compare(p.Said.Applied, r.rank), cmp.Compare(t.Self.Raft, p.Said.Raft)) > 0

@@ -96,7 +96,7 @@ var Rules = [...]Rule{
 	Evict:      {bound, Unbound, false, "it was silent, replaced, or removed before this start, and joins again"},
 	Remove:     {bound, Removed, false, "by an operator"},
 
-	Recover: {Member, Member, false, "sentinels with empty folders answer in the place of half of the voters or more"},
+	Recover: {Member, Member, false, "too many voters were replaced by sentinels with empty folders, or stay silent"},
 	Force:   {From: Unbound | Founding | bound | Removed, To: Member},
 	Halt:    {From: Unbound | Founding | bound | Removed | Switching, To: Halted},
 }

@@ -48,7 +48,8 @@ func TestDesignShowsTheRules(t *testing.T) {
 		}
 	}
 	for cause, rule := range Rules {
-		if rule.Reason = ""; Cause(cause) != None && (shown[cause] != rule || rule.From == 0) {
+		rule.Reason = ""
+		if Cause(cause) != None && (shown[cause] != rule || rule.From == 0) {
 			t.Errorf("transition %d is %+v, and DESIGN.md shows %+v", cause, rule, shown[cause])
 		}
 	}
@@ -98,7 +99,8 @@ func TestEveryTransitionSurvivesARestart(t *testing.T) {
 			if want == Removed {
 				want = Unbound
 			}
-			if l.Commit(meta); l.State != rule.To || New(disk, l.table, nil).State != want || disk.Check() != nil {
+			l.Commit(meta)
+			if l.State != rule.To || New(disk, l.table, nil).State != want || disk.Check() != nil {
 				t.Errorf("%s from %08b: in %08b with %+v", name, from, l.State, meta)
 			}
 			if slices.Contains(meta.Retired, 5) != rule.Retires || cause != Form && old.Raft != 0 && meta.Raft == old.Raft {

@@ -71,11 +71,12 @@ func (t *Table) member(listed *roster.Member) Member {
 	return m
 }
 
-// displaced reports whether another sentinel has had a member's address for LostAfter: this one itself, or one that
-// answered there and either waits to join this group or belongs to a working other one.
+// displaced reports whether another sentinel has had a member's address or myid for LostAfter: this one itself, or one
+// that answered a dial and either waits to join this group or belongs to a working other one.
 func (t *Table) displaced(m *roster.Member) bool {
 	for _, p := range t.Live {
-		if p.Settled && p.At(m.Addr) && p.Said.Raft != m.Raft && (t.InGroup(p) || t.InRivalGroup(p)) {
+		succeeds := p.At(m.Addr) || p.ID == m.ID && p.At(p.Addr)
+		if p.Settled && succeeds && p.Said.Raft != m.Raft && (t.InGroup(p) || t.InRivalGroup(p)) {
 			return true
 		}
 	}

@@ -6,8 +6,8 @@ import "time"
 type Status uint8
 
 const (
-	// Lost is a member that has been silent for LostAfter while another sentinel answers at its address. It is the only
-	// evidence that a member will not come back: silence alone proves nothing.
+	// Lost is a member that has been silent for LostAfter while another sentinel answers at its address or under its
+	// myid. It is the only evidence that a member will not come back: silence alone proves nothing.
 	Lost Status = iota
 	// Absent was not heard within RecentFor.
 	Absent
@@ -30,6 +30,8 @@ const (
 	RecentFor = 10 * time.Second
 	// LostAfter covers two elections, in which any leader would have admitted the sentinel at a member's address.
 	LostAfter = 4 * ActiveFor
+	// GiveUpAfter is how long a group that has lost other voters waits for a silent member, which covers a slow restart.
+	GiveUpAfter = 15 * time.Second
 	// relayAfter is how long a link that carries heartbeats may be silent before relays are used. It is shorter than an
 	// election timeout, so a follower that is cut off from the leader alone never asks for votes.
 	relayAfter = ActiveFor / 2

@@ -52,7 +52,7 @@ type Peer struct {
 	// Discovered says that discovery or the static list has shown it. Otherwise it has only introduced itself, or was
 	// introduced by a peer.
 	Discovered bool
-	// Reached is the address at which it answered when this member dialled. Unlike Addr, a peer cannot just claim it.
+	// Reached is the address at which it answered when this member dialled. Unlike Addr, a peer cannot just announce it.
 	Reached string
 
 	SaidAt  time.Duration // when Said came
@@ -312,7 +312,8 @@ func (t *Table) Links() (out []Contact) {
 func (t *Table) Neighbors() []wire.Neighbor {
 	out := make([]wire.Neighbor, 0, len(t.Live))
 	for _, m := range t.Members {
-		if p := t.Get(m.ID); m.Raft != t.Self.Raft {
+		p := t.Get(m.ID)
+		if m.Raft != t.Self.Raft {
 			out = append(out, wire.Neighbor{ID: m.ID, Addr: m.Addr, Raft: m.Raft, Heard: p != nil && p.Direct})
 		}
 	}

@@ -36,7 +36,7 @@ func TestStatusFollowsSilence(t *testing.T) {
 	}
 }
 
-// Claiming a member's address proves nothing: the newcomer must have answered there.
+// Announcing a member's address proves nothing: the newcomer must have answered there.
 func TestMemberIsLostToASentinelReachedAtItsAddress(t *testing.T) {
 	for reached, want := range map[string]Status{"b": Lost, "": Absent, "elsewhere": Absent} {
 		table := tableOfA()

@@ -62,8 +62,11 @@ func (tr *Transport) relays(to string) []*Peer {
 	var best, oneWay []*Peer
 	target := t.Get(to)
 	for _, p := range t.Live {
-		switch n, _ := p.Said.Neighbor(to); {
-		case p.ID == to || !t.related(p) || !p.Direct || !n.Heard:
+		n, _ := p.Said.Neighbor(to)
+		// A message that it has just passed on is newer evidence than its announcement, which may have been lost.
+		justRelayed := target != nil && target.via == p.ID && t.Now-target.viaAt < relayAfter
+		switch {
+		case p.ID == to || !t.related(p) || !p.Direct || !n.Heard && !justRelayed:
 		case target != nil && target.Status >= Recent && target.Said.DeafTo(p.ID):
 			oneWay = append(oneWay, p)
 		default:

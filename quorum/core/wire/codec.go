@@ -71,7 +71,8 @@ func (c *Codec) Require(valid bool) {
 
 // take consumes n bytes.
 func (c *Codec) take(n uint64) (b []byte, ok bool) {
-	if c.Require(n <= uint64(len(c.Buf))); c.Err != nil {
+	c.Require(n <= uint64(len(c.Buf)))
+	if c.Err != nil {
 		return nil, false
 	}
 	b, c.Buf = c.Buf[:n:n], c.Buf[n:]
@@ -93,7 +94,8 @@ func (c *Codec) Bool(v *bool) {
 	if *v {
 		b = 1
 	}
-	if c.Byte(&b); c.Reading {
+	c.Byte(&b)
+	if c.Reading {
 		*v = b != 0
 	}
 }
@@ -105,7 +107,8 @@ func (c *Codec) Uint(v *uint64) {
 		return
 	}
 	value, size := binary.Uvarint(c.Buf)
-	if c.Require(size > 0); c.Err == nil {
+	c.Require(size > 0)
+	if c.Err == nil {
 		*v, c.Buf = value, c.Buf[size:]
 	}
 }
@@ -134,7 +137,8 @@ func (c *Codec) Rest(v *[]byte) {
 // bytes writes b after its length, or gives what it reads in that form.
 func (c *Codec) bytes(b []byte) []byte {
 	size := uint64(len(b))
-	if c.Uint(&size); c.Reading {
+	c.Uint(&size)
+	if c.Reading {
 		b, _ = c.take(size)
 	} else {
 		c.Rest(&b)
@@ -144,7 +148,8 @@ func (c *Codec) bytes(b []byte) []byte {
 
 // text codes a string of at most limit bytes after its length.
 func (c *Codec) text(v *string, limit int) {
-	if b := c.bytes([]byte(*v)); c.Reading {
+	b := c.bytes([]byte(*v))
+	if c.Reading {
 		*v = string(b)
 		c.Require(len(b) <= limit)
 	}

@@ -168,7 +168,8 @@ func DecodeMessage(b []byte) (m Message, err error) {
 
 func (m *Message) code(c *Codec) {
 	kind := byte(1 + slices.Index([]bool{m.Announcement != nil, m.Raft != nil, m.Notice != nil, m.Relay != nil}, true))
-	switch c.Byte(&kind); kind {
+	c.Byte(&kind)
+	switch kind {
 	case kindAnnouncement:
 		Ensure(&m.Announcement).code(c)
 	case kindRaft:
@@ -189,7 +190,8 @@ func (m *Message) code(c *Codec) {
 		r := Ensure(&m.Relay)
 		c.Name(&r.From)
 		c.Name(&r.To)
-		if c.Require(len(c.Buf) > 0 && c.Buf[0] != kindRelay); c.Err == nil {
+		c.Require(len(c.Buf) > 0 && c.Buf[0] != kindRelay)
+		if c.Err == nil {
 			r.Message.code(c)
 		}
 	default:

@@ -33,6 +33,18 @@ const (
 	emptied      = "it restarted without its data"
 )
 
+// plain words an exclusion for a record or an error. Scripts search those for stock Sentinel's flags, and would take a
+// replica's flag for the primary's.
+func plain(excluded string) string {
+	switch excluded {
+	case down:
+		return "does not answer"
+	case disconnected:
+		return "has no connection"
+	}
+	return excluded
+}
+
 // Chooser chooses candidates for one fleet, and paces the attempts that find none or fail.
 type Chooser struct {
 	fleet  *observe.Fleet
@@ -123,11 +135,35 @@ func (c Choice) Only(target ledger.Addr) Choice {
 	if e.excluded == eligible && serves && !(e.Follows && e.LinkUp) {
 		e.excluded = "it is not linked to the primary"
 	}
-	only := Choice{Waiting: e.expected(), Unfit: e.excluded, ballot: []entry{e}}
+	only := Choice{Waiting: e.expected(), Unfit: plain(e.excluded), ballot: []entry{e}}
 	if e.excluded == eligible {
 		only.Best, only.Waiting, only.Unsure = e.Server, c.Unsure, c.Unsure
 	}
 	return only
+}
+
+// Furthest puts the offset before the priority. In strict mode writes wait for the other members, and one that is ahead
+// of the new primary needs a full sync before it can acknowledge anything.
+func (c Choice) Furthest() Choice {
+	for _, e := range c.ballot {
+		if c.Best == nil || e.excluded != c.admitted {
+			continue
+		}
+		if cmp.Or(compareData(e.Server, c.Best), cmp.Compare(c.Best.End(), e.End()), compare(e.Server, c.Best)) < 0 {
+			c.Best = e.Server
+		}
+	}
+	return c
+}
+
+// Equals are the replicas of which any may be the best when the primary dies: only their offsets set them apart.
+func (c Choice) Equals() (list []*observe.Server) {
+	for _, e := range c.ballot {
+		if c.Best != nil && e.excluded == c.admitted && compareData(e.Server, c.Best) == 0 && e.Priority == c.Best.Priority {
+			list = append(list, e.Server.Server)
+		}
+	}
+	return list
 }
 
 // expected reports whether a replica is excluded only until it answers.
@@ -166,7 +202,8 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	}
 	f, outage := c.fleet, time.Duration(0)
 	if p := f.Primary; p.Down() {
-		if outage = f.Now - p.DownSince; p.Role == observe.RoleReplica {
+		outage = f.Now - p.DownSince
+		if p.Role == observe.RoleReplica {
 			outage = max(outage, f.Now-p.RoleSince) // it stopped serving long before it was found down for that
 		}
 	}
@@ -211,13 +248,19 @@ func compare(a, b *classify.Server) int {
 		byAddress = a.Addr.Compare(b.Addr) // after a power cut all run ids are new
 	}
 	return cmp.Or(
-		last(a.Role == observe.RoleReplica, b.Role == observe.RoleReplica), // one that is promoted already comes first
-		last(a.Blank, b.Blank),
-		last(a.Refuses(), b.Refuses()),
-		cmp.Compare(rank(a), rank(b)),
+		compareData(a, b),
 		cmp.Compare(a.Priority, b.Priority),
 		byKeys, cmp.Compare(b.End(), a.End()), byAddress,
 		last(a.RunID == "", b.RunID == ""), strings.Compare(strings.ToLower(a.RunID), strings.ToLower(b.RunID)))
+}
+
+// compareData is the part of the order that neither priority nor offset outweighs.
+func compareData(a, b *classify.Server) int {
+	return cmp.Or(
+		last(a.Role == observe.RoleReplica, b.Role == observe.RoleReplica), // one that is promoted already comes first
+		last(a.Blank, b.Blank),
+		last(a.Refuses(), b.Refuses()),
+		cmp.Compare(rank(a), rank(b)))
 }
 
 // last orders the one with a property after the one without it.
@@ -259,6 +302,9 @@ func (c Choice) Evidence() (list []ledger.Seen) {
 	for _, e := range c.ballot {
 		if c.Best != nil && e.excluded == c.admitted {
 			e.excluded = outranked(e.Server, c.Best)
+			if e.excluded == eligible && compare(e.Server, c.Best) < 0 {
+				e.excluded = "it is behind" // see Furthest
+			}
 		}
 		seen := ledger.Seen{
 			Addr: e.Addr, History: max(0, e.Proof), Priority: max(0, e.Priority), Offset: e.End(), RunID: e.RunID,
@@ -298,10 +344,11 @@ func (c *Chooser) Obstacle() (w warning.Warning) {
 		return warning.NoReplica.With()
 	}
 	return warning.NoCandidate.With(warning.List(c.ballot, "; ", func(e entry) string {
+		why := plain(e.excluded)
 		if trouble := e.Troubles.First(); trouble.Found() {
-			e.excluded += " (" + trouble.String() + ")"
+			why += " (" + trouble.String() + ")"
 		}
-		return f.Shown(e.Addr).String() + " " + e.excluded
+		return f.Shown(e.Addr).String() + " " + why
 	}))
 }
 
@@ -310,7 +357,8 @@ func (c *Chooser) Obstacle() (w warning.Warning) {
 // sentinel's has not been tried.
 func (c *Chooser) Failed(tried bool) {
 	f, best, limit := c.fleet, c.Choose(0, false).Best, pauseMax
-	if c.thenBest = (ledger.Copy{}); best == nil {
+	c.thenBest = (ledger.Copy{})
+	if best == nil {
 		limit = max(limit, 2*f.Config.FailoverTimeout)
 	} else if tried {
 		c.thenBest = ledger.Copy{Addr: best.Addr, RunID: best.RunID}

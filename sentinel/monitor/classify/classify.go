@@ -49,6 +49,9 @@ type Class struct {
 	// Contested is set for an attached stranger until sentinels of its fleet have had the time to show themselves on it.
 	// It gets no order meanwhile.
 	Contested bool
+	// KeepsOtherData is set for a strict replica that is not linked and has data of another history. It may be another
+	// fleet's and refuse every copy, so no sentinel is met there, whichever primary it names.
+	KeepsOtherData bool
 }
 
 // Server is an observed server with its class.
@@ -60,7 +63,7 @@ type Server struct {
 // CarriesHellos reports whether this fleet's sentinels may meet on the server.
 func (s *Server) CarriesHellos() bool {
 	firstContact := s.IsPrimary() && s.InfoAt == 0
-	return firstContact || s.Identified() && !s.Stranger
+	return firstContact || s.Identified() && !s.Stranger && !s.KeepsOtherData
 }
 
 // classify computes a server's class. It needs v.Histories.
@@ -80,8 +83,10 @@ func (v *Survey) classify(s *observe.Server) Server {
 	unknown := func(a ledger.Addr) bool { return !f.Includes(a) }
 	c.Attached = c.Stranger && (!isPrimary || slices.ContainsFunc(s.Downstream, unknown))
 	c.Contested = c.Attached && !f.Timer.Due(max(s.UpSince(), s.UpstreamSince)+2*f.Timings.PublishPeriod)
+	c.KeepsOtherData = s.MinSync > 0 && heard && !isPrimary && !s.LinkUp && s.Keys > 0 && v.Excludes(s)
 	c.Alias = s.RunID != "" && s.RunID == f.Current().RunID
-	if c.Proof = c.Lineage; f.Agreed != nil {
+	c.Proof = c.Lineage
+	if f.Agreed != nil {
 		v.classifyByLedger(s, &c)
 	}
 	return Server{s, c}
@@ -220,7 +225,8 @@ func (v *Survey) Hear() {
 		return
 	}
 	isPromoted := f.Failover() != nil && f.Failover().RunID == s.RunID // a driver's candidate, not restarted since
-	if v.trace(); isPromoted || s.IsPrimary() && !v.isStranger(s) {
+	v.trace()
+	if isPromoted || s.IsPrimary() && !v.isStranger(s) {
 		v.heard = s.ReplID
 	}
 }
@@ -270,7 +276,8 @@ func (v *Survey) Successor() *observe.Server {
 // trace computes the primary's histories.
 func (v *Survey) trace() {
 	f, p, primary := v.fleet, v.fleet.Agreed, v.fleet.Primary
-	if v.Histories, v.News, v.Reborn, v.Unproven = nil, "", false, false; p == nil {
+	v.Histories, v.News, v.Reborn, v.Unproven = nil, "", false, false
+	if p == nil {
 		return
 	}
 	newHistory := primary.Role == observe.RolePrimary && !slices.Contains(p.Lineages, primary.ReplID)
@@ -279,7 +286,8 @@ func (v *Survey) trace() {
 		v.Reborn = v.lostData()
 		v.Unproven = v.Reborn || !copied
 	}
-	if v.Histories = p.Lineages; v.heard != "" && !v.Unproven && !slices.Contains(p.Lineages, v.heard) {
+	v.Histories = p.Lineages
+	if v.heard != "" && !v.Unproven && !slices.Contains(p.Lineages, v.heard) {
 		v.News, v.Histories = v.heard, append([]string{v.heard}, p.Lineages...)
 	}
 }

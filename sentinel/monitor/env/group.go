@@ -32,6 +32,7 @@ type Standing struct {
 	DiskSlow  bool   // syncs of its log delay decisions
 	DiskStuck bool   // a write to its log does not end
 
+	PeersLogIn      bool     // every link to another sentinel is authenticated, and has been since the start
 	OtherDisksStuck bool     // a majority answers, but stores no entries
 	Need            int      // how many sentinels make a group, 0 when that cannot be told yet
 	Known           int      // how many are known
@@ -131,7 +132,8 @@ func (p *Proposer) Pause(d time.Duration) { p.retryAt = p.Env.Now + d }
 
 // Changed notes that what is agreed about the primary has changed: what was refused may be right by now.
 func (p *Proposer) Changed() {
-	if p.changes++; p.refusals > 0 {
+	p.changes++
+	if p.refusals > 0 {
 		p.refusals, p.retryAt = 0, 0
 	}
 }
@@ -146,7 +148,8 @@ func (p *Proposer) Offer(records ...ledger.Record) {
 			p.Pause(RetryDelay)
 		} else if p.changes == before {
 			p.Pause(min(RetryDelay<<min(p.refusals, 8), retryDelayMax))
-			if p.refusals++; p.refusals == refusalsMax {
+			p.refusals++
+			if p.refusals == refusalsMax {
 				p.Env.Log(warning.ProposalsRefused.With(p.Name))
 			}
 		}

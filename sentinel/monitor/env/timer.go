@@ -55,7 +55,8 @@ func (t *Timer) Due(when time.Duration) bool {
 
 // Stop ends the timer for good.
 func (t *Timer) Stop() {
-	if t.stopped = true; t.index != 0 {
+	t.stopped = true
+	if t.index != 0 {
 		heap.Remove(&t.env.timers, t.index-1)
 	}
 }

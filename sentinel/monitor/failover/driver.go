@@ -55,10 +55,12 @@ const (
 type Driver struct {
 	Judge     *verdict.Judge // and through it the earlier stages
 	Crashes   *Crashes
-	Requested bool // an operator's Intent is being proposed by this sentinel
+	Requested bool // this sentinel is proposing the Intent of a planned failover
 
-	state    step
-	takeover verdict.Turn
+	state         step
+	takeover      verdict.Turn
+	handOverEpoch ledger.Epoch  // of a failover in which this driver passed a better priority over; 0 for none
+	forcedUntil   time.Duration // see FinishForce
 }
 
 // Crashes are the steps after which SENTINEL SIMULATE-FAILURE ends the driver's process.
@@ -66,14 +68,16 @@ type Crashes struct{ AfterElection, AfterPromotion bool }
 
 // step is the progress within one state of the failover.
 type step struct {
-	since      time.Duration // the state, or its driver, was applied here
-	claimed    bool          // this process asked to drive; false after a restart
-	confirming bool          // the group is being asked whether the fence holds
-	sentAt     time.Duration // the promotion or switchover was last sent
-	switching  bool          // the switchover was sent, and is not to be repeated
-	refusal    string        // the final refusal of either
-	calledOff  bool          // the old primary was told to end the switchover
-	killed     bool          // in Following: clients were disconnected after a switchover, or need not be
+	since       time.Duration // the state, or its driver, was applied here
+	volunteered bool          // this process asked to drive; false after a restart
+	confirming  bool          // the group is being asked whether the fence holds
+	detached    bool          // in Choosing: the members were told to leave the old primary's stream
+	detaching   int           // and so many have yet to answer
+	sentAt      time.Duration // the promotion or switchover was last sent
+	switching   bool          // the switchover was sent, and is not to be repeated
+	refusal     string        // the final refusal of either
+	calledOff   bool          // the old primary was told to end the switchover
+	killed      bool          // in Following: clients were disconnected after a switchover, or need not be
 
 	progress map[*observe.Server]progress // in Following: of each follower
 }
@@ -92,6 +96,10 @@ func (d *Driver) Run() {
 	if !f.Standing.InContact {
 		d.takeover = verdict.Turn{}
 	}
+	if fo == nil {
+		d.handOver()
+		d.startForced()
+	}
 	if fo == nil || !d.Judge.Proposer.Ready() {
 		return
 	}
@@ -99,7 +107,7 @@ func (d *Driver) Run() {
 	// watching, an operator may be about to rearrange the servers, so they are left alone for a moment.
 	harmless := fo.State == ledger.Choosing && fo.Kind.TriesSwitchover() && !f.AgreedDown() && !f.Primary.Down()
 	switch {
-	case harmless && !d.state.claimed && !f.Timer.Due(d.state.since+driverSilence):
+	case harmless && !d.state.volunteered && !f.Timer.Due(d.state.since+driverSilence):
 	case fo.Driver != f.ID:
 		if why := d.driverFault(fo); d.takeover.Come(f, why != "", 0) {
 			d.Judge.Proposer.Offer(&ledger.Takeover{Ref: f.Agreed.Ref, Fence: fo.Fence, Why: why})
@@ -125,7 +133,7 @@ func (d *Driver) driverFault(fo *ledger.Failover) string {
 	case !f.Agreed.Watches(fo.Driver):
 		return "it watches no more"
 	case f.Timer.Due(d.state.since + allowed + driverSilence):
-		return "it does not get on"
+		return "it made no progress"
 	case p == nil && f.Timer.Due(d.state.since+driverSilence):
 		return "it is not known here"
 	case !f.Timer.Due(d.state.since + driverBroken), !d.couldDrive(fo):
@@ -159,7 +167,8 @@ func (d *Driver) fenced(fo *ledger.Failover, possible func() bool, act func()) {
 			return
 		}
 		d.state.confirming = false
-		if f.Timer.Touch(); err != nil {
+		f.Timer.Touch()
+		if err != nil {
 			d.Judge.Proposer.Pause(env.RetryDelay)
 		} else if possible() {
 			act()
@@ -181,19 +190,22 @@ func (d *Driver) Applied(r ledger.Record, before *ledger.Failover) {
 	case *ledger.Intent:
 		d.begun(f.Failover())
 	case *ledger.Takeover:
-		if d.Restart(); driving {
-			f.FreshAfter, d.state.claimed = f.Now, true
+		d.Restart()
+		if driving {
+			f.FreshAfter, d.state.volunteered = f.Now, true
 			f.Log(warning.DriverReplaced.With(f.Primary.Label(), r.Why))
 		}
 	case *ledger.Candidate:
 		d.Restart()
 		f.Candidate = f.EnsureReplica(r.Addr)
-		if f.Candidate.Reveal(); driving {
+		f.Candidate.Reveal()
+		if driving {
 			f.Candidate.Event(env.Warning, "+selected-slave", "")
 			f.Candidate.Event(env.Notice, "+failover-state-send-slaveof-noone", "")
 		}
 	case *ledger.Fallback:
-		if d.Restart(); driving {
+		d.Restart()
+		if driving {
 			f.Log(warning.NoSwitchover.With(r.Why))
 		}
 	case *ledger.Promoted:
@@ -214,7 +226,9 @@ func (d *Driver) Applied(r ledger.Record, before *ledger.Failover) {
 
 func (d *Driver) begun(fo *ledger.Failover) {
 	f := d.Judge.Fleet
-	if d.Restart(); fo.Kind == ledger.Automatic && !d.Judge.Chooser.Retrying() {
+	d.forcedUntil = 0
+	d.Restart()
+	if fo.Kind == ledger.Automatic && !d.Judge.Chooser.Retrying() {
 		d.Judge.Outsiders.PassOver()
 	}
 	if fo.Driver != f.ID {
@@ -223,10 +237,12 @@ func (d *Driver) begun(fo *ledger.Failover) {
 	}
 	f.Primary.Event(env.Warning, "+try-failover", "")
 	f.Vote(fo.Driver, fo.Epoch)
-	if d.state.claimed = d.Requested; !f.Primary.Down() || f.FreshAfter == 0 {
+	d.state.volunteered = d.Requested
+	if !f.Primary.Down() || f.FreshAfter == 0 {
 		f.FreshAfter = f.Now
 	}
-	if f.Primary.Event(env.Warning, "+elected-leader", ""); d.Crashes.AfterElection {
+	f.Primary.Event(env.Warning, "+elected-leader", "")
+	if d.Crashes.AfterElection {
 		f.Do(env.Crash{})
 	}
 	f.Primary.Event(env.Warning, "+failover-state-select-slave", "")
@@ -241,7 +257,8 @@ func (d *Driver) promoted(fo *ledger.Failover) {
 	if fo.Driver == f.ID && !f.Same(f.Primary.Addr, fo.Candidate) {
 		f.Candidate, f.Deferred, f.Config.ConfigEpoch = f.EnsureReplica(fo.Candidate), true, fo.Epoch
 		f.Do(env.Save{})
-		if f.Candidate.Event(env.Warning, "+promoted-slave", ""); d.Crashes.AfterPromotion {
+		f.Candidate.Event(env.Warning, "+promoted-slave", "")
+		if d.Crashes.AfterPromotion {
 			f.Do(env.Crash{})
 		}
 		f.Primary.Event(env.Warning, "+failover-state-reconf-slaves", "")
@@ -256,7 +273,8 @@ func (d *Driver) aborted(fo *ledger.Failover, why string) {
 	word, cause, _ := strings.Cut(why, ": ")
 	drove := fo != nil && fo.Driver == f.ID
 	if drove {
-		if f.Primary.Event(env.Warning, "-failover-abort-"+word, ""); cause != "" {
+		f.Primary.Event(env.Warning, "-failover-abort-"+word, "")
+		if cause != "" {
 			f.Log(warning.FailoverAborted.With(f.Primary.Label(), cause))
 		}
 	}

@@ -96,7 +96,8 @@ func (d *Driver) track(s *classify.Server) Stage {
 
 // advance sets a server's stage. Events are about replicas only, and the old primary becomes one with the switch.
 func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
-	if d.state.progress[s.Server] = (progress{stage, s.Fleet.Now}); !s.IsPrimary() {
+	d.state.progress[s.Server] = (progress{stage, s.Fleet.Now})
+	if !s.IsPrimary() {
 		s.Event(env.Notice, event, "")
 	}
 }
@@ -105,7 +106,8 @@ func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
 // themselves, so one that knows epochs is now told the epoch of its role.
 func (d *Driver) endSwitchover(fo *ledger.Failover) {
 	f := d.Judge.Fleet
-	if d.state.killed = true; fo.Way != ledger.Switchover {
+	d.state.killed = true
+	if fo.Way != ledger.Switchover {
 		return
 	}
 	end := func(a ledger.Addr, follow *ledger.Addr) {

@@ -86,6 +86,8 @@ func (k *Keeper) orderFor(s *insync.Server) syncset.Order {
 		return syncset.Order{Verb: syncset.Claim, Claim: o.Agreed.Claim.Number}
 	case s == o.Primary && o.Owns() && s.Report.Run == x.Primary().Run && x.Number.Above(s.Report.Last.Number):
 		return syncset.Order{Verb: syncset.Lead, Set: x}
+	case o.MustRenew(s):
+		return syncset.Order{Verb: syncset.Renew, Run: s.Report.Run}
 	}
 	return k.question(s)
 }

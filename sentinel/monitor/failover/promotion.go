@@ -15,18 +15,18 @@ import (
 // choose names the best replica as soon as all have answered, or those that have not have had their time.
 func (d *Driver) choose(fo *ledger.Failover) {
 	f, p := d.Judge.Fleet, d.Judge.Fleet.Agreed
+	d.detachMembers(fo)
 	c, wait := d.Judge.Chooser.Choose(max(f.FreshAfter, 1), fo.Kind == ledger.Forced).Only(fo.Target), chooseWait
 	if c.Best == nil {
 		wait = connectWait
 	} else if c.Unsure {
 		wait = unsureWait
 	}
-	if c.Waiting && !f.Timer.Due(d.state.since+wait) {
+	if (c.Waiting || d.state.detaching > 0) && !f.Timer.Due(d.state.since+wait) {
 		return
 	}
-	seen := c.Evidence()
 	if c.Best == nil {
-		why := noCandidate
+		why, seen := noCandidate, c.Evidence()
 		if c.Unfit != "" {
 			why += ": the target " + fo.Target.String() + " is unfit: " + c.Unfit
 			seen = nil
@@ -34,8 +34,7 @@ func (d *Driver) choose(fo *ledger.Failover) {
 		d.Judge.Proposer.Offer(&ledger.Abort{Ref: p.Ref, Fence: fo.Fence, Why: why, Considered: seen})
 		return
 	}
-	to := cmp.Or(fo.Target, c.Best.Addr) // this sentinel may know the target by another name
-	next := &ledger.Candidate{Ref: p.Ref, Fence: fo.Fence, Addr: to, RunID: c.Best.RunID, Considered: seen}
+	next := &ledger.Candidate{Ref: p.Ref, Fence: fo.Fence}
 	switch why := WhyNoSwitchover(f.Primary); {
 	case !fo.Kind.TriesSwitchover():
 	case why == "":
@@ -48,6 +47,11 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	default:
 		f.Log(warning.NoSwitchover.With(why))
 	}
+	if next.Way == ledger.Promote && d.Judge.Owner.Promised() {
+		c = d.furthest(fo, c)
+	}
+	next.Addr = cmp.Or(fo.Target, c.Best.Addr) // this sentinel may know the target by another name
+	next.RunID, next.Considered = c.Best.RunID, c.Evidence()
 	// If the group knows no history yet, the candidate's becomes the first. Servers that are told to follow it will name
 	// the right primary, which then proves nothing.
 	id, copied := c.Best.ReplID, c.Best.Role == observe.RoleReplica && !c.Best.NeverLinked
@@ -171,7 +175,8 @@ func (d *Driver) giveUpSwitchover(fo *ledger.Failover, why string) {
 	switch {
 	case begun && (running || staysPrimary) && old.Up() && !d.state.calledOff:
 		d.fenced(fo, old.Up, func() { // the next driver may be in the middle of its switchover
-			if d.state.calledOff = true; d.state.refusal == "" {
+			d.state.calledOff = true
+			if d.state.refusal == "" {
 				old.Order(nil, []string{"FAILOVER", "ABORT"})
 			}
 			if staysPrimary {

@@ -12,43 +12,45 @@ import (
 )
 
 // Canvass is the claim that the group can make now, or why it can make none. force passes over the servers that do not
-// answer or cannot lead.
-func (v *Situation) Canvass(force bool) (c ledger.Canvass, obstacle warning.Warning) {
+// answer or cannot lead. leader is the server whose data an operator has chosen, or nil.
+func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obstacle warning.Warning) {
 	base := v.Newest()
 	c = ledger.Canvass{
 		Number: syncset.Number{Round: v.top().Round + 1, Group: v.Group},
 		Base:   base.Number, Incumbent: base.Primary().Run, Forced: force,
 	}
-	var needed []*Server
-	var missing, forgetful []string
-	for _, m := range base.Members {
-		switch s := v.heir(m); {
-		case s == nil || !s.Answers:
-			missing = append(missing, m.Address)
-		case s.Report.Data != m.Data:
-			forgetful = append(forgetful, m.Address)
-		default:
-			needed = append(needed, s)
-		}
+	var r roll
+	v.call(&r, base)
+	if v.Agreed.Set.Number.Above(base.Number) { // it was never led, or its members are away or have lost it
+		v.call(&r, v.Agreed.Set)
 	}
-	clean := len(base.Members) > 0 && len(needed) == len(base.Members)
-	if !clean || tooFew(needed).Found() {
-		var silent []string
-		if needed, silent = v.everyone(); len(missing) == 0 && !clean || force {
-			missing = append(missing, silent...)
-		}
+	if !force {
+		leader = v.survivor()
 	}
-	slices.Sort(missing)
-	switch missing = slices.Compact(missing); {
-	case len(missing) > 0 && !force:
-		return c, warning.SyncWaits.With(warning.List(missing, ", ", strings.Clone))
+	if leader != nil {
+		c.Incumbent = leader.Report.Run
+		v.call(&r, leader.Report.Last)
+	}
+	clean := len(base.Members) > 0 && len(r.missing) == 0 && len(r.forgetful) == 0 && leader == nil
+	needed := v.withThoseAhead(r.holders, c.Incumbent)
+	if !clean || force || tooFew(needed).Found() {
+		needed = v.answering()
+	}
+	if !clean && len(r.missing) == 0 || force {
+		v.callOthers(&r, base)
+	}
+	switch {
+	case len(r.missing) > 0 && !force:
+		return c, warning.SyncWaits.With(listed(r.missing))
 	case force:
-		c.Doubt = "FORCE has voided the promise, and passed over " +
-			cmp.Or(warning.List(missing, ", ", strings.Clone), "no absent server")
-	case len(forgetful) > 0:
-		c.Doubt = warning.List(forgetful, ", ", strings.Clone) + " restarted, and may have lost data"
-	case !clean && v.Agreed.InForce():
+		c.Doubt = v.forceDoubt(&r, leader)
+	case len(base.Members) == 0 && v.Agreed.InForce():
 		c.Doubt = "no server has the data of the last set"
+	case len(r.forgetful) > 0:
+		c.Doubt = listed(r.forgetful) + " restarted, and may have lost data"
+	}
+	if len(r.retired) > 0 && len(r.forgetful) > 0 && !force {
+		c.Doubt += "; the group has stopped waiting for " + listed(r.retired)
 	}
 	for _, s := range needed {
 		c.Asked = append(c.Asked, ledger.Copy{Addr: s.Addr, RunID: s.Report.Run})
@@ -57,17 +59,91 @@ func (v *Situation) Canvass(force bool) (c ledger.Canvass, obstacle warning.Warn
 	return c, obstacle
 }
 
-// everyone returns the servers that can pledge, and the addresses of those that would have to and do not answer.
-func (v *Situation) everyone() (able []*Server, silent []string) {
-	for n := range v.Servers {
-		switch s := &v.Servers[n]; {
-		case s.Answers && s.Report.Run != "":
-			able = append(able, s)
-		case !s.Answers && !s.Optional:
-			silent = append(silent, s.Addr.String())
+// roll is what has become of the servers that a claim depends on.
+type roll struct {
+	holders   []*Server // have the data of members
+	named     []*Server // are at the addresses of members
+	missing   []string  // addresses that the claim waits for
+	forgetful []string  // addresses of members that answer without their data id
+	retired   []string  // silent addresses that the claim does not wait for
+}
+
+// call adds the members of a set to a roll.
+func (v *Situation) call(r *roll, x syncset.Set) {
+	heirs, kept := v.heirs(x)
+	for n, m := range x.Members {
+		r.named = append(r.named, v.at(m))
+		switch s := heirs[n]; {
+		case s == nil || !s.Answers:
+			r.missing = append(r.missing, m.Address)
+		case !kept[n]:
+			r.forgetful = append(r.forgetful, m.Address)
+		case !slices.Contains(r.holders, s):
+			r.holders = append(r.holders, s)
 		}
 	}
-	return able, silent
+}
+
+// callOthers adds the silent servers to a roll, as they may have been members of a set that was forgotten. The group
+// that has issued the last set knows its members, so it gives the others only the time to start. It waits for good if
+// the fleet would begin from nothing although it has append-only files. Without them, any restart may leave it empty.
+func (v *Situation) callOthers(r *roll, base syncset.Set) {
+	last := v.Agreed.Set.Number
+	mayBeEmpty := base.Number.IsZero() && v.find(func(s *Server) bool { return s.Answers && s.AOF }) == nil
+	knowsMembers := last.Group == v.Group && (len(base.Members) > 0 || mayBeEmpty) && !base.Number.Above(last)
+	for n := range v.Servers {
+		switch s := &v.Servers[n]; {
+		case s.Answers || s.Optional:
+		case knowsMembers && v.Settled && !s.Loading && !slices.Contains(r.named, s):
+			r.retired = append(r.retired, s.Addr.String())
+		default:
+			r.missing = append(r.missing, s.Addr.String())
+		}
+	}
+}
+
+// withThoseAhead adds to the members the servers that have more than all of them, unless the incumbent is among them.
+// A member may have been restored from a snapshot, which its data id does not show.
+func (v *Situation) withThoseAhead(members []*Server, incumbent string) []*Server {
+	if slices.Contains(members, v.process(incumbent)) {
+		return members
+	}
+	list := slices.Clone(members)
+	for _, s := range v.answering() {
+		asFar := func(m *Server) bool { return !m.Report.Position().Older(s.Report.Position()) }
+		if s.fit() && !slices.ContainsFunc(members, asFar) {
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+// answering returns the servers that can pledge.
+func (v *Situation) answering() (able []*Server) {
+	for n := range v.Servers {
+		if s := &v.Servers[n]; s.Answers && s.Report.Run != "" {
+			able = append(able, s)
+		}
+	}
+	return able
+}
+
+// forceDoubt says what a forced claim gives up.
+func (v *Situation) forceDoubt(r *roll, leader *Server) string {
+	text := "FORCE has voided the promise, and passed over " +
+		cmp.Or(listed(slices.Concat(r.missing, r.retired)), "no absent server")
+	if leader != nil {
+		return text + "; the data of " + leader.Addr.String() + " replaces all other"
+	}
+	if list := v.Diverged(); len(list) > 0 {
+		return text + "; it gives up the data of " + addresses(list)
+	}
+	return text
+}
+
+// listed names each of some addresses once.
+func listed(addresses []string) string {
+	return warning.List(slices.Compact(slices.Sorted(slices.Values(addresses))), ", ", strings.Clone)
 }
 
 // Asks reports whether the pending claim still needs a server's pledge.
@@ -99,9 +175,13 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 		return x, false
 	}
 	x = syncset.Set{Number: c.Number.Next(), Members: []syncset.Member{primary.member(syncset.Number{})}}
+	since := x.Number
+	if c.Forced {
+		since = c.Number // see syncset.Set.Forced
+	}
 	for _, s := range pledged {
 		if s != primary && s.fit() && len(x.Members) < syncset.MembersMax {
-			x.Members = append(x.Members, s.member(x.Number))
+			x.Members = append(x.Members, s.member(since))
 		}
 	}
 	return x, true
@@ -116,12 +196,16 @@ func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.
 		among = slices.DeleteFunc(slices.Clone(among), func(s *Server) bool { return !s.fit() })
 	}
 	// Before the first set nothing was promised, and offsets may be of different histories. The offset of a server that
-	// is kept out of sets counts for nothing either: if it is ahead, then by writes that were not acknowledged.
+	// is kept out of sets counts for nothing either: if it is ahead, it keeps its data and is reported.
 	first := c.Incumbent == "" && !v.Agreed.InForce()
 	offset := func(s *Server) int64 {
-		itself := func(m syncset.Member) bool { return v.heir(m) == s }
-		if first || !s.fit() && !slices.ContainsFunc(s.Report.Last.Members, itself) {
+		members, _ := v.heirs(s.Report.Last)
+		if first || !s.fit() && !slices.Contains(members, s) {
 			return 0
+		}
+		// A server that has restarted without the directive may have added its writes to less than the members have.
+		if ends := s.Report.Ancestry.Ends; hasLeft(s) && len(ends) > 0 {
+			return ends[len(ends)-1].Offset
 		}
 		return s.Report.Offset
 	}
@@ -129,12 +213,18 @@ func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.
 		return cmp.Or(
 			prefer(a.Report.Run == c.Incumbent, b.Report.Run == c.Incumbent),
 			a.Report.Last.Number.Compare(b.Report.Last.Number), cmp.Compare(offset(a), offset(b)),
-			prefer(a.fit(), b.fit()), prefer(a == v.Primary, b == v.Primary), b.Addr.Compare(a.Addr))
+			prefer(a.fit(), b.fit()), prefer(hasLeft(a) && !first, hasLeft(b) && !first),
+			prefer(a == v.Primary, b == v.Primary), b.Addr.Compare(a.Addr))
 	})
 	if !best.fit() {
 		return nil, warning.SyncUnfit.With(best.Addr.String())
 	}
 	return best, warning.Warning{}
+}
+
+// hasLeft reports whether a server's data has left strict mode, and may have writes from since then.
+func hasLeft(s *Server) bool {
+	return !s.Report.Last.Number.IsZero() && len(s.Report.Last.Members) == 0
 }
 
 // prefer orders the one with a property above the one without it.

@@ -20,6 +20,7 @@ const (
 	claimPause    = syncset.Lease / 4 // between a claim or set and the next claim
 	handOverWait  = syncset.Lease / 2 // for the other side of an operator's FAILOVER command to show itself
 	lapseNoticed  = syncset.Lease / 2 // without the lease, until that is an event: each new set begins without it
+	settlesAfter  = 10 * time.Second  // without a start or a new role among the servers: see Situation.Settled
 	relapseWithin = time.Minute       // a process that leaves the set twice in this time is kept out
 	keptOutFor    = 10 * time.Second  // for so long, unless the set needs it
 )
@@ -54,7 +55,8 @@ func New(f *observe.Fleet, v *classify.Survey) *Owner {
 // Update fills the situation in. It follows Survey.Update.
 func (o *Owner) Update() {
 	f, before, wasActive := o.fleet, o.Agreed, o.Active
-	if o.Agreed = (ledger.Sync{}); f.Agreed != nil {
+	o.Agreed = (ledger.Sync{})
+	if f.Agreed != nil {
 		o.Agreed = f.Agreed.Sync
 	}
 	o.Active = o.Agreed.InForce() || o.Agreed.Claim != nil
@@ -69,7 +71,8 @@ func (o *Owner) Update() {
 		o.changed(before.Set)
 	}
 	for s := range f.Servers {
-		if s.Named = false; !o.Active {
+		s.Named = false
+		if !o.Active {
 			s.ForgetReports()
 		}
 	}
@@ -86,14 +89,20 @@ func (o *Owner) Update() {
 func (o *Owner) list() {
 	f, meant := o.fleet, o.meant()
 	needed := !meant.Report.Leased
+	o.Settled = true
 	add := func(c *classify.Server) {
 		if c.Server != meant && (c.Alias && c.Server != f.Current() || o.process(c.Report.Run) != nil) {
 			return
 		}
-		s := Server{Addr: c.Addr, Optional: c.Hidden, Shunned: c.Priority == 0 && c.Server != f.Current()}
+		s := Server{Addr: c.Addr, AOF: c.AOF, Optional: c.Hidden, Shunned: c.Priority == 0 && c.Server != f.Current()}
+		answers := c.InfoAt != 0 && c.ReportAsked != 0 && f.Now-c.ReportAsked < syncset.Lease
 		if !o.foreign(c) {
-			s.Report, s.Answers = c.Report, c.InfoAt != 0 && c.ReportAsked != 0 && f.Now-c.ReportAsked < syncset.Lease
+			s.Report, s.Answers = c.Report, answers
+		} else if answers && c.Follows {
+			s.Unrelated = &c.Report
 		}
+		s.SeenSince, s.AskedAt, s.Loading = c.StateSince, c.ReportAsked, c.Informed() && c.Loading
+		o.Settled = o.Settled && f.Now >= c.StateSince+settlesAfter
 		direct := c.Role == observe.RoleReplica && c.LinkUp && f.Same(c.Upstream, meant.Addr)
 		s.KeepsUp = direct && c.Report.Offset >= meant.PriorOffset && (needed || f.Now >= o.departures[c.Report.Run].until)
 		o.Servers, o.observed = append(o.Servers, s), append(o.observed, c)
@@ -123,26 +132,31 @@ func (o *Owner) meant() *observe.Server {
 // group and has neither a member of this group's set nor the primary's address. Other addresses prove nothing, since
 // they are reused. Nor does whom it follows: it may have been told to follow this fleet, and refuse the copy.
 func (o *Owner) foreign(c *classify.Server) bool {
-	last := c.Report.Last
+	last, claim := c.Report.Last, o.Agreed.Claim
 	ours := func(m syncset.Member) bool {
 		a, _ := ledger.AddrOf(m)
 		sameData := func(known syncset.Member) bool { return known.Data == m.Data }
 		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
 	}
 	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
-	replaced := len(last.Members) > 0 && c.Report.Run != c.RunID // the class is another process's
+	chosen := o.Agreed.Set.Index(c.Report.Run) == 0 || claim != nil && claim.Forced && claim.Incumbent == c.Report.Run
+	// A process that has lost data reports another run id than INFO does, but both come over one connection.
+	sameProcess := c.Report.Run == c.RunID || c.Informed() && c.ReportAsked >= c.UpSince()
+	replaced := len(last.Members) > 0 && !sameProcess // the class is another process's
 	otherHistory := replaced || c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
-	return otherHistory && !related && (c.Attached || len(last.Members) > 0)
+	return otherHistory && !related && !chosen && (c.Attached || len(last.Members) > 0)
 }
 
 // watchMembers has the members of a set watched, also those that no primary has listed to this sentinel.
 func (o *Owner) watchMembers(x syncset.Set) {
 	f := o.fleet
-	for _, m := range x.Members {
+	heirs, _ := o.heirs(x)
+	for n, m := range x.Members {
 		a, ok := ledger.AddrOf(m)
-		if s := o.heir(m); s != nil {
+		if s := heirs[n]; s != nil {
 			c := o.Observed(s)
-			if c.Named, s.Optional = true, false; s.Report.Data == m.Data {
+			c.Named, s.Optional = true, false
+			if s.Report.Data == m.Data {
 				c.Reveal()
 			}
 		} else if ok && f.Accepts(a.Host) && !f.Same(a, f.Primary.Addr) && f.Inspect(a) != nil {
@@ -179,8 +193,10 @@ func (o *Owner) changed(before syncset.Set) {
 		}
 	}
 	for _, m := range before.Replicas() {
-		if d, relapsed := o.departures[m.Run]; o.Agreed.Set.Index(m.Run) < 0 {
-			if d.at = now; relapsed {
+		d, relapsed := o.departures[m.Run]
+		if o.Agreed.Set.Index(m.Run) < 0 {
+			d.at = now
+			if relapsed {
 				d.until = now + keptOutFor
 			}
 			o.departures[m.Run] = d
@@ -281,7 +297,7 @@ func (o *Owner) Due(defers bool) ledger.Record {
 			pause = claimPatience
 		}
 	}
-	if o.MustClaim() && !defers && o.settled() && (o.ChangedAt == 0 || f.Timer.Due(o.ChangedAt+pause)) {
+	if o.MustClaim() && !defers && o.primaryIsCertain() && (o.ChangedAt == 0 || f.Timer.Due(o.ChangedAt+pause)) {
 		if r, obstacle := o.Claim(false); !obstacle.Found() {
 			return r
 		}
@@ -292,25 +308,43 @@ func (o *Owner) Due(defers bool) ledger.Record {
 	return nil
 }
 
-// settled reports whether the primary is beyond doubt where no set says who has the data: the first set is its.
-func (o *Owner) settled() bool {
+// primaryIsCertain reports whether the primary is beyond doubt where no set says who has the data. That server gets
+// the first set.
+func (o *Owner) primaryIsCertain() bool {
 	f := o.fleet
 	sane := f.Failover() == nil && !f.Primary.Down() && f.Primary.Role == observe.RolePrimary && !o.survey.Unproven
 	return o.Promised() || sane
 }
 
-// handingOver reports whether the primary may be giving its role away, which a new set would undo.
+// handingOver reports whether the primary may be giving its role away, which a new set would undo. Nor does a
+// primary get one while it is being replaced: the members that the driver has detached would look silent, and leave.
 func (o *Owner) handingOver() bool {
 	f, p := o.fleet, o.Observed(o.Primary)
 	if fo := f.Failover(); fo != nil {
-		return fo.State != ledger.Following && p.IsPrimary() && !o.Leads()
+		beingReplaced := fo.State == ledger.Choosing && !fo.Kind.TriesSwitchover()
+		return fo.State != ledger.Following && p.IsPrimary() && (beingReplaced || !o.Leads())
 	}
 	return p.Report.State == syncset.Following && (o.handedOver() || !f.Timer.Due(p.StateSince+handOverWait))
 }
 
 // Claim is the record of Canvass.
 func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
-	c, obstacle := o.Canvass(force)
+	return o.claim(o.Canvass(force, nil))
+}
+
+// ForceTo is the record by which an operator chooses the history of the server at an address.
+func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
+	s := o.find(func(s *Server) bool { return o.Same(s.Addr, a) })
+	if s != nil && s.Unrelated != nil { // the operator vouches for it
+		s.Report, s.Answers = *s.Unrelated, true
+	}
+	if s == nil || !s.Answers || !s.fit() {
+		return nil, warning.UnfitTarget.With(a.String(), "it does not answer, or may not be in a set")
+	}
+	return o.claim(o.Canvass(true, s))
+}
+
+func (o *Owner) claim(c ledger.Canvass, obstacle warning.Warning) (*ledger.Claim, warning.Warning) {
 	if o.fleet.AgreedLevel < ledger.LevelStrict {
 		obstacle = warning.SyncOlderSentinel.With()
 	}
@@ -321,7 +355,8 @@ func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
 // mode if none of the others is in it.
 func (o *Owner) Force() (ledger.Record, warning.Warning) {
 	anyStrict := o.find(func(s *Server) bool { return s.Answers && s.strict() }) != nil
-	if o.Agreed.InForce() && o.Primary.Answers && !anyStrict {
+	anyAnswers := o.find(func(s *Server) bool { return s.Answers }) != nil
+	if (o.Agreed.InForce() || o.Agreed.Claim != nil) && anyAnswers && !anyStrict {
 		return &ledger.Release{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top()}, warning.Warning{}
 	}
 	return o.Claim(true)

@@ -23,7 +23,19 @@ func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
 	if !o.foreign(c) {
 		t.Error("the neighbour's set counts")
 	}
-	if c.RunID = "x"; o.foreign(c) {
+	c.RunID = "x"
+	if o.foreign(c) {
 		t.Error("an earlier group's set does not count, though a server with our history has shown it")
+	}
+}
+
+// TestForceEndsStrictModeWithoutThePrimary is the way out for a single survivor, which can never make a set.
+func TestForceEndsStrictModeWithoutThePrimary(t *testing.T) {
+	v := newScene()
+	v.a.Answers, v.c.Answers, v.d.Answers, v.b.Report.Min = false, false, false, 0
+	o := &Owner{Situation: v.Situation, fleet: &observe.Fleet{Agreed: &ledger.Primary{Addr: v.a.Addr}}}
+	record, obstacle := o.Force()
+	if _, released := record.(*ledger.Release); !released || obstacle.Found() {
+		t.Errorf("FORCE proposes %T, and says %q", record, obstacle)
 	}
 }

@@ -5,9 +5,9 @@
 package insync
 
 import (
-	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"valkey/frontend/syncset"
 	"valkey/sentinel/ledger"
@@ -19,6 +19,14 @@ type Server struct {
 	Report  syncset.Report // its last one, however old; Run is "" if there is none
 	Answers bool           // it has lately given a report, or said that it does not know strict mode
 
+	// Unrelated is the report of a replica of the primary whose sets look like another fleet's. It counts only for
+	// [Situation.Diverged], so that an operator hears of the server and decides.
+	Unrelated *syncset.Report
+
+	SeenSince, AskedAt time.Duration // the process has run at least between these times
+
+	AOF      bool // it has an append-only file
+	Loading  bool // it runs, and gives no report until it has loaded its data
 	Optional bool // nothing shows that it is of this fleet, so no claim waits for it
 	Shunned  bool // it is a replica with priority 0
 	KeepsUp  bool // it copies the primary directly and without lag, and may join
@@ -48,10 +56,13 @@ func (s *Server) member(since syncset.Number) syncset.Member {
 //     predecessor may live on. It claims when it is new, is outbid, or has no member left that it may promote
 //     ([Situation.MustClaim]).
 //  4. A claim builds on the newest set that any server shows, and needs a pledge from every member, since the last
-//     owner could promote any one of them. If a member has a new data id, it may have forgotten a later set: then every
-//     known server has to pledge, and writes may be lost ([Situation.Canvass]).
+//     owner could promote any one of them. If the ledger has a later set, its members have to pledge too. If a member
+//     has a new data id, it may have forgotten a later set: then every known server has to pledge, and writes may be
+//     lost ([Situation.Canvass]).
 //  5. Pledges are kept in memory, so only the processes that were seen before the claim count. The set that follows is
 //     led by the last primary if its process lives, and else by the newest data ([Situation.Open]).
+//  6. A claim can miss a server that the group does not know. That server keeps its data, and the group reports it
+//     until an operator forces a claim for one of the two histories ([Situation.Diverged]).
 //
 // Reports may be arbitrarily old. That is safe because a process's position and pledge never go back.
 type Situation struct {
@@ -59,6 +70,9 @@ type Situation struct {
 	Agreed  ledger.Sync
 	Servers []Server // no process is listed twice
 	Primary *Server  // among Servers: the one that is meant to lead; nil if it is not listed
+
+	// Settled is set once no server has started or changed its role for a while. Those that are still silent may be gone.
+	Settled bool
 
 	Same func(a, b ledger.Addr) bool
 }
@@ -72,11 +86,6 @@ func (v *Situation) process(run string) *Server {
 func (v *Situation) at(m syncset.Member) *Server {
 	a, ok := ledger.AddrOf(m)
 	return v.find(func(s *Server) bool { return ok && v.Same(s.Addr, a) })
-}
-
-// heir finds the server that has a member's data, or else its address, or returns nil.
-func (v *Situation) heir(m syncset.Member) *Server {
-	return cmp.Or(v.find(func(s *Server) bool { return s.Answers && s.Report.Data == m.Data }), v.at(m))
 }
 
 func (v *Situation) find(match func(*Server) bool) *Server {
@@ -126,10 +135,8 @@ func (v *Situation) Ended() bool {
 		return false
 	}
 	wasLeading := v.isLeader(p) || v.Agreed.Claim != nil && v.process(v.Agreed.Claim.Incumbent) == p
-	unheard := slices.ContainsFunc(v.Agreed.Set.Members, func(m syncset.Member) bool {
-		s := v.heir(m)
-		return s == nil || !s.Answers
-	})
+	heirs, _ := v.heirs(v.Agreed.Set)
+	unheard := slices.ContainsFunc(heirs, func(s *Server) bool { return s == nil || !s.Answers })
 	return wasLeading || !v.Promised() || !unheard && v.find((*Server).strict) == nil
 }
 
@@ -154,8 +161,16 @@ func (v *Situation) Electable(s *Server) bool {
 // MustClaim reports whether the group cannot continue under the claim of its last set.
 func (v *Situation) MustClaim() bool {
 	mayLead := func(s *Server) bool { return s.Answers && v.Electable(s) && !s.Shunned }
-	return v.Outbid() || v.find(mayLead) == nil
+	if v.Outbid() || v.behind() || v.find(mayLead) == nil {
+		return true
+	}
+	s := v.survivor()
+	return s != nil && !v.Electable(s)
 }
+
+// behind reports whether a server shows a set that the ledger lacks. If this sentinel merely lags, the group refuses
+// what it proposes. Otherwise the group's log was restored from a snapshot, and its members are out of date.
+func (v *Situation) behind() bool { return v.Newest().Number.Above(v.Agreed.Top()) }
 
 // Leads reports whether the primary has said that it leads the last set.
 func (v *Situation) Leads() bool {
@@ -176,7 +191,7 @@ func (v *Situation) isLeader(s *Server) bool {
 // Next is the set that has to follow the last one, with the reason; "" if none is due or allowed.
 func (v *Situation) Next() (x syncset.Set, why string) {
 	last, p := v.Agreed.Set, v.Primary
-	if !v.Electable(p) || !p.Answers {
+	if !v.Electable(p) || !p.Answers || v.behind() {
 		return x, ""
 	}
 	var reasons []string
@@ -194,6 +209,9 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 	}
 	enough := v.sound() >= p.Report.Min
 	for _, m := range last.Members {
+		if s := v.process(m.Run); s != nil && s.Report.Data == m.Run && m.Data != m.Run {
+			m.Data, reasons = m.Run, append(reasons, m.Address+" has a new data id")
+		}
 		switch fault := v.fault(m); {
 		case m.Run == p.Report.Run:
 		case slices.Contains(joining, v.at(m)): // its process has ended, and the next one takes its place

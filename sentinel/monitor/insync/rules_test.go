@@ -75,6 +75,8 @@ func TestNext(t *testing.T) {
 		"the primary has ended it":     {func(v *scene) { v.a.Report.State = syncset.Idle }, "a b c"},
 		"a member is promoted":         {func(v *scene) { v.Primary, v.a.Answers = v.b, false }, "b c"},
 		"beside a live primary":        {func(v *scene) { v.Primary = v.b }, "b a c"},
+		"a member has renewed its id":  {func(v *scene) { v.Agreed.Set.Members[1].Data = "a" }, "a b c"},
+		"from a restored ledger":       {func(v *scene) { v.Primary, v.a.Report.Last.Number = v.b, number(9) }, ""},
 		"a server that is no member":   {func(v *scene) { v.Primary = v.d }, ""},
 		"a member that has restarted":  {func(v *scene) { v.Primary = v.b; restart(v.b, false) }, ""},
 		"a member without its record":  {func(v *scene) { v.Primary, v.c.Report.Last.Number = v.c, number(1) }, ""},
@@ -100,16 +102,17 @@ func TestMustClaim(t *testing.T) {
 		change func(v *scene)
 		want   bool
 	}{
-		"all is well":        {func(*scene) {}, false},
-		"one member is left": {func(v *scene) { restart(v.a, true); v.b.Answers = false }, false},
-		"the ledger lags":    {func(v *scene) { v.a.Report.Last.Number = number(3) }, false},
-		"none is left":       {func(v *scene) { restart(v.a, false); restart(v.b, false); v.c.Answers = false }, true},
-		"one has priority 0": {func(v *scene) { restart(v.a, true); v.b.Answers, v.c.Shunned = false, true }, true},
-		"a higher pledge":    {func(v *scene) { v.d.Report.Pledge = syncset.Number{Round: 6} }, true},
-		"an inherited set":   {func(v *scene) { v.Group++ }, true},
+		"all is well":          {func(*scene) {}, false},
+		"one member is left":   {func(v *scene) { restart(v.a, true); v.b.Answers = false }, false},
+		"the ledger is behind": {func(v *scene) { v.a.Report.Last.Number = number(3) }, true},
+		"none is left":         {func(v *scene) { restart(v.a, false); restart(v.b, false); v.c.Answers = false }, true},
+		"one has priority 0":   {func(v *scene) { restart(v.a, true); v.b.Answers, v.c.Shunned = false, true }, true},
+		"a higher pledge":      {func(v *scene) { v.d.Report.Pledge = syncset.Number{Round: 6} }, true},
+		"an inherited set":     {func(v *scene) { v.Group++ }, true},
 	} {
 		v := newScene()
-		if c.change(v); v.MustClaim() != c.want {
+		c.change(v)
+		if v.MustClaim() != c.want {
 			t.Errorf("%s: MustClaim is %t", name, !c.want)
 		}
 	}
@@ -119,7 +122,7 @@ func TestMustClaim(t *testing.T) {
 // the first set and whether that is in doubt, or the code of the obstacle.
 func (v *scene) claim(force bool, meanwhile func(*scene)) string {
 	v.Agreed = ledger.Sync{}
-	c, obstacle := v.Canvass(force)
+	c, obstacle := v.Canvass(force, nil)
 	if obstacle.Found() {
 		return obstacle.Kind.Code
 	}
@@ -175,6 +178,19 @@ func TestClaim(t *testing.T) {
 		"a member has moved": {
 			before: func(v *scene) { powerCut(v, false); v.c.Addr.Port++ }, want: "a' b' c', doubt false",
 		},
+		"one copy of a folder answers for all": {
+			before: func(v *scene) {
+				powerCut(v, false)
+				for n := range v.Agreed.Set.Members {
+					v.Agreed.Set.Members[n].Data = "c"
+				}
+				v.a.Answers, v.b.Answers = false, false
+			},
+			want: "sync-waits",
+		},
+		"all members are restored from snapshots": {
+			before: func(v *scene) { powerCut(v, false); v.d.Report.Offset++ }, want: "d' a' b' c', doubt false",
+		},
 		"a member has forgotten": {
 			before: func(v *scene) { powerCut(v, true); v.d.Report.Offset++ }, want: "d' a' b' c', doubt true",
 		},
@@ -215,16 +231,20 @@ func TestClaim(t *testing.T) {
 
 func TestEnded(t *testing.T) {
 	v := newScene()
-	if v.b.Report.Min = 0; v.Ended() {
+	v.b.Report.Min = 0
+	if v.Ended() {
 		t.Error("a replica has ended strict mode")
 	}
-	if v.a.Report.Min = 0; !v.Ended() {
+	v.a.Report.Min = 0
+	if !v.Ended() {
 		t.Error("the primary has not ended strict mode")
 	}
-	if restart(v.a, false); v.Ended() {
+	restart(v.a, false)
+	if v.Ended() {
 		t.Error("a primary that restarts without the directive has ended strict mode")
 	}
-	if v.c.Report.Min, v.d.Report.Min = 0, 0; !v.Ended() {
+	v.c.Report.Min, v.d.Report.Min = 0, 0
+	if !v.Ended() {
 		t.Error("strict mode outlives the last strict server")
 	}
 }

@@ -41,6 +41,22 @@ func (f *Fleet) discover(previous time.Duration) {
 	}
 }
 
+// NamedByServer finds an address among the known replicas and the servers that any of the fleet's servers replicates
+// with. It returns the address as it is spelled there.
+func (f *Fleet) NamedByServer(a ledger.Addr) (named ledger.Addr, ok bool) {
+	if s := f.Replica(a); s != nil {
+		return s.Addr, true
+	}
+	for s := range f.Servers {
+		for _, named := range append([]ledger.Addr{s.Upstream}, s.Downstream...) {
+			if f.Same(named, a) && f.Accepts(named.Host) {
+				return named, true
+			}
+		}
+	}
+	return named, false
+}
+
 // Listed returns the replicas that records and the file show, in the order of their names.
 func (f *Fleet) Listed() []*Server {
 	list, gone := slices.Clone(f.Replicas), f.superseded()
@@ -56,7 +72,8 @@ func (f *Fleet) superseded() (out []*Server) {
 	var dead []*Server
 	var arrivals []time.Duration
 	for _, s := range f.Replicas {
-		if arrivals = append(arrivals, s.Met); s.Down() && (s.ListedAt == 0 || s.ListedAt < f.Primary.InfoAt) {
+		arrivals = append(arrivals, s.Met)
+		if s.Down() && (s.ListedAt == 0 || s.ListedAt < f.Primary.InfoAt) {
 			dead = append(dead, s)
 		}
 	}
@@ -183,7 +200,7 @@ func (f *Fleet) inPlace(s *Sentinel) bool {
 }
 
 // verify asks a sentinel whether it announces another address now, as a hello says, and moves it if so. A listener at
-// that address could claim any id. Stock sentinels cannot be asked: they move when their hellos have stopped giving
+// that address could give any id. Stock sentinels cannot be asked: they move when their hellos have stopped giving
 // the old address.
 func (f *Fleet) verify(s *Sentinel, a ledger.Addr) {
 	if !s.Ours || !s.link.Up() || s.verifying {
@@ -191,7 +208,8 @@ func (f *Fleet) verify(s *Sentinel, a ledger.Addr) {
 	}
 	s.verifying = true
 	s.link.send(func(r Reply) {
-		if s.verifying = false; r.fields()["address"] == a.String() && !f.Timer.Stopped() {
+		s.verifying = false
+		if r.fields()["address"] == a.String() && !f.Timer.Stopped() {
 			f.move(s, a)
 		}
 	}, []string{"SENTINEL", "QUORUM", "STATUS"})
@@ -202,7 +220,8 @@ func (f *Fleet) move(s *Sentinel, a ledger.Addr) {
 	to := f.Shown(a)
 	f.Primary.Event(env.Notice, "+sentinel-address-switch", fmt.Sprintf(" ip %s port %d for %s", to.Host, to.Port, s.ID))
 	s.link.Addr, s.link.LastGood, s.namedAt = a, f.Now, f.Now
-	if s.link.Reconnect(); len(s.peers) > 1 {
+	s.link.Reconnect()
+	if len(s.peers) > 1 {
 		s.Event(env.Notice, "+sentinel-address-update", fmt.Sprintf(" %d additional matching instances", len(s.peers)-1))
 	}
 	f.saver.Touch()

@@ -212,13 +212,15 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	next.Addr, next.Hidden = to, false
 	for s := range f.Servers {
 		s.DownSince, s.RebootSince, s.ScriptKilled = 0, 0, false
-		if s.RoleSince, s.UpstreamSince, s.publishAt = f.Now, f.Now, f.Now; s != next {
+		s.RoleSince, s.UpstreamSince, s.publishAt = f.Now, f.Now, f.Now
+		if s != next {
 			s.Event(env.Notice, "+slave", "")
 		}
 	}
 	// Other sentinels have just seen the new primary alive. If its silence counted from before, one that has not reached
 	// it since its restart would fail it over again.
-	if next.LastGood = f.Now; next.PingSince != 0 {
+	next.LastGood = f.Now
+	if next.PingSince != 0 {
 		next.PingSince = f.Now
 	}
 	next.RefusedSince, next.RefusedAt, next.redialled = 0, 0, true
@@ -257,7 +259,8 @@ func (f *Fleet) PublishNow() {
 
 // Reconfigure runs the script that reconfigures clients.
 func (f *Fleet) Reconfigure(role string, from, to ledger.Addr) {
-	if from, to = f.Shown(from), f.Shown(to); f.Config.Reconfig != "" {
+	from, to = f.Shown(from), f.Shown(to)
+	if f.Config.Reconfig != "" {
 		f.Do(env.Script{Reconfig: true, Path: f.Config.Reconfig, Args: []string{
 			f.Name, role, "start", from.Host, strconv.Itoa(from.Port), to.Host, strconv.Itoa(to.Port),
 		}})
@@ -266,7 +269,8 @@ func (f *Fleet) Reconfigure(role string, from, to ledger.Addr) {
 
 // Emit emits an event about the fleet. Warnings also go to its notification script.
 func (f *Fleet) Emit(level env.Level, name, payload string) {
-	if f.Do(env.Emit{Level: level, Name: name, Payload: payload}); level == env.Warning && f.Config.Notification != "" {
+	f.Do(env.Emit{Level: level, Name: name, Payload: payload})
+	if level == env.Warning && f.Config.Notification != "" {
 		f.Do(env.Script{Path: f.Config.Notification, Args: []string{name, payload}})
 	}
 }
@@ -289,7 +293,8 @@ func (w *World) RaiseEpoch(e ledger.Epoch, about *Fleet) {
 	if e <= w.Epoch {
 		return
 	}
-	if w.Epoch = e; about == nil {
+	w.Epoch = e
+	if about == nil {
 		about = &Fleet{World: w}
 	}
 	about.Emit(env.Warning, "+new-epoch", strconv.FormatUint(uint64(e), 10))

@@ -58,6 +58,7 @@ type Status struct {
 	KnowsEpochs bool          // it refuses orders of an epoch below RoleEpoch
 	RoleEpoch   ledger.Epoch  // of the last order that it obeyed
 	MinSync     int           // min-sync-replicas; above 0 in strict mode
+	UsersDigest string        // acl_digest: the name of a key, a dash, and the digest
 	Downstream  []ledger.Addr // the replicas that it lists
 	badReplica  string        // what is wrong with a line about one that is left out
 }
@@ -125,12 +126,15 @@ func (i *Info) readLine(key, value string) {
 		i.ForkOffset, _ = strconv.ParseInt(value, 10, 64)
 	case "master_repl_offset":
 		i.ReplOffset = unsigned(value)
-	case "role_epoch":
+	case "fencing_epoch", "role_epoch": // servers up to 0.3.0 have only the second
 		i.KnowsEpochs, i.RoleEpoch = true, ledger.Epoch(unsigned(value))
+	case "acl_digest":
+		i.UsersDigest = value
 	case "min_sync_replicas":
 		i.MinSync, _ = strconv.Atoi(value)
 	case "master_host":
-		if i.Upstream.Host = value; !hosts.IsHost(value, true) {
+		i.Upstream.Host = value
+		if !hosts.IsHost(value, true) {
 			i.Upstream.Host = ""
 		}
 	case "master_port":

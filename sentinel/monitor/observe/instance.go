@@ -36,7 +36,8 @@ func (i *Instance) Publish(hold bool) {
 	if !i.Ready() || !f.Timer.Due(i.publishAt) {
 		return
 	}
-	if i.publishAt = f.Now + publishRetry; !hold && !i.Full() {
+	i.publishAt = f.Now + publishRetry
+	if !hold && !i.Full() {
 		i.publishAt = env.Beat(f.Now, f.Timings.PublishPeriod)
 		a := f.Shown(f.Address())
 		hello := fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", cmp.Or(f.Global.AnnounceIP, i.localIP), f.port(), f.ID, f.Epoch,
@@ -47,7 +48,8 @@ func (i *Instance) Publish(hold bool) {
 }
 
 func (i *Instance) published(r Reply) {
-	if i.note(Publishing, ""); r.Failed() {
+	i.note(Publishing, "")
+	if r.Failed() {
 		i.note(Publishing, r.Text)
 		i.publishAt = i.Fleet.Now + publishRetry
 	}

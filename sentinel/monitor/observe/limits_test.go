@@ -43,7 +43,8 @@ func TestInstancesAreLimited(t *testing.T) {
 	f := watch(newWorld(), "m")
 	long := strings.Repeat("h", hosts.BytesMax+1)
 	list(f, long)
-	if hello(f, 0, long); len(f.Replicas)+len(f.Peers) != 0 {
+	hello(f, 0, long)
+	if len(f.Replicas)+len(f.Peers) != 0 {
 		t.Error("a host name is longer than any that there is")
 	}
 	var many []string
@@ -51,7 +52,8 @@ func TestInstancesAreLimited(t *testing.T) {
 		many = append(many, host(n))
 		hello(f, n, host(n))
 	}
-	if list(f, many...); len(f.Replicas) != replicasMax || len(f.Peers) != peersMax {
+	list(f, many...)
+	if len(f.Replicas) != replicasMax || len(f.Peers) != peersMax {
 		t.Errorf("%d replicas and %d sentinels are known", len(f.Replicas), len(f.Peers))
 	}
 	answered, unheard := f.Peers[0], f.Peers[1]
@@ -76,14 +78,16 @@ func TestFileBytesAreCountedAndLimited(t *testing.T) {
 	if want := 5 * f.lineBytes(); w.fileBytes != want || len(f.Replicas) != 3 {
 		t.Errorf("%d bytes are counted for %d replicas, not %d", w.fileBytes, len(f.Replicas), want)
 	}
-	if f.DropAll(); w.fileBytes != 0 || len(w.Links)+len(w.Sentinels) != 0 {
+	f.DropAll()
+	if w.fileBytes != 0 || len(w.Links)+len(w.Sentinels) != 0 {
 		t.Errorf("%d bytes and %d links are left when nothing is watched", w.fileBytes, len(w.Links))
 	}
 	for f = watch(w, "n"); f.hasRoom(0, 1); {
 		watch(w, "n")
 	}
 	list(f, host(1))
-	if hello(f, 1, host(3)); len(f.Replicas)+len(f.Peers) != 0 {
+	hello(f, 1, host(3))
+	if len(f.Replicas)+len(f.Peers) != 0 {
 		t.Error("instances are known beyond the limit")
 	}
 }
@@ -113,7 +117,8 @@ func TestFullLinkIsLeftAlone(t *testing.T) {
 	if n := sent(); n != 0 {
 		t.Errorf("%d commands were sent to a full link", n)
 	}
-	if s.Replied(1000+pendingMax-1, Reply{}); sent() == 0 {
+	s.Replied(1000+pendingMax-1, Reply{})
+	if sent() == 0 {
 		t.Error("nothing was sent to a link that is not full any more")
 	}
 }
@@ -121,11 +126,13 @@ func TestFullLinkIsLeftAlone(t *testing.T) {
 func TestFailedDialIsNoTroubleOnceConnected(t *testing.T) {
 	s := connected()
 	s.conns[env.PubSub].up = false
-	if s.Disconnected(env.PubSub, "i/o timeout"); s.Troubles.First().Kind != warning.TimedOut {
+	s.Disconnected(env.PubSub, "i/o timeout")
+	if s.Troubles.First().Kind != warning.TimedOut {
 		t.Errorf("the trouble is %q", s.Troubles.First())
 	}
 	s.conns[env.PubSub].wanted = true
-	if s.Connected(env.PubSub, ""); s.Troubles.First().Found() {
+	s.Connected(env.PubSub, "")
+	if s.Troubles.First().Found() {
 		t.Errorf("it still %s", s.Troubles.First())
 	}
 }
@@ -134,7 +141,8 @@ func TestRefusedLoginNamesAuthPass(t *testing.T) {
 	for pass, want := range map[string]*warning.Kind{"": warning.AuthPassMissing, "secret": warning.AuthPassWrong} {
 		s := connected()
 		s.Fleet.Config.Pass = pass
-		if s.pong(Reply{Text: "-NOAUTH Authentication required."}); s.Troubles.First().Kind != want {
+		s.pong(Reply{Text: "-NOAUTH Authentication required."})
+		if s.Troubles.First().Kind != want {
 			t.Errorf("with auth-pass %q it %s", pass, s.Troubles.First())
 		}
 	}

@@ -163,8 +163,11 @@ func (l *Link) Connected(c env.Conn, localIP string) {
 		l.RefusedSince, l.RefusedAt, l.redialled = 0, 0, false
 		l.ping()
 		l.to.connected()
-	} else if l.lastHello = l.env.Now; l.Up() {
-		l.note(Connecting, "")
+	} else {
+		l.lastHello = l.env.Now
+		if l.Up() {
+			l.note(Connecting, "")
+		}
 	}
 	l.timer.Touch()
 	l.to.touch()
@@ -178,7 +181,8 @@ func (l *Link) Disconnected(c env.Conn, why string) {
 		return
 	case !was.up:
 		l.to.Event(env.Debug, [...]string{"-cmd-link-reconnection", "-pubsub-link-reconnection"}[c], " #"+why)
-		if l.note(Connecting, why); c == env.Commands {
+		l.note(Connecting, why)
+		if c == env.Commands {
 			l.dialFailed(was.since, why)
 		}
 	case c == env.PubSub && strings.Contains(why, "refused: "):
@@ -220,7 +224,8 @@ func (l *Link) HeardHello() {
 
 // note records how an operation went: "" is well.
 func (l *Link) note(op Operation, why string) {
-	if l.Troubles[op] = (warning.Warning{}); why != "" {
+	l.Troubles[op] = (warning.Warning{})
+	if why != "" {
 		l.Troubles[op] = l.Diagnose(failures[op], why)
 	}
 }
@@ -241,7 +246,8 @@ func (l *Link) run() {
 	if c := &l.conns[env.Commands]; !c.wanted && l.RefusedAt < pace.crashDue && l.timer.Due(pace.crashDue) {
 		c.lastTry = 0
 	}
-	if l.dial(env.Commands, pace.urgent); l.Server() != nil {
+	l.dial(env.Commands, pace.urgent)
+	if l.Server() != nil {
 		l.dial(env.PubSub, pace.urgent)
 	}
 	if l.Up() && l.PingSince != 0 {
@@ -271,7 +277,8 @@ func (l *Link) dial(c env.Conn, urgent bool) {
 		return
 	}
 	if c == env.Commands && urgent {
-		if period = min(period, redialUrgent); !conn.urgent {
+		period = min(period, redialUrgent)
+		if !conn.urgent {
 			l.disconnect(c) // the kernel retries an ordinary dial only after seconds
 		}
 	}
@@ -279,7 +286,8 @@ func (l *Link) dial(c env.Conn, urgent bool) {
 		return
 	}
 	conn.lastTry = e.Now
-	if l.timer.At(e.Now + period); conn.wanted {
+	l.timer.At(e.Now + period)
+	if conn.wanted {
 		return
 	}
 	if c == env.Commands && e.Global.ResolveHostnames && !hosts.IsAddress(l.Addr.Host) {

@@ -14,7 +14,7 @@ import (
 
 // Sentinel is another sentinel's process. All primaries share it and its link; each has a Peer for it.
 //
-// A hello only claims an id and an address. Each new connection asks who really answers there (SENTINEL MYID), and
+// A hello only states an id and an address. Each new connection asks who really answers there (SENTINEL MYID), and
 // whether it is a stock sentinel or in which group (SENTINEL QUORUM STATUS).
 type Sentinel struct {
 	ID string
@@ -105,7 +105,8 @@ func (p *Peer) Judge() { p.mark(p.Silent(), p.Event) }
 
 // AskView asks how the peer sees the primary.
 func (p *Peer) AskView() {
-	if p.View.Asked = p.Fleet.Now; p.Ours {
+	p.View.Asked = p.Fleet.Now
+	if p.Ours {
 		p.AskStatus() // its group may be another by now
 	}
 	p.request(p.viewed, []string{"SENTINEL", "MASTER", p.Fleet.Name})
@@ -125,7 +126,8 @@ func (p *Peer) AskStatus() {
 // viewed takes in a view. A peer that may not be asked is taken to see the primary as this sentinel does.
 func (p *Peer) viewed(r Reply) {
 	f, v, failingSince := p.Fleet, &p.View, p.View.FailingSince
-	if *v = (View{Asked: v.Asked, Heard: f.Now}); r.Failed() {
+	*v = (View{Asked: v.Asked, Heard: f.Now})
+	if r.Failed() {
 		if !strings.HasPrefix(r.Text, "-ERR") {
 			v.Addr, v.Quorum, v.Known = f.Address(), f.Config.Quorum, len(f.Peers)+1
 		}

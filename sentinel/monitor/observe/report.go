@@ -38,6 +38,12 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
 }
 
+// Detach has a member stop reading its primary's stream. then is called with any answer: a server of an earlier release
+// refuses the order, which is no trouble.
+func (s *Server) Detach(last syncset.Number, then func()) {
+	s.request(func(Reply) { then() }, syncset.Order{Verb: syncset.Detach, Last: last}.Command())
+}
+
 // ForgetReports is for a fleet that has left strict mode.
 func (s *Server) ForgetReports() {
 	s.Strict = Strict{}
@@ -49,7 +55,8 @@ func (s *Server) reported(r Reply, asked time.Duration) {
 	s.awaiting = false
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
-	switch s.note(Reporting, ""); {
+	s.note(Reporting, "")
+	switch {
 	case unaware: // it is a stock server, or an older one
 		s.Report, s.ReportAsked = syncset.Report{}, asked
 	case err != nil:

@@ -33,6 +33,7 @@ type Server struct {
 	UpstreamSince time.Duration // the same for Upstream
 	FailoverSince time.Duration // the same for InFailover
 	StartedAt     time.Duration // the same for RunID
+	usersSince    time.Duration // the same for UsersDigest
 
 	StartedWithKeys bool // the process had keys, or was loading them, when it was first heard
 
@@ -172,11 +173,13 @@ func (s *Server) Refuses() bool {
 func (s *Server) informed(r Reply, asked time.Duration) {
 	f, before, previous := s.Fleet, s.Info, s.InfoAt
 	s.infosPending--
-	if s.note(AskingInfo, ""); r.Failed() {
+	s.note(AskingInfo, "")
+	if r.Failed() {
 		s.note(AskingInfo, r.Text)
 		return
 	}
-	if s.InfoText = r.Text; len(r.Text) > infoBytesMax {
+	s.InfoText = r.Text
+	if len(r.Text) > infoBytesMax {
 		s.InfoText = strings.Clone(r.Text[:infoBytesMax])
 	}
 	s.read(s.InfoText)
@@ -187,6 +190,9 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	if s.InFailover != before.InFailover || s.HasFailover != before.HasFailover {
 		s.FailoverSince = f.Now
 	}
+	if s.UsersDigest != before.UsersDigest {
+		s.usersSince = f.Now
+	}
 	if s.Role == RoleReplica {
 		s.sawUpstream(&before)
 		s.deposed = s.deposed && !s.LinkUp
@@ -196,7 +202,8 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	}
 	if s.Role != before.Role {
 		name := "-role-change"
-		if s.RoleSince = f.Now; (s.Role == RolePrimary) == s.IsPrimary() {
+		s.RoleSince = f.Now
+		if (s.Role == RolePrimary) == s.IsPrimary() {
 			name = "+role-change"
 		}
 		s.Event(env.Verbose, name, " new reported role is "+s.Role.String())
@@ -206,7 +213,8 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 // started notes a process that was not seen before.
 func (s *Server) started(isRestart bool) {
 	f := s.Fleet
-	if s.StartedAt, s.StartedWithKeys = f.Now, s.Keys > 0 || s.Loading; isRestart {
+	s.StartedAt, s.StartedWithKeys = f.Now, s.Keys > 0 || s.Loading
+	if isRestart {
 		s.Event(env.Notice, "+reboot", "")
 	}
 	if isRestart && s.IsPrimary() && f.Config.RebootDownAfter != 0 {
@@ -259,7 +267,8 @@ func (s *Server) setup(c env.Conn) (out [][]string) {
 	} else if config.Pass != "" {
 		out = append(out, s.renamed([]string{"AUTH", config.Pass}))
 	}
-	if out = append(out, s.renamed(setName(s.Fleet.ID, c))); c == env.PubSub {
+	out = append(out, s.renamed(setName(s.Fleet.ID, c)))
+	if c == env.PubSub {
 		out = append(out, s.renamed([]string{"SUBSCRIBE", HelloChannel}))
 	}
 	return out
@@ -301,7 +310,8 @@ func (s *Server) ponged(text string, gap time.Duration) {
 	if booted {
 		s.RebootSince = 0
 	}
-	if s.killScript(); away || booted || gap != 0 && s.Down() {
+	s.killScript()
+	if away || booted || gap != 0 && s.Down() {
 		s.touch()
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
 	"valkey/sentinel/monitor/env"
@@ -132,6 +133,11 @@ func (o *Outsiders) consider(party []*observe.Peer) {
 
 // HasStock reports whether stock sentinels watch the primary.
 func (o *Outsiders) HasStock() bool { return len(o.watching) > 0 && o.watching[0].Stock() }
+
+// StockNames lists them.
+func (o *Outsiders) StockNames() string {
+	return names(slices.DeleteFunc(slices.Clone(o.watching), func(p *observe.Peer) bool { return !p.Stock() }))
+}
 
 // Asking reports whether it is not known yet what the outsiders do about a primary that has just gone down.
 func (o *Outsiders) Asking() bool { return o.asking }
@@ -278,6 +284,10 @@ func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 	if !f.Accepts(a.Host) || a.Port < 1 || a.Port > 65535 || f.Same(a, f.Primary.Addr) {
 		return
 	}
+	a, ok := o.corroborate(p, a)
+	if !ok {
+		return
+	}
 	mayHaveMissed := f.Agreed == nil && f.Primary.Down() // several failovers, after which no server names the old history
 	switch to := f.Inspect(a); {
 	case to == nil:
@@ -290,6 +300,29 @@ func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 		p.Event(env.Warning, "+config-update-from", "")
 		f.Adopt(to, e)
 	}
+}
+
+// corroborate returns the address under which the server that a peer names may be dialled; ok is false if there is
+// none yet. A dial sends auth-pass, and any client that may PUBLISH can pose as a sentinel. So the peer's word counts
+// only if it has logged in with the sentinels' password and said so on that link. Otherwise a server of the fleet has
+// to name the address too, and its spelling is used: the peer may control what its own host name resolves to.
+func (o *Outsiders) corroborate(p *observe.Peer, a ledger.Addr) (_ ledger.Addr, ok bool) {
+	f := o.fleet
+	if named, ok := f.NamedByServer(a); ok {
+		return named, true
+	}
+	authenticated := f.Standing.PeersLogIn && p.Genuine() && p.View.Addr == a
+	if authenticated || f.Config.Pass == "" {
+		return a, true
+	}
+	if hosts.IsName(a.Host) {
+		f.Do(env.Resolve{Host: a.Host})
+	}
+	for s := range f.Servers {
+		s.Ask(f.Timings.AskPeriod) // after a real failover they soon follow the new primary
+	}
+	f.WarnAbout(f.Primary, warning.UnknownAddress.With(p.ID, a.String()))
+	return a, false
 }
 
 // Uncounted lists the outsiders that send hellos and cannot be asked who they are. The group does not wait for them.

@@ -1,6 +1,5 @@
-// Package verdict is the third stage of the monitor. It decides whether the primary is down, and tells the group what
-// this sentinel finds: its report, the verdict of a quorum, the start of an automatic failover, and the facts that a
-// later failover will need. It is pure.
+// Package verdict decides whether the primary is down, and tells the group what this sentinel finds: its report, the
+// verdict of a quorum, the start of an automatic failover, and the facts that a later failover will need. It is pure.
 //
 // Start reading at Judge.
 package verdict

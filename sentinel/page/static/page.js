@@ -6,10 +6,11 @@ import * as views from "./views.js";
 const pollMs = 2000;
 const answerMs = 10000; // after which a request has failed
 const decisionsAtFirst = 12;
+const loading = "Loading…";
 
 const state = {
   topology: null, // of all primaries
-  key: location.hash.slice(1), // of the selected one
+  key: location.hash.slice(1), // of the selected one; "" for the overview
   selected: null, // { fleet, group, history, takenAt }, which is read more often than the rest
   decisions: decisionsAtFirst,
   failure: "", // why the last request has failed
@@ -56,7 +57,7 @@ function paced(load, restMs, restFactor) {
 
 const loadAll = paced(async () => {
   state.topology = await get("topology");
-  if (!state.key) select(listed()[0]?.key);
+  if (!state.key && fleets().length === 1) select(fleets()[0].key);
 }, 250, 8);
 
 const loadSelected = paced(async () => {
@@ -76,12 +77,13 @@ function refresh() {
 }
 
 function select(key) {
-  if (!key || key === state.key) return;
+  if (key === undefined || key === state.key) return;
   state.key = key;
+  if (!key) state.selected = null;
   state.decisions = decisionsAtFirst;
   history.replaceState(null, "", new URL(`#${key}`, document.URL));
   loadSelected();
-  renderList();
+  render();
   options.get(key)?.scrollIntoView({ block: "nearest" });
 }
 
@@ -167,7 +169,7 @@ function renderHeader() {
   } else if (group?.tilt) {
     banner = "This sentinel is in TILT mode: it has been stalled, and judges nothing for now.";
   } else if (group && !group["in-contact"]) {
-    banner = "This sentinel has no contact with a majority of its group, so its view may be out of date.";
+    banner = "This sentinel is cut off from its group, so its view may be out of date.";
   }
   $("banner").hidden = !banner;
   fill($("banner"), [banner]);
@@ -184,24 +186,43 @@ function renderTimeline() {
   fill($("timeline"), views.timeline(history["last-failover"], group, nowMs));
 }
 
-function render() {
-  renderHeader();
-  renderList();
+// notice is what stands in place of a fleet or the overview, "" if one of them can be shown.
+function notice() {
   const all = fleets();
-  const missing = state.topology !== null && !state.selected && !all.some(fleet => fleet.key === state.key);
+  if (state.selected) return "";
+  if (!state.topology || all.some(fleet => fleet.key === state.key)) return state.failure ? "Nothing to show." : loading;
+  if (!all.length) return "This sentinel watches no primary. Add one with SENTINEL MONITOR.";
+  return state.key ? "This sentinel does not watch that primary. Choose one from the list." : "";
+}
+
+function renderMain() {
+  const text = notice();
+  const overview = !text && !state.selected;
+  $("empty").hidden = !text;
+  $("empty").ariaBusy = String(text === loading);
+  fill($("empty"), [text]);
+  document.body.classList.toggle("overview", !state.key);
+  $("overview").hidden = !overview;
+  fill($("overview"), overview ? views.overview(listed()) : []);
   $("fleet").hidden = !state.selected;
-  $("empty").hidden = !missing;
-  fill($("empty"), [all.length ? "This sentinel does not watch that primary. Choose one from the list." :
-    "This sentinel watches no primary. Add one with SENTINEL MONITOR."]);
   if (!state.selected) return;
   const { fleet, group, history } = state.selected;
   fill($("heading"), views.heading(fleet));
   fill($("verdict"), views.verdict(fleet));
+  fill($("problem-count"), [`Details of ${views.plural(fleet.problems.length, "problem")}`]);
+  fill($("problem-list"), views.problems(fleet));
+  $("problems").hidden = !fleet.problems.length;
   fill($("picture"), views.picture(fleet));
   fill($("facts"), views.facts(fleet, group));
-  fill($("decisions"), views.decisions(history.decisions.slice(-state.decisions)));
+  fill($("decisions"), views.decisions(history.decisions.slice(-state.decisions), fleet));
   $("more").hidden = history.decisions.length <= state.decisions;
   renderTimeline();
+}
+
+function render() {
+  renderHeader();
+  renderList();
+  renderMain();
 }
 
 // move selects another primary of the list for an arrow or paging key.
@@ -235,7 +256,8 @@ $("more").onclick = () => {
   state.decisions *= 4;
   loadSelected();
 };
-$("filter").oninput = renderList;
+$("filter").oninput = render;
+$("all").onclick = () => select("");
 $("filter").onkeydown = $("list").onkeydown = move;
 addEventListener("keydown", event => {
   if (event.key !== "/" || event.target === $("filter") || $("side").hidden) return;

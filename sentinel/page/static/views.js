@@ -55,49 +55,73 @@ export function heading(fleet) {
   return [h("h1", "", h("bdi", "", fleet.name)), status(fleet.state, "pill")];
 }
 
-// pause returns a title and a text for failovers that are held back.
+const answering = list => list.filter(instance => instance.health === "up").length;
+
+// pause says who holds failovers back, and for how long.
 function pause(record) {
   const seconds = Math.ceil(Number(record["pause-left-milliseconds"] ?? 0) / 1000);
   const left = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
-  const end = seconds ? `Failovers resume in ${left}, or at SENTINEL RESUME.` : "Failovers resume at SENTINEL RESUME.";
-  if (record["paused-by"] === "budget") return ["The failover budget is spent", end];
-  const reason = record["pause-reason"];
-  return ["Failovers are paused by an operator", [reason && ["“", h("bdi", "", reason), "” "], end]];
+  const cause = record["paused-by"] === "budget" ? "because their budget is spent" : "by an operator";
+  return `Failovers are paused ${cause}${seconds ? `, and resume in ${left}` : ""}.`;
 }
 
-// verdict says whether a failover could happen now, and why not.
-export function verdict(fleet) {
-  const record = fleet.record;
-  const up = list => list.filter(instance => instance.health === "up").length;
-  const reports = fleet.sentinels.filter(s => s["reports-down"]).length;
-  let [tone, title, text] = ["good", "Ready to fail over if needed",
-    `${up(fleet.sentinels)} of ${plural(fleet.sentinels.length, "sentinel")} in reach, ${record.quorum} needed. ` +
-    `${up(fleet.replicas)} of ${plural(fleet.replicas.length, "replica")} following.`];
+// judgement is the tone and the one sentence that says whether a failover could happen now, and why not.
+function judgement(fleet) {
+  const { record, primary, sentinels, replicas } = fleet;
+  const held = primary.health === "up" ? "warn" : "bad";
   if (fleet.state === "failing over") {
     const target = record["failover-target"];
-    [tone, title, text] = ["busy", `A failover${target ? ` to ${target}` : ""} is under way`,
-      `Clients are told that the primary is ${fleet.primary.address}.`];
-  } else if (record["paused-by"]) {
-    [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", ...pause(record)];
-  } else if (!fleet["failover-possible"]) {
-    [tone, title, text] = [fleet.primary.health === "up" ? "warn" : "bad", "No failover is possible now",
-      sentenceCase(fleet["failover-obstacle"])];
-  } else if (fleet.primary.health !== "up") {
-    [tone, title, text] = ["bad", "The primary does not answer",
-      `A failover starts when ${record.quorum} of ${plural(fleet.sentinels.length, "sentinel")} report it down; ` +
-      `${reports} so far.`];
+    return ["busy", `A failover${target ? ` to ${target}` : ""} is under way.`];
   }
-  const notes = [["Warning", record.warnings], ["Not counted", record["uncounted-sentinels"]]];
-  return [h("div", `verdict ${tone}`, h("strong", "", title), h("p", "", text),
-    notes.map(([lead, note]) => note && h("p", "note", h("b", "", `${lead}: `), note)))];
+  if (record["paused-by"]) return [held, pause(record)];
+  if (!fleet["failover-possible"]) {
+    const outage = primary.health === "up" ? "No" : "The primary does not answer, and no";
+    return [held, `${outage} failover is possible: ${fleet.problems[0].summary}.`];
+  }
+  if (primary.health !== "up") {
+    const reports = sentinels.filter(s => s["reports-down"]).length;
+    return ["bad", `The primary does not answer; ${reports} of the ${record.quorum} reports for a failover are in.`];
+  }
+  return [tones[fleet.state], `Ready to fail over, with ${answering(replicas)} of ${plural(replicas.length, "replica")} ` +
+    `and ${answering(sentinels)} of ${plural(sentinels.length, "sentinel")}.`];
+}
+
+export function verdict(fleet) {
+  const [tone, sentence] = judgement(fleet);
+  return [h("p", `verdict ${tone}`, sentence)];
+}
+
+// problems are the details behind the verdict. A finding that the verdict has quoted in full is not repeated.
+export function problems(fleet) {
+  const [, sentence] = judgement(fleet);
+  return fleet.problems.map(problem => h("li", "",
+    problem.findings.filter(text => !sentence.includes(text)).map(text => h("p", "", h("bdi", "", sentenceCase(text)))),
+    h("p", "remedy", problem.remedy && [h("b", "", "Remedy: "), `${problem.remedy}. `],
+      problem.code && tag(problem.code))));
+}
+
+// overview is a row for each primary. Primaries with the same verdict stand under it together.
+export function overview(fleets) {
+  const groups = Map.groupBy(fleets, fleet => judgement(fleet)[1]);
+  return [...groups].map(([sentence, group]) => {
+    const title = h("th", judgement(group[0])[0], sentence, h("small", "", plural(group.length, "primary", "primaries")));
+    Object.assign(title, { colSpan: 4, scope: "rowgroup" });
+    return h("tbody", "", h("tr", "", title), group.map(overviewRow));
+  });
+}
+
+function overviewRow(fleet) {
+  const link = h("a", "", h("bdi", "", fleet.name));
+  link.href = new URL(`#${fleet.key}`, document.URL);
+  return h("tr", "", h("td", "name", link), h("td", "", status(fleet.state)), h("td", "address", fleet.primary.address),
+    h("td", "mode", "sync-set" in fleet.record ? "strict" : "asynchronous"));
 }
 
 // node is an instance's box; wire is the look of its line to the primary.
 function node(instance, wire, ...details) {
   return h("li", `wire ${wire}`, h("div", `node ${tones[instance.health]}`,
     h("div", "address", instance.address || "address not known yet"),
-    h("div", "details", status(instance.health), details),
-    instance.trouble && h("p", "trouble", sentenceCase(instance.trouble))));
+    h("div", "details", status(instance.health), details)));
 }
 
 export function picture(fleet) {
@@ -184,10 +208,12 @@ const decisionTones = {
   candidate: "accent", takeover: "accent", promoted: "good", end: "good", resume: "good",
 };
 
-export function decisions(list) {
+// decisions leaves out the remarks about problems that last: those stand with the verdict.
+export function decisions(all, fleet) {
+  const list = all.filter(({ code }) => !code || !fleet.problems.some(problem => problem.code === code));
   if (!list.length) return [h("li", "none", "Nothing has been decided yet.")];
   return list.toReversed().map(decision => {
-    const [text, items] = evidence(decision);
+    const [text, items] = decision.problem ? [decision.problem, []] : evidence(decision);
     return h("li", "", moment(decision["time-ms"]), tag(decision.what, decisionTones[decision.what]),
       h("div", "", sentenceCase(text), items.length > 0 && h("ul", "evidence", items.map(item => h("li", "", item)))));
   });

@@ -1,0 +1,25 @@
+package failover
+
+import (
+	"time"
+
+	"valkey/sentinel/ledger"
+)
+
+// forceLasts is how long an operator's FORCE waits for the set that gives it a candidate.
+const forceLasts = 10 * time.Second
+
+// FinishForce notes that an operator's FORCE has claimed the in-sync set or ended strict mode. If the primary is down,
+// this sentinel then starts the failover itself: too few may be left for a quorum of reports.
+func (d *Driver) FinishForce() { d.forcedUntil = d.Judge.Fleet.Now + forceLasts }
+
+// startForced starts that failover once there is a candidate. No failover is in progress.
+func (d *Driver) startForced() {
+	j, f := d.Judge, d.Judge.Fleet
+	if f.Now >= d.forcedUntil || f.Agreed == nil || !f.Primary.Down() || d.Requested || !j.Proposer.Ready() {
+		return
+	}
+	if j.Chooser.Choose(0, true).Best != nil {
+		j.Proposer.Offer(j.Intent(ledger.Forced))
+	}
+}

@@ -1,0 +1,137 @@
+package insync
+
+import (
+	"strings"
+	"testing"
+
+	"valkey/frontend/syncset"
+	"valkey/sentinel/warning"
+)
+
+func TestClaimWaitsForTheMembersInTheLedger(t *testing.T) {
+	v := newScene()
+	v.Agreed.Set = syncset.Set{Number: number(3), Members: []syncset.Member{v.a.member(number(0)), v.d.member(number(3))}}
+	for _, s := range []*Server{v.a, v.b, v.c} {
+		restart(s, false) // a from a snapshot that lacks set 3
+	}
+	v.d.Answers, v.Settled = false, true
+	if _, w := v.Canvass(false, nil); w.Kind != warning.SyncWaits {
+		t.Errorf("the obstacle is %q", w)
+	}
+}
+
+func TestClaimStopsWaitingForARetiredReplica(t *testing.T) {
+	empty := func(v *scene, aof bool) {
+		for n := range v.Servers {
+			v.Servers[n].Report.Last, v.Servers[n].AOF = syncset.Set{}, aof
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(v *scene)
+		waits  bool
+	}{
+		"it stays silent":  {func(*scene) {}, false},
+		"it may yet start": {func(v *scene) { v.Settled = false }, true},
+		"it is loading":    {func(v *scene) { v.d.Loading = true }, true},
+		"the group is new": {func(v *scene) { v.Group++ }, true},
+		"it is a member":   {func(v *scene) { v.c.Answers = false }, true},
+		"a member's folder is a copy of an absent member's": {
+			func(v *scene) { v.b.Report.Data, v.a.Answers, v.d.Answers = "a", false, true }, true,
+		},
+		"all others have lost their append-only files": {func(v *scene) { empty(v, true) }, true},
+		"all others are empty, and keep no such files": {func(v *scene) { empty(v, false) }, false},
+		"all others are empty, and a member is away":   {func(v *scene) { empty(v, false); v.c.Answers = false }, true},
+		"all others are empty, and the group is new":   {func(v *scene) { empty(v, false); v.Group++ }, true},
+	} {
+		v := newScene()
+		for _, s := range []*Server{v.a, v.b, v.c} {
+			restart(s, true)
+		}
+		v.d.Answers, v.Settled = false, true
+		c.change(v)
+		claim, w := v.Canvass(false, nil)
+		if w.Found() != c.waits || !c.waits && !strings.Contains(claim.Doubt, "d:1") {
+			t.Errorf("%s: the obstacle is %q, and the doubt %q", name, w, claim.Doubt)
+		}
+	}
+}
+
+func TestCopyOfAFolderRenewsItsID(t *testing.T) {
+	v := newScene()
+	restart(v.c, false)
+	for _, s := range []*Server{v.c, v.d} {
+		s.Report.Data, s.Report.HasAncestry, s.SeenSince, s.AskedAt = "c", true, 1, 5
+	}
+	if v.MustRenew(v.c) || !v.MustRenew(v.d) {
+		t.Error("the member and its copy are mixed up")
+	}
+	v.d.SeenSince, v.d.AskedAt = 6, 7
+	if v.MustRenew(v.d) {
+		t.Error("a member that has moved is taken for a copy")
+	}
+}
+
+// forked is a fleet in which a, b and c have begun from nothing, and d has an earlier set.
+func forked() *scene {
+	v := newScene()
+	for n := range v.Servers {
+		r := &v.Servers[n].Report
+		r.HasAncestry, r.Stake = true, r.Position()
+	}
+	old := syncset.Number{Round: 3, Group: 1, Count: 4}
+	v.d.Report.Last = syncset.Set{Number: old, Members: []syncset.Member{
+		{Address: "a:1", Run: "x", Data: "x"}, v.d.member(old),
+	}}
+	v.d.Report.Stake = v.d.Report.Position()
+	return v
+}
+
+func TestDivergedServerIsReported(t *testing.T) {
+	v := forked()
+	if w := v.Divergence(); !strings.Contains(w.String(), "only on d:1;") || v.MustClaim() {
+		t.Errorf("the warning is %q, and MustClaim %t", w, v.MustClaim())
+	}
+	if c, _ := v.Canvass(true, nil); c.Incumbent != "a" || !strings.Contains(c.Doubt, "gives up the data of d:1") {
+		t.Errorf("FORCE makes %+v", c)
+	}
+	c, _ := v.Canvass(true, v.d)
+	v.Agreed.Claim = &c
+	for n := range v.Servers {
+		v.Servers[n].Report.Pledge = c.Number
+	}
+	if x, _ := v.Open(); runs(x) != "d a b c" || !x.Forced() {
+		t.Errorf("FORCE TO opens %s", x)
+	}
+}
+
+func TestEmptyFleetReturnsToASurvivor(t *testing.T) {
+	v := forked()
+	v.a.Report.Stake = syncset.Position{}
+	if !v.MustClaim() {
+		t.Error("no claim is due")
+	}
+	if got := v.claim(false, nil); got != "d a b c, doubt true" {
+		t.Errorf("the claim opens %q", got)
+	}
+	v = forked()
+	v.a.Report.Stake = syncset.Position{}
+	v.a.Report.Ancestry.Ends = []syncset.Position{{Set: syncset.Number{Round: 3, Group: 1, Count: 2}}}
+	if v.MustClaim() {
+		t.Error("a fleet that clients have emptied returns to older data")
+	}
+}
+
+func TestServerThatLeftTheModeCountsUpToThere(t *testing.T) {
+	for leftAt, want := range map[int64]string{90: "b'", 100: "a'"} {
+		v := newScene()
+		for n := range v.Servers {
+			restart(&v.Servers[n], true)
+		}
+		r, left := &v.a.Report, syncset.Set{Number: number(2)}
+		r.Ancestry, r.Last, r.Offset = r.Ancestry.After(r.Last, leftAt, left), left, 500
+		c, _ := v.Canvass(false, nil)
+		if s, _ := v.elect(&c, v.answering()); s.Report.Run != want {
+			t.Errorf("after leaving at %d, %s leads", leftAt, s.Report.Run)
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package page
+
+import (
+	"slices"
+	"strings"
+
+	"valkey/sentinel/warning"
+)
+
+// problem is one kind of trouble in a fleet, with every place where it was found.
+type problem struct {
+	Code     string   `json:"code,omitempty"`
+	Blocks   bool     `json:"blocks-failover,omitempty"`
+	Summary  string   `json:"summary"` // the first clause of the first finding
+	Findings []string `json:"findings"`
+	Remedy   string   `json:"remedy,omitempty"`
+}
+
+// problems lists what is wrong with a fleet, the obstacle to a failover first.
+func (f *fleet) problems(sentinels []record) []problem {
+	list := problemList{all: []problem{}, serving: f.serving()}
+	servers, obstacle := append([]server{f.Primary}, f.Replicas...), f.Obstacle
+	for _, s := range servers { // the obstacle quotes their troubles, which are listed below
+		obstacle = strings.ReplaceAll(obstacle, " ("+s.Trouble+")", "")
+	}
+	list.add("", obstacle)
+	for i := range list.all {
+		list.all[i].Blocks = true
+	}
+	list.add("", f.Record["warnings"])
+	list.add("", f.Record["uncounted-sentinels"])
+	for _, s := range servers {
+		list.add(s.Address+" ", s.Trouble)
+	}
+	for _, r := range sentinels {
+		list.add("sentinel "+r.address()+" ", r["link-trouble"])
+	}
+	return list.all
+}
+
+// serving reports whether the primary answers and, in strict mode, may take writes.
+func (f *fleet) serving() bool {
+	lease, strict := f.Record["sync-lease"]
+	return f.Primary.Health == up && (!strict || lease == "held")
+}
+
+// problemList merges warnings that have the same code and remedy.
+type problemList struct {
+	all     []problem
+	serving bool // no forced step is advised then: it could lose what the primary still holds
+}
+
+func (l *problemList) add(subject, warnings string) {
+	for _, w := range warning.Parse(warnings) {
+		if l.serving {
+			w = w.WithoutForce()
+		}
+		finding := subject + w.Problem
+		at := slices.IndexFunc(l.all, func(p problem) bool { return p.Code == w.Code && p.Remedy == w.Remedy })
+		switch {
+		case at < 0:
+			l.all = append(l.all, problem{
+				Code: w.Code, Summary: firstClause(finding), Findings: []string{finding}, Remedy: w.Remedy,
+			})
+		case !slices.Contains(l.all[at].Findings, finding):
+			l.all[at].Findings = append(l.all[at].Findings, finding)
+		}
+	}
+}
+
+func firstClause(text string) string {
+	for _, end := range []string{": ", ". ", ", so "} {
+		text, _, _ = strings.Cut(text, end)
+	}
+	return text
+}

@@ -1,0 +1,53 @@
+package warning
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Parts are the pieces of a warning's text, for a reader that lays them out.
+type Parts struct {
+	Code    string // "" for text that is not a declared warning
+	Problem string
+	Remedy  string
+}
+
+var (
+	codePattern = regexp.MustCompile(` \[([a-z-]+)\](?:;? |$)`)
+	declared    = Kinds()
+)
+
+// Parse takes apart what String or Join has written. Text that does not end in a known code is a problem by itself.
+func Parse(text string) (all []Parts) {
+	from := 0
+	for _, at := range codePattern.FindAllStringSubmatchIndex(text, -1) {
+		code := text[at[2]:at[3]]
+		if i := slices.IndexFunc(declared, func(k *Kind) bool { return k.Code == code }); i >= 0 {
+			all = append(all, declared[i].parse(text[from:at[0]]))
+			from = at[1]
+		}
+	}
+	if from < len(text) {
+		all = append(all, Parts{Problem: text[from:]})
+	}
+	return all
+}
+
+// parse finds the remedy by its words before the first placeholder.
+func (k *Kind) parse(text string) Parts {
+	opening, _, _ := strings.Cut(k.Remedy, "<")
+	at := strings.LastIndex(text, "; "+opening)
+	if at < 0 {
+		return Parts{Code: k.Code, Problem: text}
+	}
+	return Parts{Code: k.Code, Problem: text[:at], Remedy: text[at+len("; "):]}
+}
+
+// WithoutForce leaves out the clauses of the remedy that name a forced step, which can lose data or split a group.
+// A remedy never begins with such a clause.
+func (p Parts) WithoutForce() Parts {
+	forced := func(clause string) bool { return strings.Contains(clause, "FORCE") }
+	p.Remedy = strings.Join(slices.DeleteFunc(strings.Split(p.Remedy, "; "), forced), "; ")
+	return p
+}
