@@ -56,7 +56,8 @@ func fuzz(set *settings, out io.Writer) error {
 	for tick := time.NewTicker(time.Second); set.clients > 0; {
 		select {
 		case err := <-ended:
-			if set.clients--; err != nil {
+			set.clients--
+			if err != nil {
 				failed++
 				f.tell(out, "error", "%v", err)
 			}

@@ -114,8 +114,9 @@ func (l *loop) serve() (err error) {
 			return err
 		}
 	}
+	var waiter sockets.Waiter
 	for l.busy+len(l.waiting) > 0 && !l.run.failed.Load() {
-		n := sockets.Wait(l.epfd, l.events, l.patience())
+		n := waiter.Wait(l.epfd, l.events, l.patience())
 		now := l.now()
 		if l.run.end > 0 && now >= l.run.end {
 			return nil
@@ -178,11 +179,11 @@ func (l *loop) send(c *conn, now time.Duration) error {
 	if err := c.socket.Write(c.wire); err != nil {
 		return broken(err)
 	}
-	return l.settle(c)
+	return l.updateInterest(c)
 }
 
-// settle waits for room in a socket as long as something is to be sent.
-func (l *loop) settle(c *conn) error {
+// updateInterest polls a socket for writability as long as it has unsent output.
+func (l *loop) updateInterest(c *conn) error {
 	if c.blocked == !c.socket.Sent() {
 		return nil
 	}
@@ -200,7 +201,7 @@ func (l *loop) event(ev *unix.EpollEvent) error {
 		if err := c.socket.Flush(); err != nil {
 			return broken(err)
 		}
-		if err := l.settle(c); err != nil {
+		if err := l.updateInterest(c); err != nil {
 			return err
 		}
 	}

@@ -103,7 +103,7 @@ func measure(set *settings, servers []*server, title string, sequence []byte, co
 // connect makes the loops with their connections.
 func (r *run) connect() ([]*loop, error) {
 	loops := make([]*loop, 0, max(r.set.threads, 1))
-	// A loop keeps its processor while it waits; one more is for the rest of the program.
+	// With an idle processor to spare, the runtime does not take a loop's away while it waits.
 	runtime.GOMAXPROCS(cap(loops) + 1)
 	for i := range cap(loops) {
 		l, err := newLoop(r, i)

@@ -156,7 +156,8 @@ func loadOptions() options.Table[settings] {
 		{Names: "--rfr", Value: "<no|yes|all>", Text: "With --cluster: read from primaries (no), replicas (yes) or both " +
 			"(all).",
 			Set: func(s *settings, value string) error {
-				if s.reads = value; readsFrom[value].name == "" {
+				s.reads = value
+				if readsFrom[value].name == "" {
 					return &options.Error{Word: "--rfr"}
 				}
 				return nil

@@ -54,6 +54,16 @@ func (t *Target) Address() string {
 	return net.JoinHostPort(t.Host, strconv.Itoa(t.Port))
 }
 
+// SplitAddress takes host:port apart. An IPv6 address may stand in brackets, or without them as servers write it. The
+// port is 0 if there is none.
+func SplitAddress(address string) (host string, port int) {
+	colon := strings.LastIndexByte(address, ':')
+	if colon < 0 {
+		return address, 0
+	}
+	return strings.Trim(address[:colon], "[]"), options.Atoi(address[colon+1:])
+}
+
 // ReadEnvironment takes the password from the environment, which no list of processes shows, unless there is one.
 func (t *Target) ReadEnvironment() {
 	for _, name := range []string{"VALKEYCLI_AUTH", "REDISCLI_AUTH"} {

@@ -69,6 +69,22 @@ func TestDebuggingEndsWithTheScriptsReply(t *testing.T) {
 	}
 }
 
+// TestAScriptCannotRedirectThePassword follows a script's MOVED only if the server repeats it without the script.
+func TestAScriptCannotRedirectThePassword(t *testing.T) {
+	for _, genuine := range []bool{false, true} {
+		moved := "-MOVED 1 127.0.0.1:" + answering(t, []string{"+OK\r\n", "+elsewhere\r\n"}) + "\r\n"
+		again := "-ERR Function not found\r\n"
+		if genuine {
+			again = moved
+		}
+		port := answering(t, []string{"+OK\r\n", moved, again})
+		text, _ := run(t, "", "-c", "-p", port, "-a", "secret", "--no-auth-warning", "FCALL", "f", "1", "k")
+		if strings.Contains(text, "elsewhere") != genuine || strings.Contains(text, "MOVED") == genuine {
+			t.Errorf("the server's own: %t; %q", genuine, text)
+		}
+	}
+}
+
 func TestBadAnswersEndWithAMessage(t *testing.T) {
 	tests := []struct {
 		answers []string

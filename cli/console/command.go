@@ -83,7 +83,7 @@ func (c *command) await() (moved bool, err error) {
 			s.showPush(v)
 			continue
 		}
-		if s.redirect(v) {
+		if s.isRedirection(v) && s.redirect(s.serversOwn(v, c.args)) {
 			return true, nil
 		}
 		if !s.interactive && s.set.failOnErr && v.IsError() {
@@ -100,7 +100,8 @@ func (c *command) await() (moved bool, err error) {
 			if confirms == 0 || !strings.EqualFold(v.Elems[0].Str, c.name) {
 				continue // published meanwhile
 			}
-			if confirms--; confirms > 0 {
+			confirms--
+			if confirms > 0 {
 				continue
 			}
 		} else if v.Kind == resp.KindPush {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/iotest"
 	"time"
 
 	"valkey/cli/reply"
@@ -130,23 +129,6 @@ func TestRedirections(t *testing.T) {
 		if moved != (tt.addr != "") || moved && (s.target.Address() != tt.addr || s.asking != (tt.text[0] == 'A')) {
 			t.Errorf("%q: %t, %s", tt.text, moved, s.target.Address())
 		}
-	}
-}
-
-func TestSnapshotEndsWithItsMark(t *testing.T) {
-	mark := strings.Repeat("m", markBytes)
-	for _, body := range []string{"", "x", strings.Repeat("body", 40_000), mark[1:] + "x"} {
-		for _, in := range []io.Reader{strings.NewReader(body + mark), iotest.OneByteReader(strings.NewReader(body + mark))} {
-			var out bytes.Buffer
-			p := snapshot{mark: []byte(mark)}
-			if n, err := p.copyTo(&out, in); err != nil || out.String() != body || n != int64(len(body)) {
-				t.Errorf("%d bytes: %d copied, %v", len(body), n, err)
-			}
-		}
-	}
-	p := snapshot{mark: []byte(mark)}
-	if _, err := p.copyTo(io.Discard, strings.NewReader("short")); err == nil {
-		t.Error("a copy that was cut off is taken for a whole one")
 	}
 }
 

@@ -80,7 +80,8 @@ func endOfInput(err error) error {
 // obey runs one line. What goes wrong has been said when it returns, so the only errors are the ends of the dialogue.
 func (s *session) obey(line string) error {
 	defer func() { s.explain(line) }()
-	if s.refused = false; isComment(line) {
+	s.refused = false
+	if isComment(line) {
 		return nil
 	}
 	words, ok := s.split(line)

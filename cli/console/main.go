@@ -15,6 +15,7 @@ import (
 	"valkey/cli/manual"
 	"valkey/cli/options"
 	"valkey/cli/sentinels"
+	"valkey/cli/tasks"
 	"valkey/frontend/resp"
 	"valkey/internal/textfile"
 )
@@ -93,7 +94,8 @@ func manageCluster(set *settings) error {
 		AskPassword: askPassword,
 		Save: func(t client.Target, file string) error {
 			s := newSession(set)
-			if s.target, set.file = t, file; !s.connect(false) {
+			s.target, set.file = t, file
+			if !s.connect(false) {
 				return errFailed
 			}
 			return s.fetchRDB(false)
@@ -108,16 +110,19 @@ func manageCluster(set *settings) error {
 // choose does what the settings ask for.
 func choose(s *session, words []string) error {
 	if s.set.sentinels != "" {
-		login := s.set.target
-		if password := cmp.Or(s.set.sentinelPass, os.Getenv("VALKEYCLI_SENTINEL_AUTH")); password != "" {
-			login.User, login.Password, login.Auth = "", password, true
-		}
-		group, err := sentinels.New(s.set.sentinels, s.set.primaryName, login)
+		password := cmp.Or(s.set.sentinelPass, os.Getenv("VALKEYCLI_SENTINEL_AUTH"))
+		group, err := sentinels.New(s.set.sentinels, s.set.primaryName, password, s.set.target)
 		if err != nil {
 			return err
 		}
 		if len(words) > 0 && sentinels.IsView(words[0]) {
 			return group.View(os.Stdout, words, isTerminal(os.Stdout))
+		}
+		if s.set.runsOnce() && tasks.IsTask(words) {
+			return tasks.Run(words, tasks.Shell{
+				Group: group, SharedPassword: password == "", In: os.Stdin, Out: os.Stdout, Errs: os.Stderr,
+				Terminal: isTerminal(os.Stdin), AskPassword: askPassword,
+			})
 		}
 		s.locate = group.Primary
 	}
@@ -136,6 +141,9 @@ func choose(s *session, words []string) error {
 		return s.eval(words)
 	case len(words) == 0:
 		return s.dialogue()
+	}
+	if caution := tasks.Caution(words, s.locate != nil); caution != "" && s.set.runsOnce() {
+		fmt.Fprintln(os.Stderr, caution)
 	}
 	s.connect(true) // what fails is told when the command finds no connection
 	return s.command(words)

@@ -5,15 +5,16 @@ import (
 
 	"valkey/cli/manual"
 	"valkey/cli/syntax"
+	"valkey/cli/tasks"
 )
 
 // Page describes the program.
 func Page() manual.Page {
 	return manual.Page{
 		Name: "valkey-cli", Alias: "redis-cli", Summary: "talk to a Valkey server",
-		Usage:   []string{"[OPTIONS] [COMMAND [ARGUMENT...]]"},
+		Usage:   []string{"[OPTIONS] [COMMAND [ARGUMENT...]]", "--sentinel <host:port,...> [OPTIONS] TASK"},
 		About:   "Sends a command to a server and prints the reply. Without a command it starts an interactive session.",
-		Options: table().Sections(),
+		Options: append(table().Sections(), tasks.Sections()...),
 		Examples: []string{
 			"-u valkey://default@localhost:6379/0 get key",
 			"-r 100 -i 1 info memory | grep used_memory_human:",
@@ -22,6 +23,8 @@ func Page() manual.Page {
 			"-x set picture < picture.png",
 			"--sentinel host1:26379,host2:26379 --primary-name mymaster get key",
 			"--sentinel host1:26379 topology -w",
+			"--sentinel host1:26379 backup monday.rdb",
+			"--sentinel host1:26379 rolling --exec 'ssh {host} systemctl restart valkey-server'",
 		},
 		Sections: []manual.Section{
 			{Title: "Interactive mode", Text: "The arrow keys recall earlier lines, Ctrl-R searches them, Tab completes " +
@@ -33,9 +36,13 @@ func Page() manual.Page {
 				{Names: []string{"clear"}, Text: "Clear the screen."},
 				{Names: []string{"quit", "exit"}, Text: "Leave, like Ctrl-D."},
 			}},
-			{Title: "Exit status", Text: "0 if the server replied, otherwise 1. With -e, also 1 if the reply is an error."},
+			{Title: "Exit status", Text: "0 if the server replied, otherwise 1. With -e, also 1 if the reply is an error. " +
+				"A task exits with 0 when all its steps are done."},
 			{Title: "Environment", Terms: []manual.Term{
 				{Names: []string{"VALKEYCLI_AUTH", "REDISCLI_AUTH"}, Text: "Password, unless an option gives one."},
+				{Names: []string{"VALKEYCLI_SENTINEL_AUTH"}, Text: "Password of the sentinels, if it is not the servers'."},
+				{Names: []string{"VALKEYCLI_NEW_AUTH", "VALKEYCLI_NEW_SENTINEL_AUTH"},
+					Text: "New passwords of the servers and of the sentinels, for rotate-password."},
 				{Names: []string{"VALKEYCLI_HISTFILE", "REDISCLI_HISTFILE"}, Text: "History file; /dev/null keeps no history."},
 				{Names: []string{"VALKEYCLI_RCFILE", "REDISCLI_RCFILE"}, Text: "Preferences file."},
 				{Names: []string{"VALKEYCLI_CLUSTER_YES", "REDISCLI_CLUSTER_YES"}, Text: "1 is the same as --cluster-yes."},

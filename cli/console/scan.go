@@ -114,7 +114,8 @@ func (s *session) beginWalk(what string) (*progress, error) {
 func (p *progress) percent() float64 { return 100 * float64(p.sampled) / float64(max(p.total, 1)) }
 
 func (p *progress) count() {
-	if p.sampled++; p.sampled%sampledStep == 0 {
+	p.sampled++
+	if p.sampled%sampledStep == 0 {
 		fmt.Fprintf(p.s.out, "[%05.2f%%] Sampled %d keys so far\n", p.percent(), p.sampled)
 	}
 }

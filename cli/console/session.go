@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -184,10 +185,28 @@ func (s *session) showPush(v resp.Value) {
 	fmt.Fprintf(s.out, "-> invalidate: %s\n", strings.Join(keys, ", "))
 }
 
+// isRedirection reports whether a reply is a MOVED or ASK that the session was asked to follow.
+func (s *session) isRedirection(v resp.Value) bool {
+	return s.set.redirects && v.IsError() && (strings.HasPrefix(v.Str, "MOVED ") || strings.HasPrefix(v.Str, "ASK "))
+}
+
+// scriptCommands run code that can make up any error.
+var scriptCommands = []string{"eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro"}
+
+// serversOwn returns a redirection that is sure to come from the server, or a reply that is none. A script could
+// otherwise have the password sent to any address. The server is asked again with the same keys and without the script.
+func (s *session) serversOwn(redirection resp.Value, args []string) resp.Value {
+	if !s.target.Auth || len(args) < 2 || !slices.Contains(scriptCommands, strings.ToLower(args[0])) {
+		return redirection
+	}
+	v, _ := s.conn.Do(slices.Concat(args[:1], []string{""}, args[2:])...) // a failure is no redirection
+	return v
+}
+
 // redirect takes MOVED and ASK errors for what they are, if it was asked to, and changes the target.
 func (s *session) redirect(v resp.Value) bool {
 	words := strings.Fields(v.Str)
-	if !s.set.redirects || !v.IsError() || len(words) != 3 || words[0] != "MOVED" && words[0] != "ASK" {
+	if !s.isRedirection(v) || len(words) != 3 {
 		return false
 	}
 	colon := strings.LastIndexByte(words[2], ':')

@@ -89,7 +89,7 @@ var (
 	errTimeout      = options.Message("Invalid connection timeout for -t.")
 )
 
-// check refuses options that contradict each other, and settles what follows from several.
+// check refuses options that contradict each other, and derives the values that depend on several.
 func (s *settings) check() error {
 	switch {
 	case s.target.Socket != "" && s.redirects:
@@ -113,6 +113,12 @@ func (s *settings) check() error {
 	}
 	s.resp3 = s.resp3 && !s.resp2
 	return nil
+}
+
+// runsOnce reports whether the words behind the options are one command as they stand, whose reply is printed plainly.
+func (s *settings) runsOnce() bool {
+	return s.repeat == 1 && !s.stdinLast && s.stdinTag == "" && !s.quoted && s.mode == nil && s.script == "" &&
+		s.style.Form != reply.CSV && s.style.Form < reply.JSON
 }
 
 // parseSeconds reads a time such as 0.1, as far as it is a number.

@@ -1,24 +1,16 @@
 package console
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
-	"strconv"
-	"strings"
 	"time"
 
 	"valkey/cli/client"
 	"valkey/cli/options"
 	"valkey/cli/reply"
 )
-
-// markBytes is the length of the mark that ends a snapshot whose length the server did not know when it began.
-const markBytes = 40
 
 // configure tells the primary what kind of replica it speaks to. One that does not know the option says so, and goes
 // on.
@@ -34,64 +26,16 @@ func (s *session) configure(option, value string) (known bool, err error) {
 	return !v.IsError(), nil
 }
 
-// snapshot is what a primary sends first.
-type snapshot struct {
-	length int64
-	mark   []byte // ends it instead of a length
-	none   bool   // the stream goes on where it was
-}
-
 // awaitSnapshot reads the answer to SYNC or PSYNC up to the first byte of the snapshot.
-func (s *session) awaitSnapshot() (snapshot, error) {
-	in := bufio.NewReaderSize(s.conn.Raw(), 16) // Raw is buffered and large enough to be taken as it is
-	for {
-		line, err := in.ReadString('\n')
-		if err != nil {
-			return snapshot{}, s.lost(err)
-		}
-		line = strings.TrimRight(line, "\r\n")
-		switch {
-		case line == "": // the snapshot is being made
-		case line[0] == '-':
-			return snapshot{}, options.Sayf("SYNC with primary failed: %s", line)
-		case strings.HasPrefix(line, "+CONTINUE"):
-			return snapshot{none: true}, nil
-		case line[0] == '+':
-			fmt.Fprintf(s.errs, "PSYNC replied %s\n", line)
-		case strings.HasPrefix(line, "$EOF:") && len(line) == len("$EOF:")+markBytes:
-			return snapshot{length: math.MaxInt64, mark: []byte(line[len("$EOF:"):])}, nil
-		default:
-			n, err := strconv.ParseInt(strings.TrimPrefix(line, "$"), 10, 64)
-			if err != nil || n < 0 {
-				return snapshot{}, errReply
-			}
-			return snapshot{length: n}, nil
-		}
+func (s *session) awaitSnapshot() (client.Snapshot, error) {
+	p, err := s.conn.AwaitSnapshot(func(line string) { fmt.Fprintf(s.errs, "PSYNC replied %s\n", line) })
+	switch _, refused := errors.AsType[options.Message](err); {
+	case err == nil, refused:
+		return p, err
+	case errors.Is(err, client.ErrSnapshot):
+		return p, errReply
 	}
-}
-
-// copyTo writes the snapshot and returns its length.
-func (p *snapshot) copyTo(w io.Writer, r io.Reader) (total int64, err error) {
-	if p.mark == nil {
-		return io.CopyN(w, r, p.length)
-	}
-	buf, held := make([]byte, 64<<10), 0
-	for {
-		n, err := r.Read(buf[held:])
-		if err != nil {
-			return total, err
-		}
-		held += n
-		ready := max(held-markBytes, 0) // what is behind it may be the mark, or its beginning
-		if _, err := w.Write(buf[:ready]); err != nil {
-			return total, err
-		}
-		total += int64(ready)
-		if bytes.Equal(buf[ready:held], p.mark) {
-			return total, nil
-		}
-		held = copy(buf, buf[ready:held])
-	}
+	return p, s.lost(err)
 }
 
 var errNoFilter = options.Message("Failed requesting functions only RDB from server, aborting")
@@ -123,7 +67,7 @@ func (s *session) fetchRDB(functions bool) error {
 			return options.Sayf("Error opening '%s': %s", s.set.file, client.Explain(err))
 		}
 	}
-	total, err := p.copyTo(out, s.conn.Raw())
+	total, err := p.CopyTo(out, s.conn.Raw())
 	s.close() // the primary need not wait for the disk
 	if err == nil && out != os.Stdout {
 		err = errors.Join(out.Sync(), out.Close())
@@ -155,15 +99,15 @@ func (s *session) follow() error {
 	if err != nil {
 		return err
 	}
-	if !p.none {
+	if !p.None {
 		fmt.Fprintln(s.errs, "Full resync with primary, discarding bytes of bulk transfer...")
-		total, err := p.copyTo(io.Discard, s.conn.Raw())
+		total, err := p.CopyTo(io.Discard, s.conn.Raw())
 		if err != nil {
 			return s.lost(err)
 		}
 		fmt.Fprintf(s.errs, "Full resync done after %d bytes. Logging commands from primary.\n", total)
 	}
-	if p.mark != nil {
+	if p.Marked() {
 		time.Sleep(time.Second) // the primary looks for the mark's end before it listens again
 		s.conn.Queue("REPLCONF", "ACK", "0")
 		if err := s.conn.Flush(); err != nil {

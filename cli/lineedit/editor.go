@@ -208,7 +208,8 @@ func (d *edit) search() (key, error) {
 		for from >= 0 && !strings.Contains(d.lines[from], query) {
 			from--
 		}
-		if state = ""; from < 0 {
+		state = ""
+		if from < 0 {
 			state = "failed "
 		}
 		d.recall(from)

@@ -27,19 +27,18 @@ type Group struct {
 
 var errAddress = errors.New("--sentinel takes host:port, or several separated by commas")
 
-// New reads a list of addresses, host:port,host:port. The sentinels are spoken to with the TLS settings of server,
-// and with its password if they want one.
-func New(list, primary string, server client.Target) (*Group, error) {
+// New reads a list of addresses, host:port,host:port. The sentinels are spoken to with the TLS settings of server. If
+// they want a password they get theirs, or the server's if that is "". Theirs goes to no address outside the list.
+func New(list, primary, password string, server client.Target) (*Group, error) {
 	g := &Group{name: primary, server: server}
 	for addr := range strings.SplitSeq(list, ",") {
-		colon := strings.LastIndexByte(addr, ':')
-		if colon < 1 {
-			return nil, errAddress
-		}
 		t := server
 		t.Socket, t.DB = "", 0
-		t.Host, t.Port = strings.Trim(addr[:colon], "[]"), options.Atoi(addr[colon+1:])
-		if t.Port == 0 {
+		if password != "" {
+			t.User, t.Password, t.Auth = "", password, true
+		}
+		t.Host, t.Port = client.SplitAddress(addr)
+		if t.Host == "" || t.Port == 0 {
 			return nil, errAddress
 		}
 		if t.Timeout == 0 {
@@ -48,6 +47,22 @@ func New(list, primary string, server client.Target) (*Group, error) {
 		g.addrs = append(g.addrs, t)
 	}
 	return g, nil
+}
+
+// Sentinels are those of the list, each with the login that it gets.
+func (g *Group) Sentinels() []client.Target { return g.addrs }
+
+// Name is that of the primary, "" if none was given.
+func (g *Group) Name() string { return g.name }
+
+// Server is how to reach a server that the sentinels list.
+func (g *Group) Server(r Row) client.Target {
+	t := g.server
+	t.Socket, t.DB, t.Host, t.Port = "", 0, r["ip"], options.Atoi(r["port"])
+	if t.Timeout == 0 {
+		t.Timeout = askMax
+	}
+	return t
 }
 
 // dial connects to a sentinel, and logs in if it wants that.
@@ -108,7 +123,7 @@ func (g *Group) Primary() (host string, port int, err error) {
 			return err
 		}
 		if v.IsError() {
-			return errors.New(word(v))
+			return errors.New(Word(v))
 		}
 		if len(v.Elems) != 2 {
 			return fmt.Errorf("no primary is called %q", name)
@@ -119,7 +134,7 @@ func (g *Group) Primary() (host string, port int, err error) {
 	return host, port, err
 }
 
-func names(primaries []row) string {
+func names(primaries []Row) string {
 	all := make([]string, len(primaries))
 	for i, p := range primaries {
 		all[i] = p["name"]
@@ -127,11 +142,11 @@ func names(primaries []row) string {
 	return strings.Join(all, "|")
 }
 
-// row is one entry of what SENTINEL lists, by field.
-type row map[string]string
+// Row is one entry of what SENTINEL lists, by field.
+type Row map[string]string
 
 // table asks for a list.
-func table(conn *client.Conn, args ...string) ([]row, error) {
+func table(conn *client.Conn, args ...string) ([]Row, error) {
 	v, err := conn.Do(append([]string{"SENTINEL"}, args...)...)
 	if err != nil {
 		return nil, err
@@ -139,11 +154,11 @@ func table(conn *client.Conn, args ...string) ([]row, error) {
 	if v.IsError() {
 		return nil, errors.New(v.Str)
 	}
-	return rows(v), nil
+	return Rows(v), nil
 }
 
 // ownView asks for a list of instances. Without its majority, a sentinel with consistent-reads gives it only as LOCAL.
-func ownView(conn *client.Conn, args ...string) ([]row, error) {
+func ownView(conn *client.Conn, args ...string) ([]Row, error) {
 	list, err := table(conn, args...)
 	if err != nil && strings.HasPrefix(err.Error(), "NOQUORUM") {
 		return table(conn, append([]string{"LOCAL"}, args...)...)
@@ -151,23 +166,24 @@ func ownView(conn *client.Conn, args ...string) ([]row, error) {
 	return list, err
 }
 
-func rows(v resp.Value) []row {
-	list := make([]row, len(v.Elems))
+// Rows reads a list of entries.
+func Rows(v resp.Value) []Row {
+	list := make([]Row, len(v.Elems))
 	for i, e := range v.Elems {
-		list[i] = fields(e)
+		list[i] = Fields(e)
 	}
 	return list
 }
 
-// word is a value as one text, of an array with blanks between the elements.
-func word(v resp.Value) string {
+// Word is a value as one text, of an array with blanks between the elements.
+func Word(v resp.Value) string {
 	switch v.Kind {
 	case resp.KindInt:
 		return strconv.FormatInt(v.Int, 10)
 	case resp.KindArray:
 		words := make([]string, len(v.Elems))
 		for i, e := range v.Elems {
-			words[i] = word(e)
+			words[i] = Word(e)
 		}
 		return strings.Join(words, " ")
 	}
@@ -175,10 +191,55 @@ func word(v resp.Value) string {
 	return string(style.Clean(nil, v.Str))
 }
 
-func fields(v resp.Value) row {
-	r := row{}
+// Fields reads one entry: names and values in turn.
+func Fields(v resp.Value) Row {
+	r := Row{}
 	for i := 0; i+1 < len(v.Elems); i += 2 {
-		r[v.Elems[i].Str] = word(v.Elems[i+1])
+		r[v.Elems[i].Str] = Word(v.Elems[i+1])
 	}
 	return r
+}
+
+// Info reads the fields of a reply to INFO.
+func Info(v resp.Value) Row {
+	r := Row{}
+	for line := range strings.Lines(v.Str) {
+		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
+			r[name] = Word(resp.Value{Kind: resp.KindBulk, Str: value})
+		}
+	}
+	return r
+}
+
+// Replicas are the lines about its replicas in a server's Info.
+func (r Row) Replicas() (all []Row) {
+	for i := range options.Atoi(r["connected_slaves"]) {
+		line, ok := r["slave"+strconv.Itoa(i)]
+		if !ok {
+			break
+		}
+		replica := Row{}
+		for pair := range strings.SplitSeq(line, ",") {
+			name, value, _ := strings.Cut(pair, "=")
+			replica[name] = value
+		}
+		all = append(all, replica)
+	}
+	return all
+}
+
+// Int is a field as a number, 0 if it is no number.
+func (r Row) Int(name string) int64 {
+	n, _ := strconv.ParseInt(r[name], 10, 64)
+	return n
+}
+
+// count is the length of the list in a field.
+func count(v resp.Value, name string) int {
+	for i := 0; i+1 < len(v.Elems); i += 2 {
+		if v.Elems[i].Str == name {
+			return len(v.Elems[i+1].Elems)
+		}
+	}
+	return 0
 }

@@ -1,8 +1,11 @@
 package sentinels_test
 
 import (
+	"bufio"
+	"cmp"
 	"errors"
 	"io"
+	"net"
 	"os"
 	"regexp"
 	"strings"
@@ -10,7 +13,9 @@ import (
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/options"
 	"valkey/cli/sentinels"
+	"valkey/frontend/resp"
 	"valkey/testenv"
 )
 
@@ -19,7 +24,7 @@ func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 func TestAddresses(t *testing.T) {
 	for list, ok := range map[string]bool{"a:1": true, "a:1,[::1]:2": true, "a": false, "": false, "a:1,": false,
 		"a:port": false} {
-		if _, err := sentinels.New(list, "", client.Local()); (err == nil) != ok {
+		if _, err := sentinels.New(list, "", "", client.Local()); (err == nil) != ok {
 			t.Errorf("%q: %v", list, err)
 		}
 	}
@@ -30,7 +35,7 @@ func TestSentinelsAreAsked(t *testing.T) {
 	server := testenv.Start(t)
 	host, port, _ := strings.Cut(server.Addr, ":")
 	sentinel := testenv.Ours.StartSentinel(t, "sentinel monitor here "+host+" "+port+" 1")
-	g, err := sentinels.New("127.0.0.1:1,"+sentinel.Addr, "", client.Local())
+	g, err := sentinels.New("127.0.0.1:1,"+sentinel.Addr, "", "", client.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +50,7 @@ func TestSentinelsAreAsked(t *testing.T) {
 			return err == nil && strings.Contains(text.String(), want)
 		})
 	}
-	stranger, _ := sentinels.New(sentinel.Addr, "nobody", client.Local())
+	stranger, _ := sentinels.New(sentinel.Addr, "nobody", "", client.Local())
 	if _, _, err := stranger.Primary(); err == nil || !strings.Contains(err.Error(), "nobody") {
 		t.Errorf("an unknown name: %v", err)
 	}
@@ -62,7 +67,7 @@ func TestViewsSayWhenNoFailoverIsPossible(t *testing.T) {
 		all = append(all, testenv.Ours.StartSentinel(t, "sentinel monitor m "+host+" "+port+" 2",
 			"sentinel consistent-reads yes"))
 	}
-	g, err := sentinels.New(all[0].Addr+",127.0.0.1:1", "", client.Local())
+	g, err := sentinels.New(all[0].Addr+",127.0.0.1:1", "", "", client.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,4 +90,115 @@ func TestViewsSayWhenNoFailoverIsPossible(t *testing.T) {
 	if err := g.View(io.Discard, []string{"status", "--chek"}, false); err == nil {
 		t.Error("a mistyped option passes for a successful check")
 	}
+}
+
+// TestOneOfOursAmongStockSentinels is the fleet after the first swap of a move, which has to be able to go on.
+func TestOneOfOursAmongStockSentinels(t *testing.T) {
+	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
+	host, port, _ := strings.Cut(primary.Addr, ":")
+	testenv.Start(t, "--replicaof", host, port)
+	lines := []string{"sentinel monitor m " + host + " " + port + " 2"}
+	for _, id := range []string{strings.Repeat("a", 40), strings.Repeat("b", 40)} {
+		lines = append(lines, "sentinel known-sentinel m "+strings.Replace(stock(t, id, host, port), ":", " ", 1)+" "+id)
+	}
+	ours := testenv.Ours.StartSentinel(t, lines...)
+	g, err := sentinels.New(ours.Addr, "", "", client.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := regexp.MustCompile(`in no group.*\nm: warning: .*\[among-stock]\na failover is possible`)
+	testenv.Eventually(t, 30*time.Second, "the check passes with a warning", func() bool {
+		var text strings.Builder
+		return g.View(&text, []string{"status", "--check"}, false) == nil && want.MatchString(text.String())
+	})
+	if verdict := do(t, ours, "SENTINEL", "CKQUORUM", "m"); !strings.HasSuffix(verdict, sentinels.AmongStock) {
+		t.Errorf("CKQUORUM speaks of votes where there are none: %s", verdict)
+	}
+}
+
+// stock starts what passes for a sentinel of Valkey's that watches the primary m, and returns its address.
+func stock(t *testing.T, id, host, port string) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	answers := map[string]string{
+		"PING":          "+PONG",
+		"SENTINEL MYID": "+" + id,
+		"SENTINEL MASTER M": "*10\r\n+name\r\n+m\r\n+ip\r\n+" + host + "\r\n+port\r\n+" + port +
+			"\r\n+flags\r\n+master\r\n+quorum\r\n+2",
+	}
+	serve := func(conn net.Conn) { // until the sentinel ends
+		defer conn.Close()
+		in := resp.NewReader(bufio.NewReader(conn))
+		for v, err := in.Read(); err == nil; v, err = in.Read() {
+			var words []string
+			for _, e := range v.Elems {
+				words = append(words, strings.ToUpper(e.Str))
+			}
+			_, _ = io.WriteString(conn, cmp.Or(answers[strings.Join(words, " ")], "-ERR unknown subcommand")+"\r\n")
+		}
+	}
+	go func() { // until the listener is closed
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			go serve(conn)
+		}
+	}()
+	return l.Addr().String()
+}
+
+// TestEachPasswordGoesToItsOwner has topology ask the primary for its replicas' lag, which takes the servers' password.
+func TestEachPasswordGoesToItsOwner(t *testing.T) {
+	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
+	host, port, _ := strings.Cut(primary.Addr, ":")
+	testenv.Start(t, "--replicaof", host, port, "--primaryauth", "of-servers")
+	sentinel := testenv.Ours.StartSentinel(t, "sentinel monitor m "+host+" "+port+" 1", "sentinel auth-pass m of-servers")
+	do(t, primary, "CONFIG", "SET", "requirepass", "of-servers")
+	do(t, sentinel, "ACL", "SETUSER", "default", "resetpass", ">of-sentinels")
+	login := client.Local()
+	login.Password, login.Auth = "of-servers", true
+	g, err := sentinels.New(sentinel.Addr, "", "of-sentinels", login)
+	if err != nil {
+		t.Fatal(err)
+	}
+	testenv.Eventually(t, 30*time.Second, "topology shows a lag", func() bool {
+		var text strings.Builder
+		return g.View(&text, []string{"topology"}, false) == nil && strings.Contains(text.String(), "bytes behind")
+	})
+}
+
+func TestStatusCountsManyPrimaries(t *testing.T) {
+	host, port, _ := strings.Cut(testenv.Start(t).Addr, ":")
+	lines := []string{"sentinel bootstrap-expect 1"}
+	for _, name := range []string{"a", "b", "c", "d"} {
+		lines = append(lines, "sentinel monitor "+name+" "+host+" "+port+" 1")
+	}
+	g, err := sentinels.New(testenv.Ours.StartSentinel(t, lines...).Addr, "", "", client.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	testenv.Eventually(t, 30*time.Second, "the member's row counts its primaries", func() bool {
+		var text strings.Builder
+		return g.View(&text, []string{"status"}, false) == nil &&
+			regexp.MustCompile(`ms +4 primaries\n`).MatchString(text.String())
+	})
+}
+
+// do sends one command that has to succeed, and returns the text of its reply.
+func do(t *testing.T, s *testenv.Server, words ...string) string {
+	t.Helper()
+	target := client.Local()
+	host, port, _ := strings.Cut(s.Addr, ":")
+	target.Host, target.Port = host, options.Atoi(port)
+	conn, err := client.Dial(&target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	v, err := conn.Do(words...)
+	if err != nil || v.IsError() {
+		t.Fatalf("%v: %v %s", words, err, v.Str)
+	}
+	return v.Str
 }

@@ -90,7 +90,7 @@ func (g *Group) render(name string, check bool) (text string, err error) {
 type knowledge struct {
 	group   *Group
 	conn    *client.Conn
-	members []row             // of the group that decides; none with Valkey's sentinels, which have none
+	members []Row             // of the group that decides; none with Valkey's sentinels, which have none
 	addrs   map[string]string // of sentinels, by id
 
 	checking bool     // the view is status --check
@@ -100,12 +100,18 @@ type knowledge struct {
 // learn asks for the group's members. Those who refuse to answer have no group.
 func (k *knowledge) learn() error {
 	v, err := k.conn.Do("SENTINEL", "QUORUM", "MEMBERS")
-	k.members = rows(v)
-	for _, m := range k.members {
+	k.members = Rows(v)
+	for i, m := range k.members {
 		k.addrs[m["id"]] = m["address"]
+		if n := count(v.Elems[i], "watches"); n > namesShown {
+			m["watches"] = strconv.Itoa(n) + " primaries"
+		}
 	}
 	return err
 }
+
+// namesShown is how many primaries a member's row lists by name.
+const namesShown = 3
 
 // idShown is how much of an id stands beside an address.
 const idShown = 8
@@ -120,10 +126,10 @@ func (k *knowledge) who(id string) string {
 }
 
 // primaries are those that the person wants to see.
-func (k *knowledge) primaries() ([]row, error) {
+func (k *knowledge) primaries() ([]Row, error) {
 	all, err := ownView(k.conn, "MASTERS")
 	if k.group.name != "" {
-		all = slices.DeleteFunc(all, func(p row) bool { return p["name"] != k.group.name })
+		all = slices.DeleteFunc(all, func(p Row) bool { return p["name"] != k.group.name })
 	}
 	if err == nil && len(all) == 0 {
 		err = errors.New("no primary is watched")
@@ -134,7 +140,8 @@ func (k *knowledge) primaries() ([]row, error) {
 	return all, err
 }
 
-func (r row) addr() string { return r["ip"] + ":" + r["port"] }
+// Addr is the address of an instance, as sentinels write it.
+func (r Row) Addr() string { return r["ip"] + ":" + r["port"] }
 
 // topology shows who is what.
 func (k *knowledge) topology(w io.Writer) error {
@@ -144,14 +151,14 @@ func (k *knowledge) topology(w io.Writer) error {
 	}
 	for _, p := range primaries {
 		fmt.Fprintf(w, "%s: epoch %s, %s sentinels must agree\n", p["name"], p["config-epoch"], p["quorum"])
-		fmt.Fprintf(w, "  primary\t%s\t%s\n", p.addr(), health(p))
+		fmt.Fprintf(w, "  primary\t%s\t%s\n", p.Addr(), health(p))
 		replicas, err := ownView(k.conn, "REPLICAS", p["name"])
 		if err != nil {
 			return err
 		}
 		lags := k.group.lags(p)
 		for _, r := range replicas {
-			fmt.Fprintf(w, "  replica\t%s\t%s\t%s\n", r.addr(), health(r), lags[r.addr()])
+			fmt.Fprintf(w, "  replica\t%s\t%s\t%s\n", r.Addr(), health(r), lags[r.Addr()])
 		}
 		if set := p["sync-set"]; set != "" {
 			fmt.Fprintf(w, "  in sync\t%s\tset %s, lease %s\n", cmp.Or(strings.ReplaceAll(p["sync-members"], ",", " "), "none"),
@@ -162,7 +169,7 @@ func (k *knowledge) topology(w io.Writer) error {
 			return err
 		}
 		k.lastDecision(w, p["name"])
-		if err := k.warn(w, p["name"]); err != nil {
+		if err := k.warn(w, p); err != nil {
 			return err
 		}
 	}
@@ -170,7 +177,7 @@ func (k *knowledge) topology(w io.Writer) error {
 }
 
 // controls writes how operators have restricted the failovers of a primary.
-func controls(w io.Writer, p row) {
+func controls(w io.Writer, p Row) {
 	if by := p["paused-by"]; by != "" {
 		left := "until SENTINEL RESUME"
 		if ms, err := strconv.ParseInt(p["pause-left-milliseconds"], 10, 64); err == nil {
@@ -190,7 +197,7 @@ func controls(w io.Writer, p row) {
 // lastDecision writes the latest one about a primary. Valkey's sentinels keep none.
 func (k *knowledge) lastDecision(w io.Writer, primary string) {
 	all, _ := table(k.conn, "HISTORY", primary)
-	all = slices.DeleteFunc(all, func(d row) bool { return slices.Contains(observations, d["what"]) })
+	all = slices.DeleteFunc(all, func(d Row) bool { return slices.Contains(observations, d["what"]) })
 	if len(all) > 0 {
 		d := all[len(all)-1]
 		fmt.Fprintf(w, "  last\t%s\t%s\n", when(d), d["text"])
@@ -213,14 +220,14 @@ func (k *knowledge) sentinelsOf(w io.Writer, primary string) error {
 	}
 	for _, s := range others {
 		if _, member := k.addrs[s["runid"]]; !member {
-			fmt.Fprintf(w, "  sentinel\t%s\t%s%s\n", s.addr(), health(s), outside)
+			fmt.Fprintf(w, "  sentinel\t%s\t%s%s\n", s.Addr(), health(s), outside)
 		}
 	}
 	return nil
 }
 
 // role is a member's part in its group.
-func role(m row) string {
+func role(m Row) string {
 	text := m["role"]
 	if m["leader"] == "yes" {
 		text += ", leads"
@@ -232,12 +239,8 @@ func role(m row) string {
 }
 
 // lags asks a primary how far its replicas are behind, by address. One that does not answer leaves them out.
-func (g *Group) lags(p row) map[string]string {
-	t := g.server
-	t.Socket, t.Host, t.Port = "", p["ip"], options.Atoi(p["port"])
-	if t.Timeout == 0 {
-		t.Timeout = askMax
-	}
+func (g *Group) lags(p Row) map[string]string {
+	t := g.Server(p)
 	told := map[string]string{}
 	conn, err := dial(&t)
 	if err != nil {
@@ -248,23 +251,10 @@ func (g *Group) lags(p row) map[string]string {
 	if err != nil {
 		return told
 	}
-	lines := strings.Split(v.Str, "\r\n")
-	end := 0
-	for _, l := range lines {
-		if offset, ok := strings.CutPrefix(l, "master_repl_offset:"); ok {
-			end, _ = strconv.Atoi(offset)
-		}
-	}
-	for _, l := range lines {
-		_, list, _ := strings.Cut(l, ":")
-		r := row{}
-		for pair := range strings.SplitSeq(list, ",") {
-			name, value, _ := strings.Cut(pair, "=")
-			r[name] = value
-		}
-		if at, err := strconv.Atoi(r["offset"]); err == nil && strings.HasPrefix(l, "slave") {
-			told[r.addr()] = fmt.Sprintf("%d bytes behind, acknowledged %s s ago", max(end-at, 0), r["lag"])
-		}
+	info := Info(v)
+	for _, r := range info.Replicas() {
+		behind := max(info.Int("master_repl_offset")-r.Int("offset"), 0)
+		told[r.Addr()] = fmt.Sprintf("%d bytes behind, acknowledged %s s ago", behind, r["lag"])
 	}
 	return told
 }
@@ -276,7 +266,7 @@ func (k *knowledge) status(w io.Writer) error {
 	case err != nil:
 		return err
 	case !v.IsError():
-		k.groupStatus(w, fields(v))
+		k.groupStatus(w, Fields(v))
 	case !k.checking: // a check works with Valkey's sentinels too
 		return fmt.Errorf("these sentinels do not decide as a group: %s", v.Str)
 	}
@@ -285,17 +275,24 @@ func (k *knowledge) status(w io.Writer) error {
 		return err
 	}
 	for _, p := range primaries {
-		if err := k.warn(w, p["name"]); err != nil {
+		if err := k.warn(w, p); err != nil {
 			return err
 		}
 	}
-	if k.checking && len(k.stuck) == 0 {
+	if !k.checking {
+		return k.differences(w, primaries)
+	}
+	if len(k.stuck) == 0 {
 		fmt.Fprintln(w, "a failover is possible")
 	}
 	return nil
 }
 
-func (k *knowledge) groupStatus(w io.Writer, st row) {
+func (k *knowledge) groupStatus(w io.Writer, st Row) {
+	if st["voters"] == "0" {
+		fmt.Fprintf(w, "the sentinel asked is in no group (%s)\n", st["state"])
+		return
+	}
 	contact := "has contact to a majority"
 	if st["in-contact"] != "yes" {
 		contact = "has no contact to a majority: nothing is decided"
@@ -312,7 +309,7 @@ func (k *knowledge) groupStatus(w io.Writer, st row) {
 var observations = []string{"watch", "report", "remark"}
 
 // when is the local time of a decision.
-func when(d row) string {
+func when(d Row) string {
 	ms, _ := strconv.ParseInt(d["time-ms"], 10, 64) // the epoch's beginning looks wrong, as it should
 	return time.UnixMilli(ms).Format("2006-01-02 15:04:05.000")
 }

@@ -47,7 +47,8 @@ func takeAll(args []Arg, words []string) (taken int, rest string) {
 		if options > 0 {
 			n, open := takeOptions(args[:options], words[taken:])
 			args = args[options:]
-			if taken += n; taken == len(words) {
+			taken += n
+			if taken == len(words) {
 				return taken, join(open, syntax(args, " "))
 			}
 			continue
@@ -60,7 +61,8 @@ func takeAll(args []Arg, words []string) (taken int, rest string) {
 			return 0, ""
 		}
 		args = args[1:]
-		if taken += n; taken == len(words) && open != "" {
+		taken += n
+		if taken == len(words) && open != "" {
 			return taken, join(open, syntax(args, " "))
 		}
 	}

@@ -40,7 +40,7 @@ func start(args []string) error {
 	}
 	path, err := exec.LookPath(args[0])
 	if err != nil {
-		return fmt.Errorf("the image has no program %q; for a shell, build it with make image BASE=<image>", args[0])
+		return fmt.Errorf("the image has no program %q; to build it on another, use make image BASE=<image>", args[0])
 	}
 	if startsServer(args) {
 		dropRoot()
@@ -65,7 +65,7 @@ func command(args, extra []string) []string {
 	return args
 }
 
-// withModules switches modules on if the arguments start a data server. The bundle form of the image names them all.
+// withModules switches modules on if the arguments start a data server. Two forms of the image name them all.
 func withModules(args []string, modules string) []string {
 	if !startsServer(args) || program.IsSentinel(args[0], args[1:]) {
 		return args

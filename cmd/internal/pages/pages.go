@@ -113,12 +113,22 @@ func frontOptions() manual.Section {
 func CheckAOF() manual.Page {
 	return manual.Page{
 		Name: "valkey-check-aof", Alias: "redis-check-aof", Summary: "check and repair an append-only file",
-		Usage: []string{"[--fix | --truncate-to-timestamp SECONDS] FILE"},
-		About: "FILE is the manifest in appendonlydir, one of the files next to it, or a single file of an old version.",
+		Usage: []string{
+			"[--fix | --truncate-to-timestamp SECONDS] FILE", "--list FOLDER",
+			"--dump DUMP (--at TIME | --before-flush last|NUMBER) FOLDER",
+		},
+		About: "FILE is the manifest in appendonlydir, one of the files next to it, or a single file of an old version. " +
+			"FOLDER is appendonlydir or its manifest. --list and --dump change nothing there, and a server may be using it.",
 		Options: []manual.Section{{Title: "Options", Terms: []manual.Term{
 			{Names: []string{"--fix"}, Text: "Drop everything from the first damage on, after asking."},
 			{Names: []string{"--truncate-to-timestamp"}, Value: "<seconds>", Text: "Remove everything written after this " +
 				"Unix time. The file must contain timestamps."},
+			{Names: []string{"--list"}, Text: "List the times that can be gone back to, and every FLUSHALL and FLUSHDB."},
+			{Names: []string{"--dump"}, Value: "<file>", Text: "Write an earlier state of the data as an RDB file."},
+			{Names: []string{"--at"}, Value: "<time>", Text: "The state at the end of this second, such as " +
+				"'2026-12-27 14:30:00', '14:30 UTC' or '10 minutes ago'. It needs aof-timestamp-enabled yes."},
+			{Names: []string{"--before-flush"}, Value: "<last|number>", Text: "The state just before the last flush, or " +
+				"before one that --list has numbered."},
 			help, version,
 		}}},
 		See: []string{"valkey-server", "valkey-check-rdb"},

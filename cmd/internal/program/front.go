@@ -89,10 +89,15 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 	}
 	o.Name, o.User, o.MaxClients, o.Threads = a.name, a.user, a.maxClients, a.threads
 	o.Wait = time.Duration(a.waitMs) * time.Millisecond
-	if o.Sentinels, err = parseSentinels(a.sentinels); err == nil && a.tls {
-		o.TLS, err = certs.Client(vfs.OS{}, a.certs, false)
+	if o.Sentinels, err = parseSentinels(a.sentinels); err != nil || !a.tls {
+		return o, err
 	}
-	return o, err
+	renewing, err := certs.NewRenewing(vfs.OS{}, a.certs)
+	if err != nil {
+		return o, err
+	}
+	o.TLS = renewing.Current
+	return o, nil
 }
 
 func inRange(option string, value, most int) error {

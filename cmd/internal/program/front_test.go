@@ -49,7 +49,8 @@ func TestFrontHelpHasEveryOption(t *testing.T) {
 	new(frontArgs).flags().VisitAll(func(f *flag.Flag) {
 		i := slices.IndexFunc(terms, func(term manual.Term) bool { return term.Names[0] == "--"+f.Name })
 		hasDefault := !slices.Contains([]string{"", "0", "false"}, f.DefValue)
-		if n++; i < 0 || hasDefault && !strings.Contains(terms[i].Text, "("+f.DefValue+")") {
+		n++
+		if i < 0 || hasDefault && !strings.Contains(terms[i].Text, "("+f.DefValue+")") {
 			t.Errorf("the help lacks --%s, or its default", f.Name)
 		}
 	})

@@ -109,6 +109,12 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 		}
 		return err
 	}
+	if err := shell.CheckSyslog(&config.Server); err != nil {
+		config.Warnings = append(config.Warnings, err.Error())
+		if config.Daemonize && config.Logfile == "" { // the warning would reach nobody
+			fmt.Fprintln(out, err)
+		}
+	}
 	if done, err := shell.Daemonize(config, texts); done || err != nil {
 		return err
 	}

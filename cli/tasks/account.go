@@ -1,0 +1,106 @@
+package tasks
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// account is one user on the servers, or on the sentinels, and the password that it is to get.
+type account struct {
+	*runner
+	where    string
+	nodes    []*node // primaries before their replicas
+	name     string
+	password string
+	others   int // the most passwords beside the new one that it has on any node
+}
+
+// newAccount says why the user's password could not be changed without a client failing.
+func (r *runner) newAccount(where string, nodes []*node, password string) (*account, error) {
+	a := &account{runner: r, where: where, nodes: nodes, name: r.user, password: password}
+	if a.name == "" {
+		a.name = "default"
+		if n := nodes[0]; n.loggedIn && n.target.User != "" {
+			a.name = n.target.User
+		}
+	}
+	return a, each(nodes, func(n *node) error {
+		hashes, err := a.hashes(n)
+		if err != nil {
+			return err
+		}
+		others := len(hashes)
+		if slices.Contains(hashes, a.hash()) {
+			others--
+		} else if r.finish {
+			return fmt.Errorf("%s does not have this password yet: run rotate-password without --finish first", n)
+		}
+		a.others = max(a.others, others)
+		return nil
+	})
+}
+
+// hash is the new password as ACL rules have it. Only this is sent where it will do.
+func (a *account) hash() string {
+	sum := sha256.Sum256([]byte(a.password))
+	return hex.EncodeToString(sum[:])
+}
+
+// hashes are those of the user's passwords on a node.
+func (a *account) hashes(n *node) ([]string, error) {
+	user, err := n.record("ACL", "GETUSER", a.name)
+	switch flags := strings.Fields(user["flags"]); {
+	case err != nil:
+		return nil, err
+	case len(user) == 0:
+		return nil, final("%s has no user %s", n, a.name)
+	case slices.Contains(flags, "nopass"):
+		return nil, final("on %s the user %s needs no password, and a first one would lock its clients out", n, a.name)
+	}
+	return strings.Fields(user["passwords"]), nil
+}
+
+// change applies rules to the user on all nodes, and saves it there. A replica with replicate-acl refuses them, and
+// gets them from its primary.
+func (a *account) change(ctx context.Context, done func(hashes []string) bool, rules ...string) error {
+	return each(a.nodes, func(n *node) error {
+		err := n.order(append([]string{"ACL", "SETUSER", a.name}, rules...)...)
+		if err != nil && !strings.HasPrefix(refusal(err), "READONLY") {
+			return err
+		}
+		if err := a.settle(ctx, func() error {
+			hashes, err := a.hashes(n)
+			if err == nil && !done(hashes) {
+				return fmt.Errorf("%s has replicate-acl, and has not got the change from its primary", n)
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+		return saveUsers(n)
+	})
+}
+
+func (a *account) addPassword(ctx context.Context) error {
+	return a.change(ctx, func(hashes []string) bool { return slices.Contains(hashes, a.hash()) }, "#"+a.hash())
+}
+
+func (a *account) removeOthers(ctx context.Context) error {
+	return a.change(ctx, func(hashes []string) bool { return slices.Equal(hashes, []string{a.hash()}) },
+		"resetpass", "#"+a.hash())
+}
+
+// saveUsers has a node write its configuration, and its ACL file if it has one.
+func saveUsers(n *node) error {
+	if err := n.order("ACL", "SAVE"); err != nil && !strings.Contains(refusal(err), "not configured to use an ACL file") {
+		return err
+	}
+	if n.kind == "sentinel" {
+		return n.order("SENTINEL", "FLUSHCONFIG")
+	}
+	return n.order("CONFIG", "REWRITE")
+}

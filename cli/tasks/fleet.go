@@ -1,0 +1,160 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"valkey/cli/sentinels"
+	"valkey/frontend/resp"
+)
+
+// fleet is a primary and its replicas at one moment.
+type fleet struct {
+	name     string
+	primary  *node
+	replicas []*node
+	view
+}
+
+// servers are the primary, then the replicas.
+func (f *fleet) servers() []*node { return append([]*node{f.primary}, f.replicas...) }
+
+// view is what one sentinel says of a primary.
+type view struct {
+	asked       *node
+	record      sentinels.Row
+	replicaRows []sentinels.Row
+	peerRows    []sentinels.Row // the other sentinels
+}
+
+// local asks a sentinel about instances. Without a majority, one with consistent-reads answers only LOCAL.
+func local(sentinel *node, args ...string) (resp.Value, error) {
+	v, err := sentinel.repeatable(append([]string{"SENTINEL"}, args...)...)
+	if strings.HasPrefix(refusal(err), "NOQUORUM") {
+		return sentinel.repeatable(append([]string{"SENTINEL", "LOCAL"}, args...)...)
+	}
+	return v, err
+}
+
+func viewOf(sentinel *node, name string) (view, error) {
+	var replies [3]resp.Value
+	for i, query := range []string{"MASTER", "REPLICAS", "SENTINELS"} {
+		var err error
+		if replies[i], err = local(sentinel, query, name); err != nil {
+			return view{}, err
+		}
+	}
+	return view{sentinel, sentinels.Fields(replies[0]), sentinels.Rows(replies[1]), sentinels.Rows(replies[2])}, nil
+}
+
+func notWatched(err error) bool { return strings.HasPrefix(refusal(err), "ERR No such master") }
+
+// anySentinel has one sentinel after the other try something, until one can. The error is the first one's.
+func (r *runner) anySentinel(try func(*node) error) (first error) {
+	for _, s := range r.sentinels {
+		err := try(s)
+		if err == nil {
+			return nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+// watched are the names of all primaries.
+func (r *runner) watched() (names []string, err error) {
+	err = r.anySentinel(func(s *node) error {
+		v, err := local(s, "MASTERS")
+		for _, p := range sentinels.Rows(v) {
+			names = append(names, p["name"])
+		}
+		if err == nil && len(names) == 0 {
+			return fmt.Errorf("%s watches no primary", s)
+		}
+		return err
+	})
+	slices.Sort(names)
+	return names, err
+}
+
+// chosen are the names of the primaries that the command line means: all, unless it names one.
+func (r *runner) chosen() ([]string, error) {
+	name := r.Group.Name()
+	if name == "" {
+		return r.watched()
+	}
+	err := r.anySentinel(func(s *node) error {
+		_, err := local(s, "MASTER", name)
+		return err
+	})
+	if notWatched(err) {
+		err = fmt.Errorf("no primary is called %q", name)
+	}
+	return []string{name}, err
+}
+
+// only is chosen for a task that works on one primary.
+func (r *runner) only() (string, error) {
+	names, err := r.chosen()
+	if err != nil {
+		return "", err
+	}
+	if len(names) > 1 {
+		return "", fmt.Errorf("there are %d primaries: choose with --primary-name %s", len(names), strings.Join(names, "|"))
+	}
+	return names[0], nil
+}
+
+// locate asks the sentinels for the servers of a primary, and none of these.
+func (r *runner) locate(name string) (*fleet, error) {
+	f := &fleet{name: name}
+	if err := r.anySentinel(func(s *node) (err error) {
+		f.view, err = viewOf(s, name)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	f.primary = r.server(f.record)
+	slices.SortFunc(f.replicaRows, func(a, b sentinels.Row) int { return cmp.Compare(a.Addr(), b.Addr()) })
+	for _, row := range f.replicaRows {
+		f.replicas = append(f.replicas, r.server(row))
+	}
+	return f, nil
+}
+
+func (r *runner) server(row sentinels.Row) *node {
+	if r.servers[row.Addr()] == nil {
+		r.servers[row.Addr()] = &node{kind: "server", target: r.Group.Server(row), spare: r.sparePassword}
+	}
+	return r.servers[row.Addr()]
+}
+
+// settled returns a healthy fleet to make a plan for.
+func (r *runner) settled(ctx context.Context, name string) (f *fleet, err error) {
+	err = r.settle(ctx, func() (err error) {
+		f, err = r.survey(name)
+		return err
+	})
+	if _, isFinal := errors.AsType[finalError](err); err != nil && !isFinal && ctx.Err() == nil {
+		err = fmt.Errorf("%s is not healthy %w", name, err)
+	}
+	return f, err
+}
+
+// unchanged is a plan's test of health for a fleet that has to keep its servers.
+func (r *runner) unchanged(planned *fleet) (*fleet, error) {
+	f, err := r.survey(planned.name)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range f.servers() {
+		if !slices.Contains(planned.servers(), n) {
+			return nil, final("%s has joined %s meanwhile", n, f.name)
+		}
+	}
+	return f, nil
+}

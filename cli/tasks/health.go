@@ -1,0 +1,175 @@
+package tasks
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/cli/sentinels"
+)
+
+// catchUpMax is how far a healthy replica may be behind.
+const catchUpMax = time.Second
+
+// survey returns a fleet with the servers' INFO, or says why it is not healthy. In a healthy one, every sentinel and
+// server answers, the sentinels agree on the primary and have their quorum, and every replica is up to date. A pause of
+// failovers is left to the task to judge.
+func (r *runner) survey(name string) (*fleet, error) {
+	f, err := r.locate(name)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.checkPrimary(); err != nil {
+		return nil, err
+	}
+	if err := each(f.replicas, f.checkReplica); err != nil {
+		return nil, err
+	}
+	if err := r.addUnlisted(f); err != nil {
+		return nil, err
+	}
+	if err := f.checkStrict(); err != nil {
+		return nil, err
+	}
+	return f, each(r.sentinels, f.checkSentinel)
+}
+
+func (f *fleet) checkPrimary() error {
+	p := f.primary
+	switch err := p.refresh(); {
+	case err != nil:
+		return err
+	case p.info["loading"] == "1":
+		return busyError{fmt.Errorf("%s is loading its data", p)}
+	case p.info["role"] != "master":
+		return fmt.Errorf("%s is a replica, and %s takes it for the primary", p, f.asked)
+	}
+	return nil
+}
+
+// checkReplica says why a replica does not get, within catchUpMax, all that the primary had at its last INFO.
+func (f *fleet) checkReplica(n *node) error {
+	p := f.primary.info
+	for end := time.Now().Add(catchUpMax); ; time.Sleep(catchUpMax / 100) {
+		if err := n.refresh(); err != nil {
+			return f.withRemedy(err, n)
+		}
+		behind := p.Int("master_repl_offset") - n.info.Int("slave_repl_offset")
+		switch {
+		case n.info["role"] == "master":
+			return fmt.Errorf("%s is a primary beside %s", n, f.primary.target.Address())
+		case n.info["loading"] == "1", n.info["master_sync_in_progress"] == "1":
+			return busyError{fmt.Errorf("%s is loading its data", n)}
+		case n.info["master_link_status"] != "up" && len(followers(f.primary)) < len(p.Replicas()):
+			return busyError{fmt.Errorf("%s waits for a full sync", n)}
+		case n.info["master_link_status"] != "up", n.info["master_replid"] != p["master_replid"]:
+			return fmt.Errorf("%s is not linked to the primary", n)
+		case behind <= 0:
+			return nil
+		case time.Now().After(end):
+			return fmt.Errorf("%s is %d bytes behind the primary", n, behind)
+		}
+	}
+}
+
+// withRemedy adds to the error of a replica that the sentinels have given up.
+func (f *fleet) withRemedy(err error, n *node) error {
+	if i := slices.Index(f.replicas, n); i >= 0 && i < len(f.replicaRows) && sentinels.Unreachable(f.replicaRows[i]) {
+		return fmt.Errorf("%w; if it is gone for good, run SENTINEL RESET %s on each sentinel", err, f.name)
+	}
+	return err
+}
+
+// followers are the replicas that a server feeds, without clients that only fetch a dump.
+func followers(server *node) []sentinels.Row {
+	return slices.DeleteFunc(server.info.Replicas(), func(r sentinels.Row) bool {
+		return r["state"] != "online" || r.Int("port") == 0
+	})
+}
+
+// addUnlisted adds the replicas that only the primary names: new ones, and those with replica-announced no.
+func (r *runner) addUnlisted(f *fleet) error {
+	rows := followers(f.primary)
+	if len(rows) <= len(f.replicas) {
+		return nil
+	}
+	for _, row := range rows {
+		n := r.server(row)
+		if err := f.checkReplica(n); err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(f.replicas, func(o *node) bool { return o.info["run_id"] == n.info["run_id"] }) {
+			f.replicas = append(f.replicas, n)
+		}
+	}
+	return nil
+}
+
+// checkStrict says why a strict primary does not serve, or not with all replicas that could be in its set.
+func (f *fleet) checkStrict() error {
+	p := f.primary
+	if p.info.Int("min_sync_replicas") == 0 {
+		return nil
+	}
+	written := p.info.Int("master_repl_offset")
+	if p.info.Int("sync_committed_offset") < written {
+		if err := p.refresh(); err != nil { // the replicas have been seen to catch up since
+			return err
+		}
+	}
+	fit := 0
+	for _, n := range f.replicas {
+		if n.info.Int("min_sync_replicas") > 0 && n.info.Int("slave_priority") > 0 {
+			fit++
+		}
+	}
+	switch inSet := strings.Count(p.info["sync_members"], ","); {
+	case p.info.Int("sync_lease_ms") == 0:
+		return fmt.Errorf("%s has no lease of strict mode: %s", p, p.info["sync_obstacle"])
+	case inSet < fit:
+		return fmt.Errorf("%d of %d replicas are in strict mode's set", inSet, fit)
+	case p.info.Int("sync_committed_offset") < written:
+		return fmt.Errorf("%s waits for a member of its set", p)
+	}
+	return nil
+}
+
+func (f *fleet) checkSentinel(s *node) error {
+	v, err := viewOf(s, f.name)
+	switch {
+	case notWatched(err) && s != f.asked:
+		return nil
+	case err != nil:
+		return err
+	case v.record.Addr() != f.record.Addr():
+		return fmt.Errorf("%s names %s as the primary, and %s names %s", s, v.record.Addr(), f.asked, f.record.Addr())
+	case v.record["flags"] != "master":
+		return fmt.Errorf("%s sees the primary as %s %s", s, v.record["flags"], v.record["link-trouble"])
+	case len(v.replicaRows) != len(f.replicaRows):
+		return fmt.Errorf("%s knows %s, and %s knows %d", s, counted(len(v.replicaRows), "replica"), f.asked,
+			len(f.replicaRows))
+	}
+	for _, row := range slices.Concat(v.replicaRows, v.peerRows) {
+		if sentinels.Unreachable(row) {
+			return fmt.Errorf("%s does not reach %s: %s", s, row.Addr(), cmp.Or(row["link-trouble"], row["flags"]))
+		}
+	}
+	verdict, err := s.repeatable("SENTINEL", "CKQUORUM", f.name)
+	switch {
+	case v.record["paused-by"] != "" && refusal(err) != "":
+		return nil
+	case strings.Contains(verdict.Str, sentinels.AmongStock): // it has no votes, though release 0.3.0 warns of them
+		return err
+	case err == nil && strings.Contains(verdict.Str, "Replace no Sentinel yet"):
+		return fmt.Errorf("%s says that a vote is moving, or a voter is silent", s)
+	}
+	return err
+}
+
+// errPaused refuses a task that must not override an operator's pause, or run during one.
+func (f *fleet) errPaused() error {
+	return final("failovers of %s are paused by the %s (%s): run SENTINEL RESUME %s first", f.name,
+		f.record["paused-by"], f.record["pause-reason"], f.name)
+}

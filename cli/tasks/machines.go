@@ -1,0 +1,133 @@
+package tasks
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"valkey/cli/client"
+	"valkey/cli/sentinels"
+	"valkey/internal/hosts"
+)
+
+// machine is a host with servers, sentinels or both.
+type machine struct {
+	host      string
+	aliases   []string // its names and addresses
+	servers   []*node
+	sentinels []string // their addresses
+}
+
+func (m *machine) String() string {
+	var parts []string
+	if len(m.servers) > 0 {
+		parts = append(parts, counted(len(m.servers), "server"))
+	}
+	if len(m.sentinels) > 0 {
+		parts = append(parts, counted(len(m.sentinels), "sentinel"))
+	}
+	return m.host + " (" + strings.Join(parts, ", ") + ")"
+}
+
+func (m *machine) holds(server *node) bool { return slices.Contains(m.aliases, server.target.Host) }
+
+// machines are in the order in which they were met.
+type machines []*machine
+
+func (all machines) hold(server *node) bool {
+	return slices.ContainsFunc(all, func(m *machine) bool { return m.holds(server) })
+}
+
+// at returns the machine of a host, which may be new. A server and a sentinel may call one machine by different names.
+func (all *machines) at(ctx context.Context, host string) (*machine, error) {
+	// The name has come over the network, and may reach a remote shell or be taken for an option there.
+	if !hosts.IsHost(host, true) || host[0] == '-' {
+		return nil, fmt.Errorf("the sentinels name a host %q, which is no host name or address", host)
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerMax)
+	defer cancel()
+	aliases, _ := net.DefaultResolver.LookupHost(ctx, host) // the command may know a name that this machine does not
+	aliases = append(aliases, host)
+	for _, m := range *all {
+		if slices.ContainsFunc(aliases, func(a string) bool { return slices.Contains(m.aliases, a) }) {
+			m.aliases = append(m.aliases, aliases...)
+			return m, nil
+		}
+	}
+	m := &machine{host: host, aliases: aliases}
+	*all = append(*all, m)
+	return m, nil
+}
+
+// add notes the machines of a fleet.
+func (all *machines) add(ctx context.Context, f *fleet, listed []*node) error {
+	for _, n := range f.servers() {
+		m, err := all.at(ctx, n.target.Host)
+		if err != nil {
+			return err
+		}
+		m.servers = append(m.servers, n)
+	}
+	watchers := []string{announced(f.asked, f.name, listed)}
+	for _, peer := range f.peerRows {
+		watchers = append(watchers, peer.Addr())
+	}
+	slices.Sort(watchers)
+	for _, address := range watchers {
+		host, _ := client.SplitAddress(address)
+		m, err := all.at(ctx, host)
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(m.sentinels, address) {
+			m.sentinels = append(m.sentinels, address)
+		}
+	}
+	return nil
+}
+
+// announced is the address under which the others know a sentinel. The command line may have it as localhost.
+func announced(s *node, name string, listed []*node) string {
+	if status, _ := s.record("SENTINEL", "QUORUM", "STATUS"); status["address"] != "" {
+		return status["address"]
+	}
+	// Valkey's sentinels have no group, and do not tell their address. Another one of the list may.
+	id, _ := s.repeatable("SENTINEL", "MYID")
+	for _, other := range listed {
+		v, _ := viewOf(other, name)
+		if i := slices.IndexFunc(v.peerRows, func(peer sentinels.Row) bool { return peer["runid"] == id.Str }); i >= 0 {
+			return v.peerRows[i].Addr()
+		}
+	}
+	return s.target.Address()
+}
+
+// withHostAsArgument turns each {host} in a shell command into a reference to the shell's first argument, quoted as the
+// place requires. So the name is never parsed.
+func withHostAsArgument(command string) string {
+	var b strings.Builder
+	quote := byte(0)
+	for i := 0; i < len(command); i++ {
+		if strings.HasPrefix(command[i:], hostMark) {
+			b.WriteString(map[byte]string{0: `"${1}"`, '"': `${1}`, '\'': `'"${1}"'`}[quote])
+			i += len(hostMark) - 1
+			continue
+		}
+		c := command[i]
+		b.WriteByte(c)
+		switch {
+		case c == '\\' && quote != '\'' && i+1 < len(command):
+			i++
+			b.WriteByte(command[i])
+		case c == quote:
+			quote = 0
+		case quote == 0 && (c == '"' || c == '\''):
+			quote = c
+		}
+	}
+	return b.String()
+}
+
+const hostMark = "{host}"

@@ -1,0 +1,286 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// rotation is the state of rotate-password. Every node accepts the new password, also after a restart, before any node
+// sends it; and every node sends it, also after a restart, before any stops accepting the old one.
+type rotation struct {
+	*runner
+	plan   *plan
+	fleets []*fleet
+	hasOld bool // some node has a password beside the new one
+}
+
+func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
+	t := &rotation{runner: r}
+	forServers, forSentinels, err := r.newPasswords()
+	if err != nil {
+		return nil, err
+	}
+	t.expect(forServers, forSentinels)
+	if err := t.findFleets(ctx); err != nil {
+		return nil, err
+	}
+	if forSentinels == "" && r.SharedPassword && r.user == "" && r.sentinels[0].loggedIn {
+		if watched, err := r.watched(); err == nil && len(watched) == len(t.fleets) { // else other clients need the old one
+			forSentinels = forServers
+		}
+	}
+	t.plan = &plan{title: "Change passwords", healthy: t.healthy, abort: t.abort, result: t.result}
+	if forServers != "" {
+		if err := t.planServers(forServers); err != nil {
+			return nil, err
+		}
+	}
+	if forSentinels != "" {
+		if err := t.planSentinels(forSentinels); err != nil {
+			return nil, err
+		}
+	} else if r.sentinels[0].loggedIn && r.user == "" {
+		t.plan.note("the sentinels' own password stays; VALKEYCLI_NEW_SENTINEL_AUTH changes it")
+	}
+	t.plan.add(t.reconnect, "log in everywhere again")
+	return t.plan, nil
+}
+
+// expect has the program's own logins try the new passwords too, as an earlier run may have removed the old ones.
+func (t *rotation) expect(forServers, forSentinels string) {
+	if t.SharedPassword {
+		forSentinels = cmp.Or(forSentinels, forServers)
+	}
+	t.sparePassword = forServers
+	for _, s := range t.sentinels {
+		s.spare = forSentinels
+	}
+}
+
+func (t *rotation) findFleets(ctx context.Context) error {
+	names, err := t.chosen()
+	if err != nil {
+		return err
+	}
+	var listed []string
+	if err := each(t.sentinels, func(s *node) error {
+		id, err := s.repeatable("SENTINEL", "MYID")
+		listed = append(listed, id.Str)
+		return err
+	}); err != nil {
+		return err
+	}
+	for _, name := range names {
+		f, err := t.settled(ctx, name)
+		if err != nil {
+			return err
+		}
+		// Any client that may PUBLISH can have sentinels list an address, so passwords go only where the operator says.
+		for _, peer := range f.peerRows {
+			if !slices.Contains(listed, peer["runid"]) {
+				return fmt.Errorf("%s watches %s too: list all sentinels in --sentinel", peer.Addr(), name)
+			}
+		}
+		t.fleets = append(t.fleets, f)
+	}
+	return nil
+}
+
+func (t *rotation) healthy() error {
+	for _, f := range t.fleets {
+		if _, err := t.unchanged(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planAccount adds the steps that servers and sentinels share around those that switch their links.
+func (t *rotation) planAccount(a *account, switches ...step) {
+	p := t.plan
+	t.hasOld = t.hasOld || a.others > 0
+	p.add(func(context.Context) error { return each(a.nodes, saveUsers) }, "check that the %s can write their files: %s",
+		a.where, addresses(a.nodes))
+	if !t.finish {
+		p.add(a.addPassword, "add the new password to the user %s on the %s", a.name, a.where)
+	}
+	p.steps = append(p.steps, switches...)
+	if !t.finish {
+		return
+	}
+	p.add(a.removeOthers, "remove %s from the user %s on the %s", counted(a.others, "other password"), a.name, a.where)
+	if a.others > 1 {
+		p.question = fmt.Sprintf("The user %s has %d other passwords. Remove them all?", a.name, a.others)
+	}
+}
+
+func (t *rotation) planServers(password string) error {
+	var servers, replicating []*node
+	for _, f := range t.fleets {
+		servers = append(servers, f.servers()...)
+		for _, n := range f.replicas {
+			if len(followers(n)) > 0 {
+				t.plan.note("%s feeds further replicas, whose passwords you have to change by hand", n)
+			}
+		}
+	}
+	a, err := t.newAccount("servers", servers, password)
+	if err != nil {
+		return err
+	}
+	for _, n := range servers {
+		if n.info["config_file"] == "" {
+			return fmt.Errorf("%s has no configuration file, and would return to the old password when it restarts", n)
+		}
+		user, _, err := n.directive("masteruser")
+		if err != nil {
+			return err
+		}
+		if cmp.Or(user, "default") == a.name {
+			replicating = append(replicating, n)
+		}
+	}
+	var switches []step
+	if len(replicating) > 0 {
+		switches = append(switches, step{text: "set primaryauth on " + addresses(replicating),
+			run: func(context.Context) error { return setAndRewrite(replicating, "masterauth", password) }})
+	}
+	for _, f := range t.fleets {
+		watchers, err := t.loggedInAs(f, a.name)
+		if err != nil {
+			return err
+		}
+		for _, s := range watchers { // one at a time, as each then opens its links again
+			switches = append(switches, step{text: fmt.Sprintf("set auth-pass of %s on %s", f.name, s),
+				run: func(context.Context) error { return s.order("SENTINEL", "SET", f.name, "auth-pass", password) }})
+		}
+	}
+	t.planAccount(a, switches...)
+	if t.finish && a.name == "default" {
+		t.plan.add(func(context.Context) error { return replaceRequirepass(servers, password) },
+			"replace requirepass on the servers that have one")
+	}
+	return nil
+}
+
+func setAndRewrite(servers []*node, name, value string) error {
+	return each(servers, func(n *node) error {
+		if err := n.order("CONFIG", "SET", name, value); err != nil {
+			return err
+		}
+		return n.order("CONFIG", "REWRITE")
+	})
+}
+
+// replaceRequirepass has to wait for --finish, since setting the directive removes all other passwords.
+func replaceRequirepass(servers []*node, password string) error {
+	return each(servers, func(n *node) error {
+		if old, _, err := n.directive("requirepass"); err != nil || old == "" {
+			return err
+		}
+		return setAndRewrite([]*node{n}, "requirepass", password)
+	})
+}
+
+// loggedInAs are the sentinels that watch a fleet as a user. They do not tell their auth-user, but the primary does.
+func (t *rotation) loggedInAs(f *fleet, user string) (watchers []*node, err error) {
+	clients, err := f.primary.repeatable("CLIENT", "LIST")
+	if err != nil {
+		return nil, err
+	}
+	err = each(t.sentinels, func(s *node) error {
+		if _, err := local(s, "MASTER", f.name); notWatched(err) {
+			return nil
+		}
+		id, err := s.repeatable("SENTINEL", "MYID")
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(clients.Str) {
+			if strings.Contains(line, fmt.Sprintf(" name=sentinel-%.8s-", id.Str)) {
+				if slices.Contains(strings.Fields(line), "user="+user) {
+					watchers = append(watchers, s)
+				}
+				return nil
+			}
+		}
+		return fmt.Errorf("cannot tell as which user %s logs in at %s: permit CLIENT SETNAME to that user", s, f.primary)
+	})
+	return watchers, err
+}
+
+func (t *rotation) planSentinels(password string) error {
+	a, err := t.newAccount("sentinels", t.sentinels, password)
+	if err != nil {
+		return err
+	}
+	var switches []step
+	for _, s := range t.sentinels {
+		c, err := s.record("SENTINEL", "CONFIG", "GET", "sentinel-*")
+		if err != nil {
+			return err
+		}
+		user := c["sentinel-user"]
+		if c["sentinel-pass"] == "" { // it sends its requirepass, as the default user
+			user = ""
+		}
+		if cmp.Or(user, "default") != a.name {
+			continue
+		}
+		switches = append(switches, step{text: fmt.Sprintf("set sentinel-pass on %s", s), run: func(context.Context) error {
+			if user != c["sentinel-user"] {
+				if err := s.order("SENTINEL", "CONFIG", "SET", "sentinel-user", user); err != nil {
+					return err
+				}
+			}
+			return s.order("SENTINEL", "CONFIG", "SET", "sentinel-pass", password)
+		}})
+	}
+	t.planAccount(a, switches...)
+	if t.finish && a.name == "default" {
+		t.plan.add(func(context.Context) error {
+			return each(t.sentinels, func(s *node) error { return t.replaceSentinelRequirepass(s, password) })
+		}, "replace requirepass on the sentinels")
+	}
+	return nil
+}
+
+// replaceSentinelRequirepass leaves a file with one line for the password, as it was before the first call.
+func (t *rotation) replaceSentinelRequirepass(s *node, password string) error {
+	c, err := s.record("SENTINEL", "CONFIG", "GET", "sentinel-user")
+	if err != nil {
+		return err
+	}
+	args := []string{"SENTINEL", "CONFIG", "SET", "requirepass", password}
+	if c["sentinel-user"] == "" {
+		args = append(args, "sentinel-pass", "")
+	}
+	if err = s.order(args...); refusal(err) != "" && !strings.Contains(refusal(err), "save") {
+		t.say("Note: %s cannot change requirepass. The line stays in its file, where \"user default\" overrides it", s)
+		return nil
+	}
+	return err
+}
+
+// reconnect proves that the fleet is healthy for a new connection too.
+func (t *rotation) reconnect(ctx context.Context) error {
+	t.close()
+	return t.await(ctx, t.healthy)
+}
+
+func (t *rotation) abort() string {
+	if t.finish {
+		return "The new password works everywhere, and the old one may still. Run the task again to complete it"
+	}
+	return "The old password still works everywhere. Run the task again, with the same new password, to complete it"
+}
+
+func (t *rotation) result() string {
+	if t.finish || !t.hasOld {
+		return "Only the new password works now."
+	}
+	return "Both passwords work now. Give the new one to all clients, then run the task again with --finish."
+}

@@ -1,0 +1,214 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"valkey/cli/manual"
+	"valkey/cli/options"
+	"valkey/cli/sentinels"
+)
+
+// Shell is what a task has of the program.
+type Shell struct {
+	Group          *sentinels.Group
+	SharedPassword bool // the sentinels are given the servers' login
+
+	In          io.Reader
+	Out, Errs   io.Writer
+	Terminal    bool // a person types into In
+	AskPassword func(question string) (string, error)
+}
+
+// task is one command.
+type task struct {
+	name      string
+	arguments string
+	options   string // that it takes beside --dry-run and --timeout
+	text      string // for the manual
+	plan      func(r *runner, ctx context.Context, args []string) (*plan, error)
+}
+
+var all = []task{
+	{"backup", "FILE", "", "Save a verified dump from a replica that is up to date. The file appears whole or not at " +
+		"all.", (*runner).planBackup},
+	{"restore", "FILE", "--yes --save-to", "Replace the fleet's data by a dump, after saving the present data. Writes " +
+		"are refused until all replicas have the dump.", (*runner).planRestore},
+	{"config set", "NAME VALUE", "", "Change a directive on all servers and in their files, or on none. CONFIG SET in " +
+		"capitals goes to the primary alone.", (*runner).planConfig},
+	{"rotate-password", "", "--finish --for --password-file --sentinel-password-file --yes", "Add a new password, and " +
+		"have replicas and sentinels use it. It comes from VALKEYCLI_NEW_AUTH and VALKEYCLI_NEW_SENTINEL_AUTH, a file or " +
+		"a prompt. When all clients have it, run the task again with --finish.", (*runner).planRotation},
+	{"rolling", "", "--exec --skip", "Run a command for one machine at a time. The primary's comes last, after a " +
+		"coordinated failover.", (*runner).planRolling},
+}
+
+// settings are the options behind a task's name.
+type settings struct {
+	dryRun, yes, finish bool
+	timeout             time.Duration
+
+	saveTo, user, passwordFile, sentinelPasswordFile, command, skip string
+}
+
+const timeoutDefault = 10 * time.Minute
+
+var errTimeout = errors.New("--timeout takes a number of seconds above 0")
+
+func table() options.Table[settings] {
+	return options.Table[settings]{
+		{Text: "Options of tasks, behind the task's name"},
+		{Names: "--dry-run", Text: "Check the fleet and print the plan, but change nothing.",
+			Set: options.Switch(func(s *settings) { s.dryRun = true })},
+		{Names: "--timeout", Value: "<seconds>", Text: "Limit of each wait, and of each run of --exec (600).",
+			Set: func(s *settings, value string) error {
+				n, err := strconv.ParseInt(value, 10, 32)
+				if err != nil || n <= 0 {
+					return errTimeout
+				}
+				s.timeout = time.Duration(n) * time.Second
+				return nil
+			}},
+		{Names: "--yes", Text: "Do not ask. Without a terminal, restore needs it.",
+			Set: options.Switch(func(s *settings) { s.yes = true })},
+		{Names: "--save-to", Value: "<file>", Text: "restore: where the replaced data goes; by default beside FILE.",
+			Set: options.Text(func(s *settings) *string { return &s.saveTo })},
+		{Names: "--finish", Text: "rotate-password: remove all passwords but the new one.",
+			Set: options.Switch(func(s *settings) { s.finish = true })},
+		{Names: "--for", Value: "<user>", Text: "rotate-password: whose password changes; by default that of the login.",
+			Set: options.Text(func(s *settings) *string { return &s.user })},
+		{Names: "--password-file", Value: "<file>", Text: "rotate-password: has the servers' new password.",
+			Set: options.Text(func(s *settings) *string { return &s.passwordFile })},
+		{Names: "--sentinel-password-file", Value: "<file>", Text: "rotate-password: has the sentinels' new password.",
+			Set: options.Text(func(s *settings) *string { return &s.sentinelPasswordFile })},
+		{Names: "--exec", Value: "<command>", Text: "rolling: a shell command, in which {host} stands for the machine.",
+			Set: options.Text(func(s *settings) *string { return &s.command })},
+		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already.",
+			Set: options.Text(func(s *settings) *string { return &s.skip })},
+	}
+}
+
+// Sections describe the tasks for --help and the manual.
+func Sections() []manual.Section {
+	list := manual.Section{Title: "Tasks, with --sentinel"}
+	for _, t := range all {
+		list.Terms = append(list.Terms, manual.Term{Names: []string{t.name}, Value: t.arguments, Text: t.text})
+	}
+	return append([]manual.Section{list}, table().Sections()...)
+}
+
+func find(words []string) (t *task, rest []string) {
+	for i := range all {
+		if name := strings.Fields(all[i].name); len(words) >= len(name) && slices.Equal(words[:len(name)], name) {
+			return &all[i], words[len(name):]
+		}
+	}
+	return nil, nil
+}
+
+// IsTask tells whether the words of a command line are a task. RESTORE and CONFIG SET are commands of the server too,
+// and remain so with more arguments than the task takes.
+func IsTask(words []string) bool {
+	t, rest := find(words)
+	switch {
+	case t == nil:
+		return false
+	case t.name == "restore": // key ttl value
+		return len(rest) < 3 || strings.Trim(rest[1], "0123456789") != "" || rest[0] == "--timeout"
+	case t.name == "config set": // no directive's name begins like an option
+		return len(rest) == 2 || len(rest) > 2 && (isOption(rest[0]) || isOption(rest[2]))
+	}
+	return true
+}
+
+// Caution is for words that look like a task and are sent as a plain command, or "". fleet tells that there is
+// --sentinel.
+func Caution(words []string, fleet bool) string {
+	t, rest := find(words)
+	switch {
+	case t == nil:
+		return ""
+	case t.name != "config set":
+		if !fleet && IsTask(words) {
+			return "Note: the task " + t.name + " needs --sentinel. Without it, the word goes to the server as a command."
+		}
+	case fleet && len(rest) > 2:
+		return "Note: this reaches the primary alone, and no file. With one NAME and one VALUE, it reaches all servers."
+	}
+	return ""
+}
+
+func isOption(word string) bool { return strings.HasPrefix(word, "--") }
+
+// parse reads options and arguments in any order. Its errors repeat no argument, as that may be a password.
+func (t *task) parse(words []string) (set settings, args []string, err error) {
+	set.timeout = timeoutDefault
+	allowed, known := strings.Fields("--dry-run --timeout "+t.options), table()
+	usage := "usage: " + strings.TrimSpace(t.name+" "+t.arguments) + ", with the options " + strings.Join(allowed, ", ")
+	for len(words) > 0 {
+		word := words[0]
+		if !isOption(word) {
+			args, words = append(args, word), words[1:]
+			continue
+		}
+		name, value, joined := strings.Cut(word, "=")
+		i := slices.IndexFunc(known, func(o options.Option[settings]) bool { return o.Names == name })
+		if !slices.Contains(allowed, name) || joined && known[i].Value == "" {
+			return set, nil, fmt.Errorf("unexpected %s; %s", name, usage)
+		}
+		words = words[1:]
+		if known[i].Value != "" && !joined {
+			if len(words) == 0 {
+				return set, nil, fmt.Errorf("%s needs %s", name, known[i].Value)
+			}
+			value, words = words[0], words[1:]
+		}
+		if err := known[i].Set(&set, value); err != nil {
+			return set, nil, err
+		}
+	}
+	if len(args) != len(strings.Fields(t.arguments)) {
+		return set, nil, errors.New(usage)
+	}
+	return set, args, nil
+}
+
+// Run carries out the task that IsTask has recognized. The first signal ends it in good order, a second one at once.
+func Run(words []string, shell Shell) error {
+	t, rest := find(words)
+	set, args, err := t.parse(rest)
+	if err != nil {
+		return err
+	}
+	r := newRunner(shell, set)
+	defer r.close()
+	p, err := t.plan(r, context.Background(), args) // until there is a plan, a signal has nothing to clear up
+	if err != nil {
+		return fmt.Errorf("%s: %w\nNothing was changed", t.name, err)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), endingSignals()...)
+	defer stop()
+	context.AfterFunc(ctx, stop)
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed output must not end a step halfway
+	if err := r.execute(ctx, p); err != nil {
+		return fmt.Errorf("%s: %w", t.name, err)
+	}
+	return nil
+}
+
+// endingSignals leaves SIGHUP ignored under nohup.
+func endingSignals() []os.Signal {
+	if signal.Ignored(syscall.SIGHUP) {
+		return []os.Signal{os.Interrupt, syscall.SIGTERM}
+	}
+	return []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
+}
