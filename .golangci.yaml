@@ -1,5 +1,5 @@
 # Linters in alphabetical order; none by default. Each exclusion carries its reason. What a linter cannot know
-# (floors, sizes, documents) is a Go test in internal/tidy and needs no tool.
+# (floors, sizes, documents) is a Go test in tools/tidy and needs no tool.
 version: "2"
 
 run:
@@ -31,7 +31,7 @@ linters:
 
   settings:
     depguard:
-      rules: # the same table as internal/tidy's, so that an editor shows a wrong import at once
+      rules: # the same table as tools/tidy's, so that an editor shows a wrong import at once
         logger:
           files: ["!**/frontend/netloop/**", "!**/frontend/shell/**", "!**/server/*.go", "!**/quorum/*.go", "!**/sentinel/*.go", "!**/sentinel/front/**", "!**/cmd/**", "!**/testenv/**"]
           deny:
@@ -75,7 +75,7 @@ linters:
         - name: receiver-naming
     staticcheck:
       # ST1003: field and constant names follow Valkey's own words, so that a directive is found by its name
-      # (tcp-keepalive is TcpKeepalive). ST1000, ST1020-22: internal/tidy and revive check comments. QF: matters of taste.
+      # (tcp-keepalive is TcpKeepalive). ST1000, ST1020-22: tools/tidy and revive check comments. QF: matters of taste.
       checks: [all, -ST1000, -ST1003, -ST1020, -ST1021, -ST1022, "-QF*"]
 
     thelper:
@@ -93,14 +93,14 @@ linters:
         linters: [errcheck]
         source: (Close|Remove|RemoveAll|Fprint.*)\(
       # mains and tools of the Makefile talk to a person
-      - path: (^cmd/|^testenv/(bench|benchha|chaos|fleet|mutants)/|/gen/)
+      - path: (^cmd/|^tools/(bench|benchha|fleet)/|^testenv/(chaos|mutants)/|/gen/)
         linters: [forbidigo]
       # what a program says to a person is said once: an error of that has no other place to go
-      - path: (^cli/|^cmd/|^testenv/)
+      - path: (^cli/|^cmd/|^testenv/|^tools/)
         linters: [errcheck]
         source: fmt\.Fprint
       # a handler keeps the signature that the table asks for, also when it never fails
-      - path: ^server/engine/
+      - path: ^server/(engine|commands)/
         linters: [unparam]
 
 issues:

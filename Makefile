@@ -3,15 +3,17 @@
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 
-# Programs, tests and tools are compiled alike, so that they share the build cache.
-export GOFLAGS     := $(shell go env GOFLAGS 2>/dev/null) -trimpath
+# Programs, tests and tools are compiled alike, so that they share the build cache. The linker drops debug
+# information from all of them, and a compiler that does not produce it is a sixth faster.
+export GOFLAGS     := $(shell go env GOFLAGS 2>/dev/null) -trimpath -gcflags=all=-dwarf=false
 export CGO_ENABLED := 0
 
 VERSION   ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 LDFLAGS   := -s -w -X main.version=$(VERSION)
 BUILD     := go build -ldflags '$(LDFLAGS)'
-TOOL      := go tool -modfile=tools/go.mod
 FUZZTIME  ?= 20000x
+RECENT    ?=
+SKIPS     ?=
 SEEDS     ?= 200
 SEED      ?= 1
 FAULTS    ?=
@@ -28,15 +30,29 @@ RUN       ?= .
 PREFIX    ?= /usr/local
 PROGRAMS  := $(notdir $(wildcard cmd/valkey-*))
 
+# Pinned tools. `go tool` would ignore the flags above. They compile faster without inlining, and run briefly.
+TOOL      := go run -modfile=tools/pinned/go.mod '-gcflags=github.com/...=-l -dwarf=false'
+GOIMPORTS := $(TOOL) golang.org/x/tools/cmd/goimports
+LINTER    := $(TOOL) github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+BENCHSTAT := $(TOOL) golang.org/x/perf/cmd/benchstat
+
 # A first build takes minutes. This turns the package names of `go build -v` into a count, and lets other lines through.
 PROGRESS = 2>&1 | { n=0; while IFS= read -r line; do case $$line in \
 	*[!a-zA-Z0-9./_-]*) printf '%s\n' "$$line" >&2;; \
 	*) (( n++ % 25 )) || echo "compiling package $$n: $$line";; esac; done; }
 
+# $(call tests,TIER) is `go test`, and names the tests that skipped. With SKIPS=listed, an unlisted skip fails.
+# For each set of build tags, vet would analyse every package again, and the server's profile would compile it again.
+tests = go run ./tools/testreport -tier $(1) $(if $(filter listed,$(SKIPS)),-strict) -- -vet=off -pgo=off
+
 # Pure packages, families of commands, simulations and the repository's rules.
 SEQUENTIAL := /store/[^m]|/(core|ledger|monitor|lua|resp|acl|command|tidy|sim|mutants)$$
-SEQUENTIAL := $(SEQUENTIAL)|/engine/(bitmaps|geo|hashes|hyperloglog|keys|lists|sets|sorting|streams|strings|zsets)$$
-SEQUENTIAL := $(SEQUENTIAL)|/engine/(bloom|json)$$|/search/(aggregate|numeric|plan|query|schema|tag)$$
+SEQUENTIAL := $(SEQUENTIAL)|/commands/(bitmaps|geo|hashes|hyperloglog|keys|lists|sets|sorting|streams|strings|zsets)$$
+SEQUENTIAL := $(SEQUENTIAL)|/monitor/|/quorum/core/|/cluster/(nodesfile|slotjob|topology|wire)$$|/(manual|options|reply|syncset)$$
+SEQUENTIAL := $(SEQUENTIAL)|/internal/(crmath|double|glob|integer|slot|splitmix|textfile)$$
+SEQUENTIAL := $(SEQUENTIAL)|/commands/(bloom|json)$$|/search/(aggregate|numeric|plan|query|schema|tag)$$
+CONCURRENT  = $$(go list ./... | grep -vE '$(SEQUENTIAL)')
+SLOTTED    := ./store/... ./server/engine/... ./server/commands/... ./server/snapshot
 
 .PHONY: help
 help: ## list the targets
@@ -65,15 +81,14 @@ uninstall: ## remove what install copied to $(PREFIX); configuration and data st
 .PHONY: packages image compose-demo
 packages: build ## .deb and .rpm packages in bin/packages
 	dist/packages/build
-image: ## the container image IMAGE=valkey-go; BASE=<image> builds on another image, such as one with a shell
+image: ## the images IMAGE=valkey-go, -minimal (no shell), -bundle and -stack; BASE=<image> builds on another image
 	LDFLAGS='$(LDFLAGS)' BASE='$(BASE)' dist/image/build
 compose-demo: image ## a fleet of containers: write, kill the primary, and tell what happens when
 	dist/compose-demo
 
 .PHONY: fmt
-fmt: ## gofmt and goimports over every Go file
-	gofmt -w $$(git ls-files '*.go')
-	$(TOOL) goimports -local valkey -w $$(git ls-files '*.go')
+fmt: ## goimports, which includes gofmt, over every Go file
+	$(GOIMPORTS) -local valkey -w $$(git ls-files '*.go')
 
 .PHONY: tidy
 tidy: ## go mod tidy
@@ -84,40 +99,46 @@ generate: ## go generate: docs/compat.md and whatever else is derived
 	go generate ./...
 
 .PHONY: lint
-lint: ## golangci-lint, go vet's own checks and the repository's manners
+lint: ## golangci-lint, which includes go vet, and the repository's manners
 	@# golangci-lint sees the files of one set of build tags; the other runs are for the rest.
-	go vet -tags invariants,e2e,compat,dist,image ./...
-	$(TOOL) golangci-lint run ./...
-	$(TOOL) golangci-lint run --build-tags image ./cmd/valkey-server
-	go test ./internal/tidy
+	go vet -tags invariants $$(git grep -l '^//go:build invariants' | xargs dirname | sed 's|^|./|')
+	$(LINTER) run ./...
+	$(LINTER) run --build-tags image ./cmd/valkey-server ./cmd/internal/program
+	go test -vet=off ./tools/tidy
 
-.PHONY: check
-check: ## fmt, tidy, generate and lint; fails when they changed a file
+.PHONY: check check-files
+check: check-files lint ## check-files and lint
+check-files: ## fmt, tidy and generate; fails when they changed a file
 	@before=$$(git status --porcelain; git diff); \
-	$(MAKE) --no-print-directory fmt tidy generate lint; \
+	$(MAKE) --no-print-directory fmt tidy generate; \
 	after=$$(git status --porcelain; git diff); \
 	[ "$$before" = "$$after" ] || { git status --short; echo "check: fmt, tidy or generate changed files" >&2; exit 1; }
 
 .PHONY: test
 test: ## unit tests and scripts
-	go test ./...
+	$(call tests,test) ./...
 
 .PHONY: test-race race
 race: test-race ## the same as test-race
 test-race: ## the tests under the race detector
 	@# Left out: what runs in one goroutine, and so has nothing to race.
-	CGO_ENABLED=1 go test -race -skip '^TestSim$$' $$(go list ./... | grep -vE '$(SEQUENTIAL)')
+	CGO_ENABLED=1 $(call tests,race) -race -skip '^TestSim$$' $(CONCURRENT)
 
 .PHONY: test-invariants invariants
 invariants: test-invariants ## the same as test-invariants
 test-invariants: ## the tests with assertions that are real, in shuffled order
-	go test -tags invariants -shuffle=on ./...
+	$(call tests,invariants) -tags invariants -shuffle=on ./...
 
 .PHONY: test-slots
 test-slots: ## the tests of store and engine with a hash table for each slot, as in a cluster
 	@# Left out: three scripts that show the order of keys, and a test that would count the tables as buffers.
-	go test -tags slots -skip 'TestScripts/^(scan|held|tracking)$$|TestScratchBuffersShrink' \
-		./store/... ./server/engine/... ./server/snapshot
+	$(call tests,slots) -tags slots -skip 'TestScripts/^(scan|held|tracking)$$|TestScratchBuffersShrink' $(SLOTTED)
+
+.PHONY: precompile
+precompile: ## fill the build cache for test-invariants, test-slots and test-race
+	go list -pgo=off -export -test -tags invariants ./... >/dev/null
+	go list -pgo=off -export -test -tags slots $(SLOTTED) >/dev/null
+	CGO_ENABLED=1 go list -pgo=off -export -test -race $(CONCURRENT) >/dev/null
 
 .PHONY: rewrite
 rewrite: ## rewrite the recorded outputs of PKG=./path, then show what changed
@@ -125,57 +146,54 @@ rewrite: ## rewrite the recorded outputs of PKG=./path, then show what changed
 	git diff --stat -- $(PKG)
 
 .PHONY: fuzz
-fuzz: ## every fuzz target in turn, FUZZTIME each (a number of runs, 20000x, or a time)
-	@git grep -hoE --untracked '^func Fuzz\w+' -- '*_test.go' >/dev/null || { echo "fuzz: no target" >&2; exit 1; }
-	@git grep -oE --untracked '^func Fuzz\w+' -- '*_test.go' | while IFS=: read -r file decl; do \
-		echo "fuzz $${file%/*} $${decl#func }"; \
-		go test -run '^$$' -fuzz "^$${decl#func }\$$" -fuzztime $(FUZZTIME) "./$${file%/*}"; \
-	done
+fuzz: ## every fuzz target, FUZZTIME each (runs, as 20000x, or a time); RECENT=8: only the 8 packages that changed last
+	@tools/fuzz '$(FUZZTIME)' $(RECENT)
 
 .PHONY: sim
 sim: ## sentinels and clusters in virtual time: SEEDS of each, from SEED on (FAULTS=a,b: mostly these)
-	go test -tags invariants -count=1 -timeout 0 ./quorum -run TestSim -seeds $(SEEDS) -seed $(SEED)
-	go test -tags invariants -count=1 -timeout 0 ./testenv/sim -run TestSeeds -v -seeds $(SEEDS) -seed $(SEED) -faults "$(FAULTS)"
-	go test -tags invariants -count=1 -timeout 0 ./server/cluster/core -run TestSeeds -seeds $(SEEDS) -seed $(SEED)
+	go test -vet=off -tags invariants -count=1 -timeout 0 ./quorum -run TestSim -seeds $(SEEDS) -seed $(SEED)
+	go test -vet=off -tags invariants -count=1 -timeout 0 ./testenv/sim -run TestSeeds -v -seeds $(SEEDS) -seed $(SEED) -faults "$(FAULTS)"
+	go test -vet=off -tags invariants -count=1 -timeout 0 ./server/cluster/core -run TestSeeds -seeds $(SEEDS) -seed $(SEED)
 
 .PHONY: mutants
 mutants: ## break the code on purpose, and want a test to fail for each (ARGS="part of a description")
 	go run ./testenv/mutants $(ARGS)
 
 .PHONY: e2e
-e2e: ## real processes on loopback
-	go test -tags e2e -count=1 ./testenv/e2e ./testenv/ha ./testenv/monitoring
+e2e: build ## real processes on loopback
+	VALKEY_BIN=$(abspath bin) $(call tests,e2e) -tags e2e -count=1 -timeout 20m ./testenv/e2e ./testenv/ha ./testenv/monitoring
 
 .PHONY: dist-test
 dist-test: packages image ## packages and image as users install them (RUN=Image: some); needs root, Docker and debootstrap
-	go test -tags dist -count=1 -timeout 30m -v -run '$(RUN)' ./testenv/installed
+	$(call tests,dist) -tags dist -count=1 -timeout 60m -run '$(RUN)' ./testenv/installed
 
 .PHONY: compat
 compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links, files; REWRITE=1 records replies
-	VALKEY=$(abspath $(VALKEY)) go test -count=1 ./testenv/compat $(if $(REWRITE),-run TestScripts -rewrite)
-	$(if $(REWRITE),,VALKEY=$(abspath $(VALKEY)) go test -tags compat -count=1 ./testenv/interop)
+	VALKEY=$(abspath $(VALKEY)) $(call tests,compat) -count=1 ./testenv/compat $(if $(REWRITE),-run TestScripts -rewrite)
+	$(if $(REWRITE),,VALKEY=$(abspath $(VALKEY)) $(call tests,compat) -tags compat -count=1 ./testenv/interop)
 
 .PHONY: bench
 bench: build ## Go benchmarks, then the server under load, beside an empty one, VALKEY=<its folder> and REDIS=<its folder>
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -benchtime 200ms $(PKG)
-	go run ./testenv/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
+	go run ./tools/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
-FLEET := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
+FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
 
 .PHONY: fleet-tool up down status failover-demo
 fleet-tool:
-	@go build -v -o /dev/null ./testenv/fleet $(PROGRESS)
+	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
 up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas and three sentinels here, in .fleet/ (STRICT=1: in strict mode)
 	@$(FLEET) up
 status: ## say who is what in the fleet
 	@$(FLEET) status
 failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary under a writing client, and tell what happens when
 	@$(FLEET) failover-demo
-down: ## stop the fleet; the data stays (ARGS=-clean removes it)
+down: ## stop the fleet and the cluster; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down
+	@$(if $(wildcard .cluster),go run ./tools/fleet -dir .cluster $(ARGS) down)
 
-CLUSTER := go run ./testenv/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) -dir .cluster -port 7001 $(ARGS)
+CLUSTER := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin) -dir .cluster -port 7001 $(ARGS)
 
 .PHONY: cluster-up cluster-demo cluster-down
 cluster-up: $(if $(VALKEY),,build) fleet-tool ## start a cluster of three primaries and three replicas here, in .cluster/
@@ -195,7 +213,7 @@ partition-demo: build ## cut a primary off with its clients: async mode loses wr
 
 .PHONY: bench-ha
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")
-	go run ./testenv/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
+	go run ./tools/benchha -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(ARGS)
 
 .PHONY: pgo
 pgo: ## record cmd/valkey-server/default.pgo, which the build optimises for, under load over a Unix socket
@@ -209,7 +227,7 @@ bench-compare: ## Go benchmarks of this tree against BASE=<ref> (HEAD~1), by ben
 	git worktree add --detach --quiet "$$base/tree" $(or $(BASE),HEAD~1); \
 	(cd "$$base/tree" && go test -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) $(PKG)) >"$$base/old" || true; \
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) $(PKG) >"$$base/new"; \
-	$(TOOL) benchstat "$$base/old" "$$base/new"
+	$(BENCHSTAT) "$$base/old" "$$base/new"
 
 .PHONY: cover
 cover: ## coverage by package

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
+)
+
+// emptyFlag makes this program a server that does nothing but answer. Its CPU time is the kernel's for the same bytes,
+// and so the limit for any server that reads and writes through epoll.
+const emptyFlag = "--empty-server"
+
+// emptySide is its column of the report.
+const emptySide = "empty"
+
+// emptyServer knows a request by its number of arguments alone: one is PING, two are GET, three are SET.
+type emptyServer struct {
+	epfd    int
+	replies [256][]byte    // by the digit behind the asterisk
+	torn    map[int32]bool // by descriptor: the last read ended with an asterisk
+	in, out []byte
+}
+
+// option is the number that follows a name among the program's arguments.
+func option(name string) (int, error) {
+	at := slices.Index(os.Args, name)
+	if at < 0 || at+1 == len(os.Args) {
+		return 0, fmt.Errorf("%s is missing", name)
+	}
+	return strconv.Atoi(os.Args[at+1])
+}
+
+// serveEmpty runs until the process is killed. The number behind emptyFlag is the length of a value.
+func serveEmpty() error {
+	port, err1 := option("--port")
+	valueBytes, err2 := option(emptyFlag)
+	listener, err3 := unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0)
+	epfd, err4 := unix.EpollCreate1(0)
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
+		return err
+	}
+	s := emptyServer{epfd: epfd, torn: map[int32]bool{}, in: make([]byte, readBytes), replies: [256][]byte{
+		'1': []byte("+PONG\r\n"),
+		'2': []byte(bulkHeader(valueBytes) + strings.Repeat("x", valueBytes) + "\r\n"),
+		'3': []byte("+OK\r\n"),
+	}}
+	address := &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}
+	if err := errors.Join(unix.Bind(listener, address), unix.Listen(listener, 511), s.watch(listener)); err != nil {
+		return err
+	}
+	var waiter sockets.Waiter
+	for events := make([]unix.EpollEvent, 256); ; {
+		for _, ev := range events[:waiter.Wait(epfd, events, time.Second)] {
+			if int(ev.Fd) != listener {
+				s.answer(ev.Fd)
+			} else if err := s.accept(listener); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (s *emptyServer) watch(fd int) error {
+	return unix.EpollCtl(s.epfd, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)})
+}
+
+func (s *emptyServer) accept(listener int) error {
+	fd, _, err := unix.Accept(listener)
+	if err != nil {
+		return err
+	}
+	return errors.Join(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1), s.watch(fd))
+}
+
+// answer reads once, and replies to each request that has begun. The socket blocks until it has taken the replies.
+func (s *emptyServer) answer(fd int32) {
+	n, errno := sockets.Read(fd, s.in)
+	if errno == unix.EINTR {
+		return
+	}
+	if errno != 0 || n == 0 {
+		delete(s.torn, fd)
+		_ = unix.Close(int(fd))
+		return
+	}
+	s.out = s.out[:0]
+	rest, begun := s.in[:n], s.torn[fd]
+	for len(rest) > 0 {
+		if begun {
+			s.out = append(s.out, s.replies[rest[0]]...)
+		}
+		at := bytes.IndexByte(rest, '*')
+		if begun = at >= 0; !begun {
+			break
+		}
+		rest = rest[at+1:]
+	}
+	s.torn[fd] = begun
+	for out := s.out; len(out) > 0 && (errno == 0 || errno == unix.EINTR); {
+		if n, errno = sockets.Write(fd, out); errno == 0 {
+			out = out[n:]
+		}
+	}
+}

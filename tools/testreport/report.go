@@ -1,0 +1,140 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// event is a line of `go test -json`.
+type event struct {
+	Action, Package, Test, Output string
+}
+
+// report follows the events of one run.
+type report struct {
+	out io.Writer
+	// pending is the output of running tests, by package and test. The empty name is the package itself.
+	pending        map[string]map[string][]string
+	skips          []skip
+	passed, failed int
+}
+
+func newReport(out io.Writer) *report {
+	return &report{out: out, pending: map[string]map[string][]string{}}
+}
+
+// read consumes events until the input ends. A line that is not an event is printed as it is.
+func (r *report) read(events io.Reader) error {
+	in := bufio.NewReader(events)
+	for {
+		line, err := in.ReadBytes('\n')
+		var e event
+		if json.Unmarshal(line, &e) == nil {
+			r.handle(e)
+		} else {
+			fmt.Fprintf(r.out, "%s", line)
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (r *report) handle(e event) {
+	switch e.Action {
+	case "build-output":
+		fmt.Fprint(r.out, e.Output)
+	case "output":
+		if r.pending[e.Package] == nil {
+			r.pending[e.Package] = map[string][]string{}
+		}
+		if !strings.HasPrefix(e.Output, "=== ") {
+			r.pending[e.Package][e.Test] = append(r.pending[e.Package][e.Test], e.Output)
+		}
+	case "pass", "fail", "skip":
+		if e.Test == "" {
+			r.endPackage(e)
+		} else {
+			r.endTest(e)
+		}
+	}
+}
+
+func (r *report) endTest(e event) {
+	output := r.pending[e.Package][e.Test]
+	delete(r.pending[e.Package], e.Test)
+	switch e.Action {
+	case "pass":
+		r.passed++
+	case "fail":
+		r.failed++
+		fmt.Fprint(r.out, strings.Join(output, ""))
+	case "skip":
+		r.skips = append(r.skips, skip{strings.TrimPrefix(e.Package, "valkey/"), e.Test, lastMessage(output)})
+	}
+}
+
+// endPackage prints a package's verdict. After a panic or a timeout some tests never end, and their output has the
+// cause.
+func (r *report) endPackage(e event) {
+	tests := r.pending[e.Package]
+	delete(r.pending, e.Package)
+	switch own := tests[""]; {
+	case e.Action == "fail":
+		for _, name := range slices.Backward(slices.Sorted(maps.Keys(tests))) {
+			fmt.Fprint(r.out, strings.Join(tests[name], ""))
+		}
+	case e.Action == "pass" && len(own) > 0:
+		fmt.Fprint(r.out, own[len(own)-1])
+	}
+}
+
+var loggedLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
+
+// lastMessage returns the first line of the last message that a test logged, which is the reason given to Skip.
+func lastMessage(output []string) string {
+	for _, line := range slices.Backward(output) {
+		if m := loggedLine.FindStringSubmatch(line); m != nil {
+			return m[1]
+		}
+	}
+	return "no reason given"
+}
+
+// summarize prints the skipped tests, one line for each package and reason, and the totals. It returns how many skips
+// are not listed.
+func (r *report) summarize(listed allowances) (unlisted int) {
+	groups := map[string][]string{}
+	for _, s := range r.skips {
+		mark := "SKIPPED"
+		if !listed.allow(s) {
+			mark = "SKIPPED, NOT LISTED"
+			unlisted++
+		}
+		heading := fmt.Sprintf("!!! %s in %s: %s", mark, s.pkg, strings.TrimPrefix(s.reason, "SKIPPED: "))
+		groups[heading] = append(groups[heading], s.test)
+	}
+	for _, heading := range slices.Sorted(maps.Keys(groups)) {
+		fmt.Fprintf(r.out, "%s (%s)\n", heading, abridge(groups[heading]))
+	}
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, r.failed, len(r.skips))
+	return unlisted
+}
+
+func abridge(tests []string) string {
+	const shown = 3
+	if len(tests) <= shown {
+		return strings.Join(tests, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(tests[:shown], ", "), len(tests)-shown)
+}

@@ -1,0 +1,99 @@
+package tidy
+
+import (
+	"go/ast"
+	"slices"
+	"strings"
+)
+
+// familiesFolder holds the command families, whose handlers reach the data only through the engine's doors.
+const familiesFolder = "server/commands/"
+
+// storeReads are the methods of the store that a handler may call: they change no data. Every other one is a mutator,
+// which only the doors of the engine call.
+var storeReads = []string{
+	"Tally",
+	"All", "AverageTTL", "DB", "Databases", "Each", "Find", "Hash", "ID", "Kinds", "Len", "Memory", "MemoryUsage",
+	"Overhead", "Moves", "Pending", "Purge", "Random", "RandomVolatile", "Reclaimed", "Scan", "ScanSlot", "ScanVolatile",
+	"SlotLen", "StaleElementsPercent", "StalePercent", "Stats", "Timed", "Used", "Volatile",
+}
+
+// checkDoors keeps raw mutators of the store out of the families: what is called on a database or the store is a
+// read, and neither is handed on, where this rule would lose sight of it.
+func checkDoors(t *tree) (out []finding) {
+	for _, f := range t.files {
+		if f.test || !strings.HasPrefix(f.dir, familiesFolder) {
+			continue
+		}
+		called := map[ast.Expr]bool{} // expressions that a method is called on, or that are ranged over
+		ranged := map[string]bool{}   // names of databases in loops over the store
+		ast.Inspect(f.ast, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.SelectorExpr:
+				called[n.X] = true
+				if (isStore(n.X) || isRanged(n.X, ranged)) && !slices.Contains(storeReads, n.Sel.Name) {
+					out = append(out, t.at(f, n.Pos(), "%s changes the store past the doors of the engine", n.Sel.Name))
+				}
+			case *ast.RangeStmt:
+				if sel, ok := n.X.(*ast.SelectorExpr); ok && sel.Sel.Name == "Each" && isStore(sel.X) {
+					if id, ok := n.Key.(*ast.Ident); ok {
+						ranged[id.Name] = true
+					}
+				}
+			}
+			if e, ok := n.(ast.Expr); ok && isStore(e) && !called[e] {
+				out = append(out, t.at(f, n.Pos(), "the store is handed on, past the doors of the engine"))
+			}
+			return true
+		})
+		for _, name := range []string{"Store", "DB", "Aside"} {
+			out = append(out, namesStore(t, f, name)...)
+		}
+	}
+	return out
+}
+
+// isStore tells c.Store, c.DB and c.Store.DB(n) of a call c by their form; c.Client.DB is a number.
+func isStore(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.SelectorExpr:
+		_, plain := e.X.(*ast.Ident)
+		return plain && (e.Sel.Name == "Store" || e.Sel.Name == "DB" && isCall(e.X))
+	case *ast.CallExpr:
+		sel, ok := e.Fun.(*ast.SelectorExpr)
+		return ok && sel.Sel.Name == "DB" && isStore(sel.X)
+	}
+	return false
+}
+
+// isCall tells the call that a handler is given: all of them name it c.
+func isCall(e ast.Expr) bool {
+	id, ok := e.(*ast.Ident)
+	return ok && id.Name == "c"
+}
+
+func isRanged(e ast.Expr, ranged map[string]bool) bool {
+	id, ok := e.(*ast.Ident)
+	return ok && ranged[id.Name]
+}
+
+// namesStore finds parameters, variables and fields of a type of the store that can be written through.
+func namesStore(t *tree, f *file, name string) (out []finding) {
+	pkg := f.importName(module + "/store")
+	if pkg == "" {
+		return nil
+	}
+	ast.Inspect(f.ast, func(n ast.Node) bool {
+		star, ok := n.(*ast.StarExpr)
+		if !ok {
+			return true
+		}
+		if sel, ok := star.X.(*ast.SelectorExpr); ok && sel.Sel.Name == name {
+			if id, ok := sel.X.(*ast.Ident); ok && id.Name == pkg {
+				out = append(out, t.at(f, star.Pos(), "a *%s.%s in a family goes past the doors of the engine", pkg, name))
+			}
+		}
+		return true
+	})
+	return out
+}

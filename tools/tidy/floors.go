@@ -1,0 +1,400 @@
+package tidy
+
+import (
+	"fmt"
+	"go/ast"
+	"slices"
+	"strings"
+)
+
+// floorT is the floor of test support: it may import anything, and nothing but tests and small mains imports it.
+const floorT = 100
+
+// floorMain is the floor of the mains.
+const floorMain = 9
+
+// room is a package, or a folder of packages, and what it may know. ARCHITECTURE.md draws the same picture.
+type room struct {
+	path  string   // "server" is that package alone, "store/..." it and all below
+	floor int      // imports go down
+	may   []string // the rooms it may import, also on its own floor; nil: every lower floor
+	never []string // folders that it must not know, whatever the floor
+	pure  bool     // no goroutine, lock, socket, file, clock or randomness of its own
+	same  bool     // packages of this room may import one another
+}
+
+// anyRoom are rooms that everyone may import: they know nothing and do nothing by themselves.
+var anyRoom = []string{
+	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
+	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
+	"frontend/syncset",
+}
+
+// controlPlane and dataPlane meet only in frontend, configs and testenv.
+var (
+	controlPlane = []string{"quorum", "sentinel"}
+	dataPlane    = []string{"store", "server"}
+)
+
+// quorumBase are the parts of quorum/core that its rules build on.
+var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/core/wire"}
+
+// monitorStages is the direction in which data flows through the monitor: a stage imports only earlier ones.
+var monitorStages = []string{
+	"sentinel/warning", "sentinel/ledger", "sentinel/monitor/env", "sentinel/monitor/observe",
+	"sentinel/monitor/classify", "sentinel/monitor/insync", "sentinel/monitor/candidate", "sentinel/monitor/outside",
+	"sentinel/monitor/verdict", "sentinel/monitor/failover",
+}
+
+// clusterParts are what the rules of a cluster's node build on, each on those before it.
+var clusterParts = []string{"server/cluster/topology", "server/cluster/wire", "server/cluster/nodesfile"}
+
+// searchParts are what a search index is made of.
+var searchParts = []string{
+	"store/...", "server/search/schema", "server/search/tag", "server/search/numeric", "server/search/text",
+	"server/search/geo", "server/search/vector", "server/search/query", "server/search/plan",
+}
+
+// engineParts are what the engine is built of, each part on those before it.
+var engineParts = []string{
+	"configs", "frontend/command", "frontend/resp", "frontend/session", "store/...", "store/packed", "server/metrics",
+	"server/repl", "server/engine/gate", "server/engine/audit", "server/engine/observe", "server/engine/cmdstats",
+	"server/engine/replicating", "server/engine/effects", "server/engine/waiting", "server/engine/watching",
+	"server/engine/keyspace",
+}
+
+// engineFeature is what a package that attaches to the engine may import, beside its own parts.
+var engineFeature = append([]string{"server/engine"}, engineParts...)
+
+// rooms is the house, the most specific path of a package counting.
+var rooms = []room{
+	{path: "internal/invariant", floor: 0, may: []string{}},
+	{path: "internal/crmath", floor: 0, may: []string{}, pure: true},
+	{path: "internal/double", floor: 0, may: []string{}, pure: true},
+	{path: "internal/glob", floor: 0, may: []string{}, pure: true},
+	{path: "internal/hosts", floor: 0, may: []string{}, pure: true},
+	{path: "internal/slot", floor: 0, may: []string{}, pure: true},
+	{path: "internal/integer", floor: 0, may: []string{}, pure: true},
+	{path: "internal/splitmix", floor: 0, may: []string{}, pure: true},
+	{path: "internal/textfile", floor: 0, may: []string{}, pure: true},
+	{path: "internal/wake", floor: 0, may: []string{}},
+	{path: "internal/golden", floor: 0, may: []string{}},
+	{path: "internal/searched", floor: 0, may: []string{}, pure: true},
+	{path: "internal/vfs", floor: 0, may: []string{}},
+	{path: "internal/memnet", floor: 0, may: []string{}},
+	{path: "internal/fastclock", floor: 0, may: []string{}},
+	{path: "internal/sockets", floor: 0, may: []string{}},
+	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
+
+	{path: "frontend/command", floor: 1, may: []string{"frontend/resp"}, pure: true},
+	{path: "configs", floor: 1, may: []string{"frontend/resp", "internal/vfs"}},
+	{path: "store/bits", floor: 0, may: []string{}, pure: true},
+	{path: "store/packed", floor: 0, may: []string{}, pure: true},
+	{path: "store/...", floor: 1, may: []string{"store/...", "store/bits", "store/packed"}, pure: true, same: true},
+
+	{path: "frontend/acl", floor: 2, may: []string{"frontend/command", "frontend/resp"}, pure: true},
+	{path: "frontend/netloop", floor: 2, may: []string{"frontend/resp", "internal/sockets"}},
+	{path: "frontend/certs", floor: 2, may: []string{"internal/vfs"}},
+	{path: "quorum/core/wire", floor: 0, may: []string{}, pure: true},
+	{path: "quorum/core/roster", floor: 1, may: []string{"quorum/core/wire"}, pure: true},
+	{path: "quorum/core/peers", floor: 2, may: []string{"quorum/core/roster", "quorum/core/wire"}, pure: true},
+	{path: "quorum/core/lifecycle", floor: 3, may: quorumBase, pure: true},
+	{path: "quorum/core/membership", floor: 3, may: quorumBase, pure: true},
+	{path: "quorum/core", floor: 4, pure: true, may: slices.Concat(quorumBase, []string{
+		"quorum/core/lifecycle", "quorum/core/membership",
+	})},
+	{path: "sentinel/ledger", floor: 1, may: []string{}, pure: true},
+	{path: "sentinel/warning", floor: 0, may: []string{}, pure: true},
+	{path: "sentinel/monitor/env", floor: 2, may: monitorStages[:2], pure: true},
+	{path: "sentinel/monitor/observe", floor: 2, may: monitorStages[:3], pure: true},
+	{path: "sentinel/monitor/classify", floor: 2, may: monitorStages[:4], pure: true},
+	{path: "sentinel/monitor/insync", floor: 2, may: monitorStages[:5], pure: true},
+	{path: "sentinel/monitor/candidate", floor: 2, may: monitorStages[:6], pure: true},
+	{path: "sentinel/monitor/outside", floor: 2, may: monitorStages[:5], pure: true},
+	{path: "sentinel/monitor/verdict", floor: 2, may: monitorStages[:8], pure: true},
+	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:9], pure: true},
+	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
+	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
+	{path: "sentinel/front", floor: 4, may: []string{"sentinel/link", "frontend/resp", "internal/sockets"}},
+	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
+	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
+
+	{path: "frontend/session", floor: 3, may: []string{"frontend/acl", "frontend/command", "frontend/resp", "configs"}},
+	{path: "frontend/session/report", floor: 3, may: []string{
+		"frontend/session", "frontend/acl", "frontend/command", "frontend/resp", "configs",
+	}},
+	{path: "frontend/session/...", floor: 4, never: slices.Concat(controlPlane, dataPlane)},
+	{path: "frontend/shell", floor: 4, never: slices.Concat(controlPlane, dataPlane)},
+	{path: "frontend/web", floor: 5, may: []string{"configs", "frontend/session", "frontend/shell"}},
+	{path: "sentinel/page", floor: 6, may: []string{
+		"frontend/web", "sentinel/ledger", "sentinel/monitor", "sentinel/warning",
+	}},
+	{path: "quorum", floor: 5, may: []string{"quorum/core", "quorum/core/wire", "internal/vfs", "internal/memnet"}},
+	{path: "server/aof", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
+	{path: "server/lua", floor: 3, may: []string{}, pure: true},
+	{path: "server/search/offheap", floor: 0, may: []string{}, pure: true},
+	{path: "server/search/vector", floor: 1, may: []string{"server/search/offheap"}, pure: true},
+	{path: "server/search/text", floor: 2, may: []string{"server/search/offheap", "store/..."}, pure: true},
+	{path: "server/search/schema", floor: 2, may: []string{"server/search/text"}, pure: true},
+	{path: "server/search/aggregate", floor: 3, pure: true, may: []string{
+		"server/search/schema", "server/search/geo", "server/search/text",
+	}},
+	{path: "server/search/tag", floor: 2, may: []string{"store/...", "server/search/text"}, pure: true},
+	{path: "server/search/numeric", floor: 2, may: []string{"store/..."}, pure: true},
+	{path: "server/search/geo", floor: 2, pure: true, may: []string{
+		"store/...", "server/search/offheap", "server/search/numeric",
+	}},
+	{path: "server/search/query", floor: 3, may: searchParts[:7], pure: true},
+	{path: "server/search/plan", floor: 3, pure: true, may: slices.Concat(searchParts[:8], []string{
+		"server/search/offheap",
+	})},
+	{path: "server/search", floor: 4, may: slices.Concat(searchParts, engineFeature, []string{
+		"server/cluster/topology", "server/cluster/routing",
+	})},
+	{path: "server/peer", floor: 4, may: []string{"frontend/resp", "frontend/shell"}},
+	{path: "server/metrics", floor: 3, may: []string{}, pure: true},
+	{path: "server/repl/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
+	{path: "server/repl", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
+
+	{path: "server/snapshot", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
+
+	{path: "server/engine/gate", floor: 3, may: engineParts[:8], pure: true},
+	{path: "server/engine/audit", floor: 3, may: engineParts[:9], pure: true},
+	{path: "server/engine/observe", floor: 3, may: engineParts[:10], pure: true},
+	{path: "server/engine/cmdstats", floor: 3, may: engineParts[:11], pure: true},
+	{path: "server/engine/replicating", floor: 3, may: engineParts[:12], pure: true},
+	{path: "server/engine/effects", floor: 3, may: engineParts[:13], pure: true},
+	{path: "server/engine/waiting", floor: 3, may: engineParts[:14], pure: true},
+	{path: "server/engine/watching", floor: 3, may: engineParts[:15], pure: true},
+	{path: "server/engine/keyspace", floor: 3, may: engineParts[:16], pure: true},
+	{path: "server/engine/reclaim", floor: 3, may: engineParts[:17], pure: true},
+	{path: "server/engine", floor: 4, never: controlPlane},
+	{path: "server/commands/args", floor: 4, may: []string{
+		"frontend/session", "frontend/resp", "internal/glob", "store/...",
+	}},
+	{path: "server/commands/...", floor: 5, never: controlPlane},
+	{path: "server/commands/families", floor: 6, never: controlPlane},
+	{path: "server/keytransfer", floor: 6, never: controlPlane},
+	{path: "server/aclsync", floor: 6, never: controlPlane},
+	{path: "server/persist/core", floor: 3, may: []string{"configs"}, pure: true},
+	{path: "server/persist", floor: 6, never: controlPlane},
+	{path: "server/primary/core", floor: 4, may: []string{"frontend/session", "store/..."}, pure: true},
+	{path: "server/primary", floor: 7, never: controlPlane},
+	{path: "server/replica/core", floor: 3, may: []string{}, pure: true},
+	{path: "server/replica", floor: 7, never: controlPlane},
+	{path: "server/cluster/topology", floor: 0, may: []string{}, pure: true},
+	{path: "server/cluster/wire", floor: 1, may: clusterParts[:1], pure: true},
+	{path: "server/cluster/nodesfile", floor: 2, may: clusterParts[:2], pure: true},
+	{path: "server/cluster/core", floor: 3, may: append([]string{"frontend/resp"}, clusterParts...), pure: true},
+	{path: "server/cluster/slotjob", floor: 1, may: []string{"frontend/resp", "server/cluster/topology"}, pure: true},
+	{path: "server/cluster/routing", floor: 4, pure: true, may: slices.Concat(engineFeature, []string{
+		"server/cluster/topology", "server/cluster/slotjob",
+	})},
+	{path: "server/cluster/slotmove", floor: 7, never: controlPlane},
+	{path: "server/cluster", floor: 7, never: controlPlane},
+	{path: "server/strict/core", floor: 3, may: []string{}, pure: true},
+	{path: "server/strict/barrier", floor: 4, may: engineFeature, pure: true},
+	{path: "server/strict", floor: 7, never: controlPlane},
+	{path: "server", floor: 8, never: controlPlane},
+	{path: "sentinel", floor: 8, never: dataPlane},
+	{path: "cli/manual", floor: 0, may: []string{}, pure: true},
+	{path: "cli/lineedit", floor: 0, may: []string{}},
+	{path: "cli/options", floor: 1, may: []string{"cli/manual"}, pure: true},
+	{path: "cli/reply", floor: 1, may: []string{"frontend/resp"}, pure: true},
+	{path: "cli/syntax", floor: 1, may: []string{"frontend/resp"}, pure: true},
+	{path: "cli/client", floor: 3, may: []string{
+		"cli/options", "frontend/certs", "frontend/resp", "internal/sockets", "internal/vfs",
+	}},
+	{path: "cli/sentinels", floor: 4, may: []string{"cli/client", "cli/options", "cli/reply", "frontend/resp"}},
+	{path: "cli/clusters", floor: 4, may: []string{"cli/client", "cli/options", "cli/reply", "frontend/resp"}},
+	{path: "cli/tasks", floor: 4, may: []string{
+		"cli/sentinels", "cli/client", "cli/options", "cli/manual", "cli/reply", "frontend/resp", "internal/vfs",
+		"store/...",
+	}},
+	{path: "cli/...", floor: 5, never: slices.Concat(controlPlane, dataPlane)},
+	{path: "cmd/...", floor: floorMain, same: true},
+
+	{path: "frontend/command/commandtest", floor: floorT},
+	{path: "server/engine/enginetest", floor: floorT},
+	{path: "store/kindtest", floor: floorT},
+	{path: "tools/...", floor: floorT},
+	{path: "testenv/...", floor: floorT},
+}
+
+// roomOf finds the room of a folder: an exact path first, then the longest "/..." above it.
+func roomOf(rooms []room, dir string) *room {
+	var best *room
+	for i := range rooms {
+		r := &rooms[i]
+		base, tree := strings.CutSuffix(r.path, "/...")
+		switch {
+		case !tree && base == dir:
+			return r
+		case tree && under(dir, base) && (best == nil || len(r.path) > len(best.path)):
+			best = r
+		}
+	}
+	return best
+}
+
+// checkFloors holds the imports of our own packages to the table.
+func checkFloors(rooms []room) func(*tree) []finding {
+	return func(t *tree) (out []finding) {
+		for _, f := range t.files {
+			from := roomOf(rooms, f.dir)
+			if from == nil {
+				out = append(out, finding{path: f.path, text: "the folder is in no room: add it to the table in floors.go"})
+				continue
+			}
+			for _, s := range f.ast.Imports {
+				dir, ours := strings.CutPrefix(importPath(s), module+"/")
+				if !ours {
+					continue
+				}
+				if why := refuse(rooms, f, from, dir); why != "" {
+					out = append(out, t.at(f, s.Pos(), "%s must not import %s: %s", f.dir, dir, why))
+				}
+			}
+		}
+		return out
+	}
+}
+
+// refuse says why a file of room from must not import a folder, or "".
+func refuse(rooms []room, f *file, from *room, dir string) string {
+	to := roomOf(rooms, dir)
+	if to == nil {
+		return "it is in no room of floors.go"
+	}
+	if i := slices.IndexFunc(from.never, func(d string) bool { return under(dir, d) }); i >= 0 {
+		return "the data plane and the control plane do not know each other"
+	}
+	external := f.test && strings.HasSuffix(f.ast.Name.Name, "_test")
+	switch {
+	case external, from.floor == floorT, dir == f.dir:
+		return ""
+	case to.floor == floorT:
+		if from.floor == floorMain {
+			return ""
+		}
+		return "test support is for external _test packages"
+	case to == from && from.same, to.floor == from.floor && slices.Contains(from.may, to.path):
+		return ""
+	case slices.Contains(anyRoom, to.path):
+		return ""
+	case to.floor >= from.floor:
+		return fmt.Sprintf("floor %d is not below floor %d", to.floor, from.floor)
+	case from.may != nil && !slices.Contains(from.may, to.path):
+		return fmt.Sprintf("this room may import %s", orNothing(from.may))
+	}
+	return ""
+}
+
+func orNothing(s []string) string {
+	if len(s) == 0 {
+		return "nothing of ours"
+	}
+	return strings.Join(s, ", ")
+}
+
+// foreign is a module of others, where it may be imported, and what it is for.
+type foreign struct {
+	path   string // import path or a folder of them
+	in     []string
+	tests  bool // in test files everywhere as well
+	reason string
+}
+
+// foreigners is every module that we lean on; adding a row needs docs/adr/0006 to stay true.
+var foreigners = []foreign{
+	{
+		path: "golang.org/x/sys",
+		in: []string{"frontend/netloop", "frontend/shell", "server", "store", "internal/sockets", "internal/vfs", "testenv",
+			"sentinel/front", "cli", "tools"},
+		tests:  true,
+		reason: "system calls that package syscall lacks",
+	},
+	{
+		path: "github.com/rs/zerolog", tests: true, reason: "only shells log",
+		in: []string{"frontend/netloop", "frontend/shell", "server", "quorum", "sentinel", "cmd"},
+	},
+	{path: "github.com/zeebo/xxh3", in: []string{"server/commands"}, reason: "the hash of DIGEST and IDMPAUTO"},
+	{
+		path: "github.com/RoaringBitmap/roaring", reason: "sets of documents",
+		in: []string{"server/search", "server/commands/search", "testenv", "tools"},
+	},
+	{path: "github.com/blevesearch/snowballstem", in: []string{"server/search/text"}, reason: "stems words"},
+	{path: "golang.org/x/text", in: []string{"server/search/text"}, reason: "Unicode's case folding"},
+	{path: "github.com/itchyny/timefmt-go", in: []string{"server/search/aggregate"}, reason: "strftime and strptime"},
+	{path: "github.com/youmark/pkcs8", in: []string{"frontend/certs"}, reason: "opens keys that have a passphrase"},
+	{path: "github.com/xdg-go/scram", in: []string{"sentinel/link"}, reason: "the password proof between sentinels"},
+	{path: "github.com/VictoriaMetrics/metrics", in: []string{"frontend/web"}, reason: "Prometheus' text format"},
+	{path: "github.com/chromedp", in: []string{"testenv", "tools"}, reason: "drives a browser for the sentinel's page"},
+	{path: "github.com/urfave/cli", in: []string{"cmd"}, reason: "only mains know a command line"},
+	{path: "github.com/rivo/uniseg", in: []string{"cli/lineedit"}, reason: "finds characters and their widths"},
+	{path: "github.com/HdrHistogram", in: []string{"cli/benchmark"}, reason: "keeps latencies as Valkey's tool does"},
+	{path: "google.golang.org/protobuf", in: []string{"quorum/core"}, reason: "the form of raft's messages"},
+	{path: "go.etcd.io/raft", in: []string{"quorum", "quorum/core"}, reason: "one log, one owner"},
+	{path: "github.com/redis/go-redis", in: []string{"testenv", "tools"}, tests: true, reason: "plays a client"},
+	{path: "github.com/valkey-io/valkey-go", in: []string{"testenv"}, reason: "plays a client that follows sentinels"},
+	{path: "github.com/cockroachdb/datadriven", tests: true, reason: "scripts as tests"},
+	{path: "github.com/anishathalye/porcupine", in: []string{"testenv"}, tests: true, reason: "checks histories"},
+	{path: "go.uber.org/goleak", tests: true, reason: "finds goroutines that were left"},
+	{path: "k8s.io", in: []string{"tools/pinned/helm"}, reason: "the types that the chart is checked against"},
+	{path: "sigs.k8s.io", in: []string{"tools/pinned/helm"}, reason: "reads manifests as Kubernetes does"},
+	{path: "github.com/prometheus-operator", in: []string{"tools/pinned/helm"}, reason: "the type of a ServiceMonitor"},
+	{path: "github.com/ory/dockertest", in: []string{"testenv"}, reason: "fleets in containers"},
+}
+
+// noLoggerIn are the parts below a shell's folder that do not log: they return what happened.
+var noLoggerIn = []string{
+	"quorum/core", "sentinel/ledger", "sentinel/link", "sentinel/monitor", "sentinel/scripts", "server/aof",
+	"server/commands", "server/engine", "server/metrics", "server/persist/core", "server/primary/core", "server/repl",
+	"server/replica/core", "server/snapshot",
+}
+
+// checkForeign lets a module of others in only where the table says.
+func checkForeign(t *tree) (out []finding) {
+	for _, f := range t.files {
+		for _, s := range f.ast.Imports {
+			p := importPath(s)
+			host, _, _ := strings.Cut(p, "/")
+			if !strings.Contains(host, ".") || p == module {
+				continue // the standard library or ours
+			}
+			if why := refuseForeign(f, p); why != "" {
+				out = append(out, t.at(f, s.Pos(), "%s must not import %s: %s", f.dir, p, why))
+			}
+		}
+	}
+	return out
+}
+
+func refuseForeign(f *file, p string) string {
+	i := slices.IndexFunc(foreigners, func(m foreign) bool { return under(p, m.path) })
+	if i < 0 {
+		return "the module is not in the table of floors.go; the standard library comes first"
+	}
+	m := foreigners[i]
+	if f.test && m.tests || slices.ContainsFunc(m.in, func(d string) bool { return allowedIn(f.dir, d, p) }) {
+		return ""
+	}
+	return m.reason
+}
+
+// allowedIn treats the logger more narrowly than the rest: it stays out of the pure parts below a shell.
+func allowedIn(folder, dir, module string) bool {
+	silent := slices.ContainsFunc(noLoggerIn, func(d string) bool { return under(folder, d) })
+	return under(folder, dir) && !(silent && strings.HasSuffix(module, "/zerolog"))
+}
+
+// inspect walks the syntax of a file.
+func (f *file) inspect(visit func(ast.Node)) {
+	ast.Inspect(f.ast, func(n ast.Node) bool {
+		if n != nil {
+			visit(n)
+		}
+		return true
+	})
+}
