@@ -1,5 +1,5 @@
 # Three servers and three sentinels: docker-compose -f dist/compose.yaml up -d. `make compose-demo` fails the fleet over.
-# On three machines, give each its own server and sentinel: docs/three-vms.md.
+# On three machines, use docs/three-vms.md, and on Kubernetes docs/kubernetes.md.
 version: "3.7"
 
 x-server: &server

@@ -3,7 +3,10 @@ groups:
   - name: valkey-servers
     rules:
       - alert: ValkeyUnreachable
-        expr: up == 0 and on (job, instance) last_over_time(redis_up[1d])
+        # The alert refers to itself, so that it outlasts the memory of the last good scrape.
+        expr: >-
+          up == 0 and on (job, instance)
+          (last_over_time(redis_up[1d]) or last_over_time(ALERTS{alertname="ValkeyUnreachable"}[1d]))
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -28,7 +31,7 @@ groups:
           summary: "{{ $labels.instance }} is a strict primary without its lease, and serves no data"
           description: "sync_obstacle in INFO replication has the reason."
       - alert: ValkeyPersistenceFailing
-        expr: redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0
+        expr: redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0 or redis_aof_last_bgrewrite_status == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -41,6 +44,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory, and evicts nothing"
+      - alert: ValkeyRefusingCommands
+        expr: >-
+          rate(redis_errors_total{err=~"OOM|NOREPLICAS|NOSYNCREPLICAS|MISCONF|BUSY|MASTERDOWN|READONLY"}[3m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing commands with {{ $labels.err }}"
       - alert: ValkeyRejectingConnections
         expr: increase(redis_rejected_connections_total[5m]) > 0
         labels: {severity: warning}
@@ -72,10 +82,10 @@ groups:
           description: "A sentinel's page has the reason, as does valkey-cli --sentinel ADDRESS status."
       - alert: ValkeyFailoverPaused
         expr: max by (job, master_name) (redis_sentinel_failover_paused) == 1
-        for: 1h
+        for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Failovers of {{ $labels.master_name }} have been paused for an hour"
+          summary: "Failovers of {{ $labels.master_name }} are held back by an operator or by the failover budget"
       - alert: ValkeyFailoverStuck
         expr: max by (job, master_name) (redis_sentinel_failover_phase) == 1
         for: 5m

@@ -4,6 +4,7 @@ package installed
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,14 +20,19 @@ import (
 // image is the name that `make image` gives.
 const image = "valkey-go"
 
-// imageBytesMax is what the image may take.
-const imageBytesMax = 25_000_000
+// What the image without a shell may take, and what the shell may add.
+const (
+	imageBytesMax = 25_000_000
+	shellBytesMax = 2_500_000
+)
 
 func TestImage(t *testing.T) {
 	needDocker(t)
-	size, err := strconv.Atoi(docker(t, "image", "inspect", "-f", "{{.Size}}", image))
-	if err != nil || size > imageBytesMax {
-		t.Errorf("the image has %d bytes, at most %d are wanted (%v)", size, imageBytesMax, err)
+	for name, limit := range map[string]int{image + "-minimal": imageBytesMax, image: imageBytesMax + shellBytesMax} {
+		size, err := strconv.Atoi(docker(t, "image", "inspect", "-f", "{{.Size}}", name))
+		if err != nil || size > limit {
+			t.Errorf("%s has %d bytes, at most %d are wanted (%v)", name, size, limit, err)
+		}
 	}
 	volume := docker(t, "volume", "create")
 	t.Cleanup(func() { docker(t, "volume", "rm", volume) })
@@ -50,6 +56,46 @@ func TestImageBundleHasAllModules(t *testing.T) {
 		if got := docker(t, "exec", id, "valkey-cli", "command", "list", "filterby", "pattern", name); got == "" {
 			t.Errorf("the bundle lacks %s", name)
 		}
+	}
+}
+
+func TestImageStackHasModulesUnderRedisNames(t *testing.T) {
+	needDocker(t)
+	id := runHealthy(t, image+"-stack")
+	const script = "valkey-cli module list | grep -F .so | sort | xargs"
+	if got := docker(t, "exec", id, "sh", "-c", script); got != "redisbloom.so redisearch.so rejson.so" {
+		t.Errorf("the modules are %q", got)
+	}
+}
+
+func TestImageHasAShellUnlessMinimal(t *testing.T) {
+	needDocker(t)
+	id := runHealthy(t, image, "sh", "-c", "exec docker-entrypoint.sh --port $((7000 + 1))")
+	const script = "timeout 60 redis-cli -p 7001 info | awk -F : '/^role:/ { print $2 }' | tr -d '\\r'"
+	if got := docker(t, "exec", id, "/bin/sh", "-c", script); got != "master" {
+		t.Errorf("a chart's script prints %q", got)
+	}
+	if exec.Command("docker", "exec", runHealthy(t, image+"-minimal"), "sh", "-c", ":").Run() == nil {
+		t.Error("the minimal image has a shell")
+	}
+}
+
+func TestImageServesHTTPOutsideTheContainer(t *testing.T) {
+	needDocker(t)
+	get := func(id, path, token string) int { return httpStatus("http://"+addressOf(t, id)+":8379"+path, token) }
+	open := runHealthy(t, image, "--http-port", "8379")
+	await(t, time.Minute, "a check passes", func() bool { return get(open, "/ready", "") == http.StatusOK })
+	if status := get(open, "/metrics", ""); status != http.StatusForbidden {
+		t.Errorf("without a token, metrics answer %d from outside", status)
+	}
+	docker(t, "exec", open, "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:8379/metrics")
+	docker(t, "exec", open, "valkey-cli", "config", "set", "http-token", "secret")
+	if status := get(open, "/metrics", "secret"); status != http.StatusOK {
+		t.Errorf("with the token, metrics answer %d", status)
+	}
+	closed := runHealthy(t, image, "--http-port", "8379", "--http-bind", "127.0.0.1")
+	if status := get(closed, "/ready", ""); status != 0 {
+		t.Errorf("despite http-bind, the check answers %d", status)
 	}
 }
 
@@ -125,7 +171,7 @@ func TestImageOnABaseWithAShell(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	t.Cleanup(func() { docker(t, "image", "rm", derived) })
+	t.Cleanup(func() { docker(t, "image", "rm", derived, derived+"-minimal", derived+"-bundle", derived+"-stack") })
 	id := runHealthy(t, derived)
 	const script = "echo $(stat -c %U /proc/1) $(id -u nobody) $(valkey-cli ping | grep PONG)"
 	if got := docker(t, "exec", id, "sh", "-c", script); got != "valkey 65534 PONG" {

@@ -3,6 +3,7 @@
 package installed
 
 import (
+	"crypto/rand"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,11 +27,18 @@ type machine struct {
 func boot(t *testing.T, suite string) machine {
 	t.Helper()
 	needDocker(t)
-	image := debian(t, suite)
+	m := bootImage(t, debian(t, suite), "bridge")
+	docker(t, "cp", packages, m.id+":/packages")
+	return m
+}
+
+// bootImage starts systemd from an image, in a network.
+func bootImage(t *testing.T, image, network string) machine {
+	t.Helper()
 	// systemd wants a group tree of its own; units with PrivateUsers and ProtectProc want to see its processes.
 	id := docker(t, "run", "-d", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cgroupns", "private",
 		"--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "-e", "container=docker",
-		"--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec", image, "sh", "-c",
+		"--network", network, "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec", image, "sh", "-c",
 		"umount -R /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup; exec /lib/systemd/systemd")
 	t.Cleanup(func() { docker(t, "rm", "-f", "-v", id) })
 	m := machine{t, id}
@@ -41,7 +49,6 @@ func boot(t *testing.T, suite string) machine {
 		state, _ := exec.Command("docker", "exec", id, "systemctl", "is-system-running").Output()
 		return strings.HasPrefix(string(state), "running") || strings.HasPrefix(string(state), "degraded")
 	})
-	docker(t, "cp", packages, id+":/packages")
 	return m
 }
 
@@ -49,20 +56,22 @@ func boot(t *testing.T, suite string) machine {
 func debian(t *testing.T, suite string) (image string) {
 	t.Helper()
 	image = "valkey-test-" + suite
-	if exec.Command("docker", "image", "inspect", image).Run() != nil {
-		makeRoot(t, suite, image)
-	}
+	makeRoot(t, suite, image)
 	return image
 }
 
-// makeRoot gives Docker an image of a small Debian system.
-func makeRoot(t *testing.T, suite, image string) {
+// makeRoot gives Docker an image of a small Debian system with some more packages, unless it has that image.
+func makeRoot(t *testing.T, suite, image string, more ...string) {
 	t.Helper()
+	if exec.Command("docker", "image", "inspect", image).Run() == nil {
+		return
+	}
 	if _, err := exec.LookPath("debootstrap"); err != nil || os.Getuid() != 0 {
 		t.Skip("SKIPPED: a Debian system can only be made by root, with debootstrap")
 	}
 	dir := filepath.Join(t.TempDir(), suite)
-	made := exec.Command("debootstrap", "--variant=minbase", "--include=systemd-sysv,dbus", suite, dir)
+	include := "--include=" + strings.Join(append(more, "systemd-sysv", "dbus"), ",")
+	made := exec.Command("debootstrap", "--variant=minbase", include, suite, dir)
 	if out, err := made.CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: no Debian %s can be made here: %v\n%s", suite, err, tail(string(out)))
 	}
@@ -78,6 +87,41 @@ func needDocker(t *testing.T) {
 	if out, err := exec.Command("docker", "version").CombinedOutput(); err != nil {
 		t.Skipf("SKIPPED: no Docker engine answers: %s", tail(string(out)))
 	}
+}
+
+// await is testenv.Eventually for a condition that is costly to check.
+func await(t *testing.T, deadline time.Duration, what string, cond func() bool) {
+	t.Helper()
+	pace := time.NewTicker(500 * time.Millisecond)
+	defer pace.Stop()
+	testenv.Eventually(t, deadline, what, func() bool {
+		<-pace.C
+		return cond()
+	})
+}
+
+// needPrograms skips a test unless all programs are installed.
+func needPrograms(t *testing.T, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skipf("SKIPPED: %s is not installed", name)
+		}
+	}
+}
+
+// newNetwork makes a network that only its containers and this machine reach.
+func newNetwork(t *testing.T) (id string) {
+	t.Helper()
+	id = docker(t, "network", "create", "--internal", "valkey-test-"+rand.Text())
+	t.Cleanup(func() { docker(t, "network", "rm", id) })
+	return id
+}
+
+// addressOf returns the IP address of a container.
+func addressOf(t *testing.T, id string) string {
+	t.Helper()
+	return docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", id)
 }
 
 // docker runs a command of the client, which must succeed, and gives its last line.

@@ -1,0 +1,12 @@
+# Three or more machines, each with a data server and a sentinel. The first is the primary when the fleet is new.
+# roles/valkey/defaults/main.yaml lists all variables.
+valkey:
+  hosts:
+    vm1: {ansible_host: 10.0.0.1}
+    vm2: {ansible_host: 10.0.0.2}
+    vm3: {ansible_host: 10.0.0.3}
+  vars:
+    ansible_user: root # or a user with sudo
+    valkey_packages: "{{ playbook_dir }}/../../bin/packages"
+    valkey_password: "{{ lookup('ansible.builtin.env', 'VALKEYCLI_AUTH') }}" # or from a vault
+    valkey_strict: true

@@ -1,0 +1,62 @@
+- name: Bring the packages
+  ansible.builtin.include_tasks: packages.yaml
+  when: valkey_found.outdated or valkey_found.new
+
+- name: Install the certificates
+  ansible.builtin.include_tasks: certificates.yaml
+  when: valkey_tls | bool
+
+- name: Stop the whole fleet
+  ansible.builtin.include_tasks: stop.yaml
+  when: valkey_stop_all | bool and not valkey_found.new
+
+- name: Start the members that are stopped, or the first machine of a new fleet
+  ansible.builtin.include_tasks: start.yaml
+  when: valkey_founds | bool or not valkey_found.new and (valkey_found.stopped or valkey_stop_all | bool)
+
+- name: Join the new machines as replicas
+  ansible.builtin.include_tasks: start.yaml
+  when: valkey_found.new and not valkey_founds | bool
+
+- name: Add changed passwords, and switch to them
+  ansible.builtin.command: "{{ valkey_node }} passwords"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  throttle: 1
+  when: valkey_found.passwords
+
+# Strict mode goes on from the replicas to the primary, and off the other way round.
+- name: Leave strict mode on the primary
+  ansible.builtin.command: "{{ valkey_node }} relax"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  when: "'min-sync-replicas' in valkey_found.settings"
+
+- name: Change settings on the running replicas
+  ansible.builtin.command: "{{ valkey_node }} configure replica"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  when: valkey_found.settings | length > 0
+
+- name: Change settings on the running primary, and see what needs a restart
+  ansible.builtin.command: "{{ valkey_node }} configure any"
+  register: valkey_configured
+  changed_when: valkey_configured.rc == 0 and (valkey_configured.stdout | from_json).changed
+
+- name: Note what needs a restart
+  ansible.builtin.set_fact:
+    valkey_due: "{{ valkey_configured.stdout | from_json }}"
+
+# Every host runs every turn, and all but one skip it: that keeps the turns in order.
+- name: Restart one machine at a time, the primary's last
+  ansible.builtin.include_tasks: turn.yaml
+  loop: >-
+    {{ ansible_play_batch | map('extract', hostvars, 'valkey_due') | selectattr('restart')
+       | sort(attribute='primary') | map(attribute='host') | list }}
+  loop_control: {loop_var: valkey_turn}
+
+- name: Wait for a healthy fleet, and forget dead machines that left the inventory
+  ansible.builtin.command: "{{ valkey_node }} settle"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  throttle: 1

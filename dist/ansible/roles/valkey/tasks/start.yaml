@@ -1,0 +1,13 @@
+# The files come first, because installing a package starts its service.
+- name: Write the settings of stopped services
+  ansible.builtin.command: "{{ valkey_node }} write {{ 'found' if valkey_founds | bool else 'join' }}"
+  register: valkey_started
+  changed_when: valkey_started.rc == 0 and (valkey_started.stdout | from_json).changed
+
+- name: Install the packages
+  ansible.builtin.command: "{{ valkey_node }} install valkey-tools valkey-server valkey-sentinel"
+  when: (valkey_started.stdout | from_json).install
+
+- name: Start the services
+  ansible.builtin.systemd: {name: "{{ item }}", state: started, enabled: true}
+  loop: [valkey-server, valkey-sentinel]

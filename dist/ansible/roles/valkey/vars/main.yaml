@@ -1,0 +1,67 @@
+valkey_stage: /run/valkey-ansible
+valkey_node: /usr/bin/python3 -B {{ valkey_stage }}/node.py
+valkey_debs: /var/cache/valkey-ansible
+valkey_server_debs: "{{ query('ansible.builtin.fileglob', valkey_packages ~ '/valkey-server_*.deb') }}"
+valkey_machines: "{{ groups[valkey_group] | default([]) }}"
+
+# A primary is made only when every machine of the group was seen to have neither settings nor data.
+valkey_blank: >-
+  {{ valkey_machines | map('extract', hostvars) | selectattr('valkey_found', 'defined')
+     | selectattr('valkey_found.blank') | map(attribute='inventory_hostname') | list }}
+valkey_founds: "{{ inventory_hostname == valkey_machines[0] and valkey_blank == valkey_machines }}"
+
+valkey_tls_settings:
+  port: 0
+  tls-ca-cert-file: /etc/valkey/tls/ca.crt
+  tls-cert-file: /etc/valkey/tls/node.crt
+  tls-key-file: /etc/valkey/tls/node.key
+  tls-replication: true
+  tls-auth-clients: optional
+
+valkey_server_settings:
+  port: "{{ valkey_port }}"
+  appendonly: true
+  min-sync-replicas: "{{ 1 if valkey_strict | bool else 0 }}"
+  # Outside strict mode, this stops a cut-off primary two seconds before the sentinels find it down.
+  min-replicas-to-write: "{{ 0 if valkey_strict | bool else 1 }}"
+  min-replicas-max-lag: 3
+  loadmodule: "{{ valkey_modules }}"
+
+valkey_primary_settings:
+  down-after-milliseconds: 5000
+  failover-timeout: 60000
+
+# The input of files/node.py.
+valkey_wanted:
+  host: "{{ inventory_hostname }}"
+  addresses: >-
+    {%- set addresses = {} -%}
+    {%- for host in valkey_machines -%}
+    {%- set _ = addresses.update({host: hostvars[host].valkey_address | default(hostvars[host].ansible_host) | default(host)}) -%}
+    {%- endfor -%}
+    {{ addresses }}
+  name: "{{ valkey_primary_name }}"
+  ports: {server: "{{ valkey_port }}", sentinel: "{{ valkey_sentinel_port }}"}
+  tls: "{{ valkey_tls | bool }}"
+  stop_all: "{{ valkey_stop_all | bool }}"
+  allow_downgrade: "{{ valkey_allow_downgrade | bool }}"
+  wait_seconds: "{{ valkey_wait_seconds }}"
+  packages: "{{ valkey_debs }}"
+  version: "{{ (valkey_server_debs | first | basename).split('_')[1] }}"
+  server: >-
+    {{ valkey_server_settings
+       | combine({'replicate-acl': true} if valkey_replicate_acl | bool else {})
+       | combine(valkey_tls_settings | combine({'tls-port': valkey_port}) if valkey_tls | bool else {})
+       | combine(valkey_config) }}
+  sentinel: >-
+    {{ {'port': valkey_sentinel_port}
+       | combine(valkey_tls_settings | combine({'tls-port': valkey_sentinel_port}) if valkey_tls | bool else {})
+       | combine(valkey_sentinel_config) }}
+  primary: "{{ valkey_primary_settings | combine(valkey_primary_config) }}"
+
+# Directives that the role or the fleet keeps.
+valkey_reserved: [
+  port, tls-port, loadmodule, include, daemonize, supervised, cluster-enabled, dir, dbfilename, appenddirname,
+  appendfilename, replicaof, slaveof, requirepass, primaryauth, masterauth, primaryuser, masteruser, user, aclfile,
+  monitor, auth-pass, auth-user, sentinel myid, sentinel sentinel-pass, sentinel sentinel-user,
+]

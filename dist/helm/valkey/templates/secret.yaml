@@ -1,0 +1,12 @@
+{{- if not .Values.auth.existingSecret }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ include "valkey.name" . }}
+  labels: {{- include "valkey.labels" (list . "config") | nindent 4 }}
+data:
+  password: {{ required "set auth.password or auth.existingSecret" .Values.auth.password | b64enc | quote }}
+  {{- if or .Values.auth.httpToken .Values.serviceMonitor.enabled }}
+  http-token: {{ required "the ServiceMonitor needs auth.httpToken" .Values.auth.httpToken | b64enc | quote }}
+  {{- end }}
+{{- end }}

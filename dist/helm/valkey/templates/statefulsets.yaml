@@ -1,0 +1,93 @@
+{{- range $component, $port := dict "server" 6379 "sentinel" 26379 }}
+{{- $it := list $ $component }}
+{{- $own := get $.Values $component }}
+{{- $name := printf "%s-%s" (include "valkey.name" $) $component }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels: {{- include "valkey.labels" $it | nindent 4 }}
+spec:
+  clusterIP: None
+  # A pod becomes ready only after the others have found it.
+  publishNotReadyAddresses: true
+  selector: {{- include "valkey.selector" $it | nindent 4 }}
+  ports:
+    - {name: {{ $component }}, port: {{ $port }}}
+    - {name: http, port: 8379}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "valkey.labels" $it | nindent 4 }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ int $own.replicas }}
+  # No pod is ready alone, so none can wait for the one before. Updates still take one pod at a time.
+  podManagementPolicy: Parallel
+  updateStrategy: {type: RollingUpdate}
+  # The sentinels see a returned server within ten seconds.
+  minReadySeconds: 15
+  selector:
+    matchLabels: {{- include "valkey.selector" $it | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "valkey.labels" $it | nindent 8 }}
+      {{- $read := list (include (printf "valkey.%s.conf" $component) $) $.Values.sentinel.replicas }}
+      annotations: {{ merge (dict "checksum/config" (toJson $read | sha256sum)) $own.podAnnotations | toJson }}
+    spec:
+      {{- include "valkey.pod" $it | nindent 6 }}
+      terminationGracePeriodSeconds: {{ int ($own.terminationGracePeriodSeconds | default 30) }}
+      containers:
+        - {{ include "valkey.container" $it | indent 10 | trim }}
+          command: [sh, /config/{{ $component }}.sh]
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_DOMAIN, value: {{ include "valkey.domain" $it }}}
+          ports:
+            - {name: {{ $component }}, containerPort: {{ $port }}}
+            - {name: http, containerPort: 8379}
+          # A new server waits for the sentinels before it listens.
+          startupProbe:
+            httpGet: {path: /health, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 300
+          # Failing over is the sentinels' job, so only a process that stays stuck is killed.
+          livenessProbe:
+            httpGet: {path: /health, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 12
+          readinessProbe:
+            httpGet: {path: /ready, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 3
+          {{- if eq $component "server" }}
+          lifecycle:
+            preStop:
+              exec:
+                command: [sh, /config/hand-over.sh, {{ div $own.terminationGracePeriodSeconds 2 | quote }}]
+          {{- end }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: config, mountPath: /config, readOnly: true}
+            - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: run, mountPath: /run/valkey}
+      volumes:
+        - {name: config, configMap: {name: {{ include "valkey.name" $ }}}}
+        - {name: secret, secret: {secretName: {{ include "valkey.secret" $ | quote }}}}
+        - {name: run, emptyDir: {medium: Memory}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $own.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote $own.storage.size }}}
+{{- end }}

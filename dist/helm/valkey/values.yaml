@@ -1,0 +1,75 @@
+# The image needs a shell, so valkey-go-minimal does not do. Push the one of `make image` where your nodes can pull it.
+image:
+  repository: valkey-go
+  tag: latest
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+auth:
+  # The password of servers and sentinels. This or existingSecret is required.
+  password: ""
+  # The token for /metrics and the sentinels' page. The ServiceMonitor needs it.
+  httpToken: ""
+  # A secret with the key password, and perhaps http-token, in place of the two above.
+  existingSecret: ""
+
+# Strict mode, in which no acknowledged write is lost. docs/kubernetes.md says how to switch it in a running fleet.
+strict: false
+# Users that are added on the primary reach its replicas.
+replicateAcl: false
+# What loadmodule gets: json, bf and search, or Redis's names rejson.so, redisbloom.so and redisearch.so.
+modules: []
+
+# These two cannot change once the fleet exists.
+primaryName: mymaster
+clusterDomain: cluster.local
+
+server:
+  replicas: 3
+  # More lines for valkey.conf, such as "maxmemory 3gb". They win over the chart's.
+  config: ""
+  storage: {size: 8Gi, className: ""}
+  # Half of it is for the failover before the primary stops, and the rest for saving.
+  terminationGracePeriodSeconds: 120
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+
+sentinel:
+  replicas: 3
+  downAfterMilliseconds: 5000
+  failoverTimeoutMilliseconds: 60000
+  # More lines for sentinel.conf, such as "sentinel consistent-reads yes".
+  config: ""
+  storage: {size: 1Gi, className: ""}
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+
+# The pods behind the service that follows the primary. Clients that ask the sentinels need none: set replicas to 0.
+front:
+  replicas: 2
+  serviceType: ClusterIP
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+
+# required puts the pods of each kind on different nodes; preferred also runs on fewer nodes.
+antiAffinity: preferred
+disruptionBudget: true
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}

@@ -1,0 +1,162 @@
+//go:build dist
+
+package installed
+
+import (
+	"bytes"
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	chart     = "../../dist/helm/valkey"
+	namespace = "shop"
+)
+
+// manifest has the fields of Kubernetes' objects that the tests act on.
+type manifest struct {
+	Kind     string
+	Metadata metadata
+	Data     map[string]string
+	Spec     struct {
+		ServiceName, PodManagementPolicy string
+		Replicas, MinReadySeconds        int
+		Selector                         json.RawMessage // labels in a service, and matchLabels elsewhere
+		PublishNotReadyAddresses         bool
+		Ports                            []struct {
+			Name       string
+			Port       int
+			TargetPort json.RawMessage
+		}
+		Endpoints []struct {
+			Port, Path    string
+			Authorization struct{ Credentials struct{ Name, Key string } }
+		}
+		Template             podTemplate
+		VolumeClaimTemplates []struct{ Metadata metadata }
+	}
+}
+
+type metadata struct {
+	Name                string
+	Labels, Annotations map[string]string
+}
+
+type podTemplate struct {
+	Metadata metadata
+	Spec     struct {
+		TerminationGracePeriodSeconds int
+		SecurityContext               struct{ RunAsUser, RunAsGroup int }
+		Containers                    []container
+		Volumes                       []struct {
+			Name      string
+			ConfigMap struct{ Name string }
+			Secret    struct{ SecretName string }
+		}
+	}
+}
+
+type container struct {
+	Image   string
+	Command []string
+	Env     []struct {
+		Name, Value string
+		ValueFrom   struct{ FieldRef struct{ FieldPath string } }
+	}
+	Ports []struct {
+		Name          string
+		ContainerPort int
+	}
+	StartupProbe, LivenessProbe, ReadinessProbe *probe
+	Lifecycle                                   struct {
+		PreStop struct{ Exec struct{ Command []string } }
+	}
+	VolumeMounts []struct{ Name, MountPath string }
+}
+
+type probe struct {
+	HTTPGet   struct{ Path, Port string }
+	TCPSocket struct{ Port string }
+}
+
+// selects tells whether the selector of a manifest matches labels.
+func (m manifest) selects(labels map[string]string) bool {
+	var selector struct{ MatchLabels map[string]string }
+	_ = json.Unmarshal(m.Spec.Selector, &selector) // a selector that is not read selects nothing
+	if m.Kind == "Service" {
+		_ = json.Unmarshal(m.Spec.Selector, &selector.MatchLabels)
+	}
+	for name, value := range selector.MatchLabels {
+		if labels[name] != value {
+			return false
+		}
+	}
+	return len(selector.MatchLabels) > 0
+}
+
+type manifests []manifest
+
+func (all manifests) ofKind(kinds ...string) manifests {
+	return slices.DeleteFunc(slices.Clone(all), func(m manifest) bool { return !slices.Contains(kinds, m.Kind) })
+}
+
+func (all manifests) find(t *testing.T, kind, name string) manifest {
+	t.Helper()
+	i := slices.IndexFunc(all, func(m manifest) bool { return m.Kind == kind && m.Metadata.Name == name })
+	if i < 0 {
+		t.Fatalf("the chart has no %s %q", kind, name)
+	}
+	return all[i]
+}
+
+// chartTools is the folder with helm and typecheck.
+type chartTools string
+
+// buildChartTools takes minutes at first, and would take twice as long with optimization.
+func buildChartTools(t *testing.T) chartTools {
+	t.Helper()
+	const module, dir = "../../tools/pinned/helm", "../../bin/chart-tools"
+	if out, err := exec.Command("go", "-C", module, "mod", "download").CombinedOutput(); err != nil {
+		t.Skipf("SKIPPED: helm's modules cannot be downloaded: %s", tail(string(out)))
+	}
+	local(t, `go -C "$0" build '-gcflags=all=-N -l -dwarf=false' -ldflags '-s -w' -o "$PWD/$1/" tool ./typecheck`,
+		module, dir)
+	return dir
+}
+
+func (c chartTools) run(tool, input string, args ...string) (string, error) {
+	cmd := exec.Command(filepath.Join(string(c), tool), args...)
+	var out, diagnostics bytes.Buffer
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &diagnostics
+	if err := cmd.Run(); err != nil {
+		return out.String() + diagnostics.String(), err
+	}
+	return out.String(), nil
+}
+
+func (c chartTools) template(values string) (string, error) {
+	return c.run("helm", values, "template", "db", chart, "--namespace", namespace, "--values", "-")
+}
+
+// render lints the chart with values in YAML, and returns its manifests if they fit Kubernetes' types.
+func (c chartTools) render(t *testing.T, values string) (all manifests) {
+	t.Helper()
+	out, err := c.run("helm", values, "lint", "--strict", chart, "--values", "-")
+	if err == nil {
+		out, err = c.template(values)
+	}
+	if err == nil {
+		out, err = c.run("typecheck", out)
+	}
+	if err == nil {
+		err = json.Unmarshal([]byte(out), &all)
+	}
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return all
+}

@@ -1,0 +1,223 @@
+//go:build dist
+
+package installed
+
+import (
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// secretMark is in every password of these tests, so that one search finds any of them.
+const secretMark = "s3cr3t"
+
+// variables are those of the role that the tests set.
+type variables struct {
+	Packages         string            `json:"valkey_packages"`
+	Password         string            `json:"valkey_password"`
+	SentinelPassword string            `json:"valkey_sentinel_password"`
+	Strict           bool              `json:"valkey_strict"`
+	ReplicateACL     bool              `json:"valkey_replicate_acl"`
+	Modules          []string          `json:"valkey_modules,omitempty"`
+	TLS              bool              `json:"valkey_tls"`
+	CA               string            `json:"valkey_tls_ca,omitempty"`
+	Cert             string            `json:"valkey_tls_cert,omitempty"`
+	Key              string            `json:"valkey_tls_key,omitempty"`
+	Config           map[string]string `json:"valkey_config,omitempty"`
+	PrimaryConfig    map[string]string `json:"valkey_primary_config,omitempty"`
+	WaitSeconds      int               `json:"valkey_wait_seconds,omitempty"`
+}
+
+// host is a machine that Ansible reaches by ssh.
+type host struct {
+	machine
+	address string
+}
+
+// site is an inventory with its machines.
+type site struct {
+	t            *testing.T
+	dir, network string
+	hosts        []host
+	vars         variables
+	// What clients use. The passwords differ from the variables after a rotation by hand.
+	password, sentinelPassword string
+	tls                        *tls.Config
+}
+
+const sshImage = "valkey-test-bookworm-ssh"
+
+// newSite boots three machines that have nothing of ours.
+func newSite(t *testing.T) *site {
+	t.Helper()
+	needDocker(t)
+	needPrograms(t, "ansible-playbook", "ssh", "ssh-keygen", "dpkg-deb")
+	makeRoot(t, "bookworm", sshImage, "openssh-server", "python3")
+	s := &site{t: t, dir: t.TempDir(), network: newNetwork(t)}
+	s.password, s.sentinelPassword = secretMark+` "a' \b #é$x`, secretMark+"-sentinel"
+	debs, err := filepath.Abs(packages)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.vars = variables{Packages: debs, Password: s.password, SentinelPassword: s.sentinelPassword}
+	local(t, `ssh-keygen -q -t ed25519 -N '' -f "$0/key"`, s.dir)
+	for range 3 {
+		s.hosts = append(s.hosts, s.boot())
+	}
+	return s
+}
+
+// local runs a script on this machine, with arguments from $0 on.
+func local(t *testing.T, script string, args ...string) {
+	t.Helper()
+	if out, err := exec.Command("bash", append([]string{"-ec", script}, args...)...).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+}
+
+func (s *site) boot() host {
+	s.t.Helper()
+	m := bootImage(s.t, sshImage, s.network)
+	local(s.t, `docker exec -i "$0" sh -c 'mkdir -p ~/.ssh; cat >~/.ssh/authorized_keys' <"$1/key.pub"`,
+		m.id, s.dir)
+	s.t.Cleanup(func() { checkJournal(m) })
+	// A connection to an earlier machine at this address may linger.
+	local(s.t, `rm -rf "$0/cp"`, s.dir)
+	return host{m, addressOf(s.t, m.id)}
+}
+
+// checkJournal wants no password in the journal of a machine that still runs, and shows its end after a failure.
+func checkJournal(m machine) {
+	if docker(m.t, "inspect", "-f", "{{.State.Running}}", m.id) != "true" {
+		return
+	}
+	m.want("journalctl --all | grep -c "+secretMark+" || true", "0")
+	if m.t.Failed() {
+		m.t.Log(m.run("journalctl -o cat -u 'valkey-*' -n 40 | tr '\\n' '|'"))
+	}
+}
+
+// play runs the example playbook at a verbosity that shows the tasks' arguments and results.
+func (s *site) play(args ...string) (out string, err error) {
+	s.t.Helper()
+	inventory := "[valkey]\n"
+	for _, h := range s.hosts {
+		inventory += fmt.Sprintf("vm-%.6s ansible_host=%s ansible_user=root\n", h.id, h.address)
+	}
+	vars, err := json.Marshal(s.vars)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for name, text := range map[string]string{"inventory": inventory, "vars.json": string(vars)} {
+		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	cmd := exec.Command("ansible-playbook", append(args, "-vvv", "--diff", "-i", s.dir+"/inventory",
+		"-e", "@"+s.dir+"/vars.json", "--private-key", s.dir+"/key", "../../dist/ansible/fleet.yaml")...)
+	cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_HOME="+s.dir, "ANSIBLE_HOST_KEY_CHECKING=no",
+		"ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3", "ANSIBLE_TIMEOUT=60",
+		"ANSIBLE_SSH_CONTROL_PATH_DIR="+s.dir+"/cp",
+		"ANSIBLE_SSH_ARGS=-o ControlMaster=auto -o ControlPersist=60s -o UserKnownHostsFile=/dev/null")
+	text, err := cmd.CombinedOutput()
+	if strings.Contains(string(text), secretMark) {
+		s.t.Error("Ansible's output has a password")
+	}
+	return string(text), err
+}
+
+var (
+	changedCount = regexp.MustCompile(`changed=[1-9]`)
+	// noteworthy finds the lines of the output that say what ran, changed or failed.
+	noteworthy = regexp.MustCompile(`(?m)^(TASK|changed:|fatal:|failed:|ERROR|vm-| *"(msg|stderr)": "[^"]).*$`)
+)
+
+func summary(out string) string { return strings.Join(noteworthy.FindAllString(out, -1), "\n") }
+
+// apply wants a run to succeed, and to change something or nothing.
+func (s *site) apply(what string, changes bool, args ...string) (out string) {
+	s.t.Helper()
+	out, err := s.play(args...)
+	if err != nil || changedCount.MatchString(out) != changes {
+		s.t.Fatalf("%s: the run should succeed with changes=%t: %v\n%s", what, changes, err, summary(out))
+	}
+	return out
+}
+
+// refuses wants a run to fail with a cause.
+func (s *site) refuses(cause string, args ...string) {
+	s.t.Helper()
+	if out, err := s.play(args...); err == nil || !strings.Contains(summary(out), cause) {
+		s.t.Fatalf("the run should fail with %q: %v\n%s", cause, err, summary(out))
+	}
+}
+
+func (s *site) sentinels() (addresses []string) {
+	for _, h := range s.hosts {
+		addresses = append(addresses, h.address+":26379")
+	}
+	return addresses
+}
+
+// client follows the sentinels.
+func (s *site) client() *redis.Client {
+	o, err := redis.ParseFailoverURL("redis://?master_name=mymaster")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	o.SentinelAddrs, o.Password, o.SentinelPassword, o.TLSConfig = s.sentinels(), s.password, s.sentinelPassword, s.tls
+	return redis.NewFailoverClient(o)
+}
+
+// ask sends a command to a host's server, or to its sentinel if it is one of theirs.
+func (s *site) ask(h host, command ...any) string {
+	options := &redis.Options{Addr: h.address + ":6379", Password: s.password, TLSConfig: s.tls}
+	if command[0] == "sentinel" {
+		options.Addr, options.Password = h.address+":26379", s.sentinelPassword
+	}
+	return askOnce(s.t, options, command...)
+}
+
+// wantOnAll wants a text in every host's reply to a command.
+func (s *site) wantOnAll(want string, command ...any) {
+	s.t.Helper()
+	for _, h := range s.hosts {
+		if got := s.ask(h, command...); !strings.Contains(got, want) {
+			s.t.Errorf("%v at %s: %q lacks %q", command, h.address, got, want)
+		}
+	}
+}
+
+// primary returns the index of the host whose server is a primary, of which there must be one.
+func (s *site) primary() int {
+	s.t.Helper()
+	var found []int
+	for i, h := range s.hosts {
+		if strings.HasPrefix(s.ask(h, "role"), "[master") {
+			found = append(found, i)
+		}
+	}
+	if len(found) != 1 {
+		s.t.Fatalf("the primaries are the hosts %v", found)
+	}
+	return found[0]
+}
+
+// task runs a task of valkey-cli on the first host, with more variables in its environment.
+func (s *site) task(words string, env ...string) {
+	s.t.Helper()
+	args := []string{"exec"}
+	for _, variable := range append(env, "VALKEYCLI_AUTH="+s.password, "VALKEYCLI_SENTINEL_AUTH="+s.sentinelPassword) {
+		args = append(args, "-e", variable)
+	}
+	args = append(args, s.hosts[0].id, "valkey-cli", "--sentinel", strings.Join(s.sentinels(), ","))
+	docker(s.t, append(args, strings.Fields(words)...)...)
+}

@@ -1,0 +1,278 @@
+//go:build dist
+
+package installed
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+)
+
+// life is a fleet that the role manages, and a client that writes to it.
+type life struct {
+	*site
+	*writer
+	t *testing.T
+}
+
+func beginLife(t *testing.T, s *site) life {
+	t.Helper()
+	s.apply("the first run", true)
+	l := life{s, startWriter(t, s.client()), t}
+	l.check("the first run")
+	return l
+}
+
+// TestRoleUpgrades begins outside strict mode, where only a coordinated failover keeps every write.
+func TestRoleUpgrades(t *testing.T) {
+	s := newSite(t)
+	l := beginLife(t, s)
+	s.apply("a second run", false)
+	l.failOver()
+	l.upgrade()
+}
+
+func TestRoleChangesVariables(t *testing.T) {
+	s := newSite(t)
+	s.vars.Config = map[string]string{"maxmemory": "100mb"}
+	beginLife(t, s).changeVariables()
+}
+
+func TestRoleSwitchesToTLS(t *testing.T) {
+	s := newSite(t)
+	s.vars.Strict = true
+	beginLife(t, s).switchToTLS()
+}
+
+// TestRoleReplacesMachines is in strict mode, where the primary's death loses no write.
+func TestRoleReplacesMachines(t *testing.T) {
+	s := newSite(t)
+	s.vars.Strict = true
+	l := beginLife(t, s)
+
+	docker(t, "kill", s.hosts[0].id)
+	s.hosts[0] = s.boot() // which gets the address that is free
+	s.apply("a new first machine at the primary's address", true)
+	l.wantReplica(0)
+
+	fresh, lost := s.boot(), s.hosts[s.primary()]
+	s.hosts = slices.Insert(slices.DeleteFunc(s.hosts, func(h host) bool { return h == lost }), 0, fresh)
+	docker(t, "kill", lost.id)
+	s.apply("a new first machine at a new address", true)
+	l.wantReplica(0)
+	for _, h := range s.hosts {
+		known := s.ask(h, "sentinel", "replicas", "mymaster") + s.ask(h, "sentinel", "quorum", "members")
+		if strings.Contains(known, lost.address+":") {
+			t.Errorf("%s remembers %s: %s", h.address, lost.address, known)
+		}
+	}
+	s.apply("a run after the replacements", false)
+
+	// With the others out of reach, a new first machine cannot know that there is a primary.
+	docker(t, "kill", s.hosts[0].id)
+	s.hosts[0] = s.boot()
+	s.vars.WaitSeconds = 2
+	for _, h := range s.hosts[1:] {
+		h.run("systemctl stop valkey-sentinel")
+	}
+	s.refuses("a primary to follow", "--limit", "valkey[0]")
+	s.hosts[0].want("ls /etc/valkey", "")
+	s.vars.WaitSeconds = 0
+	s.apply("a run for stopped sentinels and a new machine", true)
+	l.wantReplica(0)
+}
+
+func TestRoleKeepsWhatTasksChange(t *testing.T) {
+	s := newSite(t)
+	s.vars.Config = map[string]string{"maxmemory": "100mb"}
+	l := beginLife(t, s)
+
+	s.task("config set maxmemory 200mb")
+	second := []string{"VALKEYCLI_NEW_AUTH=" + secretMark + "2", "VALKEYCLI_NEW_SENTINEL_AUTH=" + secretMark + "2s"}
+	s.task("rotate-password", second...)
+	s.apply("a run within a rotation", false)
+	s.task("rotate-password --finish", second...)
+	s.password, s.sentinelPassword = secretMark+"2", secretMark+"2s"
+	l.use(s.client())
+	if out := s.apply("a run with the old variables", false); !strings.Contains(out, "has been rotated") {
+		t.Error("no warning of the old passwords")
+	}
+	s.wantOnAll("209715200", "config", "get", "maxmemory")
+	s.vars.Password, s.vars.SentinelPassword, s.vars.Config["maxmemory"] = s.password, s.sentinelPassword, "200mb"
+	s.apply("a run with variables that have caught up", false)
+
+	s.vars.Password, s.vars.SentinelPassword = secretMark+"3", secretMark+"3s"
+	s.apply("new passwords", true)
+	l.check("new passwords, with the old ones")
+	s.password, s.sentinelPassword = s.vars.Password, s.vars.SentinelPassword
+	l.use(s.client())
+	s.wantOnAll("OK 3 usable", "sentinel", "ckquorum", "mymaster")
+	s.apply("a run after new passwords", false)
+
+	s.vars.ReplicateACL = true
+	s.apply("replicate-acl", true)
+	s.ask(s.hosts[s.primary()], "acl", "setuser", "app", "on")
+	await(t, time.Minute, "the user reaches all servers", func() bool {
+		lacks := func(h host) bool { return !strings.Contains(s.ask(h, "acl", "users"), "app") }
+		return !slices.ContainsFunc(s.hosts, lacks)
+	})
+	l.check("replicate-acl")
+}
+
+func (l life) wantReplica(i int) {
+	l.t.Helper()
+	if l.primary() == i {
+		l.t.Error("the new machine is the primary")
+	}
+	l.hosts[i].want("grep -c '^replicaof' /etc/valkey/valkey.conf", "1")
+	l.check("a replacement")
+}
+
+func (l life) failOver() {
+	if got := l.ask(l.hosts[0], "sentinel", "failover", "mymaster", "coordinated"); got != "OK" {
+		l.t.Fatal(got)
+	}
+	await(l.t, time.Minute, "the first host is a replica", func() bool {
+		return strings.Contains(l.ask(l.hosts[0], "role"), "connected")
+	})
+	l.wantOnAll("OK", "config", "rewrite")
+	l.apply("a run after a failover and CONFIG REWRITE", false)
+	if l.primary() == 0 {
+		l.t.Error("the run undid the failover")
+	}
+}
+
+// repack copies the packages from $0 to $1 under a higher version.
+const repack = `for name in valkey-{tools,server,sentinel}; do
+	dpkg-deb -R "$0/$name"_*.deb "$1/$name"
+	sed -i -E 's/^(Version: .*)/\1.1/; s/(valkey-tools \(= [^)]*)/\1.1/' "$1/$name/DEBIAN/control"
+	dpkg-deb -Znone -b "$1/$name" "$1"
+done`
+
+func (l life) upgrade() {
+	older, newer := l.vars.Packages, l.t.TempDir()
+	local(l.t, repack, older, newer)
+	l.vars.Packages = newer
+	primary, before := l.primary(), l.restarts()
+	l.apply("a check of a new version", true, "--check")
+	if !slices.Equal(l.restarts(), before) {
+		l.t.Error("--check restarted a server")
+	}
+	l.apply("a new version", true)
+	l.check("a new version")
+
+	after := l.restarts()
+	for i, h := range l.hosts {
+		h.want("dpkg-query -W -f '${Version}\\n' 'valkey-*' | grep -c '\\.1$'", "3")
+		h.want("for s in server sentinel; do readlink /proc/$(systemctl show -P MainPID valkey-$s)/exe; done | xargs",
+			"/usr/bin/valkey-server /usr/bin/valkey-sentinel")
+		if after[i].up > after[primary].down && i != primary {
+			l.t.Errorf("the primary was not the last: %v", after)
+		}
+		for _, other := range after[:i] {
+			if other.down < after[i].up && after[i].down < other.up {
+				l.t.Errorf("two servers were down at once: %v", after)
+			}
+		}
+	}
+	l.vars.Packages = older
+	l.refuses("valkey_allow_downgrade")
+}
+
+// restart is when a server last began to stop and was ready again, by the clock that the containers share.
+type restart struct{ down, up int }
+
+func (l life) restarts() (all []restart) {
+	for _, h := range l.hosts {
+		at := func(event string) int {
+			n, err := strconv.Atoi(h.run("systemctl show -P " + event + "TimestampMonotonic valkey-server"))
+			if err != nil {
+				l.t.Fatal(err)
+			}
+			return n
+		}
+		all = append(all, restart{at("ActiveExit"), at("ActiveEnter")})
+	}
+	return all
+}
+
+func (l life) changeVariables() {
+	before := l.restarts()
+	l.vars.Config["maxmemory"] = "plenty"
+	l.refuses("maxmemory")
+	l.wantOnAll("104857600", "config", "get", "maxmemory")
+	l.vars.Config["maxmemory"], l.vars.Strict = "200mb", true
+	l.apply("strict mode and maxmemory", true)
+	l.wantOnAll("209715200", "config", "get", "maxmemory")
+	l.wantOnAll("sync-lease held", "sentinel", "master", "mymaster")
+	if !slices.Equal(l.restarts(), before) {
+		l.t.Error("settings that a running server can change caused a restart")
+	}
+	l.check("strict mode")
+
+	l.vars.Config, l.vars.Modules = map[string]string{"databases": "4"}, []string{"json", "bf"}
+	l.vars.PrimaryConfig = map[string]string{"down-after-milliseconds": "6000"}
+	l.apply("settings that need a restart", true)
+	l.wantOnAll("[databases 4]", "config", "get", "databases")
+	l.wantOnAll("[maxmemory 0]", "config", "get", "maxmemory")
+	l.wantOnAll("name json", "module", "list")
+	l.wantOnAll("down-after-milliseconds 6000", "sentinel", "master", "mymaster")
+	l.check("settings that need a restart")
+
+	l.vars.Strict = false
+	l.apply("leaving strict mode", true)
+	l.wantOnAll("[min-sync-replicas 0]", "config", "get", "min-sync-replicas")
+	l.check("leaving strict mode")
+}
+
+func (l life) switchToTLS() {
+	ca, err := testenv.NewAuthority(l.t.TempDir())
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	issue := func() *x509.Certificate {
+		cert, err := ca.Issue("node", testenv.Identity{})
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		leaf, err := x509.ParseCertificate(cert.Certificate[0])
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		return leaf
+	}
+	issue()
+	l.vars.TLS, l.vars.CA, l.vars.Cert, l.vars.Key = true, ca.CAFile(), ca.CertFile("node"), ca.KeyFile("node")
+	l.refuses("valkey_stop_all")
+	l.apply("TLS", true, "-e", "valkey_stop_all=true")
+
+	roots := x509.NewCertPool()
+	if text, err := os.ReadFile(ca.CAFile()); err != nil || !roots.AppendCertsFromPEM(text) {
+		l.t.Fatal("no authority: ", err)
+	}
+	l.tls = &tls.Config{RootCAs: roots, ServerName: "localhost"}
+	l.use(l.site.client())
+	l.check("TLS")
+
+	renewed := issue()
+	l.apply("a renewed certificate", true)
+	for _, address := range append(l.sentinels(), l.hosts[l.primary()].address+":6379") {
+		conn, err := tls.Dial("tcp", address, l.tls)
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		if !conn.ConnectionState().PeerCertificates[0].Equal(renewed) {
+			l.t.Errorf("%s shows the old certificate", address)
+		}
+		conn.Close()
+	}
+	l.check("a renewed certificate")
+	l.apply("a run after all changes", false)
+}
