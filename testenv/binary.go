@@ -40,7 +40,7 @@ func Main(m *testing.M) int {
 }
 
 // Build compiles the programs of this repository into a folder, the way the test itself was compiled: under the race
-// detector, with assertions, or as they are shipped.
+// detector, with assertions, or plainly.
 func Build(dir string) error {
 	root, err := moduleRoot()
 	if err != nil {
@@ -48,13 +48,8 @@ func Build(dir string) error {
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator))
 	cmd.Dir = root
-	// Either set of flags finds its packages in the build cache: those of the test, or those of `make build`.
-	if raceEnabled || invariant.Enabled {
-		cmd.Args = append(cmd.Args, "-pgo=off", fmt.Sprintf("-race=%t", raceEnabled))
-	} else {
-		cmd.Args = append(cmd.Args, "-trimpath")
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	}
+	// A profile would compile every package again. Without it, the test's own build has left them in the cache.
+	cmd.Args = append(cmd.Args, "-pgo=off", fmt.Sprintf("-race=%t", raceEnabled))
 	if invariant.Enabled {
 		cmd.Args = append(cmd.Args, "-tags", "invariants")
 	}

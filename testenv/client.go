@@ -39,7 +39,7 @@ type (
 	}
 )
 
-// Limits on what a reply may claim, so that a broken server cannot exhaust the test.
+// Limits on what a reply may declare, so that a broken server cannot exhaust the test.
 const (
 	replyDepthMax = 32
 	replyItemsMax = 16 << 20

@@ -21,16 +21,21 @@ func CPUTime(pid int) (time.Duration, error) {
 }
 
 // ResidentBytes is what a process has in memory.
-func ResidentBytes(pid int) (int, error) {
+func ResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmRSS:") }
+
+// PeakResidentBytes is the most that it has ever had.
+func PeakResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmHWM:") }
+
+func statusBytes(pid int, row string) (int, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, err
 	}
 	for l := range strings.Lines(string(b)) {
-		if f := strings.Fields(l); len(f) == 3 && f[0] == "VmRSS:" {
+		if f := strings.Fields(l); len(f) == 3 && f[0] == row {
 			kb, err := strconv.Atoi(f[1])
 			return kb << 10, err
 		}
 	}
-	return 0, fmt.Errorf("no VmRSS in /proc/%d/status", pid)
+	return 0, fmt.Errorf("no %s in /proc/%d/status", row, pid)
 }

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	workloadKeys  = 400 // keys that are written again and again
-	workloadDBs   = 4   // databases in use
-	hugeValue     = 1 << 20
-	syncMax       = 30 * time.Second // until a replica has caught up
-	differingMax  = 5                // differences that a failure shows
-	settledMargin = time.Minute      // deadlines nearer than this are not compared: the key may go meanwhile
+	workloadKeys   = 400 // keys that are written again and again
+	workloadDBs    = 4   // databases in use
+	hugeValue      = 1 << 20
+	syncMax        = 30 * time.Second // until a replica has caught up
+	differingMax   = 5                // differences that a failure shows
+	deadlineMargin = time.Minute      // deadlines nearer than this are not compared: the key may go meanwhile
 )
 
 // Workload makes writes of every kind that there is, the same ones for the same seed: values small and large, text and
@@ -203,7 +203,7 @@ func Contents(t testing.TB, c *Client, from time.Time) map[string]string {
 // SameContents fails the test unless both servers hold the same keys, values and deadlines.
 func SameContents(t testing.TB, what string, a, b *Client) {
 	t.Helper()
-	horizon := time.Now().Add(settledMargin)
+	horizon := time.Now().Add(deadlineMargin)
 	left, right := Contents(t, a, horizon), Contents(t, b, horizon)
 	if maps.Equal(left, right) {
 		return

@@ -10,7 +10,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
-	"valkey/server/engine/families"
+	"valkey/server/commands/families"
 	"valkey/testenv"
 )
 

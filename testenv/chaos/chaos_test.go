@@ -54,6 +54,7 @@ func TestEveryFindingFailsTheRun(t *testing.T) {
 	}
 	for _, r := range []result{
 		{findings: history.Findings{Lost: make([]history.Write, 1)}},
+		{findings: history.Findings{Twice: make([]history.Write, 1)}},
 		{findings: history.Findings{Stale: make([]history.Lookup, 1)}},
 		{findings: history.Findings{Undone: make([]history.Lookup, 1)}},
 		{findings: history.Findings{Phantoms: []int64{1}}},
@@ -75,7 +76,8 @@ func TestOnlyAcknowledgedWritesEndAnOutage(t *testing.T) {
 		at(5, history.Set, history.Unknown), at(8, history.Set, history.Acknowledged)}
 	for until, want := range map[time.Duration]time.Duration{9: 6, 20: 12} {
 		var r result
-		if r.tally(operations, history.Journal{}, 1, until); r.outage != want {
+		r.tally(operations, history.Journal{}, 1, until)
+		if r.outage != want {
 			t.Errorf("until %d: outage %d, want %d", until, r.outage, want)
 		}
 	}
@@ -90,6 +92,19 @@ func TestEveryFaultIsDocumented(t *testing.T) {
 		if !strings.Contains(string(page), "`"+f.name+"`") {
 			t.Errorf("docs/chaos.md lacks %s", f.name)
 		}
+	}
+}
+
+func TestFaultsThatKeepRepliesExist(t *testing.T) {
+	if _, err := choose((&sentinelFleet{trial: &trial{}}).faults(), strings.Join(keepReplies, ",")); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestGoRedisKnowsEverySentinel(t *testing.T) {
+	sentinels := []string{"10.0.0.1:1", "10.0.0.2:2", "10.0.0.3:3"}
+	if o, err := failoverOptions(sentinels); err != nil || !slices.Equal(o.SentinelAddrs, sentinels) {
+		t.Errorf("%+v, %v", o, err)
 	}
 }
 

@@ -33,6 +33,11 @@ func (f *sentinelFleet) clients() ([]*client, error) {
 	redis.SetLogger(silent{})
 	var all []*client
 	for _, h := range []*lab.Host{f.near, f.far} {
+		unchanged, err := f.unchangedClients(h)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, unchanged...)
 		for _, patience := range []time.Duration{hasty, patient} {
 			library, err := newLibraryClient(h, f.view.SentinelAddrs(), patience)
 			if err != nil {
@@ -147,7 +152,7 @@ func (c *rawClient) close() {
 	}
 }
 
-// libraryClient is go-redis' FailoverClient as applications have it: it checks no role, and it repeats a request that
+// libraryClient is go-redis' FailoverClient with other timeouts: it checks no role, and it repeats a request that
 // got no reply. The dialer only puts its connections on a host, and watches them.
 type libraryClient struct {
 	*redis.Client
@@ -157,13 +162,19 @@ type libraryClient struct {
 	open int    // times that it was sent and not refused
 }
 
+// failoverOptions are go-redis' defaults, with the fleet's name and sentinels.
+func failoverOptions(sentinels []string) (*redis.FailoverOptions, error) {
+	others := strings.Join(sentinels[1:], "&addr=")
+	return redis.ParseFailoverURL(fmt.Sprintf("redis://%s?master_name=%s&addr=%s", sentinels[0], ha.Name, others))
+}
+
 func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (*libraryClient, error) {
-	o, err := redis.ParseFailoverURL(fmt.Sprintf("redis://%s?master_name=%s", sentinels[0], ha.Name))
+	o, err := failoverOptions(sentinels)
 	if err != nil {
 		return nil, err
 	}
 	c := &libraryClient{}
-	o.SentinelAddrs, o.DialTimeout, o.ReadTimeout = slices.Clone(sentinels), patience/2, patience
+	o.DialTimeout, o.ReadTimeout = patience/2, patience
 	o.Dialer = func(ctx context.Context, _, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, patience/2)
 		defer cancel()

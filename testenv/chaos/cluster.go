@@ -49,7 +49,7 @@ func (f *clusterFleet) create() error {
 		program := lab.Program{Folder: folder, Name: serverProgram, Args: []string{filepath.Join(lab.Home, configFile)}}
 		h, err := f.lab.AddHost(fmt.Sprintf("node-%d", i+1), program)
 		if err == nil {
-			err = configure(h, serverPort, "cluster-enabled yes\nappendonly yes\nsave \"\"\nrepl-diskless-sync-delay 0\n")
+			err = configure(h, serverPort, "cluster-enabled yes\n"+f.serverConfig())
 		}
 		if err != nil {
 			return err

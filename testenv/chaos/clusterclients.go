@@ -1,20 +1,16 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
 	_ "embed"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/valkey-io/valkey-go"
@@ -69,12 +65,14 @@ type goRedisCluster struct{ *redis.ClusterClient }
 func openGoRedis(h *lab.Host, addrs []string) (session, error) {
 	return goRedisCluster{redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: addrs, DialTimeout: dialMax, ReadTimeout: patient,
-		Dialer: func(ctx context.Context, _, addr string) (net.Conn, error) { return dialFrom(ctx, h, addr) },
+		Dialer: func(ctx context.Context, _, addr string) (net.Conn, error) {
+			return dialFrom(ctx, h, addr, dialMax)
+		},
 	})}, nil
 }
 
-func dialFrom(ctx context.Context, h *lab.Host, addr string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialMax)
+func dialFrom(ctx context.Context, h *lab.Host, addr string, limit time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	conn, err := h.Dial(ctx, addr)
 	if err != nil {
@@ -93,7 +91,7 @@ func openValkeyGo(h *lab.Host, addrs []string) (session, error) {
 	c, err := valkey.NewClient(valkey.ClientOption{
 		InitAddress: slices.Clone(addrs),
 		DialCtxFn: func(ctx context.Context, addr string, _ *net.Dialer, _ *tls.Config) (net.Conn, error) {
-			return dialFrom(ctx, h, addr)
+			return dialFrom(ctx, h, addr, dialMax)
 		},
 	})
 	return valkeyGoCluster{c}, err
@@ -136,53 +134,11 @@ func texts(commands [][]any) (all [][]string) {
 //go:embed testdata/cluster.py
 var redisPyProgram string
 
-var errNoRedisPy = errors.New("no Python has redis-py (apt-get install python3-redis)")
-
-// redisPy is a Python process on the clients' host. It reads a request and writes its reply as a line of JSON each.
-type redisPy struct {
-	process  *exec.Cmd
-	requests io.WriteCloser
-	replies  *json.Decoder
-}
-
 func openRedisPy(h *lab.Host, addrs []string) (session, error) {
-	pythons := []string{"python3", "/usr/bin/python3"}
-	hasLibrary := func(python string) bool { return exec.Command(python, "-c", "import redis.cluster").Run() == nil }
-	i := slices.IndexFunc(pythons, hasLibrary)
-	if i < 0 {
-		return nil, errNoRedisPy
-	}
-	cmd := exec.Command(pythons[i], "-c", redisPyProgram, strings.Join(addrs, ","))
-	cmd.Stderr = os.Stderr
-	in, err1 := cmd.StdinPipe()
-	out, err2 := cmd.StdoutPipe()
-	if err := errors.Join(err1, err2); err != nil {
+	p, err := startRedisPy(h, redisPyProgram, strings.Join(addrs, ","))
+	if err != nil {
 		return nil, err
 	}
-	p := &redisPy{process: cmd, requests: in, replies: json.NewDecoder(bufio.NewReader(out))}
-	p.replies.UseNumber()
-	if err := h.Run(cmd); err != nil {
-		return nil, err
-	}
-	_, err := p.do([]any{"GET", "probe"}) // a client that never works must not pass for one that loses nothing
+	_, err = p.do([]any{"GET", "probe"}) // a client that never works must not pass for one that loses nothing
 	return p, err
-}
-
-func (p *redisPy) do(commands ...[]any) (any, error) {
-	var answer struct {
-		Reply any
-		Error string
-	}
-	if err := json.NewEncoder(p.requests).Encode(texts(commands)); err != nil {
-		return nil, err
-	}
-	if err := p.replies.Decode(&answer); err != nil || answer.Error != "" {
-		return nil, errors.Join(err, errors.New(answer.Error))
-	}
-	return answer.Reply, nil
-}
-
-func (p *redisPy) close() {
-	_ = p.requests.Close() // which ends the process
-	_ = p.process.Wait()
 }

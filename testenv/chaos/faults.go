@@ -22,6 +22,12 @@ const (
 
 type hosts = []*lab.Host
 
+// keepReplies are the faults under which the primary lives and reaches its clients, so that no write may be executed
+// twice.
+var keepReplies = []string{
+	"failover", "kill-replica", "erase-replica", "pause-replica", "kill-sentinels", "erase-sentinel", "pause-leader",
+}
+
 // faults stay within the promises: every acknowledged write keeps a copy, and every process returns.
 func (f *sentinelFleet) faults() []fault {
 	faults := []fault{
@@ -50,6 +56,7 @@ func (f *sentinelFleet) faults() []fault {
 		{"isolate-primary-and-replica", func(ctx context.Context) error {
 			return f.split(ctx, f.primary, f.near, f.replica())
 		}},
+		{"fence-primary", f.fencePrimary},
 		{"partition", func(ctx context.Context) error { return f.split(ctx, append(f.minority(), f.near)...) }},
 		{"one-way", f.oneWay},
 		{"one-way-calls", f.oneWayCalls},
@@ -201,6 +208,18 @@ func (f *sentinelFleet) isolate(ctx context.Context, side ...*lab.Host) error {
 		return err
 	}
 	return errors.Join(f.awaitFailover(ctx), f.linger(ctx))
+}
+
+// fencePrimary cuts the primary off from the fleet, but not from the clients. In strict mode they must all leave it.
+func (f *sentinelFleet) fencePrimary(ctx context.Context) error {
+	f.say("  cutting %s from the other servers and the sentinels", f.primary.Name)
+	if err := lab.Partition(hosts{f.primary}, without(f.all(), f.primary, f.near, f.far)); err != nil {
+		return err
+	}
+	if err := f.awaitFailover(ctx); err != nil || f.mode != strict {
+		return err
+	}
+	return f.awaitUnchanged(ctx)
 }
 
 // sides gives some nodes and the others, in either order.

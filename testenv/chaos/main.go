@@ -2,8 +2,8 @@
 // how to run it and how to read the result.
 //
 // The parts know little of each other. Package lab has containers and cut links, and package history the checkers.
-// workload.go makes the requests, and trial.go is one run of any [fleet]. Only sentinels.go, faults.go and clients.go
-// know of Sentinel, and only cluster.go and clusterclients.go of clusters.
+// workload.go makes the requests, and trial.go is one run of any [fleet]. Only sentinels.go, faults.go, clients.go
+// and unchanged.go know of Sentinel, and only cluster.go and clusterclients.go of clusters.
 package main
 
 import (
@@ -40,6 +40,7 @@ type options struct {
 	seed      uint64
 	downAfter time.Duration
 	think     time.Duration
+	loops     int
 	lazySync  bool
 	demo      bool
 }
@@ -57,6 +58,7 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", 1, "chooses the faults, their victims and the requests")
 	flag.DurationVar(&o.downAfter, "down-after", time.Second, "silence after which the sentinels find a server down")
 	flag.DurationVar(&o.think, "think", 10*time.Millisecond, "a client's longest pause between two requests")
+	flag.IntVar(&o.loops, "io-threads", 1, "event loops of each server")
 	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
@@ -91,6 +93,11 @@ func (o *options) complete() error {
 		return errors.New("the minutes and the pause must not be negative")
 	}
 	return nil
+}
+
+// serverConfig is what the servers of every fleet have in their files.
+func (o *options) serverConfig() string {
+	return fmt.Sprintf("save \"\"\nappendonly yes\nrepl-diskless-sync-delay 0\nio-threads %d\n", o.loops)
 }
 
 func chaos(ctx context.Context, o options) error {

@@ -29,6 +29,7 @@ type result struct {
 	outcomes   map[history.Outcome]int
 	tracked    int // acknowledged writes to the journal, whose loss is counted
 	repeated   int // writes that a client library sent again; the earlier ones are of unknown outcome
+	lossy      []history.Period
 	outage     time.Duration
 	outageEnd  time.Duration
 	audited    bool // false if the final state could not be read
@@ -39,14 +40,15 @@ type result struct {
 // judge checks the records of a workload, and leaves the evidence in the run's folder.
 func (r *result) judge(ctx context.Context, w *workload, final []int64, readable bool) error {
 	var operations []history.Operation
-	var journal history.Journal
+	journal := history.Journal{Lossy: r.lossy}
 	for _, c := range w.clients {
 		operations, r.repeated = append(operations, c.operations...), r.repeated+c.repeated
 		journal.Writes = append(journal.Writes, c.journal.Writes...)
 		journal.Lookups = append(journal.Lookups, c.journal.Lookups...)
 	}
 	r.tally(operations, journal, w.from, w.until)
-	if r.audited = readable; readable {
+	r.audited = readable
+	if readable {
 		r.findings = journal.Audit(final)
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkMax)
@@ -113,6 +115,12 @@ func (r *result) anomalies() []byte {
 	for _, w := range r.findings.Lost {
 		list("lost write", w.Span, w.Number)
 	}
+	for _, w := range r.findings.Twice {
+		list("executed twice", w.Span, w.Number)
+	}
+	for _, w := range r.findings.Repeated {
+		list("executed twice under a fault that loses replies (no violation)", w.Span, w.Number)
+	}
 	for _, l := range r.findings.Stale {
 		list("stale read", l.Span, l.Number)
 	}
@@ -135,7 +143,7 @@ func (r *result) anomalies() []byte {
 func (r *result) word() string {
 	f := r.findings
 	switch {
-	case len(f.Lost)+len(f.Stale)+len(f.Undone)+len(f.Phantoms)+len(r.verdict.Illegal) > 0:
+	case len(f.Lost)+len(f.Twice)+len(f.Stale)+len(f.Undone)+len(f.Phantoms)+len(r.verdict.Illegal) > 0:
 		return "VIOLATION"
 	case r.trouble != nil:
 		return "INCOMPLETE"
@@ -169,6 +177,8 @@ func (r *result) rows() [][2]string {
 		{"of these, writes that a client repeated", fmt.Sprint(r.repeated)},
 		{"acknowledged writes lost", fmt.Sprintf("%s of %d tracked", audit(len(r.findings.Lost)), r.tracked)},
 		{"refused writes that took effect", audit(len(r.findings.Phantoms))},
+		{"writes executed twice, no reply lost", audit(len(r.findings.Twice))},
+		{"writes executed twice under other faults", audit(len(r.findings.Repeated))},
 		{"stale reads", audit(len(r.findings.Stale))},
 		{"undone reads", audit(len(r.findings.Undone))},
 		{"histories linearizable", fmt.Sprint(r.verdict.Linearizable)},

@@ -99,7 +99,7 @@ func node(h *lab.Host, port uint16) *ha.Node {
 }
 
 func (f *sentinelFleet) configureServer(h *lab.Host) error {
-	text := "save \"\"\nappendonly yes\nrepl-diskless-sync-delay 0\n"
+	text := f.serverConfig()
 	if !f.lazySync {
 		text += "appendfsync always\n"
 	}

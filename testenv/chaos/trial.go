@@ -9,8 +9,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
+	"valkey/testenv/chaos/history"
 	"valkey/testenv/chaos/lab"
 )
 
@@ -65,7 +67,8 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 	}
 	r.dir = filepath.Join(o.dir, fmt.Sprintf("%s-%s-%d", time.Now().Format("20060102-150405"), r.title, o.seed))
 	t := &trial{options: o, rng: rand.New(rand.NewPCG(o.seed, 0)), began: time.Now()}
-	if t.fleet = (&sentinelFleet{trial: t}); o.mode == cluster {
+	t.fleet = (&sentinelFleet{trial: t})
+	if o.mode == cluster {
 		t.fleet = &clusterFleet{trial: t}
 	}
 	faults, err := choose(t.fleet.faults(), o.faults)
@@ -115,6 +118,10 @@ func (t *trial) run(ctx context.Context, faults []fault, r *result) error {
 	t.load = startWorkload(clients, t.options, t.began)
 	defer t.load.close()
 	r.trouble = t.disturb(ctx, faults, r)
+	if r.trouble == nil { // a client that does not work must not pass for one that repeats nothing
+		t.interruptOrphans()
+		r.trouble = t.awaitUnchanged(ctx)
+	}
 	t.load.stop()
 	if ctx.Err() != nil {
 		return errors.New("interrupted, so nothing was checked")
@@ -134,11 +141,16 @@ func (t *trial) disturb(ctx context.Context, faults []fault, r *result) error {
 			if err := pause(ctx, calm); err != nil {
 				return err
 			}
+			t.interruptOrphans()
 			r.faults++
 			t.say("fault %d: %s (%d operations acknowledged so far)", r.faults, faults[i].name, t.load.acknowledged.Load())
+			from := time.Since(t.began)
 			err := cmp.Or(faults[i].inject(ctx), t.fleet.crashed())
 			if err == nil {
 				err = t.recover(ctx)
+			}
+			if !slices.Contains(keepReplies, faults[i].name) {
+				r.lossy = append(r.lossy, history.Period{From: from, Until: time.Since(t.began)})
 			}
 			if err != nil {
 				t.say("  %v", err)
@@ -151,6 +163,12 @@ func (t *trial) disturb(ctx context.Context, faults []fault, r *result) error {
 		if t.minutes == 0 {
 			return nil
 		}
+	}
+}
+
+func (t *trial) interruptOrphans() {
+	if n := t.load.interruptOrphans(); n > 0 {
+		t.say("  interrupting %d redis-py clients that still wait for a reply from before the repair", n)
 	}
 }
 
@@ -192,6 +210,12 @@ func (t *trial) awaitWrites(ctx context.Context, hosts ...*lab.Host) error {
 		}
 		return nil
 	})
+}
+
+// awaitUnchanged waits until every unchanged client has had a write acknowledged that begins from now on.
+func (t *trial) awaitUnchanged(ctx context.Context) error {
+	from := time.Since(t.began)
+	return t.await(ctx, "every unchanged client writes", func() error { return t.load.unchangedWroteSince(from) })
 }
 
 // await polls until obstacle returns nil.

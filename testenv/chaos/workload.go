@@ -40,7 +40,8 @@ type repeater interface {
 // client makes one request after the other, and records them.
 type client struct {
 	session
-	host *lab.Host
+	unchanged pipeliner // in place of a session
+	host      *lab.Host
 
 	id         int
 	operations []history.Operation
@@ -79,30 +80,42 @@ func startWorkload(clients []*client, o options, began time.Time) *workload {
 
 func (w *workload) close() {
 	for _, c := range w.clients {
-		c.close()
+		if c.unchanged != nil {
+			c.unchanged.close()
+		} else {
+			c.close()
+		}
 	}
 }
 
 func (w *workload) drive(ctx context.Context, c *client, rng *rand.Rand) {
 	for {
-		var err error
-		switch i := rng.IntN(len(kinds) + 2); i {
-		case len(kinds):
-			err = w.addToJournal(c)
-		case len(kinds) + 1:
-			err = w.lookUp(c)
-		default:
-			verbs := kinds[i].verbs
-			action := history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: w.numbers.Add(1)}
-			err = w.operate(c, objectName(kinds[i], time.Since(w.began)), action)
+		next, thinkMax := w.requestAny, w.thinkMax
+		if c.unchanged != nil {
+			next, thinkMax = w.push, pipelineThinks*w.thinkMax
 		}
-		think := time.Duration(rng.Int64N(int64(w.thinkMax) + 1))
+		err := next(c, rng)
+		think := time.Duration(rng.Int64N(int64(thinkMax) + 1))
 		if err != nil {
 			think = backOff
 		}
 		if pause(ctx, think) != nil {
 			return
 		}
+	}
+}
+
+// requestAny makes one request to the journal or to an object.
+func (w *workload) requestAny(c *client, rng *rand.Rand) error {
+	switch i := rng.IntN(len(kinds) + 2); i {
+	case len(kinds):
+		return w.addToJournal(c)
+	case len(kinds) + 1:
+		return w.lookUp(c)
+	default:
+		verbs := kinds[i].verbs
+		action := history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: w.numbers.Add(1)}
+		return w.operate(c, objectName(kinds[i], time.Since(w.began)), action)
 	}
 }
 
@@ -161,8 +174,18 @@ func (w *workload) wroteSince(from time.Duration, hosts []*lab.Host) bool {
 	})
 }
 
+// unchangedWroteSince says which unchanged client has not written since a moment; nil if all have.
+func (w *workload) unchangedWroteSince(from time.Duration) error {
+	for _, c := range w.clients {
+		if c.unchanged != nil && time.Duration(c.wrote.Load()) <= from {
+			return fmt.Errorf("client %d (%T on %s) does not", c.id, c.unchanged, c.host.Name)
+		}
+	}
+	return nil
+}
+
 // readBack ends every object's history with a read, so that a write which is lost long after it shows too. It returns
-// the journal's numbers.
+// the journal's numbers: those of the set, and those of the list as often as they are in it.
 func (w *workload) readBack() ([]int64, error) {
 	c := w.clients[len(w.clients)-1]
 	for at := w.from; at < w.until+2*objectLife; at += objectLife {
@@ -172,7 +195,27 @@ func (w *workload) readBack() ([]int64, error) {
 			}
 		}
 	}
+	members, err := c.scanJournal()
+	if err != nil {
+		return nil, err
+	}
+	pushed, err := c.do([]any{"LRANGE", listKey, 0, -1})
+	if err != nil {
+		return nil, err
+	}
 	var numbers []int64
+	for _, text := range append(members, flatten(pushed)...) {
+		n, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			return nil, fmt.Errorf("a number of the journal: %w", err)
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers, nil
+}
+
+// scanJournal returns each member of the journal's set once.
+func (c *client) scanJournal() (members []string, err error) {
 	for cursor := "0"; ; {
 		reply, err := c.do([]any{"SSCAN", journalKey, cursor, "COUNT", scanCount})
 		if err != nil {
@@ -182,15 +225,10 @@ func (w *workload) readBack() ([]int64, error) {
 		if len(page) == 0 {
 			return nil, fmt.Errorf("SSCAN answers %v", reply)
 		}
-		for _, member := range page[1:] {
-			n, err := strconv.ParseInt(member, 10, 64)
-			if err != nil {
-				return nil, fmt.Errorf("a member of the journal: %w", err)
-			}
-			numbers = append(numbers, n)
-		}
-		if cursor = page[0]; cursor == "0" {
-			return numbers, nil
+		members, cursor = append(members, page[1:]...), page[0]
+		if cursor == "0" {
+			slices.Sort(members)
+			return slices.Compact(members), nil
 		}
 	}
 }

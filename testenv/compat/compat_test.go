@@ -15,7 +15,8 @@ var rewrite = flag.Bool("rewrite", false, "record the replies of a real Valkey (
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
-// TestScripts runs every script on this repository's server, and on a real Valkey when there is one.
+// TestScripts runs every script on this repository's server, with one loop and with four, and on a real Valkey when
+// there is one.
 func TestScripts(t *testing.T) { runScripts(t, "testdata", testenv.Valkey) }
 
 // TestScriptsOfRedis8 does the same for what this server has taken over from Redis 8.
@@ -49,6 +50,9 @@ func runScripts(t *testing.T, dir string, theirs testenv.Program) {
 				t.Run(theirs.String(), func(t *testing.T) { compare(t, theirs.Start(t, options...), path, steps) })
 			}
 			t.Run("ours", func(t *testing.T) { compare(t, testenv.Start(t, options...), path, steps) })
+			t.Run("four loops", func(t *testing.T) {
+				compare(t, testenv.Start(t, append([]string{"--io-threads", "4"}, options...)...), path, steps)
+			})
 		})
 	}
 }
@@ -90,7 +94,8 @@ func compare(t *testing.T, s *testenv.Server, path string, steps []step) {
 		if slices.Equal(strings.Split(reply, "\n"), s.reply) {
 			continue
 		}
-		if differ++; differ > differencesMax {
+		differ++
+		if differ > differencesMax {
 			t.Fatalf("%s: more than %d differences", path, differencesMax)
 		}
 		t.Errorf("%s:%d: > %s\n%s\nrecorded:\n%s", path, s.line, s.command, reply, strings.Join(s.reply, "\n"))

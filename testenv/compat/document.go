@@ -40,7 +40,8 @@ const refusedPrefix = "refused: "
 // subcommand that has none.
 func commandState(f fact, declared bool, notes map[string]string) (support, string) {
 	note := notes[f.name]
-	if container, _, _ := strings.Cut(f.name, "|"); note == "" {
+	container, _, _ := strings.Cut(f.name, "|")
+	if note == "" {
 		note = notes[container]
 	}
 	reason, refused := strings.CutPrefix(note, refusedPrefix)
@@ -125,6 +126,7 @@ func commandTables(facts []fact, declared map[string]bool, notes map[string]stri
 var ownCommands = map[string]string{
 	"delex": ofRedis8, "digest": ofRedis8, "xackdel": ofRedis8, "xdelex": ofRedis8,
 	"xcfgset": idempotent, "xidmprecord": idempotent,
+	"loadrdb":          "replaces a primary's data by a file that the client sends, for `valkey-cli --sentinel … restore`",
 	"sentinel|history": "what the group of sentinels has decided about a primary, the same on each of them",
 	"sentinel|local":   "a query for addresses, answered from the sentinel's own view despite `consistent-reads`",
 	"sentinel|pause":   "holds automatic failovers of a primary back, on all sentinels of the group",

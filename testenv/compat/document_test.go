@@ -81,6 +81,7 @@ func TestDocumentIsCurrent(t *testing.T) {
 		"own-commands":        ownCommandTable(),
 		"debug":               noted(notes, debugPrefix, spelled).table("missing subcommand", "why"),
 		"info":                noted(notes, fieldPrefix, strings.ToLower).table("field", "meaning here"),
+		"constants":           constantTable(t),
 		"directives":          directiveTables(configs.Directives()),
 		"sentinel-directives": sentinelDirectiveTable(),
 		"obstacles":           warningTable(true),

@@ -74,7 +74,8 @@ func (w jsonWork) value(depth int) string {
 	}
 	parts := make([]string, n)
 	for i := range parts {
-		if parts[i] = w.value(depth - 1); kind > 2 {
+		parts[i] = w.value(depth - 1)
+		if kind > 2 {
 			parts[i] = `"` + w.name() + suffix() + `": ` + parts[i]
 		}
 	}

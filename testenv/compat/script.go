@@ -240,13 +240,15 @@ func splitWords(s string) (words []string, err error) {
 }
 
 // ownFields are in our INFO and not in Valkey's; notes.txt says what they are.
-var ownFields = []string{"role_epoch", "replica_keeps_data_seconds"}
+var ownFields = []string{"fencing_epoch", "role_epoch", "replica_keeps_data_seconds", "acl_digest"}
 
-// fields lists the names of the fields of a text, as INFO and CLIENT INFO have them, without our own.
+// fields lists the names of the fields of a text, as INFO and CLIENT INFO have them. It leaves out our own, and those
+// of each I/O thread, since one recording serves for any number of threads.
 func fields(v any) string {
 	var names []string
 	for w := range strings.FieldsFuncSeq(text(v), func(c rune) bool { return c == ' ' || c == '\r' || c == '\n' }) {
-		if i := strings.IndexAny(w, ":="); i > 0 && !slices.Contains(ownFields, w[:i]) {
+		i := strings.IndexAny(w, ":=")
+		if i > 0 && !slices.Contains(ownFields, w[:i]) && !strings.HasPrefix(w, "used_active_time_io_thread_") {
 			names = append(names, w[:i])
 		}
 	}

@@ -68,6 +68,36 @@ func TestAShardFollowsItsLastSlot(t *testing.T) {
 	testenv.Linked(t, replica.Client(t))
 }
 
+// TestAnOpenSlotSurvivesACrash kills both ends as soon as a key has moved.
+func TestAnOpenSlotSurvivesACrash(t *testing.T) {
+	t.Parallel()
+	const key, slot = "foo", 12182
+	c := testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 2), "--appendonly", "yes")
+	target, source := c[0], c[1]
+	from, to := source.Client(t), target.Client(t)
+	from.Do("SET", key, "kept")
+	for _, open := range []int{slot - 1, slot} { // the second follows a save closely
+		to.Do("CLUSTER", "SETSLOT", open, "IMPORTING", source.ID)
+		from.Do("CLUSTER", "SETSLOT", open, "MIGRATING", target.ID)
+	}
+	host, port, err := net.SplitHostPort(target.Addr)
+	must(t, err)
+	if reply := from.Do("MIGRATE", host, port, key, 0, deadline.Milliseconds()); reply != testenv.Simple("OK") {
+		t.Fatalf("MIGRATE: %v", reply)
+	}
+	target.Kill()
+	source.Kill()
+	for n, mark := range map[*testenv.Node]string{target: "-<-", source: "->-"} {
+		n.Restart(t, testenv.Ours)
+		if nodes := fmt.Sprint(n.Do(t, "CLUSTER", "NODES")); !strings.Contains(nodes, fmt.Sprint(slot, mark)) {
+			t.Errorf("the slot is no longer open: %s", nodes)
+		}
+	}
+	if keys := target.Do(t, "DBSIZE"); keys != int64(1) {
+		t.Errorf("the target has %v keys", keys)
+	}
+}
+
 // pingBus sends packets and then a stranger's ping, and reports whether a pong comes.
 func pingBus(t *testing.T, conn net.Conn, before ...[]byte) bool {
 	t.Helper()
@@ -142,7 +172,7 @@ func TestTheBusWantsACertificate(t *testing.T) {
 	}
 }
 
-// TestEditsOfTheNodesFile runs the line by which start scripts give a pod its new address, and then another edit.
+// TestEditsOfTheNodesFile runs the line by which start scripts give a pod its new address, and then other edits.
 func TestEditsOfTheNodesFile(t *testing.T) {
 	t.Parallel()
 	n := testenv.Ours.StartNode(t, "--cluster-announce-ip", "10.0.0.1")
@@ -152,20 +182,60 @@ func TestEditsOfTheNodesFile(t *testing.T) {
 
 	n.Stop(t)
 	sed(`/myself/ s/[0-9]\{1,3\}\.[0-9]\{1,3\}\.[0-9]\{1,3\}\.[0-9]\{1,3\}/10.20.30.40/`)
-	if n.Restart(t, testenv.Ours); !strings.Contains(n.Log(), "only addresses have changed, in lines [1]") {
+	n.Restart(t, testenv.Ours)
+	if !strings.Contains(n.Log(), "line 1: the line was edited") {
 		t.Error("the edit is not logged")
 	}
 
 	n.Stop(t)
-	sed("s/ 0-100/ 0-200/")
+	sed("s/ 0-100/ 0-200/; s/vote:0/vote:7/; s/currentEpoch 0/currentEpoch 7/")
 	path, _ := testenv.Ours.Find()
 	_, err := testenv.Run(path, n.Dir, "--cluster-enabled", "yes", "--cluster-port", n.BusPort)
-	if want := `line 1: the line does not match its checksum. If the file was edited on purpose, confirm that by ` +
-		`deleting the line that begins with "vars lineSums"`; !strings.Contains(fmt.Sprint(err), want) {
+	if want := "line 3: the node has voted in epoch 7"; !strings.Contains(fmt.Sprint(err), want) {
 		t.Fatalf("the start gives %v", err)
 	}
-	sed("/^vars lineSums/d")
-	if n.Restart(t, testenv.Ours); n.Members(t)[n.ID].Slots != "0-200" {
-		t.Errorf("after the confirmation: %v", n.Members(t))
+	sed("s/lastVoteEpoch 0/lastVoteEpoch 7/")
+	n.Restart(t, testenv.Ours)
+	if n.Members(t)[n.ID].Slots != "0-200" {
+		t.Errorf("with the vote put back: %v", n.Members(t))
+	}
+}
+
+// TestAFunctionThatMakesItsNodeAReplica outlasts the point at which the full sync would replace the function itself.
+func TestAFunctionThatMakesItsNodeAReplica(t *testing.T) {
+	t.Parallel()
+	c := testenv.StartCluster(t, 1, []testenv.Program{testenv.Ours})
+	primary, n := c[0], testenv.Ours.StartNode(t, "--busy-reply-threshold", "1")
+	n.Meet(t, primary)
+	append(c, n).Settle(t)
+	expectReply(t, primary, "OK", "SET", "key", "value")
+	expectReply(t, n, "l", "FUNCTION", "LOAD", `#!lua name=l
+		redis.register_function('f', function(_, args)
+			redis.call('CLUSTER', 'REPLICATE', args[1])
+			for _ = 1, 5e6 do end
+			return redis.pcall('FLUSHALL')
+		end)`)
+	expectReply(t, n, "READONLY", "FCALL", "f", 0, primary.ID)
+	testenv.Eventually(t, deadline, "the node has its primary's data", func() bool {
+		return n.Do(t, "DBSIZE") == int64(1)
+	})
+}
+
+// TestALongClusterSlots has a reply that the connections share, and that a new topology replaces.
+func TestALongClusterSlots(t *testing.T) {
+	t.Parallel()
+	n := testenv.Ours.StartNode(t)
+	c, slots := n.Client(t), []any{"CLUSTER", "SLOTS"}
+	for _, ranges := range []int{500, 1000} {
+		add := []any{"ADDSLOTS"}
+		for i := ranges - 500; i < ranges; i++ {
+			add = append(add, 2*i)
+		}
+		n.Order(t, add...)
+		replies := c.Pipeline(slots, []any{"MULTI"}, slots, slots, []any{"EXEC"}, slots)
+		first, _ := replies[0].([]any)
+		if len(first) != ranges || fmt.Sprint(replies[4]) != fmt.Sprint([]any{first, replies[5]}) {
+			t.Errorf("%d of %d ranges; EXEC gives %.100v", len(first), ranges, fmt.Sprint(replies[4]))
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -134,17 +135,23 @@ func TestFirstFiveMinutes(t *testing.T) {
 	}
 	defer run("make down")
 	for _, block := range blocks(t, "README.md", "$ ") {
-		lines := strings.Split(strings.TrimSpace(block), "\n")
-		for i, line := range lines {
-			command, ok := strings.CutPrefix(line, "$ ")
-			if !ok {
-				continue
-			}
-			out := run(command)
-			// The reply that the document shows right after a command is the real one; … stands for more.
-			if i+1 < len(lines) && lines[i+1] != "…" && strings.TrimSpace(out) != lines[i+1] {
-				t.Errorf("%s: %q, README.md says %q", command, out, lines[i+1])
+		var printed []string
+		for line := range strings.Lines(block) {
+			if command, ok := strings.CutPrefix(line, "$ "); ok {
+				printed = nil
+				for out := range strings.Lines(run(command)) {
+					printed = append(printed, shapeOf(out))
+				}
+			} else if shape := shapeOf(line); shape != "" && !slices.Contains(printed, shape) {
+				t.Errorf("README.md shows %q, and the command has printed %q", line, printed)
 			}
 		}
 	}
+}
+
+var digitRuns = regexp.MustCompile(`[0-9]+`)
+
+// shapeOf is a line of output without what differs from run to run: its numbers, and the blanks that align them.
+func shapeOf(line string) string {
+	return digitRuns.ReplaceAllString(strings.Join(strings.Fields(line), " "), "0")
 }

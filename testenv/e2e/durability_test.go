@@ -184,10 +184,10 @@ func TestFullDisk(t *testing.T) {
 	if v := c.Do("SET", "after", "healed"); v != testenv.Simple("OK") {
 		t.Fatal(v)
 	}
-	if n := strings.Count(s.Log(), "Error writing to the AOF file"); n != 1 {
+	if n := strings.Count(s.Log(), "Cannot append to the AOF"); n != 1 {
 		t.Errorf("the log says %d times that the append-only file cannot be written", n)
 	}
-	if n := strings.Count(s.Log(), "The server can write again"); n != 1 {
+	if n := strings.Count(s.Log(), "The AOF is writable again"); n != 1 {
 		t.Errorf("the log says %d times that it can be written again", n)
 	}
 	want := testenv.Digest(t, c)

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"net"
 	"strconv"
 	"strings"
 	"syscall"
@@ -61,10 +62,34 @@ func TestStoppedReplicaIsSilent(t *testing.T) {
 	}, func() { write(0) })
 }
 
+// unreadCapacity is how many bytes the two sockets of a loopback connection hold while nobody reads.
+func unreadCapacity(t *testing.T) int {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer l.Close()
+	conn, err := net.Dial("tcp", l.Addr().String())
+	must(t, err)
+	defer conn.Close()
+	raw, err := conn.(*net.TCPConn).SyscallConn()
+	must(t, err)
+	total, chunk := 0, make([]byte, 16<<10)
+	must(t, raw.Control(func(fd uintptr) {
+		for n, err := 0, error(nil); err == nil; n, err = unix.Write(int(fd), chunk) {
+			total += n
+		}
+	}))
+	if total < 64<<10 {
+		t.Fatalf("a connection holds only %d bytes", total)
+	}
+	return total
+}
+
 // TestHungReplicaKeepsWrites: a replica hangs, its primary is killed, and the replica is promoted as it wakes up. It
 // keeps the writes in its own socket and those in the dead primary's, with TLS and without.
 func TestHungReplicaKeepsWrites(t *testing.T) {
-	const writes = 8000 // about 1 MB: more than a socket receives unread, less than one holds unsent
+	const bytesPerWrite = 140
+	writes := min(unreadCapacity(t)/2, 1<<20) / bytesPerWrite // more than the receiving socket alone holds
 	for _, overTLS := range []string{"no", "yes"} {
 		t.Run("tls-replication "+overTLS, func(t *testing.T) {
 			t.Parallel()
@@ -87,7 +112,7 @@ func TestHungReplicaKeepsWrites(t *testing.T) {
 			})
 			if list := primary.admin.Do("CLIENT", "LIST", "TYPE", "replica").(string); !strings.Contains(list, " omem=0 ") {
 				replica.Kill()
-				t.Skipf("this kernel's socket buffers do not hold the writes: %s", list)
+				t.Fatalf("the primary keeps writes that the sockets have room for: %s", list)
 			}
 			primary.Kill()
 			must(t, replica.admin.Send(testenv.AppendCommand(nil, "REPLICAOF", "NO", "ONE")))
@@ -119,7 +144,7 @@ func TestShutdownDuringALoad(t *testing.T) {
 	c.Do("CONFIG", "SET", "key-load-delay", "10000")
 	must(t, leaving.Client(t).Send(testenv.AppendCommand(nil, "SHUTDOWN", "SAVE")))
 	testenv.Eventually(t, deadline, "the shutdown waits", func() bool {
-		return strings.Contains(leaving.Log(), "Waiting for replicas")
+		return strings.Contains(leaving.Log(), "until the replicas catch up")
 	})
 	testenv.Follow(t, c, next.Addr)
 	leaving.Wait(t)

@@ -179,6 +179,32 @@ func TestAnImportEvictsOnReplicasToo(t *testing.T) {
 	})
 }
 
+// TestAnImportThatDoesNotFitEvictsNothing moves more data than the target could hold even without its evictable keys.
+func TestAnImportThatDoesNotFitEvictsNothing(t *testing.T) {
+	t.Parallel()
+	const own, valueBytes = 100, 20_000
+	c := startShards(t, 0)
+	source, target := c[0], c[1]
+	client := target.Client(t)
+	for i := range own {
+		client.Do("SET", fmt.Sprint("{a}", i), strings.Repeat("v", valueBytes))
+		client.Do("SET", fmt.Sprint("{a}volatile", i), strings.Repeat("v", valueBytes), "EX", 1000)
+	}
+	used, err := strconv.Atoi(testenv.Info(t, client, "used_memory"))
+	must(t, err)
+	for _, move := range []struct {
+		policy string
+		keys   int
+	}{{"volatile-lru", 2 * own}, {"allkeys-lru", 4 * own}} {
+		expectReply(t, source, "OK", "DEBUG", "POPULATE", move.keys, "{06S}", valueBytes)
+		client.Do("CONFIG", "SET", "maxmemory", used+own*valueBytes/2, "maxmemory-policy", move.policy)
+		source.Order(t, "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", target.ID)
+		awaitMigration(t, source, "failed")
+		awaitMigration(t, target, "failed")
+		expectReply(t, target, fmt.Sprint(2*own), "DBSIZE")
+	}
+}
+
 // TestABigValueMovesInPieces wants many small commands for a collection, since each holds the target.
 func TestABigValueMovesInPieces(t *testing.T) {
 	t.Parallel()

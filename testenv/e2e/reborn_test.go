@@ -204,16 +204,18 @@ func TestPrimaryWithData(t *testing.T) {
 	testenv.InSync(t, "with data", p, f.client)
 
 	p.Do("CONFIG", "SET", "repl-backlog-size", "16kb")
+	f.link.SetTarget("127.0.0.1:1") // before the break, after which the replica dials at once
 	f.link.BreakNow(proxy.Fault{Kind: proxy.Reset, Dir: proxy.Down})
-	f.link.SetTarget("127.0.0.1:1")
-	for range 100 {
-		p.Do("SET", "k", strings.Repeat("v", 1000))
-	}
+	missed := info(t, p, "master_repl_offset") + 1
+	testenv.Eventually(t, deadline, "the backlog has moved past the replica", func() bool {
+		p.Do("SET", "k", strings.Repeat("v", 20_000))
+		return info(t, p, "repl_backlog_first_byte_offset") > missed
+	})
 	p.Do("FLUSHALL")
 	f.link.SetTarget(primary.Addr)
 	testenv.Linked(t, f.client)
 	testenv.Eventually(t, deadline, "the replica is empty, too", func() bool { return f.client.Do("DBSIZE") == int64(0) })
-	if n := strings.Count(f.server.Log(), "Full resync from primary"); n != 2 {
+	if n := strings.Count(f.server.Log(), "The primary starts a full sync"); n != 2 {
 		t.Errorf("%d copies, want 2", n)
 	}
 	if strings.Contains(f.server.Log(), refusal) {
@@ -262,7 +264,7 @@ func TestStaleEpoch(t *testing.T) {
 		{[]any{"REPLICAOF", "NO", "ONE"}, testenv.Simple("OK"), "master", "8"},
 	} {
 		got := f.client.Do(step.words...)
-		role, epoch := testenv.Info(t, f.client, "role"), testenv.Info(t, f.client, "role_epoch")
+		role, epoch := testenv.Info(t, f.client, "role"), testenv.Info(t, f.client, "fencing_epoch")
 		if got != step.want || role != step.role || epoch != step.epoch {
 			t.Errorf("%v answers %v, then the role is %s and the epoch %s", step.words, got, role, epoch)
 		}
@@ -281,7 +283,7 @@ func TestSentinelsOrdersAreLoggedAsSuch(t *testing.T) {
 	at := c.Conn().LocalAddr().String()
 	for _, line := range []string{
 		"REPLICAOF 127.0.0.1:1 enabled (user request from 'id=",
-		"PRIMARY MODE enabled (promoted by sentinel 0123abcd at " + at + ", epoch 7)\n",
+		"Now a primary (promoted by sentinel 0123abcd at " + at + ", epoch 7)\n",
 		"REPLICAOF 127.0.0.1:2 enabled (ordered by sentinel 0123abcd at " + at + ")\n",
 	} {
 		testenv.Eventually(t, 10*time.Second, "the log has "+line, func() bool { return strings.Contains(s.Log(), line) })

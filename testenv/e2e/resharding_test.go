@@ -72,7 +72,7 @@ func TestShutdownHandsSlotsOver(t *testing.T) {
 		return slices.ContainsFunc(replicas, func(c *testenv.Client) bool { return c.Do("GET", "b") == "kept" })
 	})
 	for _, s := range servers[3:] {
-		if strings.Contains(s.Log(), "(primary request)") {
+		if strings.Contains(s.Log(), "primary request accepted") {
 			return
 		}
 	}

@@ -81,11 +81,7 @@ const clusterDocuments = 60
 
 func (c searchCluster) want(n *testenv.Node, want, command string, more ...any) {
 	c.t.Helper()
-	var args []any
-	for word := range strings.FieldsSeq(command) {
-		args = append(args, word)
-	}
-	if got := fmt.Sprint(n.Do(c.t, append(args, more...)...)); !strings.Contains(got, want) {
+	if got := fmt.Sprint(n.Do(c.t, append(fieldsOf(command), more...)...)); !strings.Contains(got, want) {
 		c.t.Fatalf("%s: got %s, want %s", command, got, want)
 	}
 }
@@ -157,11 +153,105 @@ func TestSearchInCluster(t *testing.T) {
 	c.want(second, "on some shards only", "FT.CREATE late SCHEMA n NUMERIC")
 	third.Restart(t, testenv.Ours)
 	c.Settle(t)
-	c.want(second, "repeat its FT.CREATE", "FT.SEARCH late *")
-	c.want(second, "OK", "FT.CREATE late SCHEMA n NUMERIC")
-	c.want(third, "[late]", "FT._LIST")
-	c.want(third, "OK", "FT.DROPINDEX idx") // which it has lost with its data
+	c.await(third, "[idx late]", "FT._LIST") // it has lost the one with its data, and missed the other
+	c.want(second, "already exists", "FT.CREATE late SCHEMA n NUMERIC")
+	c.want(third, "OK", "FT.DROPINDEX idx")
 	c.want(second, "[late]", "FT._LIST")
+}
+
+// await is want for what the nodes settle among themselves.
+func (c searchCluster) await(n *testenv.Node, want, command string) {
+	c.t.Helper()
+	testenv.Eventually(c.t, deadline, command+" replies "+want, func() bool {
+		return fmt.Sprint(n.Do(c.t, fieldsOf(command)...)) == want
+	})
+}
+
+func fieldsOf(command string) (args []any) {
+	for word := range strings.FieldsSeq(command) {
+		args = append(args, word)
+	}
+	return args
+}
+
+// TestSearchDefinitionsConverge: every kind of change reaches all shards, also one that was down. Its old file undoes
+// none of them, though the only node that knows of them has been promoted and restarted since.
+func TestSearchDefinitionsConverge(t *testing.T) {
+	t.Parallel()
+	c := startSearchCluster(t)
+	first, second, third, replica := c.Cluster[0], c.Cluster[1], c.Cluster[2], c.Cluster[3]
+	for _, command := range []string{
+		"FT.CREATE dropped SCHEMA n NUMERIC", "FT.CREATE again PREFIX 1 x: SCHEMA n NUMERIC",
+		"FT.ALIASADD moved dropped", "FT.ALIASADD deleted idx", "FT.ALIASADD orphan dropped",
+		"FT.ALTER deleted SCHEMA ADD n AS digits TAG",
+	} {
+		c.want(first, "OK", command)
+	}
+	c.want(second, "[1 d:7]", "FT.SEARCH deleted @digits:{7} NOCONTENT")
+	for _, n := range []*testenv.Node{second, third} {
+		c.want(n, "OK", "SAVE")
+		n.Kill()
+	}
+	c.want(first, "No result from the node", "FT.DROPINDEX idx DD")
+	for _, command := range []string{
+		"FT.ALIASUPDATE moved idx", "FT.ALIASDEL deleted", "FT.DROPINDEX dropped", "FT.DROPINDEX again",
+		"FT.CREATE again PREFIX 1 d: SCHEMA n NUMERIC", "FT.ALTER idx SCHEMA ADD n AS later TAG",
+	} {
+		c.want(first, "on some shards only", command)
+	}
+	testenv.SamePlace(t, first.Client(t), replica.Client(t))
+	first.Kill()
+	replica.Order(t, "FAILOVER", "TAKEOVER")
+	c.want(replica, "OK", "SAVE")
+	replica.Kill()
+	for _, n := range []*testenv.Node{second, third, replica, first} {
+		n.Restart(t, testenv.Ours)
+	}
+	c.Settle(t)
+	for _, n := range c.Cluster {
+		c.await(n, "[1 d:7]", "FT.SEARCH moved @later:{7} NOCONTENT")
+		c.await(n, "[60]", "FT.SEARCH again * LIMIT 0 0")
+		c.want(n, "[again idx]", "FT._LIST")
+		c.want(n, "not found", "FT.SEARCH deleted *")
+		c.want(n, "not found", "FT.SEARCH orphan *")
+	}
+
+	c.want(second, "cannot delete the keys", "EVAL", "return redis.call('FT.DROPINDEX', 'idx', 'DD')", 0)
+	c.want(second, "OK", "FT.DROPINDEX moved DD")
+	for _, n := range c.Cluster {
+		c.await(n, "0", "DBSIZE")
+		c.await(n, "[again]", "FT._LIST")
+	}
+}
+
+// TestSearchChangesOnlyPermittedIndexes: a user cannot drop or replace an index over other keys by its name, not even
+// through a shard that has never heard of it.
+func TestSearchChangesOnlyPermittedIndexes(t *testing.T) {
+	t.Parallel()
+	c := searchCluster{testenv.StartCluster(t, 2, []testenv.Program{testenv.Ours, testenv.Ours}, searchOptions...), t}
+	ignorant, keeper := c.Cluster[0], c.Cluster[1]
+	c.want(keeper, "OK", "FT.CREATE idx PREFIX 1 secret: SCHEMA n NUMERIC")
+	c.want(keeper, "OK", "SAVE")
+	keeper.Kill()
+	ignorant.Kill()
+	ignorant.Restart(t, testenv.Ours)
+	c.want(ignorant, "OK", "ACL SETUSER tenant on nopass ~mine:* +@search")
+	tenant := ignorant.Client(t)
+	tenant.Do("AUTH", "tenant", "any")
+	const create = "FT.CREATE idx PREFIX 1 mine: SCHEMA n NUMERIC"
+	testenv.Eventually(t, deadline, "the node takes writes", func() bool {
+		return strings.Contains(fmt.Sprint(tenant.Do(fieldsOf(create)...)), "on some shards only")
+	})
+	tenant.Do("FT.DROPINDEX", "idx")
+	tenant.Do(fieldsOf(create)...)
+	keeper.Restart(t, testenv.Ours)
+	c.Settle(t)
+	if got := fmt.Sprint(tenant.Do("FT.DROPINDEX", "idx")); !strings.Contains(got, "permission") {
+		t.Errorf("the drop replies %s", got)
+	}
+	for _, n := range c.Cluster {
+		c.want(n, "prefixes [secret:]", "FT.INFO idx")
+	}
 }
 
 // TestSearchInSecuredCluster: shards ask each other over TLS, with the password or as the user of replication.
@@ -188,11 +278,7 @@ func TestSearchInSecuredCluster(t *testing.T) {
 		t.Helper()
 		var got any
 		for _, command := range commands {
-			var args []any
-			for word := range strings.FieldsSeq(command) {
-				args = append(args, word)
-			}
-			got = c.Do(args...)
+			got = c.Do(fieldsOf(command)...)
 		}
 		if !strings.Contains(fmt.Sprint(got), want) {
 			t.Fatalf("%s: got %v, want %s", commands, got, want)
@@ -203,7 +289,9 @@ func TestSearchInSecuredCluster(t *testing.T) {
 	want(asker, "NOAUTH", "FT.CREATE idx SCHEMA n NUMERIC")
 	want(asker, found, "CONFIG SET requirepass secret", "FT.CREATE idx SCHEMA n NUMERIC", query)
 
-	want(asked, "1", "ACL SETUSER shards on >other +@search +select ~*", "CLIENT KILL USER default")
+	// With another password, no visit logs in again meanwhile.
+	want(asked, "OK", "ACL SETUSER shards on >other +@search +select ~*", "CONFIG SET requirepass changed")
+	asked.Do("CLIENT", "KILL", "USER", "default")
 	want(asker, "WRONGPASS", "CONFIG SET primaryuser shards primaryauth wrong", query)
 	want(asker, found, "CONFIG SET primaryauth other", query)
 	want(asker, "num_docs 1", "FT.INFO idx PRIMARY")
@@ -215,11 +303,14 @@ func TestSearchInSecuredCluster(t *testing.T) {
 	want(asked, "[]", "FT._LIST")
 }
 
-// TestSearchThroughResharding: a new node gets the definitions, and a key is found once wherever its slot is.
+// TestSearchThroughResharding: a new node gets the definitions in place of its own, and a key is found once wherever
+// its slot is.
 func TestSearchThroughResharding(t *testing.T) {
 	t.Parallel()
 	c := startSearchCluster(t)
 	fresh := testenv.Ours.StartNode(t, searchOptions...)
+	c.want(fresh, "OK", "FT.CREATE idx SCHEMA former TAG")
+	c.want(fresh, "OK", "FT.CREATE leftover SCHEMA former TAG")
 	for _, n := range c.Cluster {
 		fresh.Meet(t, n)
 	}

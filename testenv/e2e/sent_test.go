@@ -29,7 +29,8 @@ func TestKilledPrimaryHadSentWhatItAcknowledged(t *testing.T) {
 					if _, err := c.Call("SET", fmt.Sprint("w", w), n); err != nil {
 						return
 					}
-					if acked[w] = n; n == perRound {
+					acked[w] = n
+					if n == perRound {
 						reached <- struct{}{}
 					}
 				}

@@ -169,13 +169,22 @@ func TestStrictWaitsUntilALateMemberHasLeft(t *testing.T) {
 	}
 }
 
+func TestStrictProtocolErrorWaitsBehindHeldReplies(t *testing.T) {
+	a, b, c := strictTrio(t)
+	c.stall()
+	held := a.sendHeld("INCR n\r\n*x\r\n")
+	a.lead(2, b)
+	begins(t, next(t, held), "1")
+	begins(t, next(t, held), "ERR Protocol error")
+}
+
 func TestStrictPrimaryThatIsCutOff(t *testing.T) {
 	a, b, c := strictTrio(t)
 	old := a.Client(t)
 	begins(t, old.Do("SET", "k", "acknowledged"), "OK")
 	b.stall()
 	c.stall()
-	held := a.sendHeld("SET k lost\r\nPING\r\n")
+	held := a.sendHeld("SET k lost\r\nPING\r\nGET k\r\n")
 
 	b.lead(2, c)
 	c.follow(b)
@@ -184,10 +193,16 @@ func TestStrictPrimaryThatIsCutOff(t *testing.T) {
 		t.Fatalf("two primaries have the lease: %v", r)
 	}
 	begins(t, b.Client(t).Do("GET", "k"), "acknowledged")
-	if rest, _ := held.ReadAll(); !strings.HasPrefix(string(rest), "-UNCOMMITTED") || strings.Contains(string(rest), "+") {
-		t.Fatalf("the held replies became %q", rest)
+	for _, want := range []string{"UNCOMMITTED", "PONG", "UNCOMMITTED"} {
+		begins(t, next(t, held), want)
 	}
-	begins(t, old.Do("GET", "other"), "NOSYNCREPLICAS A replica in the set")
+	refused := a.Client(t)
+	begins(t, refused.Do("GET", "other"), "NOSYNCREPLICAS A replica in the set")
+	for _, c := range []*testenv.Client{held, refused} {
+		if rest, err := c.ReadAll(); len(rest) > 0 || err != nil {
+			t.Fatalf("instead of the end of its connection a client got %q, %v", rest, err)
+		}
+	}
 
 	c.follow(a) // a stray order
 	testenv.Eventually(t, deadline, "the older copy is refused", func() bool {
@@ -267,16 +282,46 @@ func TestStrictHoldsLargeReplies(t *testing.T) {
 	}
 }
 
-// TestStrictMemberThatMissesACommand has no position, and is no longer the process that the set names.
+// TestStrictMemberThatMissesACommand is no longer the process that the set names, and takes a full sync by itself.
 func TestStrictMemberThatMissesACommand(t *testing.T) {
-	a, b, _ := strictTrio(t, "--enable-debug-command", "yes")
-	before := b.ask()
-	begins(t, a.admin.Do("DEBUG", "REPLICATE", "NOSUCHCOMMAND"), "OK")
-	testenv.Eventually(t, deadline, "the member has new ids and no set", func() bool {
+	a, b, _ := strictTrio(t)
+	before, c := b.ask(), a.Client(t)
+	begins(t, c.Do("EVAL", "redis.set_repl(redis.REPL_NONE) return redis.call('SET', 'scratch', 'v')", "0"), "OK")
+	held := a.sendHeld("RENAME scratch k\r\n")
+	testenv.Eventually(t, deadline, "the member has new ids, and the primary's data", func() bool {
 		r := b.ask()
-		return r.Run != before.Run && r.Data != before.Data && r.Last.Number.IsZero()
+		return r.Run != before.Run && r.Data != before.Data && r.Last.Number == before.Last.Number
 	})
 	testenv.Eventually(t, deadline, "the lease ends", func() bool { return !a.ask().Leased })
+	a.lead(2, b)
+	a.awaitLease()
+	next(t, held)
+	begins(t, b.reader().Do("GET", "k"), "v")
+}
+
+// TestStrictPositionOutlivesAZeroTail: a power cut has left zeros in place of the last write, which was never synced.
+func TestStrictPositionOutlivesAZeroTail(t *testing.T) {
+	a, b, _ := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always")
+	begins(t, a.Client(t).Do("SET", "k", "v"), "OK")
+	a.Kill()
+	before := b.ask()
+	b.Kill()
+	parts, _ := filepath.Glob(filepath.Join(b.Dir, "appendonlydir", "*.incr.aof"))
+	last := slices.Max(parts)
+	data, err := os.ReadFile(last)
+	if err == nil {
+		data = append(data, "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\nk"...)
+		err = os.WriteFile(last, append(data, make([]byte, 70)...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Launch(t)
+	b.admin = b.Client(t)
+	if r := b.ask(); r.Data != before.Data || r.Last.Number != before.Last.Number || r.Offset < before.Offset {
+		t.Fatalf("before the power cut %v, after it %v", before, r)
+	}
+	begins(t, testenv.Info(t, b.admin, "db0"), "keys=1,")
 }
 
 // TestStrictNewerSetReplacesLongerData: a replica keeps its data from a primary that comes back empty, until that is
@@ -287,7 +332,8 @@ func TestStrictNewerSetReplacesLongerData(t *testing.T) {
 			t.Parallel()
 			a, b := startStrict(t, "--min-sync-replicas", mode), startStrict(t)
 			b.follow(a)
-			if testenv.Linked(t, b.admin); mode == "1" {
+			testenv.Linked(t, b.admin)
+			if mode == "1" {
 				a.lead(1, b)
 			}
 			begins(t, a.Client(t).Do("SET", "k", strings.Repeat("v", 1<<20)), "OK")

@@ -123,3 +123,61 @@ func answersOrPushes(t *testing.T, c *testenv.Client, what string) {
 		t.Errorf("%s: %v, %v", what, v, err)
 	}
 }
+
+// TestEditedPasswordTakesEffect after a rewrite, unless the default user has rules of its own: then the log warns.
+func TestEditedPasswordTakesEffect(t *testing.T) {
+	const plain = "user default on >first ~* &* +@all"
+	for name, tt := range map[string]struct {
+		line, rewrite, works string
+		args                 []string
+	}{
+		"server":             {"", "CONFIG REWRITE", "second", nil},
+		"sentinel":           {"", "SENTINEL FLUSHCONFIG", "second", []string{"--sentinel"}},
+		"an earlier rewrite": {plain, "CONFIG REWRITE", "second", nil},
+		"rules of its own":   {plain + " -flushall", "CONFIG REWRITE", "first", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "conf")
+			must(t, os.WriteFile(file, []byte("requirepass first\n"+tt.line+"\n"), 0o600))
+			s := testenv.Start(t, append([]string{file}, tt.args...)...)
+			words := strings.Fields(tt.rewrite)
+			s.Client(t).Pipeline([]any{"AUTH", "first"}, []any{words[0], words[1]})
+			s.Stop(t)
+			text, err := os.ReadFile(file)
+			must(t, err)
+			must(t, os.WriteFile(file, []byte(strings.Replace(string(text), `"first"`, "second", 1)), 0o600))
+			s.Launch(t)
+			for _, password := range []string{"first", "second"} {
+				if v := s.Client(t).Do("AUTH", password); (v == testenv.Simple("OK")) != (password == tt.works) {
+					t.Errorf("AUTH %s: %v", password, v)
+				}
+			}
+			if warned := strings.Contains(s.Log(), "requirepass has no effect"); warned != (tt.works == "first") {
+				t.Errorf("the log warns: %t", warned)
+			}
+		})
+	}
+}
+
+// TestRewrittenPasswordOverridesOthers: neither an included user nor the command line brings the old password back.
+func TestRewrittenPasswordOverridesOthers(t *testing.T) {
+	dir := t.TempDir()
+	included := filepath.Join(dir, "included")
+	must(t, os.WriteFile(included, []byte("user default on >old ~* &* +@all\n"), 0o600))
+	for text, args := range map[string][]string{"include " + included: nil, "": {"--requirepass", "old"}} {
+		file := filepath.Join(t.TempDir(), "conf")
+		must(t, os.WriteFile(file, []byte(text), 0o600))
+		s := testenv.Start(t, append([]string{file}, args...)...)
+		s.Client(t).Pipeline([]any{"AUTH", "old"}, []any{"CONFIG", "SET", "requirepass", "new"})
+		for range 2 {
+			if v := s.Client(t).Pipeline([]any{"AUTH", "new"}, []any{"CONFIG", "REWRITE"}); v[1] != testenv.Simple("OK") {
+				t.Fatalf("%q %v: %v", text, args, v)
+			}
+			s.Stop(t)
+			s.Launch(t)
+		}
+		if v := s.Client(t).Do("AUTH", "old"); !isError(v, "WRONGPASS") {
+			t.Errorf("%q %v: the old password gets %v", text, args, v)
+		}
+	}
+}

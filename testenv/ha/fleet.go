@@ -1,5 +1,5 @@
 // Package ha runs a whole fleet on this machine, one primary, two replicas and three sentinels, of this repository's
-// programs or of others: for people to try (testenv/fleet), and to measure failovers (testenv/benchha).
+// programs or of others: for people to try (tools/fleet), and to measure failovers (tools/benchha).
 //
 // A fleet lives in a folder: a configuration and a log for each process, and fleet.json, which says what runs.
 // Processes outlive the program that started them, and another one finds them by that file.

@@ -33,7 +33,8 @@ func (f strictFleet) ask(n *ha.Node, words ...any) string {
 }
 
 func (f strictFleet) must(err error) {
-	if f.t.Helper(); err != nil {
+	f.t.Helper()
+	if err != nil {
 		f.t.Fatal(err)
 	}
 }

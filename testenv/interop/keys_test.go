@@ -9,7 +9,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/command/commandtest"
-	"valkey/server/engine/families"
+	"valkey/server/commands/families"
 	"valkey/testenv"
 )
 

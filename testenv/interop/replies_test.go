@@ -136,7 +136,8 @@ func scanAll(c *testenv.Client, call []any) (found []string) {
 		for element := range slices.Chunk(page[1].([]any), width) {
 			found = append(found, fmt.Sprint(element))
 		}
-		if call[cursor] = page[0]; page[0] == "0" {
+		call[cursor] = page[0]
+		if page[0] == "0" {
 			slices.Sort(found)
 			return slices.Compact(found)
 		}

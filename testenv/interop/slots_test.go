@@ -66,7 +66,8 @@ func countMoving(t *testing.T, c testenv.Cluster) (stop func()) {
 	go func() {
 		for i := 0; writing.Err() == nil; i++ {
 			n, err := client.Incr(t.Context(), key(i)).Result()
-			if acknowledged[key(i)]++; err != nil || n != acknowledged[key(i)] {
+			acknowledged[key(i)]++
+			if err != nil || n != acknowledged[key(i)] {
 				done <- fmt.Errorf("INCR %s is %d, want %d: %w", key(i), n, acknowledged[key(i)], err)
 				return
 			}

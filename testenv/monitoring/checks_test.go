@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -34,14 +35,16 @@ func TestServerChecks(t *testing.T) {
 	want(t, replica+"/ready", 503, "has not synchronized")
 	toReplica.Do("CONFIG", "SET", "primaryauth", "secret")
 	await(t, replica+"/replica?lag=0", 200, "ok")
-	for _, query := range []string{"lag=", "lag=-1", "lag=1mb", "lga=1", "lag=1&x=1"} {
+	for _, query := range []string{"lag=", "lag=-1", "lag=mb", "lag=1.5mb", "lga=1", "lag=1&x=1"} {
 		want(t, replica+"/replica?"+query, 400, "lag=<bytes>")
 	}
 
 	toReplica.Do("CLIENT", "PAUSE", 600_000, "WRITE") // the stream waits too
 	toPrimary.Do("SET", "key", strings.Repeat("v", 100_000))
 	await(t, replica+"/replica?lag=99999", 503, "bytes behind its primary")
+	want(t, replica+"/replica?lag=97kb", 503, "bytes behind its primary")
 	await(t, replica+"/replica?lag=101000", 200, "ok")
+	want(t, replica+"/replica?lag=10MB", 200, "ok")
 	toReplica.Do("CLIENT", "UNPAUSE")
 	await(t, replica+"/replica?lag=0", 200, "ok")
 	toPrimary.Do("ACL", "SETUSER", "copier", "-info")
@@ -59,6 +62,65 @@ func TestServerChecks(t *testing.T) {
 	want(t, replica+"/metrics", 401, "http-token")
 	want(t, strings.Replace(replica, "//", "//:new@", 1)+"/metrics", 200, "redis_up 1")
 	want(t, replica+"/primary", 200, "ok")
+}
+
+// TestChecksFollowRefusals goes through the states in which a running primary refuses clients or holds them back.
+func TestChecksFollowRefusals(t *testing.T) {
+	t.Parallel()
+	s, address := startServer(t, "--busy-reply-threshold", "10", "--enable-protected-configs", "yes")
+	c, other := s.Client(t), s.Client(t)
+	fail := func(reason string, failing ...string) {
+		t.Helper()
+		for _, path := range failing {
+			await(t, address+path, 503, reason)
+		}
+		for _, path := range []string{"/health", "/ready", "/primary"} {
+			if !slices.Contains(failing, path) {
+				await(t, address+path, 200, "ok")
+			}
+		}
+	}
+	if err := other.Send(testenv.AppendCommand(nil, "EVAL", "while true do end", 0)); err != nil {
+		t.Fatal(err)
+	}
+	fail("busy with a script", "/health", "/ready", "/primary")
+	c.Do("SCRIPT", "KILL")
+	fail("")
+
+	c.Do("CONFIG", "SET", "min-replicas-to-write", 1)
+	fail("min-replicas-to-write", "/primary")
+	c.Do("CONFIG", "SET", "min-replicas-to-write", 0, "maxclients", 2)
+	fail("maxclients", "/ready")
+
+	gone := t.TempDir()
+	c.Do("CONFIG", "SET", "maxclients", 100, "save", "3600 1", "dir", gone)
+	if err := os.Remove(gone); err != nil {
+		t.Fatal(err)
+	}
+	c.Do("BGSAVE")
+	fail("MISCONF", "/ready", "/primary")
+	c.Do("CONFIG", "SET", "save", "")
+
+	c.Do("CLIENT", "PAUSE", 600_000, "WRITE")
+	fail("")
+	c.Do("CLIENT", "PAUSE", 600_000, "ALL")
+	fail("CLIENT PAUSE", "/health", "/ready", "/primary")
+	s.Kill()
+}
+
+func TestChecksOfAClusterNode(t *testing.T) {
+	t.Parallel()
+	s, address := startServer(t, "--cluster-enabled", "yes", "--cluster-port", must(testenv.FreePort()))
+	c := s.Client(t)
+	await(t, address+"/ready", 200, "ok")
+	c.Do("CLUSTER", "ADDSLOTS", 0)
+	await(t, address+"/ready", 503, "the cluster is down")
+	want(t, address+"/health", 200, "ok")
+	c.Do("CONFIG", "SET", "cluster-allow-reads-when-down", "yes")
+	want(t, address+"/ready", 200, "ok")
+	want(t, address+"/primary", 503, "the cluster is down")
+	c.Do("CLUSTER", "ADDSLOTSRANGE", 1, 16383)
+	await(t, address+"/primary", 200, "ok")
 }
 
 func TestLoadingIsNotReady(t *testing.T) {
@@ -142,7 +204,8 @@ func TestSentinelRoutes(t *testing.T) {
 	}
 }
 
-// TestHAProxy runs the document's example through the crash of the primary and its return.
+// TestHAProxy runs the document's example through the crash of the primary and its return, and through the loss of all
+// replicas and of a primary that nobody replaces.
 func TestHAProxy(t *testing.T) {
 	t.Parallel()
 	program := tool(t, "haproxy")
@@ -171,7 +234,8 @@ func TestHAProxy(t *testing.T) {
 		testenv.Eventually(t, patience, "the proxy leads to the right servers alone", func() bool {
 			info, _ := ha.Info(front, "server")
 			answered := func(n *ha.Node) bool { return n.Addr == "127.0.0.1:"+info["tcp_port"] }
-			if inARow++; !slices.ContainsFunc(servers, answered) {
+			inARow++
+			if !slices.ContainsFunc(servers, answered) {
 				inARow = 0
 			}
 			return inARow == 10
@@ -199,4 +263,20 @@ func TestHAProxy(t *testing.T) {
 	if got := do(t, reads, "GET", "key"); got != "after" {
 		t.Errorf("a replica has %v", got)
 	}
+
+	kill(t, f, f.Sentinels...)
+	others := without(f.Servers, next)
+	kill(t, f, others...)
+	leadsTo(reads, next)
+	if err := f.Start(others...); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range others {
+		await(t, n.URL("/replica"), 200, "ok")
+	}
+	kill(t, f, next)
+	for _, n := range others {
+		await(t, n.URL("/replica"), 503, "the link to the primary is down")
+	}
+	leadsTo(reads, others...)
 }

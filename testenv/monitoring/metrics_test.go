@@ -52,6 +52,7 @@ func TestMetrics(t *testing.T) {
 	all := scrapes(t)
 	t.Run("what the board and the rules name exists", func(t *testing.T) {
 		served := strings.Join(all, "\n")
+		ofPrometheus := map[string]bool{"instance": true, "alertname": true}
 		for _, file := range []string{"alerts.yaml", "grafana.json"} {
 			text := string(must(os.ReadFile(shipped + file)))
 			names := regexp.MustCompile(`\bredis_\w+`).FindAllString(text, -1)
@@ -65,7 +66,7 @@ func TestMetrics(t *testing.T) {
 				}
 			}
 			for _, m := range labels {
-				if label := m[1] + m[2] + m[3]; label != "instance" && !strings.Contains(served, label+`="`) {
+				if label := m[1] + m[2] + m[3]; !ofPrometheus[label] && !strings.Contains(served, label+`="`) {
 					t.Errorf("%s names the label %s, which no series has", file, label)
 				}
 			}

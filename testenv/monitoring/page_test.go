@@ -70,6 +70,14 @@ func (b tab) shows(selector string, texts ...string) {
 	})
 }
 
+// advisesNoForce also reads what is folded.
+func (b tab) advisesNoForce() {
+	b.Helper()
+	if text := b.eval("document.body.textContent"); strings.Contains(text, "FORCE") {
+		b.Errorf("beside a healthy primary, the page says %q", text)
+	}
+}
+
 // prefer sets the colour scheme of the system.
 func (b tab) prefer(scheme string) {
 	b.Helper()
@@ -144,6 +152,8 @@ func pageOfFailover(b tab) {
 
 	// A hand-over waits for replicas that execute nothing, so there is time to see it.
 	primary := healthy(b.T, f)
+	b.shows("#heading, #timeline", "Healthy", "Quorum agrees")
+	b.look("recovered") // docs/page.png
 	replicas := without(f.Servers, primary)
 	for _, n := range replicas {
 		do(b.T, n, "CLIENT", "PAUSE", 600_000, "WRITE")
@@ -163,7 +173,12 @@ func pageOfFailover(b tab) {
 	b.shows("#heading", "Healthy")
 
 	do(b.T, sentinel, "SENTINEL", "PAUSE", ha.Name, 3600, "<b>kernel</b> upgrade")
-	b.shows("#verdict", "paused by an operator", "<b>kernel</b> upgrade", "Failovers resume in 60 min")
+	b.shows("#verdict", "paused by an operator, and resume in 60 min")
+	if folded := b.text("#problem-list"); folded != "" {
+		b.Errorf("the details are not folded: %q", folded)
+	}
+	b.do(chromedp.Click(chromedp.CSS("#problem-count")))
+	b.shows("#problem-list", "<b>kernel</b> upgrade", "SENTINEL RESUME")
 	b.shows("#heading", "Paused")
 	want(b.T, sentinel.URL("/quorum/"+ha.Name), 503, "paused")
 	want(b.T, sentinel.URL("/metrics"), 200, `redis_sentinel_failover_paused{master_name="mymaster"} 1`)
@@ -172,8 +187,15 @@ func pageOfFailover(b tab) {
 	do(b.T, sentinel, "SENTINEL", "SET", ha.Name, "crash-after-milliseconds", 200)
 	b.shows("main", "Ready to fail over", "Crash after200 ms")
 
+	kill(b.T, f, without(f.Servers, target)...)
+	b.shows("#verdict", "No failover is possible: no replica can be promoted.")
+	b.shows("#problem-list", "Remedy: repair one.")
+	b.advisesNoForce()
+	b.look("unprotected")
+
 	kill(b.T, f, f.Sentinels[1:]...)
-	b.shows("#verdict", "No failover is possible")
+	b.shows("#verdict", "No failover is possible: no leader")
+	b.advisesNoForce()
 	b.shows("#banner", "may be out of date")
 	want(b.T, sentinel.URL("/quorum/"+ha.Name), 503, "NOQUORUM")
 	want(b.T, sentinel.URL("/ready"), 503, "no contact with a majority")
@@ -197,8 +219,15 @@ func pageOfMany(b tab) {
 	address := startWatcher(b.T, server.Addr, names, "http-token "+token, "sentinel monitor sessions "+lone+" 1")
 	await(b.T, "http://"+address+"/", 401, "http-token")
 	b.prefer("light")
-	b.do(chromedp.EmulateViewport(1400, 860), chromedp.Navigate("http://anyone:"+token+"@"+address+"/#sessions"))
+	b.do(chromedp.EmulateViewport(1400, 860), chromedp.Navigate("http://anyone:"+token+"@"+address+"/"))
 	b.shows("#tally", "200 primaries, 1 in trouble")
+	b.shows("#overview tbody:first-child", "No failover is possible: no replica is known.", "sessions", "Unprotected")
+	b.shows("#overview th", "Ready to fail over, with 1 of 1 replica and 1 of 1 sentinel.199 primaries")
+	b.look("overview")
+	if n := b.eval(`document.querySelectorAll("#overview img").length`); n != "0" {
+		b.Errorf("names have made %s elements", n)
+	}
+	b.do(chromedp.Click(chromedp.CSS("#overview a")))
 	b.shows("#list li:first-child", "sessions", "unprotected")
 	b.shows("#verdict", "No failover is possible")
 	b.shows("#live", "Live")
@@ -236,4 +265,6 @@ func pageOfMany(b tab) {
 	}
 	b.eval(`location.hash = "no-such-name"`)
 	b.shows("#empty", "does not watch that primary")
+	b.do(chromedp.Click(chromedp.CSS("#all")))
+	b.shows("#overview", "orders-198")
 }

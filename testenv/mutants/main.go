@@ -1,10 +1,10 @@
 // Command mutants breaks the code on purpose, one line at a time, and wants a named test to fail for each: a test that
 // cannot fail holds nothing. The tree stays as it is: the compiler is given the broken file in place of the real one.
 //
-// The list is mutants.txt beside this file. A mutant has four parts: what it breaks, the file, the text (-) with what
-// comes in its place (+), and the test. The text must stand there once, so that a change of the code that a mutant is
-// about is noticed. Run it by `make mutants`, with a part of a description, or the name of one of the
-// simulation's checks, to run some alone.
+// The lists are the .txt files beside this one. A mutant has four parts: what it breaks, the file, the text (-) with
+// what comes in its place (+), and the test. The text must stand there once, so that a change of the code that a mutant
+// is about is noticed. Run it by `make mutants`, with a part of a description, or the name of one of the simulation's
+// checks, to run some alone.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-const list = "testenv/mutants/mutants.txt"
+const lists = "testenv/mutants/*.txt"
 
 // mutant is one entry of the list.
 type mutant struct {
@@ -36,10 +36,26 @@ func main() {
 	}
 }
 
+// readLists returns the text of each mutant.
+func readLists() (blocks []string, err error) {
+	files, _ := filepath.Glob(lists) // the pattern is well formed
+	if len(files) == 0 {
+		return nil, fmt.Errorf("no file matches %s: run it at the root of the repository", lists)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		blocks = append(blocks, strings.Split(strings.TrimSpace(string(text)), "\n\n")...)
+	}
+	return blocks, nil
+}
+
 func run(only string) error {
-	text, err := os.ReadFile(list)
+	blocks, err := readLists()
 	if err != nil {
-		return fmt.Errorf("run it at the root of the repository: %w", err)
+		return err
 	}
 	dir, err := os.MkdirTemp("", "mutants")
 	if err != nil {
@@ -47,7 +63,7 @@ func run(only string) error {
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // a temporary folder that stays does no harm
 	bad := 0
-	for block := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
+	for _, block := range blocks {
 		m, err := parse(block)
 		if err != nil {
 			return err

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"os"
-	"strings"
-	"testing"
-)
+import "testing"
 
 // TestSeedFindsBrokenReplication: mutants are run by hand, but for one. The simulation has the data server's decisions
 // to show that they keep replicas equal, so a wrong one must not get past its seeds.
@@ -18,11 +14,11 @@ func TestSeedFindsBrokenReplication(t *testing.T) {
 // TestListIsCurrent finds a mutant whose code has changed, without waiting for somebody to run them all.
 func TestListIsCurrent(t *testing.T) {
 	t.Chdir("../..")
-	text, err := os.ReadFile(list)
+	blocks, err := readLists()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for block := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
+	for _, block := range blocks {
 		m, err := parse(block)
 		if err == nil {
 			_, err = m.apply()

@@ -30,8 +30,8 @@ func (l *link) forget() {
 	l.fault = nil
 }
 
-// claim says how many of n bytes may pass in a direction, and what happens after them.
-func (l *link) claim(d Direction, n int) (pass int, broken *Fault) {
+// allowance says how many of n bytes may pass in a direction, and what happens after them.
+func (l *link) allowance(d Direction, n int) (pass int, broken *Fault) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.fault == nil || l.fault.Dir != d {
@@ -61,7 +61,7 @@ func (l *link) close(reset bool) {
 func (l *link) pass(from, to *net.TCPConn, d Direction) {
 	// A fault at byte 0 happens before anything is read.
 	buf := make([]byte, chunkMax)
-	if _, f := l.claim(d, 0); f != nil {
+	if _, f := l.allowance(d, 0); f != nil {
 		l.breakWith(*f, from)
 		return
 	}
@@ -73,7 +73,7 @@ func (l *link) pass(from, to *net.TCPConn, d Direction) {
 		if delay > 0 && !l.wait(delay) {
 			return
 		}
-		pass, f := l.claim(d, n)
+		pass, f := l.allowance(d, n)
 		l.p.mu.Lock()
 		l.p.passed[d] += int64(pass)
 		l.p.mu.Unlock()

@@ -41,7 +41,7 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 		return // on-target holds it to the operator's choice
 	}
 	for _, s := range c.eligible(p, began) {
-		if s != chosen && outranks(s, began.sizes[s], chosen) {
+		if s != chosen && outranks(s, began.sizes[s], chosen, r.Way) {
 			c.failUnless(bestCandidate, c.passedOver(p, s, chosen),
 				"%s was chosen for %s (priority %d, %d bytes), and %s is better (%d, %d)",
 				r.Addr, p.Name, chosen.priority, chosen.size, s.addr(), s.priority, began.sizes[s])
@@ -86,8 +86,12 @@ func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 }
 
 // outranks reports whether an eligible replica, which had size bytes before the failover began, is better than the
-// chosen one: it has the better priority, or the same and more data.
-func outranks(s *server, size uint64, chosen *server) bool {
+// chosen one: it has the better priority, or the same and more data. A strict primary that does not hand over is
+// replaced by the member with the most data, so that no other needs a full sync.
+func outranks(s *server, size uint64, chosen *server, way ledger.Way) bool {
+	if s.strict != nil && s.last.place().Promised() && way == ledger.Promote {
+		return size > chosen.size || size == chosen.size && s.priority < chosen.priority
+	}
 	return s.priority < chosen.priority || s.priority == chosen.priority && size > chosen.size
 }
 

@@ -10,6 +10,7 @@ import (
 	"valkey/quorum/core"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
+	"valkey/testenv/virtual"
 )
 
 // checker holds what must be true at each step. It keeps the first thing that was not.
@@ -138,14 +139,17 @@ func (c *checker) member(n *node, st core.Status) {
 		return
 	}
 	if slices.ContainsFunc(n.Node.Members(c.f.Now), func(m core.Member) bool { return c.f.visitors[m.ID] }) {
-		c.foreign[st.Group], c.exempted[guestGroup] = true, true
+		c.foreign[st.Group] = true
+		c.failUnless(oneGroup, guestGroup, "%s belongs to a group with guests, %s", n.addr(), st.Group)
 		return
 	}
 	// Newcomers begin anew where no survivor lets them in for ten seconds, of which three may have passed when it makes
 	// its group. A sentinel that was told to make a new group may be killed before it says that it has.
 	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 7*time.Second
 	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Announcement().Replaces) > 0 {
-		c.exempted[notAdmitted] = c.exempted[notAdmitted] || unadmitted
+		if unadmitted {
+			c.failUnless(oneGroup, notAdmitted, "%s has begun anew, in group %s", n.addr(), st.Group)
+		}
 		c.replacedBy(st.Group)
 		return
 	}
@@ -202,6 +206,25 @@ func (c *checker) pledged(n *node) {
 	if len(n.pledges) > 20 {
 		c.fail(oneGroup, "%s pledges itself again and again", n.addr())
 	}
+}
+
+// recovered holds that a survivor replaces only a group that can decide nothing more, and that nobody has replaced yet.
+func (c *checker) recovered(n *node) {
+	if !c.stranded && c.f.lost == 0 && !c.beyondRepair(n) {
+		c.fail(oneGroup, "%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
+	}
+	c.stranded, c.founder, c.founded = false, n, c.f.Now
+}
+
+// beyondRepair reports whether a survivor may replace the group in which it has no leader.
+func (c *checker) beyondRepair(n *node) bool {
+	_, beyond := n.Survivors(func(id string) *virtual.Member {
+		if o := c.f.sentinel(id); o != nil {
+			return &o.Member
+		}
+		return nil
+	})
+	return beyond && c.successor[n.Stall.Group] == 0
 }
 
 // replacedBy notes that a group has taken the place of all that the fleet had before.
@@ -278,12 +301,13 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 			}
 		case *ledger.End:
 			if !rec.TimedOut && !c.intents[era{group, p.Name}][p.ConfigEpoch].automatic {
-				c.told(era{group, p.Name}, p.Addr, p.ConfigEpoch)
+				c.told(era{group, p.Name}, p.Addr, p.ConfigEpoch, c.f.sentinel(e.By))
 			}
 		case *ledger.Claim:
-			c.promises.claimed(p.Sync.Claim, c.f.sentinel(e.By))
+			c.promises.claimed(&p.Sync, c.f.sentinel(e.By))
 		case *ledger.Issue:
 			c.promises.issued(rec.Set)
+			c.noteDismissals(rec.Set, c.f.sentinel(e.By))
 			if told := n.book.History(p.Name); told[len(told)-1].What == "doubtful-set" {
 				c.promises.doubtedAt = c.f.Now
 			}
@@ -306,9 +330,13 @@ func (c *checker) fenced(ch ledger.Change, fence uint64) {
 
 // told holds that a server which knows epochs learns of the one in which an operator's failover made it the primary,
 // unless it ends, hangs or is cut off before the order that is under way gets there.
-func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch) {
+func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch, driver *node) {
 	s, _ := c.f.Net.places[a.String()].(*server)
-	if s == nil || !s.aware || !s.up || s.bornAt > c.intents[of][e].at {
+	began := c.intents[of][e].at
+	if s == nil || !s.aware || !s.up || s.bornAt > began {
+		return
+	}
+	if driver != nil && driver.sightOf(s).since > began { // the order is sent once, and may have gone with its connection
 		return
 	}
 	runID := s.runID

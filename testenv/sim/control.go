@@ -80,7 +80,8 @@ func (h *hold) paused(n *node, name string, asked, span time.Duration) {
 		lasts, mayLast = forever, forever
 	}
 	// Of two commands that overlap, either may be the later entry.
-	if h.mayLast = max(h.mayLast, mayLast); h.open == 0 && !h.overlapped {
+	h.mayLast = max(h.mayLast, mayLast)
+	if h.open == 0 && !h.overlapped {
 		h.binds, h.lasts = incarnation{n.group(), n.book.Primary(name).Ref}, lasts
 	}
 }
@@ -119,7 +120,8 @@ func (c *control) promoted(n *node, p *ledger.Primary) {
 		c.check.fail(onTarget, "%s is promoted for %s, and the operator was promised %s", p.Addr, p.Name, to)
 	}
 	if i := c.check.intents[of][p.ConfigEpoch]; i.automatic {
-		if h.promoted = append(h.promoted, c.check.f.Now); n.book.Level() >= ledger.LevelControl {
+		h.promoted = append(h.promoted, c.check.f.Now)
+		if n.book.Level() >= ledger.LevelControl {
 			h.spent = append(h.spent, spending{incarnation{of.group, p.Ref}, i.at})
 		}
 	}

@@ -28,8 +28,8 @@ func (f *Fleet) request(n *node, command func(req uint64) monitor.Event, then fu
 	n.ask(command)
 }
 
-// settledBy reports whether an answer leaves no doubt about whether its entry is in the log.
-func settledBy(err error) bool { return !errors.Is(err, monitor.ErrUnknownOutcome) }
+// isConclusive reports whether an answer leaves no doubt about whether its entry is in the log.
+func isConclusive(err error) bool { return !errors.Is(err, monitor.ErrUnknownOutcome) }
 
 // pauseFailover has an operator pause a primary for maintenance, which often means that it ends. Sentinels restart too.
 func (f *Fleet) pauseFailover(t target) {
@@ -47,7 +47,7 @@ func (f *Fleet) pauseFailover(t target) {
 	f.request(t.n, func(req uint64) monitor.Event {
 		return monitor.PauseFailover{Req: req, Name: name(t.p), For: span, Reason: "maintenance"}
 	}, func(err error) {
-		if settledBy(err) {
+		if isConclusive(err) {
 			h.open--
 		}
 		if err == nil {
@@ -71,7 +71,8 @@ func (f *Fleet) resume(n *node, p int, then func(err error)) {
 	h.begin()
 	command := func(req uint64) monitor.Event { return monitor.ResumeFailover{Req: req, Name: name(p)} }
 	f.request(n, command, func(err error) {
-		if h.spent = nil; settledBy(err) {
+		h.spent = nil
+		if isConclusive(err) {
 			h.open--
 		}
 		then(err)
@@ -81,7 +82,8 @@ func (f *Fleet) resume(n *node, p int, then func(err error)) {
 // resumeEverywhere asks one sentinel after the other, until one says OK.
 func (f *Fleet) resumeEverywhere(p int) {
 	h, n, done := f.check.control.hold(name(p)), f.Nodes[f.Rand.IntN(len(f.Nodes))], false
-	if pauses := h.pauses; n.Alive() {
+	pauses := h.pauses
+	if n.Alive() {
 		f.resume(n, p, func(err error) {
 			if done = err == nil; done && pauses == h.pauses {
 				h.mayLast = f.Now

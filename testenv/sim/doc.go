@@ -33,6 +33,12 @@
 //	stray-order            strict: REPLICAOF or FAILOVER by hand                 nothing-lost, writes-resume
 //	primary-unseen         strict: only the sentinels are cut off from it        fresh-values
 //	forced-failover        strict: FAILOVER FORCE, also while servers are away   nothing-lost, writes-resume
+//	folder-copied          strict: replicas are seeded from the primary's folder  nothing-lost, fresh-values
+//	disk-restored          strict: disks return from snapshots after a power cut  nothing-lost, fresh-values
+//	begun-anew             strict: all machines but one that is cut off are new  nothing-lost, losses-told
+//	torn-file              strict: a power cut leaves half a command, or zeros   writes-resume
+//	command-fails          strict: on one replica or all                         nothing-lost, writes-resume
+//	slow-link              strict: a replica's link has little bandwidth         writes-resume
 //	sentinel-killed        what was not written is lost                          equal-ledgers, one-answer
 //	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
 //	sentinel-disconnected  its connections to the others break                   one-answer
@@ -81,7 +87,9 @@
 //	equal-ledgers   equal indexes of a group's log give equal ledgers, also after a restart or a snapshot
 //	applied-once    no proposal is applied twice
 //	one-group       sentinels form one, of as many as are expected, and another only after it is dissolved or
-//	                replaced; a replaced group decides nothing more; no sentinel pledges itself again and again
+//	                replaced; a survivor replaces it only if half of its voters are destroyed, or some are and a long
+//	                silent minority makes up the half; a replaced group decides nothing more; no sentinel pledges
+//	                itself again and again
 //	has-leader      a connected majority of the voters has one within 5 s
 //	fresh-reads     what the group confirms has all that was applied anywhere when it was asked
 //	caught-up       a sentinel proposes nothing before it has all that was agreed before its start
@@ -116,11 +124,14 @@
 //	no-false-crash  with crash-after, a primary whose process lives is still found down only after down-after
 //	one-answer      once all is mended, the sentinels are the voters of one group and name one primary, which all
 //	                servers follow and copy
-//	nothing-lost    strict: an acknowledged write builds on every value that a client has written or read before
+//	nothing-lost    strict: an acknowledged write builds on every value that a client has written or read before,
+//	                and no server gives up such a value for a copy that lacks it
 //	fresh-values    strict: a read returns the last of these or a later one, so it is neither stale nor undoes another
-//	losses-told     strict: HISTORY warns if crashes took every copy of a value, and not where no server lost any
+//	losses-told     strict: HISTORY warns if crashes took every copy of a value, and not where no server lost any;
+//	                CKQUORUM names a replica that keeps another history
 //	writes-resume   strict: they do once all is mended, and after one last fault that must need no operator: the
-//	                primary or a replica dies, the group forms again, the power fails, or the sentinels end
+//	                primary or a replica dies, the group forms again, the power fails, or the sentinels end. The
+//	                primary may die while the best replica is on a slow link, and the power fail after one was retired
 //
 // For each, testenv/mutants has a fault in the product that this very check has to find.
 //
@@ -130,7 +141,8 @@
 // mode. best-candidate compares only servers that have not changed in the last 2.5 s, and not across a restart of the
 // primary; in strict mode, only those whose last record is a second old. A sentinel that gets REMOVE before it has its
 // group's state casts no vote, like a stock one that watches nothing. Beyond that, these are all the situations in
-// which a check lets a violation pass. A run prints in how many seeds each was needed.
+// which a check lets a violation pass. A run prints in how many seeds each was needed, and -deny takes any away. None
+// excuses the loss of an acknowledged write unless FORCE was used or every copy was destroyed.
 //
 //	data-gone         no-stall: no candidate holds the primary's data; stock would promote one and lose it
 //	unproven-copy     no-stall, best-candidate: the replica has the data, but names no history that the group could
@@ -144,16 +156,16 @@
 //	order-refused     best-candidate: the better replica has refused the sentinels within the last minute
 //	never-heard       best-candidate: the group has never seen the primary, so whatever names it passes, as with stock
 //	operators-pick    best-candidate: somebody has made the chosen replica a primary already
-//	one-round-trip    one-authority: both began within 100 ms, before either could ask the other; epochs settle it
+//	one-round-trip    one-authority: both began within 100 ms, before either could ask the other; epochs decide it
 //	outcome-lost      one-authority: the first lost its majority or its process before it could announce the result
 //	first-pick-down   one-authority: the later one cannot reach the server that the first has promoted, or that server
 //	                  lacks the primary's data
 //	booted-apart      one-group: the settings let a minority form a group, and it had not met the other one
 //	split-at-boot     one-answer: groups that booted apart have promoted different servers in the same epoch. Stock
-//	                  sentinels never settle that either; an operator has to pick one. So it is if the group that stays
+//	                  sentinels never resolve that either; an operator has to pick one. So it is if the group that stays
 //	                  has a primary that never was in the other's strict sets. old-answers: the groups have yet to merge
 //	split-by-stock    agreed-answers: stock sentinels have promoted two servers in one epoch, and ours began with their
-//	                  files. Each keeps its address until the conflict is settled
+//	                  files. Each keeps its address until the conflict is resolved
 //	reused-address    fleets-apart: a new replica at an address that the other fleet knows may be claimed by it,
 //	                  as by stock sentinels
 //	guest-group       one-group: it was formed with a guest, and is not the fleet's
@@ -163,20 +175,23 @@
 //	beside-stock      late-writes: stock sentinels may be about to promote that server, so ours leave it to them
 //	forgotten         late-writes: the server shows another history, and it or a replica of it is unknown to the
 //	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
-//	no-spare          writes-resume: the faults have left a strict fleet only min-sync-replicas direct replicas, as
-//	                  one was replaced by a foreign server or hangs on another replica. It cannot bear another loss.
-//	                  Or it has fewer, as the others do not follow and no sentinel knows them any more
 //	voided-by-force   nothing-lost, fresh-values: an operator has forced a claim, and a server that it passed over made
 //	                  the promise or still serves
-//	unknown-keeper    nothing-lost, fresh-values: more than min-sync-replicas servers have lost the value, and the
-//	                  sentinel that then claims the set, being new or reset, knows none of those that still have it
-//	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. It is no
-//	                  member of the last set or has restarted, or the group has yet to claim the set
+//	forked            fresh-values: a group serves without a value that is kept only on servers which its claim could
+//	                  not wait for: unknown to it, away and outside its last set, or with priority 0. They must keep it
+//	history-chosen    one-answer: a replica has kept writes that its primary lacks, and an operator uses FORCE
+//	loss-unseen       losses-told: every copy is gone without a trace: to snapshots that kept their data ids, or
+//	                  together with all that a sentinel or server knew of any set
+//	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. The
+//	                  newest record on any server does not name its process or is another group's, a server has pledged
+//	                  to a later claim, or it was left out of the next set while it was silent or out of reach
 //	held-back         no-stall: a pause or the budget may stand, by what the operator was answered and has seen
 //	clock-jumped      pause-holds, budget-holds, no-stall: a wall clock is wrong. A sentinel that starts takes the age
 //	                  of a pause or a promotion from it
 //	rejected-alone    no-false-crash: a firewall refuses the sentinel, and no replica in its view has kept its link
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
+//	replica-cycle     one-answer: the primary and a replica follow each other, until an operator promotes one
+//	primary-unknown   one-answer: all sentinels were given a replica, until an operator gives them its primary
 //
 // # Situations
 //

@@ -32,18 +32,21 @@ const (
 	clockJumped    exemption = "clock-jumped"
 	rejectedAlone  exemption = "rejected-alone"
 	rescued        exemption = "rescued"
-	noSpare        exemption = "no-spare"
+	replicaCycle   exemption = "replica-cycle"
+	primaryUnknown exemption = "primary-unknown"
 	voidedByForce  exemption = "voided-by-force"
 	notInSync      exemption = "not-in-sync"
-	unknownKeeper  exemption = "unknown-keeper"
+	forked         exemption = "forked"
+	historyChosen  exemption = "history-chosen"
+	lossUnseen     exemption = "loss-unseen"
 )
 
 var exemptions = []exemption{
 	heldBack, clockJumped, rejectedAlone,
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
-	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, noSpare, voidedByForce, notInSync,
-	unknownKeeper,
+	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, replicaCycle, primaryUnknown, voidedByForce, notInSync,
+	forked, historyChosen, lossUnseen,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

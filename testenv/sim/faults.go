@@ -42,6 +42,12 @@ var faults = []fault{
 	{"stray-order", 8, false, (*Fleet).strayOrder},
 	{"primary-unseen", 8, false, (*Fleet).hidePrimary},
 	{"forced-failover", 6, false, (*Fleet).forceFailover},
+	{"folder-copied", 6, false, (*Fleet).seedReplicas},
+	{"disk-restored", 6, false, (*Fleet).restoreDisks},
+	{"begun-anew", 3, false, (*Fleet).beginAnew},
+	{"torn-file", 4, false, (*Fleet).tearFiles},
+	{"command-fails", 6, false, (*Fleet).failCommand},
+	{"slow-link", 6, false, (*Fleet).slowLink},
 
 	{"sentinel-killed", 8, true, (*Fleet).killSentinel},
 	{"sentinel-stopped", 4, true, (*Fleet).stopSentinel},
@@ -116,7 +122,8 @@ func (f *Fleet) draw(early bool) *fault {
 	}
 	k := f.Rand.IntN(sum)
 	for i := range faults {
-		if k -= weight(&faults[i]); k < 0 {
+		k -= weight(&faults[i])
+		if k < 0 {
 			return &faults[i]
 		}
 	}

@@ -25,7 +25,7 @@ func atoi(s string) int {
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// moment is how often replication gets on.
+// moment is how often replication advances.
 const moment = 5 * time.Millisecond
 
 // Shape is how a fleet is built.
@@ -72,6 +72,7 @@ type Fleet struct {
 	busy     bool            // the operator is, with more than one of them
 	visitors map[string]bool // the myids of all guests that there have been
 	tidied   time.Duration   // when the operator last had the sentinels forget those that are gone
+	unforked time.Duration   // when the operator last saw no replica that keeps another history
 	ghosts   int
 	replaced bool // a sentinel has lost its log or was removed, or a guest has come: votes may be with those that are gone
 }

@@ -76,8 +76,8 @@ func (n *node) mayWait(d *deposed, s *server) exemption {
 	return forgotten.when(!sameHistory && (removed || unknown(s) || slices.ContainsFunc(s.replicas, unknown)))
 }
 
-// served tells whether a sentinel reaches a leader, by way of one other at most, that gets on and reaches a majority.
-// While votes change hands a majority of the old ones is needed, too.
+// served tells whether a sentinel reaches a leader, by way of one other at most, that makes progress and reaches a
+// majority. While votes change hands a majority of the old ones is needed, too.
 func (f *Fleet) served(n *node) bool {
 	l := f.sentinel(n.status().Leader)
 	if l == nil || !f.fit(n) || !f.fit(l) || !n.status().InContact || !l.status().Leading || l.status().Changing {

@@ -94,3 +94,15 @@ func (c *checker) apart() {
 		}
 	}
 }
+
+// reclaim has the neighbour forget an address that its sentinels have taken back, and starts an empty server there.
+func (f *Fleet) reclaim(s *server) {
+	f.check.failUnless(fleetsApart, reusedAddress, "%s is lost to the other fleet", s.addr())
+	s.kill()
+	f.Run(5 * time.Second)
+	for _, n := range f.other.Nodes {
+		n.reset(name(0))
+	}
+	f.Run(time.Second)
+	s.start(withNone)
+}

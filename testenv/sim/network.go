@@ -11,7 +11,7 @@ import (
 type place interface {
 	addr() string
 	running() bool // its process is there
-	stopped() bool // and does not get on
+	stopped() bool // suspended, as by SIGSTOP
 	// serve executes a command, or a transaction, that comes from another place.
 	serve(by place, commands [][]string) reply
 	// accept keeps a connection to it that is made.

@@ -241,10 +241,7 @@ func (n *node) effects(e core.Effects) {
 	}
 	for _, ev := range e.Events {
 		if ev.Kind == core.EventRefounded {
-			if !n.check.stranded && f.lost == 0 {
-				n.check.fail(oneGroup, "%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
-			}
-			n.check.stranded, n.check.founder, n.check.founded = false, n, f.Now
+			n.check.recovered(n)
 		}
 		if ev.Kind == core.EventPledged {
 			n.check.pledged(n)
@@ -276,7 +273,8 @@ func (n *node) stand() {
 	if !n.caught && !n.catching && st.InContact {
 		n.catching = true
 		n.confirm(func(err error) {
-			if n.catching = false; err == nil {
+			n.catching = false
+			if err == nil {
 				n.restore()
 				n.caught = true
 				n.stand()
@@ -385,7 +383,8 @@ func (n *node) carry(actions []monitor.Action) {
 			n.World.After(n.World.Between(100*time.Millisecond, 12*time.Second), n.thaw)
 			return
 		}
-		if n.act(a); !n.Up {
+		n.act(a)
+		if !n.Up {
 			return
 		}
 	}

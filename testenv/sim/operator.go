@@ -179,7 +179,7 @@ func (f *Fleet) Mend() {
 		n.thaw()
 		f.revive(n)
 	}
-	f.tidied = f.Now
+	f.tidied, f.unforked = f.Now, f.Now
 	f.tend(f.Now)
 	if f.Shape.controlled() {
 		f.keepResumed()
@@ -224,6 +224,7 @@ func (f *Fleet) pointAtPrimary(p int) {
 	}
 	if next, _ := f.Net.places[s.primary].(*server); next != nil && next.primary == s.addr() {
 		f.Logf("%s and %s follow each other, and an operator ends that", s.addr(), next.addr())
+		f.check.failUnless(oneAnswer, replicaCycle, "%s and %s follow each other", s.addr(), next.addr())
 		s.promote()
 		return
 	}
@@ -232,6 +233,7 @@ func (f *Fleet) pointAtPrimary(p int) {
 	if slices.ContainsFunc(f.Nodes, func(n *node) bool { return slices.ContainsFunc(n.saved.Primaries, knows) }) {
 		return
 	}
+	f.check.failUnless(oneAnswer, primaryUnknown, "no sentinel knows the primary %s", to)
 	f.Logf("every sentinel is told that %s is at %s", name(p), to)
 	f.tidied = f.Now
 	note(f.check.addresses, name(p), to, f.check.addresses[name(p)][to])
@@ -260,6 +262,7 @@ func (f *Fleet) tend(led time.Duration) {
 			f.pointAtPrimary(p)
 		}
 	}
+	f.chooseHistory()
 	switch {
 	case f.busy || f.leader() != nil:
 		led = f.Now
@@ -268,7 +271,7 @@ func (f *Fleet) tend(led time.Duration) {
 			f.check.fail(hasLeader, "there is no leader, and nothing that is lost explains it")
 			return
 		}
-		f.check.exempted[rescued] = true
+		f.check.failUnless(oneAnswer, rescued, "no group can form without an operator")
 		f.busy = true
 		f.force(f.bound(), nil)
 	}

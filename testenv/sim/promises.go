@@ -44,16 +44,11 @@ type heldReply struct {
 }
 
 // claimed notes a claim that was agreed, and the sentinel that made it.
-func (p *promises) claimed(c *ledger.Canvass, by *node) {
-	if c.Forced {
+func (p *promises) claimed(agreed *ledger.Sync, by *node) {
+	if c := agreed.Claim; c.Forced {
 		p.forced = append(p.forced, c.Number.Next())
 	}
-	known := func(s *server) bool { return by == nil || by.mon == nil || by.watches(name(0), s.addr()) }
-	for _, e := range p.effects {
-		if e.losses > p.check.f.Shape.MinSync && len(e.keepers) > 0 && !slices.ContainsFunc(e.keepers, known) {
-			e.overlooked = true
-		}
-	}
+	p.noteMissed(by, agreed)
 }
 
 // issued notes a set that was agreed.
@@ -87,7 +82,7 @@ func (p *promises) answered(s *server, r heldReply) {
 		p.acknowledged, p.writtenAt = p.acknowledged+1, s.w.Now
 	}
 	list := p.made[r.key]
-	stands := func(m *promise) bool { return !m.proof.excused && !m.proof.overlooked && p.binds(m.proof) }
+	stands := func(m *promise) bool { return !m.proof.excused && p.binds(m.proof) }
 	if n := len(list) - 1; r.value == nil || n >= 0 && stands(list[n]) && list[n].value.has(r.value) {
 		return
 	}
@@ -95,7 +90,7 @@ func (p *promises) answered(s *server, r heldReply) {
 	if s.strict.record.depth > r.value.depth {
 		next.proof = s.strict.record
 	}
-	next.proof.excused, next.proof.overlooked = false, false
+	next.proof.excused, next.proof.proves = false, append(next.proof.proves, next)
 	p.made[r.key] = append(list, next)
 }
 
@@ -110,17 +105,17 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 			p.check.failUnless(nothingLost, voidedByForce, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 			m.void = !p.binds(m.proof)
 			continue
-		case m.proof.overlooked:
-			p.check.failUnless(nothingLost, unknownKeeper, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
-			m.void = true
-			continue
+		case apart(m.proof, r.saw): // the promise stands for the servers that have the value
+			p.check.failUnless(freshValues, forked, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 		case !m.proof.excused && !r.write:
 			p.check.fail(freshValues, "%s answers a read without the value of %.3f", s.addr(), m.at.Seconds())
 		case !m.proof.excused:
 			p.check.fail(nothingLost, "%s acknowledges a write, and lacks the value of %.3f", s.addr(), m.at.Seconds())
 		default:
-			if m.void = true; p.doubtedAt < m.at {
-				p.check.fail(lossesTold, "the value of %.3f is lost with all its copies, and HISTORY is silent", m.at.Seconds())
+			m.void = true
+			if p.doubtedAt < m.at {
+				p.check.failUnless(lossesTold, lossUnseen.when(m.proof.restored || m.proof.traceless),
+					"the value of %.3f is lost with all its copies, and HISTORY is silent", m.at.Seconds())
 			}
 			continue
 		}
@@ -129,7 +124,7 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 }
 
 // restarted notes what a server has lost with its process.
-func (p *promises) restarted(s *server) {
+func (p *promises) restarted(s *server, hidesLoss bool) {
 	kept := map[*effect]bool{}
 	for e := s.last; e != nil; e = e.prev {
 		kept[e] = true
@@ -137,6 +132,7 @@ func (p *promises) restarted(s *server) {
 	for _, e := range p.effects {
 		if n := slices.Index(e.keepers, s); n >= 0 && !kept[e] {
 			e.keepers, e.losses = slices.Delete(e.keepers, n, n+1), e.losses+1
+			e.restored = e.restored || hidesLoss
 			e.excused = e.excused || len(e.keepers) == 0 && e.losses > s.minSync
 		}
 	}

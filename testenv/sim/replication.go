@@ -50,7 +50,8 @@ func (s *server) snapshot() snapshot {
 	second, upTo := h.Second()
 	c := snapshot{data: s.data, head: replica.Opened{Lost: s.size == 0 || s.reborn, SecondID: second, SecondOffset: upTo}}
 	c.head.HasSet = s.last.place().Promised()
-	if c.made = s.unix(); s.aware {
+	c.made = s.unix()
+	if s.aware {
 		c.head.Unplaced = s.unplaced
 	}
 	if h.Active() {
@@ -60,7 +61,7 @@ func (s *server) snapshot() snapshot {
 	return c
 }
 
-// replicate is what replication does in a moment: writes go into a primary, and replicas in reach get on.
+// replicate is what replication does in a moment: writes go into a primary, and replicas in reach catch up.
 func (s *server) replicate() {
 	if !s.up || s.frozen {
 		return
@@ -73,7 +74,8 @@ func (s *server) replicate() {
 		s.keepUp()
 		return
 	}
-	if writable := s.w.Now >= s.pausedUntil && s.failover.State() == primary.NoFailover; s.strict != nil {
+	writable := s.w.Now >= s.pausedUntil && s.failover.State() == primary.NoFailover
+	if s.strict != nil {
 		s.serveStrictly(writable)
 	} else if writable {
 		b := make([]byte, s.w.Rand.IntN(50))
@@ -108,6 +110,9 @@ func (s *server) feed(ev primary.Event) {
 		case primary.Await:
 			r := of(a.F)
 			r.copy, r.reader = s.making, h.Read(a.Copy.Offset)
+			if r.slow() || r.large {
+				r.arrives = s.w.Now + slowCopy
+			}
 			r.step(replica.Answered{Verdict: replica.FullCopy, Place: r.copy.at})
 		case primary.SendFile:
 			of(a.F).copied = true
@@ -133,13 +138,15 @@ func (s *server) synchronize(r *server) {
 	r.follower = &primary.Follower{Name: r.addr(), Replica: &session.Replica{
 		State: session.ReplicaWaitStart, EOF: true, PSync2: true, Version: 0x090100,
 	}}
-	if r.from, s.replicas = s.history, append(s.replicas, r); r.strict != nil {
+	r.from, s.replicas = s.history, append(s.replicas, r)
+	if r.strict != nil {
 		r.strict.source = s.strict
 	}
 	if r.replica.Resumes() && h.Can(r.history.ID(), r.history.Offset()+1) == repl.Continue {
 		r.follower.State, r.reader = session.ReplicaOnline, h.Read(r.history.Offset())
 		s.feed(primary.Resumed{F: r.follower})
-		if r.step(replica.Answered{Verdict: replica.GoOn, Place: replica.Place{ID: h.ID()}}); r.from != nil {
+		r.step(replica.Answered{Verdict: replica.GoOn, Place: replica.Place{ID: h.ID()}})
+		if r.from != nil {
 			r.stream()
 		}
 		return
@@ -190,17 +197,23 @@ func (s *server) keepUp() {
 	switch {
 	case s.from == nil && s.w.Now < s.retryAt:
 	case s.from == nil:
-		if s.step(replica.Dialing{}); there {
+		s.step(replica.Dialing{})
+		if there {
 			p.synchronize(s)
 		} else {
 			s.hangUp()
 		}
+	case s.linkUp && s.strict != nil && s.strict.void:
+		if s.strict.repairs.Begin(s.w.Now, true) {
+			s.leave(replica.Lost{Followed: true, Corrupt: true})
+		}
 	case s.linkUp && s.orphaned():
-		if !s.read() {
+		if s.slow() || !s.read() { // what a slow link has not carried ends with the primary
 			s.hangUp()
 		}
 	case !there || p.history != s.from:
 		s.hangUp()
+	case s.w.Now < s.arrives:
 	case s.copied:
 		s.load(p)
 	case s.linkUp:
@@ -219,18 +232,22 @@ func (s *server) orphaned() bool {
 // load puts a copy in the place of the data, unless that is refused.
 func (s *server) load(p *server) {
 	s.copied = false
-	if s.step(s.copy.head); s.from == nil {
+	s.step(s.copy.head)
+	if s.from == nil {
 		return
 	}
 	if s.strict != nil && !s.strict.rules.Welcomes(s.copy.last.place(), s.last.place()) {
-		s.w.Logf("%s refuses the older copy of %s", s.addr(), p.addr())
-		s.hangUp()
+		s.w.Logf("%s refuses the copy of %s", s.addr(), p.addr())
+		s.refuseCopy()
 		return
 	}
+	s.check.promises.givesUp(s, s.copy.last)
 	s.step(replica.Cleared{})
 	s.dropReplicas()
-	if s.data, s.reborn, s.unplaced = s.copy.data, false, 0; s.strict != nil {
+	s.data, s.reborn, s.unplaced = s.copy.data, false, 0
+	if s.strict != nil {
 		s.hold(s.last)
+		s.strict.void = false
 	}
 	s.changes, s.sizes = s.changes+1, [2]uint64{}
 	s.step(replica.Copied{})
@@ -243,7 +260,8 @@ func (s *server) load(p *server) {
 func (s *server) stream() {
 	s.step(replica.Streams{})
 	s.step(replica.CaughtUp{})
-	if s.linkUp, s.linked, s.linkedAt = true, true, s.w.Now; s.strict != nil {
+	s.linkUp, s.linked, s.linkedAt = true, true, s.w.Now
+	if s.strict != nil {
 		s.acknowledge(s.strict.source)
 	}
 	s.noteSource()
@@ -280,8 +298,10 @@ func (s *server) take(n int) {
 }
 
 // hangUp ends the connection to the primary, or the try to make one.
-func (s *server) hangUp() {
-	lost := replica.Lost{Followed: s.linkUp}
+func (s *server) hangUp() { s.leave(replica.Lost{Followed: s.linkUp}) }
+
+func (s *server) leave(lost replica.Lost) {
+	s.arrives = 0
 	if s.linkUp {
 		s.linkUp, s.linkSince = false, s.w.Now
 	}
@@ -290,8 +310,9 @@ func (s *server) hangUp() {
 	}
 	if p, _ := s.n.places[s.primary].(*server); s.from != nil && p.history == s.from {
 		p.replicas = slices.DeleteFunc(p.replicas, func(r *server) bool { return r == s })
-		if p.feed(primary.Gone{F: s.follower}); p.strict != nil && s.n.both(s.addr(), p.addr()) && !p.frozen {
-			p.strict.rules.HungUp(s.runID)
+		p.feed(primary.Gone{F: s.follower})
+		if p.strict != nil && s.n.both(s.addr(), p.addr()) && !p.frozen {
+			p.strict.rules.HungUp(s.run())
 		}
 	}
 	s.from, s.reader, s.copied = nil, nil, false
@@ -339,12 +360,15 @@ func (s *server) promote() {
 		return
 	}
 	// An order that comes within a millisecond of the primary's end was sent before it.
-	if s.cut = 0; s.linkUp && s.orphaned() && s.w.Now-s.n.places[s.primary].(*server).endedAt > time.Millisecond {
+	s.cut = 0
+	if s.linkUp && s.orphaned() && s.w.Now-s.n.places[s.primary].(*server).endedAt > time.Millisecond {
 		s.cut, _ = s.reader.Behind()
 	}
 	s.hangUp()
-	if s.primary, s.changedAt = "", s.w.Now; s.strict != nil {
+	s.primary, s.changedAt = "", s.w.Now
+	if s.strict != nil {
 		s.strict.rules.Promote()
+		s.strict.void = false
 	}
 	s.history.Shift()
 	s.dropReplicas()

@@ -58,7 +58,7 @@ func (s *server) decide(ev persist.Event) {
 		switch a := a.(type) {
 		case persist.Save:
 			s.beginSnapshot(nil)
-		case persist.Settle:
+		case persist.DeductSaved:
 			s.changes -= a.Changes
 		}
 	}
@@ -101,7 +101,8 @@ func (c *checker) saves(s *server) {
 	if s.failed {
 		limit = 6 * time.Second
 	}
-	if s.unsaved += saveTick; s.unsaved > limit {
+	s.unsaved += saveTick
+	if s.unsaved > limit {
 		c.fail(savesInTime, "%s has had changes for %v, and does not save them", s.addr(), s.unsaved)
 	}
 }

@@ -74,6 +74,12 @@ type server struct {
 
 	minSync int            // min-sync-replicas
 	strict  *strictProcess // nil without that
+	folder  *folder        // for withFolder
+	logEnd  []byte         // how a power cut has left the append-only file; nil if it is whole
+
+	slowTill time.Duration // its link to a primary has little bandwidth until then
+	large    bool          // a full copy takes as long as over such a link
+	arrives  time.Duration // when the copy or the next command has come over that
 
 	conns []*conn
 	check *checker
@@ -92,27 +98,37 @@ func hex(w *virtual.World) string {
 type restart uint8
 
 const (
-	withAll   restart = iota // what it had when it ended
-	withNone                 // nothing
-	withOld                  // the file that it saved last
-	withoutID                // what it had, without its place in a history: stock's append-only file
+	withAll    restart = iota // what it had when it ended
+	withNone                  // nothing
+	withOld                   // the file that it saved last
+	withoutID                 // what it had, without its place in a history: stock's append-only file
+	withFolder                // a copy of its own or another server's files
 )
 
 func (r restart) String() string {
-	return [...]string{"with its data", "empty", "with an older file", "without its place in the history"}[r]
+	return [...]string{
+		"with its data", "empty", "with an older file", "without its place in the history", "with a copied folder",
+	}[r]
 }
 
 // start begins the process. A primary begins a new history, which goes on from the old one where that is known.
 func (s *server) start(how restart) {
+	if how == withAll && s.logEnd != nil && !s.loadsLog() {
+		return
+	}
+	s.logEnd = nil
 	found := snapshot{data: data{origin: hex(s.w)}}
 	switch how {
 	case withNone:
 	case withAll:
-		if found = s.snapshot(); s.strict != nil && s.logs {
+		found = s.snapshot()
+		if s.strict != nil && s.logs {
 			found = s.strict.file
 		}
 	case withOld:
 		found = s.saved
+	case withFolder:
+		found = s.folder.file
 	case withoutID:
 		found.data = s.data
 	}
@@ -123,7 +139,8 @@ func (s *server) start(how restart) {
 	s.sizes = [2]uint64{}
 	s.data, s.loaded, s.reborn = found.data, found.size, found.size == 0
 	s.history = repl.New(repl.NewID(), backlogBytes)
-	if s.unplaced = 0; found.at.ID == "" && !s.logs {
+	s.unplaced = 0
+	if found.at.ID == "" && !s.logs {
 		s.unplaced = found.made
 	}
 	if found.at.ID != "" {
@@ -131,7 +148,8 @@ func (s *server) start(how restart) {
 	}
 	if s.primary != "" {
 		s.replica = replica.New(s.primary, s.history.Active())
-		if s.history.SetSource(found.source); found.source.Primary == repl.Fingerprint(s.primary) {
+		s.history.SetSource(found.source)
+		if found.source.Primary == repl.Fingerprint(s.primary) {
 			s.replica = replica.Restarted(s.primary)
 		}
 	}

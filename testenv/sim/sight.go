@@ -45,6 +45,7 @@ func (c *checker) observe() {
 				v.since = now + lookEvery
 			}
 		}
+		n.NoteStall(n.status())
 		if n.Stopped {
 			n.stoppedAt = now
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"os"
+	"path/filepath"
 	"regexp"
 	"runtime/debug"
 	"slices"
@@ -88,7 +89,8 @@ func (f *Fleet) live() error {
 	settled := f.Until(3*time.Minute, func() bool {
 		for p := range f.Shape.Primaries {
 			ok, missing := f.Settled(p)
-			if why = missing; !ok {
+			why = missing
+			if !ok {
 				return false
 			}
 		}
@@ -111,6 +113,9 @@ func (f *Fleet) live() error {
 // mended, the fleet has to come to one answer.
 func TestSeeds(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a fleet keeps little, and makes much garbage
+	if *deny != "" && !slices.Contains(exemptions, exemption(*deny)) {
+		t.Fatalf("no exemption has the name %s", *deny)
+	}
 	promotions, seized, late, forced, able, acknowledged := 0, 0, 0, 0, 0, 0
 	happened, exempted := map[string]int{}, map[exemption]int{}
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
@@ -189,6 +194,17 @@ func TestTableNamesEveryExemption(t *testing.T) {
 	for _, e := range have {
 		if !slices.Contains(exemptions, exemption(e)) {
 			t.Errorf("a run does not count %s", e)
+		}
+	}
+}
+
+// TestNoExemptionBypassesDeny holds that only failUnless notes the use of one.
+func TestNoExemptionBypassesDeny(t *testing.T) {
+	files, _ := filepath.Glob("*.go") // the pattern is valid
+	assigns := regexp.MustCompile(`(?m)^\t+[^\t\n=(]*\.exempted\[.*= `)
+	for _, file := range files {
+		if notes := assigns.MatchString(read(t, file)); notes != (file == "exemptions.go") {
+			t.Errorf("%s notes an exemption: %t", file, notes)
 		}
 	}
 }

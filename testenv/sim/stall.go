@@ -61,7 +61,7 @@ func (c *checker) stalled(n *node, p int) {
 		c.able++
 	}
 	e := cmp.Or(c.undecidable(n, s), c.unpromotable(n, name(p), candidates), c.control.excuse(name(p)))
-	if e != noExemption {
+	if e != noExemption && e != c.denied {
 		s.excuse = e
 	} else {
 		s.owed += lookEvery
@@ -82,7 +82,7 @@ func (c *checker) unpromotable(n *node, name string, candidates []*server) exemp
 		if !c.data[name][s.origin] || s.size == 0 {
 			continue
 		}
-		if s.strict != nil && !c.inSync(n, name, s) {
+		if s.strict != nil && !c.inSync(n, s) {
 			e = notInSync
 			continue
 		}
@@ -104,7 +104,8 @@ func (c *checker) undecidable(n *node, s *stall) exemption {
 		if !o.Alive() || !f.fit(o) || !f.Net.both(n.addr(), o.addr()) {
 			continue
 		}
-		if reached = append(reached, o); o.group() == n.group() && f.hasMajority(o) {
+		reached = append(reached, o)
+		if o.group() == n.group() && f.hasMajority(o) {
 			return noExemption
 		}
 	}

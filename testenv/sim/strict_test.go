@@ -36,7 +36,8 @@ func TestFormerPrimaryKnowsWhileItIsNamed(t *testing.T) {
 	if f.answer(stale, 0) == old.addr() {
 		t.Errorf("at %v a sentinel names %s, which serves as a replica", f.Now, old.addr())
 	}
-	if f.Run(10 * time.Second); slices.ContainsFunc(f.Servers, named) {
+	f.Run(10 * time.Second)
+	if slices.ContainsFunc(f.Servers, named) {
 		t.Error("a replica refuses readers, and no sentinel names it")
 	}
 }

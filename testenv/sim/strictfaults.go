@@ -10,7 +10,10 @@ import (
 )
 
 // strictFaults happen to strict fleets alone.
-var strictFaults = []string{"blackout", "stray-order", "primary-unseen", "forced-failover"}
+var strictFaults = []string{
+	"blackout", "stray-order", "primary-unseen", "forced-failover", "folder-copied", "disk-restored", "begun-anew",
+	"torn-file", "command-fails", "slow-link",
+}
 
 // anyFile is what a restart may find.
 func (f *Fleet) anyFile() restart {
@@ -99,64 +102,79 @@ func (f *Fleet) writesFlow(after string, within time.Duration) *server {
 	return f.Servers[max(0, slices.IndexFunc(f.Servers, serves))]
 }
 
-// hasSpareServer reports whether some primary has more direct replicas than min-sync-replicas.
-func (f *Fleet) hasSpareServer() bool {
-	replicas := map[string]int{} // by the address of their primary
+// reattach has the operator point the servers that no sentinel knows at the primary, so that the fleet has all of its
+// replicas again.
+func (f *Fleet) reattach() {
+	at := f.check.now[name(0)].String()
 	for _, s := range f.Servers {
-		if s.up && s.primary != "" && s.minSync > 0 {
-			if replicas[s.primary]++; replicas[s.primary] > s.minSync {
-				return true
+		if s.addr() != at && s.primary != at && !f.known(0, s.addr()) {
+			if s.reused {
+				f.reclaim(s)
 			}
+			f.Logf("%s is known to no sentinel, and follows %s, says an operator", s.addr(), at)
+			s.follow(at)
 		}
 	}
-	return false
+}
+
+// allCopy reports whether all servers are linked to one primary, which the sentinels name.
+func (f *Fleet) allCopy() bool {
+	f.reattach()
+	settled, _ := f.Settled(0)
+	return settled && f.whole()
+}
+
+// cutAllPower ends all servers and sentinels for a moment.
+func (f *Fleet) cutAllPower() {
+	f.Logf("everything loses power")
+	for _, s := range f.Servers {
+		f.killServer(s, f.Between(0, syncset.Lease), map[bool]restart{true: withAll, false: withOld}[s.logs])
+	}
+	for _, n := range f.Nodes {
+		f.killSentinel(target{n: n, away: f.Between(0, syncset.Lease)})
+	}
 }
 
 // lastFault has one of the faults that need no operator happen to a strict fleet at peace.
 func (f *Fleet) lastFault() {
 	const calm, regroup = 12 * time.Second, 30 * time.Second        // calm is enough for every server to join the set
 	f.Until(time.Minute, func() bool { return len(f.guests) == 0 }) // two groups at once may stall a failover
-	lostSight := func(s *server) bool {
-		at := f.check.now[name(0)].String()
-		return s.addr() != at && s.primary != at && !f.known(0, s.addr())
-	}
-	if len(slices.DeleteFunc(slices.Clone(f.Servers), lostSight)) <= f.Shape.MinSync {
-		f.check.failUnless(writesResume, noSpare, "the sentinels know too few servers for a set")
-		return
+	if !f.Until(3*time.Minute, f.allCopy) {
+		_, why := f.Settled(0)
+		f.check.fail(oneAnswer, "no peace three minutes after all servers were pointed at the primary: %s", why)
 	}
 	f.writesFlow("the faults", regroup)
 	f.Run(calm)
 	f.Until(regroup, func() bool { return !f.anyNode((*node).tilted) })
 	primary, doubted := f.writesFlow("the calm", syncset.Lease), f.check.promises.doubtedAt
 	kill := func(s *server, within time.Duration) {
-		if !f.hasSpareServer() {
-			f.check.failUnless(writesResume, noSpare, "too few servers would be left without %s", s.addr())
-			return
-		}
 		f.Logf("%s is gone for ever", s.addr())
 		s.kill()
 		f.writesFlow("the end of "+s.addr(), within)
 	}
 	failover := max(f.Shape.DownAfter, syncset.Lease) + 2*time.Second
-	switch f.Rand.IntN(5) {
+	replica := f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)]
+	switch f.Rand.IntN(6) {
 	case 0:
+		if f.Chance(2) {
+			f.favourSlowReplica(replica, primary)
+		}
 		kill(primary, failover)
 	case 1:
-		kill(f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)], 3*syncset.Lease/2)
+		kill(replica, 3*syncset.Lease/2)
 	case 2:
 		f.reform()
 		f.Until(regroup, f.whole)
 		f.Run(calm)
 		kill(f.writesFlow("the group has formed again", syncset.Lease), failover)
+	case 5:
+		f.retire(replica, primary)
+		f.Run(calm)
+		fallthrough
 	case 3:
-		f.Logf("everything loses power")
-		for _, s := range f.Servers {
-			f.killServer(s, f.Between(0, syncset.Lease), map[bool]restart{true: withAll, false: withOld}[s.logs])
-		}
-		for _, n := range f.Nodes {
-			f.killSentinel(target{n: n, away: f.Between(0, syncset.Lease)})
-		}
-		if f.writesFlow("a power cut", regroup); !primary.logs {
+		f.cutAllPower()
+		f.writesFlow("a power cut", regroup)
+		if !primary.logs {
 			return
 		}
 	case 4:
@@ -175,14 +193,19 @@ func (f *Fleet) lastFault() {
 // reform has all sentinels lose their logs, so that they form a new group.
 func (f *Fleet) reform() {
 	f.Logf("all sentinels lose their logs")
+	f.dissolve()
+	for _, n := range f.Nodes {
+		f.revive(n)
+	}
+}
+
+// dissolve ends all sentinels, and takes their logs.
+func (f *Fleet) dissolve() {
 	for g := range f.check.groups {
 		f.check.dissolved[g] = true
 	}
 	for _, n := range f.Nodes {
 		n.kill()
 		n.disk.Lose()
-	}
-	for _, n := range f.Nodes {
-		f.revive(n)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/syncset"
 	"valkey/server/repl"
+	replica "valkey/server/replica/core"
 	strict "valkey/server/strict/core"
 )
 
@@ -17,18 +18,23 @@ const keys = 4
 // effect is one command of a stream: a client's write, a set's record or a probe. It stands for all data up to there,
 // and a write is its own value.
 type effect struct {
-	prev   *effect
-	depth  int
-	end    int64 // of the stream
-	set    *syncset.Set
-	values [keys]*effect
+	prev     *effect
+	depth    int
+	end      int64 // of the stream
+	set      *syncset.Set
+	ancestry syncset.Ancestry
+	written  int64 // the end of the last write
+	values   [keys]*effect
 
 	// For the checks.
 	keepers []*server // have held it, and have not lost it in a crash
 	losses  int       // crashes that took it from a keeper
 	excused bool      // crashes took every copy, and more than min-sync-replicas of them
+	proves  []*promise
 
-	overlooked bool // they took as many, and then a sentinel made a claim that knew of no keeper
+	restored  bool // a server has lost it to a copied or restored folder, with a data id that hides the loss
+	traceless bool // a group has claimed the set while neither it nor any server in its reach knew of an earlier one
+	missed    bool // a group has claimed the set, and could not be expected to wait for any keeper
 }
 
 // has reports whether the data up to e includes f. nil is the data of an empty server.
@@ -44,7 +50,9 @@ func (e *effect) place() strict.Data {
 	if e == nil {
 		return strict.Data{}
 	}
-	return strict.Data{Last: *e.set, Offset: e.end}
+	return strict.Data{
+		Last: *e.set, Offset: e.end, Ancestry: e.ancestry, Idle: e.end - e.written, Empty: e.written == 0,
+	}
 }
 
 // strictProcess is one life of a server in strict mode.
@@ -58,8 +66,17 @@ type strictProcess struct {
 	file   snapshot // what is synced of an append-only file, also after this process has ended
 	naming strict.Naming
 
+	void    bool // a command has failed, and no full copy has come since
+	repairs replica.Repairs
+
 	recordAt time.Duration // when it got the last record in its data
+
+	silentUnder syncset.Number // the last set whose primary has reported it silent
+	dismissed   syncset.Number // the last set that has left it out with a cause
 }
+
+// run is how sets name the process.
+func (s *server) run() string { return s.strict.rules.Identity().Run }
 
 // clock is the server's own time.
 func (s *server) clock() time.Duration { return s.w.Now * s.strict.rate / 100 }
@@ -70,6 +87,10 @@ func (s *server) startStrict(how restart) {
 	if s.strict != nil && how == withAll && s.logs {
 		id.Data = s.strict.rules.Identity().Data
 	}
+	hidesLoss := how == withFolder && s.logs
+	if hidesLoss {
+		id.Data = s.folder.dataID
+	}
 	s.strict = &strictProcess{
 		rules: strict.New(id, s.minSync), rate: 99 + 2*time.Duration(s.w.Rand.IntN(2)), last: s.last,
 	}
@@ -78,7 +99,7 @@ func (s *server) startStrict(how restart) {
 		s.strict.naming.Start(s.clock())
 	}
 	s.sync()
-	s.check.promises.restarted(s)
+	s.check.promises.restarted(s, hidesLoss)
 }
 
 // sync is the fsync of appendfsync always. It precedes a record, a report, an acknowledgement and a reply, but a
@@ -105,9 +126,12 @@ func (s *server) emit(set *syncset.Set, key int) *effect {
 	e := &effect{prev: s.last, end: s.history.Offset(), set: set}
 	if s.last != nil {
 		e.depth, e.values = s.last.depth+1, s.last.values
+		e.ancestry, e.written = s.last.ancestry.After(*s.last.set, s.last.end, *set), s.last.written
+	} else {
+		e.ancestry = e.ancestry.After(syncset.Set{}, 0, *set)
 	}
 	if key >= 0 {
-		e.values[key] = e
+		e.values[key], e.written = e, e.end
 	}
 	s.hold(e)
 	s.check.promises.effects = append(s.check.promises.effects, e)
@@ -132,8 +156,18 @@ func (s *server) obey(word string) string {
 	} else if o.Verb == syncset.Claim {
 		s.check.f.spite(s)
 	}
+	if s.linkUp && s.strict.rules.Detaches(o, s.last.place()) {
+		s.hangUp()
+		s.retryAt = s.w.Now + syncset.DetachFor
+	}
 	s.sync()
-	return s.strict.rules.Report(s.last.place(), s.clock()).String()
+	r := s.strict.rules.Report(s.last.place(), s.clock())
+	for _, o := range s.check.f.Servers {
+		if slices.Contains(r.Silent, o.run()) {
+			o.strict.silentUnder = r.Last.Number
+		}
+	}
+	return r.String()
 }
 
 // lead begins the set that the server has taken, if that is due.
@@ -157,7 +191,8 @@ func (s *server) serveStrictly(writable bool) {
 	if slow := s.check.promises.storm && !s.w.Chance(4); s.logs && !slow {
 		s.sync()
 	}
-	if s.lead(); p.rules.State() == syncset.Leading && p.rules.NextProbe(s.clock()) == 0 {
+	s.lead()
+	if p.rules.State() == syncset.Leading && p.rules.NextProbe(s.clock()) == 0 {
 		p.rules.Probed(s.emit(s.last.set, -1).end, s.clock())
 	}
 	switch p.rules.Admit(s.clock()) {
@@ -198,8 +233,11 @@ func (s *server) readStrictly() bool {
 	if next == s.last {
 		return false
 	}
-	for next.prev != s.last && s.w.Chance(3) {
+	for next.prev != s.last && (s.slow() || s.w.Chance(3)) {
 		next = next.prev
+	}
+	if s.slow() {
+		s.arrives = s.w.Now + slowCommand
 	}
 	s.take(int(next.end - s.history.Offset()))
 	s.hold(next)
@@ -207,11 +245,25 @@ func (s *server) readStrictly() bool {
 	return true
 }
 
+// refuseCopy ends the link over which a copy has come that strict mode does not take.
+func (s *server) refuseCopy() {
+	stay, link := s.strict.rules.StaysListed(s.copy.last.place(), s.last.place()), s.follower
+	if stay == 0 {
+		s.hangUp()
+		return
+	}
+	s.w.After(stay, func() {
+		if s.follower == link && s.from != nil {
+			s.hangUp()
+		}
+	})
+}
+
 // acknowledge tells the process that a replica follows how far that is.
 func (s *server) acknowledge(to *strictProcess) {
 	s.sync()
 	s.strict.rules.Grant(s.clock())
-	p, run, offset, delay := s.n.places[s.primary].(*server), s.runID, s.last.place().Offset, s.n.latency()
+	p, run, offset, delay := s.n.places[s.primary].(*server), s.run(), s.last.place().Offset, s.n.latency()
 	if s.check.promises.storm && s.w.Chance(50) {
 		delay += s.w.Between(0, 2*syncset.Lease)
 	}
@@ -223,19 +275,39 @@ func (s *server) acknowledge(to *strictProcess) {
 	})
 }
 
-// inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the group has issued
-// the last set, no server knows a later claim, and the very process is a member that has the record of its joining.
-func (c *checker) inSync(n *node, name string, s *server) bool {
-	agreed := n.book.Primary(name)
-	if agreed == nil {
-		return false
-	}
-	x := agreed.Sync.Set
-	outbid := slices.ContainsFunc(c.f.Servers, func(o *server) bool {
+// inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the newest record on
+// any server is of this group and names the very process, which has the record of its joining and has given no cause to
+// be left out since; and no server has pledged to a later claim.
+func (c *checker) inSync(n *node, s *server) bool {
+	var x syncset.Set
+	var pledge syncset.Number
+	for _, o := range c.f.Servers {
 		r := o.strict.rules.Report(o.last.place(), o.clock())
-		return r.Pledge.Above(x.Number) || r.Last.Number.Claim().Above(x.Number)
-	})
-	i := x.Index(s.runID)
-	owns := agreed.Sync.Claim == nil && x.Number.Group == uint64(n.group()) && !outbid
-	return owns && i >= 0 && !x.Members[i].Since.Above(s.last.place().Last.Number)
+		if r.Last.Number.Above(x.Number) {
+			x = r.Last
+		}
+		if r.Pledge.Above(pledge) {
+			pledge = r.Pledge
+		}
+	}
+	i := x.Index(s.run())
+	owns := x.Number.Group == uint64(n.group()) && !pledge.Above(x.Number)
+	joined := i >= 0 && !x.Members[i].Since.Above(s.last.place().Last.Number)
+	return owns && joined && !s.strict.dismissed.Above(x.Number)
+}
+
+// causeLasts is how long after a disturbance a sentinel may still act on it.
+const causeLasts = reconnectMax + syncset.Lease
+
+// noteDismissals marks the servers that a set leaves out with a cause. Its primary may end before any server has it.
+func (c *checker) noteDismissals(x syncset.Set, by *node) {
+	for _, s := range c.f.Servers {
+		if s.strict == nil || x.Index(s.run()) >= 0 {
+			continue
+		}
+		unsteady := by == nil || c.f.Now-by.steadySince(s) < causeLasts
+		if unsteady || s.priority == 0 || s.strict.silentUnder.Next() == x.Number {
+			s.strict.dismissed = x.Number
+		}
+	}
 }

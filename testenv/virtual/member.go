@@ -20,6 +20,9 @@ type Member struct {
 	token uint64
 
 	writing []wire.Batch // the write under way
+
+	Stall     Stall
+	reachedAt map[string]time.Duration // by myid: when a member last sent this one a message over a link that was not cut
 }
 
 // Start begins a life with what the disk holds.
@@ -104,6 +107,12 @@ func (w *World) Carry(from, to *Member, fromID string, s core.Send, cut bool, we
 	b, err := s.Message.Encode()
 	if err != nil {
 		panic(fmt.Sprintf("BUG: a message that cannot be encoded: %v", err))
+	}
+	if !cut {
+		if to.reachedAt == nil {
+			to.reachedAt = map[string]time.Duration{}
+		}
+		to.reachedAt[fromID] = from.World.Now
 	}
 	lost := cut || !to.Up || w.Rand.Float64() < weather.Loss
 	if s.Message.IsSnapshot() {

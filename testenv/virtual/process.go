@@ -6,13 +6,13 @@ import "time"
 type Process struct {
 	World   *World
 	Up      bool // it is there
-	Stopped bool // and does not get on
+	Stopped bool // suspended, as by SIGSTOP
 
 	life    int      // counts starts and ends: what belongs to an earlier one is dropped
 	waiting []func() // what comes while it is stopped
 }
 
-// Alive tells whether it is there and gets on.
+// Alive tells whether the process exists and is not suspended.
 func (p *Process) Alive() bool { return p.Up && !p.Stopped }
 
 // Begin begins a life.

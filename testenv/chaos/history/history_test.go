@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -90,7 +91,9 @@ func TestOutOfTimeIsNoPass(t *testing.T) {
 
 func TestAudit(t *testing.T) {
 	during, after := Span{Call: 2, Return: 4}, Span{Call: 5, Return: 6}
-	write := func(n int64, outcome Outcome) Write { return Write{Span{Call: 1, Return: 3, Outcome: outcome}, n} }
+	write := func(n int64, outcome Outcome) Write {
+		return Write{Span: Span{Call: 1, Return: 3, Outcome: outcome}, Number: n}
+	}
 	j := Journal{
 		Writes: []Write{write(1, Acknowledged), write(2, Unknown), write(3, Unknown), write(4, Refused)},
 		Lookups: []Lookup{{during, 1, false}, {after, 1, true}, {after, 2, false}, {after, 4, false},
@@ -103,5 +106,20 @@ func TestAudit(t *testing.T) {
 	want := Findings{Lost: j.Writes[:1], Phantoms: []int64{4, 9}, Stale: j.Lookups[:1], Undone: j.Lookups[1:]}
 	if got := j.Audit([]int64{2, 4, 9}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestOnlyALostReplyExcusesARepetition(t *testing.T) {
+	write := func(n int64, call time.Duration, o Outcome) Write {
+		return Write{Span: Span{Call: call, Return: call + 2, Outcome: o}, Number: n, Retried: true}
+	}
+	j := Journal{Lossy: []Period{{From: 10, Until: 20}}, Writes: []Write{
+		write(1, 0, Acknowledged), write(2, 9, Acknowledged), write(3, 21, Unknown),
+		write(4, 15, Refused), write(5, 30, Refused), write(6, 30, Acknowledged),
+	}}
+	f := j.Audit([]int64{1, 1, 2, 2, 3, 3, 4, 5, 6})
+	if !slices.Equal(f.Twice, []Write{j.Writes[0], j.Writes[2]}) || !slices.Equal(f.Repeated, j.Writes[1:2]) ||
+		!slices.Equal(f.Phantoms, []int64{5}) || len(f.Lost) > 0 {
+		t.Errorf("%+v", f)
 	}
 }

@@ -1,15 +1,31 @@
 package history
 
-// Journal is the history of a set that only grows. Every write adds a number that no other write adds.
+import (
+	"slices"
+	"time"
+)
+
+// Journal is the history of a collection that only grows. Every write adds a number that no other write adds.
 type Journal struct {
 	Writes  []Write
 	Lookups []Lookup
+	Lossy   []Period // in which a reply may have been lost with a process or a network
 }
 
-// Write adds a number to the set.
+// Period is a part of the run.
+type Period struct{ From, Until time.Duration }
+
+// Write adds a number to the collection.
 type Write struct {
 	Span
-	Number int64
+	Number  int64
+	Retried bool // its library sends it again if the reply is lost, and reports only the last outcome
+}
+
+// mayRepeat reports whether a write may have been sent again after it was executed, through no fault of a server.
+func (j Journal) mayRepeat(w Write) bool {
+	overlaps := func(p Period) bool { return w.Call <= p.Until && p.From <= w.Return }
+	return w.Retried && slices.ContainsFunc(j.Lossy, overlaps)
 }
 
 // Lookup asks whether the set holds a number.
@@ -23,27 +39,35 @@ type Lookup struct {
 type Findings struct {
 	Lost     []Write  // acknowledged, and absent in the end
 	Phantoms []int64  // present in the end, although refused or never written
+	Twice    []Write  // executed more than once, although no reply can have been lost
+	Repeated []Write  // executed more than once in a lossy period, which is no violation
 	Stale    []Lookup // missed a write that had been acknowledged before they began
 	Undone   []Lookup // found a number that is absent in the end
 }
 
-// Audit compares the journal with the numbers that the set holds after the last operation.
+// Audit compares the journal with the numbers that the collection holds after the last operation, each as often as it
+// is there.
 func (j Journal) Audit(final []int64) Findings {
 	writes := make(map[int64]Write, len(j.Writes))
 	for _, w := range j.Writes {
 		writes[w.Number] = w
 	}
 	var f Findings
-	held := make(map[int64]bool, len(final))
+	held := make(map[int64]int, len(final))
 	for _, n := range final {
-		held[n] = true
-		if w, written := writes[n]; !written || w.Outcome == Refused {
+		held[n]++
+		if w, written := writes[n]; !written || w.Outcome == Refused && !j.mayRepeat(w) {
 			f.Phantoms = append(f.Phantoms, n)
 		}
 	}
 	for _, w := range j.Writes {
-		if w.Outcome == Acknowledged && !held[w.Number] {
+		switch times := held[w.Number]; {
+		case times == 0 && w.Outcome == Acknowledged:
 			f.Lost = append(f.Lost, w)
+		case times > 1 && j.mayRepeat(w):
+			f.Repeated = append(f.Repeated, w)
+		case times > 1:
+			f.Twice = append(f.Twice, w)
 		}
 	}
 	for _, l := range j.Lookups {
@@ -51,7 +75,7 @@ func (j Journal) Audit(final []int64) Findings {
 		due := written && w.Outcome == Acknowledged && w.Return < l.Call
 		switch {
 		case l.Outcome != Acknowledged:
-		case l.Found && !held[l.Number]:
+		case l.Found && held[l.Number] == 0:
 			f.Undone = append(f.Undone, l)
 		case !l.Found && due:
 			f.Stale = append(f.Stale, l)

@@ -20,6 +20,10 @@ tests:
       - {series: 'redis_sentinel_failover_paused{job="v",instance="s1",master_name="paused"}', values: 1x11}
       - {series: 'redis_sentinel_failover_possible{job="v",instance="s1",master_name="one-cut-off"}', values: 0x11}
       - {series: 'redis_sentinel_failover_possible{job="v",instance="s2",master_name="one-cut-off"}', values: 1x11}
+      - {series: 'redis_errors_total{job="v",instance="no-memory",err="OOM"}', values: 0+60x11}
+      - {series: 'redis_errors_total{job="v",instance="no-replicas",err="NOREPLICAS"}', values: 0+60x11}
+      - {series: 'redis_errors_total{job="v",instance="once",err="OOM"}', values: 0x5 1x5}
+      - {series: 'redis_errors_total{job="v",instance="bad-client",err="WRONGTYPE"}', values: 0+60x11}
     promql_expr_test:
       - expr: count by (alertname, instance, master_name) (ALERTS{alertstate="firing"})
         eval_time: 10m
@@ -27,3 +31,17 @@ tests:
           - {labels: '{alertname="ValkeyUnreachable",instance="dead"}', value: 1}
           - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="full"}', value: 1}
           - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
+          - {labels: '{alertname="ValkeyFailoverPaused",master_name="paused"}', value: 1}
+          - {labels: '{alertname="ValkeyRefusingCommands",instance="no-memory"}', value: 1}
+          - {labels: '{alertname="ValkeyRefusingCommands",instance="no-replicas"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="v",instance="dead"}', values: 1 0x3000}
+      - {series: 'redis_up{job="v",instance="dead"}', values: 1 stale}
+      - {series: 'up{job="v",instance="back"}', values: 1 0x2900 1x100}
+      - {series: 'redis_up{job="v",instance="back"}', values: 1 stale}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 50h
+        exp_samples:
+          - {labels: '{alertname="ValkeyUnreachable",instance="dead"}', value: 1}

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv/chaos/history"
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+// The unchanged clients are libraries that know only the fleet's name and its sentinels. Nothing watches what they
+// send. They push unique numbers onto a list, so the list itself shows what was executed, and how often.
+
+const (
+	listKey = "pushes"
+	// pushesMax is the most pushes in a pipeline. A read of a key of paddingBytes follows each, so that a pipeline takes
+	// several packets and reads without filling the disks.
+	pushesMax    = 16
+	paddingBytes = 6 << 10
+	// pipelineThinks is how many times longer than others these clients pause.
+	pipelineThinks = 10
+	// goRedisDialMax is the library's default, which it leaves to a custom dialer to keep.
+	goRedisDialMax = 5 * time.Second
+	// orphanedAfter is the age of a pipeline that a repaired fleet would have answered.
+	orphanedAfter = 2 * time.Second
+)
+
+// pipeliner is an unchanged client.
+type pipeliner interface {
+	// pipeline sends commands without a transaction, and returns the error that the application sees for each.
+	pipeline(commands [][]any) []error
+	close()
+}
+
+func (f *sentinelFleet) unchangedClients(h *lab.Host) ([]*client, error) {
+	sentinels := f.view.SentinelAddrs()
+	goRedis, err := openGoRedisFailover(h, sentinels)
+	if err != nil {
+		return nil, err
+	}
+	all := []*client{{host: h, unchanged: goRedis}}
+	python, err := startRedisPy(h, redisPySentinelProgram, strings.Join(sentinels, ","), ha.Name)
+	if errors.Is(err, errNoRedisPy) {
+		f.say("!!! SKIPPED a client: %v", err)
+		return all, nil
+	}
+	return append(all, &client{host: h, unchanged: python}), err
+}
+
+// push sends one pipeline, and records each push in the client's journal.
+func (w *workload) push(c *client, rng *rand.Rand) error {
+	var commands [][]any
+	numbers, padding := make([]int64, 1+rng.IntN(pushesMax)), strings.Repeat("x", paddingBytes)
+	for i := range numbers {
+		numbers[i] = w.numbers.Add(1)
+		commands = append(commands, []any{"RPUSH", listKey, numbers[i]}, []any{"EXISTS", padding})
+	}
+	span := history.Span{Client: c.id, Call: time.Since(w.began)}
+	errs := c.unchanged.pipeline(commands)
+	span.Return = time.Since(w.began)
+	for i, n := range numbers {
+		span.Outcome = outcome(errs[2*i])
+		c.journal.Writes = append(c.journal.Writes, history.Write{Span: span, Number: n, Retried: true})
+		if span.Outcome == history.Acknowledged {
+			w.acknowledged.Add(1)
+			c.wrote.Store(int64(span.Call))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+type goRedisFailover struct{ *redis.Client }
+
+// openGoRedisFailover sets one option beside the name and the sentinels: the dialer that puts the client on its host.
+func openGoRedisFailover(h *lab.Host, sentinels []string) (pipeliner, error) {
+	o, err := failoverOptions(sentinels)
+	if err != nil {
+		return nil, err
+	}
+	o.Dialer = func(ctx context.Context, _, addr string) (net.Conn, error) {
+		return dialFrom(ctx, h, addr, goRedisDialMax)
+	}
+	return goRedisFailover{redis.NewFailoverClient(o)}, nil
+}
+
+func (c goRedisFailover) pipeline(commands [][]any) []error {
+	ctx, p := context.Background(), c.Pipeline()
+	for _, words := range commands {
+		p.Do(ctx, words...)
+	}
+	results, _ := p.Exec(ctx) // each result has its error
+	errs := make([]error, len(results))
+	for i, r := range results {
+		errs[i] = r.Err()
+	}
+	return errs
+}
+
+func (c goRedisFailover) close() { _ = c.Close() } // nothing is on its way
+
+//go:embed testdata/sentinel.py
+var redisPySentinelProgram string
+
+func (p *redisPy) pipeline(commands [][]any) []error {
+	reply, err := p.do(commands...)
+	errs := slices.Repeat([]error{err}, len(commands))
+	texts, _ := reply.([]any)
+	for i, text := range texts {
+		if text != "" {
+			errs[i] = errors.New(text.(string))
+		}
+	}
+	return errs
+}
+
+// interruptOrphans ends the pipelines that have waited since an earlier fault, and reports how many. redis-py has no
+// timeout, so it waits for ever if a partition delays a reply and the server's machine then disappears. The fleet must
+// be whole: during a fault, a client that hangs is a finding.
+func (w *workload) interruptOrphans() (n int) {
+	for _, c := range w.clients {
+		python, ok := c.unchanged.(*redisPy)
+		if !ok {
+			continue
+		}
+		if at := python.askedAt.Load(); at != nil && time.Since(*at) > orphanedAfter {
+			_ = python.process.Process.Signal(syscall.SIGUSR1) // the next request finds out if the process has ended
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,68 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"valkey/frontend/syncset"
+	"valkey/testenv"
+)
+
+// open gives the server the first set of a claim, with one replica.
+func (n *strictNode) open(round uint64, forced bool, replica *strictNode) {
+	x := syncset.Set{Number: syncset.Number{Round: round, Group: 1, Count: 1}}
+	for _, m := range []*strictNode{n, replica} {
+		r := m.ask()
+		x.Members = append(x.Members, syncset.Member{Address: m.Addr, Run: r.Run, Data: r.Data})
+	}
+	if forced {
+		x.Members[1].Since = x.Number.Claim()
+	}
+	n.order(syncset.Order{Verb: syncset.Lead, Set: x})
+	n.awaitLease()
+}
+
+// TestStrictAncestryOutlivesRestarts: a replica derives from the stream what its primary has, and files keep it.
+func TestStrictAncestryOutlivesRestarts(t *testing.T) {
+	for name, args := range map[string][]string{"log": {"--appendonly", "yes", "--appendfsync", "always"}, "dump": {}} {
+		t.Run(name, func(t *testing.T) {
+			a, b, _ := strictTrio(t, args...)
+			begins(t, a.Client(t).Do("SET", "k", "v"), "OK")
+			a.open(2, false, b)
+			want := a.ask().Ancestry
+			if len(want.Ends) != 1 {
+				t.Fatalf("the ancestry is %s", want)
+			}
+			for _, n := range []*strictNode{b, a} {
+				begins(t, n.admin.Do("SAVE"), "OK")
+				n.restart()
+				if got := n.ask().Ancestry; got.String() != want.String() {
+					t.Errorf("the ancestry %s became %s", want, got)
+				}
+			}
+		})
+	}
+}
+
+// TestStrictKeepsDataFromAnotherHistory, even one with a higher number, until its claim is forced.
+func TestStrictKeepsDataFromAnotherHistory(t *testing.T) {
+	old, _, keeper := strictTrio(t)
+	begins(t, old.Client(t).Do("SET", "k", "old"), "OK")
+	a, b := startStrict(t), startStrict(t)
+	b.follow(a)
+	testenv.Linked(t, b.admin)
+	a.open(2, false, b)
+	begins(t, a.Client(t).Do("SET", "k", "new"), "OK")
+
+	keeper.follow(a)
+	testenv.Eventually(t, deadline, "the copy is refused", func() bool {
+		return strings.Contains(keeper.Log(), "refuses a full sync")
+	})
+	begins(t, keeper.reader().Do("GET", "k"), "old")
+
+	a.open(3, true, b)
+	testenv.Linked(t, keeper.admin)
+	begins(t, keeper.reader().Do("GET", "k"), "new")
+}

@@ -1,0 +1,137 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+// What happens to the folders of a strict fleet's servers: they are copied, restored from snapshots, or replaced.
+
+// folder is a copy of a server's files.
+type folder struct {
+	file   snapshot
+	dataID string // empty unless it has an append-only file that is always synced
+}
+
+// copyFolder is a snapshot of the server's disk; nil if it holds no data of this fleet.
+func (s *server) copyFolder() *folder {
+	switch {
+	case s.lent || s.last == nil:
+		return nil
+	case s.logs:
+		return &folder{file: s.strict.file, dataID: s.strict.rules.Identity().Data}
+	}
+	return &folder{file: s.saved}
+}
+
+// restore ends a server, which comes back with a folder after a while.
+func (f *Fleet) restore(s *server, from *folder, away time.Duration) {
+	if from == nil || s.lent {
+		return
+	}
+	f.Logf("%s is killed, and gets a folder at %s", s.addr(), from.file.last.place().Position())
+	s.kill()
+	f.After(away, func() {
+		if !s.up {
+			s.folder = from
+			s.start(withFolder)
+		}
+	})
+}
+
+// inStorm does something later, unless the faults have ended by then.
+func (f *Fleet) inStorm(after time.Duration, do func()) {
+	f.After(after, func() {
+		if f.check.promises.storm {
+			do()
+		}
+	})
+}
+
+// seedReplicas gives replicas a copy of the primary's folder. Later one server falls behind, and is the first to return
+// from a power cut.
+func (f *Fleet) seedReplicas(t target) {
+	p := f.primaryOf(t)
+	if p == nil {
+		return
+	}
+	from := p.copyFolder()
+	for _, s := range f.Servers {
+		if s != p && !f.Chance(4) {
+			f.restore(s, from, f.Between(0, syncset.Lease))
+		}
+	}
+	f.inStorm(f.Between(0, 8*time.Second), func() { f.returnStale(t, nil) })
+}
+
+// restoreDisks takes snapshots of some disks, which return in place of the disks after a power cut.
+func (f *Fleet) restoreDisks(t target) {
+	snapshots := map[*server]*folder{}
+	for _, s := range f.Servers {
+		if f.Chance(2) {
+			snapshots[s] = s.copyFolder()
+		}
+	}
+	f.inStorm(f.Between(0, 8*time.Second), func() { f.returnStale(t, snapshots) })
+}
+
+// returnStale ends one server, and some seconds later all. Those with old data return long before the others.
+func (f *Fleet) returnStale(t target, snapshots map[*server]*folder) {
+	const lag = 3 * syncset.Lease
+	f.killServer(t.s, lag+syncset.Lease, withAll)
+	f.inStorm(lag, func() {
+		for _, s := range f.Servers {
+			switch {
+			case snapshots[s] != nil:
+				f.restore(s, snapshots[s], f.Between(0, syncset.Lease))
+			case s != t.s:
+				f.killServer(s, 2*syncset.Lease+t.away, withAll)
+			}
+		}
+	})
+}
+
+// beginAnew recreates all machines but one replica's from their first configuration, while that one is cut off.
+func (f *Fleet) beginAnew(t target) {
+	first, keeper := f.Servers[0], f.Servers[1+f.Rand.IntN(len(f.Servers)-1)]
+	// New sentinels cannot tell whose an empty server is, if the neighbour's sentinels still watch its address.
+	shared := slices.ContainsFunc(f.Servers, func(s *server) bool { return s.reused })
+	if f.busy || !f.whole() || len(f.guests) > 0 || shared {
+		return
+	}
+	f.Logf("all but %s begin anew", keeper.addr())
+	f.isolate(keeper.addr(), 8*time.Second+t.away)
+	for _, s := range f.Servers {
+		if s == keeper {
+			continue
+		}
+		s.kill()
+		s.primary = first.addr()
+		if s == first {
+			s.primary = ""
+		}
+		s.start(withNone)
+	}
+	f.dissolve()
+	clear(f.check.acts) // no sentinel is left that could know of an earlier promotion
+	for _, n := range f.Nodes {
+		f.install(n)
+		n.saved.Primaries[0].Addr = hostPort(first.addr())
+	}
+	f.check.address(name(0), hostPort(first.addr()), 0)
+	for _, n := range f.Nodes {
+		f.revive(n)
+	}
+}
+
+// retire replaces a replica by a new one at another address. The old one never returns.
+func (f *Fleet) retire(old, primary *server) {
+	f.Logf("%s is retired", old.addr())
+	f.check.faults["server-retired"]++
+	old.kill()
+	next := f.newServer(old.of, "10.88.0.1")
+	next.follow(primary.addr())
+	f.Servers[slices.Index(f.Servers, old)] = next
+}

@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/monitor"
+	"valkey/sentinel/warning"
+)
+
+// A history forks when a group serves without values that only servers beyond its knowledge still have. No protocol can
+// prevent that. The checks hold that it happens only then, that neither side is destroyed, and that it is told.
+
+// noteMissed marks the effects whose keepers a claim could not be expected to wait for. last is the group's last set.
+func (p *promises) noteMissed(by *node, last *ledger.Sync) {
+	if by == nil || by.mon == nil {
+		return
+	}
+	f := p.check.f
+	hasSet := func(s *server) bool { return s.up && s.last.place().Promised() && f.reaches(by, s) }
+	anyData := slices.ContainsFunc(f.Servers, hasSet)
+	knowsMembers := anyData && last.InForce() && last.Set.Number.Group == uint64(by.group())
+	members := ledger.Addresses(last.Set)
+	var certain, known []*server // have to be asked whatever was restored; if members show that they lost data
+	for _, s := range f.Servers {
+		watched := by.watches(name(0), s.addr())
+		inView := watched && by.steadySince(s) < f.Now-reconnectMax
+		switch {
+		case slices.Contains(members, s.addr()), inView && s.priority != 0:
+			certain = append(certain, s)
+		case watched && !inView && !knowsMembers:
+			known = append(known, s)
+		}
+	}
+	for _, e := range p.effects {
+		owed := func(s *server) bool { return slices.Contains(certain, s) || !e.restored && slices.Contains(known, s) }
+		e.missed = e.missed || len(e.keepers) > 0 && !slices.ContainsFunc(e.keepers, owed)
+		e.traceless = e.traceless || !anyData && !last.InForce()
+	}
+}
+
+// apart reports whether a claim has missed an effect that only one of two histories has.
+func apart(a, b *effect) bool {
+	for a != b {
+		if a == nil || b != nil && b.depth > a.depth {
+			a, b = b, a
+		}
+		if a.missed {
+			return true
+		}
+		a = a.prev
+	}
+	return false
+}
+
+// givesUp holds that a server replaces its data by a copy only if that has the values which clients were told of.
+func (p *promises) givesUp(s *server, copied *effect) {
+	common := copied
+	for e := s.last; e != nil; e = e.prev {
+		for common != nil && common.depth > e.depth {
+			common = common.prev
+		}
+		if e == common {
+			return
+		}
+		for _, m := range e.proves {
+			if !e.excused && !copied.has(m.value) {
+				p.check.failUnless(nothingLost, voidedByForce.when(!p.binds(e)),
+					"%s gives up the value of %.3f for a copy that lacks it", s.addr(), m.at.Seconds())
+			}
+		}
+	}
+}
+
+// keepsOtherHistory reports whether a replica has a write of another claim, which its primary lacks.
+func (s *server) keepsOtherHistory() bool {
+	p, _ := s.n.places[s.primary].(*server)
+	if s.strict == nil || !s.up || s.linkUp || s.last == nil || p == nil || !p.up || p.last == nil {
+		return false
+	}
+	lacks := func(write *effect) bool { return !p.last.has(write) }
+	return s.last.set.Number.Claim() != p.last.set.Number.Claim() && slices.ContainsFunc(s.last.values[:], lacks)
+}
+
+// forkNoticed is how long a sentinel that knows a replica may take to tell that it keeps another history.
+const forkNoticed = 20 * time.Second
+
+// chooseHistory has the operator end a fork that has lasted, in favour of either side.
+func (f *Fleet) chooseHistory() {
+	i, n := slices.IndexFunc(f.Servers, (*server).keepsOtherHistory), f.leader()
+	if i < 0 || n == nil || n.tilted() || !n.watches(name(0), f.Servers[i].addr()) {
+		f.unforked = f.Now
+		return
+	}
+	if f.Now-f.unforked < forkNoticed {
+		return
+	}
+	s := f.Servers[i]
+	if u, _ := n.mon.Usable(name(0)); !strings.Contains(u.Warnings, warning.SyncDiverged.Code) {
+		if primary, _ := f.Net.places[s.primary].(*server); s.last.has(primary.last) {
+			return // the primary is merely behind in the same history, and a failover has to replace it
+		}
+		f.check.fail(lossesTold, "%s keeps writes that its primary lacks, and CKQUORUM is silent", s.addr())
+	}
+	f.check.failUnless(oneAnswer, historyChosen, "%s keeps writes that its primary lacks", s.addr())
+	var to ledger.Addr
+	if f.Chance(2) {
+		to = hostPort(s.addr())
+	}
+	f.Logf("%s is asked to end the fork by force, for %q", n.addr(), to.Host)
+	f.unforked = f.Now
+	n.ask(func(req uint64) monitor.Event {
+		return monitor.StartFailover{Req: req, Name: name(0), Force: true, Target: to}
+	})
+}

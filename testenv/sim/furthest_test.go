@@ -1,0 +1,44 @@
+package sim
+
+import (
+	"testing"
+	"time"
+)
+
+// TestStrictFailoverNeedsNoFullSync when the member with the better priority is behind, or when the old primary goes on
+// feeding the members. That member is the primary in the end.
+func TestStrictFailoverNeedsNoFullSync(t *testing.T) {
+	for name, fault := range map[string]func(f *Fleet, old, preferred *server){
+		"the primary dies": func(f *Fleet, old, preferred *server) {
+			f.sever(old.addr(), preferred.addr(), false, time.Hour)
+			f.Run(400 * time.Millisecond)
+			old.kill()
+		},
+		"no sentinel reaches it": func(f *Fleet, _, _ *server) { f.hidePrimary(target{n: f.Nodes[0], away: time.Hour}) },
+	} {
+		for seed := range uint64(8) {
+			f := begin(t, Shape{
+				Seed: seed, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: time.Second,
+				Timeout: 10 * time.Second, MinSync: 1,
+			})
+			old, preferred, other := f.Servers[0], f.Servers[1], f.Servers[2]
+			preferred.priority, other.priority = 10, 100
+			f.Run(15*time.Second + f.Between(0, time.Second))
+			f.mustSettle(t)
+			preferredCopy, otherCopy := preferred.copy.at, other.copy.at
+			serves := func(s *server) bool { return s.strict.rules.LeaseLeft(s.clock()) > 0 }
+
+			fault(f, old, preferred)
+			f.moved(t, old.addr())
+			if !f.Until(1500*time.Millisecond, func() bool { return serves(preferred) || serves(other) }) {
+				t.Fatalf("%s\n%s, seed %d: writes have not resumed. %s", f.Story(), name, seed, f.check.failed)
+			}
+			if preferred.copy.at != preferredCopy || other.copy.at != otherCopy {
+				t.Fatalf("%s\n%s, seed %d: a member took a full sync", f.Story(), name, seed)
+			}
+			if !f.Until(15*time.Second, func() bool { return f.primary() == preferred && serves(preferred) }) {
+				t.Fatalf("%s\n%s, seed %d: the priority is ignored. %s", f.Story(), name, seed, f.check.failed)
+			}
+		}
+	}
+}

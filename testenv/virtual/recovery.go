@@ -1,0 +1,49 @@
+package virtual
+
+import (
+	"time"
+
+	"valkey/quorum/core"
+)
+
+// silenceMin is how long a member has to be out of a survivor's reach before it is given up. The survivor waits 15 s
+// from the last announcement that it got. Those come once a second, and some are lost.
+const silenceMin = 11 * time.Second
+
+// Stall is the last group in which a member was without a leader.
+type Stall struct {
+	Group   core.GroupID
+	members []core.Member
+}
+
+// NoteStall remembers the member's group while that has no leader. Status is the member's own, of this moment.
+func (m *Member) NoteStall(status core.Status) {
+	if status.Formed && !status.InContact {
+		m.Stall = Stall{status.Group, m.Node.Members(m.World.Now)}
+	}
+}
+
+// Survivors judges the group of m.Stall by the simulated processes and network. It lists the members that still have
+// their logs and were lately in m's reach. The group is beyond repair if some voters are destroyed, and the rest are no
+// majority without a minority that has long been out of reach. Find gives the process of a myid, nil if it is gone.
+func (m *Member) Survivors(find func(id string) *Member) (survivors []*Member, beyondRepair bool) {
+	voters, destroyed, silent := 0, 0, 0
+	for _, listed := range m.Stall.members {
+		vote := 0
+		if listed.Voter {
+			vote = 1
+		}
+		voters += vote
+		switch o := find(listed.ID); {
+		case o == m:
+			survivors = append(survivors, o)
+		case o == nil || o.Alive() && o.Node.Announcement().Raft != listed.Raft:
+			destroyed += vote
+		case m.World.Now-m.reachedAt[listed.ID] >= silenceMin:
+			silent += vote
+		default:
+			survivors = append(survivors, o)
+		}
+	}
+	return survivors, destroyed > 0 && 2*(destroyed+silent) >= voters && 2*silent < voters
+}
