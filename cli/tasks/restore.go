@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -307,8 +308,7 @@ func (s *restore) saveReplaced(ctx context.Context) error {
 		case <-time.After(time.Second):
 			if err := s.tend(); err != nil {
 				cancel()
-				_ = <-done
-				return err
+				return cmp.Or(err, <-done) // the copy's error only says that it was cancelled
 			}
 		}
 	}
