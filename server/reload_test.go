@@ -71,6 +71,33 @@ func TestOddStatesLoadAgain(t *testing.T) {
 	}
 }
 
+// TestWriteAfterReloadLasts: a key or field that DEBUG RELOAD drops as expired is deleted on the replica and in the log
+// too. Otherwise a later write would inherit its deadline there.
+func TestWriteAfterReloadLasts(t *testing.T) {
+	port, err := testenv.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	primary, stop := onDisk(t, vfs.NewMem(), t.TempDir(),
+		"--port", port, "--appendonly", "yes", "--repl-diskless-sync-delay", "0")
+	defer stop()
+	replica, stopReplica := onDisk(t, vfs.NewMem(), t.TempDir())
+	defer stopReplica()
+	testenv.Follow(t, replica, "127.0.0.1:"+port)
+	testenv.Linked(t, replica)
+
+	say(primary, "DEBUG SET-ACTIVE-EXPIRE 0; HSET key f 1; PEXPIRE key 1")
+	say(primary, "HSET field f 1 g 1; HPEXPIRE field 1 FIELDS 1 f")
+	say(primary, "DEBUG SLEEP 0.005; DEBUG RELOAD; HSET key g 2; HINCRBY field f 3")
+	testenv.SamePlace(t, primary, replica)
+	say(primary, "DEBUG LOADAOF")
+	for copyOf, c := range map[string]*testenv.Client{"the replica": replica, "the log": primary} {
+		if got, want := say(c, "HGETALL key")+say(c, "HMGET field f g"), "[g 2][3 1]"; got != want {
+			t.Errorf("%s has %s, want %s", copyOf, got, want)
+		}
+	}
+}
+
 // TestNoWriteAfterTheFinalSave: a command that was waiting when the server shut down is not acknowledged.
 func TestNoWriteAfterTheFinalSave(t *testing.T) {
 	socket := start(t)

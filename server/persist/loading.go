@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"valkey/configs"
-	"valkey/frontend/resp"
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
@@ -72,7 +71,10 @@ type load struct {
 	vets        bool // the file is read once before, as data would be lost if it were refused
 	merges      bool // a key that exists is replaced
 	keepExpired bool // even on a primary
-	tellExpired bool // what is dropped is added to the history
+
+	// record takes the commands that delete what the load drops as expired. A replica or a log that kept such a key
+	// would apply a later write to it, and let that write expire. It is nil if nothing else has a copy of the data.
+	record func(db int, argv [][]byte)
 }
 
 // alreadyLocked is locked for a load by a command, which has the lock. A node of a cluster yields after each part, or
@@ -84,21 +86,31 @@ func (s *server) alreadyLocked(f func()) {
 	}
 }
 
+// fieldsPerDeletion is how many fields one HDEL names at most.
+const fieldsPerDeletion = 1024
+
 // loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known.
 func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
-	expired, expiredFields := l.tellExpired, l.tellExpiredFields
-	if !how.tellExpired {
-		expired, expiredFields = nil, nil
-	}
-	return snapshot.LoadOptions{
+	o := snapshot.LoadOptions{
 		R: r, Size: size, Store: l.store, Into: how.into, NowMs: time.Now().UnixMilli(),
 		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges,
 		Read: l.readOptions(), KeepExpired: how.keepExpired || l.isReplica(),
-		Expired: expired, ExpiredFields: expiredFields, KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),
+		KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),
 		Progress: func(bytes, keys, expired int64) {
 			l.bytes, l.keys, l.expired = how.before+bytes, keys, expired
 		},
 	}
+	if how.record != nil {
+		o.Expired = func(db int, key []byte) {
+			how.record(db, [][]byte{effects.Deletion(l.config.LazyfreeLazyExpire), key})
+		}
+		o.ExpiredFields = func(db int, key []byte, fields [][]byte) {
+			for some := range slices.Chunk(fields, fieldsPerDeletion) {
+				how.record(db, append([][]byte{[]byte("HDEL"), key}, some...))
+			}
+		}
+	}
+	return o
 }
 
 // readOptions say how snapshots are read. The engine lock is held.
@@ -259,21 +271,6 @@ func (l *loader) loadFile(how load) (snapshot.Loaded, bool, error) {
 	loaded, err := l.loadStream(l.loadOptions(f, size, how))
 	how.locked(l.endLoading)
 	return loaded, true, err
-}
-
-// tellExpired has replicas that go on from before the restart delete what was not loaded. The engine lock is held.
-func (l *loader) tellExpired(db int, key []byte) {
-	l.history.Append(db, resp.AppendCommand(nil, effects.Deletion(l.config.LazyfreeLazyExpire), key))
-}
-
-// fieldsPerDeletion is how many fields one HDEL names at most.
-const fieldsPerDeletion = 1024
-
-// tellExpiredFields is tellExpired for fields of a hash.
-func (l *loader) tellExpiredFields(db int, key []byte, fields [][]byte) {
-	for some := range slices.Chunk(fields, fieldsPerDeletion) {
-		l.history.Append(db, resp.AppendCommand(nil, append([][]byte{[]byte("HDEL"), key}, some...)...))
-	}
 }
 
 // readFunctions makes the libraries that came with a snapshot. The engine lock is held.

@@ -6,7 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/frontend/resp"
 	"valkey/server/engine"
+	"valkey/server/engine/effects"
 	"valkey/server/persist/core"
 )
 
@@ -27,7 +29,8 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 	primary, strict := !s.isReplica(), false
 	s.Hold(func() { strict = s.strict() }) // without a set, nothing may expire
 	loaded, found, err := s.loader.loadFile(load{
-		into: s.store, locked: s.Hold, quit: ctx.Done(), tellExpired: primary, keepExpired: strict,
+		into: s.store, locked: s.Hold, quit: ctx.Done(), keepExpired: strict,
+		record: func(db int, argv [][]byte) { s.history.Append(db, resp.AppendCommand(nil, argv...)) },
 		begin: func() {
 			if primary {
 				s.history.Activate()
@@ -82,7 +85,8 @@ func (s *Storage) Reload(r engine.Reload) error {
 	}
 	dirty := s.engine.Keyspace.Dirty()
 	loaded, found, err := s.loader.loadFile(load{
-		into: s.store, locked: s.alreadyLocked, merges: r.Merge, vets: true,
+		into: s.store, locked: s.alreadyLocked, merges: r.Merge, vets: true, keepExpired: s.engine.Expirer.Held(),
+		record: func(db int, argv [][]byte) { s.engine.Effects.Record(effects.ToAll, db, argv) },
 		begin: func() {
 			if r.Flush {
 				s.loader.flushForLoad()
