@@ -86,13 +86,13 @@ func dial(t *client.Target) (*client.Conn, error) {
 }
 
 // first has one sentinel after the other try something, until one can.
-func (g *Group) first(try func(*client.Conn) error) error {
+func (g *Group) first(try func(*client.Target, *client.Conn) error) error {
 	var last error
 	for i := range g.addrs {
 		t := &g.addrs[i]
 		conn, err := dial(t)
 		if err == nil {
-			err = try(conn)
+			err = try(t, conn)
 			_ = conn.Close() // nothing is on the way
 		}
 		if err == nil {
@@ -105,7 +105,7 @@ func (g *Group) first(try func(*client.Conn) error) error {
 
 // Primary says where the primary is now.
 func (g *Group) Primary() (host string, port int, err error) {
-	err = g.first(func(conn *client.Conn) error {
+	err = g.first(func(_ *client.Target, conn *client.Conn) error {
 		name := g.name
 		if name == "" {
 			primaries, err := ownView(conn, "MASTERS")

@@ -19,6 +19,9 @@ const silentMax = 3 * time.Second
 // AmongStock is the code with which one of our sentinels says that it leaves failovers to Valkey's, as during a move.
 const AmongStock = "[among-stock]"
 
+// OtherUsers is the code of the warning that a failover would change the users or their passwords.
+const OtherUsers = "[other-users]"
+
 // Obstacle is what a primary's record has against a failover. That Valkey's sentinels would make it is nothing against
 // it: CKQUORUM tells whether they can.
 func Obstacle(primary Row) string {
@@ -69,6 +72,15 @@ func (k *knowledge) warn(w io.Writer, primary Row) error {
 		fmt.Fprintf(w, "%s: %v: %s\n", name, ErrNoFailover, why)
 	}
 	return err
+}
+
+func (k *knowledge) warnOfAll(w io.Writer, primaries []Row) error {
+	for _, p := range primaries {
+		if err := k.warn(w, p); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // health says in a word or two what flags say.

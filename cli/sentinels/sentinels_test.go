@@ -168,6 +168,23 @@ func TestEachPasswordGoesToItsOwner(t *testing.T) {
 	})
 }
 
+// TestStatusShowsEverySentinelsProblems lists a healthy sentinel first, then one with a wrong password and a dead one.
+func TestStatusShowsEverySentinelsProblems(t *testing.T) {
+	host, port, _ := strings.Cut(testenv.Start(t, "--requirepass", "right").Addr, ":")
+	watch := "sentinel monitor m " + host + " " + port + " 1"
+	healthy := testenv.Ours.StartSentinel(t, watch, "sentinel auth-pass m right")
+	lockedOut := testenv.Ours.StartSentinel(t, watch, "sentinel auth-pass m wrong")
+	g, err := sentinels.New(healthy.Addr+","+lockedOut.Addr+",127.0.0.1:1", "", "", client.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := regexp.MustCompile(`(?s)\nsentinel ` + lockedOut.Addr + `: m: [^\n]*auth-pass.*\nsentinel 127.0.0.1:1: `)
+	testenv.Eventually(t, 30*time.Second, "status names both", func() bool {
+		var text strings.Builder
+		return g.View(&text, []string{"status"}, false) == nil && want.MatchString(text.String())
+	})
+}
+
 func TestStatusCountsManyPrimaries(t *testing.T) {
 	host, port, _ := strings.Cut(testenv.Start(t).Addr, ":")
 	lines := []string{"sentinel bootstrap-expect 1"}

@@ -64,10 +64,10 @@ func (g *Group) View(w io.Writer, words []string, terminal bool) error {
 // that one may be cut off alone.
 func (g *Group) render(name string, check bool) (text string, err error) {
 	var verdict error
-	err = g.first(func(conn *client.Conn) error {
+	err = g.first(func(asked *client.Target, conn *client.Conn) error {
 		var b strings.Builder
 		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-		k := &knowledge{group: g, conn: conn, addrs: map[string]string{}, checking: check}
+		k := &knowledge{group: g, asked: asked, conn: conn, addrs: map[string]string{}, checking: check}
 		if err := k.learn(); err != nil {
 			return err
 		}
@@ -89,6 +89,7 @@ func (g *Group) render(name string, check bool) (text string, err error) {
 // knowledge is what one sentinel knows.
 type knowledge struct {
 	group   *Group
+	asked   *client.Target // an element of the group's addrs
 	conn    *client.Conn
 	members []Row             // of the group that decides; none with Valkey's sentinels, which have none
 	addrs   map[string]string // of sentinels, by id
@@ -274,12 +275,12 @@ func (k *knowledge) status(w io.Writer) error {
 	if err != nil && k.checking {
 		return err
 	}
-	for _, p := range primaries {
-		if err := k.warn(w, p); err != nil {
-			return err
-		}
+	var told strings.Builder
+	if err := k.warnOfAll(io.MultiWriter(w, &told), primaries); err != nil {
+		return err
 	}
 	if !k.checking {
+		k.warnOfOthers(w, told.String())
 		return k.differences(w, primaries)
 	}
 	if len(k.stuck) == 0 {

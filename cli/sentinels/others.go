@@ -1,0 +1,51 @@
+package sentinels
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"valkey/cli/client"
+)
+
+// warnOfOthers writes the problems that only another listed sentinel has, such as a wrong auth-pass. The sentinel that
+// was asked cannot see them, and yet they cost the fleet a vote. told has the lines that it has written.
+func (k *knowledge) warnOfOthers(w io.Writer, told string) {
+	reports := make([]string, len(k.group.addrs))
+	var running sync.WaitGroup
+	for i := range k.group.addrs {
+		if t := &k.group.addrs[i]; t != k.asked {
+			running.Go(func() { reports[i] = k.group.problemsOf(t) }) // ends within askMax
+		}
+	}
+	running.Wait()
+	known := slices.Collect(strings.Lines(told))
+	for i, report := range reports {
+		for line := range strings.Lines(report) {
+			if !slices.Contains(known, line) {
+				fmt.Fprintf(w, "sentinel %s: %s", k.group.addrs[i].Address(), line)
+			}
+		}
+	}
+}
+
+// problemsOf returns one sentinel's warnings, or why it gives none, as lines.
+func (g *Group) problemsOf(t *client.Target) string {
+	conn, err := dial(t)
+	if err != nil {
+		return client.Explain(err) + "\n"
+	}
+	defer conn.Close()
+	var lines strings.Builder
+	k := &knowledge{group: g, asked: t, conn: conn}
+	primaries, err := k.primaries()
+	if err == nil {
+		err = k.warnOfAll(&lines, primaries)
+	}
+	if err != nil {
+		fmt.Fprintln(&lines, client.Explain(err))
+	}
+	return lines.String()
+}
