@@ -56,6 +56,7 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 			return nil, err
 		}
 		for _, f := range t.ledFrom(m) {
+			noteWarnings(p, f)
 			p.add(func(ctx context.Context) error { return t.handOver(ctx, f.name, m) },
 				"hand %s over from %s, by a coordinated failover", f.name, f.primary.target.Address())
 		}
@@ -144,6 +145,17 @@ func (t *rolling) checkMachine(p *plan, m *machine) error {
 		p.note("no failover is possible while %s is away, as it has %d of the %d sentinels", m.host, len(m.sentinels), n)
 	}
 	return nil
+}
+
+// noteWarnings shows what the sentinels warn of before a failover. The loss of users needs the operator's consent.
+func noteWarnings(p *plan, f *fleet) {
+	warnings := f.record["warnings"]
+	if warnings != "" {
+		p.note("%s: %s", f.name, warnings)
+	}
+	if strings.Contains(warnings, sentinels.OtherUsers) {
+		p.question = "Fail over, although users may then be unable to log in?"
+	}
 }
 
 // checkReturn catches a primary that has never been a replica, and could not log in at its successor.

@@ -48,8 +48,8 @@ var all = []task{
 	{"rotate-password", "", "--finish --for --password-file --sentinel-password-file --yes", "Add a new password, and " +
 		"have replicas and sentinels use it. It comes from VALKEYCLI_NEW_AUTH and VALKEYCLI_NEW_SENTINEL_AUTH, a file or " +
 		"a prompt. When all clients have it, run the task again with --finish.", (*runner).planRotation},
-	{"rolling", "", "--exec --skip", "Run a command for one machine at a time. The primary's comes last, after a " +
-		"coordinated failover.", (*runner).planRolling},
+	{"rolling", "", "--exec --skip --yes", "Run a command for one machine at a time. The primary's comes last, " +
+		"after a coordinated failover.", (*runner).planRolling},
 }
 
 // settings are the options behind a task's name.

@@ -10,3 +10,4 @@ valkey:
     valkey_packages: "{{ playbook_dir }}/../../bin/packages"
     valkey_password: "{{ lookup('ansible.builtin.env', 'VALKEYCLI_AUTH') }}" # or from a vault
     valkey_strict: true
+    valkey_replicate_acl: true # users that are added on the primary survive a failover

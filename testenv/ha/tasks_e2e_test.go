@@ -419,7 +419,12 @@ func TestRolling(t *testing.T) {
 		return conf + "replica-announce-ip " + host + "\n"
 	})
 	w := op.write()
-	op.fails("exit status 7", "rolling", "--exec", "exit 7 # {host}")
+	op.ask(op.Servers[0], "ACL", "SETUSER", "app", "on", ">secret")
+	op.awaitUsersWarning(true)
+	op.fails("add --yes", "rolling", "--exec", "exit 7 # {host}")
+	op.fails("exit status 7", "rolling", "--yes", "--exec", "exit 7 # {host}")
+	op.ask(op.Servers[0], "ACL", "DELUSER", "app")
+	op.awaitUsersWarning(false)
 	var visited []string
 	roll := func(signal syscall.Signal, words ...string) string {
 		c := op.command(append([]string{"rolling", "--exec", `echo "restart {host}" && read done`}, words...)...)
@@ -451,6 +456,15 @@ func TestRolling(t *testing.T) {
 		t.Errorf("the order was %s", got)
 	}
 	op.lostNothing(w)
+}
+
+func (op *operator) awaitUsersWarning(want bool) {
+	op.t.Helper()
+	for _, s := range op.Sentinels {
+		testenv.Eventually(op.t, time.Minute, s.Name+" has compared the users", func() bool {
+			return strings.Contains(op.ask(s, "SENTINEL", "MASTER", ha.Name), "[other-users]") == want
+		})
+	}
 }
 
 // restartMachine kills a server and a sentinel and starts them again, and does not wait for them.
