@@ -41,6 +41,11 @@ func goBack(t *testing.T, s *testenv.Server, point ...string) (c *testenv.Client
 	if code != 0 {
 		t.Fatalf("%v: %s", point, output)
 	}
+	info, err := os.Stat(filepath.Join(dir, "dump.rdb"))
+	must(t, err)
+	if mode := info.Mode().Perm(); mode != 0o600 {
+		t.Errorf("the dump has the mode %o, want 600", mode)
+	}
 	return testenv.Ours.StartIn(t, dir, withModules...).Client(t), output
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 	_ "time/tzdata" // for --at, as containers have no names of zones
 
@@ -125,6 +126,7 @@ func (p *past) writeDump(archive *aof.Archive) error {
 	if err != nil {
 		return err
 	}
+	syscall.Umask(0o077) // the dump has all data, and lies outside the server's protected folder
 	got, err := server.Recover(point, dump, p.version)
 	if err != nil {
 		return err
