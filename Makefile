@@ -51,6 +51,8 @@ SEQUENTIAL := $(SEQUENTIAL)|/commands/(bitmaps|geo|hashes|hyperloglog|keys|lists
 SEQUENTIAL := $(SEQUENTIAL)|/monitor/|/quorum/core/|/cluster/(nodesfile|slotjob|topology|wire)$$|/(manual|options|reply|syncset)$$
 SEQUENTIAL := $(SEQUENTIAL)|/internal/(crmath|double|glob|integer|slot|splitmix|textfile)$$
 SEQUENTIAL := $(SEQUENTIAL)|/commands/(bloom|json)$$|/search/(aggregate|numeric|plan|query|schema|tag)$$
+# Long tests without goroutines, in packages that have others.
+SEQUENTIAL_TESTS := Sim|FairDraws|DeclarationsAreHonest|ObeyedSurvivesEverything|FirstWriteOfACut|HugeValuesInOrder
 CONCURRENT  = $$(go list ./... | grep -vE '$(SEQUENTIAL)')
 SLOTTED    := ./store/... ./server/engine/... ./server/commands/... ./server/snapshot
 
@@ -122,7 +124,7 @@ test: ## unit tests and scripts
 race: test-race ## the same as test-race
 test-race: ## the tests under the race detector
 	@# Left out: what runs in one goroutine, and so has nothing to race.
-	CGO_ENABLED=1 $(call tests,race) -race -skip '^TestSim$$' $(CONCURRENT)
+	CGO_ENABLED=1 $(call tests,race) -race -skip '^Test($(SEQUENTIAL_TESTS))$$' $(CONCURRENT)
 
 .PHONY: test-invariants invariants
 invariants: test-invariants ## the same as test-invariants
