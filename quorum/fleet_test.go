@@ -123,7 +123,10 @@ func newFleet(t testing.TB, seed uint64, size int, expect quorum.Expect) *fleet 
 
 func (f *fleet) add(id string) {
 	n := &node{f: f, id: id, addr: id + ":26379", mem: vfs.NewMem()}
-	n.World, n.Slow, n.Store, n.Act = f.World, time.Millisecond, n.store, n.act
+	n.World = f.World
+	n.Slow = time.Millisecond
+	n.Store = n.store
+	n.Act = n.act
 	f.nodes = append(f.nodes, n)
 }
 

@@ -89,7 +89,9 @@ func decodeGreeting(b []byte) (g greeting, err error) {
 	if len(b) < 2 {
 		return g, errFrame
 	}
-	form, purpose, rest := b[0], int(b[1]), b[2:]
+	form := b[0]
+	purpose := int(b[1])
+	rest := b[2:]
 	var whole bool
 	g.from, rest, whole = cutName(rest)
 	if form > greetingForm {

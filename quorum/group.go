@@ -309,7 +309,10 @@ func (g *Group) publish() {
 		return
 	}
 	a, b := last.status, next.status
-	a.Commit, a.Applied, b.Commit, b.Applied = 0, 0, 0, 0
+	a.Commit = 0
+	a.Applied = 0
+	b.Commit = 0
+	b.Applied = 0
 	if a != b {
 		g.opts.Changed(next.status)
 	}

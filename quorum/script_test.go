@@ -146,7 +146,12 @@ func (s *script) duration(text string) time.Duration {
 }
 
 func (s *script) fleet(d *datadriven.TestData) {
-	size, expect, least, seed, forget, secret := 3, 3, 0, 1, "", 1
+	size := 3
+	expect := 3
+	least := 0
+	seed := 1
+	forget := ""
+	secret := 1
 	d.MaybeScanArgs(s.t, "size", &size)
 	d.MaybeScanArgs(s.t, "expect", &expect)
 	d.MaybeScanArgs(s.t, "least", &least)

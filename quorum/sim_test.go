@@ -213,7 +213,9 @@ func (s *sim) lose() bool {
 // recover ends all misfortune and wants a fleet as good as new.
 func (s *sim) recover() {
 	clear(s.cut)
-	s.quiet, s.Loss, s.Double = true, 0, 0
+	s.quiet = true
+	s.Loss = 0
+	s.Double = 0
 	for _, n := range s.nodes {
 		n.Slow = time.Millisecond
 		if n.Stopped {
@@ -302,7 +304,9 @@ func TestSilentLeader(t *testing.T) {
 		})
 	}
 	slices.Sort(all)
-	median, most, worst := all[len(all)/2], all[len(all)*9/10], all[len(all)-1]
+	median := all[len(all)/2]
+	most := all[len(all)*9/10]
+	worst := all[len(all)-1]
 	t.Logf("another leader after %v (median), %v (9 of 10), %v (worst)", median, most, worst)
 	if most > time.Second || worst > 3*time.Second { // two whose clocks tick together may split the vote twice
 		t.Error("it took too long")

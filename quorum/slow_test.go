@@ -70,7 +70,9 @@ func decideSlowly(t *testing.T, f *fleet, by *node, sync time.Duration) {
 	t.Helper()
 	term, limit := f.status(by).Term, 3*time.Second+16*sync // the first may need an election
 	for i := range 5 {
-		tries, waiting, applied := 0, false, len(by.machine.have)
+		tries := 0
+		waiting := false
+		applied := len(by.machine.have)
 		f.until(limit, "an entry is applied", func() bool {
 			if !waiting { // a proposal is given up after a while; its caller tries again
 				waiting, tries = true, tries+1

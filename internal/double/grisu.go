@@ -97,7 +97,9 @@ func appendDecimal(b []byte, f float64) (digits []byte, exp10 int) {
 	}
 
 	power, exp10 := powerFor(upper.e)
-	number, upper, lower = number.times(power), upper.times(power), lower.times(power)
+	number = number.times(power)
+	upper = upper.times(power)
+	lower = lower.times(power)
 	upper.f--
 	lower.f++
 	return generate(b, number.f, upper, lower.f, -exp10)
@@ -113,7 +115,10 @@ func generate(b []byte, number uint64, upper scaled, lower uint64, exp10 int) ([
 	if fraction <= interval { // the whole part is enough, less as many of its last digits as the interval allows
 		rest, unit := fraction, uint64(1)<<point
 		for whole >= 10 && rest+whole%10*unit <= interval {
-			whole, rest, unit, exp10 = whole/10, rest+whole%10*unit, unit*10, exp10+1
+			rest += whole % 10 * unit
+			whole /= 10
+			unit *= 10
+			exp10++
 		}
 		b = strconv.AppendUint(b, whole, 10)
 		approach(b, distance, interval, rest, unit)

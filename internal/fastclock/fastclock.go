@@ -62,6 +62,8 @@ func (c *Clock) read(now uint64) int64 {
 			c.rate = 0
 		}
 	}
-	c.anchor, c.anchorNs, c.exact = now, ns, exact
+	c.anchor = now
+	c.anchorNs = ns
+	c.exact = exact
 	return ns
 }

@@ -135,7 +135,9 @@ func inRange(from, to, c byte, fold bool) bool {
 		from, to = to, from
 	}
 	if fold {
-		from, to, c = lower(from), lower(to), lower(c)
+		from = lower(from)
+		to = lower(to)
+		c = lower(c)
 	}
 	return int8(from) <= int8(c) && int8(c) <= int8(to)
 }

@@ -16,7 +16,9 @@ import (
 // TestMemLikeOS runs random operations on both file systems and compares what they say and what is left.
 func TestMemLikeOS(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
-	real, mem, root := OS{}, NewMem(), t.TempDir()
+	real := OS{}
+	mem := NewMem()
+	root := t.TempDir()
 	if err := mem.MkdirAll(root, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +44,9 @@ func randomOp(rng *rand.Rand, root string) op {
 	name := func() string {
 		return filepath.Join(root, []string{"a", "b", "d", "d/a", "d/b", "e/a"}[rng.IntN(6)])
 	}
-	one, two, n := name(), name(), int64(rng.IntN(40))
+	one := name()
+	two := name()
+	n := int64(rng.IntN(40))
 	ops := []op{
 		{"write " + one, func(fsys FS) (string, error) { return "", put(fsys.Create(one, 0o644))(n) }},
 		{"append " + one, func(fsys FS) (string, error) { return "", put(fsys.OpenAppend(one, 0o644))(n) }},

@@ -187,7 +187,9 @@ func (c *consensus) handle(rd raft.Ready) {
 
 // follow notes a change of leader.
 func (c *consensus) follow(leader uint64) {
-	c.leader, c.lead, c.reads = leader, nil, 0
+	c.leader = leader
+	c.lead = nil
+	c.reads = 0
 	if leader == raft.None {
 		c.out.event(EventNoLeader, c.group, "", "")
 		return

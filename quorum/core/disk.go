@@ -73,7 +73,10 @@ func (q *diskQueue) next(now time.Duration) (batches []wire.Batch) {
 	if lazyDue := len(q.waiting) > 0 && q.ticked && idle >= 2*q.took; !urgent && !lazyDue {
 		return nil
 	}
-	q.writing, q.waiting, q.since, q.ticked = q.waiting, nil, now, false
+	q.writing = q.waiting
+	q.waiting = nil
+	q.since = now
+	q.ticked = false
 	for _, w := range q.writing {
 		batches = append(batches, w.batch)
 	}

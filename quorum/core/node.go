@@ -124,7 +124,9 @@ func (n *Node) paused() bool { return n.table.Now-n.tickAt > ElectionTimeout }
 func (n *Node) logView() lifecycle.Log {
 	view := lifecycle.Log{Applied: n.applied, Awake: n.resumedAt == 0 || n.table.Now-n.resumedAt > peers.PresentFor}
 	if n.life.Is(lifecycle.Member) {
-		view.Applied, view.Leading, view.InContact = n.log.state.applied, n.log.lead != nil, n.log.inContact()
+		view.Applied = n.log.state.applied
+		view.Leading = n.log.lead != nil
+		view.InContact = n.log.inContact()
 	}
 	return view
 }

@@ -331,7 +331,10 @@ func TestAnotherGroup(t *testing.T) {
 	for _, static := range [][]Peer{nil, {{Addr: "b"}, {Addr: "c"}}} {
 		d := newDesk(t, stateOf(t), static...)
 		show := func(c wire.Announcement) {
-			c.ID, c.Addr, c.Raft, c.Formed = "x", "x:1", idC+1, true
+			c.ID = "x"
+			c.Addr = "x:1"
+			c.Raft = idC + 1
+			c.Formed = true
 			d.hear("x", c)
 			d.ticks(20)
 		}

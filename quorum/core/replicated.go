@@ -45,8 +45,13 @@ func (s *replicated) restore(snap *pb.Snapshot, machineToo bool) error {
 	if err != nil { // of a newer version, perhaps
 		return fmt.Errorf("the snapshot at %d cannot be read: %w", at.GetIndex(), err)
 	}
-	s.roster, s.applied, s.appliedTerm, s.out.Applied = r, at.GetIndex(), at.GetTerm(), true
-	s.snapshotAt, s.snapshotSize, s.sinceSnapshot = at.GetIndex(), len(snap.GetData()), 0
+	s.roster = r
+	s.applied = at.GetIndex()
+	s.appliedTerm = at.GetTerm()
+	s.out.Applied = true
+	s.snapshotAt = at.GetIndex()
+	s.snapshotSize = len(snap.GetData())
+	s.sinceSnapshot = 0
 	return nil
 }
 
@@ -75,7 +80,9 @@ func (s *replicated) compact() *pb.Snapshot {
 	}
 	snap, _ := s.Snapshot()
 	_ = s.Compact(s.snapshotAt) // unless the log begins there
-	s.snapshotAt, s.snapshotSize, s.sinceSnapshot = s.applied, len(snap.GetData()), 0
+	s.snapshotAt = s.applied
+	s.snapshotSize = len(snap.GetData())
+	s.sinceSnapshot = 0
 	return snap
 }
 

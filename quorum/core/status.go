@@ -63,14 +63,22 @@ func (n *Node) Status(now time.Duration) Status {
 		return s
 	}
 	r := n.table.Self.Roster
-	s.Term, s.Commit, s.Applied = n.log.term, n.log.rn.BasicStatus().GetCommit(), log.Applied
-	s.Leader, s.Leading, s.InContact = n.table.NameOf(n.log.leader), log.Leading, log.InContact
-	s.Voters, s.Learners, s.Voter = len(r.Conf.GetVoters()), len(r.Conf.GetLearners()), r.Votes(life.Meta.Raft)
+	s.Term = n.log.term
+	s.Commit = n.log.rn.BasicStatus().GetCommit()
+	s.Applied = log.Applied
+	s.Leader = n.table.NameOf(n.log.leader)
+	s.Leading = log.Leading
+	s.InContact = log.InContact
+	s.Voters = len(r.Conf.GetVoters())
+	s.Learners = len(r.Conf.GetLearners())
+	s.Voter = r.Votes(life.Meta.Raft)
 	s.Needed, s.Changing = s.Voter && s.Voters <= 2, r.Joint()
 	away := func(m peers.Member) bool { return m.Voter && m.Status < peers.Present }
 	s.Steady = log.Awake && !s.Changing && !slices.ContainsFunc(n.table.Members, away)
 	s.Secret, s.Unwelcome = n.policy.Secret, s.Learners > 0 && membership.Blocked(n.table, n.policy)
-	s.Successor, s.Refounded, s.Foreign = len(r.Replaces) > 0 && s.Voters > 1, life.Recovered(), n.table.Foreign()
+	s.Successor = len(r.Replaces) > 0 && s.Voters > 1
+	s.Refounded = life.Recovered()
+	s.Foreign = n.table.Foreign()
 	if s.Disk == DiskOK && (s.InContact || s.Steady) && n.log.stalled() {
 		s.Disk = DiskOthersStuck
 	}

@@ -140,7 +140,9 @@ func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 func (b *bootstrap) groupToJoin() (best *wire.Announcement, undecided bool) {
 	t := b.table
 	var formed []*wire.Announcement
-	seen, waits, discovered := map[wire.GroupID]int{}, map[wire.GroupID]int{}, map[wire.GroupID]bool{}
+	seen := map[wire.GroupID]int{}
+	waits := map[wire.GroupID]int{}
+	discovered := map[wire.GroupID]bool{}
 	isSeat := func(n wire.Neighbor) bool { return n.Raft != 0 && n.Addr == t.Addr }
 	for _, p := range t.Live {
 		a := &p.Said

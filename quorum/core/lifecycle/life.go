@@ -82,7 +82,10 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 			first.Replaces = old.Retired
 		}
 	case rule.To == Pledged || rule.To == Joining:
-		meta.Group, meta.Raft, meta.Founder, meta.Late = t.Group, wire.Identity(l.random()), t.Founder, rule.To == Joining
+		meta.Group = t.Group
+		meta.Raft = wire.Identity(l.random())
+		meta.Founder = t.Founder
+		meta.Late = rule.To == Joining
 	case rule.To == Founding || rule.To == Member:
 		meta.Group, meta.Raft = wire.GroupID(wire.Identity(l.random())), wire.Identity(l.random())
 		meta.Founder, meta.IsFounder = old.MyID, true
@@ -93,7 +96,9 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 	if t.Cause == Recover {
 		l.recovery.recovered, l.recovery.replaced = meta.Group, l.table.Self.Roster
 	}
-	l.State, l.Target, l.recovery.rank = Switching, rule.To, 0
+	l.State = Switching
+	l.Target = rule.To
+	l.recovery.rank = 0
 	return meta, first, true
 }
 
@@ -126,7 +131,9 @@ func (l *Life) Commit(meta wire.Meta) {
 // SetExpect says how many sentinels form a group from now on.
 func (l *Life) SetExpect(e Expect) {
 	if l.bootstrap.expect != e {
-		l.bootstrap.expect, l.table.ChangedAt, l.table.NewsAt = e, l.table.Now, l.table.Now
+		l.bootstrap.expect = e
+		l.table.ChangedAt = l.table.Now
+		l.table.NewsAt = l.table.Now
 	}
 }
 
@@ -150,10 +157,16 @@ func (l *Life) Announcement(log Log) wire.Announcement {
 	a := wire.Announcement{ID: m.MyID, Addr: l.table.Addr, Retired: m.Retired, Peers: l.table.Neighbors(),
 		Need: uint64(need.Sentinels), Least: uint64(need.Least), Known: uint64(l.table.Known())}
 	if !l.Is(Switching | Halted) {
-		a.Group, a.Raft, a.Founder, a.IsFounder, a.Applied = m.Group, m.Raft, m.Founder, m.IsFounder, log.Applied
+		a.Group = m.Group
+		a.Raft = m.Raft
+		a.Founder = m.Founder
+		a.IsFounder = m.IsFounder
+		a.Applied = log.Applied
 	}
 	if l.Is(Member) {
-		a.Formed, a.Leading, a.InContact = true, log.Leading, log.InContact
+		a.Formed = true
+		a.Leading = log.Leading
+		a.InContact = log.InContact
 		a.Replaces, a.Applied = l.table.Self.Roster.Replaces, l.recovery.rank
 	}
 	return a

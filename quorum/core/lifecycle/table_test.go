@@ -59,7 +59,10 @@ func TestDesignShowsTheRules(t *testing.T) {
 func lifeIn(state State) *Life {
 	self := peers.Self{Meta: wire.Meta{MyID: "b", Boot: 3}}
 	if state&(Unbound|Removed) == 0 {
-		self.Group, self.Raft, self.Founder, self.Late = 5, wire.Identity(2), "a", state == Joining
+		self.Group = 5
+		self.Raft = wire.Identity(2)
+		self.Founder = "a"
+		self.Late = state == Joining
 	}
 	if state == Founding {
 		self.Founder, self.IsFounder = "b", true

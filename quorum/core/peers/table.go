@@ -197,7 +197,10 @@ func (t *Table) Discover(c Contact) {
 	delete(t.forgotten, c.ID)
 	if p := t.add(c.ID, c.Addr, false); p != nil && len(c.Addr) <= wire.NameMax {
 		p.move(c.Addr, t.Now)
-		p.Group, p.seenAt, p.Discovered, p.Reached = c.Group, t.Now, true, cmp.Or(p.Reached, reached)
+		p.Group = c.Group
+		p.seenAt = t.Now
+		p.Discovered = true
+		p.Reached = cmp.Or(p.Reached, reached)
 	}
 }
 
@@ -252,7 +255,9 @@ func (t *Table) Announced(a *wire.Announcement) *Peer {
 	if !a.DeafTo(t.Self.MyID) {
 		p.deafSince = 0
 	}
-	p.Said, p.SaidAt, p.seenAt = *a, t.Now, t.Now
+	p.Said = *a
+	p.SaidAt = t.Now
+	p.seenAt = t.Now
 	p.move(a.Addr, t.Now)
 	if _, known := t.identities[a.Raft]; !known && t.InGroup(p) {
 		t.note(a.Raft, identity{name: p.ID})
