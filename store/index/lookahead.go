@@ -56,6 +56,8 @@ func (l *Lookahead) Fetch(a *mem.Arena) {
 			}
 		}
 		a.PrefetchAll(lines)
-		l.buckets, l.tags, l.lines = l.buckets[:linked], l.tags[:linked], lines
+		l.buckets = l.buckets[:linked]
+		l.tags = l.tags[:linked]
+		l.lines = lines
 	}
 }

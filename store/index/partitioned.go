@@ -190,20 +190,18 @@ func (x *Partitioned) Random(rng uint64) mem.Ref {
 	return x.partition(x.draw(&rng)).Random(rng)
 }
 
-// Sample emits up to n references of neighbouring buckets, beginning at a random one; see Index.
+// Sample emits up to n references: a random one and those that follow it, in a circle through all partitions. Every
+// reference is therefore as likely as any other, wherever it stands in its bucket.
 func (x *Partitioned) Sample(rng uint64, n int, emit func(mem.Ref)) {
 	if x.Shown() == 0 {
 		return
 	}
-	first := x.draw(&rng)
-	for p := first; n > 0; {
-		ix := x.partition(p)
-		if !x.hides(p) {
-			ix.Sample(rng, n, emit)
-			n -= ix.Len()
-		}
-		if p = int(x.join(p, 0)); p == first {
-			return
+	p := x.draw(&rng)
+	at, place := x.partition(p).randomPlace(rng)
+	n = x.partition(p).emitFrom(at, place, min(n, x.Shown()), emit)
+	for n > 0 {
+		if p = int(x.join(p, 0)); !x.hides(p) && x.partition(p).Len() > 0 {
+			n = x.partition(p).emitFrom(0, 0, n, emit)
 		}
 	}
 }

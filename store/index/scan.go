@@ -110,40 +110,48 @@ func (ix Index) Random(rng uint64) mem.Ref {
 	if ix.count == 0 {
 		return 0
 	}
+	at, place := ix.randomPlace(rng)
+	return ix.nth(ix.at(ix.refOf(at)), place)
+}
+
+// randomPlace draws an entry of an index that has some, and returns its bucket and its place in that bucket's chain.
+func (ix Index) randomPlace(rng uint64) (at uint64, place int) {
 	// A random bucket's random entry would favour those in short chains. Instead a place within the longest usual chain is
 	// drawn, and drawn again when this bucket's chain does not reach that far.
 	for range randomTries {
-		b := ix.at(ix.refOf(splitmix.Below(&rng, ix.buckets)))
-		length := ix.length(b)
-		place := int(splitmix.Below(&rng, uint64(max(randomSpan, length))))
+		at = splitmix.Below(&rng, ix.buckets)
+		length := ix.length(ix.at(ix.refOf(at)))
+		place = int(splitmix.Below(&rng, uint64(max(randomSpan, length))))
 		if place < length {
-			return ix.nth(b, place)
+			return at, place
 		}
 	}
-	n := splitmix.Below(&rng, ix.buckets)
-	for ix.length(ix.at(ix.refOf(n))) == 0 {
-		n = (n + 1) % ix.buckets
-	}
-	return ix.at(ix.refOf(n)).ref(0)
-}
-
-// Sample emits up to n references of neighbouring buckets, beginning at a random one.
-func (ix Index) Sample(rng uint64, n int, emit func(mem.Ref)) {
-	if ix.count == 0 {
-		return
-	}
-	var room [chainUsual]mem.Ref
-	at := splitmix.Below(&rng, ix.buckets)
-	for range min(uint64(n*sampleBucketsPerEntry), ix.buckets) {
-		for _, r := range ix.chain(ix.at(ix.refOf(at)), room[:0]) {
-			if n == 0 {
-				return
-			}
-			n--
-			emit(r)
-		}
+	for ix.length(ix.at(ix.refOf(at))) == 0 {
 		at = (at + 1) % ix.buckets
 	}
+	return at, 0
+}
+
+// emitFrom emits up to n references in the order of the buckets, from a place on. It returns how many were still wanted
+// at the end of the table, and zero if it gave up in a sparse one.
+func (ix Index) emitFrom(at uint64, place, n int, emit func(mem.Ref)) (left int) {
+	var room [chainUsual]mem.Ref
+	for limit := at + uint64(n*sampleBucketsPerEntry); n > 0 && at < ix.buckets; at++ {
+		if at == limit {
+			return 0
+		}
+		refs := ix.chain(ix.at(ix.refOf(at)), room[:0])[place:]
+		refs = refs[:min(n, len(refs))]
+		for _, r := range refs {
+			ix.arena.Prefetch(r)
+		}
+		for _, r := range refs {
+			emit(r)
+		}
+		n -= len(refs)
+		place = 0
+	}
+	return n
 }
 
 func (ix Index) length(b *bucket) int {

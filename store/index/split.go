@@ -56,6 +56,9 @@ func (ix Index) shrink() {
 		ix.push(into, it.ref, it.tag)
 	}
 	ix.dropBucket()
+	if n := int(ix.buckets); n < ix.firstCap*2/3 { // the first segment keeps room for one step of growth
+		ix.resizeFirst(n + max(1, n/4))
+	}
 }
 
 // takeAll empties a chain, appends what was in it and frees its overflow buckets.
