@@ -151,7 +151,9 @@ func TestLoad(t *testing.T) {
 	if err := talk(t, l.Server, l.Client); err != nil {
 		t.Error(err)
 	}
-	s.ClientCert, s.ClientKey, s.ClientKeyPass = "client.crt", "client.key", "secret"
+	s.ClientCert = "client.crt"
+	s.ClientKey = "client.key"
+	s.ClientKeyPass = "secret"
 	s.CAFile, s.CADir = "", "authorities"
 	if err := f.MkdirAll("authorities", 0o700); err != nil {
 		t.Fatal(err)
@@ -183,7 +185,9 @@ func TestSecondCertificate(t *testing.T) {
 	f.pair("server", 1, "")
 	f.pairWith(key, "second", 2, "secret")
 	s := settings()
-	s.AltCert, s.AltKey, s.AltKeyPass = "second.crt", "second.key", "secret"
+	s.AltCert = "second.crt"
+	s.AltKey = "second.key"
+	s.AltKeyPass = "secret"
 	l, err := certs.Load(f, s)
 	if err != nil || l.AltCert.Serial != "2" {
 		t.Fatalf("%+v, %v", l, err)
@@ -191,7 +195,9 @@ func TestSecondCertificate(t *testing.T) {
 	const withRSA, withECDSA = tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256
 	for want, suites := range map[string][]uint16{"server": {withRSA, withECDSA}, "second": {withRSA}} {
 		client, got := l.Client.Clone(), ""
-		client.MaxVersion, client.CipherSuites, client.ServerName = tls.VersionTLS12, suites, "unlisted.example"
+		client.MaxVersion = tls.VersionTLS12
+		client.CipherSuites = suites
+		client.ServerName = "unlisted.example"
 		client.VerifyConnection = func(c tls.ConnectionState) error {
 			got = c.PeerCertificates[0].Subject.CommonName
 			return nil
@@ -207,15 +213,23 @@ func TestLoadRefuses(t *testing.T) {
 	f.pair("server", 1, "")
 	f.pair("locked", 2, "secret")
 	for what, change := range map[string]func(*certs.Settings){
-		"no certificate":       func(s *certs.Settings) { s.Cert = "" },
-		"a missing file":       func(s *certs.Settings) { s.Key = "nosuch.key" },
-		"another's key":        func(s *certs.Settings) { s.Key, s.KeyPass = "locked.key", "secret" },
-		"a wrong passphrase":   func(s *certs.Settings) { s.Cert, s.Key, s.KeyPass = "locked.crt", "locked.key", "x" },
-		"no passphrase":        func(s *certs.Settings) { s.Cert, s.Key = "locked.crt", "locked.key" },
-		"half a second pair":   func(s *certs.Settings) { s.AltCert = "locked.crt" },
-		"one algorithm twice":  func(s *certs.Settings) { s.AltCert, s.AltKey = s.Cert, s.Key },
-		"no authority":         func(s *certs.Settings) { s.CAFile = "" },
-		"no authority to dial": func(s *certs.Settings) { s.CAFile, s.Auth, s.Dials = "", tls.NoClientCert, true },
+		"no certificate": func(s *certs.Settings) { s.Cert = "" },
+		"a missing file": func(s *certs.Settings) { s.Key = "nosuch.key" },
+		"another's key":  func(s *certs.Settings) { s.Key, s.KeyPass = "locked.key", "secret" },
+		"a wrong passphrase": func(s *certs.Settings) {
+			s.Cert = "locked.crt"
+			s.Key = "locked.key"
+			s.KeyPass = "x"
+		},
+		"no passphrase":       func(s *certs.Settings) { s.Cert, s.Key = "locked.crt", "locked.key" },
+		"half a second pair":  func(s *certs.Settings) { s.AltCert = "locked.crt" },
+		"one algorithm twice": func(s *certs.Settings) { s.AltCert, s.AltKey = s.Cert, s.Key },
+		"no authority":        func(s *certs.Settings) { s.CAFile = "" },
+		"no authority to dial": func(s *certs.Settings) {
+			s.CAFile = ""
+			s.Auth = tls.NoClientCert
+			s.Dials = true
+		},
 		"an authority of junk": func(s *certs.Settings) { s.CAFile = "server.key" },
 		"an unknown version":   func(s *certs.Settings) { s.Protocols = "SSLv3" },
 		"no suite":             func(s *certs.Settings) { s.Ciphersuites = "TLS_AES_128_CCM_SHA256" },
@@ -234,7 +248,9 @@ func TestLoadRefuses(t *testing.T) {
 func TestPEMFilesAsPeopleAssembleThem(t *testing.T) {
 	f := newFiles(t)
 	f.pair("server", 1, "secret")
-	cert, key, ca := f.read("server.crt"), f.read("server.key"), f.read("ca.crt")
+	cert := f.read("server.crt")
+	key := f.read("server.key")
+	ca := f.read("ca.crt")
 	block := func(kind string, der []byte) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 	}
@@ -256,7 +272,10 @@ func TestPEMFilesAsPeopleAssembleThem(t *testing.T) {
 		f.put("pair.pem", tc.pair)
 		f.put("ca.pem", tc.ca)
 		s := settings()
-		s.Cert, s.Key, s.KeyPass, s.CAFile = "pair.pem", "pair.pem", "secret", "ca.pem"
+		s.Cert = "pair.pem"
+		s.Key = "pair.pem"
+		s.KeyPass = "secret"
+		s.CAFile = "ca.pem"
 		l, err := certs.Load(f, s)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

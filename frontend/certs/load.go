@@ -40,6 +40,9 @@ type Loaded struct {
 	ServerCert, AltCert, ClientCert Certificate
 	CA                              Certificate // of the authorities, the one that expires first
 	Skipped                         string      // why the second certificate is not used, if it is not
+
+	// These are the certificates that the process shows, with their issuers.
+	linkChains, altChain []*x509.Certificate
 }
 
 // Load reads the files.
@@ -63,7 +66,7 @@ func Load(fsys vfs.FS, s Settings) (*Loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Loaded{ServerCert: describe(own.Leaf)}
+	l := &Loaded{ServerCert: describe(own.Leaf), linkChains: chainOf(own, authorities)}
 	for _, a := range authorities {
 		if l.CA.Serial == "" || a.NotAfter.Before(l.CA.NotAfter) {
 			l.CA = describe(a.Certificate)
@@ -73,7 +76,7 @@ func Load(fsys vfs.FS, s Settings) (*Loaded, error) {
 	l.Server.Certificates, l.Server.DynamicRecordSizingDisabled = []tls.Certificate{own}, true
 	l.Server.ClientCAs, l.Server.ClientAuth = poolFor(clientAuth, authorities), s.Auth
 	l.Server.SessionTicketsDisabled = !s.Resume
-	if err := l.addAlternative(fsys, s); err != nil {
+	if err := l.addAlternative(fsys, s, authorities); err != nil {
 		return nil, err
 	}
 	shown := own
@@ -82,6 +85,7 @@ func Load(fsys vfs.FS, s Settings) (*Loaded, error) {
 			return nil, err
 		}
 		l.ClientCert = describe(shown.Leaf)
+		l.linkChains = append(l.linkChains, chainOf(shown, authorities)...)
 	}
 	l.Client = dialing(p, poolFor(serverAuth, authorities))
 	l.Client.Certificates, l.Client.DynamicRecordSizingDisabled = []tls.Certificate{shown}, true
@@ -89,7 +93,7 @@ func Load(fsys vfs.FS, s Settings) (*Loaded, error) {
 }
 
 // addAlternative adds the server's second certificate, which a client gets that cannot use the first.
-func (l *Loaded) addAlternative(fsys vfs.FS, s Settings) error {
+func (l *Loaded) addAlternative(fsys vfs.FS, s Settings, authorities []certificate) error {
 	switch {
 	case s.AltCert == "" && s.AltKey == "":
 		return nil
@@ -102,7 +106,7 @@ func (l *Loaded) addAlternative(fsys vfs.FS, s Settings) error {
 	}
 	switch algorithm := chain[0].PublicKeyAlgorithm; algorithm {
 	case x509.UnknownPublicKeyAlgorithm: // such as ML-DSA
-		l.Skipped = "the TLS library lacks the key algorithm of " + s.AltCert
+		l.Skipped = "Go's TLS lacks the key algorithm of " + s.AltCert
 		return nil
 	case l.Server.Certificates[0].Leaf.PublicKeyAlgorithm:
 		return fmt.Errorf("tls-cert-file and tls-alt-cert-file need different key algorithms, but both use %s", algorithm)
@@ -113,6 +117,7 @@ func (l *Loaded) addAlternative(fsys vfs.FS, s Settings) error {
 		return err
 	}
 	l.AltCert = describe(pair.Leaf)
+	l.altChain = chainOf(pair, authorities)
 	// crypto/tls would also choose by the name that a client asks for, which Valkey's certificates need not list.
 	first := l.Server.Certificates[0]
 	l.Server.Certificates = nil

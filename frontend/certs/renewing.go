@@ -6,17 +6,33 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Renewing is the configuration of Client, kept up to date with its files. It belongs to one goroutine.
+// Renewing is a configuration that is kept up to date with its files. It belongs to one goroutine.
 type Renewing struct {
 	fsys        vfs.FS
 	settings    Settings
 	fingerprint string // of the files that config was made of
 	config      *tls.Config
+	load        func() (*tls.Config, error)
 }
 
-// NewRenewing reads the files for the first time.
+// NewRenewing reads the files of a Client for the first time.
 func NewRenewing(fsys vfs.FS, s Settings) (*Renewing, error) {
-	r := &Renewing{fsys: fsys, settings: s}
+	return newRenewing(fsys, s, func() (*tls.Config, error) { return Client(fsys, s, false) })
+}
+
+// NewRenewingServer is NewRenewing for the side that accepts connections.
+func NewRenewingServer(fsys vfs.FS, s Settings) (*Renewing, error) {
+	return newRenewing(fsys, s, func() (*tls.Config, error) {
+		loaded, err := Load(fsys, s)
+		if err != nil {
+			return nil, err
+		}
+		return loaded.Server, nil
+	})
+}
+
+func newRenewing(fsys vfs.FS, s Settings, load func() (*tls.Config, error)) (*Renewing, error) {
+	r := &Renewing{fsys: fsys, settings: s, load: load}
 	if _, err := r.Current(); err != nil {
 		return nil, err
 	}
@@ -30,7 +46,7 @@ func (r *Renewing) Current() (*tls.Config, error) {
 	if r.config != nil && fingerprint == r.fingerprint {
 		return r.config, nil
 	}
-	config, err := Client(r.fsys, r.settings, false)
+	config, err := r.load()
 	if err == nil {
 		r.config, r.fingerprint = config, fingerprint
 	}

@@ -1,0 +1,61 @@
+package certs
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"slices"
+	"time"
+
+	"valkey/frontend/outlook"
+)
+
+// A certificate is due for renewal in the last of renewalParts parts of its life, but for renewalMax at most.
+const (
+	renewalParts = 10
+	renewalMax   = 14 * 24 * time.Hour
+)
+
+// Expiry judges the process's own certificates and their issuers. Other authorities do not count: a bundle may well
+// hold an expired one. linksUseTLS says that the fleet's links depend on the certificates.
+func (l *Loaded) Expiry(now time.Time, linksUseTLS bool) (e outlook.Expiry) {
+	for i, c := range slices.Concat(l.linkChains, l.altChain) {
+		if c.NotAfter.Sub(now) > min(c.NotAfter.Sub(c.NotBefore)/renewalParts, renewalMax) {
+			continue
+		}
+		if e.EndsAt == 0 || c.NotAfter.Unix() < e.EndsAt {
+			e.EndsAt = c.NotAfter.Unix()
+		}
+		if now.After(c.NotAfter) {
+			e.Expired = true
+			e.NoLinks = e.NoLinks || linksUseTLS && i < len(l.linkChains)
+		}
+	}
+	return e
+}
+
+// chainOf returns a certificate and its issuers, up to a trusted one. Of an issuer that was renewed it takes the
+// certificate that lasts longest.
+func chainOf(pair tls.Certificate, authorities []certificate) []*x509.Certificate {
+	var trusted, sent []*x509.Certificate
+	for _, a := range authorities {
+		trusted = append(trusted, a.Certificate)
+	}
+	for _, der := range pair.Certificate[1:] {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			sent = append(sent, c)
+		}
+	}
+	chain := []*x509.Certificate{pair.Leaf}
+	for last := pair.Leaf; !slices.ContainsFunc(trusted, last.Equal); {
+		issuers := slices.DeleteFunc(slices.Concat(trusted, sent), func(c *x509.Certificate) bool {
+			return !bytes.Equal(c.RawSubject, last.RawIssuer) || slices.Contains(chain, c) || last.CheckSignatureFrom(c) != nil
+		})
+		if len(issuers) == 0 {
+			break
+		}
+		last = slices.MaxFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		chain = append(chain, last)
+	}
+	return chain
+}
