@@ -84,7 +84,9 @@ func TestTwoNeverYieldToEachOther(t *testing.T) {
 	}
 	all := func(string, int) bool { return true }
 	for range 20_000 {
-		a, b, first := claiming(draw()), claiming(draw()), r.IntN(2) == 0
+		a := claiming(draw())
+		b := claiming(draw())
+		first := r.IntN(2) == 0
 		if a.Yields(b.Claims(all), first) && b.Yields(a.Claims(all), !first) {
 			t.Fatalf("%v and %v", a.Primaries(), b.Primaries())
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -68,7 +69,7 @@ func Decode(data []byte) ([]Record, error) {
 		r.code(c)
 		records = append(records, r)
 	}
-	if c.bad || len(c.buf) != 0 || n == 0 {
+	if c.bad || len(c.buf) != 0 || n == 0 || n > 1 && slices.ContainsFunc(records, isTask) {
 		return nil, errDamaged
 	}
 	return records, nil

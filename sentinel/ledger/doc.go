@@ -28,6 +28,8 @@
 //
 // Control. From Pause until Resume no automatic failover begins. An Intent with a target admits no other candidate.
 //
+// Tasks. Task keeps the lease of operators' tasks, in the history alone and at any level.
+//
 // Levels. What is newer than the first version of the ledger is used once every member of the group is known to read
 // it, which an Upgrade says: a member of an older version passes over what it cannot read, and would diverge. The
 // snapshot of a ledger is written in the form of its level.

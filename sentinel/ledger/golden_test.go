@@ -64,7 +64,9 @@ func goldenRecords() map[int]map[string]Record {
 }
 
 func TestGoldenRecords(t *testing.T) {
-	sampled := map[kind]bool{}
+	task := &Task{Ref: Ref{Name: "m", Incarnation: 1}, Step: TaskEnds, Holder: "a", Outcome: "done", Lapsed: "b"}
+	golden.Check(t, "task/record", 1, Encode(task)) // It belongs to no level.
+	sampled := map[kind]bool{task.kind(): true}
 	for level, records := range goldenRecords() {
 		for name, r := range records {
 			sampled[r.kind()] = true
@@ -93,7 +95,9 @@ func goldenLedger(t *testing.T, level int) *Ledger {
 		}
 		return index
 	}
-	first, second, third := Addr{Host: "h", Port: 1}, Addr{Host: "h", Port: 2}, Addr{Host: "h", Port: 3}
+	first := Addr{Host: "h", Port: 1}
+	second := Addr{Host: "h", Port: 2}
+	third := Addr{Host: "h", Port: 3}
 	ref := Ref{Name: "m", Incarnation: apply("a", &Watch{Name: "m", Addr: first, ConfigEpoch: 3})}
 	apply("b", &Watch{Name: "m", Addr: first})
 	apply("a", &Unwatch{Ref: Ref{Name: "n", Incarnation: apply("a", &Watch{Name: "n", Addr: third, ConfigEpoch: 2})}})

@@ -104,6 +104,7 @@ type Change struct {
 // Result is the outcome of an entry: what changed, and why the rest of the entry was refused, if it was.
 type Result struct {
 	Changes []Change
+	Task    *Task // The entry was this record, and was accepted. It makes no Change.
 	Err     error
 }
 
@@ -130,6 +131,7 @@ type entry struct {
 	at      time.Time
 	by      string
 	changes []Change
+	task    *Task
 }
 
 // New makes an empty ledger.
@@ -153,7 +155,7 @@ func (l *Ledger) Apply(index uint64, at time.Time, by string, data []byte) Resul
 	}
 	l.index = index
 	l.chain(e, data, err)
-	return Result{Changes: e.changes, Err: err}
+	return Result{Changes: e.changes, Task: e.task, Err: err}
 }
 
 // chain folds the entry and its outcome into the hash.
@@ -161,7 +163,9 @@ func (l *Ledger) chain(e *entry, data []byte, outcome error) {
 	h := sha256.New()
 	h.Write(l.hash[:])
 	var n [8]byte
-	at, changes, by := uint64(e.at.UnixNano()), uint64(len(e.changes)), uint64(len(e.by))
+	at := uint64(e.at.UnixNano())
+	changes := uint64(len(e.changes))
+	by := uint64(len(e.by))
 	for _, v := range []uint64{e.index, at, uint64(l.epoch), changes, by} {
 		binary.BigEndian.PutUint64(n[:], v)
 		h.Write(n[:])
@@ -172,7 +176,7 @@ func (l *Ledger) chain(e *entry, data []byte, outcome error) {
 		p := ch.Primary
 		h.Write(fmt.Appendf(nil, "%s %d %s %d\n", p.Name, p.Incarnation, p.Addr, p.ConfigEpoch))
 	}
-	if outcome != nil {
+	if outcome != nil || e.task != nil {
 		h.Write([]byte{1})
 	}
 	h.Sum(l.hash[:0])

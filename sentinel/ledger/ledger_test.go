@@ -208,7 +208,9 @@ func TestHistoriesHaveALimitTogether(t *testing.T) {
 			apply(&Withdraw{ref(i)})
 		}
 	}
-	kept, first, sum := 0, index, 0
+	kept := 0
+	first := index
+	sum := 0
 	for i := range primaries {
 		h := l.History(ref(i).Name)
 		for j := range h {

@@ -14,7 +14,7 @@ const (
 	LineageBytesMax = 64        // the name of one
 	SyncedMax       = 16        // replicas of a primary that are remembered as its copies
 	BudgetMax       = 32        // automatic failovers of a primary that are remembered, and so the largest budget
-	ReasonBytesMax  = 256       // why a primary is paused
+	ReasonBytesMax  = 256       // why a primary is paused; the holder and the outcome of a task
 	deposedMax      = 4         // earlier primaries that have not followed yet
 	primariesMax    = 16384     // open primaries
 	historyMax      = 1000      // decisions kept of a primary

@@ -59,7 +59,9 @@ func (r *Pause) apply(l *Ledger, e *entry) error {
 	case r.Budget != 0 && !slices.ContainsFunc(p.Automatic, func(s Stamp) bool { return s.Index == r.Budget }):
 		return refuse("the promotion at %d does not count against the budget of %q", r.Budget, r.Name)
 	}
-	next, what, detail := p.clone(), "pause", "until it is resumed"
+	next := p.clone()
+	what := "pause"
+	detail := "until it is resumed"
 	next.Paused = &Paused{Stamp{e.index, e.at}, r.Terms}
 	if r.For != 0 {
 		detail = "for " + strconv.FormatInt(int64(r.For.Round(time.Second)/time.Second), 10) + " s"

@@ -238,6 +238,7 @@ const (
 	kindRelease
 	kindPause
 	kindResume
+	kindTask
 )
 
 func (*Watch) kind() kind     { return kindWatch }
@@ -262,6 +263,7 @@ func (*Issue) kind() kind     { return kindIssue }
 func (*Release) kind() kind   { return kindRelease }
 func (*Pause) kind() kind     { return kindPause }
 func (*Resume) kind() kind    { return kindResume }
+func (*Task) kind() kind      { return kindTask }
 
 // blank is an empty record of a kind, nil for a kind that this version does not know.
 func blank(k kind) Record {
@@ -310,6 +312,8 @@ func blank(k kind) Record {
 		return &Pause{}
 	case kindResume:
 		return &Resume{}
+	case kindTask:
+		return &Task{}
 	}
 	return nil
 }

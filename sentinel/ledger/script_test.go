@@ -148,7 +148,9 @@ func parseRecord(t *testing.T, l *Ledger, index uint64, text string) Record {
 		}
 		return ""
 	}
-	ref, fence, here := Ref{Name: word(1), Incarnation: index}, index, Addr{}
+	ref := Ref{Name: word(1), Incarnation: index}
+	fence := index
+	here := Addr{}
 	if p := l.Primary(word(1)); p != nil {
 		ref.Incarnation, here = p.Incarnation, p.Addr
 		if p.Failover != nil {

@@ -9,7 +9,9 @@ import (
 )
 
 func TestSetsFormOneChain(t *testing.T) {
-	l, ref, at := New(), Ref{Name: "m", Incarnation: 1}, time.UnixMilli(5000)
+	l := New()
+	ref := Ref{Name: "m", Incarnation: 1}
+	at := time.UnixMilli(5000)
 	top := func() syncset.Number { return l.Primary("m").Sync.Top() }
 	claim := func(after syncset.Number) Record {
 		return &Claim{Ref: ref, After: after, Canvass: Canvass{

@@ -88,7 +88,9 @@ func (r *Watch) apply(l *Ledger, e *entry) error {
 	}
 	// A configuration that a failover outside the group made is newer than what the group has agreed.
 	newer := r.ConfigEpoch > p.ConfigEpoch && p.Failover == nil
-	next, what, detail := p.clone(), "watch", p.Addr.String()
+	next := p.clone()
+	what := "watch"
+	detail := p.Addr.String()
 	if i, found := slices.BinarySearch(next.Watchers, e.by); !found {
 		next.Watchers = slices.Insert(next.Watchers, i, e.by)
 	} else if !newer {
@@ -99,7 +101,9 @@ func (r *Watch) apply(l *Ledger, e *entry) error {
 		l.epoch = max(l.epoch, r.ConfigEpoch)
 		if r.Addr != p.Addr {
 			next.move(l, r.Addr, "", r.ConfigEpoch)
-			next.Down, next.Reports, next.evidence = nil, nil, nil
+			next.Down = nil
+			next.Reports = nil
+			next.evidence = nil
 			what, detail = "adopt", fmt.Sprintf("%s, which config epoch %d names", r.Addr, r.ConfigEpoch)
 		}
 	}
@@ -193,7 +197,9 @@ func (r *Synced) apply(l *Ledger, e *entry) error {
 		}
 	}
 	next := p.clone()
-	next.RunID, next.Durable, next.Synced = r.RunID, r.Durable, slices.Clone(r.Replicas)
+	next.RunID = r.RunID
+	next.Durable = r.Durable
+	next.Synced = slices.Clone(r.Replicas)
 	next.Deposed = slices.DeleteFunc(slices.Clone(p.Deposed), func(d Deposed) bool {
 		_, follows := next.Copied(d.Addr)
 		return follows
@@ -349,7 +355,11 @@ func (r *Candidate) apply(l *Ledger, e *entry) error {
 	}
 	next := p.clone()
 	f := next.Failover
-	f.State, f.Candidate, f.RunID, f.Way, f.Index = Promoting, r.Addr, r.RunID, r.Way, e.index
+	f.State = Promoting
+	f.Candidate = r.Addr
+	f.RunID = r.RunID
+	f.Way = r.Way
+	f.Index = e.index
 	way := [...]string{"seize", "hand-over"}[r.Way]
 	l.note(e, r, p.Addr, next, "candidate", fmt.Sprintf("%s by %s of [%s]", r.Addr, way, listSeen(r.Considered)))
 	return nil
@@ -382,7 +392,9 @@ func (r *Fallback) apply(l *Ledger, e *entry) error {
 		return refuse("there is no hand-over to give up")
 	}
 	next := p.clone()
-	next.Failover.Way, next.Failover.Fellback, next.Failover.Index = Promote, r.Why, e.index
+	next.Failover.Way = Promote
+	next.Failover.Fellback = r.Why
+	next.Failover.Index = e.index
 	l.note(e, r, p.Addr, next, "fallback", r.Why)
 	return nil
 }
@@ -396,7 +408,9 @@ func (r *Promoted) apply(l *Ledger, e *entry) error {
 	f := next.Failover
 	next.move(l, f.Candidate, f.RunID, f.Epoch)
 	next.ConfigEpoch = f.Epoch
-	next.Down, next.Reports, next.evidence = nil, nil, nil
+	next.Down = nil
+	next.Reports = nil
+	next.evidence = nil
 	f.State, f.Index = Following, e.index
 	if f.Kind == Automatic && l.level >= LevelControl {
 		next.count(e)
