@@ -78,7 +78,7 @@ func TestLinesThatLoad(t *testing.T) {
 		{"replica-full-sync-buffer-limit 0\nhz 5", "hz", "5", "only in Redis"},
 		{"search-timeout 500", "hz", "10", "only in Redis"},
 		{"loadmodule /usr/lib/redis/modules/redisbloom.so", "hz", "10", "not available: BF.SCANDUMP"},
-		{"loadmodule redisbloom.so", "hz", "10", "link it under another file name"},
+		{"loadmodule redisbloom.so", "hz", "10", "give the path of Redis's library"},
 		{"maxmemory-policy allkeys-lrm", "maxmemory-policy", "allkeys-lru", "using allkeys-lru"},
 		{"repl-diskless-load flushdb", "repl-diskless-load", "flush-before-load", "only in Redis"},
 		{"notify-keyspace-events Exoc", "notify-keyspace-events", "xE", "using Ex"},

@@ -21,6 +21,10 @@ type Library struct {
 	// access. For one that a distribution loads for everybody, it says what is missing then.
 	Without string
 
+	// Beside is the built-in module that the same line has switched on, or nil. The two share their name. Of a command
+	// that both have, the library's runs only for keys of its own types.
+	Beside *Module
+
 	included bool // the line stands in an included file
 }
 
@@ -29,13 +33,19 @@ func (c *Config) without(l *Library) string {
 	switch path.Base(l.Path) {
 	case "redistimeseries.so":
 		return "these commands are not available: TS.*"
+	case "rediscompat.so":
+		return "nothing is missing without it"
+	case "redisgears.so":
+		return "no trigger runs, and these commands are not available: TFUNCTION, TFCALL, RG.*"
+	case "redisgraph.so":
+		return "these commands are not available: GRAPH.*"
 	case "libvalkey_ldap.so":
 		isLDAP := func(o offer) bool { return strings.HasPrefix(o.Name, "ldap.") }
 		if len(l.Args) == 0 && !slices.ContainsFunc(c.offered, isLDAP) {
 			return "no ldap.* directive is set, so no login depends on it"
 		}
 	}
-	return ""
+	return l.Without
 }
 
 // NoHost says why the static server cannot load a library, and what to do.
@@ -93,10 +103,17 @@ func (o offer) refusal() *LoadError {
 	return o.place.Refuse("Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting")
 }
 
-// CheckTaken refuses the first line with a directive that none of the loaded libraries has.
+// CheckTaken refuses the first line with a directive that none of the loaded libraries has. One of Redis's only gets a
+// warning, as distributions set those for everybody.
 func (c *Config) CheckTaken() error {
-	if len(c.offered) > 0 {
-		return c.offered[0].refusal()
+	for _, o := range c.offered {
+		switch {
+		case slices.ContainsFunc(c.Libraries, func(l Library) bool { return timeSeriesArgument(l, o.Name) != "" }):
+		case isRedisOnly(o.Name):
+			c.Warnings = append(c.Warnings, o.place.String()+": "+o.skipped())
+		default:
+			return o.refusal()
+		}
 	}
 	return nil
 }

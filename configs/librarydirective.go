@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // Applier is what a library does after CONFIG SET has changed some of its directives. One that several directives share
@@ -50,7 +49,10 @@ func (c *Config) Lookup(name string) (*Directive, bool) {
 	if d, ok := Lookup(name); ok && c.has(d) {
 		return d, true
 	}
-	i := slices.IndexFunc(c.foreign, func(d *Directive) bool { return strings.EqualFold(d.Name, name) })
+	if d, ok := c.standIn(name); ok {
+		return d, true
+	}
+	i := slices.IndexFunc(c.foreign, func(d *Directive) bool { return d.answersTo(name) })
 	if i < 0 {
 		return nil, false
 	}
@@ -67,7 +69,7 @@ func (c *Config) InitDirectives(module string, settings []Setting) (unused []Set
 		}
 		o, given := c.takeOffer(d)
 		unused = slices.DeleteFunc(unused, func(s Setting) bool {
-			mine := strings.EqualFold(s.Name, d.Name)
+			mine := d.answersTo(s.Name)
 			if mine {
 				o, given = offer{Setting: s}, true
 			}
@@ -108,7 +110,7 @@ func (c *Config) DefaultDirectives(module string) error {
 // takeOffer removes the lines for a directive, and returns the last.
 func (c *Config) takeOffer(d *Directive) (last offer, found bool) {
 	c.offered = slices.DeleteFunc(c.offered, func(o offer) bool {
-		mine := strings.EqualFold(o.Name, d.Name)
+		mine := d.answersTo(o.Name)
 		if mine {
 			last, found = o, true
 		}

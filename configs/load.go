@@ -70,7 +70,9 @@ func Load(src Source) (*Config, error) {
 		}
 		return nil, err
 	}
-	c.Warnings, c.inherited, c.included = l.warnings, l.inherited, l.included
+	c.Warnings = l.warnings
+	c.inherited = l.inherited
+	c.included = l.included
 	c.HasState = l.hasState()
 	if l.unreported > 0 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%d more warnings about the configuration are not shown", l.unreported))
@@ -92,6 +94,7 @@ type loader struct {
 	refused    *LoadError // the first line that was refused
 
 	moduleLines []moduleLine
+	redisLines  []offer // These set what the modules of Redis have; the later wins.
 	libraries   []Library
 
 	sentinel *Sentinel // nil in a data server
@@ -249,8 +252,7 @@ func (l *loader) directive(place Place, name string, args []string) error {
 	case name == "loadmodule" && len(args) >= 1:
 		return l.loadModule(place, args[0], args[1:])
 	case isRedisOnly(name) && len(args) >= 1:
-		l.warn(place, "%s exists only in Redis and is skipped", name)
-		return nil
+		return l.redisLine(place, name, strings.Join(args, " "))
 	case name == "sentinel" && len(args) == 0 && l.sentinel != nil:
 		return nil // the argument that chooses the program
 	case name == "sentinel" && l.sentinel == nil:

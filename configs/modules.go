@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -55,7 +56,8 @@ func ModuleOfCommand(name string) *Module {
 
 // Advice says how to switch the module on.
 func (m *Module) Advice() string {
-	return fmt.Sprintf("add the line 'loadmodule %s' to the configuration and restart", m.Name)
+	return fmt.Sprintf("add the line 'loadmodule %s' to the configuration and restart (for clients of Redis's module: "+
+		"'loadmodule %s')", m.Name, m.RedisFiles[0])
 }
 
 // ModuleList names the modules that there are, for a refusal.
@@ -96,10 +98,6 @@ func (s *Server) has(d *Directive) bool { return d.Module == nil || s.HasModule(
 // loadModule switches a built-in module on, or notes a library.
 func (l *loader) loadModule(place Place, file string, args []string) error {
 	m := ModuleAt(file)
-	if lacking, bundled := redisModuleCommands[path.Base(file)]; bundled {
-		l.warn(place, "%s is a module of Redis: these of its commands are not available: %s. To load the library "+
-			"itself, link it under another file name", path.Base(file), lacking)
-	}
 	switch {
 	case l.sentinel != nil:
 		l.warn(place, "a sentinel has no modules, so the line is skipped")
@@ -109,13 +107,21 @@ func (l *loader) loadModule(place Place, file string, args []string) error {
 		l.warn(place, "Module name is busy: %s is on already, so the line is skipped", m.Name)
 	default:
 		l.server.Loadmodule = append(l.server.Loadmodule, LoadedModule{m, file, args, place.File != ""})
-		return l.moduleArgs(place, m, args)
+		if !m.isRedisFile(file) {
+			return l.moduleArgs(place, m, args)
+		}
+		if m == &BloomModule {
+			l.addRedisBloom(place, file, args)
+		}
+		rest, err := l.redisArgs(place, m, args)
+		return cmp.Or(err, l.moduleArgs(place, m, rest))
 	}
 	return nil
 }
 
 // moduleArgs takes the arguments of a module as valkey-search does: "--name value" sets its directive of that name.
 func (l *loader) moduleArgs(place Place, m *Module, args []string) error {
+	var unknown []string
 	for len(args) > 0 {
 		if args[0] == "--use-coordinator" { // the only one without a value
 			args = slices.Concat(args[:1], []string{"yes"}, args[1:])
@@ -123,13 +129,18 @@ func (l *loader) moduleArgs(place Place, m *Module, args []string) error {
 		name, dashed := strings.CutPrefix(args[0], "--")
 		d, known := Lookup(m.Name + "." + name)
 		if !dashed || !known || len(args) < 2 {
-			l.warn(place, "the arguments from %s on have no effect: use the module's directives, %s.*", args[0], m.Name)
-			return nil
+			unknown = append(unknown, args[0])
+			args = args[1:]
+			continue
 		}
 		if err := l.set(place, d, args[1:2]); err != nil {
 			return err
 		}
 		args = args[2:]
+	}
+	if len(unknown) > 0 { // A value may be a password.
+		l.warn(place, "%s and any other unknown arguments have no effect on the built-in module: use its directives, %s.*",
+			unknown[0], m.Name)
 	}
 	return nil
 }
@@ -150,6 +161,7 @@ func (l *loader) noteModuleLine(place Place, m *Module, name string, args []stri
 
 // finishModules leaves the directives that no built-in module takes to the libraries, or refuses the first of them.
 func (l *loader) finishModules(c *Config) error {
+	l.finishRedisModules(c)
 	for _, line := range l.moduleLines {
 		switch {
 		case line.module != nil && c.HasModule(line.module):

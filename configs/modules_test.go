@@ -12,7 +12,7 @@ func TestModuleLines(t *testing.T) {
 		{file: "loadmodule BF", capacity: "100"},
 		{file: "bf.bloom-capacity 5\nloadmodule /usr/lib/valkey/libvalkey_bloom.so", capacity: "5"},
 		{file: "loadmodule bf\nloadmodule ./libvalkey_bloom.so", capacity: "100", warning: "Module name is busy"},
-		{file: "loadmodule redisbloom.so ERROR_RATE 0.1", capacity: "100", warning: "have no effect"},
+		{file: "loadmodule redisbloom.so OTHER 1 INITIAL_SIZE 9", capacity: "9", warning: "have no effect"},
 		{file: "loadmodule json"},
 		{file: "loadmodule search --reader-threads many", refusal: "integer"},
 		{file: "loadmodule json\nbf.bloom-capacity 5", refusal: "Add the line: loadmodule bf"},

@@ -5,34 +5,76 @@ import (
 	"strings"
 )
 
-// redisOnly are the directives of Redis 7.4 to 8.12 that Valkey lacks. None of them restricts access or makes data more
-// durable, so a line with one is reported and skipped. They are listed by name so that a typo is still refused.
-var redisOnly = strings.Fields(`
+// redisTuning are the directives of Redis 7.4 to 8.12 that Valkey lacks, and without which no answer changes unnoticed:
+// they tune, or belong to commands that are unknown here. They are listed by name so that a typo is still refused.
+var redisTuning = strings.Fields(`
 	aof-load-broken aof-load-broken-max-size aof-load-corrupt-tail-max-size
 	cluster-compatibility-sample-ratio cluster-slot-migration-handoff-max-lag-bytes
 	cluster-slot-migration-max-archived-tasks cluster-slot-migration-sync-buffer-drain-timeout
 	cluster-slot-migration-write-pause-timeout
 	key-memory-histograms lazyexpire-nested-arbitrary-keys lookahead repl-rdb-channel replica-full-sync-buffer-limit
-	stream-idmp-duration stream-idmp-maxsize vset-force-single-threaded-execution
 	array-slice-size array-sparse-kmax array-sparse-kmin off-cpu-tracking
 	hash-max-template-entries hash-min-template-entries hash-rdb-load-max-template-entries
 	hash-rdb-load-min-template-entries hash-rdb-load-template-disassembly-threshold
+	backupdirname backup-sealed-ttl slowlog-entry-max-argc slowlog-entry-max-string-len stream-stats`)
 
-	bf-error-rate bf-expansion-factor bf-initial-size
-	cf-bucket-size cf-expansion-factor cf-initial-size cf-max-expansions cf-max-iterations
-	ts-chunk-size-bytes ts-compaction-policy ts-duplicate-policy ts-encoding ts-global-password
-	ts-ignore-max-time-diff ts-ignore-max-val-diff ts-num-threads ts-retention-policy`)
+// shortfall is a directive of Redis whose meaning this server has only for one value.
+type shortfall struct {
+	same    string // With this value nothing is missing.
+	instead string // This is what happens with any other, and what to do about it.
+	// refused is false only for a line that a release has started with, and so must start with again.
+	refused bool
+}
+
+var redisShortfalls = map[string]shortfall{
+	"preload-file": {refused: true,
+		instead: "the server would start with other data. Copy the file to dbfilename, or the AOF into appenddirname"},
+	"tls-expected-peer-name": {refused: true,
+		instead: "any certificate of the authority would be accepted. Give the servers an authority of their own"},
+	"json-auto-create-deep-paths": {same: "no", refused: true,
+		instead: "JSON.SET would store nothing below a missing parent. Have the clients create the parents"},
+	"bitmap-default-roaring": {same: "no", refused: true,
+		instead: "a sparse bitmap would take the memory of a dense one. Plan for that"},
+
+	"stream-idmp-duration": {same: "100", instead: "XADD IDMP remembers an id for 100 s, unless XCFGSET says otherwise"},
+	"stream-idmp-maxsize":  {same: "100", instead: "XADD IDMP remembers 100 ids, unless XCFGSET says otherwise"},
+
+	"search-on-timeout":   {same: "fail", instead: "a query that times out fails, and returns no part of its result"},
+	"search-on-oom":       {same: "fail", instead: "a query that lacks memory fails"},
+	"search-min-stem-len": {same: "4", instead: "words of 4 letters are stemmed, unless FT.CREATE has MINSTEMSIZE"},
+
+	"search-multi-text-slop":       {same: "100", instead: "the distance between the strings of a JSON array is fixed"},
+	"search-bm25std-tanh-factor":   {same: "4", instead: "BM25STD.TANH divides by 4"},
+	"search-max-search-results":    {same: "-1", instead: "only LIMIT and memory bound the result of FT.SEARCH"},
+	"search-max-aggregate-results": {same: "-1", instead: "only LIMIT and memory bound the result of FT.AGGREGATE"},
+	"search-friso-ini":             {instead: "Chinese text is split into characters, without a dictionary"},
+	"search-ext-load":              {instead: "the extension's scorers are refused, and its expanders have no effect"},
+}
 
 // isRedisOnly reports whether a lower-case name is a directive of Redis or of a module that ships with it. The query
 // engine has too many to list, and its prefix resembles no directive of ours.
 func isRedisOnly(name string) bool {
-	return slices.Contains(redisOnly, name) || strings.HasPrefix(name, "search-")
+	_, fallsShort := redisShortfalls[name]
+	return fallsShort || slices.Contains(redisTuning, name) || redisSettingNamed(name) != nil ||
+		strings.HasPrefix(name, "search-")
 }
 
-// redisModuleCommands maps modules that Redis 8's packages load by default to the commands that this server lacks. Most
-// installations load them and never use them; a dump with keys of their types is still refused.
-var redisModuleCommands = map[string]string{
-	"redisbloom.so": "BF.SCANDUMP, BF.LOADCHUNK, CF.*, CMS.*, TDIGEST.* and TOPK.*",
+// redisLine takes a directive that only Redis has.
+func (l *loader) redisLine(place Place, name, value string) error {
+	short, fallsShort := redisShortfalls[name]
+	switch {
+	case fallsShort && strings.EqualFold(value, short.same):
+	case fallsShort && short.refused:
+		return &LoadError{Place: place, Reason: name + " exists only in Redis, and cannot be skipped safely",
+			Hint: "Without it, " + short.instead + ", and remove the line."}
+	case fallsShort:
+		l.warn(place, "%s exists only in Redis and is skipped: %s", name, short.instead)
+	case redisSettingNamed(name) != nil:
+		l.redisLines = append(l.redisLines, offer{Setting{name, value}, place, place.File != ""})
+	default:
+		l.warn(place, "%s exists only in Redis and is skipped", name)
+	}
+	return nil
 }
 
 // redisValues maps values that only Redis has to the nearest one here, by directive.
@@ -41,8 +83,9 @@ var redisValues = map[string]map[string]string{
 	"repl-diskless-load": {"flushdb": "flush-before-load"},
 }
 
-// redisEvents removes the classes of keyspace events that only Redis has: overwritten and type-changed.
-var redisEvents = strings.NewReplacer("o", "", "c", "")
+// redisEvents removes the letters of keyspace events that only Redis has: the classes overwritten, type-changed, array
+// and rate limit, and the four channels for the fields of a key.
+var redisEvents = strings.NewReplacer("o", "", "c", "", "a", "", "r", "", "S", "", "T", "", "I", "", "V", "")
 
 // translate replaces a value that only Redis has, and reports that.
 func (l *loader) translate(place Place, d *Directive, value string) string {

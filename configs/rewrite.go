@@ -163,7 +163,7 @@ func readLinesBy(old string, nameOf func(text string) (name string, ok bool)) *r
 // lineName is the function of that name with the directives of the loaded libraries.
 func (c *Config) lineName(text string) (name string, ok bool) {
 	if words, _ := splitWords(text); len(words) > 0 {
-		if d, ok := c.Lookup(words[0]); ok {
+		if d, ok := c.Lookup(words[0]); ok && redisSettingNamed(words[0]) == nil {
 			return d.Name, true
 		}
 	}
@@ -188,7 +188,7 @@ func lineName(text string, sentinel bool) (name string, ok bool) {
 	}
 	// Skipped lines stay too, so that the file still serves for going back.
 	kept := []string{"include", "loadmodule", "rename-command", "role", "user"}
-	return name, isRedisOnly(name) || slices.Contains(kept, name)
+	return name, isRedisOnly(strings.TrimPrefix(name, "timeseries.")) || slices.Contains(kept, name)
 }
 
 // put writes a line of a directive in place of its next old one, or at the end if there is none and it is needed.

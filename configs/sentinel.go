@@ -19,6 +19,7 @@ type Sentinel struct {
 	BootstrapExpect   int64 // 0: as many as the monitored primaries need
 	QuorumPeers       []HostPort
 	QuorumForgetAfter time.Duration
+	CloseWhenIsolated bool
 	ConsistentReads   bool
 	AllowLegacyProof  bool
 

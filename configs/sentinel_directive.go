@@ -22,6 +22,10 @@ type SentinelDirective struct {
 	refused error                         // instead of the kind's own refusal; nil keeps that
 	keeps   bool                          // a line with the default stays where there is one
 	drops   bool                          // a line that cannot be used is dropped: what it says is found out again
+
+	// mutable marks a directive of our own that SENTINEL CONFIG SET changes. Only the file remembers that change, so
+	// the line is added although stock Sentinel would refuse it.
+	mutable bool
 }
 
 // phase is when a line is read: the order of a file's lines does not matter.
@@ -83,7 +87,7 @@ func (s *Sentinel) rewriteSentinel(r *rewriter) {
 	for _, d := range rows {
 		switch {
 		case d.phase == phaseGlobal:
-			d.put(r, s, nil, !d.Own)
+			d.put(r, s, nil, !d.Own || d.mutable)
 		case !primariesDone:
 			primariesDone = true
 			for i := range s.Primaries {

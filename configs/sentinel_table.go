@@ -163,5 +163,10 @@ func sentinelQuorum() []SentinelDirective {
 			refused: yesOrNo("consistent-reads option."),
 			Doc: "Give clients the primary's address only after a majority of the group confirms it; otherwise reply " +
 				"NOQUORUM."},
+		{Name: "close-when-isolated", Form: "no", Own: true, mutable: true, words: oneWord, kind: yesno{},
+			field:   ofSentinel(func(s *Sentinel) any { return &s.CloseWhenIsolated }),
+			refused: yesOrNo("close-when-isolated option."),
+			Doc: "Without a majority, close connections that ask for a primary which is not seen to serve, so that their " +
+				"clients try the next sentinel."},
 	}
 }

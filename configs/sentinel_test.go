@@ -73,10 +73,18 @@ requirepass x
 		t.Fatal(err)
 	}
 	m := NewMonitoredPrimary("m", HostPort{"p.example", 6379}, 2)
-	m.DownAfter, m.FailoverTimeout, m.RebootDownAfterPeriod = time.Millisecond, 2*time.Millisecond, 4*time.Millisecond
-	m.ParallelSyncs, m.NotificationScript, m.ClientReconfigScript = 3, "notify", "/srv/notify"
-	m.AuthPass, m.AuthUser, m.RenameCommands = `my"pass\word with spaces`, "u", []Rename{{From: "PING", To: "P I N G"}}
-	m.ConfigEpoch, m.LeaderEpoch, m.MaxLagBytes = 7, 1<<64-1, 1<<20
+	m.DownAfter = time.Millisecond
+	m.FailoverTimeout = 2 * time.Millisecond
+	m.RebootDownAfterPeriod = 4 * time.Millisecond
+	m.ParallelSyncs = 3
+	m.NotificationScript = "notify"
+	m.ClientReconfigScript = "/srv/notify"
+	m.AuthPass = `my"pass\word with spaces`
+	m.AuthUser = "u"
+	m.RenameCommands = []Rename{{From: "PING", To: "P I N G"}}
+	m.ConfigEpoch = 7
+	m.LeaderEpoch = 1<<64 - 1
+	m.MaxLagBytes = 1 << 20
 	m.Replicas = []HostPort{{"r1.example", 1}, {"10.0.0.3", 2}}
 	m.Sentinels = []KnownSentinel{{HostPort{"s2.example", 26380}, id}}
 	n := NewMonitoredPrimary("n", HostPort{"127.0.0.1", 0}, 1)
@@ -267,16 +275,35 @@ func TestSentinelOwnLines(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Sentinel.BootstrapExpect, c.Sentinel.ConsistentReads, c.Sentinel.QuorumForgetAfter = 3, true, time.Second
+	c.Sentinel.BootstrapExpect = 3
+	c.Sentinel.ConsistentReads = true
+	c.Sentinel.QuorumForgetAfter = time.Second
 	c.Sentinel.QuorumPeers, c.Sentinel.Primaries[0].MaxLagBytes = []HostPort{{"1.1.1.1", 1}}, 7
 	c.Sentinel.Primaries[0].CrashAfter, c.Sentinel.Primaries[0].FailoverBudget = time.Second, Budget{1, time.Minute}
 	for _, d := range SentinelDirectives() {
+		if d.mutable {
+			continue
+		}
 		got := c.rewritten(fmt.Sprintf("sentinel monitor m 127.0.0.1 1 2\n%s %s\n", d.key(), d.Form), false)
 		if d.Own && !strings.Contains(got, d.key()+" ") {
 			t.Errorf("%s: its line is gone from %q", d.Name, got)
 		}
 		if bare := c.rewritten("", false); d.Own && strings.Contains(bare, d.key()) {
 			t.Errorf("%s: a line was added to %q", d.Name, bare)
+		}
+	}
+}
+
+func TestCloseWhenIsolatedHasALineOnlyWhileOn(t *testing.T) {
+	file := "sentinel monitor m 127.0.0.1 1 2\n"
+	c, err := loadSentinelText(t, file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, on := range []bool{false, true, false} {
+		c.Sentinel.CloseWhenIsolated = on
+		if file = c.rewritten(file, false); strings.Contains(file, "close-when-isolated") != on {
+			t.Errorf("on %t: the file is %q", on, file)
 		}
 	}
 }
@@ -327,12 +354,21 @@ func randomSentinel(r *rand.Rand) *Sentinel {
 	s := NewSentinel()
 	s.MyID = fmt.Sprintf("%040x", r.Uint64())
 	s.ResolveHostnames = true
-	s.CurrentEpoch, s.AnnouncePort, s.AnnounceHostnames = r.Uint64(), int64(r.IntN(65536)), r.IntN(2) == 0
-	s.User, s.Pass, s.AnnounceIP, s.DenyScriptsReconfig = word(), word(), word(), r.IntN(2) == 0
+	s.CurrentEpoch = r.Uint64()
+	s.AnnouncePort = int64(r.IntN(65536))
+	s.AnnounceHostnames = r.IntN(2) == 0
+	s.User = word()
+	s.Pass = word()
+	s.AnnounceIP = word()
+	s.DenyScriptsReconfig = r.IntN(2) == 0
 	for i := range r.IntN(4) {
 		p := NewMonitoredPrimary(fmt.Sprint(word(), i), HostPort{host(), int64(r.IntN(65536))}, 1+int64(r.IntN(9)))
-		p.DownAfter, p.FailoverTimeout, p.RebootDownAfterPeriod = ms(), ms(), ms()
-		p.ParallelSyncs, p.AuthPass, p.AuthUser = 1+int64(r.IntN(9)), word(), word()
+		p.DownAfter = ms()
+		p.FailoverTimeout = ms()
+		p.RebootDownAfterPeriod = ms()
+		p.ParallelSyncs = 1 + int64(r.IntN(9))
+		p.AuthPass = word()
+		p.AuthUser = word()
 		p.ConfigEpoch, p.LeaderEpoch = min(r.Uint64(), s.CurrentEpoch), r.Uint64()
 		for j := range r.IntN(4) {
 			p.Replicas = append(p.Replicas, HostPort{host(), int64(j)})

@@ -52,7 +52,7 @@ func (c *Config) Set(settings []Setting, at Situation) error {
 	}
 	next := c.Server // a library's values are not among these, and change at once
 	for i, d := range rows {
-		if err := d.set(&next, setArgs(d, &next, settings[i].Value)); err != nil {
+		if err := d.set(&next, setArgs(d, &next, settings[i].ourValue())); err != nil {
 			rollback := c.restoreForeign(rows[:i+1], before)
 			return &SetError{Name: strings.ToLower(settings[i].Name), Reason: Strerror(err), Rollback: rollback}
 		}

@@ -27,7 +27,7 @@ func bloomTopic() topic {
 		{Name: "bf.bloom-tightening-ratio", kind: fraction{"0.5", "tightening ratio"},
 			Doc: "False positive rate of each further filter, relative to the one before."},
 		{Name: "bf.bloom-memory-usage-limit", kind: number{128 << 20, 0, longMax, plain},
-			Doc: "Bytes that a client can make one value grow to."},
+			Doc: "Bytes that a client can make one value grow to. Under redisbloom.so the default is 4 GiB."},
 		{Name: "bf.bloom-use-random-seed", kind: yesno{def: true},
 			Doc: "Seed the hash functions of each new value at random."},
 		{Name: "bf.bloom-defrag-enabled", kind: yesno{def: true},

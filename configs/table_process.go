@@ -74,7 +74,7 @@ func processTopic() topic {
 		{Name: "shutdown-on-sigint", Flags: MultiArg, kind: shutdownOptions{},
 			Doc: "SHUTDOWN options to use on SIGINT."},
 		{Name: "shutdown-on-sigterm", Flags: MultiArg, kind: shutdownOptions{},
-			Doc: "SHUTDOWN options to use on SIGTERM."},
+			Doc: "SHUTDOWN options to use on SIGTERM. With failover, a primary hands its role over first."},
 	}}
 }
 

@@ -1,10 +1,17 @@
 package configs
 
+import (
+	"slices"
+	"strings"
+)
+
 // SearchSettings are the directives of the search module.
 type SearchSettings struct {
 	SearchReaderThreads           int64
 	SearchWriterThreads           int64
 	SearchDefaultTimeoutMs        int64
+	SearchDefaultDialect          int64
+	SearchDefaultScorer           string
 	SearchEnablePartialResults    bool
 	SearchEnableConsistentResults bool
 
@@ -53,6 +60,19 @@ func (s *Server) SearchQueryBounds(bytes, terms int64) (bytesMax, termsMax int) 
 	return int(bytes), int(terms)
 }
 
+const (
+	queryTimeoutMaxMs = 60_000
+	expansionsMax     = 100_000
+)
+
+func checkScorer(name string) error {
+	const scorers = "BM25STD BM25STD.NORM BM25STD.TANH BM25 TFIDF TFIDF.DOCNORM DISMAX DOCSCORE"
+	if name != "" && !slices.Contains(strings.Fields(scorers), strings.ToUpper(name)) {
+		return refusal("the scorer must be one of " + scorers)
+	}
+	return nil
+}
+
 func searchTopic() topic {
 	const threadsMax = 1024
 	return topic{title: "Search (loadmodule search)", module: &SearchModule, rows: []Directive{
@@ -60,8 +80,12 @@ func searchTopic() topic {
 			Doc: "Queries that run at once on each index; 0 is one for each processor."},
 		{Name: "search.writer-threads", kind: number{0, 0, threadsMax, plain},
 			Doc: "Indexes that are built at once; 0 leaves one processor to commands."},
-		{Name: "search.default-timeout-ms", kind: number{50_000, 1, 60_000, plain},
+		{Name: "search.default-timeout-ms", kind: number{50_000, 1, queryTimeoutMaxMs, plain},
 			Doc: "Milliseconds after which a query without TIMEOUT fails."},
+		{Name: "search.default-dialect", Flags: Own, kind: number{2, 1, 4, plain},
+			Doc: "Dialect of a query without DIALECT. Under redisearch.so the default is 1."},
+		{Name: "search.default-scorer", Flags: Own, kind: text{check: checkScorer},
+			Doc: "SCORER of a query that names none."},
 		{Name: "search.enable-partial-results", kind: yesno{},
 			Doc: "In a cluster, make SOMESHARDS the default of queries."},
 		{Name: "search.enable-consistent-results", kind: yesno{def: true},
@@ -91,7 +115,7 @@ func searchTopic() topic {
 		{Name: "search.query-string-terms-count", kind: number{queryTermsDefault, 1, queryTermsMax, plain},
 			Doc: "Terms and operators of a query. Under redisearch.so the default stands for 10000."},
 		{Name: "search.fuzzy-max-distance", kind: number{3, 1, 50, plain}, Doc: "Edits that a fuzzy term may allow."},
-		{Name: "search.max-term-expansions", kind: number{200, 1, 100_000, plain},
+		{Name: "search.max-term-expansions", kind: number{200, 1, expansionsMax, plain},
 			Doc: "Words that a prefix, suffix or fuzzy term stands for."},
 		{Name: "search.tag-min-prefix-length", kind: number{2, 0, 1<<32 - 1, plain},
 			Doc: "Bytes that a tag needs in front of a star."},

@@ -89,7 +89,7 @@ func TestThreeVMs(t *testing.T) {
 	}
 	loaded := 0
 	for i, block := range strings.Split(string(text), "\n```") {
-		if i%2 == 0 || strings.HasPrefix(block, "sh") {
+		if i%2 == 0 || strings.HasPrefix(block, "sh") || strings.HasPrefix(block, "yaml") {
 			continue
 		}
 		fsys := vfs.NewMem()

@@ -64,12 +64,20 @@ func (m clusterMember) Follow(primary configs.HostPort, moved bool) {
 	}
 }
 
+func (m clusterMember) Promote() {
+	m.s.promote()
+	m.s.engine.GraceReplicas()
+}
+
 func (m clusterMember) Acknowledge()                               { m.s.replica.Acknowledge() }
-func (m clusterMember) Promote()                                   { m.s.promote() }
 func (m clusterMember) Contact() (up bool, heardMs int64, ok bool) { return m.s.replica.Contact() }
 
 func (m clusterMember) CopyVerdict() (accepted bool, refusedMs int64) {
 	return m.s.replica.CopyVerdict()
+}
+
+func (m clusterMember) Loading() (loading, received bool) {
+	return m.s.storage.Loading(), m.s.storage.LoadsReceivedCopy()
 }
 
 func (m clusterMember) Fail(err error) {

@@ -76,9 +76,18 @@ func (s *Server) rebind(listen func([]string, int) error, port int64, refusal st
 	return nil
 }
 
+// fitProcs tells the runtime how many goroutines wait in system calls: the loops, and with TLS a handshaker.
+func (s *Server) fitProcs() {
+	waiters := s.Loops()
+	if s.engine.Config.TlsPort != 0 {
+		waiters++
+	}
+	shell.FitProcs(waiters, s.loops.Affinity())
+}
+
 // setLoops changes how many event loops share the clients that come from now on.
 func (s *Server) setLoops() error {
-	shell.FitProcs(s.Loops())
+	s.fitProcs()
 	if err := s.loops.SetLoops(s.Loops()); err != nil {
 		s.log.Warn().Err(err).Msg("Failed to start event loops")
 		return errors.New("the event loops cannot be started")

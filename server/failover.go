@@ -22,7 +22,7 @@ func (h host) Failover(o engine.FailoverOptions) error {
 	case o.Force && (o.TimeoutMs == 0 || o.Host == ""):
 		return errFailoverForce
 	}
-	f := core.Failover{Host: o.Host, Port: o.Port, Force: o.Force}
+	f := core.Failover{Host: o.Host, Port: o.Port, Force: o.Force, BySentinel: s.engine.Front.OrderedBySentinel()}
 	if o.Host != "" {
 		switch target := s.findReplica(&f); {
 		case target == nil:
@@ -37,6 +37,7 @@ func (h host) Failover(o engine.FailoverOptions) error {
 	}
 	f.Begin()
 	s.failover = f
+	s.sessions.BeginFailover()
 	s.engine.Pauses.PauseWrites(waiting.ForFailover)
 	if hasTime := o.TimeoutMs == 0 || o.TimeoutMs >= 2*session.FinishPipelinesMs; hasTime && !o.Force {
 		s.engine.Front.FinishPipelines()
@@ -77,6 +78,7 @@ func (s *Server) abortFailover(why string) {
 
 func (s *Server) endFailover() {
 	s.failover = core.Failover{}
+	s.sessions.EndFailover()
 	s.engine.Pauses.End(waiting.ForFailover)
 }
 
@@ -122,8 +124,9 @@ func (s *Server) failoverAnswered(ok bool) {
 	switch {
 	case s.failover.State() != core.HandingOver:
 	case ok:
+		s.sessions.HandOver()
+		s.engine.EndWaits(s.failover.BySentinel)
 		s.endFailover()
-		s.engine.EndWaits()
 	default:
 		s.abortFailover("Failover target rejected psync request")
 	}

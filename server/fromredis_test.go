@@ -122,6 +122,9 @@ func TestReplicaThatMissesACommandIsNotHealthy(t *testing.T) {
 					t.Errorf("%s:%s, want %s", field, got, want)
 				}
 			}
+			if o := outlookFor(t, socket); !o.Missed {
+				t.Errorf("sentinels are told %v", o)
+			}
 			if !logHas(dir, "could not run a command of its primary") {
 				t.Error("the log does not say so")
 			}

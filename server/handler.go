@@ -11,6 +11,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
+	"valkey/server/sessions"
 )
 
 // handler is what the event loops call: netloop.Handler over the engine.
@@ -83,10 +84,7 @@ func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	}
 	next, more := h.s.after()
 	l.conns.FlushAll(r.TakeNotified())
-	if more || next > 0 && next < h.s.nextTickMs {
-		h.s.nextTickMs = next
-		h.s.loops.Wake()
-	}
+	h.s.tickBy(next, more)
 	r.Synced = e.Config.Appendonly && e.Config.Appendfsync == configs.FsyncAlways
 	e.Front.EndCycle(r.Loop.Index, time.Since(start), commands)
 }
@@ -107,6 +105,9 @@ func (h *handler) runAll(r *netloop.Round, l *lane) {
 // runAt executes command i of a round if its connection is ready, and sends the replies after the connection's last.
 func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
 	cmd := &r.Commands[i]
+	if l.requests[i].Client.HasLeft() {
+		cmd.Conn.Hold()
+	}
 	if r.Take(i) {
 		h.run(&l.conns, cmd, &l.requests[i])
 	}
@@ -122,6 +123,7 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 	case cl.CloseASAP:
 	case h.s.shutdown.Done: // the data is on its disk as it is: no write may be acknowledged any more
 		cl.CloseASAP = true
+	case cmd.Err == nil && sessions.Concerns(cl) && h.s.sessions.Take(conns, cmd.Conn, cl, cmd.Args):
 	case cmd.Err == nil:
 		conns.Lend(cl)
 		h.s.engine.Execute(p)

@@ -41,7 +41,9 @@ func (l *lane) resolve(e *engine.Engine, r *netloop.Round) (reads bool) {
 	l.requests = slices.Grow(l.requests[:0], len(r.Commands))[:len(r.Commands)]
 	for i := range l.requests {
 		cmd, p := &r.Commands[i], &l.requests[i] // filled in place: a copy would wait for the stores that built it
-		p.Client, p.Argv, p.Size = cmd.Conn.State.(*session.Client), cmd.Args, cmd.Size
+		p.Client = cmd.Conn.State.(*session.Client)
+		p.Argv = cmd.Args
+		p.Size = cmd.Size
 		if cmd.Err != nil {
 			p.Argv = nil
 		}

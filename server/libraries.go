@@ -3,6 +3,7 @@ package server
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"valkey/configs"
 	"valkey/frontend/shell"
@@ -18,7 +19,7 @@ func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 	e, c := s.engine, s.config
 	e.Lock()
 	defer e.Unlock()
-	load := func(configs.Library) error { return errors.New(configs.NoHost()) }
+	load := whyNotLoaded
 	if attach != nil {
 		host := attach(e)
 		load, e.Front.Libraries = host.Load, host.Loaded
@@ -33,7 +34,7 @@ func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 		switch err := load(l); {
 		case err == nil:
 		case l.Without != "":
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the line is skipped; %s. %v", l.Place, l.Without, err))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the library is skipped; %s. %v", l.Place, l.Without, err))
 		default:
 			return &configs.LoadError{Place: l.Place, Reason: "Cannot load the module: " + err.Error(),
 				Hint: "Remove this line if your clients and data do not need the module."}
@@ -47,4 +48,13 @@ func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 	}
 	s.users.Begin()
 	return nil
+}
+
+// whyNotLoaded stands in for the host in the static server. That server does not look for the other one on behalf of an
+// optional library whose file is missing, so installing it would not help.
+func whyNotLoaded(l configs.Library) error {
+	if _, err := os.Stat(l.Path); err != nil && l.Without != "" {
+		return fmt.Errorf("%s: %s", l.Path, configs.Strerror(err))
+	}
+	return errors.New(configs.NoHost())
 }

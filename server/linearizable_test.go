@@ -15,7 +15,10 @@ import (
 // requestsFor returns the object and the pipeline of an action. The last reply is that of the action.
 func requestsFor(a history.Action, generation int) (object string, pipeline [][]any) {
 	name := func(kind string) string { return fmt.Sprint(kind, generation) }
-	counter, list, left, right := name("counter"), name("list"), name("left"), name("right")
+	counter := name("counter")
+	list := name("list")
+	left := name("left")
+	right := name("right")
 	switch a.Verb {
 	case history.Get:
 		return counter, [][]any{{"GET", counter}}
@@ -69,7 +72,9 @@ func TestParallelReadsAreLinearizable(t *testing.T) {
 				for range requests {
 					o := history.Operation{Action: history.Action{Verb: verbs[rng.IntN(len(verbs))], Value: rng.Int64N(1e9)}}
 					object, pipeline := requestsFor(o.Action, generation)
-					o.Object, o.Client, o.Call = object, n, time.Since(began)
+					o.Object = object
+					o.Client = n
+					o.Call = time.Since(began)
 					replies := c.Pipeline(pipeline...)
 					o.Return, o.Reply = time.Since(began), valuesOf(replies[len(replies)-1], false)
 					seen[n] = append(seen[n], o)

@@ -175,7 +175,10 @@ func (u *user) blocked(n int) {
 
 func TestMigrateMovesAKey(t *testing.T) {
 	g, socket := newTarget(t), start(t)
-	a, b, c, d := newUser(t, socket), newUser(t, socket), newUser(t, socket), newUser(t, socket)
+	a := newUser(t, socket)
+	b := newUser(t, socket)
+	c := newUser(t, socket)
+	d := newUser(t, socket)
 	a.do("+OK", "SET", "k", "value")
 	a.do("+OK", "SET", "stays", "1")
 	a.send(g.migrate("k", "REPLACE", "AUTH2", "me", "secret")...)
@@ -227,7 +230,9 @@ func TestMigrateHugeValue(t *testing.T) {
 
 func TestMigrateCopies(t *testing.T) {
 	g, socket := newTarget(t), start(t, "--rdbcompression", "no")
-	a, b, c := newUser(t, socket), newUser(t, socket), newUser(t, socket)
+	a := newUser(t, socket)
+	b := newUser(t, socket)
+	c := newUser(t, socket)
 	a.do("+OK", "SET", "k", "value", "PX", "100000")
 	a.send(g.migrate("k", "COPY")...)
 	g.accept()
@@ -365,7 +370,10 @@ func TestMigrateGoesOnWithoutItsClient(t *testing.T) {
 // writes holds the deletion back.
 func TestMigrateLosesNoWrite(t *testing.T) {
 	g, socket := newTarget(t), start(t)
-	a, mover, script, d := newUser(t, socket), newUser(t, socket), newUser(t, socket), newUser(t, socket)
+	a := newUser(t, socket)
+	mover := newUser(t, socket)
+	script := newUser(t, socket)
+	d := newUser(t, socket)
 	a.do(":1", "RPUSH", "k", "old")
 	mover.send("BLMOVE", "from", "k", "LEFT", "RIGHT", "0")
 	d.blocked(1)

@@ -103,7 +103,9 @@ func (p *copying) serve(conn net.Conn) {
 			_, _ = fmt.Fprintf(conn, "+CONTINUE %s\r\n", copiedID)
 		case words[0] == "PSYNC":
 			p.mu.Lock()
-			id, head, file := p.id, p.head, p.file
+			id := p.id
+			head := p.head
+			file := p.file
 			p.mu.Unlock()
 			if id == "" {
 				id = copiedID

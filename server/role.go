@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
+	"valkey/internal/invariant"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/primary/core"
@@ -19,7 +20,8 @@ func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) 
 	s.replica.Follow(address, handover)
 	s.replica.Begin()
 	if handover == nil { // else when it has taken place: until then it may be aborted
-		s.engine.EndWaits()
+		s.sessions.HandOver()
+		s.engine.EndWaits(s.engine.Front.OrderedBySentinel())
 	}
 	s.engine.Repl.RefreshGoodReplicas()
 	_ = s.scoreOOM() // which logs why it failed, here and below
@@ -31,6 +33,7 @@ func (s *Server) promote() {
 	if !s.replica.Leave() {
 		return
 	}
+	invariant.Check(!s.loaded || !s.storage.Loading(), "server: a replica is promoted in the middle of a load")
 	s.history.Shift()
 	second, upTo := s.history.Second()
 	s.log.Notef("Replication history %s ends at offset %d and continues as %s", second, upTo,
@@ -40,6 +43,7 @@ func (s *Server) promote() {
 	_ = s.scoreOOM()
 	s.storage.RestartLog()
 	s.strict.Promoted()
+	s.sessions.Promoted()
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
 }
 
@@ -49,7 +53,12 @@ func (h host) Replicate(host string, port int64) {
 }
 
 // Promote is REPLICAOF NO ONE.
-func (h host) Promote() { h.s.promote() }
+func (h host) Promote() {
+	h.s.promote()
+	if h.s.engine.Front.OrderedBySentinel() {
+		h.s.engine.GraceReplicas()
+	}
+}
 
 // takeoverWait is how long a replica that is to take over waits for the end of its primary's stream. The primary holds
 // its writers back for as long.
@@ -100,6 +109,7 @@ func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool,
 
 func (s *Server) takeOver(cl *session.Client, y engine.Sync) {
 	s.promote()
+	s.engine.GraceReplicas()
 	s.strict.Release(y.Ended)
 	s.log.Notef("Now a primary (FAILOVER from '%s')", s.engine.Front.ClientForLog(cl))
 }
@@ -162,7 +172,7 @@ func (h host) Replication() engine.Replication {
 	return engine.Replication{
 		Primary: s.replica.Link(), Failover: string(s.failover.State()), SentBytes: s.primary.Traffic(),
 		WaitingPSync: s.primary.Reservations(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
-		Strict: s.strict.Status(),
+		Strict: s.strict.Status(), Stopping: s.shutdown.succession.Waiting(),
 	}
 }
 

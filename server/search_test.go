@@ -389,3 +389,22 @@ func TestSearchServesWhileAGraphIsBuilt(t *testing.T) {
 		t.Error("the query has waited for the graph")
 	}
 }
+
+func TestDroppingIsDangerousUnderRedisName(t *testing.T) {
+	for name, want := range map[string]string{"search": "OK", "redisearch.so": "NOPERM"} {
+		c := testenv.Connect(t, start(t, "--loadmodule", name))
+		c.Do(createIndex...)
+		c.Do(words("ACL SETUSER app on nopass ~* +@all -@dangerous")...)
+		for _, line := range []string{
+			"FT.DROPINDEX idx DD", "FT.DROP idx", "FT._DROPINDEXIFX idx DD", "FT._DROPIFX idx", "FT.TAGVALS idx t",
+			"FT._SHARD DROP idx", "FT._SHARD PURGE idx x 0",
+		} {
+			got := fmt.Sprint(c.Do(words("ACL DRYRUN app " + line)...))
+			if (got == "OK") != (want == "OK") {
+				t.Errorf("under %s, %s: %s", name, line, got)
+			}
+		}
+		c.Do("AUTH", "app", "any")
+		wantReply(t, c.Do(words("FT.DROPINDEX idx DD")...), want)
+	}
+}

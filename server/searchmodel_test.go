@@ -100,7 +100,9 @@ func (m model) place() string { return strconv.Itoa(m.IntN(20)) + ",0" }
 
 // write returns a command that changes a key. It may fail, as on a key of another type.
 func (m model) write() []any {
-	key, field, n := m.key(), m.pick([]string{"t", "n", "w", "g", "v"}), m.IntN(50)
+	key := m.key()
+	field := m.pick([]string{"t", "n", "w", "g", "v"})
+	n := m.IntN(50)
 	switch m.IntN(24) {
 	case 0:
 		return []any{"DEL", key}
@@ -367,7 +369,9 @@ func bm25(all []*record, word string) func(*record) float64 {
 // check holds a reply to have the best scores in order, each with a key that has it.
 func (q rankedQuery) check(t *testing.T, what string, reply any, all []*record) {
 	t.Helper()
-	heavy, light, optional := bm25(all, q.heavy), bm25(all, q.light), bm25(all, q.optional)
+	heavy := bm25(all, q.heavy)
+	light := bm25(all, q.light)
+	optional := bm25(all, q.optional)
 	scores := map[any]float64{}
 	for _, r := range all {
 		if required := 3*heavy(r) + light(r); required > 0 {

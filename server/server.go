@@ -21,6 +21,7 @@ import (
 	"valkey/server/cluster"
 	"valkey/server/cluster/slotmove"
 	"valkey/server/commands/families"
+	"valkey/server/commands/info"
 	"valkey/server/engine"
 	"valkey/server/keytransfer"
 	"valkey/server/persist"
@@ -28,6 +29,7 @@ import (
 	"valkey/server/primary/core"
 	"valkey/server/repl"
 	"valkey/server/replica"
+	"valkey/server/sessions"
 	"valkey/server/strict"
 	"valkey/store"
 	"valkey/store/rdb"
@@ -69,6 +71,7 @@ type Server struct {
 	primary  primary.Primary
 	replica  replica.Replica
 	strict   strict.Mode
+	sessions sessions.Keeper
 	users    aclsync.Sync
 	cluster  *cluster.Node   // nil unless cluster-enabled
 	mover    *slotmove.Mover // likewise
@@ -112,6 +115,7 @@ func New(o Options) (*Server, error) {
 	if s.loops, err = netloop.New(network, &handler{s: s}); err != nil {
 		return nil, err
 	}
+	s.engine.Memory.SetTLS(s.loops.SecureBytes)
 	s.certificates.Open(&s.engine.Front, s.loops, s.fs, s.log.Logger)
 	if err := s.certificates.Load(); err != nil {
 		return nil, fmt.Errorf("cannot configure TLS: %w", err)
@@ -122,7 +126,7 @@ func New(o Options) (*Server, error) {
 	s.pause.Log = s.log
 	s.ctx, s.stop = context.WithCancel(context.Background()) // Serve ends it
 	s.migrator.Open(keytransfer.Options{
-		Context: s.ctx, Config: c, Engine: s.engine, Locked: s.storage.Locked, Certificates: s.certificates.MigrationClient,
+		Context: s.ctx, Config: c, Engine: s.engine, Locked: s.batch, Certificates: s.certificates.MigrationClient,
 	})
 	s.primary.Open(primary.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Wake: s.loops.Wake, Pause: &s.pause,
@@ -132,8 +136,9 @@ func New(o Options) (*Server, error) {
 	s.replica.Open(replica.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Version: s.facts.Version,
 		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause, Strict: &s.strict,
-		Users: &s.users,
+		Users: &s.users, EndBatch: s.endBatch,
 	})
+	s.sessions.Open(s.engine)
 	s.users.Open(aclsync.Options{Config: c, Engine: s.engine, Log: s.log, Announce: s.primary.AnnounceUsers})
 	if err := s.strict.Open(strict.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, Log: s.log, RunID: s.facts.RunID, Promote: s.promote,
@@ -146,6 +151,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.watchConfig()
 	s.watchTLS()
+	engine.Register[info.Forecaster](s.engine, &forecaster{s: s})
 	if err := s.openCluster(); err != nil {
 		return nil, err
 	}
@@ -158,7 +164,7 @@ func New(o Options) (*Server, error) {
 // openEngine makes the store and the engine, with the modules that are on.
 func (s *Server) openEngine() error {
 	c := s.config
-	modules, err := families.Loaded(&c.Server)
+	modules, err := families.Loaded(c)
 	if err != nil {
 		return err
 	}
@@ -306,7 +312,7 @@ func (s *Server) loadData(ctx context.Context) bool {
 
 // Serve listens and serves until ctx ends, a signal comes or a client asks for a shutdown.
 func (s *Server) Serve(ctx context.Context) error {
-	shell.FitProcs(s.Loops())
+	s.fitProcs()
 	defer s.stop()
 	defer context.AfterFunc(ctx, s.stop)()
 	ctx = s.ctx

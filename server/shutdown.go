@@ -25,6 +25,8 @@ import (
 // for what signals write.
 type shutdown struct {
 	core.Shutdown
+	succession core.Succession
+
 	signal  atomic.Int32 // that asks for it; 0: none
 	options engine.ShutdownOptions
 	held    bool // a script that has changed data holds it up, which is logged
@@ -38,7 +40,7 @@ func (h host) Shutdown(o engine.ShutdownOptions, by string) (waits bool, err err
 // CancelShutdown is SHUTDOWN ABORT.
 func (h host) CancelShutdown() bool {
 	s := h.s
-	asked := s.shutdown.signal.Swap(0) != 0
+	asked := s.shutdown.signal.Swap(0) != 0 || s.shutdown.succession.Waiting()
 	if s.shutdown.UntilMs == 0 && !asked {
 		return false
 	}
@@ -51,8 +53,8 @@ func (h host) CancelShutdown() bool {
 // ending is what the core decides by.
 func (s *Server) ending() core.Ending {
 	return core.Ending{
-		Signalled: s.shutdown.signal.Load() != 0, Lagging: s.primary.Lagging(), Scripting: s.engine.Busy(),
-		Loading: s.storage.Loading(), Paused: s.engine.Switches.CronPaused,
+		Signalled: s.shutdown.signal.Load() != 0, Lagging: s.primary.Lagging() || s.sessions.Leaving(),
+		Scripting: s.engine.Busy(), Loading: s.storage.Partial(), Paused: s.engine.Switches.CronPaused,
 	}
 }
 
@@ -62,6 +64,11 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 	if o.Now {
 		timeoutMs = 0
 	}
+	if o.Failover && d.UntilMs == 0 && (s.askForSuccessor(timeoutMs) || d.succession.Waiting() && !o.Now) {
+		d.options = o
+		return true, nil
+	}
+	d.succession = core.Succession{} // A shutdown without FAILOVER overrides the wait.
 	step := d.Begin(s.ending(), timeoutMs, s.engine.NowMs())
 	if step == core.Serve {
 		return true, nil
@@ -80,6 +87,10 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 // shutdownCron begins what a signal asked for, and ends a wait. It returns when that ends.
 func (s *Server) shutdownCron(nowMs int64) (nextMs int64) {
 	d := &s.shutdown
+	if d.succession.Waiting() {
+		s.stepSuccession(nowMs)
+		return 0 // The next tick is soon enough.
+	}
 	if d.UntilMs == 0 && d.signal.Load() == 0 {
 		return 0 // as after nearly every batch
 	}
@@ -174,7 +185,7 @@ func (s *Server) makeSafe(o engine.ShutdownOptions) error {
 func (s *Server) cancelShutdown() {
 	d := &s.shutdown
 	d.signal.Store(0)
-	d.held = false
+	d.held, d.succession = false, core.Succession{}
 	if d.Cancel() {
 		s.engine.Pauses.End(waiting.ForShutdown)
 	}

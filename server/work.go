@@ -1,8 +1,8 @@
 package server
 
 import (
+	"valkey/server/engine/change"
 	"valkey/server/engine/observe"
-	"valkey/server/engine/waiting"
 )
 
 // before begins a batch of an event loop, engine lock held.
@@ -22,8 +22,9 @@ func (s *Server) after() (nextMs int64, more bool) {
 	}
 	nextMs, more = s.engine.After()
 	now := s.engine.NowMs()
+	s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
-	quiet := s.failover.EndMs > 0 && s.engine.Pauses.Holds(waiting.Heartbeats) // the target would never be where we are
+	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat) // the target would never catch up
 	for _, ms := range [...]int64{
 		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.users.Step(now),
 		s.primary.Feed(now, quiet), s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
@@ -33,6 +34,30 @@ func (s *Server) after() (nextMs int64, more bool) {
 		}
 	}
 	return nextMs, more
+}
+
+// tickBy wakes the first loop if its next tick would be too late for what after has returned.
+func (s *Server) tickBy(nextMs int64, more bool) {
+	if more || nextMs > 0 && nextMs < s.nextTickMs {
+		s.nextTickMs = nextMs
+		s.loops.Wake()
+	}
+}
+
+// endBatch ends a batch that has run beside the loops, in the goroutine that has run it. Waking a loop for that would
+// cost more than a small batch does.
+func (s *Server) endBatch() {
+	s.before()
+	s.tickBy(s.after())
+}
+
+// batch is Storage.Locked for small, frequent batches.
+func (s *Server) batch(do func()) {
+	s.storage.Lock(false)
+	do()
+	s.endBatch()
+	s.storage.Release()
+	s.storage.Commit()
 }
 
 // endBusy lets those go on who wait for a command that will not end any more.

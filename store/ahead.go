@@ -46,7 +46,9 @@ func (db *DB) PrefetchElement(key []byte, hash uint64, element []byte, before *A
 		if a.kind, ok = e.Kind().(Fetcher); !ok {
 			return a, false
 		}
-		a.db, a.key, a.v = db, hash, e.Value()
+		a.db = db
+		a.key = hash
+		a.v = e.Value()
 	}
 	a.hash = db.s.env.Hash.Sum64(element)
 	a.kind.Fetch(a.v, a.hash, false)

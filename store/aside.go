@@ -25,6 +25,16 @@ func (a *Aside) DB(i int) *DB {
 	return a.dbs[i]
 }
 
+// Bytes returns what the set takes of the store's memory.
+func (a *Aside) Bytes() (n int) {
+	for _, db := range a.dbs {
+		if db != nil {
+			n += db.bytes
+		}
+	}
+	return n
+}
+
 // Swap exchanges the contents of all databases with those of the live ones. A cut that is running keeps the data set
 // that it was made of.
 func (a *Aside) Swap() {

@@ -43,16 +43,16 @@ func (s *Store) Check() error {
 		dataset += n
 	}
 	kept := 0
-	for _, g := range s.graves {
-		if !g.buried {
-			return fmt.Errorf("store: a grave is not buried")
+	for _, g := range s.flushed {
+		if !g.detached {
+			return fmt.Errorf("store: a flushed table is not detached")
 		}
 		if g.kept {
 			kept += g.bytes
 		}
 		if s.wanted(g.table) {
 			if _, err := s.check(g.table, &left); err != nil {
-				return fmt.Errorf("grave: %w", err)
+				return fmt.Errorf("flushed table: %w", err)
 			}
 		}
 		if !g.kept {
@@ -66,11 +66,11 @@ func (s *Store) Check() error {
 		}
 	}
 	dataset += s.garbage
-	if len(s.corpses) == 0 && len(s.graves) == 0 && s.garbage != 0 {
+	if len(s.unlinked) == 0 && len(s.flushed) == 0 && s.garbage != 0 {
 		return fmt.Errorf("store: %d bytes of garbage belong to nothing", s.garbage)
 	}
 	if m := s.Memory(); m.Dataset != dataset || s.kept != kept {
-		return fmt.Errorf("store: entries take %d bytes, graves of cuts %d; %d, %d are accounted for",
+		return fmt.Errorf("store: entries take %d bytes, flushed tables of cuts %d; %d, %d are accounted for",
 			dataset, kept, m.Dataset, s.kept)
 	}
 	return s.checkCuts(left)
@@ -153,18 +153,18 @@ func everything(ix *index.Partitioned) iter.Seq[mem.Ref] {
 	}
 }
 
-// checkMarks verifies that an entry has marks only of cuts whose walk will come by. In a grave, marks of cuts that
-// were aborted may stay: it is in no cut that comes later.
+// checkMarks verifies that an entry has marks only of cuts whose walk will come by. In a flushed table, marks of cuts
+// that were aborted may stay: it is in no cut that comes later.
 func (s *Store) checkMarks(t *table, e Entry, left *[CutsMax]int) error {
 	h := e.header()
-	if stray := uint8(h&marksMask>>markShift) &^ s.marks; stray != 0 && !t.buried {
+	if stray := uint8(h&marksMask>>markShift) &^ s.marks; stray != 0 && !t.detached {
 		return fmt.Errorf("store: %q has marks %b of no cut", e.Key(), stray)
 	}
 	hash := s.Hash(e.Key())
 	for m := s.marks; m != 0; m &= m - 1 {
 		c := s.cuts[bits.TrailingZeros8(m)]
 		switch to := c.has(t, hash); {
-		case h.has(c.mark) && !to && !t.buried:
+		case h.has(c.mark) && !to && !t.detached:
 			return fmt.Errorf("store: %q has the mark of cut %d, which will not pass it", e.Key(), c.slot)
 		case to && !h.has(c.mark):
 			left[c.slot]++

@@ -65,7 +65,9 @@ func (s *Store) owesCompaction() bool { return s.compacting.paidFor != s.arena.S
 // payCompaction compacts in proportion to the slabs that writes have made, while other slabs have many holes. A pass
 // that moves every entry to another size would otherwise hold both sizes until it ends.
 func (s *Store) payCompaction() {
-	c, made, holes := &s.compacting, s.arena.SlabBytesMade(), s.arena.Holes()
+	c := &s.compacting
+	made := s.arena.SlabBytesMade()
+	holes := s.arena.Holes()
 	c.holesFloor = min(c.holesFloor, holes)
 	if holes-c.holesFloor < max(s.arena.Used()/holeParts, holesMin) {
 		c.paidFor = made

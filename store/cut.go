@@ -183,7 +183,7 @@ func (c *Cut) walk(entries int) {
 			return
 		}
 		t := &c.tables[c.at]
-		if t.buried && c.state == cutAborted { // nobody will look at its marks, and it may be half gone
+		if t.detached && c.state == cutAborted { // nobody will look at its marks, and it may be half gone
 			c.at++
 			continue
 		}
@@ -237,7 +237,11 @@ func (c *Cut) finish() {
 	}
 	c.s.cuts[c.slot] = nil
 	c.s.marks &^= 1 << c.slot
-	c.state, c.tables, c.group, c.save, c.at = cutOver, nil, nil, nil, 0
+	c.state = cutOver
+	c.tables = nil
+	c.group = nil
+	c.save = nil
+	c.at = 0
 }
 
 // has reports whether an entry of a table still belongs to what the walk has to look at.

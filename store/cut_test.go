@@ -147,7 +147,7 @@ func TestCutAbortsItself(t *testing.T) {
 	}
 }
 
-// TestCutSaveMustNotWrite shows that a save that writes is caught, by whichever door.
+// TestCutSaveMustNotWrite shows that a save that writes is caught, whichever method it uses.
 func TestCutSaveMustNotWrite(t *testing.T) {
 	if !invariant.Enabled {
 		t.Skip("assertions are off")

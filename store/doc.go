@@ -6,8 +6,8 @@
 // makes no decision that the wire can see other than what its methods say: expired keys are found, not hidden (Find
 // is raw), and deleting, propagating and notifying are the engine's.
 //
-// The data set of one moment, while writing goes on, is a Cut (cut.go); every write to an entry passes the door that
-// serves it (door.go).
+// The data set of one moment, while writing goes on, is a Cut (cut.go); every write to an entry first preserves the
+// old value for it (preserve.go).
 //
 // A Store, its databases and its entries belong to one goroutine at a time; only Prefault, and readers of Pinned
 // bytes, may run beside it. An Entry, and every slice taken from it, is good until the next write to the store.

@@ -71,7 +71,7 @@ func (ed *Edit) Value() Value { return ed.e.Value() }
 func (ed *Edit) Entry() Entry { return ed.e }
 
 // Batch announces so many changes. During many, the body lies outside its entry, which would otherwise move with each.
-// End then moves it once more: no slice of it outlives the edit.
+// Its room doubles when it must grow. End then moves it once more: no slice of it outlives the edit.
 func (ed *Edit) Batch(changes int) { ed.batch = ed.batch || changes >= batchMin }
 
 // Resize gives the body a length and an encoding, and returns the value: bytes that stay are as they were, new ones are
@@ -80,6 +80,8 @@ func (ed *Edit) Resize(enc Encoding, n int) Value {
 	embed := editEmbedMax
 	if ed.batch {
 		embed = rootBytesMax
+	} else {
+		ed.fit(n)
 	}
 	ed.e, _ = ed.db.mutable(ed.e, enc, n, n, n, embed)
 	return ed.e.Value()
@@ -119,14 +121,4 @@ func (ed *Edit) End() Entry {
 	}
 	ed.db.accountEntry(ed.used, ed.e)
 	return ed.e
-}
-
-// endBatch returns a short body into its entry.
-func (ed *Edit) endBatch() {
-	ed.batch = false
-	if h := ed.e.header(); h.has(flagOuter) {
-		if n := ed.e.outer(h).len; n <= editEmbedMax {
-			ed.e, _ = ed.db.embed(ed.e, h, h.encoding(), n)
-		}
-	}
 }

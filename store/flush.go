@@ -2,8 +2,8 @@ package store
 
 import "valkey/store/mem"
 
-// grave is what is left of a flushed database or slot.
-type grave struct {
+// flushedTable is what is left of a flushed database or slot.
+type flushedTable struct {
 	*table
 	kept bool // a cut wanted it when it was flushed: its bytes do not count as used
 }
@@ -12,20 +12,22 @@ type grave struct {
 // it does, too, when a cut has yet to walk through the database: then it is no longer counted as used, lest keys be
 // evicted, or commands refused, for what only the cut holds.
 func (db *DB) Flush(lazy bool) int {
-	s, t, n := db.s, db.table, db.keys.Len()
+	s := db.s
+	t := db.table
+	n := db.keys.Len()
 	if t.bytes == 0 { // an empty one may have been given room
 		return 0
 	}
 	db.table = s.newTable()
 	db.hide(t.hidden)
-	s.bury(t, lazy)
+	s.detach(t, lazy)
 	return n
 }
 
-// bury frees a table that no database has any more, or makes it a grave.
-func (s *Store) bury(t *table, lazy bool) {
+// detach frees a table that no database has any more, or leaves it as garbage.
+func (s *Store) detach(t *table, lazy bool) {
 	s.wrote()
-	t.buried, t.slots = true, slotBytes{}
+	t.detached, t.slots = true, slotBytes{}
 	kept := s.wanted(t)
 	switch {
 	case kept:
@@ -34,18 +36,18 @@ func (s *Store) bury(t *table, lazy bool) {
 			s.retireOpaque(t)
 		}
 	case !lazy:
-		for s.freeTable(t, t.keys.Len()+freeAtOnce) {
+		for s.freeTable(t, t.keys.Len()+freeAtOnce, false) {
 			continue
 		}
 		return
 	default:
 		s.addGarbage(t.bytes)
 	}
-	s.graves = append(s.graves, grave{t, kept})
+	s.flushed = append(s.flushed, flushedTable{t, kept})
 }
 
 // freeTable frees about n entries of a table and reports whether there are more.
-func (s *Store) freeTable(t *table, n int) (more bool) {
+func (s *Store) freeTable(t *table, n int, lazy bool) (more bool) {
 	used := s.allocated()
 	defer func() { t.bytes += s.allocated() - used }()
 	if t.volatile.Drain(n, func(mem.Ref) {}) || t.timed.Drain(n, func(mem.Ref) {}) {
@@ -53,6 +55,9 @@ func (s *Store) freeTable(t *table, n int) (more bool) {
 	}
 	return t.keys.Drain(n, func(r mem.Ref) {
 		e := Entry{s, r}
+		if lazy && e.Type() == Opaque {
+			s.env.opaque.freeFlushed(e.Value().Body)
+		}
 		s.drop(t, e, e.header())
 	})
 }

@@ -2,8 +2,8 @@ package store
 
 import "slices"
 
-// Garbage is what commands have deleted and the store has yet to free: corpses, which are big values, and graves, which
-// are flushed tables. Reclaim frees it in the background, and KeepPace whenever that is not fast enough.
+// Garbage is what commands have deleted and the store has yet to free: the unlinked entries of big values, and
+// flushed tables. Reclaim frees it in the background, and KeepPace whenever that is not fast enough.
 
 // freeAtOnce is how many elements of a value are freed with the command that deletes it, and at a time later.
 const freeAtOnce = 64
@@ -13,8 +13,8 @@ func (s *Store) Garbage() int { return s.garbage }
 
 // Pending returns how many flushed keys, and big values of others, are not yet freed.
 func (s *Store) Pending() int {
-	n := len(s.corpses)
-	for _, g := range s.graves {
+	n := len(s.unlinked)
+	for _, g := range s.flushed {
 		n += g.keys.Len()
 	}
 	return n
@@ -55,7 +55,7 @@ func (s *Store) keepPace() {
 
 // Reclaimable reports whether Reclaim has anything to do.
 func (s *Store) Reclaimable() bool {
-	return len(s.corpses) > 0 || s.freeableGrave() >= 0 || s.unclean() != nil
+	return len(s.unlinked) > 0 || s.freeableFlushed() >= 0 || s.unclean() != nil
 }
 
 // Reclaim frees about n keys or elements of garbage, or cleans up after a cut that was aborted. It reports whether
@@ -73,47 +73,48 @@ func (s *Store) Reclaim(n int) (more bool) {
 	return true
 }
 
-// freeGarbage frees about n elements of one corpse or n keys of one grave. It reports whether there was any.
+// freeGarbage frees about n elements of one unlinked entry or n keys of one flushed table. It reports whether there was
+// any.
 func (s *Store) freeGarbage(n int) bool {
-	if len(s.corpses) > 0 {
-		s.freeCorpse(n)
+	if len(s.unlinked) > 0 {
+		s.freeUnlinked(n)
 		return true
 	}
-	i := s.freeableGrave()
+	i := s.freeableFlushed()
 	if i >= 0 {
-		s.freeGrave(i, n)
+		s.freeFlushed(i, n)
 	}
 	return i >= 0
 }
 
-// freeableGrave returns the index of a grave that no cut has yet to walk through, or -1. It prefers the last, which is
-// cheapest to take out: each flushed slot is a grave.
-func (s *Store) freeableGrave() int {
-	i := len(s.graves) - 1
-	for i >= 0 && s.wanted(s.graves[i].table) {
+// freeableFlushed returns the index of a flushed table that no cut has yet to walk through, or -1. It prefers the last,
+// which is cheapest to take out: each flushed slot is a table.
+func (s *Store) freeableFlushed() int {
+	i := len(s.flushed) - 1
+	for i >= 0 && s.wanted(s.flushed[i].table) {
 		i--
 	}
 	return i
 }
 
-func (s *Store) freeCorpse(n int) {
-	last := len(s.corpses) - 1
-	e := Entry{s, s.corpses[last]}
+func (s *Store) freeUnlinked(n int) {
+	last := len(s.unlinked) - 1
+	e := Entry{s, s.unlinked[last]}
 	h := e.header()
 	used := s.allocated()
 	if !s.kinds.byType[h.typ()].Free(e.Value(), n) {
 		s.freeBody(e, h)
 		s.freeEntry(e, h)
-		s.corpses = s.corpses[:last]
+		s.unlinked = s.unlinked[:last]
 		s.reclaimed++
 	}
 	s.garbage -= used - s.allocated()
 }
 
-func (s *Store) freeGrave(i, n int) {
-	g := s.graves[i]
+func (s *Store) freeFlushed(i, n int) {
+	g := s.flushed[i]
 	keys, bytes := g.keys.Len(), g.bytes
-	more := s.freeTable(g.table, n)
+	more := s.freeTable(g.table, n, true)
 	s.reclaimed += uint64(keys - g.keys.Len())
 	if g.kept {
 		s.kept -= bytes - g.bytes
@@ -121,11 +122,11 @@ func (s *Store) freeGrave(i, n int) {
 		s.garbage -= bytes - g.bytes
 	}
 	if !more {
-		s.graves = slices.Delete(s.graves, i, i+1)
+		s.flushed = slices.Delete(s.flushed, i, i+1)
 	}
 }
 
-// drop frees an entry that is in no index any more, and its value. What takes long becomes a corpse, which belongs to
+// drop frees an entry that is in no index any more, and its value. What takes long becomes garbage, which belongs to
 // no table.
 func (s *Store) drop(t *table, e Entry, h header) {
 	if h.typ() != String {
@@ -143,10 +144,10 @@ func (s *Store) drop(t *table, e Entry, h header) {
 	s.freeEntry(e, h)
 }
 
-// freeLater makes a corpse of an entry of so many bytes, which is in no table.
+// freeLater makes garbage of an entry of so many bytes, which is in no table.
 func (s *Store) freeLater(e Entry, n int) {
 	s.addGarbage(n)
-	s.corpses = append(s.corpses, e.ref)
+	s.unlinked = append(s.unlinked, e.ref)
 }
 
 func (s *Store) addGarbage(n int) {

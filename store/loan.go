@@ -8,7 +8,7 @@ import "valkey/store/mem"
 
 const (
 	// LoanMin is the shortest argument that is worth a loan.
-	LoanMin = 1 << 20
+	LoanMin = 512 << 10
 	// loanTail is the least room behind the argument, for the rest of the request.
 	loanTail = 1 << 10
 )

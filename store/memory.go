@@ -31,7 +31,7 @@ func (s *Store) Memory() Memory {
 	for t := range s.tables {
 		m.Index += t.indexBytes()
 	}
-	for _, g := range s.graves {
+	for _, g := range s.flushed {
 		if !g.kept {
 			m.Index += g.indexBytes()
 		}

@@ -19,7 +19,9 @@ func newStore(t testing.TB, databases int) *Store {
 // newStoreWith makes a store with other options.
 func newStoreWith(t testing.TB, o Options) *Store {
 	t.Helper()
-	o.RandomSeed, o.HashSeed, o.ReserveBytes = 1, [16]byte{1, 2, 3}, 8<<30
+	o.RandomSeed = 1
+	o.HashSeed = [16]byte{1, 2, 3}
+	o.ReserveBytes = 8 << 30
 	s, err := New(o)
 	if err != nil {
 		t.Fatal(err)

@@ -75,6 +75,7 @@ const (
 const (
 	opaqueLive    = iota
 	opaqueCostly  // deleted, and left to Reclaim
+	opaqueLarge   // deleted, and left to the worker
 	opaqueRetired // freed ahead of its entry
 )
 
@@ -86,6 +87,9 @@ type opaqueTypes struct {
 	all    []OpaqueType // nil where one was removed
 	counts []int        // of the values of each that are not freed yet
 	values int          // their sum
+
+	worker       OpaqueWorker
+	maySaveAside bool // See WithSavesAside.
 }
 
 // AddOpaqueType lets the store hold values of a type. Its name must be new.
@@ -137,7 +141,7 @@ func (s *Store) HasOpaque() bool { return s.env.opaque.values > 0 }
 
 // MayHaveOpaqueGarbage reports whether Reclaim may free memory of libraries, which Garbage cannot count.
 func (s *Store) MayHaveOpaqueGarbage() bool {
-	return s.HasOpaque() && (len(s.corpses) > 0 || s.freeableGrave() >= 0)
+	return s.HasOpaque() && (len(s.unlinked) > 0 || s.freeableFlushed() >= 0)
 }
 
 // InsertOpaque creates a key, which must not exist, for a value that the store will free. at is a deadline in
@@ -194,7 +198,7 @@ func (s *Store) eachOpaque(t *table, f func(Entry)) {
 }
 
 // unlinkOpaque tells a library that an entry is about to leave its key. With mayPutOff, a costly value is
-// then left to Reclaim.
+// then left to Reclaim or to the worker.
 func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
 	if db.s.dbs[db.id] != db { // no client has seen the key
 		return
@@ -204,8 +208,12 @@ func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
 	if !mayPutOff {
 		return
 	}
-	if effort := v.Type.FreeEffort(at, v.Pointer); effort == 0 || effort > freeAtOnce {
+	effort := v.Type.FreeEffort(at, v.Pointer)
+	if effort == 0 || effort > freeAtOnce {
 		e.Value().Body[opaqueState] = opaqueCostly
+	}
+	if db.s.env.opaque.worker != nil && (effort == 0 || effort >= freeAsideEffortMin) {
+		e.Value().Body[opaqueState] = opaqueLarge
 	}
 }
 

@@ -26,12 +26,15 @@ func (opaqueKind) DropsEmpty() bool { return false }
 // Outside implements Kind.
 func (opaqueKind) Outside(Value) int { return 0 }
 
-// Free implements Kind. A library frees a value in one step, so a costly one is only put off.
+// Free implements Kind. A library frees a value in one step, so a costly one is put off or passed on.
 func (opaqueKind) Free(v Value, _ int) (more bool) {
 	switch v.Body[opaqueState] {
 	case opaqueCostly:
 		v.Body[opaqueState] = opaqueLive
 		return true
+	case opaqueLarge:
+		v.opaque.worker.Free(v.opaque.take(v.Body))
+		return true // It counts as freed lazily.
 	case opaqueLive:
 		v.opaque.free(v.Body)
 	}

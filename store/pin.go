@@ -112,3 +112,20 @@ func (s *Store) freeOuter(o outer) {
 
 // Pin is Store.Pin.
 func (e Entry) Pin(changing Changing) (*Pinned, bool) { return e.s.Pin(e, changing) }
+
+// PinForLibrary pins a string of at least PinMin bytes for code in C, which sees later writes in place and may count
+// on a zero behind the last byte.
+func (db *DB) PinForLibrary(e Entry) *Pinned {
+	s, h := db.s, e.header()
+	o := e.outer(h)
+	readsBeyond := func(p *Pinned) bool { return len(p.text) > o.len } // The value has shrunk since.
+	if o.cap == o.len || slices.ContainsFunc(s.pins[o.ref].holders, readsBeyond) {
+		used := s.allocated()
+		o = s.replace(o, o.len+1)
+		putOuter(e.body(h), o)
+		db.accountEntry(used, e)
+	}
+	s.arena.Bytes(o.ref, o.len+1)[o.len] = 0
+	pinned, _ := s.Pin(e, func(*Pinned, int, int) {})
+	return pinned
+}

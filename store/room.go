@@ -4,7 +4,7 @@ import "errors"
 
 // ErrNoMemory means that the system does not let the process have the memory for more data.
 var ErrNoMemory = errors.New("out of memory: the system lets the process have no more " +
-	"(see ulimit -d, ulimit -v and vm.overcommit_memory)")
+	"(see its cgroup's limit, ulimit -d, ulimit -v and vm.overcommit_memory)")
 
 // How many bytes must remain when memory is ensured. They cover what an estimate leaves out, such as the growth of an
 // index.

@@ -44,9 +44,6 @@ func (s *Store) HideSlots(slots slot.Set) {
 	s.pool.count = 0 // a candidate for eviction may be hidden now
 }
 
-// Hides reports whether a slot is hidden.
-func (s *Store) Hides(slot int) bool { return s.hidden != nil && s.hidden.Has(slot) }
-
 func (t *table) hide(slots *slot.Set) {
 	t.hidden = slots
 	t.keys.Hide(slots)
@@ -74,7 +71,7 @@ func (db *DB) FlushSlot(slot int, lazy bool) int {
 			c.follow(db.table, slot, part)
 		}
 	}
-	s.bury(part, lazy)
+	s.detach(part, lazy)
 	return n
 }
 

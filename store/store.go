@@ -54,8 +54,8 @@ type Store struct {
 	env     Env // what kinds see of the store
 	scratch *DB // see Scratch
 
-	corpses []mem.Ref // entries in no table whose values are freed in slices
-	garbage int       // bytes of corpses, and of graves that are not kept
+	unlinked []mem.Ref // entries in no table whose values are freed in slices
+	garbage  int       // bytes of unlinked entries, and of flushed tables that are not kept
 
 	paceHeld bool // see HoldPace
 	ceiling  int  // while there is garbage: what was allocated when it began; see KeepPace
@@ -73,8 +73,8 @@ type Store struct {
 	compacting compaction
 
 	asides    []*Aside
-	graves    []grave
-	kept      int // bytes of graves, and of values without a table, that do not count as used
+	flushed   []flushedTable
+	kept      int // bytes of flushed tables, and of values without a table, that do not count as used
 	reclaimed uint64
 	expiry    [expireJobs]expiry
 	pool      pool

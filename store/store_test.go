@@ -163,7 +163,9 @@ func TestAllocations(t *testing.T) {
 	for i := range 20_000 {
 		put(s, 0, strconv.Itoa(i), "value", NoExpire)
 	}
-	key, fresh, number := []byte("123"), []byte("none"), []byte("number")
+	key := []byte("123")
+	fresh := []byte("none")
+	number := []byte("number")
 	text, long := bytes.Repeat([]byte("v"), 64), bytes.Repeat([]byte("v"), 10_000)
 	db.SetInt(number, s.Hash(number), 1, NoExpire)
 	var scratch [20]byte

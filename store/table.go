@@ -26,7 +26,7 @@ type table struct {
 	// place is the table's place in the order of each running cut's walk, plus one; zero where it is not in the cut.
 	place [CutsMax]int
 
-	buried bool // it is a grave: nothing is looked up in it any more
+	detached bool // it was flushed: nothing is looked up in it any more
 }
 
 func (s *Store) newTable() *table {

@@ -38,7 +38,9 @@ type Followed struct {
 // Follow makes the roles and users those of another server's Text, one by one, as far as that closes none of some
 // logins.
 func (us *Users) Follow(text string, logins []Login) (done Followed) {
-	named, namedRoles, changed := make(map[string]bool, len(us.byName)), make(map[string]bool), false
+	named := make(map[string]bool, len(us.byName))
+	namedRoles := make(map[string]bool)
+	changed := false
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		keyword, rest, _ := strings.Cut(line, " ")
@@ -156,7 +158,7 @@ func (us *Users) sparePasswords(old, draft *User, logins []Login) (owner string)
 
 // lockedOut returns the owner of a login that can do less with the new form of a user than with the old, or "".
 func (us *Users) lockedOut(old, draft *User, logins []Login) (owner string) {
-	loses := func(words string) bool { return us.permits(old, words) && !us.permits(draft, words) }
+	loses := func(words string) bool { return us.Permits(old, words) && !us.Permits(draft, words) }
 	for _, l := range logins {
 		if !us.serves(old, l) {
 			continue
@@ -168,13 +170,20 @@ func (us *Users) lockedOut(old, draft *User, logins []Login) (owner string) {
 	return ""
 }
 
-// serves reports whether a user is that of a login.
-func (us *Users) serves(u *User, l Login) bool {
-	return u.name == l.User && u.enabled && us.permits(u, l.Commands[0])
+// Admits reports whether a login would succeed now, and could run its commands.
+func (us *Users) Admits(l Login) bool {
+	u := us.byName[l.User]
+	denied := func(words string) bool { return !us.Permits(u, words) }
+	return u != nil && u.enabled && u.takes(l.Password) && !slices.ContainsFunc(l.Commands, denied)
 }
 
-// permits reports whether a user may run a command, given as its full name and its arguments.
-func (us *Users) permits(u *User, words string) bool {
+// serves reports whether a user is that of a login.
+func (us *Users) serves(u *User, l Login) bool {
+	return u.name == l.User && u.enabled && us.Permits(u, l.Commands[0])
+}
+
+// Permits reports whether a user may run a command, given as its full name and its arguments.
+func (us *Users) Permits(u *User, words string) bool {
 	name, _, _ := strings.Cut(words, " ")
 	r := Request{Command: us.commands.find(name), Databases: 1}
 	if r.Command == nil {

@@ -74,7 +74,10 @@ func (l *Log) Add(e Entry, nowMs int64, limit int) {
 		l.entries[0] = first
 		return
 	}
-	e.ID, e.Count, e.CreatedMs, e.UpdatedMs = l.next, 1, nowMs, nowMs
+	e.ID = l.next
+	e.Count = 1
+	e.CreatedMs = nowMs
+	e.UpdatedMs = nowMs
 	l.next++
 	l.entries = slices.Insert(l.entries, 0, e)
 	if len(l.entries) > limit {

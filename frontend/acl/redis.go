@@ -12,8 +12,15 @@ var (
 		@bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
 		cluster|migration delex digest hotkeys sflush trimslots xcfgset xidmprecord
 		vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
+		backup bless blmovem bzmove gcra gcrasetvalue himport sdiffcard sunioncard @ratelimit
+		saddex sexpire sexpireat sexpiretime spersist spexpire spexpireat spexpiretime spttl sttl
+		@array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext
+		arop arring arscan arseek arset
+		tfcall tfcallasync tfunction
 		@pathhash phdel phget phgetall phmget phmset phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset`)
-	redisPrefixes = strings.Fields(`hotkeys| _ft. bf. cf. cms. ft. json. search. tdigest. timeseries. topk. ts.`)
+	redisPrefixes = strings.Fields(`
+		backup| bless| himport| hotkeys| tfunction|
+		_ft. bf. cf. cms. ft. graph. json. search. tdigest. timeseries. topk. ts.`)
 )
 
 // withoutRedisRules removes the rules about commands that only Redis has from a rule or selector of a file, and returns

@@ -46,9 +46,13 @@ func (s *selector) apply(all *Commands, rule string) error {
 	case lower == "resetchannels":
 		s.anyChannel, s.channels = false, nil
 	case lower == "alldbs":
-		s.anyDB, s.dbs, s.lowDBs = true, nil, 0
+		s.anyDB = true
+		s.dbs = nil
+		s.lowDBs = 0
 	case lower == "resetdbs":
-		s.anyDB, s.dbs, s.lowDBs = false, nil, 0
+		s.anyDB = false
+		s.dbs = nil
+		s.lowDBs = 0
 	case strings.HasPrefix(lower, "db="):
 		return s.setDatabases(rule[len("db="):])
 	case lower == "allcommands" || lower == "+@all":
@@ -197,7 +201,9 @@ func (s *selector) setDatabases(list string) error {
 		dbs = append(dbs, int(n))
 	}
 	slices.Sort(dbs)
-	s.anyDB, s.dbs, s.lowDBs = false, slices.Compact(dbs), 0
+	s.anyDB = false
+	s.dbs = slices.Compact(dbs)
+	s.lowDBs = 0
 	for _, db := range s.dbs {
 		if db < bitsPerWord {
 			s.lowDBs |= 1 << db

@@ -103,7 +103,9 @@ func (us *Users) DefaultIsPlain(password string) bool {
 }
 
 func (u *User) setPassword(password string) {
-	u.passwords, u.noPass, u.cached = nil, password == "", cached{}
+	u.passwords = nil
+	u.noPass = password == ""
+	u.cached = cached{}
 	if password != "" {
 		u.passwords = []passwordHash{sha256.Sum256([]byte(password))}
 	}

@@ -37,6 +37,19 @@ func (d *Decl) ArityOK(n int) bool {
 	return n >= -d.Arity
 }
 
+// Takes is ArityOK for a call, and also minds LastWord.
+func (d *Decl) Takes(argv [][]byte) bool {
+	return len(argv) == d.Arity || d.takesVarying(argv)
+}
+
+func (d *Decl) takesVarying(argv [][]byte) bool {
+	least := -d.Arity
+	if d.LastWord == "" || len(argv) <= least {
+		return d.ArityOK(len(argv))
+	}
+	return len(argv) == least+1 && IsToken(argv[least], d.LastWord)
+}
+
 // IsContainer reports whether the command has subcommands.
 func (d *Decl) IsContainer() bool { return len(d.Subs) > 0 }
 
@@ -100,7 +113,9 @@ func (d *Decl) element() int {
 func (d *Decl) deriveLegacy() {
 	if len(d.Keys) == 1 && d.Keys[0].isPlainRange() {
 		k := &d.Keys[0]
-		d.Legacy.First, d.Legacy.Last, d.Legacy.Step = k.Index, k.absoluteLast(), k.Step
+		d.Legacy.First = k.Index
+		d.Legacy.Last = k.absoluteLast()
+		d.Legacy.Step = k.Step
 		if k.Flags&Incomplete != 0 {
 			d.Flags |= MovableKeys
 		}

@@ -23,7 +23,7 @@ func (c *Catalog) WriteKeys(w *resp.Writer, argv [][]byte, flags bool) error {
 		return ErrNoSuchCommand
 	case !d.HasKeys(), d.Is("exec") && len(argv) == 1: // only its conditions name keys
 		return ErrNoKeys
-	case !d.ArityOK(len(argv)):
+	case !d.Takes(argv):
 		return ErrArity
 	}
 	keys, err := d.AppendKeys(argv, nil)

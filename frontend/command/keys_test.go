@@ -120,7 +120,10 @@ func FuzzAppendKeys(f *testing.F) {
 	f.Add("x COUNT 1 streams a b 0 0", uint8(2), 1, -1, 1, 0)
 	f.Add("x KEYS a", uint8(2), -2, -1, 1, 0)
 	f.Fuzz(func(t *testing.T, line string, kind uint8, at, last, step, num int) {
-		at, last, step, num = at%100, last%100, 1+abs(step%10), abs(num%10)
+		at = at % 100
+		last = last % 100
+		step = 1 + abs(step%10)
+		num = abs(num % 10)
 		var k KeySpec
 		switch kind % 4 {
 		case 0:

@@ -7,7 +7,10 @@ type Spec struct {
 	// Arity counts the words of a call, the command's name (and the subcommand's) included;
 	// negative means that many or more.
 	Arity int
-	Flags Flag
+	// LastWord, unless empty, is the only word that may follow the least that a negative Arity asks for. The command had
+	// a fixed arity before it got that option, so any other surplus is still an error of arity, and aborts a transaction.
+	LastWord string
+	Flags    Flag
 	// Categories lists only what neither Group nor Flags imply. Naming a topic (CategoryList, say) here
 	// replaces the topic that Group would have implied.
 	Categories Category

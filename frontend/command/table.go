@@ -128,7 +128,9 @@ type draft[H any] struct {
 
 func (t *Table[H]) draft() *draft[H] {
 	n := &draft[H]{Snapshot: t.Snapshot, ids: make(map[string]int)}
-	n.decls, n.top, n.entries = slices.Clone(t.decls), slices.Clone(t.top), slices.Clone(t.entries)
+	n.decls = slices.Clone(t.decls)
+	n.top = slices.Clone(t.top)
+	n.entries = slices.Clone(t.entries)
 	n.index = t.index.clone()
 	for _, d := range t.decls {
 		n.ids[foldName(d.FullName)] = d.ID
@@ -201,7 +203,10 @@ func (n *draft[H]) place(c *Command[H], parent *Decl) (*Decl, error) {
 		id = len(n.decls)
 		n.decls, n.entries = append(n.decls, nil), append(n.entries, nil)
 	}
-	d.ID, n.ids[name], n.decls[id], n.entries[id] = id, id, d, e
+	d.ID = id
+	n.ids[name] = id
+	n.decls[id] = d
+	n.entries[id] = e
 	return d, nil
 }
 

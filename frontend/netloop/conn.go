@@ -48,6 +48,7 @@ type Conn struct {
 	notified atomic.Bool
 	pulled   atomic.Bool
 	source   atomic.Pointer[sourceBox]
+	tap      atomic.Pointer[tap] // It is set with the first source.
 	limits   atomic.Pointer[resp.Limits]
 
 	// Received and not executed: in[start:]. The buffer is nil while it is not needed; see query.go.
@@ -56,6 +57,7 @@ type Conn struct {
 	loan      *loan // that in lies in, or nil
 	parser    resp.Parser
 	taken     int    // bytes of this round's commands that were executed
+	passed    uint64 // Earlier rounds have taken or skipped so many bytes.
 	peak      int    // most bytes held in `in` since the last sweep
 	activeAt  uint32 // the loop's sweep number when the last bytes came
 	bufferPos int32  // place in Loop.buffered, -1 for none
@@ -71,12 +73,12 @@ type Conn struct {
 	unsentBytes             atomic.Int64
 	sharedBytes             atomic.Int64
 	offeredBytes            atomic.Int64
-	unsentChunks            atomic.Int32
 	bytesReceived, bytesOut atomic.Uint64
+	unsentChunks            atomic.Int32
 
 	// Set once, before the handler sees the connection.
-	remote, local string
 	unix          bool
+	remote, local string
 }
 
 // Send queues a filled buffer of replies, to be written when Run returns; the connection owns it from then on. The
@@ -209,6 +211,16 @@ func (c *Conn) Owe(replies bool) {
 	default:
 		c.flags &^= owed
 	}
+}
+
+// Taken is how many bytes of the input the handler has taken as commands. It is not ok in the middle of a request that
+// is being thrown away.
+func (c *Conn) Taken() (n uint64, ok bool) {
+	n = c.passed
+	if c.flags&inRound != 0 {
+		n += uint64(c.taken)
+	}
+	return n, c.flags&skipping == 0 || c.flags&failed != 0
 }
 
 // Held reports whether the connection is held.

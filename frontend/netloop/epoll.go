@@ -13,7 +13,8 @@ const (
 	connEvent eventKind = iota
 	listenerEvent
 	wakeEvent
-	timerEvent // edge-triggered, so the timer need not be read
+	timerEvent  // edge-triggered, so the timer need not be read
+	mergedEvent // The event carries the index of a merged loop.
 )
 
 // newPoller makes an epoll, and an eventfd that it watches.

@@ -41,6 +41,9 @@ func (l *Loop) flush(c *Conn) {
 	if c.flags&closeNow != 0 {
 		return
 	}
+	if t := c.hold(); t != nil {
+		defer t.letGo()
+	}
 	if c.tls != nil {
 		l.flushSecure(c)
 		return

@@ -21,6 +21,7 @@ import (
 type handshaker struct {
 	server  *Server
 	epfd    int
+	waiter  sockets.Waiter
 	inbox   inbox
 	events  []unix.EpollEvent
 	running map[int32]*handshake // by descriptor
@@ -83,22 +84,18 @@ func (k *handshaker) serve() {
 	k.end()
 }
 
-// wait returns the number of events. Without a handshake it waits until somebody wakes it.
+// wait returns the number of events.
 func (k *handshaker) wait() int {
-	ms := -1
+	timeout := time.Hour // Without a handshake, only a wake-up brings work.
 	if len(k.running) > 0 {
-		ms = int(sweepEvery.Milliseconds())
+		timeout = sweepEvery
 	}
 	k.inbox.waiting.Store(true)
+	defer k.inbox.waiting.Store(false)
 	if k.inbox.full.Load() || k.server.stopping.Load() {
-		ms = 0
+		timeout = 0
 	}
-	n, err := unix.EpollWait(k.epfd, k.events, ms)
-	k.inbox.waiting.Store(false)
-	if err != nil {
-		return 0
-	}
-	return n
+	return k.waiter.Wait(k.epfd, k.events, timeout)
 }
 
 // take begins to wait for a connection's first bytes.

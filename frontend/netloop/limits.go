@@ -54,6 +54,10 @@ const (
 	// mappedMin is the smallest query buffer that is mapped instead of taken from the heap.
 	mappedMin = 1 << 20
 
+	// loanMin is the shortest argument for which a loan is asked. Valkey's tests expect a client to keep its query
+	// buffer after an argument of 400 KB.
+	loanMin = 512 << 10
+
 	// queryUnauthMax is the query buffer limit of a client that has not shown a password.
 	queryUnauthMax = 1 << 20
 
@@ -105,6 +109,14 @@ const (
 
 	// queryBufferMax is the default of Config.QueryBufferMax.
 	queryBufferMax = 1 << 30
+
+	// Loops merge when all their turns have taken less than one part in mergeBusyShare of a mergeWindow, and part when
+	// they take one part in partBusyShare of a partWindow. Up to arrivalsMax loops can merge in one turn.
+	mergeWindow    = 500 * time.Millisecond
+	mergeBusyShare = 4
+	partWindow     = 20 * time.Millisecond
+	partBusyShare  = 2
+	arrivalsMax    = 16
 
 	// paceWindow is how long a loop watches before it decides whether requests should gather (see pacer): it must be
 	// busy for one part in paceBusyShare of it. The pause is one part in paceRoundShare of the time in which every

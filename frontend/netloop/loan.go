@@ -14,7 +14,7 @@ type loan struct {
 
 // borrow moves c's query buffer into a loan if a big argument has just begun to arrive.
 func (l *Loop) borrow(c *Conn) {
-	if c.loan != nil || l.server.lend == nil || c.parser.Awaited() < mappedMin || c.queued() > readBigMax {
+	if c.loan != nil || l.server.lend == nil || c.parser.Awaited() < loanMin || c.queued() > readBigMax {
 		return
 	}
 	buf, giveBack := l.server.lend(c.parser.Parsed(), c.parser.Awaited())
@@ -44,7 +44,9 @@ func (l *Loop) takeBuffer(c *Conn) (free func()) {
 	if c.loan != nil {
 		free = c.loan.giveBack
 	}
-	c.in, c.start, c.loan = nil, 0, nil
+	c.in = nil
+	c.start = 0
+	c.loan = nil
 	c.flags &^= isMapped
 	l.resize(c, 0)
 	return free

@@ -47,6 +47,7 @@ type Loop struct {
 	rereads   []*Conn // may have something that no event tells of
 	rereading []*Conn // those that are being read
 	sealed    []byte  // TLS connections receive into it, each for the time of one read
+	sealing   []byte  // They borrow this empty buffer for the records that they send.
 	iov       []unix.Iovec
 
 	spares     [][]byte // reply buffers for reuse
@@ -65,6 +66,13 @@ type Loop struct {
 	ready     int    // connections that the last turn had something to read from
 
 	turnBegan atomic.Int64 // a time of the loop, or 0 while it waits
+
+	// See merge.go.
+	spent       atomic.Int64  // All turns so far have taken this many nanoseconds.
+	parted      chan struct{} // Loop 0 sends one value here to give a merged loop back.
+	ended       chan struct{} // It is closed after the last turn that the loop's goroutine runs.
+	hasEvents   bool          // Loop 0 has found the merged loop's epoll ready.
+	keepsThread bool          // The system has refused to merge the loop.
 
 	tid        atomic.Int64 // of the thread on which the loop has last found itself; 0 until it has looked
 	nextFollow time.Duration
@@ -86,7 +94,9 @@ func newLoop(s *Server, index int) (*Loop, error) {
 	l := &Loop{
 		Index:   index,
 		server:  s,
-		started: time.Now(),
+		started: s.started,
+		parted:  make(chan struct{}, 1),
+		ended:   make(chan struct{}),
 		epfd:    epfd,
 		inbox:   inbox{eventfd: eventfd},
 		events:  make([]unix.EpollEvent, eventsMax),
@@ -106,14 +116,20 @@ func newLoop(s *Server, index int) (*Loop, error) {
 // serve runs until the server stops, then closes every connection.
 func (l *Loop) serve() {
 	for !l.server.stopping.Load() {
-		l.cycle()
+		l.turn(l.wait())
+		l.followThread()
+		if l.Index == 0 {
+			l.tendMerged()
+		} else {
+			l.merge()
+		}
 	}
+	close(l.ended)
 	l.end()
 }
 
-// cycle is one turn: wait, collect, execute, look at the clock.
-func (l *Loop) cycle() {
-	n := l.wait()
+// turn serves the first n of the loop's events: it collects, executes, and looks at the clock.
+func (l *Loop) turn(n int) {
 	woke := time.Since(l.started)
 	l.turnBegan.Store(int64(woke))
 	for _, c := range l.inbox.takeFresh() {
@@ -132,7 +148,7 @@ func (l *Loop) cycle() {
 	l.now = now
 	l.ready = n
 	l.pacer.end(now, now-woke)
-	l.followThread()
+	l.spent.Add(int64(now - woke))
 	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
 		wall := time.Now()
@@ -154,23 +170,34 @@ func (l *Loop) wait() int {
 	if l.Index == 0 {
 		timeout = min(timeout, max(0, l.nextTick-l.now))
 	}
-	if len(l.backlog) > 0 || len(l.closings) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 ||
-		len(l.rereads) > 0 {
+	if timeout > 0 && (!l.maySleep() || l.Index == 0 && !l.server.merger.maySleep()) {
 		timeout = 0
-	}
-	if timeout > 0 {
-		l.inbox.waiting.Store(true)
-		if l.inbox.full.Load() || l.server.stopping.Load() {
-			timeout = 0
-		}
 	}
 	defer l.inbox.waiting.Store(false)
 	n := l.poll(timeout)
 	if n > 0 || timeout == 0 {
-		l.turns[0]++
-		l.tally.polls++
+		l.countPoll()
 	}
 	return n
+}
+
+func (l *Loop) countPoll() {
+	l.turns[0]++
+	l.tally.polls++
+}
+
+// hasWork reports whether the last turn has left something for the next.
+func (l *Loop) hasWork() bool {
+	return len(l.backlog) > 0 || len(l.closings) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 || len(l.rereads) > 0
+}
+
+// maySleep reports whether an event will announce the loop's next work. It tells the inbox to send one.
+func (l *Loop) maySleep() bool {
+	if l.hasWork() {
+		return false
+	}
+	l.inbox.waiting.Store(true)
+	return !l.inbox.full.Load() && !l.server.stopping.Load()
 }
 
 // poll waits in the way that costs least under the present load.
@@ -194,6 +221,8 @@ func (l *Loop) dispatch(ev *unix.EpollEvent) {
 	case wakeEvent:
 		sockets.Drain(uintptr(ev.Fd))
 	case timerEvent:
+	case mergedEvent:
+		l.server.Loops()[ev.Fd].hasEvents = true
 	case listenerEvent:
 		l.server.accept(l, int(ev.Fd))
 	case connEvent:
@@ -261,6 +290,9 @@ func (l *Loop) drop(c *Conn) {
 	}
 	invariant.Check(c.flags&inRound == 0, "netloop: a connection is closed while its commands wait to be run")
 	c.flags |= closed
+	if t := c.hold(); t != nil {
+		t.letGo() // No other loop uses the descriptor from here on.
+	}
 	l.conns[c.fd] = nil
 	l.server.open.Add(-1)
 	switch {
@@ -271,6 +303,9 @@ func (l *Loop) drop(c *Conn) {
 		fallthrough
 	default:
 		_ = unix.Close(int(c.fd)) // epoll forgets it by itself
+	}
+	if c.tls != nil {
+		l.countSecure(c.tls, 0)
 	}
 	l.resize(c, 0)
 	c.out.drop(l.recycle)

@@ -3,6 +3,7 @@ package netloop
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -64,7 +65,13 @@ const (
 // wait returns the number of events. If there are none it waits, for the timeout at most.
 func (p *parker) wait(timeout time.Duration) int {
 	now := time.Now()
-	p.ready, p.parked, p.yielding = 0, false, now.Sub(p.resumed) > busyMax
+	p.ready = 0
+	p.parked = false
+	p.yielding = now.Sub(p.resumed) > busyMax
+	if p.yielding {
+		// A loop that is ready again at once wakes no other thread by parking, so the timers of an idle P would not fire.
+		runtime.Gosched()
+	}
 	if due := now.Add(timeout); timeout > 0 && (!now.Before(p.due) || due.Before(p.due)) {
 		p.due = due
 		sockets.SetTimer(p.timerfd, timeout)

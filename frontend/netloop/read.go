@@ -131,6 +131,7 @@ func (l *Loop) skip(c *Conn) {
 func (l *Loop) discard(c *Conn) {
 	n, done, err := c.parser.Skip(c.in[c.start:], c.limits.Load())
 	l.consume(c, n)
+	c.passed += uint64(n)
 	if cap(c.in) >= queryLarge {
 		l.resize(c, c.queued())
 	}
@@ -206,7 +207,9 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 		l.argv = args
 		l.commands = append(l.commands, Command{}) // and filled in place: a copy would wait for the stores that built it
 		cmd := &l.commands[len(l.commands)-1]
-		cmd.Conn, cmd.Args, cmd.Size = c, own, t.seen-t.parsed
+		cmd.Conn = c
+		cmd.Args = own
+		cmd.Size = t.seen - t.parsed
 		t.parsed = t.seen
 		count++
 	}

@@ -36,6 +36,7 @@ func (l *Loop) run() {
 		l.carryOver(&l.touched[i])
 	}
 	l.flushPulled() // before any reply: what it acknowledges is on its way to the replicas
+	l.flushTaps()
 	l.dropKilled()
 	l.flushAll()
 	l.closeAll()
@@ -56,6 +57,7 @@ func (l *Loop) carryOver(t *touch) {
 		consumed = c.taken
 		c.parser.Reset() // its position was behind what now comes first
 	}
+	c.passed += uint64(consumed)
 	switch rest := t.data[consumed:]; {
 	case t.own:
 		l.consume(c, consumed)

@@ -1,6 +1,7 @@
 package netloop
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -30,6 +31,11 @@ type secure struct {
 	heir  *os.File                 // what Detach has it read and write; nil before
 	out   []byte                   // records for the socket, from sent on
 	sent  int
+
+	divert *[]byte // While another loop writes through the tap, records go here instead of to out.
+
+	records records
+	counted int // The server's secureBytes includes so many bytes for this connection.
 }
 
 // errNoMore tells tls.Conn that nothing is there for now.
@@ -47,11 +53,14 @@ func (s *secure) Read(p []byte) (int, error) {
 		return s.heir.Read(p)
 	}
 	if s.await != nil {
-		return s.readSocket(p)
+		n, err := s.readSocket(p)
+		s.records.passAll(p[:n])
+		return n, err
 	}
 	switch {
 	case len(s.in) > 0:
-		n := copy(p, s.in)
+		n := s.records.pass(s.in[:min(len(p), len(s.in))])
+		copy(p, s.in[:n])
 		s.in = s.in[n:]
 		return n, nil
 	case s.ended:
@@ -68,7 +77,8 @@ func (s *secure) Write(p []byte) (int, error) {
 	if s.await != nil {
 		return s.writeSocket(p)
 	}
-	s.out = append(s.out, p...)
+	out := cmp.Or(s.divert, &s.out)
+	*out = append(*out, p...)
 	return len(p), nil
 }
 
@@ -157,6 +167,9 @@ func (c *Conn) PeerCertificate() *x509.Certificate {
 
 // readSecure reads c's socket once, or takes what was left over, and returns how many bytes came out of the records.
 func (l *Loop) readSecure(c *Conn, room []byte) int {
+	if tap := c.hold(); tap != nil { // Reading can make TLS write.
+		defer tap.letGo()
+	}
 	t := c.tls
 	if len(t.in) == 0 && !t.ended {
 		if l.sealed == nil {
@@ -192,9 +205,8 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 	if total == len(room) {
 		l.queueReread(c) // no event tells of what is buffered
 	}
-	if len(t.in) > 0 {
-		t.in = append([]byte(nil), t.in...) // sealed is every connection's
-	}
+	t.in = append([]byte(nil), t.in...) // sealed is every connection's
+	l.countSecure(t, t.footprint())
 	if len(t.unsent()) > 0 {
 		l.queueFlush(c) // of the protocol's own
 	}
@@ -233,6 +245,9 @@ func (l *Loop) reread() {
 // flushSecure is flush for a connection with TLS: what is to be sent becomes records, some of it at a time.
 func (l *Loop) flushSecure(c *Conn) {
 	t := c.tls
+	if t.out == nil {
+		t.out, l.sealing = l.sealing, nil
+	}
 	for budget := flushMax; budget > 0; {
 		sealed, ok := l.seal(c)
 		if !ok {
@@ -258,11 +273,15 @@ func (l *Loop) flushSecure(c *Conn) {
 		t.sent += n
 		if t.sent == len(t.out) {
 			t.out, t.sent = t.out[:0], 0
-			if cap(t.out) > recycledMax {
-				t.out = nil
-			}
 		}
 	}
+	if len(t.out) == 0 { // Only a connection whose socket is full keeps a buffer.
+		if cap(t.out) > cap(l.sealing) && cap(t.out) <= recycledMax {
+			l.sealing = t.out
+		}
+		t.out = nil
+	}
+	l.countSecure(t, t.footprint())
 	c.publishUnsent()
 	if c.flags&closing != 0 && c.sentAll() {
 		l.drop(c)

@@ -51,6 +51,8 @@ type Server struct {
 	allowance func() int
 	park      bool
 	threads   threads
+	merger    merger
+	started   time.Time // The times of all loops count from here.
 	stopping  atomic.Bool
 	tickNow   atomic.Bool
 
@@ -59,7 +61,9 @@ type Server struct {
 	acceptMax    atomic.Int64
 	acceptTLSMax atomic.Int64
 	tls          atomic.Pointer[tls.Config]
+	taps         tapList
 	handshakes   atomic.Int64 // that run
+	secureBytes  atomic.Int64 // See SecureBytes.
 	open         atomic.Int64 // connections that loops serve
 	connsMax     atomic.Int64 // see SetConnsMax
 	reserve      atomic.Pointer[Reserve]
@@ -109,7 +113,7 @@ func New(cfg Config, h Handler) (*Server, error) {
 	s := &Server{
 		handler: h, warn: cfg.Warn, refused: cfg.Refused, limits: cfg.Limits, mptcp: cfg.MPTCP, mark: cfg.SocketMark,
 		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance, park: cfg.Park,
-		threads: newThreads(cfg.Affinity),
+		threads: newThreads(cfg.Affinity), merger: merger{arrivals: make(chan *Loop, arrivalsMax)}, started: time.Now(),
 	}
 	if cfg.HandshakeMax > 0 {
 		s.handshakeMax = cfg.HandshakeMax
@@ -191,8 +195,9 @@ func (s *Server) start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.running = true
-	// What the loops leave of the processors may compute for handshakes.
-	for len(s.handshakers) < runtime.GOMAXPROCS(0)-len(s.Loops()) {
+	// What the loops leave of the processors may compute for handshakes. One P stays idle, or the runtime's monitor
+	// thread would spin, taking theirs from those that wait.
+	for len(s.handshakers) < runtime.GOMAXPROCS(0)-len(s.Loops())-1 {
 		k, err := newShaker(s)
 		if err != nil {
 			s.warn("fewer handshakes are made at a time", err)

@@ -7,8 +7,8 @@ import (
 )
 
 // Source feeds a connection bytes that are not its own: those of a stream that many connections send, each from its
-// own place in it. The connection's loop pulls from it, outside of any lock, whenever nothing that was queued with
-// Send is left to write, so a byte is copied once, by the kernel, however many connections send it.
+// own place in it. One loop at a time pulls from it, outside the handler's locks, whenever nothing that was queued
+// with Send is left to write, so a byte is copied once, by the kernel, however many connections send it.
 type Source interface {
 	// Next gives what is to be written next, at most limit bytes; nothing if there is none now. The bytes stay as they
 	// are until Sent takes them.
@@ -28,12 +28,16 @@ func (c *Conn) SetSource(s Source) {
 		c.source.Store(nil)
 		return
 	}
+	c.tap.CompareAndSwap(nil, &tap{conn: c})
 	c.source.Store(&sourceBox{s})
 	c.Pull()
 }
 
 // Pull says that the source may have more. Any goroutine may call it.
 func (c *Conn) Pull() {
+	if t := c.tap.Load(); t != nil {
+		t.pulls.Add(1)
+	}
 	if c.pulled.CompareAndSwap(false, true) {
 		c.loop.inbox.pull(c)
 	}

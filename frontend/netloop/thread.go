@@ -16,12 +16,17 @@ import (
 const (
 	// followEvery is as often as a busy loop yields, which is when it may move.
 	followEvery = 8 * time.Millisecond
+	// followLightEvery takes its place where only the name would follow, and the load is too light for it to matter.
+	followLightEvery = time.Second
 	// unpinEvery is how often other threads are freed of the loops' CPUs, which a new thread inherits from its parent.
 	unpinEvery = time.Second
 )
 
 // Affinity says on which CPUs the loops run, and on which all other threads.
 type Affinity struct{ Loops, Others unix.CPUSet }
+
+// Affinity returns the CPUs of the server's threads, or nil if they are not pinned.
+func (s *Server) Affinity() *Affinity { return s.threads.affinity }
 
 // threads is what the loops of a server do to the threads that they run on.
 type threads struct {
@@ -43,6 +48,9 @@ func (l *Loop) followThread() {
 		return
 	}
 	l.nextFollow = l.now + followEvery
+	if s.threads.affinity == nil && s.merger.invited.Load() {
+		l.nextFollow = l.now + followLightEvery
+	}
 	tid := unix.Gettid()
 	if left := int(l.tid.Swap(int64(tid))); left != tid {
 		s.threads.mark(tid, []byte("io_thd_"+strconv.Itoa(l.Index)), true)

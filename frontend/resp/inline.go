@@ -2,6 +2,10 @@ package resp
 
 import "bytes"
 
+// ChecksumNote begins the lines with checksums in an append-only file. As a request such a line is blank, so that the
+// file can be piped into a server.
+const ChecksumNote = "#CK:"
+
 // inline takes a request typed by hand: words on a line that ends with LF or CRLF.
 func (p *Parser) inline(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int, err error) {
 	lf := p.lineFeed(buf)
@@ -14,6 +18,9 @@ func (p *Parser) inline(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, 
 	line := buf[:lf]
 	if lf > 0 && line[lf-1] == '\r' {
 		line = line[:lf-1]
+	}
+	if bytes.HasPrefix(line, []byte(ChecksumNote)) {
+		line = nil
 	}
 	args, ok := SplitWords(line, argv)
 	if !ok {

@@ -220,7 +220,10 @@ func (p *Parser) arrayHeader(buf []byte, lim *Limits) (n int, err error) {
 		return cr + 2, nil
 	}
 	p.first, p.count = cr+2, int(count)
-	p.pos, p.seen, p.left, p.bulk = cr+2, 0, int(count), -1
+	p.pos = cr + 2
+	p.seen = 0
+	p.left = int(count)
+	p.bulk = -1
 	return 0, nil
 }
 
@@ -257,7 +260,9 @@ func (p *Parser) shortHeader(buf []byte, lim *Limits) bool {
 	if length < 0 || buf[p.pos] != '$' || length > lim.bulkMax() {
 		return false
 	}
-	p.pos, p.seen, p.bulk = start, 0, length
+	p.pos = start
+	p.seen = 0
+	p.bulk = length
 	return true
 }
 
@@ -275,7 +280,9 @@ func (p *Parser) bulkHeader(buf []byte, cr int, lim *Limits) error {
 	case lim.Unauthenticated && length > UnauthBulkMax:
 		return errUnauthLength
 	}
-	p.pos, p.seen, p.bulk = cr+2, 0, int(length)
+	p.pos = cr + 2
+	p.seen = 0
+	p.bulk = int(length)
 	return nil
 }
 

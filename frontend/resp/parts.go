@@ -66,7 +66,9 @@ func (w *Writer) Cut(at int) {
 		n--
 	}
 	cut := w.Shared[n:]
-	w.Buf, w.Shared, w.Refused = w.Buf[:at], w.Shared[:n], false
+	w.Buf = w.Buf[:at]
+	w.Shared = w.Shared[:n]
+	w.Refused = false
 	for _, s := range cut {
 		if s.Done != nil {
 			w.Share(Shared{At: at, Done: s.Done})

@@ -3,6 +3,7 @@ package session
 import (
 	"container/list"
 
+	"valkey/frontend/command"
 	"valkey/frontend/resp"
 )
 
@@ -33,6 +34,9 @@ type Block struct {
 	Strict bool  // strict mode has postponed the command
 	Mark   int64 // in strict mode, the offset that has to be committed before the wait may end with a reply
 
+	// Alone says that the command waits for keys and was sent by itself; see Call.WaitsAlone.
+	Alone bool
+
 	Uninterruptible bool  // CLIENT UNBLOCK does not end the wait
 	Muted           uint8 // the effects.Sinks that get none of the command's effects when it runs again
 
@@ -52,4 +56,21 @@ type Block struct {
 	// Ready reports whether a BlockReplicas wait is over and then writes the reply.
 	Ready     func(w *resp.Writer) bool
 	StartedNs int64 // monotonic, for the command's statistics
+}
+
+// WaitsAlone reports whether a call is a command such as BLPOP that follows no write in its pipeline. Closing its
+// connection then hides no outcome, and a library that repeats the pipeline doubles nothing.
+func (c *Call) WaitsAlone() bool {
+	followsWrite := c.Client.W.Len() > 0 && c.Client.WriteMs != 0
+	return c.Cmd != nil && c.Cmd.Flags.Has(command.Blocking) && c.Cmd.HasKeys() && !followsWrite
+}
+
+// OnlyWaits reports whether a client is blocked in such a command, with nothing else outstanding. When the primary
+// moves, it is closed without an error: workers reconnect after that, whereas an error reply ends some.
+func (c *Client) OnlyWaits() bool {
+	if c.Block == nil || !c.Block.Alone || c.Link == nil || c.Holding() {
+		return false
+	}
+	unread, _ := c.Link.QueryBuffer()
+	return unread == 0
 }

@@ -20,7 +20,6 @@ type Call struct {
 
 	pushes   bool      // its reply is made of messages, which CLIENT REPLY OFF does not hold back
 	redacted redaction // arguments that must not be logged
-	logArgv  [][]byte  // what logs show in place of Argv, nil for Argv itself
 }
 
 // redaction is a set of arguments: bit i is argument i, the last bit all from there on.
@@ -73,23 +72,12 @@ func EqualFold(b []byte, word string) bool {
 // Redact keeps argument i out of every log: the command log, MONITOR, crash output.
 func (c *Call) Redact(i int) { c.redacted.add(i) }
 
-// LogAs shows logs other arguments than those executed.
-func (c *Call) LogAs(argv [][]byte) { c.logArgv = argv }
-
-// Logged is what logs show of the arguments; those that Redacted names must not be in them.
-func (c *Call) Logged() [][]byte {
-	if c.logArgv != nil {
-		return c.logArgv
-	}
-	return c.Argv
-}
-
 // Redacted reports whether argument i is kept out of logs.
 func (c *Call) Redacted(i int) bool { return c.redacted.has(i) }
 
 // Pushes reports whether the reply is made of messages, one for each channel.
 func (c *Call) Pushes() bool { return c.pushes }
 
-// MayBlock is false where a command must answer at once instead of waiting: inside EXEC, and for a client that is
-// obeyed, whose next command would wait as well.
-func (c *Call) MayBlock() bool { return !c.Client.DenyBlocking && !c.Client.Obeyed }
+// MayBlock is false where a command must answer at once instead of waiting: inside EXEC, and for a replay client,
+// whose next command would wait as well.
+func (c *Call) MayBlock() bool { return !c.Client.DenyBlocking && !c.Client.Replays }

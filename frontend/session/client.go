@@ -105,6 +105,8 @@ type Client struct {
 	WriteMs     int64    // when that command ran; 0 once its pipeline is known to have ended
 	Held        Held
 
+	Kept *Kept // It is nil unless a front port keeps the session.
+
 	Tracking *Tracking // nil: no keys are tracked for it
 	tracked  bool      // Trackers.Known counts it
 
@@ -120,7 +122,7 @@ type Client struct {
 	DenyBlocking  bool // inside EXEC: a blocking command must not wait
 	CloseASAP     bool // to be closed without sending what is pending
 	CloseAfter    bool // to be closed once the pending replies are sent
-	Obeyed        bool // it brings the primary's commands, or the append-only file's: see the engine's stream.go
+	Replays       bool // This is a replay client: it applies the primary's stream or the append-only file.
 	Internal      bool // a loaded library runs commands on it, and reads their replies
 	Executing     bool // a command of it is on the stack: pushes wait until its reply is complete
 	SoftLimitMs   int64
@@ -143,7 +145,7 @@ func (c *Client) Class() Class {
 		return ClassSlotImport
 	case c.SlotLink == SlotExport:
 		return ClassSlotExport
-	case c.Obeyed:
+	case c.Replays:
 		return ClassPrimary
 	case c.IsReplica():
 		return ClassReplica
@@ -175,11 +177,16 @@ func (c *Client) Silenced() bool { return c.Reply == ReplyOff || c.Reply == Repl
 
 // PushShared is Push of a large message that is sent to others as well, and stays as it is.
 func (c *Client) PushShared(message []byte) {
+	c.pushPart(resp.Shared{Bytes: message, Message: true, Done: func() {}})
+}
+
+func (c *Client) pushPart(message resp.Shared) {
 	if c.CloseASAP || c.Executing || c.Link == nil {
-		c.Push(message)
+		c.Push(message.Bytes)
 		return
 	}
-	c.W.Share(resp.Shared{At: len(c.W.Buf), Bytes: message, Message: true, Done: func() {}})
+	message.At = len(c.W.Buf)
+	c.W.Share(message)
 	c.Link.Notify()
 }
 

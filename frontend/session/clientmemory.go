@@ -21,7 +21,9 @@ func (m *clientMemory) drop(c *Client) {
 	if c.Counted {
 		m.evictable -= c.Memory
 	}
-	c.Memory, c.lent, c.Counted = 0, 0, false
+	c.Memory = 0
+	c.lent = 0
+	c.Counted = false
 }
 
 // ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits
@@ -114,7 +116,7 @@ func (f *Front) AccountMemory(c *Client) {
 		return
 	}
 	c.Memory = f.memoryOf(c)
-	c.Counted = !c.NoEvict && !c.IsReplica() && !c.Obeyed
+	c.Counted = !c.NoEvict && !c.IsReplica() && !c.Replays
 	c.lent = c.waitingBytes()
 	if c.Link != nil {
 		c.lent += c.Link.Unsent().Offered
@@ -229,10 +231,10 @@ func (c *Client) waitingBytes() (n int) {
 // unauthenticatedOutputMax is what a client may leave unread that has never shown a password.
 const unauthenticatedOutputMax = 1 << 10
 
-// CheckOutput enforces client-output-buffer-limit on a client that got output. One that is obeyed is in none of its
+// CheckOutput enforces client-output-buffer-limit on a client that got output. A replay client is in none of its
 // classes.
 func (f *Front) CheckOutput(c *Client) {
-	if c.Obeyed {
+	if c.Replays {
 		return
 	}
 	out := f.outputOf(c)
@@ -255,7 +257,7 @@ func (f *Front) CheckOutput(c *Client) {
 	c.Kill() // not Front.Kill: this may happen in the middle of a walk over subscribers
 }
 
-// OutputLimit is the client-output-buffer-limit of a client: none for one that is obeyed. A Class is no index of that
+// OutputLimit is the client-output-buffer-limit of a client: none for a replay client. A Class is no index of that
 // directive, as there are more classes than limits.
 func (f *Front) OutputLimit(c *Client) configs.OutputLimit {
 	switch limits := &f.Config.ClientOutputBufferLimit; c.Class() {

@@ -21,7 +21,9 @@ func comesFrom(subnets *configs.Subnets, remote string) bool {
 // Reserve returns a function that counts the unused connections of maxclients-reserved that a peer may not take. It
 // keeps the present directives, so any goroutine may call it.
 func (f *Front) Reserve() func(remote string) int64 {
-	subnets, reserved, clients := f.Config.PrioritySubnets, f.Config.MaxclientsReserved, f.Clients
+	subnets := f.Config.PrioritySubnets
+	reserved := f.Config.MaxclientsReserved
+	clients := f.Clients
 	return func(remote string) int64 {
 		if !subnets.Any() || comesFrom(&subnets, remote) {
 			return 0
@@ -65,6 +67,9 @@ func (f *Front) LogIn(c *Client, user *acl.User) {
 // LogInDefault gives a connection the user that it has without logging in, who needs a password or not.
 func (f *Front) LogInDefault(c *Client) {
 	f.endLogin(c)
+	if c.Kept != nil {
+		c.Kept.Login = nil
+	}
 	c.User = f.Users.Default
 	c.Authenticated = c.User.NoPass() && c.User.Enabled()
 	c.EverAuthenticated = c.EverAuthenticated || c.Authenticated

@@ -55,6 +55,9 @@ func (f *Front) Resume(c *Call) { f.current = c }
 // Fail writes an error reply and counts it.
 func (f *Front) Fail(c *Call, err error) {
 	c.Failed = true
+	if k := c.Client.Kept; k != nil {
+		k.Failed = true
+	}
 	text := err.Error()
 	c.Reply.Error(text)
 	f.Stats.CountError(text)
@@ -70,7 +73,7 @@ func (f *Front) CheckCommand(c *Call, known bool) error {
 	switch {
 	case f.MustAuthenticate(c.Client) && (c.Cmd == nil || !c.Cmd.Flags.Has(command.NoAuth)):
 		return ErrNoAuth
-	case known && c.Cmd.ArityOK(len(c.Argv)):
+	case known && c.Cmd.Takes(c.Argv):
 		return nil
 	case known:
 		return ErrArity(c.Cmd)

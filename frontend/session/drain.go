@@ -43,11 +43,14 @@ func (c *Client) Draining() bool { return c.Held.drain.goal != notDraining }
 // FinishesPipeline reports whether the client may go on writing although a failover has paused writes.
 func (c *Client) FinishesPipeline() bool { return c.Held.drain.goal == drainToPause }
 
+// Dismissed reports whether the client is closed once its pipeline has ended.
+func (c *Client) Dismissed() bool { return c.Held.drain.goal == drainToClose }
+
 // MidPipeline reports whether a client may have sent a pipeline of which some writes are executed and some commands
 // unanswered.
 func (f *Front) MidPipeline(c *Client) bool {
 	switch {
-	case c.Class() != ClassNormal || c.Link == nil:
+	case c.Class() != ClassNormal || c.Link == nil || c.OnlyWaits():
 		return false
 	case c.Owed():
 		return true
@@ -69,7 +72,7 @@ func (c *Client) hasInput() bool {
 func (f *Front) FinishPipelines() {
 	for c := range f.Clients.All {
 		switch {
-		case c.Executing, c.Draining():
+		case c.Executing, c.Draining(), c.Kept != nil: // A kept session takes the rest of its pipeline along.
 		case f.MidPipeline(c):
 			f.startDrain(c, drainToPause)
 		default:
@@ -129,3 +132,6 @@ func (c *Client) endDrain(nowMs int64) (ended bool) {
 	}
 	return true
 }
+
+// AnyDraining reports whether any client has replies that wait for the end of its pipeline.
+func (f *Front) AnyDraining() bool { return len(f.draining) > 0 }

@@ -99,7 +99,10 @@ type Options struct {
 
 // Open makes a zero Front ready: without clients, and with the users that the configuration has from the start.
 func (f *Front) Open(o Options) {
-	f.Config, f.Commands, f.Host, f.Owner = o.Config, o.Commands, o.Host, o.Owner
+	f.Config = o.Config
+	f.Commands = o.Commands
+	f.Host = o.Host
+	f.Owner = o.Owner
 	f.Clients = NewRegistry()
 	f.Users = acl.New(acl.NewCommands(o.Commands), o.Config.AclPubsubDefault == configs.PubsubAllChannels)
 	f.Users.SetPassword(o.Config.Requirepass)

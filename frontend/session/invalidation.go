@@ -201,3 +201,13 @@ func (f *Front) redirectionBroken(c *Client) {
 	w.Int(c.Redirection())
 	c.Push(w.Buf)
 }
+
+// InvalidateAll tells the client that gets a cache's invalidations to empty it.
+func (f *Front) InvalidateAll(to *Client) {
+	if to.W.Proto == 3 || to.Subs.Count() > 0 {
+		var m Invalidation
+		m.OfAll(to.W.Proto)
+		to.Push(m.in(to.W.Proto))
+		f.OutputGrew(to)
+	}
+}

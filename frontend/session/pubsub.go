@@ -10,7 +10,8 @@ import (
 // PubSub finds the subscribers of channels, patterns and shard channels.
 type PubSub struct {
 	Channels, Patterns, Shards Topics
-	Clients                    int // clients with any subscription
+	Clients                    int      // clients with any subscription
+	Journal                    *Journal // It is nil except shortly after a planned failover with kept sessions.
 	encoded                    [4][]byte
 }
 
@@ -183,6 +184,7 @@ func (c *Call) confirm(k Kind, word string, name []byte) {
 // Publish sends a message to a channel's subscribers and to those of every pattern that matches; it returns how many
 // got it.
 func (f *Front) Publish(channel, message []byte) int {
+	f.PubSub.record(Channel, channel, message)
 	n := f.deliver(Channel, f.PubSub.Channels.byName[string(channel)], channel, message)
 	for _, t := range f.PubSub.Patterns.list {
 		if t.matches(channel) {
@@ -194,8 +196,16 @@ func (f *Front) Publish(channel, message []byte) int {
 
 // PublishShard sends a message to a shard channel's subscribers.
 func (f *Front) PublishShard(channel, message []byte) int {
+	f.PubSub.record(Shard, channel, message)
 	return f.deliver(Shard, f.PubSub.Shards.byName[string(channel)], channel, message)
 }
+
+// A message of fanOutBytesMin for fanOutSubscribersMin clients is cheaper to send from one buffer than to copy for
+// each. Output limits still count it as a copy, as Valkey's do.
+const (
+	fanOutBytesMin       = 1000
+	fanOutSubscribersMin = 8
+)
 
 // deliver encodes a message once for each protocol version that a subscriber speaks.
 func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
@@ -204,8 +214,9 @@ func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 	}
 	encoded := &f.PubSub.encoded
 	shared := f.Shares(len(message))
+	fansOut := len(message) >= fanOutBytesMin && t.subscribers.Len() >= fanOutSubscribersMin
 	defer func() {
-		if shared { // the subscribers have the buffers now
+		if shared || fansOut { // the subscribers have the buffers now
 			encoded[2], encoded[3] = nil, nil
 		}
 		encoded[2], encoded[3] = Emptied(encoded[2]), Emptied(encoded[3])
@@ -215,9 +226,12 @@ func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 		if len(encoded[proto]) == 0 {
 			encoded[proto] = encodeMessage(encoded[proto], proto, k, t.name, channel, message)
 		}
-		if shared {
+		switch {
+		case shared:
 			c.PushShared(encoded[proto])
-		} else {
+		case fansOut:
+			c.pushPart(resp.Shared{Bytes: encoded[proto], Own: true})
+		default:
 			c.Push(encoded[proto])
 		}
 		f.OutputGrew(c)

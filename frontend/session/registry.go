@@ -30,6 +30,16 @@ func (r *Registry) Add(c *Client) {
 	r.last = c
 }
 
+// Renumber gives a client another id, unless that is in use.
+func (r *Registry) Renumber(c *Client, id uint64) bool {
+	if r.byID[id] != nil {
+		return false
+	}
+	delete(r.byID, c.ID)
+	c.ID, r.byID[id] = id, c
+	return true
+}
+
 // Remove takes the client out.
 func (r *Registry) Remove(c *Client) {
 	if r.byID[c.ID] != c {

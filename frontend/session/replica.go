@@ -38,6 +38,8 @@ type Replica struct {
 	// TakesUsers is the capability of replicate-acl. AwaitsUsers says that the replica was told that they will come.
 	TakesUsers, AwaitsUsers bool
 	KnowsRoles              bool // it understands roles among the users
+	// TakesStale says that a snapshot of a replica without a link will do, if no stream is to follow it.
+	TakesStale bool
 
 	RDBOnly                  bool   // wants no stream after the snapshot
 	RDBChannel               bool   // is the second connection of a replica that gets its snapshot over it

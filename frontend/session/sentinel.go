@@ -1,6 +1,9 @@
 package session
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // SentinelID is the beginning of the id of the sentinel whose command connection this is, "" for other clients.
 // Sentinels, ours and Valkey's, name that connection sentinel-<8 characters of the id>-cmd. Any client can take such a
@@ -11,4 +14,29 @@ func (c *Client) SentinelID() string {
 		return id
 	}
 	return ""
+}
+
+// HelloChannel is where sentinels listen on every server that they watch.
+const HelloChannel = "__sentinel__:hello"
+
+// HasSentinels reports whether any sentinel watches the server.
+func (f *Front) HasSentinels() bool { return f.PubSub.Channels.byName[HelloChannel] != nil }
+
+// OrderedBySentinel reports whether the running command is a sentinel's.
+func (f *Front) OrderedBySentinel() bool {
+	return f.current != nil && f.current.Client.SentinelID() != ""
+}
+
+// DisconnectSentinels has the sentinels read INFO now, as they do on every new link, instead of up to 10 s later.
+func (f *Front) DisconnectSentinels() {
+	for _, c := range slices.Collect(f.Clients.All) {
+		if c.SentinelID() != "" {
+			f.Kill(c)
+		}
+	}
+}
+
+// Listens reports whether a client that is no sentinel relies on messages or invalidations.
+func (c *Client) Listens() bool {
+	return c.Tracking != nil || c.Subs.Count() > 0 && !c.Subs.Channels.Has(HelloChannel)
 }

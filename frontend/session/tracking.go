@@ -35,9 +35,17 @@ func (c *Client) Redirection() int64 {
 // Track switches tracking on for a client, or changes it. The prefixes come to those that it has; none are all keys.
 func (f *Front) Track(c *Client, t *Tracking, prefixes []string) {
 	if old := c.Tracking; old != nil {
-		t.Caching, t.Prefixes, t.bytes = old.Caching, old.Prefixes, old.bytes
+		t.Caching = old.Caching
+		t.Prefixes = old.Prefixes
+		t.bytes = old.bytes
 	}
 	c.Tracking = t
+	if to := f.Clients.ByID(t.Redirect); to != nil && to.Kept != nil {
+		to.Kept.Target = true
+		to.Wake() // Its front port needs the new state.
+	} else if to != nil {
+		c.Pin() // On another server that id would be another client's.
+	}
 	if !c.tracked {
 		c.tracked = true
 		f.Trackers.Known++

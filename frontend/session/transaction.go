@@ -23,7 +23,10 @@ func (t *Transaction) Forget() {
 	for _, release := range t.Releases {
 		release()
 	}
-	t.Queue, t.Flags, t.Lacks, t.Releases = nil, 0, 0, nil
+	t.Queue = nil
+	t.Flags = 0
+	t.Lacks = 0
+	t.Releases = nil
 }
 
 // Queued is one command of a transaction: its arguments outlive the read buffer.

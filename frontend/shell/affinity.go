@@ -3,6 +3,7 @@ package shell
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"strconv"
 	"strings"
 
@@ -22,25 +23,41 @@ func affinity(log zerolog.Logger, c *configs.Config) *netloop.Affinity {
 	if c.ServerCpulist == "" && c.BioCpulist == "" {
 		return nil
 	}
-	var allowed unix.CPUSet
-	if err := unix.SchedGetaffinity(0, &allowed); err != nil {
-		log.Warn().Err(err).Msg("No thread is pinned, as the CPUs of this process are not known")
+	inherited, allowed, err := usableCPUs()
+	if err != nil {
+		log.Warn().Err(err).Msg("No thread is pinned: the process may not set its CPU affinity")
 		return nil
 	}
 	cpusOf := func(directive, list string) unix.CPUSet {
 		if list == "" {
-			return allowed
+			return inherited
 		}
 		cpus, err := parseCPUs(list, &allowed)
 		if err != nil {
 			log.Warn().Err(err).Msg(directive + " is ignored")
-			return allowed
+			return inherited
 		}
 		return cpus
 	}
 	return &netloop.Affinity{
 		Loops: cpusOf("server-cpulist", c.ServerCpulist), Others: cpusOf("bio-cpulist", c.BioCpulist),
 	}
+}
+
+// usableCPUs returns the CPUs that the process has inherited, and all that it may ask for. Those include CPUs that were
+// set aside with isolcpus or systemd's CPUAffinity. The kernel names them only by granting a request for all.
+func usableCPUs() (inherited, allowed unix.CPUSet, err error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	if err = unix.SchedGetaffinity(0, &inherited); err != nil {
+		return inherited, allowed, err
+	}
+	allowed.Fill()
+	if err = unix.SchedSetaffinity(0, &allowed); err != nil {
+		return inherited, allowed, err
+	}
+	err = errors.Join(unix.SchedGetaffinity(0, &allowed), unix.SchedSetaffinity(0, &inherited))
+	return inherited, allowed, err
 }
 
 // parseCPUs reads a list in the form of taskset, such as 0,2-3,8-15:2, and keeps the CPUs that are allowed.

@@ -14,13 +14,19 @@ import (
 type cgroupFiles struct {
 	limit, usage string   // files
 	reclaimable  []string // rows of memory.stat: what the kernel frees before it kills
+	// kernel is the file with all of the kernel's memory, where no row tells the reclaimable part of it.
+	kernel string
 }
 
 var (
 	cgroupV1 = cgroupFiles{
-		"memory.limit_in_bytes", "memory.usage_in_bytes", []string{"total_inactive_file ", "total_active_file "},
+		limit: "memory.limit_in_bytes", usage: "memory.usage_in_bytes", kernel: "memory.kmem.usage_in_bytes",
+		reclaimable: []string{"total_inactive_file ", "total_active_file "},
 	}
-	cgroupV2 = cgroupFiles{"memory.max", "memory.current", []string{"inactive_file ", "active_file ", "slab_reclaimable "}}
+	cgroupV2 = cgroupFiles{
+		limit: "memory.max", usage: "memory.current",
+		reclaimable: []string{"inactive_file ", "active_file ", "slab_reclaimable "},
+	}
 )
 
 // memoryGroup is the folder of a cgroup that may limit the process's memory.
@@ -106,8 +112,25 @@ func (g memoryGroup) room(enough int) room {
 		for _, row := range g.files.reclaimable {
 			usage -= figure(stat, row)
 		}
+		usage -= g.kernelCaches(limit)
 	}
 	return room{limit, limit - usage}
+}
+
+// The kernel cannot give up stacks, sockets and page tables. They are taken to be kernelFixed bytes, and one part in
+// kernelFixedParts of the limit.
+const (
+	kernelFixed      = 4 << 20
+	kernelFixedParts = 64
+)
+
+// kernelCaches estimates the bytes in the kernel's caches of names and inodes that memory.stat does not show.
+func (g memoryGroup) kernelCaches(limit int) int {
+	if g.files.kernel == "" {
+		return 0
+	}
+	all, _ := g.number(g.files.kernel)
+	return max(all-kernelFixed-limit/kernelFixedParts, 0)
 }
 
 func (g memoryGroup) number(file string) (n int, ok bool) {

@@ -16,6 +16,7 @@ type Conns struct {
 	front  *session.Front
 	parser *parserLimits // shared with those of ForLoop
 	spare  []byte        // a reply buffer for the next client that needs one: one at rest has none
+	frames []byte        // This buffer for the frames of kept sessions is always empty.
 }
 
 // parserLimits are what the parser accepts. Loops read what the fields point to.
@@ -83,14 +84,14 @@ func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
 	l := k.parser.authenticated
 	if k.front.MustAuthenticate(cl) {
 		l = k.parser.unauthenticated
-	} else if cl.Obeyed {
-		l = &obeyedLimits
+	} else if cl.Replays {
+		l = &importLimits
 	}
 	c.SetLimits(l)
 }
 
-// obeyedLimits are for the source of a slot import, whose values were accepted under its own proto-max-bulk-len.
-var obeyedLimits = resp.Limits{BulkMax: math.MaxInt32}
+// importLimits are for the source of a slot import, whose values were accepted under its own proto-max-bulk-len.
+var importLimits = resp.Limits{BulkMax: math.MaxInt32}
 
 // Lend gives a client a reply buffer that another has returned, if it has none.
 func (k *Conns) Lend(cl *session.Client) {
@@ -137,6 +138,9 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	}
 	sent := len(cl.W.Buf)
 	k.Send(c, cl)
+	if cl.Kept != nil {
+		k.checkpoint(c, cl)
+	}
 	c.Owe(cl.Owed())
 	cl.W.Late = false
 	switch {
@@ -153,7 +157,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 		c.CloseNow()
 	case cl.CloseAfter:
 		closeAfterReplies(c, cl)
-	case cl.Block != nil, cl.HoldsTooMuch():
+	case cl.Block != nil, cl.HoldsTooMuch(), cl.HasLeft():
 		c.Hold()
 	default:
 		c.Release()
@@ -174,12 +178,17 @@ func (k *Conns) FlushAll(lists ...[]*netloop.Conn) {
 func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	n := cl.W.Len()
 	switch {
+	case cl.Kept != nil && cl.Kept.Phase == session.KeptResuming:
+		k.Discard(c, cl)
+		return
 	case cl.Withholding():
 		k.sendReleased(c, cl)
 		return
 	case len(cl.W.Shared) > 0:
+		k.announce(c, cl, n)
 		cl.W.Buf, cl.W.Shared = c.SendShared(cl.W.Buf, cl.W.Shared), nil
 	case n > 0:
+		k.announce(c, cl, n)
 		cl.W.Buf = c.Send(cl.W.Buf)
 	default:
 		return

@@ -104,6 +104,19 @@ func residentRoom() room {
 	return r
 }
 
+// MemoryLimit returns the most bytes that the machine and the cgroups let the process have resident; 0 if unknown.
+func MemoryLimit() int {
+	text, _ := os.ReadFile("/proc/meminfo") // without it the machine sets no limit
+	limit := machineRoom(text).limit
+	for _, group := range memoryGroups() {
+		limit = min(limit, group.room(0).limit)
+	}
+	if limit == unlimited.limit {
+		return 0
+	}
+	return limit
+}
+
 // machineRoom reads the text of /proc/meminfo.
 func machineRoom(meminfo []byte) room {
 	available := figure(meminfo, "MemAvailable:")

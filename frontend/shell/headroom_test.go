@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -76,5 +77,17 @@ func TestGrantsStayWithinTheRoom(t *testing.T) {
 	}
 	if left := limit - taken; left < reserveMin || left > limit/16 || readings > 100 || !h.Age() {
 		t.Errorf("%d bytes are left after %d readings", left, readings)
+	}
+}
+
+func TestKernelCachesOfVersion1AreRoom(t *testing.T) {
+	g := memoryGroup{t.TempDir(), &cgroupV1}
+	for name, n := range map[string]int{g.files.limit: 64 << 20, g.files.usage: 64 << 20, g.files.kernel: 40 << 20} {
+		if err := os.WriteFile(filepath.Join(g.dir, name), []byte(strconv.Itoa(n)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := g.room(unlimited.free).free; got != 35<<20 {
+		t.Errorf("%d bytes are free", got)
 	}
 }

@@ -18,7 +18,9 @@ func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 		released = w.Split(at)
 		dropFront(w, held.Holds, at)
 	} else {
-		released, w.Buf, w.Shared = *w, nil, nil
+		released = *w
+		w.Buf = nil
+		w.Shared = nil
 	}
 	if failed := held.Failed; len(failed) > 0 {
 		var dropped []resp.Shared
@@ -30,6 +32,7 @@ func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 		}
 	}
 	k.front.Replied(cl, released.Len())
+	k.announce(c, cl, released.Len())
 	c.SendShared(released.Buf, released.Shared)
 }
 
@@ -81,7 +84,10 @@ func dropFront(w *resp.Writer, holds []session.Hold, n int) {
 // Discard forgets the output that is not queued for sending yet, and ends the use of the values in it.
 func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 	c.Discard(cl.W.Shared)
-	cl.W.Buf, cl.W.Shared, cl.Held.Holds, cl.Held.Failed = nil, nil, nil, nil
+	cl.W.Buf = nil
+	cl.W.Shared = nil
+	cl.Held.Holds = nil
+	cl.Held.Failed = nil
 }
 
 // closeAfterReplies closes a connection once its replies are sent. Held ones keep it open, but it executes no more.

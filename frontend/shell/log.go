@@ -151,7 +151,9 @@ func (w *logWriter) Write(event []byte) (int, error) {
 }
 
 func (w *logWriter) line(level int, message, fields string) string {
-	stamp, pid, role := w.timestamp(time.Now()), strconv.Itoa(os.Getpid()), byte(w.format.role.Load())
+	stamp := w.timestamp(time.Now())
+	pid := strconv.Itoa(os.Getpid())
+	role := byte(w.format.role.Load())
 	roleName := map[byte]string{'M': "primary", 'S': "replica", 'X': "sentinel"}[role]
 	switch configs.LogFormat(w.format.shape.Load()) {
 	case configs.LogFormatLogfmt:

@@ -20,7 +20,9 @@ func openSyslog(t *testing.T, facility configs.SyslogFacility) (l *Log, socket, 
 	t.Helper()
 	dir, c := t.TempDir(), configs.Defaults()
 	c.Logfile, c.Loglevel = filepath.Join(dir, "log"), configs.LogVerbose
-	c.SyslogEnabled, c.SyslogIdent, c.SyslogFacility = true, "shop", facility
+	c.SyslogEnabled = true
+	c.SyslogIdent = "shop"
+	c.SyslogFacility = facility
 	l, err := OpenLog(&c, 'M')
 	if err != nil {
 		t.Fatal(err)

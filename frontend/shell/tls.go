@@ -14,6 +14,7 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/certs"
 	"valkey/frontend/netloop"
+	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/internal/vfs"
 	"valkey/internal/wake"
@@ -40,12 +41,23 @@ type tlsState struct {
 
 // Open makes a zero Certificates ready to Load.
 func (s *Certificates) Open(f *session.Front, loops *netloop.Server, fs vfs.FS, log zerolog.Logger) {
-	s.front, s.loops, s.fs, s.log = f, loops, fs, log
+	s.front = f
+	s.loops = loops
+	s.fs = fs
+	s.log = log
 	s.used = make(chan struct{}, 1)
 }
 
 // Loaded is what is in use, nil while nothing needs it.
 func (s *Certificates) Loaded() *certs.Loaded { return s.state.loaded }
+
+// Expiry says whether a certificate in use is due for renewal.
+func (s *Certificates) Expiry() outlook.Expiry {
+	if s.state.loaded == nil {
+		return outlook.Expiry{}
+	}
+	return s.state.loaded.Expiry(time.Now(), s.front.Config.TlsReplication)
+}
 
 // settings are the directives in a form that certs reads.
 func (s *Certificates) settings() certs.Settings {

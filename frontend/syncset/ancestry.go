@@ -10,6 +10,9 @@ import (
 // The sets of one claim form a chain, so their numbers show which data includes which. Between claims they do not: a
 // group that has seen only empty or restored servers claims a high number for data that lacks acknowledged writes.
 //
+// Only the primary of a set adds to that set's stream. Any other server repeats the record before it writes, which ends
+// the data's part in the set: the offsets that follow are of another history, and count for nothing.
+//
 // Every server derives the ancestry from the records in its stream, and keeps it with the data. It is never modified.
 type Ancestry struct {
 	Floor Number     // sets below this claim count as included: an operator has forced it, or no more is known
@@ -18,15 +21,41 @@ type Ancestry struct {
 
 // After is the ancestry of data that reaches the record of next. The data had the record last, and ended at offset.
 func (a Ancestry) After(last Set, offset int64, next Set) Ancestry {
-	continues := len(next.Members) > 0 && next.Number.Claim() == last.Number.Claim()
+	repeats := next.Number == last.Number
+	continues := len(next.Members) > 0 && next.Number.Claim() == last.Number.Claim() && !repeats
 	switch {
-	case next.Forced():
+	case next.Forced() && !repeats:
 		return Ancestry{Floor: next.Number.Claim()}
-	case continues || len(last.Members) == 0:
+	case continues || len(last.Members) == 0 || a.HasLeft(last.Number):
 		return a
 	}
 	kept := a.Ends[max(0, len(a.Ends)+1-AncestorsMax):]
 	return Ancestry{Floor: a.Floor, Ends: append(slices.Clip(kept), Position{Set: last.Number, Offset: offset})}
+}
+
+// HasLeft reports whether data with the record last has gone on without the primary of that set.
+func (a Ancestry) HasLeft(last Number) bool {
+	return len(a.Ends) > 0 && a.Ends[len(a.Ends)-1].Set == last
+}
+
+// Position is how far data with the record last, which ends at an offset, has followed the primary of that set.
+func (a Ancestry) Position(last Number, offset int64) Position {
+	if a.HasLeft(last) {
+		offset = min(offset, a.Ends[len(a.Ends)-1].Offset)
+	}
+	return Position{Set: last, Offset: offset}
+}
+
+// WasUnder reports whether data with the record last is known to have been under a claim.
+func (a Ancestry) WasUnder(last, claim Number) bool {
+	ends := func(end Position) bool { return end.Set.Claim() == claim }
+	return !claim.IsZero() && (last.Claim() == claim || a.Floor == claim || slices.ContainsFunc(a.Ends, ends))
+}
+
+// Bypasses reports whether data with the record last is newer than a claim, and is known never to have been under it.
+func (a Ancestry) Bypasses(last, claim Number) bool {
+	forgotten := len(a.Ends) == AncestorsMax && a.Ends[0].Set.Above(claim)
+	return last.Claim().Above(claim) && claim.Above(a.Floor) && !forgotten && !a.WasUnder(last, claim)
 }
 
 // Includes reports whether data with this ancestry and the record last descends from the data at an older position.

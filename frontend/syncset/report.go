@@ -38,13 +38,28 @@ type Report struct {
 	Ancestry    Ancestry
 	Stake       Position // what a copy has to descend from; zero if the server has no promised data
 
+	// Damaged is set if the server has data that failed a check, and therefore no position.
+	Damaged bool
+
 	// Delays are, while Leading, how long each of Last.Replicas has lately taken to acknowledge, in whole milliseconds.
 	// The list is empty until all are measured, and from servers of earlier releases.
 	Delays []time.Duration
+
+	// Slow are, while Leading, the run ids of the replicas whose delay has stayed above [SlowAbove], members or not.
+	Slow []string
 }
 
+// A replica is slow if its acknowledgements take longer than SlowDelay, and slowFactor times as long as a member's.
+const (
+	SlowDelay  = 50 * time.Millisecond
+	slowFactor = 4
+)
+
+// SlowAbove is the longest delay that is not slow beside the fastest member's.
+func SlowAbove(fastest time.Duration) time.Duration { return max(SlowDelay, slowFactor*fastest) }
+
 // Position is how new the server's data is.
-func (r Report) Position() Position { return Position{Set: r.Last.Number, Offset: r.Offset} }
+func (r Report) Position() Position { return r.Ancestry.Position(r.Last.Number, r.Offset) }
 
 // String is name=value pairs with spaces between them. Later versions may add pairs.
 func (r Report) String() string {
@@ -52,6 +67,13 @@ func (r Report) String() string {
 		r.Run, r.Data, r.Min, r.State, r.Pledge, r.Last, r.Offset, r.Next, r.Leased, strings.Join(r.Silent, ","))
 	if r.HasAncestry {
 		text += " ancestry=" + r.Ancestry.String() + " stake=" + r.Stake.String()
+	}
+	if r.Damaged {
+		text += " damaged=true"
+	}
+	// A replica outside the set has named itself, and must not be able to spoil the report.
+	if slow := slices.DeleteFunc(slices.Clone(r.Slow), isNoToken); len(slow) > 0 {
+		text += " slow=" + strings.Join(slow, ",")
 	}
 	separator := " delays="
 	for _, d := range r.Delays {
@@ -67,7 +89,7 @@ func ParseReport(text string) (Report, error) {
 		name, value, _ := strings.Cut(pair, "=")
 		f[name] = value
 	}
-	r := Report{Run: f["run"], Data: f["data"], State: State(f["state"])}
+	r := Report{Run: f["run"], Data: f["data"], State: State(f["state"]), Damaged: f["damaged"] == "true"}
 	var errs [9]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])
 	r.Pledge, errs[1] = ParseNumber(f["pledge"])
@@ -83,6 +105,9 @@ func ParseReport(text string) (Report, error) {
 	r.Delays, errs[8] = parseDelays(f["delays"], len(r.Last.Replicas()))
 	if f["silent"] != "" {
 		r.Silent = strings.SplitN(f["silent"], ",", MembersMax)
+	}
+	if f["slow"] != "" {
+		r.Slow = strings.SplitN(f["slow"], ",", MeasuredMax)
 	}
 	if errors.Join(errs[:]...) != nil || !r.valid() {
 		return Report{}, errReport
@@ -112,5 +137,7 @@ func (r Report) valid() bool {
 	known := slices.Contains([]State{Following, Idle, Waiting, Leading}, r.State)
 	stranger := func(run string) bool { return r.Last.Index(run) < 0 }
 	return known && isToken(r.Run) && isToken(r.Data) && r.Min >= 0 && r.Offset >= 0 &&
-		!slices.ContainsFunc(r.Silent, stranger)
+		!slices.ContainsFunc(r.Silent, stranger) && !slices.ContainsFunc(r.Slow, isNoToken)
 }
+
+func isNoToken(text string) bool { return !isToken(text) }

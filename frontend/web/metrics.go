@@ -27,6 +27,11 @@ func (m *Metrics) Gauge(name, help string, value float64, labels ...string) {
 	m.add(name, "gauge", help, value, labels)
 }
 
+// Counter adds a series that only grows.
+func (m *Metrics) Counter(name, help string, value float64, labels ...string) {
+	m.add(name, "counter", help, value, labels)
+}
+
 // Flag adds a gauge that is 1 or 0.
 func (m *Metrics) Flag(name, help string, on bool, labels ...string) {
 	value := 0.0

@@ -31,7 +31,9 @@ func start(t *testing.T, token string, exposed bool) *fixture {
 	t.Helper()
 	t.Parallel()
 	c := configs.New()
-	c.HttpBind, c.HttpToken, c.Logfile = []string{"127.0.0.1"}, token, t.TempDir()+"/log"
+	c.HttpBind = []string{"127.0.0.1"}
+	c.HttpToken = token
+	c.Logfile = t.TempDir() + "/log"
 	log, err := shell.OpenLog(&c.Server, 'M')
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,9 @@
 // server takes a connection. Both sockets then go to a relay, which copies bytes without reading them. So clients keep
 // their own passwords, protocol version and TLS session, and the front needs no credentials for the servers.
 //
+// With Options.KeepSessions a client becomes a session instead (session.go), which moves to the next primary without
+// closing; docs/adr/0021-kept-sessions.md has the design.
+//
 // It is a process of its own, because a sentinel that is slowed by traffic would enter TILT.
 //
 // Start reading at Serve.

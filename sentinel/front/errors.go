@@ -2,6 +2,7 @@ package front
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"valkey/frontend/resp"
@@ -13,6 +14,7 @@ const (
 	errMaxClients = resp.Error("ERR max number of clients reached")
 	errLoop       = resp.Error("ERR The sentinels name this front port as the primary; choose another --port")
 	errStopping   = resp.Error("MASTERDOWN The front port is shutting down")
+	errNoSessions = resp.Error("ERR The primary keeps no sessions any more; connect again")
 	errLocal      = resp.Error("DENIED The primary is on this front port's loopback interface and would take you for a " +
 		"local client; have the sentinels monitor it by another address")
 )
@@ -24,4 +26,12 @@ func errNoPrimary(name string, waited time.Duration, why string) resp.Error {
 
 func errFailed(cause error) resp.Error {
 	return resp.Error("ERR The front port cannot forward the connection: " + cause.Error())
+}
+
+// errOfServer passes a server's refusal on.
+func errOfServer(text string) resp.Error { return resp.Error(text) }
+
+// knowsNoSessions reports whether a server has taken the greeting for an ordinary command.
+func knowsNoSessions(refusal string) bool {
+	return strings.HasPrefix(refusal, "ERR unknown command") || strings.HasPrefix(refusal, "NOAUTH")
 }

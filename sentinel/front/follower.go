@@ -20,10 +20,13 @@ type route struct {
 	why     string          // no primary is known
 	ctx     context.Context // ends when another route takes its place
 	end     context.CancelFunc
+
+	support atomic.Pointer[support] // It is nil until a keeper has asked the primary.
 }
 
-// The questions of one round, by their number on a link. A failover's driver has the old primary in its record, so the
-// address has a question of its own. That is asked before and after the epoch, to show that the two belong together.
+// The questions of one round, by their number on a link. A stock or older sentinel that drives a failover has the old
+// primary in its record, so the address has a question of its own. That is asked before and after the epoch, to show
+// that the two belong together.
 const (
 	askLogin = iota
 	askBefore
@@ -119,12 +122,7 @@ func (f *follower) renewTLS() {
 	}
 	config, err := f.options.TLS()
 	f.links.SetDialer(link.Dialer{TLS: config})
-	if err == nil {
-		f.tlsTrouble = ""
-	} else if err.Error() != f.tlsTrouble {
-		f.tlsTrouble = err.Error()
-		f.log.Warn().Err(err).Msg("The changed certificate files cannot be used; keeping the previous certificates")
-	}
+	f.tlsTrouble = reportTLS(f.log, f.tlsTrouble, err)
 }
 
 // login is the AUTH command, if there is a password.
@@ -166,7 +164,10 @@ func (f *follower) ask(n int) {
 	if !s.up || s.asking {
 		return
 	}
-	s.asking, s.again, s.askedAt, s.refusal = true, false, time.Now(), ""
+	s.asking = true
+	s.again = false
+	s.askedAt = time.Now()
+	s.refusal = ""
 	address := [][]string{{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", f.options.Name}}
 	f.links.Send(uint64(n), askBefore, address)
 	f.links.Send(uint64(n), askEpoch, [][]string{{"SENTINEL", "MASTER", f.options.Name}})
@@ -235,7 +236,9 @@ func (f *follower) conclude(n int, address string) {
 		f.note(n, "names no address")
 	case address == s.before:
 		f.note(n, "")
-		v.primary, v.epoch, v.heardAt = address, s.epoch, time.Now()
+		v.primary = address
+		v.epoch = s.epoch
+		v.heardAt = time.Now()
 	}
 	if s.again {
 		f.ask(n)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/web"
 )
 
 // Address is where a sentinel listens.
@@ -39,6 +40,10 @@ type Options struct {
 	MaxClients int           // waiting ones included
 	Threads    int           // that copy bytes
 	Log        zerolog.Logger
+
+	KeepSessions bool
+	SessionTLS   *SessionTLS // It is nil if clients and servers use no TLS.
+	HTTP         *web.Server // It is nil without health checks and metrics.
 }
 
 // port is a running front port.
@@ -47,15 +52,16 @@ type port struct {
 	follower  *follower
 	relays    []*relay
 	turn      atomic.Uint64 // picks the next relay
-	clients   atomic.Int64  // that wait or are forwarded
-	lingering atomic.Int64  // that were turned away and are not closed yet
+	keeper    *keeper       // It is nil unless sessions are kept.
+	stats     *stats
+	lingering atomic.Int64 // that were turned away and are not closed yet
 	refusals  zerolog.Logger
 	running   sync.WaitGroup
 }
 
 // Serve forwards the clients of the listeners until ctx ends. It closes the listeners and all connections.
 func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
-	f := &port{options: o, refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
+	f := &port{options: o, stats: new(stats), refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
 	f.fitFileLimit()
 	defer func() {
 		for _, r := range f.relays {
@@ -63,15 +69,26 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		}
 	}()
 	for range o.Threads {
-		r, err := newRelay(func() { f.clients.Add(-1) })
+		r, err := newRelay(func() { f.stats.clients.Add(-1) })
 		if err != nil {
 			return err
 		}
 		f.relays = append(f.relays, r)
 	}
-	f.follower = newFollower(ctx, &f.options, f.wakeRelays)
+	f.follower = newFollower(ctx, &f.options, func() {
+		f.stats.switches.Add(1)
+		f.wakeRelays()
+	})
 	// Each of these ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
+	if o.KeepSessions {
+		f.keeper = newKeeper(f)
+		f.running.Go(func() { f.keeper.certificates.follow(ctx, &f.options) })
+	}
+	if o.HTTP != nil {
+		f.addRoutes(o.HTTP)
+		f.running.Go(func() { o.HTTP.Serve(ctx) })
+	}
 	for _, r := range f.relays {
 		f.running.Go(func() { r.run(ctx) })
 	}
@@ -113,8 +130,8 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 		case err != nil:
 			f.refusals.Warn().Err(err).Msg("A client cannot be accepted")
 			<-time.After(acceptPause)
-		case f.clients.Add(1) > int64(f.options.MaxClients):
-			f.clients.Add(-1)
+		case f.stats.clients.Add(1) > int64(f.options.MaxClients):
+			f.stats.clients.Add(-1)
 			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // for lingerMax at most
 		default:
 			f.running.Go(func() { f.admit(ctx, client) }) // for Options.Wait and lingerMax at most
@@ -122,41 +139,52 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 	}
 }
 
-// admit hands a client and its connection to the primary to a relay, or turns it away.
+// admit hands a client to the keeper, or with its connection to the primary to a relay, or turns it away.
 func (f *port) admit(ctx context.Context, client net.Conn) {
-	server, via, err := f.reach(ctx, client)
+	if f.keeper != nil && f.keeper.admit(ctx, client) {
+		return
+	}
+	var server net.Conn
+	var via *route
+	err := f.reach(ctx, func(r *route, limit time.Duration) (err error) {
+		via = r
+		server, err = dial(r, client, limit)
+		return err
+	})
 	if err == nil {
 		err = f.relays[f.turn.Add(1)%uint64(len(f.relays))].adopt(client, server, via)
 	}
 	if err != nil {
-		f.clients.Add(-1)
+		f.stats.clients.Add(-1)
 		f.turnAway(client, err)
 	}
 }
 
 // reach connects to the primary on behalf of a client. It waits while none is known or the known one does not answer.
-func (f *port) reach(ctx context.Context, client net.Conn) (net.Conn, *route, error) {
-	patience, pause, began := time.NewTimer(f.options.Wait), dialPause, time.Now()
+func (f *port) reach(ctx context.Context, connect func(r *route, limit time.Duration) error) error {
+	patience := time.NewTimer(f.options.Wait)
+	pause := dialPause
+	began := time.Now()
 	defer patience.Stop()
 	for {
 		r := f.follower.route.Load()
 		why := r.why
 		if r.primary != "" {
-			server, err := dial(r, client, min(dialMax, max(dialPause, f.options.Wait-time.Since(began))))
-			if _, refused := errors.AsType[resp.Error](err); err == nil || refused {
-				return server, r, err
+			err := connect(r, min(dialMax, max(dialPause, f.options.Wait-time.Since(began))))
+			if isFinal(err) {
+				return err
 			}
 			why = err.Error()
 		}
 		select {
 		case <-r.ctx.Done():
 			if ctx.Err() != nil {
-				return nil, nil, errStopping
+				return errStopping
 			}
 		case <-time.After(pause):
 			pause = min(2*pause, askPeriod)
 		case <-patience.C:
-			return nil, nil, errNoPrimary(f.options.Name, f.options.Wait, why)
+			return errNoPrimary(f.options.Name, f.options.Wait, why)
 		}
 	}
 }
@@ -194,6 +222,7 @@ func onLoopback(a net.Addr) bool { return a.(*net.TCPAddr).IP.IsLoopback() }
 // is reset, which may destroy the reply. So the input is discarded for a moment first.
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
+	f.stats.refused.Add(1)
 	text, ok := errors.AsType[resp.Error](why)
 	if !ok {
 		text = errFailed(why)
@@ -205,7 +234,7 @@ func (f *port) turnAway(client net.Conn, why error) {
 	_ = client.SetDeadline(time.Now().Add(lingerMax)) // it fails only if the client has gone
 	_, err := client.Write(w.Buf)
 	defer f.lingering.Add(-1)
-	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(socket).CloseWrite() == nil {
+	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {
 		_, _ = io.Copy(io.Discard, client) // any end will do
 	}
 }

@@ -313,3 +313,20 @@ func TestEachDialAsksForTheCertificates(t *testing.T) {
 	})
 	expect(t, connect(t, l), "a")
 }
+
+func TestServerWithoutSessionsGetsPlainConnections(t *testing.T) {
+	older := serve(t, func(c net.Conn) {
+		for r := resp.NewReader(c); ; {
+			request, err := r.Read()
+			if err != nil {
+				return
+			}
+			fmt.Fprintf(c, "-ERR unknown command of %d words\r\n", len(request.Elems))
+		}
+	})
+	l := listen(t)
+	start(t, l, older, func(o *Options) { o.KeepSessions = true })
+	c := connect(t, l)
+	fmt.Fprint(c, "*1\r\n$1\r\nX\r\n")
+	expect(t, c, "-ERR unknown command of 1 words\r\n")
+}

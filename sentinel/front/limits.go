@@ -20,3 +20,17 @@ const (
 	lingeringMax  = 64          // such clients at a time; further ones are closed at once
 	reservedFiles = 256         // descriptors beside the two of each client
 )
+
+// Limits of kept sessions. keep.CarriedMax is another.
+const (
+	strangerMax      = 64 << 10  // So many untaken bytes are kept for a client that has not logged in.
+	untakenPooledMax = 256 << 10 // A larger buffer of untaken bytes is not reused.
+	refusalBytesMax  = 2 << 10   // So much of a server's refusal is read.
+
+	handshakeMax = 10 * time.Second // A client's TLS handshake may take so long.
+	farewellMax  = time.Second      // A former primary has so long to hand a session over.
+	abandonAfter = time.Second / 2  // A client that has hung up after so long without a server has given up.
+	idlePauseMax = 5 * time.Second  // An idle session without a server tries again after this time at the latest.
+	probeEvery   = time.Minute      // A primary that keeps no sessions is asked again after this time.
+	renewEvery   = time.Second      // The certificate files are looked at so often.
+)

@@ -16,8 +16,11 @@ import (
 // socket is a TCP connection.
 type socket interface {
 	syscall.Conn
-	CloseWrite() error
+	halfCloser
 }
+
+// halfCloser is a connection whose sending side can be closed alone.
+type halfCloser interface{ CloseWrite() error }
 
 // end is one of the two sockets of a forwarded connection.
 type end struct {
@@ -144,7 +147,9 @@ func (r *relay) review(via *route) *route {
 		case client == nil:
 			return via
 		case alive:
-			via, r.ends[client.fd], r.ends[client.peer.fd] = client.via, client, client.peer
+			via = client.via
+			r.ends[client.fd] = client
+			r.ends[client.peer.fd] = client.peer
 			r.watch(client)
 		default:
 			r.release(client)

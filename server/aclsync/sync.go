@@ -9,6 +9,8 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/shell"
+	"valkey/server/commands/info"
+	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/gate"
@@ -51,9 +53,12 @@ const retryPeriodMs = 1000
 // Open makes a zero Sync ready.
 func (s *Sync) Open(o Options) {
 	e := o.Engine
-	s.Options, s.on, s.key = o, e.Gates.New(), rand.Text()
+	s.Options = o
+	s.on = e.Gates.New()
+	s.key = rand.Text()
 	e.Gates.Set(s.on, o.Config.ReplicateAcl)
-	e.Register(s)
+	engine.Register[info.Users](e, s)
+	engine.Register[replication.Users](e, s)
 	e.AddCheck(engine.Check{
 		Name: "replicated users", Stage: engine.StageDelay, When: s.on, Parallel: engine.PassesReads,
 		Client: admitChange, Exec: refuseOnReplica,
@@ -68,7 +73,9 @@ func (s *Sync) Begin() { s.Engine.Front.Users.OnChange(s.changed) }
 func (s *Sync) configure() error {
 	on := s.Config.ReplicateAcl
 	s.Engine.Gates.Set(s.on, on)
-	s.sent, s.unsaved, s.differs = messages{}, on, nil
+	s.sent = messages{}
+	s.unsaved = on
+	s.differs = nil
 	s.Announce()
 	s.follow()
 	return nil

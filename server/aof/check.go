@@ -38,11 +38,17 @@ func Check(fsys vfs.FS, name string, o CheckOptions, out io.Writer) error {
 	return c.one(name, name, "AOF", true)
 }
 
+// baseKind is what the output calls a base.
+const baseKind = "BASE AOF"
+
 // checker is a check under way.
 type checker struct {
 	fs  vfs.FS
 	o   CheckOptions
 	out io.Writer
+
+	whole     bool  // It goes by a manifest, and so knows the base.
+	baseBytes int64 // It is 0 without a base.
 }
 
 func (c *checker) say(format string, args ...any) {
@@ -99,6 +105,7 @@ func (c *checker) parts(name string) error {
 	}
 	folder := path.Dir(name)
 	parts := m.Parts()
+	c.whole = true
 	for i, p := range parts {
 		kind, file := "INCR AOF", path.Join(folder, p.Name)
 		switch {
@@ -111,7 +118,7 @@ func (c *checker) parts(name string) error {
 			if isSnapshot(head) {
 				format = "RDB"
 			}
-			kind = "BASE AOF"
+			kind = baseKind
 			c.say("Start to check BASE AOF (%s format).", format)
 		case i == 0 || parts[i-1].Kind == Base:
 			c.say("Start to check INCR files.")
@@ -136,6 +143,9 @@ func (c *checker) one(file, name, kind string, last bool) error {
 		return c.fail("Cannot stat file: %s, aborting...", name)
 	}
 	size := info.Size()
+	if kind == baseKind {
+		c.baseBytes = size
+	}
 	if size == 0 {
 		c.say("%s %s is empty", kind, name)
 		return nil
@@ -151,6 +161,9 @@ func (c *checker) one(file, name, kind string, last bool) error {
 	s := newScanner(io.NewSectionReader(f, start, end-start), start, c.o.Until)
 	if err := s.scan(); err != nil {
 		return c.fail("Failed to read from AOF %s, aborting...", name)
+	}
+	if err := c.checksums(verify(f, start, s.good), name); err != nil {
+		return err
 	}
 	if s.cut >= 0 {
 		return c.cutAt(s.cut, file, name, last)
@@ -178,6 +191,24 @@ func (c *checker) one(file, name, kind string, last bool) error {
 		return c.fail("Failed to truncate AOF %s because it is not the last file", name)
 	}
 	return c.repair(file, name, size, s.good)
+}
+
+// checksums reports a mismatch. A repair only warns of it: the file may have been edited on purpose, and cutting it
+// there would lose everything that follows.
+func (c *checker) checksums(read *Reader, name string) error {
+	switch noted := read.BaseBytes(); {
+	case read.Mismatch() != nil:
+		c.say("AOF %s is damaged or was edited: %s", name, read.Mismatch())
+	case c.whole && noted != 0 && noted != c.baseBytes:
+		c.say("The base is damaged or was edited: it has %d bytes, and AOF %s continues one of %d", c.baseBytes, name, noted)
+	default:
+		return nil
+	}
+	c.say("Prefer a replica or a backup. To keep this content, start the server and run BGREWRITEAOF.")
+	if c.o.Fix || c.o.Until > 0 {
+		return nil
+	}
+	return c.fail("AOF %s is not valid.", name)
 }
 
 // preamble checks the snapshot that a file begins with, if it does, and gives where that ends.

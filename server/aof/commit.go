@@ -95,13 +95,17 @@ func (l *Log) writeOnce(told *event) bool {
 
 func (l *Log) writeBuffer(told *event) bool {
 	m := &l.mu
-	p, file, size := m.buf, m.file, m.size
+	l.sumBuffer()
+	p := m.take()
+	file, size := m.file, m.size
 	sync := m.policy == Always && !m.quiet && m.synced < m.effects
-	duringSync, pause, always, mark := m.syncing, m.pause, m.policy == Always, m.markAppended
-	m.buf, m.spare = m.spare[:0], nil
+	duringSync := m.syncing
+	pause := m.pause
+	always := m.policy == Always
+	mark := m.markAppended
 	l.mu.Unlock()
 
-	if pause > 0 && len(p) > 0 {
+	if pause > 0 && p.bytes() > 0 {
 		time.Sleep(pause)
 	}
 	start := l.o.Now()
@@ -122,11 +126,11 @@ func (l *Log) writeBuffer(told *event) bool {
 	m.written += int64(n)
 	m.postponed = time.Time{}
 	if err != nil {
-		m.buf = append(p[n:], m.buf...)
+		m.putBack(p.skip(n))
 		l.writeFailed(err, told)
 		return false
 	}
-	l.recycle(p)
+	m.recycle(p)
 	if m.writeErr != nil {
 		m.writeErr = nil
 		told.add(false, "The AOF is writable again, so clients' writes are accepted.")
@@ -141,11 +145,14 @@ func (l *Log) writeBuffer(told *event) bool {
 
 // write appends p to a file of a known size. If it goes wrong the file is cut back, so that no part of a command stays
 // in it; n is what could not be taken back.
-func write(file vfs.File, p []byte, size int64) (n int, err error) {
-	for n < len(p) && err == nil {
-		var wrote int
-		wrote, err = file.Write(p[n:])
-		n += wrote
+func write(file vfs.File, p blocks, size int64) (n int, err error) {
+	for _, rest := range p {
+		for len(rest) > 0 && err == nil {
+			var wrote int
+			wrote, err = file.Write(rest)
+			rest = rest[wrote:]
+			n += wrote
+		}
 	}
 	if err != nil && n > 0 && file.Truncate(size) == nil {
 		n = 0
@@ -184,13 +191,6 @@ func (l *Log) syncedUpTo(position, mark int64, told *event) {
 	}
 	m.syncErr = nil
 	told.synced = true
-}
-
-// recycle keeps a buffer that has been written for the next batch but one.
-func (l *Log) recycle(p []byte) {
-	if cap(p) <= bufferKept {
-		l.mu.spare = p[:0]
-	}
 }
 
 // Hurry has what was appended until now synced by the next Commit that can, where Everysec would wait for its second.
@@ -237,7 +237,7 @@ func (l *Log) background() {
 		if l.mu.wantSync {
 			l.syncNow(&told)
 		}
-		if !l.mu.busy && l.mu.file != nil && len(l.mu.buf) > 0 && waits {
+		if !l.mu.busy && l.mu.file != nil && !l.mu.empty() && waits {
 			l.writeOnce(&told) // what had to wait for the sync
 		}
 		closed := l.mu.closed
@@ -256,7 +256,9 @@ func (l *Log) syncNow(told *event) {
 	if m.file == nil {
 		return
 	}
-	file, position, mark := m.file, m.written, m.markWritten
+	file := m.file
+	position := m.written
+	mark := m.markWritten
 	m.syncing = true
 	l.mu.Unlock()
 	err := file.Sync()
@@ -274,6 +276,7 @@ func (l *Log) syncNow(told *event) {
 }
 
 func (l *Log) measure(duringSync bool, write, sync time.Duration, synced bool) {
+	l.mu.writeTime += write + sync
 	s := &l.mu.slow
 	s.Write = max(s.Write, write)
 	if duringSync {

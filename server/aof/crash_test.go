@@ -381,7 +381,9 @@ func failing(r *rig) (promised, all int64, ended bool) {
 			if _, ok := p.(died); !ok {
 				panic(p)
 			}
-			promised, all, ended = max(r.acked(), old), max(r.appended, old), true
+			promised = max(r.acked(), old)
+			all = max(r.appended, old)
+			ended = true
 		}
 	}()
 	for r.start() != nil {

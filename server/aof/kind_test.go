@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"slices"
 	"strings"
@@ -44,6 +45,7 @@ func TestAKindIsTranslated(t *testing.T) {
 		fmt.Fprintf(&want, "$11\r\n%s\r\n", text)
 	}
 	fmt.Fprintf(&want, "*3\r\n$9\r\nPEXPIREAT\r\n$1\r\nk\r\n$16\r\n%d\r\n", at)
+	fmt.Fprintf(&want, "#CK:%08x\r\n", crc32.Checksum([]byte(want.String()), crc32.MakeTable(crc32.Castagnoli)))
 	var draft rdb.Draft
 	draft.SelectDB(0)
 	draft.Entry(ed.End(), rdb.AgingNone)

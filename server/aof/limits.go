@@ -10,11 +10,11 @@ const (
 	postponeMax = 2 * time.Second
 	// bufferMax is how many bytes wait for that before a Commit waits as well.
 	bufferMax = 64 << 20
-	// commandTail is the room that is left behind a long argument when the buffer grows for it.
-	commandTail = 1 << 10
-
-	// bufferKept is the largest buffer that is kept for the next batch.
-	bufferKept = 1 << 20
+	// blockBytes is the size of a block of the queue, of which blockSlack is left for annotations.
+	blockBytes = 1 << 20
+	blockSlack = 1 << 10
+	// spareAge is how long a spare block is kept unused, at least. It outlasts the time between two syncs.
+	spareAge = 2 * syncPeriod
 	// errorPeriod is how often a write error that lasts is told.
 	errorPeriod = 30 * time.Second
 	// manifestMax is the largest manifest that is read.

@@ -1,7 +1,6 @@
 package aof
 
 import (
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -64,7 +63,9 @@ type Log struct {
 		quiet    bool // no syncs now
 		closed   bool
 
-		buf, spare []byte // appended and not written; the other of the two buffers
+		queue
+		agedAt time.Time // The queue's spares were last aged then.
+		sums   sums
 		// Positions in the stream of all that was ever appended: written and synced follow appended.
 		appended, written, synced int64
 		effects                   int64 // appended up to the last command: what comes behind it promises nothing
@@ -72,6 +73,7 @@ type Log struct {
 		size                      int64 // of file
 		older                     int64 // bytes of the parts before it
 		baseSize                  int64 // of the whole log after the last rewrite
+		unnotedBase               int64 // The base has this size, which the next position brings along; else 0.
 
 		// The positions of the replication stream that belong to appended, written and synced; see Mark.
 		markAppended, markWritten, markSynced int64
@@ -83,6 +85,9 @@ type Log struct {
 		lastSync  time.Time
 		postponed time.Time // since when buf waits for syncing; zero when it does not
 		delayed   uint64    // how often waiting for it took too long
+
+		// writeTime sums the writes, and the syncs that replies have waited for.
+		writeTime time.Duration
 
 		writeErr, syncErr error
 		toldErr           time.Time
@@ -107,6 +112,7 @@ func New(o Options) *Log {
 func (l *Log) Append(db int, command []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.continueSums()
 	before := len(l.mu.buf)
 	if l.stamps {
 		l.stamp()
@@ -125,16 +131,35 @@ func (l *Log) Continue(piece []byte) {
 	l.add(piece, len(l.mu.buf))
 }
 
-// add appends bytes of a command, and counts all that stands in the buffer behind an offset.
+// add appends bytes of a command, and counts them with all that stands in the buffer behind an offset.
 func (l *Log) add(command []byte, before int) {
-	if len(command) > cap(l.mu.buf)-len(l.mu.buf) { // with room for the rest of the command
-		l.mu.buf = slices.Grow(l.mu.buf, len(command)+commandTail)
+	m := &l.mu
+	start := m.appended
+	m.appended += int64(len(m.buf) - before)
+	for {
+		n := min(len(command), m.room())
+		m.buf = append(m.buf, command[:n]...)
+		m.appended += int64(n)
+		if n == len(command) {
+			break
+		}
+		command = command[n:]
+		l.sumBuffer()
+		m.closeBlock()
 	}
-	l.mu.buf = append(l.mu.buf, command...)
-	l.mu.appended += int64(len(l.mu.buf) - before)
-	l.mu.effects = l.mu.appended
-	l.notes.bytes += int64(len(l.mu.buf) - before)
+	m.effects = m.appended
+	l.notes.bytes += m.appended - start
 	l.notes.behind = true
+}
+
+// Trim frees buffers that have not been needed for a while. It is called now and then.
+func (l *Log) Trim() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now := l.o.Now(); now.Sub(l.mu.agedAt) >= spareAge {
+		l.mu.agedAt = now
+		l.mu.age()
+	}
 }
 
 func (l *Log) stamp() {
@@ -199,9 +224,10 @@ type Status struct {
 	Memory     int   // bytes of the buffers
 	Syncing    int   // syncs that are under way or wanted
 	Delayed    uint64
-	Err        error // why what is appended is not safe at present
-	Syncs      bool  // Err is a sync's
-	Doubtful   bool  // a sync has failed since the last rewrite
+	WriteTime  time.Duration // It sums the writes, and the syncs that replies have waited for.
+	Err        error         // why what is appended is not safe at present
+	Syncs      bool          // Err is a sync's
+	Doubtful   bool          // a sync has failed since the last rewrite
 	Increments int
 }
 
@@ -211,12 +237,13 @@ func (l *Log) Status() Status {
 	defer l.mu.Unlock()
 	m := &l.mu
 	s := Status{
-		Size: m.older + m.size, BaseSize: m.baseSize, Buffered: len(m.buf), Delayed: m.delayed, Err: m.writeErr,
-		Doubtful: m.doubtful, Increments: len(m.manifest.Increments), Memory: cap(m.buf) + cap(m.spare),
+		Size: m.older + m.size, BaseSize: m.baseSize, Delayed: m.delayed, Err: m.writeErr,
+		Doubtful: m.doubtful, Increments: len(m.manifest.Increments), WriteTime: m.writeTime,
+		Buffered: blocks(m.full).bytes() + len(m.buf), Memory: m.memory(),
 	}
 	if m.change != nil {
-		s.Buffered += len(m.change.tail)
-		s.Memory += cap(m.change.tail)
+		s.Buffered += m.change.tail.bytes()
+		s.Memory += m.change.tail.memory()
 	}
 	if m.syncing || m.wantSync {
 		s.Syncing = 1
@@ -232,6 +259,7 @@ func (l *Log) ResetStats() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.delayed = 0
+	l.mu.writeTime = 0
 }
 
 // Slowness is how long the slowest calls of each kind took since it was last taken.

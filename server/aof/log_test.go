@@ -59,7 +59,7 @@ func content(t testing.TB, fsys vfs.FS) string {
 func unnoted(data []byte) string {
 	text := ""
 	for line := range strings.Lines(string(data)) {
-		if !strings.HasPrefix(line, "#RH:") {
+		if !strings.HasPrefix(line, "#RH:") && !strings.HasPrefix(line, "#CK:") {
 			text += line
 		}
 	}
@@ -165,6 +165,25 @@ func TestHurry(t *testing.T) {
 		t.Error("a write that no client waits for is synced early")
 	}
 	close(g.end)
+}
+
+func TestWriteTimeCountsTheSyncThatAReplyAwaits(t *testing.T) {
+	g := newGated()
+	r := newRig(t, g, aof.Always)
+	r.mustStart()
+	go func() { // It ends with the first sync.
+		<-g.begun
+		r.pass(3 * time.Second)
+		close(g.end)
+	}()
+	r.add()
+	if got := r.log.Status().WriteTime; got != 3*time.Second {
+		t.Errorf("a sync of 3 s counts as %v", got)
+	}
+	r.log.ResetStats()
+	if got := r.log.Status().WriteTime; got != 0 {
+		t.Errorf("%v is left after the reset", got)
+	}
 }
 
 func TestEverysecSyncsInTheBackground(t *testing.T) {

@@ -221,8 +221,11 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.file, l.mu.manifest = f, m
-	l.mu.size, l.mu.older, l.mu.baseSize = info.Size(), older, base
+	l.mu.size = info.Size()
+	l.mu.older = older
+	l.mu.baseSize, l.mu.unnotedBase = base, base
 	l.mu.origin = l.mu.appended - info.Size()
+	l.beginSums(info.Size() > 0)
 	return nil
 }
 
@@ -273,26 +276,40 @@ func (l *Log) drain(told *event) error {
 		return nil
 	}
 	var err error
-	for err == nil && (m.change != nil || len(m.buf) > 0) {
+	for err == nil && (m.change != nil || !m.empty()) {
 		if !l.writeOnce(told) {
 			err = m.writeErr
 		}
 		l.waitIdle()
 	}
 	file, change := m.file, m.change
+	var last []byte
+	if err == nil && l.unchecked() > 0 {
+		last = m.sums.sum.appendNote(nil)
+	}
+	size := m.size
 	m.busy = true
 	l.mu.Unlock()
+	_, _ = write(file, blocks{last}, size) // The log is complete without it, so a full disk is no failure here.
 	err = errors.Join(err, file.Sync(), file.Close())
 	if change != nil {
 		_ = change.next.Close() // nothing was written
 	}
 	l.mu.Lock()
 	m.busy = false
-	m.file, m.change, m.buf, m.wantSync, m.waiting = nil, nil, nil, false, false
+	m.file, m.change = nil, nil
+	m.queue = queue{}
+	m.wantSync, m.waiting = false, false
 	m.written, m.synced = m.appended, m.appended
-	m.writeErr, m.syncErr, m.doubtful, m.postponed = nil, nil, false, time.Time{}
+	m.writeErr = nil
+	m.syncErr = nil
+	m.doubtful = false
+	m.postponed = time.Time{}
 	m.size, m.older = 0, 0
-	m.markAppended, m.markWritten, m.markSynced = 0, 0, 0 // what comes next may be of another stream
+	// What comes next may be of another stream.
+	m.markAppended = 0
+	m.markWritten = 0
+	m.markSynced = 0
 	l.done.Broadcast()
 	return err
 }

@@ -67,6 +67,9 @@ func (l *Log) Mark(p Position) {
 	if l.mu.file != nil && (l.notes.behind || p != l.notes.written) {
 		l.note(false)
 	}
+	if l.mu.file != nil && l.unchecked() >= checksumEvery {
+		l.noteSum()
+	}
 	l.mu.markAppended = p.Offset
 }
 
@@ -85,6 +88,8 @@ func (l *Log) note(full bool) {
 	if n.at.ID == "" {
 		return
 	}
+	l.continueSums()
+	l.noteBase()
 	setChanged := n.at.Set != n.written.Set || n.at.Data != n.written.Data
 	n.full = full || setChanged || n.at.ID != n.written.ID || n.at.DB != n.written.DB || n.at.Source != n.written.Source ||
 		n.bytes >= noteFullEvery
@@ -112,6 +117,7 @@ func (l *Log) note(full bool) {
 	}
 	l.mu.buf = append(b, '\r', '\n')
 	l.mu.appended += int64(len(l.mu.buf) - before)
+	l.noteSum()
 	if setChanged || n.behind && n.at.Data != "" { // without this note, what it covers would not be loaded
 		l.mu.effects = l.mu.appended
 	}
@@ -147,7 +153,9 @@ func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 		r.ancestry += string(bytes.TrimRight(line[len(prefix):], "\r\n"))
 	case strings.HasPrefix(prefix, notePrefix):
 		p, ok = parseNote(line[len(notePrefix):], start, r.last)
-		p.Data, p.Set, p.Ancestry = "", "", ""
+		p.Data = ""
+		p.Set = ""
+		p.Ancestry = ""
 	case strings.HasPrefix(prefix, strictNotePrefix):
 		if p, ok = parseNote(line[len(strictNotePrefix):], start, r.last); p.ID != "" {
 			p.Data, p.Set, _ = strings.Cut(r.set, " ")
@@ -163,7 +171,9 @@ func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 // beginNotes begins a file with a note, if anything is known to be noted; the lock is held.
 func (l *Log) beginNotes() {
 	l.notes, l.mu.origin = notes{at: l.notes.at}, l.mu.appended
-	if l.stamps { // the time from which the new base holds
+	l.beginSums(false)
+	l.mu.unnotedBase = 0 // This increment will outlast the present base.
+	if l.stamps {        // the time from which the new base holds
 		before := len(l.mu.buf)
 		l.stampAt = 0
 		l.stamp()

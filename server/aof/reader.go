@@ -2,6 +2,7 @@ package aof
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -63,6 +64,10 @@ type Reader struct {
 	eof    bool
 	parser resp.Parser
 	notes  noteReader
+	sums   verifier
+
+	noteEnd   int64 // The last note ends at this offset. It is 0 before the first.
+	baseBytes int64
 }
 
 // NewReader reads a part from an offset on, where in stands already.
@@ -77,7 +82,10 @@ var aofLimits = resp.Limits{BulkMax: 1<<62 - 1}
 // Next fills a batch with the next commands: those that one read brought, at least one. Besides io.EOF, which comes
 // alone, there are ErrTruncated, a *FormatError and the errors of the file; the commands before it come with the error.
 func (r *Reader) Next(b *Batch) error {
-	b.Commands, b.Notes, b.Stamps, b.args = b.Commands[:0], b.Notes[:0], b.Stamps[:0], b.args[:0]
+	b.Commands = b.Commands[:0]
+	b.Notes = b.Notes[:0]
+	b.Stamps = b.Stamps[:0]
+	b.args = b.args[:0]
 	b.buf = append(b.buf[:0], r.rest...)
 	for {
 		if err := r.parse(b); err != nil || len(b.Commands) > 0 {
@@ -127,8 +135,9 @@ func (r *Reader) fill(b *Batch) error {
 // parse takes all whole commands out of the batch's buffer.
 func (r *Reader) parse(b *Batch) error {
 	p := b.buf
-	at := 0
+	at, summed := 0, 0
 	defer func() {
+		r.sums.sum.add(p[summed:at])
 		r.offset += int64(at)
 		r.rest = b.buf[at:]
 	}()
@@ -145,10 +154,18 @@ func (r *Reader) parse(b *Batch) error {
 			}
 			line, start := p[at:at+end+1], r.offset+int64(at)
 			at += end + 1
-			if pos, ok := r.notes.read(line, start); ok {
-				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.offset + int64(at)})
-			} else if unix, ok := parseStamp(line); ok {
+			if bytes.HasPrefix(line, []byte(checksumPrefix)) {
+				r.sums.sum.add(p[summed : at-len(line)])
+				r.sums.check(line, start)
+				summed = at
+				r.extendNote(b, start, r.offset+int64(at))
+			} else if pos, ok := r.notes.read(line, start); ok {
+				r.noteEnd = r.offset + int64(at)
+				b.Notes = append(b.Notes, Note{pos, len(b.Commands), r.noteEnd})
+			} else if unix, ok := parseNumber(line, stampPrefix); ok {
 				b.Stamps = append(b.Stamps, Stamp{unix, len(b.Commands)})
+			} else if size, ok := parseNumber(line, basePrefix); ok {
+				r.baseBytes = cmp.Or(r.baseBytes, size)
 			}
 			continue
 		}
@@ -175,8 +192,20 @@ func (r *Reader) parse(b *Batch) error {
 	return nil
 }
 
-func parseStamp(line []byte) (unix int64, ok bool) {
-	digits, ok := bytes.CutPrefix(line, []byte(stampPrefix))
+// extendNote makes a checksum a part of the note that it follows, so that a cut at the note keeps both.
+func (r *Reader) extendNote(b *Batch, start, end int64) {
+	switch last := len(b.Notes) - 1; {
+	case start == 0 || start != r.noteEnd:
+	case last >= 0:
+		b.Notes[last].At = end
+	default: // The note has ended the previous batch.
+		b.Notes = append(b.Notes, Note{Position: r.notes.last, At: end})
+	}
+}
+
+// parseNumber reads an annotation that is a prefix and a number.
+func parseNumber(line []byte, prefix string) (n int64, ok bool) {
+	digits, ok := bytes.CutPrefix(line, []byte(prefix))
 	if !ok {
 		return 0, false
 	}

@@ -44,7 +44,7 @@ type change struct {
 	next     vfs.File
 	manifest Manifest // with next in it
 	name     string
-	tail     []byte // what belongs to the old increment
+	tail     blocks // what belongs to the old increment
 	synced   bool   // the old increment is complete and on the disk
 }
 
@@ -119,7 +119,9 @@ func (l *Log) AddBase(from, base string) error {
 // held. It does not block.
 func (w *Rewrite) Switch(at Position) {
 	l := w.log
-	w.on, w.mark, w.cutAt = true, at.Offset, l.o.Now()
+	w.on = true
+	w.mark = at.Offset
+	w.cutAt = l.o.Now()
 	if w.next == nil {
 		return
 	}
@@ -130,12 +132,16 @@ func (w *Rewrite) Switch(at Position) {
 	defer l.mu.Unlock()
 	m := &l.mu
 	if w.starts {
-		m.file, m.waiting, m.lastSync = w.next, true, l.o.Now()
+		m.file = w.next
+		m.waiting = true
+		m.lastSync = l.o.Now()
 	} else {
+		if l.unchecked() > 0 {
+			l.noteSum()
+		}
 		manifest := m.manifest.Clone()
 		manifest.newIncrement(l.o.Name)
-		m.change = &change{next: w.next, manifest: manifest, name: w.name, tail: m.buf}
-		m.buf, m.spare = m.spare[:0], nil
+		m.change = &change{next: w.next, manifest: manifest, name: w.name, tail: m.take()}
 		l.wake()
 	}
 	l.beginNotes() // the base is what there is now
@@ -148,7 +154,10 @@ func (l *Log) exchange(told *event) bool {
 	for m.syncing { // it uses the old file
 		l.done.Wait()
 	}
-	c, file, size, always := m.change, m.file, m.size, m.policy == Always
+	c := m.change
+	file := m.file
+	size := m.size
+	always := m.policy == Always
 	l.mu.Unlock()
 	n, err := write(file, c.tail, size)
 	if err == nil && !c.synced {
@@ -164,7 +173,7 @@ func (l *Log) exchange(told *event) bool {
 	l.mu.Lock()
 	m.written += int64(n)
 	m.size += int64(n)
-	c.tail = c.tail[n:]
+	c.tail = c.tail.skip(n)
 	if err != nil {
 		l.writeFailed(err, told)
 		return false
@@ -172,7 +181,10 @@ func (l *Log) exchange(told *event) bool {
 	m.synced = m.written
 	_ = file.Close() // it is synced
 	m.older += m.size
-	m.file, m.size, m.manifest, m.change = c.next, 0, c.manifest, nil
+	m.file = c.next
+	m.size = 0
+	m.manifest = c.manifest
+	m.change = nil
 	m.writeErr, m.postponed = nil, time.Time{}
 	return true
 }
@@ -227,6 +239,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	l.mu.manifest = m
 	l.mu.older, l.mu.doubtful = baseSize, false
 	l.mu.baseSize = baseSize + l.mu.size
+	l.mu.unnotedBase = baseSize
 	w.starts, l.mu.waiting = false, false
 	l.mu.markSynced = max(l.mu.markSynced, w.mark)
 	l.mu.Unlock()

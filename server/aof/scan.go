@@ -93,7 +93,7 @@ func (s *scanner) annotation() error {
 	if s.until == 0 || !bytes.HasPrefix(line, []byte(stampPrefix)) {
 		return nil
 	}
-	at, ok := parseStamp(line)
+	at, ok := parseNumber(line, stampPrefix)
 	if !ok {
 		s.bad(start, "Invalid timestamp annotation")
 		return nil

@@ -95,5 +95,7 @@ func (s *spool) reset() {
 	if s.file != nil {
 		_ = s.file.Close() // the file has no name, so nothing is lost
 	}
-	s.file, s.fileBytes, s.memory = nil, 0, s.memory[:0]
+	s.file = nil
+	s.fileBytes = 0
+	s.memory = s.memory[:0]
 }

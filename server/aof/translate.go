@@ -49,11 +49,16 @@ func (t *Translator) Finish(err error) error {
 }
 
 func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64) error {
-	t := translation{out: out, db: -1}
+	var sum checksum
+	t := translation{out: io.MultiWriter(out, &sum), db: -1}
 	if stamp > 0 {
 		t.b = append(strconv.AppendInt([]byte(stampPrefix), stamp, 10), '\r', '\n')
 	}
-	return t.run(rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds, Importing: t.importing, AnyOpaque: true}))
+	err := t.run(rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds, Importing: t.importing, AnyOpaque: true}))
+	if err == nil && sum != 0 { // An empty base stays empty.
+		_, err = out.Write(sum.appendNote(nil))
+	}
+	return err
 }
 
 // Rebuild writes the commands that rebuild a snapshot's keys on another server. It holds only a piece of a big value at

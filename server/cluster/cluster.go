@@ -38,6 +38,8 @@ type Server interface {
 	Contact() (up bool, heardMs int64, ok bool)
 	// CopyVerdict is whether a replica has accepted its primary's full copy, or when it last refused one.
 	CopyVerdict() (accepted bool, refusedMs int64)
+	// Loading reports whether data is being loaded, and whether that is a copy that has arrived in full.
+	Loading() (loading, received bool)
 	// Acknowledge has a replica tell its primary its offset.
 	Acknowledge()
 	// Fail stops the server, which cannot go on.
@@ -113,14 +115,18 @@ func (n *Node) Open(o Options) error {
 			n.Log.Warnf("Starting from the cluster config file as it is, but check %s", warning)
 		}
 	}
-	o.Engine.Register(n)
+	engine.Register[routing.Bus](o.Engine, n)
+	engine.Register[routing.ModuleBus](o.Engine, n)
 	o.Engine.Observers.Add(observe.Observer{When: gate.Always, StatsReset: n.resetStats})
 	n.settings = n.readSettings()
 	n.rules = core.New(o.Engine.NowMs(), n.settings, stored, o.Seed)
 	n.step(core.Poll{})
 	if err := n.SaveNodes(); err != nil {
-		n.file.close()
-		return fmt.Errorf("cannot write the cluster config file: %w", err)
+		if stored == nil || o.Config.ClusterConfigSaveBehavior == configs.ClusterSaveSync {
+			n.file.close()
+			return fmt.Errorf("cannot write the cluster config file: %w", err)
+		}
+		n.Log.Warnf("Starting although the cluster config file cannot be written: %v", err)
 	}
 	n.watchConfig()
 	return nil

@@ -32,7 +32,9 @@ type nodesFile struct {
 
 // open takes the file for this process and reads it. It returns nil if there is none, or an empty one.
 func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File, err error) {
-	f.fs, f.name, f.home = fsys, c.ClusterConfigFile, new(configs.Config)
+	f.fs = fsys
+	f.name = c.ClusterConfigFile
+	f.home = new(configs.Config)
 	f.home.Dir, f.home.InDir = c.Dir, c.InDir
 	f.next, f.written = make(chan core.Save, 1), make(chan uint64, 1)
 	f.written <- 0

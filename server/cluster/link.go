@@ -136,7 +136,9 @@ func (n *Node) closeOverflowing() {
 
 // complainOf logs what is wrong with a connection: as a warning now and then, since the other end will try again.
 func (n *Node) complainOf(conn net.Conn, what string, err error) {
-	level, now, last := session.LogVerbose, time.Now().UnixMilli(), n.warnedMs.Load()
+	level := session.LogVerbose
+	now := time.Now().UnixMilli()
+	last := n.warnedMs.Load()
 	if now-last > complaintMs && n.warnedMs.CompareAndSwap(last, now) {
 		level = session.LogWarning
 	}

@@ -21,7 +21,9 @@ type observed struct {
 func (n *Node) now() core.Now {
 	e, seen := n.Engine, &n.seen
 	n.noteWrites()
-	seen.offset, seen.followers, seen.acks = e.History.Offset(), len(e.Repl.Replicas()), seen.acks[:0]
+	seen.offset = e.History.Offset()
+	seen.followers = len(e.Repl.Replicas())
+	seen.acks = seen.acks[:0]
 	for _, cl := range e.Repl.Replicas() {
 		if r := cl.Replica; r.State == session.ReplicaOnline && !cl.CloseASAP {
 			seen.acks = append(seen.acks, core.Ack{ID: r.NodeID, Offset: r.AckOffset})
@@ -35,6 +37,9 @@ func (n *Node) now() core.Now {
 	if isReplica {
 		now.Following, now.PrimaryHeardMs = up, heardMs
 		now.CopyAccepted, now.CopyRefusedMs = n.Server.CopyVerdict()
+		loading, received := n.Server.Loading()
+		now.Copying = loading && seen.loaded
+		now.Busy = now.Busy || received // another primary would end the load, and leave the replica empty
 	}
 	now.Offset = announcedOffset(e.History, isReplica)
 	return now
@@ -52,10 +57,14 @@ func (n *Node) replicationChanged() bool {
 	return n.Engine.History.Offset()-n.seen.offset >= core.AckBytes || len(n.Engine.Repl.Replicas()) != n.seen.followers
 }
 
-// announcedOffset is 0 for a replica that has given up its data for a copy that is not loaded yet.
+// announcedOffset is 0 for a replica that has given up its data for a copy that is not loaded yet. One that has
+// missed a command ranks behind the replicas that have run it.
 func announcedOffset(h *repl.History, isReplica bool) int64 {
 	if isReplica && !h.Active() {
 		return 0
+	}
+	if missed := h.Missed(); missed.Commands > 0 {
+		return max(missed.Offset, 1)
 	}
 	return h.Offset()
 }

@@ -16,20 +16,29 @@ type Origin uint8
 
 // The origins.
 const (
-	FromClient  Origin = iota // a request, also when it runs again after being postponed or deferred
-	FromRetry                 // a blocked command that one of its keys has woken
-	FromExec                  // a queued command, when EXEC runs it
-	FromScript                // a command that a script calls
-	FromPrimary               // the replication stream
-	FromAOF                   // the append-only file
-	FromImport                // the server that a slot is being imported from
+	// FromClient is a request, also when it runs again after being postponed or deferred.
+	FromClient Origin = iota
+	// FromRetry is a blocked command that one of its keys has woken.
+	FromRetry
+	// FromExec is a queued command at the time when EXEC runs it.
+	FromExec
+	// FromScript is a command that a script calls.
+	FromScript
+	// FromModule is a command that a loaded module calls.
+	FromModule
+	// FromPrimary is a command of the replication stream.
+	FromPrimary
+	// FromAOF is a command of the append-only file.
+	FromAOF
+	// FromImport is a command of the server that a slot is being imported from.
+	FromImport
 	origins
 )
 
 // originOf is the origin of the commands that arrive on a client's connection.
 func originOf(cl *session.Client) Origin {
 	switch {
-	case !cl.Obeyed:
+	case !cl.Replays:
 		return FromClient
 	case cl.SlotLink == session.SlotImport:
 		return FromImport
@@ -44,9 +53,9 @@ type Check struct {
 	// When arms the row: its rules run only while one of these gates is set.
 	When gate.Set
 
-	// The cells, one for each Origin. A nil rule lets the command pass. The rules for EXEC, scripts and the append-only
-	// file can only proceed or refuse, since those commands cannot wait.
-	Client, Retry, Exec, Script, Primary, AOF, Import Rule
+	// These are the row's cells, one for each Origin. A nil rule lets the command pass. The rules for EXEC, scripts,
+	// modules and the append-only file can only proceed or refuse, since those commands cannot wait.
+	Client, Retry, Exec, Script, Module, Primary, AOF, Import Rule
 	// Parallel stands in for Client under the shared lock. While a row without it is armed, reads run exclusively.
 	Parallel ParallelRule
 }
@@ -55,7 +64,7 @@ type Check struct {
 type Rule func(c *Call) Verdict
 
 func (k *Check) cells() [origins]Rule {
-	return [origins]Rule{k.Client, k.Retry, k.Exec, k.Script, k.Primary, k.AOF, k.Import}
+	return [origins]Rule{k.Client, k.Retry, k.Exec, k.Script, k.Module, k.Primary, k.AOF, k.Import}
 }
 
 // Stage orders the rows, and so decides which error a client gets if several apply. Within a stage, the engine's rows
@@ -64,21 +73,26 @@ type Stage uint8
 
 // The stages, in Valkey's order.
 const (
-	StageRequest    Stage = iota // is the command well-formed, and allowed in this context?
-	StagePermission              // may the user run it?
-	StageRouting                 // is this the server to run it?
-	StageMemory                  // is there room for it?
-	StageState                   // does the state of the server allow it?
-	StageDelay                   // does it have to wait?
-	StageRun                     // it is about to run, unless it is queued for EXEC
+	StageRequest    Stage = iota // Is the command well-formed, and allowed in this context?
+	StagePermission              // May the user run the command?
+	StageRouting                 // Is this the server to run the command?
+	StageMemory                  // Is there room for the command?
+	StageState                   // Does the state of the server allow the command?
+	StageDelay                   // Does the command have to wait?
+	StageRun                     // The command is about to run, unless it is queued for EXEC.
 )
 
 // Verdict is the answer of a rule. The zero Verdict is Proceed.
 type Verdict struct {
 	action action
-	owed   bool          // for wait: the server, and not an operator's pause, delays the command
-	err    error         // for refuse and redirect
-	line   *waiting.Line // for wait; nil admits the command again after each batch
+	// kind classifies a refusal. It matters only if the action is refuse.
+	kind RefusalKind
+	// owed is true for a wait that the server imposes, as opposed to an operator's pause.
+	owed bool
+	// err is the reply. It is set exactly if the action is refuse or redirect.
+	err error
+	// line is where the command waits if the action is wait. With nil, the command is admitted again after each batch.
+	line *waiting.Line
 }
 
 type action uint8
@@ -103,6 +117,12 @@ func Refuse(err error) Verdict {
 	return Verdict{action: refuse, err: err}
 }
 
+// As gives a refusal another kind than RefusedByState.
+func (v Verdict) As(kind RefusalKind) Verdict {
+	v.kind = kind
+	return v
+}
+
 // Redirect is Refuse, except that EXEC is answered with the error itself instead of EXECABORT.
 func Redirect(err error) Verdict {
 	if err == nil {
@@ -123,28 +143,29 @@ func Drop() Verdict { return Verdict{action: drop} }
 
 // Traits are gates of a single call. Each is cheap to compute, and is set whenever a row that it arms could object.
 const (
-	traitUnverified gate.Set = gate.FirstTrait << iota // the request may be invalid, or names a script
-	traitProtected                                     // the command is DEBUG or MODULE
-	traitRestricted                                    // the calling script may not be allowed the command
+	traitUnverified gate.Set = gate.FirstTrait << iota // The request may be invalid, or names a script.
+	traitProtected                                     // The command is DEBUG or MODULE.
+	traitRestricted                                    // The calling script may not be allowed the command.
+	traitModule                                        // A module has called the command.
 	traitInMulti
 	traitLimitedUser
-	traitClientMemory // maxmemory-clients is set, or the request is big
+	traitClientMemory // The request is big, or maxmemory-clients is set.
 	traitMaxmemory
 	traitTracking
 	traitSubscribed
-	traitReplicaLink // the client is a replica or a monitor
+	traitReplicaLink // The client is a replica or a monitor.
 )
 
 func (c *Call) traits() (t gate.Set) {
 	cl, cfg := c.Client, c.Config
-	if !c.known || !c.Cmd.ArityOK(len(c.Argv)) || !cl.Authenticated || c.flags.Has(command.Yields) {
+	if !c.known || !c.Cmd.Takes(c.Argv) || !cl.Authenticated || c.flags.Has(command.Yields) {
 		t |= traitUnverified
 	}
 	if c.flags.Has(command.Protected) {
 		t |= traitProtected
 	}
-	if c.script != nil && (c.script.ReadOnly || c.flags.Has(command.NoScript)) {
-		t |= traitRestricted
+	if c.nested != nil {
+		t |= c.nested.traits(c.flags)
 	}
 	if cl.Multi != nil {
 		t |= traitInMulti
@@ -183,13 +204,17 @@ func (s rowSet) all(yield func(row int) bool) {
 // admission is the admission table, and its columns in the form that admit reads.
 type admission struct {
 	columns [origins]column
-	rows    []Check // sorted by Stage; at most checksMax
+	// rows is sorted by Stage, and has at most checksMax entries.
+	rows []Check
 }
 
 type column struct {
-	armedBy gate.Set        // the union of When over the rows with a rule
-	rowsOf  [64]rowSet      // by the number of a gate's bit: the rows with a rule that the gate arms
-	rules   [checksMax]Rule // by row
+	// armedBy is the union of When over the rows that have a rule in this column.
+	armedBy gate.Set
+	// rowsOf maps the number of a gate's bit to the rows that the gate arms and that have a rule in this column.
+	rowsOf [64]rowSet
+	// rules is indexed by row, and is nil where the cell is empty.
+	rules [checksMax]Rule
 }
 
 // armed returns the rows with a rule that some gates arm.
@@ -250,11 +275,11 @@ func (e *Engine) admitToRun(c *Call) Verdict {
 	return Verdict{}
 }
 
-// admitNow is admit for a command that cannot wait. It returns the refusal, or nil.
-func (e *Engine) admitNow(c *Call, from Origin) error {
+// admitNow is admit for a command that cannot wait. The result has no error if the command may run.
+func (e *Engine) admitNow(c *Call, from Origin) Refusal {
 	v := e.admit(c, from)
 	if v.action != proceed && v.err == nil {
 		panic("BUG: a check has delayed a command that cannot wait")
 	}
-	return v.err
+	return Refusal{Kind: v.kind, Err: v.err}
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,6 +17,8 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/slot"
+	"valkey/internal/vfs"
+	"valkey/server"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotmove"
 	"valkey/server/cluster/topology"
@@ -35,7 +38,7 @@ import (
 
 var originNames = []string{
 	engine.FromClient: "client", engine.FromRetry: "retry", engine.FromExec: "EXEC", engine.FromScript: "script",
-	engine.FromPrimary: "primary", engine.FromAOF: "AOF", engine.FromImport: "import",
+	engine.FromModule: "module", engine.FromPrimary: "primary", engine.FromAOF: "AOF", engine.FromImport: "import",
 }
 
 // situation is a state of the server in which one row of the admission table objects to a probe: a command that only
@@ -48,15 +51,17 @@ type situation struct {
 	arm     func(*trial, *engine.Call)
 	// trace names what a rule that lets the probe run has left behind, or is empty.
 	trace      func(*trial) string
-	impossible []engine.Origin // that no command has in this state
+	options    engine.CallOptions // A module calls the probe with these, and always as a script.
+	impossible []engine.Origin    // that no command has in this state
 }
 
 // trial is a server with every feature attached, on which one cell is tried.
 type trial struct {
 	*enginetest.Server
-	router    *routing.Router
-	barrier   *barrier.Barrier
-	allowance int // of the store, in bytes
+	router       *routing.Router
+	barrier      *barrier.Barrier
+	moduleAccess *engine.ModuleAccess
+	allowance    int // The store may take this many bytes.
 
 	client *session.Client // of the probe
 	onArm  func(*engine.Call)
@@ -78,14 +83,22 @@ func traceIf(word string, happened func(*trial) bool) func(*trial) string {
 }
 
 var situations = map[string]situation{
-	"request":            {call: "probe"},
-	"protected command":  {flags: command.Protected},
-	"not in scripts":     {flags: command.NoScript},
+	"request":           {call: "probe"},
+	"protected command": {flags: command.Protected},
+	"not in scripts":    {flags: command.NoScript},
+	"not in modules":    {flags: command.NoScript},
+	"read-only call":    {options: engine.CallOptions{NoWrites: true}},
+	"kept session":      {prepare: func(x *trial) { x.client.Kept = new(session.Kept) }, arm: setGates(gate.Replica)},
+	"restore":           {},
+	"change gate":       {arm: setGates(gate.Restoring)},
+	"replicated users": {arm: setGates(gate.Replica), prepare: func(x *trial) {
+		x.Engine.Cmds.ByFullName([]byte("probe")).FullName = "acl|setuser"
+	}},
 	"not from a primary": {flags: command.Admin},
 	"not in MULTI": {flags: command.NoMulti, arm: func(x *trial, _ *engine.Call) {
 		x.client.Multi = cmp.Or(x.client.Multi, &session.Transaction{})
 	}},
-	"maxmemory in scripts": {arm: func(x *trial, _ *engine.Call) {
+	"maxmemory in scripts": {options: engine.CallOptions{OutOfMemory: true}, arm: func(x *trial, _ *engine.Call) {
 		x.Config.Maxmemory = 1
 		x.Engine.Evictor.Admit()
 	}},
@@ -140,6 +153,7 @@ var situations = map[string]situation{
 	"disk error": {arm: func(x *trial, _ *engine.Call) {
 		x.Engine.Gates.SetDiskError(engine.ErrDiskLog("full"))
 	}},
+	"end of a failover": {prepare: func(x *trial) { x.Engine.GraceReplicas() }, arm: setGates(gate.FewReplicas)},
 	"min-replicas":      {arm: setGates(gate.FewReplicas)},
 	"read-only replica": {arm: setGates(gate.Replica)},
 	"subscribed": {arm: func(x *trial, _ *engine.Call) {
@@ -152,7 +166,7 @@ var situations = map[string]situation{
 	"async loading":   {flags: command.NoAsyncLoading, arm: setGates(gate.AsyncLoading)},
 	"busy script": {
 		prepare:    func(x *trial) { x.send(x.Client("other"), "SLOW 1 a b") },
-		impossible: []engine.Origin{engine.FromRetry, engine.FromExec, engine.FromScript},
+		impossible: []engine.Origin{engine.FromRetry, engine.FromExec, engine.FromScript, engine.FromModule},
 	},
 	"replica link": {arm: func(x *trial, _ *engine.Call) { x.client.IsMonitor = true }},
 	"pause":        {arm: func(x *trial, c *engine.Call) { x.Engine.Pause(c.NowMs()+1000, true) }},
@@ -163,7 +177,8 @@ var situations = map[string]situation{
 		},
 		arm: setGates(gate.Replica),
 	},
-	"locked keys": {arm: func(x *trial, _ *engine.Call) { x.Engine.LockKey("k") }},
+	"locked keys":   {arm: func(x *trial, _ *engine.Call) { x.Engine.LockKey("k") }},
+	"saving module": {arm: setGates(gate.ModuleSaves)},
 	"index backlog": {prepare: func(x *trial) {
 		x.send(x.Client("other"), "FT.CREATE i ON HASH PREFIX 1 k SCHEMA f TAG")
 		for i := range 1<<14 + 1 {
@@ -198,7 +213,9 @@ func newTrial(t *testing.T, probeName string, flags command.Flag) *trial {
 		c.Reply.OK()
 		return nil
 	}
-	probe.Name, probe.Arity, probe.Flags = probeName, -2, flags
+	probe.Name = probeName
+	probe.Arity = -2
+	probe.Flags = flags
 	probe.Keys = []command.KeySpec{command.KeyAt(1, 0, command.RW|command.Update)}
 	if flags.Has(command.Readonly) {
 		probe.Keys = []command.KeySpec{command.KeyAt(1, command.RO, command.Access)}
@@ -218,6 +235,9 @@ func newTrial(t *testing.T, probeName string, flags command.Flag) *trial {
 		[]engine.Command{arm, probe, enginetest.Slow},
 		connection.Commands, hashes.Commands, lists.Commands, scripting.Commands, transactions.Commands)
 	x.barrier, x.router = barrier.Attach(x.Engine), routing.Attach(x.Engine)
+	x.moduleAccess = engine.NewModuleAccess(x.Engine, engine.ModuleHooks{
+		Delays:   func(c *engine.Call) bool { return c.Cmd.Is("probe") },
+		Outdated: func() error { return nil }})
 	slotmove.New(slotmove.Options{Config: x.Config, Engine: x.Engine, Router: x.router})
 	return x
 }
@@ -237,7 +257,7 @@ func (x *trial) send(cl *session.Client, calls ...string) {
 }
 
 // probe has the probe arrive from an origin, directly after the command ARM.
-func (x *trial) probe(from engine.Origin, call string) (loadErr error) {
+func (x *trial) probe(from engine.Origin, call string, o engine.CallOptions) (loadErr error) {
 	operator := x.Client("operator")
 	switch from {
 	case engine.FromRetry:
@@ -248,6 +268,14 @@ func (x *trial) probe(from engine.Origin, call string) (loadErr error) {
 		x.send(x.client, "MULTI", "ARM", call, "EXEC")
 	case engine.FromScript:
 		x.send(x.client, "EVAL redis.call('arm');return(redis.pcall(unpack(ARGV))) 0 "+call)
+	case engine.FromModule:
+		x.send(operator, "ARM")
+		defer x.moduleAccess.Close(x.moduleAccess.Open(x.client))
+		o.Client, o.User = x.client, x.client.User
+		o.AsScript = true
+		if _, refusal := x.moduleAccess.Call(new(engine.Caller), bytes.Fields([]byte(call)), o); refusal.Err != nil {
+			x.client.W.Error(refusal.Err.Error())
+		}
 	case engine.FromAOF:
 		x.send(operator, "ARM")
 		return x.Engine.Replay(x.prepared(x.client, call))
@@ -269,12 +297,18 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 		x.client = x.Engine.NewReplayClient()
 	} else {
 		x.client = x.Client("c1")
-		x.client.Link, x.client.Obeyed = &fakeLink{}, from == engine.FromPrimary || from == engine.FromImport
+		x.client.Link, x.client.Replays = &fakeLink{}, from == engine.FromPrimary || from == engine.FromImport
 	}
 	if from == engine.FromImport {
 		x.client.SlotLink = session.SlotImport
 	}
-	own := x.Engine.TakeCheck(row.Name)
+	own, attached := x.Engine.TakeCheck(row.Name)
+	if !attached { // The feature needs the server's shell, but its rules look only at the call.
+		own = row
+		if own.When != 0 {
+			own.When = gate.Always
+		}
+	}
 	x.onArm = func(c *engine.Call) {
 		x.Engine.AddCheck(own)
 		if s.arm != nil {
@@ -290,7 +324,7 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 			outcome = "panics"
 		}
 	}()
-	loadErr := x.probe(from, call)
+	loadErr := x.probe(from, call, s.options)
 	code := errorCode.FindSubmatch(x.client.W.Buf)
 	switch {
 	case x.ran && s.trace != nil:
@@ -307,6 +341,33 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 	return "drops"
 }
 
+// noLibraries stands in for the host of modules, which needs cgo and adds no row.
+type noLibraries struct{ engine.Libraries }
+
+// assembledRows returns the admission table of a real server in cluster mode, with every built-in module.
+func assembledRows(t *testing.T) (rows []engine.Check) {
+	t.Helper()
+	dir := t.TempDir()
+	args := []string{"--cluster-enabled", "yes", "--logfile", filepath.Join(dir, "log")}
+	for _, m := range configs.Modules() {
+		args = append(args, "--loadmodule", m.Name)
+	}
+	c, err := configs.Load(configs.Source{FS: vfs.OS{}, Dir: dir, Args: args})
+	if err != nil {
+		t.Fatal(err)
+	}
+	attach := func(e *engine.Engine) engine.Libraries {
+		rows = e.Checks()
+		return noLibraries{}
+	}
+	s, err := server.New(server.Options{Config: c, Libraries: attach})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close() })
+	return rows
+}
+
 // TestAdmissionTable tries every cell of the admission table, the empty ones included, on a server with all features.
 // The outcomes must be the table in DESIGN.md, and every row must have a mutant.
 func TestAdmissionTable(t *testing.T) {
@@ -314,7 +375,7 @@ func TestAdmissionTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := newTrial(t, "probe", command.Write).Engine.Checks()
+	rows := assembledRows(t)
 	table := "| check | " + strings.Join(originNames, " | ") + " |\n" + strings.Repeat("|---", 1+len(originNames)) + "|\n"
 	for _, row := range rows {
 		s, ok := situations[row.Name]

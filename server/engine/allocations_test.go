@@ -25,7 +25,9 @@ func TestNoAllocations(t *testing.T) {
 	for _, call := range []string{
 		"SADD set member", "SISMEMBER set member", "SREM set other", "ZSCORE zset member", "PFADD hll member",
 	} {
-		c, argv, batch := s.Client("c1"), bytes.Fields([]byte(call)), make([]engine.Prepared, 1)
+		c := s.Client("c1")
+		argv := bytes.Fields([]byte(call))
+		batch := make([]engine.Prepared, 1)
 		if n := testing.AllocsPerRun(200, func() {
 			batch[0] = engine.Prepared{Client: c, Argv: argv}
 			s.Engine.Prepare(batch)

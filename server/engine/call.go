@@ -16,39 +16,58 @@ import (
 // Call is one command being executed: what a handler or a check sees. It is valid until the handler returns.
 type Call struct {
 	session.Call
-	DB *store.DB // the client's database
+	// DB is the database that the client has selected. SelectDB keeps the two in step.
+	DB *store.DB
 
 	Config *configs.Config
-	Store  *store.Store // to be read; changes go through a Write
-	Stats  *session.Stats
-	Rand   *rand.Rand
+	// Store is only for reading. Changes go through a Write.
+	Store *store.Store
+	Stats *session.Stats
+	Rand  *rand.Rand
 	// Server is for the commands that administer or describe the server. Commands on data do not use it.
 	Server *Parts
 
 	frame
-	engine  *Engine      // nil in a parallel read
-	reader  *Reader      // only in a parallel read
-	touched []touchedKey // under invariants: the keys that the call has reached
+	// engine is nil in a parallel read.
+	engine *Engine
+	// reader is nil except in a parallel read.
+	reader *Reader
+	// touched lists the keys that the call has reached. Only builds with the tag invariants fill it.
+	touched []touchedKey
 }
 
 // frame is the dispatcher's state of one call. It is zero when the call begins.
 type frame struct {
-	run        Handler
-	script     *Script       // that has called the command, or nil
-	flags      command.Flag  // the declared flags, or for EVAL and FCALL those of the script once the request is valid
-	hash       uint64        // of the only key, if hashed
-	mark       int           // where the reply begins in Reply.Buf
-	muted      effects.Sinks // that get none of its effects
-	replyShift int           // how far the reply will move when a suspended call's output is joined to the client's
+	run Handler
+	// nested is nil unless a script or a module has called the command.
+	nested *nested
+	// flags are the command's declared flags. For EVAL and FCALL, the script's replace them once the request is valid.
+	flags command.Flag
+	// hash is the hash of the command's only key. It is valid only if hashed is true.
+	hash uint64
+	// mark is the index in Reply.Buf at which the reply begins.
+	mark int
+	// muted is the set of sinks that get none of the call's effects.
+	muted effects.Sinks
+	// replyShift is how many bytes the reply will move when a suspended call's output is joined to the client's.
+	replyShift int
 
-	known        bool // Cmd is the command, and not nil or the container of an unknown subcommand
-	hashed       bool
-	inExec       bool // EXEC runs the command
-	retry        bool // the command runs again after blocking for keys
-	answers      bool // Guest.Answer ends the wait of the command
-	blockedAgain bool // that run has found nothing
-	changed      bool // the handler has ended a change; see Write
-	ownEffects   bool // the handler has recorded the effects, or said that there are no effects
+	// known is false if Cmd is nil, or is only the container of an unknown subcommand.
+	known  bool
+	hashed bool
+	// inExec is true if EXEC runs the command from its queue.
+	inExec bool
+	// retry is true if the command runs again after blocking for keys.
+	retry bool
+	// answers is true if ModuleAccess.Answer runs the call to end the command's wait.
+	answers bool
+	// blockedAgain is true if a retry has found nothing, so that the client keeps waiting.
+	blockedAgain bool
+	// changed is true once the handler has ended a change. See Write.
+	changed bool
+	// ownEffects is true once the handler has recorded its effects, or said that it has none. The command itself is then
+	// not recorded.
+	ownEffects bool
 }
 
 // NowMs is the time of the command, in Unix milliseconds. It stands still while the command runs.
@@ -56,18 +75,19 @@ func (c *Call) NowMs() int64 { return c.Front.NowMs() }
 
 // Caller is the client that has sent the command, or the script that has called it.
 func (c *Call) Caller() *session.Client {
-	if c.script != nil {
-		return c.script.Caller()
+	if c.nested != nil {
+		return c.nested.call.Caller()
 	}
 	return c.Client
 }
 
-// Obeys reports whether the command comes from the primary or the append-only file, so that limits for clients do not
-// apply.
-func (c *Call) Obeys() bool { return c.Caller().Obeyed }
+// Replayed reports whether the command comes from the primary or the append-only file, so that limits for clients do
+// not apply.
+func (c *Call) Replayed() bool { return c.Caller().Replays }
 
-// ObeysRedis reports whether the command comes from a primary that is a Redis, or from a file that a Redis wrote.
-func (c *Call) ObeysRedis() bool { return c.Obeys() && c.Server.FromRedis }
+// ReplayedFromRedis reports whether the command comes from a primary that is a Redis, or from a file that a Redis
+// wrote.
+func (c *Call) ReplayedFromRedis() bool { return c.Replayed() && c.Server.FromRedis }
 
 // Flags says what the call may do. For EXEC it includes the flags of every queued command, and those of a read if there
 // are conditions.
@@ -148,6 +168,9 @@ type BlockOptions = waiting.For
 func (c *Call) Block(o BlockOptions) {
 	if o.Kind == session.BlockKeys && o.TimedOut == nil {
 		o.TimedOut = (*resp.Writer).NullArray
+	}
+	if k := c.Client.Kept; k != nil && k.DeadlineMs > 0 {
+		o.Deadline = min(o.Deadline, k.DeadlineMs) // It has waited on another server before.
 	}
 	switch {
 	case c.retry:

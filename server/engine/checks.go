@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/server/engine/change"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/waiting"
 )
@@ -15,15 +16,20 @@ import (
 func builtinChecks() []Check {
 	return []Check{
 		{Name: "request", Stage: StageRequest, When: traitUnverified,
-			Client: validRequest, Script: validInScript, Primary: validRequest, AOF: validInAOF, Import: validRequest},
+			Client: validRequest, Script: validInScript, Module: validInModule, Primary: validRequest,
+			AOF: validInAOF, Import: validRequest},
 		{Name: "protected command", Stage: StageRequest, When: traitProtected, Client: protectedCommand},
 		{Name: "not in MULTI", Stage: StageRequest, When: traitInMulti, Client: notInMulti},
 		{Name: "not in scripts", Stage: StageRequest, When: traitRestricted, Script: notInScripts},
+		{Name: "not in modules", Stage: StageRequest, When: traitModule, Module: notInModules},
 		{Name: "not from a primary", Stage: StageRequest, When: gate.Always, Primary: notFromPrimary},
-		{Name: "maxmemory in scripts", Stage: StageRequest, When: traitMaxmemory, Script: scriptOutOfMemory},
+		{Name: "maxmemory in scripts", Stage: StageRequest, When: traitMaxmemory,
+			Script: scriptOutOfMemory, Module: moduleOutOfMemory},
+		{Name: "read-only call", Stage: StageRequest, When: traitModule, Module: readOnlyCall},
 
 		{Name: "ACL", Stage: StagePermission, When: traitLimitedUser, Parallel: permittedInParallel,
-			Client: permitted, Retry: permitted, Exec: stillPermitted, Script: permittedInScript, Import: permitted},
+			Client: permitted, Retry: permitted, Exec: stillPermitted, Script: permittedInScript, Module: permittedInModule,
+			Import: permitted},
 
 		{Name: "redirect to primary", Stage: StageRouting, When: gate.Replica, Parallel: notRedirected,
 			Client: redirectToPrimary},
@@ -35,29 +41,35 @@ func builtinChecks() []Check {
 		{Name: "tracking table", Stage: StageMemory, When: traitTracking, Parallel: PassesReads, Client: limitTracking},
 
 		{Name: "read-only script", Stage: StageState, When: traitRestricted, Script: readOnlyScript},
-		{Name: "min-replicas in scripts", Stage: StageState, When: gate.FewReplicas, Script: firstWrite(fewReplicas)},
+		{Name: "min-replicas in scripts", Stage: StageState, When: gate.FewReplicas,
+			Script: firstWrite(fewReplicas), Module: writeAsScript(fewReplicas)},
 		{Name: "disk error", Stage: StageState, When: gate.Disk, Parallel: PassesReads,
-			Client: diskError, Script: firstWrite(diskError), Primary: onReplicaDiskError, Import: diskError},
+			Client: diskError, Script: firstWrite(diskError), Module: writeAsScript(diskError),
+			Primary: onReplicaDiskError, Import: diskError},
+		{Name: "end of a failover", Stage: StageState, When: gate.FewReplicas, Parallel: PassesReads, Client: awaitReplicas},
 		{Name: "min-replicas", Stage: StageState, When: gate.FewReplicas, Parallel: PassesReads, Client: fewReplicas},
 		{Name: "read-only replica", Stage: StageState, When: gate.Replica, Parallel: PassesReads,
-			Client: readOnlyReplica, Script: firstWrite(readOnlyReplica)},
+			Client: readOnlyReplica, Script: firstWrite(readOnlyReplica), Module: writeAsScript(readOnlyReplica)},
 		{Name: "subscribed", Stage: StageState, When: traitSubscribed, Client: subscribed},
 		{Name: "start of a load", Stage: StageState, When: gate.Loading, Client: awaitLoad},
 		{Name: "stale replica", Stage: StageState, When: gate.Stale, Parallel: servesStaleData,
-			Client: staleReplica, Script: staleInScript},
+			Client: staleReplica, Script: staleInScript, Module: staleInModule},
 		{Name: "loading", Stage: StageState, When: gate.Loading, Client: loading},
 		{Name: "async loading", Stage: StageState, When: gate.AsyncLoading, Client: asyncLoading},
 		{Name: "busy script", Stage: StageState, When: gate.Busy, Client: busy, Primary: awaitIdle, Import: awaitIdle},
 		{Name: "replica link", Stage: StageState, When: traitReplicaLink, Client: replicaLink},
+		{Name: "change gate", Stage: StageState, When: change.Closing | traitModule,
+			Retry: mayChange, Exec: mayChange, Script: mayChange, Module: mayChange},
 
 		{Name: "pause", Stage: StageDelay, When: gate.Paused,
 			Client: pausedClient, Retry: pausedClient, Primary: paused, Import: paused},
 		{Name: "promotion", Stage: StageDelay, When: gate.Replica, Parallel: PassesReads, Client: awaitStream},
 		{Name: "locked keys", Stage: StageDelay, When: gate.KeysLocked, Client: lockedKeys, Retry: lockedKeys},
+		{Name: "saving module", Stage: StageDelay, When: gate.ModuleSaves, Parallel: PassesReads, Client: awaitSavedValue},
 
 		{Name: "system memory", Stage: StageRun, When: gate.MemoryLimited, Parallel: PassesReads,
-			Client: affordable, Retry: affordable, Exec: affordable, Script: affordable, Primary: affordable,
-			AOF: affordable, Import: affordable},
+			Client: affordable, Retry: affordable, Exec: affordable, Script: affordable, Module: affordable,
+			Primary: affordable, AOF: affordable, Import: affordable},
 	}
 }
 
@@ -70,10 +82,14 @@ func validRequest(c *Call) Verdict {
 		}
 		return Refuse(err)
 	}
+	c.takeScriptFlags()
+	return Proceed()
+}
+
+func (c *Call) takeScriptFlags() {
 	if scripts := c.Server.scripts; c.flags.Has(command.Yields) && scripts != nil {
 		c.flags = scripts.Flags(c)
 	}
-	return Proceed()
 }
 
 func validInScript(c *Call) Verdict {
@@ -82,7 +98,7 @@ func validInScript(c *Call) Verdict {
 		return Refuse(errScriptUnknown)
 	case !c.known:
 		return Refuse(session.ErrSubcommand(c.Cmd.FullName, c.Argv[1]))
-	case !c.Cmd.ArityOK(len(c.Argv)):
+	case !c.Cmd.Takes(c.Argv):
 		return Refuse(errScriptArity)
 	}
 	return Proceed()
@@ -97,7 +113,7 @@ func validInAOF(c *Call) Verdict {
 		return Refuse(session.ErrUnknown(c.Argv))
 	case !c.known:
 		return Refuse(session.ErrSubcommand(c.Cmd.FullName, c.Argv[1]))
-	case !c.Cmd.ArityOK(len(c.Argv)):
+	case !c.Cmd.Takes(c.Argv):
 		return Refuse(session.ErrArity(c.Cmd))
 	}
 	return Proceed()
@@ -115,9 +131,13 @@ func ProtectedAllowed(setting configs.ProtectedAction, cl *session.Client) bool 
 }
 
 func protectedCommand(c *Call) Verdict {
-	name, directive, setting := "DEBUG", "enable-debug-command", c.Config.EnableDebugCommand
+	name := "DEBUG"
+	directive := "enable-debug-command"
+	setting := c.Config.EnableDebugCommand
 	if c.Cmd.Is("module") || c.Cmd.Parent != nil && c.Cmd.Parent.Is("module") {
-		name, directive, setting = "MODULE", "enable-module-command", c.Config.EnableModuleCommand
+		name = "MODULE"
+		directive = "enable-module-command"
+		setting = c.Config.EnableModuleCommand
 	}
 	if ProtectedAllowed(setting, c.Client) {
 		return Proceed()
@@ -133,13 +153,13 @@ func notInMulti(c *Call) Verdict {
 }
 
 func notInScripts(c *Call) Verdict {
-	freed := c.script.unchecked || c.Server.Switches.FreeScripts && c.Cmd.Group != command.GroupScripting
+	freed := c.Server.Switches.FreeScripts && c.Cmd.Group != command.GroupScripting
 	return refuseIf(c.flags.Has(command.NoScript) && !freed, errNotInScript)
 }
 
 // scriptOutOfMemory evicts nothing, because keys must not vanish in the middle of a script.
 func scriptOutOfMemory(c *Call) Verdict {
-	exempt := c.script.AllowsOOM || c.script.Wrote || c.Client.Obeyed
+	exempt := c.Script().AllowsOOM || c.Script().Wrote || c.Client.Replays
 	return refuseIf(c.flags.Has(command.DenyOOM) && !exempt && c.Server.Evictor.OutOfMemory(), ErrOOM)
 }
 
@@ -166,11 +186,8 @@ func stillPermitted(c *Call) Verdict {
 }
 
 func permittedInScript(c *Call) Verdict {
-	if c.script.library { // the library has checked what it wants to
-		return Proceed()
-	}
 	asCaller := session.Call{Client: c.Caller(), Cmd: c.Cmd, Argv: c.Argv}
-	if why := c.Front.DeniedAs(c.script.call.Client.User, &asCaller, c.Client.DB, acl.InLua); why != acl.Allowed {
+	if why := c.Front.DeniedAs(c.Script().call.Client.User, &asCaller, c.Client.DB, acl.InLua); why != acl.Allowed {
 		return Refuse(errScriptDenied(session.ErrPermission(c.Client.User, c.Cmd, why)))
 	}
 	return Proceed()
@@ -238,13 +255,13 @@ func (c *Call) replyBehindPushes() {
 }
 
 func readOnlyScript(c *Call) Verdict {
-	return refuseIf(c.script.ReadOnly && c.flags&(command.Write|command.MayReplicate) != 0, errScriptWrites)
+	return refuseIf(c.Script().ReadOnly && c.flags&(command.Write|command.MayReplicate) != 0, errScriptWrites)
 }
 
 // firstWrite applies a rule to the first write of a client's script only. A script that has changed data must finish.
 func firstWrite(rule Rule) Rule {
 	return func(c *Call) Verdict {
-		if !c.flags.Has(command.Write) || c.script.Wrote || c.Client.Obeyed {
+		if !c.flags.Has(command.Write) || c.Script().Wrote || c.Client.Replays {
 			return Proceed()
 		}
 		return rule(c)
@@ -256,13 +273,22 @@ func diskError(c *Call) Verdict {
 	return refuseIf(c.Flags().Has(command.Write) || c.Cmd.Is("ping"), c.Server.Gates.DiskError())
 }
 
+// awaitReplicas also delays a script that may write, as it could not wait once it runs.
+func awaitReplicas(c *Call) Verdict {
+	mayWrite := c.Flags().Has(command.Write)
+	for cmd := range c.Commands {
+		mayWrite = mayWrite || cmd.Group == command.GroupScripting && c.Flags().Has(command.MayReplicate)
+	}
+	return waitIf(mayWrite && c.Front.Monotonic() < c.engine.replicaGraceNs)
+}
+
 func fewReplicas(c *Call) Verdict { return refuseIf(c.Flags().Has(command.Write), ErrNoReplicas) }
 
 func readOnlyReplica(c *Call) Verdict {
 	if !c.Flags().Has(command.Write) || !c.Config.ReplicaReadOnly {
 		return Proceed()
 	}
-	return refuseIf(c.inScript() || !c.Server.Pauses.HoldsWriters(), ErrReadOnly)
+	return refuseIf(c.isNested() || !c.Server.Pauses.HoldsWriters(), ErrReadOnly)
 }
 
 func subscribed(c *Call) Verdict { return Refuse(session.CheckSubscribed(&c.Call)) }
@@ -276,11 +302,7 @@ func staleReplica(c *Call) Verdict {
 }
 
 func staleInScript(c *Call) Verdict {
-	exempt := c.Config.ReplicaServeStaleData || c.flags.Has(command.Stale) || c.script.unchecked
-	if c.script.library {
-		return refuseIf(!exempt, ErrPrimaryDown)
-	}
-	return refuseIf(!exempt, errScriptStale)
+	return refuseIf(!c.Config.ReplicaServeStaleData && !c.flags.Has(command.Stale), errScriptStale)
 }
 
 func loading(c *Call) Verdict {

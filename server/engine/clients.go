@@ -55,8 +55,11 @@ func (c *Call) Reset() {
 	e.Front.Untrack(cl)
 	cl.DB, cl.Route.Asking = 0, false
 	cl.W.Proto = 2
-	cl.Name = "" // what CLIENT SETINFO and CAPA said about the library stays true
-	cl.ReadOnly, cl.ImportSource, cl.NoEvict, cl.NoTouch = false, false, false, false
+	cl.Name = "" // what CLIENT SETINFO and CAPA said about the client's software stays true
+	cl.ReadOnly = false
+	cl.ImportSource = false
+	cl.NoEvict = false
+	cl.NoTouch = false
 	if cl.Reply == session.ReplyOff { // a skipped reply may be this command's
 		cl.Reply = session.ReplyOn
 	}
@@ -65,8 +68,9 @@ func (c *Call) Reset() {
 
 // EndWaits ends the waits of blocked clients when the server has become a replica. A client that follows redirections
 // and waits for a key is redirected. The others get an error and are closed. Postponed commands are admitted again
-// later, and a node of a cluster redirects by slots.
-func (e *Engine) EndWaits() {
+// later, and a node of a cluster redirects by slots. If sentinels have moved the primary, a client that only waits gets
+// no error.
+func (e *Engine) EndWaits(bySentinels bool) {
 	for cl := range e.Front.Clients.All {
 		b := cl.Block
 		if b == nil || b.TimedOut == nil {
@@ -79,6 +83,8 @@ func (e *Engine) EndWaits() {
 		case forKeys && e.Config.ClusterEnabled, readsReplica:
 		case forKeys && cl.Redirect:
 			e.Unblock(cl, errRedirect(e.Topology.Primary()))
+		case bySentinels && cl.OnlyWaits():
+			e.Waiting.Abandon(cl)
 		default:
 			midPipeline := e.Front.MidPipeline(cl)
 			e.Unblock(cl, ErrRoleChanged)

@@ -323,7 +323,9 @@ func TestClientFlags(t *testing.T) {
 	if !session.HasClientFlag(c, 'N') {
 		t.Error("a plain client has a flag")
 	}
-	c.IsMonitor, c.NoEvict, c.DirtyCAS = true, true, true
+	c.IsMonitor = true
+	c.NoEvict = true
+	c.DirtyCAS = true
 	for i := range len(session.ClientFlagLetters) {
 		letter := session.ClientFlagLetters[i]
 		if want := strings.IndexByte("OSed", letter) >= 0; session.HasClientFlag(c, letter) != want {

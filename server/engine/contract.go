@@ -16,7 +16,8 @@ import (
 type touchedKey struct {
 	name    []byte
 	changed bool
-	dynamic bool // the declaration need not name it
+	// dynamic is true if the command's declaration need not name the key.
+	dynamic bool
 }
 
 // touches notes a key that the call looks up.
@@ -66,6 +67,9 @@ func (w *Write) note() {
 	if !invariant.Enabled {
 		return
 	}
+	if cmd := w.c.Cmd; cmd.Library || cmd.Flags.Has(command.Write) { // PFCOUNT's cache and DEBUG promise nothing.
+		w.c.Server.Changes.Passed()
+	}
 	if !w.wrote {
 		w.wrote = true
 		w.c.engine.openWrites++
@@ -83,14 +87,16 @@ func (w *Write) checkEnd() {
 
 // checkWrites asserts that the store was changed only through a Write.
 func (c *Call) checkWrites() {
-	invariant.Check(c.engine.making || c.Server.audit.Clean(), "engine: %s has written to the store past the doors",
+	invariant.Check(c.engine.making || c.Server.audit.Clean(), "engine: %s has written to the store without a Write",
 		c.Cmd.FullName)
 }
 
 // checkContract runs after the handler. It asserts that every change has ended, that a read-only command has changed
 // nothing, that every key was declared with the access that was used, and that there is one reply.
 func (c *Call) checkContract(mark int) {
-	name, d, open := c.Cmd.FullName, c.Cmd, c.engine.openWrites
+	name := c.Cmd.FullName
+	d := c.Cmd
+	open := c.engine.openWrites
 	c.checkWrites()
 	invariant.Check(open == 0, "engine: %s has not ended %d changes", name, open)
 	if d.Library {
@@ -101,8 +107,8 @@ func (c *Call) checkContract(mark int) {
 	}
 	c.checkKeys()
 	silent := d.Flags.Has(command.NoMandatoryReply) || c.Client.Block != nil || c.blockedAgain || c.Client.CloseASAP
-	unread := c.Client.Obeyed // its replies have no reader, and EXEC keeps none
-	cutShort := c.script != nil && c.script.overflows()
+	unread := c.Client.Replays // its replies have no reader, and EXEC keeps none
+	cutShort := c.nested != nil && c.nested.overflows()
 	if silent || unread || cutShort || c.Pushes() {
 		return
 	}

@@ -50,14 +50,14 @@ var breaches = []struct {
 		w.Done(configs.NotifyString, "set")
 		w.Done(configs.NotifyString, "set")
 	}, "ends a change"},
-	{"a write past the door", command.Write, command.RW, func(c *engine.Call) {
+	{"a raw write", command.Write, command.RW, func(c *engine.Call) {
 		c.DB.SetInt(c.Argv[1], c.Store.Hash(c.Argv[1]), 1, store.NoExpire)
 		c.Reply.OK()
-	}, "past the doors"},
-	{"a write past the door, hidden by one through it", command.Write, command.RW, func(c *engine.Call) {
+	}, "without a Write"},
+	{"a raw write, hidden by one through a handle", command.Write, command.RW, func(c *engine.Call) {
 		c.DB.SetInt(c.Argv[1], c.Store.Hash(c.Argv[1]), 1, store.NoExpire)
 		open(c)
-	}, "past the doors"},
+	}, "without a Write"},
 	{"a read-only command that writes", command.Readonly, command.RW, func(c *engine.Call) {
 		w := open(c)
 		w.SetInt(1)
@@ -78,7 +78,7 @@ var breaches = []struct {
 		c.Read(c.DynamicKey([]byte("other")))
 		c.Reply.OK()
 	}, ""},
-	{"a dynamic key by the door for others", command.Readonly | command.DynamicKeys, command.RO, func(c *engine.Call) {
+	{"a dynamic key by the handle for others", command.Readonly | command.DynamicKeys, command.RO, func(c *engine.Call) {
 		c.Read(c.KeyOf([]byte("other")))
 		c.Reply.OK()
 	}, "which it does not declare"},

@@ -39,11 +39,15 @@ type copying struct {
 	server *Parts
 	db     int
 	from   KeyName
-	cut    *store.Cut   // tells whether the source has changed
-	aside  *store.Aside // has the copy, under the same name
-	at     uint64       // of store.Kind.Walk
-	whole  bool
-	holds  bool // the source against writes
+	// cut tells whether the source has changed. It is nil until the copy has begun.
+	cut *store.Cut
+	// aside holds the copy in its database 0, under the name of the source. It is set together with cut.
+	aside *store.Aside
+	// at is the cursor of the walk through the source. It is 0 at the start and at the end.
+	at    uint64
+	whole bool
+	// holds is true while the task has the source locked against writes.
+	holds bool
 }
 
 // Step implements waiting.Task.

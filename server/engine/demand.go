@@ -36,7 +36,7 @@ func affordable(c *Call) Verdict {
 	if n == 0 || c.Store.Ensure(n, spare) {
 		return Proceed()
 	}
-	return Refuse(c.Starved())
+	return Refuse(c.Starved()).As(RefusedMemory)
 }
 
 // estimator estimates the demand of commands.
@@ -140,11 +140,10 @@ func offsetOf(arg []byte) int {
 func (c *Call) Starved() error {
 	e := c.engine
 	e.warnStarved()
-	if cl := c.Caller(); cl.Obeyed {
+	if cl := c.Caller(); cl.Replays {
 		cl.CloseASAP, e.starved = true, cl
 		if cl.Link != nil && e.depth > 1 {
 			e.History.Renew()
-			e.History.Void()
 		}
 	}
 	return ErrNoMemory
@@ -162,7 +161,7 @@ func (c *Call) Afford(bytes int64) error {
 // allocation, but ends the process, and maxmemory is checked only before a command.
 func (w *Write) AffordPadding(n int) error {
 	c := w.c
-	if n < paddingMin || c.Obeys() {
+	if n < paddingMin || c.Replayed() {
 		return nil
 	}
 	headroom := c.engine.Memory.Headroom()

@@ -96,12 +96,12 @@ func TestGarbageIsFreedBeforeAWriteIsRefused(t *testing.T) {
 	}
 }
 
-func TestObeyedClientEndsWithoutMemory(t *testing.T) {
+func TestReplayClientEndsWithoutMemory(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		s, exhaust := newLimited(t)
-		o := &obeyed{Server: s, replay: replay, client: s.Engine.NewReplayClient()}
+		o := &replayServer{Server: s, replay: replay, client: s.Engine.NewReplayClient()}
 		if !replay {
-			o.client = &session.Client{Link: &fakeLink{}, Obeyed: true}
+			o.client = &session.Client{Link: &fakeLink{}, Replays: true}
 			s.Engine.Front.Connect(o.client)
 		}
 		o.run(t, []string{"SET", "k", "v"})

@@ -21,8 +21,8 @@ func (e *Engine) Execute(p *Prepared) {
 }
 
 func (e *Engine) dispatch(p *Prepared) {
-	if e.Gates.Any(gate.GuestWatches) && !p.filtered {
-		p.Argv = e.guest.hooks.Filter(p.Client, p.Argv)
+	if e.Gates.Any(gate.ModuleWatches) && !p.filtered {
+		p.Argv = e.moduleAccess.hooks.Filter(p.Client, p.Argv)
 		p.refresh(e.Cmds)
 	} else if p.outdated() {
 		p.refresh(e.Cmds)
@@ -65,7 +65,9 @@ func (e *Engine) retry(cl *session.Client) {
 	c := e.push(cl, b.Argv)
 	defer e.pop()
 	c.bind(e.Cmds.Lookup(b.Argv))
-	c.retry, c.mark, c.muted = true, len(c.Reply.Buf), effects.Sinks(b.Muted)
+	c.retry = true
+	c.mark = len(c.Reply.Buf)
+	c.muted = effects.Sinks(b.Muted)
 	e.Front.Enter(&c.Call)
 	cl.Block = nil
 	v := e.admit(c, FromRetry)
@@ -88,13 +90,18 @@ func (e *Engine) retry(cl *session.Client) {
 // call runs the handler of an admitted command and what surrounds it: the error reply, MONITOR, tracking, statistics
 // and the effect.
 func (e *Engine) call(c *Call) {
-	mark, before, dirty := len(c.Reply.Buf), c.Reply.Len(), e.Keyspace.Dirty()
+	mark := len(c.Reply.Buf)
+	before := c.Reply.Len()
+	dirty := e.Keyspace.Dirty()
 	c.mark = mark
 	if invariant.Enabled {
 		e.beginContract()
 	}
 	if c.Size >= prefaultMin {
 		c.prefault()
+	}
+	if e.Gates.Any(gate.ModuleExpiry) {
+		e.moduleAccess.expireAhead(c)
 	}
 	err := c.run(c)
 	e.Store.KeepPace()
@@ -109,8 +116,8 @@ func (e *Engine) call(c *Call) {
 	if invariant.Enabled {
 		c.checkContract(mark)
 	}
-	if e.Gates.Any(gate.GuestWork) {
-		e.guest.hooks.AfterHandler(c)
+	if e.Gates.Any(gate.ModuleWork) {
+		e.moduleAccess.hooks.AfterHandler(c)
 	}
 	if e.Monitors.Any() && c.monitored() {
 		e.Monitors.Feed(&c.Call, c.inLua())
@@ -126,8 +133,8 @@ func (e *Engine) call(c *Call) {
 	if c.changed && !c.ownEffects && e.Effects.Wanted() {
 		c.recordItself(effects.ToAll)
 	}
-	if e.Gates.Any(gate.GuestWatches) {
-		e.guest.hooks.Ran(c, e.Front.LastNs-c.StartNs, max(e.Keyspace.Dirty()-dirty, 0))
+	if e.Gates.Any(gate.ModuleWatches) {
+		e.moduleAccess.hooks.Ran(c, e.Front.LastNs-c.StartNs, max(e.Keyspace.Dirty()-dirty, 0))
 	}
 }
 
@@ -139,8 +146,8 @@ func (c *Call) monitored() bool {
 // finish ends a client's command, whose reply begins at mark.
 func (e *Engine) finish(c *Call, mark int) {
 	cl, before := c.Client, e.History.Offset()
-	if e.Gates.Any(gate.GuestWork) {
-		e.guest.hooks.BeforePropagation()
+	if e.Gates.Any(gate.ModuleWork) {
+		e.moduleAccess.hooks.BeforePropagation()
 	}
 	// A command that meets expired keys on a walk deletes each separately, as background expiry would.
 	effectBytes := e.Effects.Propagate(!c.flags.Has(command.TouchesArbitraryKeys))
@@ -153,9 +160,14 @@ func (e *Engine) finish(c *Call, mark int) {
 	}
 	if e.Observers.WantCommands() {
 		done := &e.completion
-		done.Client, done.Cmd, done.Ns, done.RequestBytes = cl, c.Cmd, e.Front.LastNs-c.StartNs, c.Size
+		done.Client = cl
+		done.Cmd = c.Cmd
+		done.Ns = e.Front.LastNs - c.StartNs
+		done.RequestBytes = c.Size
 		done.ReplyAt, done.ReplyEnd = mark+c.replyShift, len(cl.W.Buf)+c.replyShift
-		done.ReplyBytes, done.EffectBytes, done.Streamed = observe.ReplyBytes(cl, mark), effectBytes, streamed
+		done.ReplyBytes = observe.ReplyBytes(cl, mark)
+		done.EffectBytes = effectBytes
+		done.Streamed = streamed
 		e.Observers.Finished(done)
 	}
 	e.Front.Leave(&c.Call, mark)
@@ -189,10 +201,12 @@ func (e *Engine) reject(c *Call, v Verdict) {
 	if c.Cmd != nil {
 		e.Metrics.CountRejected(c.Cmd)
 	}
-	if e.Gates.Any(gate.GuestWatches) {
-		e.guest.hooks.Refused(c, v.err)
+	if e.Gates.Any(gate.ModuleWatches) {
+		e.moduleAccess.hooks.Refused(c, v.err)
 	}
 	switch {
+	case cl.Dismissed() && c.WaitsAlone(): // See session.Client.OnlyWaits.
+		cl.CloseAfter = true
 	case c.Cmd == nil || !c.Cmd.Is("exec"):
 		e.fail(c, v.err)
 	case v.action == redirect: // clients must be able to parse the redirection
@@ -206,15 +220,15 @@ func (e *Engine) reject(c *Call, v Verdict) {
 // fail writes an error reply and counts it.
 func (e *Engine) fail(c *Call, err error) {
 	cl := c.Client
-	if cl.Internal { // the error counts only if the library passes it on to a client
+	if cl.Internal { // the error counts only if the module passes it on to a client
 		c.Failed = true
 		c.Reply.Error(err.Error())
 		return
 	}
 	e.Front.Fail(&c.Call, err)
 	e.Observers.Failed(cl, c.Cmd, err)
-	replicationLink := cl.Obeyed && cl.SlotLink != session.SlotImport || cl.IsReplica()
-	if replicationLink && !c.inScript() && !e.ClosedForMemory(cl) {
+	replicationLink := cl.Replays && cl.SlotLink != session.SlotImport || cl.IsReplica()
+	if replicationLink && !c.isNested() && !e.ClosedForMemory(cl) {
 		e.reportUnexpected(c, err.Error())
 	}
 }
@@ -236,7 +250,10 @@ func (e *Engine) push(cl *session.Client, argv [][]byte) *Call {
 	e.depth++
 	e.Effects.Hold()
 	c.Call, c.frame = session.Call{}, frame{} // and then field by field: a literal would be built elsewhere and copied
-	c.Front, c.Client, c.Argv, c.Reply = &e.Front, cl, argv, &cl.W
+	c.Front = &e.Front
+	c.Client = cl
+	c.Argv = argv
+	c.Reply = &cl.W
 	c.DB = e.Store.DB(cl.DB)
 	return c
 }
@@ -254,12 +271,17 @@ func (e *Engine) pop() {
 // take binds a call to a prepared command.
 func (c *Call) take(p *Prepared) {
 	c.bind(p.entry, p.known)
-	c.hash, c.hashed, c.Size = p.hash, p.keyed, p.Size
+	c.hash = p.hash
+	c.hashed = p.keyed
+	c.Size = p.Size
 }
 
 // bind binds a call to the result of a lookup in the command table.
 func (c *Call) bind(entry *Entry, known bool) {
 	if entry != nil {
-		c.Cmd, c.run, c.flags, c.known = &entry.Decl, entry.Run, entry.Flags, known
+		c.Cmd = &entry.Decl
+		c.run = entry.Run
+		c.flags = entry.Flags
+		c.known = known
 	}
 }

@@ -12,9 +12,9 @@ func (c *Call) DrawCount(i int) (int64, error) {
 		return 0, err
 	case n == math.MinInt64:
 		return 0, ErrInt64
-	case c.Client.Obeyed && !c.inScript():
+	case c.Client.Replays && !c.isNested():
 		return max(n, -1), nil
-	case (limit == 0 || c.inScript()) && n < -int64(c.engine.stringMax)/drawnBytes:
+	case (limit == 0 || c.isNested()) && n < -int64(c.engine.stringMax)/drawnBytes:
 		return 0, ErrRange
 	}
 	return n, nil
@@ -23,13 +23,13 @@ func (c *Call) DrawCount(i int) (int64, error) {
 // Overflowing reports whether the client has been closed for the size of its output, or the reply will be refused. A
 // handler whose reply can be many times larger than the data asks after each element, and then stops.
 func (c *Call) Overflowing() bool {
-	const step = 64 << 10 // of the reply, between two checks
+	const step = 64 << 10 // The reply grows by this many bytes between two checks.
 	n := c.Reply.OwnLen() / step
 	if n == 0 || c.Reply.Refused {
 		return c.Reply.Refused
 	}
-	if c.inScript() {
-		return c.script.overflows()
+	if c.isNested() {
+		return c.nested.overflows()
 	}
 	c.needsExclusive()
 	if n != c.engine.replySteps {

@@ -8,26 +8,56 @@ import (
 )
 
 // ReplyPayload replies the value of a key in the form that RESTORE takes. A task builds the payload of a huge one.
-func (c *Call) ReplyPayload(k KeyName, en store.Entry) {
+func (c *Call) ReplyPayload(k KeyName, en store.Entry) error {
 	d, done := c.Deferred().(*dumping)
 	switch {
+	case done && d.payload != nil && d.payload.Err() != nil:
+		return ErrNoMemory
 	case done && d.payload != nil:
 		c.Reply.BulkParts(d.payload.Parts())
 	case !done && en.Huge() && c.MayDefer() && c.Client.Tracking == nil: // a cache would miss a change made meanwhile
 		k.Name = bytes.Clone(k.Name)
 		c.Defer(&dumping{server: c.Server, db: c.Client.DB, key: k})
+	case en.Type() != store.Opaque && en.MemoryUsage() >= payloadLarge:
+		parts, err := rdb.WholePayloadParts(c.Store, en, c.Config.Rdbcompression.On(), c.engine.Memory.CanAllocate)
+		if err != nil {
+			return ErrNoMemory
+		}
+		return c.replyParts(parts)
 	default:
 		c.Reply.Bulk(c.engine.dumper.Payload(en, c.Config.Rdbcompression.On()))
 	}
+	return nil
+}
+
+// payloadLarge is the size of a value, in bytes, from which DUMP consults the headroom.
+const payloadLarge = 1 << 20
+
+// replyParts replies one string. Only a connection takes it in parts.
+func (c *Call) replyParts(parts [][]byte) error {
+	if isSent(c.Client) {
+		c.Reply.BulkParts(parts)
+		return nil
+	}
+	size := 0
+	for _, part := range parts {
+		size += len(part)
+	}
+	if !c.engine.Memory.CanAllocate(2 * size) {
+		return ErrNoMemory
+	}
+	c.Reply.Bulk(bytes.Join(parts, nil))
+	return nil
 }
 
 // dumping builds the payload of a value as it is at the first step. A cut keeps that value when the key changes.
 type dumping struct {
-	server  *Parts
-	db      int
-	key     KeyName
-	cut     *store.Cut
-	payload *rdb.PayloadParts // nil if the value could not be taken in pieces
+	server *Parts
+	db     int
+	key    KeyName
+	cut    *store.Cut
+	// payload is nil before the first step, and stays nil if the value cannot be taken in pieces.
+	payload *rdb.PayloadParts
 }
 
 // Step implements waiting.Task.
@@ -35,7 +65,7 @@ func (d *dumping) Step(elements int) (more bool) {
 	if d.cut == nil && !d.begin() {
 		return false
 	}
-	return d.cut.Step(elements)
+	return d.cut.Step(elements) && d.payload.Err() == nil
 }
 
 func (d *dumping) begin() bool {
@@ -43,7 +73,7 @@ func (d *dumping) begin() bool {
 	if !en.Exists() || !en.Huge() {
 		return false
 	}
-	p := rdb.NewPayloadParts(en, d.server.Config.Rdbcompression.On())
+	p := rdb.NewPayloadParts(en, d.server.Config.Rdbcompression.On(), d.server.Memory.Headroom().Heap)
 	if d.cut = d.server.Store.CutValue(en, p); d.cut == nil {
 		return false
 	}

@@ -46,7 +46,7 @@ func (c *Call) lastingArgv() [][]byte {
 	return c.Argv
 }
 
-// unmuted removes the sinks that a calling script or library has switched off.
+// unmuted removes the sinks that a calling script or module has switched off.
 func (c *Call) unmuted(to effects.Sinks) effects.Sinks { return to &^ c.muted }
 
 var wordDel = effects.Deletion(false)

@@ -20,37 +20,55 @@ import (
 type Engine struct {
 	Parts
 
-	calls     *callStack
-	depth     int // calls on the stack
+	calls *callStack
+	// depth is the number of running calls, which are calls[:depth].
+	depth     int
 	suspended suspendedCall
-	idle      *sync.Cond // is signalled when gate.Busy is cleared
+	// idle is signalled when gate.Busy is cleared.
+	idle      *sync.Cond
 	admission admission
 	steppers  []Stepper
-	guest     *Guest // nil in a server that loads no libraries
-	prefetch  prefetcher
-	demand    estimator
+	closers   []func()
+	// moduleAccess is nil in a server that cannot load modules.
+	moduleAccess *ModuleAccess
+	prefetch     prefetcher
+	demand       estimator
 
-	fromPrimary []string    // commands that features accept in the primary's stream; see AcceptFromPrimary
-	promotion   promotion   // see awaitStream
-	loadGraceNs int64       // until when commands wait for a load instead of being refused; monotonic
-	stringMax   int         // see Options.StringMax
-	sampledMs   int64       // when the rates of INFO were last sampled; Unix ms
-	run         waiting.Run // rerun as a value, made once
+	// fromPrimary has the full names of the commands that AcceptFromPrimary has allowed in the primary's stream.
+	fromPrimary []string
+	promotion   promotion
+	// loadGraceNs is the monotonic time until which commands wait for a load instead of being refused.
+	loadGraceNs int64
+	// replicaGraceNs is the monotonic time until which writes wait for replicas instead of being refused.
+	replicaGraceNs int64
+	// stringMax is Options.StringMax or its default, in bytes. It is never 0.
+	stringMax int
+	// sampledMs is the Unix time at which the rates of INFO were last sampled.
+	sampledMs int64
+	// run is the method value of rerun, made once so that passing it does not allocate.
+	run waiting.Run
 
-	replayRefusal    error           // set by Call.RefuseValue during a Replay
-	starved          *session.Client // the last client that Call.Starved has closed
-	starvedWarningMs int64           // when the log may next warn of memory that the system refuses; Unix ms
-	diskWarningMs    int64           // when the log may next warn of a replica's failing disk; Unix ms
+	// replayRefusal carries an error from Call.RefuseValue to Replay, which clears it.
+	replayRefusal error
+	// starved is the last client that Call.Starved has closed, or nil.
+	starved *session.Client
+	// starvedWarningMs is the Unix time from which the log may warn again that the system refuses memory.
+	starvedWarningMs int64
+	// diskWarningMs is the Unix time from which the log may warn again of a replica's failing disk.
+	diskWarningMs int64
 
-	// Under invariants.
-	openWrites int  // Writes that have changed the store and not ended the change
-	making     bool // Call.Scratch is filling a value
+	// openWrites counts the write handles that have changed the store and not yet ended the change. Only builds with the
+	// tag invariants count them.
+	openWrites int
+	// making is true while Call.Scratch fills a value, which changes the store without a Write.
+	making bool
 
-	// Scratch space.
+	// completion, dumper and payloads are scratch space, which each command may overwrite.
 	completion observe.Completion
 	dumper     rdb.Dumper
 	payloads   rdb.PayloadReader
-	replySteps int // the size of the reply when Call.Overflowing last checked it
+	// replySteps is the size of the reply when Call.Overflowing last checked it, in steps of 64 KiB.
+	replySteps int
 }
 
 // Options are what New needs.
@@ -58,8 +76,9 @@ type Options struct {
 	Config   *configs.Config
 	Store    *store.Store
 	Commands *Table
-	Modules  []*Module // whose commands and kinds the table and the store have
-	Seed     uint64    // of the engine's random numbers
+	// Modules are the built-in modules that are on. Commands and Store must already have their commands and kinds.
+	Modules []*Module
+	Seed    uint64
 
 	Host     session.Host
 	Process  Process
@@ -68,7 +87,8 @@ type Options struct {
 	Replicas Replicas
 	Migrator Migrator
 	Debug    Debug
-	Workers  Workers // nil does all work under the engine lock
+	// Workers may be nil. All work is then done under the engine lock.
+	Workers Workers
 
 	// Headroom is what the process has left for scripts, queries and replies; nil is no limit.
 	Headroom reclaim.Headroom
@@ -90,7 +110,9 @@ func New(o Options) *Engine {
 	e.Front.Listed = listModules(o.Modules, o.Config.Loadmodule)
 	e.Front.ReplySpace = func(cl *session.Client) resp.Space { return replySpace{e, cl} }
 	e.open(o)
-	e.calls, e.idle, e.run = e.newStack(), sync.NewCond(e), e.rerun
+	e.calls = e.newStack()
+	e.idle = sync.NewCond(e)
+	e.run = e.rerun
 	e.prefetch.store, e.demand.store = o.Store, o.Store
 	e.admission.add(builtinChecks()...)
 	e.Gates.Set(gate.MemoryLimited, o.Store.Limited())
@@ -102,18 +124,6 @@ func New(o Options) *Engine {
 		}
 	}
 	return e
-}
-
-// Register makes a feature's state available through Feature. If the state has a method Close(), Engine.Close calls it.
-func (e *Engine) Register(feature any) { e.features = append(e.features, feature) }
-
-// Close frees what the features hold, once nothing runs any more.
-func (e *Engine) Close() {
-	for _, f := range e.features {
-		if closer, ok := f.(interface{ Close() }); ok {
-			closer.Close()
-		}
-	}
 }
 
 // Lock takes the engine lock.
@@ -147,3 +157,10 @@ const LoadGrace = 50 * time.Millisecond
 
 // GraceLoad has the commands that gate.Loading refuses wait instead, for LoadGrace from now on.
 func (e *Engine) GraceLoad() { e.loadGraceNs = e.Front.Monotonic() + int64(LoadGrace) }
+
+// ReplicaGrace is how long a new primary's writers wait for its replicas before they get NOREPLICAS. It is below the
+// read timeouts that client libraries have by default.
+const ReplicaGrace = 2 * time.Second
+
+// GraceReplicas has the writes that gate.FewReplicas refuses wait instead, for ReplicaGrace from now on.
+func (e *Engine) GraceReplicas() { e.replicaGraceNs = e.Front.Monotonic() + int64(ReplicaGrace) }

@@ -44,7 +44,7 @@ const (
 	ErrTimeoutRange = session.ErrTimeoutRange
 	ErrRoleChanged  = resp.Error("UNBLOCKED force unblock from blocking operation, " +
 		"instance state changed (master -> replica?)")
-	ErrStaleEpoch    = resp.Error("STALEEPOCH A later epoch has given this server its role") // of our own
+	ErrStaleEpoch    = resp.Error("STALEEPOCH A later epoch has given this server its role") // Valkey has no such error.
 	ErrTooBigString  = resp.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
 	ErrIntOverflow   = resp.Error("ERR increment or decrement would overflow")
 	ErrSaveRunning   = resp.Error("ERR Background save already in progress")
@@ -57,7 +57,7 @@ const (
 	ErrRewriteRuns   = resp.Error("ERR Background append only file rewriting already in progress")
 	ErrReloadOption  = resp.Error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.")
 	ErrShutdown      = resp.Error("ERR Errors trying to SHUTDOWN. Check logs.")
-	errControl       = resp.Error("ERR A primary's stream cannot control its replica") // of our own
+	errControl       = resp.Error("ERR A primary's stream cannot control its replica") // Valkey has no such error.
 	ErrNaNOrInfinity = resp.Error("ERR increment would produce NaN or Infinity")
 )
 
@@ -139,4 +139,29 @@ func errLostPermission(reason acl.Reason) resp.Error {
 // errScriptDenied answers a script whose caller lacks a permission, as the error for a client says.
 func errScriptDenied(denied error) resp.Error {
 	return resp.Error("ERR ACL failure in script: " + strings.TrimPrefix(denied.Error(), "NOPERM "))
+}
+
+// Refusals of a change.
+const (
+	ErrNoSet        = resp.Error("NOSYNCREPLICAS The sentinels have given this server no set to lead")
+	ErrRestoring    = resp.Error("LOADING the data is being replaced by a backup")
+	errWritesPaused = resp.Error("ERR a module has tried to write while writes are paused")
+)
+
+// Refusals of a module's call.
+const (
+	errCallDepth  = resp.Error("ERR calls of modules are nested too deeply")
+	errCallScript = resp.Error("ERR a module cannot run a script from inside another script")
+)
+
+func errCallNotInScript(name string) resp.Error {
+	return resp.Error("ERR command '" + name + "' is not allowed on script mode")
+}
+
+func errCallStreams(name string) resp.Error {
+	return resp.Error("ERR " + strings.ToUpper(name) + " isn't allowed for a DENY BLOCKING client")
+}
+
+func errCallWrites(name string) resp.Error {
+	return resp.Error("ERR Write command '" + name + "' was called while write is not allowed.")
 }

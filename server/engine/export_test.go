@@ -33,10 +33,13 @@ func (e *Engine) Checks() []Check { return e.admission.rows }
 func (k *Check) HasRule(from Origin) bool { return k.cells()[from] != nil }
 
 // TakeCheck empties the admission table, and returns one of its rows.
-func (e *Engine) TakeCheck(name string) Check {
+func (e *Engine) TakeCheck(name string) (row Check, found bool) {
 	rows := e.admission.rows
 	e.admission = admission{}
-	return rows[slices.IndexFunc(rows, func(k Check) bool { return k.Name == name })]
+	if i := slices.IndexFunc(rows, func(k Check) bool { return k.Name == name }); i >= 0 {
+		return rows[i], true
+	}
+	return Check{}, false
 }
 
 // LockKey locks a key as MIGRATE does.

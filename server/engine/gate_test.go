@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
@@ -26,6 +27,32 @@ func TestLoadGrace(t *testing.T) {
 		s.Advance(engine.LoadGrace / 2)
 		if !strings.HasPrefix(string(c.W.Buf), want) {
 			t.Errorf("got %q, want %s", c.W.Buf, want)
+		}
+	}
+}
+
+// TestReplicaGrace: a new primary's writer waits for replicas that come soon, and is told of those that do not.
+func TestReplicaGrace(t *testing.T) {
+	for _, write := range []string{"INCR k", "EVAL return(server.call('INCR','k')) 0"} {
+		for missing, want := range map[bool]string{false: ":1", true: "-NOREPLICAS"} {
+			s := enginetest.New(t, families.All()...)
+			s.Config.MinReplicasToWrite = 1
+			s.Engine.Repl.RefreshGoodReplicas()
+			s.Engine.GraceReplicas()
+			c := s.Client("c")
+			s.Exec(c, bytes.Fields([]byte(write)))
+			s.Advance(engine.ReplicaGrace / 2)
+			if c.Block == nil {
+				t.Fatalf("%s does not wait: %q", write, c.W.Buf)
+			}
+			if !missing {
+				s.Config.MinReplicasToWrite = 0
+				s.Engine.Repl.RefreshGoodReplicas()
+			}
+			s.Advance(engine.ReplicaGrace / 2)
+			if !strings.HasPrefix(string(c.W.Buf), want) {
+				t.Errorf("%s: got %q, want %s", write, c.W.Buf, want)
+			}
 		}
 	}
 }

@@ -60,7 +60,9 @@ func outcome(s *enginetest.Server, argv [][]byte) commandtest.Outcome {
 	s.Engine.Unpause()
 	s.Engine.Unlock()
 	c.W.Buf = c.W.Buf[:0]
-	c.CloseASAP, c.CloseAfter, c.Reply = false, false, session.ReplyOn
+	c.CloseASAP = false
+	c.CloseAfter = false
+	c.Reply = session.ReplyOn
 	switch {
 	case !strings.HasPrefix(reply, "-"):
 		return commandtest.Done

@@ -122,7 +122,8 @@ type Workers interface {
 type ShutdownOptions struct {
 	NoSave, Save, Now, Force, Safe, Failover bool
 
-	Restart        bool // the program starts again in the same process
+	// Restart asks for the program to start again in the same process.
+	Restart        bool
 	RestartDelayMs int64
 }
 
@@ -131,6 +132,7 @@ type Certificates struct{ Server, Alt, Client, CA Certificate }
 
 // Certificate is one of them; without a serial number there is none.
 type Certificate struct {
-	Serial    string
-	ExpiresMs int64 // Unix time
+	Serial string
+	// ExpiresMs is the Unix time at which the certificate expires.
+	ExpiresMs int64
 }

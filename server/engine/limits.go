@@ -2,9 +2,10 @@ package engine
 
 // Limits of the engine. Each has a test at the limit.
 const (
-	// callDepthMax bounds nested calls. EXEC, a script inside it and the script's command are three; more take a library.
+	// callDepthMax bounds nested calls. EXEC, a script inside it and the script's command are three; only modules nest
+	// deeper.
 	callDepthMax = 64
-	// callbackDepth is the part of those that is reserved for a library's callbacks, which cannot be refused.
+	// callbackDepth is the part of those that is reserved for a module's callbacks, which cannot be refused.
 	callbackDepth = 16
 	// checksMax bounds the rows of the admission table: a set of rows is one word.
 	checksMax = 64

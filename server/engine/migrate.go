@@ -3,8 +3,7 @@ package engine
 import (
 	"valkey/frontend/session"
 	"valkey/internal/slot"
-	"valkey/server/engine/gate"
-	"valkey/server/engine/waiting"
+	"valkey/server/engine/change"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -12,13 +11,18 @@ import (
 // Migration is a running MIGRATE. Its keys are locked until it ends, so that no client sees a key on both servers or
 // writes to a key that is about to be deleted. The Migrator transfers the keys. The methods need the engine lock.
 type Migration struct {
-	Address  string // host:port
-	DB       int64  // there
-	Timeout  int64  // ms, of each step on the network
-	Auth     [][]byte
-	Copies   bool // the keys stay here, and may be read meanwhile
+	// Address is the target's host:port.
+	Address string
+	// DB is the database on the target.
+	DB int64
+	// Timeout limits each step on the network, in milliseconds.
+	Timeout int64
+	Auth    [][]byte
+	// Copies is true if the keys stay on this server, and so may be read during the migration.
+	Copies   bool
 	Replaces bool
-	Asking   bool // the target is a node of a cluster that may not own the slot yet
+	// Asking is true if the target is a cluster node, which may not own the slot yet.
+	Asking bool
 
 	Keys [][]byte
 
@@ -28,19 +32,27 @@ type Migration struct {
 
 	server *Parts
 	client *session.Client
-	block  *session.Block // the client's wait; nil if Inside
-	from   int            // the database of Keys
-	next   int            // the index in Keys at which Pack continues
-	huge   *Parcel        // the parcel that Pack is in the middle of, or nil
-	cut    *store.Cut     // fills huge; nil if huge is
-	lost   bool           // Taken could not delete its keys
-	err    error          // the result, if Inside
+	// block is the client's wait. It is nil if Inside is true.
+	block *session.Block
+	// from is the database that holds Keys on this server.
+	from int
+	// next is the index in Keys at which Pack continues.
+	next int
+	// huge is the parcel that Pack is in the middle of, or nil.
+	huge *Parcel
+	// cut fills the payload of huge. It is nil exactly if huge is.
+	cut *store.Cut
+	// lost is true if Taken could not delete its keys, which makes the migration fail.
+	lost bool
+	// err is the result of the migration. It is set only if Inside is true.
+	err error
 }
 
 // Parcel is a key with its value as it leaves.
 type Parcel struct {
-	Key     []byte
-	TTL     int64 // ms; 0 for none
+	Key []byte
+	// TTL is the key's remaining time in milliseconds, or 0 if it has no deadline.
+	TTL     int64
 	Payload rdb.Payload
 }
 
@@ -54,7 +66,9 @@ const (
 
 // Migrate makes the client wait until its keys have gone. m's keys must be the caller's own, not the call's arguments.
 func (c *Call) Migrate(m *Migration) error {
-	m.server, m.client, m.from = c.Server, c.Client, c.Client.DB
+	m.server = c.Server
+	m.client = c.Client
+	m.from = c.Client.DB
 	c.NoEffect() // what was taken there is deleted and recorded by Taken
 	if m.Inside = !c.MayBlock(); m.Inside {
 		c.Server.Migrator.Migrate(m)
@@ -126,8 +140,8 @@ func (m *Migration) Unpack(parcels []Parcel) {
 
 // Paused reports whether Taken has to wait, because the data must not change while writes are paused.
 func (m *Migration) Paused() bool {
-	pauses := m.server.Pauses
-	return !m.Inside && !m.Copies && (pauses.Holds(waiting.Writes) || pauses.HoldsSlot(slot.Of(m.Keys[0])))
+	paused := m.server.Changes.Obstacles(change.Migration).Has(change.Pause)
+	return !m.Inside && !m.Copies && (paused || m.server.Pauses.HoldsSlot(slot.Of(m.Keys[0])))
 }
 
 // Taken deletes keys that have reached the target. A server that has stopped taking writes meanwhile keeps them, and
@@ -135,7 +149,7 @@ func (m *Migration) Paused() bool {
 func (m *Migration) Taken(keys [][]byte) {
 	switch {
 	case m.Copies || len(keys) == 0:
-	case m.server.Gates.Any(gate.Replica | gate.StreamBlocked):
+	case m.server.Changes.Obstacles(change.Migration).Has(^change.Pause): // A transaction outlasts a pause.
 		m.lost = true
 	default:
 		m.server.Keyspace.Delete(m.from, keys)

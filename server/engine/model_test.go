@@ -35,7 +35,7 @@ func TestModel(t *testing.T) {
 			primary.Engine.Effects.SetStream(replicaSink{replica})
 			primary.Engine.History.Activate()
 			replica.Engine.SetGate(gate.Replica, true)
-			replica.Client("primary").Obeyed = true
+			replica.Client("primary").Replays = true
 			m := newModel()
 			r := rand.New(rand.NewPCG(seed, 0))
 			for n := range modelCommands {

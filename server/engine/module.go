@@ -22,6 +22,9 @@ type Module struct {
 	RedisVersion int
 	// Category is the ACL category that each of its commands has.
 	Category command.Category
+	// RedisDangerous names the commands that are in @dangerous only where loadmodule names Redis's library. A
+	// subcommand is written as in an ACL rule.
+	RedisDangerous []string
 	// Commands leave Group and Module out; see Family.
 	Commands []Command
 	// Types are the rows of package kinds that belong to it.
@@ -35,11 +38,52 @@ type Module struct {
 // Family returns the module's commands, completed for the command table.
 func (m *Module) Family() []Command { return m.complete(m.Commands) }
 
+// AsRedis returns the module for a server that loads it by the name of Redis's library.
+func (m *Module) AsRedis() *Module {
+	named := *m
+	named.Commands = m.markDangerous("", m.Commands)
+	return &named
+}
+
+func (m *Module) markDangerous(prefix string, commands []Command) []Command {
+	commands = slices.Clone(commands)
+	for i := range commands {
+		c := &commands[i]
+		c.Sub = m.markDangerous(c.Name+"|", c.Sub)
+		if slices.Contains(m.RedisDangerous, prefix+c.Name) {
+			c.Categories |= command.CategoryDangerous
+		}
+	}
+	return commands
+}
+
+// BesideLibrary returns the module for a server that also loads the outside module which it stands in for. A command
+// on a value of the loaded module is passed on to that module. New values are the built-in module's, which every
+// replica can read.
+func (m *Module) BesideLibrary() *Module {
+	shared := *m
+	shared.Commands = slices.Clone(m.Commands)
+	for i, own := range m.Commands {
+		shared.Commands[i].Flags &^= command.Parallel // A loaded module needs the exclusive lock.
+		shared.Commands[i].Run = func(c *Call) error {
+			if en := c.Peek(c.Key(1)); en.Exists() && en.Type() == store.Opaque {
+				if run := Feature[Libraries](c.Server).SharedHandler(c.Cmd); run != nil {
+					return run(c)
+				}
+			}
+			return own.Run(c)
+		}
+	}
+	return &shared
+}
+
 func (m *Module) complete(commands []Command) []Command {
 	commands = slices.Clone(commands)
 	for i := range commands {
 		c := &commands[i]
-		c.Group, c.Module, c.Sub = command.GroupModule, m.Name, m.complete(c.Sub)
+		c.Group = command.GroupModule
+		c.Module = m.Name
+		c.Sub = m.complete(c.Sub)
 		c.Categories |= m.Category
 	}
 	return commands

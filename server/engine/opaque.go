@@ -5,7 +5,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// SetOpaque stores the value of a library in place of a value of any type or none. at is Unix milliseconds or
+// SetOpaque stores a module's value in place of a value of any type or none. at is Unix milliseconds or
 // store.NoExpire.
 func (w *Write) SetOpaque(v store.OpaqueValue, at int64) {
 	w.Delete()
@@ -13,14 +13,14 @@ func (w *Write) SetOpaque(v store.OpaqueValue, at int64) {
 	w.created()
 }
 
-// ReplaceOpaque exchanges the value of a library for another. The deadline stays, and the old value is the caller's.
+// ReplaceOpaque exchanges a module's value for another. The deadline stays, and the old value is the caller's.
 func (w *Write) ReplaceOpaque(v store.OpaqueValue) (old store.OpaqueValue) {
 	old = w.edit.DB().ReplaceOpaque(w.Entry(), v)
 	w.note()
 	return old
 }
 
-// CopyOfOpaque is CopyOf for the value of a library. It fails, and changes nothing, if the library makes no copy.
+// CopyOfOpaque is CopyOf for a module's value. It fails, and changes nothing, if the module makes no copy.
 func (w *Write) CopyOfOpaque(from KeyName) (err error) {
 	en := w.c.DB.Find(from.Name, from.Hash)
 	v, at := w.c.DB.OpenOpaque(en), en.ExpireAt()
@@ -31,14 +31,14 @@ func (w *Write) CopyOfOpaque(from KeyName) (err error) {
 	return nil
 }
 
-// putOpaque is Put for the value of a library.
+// putOpaque is Put for a module's value.
 func (w *Write) putOpaque(v *rdb.Value, at int64) error {
 	if err := w.edit.DB().Ensure(len(w.key.Name)); err != nil {
 		return err
 	}
 	loaded, err := v.LoadOpaque(w.c.Store, w.place())
 	if err == nil {
-		w.edit.Became(w.edit.DB().Find(w.key.Name, w.key.Hash)) // the library may have used the key
+		w.edit.Became(w.edit.DB().Find(w.key.Name, w.key.Hash)) // the module may have used the key
 		w.SetOpaque(loaded, at)
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/server/engine/audit"
+	"valkey/server/engine/change"
 	"valkey/server/engine/cmdstats"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/gate"
@@ -25,13 +26,17 @@ import (
 // that administer the server reach it as Call.Server. New sets the pointers, and the engine lock guards what they point
 // to. Each part knows only parts that are listed before it.
 type Parts struct {
-	Front   session.Front // clients, users, subscriptions, the clock and the lock
-	Config  *configs.Config
-	Stats   *session.Stats // those of Front
-	Store   *store.Store
-	History *repl.History // the replication stream with its backlog
+	// Front has the clients, the users, the subscriptions, the clock and the lock.
+	Front  session.Front
+	Config *configs.Config
+	// Stats points to Front.Stats.
+	Stats *session.Stats
+	Store *store.Store
+	// History is the replication stream with its backlog.
+	History *repl.History
 	Cmds    *Table
-	Modules []*Module // that are on
+	// Modules are the built-in modules that are on.
+	Modules []*Module
 	Rand    *rand.Rand
 
 	Gates     gate.State
@@ -40,6 +45,7 @@ type Parts struct {
 	Repl      *replicating.State
 	Effects   *effects.Log
 	Pauses    *waiting.Pauses
+	Changes   *change.Gate
 	Waiting   *waiting.Table
 	Watches   *watching.Watches
 	Tracking  *watching.Tracking
@@ -52,42 +58,65 @@ type Parts struct {
 	Evictor   *reclaim.Evictor
 	Compactor *reclaim.Compactor
 
-	// The process around the engine.
+	// The interfaces from Process to Workers lead to the process around the engine.
 	Process  Process
 	Storage  Storage
 	Topology Topology
 	Replicas Replicas
 	Migrator Migrator
 	Debug    Debug
-	Workers  Workers // nil where all work is done under the engine lock
+	// Workers is nil where all work is done under the engine lock.
+	Workers Workers
 
 	Switches Switches
 	// FromRedis says that Redis has written the last snapshot that was loaded, and so may have the commands behind it.
 	FromRedis bool
 
-	audit      *audit.Writes
-	locks      *waiting.KeyLocks
-	sampler    hotkeys.Sampler // under the exclusive lock; a Reader has its own
-	scripts    Scripts         // nil until a script needs to run
-	features   []any           // see Register
-	replicated [2]uint64       // bytes read and sent at the last reset of the statistics
+	audit *audit.Writes
+	locks *waiting.KeyLocks
+	// sampler is used only under the exclusive lock. Each Reader has its own.
+	sampler hotkeys.Sampler
+	// scripts is nil until a script needs to run.
+	scripts Scripts
+	// features holds values of type role[T], each with a different T.
+	features []any
+	// replicated is Replication.ReadBytes and SentBytes as of the last reset of the statistics.
+	replicated [2]uint64
 }
 
 // Switches are the settings that DEBUG changes for tests.
 type Switches struct {
-	SkipChecksums bool // files and payloads are accepted whatever their checksum
-	CronPaused    bool // ticks do no background work
-	FreeScripts   bool // scripts may call every command
-	NoSIMD        bool // HyperLogLogs are merged without vector instructions
-	ListLarge     int  // bytes from which a list element has a separate node; 0 follows the node size. See SetLimits
+	// SkipChecksums accepts files and payloads whatever their checksum.
+	SkipChecksums bool
+	// CronPaused keeps ticks from doing background work.
+	CronPaused bool
+	// FreeScripts lets scripts call the commands that declare NoScript, except those of scripting itself.
+	FreeScripts bool
+	// NoSIMD has HyperLogLogs merged without vector instructions.
+	NoSIMD bool
+	// ListLarge is the size in bytes from which a list element has a separate node. With 0, the node size decides. A
+	// change takes effect with SetLimits.
+	ListLarge int
 }
 
 // open builds the parts on an open Front.
 func (p *Parts) open(o Options) {
-	front, st, gates, observers := &p.Front, o.Store, &p.Gates, &p.Observers
-	p.Config, p.Stats, p.Store, p.Cmds, p.Modules = o.Config, &front.Stats, st, o.Commands, o.Modules
-	p.Process, p.Storage, p.Topology, p.Replicas = o.Process, o.Storage, o.Topology, o.Replicas
-	p.Migrator, p.Debug, p.Workers = o.Migrator, o.Debug, o.Workers
+	front := &p.Front
+	st := o.Store
+	gates := &p.Gates
+	observers := &p.Observers
+	p.Config = o.Config
+	p.Stats = &front.Stats
+	p.Store = st
+	p.Cmds = o.Commands
+	p.Modules = o.Modules
+	p.Process = o.Process
+	p.Storage = o.Storage
+	p.Topology = o.Topology
+	p.Replicas = o.Replicas
+	p.Migrator = o.Migrator
+	p.Debug = o.Debug
+	p.Workers = o.Workers
 	p.History = repl.New(repl.NewID(), o.Config.ReplBacklogSize)
 	p.Rand = rand.New(rand.NewPCG(o.Seed, o.Seed^0x9e3779b97f4a7c15))
 	gates.Open()
@@ -99,6 +128,7 @@ func (p *Parts) open(o Options) {
 		Commands: front.Commands, Store: st, History: p.History, Gates: gates, Observers: observers,
 	})
 	p.Pauses = waiting.NewPauses(&front.Clock, gates)
+	p.Changes = change.New(gates, p.Pauses)
 	p.Waiting = waiting.NewTable(waiting.Options{
 		Front: front, Store: st, Pauses: p.Pauses, Locks: p.locks, Metrics: p.Metrics, Observers: observers, Audit: p.audit,
 	})
@@ -111,28 +141,17 @@ func (p *Parts) open(o Options) {
 		"hotkeys-top-k", "hotkeys-sampling-percentage", "hotkeys-window-seconds")
 	p.Keyspace = keyspace.New(keyspace.Options{
 		Front: front, Store: st, Audit: p.audit, Observers: observers, Effects: p.Effects, Waiting: p.Waiting,
-		Watches: p.Watches, Tracking: p.Tracking, Events: p.Events, HotKeys: p.HotKeys,
+		Watches: p.Watches, Tracking: p.Tracking, Events: p.Events, HotKeys: p.HotKeys, Changes: p.Changes,
 	})
 	headroom := cmp.Or[reclaim.Headroom](o.Headroom, reclaim.Boundless{})
 	p.Memory = reclaim.NewMemory(front, st, p.History, observers, headroom)
 	reclaiming := reclaim.Options{
-		Front: front, Store: st, Gates: gates, Audit: p.audit, Pauses: p.Pauses, Keyspace: p.Keyspace, Effects: p.Effects,
-		Events: p.Events, Metrics: p.Metrics,
+		Front: front, Store: st, Gates: gates, Audit: p.audit, Changes: p.Changes, Keyspace: p.Keyspace,
+		Effects: p.Effects, Events: p.Events, Metrics: p.Metrics,
 	}
 	p.Expirer, p.Evictor = reclaim.NewExpirer(reclaiming), reclaim.NewEvictor(reclaiming, p.Memory)
 	p.Compactor = reclaim.NewCompactor(front, st)
 	observers.Add(observe.Observer{When: gate.Always, Flushed: p.Expirer.Flushed})
-}
-
-// Feature returns the first registered feature that is a T, or the zero T. That is how a feature's commands find its
-// state, of whose type the engine knows nothing.
-func Feature[T any](p *Parts) (found T) {
-	for _, f := range p.features {
-		if found, ok := f.(T); ok {
-			return found
-		}
-	}
-	return found
 }
 
 // NowMs is the time of the current command or batch, in Unix milliseconds.

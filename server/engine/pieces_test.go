@@ -58,7 +58,9 @@ func TestFirstWriteToAGroup(t *testing.T) {
 // firstWrite begins a cut, runs a command, and checks that the cut emits the data from before the command.
 func firstWrite(t *testing.T, s *enginetest.Server, call []string) {
 	t.Helper()
-	want, got, pieces := map[string]string{}, map[string]string{}, map[string]*rdb.Payload{}
+	want := map[string]string{}
+	got := map[string]string{}
+	pieces := map[string]*rdb.Payload{}
 	name := func(db int, e store.Entry) string { return fmt.Sprintf("%d %s", db, e.Key()) }
 	for db := range s.Store.Each {
 		for e := range db.All {

@@ -47,8 +47,10 @@ func (c *Call) waitsByItself() bool {
 // prefaulting is that task.
 type prefaulting struct {
 	store *store.Store
-	loan  *store.Pinned // nil once it is freed
-	left  []byte        // of the loan
+	// loan is nil once the memory has been freed.
+	loan *store.Pinned
+	// left is the part of the loan that has yet to be made resident.
+	left []byte
 }
 
 // Step implements waiting.Task.

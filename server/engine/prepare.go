@@ -10,14 +10,17 @@ import (
 type Prepared struct {
 	Client *session.Client
 	Argv   [][]byte
-	Size   int // bytes on the wire
+	// Size is the length of the request on the wire, in bytes. It is 0 for a command that has waited.
+	Size int
 
 	entry *Entry
-	known bool // false: unknown command or subcommand
+	// known is false for an unknown command or subcommand.
+	known bool
 	hash  uint64
 	keyed bool
 
-	filtered bool // the command has waited, so libraries have seen it before
+	// filtered is true if the command has waited, so that the filters of modules have seen it before.
+	filtered bool
 }
 
 // repeats reports whether a command has the name of one before it that has a key and is no subcommand.
@@ -68,7 +71,7 @@ func (e *Engine) Resolve(batch []Prepared) {
 	}
 }
 
-// outdated reports whether a library may have changed the command since it was resolved. It needs the lock.
+// outdated reports whether a module may have changed the command since it was resolved. It needs the lock.
 func (p *Prepared) outdated() bool { return !p.known || p.entry.Dropped }
 
 // refresh resolves a command again. Its handler hashes the key.

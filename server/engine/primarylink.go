@@ -3,27 +3,40 @@ package engine
 // PrimaryLink is how a replica stands with its primary: the replica's part of ROLE and INFO. Times are Unix
 // milliseconds, 0 for never.
 type PrimaryLink struct {
-	Host  string
-	Port  int64
-	State string // connect, connecting, handshake, sync or connected
-	Up    bool   // the stream is followed
+	Host string
+	Port int64
+	// State is "connect", "connecting", "handshake", "sync" or "connected".
+	State string
+	// Up is true while the replica follows the stream, which is the state "connected".
+	Up bool
 
 	// Came is how many bytes the connection has received, also those that nobody has read yet, and Executed how many of
-	// them have been executed. Equal if that is not known.
+	// them have been executed. They are equal if that is not known.
 	Came, Executed int64
 
-	LastIOMs  int64 // when the primary was last heard of; 0 unless Up
-	DownMs    int64 // since when the link has been down; 0 if it never was up
-	KeepsMs   int64 // for how long its copies are refused, as it lost its data; 0 unless they are
-	HasOffset bool  // Offset is that of a stream that is followed now
+	// LastIOMs is when the primary was last heard from. It is 0 unless Up is true.
+	LastIOMs int64
+	// DownMs is when the link went down. It is 0 if the link has never been up.
+	DownMs int64
+	// KeepsMs is how much longer the replica refuses the copies of a primary that has lost its data. It is a duration, and
+	// 0 unless they are refused.
+	KeepsMs int64
+	// HasOffset is true if Offset belongs to a stream that the replica follows now.
+	HasOffset bool
 	// Offset is up to where the stream was executed, ReadOffset up to where it was received.
 	Offset, ReadOffset int64
 
-	Syncing      bool  // a copy is being received
-	SyncTotal    int64 // bytes of it, 0 if nobody knows
+	// Syncing is true while a copy is being received.
+	Syncing bool
+	// SyncTotal is the size of that copy in bytes, or 0 if it is not known.
+	SyncTotal    int64
 	SyncRead     int64
 	SyncLastIOMs int64
-	LastSyncMs   int64 // how long the latest copy took to be received and loaded; -1 if there was none
+	// LastSyncMs is how long the latest copy took to be received and loaded, or -1 if there was none.
+	LastSyncMs int64
+
+	// Unloadable is what the replica lacked for the latest copy: modules, databases, memory or version. It may be empty.
+	Unloadable string
 
 	// BufferBytes is what was received of the stream while a copy is being received beside it.
 	BufferBytes, BufferPeak int64

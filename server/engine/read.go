@@ -98,7 +98,7 @@ func (c *Call) sample(db *store.DB, k KeyName) {
 	if r != nil {
 		sampler = &r.sampler
 	}
-	if !sampler.Picks(c.Config.HotkeysSamplingPercentage) || c.Obeys() {
+	if !sampler.Picks(c.Config.HotkeysSamplingPercentage) || c.Replayed() {
 		return
 	}
 	access := hotkeys.Access{Name: k.Name, Hash: k.Hash, DB: db.ID()}
@@ -149,9 +149,9 @@ func (c *Call) ScanSlots(first, last int, cursor uint64, emit func(store.Entry))
 func (c *Call) Hidden(en store.Entry) bool { return en.ExpiredAt(c.NowMs()) && !c.SeesExpired() }
 
 // SeesExpired reports whether expired data still exists for this client. It does for the source of an import, and for a
-// replica's primary, which alone decides when a key is deleted, and for a library that reads in the middle of a change.
+// replica's primary, which alone decides when a key is deleted, and for a module that reads in the middle of a change.
 func (c *Call) SeesExpired() bool {
-	return c.Client.Obeyed || c.Config.ImportMode && c.Client.ImportSource || c.Server.Gates.Any(gate.Frozen)
+	return c.Client.Replays || c.Config.ImportMode && c.Client.ImportSource || c.Server.Gates.Any(gate.Frozen)
 }
 
 // expire deletes a hidden key. While expiry is held, reads leave the key in place, but a write must not reuse it.

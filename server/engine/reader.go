@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/invariant"
 	"valkey/server/engine/cmdstats"
+	"valkey/server/engine/gate"
 	"valkey/server/engine/hotkeys"
 	"valkey/store"
 )
@@ -24,15 +25,20 @@ type Reader struct {
 	call     Call
 	prefetch prefetcher
 	sampler  hotkeys.Sampler
-	random   uint64        // state for the counters of LFU
-	version  store.Version // at Enter, under invariants
+	// random is the state of the generator that decides whether an LFU counter grows.
+	random uint64
+	// version is the store's version at Enter. Only builds with the tag invariants set it.
+	version store.Version
 
-	overMaxmemory bool // at Enter
+	// overMaxmemory is true if a command would have had to make room at Enter. It is stale without maxmemory.
+	overMaxmemory bool
 
-	// Of the running read.
-	gaveUp  bool
-	used    []store.Entry    // whose ages it sets if it succeeds
-	sampled []hotkeys.Access // which it counts if it succeeds
+	// gaveUp is true once the running read has found that it needs the exclusive lock.
+	gaveUp bool
+	// used lists the entries whose ages are updated if the running read succeeds.
+	used []store.Entry
+	// sampled lists the accesses that HOTKEYS counts if the running read succeeds.
+	sampled []hotkeys.Access
 	refs    []command.KeyRef
 	keys    []KeyName
 }
@@ -84,12 +90,15 @@ func (r *Reader) Prefetch(batch []Prepared) { r.prefetch.fetch(batch) }
 // Execute runs a command if it can run in parallel. Otherwise it changes nothing and reports false.
 func (r *Reader) Execute(p *Prepared) (done bool) {
 	cl, e := p.Client, r.engine
-	if !p.Parallel() || !cl.Plain() || e.Monitors.Any() {
+	if !p.Parallel() || !cl.Plain() || e.Monitors.Any() || e.Gates.Any(gate.ModuleWatches) {
 		return false
 	}
 	c := &r.call
 	c.Call, c.frame = session.Call{}, frame{}
-	c.Front, c.Client, c.Argv, c.Reply = &r.lane.Front, cl, p.Argv, &cl.W
+	c.Front = &r.lane.Front
+	c.Client = cl
+	c.Argv = p.Argv
+	c.Reply = &cl.W
 	c.take(p)
 	c.mark, c.DB = len(c.Reply.Buf), e.Store.Opened(cl.DB)
 	if c.DB == nil || !r.admit(c) {
@@ -138,7 +147,7 @@ func (r *Reader) admit(c *Call) bool {
 	if rows == 0 {
 		return true
 	}
-	if !c.Cmd.ArityOK(len(c.Argv)) {
+	if !c.Cmd.Takes(c.Argv) {
 		return false
 	}
 	keys := r.keysOf(c)
@@ -167,8 +176,12 @@ func (r *Reader) keysOf(c *Call) []KeyName {
 // attempt runs the handler. If that fails or gives up, its reply and its counts are taken back.
 func (r *Reader) attempt(c *Call) (ok bool) {
 	w, stats := c.Reply, c.Stats
-	space, hits, misses := w.Space, stats.KeyspaceHits, stats.KeyspaceMisses
-	w.Space, r.used, r.gaveUp = (*readerSpace)(r), r.used[:0], false
+	space := w.Space
+	hits := stats.KeyspaceHits
+	misses := stats.KeyspaceMisses
+	w.Space = (*readerSpace)(r)
+	r.used = r.used[:0]
+	r.gaveUp = false
 	defer func() {
 		if r.gaveUp { // any other panic is a crash
 			_ = recover()

@@ -32,9 +32,10 @@ func TestRowsPassParallelReads(t *testing.T) {
 	passing := []string{
 		// No rule for clients.
 		"not in scripts", "not from a primary", "imported slots", "read-only script", "min-replicas in scripts",
+		"not in modules", "read-only call", "change gate",
 		// Nothing against a read.
 		"maxmemory-clients", "tracking table", "disk error", "min-replicas", "read-only replica", "promotion",
-		"system memory", "write window",
+		"system memory", "write window", "restore", "replicated users", "saving module", "end of a failover",
 	}
 	for name, s := range situations {
 		t.Run(name, func(t *testing.T) {

@@ -10,12 +10,12 @@ import (
 
 // NewReplayClient makes the client that applies the append-only file. It is not listed, and never waits.
 func (e *Engine) NewReplayClient() *session.Client {
-	cl := &session.Client{Obeyed: true, DenyBlocking: true, Authenticated: true}
+	cl := &session.Client{Replays: true, DenyBlocking: true, Authenticated: true}
 	cl.CreatedMs, cl.ActiveMs = e.NowMs(), e.NowMs()
 	return cl
 }
 
-func replaysAOF(cl *session.Client) bool { return cl.Obeyed && cl.Link == nil }
+func replaysAOF(cl *session.Client) bool { return cl.Replays && cl.Link == nil }
 
 // Replay runs a prepared command of the append-only file, without statistics or effects. Inside MULTI every command
 // waits for EXEC. The error ends the load. A command that runs and fails is only logged. A slow script may have yielded
@@ -25,7 +25,7 @@ func (e *Engine) Replay(p *Prepared) error {
 	c := e.push(cl, p.Argv)
 	defer e.pop()
 	c.take(p)
-	refusal := e.admitNow(c, FromAOF)
+	refusal := e.admitNow(c, FromAOF).Err
 	if refusal == nil {
 		e.Front.Enter(&c.Call)
 		if !e.replayAdmitted(c) {
@@ -70,8 +70,8 @@ func (e *Engine) callReplayed(c *Call) {
 	if err := c.run(c); err != nil {
 		e.fail(c, err)
 	}
-	if e.Gates.Any(gate.GuestWork) {
-		e.guest.hooks.AfterHandler(c)
+	if e.Gates.Any(gate.ModuleWork) {
+		e.moduleAccess.hooks.AfterHandler(c)
 	}
 	e.Store.KeepPace()
 }

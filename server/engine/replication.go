@@ -8,41 +8,63 @@ import (
 
 // Replication is how replication stands at a moment, as far as only the shell knows.
 type Replication struct {
-	Primary *PrimaryLink  // nil on a primary
-	Strict  *StrictStatus // nil in asynchronous mode
+	// Primary is nil on a primary.
+	Primary *PrimaryLink
+	// Strict is nil in asynchronous mode.
+	Strict *StrictStatus
 
-	Failover     string // no-failover, waiting-for-sync, failover-in-progress
-	WaitingPSync int    // snapshots on a connection of their own whose replica has yet to ask for the stream
-	SentBytes    uint64 // to replicas since the start
-	ReadBytes    uint64 // from primaries since the start
-	Discarded    int64  // bytes of histories that a copy has replaced which lacks them
-	FileOffset   int64  // of the stream, up to which the append-only file holds it for good
+	// Stopping is true while the server waits for a successor before it shuts down.
+	Stopping bool
+	// Failover is "no-failover", "waiting-for-sync" or "failover-in-progress".
+	Failover string
+	// WaitingPSync counts the snapshots on a separate connection whose replica has yet to ask for the stream.
+	WaitingPSync int
+	// SentBytes counts what has been sent to replicas since the server started.
+	SentBytes uint64
+	// ReadBytes counts what has been read from primaries since the server started.
+	ReadBytes uint64
+	// Discarded counts the bytes of this server's history that were lost to full copies which lacked them.
+	Discarded int64
+	// FileOffset is the offset up to which the append-only file durably holds the stream.
+	FileOffset int64
 }
 
 // StrictStatus is how strict mode stands.
 type StrictStatus struct {
-	State, Set, Members string // the server's syncset.State; the number and the addresses of the last set in its data
-	LeaseMs             int64  // what is left of the lease
-	Committed           int64  // up to where every member has the stream
-	Obstacle            string // why a primary does not serve; empty if it does
+	// State is the server's syncset.State. Set is the number of the last set in the server's data, and Members lists that
+	// set's addresses with commas, the primary's first.
+	State, Set, Members string
+	// LeaseMs is how much longer the lease lasts.
+	LeaseMs int64
+	// Committed is the offset up to which every member has the stream.
+	Committed int64
+	// Obstacle says why a primary does not serve. It is empty if the primary serves.
+	Obstacle string
 }
 
 // Sync is what a client asks for with PSYNC or SYNC.
 type Sync struct {
-	Old         bool           // SYNC: no partial copies, no acknowledgements
-	ID          string         // of the history that it has
-	Offset      int64          // where it wants to go on, counted from 1
-	WrongOffset error          // in place of that
-	Failover    bool           // it asks this server to become the primary first
-	Ended       syncset.Number // with Failover: the set that it has ended; zero for none
+	// Old is true for SYNC, which has neither partial copies nor acknowledgements.
+	Old bool
+	// ID names the history that the client has.
+	ID string
+	// Offset is the first byte of the stream that the client wants, counted from 1.
+	Offset int64
+	// WrongOffset is the error for an offset that is not a number, or nil.
+	WrongOffset error
+	// Failover is true if the client asks this server to become the primary first.
+	Failover bool
+	// Ended is the set that the client has ended for its failover. It is zero if there is none.
+	Ended syncset.Number
 }
 
 // FailoverOptions are FAILOVER's words. Without a host any replica will do.
 type FailoverOptions struct {
-	Host      string
-	Port      int
-	Force     bool
-	TimeoutMs int64 // 0 for ever
+	Host  string
+	Port  int
+	Force bool
+	// TimeoutMs is 0 for a failover that waits forever.
+	TimeoutMs int64
 }
 
 // ReplicaAddress is the address of a replica as it announced it, or that of its connection.

@@ -18,7 +18,7 @@ func (s replySpace) Terms() resp.Terms {
 		return resp.Terms{}
 	}
 	c := &s.calls[s.depth-1]
-	if c.Client != s.client || c.Cmd == nil || c.Client.Obeyed || c.Cmd.Group == command.GroupScripting {
+	if c.Client != s.client || c.Cmd == nil || c.Client.Replays || c.Cmd.Group == command.GroupScripting {
 		return resp.Terms{}
 	}
 	return resp.Terms{
@@ -28,7 +28,7 @@ func (s replySpace) Terms() resp.Terms {
 
 // isSent reports whether a client's reply goes to its connection as it is written, and is not taken back.
 func isSent(cl *session.Client) bool {
-	return cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Obeyed
+	return cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Replays
 }
 
 // Part takes the arena's memory if it can, as that is reused at once and then serves the data too.

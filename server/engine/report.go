@@ -9,35 +9,51 @@ import "valkey/server/engine/reclaim"
 // Go runtime, whose garbage is no part of Used.
 type MemoryReport struct {
 	Used, Peak uint64
-	Startup    uint64 // an empty server
-	Clients    uint64 // buffers and bookkeeping of connections
-	Backlog    uint64 // of replication, as far as its size goes
-	Replicas   uint64 // what slow ones keep beyond that
-	Scripts    uint64 // texts of scripts and functions
-	Reserve    uint64 // of the primary's stream, until the copy that it continues is loaded
-	AOF        uint64 // buffers of the append-only file
-	Index      uint64 // hash tables
-	Dataset    uint64 // keys and values
-	Allocated  uint64 // Used, and deleted values that snapshots or replies still read
-	Active     uint64 // Allocated, and the holes in the slabs of the data
-	Held       uint64 // Active, and freed pages that the system does not have back yet
-	Resident   uint64
-	Machine    uint64 // all that the machine has
-	Keys       int
-	Databases  []DatabaseReport // those in use
+	// Startup is what an empty server takes.
+	Startup uint64
+	// Clients is the buffers, the bookkeeping and the TLS layers of connections.
+	Clients uint64
+	// Backlog is the memory of the replication stream. While there are replicas, it is at most repl-backlog-size.
+	Backlog uint64
+	// Replicas is what slow replicas keep of the stream beyond Backlog.
+	Replicas uint64
+	// Scripts is the texts of scripts and functions.
+	Scripts uint64
+	// Reserve is the part of the primary's stream that is buffered until the copy which it continues is loaded.
+	Reserve uint64
+	// AOF is the buffers of the append-only file.
+	AOF uint64
+	// Index is the hash tables of the databases.
+	Index uint64
+	// Dataset is the keys and values, and what features and modules hold as data.
+	Dataset uint64
+	// Allocated is Used plus the deleted values that snapshots or replies still read.
+	Allocated uint64
+	// Active is Allocated plus the holes in the slabs of the data.
+	Active uint64
+	// Held is Active plus the freed pages that the system does not have back yet.
+	Held     uint64
+	Resident uint64
+	// Machine is all the memory that the machine has.
+	Machine uint64
+	Keys    int
+	// Databases lists only the databases that are in use.
+	Databases []DatabaseReport
 }
 
 // DatabaseReport is the overhead of one database in bytes.
 type DatabaseReport struct {
-	Database       int
-	Keys, Volatile int // of the index of all keys, and of those with a deadline
+	Database int
+	// Keys is the size of the index of all keys, and Volatile that of the index of keys with a deadline.
+	Keys, Volatile int
 }
 
 // MemoryReport takes stock. It also brings the peak up to date, which otherwise lags a tick behind.
 func (p *Parts) MemoryReport() MemoryReport {
 	m := p.Store.Memory()
 	r := MemoryReport{
-		Used: p.Memory.Used(), Startup: reclaim.BaseMemory, Clients: uint64(p.Front.ClientMemory()), Index: uint64(m.Index),
+		Used: p.Memory.Used(), Startup: reclaim.BaseMemory, Index: uint64(m.Index),
+		Clients: uint64(p.Front.ClientMemory()) + p.Memory.TLS(),
 		Dataset: uint64(m.Dataset), AOF: uint64(p.Storage.Persistence().AOF.BufferMemory),
 	}
 	r.Resident, r.Machine = p.Process.SystemMemory()

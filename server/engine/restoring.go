@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"iter"
 
+	"valkey/server/engine/reclaim"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -18,21 +19,38 @@ const payloadLong = 16 << 10
 func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	p, kinds := c.Argv[i], c.Store.Kinds()
 	if t, done := c.Deferred().(*restoring); done {
+		if t.err == nil && t.aside != nil && !c.canRecord(p, t.aside.Bytes()) {
+			t.err = store.ErrNoMemory
+		}
 		return t.value, true, cmp.Or(t.err, t.value.Loadable(c.Store))
 	}
 	if len(p) >= payloadLong && rdb.PayloadType(p) != rdb.TypeString && c.MayDefer() {
-		t := &restoring{store: c.Store}
+		t := &restoring{store: c.Store, memory: c.engine.Memory}
 		c.Defer(t)
 		argv := c.Client.Block.Argv // which outlive the batch
 		t.key = KeyName{argv[key], c.Store.Hash(argv[key])}
-		t.next, t.stop = iter.Pull2(rdb.PayloadPieces(argv[i], kinds, c.Server.Switches.SkipChecksums))
+		t.next, t.stop = iter.Pull2(rdb.PayloadPieces(argv[i], kinds, c.Server.Switches.SkipChecksums, t.memory.CanAllocate))
 		return rdb.Value{}, false, nil
 	}
 	if _, sound := rdb.PayloadFooter(p); !sound && !c.Server.Switches.SkipChecksums {
 		return rdb.Value{}, true, rdb.ErrPayloadSum
 	}
-	v, err = c.engine.payloads.Read(p, kinds)
+	var room rdb.Room
+	if len(p) >= payloadLong && !replaysAOF(c.Client) {
+		room = c.engine.Memory.CanAllocate
+	}
+	v, err = c.engine.payloads.Read(p, kinds, room)
+	if room != nil && err == nil && (!c.engine.Memory.CanStore(v.Demand()) || !c.canRecord(p, v.Demand())) {
+		err = store.ErrNoMemory
+	}
 	return v, true, cmp.Or(err, v.Loadable(c.Store))
+}
+
+// canRecord reports whether there is the memory for the effect of a payload whose value takes size bytes. A payload of
+// another server is dumped again for it.
+func (c *Call) canRecord(payload []byte, size int) bool {
+	const copies = 4 // A draft and a payload each take twice their size while they grow.
+	return !c.WantsEffects() || rdb.PayloadVersion(payload).Native() || c.engine.Memory.CanAllocate(copies*size)
 }
 
 // RefuseValue returns the reply to a payload for the key at an argument that holds what this server cannot represent.
@@ -47,13 +65,14 @@ func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
 
 // restoring reads a payload and builds its value where no client sees it, under the key that it will have.
 type restoring struct {
-	store *store.Store
-	key   KeyName
-	next  func() (rdb.Value, error, bool)
-	stop  func()
-	aside *store.Aside
-	value rdb.Value
-	err   error
+	store  *store.Store
+	memory *reclaim.Memory
+	key    KeyName
+	next   func() (rdb.Value, error, bool)
+	stop   func()
+	aside  *store.Aside
+	value  rdb.Value
+	err    error
 }
 
 // Step implements waiting.Task. The reader decides how large a piece is.
@@ -64,6 +83,8 @@ func (t *restoring) Step(int) (more bool) {
 		return false
 	}
 	switch {
+	case !t.memory.CanStore(v.Demand()):
+		t.err = store.ErrNoMemory
 	case len(v.Elements()) > 0 && t.aside == nil:
 		t.aside = t.store.Aside()
 		t.value = rdb.Built(v.Kind(), t.aside.DB(0))

@@ -101,7 +101,7 @@ func (c *Call) Scratch(k store.Kind, fill func(*store.Edit), use func(store.Entr
 
 // Reform lets a value change its form and nothing else. OBJECT ENCODING shows it; nothing follows from it.
 func (w *Write) Reform(change func(*store.Edit)) {
-	ed := w.edit // a copy, lest every door that might come here is allocated
+	ed := w.edit // Without the copy, every write handle that might come here would escape to the heap.
 	ed.Begin()
 	change(&ed)
 	w.edit.Became(ed.End())

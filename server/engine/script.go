@@ -15,12 +15,17 @@ type Scripts interface {
 	Stop() error
 	// Usage is what scripts take, for INFO.
 	Usage() ScriptUsage
+	// Export returns at most so many bytes of the cached scripts, for Import on another server.
+	Export(bytesMax int) [][]byte
+	Import(words [][]byte)
 }
 
 // ScriptUsage says what scripts and functions take, in bytes and in number.
 type ScriptUsage struct {
-	EvalVM, FunctionVM      int // the two states of the language
-	EvalBytes, LibraryBytes int // the texts
+	// EvalVM and FunctionVM are the bytes that the two Lua states take.
+	EvalVM, FunctionVM int
+	// EvalBytes and LibraryBytes are the sizes of the texts of scripts and of function libraries.
+	EvalBytes, LibraryBytes int
 	Scripts                 int
 	Libraries, Functions    int
 }
@@ -45,31 +50,27 @@ func (p *Parts) ScriptUsage() ScriptUsage {
 // Script runs the commands that a script calls, through a client without a connection that has the permissions of the
 // script's caller.
 type Script struct {
-	ReadOnly  bool // it must not write
+	// ReadOnly refuses every command that writes or may replicate.
+	ReadOnly  bool
 	AllowsOOM bool
-	CrossSlot bool          // its keys may lie in several hash slots
-	Wrote     bool          // it has called a write command, so the state of the server refuses no further write
-	ReplyMax  int           // bytes of the reply to a command; a longer reply is an error
-	Muted     effects.Sinks // that get none of its effects
+	// CrossSlot lets the script's keys lie in several hash slots.
+	CrossSlot bool
+	// Wrote is true once the script has called a write command. The state of the server then refuses no further write.
+	Wrote bool
+	// ReplyMax is the longest reply that a command may give the script, in bytes. A longer one is an error.
+	ReplyMax int
+	// Muted is the set of sinks that get none of the effects of the script's commands.
+	Muted effects.Sinks
 
-	// For a Caller.
-	library   bool // a library calls the commands, and not Lua
-	unchecked bool // it may call every command, also on a stale replica
-	dryRun    bool
-
-	call   *Call // of the command that runs the script
-	client session.Client
+	nested
 }
 
 // Begin binds the script to the call that runs it.
 func (s *Script) Begin(c *Call) {
-	of, cl := c.Client, &s.client
-	cl.DenyBlocking, cl.Authenticated, cl.WriteOffset = true, true, of.WriteOffset
-	cl.User, cl.DB, cl.NoTouch, cl.ImportSource, cl.Obeyed = of.User, of.DB, of.NoTouch, of.ImportSource, of.Obeyed
-	if cl.W.Space == nil {
-		cl.W.Space = c.Front.ReplySpace(cl)
-	}
-	s.call, s.Wrote, s.Muted = c, false, 0
+	s.begin(c)
+	s.script = s
+	s.Wrote = false
+	s.Muted = 0
 }
 
 // End drops what the script's commands have left behind.
@@ -78,13 +79,10 @@ func (s *Script) End() {
 		e.Disconnect(&s.client)
 		s.client = session.Client{}
 	}
-	if cap(s.client.W.Buf) > scriptReplyKept {
+	if cap(s.client.W.Buf) > nestedReplyKept {
 		s.client.W.Buf = nil
 	}
 }
-
-// scriptReplyKept is the largest buffer that is kept for the replies to the next script's commands.
-const scriptReplyKept = 64 << 10
 
 // Caller is the client that runs the script.
 func (s *Script) Caller() *session.Client { return s.call.Caller() }
@@ -95,51 +93,30 @@ func (s *Script) DB() int { return s.client.DB }
 // Do runs a command and returns its reply, which is valid until the next call. A refusal is counted, and returned as an
 // error.
 func (s *Script) Do(argv [][]byte, proto int) ([]byte, error) {
-	e, w := s.call.engine, &s.client.W
-	w.Buf, w.Proto = w.Buf[:0], proto
-	if e.Gates.Any(gate.GuestWatches) && !s.library { // a library has filtered its command before its own checks
-		argv = e.guest.hooks.Filter(&s.client, argv)
+	e := s.call.engine
+	if e.Gates.Any(gate.ModuleWatches) {
+		argv = e.moduleAccess.hooks.Filter(&s.client, argv)
 	}
-	c := e.push(&s.client, argv)
+	c := s.push(argv, proto, s.Muted)
 	defer e.pop()
-	c.bind(e.Cmds.Lookup(argv))
-	c.StartNs, c.script, c.muted = e.Front.LastNs, s, s.Muted|s.call.muted
-	if err := e.admitNow(c, FromScript); err != nil {
-		if s.unchecked {
-			return nil, err
-		}
-		e.Stats.CountError(err.Error())
-		if c.Cmd != nil {
-			e.Metrics.CountRejected(c.Cmd)
-		}
+	if err := e.admitNow(c, FromScript).Err; err != nil {
+		c.countRefusal(err)
 		return nil, err
 	}
-	if s.dryRun {
-		return nil, nil
-	}
 	s.Wrote = s.Wrote || c.flags.Has(command.Write)
-	if s.client.Obeyed && e.Gates.Any(gate.Loading) {
-		e.callReplayed(c)
-	} else {
-		e.call(c)
-	}
-	if s.overflows() {
-		w.Buf = nil
-		return nil, ErrScriptMemory
-	}
-	return w.Buf, nil
+	return s.run(c)
 }
 
-func (s *Script) overflows() bool { return len(s.client.W.Buf) > s.ReplyMax }
-
-// inScript reports whether a script has called the command.
-func (c *Call) inScript() bool { return c.script != nil }
-
-// inLua reports whether that script is not a library's Caller.
-func (c *Call) inLua() bool { return c.script != nil && !c.script.library }
+// inLua reports whether a script has called the command.
+func (c *Call) inLua() bool { return c.Script() != nil }
 
 // Script returns the script that has called the command, or nil.
-func (c *Call) Script() *Script { return c.script }
+func (c *Call) Script() *Script {
+	if c.nested == nil {
+		return nil
+	}
+	return c.nested.script
+}
 
 // ShowMonitors shows the command to the clients in MONITOR mode now, ahead of the commands that it runs.
 func (c *Call) ShowMonitors() {

@@ -14,7 +14,7 @@ import (
 	"valkey/server/engine/gate"
 )
 
-// A replay client (session.Client.Obeyed) applies the primary's stream or the append-only file. Refusing one of its
+// A replay client (session.Client.Replays) applies the primary's stream or the append-only file. Refusing one of its
 // commands, or closing it for its size, would make this server diverge silently. So the limits for clients do not
 // apply to it:
 //
@@ -23,11 +23,11 @@ import (
 //   - it counts neither for maxmemory-clients nor for timeout;
 //   - its transactions may exceed client-query-buffer-limit, and its values proto-max-bulk-len.
 //
-// Only a lack of memory closes it: see Call.Starved. TestObeyedIsNeverRefused tries each of these.
+// Only a lack of memory closes it: see Call.Starved. TestReplayIsNeverRefused tries each of these.
 
 // StringMax is how long a string may become: proto-max-bulk-len, or for a replay client what the machine can hold.
 func (c *Call) StringMax() int {
-	if c.Client.Obeyed {
+	if c.Client.Replays {
 		return c.engine.stringMax
 	}
 	return int(c.Config.ProtoMaxBulkLen)
@@ -81,7 +81,7 @@ func (e *Engine) reportUnexpected(c *Call, text string) {
 	cl := c.Client
 	from, to := "replica", "primary"
 	switch {
-	case !cl.Obeyed:
+	case !cl.Replays:
 		from, to = "primary", "replica"
 	case cl.Link == nil:
 		from, to = "server", "AOF-loading-client"
@@ -91,7 +91,7 @@ func (e *Engine) reportUnexpected(c *Call, text string) {
 	e.Front.Host.Log(session.LogWarning, fmt.Sprintf("== CRITICAL == This %s is sending an error to its %s: '%.4096s' "+
 		"(command: %s)", from, to, text, name))
 	e.Stats.UnexpectedErrors++
-	if !cl.Obeyed {
+	if !cl.Replays {
 		return
 	}
 	e.noteMissed(c, text)
@@ -110,10 +110,17 @@ func (e *Engine) noteMissed(c *Call, reply string) {
 		return
 	}
 	e.History.Miss(string(bytes.Map(nameLetter, c.Argv[0][:min(len(c.Argv[0]), missedNameMax)])))
+	if e.Config.MinSyncReplicas > 0 && e.History.Halted() {
+		c.Client.CloseASAP = true
+		e.Front.Host.Log(session.LogWarning, "This replica could not run a command of its primary. It stops before that "+
+			"command, and keeps its data until a full synchronization succeeds")
+		return
+	}
+	e.History.Void()
 	if e.History.Missed().Commands == 1 {
 		e.Front.Host.Log(session.LogWarning, "This replica could not run a command of its primary, so their data may "+
 			"differ. It reports master_link_status:down and slave_priority:0 until its next full synchronization. It "+
-			"takes one by itself in strict mode or if it knows the command. Otherwise remove the cause on the primary, "+
+			"takes one by itself if it knows the command and the database. Otherwise remove the cause on the primary, "+
 			"then send REPLICAOF NO ONE and REPLICAOF again")
 	}
 }
@@ -143,7 +150,7 @@ func (e *Engine) closeIfReplied(cl *session.Client, mark int) {
 
 // IsSentinelHello reports whether a call is a sentinel's announcement. It adds to the stream, but is no user's write.
 func IsSentinelHello(c *Call) bool {
-	return c.Cmd.Is("publish") && len(c.Argv) > 1 && string(c.Argv[1]) == "__sentinel__:hello"
+	return c.Cmd.Is("publish") && len(c.Argv) > 1 && string(c.Argv[1]) == session.HelloChannel
 }
 
 const (
@@ -156,8 +163,10 @@ const (
 
 // promotion is a REPLICAOF NO ONE that waits for the stream.
 type promotion struct {
-	untilNs int64 // monotonic; 0 if no command waits
-	sent    int64 // the most that the primary can have sent when the command arrived, counted like PrimaryLink.Came
+	// untilNs is the monotonic time at which the command stops waiting. It is 0 if no command waits.
+	untilNs int64
+	// sent is the most that the primary can have sent when the command arrived, counted like PrimaryLink.Came.
+	sent int64
 }
 
 // awaitStream delays REPLICAOF NO ONE until the replica has executed what its primary had sent when the command
@@ -169,7 +178,9 @@ func awaitStream(c *Call) Verdict {
 	if !promotes || e.Gates.Any(gate.Paused) {
 		return Proceed()
 	}
-	p, w, now := e.Topology.Replication().Primary, &e.promotion, e.Front.Monotonic()
+	p := e.Topology.Replication().Primary
+	w := &e.promotion
+	now := e.Front.Monotonic()
 	if p == nil {
 		return Proceed()
 	}

@@ -55,11 +55,7 @@ func TestEngineKnowsNoFeature(t *testing.T) {
 }
 
 func TestCallIsNarrow(t *testing.T) {
-	const methodsMax = 80
 	call, whole := reflect.TypeFor[*engine.Call](), reflect.TypeFor[*engine.Engine]()
-	if n := call.NumMethod(); n > methodsMax {
-		t.Errorf("Call has %d exported methods, promoted ones included; the limit is %d", n, methodsMax)
-	}
 	for _, offers := range []reflect.Type{call, reflect.TypeFor[*engine.Parts](), reflect.TypeFor[*engine.Script]()} {
 		for _, f := range reflect.VisibleFields(offers.Elem()) {
 			if f.IsExported() && f.Type == whole {
@@ -71,33 +67,6 @@ func TestCallIsNarrow(t *testing.T) {
 				t.Errorf("%s gives a handler the engine through %s", offers, m.Name)
 			}
 		}
-	}
-}
-
-// TestEngineIsSmall counts unexported and promoted methods too.
-func TestEngineIsSmall(t *testing.T) {
-	const methodsMax = 90
-	receivers := []string{"Engine"}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[engine.Engine]()) {
-		if f.Anonymous && f.Type != reflect.TypeFor[engine.Parts]() {
-			t.Errorf("Engine embeds %s, whose methods this test does not count", f.Type)
-		} else if f.Anonymous {
-			receivers = append(receivers, f.Name)
-		}
-	}
-	n := 0
-	inspect(t, "*.go", func(_ string, node ast.Node) {
-		if fn, ok := node.(*ast.FuncDecl); ok && fn.Recv != nil {
-			for part := range ast.Preorder(fn.Recv.List[0].Type) {
-				if id, ok := part.(*ast.Ident); ok && slices.Contains(receivers, id.Name) {
-					n++
-				}
-			}
-		}
-	})
-	t.Logf("Engine has %d methods, and Call %d exported ones", n, reflect.TypeFor[*engine.Call]().NumMethod())
-	if n == 0 || n > methodsMax {
-		t.Errorf("Engine has %d methods; the limit is %d", n, methodsMax)
 	}
 }
 

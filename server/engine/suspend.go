@@ -14,19 +14,27 @@ import (
 // suspendedCall is a command that may yield: a slow script. It runs on a coroutine, whose stack stays in place while
 // the loop serves other clients. There is at most one, because no command that may yield is admitted meanwhile.
 type suspendedCall struct {
-	next    func() (struct{}, bool) // continues the coroutine; nil until the first such command
-	yield   func(struct{}) bool
-	running bool  // the coroutine has the processor
-	call    *Call // nil unless the coroutine is in the middle of a command
+	// next continues the coroutine. It is nil until the first command that may yield.
+	next  func() (struct{}, bool)
+	yield func(struct{}) bool
+	// running is true while the coroutine executes, and so false while its command is suspended.
+	running bool
+	// call is nil unless the coroutine is in the middle of a command.
+	call *Call
 
-	busy  error         // the reply to other clients
-	block session.Block // the client's Block while the command is suspended and not listening
-	saved callState     // the command's state while others run, and theirs while it does
+	// busy is the reply that other clients get while the command is suspended.
+	busy error
+	// block is what the client's Block points to while the command is suspended and not listening.
+	block session.Block
+	// saved holds the command's state while other clients run, and their state while the command runs.
+	saved callState
 
-	// The exchange of Converse.
-	output    []byte   // not yet given to the client
-	listening bool     // the command waits for its client's next request
-	input     [][]byte // that request
+	// output is the reply of Converse that has yet to be given to the client.
+	output []byte
+	// listening is true while Converse waits for the client's next request.
+	listening bool
+	// input is the request that Converse returns. It is nil until one has arrived.
+	input [][]byte
 }
 
 // callState is the part of the engine that belongs to the running command.
@@ -84,7 +92,9 @@ func (e *Engine) Yield(busy error) {
 // request, which it returns instead of executing. nil means that the client has left, or StopListening was called.
 func (c *Call) Converse(reply []byte, listen bool, busy error) [][]byte {
 	s := &c.engine.suspended
-	s.output, s.listening, s.input = reply, listen, nil
+	s.output = reply
+	s.listening = listen
+	s.input = nil
 	c.Yield(busy)
 	return s.input
 }

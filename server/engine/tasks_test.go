@@ -180,7 +180,7 @@ func TestTaskOfStream(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillHash(s, "c1", "h", "v")
 	primary := s.Client("primary")
-	primary.Obeyed, primary.Link = true, &fakeLink{}
+	primary.Replays, primary.Link = true, &fakeLink{}
 	restore(s, "primary", "restored", payloadOf(s, "h"))
 	slices := 0
 	for s.Advance(0); s.Engine.StepStream(); slices++ {

@@ -180,7 +180,9 @@ func TestCachesAreNeverStale(t *testing.T) {
 	hits := 0
 	for step := range cacheSteps {
 		i := m.rng.IntN(len(m.all))
-		c, a, b := m.all[i], fmt.Sprint("k", m.rng.IntN(6)), fmt.Sprint("l", m.rng.IntN(6))
+		c := m.all[i]
+		a := fmt.Sprint("k", m.rng.IntN(6))
+		b := fmt.Sprint("l", m.rng.IntN(6))
 		switch n := m.rng.IntN(100); {
 		case n < 60:
 			m.read(c, a, b)

@@ -35,7 +35,7 @@ func (c *Call) hasConditions() bool { return len(c.Argv) > 1 && c.runsQueue() }
 func (e *Engine) queue(c *Call) {
 	cl, tx := c.Client, c.Client.Multi
 	if !tx.Dirty && !cl.DirtyCAS {
-		argv, n, release := waiting.KeepArgv(&c.Call, !cl.Obeyed) // a primary's stream keeps a request only while it waits
+		argv, n, release := waiting.KeepArgv(&c.Call, !cl.Replays) // a primary's stream keeps a request only while it waits
 		tx.Queue = append(tx.Queue, session.Queued{Argv: argv})
 		if release != nil {
 			tx.Releases = append(tx.Releases, release)
@@ -45,7 +45,7 @@ func (e *Engine) queue(c *Call) {
 		if db, ok := selected(c); ok {
 			tx.DB = db
 		}
-		if int64(cl.QueuedBytes) > e.Config.ClientQueryBufferLimit && !cl.Obeyed {
+		if int64(cl.QueuedBytes) > e.Config.ClientQueryBufferLimit && !cl.Replays {
 			e.Front.CloseForQuery(cl)
 			return
 		}
@@ -121,8 +121,11 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 			cl.Kill()
 		}
 		e.Front.OutputGrew(cl)
-		if cl.CloseASAP || cl.Obeyed {
+		if cl.CloseASAP || cl.Replays {
 			c.Reply.Cut(mark) // the reply has no reader
+		}
+		if cl.Replays && cl.CloseASAP { // after a failed SELECT, the rest would overwrite the keys of another database
+			break
 		}
 	}
 	cl.DenyBlocking = false
@@ -137,11 +140,11 @@ func (e *Engine) execQueued(cl *session.Client, argv [][]byte) {
 	defer e.pop()
 	c.bind(e.Cmds.Lookup(argv))
 	c.StartNs, c.inExec = e.Front.LastNs, true
-	if !c.known || c.flags.Has(command.OfModule) && !c.Cmd.ArityOK(len(argv)) { // the transaction has unloaded a library
+	if !c.known || c.flags.Has(command.OfModule) && !c.Cmd.ArityOK(len(argv)) { // the transaction has unloaded a module
 		e.fail(c, session.ErrUnknown(argv))
 		return
 	}
-	if err := e.admitNow(c, FromExec); err != nil {
+	if err := e.admitNow(c, FromExec).Err; err != nil {
 		e.fail(c, err)
 		return
 	}

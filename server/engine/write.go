@@ -10,11 +10,11 @@ import (
 	"valkey/store/rdb"
 )
 
-// Write is the door for changing a key, and the only one. A handler opens it (Call.Write and its kin), which looks the
-// key up, deletes an expired one for good and checks the type; it changes the value through the methods, which mind
+// Write is a write handle, the only way to change a key. A handler opens it (Call.Write and its variants), which looks
+// the key up, deletes an expired one for good and checks the type; it changes the value through the methods, which mind
 // running cuts and the accounting of memory; and it ends the change with Done, which does all that must follow:
 // transactions that watch the key, clients that wait for it, the count of changes, the event, and that the command is
-// replicated and logged. A door that nothing was changed through needs no end.
+// replicated and logged. A handle that has changed nothing needs no end.
 //
 // Builds with the tag invariants panic at a change without its end, an end without a change, a change by a read-only
 // command, and one of a key that the command does not declare for writing.
@@ -23,18 +23,21 @@ type Write struct {
 	key  KeyName
 	edit store.Edit
 
-	editing bool // the edit has begun
-	emptied bool // and has taken the last element, and the key with it
-	wrote   bool // under invariants: a change that wants its end
+	// editing is true from Edit until the edit ends.
+	editing bool
+	// emptied is true if an edit has removed the last element, and the key with it.
+	emptied bool
+	// wrote is true while a change awaits its end. Only builds with the tag invariants set it.
+	wrote bool
 }
 
-// Write opens the door to a key that must hold a value of a type or nothing.
+// Write opens a write handle on a key that must hold a value of a type or nothing.
 func (c *Call) Write(k KeyName, t store.Type) (w Write, err error) {
 	err = w.open(c, c.DB, k, t)
 	return w, err
 }
 
-// WriteAny opens the door to a key that may hold anything.
+// WriteAny opens a write handle on a key that may hold anything.
 func (c *Call) WriteAny(k KeyName) (w Write) {
 	_ = w.open(c, c.DB, k, anyType)
 	return w
@@ -62,8 +65,8 @@ func (c *Call) WriteAsIs(k KeyName) Write {
 // anyType is no type.
 const anyType store.Type = 255
 
-// open is apart from the functions that return a door, so that they are inlined and the door is made where the handler
-// keeps it: copying it through two results costs more than looking the key up.
+// open is separate from the functions that return a handle, so that they are inlined and the handle is made where the
+// handler keeps it: copying it through two results costs more than looking the key up.
 func (w *Write) open(c *Call, db *store.DB, k KeyName, t store.Type) error {
 	w.c, w.key = c, k
 	if c.Config.HotkeysTopK != 0 {
@@ -163,8 +166,8 @@ func (w *Write) deleteAs(why observe.Departure) bool {
 	return true
 }
 
-// MoveTo takes the value, with its deadline, to another door, in place of what is there. The two are one change: one
-// door ends with Done, the other with Also.
+// MoveTo takes the value, with its deadline, to another handle, in place of what is there. The two are one change: one
+// handle ends with Done, the other with Also.
 func (w *Write) MoveTo(to *Write) {
 	to.Delete()
 	w.leaving(observe.Deleted)
@@ -250,7 +253,7 @@ func (w *Write) Noted(changes int64) {
 	w.finish(changes)
 }
 
-// Also ends the part of a change that another door's Done counts, such as the other name of RENAME.
+// Also ends the part of a change that another handle's Done counts, such as the other name of RENAME.
 func (w *Write) Also(class configs.NotifyFlags, event string) { w.end(0, class, event) }
 
 func (w *Write) end(changes int64, class configs.NotifyFlags, event string) {

@@ -202,7 +202,9 @@ func (t *attempt) connect() error {
 		return errConnecting
 	}
 	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() }) // ends what the sender waits for
-	t.c.conn, t.c.in, t.c.db = conn, bufio.NewReaderSize(conn, courierLine), -1
+	t.c.conn = conn
+	t.c.in = bufio.NewReaderSize(conn, courierLine)
+	t.c.db = -1
 	return nil
 }
 

@@ -135,8 +135,15 @@ func (s *State) enter(f *Function, at, n, want int) {
 	}
 	s.depth++
 	r := &s.frames[s.depth]
-	r.fn, r.pc, r.held, r.tails, r.shown = f, 0, 0, 0, 0
-	r.base, r.results, r.want, r.extra = int32(base), int32(at), int32(want), int32(extra)
+	r.fn = f
+	r.pc = 0
+	r.held = 0
+	r.tails = 0
+	r.shown = 0
+	r.base = int32(base)
+	r.results = int32(at)
+	r.want = int32(want)
+	r.extra = int32(extra)
 }
 
 // spread copies the named parameters above the arguments of a function with ..., and gives the number of the others.
@@ -171,8 +178,14 @@ func (s *State) callGo(f *Function, at, n, want int) progress {
 	}
 	s.depth++
 	fr := &s.frames[s.depth]
-	fr.fn, fr.held, fr.tails, fr.want = f, 0, 0, int32(want) // all that is ever read of it
-	s.base, s.args, s.top = at+1, n, at+1+n
+	// No other field of a Go function's frame is ever read.
+	fr.fn = f
+	fr.held = 0
+	fr.tails = 0
+	fr.want = int32(want)
+	s.base = at + 1
+	s.args = n
+	s.top = at + 1 + n
 	if s.top > s.room {
 		s.extend(s.top)
 	}
@@ -289,7 +302,10 @@ func (s *State) Try(f Value, args ...Value) ([]Value, *Error) {
 // try calls what stands in slot at and catches its error. Before anything is unwound, the error goes through handler,
 // if there is one.
 func (s *State) try(at, n int, handler Value) (err *Error) {
-	depth, base, args, nested := s.depth, s.base, s.args, s.machine.nested
+	depth := s.depth
+	base := s.base
+	args := s.args
+	nested := s.machine.nested
 	defer func() {
 		if e := recovered(recover()); e != nil {
 			err = e
@@ -300,7 +316,11 @@ func (s *State) try(at, n int, handler Value) (err *Error) {
 		if !handler.IsNil() && err.Cause == nil {
 			s.handle(handler, err)
 		}
-		s.depth, s.base, s.args, s.machine.nested, s.top = depth, base, args, nested, at
+		s.depth = depth
+		s.base = base
+		s.args = args
+		s.machine.nested = nested
+		s.top = at
 		s.closeUpvalues(at)
 		if err.Cause != nil {
 			panic(err) // nothing in a script catches the host's own end of it
@@ -326,7 +346,10 @@ func (s *State) Run(f *Function, args ...Value) (results []Value, err error) {
 		if e := recovered(recover()); e != nil {
 			s.closeUpvalues(0)
 			results, err = nil, e
-			s.depth, s.base, s.args, s.machine.nested = 0, 0, 0, 0
+			s.depth = 0
+			s.base = 0
+			s.args = 0
+			s.machine.nested = 0
 			s.finish(0)
 		}
 	}()

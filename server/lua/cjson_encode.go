@@ -197,7 +197,10 @@ var jsonEscapes = func() (t [256]byte) {
 	for i, c := range []byte("\b\t\n\f\r") {
 		t[c] = "btnfr"[i]
 	}
-	t[0x7f], t['"'], t['\\'], t['/'] = 'u', '"', '\\', '/'
+	t[0x7f] = 'u'
+	t['"'] = '"'
+	t['\\'] = '\\'
+	t['/'] = '/'
 	return t
 }()
 

@@ -31,7 +31,10 @@ func (h *heap) collect() {
 	for _, t := range c.loose {
 		c.sweep(t)
 	}
-	h.used, h.live, h.work, h.runs = c.bytes, c.bytes, c.work, 0
+	h.used = c.bytes
+	h.live = c.bytes
+	h.work = c.work
+	h.runs = 0
 	h.checkAt = min(h.checkAt, h.used+checkBytes)
 	h.main.machine.steps -= c.work / valuesPerStep
 }

@@ -132,9 +132,14 @@ func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 	}
 	nested, before := m.nested, s.routine.status
 	m.nested++
-	s.routine.status, co.routine.status, co.routine.level, s.heap.running = normal, running, m.nested, co
+	s.routine.status = normal
+	co.routine.status = running
+	co.routine.level = m.nested
+	s.heap.running = co
 	defer func() {
-		m.nested, s.routine.status, s.heap.running = nested, before, s
+		m.nested = nested
+		s.routine.status = before
+		s.heap.running = s
 		if e := recovered(recover()); e != nil {
 			err = e
 		}

@@ -240,7 +240,9 @@ reload:
 			}
 
 		case opCall, opTailCall:
-			at, n, want := int(f.base)+int(a), i.b()-1, i.c()-1
+			at := int(f.base) + int(a)
+			n := i.b() - 1
+			want := i.c() - 1
 			g := r[a].Function()
 			if g != nil && g.unary != nil && n == 1 && want == 1 && r[a+1].IsNumber() {
 				r[a] = Number(g.unary(r[a+1].n))
@@ -385,7 +387,9 @@ func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
 	default:
 		return false
 	}
-	r[a+2], r[a+3], r[a+4] = key, key, v
+	r[a+2] = key
+	r[a+3] = key
+	r[a+4] = v
 	if n > 2 {
 		clear(r[a+5:][:n-2])
 	}
@@ -442,7 +446,9 @@ func (s *State) replace(at, n int) bool {
 	}
 	f := &s.frames[s.depth]
 	s.closeUpvalues(int(f.base))
-	to, want, tails := int(f.results), int(f.want), f.tails
+	to := int(f.results)
+	want := int(f.want)
+	tails := f.tails
 	copy(s.stack[to:], s.stack[at:at+n+1])
 	s.depth--
 	s.enter((*Function)(v.p), to, n, want)

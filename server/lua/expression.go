@@ -488,7 +488,8 @@ func (f *function) compare(op opcode, holds bool, a, b *expression) {
 	f.releaseExpression(b)
 	f.releaseExpression(a)
 	if !holds && op != opEqual { // a > b is b < a
-		left, right, holds = right, left, true
+		left, right = right, left
+		holds = true
 	}
 	a.kind, a.info = exJump, f.test(op, truth(holds), left, right)
 }

@@ -47,9 +47,6 @@ func (f *Function) Value() Value { return Value{p: unsafe.Pointer(f)} }
 // Environment is the table in which a function looks its globals up.
 func (f *Function) Environment() *Table { return f.env }
 
-// SetEnvironment gives the function another table of globals. Functions that it made before keep theirs.
-func (f *Function) SetEnvironment(t *Table) { f.env = t }
-
 // Native tells Go functions from those of Lua.
 func (f *Function) Native() bool { return f.proto == nil }
 

@@ -76,7 +76,9 @@ func scanNumber(t string) (f float64, n int) {
 }
 
 func scanMagnitude(t string) (f float64, n int) {
-	digits, behindPoint, value := 0, 0, uint64(0)
+	digits := 0
+	behindPoint := 0
+	value := uint64(0)
 	point := false
 	for ; n < len(t); n++ {
 		if d := t[n] - '0'; d <= 9 {

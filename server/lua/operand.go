@@ -197,7 +197,9 @@ func (p *parser) parameters() {
 		case tokDots:
 			p.next()
 			p.declare(p.heap.name("arg"))
-			f.proto.varargs, f.proto.argTable, more = true, true, false
+			f.proto.varargs = true
+			f.proto.argTable = true
+			more = false
 		default:
 			p.failHere("<name> or '...' expected")
 		}

@@ -33,7 +33,9 @@ func (s *State) compile(name *str, source string, debug bool) *prototype {
 	if p == nil || len(source) > sourceBytesKept {
 		p = &parser{}
 	}
-	p.debug, p.shown, p.depth = debug, shownChunk(name.text(), chunkBytes), s.machine.nested
+	p.debug = debug
+	p.shown = shownChunk(name.text(), chunkBytes)
+	p.depth = s.machine.nested
 	p.lexer = lexer{heap: s.heap, source: source, chunk: name.text(), line: 1, lastLine: 1, buffer: p.buffer[:0]}
 	p.state, p.name = s, name
 	p.open(0)
@@ -43,7 +45,10 @@ func (s *State) compile(name *str, source string, debug bool) *prototype {
 	p.check(tokEOF)
 	proto := p.close()
 	if len(source) <= sourceBytesKept {
-		p.lexer, p.state, p.name, p.shown = lexer{buffer: p.buffer}, nil, nil, ""
+		p.lexer = lexer{buffer: p.buffer}
+		p.state = nil
+		p.name = nil
+		p.shown = ""
 		s.machine.parser = p
 	}
 	return proto
@@ -57,8 +62,13 @@ func (p *parser) open(line int) {
 	} else {
 		p.spare = f.outer
 	}
-	f.outer, f.target, f.pending = p.f, none, none
-	f.proto.chunk, f.proto.source, f.proto.line, f.proto.registers = p.shown, p.name, line, 2
+	f.outer = p.f
+	f.target = none
+	f.pending = none
+	f.proto.chunk = p.shown
+	f.proto.source = p.name
+	f.proto.line = line
+	f.proto.registers = 2
 	p.f = f
 }
 
@@ -68,7 +78,9 @@ func (p *parser) close() *prototype {
 	p.endLocals(0)
 	f.emit(encode(opReturn, 0, 1, 0))
 	done := *was
-	done.code, done.lines, done.constants = slices.Clone(was.code), slices.Clone(was.lines), slices.Clone(was.constants)
+	done.code = slices.Clone(was.code)
+	done.lines = slices.Clone(was.lines)
+	done.constants = slices.Clone(was.constants)
 	done.locals, done.upvalues = slices.Clone(was.locals), slices.Clone(was.upvalues)
 	p.charge(done.size())
 	p.f = f.outer

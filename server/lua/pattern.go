@@ -24,7 +24,9 @@ const (
 
 // init readies a matcher for a pattern. What quantifiers and captures there are bounds how deep match can call itself.
 func (m *matcher) init(s *State, src, pat string) {
-	m.state, m.src, m.pat = s, src, cString(pat)
+	m.state = s
+	m.src = src
+	m.pat = cString(pat)
 	if len(m.pat) <= patternDepthMax {
 		return
 	}

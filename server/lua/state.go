@@ -127,7 +127,9 @@ func (s *State) SetHook(n int, f func() error) {
 	if n == 0 {
 		n = hookEvery
 	}
-	m.hookEvery, m.steps, m.hook = n, n, f
+	m.hookEvery = n
+	m.steps = n
+	m.hook = f
 }
 
 // Spend counts steps of work that a Go function does by itself: a loop that a script can make long.

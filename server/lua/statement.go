@@ -391,7 +391,9 @@ func (p *parser) assignment(t *target, n int) {
 
 // keepApart copies a local that an earlier target uses as its table or key and that this assignment changes.
 func (p *parser) keepApart(t *target, local *expression) {
-	f, extra, clash := p.f, p.f.free, false
+	f := p.f
+	extra := p.f.free
+	clash := false
 	for ; t != nil; t = t.before {
 		if t.e.kind != exIndexed {
 			continue

@@ -225,7 +225,9 @@ func stringReplace(s *State) int {
 	}
 	var m matcher
 	m.init(s, src, pat)
-	b, copied, n := s.Scratch(), 0, 0
+	b := s.Scratch()
+	copied := 0
+	n := 0
 	for at := 0; n < limit && at <= len(src); {
 		start, end := m.search(at, anchored)
 		if end < 0 {

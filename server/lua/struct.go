@@ -174,7 +174,9 @@ func signed(u uint64, size int) int {
 }
 
 func structUnpack(s *State) int {
-	l, data, at := newLayout(s), s.ArgString(2), s.OptInteger(3, 1)
+	l := newLayout(s)
+	data := s.ArgString(2)
+	at := s.OptInteger(3, 1)
 	if at == 0 {
 		s.ArgError(3, "offset must be 1 or greater")
 	}

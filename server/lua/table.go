@@ -51,7 +51,10 @@ func (t *Table) SetReadOnly(on bool) {
 // Renew makes the table one that NewTable would give, in the memory that it has. Nobody may need what it was.
 func (t *Table) Renew(array int) {
 	t.object = object{kind: KindTable, hash: t.heap.id()}
-	t.absent, t.free, t.meta, t.nodes = 0, 0, nil, nil
+	t.absent = 0
+	t.free = 0
+	t.meta = nil
+	t.nodes = nil
 	if cap(t.array) > renewedSlotsMax {
 		t.array = nil
 	}

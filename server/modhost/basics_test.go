@@ -262,7 +262,9 @@ func TestResultsOfCommands(t *testing.T) {
 }
 
 func TestBadLibrariesChangeNothing(t *testing.T) {
-	s, dir, good := start(t, ""), t.TempDir(), library(t, "basics")
+	s := start(t, "")
+	dir := t.TempDir()
+	good := library(t, "basics")
 	image, err := os.ReadFile(good)
 	if err != nil {
 		t.Fatal(err)

@@ -19,19 +19,27 @@ import (
 type BlockedClient struct {
 	handle
 	module *Module
-	// These stay as they are, so threads read them.
+	// The fields from clientID to replies are set when the command blocks, so threads read them without the lock.
 	clientID uint64
 	db       int
 	proto    int
 	argv     [][]byte
-	args     stringList // as the module has got them
-	onKeys   bool
-	replies  *replies // of thread-safe contexts
+	// args holds the arguments as the module received them.
+	args   stringList
+	onKeys bool
+	// task is nil for a wait for keys, which passes admission again when it ends.
+	task *task
+	// replies collects what the module writes through thread-safe contexts, until the client is answered.
+	replies *replies
 
-	client       *session.Client // nil once the wait has ended
-	answered     bool            // the module's own reply or timeout has ended it
-	replied      bool            // and it was the reply
-	withheld     []byte          // the reply of a command that a notification has blocked
+	// client is nil once the wait has ended, or if the command could not block.
+	client *session.Client
+	// answered is true if a reply or a timeout has ended the wait, so that onDisconnect is not called.
+	answered bool
+	// replied is true if UnblockClient has ended the wait with a reply.
+	replied bool
+	// withheld is the reply of a command that a notification has blocked, or nil.
+	withheld     []byte
 	onReply      callback
 	onTimeout    callback
 	onDisconnect callback
@@ -41,14 +49,17 @@ type BlockedClient struct {
 	answer func(c *engine.Call) error
 
 	unblocked atomic.Bool
-	startedNs atomic.Int64 // of the time that is being measured; monotonic
-	workedNs  atomic.Int64 // counts as the command's time
+	// startedNs is the monotonic time of the last BlockedClientMeasureTimeStart, or 0 before the first.
+	startedNs atomic.Int64
+	// workedNs is the sum of the times that the module has measured. It is added to the command's duration.
+	workedNs atomic.Int64
 }
 
 // blockedClients are the waits of all modules.
 type blockedClients struct {
 	byClient map[*session.Client]*BlockedClient
-	count    map[*Module]int // of blocked clients and promises, which keep a module loaded
+	// count is each module's number of blocked clients and promises, which keep it loaded. No entry is 0.
+	count map[*Module]int
 }
 
 func (all *blockedClients) open() {
@@ -99,7 +110,11 @@ func (b *BlockedClient) block(ctx *Context, timeoutMs int64, wait waiting.For) (
 		return nil, syscall.ENOTSUP
 	}
 	cl := c.Client
-	b.handle, b.module, b.clientID, b.db, b.proto = newHandle(b), ctx.module, cl.ID, ctx.db, c.Reply.Proto
+	b.handle = newHandle(b)
+	b.module = ctx.module
+	b.clientID = cl.ID
+	b.db = ctx.db
+	b.proto = c.Reply.Proto
 	b.replies = newReplies(b.proto)
 	b.argv, _ = session.CopyArgv(c.Argv)
 	// In Valkey the arguments last as long as the wait, so modules point into them without retaining them.
@@ -113,12 +128,15 @@ func (b *BlockedClient) block(ctx *Context, timeoutMs int64, wait waiting.For) (
 		return b, nil
 	}
 	if notified {
-		b.withheld = host.guest.TakeReply(c)
+		b.withheld = host.access.TakeReply(c)
 	} else {
 		cl.DB = ctx.db
 	}
 	if timeoutMs != 0 {
 		wait.Deadline = max(apiMilliseconds()+timeoutMs+deadlineSlackMs, 1)
+	}
+	if !b.onKeys {
+		b.task = host.changes.begin(c)
 	}
 	wait.TimedOut = (*resp.Writer).NullArray
 	c.Block(wait)
@@ -132,7 +150,7 @@ func mayBlock(ctx *Context, timeoutMs int64) error {
 	switch {
 	case timeoutMs > math.MaxInt64-apiMilliseconds()-2*deadlineSlackMs:
 		return errBlockTimeout
-	case host.guest.InLua():
+	case host.access.InLua():
 		return errBlockInScript
 	case !ctx.origin.MayBlock():
 		return errBlockInExec
@@ -191,8 +209,11 @@ func (b *BlockedClient) retry(c *engine.Call) {
 // timeOut ends the wait at its deadline, or for CLIENT UNBLOCK.
 func (b *BlockedClient) timeOut() {
 	b.answered = true
-	host.guest.Answer(b.client, func(c *engine.Call) error {
+	host.access.Answer(b.client, func(c *engine.Call) error {
 		c.NoEffect()
+		if err := b.task.verdict(c.Client); err != nil {
+			return err
+		}
 		c.Reply.Raw(b.withheld)
 		switch {
 		case b.onTimeout.exists():
@@ -228,6 +249,14 @@ func (b *BlockedClient) finish(data unsafe.Pointer) {
 	if !b.onKeys {
 		b.data = data
 	}
+	if b.task != nil && b.onReply.exists() { // The callback may write.
+		host.changes.start(b.task, b.conclude)
+	} else {
+		b.conclude()
+	}
+}
+
+func (b *BlockedClient) conclude() {
 	switch {
 	case b.client == nil:
 	case b.onKeys:
@@ -235,7 +264,7 @@ func (b *BlockedClient) finish(data unsafe.Pointer) {
 	default:
 		b.answered = true
 		b.replied = true
-		host.guest.Answer(b.client, b.reply)
+		host.access.Answer(b.client, b.reply)
 	}
 	b.free()
 }
@@ -246,9 +275,17 @@ func (b *BlockedClient) reply(c *engine.Call) error {
 	if b.answer != nil {
 		return b.answer(c)
 	}
+	if err := b.task.verdict(c.Client); err != nil {
+		return err
+	}
+	mark := len(c.Reply.Buf)
 	c.Reply.Raw(b.withheld)
 	if b.onReply.exists() {
 		b.callAsCommand(b.onReply, c, forReply)
+	}
+	if err := b.task.failure; err != nil {
+		c.Reply.Cut(mark)
+		return err
 	}
 	b.replies.moveTo(b.module, c)
 	return nil
@@ -262,6 +299,7 @@ func (b *BlockedClient) free() {
 		ctx.leave()
 	}
 	host.blocked.release(b.module)
+	host.changes.end(b.task)
 	b.module = nil
 	b.args.free(&host.strings)
 	b.replies.free()

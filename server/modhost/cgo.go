@@ -75,6 +75,12 @@ func (f callback) exists() bool { return f.address != nil }
 // call calls the function with up to six integers, handles or addresses in C's memory. The caller narrows the result to
 // the function's type.
 func (f callback) call(args ...uintptr) uintptr {
+	host.saver.AwaitSaves()
+	return f.callUnlocked(args...)
+}
+
+// callUnlocked is call for a caller that may lack the engine lock.
+func (f callback) callUnlocked(args ...uintptr) uintptr {
 	var a [6]C.uintptr_t
 	for i, arg := range args {
 		a[i] = C.uintptr_t(arg)

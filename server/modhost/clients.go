@@ -31,7 +31,7 @@ func idOf(cl *session.Client) uint64 {
 
 func apiGetClientId(ctx *Context) uint64 { return idOf(ctx.client) }
 
-func apiMustObeyClient(ctx *Context) bool { return ctx != nil && ctx.client.Obeyed }
+func apiMustObeyClient(ctx *Context) bool { return ctx != nil && ctx.client.Replays }
 
 func clientByID(id uint64) (*session.Client, error) {
 	if cl := host.engine.Front.Clients.ByID(id); cl != nil {

@@ -28,7 +28,7 @@ type (
 	}
 	// infoVersion has the sizes of the other structs in the module, as a later header may add fields.
 	infoVersion struct {
-		_                                    int32 // the number of the version
+		_                                    int32 // The first field is the number of the version.
 		historyBytes, keySpecBytes, argBytes uintptr
 	}
 	historyEntry struct{ since, changes unsafe.Pointer }
@@ -41,7 +41,9 @@ type (
 		startFrom int32
 		_         int32
 		find      int32
-		numbers   [3]int32 // of a range: last key, step, limit; else the index of the count, first key, step
+		// numbers is the last key, the step and the limit for findRange. For findCounted it is the index of the count, the
+		// first key and the step.
+		numbers [3]int32
 	}
 	commandArg struct {
 		name                  unsafe.Pointer
@@ -56,7 +58,7 @@ type (
 
 // The ways in which a key spec finds its first key, and the others.
 const (
-	beginEnd = iota // of the array
+	beginEnd = iota // This value ends the array of key specs.
 	beginUnknown
 	beginAtIndex
 	beginAfterKeyword
@@ -125,7 +127,9 @@ func (info *commandInfo) fill(s *command.Spec) (err error) {
 	if v == nil {
 		return errors.New("the version is missing")
 	}
-	s.Summary, s.Complexity, s.Since = goString(info.summary), goString(info.complexity), goString(info.since)
+	s.Summary = goString(info.summary)
+	s.Complexity = goString(info.complexity)
+	s.Since = goString(info.since)
 	s.Tips, s.History = strings.Fields(goString(info.tips)), nil
 	if info.arity != 0 {
 		s.Arity = int(info.arity)
@@ -161,22 +165,32 @@ func (k *keySpec) convert() (command.KeySpec, error) {
 	case beginAtIndex:
 		s.Begin, s.Index = command.BeginIndex, int(*(*int32)(search))
 	case beginAfterKeyword:
-		s.Begin, s.Keyword, s.StartFrom = command.BeginKeyword, goString(*(*unsafe.Pointer)(search)), int(k.startFrom)
+		s.Begin = command.BeginKeyword
+		s.Keyword = goString(*(*unsafe.Pointer)(search))
+		s.StartFrom = int(k.startFrom)
 		if s.Keyword == "" {
 			return s, errors.New("the keyword is missing")
 		}
 	default:
 		return s, fmt.Errorf("%d is no way to begin a search", k.begin)
 	}
-	a, b, c := int(k.numbers[0]), int(k.numbers[1]), int(k.numbers[2])
+	a := int(k.numbers[0])
+	b := int(k.numbers[1])
+	c := int(k.numbers[2])
 	switch k.find {
 	case findUnknown:
 	case findOne:
 		s.Find, s.Step = command.FindRange, 1
 	case findRange:
-		s.Find, s.LastKey, s.Step, s.MaxFraction = command.FindRange, a, b, c
+		s.Find = command.FindRange
+		s.LastKey = a
+		s.Step = b
+		s.MaxFraction = c
 	case findCounted:
-		s.Find, s.NumIndex, s.FirstKey, s.Step = command.FindKeyNum, a, b, c
+		s.Find = command.FindKeyNum
+		s.NumIndex = a
+		s.FirstKey = b
+		s.Step = c
 	default:
 		return s, fmt.Errorf("%d is no way to find keys", k.find)
 	}
@@ -237,6 +251,7 @@ func apiAddACLCategory(ctx *Context, name string) error {
 		return syscall.EINVAL
 	}
 	switch _, err := host.engine.Cmds.Categories.Add(m.name, name); {
+	case errors.Is(err, command.ErrNameTaken) && m.source.Beside != nil: // The two share it.
 	case errors.Is(err, command.ErrNameTaken):
 		return syscall.EBUSY
 	case err != nil:

@@ -14,8 +14,9 @@ import (
 // Command is a command or subcommand of a module. It enters the command table when OnLoad has succeeded.
 type Command struct {
 	handle
-	module   *Module
-	function callback // none for a container
+	module *Module
+	// function is the zero callback for a container of subcommands.
+	function callback
 	spec     command.Spec
 	asks     question
 	parent   *Command
@@ -98,7 +99,7 @@ func findCommand(list []*Command, name string) *Command {
 
 func apiCreateCommand(ctx *Context, name string, function callback, flags string, first, last, step int) error {
 	m := ctx.module
-	if findCommand(m.commands, name) != nil || host.engine.Cmds.ByFullName([]byte(name)) != nil {
+	if findCommand(m.commands, name) != nil || host.engine.Cmds.ByFullName([]byte(name)) != nil && !m.shares(name) {
 		logf(session.LogWarning, "Module %s cannot add its command: the command %s exists", m.name, name)
 		return errFailed
 	}
@@ -139,10 +140,28 @@ func apiGetCommand(ctx *Context, fullName string) *Command {
 func (m *Module) addCommands() error {
 	var list []engine.Command
 	for _, cmd := range m.commands {
-		list = append(list, cmd.declaration())
+		if !m.shares(cmd.spec.Name) {
+			list = append(list, cmd.declaration())
+		}
 	}
 	m.cleanups = append(m.cleanups, func() { host.engine.RemoveCommands(m.name) })
 	return host.engine.AddCommands(list)
+}
+
+// shares reports whether a command exists in the built-in module that m is loaded beside.
+func (m *Module) shares(name string) bool {
+	d := host.engine.Cmds.ByFullName([]byte(name))
+	return d != nil && !d.Library && m.source.Beside != nil && d.Module == m.source.Beside.Name
+}
+
+// SharedHandler implements engine.Libraries.
+func (h *Host) SharedHandler(d *command.Decl) engine.Handler {
+	if m := h.find(d.Module); m != nil {
+		if cmd := findCommand(m.commands, d.Name); cmd != nil {
+			return cmd.run
+		}
+	}
+	return nil
 }
 
 func (cmd *Command) declaration() engine.Command {

@@ -20,29 +20,41 @@ import (
 type Context struct {
 	c    *C.vm_ctx
 	self handle
-	own  session.Client // the client of a context that acts for no connection
+	// own is the client of a context that acts for no connection. Calls that the context opens also run on it.
+	own  session.Client
 	args stringList
-	keys []*Key // that are open, and that automatic memory closes
+	// keys lists the open keys. Automatic memory closes them when the context ends.
+	keys []*Key
 	contextState
 }
 
 // contextState is zero when a context is reused.
 type contextState struct {
-	module  *Module // nil in a thread-safe context that was made without one
+	// module is nil in a thread-safe context that was made without one, and in the host's own contexts.
+	module  *Module
 	purpose purpose
 	client  *session.Client
 	db      int
-	user    *acl.User // whose permissions a Call may ask for in place of the client's; see SetContextUser
+	// user is the user of SetContextUser, or nil. A Call that asks for permissions gets this user's instead of the
+	// client's.
+	user *acl.User
 
-	call   *engine.Call // the client's command, or the call that the context has opened; nil in a thread without the lock
-	opened bool         // the context has opened that call
-	origin *engine.Call // the command that may be blocked: the context's own, or the one that has caused an event
+	// call is the client's command, or the call that the context has opened. It is nil in a thread-safe context.
+	call *engine.Call
+	// opened is true if the context has opened call, and so has to close it.
+	opened bool
+	// origin is the command that may be blocked: the context's own, or the one that has caused an event. It may be nil.
+	origin *engine.Call
 
-	blocked  *BlockedClient // that the context answers or works for
-	readyKey *String        // that has woken that client
+	// blocked is the blocked client that the context answers or works for, or nil.
+	blocked *BlockedClient
+	// readyKey is the key that has woken the blocked client. It is nil outside a retry.
+	readyKey *String
 
-	positions *positions // that a command's function is asked for
-	attempt   *attempt   // the login that a callback decides on
+	// positions is nil unless the command's function is being asked for its keys or channels.
+	positions *positions
+	// attempt is the login that the callback decides on, or nil.
+	attempt *attempt
 }
 
 // purpose says why a module's code is running.
@@ -51,8 +63,8 @@ type purpose uint8
 const (
 	forCallback purpose = iota
 	forCommand
-	forReply   // to a client that was blocked
-	forTimeout // of such a client
+	forReply   // The code replies to a client that was blocked.
+	forTimeout // The code answers a blocked client whose wait has timed out.
 	forNotification
 	forThread
 )
@@ -81,8 +93,9 @@ func (h *Host) takeContext(m *Module) (ctx *Context) {
 // server, in database 0. Its replies are dropped.
 func (h *Host) enter(m *Module, cl *session.Client) *Context {
 	ctx := h.takeContext(m)
+	h.entered++
 	if cl == nil {
-		cl, ctx.own.Obeyed = &ctx.own, false
+		cl, ctx.own.Replays = &ctx.own, false
 	}
 	ctx.client, ctx.db = cl, cl.DB
 	ctx.open()
@@ -92,7 +105,12 @@ func (h *Host) enter(m *Module, cl *session.Client) *Context {
 // enterCommand is enter for a handler: the module answers the command.
 func (h *Host) enterCommand(m *Module, c *engine.Call, p purpose) *Context {
 	ctx := h.takeContext(m)
-	ctx.purpose, ctx.client, ctx.db, ctx.call, ctx.origin = p, c.Client, c.Client.DB, c, c
+	h.entered++
+	ctx.purpose = p
+	ctx.client = c.Client
+	ctx.db = c.Client.DB
+	ctx.call = c
+	ctx.origin = c
 	ctx.c.out = &ctx.c.own
 	ctx.c.own.proto = C.int(c.Reply.Proto)
 	c.NoEffect() // a module says itself what is replicated
@@ -101,19 +119,23 @@ func (h *Host) enterCommand(m *Module, c *engine.Call, p purpose) *Context {
 
 // open begins a call of the engine for the context.
 func (ctx *Context) open() {
-	ctx.own.Obeyed = ctx.client != &ctx.own && ctx.client.Obeyed
-	ctx.call, ctx.opened = host.guest.Open(&ctx.own), true
+	ctx.own.Replays = ctx.client != &ctx.own && ctx.client.Replays
+	ctx.call, ctx.opened = host.access.Open(&ctx.own), true
 }
 
 // close ends that call.
 func (ctx *Context) close() {
-	host.guest.Close(ctx.call)
+	host.access.Close(ctx.call)
 	ctx.call, ctx.opened = nil, false
 }
 
 // leave ends a context of enter or enterCommand.
 func (ctx *Context) leave() {
 	ctx.collect()
+	host.entered--
+	if host.changes.refusal != nil {
+		host.changes.blame(ctx)
+	}
 	if ctx.opened {
 		ctx.close()
 	} else {
@@ -136,6 +158,7 @@ func (ctx *Context) collect() {
 		if ctx.c.auto_memory != 0 {
 			apiCloseKey(k)
 		} else {
+			k.syncView()
 			k.disown()
 		}
 	}

@@ -20,7 +20,9 @@ type DataType struct {
 	id      store.ModuleID
 	methods typeMethods
 
-	rewriteNeedsKeys bool // its aof_rewrite has called a command, which it cannot here
+	// rewriteNeedsKeys is true once the type's aof_rewrite has tried to call a command, which it cannot do here. The
+	// callback is then no longer used.
+	rewriteNeedsKeys bool
 }
 
 // typeMethods has the layout of the module's struct. Each version adds fields at the end.
@@ -28,12 +30,16 @@ type typeMethods struct {
 	version                                  uint64
 	load, save, rewrite, usage, digest, free callback
 
-	loadAux, saveAux callback // version 2
+	// Version 2 adds loadAux, saveAux and auxPlaces.
+	loadAux, saveAux callback
 	auxPlaces        int32
 
-	effort, unlink, copy, _         callback // version 3; the last defragments
-	usage2, effort2, unlink2, copy2 callback // version 4
-	saveAux2                        callback // version 5
+	// Version 3 adds effort, unlink, copy and a callback that defragments, which is never called.
+	effort, unlink, copy, _ callback
+	// Version 4 adds variants of four callbacks, which learn the key from a context.
+	usage2, effort2, unlink2, copy2 callback
+	// Version 5 adds saveAux2, which may save nothing.
+	saveAux2 callback
 }
 
 // methodBytes is the size of that struct in each version.
@@ -271,6 +277,8 @@ func (t *DataType) callWithKey(newer, older callback, at store.Place, p store.Po
 func (t *DataType) Unlink(at store.Place, p store.Pointer) {
 	t.callWithKey(t.methods.unlink2, t.methods.unlink, at, p, 0)
 }
+
+func (t *DataType) tellsEffort() bool { return t.methods.effort.exists() || t.methods.effort2.exists() }
 
 // FreeEffort implements store.OpaqueType.
 func (t *DataType) FreeEffort(at store.Place, p store.Pointer) uint64 {

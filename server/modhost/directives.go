@@ -16,10 +16,13 @@ import (
 // directives is what a module has done about its configuration. Package configs has the directives themselves.
 type directives struct {
 	registered bool
-	defaulted  bool              // LoadDefaultConfigs has succeeded
-	loaded     bool              // LoadConfigs has succeeded
-	unused     []configs.Setting // of MODULE LOADEX, once loaded
-	appliers   map[applyKey]*configs.Applier
+	// defaulted is true once LoadDefaultConfigs has succeeded.
+	defaulted bool
+	// loaded is true once LoadConfigs has succeeded.
+	loaded bool
+	// unused lists the settings of MODULE LOADEX that match no directive. It is valid only if loaded is true.
+	unused   []configs.Setting
+	appliers map[applyKey]*configs.Applier
 }
 
 // applyKey tells the functions apart that follow a CONFIG SET. Each is called once.
@@ -54,7 +57,8 @@ type directive struct {
 	get, set, apply callback
 	data            unsafe.Pointer
 
-	cName *byte // for the callbacks
+	// cName is name in C's memory, for the callbacks. It is freed when the module goes.
+	cName *byte
 }
 
 // isPlainName reports whether a name suits a directive or an ACL category.

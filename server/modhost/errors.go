@@ -42,24 +42,8 @@ const (
 	errBlockTimeout = resp.Error("ERR timeout is out of range")
 )
 
-// Refusals of Call.
-const (
-	errCallNoUser = resp.Error("ERR cannot run as user, no user directly attached to context or context's client")
-	errCallDepth  = resp.Error("ERR calls of modules are nested too deeply")
-	errCallScript = resp.Error("ERR a module cannot run a script from inside another script")
-)
-
-func errCallNotInScript(name string) resp.Error {
-	return resp.Error("ERR command '" + name + "' is not allowed on script mode")
-}
-
-func errCallStreams(name string) resp.Error {
-	return resp.Error("ERR " + strings.ToUpper(name) + " isn't allowed for a DENY BLOCKING client")
-}
-
-func errCallWrites(name string) resp.Error {
-	return resp.Error("ERR Write command '" + name + "' was called while write is not allowed.")
-}
+// errCallNoUser refuses a Call that asks for the permissions of a user.
+const errCallNoUser = resp.Error("ERR cannot run as user, no user directly attached to context or context's client")
 
 // errOpenReply replaces a reply that would leave its client waiting for the rest.
 const errOpenReply = resp.Error("ERR the module has not set the length of its reply")
@@ -77,3 +61,6 @@ func errMigrationUnsupported(module string) resp.Error {
 	return resp.Error("ERR The module " + module + " does not support atomic slot migrations. Please ensure all modules " +
 		"have declared support for atomic slot migration and try again")
 }
+
+// errSlotMoved replaces the answer to a blocked write. The write may have been made in time, so this is no redirection.
+const errSlotMoved = resp.Error("UNBLOCKED the slot has moved while the command was running")

@@ -16,7 +16,8 @@ import (
 // until that has news, and then has the mailbox look at it and call the modules.
 type watchedFiles struct {
 	epoll int
-	all   map[int]*watchedFile // nil until the first is added
+	// all is indexed by descriptor. It is nil, and epoll is not open, until the first file is added.
+	all map[int]*watchedFile
 }
 
 type watchedFile struct {
@@ -139,7 +140,7 @@ func (w *watchedFiles) wait(ctx context.Context, stop int) {
 		if _, err := unix.Poll(fds, -1); err != nil { // a signal has interrupted it
 			continue
 		}
-		host.mailbox.post(func() {
+		postCallback(func() {
 			w.serve()
 			served <- struct{}{}
 		})
@@ -178,6 +179,9 @@ func apiEventLoopAddOneShot(function callback, data unsafe.Pointer) error {
 	if !function.exists() {
 		return syscall.EINVAL
 	}
-	host.mailbox.post(func() { callWithoutContext(function, uintptr(data)) })
+	postCallback(func() { callWithoutContext(function, uintptr(data)) })
 	return withErrno(nil)
 }
+
+// postCallback has a callback run between two commands, once background code may start.
+func postCallback(run func()) { host.mailbox.post(func() { host.changes.start(nil, run) }) }

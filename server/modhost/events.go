@@ -27,8 +27,8 @@ const (
 	eventModule
 	eventLoadingProgress
 	eventSwap
-	eventBackup // Valkey accepts it and never fires it
-	eventFork   // never happens here
+	eventBackup // Valkey accepts this event and never fires it.
+	eventFork   // This server never forks, so the event never fires.
 	eventAsyncLoad
 	eventLoop
 	eventConfig
@@ -54,24 +54,31 @@ const eventVersion = 1
 
 // events has the subscriptions to server events, and calls them.
 type events struct {
-	listeners [eventEnd][]*listener // replaced on a change, as a callback may subscribe
-	gates     [eventEnd]gate.Set    // see arm
+	// listeners has a list for each event. A change replaces the list, since a callback may subscribe during a walk.
+	listeners [eventEnd][]*listener
+	// gates has, for each event, the gates that stay set while it has a listener.
+	gates [eventEnd]gate.Set
 
-	pending      []keptCallback // see later
+	// pending holds the callbacks that later has kept, oldest first.
+	pending      []keptCallback
 	pendingBytes int
-	dropped      int // for lack of room, since the last delivery
-	delivering   bool
+	// dropped counts the callbacks that have found no room since the last delivery.
+	dropped    int
+	delivering bool
 
 	nextCronMs     int64
 	nextProgressNs int64
-	asleep         bool     // the listeners have been told that a batch has ended, and not that the next has begun
-	online         []uint64 // the replicas' clients, as far as the listeners know
+	// asleep is true if the listeners have been told that a batch has ended, and not yet that the next has begun.
+	asleep bool
+	// online has the client IDs of the replicas that the listeners know to be online.
+	online []uint64
 }
 
 type listener struct {
-	module   *Module
-	version  uint64
-	function callback // none once it has been removed
+	module  *Module
+	version uint64
+	// function is the zero callback once the listener has been removed.
+	function callback
 }
 
 func (v *events) open(e *engine.Engine) {
@@ -91,7 +98,9 @@ func (v *events) arm(g gate.Set, ids ...eventID) {
 func (v *events) wanted(id eventID) bool { return len(v.listeners[id]) > 0 }
 
 func apiSubscribeToServerEvent(ctx *Context, event, version uint64, function callback) error {
-	v, m, id := &host.events, ctx.module, eventID(event)
+	v := &host.events
+	m := ctx.module
+	id := eventID(event)
 	if m == nil || id >= eventEnd || version > eventVersion {
 		return errFailed
 	}
@@ -145,10 +154,14 @@ func apiIsSubEventSupported(event, _ uint64, subevent int64) bool {
 type event struct {
 	id       eventID
 	subevent int
-	data     uintptr         // the address of its struct, in C's memory; 0 if it has none
-	client   *session.Client // that the callbacks act for; nil for the server
-	db       int             // that they find selected, without a client
-	except   *Module         // does not get it
+	// data is the address of the event's struct in C's memory, or 0 if it has none.
+	data uintptr
+	// client is the client that the callbacks act for. With nil, they act for the server.
+	client *session.Client
+	// db is the database that the callbacks find selected if client is nil.
+	db int
+	// except is a module that does not get the event, or nil.
+	except *Module
 }
 
 // fire calls the listeners of an event now. The engine must not be in the middle of a change; see later.

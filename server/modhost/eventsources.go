@@ -20,15 +20,17 @@ import (
 const (
 	subeventNowPrimary, subeventNowReplica = 0, 1
 
-	subeventRDBStart, subeventAOFStart                        = 0, 1 // of saves in the background, and of loads
+	// subeventRDBStart and subeventAOFStart serve both saves in the background and loads.
+	subeventRDBStart, subeventAOFStart                        = 0, 1
 	subeventSyncRDBStart, subeventSyncAOFStart                = 2, 5
 	subeventReplicationStart                                  = 2
 	subeventEnded, subeventFailed                             = 3, 4
 	subeventRDBProgress, subeventAOFProgress                  = 0, 1
 	subeventAsyncStart, subeventAsyncAbort, subeventAsyncDone = 0, 1, 2
 
-	subeventFlushStart, subeventFlushEnd         = 0, 1
-	subeventConnected, subeventDisconnected      = 0, 1 // of clients, replicas and the link to the primary
+	subeventFlushStart, subeventFlushEnd = 0, 1
+	// subeventConnected and subeventDisconnected serve clients, replicas and the link to the primary.
+	subeventConnected, subeventDisconnected      = 0, 1
 	subeventModuleLoaded, subeventModuleUnloaded = 0, 1
 	subeventBeforeSleep, subeventAfterSleep      = 0, 1
 
@@ -38,8 +40,9 @@ const (
 
 // translation is the event for a kind of announcement.
 type translation struct {
-	id               eventID
-	subevent, failed int // the second is for an announcement with an error
+	id eventID
+	// failed replaces subevent if the announcement has an error.
+	subevent, failed int
 }
 
 var translations = [...]translation{
@@ -154,7 +157,9 @@ type replicationInfo struct {
 
 func describeRole(ev event) (fire func()) {
 	e := host.engine
-	primary, id, offset := e.Config.Replicaof, e.History.ID(), e.History.Offset()
+	primary := e.Config.Replicaof
+	id := e.History.ID()
+	offset := e.History.Offset()
 	secondID, secondOffset := e.History.Second()
 	ev.subevent = subeventNowReplica
 	if primary.Host == "" {
@@ -332,10 +337,10 @@ type cronInfo struct {
 	hz      int32
 }
 
-// cron fires hz times a second. Like a timer, it waits while strict mode lets nothing into the stream.
+// cron fires hz times a second. Like a timer, it waits while the data may not change.
 func (v *events) cron() (nextMs int64) {
 	e := host.engine
-	if e.Switches.CronPaused || e.Gates.Any(gate.Loading|gate.StreamBlocked) {
+	if e.Switches.CronPaused || e.Gates.Any(gate.Loading) || !host.changes.mayStart(nil) {
 		return 0
 	}
 	nowMs, hz := e.NowMs(), max(e.Config.Hz, 1)

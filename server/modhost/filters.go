@@ -13,15 +13,17 @@ import (
 // Filter sees every command before it is looked up, and may change its arguments.
 type Filter struct {
 	handle
-	module    *Module
-	function  callback
-	skipsSelf bool // it does not see the commands that its module calls
+	module   *Module
+	function callback
+	// skipsSelf is true if the filter does not see the commands that its own module calls.
+	skipsSelf bool
 }
 
 // filters are those of all modules, in the order of their registration.
 type filters struct {
-	all      []*Filter
-	filtered *FilteredCommand // for reuse; nil while it is in use
+	all []*Filter
+	// filtered is kept for reuse. It is nil while it is in use, and before the first use.
+	filtered *FilteredCommand
 }
 
 // FilteredCommand is the command that a filter sees. It owns its strings.
@@ -73,7 +75,7 @@ func (fs *filters) countOf(m *Module) (n int) {
 // updateWatching has the engine show commands to the host while a module wants to see them.
 func (h *Host) updateWatching() {
 	wantsResults := slices.ContainsFunc(resultEvents, h.events.wanted)
-	h.engine.Gates.Set(gate.GuestWatches, len(h.filters.all) > 0 || wantsResults)
+	h.engine.Gates.Set(gate.ModuleWatches, len(h.filters.all) > 0 || wantsResults)
 }
 
 // apply returns a command as the filters leave it.
@@ -86,7 +88,9 @@ func (fs *filters) apply(cl *session.Client, argv [][]byte) [][]byte {
 		c = new(FilteredCommand)
 		c.handle = newHandle(c)
 	}
-	fs.filtered, c.clientID, c.changed = nil, idOf(cl), false
+	fs.filtered = nil
+	c.clientID = idOf(cl)
+	c.changed = false
 	for _, arg := range argv {
 		c.args = append(c.args, host.strings.get(arg))
 	}

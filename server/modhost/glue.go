@@ -34,366 +34,439 @@ var absent = []string{
 
 //export vm_ACLAddLogEntry
 func vm_ACLAddLogEntry(a0 unsafe.Pointer, a1 uintptr, a2 unsafe.Pointer, a3 int32) int32 {
+	reachEngine()
 	return status(apiACLAddLogEntry(contextAt(a0), objectAt[User](a1), (*String)(a2), int(a3)))
 }
 
 //export vm_ACLAddLogEntryByUserName
 func vm_ACLAddLogEntryByUserName(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 int32) int32 {
+	reachEngine()
 	return status(apiACLAddLogEntryByUserName(contextAt(a0), (*String)(a1), (*String)(a2), int(a3)))
 }
 
 //export vm_ACLCheckChannelPermissions
 func vm_ACLCheckChannelPermissions(a0 uintptr, a1 unsafe.Pointer, a2 int32) int32 {
+	reachEngine()
 	return status(apiACLCheckChannelPermissions(objectAt[User](a0), (*String)(a1), int(a2)))
 }
 
 //export vm_ACLCheckCommandPermissions
 func vm_ACLCheckCommandPermissions(a0 uintptr, a1 unsafe.Pointer, a2 int32) int32 {
+	reachEngine()
 	return status(apiACLCheckCommandPermissions(objectAt[User](a0), unsafe.Slice((**String)(a1), a2)))
 }
 
 //export vm_ACLCheckKeyPermissions
 func vm_ACLCheckKeyPermissions(a0 uintptr, a1 unsafe.Pointer, a2 int32) int32 {
+	reachEngine()
 	return status(apiACLCheckKeyPermissions(objectAt[User](a0), (*String)(a1), int(a2)))
 }
 
 //export vm_ACLCheckKeyPrefixPermissions
 func vm_ACLCheckKeyPrefixPermissions(a0 uintptr, a1 unsafe.Pointer, a2 uint64, a3 int32) int32 {
+	reachEngine()
 	return status(apiACLCheckKeyPrefixPermissions(objectAt[User](a0), unsafe.Slice((*byte)(a1), a2), int(a3)))
 }
 
 //export vm_ACLCheckPermissions
 func vm_ACLCheckPermissions(a0 uintptr, a1 unsafe.Pointer, a2 int32, a3 int32, a4 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiACLCheckPermissions(objectAt[User](a0), unsafe.Slice((**String)(a1), a2), int(a3), (*int32)(a4)))
 }
 
 //export vm_AbortBlock
 func vm_AbortBlock(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiAbortBlock(objectAt[BlockedClient](a0)))
 }
 
 //export vm_AddACLCategory
 func vm_AddACLCategory(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiAddACLCategory(contextAt(a0), goString(a1)))
 }
 
 //export vm_AddPostNotificationJob
 func vm_AddPostNotificationJob(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiAddPostNotificationJob(contextAt(a0), callback{a1}, a2, callback{a3}))
 }
 
 //export vm_AuthenticateClientWithACLUser
 func vm_AuthenticateClientWithACLUser(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 uint64, a3 unsafe.Pointer, a4 unsafe.Pointer, a5 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiAuthenticateClientWithACLUser(contextAt(a0), unsafe.Slice((*byte)(a1), a2), callback{a3}, a4, (*uint64)(a5)))
 }
 
 //export vm_AuthenticateClientWithUser
 func vm_AuthenticateClientWithUser(a0 unsafe.Pointer, a1 uintptr, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiAuthenticateClientWithUser(contextAt(a0), objectAt[User](a1), callback{a2}, a3, (*uint64)(a4)))
 }
 
 //export vm_AvoidReplicaTraffic
 func vm_AvoidReplicaTraffic() int32 {
+	reachEngine()
 	return cBool(apiAvoidReplicaTraffic())
 }
 
 //export vm_BlockClient
 func vm_BlockClient(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 int64) uintptr {
+	reachEngine()
 	return handleOf(orErrno(apiBlockClient(contextAt(a0), callback{a1}, callback{a2}, callback{a3}, a4)))
 }
 
 //export vm_BlockClientGetPrivateData
 func vm_BlockClientGetPrivateData(a0 uintptr) unsafe.Pointer {
+	reachEngine()
 	return apiBlockClientGetPrivateData(objectAt[BlockedClient](a0))
 }
 
 //export vm_BlockClientOnAuth
 func vm_BlockClientOnAuth(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(orErrno(apiBlockClientOnAuth(contextAt(a0), callback{a1}, callback{a2})))
 }
 
 //export vm_BlockClientOnKeys
 func vm_BlockClientOnKeys(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 int64, a5 unsafe.Pointer, a6 int32, a7 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(orErrno(apiBlockClientOnKeys(contextAt(a0), callback{a1}, callback{a2}, callback{a3}, a4, unsafe.Slice((**String)(a5), a6), a7)))
 }
 
 //export vm_BlockClientOnKeysWithFlags
 func vm_BlockClientOnKeysWithFlags(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 int64, a5 unsafe.Pointer, a6 int32, a7 unsafe.Pointer, a8 int32) uintptr {
+	reachEngine()
 	return handleOf(orErrno(apiBlockClientOnKeysWithFlags(contextAt(a0), callback{a1}, callback{a2}, callback{a3}, a4, unsafe.Slice((**String)(a5), a6), a7, int(a8))))
 }
 
 //export vm_BlockClientSetPrivateData
 func vm_BlockClientSetPrivateData(a0 uintptr, a1 unsafe.Pointer) {
+	reachEngine()
 	apiBlockClientSetPrivateData(objectAt[BlockedClient](a0), a1)
 }
 
 //export vm_BlockedClientDisconnected
 func vm_BlockedClientDisconnected(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiBlockedClientDisconnected(contextAt(a0)))
 }
 
 //export vm_BlockedClientMeasureTimeEnd
 func vm_BlockedClientMeasureTimeEnd(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiBlockedClientMeasureTimeEnd(objectAt[BlockedClient](a0)))
 }
 
 //export vm_BlockedClientMeasureTimeStart
 func vm_BlockedClientMeasureTimeStart(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiBlockedClientMeasureTimeStart(objectAt[BlockedClient](a0)))
 }
 
 //export vm_CachedMicroseconds
 func vm_CachedMicroseconds() int64 {
+	reachEngine()
 	return apiCachedMicroseconds()
 }
 
 //export vm_ChannelAtPosWithFlags
 func vm_ChannelAtPosWithFlags(a0 unsafe.Pointer, a1 int32, a2 int32) {
+	reachEngine()
 	apiChannelAtPosWithFlags(contextAt(a0), int(a1), int(a2))
 }
 
 //export vm_CloseKey
 func vm_CloseKey(a0 uintptr) {
+	reachEngine()
 	apiCloseKey(objectAt[Key](a0))
 }
 
 //export vm_ClusterCanonicalKeyNameInSlot
 func vm_ClusterCanonicalKeyNameInSlot(a0 uint32) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiClusterCanonicalKeyNameInSlot(a0))
 }
 
 //export vm_ClusterKeySlot
 func vm_ClusterKeySlot(a0 unsafe.Pointer) uint32 {
+	reachEngine()
 	return apiClusterKeySlot((*String)(a0))
 }
 
 //export vm_ClusterKeySlotC
 func vm_ClusterKeySlotC(a0 unsafe.Pointer, a1 uint64) uint32 {
+	reachEngine()
 	return apiClusterKeySlotC(unsafe.Slice((*byte)(a0), a1))
 }
 
 //export vm_CommandFilterArgDelete
 func vm_CommandFilterArgDelete(a0 uintptr, a1 int32) int32 {
+	reachEngine()
 	return status(apiCommandFilterArgDelete(objectAt[FilteredCommand](a0), int(a1)))
 }
 
 //export vm_CommandFilterArgGet
 func vm_CommandFilterArgGet(a0 uintptr, a1 int32) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiCommandFilterArgGet(objectAt[FilteredCommand](a0), int(a1)))
 }
 
 //export vm_CommandFilterArgInsert
 func vm_CommandFilterArgInsert(a0 uintptr, a1 int32, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiCommandFilterArgInsert(objectAt[FilteredCommand](a0), int(a1), (*String)(a2)))
 }
 
 //export vm_CommandFilterArgReplace
 func vm_CommandFilterArgReplace(a0 uintptr, a1 int32, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiCommandFilterArgReplace(objectAt[FilteredCommand](a0), int(a1), (*String)(a2)))
 }
 
 //export vm_CommandFilterArgsCount
 func vm_CommandFilterArgsCount(a0 uintptr) int32 {
+	reachEngine()
 	return int32(apiCommandFilterArgsCount(objectAt[FilteredCommand](a0)))
 }
 
 //export vm_CommandFilterGetClientId
 func vm_CommandFilterGetClientId(a0 uintptr) uint64 {
+	reachEngine()
 	return apiCommandFilterGetClientId(objectAt[FilteredCommand](a0))
 }
 
 //export vm_CreateCommand
 func vm_CreateCommand(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 int32, a5 int32, a6 int32) int32 {
+	reachEngine()
 	return status(apiCreateCommand(contextAt(a0), goString(a1), callback{a2}, goString(a3), int(a4), int(a5), int(a6)))
 }
 
 //export vm_CreateDataType
 func vm_CreateDataType(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(apiCreateDataType(contextAt(a0), goString(a1), int(a2), (*uint64)(a3)))
 }
 
 //export vm_CreateModuleUser
 func vm_CreateModuleUser(a0 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(apiCreateModuleUser(goString(a0)))
 }
 
 //export vm_CreateStringFromStreamID
 func vm_CreateStringFromStreamID(a0 unsafe.Pointer, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiCreateStringFromStreamID(contextAt(a0), (*StreamID)(a1)))
 }
 
 //export vm_CreateSubcommand
 func vm_CreateSubcommand(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 int32, a5 int32, a6 int32) int32 {
+	reachEngine()
 	return status(apiCreateSubcommand(objectAt[Command](a0), goString(a1), callback{a2}, goString(a3), int(a4), int(a5), int(a6)))
 }
 
 //export vm_CreateTimer
 func vm_CreateTimer(a0 unsafe.Pointer, a1 int64, a2 unsafe.Pointer, a3 unsafe.Pointer) uint64 {
+	reachEngine()
 	return apiCreateTimer(contextAt(a0), a1, callback{a2}, a3)
 }
 
 //export vm_DbSize
 func vm_DbSize(a0 unsafe.Pointer) uint64 {
+	reachEngine()
 	return apiDbSize(contextAt(a0))
 }
 
 //export vm_DeauthenticateAndCloseClient
 func vm_DeauthenticateAndCloseClient(a0 unsafe.Pointer, a1 uint64) int32 {
+	reachEngine()
 	return status(apiDeauthenticateAndCloseClient(contextAt(a0), a1))
 }
 
 //export vm_DeleteKey
 func vm_DeleteKey(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiDeleteKey(objectAt[Key](a0)))
 }
 
 //export vm_DigestAddLongLong
 func vm_DigestAddLongLong(a0 unsafe.Pointer, a1 int64) {
+	reachEngine()
 	apiDigestAddLongLong((*IO)(a0), a1)
 }
 
 //export vm_DigestAddStringBuffer
 func vm_DigestAddStringBuffer(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 uint64) {
+	reachEngine()
 	apiDigestAddStringBuffer((*IO)(a0), unsafe.Slice((*byte)(a1), a2))
 }
 
 //export vm_DigestEndSequence
 func vm_DigestEndSequence(a0 unsafe.Pointer) {
+	reachEngine()
 	apiDigestEndSequence((*IO)(a0))
 }
 
 //export vm_EventLoopAdd
 func vm_EventLoopAdd(a0 int32, a1 int32, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiEventLoopAdd(int(a0), int(a1), callback{a2}, a3))
 }
 
 //export vm_EventLoopAddOneShot
 func vm_EventLoopAddOneShot(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiEventLoopAddOneShot(callback{a0}, a1))
 }
 
 //export vm_EventLoopDel
 func vm_EventLoopDel(a0 int32, a1 int32) int32 {
+	reachEngine()
 	return status(apiEventLoopDel(int(a0), int(a1)))
 }
 
 //export vm_ExportSharedAPI
 func vm_ExportSharedAPI(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiExportSharedAPI(contextAt(a0), goString(a1), a2))
 }
 
 //export vm_Fork
 func vm_Fork(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return int32(orErrno(apiFork(callback{a0}, a1)))
 }
 
 //export vm_FreeClusterNodesList
 func vm_FreeClusterNodesList(a0 unsafe.Pointer) {
+	reachEngine()
 	apiFreeClusterNodesList((**byte)(a0))
 }
 
 //export vm_FreeModuleUser
 func vm_FreeModuleUser(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiFreeModuleUser(objectAt[User](a0)))
 }
 
 //export vm_FreeServerInfo
 func vm_FreeServerInfo(a0 unsafe.Pointer, a1 unsafe.Pointer) {
+	reachEngine()
 	apiFreeServerInfo(contextAt(a0), (*String)(a1))
 }
 
 //export vm_FreeThreadSafeContext
 func vm_FreeThreadSafeContext(a0 unsafe.Pointer) {
+	reachEngine()
 	apiFreeThreadSafeContext(contextAt(a0))
 }
 
 //export vm_GetAbsExpire
 func vm_GetAbsExpire(a0 uintptr) int64 {
+	reachEngine()
 	return apiGetAbsExpire(objectAt[Key](a0))
 }
 
 //export vm_GetBlockedClientHandle
 func vm_GetBlockedClientHandle(a0 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(apiGetBlockedClientHandle(contextAt(a0)))
 }
 
 //export vm_GetBlockedClientPrivateData
 func vm_GetBlockedClientPrivateData(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return apiGetBlockedClientPrivateData(contextAt(a0))
 }
 
 //export vm_GetBlockedClientReadyKey
 func vm_GetBlockedClientReadyKey(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetBlockedClientReadyKey(contextAt(a0)))
 }
 
 //export vm_GetClientCertificate
 func vm_GetClientCertificate(a0 unsafe.Pointer, a1 uint64) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetClientCertificate(contextAt(a0), a1))
 }
 
 //export vm_GetClientId
 func vm_GetClientId(a0 unsafe.Pointer) uint64 {
+	reachEngine()
 	return apiGetClientId(contextAt(a0))
 }
 
 //export vm_GetClientInfoById
 func vm_GetClientInfoById(a0 unsafe.Pointer, a1 uint64) int32 {
+	reachEngine()
 	return status(apiGetClientInfoById((*clientInfo)(a0), a1))
 }
 
 //export vm_GetClientNameById
 func vm_GetClientNameById(a0 unsafe.Pointer, a1 uint64) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetClientNameById(contextAt(a0), a1))
 }
 
 //export vm_GetClientUserNameById
 func vm_GetClientUserNameById(a0 unsafe.Pointer, a1 uint64) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(orErrno(apiGetClientUserNameById(contextAt(a0), a1)))
 }
 
 //export vm_GetClusterNodeInfo
 func vm_GetClusterNodeInfo(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 unsafe.Pointer, a5 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiGetClusterNodeInfo(contextAt(a0), (*byte)(a1), (*byte)(a2), (*byte)(a3), (*int32)(a4), (*int32)(a5)))
 }
 
 //export vm_GetClusterNodeInfoForClient
 func vm_GetClusterNodeInfoForClient(a0 unsafe.Pointer, a1 uint64, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 unsafe.Pointer, a5 unsafe.Pointer, a6 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiGetClusterNodeInfoForClient(contextAt(a0), a1, (*byte)(a2), (*byte)(a3), (*byte)(a4), (*int32)(a5), (*int32)(a6)))
 }
 
 //export vm_GetClusterNodesList
 func vm_GetClusterNodesList(a0 unsafe.Pointer, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetClusterNodesList(contextAt(a0), (*uint64)(a1)))
 }
 
 //export vm_GetClusterSize
 func vm_GetClusterSize() uint64 {
+	reachEngine()
 	return apiGetClusterSize()
 }
 
 //export vm_GetCommand
 func vm_GetCommand(a0 unsafe.Pointer, a1 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(apiGetCommand(contextAt(a0), goString(a1)))
 }
 
 //export vm_GetCommandKeys
 func vm_GetCommandKeys(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(orErrno(apiGetCommandKeys(contextAt(a0), unsafe.Slice((**String)(a1), a2), (*int32)(a3))))
 }
 
 //export vm_GetCommandKeysWithFlags
 func vm_GetCommandKeysWithFlags(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 unsafe.Pointer, a4 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(orErrno(apiGetCommandKeysWithFlags(contextAt(a0), unsafe.Slice((**String)(a1), a2), (*int32)(a3), (**int32)(a4))))
 }
 
 //export vm_GetContextFlags
 func vm_GetContextFlags(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return int32(apiGetContextFlags(contextAt(a0)))
 }
 
 //export vm_GetContextFlagsAll
 func vm_GetContextFlagsAll() int32 {
+	reachEngine()
 	return int32(apiGetContextFlagsAll())
 }
 
@@ -404,276 +477,331 @@ func vm_GetContextFromIO(a0 unsafe.Pointer) unsafe.Pointer {
 
 //export vm_GetCurrentCommandName
 func vm_GetCurrentCommandName(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetCurrentCommandName(contextAt(a0)))
 }
 
 //export vm_GetCurrentUserName
 func vm_GetCurrentUserName(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(orErrno(apiGetCurrentUserName(contextAt(a0))))
 }
 
 //export vm_GetDbIdFromModuleKey
 func vm_GetDbIdFromModuleKey(a0 uintptr) int32 {
+	reachEngine()
 	return int32(apiGetDbIdFromModuleKey(objectAt[Key](a0)))
 }
 
 //export vm_GetDetachedThreadSafeContext
 func vm_GetDetachedThreadSafeContext(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return apiGetDetachedThreadSafeContext(contextAt(a0)).pointer()
 }
 
 //export vm_GetExpire
 func vm_GetExpire(a0 uintptr) int64 {
+	reachEngine()
 	return apiGetExpire(objectAt[Key](a0))
 }
 
 //export vm_GetKeyNameFromModuleKey
 func vm_GetKeyNameFromModuleKey(a0 uintptr) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetKeyNameFromModuleKey(objectAt[Key](a0)))
 }
 
 //export vm_GetKeyspaceNotificationFlagsAll
 func vm_GetKeyspaceNotificationFlagsAll() int32 {
+	reachEngine()
 	return int32(apiGetKeyspaceNotificationFlagsAll())
 }
 
 //export vm_GetLFU
 func vm_GetLFU(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiGetLFU(objectAt[Key](a0), (*int64)(a1)))
 }
 
 //export vm_GetLRU
 func vm_GetLRU(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiGetLRU(objectAt[Key](a0), (*int64)(a1)))
 }
 
 //export vm_GetModuleOptionsAll
 func vm_GetModuleOptionsAll() int32 {
+	reachEngine()
 	return int32(apiGetModuleOptionsAll())
 }
 
 //export vm_GetModuleUserACLString
 func vm_GetModuleUserACLString(a0 uintptr) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetModuleUserACLString(objectAt[User](a0)))
 }
 
 //export vm_GetModuleUserFromUserName
 func vm_GetModuleUserFromUserName(a0 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(apiGetModuleUserFromUserName((*String)(a0)))
 }
 
 //export vm_GetMyClusterID
 func vm_GetMyClusterID() unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetMyClusterID())
 }
 
 //export vm_GetNotifyKeyspaceEvents
 func vm_GetNotifyKeyspaceEvents() int32 {
+	reachEngine()
 	return int32(apiGetNotifyKeyspaceEvents())
 }
 
 //export vm_GetOpenKeyModesAll
 func vm_GetOpenKeyModesAll() int32 {
+	reachEngine()
 	return int32(apiGetOpenKeyModesAll())
 }
 
 //export vm_GetRandomBytes
 func vm_GetRandomBytes(a0 unsafe.Pointer, a1 uint64) {
+	reachEngine()
 	apiGetRandomBytes(unsafe.Slice((*byte)(a0), a1))
 }
 
 //export vm_GetRandomHexChars
 func vm_GetRandomHexChars(a0 unsafe.Pointer, a1 uint64) {
+	reachEngine()
 	apiGetRandomHexChars(unsafe.Slice((*byte)(a0), a1))
 }
 
 //export vm_GetSelectedDb
 func vm_GetSelectedDb(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return int32(apiGetSelectedDb(contextAt(a0)))
 }
 
 //export vm_GetServerInfo
 func vm_GetServerInfo(a0 unsafe.Pointer, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiGetServerInfo(contextAt(a0), goString(a1)))
 }
 
 //export vm_GetServerVersion
 func vm_GetServerVersion() int32 {
+	reachEngine()
 	return int32(apiGetServerVersion())
 }
 
 //export vm_GetSharedAPI
 func vm_GetSharedAPI(a0 unsafe.Pointer, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return apiGetSharedAPI(contextAt(a0), goString(a1))
 }
 
 //export vm_GetThreadSafeContext
 func vm_GetThreadSafeContext(a0 uintptr) unsafe.Pointer {
+	reachEngine()
 	return apiGetThreadSafeContext(objectAt[BlockedClient](a0)).pointer()
 }
 
 //export vm_GetTimerInfo
 func vm_GetTimerInfo(a0 unsafe.Pointer, a1 uint64, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiGetTimerInfo(contextAt(a0), a1, (*uint64)(a2), (*unsafe.Pointer)(a3)))
 }
 
 //export vm_GetTypeMethodVersion
 func vm_GetTypeMethodVersion() int32 {
+	reachEngine()
 	return int32(apiGetTypeMethodVersion())
 }
 
 //export vm_GetUsedMemoryRatio
 func vm_GetUsedMemoryRatio() float32 {
+	reachEngine()
 	return apiGetUsedMemoryRatio()
 }
 
 //export vm_InfoAddFieldCString
 func vm_InfoAddFieldCString(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiInfoAddFieldCString(objectAt[InfoContext](a0), goString(a1), goString(a2)))
 }
 
 //export vm_InfoAddFieldDouble
 func vm_InfoAddFieldDouble(a0 uintptr, a1 unsafe.Pointer, a2 float64) int32 {
+	reachEngine()
 	return status(apiInfoAddFieldDouble(objectAt[InfoContext](a0), goString(a1), a2))
 }
 
 //export vm_InfoAddFieldLongLong
 func vm_InfoAddFieldLongLong(a0 uintptr, a1 unsafe.Pointer, a2 int64) int32 {
+	reachEngine()
 	return status(apiInfoAddFieldLongLong(objectAt[InfoContext](a0), goString(a1), a2))
 }
 
 //export vm_InfoAddFieldString
 func vm_InfoAddFieldString(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiInfoAddFieldString(objectAt[InfoContext](a0), goString(a1), (*String)(a2)))
 }
 
 //export vm_InfoAddFieldULongLong
 func vm_InfoAddFieldULongLong(a0 uintptr, a1 unsafe.Pointer, a2 uint64) int32 {
+	reachEngine()
 	return status(apiInfoAddFieldULongLong(objectAt[InfoContext](a0), goString(a1), a2))
 }
 
 //export vm_InfoAddSection
 func vm_InfoAddSection(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiInfoAddSection(objectAt[InfoContext](a0), goString(a1)))
 }
 
 //export vm_InfoBeginDictField
 func vm_InfoBeginDictField(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiInfoBeginDictField(objectAt[InfoContext](a0), goString(a1)))
 }
 
 //export vm_InfoEndDictField
 func vm_InfoEndDictField(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiInfoEndDictField(objectAt[InfoContext](a0)))
 }
 
 //export vm_IsBlockedReplyRequest
 func vm_IsBlockedReplyRequest(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiIsBlockedReplyRequest(contextAt(a0)))
 }
 
 //export vm_IsBlockedTimeoutRequest
 func vm_IsBlockedTimeoutRequest(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiIsBlockedTimeoutRequest(contextAt(a0)))
 }
 
 //export vm_IsChannelsPositionRequest
 func vm_IsChannelsPositionRequest(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiIsChannelsPositionRequest(contextAt(a0)))
 }
 
 //export vm_IsKeysPositionRequest
 func vm_IsKeysPositionRequest(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiIsKeysPositionRequest(contextAt(a0)))
 }
 
 //export vm_IsModuleNameBusy
 func vm_IsModuleNameBusy(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiIsModuleNameBusy(goString(a0)))
 }
 
 //export vm_IsSubEventSupported
 func vm_IsSubEventSupported(a0 uint64, a1 uint64, a2 int64) int32 {
+	reachEngine()
 	return cBool(apiIsSubEventSupported(a0, a1, a2))
 }
 
 //export vm_KeyAtPos
 func vm_KeyAtPos(a0 unsafe.Pointer, a1 int32) {
+	reachEngine()
 	apiKeyAtPos(contextAt(a0), int(a1))
 }
 
 //export vm_KeyAtPosWithFlags
 func vm_KeyAtPosWithFlags(a0 unsafe.Pointer, a1 int32, a2 int32) {
+	reachEngine()
 	apiKeyAtPosWithFlags(contextAt(a0), int(a1), int(a2))
 }
 
 //export vm_KeyExists
 func vm_KeyExists(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiKeyExists(contextAt(a0), (*String)(a1)))
 }
 
 //export vm_KeyType
 func vm_KeyType(a0 uintptr) int32 {
+	reachEngine()
 	return int32(apiKeyType(objectAt[Key](a0)))
 }
 
 //export vm_KillForkChild
 func vm_KillForkChild(a0 int32) int32 {
+	reachEngine()
 	return status(apiKillForkChild(int(a0)))
 }
 
 //export vm_LatencyAddSample
 func vm_LatencyAddSample(a0 unsafe.Pointer, a1 int64) {
+	reachEngine()
 	apiLatencyAddSample(goString(a0), a1)
 }
 
 //export vm_ListDelete
 func vm_ListDelete(a0 uintptr, a1 int64) int32 {
+	reachEngine()
 	return status(apiListDelete(objectAt[Key](a0), a1))
 }
 
 //export vm_ListGet
 func vm_ListGet(a0 uintptr, a1 int64) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(orErrno(apiListGet(objectAt[Key](a0), a1)))
 }
 
 //export vm_ListInsert
 func vm_ListInsert(a0 uintptr, a1 int64, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiListInsert(objectAt[Key](a0), a1, (*String)(a2)))
 }
 
 //export vm_ListPop
 func vm_ListPop(a0 uintptr, a1 int32) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(orErrno(apiListPop(objectAt[Key](a0), int(a1))))
 }
 
 //export vm_ListPush
 func vm_ListPush(a0 uintptr, a1 int32, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiListPush(objectAt[Key](a0), int(a1), (*String)(a2)))
 }
 
 //export vm_ListSet
 func vm_ListSet(a0 uintptr, a1 int64, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiListSet(objectAt[Key](a0), a1, (*String)(a2)))
 }
 
 //export vm_LoadConfigs
 func vm_LoadConfigs(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiLoadConfigs(contextAt(a0)))
 }
 
 //export vm_LoadDataTypeFromString
 func vm_LoadDataTypeFromString(a0 unsafe.Pointer, a1 uintptr) uintptr {
+	reachEngine()
 	return apiLoadDataTypeFromString((*String)(a0), objectAt[DataType](a1))
 }
 
 //export vm_LoadDataTypeFromStringEncver
 func vm_LoadDataTypeFromStringEncver(a0 unsafe.Pointer, a1 uintptr, a2 int32) uintptr {
+	reachEngine()
 	return apiLoadDataTypeFromStringEncver((*String)(a0), objectAt[DataType](a1), int(a2))
 }
 
 //export vm_LoadDefaultConfigs
 func vm_LoadDefaultConfigs(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiLoadDefaultConfigs(contextAt(a0)))
 }
 
@@ -689,136 +817,163 @@ func vm_Milliseconds() int64 {
 
 //export vm_ModuleTypeGetType
 func vm_ModuleTypeGetType(a0 uintptr) uintptr {
+	reachEngine()
 	return handleOf(apiModuleTypeGetType(objectAt[Key](a0)))
 }
 
 //export vm_ModuleTypeGetValue
 func vm_ModuleTypeGetValue(a0 uintptr) uintptr {
+	reachEngine()
 	return apiModuleTypeGetValue(objectAt[Key](a0))
 }
 
 //export vm_ModuleTypeReplaceValue
 func vm_ModuleTypeReplaceValue(a0 uintptr, a1 uintptr, a2 uintptr, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiModuleTypeReplaceValue(objectAt[Key](a0), objectAt[DataType](a1), a2, (*uintptr)(a3)))
 }
 
 //export vm_ModuleTypeSetValue
 func vm_ModuleTypeSetValue(a0 uintptr, a1 uintptr, a2 uintptr) int32 {
+	reachEngine()
 	return status(apiModuleTypeSetValue(objectAt[Key](a0), objectAt[DataType](a1), a2))
 }
 
 //export vm_MonotonicMicroseconds
 func vm_MonotonicMicroseconds() uint64 {
+	reachEngine()
 	return apiMonotonicMicroseconds()
 }
 
 //export vm_MustObeyClient
 func vm_MustObeyClient(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return cBool(apiMustObeyClient(contextAt(a0)))
 }
 
 //export vm_NotifyKeyspaceEvent
 func vm_NotifyKeyspaceEvent(a0 unsafe.Pointer, a1 int32, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiNotifyKeyspaceEvent(contextAt(a0), int(a1), goString(a2), (*String)(a3)))
 }
 
 //export vm_OpenKey
 func vm_OpenKey(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32) uintptr {
+	reachEngine()
 	return handleOf(apiOpenKey(contextAt(a0), (*String)(a1), int(a2)))
 }
 
 //export vm_PublishMessage
 func vm_PublishMessage(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return int32(apiPublishMessage(contextAt(a0), (*String)(a1), (*String)(a2)))
 }
 
 //export vm_PublishMessageShard
 func vm_PublishMessageShard(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return int32(apiPublishMessageShard(contextAt(a0), (*String)(a1), (*String)(a2)))
 }
 
 //export vm_RandomKey
 func vm_RandomKey(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiRandomKey(contextAt(a0)))
 }
 
 //export vm_RdbLoad
 func vm_RdbLoad(a0 unsafe.Pointer, a1 uintptr, a2 int32) int32 {
+	reachEngine()
 	return status(apiRdbLoad(contextAt(a0), objectAt[RDBStream](a1), int(a2)))
 }
 
 //export vm_RdbSave
 func vm_RdbSave(a0 unsafe.Pointer, a1 uintptr, a2 int32) int32 {
+	reachEngine()
 	return status(apiRdbSave(contextAt(a0), objectAt[RDBStream](a1), int(a2)))
 }
 
 //export vm_RdbStreamCreateFromFile
 func vm_RdbStreamCreateFromFile(a0 unsafe.Pointer) uintptr {
+	reachEngine()
 	return handleOf(apiRdbStreamCreateFromFile(goString(a0)))
 }
 
 //export vm_RdbStreamFree
 func vm_RdbStreamFree(a0 uintptr) {
+	reachEngine()
 	apiRdbStreamFree(objectAt[RDBStream](a0))
 }
 
 //export vm_RedactClientCommandArgument
 func vm_RedactClientCommandArgument(a0 unsafe.Pointer, a1 int32) int32 {
+	reachEngine()
 	return status(apiRedactClientCommandArgument(contextAt(a0), int(a1)))
 }
 
 //export vm_RegisterAuthCallback
 func vm_RegisterAuthCallback(a0 unsafe.Pointer, a1 unsafe.Pointer) {
+	reachEngine()
 	apiRegisterAuthCallback(contextAt(a0), callback{a1})
 }
 
 //export vm_RegisterBoolConfig
 func vm_RegisterBoolConfig(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 uint32, a4 unsafe.Pointer, a5 unsafe.Pointer, a6 unsafe.Pointer, a7 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiRegisterBoolConfig(contextAt(a0), goString(a1), a2 != 0, a3, callback{a4}, callback{a5}, callback{a6}, a7))
 }
 
 //export vm_RegisterClusterMessageReceiver
 func vm_RegisterClusterMessageReceiver(a0 unsafe.Pointer, a1 uint8, a2 unsafe.Pointer) {
+	reachEngine()
 	apiRegisterClusterMessageReceiver(contextAt(a0), a1, callback{a2})
 }
 
 //export vm_RegisterCommandFilter
 func vm_RegisterCommandFilter(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32) uintptr {
+	reachEngine()
 	return handleOf(apiRegisterCommandFilter(contextAt(a0), callback{a1}, int(a2)))
 }
 
 //export vm_RegisterEnumConfig
 func vm_RegisterEnumConfig(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 uint32, a4 unsafe.Pointer, a5 unsafe.Pointer, a6 int32, a7 unsafe.Pointer, a8 unsafe.Pointer, a9 unsafe.Pointer, a10 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiRegisterEnumConfig(contextAt(a0), goString(a1), int(a2), a3, (*unsafe.Pointer)(a4), (*int32)(a5), int(a6), callback{a7}, callback{a8}, callback{a9}, a10))
 }
 
 //export vm_RegisterInfoFunc
 func vm_RegisterInfoFunc(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiRegisterInfoFunc(contextAt(a0), callback{a1}))
 }
 
 //export vm_RegisterNumericConfig
 func vm_RegisterNumericConfig(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int64, a3 uint32, a4 int64, a5 int64, a6 unsafe.Pointer, a7 unsafe.Pointer, a8 unsafe.Pointer, a9 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiRegisterNumericConfig(contextAt(a0), goString(a1), a2, a3, a4, a5, callback{a6}, callback{a7}, callback{a8}, a9))
 }
 
 //export vm_RegisterStringConfig
 func vm_RegisterStringConfig(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 uint32, a4 unsafe.Pointer, a5 unsafe.Pointer, a6 unsafe.Pointer, a7 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiRegisterStringConfig(contextAt(a0), goString(a1), goString(a2), a3, callback{a4}, callback{a5}, callback{a6}, a7))
 }
 
 //export vm_RegisterUnsignedNumericConfig
 func vm_RegisterUnsignedNumericConfig(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 uint64, a3 uint32, a4 uint64, a5 uint64, a6 unsafe.Pointer, a7 unsafe.Pointer, a8 unsafe.Pointer, a9 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiRegisterUnsignedNumericConfig(contextAt(a0), goString(a1), a2, a3, a4, a5, callback{a6}, callback{a7}, callback{a8}, a9))
 }
 
 //export vm_ReplicateVerbatim
 func vm_ReplicateVerbatim(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiReplicateVerbatim(contextAt(a0)))
 }
 
 //export vm_ResetDataset
 func vm_ResetDataset(a0 int32, a1 int32) {
+	reachEngine()
 	apiResetDataset(a0 != 0, a1 != 0)
 }
 
@@ -859,401 +1014,481 @@ func vm_SaveUnsigned(a0 unsafe.Pointer, a1 uint64) {
 
 //export vm_Scan
 func vm_Scan(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 uintptr) int32 {
+	reachEngine()
 	return cBool(orErrno(apiScan(contextAt(a0), (*ScanCursor)(a1), callback{a2}, a3)))
 }
 
 //export vm_ScanCursorCreate
 func vm_ScanCursorCreate() unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiScanCursorCreate())
 }
 
 //export vm_ScanCursorDestroy
 func vm_ScanCursorDestroy(a0 unsafe.Pointer) {
+	reachEngine()
 	apiScanCursorDestroy((*ScanCursor)(a0))
 }
 
 //export vm_ScanCursorRestart
 func vm_ScanCursorRestart(a0 unsafe.Pointer) {
+	reachEngine()
 	apiScanCursorRestart((*ScanCursor)(a0))
 }
 
 //export vm_ScanKey
 func vm_ScanKey(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 uintptr) int32 {
+	reachEngine()
 	return cBool(orErrno(apiScanKey(objectAt[Key](a0), (*ScanCursor)(a1), callback{a2}, a3)))
 }
 
 //export vm_SelectDb
 func vm_SelectDb(a0 unsafe.Pointer, a1 int32) int32 {
+	reachEngine()
 	return status(apiSelectDb(contextAt(a0), int(a1)))
 }
 
 //export vm_SendClusterMessage
 func vm_SendClusterMessage(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 uint8, a3 unsafe.Pointer, a4 uint32) int32 {
+	reachEngine()
 	return status(apiSendClusterMessage(contextAt(a0), (*byte)(a1), a2, (*byte)(a3), a4))
 }
 
 //export vm_ServerInfoGetField
 func vm_ServerInfoGetField(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiServerInfoGetField(contextAt(a0), (*String)(a1), goString(a2)))
 }
 
 //export vm_ServerInfoGetFieldC
 func vm_ServerInfoGetFieldC(a0 unsafe.Pointer, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiServerInfoGetFieldC((*String)(a0), goString(a1)))
 }
 
 //export vm_ServerInfoGetFieldDouble
 func vm_ServerInfoGetFieldDouble(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) float64 {
+	reachEngine()
 	return apiServerInfoGetFieldDouble((*String)(a0), goString(a1), (*int32)(a2))
 }
 
 //export vm_ServerInfoGetFieldSigned
 func vm_ServerInfoGetFieldSigned(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) int64 {
+	reachEngine()
 	return apiServerInfoGetFieldSigned((*String)(a0), goString(a1), (*int32)(a2))
 }
 
 //export vm_ServerInfoGetFieldUnsigned
 func vm_ServerInfoGetFieldUnsigned(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer) uint64 {
+	reachEngine()
 	return apiServerInfoGetFieldUnsigned((*String)(a0), goString(a1), (*int32)(a2))
 }
 
 //export vm_SetAbsExpire
 func vm_SetAbsExpire(a0 uintptr, a1 int64) int32 {
+	reachEngine()
 	return status(apiSetAbsExpire(objectAt[Key](a0), a1))
 }
 
 //export vm_SetClientNameById
 func vm_SetClientNameById(a0 uint64, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSetClientNameById(a0, (*String)(a1)))
 }
 
 //export vm_SetClusterFlags
 func vm_SetClusterFlags(a0 unsafe.Pointer, a1 uint64) {
+	reachEngine()
 	apiSetClusterFlags(contextAt(a0), a1)
 }
 
 //export vm_SetCommandACLCategories
 func vm_SetCommandACLCategories(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSetCommandACLCategories(objectAt[Command](a0), goString(a1)))
 }
 
 //export vm_SetCommandInfo
 func vm_SetCommandInfo(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSetCommandInfo(objectAt[Command](a0), (*commandInfo)(a1)))
 }
 
 //export vm_SetContextUser
 func vm_SetContextUser(a0 unsafe.Pointer, a1 uintptr) {
+	reachEngine()
 	apiSetContextUser(contextAt(a0), objectAt[User](a1))
 }
 
 //export vm_SetDisconnectCallback
 func vm_SetDisconnectCallback(a0 uintptr, a1 unsafe.Pointer) {
+	reachEngine()
 	apiSetDisconnectCallback(objectAt[BlockedClient](a0), callback{a1})
 }
 
 //export vm_SetExpire
 func vm_SetExpire(a0 uintptr, a1 int64) int32 {
+	reachEngine()
 	return status(apiSetExpire(objectAt[Key](a0), a1))
 }
 
 //export vm_SetLFU
 func vm_SetLFU(a0 uintptr, a1 int64) int32 {
+	reachEngine()
 	return status(apiSetLFU(objectAt[Key](a0), a1))
 }
 
 //export vm_SetLRU
 func vm_SetLRU(a0 uintptr, a1 int64) int32 {
+	reachEngine()
 	return status(apiSetLRU(objectAt[Key](a0), a1))
 }
 
 //export vm_SetModuleAttribs
 func vm_SetModuleAttribs(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 int32) {
+	reachEngine()
 	apiSetModuleAttribs(contextAt(a0), goString(a1), int(a2), int(a3))
 }
 
 //export vm_SetModuleOptions
 func vm_SetModuleOptions(a0 unsafe.Pointer, a1 int32) {
+	reachEngine()
 	apiSetModuleOptions(contextAt(a0), int(a1))
 }
 
 //export vm_SetModuleUserACL
 func vm_SetModuleUserACL(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSetModuleUserACL(objectAt[User](a0), goString(a1)))
 }
 
 //export vm_SetModuleUserACLString
 func vm_SetModuleUserACLString(a0 unsafe.Pointer, a1 uintptr, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSetModuleUserACLString(contextAt(a0), objectAt[User](a1), goString(a2), (**String)(a3)))
 }
 
 //export vm_SignalKeyAsReady
 func vm_SignalKeyAsReady(a0 unsafe.Pointer, a1 unsafe.Pointer) {
+	reachEngine()
 	apiSignalKeyAsReady(contextAt(a0), (*String)(a1))
 }
 
 //export vm_SignalModifiedKey
 func vm_SignalModifiedKey(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSignalModifiedKey(contextAt(a0), (*String)(a1)))
 }
 
 //export vm_StopTimer
 func vm_StopTimer(a0 unsafe.Pointer, a1 uint64, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStopTimer(contextAt(a0), a1, (*unsafe.Pointer)(a2)))
 }
 
 //export vm_StreamAdd
 func vm_StreamAdd(a0 uintptr, a1 int32, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 int64) int32 {
+	reachEngine()
 	return status(apiStreamAdd(objectAt[Key](a0), int(a1), (*StreamID)(a2), (**String)(a3), a4))
 }
 
 //export vm_StreamDelete
 func vm_StreamDelete(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStreamDelete(objectAt[Key](a0), (*StreamID)(a1)))
 }
 
 //export vm_StreamIteratorDelete
 func vm_StreamIteratorDelete(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiStreamIteratorDelete(objectAt[Key](a0)))
 }
 
 //export vm_StreamIteratorNextField
 func vm_StreamIteratorNextField(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStreamIteratorNextField(objectAt[Key](a0), (**String)(a1), (**String)(a2)))
 }
 
 //export vm_StreamIteratorNextID
 func vm_StreamIteratorNextID(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStreamIteratorNextID(objectAt[Key](a0), (*StreamID)(a1), (*int64)(a2)))
 }
 
 //export vm_StreamIteratorStart
 func vm_StreamIteratorStart(a0 uintptr, a1 int32, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStreamIteratorStart(objectAt[Key](a0), int(a1), (*StreamID)(a2), (*StreamID)(a3)))
 }
 
 //export vm_StreamIteratorStop
 func vm_StreamIteratorStop(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiStreamIteratorStop(objectAt[Key](a0)))
 }
 
 //export vm_StreamTrimByID
 func vm_StreamTrimByID(a0 uintptr, a1 int32, a2 unsafe.Pointer) int64 {
+	reachEngine()
 	return orErrno(apiStreamTrimByID(objectAt[Key](a0), int(a1), (*StreamID)(a2)))
 }
 
 //export vm_StreamTrimByLength
 func vm_StreamTrimByLength(a0 uintptr, a1 int32, a2 int64) int64 {
+	reachEngine()
 	return orErrno(apiStreamTrimByLength(objectAt[Key](a0), int(a1), a2))
 }
 
 //export vm_StringDMA
 func vm_StringDMA(a0 uintptr, a1 unsafe.Pointer, a2 int32) unsafe.Pointer {
+	reachEngine()
 	return apiStringDMA(objectAt[Key](a0), (*uint64)(a1), int(a2))
 }
 
 //export vm_StringSet
 func vm_StringSet(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStringSet(objectAt[Key](a0), (*String)(a1)))
 }
 
 //export vm_StringToStreamID
 func vm_StringToStreamID(a0 unsafe.Pointer, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiStringToStreamID((*String)(a0), (*StreamID)(a1)))
 }
 
 //export vm_StringTruncate
 func vm_StringTruncate(a0 uintptr, a1 uint64) int32 {
+	reachEngine()
 	return status(apiStringTruncate(objectAt[Key](a0), a1))
 }
 
 //export vm_SubscribeToKeyspaceEvents
 func vm_SubscribeToKeyspaceEvents(a0 unsafe.Pointer, a1 int32, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSubscribeToKeyspaceEvents(contextAt(a0), int(a1), callback{a2}))
 }
 
 //export vm_SubscribeToServerEvent
 func vm_SubscribeToServerEvent(a0 unsafe.Pointer, a1 uint64, a2 uint64, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiSubscribeToServerEvent(contextAt(a0), a1, a2, callback{a3}))
 }
 
 //export vm_ThreadSafeContextLock
 func vm_ThreadSafeContextLock(a0 unsafe.Pointer) {
+	reachEngine()
 	apiThreadSafeContextLock(contextAt(a0))
 }
 
 //export vm_ThreadSafeContextTryLock
 func vm_ThreadSafeContextTryLock(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiThreadSafeContextTryLock(contextAt(a0)))
 }
 
 //export vm_ThreadSafeContextUnlock
 func vm_ThreadSafeContextUnlock(a0 unsafe.Pointer) {
+	reachEngine()
 	apiThreadSafeContextUnlock(contextAt(a0))
 }
 
 //export vm_UnblockClient
 func vm_UnblockClient(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiUnblockClient(objectAt[BlockedClient](a0), a1))
 }
 
 //export vm_UnlinkKey
 func vm_UnlinkKey(a0 uintptr) int32 {
+	reachEngine()
 	return status(apiUnlinkKey(objectAt[Key](a0)))
 }
 
 //export vm_UnregisterCommandFilter
 func vm_UnregisterCommandFilter(a0 unsafe.Pointer, a1 uintptr) int32 {
+	reachEngine()
 	return status(apiUnregisterCommandFilter(contextAt(a0), objectAt[Filter](a1)))
 }
 
 //export vm_UpdateRuntimeArgs
 func vm_UpdateRuntimeArgs(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32) int32 {
+	reachEngine()
 	return status(apiUpdateRuntimeArgs(contextAt(a0), unsafe.Slice((**String)(a1), a2)))
 }
 
 //export vm_ValueLength
 func vm_ValueLength(a0 uintptr) uint64 {
+	reachEngine()
 	return apiValueLength(objectAt[Key](a0))
 }
 
 //export vm_WrongArity
 func vm_WrongArity(a0 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiWrongArity(contextAt(a0)))
 }
 
 //export vm_Yield
 func vm_Yield(a0 unsafe.Pointer, a1 int32, a2 unsafe.Pointer) {
+	reachEngine()
 	apiYield(contextAt(a0), int(a1), goString(a2))
 }
 
 //export vm_ZsetAdd
 func vm_ZsetAdd(a0 uintptr, a1 float64, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiZsetAdd(objectAt[Key](a0), a1, (*String)(a2), (*int32)(a3)))
 }
 
 //export vm_ZsetFirstInLexRange
 func vm_ZsetFirstInLexRange(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiZsetFirstInLexRange(objectAt[Key](a0), (*String)(a1), (*String)(a2)))
 }
 
 //export vm_ZsetFirstInScoreRange
 func vm_ZsetFirstInScoreRange(a0 uintptr, a1 float64, a2 float64, a3 int32, a4 int32) int32 {
+	reachEngine()
 	return status(apiZsetFirstInScoreRange(objectAt[Key](a0), a1, a2, a3 != 0, a4 != 0))
 }
 
 //export vm_ZsetIncrby
 func vm_ZsetIncrby(a0 uintptr, a1 float64, a2 unsafe.Pointer, a3 unsafe.Pointer, a4 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiZsetIncrby(objectAt[Key](a0), a1, (*String)(a2), (*int32)(a3), (*float64)(a4)))
 }
 
 //export vm_ZsetLastInLexRange
 func vm_ZsetLastInLexRange(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiZsetLastInLexRange(objectAt[Key](a0), (*String)(a1), (*String)(a2)))
 }
 
 //export vm_ZsetLastInScoreRange
 func vm_ZsetLastInScoreRange(a0 uintptr, a1 float64, a2 float64, a3 int32, a4 int32) int32 {
+	reachEngine()
 	return status(apiZsetLastInScoreRange(objectAt[Key](a0), a1, a2, a3 != 0, a4 != 0))
 }
 
 //export vm_ZsetRangeCurrentElement
 func vm_ZsetRangeCurrentElement(a0 uintptr, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(apiZsetRangeCurrentElement(objectAt[Key](a0), (*float64)(a1)))
 }
 
 //export vm_ZsetRangeEndReached
 func vm_ZsetRangeEndReached(a0 uintptr) int32 {
+	reachEngine()
 	return cBool(apiZsetRangeEndReached(objectAt[Key](a0)))
 }
 
 //export vm_ZsetRangeNext
 func vm_ZsetRangeNext(a0 uintptr) int32 {
+	reachEngine()
 	return cBool(apiZsetRangeNext(objectAt[Key](a0)))
 }
 
 //export vm_ZsetRangePrev
 func vm_ZsetRangePrev(a0 uintptr) int32 {
+	reachEngine()
 	return cBool(apiZsetRangePrev(objectAt[Key](a0)))
 }
 
 //export vm_ZsetRangeStop
 func vm_ZsetRangeStop(a0 uintptr) {
+	reachEngine()
 	apiZsetRangeStop(objectAt[Key](a0))
 }
 
 //export vm_ZsetRem
 func vm_ZsetRem(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiZsetRem(objectAt[Key](a0), (*String)(a1), (*int32)(a2)))
 }
 
 //export vm_ZsetScore
 func vm_ZsetScore(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(apiZsetScore(objectAt[Key](a0), (*String)(a1), (*float64)(a2)))
 }
 
 //export vm__Assert
 func vm__Assert(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32) {
+	reachEngine()
 	api_Assert(goString(a0), goString(a1), int(a2))
 }
 
 //export vmgo_AbortPromise
 func vmgo_AbortPromise(a0 uintptr, a1 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(forCAbortPromise(objectAt[promise](a0), (*unsafe.Pointer)(a1)))
 }
 
 //export vmgo_AwaitPromise
 func vmgo_AwaitPromise(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer) {
+	reachEngine()
 	forCAwaitPromise(objectAt[promise](a0), callback{a1}, a2)
 }
 
 //export vmgo_Call
 func vmgo_Call(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 uint64, a4 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(forCCall(contextAt(a0), unsafe.Slice((**String)(a1), a2), a3, (*int32)(a4)))
 }
 
 //export vmgo_EmitAOF
 func vmgo_EmitAOF(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 int32) {
+	reachEngine()
 	forCEmitAOF((*IO)(a0), goString(a1), unsafe.Slice((**String)(a2), a3))
 }
 
 //export vmgo_FormatDouble
 func vmgo_FormatDouble(a0 float64, a1 unsafe.Pointer, a2 uint64) uint64 {
+	reachEngine()
 	return forCFormatDouble(a0, unsafe.Slice((*byte)(a1), a2))
 }
 
 //export vmgo_HashGet
 func vmgo_HashGet(a0 uintptr, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 unsafe.Pointer) int32 {
+	reachEngine()
 	return status(forCHashGet(objectAt[Key](a0), (*String)(a1), (*int32)(a2), (**String)(a3)))
 }
 
 //export vmgo_HashSet
 func vmgo_HashSet(a0 uintptr, a1 int32, a2 unsafe.Pointer, a3 int32) int32 {
+	reachEngine()
 	return int32(orErrno(forCHashSet(objectAt[Key](a0), int(a1), unsafe.Slice((**String)(a2), a3))))
 }
 
 //export vmgo_LoadDouble
 func vmgo_LoadDouble(a0 unsafe.Pointer) float64 {
+	reachEngine()
 	return forCLoadDouble((*IO)(a0))
 }
 
 //export vmgo_LoadFloat
 func vmgo_LoadFloat(a0 unsafe.Pointer) float32 {
+	reachEngine()
 	return forCLoadFloat((*IO)(a0))
 }
 
 //export vmgo_LoadString
 func vmgo_LoadString(a0 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(forCLoadString((*IO)(a0)))
 }
 
 //export vmgo_LoadStringBuffer
 func vmgo_LoadStringBuffer(a0 unsafe.Pointer, a1 unsafe.Pointer) unsafe.Pointer {
+	reachEngine()
 	return unsafe.Pointer(forCLoadStringBuffer((*IO)(a0), (*uint64)(a1)))
 }
 
 //export vmgo_LoadUnsigned
 func vmgo_LoadUnsigned(a0 unsafe.Pointer) uint64 {
+	reachEngine()
 	return forCLoadUnsigned((*IO)(a0))
 }
 
@@ -1264,15 +1499,18 @@ func vmgo_Log(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 unsafe.Pointer, a3 uint64
 
 //export vmgo_OutOfMemory
 func vmgo_OutOfMemory(a0 uint64) {
+	reachEngine()
 	forCOutOfMemory(a0)
 }
 
 //export vmgo_ReleasePromise
 func vmgo_ReleasePromise(a0 uintptr) {
+	reachEngine()
 	forCReleasePromise(objectAt[promise](a0))
 }
 
 //export vmgo_Replicate
 func vmgo_Replicate(a0 unsafe.Pointer, a1 unsafe.Pointer, a2 int32, a3 uint64) int32 {
+	reachEngine()
 	return status(forCReplicate(contextAt(a0), unsafe.Slice((**String)(a1), a2), a3))
 }

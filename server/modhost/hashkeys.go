@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"valkey/store"
+	"valkey/store/block"
 	"valkey/store/hashes"
 )
 
@@ -21,18 +22,18 @@ const (
 
 // fieldsNowMs is the time before which a field's deadline hides it.
 func fieldsNowMs() int64 {
-	if c := host.guest.Innermost(); c != nil && c.SeesExpired() {
+	if c := host.access.Innermost(); c != nil && c.SeesExpired() {
 		return math.MinInt64
 	}
 	return host.engine.NowMs()
 }
 
 // findField looks in a hash, which may be missing.
-func findField(en store.Entry, name *String) (value []byte, exists bool) {
+func findField(en store.Entry, name *String, room *block.Digits) (value []byte, exists bool) {
 	if !en.Exists() {
 		return nil, false
 	}
-	f, exists := hashes.Of(en.Value()).Find(name.bytes())
+	f, exists := hashes.Of(en.Value()).Find(name.bytes(), room)
 	return f.Value, exists && !f.Past(fieldsNowMs())
 }
 
@@ -47,7 +48,7 @@ func forCHashSet(k *Key, flags int, pairs []*String) (count int, err error) {
 	w, changed := k.write(), false
 	for pair := range slices.Chunk(pairs, 2) {
 		name, value := pair[0], pair[1]
-		_, exists := findField(w.Entry(), name)
+		_, exists := findField(w.Entry(), name, new(block.Digits))
 		switch {
 		case exists && flags&hashOnlyNew != 0, !exists && (flags&hashOnlyOld != 0 || value == nil):
 			continue
@@ -79,7 +80,7 @@ func forCHashGet(k *Key, name *String, exists *int32, value **String) error {
 	if name == nil {
 		return nil
 	}
-	text, found := findField(en, name)
+	text, found := findField(en, name, new(block.Digits))
 	setOptional(exists, cBool(found))
 	setOptional(value, nil)
 	if found && value != nil {

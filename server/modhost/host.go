@@ -3,10 +3,14 @@
 package modhost
 
 import (
+	"valkey/configs"
+	"valkey/server/cluster/routing"
+	"valkey/server/commands/info"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/waiting"
+	"valkey/server/persist"
 )
 
 // host is the process's only Host. Most functions of the API have no parameter that could lead to another.
@@ -15,24 +19,37 @@ var host *Host
 // Host is the state of the module API. Each family of functions has its own part. The engine lock guards all of it,
 // except the mailbox.
 type Host struct {
-	engine  *engine.Engine
-	guest   *engine.Guest
-	loaded  gate.Set // a module is loaded
-	stopped bool     // the server has shut down
+	engine *engine.Engine
+	access *engine.ModuleAccess
+	// loaded is the gate that is set while a module is loaded or being loaded.
+	loaded gate.Set
+	// stopped is true once the server has begun to unload the modules for its shutdown.
+	stopped bool
 
-	modules  []*Module // in the order of loading
+	// modules is in the order of loading. A module joins it only after its load has succeeded.
+	modules []*Module
+	// joining is the built-in module beside which a module is being loaded right now, or nil.
+	joining  *configs.Module
 	contexts []*Context
-	strings  stringCache
-	names    lastingNames
-	keys     []*Key // closed, for reuse
-	callers  []*engine.Caller
+	// entered counts the contexts that have been entered and not left.
+	entered int
+	strings stringCache
+	names   lastingNames
+	// keys holds up to keysKept closed keys for reuse.
+	keys []*Key
+	// viewers maps the hash of a name to the latest open key of that name whose view is a copy.
+	viewers map[uint64]*Key
+	callers []*engine.Caller
 
+	changes       changes
 	threads       threads
 	mailbox       mailbox
 	blocked       blockedClients
 	filters       filters
 	timers        timers
 	types         typeCalls
+	saver         saver
+	freer         freer
 	logins        logins
 	notifications notifications
 	events        events
@@ -49,18 +66,25 @@ func Attach(e *engine.Engine) engine.Libraries {
 	}
 	h := &Host{engine: e, loaded: e.Gates.New(), names: lastingNames{}, shared: map[string]sharedFunction{}}
 	host = h
+	h.viewers = map[uint64]*Key{}
 	h.mailbox.open()
 	h.blocked.open()
 	h.logins.open(&e.Front)
 	h.events.open(e)
-	h.guest = engine.NewGuest(e, engine.GuestHooks{
-		AfterHandler: h.notifications.deliver, BeforePropagation: h.notifications.runJobs,
-		Filter: h.filters.apply, Ran: reportResult, Refused: reportRefusal,
+	h.access = engine.NewModuleAccess(e, engine.ModuleHooks{
+		AfterHandler: h.notifications.deliver, BeforePropagation: h.notifications.runJobs, Outdated: h.changes.outdated,
+		Filter: h.filters.apply, Ran: reportResult, Refused: reportRefusal, Delays: h.saver.delays,
 	})
-	e.Register(h)
+	engine.Register[engine.Libraries](e, h)
+	engine.Register[info.Libraries](e, h)
+	engine.Register[persist.Libraries](e, h)
+	engine.Register[routing.Libraries](e, h)
+	e.Store.SetOpaqueWorker(worker{&h.saver, &h.freer})
 	e.AddStepper(engine.Stepper{When: h.loaded, Step: h.step})
 	e.Observers.Add(observe.Observer{
-		When: h.loaded, Memory: func() observe.Memory { return observe.Memory{Dataset: usedBytes()} },
+		When: h.loaded, Memory: func() observe.Memory {
+			return observe.Memory{Dataset: usedBytes(), Streams: uint64(h.saver.drafted.Load())}
+		},
 	})
 	return h
 }
@@ -68,10 +92,14 @@ func Attach(e *engine.Engine) engine.Libraries {
 // step runs the callbacks that are due at the end of a batch.
 func (h *Host) step(waiting.Run) (nextMs int64, more bool) {
 	h.mailbox.start(h.engine.Workers)
+	saving := h.saver.running != nil
 	h.threads.admit()
 	h.notifications.deliverIdle()
+	h.changes.resume()
 	h.mailbox.run()
+	h.saver.updateGate()
 	h.trimmer.step()
 	nextMs = waiting.Earlier(h.events.step(), h.timers.fire())
-	return nextMs, h.engine.Waiting.AnyReady() || h.mailbox.hasWork()
+	saved := saving && h.saver.running == nil // What has waited for that runs after the next batch.
+	return nextMs, saved || h.engine.Waiting.AnyReady() || h.mailbox.hasWork()
 }

@@ -18,17 +18,20 @@ import (
 // InfoContext is a report of INFO while one module adds to it.
 type InfoContext struct {
 	handle
-	module    *Module
-	names     [][]byte // the arguments of INFO
-	text      []byte
-	inSection bool // that was asked for
-	inDict    bool // a field with several values has begun
+	module *Module
+	// names are the arguments of INFO, which select the sections.
+	names [][]byte
+	text  []byte
+	// inSection is true while the module adds to a section that INFO has asked for.
+	inSection bool
+	// inDict is true while a field with several values is open.
+	inDict bool
 }
 
 // AppendInfo implements info.Libraries.
 func (h *Host) AppendInfo(b []byte, names [][]byte) []byte {
 	for _, m := range h.modules {
-		if !m.onInfo.exists() {
+		if !m.onInfo.exists() || h.saver.running != nil { // Monitoring must not stall the server.
 			continue
 		}
 		r := &InfoContext{module: m, names: names, text: b}

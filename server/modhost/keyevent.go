@@ -13,11 +13,12 @@ import (
 
 type keyInfo struct {
 	version uint64
-	key     uintptr // a handle
+	// key is the handle of an open Key.
+	key uintptr
 }
 
 func (v *events) keyLeaving(db int, key []byte, why observe.Departure) {
-	host.guest.Freeze(func() {
+	host.access.Freeze(func() {
 		ctx, name := host.enter(nil, nil), host.strings.get(key)
 		ctx.db = db
 		k := newKey(ctx, name, keyNamed(name).Hash, keyRead)

@@ -7,6 +7,7 @@ import (
 
 	"valkey/configs"
 	"valkey/server/engine"
+	"valkey/server/engine/gate"
 	"valkey/store"
 )
 
@@ -18,17 +19,20 @@ type Key struct {
 
 // keyState is zero when a Key is reused.
 type keyState struct {
-	ctx    *Context // nil once the context has ended
+	// ctx is nil once the context that opened the key has ended.
+	ctx    *Context
 	module *Module
 	db     int
-	name   *String // retained
-	hash   uint64
-	mode   int
-	view   *String // what StringDMA has returned, until the key is closed
-	edited bool    // the module may have written to the view
+	// name is retained until the key is closed.
+	name *String
+	hash uint64
+	mode int
+	view view
 
-	members *memberRange // the walk through a sorted set, if any
-	entries *entryRange  // and through a stream
+	// members is the walk through a sorted set, or nil.
+	members *memberRange
+	// entries is the walk through a stream, or nil.
+	entries *entryRange
 }
 
 // The modes of OpenKey.
@@ -58,7 +62,11 @@ func lookUp(ctx *Context, name engine.KeyName, mode int) store.Entry {
 		mode = mode&^keyWrite | keyNoNotify | keyNoExpire
 	}
 	e, writes := host.engine, mode&keyWrite != 0
-	en := host.guest.Reach(ctx.db, name, writes, mode&keyNoExpire == 0 && ctx.purpose != forNotification)
+	en := host.access.Reach(ctx.db, name, writes, mode&keyNoExpire == 0 && ctx.purpose != forNotification)
+	if !en.Exists() && !host.frozen() && e.Gates.Any(gate.ModuleExpiry) && host.notifications.hasExpiry() {
+		host.access.CatchUpWithin()
+		en = host.access.Reach(ctx.db, name, false, false) // A callback may have written the key.
+	}
 	counts := !writes && mode&keyNoStats == 0
 	if en.Exists() {
 		if counts {
@@ -102,7 +110,12 @@ func newKey(ctx *Context, name *String, hash uint64, mode int) (k *Key) {
 		k = new(Key)
 		k.handle = newHandle(k)
 	}
-	k.ctx, k.module, k.db, k.name, k.hash, k.mode = ctx, ctx.module, ctx.db, name.retain(), hash, mode
+	k.ctx = ctx
+	k.module = ctx.module
+	k.db = ctx.db
+	k.name = name.retain()
+	k.hash = hash
+	k.mode = mode
 	ctx.keys = append(ctx.keys, k)
 	return k
 }
@@ -126,7 +139,7 @@ func apiCloseKey(k *Key) {
 		return
 	}
 	k.closeView()
-	if k.writable() && !k.module.has(optionNoImplicitSignal) {
+	if k.mode&keyWrite != 0 && !host.frozen() && !k.module.has(optionNoImplicitSignal) {
 		signalModified(k.db, k.name.bytes())
 	}
 	k.disown()
@@ -148,26 +161,29 @@ func apiSignalModifiedKey(ctx *Context, name *String) error {
 	return nil
 }
 
-func (k *Key) writable() bool { return k != nil && k.mode&keyWrite != 0 && !host.frozen() }
+// writable is asked before each write, and so counts as an attempt.
+func (k *Key) writable() bool {
+	return k != nil && k.mode&keyWrite != 0 && host.changes.mayWrite(k.module)
+}
 
 // entry is the key's value now, or the zero Entry. k may be nil.
 func (k *Key) entry() store.Entry {
 	if k == nil {
 		return store.Entry{}
 	}
-	k.storeView()
-	return host.engine.Store.DB(k.db).Find(k.name.bytes(), k.hash)
+	k.syncViews()
+	return k.stored()
 }
 
-// write opens the door to the key. A change ends with Noted(0): closing the key announces it, and the module decides
-// on events and effects.
+// write opens a write handle on the key. A change ends with Noted(0): closing the key announces it, and the module
+// decides on events and effects.
 func (k *Key) write() engine.Write {
-	k.storeView()
-	return k.door()
+	k.syncViews()
+	return k.writeHandle()
 }
 
-func (k *Key) door() engine.Write {
-	return host.guest.Write(k.db, engine.KeyName{Name: k.name.bytes(), Hash: k.hash})
+func (k *Key) writeHandle() engine.Write {
+	return host.access.Write(k.db, engine.KeyName{Name: k.name.bytes(), Hash: k.hash})
 }
 
 // keyTypes are KeyType's numbers, by the number that Valkey's statistics have for a type.
@@ -312,7 +328,7 @@ func apiRandomKey(ctx *Context) *String {
 		}
 		name := newString(nil, en.Key())
 		defer name.release()
-		if host.guest.Reach(ctx.db, keyNamed(name), false, true).Exists() {
+		if host.access.Reach(ctx.db, keyNamed(name), false, true).Exists() {
 			return newString(ctx, name.bytes())
 		}
 	}
@@ -320,7 +336,7 @@ func apiRandomKey(ctx *Context) *String {
 }
 
 func apiResetDataset(_, lazy bool) {
-	if !host.frozen() {
+	if host.changes.mayWrite(nil) {
 		host.engine.Keyspace.FlushAll(lazy)
 	}
 }

@@ -2,16 +2,22 @@
 
 package modhost
 
+import "time"
+
 // What is kept for reuse between two calls of a module.
 const (
 	// cachedStringBytes is the longest string that stringCache keeps. A module that retains a shorter argument pays for
 	// the whole, so with its header it just fills an allocation of 72 bytes.
 	cachedStringBytes = 39
 	cachedStringsMax  = 256
-	argumentsKept     = 64       // the length of a context's list of arguments
-	replyBytesKept    = 64 << 10 // the size of a context's buffer for replies
-	keysKept          = 64       // closed keys
-	callersKept       = 16       // clients for Call
+	// argumentsKept is the longest list of arguments that a context keeps.
+	argumentsKept = 64
+	// replyBytesKept is the largest buffer that is kept for replies, or for the key names of notifications.
+	replyBytesKept = 64 << 10
+	// keysKept is how many closed keys are kept.
+	keysKept = 64
+	// callersKept is how many clients for Call are kept.
+	callersKept = 16
 )
 
 // truncateBytesMax is the longest string that StringTruncate makes.
@@ -38,3 +44,16 @@ const spareDescriptors = 1024
 
 // filesPerStep is how many watched files are served before clients are again.
 const filesPerStep = 128
+
+// A value is saved without the lock from this free_effort or this mem_usage on, which take about a millisecond.
+const (
+	saveAsideEffortMin = 8 << 10
+	saveAsideBytesMin  = 1 << 20
+	usageSamples       = 5
+)
+
+// After such a save, the modules' clients get this part of its time before the walk continues, up to a limit.
+const (
+	saveRestDivisor = 4
+	saveRestMax     = 50 * time.Millisecond
+)

@@ -16,9 +16,11 @@ import (
 
 // logins is the modules' part in authentication. It implements session.Logins.
 type logins struct {
-	deciders []*decider // newest first
+	// deciders has the newest first. A change replaces the slice, which waiting attempts share.
+	deciders []*decider
 	watched  map[*session.Client]loginWatch
-	resumed  *attempt // whose command is running again
+	// resumed is the attempt whose command is running again after a wait, or nil.
+	resumed *attempt
 }
 
 // decider is a callback that is asked about each AUTH and HELLO.
@@ -36,10 +38,14 @@ type loginWatch struct {
 
 // attempt is one login on its way through the deciders. Any of them may block it.
 type attempt struct {
-	left    []*decider     // that have not been asked
-	blocked *BlockedClient // the last wait, or nil
-	granted bool           // the callback that is running has logged the client in
-	refusal error          // why that callback could not block
+	// left lists the deciders that have not been asked yet.
+	left []*decider
+	// blocked is the attempt's last wait, or nil.
+	blocked *BlockedClient
+	// granted is true if the running callback has logged the client in.
+	granted bool
+	// refusal says why the running callback could not block the client, or is nil.
+	refusal error
 }
 
 // authHandled is the result of a callback that has decided, or blocked the client.
@@ -70,9 +76,11 @@ func (l *logins) Attempt(_ *session.Call, user, password []byte) (decided bool, 
 
 // ask calls one callback. The command writes the reply, so what the callback writes is dropped.
 func (a *attempt) ask(d decider, p purpose, user, password []byte) (decided bool, err error) {
-	c := host.guest.Innermost()
+	c := host.access.Innermost()
 	ctx := host.enterCommand(d.module, c, p)
-	ctx.attempt, a.granted, a.refusal = a, false, nil
+	ctx.attempt = a
+	a.granted = false
+	a.refusal = nil
 	if p == forReply {
 		ctx.blocked = a.blocked
 	}
@@ -186,6 +194,9 @@ func logIn(ctx *Context, u *acl.User, w loginWatch, id *uint64) error {
 	}
 	front.LogIn(cl, u)
 	cl.Password = 0
+	if ctx.attempt == nil { // No AUTH could repeat this login.
+		cl.Pin()
+	}
 	if ctx.attempt != nil {
 		ctx.attempt.granted = true
 	}

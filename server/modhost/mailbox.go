@@ -15,7 +15,8 @@ type mailbox struct {
 	newest  atomic.Pointer[letter]
 	wake    chan struct{}
 	started bool
-	closed  bool // the server has shut down
+	// closed is true once the server has shut down. No work runs after that.
+	closed bool
 }
 
 type letter struct {

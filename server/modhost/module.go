@@ -21,28 +21,33 @@ import (
 	"valkey/frontend/session"
 )
 
-// Module is a loaded library.
+// Module is a loaded module, with the library that it came from.
 type Module struct {
-	name    string // empty until the library has named itself
+	// name is empty until the module has named itself.
+	name    string
 	version int
 	source  configs.Library
 	library unsafe.Pointer
 	options option
 
-	loading  bool // OnLoad is running, which alone may declare commands, types and directives
-	calling  int  // Calls of it that are running
-	types    int  // that it has created
+	// loading is true until OnLoad returns. Only OnLoad may declare commands, types and directives.
+	loading bool
+	// calling counts the module's running uses of Call. The module cannot be unloaded during one.
+	calling int
+	// types counts the data types that the module has created. A module with one cannot be unloaded.
+	types    int
 	commands []*Command
-	using    []*Module // whose shared functions it has taken
+	// using lists the other modules whose shared functions this one has taken.
+	using []*Module
 
-	// What the families of functions have left to be done.
-	afterLoad []func() error // when OnLoad has succeeded and the commands exist; an error undoes the load
-	cleanups  []func()       // when the module goes, also after a failed load; last first
+	// cleanups are run in reverse order when the module goes, also after a failed load.
+	cleanups []func()
 
 	directives directives
 	onInfo     callback
 
-	reported map[string]bool // see reportShortfall
+	// reported has the functions that reportShortfall has logged for this module.
+	reported map[string]bool
 }
 
 // option is a set of SetModuleOptions' flags.
@@ -74,7 +79,10 @@ func (h *Host) Load(l configs.Library) error {
 		return err
 	}
 	h.engine.Gates.Set(h.loaded, true)
-	if err = m.start(); err != nil {
+	h.joining = l.Beside
+	err = m.start()
+	h.joining = nil
+	if err != nil {
 		h.discard(m)
 		return err
 	}
@@ -134,7 +142,7 @@ func (m *Module) start() error {
 	}
 	m.nameInCrashes(m.source.Path)
 	var args [][]byte
-	for _, arg := range m.source.Args {
+	for _, arg := range host.engine.Config.ArgumentsOf(m.source) {
 		args = append(args, []byte(arg))
 	}
 	var list stringList // lasts as long as the module, as in Valkey
@@ -153,15 +161,7 @@ func (m *Module) start() error {
 	if err := m.checkDirectives(); err != nil {
 		return err
 	}
-	if err := m.addCommands(); err != nil {
-		return err
-	}
-	for _, finish := range m.afterLoad {
-		if err := finish(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return m.addCommands()
 }
 
 // discard removes every trace of a module, and closes its library.
@@ -244,6 +244,9 @@ func (h *Host) find(name string) *Module {
 // Loaded implements engine.Libraries.
 func (h *Host) Loaded() (list []session.Module) {
 	for _, m := range h.modules {
+		if m.source.Beside != nil { // The built-in module is listed for both.
+			continue
+		}
 		listed := session.Module{
 			Name: m.name, Version: m.version, Path: m.source.Path, Args: m.source.Args,
 			Filters: h.filters.countOf(m), UsedBy: namesOf(h.usersOf(m)), Using: namesOf(m.using),
@@ -278,6 +281,9 @@ func (m *Module) reportShortfall(function, consequence string) {
 }
 
 func apiIsModuleNameBusy(name string) bool {
+	if host.joining != nil && host.joining.Name == name {
+		return false
+	}
 	isNamed := func(m session.Module) bool { return strings.EqualFold(m.Name, name) }
 	return host.find(name) != nil || slices.ContainsFunc(host.engine.Front.Listed, isNamed)
 }

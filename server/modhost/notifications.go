@@ -13,28 +13,32 @@ import (
 
 // notifications passes keyspace events to modules. An event arises in the middle of a change, where no module may run,
 // so it is kept until the command's handler has returned. An expiry between commands is kept until the end of the
-// batch.
+// batch. But no key gets a new value before the event of its expiry: see lookUp, and gate.ModuleExpiry.
 type notifications struct {
 	subscriptions []*subscription
 	pending       []notification
-	keys          []byte // the names of the pending events, back to back
-	jobs          []job
-	delivering    int // depth of deliver
+	// keys holds the key names of the pending events, back to back.
+	keys []byte
+	jobs []job
+	// delivering counts the calls of deliver that are running, one inside the other.
+	delivering int
 }
 
 type subscription struct {
 	module   *Module
 	classes  eventClass
 	function callback
-	running  bool // it does not get the events that it causes itself
+	// running is true while the callback runs, so that it does not get the events that it causes itself.
+	running bool
 }
 
 type notification struct {
-	class      eventClass
-	event      string
-	db         int
-	key        []byte
-	suppressed []*subscription // that were running when it arose
+	class eventClass
+	event string
+	db    int
+	key   []byte
+	// suppressed lists the subscriptions that do not get the event, because they were running when it arose.
+	suppressed []*subscription
 }
 
 // job is work for the end of the outermost call, whose transaction it joins.
@@ -47,7 +51,8 @@ type job struct {
 type eventClass int
 
 const (
-	classLoaded eventClass = 1 << 12 // a key has been loaded from a snapshot; only modules get it
+	// classLoaded is the class of a key that has been loaded from a snapshot. Only modules get it.
+	classLoaded eventClass = 1 << 12
 	classEnd    eventClass = 1 << 15
 )
 
@@ -92,6 +97,7 @@ func apiSubscribeToKeyspaceEvents(ctx *Context, classes int, function callback) 
 
 func (n *notifications) setSubscriptions(list []*subscription) {
 	n.subscriptions = list
+	host.engine.Gates.Set(gate.ModuleExpiry, n.wanted().flags()&configs.NotifyExpired != 0)
 	host.engine.Events.Listen(n.wanted().flags(), func(class configs.NotifyFlags, event string, db int, key []byte) {
 		n.add(classOf(class), event, db, key)
 	})
@@ -117,8 +123,13 @@ func (n *notifications) add(class eventClass, event string, db int, key []byte) 
 	n.updateGate()
 }
 
+// hasExpiry reports whether the latest pending event is that of an expired key.
+func (n *notifications) hasExpiry() bool {
+	return len(n.pending) > 0 && n.pending[len(n.pending)-1].class == classOf(configs.NotifyExpired)
+}
+
 func (n *notifications) updateGate() {
-	host.engine.Gates.Set(gate.GuestWork, len(n.pending)+len(n.jobs)+len(host.events.pending) > 0)
+	host.engine.Gates.Set(gate.ModuleWork, len(n.pending)+len(n.jobs)+len(host.events.pending) > 0)
 }
 
 // deliver passes on the pending events. c is the call that has caused them.
@@ -164,8 +175,8 @@ func (n *notifications) notify(note *notification, c *engine.Call) {
 
 // deliverIdle passes on the events that no command has caused.
 func (n *notifications) deliverIdle() {
-	if host.engine.Gates.Any(gate.GuestWork) {
-		host.guest.CatchUp()
+	if host.engine.Gates.Any(gate.ModuleWork) {
+		host.access.CatchUp()
 	}
 }
 
@@ -175,7 +186,7 @@ func (n *notifications) runJobs() {
 		return
 	}
 	host.events.deliver()
-	c := host.guest.Innermost()
+	c := host.access.Innermost()
 	for n.deliver(c); len(n.jobs) > 0; n.deliver(c) {
 		j := n.jobs[0]
 		n.jobs = n.jobs[1:]
@@ -211,7 +222,7 @@ func apiNotifyKeyspaceEvent(ctx *Context, class int, event string, key *String) 
 		return errFailed
 	}
 	host.engine.Events.Publish(eventClass(class).flags(), event, ctx.db, key.bytes())
-	if c := host.guest.Innermost(); c != nil {
+	if c := host.access.Innermost(); c != nil {
 		host.notifications.deliver(c)
 	}
 	return nil

@@ -29,7 +29,9 @@ const (
 // ask calls the function with a context that opens no call: the engine may be in the middle of anything.
 func (cmd *Command) ask(p *positions, argv [][]byte) {
 	ctx := host.takeContext(cmd.module)
-	p.argc, ctx.client, ctx.positions = len(argv), &ctx.own, p
+	p.argc = len(argv)
+	ctx.client = &ctx.own
+	ctx.positions = p
 	ctx.callWithArguments(cmd.function, argv)
 	ctx.collect()
 	ctx.recycle()

@@ -11,8 +11,9 @@ import (
 // promise is a Call whose command has blocked. It ends when the command has ended and the module has freed its reply.
 type promise struct {
 	handle
-	module  *Module
-	caller  *engine.Caller // nil once the command has ended
+	module *Module
+	// caller is nil once the command has ended.
+	caller  *engine.Caller
 	options letters
 	freed   bool
 

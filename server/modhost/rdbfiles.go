@@ -47,7 +47,7 @@ func apiRdbLoad(_ *Context, s *RDBStream, flags int) error {
 		return syscall.ENOTSUP
 	}
 	err := engine.Feature[*persist.Uploads](&host.engine.Parts).LoadFile(s.path)
-	if c := host.guest.Innermost(); c != nil {
+	if c := host.access.Innermost(); c != nil {
 		c.DataReplaced()
 	}
 	switch {

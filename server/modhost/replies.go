@@ -32,7 +32,9 @@ func bufferBytes(b *C.vm_buffer) []byte { return unsafe.Slice((*byte)(unsafe.Poi
 
 // discard drops the replies.
 func (r *replies) discard() {
-	r.wire.len, r.errors.len, r.postponed.len = 0, 0, 0
+	r.wire.len = 0
+	r.errors.len = 0
+	r.postponed.len = 0
 	if r.wire.cap > replyBytesKept {
 		C.vm_replies_free((*C.vm_replies)(r))
 	}

@@ -17,15 +17,16 @@ var resultEvents = []eventID{eventCommandSuccess, eventCommandFailure, eventComm
 
 // commandResult has the layout of their struct.
 type commandResult struct {
-	version   uint64
-	name      *byte
-	us        int64
-	changes   int64
-	clientID  uint64
-	ofModule  int32
-	argc      int32
-	argv      **String
-	rejection *byte // the error, or the key or channel that was denied
+	version  uint64
+	name     *byte
+	us       int64
+	changes  int64
+	clientID uint64
+	ofModule int32
+	argc     int32
+	argv     **String
+	// rejection is the error, or the key or channel that was denied. It is NULL if there is neither.
+	rejection *byte
 }
 
 // aclSubevents are the subevents of eventCommandACLRejected. A missing login is 0.
@@ -63,12 +64,14 @@ func reportRefusal(c *engine.Call, err error) {
 }
 
 func fireResult(ev event, c *engine.Call, result commandResult, rejection string) {
-	if !host.events.wanted(ev.id) || !host.guest.MayNest() { // a listener's own commands are reported too
+	if !host.events.wanted(ev.id) || !host.access.MayNest() { // a listener's own commands are reported too
 		return
 	}
 	var args stringList
 	args.fill(&host.strings, c.Argv)
-	result.version, result.argc, result.argv = eventVersion, int32(len(c.Argv)), unsafe.SliceData(args.all)
+	result.version = eventVersion
+	result.argc = int32(len(c.Argv))
+	result.argv = unsafe.SliceData(args.all)
 	result.clientID, result.ofModule = idOf(c.Client), cBool(c.Client.Internal)
 	if c.Cmd != nil {
 		result.name = host.names.of(c.Cmd.FullName)

@@ -5,8 +5,8 @@ package modhost
 import (
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/server/engine/change"
 	"valkey/server/engine/gate"
-	"valkey/server/engine/waiting"
 )
 
 // contextFlags are the result of GetContextFlags.
@@ -33,7 +33,7 @@ const (
 	flagOnline
 	flagSaving
 	flagMultiDirty
-	_ // the code runs in a forked child
+	_ // This bit says that the code runs in a forked child, which it never does here.
 	flagDenyBlocking
 	flagRESP3
 	flagAsyncLoading
@@ -58,7 +58,7 @@ func apiGetContextFlagsAll() int { return int(flagEnd - 1) }
 func apiGetContextFlags(ctx *Context) int {
 	e := host.engine
 	cfg, disk := e.Config, e.Storage.Persistence()
-	flags := flagLua.when(host.guest.InLua()) | flagMulti.when(host.guest.InExec()) |
+	flags := flagLua.when(host.access.InLua()) | flagMulti.when(host.access.InExec()) |
 		flagCluster.when(cfg.ClusterEnabled) | flagAOF.when(cfg.Appendonly) | flagRDB.when(len(cfg.Save) > 0) |
 		flagLoading.when(e.Gates.Any(gate.Loading)) | flagAsyncLoading.when(e.Gates.Any(gate.AsyncLoading)) |
 		flagSaving.when(disk.SaveRunning || disk.AOF.RewriteRunning) | memoryFlags() | roleFlags()
@@ -71,13 +71,13 @@ func apiGetContextFlags(ctx *Context) int {
 
 func clientFlags(cl *session.Client) contextFlags {
 	return flagDenyBlocking.when(cl.DenyBlocking) | flagRESP3.when(cl.W.Proto == 3) |
-		flagReplicated.when(cl.Obeyed && !replaysAOF(cl)) |
+		flagReplicated.when(cl.Replays && !replaysAOF(cl)) |
 		flagImporting.when(cl.SlotLink == session.SlotImport) | flagExporting.when(cl.SlotLink == session.SlotExport) |
 		flagMultiDirty.when(cl.DirtyCAS || cl.Multi != nil && cl.Multi.Dirty)
 }
 
 // replaysAOF reports whether a client applies the append-only file, or calls commands for one that does.
-func replaysAOF(cl *session.Client) bool { return cl.Obeyed && host.engine.Gates.Any(gate.Loading) }
+func replaysAOF(cl *session.Client) bool { return cl.Replays && host.engine.Gates.Any(gate.Loading) }
 
 func memoryFlags() contextFlags {
 	e, ratio := host.engine, memoryRatio()
@@ -113,6 +113,4 @@ func memoryRatio() float64 {
 
 func apiGetUsedMemoryRatio() float32 { return float32(memoryRatio()) }
 
-func apiAvoidReplicaTraffic() bool {
-	return host.engine.Pauses.Holds(waiting.Heartbeats) || host.engine.Gates.Any(gate.StreamBlocked)
-}
+func apiAvoidReplicaTraffic() bool { return !host.engine.Changes.Allows(change.Unadmitted) }

@@ -132,12 +132,16 @@ func (k *Key) trimStream(flags int, t streams.Trim) (gone int64, err error) {
 
 // entryRange is a walk through a stream. It keeps a copy of the current entry, so the stream may change.
 type entryRange struct {
-	from, to  StreamID // of what is left
-	backward  bool
-	exhausted bool // the walk has passed the highest or the lowest ID that there can be
+	// from and to are the inclusive bounds of the IDs that are left to visit.
+	from, to StreamID
+	backward bool
+	// exhausted is true once the walk has passed the highest or the lowest possible ID.
+	exhausted bool
 
-	current StreamID // zero for none
-	unread  [][]byte // its fields and values in turn
+	// current is the ID of the current entry, or zero if there is none.
+	current StreamID
+	// unread holds the fields and values of the current entry that the module has yet to read, in turn.
+	unread [][]byte
 }
 
 func apiStreamIteratorStart(k *Key, flags int, from, to *StreamID) error {
@@ -150,7 +154,9 @@ func apiStreamIteratorStart(k *Key, flags int, from, to *StreamID) error {
 	if k.entries != nil {
 		return syscall.EBADF
 	}
-	r, fromOK, toOK := &entryRange{to: streams.MaxID, backward: flags&streamReverse != 0}, true, true
+	r := &entryRange{to: streams.MaxID, backward: flags&streamReverse != 0}
+	fromOK := true
+	toOK := true
 	switch {
 	case from != nil && flags&streamExclusive != 0:
 		r.from, fromOK = from.Next()

@@ -3,6 +3,7 @@
 package modhost
 
 import (
+	"slices"
 	"syscall"
 
 	"valkey/server/engine/gate"
@@ -16,7 +17,9 @@ func apiGetThreadSafeContext(b *BlockedClient) *Context {
 	ctx := newContext()
 	ctx.purpose, ctx.client = forThread, &ctx.own
 	if b != nil {
-		ctx.module, ctx.blocked, ctx.db = b.module, b, b.db
+		ctx.module = b.module
+		ctx.blocked = b
+		ctx.db = b.db
 		ctx.own.ID, ctx.own.W.Proto = b.clientID, b.proto
 		ctx.replyTo(b.replies)
 	}
@@ -43,50 +46,64 @@ func apiFreeThreadSafeContext(ctx *Context) {
 
 // threads is what the modules' threads share.
 type threads struct {
-	call *Context // open while one of them holds the lock
-	// admitted is closed when the server runs and has loaded its data. As in Valkey, no thread gets the lock before,
-	// during a later load, or after a shutdown.
-	admitted chan struct{}
+	// call is the context that is entered while a thread holds the lock.
+	call *Context
+	// serves is the task of the blocked command with whose context that thread has locked. It is nil for any other
+	// context.
+	serves *task
+	parked []parkedThread
 }
 
-// lock waits for the lock, or with try fails instead.
-func (t *threads) lock(try bool) bool {
+// parkedThread is a thread that may not have the lock yet.
+type parkedThread struct {
+	serves *task
+	wake   chan struct{}
+}
+
+// lock waits for the lock, or with try fails instead. The context may be NULL.
+func (t *threads) lock(ctx *Context, try bool) bool {
+	var serves *task
+	if ctx != nil && ctx.blocked != nil {
+		serves = ctx.blocked.task
+	}
 	for e := host.engine; e.Workers.Lock(try); {
-		if t.mayRun() {
-			t.call = host.enter(nil, nil)
+		if mayLock(serves) {
+			t.call, t.serves = host.enter(nil, nil), serves
 			return true
 		}
-		if t.admitted == nil {
-			t.admitted = make(chan struct{})
-		}
-		admitted := t.admitted
-		e.Unlock()
 		if try {
+			e.Unlock()
 			break
 		}
-		<-admitted
+		wake := make(chan struct{})
+		t.parked = append(t.parked, parkedThread{serves, wake})
+		e.Unlock()
+		<-wake
 	}
 	return false
 }
 
-func (t *threads) mayRun() bool {
-	return host.mailbox.started && !host.stopped && !host.engine.Gates.Any(gate.Loading)
+// mayLock is false, as in Valkey, until the server runs, during a load, and after a shutdown.
+func mayLock(serves *task) bool {
+	running := host.mailbox.started && !host.stopped && !host.engine.Gates.Any(gate.Loading)
+	return running && host.changes.mayStart(serves)
 }
 
-// admit wakes the threads that wait, if they may run now.
+// admit wakes the parked threads that may run now.
 func (t *threads) admit() {
-	if t.admitted != nil && t.mayRun() {
-		close(t.admitted)
-		t.admitted = nil
-	}
+	t.parked = slices.DeleteFunc(t.parked, func(p parkedThread) bool {
+		may := mayLock(p.serves)
+		if may {
+			close(p.wake)
+		}
+		return may
+	})
 }
 
-// The context that a thread passes to lock and unlock may be NULL, or not the one that it works with.
+func apiThreadSafeContextLock(ctx *Context) { host.threads.lock(ctx, false) }
 
-func apiThreadSafeContextLock(*Context) { host.threads.lock(false) }
-
-func apiThreadSafeContextTryLock(*Context) error {
-	if !host.threads.lock(true) {
+func apiThreadSafeContextTryLock(ctx *Context) error {
+	if !host.threads.lock(ctx, true) {
 		return syscall.EBUSY
 	}
 	return nil
@@ -94,6 +111,7 @@ func apiThreadSafeContextTryLock(*Context) error {
 
 func apiThreadSafeContextUnlock(*Context) {
 	host.threads.call.leave()
+	host.threads.serves = nil
 	host.engine.Workers.Unlock()
 }
 

@@ -12,9 +12,11 @@ import (
 )
 
 type timer struct {
-	id       uint64
-	dueUs    int64 // Unix time
-	place    int   // in the heap, or -1 while the callback runs
+	id uint64
+	// dueUs is the Unix time at which the timer fires.
+	dueUs int64
+	// place is the timer's index in the heap, or -1 while its callback runs.
+	place    int
 	module   *Module
 	db       int
 	function callback
@@ -50,7 +52,9 @@ func (h *timerHeap) Push(x any) {
 func (h *timerHeap) Pop() any {
 	last := len(*h) - 1
 	t := (*h)[last]
-	t.place, (*h)[last], *h = -1, nil, (*h)[:last]
+	t.place = -1
+	(*h)[last] = nil
+	*h = (*h)[:last]
 	return t
 }
 
@@ -75,9 +79,9 @@ func (all *timers) removeAll(m *Module) {
 }
 
 // fire runs the timers that are due, and returns when the next one is, in Unix ms, or 0. Timers may write, so they wait
-// during a load, and while strict mode lets nothing into the stream.
+// during a load, and while the data may not change.
 func (all *timers) fire() (nextMs int64) {
-	if len(all.due) == 0 || host.engine.Gates.Any(gate.Loading|gate.StreamBlocked) {
+	if len(all.due) == 0 || host.engine.Gates.Any(gate.Loading) || !host.changes.mayStart(nil) {
 		return 0
 	}
 	nowUs := time.Now().UnixMicro()

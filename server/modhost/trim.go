@@ -22,8 +22,10 @@ const (
 
 // trimmer decides when C's heap is trimmed.
 type trimmer struct {
-	peakBytes uint64      // since the last trim
-	busy      atomic.Bool // trimming or resting
+	// peakBytes is the most that the modules have held at the end of a batch since the last trim.
+	peakBytes uint64
+	// busy is true during a trim and the rest after it. The trimming goroutine clears it without the lock.
+	busy atomic.Bool
 }
 
 func (t *trimmer) step() {

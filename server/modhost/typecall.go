@@ -28,17 +28,22 @@ type typeCall struct {
 
 // typeCallState is zero when a typeCall is reused.
 type typeCallState struct {
-	t     *DataType
-	ctx   *Context  // nil until it is needed
-	outer *typeCall // that was frozen when this one began
+	t *DataType
+	// ctx is nil until the callback needs a context.
+	ctx *Context
+	// outer is the callback that was frozen when this one began, or nil.
+	outer *typeCall
 
-	w           store.ModuleWriter
-	wrote       bool
-	r           *store.ModuleReader
-	commands    [][][]byte // of EmitAOF
-	refusedCall bool       // the callback has tried to call a command
+	w     store.ModuleWriter
+	wrote bool
+	r     *store.ModuleReader
+	// commands collects what the callback has passed to EmitAOF.
+	commands [][][]byte
+	// refusedCall is true once the callback has tried to call a command.
+	refusedCall bool
 
-	sequence, sequences store.Digest // the open one; those that have ended
+	// sequence is the digest of the open sequence, and sequences the XOR of those that have ended.
+	sequence, sequences store.Digest
 }
 
 // typeCalls is the host's part for types.
@@ -59,6 +64,7 @@ func newTypeCall() *typeCall {
 }
 
 func (t *DataType) begin(at store.Place) (c *typeCall) {
+	host.saver.AwaitSaves()
 	calls := &host.types
 	if last := len(calls.free) - 1; last >= 0 {
 		c, calls.free = calls.free[last], calls.free[:last]
@@ -108,6 +114,12 @@ func (t *DataType) beginDetached() *typeCall {
 	c.t = t
 	*c.io = IO{handle: C.uintptr_t(c.self.word()), db: -1, to_db: -1}
 	return c
+}
+
+// locate tells a detached callback where its value is.
+func (c *typeCall) locate(db int, key *String) {
+	c.io.db = C.int(db)
+	c.io.key = (*C.vm_string)(key)
 }
 
 func (c *typeCall) endDetached() {
@@ -212,7 +224,7 @@ func apiSaveDataTypeToString(ctx *Context, value uintptr, t *DataType) *String {
 	defer c.endDetached()
 	return newString(ctx, rdb.PartsOf(true, func(w store.ModuleWriter) {
 		c.w = w
-		t.methods.save.call(c.word(), value)
+		t.methods.save.callUnlocked(c.word(), value)
 	}))
 }
 

@@ -16,7 +16,9 @@ import (
 type User struct {
 	handle
 	name string
-	own  *acl.User // nil for one of the server's, which ACL LOAD and ACL DELUSER may replace or remove
+	// own is the user that the module has made. It is nil for one of the server's, which is looked up by name because ACL
+	// LOAD and ACL DELUSER may replace or remove it.
+	own *acl.User
 }
 
 // current is a user without permissions if the server's is gone.

@@ -102,7 +102,8 @@ type memberRange struct {
 	member []byte
 	score  float64
 	rank   int
-	ended  bool // the last step has found no member
+	// ended is true once a step has found no member.
+	ended bool
 }
 
 func (r *memberRange) ranks(s zsets.Set) (from, to int) {
@@ -116,7 +117,9 @@ func (r *memberRange) moveTo(s zsets.Set, rank int) {
 	var c zsets.Cursor
 	c.Seek(s, rank, false)
 	c.Next()
-	r.member, r.score, r.rank = append(r.member[:0], c.Member()...), c.Score(), rank
+	r.member = append(r.member[:0], c.Member()...)
+	r.score = c.Score()
+	r.rank = rank
 }
 
 // startRange begins a walk at one end of a range. An empty range leaves the key without a walk.

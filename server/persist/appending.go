@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 	"time"
 
 	"valkey/configs"
@@ -21,7 +22,7 @@ type appending struct {
 	log    *aof.Log
 	folder string        // of its parts; empty until the manifest there has been read
 	wake   chan struct{} // capacity 1: KeepLog has something to do
-	files  chan struct{} // capacity 1: full while a goroutine has the log's files, to close or to replace them
+	files  sync.Mutex    // A goroutine holds it while it closes or replaces the log's files.
 
 	stops   bool // KeepLog has to close the log before anything else
 	fed     bool // the log has a file that takes effects
@@ -45,7 +46,7 @@ var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwante
 // openLog makes the log, which is closed until the data is loaded.
 func (s *Storage) openLog() {
 	a := &s.appending
-	a.wake, a.files = make(chan struct{}, 1), make(chan struct{}, 1)
+	a.wake = make(chan struct{}, 1)
 	a.lastTook = -1
 	a.log = aof.New(aof.Options{
 		FS: s.fs, Folder: s.logFolder(), Name: s.config.Appendfilename, Log: s.tell,
@@ -167,14 +168,14 @@ func (s *Storage) KeepLog(ctx context.Context) {
 			continue
 		case <-a.wake:
 		}
-		a.files <- struct{}{}
+		a.files.Lock()
 		s.closeStopped()
 		rewrites := false
 		s.Hold(func() { rewrites = s.schedule.Log.Rewriting && !a.stops }) // a new stop comes first, and has woken us
 		if rewrites {
 			s.rewrite(ctx)
 		}
-		<-a.files
+		a.files.Unlock()
 	}
 }
 
@@ -242,6 +243,7 @@ func (s *Storage) TendLog(nowMs int64) (nextMs int64) {
 	if s.engine.Effects.AOF() != nil {
 		a.log.Note()
 	}
+	a.log.Trim()
 	a.seen = st
 	s.step(core.LogTick{})
 	return a.nextCheckMs
@@ -308,7 +310,7 @@ func (s *Storage) aofState() engine.AOFState {
 		RewriteTime: -1, LastRewriteOK: !l.Failed, Rewrites: a.rewrites, RewriteFailures: l.Failures,
 		LastWriteOK: st.Err == nil && !a.endedBadly, LastOldBytes: a.lastOld, Size: st.Size, BaseSize: st.BaseSize,
 		BufferBytes: int64(st.Buffered), PendingFsyncs: int64(st.Syncing), DelayedFsyncs: int64(st.Delayed),
-		BufferMemory: int64(st.Memory),
+		BufferMemory: int64(st.Memory), WriteNs: st.WriteTime.Nanoseconds(),
 	}
 	if l.Rewriting {
 		out.RewriteTime = max(s.engine.NowMs()/1000-a.startedAt, 0)

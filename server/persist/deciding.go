@@ -37,7 +37,9 @@ func (s *Storage) stepAt(ev core.Event, nowMs int64) (answer core.Answer) {
 }
 
 func (s *Storage) world() core.World {
-	c, e, a := s.config, s.engine, &s.appending
+	c := s.config
+	e := s.engine
+	a := &s.appending
 	return core.World{
 		Changes: e.Keyspace.Dirty(), Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
 		Held:       e.Switches.CronPaused || e.Gates.Any(gate.Loading|gate.AsyncLoading),

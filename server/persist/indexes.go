@@ -7,18 +7,10 @@ import (
 	"valkey/store/rdb"
 )
 
-// IndexDefinitions is the search module, as far as snapshots store it.
-type IndexDefinitions interface {
-	// Definitions returns the commands that create the indexes, in wire form.
-	Definitions() []byte
-	// Restore replaces the indexes by those that such commands create, after a load that has announced no key.
-	Restore(definitions []byte) error
-}
-
 // indexesAux is what the head of a snapshot says of search indexes: nothing without one, so that the file is then the
 // same as without the module.
 func (j *Jobs) indexesAux() []snapshot.Aux {
-	indexes := engine.Feature[IndexDefinitions](&j.engine.Parts)
+	indexes := engine.Feature[snapshot.IndexDefinitions](&j.engine.Parts)
 	if indexes == nil {
 		return nil
 	}
@@ -33,7 +25,7 @@ func (j *Jobs) indexesAux() []snapshot.Aux {
 // exist stay beside them. An index holds no data of its own, so one that cannot be created does not fail the load. The
 // engine lock is held.
 func (l *loader) restoreIndexes(loaded snapshot.Loaded, join bool) {
-	indexes, definitions := engine.Feature[IndexDefinitions](&l.engine.Parts), []byte(loaded.Aux[rdb.AuxIndexes])
+	indexes, definitions := engine.Feature[snapshot.IndexDefinitions](&l.engine.Parts), []byte(loaded.Aux[rdb.AuxIndexes])
 	if indexes == nil {
 		if len(definitions) > 0 {
 			l.log.Warn().Msg("Skipping the definitions of search indexes. No key is affected. To keep them, " +

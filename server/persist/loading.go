@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"valkey/server/engine/effects"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/reclaim"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -26,6 +26,8 @@ import (
 type loader struct {
 	*server
 	loading
+	serving     bool // The load at the start has ended.
+	knowsWriter bool // The data has come with a head that names its writer. An AOF without a preamble has none.
 
 	usedMem  atomic.Int64 // what the head of a snapshot says; read by INFO while it is loaded
 	keyDelay atomic.Int64 // key-load-delay, for the goroutine that loads
@@ -34,14 +36,20 @@ type loader struct {
 // loading is how the load that runs, or the latest one, stands. Guarded by the engine lock.
 type loading struct {
 	on, async     bool
+	vetting       bool  // The data is still whole.
+	fromFile      bool  // A primary's copy has arrived in full.
 	started       int64 // Unix seconds
 	bytes, total  int64
 	keys, expired int64
 }
 
 func (l *loader) report(p *engine.Persistence) {
-	p.Loading, p.AsyncLoading, p.LoadStarted = l.on, l.async, l.started
-	p.LoadBytes, p.LoadTotal, p.LoadUsedMem = l.bytes, l.total, l.usedMem.Load()
+	p.Loading = l.on
+	p.AsyncLoading = l.async
+	p.LoadStarted = l.started
+	p.LoadBytes = l.bytes
+	p.LoadTotal = l.total
+	p.LoadUsedMem = l.usedMem.Load()
 	p.LoadKeys, p.LoadExpired = l.keys, l.expired
 }
 
@@ -58,6 +66,7 @@ func (l *loader) beginLoading(total int64, async bool) {
 // endLoading ends that.
 func (l *loader) endLoading() {
 	l.on, l.async = false, false
+	l.vetting, l.fromFile = false, false
 	l.engine.SetGate(gate.Loading|gate.AsyncLoading, false)
 }
 
@@ -69,7 +78,9 @@ type load struct {
 	begin  func()          // under the lock, once the head is accepted; may be nil
 	before int64           // bytes that were loaded before it
 
-	vets        bool // the file is read once before, as data would be lost if it were refused
+	admit func(vfs.File) error     // may refuse a file before it is loaded; may be nil
+	seen  func(db int, key []byte) // is told of each key of a file that is vetted; may be nil
+
 	merges      bool // a key that exists is replaced
 	keepExpired bool // even on a primary
 	runs        bool // commands between the keys, which act on the live databases; else they are refused
@@ -95,11 +106,13 @@ const fieldsPerDeletion = 1024
 func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
 	o := snapshot.LoadOptions{
 		R: r, Size: size, Store: l.store, Into: how.into, NowMs: time.Now().UnixMilli(),
-		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges,
+		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges, Seen: how.seen,
 		Read: l.readOptions(), KeepExpired: how.keepExpired || l.isReplica(),
 		KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),
 		Progress: func(bytes, keys, expired int64) {
-			l.bytes, l.keys, l.expired = how.before+bytes, keys, expired
+			l.bytes = how.before + bytes
+			l.keys = keys
+			l.expired = expired
 			l.announce(observe.KeysProgress, nil)
 		},
 		Stored: func(db int, key []byte) {
@@ -107,6 +120,9 @@ func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOpt
 				o.Announce(observe.Announcement{Kind: observe.KeyLoaded, DB: db, Key: key})
 			}
 		},
+	}
+	if l.serving { // at the start there is no data to protect, and a load into swap is better than none
+		o.Memory = loadMemory{l.engine.Memory}
 	}
 	if how.runs {
 		o.Run = l.runEmbedded
@@ -123,6 +139,11 @@ func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOpt
 	}
 	return o
 }
+
+// loadMemory is the engine's snapshot.Memory.
+type loadMemory struct{ *reclaim.Memory }
+
+func (m loadMemory) Heap(n int) bool { return m.Headroom().Heap(n) }
 
 // readOptions say how snapshots are read. The engine lock is held.
 func (l *loader) readOptions() rdb.ReadOptions {
@@ -143,15 +164,6 @@ func (l *loader) readOptions() rdb.ReadOptions {
 
 // skippedTold is how many different kinds of skipped data a load names in the log.
 const skippedTold = 64
-
-// vet refuses a file of another server that holds what this one cannot, before any data is given up for it.
-func (l *loader) vet(f vfs.File, o rdb.ReadOptions, quit <-chan struct{}) error {
-	v, err := snapshot.Vet(io.NewSectionReader(f, 0, math.MaxInt64), o, l.store, quit)
-	if err != nil {
-		l.logLoadError(v, err)
-	}
-	return err
-}
 
 // tellAux logs what the head of a snapshot says of its origin. It runs in the goroutine that loads.
 func (l *loader) tellAux(name, value string) {
@@ -274,10 +286,8 @@ func (l *loader) loadFile(name string, how load) (snapshot.Loaded, bool, error) 
 		size = info.Size()
 	}
 	how.runs = true
-	if how.vets {
-		o := l.readOptions()
-		o.Commands = true
-		if err := l.vet(f, o, how.quit); err != nil {
+	if how.admit != nil {
+		if err := how.admit(f); err != nil {
 			return snapshot.Loaded{}, true, err
 		}
 	}
@@ -298,7 +308,7 @@ func (l *loader) readFunctions(codes [][]byte) (*scripting.Libraries, error) {
 	libraries, err := l.scripts.Read(codes, false)
 	if err != nil {
 		l.log.Warn().Err(err).Msg("Failed creating the functions of the RDB file")
-		return nil, fmt.Errorf("functions: %w", err)
+		return nil, fmt.Errorf("%w: %w", errFunctions, err)
 	}
 	return libraries, nil
 }
@@ -316,14 +326,22 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 	return nil
 }
 
-// noteWriter tells the engine whose commands follow a snapshot that has become the data.
-func (l *loader) noteWriter(loaded snapshot.Loaded) {
-	l.engine.FromRedis = loaded.Aux["redis-ver"] != "" && loaded.Aux["valkey-ver"] == ""
-}
-
-// flushForLoad makes room for data that is about to be loaded. The engine lock is held.
-func (l *loader) flushForLoad() {
-	// Matched by Valkey's tests: "RDB signature and version check passed".
-	l.log.Info().Msg("RDB signature and version check passed; the snapshot replaces the current data")
-	l.engine.Keyspace.FlushAll(l.config.ReplicaLazyFlush)
+// replaceByFile is loadFile in place of the data, for a caller that has the engine lock. how.begin precedes the flush.
+func (l *loader) replaceByFile(name string, next successor, how load) (snapshot.Loaded, bool, error) {
+	var consent permit
+	how.admit = func(f vfs.File) (err error) {
+		if next.evidence == noEvidence {
+			err = l.vet(&next, f, load{locked: how.locked, runs: true})
+		}
+		if err == nil {
+			consent, err = l.mayDiscard(next)
+		}
+		return err
+	}
+	begin := how.begin
+	how.begin = func() {
+		begin()
+		consent.flushForLoad()
+	}
+	return l.loadFile(name, how)
 }

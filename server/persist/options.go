@@ -57,7 +57,8 @@ func (j *Jobs) snapshotAux(aofBase bool) []snapshot.Aux {
 		{Name: "ctime", Value: strconv.FormatInt(j.engine.NowMs()/1000, 10)},
 		{Name: "used-mem", Value: strconv.FormatUint(j.engine.Memory.Used(), 10)},
 	}
-	return slices.Concat(aux, j.historyAux(), []snapshot.Aux{{Name: "aof-base", Value: base}}, j.indexesAux())
+	aux = slices.Concat(aux, j.historyAux(), j.needsAux(), j.meaningAux())
+	return slices.Concat(aux, []snapshot.Aux{{Name: "aof-base", Value: base}}, j.indexesAux())
 }
 
 // historyAux is what the head of a snapshot says of the history that its data belongs to, so that whoever loads it can

@@ -50,6 +50,9 @@ func (s *Storage) streamDB(aux map[string]string) int {
 //   - A primary begins a new history that continues the old one up to the note, with what stands behind it.
 //   - In strict mode both go on from the note: nothing behind it was acknowledged, and the position must be exact.
 func (s *Storage) restorePlace(r *replay) error {
+	if r.damaged && s.distrust() {
+		return nil
+	}
 	p := r.place
 	tail := p.end - p.at
 	exact := false
@@ -80,6 +83,21 @@ func (s *Storage) restorePlace(r *replay) error {
 	})
 	s.log.Notef("The AOF ends at offset %d of history %s, from which this replica can resume", p.Offset, p.ID)
 	return nil
+}
+
+// distrust keeps the data of a damaged log from taking its noted place, so that any good copy outranks and replaces
+// it. It reports false for an asynchronous primary, which serves in any case: without its place, it would overwrite its
+// replicas with the damage.
+func (s *Storage) distrust() (placeless bool) {
+	s.Locked(func() {
+		placeless = s.strict() || s.isReplica()
+		if s.strict() {
+			s.history.Renew()
+			s.history.Void()
+			s.log.Warn().Msg("Strict mode replaces this data by another server's. Only SENTINEL FAILOVER FORCE lets it lead")
+		}
+	})
+	return placeless
 }
 
 // restoreRecord takes over what a note says for strict mode.
@@ -124,6 +142,9 @@ func (s *Storage) continuePlace(p place) error {
 	s.Locked(func() {
 		s.history.Restore(p.ID, p.Offset, s.known(p.DB), false)
 		s.restoreRecord(p.Position)
+		if p.Set != "" {
+			s.history.SetSource(repl.Source{Idle: p.Source.Idle})
+		}
 		db := p.db
 		var b aof.Batch
 		for err == nil {

@@ -3,6 +3,7 @@ package persist
 import (
 	"fmt"
 	"os"
+	"strconv"
 	"time"
 
 	"valkey/server/aof"
@@ -10,6 +11,9 @@ import (
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
+
+// auxPointInTime is the field of a recovered dump that has the Unix time of its data, or 0 if that is not known.
+const auxPointInTime = "point-in-time"
 
 // Recovered says what a dump of an earlier state has.
 type Recovered struct {
@@ -34,7 +38,9 @@ func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err erro
 		got = s.count(time.Now().UnixMilli())
 		f := &snapshot.File{FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", dump, os.Getpid()), Name: dump, Incremental: true}
 		s.announce(observe.SaveBegins, nil)
-		err = s.snapshotNow(s.Jobs.Options(f, rdb.V80, false))
+		o := s.Jobs.Options(f, rdb.V80, false)
+		o.Aux = append(o.Aux, snapshot.Aux{Name: auxPointInTime, Value: strconv.FormatInt(point.Unix, 10)})
+		err = s.snapshotNow(o)
 	})
 	return got, err
 }

@@ -2,6 +2,7 @@ package persist
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 
@@ -12,14 +13,13 @@ import (
 	"valkey/server/engine/observe"
 	"valkey/server/snapshot"
 	"valkey/store"
-	"valkey/store/rdb"
 )
 
 // Copy is a snapshot of another server's data that is to take the place of this server's.
 type Copy struct {
 	From     io.Reader
 	Size     int64 // 0 if nobody knows
-	Version  rdb.Version
+	Head     snapshot.Head
 	SameData bool // the old data is an earlier state of the same: clients may read it while the copy is loaded beside it
 
 	Quit    <-chan struct{} // when closed, the copy is not wanted any more
@@ -27,23 +27,10 @@ type Copy struct {
 	Finish  func() error    // has the last word before a copy counts that is loaded as it comes
 
 	// Under the engine lock:
-	Wanted func() bool        // whether anything may change for the copy
-	Clear  func()             // the old data is about to go
-	Adopt  func(streamDB int) // the copy is the data now; its head names the database that the stream has selected
-}
-
-// LoadsDirectly reports whether copies go into memory as they come, without a file between.
-func (s *Storage) LoadsDirectly() bool {
-	switch s.config.ReplDisklessLoad {
-	case configs.DisklessLoadSwapDB:
-		return s.loadsBeside()
-	case configs.DisklessLoadFlush:
-		return true
-	case configs.DisklessLoadOnEmptyDB:
-		return s.Keys() == 0 && !(s.strict() && s.history.RecordText() != "") // a position is worth keeping, too
-	case configs.DisklessLoadDisabled:
-	}
-	return false
+	Wanted  func() bool        // whether anything may change for the copy
+	Lineage func() error       // says why the copy may lack a write that strict mode has acknowledged
+	Clear   func()             // the old data is about to go
+	Adopt   func(streamDB int) // the copy is the data now; its head names the database that the stream has selected
 }
 
 // Libraries is the host of shared libraries, as far as loads depend on it.
@@ -59,54 +46,65 @@ func (s *Storage) loadsBeside() bool {
 	return libraries == nil || libraries.LoadsBeside()
 }
 
-// Replace puts a copy in the place of the data as it comes. One that fails leaves the data as it was or, where that had
-// to go before, empty. It takes the engine lock itself, for short holds.
-func (s *Storage) Replace(c *Copy) error { return (&replacement{Copy: c, s: s}).run() }
+// Replace puts a copy in the place of the data. One that fails leaves the data as it was or, where that had to go
+// before, empty. It takes the engine lock itself, for short holds.
+func (s *Storage) Replace(c *Copy) error {
+	r := &replacement{Copy: c, s: s}
+	var err error
+	s.Hold(func() {
+		r.route = s.routeOf(c)
+		s.crowded = false
+		if r.route == inPlace {
+			r.consent, err = s.mayDiscard(successor{lineage: c.Lineage})
+		}
+	})
+	if err != nil {
+		return err
+	}
+	size := "unknown length"
+	if c.Size > 0 {
+		size = fmt.Sprintf("%d bytes", c.Size)
+	}
+	if r.route == byFile {
+		s.log.Notef("Full sync: a snapshot of %s goes to disk", size)
+		return r.runByFile()
+	}
+	s.log.Notef("Full sync: a snapshot of %s goes to parser", size)
+	return r.run()
+}
 
-// ReplaceByFile is Replace by way of a file, which becomes the data file and the base of the append-only file.
-func (s *Storage) ReplaceByFile(c *Copy) error {
+// runByFile is run by way of a file, which becomes the data file and the base of the append-only file.
+func (r *replacement) runByFile() error {
+	s := r.s
 	var f copyFile
-	var read rdb.ReadOptions
 	persistent := false
 	s.Hold(func() {
 		f = copyFile{fs: s.fs, temp: s.Jobs.tempFile("rdb"), name: s.DataFile(), syncBytes: receivedSync}
 		persistent = len(s.config.Save) > 0 || s.config.Appendonly || !s.config.RdbDelSyncFiles
-		read = s.loader.readOptions()
 	})
-	in, err := f.receive(c.From)
+	in, err := f.receive(r.From)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // nothing is written to it
-	if err := s.vetCopy(c, in, read); err != nil {
+	r.From, r.file = in, f.name
+	if info, err := in.Stat(); err == nil {
+		r.Size = info.Size()
+	}
+	defer s.Locked(r.endLoading)
+	if err := r.admit(in); err != nil {
 		f.drop()
+		r.logFailure(err)
+		s.log.Notef(oldDataStays)
 		return err
 	}
-	var saves int64
-	s.Locked(func() {
-		saves = s.saving.saves
-		if !c.Wanted() {
-			err = ErrUnwanted
-			return
-		}
-		s.Jobs.Abort(ErrUnwanted) // a save that is under way would put older data in place of the copy
-	})
-	if err != nil {
-		f.drop()
-		return err
-	}
-	if err := f.install(); err != nil {
+	if err := r.consent.overwrite(&f); err != nil {
 		// Matched by Valkey's tests: the text up to the file's name.
 		s.log.Warnf("Failed trying to rename the temp DB into %s after a full sync: %s",
 			filepath.Base(f.name), configs.Strerror(err))
 		return err
 	}
-	whole := *c
-	whole.From = in
-	if info, err := in.Stat(); err == nil {
-		whole.Size = info.Size()
-	}
-	err = (&replacement{Copy: &whole, s: s, file: f.name, saves: saves}).run()
+	err = r.run()
 	if !persistent {
 		s.log.Notef("Deleting the snapshot received from the primary, as rdb-del-sync-files asks")
 		_ = s.fs.Remove(f.name) // it is of no further use, and no harm
@@ -114,14 +112,60 @@ func (s *Storage) ReplaceByFile(c *Copy) error {
 	return err
 }
 
-// vetCopy reads a received copy that may be refused before it takes the place of anything.
-func (s *Storage) vetCopy(c *Copy, f vfs.File, o rdb.ReadOptions) error {
-	c.Loading() // which keeps the link alive meanwhile
-	err := s.loader.vet(f, o, c.Quit)
-	if err != nil {
-		s.log.Notef(oldDataStays)
+// admit takes a received copy through the gate. The server counts as loading from now on, so that it is not promoted
+// with its old data while it has newer.
+func (r *replacement) admit(f vfs.File) (err error) {
+	s := r.s
+	r.Loading() // which keeps the link alive meanwhile
+	needsEvidence := false
+	r.ifWanted(func() {
+		needsEvidence = !s.hasNothingToLose()
+		r.beginLoading()
+	})
+	next := successor{lineage: r.Lineage}
+	if needsEvidence {
+		if err := s.loader.vet(&next, f, load{locked: s.Hold, quit: r.Quit}); err != nil {
+			return err
+		}
 	}
+	s.Locked(func() {
+		r.saves = s.saving.saves
+		if !r.Wanted() {
+			err = ErrUnwanted
+			return
+		}
+		if r.consent, err = s.mayDiscard(next); err == nil {
+			s.Jobs.Abort(ErrUnwanted) // a save that is under way would put older data in place of the copy
+		}
+	})
 	return err
+}
+
+// beginLoading lets clients read the old data until the load proper has begun.
+func (r *replacement) beginLoading() {
+	s := r.s
+	r.endLoading()
+	r.loads = true
+	s.engine.GraceLoad()
+	s.loader.beginLoading(r.Size, !r.begun || r.route == beside && r.SameData)
+	s.loader.vetting = !r.begun
+	s.loader.fromFile = r.route == byFile
+}
+
+func (r *replacement) endLoading() {
+	if r.loads {
+		r.loads = false
+		r.s.loader.endLoading()
+	}
+}
+
+func (r *replacement) logFailure(err error) {
+	from := "socket"
+	if r.route == byFile {
+		from = "disk"
+	}
+	// Matched by Valkey's tests: the whole text.
+	r.s.log.Warn().Err(err).Msg("Failed trying to load the PRIMARY synchronization DB from " + from)
 }
 
 const oldDataStays = "PRIMARY <-> REPLICA sync: the copy cannot be read, the old data stays"
@@ -129,12 +173,15 @@ const oldDataStays = "PRIMARY <-> REPLICA sync: the copy cannot be read, the old
 // replacement is a copy on its way.
 type replacement struct {
 	*Copy
-	file   string // that holds it; empty if it is loaded as it comes
-	saves  int64  // begun before the file took its name; a later one may have replaced it
-	s      *Storage
-	aside  *store.Aside // of a copy that is loaded beside the old data
-	begun  bool         // its head was accepted
-	loaded snapshot.Loaded
+	route   route
+	consent permit
+	loads   bool   // the server counts as loading for it
+	file    string // that holds it; empty if it is loaded as it comes
+	saves   int64  // begun before the file took its name; a later one may have replaced it
+	s       *Storage
+	aside   *store.Aside // of a copy that is loaded beside the old data
+	begun   bool         // its head was accepted
+	loaded  snapshot.Loaded
 
 	libraries *scripting.Libraries // of functions, made of those that were loaded
 }
@@ -154,9 +201,7 @@ func (r *replacement) run() error {
 		s.Hold(func() { r.libraries, err = s.loader.readFunctions(loaded.Functions) })
 	}
 	if err != nil {
-		from := map[bool]string{false: "disk", true: "socket"}[r.file == ""]
-		// Matched by Valkey's tests: the whole text.
-		s.log.Warn().Err(err).Msg("Failed trying to load the PRIMARY synchronization DB from " + from)
+		r.logFailure(err)
 	}
 	r.loaded = loaded
 	withLog := false
@@ -183,8 +228,7 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 		s.Jobs.Abort(ErrUnwanted)
 	}
 	var into snapshot.Databases = s.store
-	mayBeRefused := !r.Version.Native() && s.Keys() > 0 // halfway, when the old data must still be there
-	if r.file == "" && (s.config.ReplDisklessLoad == configs.DisklessLoadSwapDB || mayBeRefused) && s.loadsBeside() {
+	if r.route == beside {
 		r.aside = s.store.Aside()
 		into = r.aside
 	}
@@ -204,14 +248,13 @@ func (r *replacement) ifWanted(f func()) {
 func (r *replacement) begin() {
 	s := r.s
 	r.begun = true
-	s.engine.GraceLoad()
 	if r.aside == nil {
 		r.Clear()
-		s.loader.flushForLoad()
+		r.consent.flushForLoad()
 	} else {
 		s.announce(observe.AsideBegins, nil)
 	}
-	s.loader.beginLoading(r.Size, r.aside != nil && r.SameData)
+	r.beginLoading()
 	s.announce(observe.CopyLoadBegins, nil)
 }
 
@@ -221,8 +264,11 @@ func (r *replacement) end(err error) error {
 	if err == nil && !r.Wanted() {
 		err = ErrUnwanted
 	}
+	if err == nil && r.route == beside {
+		r.consent, err = s.mayDiscard(successor{evidence: loadedBeside, lineage: r.Lineage})
+	}
+	r.endLoading()
 	if r.begun {
-		s.loader.endLoading()
 		defer s.announce(observe.LoadEnded, err)
 	}
 	if r.begun && r.aside != nil {
@@ -236,7 +282,7 @@ func (r *replacement) end(err error) error {
 	if r.aside != nil {
 		r.Clear()
 		s.log.Notef("Full sync: the loaded data replaces the old")
-		s.engine.Keyspace.Exchange(r.aside)
+		r.consent.exchange(r.aside)
 		r.aside.Drop(true)
 	}
 	r.Adopt(s.streamDB(r.loaded.Aux))
@@ -255,18 +301,18 @@ func (r *replacement) end(err error) error {
 // discard clears up behind a copy that could not be loaded.
 func (r *replacement) discard(err error) {
 	s := r.s
-	if r.begun && r.aside == nil {
-		s.history.Void()
-	}
 	switch {
 	case r.aside != nil:
+		s.crowded = errors.Is(err, store.ErrNoMemory)
 		r.aside.Drop(true)
 		s.log.Notef("Full sync: dropping the incomplete copy; the old data stays")
-	case rdb.Refused(err) || !r.begun:
+	case !r.begun:
 		s.log.Notef(oldDataStays)
 	default:
 		s.log.Notef("Full sync: dropping the incomplete data")
-		s.engine.Keyspace.FlushAll(s.config.ReplicaLazyFlush)
+		r.consent.flush(s.config.ReplicaLazyFlush)
+		s.history.Renew() // or the empty server would pass for a holder of the old history
+		s.history.Void()
 	}
 }
 

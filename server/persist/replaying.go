@@ -32,6 +32,9 @@ type replay struct {
 
 	notes []aof.Note // of the batch, those to come
 	place place      // in a history, as the last part notes it
+
+	damaged   bool  // A part has failed its checksums, or continues another base.
+	notedBase int64 // The last part that was read continues a base of this size; 0 if it does not say.
 }
 
 // place is where the log was at a place of a history.
@@ -96,10 +99,18 @@ func (s *Storage) reloadLog() error {
 		s.tellManifestError(err)
 		return err
 	}
+	next := successor{evidence: ownFiles, lineage: unrelated}
+	if s.Durable() >= 0 { // the log is up to date
+		next.lineage = descends
+	}
+	consent, err := s.mayDiscard(next)
+	if err != nil {
+		return err
+	}
 	s.appending.reloads = true
 	s.routeEffects()
-	s.engine.Keyspace.FlushAll(false)
-	_, err := (&replay{s: s, locked: s.alreadyLocked}).all()
+	consent.flush(false)
+	_, err = (&replay{s: s, locked: s.alreadyLocked}).all()
 	s.engine.Keyspace.SetDirty(0)
 	s.appending.reloads = false
 	s.routeEffects()
@@ -150,6 +161,7 @@ func (r *replay) all() (found bool, err error) {
 		}
 		s.announce(observe.LoadEnded, err)
 	})
+	baseBytes := int64(0)
 	for i, p := range parts {
 		start := time.Now()
 		if err := r.part(p, i == len(parts)-1); err != nil {
@@ -157,7 +169,11 @@ func (r *replay) all() (found bool, err error) {
 		}
 		kind := "incr"
 		if p.Kind == aof.Base {
-			kind = "base"
+			kind, baseBytes = "base", p.Size
+		} else if r.notedBase != 0 && r.notedBase != baseBytes {
+			r.damaged = true
+			s.log.Warn().Int64("bytes", baseBytes).Int64("expected_bytes", r.notedBase).Msg("The AOF's base has changed " +
+				"its size, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 		}
 		s.log.Info().Msg(fmt.Sprintf("DB loaded from %s file %s: %.3f seconds", kind, p.Name, time.Since(start).Seconds()))
 		r.before += p.Size
@@ -192,6 +208,12 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	}
 	valid, err := r.commands(p, in, offset)
 	r.place.end = valid
+	r.notedBase = in.BaseBytes()
+	if m := in.Mismatch(); m != nil {
+		r.damaged = true
+		s.log.Warn().Str("file", p.Name).Int64("from", m.From).Int64("to", m.To).
+			Msg("The AOF fails its checksum, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
+	}
 	if valid == 0 && before.Set != "" && before.at == before.end {
 		r.place = before // a rewrite had just begun this part: the note that ends the previous one still holds
 	}
@@ -338,7 +360,9 @@ func (r *replay) pass(index int, valid *int64) {
 	for len(r.notes) > 0 && r.notes[0].Before <= index {
 		n := r.notes[0]
 		if r.client.Multi == nil {
-			r.place.Position, r.place.at, r.place.db = n.Position, n.At, r.client.DB
+			r.place.Position = n.Position
+			r.place.at = n.At
+			r.place.db = r.client.DB
 			*valid = n.At
 		}
 		r.notes = r.notes[1:]

@@ -2,14 +2,17 @@ package persist
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
 	"valkey/server/persist/core"
+	"valkey/server/snapshot"
 )
 
 // LoadAtStart loads what the server had when it ended: from the append-only file if that is on, else from the data
@@ -20,6 +23,9 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		found, err := s.loadLog(ctx)
 		if err == nil && found {
 			s.log.Info().Msg(fmt.Sprintf("Loaded the AOF in %.3f s", time.Since(start).Seconds()))
+		}
+		if err == nil && found && !s.loader.knowsWriter {
+			s.Hold(func() { s.loader.warnOfRedisNames(nil) })
 		}
 		if err == nil && !found {
 			s.warnOfIgnoredDump()
@@ -70,10 +76,17 @@ func (s *Storage) Serve() {
 	s.step(core.Loaded{})
 	s.Jobs.bornEmpty = s.Keys() == 0
 	s.loader.endLoading()
+	s.loader.serving = true
 }
 
 // Loading reports whether data is being loaded.
 func (s *Storage) Loading() bool { return s.loader.on }
+
+// Partial reports whether the databases may hold only a part of a data set.
+func (s *Storage) Partial() bool { return s.loader.on && !s.loader.vetting }
+
+// LoadsReceivedCopy reports whether a primary's copy is being loaded from the disk, which needs no primary to finish.
+func (s *Storage) LoadsReceivedCopy() bool { return s.loader.fromFile }
 
 // Reload is DEBUG RELOAD.
 func (s *Storage) Reload(r engine.Reload) error {
@@ -84,16 +97,10 @@ func (s *Storage) Reload(r engine.Reload) error {
 		}
 	}
 	dirty := s.engine.Keyspace.Dirty()
-	loaded, found, err := s.loader.loadFile(s.DataFile(), load{
-		into: s.store, locked: s.alreadyLocked, merges: r.Merge, vets: true, keepExpired: s.engine.Expirer.Held(),
-		record: func(db int, argv [][]byte) { s.engine.Effects.Record(effects.ToAll, db, argv) },
-		begin: func() {
-			if r.Flush {
-				s.loader.flushForLoad()
-				s.scripts.Replace(nil)
-			}
-		},
-	})
+	loaded, found, err := s.reloadFile(r)
+	if errors.Is(err, errUnrelated) {
+		s.log.Warn().Err(err).Msg("DEBUG RELOAD is refused")
+	}
 	s.engine.Keyspace.SetDirty(dirty)
 	s.loader.restoreIndexes(loaded, true) // also after a failure, which may have loaded some keys
 	if err != nil || !found {
@@ -109,4 +116,21 @@ func (s *Storage) Reload(r engine.Reload) error {
 	}
 	s.log.Info().Msg("DEBUG RELOAD has reloaded the data")
 	return nil
+}
+
+func (s *Storage) reloadFile(r engine.Reload) (snapshot.Loaded, bool, error) {
+	how := load{
+		into: s.store, locked: s.alreadyLocked, merges: r.Merge, keepExpired: s.engine.Expirer.Held(),
+		record: func(db int, argv [][]byte) { s.engine.Effects.Record(effects.ToAll, db, argv) },
+	}
+	next := successor{lineage: unrelated}
+	if r.Save {
+		next = successor{evidence: ownFiles, lineage: descends}
+	}
+	if !r.Flush {
+		how.admit = func(f vfs.File) error { return s.loader.vet(&next, f, load{locked: how.locked, runs: true}) }
+		return s.loader.loadFile(s.DataFile(), how)
+	}
+	how.begin = func() { s.scripts.Replace(nil) }
+	return s.loader.replaceByFile(s.DataFile(), next, how)
 }

@@ -63,7 +63,9 @@ func (s *Storage) rewrite(ctx context.Context) {
 // folder, so the log starts over there, as one that is turned on; it stays as it is if it cannot be begun there. A log
 // that was off at the start has yet to see what its folder holds. The caller has the log's files.
 func (s *Storage) moveLog() (err error) {
-	a, folder, name := &s.appending, "", ""
+	a := &s.appending
+	folder := ""
+	name := ""
 	s.Hold(func() { folder, name = s.logFolder(), s.config.Appendfilename })
 	if folder == a.folder {
 		return nil
@@ -159,15 +161,16 @@ func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewrite
 
 // adoptWithLog makes a copy in a file the base of the log, which is off, at the moment at which take makes it the data:
 // nothing is written twice. Whatever becomes of the log, take is called once, under the engine lock; its error is
-// returned. The end of quit ends the wait for the log's files.
+// returned. If quit has ended, the log is left alone.
 func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
 	a := &s.appending
+	a.files.Lock() // A rewrite that holds it has been aborted with the log, so the wait is short.
+	defer a.files.Unlock()
 	select {
-	case a.files <- struct{}{}:
-		defer func() { <-a.files }()
 	case <-quit:
 		s.Locked(func() { err = take() })
 		return err
+	default:
 	}
 	s.closeStopped()
 	request := rewriteRequest{format: aof.FormatRDB, starts: true}
@@ -218,7 +221,9 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 		stamp = time.Now().Unix()
 	}
 	o := s.Jobs.Options(translated{f, aof.NewTranslator(f, s.store.Kinds(), stamp)}, rdb.V80, true)
-	o.Compress, o.Checksum, o.Rewrites = false, false, true
+	o.Compress = false
+	o.Checksum = false
+	o.Rewrites = true
 	return o
 }
 

@@ -175,7 +175,9 @@ func (s *Storage) Flushed() {
 
 // Persistence is INFO's section.
 func (s *Storage) Persistence() engine.Persistence {
-	v, j, f := &s.saving, &s.Jobs, &s.schedule.File
+	v := &s.saving
+	j := &s.Jobs
+	f := &s.schedule.File
 	p := engine.Persistence{
 		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave, LastSaveOK: !f.Failed,
 		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
@@ -186,7 +188,9 @@ func (s *Storage) Persistence() engine.Persistence {
 		p.SaveTime = max(s.engine.NowMs()/1000-v.startedAt, 0)
 	}
 	for _, r := range j.running {
-		p.SaveKeys, p.SaveProcessed, p.OldBytes = r.job.Keys(), r.job.Encoded(), r.job.OldBytes()
+		p.SaveKeys = r.job.Keys()
+		p.SaveProcessed = r.job.Encoded()
+		p.OldBytes = r.job.OldBytes()
 		p.SaveElapsed = time.Since(r.began)
 	}
 	p.OldBytesPeak = max(p.OldBytesPeak, p.OldBytes)
@@ -196,6 +200,9 @@ func (s *Storage) Persistence() engine.Persistence {
 
 // ResetStats sets back what CONFIG RESETSTAT does of that section.
 func (s *Storage) ResetStats() {
-	s.saving.counted, s.appending.rewrites, s.Jobs.count, s.Jobs.latestStall = 0, 0, 0, 0
+	s.saving.counted = 0
+	s.appending.rewrites = 0
+	s.Jobs.count = 0
+	s.Jobs.latestStall = 0
 	s.appending.log.ResetStats()
 }

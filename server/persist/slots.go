@@ -12,7 +12,7 @@ const auxOpenSlots = "cluster-slot-states"
 
 // addSlots has a snapshot of a cluster's node say which slots are moving.
 func (s *server) addSlots(o *snapshot.Options) {
-	mover := routing.JobsOf(&s.engine.Parts)
+	mover := routing.MoverOf(&s.engine.Parts)
 	if mover == nil {
 		return
 	}
@@ -26,7 +26,7 @@ func (s *server) addSlots(o *snapshot.Options) {
 
 // adoptSlots is the reverse, for a snapshot that has become the data. The engine lock is held.
 func (s *server) adoptSlots(loaded snapshot.Loaded, fromPrimary bool) {
-	mover := routing.JobsOf(&s.engine.Parts)
+	mover := routing.MoverOf(&s.engine.Parts)
 	if mover == nil {
 		return
 	}

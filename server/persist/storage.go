@@ -32,6 +32,7 @@ type Storage struct {
 	schedule  core.Schedule
 	saving    saving
 	appending appending
+	crowded   bool // The last copy found no room beside the data, so the next one goes by file.
 }
 
 // Open makes a zero Storage ready. Until Serve the server counts as loading.
@@ -91,10 +92,15 @@ func (s *Storage) Lock(try bool) bool {
 
 // Unlock is the second half of Locked.
 func (s *Storage) Unlock() {
-	s.markLog()
-	s.engine.Unlock()
+	s.Release()
 	s.Commit()
 	s.wake() // ends the batch: a tick does what follows, and what clients are sent goes out
+}
+
+// Release takes the place of Unlock for a caller that has ended the batch itself, and sees to its Commit.
+func (s *Storage) Release() {
+	s.markLog()
+	s.engine.Unlock()
 }
 
 // Commit makes what a batch has changed as durable as its replies promise. It runs outside the engine lock and before

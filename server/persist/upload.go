@@ -4,15 +4,21 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"math"
+	"slices"
 	"time"
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/slot"
+	"valkey/server/cluster/routing"
 	"valkey/server/commands/persistence"
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
+	"valkey/server/engine/change"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
 	"valkey/server/snapshot"
@@ -34,17 +40,20 @@ var (
 	errUploadDemoted = errors.New("the server has become a replica")
 	errUploadBlocked = errors.New("the server takes no writes: it is paused, or has no set of strict mode")
 	errUploadSilent  = errors.New("the client was silent for too long")
-	errUploadTooBig  = errors.New("it does not fit into maxmemory beside the present data: raise maxmemory for a while")
+	errUploadSlots   = errors.New("slots are moving, or the file has keys of slots that this node does not own")
+	errUploadTooBig  = errors.New("its data does not fit into maxmemory")
+	errUploadNoRoom  = fmt.Errorf("it does not fit beside the present data: %w", store.ErrNoMemory)
 )
 
 // Uploads replaces a primary's data by a file that a client sends: persistence.Uploads. The file is loaded beside the
-// data, so clients see all of the old data or all of the new, and a file that fails changes nothing. The engine lock
-// guards it.
+// data, so clients see all of the old data or all of the new, and a file that fails changes nothing. Where both do not
+// fit, the file is staged instead (uploadstaged.go). The engine lock guards it.
 type Uploads struct {
 	s            *Storage
 	dropReplicas func()
-	holding      gate.Set // is set while writes are refused
-	current      *upload  // the latest; may be nil
+	holding      gate.Set  // is set while writes are refused
+	current      *upload   // the latest; may be nil
+	resident     []*upload // those that hold keys, which they do for a moment after their end
 }
 
 // upload is one file on its way.
@@ -57,12 +66,20 @@ type upload struct {
 	ended   chan struct{} // closed when err is set
 	err     error
 	status  persistence.UploadStatus
+
+	slots slot.Set // In a cluster, the file has keys in these.
+
+	aside        *store.Aside // holds the keys while they are neither the data nor garbage; else nil
+	libraryBytes int          // what libraries have allocated for them
 }
 
 // Open makes a zero Uploads ready, and attaches it to the engine.
 func (u *Uploads) Open(s *Storage, dropReplicas func()) {
-	u.s, u.dropReplicas, u.holding = s, dropReplicas, s.engine.Gates.New()
-	s.engine.Register(u)
+	u.s = s
+	u.dropReplicas = dropReplicas
+	u.holding = s.engine.Gates.New()
+	engine.Register[*Uploads](s.engine, u)
+	engine.Register[persistence.Uploads](s.engine, u)
 	s.engine.AddCheck(engine.Check{
 		Name: "restore", Stage: engine.StageState, When: u.holding, Parallel: engine.PassesReads,
 		Client: refuseWrite, Script: refuseWrite,
@@ -73,7 +90,7 @@ func (u *Uploads) Open(s *Storage, dropReplicas func()) {
 // down.
 func refuseWrite(c *engine.Call) engine.Verdict {
 	if c.Flags().Has(command.Write) {
-		return engine.Refuse(persistence.ErrWritesHeld)
+		return engine.Refuse(engine.ErrRestoring)
 	}
 	return engine.Proceed()
 }
@@ -83,29 +100,136 @@ func (u *Uploads) HoldsWrites() bool { return u.s.engine.Gates.Any(u.holding) }
 
 // Begin implements persistence.Uploads.
 func (u *Uploads) Begin(cl *session.Client, size int64) error {
+	if name := u.misledModule(); name != "" {
+		return persistence.ErrUploadModule(name)
+	}
+	return u.start(cl, size, u.run)
+}
+
+func (u *Uploads) misledModule() string {
+	if host := engine.Feature[Libraries](&u.s.engine.Parts); host != nil {
+		return host.MisledByUpload()
+	}
+	return ""
+}
+
+// Fits implements persistence.Uploads.
+func (u *Uploads) Fits(bytes int64) bool {
+	needed := int(min(max(bytes, 0), math.MaxInt/2)) + snapshot.SpareBytes + loadBytes
+	return u.misledModule() == "" && u.s.engine.Memory.CanStore(needed)
+}
+
+func (u *Uploads) start(cl *session.Client, size int64, run func(ctx context.Context, up *upload, size int64)) error {
 	s := u.s
 	u.End(cl)
 	u.check()
 	switch {
-	case s.isReplica() || s.config.ClusterEnabled:
+	case s.isReplica():
 		return persistence.ErrUploadRole
+	case s.Loading():
+		return s.engine.LoadingError()
 	case u.current != nil && u.current.err == nil:
 		return persistence.ErrUploadTaken
 	case size <= 0:
 		return persistence.ErrUploadSize
-	}
-	if host := engine.Feature[Libraries](&s.engine.Parts); host != nil && host.MisledByUpload() != "" {
-		return persistence.ErrUploadModule(host.MisledByUpload())
 	}
 	up := &upload{
 		client: cl.ID, heardMs: s.engine.NowMs(), missing: size, status: persistence.UploadStatus{State: "loading"},
 		parts: make(chan []byte, uploadPartsMax), commit: make(chan struct{}, 1), ended: make(chan struct{}),
 	}
 	u.current = up
-	s.log.Notef("LOADRDB from '%s': loading %d bytes beside the data", s.engine.Front.ClientForLog(cl), size)
+	s.engine.Memory.SetStaged(u.stagedBytes)
+	s.log.Notef("LOADRDB from '%s': receiving %d bytes", s.engine.Front.ClientForLog(cl), size)
 	s.engine.Workers.Go(func(ctx context.Context) { u.watch(ctx, up) })
-	s.engine.Workers.Go(func(context.Context) { u.run(up, size) })
+	s.engine.Workers.Go(func(ctx context.Context) { run(ctx, up, size) })
 	return nil
+}
+
+// stagedBytes is what the uploads take, with the buffers of the latest one's client.
+func (u *Uploads) stagedBytes() (n int) {
+	e := u.s.engine
+	if u.current != nil {
+		if cl := e.Front.Clients.ByID(u.current.client); cl != nil {
+			n = min(cl.Memory, e.Front.ClientMemory())
+		}
+	}
+	for _, up := range u.resident {
+		n += up.aside.Bytes() + min(max(up.libraryBytes, 0), int(e.Observers.Memory().Dataset))
+	}
+	return n
+}
+
+// hold is Storage.Hold for the load of an upload, whose memory it accounts for.
+func (u *Uploads) hold(up *upload, f func()) {
+	u.s.Hold(func() {
+		before := u.s.engine.Observers.Memory().Dataset
+		f()
+		up.libraryBytes += int(u.s.engine.Observers.Memory().Dataset - before)
+		u.checkSize(up, up.aside.Bytes()+up.libraryBytes)
+	})
+}
+
+// checkSize ends an upload whose keys take clearly more than maxmemory, and than the present data. The margin is for
+// the backup of a full server: writes overshoot the limit, and a load lays the same keys out differently.
+func (u *Uploads) checkSize(up *upload, bytes int) {
+	const marginParts = 8
+	limit, needed := u.s.config.Maxmemory, uint64(max(bytes, 0))
+	if limit == 0 || needed <= limit {
+		return
+	}
+	present := u.s.store.Used() - u.s.store.Garbage() - u.stagedBytes()
+	limit = max(limit, uint64(max(present, 0)))
+	if needed > limit+limit/marginParts {
+		u.end(up, errUploadTooBig)
+	}
+	up.status.Warning = "the file's data fills maxmemory, so keys may be evicted or writes refused"
+}
+
+// slotNoter returns what takes note of each key of a file, or nil outside a cluster.
+func (u *Uploads) slotNoter(up *upload) func(db int, key []byte) {
+	if !u.s.config.ClusterEnabled {
+		return nil
+	}
+	return func(_ int, key []byte) { up.slots.Add(slot.Of(key)) }
+}
+
+// ownsSlots reports whether a node of a cluster would serve every key of a file.
+func (u *Uploads) ownsSlots(up *upload) bool {
+	parts := &u.s.engine.Parts
+	mover, view := routing.MoverOf(parts), routing.View(parts)
+	if exports, imports := mover.Jobs().Running(); exports || imports || mover.OpenSlots() != "" {
+		return false
+	}
+	for n := range up.slots.All() {
+		if view.Owner(n) != view.Myself {
+			return false
+		}
+	}
+	return true
+}
+
+// admit takes a committed upload through the gates, or ends it.
+func (u *Uploads) admit(up *upload, next successor) (consent permit, admitted bool) {
+	u.check()
+	if !u.s.engine.Changes.Allows(change.Replacement) {
+		u.end(up, errUploadBlocked)
+	}
+	if u.s.config.ClusterEnabled && !u.ownsSlots(up) {
+		u.end(up, errUploadSlots)
+	}
+	consent, err := u.s.mayDiscard(next)
+	if err != nil {
+		u.end(up, err)
+	}
+	return consent, up.err == nil
+}
+
+// describe tells the client what a load has found.
+func (u *Uploads) describe(up *upload, loaded snapshot.Loaded) {
+	up.status.Keys, up.status.Expired = loaded.Keys, loaded.Expired
+	if loaded.Aux[rdb.AuxIndexes] != "" && engine.Feature[snapshot.IndexDefinitions](&u.s.engine.Parts) == nil {
+		up.status.Warning = "the file's search indexes are left out, as the search module is not loaded"
+	}
 }
 
 // of returns a client's upload, unless that has failed.
@@ -155,7 +279,7 @@ func (u *Uploads) Status(cl *session.Client) (persistence.UploadStatus, error) {
 func (u *Uploads) HoldWrites(cl *session.Client) error {
 	_, err := u.of(cl)
 	if err == nil {
-		u.s.engine.Gates.Set(u.holding, true)
+		u.s.engine.Gates.Set(u.holding|gate.Restoring, true)
 	}
 	return err
 }
@@ -189,8 +313,8 @@ func (u *Uploads) end(up *upload, why error) {
 	}
 	up.err = why
 	close(up.ended)
-	u.s.engine.Gates.Set(u.holding, false)
-	if up.status.State != "committed" {
+	u.s.engine.Gates.Set(u.holding|gate.Restoring, false)
+	if up.status.State == "loading" || up.status.State == "loaded" {
 		u.s.log.Notef("LOADRDB is given up, and the data stays as it is: %v", why)
 	}
 }
@@ -205,6 +329,8 @@ func (u *Uploads) check() {
 		u.end(up, errUploadDemoted)
 	case e.NowMs()-up.heardMs > uploadSilenceMax.Milliseconds():
 		u.end(up, errUploadSilent)
+	case up.aside != nil && up.status.State != "committed" && !e.Memory.CanStore(snapshot.SpareBytes/2):
+		u.end(up, errUploadNoRoom) // the present data has grown
 	}
 }
 
@@ -223,13 +349,16 @@ func (u *Uploads) watch(ctx context.Context, up *upload) {
 }
 
 // run loads the file, and puts it in place if the client commits it. It takes the engine lock itself.
-func (u *Uploads) run(up *upload, size int64) {
+func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 	s := u.s
 	var aside *store.Aside
 	var o snapshot.LoadOptions
 	s.Hold(func() {
 		aside = s.store.Aside()
-		o = s.loader.loadOptions(&partReader{up: up}, size, load{into: aside, locked: s.Hold, quit: up.ended})
+		up.aside = aside
+		u.resident = append(u.resident, up)
+		locked := func(f func()) { u.hold(up, f) }
+		o = s.loader.loadOptions(&partReader{up: up}, size, load{into: aside, locked: locked, quit: up.ended})
 		s.announce(observe.AsideBegins, nil)
 	})
 	committed := false
@@ -238,13 +367,12 @@ func (u *Uploads) run(up *upload, size int64) {
 			s.announce(observe.AsideEnded, ErrUnwanted)
 		}
 		aside.Drop(true)
+		up.aside = nil
+		u.resident = slices.DeleteFunc(u.resident, func(o *upload) bool { return o == up })
 	})
-	o.Stored = nil // the keys are announced if they become the data
+	o.Stored = u.slotNoter(up) // the keys are announced if they become the data
 	o.Progress = func(_, keys, expired int64) {
 		up.status.Keys, up.status.Expired = keys, expired
-		if limit, m := s.config.Maxmemory, s.engine.Memory; limit > 0 && m.Used() > limit+m.NotEvictable() {
-			u.end(up, errUploadTooBig) // or the data that may have to stay would be evicted for it
-		}
 	}
 	loaded, err := s.loader.loadStream(o)
 	var libraries *scripting.Libraries
@@ -252,61 +380,64 @@ func (u *Uploads) run(up *upload, size int64) {
 		if err == nil {
 			libraries, err = s.loader.readFunctions(loaded.Functions)
 		}
+		if errors.Is(err, store.ErrNoMemory) {
+			err = errUploadNoRoom
+		}
 		if err != nil {
 			u.end(up, err)
 			return
 		}
-		up.status = persistence.UploadStatus{State: "loaded", Keys: loaded.Keys, Expired: loaded.Expired}
-		if loaded.Aux[rdb.AuxIndexes] != "" && engine.Feature[IndexDefinitions](&s.engine.Parts) == nil {
-			up.status.Warning = "the file's search indexes are left out, as the search module is not loaded"
-		}
+		up.status.State = "loaded"
+		u.describe(up, loaded)
 	})
 	select {
 	case <-up.ended:
 	case <-up.commit:
 		s.Locked(func() {
-			u.check()
-			if s.engine.Gates.Any(gate.StreamBlocked) || s.engine.Pauses.HoldsCommand(command.Write) {
-				u.end(up, errUploadBlocked)
-			}
-			if up.err == nil {
-				committed = true
-				u.exchange(aside, loaded, libraries)
-				up.status.State, up.status.History = "committed", s.history.ID()
+			var consent permit
+			if consent, committed = u.admit(up, successor{evidence: loadedBeside, lineage: descends}); committed {
+				u.exchange(consent, aside)
+				u.complete(up, loaded, libraries)
 			}
 		})
 	}
 }
 
-// exchange makes a loaded file the data. What the file says of its place in a history is ignored.
-func (u *Uploads) exchange(aside *store.Aside, loaded snapshot.Loaded, libraries *scripting.Libraries) {
-	s, e := u.s, u.s.engine
+// exchange makes the keys of a loaded file the data.
+func (u *Uploads) exchange(consent permit, aside *store.Aside) {
+	s := u.s
+	s.engine.Gates.Set(gate.Restoring, false)
 	u.leaveHistory()
 	s.announce(observe.RestoreBegins, nil)
 	s.announce(observe.AsideEnded, nil)
-	e.Keyspace.Exchange(aside)
+	consent.exchange(aside)
 	s.announce(observe.RestoreEnded, nil)
-	e.Keyspace.AddDirty(loaded.Keys)
+}
+
+// complete adopts what a file has beside keys. What it says of its place in a history or of moving slots is ignored.
+func (u *Uploads) complete(up *upload, loaded snapshot.Loaded, libraries *scripting.Libraries) {
+	s := u.s
+	s.engine.Keyspace.AddDirty(loaded.Keys)
 	s.scripts.Replace(libraries)
 	s.loader.restoreIndexes(loaded, false)
 	u.persistAnew()
+	up.status.State, up.status.History = "committed", s.history.ID()
 	s.log.Notef("LOADRDB: %d keys have replaced the data, which continues as history %s", loaded.Keys, s.history.ID())
 }
 
 // LoadFile replaces the data by a file that a module has named, while everybody waits. Unlike an upload it needs no
 // room beside the data, which every module can cope with. It fails with fs.ErrNotExist for a missing file, and with
-// errors.ErrUnsupported where the server takes no upload.
+// errors.ErrUnsupported in a cluster and where the server takes no upload.
 func (u *Uploads) LoadFile(name string) error {
 	s, begun := u.s, false
-	if s.isReplica() || s.config.ClusterEnabled || s.Loading() || s.engine.Gates.Any(gate.StreamBlocked) {
+	if s.config.ClusterEnabled || !s.engine.Changes.Allows(change.Replacement|change.Unadmitted) {
 		return errors.ErrUnsupported
 	}
-	loaded, found, err := s.loader.loadFile(name, load{
-		into: s.store, locked: s.alreadyLocked, vets: true,
+	loaded, found, err := s.loader.replaceByFile(name, successor{lineage: descends}, load{
+		into: s.store, locked: s.alreadyLocked,
 		begin: func() {
 			begun = true
 			u.leaveHistory()
-			s.loader.flushForLoad()
 		},
 	})
 	if !found {
@@ -337,6 +468,7 @@ func (u *Uploads) leaveHistory() {
 	// No replica gets this effect. It moves the offset, and has strict mode hold reads until the members have the copy.
 	e.Effects.RecordWords("FLUSHALL")
 	e.Effects.Propagate(false)
+	e.Front.DisconnectSentinels() // Until they know this history, they would promote a replica that has the former one.
 }
 
 // persistAnew comes after that.

@@ -65,7 +65,9 @@ func (f *follower) endCopy() {
 	if f.piece != nil {
 		f.transfer.End(f.piece)
 	}
-	f.file, f.piece, f.transfer = nil, nil, nil
+	f.file = nil
+	f.piece = nil
+	f.transfer = nil
 }
 
 // name names a replica in the log.

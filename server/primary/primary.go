@@ -11,9 +11,9 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/server/engine"
+	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/gate"
-	"valkey/server/engine/waiting"
 	"valkey/server/persist"
 	"valkey/server/primary/core"
 	"valkey/server/repl"
@@ -56,7 +56,9 @@ type Primary struct {
 
 // Open makes a zero Primary ready.
 func (p *Primary) Open(o Options) {
-	p.Options, p.history, p.reservationTime = o, o.Engine.History, reservationTime
+	p.Options = o
+	p.history = o.Engine.History
+	p.reservationTime = reservationTime
 	p.copies, p.reservations = make(map[*core.Copy]*transfer), make(map[uint64]*reservation)
 }
 
@@ -135,7 +137,9 @@ func (p *Primary) second() {
 
 // world is what the core is told of the server.
 func (p *Primary) world() core.World {
-	c, e, s := p.Config, p.Engine, p.Storage
+	c := p.Config
+	e := p.Engine
+	s := p.Storage
 	w := core.World{
 		Saving: s.Running(persist.Save), Copying: s.Running(persist.Sync), Busy: s.Running() || e.Busy(),
 		Replica: e.Gates.Any(gate.Replica), Loading: s.Loading(),
@@ -188,6 +192,10 @@ func (p *Primary) do(a core.Action) {
 		shellOf(a.F).say("\n")
 	case core.Drop:
 		p.Engine.Front.Kill(shellOf(a.F).client)
+	case core.Dismiss:
+		client := shellOf(a.F).client
+		client.CloseAfter = true
+		client.Link.Notify()
 	case core.Abort:
 		p.abort(a.Copy)
 	case core.Ping:
@@ -211,7 +219,7 @@ func (p *Primary) Ask() { p.add(wireGetAck) }
 // add appends what changes no data to the stream, unless strict mode forbids that. A replica adds nothing: its offsets
 // must stay those of its primary.
 func (p *Primary) add(wire []byte) {
-	if !p.Engine.Gates.Any(gate.StreamBlocked | gate.Replica) {
+	if p.Engine.Changes.Allows(change.Message) {
 		p.history.Append(effects.AnyDB, wire)
 	}
 }
@@ -225,7 +233,7 @@ func (p *Primary) AskIfQuiet() {
 
 func (p *Primary) mayAsk() bool {
 	e := p.Engine
-	return len(e.Repl.Replicas()) > 0 && !e.Gates.Any(gate.Replica) && !e.Pauses.Holds(waiting.Heartbeats)
+	return len(e.Repl.Replicas()) > 0 && e.Changes.Allows(change.Heartbeat)
 }
 
 // Acknowledged is told that a replica has said how far it is.

@@ -17,7 +17,7 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	if !ok {
 		return engine.ErrSyntax
 	}
-	if err := p.mayFollow(cl); err != nil {
+	if err := p.mayFollow(cl, y); err != nil {
 		return err
 	}
 	p.Log.Notef("Replica %s asks to synchronize", name(cl))
@@ -49,10 +49,10 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 }
 
 // mayFollow says why a client cannot copy this server now.
-func (p *Primary) mayFollow(cl *session.Client) error {
+func (p *Primary) mayFollow(cl *session.Client, y engine.Sync) error {
 	r := cl.Replica
 	switch {
-	case p.Engine.Gates.Any(gate.Stale):
+	case p.Engine.Gates.Any(gate.Stale) && !(y.Old && r.RDBOnly && r.TakesStale):
 		return errNoPrimaryLink
 	case cl.OutputBytes() > 0:
 		return errPendingOutput
@@ -121,7 +121,7 @@ func (p *Primary) copyTo(f *follower) {
 	e, h := p.Engine, p.history
 	e.Stats.FullSyncs++
 	e.Repl.Add(f.client, session.ReplicaWaitStart)
-	if len(e.Repl.Replicas()) == 1 && !h.Active() {
+	if len(e.Repl.Replicas()) == 1 && !h.Active() && !e.Gates.Any(gate.Stale) {
 		h.Renew()
 		h.Activate()
 		second, _ := h.Second()

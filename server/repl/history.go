@@ -37,10 +37,12 @@ type History struct {
 	missed  Missed
 	record  record
 	holder  Holder
+	unled   bool // See SetUnled.
 
 	withheld atomic.Bool // see Withhold
 
 	limit      int64
+	kept       int64  // See Keep.
 	head, tail *block // the backlog; nil while there is none
 	bytes      int64  // in it
 	memory     int
@@ -98,6 +100,12 @@ func (h *History) SetLimit(bytes int64) {
 	h.trim()
 }
 
+// KeepNothing is the argument of Keep that leaves the backlog to its limit and its readers.
+const KeepNothing = 0
+
+// Keep has the backlog keep the stream from an offset on, beyond its limit, for a replica that may come for it.
+func (h *History) Keep(offset int64) { h.kept = offset }
+
 // Activate makes an empty backlog at the present offset, unless there is one.
 func (h *History) Activate() {
 	if h.tail != nil {
@@ -111,15 +119,20 @@ func (h *History) Activate() {
 // Stop drops the backlog. No reader may be left.
 func (h *History) Stop() {
 	invariant.Check(len(h.readers) == 0, "repl: the backlog is dropped under %d readers", len(h.readers))
-	h.head, h.spares, h.sparesIdle = nil, nil, 0
+	h.head = nil
+	h.spares = nil
+	h.sparesIdle = 0
 	h.setTail(nil)
 	h.bytes, h.memory = 0, 0
 	h.db, h.dubious = AnyDB, -1
+	h.kept = KeepNothing
 }
 
 // Renew makes this a new history without a past: what was told about it before is no longer true.
 func (h *History) Renew() {
-	h.id, h.id2, h.second = NewID(), NoID, -1
+	h.id = NewID()
+	h.id2 = NoID
+	h.second = -1
 	h.source, h.missed = Source{}, Missed{}
 }
 
@@ -127,6 +140,9 @@ func (h *History) Renew() {
 func (h *History) Shift() {
 	h.Follow(NewID())
 	h.ForceSelect()
+	if h.Halted() {
+		h.id2, h.second = NoID, -1
+	}
 	h.missed, h.record.void = Missed{}, false
 }
 
@@ -140,8 +156,14 @@ func (h *History) Follow(id string) {
 // data, or of our own after a restart. An empty backlog begins there; no reader may be left.
 func (h *History) Adopt(id string, offset int64, db int) {
 	h.Stop()
-	h.id, h.id2, h.second, h.offset, h.db = id, NoID, -1, offset, db
-	h.source, h.missed, h.record = Source{}, Missed{}, record{}
+	h.id = id
+	h.id2 = NoID
+	h.second = -1
+	h.offset = offset
+	h.db = db
+	h.source = Source{}
+	h.missed = Missed{}
+	h.record = record{}
 	h.Activate()
 }
 
@@ -176,6 +198,9 @@ func (h *History) Behind() bool { return h.behind }
 // Append adds a command: effects.Sink. Without a backlog it only counts, as who waits for the append-only file
 // needs an offset that grows.
 func (h *History) Append(db int, wire []byte) {
+	if h.record.text != "" {
+		h.precede(wire)
+	}
 	if h.tail == nil {
 		h.offset++
 		return
@@ -278,12 +303,15 @@ func (h *History) Age() {
 	h.sparesIdle = len(h.spares)
 }
 
-// trim drops the oldest blocks that neither the limit nor a reader keeps.
+// trim drops the oldest blocks that neither the limit, nor a reader, nor Keep needs.
 func (h *History) trim() {
 	if h.tail == nil {
 		return
 	}
 	needed := h.oldest()
+	if h.kept != KeepNothing {
+		needed = min(needed, h.kept)
+	}
 	for range trimMax {
 		b := h.head
 		size := b.used.Load()

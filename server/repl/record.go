@@ -1,6 +1,9 @@
 package repl
 
-import "valkey/frontend/syncset"
+import (
+	"valkey/frontend/resp"
+	"valkey/frontend/syncset"
+)
 
 // Holder names the process and the data for strict mode. Both ids change when data is lost.
 type Holder struct{ Run, Data string }
@@ -31,6 +34,37 @@ func (h *History) AncestryText() string { return h.record.ancestryText }
 // SetRecord says that the data has reached the record of a set, which follows an offset of the stream.
 func (h *History) SetRecord(x syncset.Set, after int64) {
 	h.keepRecord(x, h.record.ancestry.After(h.record.set, after, x))
+}
+
+// AppendRecord adds the record of a set to a primary's stream. From there on the data is the stream's by definition.
+func (h *History) AppendRecord(x syncset.Set) {
+	h.record.void = false
+	h.SetRecord(x, h.offset)
+	h.AppendRaw(resp.AppendCommand(nil, "PING", x.String()), h.db)
+}
+
+// SetUnled says whether the server is a primary in strict mode that leads no set. Such a server should append nothing.
+// If it does, its offset must not pass for that of the set's members.
+func (h *History) SetUnled(on bool) { h.unled = on }
+
+// precede comes before a primary appends a command to data that has a record. It counts the idle end of the stream, as
+// a replica does: a primary that returns ahead of its successor by such bytes alone has nothing to keep.
+func (h *History) precede(wire []byte) {
+	if h.unled {
+		h.leaveSet()
+	}
+	if h.Active() && ChangesNothing(commandName(wire)) {
+		h.source.Idle += int64(len(wire))
+	} else {
+		h.source.Idle = 0
+	}
+}
+
+// leaveSet repeats the last record once, which tells the files and every replica where the data left that set.
+func (h *History) leaveSet() {
+	if x := h.record.set; len(x.Members) > 0 && !h.record.ancestry.HasLeft(x.Number) {
+		h.AppendRecord(x)
+	}
 }
 
 func (h *History) keepRecord(x syncset.Set, a syncset.Ancestry) {

@@ -13,7 +13,6 @@ import (
 	"valkey/server/replica/core"
 	"valkey/server/snapshot"
 	"valkey/store/envelope"
-	"valkey/store/rdb"
 )
 
 // copy receives the primary's data and puts it in the place of this server's.
@@ -25,30 +24,28 @@ func (f *primaryLink) copy(l *link.Link) error {
 	if err = f.replaceData(p); err != nil {
 		err = fmt.Errorf("full synchronization: %w", err)
 	}
+	if lacking := persist.Lacking(err); lacking != "" {
+		f.r.Storage.Hold(func() { f.r.unloadable = lacking })
+		err = unloadableError{err}
+	}
 	return l.Copied(err)
 }
 
+// unloadableError ends a link whose copy this server cannot load until an operator acts.
+type unloadableError struct{ error }
+
 func (f *primaryLink) replaceData(p *link.Payload) error {
 	r := f.r
-	replace, how := r.Storage.ReplaceByFile, "disk"
 	sameData := false
 	if err := f.locked(func() error {
 		f.copyBytes, sameData = p.Size, f.answer.ID == r.history.ID()
-		if r.Storage.LoadsDirectly() {
-			replace, how = r.Storage.Replace, "parser"
-		}
 		return nil
 	}); err != nil {
 		return err
 	}
-	if p.Size > 0 {
-		r.Log.Notef("Full sync: a snapshot of %d bytes goes to %s", p.Size, how)
-	} else {
-		r.Log.Notef("Full sync: a snapshot of unknown length goes to %s", how)
-	}
 	// The link's codec ends here: the copy may become the data file, which earlier releases have to read.
 	plain := envelope.NewReader(&counted{from: p, counts: [2]*atomic.Int64{&f.copied, &r.input}})
-	received, version, err := f.examine(plain)
+	received, head, err := f.examine(plain)
 	if err != nil {
 		return err
 	}
@@ -56,16 +53,20 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 	if plain.Codec() != envelope.None {
 		size, finish = 0, plain.Finish
 	}
-	return replace(&persist.Copy{
-		From: received, Size: size, Version: version, SameData: sameData,
+	return r.Storage.Replace(&persist.Copy{
+		From: received, Size: size, Head: head, SameData: sameData,
 		Quit: f.ctx.Done(), Loading: p.Loading, Finish: finish,
 		Wanted: func() bool { return r.primary == f }, Clear: f.clear, Adopt: f.adopt,
+		Lineage: func() error {
+			_, err := r.Strict.Examine(head.SyncSet, head.SyncAncestry, f.answer.Offset)
+			return err
+		},
 	})
 }
 
-// examine looks at the beginning of a copy, the last moment before data is given up for it. It gives the whole copy, or
-// refuses it.
-func (f *primaryLink) examine(copied io.Reader) (io.Reader, rdb.Version, error) {
+// examine looks at the beginning of a copy, so that one of the wrong history is refused before it is received. It
+// gives the whole copy.
+func (f *primaryLink) examine(copied io.Reader) (io.Reader, snapshot.Head, error) {
 	copied, head, broken := snapshot.Look(copied)
 	var l loss
 	var stay time.Duration
@@ -92,7 +93,7 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, rdb.Version, error) 
 		case <-time.After(stay):
 		}
 	}
-	return copied, head.Version, err
+	return copied, head, err
 }
 
 // clear makes everybody who copies this server begin anew, as its data does.
@@ -108,6 +109,7 @@ func (f *primaryLink) clear() {
 func (f *primaryLink) adopt(db int) {
 	_ = f.step(core.Copied{}) // which asks for nothing
 	f.idle = 0
+	f.r.unloadable = ""
 	r, a := f.r, f.answer
 	r.lastSyncMs = (r.now() - f.core.CopyAt()).Milliseconds()
 	if a.DB != link.NoDB && a.DB < r.Engine.Store.Databases() {

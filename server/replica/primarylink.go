@@ -18,7 +18,6 @@ import (
 	"valkey/server/engine/observe"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
-	"valkey/store/rdb"
 )
 
 // primaryLink is the work of following one primary, from a REPLICAOF to the next. The engine lock guards its fields.
@@ -51,6 +50,7 @@ type primaryLink struct {
 	idle       int64           // bytes at the end of the history in which the primary only kept the link alive
 	ackWanted  bool
 	fileWanted int64 // up to where the primary waits for the append-only file; 0 when it does not
+	gathered   gathered
 	window     []engine.Prepared
 	wake       chan struct{} // holds one signal that the client may go on; more are the same signal
 
@@ -81,18 +81,25 @@ func (f *primaryLink) run() {
 	}
 }
 
-// refusedPauseMax is the longest pause between two copies that are refused for their content.
-const refusedPauseMax = time.Minute
+// The longest pause between two copies that are refused for their content. In strict mode writes may be waiting.
+const (
+	refusedPauseMax       = time.Minute
+	strictRefusedPauseMax = 8 * time.Second
+)
 
 // pauseAfter returns the least pause after a connection that ended with an error. A copy refused for its content
 // costs the primary a snapshot, and the next will be refused as well until an operator acts, so the pause doubles.
 func (f *primaryLink) pauseAfter(err error) time.Duration {
-	if !errors.As(err, new(*rdb.UnsupportedError)) {
+	if !errors.As(err, new(unloadableError)) || f.core.Returns() {
 		f.refusals = 0
 		return 0
 	}
 	f.refusals++
-	return min(time.Second<<min(f.refusals-1, 8), refusedPauseMax)
+	longest := refusedPauseMax
+	if f.r.Config.MinSyncReplicas > 0 {
+		longest = strictRefusedPauseMax
+	}
+	return min(time.Second<<min(f.refusals-1, 8), longest)
 }
 
 // connection is the life of one connection.
@@ -187,7 +194,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 		},
 		Secure:  func(ctx context.Context, c net.Conn) (net.Conn, error) { return shell.Secure(ctx, c, secured) },
 		Note:    func(text string) { r.Log.Line(session.LogNotice, text) },
-		Durable: r.Storage.Synced,
+		Durable: f.durable,
 		Paired:  r.Pause.Here,
 		Lend:    r.Engine.Lend,
 		Limits:  &r.limits,
@@ -261,6 +268,9 @@ func (f *primaryLink) resume(id string) {
 		f.r.DropReplicas()
 	}
 	h.Activate()
+	if h.Missed().Commands == 0 {
+		f.r.unloadable = "" // no copy is needed any more
+	}
 	f.r.Log.Notef("The primary resumes the stream from its backlog")
 }
 
@@ -284,16 +294,18 @@ func (f *primaryLink) noteDown() {
 // disconnect puts down what belongs to a connection: what has been executed stays, what has not is forgotten.
 func (f *primaryLink) disconnect(err error) error {
 	r := f.r
+	r.Strict.Unlinked()
 	var corrupt *link.StreamError
 	lost := core.Lost{
-		Corrupt: errors.As(err, &corrupt) || errors.Is(err, errDiverged),
-		Silent:  errors.Is(err, link.ErrSilent),
+		Corrupt:   errors.As(err, &corrupt) || errors.Is(err, errDiverged) || r.history.Halted(),
+		MayReturn: errors.Is(err, errDiverged) && r.Config.MinSyncReplicas == 0 && r.history.Voided(),
+		Silent:    errors.Is(err, link.ErrSilent),
 	}
 	if cl := f.client; cl != nil {
 		f.client, lost.Followed = nil, true
 		r.lastCommand = cl.LastCommand
 		if f.waited && cl.Block == nil { // a command has run that is in no offset
-			lost.Corrupt = true
+			lost.Corrupt, lost.MayReturn = true, false
 			r.history.Renew()
 		}
 		r.Engine.Disconnect(cl)
@@ -305,7 +317,11 @@ func (f *primaryLink) disconnect(err error) error {
 		r.Engine.Stats.ReserveDropped += uint64(held / link.ReserveBlock)
 		f.link = nil
 	}
-	f.ahead, f.held, f.waited, f.fileWanted, f.copyBytes = 0, nil, false, 0, 0
+	f.ahead = 0
+	f.held = nil
+	f.waited = false
+	f.fileWanted = 0
+	f.copyBytes = 0
 	f.accepted = false
 	r.history.SetBehind(false)
 	r.Engine.SetGate(gate.Stale, true)

@@ -7,14 +7,19 @@ var errDiverged = errors.New("a command of the primary failed here, so a full sy
 
 // beginsRepair reports whether the replica has missed a command, and is to replace its data now.
 //
-// A command that this server does not know has probably made a value that it cannot load either. Outside strict mode,
-// where no write waits for the replica, following the stream is then more useful than a sync that is bound to fail.
+// A command or a database that this server does not know has probably made data that it cannot load either. Outside
+// strict mode, where no write waits for the replica, following the stream is then more useful than a sync that is bound
+// to fail.
 func (r *Replica) beginsRepair() bool {
 	missed := r.history.Missed()
 	if missed.Commands == 0 {
 		return false
 	}
+	if r.history.Halted() {
+		return true
+	}
 	strict := r.Config.MinSyncReplicas > 0
 	entry, _ := r.Engine.Cmds.Lookup([][]byte{[]byte(missed.First)})
-	return (strict || entry != nil) && r.repairs.Begin(r.now(), strict)
+	hopeless := entry == nil || missed.First == "select"
+	return (strict || !hopeless) && r.repairs.Begin(r.now(), strict)
 }

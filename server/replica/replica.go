@@ -33,6 +33,7 @@ type Options struct {
 	Certificates func() *tls.Config // for connections to primaries; nil is without TLS
 	DropReplicas func()             // closes the links of those who copy this server: its history is another one
 	Pause        *shell.Pause       // where a test stops the process, before a stream is asked for
+	EndBatch     func()             // It does what follows from a batch's changes, under the engine lock.
 	Strict       Strict
 	Users        Users
 }
@@ -41,7 +42,9 @@ type Options struct {
 type Strict interface {
 	// Grant is told that the replica has taken something from its primary. It returns the run id under which that is
 	// acknowledged as a member of a set, or "" if it is not.
-	Grant() (run string)
+	Grant(from *link.Link) (run string)
+	// Unlinked is told that the replica takes nothing more from that link.
+	Unlinked()
 	// Examine says why a copy with a record, an ancestry and an offset must not replace the data, and for how long the
 	// link should then stay open.
 	Examine(record, ancestry string, offset int64) (stay time.Duration, err error)
@@ -59,6 +62,8 @@ type Replica struct {
 	primary *primaryLink // nil on a primary
 	running sync.WaitGroup
 	repairs core.Repairs
+	// unloadable is why the latest copy could not be loaded; it is empty once one has been, or on a primary.
+	unloadable string
 
 	lastCommand string       // of the stream, for CLIENT LIST
 	downMs      int64        // since when there has been no stream; 0 while there is one, or never was
@@ -147,7 +152,9 @@ func (r *Replica) Readdress(address configs.HostPort) {
 	r.Follow(address, nil)
 	if old != nil && old.core.Resumes() && r.history.Source().Primary == old.fingerprint {
 		f, source := r.primary, r.history.Source()
-		f.core, f.idle, source.Primary = core.Restarted(f.name()), old.idle, f.fingerprint
+		f.core = core.Restarted(f.name())
+		f.idle = old.idle
+		source.Primary = f.fingerprint
 		r.history.SetSource(source)
 	}
 	r.Begin()
@@ -160,6 +167,7 @@ func (r *Replica) Leave() bool {
 	}
 	r.primary.leave()
 	r.primary, r.lastCommand = nil, ""
+	r.unloadable = ""
 	r.Config.Replicaof = configs.HostPort{}
 	r.Engine.SetGate(gate.Replica|gate.Stale, false)
 	r.Log.SetRole('M')
@@ -248,6 +256,7 @@ func (r *Replica) Link() *engine.PrimaryLink {
 		Host: f.address.Host, Port: f.address.Port, State: string(state), Up: state == core.Connected,
 		DownMs: downMs, Offset: 1, ReadOffset: 1,
 		Syncing: state == core.Sync, SyncTotal: f.copyBytes, SyncRead: f.copied.Load(), LastSyncMs: r.lastSyncMs,
+		Unloadable: r.unloadable,
 	}
 	if p.Up {
 		p.Executed, p.Came = f.link.Progress()

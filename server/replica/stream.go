@@ -21,7 +21,7 @@ import (
 func (f *primaryLink) begin(l *link.Link) error {
 	return f.locked(func() error {
 		r, e := f.r, f.r.Engine
-		cl := &session.Client{Obeyed: true}
+		cl := &session.Client{Replays: true}
 		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead, killed: f.noteDown}
 		f.down = false
 		e.Front.Connect(cl)
@@ -89,7 +89,7 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 	for at, done := 0, 0; at < len(b.Commands); {
 		var blocked, ack bool
 		var v syncAck
-		if err := f.locked(func() error {
+		if err := f.batch(func() error {
 			if f.r.Engine.ClosedForMemory(f.client) {
 				return store.ErrNoMemory
 			}
@@ -162,7 +162,7 @@ func (f *primaryLink) syncAck() syncAck {
 	if f.core.Legacy() || f.awaitsUsers {
 		return syncAck{}
 	}
-	v := syncAck{run: f.r.Strict.Grant(), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+	v := syncAck{run: f.r.Strict.Grant(f.link), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
 	if v.synced && f.r.Storage.Durable() < 0 { // the log waits for its first base
 		v.offset = 0
 	}
@@ -233,7 +233,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
 
 // keepsAlive reports whether a command of a primary's stream has no effect on data.
 func keepsAlive(argv [][]byte) bool {
-	return len(argv) == 0 || command.IsToken(argv[0], "PING") || command.IsToken(argv[0], "REPLCONF")
+	return len(argv) == 0 || repl.ChangesNothing(argv[0])
 }
 
 // record adds executed bytes to the history, but those of a transaction only once it is whole: a link that breaks in

@@ -9,15 +9,22 @@ import (
 // backfill finds keys that have come or gone without a write: those of a whole database or, in a cluster, of some
 // slots. Of a slot it walks the index's documents first, to find those that are gone, and then the keys.
 type backfill struct {
-	passes int   // of the database's sweep that have yet to end
-	found  queue // documents that the sweep has brought while the batch was full
-	slots  []int // to walk after that, the last one first
-	swept  bool  // the documents of that one have been walked
+	// passes is the number of passes of the database's sweep that must still end before the index has every key.
+	passes int
+	// found holds the documents that the sweep found while the batch was full. They have yet to be read.
+	found queue
+	// slots lists the slots to walk once the sweep is over. The walk takes them from the end.
+	slots []int
+	// swept is true once the documents of the last entry of slots have been walked, so that its keys are next.
+	swept  bool
 	cursor uint64
 
-	keys     int // to walk, as they were counted beforehand
-	slotKeys int // those of them in slots
-	scanned  int // of those
+	// keys is the number of keys to walk, as estimated when the work was added. Progress is measured against it.
+	keys int
+	// slotKeys is the part of keys that comes from walking slots. It counts their documents as well as their keys.
+	slotKeys int
+	// scanned is the number of documents and keys that the walks of slots have visited so far.
+	scanned int
 }
 
 func (b *backfill) active() bool { return b.passes > 0 || b.found.len() > 0 || len(b.slots) > 0 }
@@ -25,8 +32,9 @@ func (b *backfill) active() bool { return b.passes > 0 || b.found.len() > 0 || l
 // sweep is the walk through a database that all of its new indexes share, so that a start costs one scan and not one
 // for each index. Any of them moves it on, and none waits for the worker of another.
 type sweep struct {
-	cursor  uint64
-	scanned int // in this pass
+	cursor uint64
+	// scanned is the number of keys that the current pass has visited.
+	scanned int
 }
 
 // join has an index filled by the sweep of its database. One that has missed the beginning stays for a second pass.
@@ -105,7 +113,9 @@ func (ix *Index) rescan(slots []int) {
 	var filled []int
 	for _, n := range slots {
 		if keys := ix.db.SlotLen(n) + ix.docs.nearSlot(n); keys > 0 {
-			filled, b.keys, b.slotKeys = append(filled, n), b.keys+keys, b.slotKeys+keys
+			filled = append(filled, n)
+			b.keys += keys
+			b.slotKeys += keys
 		}
 	}
 	if len(filled) > 0 {

@@ -4,11 +4,14 @@ import "slices"
 
 // catalog has the indexes of one database.
 type catalog struct {
-	byName   map[string]*Index
-	aliases  map[string]string // each to the name of an index that exists
+	byName map[string]*Index
+	// aliases maps each alias to the name of an index, which is always in byName.
+	aliases  map[string]string
 	byPrefix map[string][]*Index
-	lengths  []int // of those prefixes, ascending, so that a write costs a lookup for each and not one for each index
-	sweep    sweep
+	// lengths holds the distinct lengths of the prefixes in byPrefix, ascending. A write thus costs one lookup for each
+	// length, not one for each index.
+	lengths []int
+	sweep   sweep
 }
 
 func newCatalog() *catalog {

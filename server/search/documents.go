@@ -14,12 +14,16 @@ import (
 // documents gives the keys of an index their numbers, and remembers what was last read of each. Numbers are dense: that
 // of a deleted key goes to the next new one. All of it but the numbers lies in an arena of its own.
 type documents struct {
-	arena     *mem.Arena
-	byKey     index.Partitioned    // by group of slots, in a cluster
-	pages     []*[pageDocs]mem.Ref // by number; 0 where it is free
-	next      uint32               // no number from here on was ever used
-	free      []uint32
-	deadlines mem.Ref // a tree of the documents that change by themselves, by when
+	arena *mem.Arena
+	// byKey finds a document by the hash of its key. In a cluster it has one partition for each group of slots.
+	byKey index.Partitioned
+	// pages maps a document id to its document. The entry of a free id is 0.
+	pages []*[pageDocs]mem.Ref
+	// next is the lowest document id that has never been used.
+	next uint32
+	free []uint32
+	// deadlines is a tree of the documents that expiry will change, ordered by deadline.
+	deadlines mem.Ref
 }
 
 // pageDocs is how many numbers a page has. Pages keep growth from copying under the engine lock.
@@ -27,14 +31,20 @@ const pageDocs = 4096
 
 // document lies in the arena, in front of its key.
 type document struct {
-	hash     uint64  // of the key, by the store's function
-	digest   uint64  // of the values that were last read
-	first    uint64  // the batch that brings it into the index; 0 before it has been read
-	last     uint64  // the batch that has its latest values
-	deadline mem.Ref // its entry in the tree of deadlines, or 0
+	// hash is the store's hash of the key.
+	hash uint64
+	// digest is a hash of the indexed values as last read. A write that leaves it the same is not indexed again.
+	digest uint64
+	// first is the number of the batch that adds the document to the index, or 0 until the document has been read.
+	first uint64
+	// last is the number of the batch that has the document's latest values. It is never less than first.
+	last uint64
+	// deadline is the document's entry in documents.deadlines, or 0 if it has no deadline.
+	deadline mem.Ref
 	number   uint32
 	keyBytes uint32
-	dirty    bool // the key has changed since it was read
+	// dirty is true if the key has been written since the document was last read.
+	dirty bool
 }
 
 const (

@@ -6,6 +6,7 @@ import (
 
 	"valkey/server/search/plan"
 	"valkey/store"
+	"valkey/store/block"
 	"valkey/store/hashes"
 )
 
@@ -112,7 +113,7 @@ func (r *run) rescore(row *Row, en store.Entry) (size int) {
 		if !plan.IsPacked(r.ix.Schema, f) || math.IsNaN(float64(approximate)) {
 			continue
 		}
-		field, _ := hashes.Of(en.Value()).Find(r.ix.selectors[f.Number].raw)
+		field, _ := hashes.Of(en.Value()).Find(r.ix.selectors[f.Number].raw, new(block.Digits))
 		row.Distances[i], _ = r.search.Scratches[i].Distance(field.Value)
 		if n != nil && row.Distances[i] > n.Within.Radius && r.Query.Filter.Requires(n) {
 			row.doc = gone

@@ -119,9 +119,12 @@ func (ix *Index) advance() (worked bool) {
 type pace uint8
 
 const (
-	idle    pace = iota // for the next change
-	waiting             // for time to pass: the worker is behind, the batch is young, or memory is short
-	working             // for its next slice
+	// idle means that the index has no work until the next change.
+	idle pace = iota
+	// waiting means that time must pass: the worker is behind, the batch is too young to submit, or memory is short.
+	waiting
+	// working means that the index has used up its slice and needs another.
+	working
 )
 
 // step reads changes until none is left or the slice is over, and lets the queries go whose changes have all been

@@ -1,10 +1,12 @@
 package search
 
 import (
+	"valkey/configs"
 	"valkey/server/search/plan"
 	"valkey/server/search/schema"
 	"valkey/server/search/text"
 	"valkey/store"
+	"valkey/store/json/path"
 )
 
 // Index is one search index. The engine lock guards all of it but the worker's part.
@@ -12,25 +14,36 @@ type Index struct {
 	Schema *schema.Schema
 	Lexer  *text.Lexer
 
-	registry  *Registry
-	subject   Subject
-	db        *store.DB
-	selectors []selector // of the schema's fields
-	worker    *worker
-	readers   pool // each index has its own, so that slow queries hold up no other
+	registry *Registry
+	subject  Subject
+	db       *store.DB
+	// selectors has one entry for each field of the schema, followed by one for its ScoreField if it has one.
+	selectors []selector
+	// paths is the dialect of JSON paths. It follows the name that the JSON module had when the index was created.
+	paths  path.Reading
+	worker *worker
+	// readers bounds how many queries run at once. Each index has its own, so that slow queries hold up no other index.
+	readers pool
 
-	docs      *documents
-	held      int // documents that the worker has once it has applied all that was read
-	dirty     queue
-	backfill  backfill
-	filling   *plan.Batch // the changes that were read since the last batch was submitted
-	sinceMs   int64       // when the first of them was
-	submitted uint64      // batches that the worker has been given; they are numbered from 1
-	turns     []*Turn     // of the queries that wait for changes to be read
+	docs *documents
+	// held is the number of documents that the worker will have once it has applied every change read so far.
+	held     int
+	dirty    queue
+	backfill backfill
+	// filling collects the changes read since the last batch was submitted. It is never nil.
+	filling *plan.Batch
+	// sinceMs is the Unix time at which the first change in filling was read.
+	sinceMs int64
+	// submitted is the number of batches given to the worker. Batches are numbered from 1, so filling is submitted+1.
+	submitted uint64
+	// turns holds the turns that are not open yet because they wait for changes to be read.
+	turns []*Turn
 
-	busy    bool // it is in the registry's list of those with work
+	// busy is true while the index is in Registry.busy.
+	busy    bool
 	dropped bool
-	counted int // its share of the registry's bytes
+	// counted is the memory in bytes that the index took when it was last counted, which is its share of Registry.bytes.
+	counted int
 }
 
 func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
@@ -38,13 +51,20 @@ func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
 		Schema: s, Lexer: text.NewLexer(s.Punctuation, s.StopWords),
 		registry: r, subject: IndexSubject(s), db: r.server.Store.DB(db), filling: new(plan.Batch),
 	}
+	if r.server.Config.AsRedis(&configs.JSONModule) {
+		ix.paths = path.AsRedis
+	}
 	var err error
-	if ix.selectors, err = newSelectors(s); err != nil {
+	if ix.selectors, err = newSelectors(s, ix.paths); err != nil {
 		return nil, err
 	}
 	fields, err := plan.New(s, ix.Lexer, r.server.Memory.Headroom().Mappable)
 	if err != nil {
 		return nil, errNoMemory(err)
+	}
+	if r.server.Config.AsRedis(&configs.SearchModule) {
+		fields.DropsMalformed = true
+		fields.LowercaseTags()
 	}
 	partitions := 1
 	if r.server.Config.ClusterEnabled {
@@ -78,9 +98,12 @@ func (ix *Index) bytes() int {
 // Progress is how far an index has followed the keyspace.
 type Progress struct {
 	Backfilling bool
-	Paused      bool    // the backfill waits for memory
-	Done        float64 // of the backfill, from 0 to 1
-	Backlog     int     // changed keys that have yet to be read
+	// Paused is true while the backfill waits for memory. It implies Backfilling.
+	Paused bool
+	// Done is the estimated share of the backfill that is complete, from 0 to 1. It is 1 only if no backfill is running.
+	Done float64
+	// Backlog is the number of changed keys that have yet to be read.
+	Backlog int
 }
 
 // Progress takes stock.

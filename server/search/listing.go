@@ -9,8 +9,11 @@ import (
 
 // Kinds of cursors of Keys, by their first byte. The rest is a number.
 const (
-	documentCursor = 'd' // of the next document
-	keyspaceCursor = 'k' // of a scan, for an index that lacks documents because its backfill has not ended
+	// documentCursor is followed by the next document id to visit.
+	documentCursor = 'd'
+	// keyspaceCursor is followed by the cursor of a scan of the database. It is used if a backfill is running when the
+	// walk begins, since the index then lacks documents.
+	keyspaceCursor = 'k'
 )
 
 // Keys returns some of the index's keys, and the cursor of the next call. The empty cursor begins and ends the walk.

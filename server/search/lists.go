@@ -2,7 +2,8 @@ package search
 
 // Lists of words are kept, stored and spread beside the definitions of a database. Their subjects have these scopes.
 const (
-	synonymsScope   = "synonyms" // the list goes with the index of its name
+	// synonymsScope marks the synonyms of the index that the subject names. They are dropped with that index.
+	synonymsScope   = "synonyms"
 	dictionaryScope = "dictionary"
 )
 

@@ -7,6 +7,7 @@ import (
 	"valkey/server/search/plan"
 	"valkey/server/search/schema"
 	"valkey/store"
+	"valkey/store/block"
 	"valkey/store/hashes"
 	"valkey/store/json"
 	"valkey/store/json/path"
@@ -18,27 +19,36 @@ type Value struct{ Name, Text string }
 // selector names a field of a hash, or values in a JSON document.
 type selector struct {
 	name string
-	raw  []byte     // the same
-	path *path.Path // nil for a hash, and for a name that is no path
+	// raw is name as bytes, so that a lookup need not convert it.
+	raw []byte
+	// path is nil in an index of hashes, and for a name that is not a valid JSON path.
+	path *path.Path
 }
 
-func newSelector(s *schema.Schema, name string) selector {
+func newSelector(s *schema.Schema, name string, paths path.Reading) selector {
 	sel := selector{name: name, raw: []byte(name)}
-	if s.JSON {
-		if p := path.Compile(sel.raw); p.Err() == nil {
-			sel.path = p
+	if !s.JSON {
+		return sel
+	}
+	p := path.Compile(sel.raw, paths)
+	for _, other := range []path.Reading{path.AsValkey, path.AsRedis} {
+		if p.Err() != nil { // A definition must load under either name of the module.
+			p = path.Compile(sel.raw, other)
 		}
+	}
+	if p.Err() == nil {
+		sel.path = p
 	}
 	return sel
 }
 
 // newSelectors returns those of a schema's fields, and then that of its ScoreField, if it has one.
-func newSelectors(s *schema.Schema) (selectors []selector, err error) {
+func newSelectors(s *schema.Schema, paths path.Reading) (selectors []selector, err error) {
 	for _, f := range s.Fields {
-		selectors = append(selectors, newSelector(s, f.Identifier))
+		selectors = append(selectors, newSelector(s, f.Identifier, paths))
 	}
 	if s.ScoreField != "" {
-		selectors = append(selectors, newSelector(s, s.ScoreField))
+		selectors = append(selectors, newSelector(s, s.ScoreField, paths))
 	}
 	for _, sel := range selectors {
 		if s.JSON && sel.path == nil {
@@ -54,6 +64,7 @@ type reader struct {
 	finder          path.Finder
 	scratch, joined []byte
 	values          []byte
+	digits          block.Digits
 }
 
 // indexed returns the values of a schema's fields as a batch takes them, and the earliest time at which one of them or
@@ -84,7 +95,7 @@ func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs int64) (va
 		}
 		return r.indexedJSON(f, r.find(en, sel)), hashes.NoDeadline
 	}
-	field, ok := hashes.Of(en.Value()).Find(sel.raw)
+	field, ok := hashes.Of(en.Value()).Find(sel.raw, &r.digits)
 	if !ok || field.Past(nowMs) {
 		return nil, hashes.NoDeadline
 	}
@@ -176,7 +187,7 @@ func (r *reader) appendText(v json.Value) {
 // gives all and RediSearch the first, unless it is asked for arrays.
 func (r *reader) text(req *Request, en store.Entry, sel *selector, nowMs int64) (text string, ok bool) {
 	if en.Type() == store.Hash {
-		field, ok := hashes.Of(en.Value()).Find(sel.raw)
+		field, ok := hashes.Of(en.Value()).Find(sel.raw, &r.digits)
 		if !ok || field.Past(nowMs) {
 			return "", false
 		}

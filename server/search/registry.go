@@ -21,41 +21,62 @@ import (
 
 // Registry has the indexes of all databases. The engine lock guards it.
 type Registry struct {
-	server  *engine.Parts
-	indexed gate.Set         // is set while all is not empty
-	stamped gate.Set         // is set once there is a stamp
-	lagging gate.Set         // an index may be so far behind that its writers have to wait
-	dbs     map[int]*catalog // of the databases that have an index
-	all     []*Index
-	busy    []*Index // those that have work
-	paused  bool     // backfills are, because memory is short
+	server *engine.Parts
+	// indexed is set while any index exists.
+	indexed gate.Set
+	// stamped is set by the first stamp, and stays set.
+	stamped gate.Set
+	// lagging is set while an index may be so far behind that writes to its keys have to wait.
+	lagging gate.Set
+	// dbs has a catalog for each database that has an index, and for no other.
+	dbs map[int]*catalog
+	all []*Index
+	// busy holds the indexes that have work, in the order in which Step serves them.
+	busy []*Index
+	// paused is true while backfills wait because memory is short.
+	paused bool
 
-	lists   map[int]map[Subject][]string // by database
-	stamps  map[int]map[Subject]stamp    // by database
-	digests map[int]string               // of those whose versions have not changed since
+	// lists holds the dictionaries and synonyms of each database. A list is never empty and never changed in place.
+	lists map[int]map[Subject][]string
+	// stamps holds the stamps of each database, including tombstones. It is empty outside a cluster.
+	stamps map[int]map[Subject]stamp
+	// digests caches the result of Digest for each database. A change of any version clears it.
+	digests map[int]string
 
-	bytes     int   // that they took when each was last counted
-	countedMs int64 // when all were
+	// bytes is the memory that the indexes took when each was last counted.
+	bytes int
+	// countedMs is the Unix time at which all indexes were last counted.
+	countedMs int64
 
-	commandsNs [2]int64 // when the last two batches of commands began, the later one last
+	// commandsNs holds the monotonic start times of the last two batches of commands, the later one last. It is updated
+	// only while an index has work.
+	commandsNs [2]int64
 
-	view   *topology.View // that served was taken from; nil outside a cluster
-	served topology.Slots // whose keys are documents
+	// view is the topology from which served was computed. It is nil outside a cluster.
+	view *topology.View
+	// served holds the slots whose keys are indexed: those that this shard owns or this node is importing.
+	served topology.Slots
 
 	Counts Counts
 
 	reader  reader
 	seed    maphash.Seed
 	writers pool
-	procs   int // that the process may use
+	// procs is GOMAXPROCS as it was when the registry was made.
+	procs int
 }
 
 // Counts are for INFO. Any goroutine may change them.
 type Counts struct {
-	Waiting         atomic.Int64 // commands that wait for their turn or for the semaphore
-	Walked, Scanned atomic.Int64 // filtered KNN queries, by their plan
-	Saved           atomic.Int64 // times that definitions were taken for a snapshot
-	Loaded, Refused atomic.Int64 // snapshots with definitions, by whether all were accepted
+	// Waiting is the number of commands that are now waiting for their turn or for the reader semaphore.
+	Waiting atomic.Int64
+	// Walked and Scanned count the KNN queries with a filter that were answered by a walk of the graph and by a scan.
+	Walked, Scanned atomic.Int64
+	// Saved counts the times that the definitions were taken for a snapshot while an index existed.
+	Saved atomic.Int64
+	// Loaded counts the snapshots whose definitions were all accepted, and Refused those in which any was not. A snapshot
+	// without definitions counts as neither.
+	Loaded, Refused atomic.Int64
 }
 
 // Attach adds a registry without an index to an engine. The caller adds a stepper that calls Step while Indexed is set.

@@ -37,19 +37,25 @@ type Request struct {
 
 // Result is the answer to a request.
 type Result struct {
-	Total int // of matches, whatever Offset and Count are
+	// Total is the number of all matches, regardless of Offset and Count.
+	Total int
 	Rows  []Row
 }
 
 // Row is a document that matches.
 type Row struct {
-	Key    string
-	Values []Value // those that the document has
+	Key string
+	// Values holds the requested values that the document has. Those that it lacks are left out.
+	Values []Value
 
-	Distances []float32 // by Query.Distances; NaN where the row matches without that part of the query
-	Relevance float64   // of a query that is Scored
+	// Distances has one entry for each of Query.Distances.
+	// An entry is NaN if the row matches without that part of the query.
+	Distances []float32
+	// Relevance is 0 unless the query is Scored or the rows are ordered by relevance.
+	Relevance float64
 
-	SortKey    string // the value of SortBy
+	// SortKey is the document's value in the field Request.SortBy. It is valid only if HasSortKey is true.
+	SortKey    string
 	HasSortKey bool
 
 	doc uint32

@@ -20,11 +20,14 @@ type run struct {
 	*Request
 	ctx    context.Context
 	search plan.Search
-	seen   uint64 // the last batch that the search has seen
-	total  int
+	// seen is the number of the last batch that the index had applied when it was searched.
+	seen  uint64
+	total int
 
-	load    []selector
-	changed plan.Batch // the rows whose indexed values have changed since the search, numbered by their places
+	load []selector
+	// changed holds the rows whose indexed values have changed since the search.
+	// The position of a row serves as its document id.
+	changed plan.Batch
 }
 
 // scratches holds vector.Scratch values between queries.
@@ -89,7 +92,7 @@ func (t *Turn) take(ctx context.Context, req *Request, work func(*run) error) er
 		}
 	}()
 	for _, name := range r.Load {
-		r.load = append(r.load, newSelector(r.ix.Schema, name))
+		r.load = append(r.load, newSelector(r.ix.Schema, name, r.ix.paths))
 	}
 	err = work(&r)
 	if err != nil && ctx.Err() != nil {
@@ -100,7 +103,10 @@ func (t *Turn) take(ctx context.Context, req *Request, work func(*run) error) er
 
 func (r *run) rows() (rows []Row, err error) {
 	s := &r.search
-	s.Count, s.OrderBy, s.OrderByDistance, s.Descending = r.Offset+r.Count, r.SortBy, r.SortByDistance, r.Descending
+	s.Count = r.Offset + r.Count
+	s.OrderBy = r.SortBy
+	s.OrderByDistance = r.SortByDistance
+	s.Descending = r.Descending
 	if r.Count == 0 {
 		s.Count = 0
 	}

@@ -11,16 +11,23 @@ import (
 // Turn is a command's place in the order of an index's changes. Once it is open, the worker has been handed every
 // change that was made before the command, and the index has every key.
 type Turn struct {
-	ix   *Index
-	hold func(func()) // runs a function under the engine lock
-	pool *pool        // nil for a command that runs under that lock
+	ix *Index
+	// hold runs a function under the engine lock. An inline turn has the lock already, so hold just calls the function.
+	hold func(func())
+	// pool is the index's reader semaphore. It is nil for an inline turn, which runs under the engine lock.
+	pool *pool
 
-	nowMs   int64  // what has expired by then must be gone
-	pushed  uint64 // so many documents had become dirty
-	partial bool   // it does not wait for a backfill
+	// nowMs is the Unix time at which the turn was taken. The turn waits until all that had expired by then is gone.
+	nowMs int64
+	// pushed is Index.dirty.pushed as it was when the turn was taken. The turn waits until popped has reached it.
+	pushed uint64
+	// partial is true if the turn does not wait for a backfill.
+	partial bool
 
-	opened   chan struct{}
-	batch    uint64 // the last one that it needs
+	opened chan struct{}
+	// batch is the number of the last batch that the worker must apply before the command reads.
+	// It is valid once opened is closed.
+	batch    uint64
 	progress Progress
 	err      error
 }

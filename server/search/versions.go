@@ -45,8 +45,12 @@ func digestOf(words []string) string {
 // Version is a subject as it has been since some time.
 type Version struct {
 	Subject
-	Ms    int64    // Unix time; 0 for a definition from outside a cluster, or from a release without stamps
-	Words []string // the arguments of FT.CREATE, the name of an alias's index, or a list; none for a tombstone
+	// Ms is the Unix time of the change.
+	// It is 0 for a definition from outside a cluster, or from a release without stamps.
+	Ms int64
+	// Words holds the arguments of FT.CREATE, the name of an alias's index, or the words of a list.
+	// It is empty for a tombstone.
+	Words []string
 }
 
 // IsTombstone reports whether the subject was dropped.

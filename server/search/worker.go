@@ -15,22 +15,31 @@ import (
 // alone changes them, and between two changes it lends them to any number of queries. It never takes the engine lock,
 // so a command may wait for it under that lock.
 type worker struct {
-	fields    *plan.Fields
-	applied   uint64         // the number of the last batch in fields
-	linking   bool           // vectors may be waiting for their graphs
-	documents int            // in fields
-	readers   sync.WaitGroup // that have fields on loan
+	fields *plan.Fields
+	// applied is the number of the last batch applied to fields. Like linking and documents, it belongs to the goroutine.
+	applied uint64
+	// linking is true while vectors may be waiting to be inserted into their graphs.
+	linking bool
+	// documents is Index.held as it was when the last applied batch was submitted.
+	documents int
+	// readers counts the queries that have fields on loan. Every change waits for it to reach zero.
+	readers sync.WaitGroup
 
 	batches chan delivery
-	spare   chan *plan.Batch // applied ones, for reuse
-	usage   atomic.Pointer[usage]
-	lentNs  atomic.Int64 // that queries have had the fields since a vector was last linked
-	loans   chan loan
-	wake    chan struct{}
-	quit    chan struct{} // closed when the index is dropped
-	ended   chan struct{} // closed when the goroutine lends no more
+	// spare passes an applied batch, emptied, back to the index for reuse.
+	spare chan *plan.Batch
+	usage atomic.Pointer[usage]
+	// lentNs is the total time that queries have held fields since catchUp last made up for it.
+	lentNs atomic.Int64
+	loans  chan loan
+	wake   chan struct{}
+	// quit is closed when the index is dropped.
+	quit chan struct{}
+	// ended is closed when the goroutine grants no more loans.
+	ended chan struct{}
 
-	alone bool // there is no goroutine: callers do its work, under the engine lock
+	// alone is true if there is no goroutine. Callers then do its work, under the engine lock.
+	alone bool
 }
 
 // delivery is a batch, with the number of documents that the fields have after it.

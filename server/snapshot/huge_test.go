@@ -63,7 +63,9 @@ func BenchmarkHugeValue(b *testing.B) {
 			listkind.PushTail(ed, element(i))
 		}},
 		{"pending stream", streams.Kind{}, func(ed *store.Edit, i int) {
-			s, id, name := streams.Open(ed), streams.ID{Ms: uint64(i + 1)}, []byte("name")
+			s := streams.Open(ed)
+			id := streams.ID{Ms: uint64(i + 1)}
+			name := []byte("name")
 			s.Add(id, [][]byte{name, element(i)})
 			if g, made := s.CreateGroup(name, id, 0); made {
 				g.CreateConsumer(name, 0)
@@ -129,7 +131,9 @@ func huge(b *testing.B, kind store.Kind, add func(ed *store.Edit, i int)) {
 		waiting = max(waiting, j.Waiting())
 	}
 	o := loadOptions(to, nil)
-	o.R, o.Size, o.Locked = io.NewSectionReader(file, 0, 1<<40), 0, load.time
+	o.R = io.NewSectionReader(file, 0, 1<<40)
+	o.Size = 0
+	o.Locked = load.time
 	if _, err := snapshot.Load(o); err != nil {
 		b.Fatal(err)
 	}

@@ -140,6 +140,7 @@ type Job struct {
 	sizes     []store.CutDB
 	walking   bool // Step is, rather than a write
 	walked    bool // the walk is over, or given up
+	draining  bool // Everybody waits for the job, so nothing is saved aside.
 	over      bool
 	result    Result
 	started   time.Time
@@ -182,6 +183,7 @@ func Start(o Options) (*Job, error) {
 		j.out = Plain{o.Out}
 	}
 	j.queue.version, j.queue.rewrites = o.Version, o.Rewrites
+	j.queue.worker = o.Store.OpaqueWorker()
 	j.draftEnds() // before the cut, as a library may use keys meanwhile
 	var err error
 	if j.cut, err = o.Store.CutSlots(o.Slots, j.save); err != nil {
@@ -248,6 +250,10 @@ func (j *Job) save(db int, e store.Entry) {
 	if j.failed.Load() != nil {
 		return // the cut is given up at the next step
 	}
+	if !j.o.Rewrites && j.o.Store.SavesAside(db, e) {
+		j.saveAside(db, e)
+		return
+	}
 	before := j.draft.Len()
 	if db != j.db {
 		j.db = db
@@ -308,7 +314,9 @@ func (j *Job) hand() {
 		j.fail(err)
 	}
 	j.queue.push(j.draft, j.draftKeys, nil, false)
-	j.draft, j.draftKeys, j.db = j.queue.empty(), 0, -1
+	j.draft = j.queue.empty()
+	j.draftKeys = 0
+	j.db = -1
 	wake.Up(j.wake)
 }
 
@@ -345,10 +353,10 @@ func (j *Job) walk(start time.Time, budget time.Duration) (more bool) {
 		entries = opaqueStepEntries
 	}
 	for {
-		if j.full() {
+		if j.full() || j.awaitsWorker() {
 			return false
 		}
-		if !j.cut.Step(entries) {
+		if !j.stepCut(entries) && !j.awaitsWorker() {
 			j.hand()
 			j.walked = true
 			j.queue.close()
@@ -428,6 +436,7 @@ func (j *Job) Done() (Result, bool) {
 
 // Drain steps the job to its end, and keeps everybody waiting for it.
 func (j *Job) Drain() Result {
+	j.draining = true
 	for {
 		more := j.Step(time.Second)
 		if j.over {

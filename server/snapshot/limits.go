@@ -56,6 +56,18 @@ const (
 	reserveKeysMax = 16 << 20
 	keyBytesMin    = 3
 
+	// SpareBytes stay free for the clients while a snapshot is loaded beside the data.
+	SpareBytes = 16 << 20
+	// grantBytes is the least that a load asks its Memory for.
+	grantBytes = 1 << 20
+	// ampleBytes have to be free for a load to decode, and to touch pages, ahead of what it stores.
+	ampleBytes = 96 << 20
+	// keyOverhead is about what a key takes beside its name and its value.
+	keyOverhead = 32
+	// Vet builds the first sampleBytes of each type of value, and one part in sampleParts of the rest.
+	sampleBytes = 1 << 20
+	sampleParts = 32
+
 	// lookBytes are read at most to see whether the writer of a snapshot has lost its data.
 	lookBytes = 1 << 20
 

@@ -33,6 +33,8 @@ type LoadOptions struct {
 	// Store is whose keys they become, Into where they go.
 	Store *store.Store
 	Into  Databases
+	// Memory, if any, bounds the load, which then ends with store.ErrNoMemory.
+	Memory Memory
 	// Locked runs a function under the engine lock.
 	Locked func(func())
 	// Begin is called under the lock when the head of the snapshot is accepted, and nothing stored yet; Aux for every
@@ -59,6 +61,9 @@ type LoadOptions struct {
 	KeyDelay func() int64
 	// Quit, when closed, ends the load with ErrAborted.
 	Quit <-chan struct{}
+
+	// Seen, if any, is told of each key by Vet.
+	Seen func(db int, key []byte)
 }
 
 // Loaded is what a load has brought, beside the keys.
@@ -84,6 +89,7 @@ func Load(o LoadOptions) (Loaded, error) {
 		full: make(chan *batch, loadBatches), free: make(chan *batch, loadBatches+2), quit: make(chan struct{}),
 	}
 	l.o.Read.Pieces = l.take
+	l.budget.open(&l.o)
 	l.o.Read.Importing = func(i rdb.SlotImport) { l.loaded.Imports = append(l.loaded.Imports, i) }
 	l.r = rdb.NewReader(o.R, l.o.Read)
 	err := l.r.Begin()
@@ -114,6 +120,7 @@ type loader struct {
 	o       LoadOptions
 	r       *rdb.Reader
 	loaded  Loaded
+	budget  budget
 	filling *batch        // of the goroutine
 	skip    bool          // what follows of a value that came in pieces: its key is not wanted
 	full    chan *batch   // decoded; the goroutine waits when the lock's side is loadBatches behind
@@ -125,13 +132,15 @@ type loader struct {
 // batch is what is handed to the storing goroutine at once.
 type batch struct {
 	items  []rdb.Item
-	weight int      // keys and elements
-	limit  int      // of weight
-	hashes []uint64 // of the keys
-	offset int64    // in the snapshot, where it begins
-	read   int64    // bytes of R, behind it
-	end    int64    // the greatest End of its items
-	err    error    // that ended the input behind the batch; io.EOF is its end
+	weight int           // keys and elements
+	limit  int           // of weight
+	demand int           // about how many bytes it takes to store the items
+	stored chan struct{} // if any, the goroutine waits until it is closed
+	hashes []uint64      // of the keys
+	offset int64         // in the snapshot, where it begins
+	read   int64         // bytes of R, behind it
+	end    int64         // the greatest End of its items
+	err    error         // that ended the input behind the batch; io.EOF is its end
 }
 
 func (l *loader) decode() {
@@ -160,10 +169,13 @@ func (l *loader) begin() {
 		}
 		l.r.Release(b.end)
 		clear(b.items)
-		b.items, b.hashes, b.weight = b.items[:0], b.hashes[:0], 0
+		b.items = b.items[:0]
+		b.hashes = b.hashes[:0]
+		b.weight = 0
 	default:
 		b = &batch{items: make([]rdb.Item, 0, batchKeys), hashes: make([]uint64, 0, batchKeys)}
 	}
+	b.demand = 0
 	b.offset, b.limit = l.r.Offset(), batchWeight
 	if l.o.KeyDelay != nil && l.o.KeyDelay() > 0 {
 		b.limit = 1
@@ -173,12 +185,26 @@ func (l *loader) begin() {
 
 // send passes the batch to the goroutine that stores it.
 func (l *loader) send() error {
-	l.filling.read = l.r.Consumed()
-	if _, beside := l.o.Into.(*store.Aside); !beside { // else clients are served meanwhile
+	b := l.filling
+	b.read = l.r.Consumed()
+	ample := l.budget.ample(b.demand)
+	if _, beside := l.o.Into.(*store.Aside); ample && !beside { // else clients are served meanwhile
 		l.o.Store.PrefaultForLoad()
 	}
+	if !ample && b.demand >= grantBytes { // large values must not pile up on the heap
+		b.stored = make(chan struct{})
+	}
+	stored := b.stored
 	select {
-	case l.full <- l.filling:
+	case l.full <- b:
+	case <-l.quit:
+		return ErrAborted
+	}
+	if stored == nil {
+		return nil
+	}
+	select {
+	case <-stored:
 		return nil
 	case <-l.quit:
 		return ErrAborted
@@ -199,7 +225,8 @@ func (l *loader) take(it rdb.Item) error {
 	b.hashes = append(b.hashes, hash)
 	b.end = max(b.end, it.End)
 	b.weight += 1 + len(it.Value.Elements())
-	if len(b.items) < batchKeys && b.weight < b.limit && l.r.Offset()-b.offset < batchBytes {
+	b.demand += demandOf(&it)
+	if len(b.items) < batchKeys && b.weight < b.limit && l.r.Offset()-b.offset < batchBytes && b.demand < grantBytes {
 		return nil
 	}
 	if err := l.send(); err != nil {
@@ -241,6 +268,11 @@ func (l *loader) storeAll() error {
 		case b.err != nil:
 			return b.err
 		}
+		if b.stored != nil {
+			clear(b.items)
+			close(b.stored)
+			continue
+		}
 		select {
 		case l.free <- b:
 		default:
@@ -272,6 +304,9 @@ func (l *loader) heads(b *batch) error {
 
 // store stores a batch from an item on, for about holdTime, and returns the next item. The lock is held.
 func (l *loader) store(b *batch, from int) (next int, err error) {
+	if from == 0 && !l.budget.spend(b.demand) {
+		return 0, store.ErrNoMemory
+	}
 	start := time.Now()
 	for i := from; i < len(b.items); i++ {
 		if ahead := i + prefetchAhead; ahead < len(b.items) && b.items[ahead].Kind == rdb.ItemKey {
@@ -293,7 +328,10 @@ func (l *loader) store(b *batch, from int) (next int, err error) {
 				return i + 1, nil
 			}
 		case rdb.ItemResizeDB:
-			l.o.Into.DB(it.DB).Reserve(l.expected(it.Keys), l.expected(it.Volatile))
+			keys, volatile := l.expected(it.Keys), l.expected(it.Volatile)
+			if l.budget.spend(2 * (keys + volatile) * store.SlotBytes) {
+				l.o.Into.DB(it.DB).Reserve(keys, volatile)
+			}
 		case rdb.ItemOpaqueAux:
 			_, beside := l.o.Into.(*store.Aside)
 			if err := it.Value.LoadAux(l.o.Store, beside); err != nil {

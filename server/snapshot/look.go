@@ -25,6 +25,13 @@ const (
 	SyncAncestry = "repl-sync-ancestry"
 )
 
+// The fields that tell a replica what the data may need: the highest database with a key unless that is 0, and the
+// types of the built-in modules that are on, with spaces between them.
+const (
+	LastDB       = "repl-last-db"
+	BuiltinTypes = "repl-builtin-types"
+)
+
 // Head is what the beginning of a snapshot tells of its writer.
 type Head struct {
 	Version      rdb.Version
@@ -35,6 +42,10 @@ type Head struct {
 	SecondOffset int64
 	SyncSet      string // empty for none
 	SyncAncestry string
+
+	LastDB    int
+	Types     string // of the writer's modules, with spaces between them
+	UsedBytes int    // by the writer
 }
 
 // Look reads the beginning of a snapshot, up to the first key. The reader that it returns gives the whole snapshot. A
@@ -49,7 +60,9 @@ func Look(r io.Reader) (whole io.Reader, h Head, err error) {
 		it, err := in.Next()
 		switch {
 		case in.Ended():
-			h.Lost, h.Empty, keys = true, true, true
+			h.Lost = true
+			h.Empty = true
+			keys = true
 		case it.Key != nil, err != nil && head.Len() == lookBytes:
 			keys = true
 		case err != nil:
@@ -70,6 +83,12 @@ func (h *Head) take(name, text string) {
 		h.Lost = text == "1"
 	case UnplacedStart:
 		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // else 0
+	case LastDB:
+		h.LastDB, _ = strconv.Atoi(text) // else 0
+	case "used-mem":
+		h.UsedBytes, _ = strconv.Atoi(text) // else 0
+	case BuiltinTypes, rdb.AuxOpaqueTypes:
+		h.Types += " " + text
 	case SyncSet:
 		h.SyncSet = text
 	case SyncAncestry:

@@ -54,7 +54,9 @@ func (l library) contents() map[cell]content {
 
 func (l library) start(t *testing.T, o snapshot.Options) *snapshot.Job {
 	t.Helper()
-	o.Store, o.Version, o.Checksum = l.s, rdb.V80, true
+	o.Store = l.s
+	o.Version = rdb.V80
+	o.Checksum = true
 	job, err := snapshot.Start(o)
 	if err != nil {
 		t.Fatal(err)
@@ -102,7 +104,9 @@ func (l library) change(rng *rand.Rand) {
 
 func TestOpaqueValuesAreSavedAsOfTheCut(t *testing.T) {
 	for seed := range uint64(8) {
-		from, to, rng := withLibrary(t), withLibrary(t), rand.New(rand.NewPCG(seed, 0))
+		from := withLibrary(t)
+		to := withLibrary(t)
+		rng := rand.New(rand.NewPCG(seed, 0))
 		from.Effort = seed % 2 // very costly, or cheap
 		for i := range 500 * databases {
 			from.set(i%databases, fmt.Sprint("key", i/databases), strings.Repeat(fmt.Sprint(i), i%40), int64(i%2*i-1))
@@ -172,9 +176,11 @@ func TestOpaqueFailures(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	from, to, bare := withLibrary(t), withLibrary(t), newStore(t, 2)
+	from := withLibrary(t)
+	to := withLibrary(t)
+	bare := newStore(t, 2)
 	vet := func(file []byte) error {
-		_, err := snapshot.Vet(bytes.NewReader(file), rdb.ReadOptions{}, bare, nil)
+		_, err := snapshot.Vet(snapshot.LoadOptions{R: bytes.NewReader(file), Store: bare, Locked: func(f func()) { f() }})
 		return err
 	}
 	if file := from.saved(t); vet(file) != nil || loadInto(bare, bare, file) != nil {
@@ -221,7 +227,7 @@ func TestOpaqueValuesAsCommands(t *testing.T) {
 	through := aof.NewTranslator(&log, l.s.Kinds(), 0)
 	err := through.Finish(l.start(t, snapshot.Options{Out: through, Rewrites: true}).Drain().Err)
 	want := "SELECT 0 TEXT.NEW a TEXT.SET a 12 PEXPIREAT a 5000 SELECT 1 " + restore(1, "b")
-	if got := words(&log); err != nil || got != want {
+	if got, _, summed := strings.Cut(words(&log), " #CK:"); err != nil || got != want || !summed {
 		t.Errorf("a log: %q, %v; want %q", got, err, want)
 	}
 

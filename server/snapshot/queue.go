@@ -15,13 +15,15 @@ import (
 type queue struct {
 	mu struct {
 		sync.Mutex
-		keys   line    // whole keys
-		values []*line // values in pieces, in the order in which the cut finishes them
-		inside bool    // the first of values has been begun
-		free   []*rdb.Draft
-		pins   []*store.Pinned // of drafts that are done with: unpinned under the engine lock
-		closed bool            // the walk is over: no more come
+		keys    line    // whole keys
+		values  []*line // values in pieces, in the order in which the cut finishes them
+		inside  bool    // the first of values has been begun
+		free    []*rdb.Draft
+		pins    []*store.Pinned // of drafts that are done with: unpinned under the engine lock
+		closed  bool            // the walk is over: no more come
+		cleared bool            // The job is over. What the worker still saves is dropped.
 	}
+	worker   store.OpaqueWorker // It may be nil.
 	version  rdb.Version
 	rewrites bool
 	kept     kept
@@ -63,7 +65,7 @@ func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) {
 		c.pinned += int64(len(p.Bytes()))
 	}
 	c.bytes = int64(d.Len()) - c.pinned
-	q.opaque.Add(int64(d.OpaqueLen()))
+	q.countOpaque(int64(d.OpaqueLen()))
 	q.bytes.Add(c.bytes)
 	q.pinned.Add(c.pinned)
 	q.mu.Lock()
@@ -76,6 +78,16 @@ func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) {
 	l.bytes += c.bytes
 	l.pinned += c.pinned
 	l.ended = last
+	if q.mu.cleared {
+		q.recycle(c)
+	}
+}
+
+func (q *queue) countOpaque(bytes int64) {
+	q.opaque.Add(bytes)
+	if q.worker != nil {
+		q.worker.Drafted(bytes)
+	}
 }
 
 // close says that no more drafts come.
@@ -162,7 +174,9 @@ func (q *queue) spilled(c *chunk, at, size int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.recycle(c)
-	c.spilling, c.at, c.size = false, at, size
+	c.spilling = false
+	c.at = at
+	c.size = size
 }
 
 // clear takes back everything, when neither goroutine runs any more.
@@ -176,6 +190,7 @@ func (q *queue) clear() {
 		l.chunks = nil
 	}
 	q.mu.values = nil
+	q.mu.cleared = true
 }
 
 func (q *queue) recycle(c *chunk) {
@@ -189,11 +204,13 @@ func (q *queue) recycle(c *chunk) {
 		q.mu.free = append(q.mu.free, c.draft)
 	}
 	q.bytes.Add(-c.bytes)
-	q.opaque.Add(-opaque)
+	q.countOpaque(-opaque)
 	q.pinned.Add(-c.pinned)
 	c.line.bytes -= c.bytes
 	c.line.pinned -= c.pinned
-	c.draft, c.bytes, c.pinned = nil, 0, 0
+	c.draft = nil
+	c.bytes = 0
+	c.pinned = 0
 }
 
 // empty gives a draft to fill.

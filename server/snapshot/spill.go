@@ -28,7 +28,9 @@ type spiller struct {
 
 func (s *spiller) start(j *Job) {
 	s.job = j
-	s.wake, s.stop, s.ended = make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
+	s.wake = make(chan struct{}, 1)
+	s.stop = make(chan struct{})
+	s.ended = make(chan struct{})
 	go s.run() // the job's own; it ends with stop, or when the job has failed
 }
 

@@ -1,45 +1,197 @@
 package snapshot
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"io"
 
 	"valkey/store"
 	"valkey/store/rdb"
 )
 
-// Vet reads a snapshot without storing anything, and returns the error with which Load would refuse it as foreign, as
-// unsupported, or for its databases. Of a snapshot of the version that this server writes only the head is read, unless
-// that names a library which is not loaded.
-func Vet(r io.Reader, o rdb.ReadOptions, s *store.Store, quit <-chan struct{}) (rdb.Version, error) {
-	aborted := func(rdb.Item) error {
-		select {
-		case <-quit:
-			return ErrAborted
-		default:
-			return nil
+// Vetted is what Vet has learned of a snapshot.
+type Vetted struct {
+	Version   rdb.Version
+	Functions [][]byte
+	// PeakBytes estimates the most memory that a load takes at any time. It leaves out the values of libraries, which
+	// have OpaqueBytes in the snapshot.
+	PeakBytes, OpaqueBytes int
+	// StoredBytes is the part of PeakBytes that the keys keep.
+	StoredBytes int
+}
+
+// Vet reads a whole snapshot without keeping a key, and returns the error with which Load would refuse it for its
+// format, its checksum, its modules or its databases. What a value takes in memory depends on this server's settings,
+// so a sample of the values is built, measured and dropped. Of the callbacks, Vet uses only Locked and, without the
+// lock, Seen.
+func Vet(o LoadOptions) (Vetted, error) {
+	v := &vetter{o: o, samples: map[store.Type]*sample{}}
+	o.Locked(func() { v.scratch = o.Store.Aside() })
+	defer o.Locked(func() { v.scratch.Drop(false) })
+	read := o.Read
+	read.Kinds = o.Store.Kinds()
+	read.Commands = o.Run != nil
+	read.Skipped = nil
+	read.Pieces = v.take
+	read.LongString = func(_ rdb.Item, size uint64) io.Writer {
+		v.longString = int(size)
+		return io.Discard
+	}
+	if o.Memory != nil {
+		read.Room = o.Memory.Heap
+	}
+	v.in = rdb.NewReader(o.R, read)
+	for {
+		it, err := v.in.Next()
+		v.found.Version = v.in.Version()
+		if errors.Is(err, io.EOF) {
+			v.found.StoredBytes = int(v.stored)
+			return v.found, nil
+		}
+		if err == nil {
+			err = v.take(it)
+		}
+		if err != nil {
+			return v.found, err
 		}
 	}
-	o.Kinds, o.Pieces, o.Skipped, o.IgnoreChecksum = s.Kinds(), aborted, nil, true
-	in := rdb.NewReader(r, o)
-	err := in.Begin()
-	for doubted := in.Version() != rdb.V80; err == nil; {
-		var it rdb.Item
-		switch it, err = in.Next(); {
-		case errors.Is(err, io.EOF):
-			return in.Version(), nil
-		case err != nil && !doubted:
-			return in.Version(), nil // Load reports it
-		case err != nil:
-		case in.NamesUnknown(&it):
-			doubted = true
-		case !doubted && it.Kind != rdb.ItemAux:
-			return in.Version(), nil
-		case it.DB >= s.Databases():
-			err = errDatabase(it.DB)
-		default:
-			err = aborted(it)
+}
+
+// vetter is the state of a Vet.
+type vetter struct {
+	o       LoadOptions
+	in      *rdb.Reader
+	found   Vetted
+	scratch *store.Aside
+	samples map[store.Type]*sample
+
+	stored     float64 // The keys so far take about these bytes.
+	longString int     // The next item is a string of this length, whose bytes were passed over.
+	building   bool    // The scratch database has all earlier pieces of the present value.
+	built      int     // They take these bytes.
+	breakAt    int64   // At this offset the next break is due.
+}
+
+// sample relates what values of a type take in memory to their demandOf.
+type sample struct {
+	seen, tried int // These are the demands of all values, and of those that were built.
+	taken       int
+}
+
+func (v *vetter) take(it rdb.Item) (err error) {
+	if it.Kind == rdb.ItemKey && v.o.Seen != nil {
+		v.o.Seen(it.DB, it.Key)
+	}
+	_, opaque := it.Value.Opaque()
+	switch {
+	case it.DB >= v.o.Store.Databases():
+		return errDatabase(it.DB)
+	case it.Kind == rdb.ItemFunction:
+		v.found.Functions = append(v.found.Functions, bytes.Clone(it.Text))
+	case it.Kind != rdb.ItemKey || it.Value.Empty() && !it.Begun:
+	case opaque:
+		v.found.OpaqueBytes += demandOf(&it)
+		v.o.Locked(func() { err = v.tryNewer(&it) })
+	default:
+		err = v.measure(&it)
+	}
+	if err != nil {
+		return fmt.Errorf("key %q in database %d: %w", it.Key, it.DB, err)
+	}
+	v.in.Reuse(&it.Value)
+	v.in.Release(it.End)
+	return v.takeBreak()
+}
+
+// takeBreak now and then lets a caller that has the lock yield, and looks for the order to quit.
+func (v *vetter) takeBreak() error {
+	if v.in.Offset() < v.breakAt {
+		return nil
+	}
+	v.breakAt = v.in.Offset() + batchBytes
+	v.o.Locked(func() {})
+	select {
+	case <-v.o.Quit:
+		return ErrAborted
+	default:
+		return nil
+	}
+}
+
+// tryNewer asks a library for a value that a later version of it has written. Other values are not tried, as they may
+// depend on the library's own data in the snapshot.
+func (v *vetter) tryNewer(it *rdb.Item) error {
+	id, _ := it.Value.Opaque()
+	if t := v.o.Store.OpaqueType(id); t != nil && id.Version() <= t.ID().Version() {
+		return nil
+	}
+	value, err := it.Value.LoadOpaque(v.o.Store, store.Place{DB: it.DB, Key: it.Key})
+	if err == nil {
+		value.Type.Free(value.Pointer)
+	}
+	return err
+}
+
+// measure adds a value, or a piece of one, to the estimate.
+func (v *vetter) measure(it *rdb.Item) (err error) {
+	demand := demandOf(it) + v.longString
+	s := v.sampleOf(it)
+	s.seen += demand
+	if !it.Begun {
+		v.building = s.tried <= sampleBytes+s.seen/sampleParts
+		v.built = 0
+	}
+	large := v.longString > 0 || demand > sampleBytes
+	v.longString = 0
+	v.building = v.building && !large && v.built < sampleBytes
+	switch {
+	case v.building:
+		before := v.built
+		v.o.Locked(func() { err = v.build(it) })
+		s.tried += demand
+		s.taken += v.built - before
+		v.stored += float64(v.built - before)
+	case large || s.tried == 0:
+		v.stored += float64(demand)
+	default:
+		v.stored += float64(demand) * float64(s.taken) / float64(s.tried)
+	}
+	v.found.PeakBytes = max(v.found.PeakBytes, int(v.stored)+demand) // a value is on the heap while it is stored
+	return err
+}
+
+func (v *vetter) sampleOf(it *rdb.Item) *sample {
+	t := store.String
+	if kind := it.Value.Kind(); kind != nil {
+		t = kind.Type()
+	}
+	if v.samples[t] == nil {
+		v.samples[t] = new(sample)
+	}
+	return v.samples[t]
+}
+
+// build stores an item in the scratch database, which has one key at most. The lock is held.
+func (v *vetter) build(it *rdb.Item) error {
+	db, hash := v.scratch.DB(0), v.o.Store.Hash(it.Key)
+	put := it.Extend
+	if !it.Begun {
+		put = it.Put
+		if db.Len() > 0 {
+			db.Flush(false)
 		}
 	}
-	return in.Version(), err
+	e, err := put(db, hash)
+	if err != nil || !e.Exists() {
+		return err
+	}
+	v.built = e.MemoryUsage() + store.SlotBytes
+	if it.ExpireAt != store.NoExpire {
+		v.built += store.SlotBytes
+	}
+	if !it.More {
+		db.Remove(e)
+	}
+	return nil
 }

@@ -4,12 +4,12 @@ import (
 	"testing"
 
 	"valkey/internal/searched"
-	"valkey/server/strict/barrier"
+	"valkey/server/engine"
 )
 
 // TestObstaclesHaveNoSearchedWord holds for the texts that INFO shows as sync_obstacle.
 func TestObstaclesHaveNoSearchedWord(t *testing.T) {
-	for _, err := range []error{errNoSentinel, errFewReplicas, errSmallSet, errNoLease, barrier.ErrNoSet} {
+	for _, err := range []error{errNoSentinel, errFewReplicas, errSmallSet, errNoLease, engine.ErrNoSet} {
 		if word := searched.InInfo(err.Error()); word != "" {
 			t.Errorf("scripts search for %q, which is in: %v", word, err)
 		}

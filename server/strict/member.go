@@ -5,17 +5,24 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/server/repl"
+	"valkey/server/repl/link"
 	"valkey/server/strict/core"
 )
 
-// Grant is told that a replica has taken something from its primary. It returns the run id under which the replica
-// acknowledges that as a member, or "" if it must not.
-func (m *Mode) Grant() (run string) {
+// Grant is told that a replica has taken something from its primary's link. It returns the run id under which the
+// replica acknowledges that as a member, or "" if it must not.
+func (m *Mode) Grant(l *link.Link) (run string) {
 	if !m.on || m.history.Voided() {
+		m.Unlinked()
+		m.history.Keep(repl.KeepNothing)
 		return ""
 	}
-	m.rules.Grant(clock())
-	return m.history.Holder().Run
+	now, run := clock(), m.history.Holder().Run
+	m.rules.Grant(now)
+	m.answerBeats(l, run)
+	m.history.Keep(m.answers.uncommitted(now))
+	return run
 }
 
 // Ended is the set that this server led until it became a replica, or zero.

@@ -10,6 +10,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/frontend/syncset"
+	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
 	"valkey/server/persist"
@@ -46,12 +47,17 @@ type Mode struct {
 	ended   syncset.Number // the set that the last loss of the role has ended
 	naming  core.Naming
 
+	beats   beats
+	answers *answers // It is nil unless the server follows a stream in strict mode.
+
 	unsynced int64 // where a record ends that is kept from the replicas until the log has it; 0 for none
 }
 
 // Open makes a zero Mode ready.
 func (m *Mode) Open(o Options) error {
-	m.Options, m.history, m.barrier = o, o.Engine.History, barrier.Attach(o.Engine)
+	m.Options = o
+	m.history = o.Engine.History
+	m.barrier = barrier.Attach(o.Engine)
 	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
 	m.rules = core.New(core.Identity(m.history.Holder()), 0)
 	if o.Config.Replicaof.Host != "" {
@@ -60,6 +66,7 @@ func (m *Mode) Open(o Options) error {
 			m.naming.Start(clock())
 		}
 	}
+	engine.Register[replication.Beats](o.Engine, m)
 	o.Config.OnChange(m.configure, "min-sync-replicas", "repl-diskless-load")
 	return m.configure()
 }
@@ -74,8 +81,12 @@ func (m *Mode) configure() error {
 		return errNoClock
 	}
 	m.rules.SetMin(n)
+	m.beats.exchange(m.rules)
 	if m.on && n == 0 {
 		m.barrier.Disable()
+		m.Unlinked()
+		m.history.Keep(repl.KeepNothing)
+		m.history.SetUnled(false)
 		m.Log.Notef("Strict mode is off: acknowledged writes may be lost in a failover")
 	}
 	if !m.on && n > 0 {
@@ -100,7 +111,10 @@ func (m *Mode) data() core.Data {
 // holdings is data with all that the judgment of a copy needs. Counting keys is too slow for every batch.
 func (m *Mode) holdings() core.Data {
 	d := m.data()
-	d.Ancestry, d.Idle, d.Empty = m.history.Ancestry(), m.history.Source().Idle, m.Storage.Empty()
+	d.Ancestry = m.history.Ancestry()
+	d.Idle = m.history.Source().Idle
+	d.Empty = m.Storage.Empty()
+	d.Damaged = m.history.Voided() && !d.Empty
 	return d
 }
 
@@ -111,6 +125,7 @@ func (m *Mode) Begin() {
 	switch {
 	case m.on:
 		m.now = clock()
+		m.beats.exchange(m.rules)
 		m.judge()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
 		m.record(syncset.Set{Number: m.history.Record().Number}) // what follows is under no promise
@@ -119,6 +134,7 @@ func (m *Mode) Begin() {
 
 // judge tells the barrier what a primary may do, or whom a replica may serve.
 func (m *Mode) judge() {
+	m.history.SetUnled(!m.following() && m.rules.State() != syncset.Leading)
 	if m.following() {
 		if m.Storage.Loading() {
 			m.naming.Loading(m.now)
@@ -162,7 +178,7 @@ func (m *Mode) obstacle() (why error, lasting bool) {
 	case state == syncset.Idle && m.strictReplicas() < needed:
 		return errFewReplicas, !m.data().Promised() // else replicas are on their way to a new primary
 	default:
-		return barrier.ErrNoSet, false
+		return engine.ErrNoSet, false
 	}
 }
 
@@ -196,11 +212,22 @@ func (m *Mode) Step(nowMs int64) (nextMs int64) {
 	if m.verdict == core.Refuse {
 		m.barrier.GiveUp()
 	}
+	m.keepUncommitted()
 	m.barrier.Release()
 	if wait == 0 {
 		return 0
 	}
 	return nowMs + wait.Milliseconds() + 1
+}
+
+// keepUncommitted has the backlog keep what a member may lack. A new primary keeps what it did as a replica, until it
+// knows better. The write window bounds that, but only until the primary refuses commands: messages pass it then.
+func (m *Mode) keepUncommitted() {
+	if m.verdict == core.Refuse && m.rules.State() == syncset.Leading {
+		m.history.Keep(repl.KeepNothing)
+	} else if committed := m.rules.Committed(); committed > 0 {
+		m.history.Keep(committed)
+	}
 }
 
 // lead begins the set that was taken if it is due, or returns how long that is off.
@@ -242,9 +269,7 @@ func (m *Mode) record(x syncset.Set) {
 		h.Renew()
 		h.Activate()
 	}
-	after := h.Offset()
-	h.Append(effects.AnyDB, resp.AppendCommand(nil, "PING", x.String()))
-	h.SetRecord(x, after)
+	h.AppendRecord(x)
 }
 
 // Obey carries out a sentinel's order. mayLead is false while the role must stay as it is.
@@ -309,7 +334,7 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 		return
 	}
 	m.rules.Acknowledged(r.Run, r.SyncOffset)
-	m.rules.Measure(r.Run, m.now)
+	m.rules.Measure(r.Run, r.SyncOffset, m.now)
 	m.barrier.Commit(m.rules.Committed())
 	if m.verdict != core.Serve {
 		m.judge()

@@ -284,10 +284,14 @@ func (b HLL) set(from *runPlace, register int, n byte, sparseMax int) (grown HLL
 // locate returns the run that has a register: where it is, where the one before it is, if there is one, and its first
 // register. A run of size 0 says that there is none.
 func (b HLL) locate(from runPlace, register int) (at, before, first int, r run) {
-	at, before, first = from.at, from.at, from.first
+	at = from.at
+	before = from.at
+	first = from.first
 	for at < len(b) {
 		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n { // the next place does not wait for the lookup
-			before, at, first = at, at+1, first+n
+			before = at
+			at++
+			first += n
 			continue
 		}
 		if r = firstRun(b[at:]); r.size == 0 || register < first+r.n {

@@ -92,8 +92,12 @@ func packGo(raw *Raw, dense []byte, from int) {
 			continue
 		}
 		d := dense[at : at+6]
-		d[0], d[1], d[2] = byte(x), byte(x>>8), byte(x>>16)
-		d[3], d[4], d[5] = byte(x>>24), byte(x>>32), byte(x>>40)
+		d[0] = byte(x)
+		d[1] = byte(x >> 8)
+		d[2] = byte(x >> 16)
+		d[3] = byte(x >> 24)
+		d[4] = byte(x >> 32)
+		d[5] = byte(x >> 40)
 	}
 }
 

@@ -9,7 +9,8 @@
 //
 // What is long lies in an allocation of its own, and a deadline takes six bytes of the elements that have one. Both are
 // told by the key's and value's length. There is no limit to how many elements a block takes, nor to their bytes: its
-// head has a short form and a wide one.
+// head has a short form and a wide one. The block of a small hash or set may also be dense, and store integers in
+// binary: see dense.go.
 //
 // A block is bytes of the arena that its holder has: an entry or a slot of a table. A change is therefore made in two
 // steps: an Edit says how much room the changed block needs, and Apply writes it, into the same memory or another.
@@ -45,7 +46,8 @@ const (
 //
 //	bits 0–11   count; all set: a wide head, whose count and bytes follow in 32 bits each
 //	bit  12     special: some element may have a deadline, or lie elsewhere in part
-//	bits 13–31  bytes of the elements
+//	bit  13     dense
+//	bits 14–31  bytes of the elements
 const (
 	headBytes = 4
 	wideBytes = 12
@@ -53,7 +55,8 @@ const (
 	countBits  = 12
 	wideCount  = 1<<countBits - 1
 	specialBit = 1 << countBits
-	usedShift  = countBits + 1
+	denseBit   = specialBit << 1
+	usedShift  = countBits + 2
 	usedMax    = 1<<(32-usedShift) - 1
 )
 
@@ -81,6 +84,7 @@ type Block struct {
 	used    int // bytes of all elements
 	head    int // bytes of the head
 	special bool
+	dense   bool
 }
 
 // At returns the block in b, which may be longer. A block of no bytes is empty.
@@ -91,14 +95,22 @@ func At(a *mem.Arena, b []byte, shape Shape) (k Block) {
 
 // Open is At in place, for hot paths: the copy of a Block that was just written stalls (see store.Value).
 func (k *Block) Open(a *mem.Arena, b []byte, shape Shape) {
-	k.a, k.b, k.shape = a, b, shape
+	k.a = a
+	k.b = b
+	k.shape = shape
 	if len(b) == 0 {
-		k.count, k.used, k.head, k.special = 0, 0, 0, false
+		k.count = 0
+		k.used = 0
+		k.head = 0
+		k.special = false
+		k.dense = false
 		return
 	}
 	h := binary.LittleEndian.Uint32(b)
-	k.head = headBytes
-	k.count, k.used, k.special = int(h&wideCount), int(h>>usedShift), h&specialBit != 0
+	k.head, k.dense = headBytes, h&denseBit != 0
+	k.count = int(h & wideCount)
+	k.used = int(h >> usedShift)
+	k.special = h&specialBit != 0
 	if k.count == wideCount {
 		k.count, k.used = int(binary.LittleEndian.Uint32(b[4:])), int(binary.LittleEndian.Uint32(b[8:]))
 		k.head = wideBytes
@@ -156,7 +168,7 @@ func equal8(x uint64, c byte) uint64 {
 	return ^(x&^highs + ^uint64(highs) | x) & highs
 }
 
-// load8 returns up to eight of p's bytes, which are some. It reads beyond them where there is memory of the block.
+// load8 returns up to eight of p's bytes. It reads beyond them where there is memory of the block.
 func load8(p []byte) uint64 {
 	if cap(p) >= 8 {
 		return binary.LittleEndian.Uint64(p[:8]) & (^uint64(0) >> (64 - 8*min(len(p), 8)))
@@ -199,6 +211,12 @@ func (k *Block) offset(i int) int { return k.body() + k.span(0, i) }
 
 // span returns how many bytes the elements take from one on and before another.
 func (k *Block) span(from, to int) int {
+	if k.dense && k.shape == Keys {
+		return denseBytes(k.keyLens()[from:to])
+	}
+	if k.dense {
+		return denseBytes(k.keyLens()[from:to]) + denseBytes(k.valueLens()[from:to])
+	}
 	n := keyBytes(k.keyLens()[from:to], k.special)
 	if k.shape == Pairs {
 		n += valueBytes(k.valueLens()[from:to], k.special)
@@ -208,6 +226,9 @@ func (k *Block) span(from, to int) int {
 
 // Find returns which element has a key, or -1.
 func (k *Block) Find(tag byte, key []byte) int {
+	if k.dense {
+		return k.findDense(tag, key)
+	}
 	tags, lens := k.tags(), k.keyLens()
 	want := byte(min(len(key), outerKey))
 	at, last := 0, 0 // the previous candidate: a long block has many
@@ -271,7 +292,7 @@ func (k *Block) Value(i int) []byte {
 
 // Deadline returns the deadline of element i in milliseconds.
 func (k *Block) Deadline(i int) int64 {
-	if !k.hasDeadline(i) {
+	if k.dense || !k.hasDeadline(i) {
 		return NoDeadline
 	}
 	return deadlineAt(k.b[k.offset(i+1)-deadlineBytes:])
@@ -353,11 +374,15 @@ func (k *Block) Pairs(yield func(key, value []byte) bool) {
 	}
 }
 
-// Each yields all elements in their order.
+// Each yields all elements in their order. Those of a dense block are good only until yield returns.
 func (k *Block) Each(yield func(Element) bool) { k.Range(0, k.count, yield) }
 
 // Range yields the elements from one on and before another.
 func (k *Block) Range(from, to int, yield func(Element) bool) {
+	if k.dense {
+		k.rangeDense(from, to, yield)
+		return
+	}
 	at := k.offset(from)
 	for i := from; i < to; i++ {
 		e := Element{Index: i, Tag: k.Tag(i), Deadline: NoDeadline}
@@ -445,7 +470,7 @@ func putRef(p []byte, r mem.Ref) {
 }
 
 // Sift clears keep for those keys of b that the block does not have, or with in false for those that it has. Both are
-// blocks of Keys.
+// blocks of Keys, and b is not dense.
 func (k *Block) Sift(b Block, keep []bool, in bool) {
 	at := b.body()
 	for i, tag := range b.tags() {

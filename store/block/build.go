@@ -6,10 +6,10 @@ import (
 	"valkey/store/siphash"
 )
 
-// FromRun returns a block of count elements, written to room, that has the keys of a run, each followed by its value
-// if the shape has values. The run is that of a plain listpack (packed.Plain) within KeyInlineMax and ValueInlineMax.
-func FromRun(room []byte, shape Shape, hash *siphash.Key, run []byte, count int) []byte {
-	k := Block{shape: shape, count: count, head: headBytes}
+// pairsFromRun returns a block of count Pairs, written to room, from a run in which each key is followed by its value.
+// The run is that of a plain listpack (packed.Plain) within KeyInlineMax and ValueInlineMax.
+func pairsFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte {
+	k := Block{shape: Pairs, count: count, head: headBytes}
 	b := append(room[:0], make([]byte, k.body())...)
 	var digits [packed.IntTextMax]byte
 	for i := range count {
@@ -50,7 +50,11 @@ type Draft struct {
 const draftMax = 32
 
 // Reset empties the draft.
-func (d *Draft) Reset() { d.count, d.used, d.special = 0, 0, false }
+func (d *Draft) Reset() {
+	d.count = 0
+	d.used = 0
+	d.special = false
+}
 
 // Len returns how many elements there are.
 func (d *Draft) Len() int { return d.count }
@@ -66,7 +70,10 @@ func (d *Draft) Add(tag byte, key, value []byte, deadline int64) bool {
 		}
 	}
 	e := &d.elements[d.count]
-	e.Tag, e.Key, e.Value, e.Deadline = tag, key, value, deadline
+	e.Tag = tag
+	e.Key = key
+	e.Value = value
+	e.Deadline = deadline
 	d.count, d.used = d.count+1, d.used+len(key)+len(value)
 	if deadline != NoDeadline {
 		d.used, d.special = d.used+deadlineBytes, true

@@ -13,14 +13,18 @@ func (k *Block) Check(hash func(key []byte) uint64) error {
 	if at := k.offset(k.count); at != k.Size() {
 		return fmt.Errorf("block: the elements end at %d of %d bytes", at, k.Size())
 	}
+	if k.dense && k.special {
+		return fmt.Errorf("block: %d elements are both dense and special", k.count)
+	}
 	for i := range k.count {
 		special := k.hasDeadline(i) || k.keyCode(i) == outerKey || k.valueCode(i) == outerValue
-		if special && !k.special {
+		if special && !k.special && !k.dense {
 			return fmt.Errorf("block: element %d is special, the block is not", i)
 		}
 	}
 	for e := range k.Each {
-		if TagOf(hash(e.Key)) != e.Tag {
+		isNumber := k.dense && k.keyLens()[e.Index] >= numberBit
+		if !isNumber && TagOf(hash(e.Key)) != e.Tag {
 			return fmt.Errorf("block: element %d, %q: tag %x", e.Index, e.Key, e.Tag)
 		}
 		if at := k.Find(e.Tag, e.Key); at != e.Index {

@@ -75,6 +75,10 @@ func (k *Block) Append(e *Edit, tag byte, key, value []byte, deadline int64) {
 	end := k.Size()
 	e.reset(k, k.count, end, end)
 	e.add, e.tag = 1, tag
+	if k.dense {
+		e.putDense(key, value)
+		return
+	}
 	e.key = e.put(&e.parts[0], key, outerKey)
 	if k.shape == Pairs {
 		e.value = e.put(&e.parts[1], value, outerValue)
@@ -85,6 +89,11 @@ func (k *Block) Append(e *Edit, tag byte, key, value []byte, deadline int64) {
 // Delete prepares e to remove element i. What the element has elsewhere is freed at once.
 func (k *Block) Delete(e *Edit, i int) {
 	at := k.offset(i)
+	if k.dense {
+		e.reset(k, i, at, at+denseLen(k.keyLens()[i])+denseLen(byte(k.valueCode(i))))
+		e.drop = 1
+		return
+	}
 	e.reset(k, i, at, at+k.elementBytes(i))
 	e.drop = 1
 	if k.keyCode(i) == outerKey {
@@ -97,6 +106,10 @@ func (k *Block) Delete(e *Edit, i int) {
 
 // Set prepares e to give element i another value and deadline. A value elsewhere that is replaced is freed at once.
 func (k *Block) Set(e *Edit, i int, value []byte, deadline int64) {
+	if k.dense {
+		k.setDense(e, i, value)
+		return
+	}
 	at, code := k.offset(i), k.keyCode(i)
 	e.reset(k, i, at+partLen(code, outerKey), at+k.elementBytes(i))
 	if k.valueCode(i) == outerValue {
@@ -109,6 +122,9 @@ func (k *Block) Set(e *Edit, i int, value []byte, deadline int64) {
 // Overwrite is Set where value and deadline take the room of those that are there: it writes at once, or reports false
 // and has done nothing.
 func (k *Block) Overwrite(i int, value []byte, deadline int64) bool {
+	if k.dense {
+		return k.overwriteDense(i, value)
+	}
 	if k.valueCode(i) != len(value) || len(value) > ValueInlineMax || k.hasDeadline(i) != (deadline != NoDeadline) {
 		return false
 	}
@@ -144,11 +160,20 @@ func (k *Block) Expire(e *Edit, i int, deadline int64) {
 
 func (e *Edit) reset(k *Block, at, from, to int) {
 	e.k.Open(k.a, k.b, k.shape)
-	e.at, e.from, e.to = at, from, to
-	e.drop, e.add, e.outer = 0, 0, 0
-	e.tag, e.key, e.value = 0, 0, 0
+	e.k.dense = k.dense // an empty block has no head that would tell it
+	e.at = at
+	e.from = from
+	e.to = to
+	e.drop = 0
+	e.add = 0
+	e.outer = 0
+	e.tag = 0
+	e.key = 0
+	e.value = 0
 	e.special = k.special
-	e.parts[0].n, e.parts[1].n, e.parts[2].n = 0, 0, 0
+	e.parts[0].n = 0
+	e.parts[1].n = 0
+	e.parts[2].n = 0
 }
 
 // Rebase tells that the block's bytes, unchanged, are now at b.
@@ -203,6 +228,9 @@ func (e *Edit) Apply(dst []byte) {
 		e.move(dst, same, head, count)
 	}
 	writeHead(dst, count, used, e.special)
+	if k.dense {
+		markDense(dst)
+	}
 	if e.drop == 0 {
 		if e.add > 0 {
 			dst[head+e.at] = e.tag
@@ -235,7 +263,9 @@ func (e *Edit) open(dst []byte, same bool, to, from int) {
 
 // close moves what lies between the places and the bytes of an element that is dropped.
 func (e *Edit) close(dst []byte, head int) {
-	k, to, from := &e.k, head, e.k.head
+	k := &e.k
+	to := head
+	from := e.k.head
 	for p := range k.places() {
 		place := k.head + p*k.count + e.at
 		to += copy(dst[to:], k.b[from:place])

@@ -33,7 +33,9 @@ func (k *Block) WriteHalf(dst []byte, h Half, right []bool) {
 		return
 	}
 	writeHead(dst, h.Count, h.used, k.special)
-	head, places, next := headOf(h.Count, h.used), k.places(), 0
+	head := headOf(h.Count, h.used)
+	places := k.places()
+	next := 0
 	to, from := head+h.Count*places, k.body()
 	for i := range k.count {
 		n := k.elementBytes(i)
@@ -65,7 +67,9 @@ func JoinSize(k, l Block) int {
 
 // Join writes a block of the elements of two, none of which is empty, to dst, which has room for JoinSize.
 func Join(dst []byte, k, l Block) {
-	count, used, places := k.count+l.count, k.used+l.used, k.places()
+	count := k.count + l.count
+	used := k.used + l.used
+	places := k.places()
 	writeHead(dst, count, used, k.special || l.special)
 	head, next := headOf(count, used), 0
 	at := head + count*places

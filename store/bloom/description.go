@@ -65,7 +65,9 @@ func appendBitmapHeader(b []byte, s Shape, seed *Seed) []byte {
 }
 
 func (d *description) setBitmapHeader(b []byte) {
-	d.Bytes, d.Hashes, d.Seed = int64(le.Uint64(b[1:])), le.Uint32(b[9:]), Seed(b[13:])
+	d.Bytes = int64(le.Uint64(b[1:]))
+	d.Hashes = le.Uint32(b[9:])
+	d.Seed = Seed(b[13:])
 }
 
 func (d *description) appendCounts(b []byte) []byte {

@@ -75,7 +75,7 @@ func TestCutsOfManyPages(t *testing.T) {
 	)
 	for i := range cuts {
 		write()
-		want[i], got[i] = rdb.DumpPayload(e, false), rdb.NewPayloadParts(e, false)
+		want[i], got[i] = rdb.DumpPayload(e, false), rdb.NewPayloadParts(e, false, nil)
 		cuts[i] = st.CutValue(e, got[i])
 	}
 	for got[0].Parts() == nil || got[1].Parts() == nil {

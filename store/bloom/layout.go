@@ -100,7 +100,9 @@ func appendFilter(ed *store.Edit, shape Shape, items int64) Bloom {
 	}
 	h := b.head()
 	h.filters++
-	h.items, h.capacity, h.bytes = h.items+items, h.capacity+shape.Capacity, h.bytes+shape.Bytes
+	h.items += items
+	h.capacity += shape.Capacity
+	h.bytes += shape.Bytes
 	f := b.last()
 	*f = filter{Shape: shape, Items: items}
 	if f.hasTable() {

@@ -169,7 +169,9 @@ func TestAStreamHoldsNothingBack(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			sent, reads, buf := link.Len(), 0, make([]byte, 1000)
+			sent := link.Len()
+			reads := 0
+			buf := make([]byte, 1000)
 			for ; len(got) < len(want); reads++ {
 				n, err := r.Read(buf)
 				got = append(got, buf[:n]...)

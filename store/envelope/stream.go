@@ -91,7 +91,9 @@ func (s *streamEnds) Write(p []byte) (int, error) {
 			return 0, errClosed
 		}
 		n := copy(s.room, rest)
-		s.room, rest, s.gave = s.room[n:], rest[n:], true
+		s.room = s.room[n:]
+		rest = rest[n:]
+		s.gave = true
 	}
 	return len(p), nil
 }

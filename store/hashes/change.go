@@ -59,6 +59,12 @@ func set(ed *store.Edit, h *Hash, name, value []byte, deadline int64, limit stor
 		t := become(ed, h, fields)
 		return t.Replace(hash, name, value, deadline)
 	}
+	switch fits := block.FitsDense(name, value, deadline); {
+	case fits && k.Len() == 0:
+		k.BeginDense()
+	case !fits && k.Dense():
+		k = spell(ed, h)
+	}
 	var e block.Edit
 	if i < 0 {
 		k.Append(&e, block.TagOf(hash), name, value, deadline)
@@ -95,6 +101,9 @@ func Expire(ed *store.Edit, name []byte, deadline int64) {
 		return
 	}
 	k := h.block()
+	if k.Dense() {
+		k = spell(ed, &h)
+	}
 	if i := k.Find(block.TagOf(hash), name); i >= 0 && !k.Reschedule(i, deadline) {
 		var e block.Edit
 		k.Expire(&e, i, deadline)
@@ -147,6 +156,16 @@ func apply(ed *store.Edit, e *block.Edit, enc store.Encoding, body []byte) {
 		e.Apply(body)
 	}
 	ed.Resize(enc, need)
+}
+
+// spell turns a dense block into one that takes any field, and returns it. Fields keep their places.
+func spell(ed *store.Edit, h *Hash) block.Block {
+	var room [blockBytes]byte
+	k := h.block()
+	body := k.Spelled(room[:0], &h.Hash)
+	h.Value = ed.Resize(h.Encoding, len(body))
+	copy(h.Body, body)
+	return h.block()
 }
 
 // become makes a block a table with room for so many fields.

@@ -18,7 +18,9 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 	var field store.Element
 	return &cuts{ptable.Cuts{Save: func(cut int, b block.Block) {
 		for e := range b.Each {
-			field.Key, field.Value, field.Num = e.Key, e.Value, max(e.Deadline, 0)
+			field.Key = e.Key
+			field.Value = e.Value
+			field.Num = max(e.Deadline, 0)
 			save(cut, &field)
 		}
 	}}}

@@ -52,10 +52,7 @@ func (Kind) Form(v store.Value, _ int) store.Form {
 func writeListpack(w store.PartWriter, v store.Value) {
 	h := Of(v)
 	k := h.block()
-	run := v.Scratch[:0]
-	for name, value := range k.Pairs {
-		run = packed.Append(packed.Append(run, name), value)
-	}
+	run := k.AppendRun(v.Scratch[:0])
 	w.Listpack(run, 2*k.Len())
 	v.Scratch = run
 }

@@ -2,7 +2,8 @@
 //
 // A small hash is a tagged block in the value's body, in order of insertion, a big one a packed table whose root the
 // body refers to. OBJECT ENCODING does not depend on that: a listpack in Valkey's eyes is always a block here, so that
-// clients see its order, and a hashtable is one while it has few fields.
+// clients see its order, and a hashtable is one while it has few fields. A block is dense, with integers in binary,
+// until it gets a deadline or a long field or value.
 //
 // Deadlines are data here: a field whose time has passed is found like any other until somebody removes it. A reader
 // starts with hash.go, then change.go; kind.go is what the store asks for.
@@ -57,6 +58,15 @@ func (h *Hash) setRoot(r mem.Ref) {
 // block returns the block of a small hash.
 func (h *Hash) block() block.Block { return block.At(h.Arena, h.Body, block.Pairs) }
 
+// Dense returns the block of a hash, if it is a dense one. A cursor reads that without allocating, unlike Each.
+func (h Hash) Dense() (k block.Block, ok bool) {
+	if len(h.Body) <= rootBytes {
+		return k, false
+	}
+	k = h.block()
+	return k, k.Dense()
+}
+
 // Len returns how many fields there are.
 func (h Hash) Len() int {
 	if t, ok := h.table(); ok {
@@ -75,8 +85,8 @@ type Field struct {
 // Past reports whether the field's time has passed.
 func (f *Field) Past(now int64) bool { return f.Deadline != NoDeadline && f.Deadline < now }
 
-// Find returns a field, if there is one of that name.
-func (h Hash) Find(name []byte) (f Field, ok bool) {
+// Find returns a field, if there is one of that name. A value that is stored as a number is written to room.
+func (h Hash) Find(name []byte, room *block.Digits) (f Field, ok bool) {
 	hash := h.Hash.Sum64(name)
 	if t, big := h.table(); big {
 		it, ok := t.Find(hash, name)
@@ -90,10 +100,11 @@ func (h Hash) Find(name []byte) (f Field, ok bool) {
 	if i < 0 {
 		return f, false
 	}
-	return Field{k.Value(i), k.Deadline(i)}, true
+	return Field{k.ValueIn(i, room), k.Deadline(i)}, true
 }
 
-// Each yields all fields, those of a small hash in order of insertion.
+// Each yields all fields, those of a small hash in order of insertion. Unless the hash is Volatile, a field is good
+// only until yield returns.
 func (h Hash) Each(yield func(block.Element) bool) {
 	t, big := h.table()
 	if !big {
@@ -124,7 +135,8 @@ func (h Hash) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 }
 
 // Random returns a field, each with the same probability; there must be one. rng is a random number.
-func (h Hash) Random(rng uint64) (e block.Element) {
+// What is stored as a number is written to room.
+func (h Hash) Random(rng uint64, room *[2]block.Digits) (e block.Element) {
 	if t, big := h.table(); big {
 		it := t.Random(rng)
 		e.Key, e.Value, e.Deadline = it.Element(it.Index)
@@ -132,7 +144,7 @@ func (h Hash) Random(rng uint64) (e block.Element) {
 	}
 	k := h.block()
 	e.Index = int(rng % uint64(k.Len()))
-	e.Key, e.Value, e.Deadline = k.Element(e.Index)
+	e.Key, e.Value, e.Deadline = k.ElementIn(e.Index, room)
 	return e
 }
 

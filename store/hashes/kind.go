@@ -171,7 +171,7 @@ func addBucket(ed *store.Edit, memory []byte) {
 // addWhole makes a new hash in one step, if the limits let it stay small.
 func addWhole(ed *store.Edit, whole store.Element) error {
 	if v, n := ed.Value(), int(whole.Total); n <= v.Limits.Hash.Entries {
-		v.Scratch = block.FromRun(v.Scratch, block.Pairs, &v.Hash, packed.Run(whole.Value), n)
+		v.Scratch = block.DenseFromRun(v.Scratch, &v.Hash, packed.Run(whole.Value), n)
 		copy(ed.Resize(store.Listpack, len(v.Scratch)).Body, v.Scratch)
 		return nil
 	}

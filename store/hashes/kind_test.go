@@ -15,6 +15,9 @@ import (
 // change gives a random field a value, with a deadline or without, or removes it.
 func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element {
 	name := fmt.Appendf(nil, "field%d", r.IntN(60))
+	if r.IntN(3) == 0 {
+		name = fmt.Appendf(nil, "%d", r.IntN(20)*999)
+	}
 	i := slices.IndexFunc(want, func(e store.Element) bool { return bytes.Equal(e.Key, name) })
 	was := int64(hashes.Missing)
 	if i >= 0 {
@@ -35,6 +38,9 @@ func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 		return want
 	}
 	e := store.Element{Key: name, Value: bytes.Repeat([]byte{'v'}, r.IntN(12))}
+	if r.IntN(3) == 0 {
+		e.Value = fmt.Appendf(nil, "%d", int64(r.Uint64())>>r.IntN(64))
+	}
 	if r.IntN(40) == 0 {
 		e.Value = bytes.Repeat(name, r.IntN(60))
 	}

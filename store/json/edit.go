@@ -145,9 +145,6 @@ func (e *Editor) begin(ed *store.Edit) []byte {
 func (e *Editor) finish(body, root []byte) {
 	if root != nil {
 		root = e.storedForm(root)
-		if len(root) < len(body)/2 {
-			e.ed.Resize(store.Raw, 0) // or the body would keep its room
-		}
 		if len(root) != len(body) {
 			body = e.ed.Resize(store.Raw, len(root)).Body
 		}
@@ -157,7 +154,9 @@ func (e *Editor) finish(body, root []byte) {
 		}
 	}
 	count(e.env, body, 1)
-	e.ed, e.cuts, e.buf = nil, nil, reuse(e.buf)
+	e.ed = nil
+	e.cuts = nil
+	e.buf = reuse(e.buf)
 }
 
 // reuse empties a buffer, and lets go of it if it is large.
@@ -264,7 +263,9 @@ func (e *Editor) storedForm(v []byte) []byte {
 	if !oversized(v) {
 		return v
 	}
-	typ, items, start := typeOf(v), contentOf(v), len(e.buf)
+	typ := typeOf(v)
+	items := contentOf(v)
+	start := len(e.buf)
 	if typ != String {
 		items = e.itemsOf(typ, items)
 	}

@@ -73,7 +73,9 @@ func (e *Editor) replace(p *place, typ Type, gone node, items []byte) mem.Ref {
 
 // rebuild is replace for a leaf that splits or goes: each node on the way to the root is made anew.
 func (e *Editor) rebuild(p *place, typ Type, items []byte) mem.Ref {
-	ref, from, to := p.leaf, p.from, p.to
+	ref := p.leaf
+	from := p.from
+	to := p.to
 	appending := true
 	for height := 0; ; height++ {
 		_, old := e.read(ref)
@@ -85,7 +87,9 @@ func (e *Editor) rebuild(p *place, typ Type, items []byte) mem.Ref {
 			return e.crown(typ, height, items)
 		}
 		at := p.above[p.depth-1-height]
-		ref, from, to = at.ref, at.slot*childBytes, (at.slot+1)*childBytes
+		ref = at.ref
+		from = at.slot * childBytes
+		to = (at.slot + 1) * childBytes
 	}
 }
 

@@ -64,7 +64,9 @@ var tags = func() (t [256]tagInfo) {
 	for n := range uint8(8) {
 		t[tagInt+n] = tagInfo{Integer, 2 + n}
 	}
-	t[tagNull], t[tagFalse], t[tagTrue] = tagInfo{Null, 1}, tagInfo{Bool, 1}, tagInfo{Bool, 1}
+	t[tagNull] = tagInfo{Null, 1}
+	t[tagFalse] = tagInfo{Bool, 1}
+	t[tagTrue] = tagInfo{Bool, 1}
 	for tag, typ := range [...]Type{String, Array, Object} {
 		t[tagStringTree+tag] = tagInfo{typ, handleBytes}
 	}

@@ -28,7 +28,11 @@ type Parser struct {
 var byteOrderMark = []byte("\xef\xbb\xbf")
 
 // Reset ends the life of all values.
-func (p *Parser) Reset() { p.out, p.names, p.deepest = reuse(p.out), reuse(p.names), 0 }
+func (p *Parser) Reset() {
+	p.out = reuse(p.out)
+	p.names = reuse(p.names)
+	p.deepest = 0
+}
 
 // Depth returns how deeply containers are nested in the texts since Reset: 0 for scalars.
 func (p *Parser) Depth() int { return p.deepest }
@@ -36,7 +40,9 @@ func (p *Parser) Depth() int { return p.deepest }
 // Parse reads a text in which at most depthMax containers enclose each other.
 func (p *Parser) Parse(text []byte, depthMax int) (Value, error) {
 	start := len(p.out)
-	p.text, p.depthMax, p.err = bytes.TrimPrefix(text, byteOrderMark), min(depthMax, DepthMax), ErrSyntax
+	p.text = bytes.TrimPrefix(text, byteOrderMark)
+	p.depthMax = min(depthMax, DepthMax)
+	p.err = ErrSyntax
 	p.out, p.names = slices.Grow(p.out, len(text)), p.names[:0]
 	i := p.value(0, 0)
 	whole := i != failed && p.skipSpace(i) == len(p.text)

@@ -200,6 +200,8 @@ func (p *place) scan(typ Type, items []byte, wanted func(it item, isLast bool) b
 			return it.value
 		}
 	}
-	p.from, p.to, p.serial = len(items), len(items), it.serial+1
+	p.from = len(items)
+	p.to = len(items)
+	p.serial = it.serial + 1
 	return nil
 }

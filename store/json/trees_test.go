@@ -72,7 +72,9 @@ func (s *textSink) End()                     {}
 
 // shapes are documents whose trees have several levels.
 func shapes(r *rand.Rand) map[string]*model {
-	array, object, deep := &model{typ: Array}, &model{typ: Object}, generate(r, 300)
+	array := &model{typ: Array}
+	object := &model{typ: Object}
+	deep := generate(r, 300)
 	for i := range 12_000 {
 		array.children = append(array.children, &model{typ: Integer, text: fmt.Sprint(i)})
 		object.children = append(object.children, &model{typ: Integer, text: "1", name: fmt.Sprint(i)})

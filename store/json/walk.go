@@ -235,6 +235,8 @@ func (p *printer) add(e store.Element) {
 // closeTo closes all but so many.
 func (p *printer) closeTo(n int) {
 	for i := len(p.closers) - 1; i >= n; i-- {
-		p.text, p.closers, p.fresh = append(p.text, p.closers[i]), p.closers[:i], false
+		p.text = append(p.text, p.closers[i])
+		p.closers = p.closers[:i]
+		p.fresh = false
 	}
 }

@@ -172,7 +172,7 @@ func (s Subject) forms(t *testing.T) {
 	from, to := newStore(t, s.Kind), newStore(t, s.Kind)
 	for _, e := range s.grown(from) {
 		if e.Huge() {
-			p := rdb.NewPayloadParts(e, false)
+			p := rdb.NewPayloadParts(e, false, nil)
 			for cut := from.CutValue(e, p); cut.Step(slice); {
 				continue
 			}
@@ -183,7 +183,12 @@ func (s Subject) forms(t *testing.T) {
 			to.DB(0).Remove(got)
 		}
 		for _, compress := range []bool{false, true} {
-			got := s.read(t, to, rdb.DumpPayload(e, compress))
+			payload := rdb.DumpPayload(e, compress)
+			parts, err := rdb.WholePayloadParts(from, e, compress, nil)
+			if err != nil || !bytes.Equal(bytes.Join(parts, nil), payload) {
+				t.Fatalf("%q: the payload differs when it is made in parts: %v", e.Key(), err)
+			}
+			got := s.read(t, to, payload)
 			if a, b := s.walked(e.Value()), s.walked(got.Value()); !slices.Equal(a, b) {
 				t.Fatalf("%q: read %q, written %q", e.Key(), b, a)
 			}

@@ -55,7 +55,9 @@ func (w *world) len() (n int) {
 func (s Subject) model(t *testing.T) {
 	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		st, to, now := newStore(t, s.Kind), newStore(t, s.Kind), newWorld()
+		st := newStore(t, s.Kind)
+		to := newStore(t, s.Kind)
+		now := newWorld()
 		var cuts []*cutting
 		for range steps {
 			s.step(t, st, &now, r)

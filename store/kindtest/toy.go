@@ -201,7 +201,9 @@ func (Toy) Compact(store.Value, uint64, int) (next uint64) { return 0 }
 
 // Check compares the chain with its root.
 func (k Toy) Check(v store.Value) error {
-	t, n, size := toyValue{v}, 0, 0
+	t := toyValue{v}
+	n := 0
+	size := 0
 	if !t.long() {
 		return nil
 	}

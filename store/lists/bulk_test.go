@@ -19,9 +19,13 @@ func TestPushAllAndCopyKeepTheNodes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, fill := range []int{-2, -1, 1, 5, 1000} {
 		limits := store.Limits{ListNode: fill}
-		single, all, copied := newList(t, limits), newList(t, limits), newList(t, limits)
+		single := newList(t, limits)
+		all := newList(t, limits)
+		copied := newList(t, limits)
 		for range 30 {
-			texts, size, tail := make([][]byte, 1+r.IntN(12)), 0, r.IntN(2) == 0
+			texts := make([][]byte, 1+r.IntN(12))
+			size := 0
+			tail := r.IntN(2) == 0
 			for i := range texts {
 				texts[i] = text(r)
 				size += len(texts[i])
@@ -97,7 +101,7 @@ func TestPayloadReaderIsReused(t *testing.T) {
 			lists.Grow(ed, len(element), 1)
 			lists.PushTail(ed, element)
 		}
-		v, err := reader.Read(rdb.DumpPayload(ed.Entry(), true), &kinds)
+		v, err := reader.Read(rdb.DumpPayload(ed.Entry(), true), &kinds, nil)
 		for _, e := range v.Elements() {
 			err = errors.Join(err, lists.Kind{}.Add(restored, e))
 		}

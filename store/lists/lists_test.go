@@ -86,7 +86,10 @@ func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 
 // remove removes some elements that are equal.
 func remove(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element {
-	l, text, back, n := lists.Of(ed.Value()), bytes.Clone(want[r.IntN(len(want))].Key), r.IntN(2) == 1, 1+r.IntN(3)
+	l := lists.Of(ed.Value())
+	text := bytes.Clone(want[r.IntN(len(want))].Key)
+	back := r.IntN(2) == 1
+	n := 1 + r.IntN(3)
 	equal := func(e store.Element) bool { return bytes.Equal(e.Key, text) }
 	first := slices.IndexFunc(want, equal)
 	if back {

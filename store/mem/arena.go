@@ -140,7 +140,9 @@ func (a *Arena) Close() error {
 			first = fmt.Errorf("unmap arena: %w", err)
 		}
 	}
-	a.base, a.spans, a.owner = nil, nil, nil
+	a.base = nil
+	a.spans = nil
+	a.owner = nil
 	return first
 }
 

@@ -82,8 +82,12 @@ func (a *Arena) addSlab(class, size int) {
 	}
 	id := a.takePages(uint64(slabPages(size)))
 	sp := &a.spans[id]
-	sp.state, sp.class, sp.draining = spanSlab, uint8(class), false
-	sp.free, sp.fresh, sp.used = 0, 0, 0
+	sp.state = spanSlab
+	sp.class = uint8(class)
+	sp.draining = false
+	sp.free = 0
+	sp.fresh = 0
+	sp.used = 0
 	for page := sp.start; page < sp.start+sp.pages; page++ {
 		a.owner[page] = id
 	}

@@ -102,7 +102,9 @@ func (s Intset) Find(n int64) (at int, ok bool) {
 // Sift keeps those of some rising numbers that the set has, or with in false those that it lacks.
 func (s Intset) Sift(numbers []int64, in bool) []int64 {
 	const stepsMax = 4 // beyond which a search costs less
-	count, at, kept := s.Len(), 0, numbers[:0]
+	count := s.Len()
+	at := 0
+	kept := numbers[:0]
 	for _, n := range numbers {
 		for steps := 0; at < count && s.At(at) < n; steps++ {
 			at++
@@ -150,7 +152,9 @@ func (s Intset) SizeWith(n int64) int {
 // Insert adds a number that is not there, at the place that Find has told, and returns the set, as append does: in
 // the same memory when its capacity is SizeWith.
 func (s Intset) Insert(at int, n int64) Intset {
-	count, width, was := s.Len(), widthOf(n), 0
+	count := s.Len()
+	width := widthOf(n)
+	was := 0
 	if len(s) > 0 {
 		was = s.width()
 		width = max(width, was)

@@ -150,7 +150,9 @@ func TestIntsetSift(t *testing.T) {
 		return slices.Compact(numbers)
 	}
 	for range 500 {
-		members, numbers, in := rising(rng.IntN(1<<rng.IntN(10))), rising(rng.IntN(1<<rng.IntN(10))), rng.IntN(2) == 0
+		members := rising(rng.IntN(1 << rng.IntN(10)))
+		numbers := rising(rng.IntN(1 << rng.IntN(10)))
+		in := rng.IntN(2) == 0
 		s := make(Intset, IntsetSize(members))
 		WriteIntset(s, members)
 		want := slices.DeleteFunc(slices.Clone(numbers), func(n int64) bool { return slices.Contains(members, n) != in })

@@ -24,7 +24,9 @@ func TestSearchFindsWhatEqualFinds(t *testing.T) {
 			texts[i] = searchable[rng.IntN(len(searchable))]
 			run = Append(run, []byte(texts[i]))
 		}
-		text, limit, back := searchable[rng.IntN(len(searchable))], rng.IntN(30), round%2 == 1
+		text := searchable[rng.IntN(len(searchable))]
+		limit := rng.IntN(30)
+		back := round%2 == 1
 		w := Wanted([]byte(text))
 		firstKey := -1
 		for i := len(texts) - 2; i >= 0; i -= 2 {
@@ -55,7 +57,9 @@ func TestSearchFindsWhatEqualFinds(t *testing.T) {
 func TestSqueeze(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for round := range 2000 {
-		n, back, removed := 1+rng.IntN(6), round%2 == 1, 0
+		n := 1 + rng.IntN(6)
+		back := round%2 == 1
+		removed := 0
 		var run, want []byte
 		for range rng.IntN(12) {
 			element := Append(nil, []byte(searchable[rng.IntN(3)]))

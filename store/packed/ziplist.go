@@ -14,7 +14,9 @@ func WalkZiplist(b []byte, each func(Element)) (why string) {
 		return "a ziplist that tells another length"
 	}
 	p := b[ziplistHead:]
-	n, last, before := 0, ziplistHead, uint64(0)
+	n := 0
+	last := ziplistHead
+	before := uint64(0)
 	for p[0] != end {
 		told, first := uint64(p[0]), uint64(1)
 		if told == ziplistBigLen {

@@ -5,7 +5,8 @@ import (
 	"valkey/store/mem"
 )
 
-// shrinkSlack is how many bytes of a block may be unused before it moves to a smaller one.
+// shrinkSlack is how many bytes of a block may be unused before it moves to a smaller one. A short block moves
+// earlier, when about half is unused.
 const shrinkSlack = 80
 
 // Missing is what Replace returns for an element that was not there.
@@ -92,7 +93,7 @@ func (t *Table) apply(rt *root, n uint64, e *block.Edit) {
 	old := *s
 	need := e.Need()
 	rt.bytes += uint64(e.OuterChange())
-	if old.ref() != 0 && need > 0 && need <= old.size() && old.size()-need < shrinkSlack {
+	if old.ref() != 0 && need > 0 && need <= old.size() && old.size()-need < min(shrinkSlack, need+sizeStep) {
 		e.Apply(t.memory(old))
 	} else {
 		dst := t.alloc(rt, s, need)

@@ -9,7 +9,9 @@ import (
 // Check verifies the whole table and returns the first thing found wrong.
 func (t *Table) Check() error {
 	rt := t.root()
-	count, blocks, outer := 0, 0, 0
+	count := 0
+	blocks := 0
+	outer := 0
 	for n := range rt.buckets {
 		s := *t.slot(rt, n)
 		k := t.block(rt, s)

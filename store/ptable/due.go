@@ -35,7 +35,9 @@ func (t *Table) dueAt(sg *segment, i uint64) *uint32 {
 // setDue notes the earliest deadline of a bucket's block.
 func (t *Table) setDue(rt *root, n uint64, k block.Block) {
 	number := n >> segmentBits
-	sg, slots, i := t.segment(rt, number), rt.slotsOf(number), n&(segmentSlots-1)
+	sg := t.segment(rt, number)
+	slots := rt.slotsOf(number)
+	i := n & (segmentSlots - 1)
 	if i >= slots {
 		return
 	}

@@ -41,7 +41,9 @@ func (t *Table) fill(rt *root, n int, element Elements) {
 		key, _, _ := element(i)
 		hash := t.Hash(key)
 		home := rt.home(hash)
-		tags[i], next[i], first[home] = block.TagOf(hash), first[home], uint16(i+1)
+		tags[i] = block.TagOf(hash)
+		next[i] = first[home]
+		first[home] = uint16(i + 1)
 	}
 	buckets, d := rt.buckets, block.Draft{Shape: rt.shape}
 	for b := range buckets {

@@ -43,7 +43,9 @@ func (t *Table) prefetchAll(hashes []uint64) {
 	t.a.PrefetchAll(slots[:len(hashes)])
 	for i := range hashes { // the first, second and last line, with no branch on the block's size
 		s := *mem.At[slot](t.a, slots[i])
-		lines[3*i], lines[3*i+1], lines[3*i+2] = s.ref(), s.ref()+lineUnits, s.ref()+mem.Ref(s.size()/8)
+		lines[3*i] = s.ref()
+		lines[3*i+1] = s.ref() + lineUnits
+		lines[3*i+2] = s.ref() + mem.Ref(s.size()/8)
 	}
 	t.a.PrefetchAll(lines[:3*len(hashes)])
 }

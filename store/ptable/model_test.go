@@ -314,7 +314,9 @@ func TestPutAll(t *testing.T) {
 }
 
 func (m *machine) putAll(rng *rand.Rand, n int) {
-	keys, records, before := make([]string, n), make([]record, n), len(m.model)
+	keys := make([]string, n)
+	records := make([]record, n)
+	before := len(m.model)
 	for i := range keys {
 		keys[i], records[i].deadline = fmt.Sprintf("k%d", rng.IntN(4*n)), block.NoDeadline
 		if rng.IntN(50) == 0 {

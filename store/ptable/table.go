@@ -34,7 +34,7 @@ const (
 	segmentSlots = 1 << segmentBits
 	slotBytes    = 8
 
-	directoryFirst = 4
+	directoryFirst = 1
 )
 
 // root is what a table is, in the arena.
@@ -102,11 +102,14 @@ func (s slot) size() int {
 	return (1<<stepsShift + c&(1<<stepsShift-1)) << (stepUnit + c>>stepsShift)
 }
 
+// sizeStep is the number of bytes by which a short block grows, so that not every growth is a move.
+const sizeStep = 16
+
 // sizeOf returns the size of the allocation for a block, and how a slot tells it.
 func sizeOf(need int) (size int, code slot) {
 	switch {
 	case need <= 1<<10:
-		size = (need + 15) &^ 15 // not every growth is a move
+		size = (need + sizeStep - 1) &^ (sizeStep - 1)
 	case need < exactSizes*8:
 		size = mem.Cap(need)
 	default:
@@ -169,10 +172,8 @@ func (rt *root) mask() uint64 {
 func (rt *root) home(hash uint64) uint64 {
 	mask := rt.mask()
 	n := hash & (mask<<1 | 1)
-	if n >= rt.buckets {
-		n = hash & mask
-	}
-	return n
+	exists := uint64(int64(n-rt.buckets) >> 63) // All bits or none: a branch here would be a toss of a coin.
+	return n & (mask | exists)
 }
 
 func (t *Table) segment(rt *root, n uint64) *segment {

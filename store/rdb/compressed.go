@@ -20,7 +20,10 @@ func (r *Reader) header() ([]byte, error) {
 		return h, err
 	}
 	r.envelope = envelope.NewReader(io.MultiReader(bytes.NewReader(r.in.buf[:r.in.end]), r.in.r))
-	r.in.r, r.in.buf, r.in.pos, r.in.end = r.envelope, nil, 0, 0
+	r.in.r = r.envelope
+	r.in.buf = nil
+	r.in.pos = 0
+	r.in.end = 0
 	return r.in.take(headerBytes)
 }
 

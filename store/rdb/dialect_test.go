@@ -183,8 +183,9 @@ func TestWhatCannotBeRepresentedIsNamed(t *testing.T) {
 		{"REDIS0013", requiredMeta + "\x00\x01k\x01v",
 			"key \"k\" in database 0 holds metadata of the module class \"ABCD\"\nlast"},
 		{"REDIS0012", "\xfe\x03\x07\x02v\n" + vectorSetID + "\x02\x01\x00",
-			"key \"v\\n\" in database 3 holds a value of the module type \"vectorset\", whose module is not loaded: " +
-				"add its library with 'loadmodule' and restart\nlast"},
+			"key \"v\\n\" in database 3 holds a value of the module type \"vectorset\", for which Redis ships no library: " +
+				"build one from modules/vector-sets of Redis's source and name it in 'loadmodule', " +
+				"or delete the key in Redis\nlast"},
 		{"REDIS0015", "\x21\x01a\x00", "key \"a\" in database 0 holds a compressed bitmap (Redis 8.12)"},
 		{"VALKEY081", pathHash, "key \"path\" in database 0 holds a path hash (Valkey 9.2)\nlast"},
 		{"VALKEY081", "\xf2*2\r\n$5\r\nphdel\r\n$1\r\np\r\n", "key \"p\" in database 0 holds a path hash (Valkey 9.2)\nlast"},

@@ -62,6 +62,7 @@ type UnsupportedError struct {
 	DB      int
 	Module  string // that would represent it, if it were on
 	Library bool   // a library would, if it were loaded
+	Type    string // This is the name of a module's type, or empty.
 	Passed  bool   // the Reader stands behind it, and may continue
 }
 
@@ -70,6 +71,9 @@ func (e *UnsupportedError) Error() string {
 	holder := "the data"
 	if e.Key != nil {
 		holder = fmt.Sprintf("key %.256q in database %d", e.Key, e.DB)
+	}
+	if advice := Advice(e.Type); advice != "" {
+		return fmt.Sprintf("%s holds %s, %s", holder, e.Feature, advice)
 	}
 	if e.Module != "" {
 		return fmt.Sprintf("%s holds %s, whose module is off: add the line 'loadmodule %s' to the configuration and restart",
@@ -80,6 +84,28 @@ func (e *UnsupportedError) Error() string {
 			holder, e.Feature)
 	}
 	return fmt.Sprintf("%s holds %s, which this server cannot represent", holder, e.Feature)
+}
+
+// Advice says how the keys of a type of Redis's modules get here. It is empty for a type whose library only has to be
+// named.
+func Advice(moduleType string) string {
+	switch moduleType {
+	case "ReJSON-RL":
+		return "whose module is off: add the line 'loadmodule json' to the configuration and restart " +
+			"(for clients of RedisJSON: 'loadmodule rejson.so')"
+	case "MBbloom--", "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
+		return "which only RedisBloom's own library reads: install valkey-server-modules, and name the module bf " +
+			"only by the full path of an existing redisbloom.so in 'loadmodule'"
+	case "TSDB-TYPE":
+		return "which only RedisTimeSeries reads: install valkey-server-modules, and give 'loadmodule' the full path " +
+			"of an existing redistimeseries.so"
+	case "vectorset":
+		return "for which Redis ships no library: build one from modules/vector-sets of Redis's source and name it " +
+			"in 'loadmodule', or delete the key in Redis"
+	case "trietype0":
+		return "the suggestions of RediSearch, which do not load: delete the key in Redis, and repeat FT.SUGADD here"
+	}
+	return ""
 }
 
 // Refused reports whether an error came of a file's header, before anything of its content was taken.

@@ -24,7 +24,9 @@ func newKindsStore(t *testing.T) *store.Store {
 func TestABigValueWithAnElementTwiceIsRefused(t *testing.T) {
 	for _, typ := range []store.Type{store.Set, store.Hash, store.ZSet} {
 		s, key := newKindsStore(t), []byte("key")
-		db, hash, kind := s.DB(0), s.Hash(key), s.Kinds().Of(typ)
+		db := s.DB(0)
+		hash := s.Hash(key)
+		kind := s.Kinds().Of(typ)
 		ed := db.Make(key, hash, kind, store.NoExpire)
 		for i := range 1000 {
 			if err := kind.Add(&ed, store.Element{Key: fmt.Appendf(nil, "m%04d", i), Score: float64(i)}); err != nil {

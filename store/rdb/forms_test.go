@@ -82,7 +82,9 @@ func listpack(elements ...string) string {
 
 // ziplist returns a ziplist of elements that are given with their heads.
 func ziplist(elements ...string) string {
-	body, last, before := "", 10, 0
+	body := ""
+	last := 10
+	before := 0
 	for _, e := range elements {
 		last = 10 + len(body)
 		one := string([]byte{byte(before)}) + e

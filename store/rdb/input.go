@@ -27,6 +27,7 @@ type input struct {
 
 	spare  []byte // for what does not lie in the stream as it is: digits, decompressed strings; free behind its length
 	blocks blocks
+	room   Room
 
 	reusable [][]store.Element // empty, and nobody's
 	gathered *gathering
@@ -85,7 +86,9 @@ func (in *input) fill(n uint64) error {
 			return in.short(io.EOF)
 		}
 		if in.end == len(in.buf) {
-			in.turn(int(n))
+			if err := in.turn(int(n)); err != nil {
+				return err
+			}
 		}
 		k, err := in.r.Read(in.buf[in.end:])
 		in.end += k
@@ -117,17 +120,25 @@ func (in *input) short(err error) error {
 }
 
 // turn begins a new block with what is unread.
-func (in *input) turn(n int) {
+func (in *input) turn(n int) error {
 	in.sumUp()
 	if in.tape != nil {
 		in.tape, in.taped = append(in.tape, in.buf[in.taped:in.pos]...), 0
 	}
 	rest := in.buf[in.pos:in.end]
 	block := min(max(firstBlockBytes, 2*len(in.buf)), blockBytes)
-	fresh := in.blocks.take(max(block, min(n, 2*len(rest))))
+	size := max(block, min(n, 2*len(rest)))
+	if err := in.room.claim(size); err != nil {
+		return err
+	}
+	fresh := in.blocks.take(size)
 	in.blocks.leave(in.buf, in.offset())
 	in.base += int64(in.pos)
-	in.buf, in.pos, in.end, in.summed = fresh, 0, copy(fresh, rest), 0
+	in.buf = fresh
+	in.pos = 0
+	in.end = copy(fresh, rest)
+	in.summed = 0
+	return nil
 }
 
 // sumUp brings the checksum up to what was taken.
@@ -251,6 +262,9 @@ func (in *input) lzf() ([]byte, error) {
 	}
 	if size > lzfRatioMax*length {
 		return nil, in.corrupt("%d compressed bytes cannot become %d", length, size)
+	}
+	if err := in.room.claim(int(size)); err != nil {
+		return nil, err
 	}
 	dst := in.carve(int(size))
 	if !decompress(dst, src) {

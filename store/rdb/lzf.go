@@ -176,9 +176,13 @@ func shortPieces(dst, src []byte, at, in int) (int, int) {
 			at, in = at+c+1, in+c+2
 			continue
 		}
-		n, back, size := c>>5+2, int(piece[1]), 2
+		n := c>>5 + 2
+		back := int(piece[1])
+		size := 2
 		if c >= 7<<5 {
-			n, back, size = n+back, int(piece[2]), 3
+			n += back
+			back = int(piece[2])
+			size = 3
 		}
 		from := at - (c&31<<8 | back) - 1
 		if c < lzfLiteralMax || n > lzfShort || from < 0 || from+n > at {

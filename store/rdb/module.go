@@ -83,7 +83,9 @@ func (r *Reader) moduleAux(it *Item) (done bool, err error) {
 		return false, notLoaded("data", id)
 	}
 	if err == nil && sections.understood() {
-		it.Kind, it.Name, it.Text = ItemAux, []byte(AuxIndexes), sections.commands
+		it.Kind = ItemAux
+		it.Name = []byte(AuxIndexes)
+		it.Text = sections.commands
 		return true, nil
 	}
 	if err == nil {

@@ -107,7 +107,7 @@ func TestOnlyNewerRedisMayLeaveAPayloadUnsummed(t *testing.T) {
 		p := append(binary.LittleEndian.AppendUint16([]byte("\x00\x01v"), version), make([]byte, 8)...)
 		_, sound := rdb.PayloadFooter(p)
 		var err error
-		for _, err = range rdb.PayloadPieces(p, nil, false) {
+		for _, err = range rdb.PayloadPieces(p, nil, false, nil) {
 			continue
 		}
 		if sound != want || (err == nil) != want {

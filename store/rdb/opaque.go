@@ -68,7 +68,9 @@ func (d *Draft) OpaqueLen() int { return d.opaque }
 func (d *Draft) Err() error { return d.err }
 
 func (d *Draft) opaqueValue(e store.Entry) {
-	v, w, start := e.Opaque(), store.ModuleWriter{To: (*partWriter)(d)}, len(d.buf)
+	v := e.Opaque()
+	w := store.ModuleWriter{To: (*partWriter)(d)}
+	start := len(d.buf)
 	at := store.Place{DB: d.db, Key: e.Key()}
 	if !d.selected {
 		at = e.Place()
@@ -87,6 +89,41 @@ func (d *Draft) opaqueValue(e store.Entry) {
 	}
 	d.len(store.ModuleEnd)
 	d.opaque += len(d.buf) - start
+}
+
+// OpaqueParts is a store.PartWriter for a library's value that fills several drafts, which are sealed one behind the
+// other. It needs no lock.
+type OpaqueParts struct {
+	*partWriter
+	bytes int
+	next  func(full *Draft) *Draft
+}
+
+// OpenOpaque notes the key of a library's value. When a draft has so many bytes, next exchanges it for an empty one.
+func (d *Draft) OpenOpaque(e store.Entry, aging Aging, bytes int, next func(full *Draft) *Draft) *OpaqueParts {
+	d.key(e, aging)
+	p := &OpaqueParts{partWriter: (*partWriter)(d), bytes: bytes, next: next}
+	p.Number(uint64(e.Opaque().Type.ID()))
+	return p
+}
+
+// Count notes the tag with which each part begins.
+func (p *OpaqueParts) Count(n int) {
+	if len(p.buf) >= p.bytes {
+		p.partWriter = (*partWriter)(p.next(p.draft()))
+	}
+	p.partWriter.Count(n)
+}
+
+// Close notes the end of the value, and returns the last draft.
+func (p *OpaqueParts) Close() *Draft {
+	p.partWriter.Count(store.ModuleEnd)
+	return p.draft()
+}
+
+func (p *OpaqueParts) draft() *Draft {
+	p.opaque = len(p.buf)
+	return (*Draft)(p.partWriter)
 }
 
 func writeCommands(w store.ModuleWriter, commands [][][]byte) {
@@ -136,7 +173,13 @@ func (in *input) appendPart(parts []byte, tag uint64) (_ []byte, err error) {
 	default:
 		err = in.corrupt("a part of kind %d in a module's value", tag)
 	}
-	return append(parts, b...), err
+	if size := len(parts) + len(b); err == nil && size > cap(parts) {
+		err = in.room.claim(size + size/4)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return append(parts, b...), nil
 }
 
 // Opaque returns the type and encoding version of a library's value, and whether it is one.
@@ -160,6 +203,7 @@ func notLoaded(what string, id store.ModuleID) *UnsupportedError {
 			refusal.Module = t.Module()
 		}
 	}
+	refusal.Type = id.Name()
 	refusal.Library = refusal.Module == ""
 	return refusal
 }
@@ -252,17 +296,6 @@ func PartsOf(compress bool, write func(store.ModuleWriter)) []byte {
 	write(store.ModuleWriter{To: (*partWriter)(&d)})
 	s.draft(&d, math.MaxInt)
 	return s.out
-}
-
-// NamesUnknown reports whether an item is the field AuxOpaqueTypes with a type that the reader does not take.
-func (r *Reader) NamesUnknown(it *Item) bool {
-	if it.Kind != ItemAux || string(it.Name) != AuxOpaqueTypes {
-		return false
-	}
-	return slices.ContainsFunc(strings.Fields(string(it.Text)), func(name string) bool {
-		id, ok := store.ParseModuleID(name, 0)
-		return ok && !r.in.takesOpaque(id)
-	})
 }
 
 func (in *input) takesOpaque(id store.ModuleID) bool { return in.opaque != nil && in.opaque(id) }

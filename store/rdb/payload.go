@@ -126,7 +126,7 @@ var ErrPayloadSum = errors.New("the checksum of a payload is wrong")
 // PayloadPieces reads a payload in small pieces. It yields an empty Value for each piece that was
 // added to the checksum, unless that is ignored, and then the elements of the value, each piece good until the
 // next. An error is the last it yields.
-func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[Value, error] {
+func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool, room Room) iter.Seq2[Value, error] {
 	return func(yield func(Value, error) bool) {
 		if !ignoreChecksum && !unsummed(p) {
 			sum, end := uint64(0), max(0, len(p)-tailBytes)
@@ -142,6 +142,7 @@ func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool) iter.Seq2[
 			}
 		}
 		r := Reader{in: payloadInput(p)}
+		r.in.room = room
 		r.o.Pieces = func(it Item) error {
 			if !yield(it.Value, nil) {
 				return errStopped
@@ -228,9 +229,11 @@ type PayloadReader struct {
 }
 
 // Read returns the value of a payload, good until the next call.
-func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
+func (r *PayloadReader) Read(p []byte, kinds *store.Kinds, room Room) (Value, error) {
 	if len(p) > blockBytes {
-		return ReadPayload(p, kinds)
+		in := payloadInput(p)
+		in.room = room
+		return in.payloadValue(kinds, nil)
 	}
 	if r.spare == nil {
 		r.spare = make([]byte, 0, blockBytes)
@@ -239,7 +242,10 @@ func (r *PayloadReader) Read(p []byte, kinds *store.Kinds) (Value, error) {
 	r.reusable[0] = r.reusable[0][:0]
 	gathered := r.in.gathering()
 	r.in = payloadInput(p)
-	r.in.spare, r.in.reusable, r.in.gathered = r.spare, r.reusable[:], gathered
+	r.in.room = room
+	r.in.spare = r.spare
+	r.in.reusable = r.reusable[:]
+	r.in.gathered = gathered
 	v, err := r.in.payloadValue(kinds, nil)
 	if v.elements != nil && cap(v.elements) <= keptElementsMax {
 		r.reusable[0] = v.elements

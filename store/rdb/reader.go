@@ -37,6 +37,8 @@ type ReadOptions struct {
 	Payloads bool
 	// Commands says that the caller takes an ItemCommand. Otherwise one is ErrCommands.
 	Commands bool
+	// Room, if any, bounds the memory of the reading.
+	Room Room
 }
 
 // ItemKind is what an Item is.
@@ -143,7 +145,7 @@ func NewReader(r io.Reader, o ReadOptions) *Reader {
 	if o.AnyOpaque {
 		o.Opaque = anyOpaque
 	}
-	return &Reader{in: input{r: r, checksum: !o.IgnoreChecksum, opaque: o.Opaque}, o: o}
+	return &Reader{in: input{r: r, checksum: !o.IgnoreChecksum, opaque: o.Opaque, room: o.Room}, o: o}
 }
 
 // Begin reads the header. Next does it if nobody else has.
@@ -228,7 +230,9 @@ func (r *Reader) piece(v *Value, end int64) error {
 	it := r.large
 	it.Value, it.End = *v, end
 	err := r.o.Pieces(it)
-	v.elements, v.offset, r.large.Begun = r.in.elements(len(v.elements)), r.in.offset(), true
+	v.elements = r.in.elements(len(v.elements))
+	v.offset = r.in.offset()
+	r.large.Begun = true
 	return err
 }
 
@@ -270,7 +274,9 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 		err = &UnsupportedError{Feature: r.lacking, Passed: true}
 	}
 	if refusal, ok := errors.AsType[*UnsupportedError](err); ok {
-		refusal.Key, refusal.DB, r.lacking = it.Key, r.db, ""
+		refusal.Key = it.Key
+		refusal.DB = r.db
+		r.lacking = ""
 	}
 	return err
 }

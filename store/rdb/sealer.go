@@ -191,7 +191,9 @@ func (z *encoder) appendPinned(dst []byte, p *store.Pinned, read func([]byte, *s
 		return dst, false
 	}
 	limit := min(size-compressGain, compressedMax)
-	packed, piece, ok := z.scratch[:0], z.piece[:0], true
+	packed := z.scratch[:0]
+	piece := z.piece[:0]
+	ok := true
 	for at := 0; at < size && ok; at += pieceBytes {
 		seen := min(len(piece), lzfDistanceMax)
 		z.lzf.base += uint32(len(piece) - seen)

@@ -56,20 +56,29 @@ type nameList struct {
 	seen  map[string]struct{}
 }
 
-// add reports whether the name is new, and then keeps it.
-func (l *nameList) add(name []byte) bool {
+// nameBytes is what the lists of a template take for a name, beside two copies of its text.
+const nameBytes = 256
+
+// add keeps a name that has come from an input.
+func (l *nameList) add(in *input, name []byte) error {
 	if _, repeated := l.seen[string(name)]; repeated {
-		return false
+		return in.corrupt("a hash template has a field twice")
+	}
+	if err := in.room.claim(2*len(name) + nameBytes); err != nil {
+		return err
+	}
+	if len(l.names) == cap(l.names) { // the lists grow in one piece
+		if err := in.room.claim(len(l.names) * nameBytes / 2); err != nil {
+			return err
+		}
 	}
 	if l.seen == nil {
 		l.seen = map[string]struct{}{}
 	}
 	l.seen[string(name)] = struct{}{}
 	l.names = append(l.names, name)
-	return true
+	return nil
 }
-
-const repeatedName = "a hash template has a field twice"
 
 // stringNames reads a count and so many names.
 func (in *input) stringNames() ([][]byte, error) {
@@ -77,8 +86,8 @@ func (in *input) stringNames() ([][]byte, error) {
 	n, err := in.count()
 	for ; n > 0 && err == nil; n-- {
 		var name []byte
-		if name, err = in.text(); err == nil && !list.add(name) {
-			err = in.corrupt(repeatedName)
+		if name, err = in.text(); err == nil {
+			err = list.add(in, name)
 		}
 	}
 	return list.names, err
@@ -91,14 +100,15 @@ func (in *input) packedNames() ([][]byte, error) {
 		return nil, err
 	}
 	var list nameList
-	distinct := true
-	switch why := packed.WalkListpack(b, func(e packed.Element) { distinct = distinct && list.add(textOf(e)) }); {
-	case why != "":
+	why := packed.WalkListpack(b, func(e packed.Element) {
+		if err == nil {
+			err = list.add(in, textOf(e))
+		}
+	})
+	if why != "" {
 		return nil, in.corrupt("%s", why)
-	case !distinct:
-		return nil, in.corrupt(repeatedName)
 	}
-	return list.names, nil
+	return list.names, err
 }
 
 func textOf(e packed.Element) []byte {

@@ -128,9 +128,11 @@ func (v *Value) AppendText(b []byte) []byte {
 	return append(b, v.text...)
 }
 
+// elementBytes is about what an element takes beside its text.
+const elementBytes = 64
+
 // Demand returns about how many bytes it takes to store the value.
 func (v *Value) Demand() int {
-	const elementBytes = 64
 	if _, ok := v.Opaque(); ok {
 		return 0 // the library's memory is not the store's
 	}
@@ -196,7 +198,11 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 		return in.opaqueValue(kinds, form.Module)
 	}
 	g := in.gathering()
-	g.value, g.to, g.held, g.flat, g.lastEnd = Value{kind: kind, offset: in.offset()}, to, 0, form.Flat, 0
+	g.value = Value{kind: kind, offset: in.offset()}
+	g.to = to
+	g.held = 0
+	g.flat = form.Flat
+	g.lastEnd = 0
 	err = form.Read((*partReader)(in), g.add)
 	v := g.value
 	g.value = Value{}
@@ -240,7 +246,17 @@ func (g *gathering) element(e *store.Element) error {
 	if v.elements == nil {
 		v.elements = g.in.elements(1)
 	}
-	v.elements = append(v.elements, *e)
+	if n := len(v.elements); n > pieceElements && n == cap(v.elements) { // nobody takes pieces
+		if err := g.in.room.claim(2 * n * elementBytes); err != nil {
+			return err
+		}
+	}
+	// A copy of the whole element would wait for the narrow stores that have just built it.
+	v.elements = append(v.elements, store.Element{})
+	last := &v.elements[len(v.elements)-1]
+	last.Tag, last.Total = e.Tag, e.Total
+	last.Key, last.Value = e.Key, e.Value
+	last.Num, last.Score = e.Num, e.Score
 	g.held += int64(len(e.Key) + len(e.Value))
 	if g.flat {
 		g.lastEnd = at

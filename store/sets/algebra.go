@@ -44,6 +44,10 @@ func (f *sieve) block(at ptable.Bucket, b block.Block, keep []bool) []bool {
 	return keep
 }
 
+func (f *sieve) keeps(m packed.Element) bool {
+	return !slices.ContainsFunc(f.sets, func(s Set) bool { return s.Contains(m) != f.in })
+}
+
 // numbers yields the numbers of an intset that are kept.
 func (f *sieve) numbers(ints packed.Intset, yield func(int64) bool) {
 	var room [siftUsual]int64
@@ -77,6 +81,10 @@ func (s Set) Sift(others []Set, in bool) iter.Seq[packed.Element] {
 			f.numbers(s.ints(), func(n int64) bool { return yield(packed.Element{Num: n, IsNum: true}) })
 			return
 		}
+		if s.dense() {
+			s.Each(func(m packed.Element) bool { return !f.keeps(m) || yield(m) })
+			return
+		}
 		keep := make([]bool, 0, siftUsual)
 		for at, b := range s.blocks {
 			keep = f.block(at, b, keep)
@@ -102,7 +110,7 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 		setInts(ed, numbers)
 		return
 	}
-	if s.v.Encoding == store.Listpack && copySifted(ed, s.block(), sieve{sets: others, in: in}) {
+	if s.v.Encoding == store.Listpack && !s.dense() && copySifted(ed, s.block(), sieve{sets: others, in: in}) {
 		return
 	}
 	ed.Batch(s.Len())
@@ -143,7 +151,9 @@ func adopt(ed *store.Edit, table Set) {
 func copySifted(ed *store.Edit, b block.Block, f sieve) bool {
 	v := ed.Value()
 	keep := f.block(ptable.Bucket{}, b, make([]bool, 0, siftUsual))
-	kept, i, begun := b.Halves(keep)[1], 0, v.Encoding == store.Listpack
+	kept := b.Halves(keep)[1]
+	i := 0
+	begun := v.Encoding == store.Listpack
 	for member := range b.Keys {
 		if keep[i] {
 			if _, isInt := integer.Parse(member); isInt && !begun || !fits(v, kept.Count-1, len(member), kept.Size) {
@@ -185,7 +195,7 @@ func AddAll(ed *store.Edit, all []Set) {
 func merge(ed *store.Edit, s Set) {
 	ed.Batch(s.Len())
 	to := Set{ed.Value()}
-	if s.Ints() || to.v.Encoding != store.Hashtable {
+	if s.Ints() || s.dense() || to.v.Encoding != store.Hashtable {
 		for m := range s.Each {
 			AddMember(ed, m)
 		}

@@ -158,6 +158,14 @@ func addPacked(ed *store.Edit, text []byte) bool {
 	if k.Find(tag, text) >= 0 {
 		return false
 	}
+	if k.Dense() && len(text) > block.KeyInlineMax {
+		spelled := k.Spelled(nil, &s.v.Hash)
+		s.v = ed.Resize(store.Listpack, len(spelled))
+		copy(s.v.Body, spelled)
+		k = s.block()
+	} else if _, isInt := integer.Parse(text); isInt && !k.Special() {
+		k.BeginDense()
+	}
 	var e block.Edit
 	k.Append(&e, tag, text, nil, block.NoDeadline)
 	v := ed.Resize(store.Listpack, e.Need())
@@ -243,7 +251,10 @@ func (s Set) asInts(numbers []int64) (_ []int64, ok bool) {
 		return nil, false
 	}
 	for m := range s.Each {
-		n, ok := integer.Parse(m.Text)
+		n, ok := m.Num, m.IsNum
+		if !ok {
+			n, ok = integer.Parse(m.Text)
+		}
 		if !ok {
 			return nil, false
 		}

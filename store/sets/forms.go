@@ -64,7 +64,11 @@ func writeMember(w store.PartWriter, e *store.Element) { w.Text(e.Key) }
 func writeListpack(w store.PartWriter, v store.Value) {
 	run := v.Scratch[:0]
 	for m := range (Set{v}).Each {
-		run = packed.Append(run, m.Text)
+		if m.IsNum {
+			run = packed.AppendInt(run, m.Num)
+		} else {
+			run = packed.Append(run, m.Text)
+		}
 	}
 	w.Listpack(run, Set{v}.Len())
 	v.Scratch = run
@@ -184,7 +188,7 @@ func addWhole(ed *store.Edit, whole store.Element) error {
 	case whole.Tag == wholeIntset && n <= intsLimit(v):
 		copy(ed.Resize(store.Intset, len(whole.Value)).Body, whole.Value)
 	case whole.Tag == wholeListpack && n <= v.Limits.Set.Entries:
-		v.Scratch = block.FromRun(v.Scratch, block.Keys, &v.Hash, packed.Run(whole.Value), n)
+		v.Scratch = block.MembersFromRun(v.Scratch, &v.Hash, packed.Run(whole.Value), n)
 		copy(ed.Resize(store.Listpack, len(v.Scratch)).Body, v.Scratch)
 	default:
 		return unpack(whole, func(member store.Element) error { return Kind{}.Add(ed, member) })

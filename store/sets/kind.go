@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 
+	"valkey/internal/integer"
 	"valkey/store"
 	"valkey/store/mem"
 	"valkey/store/packed"
@@ -142,6 +143,11 @@ func (Kind) Check(v store.Value) error {
 	switch s := (Set{v}); v.Encoding {
 	case store.Listpack:
 		k := s.block()
+		for m := range s.Each {
+			if _, isInt := integer.Parse(m.Text); isInt && !k.Special() {
+				return errors.New("sets: a plain block has an integer as text")
+			}
+		}
 		return k.Check(v.Hash.Sum64)
 	case store.Hashtable:
 		t := s.table()

@@ -15,7 +15,7 @@ func (s Set) Random(r *rand.Rand) packed.Element {
 		return packed.Element{Num: s.ints().At(r.IntN(s.Len())), IsNum: true}
 	case store.Listpack:
 		k := s.block()
-		return packed.Element{Text: k.Key(r.IntN(k.Len()))}
+		return k.Member(r.IntN(k.Len()))
 	}
 	t := s.table()
 	it := t.Random(r.Uint64())
@@ -33,7 +33,7 @@ func Pop(ed *store.Edit, r *rand.Rand, dst []byte) []byte {
 	case store.Listpack:
 		k := s.block()
 		at := r.IntN(k.Len())
-		dst = append(dst, k.Key(at)...)
+		dst = k.Member(at).Append(dst)
 		removeAt(ed, s, at)
 	default:
 		t := s.table()

@@ -2,7 +2,7 @@
 // as OBJECT ENCODING shows them:
 //
 //	intset      numbers in rising order, in the body of the entry
-//	listpack    a tagged block in the body, in order of insertion
+//	listpack    a tagged block in the body, in order of insertion; dense from its first integer on
 //	hashtable   a packed table, of which the body has the reference
 //
 // A Set is a view for reading; functions that take an Edit change one. What a member is lies in the memory of the set,
@@ -37,6 +37,16 @@ func Of(e store.Entry) Set {
 func (s Set) ints() packed.Intset { return packed.Intset(s.v.Body) }
 
 func (s Set) block() block.Block { return block.At(s.v.Arena, s.v.Body, block.Keys) }
+
+// dense reports whether the set is a block that stores integers in binary. Any other block of a small set has no
+// integer, or is special.
+func (s Set) dense() bool {
+	if s.v.Encoding != store.Listpack {
+		return false
+	}
+	k := s.block()
+	return k.Dense()
+}
 
 func (s Set) table() ptable.Table {
 	t := ptable.At(s.v.Arena, &s.v.Hash, mem.Ref(binary.LittleEndian.Uint64(s.v.Body)))
@@ -98,8 +108,11 @@ func (s Set) Contains(m packed.Element) bool {
 
 // Each yields all members.
 func (s Set) Each(yield func(packed.Element) bool) {
-	switch s.v.Encoding {
-	case store.Intset:
+	switch {
+	case s.dense():
+		k := s.block()
+		k.DenseMembers(yield)
+	case s.Ints():
 		ints := s.ints()
 		for i := range ints.Len() {
 			if !yield(packed.Element{Num: ints.At(i), IsNum: true}) {
@@ -117,7 +130,7 @@ func (s Set) Each(yield func(packed.Element) bool) {
 	}
 }
 
-// blocks yields the blocks of a set of texts.
+// blocks yields the blocks of a set of texts, which is not dense.
 func (s Set) blocks(yield func(ptable.Bucket, block.Block) bool) {
 	switch s.v.Encoding {
 	case store.Listpack:

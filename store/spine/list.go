@@ -127,7 +127,10 @@ func (l *List) PushAll(texts [][]byte, tail bool) {
 		if texts = texts[1:]; len(texts) == 0 || l.Plain(n) {
 			continue
 		}
-		size, count, bytes, fit := l.Size(n), l.Count(n), 0, 0
+		size := l.Size(n)
+		count := l.Count(n)
+		bytes := 0
+		fit := 0
 		for ; fit < len(texts) && l.Takes(size+bytes, count+fit, len(texts[fit])); fit++ {
 			bytes += packed.SizeOf(texts[fit])
 		}
@@ -161,7 +164,10 @@ func (l *List) Pop(last bool, emit func(packed.Element)) {
 	if last {
 		n = l.Last()
 	}
-	changing, run, from, size := l.changing(n), l.Run(n), 0, 0
+	changing := l.changing(n)
+	run := l.Run(n)
+	from := 0
+	size := 0
 	if l.Plain(n) {
 		emit(packed.Element{Text: run})
 	} else {
@@ -206,7 +212,9 @@ func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	for ok, more := true, true; ok && more && n > 0; node, ok = l.Prev(node) {
 		run := l.Run(node)
 		if l.Plain(node) {
-			n, more, within = n-1, emit(packed.Element{Text: run}), -1
+			n--
+			more = emit(packed.Element{Text: run})
+			within = -1
 			continue
 		}
 		if within >= 0 {
@@ -412,7 +420,9 @@ func (l *List) join(i int) bool {
 func (l *List) Set(i int, text []byte) {
 	n, within := l.Locate(i)
 	defer l.recompress(l.changing(n))
-	large, plain, count := l.large(len(text)), l.Plain(n), l.Count(n)
+	large := l.large(len(text))
+	plain := l.Plain(n)
+	count := l.Count(n)
 	switch {
 	case !plain && !large:
 		run := l.Run(n)

@@ -89,9 +89,13 @@ func sameFields(run []byte, h head, pairs [][]byte) bool {
 
 // addEntry adds an entry to the end of a node.
 func addEntry(sp *spine.Spine, n spine.Node, ms, seq int64, same bool, pairs [][]byte) {
-	flags, step, elements := int64(0), 1, entryFixed+1+len(pairs)
+	flags := int64(0)
+	step := 1
+	elements := entryFixed + 1 + len(pairs)
 	if same {
-		flags, step, elements = flagSame, 2, entryFixed+len(pairs)/2
+		flags = flagSame
+		step = 2
+		elements = entryFixed + len(pairs)/2
 	}
 	size := packed.SizeOfInt(flags) + packed.SizeOfInt(ms) + packed.SizeOfInt(seq) + packed.SizeOfInt(int64(elements))
 	if !same {

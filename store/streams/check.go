@@ -40,13 +40,17 @@ func (c *checker) skip(n int64) {
 // sound reports whether a run is a node.
 func sound(run []byte) bool {
 	c := checker{cursor: cursor{run: run}}
-	live, dead, fields := c.int(), c.int(), c.int()
+	live := c.int()
+	dead := c.int()
+	fields := c.int()
 	c.skip(fields)
 	if c.int() != 0 {
 		return false
 	}
 	for c.at < len(run) && !c.bad {
-		flags, own, elements := c.int(), fields, fields+entryFixed
+		flags := c.int()
+		own := fields
+		elements := fields + entryFixed
 		_, _ = c.int(), c.int() // the ID
 		if flags&flagSame == 0 {
 			own = c.int()

@@ -104,7 +104,9 @@ func (c *cuts) follow(q queue) *queueCuts {
 	qc := c.queues[q.Ref()]
 	if qc == nil {
 		qc = &queueCuts{q: q}
-		qc.Save, qc.Unnumbered, qc.q.Cuts = qc.saveRun, true, &qc.Cuts
+		qc.Save = qc.saveRun
+		qc.Unnumbered = true
+		qc.q.Cuts = &qc.Cuts
 		c.queues[q.Ref()] = qc
 	}
 	return qc

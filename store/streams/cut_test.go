@@ -20,7 +20,9 @@ func TestPendingInPieces(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = st.Close() })
-		r, key, db := rand.New(rand.NewPCG(seed, 0)), []byte("s"), st.DB(0)
+		r := rand.New(rand.NewPCG(seed, 0))
+		key := []byte("s")
+		db := st.DB(0)
 		ed := db.Make(key, st.Hash(key), Kind{}, store.NoExpire)
 		for i := range 2 {
 			g, _ := Open(&ed).CreateGroup(fmt.Append(nil, "group ", i), ID{}, 0)

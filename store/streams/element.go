@@ -252,7 +252,9 @@ func (s Stream) setState(e store.Element) error {
 	if !s.setLast(last) {
 		return errLast
 	}
-	r.added, r.first, r.deleted = added, first, deleted
+	r.added = added
+	r.first = first
+	r.deleted = deleted
 	if e.Num == numUnknown {
 		r.added = length
 		s.findFirst()

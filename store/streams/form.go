@@ -320,7 +320,9 @@ func (l *pendings) readConsumer(r store.PartReader, form byte, group []byte, add
 	seen := int64(binary.LittleEndian.Uint64(b))
 	active := int64(binary.LittleEndian.Uint64(b[times-8:])) // what an older file knows best is when it was seen
 	if form == form88 && string(name) == ReleasedName {
-		l.hasReleased, l.releasedSeen, l.releasedActive = true, seen, active
+		l.hasReleased = true
+		l.releasedSeen = seen
+		l.releasedActive = active
 		return l.claimReleased(r)
 	}
 	n, err := r.Count()

@@ -65,7 +65,9 @@ func (Kind) Copy(v store.Value) {
 	binary.LittleEndian.PutUint64(v.Body, uint64(s.ref))
 	r, sp := s.root(), from.spine()
 	*r = *from.root()
-	r.nodes, r.groups, r.dedup = sp.Copy(), directory[group]{}, 0
+	r.nodes = sp.Copy()
+	r.groups = directory[group]{}
+	r.dedup = 0
 	s.copyDedup(from)
 	for g := range from.EachGroup {
 		r.groups.add(s.a, g.Name(), g.copied())
@@ -75,8 +77,12 @@ func (Kind) Copy(v store.Value) {
 
 // copied returns the group's record, with a copy of all that it refers to.
 func (g Group) copied() group {
-	a, to, all := g.s.a, *g.rec(), g.queue()
-	to.pending, to.consumers, to.numbers = all.Copy(), directory[consumer]{}, to.numbers.copied(a, to.numbers.room)
+	a := g.s.a
+	to := *g.rec()
+	all := g.queue()
+	to.pending = all.Copy()
+	to.consumers = directory[consumer]{}
+	to.numbers = to.numbers.copied(a, to.numbers.room)
 	to.deliveries, to.indexed = directory[delivery]{}, false
 	for c := range g.EachConsumer {
 		fresh, own := *c.rec(), c.queue()

@@ -68,7 +68,9 @@ type head struct {
 
 func readHead(run []byte) (h head) {
 	c := cursor{run: run}
-	h.live, h.dead, h.fields = int(c.int()), int(c.int()), int(c.int())
+	h.live = int(c.int())
+	h.dead = int(c.int())
+	h.fields = int(c.int())
 	h.names = c.at
 	c.skip(h.fields + 1)
 	h.entries = c.at

@@ -106,7 +106,9 @@ func (q *queue) seek(id ID) (pl place, p Pending) {
 	if !ok {
 		return place{before: true}, p
 	}
-	base, run, at := nodeID(&q.Spine, n), q.Run(n), 0
+	base := nodeID(&q.Spine, n)
+	run := q.Run(n)
+	at := 0
 	if entryBelow(lastEntry(run), base, id) { // as for each new delivery
 		return place{node: n, at: len(run), end: len(run)}, p
 	}

@@ -27,7 +27,9 @@ func deliveryName(p Pending) (name [timeBytes + idBytes]byte) {
 // Stalest yields the pending entries from the one that was delivered longest ago. Nothing must change meanwhile. It
 // counts as a change of the stream itself.
 func (g Group) Stalest(yield func(Pending) bool) {
-	a, r, all := g.s.a, g.rec(), g.queue()
+	a := g.s.a
+	r := g.rec()
+	all := g.queue()
 	if !r.indexed {
 		used := a.Used()
 		r.indexed = true

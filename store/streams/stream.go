@@ -124,7 +124,9 @@ func (s Stream) SetID(last ID, added int64, deleted ID) {
 // removed and their entries added again: after XSETID, Valkey appends lower IDs to a node of tombstones. It returns
 // false if an entry was out of order and had to be dropped, which takes a forged payload.
 func (s Stream) setLast(last ID) (ok bool) {
-	r, sp, used := s.root(), s.spine(), s.a.Used()
+	r := s.root()
+	sp := s.spine()
+	used := s.a.Used()
 	var taken []spine.Piece
 	for sp.Nodes() > 0 && nodeID(&sp, sp.Last()).Compare(last) > 0 {
 		n := sp.Last()

@@ -21,7 +21,9 @@ type Trim struct {
 // Trim removes the oldest entries and returns how many.
 func (s Stream) Trim(t Trim) (gone int64) {
 	defer s.measure(s.a.Used())
-	rt, sp, read := s.root(), s.spine(), MaxID
+	rt := s.root()
+	sp := s.spine()
+	read := MaxID
 	if t.Acked {
 		read = s.readByAll()
 	}

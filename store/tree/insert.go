@@ -147,7 +147,10 @@ func (t *Tree) splitLeaf(p *path, e mem.Ref, key uint64) {
 	right := t.newLeaf(max(leafMax-mid, 1) + 1)
 	t.copyEntries(right, 0, left, mid, leafMax-mid)
 	h, rh := t.leaf(left), t.leaf(right)
-	rh.count, rh.shift, rh.prefix, rh.marks = uint8(leafMax-mid), h.shift, h.prefix, h.marks
+	rh.count = uint8(leafMax - mid)
+	rh.shift = h.shift
+	rh.prefix = h.prefix
+	rh.marks = h.marks
 	h.count = uint8(mid)
 	if mid < leafMax {
 		left = t.resize(left, mid+1)
@@ -227,7 +230,10 @@ func (n *inner) insert(at int, kid mem.Ref, count int, first mem.Ref, key uint64
 	copy(n.counts[at+1:c+1], n.counts[at:c])
 	copy(n.kids[at+1:c+1], n.kids[at:c])
 	copy(n.firsts[at+1:c+1], n.firsts[at:c])
-	n.keys[at], n.counts[at], n.kids[at], n.firsts[at] = key, uint32(count), pack(kid), pack(first)
+	n.keys[at] = key
+	n.counts[at] = uint32(count)
+	n.kids[at] = pack(kid)
+	n.firsts[at] = pack(first)
 	n.count++
 }
 

@@ -64,7 +64,9 @@ func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
 	}
 	bound := tree.EntryBound(score, member, false)
 	to := s.offsetOf(&bound)
-	old, from, count := len(s.run()), p.at, s.Len()
+	old := len(s.run())
+	from := p.at
+	count := s.Len()
 	gone := 0 // what the old self takes
 	if p.Found {
 		gone = packed.Size(s.run()[from:])

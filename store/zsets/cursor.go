@@ -74,7 +74,9 @@ func (x *Index) Seek(c *Cursor, rank int) {
 		c.Seek(x.set, rank, false)
 		return
 	}
-	c.arena, c.down, c.run = nil, false, x.set.run()[x.offsets[rank]:]
+	c.arena = nil
+	c.down = false
+	c.run = x.set.run()[x.offsets[rank]:]
 }
 
 // Next goes to the next member and reports whether there is one.
@@ -92,7 +94,9 @@ func (c *Cursor) Next() bool {
 	if c.down {
 		scoreAt := packed.Retreat(c.run, 1)
 		at := packed.Retreat(c.run[:scoreAt], 1)
-		c.member, c.score, c.run = c.run[at:], c.run[scoreAt:], c.run[:at]
+		c.member = c.run[at:]
+		c.score = c.run[scoreAt:]
+		c.run = c.run[:at]
 		return true
 	}
 	c.member, c.score = c.run, c.run[packed.Size(c.run):]

@@ -162,7 +162,9 @@ func inOrder(run []byte) bool {
 				return false
 			}
 		}
-		last, lastScore, run = run, score, rest[packed.Size(rest):]
+		last = run
+		lastScore = score
+		run = rest[packed.Size(rest):]
 	}
 	return true
 }

@@ -58,7 +58,9 @@ func (s Set) Ranks(r *Range, p Page) (from, to int) {
 		return p.of(from, max(from, t.Rank(r.Max)))
 	}
 	// A small set is walked from the end at which the page is counted, and no farther than the page reaches.
-	near, far, n := &r.Min, &r.Max, s.Len()
+	near := &r.Min
+	far := &r.Max
+	n := s.Len()
 	if p.Down {
 		near, far = far, near
 	}

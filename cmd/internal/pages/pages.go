@@ -115,11 +115,16 @@ func frontOptions() manual.Section {
 		option("--name", "<name>", "The name under which they monitor the primary."),
 		option("--port", "<port>", "The port for clients."),
 		option("--bind", "<list>", "The IP addresses to listen on, with commas between (127.0.0.1)."),
-		option("--wait-milliseconds", "<ms>", "How long a new client waits for a primary before it gets an error (5000)."),
+		option("--wait-milliseconds", "<ms>", "How long a client waits for a primary before it gets an error (5000)."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
 		option("--io-threads", "<n>", "Number of threads that forward (1)."),
+		option("--keep-sessions", "", "Carry the clients' sessions to the next primary, instead of closing them."),
+		option("--http-port", "<port>", "Serve /health, /ready and /metrics on this port."),
+		option("--http-bind", "<list>", "Its IP addresses (127.0.0.1). Beyond loopback, /metrics needs the bearer token "+
+			"that is in "+FrontToken+"."),
 		option("--sentinel-user", "<user>", "The ACL user for the sentinels."),
-		option("--tls", "", "Use TLS towards the sentinels. The clients' own TLS passes through with or without it."),
+		option("--tls", "", "Use TLS towards the sentinels. The clients' own TLS passes through with or without it, "+
+			"except with --keep-sessions: then clients and servers use TLS too, with the same files."),
 		option("--cacert", "<file>", "The authority that signed the sentinels' certificates; by default the system's."),
 		option("--cert", "<file>", "The certificate to show to the sentinels."),
 		option("--key", "<file>", "Its private key."),
@@ -172,3 +177,6 @@ func CheckRDB() manual.Page {
 func All() []manual.Page {
 	return []manual.Page{Server(), ServerModules(), Sentinel(), CheckAOF(), CheckRDB()}
 }
+
+// FrontToken is the variable with the front port's token for HTTP.
+const FrontToken = "VALKEY_FRONT_HTTP_TOKEN"

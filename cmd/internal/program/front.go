@@ -1,7 +1,9 @@
 package program
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -18,6 +20,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/certs"
 	"valkey/frontend/shell"
+	"valkey/frontend/web"
 	"valkey/internal/hosts"
 	"valkey/internal/vfs"
 	"valkey/sentinel/front"
@@ -44,7 +47,9 @@ type frontArgs struct {
 	sentinels, name, bind, user string
 	port, waitMs                int
 	maxClients, threads         int
-	tls                         bool
+	tls, keepSessions           bool
+	httpPort                    int
+	httpBind                    string
 	certs                       certs.Settings
 }
 
@@ -59,6 +64,9 @@ func (a *frontArgs) flags() *flag.FlagSet {
 	f.IntVar(&a.maxClients, "maxclients", 10000, "")
 	f.IntVar(&a.threads, "io-threads", 1, "")
 	f.StringVar(&a.user, "sentinel-user", "", "")
+	f.BoolVar(&a.keepSessions, "keep-sessions", false, "")
+	f.IntVar(&a.httpPort, "http-port", 0, "")
+	f.StringVar(&a.httpBind, "http-bind", "127.0.0.1", "")
 	f.BoolVar(&a.tls, "tls", false, "")
 	f.StringVar(&a.certs.CAFile, "cacert", "", "")
 	f.StringVar(&a.certs.Cert, "cert", "", "")
@@ -81,13 +89,20 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 		return o, errors.New("--sentinel-user needs a password in " + pages.FrontPassword)
 	case !a.tls && a.certs != certs.Settings{}:
 		return o, errors.New("--cacert, --cert and --key need --tls")
+	case a.tls && a.keepSessions && (a.certs.Cert == "" || a.certs.Key == ""):
+		return o, errors.New("--keep-sessions ends the clients' TLS here, so --tls needs --cert and --key")
 	}
 	if err := errors.Join(inRange("port", a.port, 65535), inRange("io-threads", a.threads, frontThreadsMax),
 		inRange("wait-milliseconds", a.waitMs, int(frontWaitMax.Milliseconds())),
-		inRange("maxclients", a.maxClients, frontClientsMax)); err != nil {
+		inRange("maxclients", a.maxClients, frontClientsMax),
+		inRange("http-port", cmp.Or(a.httpPort, 1), 65535)); err != nil {
 		return o, err
 	}
-	o.Name, o.User, o.MaxClients, o.Threads = a.name, a.user, a.maxClients, a.threads
+	o.Name = a.name
+	o.User = a.user
+	o.MaxClients = a.maxClients
+	o.Threads = a.threads
+	o.KeepSessions = a.keepSessions
 	o.Wait = time.Duration(a.waitMs) * time.Millisecond
 	if o.Sentinels, err = parseSentinels(a.sentinels); err != nil || !a.tls {
 		return o, err
@@ -97,7 +112,25 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 		return o, err
 	}
 	o.TLS = renewing.Current
-	return o, nil
+	if a.keepSessions {
+		o.SessionTLS, err = sessionTLS(a.certs)
+	}
+	return o, err
+}
+
+func sessionTLS(s certs.Settings) (*front.SessionTLS, error) {
+	dialing, err := certs.NewRenewing(vfs.OS{}, s)
+	if err != nil {
+		return nil, err
+	}
+	if s.CAFile != "" {
+		s.Auth = tls.VerifyClientCertIfGiven
+	}
+	serving, err := certs.NewRenewingServer(vfs.OS{}, s)
+	if err != nil {
+		return nil, err
+	}
+	return &front.SessionTLS{ToClients: serving.Current, ToServers: dialing.Current}, nil
 }
 
 func inRange(option string, value, most int) error {
@@ -154,7 +187,14 @@ func runFront(ctx context.Context, args []string, out io.Writer) error {
 		listeners = append(listeners, l)
 		o.Log.Info().Stringer("address", l.Addr()).Str("name", o.Name).Msg("The front port is ready to accept connections")
 	}
-	shell.FitProcs(o.Threads)
+	if a.httpPort != 0 {
+		config.HttpPort, config.HttpBind = int64(a.httpPort), strings.Split(a.httpBind, ",")
+		config.HttpToken = os.Getenv(pages.FrontToken)
+		if o.HTTP, err = web.Listen(web.Options{Config: config, Log: log}); err != nil {
+			return fmt.Errorf("front: %w", err)
+		}
+	}
+	shell.FitProcs(o.Threads, nil)
 	shell.TellReady(o.Log, config)
 	return front.Serve(ctx, o, listeners...)
 }

@@ -80,7 +80,8 @@ func TestSetupAndUndo(t *testing.T) {
 		}
 	}
 	c, err := configs.Load(configs.Source{FS: fsys, Dir: "/", Args: []string{"-"}, Stdin: strings.NewReader(string(text))})
-	if err != nil || c.Port != 7000 || c.Logfile != "/var/log/valkey/7000.log" {
+	if err != nil || c.Port != 7000 || c.Logfile != "/var/log/valkey/7000.log" ||
+		c.ShutdownOnSigterm != configs.ShutdownFailover {
 		t.Errorf("%v from\n%s", err, text)
 	}
 

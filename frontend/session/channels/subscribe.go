@@ -23,7 +23,9 @@ func subscription(k session.Kind, prefix, noun string, arg command.Arg) []sessio
 	end := session.Command{Spec: s, Run: func(c *session.Call) error { return unsubscribe(c, k) }}
 
 	s.Name, s.Summary = prefix+"subscribe", "Subscribes to "+noun+"."
-	s.Arity, s.Args, s.Channels = -2, []command.Arg{arg.Many()}, command.SubscribesTo
+	s.Arity = -2
+	s.Args = []command.Arg{arg.Many()}
+	s.Channels = command.SubscribesTo
 	if k == session.Pattern {
 		s.Channels = command.SubscribesPattern
 	}

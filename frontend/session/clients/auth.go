@@ -49,6 +49,14 @@ func logInOK(c *session.Call, user, password []byte) error {
 
 // logIn makes the connection a user's, or blocks it while a library decides.
 func logIn(c *session.Call, user, password []byte) error {
+	err := checkLogin(c, user, password)
+	if k := c.Client.Kept; k != nil && err == nil && c.Client.Block == nil {
+		k.Login = &session.Login{User: string(user), Password: string(password)}
+	}
+	return err
+}
+
+func checkLogin(c *session.Call, user, password []byte) error {
 	libraries := c.Front.Logins
 	if libraries == nil {
 		return checkPassword(c, user, password)

@@ -69,6 +69,7 @@ func kill(c *session.Call) error {
 		switch {
 		case cl == c.Client:
 			cl.CloseAfter = true // it is to read the reply yet
+		case endsFailover(c) && cl.Kept != nil: // Its front port follows the primary.
 		case endsFailover(c) && c.Front.MidPipeline(cl):
 			c.Front.Dismiss(cl)
 		default:
@@ -87,7 +88,7 @@ func kill(c *session.Call) error {
 }
 
 // endsFailover reports whether a call is the one with which sentinels send clients to look for the primary again:
-// CLIENT KILL TYPE normal, in a transaction.
+// CLIENT KILL TYPE normal or pubsub, in a transaction.
 func endsFailover(c *session.Call) bool {
-	return c.Client.Multi != nil && len(c.Argv) == 4 && c.Is(2, "type") && c.Is(3, "normal")
+	return c.Client.Multi != nil && len(c.Argv) == 4 && c.Is(2, "type") && (c.Is(3, "normal") || c.Is(3, "pubsub"))
 }

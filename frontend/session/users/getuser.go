@@ -244,7 +244,7 @@ func dryRun(c *session.Call) error {
 	if !ok {
 		return errNoSuchCommand(argv[0])
 	}
-	if !cmd.ArityOK(len(argv)) {
+	if !cmd.Takes(argv) {
 		return session.ErrArity(cmd)
 	}
 	db := c.Client.DB

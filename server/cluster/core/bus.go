@@ -148,7 +148,9 @@ func (b *bus) connected(e Connected) {
 	if l == nil {
 		return
 	}
-	l.up, l.remoteIP, l.member.refusals = true, e.RemoteIP, 0
+	l.up = true
+	l.remoteIP = e.RemoteIP
+	l.member.refusals = 0
 	if l.member.is(wire.Meeting) {
 		b.greet(l, wire.Meet)
 	} else {
@@ -372,7 +374,9 @@ func (b *bus) publish(p Published) {
 	encode := func(packet *[]byte, isLight bool) []byte {
 		if *packet == nil {
 			m := b.message(kind)
-			m.Light, m.Channel, m.Payload = isLight, p.Channel, p.Payload
+			m.Light = isLight
+			m.Channel = p.Channel
+			m.Payload = p.Payload
 			*packet = wire.Encode(m)
 		}
 		return *packet
@@ -400,7 +404,10 @@ func (b *bus) sendForModule(e ModuleSent) {
 		}
 		if *packet == nil {
 			m := b.message(wire.Module)
-			m.Light, m.ModuleID, m.ModuleType, m.Payload = isLight, e.Module, e.Type, e.Payload
+			m.Light = isLight
+			m.ModuleID = e.Module
+			m.ModuleType = e.Type
+			m.Payload = e.Payload
 			*packet = wire.Encode(m)
 		}
 		b.queue(peer.out, wire.Module, *packet)

@@ -105,7 +105,9 @@ func (d *detector) declare(m *member) {
 
 func (d *detector) markFailed(m *member) {
 	m.flags = m.flags&^wire.Suspected | wire.Failed
-	m.failedMs, m.reports, d.n.changed = d.n.now.Ms, nil, true
+	m.failedMs = d.n.now.Ms
+	m.reports = nil
+	d.n.changed = true
 }
 
 // told believes another node's verdict.
@@ -169,7 +171,9 @@ func (d *detector) judge() {
 	rejoining := n.myself.is(wire.Primary) && n.now.Ms-d.minorityMs < rejoinMs
 	switch {
 	case trouble == "" && !d.ok && !rejoining && !d.warmingUp() && !n.restart.waiting():
-		d.ok, d.trouble, n.view = true, "", nil
+		d.ok = true
+		d.trouble = ""
+		n.view = nil
 		// Matched by Testcontainers setups and the test harness of redis-rs: "Cluster state changed: ok".
 		n.note(Notice, "Cluster state changed: ok")
 	case trouble != "" && d.ok:

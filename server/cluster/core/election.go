@@ -38,7 +38,7 @@ func (e *election) reset() { *e = election{n: e.n} }
 func (e *election) step() {
 	n, primary := e.n, e.n.myself.primary
 	manual := n.handover.ready
-	if n.now.Busy { // the server could not be promoted
+	if !n.role.mayLead() {
 		return
 	}
 	early := !manual && n.crashWatch.mayStand()
@@ -195,7 +195,9 @@ func (e *election) ask(manual bool) {
 		n.note(Notice, "Myself become the best ranked replica, initiate the election immediately.")
 	}
 	n.currentEpoch++
-	e.epoch, e.startMs, e.quorum = n.currentEpoch, n.now.Ms, n.quorum()
+	e.epoch = n.currentEpoch
+	e.startMs = n.now.Ms
+	e.quorum = n.quorum()
 	n.promise()
 	n.note(Notice, "Asking for votes in epoch %d, to replace the claim of epoch %d", e.epoch, n.myself.primary.epoch)
 	m := n.bus.message(wire.AuthRequest)
@@ -278,7 +280,9 @@ func (e *election) vote(l *link, candidate *member, m *wire.Message) {
 
 // objection says why a request gets no vote; the reason is 0 if it gets one.
 func (e *election) objection(candidate *member, m *wire.Message) (reason wire.Reason, why string) {
-	n, forceAck, early := e.n, m.Hints&wire.ForceAck != 0, m.Marks.Has(wire.Early)
+	n := e.n
+	forceAck := m.Hints&wire.ForceAck != 0
+	early := m.Marks.Has(wire.Early)
 	switch {
 	case n.detector.warmingUp():
 		return wire.NotSafe, "this node has only just started"

@@ -8,6 +8,7 @@ import (
 
 const (
 	errSlotsOnReplica     = resp.Error("ERR Slots can only be assigned to a master.")
+	errTakeoverLoading    = resp.Error("LOADING This replica cannot take over until it has loaded its data")
 	errFlushSlotsWithKeys = resp.Error("ERR DB must be empty to perform CLUSTER FLUSHSLOTS.")
 	errTargetIsReplica    = resp.Error("ERR Target node is not a master")
 	errTargetIsMyself     = resp.Error("ERR Target node is myself")

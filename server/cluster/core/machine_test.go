@@ -44,6 +44,7 @@ type machine struct {
 	dropped int  // slots whose keys it has deleted
 	loading bool // at its start
 	busy    bool // with a script
+	copying bool
 	replication
 
 	sentPackets, sentBytes int64
@@ -92,7 +93,11 @@ func (m *machine) start() {
 		file = m.stored()
 	}
 	m.life++
-	m.ends, m.holds, m.busy, m.loaded, m.written = map[core.LinkID]*end{}, false, false, m.data, false
+	m.ends = map[core.LinkID]*end{}
+	m.holds = false
+	m.busy = false
+	m.loaded = m.data
+	m.written = false
 	source, guarded := m.primary, m.guarded
 	m.follow(nil, false)
 	m.node = core.New(w.ms+m.skewMs, m.settings(), file, w.rand.Uint64())
@@ -168,7 +173,9 @@ func (m *machine) crash() {
 	m.record("ENDS")
 	m.endStreams()
 	m.closeAll()
-	m.node, m.stopped, m.backlog = nil, false, nil
+	m.node = nil
+	m.stopped = false
+	m.backlog = nil
 	m.life++
 }
 
@@ -197,6 +204,7 @@ func (m *machine) now() core.Now {
 	return core.Now{
 		Ms: m.w.ms + m.skewMs, Offset: m.offset, Following: m.following(), PrimaryHeardMs: m.heardMs,
 		CopyRefusedMs: m.lastRefusalMs(), Loading: m.loading, Written: m.written, Busy: m.busy, Acks: m.acks(),
+		Copying: m.copying,
 	}
 }
 

@@ -92,7 +92,10 @@ func (m *member) wireAddress() wire.Address {
 
 func (m *member) setAddress(at wire.Address) {
 	port, other := m.clientPorts()
-	m.IP, *port, *other, m.BusPort = at.IP, at.Port, at.OtherPort, at.BusPort
+	m.IP = at.IP
+	*port = at.Port
+	*other = at.OtherPort
+	m.BusPort = at.BusPort
 }
 
 // meet begins a handshake, unless one with that address is under way.
@@ -222,7 +225,10 @@ func (s *membership) move(m *member, at wire.Address) {
 	}
 	m.setAddress(at)
 	m.flags &^= wire.NoAddress
-	m.dialedMs, m.refusals, m.displaced, s.n.changed = 0, 0, false, true
+	m.dialedMs = 0
+	m.refusals = 0
+	m.displaced = false
+	s.n.changed = true
 	s.n.bus.close(m.out)
 	s.n.note(Notice, "Node %s has moved to %s", m, m.address())
 }
@@ -260,10 +266,15 @@ func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
 
 func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
 	n, e := s.n, sender.Endpoint
-	e.Hostname, e.ClientIPv4, e.ClientIPv6, e.Zone = x.Hostname, x.ClientIPv4, x.ClientIPv6, x.Zone
+	e.Hostname = x.Hostname
+	e.ClientIPv4 = x.ClientIPv4
+	e.ClientIPv6 = x.ClientIPv6
+	e.Zone = x.Zone
 	e.ClientTCPPort, e.ClientTLSPort = x.ClientPort, x.ClientTLSPort
 	if e = cleanEndpoint(e); e != sender.Endpoint || clean(x.Name) != sender.name {
-		sender.Endpoint, sender.name, n.changed = e, clean(x.Name), true
+		sender.Endpoint = e
+		sender.name = clean(x.Name)
+		n.changed = true
 	}
 	sender.priority = x.Priority
 	if x.ShardID != "" && sender.primary == nil {

@@ -49,10 +49,16 @@ const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsR
 // first Step tells the shell the node's role and topology.
 func New(nowMs int64, settings Settings, file *nodesfile.File, seed uint64) *Node {
 	n := &Node{settings: settings, now: Now{Ms: nowMs}, random: seed}
-	n.index, n.migrating, n.importing = map[string]*member{}, map[int]*member{}, map[int]*member{}
+	n.index = map[string]*member{}
+	n.migrating = map[int]*member{}
+	n.importing = map[int]*member{}
 	n.bus = bus{n: n, links: map[LinkID]*link{}}
 	n.membership = membership{n: n, bans: map[string]int64{}}
-	n.admission.n, n.claims.n, n.election.n, n.handover.n, n.role.n = n, n, n, n, n
+	n.admission.n = n
+	n.claims.n = n
+	n.election.n = n
+	n.handover.n = n
+	n.role.n = n
 	n.crashWatch.n, n.restart.n = n, n
 	n.detector = detector{n: n, startedMs: nowMs}
 	if file == nil {
@@ -205,13 +211,18 @@ func (n *Node) newMember(id string, flags wire.Flags) *member {
 
 func (n *Node) configure(s Settings) {
 	me := n.myself
-	endpoint, name, flags := cleanEndpoint(s.Endpoint), clean(s.Name), me.flags
+	endpoint := cleanEndpoint(s.Endpoint)
+	name := clean(s.Name)
+	flags := me.flags
 	if endpoint.IP == "" && n.settings.Endpoint.IP == "" {
 		endpoint.IP = me.IP
 	}
 	flags.Set(wire.NoFailover, s.NoFailover)
 	if endpoint != me.Endpoint || name != me.name || flags != me.flags || s.Priority != me.priority {
-		me.Endpoint, me.name, me.flags, me.priority = endpoint, name, flags, s.Priority
+		me.Endpoint = endpoint
+		me.name = name
+		me.flags = flags
+		me.priority = s.Priority
 		n.changed, n.bus.announcing = true, true
 	}
 	n.settings = s

@@ -77,7 +77,9 @@ func (p operator) assignAll(slots *topology.Slots, owner *member) {
 }
 
 func (p operator) checkSlot(o topology.Order) error {
-	n, s, other := p.n, o.Slot, p.n.known(o.ID)
+	n := p.n
+	s := o.Slot
+	other := p.n.known(o.ID)
 	switch {
 	case o.Verb == topology.SlotStable:
 	case o.Verb == topology.SlotMigrating && n.owners[s] != n.myself.head() && !o.FromPrimary:
@@ -102,7 +104,9 @@ func (p operator) setSlot(o topology.Order) error {
 	if err := p.checkSlot(o); err != nil || o.DryRun {
 		return err
 	}
-	n, s, other := p.n, o.Slot, p.n.known(o.ID)
+	n := p.n
+	s := o.Slot
+	other := p.n.known(o.ID)
 	switch o.Verb {
 	case topology.SlotStable:
 		delete(n.migrating, s)
@@ -155,7 +159,9 @@ func (p operator) giveSlot(s int, owner *member, hasKeys bool) {
 }
 
 func (p operator) replicate(o topology.Order) error {
-	n, me, primary := p.n, p.n.myself, p.n.known(o.ID)
+	n := p.n
+	me := p.n.myself
+	primary := p.n.known(o.ID)
 	switch {
 	case primary == nil:
 		return errUnknownNode(o.ID)
@@ -178,6 +184,8 @@ func (p operator) failover(o topology.Order) error {
 		return errFailoverOfPrimary
 	case primary == nil:
 		return errPrimaryUnknown
+	case o.Verb == topology.Takeover && !n.role.mayLead():
+		return errTakeoverLoading
 	case o.Verb == topology.Takeover:
 		n.note(Notice, "CLUSTER FAILOVER TAKEOVER: this replica becomes the primary without a vote")
 		n.claims.bumpEpoch()
@@ -230,7 +238,9 @@ func (p operator) reset(o topology.Order) error {
 	}
 	clear(n.membership.bans)
 	if o.Verb == topology.HardReset {
-		n.currentEpoch, n.lastVoteEpoch, me.epoch = 0, 0, 0
+		n.currentEpoch = 0
+		n.lastVoteEpoch = 0
+		me.epoch = 0
 		n.rename(me, n.newID())
 		n.note(Notice, "CLUSTER RESET HARD: this node's new ID is %s", me.id)
 	}

@@ -14,7 +14,9 @@ func (n *Node) save() {
 	due := n.bus.awaited > n.saving || sinceMs >= saveRestMs || sinceMs < 0
 	if n.unsaved = n.unsaved || n.changed; n.unsaved && due && n.bus.saved >= n.saving {
 		save := n.Snapshot()
-		n.saving, n.savingMs, n.unsaved = save.Serial, n.now.Ms, false
+		n.saving = save.Serial
+		n.savingMs = n.now.Ms
+		n.unsaved = false
 		n.act(save)
 	}
 }
@@ -82,7 +84,9 @@ func (n *Node) restore(f *nodesfile.File) {
 		}
 		if m.is(wire.Myself) {
 			find := func(id string) *member { return n.index[id] }
-			n.myself, n.migrating, n.importing = m, convertMarks(line.Migrating, find), convertMarks(line.Importing, find)
+			n.myself = m
+			n.migrating = convertMarks(line.Migrating, find)
+			n.importing = convertMarks(line.Importing, find)
 		}
 	}
 }

@@ -162,7 +162,11 @@ func (m *machine) connect() {
 		return
 	}
 	m.stream = &stream{life: p.life, arrived: p.data, acked: p.offset}
-	m.data, m.heardMs, m.guarded, m.refusedMs, m.retryMs = p.data, w.ms+m.skewMs, true, 0, 0
+	m.data = p.data
+	m.heardMs = w.ms + m.skewMs
+	m.guarded = true
+	m.refusedMs = 0
+	m.retryMs = 0
 }
 
 func (m *machine) refuses() bool { return m.refusedMs != 0 && m.w.ms-m.refusedMs < keepMs }
@@ -206,7 +210,10 @@ func (m *machine) endStreams() {
 // follow gives the server another primary, or none.
 func (m *machine) follow(primary *machine, guarded bool) {
 	m.disconnect()
-	m.primary, m.guarded, m.refusedMs, m.retryMs = primary, guarded, 0, 0
+	m.primary = primary
+	m.guarded = guarded
+	m.refusedMs = 0
+	m.retryMs = 0
 }
 
 // empty has a replica lose its data, and get no new copy.

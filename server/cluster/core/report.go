@@ -30,7 +30,9 @@ func (n *Node) buildView() *topology.View {
 	}
 	v.IndexSlots(n.view)
 	find := func(m *member) *topology.Node { return m.shown }
-	v.Myself, v.Migrating, v.Importing = n.myself.shown, convertMarks(n.migrating, find), convertMarks(n.importing, find)
+	v.Myself = n.myself.shown
+	v.Migrating = convertMarks(n.migrating, find)
+	v.Importing = convertMarks(n.importing, find)
 	return v
 }
 

@@ -203,7 +203,9 @@ func TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing(t *testing.T) {
 // TestATakeoverEndsWithThePrimarysFirstWrite has a jump of the primary's clock end its pause during the election.
 func TestATakeoverEndsWithThePrimarysFirstWrite(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
-	primary, replica, voters := w.machines[0], w.machines[3], w.machines[1:3]
+	primary := w.machines[0]
+	replica := w.machines[3]
+	voters := w.machines[1:3]
 	each(voters, (*machine).stop)
 	primary.exit()
 	primary.data = data{}
@@ -351,4 +353,20 @@ func TestAScriptEndsBeforeTheServerChangesItsRole(t *testing.T) {
 	replica.order(topology.Order{Verb: topology.ForceFailover})
 	w.awaitOwner(500, replica) // the machine fails a Follow that comes too early
 	w.await("the old primary follows", timeoutMs, primary.following)
+}
+
+func TestAReplicaFinishesItsLoadBeforeItLeads(t *testing.T) {
+	w := newCluster(t, 3)
+	primary, replica := w.machines[0], w.machines[3]
+	replica.copying = true
+	primary.crash()
+	w.run(2 * timeoutMs)
+	refused := replica.try(topology.Order{Verb: topology.Takeover})
+	replica.order(topology.Order{Verb: topology.ForceFailover})
+	w.run(timeoutMs)
+	if refused == nil || !replica.view.Myself.Replica {
+		w.fail("it leads with a part of a copy")
+	}
+	replica.copying = false
+	w.awaitOwner(timeoutMs, replica)
 }

@@ -1,6 +1,9 @@
 package core
 
-import "valkey/server/cluster/wire"
+import (
+	"valkey/internal/invariant"
+	"valkey/server/cluster/wire"
+)
 
 // role changes whom this node replicates, and keeps the server's replication in step with the roster.
 type role struct {
@@ -93,9 +96,14 @@ func (r *role) leaveChain() {
 	}
 }
 
+// mayLead reports whether the data is whole. Every promotion passes here: a load that it cut short would leave the
+// shard with a part of its keys, or none.
+func (r *role) mayLead() bool { return !r.n.now.Busy && !r.n.now.Copying }
+
 // takeOver makes this replica the primary of its shard, in an epoch that it has got.
 func (r *role) takeOver() {
 	n, old := r.n, r.n.myself.primary
+	invariant.Check(r.mayLead(), "cluster: a replica takes over in the middle of a load or a script")
 	r.promote()
 	n.moveSlots(old, n.myself)
 }
@@ -121,7 +129,7 @@ func (r *role) secede() {
 
 func (r *role) enact() {
 	n, primary := r.n, r.n.myself.primary
-	if n.now.Busy {
+	if n.now.Busy || n.myself.is(wire.Primary) && !r.mayLead() {
 		return
 	}
 	switch {

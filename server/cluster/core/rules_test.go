@@ -434,7 +434,9 @@ func TestAForgottenNodeStaysAwayDuringItsBan(t *testing.T) {
 // TestAReplicaCopiesNoOtherShard has another primary get the address of the replica's own.
 func TestAReplicaCopiesNoOtherShard(t *testing.T) {
 	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 15_000 })
-	gone, mover, replica := w.machines[0], w.machines[1], w.machines[3]
+	gone := w.machines[0]
+	mover := w.machines[1]
+	replica := w.machines[3]
 	gone.exit()
 	mover.exit()
 	mover.ip, gone.ip = gone.ip, mover.ip

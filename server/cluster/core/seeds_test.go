@@ -204,7 +204,9 @@ func (w *world) losePrimary() {
 func (w *world) handOver() {
 	w.t.Helper()
 	heir, slot := w.pickReplica()
-	old, written, got := heir.primary, int64(0), int64(0)
+	old := heir.primary
+	written := int64(0)
+	got := int64(0)
 	heir.order(topology.Order{Verb: topology.Failover})
 	for end := w.ms + 1000; old.primary != heir; w.run(1) {
 		written = old.offset

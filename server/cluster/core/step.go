@@ -49,6 +49,7 @@ type Now struct {
 	Following      bool  // the replication link is up
 	PrimaryHeardMs int64 // when that link last carried anything; 0 for never
 
+	Copying      bool // a replica is loading a full copy
 	CopyAccepted bool // a replica is receiving or loading a full copy that will replace its data
 	// CopyRefusedMs is when a replica last refused a full copy, because the primary had lost data that the replica has.
 	// It is 0 once the replica no longer keeps that data.

@@ -104,7 +104,9 @@ func (n *Node) line(ip string, port int, names string) string {
 			words = append(words, f.word)
 		}
 	}
-	flags, primary, link := strings.Join(words, ","), n.Primary, "disconnected"
+	flags := strings.Join(words, ",")
+	primary := n.Primary
+	link := "disconnected"
 	if flags == "" {
 		flags = "noflags"
 	}

@@ -50,10 +50,10 @@ func (r *Router) locate(c *engine.Call) (n int, err error) {
 	return n, err
 }
 
-// routeInScript refuses a command of a script whose keys are not served here, or lie in a second slot. A script cannot
-// be redirected, as it may have written already.
-func (r *Router) routeInScript(c *engine.Call) engine.Verdict {
-	if c.Client.Obeyed {
+// routeNested refuses a command of a script or a module whose keys are not served here, or lie in a script's second
+// slot. The caller cannot be redirected, as it may have written already.
+func (r *Router) routeNested(c *engine.Call) engine.Verdict {
+	if c.Client.Replays {
 		return engine.Proceed()
 	}
 	n, err := r.SlotOf(c)
@@ -63,14 +63,14 @@ func (r *Router) routeInScript(c *engine.Call) engine.Verdict {
 	switch {
 	case err == nil:
 	case errors.Is(err, errClusterDown):
-		return engine.Refuse(errScriptDown(c.Cmd.FullName))
+		return engine.Refuse(errScriptDown(c.Cmd.FullName)).As(engine.RefusedDown)
 	case errors.Is(err, errClusterReadOnly):
-		return engine.Refuse(errScriptDownWrite(c.Cmd.FullName))
+		return engine.Refuse(errScriptDownWrite(c.Cmd.FullName)).As(engine.RefusedDownWrite)
 	default:
-		return engine.Refuse(errScriptNonLocal)
+		return engine.Refuse(errScriptNonLocal).As(engine.RefusedSlot)
 	}
 	switch caller := &c.Caller().Route; {
-	case c.Script().CrossSlot:
+	case c.Script() == nil, c.Script().CrossSlot:
 		caller.Keyed = false // the script's cost belongs to no single slot
 	case n == NoSlot:
 	case caller.Keyed && caller.Slot != n:

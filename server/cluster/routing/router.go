@@ -31,11 +31,11 @@ type Router struct {
 // Attach adds a router to an engine, whose store must keep its keys by slots. Routing begins with SetTopology.
 func Attach(e *engine.Engine) *Router {
 	r := &Router{server: &e.Parts, on: e.Gates.New()}
-	e.Register(r)
+	engine.Register[*Router](e, r)
 	e.AcceptFromPrimary("cluster|setslot", "cluster|flushslot", "cluster|failover", "cluster|syncslots")
 	e.AddCheck(engine.Check{
 		Name: "slot owner", Stage: engine.StageRouting, When: r.on, Parallel: r.servesAtOnce,
-		Client: r.route, Retry: r.route, Script: r.routeInScript, Primary: r.locateForStats,
+		Client: r.route, Retry: r.route, Script: r.routeNested, Module: r.routeNested, Primary: r.locateForStats,
 	})
 	e.AddCheck(engine.Check{
 		Name: "paused slot", Stage: engine.StageDelay, When: gate.Paused, Client: pausedSlot, Retry: pausedSlot,
@@ -98,7 +98,9 @@ func (r *Router) redirectBlocked() {
 // pausedSlot delays a routed command that might write to a slot whose ownership is being transferred. Any script might,
 // whatever keys it declares, and so might a write without keys.
 func pausedSlot(c *engine.Call) engine.Verdict {
-	flags, route, pauses := c.Flags(), &c.Client.Route, c.Server.Pauses
+	flags := c.Flags()
+	route := &c.Client.Route
+	pauses := c.Server.Pauses
 	if flags&(command.Write|command.MayReplicate) == 0 || !pauses.HoldsAnySlot() {
 		return engine.Proceed()
 	}

@@ -79,7 +79,7 @@ func (r *Router) countUsage(done *observe.Completion) {
 	u := r.usageOf(cl.Route.Slot)
 	u.Us += totalNs/1000 - (totalNs-done.Ns)/1000
 	u.BytesIn += int64(cl.Route.BytesIn)
-	if !cl.Obeyed {
+	if !cl.Replays {
 		u.BytesOut += int64(done.ReplyBytes + done.EffectBytes*len(r.server.Repl.Replicas()))
 	}
 }

@@ -23,7 +23,9 @@ func (js *Jobs) Export(now Now, args [][]byte) ([]Action, error) {
 	for _, j := range jobs {
 		r := &js.random
 		j.Name = fmt.Sprintf("%016x%016x%08x", splitmix.Next(r), splitmix.Next(r), uint32(splitmix.Next(r)))
-		j.Export, j.Source, j.State = true, now.View.Myself.ID, Connecting
+		j.Export = true
+		j.Source = now.View.Myself.ID
+		j.State = Connecting
 		js.add(j)
 		js.note("Exporting slots for CLUSTER MIGRATESLOTS: %s", j)
 		js.act(Action{Verb: Dial, Job: j})

@@ -22,7 +22,9 @@ func FuzzArguments(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		source, target, replica := newEnd(0), newEnd(1), newEnd(1)
+		source := newEnd(0)
+		target := newEnd(1)
+		replica := newEnd(1)
 		for line := range strings.Lines(text) {
 			args := fields(line)
 			source.try(t, func() ([]slotjob.Action, error) { return source.rules.Export(source.now, args) })

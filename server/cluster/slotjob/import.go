@@ -122,18 +122,18 @@ func (js *Jobs) untrack(jobs []*Job, s State, why string) {
 	}
 }
 
-// Finish is CLUSTER SYNCSLOTS FINISH, which ends a tracked import. It is obeyed only if it comes from the primary or
+// Finish is CLUSTER SYNCSLOTS FINISH, which ends a tracked import. It takes effect only if it comes from the primary or
 // the append-only file, where a job that is unknown is one that a load has ended already.
-func (js *Jobs) Finish(now Now, args [][]byte, obeyed bool) ([]Action, error) {
+func (js *Jobs) Finish(now Now, args [][]byte, replayed bool) ([]Action, error) {
 	js.now = now
 	f, err := parseFinish(args)
 	if err != nil {
 		return nil, err
 	}
 	switch j := js.named(f.name); {
-	case j == nil && !obeyed:
+	case j == nil && !replayed:
 		return nil, errNoSuchJob
-	case !obeyed:
+	case !replayed:
 		return nil, errNotPrimarysWord
 	case j != nil && j.Tracked:
 		js.untrack([]*Job{j}, f.state, f.message)

@@ -102,9 +102,13 @@ func (j *Job) granted() bool { return j.Export && j.State == FailoverGranted }
 
 // String describes the job for the log.
 func (j *Job) String() string {
-	operation, peer, id := "import", "source", j.Source
+	operation := "import"
+	peer := "source"
+	id := j.Source
 	if j.Export {
-		operation, peer, id = "export", "target", j.Target
+		operation = "export"
+		peer = "target"
+		id = j.Target
 	}
 	if id == "" {
 		id = "unknown"

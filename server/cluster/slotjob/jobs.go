@@ -199,7 +199,11 @@ func (js *Jobs) Flushed(now Now, n int) []Action {
 func (js *Jobs) add(j *Job) {
 	ms := js.now.Ms
 	j.Slots = slot.SetOf(j.Ranges...)
-	j.CreatedMs, j.UpdatedMs, j.AckedMs, j.heardMs, j.pingedMs = ms, ms, ms, ms, ms
+	j.CreatedMs = ms
+	j.UpdatedMs = ms
+	j.AckedMs = ms
+	j.heardMs = ms
+	j.pingedMs = ms
 	js.log = slices.DeleteFunc(js.log, func(old *Job) bool { return old.Name == j.Name && old.Ended() })
 	js.running, js.log = append(js.running, j), append(js.log, j)
 }
@@ -220,7 +224,11 @@ func (js *Jobs) fail(j *Job, why string) {
 }
 
 func (js *Jobs) end(j *Job, s State, why string) {
-	j.State, j.Message, j.UpdatedMs, j.heldUntilMs, j.BacklogBytes = s, why, js.now.Ms, 0, 0
+	j.State = s
+	j.Message = why
+	j.UpdatedMs = js.now.Ms
+	j.heldUntilMs = 0
+	j.BacklogBytes = 0
 	js.running = slices.DeleteFunc(js.running, func(other *Job) bool { return other == j })
 	js.act(Action{Verb: HangUp, Job: j})
 	if s == Failed {

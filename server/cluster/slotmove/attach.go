@@ -11,13 +11,6 @@ import (
 	"valkey/server/engine/observe"
 )
 
-// The roles in which commands and snapshots find the mover.
-var (
-	_ routing.SlotOrders  = (*Mover)(nil)
-	_ routing.SlotImports = (*Mover)(nil)
-	_ routing.SlotJobs    = (*Mover)(nil)
-)
-
 // Why an import fails. Matched by Valkey's tests: the whole texts.
 const (
 	whyImportOOM     = "Ran out of memory (OOM) during slot import"
@@ -32,7 +25,7 @@ const (
 func (m *Mover) attach() {
 	e := m.Engine
 	m.exporting = e.Gates.New()
-	e.Register(m)
+	engine.Register[routing.Mover](e, m)
 	e.AddCheck(engine.Check{Name: "imported slots", Stage: engine.StageRouting, When: gate.Always, Import: m.inSlots})
 	e.AddCheck(engine.Check{Name: "room for an import", Stage: engine.StageRun, When: gate.Always, Import: m.hasRoom})
 	e.Observers.Add(observe.Observer{

@@ -102,8 +102,13 @@ func (x *export) beginSnapshot() {
 	jobs := &x.m.Storage.Jobs
 	r, w := io.Pipe()
 	o := jobs.Options(pipeTarget{w}, rdb.V80, false)
-	o.Slots, o.Aux, o.Functions, o.Imports = x.job.Slots, nil, nil, nil
-	o.Compress, o.Checksum, o.Aging = false, false, rdb.AgingNone
+	o.Slots = x.job.Slots
+	o.Aux = nil
+	o.Functions = nil
+	o.Imports = nil
+	o.Compress = false
+	o.Checksum = false
+	o.Aging = rdb.AgingNone
 	job, err := jobs.Start(persist.Export, o, func(snapshot.Result) {})
 	if errors.Is(err, store.ErrCuts) {
 		x.m.step(x.job, slotjob.SnapshotPostponed{})

@@ -45,8 +45,8 @@ func (m *Mover) Import(cl *session.Client, args [][]byte) error {
 func (m *Mover) Track(args [][]byte) error { return m.obey(m.rules.Track(m.now(), args)) }
 
 // Finish is CLUSTER SYNCSLOTS FINISH.
-func (m *Mover) Finish(args [][]byte, obeyed bool) error {
-	return m.obey(m.rules.Finish(m.now(), args, obeyed))
+func (m *Mover) Finish(args [][]byte, replayed bool) error {
+	return m.obey(m.rules.Finish(m.now(), args, replayed))
 }
 
 func (m *Mover) obey(actions []slotjob.Action, err error) error {

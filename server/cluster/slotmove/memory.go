@@ -41,7 +41,9 @@ func (m *Mover) Announced(cl *session.Client, args [][]byte) {
 // makeRoom reports whether there is memory for a source's command of some bytes. It evicts only for an import that is
 // known to fit: keys that were evicted for a move that then fails would be lost for nothing.
 func (m *Mover) makeRoom(cl *session.Client, bytes int) bool {
-	e, limit, i := m.Engine, m.Config.Maxmemory, m.importOf(m.jobOf(cl))
+	e := m.Engine
+	limit := m.Config.Maxmemory
+	i := m.importOf(m.jobOf(cl))
 	switch {
 	case i == nil:
 		return false

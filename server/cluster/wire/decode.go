@@ -138,7 +138,9 @@ func (m *Message) Decode(packet []byte) error {
 }
 
 func (d *decoder) header(h *Header) (extensions int) {
-	h.CurrentEpoch, h.ConfigEpoch, h.Offset = d.u64(), d.u64(), int64(d.u64())
+	h.CurrentEpoch = d.u64()
+	h.ConfigEpoch = d.u64()
+	h.Offset = int64(d.u64())
 	h.Sender = d.id()
 	copy(h.Slots[:], d.raw(len(h.Slots)))
 	if h.Primary = d.text(IDLength); h.Primary != "" && !IsID(h.Primary) {
@@ -146,7 +148,9 @@ func (d *decoder) header(h *Header) (extensions int) {
 	}
 	h.IP, extensions = d.text(ipLength), d.u16()
 	d.raw(reservedLength)
-	h.OtherPort, h.BusPort, h.Flags = d.u16(), d.u16(), Flags(d.u16())
+	h.OtherPort = d.u16()
+	h.BusPort = d.u16()
+	h.Flags = Flags(d.u16())
 	h.Down, h.Hints = d.u8() != 0, Hints(d.u8())
 	h.Marks = Marks(d.u16())
 	return extensions
@@ -189,7 +193,9 @@ func (d *decoder) body(m *Message, gossip, extensions int) {
 func (d *decoder) gossip() (g Gossip) {
 	g.ID = d.id()
 	g.PingSentSec, g.PongReceivedSec = uint32(d.u32()), uint32(d.u32())
-	g.IP, g.Port, g.BusPort = d.text(ipLength), d.u16(), d.u16()
+	g.IP = d.text(ipLength)
+	g.Port = d.u16()
+	g.BusPort = d.u16()
 	g.Flags, g.OtherPort = Flags(d.u16()), d.u16()
 	d.raw(2)
 	return g

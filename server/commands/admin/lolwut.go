@@ -76,7 +76,9 @@ func drawing(c *engine.Call, args [][]byte, sizes []size, draw func(*engine.Call
 // drawTiles lays diagonal strokes at random, as home computers of one line of BASIC did: columns, then how many
 // tiles there are in a row and in a column.
 func drawTiles(c *engine.Call, s []size) string {
-	columns, across, down := int(s[0].value), int(s[1].value), int(s[2].value)
+	columns := int(s[0].value)
+	across := int(s[1].value)
+	down := int(s[2].value)
 	width := max(columns/across, 1)
 	strokes := [...]string{"╱", "╲"}
 	var b strings.Builder

@@ -30,10 +30,14 @@ func ParseDecimal(text []byte) (f *big.Float, ok bool) {
 	if string(word) == "inf" || string(word) == "infinity" {
 		return f.SetInf(negative), true
 	}
-	base, digits, mark := 10, "0123456789", byte('e')
+	base := 10
+	digits := "0123456789"
+	mark := byte('e')
 	number := word
 	if bytes.HasPrefix(word, []byte("0x")) {
-		base, digits, mark = 0, "0123456789abcdef", 'p'
+		base = 0
+		digits = "0123456789abcdef"
+		mark = 'p'
 		number = word[2:]
 	}
 	mantissa, ok := cutMantissa(number, digits, mark)

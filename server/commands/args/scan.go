@@ -29,6 +29,8 @@ type Scan struct {
 	OpaqueType func(name string) store.OpaqueType
 	opaque     store.OpaqueType // that TYPE names, if any
 
+	tag uint64 // The cursors of a kept session carry it. It is 0 for other clients.
+
 	Seen int64 // what was looked at, selected or not
 	Sent int   // strings of the reply
 }
@@ -47,6 +49,7 @@ const (
 
 // Parse reads the words from argument i to the end.
 func (o *Scan) Parse(c *session.Call, i int, of ScanOf) error {
+	o.tag = cursorTag(c)
 	o.Count = scanCount
 	for ; i < len(c.Argv); i++ {
 		more := i+1 < len(c.Argv)
@@ -98,7 +101,9 @@ func (o *Scan) selectType(name []byte) bool {
 			return true
 		}
 	}
-	o.Typed, o.Type, o.opaque = true, store.Opaque, o.OpaqueType(string(name))
+	o.Typed = true
+	o.Type = store.Opaque
+	o.opaque = o.OpaqueType(string(name))
 	return o.opaque != nil
 }
 
@@ -132,7 +137,40 @@ const scanBuckets = 10
 // Reply answers a scan that goes on from a cursor. visit goes through one bucket: it counts in Seen what is there,
 // writes what is selected, and counts that in Sent. The reply of a zero Scan is that of a walk that has ended.
 func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (next uint64)) {
-	o.ReplyAs(w, cursor, visit, func(cursor uint64) string { return strconv.FormatUint(cursor, 10) })
+	if o.tag != 0 {
+		cursor ^= o.tag << cursorBits
+		if cursor>>cursorBits != 0 {
+			cursor = 0
+		}
+	}
+	o.ReplyAs(w, cursor, visit, func(cursor uint64) string {
+		if cursor != 0 {
+			cursor |= o.tag << cursorBits
+		}
+		return strconv.FormatUint(cursor, 10)
+	})
+}
+
+// A kept session may bring a cursor of another server, whose tables have another order. So its cursors carry a tag of
+// the process above the number of the bucket, and a scan with another tag starts over.
+const (
+	cursorBits = 32
+	cursorTags = 1<<(53-cursorBits) - 1 // A JavaScript number holds the cursor.
+	scriptTags = 1<<(46-cursorBits) - 1 // Lua prints the cursor as a number of at most 14 digits, without an exponent.
+)
+
+// cursorTag returns the tag for a call of a kept session or of its script, and 0 for any other.
+func cursorTag(c *session.Call) uint64 {
+	if k := c.Client.Kept; k != nil {
+		return 1 + k.Process%cursorTags
+	}
+	if c.Client.Link != nil {
+		return 0
+	}
+	if outer := c.Front.Current(); outer != nil && outer.Client.Kept != nil {
+		return 1 + outer.Client.Kept.Process%scriptTags
+	}
+	return 0
 }
 
 // ReplyAs is Reply with a cursor that is not written as a number.

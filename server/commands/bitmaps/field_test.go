@@ -27,7 +27,9 @@ func random(r *rand.Rand, n int) []byte {
 func TestGetAndPut(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 20_000 {
-		b, at, width := random(r, 12), r.IntN(32), 1+r.IntN(64)
+		b := random(r, 12)
+		at := r.IntN(32)
+		width := 1 + r.IntN(64)
 		v := r.Uint64()
 		want := bitsOf(b)
 		for i := range width {

@@ -114,7 +114,9 @@ func insert(c *engine.Call, o *insertOptions) error {
 			return err
 		}
 	}
-	mark, replies, end := c.Reply.Later(), 0, o.items
+	mark := c.Reply.Later()
+	replies := 0
+	end := o.items
 	for ; end < len(c.Argv); end++ {
 		replies++
 		added, err := a.add(c, &w, c.Argv[end])
@@ -230,7 +232,7 @@ func (a *adding) end(c *engine.Call, w *engine.Write, from, to int) {
 // afford refuses a value of a size that needs so many more bytes. The directive's limit binds clients only: what a
 // primary or the append-only file has accepted is applied, or the copy would differ.
 func afford(c *engine.Call, size, more int64) error {
-	if size > c.Config.BfBloomMemoryUsageLimit && !c.Obeys() {
+	if size > c.Config.BfBloomMemoryUsageLimit && !c.Replayed() {
 		return errSize
 	}
 	return c.Afford(more)

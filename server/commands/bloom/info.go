@@ -57,6 +57,9 @@ var properties = []property{
 
 const scalingOnly = 2
 
+// redisProperties begin with the five of RedisBloom, which its clients read by position. It has no error rate.
+var redisProperties = slices.Concat(properties[:4], properties[5:6], properties[4:5], properties[6:])
+
 func info(c *engine.Call) error {
 	if len(c.Argv) > 3 {
 		return session.ErrArity(c.Cmd)
@@ -69,6 +72,9 @@ func info(c *engine.Call) error {
 		return errNotFound
 	}
 	b, list := bloom.At(en.Value()), properties
+	if c.Config.AsRedis(&configs.BloomModule) {
+		list = redisProperties
+	}
 	if b.Settings().Expansion == 0 {
 		list = list[:len(list)-scalingOnly]
 	}

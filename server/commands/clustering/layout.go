@@ -82,7 +82,7 @@ func listSlots(c *engine.Call) error {
 // replyCached sends a reply that never changes, and copies a long one only for a script or a client that reads none.
 func replyCached(c *engine.Call, reply []byte) {
 	w, cl := c.Reply, c.Client
-	sent := w == &cl.W && cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Obeyed
+	sent := w == &cl.W && cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Replays
 	if !sent || len(reply) < resp.SharedMin {
 		w.Raw(reply)
 		return

@@ -26,15 +26,15 @@ func migrateSlots(c *engine.Call) error {
 			c.Redact(i + 2)
 		}
 	}
-	return replyOK(c, routing.OrdersOf(c.Server).Export(c.Argv[2:]))
+	return replyOK(c, routing.MoverOf(c.Server).Export(c.Argv[2:]))
 }
 
 func cancelSlotMigrations(c *engine.Call) error {
-	return replyOK(c, routing.OrdersOf(c.Server).Cancel())
+	return replyOK(c, routing.MoverOf(c.Server).Cancel())
 }
 
 func getSlotMigrations(c *engine.Call) error {
-	jobs := routing.JobsOf(c.Server).Jobs()
+	jobs := routing.MoverOf(c.Server).Jobs()
 	c.Reply.Array(jobs.Len())
 	for _, j := range jobs.All() {
 		describeJob(c.Reply, j)
@@ -71,21 +71,21 @@ func syncSlots(c *engine.Call) error {
 	cl, word := c.Client, slotjob.Word(strings.ToUpper(string(c.Argv[2])))
 	switch {
 	case cl.SlotLink == session.SlotImport && word == slotjob.Capabilities:
-		routing.ImportsOf(c.Server).Announced(cl, c.Argv[3:])
+		routing.MoverOf(c.Server).Announced(cl, c.Argv[3:])
 		return nil
 	case cl.SlotLink == session.SlotImport:
 		if word == slotjob.SnapshotEOF {
 			c.SelectDB(0) // where Valkey 9.1.2 takes its stream to begin, whichever database its snapshot has ended in
 		}
-		routing.ImportsOf(c.Server).Post(cl, slotjob.Heard{Word: word})
+		routing.MoverOf(c.Server).Post(cl, slotjob.Heard{Word: word})
 		return nil
-	case c.Is(2, "establish") && cl.Obeyed:
-		return passOn(c, routing.OrdersOf(c.Server).Track(c.Argv[3:]))
+	case c.Is(2, "establish") && cl.Replays:
+		return passOn(c, routing.MoverOf(c.Server).Track(c.Argv[3:]))
 	case c.Is(2, "establish"):
 		return establish(c)
 	case c.Is(2, "finish"):
-		return passOn(c, routing.OrdersOf(c.Server).Finish(c.Argv[3:], cl.Obeyed))
-	case cl.Obeyed, word == slotjob.Capabilities: // a Valkey target passes all that its source sends to its replicas
+		return passOn(c, routing.MoverOf(c.Server).Finish(c.Argv[3:], cl.Replays))
+	case cl.Replays, word == slotjob.Capabilities: // a Valkey target passes all that its source sends to its replicas
 		return replyOK(c, nil)
 	case word.Known():
 		return errNotMigrating(word)
@@ -107,10 +107,12 @@ func establish(c *engine.Call) error {
 	if !c.MayBlock() || cl.IsReplica() || cl.IsMonitor {
 		return errEstablishInside
 	}
-	if err := routing.ImportsOf(c.Server).Import(cl, c.Argv[3:]); err != nil {
+	if err := routing.MoverOf(c.Server).Import(cl, c.Argv[3:]); err != nil {
 		return err
 	}
-	cl.Obeyed, cl.SlotLink, cl.Reply = true, session.SlotImport, session.ReplyOff
+	cl.Replays = true
+	cl.SlotLink = session.SlotImport
+	cl.Reply = session.ReplyOff
 	c.SelectDB(0)
 	cl.Push([]byte("+OK\r\n"))
 	return nil

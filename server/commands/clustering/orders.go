@@ -140,7 +140,7 @@ func failover(c *engine.Call) error {
 			o.Verb = topology.Takeover
 		case c.Is(i, "force"):
 			o.Verb = max(o.Verb, topology.ForceFailover)
-		case c.Is(i, "replicaid") && c.Client.Obeyed && i+1 < len(c.Argv): // a primary that shuts down names its heir
+		case c.Is(i, "replicaid") && c.Client.Replays && i+1 < len(c.Argv): // a primary that shuts down names its heir
 			i++
 			o.ID = string(c.Argv[i])
 		default:
@@ -151,7 +151,7 @@ func failover(c *engine.Call) error {
 		c.Reply.OK()
 		return nil
 	}
-	o.FromPrimary = c.Client.Obeyed
+	o.FromPrimary = c.Client.Replays
 	return order(c, o)
 }
 

@@ -81,13 +81,19 @@ func describe(n *topology.Node, word string, node func(string) *topology.Node) {
 	switch name, value, _ := strings.Cut(word, "="); name {
 	case "replicates":
 		p := node(value)
-		n.Replica, n.Primary, n.ShardID, p.Replicas = true, p, p.ShardID, append(p.Replicas, n)
+		n.Replica = true
+		n.Primary = p
+		n.ShardID = p.ShardID
+		p.Replicas = append(p.Replicas, n)
 	case "failed":
 		n.Failed = true
 	case "empty":
 		n.Offset = 0
 	case "announces":
-		n.Hostname, n.Zone, n.ClientIPv4, n.ClientTCPPort = n.ID+".example", "east", "192.0.2.1", 7000
+		n.Hostname = n.ID + ".example"
+		n.Zone = "east"
+		n.ClientIPv4 = "192.0.2.1"
+		n.ClientTCPPort = 7000
 	default:
 		first, last, _ := strings.Cut(word, "-")
 		for i := number(first); i <= number(last); i++ {

@@ -30,8 +30,8 @@ const (
 // may have heard. The command runs again once they have. Where it cannot wait, as in EXEC, it only passes the order on.
 func setSlot(c *engine.Call) error {
 	cl := c.Client
-	switch exports, imports := routing.JobsOf(c.Server).Jobs().Running(); {
-	case cl.Obeyed:
+	switch exports, imports := routing.MoverOf(c.Server).Jobs().Running(); {
+	case cl.Replays:
 	case routing.View(c.Server).Myself.Replica:
 		return errSetSlotOnReplica
 	case imports:
@@ -43,8 +43,8 @@ func setSlot(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if cl.Obeyed {
-		routing.OrdersOf(c.Server).Follow(o)
+	if cl.Replays {
+		routing.MoverOf(c.Server).Follow(o)
 		return replyOK(c, nil)
 	}
 	o.HasKeys = c.Server.Keyspace.SlotKeys(o.Slot) > 0
@@ -108,7 +108,9 @@ func awaitReplicas(c *engine.Call, waitMs int64) {
 
 // parseSetSlot also returns how many arguments stand before TIMEOUT.
 func parseSetSlot(c *engine.Call) (o topology.Order, words int, waitMs int64, err error) {
-	o.Verb, words, waitMs = slotVerbs[strings.ToLower(string(c.Argv[3]))], 5, setSlotWaitMs
+	o.Verb = slotVerbs[strings.ToLower(string(c.Argv[3]))]
+	words = 5
+	waitMs = setSlotWaitMs
 	if o.Verb == topology.SlotStable {
 		words = 4
 	}

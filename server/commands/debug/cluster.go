@@ -28,7 +28,9 @@ func noRandomPing(f *routing.Faults, n int64)   { f.NoRandomPing = n != 0 }
 func noReconnection(f *routing.Faults, n int64) { f.NoReconnection = n != 0 }
 
 func killLinks(c *engine.Call) error {
-	to, from, id := c.Is(3, "to") || c.Is(3, "all"), c.Is(3, "from") || c.Is(3, "all"), string(c.Argv[4])
+	to := c.Is(3, "to") || c.Is(3, "all")
+	from := c.Is(3, "from") || c.Is(3, "all")
+	id := string(c.Argv[4])
 	bus := routing.BusOf(c.Server)
 	switch {
 	case !c.Is(2, "kill"):

@@ -125,7 +125,9 @@ func populate(c *engine.Call) error {
 	if size > c.Config.ProtoMaxBulkLen {
 		return engine.ErrTooBigString
 	}
-	name, value, padded := []byte(nil), []byte(nil), make([]byte, size)
+	name := []byte(nil)
+	value := []byte(nil)
+	padded := make([]byte, size)
 	for i := range count {
 		name = strconv.AppendInt(append(append(name[:0], prefix...), ':'), i, 10)
 		w := c.WriteAsIs(c.DynamicKey(name))

@@ -15,7 +15,7 @@ func impairMigrations(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if mover := routing.OrdersOf(c.Server); mover != nil {
+	if mover := routing.MoverOf(c.Server); mover != nil {
 		mover.Impair(func(f *slotjob.Faults) {
 			if pause {
 				f.PreventPause = n != 0

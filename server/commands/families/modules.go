@@ -26,14 +26,21 @@ func AllModules() Modules {
 }
 
 // Loaded returns the modules that a configuration switches on, in its order.
-func Loaded(c *configs.Server) (on Modules, err error) {
+func Loaded(c *configs.Config) (on Modules, err error) {
 	all := AllModules()
 	for _, line := range c.Loadmodule {
 		i := slices.IndexFunc(all, func(m *engine.Module) bool { return m.Module == line.Module })
 		if i < 0 {
 			return nil, fmt.Errorf("the module %s is not part of this build", line.Name)
 		}
-		on = append(on, all[i])
+		m := all[i]
+		if line.AsRedis() {
+			m = m.AsRedis()
+		}
+		if c.HasLibraryBeside(line.Module) {
+			m = m.BesideLibrary()
+		}
+		on = append(on, m)
 	}
 	return on, nil
 }

@@ -59,7 +59,9 @@ func (s *shape) parseBox(c *engine.Call, i int) (err error) {
 		return errBoxMinus
 	}
 	s.unit, err = metres(c, i+2)
-	s.box, s.width, s.height = true, s.width*s.unit, s.height*s.unit
+	s.box = true
+	s.width *= s.unit
+	s.height *= s.unit
 	return err
 }
 

@@ -38,7 +38,9 @@ func anyShape(r *rand.Rand) shape {
 	case 0:
 		s.radius = size
 	case 1:
-		s.box, s.width, s.height = true, size, size*math.Pow(10, r.Float64()*2-1)
+		s.box = true
+		s.width = size
+		s.height = size * math.Pow(10, r.Float64()*2-1)
 	default:
 		around := 1 + r.Float64()*60
 		for range 3 + r.IntN(5) {
@@ -121,7 +123,9 @@ func checkRanking(t *testing.T, s search, set zsets.Set, o order, count int) {
 func TestBracketsHold(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 100_000 {
-		a, b, share := originAt(somewhere(r)), somewhere(r), math.Pow(10, -12*r.Float64()*r.Float64())
+		a := originAt(somewhere(r))
+		b := somewhere(r)
+		share := math.Pow(10, -12*r.Float64()*r.Float64())
 		b = point{a.lon + (b.lon-a.lon)*share, a.lat + (b.lat-a.lat)*share}
 		direct, across := a.bracket(b)
 		for h, metres := range map[*haversine]float64{&direct: a.distance(b), &across: distance(b, point{a.lon, b.lat})} {

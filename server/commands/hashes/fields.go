@@ -15,13 +15,16 @@ type view struct {
 	hash hashes.Hash
 	now  int64 // fields whose deadline lies before are not there
 	has  bool
+
+	// digits holds the value that was found last, if that is stored as a number.
+	digits block.Digits
 }
 
 func viewOf(c *engine.Call, en store.Entry) view {
 	if !en.Exists() {
 		return view{}
 	}
-	v := view{hashes.Of(en.Value()), c.NowMs(), true}
+	v := view{hash: hashes.Of(en.Value()), now: c.NowMs(), has: true}
 	if c.SeesExpired() {
 		v.now = math.MinInt64
 	}
@@ -38,7 +41,7 @@ func (v *view) find(name []byte) (f hashes.Field, ok bool) {
 	if !v.has {
 		return f, false
 	}
-	f, ok = v.hash.Find(name)
+	f, ok = v.hash.Find(name, &v.digits)
 	return f, ok && !f.Past(v.now)
 }
 

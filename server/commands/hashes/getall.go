@@ -3,6 +3,7 @@ package hashes
 import (
 	"valkey/frontend/command"
 	"valkey/server/engine"
+	"valkey/store/block"
 )
 
 // HGetAll replies all fields and values.
@@ -65,13 +66,24 @@ func all(c *engine.Call, p parts) error {
 	}
 	w := c.Reply
 	mark, n := w.Later(), 0
-	for e := range v.all {
+	reply := func(name, value []byte) {
 		n++
 		if p&names != 0 {
-			w.Bulk(e.Key)
+			w.Bulk(name)
 		}
 		if p&values != 0 {
-			w.Bulk(e.Value)
+			w.Bulk(value)
+		}
+	}
+	if k, ok := v.hash.Dense(); ok {
+		var at block.Cursor
+		var room [2]block.Digits
+		for range k.Len() {
+			reply(k.Next(&at, &room))
+		}
+	} else {
+		for e := range v.all {
+			reply(e.Key, e.Value)
 		}
 	}
 	if p == names|values {

@@ -83,12 +83,13 @@ func hRandField(c *engine.Call) error {
 type picker struct {
 	v    view
 	live []block.Element // collected once, if nearly all fields have expired
+	room [2]block.Digits
 }
 
 func (p *picker) next(c *engine.Call) (e block.Element, ok bool) {
 	if p.live == nil && p.v.has {
 		for range randomTries {
-			if e = p.v.hash.Random(c.Rand.Uint64()); !p.v.past(e.Deadline) {
+			if e = p.v.hash.Random(c.Rand.Uint64(), &p.room); !p.v.past(e.Deadline) {
 				return e, true
 			}
 		}
@@ -103,6 +104,7 @@ func (p *picker) next(c *engine.Call) (e block.Element, ok bool) {
 }
 
 // sample returns n distinct fields, or all if there are not as many, every choice with the same probability.
+// The hash must be volatile, since the fields of another do not outlast the walk.
 func (v *view) sample(c *engine.Call, n int) []block.Element {
 	out := make([]block.Element, 0, n)
 	seen := 0
@@ -149,7 +151,9 @@ func (r *randomReply) repeated(v *view, count int64) {
 
 // distinct replies up to count different fields.
 func (r *randomReply) distinct(v *view, count int) {
-	if left := v.hash.Len(); count*drawShare > left && !v.hash.Volatile() {
+	list := v.draw(r.c, count)
+	if len(list) < count && !v.hash.Volatile() {
+		left := v.hash.Len()
 		for e := range v.all { // Knuth's algorithm S: each is taken with the chance that it needs
 			if r.c.Rand.IntN(left) < count {
 				r.add(e)
@@ -162,7 +166,6 @@ func (r *randomReply) distinct(v *view, count int) {
 		}
 		return
 	}
-	list := v.draw(r.c, count)
 	if len(list) < count { // too many to draw, or of too few whose time has not passed
 		list = v.sample(r.c, count)
 	}
@@ -177,8 +180,9 @@ func (v *view) draw(c *engine.Call, n int) []block.Element {
 		return nil
 	}
 	list, drawn := make([]block.Element, 0, n), make(map[string]struct{}, n)
+	rooms := make([][2]block.Digits, n)
 	for range drawTries * n {
-		e := v.hash.Random(c.Rand.Uint64())
+		e := v.hash.Random(c.Rand.Uint64(), &rooms[len(list)])
 		if _, twice := drawn[string(e.Key)]; twice || v.past(e.Deadline) {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"valkey/server/commands/args"
 	"valkey/server/engine"
 	"valkey/store"
+	"valkey/store/block"
 	"valkey/store/hashes"
 )
 
@@ -131,7 +132,7 @@ func removePast(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byt
 	}
 	gone := append(make([][]byte, 0, len(pairs)/2+2), wordHDel, k.Name)
 	for i := 0; i < len(pairs); i += 2 {
-		if _, ok := hashes.Of(w.Entry().Value()).Find(pairs[i]); ok {
+		if _, ok := hashes.Of(w.Entry().Value()).Find(pairs[i], new(block.Digits)); ok {
 			hashes.Delete(w.Edit(hashes.Kind{}), pairs[i])
 			gone = append(gone, pairs[i])
 		}
@@ -163,7 +164,7 @@ func setTimed(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byte,
 		at := until
 		if keep && w.Exists() {
 			v := viewOf(c, w.Entry())
-			switch old, ok := v.hash.Find(pairs[i]); {
+			switch old, ok := v.hash.Find(pairs[i], &v.digits); {
 			case ok && v.past(old.Deadline):
 				expired = append(expired, pairs[i])
 			case ok:

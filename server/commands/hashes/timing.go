@@ -29,7 +29,7 @@ func wordFieldsAt(c *engine.Call, from, width int) int {
 // optionsFirst moves the options that follow the fields before the word FIELDS at argument i, and returns how many
 // words those are. Redis 8.4 takes them there, and passes them on so; a client gets Valkey's error.
 func optionsFirst(c *engine.Call, i, width int) (moved int) {
-	if !c.Client.Obeyed {
+	if !c.Client.Replays {
 		return 0
 	}
 	n, ok := integer.Parse(c.Argv[i+1])

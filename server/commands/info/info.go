@@ -18,6 +18,9 @@ var Info = engine.Command{
 		defer w.release()
 		w.reading = reading{Parts: c.Server, common: report.Read(&c.Server.Front)}
 		w.formerNames = c.Client.SentinelID() != "" || report.Names(c.Argv[1:], "everything")
+		if c.Client.SentinelID() != "" {
+			w.sentinel = c.Client
+		}
 		c.Reply.VerbatimBytes("txt", w.write(c.Argv[1:]))
 		return nil
 	},

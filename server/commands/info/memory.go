@@ -63,6 +63,6 @@ var memoryFields = []field{
 	{"mem_allocator", constant("arena")},
 	{"mem_overhead_db_hashtable_rehashing", constant(0)},
 	{"active_defrag_running", func(r *reading) any { return r.Compactor.Percent() }},
-	{"lazyfree_pending_objects", func(r *reading) any { return r.Store.Pending() }},
+	{"lazyfree_pending_objects", func(r *reading) any { return r.Store.Pending() + r.Store.FreeingOpaque() }},
 	{"lazyfreed_objects", func(r *reading) any { return r.Store.Reclaimed() + r.Stats.ReserveDropped }},
 }

@@ -3,6 +3,7 @@ package info
 import (
 	"time"
 
+	"valkey/frontend/session"
 	"valkey/frontend/session/report"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
@@ -19,6 +20,8 @@ type reading struct {
 
 	// formerNames adds role_epoch, which earlier sentinels read. Scripts that run `INFO | grep role` must not see it.
 	formerNames bool
+	// sentinel is the client that asks if it is one, and otherwise nil.
+	sentinel *session.Client
 }
 
 // field is one row of it: a report.Field.
@@ -41,7 +44,10 @@ func (r *reading) readClients() {
 		x.ClusterLinks = 2 * (len(v.Nodes) - 1)
 	}
 	waits := e.Waiting.Counts()
-	x.Blocked, x.BlockingKeys, x.KeysOnGone, x.Deadlines = waits.Clients, waits.Keys, waits.KeysOnGone, waits.Deadlines
+	x.Blocked = waits.Clients
+	x.BlockingKeys = waits.Keys
+	x.KeysOnGone = waits.KeysOnGone
+	x.Deadlines = waits.Deadlines
 	x.PausedReason, x.PausedActions, x.PausedMs = e.Pauses.Info()
 }
 
@@ -55,7 +61,10 @@ func (r *reading) readStatistics() {
 	x.LatestStallUs, x.Snapshots = r.saving.LatestStall, r.saving.Snapshots
 	x.MigrationLinks = e.Migrator.MigrationLinks()
 	moves := e.Store.Moves()
-	x.Moved, x.Stayed, x.KeysMoved, x.KeysStayed = moves.Moved, moves.Stayed, moves.KeysMoved, moves.KeysStayed
+	x.Moved = moves.Moved
+	x.Stayed = moves.Stayed
+	x.KeysMoved = moves.KeysMoved
+	x.KeysStayed = moves.KeysStayed
 	x.CompactingMs = e.Compactor.RunningMs()
 	x.OwnDeadlines = e.Expirer.LocalDeadlines()
 	x.ReadKeys, x.Readers = e.Tracking.Counts()

@@ -3,8 +3,10 @@ package info
 import (
 	"fmt"
 
+	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/frontend/session/report"
+	"valkey/frontend/syncset"
 	"valkey/server/engine"
 	"valkey/server/strict/barrier"
 )
@@ -85,9 +87,12 @@ var replicaFields = []field{
 	}),
 	missing("replica_failed_commands", func(r *reading) any { return r.History.Missed().Commands }),
 	missing("replica_first_failed_command", func(r *reading) any { return r.History.Missed().First }),
+	copying("replica_copy_needs", func(r *reading) any {
+		return report.Unless(r.repl.Primary.Unloadable == "", r.repl.Primary.Unloadable)
+	}),
 	copying("slave_priority", func(r *reading) any {
-		if r.History.Missed().Commands > 0 {
-			return 0 // no sentinel promotes it
+		if r.History.Incomplete() {
+			return 0 // no sentinel promotes it by itself
 		}
 		return r.Config.ReplicaPriority
 	}),
@@ -138,6 +143,7 @@ var strictFields = []field{
 var historyFields = []field{
 	{"replicas_waiting_psync", func(r *reading) any { return r.repl.WaitingPSync }},
 	{"master_failover_state", func(r *reading) any { return r.repl.Failover }},
+	{syncset.StoppingField, func(r *reading) any { return report.Unless(!r.repl.Stopping, 1) }},
 	{"master_replid", func(r *reading) any { return r.History.ID() }},
 	{"master_replid2", func(r *reading) any { id, _ := r.History.Second(); return id }},
 	{"master_repl_offset", func(r *reading) any { return r.History.Offset() }},
@@ -145,6 +151,7 @@ var historyFields = []field{
 	{"fencing_epoch", func(r *reading) any { return r.Repl.RoleEpoch() }},
 	{"role_epoch", func(r *reading) any { return report.Unless(!r.formerNames, r.Repl.RoleEpoch()) }},
 	{"acl_digest", usersDigest},
+	{outlook.Field, forecast},
 	{"discarded_bytes", func(r *reading) any {
 		if r.repl.Discarded == 0 {
 			return nil
@@ -157,15 +164,27 @@ var historyFields = []field{
 	{"repl_backlog_histlen", func(r *reading) any { return r.History.Len() }},
 }
 
-// digester is replicate-acl, as far as INFO shows it.
-type digester interface{ UsersDigest() string }
+// Forecaster tells sentinels what would go wrong in a failover.
+type Forecaster interface {
+	Outlook(asker *session.Client) outlook.Outlook
+}
+
+func forecast(r *reading) any {
+	if f := engine.Feature[Forecaster](r.Parts); f != nil && r.sentinel != nil {
+		return f.Outlook(r.sentinel).String()
+	}
+	return nil
+}
+
+// Users is replicate-acl, as far as INFO shows it.
+type Users interface{ UsersDigest() string }
 
 // usersDigest is shown only where there is another server to compare it with.
 func usersDigest(r *reading) any {
 	if r.repl.Primary == nil && len(r.Repl.Replicas()) == 0 {
 		return nil
 	}
-	if users := engine.Feature[digester](r.Parts); users != nil {
+	if users := engine.Feature[Users](r.Parts); users != nil {
 		return users.UsersDigest()
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 )
 
 var debugFields = []field{
-	{"eventloop_duration_aof_sum", func(r *reading) any { return r.saving.AOF.FsyncNs / 1000 }},
+	{"eventloop_duration_aof_sum", func(r *reading) any { return r.saving.AOF.WriteNs / 1000 }},
 	{"eventloop_duration_cron_sum", func(r *reading) any { return r.Stats.CronNs / 1000 }},
 	{"eventloop_duration_max", func(r *reading) any { return r.Stats.EventLoopNsMax / 1000 }},
 	{"eventloop_cmd_per_cycle_max", func(r *reading) any { return r.Stats.LoopCommandsMax }},

@@ -176,11 +176,10 @@ func arrTrim(c *call) error {
 		c.editor.Remove(c.edit(), trail, to, length)
 		c.editor.Remove(c.edit(), trail, 0, from)
 	})
+	fromBack := c.redis && min(start, stop) < 0
+	c.byResult = c.byResult || fromBack && len(hits) > 1
 	c.done("json.arrtrim")
-	switch fromBack := c.redis && min(start, stop) < 0; {
-	case fromBack && len(hits) > 1:
-		c.recordDocument()
-	case fromBack && len(hits) == 1 && c.numbers[0] != wrongType:
+	if fromBack && !c.byResult && len(hits) == 1 && c.numbers[0] != wrongType {
 		from, to := kept(c.numbers[0])
 		c.Effect(c.Argv[0], c.Argv[1], c.Argv[2], []byte(strconv.Itoa(from)), []byte(strconv.Itoa(to-1)))
 	}

@@ -25,13 +25,12 @@ type call struct {
 	editor json.Editor
 
 	redis bool // see asRedis
+	replay
 
-	door    engine.Write
+	write   engine.Write
 	text    []byte
 	numbers []int        // a reply for each value at the path, or wrongType
 	values  []json.Value // that are about to be stored
-
-	beyondDoubles bool // one of them is a product that valkey-json would round
 }
 
 // wrongType stands for the null that a value of another type gets.
@@ -39,7 +38,8 @@ const wrongType = math.MinInt
 
 var calls = sync.Pool{New: func() any {
 	c := new(call)
-	c.finder.HasRoom = func(n int) bool { return c.Obeys() || c.Reply.HasRoom(n) }
+	c.finder.HasRoom = func(n int) bool { return c.Replayed() || c.Reply.HasRoom(n) }
+	c.replayFinder.HasRoom = c.finder.HasRoom
 	return c
 }}
 
@@ -50,7 +50,7 @@ func handler(wordsMax int, run func(*call) error) engine.Handler {
 			return errArity(of)
 		}
 		c := calls.Get().(*call)
-		c.Call, c.parser.Lenient = of, of.Obeys()
+		c.Call, c.parser.Lenient = of, of.Replayed()
 		c.redis = asRedis(of)
 		err := run(c)
 		if err != nil && c.redis {
@@ -70,7 +70,12 @@ func handler(wordsMax int, run func(*call) error) engine.Handler {
 func (c *call) release() {
 	c.parser.Reset()
 	clear(c.values)
-	c.Call, c.text, c.numbers, c.values = nil, c.text[:0], c.numbers[:0], c.values[:0]
+	c.pathText = nil
+	c.byResult = false
+	c.Call = nil
+	c.text = c.text[:0]
+	c.numbers = c.numbers[:0]
+	c.values = c.values[:0]
 	if cap(c.text) <= textBytesMax {
 		calls.Put(c)
 	}
@@ -110,29 +115,60 @@ func (c *call) read(i int) (json.Value, error) {
 	}
 }
 
-// open opens the door to the key in an argument, which holds a document or nothing.
+// open opens for writing the key in an argument, which holds a document or nothing.
 func (c *call) open(i int) (err error) {
-	if c.door, err = c.Write(c.Key(i), store.JSON); err != nil {
+	if c.write, err = c.Write(c.Key(i), store.JSON); err != nil {
 		return errNoDocument
 	}
 	return nil
 }
 
-// document returns what is behind the door.
-func (c *call) document() json.Value { return json.Of(c.door.Entry().Value()) }
+// document returns what is behind the w.
+func (c *call) document() json.Value { return json.Of(c.write.Entry().Value()) }
 
 // edit begins or continues the change of that document.
-func (c *call) edit() *store.Edit { return c.door.Edit(json.Kind{}) }
+func (c *call) edit() *store.Edit { return c.write.Edit(json.Kind{}) }
 
-// done ends the change. One that has found nothing to do is announced too, as in valkey-json.
+// done ends a change of the values that were found in the first key.
 func (c *call) done(event string) {
+	c.announce(event)
+	if c.byResult {
+		c.recordValues(c.Argv[1])
+	}
+}
+
+// doneDeleting is done for a change that has removed those values.
+func (c *call) doneDeleting(event string) {
+	c.announce(event)
+	if c.byResult {
+		c.recordDeletions(c.Argv[1])
+	}
+}
+
+// announce closes the w. A change that has found nothing to do is announced too, as in valkey-json.
+func (c *call) announce(event string) {
 	c.edit()
-	c.door.Done(configs.NotifyGeneric, event)
+	c.write.Done(configs.NotifyGeneric, event)
+}
+
+func (c *call) compile(text []byte) {
+	c.pathText = text
+	c.path.Reset(text, c.reading())
+}
+
+// search applies the compiled path. Every search passes here, so that no change is recorded with a path that a replica
+// would read otherwise.
+func (c *call) search(purpose path.Purpose, doc json.Value) ([]json.Value, error) {
+	hits, err := c.finder.FindFor(purpose, &c.path, doc)
+	if c.redis && purpose != path.ToRead && err == nil {
+		c.byResult = c.WantsEffects() && !c.replayFindsTheSame(purpose, doc)
+	}
+	return hits, err
 }
 
 // find searches for the compiled path. A JSONPath may find nothing, and fails only by a fatal error.
 func (c *call) find(purpose path.Purpose, doc json.Value) ([]json.Value, error) {
-	hits, err := c.finder.FindFor(purpose, &c.path, doc)
+	hits, err := c.search(purpose, doc)
 	switch {
 	case !c.path.Legacy() && !path.IsFatal(err):
 		return hits, nil
@@ -148,30 +184,26 @@ func (c *call) lookUp(i int) ([]json.Value, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.path.Reset(c.pathAt(i + 1))
+	c.compile(c.pathAt(i + 1))
 	return c.find(path.ToRead, doc)
 }
 
-// openDocument opens the door to the first key, which must exist.
+// openDocument opens a write handle on the first key, which must exist.
 func (c *call) openDocument() error {
-	if err := c.open(1); err != nil || c.door.Exists() {
+	if err := c.open(1); err != nil || c.write.Exists() {
 		return err
 	}
 	return errNoKey
 }
 
-// targets opens the door to the first key, and returns the values that a command is to change there. Any error of the
-// search fails it, but in RedisJSON a JSONPath may find nothing for any reason.
+// targets opens a write handle on the first key, and returns the values that a command is to change there. Any error of
+// the search fails it.
 func (c *call) targets(text []byte, want types) ([]json.Value, error) {
 	if err := c.openDocument(); err != nil {
 		return nil, err
 	}
-	c.path.Reset(text)
-	hits, err := c.finder.FindFor(path.ToChange, &c.path, c.document())
-	if err != nil && c.redis && len(hits) == 0 && !c.path.Legacy() && !path.IsFatal(err) {
-		c.NoEffect()
-		return nil, nil
-	}
+	c.compile(text)
+	hits, err := c.search(path.ToChange, c.document())
 	if err != nil {
 		return nil, err
 	}
@@ -279,13 +311,13 @@ func (c *call) nullIfNoKey(err error) error { return c.nullIf(errors.Is(err, err
 
 // nullUnlessJSONPath is nullIf for a command whose second argument is a path. In RedisJSON a JSONPath needs the key.
 func (c *call) nullUnlessJSONPath(harmless bool, err error) error {
-	return c.nullIf(harmless && (!c.redis || path.IsLegacy(c.pathAt(2))), err)
+	return c.nullIf(harmless && (!c.redis || c.reading().IsLegacy(c.pathAt(2))), err)
 }
 
 // depthMax returns json.max-path-limit. What a primary or the log has accepted is held only to the limit of the store,
 // less the level that an array adds to its new elements.
 func (c *call) depthMax() int {
-	if c.Obeys() {
+	if c.Replayed() {
 		return json.DepthMax - 1
 	}
 	return int(min(c.Config.JsonMaxPathLimit, json.DepthMax-1))
@@ -296,7 +328,7 @@ func (c *call) parse(text []byte) (json.Value, error) {
 	return v, parseError(err)
 }
 
-// admit checks that so many copies of a value fit into the document behind the door, as deep as the search has gone.
+// admit checks that so many copies of a value fit into the open document, as deep as the search has gone.
 func (c *call) admit(v json.Value, copies int) error {
 	if c.finder.Depth()+c.parser.Depth() > c.depthMax() {
 		return errDepth
@@ -308,7 +340,7 @@ func (c *call) admit(v json.Value, copies int) error {
 func (c *call) afford(bytes, more int) error {
 	const overhead = 3 // at most: small members of a large object have a number and a place in its index
 	switch limit := int(c.Config.JsonMaxDocumentSize); {
-	case limit > 0 && bytes+more > limit && !c.Obeys():
+	case limit > 0 && bytes+more > limit && !c.Replayed():
 		return errSize
 	case more > smallBytesMax:
 		return c.Afford(int64(more) * overhead)

@@ -45,8 +45,8 @@ func (c *call) delete(text []byte) (n int, err error) {
 		c.deleteKey()
 		return 1, nil
 	}
-	c.path.Reset(text)
-	hits, err := c.finder.FindFor(path.ToDelete, &c.path, c.document())
+	c.compile(text)
+	hits, err := c.search(path.ToDelete, c.document())
 	if err != nil || len(hits) == 0 && c.path.Legacy() {
 		return 0, err
 	}
@@ -56,20 +56,22 @@ func (c *call) delete(text []byte) (n int, err error) {
 		}
 	}
 	if c.redis && n > 1 {
-		n = outermost(c.finder.Trails())
+		n = len(outermost(c.finder.Trails()))
 	}
-	if doc := c.document(); c.redis && n > 0 && doc.Type().Container() && doc.Len() == 0 {
+	if c.redis && n > 0 && c.isEmptied() {
 		c.deleteKey() // RedisJSON keeps no document that a deletion has emptied
 		c.Effect(c.Argv[0], c.Argv[1])
 		return n, nil
 	}
-	c.done("json.del")
+	c.doneDeleting("json.del")
 	return n, nil
 }
 
+func (c *call) isEmptied() bool { return c.document().Type().Container() && c.document().Len() == 0 }
+
 func (c *call) deleteKey() {
-	c.door.Delete()
-	c.door.Done(configs.NotifyGeneric, "json.del")
+	c.write.Delete()
+	c.write.Done(configs.NotifyGeneric, "json.del")
 }
 
 // innermostFirst sorts trails so that deleting what one leads to moves nothing that a later one leads to.
@@ -87,25 +89,22 @@ func clearValues(c *call) error {
 	if err := c.openDocument(); err != nil {
 		return err
 	}
-	c.path.Reset(c.pathAt(2))
-	if _, err := c.finder.FindFor(path.ToChange, &c.path, c.document()); err != nil {
+	c.compile(c.pathAt(2))
+	if _, err := c.search(path.ToChange, c.document()); err != nil {
 		return err
 	}
-	n, spared := 0, false
+	n := 0
 	for _, trail := range c.finder.Trails() {
 		switch v, ok := c.document().At(trail); {
 		case !ok || isZero(v): // it may have gone with a value around it
 		case c.redis && (strings.has(v) || booleans.has(v)):
-			spared = true
+			c.byResult = true
 		default:
 			c.editor.Set(c.edit(), trail, json.Zero(v.Type()))
 			n++
 		}
 	}
 	c.done("json.clear")
-	if spared {
-		c.recordDocument()
-	}
 	c.Reply.Int(int64(n))
 	return nil
 }

@@ -15,6 +15,7 @@ const (
 	errParse      = resp.Error("SYNTAXERR Failed to parse JSON string due to syntax error")
 	errEncoding   = resp.Error("SYNTAXERR Failed to parse JSON string due to invalid UTF-8")
 	errNotRoot    = resp.Error("SYNTAXERR A new Valkey key's path must be root")
+	errNotStatic  = resp.Error("Err wrong static path")
 	errNoKey      = resp.Error("NONEXISTENT Document key does not exist")
 	errNoDocument = resp.Error("WRONGTYPE Not a JSON document key")
 

@@ -75,7 +75,7 @@ func get(c *call) error {
 	case 0:
 		c.text = f.Append(c.text, doc, 0)
 	case 1:
-		c.path.Reset(paths[0])
+		c.compile(paths[0])
 		err = c.print(doc, &f, 0)
 	default:
 		err = c.printEach(doc, &f, paths)
@@ -115,10 +115,10 @@ func (c *call) print(doc json.Value, f *json.Format, level int) error {
 
 // printEach appends an object with a member for each path. One JSONPath makes all behave as such.
 func (c *call) printEach(doc json.Value, f *json.Format, paths [][]byte) error {
-	mixed := slices.ContainsFunc(paths, func(text []byte) bool { return !path.IsLegacy(text) })
+	mixed := slices.ContainsFunc(paths, func(text []byte) bool { return !c.reading().IsLegacy(text) })
 	c.text = append(c.text, '{')
 	for i, text := range paths {
-		c.path.Reset(text)
+		c.compile(text)
 		if mixed {
 			c.path.AsJSONPath()
 		}
@@ -133,7 +133,7 @@ func (c *call) printEach(doc json.Value, f *json.Format, paths [][]byte) error {
 
 func mget(c *call) error {
 	last := len(c.Argv) - 1
-	c.path.Reset(c.Argv[last])
+	c.compile(c.Argv[last])
 	f := json.Format{HasRoom: c.finder.HasRoom}
 	for i := 1; i < last; i++ {
 		doc, err := c.read(i)

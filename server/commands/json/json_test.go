@@ -48,7 +48,7 @@ func TestEffectsMeanTheSameUnderBothNames(t *testing.T) {
 		primary, replica := newServer(t), newServer(t)
 		primary.Config.Loadmodule[0].Path, replica.Config.Loadmodule[0].Path = "rejson.so", name
 		link := replica.Client("primary")
-		link.Obeyed = true
+		link.Replays = true
 		stream := &effects{}
 		primary.Engine.Effects.SetAOF(stream)
 		for _, command := range commands {
@@ -70,7 +70,7 @@ func TestAPrimaryIsReadAsItsKindMeansIt(t *testing.T) {
 	for fromRedis, want := range map[bool]string{true: `"[2,3]"`, false: `"[]"`} {
 		s := newServer(t)
 		s.Config.Loadmodule[0].Path, s.Engine.FromRedis = "rejson.so", fromRedis
-		s.Client("primary").Obeyed = true
+		s.Client("primary").Replays = true
 		s.Step("run", "primary: JSON.SET k $ [1,2,3]\nprimary: JSON.ARRTRIM k $ -2 -1")
 		if got := s.Do("JSON.GET", "k"); got != want {
 			t.Errorf("from Redis %t: %s, want %s", fromRedis, got, want)
@@ -115,7 +115,7 @@ func TestWhatAPrimaryAcceptedIsStored(t *testing.T) {
 	s := newServer(t)
 	s.Step("config", "json.max-path-limit 1\njson.max-document-size 1")
 	primary := s.Client("primary")
-	primary.Obeyed = true
+	primary.Replays = true
 	s.Exec(primary, [][]byte{[]byte("JSON.SET"), []byte("k"), []byte("$"), []byte("[[\"\xff\"],9e308]")})
 	for command, want := range map[string]string{
 		"JSON.STRLEN k [0][0]":   "(integer) 1",

@@ -1,13 +1,15 @@
 package json
 
 import (
+	"bytes"
+	"math"
 	"slices"
 	"strconv"
 
 	"valkey/configs"
 	"valkey/server/engine"
-	"valkey/store"
 	"valkey/store/json"
+	"valkey/store/json/path"
 )
 
 // asRedis reports whether a command means what it does in RedisJSON, where some change a document otherwise than in
@@ -15,23 +17,35 @@ import (
 // and release 0.3 know one meaning under every name. For them too, a command whose two meanings differ is recorded as
 // commands that have only one.
 func asRedis(c *engine.Call) bool {
-	return (!c.Obeys() || c.ObeysRedis()) && c.Config.AsRedis(&configs.JSONModule)
+	return (!c.Replayed() || c.ReplayedFromRedis()) && c.Config.AsRedis(&configs.JSONModule)
 }
 
 // typed reports whether the client gets RedisJSON's RESP3 replies.
 func (c *call) typed() bool { return c.redis && c.Reply.Proto == 3 }
 
-// recordDocument records the document behind the door as it is now, in place of the command.
-func (c *call) recordDocument() {
-	c.Effect([]byte("JSON.SET"), c.Argv[1], root, c.document().AppendJSON(nil))
-	c.recordDeadline(c.Argv[1])
+func (c *call) reading() path.Reading {
+	if c.redis {
+		return path.AsRedis
+	}
+	return path.AsValkey
 }
 
-// recordDeadline records the deadline of the key behind the door, which a recorded JSON.SET of the root has removed.
-func (c *call) recordDeadline(key []byte) {
-	if at := c.door.Entry().ExpireAt(); at != store.NoExpire {
-		c.Effect([]byte("PEXPIREAT"), key, strconv.AppendInt(nil, at, 10))
+// redisFloat returns a computed number in RedisJSON's spelling: the shortest one that is exact, and never an integer.
+func (c *call) redisFloat(f float64) (json.Value, error) {
+	const plainMin, plainEnd = 1e-5, 1e16
+	text := c.text[:0]
+	if size := math.Abs(f); size != 0 && (size < plainMin || size >= plainEnd) {
+		digits, exponent, _ := bytes.Cut(strconv.AppendFloat(text, f, 'e', -1, 64), []byte("e"))
+		n, _ := strconv.Atoi(string(exponent)) // Go writes it with a sign and at least two digits.
+		text = strconv.AppendInt(append(digits, 'e'), int64(n), 10)
+	} else if f == math.Trunc(f) {
+		text = strconv.AppendFloat(text, f, 'f', 1, 64)
+	} else {
+		text = strconv.AppendFloat(text, f, 'f', -1, 64)
 	}
+	c.text = text[:0]
+	c.byResult = true
+	return c.parse(text)
 }
 
 // redisTrim returns the elements that RedisJSON's JSON.ARRTRIM keeps. A stop before the first element is that element.
@@ -50,8 +64,11 @@ func redisSearched(start, end, length int) (from, to int) {
 	return from, fromEnd(end, length)
 }
 
-// outermost counts the trails that do not lead into the value of another.
-func outermost(trails []json.Trail) (n int) {
+// outermost returns the trails that do not lead into the value of another.
+func outermost(trails []json.Trail) (outer []json.Trail) {
+	if !slices.ContainsFunc(trails, func(t json.Trail) bool { return len(t) != len(trails[0]) }) {
+		return trails
+	}
 	// spell returns a name of a trail and the lengths at which those of the values around it end.
 	spell := func(trail json.Trail) (name []byte, ends []int) {
 		for _, step := range trail {
@@ -62,14 +79,15 @@ func outermost(trails []json.Trail) (n int) {
 	}
 	seen := map[string]bool{}
 next:
-	for _, trail := range slices.Backward(innermostFirst(trails)) {
+	for _, trail := range slices.Backward(innermostFirst(slices.Clone(trails))) {
 		name, ends := spell(trail)
 		for _, end := range append(ends, len(name)) {
 			if seen[string(name[:end])] {
 				continue next
 			}
 		}
-		seen[string(name)], n = true, n+1
+		seen[string(name)] = true
+		outer = append(outer, trail)
 	}
-	return n
+	return outer
 }

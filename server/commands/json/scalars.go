@@ -60,7 +60,6 @@ func compute(c *call, event string, op operation) error {
 	if err != nil {
 		return err
 	}
-	c.beyondDoubles = false
 	for _, v := range hits {
 		if !numbers.has(v) {
 			c.numbers = append(c.numbers, wrongType)
@@ -73,9 +72,6 @@ func compute(c *call, event string, op operation) error {
 	}
 	c.change(func(trail json.Trail, i int) { c.editor.Set(c.edit(), trail, c.values[i]) })
 	c.done(event)
-	if c.beyondDoubles {
-		c.recordDocument()
-	}
 	if c.typed() {
 		c.replyTypedResults()
 	} else {
@@ -131,6 +127,9 @@ func (c *call) sum(a, b json.Value) (json.Value, error) {
 	if !isFinite(f) {
 		return json.Value{}, errSum
 	}
+	if c.redis {
+		return c.redisFloat(f)
+	}
 	return c.parser.Float(f), nil
 }
 
@@ -139,16 +138,19 @@ func (c *call) sum(a, b json.Value) (json.Value, error) {
 func (c *call) product(a, b json.Value) (json.Value, error) {
 	const exactMax = 1 << 53
 	f := a.Float() * b.Float()
-	exact := c.redis || !c.Obeys()
-	if exact && math.Abs(f) >= exactMax && a.Type() == json.Integer && b.Type() == json.Integer {
+	exact := c.redis || !c.Replayed()
+	integers := a.Type() == json.Integer && b.Type() == json.Integer
+	if exact && math.Abs(f) >= exactMax && integers {
 		if n := new(big.Int).Mul(big.NewInt(a.Int()), big.NewInt(b.Int())); n.IsInt64() {
-			c.beyondDoubles = true
+			c.byResult = true
 			return c.parser.Int(n.Int64()), nil
 		}
 	}
 	switch {
 	case !isFinite(f):
 		return json.Value{}, errProduct
+	case c.redis && (!integers || math.Abs(f) >= exactMax):
+		return c.redisFloat(f)
 	case f == math.Trunc(f) && -(1<<63) <= f && f < 1<<63:
 		return c.parser.Int(int64(f)), nil
 	}
@@ -161,7 +163,7 @@ func toggle(c *call) error {
 	if err := c.openDocument(); err != nil {
 		return err
 	}
-	c.path.Reset(c.pathAt(2))
+	c.compile(c.pathAt(2))
 	hits, err := c.find(path.ToChange, c.document())
 	if err == nil {
 		err = c.expect(hits, booleans)

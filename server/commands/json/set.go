@@ -56,9 +56,13 @@ func set(c *call) error {
 	}
 	replaces, adds, err := c.locate(1, errNotRoot)
 	if err != nil {
-		return c.nullIf(c.redis && errors.Is(err, path.ErrMissing), err)
+		absent := errors.Is(err, errNotRoot) || errors.Is(err, errNotStatic)
+		return c.nullIf(c.redis && xx && absent, err)
 	}
-	if nx && replaces > 0 || xx && adds > 0 || c.redis && replaces+adds == 0 {
+	if c.redis && replaces+adds == 0 {
+		return c.replyNoPlace()
+	}
+	if nx && replaces > 0 || xx && adds > 0 {
 		c.Reply.Null()
 		return nil
 	}
@@ -76,22 +80,33 @@ func set(c *call) error {
 	return nil
 }
 
+// replyNoPlace is RedisJSON's answer if the parent of a path is missing. Redis passes on only the writes that it has
+// made, so there the parent existed or json-auto-create-deep-paths has made it. That must not pass for a success here.
+func (c *call) replyNoPlace() error { return c.nullIf(!c.Replayed(), path.ErrMissing) }
+
 // locate, accept and store are the steps of setting the key, path and value that begin at an argument.
 
-// locate opens the door, and counts the values that are replaced and those that are added.
+// locate opens the key, and counts the values that are replaced and those that are added.
 func (c *call) locate(i int, errNewKey error) (replaces, adds int, err error) {
+	c.byResult = false
 	switch err := c.open(i); {
 	case err != nil:
 		return 0, 0, err
-	case path.IsRoot(c.Argv[i+1]) && c.door.Exists():
+	case path.IsRoot(c.Argv[i+1]) && c.write.Exists():
 		return 1, 0, nil
 	case path.IsRoot(c.Argv[i+1]):
 		return 0, 1, nil
-	case !c.door.Exists():
+	case !c.write.Exists():
 		return 0, 0, errNewKey
 	}
-	c.path.Reset(c.Argv[i+1])
-	hits, err := c.finder.FindFor(path.ToSet, &c.path, c.document())
+	c.compile(c.Argv[i+1])
+	hits, err := c.search(path.ToSet, c.document())
+	switch {
+	case c.redis && errors.Is(err, path.ErrMissing):
+		return 0, 0, nil
+	case c.redis && err == nil && len(hits) == 0 && !c.path.IsStatic():
+		return 0, 0, errNotStatic
+	}
 	return len(hits), len(c.finder.Additions()), err
 }
 
@@ -110,13 +125,17 @@ func (c *call) accept(i, copies int) (json.Value, error) {
 
 func (c *call) store(i int, v json.Value) {
 	if path.IsRoot(c.Argv[i+1]) {
-		if !c.redis && c.door.Exists() && c.door.Entry().ExpireAt() != store.NoExpire {
-			c.door.SetExpire(store.NoExpire)
+		if !c.redis && c.write.Exists() && c.write.Entry().ExpireAt() != store.NoExpire {
+			c.write.SetExpire(store.NoExpire)
 		}
 		c.editor.Set(c.edit(), nil, v)
 		return
 	}
-	for n, trail := range c.finder.Trails() {
+	trails := c.finder.Trails()
+	if c.redis {
+		trails = outermost(trails)
+	}
+	for n, trail := range trails {
 		if n == 0 || c.leadsSomewhere(trail) { // a value that encloses this one may have been replaced
 			c.editor.Set(c.edit(), trail, v)
 		}
@@ -128,7 +147,7 @@ func (c *call) store(i int, v json.Value) {
 
 // keepsDeadline reports whether store has replaced a document and left its key's deadline, as RedisJSON does.
 func (c *call) keepsDeadline(i int) bool {
-	return c.redis && path.IsRoot(c.Argv[i+1]) && c.door.Entry().ExpireAt() != store.NoExpire
+	return c.redis && path.IsRoot(c.Argv[i+1]) && c.write.Entry().ExpireAt() != store.NoExpire
 }
 
 func (c *call) leadsSomewhere(trail json.Trail) bool {
@@ -140,7 +159,8 @@ func (c *call) leadsSomewhere(trail json.Trail) bool {
 // "a/b". valkey-json sets that member.
 func (c *call) aliased(trail json.Trail) json.Trail {
 	last := &trail[len(trail)-1]
-	if name := last.Name; bytes.IndexByte(name, '~') >= 0 {
+	if !c.redis && mayBeAliased(trail) {
+		name := last.Name
 		last.Name = bytes.ReplaceAll(bytes.ReplaceAll(name, []byte("~1"), []byte("/")), []byte("~0"), []byte("~"))
 		if !c.leadsSomewhere(trail) {
 			last.Name = name
@@ -148,6 +168,8 @@ func (c *call) aliased(trail json.Trail) json.Trail {
 	}
 	return trail
 }
+
+func mayBeAliased(trail json.Trail) bool { return bytes.IndexByte(trail[len(trail)-1].Name, '~') >= 0 }
 
 // mset checks each part against the data as it is, then applies them in turn. A part that earlier ones have made wrong
 // is skipped, and left out of the effect: a replica is not held to the limits.
@@ -162,15 +184,23 @@ func mset(c *call) error {
 	}
 	applied := append(make([][]byte, 0, len(c.Argv)), c.Argv[0])
 	for i := 1; i < len(c.Argv); i += 3 {
-		if v, err := c.prepare(i); err == nil {
-			c.store(i, v)
-			c.done("json.mset")
+		v, err := c.prepare(i)
+		if err != nil {
+			continue
+		}
+		c.store(i, v)
+		c.announce("json.mset")
+		if !c.byResult {
 			applied = append(applied, c.Argv[i:i+3]...)
-			if c.keepsDeadline(i) {
-				c.Effect(applied...)
-				c.recordDeadline(c.Argv[i])
-				applied = applied[:1]
-			}
+		}
+		if len(applied) > 1 && (c.byResult || c.keepsDeadline(i)) {
+			c.Effect(applied...)
+			applied = applied[:1]
+		}
+		if c.byResult {
+			c.recordValues(c.Argv[i])
+		} else if c.keepsDeadline(i) {
+			c.recordDeadline(c.Argv[i])
 		}
 	}
 	if len(applied) < len(c.Argv) && len(applied) > 1 {
@@ -182,6 +212,9 @@ func mset(c *call) error {
 
 func (c *call) prepare(i int) (json.Value, error) {
 	replaces, adds, err := c.locate(i, errSyntax)
+	if err == nil && c.redis && replaces+adds == 0 {
+		err = path.ErrMissing
+	}
 	if err != nil {
 		return json.Value{}, err
 	}
@@ -192,6 +225,9 @@ func merge(c *call) error {
 	replaces, adds, err := c.locate(1, errNotRoot)
 	if err != nil {
 		return err
+	}
+	if c.redis && replaces+adds == 0 {
+		return c.replyNoPlace()
 	}
 	patch, err := c.accept(1, replaces+adds)
 	if err != nil {
@@ -210,7 +246,11 @@ func merge(c *call) error {
 			c.editor.Merge(c.edit(), trail, patch)
 		}
 	}
-	c.done("json.merge")
+	if patch.Type() == json.Null {
+		c.doneDeleting("json.merge")
+	} else {
+		c.done("json.merge")
+	}
 	c.Reply.OK()
 	return nil
 }

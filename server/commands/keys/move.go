@@ -16,6 +16,7 @@ var Move = engine.Command{
 		Complexity: "O(1)",
 		Summary:    "Moves a key to another database of the same server.",
 		Arity:      -3,
+		LastWord:   "REPLACE",
 		Flags:      command.Write | command.Fast,
 		Databases:  command.DatabaseArgs{At: [2]int{2}},
 		Keys:       []command.KeySpec{command.KeyAt(1, command.RW, command.Access|command.Update)},
@@ -28,10 +29,7 @@ var Move = engine.Command{
 }
 
 func move(c *engine.Call) error {
-	replace := len(c.Argv) == 4 && c.Is(3, "replace")
-	if len(c.Argv) > 3 && !replace {
-		return engine.ErrSyntax
-	}
+	replace := len(c.Argv) == 4
 	to, err := database(c, 2)
 	if err != nil {
 		return err

@@ -62,7 +62,9 @@ var Restore = engine.Command{
 var RestoreAsking = engine.Command{Spec: askingSpec(Restore.Spec), Run: restore}
 
 func askingSpec(s command.Spec) command.Spec {
-	s.Name, s.Group, s.Since = "restore-asking", command.GroupServer, "3.0.0"
+	s.Name = "restore-asking"
+	s.Group = command.GroupServer
+	s.Since = "3.0.0"
 	s.Summary = "Makes a key of a value that another node of the cluster sends."
 	s.Flags |= command.Asking
 	s.Categories |= command.CategoryKeyspace
@@ -79,8 +81,7 @@ func dump(c *engine.Call) error {
 		c.Reply.Null()
 		return nil
 	}
-	c.ReplyPayload(k, en)
-	return nil
+	return c.ReplyPayload(k, en)
 }
 
 func restore(c *engine.Call) error {

@@ -7,12 +7,11 @@ import (
 
 // Wire errors of LOADRDB.
 const (
-	ErrUploadRole    = resp.Error("ERR LOADRDB needs a primary that is not in cluster mode")
+	ErrUploadRole    = resp.Error("ERR LOADRDB needs a primary")
 	ErrUploadTaken   = resp.Error("ERR another client is loading a file")
 	ErrNoUpload      = resp.Error("ERR this client is loading no file")
 	ErrUploadSize    = resp.Error("ERR the size of the file is not what LOADRDB BEGIN has announced")
 	ErrUploadNotDone = resp.Error("ERR the file is not loaded yet")
-	ErrWritesHeld    = resp.Error("LOADING the data is being replaced by a backup")
 )
 
 // ErrUploadFailed is the answer to every step of LOADRDB after its file has failed.
@@ -22,5 +21,5 @@ func ErrUploadFailed(cause error) error {
 
 // ErrUploadModule refuses an upload for the sake of a library.
 func ErrUploadModule(name string) resp.Error {
-	return resp.Error("ERR LOADRDB is not safe with the module " + name + ": restore by restarting from the file")
+	return resp.Error("ERR LOADRDB is not safe with the module " + name + ": restore in place, with STAGE")
 }

@@ -11,13 +11,15 @@ var LoadRDB = engine.Command{
 	Spec: command.Spec{
 		Name: "loadrdb", Group: command.GroupServer, Since: "9.1.0",
 		Complexity: "O(N) for N bytes sent; the file is loaded in the background",
-		Summary:    "Loads an RDB file beside the data, and then puts it in the data's place.",
+		Summary:    "Receives an RDB file, and then puts it in the data's place.",
 		Arity:      -2,
-		Flags:      command.Admin | command.NoScript | command.NoMulti | command.AllDBs,
+		Flags:      command.Admin | command.NoScript | command.NoMulti | command.AllDBs | command.Loading,
 		Categories: command.CategoryKeyspace,
 		Args: []command.Arg{
 			command.OneOf("step",
 				command.Int("size").Tok("BEGIN"),
+				command.Int("file-size").Tok("STAGE"),
+				command.Int("memory").Tok("FITS"),
 				command.Str("bytes").Tok("APPEND"),
 				command.Token("status", "STATUS"),
 				command.Token("hold", "HOLD"),
@@ -31,8 +33,12 @@ var LoadRDB = engine.Command{
 // Uploads is the part of the server that does what LOADRDB asks. An upload belongs to the client that began it, and
 // ends with that client's connection.
 type Uploads interface {
-	// Begin expects a file of so many bytes.
+	// Begin expects a file of so many bytes, and loads it beside the data.
 	Begin(cl *session.Client, size int64) error
+	// Stage is Begin for a file that waits on the disk, and is loaded when the commit has dropped the data.
+	Stage(cl *session.Client, size int64) error
+	// Fits reports whether Begin would do for a file whose keys take so many bytes of memory.
+	Fits(bytes int64) bool
 	// Append takes the next part of the file, or reports that the client has to send it again later.
 	Append(cl *session.Client, part []byte) (taken bool, err error)
 	// Status tells how far the upload is, or why it has failed.
@@ -47,7 +53,7 @@ type Uploads interface {
 
 // UploadStatus is the reply to LOADRDB STATUS.
 type UploadStatus struct {
-	State   string // loading, loaded or committed
+	State   string // It is loading, loaded, replacing (only after STAGE) or committed.
 	Keys    int64
 	Expired int64  // keys of the file that were left out
 	Warning string // about what else was
@@ -57,12 +63,12 @@ type UploadStatus struct {
 func loadRDB(c *engine.Call) error {
 	var step func(Uploads) error
 	switch n := len(c.Argv); {
-	case n == 3 && c.Is(1, "begin"):
+	case n == 3 && (c.Is(1, "begin") || c.Is(1, "stage") || c.Is(1, "fits")):
 		size, err := c.Int(2)
 		if err != nil {
 			return err
 		}
-		step = func(u Uploads) error { return confirm(c, u.Begin(c.Client, size)) }
+		step = func(u Uploads) error { return sizedStep(c, u, size) }
 	case n == 3 && c.Is(1, "append"):
 		c.Redact(2)
 		step = func(u Uploads) error { return appendPart(c, u) }
@@ -82,6 +88,20 @@ func loadRDB(c *engine.Call) error {
 		return ErrUploadRole
 	}
 	return step(uploads)
+}
+
+func sizedStep(c *engine.Call, u Uploads, size int64) error {
+	switch {
+	case c.Is(1, "begin"):
+		return confirm(c, u.Begin(c.Client, size))
+	case c.Is(1, "stage"):
+		return confirm(c, u.Stage(c.Client, size))
+	case u.Fits(size):
+		c.Reply.Int(1)
+	default:
+		c.Reply.Int(0)
+	}
+	return nil
 }
 
 func confirm(c *engine.Call, err error) error {

@@ -43,3 +43,5 @@ func errRDBClient(id int64) resp.Error {
 }
 
 func errOrder(why error) error { return resp.Error("ERR Invalid order of strict mode: " + why.Error()) }
+
+const errBeats = resp.Error("ERR beats need a separate connection from a replica of this server's history")

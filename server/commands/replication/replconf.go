@@ -33,6 +33,9 @@ func replconf(c *engine.Call) error {
 	if len(c.Argv)%2 == 0 {
 		return engine.ErrSyntax
 	}
+	if len(c.Argv) == 5 && c.Is(1, "beats") && c.Is(3, "history") {
+		return sendBeats(c, string(c.Argv[2]), string(c.Argv[4]))
+	}
 	r := c.Client.Replica
 	if r == nil {
 		r = &session.Replica{}
@@ -67,8 +70,9 @@ func replconf(c *engine.Call) error {
 			acknowledge(c, r, i)
 			return nil
 		case c.Is(i, "getack"):
-			if c.Client.Obeyed { // what comes from others means nothing
+			if c.Client.Replays { // what comes from others means nothing
 				c.Server.Topology.SendAck()
+				expectSessions(c, value)
 			}
 			return nil
 		case c.Is(i, "rdb-only"):
@@ -97,15 +101,32 @@ func replconf(c *engine.Call) error {
 	return nil
 }
 
-// usersSource is replicate-acl, as far as the handshake needs it.
-type usersSource interface {
+// Beats is strict mode, as far as a replica's second connection needs it.
+type Beats interface {
+	// SendBeats takes a client's connection over after its reply, to renew the lease with the process of a run id. It
+	// reports false for a client without a connection.
+	SendBeats(cl *session.Client, run string) bool
+}
+
+func sendBeats(c *engine.Call, run, history string) error {
+	beats := engine.Feature[Beats](c.Server)
+	valid := c.MayBlock() && !c.Client.IsReplica() && len(run) <= addressMax && history == c.Server.History.ID()
+	if beats == nil || !valid || !beats.SendBeats(c.Client, run) {
+		return errBeats
+	}
+	c.Reply.OK()
+	return nil
+}
+
+// Users is replicate-acl, as far as the handshake needs it.
+type Users interface {
 	Offer() (key string, shares bool)
 }
 
 // offerUsers answers a replica that understands replicate-acl: with the key of the digest in INFO, and with the word
 // "users" if those will come at the start of the stream.
 func offerUsers(c *engine.Call, r *session.Replica) string {
-	source := engine.Feature[usersSource](c.Server)
+	source := engine.Feature[Users](c.Server)
 	if source == nil {
 		return "OK"
 	}
@@ -143,6 +164,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.LZ4 = true
 	case "zstd":
 		r.Zstd = true
+	case "stale-dump":
+		r.TakesStale = true
 	case "acl-roles":
 		r.KnowsRoles = true
 	case "skip-rdb-checksum":

@@ -21,7 +21,7 @@ func TestRoleChangeEndsWaits(t *testing.T) {
 	if waiting.Block == nil {
 		t.Fatal("WAIT does not wait")
 	}
-	s.Engine.EndWaits()
+	s.Engine.EndWaits(false)
 	if waiting.Block != nil || !waiting.CloseAfter ||
 		string(waiting.W.Buf) != "-"+string(engine.ErrRoleChanged)+"\r\n" {
 		t.Errorf("%q, closes: %v", waiting.W.Buf, waiting.CloseAfter)
@@ -46,16 +46,16 @@ func TestHelloTellsTheRole(t *testing.T) {
 	}
 }
 
-// TestObeyed: what the primary sends is run as it comes: on a replica that refuses writes, on expired keys, beyond the
+// TestReplay: what the primary sends is run as it comes: on a replica that refuses writes, on expired keys, beyond the
 // limits of clients; and a failure is counted.
-func TestObeyed(t *testing.T) {
+func TestReplay(t *testing.T) {
 	s := enginetest.New(t, connection.Commands, replication.Commands, strings.Commands)
 	s.Engine.SetGate(gate.Replica, true)
 	if got := s.Do("SET", "k", "v"); got != "(error) "+string(engine.ErrReadOnly) {
 		t.Fatal(got)
 	}
 	primary := s.Client("primary")
-	primary.Obeyed = true
+	primary.Replays = true
 	run := func(words ...string) string {
 		argv := make([][]byte, len(words))
 		for i, w := range words {

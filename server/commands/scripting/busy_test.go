@@ -164,10 +164,10 @@ func TestEndlessLibrary(t *testing.T) {
 // TestEndlessLibraryOfAPrimary: a library that never ends does not hold a replica for good.
 func TestEndlessLibraryOfAPrimary(t *testing.T) {
 	const code = "#!lua name=endless\nwhile true do end"
-	scripting.SetLoadTimeObeyed(t, time.Millisecond)
+	scripting.SetReplayLoadTime(t, time.Millisecond)
 	s := newBusyServer(t)
 	primary := s.Client("primary")
-	primary.Obeyed = true
+	primary.Replays = true
 	for verb, arg := range map[string][]byte{"LOAD": []byte(code), "RESTORE": rdb.DumpFunctions([][]byte{[]byte(code)})} {
 		primary.W.Buf = nil
 		s.Exec(primary, [][]byte{[]byte("FUNCTION"), []byte(verb), arg})

@@ -53,8 +53,8 @@ const (
 
 // Wire errors about scripts that take long.
 const (
-	errNotBusy = resp.Error("NOTBUSY No scripts in execution right now.")
-	errObeyed  = resp.Error("UNKILLABLE The busy script was sent by a master instance in the context of replication " +
+	errNotBusy  = resp.Error("NOTBUSY No scripts in execution right now.")
+	errReplayed = resp.Error("UNKILLABLE The busy script was sent by a master instance in the context of replication " +
 		"and cannot be killed.")
 	errWrote = resp.Error("UNKILLABLE Sorry the script already executed write commands against the dataset. You can " +
 		"either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.")

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// SetLoadTimeObeyed changes how long a library from a primary or a file may take, until the test ends.
-func SetLoadTimeObeyed(t *testing.T, d time.Duration) {
+// SetReplayLoadTime changes how long a library from a primary or a file may take, until the test ends.
+func SetReplayLoadTime(t *testing.T, d time.Duration) {
 	t.Helper()
-	was := loadTimeObeyed
-	loadTimeObeyed = d
-	t.Cleanup(func() { loadTimeObeyed = was })
+	was := replayLoadTime
+	replayLoadTime = d
+	t.Cleanup(func() { replayLoadTime = was })
 }
 
 // SetMemoryMax changes the cap of the states that are made until the test ends.

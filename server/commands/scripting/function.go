@@ -85,7 +85,7 @@ var functionLoad = engine.Command{
 			}
 		}
 		s := of(c)
-		lib, err := s.loadLibrary(&s.functions.Libraries, string(c.Argv[last]), last > 2, !c.Client.Obeyed)
+		lib, err := s.loadLibrary(&s.functions.Libraries, string(c.Argv[last]), last > 2, !c.Client.Replays)
 		if err != nil {
 			return err
 		}
@@ -200,7 +200,7 @@ func restoreFunctions(c *engine.Call) error {
 		return errLoadLibrary
 	}
 	s := of(c)
-	l, err := s.Read(codes, !c.Client.Obeyed)
+	l, err := s.Read(codes, !c.Client.Replays)
 	switch {
 	case err != nil:
 		return err
@@ -304,7 +304,9 @@ func listFunctions(c *engine.Call) error {
 			return errUnknownArgument(c.Argv[i])
 		}
 	}
-	w, n, mark := c.Reply, 0, c.Reply.Later()
+	w := c.Reply
+	n := 0
+	mark := c.Reply.Later()
 	for _, lib := range of(c).functions.sorted() {
 		if named && !glob.MatchFold(pattern, []byte(lib.name)) {
 			continue

@@ -56,9 +56,9 @@ const (
 // loadTime is how long a library may take to register its functions.
 const loadTime = 500 * time.Millisecond
 
-// loadTimeObeyed is that time for a library from a primary or a file. It was quick enough once, so only one that never
+// replayLoadTime is that time for a library from a primary or a file. It was quick enough once, so only one that never
 // ends is to be stopped, however slow this machine is. Tests shorten it.
-var loadTimeObeyed = 20 * loadTime
+var replayLoadTime = 20 * loadTime
 
 func newLibraries() Libraries {
 	return Libraries{libraries: make(map[string]*library), byName: make(map[string]*function)}
@@ -218,14 +218,16 @@ func (s *Scripts) register(to *Libraries, lib *library, body string, quick bool)
 	f := &s.functions
 	f.scope.SetText("__index", f.loads)
 	f.loading, f.target = lib, to
-	limit := loadTimeObeyed
+	limit := replayLoadTime
 	if quick {
 		limit = loadTime
 	}
 	f.deadline = time.Now().Add(limit)
 	defer func() {
 		f.scope.SetText("__index", f.calls)
-		f.loading, f.target, f.deadline = nil, nil, time.Time{}
+		f.loading = nil
+		f.target = nil
+		f.deadline = time.Time{}
 	}()
 	main, err := f.state.Load("@user_function", body)
 	if err != nil {

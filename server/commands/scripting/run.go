@@ -45,7 +45,11 @@ func (s *Scripts) runProgram(c *engine.Call, p program, keys int, readOnly bool)
 	}
 	c.NoEffect()
 	r := &s.run
-	r.program, r.call, r.resp, r.slow, r.killed = p, c, 2, false, false
+	r.program = p
+	r.call = c
+	r.resp = 2
+	r.slow = false
+	r.killed = false
 	r.ReadOnly = readOnly || !p.flags.has(silent) && p.flags.has(noWrites)
 	r.AllowsOOM = !p.flags.has(silent) && p.flags.has(allowOOM)
 	r.CrossSlot = p.flags.has(silent | allowCrossSlot)
@@ -93,7 +97,7 @@ func fill(state *lua.State, t *lua.Table, words [][]byte) *lua.Table {
 // EXEC: otherwise the flags were the command's when that was admitted.
 func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
 	stale := c.Server.Gates.Any(gate.Stale) && !c.Config.ReplicaServeStaleData
-	obeyed := c.Client.Obeyed
+	replayed := c.Client.Replays
 	switch {
 	case f.has(silent) && stale:
 		return engine.ErrPrimaryDown
@@ -105,15 +109,15 @@ func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
 		return errStale
 	case f.has(noWrites):
 		return nil
-	case c.Server.Gates.Any(gate.Replica) && c.Config.ReplicaReadOnly && !obeyed:
+	case c.Server.Gates.Any(gate.Replica) && c.Config.ReplicaReadOnly && !replayed:
 		return errReadOnly
-	case c.Server.Gates.Any(gate.Disk) && !obeyed:
+	case c.Server.Gates.Any(gate.Disk) && !replayed:
 		return errDisk(s.product(), c.Server.Gates.DiskError().Error())
 	case readOnly:
 		return errWrites
-	case c.Server.Gates.Any(gate.FewReplicas) && !obeyed:
+	case c.Server.Gates.Any(gate.FewReplicas) && !replayed:
 		return engine.ErrNoReplicas
-	case c.Server.Evictor.OutOfMemory() && !f.has(allowOOM) && !obeyed:
+	case c.Server.Evictor.OutOfMemory() && !f.has(allowOOM) && !replayed:
 		return errOOM
 	}
 	return nil
@@ -182,8 +186,8 @@ func (r *run) unkillable() error {
 	switch {
 	case r.call == nil:
 		return errNotBusy
-	case r.Caller().Obeyed:
-		return errObeyed
+	case r.Caller().Replays:
+		return errReplayed
 	case r.Wrote:
 		return errWrote
 	}

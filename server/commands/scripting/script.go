@@ -138,6 +138,7 @@ var scriptDebug = engine.Command{
 		case c.Is(2, "no"):
 			d.disable()
 		case c.Is(2, "yes"), c.Is(2, "sync"):
+			c.Client.Pin()
 			d.enable(c.Client, c.Is(2, "yes"))
 		default:
 			return errDebugMode

@@ -63,12 +63,15 @@ func (m *module) aggregate(c *engine.Call) error {
 type aggregation struct {
 	clauses aggregate.Clauses
 	options *options
-	paging  *paging // nil without WITHCURSOR
+	// paging is nil without WITHCURSOR.
+	paging *paging
 	// readsAll says that a stage needs every row, or that only their number is asked for. RediSearch then counts them.
 	readsAll bool
 
 	order *aggregate.Order
-	total int // of the matches, where the pipeline would count them but gets only the first
+	// total is the number of all matches if the pipeline would count them but presort gives it only the first rows.
+	// Otherwise it is 0.
+	total int
 }
 
 // presortedRowsMax is the most rows that the index sorts for an aggregation. They are read before they are counted
@@ -81,7 +84,9 @@ func (a *aggregation) presort(req *request) replier {
 	if o == nil || o.Rows > presortedRowsMax || req.Query.KNN != nil {
 		return req.streamResult
 	}
-	req.SortBy, req.Descending, req.Count = o.Field, o.Descending, o.Rows
+	req.SortBy = o.Field
+	req.Descending = o.Descending
+	req.Count = o.Rows
 	return func(ctx context.Context, w *resp.Writer, res *search.Result) error {
 		if o.Counted {
 			a.total = res.Total
@@ -132,9 +137,13 @@ func (a *aggregation) parse(
 	if err != nil {
 		return nil, err
 	}
-	req.Load, req.LoadAll, req.Count = p.Load, p.LoadAll, min(p.RowsNeeded, search.All)
+	req.Load = p.Load
+	req.LoadAll = p.LoadAll
+	req.Count = min(p.RowsNeeded, search.All)
 	req.claim, a.order = m.newClaim(), p.Order
-	p.HasRoom, p.Claim, p.Seed = req.claim.headroom.Heap, req.claim.grow, c.Server.Rand.Uint64()
+	p.HasRoom = req.claim.headroom.Heap
+	p.Claim = req.claim.grow
+	p.Seed = c.Server.Rand.Uint64()
 	layout := m.layout(c)
 	write := func(w *resp.Writer, t table) { t.write(w, layout) }
 	if a.paging != nil {

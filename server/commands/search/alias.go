@@ -69,7 +69,7 @@ func (ch *change) updateAlias() error {
 	switch {
 	case ix == nil:
 		return errAliasOfNoName
-	case m.Named(ch.db, alias) != nil && !ch.c.Client.Obeyed:
+	case m.Named(ch.db, alias) != nil && !ch.c.Client.Replays:
 		return errAliasIsIndex
 	}
 	if err := ch.mayAlias(ix, m.Aliased(ch.db, alias)); err != nil {

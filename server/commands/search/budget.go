@@ -31,7 +31,8 @@ func budgetOf(server *engine.Parts) int {
 type claim struct {
 	budget   *budget
 	headroom reclaim.Headroom
-	most     int // of the whole budget
+	// most is the limit in bytes on all claims and cursors together, as it stood when the claim was made.
+	most     int
 	held     atomic.Int64
 	exceeded atomic.Bool
 }

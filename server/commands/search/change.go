@@ -26,14 +26,21 @@ type change struct {
 
 // progress is what one run of a change leaves to the next. It is a waiting.Task.
 type progress struct {
-	cancel context.CancelFunc // of the goroutine that the next run waits for, or nil
-	err    error              // of that goroutine
+	// cancel stops the goroutine that the next run waits for. It is nil if there is none.
+	cancel context.CancelFunc
+	// err is the error that this goroutine returned. The next run fails with it.
+	err error
 
-	heard    []search.Version // of the other shards, to be merged
-	silent   map[string]error // why a node has not told them, by its id
-	outdated error            // says which shard exchanges no versions
+	// heard holds the versions that the other shards have sent, until the next run merges them.
+	heard []search.Version
+	// silent maps the id of each node that failed to send its versions to the error.
+	silent map[string]error
+	// outdated is the error that names a shard which does not exchange versions, or nil if none is known.
+	outdated error
 
-	purging *search.Index // whose keys are gone on the other shards, and are being deleted here
+	// purging is the index whose keys are being deleted, first on the other shards and then here.
+	// It is nil until the deletion begins.
+	purging *search.Index
 	cursor  string
 }
 
@@ -89,7 +96,9 @@ func (ch *change) await(work func(context.Context, *progress) error) {
 func quietForm(base engine.Command, run func(*change) error, name, summary string,
 	done func(*change) bool,
 ) engine.Command {
-	base.Name, base.Summary, base.DocFlags = name, summary, command.DocSyscmd
+	base.Name = name
+	base.Summary = summary
+	base.DocFlags = command.DocSyscmd
 	base.Run = changing(func(ch *change) error {
 		if !done(ch) {
 			return run(ch)
@@ -128,7 +137,7 @@ func (m *module) stampNow(c *engine.Call, s search.Subject) {
 
 // stamp notes a version in a cluster. A primary's stream and the append-only file bring their own stamps.
 func (m *module) stamp(c *engine.Call, v search.Version) {
-	if c.Config.ClusterEnabled && !c.Client.Obeyed {
+	if c.Config.ClusterEnabled && !c.Client.Replays {
 		m.Stamp(c.Client.DB, v)
 		recordChange(c, search.StampCommand(v)...)
 	}

@@ -18,14 +18,18 @@ import (
 type target struct {
 	node    *topology.Node
 	address string
-	peer    *peer.Pool // nil for this node
-	access  peer.Access
-	behind  <-chan struct{} // see module.spreading
+	// peer holds the connections to the node. It is nil if the target is this node.
+	peer   *peer.Pool
+	access peer.Access
+	// behind is module.spreading as it was when the target was made. Unless it is nil, requests wait for it to close.
+	behind <-chan struct{}
 }
 
 // targets returns the nodes that want accepts, in an order that is the same on every node.
 func (m *module) targets(want func(*topology.Node) bool) (list []*target) {
-	v, c, secured := routing.View(m.server), m.server.Config, m.server.Workers.NodeTLS()
+	v := routing.View(m.server)
+	c := m.server.Config
+	secured := m.server.Workers.NodeTLS()
 	known := make(map[string]*peer.Pool, len(v.Nodes))
 	for _, n := range v.Nodes {
 		port := n.TCPPort

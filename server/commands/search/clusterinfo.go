@@ -56,7 +56,9 @@ func readReport(v resp.Value, s *schema.Schema) (r search.Report, err error) {
 		return r, errNodeGarbled
 	}
 	r.Documents, r.Failures = int(e[0].Int), int(e[1].Int)
-	r.Backfilling, r.Paused, r.Done = e[2].Int == 1, e[3].Int == 1, math.Float64frombits(uint64(e[4].Int))
+	r.Backfilling = e[2].Int == 1
+	r.Paused = e[3].Int == 1
+	r.Done = math.Float64frombits(uint64(e[4].Int))
 	for f := range slices.Chunk(e[reportHead:], 2) {
 		r.Fields = append(r.Fields, plan.FieldStats{Documents: int(f[0].Int), Bytes: int(f[1].Int)})
 	}
@@ -71,7 +73,9 @@ func (m *module) clusterInfo(
 		return errScope(scope)
 	}
 	targets := m.targets(func(n *topology.Node) bool { return !n.Replica || scope == "CLUSTER" && !n.Failed })
-	turn, db, s := ix.Enter(search.Access{Partial: true}), ix.DB(), ix.Schema
+	turn := ix.Enter(search.Access{Partial: true})
+	db := ix.DB()
+	s := ix.Schema
 	return m.start(c, spreadTimeout, &job{work: func(ctx context.Context, w *resp.Writer) error {
 		parts, errs := askAll(targets, func(t *target) (search.Report, error) {
 			if t.peer == nil {

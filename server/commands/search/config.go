@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"valkey/internal/glob"
 	"valkey/server/engine"
 	"valkey/server/search/schema"
+	"valkey/server/search/text"
 )
 
 // Config is FT.CONFIG, by which RediSearch's clients read and change settings.
@@ -46,7 +48,8 @@ type setting struct {
 
 var settings = []setting{
 	fixed("CURSOR_MAX_IDLE", strconv.Itoa(idleMaxMs)),
-	{"DEFAULT_DIALECT", func(m *module) string { return strconv.Itoa(m.dialect) }, (*module).setDialect},
+	{"DEFAULT_DIALECT", (*module).dialect, (*module).setDialect},
+	{"DEFAULT_SCORER", (*module).scorer, (*module).setScorer},
 	fixed("INDEX_CURSOR_LIMIT", strconv.Itoa(cursorsMax)),
 	unlimited("MAXAGGREGATERESULTS"),
 	directive("MAXEXPANSIONS", "search.max-term-expansions", expansions),
@@ -104,13 +107,21 @@ func (m *module) setTimeout(ms string) error {
 	return m.setDirective("search.default-timeout-ms", ms)
 }
 
+func (m *module) dialect() string { return strconv.FormatInt(m.server.Config.SearchDefaultDialect, 10) }
+
 func (m *module) setDialect(value string) error {
 	n, err := takeDialect(&schema.Args{Words: []string{value}})
-	if err == nil {
-		m.dialect = n
+	if err != nil {
+		return err
 	}
-	return err
+	return m.setDirective("search.default-dialect", strconv.Itoa(n))
 }
+
+func (m *module) scorer() string {
+	return cmp.Or(m.server.Config.SearchDefaultScorer, text.BM25Std.String())
+}
+
+func (m *module) setScorer(name string) error { return m.setDirective("search.default-scorer", name) }
 
 func (m *module) getConfig(c *engine.Call) error {
 	found := slices.DeleteFunc(slices.Clone(settings), func(s setting) bool {

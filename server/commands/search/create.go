@@ -89,7 +89,7 @@ func (m *module) createHere(c *engine.Call, words []string) (created bool, err e
 	if err != nil {
 		return false, err
 	}
-	if !c.Client.Obeyed {
+	if !c.Client.Replays {
 		if err := m.mayCreate(c, s); err != nil || m.Named(c.Client.DB, s.Name) != nil {
 			return false, err
 		}
@@ -118,7 +118,7 @@ func (m *module) mayCreate(c *engine.Call, s *schema.Schema) error {
 // define makes an index, with scan from the keys that exist. One that takes the place of another always gets those.
 func (m *module) define(c *engine.Call, s *schema.Schema, scan bool) error {
 	switch {
-	case c.Client.Obeyed:
+	case c.Client.Replays:
 	case s.JSON && !c.Config.HasModule(&configs.JSONModule):
 		return errNoJSON
 	case !c.Server.Memory.CanAllocate(emptyIndexBytes):
@@ -133,7 +133,7 @@ func (m *module) define(c *engine.Call, s *schema.Schema, scan bool) error {
 
 // limitsFor returns those of the definitions in a call.
 func (m *module) limitsFor(call *engine.Call) schema.Limits {
-	if call.Client.Obeyed {
+	if call.Client.Replays {
 		return schema.Widest
 	}
 	c := call.Config

@@ -38,7 +38,8 @@ var Cursor = engine.Command{
 
 const (
 	defaultPageRows = 1000
-	idleMaxMs       = 300_000 // the default of MAXIDLE too
+	// idleMaxMs is both the limit and the default of MAXIDLE.
+	idleMaxMs = 300_000
 )
 
 // paging is the arguments of WITHCURSOR.

@@ -11,11 +11,15 @@ import (
 )
 
 const (
-	cursorsMax     = 128     // of one index
-	cursorBytesMax = 1 << 30 // of all, unless the budget is less
+	// cursorsMax is the most open cursors that one index may have.
+	cursorsMax = 128
+	// cursorBytesMax bounds the memory of all cursors together. A smaller budget takes precedence.
+	cursorBytesMax = 1 << 30
 
-	cursorIDMax = 1 << 53 // JavaScript and Lua keep such numbers exactly
-	sweepMs     = 1000    // between two searches for cursors whose time is up or whose index is gone
+	// cursorIDMax keeps ids within the integers that JavaScript and Lua represent exactly.
+	cursorIDMax = 1 << 53
+	// sweepMs is the interval between searches for cursors that have expired or whose index is gone.
+	sweepMs = 1000
 )
 
 // cursor holds the rows of an aggregation that its client has yet to read. They are those of the time of its query.
@@ -25,15 +29,17 @@ type cursor struct {
 	ix   *search.Index
 	user string
 
-	rest    table
-	bytes   int // of rest
+	rest table
+	// bytes is the memory that the rows in rest take.
+	bytes   int
 	untilMs int64
 }
 
 // page is a part of a cursor's rows.
 type page struct {
 	table
-	next int // the cursor's id, or 0 after its last row
+	// next is the id of the cursor, or 0 if no rows follow this page.
+	next int
 }
 
 // fill gives a cursor its rows, and returns the first page.
@@ -70,11 +76,13 @@ type cursors struct {
 	server  *engine.Parts
 	indexes *search.Registry
 	budget  *budget
-	open    gate.Set // is set while there are any
+	// open is set while any cursor is open.
+	open gate.Set
 
-	byID    map[int]*cursor
-	counts  map[*search.Index]int
-	bytes   int // which the budget counts too
+	byID   map[int]*cursor
+	counts map[*search.Index]int
+	// bytes is the memory that the rows of all open cursors take. It is also counted in budget.
+	bytes   int
 	sweptMs int64
 }
 

@@ -92,11 +92,11 @@ func (m *module) del(c *engine.Call) error {
 	if ix.Schema.JSON {
 		covered = store.JSON
 	}
-	door, err := c.Write(c.Key(2), covered)
-	deletes := err == nil && door.Exists() && ix.Schema.Covers(c.Argv[2])
+	w, err := c.Write(c.Key(2), covered)
+	deletes := err == nil && w.Exists() && ix.Schema.Covers(c.Argv[2])
 	if deletes {
-		door.Delete()
-		door.Done(configs.NotifyGeneric, "del")
+		w.Delete()
+		w.Done(configs.NotifyGeneric, "del")
 		c.Effect([]byte("DEL"), c.Argv[2])
 	}
 	c.Reply.Int(int64(oneIf(deletes)))

@@ -90,7 +90,7 @@ func (s dropSyntax) run(ch *change) error {
 		return err
 	}
 	return ch.announce(notice{
-		name: name, changed: dropped || ch.c.Client.Obeyed, unchanged: ch.m.errNothingToDrop(name, ch.db),
+		name: name, changed: dropped || ch.c.Client.Replays, unchanged: ch.m.errNothingToDrop(name, ch.db),
 		older: ch.dropOnOlder(name, ix),
 	})
 }
@@ -112,7 +112,7 @@ func (ch *change) dropOnOlder(name string, ix *search.Index) [][]string {
 func (m *module) dropHere(c *engine.Call, name string) (dropped bool, err error) {
 	ix := m.Named(c.Client.DB, name)
 	if ix == nil {
-		if c.Client.Obeyed && m.ReplayStamp(c.Client.DB, name) {
+		if c.Client.Replays && m.ReplayStamp(c.Client.DB, name) {
 			recordChange(c, shardCommand, "DROP", name)
 		}
 		return false, nil

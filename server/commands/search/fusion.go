@@ -15,7 +15,8 @@ import (
 type fusion struct {
 	linear                bool
 	constant, alpha, beta float64
-	window                int // how many rows of each ranking count
+	// window is the number of rows taken from the top of each ranking.
+	window int
 }
 
 var defaultFusion = fusion{constant: 60, alpha: 0.3, beta: 0.7, window: 20}
@@ -48,7 +49,9 @@ func (f *fusion) take(args *schema.Args) (name string, err error) {
 // fused is a row of either ranking or of both.
 type fused struct {
 	*search.Row
-	relevance, similarity float64 // NaN if that ranking lacks it
+	// relevance and similarity are the row's scores in the text and vector rankings.
+	// Each is NaN if its ranking lacks the row.
+	relevance, similarity float64
 	score                 float64
 }
 

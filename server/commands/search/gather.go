@@ -48,9 +48,11 @@ type round struct {
 	*request
 	db      int
 	targets []*target
-	own     *topology.Node // the primary of this node's shard
-	turn    *search.Turn
-	covered bool // every slot has an owner
+	// own is the primary of this node's shard, which may be this node.
+	own  *topology.Node
+	turn *search.Turn
+	// covered is true if every slot has an owner in the round's view of the cluster.
+	covered bool
 }
 
 // newRound needs the engine lock.

@@ -34,7 +34,8 @@ var Hybrid = engine.Command{
 }
 
 const (
-	hybridDistance = "__hybrid_distance" // the name of the distance within the vector query
+	// hybridDistance is the name under which the vector query yields its distance.
+	hybridDistance = "__hybrid_distance"
 	defaultFused   = "__score"
 )
 
@@ -48,7 +49,8 @@ type hybrid struct {
 	text, scorer  string
 	field, vector string
 	filter        string
-	knn, within   map[string]string // the settings of KNN and RANGE; at most one is not nil
+	// knn and within hold the settings of KNN and RANGE by name. At least one of them is nil.
+	knn, within map[string]string
 	fusion
 
 	textAs, vectorAs, fusedAs string
@@ -66,6 +68,7 @@ func (m *module) hybrid(c *engine.Call) error {
 	args.At = 1
 	h, o := &hybrid{fusion: defaultFusion}, m.newOptions()
 	o.Redis = true // valkey-search has no such command
+	o.admitVectors()
 	for _, take := range []func(*schema.Args) error{h.takeSearch, h.takeVector, h.takeCombine} {
 		if err := take(args); err != nil {
 			return err
@@ -94,7 +97,9 @@ func (m *module) hybrid(c *engine.Call) error {
 		return err
 	}
 	held, metric := m.newClaim(), ix.Schema.Field(h.field).Vector.Metric
-	p.HasRoom, p.Claim, p.Seed = held.headroom.Heap, held.grow, c.Server.Rand.Uint64()
+	p.HasRoom = held.headroom.Heap
+	p.Claim = held.grow
+	p.Seed = c.Server.Rand.Uint64()
 	m.queries.hybrid++
 	return m.start(c, o.timeout, &job{query: true, work: func(ctx context.Context, w *resp.Writer) error {
 		texts, err := findText(ctx)
@@ -247,7 +252,9 @@ func (h *hybrid) requests(ix *search.Index, o *options, p *aggregate.Pipeline) (
 	}
 	byVector.SortByDistance = hybridDistance
 	for _, req := range []*request{byText, byVector} {
-		req.Load, req.LoadAll, req.Count = p.Load, p.LoadAll, h.window
+		req.Load = p.Load
+		req.LoadAll = p.LoadAll
+		req.Count = h.window
 	}
 	return byText, byVector, nil
 }

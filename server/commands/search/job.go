@@ -12,8 +12,9 @@ import (
 
 // job is the part of a command that runs outside the engine lock, up to its finished reply. It is an waiting.Task.
 type job struct {
-	work   func(ctx context.Context, w *resp.Writer) error
-	query  bool // it counts as one in INFO
+	work func(ctx context.Context, w *resp.Writer) error
+	// query is true if INFO counts the job among the queries that succeeded or failed.
+	query  bool
 	cancel context.CancelFunc
 	// keep, unless nil, runs under the engine lock when the work has succeeded, and can still fail the command.
 	keep func() error
@@ -36,7 +37,7 @@ func (*job) Step(int) bool { return false }
 func (j *job) End() { j.cancel() }
 
 // inline reports whether a command has to do its work at once, under the engine lock.
-func inline(c *engine.Call) bool { return c.Server.Workers == nil || !c.MayDefer() || c.Client.Obeyed }
+func inline(c *engine.Call) bool { return c.Server.Workers == nil || !c.MayDefer() || c.Client.Replays }
 
 // enter takes a command's turn at an index.
 func enter(c *engine.Call, ix *search.Index) *search.Turn {
@@ -46,7 +47,9 @@ func enter(c *engine.Call, ix *search.Index) *search.Turn {
 // start runs a job, for a limited time. The handler returns what start does.
 func (m *module) start(c *engine.Call, timeout time.Duration, j *job) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	j.cancel, j.reply.Proto, j.reply.Space = cancel, c.Reply.Proto, jobSpace{c.Server.Memory.Headroom()}
+	j.cancel = cancel
+	j.reply.Proto = c.Reply.Proto
+	j.reply.Space = jobSpace{c.Server.Memory.Headroom()}
 	if inline(c) {
 		defer cancel()
 		j.err = j.work(ctx, &j.reply)

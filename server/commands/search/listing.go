@@ -16,18 +16,22 @@ type listing struct {
 	layout
 	schema *schema.Schema
 
-	offset, count string // numbers or parameters
+	// offset and count are the arguments of LIMIT as written: each is a number or a $parameter.
+	offset, count string
 	noContent     bool
 	scores        bool
-	payloads      bool // no document has one
-	sortKeys      bool
-	returns       []returned // nil for every field
-	sortBy        string
-	sorted        bool
-	descending    bool
-	marking       marking
+	// payloads adds a null to each row for WITHPAYLOADS, since no document has a payload.
+	payloads bool
+	sortKeys bool
+	// returns lists the values that RETURN asks for. Nil means every field.
+	returns    []returned
+	sortBy     string
+	sorted     bool
+	descending bool
+	marking    marking
 
-	distances []string // the names of a row's
+	// distances names the entries of Row.Distances, in the same order.
+	distances []string
 }
 
 // returned is a value in a reply.
@@ -98,6 +102,9 @@ func (l *listing) appendValues(values []search.Value, row *search.Row) []search.
 			if text, ok := l.distance(row, name); ok {
 				values = append(values, search.Value{Name: name, Text: text})
 			}
+		}
+		if l.redis && l.schema.JSON && row.HasSortKey { // RediSearch shows it in front of the document.
+			values = append(values, search.Value{Name: l.sortBy, Text: row.SortKey})
 		}
 		return append(values, row.Values...)
 	}

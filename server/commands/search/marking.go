@@ -27,14 +27,18 @@ const markBytesMax = 256
 // marking is HIGHLIGHT and SUMMARIZE. They change the values of TEXT fields, on the node that replies.
 type marking struct {
 	text.Rendering
-	highlighted, summarized []string // aliases; none is all
+	// highlighted and summarized hold the aliases that FIELDS names. An empty list means every TEXT field.
+	highlighted, summarized []string
 
 	marker *text.Marker
-	fields map[string]*schema.Field // the TEXT fields by identifier
+	// fields maps an identifier to the first TEXT field that has it.
+	fields map[string]*schema.Field
 }
 
 func (k *marking) takeHighlight(args *schema.Args) (err error) {
-	k.Highlight, k.Open, k.Close = true, "<b>", "</b>"
+	k.Highlight = true
+	k.Open = "<b>"
+	k.Close = "</b>"
 	for err == nil {
 		switch {
 		case args.Take("FIELDS"):
@@ -51,7 +55,10 @@ func (k *marking) takeHighlight(args *schema.Args) (err error) {
 }
 
 func (k *marking) takeSummarize(args *schema.Args) (err error) {
-	k.Summarize, k.Fragments, k.Words, k.Separator = true, 3, 20, "... "
+	k.Summarize = true
+	k.Fragments = 3
+	k.Words = 20
+	k.Separator = "... "
 	for err == nil {
 		switch {
 		case args.Take("FIELDS"):
@@ -124,7 +131,9 @@ func (k *marking) apply(row *search.Row) {
 		}
 		among := func(aliases []string) bool { return len(aliases) == 0 || slices.Contains(aliases, f.Alias) }
 		r := k.Rendering
-		r.NoStem, r.Highlight, r.Summarize = f.NoStem, r.Highlight && among(k.highlighted), r.Summarize && among(k.summarized)
+		r.NoStem = f.NoStem
+		r.Highlight = r.Highlight && among(k.highlighted)
+		r.Summarize = r.Summarize && among(k.summarized)
 		if r.Highlight || r.Summarize {
 			row.Values[i].Text = k.marker.Render(v.Text, f.TextNumber, r)
 		}

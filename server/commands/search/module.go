@@ -17,12 +17,18 @@ import (
 	"valkey/server/peer"
 	"valkey/server/search"
 	"valkey/server/search/schema"
+	"valkey/server/snapshot"
 )
 
 // Module is the registration of the module.
 var Module = engine.Module{
 	Module: &configs.SearchModule, Version: 1<<16 | 2<<8 | 1, Category: command.CategorySearch,
 	RedisName: "search", RedisVersion: 80000,
+	// RediSearch's own, and what would do the same between shards.
+	RedisDangerous: []string{
+		"ft.drop", "ft.dropindex", "ft._dropifx", "ft._dropindexifx", "ft.tagvals",
+		"ft._shard|drop", "ft._shard|purge",
+	},
 	Commands: Commands,
 	Attach:   attach,
 	Info:     sections,
@@ -35,8 +41,9 @@ var Commands = slices.Concat(definingCommands, []engine.Command{
 })
 
 const (
-	since      = "1.0.0"
-	sinceAdded = "1.2.1" // of the commands that valkey-search lacks
+	since = "1.0.0"
+	// sinceAdded is the Since of the commands that valkey-search lacks.
+	sinceAdded = "1.2.1"
 )
 
 var indexArg = command.Str("index")
@@ -46,23 +53,25 @@ type module struct {
 	*search.Registry
 	server *engine.Parts
 
-	peers   map[string]*peer.Pool // by address
+	// peers holds the connections to the other nodes, keyed by host:port.
+	peers   map[string]*peer.Pool
 	rounds  rounds
 	queries queryCounts
 	cursors *cursors
 	budget  budget
-	dialect int // of a query that names none
 	// spreading is closed when the last change of spreadLater has been sent; later requests to other nodes wait for that.
 	spreading chan struct{}
 }
 
 func attach(e *engine.Engine) {
-	m := &module{Registry: search.Attach(e), server: &e.Parts, dialect: defaultDialect}
+	m := &module{Registry: search.Attach(e), server: &e.Parts}
 	m.cursors = attachCursors(e, m.Registry, &m.budget)
 	e.Observers.Add(observe.Observer{When: m.Indexed(), Memory: func() observe.Memory {
 		return observe.Memory{Streams: uint64(m.budget.used.Load())}
 	}})
-	e.Register(m)
+	engine.Register[*module](e, m)
+	engine.Register[snapshot.IndexDefinitions](e, m)
+	e.OnClose(m.Close)
 	e.AddStepper(engine.Stepper{When: m.Indexed(), Step: m.step})
 }
 
@@ -97,7 +106,7 @@ func (m *module) index(c *engine.Call, name string) (*search.Index, error) {
 func permit(c *engine.Call, prefixes []string, use command.KeyFlag) error {
 	u := c.Client.User
 	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(c.Config.Databases)}
-	if u == nil || c.Client.Obeyed || c.Front.Users.CheckPrefixes(u, r, prefixes, use) {
+	if u == nil || c.Client.Replays || c.Front.Users.CheckPrefixes(u, r, prefixes, use) {
 		return nil
 	}
 	patterns := strings.Join(prefixes, "* ") + "*"

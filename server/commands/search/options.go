@@ -15,11 +15,14 @@ import (
 )
 
 const (
-	timeoutMaxMs = 60_000 // the longest TIMEOUT
+	// timeoutMaxMs is the longest TIMEOUT, and the one that TIMEOUT 0 stands for.
+	timeoutMaxMs = 60_000
 
+	// defaultDialect is the dialect that a shard assumes unless the sender names another.
 	defaultDialect = 2
-	arraysDialect  = 3 // from which on RediSearch returns all that a JSON path finds, as an array
-	dialectMax     = 4
+	// arraysDialect is the first dialect in which RediSearch returns all values of a JSON path, as an array.
+	arraysDialect = 3
+	dialectMax    = 4
 )
 
 // options are the arguments that FT.SEARCH and FT.AGGREGATE have in common.
@@ -28,12 +31,15 @@ type options struct {
 	config   *configs.Config
 	synonyms func(*search.Index) synonyms
 
-	timeout    time.Duration
-	someShards bool
-	consistent bool
-	localOnly  bool
-	withCount  bool     // an aggregation counts the rows beyond its last LIMIT too; a search always does
-	words      []string // that they were read from, for other shards
+	timeout      time.Duration
+	someShards   bool
+	consistent   bool
+	localOnly    bool
+	namesDialect bool
+	// withCount makes an aggregation count the rows beyond its last LIMIT too. A search always counts them.
+	withCount bool
+	// words holds the options as arguments to forward to other shards, including the defaults configured on this node.
+	words []string
 }
 
 // optionArgs declares them.
@@ -61,13 +67,31 @@ var optionArgs = []command.Arg{
 func (m *module) newOptions() *options {
 	c := m.server.Config
 	o := &options{
-		Options: query.Options{Redis: m.asRedis()}, config: c, synonyms: m.synonyms, timeout: m.defaultTimeout(),
+		Options: query.Options{Redis: m.asRedis(), RedisGrammar: m.asRedis()},
+		config:  c, synonyms: m.synonyms, timeout: m.defaultTimeout(),
 		someShards: c.SearchEnablePartialResults, consistent: c.SearchEnableConsistentResults,
 	}
-	if m.dialect != defaultDialect {
-		o.Dialect, o.words = m.dialect, []string{"DIALECT", strconv.Itoa(m.dialect)}
+	if c.SearchDefaultDialect != defaultDialect {
+		o.useDialect(int(c.SearchDefaultDialect))
+	}
+	if c.SearchDefaultScorer != "" {
+		o.Scorer = c.SearchDefaultScorer
+		o.words = append(o.words, "SCORER", o.Scorer)
 	}
 	return o
+}
+
+func (o *options) useDialect(n int) {
+	o.Dialect = n
+	o.words = append(o.words, "DIALECT", strconv.Itoa(n))
+}
+
+// admitVectors raises a default dialect of 1. RediSearch has no vectors in that dialect, so a query for the
+// nearest ones was written for a later one.
+func (o *options) admitVectors() {
+	if o.Dialect == 1 && !o.namesDialect {
+		o.useDialect(defaultDialect)
+	}
 }
 
 // takeAll reads the rest of a command. own reads the next argument if it is one of that command alone.
@@ -107,6 +131,7 @@ func (o *options) take(args *schema.Args) (taken bool, err error) {
 		err = schema.ValueError(option, err)
 	case "DIALECT":
 		o.Dialect, err = takeDialect(args)
+		o.namesDialect = true
 	case "WITHCOUNT", "WITHOUTCOUNT":
 		o.withCount = option == "WITHCOUNT"
 		return true, nil

@@ -58,7 +58,7 @@ func (ch *change) purge(ix *search.Index) (done bool, err error) {
 	if err := permit(ch.c, ix.Schema.Prefixes, command.Update); err != nil {
 		return false, err
 	}
-	if ch.purging == nil && !ch.c.Client.Obeyed && !ch.m.isLocal(ix) {
+	if ch.purging == nil && !ch.c.Client.Replays && !ch.m.isLocal(ix) {
 		return false, ch.purgeElsewhere(ix)
 	}
 	ch.purging = ix
@@ -87,7 +87,9 @@ func (ch *change) purgeElsewhere(ix *search.Index) error {
 		}
 	}
 	ch.purging = ix
-	db, name, definition := ch.db, ix.Schema.Name, definitionChecksum(ix.Schema)
+	db := ch.db
+	name := ix.Schema.Name
+	definition := definitionChecksum(ix.Schema)
 	ch.await(func(ctx context.Context, _ *progress) error {
 		_, errs := askAll(targets, func(t *target) (v resp.Value, err error) {
 			for first := true; err == nil && (first || v.Str != ""); first = false {

@@ -37,9 +37,12 @@ func (m *module) errExists(name string, db int) error {
 
 // layout is the form of the replies to one command.
 type layout struct {
-	redis    bool // RediSearch's, not valkey-search's
-	maps     bool // and for a RESP3 client. valkey-search sends arrays to both protocols
-	profiled bool // FT.PROFILE adds a member to the map of a query's reply
+	// redis selects RediSearch's form of replies instead of valkey-search's.
+	redis bool
+	// maps is true if redis is and the client speaks RESP3. valkey-search sends arrays in both protocols.
+	maps bool
+	// profiled is true for FT.PROFILE, which adds a member to the map of a query's reply.
+	profiled bool
 }
 
 func (m *module) layout(c *engine.Call) layout {

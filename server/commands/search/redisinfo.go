@@ -29,7 +29,7 @@ func writeRedisInfo(w *resp.Writer, s *schema.Schema, r *search.Report) {
 	p.number("max_doc_id", r.Documents)
 	p.number("num_terms", r.Terms)
 	p.number("num_records", records(r))
-	writeSizes(p, s, r)
+	totalMB := writeSizes(p, s, r)
 	p.number("hash_indexing_failures", r.Failures)
 	p.number("indexing", oneIf(r.Backfilling))
 	p.double("percent_indexed", r.Done)
@@ -41,6 +41,7 @@ func writeRedisInfo(w *resp.Writer, s *schema.Schema, r *search.Report) {
 	failures.word("last indexing error", "N/A") // they are only counted
 	failures.word("last indexing error key", "N/A")
 	failures.end()
+	p.double("total_index_memory_sz_mb", totalMB)
 	writeProgress(p, r)
 }
 
@@ -125,8 +126,8 @@ func flagsOf(f *schema.Field) (flags []string) {
 }
 
 // writeSizes writes the bytes of the indexed values, and averages. Parts of RediSearch whose counterparts are not
-// measured separately are 0.
-func writeSizes(p *pairs, s *schema.Schema, r *search.Report) {
+// measured separately are 0. The order is that of RediSearch 2.4, which node-redis 4 reads by position.
+func writeSizes(p *pairs, s *schema.Schema, r *search.Report) (totalMB float64) {
 	var vectors, others int
 	for _, f := range s.Fields {
 		if f.Type == schema.Vector {
@@ -139,14 +140,15 @@ func writeSizes(p *pairs, s *schema.Schema, r *search.Report) {
 	const mb = 1 << 20
 	ratio("inverted_sz_mb", others, mb)
 	ratio("vector_index_sz_mb", vectors, mb)
-	ratio("total_index_memory_sz_mb", others+vectors, mb)
-	ratio("records_per_doc_avg", records(r), r.Documents)
-	ratio("bytes_per_record_avg", others+vectors, records(r))
-	ratio("offsets_per_term_avg", r.Occurrences, r.Terms)
+	p.number("total_inverted_index_blocks", 0)
 	for _, name := range []string{
 		"offset_vectors_sz_mb", "doc_table_size_mb", "sortable_values_size_mb", "key_table_size_mb",
-		"offset_bits_per_record_avg",
 	} {
 		p.double(name, 0)
 	}
+	ratio("records_per_doc_avg", records(r), r.Documents)
+	ratio("bytes_per_record_avg", others+vectors, records(r))
+	ratio("offsets_per_term_avg", r.Occurrences, r.Terms)
+	p.double("offset_bits_per_record_avg", 0)
+	return float64(others+vectors) / mb
 }

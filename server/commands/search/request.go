@@ -14,8 +14,9 @@ import (
 // request is a query on an index, with how it is to be run.
 type request struct {
 	search.Request
-	ix      *search.Index
-	source  string // of the query
+	ix *search.Index
+	// source is the text of the query, which other shards parse for themselves.
+	source  string
 	options *options
 
 	// stream, unless nil, takes the place of the replier where rows can be read as they are needed.
@@ -31,6 +32,9 @@ func (o *options) request(ix *search.Index, source string) (*request, error) {
 	c := o.config
 	if all := o.synonyms(ix); len(all) > 0 {
 		o.Synonyms = all.of
+	}
+	if len(o.Params) > 0 && query.HasVectorClause(source) {
+		o.admitVectors()
 	}
 	bytes, terms := c.SearchQueryBounds(c.SearchQueryStringBytes, c.SearchQueryStringTermsCount)
 	q, err := query.Parse(source, ix.Schema, ix.Lexer, o.Options, query.Limits{

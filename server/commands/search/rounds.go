@@ -21,14 +21,18 @@ import (
 // visits the other primaries in turn, and sends each the versions that it lacks.
 type rounds struct {
 	visiting bool
-	lastMs   int64              // when the last visit began
-	visits   map[string]visited // by the node's id
+	// lastMs is the Unix time at which step last looked for a node to visit.
+	lastMs int64
+	// visits holds the outcome of the last visit to each node, keyed by node id.
+	visits map[string]visited
 }
 
 // visited is what the last visit of a node has left.
 type visited struct {
 	atMs, pauseMs int64
-	complaint     string // that has been logged
+	// complaint is the text of the node's refusal, kept so that a repeat is not logged.
+	// It is empty if the node did not refuse.
+	complaint string
 }
 
 const (

@@ -88,6 +88,7 @@ func (m *module) rows(c *engine.Call) error {
 	args.At = 3
 	part := shardPart{call: c, options: m.newOptions()}
 	part.options.Dialect = 0 // the sender names any other than the default
+	part.options.Scorer = ""
 	if part.count, err = args.Int(); err != nil {
 		return err
 	}
@@ -101,7 +102,10 @@ func (m *module) rows(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	req.Count, req.Descending, req.Load, req.LoadAll = part.count, part.descending, part.load, part.loadAll
+	req.Count = part.count
+	req.Descending = part.descending
+	req.Load = part.load
+	req.LoadAll = part.loadAll
 	req.options.localOnly = true
 	if req.options.Unranked {
 		req.claim = m.newClaim()

@@ -35,8 +35,9 @@ const distanceMax = 4
 // spelling is the arguments of FT.SPELLCHECK.
 type spelling struct {
 	termQuery
-	dictionary         func(name string) []string
-	included, excluded [][]string // dictionaries, each in order
+	dictionary func(name string) []string
+	// included and excluded hold the dictionaries of TERMS INCLUDE and TERMS EXCLUDE. Each dictionary is sorted.
+	included, excluded [][]string
 }
 
 func takeDistance(args *schema.Args) (int, error) {

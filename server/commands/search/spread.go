@@ -19,12 +19,15 @@ const spreadTimeout = 10 * time.Second
 
 // spreads reports whether a client's change of the definitions has other shards to reach.
 func (m *module) spreads(c *engine.Call) bool {
-	return c.Config.ClusterEnabled && !c.Client.Obeyed && slices.ContainsFunc(routing.View(c.Server).Nodes, m.otherPrimary)
+	return c.Config.ClusterEnabled && !c.Client.Replays &&
+		slices.ContainsFunc(routing.View(c.Server).Nodes, m.otherPrimary)
 }
 
 // consult fetches the versions of the other shards, so that a command is checked against all that they know.
 func (ch *change) consult() {
-	targets, db, digest := ch.m.targets(ch.m.otherPrimary), ch.db, ch.m.Digest(ch.db)
+	targets := ch.m.targets(ch.m.otherPrimary)
+	db := ch.db
+	digest := ch.m.Digest(ch.db)
 	ch.await(func(ctx context.Context, p *progress) error {
 		answers, errs := askAll(targets, func(t *target) (holdings, error) { return t.holdings(ctx, db, digest) })
 		p.silent = map[string]error{}
@@ -44,8 +47,9 @@ func (ch *change) consult() {
 
 // holdings are the definitions that a node has in one database.
 type holdings struct {
-	digest   string
-	versions []search.Version // nil if the digest is the asker's
+	digest string
+	// versions is nil if the node's digest equals the one that it was sent.
+	versions []search.Version
 }
 
 func (t *target) holdings(ctx context.Context, db int, digest string) (h holdings, err error) {
@@ -74,11 +78,15 @@ func lacksVersions(err error) bool {
 
 // notice is a change that this node has made, or had no need to.
 type notice struct {
-	name      string // of the subject
-	changed   bool
-	unchanged error              // the reply if no node has changed anything
-	reply     func(*resp.Writer) // nil for OK
-	older     [][]string         // the commands for a node that lacks versions; nil if there are none that would do
+	// name is the name of the subject. All versions with that name are sent to the other shards.
+	name    string
+	changed bool
+	// unchanged is the error that the client gets if no node has changed anything.
+	unchanged error
+	// reply writes the reply on success. Nil means OK.
+	reply func(*resp.Writer)
+	// older holds the commands to send to a node that lacks versions. It is nil if no commands can make the change there.
+	older [][]string
 }
 
 // announce has the other shards make a change, and replies. A shard that it misses gets it in a later round.
@@ -114,7 +122,9 @@ func (ch *change) announce(n notice) error {
 // sender returns what brings a notice to the other shards from outside the engine lock, and reports whether any of them
 // has changed. It does not wait a second time for one that was silent.
 func (ch *change) sender(n notice) func(context.Context) (changed bool, err error) {
-	targets, db, silent := ch.m.targets(ch.m.otherPrimary), ch.db, ch.silent
+	targets := ch.m.targets(ch.m.otherPrimary)
+	db := ch.db
+	silent := ch.silent
 	named := slices.DeleteFunc(ch.m.Versions(db), func(v search.Version) bool { return v.Name != n.name })
 	merge := search.AppendVersions([]string{shardCommand, "MERGE", ""}, named)
 	return func(ctx context.Context) (bool, error) {

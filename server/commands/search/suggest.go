@@ -64,11 +64,11 @@ func sugAdd(c *engine.Call) error {
 	if s.text == "" || strings.Contains(s.text, suggestionBreak) {
 		return errSuggestionText
 	}
-	door, err := c.Write(c.Key(1), store.ZSet)
+	w, err := c.Write(c.Key(1), store.ZSet)
 	if err != nil {
 		return err
 	}
-	old, oldMember := findSuggestion(zsets.Of(door.Entry()), s.text)
+	old, oldMember := findSuggestion(zsets.Of(w.Entry()), s.text)
 	if increments {
 		s.score += old.score
 	}
@@ -79,7 +79,7 @@ func sugAdd(c *engine.Call) error {
 		return errSuggestionScore
 	}
 	if member := s.member(); string(member) != string(oldMember) {
-		edit := door.Edit(zsets.Kind{})
+		edit := w.Edit(zsets.Kind{})
 		zsets.Expect(edit, 1, len(member))
 		at := zsets.Set{Value: edit.Value()}.Find(member)
 		zsets.Put(edit, &at, member, 0)
@@ -87,9 +87,9 @@ func sugAdd(c *engine.Call) error {
 		if oldMember != nil {
 			removeSuggestion(c, edit, oldMember)
 		}
-		door.Done(configs.NotifyZset, "zadd")
+		w.Done(configs.NotifyZset, "zadd")
 	}
-	c.Reply.Int(int64(zsets.Of(door.Entry()).Len()))
+	c.Reply.Int(int64(zsets.Of(w.Entry()).Len()))
 	return nil
 }
 
@@ -100,14 +100,14 @@ func removeSuggestion(c *engine.Call, edit *store.Edit, member []byte) {
 }
 
 func sugDel(c *engine.Call) error {
-	door, err := c.Write(c.Key(1), store.ZSet)
+	w, err := c.Write(c.Key(1), store.ZSet)
 	if err != nil {
 		return err
 	}
-	_, member := findSuggestion(zsets.Of(door.Entry()), string(c.Argv[2]))
+	_, member := findSuggestion(zsets.Of(w.Entry()), string(c.Argv[2]))
 	if member != nil {
-		removeSuggestion(c, door.Edit(zsets.Kind{}), member)
-		door.Done(configs.NotifyZset, "zrem")
+		removeSuggestion(c, w.Edit(zsets.Kind{}), member)
+		w.Done(configs.NotifyZset, "zrem")
 	}
 	c.Reply.Int(int64(oneIf(member != nil)))
 	return nil

@@ -22,7 +22,8 @@ type suggestion struct {
 
 const (
 	suggestionBreak = "\x00"
-	prefixBytesMax  = 256 // of FT.SUGGET
+	// prefixBytesMax is the length of the longest prefix that FT.SUGGET accepts.
+	prefixBytesMax = 256
 )
 
 func suggestionKey(text string) string {

@@ -57,7 +57,9 @@ type termQuery struct {
 // terms is its answer.
 type terms struct {
 	documents int
-	lists     []map[string]int // for the field or for each word: terms, with the documents of each word
+	// lists has one map for the field, or one for each word of the query. A map gives the number of documents that have
+	// each similar word; for tags that number is always 0.
+	lists []map[string]int
 }
 
 func tagsOf(s *schema.Schema, alias string) (termQuery, error) {
@@ -119,7 +121,9 @@ func (m *module) findTerms(
 	if !alone {
 		others = m.targets(m.otherPrimary)
 	}
-	turn, db, someShards := enter(c, ix), ix.DB(), c.Config.SearchEnablePartialResults
+	turn := enter(c, ix)
+	db := ix.DB()
+	someShards := c.Config.SearchEnablePartialResults
 	return m.start(c, m.defaultTimeout(), &job{work: func(ctx context.Context, w *resp.Writer) error {
 		all, err := q.read(ctx, turn)
 		if err != nil {

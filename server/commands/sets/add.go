@@ -43,7 +43,9 @@ func sAdd(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	members, known, added := c.Argv[2:], 0, 0
+	members := c.Argv[2:]
+	known := 0
+	added := 0
 	for s := sets.Of(w.Entry()); known < len(members) && s.Has(members[known]); {
 		known++
 	}
@@ -64,7 +66,9 @@ func sRem(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	members, strange, removed := c.Argv[2:], 0, 0
+	members := c.Argv[2:]
+	strange := 0
+	removed := 0
 	for s := sets.Of(w.Entry()); strange < len(members) && !s.Has(members[strange]); {
 		strange++
 	}

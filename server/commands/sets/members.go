@@ -43,6 +43,7 @@ var SIsMember = engine.Command{
 		Complexity: "O(1)",
 		Summary:    "Tells whether something is a member of a set.",
 		Arity:      -3,
+		LastWord:   "XX",
 		Flags:      command.Readonly | command.Fast | command.Parallel,
 		Keys:       []command.KeySpec{command.KeyAt(1, command.RO, 0)},
 		Args: []command.Arg{
@@ -92,10 +93,7 @@ func sCard(c *engine.Call) error {
 }
 
 func sIsMember(c *engine.Call) error {
-	mustExist := len(c.Argv) == 4 && c.Is(3, "xx")
-	if len(c.Argv) > 3 && !mustExist {
-		return engine.ErrSyntax
-	}
+	mustExist := len(c.Argv) == 4
 	s, err := read(c, c.Key(1))
 	switch {
 	case err != nil:

@@ -47,7 +47,7 @@ func (p *pattern) lookup(c *engine.Call, element []byte, scratch *scratch) (text
 	case p.field == nil || en.Type() != store.Hash:
 		return nil, false
 	}
-	f, ok := hashes.Of(en.Value()).Find(p.field)
+	f, ok := hashes.Of(en.Value()).Find(p.field, &scratch.digits)
 	if !ok || f.Past(c.NowMs()) && !c.SeesExpired() {
 		p.hid = p.hid || ok
 		return nil, false

@@ -80,7 +80,9 @@ func sort(c *engine.Call, readOnly bool) error {
 	fixed := o.store > 0 || c.Script() != nil // what replicas store, or a script makes of it, must not depend on chance
 	o.total = fixed && en.Exists() && en.Type() == store.Set
 	if o.total && o.unsorted {
-		o.unsorted, o.alpha, o.by = false, true, pattern{}
+		o.unsorted = false
+		o.alpha = true
+		o.by = pattern{}
 	}
 	list := pool.Get().(*elements)
 	defer list.release()

@@ -54,7 +54,10 @@ func contentName(pairs [][]byte) []byte {
 		pair = binary.LittleEndian.AppendUint64(append(pair[:0], pairs[i]...), uint64(len(pairs[i])))
 		pair = append(pair, pairs[i+1]...)
 		h := xxh3.Hash128(pair)
-		sum.Lo, sum.Hi, xor.Lo, xor.Hi = sum.Lo+h.Lo, sum.Hi+h.Hi, xor.Lo^h.Lo, xor.Hi^h.Hi
+		sum.Lo += h.Lo
+		sum.Hi += h.Hi
+		xor.Lo ^= h.Lo
+		xor.Hi ^= h.Hi
 	}
 	name := binary.LittleEndian.AppendUint64(make([]byte, 0, 16), sum.Lo^bits.RotateLeft64(xor.Hi, 1))
 	return binary.LittleEndian.AppendUint64(name, sum.Hi^bits.RotateLeft64(xor.Lo, 1))
@@ -150,7 +153,7 @@ func recordMessage(c *engine.Call) error {
 	}
 	s := streams.Of(w.Entry().Value())
 	switch known, ok := s.Recall(producer, message, c.NowMs()); {
-	case c.Client.Obeyed: // its entry may be deleted by now, and the window here need not be the primary's
+	case c.Client.Replays: // its entry may be deleted by now, and the window here need not be the primary's
 	case !s.Has(id):
 		return errRecordEntry
 	case ok && known != id:

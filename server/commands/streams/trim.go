@@ -164,13 +164,13 @@ func (o *options) parseTrim(c *engine.Call, i int) (last int, err error) {
 // check holds the options against each other, and sets how much may be trimmed at once.
 func (o *options) check(c *engine.Call, adds, limited bool) error {
 	switch {
-	case o.producer != nil && o.given != noID && !c.Client.Obeyed:
+	case o.producer != nil && o.given != noID && !c.Client.Replays:
 		return errProducerWithID
 	case o.trim.AtMost != 0 && !o.trims:
 		return errLimitAlone
 	case !adds && !o.trims:
 		return errNoTrim
-	case c.Client.Obeyed:
+	case c.Client.Replays:
 		o.trim.AtMost = 0 // the threshold is what the primary came to
 	case limited && !o.trim.Whole:
 		return errLimitExact

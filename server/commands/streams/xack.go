@@ -57,7 +57,7 @@ func ack(c *engine.Call) error {
 	return nil
 }
 
-// groupAt returns a group of the stream behind a door.
+// groupAt returns a group of the stream that a handle has open.
 func groupAt(w *engine.Write, name []byte) (g streams.Group, ok bool) {
 	if !w.Exists() {
 		return g, false

@@ -106,8 +106,8 @@ func (o *options) recall(c *engine.Call, w *engine.Write, pairs [][]byte) (id st
 	if o.message == nil {
 		o.message = contentName(pairs)
 	}
-	if c.Client.Obeyed || !w.Exists() {
-		return id, c.Client.Obeyed && o.given == noID
+	if c.Client.Replays || !w.Exists() {
+		return id, c.Client.Replays && o.given == noID
 	}
 	return streams.Of(w.Entry().Value()).Recall(o.producer, o.message, c.NowMs())
 }

@@ -120,7 +120,9 @@ func claim(c *engine.Call) error {
 		g.SetID(o.last, g.Read())
 	}
 	consumer, created := findConsumer(c, g, c.Argv[3])
-	changes, mark, n := int64(0), c.Reply.Later(), 0
+	changes := int64(0)
+	mark := c.Reply.Later()
+	n := 0
 	if created {
 		changes++
 	}

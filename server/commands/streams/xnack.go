@@ -118,7 +118,9 @@ func giveBack(c *engine.Call) error {
 		if created {
 			t.tellConsumer(holder.Name())
 		}
-		p.ID, p.At, p.Count = id, 0, o.deliveries(p.Count)
+		p.ID = id
+		p.At = 0
+		p.Count = o.deliveries(p.Count)
 		t.tellClaim(nil, p, holder)
 		if exists {
 			holder.Deliver(p)

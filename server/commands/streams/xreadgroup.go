@@ -178,7 +178,9 @@ func claimStale(t *teller, consumer streams.Consumer, stale []streams.Pending) {
 // listPending writes what is pending for a consumer, each entry as delivered once more; one that is deleted has no
 // fields.
 func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer streams.Consumer, from streams.ID) int64 {
-	mark, n, entries := c.Reply.Later(), int64(0), s.Finder()
+	mark := c.Reply.Later()
+	n := int64(0)
+	entries := s.Finder()
 	consumer.Redeliver(from, cmp.Or(o.count, math.MaxInt64), func(p streams.Pending) streams.Pending {
 		n++
 		if !entries.Find(p.ID) {

@@ -120,7 +120,9 @@ func newLCSTable(a, b []byte) lcsTable {
 	var rowOf [1 << 8]uint16
 	matches := t.matches(&rowOf)
 	for i, c := range a {
-		row, match, carry := t.level[(i+1)*t.words:][:t.words], matches[int(rowOf[c])*t.words:], uint64(0)
+		row := t.level[(i+1)*t.words:][:t.words]
+		match := matches[int(rowOf[c])*t.words:]
+		carry := uint64(0)
 		for w, v := range above {
 			row[w], carry = bits.Add64(v, v&match[w], carry)
 			row[w] |= v &^ match[w]

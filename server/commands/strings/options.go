@@ -71,7 +71,7 @@ func (t takes) allowed() (a args.Allowed) {
 // on if both held.
 func (o *options) needs(c *engine.Call, want condition) bool {
 	if o.condition != always && o.condition != want {
-		return o.condition >= ifEqual && c.Client.Obeyed
+		return o.condition >= ifEqual && c.Client.Replays
 	}
 	o.condition = want
 	return true
@@ -83,7 +83,7 @@ func (o *options) compares(c *engine.Call, i int) bool {
 		return false
 	}
 	named := comparisonAt(c, i)
-	repeated := named == o.condition && c.Client.Obeyed
+	repeated := named == o.condition && c.Client.Replays
 	if named == always || o.condition != always && !repeated {
 		return false
 	}

@@ -65,7 +65,10 @@ type scored struct {
 
 func zMove(c *engine.Call) error {
 	var scores span
-	byScores, high, count, next := c.Is(3, "byscore"), c.Is(3, "max"), int64(1), 4
+	byScores := c.Is(3, "byscore")
+	high := c.Is(3, "max")
+	count := int64(1)
+	next := 4
 	switch {
 	case byScores && len(c.Argv) >= 6:
 		if err := scores.parse(c, 4, 5, byScore); err != nil {

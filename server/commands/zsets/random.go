@@ -25,7 +25,9 @@ var ZRandMember = engine.Command{
 }
 
 func zRandMember(c *engine.Call) error {
-	one, withScores, n := len(c.Argv) == 2, len(c.Argv) == 4, int64(1)
+	one := len(c.Argv) == 2
+	withScores := len(c.Argv) == 4
+	n := int64(1)
 	if !one {
 		var err error
 		if n, err = c.DrawCount(2); err != nil {

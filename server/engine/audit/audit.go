@@ -9,8 +9,9 @@ import (
 
 // Writes compares the store's count of writes with the count that the engine can account for.
 type Writes struct {
-	store    *store.Store
-	accepted uint64 // the store's count at the last Accept
+	store *store.Store
+	// accepted is the store's count of writes at the last Accept.
+	accepted uint64
 }
 
 // New returns the audit of a store.

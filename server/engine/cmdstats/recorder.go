@@ -15,7 +15,8 @@ import (
 type Counters struct {
 	Calls, Rejected, Failed uint64
 	Ns                      int64
-	Histogram               *metrics.Histogram // nil until the first call with latency-tracking
+	// Histogram is nil until the command runs with latency-tracking on.
+	Histogram *metrics.Histogram
 }
 
 // take moves the calls that a lane has counted, all of which have succeeded.
@@ -51,11 +52,13 @@ const (
 
 // Recorder keeps the measurements of one engine. The engine lock guards it.
 type Recorder struct {
-	front    *session.Front
-	counters []Counters // by Decl.ID
+	front *session.Front
+	// counters is indexed by Decl.ID.
+	counters []Counters
 	logs     [LogKinds]metrics.CommandLog
 	latency  metrics.LatencyMonitor
-	lanes    []*Recorder // whose counters belong to these
+	// lanes are the recorders of the event loops. Of moves their counts into counters.
+	lanes []*Recorder
 }
 
 // New returns a Recorder for a table of so many commands.
@@ -200,7 +203,7 @@ const redactedText = "(redacted)"
 // clipArgv copies arguments for a log: at most LogArgsMax of them, each at most LogBytesMax long, with a note on the
 // rest.
 func clipArgv(c *session.Call) []string {
-	argv := c.Logged()
+	argv := c.Argv
 	n := min(len(argv), metrics.LogArgsMax)
 	out := make([]string, n)
 	for i := range n {

@@ -60,29 +60,39 @@ type Log struct {
 	gates     *gate.State
 	observers *observe.List
 
-	aof     Sink // nil while the append-only file is off
-	stream  Sink // the history, except in tests; nil while effects must not reach it
+	// aof is nil while the append-only file is off.
+	aof Sink
+	// stream is the history, except in tests. It is nil while effects must not reach the replicas.
+	stream  Sink
 	pending Pending
 
-	parsed observe.Effect   // scratch space of report
-	refs   []command.KeyRef // scratch space of parse
+	// parsed is the scratch space of report.
+	parsed observe.Effect
+	// refs is the scratch space of parse.
+	refs []command.KeyRef
 }
 
 // Pending is what the outermost running command has recorded. Its effects are propagated together when it ends, so that
 // a reader of the file or the stream never stops between them.
 type Pending struct {
-	wire  []byte   // the commands in wire form, back to back
-	list  []effect // in the order of wire
-	holds int      // Hold calls without their Release; at 0 an effect is propagated at once
+	// wire holds the commands in wire form, back to back.
+	wire []byte
+	// list has one entry for each command in wire, in the same order.
+	list []effect
+	// holds counts the calls of Hold that await their Release. At 0, an effect is propagated at once.
+	holds int
 }
 
 type effect struct {
-	db  int
-	to  Sinks
-	end int // of the command in Pending.wire
+	db int
+	to Sinks
+	// end is the index in Pending.wire at which the command ends.
+	end int
 
-	long   []byte // an argument that is left in the request, and missing from the wire; nil for none
-	longAt int    // where in the wire it belongs
+	// long is an argument that stays in the request and is missing from Pending.wire, or nil.
+	long []byte
+	// longAt is the index in Pending.wire at which long belongs.
+	longAt int
 }
 
 // wireKept is the largest buffer that is kept for the next effects, in bytes.
@@ -132,11 +142,14 @@ func (l *Log) RecordWords(words ...string) {
 
 // Known is what the dispatcher has already found out about an effect.
 type Known struct {
-	Cmd    *command.Decl // nil if the command has not been looked up
-	Hash   uint64        // of the command's only key, if Hashed
+	// Cmd is nil if the command has not been looked up.
+	Cmd *command.Decl
+	// Hash is the hash of the command's only key. It is valid only if Hashed is true.
+	Hash   uint64
 	Hashed bool
 
-	Request [][]byte // arguments that stay intact until Propagate, and need no copy before
+	// Request holds arguments that stay intact until Propagate, and so need no copy before then. It may be nil.
+	Request [][]byte
 }
 
 // RecordCommand is Record for a command that has been looked up before.
@@ -191,7 +204,9 @@ func takesPieces(s Sink) bool {
 // changes, and messages such as PUBLISH are dropped.
 func (l *Log) report(to Sinks, db int, argv [][]byte, known Known) Sinks {
 	e := &l.parsed
-	e.DB, e.Argv, e.Replicated = db, argv, to&ToReplicas != 0
+	e.DB = db
+	e.Argv = argv
+	e.Replicated = to&ToReplicas != 0
 	l.parse(e, known)
 	message := e.Cmd != nil && e.Cmd.Flags&(command.Write|command.Readonly) == 0 && len(e.Keys) == 0
 	if message && e.Replicated && l.gates.Any(gate.StreamBlocked) {
@@ -205,7 +220,9 @@ func (l *Log) report(to Sinks, db int, argv [][]byte, known Known) Sinks {
 
 // parse finds the command and the keys of an effect.
 func (l *Log) parse(e *observe.Effect, known Known) {
-	e.Cmd, e.Keys, e.Malformed = known.Cmd, e.Keys[:0], false
+	e.Cmd = known.Cmd
+	e.Keys = e.Keys[:0]
+	e.Malformed = false
 	if known.Hashed {
 		e.Keys = append(e.Keys, observe.Key{Hash: known.Hash, Written: true})
 		return

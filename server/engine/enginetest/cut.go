@@ -21,11 +21,13 @@ type kept struct {
 }
 
 // cut is a running cut of a Server's data. Scripts always run beside one, so that every command of every type shows
-// that its writes pass the store's door; scripts must not notice.
+// that its writes preserve old values for it; scripts must not notice.
 type cut struct {
 	running *store.Cut
-	left    map[named]kept // what has not been emitted yet
-	lines   int            // of scripts, so far
+	// left holds the keys that the running cut has yet to emit.
+	left map[named]kept
+	// lines counts the script lines so far, which vary the length of the cut's steps.
+	lines int
 }
 
 func keptOf(e store.Entry) kept { return kept{string(rdb.DumpPayload(e, false)), e.ExpireAt()} }

@@ -28,20 +28,27 @@ const storeBytes = 1 << 30
 
 // Server is an engine with its store, clients that have no connection, and a clock that stands still between steps.
 type Server struct {
+	Headroom Headroom
+
 	Engine *engine.Engine
 	Store  *store.Store
 	Config *configs.Config
 
-	t       testing.TB
-	elapsed time.Duration  // since Start
-	reader  *engine.Reader // nil until a read may run in parallel
-	names   []string       // of the clients, in order
+	t testing.TB
+	// elapsed is the virtual time since Start.
+	elapsed time.Duration
+	// reader is nil until the first read that may run in parallel.
+	reader *engine.Reader
+	// names lists the keys of clients in the order in which they connected.
+	names   []string
 	clients map[string]*session.Client
-	events  *session.Client // listens to keyspace events; nil before the first such step
+	// events is the client that listens to keyspace events. It is nil until a step shows them.
+	events  *session.Client
 	effects []string
-	before  session.Stats // at the last stats step
-	dirty   int64
-	cut     cut
+	// before and dirty are the counts as of the last stats step.
+	before session.Stats
+	dirty  int64
+	cut    cut
 }
 
 // New makes a server that has the commands of some families, and all kinds of values. At the end of the test it checks
@@ -77,7 +84,10 @@ func NewModulesOver(t testing.TB, o store.Options, modules []*engine.Module, fam
 		config.Loadmodule = append(config.Loadmodule, configs.LoadedModule{Module: m.Module, Path: m.Name})
 		families = append(slices.Clip(families), m.Family())
 	}
-	o.Databases, o.HashSeed, o.RandomSeed, o.ReserveBytes = int(config.Databases), [16]byte{1}, 1, storeBytes
+	o.Databases = int(config.Databases)
+	o.HashSeed = [16]byte{1}
+	o.RandomSeed = 1
+	o.ReserveBytes = storeBytes
 	st, err := store.New(o)
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +96,7 @@ func NewModulesOver(t testing.TB, o store.Options, modules []*engine.Module, fam
 	s.Engine = engine.New(engine.Options{
 		Config: config, Store: st, Commands: command.NewTable(families...), Modules: modules, Host: host{}, Seed: 1,
 		Process: host{}, Storage: host{}, Topology: host{}, Replicas: host{}, Migrator: host{}, Debug: host{},
-		Monotonic: func() int64 { return int64(s.elapsed) },
+		Monotonic: func() int64 { return int64(s.elapsed) }, Headroom: &s.Headroom,
 	})
 	s.Engine.Begin(Start)
 	t.Cleanup(func() {

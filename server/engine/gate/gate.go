@@ -7,22 +7,25 @@ type Set uint64
 
 // The gates that the engine defines. A feature gets more from State.New.
 const (
-	Always        Set = 1 << iota // is never cleared
-	Loading                       // the data is being loaded
-	AsyncLoading                  // new data is being loaded while the old data is served
-	Replica                       // the server replicates a primary
-	Stale                         // the link to the primary is down
-	Disk                          // writes cannot be made durable; see State.SetDiskError
-	FewReplicas                   // fewer replicas are in reach than min-replicas-to-write asks for
-	Busy                          // a command has yielded, so the data is in the middle of a change
-	Paused                        // a pause is in force, or has expired and not been removed yet
-	KeysLocked                    // a MIGRATE or COPY is reading keys
-	MemoryLimited                 // the system may refuse an allocation
-	StreamBlocked                 // nothing may be added to the replication stream
-	Congested                     // the replicas are behind, so background work must not add to the stream
-	GuestWork                     // a loaded library has callbacks to run before the running command ends
-	GuestWatches                  // a loaded library filters commands, or is told how they end
-	Frozen                        // a loaded library reads in the middle of a change, so nothing may expire or move
+	Always        Set = 1 << iota // This gate is never cleared.
+	Loading                       // The data is being loaded.
+	AsyncLoading                  // New data is being loaded while the old data is served.
+	Replica                       // The server replicates a primary.
+	Stale                         // The link to the primary is down.
+	Disk                          // Writes cannot be made durable. See State.SetDiskError.
+	FewReplicas                   // Fewer replicas are in reach than min-replicas-to-write asks for.
+	Busy                          // A command has yielded, so the data is in the middle of a change.
+	Paused                        // A pause is in force, or has expired and not been removed yet.
+	KeysLocked                    // A MIGRATE or COPY is reading keys.
+	MemoryLimited                 // The system may refuse an allocation.
+	StreamBlocked                 // Nothing may be added to the replication stream.
+	Restoring                     // A backup is about to replace the data.
+	Congested                     // The replicas are behind, so background work must not add to the stream.
+	ModuleWork                    // A module has callbacks to run before the running command ends.
+	ModuleWatches                 // A module filters commands, or is told how they end.
+	ModuleExpiry                  // A module is told of keys that expire.
+	ModuleSaves                   // A snapshot may be saving a module's values while commands run.
+	Frozen                        // A module reads in the middle of a change, so nothing may expire or move.
 	firstFeature
 )
 
@@ -32,9 +35,12 @@ const FirstTrait Set = 1 << 48
 
 // State is the gates of one server. The engine lock guards it.
 type State struct {
-	on        Set   // contains Always
-	next      Set   // the bit that New returns next
-	diskError error // not nil exactly while SetDiskError has set Disk
+	// on is the set of gates that are set. After Open it always contains Always.
+	on Set
+	// next is the single bit that New returns next.
+	next Set
+	// diskError is non-nil exactly while SetDiskError has set Disk.
+	diskError error
 }
 
 // Open makes a zero State ready, with only Always set.

@@ -9,9 +9,11 @@ import (
 // Sampler picks accesses at random. It draws the gap to the next pick instead of deciding on each access, which is the
 // same distribution at the cost of a countdown. Each event loop has its own.
 type Sampler struct {
-	random  uint64
-	percent int64 // for which the gap was drawn
-	gap     int   // accesses before the next pick
+	random uint64
+	// percent is the sampling percentage for which gap was drawn.
+	percent int64
+	// gap is the number of accesses to skip before the next pick.
+	gap int
 }
 
 // NewSampler returns a sampler with a seed.

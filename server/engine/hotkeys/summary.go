@@ -11,7 +11,8 @@ const nameBytesMax = 4096
 // Access is one use of a key.
 type Access struct {
 	Name []byte
-	Hash uint64 // of the name
+	// Hash is the store's hash of the whole name.
+	Hash uint64
 	DB   int
 }
 
@@ -24,10 +25,12 @@ type identity struct {
 // counter counts the accesses to one key. Their true number lies between count-inherited and count.
 type counter struct {
 	identity
-	name      []byte
-	count     uint64
-	inherited uint64 // from the keys that had the counter before
-	place     int    // in the heap
+	name  []byte
+	count uint64
+	// inherited is the part of count that stems from the keys which had the counter before.
+	inherited uint64
+	// place is the counter's index in the heap.
+	place int
 }
 
 // summary is Space-Saving (Metwally, Agrawal and El Abbadi, 2005): a key without a counter takes over the lowest one.

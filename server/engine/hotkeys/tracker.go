@@ -19,16 +19,19 @@ type Tracker struct {
 	config    *configs.Server
 	monotonic func() int64
 
-	open     summary
-	openedNs int64 // monotonic
+	open summary
+	// openedNs is the monotonic time at which the open window began.
+	openedNs int64
 	last     window
 }
 
 // window is a finished one. The zero value stands for none.
 type window struct {
 	summary
-	length  time.Duration // as measured
-	percent int64         // of the accesses that were sampled
+	// length is how long the window really lasted, which is up to twice hotkeys-window-seconds.
+	length time.Duration
+	// percent is the percentage of the accesses that were sampled.
+	percent int64
 }
 
 // New returns a tracker that follows the hotkeys directives. monotonic reads nanoseconds.
@@ -86,9 +89,10 @@ func (t *Tracker) drop(gone func(identity) bool) {
 
 // Key is a much used key.
 type Key struct {
-	Name      []byte
-	DB        int
-	PerSecond int64 // accesses, as estimated
+	Name []byte
+	DB   int
+	// PerSecond is the rate of accesses, as estimated from the samples.
+	PerSecond int64
 }
 
 // Hottest lists the keys of the last finished window, the most used first.

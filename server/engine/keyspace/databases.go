@@ -39,7 +39,7 @@ func (k *Keyspace) flush(db int, lazy bool) {
 	k.dirty += int64(n)
 }
 
-// PreserveOpaque comes before libraries learn that all databases are replaced.
+// PreserveOpaque comes before modules learn that all databases are replaced.
 func (k *Keyspace) PreserveOpaque() {
 	for db := range k.store.Each {
 		db.PreserveOpaque()

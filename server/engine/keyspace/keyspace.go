@@ -6,6 +6,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/server/engine/audit"
+	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/hotkeys"
 	"valkey/server/engine/observe"
@@ -21,6 +22,7 @@ type Options struct {
 	Audit     *audit.Writes
 	Observers *observe.List
 	Effects   *effects.Log
+	Changes   *change.Gate
 	Waiting   *waiting.Table
 	Watches   *watching.Watches
 	Tracking  *watching.Tracking
@@ -35,20 +37,22 @@ type Keyspace struct {
 	audit     *audit.Writes
 	observers *observe.List
 	effects   *effects.Log
+	changes   *change.Gate
 	waiting   *waiting.Table
 	watches   *watching.Watches
 	tracking  *watching.Tracking
 	events    *watching.Events
 	hotKeys   *hotkeys.Tracker
 
-	dirty int64 // changes since the last save
+	// dirty counts the changes since the last save.
+	dirty int64
 }
 
 // New returns the keyspace of a store.
 func New(o Options) *Keyspace {
 	return &Keyspace{
 		front: o.Front, store: o.Store, audit: o.Audit, observers: o.Observers, effects: o.Effects, waiting: o.Waiting,
-		watches: o.Watches, tracking: o.Tracking, events: o.Events, hotKeys: o.HotKeys,
+		watches: o.Watches, tracking: o.Tracking, events: o.Events, hotKeys: o.HotKeys, changes: o.Changes,
 	}
 }
 
@@ -92,6 +96,7 @@ func (k *Keyspace) Leaving(db int, key []byte, why observe.Departure) {
 // Deleted announces a key that the server has deleted by itself, and records the deletion as an effect. The name must
 // outlive the entry.
 func (k *Keyspace) Deleted(db int, key []byte, class configs.NotifyFlags, event string, lazy bool) {
+	k.changes.Passed()
 	k.audit.Accept()
 	k.Changed(db, key, nil)
 	k.events.Publish(class, event, db, key)
@@ -110,6 +115,7 @@ func (k *Keyspace) Delete(db int, keys [][]byte) {
 		}
 		k.Leaving(db, key, observe.Deleted)
 		k.store.DB(db).Remove(en)
+		k.changes.Passed()
 		k.audit.Accept()
 		k.dirty++
 		k.Changed(db, key, nil)

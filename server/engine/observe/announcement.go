@@ -24,45 +24,72 @@ type Kind uint8
 
 // These kinds are announced between two changes of the data, so an observer may write and run commands.
 const (
-	FlushBegins Kind = iota // DB, which may be AllDatabases; Lazy
-	FlushEnded              // DB; Lazy
-	SwapEnded               // DB, OtherDB
+	// FlushBegins precedes a flush. It sets Lazy and DB, which may be AllDatabases.
+	FlushBegins Kind = iota
+	// FlushEnded follows a flush. It sets the same fields as FlushBegins.
+	FlushEnded
+	// SwapEnded follows the exchange of the databases DB and OtherDB.
+	SwapEnded
 
-	SaveBegins       // of a snapshot that all clients wait for
-	BaseBegins       // of the first base of the append-only file, which they wait for too
-	SnapshotEnded    // of either; Err
-	BackgroundSave   // its cut has been made, for a file or for replicas
-	BackgroundBase   // its cut has been made, for a rewrite of the append-only file
-	FileLoadBegins   // of the data file
-	LogLoadBegins    // of the append-only file
-	CopyLoadBegins   // of a primary's snapshot
-	KeysProgress     // a part of a snapshot has been loaded
-	CommandsProgress // a part of the append-only file has been replayed
-	KeyLoaded        // from a snapshot; DB, Key
-	LoadEnded        // Err
-	AsideBegins      // a primary's snapshot or an uploaded file is about to be loaded beside the data
-	AsideEnded       // it is about to replace the data, or to be dropped because of Err
-	RestoreBegins    // an uploaded file is about to replace the data
+	// SaveBegins precedes a snapshot that all clients wait for.
+	SaveBegins
+	// BaseBegins precedes the first base of the append-only file, which all clients wait for too.
+	BaseBegins
+	// SnapshotEnded follows SaveBegins or BaseBegins. It sets Err.
+	SnapshotEnded
+	// BackgroundSave follows the cut of a snapshot for a file or for replicas.
+	BackgroundSave
+	// BackgroundBase follows the cut of a snapshot for a rewrite of the append-only file.
+	BackgroundBase
+	// FileLoadBegins precedes the load of the data file.
+	FileLoadBegins
+	// LogLoadBegins precedes the load of the append-only file.
+	LogLoadBegins
+	// CopyLoadBegins precedes the load of a primary's snapshot.
+	CopyLoadBegins
+	// KeysProgress says that a part of a snapshot has been loaded.
+	KeysProgress
+	// CommandsProgress says that a part of the append-only file has been replayed.
+	CommandsProgress
+	// KeyLoaded says that a key has been loaded from a snapshot. It sets DB and Key.
+	KeyLoaded
+	// LoadEnded follows a load. It sets Err.
+	LoadEnded
+	// AsideBegins says that a primary's snapshot or an uploaded file is about to be loaded beside the data.
+	AsideBegins
+	// AsideEnded says that what was loaded beside the data is about to replace it, or to be dropped because of Err.
+	AsideEnded
+	// RestoreBegins says that an uploaded file is about to replace the data.
+	RestoreBegins
 	RestoreEnded
 
-	LinkUp     // to the primary
-	Configured // by CONFIG SET; Directives
-	ShutsDown  // the data is safe, and nothing can stop the shutdown any more
+	// LinkUp says that the link to the primary is up.
+	LinkUp
+	// Configured follows a CONFIG SET. It sets Directives.
+	Configured
+	// ShutsDown says that the data is safe, and that nothing can stop the shutdown any more.
+	ShutsDown
 
-	// Also while a command has yielded:
+	// The remaining kinds are also announced while a command has yielded.
 
-	BatchBegins  // of an event loop
-	ClientOpened // Client
-	ClientClosed // Client, which the engine may have forgotten already
+	// BatchBegins precedes a batch of an event loop.
+	BatchBegins
+	// ClientOpened announces a new connection. It sets Client.
+	ClientOpened
+	// ClientClosed announces the end of a connection. It sets Client, which the engine may have forgotten already.
+	ClientClosed
 )
 
 // These kinds may be announced in the middle of a change, of the data or of whatever announces them.
 const (
-	BackgroundEnded Kind = iota + ClientClosed + 1 // Err
+	// BackgroundEnded follows BackgroundSave or BackgroundBase. It sets Err.
+	BackgroundEnded Kind = iota + ClientClosed + 1
 	RoleChanged
 	LinkDown
-	ImportBegins // of slots; Job, Slots
-	ImportEnded  // also Err
+	// ImportBegins announces an import of slots. It sets Job and Slots.
+	ImportBegins
+	// ImportEnded follows an import of slots. It sets Job, Slots and Err.
+	ImportEnded
 	ExportBegins
 	ExportEnded
 )

@@ -12,7 +12,7 @@ type List struct {
 	gates *gate.State
 	all   []*Observer
 
-	// The gates that arm at least one observer with a callback on the hot path.
+	// Each of these sets has the gates that arm at least one observer with a certain callback of the hot path.
 	keys, departures, effects, commands, pushes, memory, announcements gate.Set
 }
 

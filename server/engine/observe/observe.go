@@ -70,15 +70,19 @@ const AllSlots = -1
 
 // Memory is what features hold outside the store, in bytes.
 type Memory struct {
-	Dataset uint64 // counts as data, and against maxmemory
-	Streams uint64 // on its way out: effects, and rows of aggregations. It does not count against maxmemory
+	// Dataset counts as data, and against maxmemory.
+	Dataset uint64
+	// Streams is memory on its way out, such as effects and rows of aggregations. It does not count against maxmemory.
+	Streams uint64
 }
 
 // Effect is a command that replicas and the append-only file are to run, parsed once for all observers.
 type Effect struct {
-	DB         int // negative for a command that works on no database
-	Argv       [][]byte
-	Replicated bool // false if a script, or the command, keeps the effect from the replicas
+	// DB is negative for a command that works on no database.
+	DB   int
+	Argv [][]byte
+	// Replicated is false if a script, or the command itself, keeps the effect from the replicas.
+	Replicated bool
 
 	// Cmd is nil if rename-command has removed the command. Keys then holds the first argument, as a guess.
 	Cmd  *command.Decl
@@ -89,8 +93,10 @@ type Effect struct {
 
 // Key is a key that an effect names.
 type Key struct {
-	Hash    uint64 // by the store's hash function
-	Written bool   // false if the command only reads the key
+	// Hash is the store's hash of the key's name.
+	Hash uint64
+	// Written is false if the command only reads the key.
+	Written bool
 }
 
 // Slot returns the hash slot of the effect's keys, and false if it has no key. The store must keep its keys by slots.
@@ -104,16 +110,23 @@ func (e *Effect) Slot() (slot int, ok bool) {
 // Completion describes the end of a client's command. Client.Block is set if the command has yet to be answered.
 type Completion struct {
 	Client *session.Client
-	Cmd    *command.Decl // nil for an unknown command
-	Ns     int64         // how long the command ran, or for Unblocked how long it waited
+	// Cmd is nil for an unknown command.
+	Cmd *command.Decl
+	// Ns is how long the command ran, or for Unblocked how long it waited.
+	Ns int64
 
-	RequestBytes      int  // on the wire; 0 for a command that has waited
-	ReplyAt, ReplyEnd int  // where the reply lies in the buffer that the client is sent
-	ReplyBytes        int  // including values that are sent without a copy
-	EffectBytes       int  // of the command's effects in wire form, with MULTI and EXEC around several
-	Streamed          bool // the replication stream has grown
+	// RequestBytes is the size of the request on the wire. It is 0 for a command that has waited.
+	RequestBytes int
+	// ReplyAt and ReplyEnd are the bounds of the reply in the buffer that the client is sent.
+	ReplyAt, ReplyEnd int
+	// ReplyBytes is the size of the reply, including values that are sent without a copy.
+	ReplyBytes int
+	// EffectBytes is the size of the command's effects in wire form, including the MULTI and EXEC around several.
+	EffectBytes int
+	// Streamed is true if the command's effects have made the replication stream grow.
+	Streamed bool
 
-	// For Unblocked: the wait that has ended, and the error that it was answered with, or nil.
+	// Wait is the wait that has ended, and Err the error that it was answered with, or nil. Only Unblocked gets them.
 	Wait *session.Block
 	Err  error
 }

@@ -13,19 +13,28 @@ type Compactor struct {
 	front *session.Front
 	store *store.Store
 
-	running bool   // a round through all keys is under way
-	nextMs  int64  // when to measure the waste again, or to continue the round; Unix ms
-	begunMs int64  // when the current round began; Unix ms
-	moved   uint64 // the store's count of moves at that time
+	// running is true while a round through all keys is under way.
+	running bool
+	// nextMs is the Unix time at which to continue the round, or to measure the waste again.
+	nextMs int64
+	// begunMs is the Unix time at which the current round began.
+	begunMs int64
+	// moved is the store's count of moves when the current round began.
+	moved uint64
 
-	agedMs    int64 // when the current period of freed memory began; Unix ms
-	releaseNs int64 // when the next slice of idle memory may be released; monotonic
+	// agedMs is the Unix time at which AgeFreed began its current period.
+	agedMs int64
+	// releaseNs is the monotonic time from which the next slice of idle memory may be released.
+	releaseNs int64
 }
 
 const (
-	compactSlice    = 256  // elements between two readings of the clock
-	compactLookMs   = 1000 // between two measurements of the waste
-	compactRestTime = 10   // a round that moved nothing is followed by a rest of so many times its length
+	// compactSlice is how many elements are visited between two readings of the clock.
+	compactSlice = 256
+	// compactLookMs is the time between two measurements of the waste.
+	compactLookMs = 1000
+	// compactRestTime lengthens the rest after a round that moved nothing, by this many times the round's length.
+	compactRestTime = 10
 )
 
 // NewCompactor returns a Compactor for a store.

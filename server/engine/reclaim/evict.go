@@ -5,9 +5,9 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/server/engine/change"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
-	"valkey/server/engine/waiting"
 	"valkey/store"
 )
 
@@ -16,10 +16,16 @@ type Evictor struct {
 	with   Options
 	memory *Memory
 
-	running     bool   // an eviction has used up its slice, and continues after the batch
-	outOfMemory bool   // as the last call of Admit found it
-	name        []byte // scratch space
-	guestWork   func() // see SetGuestWork
+	// running is true while an eviction is unfinished, and so continues after the batch.
+	running bool
+	// outOfMemory is true if the last call of Admit could not make room.
+	outOfMemory bool
+	// level is the number of bytes that an unfinished eviction has brought memory down to. It is 0 without one.
+	level uint64
+	// name is scratch space for the name of the key that is being evicted.
+	name []byte
+	// moduleWork runs after a key is evicted while gate.ModuleWork is set. It is nil without a module host.
+	moduleWork func()
 }
 
 const (
@@ -42,7 +48,7 @@ func (v *Evictor) Admit() (ok bool) {
 // OutOfMemory reports whether nothing more could be evicted when the client's command was admitted.
 func (v *Evictor) OutOfMemory() bool { return v.outOfMemory && v.with.Front.Config.Maxmemory > 0 }
 
-// Waive makes OutOfMemory false until restore is called, for a script that a library runs regardless of memory.
+// Waive makes OutOfMemory false until restore is called, for a script that a module runs regardless of memory.
 func (v *Evictor) Waive() (restore func()) {
 	was := v.outOfMemory
 	v.outOfMemory = false
@@ -52,8 +58,8 @@ func (v *Evictor) Waive() (restore func()) {
 // Start has memory checked after the next batch, although no command asks for room.
 func (v *Evictor) Start() { v.running = v.with.Front.Config.Maxmemory > 0 }
 
-// Running reports whether an eviction is unfinished.
-func (v *Evictor) Running() bool { return v.running }
+// Running reports whether an eviction is unfinished, and can continue at once.
+func (v *Evictor) Running() bool { return v.running && v.with.Changes.Allows(change.Shrinking) }
 
 // Continue runs the next slice of an unfinished eviction.
 func (v *Evictor) Continue() {
@@ -70,16 +76,17 @@ func (v *Evictor) MakeRoom() bool {
 	if cfg.Maxmemory == 0 {
 		return true
 	}
-	if v.with.Gates.Any(gate.Loading | gate.AsyncLoading) {
-		return true // the rest of an append-only file would be applied to missing keys
-	}
-	if v.with.Pauses.Holds(waiting.Eviction) || v.with.Gates.Any(gate.Replica) && cfg.ReplicaIgnoreMaxmemory {
+	if !v.with.Changes.Allows(change.Eviction) || v.with.Gates.Any(gate.Replica) && cfg.ReplicaIgnoreMaxmemory {
 		return true
 	}
 	ok := v.memory.limited() <= cfg.Maxmemory
 	if !ok {
 		front.RecountSent()
 		ok = v.memory.limited() <= cfg.Maxmemory || v.evict()
+	}
+	v.level = 0
+	if v.running {
+		v.level = v.memory.limited()
 	}
 	switch stats, exceeded := &front.Stats, !ok || v.running; {
 	case !exceeded && stats.EvictionSinceNs != 0:
@@ -109,15 +116,29 @@ func (v *Evictor) Unevictable() uint64 {
 	return used - min(used-BaseMemory, uint64(freed))
 }
 
+// freeingSlack divides maxmemory into the excess that is borne while a module frees values in the background.
+const freeingSlack = 8
+
 // evict makes room for a slice of time, and reports false if it cannot. Garbage never costs a key or a refusal: the
 // part of it above the limit is freed, and memory does not grow until the rest has been (store.Store.KeepPace).
 func (v *Evictor) evict() bool {
-	front, st, cfg := v.with.Front, v.with.Store, v.with.Front.Config
+	front := v.with.Front
+	st := v.with.Store
+	cfg := v.with.Front.Config
 	start := front.Monotonic()
 	limit := start + int64(evictionLimit(cfg.MaxmemoryEvictionTenacity))
 	defer func() { v.with.Metrics.LatencyEvent("eviction-cycle", time.Duration(front.Monotonic()-start)) }()
 	for n := 1; v.memory.limited() > cfg.Maxmemory; n++ {
-		if v.memory.limited()-uint64(st.Garbage()) <= cfg.Maxmemory || st.MayHaveOpaqueGarbage() {
+		if v.awaitsReplicas() {
+			v.running = true
+			break
+		}
+		if st.FreeingOpaque() > 0 { // Nobody knows how much that will free. Its end starts the eviction again.
+			if v.memory.limited() <= cfg.Maxmemory+cfg.Maxmemory/freeingSlack {
+				break
+			}
+			st.OpaqueWorker().AwaitFrees()
+		} else if v.memory.limited()-uint64(st.Garbage()) <= cfg.Maxmemory || st.MayHaveOpaqueGarbage() {
 			st.Reclaim(GarbageSlice / evictionBatch)
 		} else if !v.evictOne() {
 			return false
@@ -130,8 +151,14 @@ func (v *Evictor) evict() bool {
 	return true
 }
 
-// SetGuestWork sets what runs after an eviction while gate.GuestWork is set.
-func (v *Evictor) SetGuestWork(run func()) { v.guestWork = run }
+// awaitsReplicas reports whether the rest of an unfinished eviction has to wait until the replicas have caught up.
+// What writes have added since its last slice is evicted regardless, so that memory does not grow meanwhile.
+func (v *Evictor) awaitsReplicas() bool {
+	return !v.with.Changes.Allows(change.Shrinking) && v.memory.limited() <= v.level
+}
+
+// SetModuleWork sets what runs after an eviction while gate.ModuleWork is set.
+func (v *Evictor) SetModuleWork(run func()) { v.moduleWork = run }
 
 // evictOne evicts a key, if the policy finds one.
 func (v *Evictor) evictOne() bool {
@@ -150,9 +177,9 @@ func (v *Evictor) evictOne() bool {
 	log := v.with.Effects
 	log.Hold()
 	v.with.Keyspace.Deleted(db.ID(), name, configs.NotifyEvicted, "evicted", cfg.LazyfreeLazyEviction)
-	heard := v.with.Gates.Any(gate.GuestWork)
-	if heard { // a library may free what it keeps about the key
-		v.guestWork()
+	heard := v.with.Gates.Any(gate.ModuleWork)
+	if heard { // a module may free what it keeps about the key
+		v.moduleWork()
 	}
 	log.Release()
 	log.Propagate(heard) // ahead of the command that asked for room, and not in a transaction with it

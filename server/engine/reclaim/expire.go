@@ -5,10 +5,9 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
-	"valkey/server/engine/waiting"
 	"valkey/store"
 )
 
@@ -16,15 +15,21 @@ import (
 type Expirer struct {
 	with Options
 
-	inactive    bool  // DEBUG SET-ACTIVE-EXPIRE 0
-	fastNs      int64 // when the last fast cycle began; monotonic
-	dirty       int64 // Keyspace.Dirty at that time
-	fieldsFirst bool  // the last cycle swept fields before keys
+	// inactive is true after DEBUG SET-ACTIVE-EXPIRE 0, which stops both cycles.
+	inactive bool
+	// fastNs is the monotonic time at which the last fast cycle began.
+	fastNs int64
+	// dirty is Keyspace.Dirty as of the start of the last fast cycle.
+	dirty int64
+	// fieldsFirst is true if the last cycle swept fields before keys.
+	fieldsFirst bool
 
-	local       localDeadlines
-	localBehind bool // the last pass over local ran out of time
+	local localDeadlines
+	// localBehind is true if the last pass over local ran out of time. The fast cycle then makes passes too.
+	localBehind bool
 
-	// Scratch space: the key at hand, the names of its expired fields back to back, and where each name ends.
+	// name, fields and ends are scratch space: the key at hand, the names of its expired fields back to back, and the
+	// index in fields at which each name ends.
 	name, fields []byte
 	ends         []int
 }
@@ -48,10 +53,9 @@ func NewExpirer(o Options) *Expirer { return &Expirer{with: o} }
 // SetActive switches background expiry on or off. Commands still delete the expired keys that they meet.
 func (x *Expirer) SetActive(on bool) { x.inactive = !on }
 
-// Held reports whether reads leave expired keys in place: in import mode, during a pause or a load, and on a replica.
+// Held reports whether reads leave expired keys in place.
 func (x *Expirer) Held() bool {
-	return x.with.Front.Config.ImportMode || x.with.Gates.Any(gate.Replica|gate.Loading) ||
-		x.with.Pauses.Holds(waiting.Expiry)
+	return x.with.Front.Config.ImportMode || !x.with.Changes.Allows(change.Expiry)
 }
 
 // Delete deletes a key that has expired. The name must outlive the entry.
@@ -92,10 +96,10 @@ func (x *Expirer) cycle(fast bool, budget time.Duration) {
 	start := front.Monotonic()
 	limit := start + int64(budget)
 	localDue := len(x.local) > 0 && (!fast || x.localBehind)
-	if localDue && !x.with.Pauses.Holds(waiting.Expiry) {
+	if localDue && x.with.Changes.Allows(change.Unadmitted) {
 		x.localBehind = x.expireLocal(limit)
 	}
-	if x.Held() || x.with.Gates.Any(gate.Congested) {
+	if x.Held() || !x.with.Changes.Allows(change.Sweep) {
 		return
 	}
 	sampled := 0
@@ -103,7 +107,7 @@ func (x *Expirer) cycle(fast bool, budget time.Duration) {
 	for _, fields := range [2]bool{x.fieldsFirst, !x.fieldsFirst} {
 		c := store.ExpireCycle{
 			Fast: fast, Effort: int(front.Config.ActiveExpireEffort),
-			Overtime: func() bool { return front.Monotonic() > limit || x.with.Gates.Any(gate.Congested) },
+			Overtime: func() bool { return front.Monotonic() > limit || !x.with.Changes.Allows(change.Sweep) },
 			Expired: func(db *store.DB, en store.Entry) {
 				x.name = append(x.name[:0], en.Key()...)
 				x.Delete(db.ID(), x.name, st.Hash(x.name))
@@ -146,6 +150,7 @@ func (x *Expirer) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 	if len(x.ends) == 0 {
 		return false, more
 	}
+	x.with.Changes.Passed()
 	front.Stats.ExpiredFields += uint64(len(x.ends))
 	if log := x.with.Effects; log.Wanted() {
 		log.Hold()

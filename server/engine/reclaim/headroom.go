@@ -36,3 +36,21 @@ func (m *Memory) CanAllocate(n int) bool {
 	m.store.Purge()
 	return m.headroom.Heap(n)
 }
+
+// CanStore reports whether the data may grow by n bytes. The store frees its garbage, and gives the pages back, before
+// the answer is no.
+func (m *Memory) CanStore(n int) bool {
+	for more := true; !m.headroom.Pages(n); {
+		if !more {
+			return false
+		}
+		for goal := m.store.Garbage() - max(n, reclaimStep); more && m.store.Garbage() > goal; {
+			more = m.store.Reclaim(GarbageSlice)
+		}
+		m.store.Purge()
+	}
+	return true
+}
+
+// reclaimStep is the least garbage, in bytes, that CanStore frees before it asks the system again.
+const reclaimStep = 16 << 20

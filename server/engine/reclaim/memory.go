@@ -15,7 +15,12 @@ type Memory struct {
 	observers *observe.List
 	headroom  Headroom
 
-	scriptBytes int // of the texts of scripts and functions
+	// scriptBytes is the size of the texts of scripts and functions.
+	scriptBytes int
+	// staged returns the bytes of a data set that may yet be refused. It is nil while there is none.
+	staged func() int
+	// tls returns the bytes that the connections' TLS layers take. It is nil until SetTLS.
+	tls func() uint64
 }
 
 const (
@@ -38,18 +43,41 @@ func (m *Memory) SetScriptBytes(n int) { m.scriptBytes = n }
 // ScriptBytes returns that size.
 func (m *Memory) ScriptBytes() int { return m.scriptBytes }
 
+// SetStaged names what tells the bytes of a data set that may yet be refused; nil if there is none. They do not count
+// against maxmemory, so that no key is evicted and no write refused for them.
+func (m *Memory) SetStaged(bytes func() int) { m.staged = bytes }
+
+// SetTLS names what tells the bytes of the connections' TLS layers. As in Valkey, no key is evicted for them.
+func (m *Memory) SetTLS(bytes func() uint64) { m.tls = bytes }
+
+// TLS returns those bytes.
+func (m *Memory) TLS() uint64 {
+	if m.tls == nil {
+		return 0
+	}
+	return m.tls()
+}
+
+// exempt is what does not count against maxmemory, apart from the features' streams.
+func (m *Memory) exempt() uint64 {
+	if m.staged == nil {
+		return m.beyondBacklog()
+	}
+	return m.beyondBacklog() + uint64(m.staged())
+}
+
 // Used is used_memory.
 func (m *Memory) Used() uint64 {
 	features := m.observers.Memory()
-	return m.own() + features.Dataset + features.Streams
+	return m.own() + features.Dataset + features.Streams + m.TLS()
 }
 
 // NotEvictable is the part of Used that does not count against maxmemory: what slow replicas and other receivers of
-// effects have yet to be sent. Evicting for it would lengthen their streams, and so evict more.
-func (m *Memory) NotEvictable() uint64 { return m.beyondBacklog() + m.observers.Memory().Streams }
+// effects have yet to be sent. Evicting for it would lengthen their streams, and so evict more. See also SetStaged.
+func (m *Memory) NotEvictable() uint64 { return m.exempt() + m.observers.Memory().Streams + m.TLS() }
 
 // limited is what maxmemory limits: Used without NotEvictable.
-func (m *Memory) limited() uint64 { return m.own() + m.observers.Memory().Dataset - m.beyondBacklog() }
+func (m *Memory) limited() uint64 { return m.own() + m.observers.Memory().Dataset - m.exempt() }
 
 // own is Used without the features.
 func (m *Memory) own() uint64 {

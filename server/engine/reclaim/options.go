@@ -3,11 +3,11 @@ package reclaim
 import (
 	"valkey/frontend/session"
 	"valkey/server/engine/audit"
+	"valkey/server/engine/change"
 	"valkey/server/engine/cmdstats"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/keyspace"
-	"valkey/server/engine/waiting"
 	"valkey/server/engine/watching"
 	"valkey/store"
 )
@@ -18,7 +18,7 @@ type Options struct {
 	Store    *store.Store
 	Gates    *gate.State
 	Audit    *audit.Writes
-	Pauses   *waiting.Pauses
+	Changes  *change.Gate
 	Keyspace *keyspace.Keyspace
 	Effects  *effects.Log
 	Events   *watching.Events

@@ -20,7 +20,7 @@ func (x *Expirer) LocalDeadlines() int { return len(x.local) }
 // WrittenOnReplica notes a key that was written on a replica, if a client wrote it and it has a deadline.
 func (x *Expirer) WrittenOnReplica(db int, name []byte) {
 	call, st := x.with.Front.Current(), x.with.Store
-	byClient := call != nil && !call.Client.Obeyed
+	byClient := call != nil && !call.Client.Replays
 	if x.with.Front.Config.ReplicaReadOnly || db >= localDatabases || !byClient {
 		return
 	}

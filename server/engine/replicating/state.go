@@ -14,9 +14,12 @@ type State struct {
 	front *session.Front
 	gates *gate.State
 
-	replicas   []*session.Client // in the order of their arrival; each has Replica set
-	acksWanted bool              // a client began to wait for replicas in this batch
-	roleEpoch  uint64            // the latest that came with REPLICAOF
+	// replicas is in the order of arrival. Each client has Replica set.
+	replicas []*session.Client
+	// acksWanted is true if a client has begun to wait for replicas in this batch.
+	acksWanted bool
+	// roleEpoch is the highest epoch that has come with REPLICAOF, or 0.
+	roleEpoch uint64
 }
 
 // New returns the state of a server without replicas.

@@ -9,11 +9,15 @@ import (
 // KeyLocks are the keys that a MIGRATE or a COPY is reading over several batches. A lock covers the name in all
 // databases. gate.KeysLocked is set while there is a lock.
 type KeyLocks struct {
-	gates     *gate.State
-	shared    map[string]bool   // by key; true if readers may pass
-	exclusive int               // locks that keep readers out too: their keys are about to be deleted
-	waiting   []*session.Client // of kind BlockMoving, in the order of arrival
-	unlocked  bool              // a key was unlocked since the waiting commands last ran
+	gates *gate.State
+	// shared has an entry for each locked key, which is true if readers may pass.
+	shared map[string]bool
+	// exclusive counts the locks that keep readers out too, because their keys are about to be deleted.
+	exclusive int
+	// waiting lists the clients with a wait of kind BlockMoving, in the order of arrival.
+	waiting []*session.Client
+	// unlocked is true if a key has been unlocked since the waiting commands last ran.
+	unlocked bool
 }
 
 // NewKeyLocks returns a table without locks.

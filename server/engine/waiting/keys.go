@@ -13,17 +13,25 @@ import (
 // When such a value appears, the clients of its queue retry their commands, first come, first served, for as long as
 // the value lasts. Each command finds its data itself, or queues up again.
 type keyQueues struct {
-	queues map[waitKey]*waitQueue // has no empty queue
-	names  int                    // distinct keys in queues, whatever the type
-	onGone int                    // queues with a client that waits for the key's deletion
-	ready  []*waitQueue           // to be served, in the order in which they became ready
-	next   *list.Element          // the place that serve visits next; nil outside serve
-	served string                 // the key of the queue that serve visits
-	round  uint64                 // counts the calls of serve
-	alarm  int64                  // when RingAlarms has work next, Unix ms; 0 for never
+	// queues never holds an empty queue.
+	queues map[waitKey]*waitQueue
+	// names counts the distinct keys in queues, whatever the type.
+	names int
+	// onGone counts the queues in which a client waits for the key's deletion.
+	onGone int
+	// ready lists the queues that have to be served, in the order in which they became ready.
+	ready []*waitQueue
+	// next is the place that serve visits next. It is nil outside serve.
+	next *list.Element
+	// served is the key of the queue that serve is visiting, or has visited last.
+	served string
+	// round counts the calls of serve.
+	round uint64
+	// alarm is the Unix time in milliseconds at which RingAlarms next has work, or 0 for never.
+	alarm int64
 }
 
-// AnyType is the type of a wait for a value of any type but a string, as a loaded library has them.
+// AnyType is the type of a wait for a value of any type but a string, which is how modules wait.
 const AnyType store.Type = 255
 
 // waitTypes yields the types that a wait can have.
@@ -45,17 +53,23 @@ type waitKey struct {
 // waitQueue is the clients that wait for one type of value at one key, in the order of arrival.
 type waitQueue struct {
 	waitKey
-	waits  list.List // of *keyWait
-	onGone int       // waits for the key's deletion
-	ready  bool      // the queue is in keyQueues.ready
-	alarm  int64     // when the queue is served although its key has not changed, Unix ms; 0 for never
+	// waits holds values of type *keyWait.
+	waits list.List
+	// onGone counts the waits that the key's deletion also wakes.
+	onGone int
+	// ready is true exactly while the queue is in keyQueues.ready.
+	ready bool
+	// alarm is the Unix time in milliseconds at which the queue is served even if its key has not changed, or 0 for never.
+	alarm int64
 }
 
 // keyWait is a place in a queue.
 type keyWait struct {
 	waiter
 	queue *waitQueue
-	round uint64 // in which the client last went to the end of the queue
+	// round is keyQueues.round as of the client's last move to the end of the queue. It keeps serve from retrying a client
+	// twice.
+	round uint64
 }
 
 // alarmPauseMs is the least time between two checks of the alarms, each of which visits all queues.

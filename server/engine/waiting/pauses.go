@@ -9,19 +9,17 @@ import (
 	"valkey/server/engine/gate"
 )
 
-// Actions are what a pause holds back.
+// Actions are the commands that a pause holds back. Package change holds back everything else that would change data.
 type Actions uint8
 
 // The actions of a pause.
 const (
-	Writes     Actions = 1 << iota // commands that may change or publish something
-	All                            // every command
-	Expiry                         // the deletion of expired keys
-	Eviction                       // the deletion of keys above maxmemory
-	Heartbeats                     // additions to the replication stream that no command makes
-	slotWrites                     // commands that may write to Pauses.slots
-
-	background = Expiry | Eviction | Heartbeats
+	// Writes holds back the commands that may change or publish something.
+	Writes Actions = 1 << iota
+	// All holds back every command.
+	All
+	// slotWrites holds back the commands that may write to Pauses.slots.
+	slotWrites
 )
 
 // Reason is why there is a pause. Each reason has a separate pause, and an action is held back if any pause holds it.
@@ -33,7 +31,6 @@ const (
 	ForShutdown
 	ForFailover
 	forSlots
-	forStream // holds back no client
 	reasons
 )
 
@@ -46,16 +43,22 @@ type Pauses struct {
 	clock *session.Clock
 	gates *gate.State
 
-	by       [reasons]pause
-	actions  Actions  // of all pauses together, including expired ones that Holds has yet to remove
-	slots    slot.Set // of the pause forSlots
-	demoting bool     // writers wait instead of getting READONLY; implies Writes in actions
-	recheck  bool     // postponed commands have to be admitted again, even if a pause continues
+	by [reasons]pause
+	// actions is the union over all pauses, including expired ones that Holds has yet to remove.
+	actions Actions
+	// slots are the slots of the pause forSlots. They matter only while that pause lasts.
+	slots slot.Set
+	// demoting is true while writers wait instead of getting READONLY. It implies that actions has Writes.
+	demoting bool
+	// recheck is true if postponed commands have to be admitted again, even though a pause continues.
+	recheck bool
 }
 
 type pause struct {
-	actions Actions // empty if there is no pause
-	until   int64   // Unix ms
+	// actions is empty if there is no pause.
+	actions Actions
+	// until is the Unix time in milliseconds at which the pause ends.
+	until int64
 }
 
 // NewPauses returns the state without a pause.
@@ -69,11 +72,11 @@ func (p *Pauses) PauseClients(untilMs int64, all bool) {
 	if all || p.Holds(All) && p.by[ByClient].actions&All != 0 {
 		actions = All
 	}
-	p.start(ByClient, untilMs, actions|background)
+	p.start(ByClient, untilMs, actions)
 }
 
 // PauseWrites holds writes back until End.
-func (p *Pauses) PauseWrites(r Reason) { p.start(r, math.MaxInt64, Writes|background) }
+func (p *Pauses) PauseWrites(r Reason) { p.start(r, math.MaxInt64, Writes) }
 
 // PauseSlots holds back the writers of some slots until a time. It replaces the previous set of slots.
 func (p *Pauses) PauseSlots(slots slot.Set, untilMs int64) {
@@ -84,17 +87,6 @@ func (p *Pauses) PauseSlots(slots slot.Set, untilMs int64) {
 	p.End(forSlots)
 	if !slots.Empty() {
 		p.start(forSlots, untilMs, slotWrites)
-	}
-}
-
-// BlockStream sets or clears gate.StreamBlocked, and pauses the background work that would add to the stream. The
-// caller keeps writers out with a check.
-func (p *Pauses) BlockStream(on bool) {
-	p.gates.Set(gate.StreamBlocked, on)
-	if on {
-		p.start(forStream, math.MaxInt64, background)
-	} else {
-		p.End(forStream)
 	}
 }
 

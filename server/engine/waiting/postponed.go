@@ -7,8 +7,9 @@ type Run func(cl *session.Client, argv [][]byte)
 
 // Line is a queue of postponed commands that a feature resumes one at a time.
 type Line struct {
-	table   *Table
-	waiters []waiter // in the order of arrival; may include clients that have left
+	table *Table
+	// waiters is in the order of arrival. It may include clients that have left.
+	waiters []waiter
 }
 
 // NewLine returns an empty line, whose clients Counts includes.
@@ -38,7 +39,7 @@ func (l *Line) ResumeFirst(run Run) bool {
 // Postpone keeps a command that admission has held back, in a line or else for Resume. Resume runs the command again
 // after each batch, or during a pause when the pause changes.
 func (t *Table) Postpone(c *session.Call, in *Line) {
-	cl, b := c.Client, &session.Block{Kind: session.BlockPostponed, StartedNs: c.StartNs}
+	cl, b := c.Client, &session.Block{Kind: session.BlockPostponed, StartedNs: c.StartNs, Alone: c.WaitsAlone()}
 	b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
 	cl.Block = b
 	if in != nil {

@@ -35,13 +35,17 @@ type Table struct {
 	observers *observe.List
 	audit     *audit.Writes
 
-	blocked   int // connections that Block has added
+	// blocked counts the clients that Block has added and that still wait, except internal ones.
+	blocked   int
 	keys      keyQueues
 	deadlines deadlineHeap
-	replicas  []waiter          // of kind BlockReplicas; Block.Slot is the index
-	postponed []*session.Client // of kind BlockPostponed, in the order of arrival
-	lines     []*Line           // of features
-	tasks     tasks
+	// replicas holds the waits of kind BlockReplicas, each at the index Block.Slot.
+	replicas []waiter
+	// postponed lists the clients with a wait of kind BlockPostponed that are in no Line, in the order of arrival.
+	postponed []*session.Client
+	// lines are all that NewLine has made. Only Counts reads them.
+	lines []*Line
+	tasks tasks
 }
 
 // waiter is a client with its wait. The wait is over once Client.Block differs from block.
@@ -60,8 +64,9 @@ func NewTable(o Options) *Table {
 
 // For says what a client blocks for.
 type For struct {
-	Kind     session.BlockKind
-	Deadline int64 // Unix ms; 0 waits forever
+	Kind session.BlockKind
+	// Deadline is the Unix time in milliseconds at which the wait times out. With 0, it lasts forever.
+	Deadline int64
 	// TimedOut writes the reply of a wait that ends without success. For BlockKeys, nil writes a null array.
 	TimedOut func(w *resp.Writer)
 	// Ready, for BlockReplicas, reports whether the wait is over, and then writes the reply.
@@ -80,6 +85,7 @@ func (t *Table) Block(c *session.Call, o *For) {
 	cl := c.Client
 	b := &session.Block{Kind: o.Kind, Deadline: o.Deadline, TimedOut: o.TimedOut, Ready: o.Ready, StartedNs: c.StartNs}
 	b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	b.Alone = c.WaitsAlone()
 	w := waiter{cl, b}
 	t.keys.join(w, o)
 	t.SetAlarms(cl.DB, o)
@@ -151,6 +157,15 @@ func (t *Table) Unblock(cl *session.Client, with error) bool {
 		t.metrics.CountRejected(cmd)
 	}
 	return true
+}
+
+// Abandon closes a client once its earlier replies are sent, and leaves a command that waits unanswered.
+func (t *Table) Abandon(cl *session.Client) {
+	if cl.Block != nil {
+		t.Remove(cl, cl.Block)
+	}
+	cl.CloseAfter = true
+	cl.Wake()
 }
 
 // Complete answers a blocked client whose work was done elsewhere: with OK, or with the error of that work.
@@ -242,10 +257,14 @@ func (t *Table) TimeOut() (nextMs int64) {
 
 // Counts are for INFO.
 type Counts struct {
-	Clients    int // that are blocked or postponed
-	Keys       int // that clients wait for
-	KeysOnGone int // of those, the keys whose deletion wakes a client
-	Deadlines  int // clients that wait until a deadline
+	// Clients counts the clients that are blocked or postponed.
+	Clients int
+	// Keys counts the distinct keys that clients wait for.
+	Keys int
+	// KeysOnGone counts the keys whose deletion wakes a client, once for each type that is awaited there.
+	KeysOnGone int
+	// Deadlines counts the clients whose wait has a deadline.
+	Deadlines int
 }
 
 // Counts counts the waiting clients.

@@ -20,16 +20,21 @@ type Task interface {
 
 // tasks are those of all clients. A client has at most one, in exactly one of the fields.
 type tasks struct {
-	queue   []clientTask                   // in the order of arrival; only the first is stepped
-	stream  clientTask                     // of the primary's stream, which steps it through StepStream
-	outside map[*session.Client]clientTask // that goroutines work on
-	done    clientTask                     // whose command is running again
+	// queue is in the order of arrival. Only its first task is stepped.
+	queue []clientTask
+	// stream is the task of the primary's stream, which StepStream steps. It is zero if there is none.
+	stream clientTask
+	// outside holds the tasks that goroutines work on, which are never stepped.
+	outside map[*session.Client]clientTask
+	// done is the finished task whose command is running again. It is zero at any other time.
+	done clientTask
 }
 
 type clientTask struct {
 	Task
-	client  *session.Client
-	release func() // frees the command's arguments; nil if they are a copy
+	client *session.Client
+	// release frees the command's arguments. It is nil if they are a copy.
+	release func()
 }
 
 func (t clientTask) end() {

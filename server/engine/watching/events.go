@@ -12,9 +12,11 @@ import (
 type Events struct {
 	front     *session.Front
 	observers *observe.List
-	channel   []byte // scratch space
+	// channel is scratch space for the name of the channel that an event is sent on.
+	channel []byte
 
-	listened configs.NotifyFlags // the classes that listener gets
+	// listened is the set of classes that listener gets. It is empty without a listener.
+	listened configs.NotifyFlags
 	listener Listener
 }
 
@@ -48,7 +50,7 @@ func (v *Events) Publish(class configs.NotifyFlags, event string, db int, key []
 		v.listener(class, event, db, key)
 	}
 	flags, subs := v.front.Config.NotifyKeyspaceEvents, &v.front.PubSub
-	if flags&class == 0 || subs.Channels.Len()+subs.Patterns.Len() == 0 {
+	if flags&class == 0 || subs.Channels.Len()+subs.Patterns.Len() == 0 && subs.Journal == nil {
 		return
 	}
 	if flags&configs.NotifyKeyspace != 0 {

@@ -13,7 +13,8 @@ import (
 type Monitors struct {
 	front     *session.Front
 	observers *observe.List
-	clients   []*session.Client // each has IsMonitor set
+	// clients are exactly the clients that have IsMonitor set.
+	clients []*session.Client
 }
 
 // NewMonitors returns an empty list.
@@ -58,7 +59,7 @@ func (m *Monitors) Feed(c *session.Call, inScript bool) {
 		line = append(line, c.Client.Link.Remote()...)
 	}
 	line = append(line, ']')
-	for i, a := range c.Logged() {
+	for i, a := range c.Argv {
 		line = append(line, ' ')
 		if c.Redacted(i) {
 			line = append(line, `"(redacted)"`...)

@@ -23,11 +23,14 @@ type Tracking struct {
 	gates *gate.State
 	audit *audit.Writes
 
-	keys     *store.DB // nil until a client has read a key
-	readers  int       // the members of all sets
-	overfull int       // consecutive calls of Limit that left the table too large
+	// keys is the hidden database. It is nil until a tracking client has read a key.
+	keys *store.DB
+	// readers is the total number of ids in the sets of keys.
+	readers int
+	// overfull counts the consecutive calls of Limit that have left the table too large.
+	overfull int
 
-	// Scratch space.
+	// ids, message and refs are scratch space.
 	ids     []uint64
 	message session.Invalidation
 	refs    []command.KeyRef

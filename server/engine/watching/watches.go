@@ -12,9 +12,12 @@ type Watches struct {
 	clock *session.Clock
 	store *store.Store
 
-	byDB    map[int]map[string]*watchers // has no empty map and no empty list
-	keys    int                          // in all databases
-	clients int                          // with at least one watch
+	// byDB finds watchers by database and key. It holds no empty map and no empty list.
+	byDB map[int]map[string]*watchers
+	// keys counts the watched keys of all databases.
+	keys int
+	// clients counts the clients that have at least one watch.
+	clients int
 }
 
 // watchers are the watches of one key. Watch.Place is the index in list.

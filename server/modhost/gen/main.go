@@ -12,8 +12,9 @@ import (
 
 // row is a line of functions.txt.
 type row struct {
-	name      string
-	shortfall string // empty for a function that is complete
+	name string
+	// shortfall says what the function lacks. It is empty for one that is complete.
+	shortfall string
 }
 
 func main() {

@@ -36,6 +36,9 @@ func writeGlue(table []row, src *sources) string {
 	return b.String()
 }
 
+// neededBySaves matches the functions that a type's save callback can call without the engine lock.
+var neededBySaves = regexp.MustCompile(`^(apiSave.*|apiGetContextFromIO|forCLog|apiM(illi|icro)seconds)$`)
+
 func writeExport(b *strings.Builder, symbol string, f goFunction) {
 	var params, args []string
 	for _, k := range f.params {
@@ -52,6 +55,9 @@ func writeExport(b *strings.Builder, symbol string, f goFunction) {
 	}
 	if f.result != nil {
 		result, body = f.result.words[0].exported, "return "+expand(f.result.toC, body)
+	}
+	if !neededBySaves.MatchString(f.name) {
+		body = "reachEngine()\n" + body
 	}
 	fmt.Fprintf(b, "\n//export %s\nfunc %[1]s(%s) %s {\n%s\n}\n", symbol, strings.Join(params, ", "), result, body)
 }

@@ -15,9 +15,12 @@ import (
 
 // sources are the functions that the package implements, by their names without a prefix.
 type sources struct {
-	api     map[string]goFunction // apiName: part of the API
-	helpers map[string]goFunction // forCName: called by the package's C code, as vmgo_Name
-	c       map[string]prototype  // vm_Name
+	// api holds the Go functions named apiName, which are part of the API.
+	api map[string]goFunction
+	// helpers holds the Go functions named forCName, which the package's C code calls as vmgo_Name.
+	helpers map[string]goFunction
+	// c holds the C functions named vm_Name.
+	c map[string]prototype
 }
 
 // goFunction is a Go function with the kinds of its parameters and its result.
@@ -25,7 +28,8 @@ type goFunction struct {
 	name   string
 	params []kind
 	result *kind
-	fails  bool // it also returns an error, for errno
+	// fails is true if the function returns an error beside its result, for errno.
+	fails bool
 }
 
 // prototype is the signature of a C function.

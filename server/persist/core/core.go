@@ -41,7 +41,9 @@ func New(nowMs int64) Schedule { return Schedule{File: File{LastSave: nowMs / 10
 
 // Step takes in what happened at a time, and says what is to be done. A tick at which nothing is due allocates nothing.
 func (s *Schedule) Step(ev Event, w World, nowMs int64) []Action {
-	s.w, s.now, s.out = w, nowMs/1000, nil
+	s.w = w
+	s.now = nowMs / 1000
+	s.out = nil
 	switch ev := ev.(type) {
 	case Loaded:
 		s.File.LastSave = s.now

@@ -21,7 +21,11 @@ const (
 	rewriteDelayMax = 60
 )
 
-func (l *Log) begin() { l.Rewriting, l.Scheduled, l.first = true, false, l.Waiting }
+func (l *Log) begin() {
+	l.Rewriting = true
+	l.Scheduled = false
+	l.first = l.Waiting
+}
 
 func (s *Schedule) rewrite() {
 	s.Log.begin()
@@ -32,7 +36,9 @@ func (s *Schedule) rewrite() {
 // logOn turns the log on: with a rewrite, since it has to hold what there is already.
 func (s *Schedule) logOn(ev LogOn) {
 	l := &s.Log
-	l.On, l.Waiting, l.Scheduled = true, true, true
+	l.On = true
+	l.Waiting = true
+	l.Scheduled = true
 	if ev.ByHand {
 		l.Failures = 0
 	}
@@ -53,7 +59,9 @@ func (s *Schedule) logOn(ev LogOn) {
 // logOff turns it off. A rewrite may still succeed, but its base is not that of a log that is turned on again.
 func (s *Schedule) logOff() {
 	l := &s.Log
-	l.On, l.Waiting, l.first = false, false, false
+	l.On = false
+	l.Waiting = false
+	l.first = false
 	s.gate()
 	if l.Scheduled {
 		l.Scheduled = false
@@ -127,7 +135,9 @@ func (s *Schedule) rewriteEnded(o Outcome) {
 	l := &s.Log
 	switch o {
 	case Succeeded:
-		l.Failed, l.Failures, l.Waiting = false, 0, l.Waiting && !l.first
+		l.Failed = false
+		l.Failures = 0
+		l.Waiting = l.Waiting && !l.first
 	case Failed:
 		l.Failed = true
 		l.Failures++

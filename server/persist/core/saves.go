@@ -80,7 +80,9 @@ func (s *Schedule) saveEnded(o Outcome) {
 	switch o {
 	case Succeeded:
 		s.do(DeductSaved{f.covered})
-		f.LastSave, f.Failed, f.covered = s.now, false, 0
+		f.LastSave = s.now
+		f.Failed = false
+		f.covered = 0
 	case Failed:
 		f.Failed = true
 	case Unwanted:

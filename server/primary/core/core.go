@@ -50,7 +50,9 @@ type Primary struct {
 
 // Step takes in what happened at time nowMs, and says what is to be done.
 func (p *Primary) Step(ev Event, w World, nowMs int64) []Action {
-	p.w, p.now, p.out = w, nowMs, nil
+	p.w = w
+	p.now = nowMs
+	p.out = nil
 	switch ev := ev.(type) {
 	case Asked:
 		p.asked(ev.F)
@@ -119,8 +121,9 @@ func (p *Primary) putOnline(f *Follower) bool {
 	f.copy = nil
 	if f.RDBOnly {
 		f.State = session.ReplicaTransmitted
+		f.AckMs = p.now
 		p.note("%s has the snapshot and asked for nothing more, so its connection ends", f.Name)
-		p.do(Drop{F: f})
+		p.do(Dismiss{F: f})
 		return false
 	}
 	f.State, f.AckMs = session.ReplicaOnline, p.now
@@ -179,9 +182,10 @@ func (p *Primary) lookAfter(f *Follower) {
 		f.heard, f.heardMs = f.Received, p.now
 	}
 	speaks := f.State == session.ReplicaOnline && !f.OldSync || f.State == session.ReplicaLoads
+	dismissed := f.State == session.ReplicaTransmitted
 	switch {
 	case f.refused:
-	case speaks && p.secondsSince(max(f.AckMs, f.heardMs)) > p.w.Timeout:
+	case (speaks || dismissed) && p.secondsSince(max(f.AckMs, f.heardMs)) > p.w.Timeout:
 		p.warn("Replica %s has been silent for repl-timeout and is disconnected", f.Name)
 		p.do(Drop{F: f})
 	case f.State == session.ReplicaWaitStart, f.State == session.ReplicaWaitEnd && f.copy.ByFile:

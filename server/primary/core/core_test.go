@@ -93,7 +93,9 @@ func (s *script) line(line string) {
 		}
 		s.step(core.Resumed{F: f})
 	case "made":
-		s.world.Saving, s.world.Copying, s.world.Busy = false, false, false
+		s.world.Saving = false
+		s.world.Copying = false
+		s.world.Busy = false
 		s.step(core.Made{Copy: s.copy, Failed: w.has("failed")})
 		s.step(core.Idle{})
 	case "sent":
@@ -103,7 +105,9 @@ func (s *script) line(line string) {
 	case "gone":
 		s.step(core.Gone{F: f})
 	case "idle":
-		s.world.Saving, s.world.Copying, s.world.Busy = false, false, false
+		s.world.Saving = false
+		s.world.Copying = false
+		s.world.Busy = false
 		s.step(core.Idle{})
 	case "taken":
 		f.CopyWaits = true
@@ -166,6 +170,8 @@ func (s *script) step(ev core.Event) {
 			what += " " + a.F.Name
 		case core.SignOfLife:
 			what += " " + a.F.Name
+		case core.Dismiss:
+			what += " " + a.F.Name
 		case core.Drop:
 			what += " " + a.F.Name
 		}
@@ -179,6 +185,8 @@ func (s *script) start(a core.Start) {
 		s.step(core.Refused{Start: a})
 		return
 	}
-	s.world.Saving, s.world.Copying, s.world.Busy = a.Copy.ByFile, !a.Copy.ByFile, true
+	s.world.Saving = a.Copy.ByFile
+	s.world.Copying = !a.Copy.ByFile
+	s.world.Busy = true
 	s.step(core.Begun{Start: a})
 }

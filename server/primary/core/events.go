@@ -94,6 +94,8 @@ type (
 	SignOfLife struct{ F *Follower }
 	// Drop closes its connection.
 	Drop struct{ F *Follower }
+	// Dismiss closes it once the socket has all its output. TLS may still hold the end of a copy that counts as sent.
+	Dismiss struct{ F *Follower }
 	// Abort gives up a copy that nobody waits for any more.
 	Abort struct{ Copy *Copy }
 	// Ping adds a sign of life to the stream.
@@ -116,6 +118,7 @@ func (SendFile) action()    {}
 func (Stream) action()      {}
 func (SignOfLife) action()  {}
 func (Drop) action()        {}
+func (Dismiss) action()     {}
 func (Abort) action()       {}
 func (Ping) action()        {}
 func (RemoveFile) action()  {}

@@ -22,6 +22,8 @@ const failoverLookMs = 100
 // Failover hands a primary's role to a replica: it waits, while writes are held back, until one has everything. The
 // zero value is none.
 type Failover struct {
+	BySentinel bool // A sentinel has ordered it.
+
 	Host  string // of the target, "" while any replica will do
 	Port  int
 	Force bool  // hand over when the time is over
@@ -64,7 +66,11 @@ func (f *Failover) Begin() { f.state = WaitingForSync }
 
 // Asked says which part of the stream is the question. Some replicas answer that as they read it, and so with the
 // offset before it.
-func (f *Failover) Asked(from, to int64) { f.asked, f.from, f.to = true, from, to }
+func (f *Failover) Asked(from, to int64) {
+	f.asked = true
+	f.from = from
+	f.to = to
+}
 
 // NextMs is when to look again if nothing happens.
 func (f *Failover) NextMs(nowMs int64) int64 {
@@ -96,7 +102,9 @@ func (f *Failover) Next(all []Candidate, offset, nowMs int64) Decision {
 	if i < 0 {
 		return Wait
 	}
-	f.Host, f.Port, f.state = all[i].Host, all[i].Port, HandingOver
+	f.Host = all[i].Host
+	f.Port = all[i].Port
+	f.state = HandingOver
 	return HandOver
 }
 

@@ -122,7 +122,9 @@ func TestDualEveryCut(t *testing.T) {
 func TestDualDialogue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := dualFollower()
-		f.who.User, f.who.Password, f.who.Address = "u", "p", "10.0.0.9"
+		f.who.User = "u"
+		f.who.Password = "p"
+		f.who.Address = "10.0.0.9"
 		p := newPair("+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+OK\r\n+DUALCHANNELSYNC\r\n"+continues+set,
 			"+OK\r\n+OK\r\n"+placed+"x"+mark)
 		if err := p.follow(t, f); !errors.Is(err, io.ErrUnexpectedEOF) {

@@ -197,13 +197,21 @@ func (h *Handshake) introduce() []byte {
 }
 
 func (h *Handshake) authenticate(b []byte) []byte {
-	switch who := &h.who; {
+	if login := h.who.login(); login != nil {
+		return h.ask(b, askAuth, login...)
+	}
+	return b
+}
+
+// login is the replica's AUTH, or nil if it has no password.
+func (who *Introduction) login() []string {
+	switch {
 	case who.Password == "":
-		return b
+		return nil
 	case who.User == "":
-		return h.ask(b, askAuth, "AUTH", who.Password)
+		return []string{"AUTH", who.Password}
 	default:
-		return h.ask(b, askAuth, "AUTH", who.User, who.Password)
+		return []string{"AUTH", who.User, who.Password}
 	}
 }
 

@@ -15,6 +15,7 @@ type input struct {
 	buf        []byte
 	start, end int    // what is read and not taken
 	giveBack   func() // of buf if that is a loan, else nil
+	own        []byte // During a loan, this is the buffer to return to.
 
 	unpacked *envelope.StreamReader // stands between from and buf once the stream has turned out to be compressed
 }
@@ -32,7 +33,13 @@ func (in *input) fill(want int) error {
 		if in.start == 0 && in.end < len(in.buf) {
 			return in.read()
 		}
-		in.move(make([]byte, held+max(held, bufferBytes)), nil) // its command has run, or needs more room
+		if size := held + max(held, bufferBytes); len(in.own) < size {
+			in.own = make([]byte, size)
+		}
+		in.move(in.own, nil) // its command has run, or needs more room
+	}
+	if in.end > 0 && in.end == len(in.buf) && len(in.buf) < bufferBusy {
+		in.move(make([]byte, 2*len(in.buf)), nil)
 	}
 	if held == 0 {
 		in.start, in.end = 0, 0
@@ -52,7 +59,13 @@ func (in *input) fill(want int) error {
 
 // move puts what is unread at the beginning of another buffer; giveBack is set if that is a loan.
 func (in *input) move(into []byte, giveBack func()) {
-	in.buf, in.start, in.end = into, 0, copy(into, in.unread())
+	if giveBack == nil {
+		in.own = nil
+	} else if in.giveBack == nil && len(in.buf) <= bufferKept {
+		in.own = in.buf
+	}
+	in.end = copy(into, in.unread())
+	in.buf, in.start = into, 0
 	if in.giveBack != nil {
 		in.giveBack()
 	}

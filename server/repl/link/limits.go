@@ -7,6 +7,9 @@ const (
 	lineMax = 1024
 	// bufferBytes is the size of the buffer that is read into.
 	bufferBytes = 64 << 10
+	// bufferBusy is the size up to which a buffer doubles when a read has filled it. Each batch costs a write to the
+	// AOF, and a command that straddles the buffer's end a copy.
+	bufferBusy = 1 << 20
 	// readMin is the least room for what is read at once.
 	readMin = 16 << 10
 	// bufferKept is the largest buffer that stays when a command is done with it.

@@ -21,7 +21,8 @@ type Options struct {
 	Secure func(context.Context, net.Conn) (net.Conn, error)
 	// Note takes a line for the log.
 	Note func(text string)
-	// Durable is up to which offset the history is safely on disk, NoOffset if that is nowhere.
+	// Durable is up to which offset the history is safely on disk, NoOffset if that is nowhere. It is called before
+	// each acknowledgement, once the offset to acknowledge is chosen.
 	Durable func() int64
 	// Paired hears that the primary keeps the stream from a copy on, which is about to be asked for.
 	Paired func()
@@ -295,7 +296,9 @@ func (l *Link) keep() {
 			periodic = true
 			l.awaitReader()
 		}
-		now, phase, timeout := time.Now(), l.phase.Load(), l.timeout()
+		now := time.Now()
+		phase := l.phase.Load()
+		timeout := l.timeout()
 		if second := l.second.Load(); l.main.isSilent(now, timeout) || second != nil && second.isSilent(now, timeout) {
 			l.silent.Store(true)
 			l.main.close()

@@ -73,7 +73,9 @@ func place(line string) (Answer, error) {
 	if errOffset != nil || errDB != nil || errClientID != nil || offset < 0 {
 		return Answer{}, fmt.Errorf("not the place of a copy in its history: %q", line)
 	}
-	a.ID, a.Offset, a.clientID = words[1], offset, words[3]
+	a.ID = words[1]
+	a.Offset = offset
+	a.clientID = words[3]
 	a.DB = max(db, 0) // -1 says that the stream selects one first
 	return a, nil
 }

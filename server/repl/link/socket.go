@@ -20,6 +20,9 @@ type socket struct {
 	state atomic.Int32
 	taken atomic.Int64 // bytes that were read
 	done  atomic.Int64 // bytes that the reader had taken when it last came for more
+
+	// gathering says that the reader has something to execute, and only adds what has come. It belongs to the reader.
+	gathering bool
 }
 
 // The states of a socket's reader.
@@ -41,6 +44,9 @@ func newSocket(c *net.TCPConn) (*socket, error) {
 func (s *socket) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
+	}
+	if s.gathering {
+		return s.readArrived(b)
 	}
 	var failed unix.Errno
 	s.done.Store(s.taken.Load())
@@ -68,6 +74,19 @@ func (s *socket) Read(b []byte) (n int, err error) {
 	}
 	s.taken.Add(int64(n))
 	sockets.HonorStop() // or WAIT could count a replica that was stopped before the write
+	return n, nil
+}
+
+// readArrived never waits, and the reader stays busy. Its only error is EAGAIN, which TLS takes as temporary: the next
+// ordinary read finds the connection's end again.
+func (s *socket) readArrived(b []byte) (n int, err error) {
+	var failed unix.Errno
+	err = s.raw.Control(func(fd uintptr) { n, failed = sockets.Read(int32(fd), b[:min(len(b), sockets.StepMax)]) })
+	if err != nil || failed != 0 || n == 0 {
+		return 0, unix.EAGAIN
+	}
+	s.taken.Add(int64(n))
+	sockets.HonorStop()
 	return n, nil
 }
 

@@ -39,10 +39,29 @@ func (w *wire) Read(b []byte) (int, error) {
 	w.waitsMs.Store(time.Now().UnixMilli())
 	n, err := w.conn.Read(b)
 	w.waitsMs.Store(0)
+	usesTLS := w.socket != nil && w.conn != net.Conn(w.socket)
+	if err == nil && usesTLS {
+		n += w.gather(b[n:])
+	}
 	if n > 0 {
 		w.heardMs.Store(time.Now().UnixMilli())
 	}
 	return n, err
+}
+
+// gather reads the further TLS records that have come. TLS gives one at a time, and a batch can cost an fsync, so a
+// replica with a slower disk than its primary's would otherwise never catch up. TLS repeats a lasting error.
+func (w *wire) gather(b []byte) (total int) {
+	w.socket.gathering = true
+	defer func() { w.socket.gathering = false }()
+	for total < len(b) {
+		n, err := w.conn.Read(b[total:])
+		total += n
+		if err != nil {
+			break
+		}
+	}
+	return total
 }
 
 // isSilent reports whether somebody has waited for longer than that.

@@ -46,6 +46,8 @@ type Replica struct {
 	copyAt  time.Duration // when the primary announced that copy
 	guard   lossGuard
 
+	mayReturn bool // see Lost.MayReturn
+
 	failed bool // a copy has, or the stream behind it, since a stream last ended without a fault
 	brief  int  // streams in a row that ended within retryRefused of their try; in strict mode, handshakes too
 
@@ -72,6 +74,9 @@ func (r *Replica) State() State { return r.state }
 // Resumes reports whether the stream can be gone on with. Without that only a copy helps.
 func (r *Replica) Resumes() bool { return r.resumes }
 
+// Returns reports whether the next connection goes back to the stream after a repair that has failed.
+func (r *Replica) Returns() bool { return r.mayReturn && r.resumes }
+
 // CopyAt is when the primary announced the latest copy.
 func (r *Replica) CopyAt() time.Duration { return r.copyAt }
 
@@ -80,7 +85,9 @@ func (r *Replica) Legacy() bool { return r.legacy }
 
 // Step takes in what happened at time now, and says what is to be done.
 func (r *Replica) Step(ev Event, own Own, now time.Duration) []Action {
-	r.own, r.now, r.out = own, now, nil
+	r.own = own
+	r.now = now
+	r.out = nil
 	switch ev := ev.(type) {
 	case Dialing:
 		r.state, r.tried = Connecting, now
@@ -91,7 +98,7 @@ func (r *Replica) Step(ev Event, own Own, now time.Duration) []Action {
 	case Opened:
 		r.opened(ev)
 	case Cleared:
-		r.resumes = false
+		r.resumes, r.mayReturn = false, false
 	case Copied:
 		r.legacy = r.legacy || r.copy.ID == ""
 		r.resumes = !r.legacy
@@ -116,6 +123,7 @@ func (r *Replica) warn(format string, args ...any) {
 // answered is the primary's verdict.
 func (r *Replica) answered(ev Answered) {
 	r.legacy = ev.Verdict == OldCopy
+	r.mayReturn = r.mayReturn && !r.resumes // there is one try
 	switch {
 	case ev.Verdict == GoOn && !r.resumes:
 		// It would leave this server with half a data set.
@@ -135,7 +143,9 @@ func (r *Replica) answered(ev Answered) {
 		if !r.resumes {
 			r.note("No data to resume a partial resynchronization from")
 		}
-		r.state, r.copy, r.copyAt = Sync, ev.Place, r.now
+		r.state = Sync
+		r.copy = ev.Place
+		r.copyAt = r.now
 		r.do(Take{})
 	}
 }
@@ -188,6 +198,10 @@ func (r *Replica) lost(ev Lost) {
 	}
 	if ev.Followed {
 		r.resumes = !r.legacy && !ev.Corrupt
+		r.mayReturn = !r.legacy && ev.MayReturn
+	} else if r.mayReturn && r.state == Sync {
+		r.warn("The repair has failed. This replica keeps its data, and returns to its primary's stream")
+		r.resumes, wait = true, 0
 	}
 	r.state = Connect
 	r.do(Retry{After: max(wait-(r.now-r.tried), 0)})

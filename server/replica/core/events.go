@@ -36,9 +36,10 @@ type (
 	CaughtUp struct{}
 	// Lost says that the connection has ended.
 	Lost struct {
-		Followed bool // the stream had begun
-		Corrupt  bool // it made no sense, or what is executed of it is not known
-		Silent   bool // nothing came any more
+		Followed  bool // the stream had begun
+		Corrupt   bool // it made no sense, or what is executed of it is not known
+		MayReturn bool // the copy that Corrupt asks for is a repair, and the stream can be resumed if that fails
+		Silent    bool // nothing came any more
 	}
 )
 

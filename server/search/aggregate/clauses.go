@@ -120,6 +120,9 @@ func (c *Clauses) Compile(source Source) (*Pipeline, error) {
 		p.stages = append(p.stages, stage)
 	}
 	p.last, p.Order = s.layout, s.order(stages)
+	if p.last != &p.first { // Only named fields outlast a GROUPBY, and Load has those.
+		p.LoadAll = false
+	}
 	return p, nil
 }
 

@@ -9,9 +9,12 @@ type operator struct {
 
 // grammar is how tightly operators bind.
 type grammar struct {
-	levels    [][]operator // of binary operators, from the loosest to the tightest
-	fromRight int          // the level that binds from right to left, or -1
-	negated   int          // the level of what ! applies to
+	// levels groups the binary operators by precedence, from the loosest to the tightest.
+	levels [][]operator
+	// fromRight is the index of the level that is right-associative, or -1 if none is.
+	fromRight int
+	// negated is the index of the level at which the operand of ! is parsed.
+	negated int
 }
 
 // In valkey-search, && is no tighter than ||, nor ^ than *, and a division by zero is NaN.

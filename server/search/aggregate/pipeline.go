@@ -12,11 +12,13 @@ const unlimited = math.MaxInt / 2
 
 // Pipeline is compiled clauses.
 type Pipeline struct {
-	// What it needs of the query: these fields of a hash or JSON paths, or all, of so many of the first matches.
+	// Load, LoadAll and RowsNeeded say what the query must supply: the hash fields or JSON paths in Load, and every field
+	// with LoadAll, for the first RowsNeeded matches.
 	Load       []string
 	LoadAll    bool
 	RowsNeeded int
-	WantsRank  bool // Document.Rank is used
+	// WantsRank is true after ADDSCORES. Otherwise the pipeline ignores Document.Rank.
+	WantsRank bool
 	// Order, unless nil, says that the result depends on only the first rows by one field.
 	Order *Order
 
@@ -27,7 +29,8 @@ type Pipeline struct {
 	// Seed decides what RANDOM_SAMPLE chooses.
 	Seed uint64
 
-	inputs                  map[string][]input // by identifier
+	// inputs maps the identifier of a field to the columns that its value fills.
+	inputs                  map[string][]input
 	keyColumns, rankColumns []int
 	numberInputs            []numberInput
 	redis                   bool
@@ -42,15 +45,19 @@ type Order struct {
 	Field      *schema.Field
 	Descending bool
 	Rows       int
-	Counted    bool // the total is the number of all matches
+	// Counted is true if the reply's total must be the number of all matches, not only of the first Rows.
+	Counted bool
 }
 
 // Document is a match of the query.
 type Document struct {
-	Key     string
-	Rank    float64                   // its relevance
-	Numbers []float64                 // as Source names them; NaN is none
-	Fields  iter.Seq2[string, string] // by identifier
+	Key string
+	// Rank is the document's relevance to the query.
+	Rank float64
+	// Numbers has one entry for each name in Source.Numbers. NaN means that the document has no such number.
+	Numbers []float64
+	// Fields yields the identifier and the value of each field that was loaded.
+	Fields iter.Seq2[string, string]
 }
 
 // Row is the values of a layout's columns. Behind them stand the other fields of LOAD *, each a name and a value.

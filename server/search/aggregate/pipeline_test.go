@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -359,4 +360,18 @@ func FuzzPipeline(f *testing.F) {
 			t.Errorf("%q, then %q", first, second)
 		}
 	})
+}
+
+func TestGroupingLoadsOnlyNamedFields(t *testing.T) {
+	p, err := compile(t, "LOAD;*;GROUPBY;1;@kind;REDUCE;SUM;1;@unindexed;AS;sum")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p.LoadAll || !slices.Equal(p.Load, []string{"kind", "unindexed"}) {
+		t.Errorf("it loads %q, and all fields: %t", p.Load, p.LoadAll)
+	}
+	rows, err := rowsOf(p, documents(p, "a kind=x unindexed=2 body=long", "b kind=x unindexed=3"), nil)
+	if err != nil || len(rows) != 1 || !reflect.DeepEqual(rows[0], Row{text("x"), number(5)}) {
+		t.Errorf("got %v, %v", rows, err)
+	}
 }

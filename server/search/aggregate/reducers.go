@@ -17,17 +17,22 @@ type accumulator interface {
 
 // reduce is a REDUCE clause.
 type reduce struct {
-	name     string   // in upper case
-	words    []string // its arguments
-	operands []string // those of them that are computed for each row
-	as       string   // or ""
-	start    func() accumulator
+	// name is the reducer's function, in upper case.
+	name string
+	// words holds the function's arguments as written.
+	words []string
+	// operands holds the arguments that are evaluated for each row. There are at most two.
+	operands []string
+	// as is the name that AS gives the result, or empty without AS.
+	as    string
+	start func() accumulator
 }
 
 // reducers has, by name, the counts of arguments that a reducer takes and its state before the first row.
 var reducers = map[string]struct {
 	counts []int
-	start  func() accumulator // nil where it depends on the arguments
+	// start is nil for a reducer whose initial state depends on its arguments.
+	start func() accumulator
 }{
 	"QUANTILE":          {[]int{2, 3}, nil},
 	"RANDOM_SAMPLE":     {[]int{2}, nil},
@@ -114,8 +119,9 @@ func (c *count) result() Value          { return number(float64(*c)) }
 
 // distinct counts different values, or lists them. A list counts as its items.
 type distinct struct {
-	seen  map[Value]bool
-	items *[]Value // nil for a count
+	seen map[Value]bool
+	// items lists the values in the order in which they were first seen. It is nil if they are only counted.
+	items *[]Value
 }
 
 func (d *distinct) add(r *run, v, _ Value) {
@@ -192,7 +198,9 @@ func (f *first) add(r *run, v, by Value) {
 	if !f.seen || order(r.read(by), f.by, f.descending) < 0 {
 		r.release(f.value.bytes() + f.by.bytes())
 		r.take(v.bytes() + by.bytes())
-		f.seen, f.value, f.by = true, v, by
+		f.seen = true
+		f.value = v
+		f.by = by
 	}
 }
 

@@ -7,13 +7,18 @@ type run struct {
 	steps          int
 	err            error
 
-	bytes     int // that are held now
+	// bytes is the memory that the run holds now. The run fails when it exceeds bytesMax.
+	bytes     int
 	peakBytes int
-	rowBytes  int // of bytes: what expressions have made for the row that is passing
+	// rowBytes is the part of bytes that expressions have allocated for the current row.
+	rowBytes int
 
-	total  int     // see RunCounting
-	random uint64  // the state of splitmix
-	stack  []Value // arguments of functions
+	// total is the number of rows that the counter stage has seen. It stays 0 without Source.Count.
+	total int
+	// random is the state of the splitmix generator that RANDOM_SAMPLE draws from.
+	random uint64
+	// stack holds the arguments of the function calls in progress, the innermost last.
+	stack []Value
 }
 
 // step counts work, and reports whether the run continues.

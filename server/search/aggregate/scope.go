@@ -16,8 +16,9 @@ const (
 
 // Source is the query that feeds a pipeline.
 type Source struct {
-	Schema  *schema.Schema
-	Numbers []string // the names of Document.Numbers, such as distances; every row has them
+	Schema *schema.Schema
+	// Numbers names the entries of Document.Numbers, such as distances. Each gets a column without LOAD.
+	Numbers []string
 	Params  map[string]string
 
 	// Redis asks for the answers of Redis where valkey-search gives others: names of columns, the precedence of
@@ -42,13 +43,17 @@ type scope struct {
 	pipeline *Pipeline
 	layout   *layout
 
-	operands, expressionBytes int // so far
+	// operands and expressionBytes are totals over all expressions compiled so far, bounded by operandsMax and
+	// expressionBytesMax.
+	operands, expressionBytes int
 }
 
 // layout is the columns of the rows between two GROUPBY stages. It grows until all those stages are compiled.
 type layout struct {
-	labels  []string       // by column: its name in a reply
-	columns map[string]int // by its name in the pipeline
+	// labels holds the name that each column has in a reply.
+	labels []string
+	// columns maps the name that stages use for a column to its index in a row.
+	columns map[string]int
 }
 
 // define labels the column of a name, which it adds if necessary.
@@ -91,7 +96,9 @@ func (s *scope) find(name string) (int, error) {
 // load fills a column from a field of the schema, a field of the hash, a JSON path, the key or one of the numbers.
 // Without AS, valkey-search names a field by its identifier.
 func (s *scope) load(l load) (int, error) {
-	p, name, field := s.pipeline, l.name, s.field(l.name)
+	p := s.pipeline
+	name := l.name
+	field := s.field(l.name)
 	if column, ok := p.first.columns[cmp.Or(l.as, name)]; ok {
 		return column, nil
 	}

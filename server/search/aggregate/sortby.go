@@ -12,7 +12,8 @@ import (
 type sortBy struct {
 	operands   []string
 	descending []bool
-	rows       amount // 0 until it is known
+	// rows is the number of rows to keep. Without MAX it is 0 until the method before derives it from the later stages.
+	rows amount
 }
 
 func takeSortBy(args *schema.Args) (s sortBy, err error) {

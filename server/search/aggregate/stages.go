@@ -62,8 +62,9 @@ func (f filter) compile(s *scope) (stage, error) {
 
 // amount is a number of rows, or a parameter for one until that is resolved.
 type amount struct {
-	n     int
-	param string // with its $
+	n int
+	// param is the name of the parameter, including its $. It is empty if the number was given literally.
+	param string
 }
 
 func takeAmount(args *schema.Args) (a amount, err error) {

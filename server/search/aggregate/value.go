@@ -15,8 +15,10 @@ type Kind uint8
 
 // The kinds.
 const (
-	Missing Kind = iota // the document lacks the field; left out of a reply
-	Null                // a computation has no result
+	// Missing means that the document lacks the field. Replies leave such a value out.
+	Missing Kind = iota
+	// Null means that a computation has no result.
+	Null
 	Number
 	String
 	List
@@ -27,7 +29,8 @@ type Value struct {
 	Kind   Kind
 	number float64
 	text   string
-	list   *[]Value // of numbers and strings
+	// list is nil unless Kind is List. Its items are numbers and strings.
+	list *[]Value
 }
 
 const valueBytes = int(unsafe.Sizeof(Value{}))

@@ -26,12 +26,16 @@ const (
 
 // Index holds the points of one field. Queries may run beside each other, but not beside a change.
 type Index struct {
-	arena  *mem.Arena
-	order  mem.Ref   // the tree; a member is a point and its document
-	values []mem.Ref // by document: an entry, in no tree, with its points; 0 without any
+	arena *mem.Arena
+	// order is the tree of all points. Each member is a point followed by its document id.
+	order mem.Ref
+	// values maps a document id to an entry, in no tree, that holds the document's points.
+	// It has 0 for a document without any.
+	values []mem.Ref
 
 	documents int
-	encoded   []byte // kept for reuse by Set
+	// encoded is a buffer that Set reuses.
+	encoded []byte
 }
 
 // New returns an empty index that lies in an arena.
@@ -127,7 +131,9 @@ func (x *Index) Match(c Circle) *roaring.Bitmap {
 
 // appendRun appends the documents of the points between two longitudes of a band that are in a circle.
 func (x *Index) appendRun(docs []uint32, c Circle, band int, west, east float64) []uint32 {
-	t, from, to := tree.At(x.arena, x.order), tree.ScoreBound(scoreOf(band, west), false), scoreOf(band, east)
+	t := tree.At(x.arena, x.order)
+	from := tree.ScoreBound(scoreOf(band, west), false)
+	to := scoreOf(band, east)
 	cursor := t.SeekBound(&from)
 	for r := cursor.Next(); r != 0 && tree.Score(x.arena, r) <= to; r = cursor.Next() {
 		if member := tree.Member(x.arena, r); Distance(c.Center, pointOf(member)) <= c.Metres {

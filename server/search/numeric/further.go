@@ -11,8 +11,11 @@ import (
 
 // further is the numbers that documents have beyond their first. It takes no memory until there are any.
 type further struct {
-	order  mem.Ref   // a tree like the index's own, or 0
-	values []mem.Ref // by document: an entry, in no tree, with its numbers; 0 without any
+	// order is a tree with the same layout as Index.order. It is 0 until the first number is added.
+	order mem.Ref
+	// values maps a document id to an entry, in no tree, that holds the document's further numbers.
+	// It has 0 for a document without any.
+	values []mem.Ref
 }
 
 func (f *further) add(a *mem.Arena, doc uint32, numbers []float64) {

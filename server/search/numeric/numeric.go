@@ -21,9 +21,11 @@ import (
 
 // Index holds the numbers of one field. Queries may run beside each other, but not beside a change.
 type Index struct {
-	arena  *mem.Arena
-	order  mem.Ref   // the tree; a member is a document
-	column []float64 // by document; NaN where there is no number
+	arena *mem.Arena
+	// order is a tree whose members are document ids, each scored by the document's first number.
+	order mem.Ref
+	// column maps a document id to the document's first number, or to NaN if it has none.
+	column []float64
 	more   further
 }
 

@@ -26,8 +26,9 @@ type Array[T any] struct {
 	// Items is valid until the next Reserve, Truncate or Free. The caller may append what it has reserved.
 	Items []T
 
-	mapping       []byte
-	residentBytes int // as Truncate last saw or left them
+	mapping []byte
+	// residentBytes estimates how much of the array is resident. Only Truncate updates it, so it misses later growth.
+	residentBytes int
 }
 
 // Reserve makes room for n more items.

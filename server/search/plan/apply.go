@@ -23,32 +23,60 @@ const (
 // Between stands between the numbers, places, texts or vectors that a JSON document has for one field.
 const Between = text.ValueSeparator
 
-// Apply makes the changes of a batch. A value that does not fit its field counts as a failure, and is left out; the
-// other fields of its document are indexed.
+// fit says how well the values of a document suit their fields. A greater one is worse.
+type fit uint8
+
+const (
+	fitting fit = iota
+	// unusable means that a value has the form that its field requires, but cannot be indexed.
+	unusable
+	// malformed means that a value is not the number, point or vector of the right size that its field requires.
+	malformed
+)
+
+func malformedUnless(fits bool) fit {
+	if fits {
+		return fitting
+	}
+	return malformed
+}
+
+// Apply makes the changes of a batch. A value that does not fit its field counts as a failure, and is left out. The
+// other fields of its document are indexed, unless DropsMalformed applies.
 func (x *Fields) Apply(b *Batch) {
 	b.each(x.values, func(doc uint32, values [][]byte) {
-		exists := values != nil
-		if !exists {
-			clear(x.values)
-		}
-		mark(x.all, doc, exists)
-		x.starved.Remove(doc)
-		fits := true
-		for i, f := range x.schema.Fields {
-			if f.IndexMissing {
-				mark(&x.fields[i].missing, doc, exists && x.values[i] == nil)
-			}
-			fits = x.set(f, doc, x.values[i]) && fits
-		}
-		if !x.setTexts(doc, exists) || !fits {
+		worst := x.setAll(doc, values != nil)
+		if worst != fitting {
 			x.failures++
 		}
-		if x.schema.ScoreField != "" && exists {
-			x.setScore(doc, values[len(x.fields)])
+		if worst == malformed && x.DropsMalformed {
+			x.setAll(doc, false)
 		}
 	})
 	clear(x.values) // which would keep the batch
 	clear(x.texts)
+}
+
+// setAll gives a document x.values, or removes it.
+func (x *Fields) setAll(doc uint32, exists bool) (worst fit) {
+	if !exists {
+		clear(x.values)
+	}
+	mark(x.all, doc, exists)
+	x.starved.Remove(doc)
+	for i, f := range x.schema.Fields {
+		if f.IndexMissing {
+			mark(&x.fields[i].missing, doc, exists && x.values[i] == nil)
+		}
+		worst = max(worst, x.set(f, doc, x.values[i]))
+	}
+	if !x.setTexts(doc, exists) {
+		worst = max(worst, unusable)
+	}
+	if x.schema.ScoreField != "" && exists {
+		x.setScore(doc, x.values[len(x.fields)])
+	}
+	return worst
 }
 
 func mark(set *roaring.Bitmap, doc uint32, member bool) {
@@ -61,7 +89,8 @@ func mark(set *roaring.Bitmap, doc uint32, member bool) {
 
 // set gives a document a value, or none if that is nil, and reports whether it fits the field. An empty value always
 // does.
-func (x *Fields) set(f *schema.Field, doc uint32, value []byte) (fits bool) {
+func (x *Fields) set(f *schema.Field, doc uint32, value []byte) fit {
+	var fits bool
 	index := &x.fields[f.Number]
 	if value != nil && f.Type != schema.Vector && !x.arena.Ensure(arenaGrowth(f, value), spareBytes) {
 		x.starved.Add(doc)
@@ -71,7 +100,7 @@ func (x *Fields) set(f *schema.Field, doc uint32, value []byte) (fits bool) {
 		x.starved.Add(doc)
 	}
 	if f.NoIndex && f.Type != schema.Numeric { // whose index is its order too
-		return true
+		return fitting
 	}
 	switch f.Type {
 	case schema.Tag:
@@ -79,11 +108,11 @@ func (x *Fields) set(f *schema.Field, doc uint32, value []byte) (fits bool) {
 	case schema.Numeric:
 		x.numbers, fits = parseEach(x.numbers[:0], value, x.schema.JSON, parseNumber)
 		index.numbers.SetAll(doc, x.numbers)
-		return fits
+		return malformedUnless(fits)
 	case schema.Geo:
 		x.points, fits = parseEach(x.points[:0], value, x.schema.JSON, parsePoint)
 		index.places.Set(doc, x.points)
-		return fits
+		return malformedUnless(fits)
 	case schema.Text:
 		if f.IndexEmpty {
 			mark(&index.empty, doc, value != nil && len(value) == 0)
@@ -97,9 +126,12 @@ func (x *Fields) set(f *schema.Field, doc uint32, value []byte) (fits bool) {
 		if err != nil && !errors.Is(err, vector.ErrDimension) && !errors.Is(err, vector.ErrNotFinite) {
 			x.starved.Add(doc)
 		}
-		return err == nil
+		if err != nil && !errors.Is(err, vector.ErrDimension) {
+			return unusable
+		}
+		return malformedUnless(err == nil)
 	}
-	return true
+	return fitting
 }
 
 // arenaGrowth returns by how much a value can make the arena grow. Of a text it has only the sort key.

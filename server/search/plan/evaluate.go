@@ -14,7 +14,8 @@ type evaluation struct {
 	*Fields
 	search *Search
 	found  *Found
-	kept   map[*query.Node]*roaring.Bitmap // of ranges of vectors, which are too slow to evaluate again for relevance
+	// kept caches the matches of VectorRange nodes, which are too slow to evaluate again for relevance.
+	kept map[*query.Node]*roaring.Bitmap
 }
 
 // match returns a bitmap that is the caller's. It need be right only among some documents; nil is all.

@@ -24,16 +24,25 @@ const ArenaBytes = 32 << 30
 // Fields are the indexes of all fields of a schema. Apply, Link and Close need them alone; the other methods may run
 // beside each other.
 type Fields struct {
-	schema   *schema.Schema
-	arena    *mem.Arena             // of tags, numbers, places and sort keys
-	all      *roaring.Bitmap        // every document, also one without any field
-	fields   []field                // by number
-	text     *text.Index            // of all TEXT fields
-	scores   offheap.Array[float32] // by document, if the schema has a ScoreField
-	failures int
-	starved  roaring.Bitmap // documents of which a value is left out for lack of memory
+	// DropsMalformed leaves out the whole document of a malformed value, as RediSearch does. It is set before any Apply.
+	DropsMalformed bool
 
-	// Kept for reuse by Apply.
+	schema *schema.Schema
+	// arena holds the tags, numbers, points and sort keys. Text and vectors have memory of their own.
+	arena *mem.Arena
+	// all holds the id of every document, including those that have none of the fields.
+	all *roaring.Bitmap
+	// fields is indexed by schema.Field.Number.
+	fields []field
+	// text is the one index that all TEXT fields share. It exists even if the schema has none.
+	text *text.Index
+	// scores maps a document id to the document's own score. It is empty unless the schema has a ScoreField.
+	scores   offheap.Array[float32]
+	failures int
+	// starved holds the documents that had a value left out for lack of memory. Searches fail while it is not empty.
+	starved roaring.Bitmap
+
+	// values, texts, numbers and points are buffers that Apply reuses.
 	values, texts [][]byte
 	numbers       []float64
 	points        []geo.Point
@@ -46,9 +55,12 @@ type field struct {
 	vectors *vectors
 	places  *geo.Index
 
-	sortKeys sortKeys       // of TAG and TEXT
-	missing  roaring.Bitmap // with INDEXMISSING
-	empty    roaring.Bitmap // of TEXT with INDEXEMPTY
+	// sortKeys is empty unless the field is of type TAG or TEXT.
+	sortKeys sortKeys
+	// missing holds the documents that lack the field. It is kept only with INDEXMISSING.
+	missing roaring.Bitmap
+	// empty holds the documents whose value is the empty string. It is kept only for a TEXT field with INDEXEMPTY.
+	empty roaring.Bitmap
 }
 
 // New returns empty indexes. The lexer is that of the schema's TEXT fields; the allowance is mem.Options'.
@@ -80,6 +92,15 @@ func New(s *schema.Schema, lexer *text.Lexer, allowance func() int) (*Fields, er
 		}
 	}
 	return x, nil
+}
+
+// LowercaseTags compares tags in lower case, as RediSearch does. It is called before any Apply.
+func (x *Fields) LowercaseTags() {
+	for i := range x.fields {
+		if tags := x.fields[i].tags; tags != nil {
+			tags.Lowercase = true
+		}
+	}
 }
 
 // open makes the index of a field.

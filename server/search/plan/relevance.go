@@ -83,7 +83,9 @@ func (e *evaluation) forText(n *query.Node) (q *text.Query, err error) {
 	case query.And:
 		q = &text.Query{Op: text.And}
 		if n.Near != nil {
-			q.Near, q.Slop, q.InOrder = true, n.Near.Slop, n.Near.InOrder
+			q.Near = true
+			q.Slop = n.Near.Slop
+			q.InOrder = n.Near.InOrder
 			q.AcrossFields = e.search.Redis
 		}
 	case query.Or:

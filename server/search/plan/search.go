@@ -29,16 +29,19 @@ type Search struct {
 	OrderByDistance string
 	Descending      bool
 
-	Expansions int         // words that a prefix, suffix or fuzzy term may stand for
-	Stop       func() bool // is polled; true ends the search
+	// Expansions is the most words that a prefix, suffix or fuzzy term may expand to.
+	Expansions int
+	// Stop is polled during the search, which ends once it returns true. It must not be nil.
+	Stop func() bool
 	// Scratches has one for each of the query's Searches, which is left in it.
 	Scratches []*vector.Scratch
 }
 
 // Hit is a document that matches.
 type Hit struct {
-	Doc       uint32
-	Relevance float64 // 0 unless the query is scored, or the hits are in its order
+	Doc uint32
+	// Relevance is 0 unless the query is Scored or the hits are ordered by relevance.
+	Relevance float64
 }
 
 // Found is the result of a search.
@@ -48,7 +51,8 @@ type Found struct {
 	// Unordered says that the index cannot tell the order. Hits then has all that may be among the first.
 	Unordered bool
 
-	distances [][]vector.Hit // for each of the query's, by document
+	// distances has one list of hits for each of the query's Distances. Each list is sorted by document id.
+	distances [][]vector.Hit
 }
 
 // Distance returns one of the query's Distances for a hit, or NaN if it matches without that part of the query.

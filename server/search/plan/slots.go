@@ -11,9 +11,11 @@ import (
 // slots gives each vector of a document a dense number of its own. A document keeps its slots when it changes, so that
 // a vector that stays the same stays in the graph.
 type slots struct {
-	all       offheap.Array[slot]
-	first     offheap.Array[uint32] // by document
-	unused    uint32                // the first of the slots that are free
+	all offheap.Array[slot]
+	// first maps a document id to the head of the document's list of slots, or to none.
+	first offheap.Array[uint32]
+	// unused is the head of the list of free slots, or none.
+	unused    uint32
 	documents int
 }
 
@@ -66,7 +68,9 @@ func (s *slots) cut(doc uint32, kept int, freed func(number uint32)) {
 	}
 	for number := *link; number != none; number = *link {
 		freed(number)
-		*link, s.all.Items[number].next, s.unused = s.all.Items[number].next, s.unused, number
+		*link = s.all.Items[number].next
+		s.all.Items[number].next = s.unused
+		s.unused = number
 	}
 	if kept == 0 {
 		s.documents--

@@ -26,17 +26,23 @@ func (x *Fields) Bytes() int {
 
 // Stats describe the contents of the indexes.
 type Stats struct {
-	Documents          int
-	Failures           int // changes of documents that had a value which did not fit
-	Terms, Occurrences int // of words
-	Unlinked           int // vectors that are not in their graphs yet
-	Fields             []FieldStats
+	Documents int
+	// Failures counts the changes, since the index was created, that had a value which did not fit its field.
+	Failures int
+	// Terms is the number of distinct words in the TEXT fields, and Occurrences the number of words with repeats.
+	Terms, Occurrences int
+	// Unlinked is the number of vectors that wait to be inserted into their graphs.
+	Unlinked int
+	Fields   []FieldStats
 }
 
 // FieldStats describe one field.
 type FieldStats struct {
-	Documents int // that have a value
-	Bytes     int // of those values, as they are indexed; TEXT fields share their index evenly
+	// Documents is the number of documents that have a value in the field.
+	Documents int
+	// Bytes is the size of the field's values as they are indexed. Each TEXT field reports an equal share of the index
+	// that they have in common.
+	Bytes int
 }
 
 // Stats takes stock.

@@ -15,8 +15,10 @@ import (
 type vectors struct {
 	index  *vector.Index
 	decode func(dst []float32, value []byte) ([]float32, error)
-	slots  *slots    // nil where a document has one vector, which the index then knows by the document's number
-	floats []float32 // kept for reuse by set
+	// slots is nil if a document can have only one vector. The index then knows each vector by its document id.
+	slots *slots
+	// floats is a buffer that set reuses.
+	floats []float32
 }
 
 func newVectors(s *schema.Schema, f *schema.Field) (*vectors, error) {

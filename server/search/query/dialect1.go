@@ -12,12 +12,16 @@ import "strings"
 // sequence1 reads operands up to the end of the group, or up to a further one that begins with any of some bytes.
 func (p *parser) sequence1(in scope, ends string) (*Node, error) {
 	n := &Node{Op: And, Near: p.Near}
-	for first := true; !p.atGroupEnd() && (first || !strings.Contains(ends, p.here())); first = false {
+	for first := true; !p.atGroupEnd() && (first || !p.seesOperator(ends)); first = false {
 		if err := n.add(p.alternatives1(in)); err != nil {
 			return nil, err
 		}
 	}
 	return p.join(n)
+}
+
+func (p *parser) seesOperator(operators string) bool {
+	return strings.Contains(operators, p.here()) && p.negativeNumber() == ""
 }
 
 // reach1 returns what reads the operand of Not or Optional.
@@ -34,12 +38,13 @@ func (p *parser) alternatives1(in scope) (*Node, error) { return p.or(p.run1, in
 // run1 reads one operand, or all of a run of plain words.
 func (p *parser) run1(in scope) (*Node, error) {
 	n := &Node{Op: And, Near: p.Near}
-	for more := !p.atGroupEnd(); more; {
-		plain := p.seesPlainWord()
+	continues := func(words int) bool { return p.seesPlainWord() && !p.endsRun(words) }
+	for words, more := 0, !p.atGroupEnd(); more; words++ {
+		plain := continues(words)
 		if err := n.add(p.operand(in)); err != nil {
 			return nil, err
 		}
-		more = plain && p.seesPlainWord()
+		more = plain && continues(words+1)
 	}
 	return p.join(n)
 }
@@ -48,6 +53,9 @@ func (p *parser) seesPlainWord() bool {
 	ahead := p.scanner
 	if ahead.atGroupEnd() || ahead.takeMissing() {
 		return false
+	}
+	if p.negativeNumber() != "" {
+		ahead.at++
 	}
 	return ahead.untilUnescaped(operators+`~"%*`+blanks) != "" && ahead.here() != "*"
 }

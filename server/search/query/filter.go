@@ -21,13 +21,18 @@ type parser struct {
 	language text.Language
 	query    *Query
 
-	depth, prefixes int // that are open: groups, and what applies to an operand
+	// depth is the number of open groups.
+	// prefixes is the number of fields, minuses and tildes whose operand is still being read.
+	depth, prefixes int
 	terms           int
-	used            map[string]bool // parameters
-	hasWords        bool
+	// fieldsRead counts the operands so far that name a field.
+	fieldsRead int
+	// used holds the names of the parameters that the query has referred to so far.
+	used     map[string]bool
+	hasWords bool
 }
 
-// scope is the aliases of the fields that words are looked for in; none is all.
+// scope is the aliases of the fields that words are looked for in. Nil is all, and an empty one is none.
 type scope []string
 
 // count notes further nodes of the tree.
@@ -92,8 +97,11 @@ func (p *parser) group(in scope) (*Node, error) {
 		p.scanner = ahead
 		return &Node{Op: All}, nil
 	}
-	if p.Dialect == 1 {
+	switch {
+	case p.Dialect == 1:
 		return p.sequence1(in, "")
+	case p.RedisGrammar:
+		return p.alternatives2(in)
 	}
 	return p.or(p.and, in)
 }
@@ -142,13 +150,13 @@ func (p *parser) join(n *Node) (*Node, error) {
 
 func (p *parser) operand(in scope) (*Node, error) {
 	switch {
-	case p.take('-'):
+	case p.takeMinus():
 		return p.unary(Not, in)
 	case p.seesTilde():
 		p.at++
 		return p.unary(Optional, in)
 	case p.take('@'):
-		return p.ofField()
+		return p.ofField(in)
 	case p.take('('):
 		return p.withAttributes(p.parentheses(in))
 	case p.takeMissing():
@@ -183,12 +191,12 @@ func (p *parser) takeConnective() bool {
 
 // unary reads what a minus or a tilde applies to. Two minuses cancel out.
 func (p *parser) unary(op Op, in scope) (*Node, error) {
-	read := p.operand
+	read := p.reach2
 	if p.Dialect == 1 {
 		read = p.reach1(op)
 	}
 	cancelled := false
-	for op == Not && p.take('-') {
+	for op == Not && p.takeMinus() {
 		cancelled = !cancelled
 	}
 	if p.sees('|') {
@@ -213,7 +221,8 @@ func (p *parser) parentheses(in scope) (*Node, error) {
 }
 
 // ofField reads what begins with a field, behind its @.
-func (p *parser) ofField() (*Node, error) {
+func (p *parser) ofField(outer scope) (*Node, error) {
+	p.fieldsRead++
 	in := scope{p.alias()}
 	if operator := p.comparison(); operator != "" {
 		return p.withAttributes(p.compare(in[0], operator))
@@ -229,6 +238,8 @@ func (p *parser) ofField() (*Node, error) {
 		return p.withAttributes(p.brackets(in[0]))
 	case len(in) == 1 && p.take('{'):
 		return p.withAttributes(p.tags(in[0]))
+	case p.isRedis1() && outer != nil:
+		return p.inBoth(outer, in)
 	case p.Dialect == 1:
 		return p.prefixed(p.alternatives1, in)
 	case !p.Redis: // valkey-search minds a field only when a word follows
@@ -239,7 +250,7 @@ func (p *parser) ofField() (*Node, error) {
 			return nil, err
 		}
 	}
-	return p.prefixed(p.operand, in)
+	return p.prefixed(p.reach2, in)
 }
 
 // prefixed reads what a field, a minus or a tilde applies to. Those are no level of the limit on parentheses.
@@ -287,6 +298,7 @@ func (p *scanner) takeMissing() bool {
 }
 
 func (p *parser) missing() (*Node, error) {
+	p.fieldsRead++
 	alias := p.alias()
 	switch f := p.schema.Field(alias); {
 	case f == nil:

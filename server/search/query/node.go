@@ -23,31 +23,40 @@ const (
 	Text
 	All
 	None
-	Optional // matches every document, and adds its child's relevance where that matches
-	Weighted // multiplies its child's relevance
-	Missing  // the document lacks the field
-	Empty    // the TEXT field is the empty string
+	// Optional matches every document, and adds its child's relevance where the child matches.
+	Optional
+	// Weighted matches what its child does, and multiplies the child's relevance by Weight.
+	Weighted
+	// Missing matches the documents that lack the field.
+	Missing
+	// Empty matches the documents whose TEXT field is the empty string.
+	Empty
 	Geo
 	VectorRange
 )
 
 // Node is a part of a filter.
 type Node struct {
-	Op       Op
-	Children []*Node       // of And and Or; Not, Optional and Weighted have one
-	Field    *schema.Field // of Tags, Range, Missing, Empty, Geo and VectorRange
-	Tags     []tag.Pattern
-	Range    numeric.Range
-	Circle   geo.Circle
-	Within   *Within
-	Weight   float64
-	Text     *text.Query // a word or a phrase
-	Near     *Near       // of an And whose words must stand close together, or in order
+	Op Op
+	// Children holds the operands of And and Or. Not, Optional and Weighted have exactly one; other nodes have none.
+	Children []*Node
+	// Field is set for Tags, Range, Missing, Empty, Geo and VectorRange, and is nil otherwise.
+	Field  *schema.Field
+	Tags   []tag.Pattern
+	Range  numeric.Range
+	Circle geo.Circle
+	Within *Within
+	Weight float64
+	// Text is the word or phrase that a Text node matches.
+	Text *text.Query
+	// Near is nil except for an And whose words must stand close together or in order.
+	Near *Near
 }
 
 // Near is what SLOP and INORDER ask of the words of an And.
 type Near struct {
-	Slop    int // words that may lie between; text.AnySlop for any number
+	// Slop is the most other words that may lie between the matching ones. text.AnySlop sets no limit.
+	Slop    int
 	InOrder bool
 }
 
@@ -56,8 +65,10 @@ type KNN struct {
 	Field  *schema.Field
 	Vector []float32
 	K      int
-	EF     int    // 0 is the field's EF_RUNTIME
-	As     string // the name of the distance in replies
+	// EF is the number of candidates that a walk of the graph keeps. 0 means the field's EF_RUNTIME.
+	EF int
+	// As is the name of the distance in replies. It is never empty.
+	As string
 }
 
 // Within asks for the documents whose vectors are no farther from one than a radius.
@@ -65,7 +76,8 @@ type Within struct {
 	Vector  []float32
 	Radius  float32
 	Epsilon float64
-	As      string // the name of the distance in replies; empty if they do not have it
+	// As is the name of the distance in replies, or empty if replies leave the distance out.
+	As string
 }
 
 // Unweighted returns the node that is left without the weights around it.

@@ -22,57 +22,82 @@ import (
 
 // Query is a parsed query. Nothing in it changes afterwards.
 type Query struct {
-	Filter *Node // nil matches every document
-	KNN    *KNN  // nil without a vector clause
+	// Filter is nil if every document matches.
+	Filter *Node
+	// KNN is nil if the query has no vector clause.
+	KNN *KNN
 
 	// Distances name the distances that a match has: that of KNN first, then those that VECTOR_RANGE yields.
 	Distances []string
-	Yields    []*Node // the VectorRange nodes that have those last names, in order
+	// Yields holds the VectorRange nodes that name their distance, in the order in which their names end Distances.
+	Yields []*Node
 	// Keys, unless nil, are the only keys that can match, in order.
 	Keys []string
 
-	Redis      bool // as in Options
-	Normalized bool // a SORTABLE field without UNF is ordered regardless of case, which an aggregation never does
+	// Redis is a copy of Options.Redis.
+	Redis bool
+	// Normalized is true if a SORTABLE field without UNF is ordered regardless of case. It is false in an aggregation.
+	Normalized bool
 	Scorer     text.Scorer
-	Scored     bool // matches get their relevance, whatever their order is
-	Ranked     bool // matches come by falling relevance, unless KNN or the request orders them
+	// Scored is true if matches get their relevance, whatever their order is.
+	Scored bool
+	// Ranked is true if matches come by descending relevance, unless KNN or the request orders them.
+	Ranked bool
 
-	Unused []string // the parameters that it does not name, in order
+	// Unused holds the sorted names of the parameters that the query does not refer to.
+	Unused []string
 
-	ranges int // of vectors
+	// ranges is the number of VectorRange nodes, including those that are not in Yields.
+	ranges int
 }
 
 // Options are the arguments of a command that bear on its query.
 type Options struct {
-	Params   map[string]string
-	Verbatim bool  // words are not stemmed
-	Near     *Near // nil without SLOP and INORDER
+	Params map[string]string
+	// Verbatim turns off stemming and synonyms.
+	Verbatim bool
+	// Near is nil unless SLOP or INORDER was given.
+	Near *Near
 
 	// Redis reads the query as RediSearch does where valkey-search differs, and ranks the matches of words.
-	Redis   bool
-	Dialect int // 0 is 2
+	Redis bool
+	// RedisGrammar also follows RediSearch where it surprises; see redisgrammar.go. It needs Redis.
+	RedisGrammar bool
+	// Dialect is from 1 to 4, or 0, which means 2.
+	Dialect int
 
-	NoStopWords bool       // stop words count as words, which no document has
-	Language    string     // that words are stemmed in; empty for that of the index
-	InFields    []string   // the TEXT fields that words are looked for in; none is all
-	InKeys      []string   // nil is all
-	Filters     [][]string // of FILTER (field, least, most) and GEOFILTER (field, longitude, latitude, radius, unit)
+	// NoStopWords keeps stop words in the query. They are not indexed, so they match no document.
+	NoStopWords bool
+	// Language is the language in which the query's words are stemmed. Empty means that of the index.
+	Language string
+	// InFields holds the aliases of the TEXT fields to search for words. An empty list means all of them.
+	InFields []string
+	// InKeys holds the only keys that can match. Nil allows every key, whereas an empty list allows none.
+	InKeys []string
+	// Filters holds the arguments of each FILTER (field, min, max) and GEOFILTER (field, lon, lat, radius, unit).
+	Filters [][]string
 
 	// Synonyms, unless nil, returns the other words that a folded word matches.
 	Synonyms func(word string) []string
 
-	Scorer       string // empty is BM25STD
-	Scores       bool   // the reply shows each match's relevance: WITHSCORES or ADDSCORES
-	UnscoredTags bool   // a tag that matches adds no relevance, as in FT.HYBRID
-	Unranked     bool   // the order of matches does not matter, as in an aggregation
+	// Scorer is the name of the scoring function. Empty means BM25STD.
+	Scorer string
+	// Scores is true if the reply shows the relevance of each match, as with WITHSCORES or ADDSCORES.
+	Scores bool
+	// UnscoredTags keeps a matching tag from adding relevance, as in FT.HYBRID.
+	UnscoredTags bool
+	// Unranked is true if the order of the matches does not matter, as in an aggregation.
+	Unranked bool
 }
 
 // Limits bound a query.
 type Limits struct {
 	Bytes, Depth, Terms int
 	Fuzziness           int
-	TagPrefixBytes      int // the fewest in front of a star
-	K, EF               int
+	// TagPrefixBytes is the length of the shortest prefix that a tag may have before a star.
+	// With Options.Redis a shorter one is no error, and with Options.RedisGrammar it matches nothing, also in words.
+	TagPrefixBytes int
+	K, EF          int
 }
 
 // Parse parses a query. The lexer is that of the schema's TEXT fields.
@@ -215,4 +240,15 @@ func (q *Query) Admits(key []byte) bool {
 	}
 	_, ok := slices.BinarySearch(q.Keys, string(key))
 	return ok
+}
+
+// HasVectorClause reports whether a query has a clause such as =>[KNN …].
+func HasVectorClause(source string) bool {
+	for at := strings.Index(source, arrow); at >= 0; at = strings.Index(source, arrow) {
+		source = source[at+len(arrow):]
+		if behind := (scanner{source: source}); behind.sees('[') {
+			return true
+		}
+	}
+	return false
 }

@@ -18,6 +18,9 @@ func (p *parser) tags(alias string) (*Node, error) {
 	if err == nil && !p.take('}') {
 		err = errOpenTags
 	}
+	if err == nil && p.isRedis1() {
+		err = p.tagsBehindBrace(n)
+	}
 	if err == nil && p.UnscoredTags {
 		return above(Weighted, n), nil // by 0
 	}
@@ -142,6 +145,7 @@ func trimUnescaped(written string) string {
 
 func (p *parser) addTag(n *Node, literal string, stars affix) error {
 	switch {
+	case p.isTooShort(literal, stars):
 	case stars.before:
 		n.Tags = append(n.Tags, tag.Pattern{Text: stars.wildcard(literal), Wildcard: true})
 	case literal == "" && !stars.behind && !n.Field.IndexEmpty && p.Redis:

@@ -75,7 +75,9 @@ func splitKNN(clause string) (w knnWords, err error) {
 	if field == "" || !isField {
 		return w, errVectorName(args.Words[2])
 	}
-	w.k, w.field, w.blob = args.Words[1], unescape(field), args.Words[3]
+	w.k = args.Words[1]
+	w.field = unescape(field)
+	w.blob = args.Words[3]
 	for args.At = len(errsShortClause); args.More(); {
 		option, _ := args.Next()
 		a := attribute{name: knnOptions[strings.ToUpper(option)]}

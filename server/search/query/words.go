@@ -9,16 +9,18 @@ import (
 )
 
 const (
-	operators = "()|@-"   // they end a run of words; a minus only in front of one
-	reserved  = "{}[]:;$" // they must be escaped outside of a phrase
-	wordEnds  = `()|@"%*` + reserved
+	// operators end a run of words. A minus does so only in front of a word.
+	operators = "()|@-"
+	// reserved lists the bytes that must be escaped outside a phrase.
+	reserved = "{}[]:;$"
+	wordEnds = `()|@"%*` + reserved
 )
 
 // words reads the next phrase or word, and the punctuation in front of it. valkey-search skips stop words there too, so
 // that a field or a minus applies to the first word that counts. To RediSearch it applies to the stop word.
 func (p *parser) words(in scope) (*Node, error) {
 	for first := true; first || p.continuesWords(); first = false {
-		if p.atGroupEnd() || strings.IndexByte(operators, p.source[p.at]) >= 0 {
+		if p.atGroupEnd() || p.seesOperator(operators) {
 			break
 		}
 		start := p.at
@@ -59,7 +61,7 @@ func (p *parser) term(in scope) (*Node, error) {
 	case isQuoted && inner == "" && (p.here() == `"` || inSingleQuotes):
 		p.scanner = ahead
 		return p.emptyText(in)
-	case p.here() == `"`, inSingleQuotes && p.Redis:
+	case p.here() == `"`, inSingleQuotes && p.Redis && !p.isRedis1():
 		return p.phrase(in)
 	}
 	return p.word(in)
@@ -79,11 +81,10 @@ func (p *parser) textFields(in scope) (fields []*schema.Field, err error) {
 	if !p.schema.HasText() && !p.Redis {
 		return nil, errNoText
 	}
-	has := func(aliases []string, f *schema.Field) bool {
-		return len(aliases) == 0 || slices.Contains(aliases, f.Alias)
-	}
 	for _, f := range p.schema.Fields {
-		if f.Type == schema.Text && !f.NoIndex && has(in, f) && has(p.InFields, f) {
+		inScope := in == nil || slices.Contains(in, f.Alias)
+		isListed := len(p.InFields) == 0 || slices.Contains(p.InFields, f.Alias)
+		if f.Type == schema.Text && !f.NoIndex && inScope && isListed {
 			fields = append(fields, f)
 		}
 	}
@@ -133,10 +134,18 @@ func (p *parser) inFields(q *text.Query, in scope) (*Node, error) {
 		}
 	}
 	if len(fields) == 0 {
-		return &Node{Op: None}, p.count(1)
+		return p.nothingIn(in)
 	}
 	p.hasWords = true
 	return &Node{Op: Text, Text: q}, p.count(1 + len(q.Children))
+}
+
+// nothingIn makes a node of a word that no field of a scope can have.
+func (p *parser) nothingIn(in scope) (*Node, error) {
+	if err := p.checkScope(in); err != nil {
+		return nil, err
+	}
+	return &Node{Op: None}, p.count(1)
 }
 
 // suffixFields returns the fields that a suffix is looked for in. valkey-search takes only those with WITHSUFFIXTRIE.
@@ -183,10 +192,14 @@ func (p *parser) letters(ends string) (string, error) {
 
 // spelling reads the letters of a word, or a parameter that has them.
 func (p *parser) spelling() (word string, isParam bool, err error) {
-	if isParam = p.here() == "$"; isParam {
+	isParam = p.here() == "$"
+	switch word = p.negativeNumber(); {
+	case word != "" && p.here() == "-":
+		p.at += len(word)
+	case isParam:
 		word, err = p.value(p.until(`()|@"%*~=,-{}[]:;` + blanks))
 		word = text.Fold(word)
-	} else {
+	default:
 		word, err = p.letters(wordEnds)
 	}
 	if err == nil && p.more() && strings.IndexByte(reserved, p.source[p.at]) >= 0 {
@@ -212,6 +225,8 @@ func (p *parser) word(in scope) (*Node, error) {
 		q.Op = text.Fuzzy
 	case word == "" && stars != affix{}:
 		return nil, errWildcard
+	case p.isTooShort(word, stars):
+		return p.nothingIn(in)
 	case stars.before && stars.behind:
 		q.Op, q.Word = text.Wildcard, stars.wildcard(word)
 	case stars.behind:

@@ -10,7 +10,8 @@ import (
 // Args reads the arguments of a search command from left to right.
 type Args struct {
 	Words []string
-	At    int // the next one
+	// At is the index in Words of the next word to read.
+	At int
 }
 
 // ArgsOf copies a command's arguments.

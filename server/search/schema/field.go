@@ -65,11 +65,15 @@ func (p *parser) field(f *Field) (err error) {
 	word, err := p.OneOf(typeWords...)
 	switch word {
 	case "TAG":
-		f.Type, f.Separator, err = Tag, ',', nameLength(f, "tag", p.limits.TagNameBytes)
+		f.Type = Tag
+		f.Separator = ','
+		err = nameLength(f, "tag", p.limits.TagNameBytes)
 	case "NUMERIC":
 		f.Type, err = Numeric, nameLength(f, "numeric", p.limits.NumberNameBytes)
 	case "TEXT":
-		f.Type, f.NoStem, f.Weight = Text, p.s.noStem, 1
+		f.Type = Text
+		f.NoStem = p.s.noStem
+		f.Weight = 1
 	case "VECTOR":
 		f.Type, err = Vector, p.vector(&f.Vector)
 	case "GEO":

@@ -4,8 +4,9 @@ import "math"
 
 // Limits bound a definition.
 type Limits struct {
-	Prefixes, Fields              int
-	TagNameBytes, NumberNameBytes int // of a field's identifier
+	Prefixes, Fields int
+	// TagNameBytes and NumberNameBytes bound the length of the identifier of a TAG and a NUMERIC field.
+	TagNameBytes, NumberNameBytes int
 	Dimensions                    int
 	M, EFConstruction, EFRuntime  int
 
@@ -30,5 +31,6 @@ const (
 	// WeightMax bounds the weight of a field or of a part of a query.
 	WeightMax = 1e9
 
-	capacityMax = 10_000_000 // INITIAL_CAP and BLOCK_SIZE
+	// capacityMax is the largest INITIAL_CAP or BLOCK_SIZE, unless the limits are Lenient.
+	capacityMax = 10_000_000
 )

@@ -42,7 +42,9 @@ func (s *Schema) Alter(fields []string, limits Limits) (*Schema, error) {
 		return nil, errNoField
 	}
 	p := parser{Args: Args{Words: fields}, limits: limits, s: new(*s)}
-	p.s.Words, p.s.Fields, p.s.byAlias = slices.Clone(s.Words), slices.Clone(s.Fields), maps.Clone(s.byAlias)
+	p.s.Words = slices.Clone(s.Words)
+	p.s.Fields = slices.Clone(s.Fields)
+	p.s.byAlias = maps.Clone(s.byAlias)
 	if err := p.fields(); err != nil {
 		return nil, err
 	}
@@ -59,7 +61,8 @@ type parser struct {
 	limits Limits
 	s      *Schema
 
-	hasSeparator bool // of the last field
+	// hasSeparator is true if the field read last has a SEPARATOR option.
+	hasSeparator bool
 }
 
 // option reads one option of the index as a whole.

@@ -9,9 +9,11 @@ import (
 
 // Schema defines one index.
 type Schema struct {
-	Name            string
-	JSON            bool     // it covers JSON documents, not hashes
-	Prefixes        []string // of the keys that it covers; never empty, and "" covers all
+	Name string
+	// JSON is true if the index covers JSON documents, and false if it covers hashes.
+	JSON bool
+	// Prefixes holds the prefixes of the keys that the index covers. It is never empty; the prefix "" covers every key.
+	Prefixes        []string
 	SkipInitialScan bool
 	Fields          []*Field
 
@@ -21,21 +23,23 @@ type Schema struct {
 	ScoreField string
 
 	// Hints are the options that only save memory in RediSearch: MAXTEXTFIELDS, NOFIELDS, NOFREQS and NOHL. They are
-	// reported and change nothing.
+	// reported and do not change what is indexed, but NOHL makes HIGHLIGHT and SUMMARIZE fail.
 	Hints []string
 
-	// The settings of all TEXT fields.
-	Language    string // in lower case
+	// Language is the name of the stemmer, in lower case. It and the next four settings apply to all TEXT fields.
+	Language    string
 	Punctuation string
 	StopWords   []string
 	MinStemSize int
-	Offsets     bool // positions of words are kept
+	// Offsets is true if the positions of words are kept, which phrases, SLOP and INORDER need.
+	Offsets bool
 
 	// Words are the arguments of an FT.CREATE that defines it. They are its stored form.
 	Words []string
 
 	byAlias map[string]*Field
-	noStem  bool // for every TEXT field
+	// noStem is true if NOSTEM was given for the whole index. Every TEXT field then has NoStem.
+	noStem bool
 }
 
 // Type is the type of a field.
@@ -60,38 +64,53 @@ const NoSeparator = 0
 
 // Field is one indexed field.
 type Field struct {
-	Number     int    // its place in Schema.Fields
-	Identifier string // the field of the hash, or the JSON path
-	Alias      string // its name in queries
-	Type       Type
+	// Number is the field's index in Schema.Fields.
+	Number int
+	// Identifier is the name of the field in a hash, or its JSON path.
+	Identifier string
+	// Alias is the field's name in queries, unique within the schema. Without AS it equals Identifier.
+	Alias string
+	Type  Type
 
-	// Every field can be sorted by. Sortable makes that quick for longer values and, under Redis's name, blind to case
-	// unless Unnormalized.
+	// Sortable makes sorting quick for longer values; any field can be sorted by without it. Under Redis's name it also
+	// makes the order ignore case, unless Unnormalized is set.
 	Sortable, Unnormalized bool
-	NoIndex                bool // no query matches it
-	IndexMissing           bool // ismissing() may ask for it
-	IndexEmpty             bool // a query may ask for the empty string
-	Suffixes               bool // WITHSUFFIXTRIE, of a TEXT or TAG field
+	// NoIndex keeps queries from matching the field's values. Results can still be sorted by it.
+	NoIndex bool
+	// IndexMissing allows ismissing() on the field.
+	IndexMissing bool
+	// IndexEmpty allows a query to match the empty string.
+	IndexEmpty bool
+	// Suffixes is set by WITHSUFFIXTRIE. For a TAG field it is only reported.
+	Suffixes bool
 
-	Separator     byte // of tags; NoSeparator for none
+	// Separator splits the value of a TAG field into tags. With NoSeparator the value is one tag.
+	Separator     byte
 	CaseSensitive bool
 
-	TextNumber int // its place among the TEXT fields
+	// TextNumber is the position of a TEXT field among the TEXT fields, and so its bit in a mask of fields.
+	TextNumber int
 	NoStem     bool
-	Weight     float64 // what an occurrence of a word counts
+	// Weight is how much each occurrence of a word in a TEXT field counts towards relevance. The default is 1.
+	Weight float64
 
 	Vector VectorOptions
 }
 
 // VectorOptions are the parameters of a VECTOR field.
 type VectorOptions struct {
-	HNSW       bool // else FLAT
+	// HNSW is true for the algorithm HNSW, and false for FLAT.
+	HNSW       bool
 	Dimensions int
-	Element    string // FLOAT32, FLOAT64, FLOAT16 or BFLOAT16
-	Metric     string // L2, IP or COSINE
+	// Element is FLOAT32, FLOAT64, FLOAT16 or BFLOAT16.
+	Element string
+	// Metric is L2, IP or COSINE.
+	Metric string
 
-	M, EFConstruction, EFRuntime int     // of HNSW
-	Epsilon                      float64 // how far beyond its radius a range query walks the graph, as a share of it
+	// M, EFConstruction and EFRuntime apply only to HNSW.
+	M, EFConstruction, EFRuntime int
+	// Epsilon is how far beyond its radius a range query walks the graph, as a share of the radius.
+	Epsilon float64
 	// InitialCap and BlockSize are only reported: memory grows with the vectors.
 	InitialCap, BlockSize int
 }

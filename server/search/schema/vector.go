@@ -35,7 +35,9 @@ func (p *parser) vector(v *VectorOptions) error {
 	}
 	numbers := map[string]*int{"DIM": &v.Dimensions, "INITIAL_CAP": &v.InitialCap, "BLOCK_SIZE": &v.BlockSize}
 	if v.HNSW {
-		numbers["M"], numbers["EF_CONSTRUCTION"], numbers["EF_RUNTIME"] = &v.M, &v.EFConstruction, &v.EFRuntime
+		numbers["M"] = &v.M
+		numbers["EF_CONSTRUCTION"] = &v.EFConstruction
+		numbers["EF_RUNTIME"] = &v.EFRuntime
 	}
 	for args := (Args{Words: words}); args.More(); {
 		word, _ := args.Next()

@@ -11,6 +11,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/RoaringBitmap/roaring/v2"
@@ -37,21 +38,28 @@ const (
 type Index struct {
 	// KeepEmpty makes the empty text a tag like any other. It is set before the first document.
 	KeepEmpty bool
+	// Lowercase compares tags in lower case, not folded, so that ß is not ss. It is set before the first document.
+	Lowercase bool
 
 	arena         *mem.Arena
 	separator     byte
 	caseSensitive bool
 
-	order  mem.Ref // the tree
+	// order is the tree of all tags. Each member is a tag, a zero byte, and a document id or inBitmap.
+	order  mem.Ref
 	common map[string]*roaring.Bitmap
-	values []mem.Ref // by document: an entry, in no tree, with the field's folded value; 0 without a tag
+	// values maps a document id to an entry, in no tree, that holds the document's folded tags, each after its length. It
+	// has 0 for a document without a tag.
+	values []mem.Ref
 
 	documents  int
 	valueBytes int
-	heapBytes  int    // of common
-	folded     []byte // kept for reuse by changes
-	tag        []byte // likewise
-	member     []byte // likewise
+	// heapBytes estimates the memory that common takes.
+	heapBytes int
+	// folded, tag and member are buffers that changes reuse. Queries run concurrently and must not use them.
+	folded []byte
+	tag    []byte
+	member []byte
 }
 
 // Pattern is a tag, the beginning of one, or a pattern of text.MatchWildcard.
@@ -125,6 +133,10 @@ func (x *Index) fold(to, tag []byte) []byte {
 		return append(to, tag...)
 	}
 	if slices.ContainsFunc(tag, func(c byte) bool { return c >= utf8.RuneSelf }) && utf8.Valid(tag) {
+		if x.Lowercase {
+			// strings.ToLower alone would drop the dot, and make İ equal to I.
+			return append(to, strings.ToLower(strings.ReplaceAll(string(tag), "İ", "i\u0307"))...)
+		}
 		return append(to, text.Fold(string(tag))...)
 	}
 	for _, c := range tag {

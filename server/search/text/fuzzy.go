@@ -66,8 +66,9 @@ func (s *speller) spell(word []byte) (matches bool, hopeless []byte) {
 
 // Suggestion is a word of the index.
 type Suggestion struct {
-	Word      string
-	Documents int // that have it in one of the fields
+	Word string
+	// Documents is the number of documents that have the word in any of the fields searched.
+	Documents int
 }
 
 // Similar returns, in order, the words of some fields that are within a distance of a folded word, itself included.

@@ -13,8 +13,10 @@ import (
 
 // Field says how a field can be searched.
 type Field struct {
-	NoStem   bool // only by the words as written
-	Suffixes bool // by the ends of words too
+	// NoStem makes the field match words only as they are written, not by their stems.
+	NoStem bool
+	// Suffixes lets Suffix queries match in the field.
+	Suffixes bool
 	// Weight is how many times each word of the field counts for a score. As in Redis, it is rounded down, to 1 at least.
 	Weight float64
 }
@@ -26,31 +28,41 @@ func (f Field) repeats(share float32) float64 {
 
 // Options says how an index is made.
 type Options struct {
-	Lexer       *Lexer
-	Fields      []Field    // at most FieldsMax
-	Language    Language   // of the stems; English if empty
-	MinStemSize int        // bytes of the shortest word that is found by its stem
-	NoOffsets   bool       // positions are not kept
-	Allowance   func() int // see mem.Options
+	Lexer *Lexer
+	// Fields has at most FieldsMax entries.
+	Fields []Field
+	// Language selects the stemmer. Empty means English.
+	Language Language
+	// MinStemSize is the length in bytes of the shortest word that can be found by its stem.
+	MinStemSize int
+	// NoOffsets leaves out the positions of words. A query that needs them fails with ErrNoOffsets.
+	NoOffsets bool
+	// Allowance returns how many more bytes the arena may commit, as in mem.Options. Nil means no limit.
+	Allowance func() int
 }
 
 // Index is the words of all text fields of a schema.
 type Index struct {
 	options Options
-	// Bits by field.
+	// stemmed has a bit set for each field without NoStem, and reversed for each field with Suffixes.
 	stemmed, reversed uint64
 
-	arena     *mem.Arena // nil while there are no documents
-	words     dictionary // word → its first posting
-	stems     dictionary // stem, beyond, word → the word's item; only where the two differ
-	reversals dictionary // the word's bytes backwards → its item
+	// arena is nil until the first document is set, and again after the last one is deleted.
+	arena *mem.Arena
+	// words maps each word to the first of its posting lists.
+	words dictionary
+	// stems maps stem+beyond+word to the word's item in words. It leaves out words that are their own stem.
+	stems dictionary
+	// reversals maps the reversed bytes of each word to its item in words. It is empty unless a field has Suffixes.
+	reversals dictionary
 	records   offheap.Array[ref]
 
 	docs        int
 	fieldDocs   [FieldsMax]int
 	occurrences int
-	length      int // of all records
-	removals    int
+	// length is the sum of record.length over all documents.
+	length   int
+	removals int
 
 	tokens []token
 	writer recordWriter
@@ -111,7 +123,10 @@ func (ix *Index) reserve(doc uint32, size int) error {
 		if err != nil {
 			return ErrFull
 		}
-		ix.arena, ix.words, ix.stems, ix.reversals = a, newDictionary(a), newDictionary(a), newDictionary(a)
+		ix.arena = a
+		ix.words = newDictionary(a)
+		ix.stems = newDictionary(a)
+		ix.reversals = newDictionary(a)
 	}
 	if !ix.arena.Ensure(size*growthMax, spareBytes) || ix.records.Extend(int(doc)+1) != nil {
 		return ErrFull
@@ -257,8 +272,10 @@ func (ix *Index) remove(doc uint32) {
 
 // Stats are the sizes of an index.
 type Stats struct {
-	Terms       int // different words
-	Occurrences int // words of all documents
+	// Terms is the number of distinct words.
+	Terms int
+	// Occurrences is the number of words in all documents, counting repeats.
+	Occurrences int
 	Bytes       int
 }
 

@@ -199,7 +199,9 @@ func (g generator) query(depth int) *Query {
 		q.Docs = roaring.New()
 		q.Docs.AddRange(0, g.Uint64N(100))
 	case And, Or:
-		q.Near, q.InOrder, q.Slop = g.IntN(5) > 0, g.IntN(2) == 0, g.IntN(5)-1
+		q.Near = g.IntN(5) > 0
+		q.InOrder = g.IntN(2) == 0
+		q.Slop = g.IntN(5) - 1
 		for range 1 + g.IntN(3) {
 			q.Children = append(q.Children, g.query(depth-1))
 		}

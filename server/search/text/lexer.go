@@ -19,9 +19,11 @@ func DefaultStopWords() []string {
 
 // Lexer splits text into words. It never changes, so any goroutine may use it.
 type Lexer struct {
-	punctuation [256]bool // only ASCII
-	listed      string    // the punctuation as it was given
-	stopWords   map[string]bool
+	// punctuation is true for each ASCII byte that separates words, and false for every byte beyond ASCII.
+	punctuation [256]bool
+	// listed is the punctuation as NewLexer was given it, including any characters beyond ASCII.
+	listed    string
+	stopWords map[string]bool
 }
 
 // NewLexer returns a lexer for which each character of punctuation separates words.

@@ -11,8 +11,10 @@ import (
 
 // posting is the documents that have a word in a field. It exists while there are any.
 type posting struct {
-	word   ref // its item in the dictionary of words, whose value is the first posting
-	next   ref // the posting of another field
+	// word is the word's item in Index.words, whose value is the first of the word's posting lists.
+	word ref
+	// next is the same word's posting list for another field, or 0 if this is the last.
+	next   ref
 	field  uint32
 	blocks array[block]
 }
@@ -21,7 +23,8 @@ const postingBytes = int(unsafe.Sizeof(posting{}))
 
 // block is a sorted run of documents, never empty. Its documents lie between its floor and that of the next block.
 type block struct {
-	floor uint32 // 0 in the first block
+	// floor is a lower bound on the block's document ids. It is 0 in the first block.
+	floor uint32
 	docs  array[uint32]
 }
 

@@ -7,14 +7,20 @@ type Op uint8
 
 // The kinds. All but And, Or and Docs match words.
 const (
-	Term   Op = iota // the word, and those with the same stem
-	Prefix           // words that begin with Word
-	Suffix           // words that end with Word, in fields with Suffixes
-	Fuzzy            // words at most Distance edits from Word
+	// Term matches Word and, unless Exact is set, the words with the same stem.
+	Term Op = iota
+	// Prefix matches the words that begin with Word.
+	Prefix
+	// Suffix matches the words that end with Word, but only in fields with Suffixes.
+	Suffix
+	// Fuzzy matches the words that are at most Distance edits from Word.
+	Fuzzy
 	And
 	Or
-	Docs     // documents that the caller has chosen by other means
-	Wildcard // words that match the pattern Word; see MatchWildcard
+	// Docs matches the documents in Query.Docs, which the caller has chosen by other means.
+	Docs
+	// Wildcard matches the words that fit the pattern in Word, as MatchWildcard defines it.
+	Wildcard
 )
 
 // Role is what the documents of a Docs node stand for, which decides their score.
@@ -23,9 +29,12 @@ type Role uint8
 // The roles.
 const (
 	Unscored Role = iota
-	AsRange       // a range of numbers or places, which the variants of BM25STD do not count
-	AsTag         // a tag, which counts as a word that occurs once
-	AsAll         // the query *, which counts as such a word with an IDF of 1
+	// AsRange marks the matches of a range of numbers, points or vectors. The variants of BM25STD do not score them.
+	AsRange
+	// AsTag marks the matches of a tag, which scores as a word that occurs once.
+	AsTag
+	// AsAll marks the matches of the query *, which scores as a word that occurs once and has an IDF of 1.
+	AsAll
 )
 
 // AnySlop is the Slop that sets no limit.
@@ -35,11 +44,17 @@ const AnySlop = -1
 type Query struct {
 	Op Op
 
-	Word     string   // folded
-	Fields   uint64   // a bit for each field to look in
-	Exact    bool     // a Term does not match by its stem
-	Distance int      // an edit inserts, deletes or replaces a character, or swaps two neighbours
-	Language Language // stems a Term, if not empty, in place of the index's language
+	// Word must already be case-folded; see Fold.
+	Word string
+	// Fields has a bit set for each field to search.
+	Fields uint64
+	// Exact keeps a Term from matching by its stem.
+	Exact bool
+	// Distance is the most edits that Fuzzy allows.
+	// An edit inserts, deletes or replaces a character, or swaps two adjacent ones.
+	Distance int
+	// Language selects the stemmer for a Term. Empty means that of the index.
+	Language Language
 
 	// Weight multiplies the node's score, if Weighted.
 	Weighted bool
@@ -63,6 +78,8 @@ type Query struct {
 
 // Limits bounds the work of a search.
 type Limits struct {
-	Expansions int         // words that a leaf matches at most, the first in its dictionary; 0 is no limit
-	Stop       func() bool // polled during a long search; may be nil
+	// Expansions is the most words that a leaf expands to; the first in dictionary order are taken. 0 means no limit.
+	Expansions int
+	// Stop, unless nil, is polled during a long search, which ends once it returns true.
+	Stop func() bool
 }

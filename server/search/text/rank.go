@@ -12,10 +12,11 @@ import (
 
 // Ranking says how documents are scored.
 type Ranking struct {
-	Scorer     Scorer
-	Documents  int                      // of the whole schema, with or without text
-	DocScore   func(doc uint32) float64 // multiplies a score; nil is 1
-	TanhFactor float64                  // the score that BM25StdTanh turns into tanh(1); 0 is the default
+	Scorer Scorer
+	// Documents is the number of documents in the whole index, including those without text.
+	Documents int
+	// DocScore returns the factor by which a document's score is multiplied. Nil means 1 for every document.
+	DocScore func(doc uint32) float64
 }
 
 // Hit is a document with its score.
@@ -106,7 +107,9 @@ func (ix *Index) prefetchRecords(docs []uint32) {
 	n := 0
 	for _, doc := range docs {
 		if r := mem.Ref(ix.recordOf(doc)); r != 0 {
-			lines[n], lines[n+1], n = r, r+64/8, n+2
+			lines[n] = r
+			lines[n+1] = r + 64/8
+			n += 2
 		}
 	}
 	if n > 0 {
@@ -122,7 +125,7 @@ type ranker struct {
 	meanLength float64
 	vocabulary
 
-	// Of the document that is being scored.
+	// doc is the document that is being scored, and damping is Scorer.damping for its length.
 	doc     uint32
 	damping float64
 }
@@ -150,7 +153,7 @@ func (r *ranker) score(doc uint32) float64 {
 	sum := r.nodeScore(r.root, true)
 	switch r.Scorer {
 	case BM25StdTanh:
-		return math.Tanh(own * sum / cmp.Or(r.TanhFactor, defaultTanhFactor))
+		return math.Tanh(own * sum / tanhFactor)
 	case BM25:
 		return own * sum / r.spread()
 	case TFIDF, TFIDFDocNorm:

@@ -122,7 +122,9 @@ func (c corpus) score(q *Query, doc uint32) (sum float64) {
 
 // decorate gives the nodes of a query weights and roles.
 func (g generator) decorate(q *Query, all *roaring.Bitmap, positions bool) {
-	q.Weighted, q.Weight, q.As = g.IntN(3) == 0, float64(g.IntN(5))/2, Role(g.IntN(int(AsAll)+1))
+	q.Weighted = g.IntN(3) == 0
+	q.Weight = float64(g.IntN(5)) / 2
+	q.As = Role(g.IntN(int(AsAll) + 1))
 	q.Near = q.Near && positions && g.IntN(2) == 0
 	if q.Op == Docs {
 		q.Docs.And(all)
@@ -140,7 +142,9 @@ func TestBM25AgainstTextbook(t *testing.T) {
 			fields[i].Weight = modelWeights[i]
 		}
 		ix := newIndex(t, Options{Fields: fields, NoOffsets: !positions})
-		c, all, scored := corpus{}, roaring.New(), 0
+		c := corpus{}
+		all := roaring.New()
+		scored := 0
 		for round := range 500 {
 			doc := g.Uint32N(25)
 			if round > 10 && g.IntN(4) == 0 {

@@ -11,18 +11,20 @@ import (
 // record is the head of what a document has put into the index. Its uses follow, sorted by posting, and then the
 // positions of each use as varints of their differences.
 type record struct {
-	fields        uint64 // a bit for each field that has a value
+	// fields has a bit set for each field in which the document has a value.
+	fields        uint64
 	uses          uint32
 	positionBytes uint32
 	occurrences   uint32
-	length        uint32 // the occurrences, each times the weight of its field
+	// length is the number of words in the document, each multiplied by the weight of its field.
+	length uint32
 }
 
 // use is a posting that has the document.
 type use struct {
 	posting ref
-	// end is that of its positions, which begin at the end of the use before. An index without positions counts as if
-	// each took one byte.
+	// end is the offset at which its positions end. They begin at the end of the previous use. An index without positions
+	// counts as if each took one byte.
 	end uint32
 }
 
@@ -58,7 +60,9 @@ func (w *recordWriter) write(a *mem.Arena, head record, tokens []token, withPosi
 		}
 		w.uses[len(w.uses)-1].end, previous = uint32(end), t
 	}
-	head.uses, head.positionBytes, head.occurrences = uint32(len(w.uses)), uint32(len(w.positions)), uint32(len(tokens))
+	head.uses = uint32(len(w.uses))
+	head.positionBytes = uint32(len(w.positions))
+	head.occurrences = uint32(len(tokens))
 	r := ref(a.Alloc(head.bytes()))
 	*at[record](a, r) = head
 	uses, positions := body(a, r)

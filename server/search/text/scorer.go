@@ -11,14 +11,22 @@ type Scorer uint8
 
 // The scorers.
 const (
-	BM25Std      Scorer = iota // Okapi BM25
-	BM25StdNorm                // divided by the best score
-	BM25StdTanh                // brought below 1 by tanh
-	BM25                       // Redis's older variant, which ignores a document's length
-	TFIDF                      // divided by the frequency of the document's most frequent word
-	TFIDFDocNorm               // divided by the document's length
-	DisMax                     // frequencies: the sum for an And, the greatest for an Or
-	DocScore                   // the document's own score
+	// BM25Std is Okapi BM25.
+	BM25Std Scorer = iota
+	// BM25StdNorm is BM25Std divided by the best score among the documents that are scored.
+	BM25StdNorm
+	// BM25StdTanh is BM25Std brought into the range from 0 to 1 by tanh.
+	BM25StdTanh
+	// BM25 is Redis's older variant, which ignores a document's length.
+	BM25
+	// TFIDF is TF-IDF divided by the frequency of the document's most frequent word.
+	TFIDF
+	// TFIDFDocNorm is TF-IDF divided by the document's length.
+	TFIDFDocNorm
+	// DisMax scores by frequencies alone: it takes their sum for an And, and the greatest for an Or.
+	DisMax
+	// DocScore is the document's own score, whatever the query is.
+	DocScore
 )
 
 var scorerNames = []string{
@@ -45,7 +53,7 @@ const (
 	// stemShare is the share of a field's weight with which a word counts for its stem.
 	stemShare = 0.2
 
-	defaultTanhFactor = 4
+	tanhFactor = 4
 )
 
 // idf returns the inverse document frequency of a term that some of all documents have.

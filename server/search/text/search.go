@@ -13,7 +13,8 @@ type searcher struct {
 	limits  Limits
 	steps   int
 	stopped bool
-	others  [][]span // the argument of chain
+	// others is a buffer for the lists that matchAnd passes to chain, which reorders them.
+	others [][]span
 	// fieldStarts is where each field of the document begins while they are taken as one text, and else empty.
 	fieldStarts []place
 }
@@ -22,12 +23,17 @@ type searcher struct {
 type node struct {
 	*Query
 	children []*node
-	fields   uint64 // those of the query that can have a match
+	// fields has a bit set for each of the query's fields in which the node can match.
+	fields   uint64
 	postings []ref
-	spans    []span   // its matches in the document that is being checked
-	lists    [][]span // those of the children that have positions
-	terms    []int    // a leaf's, in a ranker
-	matched  bool     // by the document that a ranker has scored last
+	// spans holds the node's matches in the document that is being checked.
+	spans []span
+	// lists holds the spans of each child that matches that document with positions.
+	lists [][]span
+	// terms holds the indexes of a leaf's terms in vocabulary.terms. Only a ranker fills it.
+	terms []int
+	// matched is true if the node matched the last document for which a ranker scored it.
+	matched bool
 }
 
 // Search returns the documents that match, in a new bitmap.

@@ -9,15 +9,21 @@ import (
 
 // Rendering is HIGHLIGHT and SUMMARIZE for one field. The caller bounds the length of its strings.
 type Rendering struct {
-	NoStem bool // of the field
+	// NoStem is the field's Field.NoStem: with it, words are not marked by their stems.
+	NoStem bool
 
-	Highlight   bool
-	Open, Close string // stand around each word that matches
+	Highlight bool
+	// Open and Close are written before and after each match if Highlight is set.
+	Open, Close string
 
 	Summarize bool
-	Fragments int    // at most
-	Words     int    // around the matches of a fragment
-	Separator string // follows each fragment
+	// Fragments is the most fragments that a summary has.
+	Fragments int
+	// Words is the amount of context around the matches of a fragment, half on each side.
+	// A word counts as wordBytes bytes.
+	Words int
+	// Separator is written after each fragment, including the last.
+	Separator string
 }
 
 const (

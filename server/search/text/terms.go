@@ -11,7 +11,8 @@ import (
 type term struct {
 	idf float64
 
-	// In the document that is being scored.
+	// frequency is the weighted number of occurrences in the document that is being scored, and fields has a bit set for
+	// each of its fields that has one.
 	frequency float64
 	fields    uint64
 }
@@ -26,8 +27,9 @@ type source struct {
 
 // vocabulary is the terms of a query.
 type vocabulary struct {
-	terms   []term
-	sources []source // sorted by posting
+	terms []term
+	// sources is sorted by posting, so that countTerms can search it.
+	sources []source
 }
 
 // addTerms gives the leaves below a node their terms.

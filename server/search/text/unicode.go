@@ -102,7 +102,9 @@ func (l *Lexer) Split(q *Query, positions bool) *Query {
 		}
 	}
 	if all = unwrap(all); all != nil {
-		all.Fields, all.Weighted, all.Weight = q.Fields, q.Weighted, q.Weight
+		all.Fields = q.Fields
+		all.Weighted = q.Weighted
+		all.Weight = q.Weight
 	}
 	return all
 }

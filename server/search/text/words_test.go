@@ -62,7 +62,9 @@ func TestWildcardAgainstRegexp(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	letters := []string{"a", "b", "é", "*", "?", `\`}
 	for range 3000 {
-		pattern, expression, word := "", "", ""
+		pattern := ""
+		expression := ""
+		word := ""
 		for range random.IntN(5) {
 			c := letters[random.IntN(len(letters))]
 			p, e := QuoteWildcard(c), regexp.QuoteMeta(c)
@@ -96,7 +98,10 @@ func TestRender(t *testing.T) {
 	noStem := highlight
 	noStem.NoStem = true
 	summary := highlight
-	summary.Summarize, summary.Fragments, summary.Words, summary.Separator = true, 2, 4, "|"
+	summary.Summarize = true
+	summary.Fragments = 2
+	summary.Words = 4
+	summary.Separator = "|"
 	filler := strings.Repeat(" words", 12) + " "
 	m := NewMarker(defaultLexer, English, []*Query{
 		leaf(Term, "runs"), leaf(Prefix, "ca"), leaf(Wildcard, "*o?x*"), defaultLexer.Split(leaf(Term, "编程"), true),
@@ -172,7 +177,9 @@ func TestSlopAcrossFieldsAndValues(t *testing.T) {
 		{Query{AcrossFields: true, Slop: 1}, []uint32{0, 2, 4}},
 		{Query{AcrossFields: true, Slop: 2, InOrder: true}, []uint32{0, 1, 4}},
 	} {
-		c.q.Op, c.q.Near, c.q.Children = And, true, []*Query{leaf(Term, "sun"), leaf(Term, "cat")}
+		c.q.Op = And
+		c.q.Near = true
+		c.q.Children = []*Query{leaf(Term, "sun"), leaf(Term, "cat")}
 		if got := search(t, ix, &c.q, Limits{}); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %v, want %v", c.q, got, c.want)
 		}

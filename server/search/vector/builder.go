@@ -8,11 +8,13 @@ type builder struct {
 	walker
 	ef int
 
-	neighbours [levelMax + 1][]uint32 // of the node that is being inserted, by level
+	// neighbours holds, for each level, the links chosen for the node that is being inserted.
+	neighbours [levelMax + 1][]uint32
 	rivals     []candidate
 	kept       []uint32
 	former     []uint32
-	unpacked   []float32 // the vector that others are measured from
+	// unpacked is a buffer for the vector of a packed row from which distances are being measured.
+	unpacked []float32
 }
 
 // insert puts a vector into the place of a tombstone or into a new node, for which there must be room. A tombstone

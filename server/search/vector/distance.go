@@ -16,13 +16,28 @@ type rowGroup [lanes]*uint32
 func sumGo[T float32 | int16](m Metric, a []float32, b []T, scale float32) float32 {
 	var s0, s1, s2, s3 float32
 	for ; len(a) >= 4 && len(b) >= 4; a, b = a[4:], b[4:] {
-		b0, b1, b2, b3 := float32(b[0])*scale, float32(b[1])*scale, float32(b[2])*scale, float32(b[3])*scale
-		a0, a1, a2, a3 := a[0], a[1], a[2], a[3]
+		b0 := float32(b[0]) * scale
+		b1 := float32(b[1]) * scale
+		b2 := float32(b[2]) * scale
+		b3 := float32(b[3]) * scale
+		a0 := a[0]
+		a1 := a[1]
+		a2 := a[2]
+		a3 := a[3]
 		if m == L2 {
-			a0, a1, a2, a3 = a0-b0, a1-b1, a2-b2, a3-b3
-			b0, b1, b2, b3 = a0, a1, a2, a3
+			a0 -= b0
+			a1 -= b1
+			a2 -= b2
+			a3 -= b3
+			b0 = a0
+			b1 = a1
+			b2 = a2
+			b3 = a3
 		}
-		s0, s1, s2, s3 = s0+a0*b0, s1+a1*b1, s2+a2*b2, s3+a3*b3
+		s0 += a0 * b0
+		s1 += a1 * b1
+		s2 += a2 * b2
+		s3 += a3 * b3
 	}
 	return (s0 + s1) + (s2 + s3)
 }

@@ -16,8 +16,10 @@ type Element uint8
 const (
 	Float32 Element = iota
 	Float64
-	Float16  // IEEE 754 binary16
-	BFloat16 // the upper half of a Float32
+	// Float16 is IEEE 754 binary16.
+	Float16
+	// BFloat16 is the upper 16 bits of a Float32.
+	BFloat16
 )
 
 var elementNames = [...]string{Float32: "FLOAT32", Float64: "FLOAT64", Float16: "FLOAT16", BFloat16: "BFLOAT16"}

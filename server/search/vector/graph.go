@@ -13,11 +13,16 @@ type graph struct {
 	m      int
 	random uint64
 
-	base       offheap.Array[uint32] // by node: its list on level 0
-	upperAt    offheap.Array[uint32] // by node: where it begins in upper, or none at height 0
-	upper      offheap.Array[uint32] // a node's height, then its lists from level 1 on
-	tombstones offheap.Array[uint32] // has room for every node, so that a delete cannot fail
-	entry      uint32                // a highest node, if there is any
+	// base holds the list of each node on level 0, at offset node·2·m.
+	base offheap.Array[uint32]
+	// upperAt maps a node to its offset in upper, or to none if its height is 0.
+	upperAt offheap.Array[uint32]
+	// upper holds, for each node that reaches above level 0, its height followed by its lists from level 1 up.
+	upper offheap.Array[uint32]
+	// tombstones lists the deleted nodes, which inserts reuse. It has room for every node, so that a delete cannot fail.
+	tombstones offheap.Array[uint32]
+	// entry is a node of the greatest height, at which walks start. It is meaningless in an empty graph.
+	entry uint32
 }
 
 // list returns all places of a node's list, the unused ones too.

@@ -10,8 +10,10 @@ type Algorithm uint8
 
 // The algorithms.
 const (
-	Flat Algorithm = iota // exact
-	HNSW                  // approximate
+	// Flat scans the vectors, so its results are exact.
+	Flat Algorithm = iota
+	// HNSW walks a graph, so its results are approximate.
+	HNSW
 )
 
 // Metric is how distances are measured.
@@ -19,9 +21,12 @@ type Metric uint8
 
 // The metrics.
 const (
-	L2     Metric = iota // the square of the Euclidean distance
-	IP                   // 1 − the inner product
-	Cosine               // 1 − the cosine of the angle
+	// L2 is the square of the Euclidean distance.
+	L2 Metric = iota
+	// IP is 1 minus the inner product.
+	IP
+	// Cosine is 1 minus the cosine of the angle between the vectors.
+	Cosine
 )
 
 // Options says how an index is made. Flat needs only Metric, Dim and Element.
@@ -29,12 +34,17 @@ type Options struct {
 	Algorithm Algorithm
 	Metric    Metric
 	Dim       int
-	Element   Element // of the blobs that Scratch.Distance gets
+	// Element is the type of the numbers in the blobs that Scratch.Distance is given.
+	Element Element
 
-	M              int    // links of a node on each upper level; twice as many on level 0
-	EFConstruction int    // candidates for the links of a new node
-	EFRuntime      int    // candidates for the result of a query that names no EF
-	Seed           uint64 // the same seed and changes give the same graph
+	// M is the most links that a node has on each upper level. Level 0 allows twice as many.
+	M int
+	// EFConstruction is the number of candidates from which the links of a new node are chosen.
+	EFConstruction int
+	// EFRuntime is the number of candidates that a walk keeps if the query gives no EF.
+	EFRuntime int
+	// Seed determines the heights of nodes. The same seed and the same changes give the same graph.
+	Seed uint64
 
 	// Packed halves the vectors of an HNSW index by rounding them. The distances of hits are then approximate, until the
 	// caller corrects them with Scratch.Distance.
@@ -43,15 +53,21 @@ type Options struct {
 
 // Index is the vectors of one field.
 type Index struct {
-	flat      table    // the vectors that a query scans: all of a Flat index, and those that wait for Link
-	linked    table    // the nodes of the graph
-	builder   *builder // nil for Flat
-	evacuated int      // the nodes below this have left a sparse graph
+	// flat holds the vectors that every query scans: all those of a Flat index, or those that wait for Link.
+	flat table
+	// linked holds the vectors of the graph's nodes, including tombstones. A document is never in both tables.
+	linked table
+	// builder is nil in a Flat index.
+	builder *builder
+	// evacuated is the next node to move out of a sparse graph. The nodes below it have been moved.
+	evacuated int
 
 	element   Element
 	efRuntime int
-	vector    []float32 // that is being set or moved
-	row       []uint32  // the same as the graph would have it
+	// vector is a buffer for the vector that is being set or moved.
+	vector []float32
+	// row is a buffer in which isLinked encodes a vector as linked would store it.
+	row []uint32
 }
 
 // New returns an empty index, which takes memory only as it fills.

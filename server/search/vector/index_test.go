@@ -87,7 +87,9 @@ func trueDistance(metric Metric, a, b []float32) float64 {
 	var dot, aa, bb float64
 	for i := range a {
 		x, y := float64(a[i]), float64(b[i])
-		dot, aa, bb = dot+x*y, aa+x*x, bb+y*y
+		dot += x * y
+		aa += x * x
+		bb += y * y
 	}
 	return [...]float64{L2: aa + bb - 2*dot, IP: 1 - dot, Cosine: 1 - dot/math.Sqrt(aa*bb)}[metric]
 }

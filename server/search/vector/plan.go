@@ -21,17 +21,24 @@ const (
 // plan is how a query searches a graph, and what it has spent on that. Costs are counted in distances, so a scan
 // costs as much as there are matching documents.
 type plan struct {
-	docs   []uint32 // by node
-	filter []uint64 // a bit for each document; nil lets all pass
+	// docs maps a node to its document id, or to none for a tombstone.
+	docs []uint32
+	// filter has a bit set for each document id that may match. Nil lets every document pass.
+	filter []uint64
 
-	bridging   bool    // nodes that do not match are stepped over
-	bridgeCost float64 // of reading one node's links
-	shareMin   float64 // of matching nodes, for bridging
-	budget     float64
-	poll       *poller
+	// bridging is true if the walk steps over nodes that do not match, without measuring them.
+	bridging bool
+	// bridgeCost is the cost of reading one node's links, in distances.
+	bridgeCost float64
+	// shareMin is the smallest share of matching nodes at which bridging keeps them connected.
+	shareMin float64
+	budget   float64
+	poll     *poller
 
-	distances, bridges int // spent
-	tested, passed     int // links of bridges
+	// distances and bridges count the nodes that the walk has measured and stepped over so far.
+	distances, bridges int
+	// tested counts the links of bridges that were checked against the filter, and passed those that matched.
+	tested, passed int
 }
 
 // newPlan chooses between the two walks, and reports whether that one is expected to cost less than a scan.
@@ -70,7 +77,10 @@ func bitOf(filter []uint64, doc uint32) int {
 func (p *plan) appendMatching(out, nodes []uint32) []uint32 {
 	start := len(out)
 	out = slices.Grow(out, len(nodes))
-	room, docs, filter, n := out[start:start+len(nodes)], p.docs, p.filter, 0
+	room := out[start : start+len(nodes)]
+	docs := p.docs
+	filter := p.filter
+	n := 0
 	for i, node := range nodes {
 		room[i] = docs[node]
 	}
@@ -98,9 +108,10 @@ func (p *plan) wasSparse() bool {
 
 // poller calls Query.Stop at intervals of work.
 type poller struct {
-	stop    func() bool
-	stride  int
-	floats  int // read since the last call
+	stop   func() bool
+	stride int
+	// floats estimates the work done since the last call of stop, in floats read.
+	floats  int
 	stopped bool
 }
 

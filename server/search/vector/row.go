@@ -10,7 +10,8 @@ import (
 // each of them, and then their scale: a power of two, so that unpacking is exact and packing again changes nothing.
 // Each value is then off by at most 2⁻¹⁴ of the largest.
 type format struct {
-	floats int // of a vector, padded
+	// floats is the length of a vector, padded to a multiple of lineFloats.
+	floats int
 	packed bool
 }
 

@@ -10,9 +10,12 @@ import (
 type Query struct {
 	Vector []float32
 	K      int
-	EF     int             // candidates that a walk keeps; 0 is the index's EFRuntime
-	Filter *roaring.Bitmap // the documents to choose from, with or without a vector; nil is all
-	Stop   func() bool     // polled during a long search; may be nil
+	// EF is the number of candidates that a walk keeps, raised to K if it is less. 0 means the index's EFRuntime.
+	EF int
+	// Filter holds the documents to choose from, and may include some without a vector. Nil means all documents.
+	Filter *roaring.Bitmap
+	// Stop, unless nil, is polled during a long search, which ends once it returns true.
+	Stop func() bool
 }
 
 // Hit is a document and its distance from a query's vector.
@@ -23,7 +26,8 @@ type Hit struct {
 
 // Scratch is the memory of a search. The zero value is ready. It serves any index, one search at a time.
 type Scratch struct {
-	Walked bool // the last search was answered from the graph
+	// Walked is true if the last search was answered by a walk of the graph, and false if by a scan.
+	Walked bool
 
 	walker walker
 	poll   poller
@@ -31,7 +35,8 @@ type Scratch struct {
 	docs   roaring.ManyIntIterator
 	hits   []Hit
 
-	single  table // of one row, for measureAs
+	// single is a table of one row, in which measureAs encodes its vector.
+	single  table
 	element Element
 	vector  []float32
 }
@@ -59,7 +64,9 @@ func (ix *Index) begin(s *Scratch, q Query) (matching int, err error) {
 	if s.walker.target, err = ix.flat.prepare(s.walker.target, q.Vector); err != nil {
 		return 0, err
 	}
-	s.single.format, s.single.metric, s.single.dim = ix.flat.format, ix.flat.metric, ix.flat.dim
+	s.single.format = ix.flat.format
+	s.single.metric = ix.flat.metric
+	s.single.dim = ix.flat.dim
 	s.element, s.Walked = ix.element, false
 	s.poll = poller{stop: q.Stop, stride: ix.flat.floats}
 	if q.Filter != nil {

@@ -16,10 +16,14 @@ type table struct {
 	metric Metric
 	dim    int
 
-	words offheap.Array[uint32] // by node: its row
-	docs  offheap.Array[uint32] // by node; none for a tombstone
-	nodes offheap.Array[uint32] // by document: the complement of its node, so that zero means no node
-	live  int                   // nodes that have a document
+	// words holds the row of each node, at offset node·stride().
+	words offheap.Array[uint32]
+	// docs maps a node to its document id, or to none for a tombstone.
+	docs offheap.Array[uint32]
+	// nodes maps a document id to the bitwise complement of its node, so that zero means no node.
+	nodes offheap.Array[uint32]
+	// live is the number of nodes that are not tombstones.
+	live int
 }
 
 // size returns the number of nodes, tombstones included.

@@ -11,11 +11,14 @@ type walker struct {
 	graph  *graph
 	target []float32
 
-	seen     nodeSet
-	frontier heap // complements of the candidates whose links are yet to be followed
+	seen nodeSet
+	// frontier holds the candidates whose links have yet to be followed. They are complemented, so the nearest is on top.
+	frontier heap
 	best     heap
-	batch    []uint32 // nodes to be measured
-	beyond   []uint32 // the links of the bridges
+	// batch is a buffer for the nodes to measure next.
+	batch []uint32
+	// beyond is a buffer for the links of the nodes that bridge steps over.
+	beyond   []uint32
 	measured []candidate
 }
 

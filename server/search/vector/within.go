@@ -10,11 +10,14 @@ import (
 // RangeQuery asks for all documents within a distance of a vector.
 type RangeQuery struct {
 	Vector []float32
-	Radius float32 // inclusive
+	// Radius is inclusive: a document at exactly this distance is a hit.
+	Radius float32
 	// Epsilon is the share of the radius by which a walk must get beyond it before it ends. 0 is EpsilonDefault.
 	Epsilon float64
-	Filter  *roaring.Bitmap // the documents to choose from, with or without a vector; nil is all
-	Stop    func() bool     // polled during a long search; may be nil
+	// Filter holds the documents to choose from, and may include some without a vector. Nil means all documents.
+	Filter *roaring.Bitmap
+	// Stop, unless nil, is polled during a long search, which ends once it returns true.
+	Stop func() bool
 }
 
 // Within returns the hits of a range, in the order of Search and valid as long.

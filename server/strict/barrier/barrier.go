@@ -76,7 +76,7 @@ func Attach(e *engine.Engine) *Barrier {
 		b.reaches[id] = reachOf(e.Cmds.Decl(id))
 	}
 	b.throttle.line = e.Waiting.NewLine()
-	e.Register(b)
+	engine.Register[*Barrier](e, b)
 	for _, check := range []engine.Check{
 		{Name: "former primary", Stage: engine.StageDelay, When: gate.Replica, Parallel: b.misleadsNobody,
 			Client: b.formerPrimary},
@@ -84,7 +84,7 @@ func Attach(e *engine.Engine) *Barrier {
 		{Name: "write window", Stage: engine.StageDelay, When: b.throttled, Parallel: engine.PassesReads,
 			Client: b.awaitWindow},
 		{Name: "commit mark", Stage: engine.StageRun, When: b.enabled, Parallel: b.allCommitted,
-			Client: b.mark, Retry: b.mark, Exec: b.mark, Script: b.mark},
+			Client: b.mark, Retry: b.mark, Exec: b.mark, Script: b.mark, Module: b.mark},
 	} {
 		e.AddCheck(check)
 	}
@@ -116,13 +116,15 @@ func (b *Barrier) Enable(a Access) {
 	}
 }
 
-// refuseBlocked ends the waits for data and for replicas, which a server that refuses commands cannot fulfil.
+// refuseBlocked ends the waits for data and for replicas, which a server that refuses commands cannot fulfil. One that
+// may have been replaced also closes subscribers and caches, which would learn of that in no other way.
 func (b *Barrier) refuseBlocked() {
+	fenced := b.access.Fenced
 	for cl := range b.server.Front.Clients.All {
-		if cl.Block == nil || cl.Block.Kind != session.BlockKeys && cl.Block.Kind != session.BlockReplicas {
-			continue
-		}
-		if b.server.Waiting.Unblock(cl, b.access.Refusal) && b.access.Fenced {
+		waits := cl.Block != nil && (cl.Block.Kind == session.BlockKeys || cl.Block.Kind == session.BlockReplicas)
+		if fenced && cl.OnlyWaits() {
+			b.server.Waiting.Abandon(cl)
+		} else if refused := waits && b.server.Waiting.Unblock(cl, b.access.Refusal); fenced && (refused || cl.Listens()) {
 			b.server.Front.Dismiss(cl)
 		}
 	}
@@ -130,7 +132,7 @@ func (b *Barrier) refuseBlocked() {
 
 func (b *Barrier) allow(a Access) {
 	b.access = a
-	b.server.Pauses.BlockStream(!a.HasSet)
+	b.server.Gates.Set(gate.StreamBlocked, !a.HasSet)
 	b.server.Gates.Set(b.notServing, !a.Serves)
 	b.server.Pauses.Recheck()
 }

@@ -172,7 +172,10 @@ func (s stalled) want(what string, c *session.Client, sent, held string) {
 
 func TestWhatOthersCauseIsHeld(t *testing.T) {
 	s := newStalled(t)
-	waiter, watcher, listener, bystander := s.Client("w"), s.Client("t"), s.Client("l"), s.Client("b")
+	waiter := s.Client("w")
+	watcher := s.Client("t")
+	listener := s.Client("l")
+	bystander := s.Client("b")
 	s.Config.NotifyKeyspaceEvents = configs.NotifyKeyevent | configs.NotifyString
 	s.send(waiter, "BLPOP", "l", "0")
 	s.send(watcher, "WATCH", "a")
@@ -231,7 +234,9 @@ func TestExpiryAndEvictionAreChanges(t *testing.T) {
 
 func TestCommandsWaitForTheLease(t *testing.T) {
 	s := newStalled(t)
-	b, reader, tx := s.barrier, s.Client("r"), s.Client("t")
+	b := s.barrier
+	reader := s.Client("r")
+	tx := s.Client("t")
 	b.Enable(barrier.Access{HasSet: true})
 	for _, call := range []string{"MULTI", "DBSIZE", "EXEC"} {
 		s.send(tx, call)
@@ -243,9 +248,9 @@ func TestCommandsWaitForTheLease(t *testing.T) {
 
 	b.Enable(barrier.Access{HasSet: true})
 	s.send(reader, "GET", "a")
-	b.Enable(barrier.Access{HasSet: true, Refusal: barrier.ErrNoSet})
+	b.Enable(barrier.Access{HasSet: true, Refusal: engine.ErrNoSet})
 	s.Advance(0)
-	s.want("out of patience", reader, "-"+barrier.ErrNoSet.Error(), "")
+	s.want("out of patience", reader, "-"+engine.ErrNoSet.Error(), "")
 }
 
 func TestCommandThatYields(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"valkey/frontend/command"
+	"valkey/frontend/session"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 )
@@ -88,6 +89,11 @@ func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
 // awaitLease delays or refuses commands on data while the primary does not serve.
 func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	switch {
+	case b.access.Fenced && subscribes(c):
+		c.Front.Dismiss(c.Client)
+		return engine.Proceed()
+	case b.access.Fenced && publishes(c): // The subscribers have been sent away.
+		c.Front.Dismiss(c.Client)
 	case !b.runsOnData(c):
 		return engine.Proceed()
 	case b.access.Refusal == nil:
@@ -98,18 +104,29 @@ func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	return engine.Refuse(b.access.Refusal)
 }
 
+// subscribes reports whether a call begins a subscription that is not a sentinel's.
+func subscribes(c *engine.Call) bool {
+	begins := c.Cmd.Is("subscribe") || c.Cmd.Is("psubscribe") || c.Cmd.Is("ssubscribe")
+	return begins && string(c.Argv[1]) != session.HelloChannel
+}
+
+// publishes reports whether a call sends a message that is not a sentinel's.
+func publishes(c *engine.Call) bool {
+	return (c.Cmd.Is("publish") || c.Cmd.Is("spublish")) && string(c.Argv[1]) != session.HelloChannel
+}
+
 // mark raises the mark of the client's command by what a call is about to read. It refuses a call without a set, which
 // awaitLease has not seen if a transaction has changed the role.
 func (b *Barrier) mark(c *engine.Call) engine.Verdict {
 	r := b.reach(c)
-	if r == reachNothing || c.Client.Obeyed || c.Queueing() {
+	if r == reachNothing || c.Client.Replays || c.Queueing() {
 		return engine.Proceed()
-	}
-	if !b.access.HasSet {
-		return engine.Refuse(ErrNoSet)
 	}
 	if c.Caller().Internal { // no reply leaves the server
 		return engine.Proceed()
+	}
+	if !b.access.HasSet {
+		return engine.Refuse(engine.ErrNoSet)
 	}
 	running := b.commandOf(c.Caller())
 	hash, single := c.OnlyKeyHash()

@@ -45,7 +45,9 @@ func (d *dirtyKeys) change(hash uint64) {
 // streamed says where the effects end that have been noted.
 func (d *dirtyKeys) streamed(end int64) {
 	if d.changedAll {
-		d.end, d.floor, d.changedAll = end, end, false
+		d.end = end
+		d.floor = end
+		d.changedAll = false
 	}
 	if d.young == nil {
 		d.young = make(map[uint64]int64, generationKeys)
@@ -68,6 +70,7 @@ func (d *dirtyKeys) forget(committed int64) {
 	}
 	if len(d.young) >= generationKeys {
 		clear(d.old)
-		d.young, d.old, d.oldEnd = d.old, d.young, d.end
+		d.young, d.old = d.old, d.young
+		d.oldEnd = d.end
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/server/engine"
 	"valkey/server/engine/waiting"
 	"valkey/server/strict/barrier"
 )
@@ -140,14 +141,36 @@ func TestFencedPrimarySendsClientsAway(t *testing.T) {
 		waiting, _ := s.linked("waiting", "WAIT 1 0")
 		reader, _ := s.linked("reader")
 		admin, _ := s.linked("admin")
-		s.barrier.Enable(barrier.Access{HasSet: true, Refusal: barrier.ErrNoSet, Fenced: fenced})
+		s.barrier.Enable(barrier.Access{HasSet: true, Refusal: engine.ErrNoSet, Fenced: fenced})
 		s.send(reader, "GET", "a")
 		s.send(admin, "PING")
 		s.Advance(longGap)
 		for _, c := range []*session.Client{blocked, waiting, reader} {
-			s.want("the answer", c, "-"+barrier.ErrNoSet.Error(), "")
+			answer := "-" + engine.ErrNoSet.Error()
+			if fenced && c == blocked {
+				answer = "" // It has nothing to learn, and libraries move on only when the socket closes.
+			}
+			s.want("the answer", c, answer, "")
 			if c.CloseAfter != fenced || admin.CloseAfter {
 				t.Errorf("fenced %t: client %d is closing %t, the admin %t", fenced, c.ID, c.CloseAfter, admin.CloseAfter)
+			}
+		}
+	}
+}
+
+func TestFencedPrimaryKeepsOnlyTheSentinelsChannel(t *testing.T) {
+	for channel, closes := range map[string]bool{"news": true, session.HelloChannel: false} {
+		s := newStalled(t)
+		early, _ := s.linked("early", "SUBSCRIBE "+channel)
+		late, _ := s.linked("late")
+		publisher, _ := s.linked("publisher")
+		s.barrier.Enable(barrier.Access{HasSet: true, Refusal: engine.ErrNoSet, Fenced: true})
+		s.send(late, "SUBSCRIBE", channel)
+		s.send(publisher, "PUBLISH", channel, "m")
+		s.Advance(longGap)
+		for _, c := range []*session.Client{early, late, publisher} {
+			if c.CloseAfter != closes {
+				t.Errorf("%s: client %d is closing: %t", channel, c.ID, c.CloseAfter)
 			}
 		}
 	}

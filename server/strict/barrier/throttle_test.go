@@ -34,7 +34,9 @@ func TestWritersKeepThePaceOfTheMembers(t *testing.T) {
 	}{{"bulk load", 1, 1000, "SET"}, {"many writers", 400, 1, "SET"}, {"messages", 1, 1000, "PUBLISH"}} {
 		t.Run(c.name, func(t *testing.T) {
 			s, value := newStalled(t), strings.Repeat("v", 20_000)
-			small, smallWrites, committed := s.Client("small"), 0, int64(0)
+			small := s.Client("small")
+			smallWrites := 0
+			committed := int64(0)
 			for range ticks {
 				for i := range c.writers {
 					w := s.Client(fmt.Sprint("w", i))
@@ -98,8 +100,8 @@ func TestWhatPassesTheThrottle(t *testing.T) {
 func TestThrottledWritersAreAlwaysAnswered(t *testing.T) {
 	for want, end := range map[string]func(s stalled){
 		"+OK": func(s stalled) { s.barrier.Disable() },
-		"-" + barrier.ErrNoSet.Error(): func(s stalled) {
-			s.barrier.Enable(barrier.Access{HasSet: true, Refusal: barrier.ErrNoSet})
+		"-" + engine.ErrNoSet.Error(): func(s stalled) {
+			s.barrier.Enable(barrier.Access{HasSet: true, Refusal: engine.ErrNoSet})
 		},
 		"-" + engine.ErrReadOnly.Error(): func(s stalled) {
 			s.barrier.Demote()

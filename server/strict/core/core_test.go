@@ -98,6 +98,13 @@ func TestLeaseCountsFromTheSending(t *testing.T) {
 	want(t, "out of patience", s.Admit(t0+9*lease+Patience), Refuse)
 }
 
+func TestSilenceOutlastsASet(t *testing.T) {
+	s, d := leader(t)
+	s.Take(set(5, 2, "a", "b", "d"), d)
+	s.Lead(200, t0+lease)
+	want(t, "silent", slices.Equal(s.Report(d, t0+lease+1).Silent, []string{"b"}), true)
+}
+
 func TestWaitsOutItsGrant(t *testing.T) {
 	s, d := New(Identity{Run: "b"}, 1), Data{Last: set(5, 2, "a", "b"), Offset: 100}
 	s.Follow()
@@ -156,6 +163,24 @@ func TestWelcomesOnlyDescendants(t *testing.T) {
 	want(t, "nothing to keep", s.Welcomes(anew, own), true)
 }
 
+func TestWritesWithoutASetCountForNothing(t *testing.T) {
+	s, own := New(Identity{Run: "b"}, 1), Data{Last: set(5, 2, "a", "b"), Offset: 100}
+	strayed := Data{Last: own.Last, Offset: 900, Ancestry: syncset.Ancestry{}.After(own.Last, 90, own.Last)}
+	want(t, "as a copy", s.Welcomes(strayed, own), false)
+	want(t, "as the own data", s.Welcomes(own, strayed), true)
+	next := set(7, 1, "a", "c")
+	strayed.Ancestry, strayed.Last = strayed.Ancestry.After(own.Last, 900, next), next
+	want(t, "under the next claim", s.Welcomes(strayed, own), false)
+}
+
+func TestDamagedDataWaitsForASet(t *testing.T) {
+	s, own := New(Identity{Run: "b"}, 1), Data{Damaged: true}
+	want(t, "a copy without a set", s.Welcomes(Data{}, own), false)
+	want(t, "a copy with one", s.Welcomes(Data{Last: set(5, 2, "a", "b")}, own), true)
+	r, _ := syncset.ParseReport(New(Identity{Run: "b", Data: "b"}, 1).Report(own, t0).String())
+	want(t, "the report", r.Damaged, true)
+}
+
 func TestRenewsItsDataID(t *testing.T) {
 	s, d := leader(t)
 	s.Obey(syncset.Order{Verb: syncset.Renew, Run: "b"}, d)
@@ -190,4 +215,30 @@ func TestStaysListedWhereSentinelsMayNotKnowIt(t *testing.T) {
 	want(t, "an older copy of this history", s.StaysListed(Data{Last: set(5, 1, "a", "c")}, own), 0)
 	own.Empty = true
 	want(t, "with nothing to keep", s.StaysListed(Data{}, own), 0)
+}
+
+func TestBeatsRenewTheLeaseOfASlowMember(t *testing.T) {
+	s, d := leader(t)
+	now := t0
+	beatFor := func(span time.Duration) (v Verdict) {
+		for end := now + span; now < end; {
+			now += ProbePeriod
+			s.Answered("b", now)
+			s.Answered("c", now)
+			v = s.Admit(now)
+		}
+		return v
+	}
+	want(t, "while the record is on its way", beatFor(2*Patience), Wait)
+	want(t, "silent members", len(s.Report(d, now).Silent), 0)
+	s.Acknowledged("b", 100)
+	s.Acknowledged("c", 100)
+	want(t, "with the record", beatFor(StallMax-lease), Serve)
+	want(t, "committed", s.Committed(), 100)
+	s.Acknowledged("b", 101)
+	want(t, "after too long a stall", beatFor(3*lease+Patience), Refuse)
+	want(t, "the stalled member", slices.Equal(s.Report(d, now).Silent, []string{"c"}), true)
+	s.Acknowledged("c", 101)
+	want(t, "once it moves", beatFor(lease), Serve)
+	want(t, "without beats", s.Admit(now+lease), Wait)
 }

@@ -18,11 +18,12 @@ type Data struct {
 	Ancestry syncset.Ancestry
 	Idle     int64 // the last bytes of the stream, which are known to hold no write
 	Empty    bool  // there is no key and no function
+	Damaged  bool  // It has failed a check, and has no record for that reason.
 }
 
 // Position orders it.
 func (d Data) Position() syncset.Position {
-	return syncset.Position{Set: d.Last.Number, Offset: d.Offset}
+	return d.Ancestry.Position(d.Last.Number, d.Offset)
 }
 
 // Promised reports whether the data may hold writes that were acknowledged in strict mode.
@@ -37,13 +38,13 @@ type Identity struct{ Run, Data string }
 // promotes only members of its last set. The servers keep five rules:
 //
 //  1. A primary works only under a set that was issued to this very process ([Server.Take]). It first writes the set
-//     into its stream as a record ([Server.Lead]). Without a set it adds nothing to the stream, or its position would
-//     outrank true data. A set ends for good with the process or the role.
+//     into its stream as a record ([Server.Lead]). Nothing that it adds without a set counts for its position
+//     ([syncset.Ancestry]). A set ends for good with the process or the role.
 //  2. A reply waits until every member has all that the command wrote or saw ([Server.Committed]), because any member
 //     may be promoted.
 //  3. The primary serves only while every member has acknowledged something that was sent less than a lease ago
-//     ([Server.Admit]). A member leads no sooner than a lease after it last took from the stream ([Server.Grant]). So a
-//     primary's reads end before its successor's writes begin.
+//     ([Server.Admit]). A member leads no sooner than a lease after it last took from the stream or answered a
+//     beat ([Server.Grant]). So a primary's reads end before its successor's writes begin.
 //  4. A position never goes back: a replica refuses a copy that is older than its data, or does not descend from it
 //     ([Server.Welcomes]). So whoever redirects servers can interrupt service, but destroys nothing. Only a claim that
 //     an operator has forced replaces data that it does not descend from.
@@ -60,6 +61,7 @@ type Server struct {
 	next      *syncset.Set  // to be led once that is a lease ago
 	term      *term         // nil unless it leads
 	lapsed    time.Duration // since when it is known not to serve; never if that is not known
+	gauges    gauges
 }
 
 // New is a process that has just started, as a primary without a set.
@@ -94,7 +96,11 @@ func (s *Server) Follow() {
 // Promote makes the server a primary by anything but an order to lead. That gives it no set.
 func (s *Server) Promote() { s.following = false }
 
-func (s *Server) resign() { s.next, s.term, s.lapsed = nil, nil, never }
+func (s *Server) resign() {
+	s.next, s.term = nil, nil
+	s.lapsed = never
+	s.gauges = nil
+}
 
 // State is what the server does about sets.
 func (s *Server) State() syncset.State {
@@ -138,7 +144,7 @@ func (s *Server) Take(x syncset.Set, d Data) bool {
 
 // Grant notes that a replica has taken something from its primary, and is about to acknowledge it. The primary counts
 // its lease from the sending, which was earlier, so an acknowledgement that leaves late extends nothing.
-func (s *Server) Grant(now time.Duration) { s.granted = now }
+func (s *Server) Grant(now time.Duration) { s.granted = max(s.granted, now) }
 
 // Release is a primary's word that it has ended a set. If that is the set in this server's data, no lease is left to
 // wait for.
@@ -159,13 +165,15 @@ func (s *Server) Due(now time.Duration) (x syncset.Set, wait time.Duration, ok b
 // Lead begins the set that is due. The caller has appended its record, which ends at an offset, and sends it no
 // earlier than now. Replies that are held stay so, and wait for the new members.
 func (s *Server) Lead(recordEnd int64, now time.Duration) {
-	s.term, s.next = newTerm(*s.next, recordEnd, now), nil
+	s.term, s.next = s.newTerm(*s.next, recordEnd, now), nil
 }
 
 // Welcomes reports whether a copy may replace the server's data. The caller keeps the data until the whole copy has
 // arrived.
 func (s *Server) Welcomes(offered, own Data) bool {
 	switch {
+	case s.min > 0 && own.Damaged: // It may be all that is left, so the sentinels choose first.
+		return offered.Promised()
 	case s.min == 0 || !own.Promised():
 		return true
 	case s.Diverges(offered, own):
@@ -173,7 +181,7 @@ func (s *Server) Welcomes(offered, own Data) bool {
 	case offered.Last.Number != own.Last.Number:
 		return offered.Last.Number.Above(own.Last.Number)
 	default: // a primary that left strict mode may have begun from less than this server has
-		return offered.Promised() && offered.Offset >= own.Offset
+		return offered.Promised() && !offered.Position().Older(own.Position())
 	}
 }
 
@@ -200,7 +208,7 @@ func (s *Server) stake(d Data) syncset.Position {
 	if s.min == 0 || !d.Promised() || d.Empty {
 		return syncset.Position{}
 	}
-	return syncset.Position{Set: d.Last.Number, Offset: max(d.Offset-d.Idle, 0)}
+	return d.Ancestry.Position(d.Last.Number, max(d.Offset-d.Idle, 0))
 }
 
 // Obey carries out an order. With true, the caller does what [Server.Take] asks for. It answers with [Server.Report].
@@ -224,13 +232,14 @@ func (s *Server) Detaches(o syncset.Order, d Data) bool {
 func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 	r := syncset.Report{
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
-		Leased: s.LeaseLeft(now) > 0, HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d),
+		Leased: s.LeaseLeft(now) > 0, HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
 	}
 	if s.next != nil {
 		r.Next = s.next.Number
 	}
 	if s.term != nil {
-		r.Silent, r.Delays = s.term.silent(now), s.term.delays()
+		r.Silent = s.term.silent(now)
+		r.Delays, r.Slow = s.delays(), s.gauges.slow()
 	}
 	return r
 }

@@ -13,13 +13,14 @@ const (
 	ProbePeriod = syncset.Lease / 4
 	// Patience is how long commands and held replies wait for a lease.
 	Patience = 2 * syncset.Lease
+	// StallMax is how long beats renew the lease for a member that acknowledges nothing new.
+	StallMax = 30 * syncset.Lease
 	// trusted is the part of a lease that the primary uses: each of two clocks may be 1 % off.
 	trusted = syncset.Lease * 98 / 100
 )
 
 // term is a primary's time under one set.
 type term struct {
-	began     time.Duration
 	recordEnd int64
 	replicas  []replica
 	probes    []probe // of the last lease, oldest first
@@ -29,9 +30,12 @@ type term struct {
 type replica struct {
 	run    string
 	acked  int64         // 0 until it has the record
-	heard  time.Duration // when the newest probe that it has acknowledged was sent
+	heard  time.Duration // when the newest probe or beat that it has answered was sent
+	since  time.Duration // Its silence counts from then at the earliest.
 	hungUp bool
-	delays delays
+
+	advanced bool          // acked has grown since the last beat.
+	active   time.Duration // The last beat that found it advanced was sent then.
 }
 
 // probe says that the byte before an offset was not sent before a time.
@@ -40,17 +44,22 @@ type probe struct {
 	sent time.Duration
 }
 
-func newTerm(x syncset.Set, recordEnd int64, now time.Duration) *term {
-	t := &term{began: now, recordEnd: recordEnd, probes: []probe{{recordEnd, now}}}
+// newTerm begins a set. A member that stays does not start its silence again.
+func (s *Server) newTerm(x syncset.Set, recordEnd int64, now time.Duration) *term {
+	t := &term{recordEnd: recordEnd, probes: []probe{{recordEnd, now}}}
 	for _, m := range x.Replicas() {
-		t.replicas = append(t.replicas, replica{run: m.Run, heard: never})
+		r := replica{run: m.Run, heard: never, since: now, active: now}
+		if before := s.member(m.Run); before != nil {
+			r.since = max(before.since, before.heard)
+		}
+		t.replicas = append(t.replicas, r)
 	}
 	return t
 }
 
 func (t *term) silent(now time.Duration) (runs []string) {
 	for _, r := range t.replicas {
-		if r.hungUp || now-max(r.heard, t.began) > syncset.Lease {
+		if r.hungUp || now-max(r.heard, r.since) > syncset.Lease {
 			runs = append(runs, r.run)
 		}
 	}
@@ -83,6 +92,7 @@ func (s *Server) Probed(end int64, now time.Duration) {
 	t := s.term
 	t.probes = slices.DeleteFunc(t.probes, func(p probe) bool { return now-p.sent > syncset.Lease })
 	t.probes = append(t.probes, probe{end, now})
+	s.sample(probe{end, now})
 }
 
 // Acknowledged takes a process's word that it has this server's stream up to an offset. Only members count, and only
@@ -92,6 +102,7 @@ func (s *Server) Acknowledged(run string, offset int64) {
 	if r == nil || offset < s.term.recordEnd {
 		return
 	}
+	r.advanced = r.advanced || offset > r.acked
 	r.acked, r.hungUp = max(r.acked, offset), false
 	for _, p := range s.term.probes {
 		if p.end <= offset {
@@ -100,8 +111,24 @@ func (s *Server) Acknowledged(run string, offset int64) {
 	}
 }
 
+// Answered notes that a process has answered a beat that was sent at a time. That renews the lease as a probe does,
+// however much data lies before the next probe.
+func (s *Server) Answered(run string, sent time.Duration) {
+	r := s.member(run)
+	if r == nil {
+		return
+	}
+	if r.advanced {
+		r.active, r.advanced = max(r.active, r.heard, sent), false
+	}
+	if sent-r.active < StallMax {
+		r.heard = max(r.heard, sent)
+	}
+}
+
 // HungUp notes that a process has closed its link. It is reported as silent at once, and stays a member.
 func (s *Server) HungUp(run string) {
+	s.gauges.remove(run)
 	if r := s.member(run); r != nil {
 		r.hungUp = true
 	}
@@ -119,8 +146,17 @@ func (s *Server) Committed() int64 {
 	return least
 }
 
-// LeaseLeft is for how long no other server can lead; 0 without a lease.
+// LeaseLeft is for how long the server may serve; 0 without a lease. Until every member has the set's record, its data
+// may show writes that a member lacks.
 func (s *Server) LeaseLeft(now time.Duration) time.Duration {
+	if s.Committed() == 0 {
+		return 0
+	}
+	return s.grantedFor(now)
+}
+
+// grantedFor is for how long no other member can lead.
+func (s *Server) grantedFor(now time.Duration) time.Duration {
 	if !s.complete() {
 		return 0
 	}
@@ -148,7 +184,7 @@ func (s *Server) Admit(now time.Duration) Verdict {
 		s.lapsed = never
 		return Serve
 	}
-	if s.lapsed == never {
+	if recordOnItsWay := s.grantedFor(now) > 0; recordOnItsWay || s.lapsed == never {
 		s.lapsed = now
 	}
 	if now-s.lapsed < Patience {

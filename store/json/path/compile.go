@@ -116,12 +116,7 @@ func (c *compiler) selector() error {
 	case c.take("["):
 		return c.bracket()
 	case !c.take("*"):
-		name, err := c.bareName()
-		if err == nil {
-			c.names = append(c.names, name)
-			c.add(step{op: opMember, from: len(c.names) - 1})
-		}
-		return err
+		return c.bareMember()
 	}
 	c.takeDot()
 	if c.take("[?") { // the wildcard adds nothing to a filter
@@ -130,6 +125,15 @@ func (c *compiler) selector() error {
 	}
 	c.add(step{op: opAll})
 	return nil
+}
+
+func (c *compiler) bareMember() error {
+	name, err := c.bareName()
+	if err == nil {
+		c.names = append(c.names, name)
+		c.add(step{op: opMember, from: len(c.names) - 1})
+	}
+	return err
 }
 
 var endsName = func() (set [256]bool) {
@@ -243,10 +247,26 @@ func (c *compiler) quotedName() ([]byte, error) {
 			return nil, err
 		}
 		return v.Text(new([]byte)), nil
-	case !closed:
+	case !closed, c.reading == AsRedis && hasUnknownEscape(text):
 		return nil, ErrSyntax
 	}
 	return unescapeName(text[1 : len(text)-1]), nil
+}
+
+// nameEscapes may follow a backslash between single quotes.
+const nameEscapes = `\tbfnr'`
+
+func hasUnknownEscape(text []byte) bool {
+	for i := 0; i+1 < len(text); i++ {
+		if text[i] != '\\' {
+			continue
+		}
+		i++
+		if strings.IndexByte(nameEscapes, text[i]) < 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // unescapeName reads what stood between single quotes. A backslash that begins no escape stands for itself.
@@ -258,7 +278,7 @@ func unescapeName(text []byte) []byte {
 	for i := 0; i < len(text); i++ {
 		b := text[i]
 		if b == '\\' && i+1 < len(text) {
-			if at := strings.IndexByte(`\tbfnr'`, text[i+1]); at >= 0 {
+			if at := strings.IndexByte(nameEscapes, text[i+1]); at >= 0 {
 				b, i = "\\\t\b\f\n\r'"[at], i+1
 			}
 		}
@@ -327,6 +347,8 @@ func (c *compiler) slice(from int) (err error) {
 		return ErrSyntax
 	case s.stride == 0:
 		return errStride
+	case s.stride < 0 && c.reading == AsRedis && (s.from == 0 || s.to == indexMax): // It would find nothing.
+		return ErrSyntax
 	}
 	c.add(s)
 	return nil

@@ -1,5 +1,7 @@
 package path
 
+import "fmt"
+
 // Error is why a search has ended. Its text is valkey-json's reply.
 type Error struct {
 	text string
@@ -39,8 +41,14 @@ var (
 	errDescents    error = &Error{
 		"LIMIT Total number of recursive descent tokens in the query string exceeds the limit", true,
 	}
+	errWork      error = &Error{"LIMIT The path visits the values of the document too often", true}
 	errDots      error = &Error{"SYNTAXERR Invalid dot sequence", false}
 	errDollar    error = &Error{"SYNTAXERR Dollar sign cannot apply to non-root element", false}
 	errWildcard  error = &Error{"ERR Invalid use of wildcard", false}
 	errNotObject error = &Error{"ERROR Cannot insert a member into a non-object value", false}
 )
+
+func errUnsupported(offset int) error {
+	return &Error{fmt.Sprintf("SYNTAXERR Invalid JSON path at offset %d. Functions, arithmetic, "+
+		"operators that are words, and arrays or objects as literals are not supported", offset), true}
+}

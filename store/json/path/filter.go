@@ -223,10 +223,16 @@ func (c *compiler) operator() orders {
 }
 
 func (c *compiler) operand(t *test) (err error) {
+	if c.sees("$") {
+		return c.operandPath(t)
+	}
+	t.literal, err = c.scalar()
+	return err
+}
+
+func (c *compiler) scalar() (json.Value, error) {
 	var text []byte
 	switch c.peek() {
-	case '$':
-		return c.operandPath(t)
 	case '"':
 		text, _ = c.quoted()
 	case '\'':
@@ -234,16 +240,15 @@ func (c *compiler) operand(t *test) (err error) {
 	case 'n', 't', 'f':
 		text = c.takeWhile(func(b byte) bool { return b-'0' <= 9 || b|0x20-'a' <= 'z'-'a' })
 		if s := string(text); s != "null" && s != "true" && s != "false" {
-			return errIdentifier
+			return json.Value{}, errIdentifier
 		}
 	default:
 		text = c.takeWhile(func(b byte) bool { return strings.IndexByte("+-0123456789.Ee", b) >= 0 })
 		if len(text) == 0 {
-			return errNumber
+			return json.Value{}, errNumber
 		}
 	}
-	t.literal, err = c.literal(text)
-	return err
+	return c.literal(text)
 }
 
 // doubleQuoted turns a string in single quotes into JSON.
@@ -273,7 +278,7 @@ func (c *compiler) operandPath(t *test) error {
 		}
 	}
 	t.operand = len(c.operands)
-	c.operands = append(c.operands, Compile(start[:len(start)-len(c.text)]))
+	c.operands = append(c.operands, Compile(start[:len(start)-len(c.text)], AsValkey))
 	return nil
 }
 

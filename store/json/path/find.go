@@ -23,14 +23,13 @@ type Finder struct {
 	// HasRoom, unless nil, is asked before a long list of hits grows.
 	HasRoom func(n int) bool
 
-	path    *Path
-	root    json.Value
-	purpose Purpose
+	path     *Path
+	document json.Value
+	scope
 
 	hits      []json.Value
 	trails    []json.Trail // of the hits
 	additions []json.Trail
-	deepest   int
 
 	depth    int
 	trail    json.Trail // to the value that is being visited, unless the purpose is ToRead
@@ -38,7 +37,16 @@ type Finder struct {
 	names    []byte
 	passed   []candidate
 	operands []operand
-	seen     map[visit]struct{} // nil unless the path can reach a value twice, and must not
+	yielded  []json.Value // These are the values of the terms that are being compared, as a stack.
+	work     int          // See affords.
+}
+
+// scope is the state that the path of a term has for itself.
+type scope struct {
+	root    json.Value
+	purpose Purpose
+	deepest int
+	seen    map[visit]struct{} // It is nil unless the path can reach a value twice, and must not.
 }
 
 // visit is a value at a step of the path.
@@ -64,10 +72,11 @@ func (f *Finder) Find(p *Path, doc json.Value) ([]json.Value, error) {
 
 // FindFor is Find for a purpose.
 func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value, error) {
-	if cap(f.hits) > scratchMax || cap(f.steps) > scratchMax || cap(f.passed) > scratchMax || cap(f.names) > BytesMax {
+	if max(cap(f.hits), cap(f.steps), cap(f.passed), cap(f.yielded)) > scratchMax || cap(f.names) > BytesMax {
 		*f = Finder{HasRoom: f.HasRoom}
 	}
-	f.root, f.operands = doc, f.operands[:0]
+	f.document = doc
+	f.operands = f.operands[:0]
 	for _, sub := range p.operands {
 		o := operand{err: f.search(ToRead, sub)}
 		if o.err == nil && (len(f.hits) != 1 || f.hits[0].Type().Container()) {
@@ -77,7 +86,13 @@ func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value
 		}
 		f.operands = append(f.operands, o)
 	}
+	if p.reading == AsRedis && purpose == ToSet && !p.IsStatic() { // Only a static path adds a member there.
+		purpose = ToChange
+	}
 	err := f.search(purpose, p)
+	if p.reading == AsRedis && purpose != ToSet && !IsFatal(err) {
+		err = nil
+	}
 	return f.hits, err
 }
 
@@ -91,11 +106,18 @@ func (f *Finder) Additions() []json.Trail { return f.additions }
 func (f *Finder) Depth() int { return f.deepest }
 
 func (f *Finder) search(purpose Purpose, p *Path) error {
-	f.path, f.purpose, f.deepest = p, purpose, 0
-	f.hits, f.trails, f.additions, f.steps, f.names = f.hits[:0], f.trails[:0], f.additions[:0], f.steps[:0], f.names[:0]
+	f.path = p
+	f.scope = scope{root: f.document, purpose: purpose}
+	f.work = 0
+	f.hits = f.hits[:0]
+	f.trails = f.trails[:0]
+	f.additions = f.additions[:0]
+	f.steps = f.steps[:0]
+	f.names = f.names[:0]
 	// After a recursive descent, a filter finds an object both as an element and as itself.
 	mayRepeat := p.descents > 1 || p.repeats > 1 || p.descents > 0 && len(p.tests) > 0
-	if mayRepeat && (p.descents > 0 || purpose != ToRead) {
+	mayRepeat = mayRepeat || p.reading == AsRedis && len(p.indexes) > 0 // Many indexes stand for the first element.
+	if mayRepeat && (p.descents > 0 && p.reading == AsValkey || purpose != ToRead) {
 		f.seen = map[visit]struct{}{}
 	}
 	err := f.visit(f.root, 0)
@@ -116,9 +138,12 @@ func (f *Finder) again(v json.Value, at int) bool {
 
 // visit applies the steps from one on to a value.
 func (f *Finder) visit(v json.Value, at int) error {
+	if f.path.reading == AsRedis && !f.affords(1) {
+		return errWork
+	}
 	if at == len(f.path.steps) {
 		if !f.again(v, at) {
-			if !f.roomForHit() {
+			if !f.roomIn(f.hits) {
 				return errNoMemory
 			}
 			f.hits = append(f.hits, v)
@@ -145,6 +170,10 @@ func (f *Finder) visit(v json.Value, at int) error {
 		return f.descend(v, at)
 	case opFilter:
 		return f.filter(v, s.from, at)
+	case opSelect:
+		return f.selectFrom(v, s)
+	case opYield:
+		return f.yield(v)
 	case opArray:
 		if v.Type() != json.Array {
 			return s.err
@@ -185,7 +214,7 @@ func (f *Finder) keepTrail() json.Trail {
 func byName(name []byte) json.Step { return json.Step{Name: name, Index: json.ByName} }
 
 func (f *Finder) notObject() error {
-	if f.purpose >= ToDelete {
+	if f.purpose >= ToDelete && f.path.reading == AsValkey {
 		return errNotObject
 	}
 	return nil
@@ -235,11 +264,19 @@ func fromEnd(i int, array json.Value) int {
 	return i
 }
 
+// position resolves the index of an element.
+func (f *Finder) position(i int, array json.Value) int {
+	if f.path.reading == AsRedis {
+		return max(fromEnd(i, array), 0)
+	}
+	return fromEnd(i, array)
+}
+
 func (f *Finder) element(v json.Value, i, at int) error {
 	if v.Type() != json.Array {
 		return ErrNotArray
 	}
-	i = fromEnd(i, v)
+	i = f.position(i, v)
 	element, ok := v.Index(i)
 	if !ok {
 		return ErrBounds
@@ -247,12 +284,13 @@ func (f *Finder) element(v json.Value, i, at int) error {
 	return f.enter(json.Step{Index: i}, element, at+1)
 }
 
-// elements is the one fork that any error ends. It skips a missing element, unless the array is empty.
+// elements is the one fork that any error ends in valkey-json. It skips a missing element, unless the array is empty.
 func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 	for _, i := range indexes {
-		i = fromEnd(i, v)
+		i = f.position(i, v)
 		if element, ok := v.Index(i); ok {
-			if err := f.enter(json.Step{Index: i}, element, at+1); err != nil {
+			err := f.enter(json.Step{Index: i}, element, at+1)
+			if IsFatal(err) || err != nil && f.path.reading == AsValkey {
 				return err
 			}
 		} else if i >= 0 && v.Len() == 0 {
@@ -265,6 +303,10 @@ func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 func (f *Finder) slice(v json.Value, s *step, at int) error {
 	n := v.Len()
 	from, to := min(max(fromEnd(s.from, v), 0), n), min(max(fromEnd(s.to, v), 0), n)
+	if s.stride < 0 && f.path.reading == AsRedis { // RedisJSON has no such slice, so RFC 9535 decides.
+		from = min(fromEnd(s.from, v), n-1)
+		to = max(fromEnd(s.to, v), -1)
+	}
 	for i := from; s.stride > 0 && i < to || s.stride < 0 && i > to; i += s.stride {
 		if element, ok := v.Index(i); ok {
 			if err := f.enter(json.Step{Index: i}, element, at+1); IsFatal(err) {
@@ -279,7 +321,7 @@ func (f *Finder) all(v json.Value, at int) error {
 	switch {
 	case v.Type().Container():
 		return f.children(v, at+1)
-	case f.path.legacy:
+	case f.path.legacy && f.path.reading == AsValkey:
 		return ErrSyntax
 	}
 	return errWildcard
@@ -345,9 +387,9 @@ func (f *Finder) filter(v json.Value, test, at int) error {
 	return fatal
 }
 
-// roomForHit reports whether there is memory for another hit: unions can select each value a thousand times.
-func (f *Finder) roomForHit() bool {
+// roomIn reports whether there is memory for another hit: unions can select each value a thousand times.
+func (f *Finder) roomIn(hits []json.Value) bool {
 	const hitBytes = 256 // with its trail, and what a command keeps for it
-	n := len(f.hits)
-	return n < cap(f.hits) || n < scratchMax || f.HasRoom == nil || f.HasRoom(n/4*hitBytes)
+	n := len(hits)
+	return n < cap(hits) || n < scratchMax || f.HasRoom == nil || f.HasRoom(n/4*hitBytes)
 }

@@ -9,6 +9,10 @@ const (
 	parenthesesMax = 65
 	// repeatsMax is how often the unions of a path may select one value: each [0,0] doubles that.
 	repeatsMax = 1024
+	// A search in RedisJSON's reading may take workFree steps and comparisons, or workPerByte for each byte of the
+	// document if that is more.
+	workFree    = 1 << 24
+	workPerByte = 256
 
 	// scratchMax is for how many hits or steps a Finder keeps memory.
 	scratchMax = 1 << 14

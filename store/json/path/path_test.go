@@ -32,7 +32,7 @@ func TestLimits(t *testing.T) {
 		}, parenthesesMax, errParentheses},
 	} {
 		for n, want := range map[int]error{c.limit: nil, c.limit + 1: c.err} {
-			if _, err := new(Finder).Find(Compile([]byte(c.text(n))), doc); !errors.Is(err, want) {
+			if _, err := new(Finder).Find(Compile([]byte(c.text(n)), AsValkey), doc); !errors.Is(err, want) {
 				t.Errorf("%.20s of %d: %v, want %v", c.text(n), n, err, want)
 			}
 		}
@@ -43,15 +43,20 @@ func TestLimits(t *testing.T) {
 func FuzzFind(f *testing.F) {
 	for _, text := range []string{
 		`$..a[0,-1]['a',"b"]`, `a[1:-1:2].*`, `$.a[?(@.a<$.b[0]||('x'==@['b'][0]&&@.a[?(@>=1)]))]..*`, `.*[?(@.a)]$a`,
-		`$..[?(@.a)]`,
+		`$..[?(@.a)]`, `$.a[-9,-8]`, `$..[?!(@.a[?@>1]||@.b[*]=~"x")&&@!=$.b]`,
 	} {
-		f.Add([]byte(text))
+		f.Add([]byte(text), false)
+		f.Add([]byte(text), true)
 	}
 	doc := parse(f, `{"a":[{"a":1,"b":["x"]},{"a":[1,2]},3,[]],"b":[2,null,true],"":"s"}`)
-	f.Fuzz(func(t *testing.T, text []byte) {
+	f.Fuzz(func(t *testing.T, text []byte, redis bool) {
+		reading := AsValkey
+		if redis {
+			reading = AsRedis
+		}
 		var finder Finder
 		for _, purpose := range []Purpose{ToChange, ToDelete, ToSet} {
-			hits, _ := finder.FindFor(purpose, Compile(text), doc)
+			hits, _ := finder.FindFor(purpose, Compile(text, reading), doc)
 			seen := map[json.ID]bool{}
 			for i, hit := range hits {
 				if v, ok := doc.At(finder.Trails()[i]); !ok || v.ID() != hit.ID() || seen[hit.ID()] {
@@ -74,9 +79,11 @@ func TestASearchAllocatesNothing(t *testing.T) {
 	var p Path
 	var f Finder
 	if n := testing.AllocsPerRun(100, func() {
-		p.Reset(text)
-		if hits, err := f.FindFor(ToSet, &p, doc); len(hits) != 2 {
-			t.Fatal(len(hits), err)
+		for _, reading := range []Reading{AsValkey, AsRedis} {
+			p.Reset(text, reading)
+			if hits, err := f.FindFor(ToSet, &p, doc); len(hits) != 2 {
+				t.Fatal(len(hits), err)
+			}
 		}
 	}); n != 0 {
 		t.Errorf("%v allocations", n)

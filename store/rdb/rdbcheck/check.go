@@ -154,6 +154,8 @@ func (c *checker) obstacle(err error) error {
 // an opaque one.
 func (c *checker) load(it *rdb.Item) (err error) {
 	switch id, opaque := it.Value.Opaque(); {
+	case opaque && rdb.Advice(id.Name()) != "":
+		c.once("Loading requires the module of the type %q, "+rdb.Advice(id.Name()), id.Name())
 	case opaque:
 		c.once("Loading requires the module of the type %q", id.Name())
 	case it.Value.Kind() == nil:

@@ -18,16 +18,16 @@ import (
 	"valkey/server/engine/gate"
 )
 
-// obeyed is a server with a client whose commands are obeyed: that of a primary's stream, or of the append-only file.
-type obeyed struct {
+// replayServer is a server with a client that replays a primary's stream or the append-only file.
+type replayServer struct {
 	*enginetest.Server
 	client *session.Client
 	replay bool
 }
 
-func newObeyed(t *testing.T, replay bool) *obeyed {
+func newReplayServer(t *testing.T, replay bool) *replayServer {
 	s := enginetest.New(t, secured()...)
-	o := &obeyed{Server: s, replay: replay}
+	o := &replayServer{Server: s, replay: replay}
 	s.Engine.Lock()
 	defer s.Engine.Unlock()
 	if replay {
@@ -35,7 +35,7 @@ func newObeyed(t *testing.T, replay bool) *obeyed {
 		s.Engine.SetGate(gate.Loading, true)
 		return o
 	}
-	o.client = &session.Client{Link: &fakeLink{}, Obeyed: true}
+	o.client = &session.Client{Link: &fakeLink{}, Replays: true}
 	s.Engine.Front.Connect(o.client)
 	o.client.User, o.client.Authenticated = nil, true
 	s.Engine.SetGate(gate.Replica, true)
@@ -43,7 +43,7 @@ func newObeyed(t *testing.T, replay bool) *obeyed {
 }
 
 // run has the client run commands, and gives what it is told.
-func (o *obeyed) run(t *testing.T, calls ...[]string) string {
+func (o *replayServer) run(t *testing.T, calls ...[]string) string {
 	t.Helper()
 	reply := ""
 	for _, call := range calls {
@@ -57,7 +57,7 @@ func (o *obeyed) run(t *testing.T, calls ...[]string) string {
 }
 
 // try has it run one. An error ends the load of a file.
-func (o *obeyed) try(call []string) (string, error) {
+func (o *replayServer) try(call []string) (string, error) {
 	argv := make([][]byte, len(call))
 	for i, w := range call {
 		argv[i] = []byte(w)
@@ -77,7 +77,7 @@ func (o *obeyed) try(call []string) (string, error) {
 }
 
 // digest is of all data.
-func (o *obeyed) digest() string {
+func (o *replayServer) digest() string {
 	o.Engine.Lock()
 	o.Engine.SetGate(refusingGates, false)
 	o.Engine.Unlock()
@@ -92,7 +92,7 @@ type refusal struct {
 	name   string
 	gate   gate.Set
 	config string // directives, one a line
-	arm    func(o *obeyed, c *session.Client)
+	arm    func(o *replayServer, c *session.Client)
 	calls  [][]string
 	client [][]string // what a client tries where it is not calls
 }
@@ -115,10 +115,10 @@ var refusals = []refusal{
 	{name: "stale", gate: gate.Stale | gate.Replica, config: "replica-serve-stale-data no", calls: setCall},
 	{name: "few replicas", gate: gate.FewReplicas, calls: setCall},
 	{name: "disk", gate: gate.Disk, config: "replica-ignore-disk-write-errors yes", calls: setCall,
-		arm: func(o *obeyed, _ *session.Client) { o.Engine.Gates.SetDiskError(engine.ErrDiskLog("full")) }},
+		arm: func(o *replayServer, _ *session.Client) { o.Engine.Gates.SetDiskError(engine.ErrDiskLog("full")) }},
 	{name: "maxmemory", config: "maxmemory 1\nreplica-ignore-maxmemory no", calls: setCall},
 	{name: "password", config: "requirepass secret", calls: setCall,
-		arm: func(_ *obeyed, c *session.Client) { c.Authenticated = c.Obeyed }},
+		arm: func(_ *replayServer, c *session.Client) { c.Authenticated = c.Replays }},
 	{name: "length of a value by APPEND", config: "proto-max-bulk-len 1mb",
 		calls: [][]string{{"APPEND", "k", bigValue}, {"APPEND", "k", bigValue}}},
 	{name: "length of a value by SETRANGE", config: "proto-max-bulk-len 1mb",
@@ -127,27 +127,27 @@ var refusals = []refusal{
 		calls: [][]string{{"MULTI"}, {"SET", "k", bigValue}, {"SET", "k", bigValue}, {"EXEC"}}},
 	{name: "length of a reply", config: "client-output-buffer-limit normal 1kb 1kb 1", calls: longMulti},
 	{name: "memory of clients", config: "maxmemory-clients 128kb", calls: setCall,
-		arm: func(o *obeyed, c *session.Client) { c.WatchedBytes = 1 << 20; o.Engine.Front.AccountMemory(c) }},
-	{name: "subscriptions", calls: setCall, arm: func(o *obeyed, c *session.Client) {
+		arm: func(o *replayServer, c *session.Client) { c.WatchedBytes = 1 << 20; o.Engine.Front.AccountMemory(c) }},
+	{name: "subscriptions", calls: setCall, arm: func(o *replayServer, c *session.Client) {
 		call := session.Call{Front: &o.Engine.Front, Client: c, Reply: &c.W}
 		call.Subscribe(session.Pattern, []byte("p"))
 		c.W.Buf = c.W.Buf[:0]
 	}},
-	{name: "permissions", calls: setCall, arm: func(o *obeyed, c *session.Client) {
-		if !c.Obeyed {
+	{name: "permissions", calls: setCall, arm: func(o *replayServer, c *session.Client) {
+		if !c.Replays {
 			o.Do("ACL", "SETUSER", "u", "on", "nopass")
 			c.User = o.Engine.Front.Users.Find([]byte("u"))
 		}
 	}},
 	{name: "redirection", gate: gate.Replica, calls: setCall,
-		arm: func(_ *obeyed, c *session.Client) { c.Redirect = true }},
+		arm: func(_ *replayServer, c *session.Client) { c.Redirect = true }},
 	{name: "unserved slot", calls: setCall,
-		arm: func(o *obeyed, _ *session.Client) {
+		arm: func(o *replayServer, _ *session.Client) {
 			routing.Attach(o.Engine).SetTopology(&topology.View{Myself: &topology.Node{}})
 		}},
 }
 
-func (r *refusal) set(o *obeyed, c *session.Client) {
+func (r *refusal) set(o *replayServer, c *session.Client) {
 	o.Step("config", r.config)
 	if r.arm != nil {
 		r.arm(o, c)
@@ -157,13 +157,13 @@ func (r *refusal) set(o *obeyed, c *session.Client) {
 	o.Engine.SetGate(r.gate, true)
 }
 
-// TestObeyedIsNeverRefused: what refuses a client, or ends it, neither refuses nor ends one that is obeyed.
-func TestObeyedIsNeverRefused(t *testing.T) {
+// TestReplayIsNeverRefused: what refuses a client, or ends it, neither refuses nor ends a replay client.
+func TestReplayIsNeverRefused(t *testing.T) {
 	for _, r := range refusals {
 		t.Run(r.name, func(t *testing.T) {
 			refusedClient(t, &r)
 			for _, replay := range []bool{false, true} {
-				o, free := newObeyed(t, replay), newObeyed(t, replay)
+				o, free := newReplayServer(t, replay), newReplayServer(t, replay)
 				r.set(o, o.client)
 				reply := o.run(t, r.calls...)
 				free.run(t, r.calls...)
@@ -185,7 +185,7 @@ func TestObeyedIsNeverRefused(t *testing.T) {
 func refusedClient(t *testing.T, r *refusal) {
 	t.Helper()
 	s := enginetest.New(t, secured()...)
-	o := &obeyed{Server: s, client: s.Client("ordinary")}
+	o := &replayServer{Server: s, client: s.Client("ordinary")}
 	o.client.Link = &fakeLink{}
 	r.set(o, o.client)
 	calls := r.calls
@@ -197,11 +197,11 @@ func refusedClient(t *testing.T, r *refusal) {
 	}
 }
 
-// TestObeyedRunsEverything: with all gates closed and all limits small, every command that may be in a stream does what
+// TestReplayRunsEverything: with all gates closed and all limits small, every command that may be in a stream does what
 // it does with none.
-func TestObeyedRunsEverything(t *testing.T) {
+func TestReplayRunsEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
-		o, free := newObeyed(t, replay), newObeyed(t, replay)
+		o, free := newReplayServer(t, replay), newReplayServer(t, replay)
 		for i := range refusals {
 			// A stream cannot subscribe, and a cluster has other commands than the server that is compared with.
 			if r := &refusals[i]; r.name != "subscriptions" && r.name != "unserved slot" {
@@ -233,7 +233,7 @@ func TestObeyedRunsEverything(t *testing.T) {
 // TestStreamControlsNothing: what controls a server is refused in its primary's stream, and changes nothing.
 func TestStreamControlsNothing(t *testing.T) {
 	streams := []string{"discard", "exec", "multi", "ping", "select", "replconf"}
-	o := newObeyed(t, false)
+	o := newReplayServer(t, false)
 	g := commandtest.NewGenerator(honestySeed)
 	for d := range o.Engine.Cmds.All {
 		data := d.Flags&(command.Write|command.Readonly|command.MayReplicate) != 0 || d.Group == command.GroupScripting
@@ -264,9 +264,9 @@ func TestStreamControlsNothing(t *testing.T) {
 	}
 }
 
-// TestObeyedStringLimit: what no machine can hold is refused nevertheless.
-func TestObeyedStringLimit(t *testing.T) {
-	o := newObeyed(t, false)
+// TestReplayStringLimit: what no machine can hold is refused nevertheless.
+func TestReplayStringLimit(t *testing.T) {
+	o := newReplayServer(t, false)
 	reply := o.run(t, []string{"SETRANGE", "k", fmt.Sprint(int64(1) << 61), "x"})
 	if want := fmt.Sprintf("-%s\r\n", engine.ErrTooBigString); reply != want {
 		t.Errorf("%.80q", reply)
@@ -297,12 +297,12 @@ func TestWokenPrimary(t *testing.T) {
 	}
 }
 
-// TestObeyedSurvivesEverything: no command ends the server when it comes in a stream or a file, by itself, in a
+// TestReplaySurvivesEverything: no command ends the server when it comes in a stream or a file, by itself, in a
 // transaction or from a script, though no primary would write it.
-func TestObeyedSurvivesEverything(t *testing.T) {
+func TestReplaySurvivesEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		g := commandtest.NewGenerator(honestySeed)
-		o := newObeyed(t, replay)
+		o := newReplayServer(t, replay)
 		for d := range o.Engine.Cmds.All {
 			if d.IsContainer() {
 				continue
@@ -318,7 +318,7 @@ func TestObeyedSurvivesEverything(t *testing.T) {
 }
 
 // survives runs commands, whatever comes of them but a panic.
-func (o *obeyed) survives(t *testing.T, calls ...[]string) {
+func (o *replayServer) survives(t *testing.T, calls ...[]string) {
 	t.Helper()
 	defer func() {
 		if p := recover(); p != nil {
@@ -330,9 +330,9 @@ func (o *obeyed) survives(t *testing.T, calls ...[]string) {
 	}
 }
 
-// TestObeyedDrawsLittle: a huge count costs nothing where nobody reads the reply, and a script gets what it asks for.
-func TestObeyedDrawsLittle(t *testing.T) {
-	o := newObeyed(t, false)
+// TestReplayDrawsLittle: a huge count costs nothing where nobody reads the reply, and a script gets what it asks for.
+func TestReplayDrawsLittle(t *testing.T) {
+	o := newReplayServer(t, false)
 	o.run(t, []string{"SADD", "s", "m"}, []string{"HSET", "h", "m", "v"}, []string{"ZADD", "z", "1", "m"})
 	for name, key := range map[string]string{"SRANDMEMBER": "s", "HRANDFIELD": "h", "ZRANDMEMBER": "z"} {
 		if reply := o.run(t, []string{name, key, "-1000000"}); len(reply) > 100 {

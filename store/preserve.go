@@ -6,7 +6,7 @@ import (
 	"valkey/internal/invariant"
 )
 
-// The door that every write to an entry goes through while cuts are running. What changes an entry or takes it away
+// Every write to an entry passes this file while cuts are running. What changes an entry or takes it away
 // calls before; what puts one into a database calls stamp.
 //
 // An entry has a cut's mark if the cut's walk has yet to pass it and must not emit it then: it came after the

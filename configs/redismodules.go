@@ -1,0 +1,206 @@
+package configs
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// redisSetting is a setting of one of Redis's modules. Redis 8 has it as a directive without the module's name in
+// front, and Redis Stack as an argument of loadmodule.
+type redisSetting struct {
+	directive string
+	argument  string // It is empty if there is none.
+	ours      string // This directive of a built-in module has the same meaning. It is empty if there is none.
+	// ceiling, unless 0, is the largest value of ours. It stands for larger ones, and for Redis's 0, which is no limit.
+	ceiling uint64
+}
+
+var redisSettings = []redisSetting{
+	{directive: "search-default-dialect", argument: "DEFAULT_DIALECT", ours: "search.default-dialect"},
+	{directive: "search-default-scorer", argument: "DEFAULT_SCORER", ours: "search.default-scorer"},
+	{directive: "search-timeout", argument: "TIMEOUT", ours: "search.default-timeout-ms", ceiling: queryTimeoutMaxMs},
+	{directive: "search-min-prefix", argument: "MINPREFIX", ours: "search.tag-min-prefix-length"},
+	{directive: "search-max-prefix-expansions", argument: "MAXPREFIXEXPANSIONS",
+		ours: "search.max-term-expansions", ceiling: expansionsMax},
+	{directive: "search-max-prefix-expansions", argument: "MAXEXPANSIONS"},
+	{directive: "search-on-timeout", argument: "ON_TIMEOUT"},
+	{directive: "search-on-oom", argument: "ON_OOM"},
+	{directive: "search-min-stem-len", argument: "MINSTEMLEN"},
+	{directive: "search-multi-text-slop", argument: "MULTI_TEXT_SLOP"},
+	{directive: "search-bm25std-tanh-factor", argument: "BM25STD_TANH_FACTOR"},
+	{directive: "search-max-search-results", argument: "MAXSEARCHRESULTS"},
+	{directive: "search-max-aggregate-results", argument: "MAXAGGREGATERESULTS"},
+	{directive: "search-friso-ini", argument: "FRISOINI"},
+	{directive: "search-ext-load", argument: "EXTLOAD"},
+
+	{directive: "bf-error-rate", argument: "ERROR_RATE", ours: "bf.bloom-fp-rate"},
+	{directive: "bf-initial-size", argument: "INITIAL_SIZE", ours: "bf.bloom-capacity"},
+	{directive: "bf-expansion-factor", ours: "bf.bloom-expansion"},
+	{directive: "cf-bucket-size"},
+	{directive: "cf-expansion-factor"},
+	{directive: "cf-initial-size"},
+	{directive: "cf-max-expansions"},
+	{directive: "cf-max-iterations"},
+
+	{directive: "ts-chunk-size-bytes", argument: "CHUNK_SIZE_BYTES"},
+	{directive: "ts-compaction-policy", argument: "COMPACTION_POLICY"},
+	{directive: "ts-duplicate-policy", argument: "DUPLICATE_POLICY"},
+	{directive: "ts-encoding", argument: "ENCODING"},
+	{directive: "ts-global-password", argument: "OSS_GLOBAL_PASSWORD"},
+	{directive: "ts-ignore-max-time-diff", argument: "IGNORE_MAX_TIME_DIFF"},
+	{directive: "ts-ignore-max-val-diff", argument: "IGNORE_MAX_VAL_DIFF"},
+	{directive: "ts-libmr-protocol", argument: "LIBMR_PROTOCOL"},
+	{directive: "ts-num-threads", argument: "NUM_THREADS"},
+	{directive: "ts-retention-policy", argument: "RETENTION_POLICY"},
+	{directive: "ts-topology-events", argument: "ts-topology-events"},
+
+	{directive: "vset-force-single-threaded-execution"},
+}
+
+// redisDefaults are the defaults that differ under the name of Redis's library. RedisBloom has no limit on the size of
+// a value, and allows a first filter of 2³⁰ items.
+var redisDefaults = []Setting{{"search.default-dialect", "1"}, {"bf.bloom-memory-usage-limit", "4294967296"}}
+
+// redisSettingNamed returns the setting of a directive in any case, or nil.
+func redisSettingNamed(name string) *redisSetting {
+	i := slices.IndexFunc(redisSettings, func(s redisSetting) bool { return strings.EqualFold(s.directive, name) })
+	if i < 0 {
+		return nil
+	}
+	return &redisSettings[i]
+}
+
+// standIn returns the directive of a built-in module that a name of Redis means, if the module has Redis's name.
+func (s *Server) standIn(name string) (*Directive, bool) {
+	if setting := redisSettingNamed(name); setting != nil {
+		if d, ok := Lookup(setting.ours); ok && s.AsRedis(d.Module) {
+			return d, true
+		}
+	}
+	return nil, false
+}
+
+// ourValue returns the value as the directive's stand-in takes it.
+func (s Setting) ourValue() string {
+	if setting := redisSettingNamed(s.Name); setting != nil && setting.ceiling > 0 {
+		if n, err := strconv.ParseUint(s.Value, 10, 64); err == nil && (n == 0 || n > setting.ceiling) {
+			return strconv.FormatUint(setting.ceiling, 10)
+		}
+	}
+	return s.Value
+}
+
+// answersTo reports whether a name means a library's directive. Redis's own modules need no prefix.
+func (d *Directive) answersTo(name string) bool {
+	return strings.EqualFold(d.Name, name) ||
+		redisSettingNamed(name) != nil && strings.EqualFold(d.Name, d.library+"."+name)
+}
+
+// redisArgs takes the arguments that a module of Redis has, and returns the others.
+func (l *loader) redisArgs(place Place, m *Module, args []string) (rest []string, err error) {
+	directives := l.redisLines
+	l.redisLines = nil
+	for len(args) > 0 && err == nil {
+		i := slices.IndexFunc(redisSettings, func(s redisSetting) bool {
+			return s.argument != "" && strings.EqualFold(s.argument, args[0]) && strings.HasPrefix(s.directive, m.Name+"-")
+		})
+		if i < 0 || len(args) < 2 {
+			rest = append(rest, args[0])
+			args = args[1:]
+			continue
+		}
+		err = l.redisLine(place, redisSettings[i].directive, args[1])
+		args = args[2:]
+	}
+	l.redisLines = append(l.redisLines, directives...) // A directive overrides an argument, wherever it stands.
+	return rest, err
+}
+
+// finishRedisModules passes the settings of Redis's modules to the built-in modules and to the libraries.
+func (l *loader) finishRedisModules(c *Config) {
+	for _, s := range redisDefaults {
+		if d, _ := Lookup(s.Name); c.AsRedis(d.Module) {
+			l.setUnderOurs(d, offer{Setting: s, included: true})
+		}
+	}
+	for _, line := range l.redisLines {
+		if d, ok := c.standIn(line.Name); ok {
+			l.setUnderOurs(d, line)
+		} else if len(l.libraries) == 0 {
+			l.warn(line.place, "%s", line.skipped())
+		} else {
+			c.offered = append(c.offered, line)
+		}
+	}
+}
+
+// setUnderOurs sets a directive unless a line sets it by its own name. A rewrite writes such a line only once the value
+// has changed, so that the file still serves Redis and earlier releases.
+func (l *loader) setUnderOurs(d *Directive, line offer) {
+	next := *l.server
+	if err := d.set(&next, []string{line.ourValue()}); err != nil {
+		l.warn(line.place, "%s is skipped: %v", line.Name, err) // Earlier releases have started with any value.
+		return
+	}
+	own := slices.IndexFunc(l.moduleLines, func(m moduleLine) bool { return m.Name == d.Name })
+	if own < 0 {
+		*l.server = next
+	}
+	if line.included && (own < 0 || !l.included[d]) {
+		l.inherited[d] = d.get(&next)
+		l.included[d] = own < 0
+	}
+}
+
+func (o offer) skipped() string {
+	return fmt.Sprintf("%s exists only in Redis and is skipped: no module that is loaded has that setting", o.Name)
+}
+
+// timeSeriesArgument returns the argument of RedisTimeSeries that a directive stands for, or "". That library registers
+// its directives only with a server that calls itself Redis 8.
+func timeSeriesArgument(l Library, directive string) string {
+	setting := redisSettingNamed(strings.TrimPrefix(directive, "timeseries."))
+	isLibrary := strings.Contains(strings.ToLower(path.Base(l.Path)), "timeseries")
+	if !isLibrary || setting == nil || !strings.HasPrefix(setting.directive, "ts-") {
+		return ""
+	}
+	return setting.argument
+}
+
+// ArgumentsOf returns the arguments that a library is started with: its own, and those that directives stand for.
+func (c *Config) ArgumentsOf(l Library) []string {
+	args := slices.Clone(l.Args)
+	for _, o := range c.offered {
+		name := timeSeriesArgument(l, o.Name)
+		if name == "" || o.Value == "" {
+			continue
+		}
+		at := slices.IndexFunc(args, func(arg string) bool { return strings.EqualFold(arg, name) })
+		if at >= 0 && at+1 < len(args) {
+			args[at+1] = o.Value
+		} else {
+			args = append(args, name, o.Value)
+		}
+	}
+	return args
+}
+
+// addRedisBloom has RedisBloom's library loaded beside the built-in module, if its file is there.
+func (l *loader) addRedisBloom(place Place, file string, args []string) {
+	const lacking = "these of its commands are not available: BF.SCANDUMP, BF.LOADCHUNK, CF.*, CMS.*, TDIGEST.* and TOPK.*"
+	if _, err := l.fs.Stat(joinPath(l.server.Dir, file)); err != nil {
+		l.warn(place, "%s is not there, so %s. For those, give the path of Redis's library", file, lacking)
+		return
+	}
+	l.libraries = append(l.libraries, Library{
+		Path: file, Args: args, Place: place, Beside: &BloomModule, Without: "the built-in module is on, but " + lacking,
+	})
+}
+
+// HasLibraryBeside reports whether a library is to be loaded beside a built-in module.
+func (c *Config) HasLibraryBeside(m *Module) bool {
+	return slices.ContainsFunc(c.Libraries, func(l Library) bool { return l.Beside == m })
+}

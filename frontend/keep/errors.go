@@ -1,0 +1,12 @@
+package keep
+
+import "valkey/frontend/resp"
+
+// Refusals of a session. Only ErrNotPrimary may pass.
+const (
+	ErrNotPrimary = resp.Error("READONLY This server takes no session now")
+	ErrClosed     = resp.Error("NOSESSION This server has closed the session")
+	ErrCommand    = resp.Error("NOSESSION The session's login or one of its settings is refused")
+	ErrMessages   = resp.Error("NOSESSION The subscriber may have missed messages")
+	ErrState      = resp.Error("NOSESSION The session's state is unreadable")
+)

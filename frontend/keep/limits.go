@@ -1,0 +1,4 @@
+package keep
+
+// CarriedMax is how many bytes a session's state may have, and so may the requests that it takes to another server.
+const CarriedMax = 64 << 20

@@ -1,0 +1,56 @@
+package netloop
+
+const (
+	// recordHeaderBytes is the length of a TLS record's header, whose last two bytes are the length of its body.
+	recordHeaderBytes = 5
+	// secureBaseBytes estimates what tls.Conn holds beside its record: keys, ciphers and the buffers of the handshake.
+	secureBaseBytes = 8 << 10
+)
+
+// records finds the ends of the records that a TLS connection receives. tls.Conn reads as much as its buffer holds,
+// doubles the buffer when that tears a record, and never shrinks it. Given one record at a time, it needs room for only
+// the longest.
+type records struct {
+	header  int // So many bytes of the present record's header have passed.
+	body    int // So many bytes of its body are still to come, once the header is whole.
+	longest int // The longest body so far had so many bytes.
+}
+
+// pass returns how many of the next bytes belong to the present record, and moves past them.
+func (r *records) pass(b []byte) (n int) {
+	for ; r.header < recordHeaderBytes; r.header++ {
+		if n == len(b) {
+			return n
+		}
+		r.body = int(uint16(r.body)<<8 | uint16(b[n]))
+		n++
+	}
+	r.longest = max(r.longest, r.body)
+	taken := min(r.body, len(b)-n)
+	r.body -= taken
+	if r.body == 0 {
+		r.header = 0
+	}
+	return n + taken
+}
+
+// passAll moves past any number of records.
+func (r *records) passAll(b []byte) {
+	for len(b) > 0 {
+		b = b[r.pass(b):]
+	}
+}
+
+// SecureBytes estimates the memory of all connections' TLS layers. Any goroutine may call it.
+func (s *Server) SecureBytes() uint64 { return uint64(s.secureBytes.Load()) }
+
+// footprint estimates the memory of an open connection's TLS layer, in bytes.
+func (s *secure) footprint() int { return secureBaseBytes + s.records.longest + cap(s.out) }
+
+// countSecure makes bytes a connection's share of SecureBytes.
+func (l *Loop) countSecure(t *secure, bytes int) {
+	if bytes != t.counted {
+		l.server.secureBytes.Add(int64(bytes - t.counted))
+		t.counted = bytes
+	}
+}

@@ -1,0 +1,141 @@
+package netloop
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/internal/sockets"
+)
+
+// tap lets every loop write a connection's source to its socket. A loop does so before it sends replies, so what those
+// acknowledge is in the sockets of all replicas, whichever loops serve them. Waiting for those loops instead would cost
+// each round two wake-ups. Errors and full sockets are left to the connection's own loop, which Pull has woken.
+type tap struct {
+	conn *Conn
+	// Pull counts in pulls. The bytes of the first served pulls have been offered to the socket.
+	pulls, served atomic.Uint64
+
+	// Only the connection's loop uses these.
+	held   bool // The loop holds mu.
+	listed bool // The tap is in Server.taps.
+
+	// mu guards the source, the writing side of the socket and of TLS, and the fields below.
+	mu      sync.Mutex
+	open    bool   // The socket is open, and nothing has to be written before the source's bytes.
+	records []byte // Another loop has made these TLS records, for which the socket had no room.
+}
+
+// hold keeps other loops from writing to c until letGo. It returns nil for a connection that has never had a source.
+func (c *Conn) hold() *tap {
+	t := c.tap.Load()
+	if t == nil || t.held {
+		return t
+	}
+	t.mu.Lock()
+	t.held = true
+	if len(t.records) > 0 {
+		c.tls.out = append(c.tls.out, t.records...)
+		t.records = t.records[:0]
+	}
+	return t
+}
+
+// letGo ends hold, unless that has been done since.
+func (t *tap) letGo() {
+	if !t.held {
+		return
+	}
+	c := t.conn
+	alive := c.flags&(closing|closeNow|closed) == 0
+	t.open, t.held = alive && c.sentAll(), false
+	t.mu.Unlock()
+	if alive != t.listed {
+		t.listed = alive
+		c.loop.server.taps.set(t, alive)
+	}
+}
+
+// tapList is a set that is replaced as a whole, so that each round reads it without a lock.
+type tapList struct{ all atomic.Pointer[[]*tap] }
+
+func (l *tapList) set(t *tap, listed bool) {
+	for {
+		var next []*tap
+		old := l.all.Load()
+		if old != nil {
+			next = slices.DeleteFunc(slices.Clone(*old), func(o *tap) bool { return o == t })
+		}
+		if listed {
+			next = append(next, t)
+		}
+		if l.all.CompareAndSwap(old, &next) {
+			return
+		}
+	}
+}
+
+// flushTaps writes what the sources of other loops' connections have, if this loop is about to send replies.
+func (l *Loop) flushTaps() {
+	all := l.server.taps.all.Load()
+	if all == nil || len(l.flushes) == 0 {
+		return
+	}
+	for _, t := range *all {
+		if t.conn.loop != l && t.served.Load() != t.pulls.Load() {
+			l.tally.writes += t.drain()
+		}
+	}
+}
+
+// drain writes the source's share of a round, and returns the number of system calls.
+func (t *tap) drain() (writes uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	pulls, source := t.pulls.Load(), t.conn.source.Load()
+	for budget := flushMax; t.open && source != nil && budget > 0; writes++ {
+		b := source.Next(budget)
+		if len(b) == 0 {
+			break
+		}
+		n, whole := t.write(b)
+		if n > 0 {
+			source.Sent(n)
+			budget -= n
+		}
+		if !whole {
+			t.open = false
+			t.conn.Pull()
+		}
+	}
+	t.served.Store(pulls)
+	return writes
+}
+
+// write takes the first n bytes of b, and reports whether the socket may have room for more.
+func (t *tap) write(b []byte) (n int, whole bool) {
+	c := t.conn
+	if c.tls == nil {
+		n = writeOnce(c.fd, b)
+		return n, n == len(b)
+	}
+	c.tls.divert = &t.records
+	n, err := c.tls.conn.Write(b[:min(len(b), sealMax)])
+	c.tls.divert = nil
+	t.records = slices.Delete(t.records, 0, writeOnce(c.fd, t.records))
+	return n, err == nil && len(t.records) == 0
+}
+
+// writeOnce returns how many bytes a socket has taken, which is 0 after an error.
+func writeOnce(fd int32, b []byte) int {
+	for len(b) > 0 {
+		if n, errno := sockets.Write(fd, b); errno == 0 {
+			return n
+		} else if errno != unix.EINTR {
+			break
+		}
+	}
+	return 0
+}

@@ -1,0 +1,79 @@
+package netloop
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+// stuck is a source that keeps its loop from doing anything else.
+type stuck struct {
+	entered func()
+	release chan struct{}
+}
+
+func (s stuck) Next(int) []byte {
+	s.entered()
+	<-s.release
+	return nil
+}
+
+func (stuck) Sent(int) {}
+
+// stall keeps a connection's loop busy until resume is called.
+func stall(c *Conn) (resume func()) {
+	entered := make(chan struct{})
+	s := stuck{sync.OnceFunc(func() { close(entered) }), make(chan struct{})}
+	c.SetSource(s)
+	<-entered
+	return sync.OnceFunc(func() { close(s.release) })
+}
+
+func TestSourceOfABusyLoopGoesBeforeTheReply(t *testing.T) {
+	for name, connect := range map[string]func(*testing.T, *secured) *client{
+		"plain": func(t *testing.T, s *secured) *client { t.Helper(); return dial(t, s.Server) },
+		"TLS":   func(t *testing.T, s *secured) *client { t.Helper(); return s.over(t, nil) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			var clients [3]*client
+			var conns [3]*Conn
+			var step atomic.Int64
+			opened, source := make(chan *Conn, len(conns)), newCounter()
+			h := &echo{onOpen: func(c *Conn) []byte { opened <- c; return nil }}
+			s := startSecured(t, Config{Loops: 2}, h)
+			for i := range clients {
+				clients[i] = connect(t, s)
+				clients[i].send("PING\r\n")
+				clients[i].expect("+PONG")
+				conns[i] = <-opened
+			}
+			if conns[0].loop == conns[1].loop || conns[0].loop != conns[2].loop {
+				t.Fatal("the connections were not dealt out in rotation")
+			}
+			h.mu.Lock()
+			h.onGrow = func() {
+				source.end.Add(step.Load())
+				conns[0].Pull()
+			}
+			h.mu.Unlock()
+			grow := func(bytes int64) {
+				step.Store(bytes)
+				clients[1].send("GROW\r\n")
+				clients[1].expect("+OK")
+			}
+			conns[0].SetSource(source)
+			resume := stall(conns[2])
+			defer resume()
+			grow(100)
+			wantCount(t, clients[0].in, 0, 100)
+
+			// The connection's own loop continues where a full socket has stopped the other.
+			const rounds, each = 64, 128 << 10
+			for range rounds {
+				grow(each)
+			}
+			resume()
+			wantCount(t, clients[0].in, 100, rounds*each)
+		})
+	}
+}

@@ -1,0 +1,79 @@
+package session
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Journal keeps the messages that a new primary publishes while its predecessor's subscribers are on their way.
+type Journal struct {
+	messages []journaled
+	byName   map[string][]int // These are the places in messages of each channel's.
+	bytes    int
+}
+
+type journaled struct {
+	kind             Kind // It is Channel or Shard.
+	channel, message []byte
+}
+
+const (
+	// journalBytesMax ends a journal. Subscribers that arrive later are closed.
+	journalBytesMax = 32 << 20
+	// journaledBytes is what a message costs beside its text.
+	journaledBytes = 96
+)
+
+// record adds a message to the journal, if one is kept.
+func (p *PubSub) record(kind Kind, channel, message []byte) {
+	j := p.Journal
+	if j == nil {
+		return
+	}
+	j.bytes += journaledBytes + 2*len(channel) + len(message)
+	if j.bytes > journalBytesMax {
+		p.Journal = nil
+		return
+	}
+	if j.byName == nil {
+		j.byName = map[string][]int{}
+	}
+	j.byName[string(channel)] = append(j.byName[string(channel)], len(j.messages))
+	j.messages = append(j.messages, journaled{kind, bytes.Clone(channel), bytes.Clone(message)})
+}
+
+// Replay sends a client the messages of the journal that its subscriptions would have got, in their order.
+func (f *Front) Replay(c *Client) {
+	j := f.PubSub.Journal
+	if c.Subs.Patterns.Len() > 0 {
+		for i := range j.messages {
+			f.replayOne(c, &j.messages[i])
+		}
+		return
+	}
+	var places []int
+	for _, name := range slices.Concat(c.Subs.Channels.List(), c.Subs.Shards.List()) {
+		places = append(places, j.byName[name]...)
+	}
+	slices.Sort(places)
+	for _, i := range slices.Compact(places) {
+		f.replayOne(c, &j.messages[i])
+	}
+}
+
+func (f *Front) replayOne(c *Client, m *journaled) {
+	send := func(kind Kind, pattern string) {
+		if !c.CloseASAP {
+			c.W.Buf = encodeMessage(c.W.Buf, c.W.Proto, kind, pattern, m.channel, m.message)
+			f.OutputGrew(c)
+		}
+	}
+	if names(c, m.kind).Has(string(m.channel)) {
+		send(m.kind, "")
+	}
+	for _, pattern := range c.Subs.Patterns.List() {
+		if t := f.PubSub.Patterns.byName[pattern]; m.kind == Channel && t != nil && t.matches(m.channel) {
+			send(Pattern, pattern)
+		}
+	}
+}

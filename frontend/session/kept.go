@@ -1,0 +1,202 @@
+package session
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+)
+
+// Kept is the state of a client whose session a front port keeps from one primary to the next; see package keep.
+type Kept struct {
+	Phase   KeptPhase
+	Process uint64 // This random number names the server's process.
+	Start   uint64 // The handshake has taken so many bytes of the connection.
+
+	Login  *Login // It is nil unless the client has logged in with a password.
+	Pinned bool   // The session has state that cannot move.
+	Failed bool   // A command has failed. That matters only while the session resumes.
+	Target bool   // Another client has redirected its invalidations to this one.
+	Unsure bool   // It has written to a former primary, and this server may lack those writes.
+
+	// DeadlineMs is the Unix time at which the command that came with the session stops waiting, or 0.
+	// DeadlineUsed says that this command has begun.
+	DeadlineMs   int64
+	DeadlineUsed bool
+
+	Farewell []byte // These frames hand the session over, in the phase KeptLeaving.
+
+	described settings // The front port has the state with these settings.
+}
+
+// KeptPhase is where a kept session stands on this server.
+type KeptPhase uint8
+
+// The phases.
+const (
+	KeptResuming KeptPhase = iota // The commands of its state are running, and their replies are dropped.
+	KeptLive
+	KeptLeaving // It is handed over, and the front port has yet to be told.
+	KeptLeft
+)
+
+// Login is what a client has logged in with.
+type Login struct{ User, Password string }
+
+// Residue is the part of a session that no command sets. It is the last request of the state, as JSON, so that releases
+// can add to it. Any client can forge one, so nothing in it may grant a right.
+type Residue struct {
+	Process  uint64    `json:"process"`
+	ID       uint64    `json:"id"`
+	Reply    ReplyMode `json:"reply,omitempty"`
+	Watched  bool      `json:"watched,omitempty"`
+	Wrote    bool      `json:"wrote,omitempty"`
+	Unsure   bool      `json:"unsure,omitempty"`
+	Target   bool      `json:"target,omitempty"`
+	Redirect uint64    `json:"redirect,omitempty"` // This and Caching are those of Tracking.
+	Caching  bool      `json:"caching,omitempty"`
+	Aborted  bool      `json:"aborted,omitempty"` // This is Transaction.Dirty.
+
+	HandOver
+}
+
+// HandOver says where a session has left its server. It is zero if the session was not handed over.
+type HandOver struct {
+	History string `json:"history,omitempty"`
+	Offset  int64  `json:"offset,omitempty"`
+	WaitMs  int64  `json:"wait_ms,omitempty"` // Its blocked command may wait so much longer. With 0 the command decides.
+}
+
+// settings is all that an idle session consists of. It is compared after each batch, so no command has to report a
+// change.
+type settings struct {
+	login                     *Login
+	tracking                  *Tracking // CLIENT TRACKING always makes a new one.
+	name, libName, libVersion string
+	db, proto                 int
+
+	noEvict, noTouch, importSource, readOnly, redirect bool
+
+	residue Residue
+}
+
+func (c *Client) settings() settings {
+	k := c.Kept
+	s := settings{
+		login: k.Login, tracking: c.Tracking, name: c.Name, libName: c.LibName, libVersion: c.LibVersion,
+		db: c.DB, proto: c.W.Proto,
+		noEvict: c.NoEvict, noTouch: c.NoTouch, importSource: c.ImportSource, readOnly: c.ReadOnly, redirect: c.Redirect,
+		residue: Residue{
+			Process: k.Process, ID: c.ID, Reply: c.Reply, Watched: c.DirtyCAS || len(c.Watched) > 0,
+			Wrote: c.WriteOffset > 0, Unsure: k.Unsure, Target: k.Target, Aborted: c.Multi != nil && c.Multi.Dirty,
+		},
+	}
+	if t := c.Tracking; t != nil {
+		s.residue.Redirect, s.residue.Caching = t.Redirect, t.Caching
+	}
+	return s
+}
+
+// Pin notes that the client has state which no other server could continue.
+func (c *Client) Pin() {
+	if c.Kept != nil {
+		c.Kept.Pinned = true
+	}
+}
+
+// Movable reports whether a kept session consists only of what its state describes, and is not about to be closed.
+func (c *Client) Movable() bool {
+	return !c.Kept.Pinned && !c.IsMonitor && c.Replica == nil && !c.CloseAfter && !c.CloseASAP && !c.Draining()
+}
+
+// HasLeft reports whether the client's session has been handed over, so that none of its requests may be taken.
+func (c *Client) HasLeft() bool { return c.Kept != nil && c.Kept.Phase >= KeptLeaving }
+
+// AppendCheckpoint appends the frames that end a batch of a kept session, whose connection has taken so many bytes.
+func (f *Front) AppendCheckpoint(b []byte, c *Client, taken uint64) []byte {
+	k := c.Kept
+	point := keep.Checkpoint{Taken: taken - k.Start}
+	if !f.MustAuthenticate(c) {
+		point.Flags |= keep.LoggedIn
+	}
+	if c.Tracking != nil {
+		point.Flags |= keep.Caches
+	}
+	switch {
+	case k.Phase == KeptResuming, k.Phase == KeptLeft:
+		return b
+	case c.Withholding(), !c.Movable():
+	case k.Phase == KeptLeaving:
+		b = append(b, k.Farewell...)
+		k.Phase, k.Farewell = KeptLeft, nil
+		point.Flags |= keep.Moved
+	case c.Block == nil && c.Multi == nil && c.Subs.Count() == 0:
+		if now := c.settings(); now != k.described {
+			k.described = now
+			b = keep.AppendFrame(b, keep.KindState, f.KeptState(c, HandOver{}))
+		}
+		point.Flags |= keep.Idle
+	}
+	return point.Append(b)
+}
+
+// KeptState returns the requests that rebuild a kept session on another server.
+func (f *Front) KeptState(c *Client, at HandOver) []byte {
+	s := c.settings()
+	var w resp.Writer
+	request := func(wanted bool, words ...string) {
+		if wanted {
+			w.Buf = resp.AppendCommand(w.Buf, words...)
+		}
+	}
+	if s.login != nil {
+		request(true, "AUTH", s.login.User, s.login.Password)
+	}
+	request(!f.MustAuthenticate(c), "HELLO", strconv.Itoa(s.proto), "SETNAME", s.name)
+	request(s.db != 0, "SELECT", strconv.Itoa(s.db))
+	request(s.libName != "", "CLIENT", "SETINFO", "LIB-NAME", s.libName)
+	request(s.libVersion != "", "CLIENT", "SETINFO", "LIB-VER", s.libVersion)
+	request(s.noEvict, "CLIENT", "NO-EVICT", "ON")
+	request(s.noTouch, "CLIENT", "NO-TOUCH", "ON")
+	request(s.importSource, "CLIENT", "IMPORT-SOURCE", "ON")
+	request(s.redirect, "CLIENT", "CAPA", "redirect")
+	request(s.readOnly, "READONLY")
+	if s.tracking != nil {
+		request(true, s.tracking.request()...)
+	}
+	for _, kind := range []Kind{Channel, Pattern, Shard} {
+		list := names(c, kind).List()
+		request(len(list) > 0, append([]string{words[kind].subscribe}, list...)...)
+	}
+	if c.Multi != nil {
+		request(true, "MULTI")
+		for _, q := range c.Multi.Queue {
+			w.Command(q.Argv)
+		}
+	}
+	s.residue.HandOver = at
+	residue, _ := json.Marshal(s.residue) // Numbers and strings cannot fail.
+	request(true, keep.Command, string(residue))
+	return w.Buf
+}
+
+// request is the command that sets the tracking up, without its redirection: that client may arrive later.
+func (t *Tracking) request() []string {
+	words := []string{"CLIENT", "TRACKING", "ON"}
+	switch {
+	case t.Broadcast:
+		words = append(words, "BCAST")
+	case t.OptIn:
+		words = append(words, "OPTIN")
+	case t.OptOut:
+		words = append(words, "OPTOUT")
+	}
+	if t.NoLoop {
+		words = append(words, "NOLOOP")
+	}
+	for _, prefix := range t.Prefixes {
+		words = append(words, "PREFIX", prefix)
+	}
+	return words
+}

@@ -1,0 +1,50 @@
+package front
+
+import (
+	"net/http"
+	"sync/atomic"
+
+	"valkey/frontend/web"
+)
+
+// stats are what a front port counts.
+type stats struct {
+	clients  atomic.Int64 // These wait or are forwarded.
+	sessions atomic.Int64 // These of them are kept.
+	detached atomic.Int64 // These sessions have no server now.
+
+	refused, moved, closed, switches atomic.Int64
+}
+
+// addRoutes makes a web server the front port's.
+func (f *port) addRoutes(w *web.Server) {
+	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
+	w.Check("/ready", func(web.Request) (v web.Verdict) {
+		if r := f.follower.route.Load(); r.primary == "" {
+			v = web.Failed("no sentinel has named a primary")
+			v.Detail = r.why
+		}
+		return v
+	})
+	w.Handle("/metrics", f.metrics)
+	w.Handle("/", func(web.Request) web.Reply {
+		return web.Text(http.StatusNotFound, "a front port has /health, /ready and /metrics")
+	})
+}
+
+func (f *port) metrics(web.Request) web.Reply {
+	var m web.Metrics
+	s, primary := f.stats, f.follower.route.Load().primary
+	value := func(n *atomic.Int64) float64 { return float64(n.Load()) }
+	m.Flag("front_primary_known", "Whether a sentinel has named the primary.", primary != "",
+		"master_name", f.options.Name, "master_address", primary)
+	m.Gauge("front_clients", "Clients that wait or are forwarded.", value(&s.clients))
+	m.Gauge("front_max_clients", "The limit on clients.", float64(f.options.MaxClients))
+	m.Gauge("front_sessions", "Clients whose sessions are kept.", value(&s.sessions))
+	m.Gauge("front_detached_sessions", "Kept sessions that wait for a primary.", value(&s.detached))
+	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))
+	m.Counter("front_refused_clients_total", "New clients that were turned away.", value(&s.refused))
+	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", value(&s.moved))
+	m.Counter("front_closed_sessions_total", "Sessions that have ended with their server's connection.", value(&s.closed))
+	return m.Reply()
+}

@@ -1,0 +1,39 @@
+package scripting
+
+import "slices"
+
+// The words before each script of Export, which say how it came into the cache.
+const wordLoaded, wordEvaluated = "LOADED", "EVALUATED"
+
+// Export returns the cached scripts for another server, each as a word and its text. Those of SCRIPT LOAD come first,
+// and those that exceed a total of bytesMax are left out.
+func (s *Scripts) Export(bytesMax int) (words [][]byte) {
+	add := func(how string, sc *script) {
+		if sc.bytes() <= bytesMax {
+			bytesMax -= sc.bytes()
+			words = append(words, []byte(how), []byte(sc.body))
+		}
+	}
+	for _, sc := range s.cache.bySHA {
+		if sc.place == nil {
+			add(wordLoaded, sc)
+		}
+	}
+	for e := s.cache.recent.Front(); e != nil; e = e.Next() {
+		add(wordEvaluated, e.Value.(*script))
+	}
+	return words
+}
+
+// Import adds what another server's Export has returned.
+func (s *Scripts) Import(words [][]byte) {
+	for pair := range slices.Chunk(words, 2) {
+		evictable, text := string(pair[0]) != wordLoaded, pair[len(pair)-1]
+		if sc, name := s.cache.findText(text); sc == nil {
+			_, _ = s.compile(text, name, evictable) // Its clients get NOSCRIPT, and then the error.
+		} else if !evictable {
+			s.cache.keep(sc)
+		}
+	}
+	s.trim()
+}

@@ -1,0 +1,105 @@
+// Package change answers one question for all who could change the data or add to the replication stream: may that
+// happen now? The states that forbid it are set elsewhere, and are read only here, which tools/tidy enforces.
+package change
+
+import (
+	"valkey/internal/invariant"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/waiting"
+)
+
+// Obstacles is a set of reasons for which the data may not change.
+type Obstacles uint8
+
+// The obstacles.
+const (
+	NoSet      Obstacles = 1 << iota // Strict mode has no set, so a longer stream would outrank true data.
+	Restore                          // A backup is about to replace the data.
+	Pause                            // Writes are paused, and another server may take over at this offset.
+	SlotPause                        // Some slots are being handed over.
+	Congestion                       // The in-sync replicas are behind.
+	Load                             // The data is incomplete.
+	AsyncLoad                        // A copy is being loaded beside the data.
+	Replica                          // The primary decides on changes.
+)
+
+// Author is a source of changes. Its value is the obstacles that stop it.
+type Author Obstacles
+
+// The authors.
+const (
+	// Command is a command that was admitted as a write, with all that it calls. It cannot be undone, so a pause that
+	// begins meanwhile lets it finish.
+	Command = Author(NoSet | Restore)
+	// Unadmitted is any other running code, such as a module's callback.
+	Unadmitted = Command | Author(Pause)
+	// Background is a module's timer or thread that has yet to start, and so can still wait.
+	Background = Unadmitted | Author(SlotPause|Congestion)
+	// Expiry deletes the expired keys that reads meet, and Sweep those that no command meets.
+	Expiry = Unadmitted | Author(Load|Replica)
+	Sweep  = Expiry | Author(Congestion)
+	// Eviction deletes keys to make room for writes, and Shrinking to bring memory down to maxmemory. During a load, the
+	// rest of an append-only file would be applied to missing keys.
+	Eviction  = Unadmitted | Author(Load|AsyncLoad)
+	Shrinking = Eviction | Author(Congestion)
+	// Migration deletes the keys that MIGRATE has delivered.
+	Migration = Unadmitted | Author(Replica)
+	// Replacement puts a restored file in the place of the data.
+	Replacement = Author(NoSet | Pause | Load | AsyncLoad | Replica)
+	// Message adds something to the stream that changes no data, and Heartbeat does so without an urgent reason.
+	Message   = Author(NoSet | Replica)
+	Heartbeat = Message | Author(Pause)
+)
+
+// Closing are the gates of which one is set whenever there is an obstacle.
+const Closing = gate.StreamBlocked | gate.Restoring | gate.Paused | gate.Congested | gate.Loading | gate.AsyncLoading |
+	gate.Replica
+
+// Gate is the gate of one server. The engine lock guards it.
+type Gate struct {
+	gates  *gate.State
+	pauses *waiting.Pauses
+}
+
+// New returns the gate over a server's states.
+func New(gates *gate.State, pauses *waiting.Pauses) *Gate { return &Gate{gates: gates, pauses: pauses} }
+
+// Allows reports whether an author may change the data now.
+func (g *Gate) Allows(by Author) bool { return g.Obstacles(by) == 0 }
+
+// Obstacles returns what stops an author now.
+func (g *Gate) Obstacles(by Author) Obstacles {
+	if !g.gates.Any(Closing) {
+		return 0
+	}
+	return g.current() & Obstacles(by)
+}
+
+func (g *Gate) current() Obstacles {
+	return NoSet.when(g.gates.Any(gate.StreamBlocked)) |
+		Restore.when(g.gates.Any(gate.Restoring)) |
+		Pause.when(g.pauses.Holds(waiting.Writes|waiting.All)) |
+		SlotPause.when(g.pauses.HoldsAnySlot()) |
+		Congestion.when(g.gates.Any(gate.Congested)) |
+		Load.when(g.gates.Any(gate.Loading)) |
+		AsyncLoad.when(g.gates.Any(gate.AsyncLoading)) |
+		Replica.when(g.gates.Any(gate.Replica))
+}
+
+// Passed asserts that a change which has been made could have passed the gate. A load builds the data, and needs no
+// permission.
+func (g *Gate) Passed() {
+	if invariant.Enabled && !g.gates.Any(gate.Loading) {
+		invariant.Check(g.Allows(Command), "change: the data has changed despite the obstacles %b", g.Obstacles(Command))
+	}
+}
+
+// Has reports whether the set has any of some obstacles.
+func (o Obstacles) Has(some Obstacles) bool { return o&some != 0 }
+
+func (o Obstacles) when(condition bool) Obstacles {
+	if condition {
+		return o
+	}
+	return 0
+}

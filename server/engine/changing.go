@@ -1,0 +1,62 @@
+package engine
+
+import (
+	"valkey/frontend/command"
+	"valkey/server/engine/change"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+)
+
+// mayChange is the rule for a write that can no longer wait.
+func mayChange(c *Call) Verdict {
+	if !c.flags.Has(command.Write) {
+		return Proceed()
+	}
+	return Refuse(c.engine.changeRefusal(c.muted&effects.ToReplicas == 0)).As(RefusedChange)
+}
+
+// changeRefusal returns why the running code may not change the data, or nil. replicated says that the change is meant
+// for the stream: a module may keep data for itself on a replica, but cannot replicate from there.
+func (e *Engine) changeRefusal(replicated bool) error {
+	outermost := &e.calls[0]
+	if acceptedElsewhere := e.Gates.Any(gate.Loading) || e.depth > 0 && outermost.Client.Replays; acceptedElsewhere {
+		return nil
+	}
+	if e.depth > 0 && outermost.Cmd == &callbackDecl {
+		if err := e.moduleAccess.hooks.Outdated(); err != nil {
+			return err
+		}
+	}
+	if !e.Gates.Any(change.Closing) {
+		return nil
+	}
+	by := e.author()
+	if by != change.Command && replicated && e.Config.ReplicaReadOnly {
+		by |= change.Message
+	}
+	switch obstacles := e.Changes.Obstacles(by); {
+	case obstacles.Has(change.Replica):
+		return ErrReadOnly
+	case obstacles.Has(change.NoSet):
+		return ErrNoSet
+	case obstacles.Has(change.Restore):
+		return ErrRestoring
+	case obstacles != 0:
+		return errWritesPaused
+	}
+	return nil
+}
+
+// author is change.Command if admission has seen the running code as a client's write. It has not seen what a module
+// calls from elsewhere, and its verdict on a blocked command is out of date by the time of the answer.
+func (e *Engine) author() change.Author {
+	for i := range e.depth {
+		switch c := &e.calls[i]; {
+		case c.answers, c.isNested() && !c.inLua():
+			return change.Unadmitted
+		case c.flags&(command.Write|command.MayReplicate) != 0:
+			return change.Command
+		}
+	}
+	return change.Unadmitted
+}

@@ -1,0 +1,28 @@
+package enginetest
+
+import "valkey/server/engine/reclaim"
+
+// Headroom is a process's memory, which has no limit until a test sets one.
+type Headroom struct {
+	reclaim.Boundless
+	limited bool
+	left    int
+}
+
+// Limit has so many more bytes granted, and then none.
+func (h *Headroom) Limit(bytes int) { h.limited, h.left = true, bytes }
+
+// Heap implements reclaim.Headroom.
+func (h *Headroom) Heap(n int) bool {
+	if !h.limited {
+		return true
+	}
+	if n > h.left {
+		return false
+	}
+	h.left -= n
+	return true
+}
+
+// Pages implements reclaim.Headroom.
+func (h *Headroom) Pages(n int) bool { return h.Heap(n) }

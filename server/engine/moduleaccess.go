@@ -1,0 +1,239 @@
+package engine
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/session"
+	"valkey/internal/integer"
+	"valkey/internal/invariant"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+	"valkey/store"
+)
+
+// ModuleAccess lets the code of loaded modules work on the engine. Unlike a handler, that code also runs between
+// commands and calls commands, and nothing checks it against a declaration. All methods need the engine lock.
+type ModuleAccess struct {
+	e     *Engine
+	hooks ModuleHooks
+	// idle is the client on which CatchUp and CatchUpWithin run callbacks. It has no connection.
+	idle session.Client
+}
+
+// ModuleHooks are the moments at which a module may run its code. Unlike an observer's callbacks, none is in the middle
+// of a change, so they may write and call commands.
+type ModuleHooks struct {
+	// AfterHandler runs while gate.ModuleWork is set, when a command's handler has returned and before the command is
+	// recorded as an effect.
+	AfterHandler func(c *Call)
+	// BeforePropagation runs while gate.ModuleWork is set, when the outermost call has ended. What it writes joins that
+	// call's transaction.
+	BeforePropagation func()
+	// Outdated returns an error if code that runs between commands may be working for a blocked command whose writes this
+	// server no longer takes. It runs no code of a module.
+	Outdated func() error
+	// Delays runs while gate.ModuleSaves is set, and reports whether a command has to wait until a value is saved.
+	Delays func(c *Call) bool
+
+	// The rest run while gate.ModuleWatches is set. Filter returns the command that is to run in place of a request or of
+	// a script's command. Ran follows a command that has run for ns and made so many changes, and Refused one that a check
+	// has refused.
+	Filter  func(cl *session.Client, argv [][]byte) [][]byte
+	Ran     func(c *Call, ns, changes int64)
+	Refused func(c *Call, err error)
+}
+
+// callbackDecl stands in for the command in a call that ModuleAccess.Open has begun.
+var callbackDecl = command.Decl{Spec: command.Spec{Name: "module", Library: true}, FullName: "module"}
+
+// NewModuleAccess attaches the module host to an engine, which can have only one.
+func NewModuleAccess(e *Engine, hooks ModuleHooks) *ModuleAccess {
+	e.moduleAccess = &ModuleAccess{
+		e:     e,
+		hooks: hooks,
+		idle:  session.Client{Internal: true, Authenticated: true, DenyBlocking: true},
+	}
+	e.Evictor.SetModuleWork(e.moduleAccess.CatchUp)
+	return e.moduleAccess
+}
+
+// CatchUp runs the work that gate.ModuleWork announces, where no command has caused it.
+func (m *ModuleAccess) CatchUp() {
+	c := m.Open(&m.idle)
+	m.hooks.AfterHandler(c)
+	m.hooks.BeforePropagation()
+	m.Close(c)
+}
+
+func awaitSavedValue(c *Call) Verdict {
+	return waitIf(!c.Queueing() && c.engine.moduleAccess.hooks.Delays(c))
+}
+
+// expireAhead deletes the expired keys of a write, and has the modules told, before its handler runs. The handler may
+// give such a key a new value, for which a module would mistake a later event.
+func (m *ModuleAccess) expireAhead(c *Call) {
+	if !c.Cmd.Flags.Has(command.Write) || c.Cmd.Library || c.answers { // A module's keys expire when it opens them.
+		return
+	}
+	m.expireIn(c, c.Client.DB)
+	c.Cmd.Databases.Each(c.Argv, func(at int) bool {
+		if db, ok := integer.Parse(c.Argv[at]); ok && db >= 0 && db < int64(c.Store.Databases()) {
+			m.expireIn(c, int(db))
+		}
+		return true
+	})
+	if m.e.Gates.Any(gate.ModuleWork) {
+		m.CatchUpWithin()
+	}
+}
+
+func (m *ModuleAccess) expireIn(c *Call, db int) {
+	var room [8]command.KeyRef
+	keys, _ := c.Cmd.AppendKeys(c.Argv, room[:0]) // The handler refuses a call whose keys cannot be found.
+	for _, ref := range keys {
+		m.Reach(db, c.Key(ref.Index), true, true)
+	}
+}
+
+// CatchUpWithin delivers the pending events in the middle of a call, at a moment when that holds no entry. Their
+// callbacks cannot block its client.
+func (m *ModuleAccess) CatchUpWithin() {
+	c := m.Open(&m.idle)
+	m.hooks.AfterHandler(c)
+	m.Close(c)
+}
+
+// Innermost returns the call that is running, or nil.
+func (m *ModuleAccess) Innermost() *Call {
+	if m.e.depth == 0 {
+		return nil
+	}
+	return &m.e.calls[m.e.depth-1]
+}
+
+// MayNest reports whether there is room on the call stack for a command, and for the callbacks that it causes.
+func (m *ModuleAccess) MayNest() bool { return m.e.depth < callDepthMax-callbackDepth }
+
+// InLua reports whether a Lua script is running.
+func (m *ModuleAccess) InLua() bool {
+	for i := range m.e.depth {
+		if m.e.calls[i].inLua() {
+			return true
+		}
+	}
+	return false
+}
+
+// InExec reports whether a transaction is being executed.
+func (m *ModuleAccess) InExec() bool { return m.e.depth > 1 && m.e.calls[0].runsQueue() }
+
+// Open begins a call without a command, for a callback. Close ends it.
+func (m *ModuleAccess) Open(cl *session.Client) *Call {
+	e, outer := m.e, m.Innermost()
+	c := e.push(cl, nil)
+	c.Cmd, c.ownEffects = &callbackDecl, true
+	c.StartNs, c.mark = e.Front.LastNs, len(c.Reply.Buf)
+	if outer != nil {
+		c.muted, c.nested = outer.muted, outer.nested
+	} else {
+		e.Front.Resume(&c.Call)
+	}
+	if invariant.Enabled {
+		e.audit.Accept() // the callback may interrupt a load, or the freeing of a value
+	}
+	return c
+}
+
+// Close ends the call that Open has begun. Unless that was part of another call, its effects are propagated.
+func (m *ModuleAccess) Close(c *Call) {
+	e := m.e
+	if e.depth == 1 {
+		if e.Gates.Any(gate.ModuleWork) {
+			m.hooks.AfterHandler(c)
+			m.hooks.BeforePropagation()
+		}
+		e.Effects.Propagate(true)
+		e.Front.Resume(nil)
+	}
+	e.pop()
+}
+
+// Freeze runs code that interrupts a change, with gate.Frozen set. The code may only read, and call the commands that
+// declare command.Parallel. Every entry is in its place afterwards.
+func (m *ModuleAccess) Freeze(run func()) {
+	e, openWrites := m.e, m.e.openWrites
+	e.openWrites = 0
+	e.Gates.Set(gate.Frozen, true)
+	e.Store.HoldPace(true)
+	run()
+	e.Store.HoldPace(false)
+	e.Gates.Set(gate.Frozen, false)
+	e.openWrites = openWrites
+}
+
+// ChangeRefusal returns why the running code may not change the data, or nil. It precedes Write and Record. replicated
+// says that the change is known to be meant for the replicas.
+func (m *ModuleAccess) ChangeRefusal(replicated bool) error { return m.e.changeRefusal(replicated) }
+
+// Write opens a write handle on a key as it is stored, expired or not. Reach must have looked the key up during this
+// call.
+func (m *ModuleAccess) Write(db int, k KeyName) Write {
+	d := m.e.Store.DB(db)
+	return Write{c: m.Innermost(), key: k, edit: d.At(d.Find(k.Name, k.Hash))}
+}
+
+// Reach returns the live entry at a key, without statistics or an update of its age. An expired entry is deleted if
+// the key is to be written, or if expire is set and expiry is not held.
+func (m *ModuleAccess) Reach(db int, k KeyName, write, expire bool) store.Entry {
+	c, x := m.Innermost(), m.e.Expirer
+	en := m.e.Store.DB(db).Find(k.Name, k.Hash)
+	if !en.Exists() || !en.ExpiredAt(m.e.NowMs()) || c != nil && c.SeesExpired() {
+		return en
+	}
+	if write && m.ChangeRefusal(false) == nil || expire && !x.Held() {
+		x.Delete(db, k.Name, k.Hash)
+	}
+	return store.Entry{}
+}
+
+// Record adds an effect of the running call.
+func (m *ModuleAccess) Record(to effects.Sinks, db int, argv [][]byte) {
+	if c := m.Innermost(); c != nil {
+		to = c.unmuted(to)
+	}
+	m.e.Effects.Record(to, db, argv)
+}
+
+// TakeReply removes the reply of a command whose handler has returned, so that its client can still be blocked. The
+// command's effect is recorded now, as it would not be after that.
+func (m *ModuleAccess) TakeReply(c *Call) []byte {
+	if c.changed && !c.ownEffects {
+		c.EffectTo(effects.ToAll)
+	}
+	reply := append([]byte(nil), c.Reply.Joined(c.mark)...)
+	c.Reply.Cut(c.mark)
+	return reply
+}
+
+// Answer ends a client's wait with a handler, which runs as the client's command. Only the checks of StageRun
+// apply, as the command's work may be done already.
+func (m *ModuleAccess) Answer(cl *session.Client, answer Handler) {
+	e, b := m.e, cl.Block
+	e.Waiting.Remove(cl, b)
+	c := e.push(cl, b.Argv)
+	defer e.pop()
+	c.bind(e.Cmds.Lookup(b.Argv))
+	c.run = answer
+	c.mark = len(c.Reply.Buf)
+	c.muted = effects.Sinks(b.Muted)
+	c.answers = true
+	e.Front.LastNs = e.Front.Monotonic()
+	e.Front.Enter(&c.Call)
+	if v := e.admitToRun(c); v.action == proceed {
+		e.call(c)
+	} else {
+		e.turnAway(c, v)
+	}
+	e.finish(c, c.mark)
+	cl.WriteOffset = e.History.Offset() // for WAIT: a thread may have written on the command's behalf
+	cl.Wake()
+}

@@ -1,0 +1,194 @@
+//go:build cgo
+
+package modhost
+
+import (
+	"valkey/frontend/session"
+	"valkey/server/engine"
+	"valkey/server/engine/change"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+)
+
+// changes applies the engine's change gate to modules. Code that has yet to start waits while the gate is closed. Code
+// that is running has its writes refused. Few modules look at the result of a write, so the host then replaces their
+// reply by the error.
+type changes struct {
+	delayed []delayedWork
+
+	// readers counts the blocked commands that modules are working on and that were not admitted as writes. Their clients
+	// expect an answer during a pause.
+	readers int
+	// fromPrimary counts the blocked commands that modules are working on, that may write, and that began on a primary.
+	fromPrimary int
+
+	// refusal is the last refusal that the running code has met. It is nil outside a context.
+	refusal error
+	// refusedTo is the module that has met refusal, or nil if that is not known.
+	refusedTo *Module
+	// warnMs is the Unix time from which the log may warn of a refusal again.
+	warnMs int64
+}
+
+type delayedWork struct {
+	serves *task
+	run    func()
+}
+
+// refusalWarningMs is the least time between two warnings of refused writes.
+const refusalWarningMs = 10_000
+
+// begin starts the task of a command that blocks. end follows when the module is done with it.
+func (ch *changes) begin(c *engine.Call) *task {
+	t := &task{flags: c.Cmd.Flags, onPrimary: !host.engine.Gates.Any(gate.Replica), route: c.Client.Route}
+	t.route.Keyed = t.route.Keyed && ownsSlot(t.route.Slot)
+	ch.count(t, 1)
+	return t
+}
+
+func (ch *changes) end(t *task) {
+	if t != nil {
+		ch.count(t, -1)
+	}
+}
+
+func (ch *changes) count(t *task, n int) {
+	if !t.declaresWrite() {
+		ch.readers += n
+	}
+	if t.mayWrite() && t.onPrimary {
+		ch.fromPrimary += n
+	}
+}
+
+// mayStart reports whether background code may start for a task, which is nil if it is not known. A read or a login
+// must not wait for the gate, so code that may be working for one starts regardless.
+func (ch *changes) mayStart(serves *task) bool {
+	switch {
+	case host.saver.running != nil:
+		return false
+	case host.engine.Changes.Allows(change.Background):
+		return true
+	case serves != nil:
+		return !serves.declaresWrite()
+	}
+	return ch.readers > 0
+}
+
+// start runs background code now, or once it may start.
+func (ch *changes) start(serves *task, run func()) {
+	if !ch.mayStart(serves) {
+		ch.delayed = append(ch.delayed, delayedWork{serves, run})
+		return
+	}
+	if serves == nil {
+		ch.resume() // Callbacks run in the order in which they were posted.
+	}
+	run()
+}
+
+// resume runs the delayed code that may start now.
+func (ch *changes) resume() {
+	if len(ch.delayed) == 0 || !ch.mayStart(nil) {
+		return
+	}
+	all := ch.delayed
+	ch.delayed = nil
+	for _, w := range all {
+		if ch.mayStart(w.serves) {
+			w.run()
+		} else {
+			ch.delayed = append(ch.delayed, w)
+		}
+	}
+}
+
+// outdated is engine.ModuleHooks.Outdated.
+func (ch *changes) outdated() error {
+	if t := host.threads.serves; t != nil {
+		return t.displaced()
+	}
+	if ch.fromPrimary > 0 && host.engine.Gates.Any(gate.Replica) {
+		return engine.ErrRoleChanged
+	}
+	return nil
+}
+
+// mayWrite precedes every write of a module that is not a Call. m may be nil.
+func (ch *changes) mayWrite(m *Module) bool {
+	if host.frozen() {
+		return false
+	}
+	err := host.access.ChangeRefusal(false)
+	if err != nil {
+		ch.refused(m, err)
+	}
+	return err == nil
+}
+
+// mayRecord reports whether an effect that a module announces is passed on. It is not if its write was refused. But the
+// module may have changed its own value in place, which nothing can refuse; the replicas then need the effect even
+// during a pause.
+func (ch *changes) mayRecord(m *Module, to effects.Sinks) bool {
+	if ch.refusal != nil {
+		return false
+	}
+	err := host.access.ChangeRefusal(to&effects.ToReplicas != 0)
+	if err != nil {
+		ch.refused(m, err)
+	}
+	return err == nil || host.engine.Changes.Allows(change.Message)
+}
+
+// refused notes that a write of the running code has not been made, or may be lost.
+func (ch *changes) refused(m *Module, err error) {
+	if host.entered > 0 {
+		ch.refusal, ch.refusedTo = err, m
+	}
+	if nowMs := host.engine.NowMs(); nowMs >= ch.warnMs {
+		ch.warnMs = nowMs + refusalWarningMs
+		logf(session.LogWarning, "A write of a module was refused: %v", err)
+	}
+}
+
+// blame keeps the clients for which a context may have worked from being told of success. It runs when the context
+// ends after a refusal.
+func (ch *changes) blame(ctx *Context) {
+	switch {
+	case !ctx.opened:
+		ch.failCommand(ctx)
+	case host.entered > 0, ctx.purpose == forNotification: // The cause is a command that answers for itself.
+	case host.threads.serves != nil:
+		ch.fail(host.threads.serves)
+	default:
+		for _, b := range host.blocked.byClient {
+			if ch.refusedTo == nil || b.module == ch.refusedTo {
+				ch.fail(b.task)
+			}
+		}
+	}
+	if host.entered == 0 {
+		ch.refusal, ch.refusedTo = nil, nil
+	}
+}
+
+func (ch *changes) failCommand(ctx *Context) {
+	c, replies := ctx.call, ctx.replies()
+	if b := host.blocked.byClient[c.Client]; b != nil {
+		ch.fail(b.task)
+		return
+	}
+	if command := (task{flags: c.Cmd.Flags}); command.mayWrite() && replies.wire.len > 0 {
+		replies.discard()
+		ctx.replyError(ch.refusal)
+	}
+	if ctx.blocked != nil { // A thread may have written the reply.
+		ch.fail(ctx.blocked.task)
+	}
+}
+
+func (ch *changes) fail(t *task) {
+	if t != nil && t.mayWrite() {
+		t.failure = ch.refusal
+	}
+}

@@ -1,0 +1,195 @@
+//go:build cgo
+
+package modhost
+
+import (
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"valkey/frontend/command"
+	"valkey/server/engine"
+	"valkey/server/engine/gate"
+	"valkey/store"
+)
+
+// saver saves large values on a thread of its own, without the engine lock. A module's save callback was written for a
+// forked process, where all of the module's state stands still. So no other code of any module runs meanwhile: what
+// can wait does, and the rest blocks in callback.call.
+type saver struct {
+	// noted holds the saves that the next StartSaves begins.
+	noted   []func()
+	running *saveRound
+	// resting counts the rounds that keep the walks waiting. A round does so until the modules' clients have had a turn.
+	resting int
+	walks   map[*store.Cut]func()
+
+	// unlocked is the running round for as long as its thread has not borrowed the lock, and otherwise nil.
+	unlocked atomic.Pointer[saveRound]
+	drafted  atomic.Int64
+}
+
+// saveRound is one run of the saver's thread.
+type saveRound struct {
+	thread int
+	// The thread closes needsLock if a callback reaches for the engine. The lock's holder then closes lent, and waits
+	// for ended.
+	needsLock, lent, ended chan struct{}
+}
+
+// SavesAside implements store.OpaqueWorker.
+func (*saver) SavesAside(at store.Place, v store.OpaqueValue) bool {
+	t := v.Type.(*DataType)
+	if !t.methods.save.exists() || host.entered > 0 || host.engine.Busy() { // Suspended code of a module would resume.
+		return false
+	}
+	if t.tellsEffort() {
+		if effort := t.FreeEffort(at, v.Pointer); effort == 0 || effort >= saveAsideEffortMin {
+			return true
+		}
+	}
+	return t.MemoryUsage(at, v.Pointer, usageSamples) >= saveAsideBytesMin
+}
+
+// SaveAside implements store.OpaqueWorker.
+func (s *saver) SaveAside(w store.ModuleWriter, at store.Place, v store.OpaqueValue, done func()) {
+	t, key := v.Type.(*DataType), newString(nil, at.Key)
+	s.noted = append(s.noted, func() {
+		c := t.beginDetached()
+		c.locate(at.DB, key)
+		c.w = w
+		t.methods.save.callUnlocked(c.word(), uintptr(v.Pointer))
+		c.endDetached()
+		key.release()
+		done()
+	})
+}
+
+// StartSaves implements store.OpaqueWorker.
+func (s *saver) StartSaves() {
+	if len(s.noted) == 0 {
+		return
+	}
+	s.running = &saveRound{needsLock: make(chan struct{}), lent: make(chan struct{}), ended: make(chan struct{})}
+	s.resting++
+	s.updateGate()
+	go s.run(s.running, s.noted) // It ends with the last callback; AwaitSaves waits for that.
+	s.noted = nil
+}
+
+func (s *saver) run(r *saveRound, saves []func()) {
+	begun := time.Now()
+	runtime.LockOSThread()
+	r.thread = syscall.Gettid()
+	s.unlocked.Store(r)
+	for _, save := range saves {
+		save()
+	}
+	s.unlocked.Store(nil)
+	runtime.UnlockOSThread()
+	close(r.ended)
+	rest := min(time.Since(begun)/saveRestDivisor, saveRestMax)
+	host.mailbox.post(func() {
+		s.await(r)
+		time.AfterFunc(rest, func() { host.mailbox.post(s.endRest) })
+	})
+}
+
+func (s *saver) endRest() {
+	s.resting--
+	for _, wake := range s.walks {
+		wake()
+	}
+	s.walks = nil
+}
+
+// Occupied implements store.OpaqueWorker.
+func (s *saver) Occupied(c *store.Cut, wake func()) bool {
+	if s.resting == 0 {
+		return false
+	}
+	if s.walks == nil {
+		s.walks = map[*store.Cut]func(){}
+	}
+	s.walks[c] = wake
+	return true
+}
+
+// AwaitSaves implements store.OpaqueWorker.
+func (s *saver) AwaitSaves() {
+	if s.running != nil {
+		s.await(s.running)
+	}
+}
+
+func (s *saver) await(r *saveRound) {
+	if s.running != r {
+		return
+	}
+	s.running = nil
+	select {
+	case <-r.ended:
+	case <-r.needsLock:
+		outer := host.types.frozen
+		host.types.frozen = new(typeCall)
+		close(r.lent)
+		<-r.ended
+		host.types.frozen = outer
+	}
+}
+
+// reachEngine begins every function of the API in Go, but those that a save needs. If the saver's thread calls one,
+// the rest of its round runs under the lock.
+func reachEngine() {
+	if r := host.saver.unlocked.Load(); r != nil {
+		r.borrowLock()
+	}
+}
+
+func (r *saveRound) borrowLock() {
+	if syscall.Gettid() != r.thread {
+		return
+	}
+	host.saver.unlocked.Store(nil)
+	close(r.needsLock)
+	host.mailbox.post(func() { host.saver.await(r) })
+	<-r.lent
+}
+
+// Drafted implements store.OpaqueWorker.
+func (s *saver) Drafted(bytes int64) { s.drafted.Add(bytes) }
+
+func (s *saver) updateGate() {
+	e := host.engine
+	e.Gates.Set(gate.ModuleSaves, s.running != nil || e.Store.HasOpaque() && e.Store.Cuts() > 0)
+}
+
+// delays is engine.ModuleHooks.Delays. It has the snapshots take the values that a command names, which they would
+// otherwise do in the middle of that command.
+func (s *saver) delays(c *engine.Call) bool {
+	for cmd, argv := range c.Commands {
+		notifies := cmd.Flags.Has(command.Write) && len(host.notifications.subscriptions) > 0
+		if s.running != nil && (cmd.Library || notifies) {
+			return true
+		}
+		keys, _ := cmd.AppendKeys(argv, nil) // The handler refuses a call whose keys cannot be found.
+		for _, ref := range keys {
+			if s.delaysKey(c, c.KeyOf(argv[ref.Index])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *saver) delaysKey(c *engine.Call, key engine.KeyName) bool {
+	en := c.DB.Find(key.Name, key.Hash)
+	if typeOf(en) == nil {
+		return false
+	}
+	if s.running == nil {
+		c.Store.WithSavesAside(func() { c.DB.OpenOpaque(en) })
+	}
+	return s.running != nil
+}

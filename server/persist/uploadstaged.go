@@ -1,0 +1,151 @@
+package persist
+
+import (
+	"context"
+	"io"
+
+	"valkey/frontend/session"
+	"valkey/internal/vfs"
+	"valkey/server/commands/scripting"
+	"valkey/server/engine/gate"
+	"valkey/server/engine/observe"
+	"valkey/server/engine/watching"
+	"valkey/server/snapshot"
+)
+
+// Stage implements persistence.Uploads.
+func (u *Uploads) Stage(cl *session.Client, size int64) error { return u.start(cl, size, u.runStaged) }
+
+// runStaged writes the file to the disk and vets it, and loads it in place of the data if the client commits it. It
+// takes the engine lock itself.
+func (u *Uploads) runStaged(ctx context.Context, up *upload, size int64) {
+	s := u.s
+	temp := copyFile{fs: s.fs, syncBytes: receivedSync}
+	s.Hold(func() { temp.temp = s.Jobs.tempFile("rdb") })
+	next := successor{lineage: descends}
+	f, err := temp.receive(&partReader{up: up})
+	if err == nil {
+		temp.drop()                      // The open file outlasts its name, and a crash leaves nothing behind.
+		defer func() { _ = f.Close() }() // It is only read.
+		err = s.loader.vet(&next, f, load{locked: s.Hold, quit: up.ended, seen: u.slotNoter(up)})
+	}
+	s.Hold(func() {
+		if err != nil {
+			u.end(up, err)
+			return
+		}
+		up.status.State = "loaded"
+		u.checkSize(up, next.storedBytes)
+	})
+	select {
+	case <-up.ended:
+	case <-up.commit:
+		l := &stagedLoad{u: u, up: up}
+		l.run(ctx, next, f, size)
+	}
+}
+
+// stagedLoad is a staged file on its way into the live databases. Once the old data has gone, the load continues
+// without the upload's client.
+type stagedLoad struct {
+	u       *Uploads
+	up      *upload
+	consent permit
+	running bool // The databases are this load's. The engine lock guards it.
+	cancel  context.CancelFunc
+}
+
+func (l *stagedLoad) run(ctx context.Context, next successor, f vfs.File, size int64) {
+	s := l.u.s
+	wanted, cancel := context.WithCancel(ctx)
+	defer cancel()
+	l.cancel = cancel
+	var o snapshot.LoadOptions
+	s.Locked(func() {
+		if l.consent, l.running = l.u.admit(l.up, next); l.running {
+			l.begin(size)
+		}
+		o = s.loader.loadOptions(io.NewSectionReader(f, 0, size), size, load{
+			into: s.store, locked: l.hold, quit: wanted.Done(),
+		})
+	})
+	if !l.running {
+		return
+	}
+	loaded, err := s.loader.loadStream(o)
+	if ctx.Err() != nil { // A server that stops has to count as loading to its end, or it would save a part of the data.
+		return
+	}
+	s.Locked(func() { l.end(loaded, err) })
+}
+
+func (l *stagedLoad) begin(size int64) {
+	s := l.u.s
+	l.up.status.State = "replacing"
+	s.engine.Gates.Set(gate.Restoring, false)
+	l.u.leaveHistory()
+	l.consent.flushForLoad()
+	s.loader.beginLoading(size, false)
+	s.announce(observe.FileLoadBegins, nil)
+}
+
+// hold runs a step of the load under the engine lock.
+func (l *stagedLoad) hold(step func()) {
+	s := l.u.s
+	s.Hold(func() {
+		if l.continues() {
+			step()
+			l.up.status.Keys = s.loader.keys
+		}
+	})
+}
+
+// continues gives the load up if a cluster has made the node a replica, as a copy is about to take the databases.
+func (l *stagedLoad) continues() bool {
+	if l.running && l.u.s.isReplica() {
+		l.fail(errUploadDemoted)
+	}
+	return l.running
+}
+
+func (l *stagedLoad) end(loaded snapshot.Loaded, err error) {
+	if !l.continues() {
+		return
+	}
+	s := l.u.s
+	var libraries *scripting.Libraries
+	if err == nil {
+		libraries, err = s.loader.readFunctions(loaded.Functions)
+	}
+	if err != nil {
+		l.fail(err)
+		return
+	}
+	s.loader.endLoading()
+	s.announce(observe.LoadEnded, nil)
+	for db := range s.store.Databases() { // Keys have appeared that clients watch or wait for.
+		s.engine.Watches.Replacing(db, watching.NoDB)
+		s.engine.Waiting.DatabaseChanged(db)
+	}
+	l.u.describe(l.up, loaded)
+	l.u.complete(l.up, loaded, libraries)
+}
+
+// fail leaves the server empty. In strict mode it also loses its position, so that a replica takes over with the former
+// data. Otherwise the replicas follow it, and the fleet can take the next restore at once.
+func (l *stagedLoad) fail(why error) {
+	s := l.u.s
+	l.running = false
+	l.cancel()
+	l.consent.flush(true)
+	s.history.Renew()
+	if s.strict() {
+		s.history.Void()
+	}
+	s.Jobs.bornEmpty = true
+	s.loader.endLoading()
+	s.announce(observe.LoadEnded, why)
+	s.RestartLog()
+	l.u.end(l.up, why)
+	s.log.Error().Err(why).Msg("LOADRDB has failed after the old data was dropped, so the server is empty")
+}

@@ -1,0 +1,96 @@
+package link
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"valkey/frontend/resp"
+	"valkey/internal/integer"
+)
+
+// A strict replica opens another connection with REPLCONF BEATS <run id> HISTORY <id>. The id proves that the address
+// still leads to the same primary. That then sends beats, each a RESP integer, and the replica answers each with +OK.
+// No data queues before them, and neither end takes the engine lock.
+
+// beatTimeout is how long either end waits for the other.
+const beatTimeout = 10 * time.Second
+
+// ErrNoBeats says that the primary has refused the connection for beats, as Valkey and releases up to 0.4.0 do.
+var ErrNoBeats = errors.New("the primary sends no beats")
+
+const wireOK = "+OK\r\n"
+
+// BeatConn is either end of such a connection.
+type BeatConn struct {
+	conn net.Conn
+	in   *bufio.Reader
+}
+
+// NewBeatConn wraps a connection, which the caller closes.
+func NewBeatConn(conn net.Conn) BeatConn { return BeatConn{conn, bufio.NewReader(conn)} }
+
+// Beat is the primary's half: it sends a number, and waits for the answer.
+func (c BeatConn) Beat(n int64) error {
+	var w resp.Writer
+	w.Int(n)
+	return c.request(w.Buf)
+}
+
+// request sends something that has to be answered with OK.
+func (c BeatConn) request(wire []byte) error {
+	line, err := c.exchange(wire)
+	if err == nil && string(line) != wireOK {
+		return fmt.Errorf("%w: %q", ErrNoBeats, bytes.TrimSpace(line))
+	}
+	return err
+}
+
+func (c BeatConn) exchange(wire []byte) (line []byte, err error) {
+	if err := c.conn.SetDeadline(time.Now().Add(beatTimeout)); err != nil {
+		return nil, err
+	}
+	if _, err := c.conn.Write(wire); err != nil {
+		return nil, err
+	}
+	return c.in.ReadSlice('\n')
+}
+
+// AnswerBeats is the replica's half. It connects, and tells heard of each beat before it answers. No answer leaves
+// unless ctx was still alive after heard returned. Any goroutine may call it after Ask.
+func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(n int64)) error {
+	var w wire
+	dialing, dialed := context.WithTimeout(ctx, beatTimeout)
+	defer dialed()
+	if err := w.dial(dialing, &l.o); err != nil {
+		return err
+	}
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
+	context.AfterFunc(ctx, func() { _ = w.conn.Close() }) // An answer that is lost only shortens the lease.
+	c := NewBeatConn(w.conn)
+	if login := l.who.login(); login != nil {
+		if err := c.request(command(nil, login...)); err != nil {
+			return err
+		}
+	}
+	if err := c.request(command(nil, "REPLCONF", "BEATS", run, "HISTORY", history)); err != nil {
+		return err
+	}
+	for answer := []byte(nil); ctx.Err() == nil; answer = []byte(wireOK) {
+		line, err := c.exchange(answer)
+		if err != nil {
+			return err
+		}
+		n, ok := integer.Parse(bytes.TrimSpace(line[1:]))
+		if !ok || line[0] != ':' {
+			return fmt.Errorf("%w: %q", ErrNoBeats, line)
+		}
+		heard(n)
+	}
+	return ctx.Err()
+}

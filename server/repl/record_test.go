@@ -1,0 +1,45 @@
+package repl
+
+import (
+	"testing"
+
+	"valkey/frontend/resp"
+	"valkey/frontend/syncset"
+)
+
+// underASet is the history of a primary that has written once under a set.
+func underASet() *History {
+	h := New(NewID(), 1<<10)
+	h.Activate()
+	h.AppendRecord(syncset.Set{
+		Number: syncset.Number{Round: 5, Group: 1, Count: 1}, Members: []syncset.Member{{Address: "a", Run: "a", Data: "a"}},
+	})
+	h.Append(0, resp.AppendCommand(nil, "SET", "k", "v"))
+	return h
+}
+
+func TestPrimaryKnowsItsLastWrite(t *testing.T) {
+	h := underASet()
+	written := h.Offset()
+	h.Append(AnyDB, resp.AppendCommand(nil, "PING"))
+	h.Append(0, resp.AppendCommand(nil, "publish", "channel", "hello"))
+	if got := h.Offset() - h.Source().Idle; got != written {
+		t.Errorf("the last write ends at %d, want %d", got, written)
+	}
+	h.Append(0, resp.AppendCommand(nil, "PERSIST", "k"))
+	if idle := h.Source().Idle; idle != 0 {
+		t.Errorf("%d bytes are idle after a write", idle)
+	}
+}
+
+func TestPositionEndsWhereTheSetDoes(t *testing.T) {
+	h := underASet()
+	led := h.Offset()
+	h.SetUnled(true)
+	for range 2 {
+		h.Append(0, resp.AppendCommand(nil, "SET", "k", "stray"))
+	}
+	if p := h.Ancestry().Position(h.Record().Number, h.Offset()); p.Offset != led {
+		t.Errorf("the position is %s, want offset %d", p, led)
+	}
+}

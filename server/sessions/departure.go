@@ -1,0 +1,129 @@
+package sessions
+
+import (
+	"valkey/frontend/command"
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+	"valkey/frontend/session"
+	"valkey/server/commands/replication"
+	"valkey/server/engine"
+	"valkey/server/engine/effects"
+	"valkey/server/engine/gate"
+)
+
+const (
+	// scriptBytesMax is how much of the cached scripts goes to the replicas before a failover.
+	scriptBytesMax = 8 << 20
+	// farewellMs is how long a shutdown waits for front ports to take their sessions, whose clients may read slowly.
+	farewellMs = 10_000
+)
+
+// BeginFailover tells the replicas that one of them may get sessions soon, and gives them the cached scripts.
+func (k *Keeper) BeginFailover() {
+	e := k.engine
+	e.Gates.Set(k.failingOver, true)
+	if k.used {
+		scripts := e.Scripts().Export(scriptBytesMax)
+		e.Effects.Record(effects.ToReplicas, effects.AnyDB, replication.AnnounceSessions(scripts))
+	}
+}
+
+// EndFailover follows BeginFailover, whatever the outcome.
+func (k *Keeper) EndFailover() {
+	k.engine.Gates.Set(k.failingOver, false)
+	k.engine.Pauses.Recheck()
+}
+
+// awaitHandOver delays a kept session's command if that could add a script which the replicas lack, and every command
+// once the server has stepped down.
+func awaitHandOver(c *engine.Call) engine.Verdict {
+	if c.Client.Kept == nil || c.Server.Gates.Any(gate.Busy) {
+		return engine.Proceed()
+	}
+	waits := c.Server.Gates.Any(gate.Replica) && c.Cmd.Name != "failover"
+	for cmd := range c.Commands {
+		waits = waits || cmd.Group == command.GroupScripting
+	}
+	if waits {
+		return engine.Wait()
+	}
+	return engine.Proceed()
+}
+
+// HandOver gives all kept sessions back to their front ports, as the server has become a replica. Those that cannot
+// move are closed.
+func (k *Keeper) HandOver() {
+	for cl := range k.engine.Front.Clients.All {
+		if cl.Kept == nil || cl.HasLeft() {
+			continue
+		}
+		if !k.handOver(cl) && !cl.Draining() {
+			cl.CloseAfter = true
+		}
+		k.leftMs = k.engine.NowMs()
+		cl.Wake()
+	}
+}
+
+func (k *Keeper) handOver(cl *session.Client) bool {
+	e, kept := k.engine, cl.Kept
+	if kept.Phase != session.KeptLive || cl.Executing || !cl.Movable() || !repeatable(cl.Block) {
+		return false
+	}
+	at := session.HandOver{History: e.History.ID(), Offset: e.History.Offset()}
+	if deadline := deadlineOf(cl); deadline != 0 {
+		at.WaitMs = max(deadline-e.NowMs(), 1)
+	}
+	if cl.QueuedBytes > keep.CarriedMax || cl.ArgvBytes > keep.CarriedMax {
+		return false
+	}
+	kept.Farewell = keep.AppendFrame(nil, keep.KindState, e.Front.KeptState(cl, at))
+	if b := cl.Block; b != nil {
+		kept.Farewell = keep.AppendFrame(kept.Farewell, keep.KindWaiting, resp.AppendCommand(nil, b.Argv...))
+		e.Waiting.Remove(cl, b)
+	}
+	kept.Phase = session.KeptLeaving
+	e.Front.UnsubscribeAll(cl)
+	e.Front.Untrack(cl)
+	return true
+}
+
+// repeatable reports whether a command that waits has done nothing that would matter if it ran again elsewhere.
+func repeatable(b *session.Block) bool {
+	if b == nil {
+		return true
+	}
+	switch b.Kind {
+	case session.BlockKeys:
+		return b.OnEnd == nil // A module's command may have written before it blocked.
+	case session.BlockReplicas, session.BlockPostponed, session.BlockMoving, session.BlockTask:
+		return true
+	default:
+		return false
+	}
+}
+
+// deadlineOf is the Unix time at which a client's present command stops waiting, or 0. The command that came with the
+// session may not have blocked on this server yet.
+func deadlineOf(cl *session.Client) int64 {
+	switch kept := cl.Kept; {
+	case cl.Block != nil && cl.Block.Deadline != 0:
+		return cl.Block.Deadline
+	case cl.Block != nil || !kept.DeadlineUsed:
+		return kept.DeadlineMs
+	}
+	return 0
+}
+
+// Leaving reports whether a front port may have yet to read a hand-over, which the end of the process could destroy.
+func (k *Keeper) Leaving() bool {
+	if k.engine.NowMs()-k.leftMs >= farewellMs {
+		return false
+	}
+	for cl := range k.engine.Front.Clients.All {
+		if cl.HasLeft() {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,58 @@
+package sessions
+
+import (
+	"math/rand/v2"
+
+	"valkey/frontend/session"
+	"valkey/server/commands/replication"
+	"valkey/server/engine"
+	"valkey/server/engine/gate"
+)
+
+// Keeper is the kept sessions of one server. The engine lock guards it.
+type Keeper struct {
+	engine  *engine.Engine
+	process uint64 // This is session.Kept.Process.
+	used    bool   // A front port has brought a session at some time.
+
+	failingOver gate.Set // A FAILOVER is running.
+	leftMs      int64    // Sessions were last handed over at this Unix time.
+
+	expected     bool  // The primary has announced that it may hand sessions over.
+	journalEndMs int64 // The journal of messages ends at this Unix time.
+}
+
+// journalMs is how long a new primary keeps messages for the subscribers of its predecessor.
+const journalMs = 10_000
+
+// Open makes a zero Keeper ready, and attaches it to an engine.
+func (k *Keeper) Open(e *engine.Engine) {
+	*k = Keeper{engine: e, process: rand.Uint64(), failingOver: e.Gates.New()}
+	engine.Register[replication.Sessions](e, k)
+	e.AddCheck(engine.Check{
+		Name: "kept session", Stage: engine.StageRouting, When: k.failingOver, Client: awaitHandOver,
+	})
+}
+
+// Expect implements replication.Sessions.
+func (k *Keeper) Expect(scripts [][]byte) {
+	k.expected = true
+	k.engine.Scripts().Import(scripts)
+}
+
+// Promoted is told that the server has become a primary.
+func (k *Keeper) Promoted() {
+	if k.expected {
+		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.NowMs()+journalMs
+	}
+	k.expected = false
+}
+
+// Step ends a batch.
+func (k *Keeper) Step(nowMs int64) {
+	if subs := &k.engine.Front.PubSub; subs.Journal != nil && (nowMs >= k.journalEndMs || k.isReplica()) {
+		subs.Journal = nil
+	}
+}
+
+func (k *Keeper) isReplica() bool { return k.engine.Gates.Any(gate.Replica) }

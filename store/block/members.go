@@ -1,0 +1,74 @@
+package block
+
+import (
+	"valkey/internal/invariant"
+	"valkey/store/packed"
+	"valkey/store/siphash"
+)
+
+// This file reads and builds the block of a small set, which has Keys and may be dense.
+
+// Member returns key i, as a number if it is stored as one.
+func (k *Block) Member(i int) packed.Element {
+	if !k.dense {
+		return packed.Element{Text: k.Key(i)}
+	}
+	return k.denseMember(i, k.offset(i))
+}
+
+// denseMember returns key i, which begins at an offset.
+func (k *Block) denseMember(i, at int) packed.Element {
+	code := k.keyLens()[i]
+	end := at + denseLen(code)
+	if code < numberBit {
+		return packed.Element{Text: k.b[at:end:end]}
+	}
+	return packed.Element{Num: joinKey(k.Tag(i), numberOf(code, k.b[at:end])), IsNum: true}
+}
+
+// DenseMembers yields the keys of a dense block in their order.
+func (k *Block) DenseMembers(yield func(packed.Element) bool) {
+	at := k.body()
+	for i, code := range k.keyLens() {
+		if !yield(k.denseMember(i, at)) {
+			return
+		}
+		at += denseLen(code)
+	}
+}
+
+func (k *Block) rangeMembers(from, to int, yield func(Element) bool) {
+	var room Digits
+	for i := from; i < to; i++ {
+		if !yield(Element{Index: i, Tag: k.Tag(i), Key: k.Member(i).Bytes(&room), Deadline: NoDeadline}) {
+			return
+		}
+	}
+}
+
+// MembersFromRun returns a block of count Keys, written to room, which is dense if one of them is an integer. The run
+// is that of a plain listpack (packed.Plain) within KeyInlineMax.
+func MembersFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte {
+	front := headBytes + count*Keys.places()
+	b := append(room[:0], make([]byte, front)...)
+	var p part
+	dense := false
+	for i := range count {
+		key, size := packed.First(run)
+		run = run[size:]
+		if key.IsNum {
+			tag, rest := splitKey(key.Num)
+			b[headBytes+i], b[headBytes+count+i] = tag, p.setNumber(rest)
+			dense = true
+		} else {
+			b[headBytes+i], b[headBytes+count+i] = TagOf(hash.Sum64(key.Text)), p.setText(key.Text)
+		}
+		b = append(b, p.bytes()...)
+	}
+	invariant.Check(headOf(count, len(b)-front) == headBytes, "block: a run that needs the wide head")
+	writeHead(b, count, len(b)-front, false)
+	if dense {
+		markDense(b)
+	}
+	return b
+}

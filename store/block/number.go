@@ -1,0 +1,98 @@
+package block
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"strconv"
+
+	"valkey/store/packed"
+)
+
+// In a dense block, a length byte with numberBit stands for an unsigned number.
+//
+//	bits 0–3   the lowest bits of the number
+//	bits 4–6   how many bytes of the element hold the other bits; 7 stands for 8
+//	bit  7     numberBit
+const (
+	numberBit  = 0x80
+	nibbleBits = 4
+	widthMask  = 7
+)
+
+// Digits is room for the text of a number.
+type Digits = [packed.IntTextMax]byte
+
+// zigzag moves the sign to the lowest bit, so that small negative numbers are short too.
+func zigzag(n int64) uint64 { return uint64(n<<1 ^ n>>63) }
+
+func unzigzag(u uint64) int64 { return int64(u>>1) ^ -int64(u&1) }
+
+// numberCode returns the length byte of a number.
+func numberCode(u uint64) byte {
+	width := min((bits.Len64(u>>nibbleBits)+7)/8, widthMask)
+	return numberBit | byte(width<<nibbleBits) | byte(u&(1<<nibbleBits-1))
+}
+
+// denseLen returns how many bytes a length byte stands for.
+func denseLen(code byte) int {
+	if code < numberBit {
+		return int(code)
+	}
+	width := int(code >> nibbleBits & widthMask)
+	return width + (width+1)>>3
+}
+
+// denseBytes is the sum of denseLen, taken eight at a time.
+func denseBytes(codes []byte) (n int) {
+	for ; len(codes) > 0; codes = codes[min(8, len(codes)):] {
+		x := load8(codes)
+		if x&highs != 0 {
+			numbers := (x & highs >> 7) * 0xff
+			widths := x >> nibbleBits & (widthMask * lows)
+			widths += (widths + lows) >> 3 & lows
+			x = x&^numbers | widths&numbers
+		}
+		n += sum8(x)
+	}
+	return n
+}
+
+// setNumber makes p a number and returns its length byte.
+func (p *part) setNumber(u uint64) byte {
+	code := numberCode(u)
+	binary.LittleEndian.PutUint64(p.room[:], u>>nibbleBits)
+	p.text, p.n = nil, denseLen(code)
+	return code
+}
+
+// numberOf returns the number that a length byte and the bytes of an element hold together.
+func numberOf(code byte, stored []byte) uint64 {
+	return load8(stored)<<nibbleBits | uint64(code&(1<<nibbleBits-1))
+}
+
+// splitKey divides a key that is a number into its tag and the rest, which alone is stored as a number. The tag is the
+// lowest byte mixed with the rest, so that round numbers have different tags.
+func splitKey(n int64) (tag byte, rest uint64) {
+	u := zigzag(n)
+	return byte(u) ^ mixOf(u>>8), u >> 8
+}
+
+func joinKey(tag byte, rest uint64) int64 { return unzigzag(rest<<8 | uint64(tag^mixOf(rest))) }
+
+func mixOf(rest uint64) byte { return byte(rest * 0x9e3779b97f4a7c15 >> 56) }
+
+// keyText returns a key of a dense block. The text of a number is written to room.
+func keyText(tag, code byte, stored []byte, room *Digits) []byte {
+	if code < numberBit {
+		return stored
+	}
+	return strconv.AppendInt(room[:0], joinKey(tag, numberOf(code, stored)), 10)
+}
+
+// valueText is keyText for a value.
+func valueText(code byte, stored []byte, room *Digits) []byte {
+	if code < numberBit {
+		return stored
+	}
+	return strconv.AppendInt(room[:0], unzigzag(numberOf(code, stored)), 10)
+}
