@@ -174,7 +174,9 @@ func (l *loop) next(c *conn, now time.Duration) error {
 
 func (l *loop) send(c *conn, now time.Duration) error {
 	l.run.request.fill(c.wire, l.numbers, c.server.tags)
-	c.pending, c.sentAt, c.latency = l.run.request.commands, now, 0
+	c.pending = l.run.request.commands
+	c.sentAt = now
+	c.latency = 0
 	l.busy++
 	if err := c.socket.Write(c.wire); err != nil {
 		return broken(err)

@@ -54,7 +54,9 @@ func (s *screen) show(l *loop, now time.Duration) {
 		fmt.Fprintf(s.out, "%*s\r%s\r", s.shown, "", line)
 		s.shown = len(line)
 	}
-	s.at, s.finished, s.micros = now, finished, micros
+	s.at = now
+	s.finished = finished
+	s.micros = micros
 }
 
 // erase takes the line away.

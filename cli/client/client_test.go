@@ -27,11 +27,25 @@ func TestURI(t *testing.T) {
 	}{
 		{"valkey://", local},
 		{"REDIS://h", with(func(t *client.Target) { t.Host = "h" })},
-		{"valkeys://h:1/3", with(func(t *client.Target) { t.Host, t.Port, t.DB, t.TLS = "h", 1, 3, true })},
+		{"valkeys://h:1/3", with(func(t *client.Target) {
+			t.Host = "h"
+			t.Port = 1
+			t.DB = 3
+			t.TLS = true
+		})},
 		{"redis://:7/", with(func(t *client.Target) { t.Port = 7 })},
 		{"redis://[::1]:7", with(func(t *client.Target) { t.Host, t.Port = "::1", 7 })},
-		{"redis://p%40ss+@h", with(func(t *client.Target) { t.Host, t.Password, t.Auth = "h", "p@ss+", true })},
-		{"redis://u%3a:p:q@h", with(func(t *client.Target) { t.Host, t.User, t.Password, t.Auth = "h", "u:", "p:q", true })},
+		{"redis://p%40ss+@h", with(func(t *client.Target) {
+			t.Host = "h"
+			t.Password = "p@ss+"
+			t.Auth = true
+		})},
+		{"redis://u%3a:p:q@h", with(func(t *client.Target) {
+			t.Host = "h"
+			t.User = "u:"
+			t.Password = "p:q"
+			t.Auth = true
+		})},
 	}
 	for _, tt := range tests {
 		got := client.Local()
@@ -123,7 +137,10 @@ func TestCertificatesAreVerified(t *testing.T) {
 	}{{authority.CAFile(), false, true}, {"", false, false}, {"", true, true}} {
 		l := tls.NewListener(listen(t), &tls.Config{Certificates: []tls.Certificate{cert}})
 		target := serve(t, l, func(conn net.Conn) { _ = conn.(*tls.Conn).Handshake() })
-		target.TLS, target.Certs.CAFile, target.Insecure, target.Timeout = true, trust.file, trust.insecure, 10*time.Second
+		target.TLS = true
+		target.Certs.CAFile = trust.file
+		target.Insecure = trust.insecure
+		target.Timeout = 10 * time.Second
 		conn, err := client.Dial(&target)
 		if (err == nil) != trust.ok {
 			t.Errorf("%+v: %v", trust, err)

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"strconv"
@@ -71,6 +72,15 @@ func (t *Target) ReadEnvironment() {
 			t.Password, t.Auth = password, true
 		}
 	}
+}
+
+// ReadDefaults takes the host and the port from the environment. It runs before the options, which override them.
+func (t *Target) ReadDefaults() error {
+	t.Host = cmp.Or(os.Getenv("VALKEYCLI_HOST"), t.Host)
+	if port := os.Getenv("VALKEYCLI_PORT"); port != "" && t.setPort(port) != nil {
+		return options.Sayf("VALKEYCLI_PORT is %q, which is not a port.", port)
+	}
+	return nil
 }
 
 // ParseURI reads valkey://user:password@host:port/db, where all but the scheme may be missing; valkeys asks for TLS.

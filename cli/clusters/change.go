@@ -217,7 +217,9 @@ func (m *manager) openSource() (*node, error) {
 			return nil, err
 		}
 	}
-	t.User, t.Password, t.Auth = m.user, m.password, m.password != ""
+	t.User = m.user
+	t.Password = m.password
+	t.Auth = m.password != ""
 	return m.open(m.from, t)
 }
 
@@ -265,12 +267,72 @@ type saved struct {
 	Epoch     int      `json:"current_epoch"`
 }
 
+// standIn saves a replica for each primary that cannot be reached, and lets it pass for that primary. It takes the one
+// that has got furthest. One without keys may have lost them, and does not qualify.
+func (m *manager) standIn(folder string) (done []*node) {
+	best, furthest := map[string]*node{}, map[string]int64{}
+	for _, n := range m.nodes {
+		if n.isPrimary() || m.find(n.primary) != nil {
+			continue
+		}
+		v, _ := n.try("INFO") // Without an answer it has no keys.
+		_, rest, _ := strings.Cut(v.Str, "slave_repl_offset:")
+		var offset int64
+		_, _ = fmt.Sscan(rest, &offset) // Without one it comes last.
+		if strings.Contains(v.Str, ":keys=") && offset >= furthest[n.primary] {
+			best[n.primary], furthest[n.primary] = n, offset
+		}
+	}
+	for _, n := range m.nodes {
+		if best[n.primary] != n {
+			continue
+		}
+		if err := m.save(n, folder); err != nil { // A replica of Valkey gives no dump without its primary.
+			m.say(warn, "[WARNING] The replica %s cannot stand in for its primary. %v", n.addr(), err)
+			continue
+		}
+		m.say(warn, "[WARNING] The replica %s stands in for its primary, and may lack the latest writes.", n.addr())
+		n.slots, n.primary = n.served, ""
+		n.flags = "master"
+		done = append(done, n)
+	}
+	return done
+}
+
+func (m *manager) save(n *node, folder string) error {
+	m.say(info, ">>> Node %s -> Saving RDB...", n.addr())
+	t := m.target
+	t.Socket = ""
+	t.Host, t.Port = n.host, n.port
+	file := fmt.Sprintf("valkey-node-%s-%d-%s.rdb", n.host, n.port, n.id)
+	return m.Save(t, filepath.Join(folder, file), !n.isPrimary())
+}
+
+// coversMore reports whether an earlier backup's nodes.json has more than so many slots.
+func coversMore(file string, slots int) bool {
+	var earlier []saved
+	text, err := os.ReadFile(file)
+	if err != nil || json.Unmarshal(text, &earlier) != nil {
+		return false
+	}
+	for _, n := range earlier {
+		slots -= n.Count
+	}
+	return slots < 0
+}
+
 // backup copies the data of every primary, and the plan of the cluster, to a folder.
 func (m *manager) backup(args []string) error {
 	if err := m.load(args[0]); err != nil {
 		return err
 	}
 	sound := m.inspect(true)
+	file := filepath.Join(args[1], "nodes.json")
+	standIns := m.standIn(args[1])
+	if gaps := len(m.uncovered()); gaps > 0 && coversMore(file, slotCount-gaps) {
+		return options.Sayf("[ERR] No node has the data of %d slots, and the backup in %s has more: choose another folder.",
+			gaps, args[1])
+	}
 	list := make([]saved, len(m.nodes))
 	for i, n := range m.nodes {
 		s := saved{n.id, n.host, n.port, nil, append([][2]int{}, n.slots.ranges()...), n.slots.count(), n.flags,
@@ -280,15 +342,13 @@ func (m *manager) backup(args []string) error {
 			list[i].Replicate = &n.primary
 			continue
 		}
-		m.say(info, ">>> Node %s -> Saving RDB...", n.addr())
-		t := m.target
-		t.Socket, t.Host, t.Port = "", n.host, n.port
-		file := fmt.Sprintf("valkey-node-%s-%d-%s.rdb", n.host, n.port, n.id)
-		if err := m.Save(t, filepath.Join(args[1], file)); err != nil {
+		if slices.Contains(standIns, n) {
+			continue
+		}
+		if err := m.save(n, args[1]); err != nil {
 			return err
 		}
 	}
-	file := filepath.Join(args[1], "nodes.json")
 	m.say(info, "Saving cluster configuration to: %s", file)
 	text, err := json.MarshalIndent(list, "", "  ")
 	if err == nil {

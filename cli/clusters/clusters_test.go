@@ -27,7 +27,7 @@ func manage(t *testing.T, line string) (string, error) {
 	var out strings.Builder
 	err := clusters.Run(strings.Fields(words), set, clusters.Shell{
 		Out: &out, Errs: &out, In: strings.NewReader(""), Target: client.Local(),
-		Save: func(_ client.Target, file string) error { return os.WriteFile(file, nil, 0o600) },
+		Save: func(_ client.Target, file string, _ bool) error { return os.WriteFile(file, nil, 0o600) },
 	})
 	return out.String(), err
 }
@@ -66,7 +66,9 @@ func TestLifeOfACluster(t *testing.T) {
 		server := testenv.Valkey.Start(t, "--cluster-enabled", "yes", "--cluster-port", port, "--save", "")
 		c := server.Client(t)
 		servers = append(servers, server)
-		addrs, clients, ids = append(addrs, server.Addr), append(clients, c), append(ids, fmt.Sprint(c.Do("CLUSTER", "MYID")))
+		addrs = append(addrs, server.Addr)
+		clients = append(clients, c)
+		ids = append(ids, fmt.Sprint(c.Do("CLUSTER", "MYID")))
 	}
 	sound := func(line, want string) {
 		t.Helper()

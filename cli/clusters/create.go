@@ -60,7 +60,9 @@ func (n *node) wantEmpty() error {
 
 // assign gives slots to the primaries, and primaries to the replicas. Nobody is told yet.
 func (m *manager) assign(primaryOf []int) {
-	count, next, beside := 0, 0, false
+	count := 0
+	next := 0
+	beside := false
 	for _, p := range primaryOf {
 		if p < 0 {
 			count++

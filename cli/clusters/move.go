@@ -332,7 +332,9 @@ func (m *manager) rebalance(args []string) error {
 		if n.slots.count() == 0 && !m.useEmpty {
 			continue
 		}
-		nodes, slots, shares = append(nodes, n), append(slots, n.slots.count()), append(shares, weight)
+		nodes = append(nodes, n)
+		slots = append(slots, n.slots.count())
+		shares = append(shares, weight)
 		total += weight
 	}
 	if !m.unbalanced(slots, shares, total) {

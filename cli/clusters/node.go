@@ -27,6 +27,7 @@ type node struct {
 	primary   string // whose replica it is, "" of a primary
 	epoch     string
 	slots     slotSet
+	served    slotSet        // slots of its primary, in its view
 	migrating map[int]string // slots that leave, and to whom
 	importing map[int]string // slots that come, and from whom
 	view      string         // what it believes of all slots, to compare with others
@@ -103,15 +104,32 @@ func (m *manager) dial(addr string) (*node, error) {
 	if !strings.Contains(info.Str, "cluster_enabled:1") {
 		return nil, options.Sayf("[ERR] Node %s is not configured as a cluster node.", n.addr())
 	}
-	v, err := n.do("CONFIG", "GET", "cluster-databases") // from Valkey 9 on
-	if err != nil {
+	if n.dbs, err = n.countDatabases(); err != nil {
 		return nil, err
 	}
-	n.dbs = 1
-	if len(v.Elems) == 2 {
-		n.dbs = options.Atoi(v.Elems[1].Str)
-	}
 	return n, n.look()
+}
+
+// countDatabases falls back to SELECT, since hardened and hosted clusters have no CONFIG.
+func (n *node) countDatabases() (int, error) {
+	v, err := n.do("CONFIG", "GET", "cluster-databases") // from Valkey 9 on
+	switch {
+	case len(v.Elems) == 2:
+		return options.Atoi(v.Elems[1].Str), nil
+	case !v.IsError():
+		return 1, err
+	}
+	for count := 1; ; count++ {
+		switch v, err = n.do("SELECT", strconv.Itoa(count)); {
+		case v.IsError() && count == 1:
+			return count, nil
+		case v.IsError():
+			_, err = n.do("SELECT", "0")
+			return count, err
+		case err != nil:
+			return 0, err
+		}
+	}
 }
 
 // eachDatabase has a function work in one database after the other, and selects the first again.
@@ -144,7 +162,11 @@ func (n *node) look() error {
 // link, slots.
 func (n *node) read(text string) {
 	var views []string
-	n.slots, n.assigned, n.others, n.lost = slotSet{}, slotSet{}, nil, nil
+	owned := map[string]slotSet{}
+	n.slots = slotSet{}
+	n.assigned = slotSet{}
+	n.others = nil
+	n.lost = nil
 	n.migrating, n.importing = map[int]string{}, map[int]string{}
 	for line := range strings.Lines(text) {
 		f := strings.Fields(line)
@@ -163,11 +185,14 @@ func (n *node) read(text string) {
 		}
 		if c := slots.String(); c != "" {
 			views = append(views, f[0]+":"+c)
+			owned[f[0]] = slots
 		}
 		addr, bus, _ := strings.Cut(f[1], "@")
 		switch {
 		case self:
-			n.id, n.epoch, n.slots = f[0], f[6], slots
+			n.id = f[0]
+			n.epoch = f[6]
+			n.slots = slots
 			n.bus, _, _ = strings.Cut(bus, ",")
 			n.flags = strings.TrimPrefix(f[2], "myself,")
 			n.primary = strings.TrimPrefix(f[3], "-")
@@ -179,6 +204,7 @@ func (n *node) read(text string) {
 			n.others = append(n.others, addr)
 		}
 	}
+	n.served = owned[n.primary]
 	slices.Sort(views)
 	n.view = strings.Join(views, "|")
 }

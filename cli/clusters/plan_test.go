@@ -29,7 +29,9 @@ func TestReplicasLieOnOtherHosts(t *testing.T) {
 	} {
 		hosts := strings.Fields(tt.hosts)
 		primaryOf := spread(hosts, tt.replicas)
-		primaries, beside, count := 0, 0, map[int]int{}
+		primaries := 0
+		beside := 0
+		count := map[int]int{}
 		for i, p := range primaryOf {
 			if p < 0 {
 				primaries++

@@ -18,8 +18,8 @@ type Shell struct {
 	In       io.Reader // answers to questions
 	Terminal bool      // Out is one, and may have colours
 	Target   client.Target
-	// Save copies a server's data to a file.
-	Save func(t client.Target, file string) error
+	// Save copies a server's data to a file. With stale, that of a replica which has lost its primary will do.
+	Save func(t client.Target, file string, stale bool) error
 	// AskPassword reads one that does not appear.
 	AskPassword func(question string) (string, error)
 }
@@ -107,6 +107,9 @@ func (m *manager) help([]string) error {
 	for _, c := range commands() {
 		m.print("  %-14s %s\n", c.name, c.args)
 	}
+	m.print("\nTasks, which also take --dry-run and --timeout:\n")
+	m.print("  restore        host:port backup_directory [--save-to directory] [--in-place]\n")
+	m.print("  rolling        host:port --exec command [--skip host,...]\n")
 	m.print("\nThe options that begin with --cluster- are in --help.\n")
 	return nil
 }

@@ -45,6 +45,9 @@ func Defaults() Settings {
 	return Settings{timeout: timeoutDefault, pipeline: pipelineDefault, threshold: thresholdDefault}
 }
 
+// Simulates reports whether only a plan is wanted.
+func (s *Settings) Simulates() bool { return s.simulate }
+
 // Options are the options that belong to --cluster, for a program that keeps the Settings in its own. Older names with
 // "master" in them mean the same.
 func Options[T any](of func(*T) *Settings) options.Table[T] {
@@ -79,7 +82,7 @@ func Options[T any](of func(*T) *Settings) options.Table[T] {
 			}},
 		{Names: "--cluster-use-empty-primaries --cluster-use-empty-masters", Text: "rebalance: also give slots to " +
 			"primaries without any.", Set: turn(func(s *Settings) *bool { return &s.useEmpty })},
-		{Names: "--cluster-simulate", Text: "rebalance: only print the plan.",
+		{Names: "--cluster-simulate", Text: "rebalance, restore, rolling: only print the plan.",
 			Set: turn(func(s *Settings) *bool { return &s.simulate })},
 		{Names: "--cluster-use-atomic-slot-migration", Text: "reshard, rebalance: let the nodes move whole slots by " +
 			"themselves; needs Valkey 9.",

@@ -165,7 +165,13 @@ func (c *command) learn(v resp.Value) {
 			s.db, s.target.DB = s.dbBefore, s.dbBefore
 		}
 	case c.name == "reset" && ok && alone:
-		s.db, s.target.DB, s.resp3, s.inMulti, s.channels, s.patterns, s.shards = 0, 0, false, false, 0, 0, 0
+		s.db = 0
+		s.target.DB = 0
+		s.resp3 = false
+		s.inMulti = false
+		s.channels = 0
+		s.patterns = 0
+		s.shards = 0
 	case c.name == "hello" && ok:
 		s.resp3 = v.Kind == resp.KindMap
 	}

@@ -61,7 +61,9 @@ func (d *debugger) show(v resp.Value) error {
 // end shows what the script has returned, or why it did not start.
 func (d *debugger) end() error {
 	s := d.s
-	s.debugger, s.debugEval, s.set.style.Form = nil, false, reply.Human
+	s.debugger = nil
+	s.debugEval = false
+	s.set.style.Form = reply.Human
 	fmt.Fprintln(s.out)
 	if !d.started {
 		fmt.Fprintln(s.out, "Eval debugging session can't start:")

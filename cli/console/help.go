@@ -44,9 +44,15 @@ Set your preferences in ~/.valkeyclirc
 `, manual.Version)
 		return
 	}
-	bold, grey, yellow, off := "\x1b[1m", "\x1b[90m", "\x1b[33m", "\x1b[0m"
+	bold := "\x1b[1m"
+	grey := "\x1b[90m"
+	yellow := "\x1b[33m"
+	off := "\x1b[0m"
 	if !s.set.style.Terminal {
-		bold, grey, yellow, off = "", "", "", ""
+		bold = ""
+		grey = ""
+		yellow = ""
+		off = ""
 	}
 	for _, c := range s.commands().Named(words) {
 		fmt.Fprintf(s.out, "\n  %s%s%s %s%s%s\n", bold, c.Name(), off, grey, c.Syntax(), off)

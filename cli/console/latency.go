@@ -119,7 +119,9 @@ func (s *session) latencySpectrum() error {
 	if s.set.mono {
 		shades = greys
 	}
-	counts, total, start := make([]int, len(buckets)), 0, time.Now()
+	counts := make([]int, len(buckets))
+	total := 0
+	start := time.Now()
 	for lines := 0; ; time.Sleep(pingPause) {
 		took := s.ping()
 		i := 0

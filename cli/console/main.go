@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"valkey/cli/clusters"
 	"valkey/cli/manual"
 	"valkey/cli/options"
+	"valkey/cli/reply"
 	"valkey/cli/sentinels"
 	"valkey/cli/tasks"
 	"valkey/frontend/resp"
@@ -43,6 +45,10 @@ func run(name string, argv []string) error {
 	terminal := isTerminal(os.Stdout)
 	set := defaults(terminal || os.Getenv("FAKETTY") != "")
 	set.style.Terminal = terminal
+	if err := set.target.ReadDefaults(); err != nil {
+		return err
+	}
+	argv, taskOptions := tasks.SplitClusterOptions(argv)
 	words, err := table().Parse(&set, argv)
 	if bad, ok := errors.AsType[*options.Error](err); ok && bad.Word == "-h" {
 		set.help, err = true, nil // alone at the end it asks for help
@@ -78,27 +84,50 @@ func run(name string, argv []string) error {
 		set.target.Auth = true
 	}
 	set.target.ReadEnvironment()
-	if len(set.cluster) > 0 {
-		return manageCluster(&set)
+	if set.target.Auth {
+		set.target.User = cmp.Or(set.target.User, os.Getenv("VALKEYCLI_USER"))
 	}
-	return choose(newSession(&set), words)
+	if len(set.cluster) > 0 {
+		return manageCluster(&set, slices.Concat(words, taskOptions))
+	}
+	return choose(newSession(&set), append(words, taskOptions...))
 }
 
-// manageCluster carries out --cluster.
-func manageCluster(set *settings) error {
+// manageCluster carries out --cluster. Only its tasks take the rest of the command line.
+func manageCluster(set *settings, rest []string) error {
 	for _, name := range []string{"VALKEYCLI_CLUSTER_YES", "REDISCLI_CLUSTER_YES"} {
 		set.clusters.Yes = set.clusters.Yes || os.Getenv(name) == "1"
+	}
+	if tasks.IsClusterTask(set.cluster[0]) {
+		if set.clusters.Yes {
+			set.cluster = append(set.cluster, "--yes")
+		}
+		if set.clusters.Simulates() {
+			set.cluster = append(set.cluster, "--dry-run")
+		}
+		return tasks.RunOnCluster(append(set.cluster, rest...), tasks.Shell{
+			Target: set.target, In: os.Stdin, Out: os.Stdout, Errs: os.Stderr, Terminal: isTerminal(os.Stdin),
+		})
+	}
+	if strings.EqualFold(set.cluster[0], "call") {
+		const head = 2 // The command follows the word and an address.
+		at := min(head, len(set.cluster))
+		command, err := newSession(set).arguments(set.cluster[at:])
+		if err != nil {
+			return err
+		}
+		set.cluster = append(set.cluster[:at:at], command...)
 	}
 	err := clusters.Run(set.cluster, set.clusters, clusters.Shell{
 		Out: os.Stdout, Errs: os.Stderr, In: os.Stdin, Terminal: set.style.Terminal, Target: set.target,
 		AskPassword: askPassword,
-		Save: func(t client.Target, file string) error {
+		Save: func(t client.Target, file string, stale bool) error {
 			s := newSession(set)
 			s.target, set.file = t, file
 			if !s.connect(false) {
 				return errFailed
 			}
-			return s.fetchRDB(false)
+			return s.fetchRDB(false, stale)
 		},
 	})
 	if err != nil && err.Error() == "" {
@@ -116,12 +145,15 @@ func choose(s *session, words []string) error {
 			return err
 		}
 		if len(words) > 0 && sentinels.IsView(words[0]) {
+			if s.set.style.Form >= reply.JSON && words[0] == "status" {
+				words = append(words, "--json")
+			}
 			return group.View(os.Stdout, words, isTerminal(os.Stdout))
 		}
 		if s.set.runsOnce() && tasks.IsTask(words) {
 			return tasks.Run(words, tasks.Shell{
 				Group: group, SharedPassword: password == "", In: os.Stdin, Out: os.Stdout, Errs: os.Stderr,
-				Terminal: isTerminal(os.Stdin), AskPassword: askPassword,
+				Terminal: isTerminal(os.Stdin), Screen: isTerminal(os.Stdout), AskPassword: askPassword,
 			})
 		}
 		s.locate = group.Primary

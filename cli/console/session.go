@@ -101,7 +101,13 @@ func (s *session) close() {
 	if s.conn != nil {
 		_ = s.conn.Close() // it is given up
 	}
-	s.conn, s.db, s.resp3, s.inMulti, s.channels, s.patterns, s.shards = nil, 0, false, false, 0, 0, 0
+	s.conn = nil
+	s.db = 0
+	s.resp3 = false
+	s.inMulti = false
+	s.channels = 0
+	s.patterns = 0
+	s.shards = 0
 }
 
 // lost says that the connection has ended, and forgets it.

@@ -172,7 +172,8 @@ func connectionOptions() options.Table[settings] {
 		{Names: "-c", Text: "Follow cluster redirections.", Set: turn(func(s *settings) { s.redirects = true })},
 		{Names: "--sentinel", Value: "<host:port,...>", Text: "Connect to the primary that these sentinels name, and " +
 			"follow it after a failover. The commands topology, status and history show the state of the sentinels; add -w " +
-			"to refresh it every second. status --check exits with 1 when no failover is possible.",
+			"to refresh it every second. status --check exits with 1 when no failover is possible, and status --json " +
+			"is for programs.",
 			Set: text(func(s *settings) *string { return &s.sentinels })},
 		{Names: "--sentinel-pass", Value: "<password>", Text: "Password of the sentinels, if it is not the servers'. " +
 			"The environment variable VALKEYCLI_SENTINEL_AUTH is safer.",
@@ -257,7 +258,7 @@ func modeOptions() options.Table[settings] {
 				return errTwoCopies
 			}
 			s.file = value
-			s.mode = func(s *session) error { return s.fetchRDB(functions) }
+			s.mode = func(s *session) error { return s.fetchRDB(functions, false) }
 			return nil
 		}
 	}
@@ -318,7 +319,8 @@ func modeOptions() options.Table[settings] {
 			return mode((*session).lruTest)(s, value)
 		}},
 		{Names: "--cluster", Value: "<command>", Text: "Manage a cluster: create, check, info, fix, reshard, rebalance, " +
-			"add-node, del-node, call, set-timeout, import, backup. Use --cluster help for their arguments.", Many: true,
+			"add-node, del-node, call, set-timeout, import, backup, restore, rolling. Use --cluster help for their " +
+			"arguments.", Many: true,
 			Set: func(s *settings, value string) error { s.cluster = append(s.cluster, value); return nil }},
 
 		{Text: "Other"},

@@ -54,7 +54,9 @@ func open(t *testing.T, args ...string) *screen {
 	}
 	defer tty.Close()
 	cmd := exec.Command(testenv.Ours.Tool(t, "valkey-cli"), args...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
+	cmd.Stdin = tty
+	cmd.Stdout = tty
+	cmd.Stderr = tty
 	cmd.Env = append(os.Environ(), "TERM=xterm", "VALKEYCLI_HISTFILE="+filepath.Join(t.TempDir(), "history"),
 		"VALKEYCLI_RCFILE=/dev/null")
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true, Setctty: true}

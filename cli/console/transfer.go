@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"valkey/cli/client"
+	"valkey/cli/manual"
 	"valkey/cli/options"
 	"valkey/cli/reply"
 )
@@ -40,23 +42,44 @@ func (s *session) awaitSnapshot() (client.Snapshot, error) {
 
 var errNoFilter = options.Message("Failed requesting functions only RDB from server, aborting")
 
-// fetchRDB copies the data of the server, or only its functions, to a file.
-func (s *session) fetchRDB(functions bool) error {
-	for _, option := range [][2]string{{"capa", "eof"}, {"rdb-only", "1"}} {
+// requestRDB asks for a dump, and waits for its first byte. version is the release that is to read it, or empty for
+// any since Redis 7.2. With stale, a replica may answer although it has lost its primary.
+func (s *session) requestRDB(functions, stale bool, version string) (client.Snapshot, error) {
+	settings := [][2]string{{"capa", "eof"}, {"rdb-only", "1"}}
+	if stale {
+		settings = append(settings, [2]string{"capa", "stale-dump"})
+	}
+	if version != "" {
+		settings = append(settings, [2]string{"version", version})
+	}
+	for _, option := range settings {
 		if _, err := s.configure(option[0], option[1]); err != nil {
-			return err
+			return client.Snapshot{}, err
 		}
 	}
 	if functions {
 		if known, err := s.configure("rdb-filter-only", "functions"); err != nil || !known {
-			return errors.Join(err, errNoFilter)
+			return client.Snapshot{}, errors.Join(err, errNoFilter)
 		}
 	}
 	s.conn.Queue("SYNC")
 	if err := s.conn.Flush(); err != nil {
-		return s.lost(err)
+		return client.Snapshot{}, s.lost(err)
 	}
-	p, err := s.awaitSnapshot()
+	return s.awaitSnapshot()
+}
+
+// fetchRDB copies the data of the server, or only its functions, to a file. It prefers the older format, which more
+// servers read, but that has no place for the TTLs of hash fields.
+func (s *session) fetchRDB(functions, stale bool) error {
+	p, err := s.requestRDB(functions, stale, "")
+	if err != nil && strings.Contains(err.Error(), "BGSAVE failed") { // The reply names no cause.
+		fmt.Fprintln(s.errs, "The server made no dump in RDB version 11; asking for the format of Valkey 9")
+		if !s.connect(false) {
+			return errFailed
+		}
+		p, err = s.requestRDB(functions, stale, manual.Version)
+	}
 	if err != nil {
 		return err
 	}

@@ -185,7 +185,9 @@ func (d *edit) complete() (k key, err error) {
 // the match in the line unless it is Ctrl-G.
 func (d *edit) search() (key, error) {
 	defer func(prompt string) { d.prompt = prompt }(d.prompt)
-	began, query, state := d.at, "", ""
+	began := d.at
+	query := ""
+	state := ""
 	for {
 		d.prompt = "(" + state + "reverse-i-search)`" + query + "': "
 		k, err := d.next()

@@ -33,7 +33,9 @@ func choices(value string) string {
 func (p *Page) Bash() string {
 	// Options that take a value, by what bash is to offer for it.
 	const none = ":"
-	byAction, actions, all := map[string][]string{}, []string{none}, []string{}
+	byAction := map[string][]string{}
+	actions := []string{none}
+	all := []string{}
 	for _, t := range p.options() {
 		all = append(all, t.Names...)
 		action := none

@@ -107,7 +107,9 @@ func (g *Group) profile(server Row) (*profile, error) {
 			return nil, err
 		}
 	}
-	info, config, users := replies[0], replies[1], replies[2]
+	info := replies[0]
+	config := replies[1]
+	users := replies[2]
 	if info.IsError() {
 		return nil, errors.New(Word(info))
 	}

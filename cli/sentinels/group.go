@@ -35,7 +35,9 @@ func New(list, primary, password string, server client.Target) (*Group, error) {
 		t := server
 		t.Socket, t.DB = "", 0
 		if password != "" {
-			t.User, t.Password, t.Auth = "", password, true
+			t.User = ""
+			t.Password = password
+			t.Auth = true
 		}
 		t.Host, t.Port = client.SplitAddress(addr)
 		if t.Host == "" || t.Port == 0 {
@@ -58,7 +60,10 @@ func (g *Group) Name() string { return g.name }
 // Server is how to reach a server that the sentinels list.
 func (g *Group) Server(r Row) client.Target {
 	t := g.server
-	t.Socket, t.DB, t.Host, t.Port = "", 0, r["ip"], options.Atoi(r["port"])
+	t.Socket = ""
+	t.DB = 0
+	t.Host = r["ip"]
+	t.Port = options.Atoi(r["port"])
 	if t.Timeout == 0 {
 		t.Timeout = askMax
 	}
@@ -157,13 +162,12 @@ func table(conn *client.Conn, args ...string) ([]Row, error) {
 	return Rows(v), nil
 }
 
-// ownView asks for a list of instances. Without its majority, a sentinel with consistent-reads gives it only as LOCAL.
+// ownView asks for a list of instances. Without its majority, a sentinel of ours may give it only as LOCAL.
 func ownView(conn *client.Conn, args ...string) ([]Row, error) {
-	list, err := table(conn, args...)
-	if err != nil && strings.HasPrefix(err.Error(), "NOQUORUM") {
-		return table(conn, append([]string{"LOCAL"}, args...)...)
+	if list, err := table(conn, append([]string{"LOCAL"}, args...)...); err == nil {
+		return list, nil
 	}
-	return list, err
+	return table(conn, args...)
 }
 
 // Rows reads a list of entries.

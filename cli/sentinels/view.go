@@ -32,37 +32,48 @@ const clearScreen = "\x1b[H\x1b[2J"
 // View shows one. words are its name and its options: -w renews it without end, in place on a terminal; with --check,
 // status returns ErrNoFailover unless one of the sentinels could have every primary failed over.
 func (g *Group) View(w io.Writer, words []string, terminal bool) error {
-	name, watch, check := words[0], false, false
+	name, show := words[0], views[words[0]]
+	var watch, check, asJSON bool
 	for _, option := range words[1:] {
 		switch {
 		case option == "-w" && !check:
 			watch = true
 		case option == "--check" && name == "status" && !watch:
 			check = true
+		case option == "--json" && name == "status":
+			show, asJSON = (*knowledge).report, true
 		default:
-			return fmt.Errorf("unexpected %q: the views take -w, and status takes --check instead", option)
+			return fmt.Errorf("unexpected %q: the views take -w; status takes --check instead, and --json", option)
 		}
 	}
 	for {
-		text, err := g.render(name, check)
+		text, err := g.render(show, check)
 		if !watch {
 			fmt.Fprint(w, text)
 			return err
 		}
-		if err != nil {
-			text += err.Error() + "\n"
+		if asJSON {
+			fmt.Fprint(w, cmp.Or(text, failureJSON(err)))
+		} else {
+			redraw(w, text, err, terminal)
 		}
-		if terminal {
-			fmt.Fprint(w, clearScreen)
-		}
-		fmt.Fprintf(w, "%s\n%s", time.Now().Format(time.DateTime), text)
 		time.Sleep(watchEvery)
 	}
 }
 
+func redraw(w io.Writer, text string, err error, terminal bool) {
+	if err != nil {
+		text += err.Error() + "\n"
+	}
+	if terminal {
+		fmt.Fprint(w, clearScreen)
+	}
+	fmt.Fprintf(w, "%s\n%s", time.Now().Format(time.DateTime), text)
+}
+
 // render makes a view from the first sentinel that answers. A check goes on to the next where one sees an obstacle, as
 // that one may be cut off alone.
-func (g *Group) render(name string, check bool) (text string, err error) {
+func (g *Group) render(show func(*knowledge, io.Writer) error, check bool) (text string, err error) {
 	var verdict error
 	err = g.first(func(asked *client.Target, conn *client.Conn) error {
 		var b strings.Builder
@@ -71,7 +82,7 @@ func (g *Group) render(name string, check bool) (text string, err error) {
 		if err := k.learn(); err != nil {
 			return err
 		}
-		if err := views[name](k, table); err != nil {
+		if err := show(k, table); err != nil {
 			return err
 		}
 		if err := table.Flush(); err != nil {
@@ -280,13 +291,21 @@ func (k *knowledge) status(w io.Writer) error {
 		return err
 	}
 	if !k.checking {
-		k.warnOfOthers(w, told.String())
-		return k.differences(w, primaries)
+		return k.notes(w, primaries, told.String())
 	}
 	if len(k.stuck) == 0 {
 		fmt.Fprintln(w, "a failover is possible")
 	}
 	return nil
+}
+
+// notes writes what only the other sentinels and the servers can tell. told has the lines that were written before.
+func (k *knowledge) notes(w io.Writer, primaries []Row, told string) error {
+	k.warnOfOthers(w, told)
+	if err := k.conn.SetDeadline(time.Now().Add(askMax)); err != nil { // A silent sentinel has used the time up.
+		return err
+	}
+	return k.differences(w, primaries)
 }
 
 func (k *knowledge) groupStatus(w io.Writer, st Row) {
@@ -307,7 +326,7 @@ func (k *knowledge) groupStatus(w io.Writer, st Row) {
 }
 
 // observations are entries of the history that decide nothing.
-var observations = []string{"watch", "report", "remark"}
+var observations = []string{"watch", "report", "remark", "task", "task-end", "backup"}
 
 // when is the local time of a decision.
 func when(d Row) string {

@@ -80,7 +80,9 @@ func takeOptions(args []Arg, words []string) (taken int, rest string) {
 			}
 			if n, open := args[i].take(words[taken:]); n > 0 {
 				taken += n
-				used[i], rest, found = true, open, true
+				used[i] = true
+				rest = open
+				found = true
 				break
 			}
 		}

@@ -3,104 +3,218 @@ package tasks
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
-	"slices"
+	"time"
 )
 
 // backup is the state of that task.
 type backup struct {
 	*runner
 	primaryName string
-	file        string
+	began       time.Time
+	source      source
+	dump        *dump
 
-	source *node
-	since  place // the primary's, when the source was chosen
-	draft  *draft
-	dump   *dump
+	destination string
+	series      *series // It is nil without --keep.
+	draft       *draft
+	larger      string // This earlier backup has much more data than the dump, and must outlast it.
 }
 
-// planBackup asks less of the fleet than other tasks do, as a fleet in trouble needs its backups most: a primary, and
-// one replica that is up to date.
+// planBackup asks less of the fleet than other tasks do, as a fleet in trouble needs its backups most: one server with
+// data is enough.
 func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err error) {
-	b := &backup{runner: r}
-	if b.file, err = checkDestination(args[0]); err != nil {
+	b := &backup{runner: r, began: time.Now(), destination: args[0]}
+	out := r.Out
+	if b.primaryName, err = r.only(); err != nil {
 		return nil, err
 	}
-	if b.primaryName, err = r.only(); err != nil {
+	if err := b.checkDestination(); err != nil {
 		return nil, err
 	}
 	if err := r.settle(ctx, b.chooseSource); err != nil {
 		return nil, err
 	}
 	p := &plan{
-		title: fmt.Sprintf("Back up %s to %s", b.primaryName, b.file), healthy: b.chooseSource,
-		abort: func() string {
-			b.draft.drop()
-			return b.file + " is as it was"
-		},
-		result: func() string {
-			return fmt.Sprintf("Saved %s from %s to %s.", b.dump, b.source.target.Address(), b.file)
-		},
+		title:   fmt.Sprintf("Back up %s to %s", b.primaryName, b.destination),
+		healthy: b.chooseSource, result: b.result,
 	}
-	p.add(b.receive, "fetch a dump from the replica %s", b.source.target.Address())
-	p.addRecovery(b.check, "verify it")
-	p.addRecovery(b.install, "sync it to disk, and rename it to "+b.file)
+	if args[0] == standardStream {
+		p.add(func(ctx context.Context) error { return b.stream(ctx, out) }, "fetch a dump from %s, and verify it on its way",
+			b.source)
+		p.abort = func() string { return "The output is incomplete: discard it" }
+	} else {
+		b.planFile(p)
+	}
 	if _, err := r.survey(b.primaryName); err != nil {
 		p.note("the fleet is not healthy: %v", err)
+	}
+	if b.source.mayBeStale {
+		p.doubt("%s", b.source.caveat)
 	}
 	return p, nil
 }
 
-func (b *backup) chooseSource() error {
-	f, err := b.locate(b.primaryName)
-	if err != nil {
-		return err
+func (b *backup) checkDestination() (err error) {
+	switch info, _ := os.Stat(b.destination); {
+	case b.keep > 0:
+		b.series, err = newSeries(b.destination, b.primaryName)
+	case b.destination == standardStream && b.Screen:
+		err = errors.New("standard output is a terminal: redirect it, or name a file")
+	case b.destination == standardStream:
+		b.destination = "standard output"
+		b.Out = b.Errs
+	case info != nil && info.IsDir():
+		err = fmt.Errorf("%s is a folder: add --keep N for dated files in it", b.destination)
+	default:
+		b.destination, err = checkDestination(b.destination)
 	}
-	if err := f.checkPrimary(); err != nil {
-		return err
-	}
-	b.since = placeOf(f.primary)
-	if i := slices.Index(f.replicas, b.source); i > 0 { // the one of the plan comes first
-		f.replicas[0], f.replicas[i] = f.replicas[i], f.replicas[0]
-		f.replicaRows[0], f.replicaRows[i] = f.replicaRows[i], f.replicaRows[0]
-	}
-	var first error
-	for _, n := range f.replicas {
-		err := f.checkReplica(n)
-		if err == nil {
-			b.source = n
-			return nil
+	return err
+}
+
+func (b *backup) planFile(p *plan) {
+	p.add(b.receive, "fetch a dump from %s", b.source)
+	p.addRecovery(b.check, "verify it")
+	p.abort = func() string {
+		b.draft.drop()
+		if b.draft != nil && b.draft.installed {
+			return "The new backup is in " + b.draft.name
 		}
-		first = cmp.Or(first, err)
+		return b.destination + " is as it was"
 	}
-	return fmt.Errorf("no replica is up to date: %w. --rdb FILE copies the primary instead",
-		cmp.Or(first, fmt.Errorf("%s knows none", f.asked)))
+	if b.series == nil {
+		p.addRecovery(b.install, "sync it to disk, and rename it to "+b.destination)
+		return
+	}
+	p.addRecovery(b.install, "sync it to disk, and name it after the time")
+	p.addRecovery(func(context.Context) error { return b.series.prune(b.keep, b.draft.name) },
+		"keep the newest "+counted(b.keep, "backup")+", and delete older ones")
+}
+
+func (b *backup) result() string {
+	if b.draft != nil {
+		b.destination = b.draft.name
+	}
+	if !b.source.mayBeStale {
+		b.recordBackup(b.primaryName, b.dump)
+	}
+	if b.source.caveat != "" {
+		b.say("Note: %s", b.source.caveat)
+	}
+	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, b.source.target.Address(), b.destination)
+}
+
+// stream needs no disk. The dump's end is written last, so that output which fails its check can never be restored.
+func (b *backup) stream(ctx context.Context, out io.Writer) (err error) {
+	received, sent := io.Pipe()
+	checked := make(chan error, 1)
+	go func() { // It ends with the pipe, and is waited for.
+		var err error
+		if b.dump, err = inspect("the dump", received); err == nil {
+			_, err = io.Copy(io.Discard, received)
+		}
+		received.CloseWithError(err)
+		checked <- err
+	}()
+	body := &withheld{to: out}
+	err = b.fetchFromAny(ctx, io.MultiWriter(sent, body))
+	sent.CloseWithError(err)
+	if err := cmp.Or(err, <-checked); err != nil {
+		return err
+	}
+	if err := b.source.vouchesFor(b.dump); err != nil {
+		return err
+	}
+	_, err = out.Write(body.end)
+	return err
+}
+
+// withheld passes a dump on but for its end mark and checksum.
+type withheld struct {
+	to  io.Writer
+	end []byte
+}
+
+func (w *withheld) Write(b []byte) (int, error) {
+	const endBytes = 9
+	w.end = append(w.end, b...)
+	n, err := w.to.Write(w.end[:max(len(w.end)-endBytes, 0)])
+	w.end = append(w.end[:0], w.end[n:]...)
+	return len(b), err
 }
 
 func (b *backup) receive(ctx context.Context) (err error) {
-	if b.draft, err = newDraft(b.file); err != nil {
+	if b.series != nil {
+		b.draft, err = b.series.newDraft()
+	} else {
+		b.draft, err = newDraft(b.destination)
+	}
+	if err != nil {
 		return err
 	}
-	return b.fetch(ctx, b.source, b.draft)
+	return b.fetchFromAny(ctx, b.draft)
+}
+
+// fetchFromAny turns to the next source if a replica gives no dump at all, as when its disk is full.
+func (b *backup) fetchFromAny(ctx context.Context, to io.Writer) error {
+	for {
+		out := &tally{to: to}
+		err := b.fetch(ctx, b.source.node, out)
+		if err == nil || out.used || ctx.Err() != nil || b.source.info["role"] == "master" {
+			return err
+		}
+		b.leaveOut(b.source.node, "gives no dump")
+		if b.settle(ctx, b.chooseSource) != nil {
+			return err
+		}
+		b.say("Note: the dump comes from %s, after this failure: %v", b.source.target.Address(), err)
+	}
+}
+
+// tally notes whether anything was written.
+type tally struct {
+	to   io.Writer
+	used bool
+}
+
+func (t *tally) Write(b []byte) (int, error) {
+	t.used = true
+	return t.to.Write(b)
 }
 
 func (b *backup) check(ctx context.Context) (err error) {
-	if b.dump, err = b.verify(ctx, b.draft.File); err != nil {
+	if b.dump, err = b.verify(ctx, b.draft.Name(), b.draft); err != nil {
 		return err
 	}
-	if err := b.dump.reaches(b.since); err != nil {
+	if err := b.source.vouchesFor(b.dump); err != nil {
 		return err
 	}
-	if b.dump.Keys() > 0 {
-		return nil
-	}
-	// A scheduled backup must not destroy the one that would undo a FLUSHALL.
-	if f, err := os.Open(b.file); err == nil {
-		defer f.Close()
-		if old, err := b.verify(ctx, f); err == nil && old.Keys() > 0 {
-			return fmt.Errorf("the fleet has no keys, and %s has %d: choose another name", b.file, old.Keys())
+	return b.compare(ctx)
+}
+
+// compare keeps a scheduled backup from destroying the one that would undo a FLUSHALL. Damaged files are passed over.
+func (b *backup) compare(ctx context.Context) (err error) {
+	earlier := []string{b.destination}
+	if b.series != nil {
+		if earlier, err = b.series.files(); err != nil {
+			return err
 		}
+	}
+	for _, name := range earlier {
+		switch former, err := b.verifyFile(ctx, name); {
+		case errors.Is(err, os.ErrPermission) && b.series != nil:
+			b.larger = name // Another user has written it, and it may be the last good one.
+		case err != nil:
+			continue
+		case b.series == nil && b.dump.Keys() == 0 && former.Keys() > 0:
+			return fmt.Errorf("the fleet has no keys, and %s has %d: choose another name", name, former.Keys())
+		case b.dump.hasShrunkFrom(former):
+			b.larger = name
+		}
+		break
 	}
 	return nil
 }
@@ -110,5 +224,17 @@ func (b *backup) install(ctx context.Context) error {
 		return errInterrupted
 	}
 	defer b.draft.drop()
+	if b.larger != "" {
+		kept := b.larger + b.began.Format(".until-20060102-150405.000")
+		if b.series != nil {
+			kept = keptName(b.larger)
+		}
+		if os.Link(b.larger, kept) != nil { // Some file systems have no hard links.
+			if err := os.Rename(b.larger, kept); err != nil {
+				return err
+			}
+		}
+		b.say("Note: the former backup may have much more data than this one, so it is kept as %s", kept)
+	}
 	return b.draft.install()
 }

@@ -2,10 +2,13 @@ package tasks
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"valkey/cli/sentinels"
 )
 
 // Why a directive is not set alike on all servers.
@@ -26,18 +29,26 @@ var perServer = map[string]string{
 	"tls-replication": isLink,
 }
 
-// change is the state of `config set`.
+// change is the state of configure.
 type change struct {
 	*runner
 	fleet       *fleet
+	order       []*node // These servers get the value, one after the other.
 	name, value string
+	trouble     error // The fleet was unhealthy for this reason before the task began.
 
 	before    map[*node]string
 	touched   []*node // that may have the new value, in order
 	rewritten []*node // whose files may have it
 }
 
-// planConfig writes to standard error, and only OK to standard output: scripts know these words as a plain command.
+// planConfigSet serves scripts that know these words as a plain command, which asks no question.
+func (r *runner) planConfigSet(ctx context.Context, args []string) (*plan, error) {
+	r.yes = r.yes || !r.Terminal || !r.Screen
+	return r.planConfig(ctx, args)
+}
+
+// planConfig writes to standard error, and only OK to standard output, like the plain command.
 func (r *runner) planConfig(ctx context.Context, args []string) (_ *plan, err error) {
 	c := &change{runner: r, name: strings.ToLower(args[0]), value: args[1], before: map[*node]string{}}
 	out := r.Out
@@ -48,37 +59,109 @@ func (r *runner) planConfig(ctx context.Context, args []string) (_ *plan, err er
 		return nil, fmt.Errorf("%w\nCONFIG SET in capitals reaches the primary alone, without these checks", err)
 	}
 	p := &plan{
-		title: fmt.Sprintf("Set %s to %s on all servers of %s", c.name, c.show(c.value), c.fleet.name),
-		abort: c.undo,
-		healthy: func() error {
-			_, err := r.unchanged(c.fleet)
-			return err
-		},
+		title:   fmt.Sprintf("Set %s to %s on all servers of %s", c.name, c.show(c.value), c.fleet.name),
+		abort:   c.undo,
+		healthy: c.healthy,
 		result: func() string {
 			r.Out = out
 			return "OK"
 		},
 	}
-	// Replicas come first: a value that is refused or does harm then never reaches the primary.
-	order := append(slices.Clone(c.fleet.replicas), c.fleet.primary)
-	if c.name == "min-sync-replicas" && c.value == "0" {
-		order = c.fleet.servers()
-	}
-	for _, n := range order {
+	for _, n := range c.order {
 		if n == c.fleet.primary && c.name == "min-sync-replicas" && c.value != "0" {
 			p.add(c.awaitStrictSentinels, "wait until the sentinels are ready for strict mode")
 		}
 		p.add(func(context.Context) error { return c.set(n) }, "set it on %s, which has %s", n.target.Address(),
 			c.show(c.before[n]))
 	}
-	for _, n := range order {
+	for _, n := range c.order {
 		if n.info["config_file"] == "" {
 			p.note("%s has no configuration file, and loses the value when it restarts", n)
 			continue
 		}
 		p.add(func(ctx context.Context) error { return c.rewrite(ctx, n) }, "rewrite the file of %s", n.target.Address())
 	}
+	if c.trouble != nil {
+		p.note("the fleet is not healthy %v", c.trouble)
+	}
+	r.noteAbsent(p, "run this again when it has returned")
+	c.addDoubts(p)
 	return p, nil
+}
+
+func (c *change) addDoubts(p *plan) {
+	if !c.fleet.confirmed {
+		p.doubt(noMajority + ", so a newer one may miss the value, and another task may be running")
+	}
+	if c.lacksPrimary() {
+		p.doubt("the primary is down, so only its replicas get the value")
+		return
+	}
+	info := c.fleet.primary.info
+	used := info.Int("used_memory") - info.Int("mem_not_counted_for_evict")
+	limit := memoryBytes(c.value)
+	if c.name == "maxmemory" && limit > 0 && limit < used && limit != info.Int("maxmemory") {
+		outcome := "evict keys, which cannot be undone"
+		if info["maxmemory_policy"] == "noeviction" {
+			outcome = "refuse writes"
+		}
+		p.doubt("the primary uses %s, so a limit of %s makes it %s", size(used), size(limit), outcome)
+	}
+}
+
+// memoryBytes reads an amount as a directive has it. It is 0 for one that the servers will refuse.
+func memoryBytes(value string) int64 {
+	units := map[string]int64{"": 1, "b": 1, "k": 1e3, "kb": 1 << 10, "m": 1e6, "mb": 1 << 20, "g": 1e9, "gb": 1 << 30}
+	unit := strings.TrimLeft(value, "0123456789")
+	n, _ := strconv.ParseInt(strings.TrimSuffix(value, unit), 10, 64)
+	return n * units[strings.ToLower(unit)]
+}
+
+// healthy stops a value that harms a healthy fleet. In an unhealthy one the value may be the cure.
+func (c *change) healthy() error {
+	switch {
+	case c.lacksPrimary():
+		return nil
+	case c.trouble != nil:
+		return c.fleet.checkPrimary()
+	}
+	_, err := c.unchanged(c.fleet)
+	return err
+}
+
+func (c *change) lacksPrimary() bool { return slices.Contains(c.absent, c.fleet.primary) }
+
+// findServers gives a fleet a moment to be healthy, and then takes the servers that answer.
+func (c *change) findServers(ctx context.Context, name string) error {
+	c.trouble = c.awaitWithin(ctx, briefTrouble, func() (err error) {
+		c.fleet, err = c.survey(name)
+		return err
+	})
+	if c.trouble == nil {
+		return nil
+	}
+	if err := c.leaveOutSilent(name); err != nil {
+		return err
+	}
+	return c.settle(ctx, func() (err error) {
+		if c.fleet, err = c.locate(name); err != nil {
+			return err
+		}
+		if c.fleet.isLeaderless() && each(c.fleet.replicas, (*node).refresh) == nil {
+			c.leaveOut(c.fleet.primary, silent)
+			return nil
+		}
+		if err := errors.Join(c.fleet.checkPrimary(), each(c.fleet.replicas, (*node).refresh)); err != nil {
+			return err
+		}
+		return c.addUnlisted(c.fleet)
+	})
+}
+
+// isLeaderless reports whether the primary is down, and none of its replicas is going to replace it.
+func (f *fleet) isLeaderless() bool {
+	stuck := sentinels.Obstacle(f.record) != "" || !f.confirmed
+	return stuck && len(f.replicas) > 0 && sentinels.Unreachable(f.record) && f.primary.isSilent()
 }
 
 func (c *change) prepare(ctx context.Context) error {
@@ -89,13 +172,25 @@ func (c *change) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.fleet, err = c.settled(ctx, name); err != nil {
+	if err := c.lock(ctx, c.timeout, name); err != nil { // Scripts run several at once, and expect all to succeed.
 		return err
+	}
+	if err := c.findServers(ctx, name); err != nil {
+		return err
+	}
+	// Replicas come first: a value that is refused or does harm then never reaches the primary.
+	switch {
+	case c.lacksPrimary():
+		c.order = c.fleet.replicas
+	case c.name == "min-sync-replicas" && c.value == "0":
+		c.order = c.fleet.servers()
+	default:
+		c.order = append(slices.Clone(c.fleet.replicas), c.fleet.primary)
 	}
 	if err := c.checkValue(); err != nil {
 		return err
 	}
-	return each(c.fleet.servers(), func(n *node) error {
+	return each(c.order, func(n *node) error {
 		value, known, err := n.directive(c.name)
 		if err == nil && !known {
 			return fmt.Errorf("%s has no directive %q", n, c.name)
@@ -108,7 +203,7 @@ func (c *change) prepare(ctx context.Context) error {
 // checkValue refuses values that each server takes, and that stop the fleet or its failovers when all have them.
 func (c *change) checkValue() error {
 	n, err := strconv.Atoi(c.value)
-	switch replicas := len(c.fleet.replicas); c.name {
+	switch replicas := len(c.order) - 1; c.name {
 	case "replica-priority", "slave-priority":
 		if err == nil && n == 0 {
 			return fmt.Errorf("with %s 0 on all servers, none could be promoted", c.name)
@@ -175,12 +270,18 @@ func (c *change) rewrite(ctx context.Context, n *node) error {
 	err := n.order("CONFIG", "REWRITE")
 	if refusal(err) == "" {
 		c.rewritten = append(c.rewritten, n)
+		return err
 	}
-	return err
+	// The file may be read-only, or on the very disk whose filling up the value is to cure.
+	c.say("Note: %s loses the value when it restarts: %v", n.target.Address(), err)
+	return c.confirm(ctx, "Keep the value all the same?")
 }
 
 // undo gives each server its own old value back.
 func (c *change) undo() string {
+	if c.lease.check() != nil && len(c.touched) > 0 {
+		return "NOT undone, as another task has taken over: " + addresses(c.touched) + " may have the new value"
+	}
 	var failures []string
 	for _, n := range slices.Backward(c.touched) {
 		err := n.order("CONFIG", "SET", c.name, c.before[n])

@@ -1,6 +1,8 @@
 package tasks
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,12 +10,11 @@ import (
 	"io/fs"
 	"math"
 	"os"
-	"path/filepath"
 	"strconv"
-	"syscall"
 	"time"
 
 	"valkey/cli/manual"
+	"valkey/cli/sentinels"
 	"valkey/store/rdb"
 	"valkey/store/rdb/rdbcheck"
 )
@@ -35,10 +36,10 @@ func (d *dump) String() string {
 	return text + ", " + size(d.Bytes)
 }
 
-// taken is when the file was written, in words.
+// taken is the time of the file's data, in words. A dump that was made of an AOF is younger than its data.
 func (d *dump) taken() string {
-	seconds, err := strconv.ParseInt(d.head["ctime"], 10, 64)
-	if err != nil {
+	seconds, err := strconv.ParseInt(cmp.Or(d.head["point-in-time"], d.head["ctime"]), 10, 64)
+	if err != nil || seconds == 0 {
 		return "an unknown time"
 	}
 	return time.Unix(seconds, 0).Format("2006-01-02 15:04:05 MST")
@@ -70,109 +71,58 @@ func (m *meter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// verify reads a whole file with the server's own decoder, and checks its checksum.
-func (r *runner) verify(ctx context.Context, f *os.File) (*dump, error) {
+// memory estimates the bytes that the keys take when they are loaded.
+func (d *dump) memory() int64 { return max(sentinels.Row(d.head).Int("used-mem"), d.Bytes) }
+
+// hasShrunkFrom reports whether a dump has less than half of an earlier one's keys or bytes.
+func (d *dump) hasShrunkFrom(former *dump) bool {
+	const noiseBytes = 4 << 10 // The size of a nearly empty dump says little.
+	return 2*d.Keys() < former.Keys() || 2*d.Bytes+noiseBytes < former.Bytes
+}
+
+// inspect reads a whole dump with the server's own decoder, and checks its checksum.
+func inspect(name string, from io.Reader) (*dump, error) {
 	d := &dump{head: map[string]string{}}
-	in := rdb.NewReader(io.NewSectionReader(f, 0, math.MaxInt64), rdb.ReadOptions{Relaxed: true})
+	var seen bytes.Buffer
+	in := rdb.NewReader(io.TeeReader(from, &seen), rdb.ReadOptions{Relaxed: true})
 	switch err := in.Begin(); {
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, fmt.Errorf("%s is empty, or too short for an RDB file", f.Name())
+		return nil, fmt.Errorf("%s is empty, or too short for an RDB file", name)
 	case err != nil:
-		return nil, fmt.Errorf("%s is not an RDB file: %w", f.Name(), err)
+		return nil, fmt.Errorf("%s is not an RDB file: %w", name, err)
 	}
 	for it, err := in.Next(); err == nil && it.Kind == rdb.ItemAux; it, err = in.Next() {
 		d.head[string(it.Name)] = string(it.Text)
 	}
-	whole := &meter{r: r, ctx: ctx, from: io.NewSectionReader(f, 0, math.MaxInt64), verb: "checked"}
-	d.Report = rdbcheck.Check(whole, rdbcheck.Options{NowMs: time.Now().UnixMilli()}, io.Discard)
+	d.Report = rdbcheck.Check(io.MultiReader(&seen, from), rdbcheck.Options{NowMs: time.Now().UnixMilli()}, io.Discard)
 	switch {
-	case ctx.Err() != nil:
-		return nil, errInterrupted
 	case !d.Sound && d.Obstacles > 0:
-		return nil, fmt.Errorf("%s holds a kind of value that cannot be checked here, at byte %d", f.Name(), d.Bytes)
+		return nil, fmt.Errorf("%s holds a kind of value that cannot be checked here, at byte %d", name, d.Bytes)
 	case !d.Sound:
-		return nil, fmt.Errorf("%s is damaged or cut off at byte %d", f.Name(), d.Bytes)
+		return nil, fmt.Errorf("%s is damaged or cut off at byte %d", name, d.Bytes)
 	}
 	return d, nil
 }
 
-// draft is a dump on its way into a file, which appears whole or not at all.
-type draft struct {
-	*os.File
-	name string // that it gets in the end
+// verify is inspect for an open file, with progress.
+func (r *runner) verify(ctx context.Context, name string, f io.ReaderAt) (*dump, error) {
+	d, err := inspect(name, &meter{r: r, ctx: ctx, from: whole(f), verb: "checked"})
+	if ctx.Err() != nil {
+		return nil, errInterrupted
+	}
+	return d, err
 }
 
-// checkDestination says why no dump could get a name, and returns the name behind any links.
-func checkDestination(name string) (string, error) {
-	if target, err := filepath.EvalSymlinks(name); err == nil {
-		name = target
-	}
-	if info, err := os.Stat(name); name == "" || name == "-" || err == nil && !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%q is not the name of a regular file", name)
-	}
-	const mayWrite = 2 // W_OK
-	if err := syscall.Access(filepath.Dir(name), mayWrite); err != nil {
-		return "", fmt.Errorf("cannot write to the folder %s: %w", filepath.Dir(name), err)
-	}
-	return name, nil
-}
-
-// newDraft begins one. Its temporary name is always the same, so that a run removes what a killed one has left.
-func newDraft(name string) (*draft, error) {
-	temp := name + ".partial"
-	if left, err := os.OpenFile(temp, os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
-		defer left.Close()
-		if errors.Is(syscall.Flock(int(left.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
-			return nil, fmt.Errorf("another process is writing %s", temp)
-		}
-	}
-	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	f, err := os.OpenFile(temp, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+func (r *runner) verifyFile(ctx context.Context, name string) (*dump, error) {
+	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // without locks, install still notices a rival
-	return &draft{File: f, name: name}, nil
+	defer f.Close()
+	return r.verify(ctx, name, f)
 }
 
-// ours reports whether the temporary name still stands for this draft.
-func (d *draft) ours() bool {
-	open, err := d.Stat()
-	named, nameErr := os.Stat(d.Name())
-	return err == nil && nameErr == nil && os.SameFile(open, named)
-}
-
-// drop removes a draft that was not installed. It may be nil.
-func (d *draft) drop() {
-	if d == nil {
-		return
-	}
-	if d.ours() {
-		_ = os.Remove(d.Name()) // or the next run does
-	}
-	_ = d.Close() // its bytes are synced, or not wanted
-}
-
-// install gives the file its name, durably.
-func (d *draft) install() error {
-	if err := d.Sync(); err != nil {
-		return err
-	}
-	if !d.ours() {
-		return fmt.Errorf("another process has replaced %s", d.Name())
-	}
-	if err := os.Rename(d.Name(), d.name); err != nil {
-		return err
-	}
-	folder, err := os.Open(filepath.Dir(d.name))
-	if err != nil {
-		return err
-	}
-	defer folder.Close()
-	return folder.Sync()
-}
+func whole(f io.ReaderAt) io.Reader { return io.NewSectionReader(f, 0, math.MaxInt64) }
 
 // place is a point in a primary's replication history.
 type place struct {
@@ -202,7 +152,11 @@ func (r *runner) fetch(ctx context.Context, server *node, to io.Writer) error {
 	n := server.another()
 	defer n.close()
 	// A client that tells no version may get an older format, which lacks some types.
-	for _, option := range [][2]string{{"capa", "eof"}, {"rdb-only", "1"}, {"version", manual.Version}} {
+	options := [][2]string{{"capa", "eof"}, {"capa", "stale-dump"}, {"version", manual.Version}}
+	if !closesEarly(n) {
+		options = append(options, [2]string{"rdb-only", "1"})
+	}
+	for _, option := range options {
 		if _, err := n.do("REPLCONF", option[0], option[1]); err != nil && !(option[0] == "version" && n.conn != nil) {
 			return err
 		}
@@ -224,6 +178,10 @@ func (r *runner) fetch(ctx context.Context, server *node, to io.Writer) error {
 	}
 	return err
 }
+
+// closesEarly reports whether a server may drop the end of a dump when it closes the connection behind it, as release
+// 0.4.0 does with TLS. Without rdb-only it leaves the connection open.
+func closesEarly(n *node) bool { return n.target.TLS && lacksStep(n.order("LOADRDB", "FITS", "0")) }
 
 // patientReader reads a node's raw stream, for as long as that keeps coming.
 type patientReader struct {

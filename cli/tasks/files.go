@@ -30,7 +30,8 @@ func (r *runner) writeFiles(ctx context.Context, n *node) error {
 		return err
 	}
 	points, _, err := n.directive("save")
-	if keepsDump := points != "" || n.info.Int("rdb_saves") > 0; err != nil || !keepsDump {
+	withoutConfig := refusal(err) != "" // A needless dump does less harm than an outdated one.
+	if keepsDump := points != "" || n.info.Int("rdb_saves") > 0 || withoutConfig; !keepsDump {
 		return err
 	}
 	begun := false

@@ -29,13 +29,14 @@ type view struct {
 	record      sentinels.Row
 	replicaRows []sentinels.Row
 	peerRows    []sentinels.Row // the other sentinels
+	confirmed   bool            // The sentinel is in contact with a majority.
 }
 
-// local asks a sentinel about instances. Without a majority, one with consistent-reads answers only LOCAL.
+// local asks a sentinel about instances. Without a majority, one of ours may answer only LOCAL.
 func local(sentinel *node, args ...string) (resp.Value, error) {
-	v, err := sentinel.repeatable(append([]string{"SENTINEL"}, args...)...)
-	if strings.HasPrefix(refusal(err), "NOQUORUM") {
-		return sentinel.repeatable(append([]string{"SENTINEL", "LOCAL"}, args...)...)
+	v, err := sentinel.repeatable(append([]string{"SENTINEL", "LOCAL"}, args...)...)
+	if refusal(err) != "" {
+		return sentinel.repeatable(append([]string{"SENTINEL"}, args...)...)
 	}
 	return v, err
 }
@@ -48,14 +49,55 @@ func viewOf(sentinel *node, name string) (view, error) {
 			return view{}, err
 		}
 	}
-	return view{sentinel, sentinels.Fields(replies[0]), sentinels.Rows(replies[1]), sentinels.Rows(replies[2])}, nil
+	return view{
+		asked: sentinel, record: sentinels.Fields(replies[0]),
+		replicaRows: sentinels.Rows(replies[1]), peerRows: sentinels.Rows(replies[2]),
+	}, nil
+}
+
+// latestView is that of a sentinel in contact with a majority, or else the one with the highest config epoch. The first
+// sentinel to answer may be cut off together with a former primary.
+func (r *runner) latestView(name string) (latest view, first error) {
+	for _, s := range r.presentSentinels() {
+		v, err := viewOf(s, name)
+		if err != nil {
+			first = cmp.Or(first, err)
+			continue
+		}
+		v.confirmed = hasMajority(s, name)
+		newer := v.record.Int("config-epoch") - latest.record.Int("config-epoch")
+		if v.confirmed && newer >= 0 {
+			return v, nil
+		}
+		if latest.asked == nil || newer > 0 {
+			latest = v
+		}
+	}
+	if latest.asked == nil {
+		return latest, first
+	}
+	return latest, nil
+}
+
+// noMajority begins what a task says of a view that is not confirmed.
+const noMajority = "no majority of the sentinels confirms the primary"
+
+// hasMajority reports whether a sentinel would know of a failover. One without a group, such as Valkey's, can only tell
+// that it reaches most others.
+func hasMajority(s *node, name string) bool {
+	if status, _ := s.record("SENTINEL", "QUORUM", "STATUS"); status.Int("voters") > 0 {
+		return status["in-contact"] == "yes"
+	}
+	v, err := local(s, "SENTINELS", name)
+	reached := slices.DeleteFunc(sentinels.Rows(v), sentinels.Unreachable)
+	return err == nil && 2*(len(reached)+1) > len(v.Elems)+1
 }
 
 func notWatched(err error) bool { return strings.HasPrefix(refusal(err), "ERR No such master") }
 
 // anySentinel has one sentinel after the other try something, until one can. The error is the first one's.
 func (r *runner) anySentinel(try func(*node) error) (first error) {
-	for _, s := range r.sentinels {
+	for _, s := range r.presentSentinels() {
 		err := try(s)
 		if err == nil {
 			return nil
@@ -111,13 +153,12 @@ func (r *runner) only() (string, error) {
 
 // locate asks the sentinels for the servers of a primary, and none of these.
 func (r *runner) locate(name string) (*fleet, error) {
-	f := &fleet{name: name}
-	if err := r.anySentinel(func(s *node) (err error) {
-		f.view, err = viewOf(s, name)
-		return err
-	}); err != nil {
+	v, err := r.latestView(name)
+	if err != nil {
 		return nil, err
 	}
+	f := &fleet{name: name, view: v}
+	f.replicaRows = r.withoutAbsent(f.replicaRows)
 	f.primary = r.server(f.record)
 	slices.SortFunc(f.replicaRows, func(a, b sentinels.Row) int { return cmp.Compare(a.Addr(), b.Addr()) })
 	for _, row := range f.replicaRows {
@@ -128,15 +169,21 @@ func (r *runner) locate(name string) (*fleet, error) {
 
 func (r *runner) server(row sentinels.Row) *node {
 	if r.servers[row.Addr()] == nil {
-		r.servers[row.Addr()] = &node{kind: "server", target: r.Group.Server(row), spare: r.sparePassword}
+		r.servers[row.Addr()] = &node{
+			kind: "server", target: r.Group.Server(row), spare: r.sparePassword, suspect: sentinels.Unreachable(row),
+		}
 	}
 	return r.servers[row.Addr()]
 }
 
 // settled returns a healthy fleet to make a plan for.
-func (r *runner) settled(ctx context.Context, name string) (f *fleet, err error) {
+func (r *runner) settled(ctx context.Context, name string) (*fleet, error) {
+	return r.settledBy(ctx, name, r.survey)
+}
+
+func (r *runner) settledBy(ctx context.Context, name string, look func(string) (*fleet, error)) (f *fleet, err error) {
 	err = r.settle(ctx, func() (err error) {
-		f, err = r.survey(name)
+		f, err = look(name)
 		return err
 	})
 	if _, isFinal := errors.AsType[finalError](err); err != nil && !isFinal && ctx.Err() == nil {

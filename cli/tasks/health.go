@@ -2,6 +2,7 @@ package tasks
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,8 @@ import (
 
 // catchUpMax is how far a healthy replica may be behind.
 const catchUpMax = time.Second
+
+var errUnlinked = errors.New(unlinked)
 
 // survey returns a fleet with the servers' INFO, or says why it is not healthy. In a healthy one, every sentinel and
 // server answers, the sentinels agree on the primary and have their quorum, and every replica is up to date. A pause of
@@ -33,7 +36,7 @@ func (r *runner) survey(name string) (*fleet, error) {
 	if err := f.checkStrict(); err != nil {
 		return nil, err
 	}
-	return f, each(r.sentinels, f.checkSentinel)
+	return f, each(r.presentSentinels(), func(s *node) error { return r.checkSentinel(f, s) })
 }
 
 func (f *fleet) checkPrimary() error {
@@ -65,7 +68,7 @@ func (f *fleet) checkReplica(n *node) error {
 		case n.info["master_link_status"] != "up" && len(followers(f.primary)) < len(p.Replicas()):
 			return busyError{fmt.Errorf("%s waits for a full sync", n)}
 		case n.info["master_link_status"] != "up", n.info["master_replid"] != p["master_replid"]:
-			return fmt.Errorf("%s is not linked to the primary", n)
+			return fmt.Errorf("%s %w", n, errUnlinked)
 		case behind <= 0:
 			return nil
 		case time.Now().After(end):
@@ -91,7 +94,7 @@ func followers(server *node) []sentinels.Row {
 
 // addUnlisted adds the replicas that only the primary names: new ones, and those with replica-announced no.
 func (r *runner) addUnlisted(f *fleet) error {
-	rows := followers(f.primary)
+	rows := r.withoutAbsent(followers(f.primary))
 	if len(rows) <= len(f.replicas) {
 		return nil
 	}
@@ -136,8 +139,12 @@ func (f *fleet) checkStrict() error {
 	return nil
 }
 
-func (f *fleet) checkSentinel(s *node) error {
+func (r *runner) checkSentinel(f *fleet, s *node) error {
 	v, err := viewOf(s, f.name)
+	v.replicaRows = r.withoutAbsent(v.replicaRows)
+	if r.majoritySuffices {
+		v.peerRows = nil
+	}
 	switch {
 	case notWatched(err) && s != f.asked:
 		return nil
@@ -156,13 +163,16 @@ func (f *fleet) checkSentinel(s *node) error {
 			return fmt.Errorf("%s does not reach %s: %s", s, row.Addr(), cmp.Or(row["link-trouble"], row["flags"]))
 		}
 	}
+	if r.needsNoFailover {
+		return nil
+	}
 	verdict, err := s.repeatable("SENTINEL", "CKQUORUM", f.name)
 	switch {
 	case v.record["paused-by"] != "" && refusal(err) != "":
 		return nil
 	case strings.Contains(verdict.Str, sentinels.AmongStock): // it has no votes, though release 0.3.0 warns of them
 		return err
-	case err == nil && strings.Contains(verdict.Str, "Replace no Sentinel yet"):
+	case err == nil && !r.majoritySuffices && strings.Contains(verdict.Str, "Replace no Sentinel yet"):
 		return fmt.Errorf("%s says that a vote is moving, or a voter is silent", s)
 	}
 	return err

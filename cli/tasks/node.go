@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,12 +16,19 @@ import (
 // answerMax is how long a node may take to answer a command.
 const answerMax = 10 * time.Second
 
+// suspectMax is how long a node that is likely to be down may take for its first answer.
+const suspectMax = 2 * time.Second
+
 // node is a server or a sentinel. It connects when it is needed, and again after an error.
 type node struct {
 	kind   string
 	target client.Target
 	spare  string // if any, a password to try when the target's is refused
 	conn   *client.Conn
+
+	patience time.Duration // If set, it takes the place of answerMax.
+	suspect  bool          // It has failed, or was reported down, since its last answer.
+	absence  string        // The task leaves it out for this reason.
 
 	loggedIn bool          // it has wanted a password
 	info     sentinels.Row // a server's last INFO
@@ -43,8 +51,14 @@ func refusal(err error) string {
 	return e.text
 }
 
+// loginError says that a node does not take the task's password.
+type loginError struct{ error }
+
+func (e loginError) Unwrap() error { return e.error }
+
 func (n *node) broken(err error) error {
 	n.close()
+	n.suspect = true
 	return fmt.Errorf("%s: %s", n, client.Explain(err))
 }
 
@@ -72,14 +86,14 @@ func (n *node) connect() (err error) {
 		return nil
 	case !t.Auth:
 		n.close()
-		return final("%s wants a password: set %s", n, n.passwordVariable())
+		return loginError{final("%s wants a password: set %s", n, n.passwordVariable())}
 	}
 	if err = n.logIn(t.Password); refusal(err) != "" && n.spare != "" {
 		err = n.logIn(n.spare)
 	}
 	if refusal(err) != "" {
 		n.close()
-		return final("%w Check %s and --user", err, n.passwordVariable())
+		return loginError{final("%w Check %s and --user", err, n.passwordVariable())}
 	}
 	n.loggedIn = true
 	return err
@@ -129,17 +143,22 @@ func (n *node) order(args ...string) error {
 }
 
 func (n *node) exchange(args ...string) (v resp.Value, err error) {
-	if err = n.conn.SetDeadline(time.Now().Add(answerMax)); err == nil {
+	patience := cmp.Or(n.patience, answerMax)
+	if n.suspect && args[0] == "PING" {
+		patience = suspectMax
+	}
+	if err = n.conn.SetDeadline(time.Now().Add(patience)); err == nil {
 		v, err = n.conn.Do(args...)
 	}
 	if err != nil {
 		return v, n.broken(err)
 	}
+	n.suspect = false
 	if !v.IsError() {
 		return v, nil
 	}
 	what := args[0]
-	if slices.Contains([]string{"ACL", "CLIENT", "CONFIG", "LOADRDB", "SENTINEL"}, what) {
+	if slices.Contains([]string{"ACL", "CLIENT", "CLUSTER", "CONFIG", "LOADRDB", "SENTINEL"}, what) {
 		what += " " + args[1]
 	}
 	text, _, _ := strings.Cut(sentinels.Word(v), ", with args beginning")
@@ -178,6 +197,26 @@ func (n *node) directive(name string) (value string, known bool, err error) {
 func (n *node) knows(command string) (bool, error) {
 	v, err := n.repeatable("COMMAND", "INFO", command)
 	return len(v.Elems) == 1 && len(v.Elems[0].Elems) > 0, err
+}
+
+// otherClients are the lines of CLIENT LIST, but for that of this connection.
+func (n *node) otherClients() (clients []sentinels.Row, err error) {
+	own, err := n.repeatable("CLIENT", "ID")
+	if err != nil {
+		return nil, err
+	}
+	list, err := n.do("CLIENT", "LIST")
+	for line := range strings.Lines(list.Str) {
+		c := sentinels.Row{}
+		for field := range strings.FieldsSeq(line) {
+			name, value, _ := strings.Cut(field, "=")
+			c[name] = value
+		}
+		if err == nil && c.Int("id") != own.Int {
+			clients = append(clients, c)
+		}
+	}
+	return clients, err
 }
 
 // each does something on one node after the other, up to the first error.

@@ -2,9 +2,12 @@ package tasks
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -22,6 +25,8 @@ type plan struct {
 	abort func() string
 	// result is the last line after a success.
 	result func() string
+	// direct, if any, is the whole task, and no other field counts.
+	direct func(context.Context) error
 }
 
 // step is a part of a plan, which may be repeated.
@@ -44,12 +49,20 @@ func (p *plan) note(format string, args ...any) {
 	p.notes = append(p.notes, fmt.Sprintf(format, args...))
 }
 
+// doubt notes something that the task cannot promise, and has the operator decide.
+func (p *plan) doubt(format string, args ...any) {
+	p.note(format, args...)
+	p.question = cmp.Or(p.question, "Continue all the same?")
+}
+
 const (
 	pollEvery     = 100 * time.Millisecond
 	progressEvery = 2 * time.Second
 	// settleMax is how long a fleet may be unhealthy without a sign of recovery. It outlasts the 10 s in which sentinels
 	// ask their servers again.
 	settleMax = 20 * time.Second
+	// briefTrouble is how long a task waits for a replica that it can do without.
+	briefTrouble = 3 * time.Second
 )
 
 var errInterrupted = errors.New("interrupted")
@@ -61,6 +74,16 @@ type runner struct {
 	sentinels []*node          // those of the command line: no other gets their password
 	servers   map[string]*node // by address, as they were met
 
+	absent           []*node // The task leaves these servers and sentinels out.
+	majoritySuffices bool    // The task stops no sentinel, so the group needs none to spare.
+	needsNoFailover  bool    // The task keeps the primary, so it can do without a majority and without a replica.
+
+	holder  string   // This names the run to other tasks.
+	lease   *lease   // It is nil until the task has asked for one.
+	caveats []string // These notes have come up before the plan.
+
+	files []*os.File // These stay open until the task ends.
+
 	sparePassword string // for node.spare of the servers
 
 	// heartbeat, if any, is called throughout every wait, and ends it with an error.
@@ -70,6 +93,9 @@ type runner struct {
 
 func newRunner(shell Shell, set settings) *runner {
 	r := &runner{Shell: shell, settings: set, servers: map[string]*node{}, toldAt: time.Now()}
+	if shell.Group == nil {
+		return r
+	}
 	for _, t := range shell.Group.Sentinels() {
 		r.sentinels = append(r.sentinels, &node{kind: "sentinel", target: t})
 	}
@@ -77,6 +103,9 @@ func newRunner(shell Shell, set settings) *runner {
 }
 
 func (r *runner) close() {
+	for _, f := range r.files {
+		_ = f.Close() // It was only read, or is scratch.
+	}
 	for _, n := range r.sentinels {
 		n.close()
 	}
@@ -87,11 +116,14 @@ func (r *runner) close() {
 
 // execute prints a plan and carries it out.
 func (r *runner) execute(ctx context.Context, p *plan) error {
+	if p.direct != nil {
+		return p.direct(ctx)
+	}
 	r.say("%s", p.title)
 	for i, s := range p.steps {
 		r.say("  %d. %s", i+1, s.text)
 	}
-	for _, note := range p.notes {
+	for _, note := range slices.Concat(p.notes, r.caveats) {
 		r.say("Note: %s", note)
 	}
 	if r.dryRun {
@@ -118,6 +150,9 @@ func (r *runner) take(ctx context.Context, p *plan, i int) error {
 	s := p.steps[i]
 	if !s.recovers {
 		if err := r.settle(ctx, p.healthy); err != nil {
+			return err
+		}
+		if err := r.lease.check(); err != nil {
 			return err
 		}
 	}

@@ -23,12 +23,17 @@ type rolling struct {
 	fleets []*fleet // all that have a server on one of the machines, as last seen
 	left   machines // that are not done
 	done   []string // hosts
+
+	unseen       []string // The servers of these primaries refuse the login, so only the sentinels tell of them.
+	commandEnded time.Time
 }
+
+var errNoCommand = errors.New("--exec needs a command with {host} in it, such as " +
+	"'ssh {host} systemctl restart valkey-server'")
 
 func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 	if !strings.Contains(r.command, hostMark) {
-		return nil, errors.New("--exec needs a command with {host} in it, such as " +
-			"'ssh {host} systemctl restart valkey-server'")
+		return nil, errNoCommand
 	}
 	t := &rolling{runner: r}
 	all, err := t.findMachines(ctx)
@@ -51,6 +56,7 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 		healthy: t.healthy, abort: t.abort,
 		result: func() string { return "All machines are done, and the fleet is healthy." },
 	}
+	t.noteUnseen(p)
 	for _, m := range all {
 		if err := t.checkMachine(p, m); err != nil {
 			return nil, err
@@ -72,8 +78,18 @@ func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
 	if err != nil {
 		return nil, err
 	}
+	watched, err := t.watched()
+	if err != nil {
+		return nil, err
+	}
+	if err := t.lock(ctx, settleMax, watched...); err != nil { // All of them depend on the sentinels' machines.
+		return nil, err
+	}
+	if err := t.findUnseen(watched, chosen); err != nil {
+		return nil, err
+	}
 	for _, name := range chosen {
-		f, err := t.settled(ctx, name)
+		f, err := t.settledBy(ctx, name, t.look)
 		if err != nil {
 			return nil, err
 		}
@@ -81,10 +97,6 @@ func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
 			return nil, err
 		}
 		t.fleets = append(t.fleets, f)
-	}
-	watched, err := t.watched()
-	if err != nil {
-		return nil, err
 	}
 	for _, name := range slices.DeleteFunc(watched, func(name string) bool { return slices.Contains(chosen, name) }) {
 		f, err := t.locate(name)
@@ -125,6 +137,9 @@ func (t *rolling) checkMachine(p *plan, m *machine) error {
 		here := len(slices.DeleteFunc(f.servers(), func(n *node) bool { return !m.holds(n) }))
 		if m.holds(f.primary) && successor(f, machines{m}) == nil {
 			return fmt.Errorf("no replica on another machine than %s could take over %s", m.host, f.name)
+		}
+		if slices.Contains(t.unseen, f.name) {
+			continue
 		}
 		if m.holds(f.primary) {
 			if err := checkReturn(f); err != nil {
@@ -195,7 +210,7 @@ func successor(f *fleet, outside machines) (best sentinels.Row) {
 // healthy also wants a failover to be possible, and all back that were there: a sentinel may have forgotten them.
 func (t *rolling) healthy() error {
 	for i, before := range t.fleets {
-		f, err := t.survey(before.name)
+		f, err := t.look(before.name)
 		switch {
 		case err != nil:
 			return err
@@ -278,8 +293,16 @@ func (t *rolling) visit(ctx context.Context, m *machine) error {
 			return err
 		}
 	}
+	if err := t.restart(ctx, m, t.command, m.host); err != nil {
+		return err
+	}
+	return t.await(ctx, t.healthy)
+}
+
+// restart runs the command for a machine, and gives its servers a moment to go down.
+func (t *rolling) restart(ctx context.Context, m *machine, command, host string) error {
 	before := runIDs(m)
-	if err := t.runCommand(ctx, m.host); err != nil {
+	if err := t.runCommand(ctx, command, host); err != nil {
 		return err
 	}
 	t.done = append(t.done, m.host)
@@ -290,7 +313,8 @@ func (t *rolling) visit(ctx context.Context, m *machine) error {
 			break
 		}
 	}
-	return t.await(ctx, t.healthy)
+	t.commandEnded = time.Now()
+	return nil
 }
 
 // runIDs changes when a server of a machine stops or restarts.
@@ -304,14 +328,17 @@ func runIDs(m *machine) (ids string) {
 }
 
 // runCommand lets the command end by itself after an interruption, as it might leave a machine down otherwise.
-func (t *rolling) runCommand(interrupted context.Context, host string) error {
+func (t *rolling) runCommand(interrupted context.Context, command, host string) error {
 	if interrupted.Err() != nil {
 		return errInterrupted
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(interrupted), t.timeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", withHostAsArgument(t.command), "sh", host)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = t.In, t.Out, t.Errs
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", withHostAsArgument(command), "sh", host)
+	cmd.Stdin = t.In
+	cmd.Stdout = t.Out
+	cmd.Stderr = t.Errs
+	cmd.Env = append(cmd.Environ(), holderVariable+"="+t.holder)
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, answerMax
 	switch err := cmd.Run(); {
 	case ctx.Err() != nil:

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"valkey/cli/client"
 )
 
 // rotation is the state of rotate-password. Every node accepts the new password, also after a restart, before any node
@@ -63,6 +65,9 @@ func (t *rotation) expect(forServers, forSentinels string) {
 func (t *rotation) findFleets(ctx context.Context) error {
 	names, err := t.chosen()
 	if err != nil {
+		return err
+	}
+	if err := t.lock(ctx, settleMax, names...); err != nil {
 		return err
 	}
 	var listed []string
@@ -159,11 +164,40 @@ func (t *rotation) planServers(password string) error {
 		}
 	}
 	t.planAccount(a, switches...)
+	if t.finish && a.others > 0 {
+		t.noteClients(a)
+	}
 	if t.finish && a.name == "default" {
 		t.plan.add(func(context.Context) error { return replaceRequirepass(servers, password) },
 			"replace requirepass on the servers that have one")
 	}
 	return nil
+}
+
+// noteClients names the machines whose clients may still have the old password. No server tells which one they gave.
+func (t *rotation) noteClients(a *account) {
+	const hostsShown = 10
+	var hosts []string
+	for _, n := range a.nodes {
+		clients, _ := n.otherClients() // The note is only advice.
+		for _, c := range clients {
+			ofFleet := strings.HasPrefix(c["name"], "sentinel-") || strings.ContainsAny(c["flags"], "SM")
+			if c["user"] == a.name && !ofFleet {
+				host, _ := client.SplitAddress(c["addr"])
+				hosts = append(hosts, host)
+			}
+		}
+	}
+	if len(hosts) == 0 {
+		return
+	}
+	connections := counted(len(hosts), "connection")
+	slices.Sort(hosts)
+	if hosts = slices.Compact(hosts); len(hosts) > hostsShown {
+		hosts = append(hosts[:hostsShown], "...")
+	}
+	t.plan.note("the user %s has %s from %s. A client that logged in with the old password stays connected, and fails "+
+		"when it reconnects, as after a failover", a.name, connections, strings.Join(hosts, ", "))
 }
 
 func setAndRewrite(servers []*node, name, value string) error {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"valkey/cli/client"
 	"valkey/cli/manual"
 	"valkey/cli/options"
 	"valkey/cli/sentinels"
@@ -20,12 +21,14 @@ import (
 
 // Shell is what a task has of the program.
 type Shell struct {
-	Group          *sentinels.Group
-	SharedPassword bool // the sentinels are given the servers' login
+	Group          *sentinels.Group // It is nil for a cluster.
+	Target         client.Target    // This has the login for the nodes of a cluster.
+	SharedPassword bool             // the sentinels are given the servers' login
 
 	In          io.Reader
 	Out, Errs   io.Writer
 	Terminal    bool // a person types into In
+	Screen      bool // Out is a terminal.
 	AskPassword func(question string) (string, error)
 }
 
@@ -39,30 +42,51 @@ type task struct {
 }
 
 var all = []task{
-	{"backup", "FILE", "", "Save a verified dump from a replica that is up to date. The file appears whole or not at " +
-		"all.", (*runner).planBackup},
-	{"restore", "FILE", "--yes --save-to", "Replace the fleet's data by a dump, after saving the present data. Writes " +
-		"are refused until all replicas have the dump.", (*runner).planRestore},
-	{"config set", "NAME VALUE", "", "Change a directive on all servers and in their files, or on none. CONFIG SET in " +
-		"capitals goes to the primary alone.", (*runner).planConfig},
+	{"backup", "FILE", "--keep --yes", "Save a verified dump from a replica that is up to date, or else from the best " +
+		"server that answers. The file appears whole or not at all. With --keep, FILE is a folder; - is standard output.",
+		(*runner).planBackup},
+	{"restore", "FILE", restoreOptions, "Replace the fleet's data by a dump, after saving the present data. " +
+		"Writes are refused until all replicas have the dump. FILE may be packed by gzip or zstd; - is standard input.",
+		(*runner).planRestore},
+	{"configure", "NAME VALUE", "--yes", "Change a directive on all servers that answer and in their files, or on none.",
+		(*runner).planConfig},
+	{"config set", "NAME VALUE", "--yes", "Like configure, but it asks nothing without a terminal. CONFIG SET in " +
+		"capitals goes to the primary alone.", (*runner).planConfigSet},
 	{"rotate-password", "", "--finish --for --password-file --sentinel-password-file --yes", "Add a new password, and " +
 		"have replicas and sentinels use it. It comes from VALKEYCLI_NEW_AUTH and VALKEYCLI_NEW_SENTINEL_AUTH, a file or " +
 		"a prompt. When all clients have it, run the task again with --finish.", (*runner).planRotation},
 	{"rolling", "", "--exec --skip --yes", "Run a command for one machine at a time. The primary's comes last, " +
 		"after a coordinated failover.", (*runner).planRolling},
+	{"wait-healthy", "", "--servers", "Wait until any one machine could stop, and every sentinel reaches all listed " +
+		"servers and sentinels.", automated((*automation).waitHealthy)},
+	{"check-ready", "HOST:PORT", "", "Succeed if that server serves its data, and the sentinels have it as the primary " +
+		"or could promote it. While they cannot tell, serving is enough.", automated((*automation).checkReady)},
+	{"hand-over", "HOST:PORT", "--servers", "If that server is the primary, fail over without loss. For three quarters " +
+		"of --timeout, wait for enough replicas to take writes without it.", automated((*automation).handOver)},
+	{"find-primary", "", "--servers --founder", "Wait for the primary that a new server should follow, and print its " +
+		"host and port.", automated((*automation).findPrimary)},
+	{"forget-retired", "", "--servers", "Have the sentinels forget the dead servers and sentinels that --servers and " +
+		"--sentinel do not list.", automated((*automation).forgetRetired)},
 }
 
 // settings are the options behind a task's name.
 type settings struct {
 	dryRun, yes, finish bool
 	timeout             time.Duration
+	inPlace             bool
+	keep                int
 
 	saveTo, user, passwordFile, sentinelPasswordFile, command, skip string
+
+	serverList, founder string
 }
 
 const timeoutDefault = 10 * time.Minute
 
-var errTimeout = errors.New("--timeout takes a number of seconds above 0")
+var (
+	errTimeout = errors.New("--timeout takes a number of seconds above 0")
+	errKeep    = errors.New("--keep takes a number of files above 0")
+)
 
 func table() options.Table[settings] {
 	return options.Table[settings]{
@@ -78,10 +102,19 @@ func table() options.Table[settings] {
 				s.timeout = time.Duration(n) * time.Second
 				return nil
 			}},
-		{Names: "--yes", Text: "Do not ask. Without a terminal, restore needs it.",
+		{Names: "--yes", Text: "Do not ask. Without a terminal, a task that has a question needs it.",
 			Set: options.Switch(func(s *settings) { s.yes = true })},
+		{Names: "--keep", Value: "<n>", Text: "backup: write a dated file into a folder, and keep the newest n there.",
+			Set: func(s *settings, value string) (err error) {
+				if s.keep, err = strconv.Atoi(value); err != nil || s.keep <= 0 {
+					return errKeep
+				}
+				return nil
+			}},
 		{Names: "--save-to", Value: "<file>", Text: "restore: where the replaced data goes; by default beside FILE.",
 			Set: options.Text(func(s *settings) *string { return &s.saveTo })},
+		{Names: "--in-place", Text: "restore: drop the present data before the load, even if both would fit into memory.",
+			Set: options.Switch(func(s *settings) { s.inPlace = true })},
 		{Names: "--finish", Text: "rotate-password: remove all passwords but the new one.",
 			Set: options.Switch(func(s *settings) { s.finish = true })},
 		{Names: "--for", Value: "<user>", Text: "rotate-password: whose password changes; by default that of the login.",
@@ -90,10 +123,16 @@ func table() options.Table[settings] {
 			Set: options.Text(func(s *settings) *string { return &s.passwordFile })},
 		{Names: "--sentinel-password-file", Value: "<file>", Text: "rotate-password: has the sentinels' new password.",
 			Set: options.Text(func(s *settings) *string { return &s.sentinelPasswordFile })},
-		{Names: "--exec", Value: "<command>", Text: "rolling: a shell command, in which {host} stands for the machine.",
+		{Names: "--exec", Value: "<command>", Text: "rolling: a shell command, in which {host} stands for the machine. " +
+			"In a cluster, {port} has it run for each node.",
 			Set: options.Text(func(s *settings) *string { return &s.command })},
 		{Names: "--skip", Value: "<host,...>", Text: "rolling: machines that are done already.",
 			Set: options.Text(func(s *settings) *string { return &s.skip })},
+		{Names: "--servers", Value: "<host:port,...>", Text: "The servers that the fleet is meant to have.",
+			Set: options.Text(func(s *settings) *string { return &s.serverList })},
+		{Names: "--founder", Value: "<host:port>", Text: "find-primary: an empty server that has yet to start. It is " +
+			"printed if the sentinels name it and none of --servers has data.",
+			Set: options.Text(func(s *settings) *string { return &s.founder })},
 	}
 }
 
@@ -106,7 +145,11 @@ func Sections() []manual.Section {
 	return append([]manual.Section{list}, table().Sections()...)
 }
 
+// find takes configure in any case. Other names have to be in lower case, as servers have commands of some of them.
 func find(words []string) (t *task, rest []string) {
+	if len(words) > 0 && strings.EqualFold(words[0], "configure") {
+		words = append([]string{"configure"}, words[1:]...)
+	}
 	for i := range all {
 		if name := strings.Fields(all[i].name); len(words) >= len(name) && slices.Equal(words[:len(name)], name) {
 			return &all[i], words[len(name):]
@@ -142,7 +185,7 @@ func Caution(words []string, fleet bool) string {
 			return "Note: the task " + t.name + " needs --sentinel. Without it, the word goes to the server as a command."
 		}
 	case fleet && len(rest) > 2:
-		return "Note: this reaches the primary alone, and no file. With one NAME and one VALUE, it reaches all servers."
+		return "Note: this reaches the primary alone, and no file. The task configure NAME VALUE reaches all servers."
 	}
 	return ""
 }
@@ -185,12 +228,18 @@ func (t *task) parse(words []string) (set settings, args []string, err error) {
 // Run carries out the task that IsTask has recognized. The first signal ends it in good order, a second one at once.
 func Run(words []string, shell Shell) error {
 	t, rest := find(words)
-	set, args, err := t.parse(rest)
+	return t.carryOut(rest, shell)
+}
+
+func (t *task) carryOut(words []string, shell Shell) (err error) {
+	set, args, err := t.parse(words)
 	if err != nil {
 		return err
 	}
 	r := newRunner(shell, set)
+	r.holder = newHolder(t.name)
 	defer r.close()
+	defer func() { r.lease.release(err) }()
 	p, err := t.plan(r, context.Background(), args) // until there is a plan, a signal has nothing to clear up
 	if err != nil {
 		return fmt.Errorf("%s: %w\nNothing was changed", t.name, err)

@@ -1,7 +1,6 @@
 package tasks
 
 import (
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,7 +15,7 @@ func TestPlainCommandsStayPlain(t *testing.T) {
 		"restore k 0 v": false, "restore k 0 --v REPLACE": false, "restore --k 0 v": false, "RESTORE f": false,
 		"config set a b": true, "config set a b --dry-run": true, "config set a b --dry-run --yes": true,
 		"CONFIG SET a b": false, "config set a b c d": false, "config set a b c --d": false, "config get a": false,
-		"config set a": false,
+		"config set a": false, "configure a b": true, "CONFIGURE a b": true, "Configure": true,
 	} {
 		if got := IsTask(strings.Fields(line)); got != want {
 			t.Errorf("%q is a task: %t", line, got)
@@ -57,12 +56,10 @@ func TestRestoreRefusesAnAppendOnlyFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s := &restore{runner: &runner{Shell: Shell{Out: io.Discard}}}
-		err := s.open(t.Context(), file)
+		_, err := quietRunner(t).openInput(t.Context(), file, t.TempDir())
 		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "append-only") {
 			t.Errorf("%q: %v", text, err)
 		}
-		_ = s.file.Close()
 	}
 }
 
@@ -73,6 +70,7 @@ func TestBadWordsAreRefusedWithoutShowingThem(t *testing.T) {
 		"backup f --finish":                  "unexpected --finish",
 		"backup f --dry-run=no":              "unexpected --dry-run",
 		"backup f --timeout 0":               "seconds above 0",
+		"backup f --keep 0":                  "above 0",
 		"rolling --exec":                     "--exec needs",
 	} {
 		task, rest := find(strings.Fields(line))

@@ -1,0 +1,193 @@
+package tasks
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"valkey/internal/slot"
+)
+
+// layoutFile lists the nodes in a folder of `--cluster backup`, be it ours, Valkey's or Redis's.
+const layoutFile = "nodes.json"
+
+// savedNode is what a restore needs of an entry there.
+type savedNode struct {
+	Name      string   `json:"name"`
+	Host      string   `json:"host"`
+	Port      int      `json:"port"`
+	Replicate string   `json:"replicate,omitempty"`
+	Slots     [][2]int `json:"slots"`
+}
+
+func (n savedNode) file(folder, product string) string {
+	return filepath.Join(folder, filepath.Base(fmt.Sprintf("%s-node-%s-%d-%s.rdb", product, n.Host, n.Port, n.Name)))
+}
+
+// findFile returns the name of the node's dump, or the one that it ought to have.
+func (n savedNode) findFile(folder string) string {
+	for _, product := range []string{"valkey", "redis"} {
+		for _, packed := range []string{"", ".gz", ".zst"} {
+			if name := n.file(folder, product) + packed; exists(name) {
+				return name
+			}
+		}
+	}
+	return n.file(folder, "valkey")
+}
+
+func (r *runner) planClusterRestore(ctx context.Context, args []string) (_ *plan, err error) {
+	s := &restore{runner: r}
+	folder, err := filepath.Abs(args[1])
+	if err != nil {
+		return nil, err
+	}
+	if s.replaced, err = r.nameReplaced(filepath.Join(folder, layoutFile), ""); err != nil {
+		return nil, err
+	}
+	c, err := r.findCluster(ctx, args[0], true)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.openClusterBackup(ctx, folder, filepath.Dir(s.replaced))
+	if err != nil {
+		return nil, err
+	}
+	if err := b.checkCoverage(c.shards); err != nil {
+		return nil, err
+	}
+	var layout []savedNode
+	var keys uint64
+	for _, to := range c.shards {
+		if to.slots.Empty() {
+			continue
+		}
+		entry := to.saved()
+		u := &upload{runner: r, fleet: &to.fleet, replaced: entry.file(s.replaced, "valkey")}
+		if u.input, err = b.inputFor(ctx, &to.slots); err != nil {
+			return nil, err
+		}
+		if err := u.prepare(); err != nil {
+			return nil, err
+		}
+		keys += u.input.Keys()
+		s.uploads = append(s.uploads, u)
+		layout = append(layout, entry)
+	}
+	p := s.plan("the cluster", func(ctx context.Context) error {
+		if err := writeLayout(s.replaced, layout); err != nil {
+			return err
+		}
+		return s.saveReplaced(ctx)
+	})
+	p.title = fmt.Sprintf("Restore %s from %s (%s in %s, taken at %s)", counted(len(layout), "shard"), args[1],
+		counted(keys, "key"), counted(len(b.dumps), "file"), b.dumps[0].taken())
+	planned := c.shards
+	p.healthy = func() error { return c.keeps(planned) }
+	return p, nil
+}
+
+func (s *shard) saved() savedNode {
+	n := savedNode{Name: s.name, Host: s.primary.target.Host, Port: s.primary.target.Port}
+	for _, r := range s.slots.Ranges() {
+		n.Slots = append(n.Slots, [2]int{r.First, r.Last})
+	}
+	return n
+}
+
+// keeps is the test of health for a cluster that has to keep its primaries and their slots.
+func (c *cluster) keeps(planned []*shard) error {
+	if err := c.healthy(); err != nil {
+		return err
+	}
+	if !slices.EqualFunc(c.shards, planned, func(a, b *shard) bool { return a.name == b.name && a.slots == b.slots }) {
+		return final("the cluster's primaries or their slots have changed meanwhile")
+	}
+	return nil
+}
+
+// writeLayout begins a folder that can itself be restored.
+func writeLayout(folder string, layout []savedNode) error {
+	if err := os.Mkdir(folder, 0o700); err != nil {
+		return err
+	}
+	d, err := newDraft(filepath.Join(folder, layoutFile))
+	if err != nil {
+		return err
+	}
+	defer d.drop()
+	if err := json.NewEncoder(d).Encode(layout); err != nil {
+		return err
+	}
+	return d.install()
+}
+
+func (r *runner) openClusterBackup(ctx context.Context, folder, scratch string) (*clusterBackup, error) {
+	name := filepath.Join(folder, layoutFile)
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return nil, fmt.Errorf("%w: the folder has to be one of --cluster backup", err)
+	}
+	var layout []savedNode
+	if err := json.Unmarshal(text, &layout); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	b := &clusterBackup{runner: r, scratch: scratch, moved: map[keyName]*shardDump{}}
+	for _, n := range layout {
+		if n.Replicate != "" {
+			continue
+		}
+		d := &shardDump{}
+		for _, span := range n.Slots {
+			if !addRange(&d.owned, span[0], span[1]) {
+				return nil, fmt.Errorf("%s: %v is no range of slots", name, span)
+			}
+		}
+		if d.input, err = r.openInput(ctx, n.findFile(folder), scratch); err != nil {
+			return nil, err
+		}
+		if err := b.add(ctx, d); err != nil {
+			return nil, fmt.Errorf("%s: %w", d.name, err)
+		}
+	}
+	if len(b.dumps) == 0 {
+		return nil, fmt.Errorf("%s lists no primary", name)
+	}
+	return b, nil
+}
+
+// checkCoverage refuses to drop keys of the backup, or to empty slots of which it knows nothing.
+func (b *clusterBackup) checkCoverage(shards []*shard) error {
+	var served, filled slot.Set
+	hasKeys := false
+	for _, s := range shards {
+		served.Join(&s.slots)
+		hasKeys = hasKeys || keysOf(s.primary) > 0
+	}
+	for _, d := range b.dumps {
+		filled.Join(&d.filled)
+	}
+	if homeless := without(filled, &served); !homeless.Empty() {
+		return fmt.Errorf("the backup has keys in %s that no node serves", counted(homeless.Len(), "slot"))
+	}
+	missing := without(served, &b.owned)
+	if missing.Empty() {
+		return nil
+	}
+	gap := "the backup lacks the slots " + slot.RangesText(missing.Ranges())
+	if hasKeys {
+		return fmt.Errorf("%s, so only an empty cluster takes it", gap)
+	}
+	b.caveats = append(b.caveats, gap)
+	return nil
+}
+
+func without(s slot.Set, other *slot.Set) *slot.Set {
+	for n := range other.All() {
+		s.Remove(n)
+	}
+	return &s
+}

@@ -1,0 +1,150 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	portMark = "{port}"
+	// takeOverAgain is when CLUSTER FAILOVER is repeated. By default the nodes give one up after 5 s.
+	takeOverAgain = 7 * time.Second
+)
+
+// clusterRolling is rolling for a cluster. With {port} in the command, each node counts as a machine.
+type clusterRolling struct {
+	rolling
+	cluster *cluster
+}
+
+func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan, err error) {
+	if !strings.Contains(r.command, hostMark) && !strings.Contains(r.command, portMark) {
+		return nil, errNoCommand
+	}
+	t := &clusterRolling{rolling: rolling{runner: r}}
+	if t.cluster, err = r.findCluster(ctx, args[0], false); err != nil {
+		return nil, err
+	}
+	all, err := t.machines(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t.left = slices.Clone(all)
+	p := &plan{
+		title:   fmt.Sprintf("Run %q for %s, one at a time", r.command, counted(len(all), "machine")),
+		healthy: t.cluster.healthy, abort: t.abort,
+		result: func() string { return "All machines are done, and the cluster is healthy." },
+	}
+	var primaries []*node
+	for _, m := range all {
+		if err := t.checkWithout(m); err != nil {
+			return nil, err
+		}
+		for _, s := range t.shardsLedFrom(m) {
+			primaries = append(primaries, s.primary)
+		}
+		p.add(func(ctx context.Context) error { return t.visitNodes(ctx, m) },
+			"move any primary off %s, run the command, and wait until the cluster is healthy", m)
+	}
+	p.add(func(ctx context.Context) error {
+		return each(primaries, func(n *node) error { return t.promote(ctx, n) })
+	}, "hand the shards back to their former primaries")
+	return p, nil
+}
+
+// machines returns those that are not skipped, the ones with the fewest primaries first.
+func (t *clusterRolling) machines(ctx context.Context) (all machines, err error) {
+	var hosts machines
+	for _, n := range t.cluster.nodes() {
+		m, err := hosts.at(ctx, n.target.Host)
+		if err != nil {
+			return nil, err
+		}
+		m.servers = append(m.servers, n)
+		all = append(all, &machine{host: n.target.Address(), aliases: []string{n.target.Address()}, servers: []*node{n}})
+	}
+	if !strings.Contains(t.command, portMark) {
+		all = hosts
+	}
+	slices.SortFunc(all, func(a, b *machine) int {
+		return cmp.Or(len(t.shardsLedFrom(a))-len(t.shardsLedFrom(b)), cmp.Compare(a.host, b.host))
+	})
+	return t.withoutSkipped(all)
+}
+
+func (t *clusterRolling) shardsLedFrom(m *machine) []*shard {
+	return slices.DeleteFunc(slices.Clone(t.cluster.shards), func(s *shard) bool {
+		return s.slots.Empty() || !slices.Contains(m.servers, s.primary)
+	})
+}
+
+// elsewhere are the nodes of a shard that are not on a machine.
+func (s *shard) elsewhere(m *machine) []*node {
+	return slices.DeleteFunc(s.servers(), func(n *node) bool { return slices.Contains(m.servers, n) })
+}
+
+// checkWithout says why the cluster would not take all writes while a machine is away.
+func (t *clusterRolling) checkWithout(m *machine) error {
+	for _, s := range t.cluster.shards {
+		left := len(s.elsewhere(m))
+		if s.slots.Empty() || left == len(s.servers()) {
+			continue
+		}
+		if left == 0 {
+			return fmt.Errorf("no replica outside %s could take over from %s: add one, or put %s into the command if the "+
+				"nodes restart one by one", m.host, s.primary, portMark)
+		}
+		limits, _ := s.primary.record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
+		if needed := limits.Int("min-slaves-to-write"); int64(left-1) < needed {
+			return fmt.Errorf("%s needs %s to take writes, and has %d without %s", s.primary, counted(needed, "replica"),
+				left-1, m.host)
+		}
+		if err := checkReturn(&s.fleet); err != nil && refusal(err) == "" {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *clusterRolling) visitNodes(ctx context.Context, m *machine) error {
+	if err := t.checkWithout(m); err != nil { // A replica may have migrated to another shard.
+		return err
+	}
+	isDone := func(n *node) bool {
+		return !slices.ContainsFunc(t.left, func(o *machine) bool { return slices.Contains(o.servers, n) })
+	}
+	for _, s := range t.shardsLedFrom(m) {
+		candidates := s.elsewhere(m)
+		if err := t.promote(ctx, candidates[max(slices.IndexFunc(candidates, isDone), 0)]); err != nil {
+			return err
+		}
+	}
+	at := m.servers[0].target
+	if err := t.restart(ctx, m, strings.ReplaceAll(t.command, portMark, strconv.Itoa(at.Port)), at.Host); err != nil {
+		return err
+	}
+	return t.await(ctx, t.cluster.healthy)
+}
+
+// promote makes a node the primary of its shard, by the failover that loses no write.
+func (t *clusterRolling) promote(ctx context.Context, n *node) error {
+	var orderedAt time.Time
+	return t.settle(ctx, func() error {
+		if err := t.cluster.healthy(); err != nil || n.info["role"] == "master" {
+			return err
+		}
+		if time.Since(orderedAt) > takeOverAgain {
+			t.say("      handing over to %s", n.target.Address())
+			orderedAt = time.Now()
+			if err := n.order("CLUSTER", "FAILOVER"); err != nil {
+				return err
+			}
+		}
+		return fmt.Errorf("%s has not taken over; see its log", n)
+	})
+}

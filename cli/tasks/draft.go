@@ -1,0 +1,99 @@
+package tasks
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// draft is a dump on its way into a file, which appears whole or not at all.
+type draft struct {
+	*os.File
+	name      string // The file gets this name in the end.
+	installed bool
+}
+
+// checkDestination says why no dump could get a name, and returns the name behind any links.
+func checkDestination(name string) (string, error) {
+	if target, err := filepath.EvalSymlinks(name); err == nil {
+		name = target
+	}
+	if info, err := os.Stat(name); name == "" || name == "-" || err == nil && !info.Mode().IsRegular() {
+		return "", fmt.Errorf("%q is not the name of a regular file", name)
+	}
+	return name, checkWritable(filepath.Dir(name))
+}
+
+func checkWritable(folder string) error {
+	const mayWrite = 2 // W_OK
+	if err := syscall.Access(folder, mayWrite); err != nil {
+		return fmt.Errorf("cannot write to the folder %s: %w", folder, err)
+	}
+	return nil
+}
+
+func exists(name string) bool {
+	_, err := os.Lstat(name)
+	return err == nil
+}
+
+// newDraft begins one. Its temporary name is always the same, so that a run removes what a killed one has left.
+func newDraft(name string) (*draft, error) {
+	temp := name + ".partial"
+	if left, err := os.OpenFile(temp, os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
+		defer left.Close()
+		if errors.Is(syscall.Flock(int(left.Fd()), syscall.LOCK_EX|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
+			return nil, fmt.Errorf("another process is writing %s", temp)
+		}
+	}
+	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	f, err := os.OpenFile(temp, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // without locks, install still notices a rival
+	return &draft{File: f, name: name}, nil
+}
+
+// ours reports whether the temporary name still stands for this draft.
+func (d *draft) ours() bool {
+	open, err := d.Stat()
+	named, nameErr := os.Stat(d.Name())
+	return err == nil && nameErr == nil && os.SameFile(open, named)
+}
+
+// drop removes a draft that was not installed. It may be nil.
+func (d *draft) drop() {
+	if d == nil {
+		return
+	}
+	if d.ours() {
+		_ = os.Remove(d.Name()) // or the next run does
+	}
+	_ = d.Close() // its bytes are synced, or not wanted
+}
+
+// install gives the file its name, durably.
+func (d *draft) install() error {
+	if err := d.Sync(); err != nil {
+		return err
+	}
+	if !d.ours() {
+		return fmt.Errorf("another process has replaced %s", d.Name())
+	}
+	if err := os.Rename(d.Name(), d.name); err != nil {
+		return err
+	}
+	d.installed = true
+	folder, err := os.Open(filepath.Dir(d.name))
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	return folder.Sync()
+}

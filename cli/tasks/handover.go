@@ -1,0 +1,134 @@
+package tasks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/cli/sentinels"
+)
+
+// departure is the state of hand-over. Its server is going to stop in any case, so it needs no healthy fleet.
+type departure struct {
+	*automation
+	patientUntil time.Time // Until then, the task waits for a successor that can take writes without this server.
+	moved        bool      // The server was the primary when the task began, or has been since.
+}
+
+func (a *automation) handOver(ctx context.Context) (string, error) {
+	n := a.subject
+	if err := n.refresh(); err != nil {
+		return "", err
+	}
+	d := &departure{automation: a, patientUntil: time.Now().Add(a.timeout * 3 / 4)}
+	if a.dryRun && n.info["role"] == "master" {
+		return fmt.Sprintf("Dry run: %s is the primary, and would hand over.", n), nil
+	}
+	if err := a.await(ctx, d.advance); err != nil {
+		return "", err
+	}
+	if !d.moved {
+		return fmt.Sprintf("%s%s is a replica.", unchangedMark, n), nil
+	}
+	return fmt.Sprintf("The primary is %s:%s.", n.info["master_host"], n.info["master_port"]), nil
+}
+
+func (d *departure) patient() bool { return time.Now().Before(d.patientUntil) }
+
+// advance takes the next step, and says why the server should not stop yet.
+func (d *departure) advance() error {
+	n := d.subject
+	if err := n.refresh(); err != nil {
+		return err
+	}
+	leads := n.info["role"] == "master"
+	switch {
+	case !leads && !d.moved:
+		return nil
+	case leads && len(n.info.Replicas()) == 0:
+		return final("%s has no replica that could take over", n)
+	}
+	d.moved = true
+	all, err := d.askWitnesses(d.name)
+	if err != nil {
+		return err
+	}
+	if !leads {
+		return d.checkSucceeded(all)
+	}
+	if err := d.begin(all); err != nil {
+		return err
+	}
+	return fmt.Errorf("%s is still the primary; see SENTINEL HISTORY %s", n, d.name)
+}
+
+// begin orders the failover, unless one is running.
+func (d *departure) begin(all witnesses) error {
+	v := all[0]
+	switch {
+	case slices.ContainsFunc(all, func(v view) bool { return v.record["failover-state"] != "" }):
+		return nil
+	case v.record["runid"] != d.subject.info["run_id"]:
+		return fmt.Errorf("%s does not have %s as the primary", v.asked, d.subject)
+	}
+	needed, err := replicasForWrites(d.subject)
+	if err != nil {
+		return err
+	}
+	fit := d.candidates(all)
+	if int64(len(fit)) <= needed && d.patient() {
+		return fmt.Errorf("the sentinels see %s in sync, and writes need a successor and %d more",
+			counted(len(fit), "replica"), needed)
+	}
+	args := []string{"SENTINEL", "FAILOVER", d.name, "COORDINATED"}
+	fit = slices.DeleteFunc(fit, func(row sentinels.Row) bool { return !sentinels.Promotable(row) })
+	takesTarget, _ := v.asked.knows("sentinel|pause") // Both came in one release.
+	if takesTarget && len(fit) > 0 && d.patient() {
+		to := slices.MinFunc(fit, d.compareSuccessors)
+		args = append(args, "TO", to["ip"], to["port"])
+	}
+	if _, err = v.asked.do(args...); strings.HasPrefix(refusal(err), "INPROG") {
+		return nil
+	}
+	return err
+}
+
+// candidates are the replicas that answer, that all witnesses see in sync, and that --servers does not leave out.
+func (d *departure) candidates(all witnesses) []sentinels.Row {
+	return slices.DeleteFunc(slices.Clone(all[0].replicaRows), func(row sentinels.Row) bool {
+		n := d.server(row)
+		retired := len(d.declared) > 0 && !slices.Contains(d.declared, n)
+		return retired || all.checkCandidate(row["runid"]) != nil || n.refresh() != nil
+	})
+}
+
+// compareSuccessors prefers, at equal priority, the server that has run longest. Name servers may still give clients
+// and replicas the former address of a younger one.
+func (d *departure) compareSuccessors(a, b sentinels.Row) int {
+	uptime := func(row sentinels.Row) int64 { return d.server(row).info.Int("uptime_in_seconds") }
+	return cmp.Or(cmp.Compare(a.Int("slave-priority"), b.Int("slave-priority")), cmp.Compare(uptime(b), uptime(a)))
+}
+
+// checkSucceeded says what the fleet still needs its former primary for, and otherwise has that save its new role.
+func (d *departure) checkSucceeded(all witnesses) error {
+	n := d.subject
+	for _, v := range all {
+		if v.record["runid"] == n.info["run_id"] || v.record["failover-state"] != "" && d.patient() {
+			return errors.New("the failover has not ended")
+		}
+	}
+	if n.info["config_file"] == "" {
+		return nil
+	}
+	return n.order("CONFIG", "REWRITE")
+}
+
+// replicasForWrites is the number of replicas without which a server takes no writes as a primary.
+func replicasForWrites(n *node) (int64, error) {
+	limits, err := n.record("CONFIG", "GET", "min-*")
+	return max(limits.Int("min-sync-replicas"), limits.Int("min-slaves-to-write")), err
+}

@@ -1,0 +1,153 @@
+package tasks
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/klauspost/compress/zstd"
+
+	"valkey/store/rdb"
+)
+
+// standardStream stands for standard input or output in the place of a file's name.
+const standardStream = "-"
+
+// headBytes is enough of a file to tell its format.
+const headBytes = 16
+
+// input is a verified dump that is to be restored. Its file stays open until the task ends, so that the bytes that were
+// checked are the ones that are sent.
+type input struct {
+	*dump
+	name string
+	file *os.File
+}
+
+// openInput checks a file. A pipe or a packed file is first copied to a scratch file in a folder.
+func (r *runner) openInput(ctx context.Context, name, folder string) (in *input, err error) {
+	in = &input{name: name}
+	if name != standardStream {
+		in.file, err = r.openPlain(ctx, name, folder)
+	} else {
+		in.name = "standard input"
+		in.file, err = r.unpack(ctx, in.name, r.In, folder)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return in, r.checkInput(ctx, in)
+}
+
+func (r *runner) checkInput(ctx context.Context, in *input) (err error) {
+	if commandsAt(in.file, 0) {
+		return errAppendOnly(in.name)
+	}
+	switch in.dump, err = r.verify(ctx, in.name, in.file); {
+	case err != nil:
+		return err
+	case !in.Loads():
+		return fmt.Errorf("%s holds values that the servers cannot load: valkey-check-rdb lists them", in.name)
+	case in.Commands > 0:
+		return fmt.Errorf("%s: %w", in.name, rdb.ErrCommands)
+	case commandsAt(in.file, in.Bytes):
+		return errAppendOnly(in.name)
+	}
+	return nil
+}
+
+func (r *runner) openPlain(ctx context.Context, name, folder string) (*os.File, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	r.files = append(r.files, f)
+	head := make([]byte, headBytes)
+	_, _ = f.ReadAt(head, 0) // It stays zero for a pipe.
+	switch info, err := f.Stat(); {
+	case err != nil:
+		return nil, err
+	case info.IsDir():
+		return nil, fmt.Errorf("%s is a folder: name one of its backups; %s makes a dump of an AOF folder", name, dumpOfLog)
+	case info.Mode().IsRegular() && !isGzip(head) && !isZstd(head):
+		return f, nil
+	}
+	return r.unpack(ctx, name, f, folder)
+}
+
+func isGzip(head []byte) bool { return bytes.HasPrefix(head, []byte{0x1f, 0x8b}) }
+
+func isZstd(head []byte) bool { return new(zstd.Header).Decode(head) == nil }
+
+// unpack copies a stream to a scratch file, without its gzip or zstd compression.
+func (r *runner) unpack(ctx context.Context, name string, from io.Reader, folder string) (*os.File, error) {
+	f, err := r.scratchFile(folder)
+	if err != nil {
+		return nil, err
+	}
+	switch err := copyUnpacked(f, &meter{r: r, ctx: ctx, from: from, verb: "read"}); {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return nil, fmt.Errorf("%s is damaged or cut off", name)
+	case err != nil:
+		return nil, fmt.Errorf("reading %s: %w", name, err)
+	}
+	return f, nil
+}
+
+// copyUnpacked stops after the head of anything that is no dump, which would only fill the disk.
+func copyUnpacked(to io.Writer, from io.Reader) error {
+	in := bufio.NewReader(from)
+	switch head, _ := in.Peek(headBytes); { // An error shows again below.
+	case isGzip(head):
+		plain, err := gzip.NewReader(in)
+		if err != nil {
+			return err
+		}
+		in = bufio.NewReader(plain)
+	case isZstd(head):
+		plain, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1))
+		if err != nil {
+			return err
+		}
+		defer plain.Close()
+		in = bufio.NewReader(plain)
+	}
+	switch head, err := in.Peek(headBytes); {
+	case err != nil && !errors.Is(err, io.EOF):
+		return err
+	case err != nil || !rdb.IsSnapshot(head):
+		_, err = to.Write(head)
+		return err
+	}
+	_, err := io.Copy(to, in)
+	return err
+}
+
+// scratchFile has no name, so not even a killed task leaves it behind.
+func (r *runner) scratchFile(folder string) (*os.File, error) {
+	f, err := os.CreateTemp(folder, ".restore-")
+	if err != nil {
+		return nil, err
+	}
+	r.files = append(r.files, f)
+	return f, os.Remove(f.Name())
+}
+
+// commandsAt reports whether a command or an annotation of an AOF begins at an offset. Such a file may begin with a
+// dump, which lacks the later writes. Other bytes behind a dump are harmless, such as the mark that ends a transfer.
+func commandsAt(f io.ReaderAt, offset int64) bool {
+	var first [1]byte
+	_, _ = f.ReadAt(first[:], offset) // at the end of the file it stays 0
+	return first[0] == '*' || first[0] == '#'
+}
+
+const dumpOfLog = "valkey-check-aof --dump FILE --at now"
+
+func errAppendOnly(name string) error {
+	return fmt.Errorf("%s is an append-only file: %s makes a dump of it", name, dumpOfLog)
+}

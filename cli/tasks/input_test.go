@@ -1,0 +1,60 @@
+package tasks
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+const oneKey = "REDIS0009\xfe\x00\x00\x01k\x01v\xff\x00\x00\x00\x00\x00\x00\x00\x00"
+
+func quietRunner(t *testing.T) *runner {
+	t.Helper()
+	r := &runner{Shell: Shell{Out: io.Discard}}
+	t.Cleanup(r.close)
+	return r
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestPackedInputIsReadWholeOrRefused(t *testing.T) {
+	var gzipped bytes.Buffer
+	w := gzip.NewWriter(&gzipped)
+	_, err := io.WriteString(w, oneKey)
+	must(t, errors.Join(err, w.Close()))
+	encoder, err := zstd.NewWriter(nil)
+	must(t, err)
+	const skippableFrame = "\x50\x2a\x4d\x18\x04\x00\x00\x00size"
+	scratch, file := t.TempDir(), filepath.Join(t.TempDir(), "file")
+	for format, data := range map[string][]byte{
+		"plain": []byte(oneKey), "gzip": gzipped.Bytes(), "zstd": encoder.EncodeAll([]byte(oneKey), nil),
+		"pzstd": encoder.EncodeAll([]byte(oneKey), []byte(skippableFrame)),
+	} {
+		for n := range len(data) + 1 {
+			must(t, os.WriteFile(file, data[:n], 0o600))
+			for _, name := range []string{file, standardStream} {
+				r := quietRunner(t)
+				r.In = bytes.NewReader(data[:n])
+				in, err := r.openInput(t.Context(), name, scratch)
+				if (err == nil) != (n == len(data)) || err == nil && in.Keys() != 1 {
+					t.Errorf("%d of %d bytes of %s from %s: %v", n, len(data), format, name, err)
+				}
+				r.close()
+			}
+		}
+	}
+	if left, _ := os.ReadDir(scratch); len(left) > 0 {
+		t.Errorf("%v is left", left)
+	}
+}

@@ -1,0 +1,59 @@
+package tasks
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"valkey/cli/sentinels"
+)
+
+// findPrimary waits for the server that a new one should follow, and returns it as the arguments of replicaof.
+func (a *automation) findPrimary(ctx context.Context) (found string, err error) {
+	var founder *node
+	if a.founder != "" {
+		if founder, err = a.serverAt(a.founder); err != nil {
+			return "", err
+		}
+	}
+	err = a.await(ctx, func() error {
+		all, err := a.askWitnesses(a.name)
+		if err != nil {
+			return err
+		}
+		f := &fleet{name: a.name, view: all[0], primary: a.server(all[0].record)}
+		found = f.record["ip"] + " " + f.record["port"]
+		if f.primary == founder {
+			return a.checkNoData(founder)
+		}
+		return f.checkPrimary()
+	})
+	return found, err
+}
+
+// checkNoData says why an empty server must not lead although the sentinels name it: it has lost its disk, and they
+// have yet to replace it. A server that does not answer counts as new, because new ones wait here before they listen.
+func (a *automation) checkNoData(founder *node) error {
+	for _, n := range a.declared {
+		if n == founder {
+			continue
+		}
+		switch err := n.refresh(); {
+		case refusal(err) != "":
+			return err
+		case err == nil && hasHistory(n.info):
+			return fmt.Errorf("the sentinels name the new %s as the primary, but %s has data", founder, n)
+		}
+	}
+	return nil
+}
+
+// hasHistory reports whether a server is a primary, or has ever copied one.
+func hasHistory(info sentinels.Row) bool {
+	for field, value := range info {
+		if strings.HasPrefix(field, "db") && strings.HasPrefix(value, "keys=") {
+			return true
+		}
+	}
+	return info["role"] == "master" || info["loading"] == "1" || info.Int("master_repl_offset") > 0
+}

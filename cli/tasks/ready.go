@@ -1,0 +1,100 @@
+package tasks
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"valkey/cli/sentinels"
+)
+
+// checkReady passes a server that serves its data, and that the sentinels have as the primary or could promote. While
+// they cannot tell, the first half decides: otherwise their outage would take every server out of a load balancer.
+func (a *automation) checkReady(context.Context) (string, error) {
+	n := a.subject
+	if err := checkServing(n); err != nil {
+		return "", err
+	}
+	all, err := a.askWitnesses(a.name)
+	if notWatched(err) {
+		return "", err
+	}
+	if err != nil {
+		return fmt.Sprintf("The server serves its data. The sentinels cannot confirm its role: %v", err), nil
+	}
+	if n.info["role"] == "master" {
+		if !slices.ContainsFunc(all, func(v view) bool { return reaches(v.record, n.info["run_id"]) }) {
+			return "", fmt.Errorf("no sentinel reaches %s as the primary", n)
+		}
+		return "The server is the primary.", nil
+	}
+	all = slices.DeleteFunc(all, func(v view) bool { return sentinels.Unreachable(v.record) })
+	if len(all) == 0 {
+		return "The server serves its data. No sentinel reaches the primary.", nil
+	}
+	if err := all.checkCandidate(n.info["run_id"]); err != nil {
+		return "", fmt.Errorf("%s could not be promoted: %w", n, err)
+	}
+	return "The server is a replica that the sentinels see in sync.", nil
+}
+
+// checkServing renews a server's info, and says why clients get no data from it.
+func checkServing(n *node) error {
+	if err := n.order("PING"); err != nil { // A server refuses it while it loads, is busy, or cannot write its files.
+		return err
+	}
+	if err := n.refresh(); err != nil {
+		return err
+	}
+	if n.info["master_link_down_since_seconds"] == "-1" {
+		return fmt.Errorf("%s has not synchronized with its primary yet", n)
+	}
+	return nil
+}
+
+// waitHealthy waits until any one machine could stop.
+func (a *automation) waitHealthy(ctx context.Context) (string, error) {
+	return a.name + " is healthy.", a.await(ctx, a.checkWhole)
+}
+
+// checkWhole adds to a survey that a failover is possible, and that every sentinel knows all that the command line
+// lists. A sentinel that has just started or been reset finds nothing wrong with the little that it knows.
+func (a *automation) checkWhole() error {
+	f, err := a.survey(a.name)
+	switch {
+	case err != nil:
+		return err
+	case f.record["paused-by"] != "":
+		return f.errPaused()
+	case sentinels.Obstacle(f.record) != "":
+		return fmt.Errorf("%s could not fail over: %s", f.name, f.record["failover-obstacle"])
+	}
+	return each(a.sentinels, a.checkKnowsAll)
+}
+
+// checkKnowsAll says which of the listed servers and sentinels a sentinel does not reach.
+func (a *automation) checkKnowsAll(s *node) error {
+	v, err := viewOf(s, a.name)
+	if err != nil {
+		return err
+	}
+	for _, n := range a.declared {
+		if err := n.refresh(); err != nil {
+			return err
+		}
+		if reaches(v.record, n.info["run_id"]) {
+			continue
+		}
+		if err := (witnesses{v}).checkCandidate(n.info["run_id"]); err != nil {
+			return fmt.Errorf("%s: %w", n, err)
+		}
+	}
+	return each(a.sentinels, func(peer *node) error {
+		id, err := peer.repeatable("SENTINEL", "MYID")
+		known := slices.ContainsFunc(v.peerRows, func(row sentinels.Row) bool { return reaches(row, id.Str) })
+		if err == nil && peer != s && !known {
+			return fmt.Errorf("%s does not reach %s", s, peer)
+		}
+		return err
+	})
+}

@@ -1,0 +1,111 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/cli/sentinels"
+)
+
+// helloSilenceMin is how long a sentinel must have sent no hello to count as gone. A living one sends one every 2 s.
+const helloSilenceMin = 6 * time.Second
+
+// forgetRetired has the sentinels forget the dead servers and sentinels that the command line does not list. RESET
+// forgets the listed ones too, so it waits until those answer. Each sentinel finds them again before the next is reset.
+func (a *automation) forgetRetired(ctx context.Context) (string, error) {
+	if len(a.declared) == 0 {
+		return "", errors.New("--servers must list the servers that stay")
+	}
+	var forgotten []string
+	for _, s := range a.sentinels {
+		var gone []sentinels.Row
+		if err := a.await(ctx, func() (err error) {
+			gone, err = a.retiredAt(s)
+			return err
+		}); err != nil {
+			return "", err
+		}
+		for _, row := range gone {
+			forgotten = append(forgotten, row.Addr())
+		}
+		if len(gone) == 0 || a.dryRun {
+			continue
+		}
+		if err := a.await(ctx, func() error { return a.forget(s, gone) }); err != nil {
+			return "", err
+		}
+		if err := a.await(ctx, func() error { return a.checkKnowsAll(s) }); err != nil {
+			return "", err
+		}
+	}
+	slices.Sort(forgotten)
+	switch list := strings.Join(slices.Compact(forgotten), ", "); {
+	case list == "":
+		return unchangedMark + "the sentinels know no retired server or sentinel.", nil
+	case a.dryRun:
+		return "Dry run: the sentinels would forget " + list + ".", nil
+	default:
+		return "The sentinels have forgotten " + list + ".", nil
+	}
+}
+
+// retiredAt returns the rows that a sentinel should forget, or says why that cannot be told yet.
+func (a *automation) retiredAt(s *node) ([]sentinels.Row, error) {
+	v, err := viewOf(s, a.name)
+	if err != nil {
+		return nil, err
+	}
+	if v.record["flags"] != "master" { // A retired primary is listed as a replica once it has been replaced.
+		return nil, fmt.Errorf("%s sees the primary as %s", s, v.record["flags"])
+	}
+	answers := func(row sentinels.Row) bool { return !sentinels.Unreachable(row) }
+	gone := slices.DeleteFunc(slices.Concat(v.replicaRows, v.peerRows), answers)
+	if len(gone) == 0 {
+		return nil, nil
+	}
+	if err := a.checkKnowsAll(s); err != nil {
+		return nil, err
+	}
+	primary := a.server(v.record)
+	if err := primary.refresh(); err != nil {
+		return nil, err
+	}
+	for _, row := range gone {
+		if showsLife(row, primary) {
+			return nil, fmt.Errorf("%s does not reach %s, which may still run", s, row.Addr())
+		}
+	}
+	return gone, nil
+}
+
+// showsLife reports whether an unreachable instance may be alive, like a new one whose name does not resolve yet.
+func showsLife(row sentinels.Row, primary *node) bool {
+	if !strings.Contains(row["flags"], "s_down") {
+		return true
+	}
+	if strings.Contains(row["flags"], "sentinel") {
+		return row.Int("last-hello-message") < helloSilenceMin.Milliseconds()
+	}
+	return slices.ContainsFunc(primary.info.Replicas(), func(r sentinels.Row) bool { return r.Addr() == row.Addr() })
+}
+
+func (a *automation) forget(s *node, gone []sentinels.Row) error {
+	members, err := s.repeatable("SENTINEL", "QUORUM", "MEMBERS")
+	if err != nil && refusal(err) == "" { // Stock Sentinel has no group, and refuses.
+		return err
+	}
+	for _, member := range sentinels.Rows(members) {
+		if !slices.ContainsFunc(gone, func(row sentinels.Row) bool { return row["runid"] == member["id"] }) {
+			continue
+		}
+		if err := s.order("SENTINEL", "QUORUM", "REMOVE", member["id"]); err != nil {
+			return err
+		}
+	}
+	literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`) // RESET takes a pattern.
+	return s.order("SENTINEL", "RESET", literal.Replace(a.name))
+}

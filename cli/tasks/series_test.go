@@ -1,0 +1,34 @@
+package tasks
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestPruneDeletesOnlyOlderFilesOfItsSeries(t *testing.T) {
+	folder := t.TempDir()
+	const written = "a%2Fb-20200101T000000Z.rdb" // The clock was set back.
+	stays := map[string]bool{
+		written: true, "a%2Fb-20260103T000000Z.rdb": true,
+		"a%2Fb-20260102T000000Z.rdb": false, "a%2Fb-20260101T000000Z.rdb": false,
+		"a%2Fb-20260101T000000Z.kept.rdb": true, "a%2Fb-20260101T000000Z.rdb.gz": true,
+		"a%2Fb-2-20260101T000000Z.rdb": true, "-20260101T000000Z.rdb": true, "dump.rdb": true,
+	}
+	for name := range stays {
+		must(t, os.WriteFile(filepath.Join(folder, name), nil, 0o600))
+	}
+	s, err := newSeries(folder+"/", "a/b")
+	must(t, err)
+	must(t, s.prune(2, filepath.Join(folder, written)))
+	for name, want := range stays {
+		if got := exists(filepath.Join(folder, name)); got != want {
+			t.Errorf("%s exists: %t", name, got)
+		}
+	}
+	for _, bad := range []string{"", "-", filepath.Join(folder, written), filepath.Join(folder, "not", "mounted")} {
+		if _, err := newSeries(bad, "m"); err == nil {
+			t.Errorf("%q is taken for a folder", bad)
+		}
+	}
+}

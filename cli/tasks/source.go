@@ -1,0 +1,116 @@
+package tasks
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/cli/sentinels"
+)
+
+// source is the server that a backup is taken from.
+type source struct {
+	*node
+	// since is the primary's place when the server was chosen, which the dump has to reach. It is zero without a primary.
+	since place
+	// caveat says why the dump may lack acknowledged writes.
+	caveat string
+	// mayBeStale says that a running primary may have those writes, so the dump is not the best that there is.
+	mayBeStale bool
+}
+
+// chooseSource prefers a replica that is up to date, then the primary, then any replica with data. The task settles
+// for less than the first only after briefTrouble.
+func (b *backup) chooseSource() error {
+	f, err := b.locate(b.primaryName)
+	if err != nil {
+		return err
+	}
+	patient := time.Since(b.began) < briefTrouble
+	next, err := f.currentSource(b.source.node, patient)
+	if _, isFinal := errors.AsType[finalError](err); err != nil && !isFinal && !patient {
+		next, err = f.survivor(err)
+	}
+	if err != nil {
+		return err
+	}
+	// No other server can have been promoted while all of them follow this primary.
+	if !f.confirmed && (next.caveat != "" || each(f.replicas, f.checkReplica) != nil) {
+		next.caveat = noMajority + ", so the dump may lack the writes of a newer one"
+		next.mayBeStale = true
+	}
+	planned := b.source.node != nil
+	if next.mayBeStale && (patient || planned && !b.source.mayBeStale && !b.yes) {
+		return errors.New(next.caveat)
+	}
+	b.source = next
+	return nil
+}
+
+// currentSource returns a server with all of the primary's data.
+func (f *fleet) currentSource(preferred *node, patient bool) (source, error) {
+	if err := f.checkPrimary(); err != nil {
+		return source{}, err
+	}
+	since := placeOf(f.primary)
+	if slices.Contains(f.replicas, preferred) && f.checkReplica(preferred) == nil {
+		return source{node: preferred, since: since}, nil
+	}
+	var first error
+	for _, n := range f.replicas {
+		err := f.checkReplica(n)
+		if err == nil {
+			return source{node: n, since: since}, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	if first != nil && patient {
+		return source{}, fmt.Errorf("no replica is up to date: %w", first)
+	}
+	if strings.Contains(f.record["flags"], "down") { // It may have restarted with less data than a replica.
+		return source{}, fmt.Errorf("no replica is up to date, and %s sees the primary as %s", f.asked, f.record["flags"])
+	}
+	return source{node: f.primary, since: since}, nil
+}
+
+// survivor returns the replica that has got furthest, or else the primary's trouble. A failover is waited for.
+func (f *fleet) survivor(trouble error) (source, error) {
+	var best *node
+	for _, n := range f.replicas {
+		hasData := n.refresh() == nil && n.info["role"] != "master" && n.info["loading"] != "1" && keysOf(n) > 0
+		if hasData && (best == nil || n.info.Int("slave_repl_offset") > best.info.Int("slave_repl_offset")) {
+			best = n
+		}
+	}
+	if best == nil || strings.Contains(f.record["flags"], "failover_in_progress") {
+		return source{}, trouble
+	}
+	return source{
+		node:       best,
+		caveat:     fmt.Sprintf("the dump may lack the primary's latest writes (%v)", trouble),
+		mayBeStale: !sentinels.Unreachable(f.record) && best.info["master_link_status"] != "up",
+	}, nil
+}
+
+func (s source) String() string {
+	if s.info["role"] == "master" {
+		return "the primary " + s.target.Address() + ", as no replica is up to date"
+	}
+	return "the replica " + s.target.Address()
+}
+
+// vouchesFor says why a dump lacks data that the server had when it was chosen.
+func (s source) vouchesFor(d *dump) error {
+	switch {
+	case s.since == place{} && d.Keys() == 0:
+		return fmt.Errorf("%s has lost its data meanwhile", s.node)
+	case s.since == place{}:
+		return nil
+	case s.info["role"] == "master" && s.info["repl_backlog_active"] == "0": // The transfer has begun a history.
+		return nil
+	}
+	return d.reaches(s.since)
+}

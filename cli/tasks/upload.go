@@ -1,0 +1,253 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"valkey/cli/sentinels"
+	"valkey/frontend/resp"
+)
+
+// partBytes stays below the smallest proto-max-bulk-len, and below what the log of large requests takes note of.
+const partBytes = 512 << 10
+
+// upload is the part of a restore that one primary and its replicas take. Until the commit of LOADRDB nothing has
+// changed. The end of the connection drops the file, and allows writes again.
+type upload struct {
+	*runner
+	fleet    *fleet
+	input    *input
+	replaced string // This file gets the present data.
+
+	canStage bool // The primary knows LOADRDB STAGE.
+	staged   bool // The file waits on the primary's disk, and is loaded when the present data has gone.
+
+	owner  *node // This is the primary, over the connection that owns the upload; nil before and after it.
+	status sentinels.Row
+}
+
+// prepare says why the servers could not take the file, and chooses the way.
+func (u *upload) prepare() error {
+	primary := u.fleet.primary
+	if err := primary.order("PING"); strings.HasPrefix(refusal(err), "MISCONF") { // Replicas get the same answer.
+		return fmt.Errorf("%s cannot write its files, and its replicas could not take the new data: see its log", primary)
+	}
+	switch known, err := primary.knows("loadrdb"); {
+	case err != nil:
+		return err
+	case !known:
+		return fmt.Errorf("%s has no LOADRDB, like Valkey's server and ours up to 0.3.0: upgrade it, or restore by hand",
+			primary)
+	}
+	fits, err := primary.repeatable("LOADRDB", "FITS", strconv.FormatInt(u.input.memory(), 10))
+	u.canStage = err == nil
+	u.staged = u.inPlace || u.canStage && fits.Int == 0
+	switch {
+	case err != nil && !lacksStep(err):
+		return err
+	case !u.canStage && (u.staged || primary.info["cluster_enabled"] == "1"):
+		return fmt.Errorf("%s is of release 0.4.0, which restores neither in place nor in a cluster: upgrade it", primary)
+	}
+	modules, err := moduleNames(primary)
+	if err != nil {
+		return err
+	}
+	return each(u.fleet.servers(), func(n *node) error { return u.checkServer(n, modules) })
+}
+
+// lacksStep reports whether an error is that of release 0.4.0, whose LOADRDB knows neither FITS nor STAGE.
+func lacksStep(err error) bool { return strings.HasPrefix(refusal(err), "ERR syntax") }
+
+// checkServer says why a server could not hold the file, given the modules of the primary.
+func (u *upload) checkServer(n *node, modules map[string]bool) error {
+	directive := "databases"
+	if n.info["cluster_enabled"] == "1" {
+		directive = "cluster-databases"
+	}
+	has, _ := n.record("CONFIG", "GET", directive) // Where CONFIG is switched off, the load itself tells.
+	if has[directive] != "" && has.Int(directive) < int64(u.input.Databases) {
+		return fmt.Errorf("the file needs %d databases, and %s has %s", u.input.Databases, n, has[directive])
+	}
+	own, err := moduleNames(n)
+	for name := range modules {
+		if err == nil && !own[name] {
+			return fmt.Errorf("%s lacks the primary's module %s", n, name)
+		}
+	}
+	return err
+}
+
+func moduleNames(server *node) (map[string]bool, error) {
+	v, err := server.repeatable("INFO", "modules")
+	names := map[string]bool{}
+	for name := range strings.FieldsSeq(sentinels.Modules(v)) {
+		names[name] = true
+	}
+	return names, err
+}
+
+func keysOf(server *node) (keys int64) {
+	for name, value := range server.info {
+		if count, ok := strings.CutPrefix(value, "keys="); ok && strings.HasPrefix(name, "db") {
+			count, _, _ = strings.Cut(count, ",")
+			n, _ := strconv.ParseInt(count, 10, 64) // it is only shown
+			keys += n
+		}
+	}
+	return keys
+}
+
+// send is a step of the upload. A new connection would be another client.
+func (u *upload) send(args ...string) (resp.Value, error) {
+	if u.owner.conn == nil {
+		return resp.Value{}, fmt.Errorf("%s has closed the connection", u.owner)
+	}
+	return u.owner.do(append([]string{"LOADRDB"}, args...)...)
+}
+
+// refresh renews the status, which also keeps the upload alive.
+func (u *upload) refresh() error {
+	if u.owner == nil {
+		return nil
+	}
+	v, err := u.send("STATUS")
+	if err == nil {
+		u.status = sentinels.Fields(v)
+	}
+	return err
+}
+
+func (u *upload) awaitState(ctx context.Context, state string) error {
+	return u.await(ctx, func() error {
+		switch err := u.refresh(); {
+		case err != nil:
+			return finalError{err}
+		case u.status["state"] == state:
+			return nil
+		case u.staged && u.status["state"] == "loading":
+			return fmt.Errorf("%s is checking the file", u.owner)
+		}
+		return fmt.Errorf("%s has loaded %s", u.owner, counted(u.status.Int("keys"), "key"))
+	})
+}
+
+// inPlaceCost is what the operator has to know of that way.
+const inPlaceCost = "drops its data before it loads the file, and serves nothing meanwhile"
+
+// load brings the file to the primary. The plan rests on an estimate, so the room beside the data may run out.
+func (u *upload) load(ctx context.Context) error {
+	err := u.transfer(ctx)
+	if u.staged || !u.canStage || !strings.Contains(refusal(err), "does not fit beside") {
+		return err
+	}
+	u.end()
+	u.say("Note: the file does not fit beside the data. In place, %s %s", u.fleet.primary, inPlaceCost)
+	if err := u.confirm(ctx, "Replace the data in place?"); err != nil {
+		return err
+	}
+	u.staged = true
+	return u.transfer(ctx)
+}
+
+func (u *upload) transfer(ctx context.Context) error {
+	step := "BEGIN"
+	if u.staged {
+		step = "STAGE"
+	}
+	u.owner = u.fleet.primary.another()
+	if _, err := u.owner.do("LOADRDB", step, strconv.FormatInt(u.input.Bytes, 10)); err != nil {
+		return err
+	}
+	from := &meter{r: u.runner, ctx: ctx, from: whole(u.input.file), verb: "sent"}
+	part := make([]byte, partBytes)
+	for left := u.input.Bytes; left > 0; left -= int64(len(part)) {
+		part = part[:min(left, partBytes)]
+		if _, err := io.ReadFull(from, part); err != nil {
+			return err
+		}
+		if err := u.sendPart(ctx, string(part)); err != nil {
+			return err
+		}
+	}
+	return u.awaitState(ctx, "loaded")
+}
+
+func (u *upload) sendPart(ctx context.Context, part string) error {
+	return u.await(ctx, func() error {
+		switch taken, err := u.send("APPEND", part); {
+		case err != nil:
+			return finalError{err}
+		case taken.Int != 1:
+			return errors.New("the primary is loading earlier parts")
+		}
+		return nil
+	})
+}
+
+func (u *upload) holdWrites(context.Context) error {
+	if _, err := u.send("HOLD"); err != nil {
+		return err
+	}
+	return u.fleet.primary.refresh()
+}
+
+func (u *upload) awaitCommit(ctx context.Context) error {
+	err := u.awaitState(ctx, "committed")
+	if warning := u.status["warning"]; err == nil && warning != "" {
+		u.say("Note: %s", warning)
+	}
+	return err
+}
+
+func (u *upload) copyPrimary(ctx context.Context) error {
+	d, err := newDraft(u.replaced)
+	if err != nil {
+		return err
+	}
+	defer d.drop()
+	if err := u.fetch(ctx, u.fleet.primary, d); err != nil {
+		return err
+	}
+	copied, err := u.verify(ctx, d.Name(), d)
+	if err != nil {
+		return err
+	}
+	if len(u.fleet.replicas) > 0 { // or the copy itself may have begun a history
+		if err := copied.reaches(placeOf(u.fleet.primary)); err != nil {
+			return err
+		}
+	}
+	return d.install()
+}
+
+func (u *upload) awaitCopies(ctx context.Context) error {
+	f := u.fleet
+	if err := u.settle(ctx, func() error {
+		if err := f.checkPrimary(); err != nil {
+			return err
+		}
+		if len(f.replicas) > 0 && placeOf(f.primary).id != u.status["replid"] {
+			return final("%s no longer has the restored history", f.primary)
+		}
+		return each(f.replicas, f.checkReplica)
+	}); err != nil {
+		return err
+	}
+	return u.writeFiles(ctx, f.primary)
+}
+
+func (u *upload) saveOnReplicas(ctx context.Context) error {
+	return each(u.fleet.replicas, func(n *node) error { return u.writeFiles(ctx, n) })
+}
+
+func (u *upload) end() {
+	if u.owner != nil {
+		_, _ = u.send("END") // Closing does the same, a moment later.
+		u.owner.close()
+		u.owner = nil
+	}
+}

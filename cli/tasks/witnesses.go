@@ -1,0 +1,94 @@
+package tasks
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"valkey/cli/sentinels"
+)
+
+// witnessMax is how long probes and hooks wait for the sentinels, however many of them hang.
+const witnessMax = 2 * time.Second
+
+// witnesses are the views of the sentinels that could drive a failover, the highest config epoch first.
+type witnesses []view
+
+// askWitnesses asks all sentinels at once, and returns at least one view or an error. A sentinel without a majority
+// counts only if none has one.
+func (r *runner) askWitnesses(name string) (all witnesses, first error) {
+	type answer struct {
+		view view
+		err  error
+	}
+	answers := make(chan answer, len(r.sentinels))
+	for _, s := range r.sentinels {
+		own := s.another()
+		go func() { // It owns its connection, and ends within that connection's timeouts.
+			defer own.close()
+			v, err := viewOf(own, name)
+			if err == nil {
+				v.confirmed = hasMajority(own, name)
+				v.asked = s
+			}
+			answers <- answer{v, err}
+		}()
+	}
+	limit := time.After(witnessMax)
+	for left := len(r.sentinels); left > 0; left-- {
+		select {
+		case a := <-answers:
+			first = cmp.Or(first, a.err)
+			if a.err == nil {
+				all = append(all, a.view)
+			}
+		case <-limit:
+			left = 0
+		}
+	}
+	if len(all) == 0 {
+		return nil, cmp.Or(first, fmt.Errorf("no sentinel answers within %s", witnessMax))
+	}
+	if slices.ContainsFunc(all, func(v view) bool { return v.confirmed }) {
+		all = slices.DeleteFunc(all, func(v view) bool { return !v.confirmed })
+	}
+	slices.SortFunc(all, func(a, b view) int {
+		return cmp.Compare(b.record.Int("config-epoch"), a.record.Int("config-epoch"))
+	})
+	return all, nil
+}
+
+// checkCandidate says why a witness does not see a process as a replica that is fit for promotion, its priority aside.
+// The run id tells a restarted server from its predecessor, whose address a name server may still have in its cache.
+func (all witnesses) checkCandidate(runID string) error {
+	for _, v := range all {
+		i := slices.IndexFunc(v.replicaRows, func(row sentinels.Row) bool { return reaches(row, runID) })
+		if i < 0 {
+			return fmt.Errorf("%s does not reach it as a replica", v.asked)
+		}
+		row := v.replicaRows[i]
+		needsSet := v.record.Int("min-sync-replicas") > 0 && sentinels.Promotable(row)
+		switch {
+		case row["master-link-status"] != "ok":
+			return fmt.Errorf("%s has not seen it follow the primary", v.asked)
+		case needsSet && !v.hasInSet(row):
+			return fmt.Errorf("%s does not have it in strict mode's set", v.asked)
+		}
+	}
+	return nil
+}
+
+// reaches reports whether a sentinel's row stands for a working connection to a process.
+func reaches(row sentinels.Row, runID string) bool {
+	return row["runid"] == runID && !sentinels.Unreachable(row)
+}
+
+// hasInSet reports whether a replica is in strict mode's set. A set may spell hosts otherwise than the rows do, so one
+// that has the primary and as many replicas as are known counts as having them all.
+func (v view) hasInSet(replica sentinels.Row) bool {
+	members := strings.Split(v.record["sync-members"], ",")
+	return len(members) > len(v.replicaRows) || slices.Contains(members, net.JoinHostPort(replica["ip"], replica["port"]))
+}
