@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -72,7 +73,9 @@ type Identity struct {
 	Subject    pkix.Name
 	URIs       []string
 	RSA        bool
-	Passphrase string // of the key's file
+	Passphrase string    // of the key's file
+	Names      []string  // They are host names beside localhost.
+	NotAfter   time.Time // The zero time means CertificateLife from now.
 }
 
 // Issue writes a certificate and its key, and returns both.
@@ -88,7 +91,8 @@ func (a *Authority) Issue(name string, id Identity) (tls.Certificate, error) {
 		return tls.Certificate{}, fmt.Errorf("testenv: key of %s: %w", name, err)
 	}
 	template := &x509.Certificate{
-		Subject: id.Subject, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: []string{"localhost"},
+		Subject: id.Subject, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		DNSNames: append([]string{"localhost"}, id.Names...), NotAfter: id.NotAfter,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	for _, text := range id.URIs {
@@ -111,7 +115,9 @@ func (a *Authority) Issue(name string, id Identity) (tls.Certificate, error) {
 
 func (a *Authority) sign(template *x509.Certificate, key crypto.Signer) ([]byte, error) {
 	a.serial++
-	template.SerialNumber, template.NotAfter = big.NewInt(a.serial), time.Now().Add(CertificateLife)
+	template.NotBefore = time.Now().Add(-CertificateLife) // or it would be due for renewal
+	template.SerialNumber = big.NewInt(a.serial)
+	template.NotAfter = cmp.Or(template.NotAfter, time.Now().Add(CertificateLife))
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	if err != nil {
 		return nil, fmt.Errorf("testenv: sign %s: %w", template.Subject, err)

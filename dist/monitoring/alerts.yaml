@@ -80,6 +80,15 @@ groups:
         annotations:
           summary: "{{ $labels.master_name }} could not be failed over"
           description: "A sentinel's page has the reason, as does valkey-cli --sentinel ADDRESS status."
+      - alert: ValkeyFailoverAtRisk
+        # The codes are certificate-expires, certificate-expired, cannot-load, other-settings, stale-login,
+        # few-replicas and zone-risk.
+        expr: max by (job, master_name, code) (redis_sentinel_failover_risk) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failover of {{ $labels.master_name }} is at risk: {{ $labels.code }}"
+          description: "SENTINEL CKQUORUM names the processes and the remedy."
       - alert: ValkeyFailoverPaused
         expr: max by (job, master_name) (redis_sentinel_failover_paused) == 1
         for: 5m
@@ -97,6 +106,13 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "A failover of {{ $labels.master_name }} began {{ $value | humanizeDuration }} ago"
+      - alert: ValkeyBackupStale
+        # The limit suits a nightly backup. A fleet has no such series before its first one.
+        expr: min by (job, master_name) (redis_sentinel_last_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of {{ $labels.master_name }} was {{ $value | humanizeDuration }} ago"
       - alert: ValkeySentinelCutOff
         expr: redis_sentinel_raft_in_contact == 0 and redis_sentinel_masters > 0
         for: 1m

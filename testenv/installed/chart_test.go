@@ -3,7 +3,10 @@
 package installed
 
 import (
+	"context"
+	"crypto/tls"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -60,6 +63,7 @@ server:
 
 	for values, cause := range map[string]string{
 		"{}":                                    "auth.password",
+		chartAuth + "backup: {enabled: true}":   "existingClaim",
 		chartAuth + "stirct: true":              "stirct",
 		chartAuth + "sentinel: {replicas: 2}":   "replicas",
 		chartAuth + "primaryName: 'a; reboot' ": "primaryName",
@@ -80,28 +84,44 @@ type release struct {
 	*kube
 	writer   *writer
 	password string
+	tls      *tls.Config
 }
 
 func (r release) client() *redis.Client {
-	return redis.NewClient(&redis.Options{Dialer: r.dial, Password: r.password})
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := r.dial(ctx, network, address)
+		if err == nil && r.tls != nil {
+			conn = tls.Client(conn, r.tls)
+		}
+		return conn, err
+	}
+	return redis.NewClient(&redis.Options{Dialer: dial, Password: r.password})
 }
 
 func installChart(t *testing.T, all manifests) release {
 	t.Helper()
-	k := newKube(t, all)
-	r := release{kube: k, password: chartPassword}
+	return newRelease(t, all).install()
+}
+
+func newRelease(t *testing.T, all manifests) release {
+	t.Helper()
+	return release{kube: newCluster(t).newKube(t, "shop", all), password: chartPassword}
+}
+
+func (r release) install() release {
+	r.t.Helper()
 	// The sentinels start before any server has a name, and the first primary comes last.
 	servers := r.podsOf("server")
 	slices.Reverse(servers)
 	r.restart(slices.Concat(r.podsOf("front"), r.podsOf("sentinel"), servers)...)
-	r.writer = startWriter(t, r.client())
+	r.writer = startWriter(r.t, r.client())
 	r.settle("the first start")
 	return r
 }
 
 // ask sends a command to the server or sentinel of a pod.
 func (r release) ask(p *pod, command ...any) string {
-	options := &redis.Options{Addr: p.endpoint(p.container().Ports[0].Name), Password: r.password}
+	options := &redis.Options{Addr: p.endpoint(p.container().Ports[0].Name), Password: r.password, TLSConfig: r.tls}
 	return askOnce(r.t, options, command...)
 }
 
@@ -114,18 +134,26 @@ func (r release) isPrimary(p *pod) bool { return strings.HasPrefix(r.ask(p, "rol
 // settle waits for one primary with all replicas and sentinels, checks the writes, and returns that primary.
 func (r release) settle(after string) (primary *pod) {
 	r.t.Helper()
+	replicas, sentinels := len(r.podsOf("server"))-1, len(r.podsOf("sentinel"))
+	var verdict, view string
+	defer func() {
+		if r.t.Failed() {
+			r.t.Logf("a sentinel last said: %s\n%s", verdict, view)
+		}
+	}()
 	await(r.t, 2*time.Minute, "a whole fleet after "+after, func() bool {
 		primaries := slices.DeleteFunc(r.podsOf("server"), func(p *pod) bool { return !r.isPrimary(p) })
 		if len(primaries) != 1 {
 			return false
 		}
 		primary = primaries[0]
-		return strings.Count(r.ask(primary, "info", "replication"), "state=online") == 2 &&
+		return strings.Count(r.ask(primary, "info", "replication"), "state=online") == replicas &&
 			!slices.ContainsFunc(r.podsOf("sentinel"), func(p *pod) bool {
-				verdict := r.ask(p, "sentinel", "ckquorum", "mymaster")
-				view := r.ask(p, "sentinel", "master", "mymaster")
-				return !strings.HasPrefix(verdict, "OK 3 usable") || strings.Contains(verdict, " [") ||
-					!strings.Contains(view, " ip "+primary.name+".") || !strings.Contains(view, "num-slaves 2")
+				verdict = r.ask(p, "sentinel", "ckquorum", "mymaster")
+				view = r.ask(p, "sentinel", "master", "mymaster")
+				return !strings.HasPrefix(verdict, fmt.Sprintf("OK %d usable", sentinels)) || strings.Contains(verdict, " [") ||
+					!strings.Contains(view, " ip "+r.hostOf(primary)) ||
+					!strings.Contains(view, fmt.Sprintf("num-slaves %d num-other-sentinels %d", replicas, sentinels-1))
 			})
 	})
 	r.writer.check(after)
@@ -136,7 +164,14 @@ func (r release) restart(pods ...*pod) {
 	for _, p := range pods {
 		r.start(p)
 	}
-	r.waitAvailable(pods...)
+	r.waitReady(pods...)
+}
+
+func (r release) replace(pods ...*pod) {
+	for _, p := range pods {
+		r.terminate(p, func(*pod) {})
+	}
+	r.restart(pods...)
 }
 
 // roll changes a value of both StatefulSets.
@@ -182,8 +217,13 @@ func (r release) scrape() (answers int) {
 func TestChartRollsOutsideStrictMode(t *testing.T) {
 	tools := buildChartTools(t)
 	r := installChart(t, tools.render(t, chartAuth))
-	if n := r.scrape(); n != 6 {
+	if n := r.scrape(); n != 8 {
 		t.Errorf("the ServiceMonitor reaches %d pods", n)
+	}
+	got := r.ask(r.podsOf("sentinel")[0], "sentinel", "config", "get", "close-when-isolated") +
+		r.ask(r.podsOf("front")[0], "config", "get", "shutdown-on-sigterm")
+	if !strings.Contains(got, "yes") || !strings.Contains(got, "failover") {
+		t.Errorf("the settings for maintenance are %s", got)
 	}
 	docker(t, "exec", r.podsOf("sentinel")[0].id, "sh", "/config/cli.sh", "status", "--check")
 	r.roll(tools, chartAuth)
@@ -194,23 +234,27 @@ func TestChartTakesStrictModeAndANewPassword(t *testing.T) {
 	tools := buildChartTools(t)
 	r := installChart(t, tools.render(t, chartAuth))
 	id := r.podsOf("sentinel")[0].id
-	docker(t, "exec", id, "sh", "/config/cli.sh", "config", "set", "min-sync-replicas", "1")
 	docker(t, "exec", "-e", "VALKEYCLI_NEW_AUTH=second", id, "sh", "/config/cli.sh", "rotate-password")
 	r.password = "second"
 	r.writer.use(r.client())
-	r.update(tools.render(t, `
-auth: {password: second}
-strict: true
-sentinel: {podAnnotations: {restarted: once}}
-front: {podAnnotations: {restarted: once}}`), func(*pod) {})
+	// These two start with the former password in their secret, and must keep the new one.
+	r.replace(r.podsOf("server")[2], r.podsOf("sentinel")[2])
+	r.settle("restarts within a rotation")
+	docker(t, "exec", id, "sh", "/config/cli.sh", "config", "set", "min-sync-replicas", "1")
+	r.update(tools.render(t, "{auth: {password: second}, strict: true}"), func(*pod) {})
 	primary := r.settle("strict mode and a new password")
 	if got := r.ask(primary, "info", "replication"); !strings.Contains(got, "sync_state:leading") {
 		t.Errorf("the primary is not strict: %s", got)
 	}
-	r.password = chartPassword
+	r.wantRefused(chartPassword)
+}
+
+func (r release) wantRefused(password string) {
+	r.t.Helper()
+	r.password = password
 	for _, p := range r.pods {
 		if got := r.ask(p, "ping"); !strings.Contains(got, "WRONGPASS") {
-			t.Errorf("%s answers the old password with %q", p.name, got)
+			r.t.Errorf("%s answers the old password with %q", p.name, got)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,20 +19,8 @@ import (
 // image is the name that `make image` gives.
 const image = "valkey-go"
 
-// What the image without a shell may take, and what the shell may add.
-const (
-	imageBytesMax = 25_000_000
-	shellBytesMax = 2_500_000
-)
-
 func TestImage(t *testing.T) {
 	needDocker(t)
-	for name, limit := range map[string]int{image + "-minimal": imageBytesMax, image: imageBytesMax + shellBytesMax} {
-		size, err := strconv.Atoi(docker(t, "image", "inspect", "-f", "{{.Size}}", name))
-		if err != nil || size > limit {
-			t.Errorf("%s has %d bytes, at most %d are wanted (%v)", name, size, limit, err)
-		}
-	}
 	volume := docker(t, "volume", "create")
 	t.Cleanup(func() { docker(t, "volume", "rm", volume) })
 

@@ -12,10 +12,7 @@ import (
 	"testing"
 )
 
-const (
-	chart     = "../../dist/helm/valkey"
-	namespace = "shop"
-)
+const chart = "../../dist/helm/valkey"
 
 // manifest has the fields of Kubernetes' objects that the tests act on.
 type manifest struct {
@@ -24,7 +21,7 @@ type manifest struct {
 	Data     map[string]string
 	Spec     struct {
 		ServiceName, PodManagementPolicy string
-		Replicas, MinReadySeconds        int
+		Replicas                         int
 		Selector                         json.RawMessage // labels in a service, and matchLabels elsewhere
 		PublishNotReadyAddresses         bool
 		Ports                            []struct {
@@ -36,8 +33,15 @@ type manifest struct {
 			Port, Path    string
 			Authorization struct{ Credentials struct{ Name, Key string } }
 		}
-		Template             podTemplate
-		VolumeClaimTemplates []struct{ Metadata metadata }
+		Template    podTemplate
+		JobTemplate struct {
+			Spec struct{ Template podTemplate }
+		}
+		VolumeClaimTemplates []struct {
+			APIVersion, Kind string
+			Metadata         metadata
+		}
+		Ingress, Groups json.RawMessage
 	}
 }
 
@@ -49,13 +53,16 @@ type metadata struct {
 type podTemplate struct {
 	Metadata metadata
 	Spec     struct {
-		TerminationGracePeriodSeconds int
-		SecurityContext               struct{ RunAsUser, RunAsGroup int }
-		Containers                    []container
-		Volumes                       []struct {
-			Name      string
-			ConfigMap struct{ Name string }
-			Secret    struct{ SecretName string }
+		TerminationGracePeriodSeconds         int
+		SecurityContext                       struct{ RunAsUser, RunAsGroup int }
+		ServiceAccountName, PriorityClassName string
+		Affinity, TopologySpreadConstraints   json.RawMessage
+		Containers                            []container
+		Volumes                               []struct {
+			Name                  string
+			ConfigMap             struct{ Name string }
+			Secret                struct{ SecretName string }
+			PersistentVolumeClaim struct{ ClaimName string }
 		}
 	}
 }
@@ -81,6 +88,7 @@ type container struct {
 type probe struct {
 	HTTPGet   struct{ Path, Port string }
 	TCPSocket struct{ Port string }
+	Exec      struct{ Command []string }
 }
 
 // selects tells whether the selector of a manifest matches labels.
@@ -113,8 +121,8 @@ func (all manifests) find(t *testing.T, kind, name string) manifest {
 	return all[i]
 }
 
-// chartTools is the folder with helm and typecheck.
-type chartTools string
+// chartTools render a chart for a namespace, with the helm and typecheck in dir.
+type chartTools struct{ dir, chart, namespace string }
 
 // buildChartTools takes minutes at first, and would take twice as long with optimization.
 func buildChartTools(t *testing.T) chartTools {
@@ -125,13 +133,15 @@ func buildChartTools(t *testing.T) chartTools {
 	}
 	local(t, `go -C "$0" build '-gcflags=all=-N -l -dwarf=false' -ldflags '-s -w' -o "$PWD/$1/" tool ./typecheck`,
 		module, dir)
-	return dir
+	return chartTools{dir: dir, chart: chart, namespace: "shop"}
 }
 
 func (c chartTools) run(tool, input string, args ...string) (string, error) {
-	cmd := exec.Command(filepath.Join(string(c), tool), args...)
+	cmd := exec.Command(filepath.Join(c.dir, tool), args...)
 	var out, diagnostics bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &diagnostics
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Stdout = &out
+	cmd.Stderr = &diagnostics
 	if err := cmd.Run(); err != nil {
 		return out.String() + diagnostics.String(), err
 	}
@@ -139,13 +149,13 @@ func (c chartTools) run(tool, input string, args ...string) (string, error) {
 }
 
 func (c chartTools) template(values string) (string, error) {
-	return c.run("helm", values, "template", "db", chart, "--namespace", namespace, "--values", "-")
+	return c.run("helm", values, "template", "db", c.chart, "--namespace", c.namespace, "--values", "-")
 }
 
 // render lints the chart with values in YAML, and returns its manifests if they fit Kubernetes' types.
 func (c chartTools) render(t *testing.T, values string) (all manifests) {
 	t.Helper()
-	out, err := c.run("helm", values, "lint", "--strict", chart, "--values", "-")
+	out, err := c.run("helm", values, "lint", "--strict", c.chart, "--values", "-")
 	if err == nil {
 		out, err = c.template(values)
 	}

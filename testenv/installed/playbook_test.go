@@ -3,13 +3,16 @@
 package installed
 
 import (
+	"context"
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,6 +36,10 @@ type variables struct {
 	Key              string            `json:"valkey_tls_key,omitempty"`
 	Config           map[string]string `json:"valkey_config,omitempty"`
 	PrimaryConfig    map[string]string `json:"valkey_primary_config,omitempty"`
+	FrontPort        int               `json:"valkey_front_port"`
+	BackupSchedule   string            `json:"valkey_backup_schedule"`
+	BackupCommand    string            `json:"valkey_backup_command"`
+	PointInTime      int               `json:"valkey_point_in_time_seconds"`
 	WaitSeconds      int               `json:"valkey_wait_seconds,omitempty"`
 }
 
@@ -42,18 +49,25 @@ type host struct {
 	address string
 }
 
+func (h host) name() string { return fmt.Sprintf("vm-%.6s.fleet.test", h.id) }
+
 // site is an inventory with its machines.
 type site struct {
 	t            *testing.T
 	dir, network string
 	hosts        []host
 	vars         variables
+	playbook     string
+	named        bool // The inventory gives each host its name as valkey_address.
 	// What clients use. The passwords differ from the variables after a rotation by hand.
 	password, sentinelPassword string
 	tls                        *tls.Config
 }
 
-const sshImage = "valkey-test-bookworm-ssh"
+const (
+	sshImage = "valkey-test-bookworm-ssh"
+	playbook = "../../dist/ansible/fleet.yaml"
+)
 
 // newSite boots three machines that have nothing of ours.
 func newSite(t *testing.T) *site {
@@ -61,7 +75,7 @@ func newSite(t *testing.T) *site {
 	needDocker(t)
 	needPrograms(t, "ansible-playbook", "ssh", "ssh-keygen", "dpkg-deb")
 	makeRoot(t, "bookworm", sshImage, "openssh-server", "python3")
-	s := &site{t: t, dir: t.TempDir(), network: newNetwork(t)}
+	s := &site{t: t, dir: t.TempDir(), network: newNetwork(t), playbook: playbook}
 	s.password, s.sentinelPassword = secretMark+` "a' \b #é$x`, secretMark+"-sentinel"
 	debs, err := filepath.Abs(packages)
 	if err != nil {
@@ -110,7 +124,11 @@ func (s *site) play(args ...string) (out string, err error) {
 	s.t.Helper()
 	inventory := "[valkey]\n"
 	for _, h := range s.hosts {
-		inventory += fmt.Sprintf("vm-%.6s ansible_host=%s ansible_user=root\n", h.id, h.address)
+		inventory += fmt.Sprintf("vm-%.6s ansible_host=%s ansible_user=root", h.id, h.address)
+		if s.named {
+			inventory += " valkey_address=" + h.name()
+		}
+		inventory += "\n"
 	}
 	vars, err := json.Marshal(s.vars)
 	if err != nil {
@@ -122,7 +140,7 @@ func (s *site) play(args ...string) (out string, err error) {
 		}
 	}
 	cmd := exec.Command("ansible-playbook", append(args, "-vvv", "--diff", "-i", s.dir+"/inventory",
-		"-e", "@"+s.dir+"/vars.json", "--private-key", s.dir+"/key", "../../dist/ansible/fleet.yaml")...)
+		"-e", "@"+s.dir+"/vars.json", "--private-key", s.dir+"/key", s.playbook)...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_HOME="+s.dir, "ANSIBLE_HOST_KEY_CHECKING=no",
 		"ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3", "ANSIBLE_TIMEOUT=60",
 		"ANSIBLE_SSH_CONTROL_PATH_DIR="+s.dir+"/cp",
@@ -173,8 +191,28 @@ func (s *site) client() *redis.Client {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	o.SentinelAddrs, o.Password, o.SentinelPassword, o.TLSConfig = s.sentinels(), s.password, s.sentinelPassword, s.tls
+	o.SentinelAddrs = s.sentinels()
+	o.Password = s.password
+	o.SentinelPassword = s.sentinelPassword
+	o.TLSConfig = s.tls
+	if s.named {
+		o.Dialer = dialByName(slices.Clone(s.hosts), s.tls)
+	}
 	return redis.NewFailoverClient(o)
+}
+
+// dialByName checks a server's certificate against the host that the sentinels have named, as most libraries do.
+func dialByName(hosts []host, trust *tls.Config) func(context.Context, string, string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		dialer := tls.Dialer{Config: trust.Clone()}
+		if name, isServer := strings.CutSuffix(address, ":6379"); isServer {
+			dialer.Config.ServerName = name
+		}
+		for _, h := range hosts {
+			address = strings.Replace(address, h.name(), h.address, 1)
+		}
+		return dialer.DialContext(ctx, network, address)
+	}
 }
 
 // ask sends a command to a host's server, or to its sentinel if it is one of theirs.
@@ -219,5 +257,8 @@ func (s *site) task(words string, env ...string) {
 		args = append(args, "-e", variable)
 	}
 	args = append(args, s.hosts[0].id, "valkey-cli", "--sentinel", strings.Join(s.sentinels(), ","))
+	if s.tls != nil {
+		args = append(args, "--tls", "--cacert", "/etc/valkey/tls/ca.crt")
+	}
 	docker(s.t, append(args, strings.Fields(words)...)...)
 }

@@ -23,16 +23,23 @@ import (
 	"time"
 )
 
-// kube does with containers what Kubernetes does with the chart's manifests. Each pod that starts gets an address that
-// none has had, and its name resolves only while it runs.
+// cluster is a network with a name server. Each pod that starts gets an address that none has had.
+type cluster struct {
+	network    string
+	last       netip.Addr // It is the address of the pod that started last.
+	names      *nameServer
+	resolvConf string
+}
+
+// kube does with containers what Kubernetes does with the chart's manifests in one namespace.
 type kube struct {
+	*cluster
 	t         *testing.T
+	namespace string
 	manifests manifests
-	network   string
-	last      netip.Addr // of the pod that started last
-	dir       string     // has a folder for each ConfigMap and Secret
+	dir       string // It has a folder for each ConfigMap and Secret.
 	pods      []*pod
-	endpoints sync.Map // of the service that follows the primary: the addresses of ready pods, by their names
+	endpoints sync.Map // It has the addresses of the ready front ports, by the names of their pods.
 }
 
 type pod struct {
@@ -53,24 +60,55 @@ func (p *pod) endpoint(name string) string {
 	return "no port " + name
 }
 
-func newKube(t *testing.T, all manifests) *kube {
+func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	needDocker(t)
-	k := &kube{t: t, dir: t.TempDir(), network: "valkey-test-" + rand.Text()}
+	c := &cluster{network: "valkey-test-" + rand.Text(), resolvConf: filepath.Join(t.TempDir(), "resolv.conf")}
 	// Docker lets a container choose its address only in a subnet that was named, so ask for a free one first.
-	docker(t, "network", "create", k.network)
-	subnet := docker(t, "network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", k.network)
-	docker(t, "network", "rm", k.network)
-	docker(t, "network", "create", "--internal", "--subnet", subnet, k.network)
-	k.last = netip.MustParsePrefix(subnet).Addr().Next()
+	docker(t, "network", "create", c.network)
+	subnet := docker(t, "network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", c.network)
+	docker(t, "network", "rm", c.network)
+	docker(t, "network", "create", "--internal", "--subnet", subnet, c.network)
+	t.Cleanup(func() {
+		docker(t, "network", "rm", c.network)
+		local(t, `docker volume ls -q -f "name=$0" | xargs -r docker volume rm`, c.network)
+	})
+	c.last = netip.MustParsePrefix(subnet).Addr().Next() // This machine has the first address.
+	c.names = startNameServer(t, c.last)
+	local(t, `echo "nameserver $0" >"$1"; chmod 644 "$1"`, c.last.String(), c.resolvConf)
+	return c
+}
+
+func (c *cluster) newKube(t *testing.T, namespace string, all manifests) *kube {
+	t.Helper()
+	k := &kube{cluster: c, t: t, namespace: namespace, dir: t.TempDir()}
 	t.Cleanup(k.remove)
 	k.store(all)
-	for _, m := range all.ofKind("StatefulSet", "Deployment") {
+	k.scale()
+	return k
+}
+
+// scale ends the pods that the manifests no longer have, and returns the new ones, which have yet to start.
+func (k *kube) scale() (added []*pod) {
+	var wanted []*pod
+	for _, m := range k.manifests.ofKind("StatefulSet", "Deployment") {
 		for i := range m.Spec.Replicas {
-			k.pods = append(k.pods, &pod{name: fmt.Sprint(m.Metadata.Name, "-", i), owner: m})
+			p := &pod{name: fmt.Sprint(m.Metadata.Name, "-", i), owner: m}
+			if at := slices.IndexFunc(k.pods, func(o *pod) bool { return o.name == p.name }); at >= 0 {
+				p = k.pods[at]
+			} else {
+				added = append(added, p)
+			}
+			wanted = append(wanted, p)
 		}
 	}
-	return k
+	for _, p := range k.pods {
+		if !slices.Contains(wanted, p) {
+			k.terminate(p, func(*pod) {})
+		}
+	}
+	k.pods = wanted
+	return added
 }
 
 func (k *kube) remove() {
@@ -80,31 +118,39 @@ func (k *kube) remove() {
 			k.t.Logf("%s:\n%s", p.name, out)
 		}
 		k.kill(p)
-		k.deleteVolumes(p)
 	}
-	docker(k.t, "network", "rm", k.network)
 }
 
 // store takes new manifests. As in Kubernetes, running pods see the new files.
 func (k *kube) store(all manifests) {
 	k.manifests = all
 	for _, m := range all.ofKind("ConfigMap", "Secret") {
-		dir := filepath.Join(k.dir, m.Kind, m.Metadata.Name)
-		err := os.MkdirAll(dir, 0o755)
-		for name, text := range m.Data {
-			data := []byte(text)
+		for key, text := range m.Data {
 			if m.Kind == "Secret" {
-				data, _ = base64.StdEncoding.DecodeString(text) // typecheck has encoded it
+				data, _ := base64.StdEncoding.DecodeString(text) // typecheck has encoded it
+				text = string(data)
 			}
-			err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), data, 0o644))
-		}
-		if err != nil {
-			k.t.Fatal(err)
+			k.put(m.Kind, m.Metadata.Name, key, text)
 		}
 	}
 }
 
-func (k *kube) volume(p *pod, claim string) string { return k.network + "-" + claim + "-" + p.name }
+// put replaces one key of a ConfigMap or Secret.
+func (k *kube) put(kind, name, key, text string) {
+	file := filepath.Join(k.dir, kind, name, key)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file+"~", []byte(text), 0o644),
+		os.Rename(file+"~", file)); err != nil {
+		k.t.Fatal(err)
+	}
+}
+
+func (k *kube) volume(p *pod, claim string) string {
+	return strings.Join([]string{k.network, k.namespace, claim, p.name}, "-")
+}
+
+func (k *kube) hostOf(p *pod) string {
+	return p.name + "." + p.owner.Spec.ServiceName + "." + k.namespace + ".svc.cluster.local"
+}
 
 func (k *kube) deleteVolumes(p *pod) {
 	for _, claim := range p.owner.Spec.VolumeClaimTemplates {
@@ -120,6 +166,11 @@ func (k *kube) mount(p *pod, name, path string) []string {
 			return []string{"-v", filepath.Join(k.dir, "ConfigMap", v.ConfigMap.Name) + ":" + path + ":ro"}
 		case v.Secret.SecretName != "":
 			return []string{"-v", filepath.Join(k.dir, "Secret", v.Secret.SecretName) + ":" + path + ":ro"}
+		case v.PersistentVolumeClaim.ClaimName != "":
+			volume := k.network + "-" + v.PersistentVolumeClaim.ClaimName
+			// A volume that is first mounted at /data becomes the user's, as it would by fsGroup.
+			docker(k.t, "run", "--rm", "--network", "none", "-v", volume+":/data", p.container().Image, "true")
+			return []string{"-v", volume + ":" + path}
 		default:
 			return []string{"--tmpfs", path + ":mode=1777"}
 		}
@@ -131,16 +182,17 @@ func (k *kube) start(p *pod) {
 	k.last = k.last.Next()
 	p.address = k.last.String()
 	c, user := p.container(), p.owner.Spec.Template.Spec.SecurityContext
-	// Names that Docker does not know go to a name server that is not there.
 	args := []string{
-		"run", "-d", "--network", k.network, "--ip", p.address, "--dns", "127.0.0.1", "--hostname", p.name,
+		"run", "-d", "--network", k.network, "--ip", p.address, "--hostname", p.name,
+		"-v", k.resolvConf + ":/etc/resolv.conf:ro",
 		"--user", fmt.Sprint(user.RunAsUser, ":", user.RunAsGroup), "--read-only", "--cap-drop", "ALL",
 		"--security-opt", "no-new-privileges", "--no-healthcheck", "--entrypoint", c.Command[0],
 	}
 	if name := p.owner.Spec.ServiceName; name != "" {
 		service := k.manifests.find(k.t, "Service", name)
 		if service.Spec.PublishNotReadyAddresses && service.selects(p.owner.Spec.Template.Metadata.Labels) {
-			args = append(args, "--network-alias", p.name+"."+name+"."+namespace+".svc.cluster.local")
+			args = append(args, "--add-host", k.hostOf(p)+":"+p.address)
+			k.names.records.Store(k.hostOf(p)+".", k.last)
 		}
 	}
 	for _, v := range c.Env {
@@ -159,6 +211,8 @@ func (p *pod) passes(check *probe) bool {
 	switch {
 	case check == nil:
 		return true
+	case check.Exec.Command != nil:
+		return exec.Command("docker", append([]string{"exec", p.id}, check.Exec.Command...)...).Run() == nil
 	case check.TCPSocket.Port != "":
 		conn, err := net.DialTimeout("tcp", p.endpoint(check.TCPSocket.Port), time.Second)
 		return err == nil && conn.Close() == nil
@@ -181,26 +235,34 @@ func httpStatus(url, token string) int {
 	return response.StatusCode
 }
 
-// waitAvailable waits until pods have passed all their probes for minReadySeconds.
-func (k *kube) waitAvailable(pods ...*pod) {
+// waitReady waits until pods have passed all their probes. It ignores minReadySeconds, as evictions do.
+func (k *kube) waitReady(pods ...*pod) {
 	k.t.Helper()
 	service := k.manifests.find(k.t, "Service", "db-valkey")
-	failed := map[*pod]time.Time{}
-	await(k.t, 3*time.Minute, "the pods are available", func() bool {
-		available := true
-		for _, p := range pods {
-			c := p.container()
-			ready := p.passes(c.StartupProbe) && p.passes(c.LivenessProbe) && p.passes(c.ReadinessProbe)
-			if !ready || failed[p].IsZero() {
-				failed[p] = time.Now()
-			}
-			if ready && service.selects(p.owner.Spec.Template.Metadata.Labels) {
-				k.endpoints.Store(p.name, p.endpoint(strings.Trim(string(service.Spec.Ports[0].TargetPort), `"`)))
-			}
-			available = available && ready && time.Since(failed[p]).Seconds() >= float64(p.owner.Spec.MinReadySeconds)
+	for _, p := range pods {
+		c := p.container()
+		await(k.t, 3*time.Minute, p.name+" is ready", func() bool {
+			return p.passes(c.StartupProbe) && p.passes(c.LivenessProbe) && p.passes(c.ReadinessProbe)
+		})
+		if service.selects(p.owner.Spec.Template.Metadata.Labels) {
+			k.endpoints.Store(p.name, p.endpoint(strings.Trim(string(service.Spec.Ports[0].TargetPort), `"`)))
 		}
-		return available
-	})
+	}
+}
+
+// runJob runs a pod of a CronJob to its end, with another command if one is given.
+func (k *kube) runJob(name string, command ...string) {
+	k.t.Helper()
+	p := &pod{name: name, owner: k.manifests.find(k.t, "CronJob", name)}
+	p.owner.Spec.Template = p.owner.Spec.JobTemplate.Spec.Template
+	if command != nil {
+		c := p.container()
+		c.Command = command
+		p.owner.Spec.Template.Spec.Containers = []container{c}
+	}
+	k.start(p)
+	defer k.kill(p)
+	local(k.t, `[ "$(docker wait "$0")" = 0 ] || { docker logs "$0"; exit 1; }`, p.id)
 }
 
 // dial connects to the service that follows the primary.
@@ -217,6 +279,7 @@ func (k *kube) kill(p *pod) {
 	if p.id != "" {
 		docker(k.t, "rm", "-f", "-v", p.id)
 	}
+	k.names.records.Delete(k.hostOf(p) + ".")
 	p.id = ""
 }
 
@@ -234,10 +297,15 @@ func (k *kube) terminate(p *pod, then func(*pod)) {
 	k.kill(p)
 }
 
-// update replaces the pods whose templates have changed: one of each set at a time, from the highest number down, and
-// the sets side by side. It returns their number.
+// update scales, and replaces the pods whose templates have changed: one of each set at a time, from the highest number
+// down, and the sets side by side. It returns their number.
 func (k *kube) update(all manifests, afterHook func(*pod)) (replaced int) {
 	k.store(all)
+	added := k.scale()
+	for _, p := range added {
+		k.start(p)
+	}
+	k.waitReady(added...)
 	for {
 		var round []*pod
 		for _, p := range slices.Backward(k.pods) {
@@ -255,7 +323,7 @@ func (k *kube) update(all manifests, afterHook func(*pod)) (replaced int) {
 		for _, p := range round {
 			k.start(p)
 		}
-		k.waitAvailable(round...)
+		k.waitReady(round...)
 		replaced += len(round)
 	}
 }

@@ -3,14 +3,13 @@
 package installed
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"valkey/testenv"
 )
@@ -37,6 +36,33 @@ func TestRoleUpgrades(t *testing.T) {
 	s.apply("a second run", false)
 	l.failOver()
 	l.upgrade()
+	s.wantOnAll("yes", "sentinel", "config", "get", "close-when-isolated")
+}
+
+func TestRoleInstallsAFrontPort(t *testing.T) {
+	s := newSite(t)
+	s.sentinelPassword = s.password // Its characters need quoting in the unit's file.
+	s.vars.SentinelPassword = s.password
+	s.vars.FrontPort = 6400
+	s.apply("the first run", true)
+	s.wantOnAll("yes", "sentinel", "config", "get", "close-when-isolated")
+	s.apply("a second run", false)
+
+	client := redis.NewClient(&redis.Options{Addr: s.hosts[1].address + ":6400", Password: s.password, MaxRetries: -1})
+	defer client.Close()
+	session := client.Conn()
+	defer session.Close()
+	if err := session.Incr(t.Context(), "n").Err(); err != nil {
+		t.Fatal(err)
+	}
+	s.hosts[s.primary()].run("systemctl stop valkey-server")
+	if n, err := session.Incr(t.Context(), "n").Result(); n != 2 {
+		t.Errorf("after the primary's stop, the connection gets %d, %v", n, err)
+	}
+
+	s.vars.FrontPort = 0
+	s.apply("a run without a front port", true)
+	s.hosts[1].want("systemctl is-active valkey-sentinel-front@mymaster || true", "inactive")
 }
 
 func TestRoleChangesVariables(t *testing.T) {
@@ -45,21 +71,19 @@ func TestRoleChangesVariables(t *testing.T) {
 	beginLife(t, s).changeVariables()
 }
 
-func TestRoleSwitchesToTLS(t *testing.T) {
-	s := newSite(t)
-	s.vars.Strict = true
-	beginLife(t, s).switchToTLS()
-}
-
 // TestRoleReplacesMachines is in strict mode, where the primary's death loses no write.
 func TestRoleReplacesMachines(t *testing.T) {
 	s := newSite(t)
 	s.vars.Strict = true
+	s.vars.Config = map[string]string{"maxmemory": "100mb"}
 	l := beginLife(t, s)
 
+	s.task("config set maxmemory 200mb")
 	docker(t, "kill", s.hosts[0].id)
+	s.refuses("connect to host")
 	s.hosts[0] = s.boot() // which gets the address that is free
 	s.apply("a new first machine at the primary's address", true)
+	s.wantOnAll("209715200", "config", "get", "maxmemory")
 	l.wantReplica(0)
 
 	fresh, lost := s.boot(), s.hosts[s.primary()]
@@ -105,7 +129,9 @@ func TestRoleKeepsWhatTasksChange(t *testing.T) {
 		t.Error("no warning of the old passwords")
 	}
 	s.wantOnAll("209715200", "config", "get", "maxmemory")
-	s.vars.Password, s.vars.SentinelPassword, s.vars.Config["maxmemory"] = s.password, s.sentinelPassword, "200mb"
+	s.vars.Password = s.password
+	s.vars.SentinelPassword = s.sentinelPassword
+	s.vars.Config["maxmemory"] = "200mb"
 	s.apply("a run with variables that have caught up", false)
 
 	s.vars.Password, s.vars.SentinelPassword = secretMark+"3", secretMark+"3s"
@@ -232,47 +258,30 @@ func (l life) changeVariables() {
 	l.check("leaving strict mode")
 }
 
-func (l life) switchToTLS() {
-	ca, err := testenv.NewAuthority(l.t.TempDir())
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	issue := func() *x509.Certificate {
-		cert, err := ca.Issue("node", testenv.Identity{})
-		if err != nil {
-			l.t.Fatal(err)
-		}
-		leaf, err := x509.ParseCertificate(cert.Certificate[0])
-		if err != nil {
-			l.t.Fatal(err)
-		}
-		return leaf
-	}
-	issue()
-	l.vars.TLS, l.vars.CA, l.vars.Cert, l.vars.Key = true, ca.CAFile(), ca.CertFile("node"), ca.KeyFile("node")
-	l.refuses("valkey_stop_all")
-	l.apply("TLS", true, "-e", "valkey_stop_all=true")
+// formerPackages copies the packages from $0 to $1, under a lower version and with the program of the image $2.
+const formerPackages = `for name in valkey-{tools,server,sentinel}; do
+	dpkg-deb -R "$0/$name"_*.deb "$1/$name"
+	sed -i -E 's/^(Version: .*)/\1~1/; s/(valkey-tools \(= [^)]*)/\1~1/' "$1/$name/DEBIAN/control"
+	docker run --rm --network none "$2" cat /usr/local/bin/valkey >"$1/$name/usr/bin/${name/tools/cli}"
+	dpkg-deb -Znone -b "$1/$name" "$1"
+done`
 
-	roots := x509.NewCertPool()
-	if text, err := os.ReadFile(ca.CAFile()); err != nil || !roots.AppendCertsFromPEM(text) {
-		l.t.Fatal("no authority: ", err)
-	}
-	l.tls = &tls.Config{RootCAs: roots, ServerName: "localhost"}
-	l.use(l.site.client())
-	l.check("TLS")
+// TestRoleUpgradesTheFormerRelease begins with that release's role and programs, whose valkey-cli lacks our tasks.
+func TestRoleUpgradesTheFormerRelease(t *testing.T) {
+	s, ca := newSite(t), newAuthority(t)
+	ca.issue(testenv.Identity{})
+	s.useTLS(ca)
+	current := s.vars.Packages
+	s.playbook = formerRelease(t) + "/dist/ansible/fleet.yaml"
+	s.vars.Packages = t.TempDir()
+	local(t, formerPackages, current, s.vars.Packages, formerImage)
+	l := beginLife(t, s)
 
-	renewed := issue()
-	l.apply("a renewed certificate", true)
-	for _, address := range append(l.sentinels(), l.hosts[l.primary()].address+":6379") {
-		conn, err := tls.Dial("tcp", address, l.tls)
-		if err != nil {
-			l.t.Fatal(err)
-		}
-		if !conn.ConnectionState().PeerCertificates[0].Equal(renewed) {
-			l.t.Errorf("%s shows the old certificate", address)
-		}
-		conn.Close()
-	}
-	l.check("a renewed certificate")
-	l.apply("a run after all changes", false)
+	s.playbook = playbook
+	s.vars.Packages = current
+	s.apply("the upgrade", true)
+	l.check("the upgrade")
+	s.wantOnAll("yes", "sentinel", "config", "get", "close-when-isolated")
+	s.wantOnAll("failover", "config", "get", "shutdown-on-sigterm")
+	s.apply("a run after the upgrade", false)
 }

@@ -22,6 +22,7 @@ type writer struct {
 	client       atomic.Pointer[redis.Client]
 	acknowledged sync.Map
 	count        atomic.Int64
+	longestPause atomic.Int64 // It is the longest time between two acknowledgements, in nanoseconds.
 }
 
 const writtenKey = "written"
@@ -48,10 +49,13 @@ func (w *writer) use(client *redis.Client) {
 func (w *writer) write(ctx context.Context) {
 	pace := time.NewTicker(20 * time.Millisecond)
 	defer pace.Stop()
+	last := time.Now()
 	for n := 0; ctx.Err() == nil; n++ {
 		<-pace.C
 		if w.client.Load().SAdd(ctx, writtenKey, n).Err() == nil {
 			w.acknowledged.Store(strconv.Itoa(n), true)
+			w.longestPause.Store(max(w.longestPause.Load(), int64(time.Since(last))))
+			last = time.Now()
 			w.count.Add(1)
 		}
 	}

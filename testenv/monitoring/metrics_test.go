@@ -11,8 +11,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"valkey/testenv"
+	"valkey/testenv/ha"
 )
 
 const shipped = "../../dist/monitoring/"
@@ -23,6 +25,10 @@ func scrapes(t *testing.T) (all []string) {
 	t.Helper()
 	f, old := startFleet(t, true)
 	do(t, old, "SET", "key", "value")
+	testenv.Eventually(t, time.Minute, "a backup is recorded", func() bool {
+		_, err := ha.Ask(f.Sentinels[0], time.Minute, "SENTINEL", "TASK", ha.Name, "BACKUP", "test", "1 key")
+		return err == nil
+	})
 	kill(t, f, old)
 	next := successor(t, f, old)
 	await(t, next.URL("/primary"), 200, "ok")

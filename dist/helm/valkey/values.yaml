@@ -12,6 +12,13 @@ auth:
   httpToken: ""
   # A secret with the key password, and perhaps http-token, in place of the two above.
   existingSecret: ""
+  # A secret whose key users.conf has user and role lines for the servers, as in valkey.conf.
+  usersSecret: ""
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt turns TLS on, in place of plain text. Running pods load a renewed one.
+  existingSecret: ""
+  requireClientCertificates: false
 
 # Strict mode, in which no acknowledged write is lost. docs/kubernetes.md says how to switch it in a running fleet.
 strict: false
@@ -31,10 +38,19 @@ server:
   storage: {size: 8Gi, className: ""}
   # Half of it is for the failover before the primary stops, and the rest for saving.
   terminationGracePeriodSeconds: 120
+  # The values from here on also exist under sentinel, front and backup.
   resources: {}
   nodeSelector: {}
   tolerations: []
+  # It is merged with what antiAffinity makes.
+  affinity: {}
+  # They replace what zoneSpread makes.
+  topologySpreadConstraints: []
+  priorityClassName: ""
+  podLabels: {}
   podAnnotations: {}
+  extraVolumes: []
+  extraVolumeMounts: []
 
 sentinel:
   replicas: 3
@@ -43,23 +59,46 @@ sentinel:
   # More lines for sentinel.conf, such as "sentinel consistent-reads yes".
   config: ""
   storage: {size: 1Gi, className: ""}
-  resources: {}
-  nodeSelector: {}
-  tolerations: []
-  podAnnotations: {}
 
 # The pods behind the service that follows the primary. Clients that ask the sentinels need none: set replicas to 0.
 front:
   replicas: 2
   serviceType: ClusterIP
-  resources: {}
-  nodeSelector: {}
-  tolerations: []
-  podAnnotations: {}
+  serviceAnnotations: {}
+
+# A service of all ready servers, the primary included. Reads from it may be stale.
+readService:
+  enabled: false
+  type: ClusterIP
+  annotations: {}
+
+# A CronJob that writes dated dumps to a claim of yours, which outlives the release.
+backup:
+  enabled: false
+  existingClaim: ""
+  schedule: "0 3 * * *"
+  keep: 7
 
 # required puts the pods of each kind on different nodes; preferred also runs on fewer nodes.
 antiAffinity: preferred
+# The same for zones: required, preferred or none.
+zoneSpread: preferred
 disruptionBudget: true
+
+# All objects and pods get these.
+commonLabels: {}
+commonAnnotations: {}
+
+# The chart makes an account without rights, unless you name one.
+serviceAccount:
+  existing: ""
+  annotations: {}
+
+networkPolicy:
+  enabled: false
+  # Who may connect, as the "from" list of a NetworkPolicy. An empty list means all pods of the namespace.
+  clients: []
+  metrics: []
 
 podSecurityContext:
   runAsNonRoot: true
@@ -72,4 +111,9 @@ podSecurityContext:
 serviceMonitor:
   enabled: false
   interval: 30s
+  labels: {}
+
+# Alert rules for the series of that ServiceMonitor.
+prometheusRule:
+  enabled: false
   labels: {}

@@ -24,6 +24,11 @@ tests:
       - {series: 'redis_errors_total{job="v",instance="no-replicas",err="NOREPLICAS"}', values: 0+60x11}
       - {series: 'redis_errors_total{job="v",instance="once",err="OOM"}', values: 0x5 1x5}
       - {series: 'redis_errors_total{job="v",instance="bad-client",err="WRONGTYPE"}', values: 0+60x11}
+      - {series: 'redis_sentinel_failover_risk{job="v",instance="a",master_name="risky",code="stale-login"}', values: 1x11}
+      - {series: 'redis_sentinel_failover_risk{job="v",instance="b",master_name="risky",code="stale-login"}', values: 0x11}
+      - {series: 'redis_sentinel_last_backup_age_seconds{job="v",instance="a",master_name="unsaved"}', values: 99000+60x11}
+      - {series: 'redis_sentinel_last_backup_age_seconds{job="v",instance="a",master_name="saved"}', values: 86000+60x11}
+      - {series: 'redis_sentinel_last_backup_age_seconds{job="v",instance="cut-off",master_name="saved"}', values: 172400+60x11}
     promql_expr_test:
       - expr: count by (alertname, instance, master_name) (ALERTS{alertstate="firing"})
         eval_time: 10m
@@ -31,6 +36,8 @@ tests:
           - {labels: '{alertname="ValkeyUnreachable",instance="dead"}', value: 1}
           - {labels: '{alertname="ValkeyMemoryNearlyFull",instance="full"}', value: 1}
           - {labels: '{alertname="ValkeyNoFailoverPossible",master_name="exposed"}', value: 1}
+          - {labels: '{alertname="ValkeyFailoverAtRisk",master_name="risky"}', value: 1}
+          - {labels: '{alertname="ValkeyBackupStale",master_name="unsaved"}', value: 1}
           - {labels: '{alertname="ValkeyFailoverPaused",master_name="paused"}', value: 1}
           - {labels: '{alertname="ValkeyRefusingCommands",instance="no-memory"}', value: 1}
           - {labels: '{alertname="ValkeyRefusingCommands",instance="no-replicas"}', value: 1}

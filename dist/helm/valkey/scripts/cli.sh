@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# cli.sh ARGUMENT... is valkey-cli with the fleet's sentinels and password, for kubectl exec.
+# cli.sh ARGUMENT... is valkey-cli with the fleet's sentinels, password and certificates.
 . /config/common.sh
-export VALKEYCLI_AUTH="$password"
-exec valkey-cli --sentinel "$(echo "$sentinels" | sed 's/ /:26379,/g'):26379" --primary-name "$name" "$@"
+if [ -f /data/sentinel.conf ]; then log_in 26379; else log_in 6379; fi
+exec $fleet "$@"

@@ -1,28 +1,21 @@
 # shellcheck shell=sh disable=SC2154
 # hand-over.sh SECONDS runs before a server stops. A primary first passes its role on, which loses no write.
+# SIGTERM does so too, but waits only seconds, and not for the replicas that its successor needs.
 . /config/common.sh
+log_in 6379
+if is_after_0_4; then
+	exec $fleet hand-over 127.0.0.1:6379 --servers "$(addresses 6379 "$servers")" --timeout "$1"
+fi
+
+# This pod is of release 0.4.0, which has neither that task nor a record of its settings.
+replace "$applied" <"$settings"
 deadline=$(($(date +%s) + $1))
-
-# A primary without replicas has no successor, as when the release is uninstalled.
-has_replicas() { ask 127.0.0.1 6379 info replication | grep -q '^connected_slaves:[1-9]'; }
-
-while :; do
-	case $(role_of 127.0.0.1) in
-	master)
-		has_replicas || exit 0
-		for sentinel in $sentinels; do
-			[ "$(ask "$sentinel" 26379 sentinel failover "$name" coordinated)" != OK ] || break
-		done
-		;;
-	slave)
-		# The sentinels' last steps save the new role, and send the clients on.
-		[ "$(named_primary)" = "$me" ] || { ask 127.0.0.1 6379 config rewrite; exit 0; }
-		;;
-	*) exit 0 ;;
-	esac
-	if [ "$(date +%s)" -ge $deadline ]; then
-		echo "no other server became the primary within $1 s; see SENTINEL CKQUORUM and HISTORY" >&2
-		exit 1
-	fi
+while send 127.0.0.1 6379 info replication | grep -q '^connected_slaves:[1-9]' || [ "$(named_primary)" = "$me" ]; do
+	[ "$(date +%s)" -lt $deadline ] || { echo "no other server became the primary within $1 s" >&2; exit 1; }
+	for sentinel in $sentinels; do
+		send 127.0.0.1 6379 role | grep -qx master || break
+		[ "$(send "$sentinel" 26379 sentinel failover "$name" coordinated)" != OK ] || break
+	done
 	sleep 1
 done
+send 127.0.0.1 6379 config rewrite

@@ -2,32 +2,44 @@
 # Starts a sentinel. Its settings come from the chart at every start; what it has learned stays on the volume, in its
 # file and in the .quorum folder beside it.
 . /config/common.sh
+. /config/logins.sh
 conf=/data/sentinel.conf
 
 # candidates prints who may be the primary, the best evidence first. The first server is that only in a new fleet.
 candidates() {
 	named_primary
 	for server in $servers; do
-		[ "$(role_of "$server")" != master ] || echo "$server"
-	done
-	for server in $servers; do
-		ask "$server" 6379 info replication | sed -n 's/^master_host://p'
-	done
+		send "$server" 6379 info replication | sed -n "s/^role:master/1 $server/p; s/^master_host:/2 /p"
+	done | sort | cut -d ' ' -f 2
+	[ -z "$saved" ] || in_this_release "$saved"
 	echo "${servers%% *}"
 }
 
-if [ -f $conf ]; then
-	primary=$(awk '$1 == "sentinel" && $2 == "monitor" { print $4 }' $conf)
-	state=$(grep -E '^sentinel (myid|(current|config|leader)-epoch|known-[a-z]+) ' $conf || true)
+introduce_password
+saved=$(value_of 'sentinel monitor' $conf | cut -d ' ' -f 2 | tr -d '"')
+if [ "$(value_of 'sentinel announce-ip' $conf | tr -d '"')" = "$me" ]; then
+	primary=$saved
+	state=$(
+		grep -E '^sentinel (myid|(current|config|leader)-epoch|known-[a-z]+) ' $conf || true
+		rotation_lines $conf
+	)
 else
+	# The volume is new, or a copy from another release or namespace. Its state would lead this sentinel to the original.
+	rm -rf $conf.quorum
 	primary=$(candidates | sed -n 1p) state=
 fi
 {
-	echo "sentinel monitor $name $primary 6379 $quorum"
+	if is_after_0_4; then echo "sentinel close-when-isolated yes"; fi
 	cat /config/sentinel.conf
-	echo "sentinel announce-ip $me"
-	printf 'sentinel auth-pass %s %s\n' "$name" "$(secret password)"
-	secret_lines
-	printf '%s\n' "$state"
-} | replace $conf
+	printf '\nsentinel announce-ip %s\nsentinel auth-pass %s %s\n' "$me" "$name" "$(quoted "$password")"
+	secret_lines 26379
+} >"$settings"
+printf '%s\n' "sentinel monitor $name $primary 6379 $quorum" "$(cat "$settings")" "$state" | replace $conf
+replace "$applied" <"$settings"
+unset VALKEYCLI_AUTH
+
+# A smaller number of servers restarts no pod, so the first sentinel keeps looking for those that have left.
+if [ "$me" = "${sentinels%% *}" ] && is_after_0_4; then
+	while sleep 5; do sh /config/forget.sh || true; done &
+fi
 exec valkey-sentinel $conf

@@ -1,43 +1,97 @@
 # shellcheck shell=sh disable=SC2154
-# Starts a server. Its settings come from the chart at every start; its role and its users stay on the volume.
+# Starts a server. Its settings and declared users come from the chart at every start; its role, and the users that
+# clients have added, stay on the volume.
 . /config/common.sh
+. /config/logins.sh
 conf=/data/valkey.conf
+log=/data/appendonlydir
 
-# others_have_data succeeds if another server is a primary, or has ever copied one.
-others_have_data() {
-	for server in $servers; do
-		[ "$server" = "$me" ] || ask "$server" 6379 info replication keyspace
-	done | grep -qE '^(role:master|db[0-9]+:|master_repl_offset:[1-9])'
+# has_foreign_set succeeds if the data comes from another release or namespace, and may have been in strict mode there.
+has_foreign_set() {
+	owner=$(value_of replica-announce-ip "$applied")
+	if [ -n "$owner" ]; then
+		[ "${owner#*.}" != "$POD_DOMAIN" ] && grep -qsiE '^ *min-sync-replicas +[1-9]' "$applied" $conf
+	else
+		grep -ahs '^#SET:.*\.svc\.' $log/*.incr.aof | tail -n 1 | grep -qvF ".$POD_DOMAIN"
+	fi
 }
 
-# first_role prints the role of a server with a new volume. If it had been the primary, it waits for a successor.
-first_role() {
-	while :; do
-		primary=$(named_primary)
-		if [ -z "$primary" ]; then
-			echo "waiting for a sentinel that answers and takes the password" >&2
-		elif [ "$primary" != "$me" ] && [ "$(role_of "$primary")" = master ]; then
-			echo "replicaof $primary 6379"
-			return
-		elif [ "$primary" = "$me" ] && ! others_have_data; then
-			return
-		else
-			echo "waiting for a primary: the sentinels name $primary" >&2
-		fi
+# dump_data writes the volume's keys to /data/adopting/dump.rdb, and prints how many they are.
+dump_data() {
+	source=$log
+	[ "$(value_of appendonly "$applied")" != no ] || source=/data/dump.rdb
+	rm -rf /data/adopting
+	mkdir /data/adopting
+	[ ! -e $source ] || valkey-check-aof --dump /data/adopting/dump.rdb --at now $source
+}
+
+# refuse_empty HOST ends the start of a copied replica if its primary's volume was not restored, and would wipe this
+# one. A primary that comes after the wait finds this server's data, and does not start empty.
+refuse_empty() {
+	for _ in $(seq 30); do
+		info=$(send "$1" 6379 info persistence keyspace)
+		! echo "$info" | grep -q '^loading:' || break
 		sleep 1
 	done
+	if echo "$info" | grep -qx loading:0 && ! echo "$info" | grep -q '^db[0-9]' &&
+		dump_data | grep -q ' with [1-9][0-9]* key'; then
+		echo "this restored volume has keys, and its primary $1 has none: restore the volumes of all servers" >&2
+		exit 1
+	fi
+	rm -rf /data/adopting
 }
 
-if [ -f $conf ]; then
-	state=$(grep -E '^(replicaof|user) ' $conf | grep -v '^user default ' || true)
-else
-	state=$(first_role)
-fi
+# drop_history keeps the keys alone. Strict mode's records name the original's servers, and this release's sentinels
+# would take those over. The dump exists until all is done, so an interrupted start goes on from it.
+drop_history() {
+	if [ ! -f /data/adopted.rdb ]; then
+		dump_data
+		[ -f /data/adopting/dump.rdb ] || return 0
+		mv /data/adopting/dump.rdb /data/adopted.rdb
+	fi
+	rm -rf $log /data/dump.rdb /data/adopting
+	mkdir $log
+	ln /data/adopted.rdb /data/dump.rdb
+	ln /data/adopted.rdb $log/appendonly.aof.1.base.rdb
+	echo 'file appendonly.aof.1.base.rdb seq 1 type b' | replace $log/appendonly.aof.manifest
+	rm /data/adopted.rdb
+}
+
+# upstream prints the arguments of replicaof, or nothing for a primary.
+upstream() {
+	if [ ! -f $conf ]; then
+		found=$($fleet find-primary --founder "$me:6379" --servers "$(addresses 6379 "$servers")") || exit
+		[ "$found" = "$me 6379" ] || echo "$found"
+		return
+	fi
+	saved=$(value_of replicaof $conf | tr -d '"')
+	[ -n "$saved" ] || return 0
+	host=$(in_this_release "${saved% *}")
+	[ "$host" = "${saved% *}" ] || refuse_empty "$host"
+	# Beyond the first three, a server may have been scaled away. The sentinels then know it only from the primary.
+	if [ "${POD_NAME##*-}" -ge 3 ] && is_after_0_4 && $fleet find-primary --timeout 5; then
+		return
+	fi
+	echo "$host ${saved#* }"
+}
+
+touch "$applied"
+# A container of release 0.4.0 that restarts has its former settings only here.
+[ -s "$applied" ] || [ ! -f "$settings" ] || replace "$applied" <"$settings"
 {
 	cat /config/server.conf
-	echo "replica-announce-ip $me"
-	printf 'primaryauth %s\n' "$(secret password)"
-	secret_lines
-} >/run/valkey/settings.conf
-printf 'include /run/valkey/settings.conf\n%s\n' "$state" | replace $conf
+	[ ! -d /users ] || cat /users/users.conf
+	printf '\nreplica-announce-ip %s\nprimaryauth %s\n' "$me" "$(quoted "$password")"
+	secret_lines 6379
+} >"$settings"
+
+if [ -f /data/adopted.rdb ] || has_foreign_set; then drop_history; fi
+introduce_password
+follow=$(upstream)
+[ "$(value_of replicate-acl "$settings")" != yes ] || declare_users
+logins=
+[ ! -f $conf ] || logins=$(added_users $conf && rotation_lines $conf)
+printf '%s\n' "include $settings" "${follow:+replicaof $follow}" "$logins" | replace $conf
+replace "$applied" <"$settings"
+unset VALKEYCLI_AUTH
 exec valkey-server $conf

@@ -1,3 +1,5 @@
+{{/* With --reuse-values, an upgrade lacks the values that its former chart lacked. So (.Values.tls).x allows for that. */}}
+
 {{/* Short enough for "-sentinel" and the hash that a StatefulSet puts into a label. */}}
 {{- define "valkey.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-valkey" .Release.Name) (contains "valkey" .Release.Name) -}}
@@ -9,17 +11,36 @@
 {{- .Values.auth.existingSecret | default (include "valkey.name" .) -}}
 {{- end }}
 
-{{/* The templates below take (list $ COMPONENT), which is server, sentinel or front. */}}
+{{- define "valkey.serviceAccount" -}}
+{{- (.Values.serviceAccount).existing | default (include "valkey.name" .) -}}
+{{- end }}
+
+{{/* The labels of all pods of the release. */}}
+{{- define "valkey.release" -}}
+app.kubernetes.io/name: valkey
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* An object's labels and annotations. It takes (list $ COMPONENT LABELS ANNOTATIONS); the selector's labels win. */}}
+{{- define "valkey.metadata" -}}
+{{- $root := first . -}}
+{{- $fixed := include "valkey.selector" (slice . 0 2) | fromYaml -}}
+{{- $_ := set $fixed "app.kubernetes.io/managed-by" $root.Release.Service -}}
+labels: {{ merge $fixed (index . 2 | default dict) ($root.Values.commonLabels | default dict) | toJson }}
+{{- with merge dict (index . 3 | default dict) ($root.Values.commonAnnotations | default dict) }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The templates below take (list $ COMPONENT). That of a pod is server, sentinel, front or backup. */}}
 
 {{- define "valkey.selector" -}}
-app.kubernetes.io/name: valkey
-app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+{{ include "valkey.release" (first .) }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
-{{- define "valkey.labels" -}}
-{{ include "valkey.selector" . }}
-app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
+{{- define "valkey.commonMetadata" -}}
+{{ include "valkey.metadata" (concat . (list dict dict)) }}
 {{- end }}
 
 {{/* The domain of a StatefulSet's pods. They know each other by name, as their addresses change. */}}
@@ -34,42 +55,4 @@ app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
 {{- $hosts = append $hosts (printf "%s-%s-%d.%s" (include "valkey.name" (first $)) (last $) . (include "valkey.domain" $)) -}}
 {{- end -}}
 {{- join " " $hosts -}}
-{{- end }}
-
-{{/* The part of a pod's spec that all have. */}}
-{{- define "valkey.pod" -}}
-{{- $all := (first .).Values -}}
-{{- $own := get $all (last .) -}}
-automountServiceAccountToken: false
-enableServiceLinks: false
-securityContext: {{ toJson $all.podSecurityContext }}
-nodeSelector: {{ toJson $own.nodeSelector }}
-tolerations: {{ toJson $own.tolerations }}
-{{- with $all.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
-{{- end }}
-affinity:
-  podAntiAffinity:
-    {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "valkey.selector" . | fromYaml)) }}
-    {{- if eq $all.antiAffinity "required" }}
-    requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-    {{- else }}
-    preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
-    {{- end }}
-{{- end }}
-
-{{/* The part of a container that all have. */}}
-{{- define "valkey.container" -}}
-{{- $all := (first .).Values -}}
-name: {{ last . }}
-image: {{ printf "%s:%s" $all.image.repository $all.image.tag | quote }}
-imagePullPolicy: {{ $all.image.pullPolicy }}
-resources: {{ toJson (get $all (last .)).resources }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
 {{- end }}

@@ -5,7 +5,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "valkey.name" $ }}-{{ $component }}
-  labels: {{- include "valkey.labels" (list $ $component) | nindent 4 }}
+  {{- include "valkey.commonMetadata" (list $ $component) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

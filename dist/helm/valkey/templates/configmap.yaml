@@ -2,7 +2,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "valkey.name" . }}
-  labels: {{- include "valkey.labels" (list . "config") | nindent 4 }}
+  {{- include "valkey.commonMetadata" (list . "config") | nindent 2 }}
 data:
   server.conf: |
     {{- include "valkey.server.conf" . | nindent 4 }}

@@ -8,26 +8,37 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "valkey.name" . }}
-  labels: {{- include "valkey.labels" $it | nindent 4 }}
+  {{- include "valkey.metadata" (list . "front" dict .Values.front.serviceAnnotations) | nindent 2 }}
 spec:
   type: {{ .Values.front.serviceType }}
   selector: {{- include "valkey.selector" $it | nindent 4 }}
   ports:
     - {name: primary, port: 6379, targetPort: primary}
 ---
+# The metrics have a service of their own, because the one above may be reachable from outside the cluster.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "valkey.name" . }}-front
+  {{- include "valkey.commonMetadata" $it | nindent 2 }}
+spec:
+  clusterIP: None
+  selector: {{- include "valkey.selector" $it | nindent 4 }}
+  ports:
+    - {name: http, port: 8379}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "valkey.name" . }}-front
-  labels: {{- include "valkey.labels" $it | nindent 4 }}
+  {{- include "valkey.commonMetadata" $it | nindent 2 }}
 spec:
   replicas: {{ int .Values.front.replicas }}
   selector:
     matchLabels: {{- include "valkey.selector" $it | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "valkey.labels" $it | nindent 8 }}
-      annotations: {{ toJson .Values.front.podAnnotations }}
+      {{- include "valkey.podMetadata" $it | nindent 6 }}
     spec:
       {{- include "valkey.pod" $it | nindent 6 }}
       terminationGracePeriodSeconds: 30
@@ -36,18 +47,19 @@ spec:
           command: [sh, /config/front.sh]
           ports:
             - {name: primary, containerPort: 6379}
+            - {name: http, containerPort: 8379}
+          livenessProbe:
+            httpGet: {path: /health, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 12
           readinessProbe:
-            tcpSocket: {port: primary}
+            httpGet: {path: /ready, port: http}
             periodSeconds: 2
+            timeoutSeconds: 3
           # New connections still arrive until every node has dropped this pod from the service.
           lifecycle:
             preStop:
               exec:
                 command: [sleep, "5"]
-          volumeMounts:
-            - {name: config, mountPath: /config, readOnly: true}
-            - {name: secret, mountPath: /secret, readOnly: true}
-      volumes:
-        - {name: config, configMap: {name: {{ include "valkey.name" . }}}}
-        - {name: secret, secret: {secretName: {{ include "valkey.secret" . | quote }}}}
 {{- end }}

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "valkey.name" . }}
-  labels: {{- include "valkey.labels" (list . "config") | nindent 4 }}
+  {{- include "valkey.commonMetadata" (list . "config") | nindent 2 }}
 data:
   password: {{ required "set auth.password or auth.existingSecret" .Values.auth.password | b64enc | quote }}
   {{- if or .Values.auth.httpToken .Values.serviceMonitor.enabled }}

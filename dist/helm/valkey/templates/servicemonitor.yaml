@@ -3,12 +3,10 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "valkey.name" . }}
-  labels: {{ merge (include "valkey.labels" (list . "metrics") | fromYaml) .Values.serviceMonitor.labels | toJson }}
+  {{- include "valkey.metadata" (list . "metrics" .Values.serviceMonitor.labels dict) | nindent 2 }}
 spec:
   selector:
-    matchLabels:
-      app.kubernetes.io/name: valkey
-      app.kubernetes.io/instance: {{ .Release.Name | quote }}
+    matchLabels: {{- include "valkey.release" . | nindent 6 }}
   endpoints:
     - port: http
       path: /metrics

@@ -7,7 +7,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {{- include "valkey.labels" $it | nindent 4 }}
+  {{- include "valkey.commonMetadata" $it | nindent 2 }}
 spec:
   clusterIP: None
   # A pod becomes ready only after the others have found it.
@@ -21,22 +21,20 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels: {{- include "valkey.labels" $it | nindent 4 }}
+  {{- include "valkey.commonMetadata" $it | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ int $own.replicas }}
   # No pod is ready alone, so none can wait for the one before. Updates still take one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
-  # The sentinels see a returned server within ten seconds.
+  # This is only a margin: evictions ignore it, and so do updates before Kubernetes 1.34.
   minReadySeconds: 15
   selector:
     matchLabels: {{- include "valkey.selector" $it | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "valkey.labels" $it | nindent 8 }}
-      {{- $read := list (include (printf "valkey.%s.conf" $component) $) $.Values.sentinel.replicas }}
-      annotations: {{ merge (dict "checksum/config" (toJson $read | sha256sum)) $own.podAnnotations | toJson }}
+      {{- include "valkey.podMetadata" $it | nindent 6 }}
     spec:
       {{- include "valkey.pod" $it | nindent 6 }}
       terminationGracePeriodSeconds: {{ int ($own.terminationGracePeriodSeconds | default 30) }}
@@ -62,9 +60,14 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 12
           readinessProbe:
+            {{- if eq $component "server" }}
+            exec:
+              command: [sh, /config/ready.sh]
+            {{- else }}
             httpGet: {path: /ready, port: http}
+            {{- end }}
             periodSeconds: 2
-            timeoutSeconds: 3
+            timeoutSeconds: 5
             failureThreshold: 3
           {{- if eq $component "server" }}
           lifecycle:
@@ -72,17 +75,11 @@ spec:
               exec:
                 command: [sh, /config/hand-over.sh, {{ div $own.terminationGracePeriodSeconds 2 | quote }}]
           {{- end }}
-          volumeMounts:
-            - {name: data, mountPath: /data}
-            - {name: config, mountPath: /config, readOnly: true}
-            - {name: secret, mountPath: /secret, readOnly: true}
-            - {name: run, mountPath: /run/valkey}
-      volumes:
-        - {name: config, configMap: {name: {{ include "valkey.name" $ }}}}
-        - {name: secret, secret: {secretName: {{ include "valkey.secret" $ | quote }}}}
-        - {name: run, emptyDir: {medium: Memory}}
+  # Nothing here can change in an upgrade, so it gets none of the labels from the values.
   volumeClaimTemplates:
-    - metadata: {name: data}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $own.storage.className }}

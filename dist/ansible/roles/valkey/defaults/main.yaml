@@ -27,17 +27,31 @@ valkey_sentinel_config: {}
 # The sentinels' settings for the primary, such as {crash-after-milliseconds: 200}.
 valkey_primary_config: {}
 
+# A port on each machine that leads any client to the primary, and keeps its session in a planned failover. 0 is none.
+valkey_front_port: 0
+# More options of valkey-sentinel front, such as "--http-port 8400".
+valkey_front_options: ""
+
+# When each machine backs the fleet up, as a time of systemd in quotes: "daily", "03:00". Empty means never.
+valkey_backup_schedule: ""
+valkey_backup_folder: /var/backups/valkey
+valkey_backup_keep: 7
+# A shell command that root runs after each backup, to copy $FOLDER off the machine.
+valkey_backup_command: ""
+# For how many seconds the servers keep what recovery to a point in time needs. 0 keeps nothing extra.
+valkey_point_in_time_seconds: 0
+
 # These three cannot change once the fleet exists.
 valkey_primary_name: mymaster
 valkey_port: 6379
 valkey_sentinel_port: 26379
 
 # The group of the inventory that is the fleet. Machines and clients reach a host at its variable valkey_address,
-# which defaults to ansible_host and then to its name.
+# which may be a name. Without it, they use the IP address of ansible_host, or else of the host's name.
 valkey_group: valkey
 # The longest wait for a healthy fleet, which includes a replica's full sync.
 valkey_wait_seconds: 300
 # Lets older packages replace newer ones. The CHANGELOG says what prevents going back.
 valkey_allow_downgrade: false
-# Stops the whole fleet before it is changed. Only switching TLS on or off needs that: give it with -e.
+# Stops the whole fleet before it is changed. Switching TLS, or from addresses to names, needs that: give it with -e.
 valkey_stop_all: false

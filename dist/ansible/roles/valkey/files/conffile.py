@@ -29,13 +29,19 @@ def quote(word):
     return '"' + "".join(chr(b) if plain.match(chr(b)) else f"\\x{b:02x}" for b in os.fsencode(word)) + '"'
 
 
-def replace(path, text, owner):
+def environment(**variables):
+    """Returns the text of an EnvironmentFile for systemd."""
+    escaped = {name: re.sub(r'[\\"$`]', r"\\\g<0>", value) for name, value in variables.items()}
+    return "".join(f'{name}="{value}"\n' for name, value in escaped.items())
+
+
+def replace(path, text, owner, mode=0o640):
     """Writes a file whole or not at all."""
     user = pwd.getpwnam(owner)
     with tempfile.NamedTemporaryFile(dir=os.path.dirname(path), delete=False) as file:
         file.write(os.fsencode(text))
         os.fchown(file.fileno(), user.pw_uid, user.pw_gid)
-        os.fchmod(file.fileno(), 0o640)
+        os.fchmod(file.fileno(), mode)
         file.flush()
         os.fsync(file.fileno())
     os.replace(file.name, path)
@@ -63,6 +69,20 @@ class File:
         start = key.split()
         self.lines = [line for line in self.lines if split(line)[:len(start)] != start]
         self.lines += [" ".join(map(quote, start + value)) for value in values]
+
+    def directives(self):
+        """Returns the values of all lines, by their first words."""
+        found = {}
+        for words in map(split, self.lines):
+            if words and not words[0].startswith("#"):
+                found.setdefault(words[0], []).append(words[1:])
+        return found
+
+    def rename_hosts(self, names):
+        """Replaces addresses in the lines that say where the other nodes are."""
+        for i, line in enumerate(self.lines):
+            if line.startswith(("replicaof ", "sentinel monitor ", "sentinel known-")):
+                self.lines[i] = " ".join(quote(names.get(word, word)) for word in split(line))
 
     def save(self):
         replace(self.path, "\n".join(self.lines) + "\n", "valkey")

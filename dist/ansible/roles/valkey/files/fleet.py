@@ -1,182 +1,108 @@
-"""Asks the servers and sentinels of a fleet, and waits for it."""
+"""Reaches the fleet through valkey-cli, whose tasks make all decisions on health and failover."""
 
+import json
 import os
-import socket
-import ssl
-import time
+import shutil
+import subprocess
+import tempfile
 
-TLS_FILES = ["/etc/valkey/tls/" + name for name in ("ca.crt", "node.crt", "node.key")]
+from certificates import CA, CERT, KEY
+from conffile import quote
+from system import Failure, run
 
-
-class Failure(Exception):
-    """Ends the run with its message."""
-
-
-class NotYet(Failure):
-    """May pass by itself."""
+# The installed valkey-cli may lack the role's tasks, before an upgrade or after a downgrade. So the role keeps a copy.
+CLI = "/usr/local/lib/valkey-ansible/valkey-cli"
+ANSWER_SECONDS = 30
 
 
-class Refused(NotYet):
-    """An error reply."""
+class Refused(Failure):
+    """A command has got an error, or no answer."""
 
 
-def read_reply(stream):
-    line = stream.readline()
-    if not line.endswith(b"\r\n"):
-        raise ConnectionError("the connection was closed")
-    kind, rest = line[:1], os.fsdecode(line[1:-2])
-    if kind == b"-":
-        raise Refused(rest)
-    if kind in b"$*" and rest == "-1":
-        return None
-    if kind == b"$":
-        return os.fsdecode(stream.read(int(rest) + 2)[:-2])
-    if kind == b"*":
-        return [read_reply(stream) for _ in range(int(rest))]
-    return rest
-
-
-def exchange(stream, *words):
-    words = [os.fsencode(str(word)) for word in words]
-    stream.write(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words))
-    stream.flush()
-    return read_reply(stream)
-
-
-def fields(reply):
-    return dict(zip(reply[::2], reply[1::2]))
+def keep_cli(package):
+    """Renews the copy from a package, if one is given and new enough, or else from the installed program."""
+    os.makedirs(os.path.dirname(CLI), exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=os.path.dirname(CLI)) as folder:
+        if package:
+            run("dpkg-deb", "--extract", package, folder)
+        for program in folder + "/usr/bin/valkey-cli", "/usr/bin/valkey-cli":
+            if os.path.exists(program) and "wait-healthy" in run(program, "--help"):
+                os.replace(shutil.copy(program, folder), CLI)
+                return
+    if not os.path.exists(CLI):
+        raise Failure("the packages are of release 0.4.0 or older: run make packages, or use the role of that release")
 
 
 class Fleet:
-    """ports and passwords have the keys "server" and "sentinel"."""
+    """addresses are those of all machines, and own is this one's. ports and passwords are by service."""
 
-    def __init__(self, name, addresses, ports, passwords, tls, wait_seconds):
-        self.name, self.addresses, self.ports, self.passwords = name, addresses, ports, passwords
-        self.tls, self.wait_seconds = tls, wait_seconds
+    def __init__(self, name, addresses, own, ports, passwords, tls, wait_seconds):
+        self.name = name
+        self.addresses = addresses
+        self.own = own
+        self.ports = ports
+        self.passwords = passwords
+        self.tls = tls
+        self.wait_seconds = wait_seconds
+
+    def endpoint(self, service, address):
+        host = f"[{address}]" if ":" in address else address
+        return f"{host}:{self.ports[service]}"
+
+    def endpoints(self, service):
+        return ",".join(self.endpoint(service, address) for address in self.addresses)
+
+    def tls_options(self):
+        return ["--tls", "--cacert", CA, "--cert", CERT, "--key", KEY] if self.tls else []
 
     def cli_options(self):
-        """Returns the options that lead valkey-cli to this fleet."""
-        hosts = [f"[{address}]" if ":" in address else address for address in self.addresses]
-        tls = ["--tls", "--cacert", TLS_FILES[0], "--cert", TLS_FILES[1], "--key", TLS_FILES[2]] if self.tls else []
-        return ["--sentinel", ",".join(f"{host}:{self.ports['sentinel']}" for host in hosts),
-                "--primary-name", self.name, *tls]
+        return ["--sentinel", self.endpoints("sentinel"), "--primary-name", self.name, *self.tls_options()]
 
-    def connect(self, address, port):
-        plain = socket.create_connection((address, port), timeout=10)
-        if not self.tls:
-            return plain
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname = False  # as between the nodes, only the signer is verified
-        context.load_verify_locations(TLS_FILES[0])
-        context.load_cert_chain(*TLS_FILES[1:])
-        return context.wrap_socket(plain)
+    def cli_variables(self):
+        return {"VALKEYCLI_AUTH": self.passwords["server"], "VALKEYCLI_SENTINEL_AUTH": self.passwords["sentinel"]}
 
-    def ask(self, service, address, *words):
+    def ask(self, service, *words, tls_options=None):
+        """Sends a command to a service of this machine. It goes by standard input, as a value may be a secret."""
+        command = [CLI, "-2", "--json", "-h", self.own, "-p", str(self.ports[service]),
+                   *(tls_options or self.tls_options())]
         try:
-            with self.connect(address, self.ports[service]) as conn, conn.makefile("rwb") as stream:
-                exchange(stream, "AUTH", self.passwords[service])
-                return exchange(stream, *words)
-        except OSError as error:
-            raise NotYet(f"the {service} at {address} does not answer: {error}") from None
-        except Refused as error:
-            if str(error).startswith("WRONGPASS"):
-                raise Failure(f"the {service} at {address} refuses the password. "
-                              "A new machine needs the fleet's current passwords in the variables.") from None
-            raise Refused(f"the {service} at {address} says: {error}") from None
+            done = subprocess.run(command, input=" ".join(map(quote, words)) + "\n", capture_output=True, text=True,
+                                  env={"VALKEYCLI_AUTH": self.passwords[service]}, timeout=ANSWER_SECONDS, check=False)
+            return json.loads(done.stdout, strict=False)
+        except subprocess.TimeoutExpired:
+            raise Refused(f"the {service} at {self.own} does not answer") from None
+        except json.JSONDecodeError:
+            raise Refused(f"the {service} at {self.own}: {done.stdout}{done.stderr}") from None
 
-    def sentinel(self, address, command, *words):
-        """Sends a command about this fleet's primary."""
-        return self.ask("sentinel", address, "SENTINEL", command, self.name, *words)
+    def answers(self, service, tls_options=None):
+        try:
+            return self.ask(service, "PING", tls_options=tls_options) == "PONG"
+        except Refused:
+            return False
 
-    def replication(self, address):
-        lines = self.ask("server", address, "INFO", "replication").splitlines()
-        return dict(line.split(":", 1) for line in lines if ":" in line)
+    def is_primary(self):
+        return self.ask("server", "ROLE")[0] == "master"
 
-    def is_primary(self, address):
-        return self.replication(address)["role"] == "master"
+    def task(self, *words, **variables):
+        return run(CLI, *self.cli_options(), *words, "--timeout", str(self.wait_seconds), **self.cli_variables(),
+                   **variables)
 
-    def wait(self, what, attempt):
-        """Repeats attempt while it raises NotYet, and returns its result."""
-        deadline = time.monotonic() + self.wait_seconds
-        while True:
-            try:
-                return attempt()
-            except NotYet as reason:
-                if time.monotonic() > deadline:
-                    raise Failure(f"waited {self.wait_seconds} s (valkey_wait_seconds) for {what}: {reason}") from None
-            time.sleep(1)
+    def changes(self, *words):
+        """Runs a task, and tells whether it had anything to do."""
+        return not self.task(*words).startswith("Nothing to do")
 
-    def living_primary(self):
-        """Returns the address that the best informed sentinel names, if that server is a primary."""
-        views, silences = [], []
-        for address in self.addresses:
-            try:
-                views.append(fields(self.sentinel(address, "MASTER")))
-            except NotYet as reason:
-                silences.append(str(reason))
-        if not views:
-            raise NotYet("; ".join(silences) + ". A new fleet is made only if no machine has settings or data.")
-        primary = max(views, key=lambda view: int(view["config-epoch"]))["ip"]
-        if not self.is_primary(primary):
-            raise NotYet(f"the sentinels name {primary}, which is a replica")
-        return primary
-
-    def healthy_primary(self):
-        """Returns the primary's address if any one machine could stop now."""
-        primary = self.living_primary()
-        replicas = [address for address in self.addresses if address != primary]
-        for address in replicas:
-            info = self.replication(address)
-            if info.get("master_host") != primary or info["master_link_status"] != "up":
-                raise NotYet(f"the server at {address} is not linked to the primary {primary}")
-        for address in self.addresses:
-            self.check_view(address, primary, replicas)
-        return primary
-
-    def check_view(self, address, primary, replicas):
-        view = fields(self.sentinel(address, "MASTER"))
-        if view["ip"] != primary or view["flags"] != "master":
-            raise NotYet(f"the sentinel at {address} has the primary at {view['ip']}, with the flags {view['flags']}")
-        if view.get("sync-lease", "held") != "held":
-            raise NotYet(f"the primary {primary} has no lease")
-        verdict = self.sentinel(address, "CKQUORUM")
-        if "Replace no Sentinel yet" in verdict or "sync-no-spare" in verdict:
-            raise NotYet(f"the sentinel at {address} says: {verdict}")
-        for command, wanted in ("REPLICAS", replicas), ("SENTINELS", set(self.addresses) - {address}):
-            seen = {record["ip"] for record in map(fields, self.sentinel(address, command))
-                    if record["flags"] in ("slave", "sentinel") and record.get("master-link-status", "ok") == "ok"}
-            missing = sorted(set(wanted) - seen)
-            if missing:
-                raise NotYet(f"the sentinel at {address} misses these {command.lower()}: {', '.join(missing)}")
+    def find_primary(self):
+        try:
+            return self.task("find-primary").split()[0]
+        except Failure as failure:
+            raise Failure(f"a new machine needs a primary to follow, and the fleet's current passwords: {failure}"
+                          "A new fleet is made only if no machine has settings or data.") from None
 
     def wait_healthy(self):
-        return self.wait("a healthy fleet", self.healthy_primary)
+        """Tells whether the sentinels first had to forget dead machines that have left the inventory."""
+        forgot = self.changes("forget-retired", "--servers", self.endpoints("server"))
+        self.task("wait-healthy", "--servers", self.endpoints("server"))
+        return forgot
 
-    def hand_over(self, address):
-        """Returns once the fleet is healthy under another primary, and tells whether that took a failover."""
-        asked = False
-
-        def attempt():
-            nonlocal asked
-            if self.healthy_primary() == address:
-                asked = True
-                self.sentinel(address, "FAILOVER", "COORDINATED")
-                raise NotYet("the failover was begun, but this server is still the primary; see SENTINEL HISTORY")
-
-        self.wait("another primary", attempt)
-        return asked
-
-    def forget_strangers(self, address):
-        """Makes a sentinel forget what is both down and out of the inventory, and tells whether there was any."""
-        def dead(command):
-            return [record for record in map(fields, self.sentinel(address, command))
-                    if record["ip"] not in self.addresses and "s_down" in record["flags"]]
-
-        sentinels = dead("SENTINELS")
-        if not sentinels and not dead("REPLICAS"):
-            return False
-        members = {fields(member)["id"] for member in self.ask("sentinel", address, "SENTINEL", "QUORUM", "MEMBERS")}
-        for member in members & {record["runid"] for record in sentinels}:
-            self.ask("sentinel", address, "SENTINEL", "QUORUM", "REMOVE", member)
-        self.sentinel(address, "RESET")
-        return True
+    def hand_over(self):
+        return self.changes("hand-over", self.endpoint("server", self.own))

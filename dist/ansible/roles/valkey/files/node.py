@@ -4,17 +4,20 @@ The variables are in variables.json beside this file. A record holds those that 
 differences are acted on. What a failover, CONFIG SET or a rotation of passwords has changed therefore stays.
 """
 
-import hashlib
 import ipaddress
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
 import sys
 
 import conffile
-from fleet import TLS_FILES, Failure, Fleet, NotYet, Refused, fields
+from backups import Backups
+from certificates import CERT, Certificates
+from fleet import Fleet, Refused, keep_cli
+from system import Failure, digest, is_running, run, succeeds
 
 RECORD = "/etc/valkey/ansible.json"
 FILES = {"server": "/etc/valkey/valkey.conf", "sentinel": "/etc/valkey/sentinel.conf"}
@@ -24,28 +27,17 @@ PACKAGES = ["valkey-tools", "valkey-server", "valkey-sentinel"]
 # Only a running server can change these safely: one that starts with a new appendonly is empty, and strict mode has
 # an order.
 LIVE_ONLY = {"appendonly", "min-sync-replicas"}
-# Among the settings, but in no file: a digest of the TLS files, so that new ones cause a restart.
+# Among the settings, but in no file: a digest of the TLS files, so that new ones are loaded.
 CERTIFICATES = "(certificates)"
-
-
-def run(*command, **variables):
-    done = subprocess.run(command, env={**os.environ, **variables}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, check=False)
-    if done.returncode != 0:
-        raise Failure(f"{' '.join(command)} failed:\n{done.stdout}")
-    return done.stdout
-
-
-def succeeds(*command):
-    return subprocess.run(command, check=False).returncode == 0
-
-
-def is_running(service):
-    return succeeds("systemctl", "is-active", "--quiet", "valkey-" + service)
-
-
-def digest(text):
-    return hashlib.sha256(os.fsencode(text)).hexdigest()
+# Releases up to 0.4.0 do not start with this line. So it is set on a running sentinel that knows it, and leaves the
+# file before other packages are installed.
+ISOLATION = "sentinel close-when-isolated"
+# After a crash has been detected, the front port lets its clients wait this much longer for the failover.
+FAILOVER_MS = 10000
+# With these, sentinels accept the host names that servers announce, and pass them on to clients.
+BY_NAME = ["sentinel resolve-hostnames", "sentinel announce-hostnames"]
+# A new machine takes these directives from no other: they describe one machine, or hold secrets.
+PRIVATE = re.compile(r"bind|announce|priority$|zone|cpulist|^unixsocket|^tls-|^http-|file$|^role$|^rename-command$")
 
 
 def as_text(value):
@@ -57,21 +49,46 @@ def as_text(value):
     return "" if value is None else str(value)
 
 
+def is_name(host):
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return True
+    return False
+
+
+def has_data(folder):
+    """A new file system has lost+found, and some have hidden entries such as .snapshot."""
+    for parent, folders, files in os.walk(folder):
+        folders[:] = [name for name in folders if not name.startswith(".")]
+        links = [name for name in folders if os.path.islink(os.path.join(parent, name))]
+        if links or any(not name.startswith(".") for name in files):
+            return True
+    return False
+
+
 def resolve(host, name):
     try:
         address = socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)[0][4][0]
     except OSError as error:
         raise Failure(f"{name} has no address ({error}): set valkey_address for {host}") from None
     if ipaddress.ip_address(address).is_loopback:
-        raise Failure(f"{name} is {address} here, which no other machine can reach: set valkey_address for {host}")
+        raise Failure(f"{name} is {address} here, which no other machine can reach: "
+                      f"correct /etc/hosts, or set valkey_address for {host}")
     return address
 
 
 class Node:
-    def __init__(self, wanted, passwords):
-        self.wanted, self.passwords, self.name = wanted, passwords, str(wanted["name"])
+    def __init__(self, wanted, passwords, certificates=None):
+        self.wanted = wanted
+        self.passwords = passwords
+        self.certificates = Certificates(certificates) if certificates else None
+        self.name = str(wanted["name"])
         addresses = {host: resolve(host, name) for host, name in wanted["addresses"].items()}
         self.address = addresses[wanted["host"]]
+        # A name that was given only for ssh may mean nothing to clients.
+        self.names = {addresses[host]: name for host, name in wanted["addresses"].items()
+                      if is_name(name) and host not in wanted.get("ssh_only", [])}
         self.ports = {service: int(port) for service, port in wanted["ports"].items()}
         self.files = {service: conffile.File(path) for service, path in FILES.items()}
         self.new = not all(file.exists for file in self.files.values())
@@ -81,19 +98,34 @@ class Node:
         if os.path.exists(RECORD) and any(file.exists for file in self.files.values()):
             with open(RECORD, encoding="utf-8") as file:
                 self.record = json.load(file)
+        self.announced = self.address if self.keeps_address() else self.names.get(self.address, self.address)
         self.quorum_key = f"sentinel monitor {self.name}"
         self.settings = self.wanted_settings(quorum=len(addresses) // 2 + 1)
         current = {service: self.passwords_in_use(service)[0] for service in FILES}
-        self.fleet = Fleet(self.name, list(addresses.values()), self.ports, current, wanted["tls"],
+        self.fleet = Fleet(self.name, list(addresses.values()), self.address, self.ports, current, wanted["tls"],
                            int(wanted["wait_seconds"]))
+        self.backups = Backups(self.fleet, **wanted.get("backup", {}))
+
+    def lacks_its_name(self, service):
+        key = {"server": "replica-announce-ip", "sentinel": "sentinel announce-ip"}[service]
+        return self.address in self.names and self.record[service].get(key) == self.address
+
+    def keeps_address(self):
+        """Running sentinels keep the spelling under which they have met a machine."""
+        return self.lacks_its_name("server") and not self.wanted["stop_all"]
 
     def wanted_settings(self, quorum):
         shared = {"bind": f"127.0.0.1 {self.address}"}
-        if self.wanted["tls"] and all(map(os.path.exists, TLS_FILES)):
-            shared[CERTIFICATES] = digest(run("sha256sum", *TLS_FILES))
-        server = {**shared, "replica-announce-ip": self.address, **self.wanted["server"]}
-        sentinel = {**shared, "sentinel announce-ip": self.address, self.quorum_key: quorum, **self.wanted["sentinel"]}
+        if self.certificates:
+            shared[CERTIFICATES] = self.certificates.digest()
+        server = {**shared, "replica-announce-ip": self.announced, **self.wanted["server"]}
+        # Once on, they stay on: a sentinel does not start without them while its file has a name.
+        by_name = {key: "yes" for key in BY_NAME if self.names or self.record["sentinel"].get(key) == "yes"}
+        sentinel = {**shared, **by_name, "sentinel announce-ip": self.announced, self.quorum_key: quorum,
+                    **self.wanted["sentinel"]}
         sentinel.update({f"sentinel {key} {self.name}": value for key, value in self.wanted["primary"].items()})
+        if ISOLATION in self.record["sentinel"] and not self.outdated():
+            sentinel.setdefault(ISOLATION, "yes")
         return {"server": {key.lower(): as_text(value) for key, value in server.items()},
                 "sentinel": {key: as_text(value) for key, value in sentinel.items()}}
 
@@ -156,7 +188,9 @@ class Node:
     def survey(self):
         """Changes nothing."""
         self.refuse_unsafe()
-        has_data = os.path.isdir(FOLDERS["server"]) and bool(os.listdir(FOLDERS["server"]))
+        self.backups.check()
+        if self.certificates:
+            self.certificates.check()
         stopped = [service for service in FILES if not is_running(service)]
         passwords = [service for service in FILES if self.password_changed(service)]
         stale = [service for service in FILES if set(self.passwords_in_use(service)) != {self.passwords[service]}]
@@ -164,13 +198,65 @@ class Node:
         if not self.new:
             changes += [f"{service}: change {key}" for service in FILES for key in self.pending(service)]
             changes += [f"{service}: change the password" for service in passwords if service in stale]
+        changes += ["change the front port"] * self.front_differs() + ["change the backups"] * self.backups.differ()
         return {
             "new": self.new, "stopped": bool(stopped), "outdated": self.outdated(), "changes": changes,
-            "blank": not has_data and not any(file.exists for file in self.files.values()),
+            "blank": not has_data(FOLDERS["server"]) and not any(file.exists for file in self.files.values()),
             "settings": [] if self.new else list(self.pending("server")), "passwords": bool(passwords) and not self.new,
-            "warnings": [f"The {service}s' password has been rotated, and stays so. Put it into the variables."
-                         for service in stale if service not in passwords],
+            "warnings": list(self.warnings(rotated=[service for service in stale if service not in passwords])),
+            "replica": bool(self.files["server"].get("replicaof")), "example": self.example(),
         }
+
+    def warnings(self, rotated):
+        for service in rotated:
+            yield f"The {service}s' password has been rotated, and stays so. Put it into the variables."
+        if self.keeps_address():
+            yield (f"The fleet knows this machine as {self.address}. To announce {self.names[self.address]}, "
+                   "which stops the whole fleet briefly, run with -e valkey_stop_all=true.")
+        if self.certificates and not self.certificates.covers(self.announced):
+            yield f"The certificate is not for {self.announced}, so clients that verify host names will refuse it."
+
+    def example(self):
+        """Returns this server's directives for a new machine, each with the variable that was last applied to it."""
+        def is_shared(key):
+            of_changed_modules = "." in key and "loadmodule" in self.pending("server")
+            return key not in self.wanted.get("reserved", []) and not PRIVATE.search(key) and not of_changed_modules
+
+        return {key: {"values": values, "variable": self.record["server"].get(key)}
+                for key, values in self.files["server"].directives().items() if is_shared(key)}
+
+    def follow_example(self, example):
+        """Takes over what has been set at run time, unless this machine's variable differs from the example's."""
+        for key, found in example.items():
+            if found["variable"] == self.settings["server"].get(key):
+                self.files["server"].set(key, *found["values"])
+
+    def prepare(self):
+        """Lets running services accept what the next steps bring. That needs no healthy fleet."""
+        keep_cli(f"{self.wanted['packages']}/valkey-tools.deb" if self.outdated() or self.new else None)
+        if self.new or self.wanted["stop_all"]:
+            return {"changed": False}
+        renewed = [service for service in FILES if self.pending(service).get(CERTIFICATES) and is_running(service)]
+        if "server" in renewed:
+            self.reload_certificates()
+        # A sentinel loads them only at its start. It waits for its turn, unless it is cut off by the former ones.
+        if "sentinel" in renewed and not self.fleet.answers("sentinel"):
+            run("systemctl", "restart", "valkey-sentinel")
+            self.note("sentinel", CERTIFICATES, self.certificates.digest())
+            self.save_record()
+        by_name = [key for key in BY_NAME if self.pending("sentinel").get(key) == "yes" and is_running("sentinel")]
+        for key in by_name:
+            self.switch_on(key)
+        return {"changed": bool(renewed or by_name)}
+
+    def reload_certificates(self):
+        """The server's certificate may have expired. It goes unverified, on a connection within this machine."""
+        options = self.fleet.tls_options() + ["--insecure"]
+        if not self.fleet.answers("server", options):  # It does not know the new authority yet.
+            options = ["--tls", "--insecure"]
+        self.fleet.ask("server", "CONFIG", "SET", "tls-cert-file", CERT, tls_options=options)
+        self.note("server", CERTIFICATES, self.certificates.digest())
+        self.save_record()
 
     def install(self, *packages):
         run("apt-get", "install", "--quiet", "--yes", "--no-install-recommends", "--no-remove", "--allow-downgrades",
@@ -189,7 +275,7 @@ class Node:
             file.set(f"sentinel auth-pass {self.name}", [self.passwords["server"]])
         else:
             file.set("primaryauth", [self.passwords["server"]])
-            if primary != self.address:
+            if primary not in (self.address, self.announced):
                 file.set("replicaof", [primary, port])
         self.record[service] = {}
         self.record["passwords"][service] = digest(self.passwords[service])
@@ -206,20 +292,25 @@ class Node:
 
     def write(self, how):
         """Brings the files of stopped services up to date. A new machine founds the fleet, or joins it."""
-        primary, edited = self.address, []
+        primary, edited = self.announced, []
         if self.new and how != "found":
-            primary = self.fleet.wait("a primary to follow", self.fleet.living_primary)
+            primary = self.fleet.find_primary()
         for service, file in self.files.items():
             if file.exists and is_running(service):
                 continue
             if not file.exists:
                 self.begin_file(service, primary)
+            elif self.lacks_its_name(service) and self.wanted["stop_all"]:
+                file.rename_hosts(self.names)
+                shutil.rmtree(file.path + ".quorum", ignore_errors=True)  # The sentinels form a group from their files.
             pending = {key: value for key, value in self.pending(service).items()
                        if not file.exists or key not in LIVE_ONLY}
             for key, value in pending.items():
                 self.edit(file, key, value)
                 self.note(service, key, value)
             edited += [file] * bool(pending)
+        if not self.files["server"].exists:
+            self.follow_example(json.load(sys.stdin))
         # After an interruption, no new file may lack its record, and no record may claim an edit that was not made.
         if self.new:
             self.save_record()
@@ -238,19 +329,18 @@ class Node:
                 variables[NEW_PASSWORDS[service]] = self.passwords[service]
         if variables:
             self.fleet.wait_healthy()
-            run("valkey-cli", *self.fleet.cli_options(), "rotate-password", **variables,
-                VALKEYCLI_AUTH=self.fleet.passwords["server"], VALKEYCLI_SENTINEL_AUTH=self.fleet.passwords["sentinel"])
+            self.fleet.task("rotate-password", **variables)
         self.record["passwords"].update({service: digest(self.passwords[service]) for service in changed})
         self.save_record()
         return {"changed": bool(variables)}
 
     def config(self, *words):
-        return self.fleet.ask("server", self.address, "CONFIG", *words)
+        return self.fleet.ask("server", "CONFIG", *words)
 
     def set_live(self, key, value):
         """Changes a setting of the running server, and tells whether its value was another."""
         before = self.config("GET", key)
-        if fields(before).get(key) != value:
+        if before != [key, value]:
             self.config("SET", key, value)
         changed = self.config("GET", key) != before
         self.config("REWRITE")
@@ -258,18 +348,19 @@ class Node:
         self.save_record()
         return changed
 
-    def relax(self):
-        leaves = self.pending("server").get("min-sync-replicas") == "0" and self.fleet.is_primary(self.address)
-        return {"changed": leaves and self.set_live("min-sync-replicas", "0")}
-
-    def check_strict_replicas(self):
-        verdict = self.fleet.sentinel(self.address, "CKQUORUM")
-        if "sync-lease" not in fields(self.fleet.sentinel(self.address, "MASTER")) or "sync-" in verdict:
-            raise NotYet(f"the sentinel says: {verdict}")
+    def switch_mode(self):
+        """The task switches all servers in the order that strict mode needs, so only the first machine runs it."""
+        key = "min-sync-replicas"
+        value = self.settings["server"][key]
+        differs = self.config("GET", key) != [key, value]
+        if differs:
+            self.fleet.wait_healthy()
+            self.fleet.task("config", "set", key, value)
+        return {"changed": differs}
 
     def configure(self, role):
         """Changes what a running server can change, and names the services that need a restart for the rest."""
-        primary = self.fleet.wait("this server", lambda: self.fleet.is_primary(self.address))
+        primary = self.fleet.is_primary()
         if primary and role == "replica":
             return {"changed": False}
         changed, outdated, pending = False, self.outdated(), self.pending("server")
@@ -277,8 +368,6 @@ class Node:
         for key, value in pending.items():
             if value is None or key in ("loadmodule", CERTIFICATES):
                 continue
-            if primary and key == "min-sync-replicas" and value != "0" and self.config("GET", key)[1] == "0":
-                self.fleet.wait("the sentinels to see strict replicas", self.check_strict_replicas)
             try:
                 changed |= self.set_live(key, value)
             except Refused as error:
@@ -288,21 +377,75 @@ class Node:
         return {"changed": changed, "host": self.wanted["host"], "primary": primary, "restart": restart}
 
     def hand_over(self, *stopping):
-        if "server" in stopping:
-            return {"changed": self.fleet.hand_over(self.address)}
-        self.fleet.wait_healthy()
-        return {"changed": False}
+        forgot = self.fleet.wait_healthy()
+        moved = "server" in stopping and self.fleet.hand_over()
+        if moved:
+            self.fleet.wait_healthy()
+        return {"changed": forgot or moved}
+
+    def switch_on(self, key):
+        self.fleet.ask("sentinel", "SENTINEL", "CONFIG", "SET", key.split()[1], "yes")
+        self.note("sentinel", key, "yes")
+        self.save_record()
 
     def settle(self):
-        self.fleet.wait_healthy()
-        forgot = self.fleet.forget_strangers(self.address)
-        if forgot:
-            self.fleet.wait_healthy()
-        return {"changed": forgot}
+        forgot = self.fleet.wait_healthy()
+        option = ISOLATION.split()[1]
+        isolates = ISOLATION not in self.record["sentinel"] and self.fleet.ask("sentinel", "SENTINEL", "CONFIG", "GET", option)
+        if isolates:
+            self.switch_on(ISOLATION)
+        return {"changed": forgot or bool(isolates)}
+
+    def schedule_backups(self):
+        changed = self.backups.differ()
+        if changed:
+            self.backups.apply()
+        return {"changed": changed}
+
+    def front_environment(self):
+        """Returns the file that the front port's unit reads, which is empty if none is wanted."""
+        front = self.wanted.get("front", {"port": 0})
+        if int(front["port"]) == 0:
+            return ""
+        wait_ms = int(self.wanted["primary"]["down-after-milliseconds"]) + FAILOVER_MS
+        options = ["--keep-sessions", "--sentinels", self.fleet.endpoints("sentinel"), "--port", front["port"],
+                   "--bind", f"127.0.0.1,{self.address}", "--wait-milliseconds", wait_ms,
+                   *self.fleet.tls_options(), front["options"]]
+        return conffile.environment(OPTIONS=as_text(options), VALKEY_FRONT_SENTINEL_AUTH=self.fleet.passwords["sentinel"])
+
+    def front_differs(self):
+        environment = self.front_environment()
+        if not environment:
+            return "front" in self.record
+        return self.record.get("front") != digest(environment) or not is_running(f"sentinel-front@{self.name}")
+
+    def front(self):
+        """New packages alone restart no front port, because that would close its clients' connections."""
+        if not self.front_differs():
+            return {"changed": False}
+        unit = f"valkey-sentinel-front@{self.name}.service"
+        path = f"/etc/valkey/front-{self.name}.env"
+        environment = self.front_environment()
+        if not environment:
+            run("systemctl", "disable", "--now", unit)
+            run("rm", "-f", path)
+            del self.record["front"]
+        elif "--keep-sessions" not in run("valkey-sentinel", "--help"):
+            raise Failure("valkey_front_port needs packages newer than release 0.4.0")
+        else:
+            self.record["front"] = "starting"  # If the start fails, the next run repeats or removes it.
+            self.save_record()
+            conffile.replace(path, environment, "root")
+            run("systemctl", "enable", unit)
+            run("systemctl", "restart", unit)
+            self.record["front"] = digest(environment)
+        self.save_record()
+        return {"changed": True}
 
 
-STEPS = {"survey": Node.survey, "install": Node.install, "write": Node.write, "passwords": Node.rotate,
-         "relax": Node.relax, "configure": Node.configure, "hand-over": Node.hand_over, "settle": Node.settle}
+STEPS = {"survey": Node.survey, "install": Node.install, "prepare": Node.prepare, "write": Node.write,
+         "passwords": Node.rotate, "mode": Node.switch_mode, "configure": Node.configure, "hand-over": Node.hand_over,
+         "settle": Node.settle, "front": Node.front, "backups": Node.schedule_backups}
 
 
 def main():

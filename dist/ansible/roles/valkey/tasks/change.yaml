@@ -6,6 +6,11 @@
   ansible.builtin.include_tasks: certificates.yaml
   when: valkey_tls | bool
 
+- name: Have the running services load new certificates, and accept host names
+  ansible.builtin.command: "{{ valkey_node }} prepare"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+
 - name: Stop the whole fleet
   ansible.builtin.include_tasks: stop.yaml
   when: valkey_stop_all | bool and not valkey_found.new
@@ -25,11 +30,11 @@
   throttle: 1
   when: valkey_found.passwords
 
-# Strict mode goes on from the replicas to the primary, and off the other way round.
-- name: Leave strict mode on the primary
-  ansible.builtin.command: "{{ valkey_node }} relax"
+- name: Switch strict mode on or off
+  ansible.builtin.command: "{{ valkey_node }} mode"
   register: valkey_step
   changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  throttle: 1
   when: "'min-sync-replicas' in valkey_found.settings"
 
 - name: Change settings on the running replicas
@@ -60,3 +65,14 @@
   register: valkey_step
   changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
   throttle: 1
+
+- name: Start, change or remove the front port
+  ansible.builtin.command: "{{ valkey_node }} front"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed
+  throttle: 1
+
+- name: Schedule backups, or end them
+  ansible.builtin.command: "{{ valkey_node }} backups"
+  register: valkey_step
+  changed_when: valkey_step.rc == 0 and (valkey_step.stdout | from_json).changed

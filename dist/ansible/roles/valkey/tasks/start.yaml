@@ -1,6 +1,8 @@
 # The files come first, because installing a package starts its service.
 - name: Write the settings of stopped services
-  ansible.builtin.command: "{{ valkey_node }} write {{ 'found' if valkey_founds | bool else 'join' }}"
+  ansible.builtin.command:
+    cmd: "{{ valkey_node }} write {{ 'found' if valkey_founds | bool else 'join' }}"
+    stdin: "{{ valkey_example | to_json }}"
   register: valkey_started
   changed_when: valkey_started.rc == 0 and (valkey_started.stdout | from_json).changed
 

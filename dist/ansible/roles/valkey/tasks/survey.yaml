@@ -20,20 +20,41 @@
     - about: TLS
       holds: "{{ not valkey_tls | bool or '' not in [valkey_tls_ca, valkey_tls_cert, valkey_tls_key] }}"
       otherwise: valkey_tls needs valkey_tls_ca, valkey_tls_cert and valkey_tls_key.
+    - about: point in time
+      holds: "{{ valkey_point_in_time_seconds | int(-1) >= 0 }}"
+      otherwise: valkey_point_in_time_seconds must be a number of seconds.
+    - about: front port
+      holds: "{{ valkey_front_port | int(-1) in range(65536) and valkey_front_port | int not in [valkey_port | int, valkey_sentinel_port | int] }}"
+      otherwise: valkey_front_port must be 0, or a port other than valkey_port and valkey_sentinel_port.
     - about: directives
       holds: "{{ named | intersect(valkey_reserved) | length == 0 }}"
       otherwise: The role or the fleet sets these directives, so remove them - {{ named | intersect(valkey_reserved) | join(', ') }}
+
+# The task that sends the secrets hides its errors, so these two find the likely ones first.
+- name: Reach the machine
+  ansible.builtin.ping:
+
+- name: Read the certificates
+  ansible.builtin.assert:
+    that: readable | bool
+    fail_msg: "{{ item }} names an empty file"
+    quiet: true
+  vars:
+    readable: "{{ lookup('ansible.builtin.file', lookup('ansible.builtin.vars', item)) | length > 0 }}"
+  loop: "{{ valkey_tls_variables }}"
 
 # One task in place of a copy for each file saves a dozen round trips. On standard input, the passwords are in
 # no command line, and later tasks need not hide their results.
 - name: Send the role's program and the variables
   ansible.builtin.command:
     argv: [/usr/bin/python3, -c, "{{ lookup('ansible.builtin.file', 'unpack.py') }}", "{{ valkey_stage }}"]
-    stdin: "{{ {'program': program, 'variables': {'wanted': valkey_wanted, 'passwords': passwords}} | to_json }}"
+    stdin: "{{ {'program': program, 'variables': {'wanted': valkey_wanted, 'passwords': passwords, 'certificates': certificates}} | to_json }}"
   vars:
-    sources: [node.py, conffile.py, fleet.py]
+    sources: [node.py, backups.py, certificates.py, conffile.py, fleet.py, system.py]
     program: "{{ dict(sources | zip(query('ansible.builtin.file', *sources))) }}"
     passwords: {server: "{{ valkey_password | string }}", sentinel: "{{ valkey_sentinel_password | string }}"}
+    files: "{{ query('ansible.builtin.vars', *valkey_tls_variables) }}"
+    certificates: "{{ dict(valkey_tls_variables | zip(query('ansible.builtin.file', *files, rstrip=false))) }}"
   no_log: true
   check_mode: false
   changed_when: false

@@ -10,6 +10,16 @@ valkey_blank: >-
      | selectattr('valkey_found.blank') | map(attribute='inventory_hostname') | list }}
 valkey_founds: "{{ inventory_hostname == valkey_machines[0] and valkey_blank == valkey_machines }}"
 
+# A new server takes the settings that were changed at run time from the primary, or else from a replica.
+valkey_example: >-
+  {{ valkey_machines | map('extract', hostvars) | selectattr('valkey_found', 'defined') | map(attribute='valkey_found')
+     | rejectattr('new') | sort(attribute='replica') | map(attribute='example') | first | default({}) }}
+
+valkey_point_in_time_settings:
+  aof-timestamp-enabled: true
+  aof-keep-replaced-seconds: "{{ valkey_point_in_time_seconds }}"
+
+valkey_tls_variables: "{{ ['valkey_tls_ca', 'valkey_tls_cert', 'valkey_tls_key'] if valkey_tls | bool else [] }}"
 valkey_tls_settings:
   port: 0
   tls-ca-cert-file: /etc/valkey/tls/ca.crt
@@ -21,6 +31,7 @@ valkey_tls_settings:
 valkey_server_settings:
   port: "{{ valkey_port }}"
   appendonly: true
+  shutdown-on-sigterm: failover
   min-sync-replicas: "{{ 1 if valkey_strict | bool else 0 }}"
   # Outside strict mode, this stops a cut-off primary two seconds before the sentinels find it down.
   min-replicas-to-write: "{{ 0 if valkey_strict | bool else 1 }}"
@@ -40,8 +51,18 @@ valkey_wanted:
     {%- set _ = addresses.update({host: hostvars[host].valkey_address | default(hostvars[host].ansible_host) | default(host)}) -%}
     {%- endfor -%}
     {{ addresses }}
+  ssh_only: >-
+    {{ valkey_machines | map('extract', hostvars) | rejectattr('valkey_address', 'defined')
+       | map(attribute='inventory_hostname') | list }}
+  reserved: "{{ valkey_reserved }}"
+  backup:
+    schedule: "{{ valkey_backup_schedule }}"
+    folder: "{{ valkey_backup_folder }}"
+    keep: "{{ valkey_backup_keep }}"
+    command: "{{ valkey_backup_command }}"
   name: "{{ valkey_primary_name }}"
   ports: {server: "{{ valkey_port }}", sentinel: "{{ valkey_sentinel_port }}"}
+  front: {port: "{{ valkey_front_port }}", options: "{{ valkey_front_options }}"}
   tls: "{{ valkey_tls | bool }}"
   stop_all: "{{ valkey_stop_all | bool }}"
   allow_downgrade: "{{ valkey_allow_downgrade | bool }}"
@@ -52,6 +73,7 @@ valkey_wanted:
     {{ valkey_server_settings
        | combine({'replicate-acl': true} if valkey_replicate_acl | bool else {})
        | combine(valkey_tls_settings | combine({'tls-port': valkey_port}) if valkey_tls | bool else {})
+       | combine(valkey_point_in_time_settings if valkey_point_in_time_seconds | int > 0 else {})
        | combine(valkey_config) }}
   sentinel: >-
     {{ {'port': valkey_sentinel_port}

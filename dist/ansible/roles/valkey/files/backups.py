@@ -1,0 +1,89 @@
+"""Schedules backups with a timer of systemd."""
+
+import os
+import pathlib
+
+import conffile
+from fleet import CLI
+from system import Failure, is_running, run, succeeds
+
+# It has a command that root runs, so it lies outside /etc/valkey, where the servers can replace files.
+ENVIRONMENT = "/etc/default/valkey-ansible-backup"
+SERVICE = "/etc/systemd/system/valkey-ansible-backup.service"
+TIMER = "/etc/systemd/system/valkey-ansible-backup.timer"
+
+SERVICE_TEXT = f"""[Unit]
+Description=Backup of the Valkey fleet
+Wants=network-online.target
+After=network-online.target remote-fs.target valkey-server.service valkey-sentinel.service
+
+[Service]
+Type=oneshot
+User=valkey
+EnvironmentFile={ENVIRONMENT}
+ExecStart={CLI} $OPTIONS backup ${{FOLDER}} --keep ${{KEEP}} --yes
+ExecStart=+/bin/sh -ec ${{AFTER}}
+# A run that hangs would hold all later ones back.
+TimeoutStartSec=6h
+"""
+
+TIMER_TEXT = """[Unit]
+Description=Scheduled backups of the Valkey fleet
+
+[Timer]
+OnCalendar={schedule}
+# The machines should not all ask for a dump at once.
+RandomizedDelaySec=5min
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+"""
+
+
+class Backups:
+    def __init__(self, fleet, schedule="", folder="", keep=0, command=""):
+        self.fleet = fleet
+        self.schedule = schedule
+        self.folder = folder
+        self.keep = str(keep)
+        self.command = command
+
+    def check(self):
+        if not self.schedule:
+            return
+        if not succeeds("systemd-analyze", "calendar", str(self.schedule)):
+            raise Failure(f'valkey_backup_schedule is {self.schedule}, and no time of systemd such as "daily" or "03:00"')
+        if not os.path.isabs(self.folder):
+            raise Failure("valkey_backup_folder must be an absolute path")
+        if not self.keep.isdecimal() or int(self.keep) == 0:
+            raise Failure("valkey_backup_keep must be a number of files above 0")
+
+    def files(self):
+        if not self.schedule:
+            return {}
+        environment = conffile.environment(OPTIONS=" ".join(self.fleet.cli_options()), FOLDER=self.folder, KEEP=self.keep,
+                                           AFTER=self.command or "true", **self.fleet.cli_variables())
+        return {ENVIRONMENT: environment, SERVICE: SERVICE_TEXT, TIMER: TIMER_TEXT.format(schedule=self.schedule)}
+
+    def differ(self):
+        found = {path: os.fsdecode(pathlib.Path(path).read_bytes())
+                 for path in (ENVIRONMENT, SERVICE, TIMER) if os.path.exists(path)}
+        return found != self.files() or bool(found) and not is_running("ansible-backup.timer")
+
+    def apply(self):
+        """It takes no backup: a new fleet is empty, and the folder may have the files that are to fill it."""
+        timer = os.path.basename(TIMER)
+        if os.path.exists(TIMER):
+            run("systemctl", "disable", "--now", timer)
+        run("rm", "-f", ENVIRONMENT, SERVICE, TIMER)
+        for path, text in self.files().items():
+            conffile.replace(path, text, "root", 0o600 if path == ENVIRONMENT else 0o644)
+        run("systemctl", "daemon-reload")
+        if not self.schedule:
+            return
+        if not os.path.exists(self.folder):
+            run("install", "-d", "-o", "valkey", "-g", "valkey", "-m", "700", self.folder)
+        if not succeeds("runuser", "-u", "valkey", "--", "test", "-w", self.folder):
+            raise Failure(f"the user valkey cannot write to {self.folder} (valkey_backup_folder)")
+        run("systemctl", "enable", "--now", timer)

@@ -1,0 +1,30 @@
+"""Runs programs on this machine."""
+
+import hashlib
+import os
+import subprocess
+
+
+class Failure(Exception):
+    """Ends the run with its message."""
+
+
+def run(*command, **variables):
+    """Returns the standard output of a command that must succeed."""
+    done = subprocess.run(command, env={**os.environ, **variables}, stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, check=False)
+    if done.returncode != 0:
+        raise Failure(f"{' '.join(command)} failed:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def succeeds(*command):
+    return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
+def is_running(service):
+    return succeeds("systemctl", "is-active", "--quiet", "valkey-" + service)
+
+
+def digest(text):
+    return hashlib.sha256(os.fsencode(text)).hexdigest()

@@ -1,0 +1,127 @@
+# Prometheus alert rules for servers and sentinels that are scraped on http-port. See docs/monitoring.md.
+groups:
+  - name: valkey-servers
+    rules:
+      - alert: ValkeyUnreachable
+        # The alert refers to itself, so that it outlasts the memory of the last good scrape.
+        expr: >-
+          up == 0 and on (job, instance)
+          (last_over_time(redis_up[1d]) or last_over_time(ALERTS{alertname="ValkeyUnreachable"}[1d]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes"
+      - alert: ValkeyReplicaLinkDown
+        expr: redis_master_link_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no link to its primary {{ $labels.master_host }}:{{ $labels.master_port }}"
+      - alert: ValkeyReplicaLagging
+        expr: redis_connected_slave_lag_bytes{slave_state="online"} > 64 * 1024 * 1024
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.slave_ip }}:{{ $labels.slave_port }} is {{ $value | humanize1024 }}B behind its primary"
+      - alert: ValkeyLeaseLost
+        expr: redis_sync_lease_seconds == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is a strict primary without its lease, and serves no data"
+          description: "sync_obstacle in INFO replication has the reason."
+      - alert: ValkeyPersistenceFailing
+        expr: redis_rdb_last_bgsave_status == 0 or redis_aof_last_write_status == 0 or redis_aof_last_bgrewrite_status == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its data to disk"
+      - alert: ValkeyMemoryNearlyFull
+        expr: >-
+          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
+          and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory, and evicts nothing"
+      - alert: ValkeyRefusingCommands
+        expr: >-
+          rate(redis_errors_total{err=~"OOM|NOREPLICAS|NOSYNCREPLICAS|MISCONF|BUSY|MASTERDOWN|READONLY"}[3m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing commands with {{ $labels.err }}"
+      - alert: ValkeyRejectingConnections
+        expr: increase(redis_rejected_connections_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} turns connections away, by maxclients or protected mode"
+      - alert: ValkeyClusterDown
+        expr: redis_cluster_state == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds its cluster down"
+
+  - name: valkey-sentinels
+    rules:
+      - alert: ValkeyPrimaryDown
+        expr: max by (job, master_name) (redis_sentinel_master_status) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The primary of {{ $labels.master_name }} is down and has not been replaced"
+      - alert: ValkeyNoFailoverPossible
+        expr: >-
+          max by (job, master_name) (redis_sentinel_failover_possible) == 0
+          unless max by (job, master_name) (redis_sentinel_failover_paused) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.master_name }} could not be failed over"
+          description: "A sentinel's page has the reason, as does valkey-cli --sentinel ADDRESS status."
+      - alert: ValkeyFailoverAtRisk
+        # The codes are certificate-expires, certificate-expired, cannot-load, other-settings, stale-login,
+        # few-replicas and zone-risk.
+        expr: max by (job, master_name, code) (redis_sentinel_failover_risk) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failover of {{ $labels.master_name }} is at risk: {{ $labels.code }}"
+          description: "SENTINEL CKQUORUM names the processes and the remedy."
+      - alert: ValkeyFailoverPaused
+        expr: max by (job, master_name) (redis_sentinel_failover_paused) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Failovers of {{ $labels.master_name }} are held back by an operator or by the failover budget"
+      - alert: ValkeyFailoverStuck
+        expr: max by (job, master_name) (redis_sentinel_failover_phase) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failover of {{ $labels.master_name }} has been running for five minutes"
+      - alert: ValkeyFailedOver
+        expr: time() - max by (job, master_name) (redis_sentinel_last_failover_timestamp_seconds) < 600
+        labels: {severity: info}
+        annotations:
+          summary: "A failover of {{ $labels.master_name }} began {{ $value | humanizeDuration }} ago"
+      - alert: ValkeyBackupStale
+        # The limit suits a nightly backup. A fleet has no such series before its first one.
+        expr: min by (job, master_name) (redis_sentinel_last_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of {{ $labels.master_name }} was {{ $value | humanizeDuration }} ago"
+      - alert: ValkeySentinelCutOff
+        expr: redis_sentinel_raft_in_contact == 0 and redis_sentinel_masters > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no contact with a majority of its group"
+      - alert: ValkeySentinelTilt
+        expr: redis_sentinel_tilt == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps being stalled, and judges nothing"

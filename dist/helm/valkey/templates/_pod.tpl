@@ -1,0 +1,108 @@
+{{/* What all pods have. These templates take (list $ COMPONENT). */}}
+
+{{/* The checksum covers what a pod reads only at its start, so that a change of it replaces the pod. */}}
+{{- define "valkey.podMetadata" -}}
+{{- $root := first . -}}
+{{- $own := get $root.Values (last .) -}}
+{{- $read := list (include "valkey.domain" .) $root.Values.auth $root.Values.sentinel.replicas -}}
+{{- if has (last .) (list "server" "sentinel") -}}
+{{- $read = append $read (include (printf "valkey.%s.conf" (last .)) $root) -}}
+{{- end -}}
+{{- $annotations := merge (dict "checksum/config" (toJson $read | sha256sum)) ($own.podAnnotations | default dict) -}}
+{{ include "valkey.metadata" (list $root (last .) $own.podLabels $annotations) }}
+{{- end }}
+
+{{- define "valkey.pod" -}}
+{{- $root := first . -}}
+{{- $all := $root.Values -}}
+{{- $own := get $all (last .) -}}
+serviceAccountName: {{ include "valkey.serviceAccount" $root | quote }}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext: {{ toJson $all.podSecurityContext }}
+{{- with $all.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{ include "valkey.placement" . }}
+volumes:
+  - {name: config, configMap: {name: {{ include "valkey.name" $root }}}}
+  - {name: secret, secret: {secretName: {{ include "valkey.secret" $root | quote }}}}
+  - {name: run, emptyDir: {medium: Memory}}
+  {{- /* With items, a missing key stops the pod with a clear event. */}}
+  {{- with ($all.tls).existingSecret }}
+  - name: tls
+    secret:
+      secretName: {{ quote . }}
+      items: [{key: ca.crt, path: ca.crt}, {key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]
+  {{- end }}
+  {{- if and (eq (last .) "server") $all.auth.usersSecret }}
+  - {name: users, secret: {secretName: {{ quote $all.auth.usersSecret }}, items: [{key: users.conf, path: users.conf}]}}
+  {{- end }}
+  {{- if eq (last .) "backup" }}
+  - name: backups
+    persistentVolumeClaim: {claimName: {{ required "backups need backup.existingClaim" $own.existingClaim | quote }}}
+  {{- end }}
+  {{- range $own.extraVolumes }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{- define "valkey.placement" -}}
+{{- $all := (first .).Values -}}
+{{- $own := get $all (last .) -}}
+{{- $siblings := dict "matchLabels" (include "valkey.selector" . | fromYaml) -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $siblings -}}
+{{- $apart := dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term)) -}}
+{{- if eq $all.antiAffinity "required" -}}
+{{- $apart = dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term) -}}
+{{- end -}}
+affinity: {{ merge (deepCopy ($own.affinity | default dict)) (dict "podAntiAffinity" $apart) | toJson }}
+{{- range $key := list "nodeSelector" "tolerations" "priorityClassName" "topologySpreadConstraints" }}
+{{- with get $own $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- $spread := $all.zoneSpread | default "preferred" }}
+{{- if and (ne $spread "none") (not $own.topologySpreadConstraints) }}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: topology.kubernetes.io/zone
+    whenUnsatisfiable: {{ eq $spread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+    labelSelector: {{ toJson $siblings }}
+{{- end }}
+{{- end }}
+
+{{- define "valkey.container" -}}
+{{- $all := (first .).Values -}}
+{{- $own := get $all (last .) -}}
+name: {{ last . }}
+image: {{ printf "%s:%s" $all.image.repository $all.image.tag | quote }}
+imagePullPolicy: {{ $all.image.pullPolicy }}
+resources: {{ $own.resources | default dict | toJson }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+volumeMounts:
+  - {name: config, mountPath: /config, readOnly: true}
+  - {name: secret, mountPath: /secret, readOnly: true}
+  - {name: run, mountPath: /run/valkey}
+  {{- if $own.storage }}
+  - {name: data, mountPath: /data}
+  {{- end }}
+  {{- if ($all.tls).existingSecret }}
+  - {name: tls, mountPath: /tls, readOnly: true}
+  {{- end }}
+  {{- if and (eq (last .) "server") $all.auth.usersSecret }}
+  - {name: users, mountPath: /users, readOnly: true}
+  {{- end }}
+  {{- if eq (last .) "backup" }}
+  - {name: backups, mountPath: /backups}
+  {{- end }}
+  {{- range $own.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}

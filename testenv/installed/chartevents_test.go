@@ -1,0 +1,172 @@
+//go:build dist
+
+package installed
+
+import (
+	"bytes"
+	"crypto/tls"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+)
+
+// TestChartDrainsBehindANameCache evicts the primary as soon as a disruption budget would allow it.
+func TestChartDrainsBehindANameCache(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		t.Run(fmt.Sprint("strict=", strict), func(t *testing.T) {
+			r := installChart(t, buildChartTools(t).render(t, fmt.Sprint(chartAuth, "strict: ", strict)))
+			servers, sentinels := r.podsOf("server"), r.podsOf("sentinel")
+			r.names.cacheSeconds.Store(30)
+			r.writer.longestPause.Store(0)
+			r.replace(servers[1], sentinels[1])
+			r.replace(servers[0], sentinels[0])
+			r.settle("two drains")
+			// The bound allows for a slow machine, and is still far below a wait for the cache.
+			pause := time.Duration(r.writer.longestPause.Load())
+			t.Log("the longest pause is", pause)
+			if pause > 5*time.Second {
+				t.Error("writes have waited for the name server")
+			}
+		})
+	}
+}
+
+// TestChartCopyLeavesTheOriginalAlone restores all volumes into another namespace, with the same password.
+func TestChartCopyLeavesTheOriginalAlone(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		t.Run(fmt.Sprint("strict=", strict), func(t *testing.T) {
+			tools, values := buildChartTools(t), fmt.Sprint(chartAuth, "strict: ", strict)
+			original := installChart(t, tools.render(t, values))
+			original.replace(original.podsOf("server")[0])
+			primary := original.settle("a failover")
+			wantTexts(t, original.ask(primary, "set", "order", "paid"), "OK")
+
+			tools.namespace = "drill"
+			drill := release{kube: original.newKube(t, tools.namespace, tools.render(t, values)), password: chartPassword}
+			drill.copyVolumes(original, slices.Concat(original.podsOf("server"), original.podsOf("sentinel"))...)
+			front := drill.install().podsOf("front")[0]
+			wantTexts(t, drill.ask(front, "getdel", "order"), "paid")
+			if original.settle("the start of a copy") != primary {
+				t.Error("the original has failed over")
+			}
+			wantTexts(t, original.ask(primary, "get", "order"), "paid")
+			for _, p := range drill.pods {
+				if strings.Contains(original.ask(primary, "client", "list"), "addr="+p.address+":") {
+					t.Errorf("%s of the copy is connected to the original", p.name)
+				}
+			}
+		})
+	}
+}
+
+func (r release) copyVolumes(from release, pods ...*pod) {
+	for _, p := range pods {
+		docker(r.t, "run", "--rm", "--network", "none", "-v", from.volume(p, "data")+":/from",
+			"-v", r.volume(p, "data")+":/data", p.container().Image, "cp", "-a", "/from/.", "/data")
+	}
+}
+
+func TestChartPartialCopyKeepsItsData(t *testing.T) {
+	tools := buildChartTools(t)
+	original := installChart(t, tools.render(t, chartAuth))
+	tools.namespace = "drill"
+	drill := release{kube: original.newKube(t, tools.namespace, tools.render(t, chartAuth))}
+	empty, restored := drill.podsOf("server")[0], drill.podsOf("server")[1]
+	drill.copyVolumes(original, restored)
+	drill.restart(append(drill.podsOf("sentinel"), empty)...)
+	drill.start(restored)
+	local(t, `timeout 180 docker wait "$0"; docker logs "$0" 2>&1 | grep "restore the volumes of all"`, restored.id)
+}
+
+func TestChartRestoresABackupWithTLS(t *testing.T) {
+	tools, ca := buildChartTools(t), newAuthority(t)
+	values := chartAuth + `strict: true
+tls: {existingSecret: certs, requireClientCertificates: true}
+backup: {enabled: true, existingClaim: backups}
+`
+	r := newRelease(t, tools.render(t, values))
+	renew := func() tls.Certificate {
+		cert := ca.issue(testenv.Identity{})
+		r.put("Secret", "certs", "ca.crt", ca.read(ca.CAFile()))
+		r.put("Secret", "certs", "tls.crt", ca.read(ca.CertFile("node")))
+		r.put("Secret", "certs", "tls.key", ca.read(ca.KeyFile("node")))
+		return cert
+	}
+	r.tls = ca.trust()
+	r.tls.Certificates = []tls.Certificate{renew()}
+	r = r.install()
+
+	renewed := renew()
+	for _, p := range r.pods {
+		ca.awaitShown(renewed, p.endpoint(p.container().Ports[0].Name))
+		for _, lacking := range []*tls.Config{nil, ca.trust()} {
+			wantTexts(t, release{kube: r.kube, password: r.password, tls: lacking}.ask(p, "ping"), "error")
+		}
+	}
+	r.roll(tools, values)
+
+	front := r.podsOf("front")[0]
+	wantTexts(t, r.ask(front, "set", "order", "paid"), "OK")
+	r.runJob("db-valkey-backup")
+	for _, p := range r.pods {
+		r.kill(p)
+		r.deleteVolumes(p)
+	}
+	r.restart(r.pods...)
+	wantTexts(t, r.ask(front, "get", "order"), "nil")
+	r.runJob("db-valkey-backup", "sh", "-c", "sh /config/cli.sh restore /backups/db.shop/mymaster-*.rdb --yes")
+	wantTexts(t, r.ask(front, "get", "order"), "paid")
+}
+
+// The first release with a chart and a role, and the image that is made of it on first use.
+const formerCommit, formerImage = "ff833b24", "valkey-test-0.4.0"
+
+// formerRelease makes that image, and returns the folder of the source.
+func formerRelease(t *testing.T) (dir string) {
+	t.Helper()
+	if exec.Command("git", "cat-file", "-e", formerCommit).Run() != nil {
+		t.Skip("SKIPPED: this checkout lacks the commit of release 0.4.0")
+	}
+	dir = t.TempDir()
+	local(t, `git -C ../.. archive "$0" | tar -x -C "$1"`, formerCommit, dir)
+	local(t, `docker image inspect "$0" || IMAGE=$0 MODHOST=no "$1/dist/image/build"`, formerImage, dir)
+	return dir
+}
+
+func TestChartUpgradesTheFormerRelease(t *testing.T) {
+	needDocker(t)
+	tools, source := buildChartTools(t), formerRelease(t)
+	former := tools
+	former.chart = source + "/dist/helm/valkey"
+	before := former.render(t, chartAuth+"image: {repository: "+formerImage+"}\nserver: {config: user former on >gone}")
+	after := tools.render(t, chartAuth)
+	for _, old := range before.ofKind("StatefulSet", "Deployment") {
+		now := after.find(t, old.Kind, old.Metadata.Name).Spec
+		if !bytes.Equal(now.Selector, old.Spec.Selector) || now.ServiceName != old.Spec.ServiceName {
+			t.Errorf("an immutable field of %s has changed", old.Metadata.Name)
+		}
+	}
+
+	r := installChart(t, before)
+	for _, p := range r.podsOf("server") {
+		wantTexts(t, r.ask(p, "acl", "setuser", "added", "on", ">kept")+r.ask(p, "config", "rewrite"), "OKOK")
+	}
+	sentinel := r.podsOf("sentinel")[0]
+	id := r.ask(sentinel, "sentinel", "myid")
+	r.store(after)
+	r.replace(r.podsOf("server")[1], sentinel) // The former image runs the new scripts.
+	r.writer.check("restarts within the upgrade")
+	r.update(after, func(*pod) {})
+	r.settle("the upgrade")
+	r.wantLogins(map[string]bool{"added kept": true, "former gone": false})
+	wantTexts(t, r.ask(sentinel, "sentinel", "myid"), id)
+
+	// This is what helm upgrade --reuse-values renders: the new templates without their new defaults.
+	local(t, `cp -r "$0/templates" "$0/values.schema.json" "$1"`, chart, former.chart)
+	former.render(t, chartAuth)
+}
