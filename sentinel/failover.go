@@ -115,7 +115,9 @@ func parseTarget(args [][]byte) (target ledger.Addr, words int, err error) {
 	case err == nil:
 		words = 1
 	case len(args) > 1:
-		host, portText, words = string(args[0]), string(args[1]), 2
+		host = string(args[0])
+		portText = string(args[1])
+		words = 2
 	default:
 		return target, 0, errTargetUsage
 	}

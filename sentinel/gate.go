@@ -2,6 +2,7 @@ package sentinel
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"valkey/frontend/command"
@@ -28,13 +29,13 @@ func (g *gatekeeper) kind(cl *session.Client, e *command.Entry[handler], args []
 	case g.s.front.MustAuthenticate(cl):
 		return gate.Other
 	}
-	switch e.FullName {
-	case "sentinel|get-master-addr-by-name", "sentinel|get-primary-addr-by-name", "sentinel|master", "sentinel|primary",
-		"sentinel|masters", "sentinel|primaries", "sentinel|replicas", "sentinel|slaves":
+	if asksForAddress(e) {
 		if g.s.readsConsistently(cl) && g.namesAddress(args) {
 			return gate.Confirmed
 		}
 		return gate.Address
+	}
+	switch e.FullName {
 	case "info", "sentinel|local":
 		return gate.Address
 	case "sentinel|ckquorum", "sentinel|failover", "sentinel|pause", "sentinel|resume":
@@ -43,6 +44,30 @@ func (g *gatekeeper) kind(cl *session.Client, e *command.Entry[handler], args []
 		}
 	}
 	return gate.Other
+}
+
+// asksForAddress reports whether a command is one by which clients find their servers.
+func asksForAddress(e *command.Entry[handler]) bool {
+	switch e.FullName {
+	case "sentinel|get-master-addr-by-name", "sentinel|get-primary-addr-by-name", "sentinel|master", "sentinel|primary",
+		"sentinel|masters", "sentinel|primaries", "sentinel|replicas", "sentinel|slaves":
+		return true
+	}
+	return false
+}
+
+// turnsAway reports whether close-when-isolated closes a client's connection, so that it tries the next sentinel. A
+// query for all primaries is answered while any of them serves.
+func (s *Sentinel) turnsAway(cl *session.Client, e *command.Entry[handler], args [][]byte) bool {
+	m := s.monitor
+	if !s.config.Sentinel.CloseWhenIsolated || !asksForAddress(e) || cl.SentinelID() != "" {
+		return false
+	}
+	if len(args) > 2 {
+		return m.Isolated(string(args[2]))
+	}
+	names := m.Names()
+	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !m.Isolated(name) })
 }
 
 // readsConsistently reports whether consistent-reads applies to a client. Other sentinels ask for this one's

@@ -105,6 +105,9 @@ func (m machine) Apply(e quorum.Entry) any {
 	default:
 		s.log.Debug().Err(r.Err).Str("by", e.By).Msg("An entry was refused, here as everywhere")
 	}
+	if r.Task != nil && r.Task.Step == ledger.TaskHolds {
+		s.renewals.note(r.Task.Name, time.Now())
+	}
 	if s.caught {
 		s.step(monitor.Applied{Epoch: s.ledger.Epoch(), Level: s.ledger.Level(), Changes: r.Changes})
 		for i := range r.Changes {
@@ -164,6 +167,7 @@ func (m machine) Yields(claims []byte, first bool) bool {
 // restore has the monitor see the ledger as it is, without news.
 func (s *Sentinel) restore() {
 	l := s.ledger
+	s.renewals.since = time.Now()
 	s.step(monitor.Restored{Epoch: l.Epoch(), Level: l.Level(), Primaries: l.Primaries(), At: time.Now()})
 }
 
@@ -234,12 +238,18 @@ func (s *Sentinel) stand() {
 	if next.InContact || s.standing.InContact || s.contactAt.IsZero() {
 		s.contactAt = time.Now()
 	}
+	next.Zone, next.Expiry = s.config.AvailabilityZone, s.certificates.Expiry()
 	next.PeersLogIn = !s.wasOpen && s.global().Pass != ""
 	if st.Refounded && next.Group != s.standing.Group {
 		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
 	}
 	s.gate.Stands(s.now(), next)
-	s.places, s.members, s.standing = places, members, next
+	if next.InContact && !s.standing.InContact {
+		s.renewals.since = time.Now()
+	}
+	s.places = places
+	s.members = members
+	s.standing = next
 	if !s.caught && !s.catching && st.InContact {
 		s.catchUp()
 	}

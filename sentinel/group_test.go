@@ -133,7 +133,7 @@ func TestTemplateKeepsIdentity(t *testing.T) {
 	if got := startIn(t, vfs.OS{}, dir, old.port, line).MyID(); got != id {
 		t.Errorf("with its own folder the sentinel is %s, and was %s", got, id)
 	}
-	if startIn(t, vfs.OS{}, copied, freePort(t), line).MyID() == id {
+	if startIn(t, vfs.OS{}, copied, testenv.Port(t), line).MyID() == id {
 		t.Error("a copy of the folder has passed the id on")
 	}
 }

@@ -98,10 +98,13 @@ func (s *Sentinel) execute(
 	mark := len(c.Reply.Buf)
 	cl.BytesIn += uint64(cmd.Size)
 	err := s.admit(c, known)
-	if err == nil && verdict == gate.Refuse {
+	switch {
+	case err != nil:
+	case s.turnsAway(cl, e, cmd.Args):
+		cl.CloseAfter = true
+	case verdict == gate.Refuse:
 		err = errUnconfirmed
-	}
-	if err == nil {
+	default:
 		s.front.Stats.Commands++
 		cl.Commands++
 		err = e.Run(c)

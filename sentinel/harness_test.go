@@ -32,7 +32,7 @@ type subject struct {
 // start starts a sentinel whose file has these lines.
 func start(t testing.TB, lines ...string) *subject {
 	t.Helper()
-	return startOn(t, vfs.OS{}, freePort(t), lines...)
+	return startOn(t, vfs.OS{}, testenv.Port(t), lines...)
 }
 
 // startOn starts one that writes to a file system of the test's, on a port.
@@ -155,16 +155,6 @@ func field(record any, name string) string {
 		}
 	}
 	return ""
-}
-
-func freePort(t testing.TB) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 // instance is a data server that says what the test wants it to say.

@@ -111,7 +111,9 @@ func writeRecords(c *call, of func(string) ([][]monitor.Field, bool)) error {
 
 // infoCache answers INFO-CACHE. A name that is unknown, or comes again, is passed over.
 func infoCache(c *call) error {
-	w, at, n := c.Reply, c.Reply.Later(), 0
+	w := c.Reply
+	at := c.Reply.Later()
+	n := 0
 	seen := map[string]bool{}
 	for _, arg := range c.Argv[2:] {
 		name := string(arg)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"valkey/frontend/command"
+	"valkey/frontend/outlook"
 	"valkey/frontend/resp"
 	"valkey/sentinel/ledger"
 )
@@ -77,6 +78,8 @@ func groupStatus(c *call) {
 		{"foreign-group-id", text(st.Foreign.String())}, {"ledger-index", number(c.s.ledger.Index())},
 		{"ledger-hash", text(c.s.ledger.Hash())}, {"ledger-level", number(ledger.LevelMax)},
 		{"address", text(c.s.address())}, {"text", text(c.s.sayGroup(st))},
+		{"availability-zone", text(c.s.config.AvailabilityZone)},
+		{"outlook", text(outlook.Outlook{Expiry: c.s.certificates.Expiry()}.String())},
 	}
 	c.Reply.Map(len(rows))
 	for _, r := range rows {

@@ -18,7 +18,9 @@ var (
 
 // pause answers PAUSE once the group has agreed to it.
 func pause(c *call) error {
-	name, words, seconds := string(c.Argv[2]), c.Argv[3:], int64(0)
+	name := string(c.Argv[2])
+	words := c.Argv[3:]
+	seconds := int64(0)
 	if _, known := c.s.monitor.Address(name); !known {
 		return errNoSuchPrimary
 	}

@@ -82,7 +82,9 @@ func (l *logins) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error) 
 func (l *logins) logIn(conn net.Conn, p quorum.Peer, purpose link.Purpose) (net.Conn, error) {
 	addrs := []string{p.Addr, conn.RemoteAddr().String()}
 	l.s.enter()
-	c, legacy, reveal := l.credentials(), l.allowsLegacy(), l.mayReveal(addrs)
+	c := l.credentials()
+	legacy := l.allowsLegacy()
+	reveal := l.mayReveal(addrs)
 	named := slices.ContainsFunc(addrs, func(a string) bool { return l.named[a] })
 	l.s.leave()
 	if c.pass == "" {

@@ -249,7 +249,7 @@ func TestPasswordIsNotRevealedToAStranger(t *testing.T) {
 // TestGroupWithDifferentPasswords has two sentinels that know only the hash of each other's password.
 func TestGroupWithDifferentPasswords(t *testing.T) {
 	t.Parallel()
-	ports := [2]int{freePort(t), freePort(t)}
+	ports := [2]int{testenv.Port(t), testenv.Port(t)}
 	lines := func(i int) string {
 		return fmt.Sprintf("user default on #%s #%s &* +@all\nsentinel sentinel-pass pass%d\n"+
 			"sentinel quorum-peer 127.0.0.1 %d", link.HashOf("pass0"), link.HashOf("pass1"), i, ports[1-i])
@@ -366,7 +366,7 @@ func TestGroupWithSecret(t *testing.T) {
 // pair starts two sentinels with these lines, tells them of each other, and waits for their group.
 func pair(t *testing.T, first, second string) (a, b *subject) {
 	t.Helper()
-	return pairOn(t, [2]int{freePort(t), freePort(t)}, first, second)
+	return pairOn(t, [2]int{testenv.Port(t), testenv.Port(t)}, first, second)
 }
 
 func pairOn(t *testing.T, ports [2]int, first, second string) (a, b *subject) {

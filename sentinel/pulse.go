@@ -56,6 +56,7 @@ func (p *pulse) beat() {
 	}
 	s.gate.Running(s.now())
 	s.gate.step()
+	s.releaseListeners()
 	p.wakeAt(p.deadline)
 	s.front.SampleRates(s.front.NowMs())
 	p.beats++

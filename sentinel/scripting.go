@@ -122,7 +122,9 @@ func waitScript(j *scripts.Job, cmd *exec.Cmd) scriptExit {
 
 // pendingScripts answers PENDING-SCRIPTS.
 func pendingScripts(c *call) error {
-	jobs, now, w := c.s.scripting.queue.Jobs(), c.s.now(), c.Reply
+	jobs := c.s.scripting.queue.Jobs()
+	now := c.s.now()
+	w := c.Reply
 	w.Array(len(jobs))
 	for _, j := range jobs {
 		w.Map(5)
@@ -132,9 +134,13 @@ func pendingScripts(c *call) error {
 		for _, a := range j.Args {
 			w.BulkString(a)
 		}
-		state, period, t := "scheduled", "run-delay", max(j.At-now, 0)
+		state := "scheduled"
+		period := "run-delay"
+		t := max(j.At-now, 0)
 		if j.Running {
-			state, period, t = "running", "run-time", now-j.At
+			state = "running"
+			period = "run-time"
+			t = now - j.At
 		}
 		w.BulkString("flags")
 		w.BulkString(state)

@@ -69,8 +69,10 @@ type Sentinel struct {
 	wishes      map[uint64]*waiter // operators' requests that the monitor answers later
 	waiting     map[*session.Client]*waiter
 	gate        gatekeeper
+	isolated    []string // These are the primaries to which close-when-isolated applied at the last beat.
 
 	logins     *logins
+	renewals   renewals
 	places     map[string]string // of the group's members, by id
 	members    []quorum.Member   // as of the last look at the group, at most a second ago
 	standing   monitor.Standing  // as the monitor was told
@@ -95,6 +97,7 @@ func New(o Options) (*Sentinel, error) {
 	s := &Sentinel{
 		config: o.Config, title: o.Title, fs: vfs.OS{}, ledger: ledger.New(), stood: make(chan struct{}, 1),
 		acquaintDue: make(chan struct{}, 1),
+		renewals:    renewals{last: map[string]time.Time{}},
 		answers:     map[uint64]monitor.Answer{}, wishes: map[uint64]*waiter{}, waiting: map[*session.Client]*waiter{},
 	}
 	s.logins = newLogins(s)

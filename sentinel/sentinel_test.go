@@ -407,7 +407,7 @@ func (readOnly) MkdirAll(string, fs.FileMode) error { return syscall.EROFS }
 // TestReadOnlyFolder has a sentinel form a group although its file is all that it could write.
 func TestReadOnlyFolder(t *testing.T) {
 	t.Parallel()
-	c := startOn(t, readOnly{vfs.OS{}}, freePort(t), "sentinel monitor m 127.0.0.1 1 1").client()
+	c := startOn(t, readOnly{vfs.OS{}}, testenv.Port(t), "sentinel monitor m 127.0.0.1 1 1").client()
 	say(c, "SENTINEL QUORUM FORCE-NEW-GROUP")
 	testenv.Eventually(t, patience, "it could fail over", func() bool {
 		return strings.HasPrefix(say(c, "SENTINEL CKQUORUM m"), "OK")

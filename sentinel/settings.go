@@ -34,6 +34,9 @@ type setting struct {
 // credentialBytesMax is the longest user or password that this sentinel shows to others.
 const credentialBytesMax = 4096
 
+// closeWhenIsolated is left out of CONFIG GET * while it is off, so that the reply stays that of stock Sentinel.
+const closeWhenIsolated = "close-when-isolated"
+
 // settings are those of CONFIG, in the order of its replies.
 var settings = []setting{
 	{"resolve-hostnames", func(c *configs.Config) string { return yesNo(c.Sentinel.ResolveHostnames) },
@@ -67,6 +70,8 @@ var settings = []setting{
 		func(c *configs.Config, v string) bool {
 			return c.Set([]configs.Setting{{Name: "loglevel", Value: v}}, configs.Situation{}) == nil
 		}},
+	{closeWhenIsolated, func(c *configs.Config) string { return yesNo(c.Sentinel.CloseWhenIsolated) },
+		func(c *configs.Config, v string) bool { return setYesNo(&c.Sentinel.CloseWhenIsolated, v) }},
 }
 
 func yesNo(on bool) string {
@@ -101,7 +106,8 @@ func getConfig(c *call) {
 	shown := map[string]bool{}
 	for _, pattern := range c.Argv[3:] {
 		for _, o := range settings {
-			if o.get == nil || shown[o.name] || !glob.MatchFold(pattern, []byte(o.name)) {
+			hidden := o.name == closeWhenIsolated && !c.s.config.Sentinel.CloseWhenIsolated && string(pattern) == "*"
+			if o.get == nil || hidden || shown[o.name] || !glob.MatchFold(pattern, []byte(o.name)) {
 				continue
 			}
 			shown[o.name] = true

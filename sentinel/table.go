@@ -75,6 +75,7 @@ var container = sentinelCommand{
 		sub("sentinels", 3, "2.8.4", "Returns all that is known of a primary's other Sentinels.", sentinels, primaryName),
 		setSub, simulateSub,
 		renamed("slaves", "2.8.0", "replicas", replicas, primaryName),
+		taskSub,
 	},
 }
 
@@ -98,7 +99,9 @@ func sub(name string, arity int, since, summary string, run handler, args ...com
 // renamed declares a subcommand under its older name.
 func renamed(name, since, newer string, run handler, args ...command.Arg) sentinelCommand {
 	c := sub(name, 2+len(args), since, "Does what "+strings.ToUpper(newer)+" does.", run, args...)
-	c.DocFlags, c.ReplacedBy, c.DeprecatedSince = command.DocDeprecated, "`SENTINEL "+strings.ToUpper(newer)+"`", "8.0.0"
+	c.DocFlags = command.DocDeprecated
+	c.ReplacedBy = "`SENTINEL " + strings.ToUpper(newer) + "`"
+	c.DeprecatedSince = "8.0.0"
 	if name == "slaves" {
 		c.DeprecatedSince = "5.0.0"
 	}
@@ -171,6 +174,8 @@ func help(c *call) error {
 		"    Change settings of a primary.",
 		"SIMULATE-FAILURE [CRASH-AFTER-ELECTION] [CRASH-AFTER-PROMOTION] [HELP]",
 		"    Have this Sentinel crash at a step of the next failover that it drives.",
+		"TASK <primary-name> (HOLD <holder> | END <holder> <outcome> | BACKUP <holder> <outcome>)",
+		"    Take, renew or end the lease that keeps operators' tasks apart, or record a backup.",
 	)
 	return nil
 }

@@ -7,7 +7,10 @@ import (
 )
 
 // waiter is a client whose command is answered later: by the disk, or by the group.
-type waiter struct{ client *session.Client } // nil: it has gone, or has its answer
+type waiter struct {
+	client *session.Client // It is nil when the client has gone, or has its answer.
+	verify func() error    // If set, it says why an entry that the group has applied has not had its effect.
+}
 
 // wait makes the client wait. Its next commands wait with it.
 func (c *call) wait() *waiter {
@@ -65,7 +68,14 @@ func (c *call) request(wish func(req uint64) monitor.Event) error {
 func (s *Sentinel) answered(a monitor.Answer) {
 	if w := s.wishes[a.Req]; w != nil {
 		delete(s.wishes, a.Req)
-		s.resume(w, func(w *resp.Writer) error { return answer(w, a) })
+		s.resume(w, func(reply *resp.Writer) error {
+			if a.Err == nil && w.verify != nil {
+				if err := w.verify(); err != nil {
+					return err
+				}
+			}
+			return answer(reply, a)
+		})
 		return
 	}
 	s.answers[a.Req] = a

@@ -122,6 +122,9 @@ var sentences = map[string]string{
 	"pause":        "%s pauses automatic failover ",
 	"budget":       "%s pauses automatic failover ",
 	"resume":       "%s resumes automatic failover: ",
+	"task":         "%s admits a task: ",
+	"task-end":     "%s notes the end of a task: ",
+	"backup":       "%s notes the latest backup: ",
 	"refound":      "%s finds half of the voters or more replaced by empty sentinels or silent, and makes a new group: ",
 	"remark":       "%s notes: ",
 }

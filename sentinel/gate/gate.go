@@ -185,12 +185,13 @@ func (g *Gate[C]) fallBehind(now time.Duration) {
 	}
 }
 
-// Stands takes this sentinel's place in its group.
+// Stands takes this sentinel's place in its group. One that was removed for its silence still has a group whose entries
+// it misses, so formed stays set.
 func (g *Gate[C]) Stands(now time.Duration, s monitor.Standing) {
 	if g.inContact && !s.InContact {
 		g.groupDue = max(g.groupDue, now+ElectionMax)
 	}
-	g.formed, g.inContact = s.Formed, s.InContact
+	g.formed, g.inContact = g.formed || s.Formed, s.InContact
 }
 
 // Emitted takes an event of the monitor: after a new sentinel or primary, a group may be about to form or to learn.

@@ -167,3 +167,14 @@ func TestPause(t *testing.T) {
 		t.Fatalf("released: %v", e.Release)
 	}
 }
+
+func TestStallHoldsAddressesAfterARemoval(t *testing.T) {
+	var g gate.Gate[int]
+	g.Started(ms, true)
+	g.Running(ms)
+	g.Stands(time.Minute, monitor.Standing{})
+	g.Running(time.Minute)
+	if got := g.Admit(time.Minute, 1, gate.Address); got != gate.Hold {
+		t.Errorf("the verdict is %v", got)
+	}
+}

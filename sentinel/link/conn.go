@@ -113,7 +113,9 @@ func (c *conn) connect() (net.Conn, error) {
 
 // emit hands an event to the owner, and waits while there are too many; a closed connection has nothing to say.
 func (c *conn) emit(e Event) {
-	e.Link, e.Role, e.from = c.target.Link, c.target.Role, c
+	e.Link = c.target.Link
+	e.Role = c.target.Role
+	e.from = c
 	select {
 	case c.links.events <- e:
 	case <-c.ctx.Done():

@@ -24,7 +24,9 @@ func callee(conn net.Conn, password string, alter func(string) string) *link.Sea
 	if err != nil || len(v.Elems) != 5 {
 		return nil
 	}
-	p.User, p.Dialler, p.Dialled = v.Elems[2].Str, v.Elems[3].Str, v.Elems[4].Str
+	p.User = v.Elems[2].Str
+	p.Dialler = v.Elems[3].Str
+	p.Dialled = v.Elems[4].Str
 	_, _ = io.WriteString(conn, "+"+p.Callee+" "+p.Replied+"\r\n")
 	if v, err = in.Read(); err != nil {
 		return nil

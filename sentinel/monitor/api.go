@@ -239,6 +239,11 @@ type (
 		Req  uint64
 		Name string
 	}
+	// RecordTask has the group apply a step of an operator's task. The monitor adds the primary's incarnation.
+	RecordTask struct {
+		Req  uint64
+		Task ledger.Task
+	}
 	// AskVote is stock Sentinel's question whether a primary is down, and for a vote when RunID is not "*".
 	AskVote struct {
 		Req   uint64
@@ -274,5 +279,6 @@ func (SetTimings) event()      {}
 func (StartFailover) event()   {}
 func (PauseFailover) event()   {}
 func (ResumeFailover) event()  {}
+func (RecordTask) event()      {}
 func (AskVote) event()         {}
 func (SimulateFailure) event() {}

@@ -235,3 +235,25 @@ func TestSentinelThatIsAlwaysLateStillJudges(t *testing.T) {
 	}
 	e.expect("+sdown master", "no +tilt")
 }
+
+func TestHandOverNamesTheReplicaAsThePrimaryDoes(t *testing.T) {
+	const name, ip = "replica.example", "10.0.0.2"
+	for _, c := range []struct {
+		known, announced  string
+		announceHostnames bool
+	}{
+		{name, name, false},
+		{ip, name, false},
+		{name, ip, true},
+	} {
+		e, _ := staged(t, "m", []string{c.known}, nothingMore)
+		e.mon.world.Global.AnnounceHostnames = c.announceHostnames
+		e.step(Resolved{Host: name, IP: ip})
+		e.infos[first] = strings.Replace(e.infos[first], c.known, c.announced, 1) + "\r\nmaster_failover_state:no-failover"
+		e.advance(11 * time.Second)
+		e.quiet = nil
+		e.step(StartFailover{Name: "m", Coordinated: true})
+		e.advance(time.Second)
+		e.expect("[FAILOVER TO " + c.announced + " 6379 ")
+	}
+}

@@ -96,7 +96,7 @@ func (d *diagnosis) obstacle() warning.Warning {
 	if w := cmp.Or(d.noAuthority(), d.owner.Obstacle(), d.pauses.Obstacle()); w.Found() {
 		return w
 	}
-	return cmp.Or(d.chooser.Obstacle(), d.owner.NoSpare())
+	return cmp.Or(d.chooser.Obstacle(), d.forecast().obstacle(), d.owner.NoSpare())
 }
 
 // mistakes are the faults in settings and surroundings that this sentinel has noticed.
@@ -122,8 +122,10 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 			list = append(list, w)
 		}
 	}
-	return f.Clashes(list)
+	return d.forecast().risks(f.Clashes(list))
 }
+
+func (d *diagnosis) forecast() forecast { return forecast{d.fleet, d.owner} }
 
 // otherUsers warns if a failover would change who can log in, or what they may do.
 func (d *diagnosis) otherUsers() (none warning.Warning) {

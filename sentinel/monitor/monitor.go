@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/syncset"
 	"valkey/internal/invariant"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/classify"
@@ -144,7 +145,13 @@ func (m *Monitor) heard(ev HelloHeard) {
 	if l != nil {
 		l.HeardHello()
 	}
+	if ev.Payload == syncset.StoppingMessage && l != nil && l.Server() != nil {
+		l.Server().InfoSent = 0
+		l.Server().Fleet.Timer.Touch()
+		return
+	}
 	h, ok := m.world.ParseHello(ev.Payload)
+	h.Direct = ev.Link == 0
 	var via *classify.Server
 	if ok && l != nil && l.Server() != nil {
 		host := m.watches[l.Server().Fleet.Name]
@@ -168,7 +175,9 @@ func (m *Monitor) resolved(ev Resolved) {
 			used[l.Addr.Host] = true
 			if l.Server() != nil {
 				s, f := l.Server(), l.Server().Fleet
-				used[s.Upstream.Host], used[f.Config.Addr.Host], used[f.Address().Host] = true, true, true
+				used[s.Upstream.Host] = true
+				used[f.Config.Addr.Host] = true
+				used[f.Address().Host] = true
 			}
 		}
 		maps.DeleteFunc(w.Given, func(a ledger.Addr, name string) bool {

@@ -91,6 +91,20 @@ func TestServerOfNewerEpochIsNoCandidate(t *testing.T) {
 	}
 }
 
+func TestOnlyForceTakesAReplicaThatHasMissedACommand(t *testing.T) {
+	for outlook, forcible := range map[string]bool{"missed=true": true, "": false} {
+		_, w := staged(t, "m", []string{"10.0.0.2"}, func(int) string {
+			return "slave_priority:0\r\nfailover_outlook:" + outlook
+		})
+		if c := w.chooser.Choose(0, false); c.Best != nil {
+			t.Errorf("with %q it would be promoted", outlook)
+		}
+		if c := w.chooser.Choose(0, true); (c.Best != nil) != forcible {
+			t.Errorf("with %q and FORCE: %+v", outlook, c.Evidence())
+		}
+	}
+}
+
 func TestReplicaThatRefusesInfoIsNoCandidate(t *testing.T) {
 	e, w := staged(t, "m", []string{"10.0.0.2"}, nothingMore)
 	if why := w.chooser.Obstacle(); why.Found() {

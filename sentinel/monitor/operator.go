@@ -52,6 +52,9 @@ func (m *Monitor) operate(ev Event) {
 	case ResumeFailover:
 		m.request(ev.Req, ev.Name, request.resume)
 		return
+	case RecordTask:
+		m.request(ev.Req, ev.Task.Name, func(r request) { r.recordTask(ev.Task) })
+		return
 	case AskVote:
 		answer = Answer{Req: ev.Req, Vote: m.vote(ev)}
 	case SimulateFailure:

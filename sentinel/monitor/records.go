@@ -75,7 +75,7 @@ func (r *record) head(i *observe.Instance, name, runID string, users int, state 
 	if i.Down() {
 		r.since("s-down-time", i.DownSince)
 	}
-	if i == &f.Primary.Instance && f.AgreedDown() {
+	if i == &f.Current().Instance && f.AgreedDown() {
 		r.since("o-down-time", f.DownAgreedAt)
 	}
 	r.duration("down-after-milliseconds", f.Config.DownAfter)
@@ -103,9 +103,11 @@ func (w *watch) peerRecord(p *observe.Peer) []Field {
 
 // serverRecord begins the record of a server. fo is the failover in progress, for a primary.
 func (w *watch) serverRecord(s *observe.Server, kind, name string, fo *ledger.Failover) *record {
-	r, stage, state := newRecord(&s.Instance, kind), w.driver.Stage(s), ""
+	r := newRecord(&s.Instance, kind)
+	stage := w.driver.Stage(s)
+	state := ""
 	r.flag("failover_in_progress", fo != nil)
-	r.flag("promoted", s == w.fleet.Candidate)
+	r.flag("promoted", s == w.fleet.Candidate && s != w.fleet.Current())
 	r.flag("reconf_sent", stage == failover.Sent)
 	r.flag("reconf_inprog", stage == failover.Syncing)
 	r.flag("reconf_done", stage == failover.Done)
@@ -139,8 +141,10 @@ func (w *watch) replicaRecord(s *observe.Server) []Field {
 }
 
 func (w *watch) primaryRecord() []Field {
-	f, c, replicas := w.fleet, &w.fleet.Config, w.fleet.Listed()
-	r := w.serverRecord(f.Primary, "master", f.Name, f.Failover())
+	f := w.fleet
+	c := &w.fleet.Config
+	replicas := w.fleet.Listed()
+	r := w.serverRecord(f.Current(), "master", f.Name, f.Failover())
 	r.number("config-epoch", int64(c.ConfigEpoch))
 	r.number("num-slaves", int64(len(replicas)))
 	r.number("num-other-sentinels", int64(len(f.Peers)))
@@ -161,7 +165,7 @@ func (w *watch) primaryRecord() []Field {
 	r.optional("failover-obstacle", w.diagnosis.obstacle().String())
 	r.optional("uncounted-sentinels", warning.Join(w.outsiders.Uncounted()...))
 	r.optional("warnings", warning.Join(warnings...))
-	return r.end(&f.Primary.Instance)
+	return r.end(&f.Current().Instance)
 }
 
 // addControl adds the fields of those controls that are in use.

@@ -194,7 +194,9 @@ func (r *registration) orphaned(p *ledger.Primary) bool {
 
 // inConflict reports whether this sentinel keeps the address that it was given against the agreed one.
 func (r *registration) inConflict() bool {
-	f, p, own := r.fleet, r.record(), r.fleet.Primary
+	f := r.fleet
+	p := r.record()
+	own := r.fleet.Primary
 	if r.incarnation != 0 || p == nil || p.Incarnation == r.accepted || f.Same(own.Addr, p.Addr) {
 		return false
 	}

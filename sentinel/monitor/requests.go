@@ -70,16 +70,18 @@ func (r request) upgrade(feature string, again func()) {
 
 // startFailover begins a failover.
 func (r request) startFailover(ev StartFailover) {
-	f, kind, targeted := r.fleet, ledger.Manual, ev.Target != ledger.Addr{}
+	f := r.fleet
+	kind := ledger.Manual
+	targeted := ev.Target != ledger.Addr{}
 	if ev.Coordinated {
 		kind = ledger.Coordinated
 	} else if ev.Force {
 		kind = ledger.Forced
 	}
 	choice := r.chooser.Choose(0, ev.Force).Only(ev.Target)
-	forked := len(r.owner.Diverged()) > 0
+	choosesData := len(r.owner.Diverged()) > 0 || r.owner.Obstacle().Kind == warning.SyncDamaged
 	switch why := failover.WhyNoSwitchover(f.Primary); {
-	case ev.Force && targeted && !forked:
+	case ev.Force && targeted && !choosesData:
 		r.answer(ErrForcedTarget, "")
 	case ev.Force && r.cutOff() && (f.Failover() != nil || choice.Best != nil):
 		r.noQuorum() // which the shell takes for the reason to form a new group
@@ -89,7 +91,7 @@ func (r request) startFailover(ev StartFailover) {
 		r.answer(ErrNoGoodPrimary, why)
 	case ev.Force && f.AgreedLevel < 2 && !r.cutOff():
 		r.answer(ErrOlderMember, "")
-	case ev.Force && forked:
+	case ev.Force && choosesData:
 		r.forceClaim(ev.Target)
 	case targeted && choice.Best == nil:
 		r.answer(ErrNoGoodReplica, warning.UnfitTarget.With(ev.Target.String(), choice.Unfit).String())
@@ -172,6 +174,15 @@ func (r request) resume() {
 			r.answer(nil, "")
 		}
 	}))
+}
+
+func (r request) recordTask(t ledger.Task) {
+	if r.cutOff() {
+		r.noQuorum()
+		return
+	}
+	t.Ref = r.fleet.Agreed.Ref
+	r.enter(&t)
 }
 
 // enter proposes a record that has its effect as long as this sentinel is a watcher of the same primary.

@@ -281,7 +281,9 @@ func (e *stage) command(d *datadriven.TestData) {
 	switch d.Cmd {
 	case "new":
 		e.now, e.book = time.Second, ledger.New()
-		e.live, e.infos, e.at = map[string]string{}, map[string]string{}, map[LinkID]string{}
+		e.live = map[string]string{}
+		e.infos = map[string]string{}
+		e.at = map[LinkID]string{}
 		e.quiet = []string{"send 10.0.0.1:6379 [[PING", "save", "confirm", "connect", "-cmd-link", "-pubsub-link"}
 		e.leader, e.log = "", nil
 		e.mon = New(newConfig(opts), e.now)

@@ -77,7 +77,7 @@ type CachedInfo struct {
 // InfoCache are the last INFO replies of a primary and its replicas.
 func (m *Monitor) InfoCache(name string) ([]CachedInfo, bool) {
 	return view(m, name, func(w *watch) (out []CachedInfo) {
-		for _, s := range slices.Insert(w.fleet.Listed(), 0, w.fleet.Primary) {
+		for _, s := range slices.Insert(w.fleet.Listed(), 0, w.fleet.Current()) {
 			out = append(out, CachedInfo{AgeMs: ageMs(m.world.Now, s.InfoAt), Text: s.InfoText})
 		}
 		return out
@@ -100,7 +100,9 @@ type Quorum struct {
 // Usable is what CKQUORUM reports. As with stock Sentinel, the lack of a candidate does not make it fail.
 func (m *Monitor) Usable(name string) (Quorum, bool) {
 	return view(m, name, func(w *watch) Quorum {
-		f, d, usable := w.fleet, w.diagnosis, 1
+		f := w.fleet
+		d := w.diagnosis
+		usable := 1
 		for _, p := range f.Peers {
 			if !p.Down() {
 				usable++
@@ -110,8 +112,8 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 		if obstacle.Kind == warning.AmongStock && d.stockDecides() {
 			obstacle, warnings = warning.Warning{}, append(warnings, obstacle)
 		}
-		obstacle = cmp.Or(obstacle, d.misdirection())
-		if candidates := w.chooser.Obstacle(); candidates.Kind == warning.PromotionRefused {
+		obstacle = cmp.Or(obstacle, d.misdirection(), d.forecast().obstacle())
+		if candidates := w.chooser.Obstacle(); candidates.Kind == warning.PromotionRefused || w.chooser.Spoiled() {
 			obstacle = cmp.Or(obstacle, candidates)
 		} else if f.Primary.Down() {
 			warnings = append(warnings, candidates)
@@ -167,7 +169,9 @@ func (w *watch) control() Control {
 	c := Control{Budget: f.Config.Budget, CrashAfter: f.Config.CrashAfter}
 	c.Left, c.Spent = w.pauses.Left(), len(w.pauses.Spent())
 	if p := w.pauses.Standing(); p != nil {
-		c.Paused, c.ByBudget, c.Reason = true, p.Budget != 0, p.Reason
+		c.Paused = true
+		c.ByBudget = p.Budget != 0
+		c.Reason = p.Reason
 	}
 	if fo := f.Failover(); fo != nil {
 		c.Target = f.Shown(fo.Target)
@@ -192,10 +196,12 @@ func (m *Monitor) SimulatedFailures() int {
 // Line is the line of INFO about a primary, without its number; "" for a name that is not watched.
 func (m *Monitor) Line(name string) string {
 	line, _ := view(m, name, func(w *watch) string {
-		f, a, status := w.fleet, m.world.Shown(w.fleet.Primary.Addr), "ok"
+		f := w.fleet
+		a := m.world.Shown(w.fleet.Current().Addr)
+		status := "ok"
 		if f.AgreedDown() {
 			status = "odown"
-		} else if f.Primary.Down() {
+		} else if f.Current().Down() {
 			status = "sdown"
 		}
 		return fmt.Sprintf("name=%s,status=%s,address=%s:%d,slaves=%d,sentinels=%d",
@@ -214,7 +220,7 @@ func (m *Monitor) State() State {
 			f.Config.Addr = a
 		}
 		p := f.Config
-		for _, s := range append(f.Listed(), f.Primary) {
+		for _, s := range append(f.Listed(), f.Current()) {
 			if a := f.Shown(s.Addr); a != p.Addr && f.Accepts(a.Host) && !slices.Contains(p.Replicas, a) {
 				p.Replicas = append(p.Replicas, a)
 			}

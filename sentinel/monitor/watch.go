@@ -38,7 +38,9 @@ type watch struct {
 func newWatch(s Settings, r *registry, crashes *failover.Crashes) *watch {
 	w := &watch{}
 	f := r.world.Watch(s, w.run)
-	w.fleet, w.survey, w.proposer = f, classify.New(f), &env.Proposer{Env: f.Env, Timer: f.Timer, Name: f.Name}
+	w.fleet = f
+	w.survey = classify.New(f)
+	w.proposer = &env.Proposer{Env: f.Env, Timer: f.Timer, Name: f.Name}
 	w.owner = insync.New(f, w.survey)
 	w.outsiders, w.chooser = outside.New(f, w.survey), candidate.New(f, w.survey, w.owner)
 	w.registration = &registration{fleet: f, survey: w.survey, registry: r, proposer: w.proposer}
@@ -105,6 +107,7 @@ func (w *watch) poll() {
 	}
 	inConflict := w.registration.inConflict()
 	for _, p := range f.Peers {
+		p.RefreshOutlook()
 		if !p.Member() || p.Replaced() || inConflict {
 			w.outsiders.Ask(p)
 		}
@@ -130,7 +133,7 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 		// Its history gets a new id with the first replica, which must be known before it dies. And while a replica calls
 		// itself a primary, an operator may point the primary at it at any moment, which must not be corrected.
 		challenged := f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges)
-		if s.NoReplicas || w.owner.Active || challenged || s.UsersInDoubt() {
+		if s.NoReplicas || w.owner.Active || challenged || s.UsersInDoubt() || s.SettingsInDoubt() {
 			return degraded
 		}
 		return f.Timings.InfoPeriod
@@ -140,7 +143,7 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	}
 	troubled := f.Primary.Down() || f.AgreedDown() || f.Failover() != nil
 	odd := s.LinkDown != 0 || s.Role == observe.RolePrimary || s.Troubles[observe.AskingInfo].Found() || s.UsersInDoubt()
-	if !s.IsPrimary() && (troubled || odd || w.owner.Active) {
+	if !s.IsPrimary() && (troubled || odd || w.owner.Active || s.SettingsInDoubt()) {
 		return w.driver.InfoPeriod(s.Server, degraded)
 	}
 	return w.driver.InfoPeriod(s.Server, f.Timings.InfoPeriod)
@@ -153,7 +156,9 @@ func (w *watch) challenges(s classify.Server) bool {
 
 // applied follows one change of what is agreed about the primary.
 func (w *watch) applied(ch ledger.Change) {
-	f, before, was := w.fleet, w.fleet.Failover(), w.owner.Agreed
+	f := w.fleet
+	before := w.fleet.Failover()
+	was := w.owner.Agreed
 	w.proposer.Changed()
 	w.pauses.Applied(ch)
 	f.Timer.Touch()
@@ -261,7 +266,9 @@ func (w *watch) dropForeign(s *classify.Server, h observe.Hello) {
 func (w *watch) reset() {
 	f, a := w.fleet, w.fleet.Address()
 	f.DropAll()
-	f.Primary, f.Deferred, f.DownAgreedAt = f.NewServer(a, observe.RolePrimary), false, 0
+	f.Primary = f.NewServer(a, observe.RolePrimary)
+	f.Deferred = false
+	f.DownAgreedAt = 0
 	w.driver.Forget()
 	w.chooser.Reset()
 	f.Primary.Event(Warning, "+reset-master", "")

@@ -1,6 +1,13 @@
 package page
 
-import "valkey/frontend/web"
+import (
+	"slices"
+	"time"
+
+	"valkey/frontend/web"
+	"valkey/sentinel/ledger"
+	"valkey/sentinel/warning"
+)
 
 // metrics are the series of INFO, of the group, and of each primary.
 func (s site) metrics(r web.Request) web.Reply {
@@ -16,9 +23,9 @@ func (s site) metrics(r web.Request) web.Reply {
 	for i := range t.Primaries {
 		names[i] = t.Primaries[i].name
 	}
-	failovers, err := readEach(r, names, func(name string) *timeline {
+	pasts, err := readEach(r, names, func(name string) past {
 		all, _ := s.Decisions(name)
-		return lastFailover(all)
+		return past{lastFailover(all), lastBackup(all)}
 	})
 	if err != nil {
 		return web.Unavailable(err)
@@ -28,9 +35,28 @@ func (s site) metrics(r web.Request) web.Reply {
 	addGroup(&m, &t.Group)
 	for i, name := range names {
 		addFleet(&m, &t.Primaries[i])
-		addFailover(&m, name, failovers[i])
+		addFailover(&m, name, pasts[i].failover)
+		if at := pasts[i].backup; !at.IsZero() {
+			m.Gauge("sentinel_last_backup_age_seconds", "Time since the task backup last succeeded.",
+				max(time.Since(at).Seconds(), 0), "master_name", name)
+		}
 	}
 	return m.Reply()
+}
+
+// past is what the metrics take from a primary's history.
+type past struct {
+	failover *timeline
+	backup   time.Time
+}
+
+func lastBackup(all []ledger.Decision) (at time.Time) {
+	for _, d := range all {
+		if d.What == ledger.WhatBackup {
+			at = d.At
+		}
+	}
+	return at
 }
 
 func addGroup(m *web.Metrics, g *Group) {
@@ -64,6 +90,11 @@ func addFleet(m *web.Metrics, f *fleet) {
 	m.Flag("sentinel_failover_possible", "Whether CKQUORUM passes and a replica could be promoted.", f.Possible, named...)
 	m.Flag("sentinel_failover_paused", "Whether an operator or the budget holds failovers back.", r["paused-by"] != "",
 		named...)
+	for _, kind := range warning.Risks() {
+		found := slices.ContainsFunc(f.Problems, func(p problem) bool { return p.Code == kind.Code })
+		m.Flag("sentinel_failover_risk", "Whether CKQUORUM has the warning with a code.", found,
+			"master_name", f.name, "code", kind.Code)
+	}
 	lease, strict := r["sync-lease"]
 	if strict {
 		m.Flag("sentinel_sync_lease_held", "Whether the strict primary holds its lease.", lease == "held", named...)

@@ -109,7 +109,10 @@ func (q *Queue) Ended(j *Job, code, signal int, now time.Duration) {
 func (q *Queue) release(j *Job, retry bool, at time.Duration) {
 	l := q.lane(j.Script)
 	l.running--
-	j.Running, j.killed, j.PID, j.At = false, false, 0, at
+	j.Running = false
+	j.killed = false
+	j.PID = 0
+	j.At = at
 	if !retry {
 		l.remove(j)
 	}

@@ -5,6 +5,7 @@ const (
 
 	findMajority = "start the other sentinels, or repair the network to them; if most are lost for good, " +
 		"SENTINEL QUORUM FORCE-NEW-GROUP on one survivor"
+	renew         = "renew it, or its issuer's, and have the process read the new files"
 	fasterDisk    = "move the configuration file and its folder to a faster disk"
 	wait, failure = "wait a few seconds", "<fails>: <error>"
 	announce      = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
@@ -101,6 +102,8 @@ var (
 		"and the primary waits for <servers>", "start them or another replica, or lower min-sync-replicas")
 	SyncUnfit = declare(blocks, "sync-unfit", "<server> has the newest data and may not be promoted",
 		"set its min-sync-replicas and replica-priority above 0; SENTINEL FAILOVER ... FORCE accepts a loss of data")
+	SyncDamaged = declare(blocks, "sync-damaged", "the data of <server> is damaged, and no server has a good copy",
+		"start a server that has one, or restore its files; SENTINEL FAILOVER ... FORCE continues with the damaged data")
 	SyncOlderSentinel = declare(blocks, "sync-older-sentinel", "a member of the group is not known to support strict mode",
 		"upgrade or start it, or SENTINEL QUORUM REMOVE it")
 	SyncDiverged = declare(warns, "sync-diverged", "the primary may lack acknowledged writes that are only on <servers>",
@@ -108,13 +111,41 @@ var (
 	SyncNoSpare = declare(blocks, "sync-no-spare", "without this primary nothing would be served: strict mode needs "+
 		"<n> other servers, and <m> can be in sync", "start another, with min-sync-replicas set and a replica-priority "+
 		"above 0")
-	SyncSlow = declare(warns, "sync-slow", "every write waits for <servers>, whose acknowledgements take over <n> ms",
-		"check its CPU, disk and network, or take it out of the set with replica-priority 0")
+	SyncSlow = declare(warns, "sync-slow", "the acknowledgements of <servers> take over <n> ms",
+		"check its CPU, disk and network; while it is in the in-sync set, every write waits for it")
 	PriorityRestored = declare(warns, "priority-restored", "hands over to <server>, which has the better priority and "+
 		"was behind at the failover", "give the replicas equal priorities to avoid the second switch")
 	SyncDoubt = declare(warns, "sync-doubt", "acknowledged writes to <name> may be lost: <cause>",
 		"check the data; with appendfsync always, restarts lose nothing")
 )
+
+// What works today, and would fail with a failover.
+var (
+	CertificateExpires = declare(warns, "certificate-expires", "a certificate expires soon: <processes and times>", renew)
+	CertificateExpired = declare(warns, "certificate-expired", "a certificate has expired, so only open connections "+
+		"work: <processes and times>", renew)
+	CannotLoad = declare(warns, "cannot-load", "a replica may be unable to hold the primary's data: <replicas and "+
+		"causes>", "give all servers the same modules, databases and memory")
+	OtherSettings = declare(warns, "other-settings", "a failover would change the primary's settings: <replicas and "+
+		"directives>", "valkey-cli --sentinel ... configure sets a directive on all servers")
+	StaleLogin = declare(warns, "stale-login", "a login works only on connections that are already open: <logins>",
+		"bring auth-pass and primaryauth into line with the servers' users")
+	ZoneRisk = declare(warns, "zone-risk", "no failover would follow the loss of one zone: <zones and what they have>",
+		"spread servers and sentinels over three zones")
+	FewReplicas = declare(warns, "few-replicas", "a promoted replica would refuse writes, by min-replicas-to-write: "+
+		"<replicas and numbers>", "start another replica, or lower the directive")
+	NoNewLinks = declare(blocks, "no-new-links", "a failover would restore no service, as it needs new connections: "+
+		"<replicas and causes>", "renew the certificates or correct the passwords")
+	PromotionRenamed = declare(blocks, "promotion-renamed", "a promotion needs a command that is renamed or removed: "+
+		"<replicas and commands>", "give the sentinels its new name by sentinel rename-command, or use ACL rules instead")
+	PromotionDenied = declare(blocks, "promotion-denied", "a promotion needs a command that this sentinel's user may "+
+		"not run: <replicas and commands>", "permit +multi +slaveof +config|rewrite +client|kill +exec on all servers")
+)
+
+// Risks lists the kinds of those that are no obstacle yet. Each has a metric.
+func Risks() []*Kind {
+	return []*Kind{CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, FewReplicas}
+}
 
 // Other sentinels.
 var (
@@ -182,7 +213,9 @@ func Kinds() []*Kind {
 		ProposalsRefused, FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, NotSaved,
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,
 		SyncWaits, SyncTooFew, SyncStalled, SyncUnfit, SyncOlderSentinel, SyncDiverged, SyncDoubt,
-		SyncNoSpare, SyncSlow, PriorityRestored,
+		SyncDamaged, SyncNoSpare, SyncSlow, PriorityRestored,
+		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
+		FewReplicas, PromotionRenamed, PromotionDenied,
 		StockFirst, GroupFirst, Overtaken,
 		PassedOver, Uncounted, SharedAddress, SharedID, SentinelByName, HelloIgnored, OtherFleet, OtherHistory,
 		OtherUsers, UnknownAddress, NewerEpoch, Reinstated, ReplicaByName, ReplicaIgnored, TooMany,

@@ -25,7 +25,8 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	}
 	if !c.data[p.Name][chosen.origin] {
 		plausible := chosen.primary == p.Failover.From.String() || chosen.primary == "" // or an operator's pick
-		c.failUnless(bestCandidate, neverHeard.when(len(c.heard[of]) == 0 && plausible),
+		forced := slices.Contains(c.promises.forced, p.Sync.Set.Number)
+		c.failUnless(bestCandidate, cmp.Or(neverHeard.when(len(c.heard[of]) == 0 && plausible), voidedByForce.when(forced)),
 			"%s was chosen for %s, and has never had its data", r.Addr, p.Name)
 	}
 	if chosen.changedAt >= began.at-reconnectMax {

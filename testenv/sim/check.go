@@ -58,6 +58,7 @@ type checker struct {
 	highest map[core.GroupID]uint64     // entry that anybody has applied
 
 	promises promises // of strict mode
+	service  service
 	control  control
 
 	able       int            // times that stock's rules would have had a sentinel fail over
@@ -213,7 +214,9 @@ func (c *checker) recovered(n *node) {
 	if !c.stranded && c.f.lost == 0 && !c.beyondRepair(n) {
 		c.fail(oneGroup, "%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
 	}
-	c.stranded, c.founder, c.founded = false, n, c.f.Now
+	c.stranded = false
+	c.founder = n
+	c.founded = c.f.Now
 }
 
 // beyondRepair reports whether a survivor may replace the group in which it has no leader.

@@ -70,7 +70,11 @@ func (c *control) hold(name string) *hold {
 }
 
 // begin notes a command that may end a pause at any moment from now on.
-func (h *hold) begin() { h.open, h.lasts, h.overlapped = h.open+1, 0, h.open > 0 }
+func (h *hold) begin() {
+	h.overlapped = h.open > 0
+	h.open++
+	h.lasts = 0
+}
 
 // paused notes an OK for a pause that was asked for at a time.
 func (h *hold) paused(n *node, name string, asked, span time.Duration) {
@@ -97,7 +101,9 @@ func (c *control) answered(n *node, a monitor.Answer) {
 // began holds that an automatic failover begins in no pause, and within the budget.
 func (c *control) began(group core.GroupID, ch ledger.Change) {
 	f, p := c.check.f, ch.Primary
-	h, of, budget := c.hold(p.Name), incarnation{group, p.Ref}, f.Shape.Budget
+	h := c.hold(p.Name)
+	of := incarnation{group, p.Ref}
+	budget := f.Shape.Budget
 	if h.binds == of && f.Now < h.lasts {
 		c.check.failUnless(pauseHolds, clockJumped.when(c.jumped && h.lasts != forever),
 			"%s is failed over automatically while it is paused", p.Name)

@@ -17,7 +17,9 @@ func withControl(s Shape) Shape {
 		return s
 	}
 	w := virtual.NewWorld(^s.Seed)
-	s.Mixed, s.Stock, s.DownAfter = false, 0, s.DownAfter+2*time.Second
+	s.Mixed = false
+	s.Stock = 0
+	s.DownAfter += 2 * time.Second
 	s.CrashAfter = w.Between(20*time.Millisecond, 500*time.Millisecond).Truncate(time.Millisecond)
 	s.Budget = monitor.Budget{Failovers: 1 + w.Rand.IntN(4), Window: time.Duration(5+w.Rand.IntN(25)) * time.Second}
 	return s

@@ -36,7 +36,9 @@ func (f *Fleet) pauseFailover(t target) {
 	if !t.n.Alive() {
 		return
 	}
-	h, asked, span := f.check.control.hold(name(t.p)), f.Now, time.Duration(0)
+	h := f.check.control.hold(name(t.p))
+	asked := f.Now
+	span := time.Duration(0)
 	if f.Chance(2) {
 		span = t.away.Truncate(time.Second) + time.Second
 	} else {
@@ -81,7 +83,9 @@ func (f *Fleet) resume(n *node, p int, then func(err error)) {
 
 // resumeEverywhere asks one sentinel after the other, until one says OK.
 func (f *Fleet) resumeEverywhere(p int) {
-	h, n, done := f.check.control.hold(name(p)), f.Nodes[f.Rand.IntN(len(f.Nodes))], false
+	h := f.check.control.hold(name(p))
+	n := f.Nodes[f.Rand.IntN(len(f.Nodes))]
+	done := false
 	pauses := h.pauses
 	if n.Alive() {
 		f.resume(n, p, func(err error) {
@@ -114,7 +118,9 @@ func (f *Fleet) keepResumed() {
 
 // orderTargeted has an operator name the next primary: any server, fit or not.
 func (f *Fleet) orderTargeted(t target) {
-	n, coordinated, all := t.n, f.Chance(2), f.of(t.p)
+	n := t.n
+	coordinated := f.Chance(2)
+	all := f.of(t.p)
 	to := hostPort(all[f.Rand.IntN(len(all))].addr())
 	if !n.Alive() {
 		return

@@ -5,11 +5,15 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"valkey/frontend/resp"
 	"valkey/frontend/syncset"
+	"valkey/sentinel/warning"
 	"valkey/server/aof"
+	"valkey/server/repl"
+	replica "valkey/server/replica/core"
 	strict "valkey/server/strict/core"
 )
 
@@ -53,20 +57,79 @@ func (f *Fleet) failCommand(t target) {
 	for _, s := range f.Servers {
 		if (all || s == t.s) && s.up && !s.frozen && s.linkUp && !s.lent {
 			f.Logf("a command fails on %s", s.addr())
-			s.void()
+			s.halt()
 		}
 	}
 }
 
-// void leaves a replica without a position and with new ids. What it still has counts as lost.
+// halt stops a replica before a command that it cannot run. Its data and position stay, and it asks for a full copy.
+func (s *server) halt() { s.leave(replica.Lost{Followed: true, Corrupt: true}) }
+
+// damageFile is a power cut after which one server finds that its append-only file fails its checksums.
+func (f *Fleet) damageFile(t target) {
+	for _, s := range f.Servers {
+		how := withAll
+		if s == t.s {
+			how = withDamage
+		}
+		if s.up && s.logs && !s.lent {
+			f.killServer(s, f.Between(0, t.away/4), how)
+		}
+	}
+}
+
+// acceptDamage has the operator use FORCE if CKQUORUM asks for that. It must ask only if no good copy is left.
+func (f *Fleet) acceptDamage() {
+	n := f.leader()
+	if f.Shape.MinSync == 0 || n == nil || f.Now-f.tidied < forkNoticed {
+		return
+	}
+	if u, _ := n.mon.Usable(name(0)); !strings.Contains(u.Why, warning.SyncDamaged.Code) {
+		return
+	}
+	good := func(s *server) bool { return s.last != nil && n.watches(name(0), s.addr()) }
+	f.check.failUnless(writesResume, damageAccepted.when(!slices.ContainsFunc(f.Servers, good)),
+		"a damaged file stops the fleet")
+	n.forceFailover()
+}
+
+// void is a load that fails halfway. It leaves a replica without data and with new ids.
 func (s *server) void() {
+	s.halt()
 	s.dropReplicas()
 	s.history.Renew()
 	s.data, s.changes = data{origin: hex(s.w)}, s.changes+1
-	s.strict.void, s.changedAt, s.sizes = true, s.w.Now, [2]uint64{}
+	s.changedAt, s.sizes = s.w.Now, [2]uint64{}
 	s.strict.rules.Rename(strict.Identity{Run: hex(s.w), Data: hex(s.w)})
 	s.check.promises.restarted(s, false)
 	s.sync()
+}
+
+// failLoad has that happen to a replica.
+func (f *Fleet) failLoad(t target) {
+	if s := t.s; s.up && !s.frozen && s.linkUp && !s.lent {
+		f.Logf("a load fails on %s", s.addr())
+		s.void()
+	}
+}
+
+// writeWithoutSet restarts the primary from an older file, and has it write for a while although it leads no set.
+func (f *Fleet) writeWithoutSet(t target) {
+	if p := f.primaryOf(t); p != nil {
+		f.Logf("%s will write without a set", p.addr())
+		p.straysTill = f.Now + t.away
+		f.killServer(p, f.Between(0, syncset.Lease/4), withOld)
+	}
+}
+
+// stray adds such a write. The server's own history says what that means for the ancestry.
+func (s *server) stray() {
+	h := repl.New(s.history.ID(), 0)
+	h.AppendRaw(make([]byte, s.last.end), repl.AnyDB)
+	h.RestoreRecord(s.last.set.String(), s.last.ancestry.String())
+	h.SetUnled(true)
+	h.Append(repl.AnyDB, nil)
+	s.emit(s.last.set, s.w.Rand.IntN(keys)).ancestry = h.Ancestry()
 }
 
 // The bandwidth of a slow link: the time for one command of the stream, and for a full copy.
@@ -83,12 +146,23 @@ func (f *Fleet) slowLink(t target) {
 
 func (s *server) slow() bool { return s.w.Now < s.slowTill }
 
+// slowSync is how long the fsync of a slow disk takes.
+const slowSync = 200 * time.Millisecond
+
+// slowFsync gives a server such a disk.
+func (f *Fleet) slowFsync(t target) {
+	f.Logf("the disk of %s is slow", t.s.addr())
+	t.s.slowDiskTill = f.Now + t.away
+}
+
 // favourSlowReplica gives the best priority to a replica on a slow link, and waits until it is behind the others. A
 // full copy takes long for every server.
 func (f *Fleet) favourSlowReplica(slow, primary *server) {
 	f.Logf("the link of %s is slow, and it has the best priority", slow.addr())
 	for _, s := range f.Servers {
-		s.priority, s.changedAt, s.large = 100, f.Now, true
+		s.priority = 100
+		s.changedAt = f.Now
+		s.large = true
 	}
 	slow.priority, slow.slowTill = 1, f.Now+time.Hour
 	f.Run(3 * syncset.Lease)

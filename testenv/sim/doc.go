@@ -37,7 +37,13 @@
 //	disk-restored          strict: disks return from snapshots after a power cut  nothing-lost, fresh-values
 //	begun-anew             strict: all machines but one that is cut off are new  nothing-lost, losses-told
 //	torn-file              strict: a power cut leaves half a command, or zeros   writes-resume
-//	command-fails          strict: on one replica or all                         nothing-lost, writes-resume
+//	command-fails          strict: one replica or all halt before it             nothing-lost, writes-resume
+//	load-fails             strict: a replica is left empty, with new ids         nothing-lost, writes-resume
+//	damaged-file           strict: one fails its checksums after a power cut     nothing-lost, writes-resume
+//	stray-writes           strict: a restarted primary writes without a set      nothing-lost
+//	primary-stranded       strict: only its replicas are cut off from it         keeps-serving
+//	machine-stays-off      strict: one server returns late from a power cut      nothing-lost, fresh-values
+//	slow-fsync             strict: a replica acknowledges 200 ms late            nothing-lost, keeps-serving
 //	slow-link              strict: a replica's link has little bandwidth         writes-resume
 //	sentinel-killed        what was not written is lost                          equal-ledgers, one-answer
 //	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
@@ -132,6 +138,9 @@
 //	writes-resume   strict: they do once all is mended, and after one last fault that must need no operator: the
 //	                primary or a replica dies, the group forms again, the power fails, or the sentinels end. The
 //	                primary may die while the best replica is on a slow link, and the power fail after one was retired
+//	                or leave one off; or the primary is cut off from its replicas alone
+//	keeps-serving   strict: also during faults, writes pause for at most down-after and 8 s while a quorum of one group
+//	                reaches enough servers for a set, which reach each other, and of which one is in sync
 //
 // For each, testenv/mutants has a fault in the product that this very check has to find.
 //
@@ -176,16 +185,22 @@
 //	forgotten         late-writes: the server shows another history, and it or a replica of it is unknown to the
 //	                  sentinel, as after RESET, or to the group, after REMOVE on all: it may be another fleet's
 //	voided-by-force   nothing-lost, fresh-values: an operator has forced a claim, and a server that it passed over made
-//	                  the promise or still serves
+//	                  the promise or still serves. best-candidate: the forced claim has chosen an empty server
 //	forked            fresh-values: a group serves without a value that is kept only on servers which its claim could
-//	                  not wait for: unknown to it, away and outside its last set, or with priority 0. They must keep it
+//	                  not wait for: unknown to it, away and outside its last set, or away while restored snapshots
+//	                  show that set. They must keep it
 //	history-chosen    one-answer: a replica has kept writes that its primary lacks, and an operator uses FORCE
+//	copies-destroyed  nothing-lost: more than min-sync-replicas servers have lost the value with their files or
+//	                  memory, and none is left that has it
+//	damage-accepted   writes-resume: only damaged files are left, and an operator uses FORCE
+//	member-replaced   writes-resume: a claim waits for a member at whose address is a server of another fleet, which no
+//	                  sentinel knows, until an operator takes that back
 //	loss-unseen       losses-told: every copy is gone without a trace: to snapshots that kept their data ids, or
 //	                  together with all that a sentinel or server knew of any set
 //	not-in-sync       no-stall, best-candidate: stock would promote a server that may lack acknowledged writes. The
 //	                  newest record on any server does not name its process or is another group's, a server has pledged
-//	                  to a later claim, or it was left out of the next set while it was silent or out of reach
-//	held-back         no-stall: a pause or the budget may stand, by what the operator was answered and has seen
+//	                  to a later claim, or it was left out of the next set while it was silent, slow or out of reach
+//	held-back         no-stall, keeps-serving: a pause or the budget may stand, by what the operator has seen
 //	clock-jumped      pause-holds, budget-holds, no-stall: a wall clock is wrong. A sentinel that starts takes the age
 //	                  of a pause or a promotion from it
 //	rejected-alone    no-false-crash: a firewall refuses the sentinel, and no replica in its view has kept its link

@@ -39,6 +39,9 @@ const (
 	forked         exemption = "forked"
 	historyChosen  exemption = "history-chosen"
 	lossUnseen     exemption = "loss-unseen"
+	allDestroyed   exemption = "copies-destroyed"
+	damageAccepted exemption = "damage-accepted"
+	memberReplaced exemption = "member-replaced"
 )
 
 var exemptions = []exemption{
@@ -46,7 +49,7 @@ var exemptions = []exemption{
 	dataGone, unproven, stockElects, firstBoot, votesElsewhere, orderRefused, neverHeard, operatorsPick, oneRoundTrip,
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, replicaCycle, primaryUnknown, voidedByForce, notInSync,
-	forked, historyChosen, lossUnseen,
+	forked, historyChosen, lossUnseen, allDestroyed, damageAccepted, memberReplaced,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

@@ -47,6 +47,12 @@ var faults = []fault{
 	{"begun-anew", 3, false, (*Fleet).beginAnew},
 	{"torn-file", 4, false, (*Fleet).tearFiles},
 	{"command-fails", 6, false, (*Fleet).failCommand},
+	{"load-fails", 3, false, (*Fleet).failLoad},
+	{"damaged-file", 4, false, (*Fleet).damageFile},
+	{"stray-writes", 4, false, (*Fleet).writeWithoutSet},
+	{"primary-stranded", 6, false, func(f *Fleet, t target) { f.strand(f.primaryOf(t), t.away) }},
+	{"machine-stays-off", 6, false, (*Fleet).loseMachine},
+	{"slow-fsync", 4, false, (*Fleet).slowFsync},
 	{"slow-link", 6, false, (*Fleet).slowLink},
 
 	{"sentinel-killed", 8, true, (*Fleet).killSentinel},

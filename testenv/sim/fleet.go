@@ -184,7 +184,9 @@ func (f *Fleet) install(n *node) {
 	f.replaced = f.replaced || f.born > f.Shape.Sentinels
 	n.id = fmt.Sprintf("%c%039d", 'a'+(7*f.born)%26, 1000*f.site+f.born)
 	n.disk.Lose()
-	n.Slow, n.skew, n.left = diskTime, 0, map[string]bool{}
+	n.Slow = diskTime
+	n.skew = 0
+	n.left = map[string]bool{}
 	n.saved = monitor.State{ID: n.id, Global: monitor.Global{Port: n.port}}
 	for p := range f.Shape.Primaries {
 		n.saved.Primaries = append(n.saved.Primaries, monitor.Settings{

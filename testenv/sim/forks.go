@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -23,14 +24,18 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	anyData := slices.ContainsFunc(f.Servers, hasSet)
 	knowsMembers := anyData && last.InForce() && last.Set.Number.Group == uint64(by.group())
 	members := ledger.Addresses(last.Set)
+	// A member whose synced file has the last set stands in for those that are away, unless that file was restored.
+	witnessed := knowsMembers && slices.ContainsFunc(f.Servers, func(s *server) bool {
+		return s.logs && hasSet(s) && s.last.set.Number == last.Set.Number && slices.Contains(members, s.addr())
+	})
 	var certain, known []*server // have to be asked whatever was restored; if members show that they lost data
 	for _, s := range f.Servers {
 		watched := by.watches(name(0), s.addr())
 		inView := watched && by.steadySince(s) < f.Now-reconnectMax
-		switch {
-		case slices.Contains(members, s.addr()), inView && s.priority != 0:
+		switch member := slices.Contains(members, s.addr()); {
+		case inView, member && !witnessed:
 			certain = append(certain, s)
-		case watched && !inView && !knowsMembers:
+		case member, watched && !knowsMembers:
 			known = append(known, s)
 		}
 	}
@@ -66,8 +71,8 @@ func (p *promises) givesUp(s *server, copied *effect) {
 			return
 		}
 		for _, m := range e.proves {
-			if !e.excused && !copied.has(m.value) {
-				p.check.failUnless(nothingLost, voidedByForce.when(!p.binds(e)),
+			if !copied.has(m.value) {
+				p.check.failUnless(nothingLost, cmp.Or(allDestroyed.when(e.excused), voidedByForce.when(!p.binds(e))),
 					"%s gives up the value of %.3f for a copy that lacks it", s.addr(), m.at.Seconds())
 			}
 		}

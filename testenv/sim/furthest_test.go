@@ -21,7 +21,9 @@ func TestStrictFailoverNeedsNoFullSync(t *testing.T) {
 				Seed: seed, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: time.Second,
 				Timeout: 10 * time.Second, MinSync: 1,
 			})
-			old, preferred, other := f.Servers[0], f.Servers[1], f.Servers[2]
+			old := f.Servers[0]
+			preferred := f.Servers[1]
+			other := f.Servers[2]
 			preferred.priority, other.priority = 10, 100
 			f.Run(15*time.Second + f.Between(0, time.Second))
 			f.mustSettle(t)

@@ -15,7 +15,13 @@ import (
 // sentinel whose address one of the first fleet has now.
 func (f *Fleet) addNeighbour() {
 	s := f.Shape
-	s.Sentinels, s.Primaries, s.Replicas, s.Quorum, s.Expect, s.Stock, s.Stagger = 3, 1, 1, 2, 0, 0, time.Second
+	s.Sentinels = 3
+	s.Primaries = 1
+	s.Replicas = 1
+	s.Quorum = 2
+	s.Expect = 0
+	s.Stock = 0
+	s.Stagger = time.Second
 	s.MinSync = min(s.MinSync, 1)
 	o := newFleet(f.World, f.Net, s, 1)
 	f.other, o.other = o, f

@@ -84,7 +84,11 @@ func (n *node) start() {
 		ID: n.id, CurrentEpoch: n.saved.CurrentEpoch, Level: ledger.LevelMax, Global: n.saved.Global,
 		Primaries: n.saved.Primaries,
 	}
-	n.hold, n.caught, n.catching, n.place, n.tickAt = false, false, false, core.Status{}, 0
+	n.hold = false
+	n.caught = false
+	n.catching = false
+	n.place = core.Status{}
+	n.tickAt = 0
 	n.startedAt, n.shown = n.World.Now, map[string]ledger.Addr{}
 	for _, p := range n.saved.Primaries {
 		if p.Reconfig != "" {
@@ -92,9 +96,13 @@ func (n *node) start() {
 		}
 	}
 	n.scripts = scripts.New(func(e monitor.Emit) { n.act(e) })
-	n.linked, n.met, n.reached = map[string]bool{}, nil, false
+	n.linked = map[string]bool{}
+	n.met = nil
+	n.reached = false
 	n.conns, n.answers = map[monitor.LinkID]*[2]*conn{}, map[uint64]monitor.Answer{}
-	n.mon, n.Node, n.book = nil, nil, ledger.New()
+	n.mon = nil
+	n.Node = nil
+	n.book = ledger.New()
 	state, err := n.disk.Open(n.id)
 	n.first = state.Meta.Group
 	if err == nil {

@@ -263,6 +263,8 @@ func (f *Fleet) tend(led time.Duration) {
 		}
 	}
 	f.chooseHistory()
+	f.acceptDamage()
+	f.recallMember()
 	switch {
 	case f.busy || f.leader() != nil:
 		led = f.Now

@@ -58,7 +58,9 @@ func (f *Fleet) hasMajority(n *node) bool {
 	if !n.status().Formed {
 		return false
 	}
-	near, voters, present := []*node{n}, 0, 0
+	near := []*node{n}
+	voters := 0
+	present := 0
 	for _, m := range n.Node.Members(f.Now) {
 		if !m.Voter {
 			continue

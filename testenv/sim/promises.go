@@ -21,6 +21,7 @@ type promises struct {
 
 	acknowledged int           // writes
 	writtenAt    time.Duration // the last of them
+	writer       *server       // It acknowledged that one.
 	doubtedAt    time.Duration // HISTORY last said that writes may be lost
 }
 
@@ -80,6 +81,7 @@ func (p *promises) answered(s *server, r heldReply) {
 	}
 	if r.write {
 		p.acknowledged, p.writtenAt = p.acknowledged+1, s.w.Now
+		p.writer = s
 	}
 	list := p.made[r.key]
 	stands := func(m *promise) bool { return !m.proof.excused && p.binds(m.proof) }
@@ -113,6 +115,7 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 			p.check.fail(nothingLost, "%s acknowledges a write, and lacks the value of %.3f", s.addr(), m.at.Seconds())
 		default:
 			m.void = true
+			p.check.failUnless(nothingLost, allDestroyed, "the value of %.3f is lost with all its copies", m.at.Seconds())
 			if p.doubtedAt < m.at {
 				p.check.failUnless(lossesTold, lossUnseen.when(m.proof.restored || m.proof.traceless),
 					"the value of %.3f is lost with all its copies, and HISTORY is silent", m.at.Seconds())

@@ -9,7 +9,9 @@ import (
 // group, but not before the silent one has had its time, and the check knows the difference.
 func TestSurvivorWaitsForASilentVoter(t *testing.T) {
 	f := small(t, 1)
-	emptied, silent, survivor := f.Nodes[0], f.Nodes[1], f.Nodes[2]
+	emptied := f.Nodes[0]
+	silent := f.Nodes[1]
+	survivor := f.Nodes[2]
 	old := survivor.group()
 	f.isolate(silent.addr(), 30*time.Second)
 	emptied.kill()

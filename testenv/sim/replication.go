@@ -194,6 +194,9 @@ func (s *server) step(ev replica.Event) {
 func (s *server) keepUp() {
 	p, _ := s.n.places[s.primary].(*server)
 	there := p != nil && p.up && !p.frozen && s.n.both(s.addr(), p.addr())
+	if there && s.strict != nil && s.linkUp && !s.orphaned() {
+		s.answerBeat(p.strict, p.clock())
+	}
 	switch {
 	case s.from == nil && s.w.Now < s.retryAt:
 	case s.from == nil:
@@ -202,10 +205,6 @@ func (s *server) keepUp() {
 			p.synchronize(s)
 		} else {
 			s.hangUp()
-		}
-	case s.linkUp && s.strict != nil && s.strict.void:
-		if s.strict.repairs.Begin(s.w.Now, true) {
-			s.leave(replica.Lost{Followed: true, Corrupt: true})
 		}
 	case s.linkUp && s.orphaned():
 		if s.slow() || !s.read() { // what a slow link has not carried ends with the primary
@@ -236,7 +235,7 @@ func (s *server) load(p *server) {
 	if s.from == nil {
 		return
 	}
-	if s.strict != nil && !s.strict.rules.Welcomes(s.copy.last.place(), s.last.place()) {
+	if s.strict != nil && !s.strict.rules.Welcomes(s.copy.last.place(), s.holdings()) {
 		s.w.Logf("%s refuses the copy of %s", s.addr(), p.addr())
 		s.refuseCopy()
 		return
@@ -244,10 +243,12 @@ func (s *server) load(p *server) {
 	s.check.promises.givesUp(s, s.copy.last)
 	s.step(replica.Cleared{})
 	s.dropReplicas()
-	s.data, s.reborn, s.unplaced = s.copy.data, false, 0
+	s.data = s.copy.data
+	s.reborn = false
+	s.unplaced = 0
 	if s.strict != nil {
 		s.hold(s.last)
-		s.strict.void = false
+		s.strict.damaged = false
 	}
 	s.changes, s.sizes = s.changes+1, [2]uint64{}
 	s.step(replica.Copied{})
@@ -260,7 +261,9 @@ func (s *server) load(p *server) {
 func (s *server) stream() {
 	s.step(replica.Streams{})
 	s.step(replica.CaughtUp{})
-	s.linkUp, s.linked, s.linkedAt = true, true, s.w.Now
+	s.linkUp = true
+	s.linked = true
+	s.linkedAt = s.w.Now
 	if s.strict != nil {
 		s.acknowledge(s.strict.source)
 	}
@@ -315,7 +318,9 @@ func (s *server) leave(lost replica.Lost) {
 			p.strict.rules.HungUp(s.run())
 		}
 	}
-	s.from, s.reader, s.copied = nil, nil, false
+	s.from = nil
+	s.reader = nil
+	s.copied = false
 	s.step(lost)
 }
 
@@ -368,7 +373,6 @@ func (s *server) promote() {
 	s.primary, s.changedAt = "", s.w.Now
 	if s.strict != nil {
 		s.strict.rules.Promote()
-		s.strict.void = false
 	}
 	s.history.Shift()
 	s.dropReplicas()
@@ -388,7 +392,10 @@ func (s *server) follow(a string) {
 			s.hangUp()
 			resumes = s.replica.Resumes()
 		}
-		s.primary, s.replica, s.retryAt, s.linkSince = a, replica.New(a, resumes), 0, s.w.Now
+		s.primary = a
+		s.replica = replica.New(a, resumes)
+		s.retryAt = 0
+		s.linkSince = s.w.Now
 		s.changedAt = s.w.Now
 	}
 	s.failover = primary.Failover{}

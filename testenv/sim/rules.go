@@ -40,6 +40,7 @@ const (
 	freshValues   rule = "fresh-values"
 	lossesTold    rule = "losses-told"
 	writesResume  rule = "writes-resume"
+	keepsServing  rule = "keeps-serving"
 )
 
 // fail keeps the first violation of a rule.

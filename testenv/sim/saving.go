@@ -65,7 +65,10 @@ func (s *server) decide(ev persist.Event) {
 }
 
 func (s *server) beginSnapshot(c *primary.Copy) {
-	s.making, s.busy, s.copying, s.ends = s.snapshot(), true, c, s.w.Now+s.w.Between(0, snapshotMax)
+	s.making = s.snapshot()
+	s.busy = true
+	s.copying = c
+	s.ends = s.w.Now + s.w.Between(0, snapshotMax)
 	if s.toFile() {
 		s.unsaved = 0
 		s.decide(persist.SaveTried{})

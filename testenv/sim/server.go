@@ -77,6 +77,9 @@ type server struct {
 	folder  *folder        // for withFolder
 	logEnd  []byte         // how a power cut has left the append-only file; nil if it is whole
 
+	slowDiskTill time.Duration // Until then each of its acknowledgements waits for a slow fsync.
+	straysTill   time.Duration // Until then it writes as a primary without a set.
+
 	slowTill time.Duration // its link to a primary has little bandwidth until then
 	large    bool          // a full copy takes as long as over such a link
 	arrives  time.Duration // when the copy or the next command has come over that
@@ -103,11 +106,13 @@ const (
 	withOld                   // the file that it saved last
 	withoutID                 // what it had, without its place in a history: stock's append-only file
 	withFolder                // a copy of its own or another server's files
+	withDamage                // a file that fails its checksums
 )
 
 func (r restart) String() string {
 	return [...]string{
 		"with its data", "empty", "with an older file", "without its place in the history", "with a copied folder",
+		"with a damaged file",
 	}[r]
 }
 
@@ -120,6 +125,8 @@ func (s *server) start(how restart) {
 	found := snapshot{data: data{origin: hex(s.w)}}
 	switch how {
 	case withNone:
+	case withDamage:
+		found.data = data{origin: s.origin, size: s.size, sum: ^s.sum}
 	case withAll:
 		found = s.snapshot()
 		if s.strict != nil && s.logs {
@@ -132,12 +139,25 @@ func (s *server) start(how restart) {
 	case withoutID:
 		found.data = s.data
 	}
-	s.up, s.frozen, s.runID, s.roleEpoch, s.bornAt = true, false, hex(s.w), 0, s.w.Now
-	s.pausedUntil, s.failover, s.linked, s.linkSince, s.cut = 0, primary.Failover{}, false, s.w.Now, 0
-	s.feeds, s.replicas, s.retryAt, s.changedAt = primary.Primary{}, nil, 0, s.w.Now
+	s.up = true
+	s.frozen = false
+	s.runID = hex(s.w)
+	s.roleEpoch = 0
+	s.bornAt = s.w.Now
+	s.pausedUntil = 0
+	s.failover = primary.Failover{}
+	s.linked = false
+	s.linkSince = s.w.Now
+	s.cut = 0
+	s.feeds = primary.Primary{}
+	s.replicas = nil
+	s.retryAt = 0
+	s.changedAt = s.w.Now
 	s.saving = saving{schedule: persist.New(s.w.Now.Milliseconds()), saved: found}
 	s.sizes = [2]uint64{}
-	s.data, s.loaded, s.reborn = found.data, found.size, found.size == 0
+	s.data = found.data
+	s.loaded = found.size
+	s.reborn = found.size == 0
 	s.history = repl.New(repl.NewID(), backlogBytes)
 	s.unplaced = 0
 	if found.at.ID == "" && !s.logs {
@@ -169,7 +189,9 @@ func (s *server) kill() {
 	if s.primary != "" {
 		s.hangUp()
 	}
-	s.up, s.frozen, s.endedAt = false, false, s.w.Now
+	s.up = false
+	s.frozen = false
+	s.endedAt = s.w.Now
 	s.breakConns("reset")
 }
 

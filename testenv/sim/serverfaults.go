@@ -95,11 +95,14 @@ func (f *Fleet) reuse(t target) {
 	}
 }
 
+// foreignPrimary is the address of that fleet's primary.
+const foreignPrimary = "10.44.0.1:6379"
+
 // estrange makes it a replica of another fleet, with the largest offset.
 func (s *server) estrange() {
 	s.kill()
 	s.start(withNone)
-	s.follow("10.44.0.1:6379")
+	s.follow(foreignPrimary)
 	s.history.Adopt(repl.NewID(), 1<<40, repl.AnyDB)
 	s.size, s.changes = 1<<40, 1
 }

@@ -104,6 +104,7 @@ func (f *Fleet) live() error {
 		f.lastFault()
 	}
 	if f.check.failed != "" {
+		f.logSets()
 		return errors.New(f.check.failed)
 	}
 	return nil
@@ -116,7 +117,7 @@ func TestSeeds(t *testing.T) {
 	if *deny != "" && !slices.Contains(exemptions, exemption(*deny)) {
 		t.Fatalf("no exemption has the name %s", *deny)
 	}
-	promotions, seized, late, forced, able, acknowledged := 0, 0, 0, 0, 0, 0
+	var promotions, seized, late, forced, able, acknowledged int
 	happened, exempted := map[string]int{}, map[exemption]int{}
 	for seed := *first; seed < *first+uint64(*seeds); seed++ {
 		f := begin(t, shapeOf(seed))
@@ -127,8 +128,12 @@ func TestSeeds(t *testing.T) {
 			t.Fatalf("%s\nseed %d, %+v: %v", f.Story(), seed, f.Shape, err)
 		}
 		c := f.check
-		promotions, late, forced = promotions+c.promotions, late+c.late, forced+len(c.forced)
-		able, seized, acknowledged = able+c.able, seized+c.seized, acknowledged+c.promises.acknowledged
+		promotions += c.promotions
+		late += c.late
+		forced += len(c.forced)
+		able += c.able
+		seized += c.seized
+		acknowledged += c.promises.acknowledged
 		for name, n := range c.faults {
 			happened[name] += n
 		}

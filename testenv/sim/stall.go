@@ -33,6 +33,7 @@ func (c *checker) look() {
 	c.apart()
 	c.stale()
 	c.refusals()
+	c.serves()
 	for _, n := range c.f.Nodes {
 		c.led(n)
 		for p := range c.f.Shape.Primaries {

@@ -98,7 +98,9 @@ func (k *stock) accept(c *conn) { k.in = append(k.in, c) }
 
 // start begins the process with what a file has.
 func (k *stock) start(id string, state monitor.State) {
-	k.id, k.epoch, k.primaries = id, state.CurrentEpoch, nil
+	k.id = id
+	k.epoch = state.CurrentEpoch
+	k.primaries = nil
 	for _, s := range state.Primaries {
 		p := &stockPrimary{name: s.Name, addr: s.Addr.String(), config: s.ConfigEpoch, quorum: s.Quorum}
 		k.meet(p, p.addr)
@@ -237,7 +239,9 @@ func (k *stock) look(p *stockPrimary, v *stockServer) {
 		if v.seen.primary != s.primary {
 			v.upSince = now
 		}
-		v.seen, v.offset, v.seenAt = *s, s.offset(), now
+		v.seen = *s
+		v.offset = s.offset()
+		v.seenAt = now
 		if s.primary == "" && v.addr == p.addr {
 			for _, r := range s.replicas {
 				k.meet(p, r.addr())
@@ -279,10 +283,14 @@ func (k *stock) heard(hello string) {
 
 func (k *stock) switchTo(p *stockPrimary, to string) {
 	k.World.Logf("%s (stock) has %s at %s, config epoch %d", k.addr(), p.name, to, p.config)
-	p.addr, p.downSince, p.step = to, 0, stockIdle
+	p.addr = to
+	p.downSince = 0
+	p.step = stockIdle
 	k.meet(p, to)
 	for _, v := range p.servers {
-		v.roleSince, v.upSince, v.helloAt = k.World.Now, k.World.Now, 0
+		v.roleSince = k.World.Now
+		v.upSince = k.World.Now
+		v.helloAt = 0
 	}
 	for _, o := range p.peers {
 		o.down = false
@@ -325,7 +333,9 @@ func (k *stock) mind(p *stockPrimary, o *stockPeer) {
 
 // judge finds the primary down, or up again.
 func (k *stock) judge(p *stockPrimary) {
-	v, now, after := p.server(p.addr), k.World.Now, k.fleet.Shape.DownAfter
+	v := p.server(p.addr)
+	now := k.World.Now
+	after := k.fleet.Shape.DownAfter
 	down := v.pingSince != 0 && now-v.pingSince > after ||
 		v.seenAt != 0 && v.seen.primary != "" && now-v.roleSince > after+20*time.Second
 	switch {
@@ -354,7 +364,9 @@ func (k *stock) failover(p *stockPrimary) {
 	case stockIdle:
 		if k.agreedDown(p) && (p.triedAt == 0 || now-p.triedAt > 2*timeout) {
 			k.epoch++
-			p.electing, p.began, p.triedAt = k.epoch, now, now+k.World.Between(0, time.Second)
+			p.electing = k.epoch
+			p.began = now
+			p.triedAt = now + k.World.Between(0, time.Second)
 			for _, o := range p.peers {
 				o.askedAt = 0
 			}

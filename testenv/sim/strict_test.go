@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
 )
 
 // smallStrict is small in strict mode, once all three servers are in the set.
@@ -48,7 +49,9 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	s, theirs := f.Servers[2], f.other.Servers[0]
 	theirs.strict.rules.Pledge(syncset.Number{Round: 1 << 50}, theirs.last.place()) // so that its sets are the newer ones
 	// Without hellos on it, nothing shows that other sentinels watch the server.
-	s.refusedWord, s.refusal, s.refusedTill = "PUBLISH", "-NOPERM this user has no permissions", f.Now+time.Hour
+	s.refusedWord = "PUBLISH"
+	s.refusal = "-NOPERM this user has no permissions"
+	s.refusedTill = f.Now + time.Hour
 	f.lendAddress(target{s: s, away: time.Minute})
 	if !f.Until(20*time.Second, func() bool { return s.last.place().Last.Index(s.runID) >= 0 }) {
 		t.Fatalf("%s\n%s has not joined the neighbour's set", f.Story(), s.addr())
@@ -56,13 +59,14 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	for _, n := range f.other.Nodes {
 		n.kill() // or they take the server back before this fleet's sentinels have seen it
 	}
-	before := theirs.last.set.Number.Claim()
+	before, own := theirs.last.set.Number.Claim(), f.primary().last.set.Number.Claim()
 	s.follow(f.primary().addr())
 	f.Run(10 * time.Second)
 	awaited := strings.Contains(f.Story(), "strict mode waits for "+theirs.addr())
 	if awaited || theirs.last.set.Number.Claim() != before || f.Nodes[0].knows(name(0), theirs.addr()) {
 		t.Fatalf("%s\nthe neighbour's servers are claimed", f.Story())
 	}
+	f.must(t, f.primary().last.set.Number.Claim() == own, "the neighbour's set has outbid the group")
 }
 
 // TestMemberThatLeadsIsThePrimary, even if it refuses the transaction that was to promote it.
@@ -70,10 +74,42 @@ func TestMemberThatLeadsIsThePrimary(t *testing.T) {
 	f := smallStrict(t, false)
 	old := f.primary()
 	for _, s := range f.Servers {
-		s.refusedWord, s.refusal, s.refusedTill = "MULTI", "-NOPERM this user has no permissions", f.Now+time.Hour
+		s.refusedWord = "MULTI"
+		s.refusal = "-NOPERM this user has no permissions"
+		s.refusedTill = f.Now + time.Hour
 	}
 	old.kill()
 	if !f.Until(30*time.Second, func() bool { return f.primary() != old }) {
 		t.Fatalf("%s\n%s", f.Story(), f.check.failed)
 	}
+}
+
+// logSets ends the story of a strict fleet with what each server and sentinel says about its set.
+func (f *Fleet) logSets() {
+	if f.Shape.MinSync == 0 {
+		return
+	}
+	for _, s := range f.Servers {
+		r := s.strict.rules.Report(s.holdings(), s.clock())
+		f.Logf("%s, up %t, follows %q: %s %s at %s of %v, ancestry %s, stake %s, damaged %t", s.addr(), s.up, s.primary,
+			r.Run, r.State, r.Position(), ledger.Addresses(r.Last), r.Ancestry, r.Stake, r.Damaged)
+	}
+	if n := f.leader(); n != nil {
+		u, _ := n.mon.Usable(name(0))
+		f.Logf("%s has agreed on %s", n.addr(), n.book.Primary(name(0)).Sync.Set)
+		f.Logf("its obstacle is %q, and it warns %q", u.Why, u.Warnings)
+	}
+}
+
+// TestNeighboursReplicaIsNotTakenForTheMember whose address it has got, and whose last report the sentinels still have.
+func TestNeighboursReplicaIsNotTakenForTheMember(t *testing.T) {
+	f := smallStrict(t, true)
+	f.Servers[1].kill() // The other member then cannot leave the set.
+	f.Run(3 * time.Second)
+	s := f.Servers[2]
+	f.lendAddress(target{s: s, away: time.Minute})
+	s.refusedWord, s.refusedTill = "SLAVEOF", f.Now+time.Hour // So its INFO comes before any report.
+	s.refusal = "-NOPERM this user has no permissions"
+	f.Run(3 * time.Second)
+	f.must(t, !strings.Contains(f.Story(), "+sync-follow slave "+s.addr()), "the neighbour's replica was told to follow")
 }

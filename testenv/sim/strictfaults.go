@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
 
 // strictFaults happen to strict fleets alone.
 var strictFaults = []string{
 	"blackout", "stray-order", "primary-unseen", "forced-failover", "folder-copied", "disk-restored", "begun-anew",
-	"torn-file", "command-fails", "slow-link",
+	"torn-file", "command-fails", "load-fails", "damaged-file", "stray-writes", "slow-link", "slow-fsync",
+	"primary-stranded", "machine-stays-off",
 }
 
 // anyFile is what a restart may find.
@@ -54,6 +56,30 @@ func (f *Fleet) hidePrimary(t target) {
 	}
 }
 
+// strand cuts a server off from the other servers alone.
+func (f *Fleet) strand(p *server, away time.Duration) {
+	if p == nil {
+		return
+	}
+	f.Logf("no server reaches %s", p.addr())
+	for _, s := range f.Servers {
+		if s != p {
+			f.sever(s.addr(), p.addr(), false, away)
+		}
+	}
+}
+
+// loseMachine is a power cut after which one server stays off until the others have gone on without it.
+func (f *Fleet) loseMachine(t target) {
+	for _, s := range f.Servers {
+		away := f.Between(0, syncset.Lease)
+		if s == t.s {
+			away += 10*time.Second + t.away
+		}
+		f.killServer(s, away, withAll)
+	}
+}
+
 // forceFailover is SENTINEL FAILOVER FORCE. Mostly it comes when it is needed: all servers have ended, and one stays
 // away.
 func (f *Fleet) forceFailover(t target) {
@@ -65,10 +91,13 @@ func (f *Fleet) forceFailover(t target) {
 		}
 		f.killServer(t.s, 5*syncset.Lease+t.away/2, f.anyFile())
 	}
-	f.After(f.Between(0, 5*syncset.Lease), func() {
-		f.Logf("%s is asked to fail %s over by force", t.n.addr(), name(t.p))
-		t.n.ask(func(req uint64) monitor.Event { return monitor.StartFailover{Req: req, Name: name(t.p), Force: true} })
-	})
+	f.After(f.Between(0, 5*syncset.Lease), t.n.forceFailover)
+}
+
+// forceFailover sends a sentinel that command.
+func (n *node) forceFailover() {
+	n.World.Logf("%s is asked to fail %s over by force", n.addr(), name(0))
+	n.ask(func(req uint64) monitor.Event { return monitor.StartFailover{Req: req, Name: name(0), Force: true} })
 }
 
 // spite now and then has a fault hit a server just after a step of the protocol.
@@ -117,6 +146,21 @@ func (f *Fleet) reattach() {
 	}
 }
 
+// recallMember has the operator take back a server of another fleet, if it is at the address of a member that a new
+// group waits for. The sentinels give no orders to a server that they have never seen in their fleet.
+func (f *Fleet) recallMember() {
+	if f.Shape.MinSync == 0 || f.Now-max(f.tidied, f.check.promises.writtenAt) < patience {
+		return
+	}
+	for _, s := range f.Servers {
+		names := func(o *server) bool { return slices.Contains(ledger.Addresses(o.last.place().Last), s.addr()) }
+		if s.primary == foreignPrimary && !f.known(0, s.addr()) && slices.ContainsFunc(f.Servers, names) {
+			f.check.failUnless(writesResume, memberReplaced, "another fleet's server is at the address %s", s.addr())
+			f.reattach()
+		}
+	}
+}
+
 // allCopy reports whether all servers are linked to one primary, which the sentinels name.
 func (f *Fleet) allCopy() bool {
 	f.reattach()
@@ -124,10 +168,14 @@ func (f *Fleet) allCopy() bool {
 	return settled && f.whole()
 }
 
-// cutAllPower ends all servers and sentinels for a moment.
-func (f *Fleet) cutAllPower() {
+// cutAllPower ends all servers and sentinels for a moment. One server stays off, unless that is nil.
+func (f *Fleet) cutAllPower(off *server) {
 	f.Logf("everything loses power")
 	for _, s := range f.Servers {
+		if s == off {
+			s.kill()
+			continue
+		}
 		f.killServer(s, f.Between(0, syncset.Lease), map[bool]restart{true: withAll, false: withOld}[s.logs])
 	}
 	for _, n := range f.Nodes {
@@ -154,7 +202,7 @@ func (f *Fleet) lastFault() {
 	}
 	failover := max(f.Shape.DownAfter, syncset.Lease) + 2*time.Second
 	replica := f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)]
-	switch f.Rand.IntN(6) {
+	switch f.Rand.IntN(7) {
 	case 0:
 		if f.Chance(2) {
 			f.favourSlowReplica(replica, primary)
@@ -172,11 +220,18 @@ func (f *Fleet) lastFault() {
 		f.Run(calm)
 		fallthrough
 	case 3:
-		f.cutAllPower()
+		var off *server
+		if primary.logs && f.Chance(2) {
+			off = f.Servers[f.Rand.IntN(len(f.Servers))]
+		}
+		f.cutAllPower(off)
 		f.writesFlow("a power cut", regroup)
 		if !primary.logs {
 			return
 		}
+	case 6:
+		f.strand(primary, time.Hour)
+		f.writesFlow("the primary was cut off from its replicas", failover)
 	case 4:
 		f.Logf("the sentinels are gone for ever")
 		for _, n := range f.Nodes {

@@ -6,7 +6,6 @@ import (
 
 	"valkey/frontend/syncset"
 	"valkey/server/repl"
-	replica "valkey/server/replica/core"
 	strict "valkey/server/strict/core"
 )
 
@@ -66,17 +65,24 @@ type strictProcess struct {
 	file   snapshot // what is synced of an append-only file, also after this process has ended
 	naming strict.Naming
 
-	void    bool // a command has failed, and no full copy has come since
-	repairs replica.Repairs
+	damaged bool // It began with a file that failed its checksums.
 
+	beatAt   time.Duration // It last answered a beat then.
 	recordAt time.Duration // when it got the last record in its data
 
-	silentUnder syncset.Number // the last set whose primary has reported it silent
+	silentUnder syncset.Number // the last set in which it was silent or slow, or led silent members
 	dismissed   syncset.Number // the last set that has left it out with a cause
 }
 
 // run is how sets name the process.
 func (s *server) run() string { return s.strict.rules.Identity().Run }
+
+// holdings is what the rules are told of the server's data.
+func (s *server) holdings() strict.Data {
+	d := s.last.place()
+	d.Damaged = s.strict.damaged && s.last == nil
+	return d
+}
 
 // clock is the server's own time.
 func (s *server) clock() time.Duration { return s.w.Now * s.strict.rate / 100 }
@@ -93,6 +99,7 @@ func (s *server) startStrict(how restart) {
 	}
 	s.strict = &strictProcess{
 		rules: strict.New(id, s.minSync), rate: 99 + 2*time.Duration(s.w.Rand.IntN(2)), last: s.last,
+		damaged: how == withDamage && s.size > 0,
 	}
 	if s.primary != "" {
 		s.strict.rules.Follow()
@@ -126,9 +133,10 @@ func (s *server) emit(set *syncset.Set, key int) *effect {
 	e := &effect{prev: s.last, end: s.history.Offset(), set: set}
 	if s.last != nil {
 		e.depth, e.values = s.last.depth+1, s.last.values
-		e.ancestry, e.written = s.last.ancestry.After(*s.last.set, s.last.end, *set), s.last.written
-	} else {
-		e.ancestry = e.ancestry.After(syncset.Set{}, 0, *set)
+		e.ancestry, e.written = s.last.ancestry, s.last.written
+	}
+	if before := s.last.place(); set.Number != before.Last.Number {
+		e.ancestry = e.ancestry.After(before.Last, before.Offset, *set)
 	}
 	if key >= 0 {
 		e.values[key], e.written = e, e.end
@@ -161,9 +169,9 @@ func (s *server) obey(word string) string {
 		s.retryAt = s.w.Now + syncset.DetachFor
 	}
 	s.sync()
-	r := s.strict.rules.Report(s.last.place(), s.clock())
+	r := s.strict.rules.Report(s.holdings(), s.clock())
 	for _, o := range s.check.f.Servers {
-		if slices.Contains(r.Silent, o.run()) {
+		if slices.Contains(r.Silent, o.run()) || slices.Contains(r.Slow, o.run()) || o == s && len(r.Silent) > 0 {
 			o.strict.silentUnder = r.Last.Number
 		}
 	}
@@ -194,6 +202,9 @@ func (s *server) serveStrictly(writable bool) {
 	s.lead()
 	if p.rules.State() == syncset.Leading && p.rules.NextProbe(s.clock()) == 0 {
 		p.rules.Probed(s.emit(s.last.set, -1).end, s.clock())
+	}
+	if p.rules.State() == syncset.Idle && s.w.Now < s.straysTill && s.last != nil && s.history.Active() {
+		s.stray()
 	}
 	switch p.rules.Admit(s.clock()) {
 	case strict.Serve:
@@ -263,16 +274,33 @@ func (s *server) refuseCopy() {
 func (s *server) acknowledge(to *strictProcess) {
 	s.sync()
 	s.strict.rules.Grant(s.clock())
-	p, run, offset, delay := s.n.places[s.primary].(*server), s.run(), s.last.place().Offset, s.n.latency()
+	p := s.n.places[s.primary].(*server)
+	run := s.run()
+	offset := s.last.place().Offset
+	delay := s.n.latency()
 	if s.check.promises.storm && s.w.Chance(50) {
 		delay += s.w.Between(0, 2*syncset.Lease)
+	}
+	if s.w.Now < s.slowDiskTill {
+		delay += slowSync
 	}
 	s.w.After(delay, func() {
 		if p.strict == to && p.up && !p.frozen {
 			to.rules.Acknowledged(run, offset)
+			to.rules.Measure(run, offset, p.clock())
 			p.release()
 		}
 	})
+}
+
+// answerBeat renews a primary's lease beside the stream, however slow that is. sent is by the primary's clock.
+func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
+	if to.rules.State() != syncset.Leading || s.w.Now-s.strict.beatAt < strict.ProbePeriod {
+		return
+	}
+	s.strict.beatAt = s.w.Now
+	s.strict.rules.Grant(s.clock())
+	to.rules.Answered(s.run(), sent)
 }
 
 // inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the newest record on

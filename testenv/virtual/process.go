@@ -23,7 +23,9 @@ func (p *Process) Begin() {
 
 // End ends it, and all that was to happen in it.
 func (p *Process) End() {
-	p.Up, p.Stopped, p.waiting = false, false, nil
+	p.Up = false
+	p.Stopped = false
+	p.waiting = nil
 	p.life++
 }
 

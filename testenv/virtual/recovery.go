@@ -27,7 +27,9 @@ func (m *Member) NoteStall(status core.Status) {
 // their logs and were lately in m's reach. The group is beyond repair if some voters are destroyed, and the rest are no
 // majority without a minority that has long been out of reach. Find gives the process of a myid, nil if it is gone.
 func (m *Member) Survivors(find func(id string) *Member) (survivors []*Member, beyondRepair bool) {
-	voters, destroyed, silent := 0, 0, 0
+	voters := 0
+	destroyed := 0
+	silent := 0
 	for _, listed := range m.Stall.members {
 		vote := 0
 		if listed.Voter {

@@ -85,7 +85,9 @@ func (h *eventHeap) push(e event) {
 
 func (h *eventHeap) pop() event {
 	list, n := *h, len(*h)-1
-	first, last, i := list[0], list[n], 0
+	first := list[0]
+	last := list[n]
+	i := 0
 	for child := 1; child < n; child = 2*i + 1 {
 		if child+1 < n && list[child+1].before(&list[child]) {
 			child++

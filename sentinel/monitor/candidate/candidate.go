@@ -31,6 +31,7 @@ const (
 	staleInfo    = "no recent INFO"
 	loading      = "it loads its data"
 	emptied      = "it restarted without its data"
+	incomplete   = "it could not run a command of the primary"
 )
 
 // plain words an exclusion for a record or an error. Scripts search those for stock Sentinel's flags, and would take a
@@ -74,7 +75,7 @@ type Choice struct {
 
 	fleet    *observe.Fleet
 	ballot   []entry
-	admitted string // the exclusion of those among which Best was chosen: eligible, or emptied as a last resort
+	admitted string // the exclusion of those among which Best was chosen: eligible, or a last resort
 }
 
 // New makes a chooser.
@@ -85,7 +86,9 @@ func New(f *observe.Fleet, v *classify.Survey, o *insync.Owner) *Chooser {
 // Choose looks at every replica. Only INFO that was asked for after since counts; with 0 the question is whether there
 // is a candidate at all, and nothing is waited for. force drops the need for a proof of the data.
 func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
-	replicas, furthest, syncedAbsent := c.survey.Replicas, c.fleet.Primary.ReplOffset, false
+	replicas := c.survey.Replicas
+	furthest := c.fleet.Primary.ReplOffset
+	syncedAbsent := false
 	for _, s := range replicas {
 		if s.Role == observe.RoleReplica && s.Lineage != classify.None {
 			furthest = max(furthest, s.Offset)
@@ -103,7 +106,11 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 		choice.Waiting, syncedAbsent = choice.Waiting || expected, syncedAbsent || absent && s.Remembered
 		c.ballot = append(c.ballot, entry{s, why})
 	}
-	if choice.ballot, choice.Best = c.ballot, c.best(eligible); choice.Best == nil && (force || c.nothingIsLeft()) {
+	choice.ballot, choice.Best = c.ballot, c.best(eligible)
+	if choice.Best == nil && force {
+		choice.admitted, choice.Best = incomplete, c.best(incomplete)
+	}
+	if choice.Best == nil && (force || c.nothingIsLeft()) {
 		choice.admitted, choice.Best = emptied, c.best(emptied)
 	}
 	if best := choice.Best; best != nil && syncedAbsent && (best.Blank || rank(best) >= ledger.HistoryLost) {
@@ -137,7 +144,9 @@ func (c Choice) Only(target ledger.Addr) Choice {
 	}
 	only := Choice{Waiting: e.expected(), Unfit: plain(e.excluded), ballot: []entry{e}}
 	if e.excluded == eligible {
-		only.Best, only.Waiting, only.Unsure = e.Server, c.Unsure, c.Unsure
+		only.Best = e.Server
+		only.Waiting = c.Unsure
+		only.Unsure = c.Unsure
 	}
 	return only
 }
@@ -150,6 +159,27 @@ func (c Choice) Furthest() Choice {
 			continue
 		}
 		if cmp.Or(compareData(e.Server, c.Best), cmp.Compare(c.Best.End(), e.End()), compare(e.Server, c.Best)) < 0 {
+			c.Best = e.Server
+		}
+	}
+	return c
+}
+
+// Fittest passes over the replicas that could not hold the primary's data, if an equal one could. It is for a
+// switchover, in which the candidate catches up, so that its offset does not matter.
+func (c Choice) Fittest() Choice {
+	fits := func(s *observe.Server) bool { return s.Profile.Shortfall(&s.Fleet.Primary.Profile) == "" && s.LinkUp }
+	equals, primary := c.Equals(), &c.Best.Fleet.Primary.Profile
+	if c.Best.Profile.Shortfall(primary) == "" || !slices.ContainsFunc(equals, fits) {
+		return c
+	}
+	c.Best = nil
+	for n, e := range c.ballot {
+		switch {
+		case !slices.Contains(equals, e.Server.Server):
+		case !fits(e.Server.Server):
+			c.ballot[n].excluded = "it " + cmp.Or(e.Profile.Shortfall(primary), "is not linked to the primary")
+		case c.Best == nil || compare(e.Server, c.Best) < 0:
 			c.Best = e.Server
 		}
 	}
@@ -185,7 +215,7 @@ func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 		return disconnected
 	case f.Now-s.LastGood > 5*f.Timings.PingPeriod:
 		return silent
-	case s.Priority == 0:
+	case s.Priority == 0 && (!s.Profile.Missed || c.owner.Promised()):
 		return "priority 0"
 	case s.InfoAt == 0, f.Now-s.InfoAt > infoAge, s.InfoAsked < since, s.Troubles[observe.AskingInfo].Found():
 		return staleInfo
@@ -222,6 +252,8 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 		return "it obeyed a newer epoch" // the next attempt begins above that
 	case !force && f.Config.MaxLagBytes != 0 && lag > f.Config.MaxLagBytes:
 		return "it lags"
+	case s.Priority == 0:
+		return incomplete
 	}
 	return eligible
 }
@@ -352,18 +384,29 @@ func (c *Chooser) Obstacle() (w warning.Warning) {
 	}))
 }
 
+// Spoiled reports whether a failed command has cost the fleet its last candidate. Unlike a replica that is down or
+// has priority 0, nothing else tells an operator of that.
+func (c *Chooser) Spoiled() bool {
+	choice := c.Choose(0, false)
+	return choice.Best == nil && slices.ContainsFunc(choice.ballot, func(e entry) bool { return e.excluded == incomplete })
+}
+
 // Failed notes a failover that promoted no replica. The pause before the next doubles each time. Without any candidate
 // it grows to twice failover-timeout, since a new candidate ends it. If another driver found no candidate, this
 // sentinel's has not been tried.
 func (c *Chooser) Failed(tried bool) {
-	f, best, limit := c.fleet, c.Choose(0, false).Best, pauseMax
+	f := c.fleet
+	best := c.Choose(0, false).Best
+	limit := pauseMax
 	c.thenBest = (ledger.Copy{})
 	if best == nil {
 		limit = max(limit, 2*f.Config.FailoverTimeout)
 	} else if tried {
 		c.thenBest = ledger.Copy{Addr: best.Addr, RunID: best.RunID}
 	}
-	c.failures, c.failedAt, c.retryAt = c.failures+1, f.Now, f.Now+min(pauseMin<<min(c.failures, 16), limit)
+	c.failedAt = f.Now
+	c.retryAt = f.Now + min(pauseMin<<min(c.failures, 16), limit)
+	c.failures++
 }
 
 // Reset forgets the failed attempts.

@@ -94,7 +94,9 @@ func (v *Survey) classify(s *observe.Server) Server {
 
 // classifyByLedger adds what depends on the group's memory.
 func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
-	f, p, isPrimary := v.fleet, v.fleet.Agreed, s.Role == observe.RolePrimary
+	f := v.fleet
+	p := v.fleet.Agreed
+	isPrimary := s.Role == observe.RolePrimary
 	runID, remembered := p.Copied(s.Addr)
 	c.Remembered, c.Alias = remembered, c.Alias || s.RunID != "" && s.RunID == p.RunID
 
@@ -144,7 +146,9 @@ const linkedLately = time.Minute
 
 // lostData reports whether a restarted primary has less than a replica that could take its place.
 func (v *Survey) lostData() bool {
-	f, primary, agreed := v.fleet, v.fleet.Primary, v.fleet.Agreed.Lineages
+	f := v.fleet
+	primary := v.fleet.Primary
+	agreed := v.fleet.Agreed.Lineages
 	if primary.Loading {
 		return false
 	}
@@ -275,8 +279,13 @@ func (v *Survey) Successor() *observe.Server {
 
 // trace computes the primary's histories.
 func (v *Survey) trace() {
-	f, p, primary := v.fleet, v.fleet.Agreed, v.fleet.Primary
-	v.Histories, v.News, v.Reborn, v.Unproven = nil, "", false, false
+	f := v.fleet
+	p := v.fleet.Agreed
+	primary := v.fleet.Primary
+	v.Histories = nil
+	v.News = ""
+	v.Reborn = false
+	v.Unproven = false
 	if p == nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/warning"
 )
@@ -37,6 +38,9 @@ type Standing struct {
 	Need            int      // how many sentinels make a group, 0 when that cannot be told yet
 	Known           int      // how many are known
 	Members         []string // voters and learners
+
+	Zone   string         // this sentinel's availability-zone
+	Expiry outlook.Expiry // of its certificates
 }
 
 // Has reports whether a sentinel is a member.

@@ -92,7 +92,9 @@ func (c *Corrector) needs(s *classify.Server) string {
 // a deposed primary. A server that has obeyed an epoch above the ledger's knows of a decision that this group does not,
 // such as one that was lost before FORCE-NEW-GROUP: if it is a primary with the data, the group follows it.
 func (c *Corrector) correct(s *classify.Server) {
-	f, outsiders, event := c.Judge.Fleet, c.Judge.Outsiders, c.needs(s)
+	f := c.Judge.Fleet
+	outsiders := c.Judge.Outsiders
+	event := c.needs(s)
 	urgent, ahead := s.Deposed && !f.Current().Down(), s.RoleEpoch > f.AgreedEpoch
 	hasData := s.Role == observe.RolePrimary && s.Lineage != classify.None
 	switch to := f.Address(); {
@@ -108,14 +110,19 @@ func (c *Corrector) correct(s *classify.Server) {
 		s.Reveal()
 		s.Event(env.Notice, event, "")
 		// A new period of patience begins, so that the order is not repeated at each INFO.
-		s.OrderedAt, s.RoleSince, s.UpstreamSince, s.FailoverSince = f.Now, f.Now, f.Now, f.Now
+		s.OrderedAt = f.Now
+		s.RoleSince = f.Now
+		s.UpstreamSince = f.Now
+		s.FailoverSince = f.Now
 	}
 }
 
 // demoted reports whether a late order has made the agreed primary a replica. It still has all data, and loses it when
 // the server that it was told to follow comes back. One that is in a FAILOVER has given its role away itself.
 func (c *Corrector) demoted() bool {
-	f, p, s := c.Judge.Fleet, c.Judge.Fleet.Agreed, c.Judge.Fleet.Primary
+	f := c.Judge.Fleet
+	p := c.Judge.Fleet.Agreed
+	s := c.Judge.Fleet.Primary
 	if s.Role != observe.RoleReplica || p.Failover != nil || s.InfoAsked < f.MovedAt || !f.Same(s.Addr, p.Addr) {
 		return false
 	}

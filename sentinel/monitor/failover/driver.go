@@ -105,7 +105,8 @@ func (d *Driver) Run() {
 	}
 	// No client waits for a planned failover that has not touched a server yet. If its driver has crashed or stopped
 	// watching, an operator may be about to rearrange the servers, so they are left alone for a moment.
-	harmless := fo.State == ledger.Choosing && fo.Kind.TriesSwitchover() && !f.AgreedDown() && !f.Primary.Down()
+	urgent := f.AgreedDown() || f.Primary.Down() || f.Primary.Stopping
+	harmless := fo.State == ledger.Choosing && fo.Kind.TriesSwitchover() && !urgent
 	switch {
 	case harmless && !d.state.volunteered && !f.Timer.Due(d.state.since+driverSilence):
 	case fo.Driver != f.ID:
@@ -213,11 +214,13 @@ func (d *Driver) Applied(r ledger.Record, before *ledger.Failover) {
 	case *ledger.Abort:
 		d.aborted(before, r.Why)
 	case *ledger.End:
-		if f.Deferred {
+		if before != nil && before.Driver == f.ID {
 			if r.TimedOut {
 				f.Primary.Event(env.Warning, "+failover-end-for-timeout", "")
 			}
 			f.Primary.Event(env.Warning, "+failover-end", "")
+		}
+		if f.Deferred {
 			f.SwitchTo(f.Agreed.Addr)
 		}
 		d.Forget()
@@ -248,14 +251,16 @@ func (d *Driver) begun(fo *ledger.Failover) {
 	f.Primary.Event(env.Warning, "+failover-state-select-slave", "")
 }
 
-// promoted announces the new primary. An observer switches to it at once; the driver defers that until End.
+// promoted announces the new primary. An observer switches to it at once; the driver defers its event.
 func (d *Driver) promoted(fo *ledger.Failover) {
 	f := d.Judge.Fleet
 	d.Restart()
 	d.Judge.Chooser.Reset()
 	f.MovedAt, f.DownAgreedAt = f.Now, 0
 	if fo.Driver == f.ID && !f.Same(f.Primary.Addr, fo.Candidate) {
-		f.Candidate, f.Deferred, f.Config.ConfigEpoch = f.EnsureReplica(fo.Candidate), true, fo.Epoch
+		f.Candidate = f.EnsureReplica(fo.Candidate)
+		f.Deferred = true
+		f.Config.ConfigEpoch = fo.Epoch
 		f.Do(env.Save{})
 		f.Candidate.Event(env.Warning, "+promoted-slave", "")
 		if d.Crashes.AfterPromotion {

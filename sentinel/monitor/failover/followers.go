@@ -28,6 +28,10 @@ type progress struct {
 	since time.Duration
 }
 
+// deferMax is how long a driver keeps "+switch-master" back, so that it comes last as from stock Sentinel. Clients that
+// wait for that event must not wait for a slow replica.
+const deferMax = 250 * time.Millisecond
+
 // Stage is how far this driver has got with a server.
 func (d *Driver) Stage(s *observe.Server) Stage { return d.state.progress[s].stage }
 
@@ -44,11 +48,18 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 		}
 		return
 	}
+	if f.Deferred && f.Timer.Due(f.MovedAt+deferMax) {
+		f.SwitchTo(p.Addr)
+		f.Timer.Touch() // The servers have to be classified again.
+		return
+	}
 	followers := d.followers()
 	if d.Judge.Disown(followers...) {
 		return
 	}
-	running, unfinished, timedOut := 0, false, p.Down != nil || f.Timer.Due(f.MovedAt+f.Config.FailoverTimeout)
+	running := 0
+	unfinished := false
+	timedOut := p.Down != nil || f.Timer.Due(f.MovedAt+f.Config.FailoverTimeout)
 	for _, s := range followers {
 		if stage := d.track(s); (stage == Sent || stage == Syncing) && !s.Gone() { // one that hangs takes no place
 			running++

@@ -116,11 +116,11 @@ func (k *Keeper) period(s *insync.Server) time.Duration {
 	return reportPeriod
 }
 
-// strays reports whether writes wait for a server that does not follow the set's primary: a member, or any strict
-// server while the set does not serve. It gets no patience, as it refuses a copy that is older than its data.
+// strays reports whether the set needs a server that does not follow its primary: a member, one that could join, or any
+// strict server while the set does not serve. It gets no patience, as it refuses a copy that is older than its data.
 func (k *Keeper) strays(s *observe.Server) bool {
 	f, o := k.Judge.Fleet, k.Judge.Owner
-	if !o.Owns() || o.Outbid() || !o.Taken() || !o.Primary.Answers {
+	if !o.Owns() || o.Outbid() || !o.Taken() || !o.Primary.Answers || !s.Reported() {
 		return false
 	}
 	primary, fo := o.Observed(o.Primary), f.Failover()
@@ -132,7 +132,7 @@ func (k *Keeper) strays(s *observe.Server) bool {
 		return false
 	}
 	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !k.Judge.Survey.Of(s).Attached
-	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful
+	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful || fo == nil && o.CouldJoin(s)
 	return needed && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }
 

@@ -39,6 +39,7 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	case !fo.Kind.TriesSwitchover():
 	case why == "":
 		next.Way = ledger.Switchover
+		c = c.Fittest()
 	case why == notConnected && !f.Timer.Due(d.state.since+connectWait):
 		return
 	case fo.Kind == ledger.Coordinated:
@@ -127,7 +128,9 @@ func (d *Driver) sent(candidate *observe.Server) {
 // switchOver asks the old primary to swap roles with the candidate: it pauses its writers, waits for the candidate to
 // catch up, and promotes it. No acknowledged write is lost.
 func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
-	f, old, limit := d.Judge.Fleet, d.Judge.Fleet.Primary, d.Judge.Fleet.Config.FailoverTimeout
+	f := d.Judge.Fleet
+	old := d.Judge.Fleet.Primary
+	limit := d.Judge.Fleet.Config.FailoverTimeout
 	if fo.Kind == ledger.Manual {
 		limit = min(limit, switchoverMax)
 	}
@@ -144,7 +147,8 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 	case !s.LinkUp && !s.KeepsData && !f.Timer.Due(connectBy): // the primary would refuse it until it has reconnected
 	case d.state.sentAt == 0 || f.Timer.Due(d.state.sentAt+switchoverAgain):
 		d.fenced(fo, func() bool { return old.Up() && worthStarting() }, func() {
-			ms, to := strconv.FormatInt((deadline-f.Now).Milliseconds(), 10), f.Shown(s.Addr)
+			ms := strconv.FormatInt((deadline - f.Now).Milliseconds(), 10)
+			to := listedAddress(s)
 			d.sent(s)
 			d.state.switching, s.InfoSent = true, f.Now // the next INFO follows in a period
 			old.Order(func(refusal string) {
@@ -157,6 +161,18 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 				[]string{"FAILOVER", "TO", to.Host, strconv.Itoa(to.Port), "TIMEOUT", ms}, []string{"EXEC"})
 		})
 	}
+}
+
+// listedAddress is a replica's address as the primary spells it. FAILOVER TO compares the text that the replica has
+// announced, which need not be what clients are shown.
+func listedAddress(replica *observe.Server) ledger.Addr {
+	f := replica.Fleet
+	for _, listed := range f.Primary.Downstream {
+		if f.Same(listed, replica.Addr) {
+			return listed
+		}
+	}
+	return replica.Addr
 }
 
 // lacksReplica reports whether a primary refused to hand over because the candidate is not connected to it. That can

@@ -21,7 +21,7 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	}
 	var r roll
 	v.call(&r, base)
-	if v.Agreed.Set.Number.Above(base.Number) { // it was never led, or its members are away or have lost it
+	if v.lacksAgreedSet() { // It was never led, or its members are away or have lost it.
 		v.call(&r, v.Agreed.Set)
 	}
 	if !force {
@@ -30,6 +30,9 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	if leader != nil {
 		c.Incumbent = leader.Report.Run
 		v.call(&r, leader.Report.Last)
+	}
+	if !force && leader == nil && v.mayPassOver(&r) {
+		r.missing = nil
 	}
 	clean := len(base.Members) > 0 && len(r.missing) == 0 && len(r.forgetful) == 0 && leader == nil
 	needed := v.withThoseAhead(r.holders, c.Incumbent)
@@ -59,6 +62,14 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	return c, obstacle
 }
 
+// lacksAgreedSet reports whether the newest data has never been under the ledger's last set.
+func (v *Situation) lacksAgreedSet() bool {
+	newest, agreed := v.Newest().Number, v.Agreed.Set.Number
+	return agreed.Above(newest) || v.find(func(s *Server) bool {
+		return s.Report.Last.Number == newest && s.Report.Ancestry.Bypasses(newest, agreed.Claim())
+	}) != nil
+}
+
 // roll is what has become of the servers that a claim depends on.
 type roll struct {
 	holders   []*Server // have the data of members
@@ -82,6 +93,23 @@ func (v *Situation) call(r *roll, x syncset.Set) {
 			r.holders = append(r.holders, s)
 		}
 	}
+}
+
+// mayPassOver reports whether a claim can do without the members that are away, as after a power cut.
+//
+// The group has issued the newest set and sees no other claim, so it knows that none of them was promoted. They are too
+// few to have made a set with another group. A witness shows that the servers at hand have every acknowledged write.
+// The witness has restarted, which ends the set for good: by the time that the fleet has settled, its lease is over.
+func (v *Situation) mayPassOver(r *roll) bool {
+	last := v.Agreed.Set
+	owned := last.Number.Group == v.Group && v.top().Group == v.Group && v.Newest().Equal(last)
+	returning := slices.ContainsFunc(r.named, func(s *Server) bool { return s != nil && s.Loading })
+	witness := func(m syncset.Member) bool {
+		s := v.at(m)
+		restarted := s != nil && s.holds(m) && s.Report.Run != m.Run
+		return restarted && s.Report.Last.Number == last.Number && len(r.missing) <= s.Report.Min
+	}
+	return owned && v.Settled && !returning && len(r.forgetful) == 0 && slices.ContainsFunc(last.Members, witness)
 }
 
 // callOthers adds the silent servers to a roll, as they may have been members of a set that was forgotten. The group
@@ -174,10 +202,16 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 	if v.Spoiled() || obstacle.Found() {
 		return x, false
 	}
-	x = syncset.Set{Number: c.Number.Next(), Members: []syncset.Member{primary.member(syncset.Number{})}}
+	if x, ok = v.ledBy(primary); !ok {
+		return x, false
+	}
 	since := x.Number
 	if c.Forced {
 		since = c.Number // see syncset.Set.Forced
+	}
+	// A server that would refuse the primary's data only holds the set up.
+	if willing := slices.DeleteFunc(slices.Clone(pledged), primary.lacks); !c.Forced && !tooFew(willing).Found() {
+		pledged = willing
 	}
 	for _, s := range pledged {
 		if s != primary && s.fit() && len(x.Members) < syncset.MembersMax {
@@ -195,31 +229,50 @@ func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.
 	if c.Forced {
 		among = slices.DeleteFunc(slices.Clone(among), func(s *Server) bool { return !s.fit() })
 	}
-	// Before the first set nothing was promised, and offsets may be of different histories. The offset of a server that
-	// is kept out of sets counts for nothing either: if it is ahead, it keeps its data and is reported.
-	first := c.Incumbent == "" && !v.Agreed.InForce()
-	offset := func(s *Server) int64 {
-		members, _ := v.heirs(s.Report.Last)
-		if first || !s.fit() && !slices.Contains(members, s) {
-			return 0
-		}
-		// A server that has restarted without the directive may have added its writes to less than the members have.
-		if ends := s.Report.Ancestry.Ends; hasLeft(s) && len(ends) > 0 {
-			return ends[len(ends)-1].Offset
-		}
-		return s.Report.Offset
-	}
 	best := slices.MaxFunc(among, func(a, b *Server) int {
 		return cmp.Or(
 			prefer(a.Report.Run == c.Incumbent, b.Report.Run == c.Incumbent),
-			a.Report.Last.Number.Compare(b.Report.Last.Number), cmp.Compare(offset(a), offset(b)),
-			prefer(a.fit(), b.fit()), prefer(hasLeft(a) && !first, hasLeft(b) && !first),
-			prefer(a == v.Primary, b == v.Primary), b.Addr.Compare(a.Addr))
+			prefer(a.Unrelated == nil, b.Unrelated == nil), v.compareData(c, a, b),
+			prefer(a.fit(), b.fit()), prefer(a == v.Primary, b == v.Primary), b.Addr.Compare(a.Addr))
 	})
-	if !best.fit() {
+	switch v.gate(best, c) {
+	case noObjection:
+		return best, warning.Warning{}
+	case damaged:
+		return nil, warning.SyncDamaged.With(best.Addr.String())
+	case lacksWrites:
+		return nil, warning.SyncUnfit.With(v.aheadOf(best).Addr.String())
+	default:
 		return nil, warning.SyncUnfit.With(best.Addr.String())
 	}
-	return best, warning.Warning{}
+}
+
+// compareData orders servers by how much they have of what was promised. Offsets are compared only within the stream
+// of one set, or of one replication id.
+func (v *Situation) compareData(c *ledger.Canvass, a, b *Server) int {
+	order := a.Report.Last.Number.Compare(b.Report.Last.Number)
+	nothingPromised := c.Incumbent == "" && !v.Agreed.InForce()
+	switch {
+	case order != 0:
+		return order
+	case a.Report.Last.Number.IsZero() && (a.Report.Damaged || b.Report.Damaged):
+		// Damaged data was under a set, so it is newer than data that never was.
+		return cmp.Or(prefer(a.Report.Damaged, b.Report.Damaged), cmp.Compare(a.Keys, b.Keys))
+	case nothingPromised:
+		return 0
+	case a.Report.Last.Number.IsZero():
+		return cmp.Or(cmp.Compare(a.Copied, b.Copied), cmp.Compare(a.Keys, b.Keys))
+	}
+	return cmp.Or(cmp.Compare(v.offset(a), v.offset(b)), prefer(hasLeft(a) && a.fit(), hasLeft(b) && b.fit()))
+}
+
+// offset is how far a server counts as having followed its last set. One that is kept out of sets does not compete:
+// it may be ahead by probes alone, and the gate looks after its writes.
+func (v *Situation) offset(s *Server) int64 {
+	if members, _ := v.heirs(s.Report.Last); !s.fit() && !slices.Contains(members, s) {
+		return 0
+	}
+	return s.Report.Position().Offset
 }
 
 // hasLeft reports whether a server's data has left strict mode, and may have writes from since then.

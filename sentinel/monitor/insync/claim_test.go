@@ -36,7 +36,11 @@ func TestClaimStopsWaitingForARetiredReplica(t *testing.T) {
 		"the group is new": {func(v *scene) { v.Group++ }, true},
 		"it is a member":   {func(v *scene) { v.c.Answers = false }, true},
 		"a member's folder is a copy of an absent member's": {
-			func(v *scene) { v.b.Report.Data, v.a.Answers, v.d.Answers = "a", false, true }, true,
+			func(v *scene) {
+				v.b.Report.Data = "a"
+				v.a.Answers = false
+				v.d.Answers = true
+			}, true,
 		},
 		"all others have lost their append-only files": {func(v *scene) { empty(v, true) }, true},
 		"all others are empty, and keep no such files": {func(v *scene) { empty(v, false) }, false},
@@ -60,7 +64,10 @@ func TestCopyOfAFolderRenewsItsID(t *testing.T) {
 	v := newScene()
 	restart(v.c, false)
 	for _, s := range []*Server{v.c, v.d} {
-		s.Report.Data, s.Report.HasAncestry, s.SeenSince, s.AskedAt = "c", true, 1, 5
+		s.Report.Data = "c"
+		s.Report.HasAncestry = true
+		s.SeenSince = 1
+		s.AskedAt = 5
 	}
 	if v.MustRenew(v.c) || !v.MustRenew(v.d) {
 		t.Error("the member and its copy are mixed up")
@@ -106,7 +113,9 @@ func TestDivergedServerIsReported(t *testing.T) {
 
 func TestEmptyFleetReturnsToASurvivor(t *testing.T) {
 	v := forked()
-	v.a.Report.Stake = syncset.Position{}
+	for _, s := range []*Server{v.a, v.b, v.c} {
+		s.Report.Stake = syncset.Position{}
+	}
 	if !v.MustClaim() {
 		t.Error("no claim is due")
 	}
@@ -128,10 +137,38 @@ func TestServerThatLeftTheModeCountsUpToThere(t *testing.T) {
 			restart(&v.Servers[n], true)
 		}
 		r, left := &v.a.Report, syncset.Set{Number: number(2)}
-		r.Ancestry, r.Last, r.Offset = r.Ancestry.After(r.Last, leftAt, left), left, 500
+		r.Ancestry = r.Ancestry.After(r.Last, leftAt, left)
+		r.Last = left
+		r.Offset = 500
 		c, _ := v.Canvass(false, nil)
 		if s, _ := v.elect(&c, v.answering()); s.Report.Run != want {
 			t.Errorf("after leaving at %d, %s leads", leftAt, s.Report.Run)
+		}
+	}
+}
+
+func TestClaimPassesOverAMemberOnlyWithAWitness(t *testing.T) {
+	older := func(s *Server) { s.Report.Last.Number, s.Report.Stake.Set = number(1), number(1) }
+	for name, c := range map[string]struct {
+		change func(v *scene)
+		waits  bool
+	}{
+		"two have their files":       {func(*scene) {}, false},
+		"one of them is a snapshot":  {func(v *scene) { older(v.b) }, false},
+		"both are":                   {func(v *scene) { older(v.b); older(v.c) }, true},
+		"one has lost its data":      {func(v *scene) { lose(0, v.b) }, true},
+		"the third may yet start":    {func(v *scene) { v.Settled = false }, true},
+		"it is loading":              {func(v *scene) { v.a.Loading = true }, true},
+		"enough for a set are away":  {func(v *scene) { v.b.Answers = false }, true},
+		"the group is new":           {func(v *scene) { v.Group++ }, true},
+		"another group has a pledge": {func(v *scene) { v.d.Report.Pledge = syncset.Number{Round: 6} }, true},
+		"the set may still serve":    {func(v *scene) { v.b.Report.Run, v.c.Report.Run = "b", "c" }, true},
+	} {
+		v := afterPowerCut()
+		v.a.Answers, v.Settled = false, true
+		c.change(v)
+		if claim, w := v.Canvass(false, nil); w.Found() != c.waits || claim.Doubt != "" {
+			t.Errorf("%s: the obstacle is %q, and the doubt %q", name, w, claim.Doubt)
 		}
 	}
 }

@@ -14,12 +14,16 @@ func (v *Situation) Diverged() (list []*Server) {
 	holder := v.find(func(s *Server) bool { return s.Report.Last.Number == newest })
 	for n := range v.Servers {
 		s := &v.Servers[n]
-		r := cmp.Or(s.Unrelated, &s.Report)
-		if (s.Answers || s.Unrelated != nil) && !holder.Report.Ancestry.Includes(newest, r.Stake) {
+		if (s.Answers || s.Unrelated != nil) && holder.lacks(s) {
 			list = append(list, s)
 		}
 	}
 	return list
+}
+
+// lacks reports whether another server keeps writes of a claim from which this one's data does not descend.
+func (s *Server) lacks(other *Server) bool {
+	return !s.Report.Ancestry.Includes(s.Report.Last.Number, cmp.Or(other.Unrelated, &other.Report).Stake)
 }
 
 // Divergence is the warning about those servers.

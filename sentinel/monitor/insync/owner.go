@@ -42,6 +42,7 @@ type Owner struct {
 	leased     bool // as events have told it
 	leasedAt   time.Duration
 	departures map[string]departure // by run id
+	outage     outage
 }
 
 // departure is when a process last left the set, and until when it is kept out.
@@ -54,7 +55,9 @@ func New(f *observe.Fleet, v *classify.Survey) *Owner {
 
 // Update fills the situation in. It follows Survey.Update.
 func (o *Owner) Update() {
-	f, before, wasActive := o.fleet, o.Agreed, o.Active
+	f := o.fleet
+	before := o.Agreed
+	wasActive := o.Active
 	o.Agreed = (ledger.Sync{})
 	if f.Agreed != nil {
 		o.Agreed = f.Agreed.Sync
@@ -63,7 +66,9 @@ func (o *Owner) Update() {
 	for s := range o.survey.Servers {
 		o.Active = o.Active || s.MinSync > 0 && !s.Hidden && !s.Attached
 	}
-	o.Servers, o.observed, o.Primary = o.Servers[:0], o.observed[:0], nil
+	o.Servers = o.Servers[:0]
+	o.observed = o.observed[:0]
+	o.Primary = nil
 	if !o.Active && !wasActive {
 		return
 	}
@@ -82,6 +87,7 @@ func (o *Owner) Update() {
 		o.watchMembers(o.Agreed.Set)
 		o.watchMembers(o.Newest())
 		o.watchLease()
+		o.watchOutage()
 	}
 }
 
@@ -101,7 +107,12 @@ func (o *Owner) list() {
 		} else if answers && c.Follows {
 			s.Unrelated = &c.Report
 		}
-		s.SeenSince, s.AskedAt, s.Loading = c.StateSince, c.ReportAsked, c.Informed() && c.Loading
+		s.SeenSince = c.StateSince
+		s.AskedAt = c.ReportAsked
+		s.Loading = c.Informed() && c.Loading
+		s.Copied, s.Keys = o.copied(c), c.Keys
+		s.Copying = c.Syncing || slices.ContainsFunc(meant.Unsynced, func(a ledger.Addr) bool { return f.Same(a, c.Addr) })
+		s.Stranded = slices.Contains(o.outage.tried, c.Report.Run)
 		o.Settled = o.Settled && f.Now >= c.StateSince+settlesAfter
 		direct := c.Role == observe.RoleReplica && c.LinkUp && f.Same(c.Upstream, meant.Addr)
 		s.KeepsUp = direct && c.Report.Offset >= meant.PriorOffset && (needed || f.Now >= o.departures[c.Report.Run].until)
@@ -114,6 +125,18 @@ func (o *Owner) list() {
 		}
 	}
 	o.Primary = &o.Servers[0]
+	o.overrule()
+}
+
+// copied is how many bytes a server has of the primary's latest history.
+func (o *Owner) copied(c *classify.Server) uint64 {
+	switch histories := o.survey.Histories; {
+	case c.HistoryIn(histories) != 0:
+		return 0
+	case c.ReplID == histories[0]:
+		return c.End()
+	}
+	return uint64(c.ForkOffset - 1)
 }
 
 // meant is the server that is meant to lead. In a switchover that is the old primary until it has handed over.
@@ -132,16 +155,20 @@ func (o *Owner) meant() *observe.Server {
 // group and has neither a member of this group's set nor the primary's address. Other addresses prove nothing, since
 // they are reused. Nor does whom it follows: it may have been told to follow this fleet, and refuse the copy.
 func (o *Owner) foreign(c *classify.Server) bool {
-	last, claim := c.Report.Last, o.Agreed.Claim
+	last := c.Report.Last
 	ours := func(m syncset.Member) bool {
 		a, _ := ledger.AddrOf(m)
 		sameData := func(known syncset.Member) bool { return known.Data == m.Data }
 		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
 	}
 	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
-	chosen := o.Agreed.Set.Index(c.Report.Run) == 0 || claim != nil && claim.Forced && claim.Incumbent == c.Report.Run
+	if len(o.Servers) > 0 { // The first is the primary, and no two fleets have a claim in common.
+		led := o.Servers[0].Report.Last
+		related = related || led.Index(c.Report.Run) >= 0 || c.Report.Ancestry.WasUnder(last.Number, led.Number.Claim())
+	}
+	chosen := o.Agreed.Set.Index(c.Report.Run) == 0 || o.isChosen(c.Report.Run)
 	// A process that has lost data reports another run id than INFO does, but both come over one connection.
-	sameProcess := c.Report.Run == c.RunID || c.Informed() && c.ReportAsked >= c.UpSince()
+	sameProcess := c.Report.Run == c.RunID || c.Informed() && c.Reported()
 	replaced := len(last.Members) > 0 && !sameProcess // the class is another process's
 	otherHistory := replaced || c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
 	return otherHistory && !related && !chosen && (c.Attached || len(last.Members) > 0)
@@ -156,7 +183,7 @@ func (o *Owner) watchMembers(x syncset.Set) {
 		if s := heirs[n]; s != nil {
 			c := o.Observed(s)
 			c.Named, s.Optional = true, false
-			if s.Report.Data == m.Data {
+			if s.Report.Data == m.Data && c.Reported() {
 				c.Reveal()
 			}
 		} else if ok && f.Accepts(a.Host) && !f.Same(a, f.Primary.Addr) && f.Inspect(a) != nil {
@@ -245,28 +272,42 @@ func (o *Owner) Applied(r ledger.Record, before ledger.Sync) {
 
 // Exclusion is why strict mode forbids a replica's promotion, "" if it does not.
 func (o *Owner) Exclusion(replica *observe.Server) string {
-	switch s := o.of(replica); {
-	case !o.Owns() || o.Outbid():
-		return "the group does not own the in-sync set"
-	case !o.Electable(s):
-		return "not in sync"
+	if o.Outbid() {
+		return string(notOwned)
 	}
-	return ""
+	s := o.of(replica)
+	untried := func(t *Server) bool { return o.Electable(t) && !t.Stranded }
+	if o.Electable(s) && s.Stranded && slices.ContainsFunc(o.spares(), untried) {
+		return "it could not serve"
+	}
+	return string(o.gate(s, nil))
 }
 
-// PrimaryFault is why a primary that answers has to be replaced, "" if it does not.
-func (o *Owner) PrimaryFault() string {
-	f, p := o.fleet, o.of(o.fleet.Primary)
-	known := p != nil && p.Answers && f.Primary.ReportAsked >= f.Primary.UpSince()
+// CouldJoin reports whether a server would join the set once it follows the primary.
+func (o *Owner) CouldJoin(server *observe.Server) bool {
+	s := o.of(server)
+	return slices.Contains(o.spares(), s) && s.Report.State != syncset.Leading && !o.Observed(s).Stranger
+}
+
+// PrimaryFault is why a server that answers has to be replaced as the primary, or "".
+func (o *Owner) PrimaryFault(s *observe.Server) string {
+	f := o.fleet
+	if s != f.Current() {
+		return ""
+	}
+	p := o.of(s)
+	known := p != nil && p.Answers && s.Reported()
 	switch {
-	case !o.Owns() || f.Deferred || o.MustClaim() || o.Ended():
-	case f.Primary.Informed() && f.Primary.Loading && f.Primary.RunID != o.Agreed.Set.Primary().Run:
+	case !o.Owns() || o.MustClaim() || o.Ended():
+	case s.Informed() && s.Loading && s.RunID != o.Agreed.Set.Primary().Run:
 		return "has restarted" // it gives no report until it has loaded its data, which may take minutes
 	case !known:
 	case !o.Electable(p):
 		return "is not in sync"
-	case (f.Failover() == nil || f.AgreedDown()) && o.handedOver():
+	case !f.Deferred && (f.Failover() == nil || f.AgreedDown()) && o.handedOver():
 		return "has handed over"
+	case o.outage.stranded == p.Report.Run:
+		return "cannot commit"
 	}
 	return ""
 }
@@ -337,6 +378,7 @@ func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
 	s := o.find(func(s *Server) bool { return o.Same(s.Addr, a) })
 	if s != nil && s.Unrelated != nil { // the operator vouches for it
 		s.Report, s.Answers = *s.Unrelated, true
+		s.Unrelated = nil
 	}
 	if s == nil || !s.Answers || !s.fit() {
 		return nil, warning.UnfitTarget.With(a.String(), "it does not answer, or may not be in a set")
@@ -370,7 +412,7 @@ func (o *Owner) Obstacle() (w warning.Warning) {
 	case o.MustClaim():
 		_, w = o.Claim(false)
 		return w
-	case !o.Leads() || o.Leased() || o.fleet.Now < o.ChangedAt+2*syncset.Lease || o.sound() >= o.Primary.Report.Min:
+	case !o.lacksMembers() || o.Leased() || o.fleet.Now < o.ChangedAt+2*syncset.Lease:
 		return w
 	}
 	var absent []string
@@ -379,7 +421,7 @@ func (o *Owner) Obstacle() (w warning.Warning) {
 			absent = append(absent, m.Address)
 		}
 	}
-	have := strconv.Itoa(o.sound())
+	have := strconv.Itoa(len(o.sound()))
 	return warning.SyncStalled.With(strconv.Itoa(o.Primary.Report.Min), have,
 		cmp.Or(warning.List(absent, ", ", strings.Clone), "another replica"))
 }

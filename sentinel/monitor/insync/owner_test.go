@@ -15,7 +15,9 @@ func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
 	v := newScene()
 	o := &Owner{Situation: v.Situation, fleet: &observe.Fleet{Agreed: &ledger.Primary{Addr: v.a.Addr}}}
 	c := &classify.Server{Server: &observe.Server{Instance: observe.Instance{Link: new(observe.Link)}}}
-	c.Addr, c.RunID, c.Role = v.d.Addr, "d", observe.RolePrimary
+	c.Addr = v.d.Addr
+	c.RunID = "d"
+	c.Role = observe.RolePrimary
 	c.Report = syncset.Report{Run: "x", Last: syncset.Set{
 		Number:  syncset.Number{Round: 9, Group: ourGroup + 1, Count: 1},
 		Members: []syncset.Member{(&Server{Addr: v.d.Addr, Report: syncset.Report{Run: "x", Data: "x"}}).member(number(1))},
@@ -32,7 +34,10 @@ func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
 // TestForceEndsStrictModeWithoutThePrimary is the way out for a single survivor, which can never make a set.
 func TestForceEndsStrictModeWithoutThePrimary(t *testing.T) {
 	v := newScene()
-	v.a.Answers, v.c.Answers, v.d.Answers, v.b.Report.Min = false, false, false, 0
+	v.a.Answers = false
+	v.c.Answers = false
+	v.d.Answers = false
+	v.b.Report.Min = 0
 	o := &Owner{Situation: v.Situation, fleet: &observe.Fleet{Agreed: &ledger.Primary{Addr: v.a.Addr}}}
 	record, obstacle := o.Force()
 	if _, released := record.(*ledger.Release); !released || obstacle.Found() {

@@ -16,6 +16,12 @@ func TestNoSpare(t *testing.T) {
 		"and one has priority 0": {func(v *scene) { v.b.Answers, v.d.Shunned = false, true }, true},
 		"or lacks the directive": {func(v *scene) { v.b.Answers, v.d.Report.Min = false, 0 }, true},
 		"or the minimum is two":  {func(v *scene) { v.b.Answers, v.a.Report.Min = false, 2 }, true},
+		"one asks for three":     {func(v *scene) { v.b.Report.Min = 3 }, false},
+		"all ask for three": {func(v *scene) {
+			for _, s := range v.spares() {
+				s.Report.Min = 3
+			}
+		}, true},
 	} {
 		v := newScene()
 		v.a.Report.Leased = true
@@ -35,7 +41,7 @@ func TestSlowMemberIsNamed(t *testing.T) {
 		"not measured":    {nil, ""},
 		"both are quick":  {[]time.Duration{0, 40 * ms}, ""},
 		"both are remote": {[]time.Duration{70 * ms, 90 * ms}, ""},
-		"one is slow":     {[]time.Duration{ms, 200 * ms}, "waits for c:1,"},
+		"one is slow":     {[]time.Duration{ms, 200 * ms}, "of c:1 take"},
 	} {
 		v := newScene()
 		v.a.Report.Leased = true

@@ -19,17 +19,22 @@ type Server struct {
 	Report  syncset.Report // its last one, however old; Run is "" if there is none
 	Answers bool           // it has lately given a report, or said that it does not know strict mode
 
-	// Unrelated is the report of a replica of the primary whose sets look like another fleet's. It counts only for
+	// Unrelated is the report of a server whose sets look like another fleet's, or are overruled. It counts only for
 	// [Situation.Diverged], so that an operator hears of the server and decides.
 	Unrelated *syncset.Report
 
 	SeenSince, AskedAt time.Duration // the process has run at least between these times
+
+	// These rank data that has no set. Copied is how many bytes the server has of the primary's latest history.
+	Copied, Keys uint64
 
 	AOF      bool // it has an append-only file
 	Loading  bool // it runs, and gives no report until it has loaded its data
 	Optional bool // nothing shows that it is of this fleet, so no claim waits for it
 	Shunned  bool // it is a replica with priority 0
 	KeepsUp  bool // it copies the primary directly and without lag, and may join
+	Copying  bool // It waits for a full copy, or receives one.
+	Stranded bool // It could not serve as the primary, and no server has served since.
 }
 
 // strict reports whether the server acknowledges and leads as strict mode demands.
@@ -58,11 +63,12 @@ func (s *Server) member(since syncset.Number) syncset.Member {
 //  4. A claim builds on the newest set that any server shows, and needs a pledge from every member, since the last
 //     owner could promote any one of them. If the ledger has a later set, its members have to pledge too. If a member
 //     has a new data id, it may have forgotten a later set: then every known server has to pledge, and writes may be
-//     lost ([Situation.Canvass]).
+//     lost ([Situation.Canvass]). Only the last owner itself may do without some members ([Situation.mayPassOver]).
 //  5. Pledges are kept in memory, so only the processes that were seen before the claim count. The set that follows is
 //     led by the last primary if its process lives, and else by the newest data ([Situation.Open]).
 //  6. A claim can miss a server that the group does not know. That server keeps its data, and the group reports it
-//     until an operator forces a claim for one of the two histories ([Situation.Diverged]).
+//     until an operator forces a claim for one of the two histories ([Situation.Diverged]). A higher number alone does
+//     not take the fleet from the history that it has, or that an operator has chosen ([Situation.overrule]).
 //
 // Reports may be arbitrarily old. That is safe because a process's position and pledge never go back.
 type Situation struct {
@@ -149,15 +155,6 @@ func (v *Situation) Owns() bool {
 // shows that this sentinel's ledger lags.
 func (v *Situation) Outbid() bool { return v.top().Claim().Above(v.Agreed.Top().Claim()) }
 
-// Electable reports whether a server is known to have every acknowledged write.
-func (v *Situation) Electable(s *Server) bool {
-	if s == nil || !v.Owns() {
-		return false
-	}
-	n := v.Agreed.Set.Index(s.Report.Run)
-	return n >= 0 && s.strict() && !v.Agreed.Set.Members[n].Since.Above(s.Report.Last.Number)
-}
-
 // MustClaim reports whether the group cannot continue under the claim of its last set.
 func (v *Situation) MustClaim() bool {
 	mayLead := func(s *Server) bool { return s.Answers && v.Electable(s) && !s.Shunned }
@@ -191,7 +188,11 @@ func (v *Situation) isLeader(s *Server) bool {
 // Next is the set that has to follow the last one, with the reason; "" if none is due or allowed.
 func (v *Situation) Next() (x syncset.Set, why string) {
 	last, p := v.Agreed.Set, v.Primary
-	if !v.Electable(p) || !p.Answers || v.behind() {
+	if !v.Owns() || v.behind() {
+		return x, ""
+	}
+	x, ok := v.ledBy(p)
+	if !ok || !p.Answers {
 		return x, ""
 	}
 	var reasons []string
@@ -200,14 +201,13 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 	} else if p.Report.Last.Number == last.Number && !v.Leads() {
 		reasons = append(reasons, "the primary has ended the last one")
 	}
-	x = syncset.Set{Number: last.Number.Next(), Members: []syncset.Member{p.member(syncset.Number{})}}
 	var joining []*Server
 	for n := range v.Servers {
 		if s := &v.Servers[n]; v.mayJoin(s) {
 			joining = append(joining, s)
 		}
 	}
-	enough := v.sound() >= p.Report.Min
+	enough := len(v.sound()) >= p.Report.Min
 	for _, m := range last.Members {
 		if s := v.process(m.Run); s != nil && s.Report.Data == m.Run && m.Data != m.Run {
 			m.Data, reasons = m.Run, append(reasons, m.Address+" has a new data id")
@@ -217,6 +217,8 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 		case slices.Contains(joining, v.at(m)): // its process has ended, and the next one takes its place
 		case fault != "" && enough:
 			reasons = append(reasons, m.Address+" "+fault)
+		case v.doesWithout(m.Run):
+			reasons = append(reasons, m.Address+" is slow")
 		default:
 			x.Members = append(x.Members, m)
 		}
@@ -230,7 +232,18 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 // mayJoin reports whether a server outside the last set would not hold its writes up.
 func (v *Situation) mayJoin(s *Server) bool {
 	current := v.Leads() && s.Report.Last.Number == v.Agreed.Set.Number
-	return current && s.Answers && s.KeepsUp && s.fit() && v.Agreed.Set.Index(s.Report.Run) < 0
+	outside := v.Agreed.Set.Index(s.Report.Run) < 0
+	return current && outside && s.Answers && s.KeepsUp && s.fit() && !v.doesWithout(s.Report.Run)
+}
+
+// isSlow reports whether the primary finds a process much slower than a member.
+func (v *Situation) isSlow(run string) bool {
+	return v.Leads() && slices.Contains(v.Primary.Report.Slow, run)
+}
+
+// doesWithout reports whether a process is slow, and the set has enough sound members that are not.
+func (v *Situation) doesWithout(run string) bool {
+	return v.isSlow(run) && len(slices.DeleteFunc(v.sound(), v.isSlow)) >= v.Primary.Report.Min
 }
 
 // fault is why a member should leave, "" if it should not. A primary that leads knows best whom it waits for: this
@@ -244,16 +257,18 @@ func (v *Situation) fault(m syncset.Member) string {
 		return "does not acknowledge"
 	case !v.Leads() && (s == nil || !s.Answers):
 		return "is gone"
+	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run: // It has followed no successor yet.
+		return "could not serve"
 	}
 	return ""
 }
 
-// sound counts the electable members beside the primary that have no fault.
-func (v *Situation) sound() (n int) {
+// sound returns the run ids of the electable members beside the primary that have no fault.
+func (v *Situation) sound() (runs []string) {
 	for _, m := range v.Agreed.Set.Members {
 		if s := v.process(m.Run); s != v.Primary && v.Electable(s) && v.fault(m) == "" {
-			n++
+			runs = append(runs, m.Run)
 		}
 	}
-	return n
+	return runs
 }

@@ -29,7 +29,10 @@ func newScene() *scene {
 			Run: name, Data: name, Min: 1, State: syncset.Following, Offset: 100,
 		}})
 	}
-	v.a, v.b, v.c, v.d = &v.Servers[0], &v.Servers[1], &v.Servers[2], &v.Servers[3]
+	v.a = &v.Servers[0]
+	v.b = &v.Servers[1]
+	v.c = &v.Servers[2]
+	v.d = &v.Servers[3]
 	v.Agreed.Set = syncset.Set{Number: number(2), Members: []syncset.Member{
 		v.a.member(syncset.Number{}), v.b.member(number(1)), v.c.member(number(2)),
 	}}
@@ -42,7 +45,9 @@ func newScene() *scene {
 
 // restart gives a server a new process; with forgets, also a new data id.
 func restart(s *Server, forgets bool) {
-	s.Report.Run, s.Report.State, s.Report.Pledge = s.Report.Run+"'", syncset.Following, syncset.Number{}
+	s.Report.Run += "'"
+	s.Report.State = syncset.Following
+	s.Report.Pledge = syncset.Number{}
 	if forgets {
 		s.Report.Data = s.Report.Run
 	}
@@ -68,6 +73,10 @@ func TestNext(t *testing.T) {
 		"only to this sentinel": {func(v *scene) { v.b.Answers = false }, ""},
 		"both are silent":       {func(v *scene) { v.a.Report.Silent = []string{"b", "c"} }, ""},
 		"the minimum is two":    {func(v *scene) { v.a.Report.Silent, v.a.Report.Min = []string{"b"}, 2 }, ""},
+		"a member is slow":      {func(v *scene) { v.a.Report.Slow = []string{"b"} }, "a c"},
+		"and the other is silent": {func(v *scene) {
+			v.a.Report.Slow, v.a.Report.Silent = []string{"b"}, []string{"c"}
+		}, "a b"},
 		"the other lacks its record": {func(v *scene) {
 			v.a.Report.Silent, v.c.Report.Last.Number = []string{"b"}, number(1)
 		}, ""},
@@ -169,7 +178,11 @@ func TestClaim(t *testing.T) {
 			before: func(v *scene) { v.c.Answers = false }, force: true, want: "a b d, doubt true",
 		},
 		"FORCE needs a whole set": {
-			before: func(v *scene) { v.a.Answers, v.b.Answers, v.c.Answers = false, false, false }, force: true,
+			before: func(v *scene) {
+				v.a.Answers = false
+				v.b.Answers = false
+				v.c.Answers = false
+			}, force: true,
 			want: "sync-too-few",
 		},
 		"the newest data leads": {

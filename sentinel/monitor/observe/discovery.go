@@ -60,6 +60,9 @@ func (f *Fleet) NamedByServer(a ledger.Addr) (named ledger.Addr, ok bool) {
 // Listed returns the replicas that records and the file show, in the order of their names.
 func (f *Fleet) Listed() []*Server {
 	list, gone := slices.Clone(f.Replicas), f.superseded()
+	if i := slices.Index(list, f.Current()); i >= 0 {
+		list[i] = f.Primary
+	}
 	list = slices.DeleteFunc(list, func(s *Server) bool { return s.Hidden || slices.Contains(gone, s) })
 	slices.SortFunc(list, func(a, b *Server) int { return cmp.Compare(a.Addr.String(), b.Addr.String()) })
 	return list
@@ -219,7 +222,9 @@ func (f *Fleet) verify(s *Sentinel, a ledger.Addr) {
 func (f *Fleet) move(s *Sentinel, a ledger.Addr) {
 	to := f.Shown(a)
 	f.Primary.Event(env.Notice, "+sentinel-address-switch", fmt.Sprintf(" ip %s port %d for %s", to.Host, to.Port, s.ID))
-	s.link.Addr, s.link.LastGood, s.namedAt = a, f.Now, f.Now
+	s.link.Addr = a
+	s.link.LastGood = f.Now
+	s.namedAt = f.Now
 	s.link.Reconnect()
 	if len(s.peers) > 1 {
 		s.Event(env.Notice, "+sentinel-address-update", fmt.Sprintf(" %d additional matching instances", len(s.peers)-1))

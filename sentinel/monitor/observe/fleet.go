@@ -37,8 +37,8 @@ type Fleet struct {
 	MovedAt  time.Duration // the address last changed
 
 	// Stock Sentinel's leader keeps the old primary in its records until the replicas follow, and publishes
-	// "+switch-master" last. So does a driver: while Deferred, it answers and announces Candidate, but Primary is the
-	// old one.
+	// "+switch-master" last. A driver keeps that order if they follow at once. While Deferred, all its replies name
+	// Candidate, but Primary is the old one.
 	Candidate *Server // chosen by the failover in progress
 	Deferred  bool
 
@@ -58,7 +58,10 @@ func (w *World) Watch(s env.Settings, run func()) *Fleet {
 	c := &f.Config
 	c.DownAfter = cmp.Or(c.DownAfter, w.Timings.DefaultDownAfter)
 	c.FailoverTimeout = cmp.Or(c.FailoverTimeout, w.Timings.DefaultFailoverTimeout)
-	c.ParallelSyncs, c.Renamed, c.Replicas, c.Sentinels = max(1, c.ParallelSyncs), map[string]string{}, nil, nil
+	c.ParallelSyncs = max(1, c.ParallelSyncs)
+	c.Renamed = map[string]string{}
+	c.Replicas = nil
+	c.Sentinels = nil
 	maps.Copy(c.Renamed, s.Renamed)
 	f.Primary = f.NewServer(s.Addr, RolePrimary)
 	for _, a := range s.Replicas {
@@ -208,11 +211,19 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	}
 	old.deposed, next.deposed = f.AgreedLevel < 2 && (f.Deferred || f.Failover() != nil), false
 	f.Replicas = append(slices.DeleteFunc(f.Replicas, func(s *Server) bool { return s == next }), old)
-	f.Primary, f.Previous, f.MovedAt, f.Candidate, f.Deferred = next, old.Addr, f.Now, nil, false
+	f.Primary = next
+	f.Previous = old.Addr
+	f.MovedAt = f.Now
+	f.Candidate = nil
+	f.Deferred = false
 	next.Addr, next.Hidden = to, false
 	for s := range f.Servers {
-		s.DownSince, s.RebootSince, s.ScriptKilled = 0, 0, false
-		s.RoleSince, s.UpstreamSince, s.publishAt = f.Now, f.Now, f.Now
+		s.DownSince = 0
+		s.RebootSince = 0
+		s.ScriptKilled = false
+		s.RoleSince = f.Now
+		s.UpstreamSince = f.Now
+		s.publishAt = f.Now
 		if s != next {
 			s.Event(env.Notice, "+slave", "")
 		}
@@ -223,7 +234,9 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	if next.PingSince != 0 {
 		next.PingSince = f.Now
 	}
-	next.RefusedSince, next.RefusedAt, next.redialled = 0, 0, true
+	next.RefusedSince = 0
+	next.RefusedAt = 0
+	next.redialled = true
 	next.redial()
 	old.Review()
 	f.Timer.Touch()

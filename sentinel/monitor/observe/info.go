@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
 	"valkey/sentinel/ledger"
 )
@@ -60,7 +61,12 @@ type Status struct {
 	MinSync     int           // min-sync-replicas; above 0 in strict mode
 	UsersDigest string        // acl_digest: the name of a key, a dash, and the digest
 	Downstream  []ledger.Addr // the replicas that it lists
+	Unsynced    []ledger.Addr // Those of them are in a full sync.
+	Syncing     bool          // It is a replica in a full sync.
+	Stopping    bool          // It asks for a hand-over before it shuts down.
 	badReplica  string        // what is wrong with a line about one that is left out
+
+	Profile Profile
 }
 
 // HistoryIn returns which of the histories the server has a beginning of, -1 for none. A server takes a replication id
@@ -87,6 +93,7 @@ func (i *Info) read(text string) {
 	for line := range strings.SplitSeq(text, "\r\n") {
 		if key, value, ok := strings.Cut(line, ":"); ok {
 			i.readLine(key, value)
+			i.Profile.readLine(key, value)
 		}
 	}
 }
@@ -114,6 +121,8 @@ func (i *Info) readLine(key, value string) {
 	case "rdb_last_load_keys_loaded":
 		i.BegunEmpty = value == "0"
 		i.Durable = i.Durable || !i.BegunEmpty
+	case syncset.StoppingField:
+		i.Stopping = true
 	case "master_failover_state":
 		i.HasFailover, i.InFailover = true, value != "no-failover"
 	case "connected_slaves":
@@ -141,6 +150,8 @@ func (i *Info) readLine(key, value string) {
 		i.Upstream.Port, _ = strconv.Atoi(value)
 	case "master_link_status":
 		i.LinkUp = value == "up"
+	case "master_sync_in_progress":
+		i.Syncing = value == "1"
 	case "slave_priority":
 		i.Priority, _ = strconv.Atoi(value)
 	case "replica_keeps_data_seconds":
@@ -170,7 +181,11 @@ func (i *Info) readReplica(value string) {
 	case err != nil || n == 0 || !hosts.IsHost(host, true):
 		i.badReplica = "malformed: " + excerpt(value)
 	default:
-		i.Downstream = append(i.Downstream, ledger.Addr{Host: host, Port: int(n)})
+		a := ledger.Addr{Host: host, Port: int(n)}
+		i.Downstream = append(i.Downstream, a)
+		if state := attribute(value, "state="); state != "" && state != "online" {
+			i.Unsynced = append(i.Unsynced, a)
+		}
 	}
 }
 

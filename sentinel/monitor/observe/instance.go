@@ -30,6 +30,9 @@ func (i *Instance) Silent() bool {
 	return silence > 0 && f.Timer.Due(due)
 }
 
+// OwnHost is the host under which this sentinel announces itself to the instance.
+func (i *Instance) OwnHost() string { return cmp.Or(i.Fleet.Global.AnnounceIP, i.localIP) }
+
 // Publish sends this sentinel's hello when it is due. hold postpones it for a moment.
 func (i *Instance) Publish(hold bool) {
 	f := i.Fleet
@@ -40,7 +43,7 @@ func (i *Instance) Publish(hold bool) {
 	if !hold && !i.Full() {
 		i.publishAt = env.Beat(f.Now, f.Timings.PublishPeriod)
 		a := f.Shown(f.Address())
-		hello := fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", cmp.Or(f.Global.AnnounceIP, i.localIP), f.port(), f.ID, f.Epoch,
+		hello := fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", i.OwnHost(), f.port(), f.ID, f.Epoch,
 			f.Name, a.Host, a.Port, f.Config.ConfigEpoch)
 		i.send(i.published, []string{"PUBLISH", HelloChannel, hello})
 	}

@@ -15,6 +15,7 @@ const (
 	secondsMax       = 1 << 32 // that INFO may report
 	excerptBytesMax  = 100     // kept of a malformed message or an unknown sentinel's reply
 	troubleBytesMax  = 300     // of an error's text that is shown
+	modulesMax       = 64      // of a server that are compared
 	runIDBytes       = 40
 	contactFresh     = 2                      // PING periods since the last answer of an instance that is in contact
 	helloFresh       = 5                      // publish periods for which a hello counts
@@ -25,6 +26,7 @@ const (
 	restMax          = 100 * time.Millisecond // between SENTINEL RESET and the next dial: a period of stock's timer
 	deposedUrgentFor = 10 * time.Minute       // after which a deposed server is dialled as rarely as others
 	scriptEnd        = 3 * time.Second / 2    // for a script to end after SCRIPT KILL
+	loginPeriod      = time.Minute            // between tries of the password, without a digest of the users
 	refusedFor       = time.Minute            // after which a server that refused an order is tried like others
 )
 

@@ -159,8 +159,12 @@ func (l *Link) Connected(c env.Conn, localIP string) {
 	}
 	l.conns[c].up, l.conns[c].since = true, l.env.Now
 	if c == env.Commands {
-		l.localIP, l.LostAt, l.Troubles = localIP, 0, Troubles{Subscribing: l.Troubles[Subscribing]}
-		l.RefusedSince, l.RefusedAt, l.redialled = 0, 0, false
+		l.localIP = localIP
+		l.LostAt = 0
+		l.Troubles = Troubles{Subscribing: l.Troubles[Subscribing]}
+		l.RefusedSince = 0
+		l.RefusedAt = 0
+		l.redialled = false
 		l.ping()
 		l.to.connected()
 	} else {
@@ -272,7 +276,9 @@ func (l *Link) run() {
 // dial begins to make a connection when that is due. Each of the two has its own clock: one that breaks right after
 // the other must not wait for the other's next try.
 func (l *Link) dial(c env.Conn, urgent bool) {
-	e, conn, period := l.env, &l.conns[c], l.env.Timings.PingPeriod
+	e := l.env
+	conn := &l.conns[c]
+	period := l.env.Timings.PingPeriod
 	if conn.up || l.Addr.Port == 0 || l.restUntil != 0 && !l.timer.Due(l.restUntil) {
 		return
 	}
@@ -293,7 +299,9 @@ func (l *Link) dial(c env.Conn, urgent bool) {
 	if c == env.Commands && e.Global.ResolveHostnames && !hosts.IsAddress(l.Addr.Host) {
 		e.Do(env.Resolve{Host: l.Addr.Host})
 	}
-	conn.wanted, conn.urgent, conn.since = true, urgent, e.Now
+	conn.wanted = true
+	conn.urgent = urgent
+	conn.since = e.Now
 	e.Do(env.Connect{Link: l.id, Conn: c, Addr: l.Addr, Setup: l.to.setup(c), Sentinel: l.Server() == nil, Urgent: urgent})
 }
 
@@ -334,10 +342,16 @@ func (l *Link) ping() {
 
 // pong takes in an answer to PING. Any answer shows that the link works, a valid one that the instance does.
 func (l *Link) pong(r Reply) {
-	now, gap, text, why := l.env.Now, time.Duration(0), strings.TrimPrefix(r.Text, "-"), r.Text
+	now := l.env.Now
+	gap := time.Duration(0)
+	text := strings.TrimPrefix(r.Text, "-")
+	why := r.Text
 	l.LastPong = now
 	if strings.HasPrefix(text, "PONG") || strings.HasPrefix(text, "LOADING") || strings.HasPrefix(text, "MASTERDOWN") {
-		gap, why, l.LastGood, l.PingSince = max(now-l.LastGood, 1), "", now, 0
+		gap = max(now-l.LastGood, 1)
+		why = ""
+		l.LastGood = now
+		l.PingSince = 0
 	}
 	l.note(Pinging, why)
 	l.to.ponged(text, gap)

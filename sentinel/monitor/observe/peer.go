@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"valkey/frontend/outlook"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
@@ -20,6 +21,10 @@ type Sentinel struct {
 	ID string
 	Identity
 	Level int // of the ledger's records that it reads; 0 until it has said so
+
+	// These are its last words, which outlast a connection.
+	Zone   string
+	Expiry outlook.Expiry
 
 	link      *Link
 	peers     []*Peer       // never empty
@@ -35,6 +40,8 @@ type Identity struct {
 	Group     string // valid if Ours
 	InContact bool   // valid if Ours: its group can decide
 	Status    string // the reply to SENTINEL QUORUM STATUS, if that is an error
+
+	refreshAt time.Duration // when its outlook is asked for again; 0 if it tells none, or is being asked
 }
 
 // Peer is another sentinel as a watcher of one primary.
@@ -119,17 +126,33 @@ func (p *Peer) AskStatus() {
 		p.Group, p.Ours = fields["group-id"]
 		p.InContact, p.Status = fields["in-contact"] == "yes", excerpt(r.Text)
 		p.Level = max(1, int(min(unsigned(fields["ledger-level"]), ledger.LevelMax)))
+		p.Zone, p.Expiry = excerpt(fields["availability-zone"]), outlook.Parse(fields["outlook"]).Expiry
+		if fields["outlook"] != "" {
+			p.refreshAt = p.Fleet.Now + p.Fleet.Timings.InfoPeriod
+		}
 		p.Fleet.LevelHeard()
 	}, []string{"SENTINEL", "QUORUM", "STATUS"})
 }
 
+// RefreshOutlook asks for the status when that is due. It sets no timer: the next look at the fleet is soon enough.
+func (p *Peer) RefreshOutlook() {
+	if p.refreshAt != 0 && p.Fleet.Now >= p.refreshAt && p.Up() && !p.Full() {
+		p.refreshAt = 0
+		p.AskStatus()
+	}
+}
+
 // viewed takes in a view. A peer that may not be asked is taken to see the primary as this sentinel does.
 func (p *Peer) viewed(r Reply) {
-	f, v, failingSince := p.Fleet, &p.View, p.View.FailingSince
+	f := p.Fleet
+	v := &p.View
+	failingSince := p.View.FailingSince
 	*v = (View{Asked: v.Asked, Heard: f.Now})
 	if r.Failed() {
 		if !strings.HasPrefix(r.Text, "-ERR") {
-			v.Addr, v.Quorum, v.Known = f.Address(), f.Config.Quorum, len(f.Peers)+1
+			v.Addr = f.Address()
+			v.Quorum = f.Config.Quorum
+			v.Known = len(f.Peers) + 1
 		}
 		return
 	}
@@ -137,7 +160,9 @@ func (p *Peer) viewed(r Reply) {
 	number := func(name string) int { return int(min(unsigned(fields[name]), math.MaxInt-1)) }
 	flags := strings.Split(fields["flags"], ",")
 	v.Addr, v.ConfigEpoch = ledger.Addr{Host: fields["ip"], Port: number("port")}, ledger.Epoch(number("config-epoch"))
-	v.Quorum, v.Known, v.Down = number("quorum"), number("num-other-sentinels")+1, slices.Contains(flags, "s_down")
+	v.Quorum = number("quorum")
+	v.Known = number("num-other-sentinels") + 1
+	v.Down = slices.Contains(flags, "s_down")
 	v.Disconnected, p.Shared = slices.Contains(flags, "disconnected"), p.Shared || f.Same(v.Addr, f.Address())
 	if !slices.Contains(flags, "failover_in_progress") {
 		return

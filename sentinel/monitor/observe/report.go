@@ -20,6 +20,10 @@ type Strict struct {
 	awaiting bool
 }
 
+// Reported tells whether Report has come over the present connection. An older one may be of another process, even of
+// another fleet's.
+func (s *Server) Reported() bool { return s.ReportAsked >= s.UpSince() }
+
 // Instruct sends an order of strict mode: a new one at once, and the same one again on the beats of a period.
 func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	f, number := s.Fleet, o.Set.Number
@@ -34,7 +38,9 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 		return
 	}
 	asked := f.Now
-	s.sentAt, s.sent, s.awaiting = asked, number, true
+	s.sentAt = asked
+	s.sent = number
+	s.awaiting = true
 	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
 }
 
@@ -63,7 +69,9 @@ func (s *Server) reported(r Reply, asked time.Duration) {
 		s.note(Reporting, r.Text)
 	default:
 		before := s.Report
-		s.Report, s.ReportAsked, s.PriorOffset = report, asked, before.Offset
+		s.Report = report
+		s.ReportAsked = asked
+		s.PriorOffset = before.Offset
 		changed := report.Run != before.Run || report.State != before.State
 		if changed {
 			s.StateSince = s.Fleet.Now

@@ -2,10 +2,12 @@ package observe
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"time"
 
 	"valkey/internal/hosts"
+	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/env"
 	"valkey/sentinel/warning"
 )
@@ -34,6 +36,7 @@ type Server struct {
 	FailoverSince time.Duration // the same for InFailover
 	StartedAt     time.Duration // the same for RunID
 	usersSince    time.Duration // the same for UsersDigest
+	settingsSince time.Duration // the same for Profile.Settings
 
 	StartedWithKeys bool // the process had keys, or was loading them, when it was first heard
 
@@ -50,6 +53,7 @@ type Server struct {
 	refusedAt    time.Duration // of Troubles[Ordering]
 	busy         bool          // its last answer to PING was that a script runs
 	infosPending int
+	login        loginCheck
 }
 
 // IsPrimary reports whether this sentinel watches the server as the primary.
@@ -171,7 +175,9 @@ func (s *Server) Refuses() bool {
 
 // informed takes in the reply to an INFO.
 func (s *Server) informed(r Reply, asked time.Duration) {
-	f, before, previous := s.Fleet, s.Info, s.InfoAt
+	f := s.Fleet
+	before := s.Info
+	previous := s.InfoAt
 	s.infosPending--
 	s.note(AskingInfo, "")
 	if r.Failed() {
@@ -183,7 +189,10 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 		s.InfoText = strings.Clone(r.Text[:infoBytesMax])
 	}
 	s.read(s.InfoText)
-	s.InfoAt, s.InfoAsked, s.conns[env.Commands].informed, f.Answered = f.Now, asked, true, s
+	s.InfoAt = f.Now
+	s.InfoAsked = asked
+	s.conns[env.Commands].informed = true
+	f.Answered = s
 	if s.RunID != before.RunID {
 		s.started(before.RunID != "")
 	}
@@ -193,6 +202,10 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	if s.UsersDigest != before.UsersDigest {
 		s.usersSince = f.Now
 	}
+	if s.Profile.Settings != before.Profile.Settings {
+		s.settingsSince = f.Now
+	}
+	s.checkLogin()
 	if s.Role == RoleReplica {
 		s.sawUpstream(&before)
 		s.deposed = s.deposed && !s.LinkUp
@@ -259,13 +272,16 @@ func (s *Server) Users() int { return 1 }
 
 func (s *Server) touch() { s.Fleet.Timer.Touch() }
 
-func (s *Server) connected() { s.InfoSent, s.infosPending, s.sentAt = 0, 0, 0 }
+func (s *Server) connected() {
+	s.InfoSent = 0
+	s.infosPending = 0
+	s.sentAt = 0
+	s.login = loginCheck{}
+}
 
 func (s *Server) setup(c env.Conn) (out [][]string) {
-	if config := &s.Fleet.Config; config.Pass != "" && config.User != "" {
-		out = append(out, s.renamed([]string{"AUTH", config.User, config.Pass}))
-	} else if config.Pass != "" {
-		out = append(out, s.renamed([]string{"AUTH", config.Pass}))
+	if s.Fleet.Config.Pass != "" {
+		out = append(out, s.renamed(s.auth()))
 	}
 	out = append(out, s.renamed(setName(s.Fleet.ID, c)))
 	if c == env.PubSub {
@@ -314,4 +330,11 @@ func (s *Server) ponged(text string, gap time.Duration) {
 	if away || booted || gap != 0 && s.Down() {
 		s.touch()
 	}
+}
+
+// SharesMachine reports whether the server has the address from which this sentinel reaches it. On loopback every
+// sentinel's has, which singles none out.
+func (s *Server) SharesMachine() bool {
+	ip, err := netip.ParseAddr(s.localIP)
+	return err == nil && !ip.IsLoopback() && s.Fleet.Same(s.Addr, ledger.Addr{Host: s.localIP, Port: s.Addr.Port})
 }

@@ -81,6 +81,8 @@ type Hello struct {
 	Name        string // of the primary
 	Primary     ledger.Addr
 	ConfigEpoch ledger.Epoch
+	// Direct says that it was sent to this sentinel's port, so no client of a server has forged it.
+	Direct bool
 }
 
 // ParseHello reads stock Sentinel's eight fields, and warns if they are malformed.

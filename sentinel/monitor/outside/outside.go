@@ -62,7 +62,9 @@ func New(f *observe.Fleet, v *classify.Survey) *Outsiders { return &Outsiders{fl
 
 // Ask asks a peer how it sees the primary, when that is due.
 func (o *Outsiders) Ask(p *observe.Peer) {
-	f, v, period := o.fleet, &p.View, o.fleet.Timings.InfoPeriod
+	f := o.fleet
+	v := &p.View
+	period := o.fleet.Timings.InfoPeriod
 	if !p.Up() || p.Full() {
 		return
 	}
@@ -82,13 +84,16 @@ func (o *Outsiders) Ask(p *observe.Peer) {
 // Update sorts the outsiders into parties, and finds the rivals among them.
 func (o *Outsiders) Update() {
 	f, downSince := o.fleet, o.fleet.Primary.DownSince
-	o.watching, o.idle, o.rivals, o.asking = o.watching[:0], o.idle[:0], o.rivals[:0], false
+	o.watching = o.watching[:0]
+	o.idle = o.idle[:0]
+	o.rivals = o.rivals[:0]
+	o.asking = false
 	for _, p := range f.Peers {
 		if p.Member() || !p.Genuine() {
 			continue
 		}
 		watches := p.View.Heard != 0 && f.Same(p.View.Addr, f.Address())
-		hasMoved := p.View.ConfigEpoch > f.Config.ConfigEpoch && (p.Shared || f.Replica(p.View.Addr) != nil)
+		hasMoved := p.View.ConfigEpoch > f.Config.ConfigEpoch && (p.Shared || o.mayBeSuccessor(p))
 		if p.Stock() || p.Ours && p.InContact && p.Group != f.Standing.Group {
 			o.asking = o.asking || p.View.Heard < downSince && !f.Timer.Due(downSince+viewWait)
 			if watches || hasMoved {
@@ -111,9 +116,30 @@ func (o *Outsiders) Update() {
 	}
 }
 
+// mayBeSuccessor reports whether the primary that a peer names may be this fleet's, although the peer was never seen to
+// watch the former one. A group that was away as a whole can tell by the history in its ledger.
+func (o *Outsiders) mayBeSuccessor(p *observe.Peer) bool {
+	f := o.fleet
+	_, named := f.NamedByServer(p.View.Addr)
+	canVerify := p.Stock() && f.Agreed != nil && len(f.Agreed.Lineages) > 0
+	return f.Replica(p.View.Addr) != nil || canVerify && (named || o.blind())
+}
+
+// blind reports whether every known server is down, and none has answered since this sentinel started.
+func (o *Outsiders) blind() bool {
+	for s := range o.fleet.Servers {
+		if !s.Hidden && (s.InfoAt != 0 || !s.Down()) {
+			return false
+		}
+	}
+	return true
+}
+
 // consider adds a party to the rivals if it comes first.
 func (o *Outsiders) consider(party []*observe.Peer) {
-	f, able, begun := o.fleet, false, false
+	f := o.fleet
+	able := false
+	begun := false
 	for _, p := range party {
 		v := &p.View
 		begun = begun || v.FailingSince != 0 && f.Now-v.FailingSince < f.Config.FailoverTimeout
@@ -263,18 +289,17 @@ func (o *Outsiders) Follow() {
 
 // AnnouncesFailover reports whether a peer's hello announces a failover that no group can report to this sentinel,
 // which clients still ask. The servers must bear it out: the primary is lost, and the hello names one of its replicas
-// or the server that it follows. A sentinel that has never reached a server has nothing to compare, and believes a peer
-// that answers and has no group which it could join.
+// or a server that one of them follows. A sentinel that has never reached a server has nothing to compare, and believes
+// a peer that answers and has no group which it could join.
 func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
 	f, primary := o.fleet, o.fleet.Current()
 	if f.Standing.InContact || !p.Announcing() || p.Hello.ConfigEpoch <= f.Config.ConfigEpoch {
 		return false
 	}
-	demoted := primary.Role == observe.RoleReplica
-	namesSuccessor := demoted && f.Same(primary.Upstream, p.Hello.Primary)
+	lost := primary.Role == observe.RoleReplica || primary.Down()
+	_, named := f.NamedByServer(p.Hello.Primary)
 	groupless := p.Genuine() && (p.Stock() || p.Ours && !p.InContact)
-	blind := primary.Down() && primary.InfoAt == 0 && len(f.Replicas) == 0
-	return namesSuccessor || blind && groupless || (demoted || primary.Down()) && f.Replica(p.Hello.Primary) != nil
+	return lost && named || groupless && o.blind()
 }
 
 // follow adopts the server that a peer names, once it shows itself as a primary with this fleet's data. Until then it
@@ -306,13 +331,16 @@ func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 // none yet. A dial sends auth-pass, and any client that may PUBLISH can pose as a sentinel. So the peer's word counts
 // only if it has logged in with the sentinels' password and said so on that link. Otherwise a server of the fleet has
 // to name the address too, and its spelling is used: the peer may control what its own host name resolves to.
+//
+// A blind sentinel has no server to ask. It also believes a peer that has sent the hello to this sentinel's port: that
+// takes the sentinels' password, and without one, whoever reaches the port may join the group in any case.
 func (o *Outsiders) corroborate(p *observe.Peer, a ledger.Addr) (_ ledger.Addr, ok bool) {
 	f := o.fleet
 	if named, ok := f.NamedByServer(a); ok {
 		return named, true
 	}
-	authenticated := f.Standing.PeersLogIn && p.Genuine() && p.View.Addr == a
-	if authenticated || f.Config.Pass == "" {
+	trusted := f.Standing.PeersLogIn || p.Hello.Direct && p.Hello.Primary == a && o.blind()
+	if trusted && p.Genuine() && p.View.Addr == a || f.Config.Pass == "" {
 		return a, true
 	}
 	if hosts.IsName(a.Host) {

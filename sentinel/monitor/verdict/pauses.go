@@ -97,7 +97,9 @@ func (p *Pauses) Hold() bool { return p.Standing() != nil || p.overBudget() }
 
 // Due is the Pause or Resume that the ledger lacks, nil for none. A failover in progress needs the proposer more.
 func (p *Pauses) Due() ledger.Record {
-	f, paused, budget := p.Fleet, p.Standing(), p.Fleet.Config.Budget
+	f := p.Fleet
+	paused := p.Standing()
+	budget := p.Fleet.Config.Budget
 	switch {
 	case f.Failover() != nil:
 	case paused != nil && paused.For != 0 && f.Timer.Due(p.when(paused.Stamp)+paused.For):
@@ -114,7 +116,9 @@ func (p *Pauses) Due() ledger.Record {
 
 // Obstacle words the agreed pause.
 func (p *Pauses) Obstacle() (w warning.Warning) {
-	paused, end, kind := p.Standing(), "further notice", warning.Paused
+	paused := p.Standing()
+	end := "further notice"
+	kind := warning.Paused
 	if paused == nil {
 		return w
 	}

@@ -42,6 +42,7 @@ type Judge struct {
 	Proposer  *env.Proposer
 
 	verdict, pause, lineage, synced Turn
+	stopping                        stopping
 }
 
 // Turn staggers the proposals that every watcher could make. The leader goes first, and each of the others half a
@@ -73,7 +74,7 @@ func (j *Judge) Examine() {
 		f.FreshAfter = f.Now
 	}
 	for _, s := range f.Replicas {
-		fault := j.absence(s)
+		fault := cmp.Or(j.absence(s), j.Owner.PrimaryFault(s)) // A driver lists the new primary here until the end.
 		if s.Judge(fault != "", fault) && f.Primary.CrashDue() != 0 {
 			f.Timer.Touch() // the primary's crash evidence may have waited for it
 		}
@@ -109,13 +110,15 @@ func (j *Judge) primaryFault() string {
 	case j.Survey.Primary.Stranger:
 		return "another fleet's replica has its address"
 	}
-	return j.Owner.PrimaryFault()
+	return j.Owner.PrimaryFault(s)
 }
 
 // demotionGrace is the time that stock Sentinel adds to down-after for a primary that says it is a replica. There is
 // none if an operator has swapped roles: a primary that is linked to one of its replicas will not recover by itself.
 func (j *Judge) demotionGrace() time.Duration {
-	f, s, other := j.Fleet, j.Fleet.Primary, j.Survey.Successor()
+	f := j.Fleet
+	s := j.Fleet.Primary
+	other := j.Survey.Successor()
 	swapped := f.Agreed != nil && other != nil && !other.Down() && s.LinkUp && !s.InFailover
 	if swapped && (s.Down() || f.Failover() == nil && min(s.InfoAsked, other.InfoAsked) >= f.MovedAt) {
 		return 0
@@ -125,7 +128,9 @@ func (j *Judge) demotionGrace() time.Duration {
 
 // Propose offers the most urgent entry that the ledger lacks.
 func (j *Judge) Propose() {
-	f, p, s := j.Fleet, j.Fleet.Agreed, j.Fleet.Current()
+	f := j.Fleet
+	p := j.Fleet.Agreed
+	s := j.Fleet.Current()
 	if p == nil || !j.Proposer.Ready() || !f.Same(s.Addr, p.Addr) {
 		return
 	}
@@ -148,13 +153,19 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 		j.Proposer.Offer(records...)
 		return
 	}
+	if j.handOverDue(s) {
+		j.Proposer.Offer(j.Intent(ledger.Coordinated))
+		return
+	}
 	if r := j.Pauses.Due(); j.pause.Come(f, r != nil, 0) {
 		j.Proposer.Offer(r)
 		return
 	}
 	// A new primary may die before its replicas follow, so its history is not left until End. The driver's entries and
 	// orders come first, though.
-	healthy, calm, delay := !s.Down() && p.Down == nil, p.Failover == nil, time.Duration(0)
+	healthy := !s.Down() && p.Down == nil
+	calm := p.Failover == nil
+	delay := time.Duration(0)
 	if !calm {
 		delay = syncedSettle
 	}
@@ -212,7 +223,7 @@ func (j *Judge) mayStart() bool {
 
 // Intent is the record that begins a failover. Its epoch is above all that servers have obeyed, also from a group that
 // is no more, as they would refuse a lower one. It leaves room for the epochs of stock sentinels, and of sentinels that
-// are still in this group's predecessor: if both sides act after all, they follow the higher epoch.
+// are still in this group's predecessor or that FORCE has passed over: if both sides act, they follow the higher epoch.
 func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 	f, seen := j.Fleet, j.Fleet.Epoch
 	for s := range f.Servers {
@@ -220,7 +231,8 @@ func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 			seen = max(seen, s.RoleEpoch)
 		}
 	}
-	leftBehind := f.Standing.Successor && slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return !p.Member() })
+	replaces := f.Standing.Successor || j.Owner.Agreed.Set.Forced() || kind == ledger.Forced
+	leftBehind := replaces && slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return !p.Member() })
 	if leftBehind || j.Outsiders.HasStock() {
 		seen += epochRoom
 	}
@@ -231,7 +243,9 @@ func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 // told. After a power cut, a RESET or the loss of a file, this is all that is known of them. A replica that is down
 // stays on the list; one that has strayed leaves it.
 func (j *Judge) syncedNews() *ledger.Synced {
-	f, p, s := j.Fleet, j.Fleet.Agreed, j.Fleet.Primary
+	f := j.Fleet
+	p := j.Fleet.Agreed
+	s := j.Fleet.Primary
 	if f.AgreedLevel < 2 || s.Role != observe.RolePrimary || s.RunID == "" || j.Survey.Unproven {
 		return nil
 	}

@@ -1,0 +1,64 @@
+package monitor
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestForecast(t *testing.T) {
+	const (
+		tells   = "failover_outlook:"
+		expired = tells + "cert_ends=60,cert_expired=true,no_links=true"
+		missed  = tells + "missed=true slave_priority:0 replica_first_failed_command:del"
+		json    = "module:name=json"
+		users   = "acl_digest:k-1 "
+		east    = "availability_zone:east "
+		west    = "availability_zone:west "
+	)
+	for name, c := range map[string]struct {
+		primary, first, second string // lines of INFO, with spaces between them
+		warning                string
+		fails                  bool
+	}{
+		"all is well":     {primary: "module:name=lua module:name=ReJSON", first: json, second: json},
+		"a renewal":       {primary: tells + "cert_ends=60", warning: "soon: 10.0.0.1:6379 at 1970-01-01T00:01:00Z"},
+		"one has expired": {first: expired, warning: "[certificate-expired]"},
+		"all have":        {first: expired, second: expired, warning: "[certificate-expired]", fails: true},
+		"a module":        {primary: "module:name=bf", first: "module:name=bf", warning: "3:6379 lacks the module bf"},
+		"databases":       {primary: "db20:keys=1", first: tells + "databases=16", warning: "has 16 of 21 databases"},
+		"memory":          {primary: "used_memory_dataset:2000000", first: tells + "memory=1048576", warning: "1 MiB"},
+		"maxmemory":       {primary: "used_memory_dataset:9", first: "maxmemory:8", warning: "[cannot-load]"},
+		"a full cache":    {primary: "used_memory_dataset:9 maxmemory:8", first: "maxmemory:8"},
+		"a refused copy":  {first: "replica_copy_needs:version", warning: "because of its version"},
+		"one has missed":  {first: missed, warning: "could not run the command del"},
+		"all have missed": {first: missed, second: missed, warning: "[cannot-load]", fails: true},
+		"a new password":  {primary: tells + "needs_password=true", warning: "auth-pass at 10.0.0.1:6379"},
+		"primaryauth":     {primary: users, first: users + tells + "bad_auth=true", warning: "primaryauth of 10.0.0.2"},
+		"unknown users":   {first: users + tells + "bad_auth=true"},
+		"other settings":  {primary: tells + "settings=1/2", first: tells + "settings=1/3", warning: "in maxmemory-policy"},
+		"fewer settings":  {primary: tells + "settings=1/2", first: tells + "settings=1"},
+		"never promoted":  {primary: tells + "settings=1", first: tells + "settings=2 slave_priority:0"},
+		"no successor":    {first: users + tells + "bad_auth=true", second: users, warning: "primaryauth of 10.0.0.2"},
+		"one to write":    {first: tells + "min_replicas=1", second: "slave_priority:0"},
+		"two to write":    {first: tells + "min_replicas=2", warning: "10.0.0.2:6379 needs 2 and would have 1"},
+		"one renames":     {first: tells + "renamed=CONFIG"},
+		"all rename":      {first: tells + "renamed=CONFIG", second: tells + "renamed=SLAVEOF/CONFIG", fails: true},
+		"one denies":      {first: tells + "denied=CLIENT"},
+		"all refuse":      {first: tells + "denied=SLAVEOF", second: tells + "renamed=CONFIG", fails: true},
+		"all deny":        {first: tells + "denied=SLAVEOF", second: tells + "denied=CONFIG", fails: true},
+		"two zones":       {primary: east, first: east, second: west},
+		"one that leads":  {primary: east, first: east, second: west + "slave_priority:0", warning: `"east" has every`},
+	} {
+		lines := strings.NewReplacer(" ", "\r\n").Replace
+		e, _ := staged(t, "m", []string{"10.0.0.2", "10.0.0.3"}, func(n int) string {
+			return lines([]string{c.first, c.second}[n])
+		})
+		e.infos["10.0.0.1:6379"] += lines(" " + c.primary)
+		e.advance(13 * time.Second)
+		u, _ := e.mon.Usable("m")
+		if u.Group == c.fails || !strings.Contains(u.Warnings, c.warning) || c.warning == "" && u.Warnings != "" {
+			t.Errorf("%s: %+v", name, u)
+		}
+	}
+}

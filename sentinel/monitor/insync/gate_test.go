@@ -1,0 +1,114 @@
+package insync
+
+import (
+	"testing"
+
+	"valkey/frontend/syncset"
+	"valkey/sentinel/ledger"
+)
+
+// afterPowerCut is a scene in which all servers have restarted with their data.
+func afterPowerCut() *scene {
+	v := newScene()
+	for n := range v.Servers {
+		s := &v.Servers[n]
+		restart(s, false)
+		s.Report.HasAncestry, s.Report.Stake = true, s.Report.Position()
+	}
+	return v
+}
+
+// lose leaves servers without a position, and with so many keys of a damaged file.
+func lose(keys uint64, servers ...*Server) {
+	for _, s := range servers {
+		s.Keys = keys
+		s.Report = syncset.Report{Run: s.Report.Run, Data: s.Report.Run, Min: 1, Offset: 900, Damaged: keys > 0}
+	}
+}
+
+func TestGateOfAClaim(t *testing.T) {
+	allDamaged := func(v *scene) { lose(5, v.a, v.b, v.d); lose(9, v.c) }
+	for name, c := range map[string]struct {
+		change func(v *scene)
+		force  bool
+		want   string
+	}{
+		"the primary's file is damaged": {change: func(v *scene) { lose(5, v.a) }, want: "b' a' c' d', doubt true"},
+		"FORCE takes the good copy": {
+			change: func(v *scene) { lose(5, v.a, v.b, v.c) }, force: true, want: "d' a' b' c', doubt true",
+		},
+		"all files are damaged":   {change: allDamaged, want: "sync-damaged"},
+		"FORCE takes the fullest": {change: allDamaged, force: true, want: "c' a' b' d', doubt true"},
+		"the others are empty":    {change: func(v *scene) { lose(0, v.a, v.b, v.d); lose(5, v.c) }, want: "sync-damaged"},
+		"the primary has written without a set": {
+			change: func(v *scene) {
+				r := &v.a.Report
+				r.Ancestry, r.Offset = r.Ancestry.After(r.Last, 50, r.Last), 900
+			},
+			want: "b' a' c', doubt false",
+		},
+		"a server with priority 0 has a later write": {
+			change: func(v *scene) { v.d.Shunned = true; v.d.Report.Offset++; v.d.Report.Stake.Offset++ },
+			want:   "sync-unfit",
+		},
+	} {
+		v := afterPowerCut()
+		c.change(v)
+		if got := v.claim(c.force, nil); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// enter gives two servers the first set of a claim.
+func enter(claim syncset.Number, forced bool, primary, replica *Server) syncset.Set {
+	x := syncset.Set{Number: claim.Next(), Members: []syncset.Member{primary.member(claim), replica.member(claim.Next())}}
+	if forced {
+		x.Members[1].Since = claim
+	}
+	for _, r := range []*syncset.Report{&primary.Report, &replica.Report} {
+		r.Ancestry, r.Last = r.Ancestry.After(r.Last, r.Offset, x), x
+		r.Stake = r.Position()
+	}
+	return x
+}
+
+func TestLaterClaimDoesNotUndoForce(t *testing.T) {
+	for name, c := range map[string]struct {
+		change     func(v *scene)
+		alsoForced bool
+		want       string // The incumbent of the next claim, or the code of its obstacle.
+	}{
+		"the group that was forced": {change: func(*scene) {}, want: "c'"},
+		"a new group":               {change: func(v *scene) { v.Agreed = ledger.Sync{} }, want: "c'"},
+		"a later FORCE":             {change: func(*scene) {}, alsoForced: true, want: "a'"},
+		"the forced site is away": {
+			change: func(v *scene) { *v.c, *v.d = Server{Addr: v.c.Addr}, Server{Addr: v.d.Addr} }, want: "sync-waits",
+		},
+	} {
+		v := afterPowerCut()
+		v.Agreed.Set = enter(syncset.Number{Round: 6, Group: ourGroup}, true, v.c, v.d)
+		enter(syncset.Number{Round: 7, Group: ourGroup + 1}, c.alsoForced, v.a, v.b)
+		c.change(v)
+		v.overrule()
+		claim, w := v.Canvass(false, nil)
+		got := claim.Incumbent
+		if w.Found() {
+			got = w.Kind.Code
+		}
+		if got != c.want || claim.Number.Round != 8 {
+			t.Errorf("%s: %q in round %d, want %q", name, got, claim.Number.Round, c.want)
+		}
+	}
+}
+
+func TestLaterClaimDoesNotUndoTheEndOfStrictMode(t *testing.T) {
+	v := afterPowerCut()
+	v.Agreed.Set, v.Primary = syncset.Set{Number: number(2)}, v.c
+	v.c.Report.Min, v.c.Report.Last = 0, v.Agreed.Set
+	enter(syncset.Number{Round: 7, Group: ourGroup + 1}, false, v.a, v.b)
+	v.overrule()
+	if v.Wanted() || addresses(v.Diverged()) != "a:1, b:1" {
+		t.Errorf("a set is wanted: %t; diverged: %s", v.Wanted(), addresses(v.Diverged()))
+	}
+}

@@ -1,0 +1,78 @@
+package observe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"valkey/frontend/outlook"
+)
+
+// Profile is the part of Info that only warnings rest on.
+type Profile struct {
+	outlook.Outlook
+	Zone      string
+	Modules   []string
+	LastDB    uint64 // This is the highest database with a key.
+	DataBytes uint64
+	Maxmemory uint64
+	CopyNeeds string // A replica lacked this for its last full sync.
+	Failed    string // This command of its primary was the first to fail on a replica.
+}
+
+func (p *Profile) readLine(key, value string) {
+	switch key {
+	case outlook.Field:
+		p.Outlook = outlook.Parse(value)
+	case "availability_zone":
+		p.Zone = excerpt(value)
+	case "module":
+		p.addModule(strings.ToLower(excerpt(attribute(value, "name="))))
+	case "used_memory_dataset":
+		p.DataBytes = unsigned(value)
+	case "maxmemory":
+		p.Maxmemory = unsigned(value)
+	case "replica_copy_needs":
+		p.CopyNeeds = excerpt(value)
+	case "replica_first_failed_command":
+		p.Failed = excerpt(value)
+	default:
+		if numbered(key, "db") {
+			p.LastDB = max(p.LastDB, unsigned(key[len("db"):]))
+		}
+	}
+}
+
+func (p *Profile) addModule(name string) {
+	switch {
+	case len(p.Modules) >= modulesMax:
+	case name == "lua", name == "vectorset": // Valkey and Redis list these parts of themselves
+	case name == "rejson":
+		p.Modules = append(p.Modules, "json")
+	default:
+		p.Modules = append(p.Modules, name)
+	}
+}
+
+// Shortfall says what a replica lacks for the data that its primary has, or could get with a single write.
+func (p *Profile) Shortfall(primary *Profile) string {
+	for _, module := range primary.Modules {
+		if !slices.Contains(p.Modules, module) {
+			return "lacks the module " + module
+		}
+	}
+	lowerMaxmemory := p.Maxmemory != 0 && (primary.Maxmemory == 0 || p.Maxmemory < primary.Maxmemory)
+	switch databases := max(primary.Databases, int64(primary.LastDB)+1); {
+	case p.Databases > 0 && p.Databases < databases:
+		return fmt.Sprintf("has %d of %d databases", p.Databases, databases)
+	case p.MemoryBytes > 0 && uint64(p.MemoryBytes) < primary.DataBytes:
+		return fmt.Sprintf("has only %d MiB of memory", p.MemoryBytes>>20)
+	case lowerMaxmemory && p.Maxmemory < primary.DataBytes:
+		return "has a maxmemory below the size of the data"
+	case p.CopyNeeds != "":
+		return "has refused a full sync because of its " + p.CopyNeeds
+	case p.Failed != "":
+		return "could not run the command " + p.Failed
+	}
+	return ""
+}

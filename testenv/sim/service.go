@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"slices"
+	"time"
+)
+
+// serviceMax is how long, beyond down-after, a strict fleet that could serve may acknowledge no write. It covers the
+// time to reconnect, a failover, and the delay before a full sync.
+const serviceMax = 8 * time.Second
+
+// service is a time in which the same servers could have made a set, under the same sentinels.
+type service struct {
+	servers   []*server
+	sentinels []*node
+	since     time.Duration
+}
+
+// serves holds that a strict fleet acknowledges writes while faults last, if what is left of it is enough.
+func (c *checker) serves() {
+	f, was := c.f, &c.service
+	if f.Shape.MinSync == 0 || f.Now-c.promises.writtenAt < lookEvery {
+		was.since = f.Now
+		return
+	}
+	sentinels := f.ableSentinels()
+	servers := f.ableServers(sentinels)
+	if len(servers) == 0 || !slices.Equal(servers, was.servers) || !slices.Equal(sentinels, was.sentinels) {
+		*was = service{servers, sentinels, f.Now}
+	}
+	if f.Now-was.since > f.Shape.DownAfter+serviceMax {
+		c.failUnless(keepsServing, c.control.excuse(name(0)), "%s and %d other servers could have served since %.3f",
+			servers[0].addr(), len(servers)-1, was.since.Seconds())
+	}
+}
+
+// ableSentinels are the sentinels that run, if they are a quorum of one group that can decide.
+func (f *Fleet) ableSentinels() []*node {
+	running := slices.DeleteFunc(slices.Clone(f.everyone()), func(n *node) bool { return !n.runs() })
+	unable := func(n *node) bool {
+		watches := n.Alive() && n.filed(name(0)) != nil && n.group() == running[0].group()
+		return !watches || !f.fit(n) || n.tilted() || !f.hasMajority(n)
+	}
+	if len(running) < f.Shape.Quorum || slices.ContainsFunc(running, unable) {
+		return nil
+	}
+	return running
+}
+
+// ableServers are the servers that could make a set: all sentinels know and reach them, they reach each other, and one
+// is in sync. Any other server is out of every sentinel's reach, or is the last primary and reaches none of them.
+func (f *Fleet) ableServers(sentinels []*node) (able []*server) {
+	for _, s := range f.Servers {
+		reaches := func(n *node) bool { return f.reaches(n, s) }
+		misses := func(n *node) bool { return !reaches(n) || !n.watches(name(0), s.addr()) }
+		linked := func(o *server) bool { return o != s && f.Net.both(s.addr(), o.addr()) }
+		foreign := s.reused || s.primary == foreignPrimary || s.keepsOtherHistory()
+		switch {
+		case !slices.ContainsFunc(sentinels, reaches):
+		case slices.ContainsFunc(sentinels, misses), foreign, s.priority == 0, f.Now < max(s.refusedTill, s.arrives):
+			return nil
+		case s != f.check.promises.writer || slices.ContainsFunc(f.Servers, linked):
+			able = append(able, s)
+		}
+	}
+	cutOff := func(s *server) bool {
+		return slices.ContainsFunc(able, func(o *server) bool { return !f.Net.both(s.addr(), o.addr()) })
+	}
+	inSync := func(s *server) bool { return f.check.inSync(sentinels[0], s) }
+	if len(able) <= f.Shape.MinSync || slices.ContainsFunc(able, cutOff) || !slices.ContainsFunc(able, inSync) {
+		return nil
+	}
+	return able
+}
