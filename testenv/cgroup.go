@@ -16,7 +16,7 @@ import (
 // the test's own, where the test may make one, and otherwise `ulimit -d`, raised by what an empty server maps.
 func (s *Server) LimitMemory(t testing.TB, bytes int) (kind string) {
 	t.Helper()
-	dir, err := newMemoryGroup(bytes)
+	dir, err := NewMemoryGroup(bytes)
 	if err == nil {
 		t.Cleanup(func() {
 			s.Kill()
@@ -44,8 +44,8 @@ func (s *Server) LimitData(t testing.TB, bytes int) {
 	}
 }
 
-// newMemoryGroup makes a child of this process's memory cgroup, of either version.
-func newMemoryGroup(bytes int) (dir string, err error) {
+// NewMemoryGroup makes a child of this process's memory cgroup, of either version.
+func NewMemoryGroup(bytes int) (dir string, err error) {
 	membership, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
 		return "", err

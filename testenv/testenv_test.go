@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"net"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -84,5 +85,22 @@ func TestClientKeepsPushesApart(t *testing.T) {
 	got, err := c.Call("X")
 	if err != nil || got != testenv.Simple("OK") || len(c.Pushes) != 1 {
 		t.Fatal(got, err, c.Pushes)
+	}
+}
+
+// The kernel draws from some 7,000 ports, so this many draws would repeat one if they were not reserved.
+func TestFreePortIsHandedOutOnce(t *testing.T) {
+	seen := map[int]bool{}
+	for range 400 {
+		port := testenv.Port(t)
+		if seen[port] {
+			t.Fatalf("port %d is handed out twice in %d draws", port, len(seen)+1)
+		}
+		seen[port] = true
+		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
+		if err != nil {
+			t.Fatalf("a server cannot use its port: %v", err)
+		}
+		l.Close()
 	}
 }

@@ -117,7 +117,9 @@ func chaos(ctx context.Context, o options) error {
 
 // demo runs the same partition in both modes. It also proves that the checks can fail.
 func demo(ctx context.Context, o options) error {
-	o.faults, o.minutes, o.lazySync = isolatePrimary, 0, true
+	o.faults = isolatePrimary
+	o.minutes = 0
+	o.lazySync = true
 	var results []*result
 	for _, o.mode = range []string{async, strict} {
 		r, err := runTrial(ctx, o)

@@ -28,7 +28,9 @@ const swapScript = "local old = redis.call('GET', KEYS[1]); redis.call('SET', KE
 // commands gives what a client sends for an action. Several commands are a transaction.
 func commands(object string, a history.Action) [][]any {
 	left, right := "{"+object+"}left", "{"+object+"}right" // in one hash slot
-	getBoth, setLeft, setRight := []any{"MGET", left, right}, []any{"SET", left, a.Value}, []any{"SET", right, a.Value}
+	getBoth := []any{"MGET", left, right}
+	setLeft := []any{"SET", left, a.Value}
+	setRight := []any{"SET", right, a.Value}
 	switch a.Verb {
 	case history.Get:
 		return [][]any{{"GET", object}}

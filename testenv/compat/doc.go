@@ -20,4 +20,14 @@
 // The reference tables in docs are generated here too (document.go), from the running servers, their declarations and
 // three lists: commands.txt has every command of Valkey 9.1.2, notes.txt the differences, and waiting.txt the tests of
 // Valkey's own suite that do not apply.
+//
+// The folder manual has the entries of docs/commands.md. An entry is a line `== NAME`, prose with a sentence that
+// begins `Reply: `, and the commands of an example, each after `> `. A file runs from top to bottom on one connection,
+// and the page records the replies. No command may fail. Two remarks, after two spaces, keep a reply off the page:
+// `# the reply varies`, and `# repeat until WORD`, which polls until the reply contains the word.
+//
+// The folder released has the surface of each release: commands, reply fields, directives, flags, exit codes, routes
+// and metrics. TestReleasedSurface fails if any of it is gone. Each file is written once, from the programs:
+//
+//	VALKEY_BIN=<their folder> go test ./testenv/compat -run TestReleasedSurface -release <version>
 package compat

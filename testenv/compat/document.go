@@ -70,8 +70,11 @@ func (g *grouping) add(text, name string) {
 	g.names[text] = append(g.names[text], name)
 }
 
-// table has one row per text: the names, then the text.
+// table has one row per text: the names, then the text. Without rows there is no table.
 func (g *grouping) table(names, text string) string {
+	if len(g.texts) == 0 {
+		return ""
+	}
 	b := header(names, text)
 	for _, t := range g.texts {
 		row(b, strings.Join(g.names[t], ", "), t)
@@ -135,6 +138,7 @@ var ownCommands = map[string]string{
 	"sentinel|history": "what the group of sentinels has decided about a primary, the same on each of them",
 	"sentinel|local":   "a query for addresses, answered from the sentinel's own view despite `consistent-reads`",
 	"sentinel|pause":   "holds automatic failovers of a primary back, on all sentinels of the group",
+	"sentinel|task":    "holds the lease of an operator's task, or records a backup",
 	"sentinel|resume":  "ends that pause",
 	"sentinel|prove":   "how sentinels show each other that they know the password, without sending it",
 	"sentinel|quorum": "the group itself: STATUS, MEMBERS, REMOVE, TRANSFER-LEADER, FORCE-NEW-GROUP; LINK is what " +
@@ -172,10 +176,9 @@ func noted(notes map[string]string, prefix string, spell func(string) string) *g
 	return &g
 }
 
-func directiveTables(directives []*configs.Directive) string {
+// idleDirectiveTable lists the directives that are accepted and have no effect.
+func idleDirectiveTable(directives []*configs.Directive) string {
 	var idle grouping
-	var working []string
-	own := header("not in Valkey", "meaning")
 	for _, d := range directives {
 		switch {
 		case d.Has(configs.Hidden):
@@ -183,25 +186,9 @@ func directiveTables(directives []*configs.Directive) string {
 			idle.add(d.Inert, d.Name)
 		case d.Pending != "":
 			idle.add(d.Pending+" is not supported", d.Name)
-		case d.Has(configs.Own):
-			row(own, d.Name, d.Doc)
-		default:
-			working = append(working, d.Name)
 		}
 	}
-	return fmt.Sprintf("%s\n%s\nThese %d work as in Valkey, also under their older names: %s.\n",
-		own, idle.table("without effect", "why"), len(working), strings.Join(working, ", "))
-}
-
-// sentinelDirectiveTable lists the directives that a stock sentinel does not know.
-func sentinelDirectiveTable() string {
-	b := header("directive, with an example", "meaning")
-	for _, d := range configs.SentinelDirectives() {
-		if d.Own {
-			row(b, "`sentinel "+d.Name+" "+d.Form+"`", d.Doc)
-		}
-	}
-	return b.String()
+	return idle.table("without effect", "why")
 }
 
 // warningTable lists the sentinel's obstacles, or its other warnings.

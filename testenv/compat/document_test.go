@@ -77,19 +77,20 @@ func TestDocumentIsCurrent(t *testing.T) {
 			t.Errorf("notes.txt: %s is no command", name)
 		}
 	}
-	checkPages(t, map[string]string{
-		"commands":            commandTables(facts, have, notes),
-		"own-commands":        ownCommandTable(),
-		"debug":               noted(notes, debugPrefix, spelled).table("missing subcommand", "why"),
-		"info":                noted(notes, fieldPrefix, strings.ToLower).table("field", "meaning here"),
-		"constants":           constantTable(t),
-		"directives":          directiveTables(configs.Directives()),
-		"sentinel-directives": sentinelDirectiveTable(),
-		"obstacles":           warningTable(true),
-		"warnings":            warningTable(false),
-		"module-api":          moduleTable(t),
-		"waiting":             waitingTable(waiting),
+	tables := commandReference(t, known)
+	maps.Copy(tables, map[string]string{
+		"commands":     commandTables(facts, have, notes),
+		"own-commands": ownCommandTable(),
+		"debug":        noted(notes, debugPrefix, spelled).table("missing subcommand", "why"),
+		"info":         noted(notes, fieldPrefix, strings.ToLower).table("field", "meaning here"),
+		"constants":    constantTable(t),
+		"directives":   idleDirectiveTable(configs.Directives()),
+		"obstacles":    warningTable(true),
+		"warnings":     warningTable(false),
+		"module-api":   moduleTable(t),
+		"waiting":      waitingTable(waiting),
 	})
+	checkPages(t, tables)
 }
 
 // moduleTable lists the functions of the module API that fall short.

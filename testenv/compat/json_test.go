@@ -65,12 +65,16 @@ func (w jsonWork) scalar() string {
 
 // value makes a value; one in many is large enough to be a tree.
 func (w jsonWork) value(depth int) string {
-	kind, n, suffix := w.IntN(5), w.IntN(5), func() string { return "" }
+	kind := w.IntN(5)
+	n := w.IntN(5)
+	suffix := func() string { return "" }
 	if depth == 0 || kind == 0 {
 		return w.scalar()
 	}
 	if w.IntN(60) == 0 {
-		n, depth, suffix = 400, 1, func() string { return w.oneOf("", fmt.Sprint(w.Uint32()), fmt.Sprint(w.Uint32())) }
+		n = 400
+		depth = 1
+		suffix = func() string { return w.oneOf("", fmt.Sprint(w.Uint32()), fmt.Sprint(w.Uint32())) }
 	}
 	parts := make([]string, n)
 	for i := range parts {
@@ -117,7 +121,10 @@ func (w jsonWork) path(descends bool) string {
 // command makes a command. It leaves out where valkey-json goes wrong: changing nested arrays with one path, errors
 // after a part of the change is made, and a JSON.SET that both replaces and adds.
 func (w jsonWork) command() []any {
-	key, at, flat, v := w.oneOf("k", "l", "m"), w.path(true), w.path(false), w.value(2)
+	key := w.oneOf("k", "l", "m")
+	at := w.path(true)
+	flat := w.path(false)
+	v := w.value(2)
 	single := w.oneOf("$", "$", "$."+w.name(), "["+w.index()+"]") + w.oneOf("."+w.name(), "["+w.index()+"]")
 	commands := [][]any{
 		{"JSON.SET", key, "$", w.value(4)}, {"JSON.SET", key, ".", w.value(3)}, {"JSON.SET", key, single, v},
@@ -164,7 +171,9 @@ func TestJSONBetweenServers(t *testing.T) {
 	for _, pair := range [][2]testenv.Program{{testenv.Valkey, testenv.Ours}, {testenv.Ours, testenv.Valkey}} {
 		t.Run(fmt.Sprintf("%v to %v", pair[0], pair[1]), func(t *testing.T) {
 			primary, replica := startJSON(t, pair[0]), startJSON(t, pair[1])
-			p, r, w := primary.Client(t), replica.Client(t), jsonWork{rand.New(rand.NewPCG(2, 0))}
+			p := primary.Client(t)
+			r := replica.Client(t)
+			w := jsonWork{rand.New(rand.NewPCG(2, 0))}
 			p.Do("JSON.SET", "huge", "$", "["+strings.Repeat(w.value(3)+",", 20_000)+"0]")
 			documents := []any{"JSON.MGET", "huge", "k", "l", "m", "."}
 			same := func(what string, c *testenv.Client) {

@@ -211,7 +211,9 @@ func between(c *testenv.Client, words []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	lo, hi, n := testenv.Float(words[0]), testenv.Float(words[1]), testenv.Float(v)
+	lo := testenv.Float(words[0])
+	hi := testenv.Float(words[1])
+	n := testenv.Float(v)
 	if lo <= n && n <= hi {
 		return fmt.Sprintf("(%s in %s to %s)", kind(v), words[0], words[1]), nil
 	}

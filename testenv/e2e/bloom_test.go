@@ -77,7 +77,9 @@ func TestBloomWithGoRedis(t *testing.T) {
 		added, more := c.BFAdd(ctx, key, "a"), c.BFMAdd(ctx, key, "a", "b")
 		inserted := c.BFInsert(ctx, key, &redis.BFInsertOptions{NoCreate: true}, "c")
 		exists, all := c.BFExists(ctx, key, "b"), c.BFMExists(ctx, key, "c", "d")
-		card, info, capacity := c.BFCard(ctx, key), c.BFInfo(ctx, key), c.BFInfoCapacity(ctx, key)
+		card := c.BFCard(ctx, key)
+		info := c.BFInfo(ctx, key)
+		capacity := c.BFInfoCapacity(ctx, key)
 		got := fmt.Sprint(reserved.Val(), added.Val(), more.Val(), inserted.Val(), exists.Val(), all.Val(), card.Val(),
 			info.Val().Filters, info.Val().ExpansionRate, capacity.Val().Capacity)
 		if want := "OKtrue [false true] [true] true [true false] 3 2 4 10"; got != want {

@@ -55,7 +55,9 @@ func TestDebugRestartOfAReplica(t *testing.T) {
 func TestAShardFollowsItsLastSlot(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 4))
-	target, source, replica := c[0], c[1], c[3]
+	target := c[0]
+	source := c[1]
+	replica := c[3]
 	replica.Do(t, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", -2) // so that only the stream tells it
 	source.Do(t, "CONFIG", "SET", "cluster-allow-replica-migration", "no")
 	for _, n := range []*testenv.Node{source, replica} {
@@ -166,7 +168,9 @@ func TestTheBusWantsACertificate(t *testing.T) {
 	secured := func(shown ...tls.Certificate) net.Conn {
 		return tls.Client(dialBus(t, c[0]), &tls.Config{RootCAs: a.Pool, ServerName: "127.0.0.1", Certificates: shown})
 	}
-	with, without, plain := pingBus(t, secured(pair)), pingBus(t, secured()), pingBus(t, dialBus(t, c[0]))
+	with := pingBus(t, secured(pair))
+	without := pingBus(t, secured())
+	plain := pingBus(t, dialBus(t, c[0]))
 	if !with || without || plain {
 		t.Errorf("answered with a certificate: %v, without one: %v, without TLS: %v", with, without, plain)
 	}

@@ -95,7 +95,9 @@ func TestCompressedLinks(t *testing.T) {
 				return startDigesting(t, t.TempDir(), args...)
 			}
 			p, r := start(c.primary), start(c.replica)
-			primary, replica, w := p.Client(t), r.Client(t), testenv.NewWorkload(2)
+			primary := p.Client(t)
+			replica := r.Client(t)
+			w := testenv.NewWorkload(2)
 			w.Write(t, primary, 200)
 			testenv.Follow(t, replica, p.Addr)
 			testenv.Eventually(t, time.Minute, "the full sync begins", func() bool {

@@ -131,7 +131,9 @@ func TestHungReplicaKeepsWrites(t *testing.T) {
 func TestShutdownDuringALoad(t *testing.T) {
 	const keys = int64(500)
 	fast := []string{"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes"}
-	leaving, replica, next := testenv.Start(t, fast...), testenv.Start(t), testenv.Start(t, fast...)
+	leaving := testenv.Start(t, fast...)
+	replica := testenv.Start(t)
+	next := testenv.Start(t, fast...)
 	next.Client(t).Do("DEBUG", "POPULATE", keys)
 	testenv.Follow(t, replica.Client(t), leaving.Addr)
 	testenv.Linked(t, replica.Client(t))

@@ -16,6 +16,13 @@ import (
 // TestLoadRDB has uploads fail in each way, which changes nothing and frees the writers, and then has one succeed.
 func TestLoadRDB(t *testing.T) {
 	t.Parallel()
+	for _, step := range []string{"BEGIN", "STAGE"} {
+		t.Run(step, func(t *testing.T) { testUploads(t, step) })
+	}
+}
+
+func testUploads(t *testing.T, firstStep string) {
+	t.Helper()
 	s := testenv.Start(t)
 	other := s.Client(t)
 	other.Do("SET", "k", "of the file")
@@ -34,7 +41,7 @@ func TestLoadRDB(t *testing.T) {
 	upload := func(file []byte, outcome string) *testenv.Client {
 		t.Helper()
 		c := s.Client(t)
-		answers(c, "OK", "LOADRDB", "BEGIN", len(file))
+		answers(c, "OK", "LOADRDB", firstStep, len(file))
 		answers(c, "not loaded yet", "LOADRDB", "COMMIT")
 		answers(c, "the size of the file", "LOADRDB", "APPEND", string(file)+"x")
 		answers(c, "OK", "LOADRDB", "HOLD")
@@ -75,9 +82,49 @@ func TestLoadRDB(t *testing.T) {
 	other.Do("CONFIG", "SET", "min-sync-replicas", 0)
 	unchanged()
 
+	sentinel := s.Client(t)
+	answers(sentinel, "OK", "CLIENT", "SETNAME", "sentinel-0123abcd-cmd")
 	c = upload(file, "state loaded")
 	answers(c, "OK", "LOADRDB", "COMMIT")
 	answers(c, "state committed", "LOADRDB", "STATUS")
+	if _, err := sentinel.Call("PING"); err == nil {
+		t.Error("a sentinel keeps its link, and so learns of the new history only at its next INFO")
+	}
 	answers(c, "OK", "LOADRDB", "END")
 	answers(other, "of the file", "GETDEL", "k")
+}
+
+// TestStagedLoadOutlastsItsClient also has a key appear that a client watches and another waits for.
+func TestStagedLoadOutlastsItsClient(t *testing.T) {
+	t.Parallel()
+	s := testenv.Start(t, "--enable-debug-command", "yes")
+	c := s.Client(t)
+	owner := s.Client(t)
+	waiter := s.Client(t)
+	begins(t, c.Do("DEBUG", "POPULATE", 1000), "OK")
+	begins(t, c.Do("RPUSH", "queue", "job"), "1")
+	begins(t, c.Do("SAVE"), "OK")
+	file, err := os.ReadFile(filepath.Join(s.Dir, "dump.rdb"))
+	must(t, err)
+	begins(t, c.Do("FLUSHALL"), "OK")
+	begins(t, c.Do("WATCH", "key:1"), "OK")
+	must(t, waiter.Send(testenv.AppendCommand(nil, "BLMOVE", "queue", "taken", "LEFT", "LEFT", 0)))
+	awaitReply(t, c, "blocked_clients:1", "INFO", "clients")
+	begins(t, c.Do("CONFIG", "SET", "key-load-delay", 100_000), "OK")
+
+	begins(t, owner.Do("LOADRDB", "FITS", 1<<60), "0")
+	begins(t, owner.Do("LOADRDB", "STAGE", len(file)), "OK")
+	begins(t, owner.Do("LOADRDB", "APPEND", file), "1")
+	awaitReply(t, owner, "state loaded", "LOADRDB", "STATUS")
+	begins(t, owner.Do("LOADRDB", "COMMIT"), "OK")
+	awaitReply(t, owner, "state replacing", "LOADRDB", "STATUS")
+	owner.Close()
+	begins(t, c.Do("GET", "key:1"), "LOADING")
+	begins(t, c.Do("LOADRDB", "BEGIN", 1), "LOADING")
+	begins(t, c.Do("CONFIG", "SET", "key-load-delay", 0), "OK")
+	awaitReply(t, c, "job", "LINDEX", "taken", 0)
+	begins(t, c.Do("DBSIZE"), "1001")
+	begins(t, c.Do("MULTI"), "OK")
+	begins(t, c.Do("PING"), "QUEUED")
+	begins(t, c.Do("EXEC"), "*-1")
 }

@@ -31,7 +31,10 @@ func expectReply(t *testing.T, n *testenv.Node, want string, args ...any) {
 func TestAtomicMigration(t *testing.T) {
 	c := testenv.StartCluster(t, 2, []testenv.Program{testenv.Ours, testenv.Ours, testenv.Ours, testenv.Ours},
 		"--loadmodule", "libjson.so", "--loadmodule", "libvalkey_bloom.so")
-	source, target, sourceReplica, targetReplica := c[0], c[1], c[2], c[3]
+	source := c[0]
+	target := c[1]
+	sourceReplica := c[2]
+	targetReplica := c[3]
 	document := "[" + strings.Repeat(`{"a":1.5,"b":"text"},`, 20_000) + "null]"
 	expectReply(t, source, "OK", "JSON.SET", "{06S}json", "$", document)
 	expectReply(t, source, "1", "BF.ADD", "{06S}bloom", "before")
@@ -158,7 +161,9 @@ func TestAnImportEvictsOnReplicasToo(t *testing.T) {
 	t.Parallel()
 	const own, imported, valueBytes = 200, 40, 20_000
 	c := startShards(t, 2, "--maxmemory-policy", "allkeys-random", "--repl-backlog-size", "16kb")
-	source, target, replica := c[0], c[1], c[3]
+	source := c[0]
+	target := c[1]
+	replica := c[3]
 	expectReply(t, source, "OK", "DEBUG", "POPULATE", imported, "{06S}", valueBytes)
 	client := target.Client(t)
 	for i := range own {

@@ -153,7 +153,9 @@ func TestBackToAPointInTime(t *testing.T) {
 func TestDumpOfALogInUse(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--appendonly", "yes", "--aof-timestamp-enabled", "yes")
-	writer, stop, stopped := s.Client(t), make(chan struct{}), make(chan struct{})
+	writer := s.Client(t)
+	stop := make(chan struct{})
+	stopped := make(chan struct{})
 	write := func() { writer.Pipeline([]any{"MULTI"}, []any{"INCR", "a"}, []any{"INCR", "b"}, []any{"EXEC"}) }
 	write()
 	go func() {

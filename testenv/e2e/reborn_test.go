@@ -75,7 +75,9 @@ func TestRebornPrimary(t *testing.T) {
 			if n, most := all[0].link.Accepted()-before, 2*(2+int(time.Since(begun)/time.Second)); n > most {
 				t.Errorf("%d connections, at most %d", n, most)
 			}
-			told, promoted, second := all[0], all[1], all[2]
+			told := all[0]
+			promoted := all[1]
+			second := all[2]
 			told.client.Do("CONFIG", "SET", "replica-keep-data-seconds", 0)
 			testenv.Linked(t, told.client)
 			testenv.InSync(t, "told to take the copy", r, told.client)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -29,13 +30,14 @@ func runCLI(t *testing.T, args ...string) string {
 }
 
 // createCluster starts three primaries and three replicas, in that order, and joins them as an operator would.
-func createCluster(t *testing.T) (servers []*testenv.Server, addrs []string) {
+func createCluster(t *testing.T, options ...string) (servers []*testenv.Server, addrs []string) {
 	t.Helper()
 	for range 6 {
 		bus, err := testenv.FreePort()
 		must(t, err)
-		s := testenv.Start(t, "--cluster-enabled", "yes", "--cluster-port", bus,
-			"--cluster-node-timeout", "60000", "--cluster-ping-interval", "100", "--repl-diskless-sync-delay", "0")
+		s := testenv.Start(t, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus,
+			"--cluster-node-timeout", "60000", "--cluster-ping-interval", "100", "--repl-diskless-sync-delay", "0",
+		}, options...)...)
 		servers, addrs = append(servers, s), append(addrs, s.Addr)
 	}
 	runCLI(t, append(append([]string{"--cluster", "create"}, addrs...), "--cluster-replicas", "1", "--cluster-yes")...)
@@ -49,6 +51,22 @@ func createCluster(t *testing.T) (servers []*testenv.Server, addrs []string) {
 		}
 	}
 	return servers, addrs
+}
+
+// TestNewPrimaryOfAShardWaitsForReplicas has too few come, so the write is refused in the end.
+func TestNewPrimaryOfAShardWaitsForReplicas(t *testing.T) {
+	t.Parallel()
+	servers, _ := createCluster(t, "--min-replicas-to-write", "2")
+	began := time.Now()
+	for _, s := range servers[3:] {
+		begins(t, s.Client(t).Do("CLUSTER", "FAILOVER", "TAKEOVER"), "OK")
+		if c := s.Client(t); !strings.HasPrefix(fmt.Sprint(c.Do("GET", "k")), "MOVED") {
+			begins(t, c.Do("SET", "k", "v"), "NOREPLICAS")
+		}
+	}
+	if waited := time.Since(began); waited < 2*time.Second {
+		t.Errorf("the write has waited for %v", waited)
+	}
 }
 
 // TestShutdownHandsSlotsOver ends a primary that owns slots: SAFE refuses, and FAILOVER names the successor.

@@ -123,7 +123,10 @@ var searchOptions = []string{"--loadmodule", "search"}
 func TestSearchInCluster(t *testing.T) {
 	t.Parallel()
 	c := startSearchCluster(t)
-	first, second, third, replica := c.Cluster[0], c.Cluster[1], c.Cluster[2], c.Cluster[3]
+	first := c.Cluster[0]
+	second := c.Cluster[1]
+	third := c.Cluster[2]
+	replica := c.Cluster[3]
 	c.answersAll(c.Cluster...)
 	c.want(third, "already exists", createInCluster)
 	c.want(third, "num_docs 60", "FT.INFO idx PRIMARY")
@@ -179,7 +182,10 @@ func fieldsOf(command string) (args []any) {
 func TestSearchDefinitionsConverge(t *testing.T) {
 	t.Parallel()
 	c := startSearchCluster(t)
-	first, second, third, replica := c.Cluster[0], c.Cluster[1], c.Cluster[2], c.Cluster[3]
+	first := c.Cluster[0]
+	second := c.Cluster[1]
+	third := c.Cluster[2]
+	replica := c.Cluster[3]
 	for _, command := range []string{
 		"FT.CREATE dropped SCHEMA n NUMERIC", "FT.CREATE again PREFIX 1 x: SCHEMA n NUMERIC",
 		"FT.ALIASADD moved dropped", "FT.ALIASADD deleted idx", "FT.ALIASADD orphan dropped",

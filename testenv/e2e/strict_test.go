@@ -60,7 +60,12 @@ func (n *strictNode) reader() *testenv.Client {
 	return c
 }
 
-func (n *strictNode) stall() { n.wire.BreakNow(proxy.Fault{Kind: proxy.Lose, Dir: proxy.Down}) }
+// stall loses all that the primary sends, both in the stream and as beats.
+func (n *strictNode) stall() {
+	n.t.Helper()
+	testenv.Eventually(n.t, deadline, "both connections are open", func() bool { return n.wire.Open() >= 2 })
+	n.wire.BreakNow(proxy.Fault{Kind: proxy.Lose, Dir: proxy.Down})
+}
 
 func (n *strictNode) restart() {
 	n.Kill()
@@ -87,7 +92,9 @@ func (n *strictNode) awaitLease() {
 func strictTrio(t *testing.T, args ...string) (a, b, c *strictNode) {
 	t.Helper()
 	t.Parallel()
-	a, b, c = startStrict(t, args...), startStrict(t, args...), startStrict(t, args...)
+	a = startStrict(t, args...)
+	b = startStrict(t, args...)
+	c = startStrict(t, args...)
 	b.follow(a)
 	c.follow(a)
 	testenv.Linked(t, b.admin)
@@ -282,21 +289,19 @@ func TestStrictHoldsLargeReplies(t *testing.T) {
 	}
 }
 
-// TestStrictMemberThatMissesACommand is no longer the process that the set names, and takes a full sync by itself.
+// TestStrictMemberThatMissesACommand takes a full sync by itself, and confirms the command only with that.
 func TestStrictMemberThatMissesACommand(t *testing.T) {
 	a, b, _ := strictTrio(t)
 	before, c := b.ask(), a.Client(t)
 	begins(t, c.Do("EVAL", "redis.set_repl(redis.REPL_NONE) return redis.call('SET', 'scratch', 'v')", "0"), "OK")
-	held := a.sendHeld("RENAME scratch k\r\n")
-	testenv.Eventually(t, deadline, "the member has new ids, and the primary's data", func() bool {
-		r := b.ask()
-		return r.Run != before.Run && r.Data != before.Data && r.Last.Number == before.Last.Number
-	})
-	testenv.Eventually(t, deadline, "the lease ends", func() bool { return !a.ask().Leased })
-	a.lead(2, b)
-	a.awaitLease()
-	next(t, held)
+	if reply := fmt.Sprint(c.Do("RENAME", "scratch", "k")); reply != "OK" { // the sync has outlasted the lease
+		begins(t, reply, "UNCOMMITTED")
+		a.awaitLease()
+	}
 	begins(t, b.reader().Do("GET", "k"), "v")
+	if now := b.ask(); now.Run != before.Run || now.Last.Number != before.Last.Number {
+		t.Errorf("the member was %v, and is %v", before, now)
+	}
 }
 
 // TestStrictPositionOutlivesAZeroTail: a power cut has left zeros in place of the last write, which was never synced.

@@ -237,7 +237,9 @@ func (s *fake) take(host, port string) string {
 	s.roleEpoch = max(s.roleEpoch, epoch)
 	if strings.EqualFold(host, "NO") {
 		if s.primary != nil {
-			s.primary, s.replID2, s.replID = nil, s.replID, "f"+s.runID[1:]
+			s.primary = nil
+			s.replID2 = s.replID
+			s.replID = "f" + s.runID[1:]
 		}
 		return "+OK\r\n"
 	}
@@ -245,7 +247,9 @@ func (s *fake) take(host, port string) string {
 	if p == nil {
 		return "-ERR nobody is there\r\n"
 	}
-	s.primary, s.replID, s.offset = p, p.replID, p.offset
+	s.primary = p
+	s.replID = p.replID
+	s.offset = p.offset
 	return "+OK\r\n"
 }
 

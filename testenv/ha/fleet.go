@@ -5,6 +5,7 @@
 // Processes outlive the program that started them, and another one finds them by that file.
 //
 // fleet.go is the processes, health.go what they say about themselves, writer.go a client that follows the sentinels.
+// application.go is a program with a real library, and flow.go counts what it notices.
 // cluster.go and reshard.go do the same for a cluster.
 package ha
 
@@ -48,6 +49,8 @@ type Options struct {
 	SentinelLines  string // and of the sentinels'
 	Strict         bool   // the servers have min-sync-replicas 1
 	HTTP           bool   // every node has an http-port, which only our programs know
+	// Shipped adds the directives that our packages switch on, and a front port that keeps sessions. It excludes User.
+	Shipped bool
 }
 
 // access has a node let the user in alone, and come to others as that user by what the directives say.
@@ -61,7 +64,7 @@ func (o Options) access(user, password string) string {
 
 // program is what a node runs.
 func (o Options) program(n *Node) string {
-	if strings.HasPrefix(n.Name, "sentinel") {
+	if strings.HasPrefix(n.Name, "sentinel") || strings.HasPrefix(n.Name, "front") {
 		return filepath.Join(o.Sentinels, "valkey-sentinel")
 	}
 	return filepath.Join(o.Servers, "valkey-server")
@@ -86,6 +89,7 @@ type Fleet struct {
 	Options   Options
 	Servers   []*Node
 	Sentinels []*Node
+	Front     *Node `json:",omitempty"` // It is nil without Options.Shipped.
 }
 
 // Create writes the configurations of a new fleet into an empty or absent folder.
@@ -109,6 +113,10 @@ func Create(dir string, o Options) (*Fleet, error) {
 		return nil, err
 	}
 	f := &Fleet{Dir: dir, Options: o}
+	if o.Shipped {
+		o.Lines = "shutdown-on-sigterm failover\n" + o.Lines
+		o.SentinelLines = "sentinel close-when-isolated yes\n" + o.SentinelLines
+	}
 	primary := ports[0]
 	for i, port := range ports[:servers] {
 		text := "save 3600 1\nrepl-diskless-sync-delay 0\n" + o.access("masteruser", "masterauth") + o.Lines
@@ -137,6 +145,11 @@ func Create(dir string, o Options) (*Fleet, error) {
 	}
 	if o.HTTP {
 		if err := f.serveHTTP(ports); err != nil {
+			return nil, err
+		}
+	}
+	if o.Shipped {
+		if err := f.addFront(ports); err != nil {
 			return nil, err
 		}
 	}
@@ -189,7 +202,13 @@ func (f *Fleet) config(n *Node) string { return filepath.Join(f.Dir, n.Name, "no
 func (f *Fleet) Log(n *Node) string { return filepath.Join(f.Dir, n.Name, "log") }
 
 // All is every node, servers first.
-func (f *Fleet) All() []*Node { return slices.Concat(f.Servers, f.Sentinels) }
+func (f *Fleet) All() []*Node {
+	all := slices.Concat(f.Servers, f.Sentinels)
+	if f.Front != nil {
+		all = append(all, f.Front)
+	}
+	return all
+}
 
 // SentinelAddrs is where a client finds the sentinels.
 func (f *Fleet) SentinelAddrs() []string {
@@ -203,15 +222,30 @@ func (f *Fleet) SentinelAddrs() []string {
 // Start starts nodes, and remembers them.
 func (f *Fleet) Start(nodes ...*Node) error {
 	for _, n := range nodes {
-		cmd := exec.Command(f.Options.program(n), f.config(n))
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // so that a signal for the starter does not end it
-		if err := cmd.Start(); err != nil {
+		if err := f.start(n); err != nil {
 			return fmt.Errorf("ha: start %s: %w", n.Name, err)
 		}
-		n.PID = cmd.Process.Pid
-		go func() { _ = cmd.Wait() }() // ends with the process; how it ended stands in its log
 	}
 	return f.save()
+}
+
+func (f *Fleet) start(n *Node) error {
+	cmd := exec.Command(f.Options.program(n), f.arguments(n)...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // so that a signal for the starter does not end it
+	if n == f.Front {
+		log, err := os.OpenFile(f.Log(n), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = log.Close() }() // The process has its own descriptor.
+		cmd.Stdout, cmd.Stderr = log, log
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	n.PID = cmd.Process.Pid
+	go func() { _ = cmd.Wait() }() // ends with the process; how it ended stands in its log
+	return nil
 }
 
 // Alive reports whether a node runs: the process is there, and is the node and not another one that got its number.
@@ -221,7 +255,8 @@ func (f *Fleet) Alive(n *Node) bool {
 	}
 	// Programs that show their state in the title have no arguments there, but their address.
 	title, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", n.PID))
-	return err == nil && (strings.Contains(string(title), f.config(n)) || strings.Contains(string(title), n.Addr))
+	arguments := strings.Join(f.arguments(n), "\x00")
+	return err == nil && (strings.Contains(string(title), arguments) || strings.Contains(string(title), n.Addr))
 }
 
 // Kill sends signals to nodes, and waits until the processes have ended. One that does not end by itself is made to.

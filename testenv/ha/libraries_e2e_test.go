@@ -84,7 +84,9 @@ func goRedis(t *testing.T, f *ha.Fleet) []library {
 	cluster := one("go-redis-cluster", c, c)
 	c = redis.NewFailoverClusterClient(options("&client_name=go-redis-nearest&route_by_latency=true"))
 	nearest := one("go-redis-nearest", c, c)
-	cluster.lonely, nearest.lonely, nearest.anywhere = true, true, true
+	cluster.lonely = true
+	nearest.lonely = true
+	nearest.anywhere = true
 	return []library{plain, cluster, nearest}
 }
 

@@ -30,7 +30,9 @@ type operator struct {
 func newOperator(t *testing.T, o ha.Options, edit func(f *ha.Fleet, n *ha.Node, conf string) string) *operator {
 	t.Helper()
 	cli := testenv.Ours.Tool(t, "valkey-cli")
-	o.Servers, o.Sentinels, o.DownAfter = filepath.Dir(cli), filepath.Dir(cli), 30*time.Second
+	o.Servers = filepath.Dir(cli)
+	o.Sentinels = filepath.Dir(cli)
+	o.DownAfter = 30 * time.Second
 	f, err := ha.Create(t.TempDir(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -255,6 +257,14 @@ func restore(op *operator) {
 	})
 	op.writes(w)
 	words := []string{"restore", "b.rdb", "--yes", "--save-to", "old.rdb"}
+	if op.Options.Strict {
+		op.succeeds(append(words, "--in-place")...)
+		for _, n := range op.Servers {
+			op.isFilled(n)
+		}
+		op.writes(w)
+		op.ask(primary, "SET", "later", 1)
+	}
 	op.stoppedAt("[3/7]", syscall.SIGINT, words...)
 	op.ask(op.Sentinels[0], "SENTINEL", "CKQUORUM", ha.Name) // which fails during a pause
 	op.stoppedAt("[5/7]", syscall.SIGKILL, words...)
@@ -288,6 +298,101 @@ func restore(op *operator) {
 	op.ask(op.Sentinels[0], "SENTINEL", "FAILOVER", ha.Name, "COORDINATED")
 	testenv.Eventually(t, time.Minute, "a replica takes over", func() bool { return healthy(t, op.Fleet) != primary })
 	op.isFilled(healthy(t, op.Fleet))
+}
+
+func TestTasksWhileMachinesAreDown(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	primary := healthy(t, op.Fleet)
+	op.ask(primary, "MSET", "a", 1, "b", 2, "c", 3)
+	op.check(op.Kill(syscall.SIGKILL, op.Servers[2], op.Sentinels[0]))
+	op.succeeds("backup", "b.rdb")
+	op.ask(primary, "DEL", "a", "b")
+	op.succeeds("backup", "b.rdb")
+	kept, _ := filepath.Glob(filepath.Join(op.Dir, "b.rdb.until-*"))
+	if len(kept) != 1 {
+		t.Fatalf("the larger backup is kept as %v", kept)
+	}
+	if said := op.succeeds("restore", kept[0], "--yes"); !strings.Contains(said, op.Servers[2].Addr+" does not answer") {
+		t.Errorf("the restore does not name the server that it has left out:\n%s", said)
+	}
+	op.check(op.Kill(syscall.SIGKILL, op.Servers[1]))
+	op.succeeds("config", "set", "maxmemory", "1gb")
+	says(t, primary, "1073741824", "CONFIG", "GET", "maxmemory")
+	op.succeeds("backup", "last.rdb")
+	if got := op.valueIn(filepath.Join(op.Dir, "last.rdb"), "b"); got != "2" {
+		t.Errorf("the backup of the last copy has %q", got)
+	}
+}
+
+// TestBackupPassesOverReplicasThatCannotSave puts a folder in the place of the file that each would send.
+func TestBackupPassesOverReplicasThatCannotSave(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	primary := healthy(t, op.Fleet)
+	op.ask(primary, "SET", "k", "v")
+	for _, n := range op.Servers[1:] {
+		op.ask(n, "CONFIG", "SET", "repl-diskless-sync", "no")
+		op.check(os.RemoveAll(op.file(n, "dump.rdb")))
+		op.check(os.Mkdir(op.file(n, "dump.rdb"), 0o700))
+	}
+	op.succeeds("backup", "b.rdb")
+	if got := op.valueIn(filepath.Join(op.Dir, "b.rdb"), "k"); got != "v" {
+		t.Errorf("the backup has %q", got)
+	}
+}
+
+func TestRestoreLeavesOutAReplicaWithoutALink(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	primary, cutOff := healthy(t, op.Fleet), op.Servers[2]
+	op.ask(primary, "SET", "k", "saved")
+	op.succeeds("backup", "b.rdb")
+	op.ask(primary, "SET", "k", "later")
+	op.ask(cutOff, "CONFIG", "SET", "primaryuser", "nobody", "primaryauth", "wrong")
+	op.ask(cutOff, "CLIENT", "KILL", "TYPE", "primary")
+	if said := op.succeeds("restore", "b.rdb", "--yes"); !strings.Contains(said, "primary, and is left out") {
+		t.Errorf("the restore does not say what it has left out:\n%s", said)
+	}
+	op.ask(cutOff, "CONFIG", "SET", "primaryuser", "", "primaryauth", "")
+	says(t, cutOff, "saved", "GET", "k")
+}
+
+// TestTasksWhileThePrimaryCannotWrite puts folders in the place of the primary's files.
+func TestTasksWhileThePrimaryCannotWrite(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{Lines: "save 3600 1\n"}, nil)
+	primary := healthy(t, op.Fleet)
+	op.succeeds("backup", "b.rdb")
+	for _, name := range []string{"dump.rdb", "node.conf"} {
+		op.check(os.RemoveAll(op.file(primary, name)))
+		op.check(os.Mkdir(op.file(primary, name), 0o700))
+	}
+	op.ask(primary, "BGSAVE")
+	says(t, primary, "rdb_last_bgsave_status:err", "INFO", "persistence")
+	op.fails("cannot write its files", "restore", "b.rdb", "--yes")
+	op.fails("Every server has its old value", "configure", "stop-writes-on-bgsave-error", "no")
+	op.succeeds("config", "set", "stop-writes-on-bgsave-error", "no")
+	op.ask(primary, "SET", "k", "v")
+}
+
+func TestConfigureCuresAFleetWithoutAPrimary(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	for _, n := range op.Servers[1:] {
+		op.ask(n, "CONFIG", "SET", "replica-priority", 0)
+	}
+	for _, s := range op.Sentinels {
+		testenv.Eventually(t, time.Minute, "no replica can be promoted", func() bool {
+			return strings.Count(op.ask(s, "SENTINEL", "REPLICAS", ha.Name), "slave-priority 0") == 2
+		})
+	}
+	op.check(op.Kill(syscall.SIGKILL, op.Servers[0]))
+	op.fails("only its replicas get the value", "configure", "replica-priority", "50")
+	op.succeeds("configure", "replica-priority", "50", "--yes")
+	for _, n := range op.Servers[1:] {
+		says(t, n, "50", "CONFIG", "GET", "replica-priority")
+	}
 }
 
 func TestConfigSet(t *testing.T) {
@@ -371,6 +476,12 @@ func TestRotatePassword(t *testing.T) {
 			for _, n := range op.Sentinels {
 				n.Password = ofSentinels
 			}
+			if got := testenv.Connect(t, op.Servers[0].Addr).Do("AUTH", old); fmt.Sprint(got) != "OK" {
+				t.Fatalf("the old password gets %v", got)
+			}
+			if !strings.Contains(op.succeeds("rotate-password", "--finish", "--dry-run"), "from 127.0.0.1. A client") {
+				t.Error("the plan does not mention the client with the old password")
+			}
 			printed += rotateUnder(op, next, "rotate-password", "--finish")
 			printed += op.ask(op.Servers[0], "SLOWLOG", "GET", -1)
 			op.restart(op.Servers[2], op.Sentinels[0], op.Sentinels[2])
@@ -440,6 +551,9 @@ func TestRolling(t *testing.T) {
 			t.Log(last)
 			if host, ok := strings.CutPrefix(last, "restart "); ok {
 				visited = append(visited, host)
+				if len(visited) == 1 {
+					op.fails("Another task is running: rolling on", "rolling", "--exec", "exit 7 # {host}", "--timeout", "12")
+				}
 				op.restartMachine(int(host[len(host)-1] - '1'))
 				op.check(c.Process.Signal(signal))
 				fmt.Fprintln(in)
@@ -455,7 +569,20 @@ func TestRolling(t *testing.T) {
 	if got := strings.Join(visited, " "); got != "127.0.0.2 127.0.0.3 127.0.0.1" {
 		t.Errorf("the order was %s", got)
 	}
+	says(t, op.Sentinels[0], "it has succeeded", "SENTINEL", "HISTORY", ha.Name)
 	op.lostNothing(w)
+
+	// A primary with another password is judged by the sentinels, who know that it has no replica.
+	host, port, _ := strings.Cut(testenv.Start(t, "--requirepass", "other").Addr, ":")
+	for _, s := range op.Sentinels {
+		op.ask(s, "SENTINEL", "MONITOR", "other", host, port, 2)
+		op.ask(s, "SENTINEL", "SET", "other", "auth-pass", "other")
+	}
+	op.fails("wants a password", "--primary-name", "other", "rolling", "--exec", "true {host}", "--dry-run")
+	testenv.Eventually(t, time.Minute, "the task gets past the login", func() bool {
+		out, _ := op.command("rolling", "--exec", "true {host}", "--dry-run", "--timeout", "1").CombinedOutput()
+		return strings.Contains(string(out), "other could not fail over")
+	})
 }
 
 func (op *operator) awaitUsersWarning(want bool) {

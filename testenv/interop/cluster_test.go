@@ -109,7 +109,9 @@ func TestMixedBusWithTLS(t *testing.T) {
 		"--tls-cert-file", a.CertFile("node"), "--tls-key-file", a.KeyFile("node"), "--tls-ca-cert-file", a.CAFile())
 	c[3].Do(t, "CONFIG", "SET", "cluster-replica-priority", 5)
 	for i, channel := range []string{"b", "a"} {
-		primary, listener, other := c[i], c[i+2].Client(t), c[1-i]
+		primary := c[i]
+		listener := c[i+2].Client(t)
+		other := c[1-i]
 		if v := other.Do(t, "GET", channel); !strings.HasSuffix(fmt.Sprint(v), " "+primary.Addr) {
 			t.Errorf("GET %s on the other primary: %v", channel, v)
 		}
@@ -201,7 +203,9 @@ func TestClusterTools(t *testing.T) {
 
 			for i, key := range shardKeys[:2] { // a slot that is left open between the programs, each way
 				write(t, c, key, "moved")
-				source, target, slot := c[i], c[1-i], c[i].Do(t, "CLUSTER", "KEYSLOT", key)
+				source := c[i]
+				target := c[1-i]
+				slot := c[i].Do(t, "CLUSTER", "KEYSLOT", key)
 				target.Order(t, "SETSLOT", slot, "IMPORTING", source.ID)
 				source.Order(t, "SETSLOT", slot, "MIGRATING", target.ID)
 				cli(false, "check", c[0].Addr)

@@ -138,7 +138,9 @@ func TestValkeyFollowsWritesOfRedis8(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
 		primary, r := testenv.Start(t, args...), testenv.StartValkey(t, args...).Client(t)
-		p, w, ours := primary.Client(t), newWriter(seed), testenv.Start(t, args...).Client(t)
+		p := primary.Client(t)
+		w := newWriter(seed)
+		ours := testenv.Start(t, args...).Client(t)
 		for _, replica := range []*testenv.Client{r, ours} {
 			testenv.Follow(t, replica, primary.Addr)
 			testenv.Linked(t, replica)

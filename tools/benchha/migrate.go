@@ -85,7 +85,9 @@ func (s *side) moveUnderWriter(ctx context.Context, source, target *testenv.Clie
 	if err := expect(source, ok, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, migrateSlots-1, "NODE", id); err != nil {
 		return err
 	}
-	owner, last, value := source, start, strings.Repeat("w", 100)
+	owner := source
+	last := start
+	value := strings.Repeat("w", 100)
 	var stall time.Duration
 	for i := 0; ctx.Err() == nil; i++ {
 		v, err := owner.Call("SET", keys[i%len(keys)], value)

@@ -34,7 +34,9 @@ func (p *process) start(dir, program string, args ...string) error {
 	defer log.Close()
 	c := exec.Command(program, args...)
 	c.Env = append(os.Environ(), p.env...)
-	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	c.Stdout = log
+	c.Stderr = log
+	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := c.Start(); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 //
 // Nothing is pulled: the image is built from scratch. Packet filters are set only inside the network namespaces of the
 // lab's own containers, and connections start there too, so that a client suffers the partitions of its host.
+// A [Bridge] has the same network without containers.
 package lab
 
 import (
@@ -23,7 +24,7 @@ import (
 )
 
 // ErrUnavailable says that this machine cannot run a lab.
-var ErrUnavailable = errors.New("containers with network faults are not available")
+var ErrUnavailable = errors.New("hosts with network faults are not available")
 
 const (
 	// label marks all that a lab makes, so that the remains of a killed run can be found.

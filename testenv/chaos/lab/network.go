@@ -123,8 +123,10 @@ func drop(from, to []*Host, match string) error {
 }
 
 // Heal lets every packet pass again.
-func (l *Lab) Heal() error {
-	return Each(l.hosts, func(h *Host) error {
+func (l *Lab) Heal() error { return heal(l.hosts) }
+
+func heal(hosts []*Host) error {
+	return Each(hosts, func(h *Host) error {
 		if len(h.drops) == 0 {
 			return nil
 		}
@@ -135,7 +137,7 @@ func (l *Lab) Heal() error {
 
 // filter replaces the rules of a running host in one transaction.
 func (h *Host) filter() error {
-	if h.container == "" {
+	if h.namespace.Load() == nil {
 		return nil
 	}
 	nft := exec.Command("nft", "-f", "-")

@@ -1,0 +1,116 @@
+package compat
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var release = flag.String("release", "", "record the surface of the programs in VALKEY_BIN as that of this release")
+
+// surface is what a program that was written against ours can rely on: for each subject, such as a command, a set of
+// facts, such as its options. A fact is one word, and depends on neither the machine nor timing.
+type surface struct {
+	facts map[string]map[string]bool
+	// implied facts follow from the others, so they are not recorded. They let a command take more than it did.
+	implied map[[2]string]bool
+}
+
+func newSurface() *surface {
+	return &surface{facts: map[string]map[string]bool{}, implied: map[[2]string]bool{}}
+}
+
+func (s *surface) add(subject string, facts ...string) {
+	for _, fact := range facts {
+		if s.facts[subject] == nil {
+			s.facts[subject] = map[string]bool{}
+		}
+		s.facts[subject][strings.ReplaceAll(fact, " ", "%20")] = true
+	}
+}
+
+// String returns the record: lines of a subject, a tab and some of its facts.
+func (s *surface) String() string {
+	const factsPerLine = 12
+	var b strings.Builder
+	for _, subject := range slices.Sorted(maps.Keys(s.facts)) {
+		for some := range slices.Chunk(slices.Sorted(maps.Keys(s.facts[subject])), factsPerLine) {
+			fmt.Fprintf(&b, "%s\t%s\n", subject, strings.Join(some, " "))
+		}
+	}
+	return b.String()
+}
+
+// lacks returns the facts of a record that no longer hold.
+func (s *surface) lacks(record string) (lost []string) {
+	for line := range strings.Lines(record) {
+		subject, facts, _ := strings.Cut(line, "\t")
+		for fact := range strings.FieldsSeq(facts) {
+			if !s.facts[subject][fact] && !s.implied[[2]string{subject, fact}] {
+				lost = append(lost, subject+": "+fact)
+			}
+		}
+	}
+	return lost
+}
+
+// corrected are the released facts that were wrong results, with the reason.
+var corrected = map[string]string{
+	"under Redis's names, directive bf.bloom-memory-usage-limit: =134217728": "it refused filters that RedisBloom takes",
+}
+
+// TestReleasedSurface fails if something that a release had is gone or has changed. Additions pass.
+func TestReleasedSurface(t *testing.T) {
+	s := newSurface()
+	s.probeServers(t)
+	f := startFleet(t)
+	s.probeFleet(t, f)
+	s.probePrograms(t)
+	if *release != "" {
+		if err := os.WriteFile(filepath.Join("released", *release+".txt"), []byte(s.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	files, err := filepath.Glob("released/*.txt")
+	if len(files) == 0 {
+		t.Fatal("no release is recorded", err)
+	}
+	for _, file := range files {
+		record, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lost := func() []string {
+			return slices.DeleteFunc(s.lacks(string(record)), func(fact string) bool { return corrected[fact] != "" })
+		}
+		// A fleet on a starved machine may show a field late, so it is asked again.
+		end := time.Now().Add(exampleWait)
+		for len(lost()) > 0 && time.Now().Before(end) {
+			s.probeFleet(t, f)
+		}
+		for _, fact := range lost() {
+			t.Errorf("%s has what is gone or has changed: %s", file, fact)
+		}
+	}
+}
+
+func TestASurfaceMayOnlyGrow(t *testing.T) {
+	old, now := newSurface(), newSurface()
+	old.add("directive", "=a b", "settable")
+	now.add("directive", "=a c", "settable", "new")
+	old.addArity("wider", 3)
+	now.addArity("wider", -2)
+	old.addArity("narrower", -2)
+	now.addArity("narrower", 2)
+	want := []string{"directive: =a%20b", "narrower: arity=-2"}
+	if got := now.lacks(old.String()); !slices.Equal(got, want) {
+		t.Errorf("lost %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,172 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+const (
+	serverPassword   = "first"
+	sentinelPassword = "group"
+	// tester is the name and the password of the trial's own user, which a rotation leaves alone.
+	tester      = "tester"
+	certificate = "node"
+	// askMax is long, because a busy machine is no failure.
+	askMax = 10 * time.Second
+)
+
+// command holds strings and integers, as testenv.AppendCommand takes them.
+type command []any
+
+// replyError is an error reply.
+type replyError string
+
+func (e replyError) Error() string { return string(e) }
+
+// errorCode returns the first word of an error reply, and nothing for other errors.
+func errorCode(err error) string {
+	reply, _ := errors.AsType[replyError](err)
+	code, _, _ := strings.Cut(string(reply), " ")
+	return code
+}
+
+// access is how the trial reaches its processes: from a host that no partition cuts off, and with TLS if that is on.
+type access struct {
+	// ctx ends with the run, after which no connection is made.
+	ctx       context.Context
+	host      *lab.Host
+	authority *testenv.Authority
+	tls       *tls.Config
+}
+
+func (a *access) useTLS() (err error) {
+	if a.authority, err = testenv.NewAuthority(a.host.Dir); err != nil {
+		return err
+	}
+	pair, err := a.authority.Issue(certificate, testenv.Identity{})
+	a.tls = &tls.Config{RootCAs: a.authority.Pool, Certificates: []tls.Certificate{pair}, ServerName: "localhost",
+		CurvePreferences: []tls.CurveID{tls.X25519}}
+	return err
+}
+
+func (a *access) listenConfig(port int) string {
+	if a.tls == nil {
+		return fmt.Sprintf("port %d\n", port)
+	}
+	return fmt.Sprintf("port 0\ntls-port %d\ntls-replication yes\ntls-ca-cert-file %q\n"+
+		"tls-cert-file %q\ntls-key-file %q\n",
+		port, a.authority.CAFile(), a.authority.CertFile(certificate), a.authority.KeyFile(certificate))
+}
+
+func (a *access) cliOptions() []string {
+	if a.tls == nil {
+		return nil
+	}
+	return []string{"--tls", "--cacert", a.authority.CAFile(), "--cert", a.authority.CertFile(certificate),
+		"--key", a.authority.KeyFile(certificate)}
+}
+
+// newProcess makes the files of a process that listens on a port and lets the tester in.
+func (a *access) newProcess(h *lab.Host, kind, program string, port int) (*process, error) {
+	addr := fmt.Sprintf("%v:%d", h.IP, port)
+	dial := func(limit time.Duration) (*testenv.Client, error) { return a.dial(addr, limit) }
+	p := &process{host: h, stem: filepath.Join(h.Dir, kind), program: program,
+		node: &ha.Node{Name: h.Name + "/" + kind, Addr: addr, Dial: dial}}
+	user := fmt.Sprintf("user %[1]s on >%[1]s ~* &* +@all\n", tester)
+	return p, errors.Join(os.Mkdir(p.dataDir(), 0o755), p.configure(a.listenConfig(port)+user))
+}
+
+func (a *access) dial(addr string, limit time.Duration) (*testenv.Client, error) {
+	ctx, cancel := context.WithTimeout(a.ctx, limit)
+	defer cancel()
+	var conn net.Conn
+	conn, err := a.host.Dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	if a.tls != nil {
+		secure := tls.Client(conn, a.tls)
+		if err := secure.HandshakeContext(ctx); err != nil {
+			conn.Close()
+			return nil, err
+		}
+		conn = secure
+	}
+	client := testenv.NewClient(conn)
+	if _, err := exchange(client, limit, command{"AUTH", tester, tester}); err != nil {
+		client.Close()
+		return nil, err
+	}
+	return client, nil
+}
+
+// exchange sends commands together, and reads their replies up to the first error.
+func exchange(c *testenv.Client, limit time.Duration, commands ...command) (replies []any, err error) {
+	var request []byte
+	for _, words := range commands {
+		request = testenv.AppendCommand(request, words...)
+	}
+	if err := c.Send(request); err != nil {
+		return nil, err
+	}
+	for range commands {
+		reply, err := c.ReadWithin(limit)
+		if err != nil {
+			return nil, err
+		}
+		if text, isError := reply.(testenv.Error); isError {
+			return nil, replyError(text)
+		}
+		replies = append(replies, reply)
+	}
+	return replies, nil
+}
+
+// pipeline is an exchange over a new connection.
+func (p *process) pipeline(limit time.Duration, commands ...command) (replies []any, err error) {
+	c, err := p.node.Dial(limit)
+	if err == nil {
+		defer c.Close()
+		replies, err = exchange(c, limit, commands...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p.node.Name, err)
+	}
+	return replies, nil
+}
+
+// read is a pipeline that a replica answers too.
+func (p *process) read(commands ...command) ([]any, error) {
+	replies, err := p.pipeline(askMax, append([]command{{"READONLY"}}, commands...)...)
+	if err != nil {
+		return nil, err
+	}
+	return replies[1:], nil
+}
+
+// ask returns the reply to one command as text.
+func (p *process) ask(words ...any) (string, error) {
+	replies, err := p.pipeline(askMax, words)
+	return fmt.Sprint(replies...), err
+}
+
+func (p *process) info() (map[string]string, error) {
+	text, err := p.ask("INFO")
+	fields := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, field, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = field
+	}
+	return fields, err
+}

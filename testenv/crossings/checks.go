@@ -1,0 +1,137 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"valkey/testenv/chaos/history"
+)
+
+// check names a kind of failure. docs/crossings.md says what each means.
+type check string
+
+const (
+	checkLoss     check = "loss"
+	checkDiscard  check = "discard"
+	checkEquality check = "equality"
+	checkDeath    check = "death"
+	checkRefusal  check = "refusal"
+	checkTask     check = "task"
+	checkService  check = "service"
+	checkRecovery check = "recovery"
+	checkSetup    check = "setup"
+)
+
+type failure struct {
+	check check
+	err   error
+}
+
+// check records a failure, unless err is nil or comes from the end of the run.
+func (t *trial) check(kind check, err error) {
+	if err != nil && t.ctx.Err() == nil {
+		t.say("FAILED %s: %v", kind, err)
+		t.failures = append(t.failures, failure{kind, err})
+	}
+}
+
+// observeService requires service if that is promised. Otherwise it gives the fleet time to react.
+func (t *trial) observeService(when string, promised bool) {
+	if t.await(holdTime, t.clients.tryService) == nil || !promised {
+		return
+	}
+	err := t.await(patience, func() error {
+		if t.state.mayStop != nil && t.state.mayStop(t) {
+			return nil
+		}
+		return t.clients.tryService()
+	})
+	if err != nil {
+		t.check(checkService, fmt.Errorf("%s: %w", when, err))
+	}
+}
+
+// copiesKept returns an error if a server that has run throughout lacks old keys. A later sync would hide that. Such a
+// server may refuse reads, so the count is from INFO.
+func (t *trial) copiesKept() error {
+	for _, m := range t.copies {
+		if m.server.starts > 1 || !m.server.running() {
+			continue
+		}
+		info, err := m.server.info()
+		if err != nil {
+			return err
+		}
+		keys := 0
+		_, _ = fmt.Sscanf(info["db0"], "keys=%d", &keys) // An empty database has no line.
+		if keys <= oldKeys {
+			return fmt.Errorf("%s had over %d keys, and now has %d", m.Name, oldKeys, keys)
+		}
+	}
+	return nil
+}
+
+// readCopies returns the primary's contents if it can read them, and an error unless all replicas have the same.
+func (t *trial) readCopies() (*contents, error) {
+	probe := t.feature.probe
+	if !t.keepsOldData() {
+		probe = nil // What the feature has set up may be gone too.
+	}
+	primary, err := readContents(t.copies[0].server, probe)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range t.copies[1:] {
+		replica, err := readContents(m.server, probe)
+		if err == nil {
+			err = replica.compare(primary)
+		}
+		if err != nil {
+			return &primary, fmt.Errorf("%s against the primary %s: %w", m.Name, t.copies[0].Name, err)
+		}
+	}
+	return &primary, nil
+}
+
+// audit judges the data once the clients have stopped.
+func (t *trial) audit(recovered time.Duration) {
+	var final *contents
+	t.check(checkEquality, t.await(patience, func() (err error) {
+		if final, err = t.readCopies(); err != nil {
+			_ = t.whole()             // The copies may be others by now.
+			pause(t.ctx, time.Second) // Reading everything is too costly to poll quickly.
+		}
+		return err
+	}))
+	if final == nil {
+		return
+	}
+	if t.keepsOldData() {
+		t.check(checkLoss, t.state.data.verify(*final))
+	}
+	promisedFrom := recovered
+	if t.keepsWrites() {
+		promisedFrom = 0
+	}
+	t.check(checkLoss, auditJournal(t.clients.journal(), slices.Concat(final.journal, t.replaced), promisedFrom))
+}
+
+// auditJournal requires every acknowledged write that began at promisedFrom or later, and no refused one.
+func auditJournal(writes []history.Write, final []int64, promisedFrom time.Duration) error {
+	found := history.Journal{Writes: writes}.Audit(final)
+	err := describeLoss(slices.DeleteFunc(found.Lost, func(w history.Write) bool { return w.Call < promisedFrom }))
+	if len(found.Phantoms) > 0 {
+		err = errors.Join(err, fmt.Errorf("%d refused writes have taken effect", len(found.Phantoms)))
+	}
+	return err
+}
+
+func describeLoss(lost []history.Write) error {
+	if len(lost) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d writes are missing, which were acknowledged from %.2f s to %.2f s", len(lost),
+		lost[0].Return.Seconds(), lost[len(lost)-1].Return.Seconds())
+}

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/history"
+)
+
+const (
+	writerCount = 4
+	// The pauses keep a trial to a small part of a core.
+	writePause     = 40 * time.Millisecond
+	trafficPause   = 100 * time.Millisecond
+	reconnectPause = 400 * time.Millisecond
+	// serviceWrites is how many writes in a row count as service.
+	serviceWrites = 5
+)
+
+// refusals are the codes which promise that a command was not executed.
+var refusals = []string{"READONLY", "NOSYNCREPLICAS", "NOREPLICAS", "LOADING", "OOM", "MOVED", "CLUSTERDOWN"}
+
+// clients add unique numbers to the journal, and make the feature's traffic. They repeat nothing, and stay with a
+// server until it fails them, so they also write to a primary that is cut off.
+type clients struct {
+	t          *trial
+	cancel     context.CancelFunc
+	running    sync.WaitGroup
+	lastNumber atomic.Int64
+	// trafficServed proves that the feature was in use.
+	trafficServed atomic.Bool
+
+	mu     sync.Mutex
+	writes []history.Write
+}
+
+func startClients(t *trial) *clients {
+	ctx, cancel := context.WithCancel(t.ctx)
+	c := &clients{t: t, cancel: cancel}
+	for range writerCount {
+		c.running.Go(func() { c.repeat(ctx, writePause, c.add) })
+	}
+	if t.feature.traffic != nil {
+		n := 0
+		c.running.Go(func() {
+			c.repeat(ctx, trafficPause, func(conn *testenv.Client) error {
+				n++
+				_, err := exchange(conn, askMax, t.feature.traffic(n))
+				if err == nil {
+					c.trafficServed.Store(true)
+				}
+				return err
+			})
+		})
+	}
+	return c
+}
+
+func (c *clients) stop() {
+	c.cancel()
+	c.running.Wait()
+}
+
+func (c *clients) connect() (*testenv.Client, error) {
+	primary, err := c.t.topology.locate()
+	if err != nil {
+		return nil, err
+	}
+	if primary.isolated.Load() {
+		return nil, fmt.Errorf("the primary is still %s, which is cut off", primary.Name)
+	}
+	return primary.server.node.Dial(askMax)
+}
+
+func (c *clients) repeat(ctx context.Context, every time.Duration, request func(*testenv.Client) error) {
+	for ctx.Err() == nil {
+		if conn, err := c.connect(); err == nil {
+			for ctx.Err() == nil && request(conn) == nil {
+				pause(ctx, every)
+			}
+			conn.Close()
+		}
+		pause(ctx, reconnectPause)
+	}
+}
+
+// add makes one tracked write.
+func (c *clients) add(conn *testenv.Client) error {
+	w := history.Write{Number: c.lastNumber.Add(1), Span: history.Span{Call: c.t.now()}}
+	_, err := exchange(conn, askMax, command{cmp.Or(c.t.feature.add, "SADD"), journalKey, w.Number})
+	w.Return = c.t.now()
+	switch {
+	case err == nil:
+		w.Outcome = history.Acknowledged
+	case slices.Contains(refusals, errorCode(err)):
+		w.Outcome = history.Refused
+	default:
+		w.Outcome = history.Unknown
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.writes = append(c.writes, w)
+	return err
+}
+
+// journal returns the writes that have ended so far.
+func (c *clients) journal() []history.Write {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.writes)
+}
+
+// tryService returns why a new client cannot write and read.
+func (c *clients) tryService() error {
+	conn, err := c.connect()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for range serviceWrites {
+		if err := c.add(conn); err != nil {
+			return err
+		}
+	}
+	_, err = exchange(conn, askMax, command{"SCARD", journalKey})
+	return err
+}

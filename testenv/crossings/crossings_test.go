@@ -1,0 +1,148 @@
+package main
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/testenv/chaos/history"
+)
+
+func named(t *testing.T, name string) crossing {
+	t.Helper()
+	found, err := selectCrossings(name)
+	if err != nil || len(found) != 1 {
+		t.Fatalf("%s selects %d crossings: %v", name, len(found), err)
+	}
+	return found[0]
+}
+
+func pairsOf(crossings []crossing) map[[2]string]bool {
+	pairs := map[[2]string]bool{}
+	for _, c := range crossings {
+		for _, a := range c.values() {
+			for _, b := range c.values() {
+				pairs[[2]string{a, b}] = true
+			}
+		}
+	}
+	return pairs
+}
+
+func TestPlanCoversEveryPair(t *testing.T) {
+	all := allCrossings()
+	planned := plan(all, 1)
+	if got, want := pairsOf(planned), pairsOf(all); !maps.Equal(got, want) {
+		t.Errorf("the plan has %d of %d pairs", len(got), len(want))
+	}
+	if least := len(states) * len(events); len(planned) > least*3/2 {
+		t.Errorf("the plan has %d trials, where about %d do", len(planned), least)
+	}
+	if !slices.Equal(planned, plan(all, 1)) || slices.Equal(planned, plan(all, 2)) {
+		t.Error("the plan does not follow from the seed")
+	}
+}
+
+func TestEveryValueIsDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../docs/crossings.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for pair := range pairsOf(allCrossings()) {
+		if pair[0] == pair[1] && !strings.Contains(string(page), "`"+pair[0]+"`") {
+			t.Errorf("the page does not name %s", pair[0])
+		}
+	}
+}
+
+func TestKnownFailuresAreValidated(t *testing.T) {
+	if _, err := parseKnown(knownText); err != nil {
+		t.Error(err)
+	}
+	for line, want := range map[string]string{
+		"loss | crash | missing | subject":         "can be listed",
+		"task | crash | | subject":                 "is not",
+		"task | crush | words | subject":           `the value "crush"`,
+		"task | async,slot-move | words | subject": "no trial can combine",
+	} {
+		if _, err := parseKnown(line); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", line, err, want)
+		}
+	}
+}
+
+func TestKnownFailureExcusesNothingElse(t *testing.T) {
+	known, err := parseKnown("task | restore,machine-down | not healthy | subject")
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := named(t, "async,tls,rdb,machine-down,restore")
+	refusal := failure{checkTask, errors.New("the fleet is not healthy")}
+	for name, c := range map[string]struct {
+		crossing crossing
+		failures []failure
+		fails    bool
+	}{
+		"as listed":       {listed, []failure{refusal}, false},
+		"another state":   {named(t, "async,tls,rdb,healthy,restore"), []failure{refusal}, true},
+		"another symptom": {listed, []failure{{checkTask, errors.New("timeout")}}, true},
+		"also a loss":     {listed, []failure{refusal, {checkLoss, refusal.err}}, true},
+	} {
+		var out strings.Builder
+		r := report{out: &out, known: known, planned: 1}
+		r.add(result{crossing: c.crossing, failures: c.failures})
+		repeats := strings.Contains(out.String(), "ONLY="+c.crossing.String())
+		if err := r.finish(); (err != nil) != c.fails || repeats != c.fails {
+			t.Errorf("%s: %v\n%s", name, err, &out)
+		}
+	}
+}
+
+func TestJournalAudit(t *testing.T) {
+	writes := []history.Write{
+		{Number: 1, Span: history.Span{Call: 1}},
+		{Number: 2, Span: history.Span{Call: 2}},
+		{Number: 3, Span: history.Span{Call: 3, Outcome: history.Refused}},
+		{Number: 4, Span: history.Span{Call: 4, Outcome: history.Unknown}},
+	}
+	for _, c := range []struct {
+		final        []int64
+		promisedFrom time.Duration
+		fails        bool
+	}{
+		{[]int64{1, 2}, 0, false},
+		{[]int64{2}, 0, true},
+		{[]int64{2, 4}, 2, false},
+		{[]int64{1}, 2, true},
+		{[]int64{1, 2, 3}, 9, true},
+	} {
+		if err := auditJournal(writes, c.final, c.promisedFrom); (err != nil) != c.fails {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestChangedContentsAreNoticed(t *testing.T) {
+	var data oldData
+	good := contents{sums: map[string]uint64{listKey: checksum(data.list()...)}}
+	for n := range oldKeys {
+		good.sums[oldKey(n)] = checksum(data.value(n))
+	}
+	if err := errors.Join(data.verify(good), good.compare(good)); err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(contents){
+		"a missing key": func(c contents) { delete(c.sums, oldKey(7)) },
+		"a wrong value": func(c contents) { c.sums[oldKey(7)] = checksum(data.value(8)) },
+	} {
+		bad := contents{sums: maps.Clone(good.sums)}
+		change(bad)
+		if data.verify(bad) == nil || bad.compare(good) == nil {
+			t.Errorf("%s passes", name)
+		}
+	}
+}

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"valkey/internal/slot"
+	"valkey/testenv/ha"
+)
+
+// harm is what an event does to the servers. The promises follow from it.
+type harm int
+
+const (
+	harmless harm = iota
+	killsPrimary
+	restartsPrimary
+	isolatesPrimary
+	killsAll
+)
+
+// event is what happens once in a trial. It leaves its damage for the trial to repair.
+type event struct {
+	name string
+	harm harm
+	// fits reports whether the event exists in a crossing. Nil stands for all.
+	fits func(crossing) bool
+	// worksWithoutMachine says that a replica's machine that is down is no reason to refuse the request.
+	worksWithoutMachine bool
+	// prepare is optional, and runs while the fleet is still healthy.
+	prepare, happen func(*trial) error
+}
+
+const (
+	crash          = "crash"
+	slotMove       = "slot-move"
+	damagedRestart = "damaged-restart"
+)
+
+var events = []*event{
+	{name: crash, harm: killsPrimary, happen: killPrimary},
+	{name: "quick-restart", harm: restartsPrimary, happen: restartPrimary},
+	{name: "partition", harm: isolatesPrimary, happen: func(t *trial) error { return t.isolate(t.first) }},
+	{name: "failover", happen: failOver},
+	{name: "restart-all", harm: killsAll, happen: func(t *trial) error { return startAll(killAll(t)) }},
+	{
+		name: damagedRestart, harm: killsAll, happen: restartDamaged,
+		fits: func(c crossing) bool { return c.mode == strict && c.persistence == aofAlways },
+	},
+	{name: "backup", fits: hasSentinels, worksWithoutMachine: true, happen: backUp},
+	{name: "restore", fits: hasSentinels, worksWithoutMachine: true, prepare: prepareRestore, happen: restore},
+	{name: "config-set", fits: hasSentinels, worksWithoutMachine: true, happen: changeSetting},
+	{name: "rotate-password", fits: hasSentinels, happen: rotatePassword},
+	{name: "rolling", fits: hasSentinels, happen: roll},
+	{
+		name: slotMove, worksWithoutMachine: true, happen: moveSlot,
+		fits: func(c crossing) bool { return c.mode == cluster },
+	},
+}
+
+func hasSentinels(c crossing) bool { return c.mode != cluster }
+
+func killPrimary(t *trial) error {
+	t.first.server.stop(syscall.SIGKILL)
+	return nil
+}
+
+func restartPrimary(t *trial) error {
+	t.first.server.stop(syscall.SIGKILL)
+	return t.first.server.start()
+}
+
+// killAll returns the processes that were running. They are frozen first, so that none reacts to another's end.
+func killAll(t *trial) (killed []*process) {
+	for _, p := range t.processes() {
+		if p.running() {
+			p.signal(syscall.SIGSTOP)
+			killed = append(killed, p)
+		}
+	}
+	for _, p := range killed {
+		p.stop(syscall.SIGKILL)
+	}
+	return killed
+}
+
+// restartDamaged restarts everything, with one wrong bit in the primary's files. That server may refuse to start.
+func restartDamaged(t *trial) error {
+	killed := killAll(t)
+	server := t.first.server
+	files, err := filepath.Glob(filepath.Join(server.dataDir(), "appendonlydir", "*"))
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		found, err := flipBit(file, value(t.draw("damage", oldKeys), valueBytesMin))
+		if err != nil {
+			return err
+		}
+		if found {
+			server.damaged = true
+			server.mayGiveUp = true
+			return startAll(killed)
+		}
+	}
+	return errors.New("no file of the primary has the value that was to be damaged")
+}
+
+// flipBit changes a file in place, where it has a text.
+func flipBit(path, text string) (found bool, err error) {
+	data, err := os.ReadFile(path)
+	at := bytes.Index(data, []byte(text[:len(text)/8])) // A codec may have split a longer piece.
+	if err != nil || at < 0 {
+		return false, err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	_, err = file.WriteAt([]byte{data[at] ^ 1}, int64(at))
+	return true, err
+}
+
+func failOver(t *trial) error {
+	limit := holdTime
+	if t.mustSucceed() {
+		limit = patience
+	}
+	err := t.await(limit, t.topology.requestFailover)
+	if err == nil {
+		err = t.await(limit, func() error {
+			if primary, err := t.topology.locate(); err != nil || primary == t.first {
+				return errors.Join(err, errors.New("the primary has not changed"))
+			}
+			return nil
+		})
+	}
+	t.judgeRequest(err, nil)
+	return nil
+}
+
+func moveSlot(t *trial) error {
+	shards := t.topology.(*shardedCluster)
+	from, to := shards.layout.Of(tag)
+	ctx, cancel := context.WithTimeout(t.ctx, patience)
+	defer cancel()
+	err := ha.MoveSlots(ctx, from, to, slot.Of([]byte(tag)))
+	if err == nil {
+		t.copies = shards.members(to)
+	}
+	t.judgeRequest(err, nil)
+	return nil
+}

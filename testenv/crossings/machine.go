@@ -1,0 +1,182 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"valkey/testenv/chaos/lab"
+	"valkey/testenv/ha"
+)
+
+// stopMax is how long a process may take to end before it is killed, as by a service manager.
+const stopMax = 15 * time.Second
+
+// machine is a host with a server and, outside a cluster, a sentinel.
+type machine struct {
+	*lab.Host
+	server, sentinel *process
+	// isolated says that the machine is cut off from the others. Clients still reach it.
+	isolated atomic.Bool
+}
+
+func (m *machine) processes() []*process {
+	if m.sentinel == nil {
+		return []*process{m.server}
+	}
+	return []*process{m.server, m.sentinel}
+}
+
+func (m *machine) stop(signal syscall.Signal) {
+	for _, p := range m.processes() {
+		p.stop(signal)
+	}
+}
+
+func (m *machine) isPrimary() bool {
+	info, err := m.server.info()
+	return err == nil && info["role"] == "master"
+}
+
+// process is a server or sentinel through all its restarts. Only the trial's goroutine starts and stops it.
+type process struct {
+	host *lab.Host
+	node *ha.Node
+	// stem is the path of its files, without their endings.
+	stem    string
+	program string
+	// wrapper is a command that becomes the program, and so keeps its process id.
+	wrapper []string
+	// tracing has the options of an strace that is attached at each start, and tracer is the one that runs.
+	tracing []string
+	tracer  *exec.Cmd
+	// mayGiveUp says that its disk gives it a documented reason to exit with status 1.
+	mayGiveUp bool
+	// damaged says that its append-only file has to go if it does.
+	damaged bool
+	starts  int
+	// death is the first end that the trial did not cause.
+	death error
+
+	// cmd is nil while the trial wants the process to be down.
+	cmd    *exec.Cmd
+	exited chan struct{}
+}
+
+func (p *process) dataDir() string { return p.stem + "-data" }
+
+func appendTo(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+}
+
+// configure adds lines to the configuration file.
+func (p *process) configure(lines string) error {
+	file, err := appendTo(p.stem + ".conf")
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(lines)
+	return errors.Join(err, file.Close())
+}
+
+// start runs the program, unless it is running.
+func (p *process) start() error {
+	if p.running() {
+		return nil
+	}
+	p.stop(syscall.SIGKILL)
+	log, err := appendTo(p.stem + ".log")
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	args := append(slices.Clone(p.wrapper), p.program, p.stem+".conf")
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = p.dataDir()
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if err := p.host.Run(cmd); err != nil {
+		return err
+	}
+	exited := make(chan struct{})
+	// This goroutine ends with the process, whose status stop reads.
+	go func() {
+		_ = cmd.Wait()
+		close(exited)
+	}()
+	p.cmd = cmd
+	p.exited = exited
+	p.starts++
+	return p.attachTracer()
+}
+
+func (p *process) attachTracer() error {
+	if p.tracing == nil {
+		return nil
+	}
+	tracer := exec.Command("strace", append([]string{fmt.Sprint("--attach=", p.cmd.Process.Pid)}, p.tracing...)...)
+	if err := tracer.Start(); err != nil {
+		return err
+	}
+	p.tracer = tracer
+	return nil
+}
+
+func (p *process) detachTracer() {
+	if p.tracer != nil {
+		_ = p.tracer.Process.Signal(syscall.SIGTERM) // It may have ended with the process.
+		_ = p.tracer.Wait()
+		p.tracer = nil
+	}
+}
+
+func startAll(processes []*process) (err error) {
+	for _, p := range processes {
+		err = errors.Join(err, p.start())
+	}
+	return err
+}
+
+func (p *process) running() bool {
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return p.cmd != nil
+	}
+}
+
+func (p *process) signal(signal syscall.Signal) {
+	if p.cmd != nil {
+		_ = p.cmd.Process.Signal(signal) // It may have ended, which stop notices.
+	}
+}
+
+// stop ends the process, and records a death if it had ended by itself or fails while it shuts down.
+func (p *process) stop(signal syscall.Signal) {
+	if p.cmd == nil {
+		return
+	}
+	wasRunning := p.running()
+	p.signal(signal)
+	select {
+	case <-p.exited:
+	case <-time.After(stopMax):
+		p.signal(syscall.SIGKILL)
+		<-p.exited
+	}
+	p.detachTracer()
+	status := p.cmd.ProcessState
+	died := !wasRunning || status.ExitCode() > 0
+	gaveUp := p.mayGiveUp && status.ExitCode() == 1
+	if died && !gaveUp && p.death == nil {
+		p.death = fmt.Errorf("%s has ended by itself (%v)", p.node.Name, status)
+	}
+	p.cmd = nil
+}

@@ -1,0 +1,155 @@
+// Command crossings runs short trials of real fleets and clusters, until every mode, feature, kind of persistence,
+// state and event has met every other. docs/crossings.md says how to run it and how to read the result.
+//
+// features.go, states.go and events.go are the tables, and plan.go chooses their combinations. promises.go says what
+// each combination must keep. trial.go runs one, and checks.go judges it.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"valkey/testenv/chaos/lab"
+)
+
+type options struct {
+	dir      string
+	bin      string
+	from     string
+	only     string
+	seed     uint64
+	parallel int
+	limit    time.Duration
+	list     bool
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.dir, "dir", ".crossings", "where each run gets a folder, which keeps the trials that failed")
+	flag.StringVar(&o.bin, "bin", "bin", "folder of the programs under test")
+	flag.StringVar(&o.from, "from", "", "folder of the last release's programs")
+	flag.StringVar(&o.only, "only", "", "only trials with all of these values, with commas between them")
+	flag.Uint64Var(&o.seed, "seed", 1, "chooses the combinations and their victims")
+	flag.IntVar(&o.parallel, "parallel", 5, "trials that run at once")
+	flag.DurationVar(&o.limit, "limit", 0, "end the run after this time; 0 runs the whole plan")
+	flag.BoolVar(&o.list, "list", false, "print the plan, and run nothing")
+	flag.Parse()
+	debug.SetGCPercent(400)        // The heap is small, and the servers need the cores.
+	signal.Ignore(syscall.SIGPIPE) // A closed standard output would end the run and leave its mounts.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	err := run(ctx, o)
+	switch {
+	case errors.Is(err, lab.ErrUnavailable):
+		fmt.Println("!!! SKIPPED crossings, so nothing was checked:", err)
+	case err != nil:
+		fmt.Fprintln(os.Stderr, "crossings:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, o options) error {
+	if flag.NArg() > 0 {
+		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
+	}
+	if o.parallel < 1 {
+		return errors.New("-parallel must be at least 1")
+	}
+	candidates, err := selectCrossings(o.only)
+	if err != nil {
+		return err
+	}
+	known, err := parseKnown(knownText)
+	if err != nil {
+		return err
+	}
+	planned := plan(candidates, o.seed)
+	if o.list {
+		for _, c := range planned {
+			fmt.Println(c)
+		}
+		return nil
+	}
+	if err := o.makeFolder(); err != nil {
+		return err
+	}
+	defer removeIfClean(o)
+	missing, err := findMissing(o)
+	if err != nil {
+		return err
+	}
+	r := report{options: o, known: known, planned: len(planned), began: time.Now(), out: os.Stdout}
+	planned = slices.DeleteFunc(planned, func(c crossing) bool { return r.skip(c, missing) })
+	for result := range runTrials(ctx, o, planned) {
+		r.add(result)
+	}
+	return errors.Join(r.finish(), ctx.Err())
+}
+
+// makeFolder gives the run a folder, and makes all paths absolute, because processes start in folders of their own.
+func (o *options) makeFolder() (err error) {
+	for _, path := range []*string{&o.dir, &o.bin, &o.from} {
+		if *path == "" {
+			continue
+		}
+		if *path, err = filepath.Abs(*path); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(o.dir, 0o755); err != nil {
+		return err
+	}
+	o.dir, err = os.MkdirTemp(o.dir, time.Now().UTC().Format("20060102-150405-"))
+	return err
+}
+
+// removeIfClean removes the run's folder, unless a trial has left its logs there.
+func removeIfClean(o options) {
+	_ = os.Remove(o.library())
+	_ = os.Remove(o.dir)
+}
+
+// runTrials yields the result of each trial that ends before the run does.
+func runTrials(ctx context.Context, o options, planned []crossing) <-chan result {
+	cancel := func() {}
+	if o.limit > 0 {
+		ctx, cancel = context.WithTimeout(ctx, o.limit)
+	}
+	queue := make(chan crossing, len(planned))
+	for _, c := range planned {
+		queue <- c
+	}
+	close(queue)
+	results := make(chan result, len(planned))
+	var workers sync.WaitGroup
+	for range o.parallel {
+		workers.Go(func() {
+			for c := range queue {
+				r := runTrial(ctx, o, c)
+				if ctx.Err() == nil || len(r.failures) > 0 {
+					results <- r
+				}
+				if ctx.Err() != nil {
+					return
+				}
+			}
+		})
+	}
+	// This goroutine ends with the last worker.
+	go func() {
+		workers.Wait()
+		cancel()
+		close(results)
+	}()
+	return results
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/lab"
+)
+
+const (
+	serverProgram   = "valkey-server"
+	modulesProgram  = "valkey-server-modules"
+	sentinelProgram = "valkey-sentinel"
+	cliProgram      = "valkey-cli"
+)
+
+// need is something that a row requires, and that a machine may lack.
+type need string
+
+const (
+	needsModules need = "a C compiler and " + modulesProgram
+	needsRelease need = "the last release"
+	needsStrace  need = "strace"
+	needsCgroup  need = "a memory cgroup"
+	needsMounts  need = "a tmpfs"
+)
+
+// library is the compiled module.
+func (o options) library() string { return filepath.Join(o.dir, "worker.so") }
+
+// findMissing returns why each need cannot be met, or nil where it can. It fails if no trial can run.
+func findMissing(o options) (map[need]error, error) {
+	for _, name := range []string{serverProgram, sentinelProgram, cliProgram} {
+		if err := o.findProgram(name); err != nil {
+			return nil, err
+		}
+	}
+	bridge, err := lab.OpenBridge(o.dir)
+	if err == nil {
+		err = bridge.Close()
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, noCompiler := exec.LookPath("cc")
+	missing := map[need]error{
+		needsModules: cmp.Or(noCompiler, o.findProgram(modulesProgram)),
+		needsStrace:  exec.Command("strace", "-o", os.DevNull, "true").Run(),
+		needsCgroup:  tryCgroup(),
+		needsMounts:  tryMount(o.dir),
+	}
+	if o.from == "" {
+		missing[needsRelease] = errors.New("FROM names no folder")
+	}
+	if missing[needsModules] != nil {
+		return missing, nil
+	}
+	out, err := exec.Command("cc", "-shared", "-fPIC", "-pthread", "-I", "server/modhost/testdata", "-o", o.library(),
+		"testenv/crossings/testdata/worker.c").CombinedOutput()
+	if err != nil {
+		return nil, fmt.Errorf("compile the module, from the repository's root: %w: %s", err, out)
+	}
+	return missing, nil
+}
+
+func (o options) findProgram(name string) error {
+	_, err := os.Stat(filepath.Join(o.bin, name))
+	if err == nil && o.from != "" {
+		_, err = os.Stat(filepath.Join(o.from, name))
+	}
+	return err
+}
+
+func tryCgroup() error {
+	group, err := testenv.NewMemoryGroup(containerBytes)
+	if err != nil {
+		return err
+	}
+	return os.Remove(group)
+}
+
+func tryMount(dir string) error {
+	if err := mountDisk(dir); err != nil {
+		return err
+	}
+	return unmountDisk(dir)
+}

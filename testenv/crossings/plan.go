@@ -1,0 +1,115 @@
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+type mode string
+
+const (
+	async   mode = "async"
+	strict  mode = "strict"
+	cluster mode = "cluster"
+)
+
+var modes = []mode{async, strict, cluster}
+
+// crossing is one value of each dimension. Names are unique across the dimensions.
+type crossing struct {
+	mode        mode
+	feature     *feature
+	persistence persistence
+	state       *state
+	event       *event
+}
+
+func (c crossing) values() []string {
+	return []string{string(c.mode), c.feature.name, string(c.persistence), c.state.name, c.event.name}
+}
+
+func (c crossing) String() string { return strings.Join(c.values(), ",") }
+
+func (c crossing) hasAll(values []string) bool {
+	own := c.values()
+	return !slices.ContainsFunc(values, func(v string) bool { return !slices.Contains(own, v) })
+}
+
+// meeting is two or three values that some trial of a full run must combine.
+type meeting [3]string
+
+// meetings returns the crossing's pairs. Each mode has its own rules for choosing a successor, so a crash also has to
+// meet every state in every mode.
+func (c crossing) meetings() (all []meeting) {
+	values := c.values()
+	for i, first := range values {
+		for _, second := range values[i+1:] {
+			all = append(all, meeting{first, second})
+		}
+	}
+	if c.event.name == crash {
+		all = append(all, meeting{string(c.mode), c.state.name, crash})
+	}
+	return all
+}
+
+func allCrossings() (all []crossing) {
+	for _, m := range modes {
+		for _, f := range features {
+			for _, p := range persistences {
+				for _, s := range states {
+					for _, e := range events {
+						all = append(all, crossing{m, f, p, s, e})
+					}
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(c crossing) bool { return c.event.fits != nil && !c.event.fits(c) })
+}
+
+// selectCrossings returns those that have all values of a list with commas.
+func selectCrossings(list string) ([]crossing, error) {
+	all := allCrossings()
+	if list == "" {
+		return all, nil
+	}
+	values := strings.Split(list, ",")
+	for _, v := range values {
+		if !slices.ContainsFunc(all, func(c crossing) bool { return slices.Contains(c.values(), v) }) {
+			return nil, fmt.Errorf("no dimension has the value %q; docs/crossings.md lists them", v)
+		}
+	}
+	all = slices.DeleteFunc(all, func(c crossing) bool { return !c.hasAll(values) })
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no trial can combine %s", list)
+	}
+	return all, nil
+}
+
+// plan chooses crossings until they have all meetings of the candidates. Each choice adds as many as possible, so a
+// run that is cut short has still covered much.
+func plan(candidates []crossing, seed uint64) (planned []crossing) {
+	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(candidates))
+	gains := make([]int, len(candidates))
+	unmet := map[meeting][]int{}
+	for i, c := range candidates {
+		for _, m := range c.meetings() {
+			unmet[m] = append(unmet[m], i)
+			gains[i]++
+		}
+	}
+	for len(unmet) > 0 {
+		best := candidates[slices.MaxFunc(order, func(a, b int) int { return gains[a] - gains[b] })]
+		planned = append(planned, best)
+		for _, m := range best.meetings() {
+			for _, i := range unmet[m] {
+				gains[i]--
+			}
+			delete(unmet, m)
+		}
+	}
+	return planned
+}

@@ -1,0 +1,59 @@
+package main
+
+// The promises follow from the crossing alone, by docs/durability.md, docs/cluster.md and docs/operations.md. Nothing
+// that a server says excuses it.
+
+// keepsOldData reports whether the data from before the faults must survive. Every server has it, and has saved it if
+// it saves at all, so it is lost only with the last process that has it in memory.
+func (c crossing) keepsOldData() bool {
+	if c.persistence != noFiles {
+		return true
+	}
+	switch c.event.harm {
+	case killsAll:
+		return false
+	case killsPrimary:
+		// A shard has only one replica.
+		return c.mode != cluster || c.state.name != machineDown
+	case restartsPrimary:
+		// An empty primary does not wait for a replica that is out of touch.
+		return c.mode != cluster || !c.state.fault
+	default:
+		return true
+	}
+}
+
+// keepsWrites reports whether the writes that were acknowledged before the recovery must survive. Later ones always
+// must.
+func (c crossing) keepsWrites() bool {
+	switch c.event.harm {
+	case harmless:
+		return true
+	case killsAll:
+		return c.persistence == aofAlways && c.mode == strict
+	case killsPrimary:
+		// The stream is in the socket of a replica that keeps up before the reply leaves. With several loops, the
+		// last release does not promise that.
+		return c.mode == strict || !c.state.fault && c.state.needs != needsRelease
+	default:
+		return c.mode == strict
+	}
+}
+
+// failsUnderLastRelease reports whether the last release has a fault of its own as this crossing's primary, and so has
+// to begin as a replica. It writes no checksums, and lets a module's thread write during a hand-over.
+func (c crossing) failsUnderLastRelease() bool {
+	return c.state.needs == needsRelease && (c.event.name == damagedRestart || c.feature.needs == needsModules)
+}
+
+// servesThroughEvent reports whether a fleet that serves in the state must also serve before the event is repaired.
+// Two faults at once carry no such promise.
+func (c crossing) servesThroughEvent() bool { return !c.state.fault || c.event.harm == harmless }
+
+// mustSucceed reports whether an operator's request has no reason to be refused.
+func (c crossing) mustSucceed() bool {
+	if c.event.name == slotMove && c.feature.evicts {
+		return false // The slot fills its source's maxmemory, so it may not fit into the target's.
+	}
+	return !c.state.fault || c.state.name == machineDown && c.event.worksWithoutMachine
+}

@@ -1,0 +1,245 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"valkey/testenv"
+)
+
+// state is the condition in which the event finds the fleet. Only the name is needed.
+type state struct {
+	name  string
+	needs need
+	// fault says that a server is missing or behind, so that a harmful event is a second fault.
+	fault bool
+	// anyVictim lets the seed choose the primary as the victim. Otherwise that is a replica.
+	anyVictim bool
+	// mayStop reports whether the docs allow the fleet to refuse writes in this state.
+	mayStop func(*trial) bool
+	data    oldData
+	// prepare runs before the first start, enter under load, and leave once all processes run again.
+	prepare, enter, leave func(*trial) error
+}
+
+const machineDown = "machine-down"
+
+var states = []*state{
+	{name: "healthy"},
+	{name: machineDown, fault: true, enter: switchOff},
+	{name: "long-sync", fault: true, enter: beginLongSync, leave: endDelays},
+	{name: "long-load", fault: true, enter: beginLongLoad, leave: endDelays},
+	{
+		name:  "memory-90",
+		data:  oldData{valueBytes: 8 << 10, listItems: 2000, evictable: true},
+		enter: func(t *trial) error { return t.limitMemory(90) },
+	},
+	{name: "small-container", needs: needsCgroup, data: oldData{valueBytes: 56 << 10}, prepare: confine},
+	{name: "slow-disk", needs: needsStrace, fault: true, anyVictim: true, enter: delayFsyncs, leave: restoreFsyncs},
+	{
+		name: "full-disk", needs: needsMounts, fault: true, anyVictim: true,
+		// A planned change of roles can put the primary on that disk, too.
+		mayStop: func(t *trial) bool { return t.victim.isPrimary() },
+		prepare: giveSmallDisk, enter: fillDisk,
+		leave: func(t *trial) error { return os.Remove(filler(t.victim)) },
+	},
+	{
+		name: "other-settings", fault: true,
+		mayStop: func(t *trial) bool { return t.mode == strict },
+		prepare: func(t *trial) error { return t.first.server.configure(t.oddSetting().config) },
+		enter:   useOddSetting, leave: spreadOddSetting,
+	},
+	{name: "last-release", needs: needsRelease, anyVictim: true, prepare: downgrade},
+}
+
+const (
+	backlogBytes = 256 << 10
+	// keyDelayMicros stretches the transfer or the load of the old data to about ten seconds.
+	keyDelayMicros = 10_000_000 / oldKeys
+	// containerBytes holds the process, its data and the buffers of a snapshot, but not the data twice.
+	containerBytes   = 116 << 20
+	fsyncDelayMicros = 200_000
+	diskBytes        = 48 << 20
+)
+
+func switchOff(t *trial) error {
+	t.victim.stop(syscall.SIGKILL)
+	return t.isolate(t.victim)
+}
+
+func beginLongSync(t *trial) error {
+	if _, err := t.first.server.ask("CONFIG", "SET", "rdb-key-save-delay", keyDelayMicros); err != nil {
+		return err
+	}
+	return forceFullSync(t, "master_sync_in_progress")
+}
+
+func beginLongLoad(t *trial) error {
+	_, err := t.victim.server.ask("CONFIG", "SET", "key-load-delay", keyDelayMicros,
+		"loading-process-events-interval-bytes", 1024)
+	if err != nil {
+		return err
+	}
+	return forceFullSync(t, "loading", "async_loading")
+}
+
+func endDelays(t *trial) error { return t.setEverywhere("rdb-key-save-delay", 0, "key-load-delay", 0) }
+
+// forceFullSync lets the victim fall out of the backlog, and waits until one of these fields of its INFO is 1.
+func forceFullSync(t *trial, fields ...string) error {
+	t.victim.server.signal(syscall.SIGSTOP)
+	err := disconnectVictim(t)
+	for n := 0; n < 8 && err == nil; n++ {
+		err = t.write(command{"SET", tag + "scratch", value(n, backlogBytes)}, command{"DEL", tag + "scratch"})
+	}
+	t.victim.server.signal(syscall.SIGCONT)
+	if err != nil {
+		return err
+	}
+	return t.await(patience, func() error {
+		info, err := t.victim.server.info()
+		for _, field := range fields {
+			if info[field] == "1" {
+				return nil
+			}
+		}
+		return errors.Join(err, errors.New("the replica takes no full sync"))
+	})
+}
+
+func disconnectVictim(t *trial) error {
+	list, err := t.first.server.ask("CLIENT", "LIST", "TYPE", "replica")
+	for field := range strings.FieldsSeq(list) {
+		if strings.HasPrefix(field, fmt.Sprintf("addr=%v:", t.victim.IP)) {
+			_, err = t.first.server.ask("CLIENT", "KILL", "ADDR", strings.TrimPrefix(field, "addr="))
+		}
+	}
+	return err
+}
+
+// limitMemory sets maxmemory everywhere, so that the primary uses this share of it.
+func (t *trial) limitMemory(percent int) error {
+	info, err := t.first.server.info()
+	if err != nil {
+		return err
+	}
+	used, err := strconv.Atoi(info["used_memory"])
+	if err != nil {
+		return err
+	}
+	return t.setEverywhere("maxmemory", used*100/percent, "maxmemory-policy", "volatile-lru")
+}
+
+func confine(t *trial) error {
+	for _, m := range t.machines {
+		group, err := testenv.NewMemoryGroup(containerBytes)
+		if err != nil {
+			return err
+		}
+		t.cleanups = append(t.cleanups, func() error { return os.Remove(group) })
+		m.server.wrapper = []string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group}
+	}
+	return nil
+}
+
+// delayFsyncs attaches strace to the victim's server, also after each restart.
+func delayFsyncs(t *trial) error {
+	server := t.victim.server
+	server.tracing = []string{"--follow-forks", "--trace=fsync,fdatasync",
+		fmt.Sprint("--inject=fsync,fdatasync:delay_enter=", fsyncDelayMicros)}
+	if err := server.attachTracer(); err != nil {
+		return err
+	}
+	return t.await(patience, func() error {
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", server.cmd.Process.Pid))
+		if strings.Contains(string(status), "TracerPid:\t0\n") {
+			return errors.New("strace has not attached")
+		}
+		return err
+	})
+}
+
+func restoreFsyncs(t *trial) error {
+	t.victim.server.tracing = nil
+	t.victim.server.detachTracer()
+	return nil
+}
+
+func mountDisk(dir string) error {
+	return unix.Mount("crossings", dir, "tmpfs", 0, fmt.Sprint("size=", diskBytes))
+}
+
+func unmountDisk(dir string) error { return unix.Unmount(dir, unix.MNT_DETACH) }
+
+func giveSmallDisk(t *trial) error {
+	dir := t.victim.server.dataDir()
+	t.cleanups = append(t.cleanups, func() error { return unmountDisk(dir) })
+	// The defaults of these directives end the process, as in Valkey.
+	const survive = "replica-ignore-disk-write-errors yes\ncluster-config-save-behavior best-effort\n"
+	return errors.Join(mountDisk(dir), t.victim.server.configure(survive))
+}
+
+func filler(m *machine) string { return filepath.Join(m.server.dataDir(), "filler") }
+
+func fillDisk(t *trial) error {
+	// As in Valkey, a server exits if it cannot write its append-only file before a reply.
+	t.victim.server.mayGiveUp = t.persistence == aofAlways
+	err := os.WriteFile(filler(t.victim), make([]byte, diskBytes+1), 0o644)
+	if !errors.Is(err, syscall.ENOSPC) {
+		return errors.Join(err, errors.New("the disk has not filled up"))
+	}
+	// An append-only file has room until its last page is full.
+	_, _ = t.first.server.pipeline(holdTime, command{"SET", tag + "scratch", value(0, 2*os.Getpagesize())})
+	return nil
+}
+
+// oddSetting is something that only the first primary has, with a write of oddKey that depends on it.
+type oddSetting struct {
+	config string
+	use    []command
+}
+
+// oddKey is left out of all comparisons, since only one server can hold it.
+const oddKey = tag + "odd"
+
+var oddSettings = []oddSetting{
+	{"loadmodule bf\n", []command{{"BF.ADD", oddKey, 1}}},
+	{"databases 32\ncluster-databases 32\n", []command{{"SELECT", 20}, {"SET", oddKey, 1}}},
+}
+
+func (t *trial) oddSetting() oddSetting { return oddSettings[t.draw("setting", len(oddSettings))] }
+
+func useOddSetting(t *trial) error {
+	// The write may be refused, or never be acknowledged.
+	replies, err := t.first.server.pipeline(holdTime, t.oddSetting().use...)
+	t.say("%v: %v %v", t.oddSetting().use, replies, err)
+	return nil
+}
+
+// spreadOddSetting restarts replicas with the setting for as long as the fleet does not recover, as an operator would.
+func spreadOddSetting(t *trial) error {
+	for _, m := range t.copies {
+		if m == t.first || t.await(holdTime, t.whole) == nil || !t.first.isPrimary() {
+			continue
+		}
+		m.server.stop(syscall.SIGTERM)
+		if err := errors.Join(m.server.configure(t.oddSetting().config), m.server.start()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func downgrade(t *trial) error {
+	for _, p := range t.victim.processes() {
+		p.program = filepath.Join(t.from, filepath.Base(p.program))
+	}
+	return nil
+}

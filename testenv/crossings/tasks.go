@@ -1,0 +1,210 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"valkey/testenv/chaos/history"
+)
+
+const (
+	// taskMax is longer than the limits that a task sets itself.
+	taskMax     = 5 * time.Minute
+	newPassword = "second"
+	backupFile  = "backup.rdb"
+	// laterKey is written after the backup, so a restore removes it.
+	laterKey = tag + "later"
+)
+
+// task runs valkey-cli on the fleet, from the clients' host. A refusal is an error with the last lines of output.
+func (t *trial) task(words ...string) error {
+	var sentinels []string
+	for _, m := range t.machines {
+		sentinels = append(sentinels, m.sentinel.node.Addr)
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, taskMax)
+	defer cancel()
+	timeout := patience
+	if t.mustSucceed() {
+		timeout = recoveryMax
+	}
+	args := slices.Concat(t.access.cliOptions(), []string{"--sentinel", strings.Join(sentinels, ",")}, words,
+		[]string{"--timeout", fmt.Sprint(timeout.Seconds())})
+	cmd := exec.CommandContext(ctx, filepath.Join(t.bin, cliProgram), args...)
+	cmd.Dir = t.access.host.Dir
+	cmd.Env = append(os.Environ(), "VALKEYCLI_AUTH="+serverPassword, "VALKEYCLI_SENTINEL_AUTH="+sentinelPassword,
+		"VALKEYCLI_NEW_AUTH="+newPassword)
+	var out bytes.Buffer
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	cmd.WaitDelay = time.Second
+	if err := t.access.host.Run(cmd); err != nil {
+		return err
+	}
+	err := cmd.Wait()
+	text := strings.TrimSpace(out.String())
+	t.say("%v:\n%s", words, text)
+	if err != nil {
+		lines := strings.Split(text, "\n")
+		return fmt.Errorf("%w: %s", err, strings.Join(lines[max(0, len(lines)-3):], "; "))
+	}
+	return nil
+}
+
+// effect reports whether a request has changed a server.
+type effect func(server *process) (bool, error)
+
+// judgeRequest checks that an operator's request has had its effect on all running servers, or on none if it was
+// refused. The effect may be nil.
+func (t *trial) judgeRequest(refusal error, changed effect) {
+	kind := checkTask
+	if refusal != nil {
+		kind = checkRefusal
+		t.say("refused: %v", refusal)
+		if t.mustSucceed() {
+			t.check(checkTask, refusal)
+		}
+	}
+	t.check(kind, t.await(patience, func() error {
+		for _, m := range t.copies {
+			if changed == nil || !m.server.running() {
+				continue
+			}
+			isChanged, err := changed(m.server)
+			switch {
+			case refusal != nil && err == nil && isChanged:
+				return fmt.Errorf("%s has changed, although the task failed with %w", m.Name, refusal)
+			case refusal == nil && (err != nil || !isChanged):
+				return errors.Join(err, fmt.Errorf("the task succeeded, but %s has not changed", m.Name))
+			}
+		}
+		return nil
+	}))
+}
+
+// readDump returns the contents of a file that a task has written, by way of a server outside the fleet.
+func (t *trial) readDump(name string) (c contents, err error) {
+	reader, err := t.newServer(t.access.host)
+	if err != nil {
+		return c, err
+	}
+	err = errors.Join(reader.configure("save \"\"\n"+t.oddSetting().config),
+		os.Link(filepath.Join(t.access.host.Dir, name), filepath.Join(reader.dataDir(), "dump.rdb")), reader.start())
+	defer reader.stop(syscall.SIGKILL)
+	if err != nil {
+		return c, err
+	}
+	err = t.await(patience, func() error {
+		c, err = readContents(reader, nil)
+		return err
+	})
+	return c, err
+}
+
+func backUp(t *trial) error {
+	due := t.clients.journal()
+	refusal := t.task("backup", backupFile)
+	t.judgeRequest(refusal, func(*process) (bool, error) {
+		_, err := os.Stat(filepath.Join(t.access.host.Dir, backupFile))
+		return err == nil, nil
+	})
+	if refusal != nil {
+		return nil
+	}
+	dump, err := t.readDump(backupFile)
+	if err == nil {
+		err = errors.Join(t.state.data.verify(dump), describeLoss(history.Journal{Writes: due}.Audit(dump.journal).Lost))
+	}
+	if err != nil {
+		t.check(checkLoss, fmt.Errorf("in the backup: %w", err))
+	}
+	return nil
+}
+
+func prepareRestore(t *trial) error {
+	return errors.Join(t.task("backup", backupFile), t.write(command{"SET", laterKey, 1}))
+}
+
+func restore(t *trial) error {
+	const replacedFile = "replaced.rdb"
+	refusal := t.task("restore", backupFile, "--yes", "--save-to", replacedFile)
+	t.judgeRequest(refusal, func(server *process) (bool, error) {
+		reply, err := server.read(command{"EXISTS", laterKey})
+		return err == nil && reply[0] == int64(0), err
+	})
+	if refusal != nil {
+		return nil
+	}
+	replaced, err := t.readDump(replacedFile)
+	t.check(checkLoss, err)
+	t.replaced = replaced.journal
+	return nil
+}
+
+func changeSetting(t *trial) error {
+	const directive, wanted = "slowlog-max-len", "4321"
+	t.judgeRequest(t.task("config", "set", directive, wanted), func(server *process) (bool, error) {
+		reply, err := server.ask("CONFIG", "GET", directive)
+		return strings.Contains(reply, wanted), err
+	})
+	return nil
+}
+
+func rotatePassword(t *trial) error {
+	refusal := t.task("rotate-password")
+	t.judgeRequest(refusal, func(server *process) (bool, error) { return accepts(server, newPassword) })
+	if refusal != nil {
+		return nil
+	}
+	t.judgeRequest(t.task("rotate-password", "--finish"), func(server *process) (bool, error) {
+		accepted, err := accepts(server, serverPassword)
+		return !accepted, err
+	})
+	return nil
+}
+
+func accepts(server *process, password string) (bool, error) {
+	_, err := server.ask("AUTH", password)
+	if errorCode(err) == "WRONGPASS" {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// roll restarts each machine when the task's command asks for it with a file, whose removal ends the command.
+func roll(t *trial) (trouble error) {
+	done := make(chan error, 1)
+	// This goroutine ends with the task, for which the loop waits.
+	go func() {
+		done <- t.task("rolling", "--yes", "--exec", "touch {host}; while [ -e {host} ]; do sleep 0.2; done")
+	}()
+	for {
+		select {
+		case refusal := <-done:
+			var restarted effect
+			if refusal == nil { // Otherwise the task may stop after any machine.
+				restarted = func(server *process) (bool, error) { return server.starts > 1, nil }
+			}
+			t.judgeRequest(refusal, restarted)
+			return trouble
+		case <-time.After(pollEvery):
+		}
+		for _, m := range t.machines {
+			request := filepath.Join(t.access.host.Dir, m.IP.String())
+			if _, err := os.Stat(request); err == nil {
+				t.say("restarting %s", m.Name)
+				m.stop(syscall.SIGTERM)
+				trouble = errors.Join(trouble, startAll(m.processes()), os.Remove(request))
+			}
+		}
+	}
+}

@@ -1,0 +1,334 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"valkey/testenv/chaos/lab"
+)
+
+const (
+	// patience and recoveryMax are many times what a fleet needs, so that a busy machine fails no check.
+	patience    = 30 * time.Second
+	recoveryMax = 90 * time.Second
+	// holdTime is how long a fault lasts when nothing is promised during it. It leaves time for an election.
+	holdTime = 2 * downAfter
+	// loadTime is how long the clients write between two steps.
+	loadTime  = 500 * time.Millisecond
+	pollEvery = 250 * time.Millisecond
+)
+
+// trial is one run of a crossing.
+type trial struct {
+	options
+	crossing
+	ctx      context.Context
+	began    time.Time
+	timeline *os.File
+
+	bridge   *lab.Bridge
+	access   access
+	topology topology
+	machines []*machine
+	// copies are the machines that hold the data, led by the primary of when the fleet was last whole.
+	copies []*machine
+	// first is the first primary, which the event strikes, and victim the machine that the state afflicts.
+	first, victim *machine
+	clients       *clients
+
+	// replaced is the journal that a restore has saved before it replaced the data.
+	replaced []int64
+	failures []failure
+	// cleanups run once all processes have ended.
+	cleanups []func() error
+}
+
+type result struct {
+	crossing
+	took     time.Duration
+	failures []failure
+}
+
+func (o options) folderOf(c crossing) string { return filepath.Join(o.dir, c.String()) }
+
+func runTrial(ctx context.Context, o options, c crossing) result {
+	t := &trial{options: o, crossing: c, ctx: ctx, access: access{ctx: ctx}, began: time.Now()}
+	for _, step := range []func() error{t.create, t.start, t.fill, t.cross} {
+		if err := step(); err != nil {
+			t.check(checkSetup, err)
+			break
+		}
+	}
+	for _, p := range t.processes() {
+		p.stop(syscall.SIGKILL)
+		t.check(checkDeath, p.death)
+	}
+	for _, cleanup := range slices.Backward(t.cleanups) {
+		t.check(checkSetup, cleanup())
+	}
+	if len(t.failures) == 0 {
+		t.check(checkSetup, os.RemoveAll(o.folderOf(c)))
+	}
+	return result{c, t.now(), t.failures}
+}
+
+// create makes the network and all files.
+func (t *trial) create() (err error) {
+	dir := t.folderOf(t.crossing)
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return err
+	}
+	if t.timeline, err = appendTo(filepath.Join(dir, "timeline")); err != nil {
+		return err
+	}
+	t.cleanups = append(t.cleanups, t.timeline.Close)
+	if t.bridge, err = lab.OpenBridge(dir); err != nil {
+		return err
+	}
+	t.cleanups = append(t.cleanups, t.bridge.Close)
+	if t.access.host, err = t.bridge.AddHost("clients"); err != nil {
+		return err
+	}
+	if t.feature.tls {
+		if err := t.access.useTLS(); err != nil {
+			return err
+		}
+	}
+	newTopology := newSentinelFleet
+	if t.mode == cluster {
+		newTopology = newShardedCluster
+	}
+	if t.topology, err = newTopology(t); err != nil {
+		return err
+	}
+	t.first = t.copies[0]
+	t.victim = t.copies[1]
+	if t.state.anyVictim && !t.failsUnderLastRelease() {
+		t.victim = t.copies[t.draw("victim", 2)]
+	}
+	t.say("the primary is %s, and the state's victim %s", t.first.Name, t.victim.Name)
+	return t.do(t.state.prepare)
+}
+
+func (t *trial) start() error {
+	for _, m := range t.machines {
+		if err := m.server.start(); err != nil {
+			return err
+		}
+	}
+	if err := t.topology.form(); err != nil {
+		return err
+	}
+	return t.await(recoveryMax, t.whole)
+}
+
+// fill brings the old data to every copy, and into its files.
+func (t *trial) fill() error {
+	t.say("filling")
+	data := t.state.data
+	data.evictable = data.evictable && !t.feature.evicts
+	if err := errors.Join(t.write(data.commands()...), t.do(t.feature.setup), t.do(t.event.prepare)); err != nil {
+		return err
+	}
+	const lastKey = tag + "filled"
+	if err := t.write(command{"SET", lastKey, 1}); err != nil {
+		return err
+	}
+	for _, m := range t.copies {
+		if err := t.await(patience, func() error { return t.secure(m.server, lastKey) }); err != nil {
+			return err
+		}
+	}
+	return t.await(recoveryMax, t.whole)
+}
+
+// secure succeeds once a server has a key, and would have it after a restart if it keeps files.
+func (t *trial) secure(server *process, name string) error {
+	if reply, err := server.read(command{"EXISTS", name}); err != nil || reply[0] != int64(1) {
+		return errors.Join(err, fmt.Errorf("%s lacks the old data", server.node.Name))
+	}
+	if t.persistence == snapshots {
+		_, err := server.ask("SAVE")
+		return err
+	}
+	info, err := server.info()
+	if info["aof_rewrite_in_progress"] == "1" || info["aof_rewrite_scheduled"] == "1" {
+		return fmt.Errorf("%s still writes its append-only file", server.node.Name)
+	}
+	return err
+}
+
+// cross lets the event happen in the state, repairs both, and judges the outcome.
+func (t *trial) cross() error {
+	t.clients = startClients(t)
+	defer t.clients.stop()
+	if err := t.await(patience, t.underLoad); err != nil {
+		return err
+	}
+	t.say("state: %s", t.state.name)
+	if err := t.do(t.state.enter); err != nil {
+		return err
+	}
+	pause(t.ctx, loadTime)
+	t.observeService("before the event", true)
+	t.say("event: %s", t.event.name)
+	if err := t.event.happen(t); err != nil {
+		return err
+	}
+	t.observeService("after the event", t.servesThroughEvent())
+	pause(t.ctx, loadTime)
+	if t.keepsOldData() {
+		t.check(checkDiscard, t.await(patience, t.copiesKept))
+	}
+	t.say("repairing")
+	if err := t.repair(); err != nil {
+		t.check(checkRecovery, err)
+		return nil
+	}
+	recovered := t.now()
+	t.say("recovered")
+	t.check(checkRecovery, t.await(patience, t.clients.tryService))
+	t.clients.stop()
+	// The replies to the audit would otherwise evict keys.
+	if err := t.setEverywhere("maxmemory", 0); err != nil {
+		return err
+	}
+	t.audit(recovered)
+	return nil
+}
+
+func (t *trial) underLoad() error {
+	err := t.clients.tryService()
+	if err == nil && t.feature.traffic != nil && !t.clients.trafficServed.Load() {
+		return errors.New("the feature's commands fail")
+	}
+	return err
+}
+
+func (t *trial) repair() error {
+	for _, m := range t.machines {
+		m.isolated.Store(false)
+	}
+	if err := errors.Join(t.bridge.Heal(), t.revive(), startAll(t.processes())); err != nil {
+		return err
+	}
+	if err := t.do(t.state.leave); err != nil {
+		return err
+	}
+	return t.await(recoveryMax, func() error { return errors.Join(t.revive(), t.whole()) })
+}
+
+// revive starts the servers that have given up, without a damaged file, as an operator would.
+func (t *trial) revive() (err error) {
+	for _, p := range t.processes() {
+		if !p.mayGiveUp || p.running() {
+			continue
+		}
+		if p.damaged {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(p.dataDir(), "appendonlydir")))
+			p.damaged = false
+		}
+		err = errors.Join(err, p.start())
+	}
+	return err
+}
+
+// do runs an optional step of a row.
+func (t *trial) do(step func(*trial) error) error {
+	if step == nil {
+		return nil
+	}
+	return step(t)
+}
+
+func (t *trial) processes() (all []*process) {
+	for _, m := range t.machines {
+		all = append(all, m.processes()...)
+	}
+	return all
+}
+
+func (t *trial) whole() error {
+	copies, err := t.topology.whole()
+	if err == nil {
+		t.copies = copies
+	}
+	return err
+}
+
+func (t *trial) isolate(m *machine) error {
+	var others []*lab.Host
+	for _, other := range t.machines {
+		if other != m {
+			others = append(others, other.Host)
+		}
+	}
+	m.isolated.Store(true)
+	return lab.Partition([]*lab.Host{m.Host}, others)
+}
+
+// write sends commands to the first primary.
+func (t *trial) write(commands ...command) error {
+	for batch := range slices.Chunk(commands, batchCommands) {
+		if _, err := t.first.server.pipeline(patience, batch...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setEverywhere changes directives on all servers, and in their files.
+func (t *trial) setEverywhere(pairs ...any) error {
+	return t.await(patience, func() error {
+		for _, m := range t.machines {
+			_, err := m.server.pipeline(askMax, append(command{"CONFIG", "SET"}, pairs...), command{"CONFIG", "REWRITE"})
+			if err != nil && m.server.running() {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// draw returns a number below n that depends only on the seed, the crossing and the subject, so that a trial makes the
+// same choices when it is repeated alone.
+func (t *trial) draw(subject string, n int) int {
+	stream := crc32.ChecksumIEEE([]byte(t.crossing.String() + subject))
+	return rand.New(rand.NewPCG(t.seed, uint64(stream))).IntN(n)
+}
+
+// await polls until there is no obstacle, or returns the one that it finds after the time is up. An earlier look may
+// have taken all of the time on a busy machine.
+func (t *trial) await(limit time.Duration, obstacle func() error) error {
+	deadline := time.Now().Add(limit)
+	for {
+		isLast := time.Now().After(deadline)
+		err := obstacle()
+		if err == nil || t.ctx.Err() != nil || isLast {
+			return err
+		}
+		pause(t.ctx, pollEvery)
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
+
+func (t *trial) now() time.Duration { return time.Since(t.began) }
+
+func (t *trial) say(format string, args ...any) {
+	fmt.Fprintf(t.timeline, "%s %6.2f s  %s\n", time.Now().Format("15:04:05.000"), t.now().Seconds(),
+		fmt.Sprintf(format, args...))
+}

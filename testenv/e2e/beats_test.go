@@ -1,0 +1,61 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"valkey/frontend/syncset"
+	"valkey/server/strict/core"
+	"valkey/testenv"
+)
+
+// outlastLease waits for longer than a primary serves, or lets replies wait, without a renewal.
+func outlastLease(t *testing.T, primary *strictNode) {
+	t.Helper()
+	seconds := (2*syncset.Lease + core.Patience).Seconds()
+	if reply, isError := primary.Client(t).Do("BLPOP", "nothing", seconds).(error); isError {
+		t.Fatal(reply)
+	}
+}
+
+func TestStrictServesWhileAMemberIsSlow(t *testing.T) {
+	a, _, c := strictTrio(t)
+	begins(t, a.Client(t).Do("SET", "old", "v"), "OK")
+	begins(t, c.admin.Do("CLIENT", "PAUSE", 600_000, "WRITE"), "OK")
+	held := a.sendHeld("SET k v\r\n")
+	outlastLease(t, a)
+	begins(t, a.Client(t).Do("GET", "old"), "v")
+	begins(t, c.admin.Do("CLIENT", "UNPAUSE"), "OK")
+	begins(t, next(t, held), "OK")
+}
+
+func TestStrictMemberWaitsOutTheBeatsThatItHasAnswered(t *testing.T) {
+	a, b, c := strictTrio(t)
+	begins(t, b.admin.Do("CLIENT", "PAUSE", 600_000, "WRITE"), "OK")
+	a.sendHeld("SET k v\r\n")
+	outlastLease(t, a)
+	b.lead(2, c)
+	testenv.Eventually(t, deadline, "the member leads", func() bool { return b.ask().State == syncset.Leading })
+	if r := a.ask(); r.Leased {
+		t.Fatalf("the old primary still has the lease: %v", r)
+	}
+}
+
+func TestStrictMemberKeepsWhatAnotherLacks(t *testing.T) {
+	a, b, c := strictTrio(t, "--repl-backlog-size", "16kb")
+	outlastLease(t, a) // The members learn what is committed.
+	c.stall()
+	a.sendHeld(string(testenv.AppendCommand(nil, "SET", "k", strings.Repeat("v", 1<<20))))
+	reader := b.reader()
+	testenv.Eventually(t, deadline, "one member has the write", func() bool { return reader.Do("DBSIZE") == int64(1) })
+	a.Kill()
+	b.lead(2, c)
+	c.follow(b)
+	b.awaitLease()
+	begins(t, testenv.Info(t, b.admin, "sync_full"), "0")
+	testenv.Eventually(t, deadline, "the backlog shrinks again", func() bool {
+		return len(testenv.Info(t, b.admin, "repl_backlog_histlen")) < len("1048576")
+	})
+}

@@ -1,0 +1,158 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv"
+)
+
+func cliCommand(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	return exec.CommandContext(t.Context(), testenv.Ours.Tool(t, "valkey-cli"), args...)
+}
+
+func cliFails(t *testing.T, cause string, args ...string) {
+	t.Helper()
+	if out, err := cliCommand(t, args...).CombinedOutput(); err == nil || !strings.Contains(string(out), cause) {
+		t.Fatalf("%v ends with %v and without %q:\n%s", args, err, cause, out)
+	}
+}
+
+// TestClusterRestore runs on nodes without CONFIG. It restores onto another layout of slots while a replica is down,
+// and then undoes that from the folder of replaced data.
+func TestClusterRestore(t *testing.T) {
+	t.Parallel()
+	const keys = 300
+	servers, addrs := createCluster(t, "--rename-command", "CONFIG", "")
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs[:1]})
+	t.Cleanup(func() { c.Close() })
+	for i := range keys {
+		must(t, c.HSet(t.Context(), fmt.Sprint("k", i), "f", i).Err())
+	}
+	must(t, c.HExpire(t.Context(), "k0", time.Hour, "f").Err()) // This shard needs another format than the others.
+	call := []string{"--cluster-only-primaries", "--cluster", "call", addrs[0]}
+	for name, args := range map[string][]string{
+		"last":   slices.Concat([]string{"-x"}, call, []string{"FUNCTION", "LOAD"}),
+		"tagged": slices.Concat([]string{"-X", "code"}, call, []string{"FUNCTION", "LOAD", "code"}),
+	} {
+		load := cliCommand(t, args...)
+		load.Stdin = strings.NewReader("#!lua name=" + name + "\nserver.register_function('" + name + "', function() end)")
+		if out, err := load.CombinedOutput(); err != nil || strings.Count(string(out), ": "+name) != 3 {
+			t.Fatalf("%v: %v\n%s", args, err, out)
+		}
+	}
+	folder, replaced := t.TempDir(), filepath.Join(t.TempDir(), "replaced")
+	runCLI(t, "--cluster", "backup", addrs[0], folder)
+	runCLI(t, append(call, "FLUSHALL")...)
+	runCLI(t, append(call, "FUNCTION", "FLUSH")...)
+	first := servers[0].Client(t)
+	runCLI(t, "--cluster", "reshard", addrs[0], "--cluster-from", first.Do("CLUSTER", "MYID").(string), "--cluster-to",
+		servers[1].Client(t).Do("CLUSTER", "MYID").(string), "--cluster-slots", "2000", "--cluster-yes",
+		"--cluster-use-atomic-slot-migration")
+	must(t, c.Set(t.Context(), "later", "write", 0).Err())
+	servers[5].Kill()
+
+	cliFails(t, "add --yes", "--cluster", "restore", addrs[0], folder)
+	runCLI(t, "--cluster", "restore", addrs[0], folder, "--save-to", replaced, "--cluster-yes")
+	is(t, c.Exists(t.Context(), "later"), 0)
+	for i := range keys {
+		is(t, c.HGet(t.Context(), fmt.Sprint("k", i), "f"), fmt.Sprint(i))
+	}
+	if left := c.HTTL(t.Context(), "k0", "f").Val(); len(left) != 1 || left[0] <= 0 {
+		t.Errorf("the field's TTL is restored as %v", left)
+	}
+	for _, s := range servers[:5] {
+		awaitReply(t, s.Client(t), "tagged", "FUNCTION", "LIST")
+	}
+	runCLI(t, "--cluster", "restore", addrs[0], replaced, "--in-place", "--yes")
+	is(t, c.Get(t.Context(), "later"), "write")
+	is(t, c.DBSize(t.Context()), 1)
+
+	files, _ := filepath.Glob(filepath.Join(folder, fmt.Sprint("*", first.Do("CLUSTER", "MYID"), ".rdb")))
+	outdated, err := os.ReadFile(files[0])
+	must(t, err)
+	for _, step := range []string{"BEGIN", "STAGE"} {
+		begins(t, first.Do("LOADRDB", step, len(outdated)), "OK")
+		begins(t, first.Do("LOADRDB", "APPEND", outdated), "1")
+		awaitReply(t, first, "state loaded", "LOADRDB", "STATUS")
+		begins(t, first.Do("LOADRDB", "COMMIT"), "OK")
+		awaitReply(t, first, "does not own", "LOADRDB", "STATUS")
+	}
+	must(t, os.Remove(files[0]))
+	cliFails(t, "no such file", "--cluster", "restore", addrs[0], folder, "--yes")
+}
+
+// TestClusterBackupWhileAPrimaryIsDown saves a shard from its replica, and keeps that backup when the replica dies.
+// The cluster that then takes it has a replica without a link.
+func TestClusterBackupWhileAPrimaryIsDown(t *testing.T) {
+	t.Parallel()
+	const keys = 100
+	servers, addrs := createCluster(t, "--cluster-replica-no-failover", "yes")
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs[:1]})
+	t.Cleanup(func() { c.Close() })
+	for i := range keys {
+		must(t, c.Set(t.Context(), fmt.Sprint("k", i), i, 0).Err())
+	}
+	last := servers[2].Client(t)
+	last.Do("SET", "k1", 1) // The last shard has this key, and WAIT covers all that precedes the write.
+	begins(t, last.Do("WAIT", 1, 0), "1")
+	servers[2].Kill()
+	folder := t.TempDir()
+	runCLI(t, "--cluster", "backup", addrs[0], folder)
+	for _, s := range servers[3:] {
+		s.Kill()
+	}
+	cliFails(t, "choose another folder", "--cluster", "backup", addrs[0], folder)
+
+	servers, addrs = createCluster(t)
+	servers[3].Client(t).Do("CONFIG", "SET", "primaryuser", "nobody", "primaryauth", "wrong")
+	servers[3].Client(t).Do("CLIENT", "KILL", "TYPE", "primary")
+	runCLI(t, "--cluster", "restore", addrs[0], folder, "--yes")
+	restored := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs[:1]})
+	t.Cleanup(func() { restored.Close() })
+	is(t, restored.DBSize(t.Context()), keys)
+}
+
+// TestClusterRolling visits a replica and a primary. The command hands each to the test, and waits for a line.
+func TestClusterRolling(t *testing.T) {
+	t.Parallel()
+	servers, addrs := createCluster(t)
+	primary := servers[0].Client(t)
+	cliFails(t, "no replica outside 127.0.0.1", "--cluster", "rolling", addrs[0], "--exec", "true {host}")
+	skipped := strings.Join(addrs[1:5], ",")
+	args := []string{"--cluster", "rolling", addrs[0], "--exec", "echo at {host}:{port}; read line", "--skip", skipped}
+	task := cliCommand(t, args...)
+	in, err := task.StdinPipe()
+	must(t, err)
+	out, err := task.StdoutPipe()
+	must(t, err)
+	task.Stderr = task.Stdout
+	must(t, task.Start())
+	var visited []string
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		t.Log(lines.Text())
+		if addr, ok := strings.CutPrefix(lines.Text(), "at "); ok {
+			visited = append(visited, addr)
+			begins(t, testenv.Info(t, testenv.Connect(t, addr), "role"), "slave")
+			cliFails(t, "another task is running", args...)
+			fmt.Fprintln(in)
+		}
+	}
+	must(t, task.Wait())
+	if !slices.Equal(visited, []string{addrs[5], addrs[0]}) {
+		t.Errorf("the order was %v", visited)
+	}
+	begins(t, testenv.Info(t, primary, "role"), "master")
+}

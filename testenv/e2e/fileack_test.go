@@ -1,0 +1,41 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+)
+
+// A replica lets the stream gather before it writes its file, but not beyond an acknowledgement.
+func TestReplicaWritesBeforeItAcknowledges(t *testing.T) {
+	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
+	replica := testenv.Start(t, "--appendonly", "yes", "--appendfsync", "no")
+	writer, admin := primary.Client(t), replica.Client(t)
+	testenv.Follow(t, admin, primary.Addr)
+	logHas := func(text string) bool {
+		parts, _ := filepath.Glob(filepath.Join(replica.Dir, "appendonlydir", "appendonly*.incr.aof"))
+		return slices.ContainsFunc(parts, func(name string) bool {
+			content, _ := os.ReadFile(name) // A part that has been replaced holds nothing.
+			return bytes.Contains(content, []byte(text))
+		})
+	}
+	testenv.Eventually(t, time.Minute, "the replica's log is on", func() bool {
+		writer.Do("SET", "k", "first")
+		return logHas("first")
+	})
+	for i := range 20 {
+		value := fmt.Sprint("value ", i)
+		writer.Do("SET", "k", value)
+		if got := writer.Do("WAIT", 1, 0); fmt.Sprint(got) != "1" || !logHas(value) {
+			t.Fatalf("WAIT answers %v, and the replica's file lacks %q", got, value)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+// primaryStatus is a part of `status --json`.
+type primaryStatus struct {
+	Address      string
+	Replicas     []struct{ Health string }
+	LastBackupMs int64 `json:"last-backup-ms"`
+}
+
+func (op *operator) status(words ...string) primaryStatus {
+	op.t.Helper()
+	var report struct{ Primaries [1]primaryStatus }
+	op.check(json.Unmarshal([]byte(op.succeeds(words...)), &report))
+	return report.Primaries[0]
+}
+
+func TestScheduledBackups(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	primary := healthy(t, op.Fleet)
+	got := op.status("--json", "status")
+	if got.Address != primary.Addr || len(got.Replicas) != 2 || got.LastBackupMs != 0 {
+		t.Errorf("the status is %+v", got)
+	}
+	op.ask(primary, "MSET", "a", 1, "b", 2, "c", 3)
+	var packed bytes.Buffer
+	packer := gzip.NewWriter(&packed)
+	backup := op.command("backup", "-")
+	backup.Stdout = packer
+	op.check(errors.Join(backup.Run(), packer.Close()))
+
+	op.succeeds("backup", "nightly", "--keep", "2")
+	op.fails("add --keep", "backup", "nightly")
+	op.ask(primary, "FLUSHALL")
+	for range 3 {
+		op.succeeds("backup", "nightly", "--keep", "2")
+	}
+	files, _ := filepath.Glob(filepath.Join(op.Dir, "nightly", "*"))
+	if len(files) != 3 || op.valueIn(files[0], "b") != "2" {
+		t.Errorf("the last good backup and the two newest should be left: %v", files)
+	}
+
+	testenv.Eventually(t, time.Minute, "the status has the backup", func() bool {
+		return op.status("status", "--json").LastBackupMs != 0
+	})
+
+	restore := op.command("restore", "-", "--yes")
+	restore.Stdin = &packed
+	if out, err := restore.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	says(t, primary, "[1 2 3]", "MGET", "a", "b", "c")
+	const log = "#TS:1000000000\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
+	aof, past := filepath.Join(op.Dir, "old.aof"), filepath.Join(op.Dir, "past.rdb")
+	op.check(os.WriteFile(aof, []byte(log), 0o600))
+	op.check(exec.Command(testenv.Ours.Tool(t, "valkey-check-aof"), "--dump", past, "--at", "now", aof).Run())
+	if !strings.Contains(op.succeeds("restore", past, "--dry-run"), "taken at 2001-09") {
+		t.Error("a dump of an AOF does not have the time of its data")
+	}
+	op.fails("refuse writes", "CONFIGURE", "maxmemory", "4")
+	says(t, primary, "[maxmemory 0]", "CONFIG", "GET", "maxmemory")
+}
+
+func TestTasksOnTheLastMachine(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, nil)
+	op.ask(op.Servers[0], "SET", "k", "saved")
+	says(t, op.Servers[1], "saved", "GET", "k")
+	op.check(op.Kill(syscall.SIGKILL, op.Sentinels[0], op.Sentinels[2], op.Servers[2]))
+	says(t, op.Sentinels[1], "in-contact no", "SENTINEL", "QUORUM", "STATUS")
+	op.fails("no majority of the sentinels", "configure", "timeout", "900")
+	op.succeeds("config", "set", "timeout", "900")
+
+	op.check(op.Kill(syscall.SIGKILL, op.Servers[0]))
+	op.fails("no majority of the sentinels", "backup", "b.rdb")
+	op.succeeds("backup", "b.rdb", "--yes")
+	if got := op.valueIn(filepath.Join(op.Dir, "b.rdb"), "k"); got != "saved" {
+		t.Errorf("the backup of the lone replica has %q", got)
+	}
+}
+
+// TestFailedLoadInPlace restores a file that has a key twice, which only a real load finds.
+func TestFailedLoadInPlace(t *testing.T) {
+	t.Parallel()
+	for name, o := range map[string]ha.Options{"asynchronous": {}, "strict": {Strict: true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			op := newOperator(t, o, nil)
+			primary := healthy(t, op.Fleet)
+			op.ask(primary, "SET", "k", "former")
+			const twice = "REDIS0009\xfe\x00\x00\x01k\x01v\x00\x01k\x01v\xff\x00\x00\x00\x00\x00\x00\x00\x00"
+			op.check(os.WriteFile(filepath.Join(op.Dir, "twice.rdb"), []byte(twice), 0o600))
+			op.fails("from before the restore is in", "restore", "twice.rdb", "--in-place", "--yes", "--save-to", "old")
+			if !o.Strict {
+				op.succeeds("restore", "old", "--yes")
+			}
+			testenv.Eventually(t, time.Minute, "the primary has its data back", func() bool {
+				info, err := ha.Info(primary, "keyspace")
+				return err == nil && info["db0"] != ""
+			})
+			says(t, healthy(t, op.Fleet), "former", "GET", "k")
+		})
+	}
+}

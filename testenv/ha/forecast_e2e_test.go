@@ -1,0 +1,62 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+func TestEarlyWarnings(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{}, func(f *ha.Fleet, n *ha.Node, conf string) string {
+		conf += "availability-zone east\n"
+		switch {
+		case n == f.Sentinels[2]:
+			return conf + "availability-zone west\nsentinel auth-pass mymaster watch\n"
+		case strings.HasPrefix(n.Name, "sentinel"):
+			return conf + "sentinel auth-pass mymaster watch\n"
+		case n == f.Servers[1]:
+			conf += "databases 4\nmaxmemory 1gb\n"
+		}
+		n.User, n.Password = "default", "admin"
+		return conf + "primaryauth follow\nuser default on >admin >watch >follow ~* &* +@all\n"
+	})
+	op.env = []string{"VALKEYCLI_AUTH=admin"}
+	for _, n := range op.Sentinels {
+		op.ask(n, "SENTINEL", "DEBUG", "INFO-PERIOD", 500)
+	}
+	await := func(firstWord, text string) {
+		t.Helper()
+		for _, n := range op.Sentinels {
+			c := testenv.Connect(t, n.Addr)
+			testenv.Eventually(t, time.Minute, firstWord+" with "+text, func() bool {
+				reply := fmt.Sprint(c.Do("SENTINEL", "CKQUORUM", "mymaster"))
+				return strings.HasPrefix(reply, firstWord) && strings.Contains(reply, text)
+			})
+		}
+	}
+	setUser := func(rule string) {
+		for _, n := range op.Servers {
+			op.ask(n, "ACL", "SETUSER", "default", rule)
+		}
+	}
+	await("OK", `"east" has 2 of 3 sentinels, "east" has every in-sync copy`)
+	await("OK", op.Servers[1].Addr+" has 4 of 16 databases")
+	await("OK", op.Servers[1].Addr+" differs in maxmemory;")
+	setUser("<follow")
+	await("OK", "the primaryauth of "+op.Servers[2].Addr)
+	if printed := op.succeeds("status", "--check"); !strings.Contains(printed, "[stale-login]") {
+		t.Errorf("status has no warning:\n%s", printed)
+	}
+	setUser("<watch")
+	await("NOQUORUM", "[no-new-links]")
+	op.fails("no failover is possible", "status", "--check")
+	setUser(">watch")
+	await("OK", "")
+}

@@ -1,0 +1,240 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+type site struct{ servers, sentinels []*ha.Node }
+
+// twoSites follows docs/sites.md, and takes its commands from that page.
+type twoSites struct {
+	strictFleet
+	first, second site
+	page          string
+}
+
+func TestTwoSites(t *testing.T) {
+	t.Parallel()
+	for mode, lines := range map[string]string{"async": "", "strict": "min-sync-replicas 1\n"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			f := startSites(t, lines)
+			f.move(f.first, f.second)
+			f.move(f.second, f.first)
+
+			f.write(f.first.servers[0], "before")
+			f.awaitCopies("before")
+			f.must(f.Kill(syscall.SIGKILL, slices.Concat(f.first.sentinels, f.first.servers)...))
+			primary := f.takeOver()
+			f.write(primary, "after")
+
+			f.bringBack(primary)
+			f.awaitCopies("before", "after")
+			f.move(f.second, f.first)
+			f.awaitCopies("before", "after")
+		})
+	}
+}
+
+func startSites(t *testing.T, serverLines string) twoSites {
+	t.Helper()
+	bin := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
+	fleet := &ha.Fleet{Dir: t.TempDir(), Options: ha.Options{Servers: bin, Sentinels: bin}}
+	page, err := os.ReadFile("../../docs/sites.md")
+	f := twoSites{strictFleet: strictFleet{fleet, t}, page: string(page)}
+	f.must(err)
+	t.Cleanup(func() {
+		f.must(f.Kill(syscall.SIGKILL, f.All()...))
+		if t.Failed() {
+			for _, n := range f.All() {
+				log, _ := os.ReadFile(f.Log(n))
+				t.Logf("%s at %s:\n%s", n.Name, n.Addr, log[max(0, len(log)-4096):])
+			}
+		}
+	})
+	const firstSize, total = 3, 5
+	for i := range total {
+		lines := "appendonly yes\nrepl-diskless-sync-delay 0\n" + serverLines
+		if i > 0 {
+			lines += "replicaof " + hostAndPort(f.Servers[0]) + "\n"
+		}
+		if i >= firstSize {
+			lines += "replica-priority 0\n"
+		}
+		f.Servers = append(f.Servers, f.launch(fmt.Sprint("server-", i+1), lines))
+	}
+	f.awaitPrimary(f.Servers[0])
+	for i := range total {
+		f.Sentinels = append(f.Sentinels, f.launch(fmt.Sprint("sentinel-", i+1), fmt.Sprintf(
+			"sentinel monitor %[1]s %[2]s 3\nsentinel down-after-milliseconds %[1]s 3000\n",
+			ha.Name, hostAndPort(f.Servers[0]))))
+	}
+	f.first = site{f.Servers[:firstSize], f.Sentinels[:firstSize]}
+	f.second = site{f.Servers[firstSize:], f.Sentinels[firstSize:]}
+	f.awaitPrimary(f.Servers[0])
+	return f
+}
+
+func hostAndPort(n *ha.Node) string { return strings.Replace(n.Addr, ":", " ", 1) }
+
+func (f twoSites) launch(name, lines string) *ha.Node {
+	port, err := testenv.FreePort()
+	f.must(err)
+	n := &ha.Node{Name: name, Addr: net.JoinHostPort("127.0.0.1", port)}
+	dir := filepath.Join(f.Dir, name)
+	f.must(os.Mkdir(dir, 0o755))
+	f.configure(n, fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nlogfile %q\n%s", port, dir, f.Log(n), lines))
+	f.must(f.Start(n))
+	f.await(name+" listens", func() bool { return strings.Contains(f.ask(n, "INFO", "server"), "run_id") })
+	return n
+}
+
+func (f twoSites) configure(n *ha.Node, lines string) {
+	file, err := os.OpenFile(filepath.Join(f.Dir, n.Name, "node.conf"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	f.must(err)
+	defer file.Close()
+	_, err = file.WriteString(lines)
+	f.must(err)
+}
+
+func (f twoSites) await(what string, done func() bool) {
+	f.t.Helper()
+	pace := time.NewTicker(50 * time.Millisecond) // Ten processes are too many to ask at the usual rate.
+	defer pace.Stop()
+	testenv.Eventually(f.t, time.Minute, what, func() bool {
+		<-pace.C
+		return done()
+	})
+}
+
+// blocks returns the examples of a section, with a server's address in place of the page's.
+func (f twoSites) blocks(heading string, server *ha.Node) (blocks []string) {
+	_, section, _ := strings.Cut(f.page, "### "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	section = strings.ReplaceAll(section, "10.2.0.1 6379", hostAndPort(server))
+	for _, rest := range strings.Split(section, "```text")[1:] {
+		block, _, _ := strings.Cut(rest, "```")
+		blocks = append(blocks, strings.TrimSpace(block)+"\n")
+	}
+	return blocks
+}
+
+func (f twoSites) send(block string, nodes ...*ha.Node) error {
+	for _, n := range nodes {
+		for line := range strings.Lines(block) {
+			var words []any
+			for word := range strings.FieldsSeq(line) {
+				words = append(words, word)
+			}
+			if reply := f.ask(n, words...); reply != "OK" {
+				return fmt.Errorf("%v on %s: %s", words, n.Name, reply)
+			}
+		}
+	}
+	return nil
+}
+
+// named returns the primary that a sentinel names, or nil.
+func (f twoSites) named(sentinel *ha.Node) *ha.Node {
+	primary, _ := f.Primary(sentinel, time.Second)
+	return primary
+}
+
+func (f twoSites) awaitPrimary(primary *ha.Node) {
+	f.t.Helper()
+	f.await("all servers follow "+primary.Name, func() bool {
+		return strings.Count(f.ask(primary, "INFO", "replication"), "state=online") == len(f.Servers)-1
+	})
+	for _, s := range f.Sentinels {
+		f.await(s.Name+" names "+primary.Name+" and has its quorum", func() bool {
+			return f.named(s) == primary && strings.HasPrefix(f.ask(s, "SENTINEL", "CKQUORUM", ha.Name), "OK 5 ")
+		})
+	}
+}
+
+func (f twoSites) write(primary *ha.Node, key string) {
+	f.t.Helper()
+	f.await(primary.Name+" takes writes", func() bool { return f.ask(primary, "SET", key, 1) == "OK" })
+}
+
+func (f twoSites) awaitCopies(keys ...any) {
+	f.t.Helper()
+	for _, n := range f.Servers {
+		f.await(fmt.Sprint(n.Name, " has ", keys), func() bool {
+			c, err := testenv.Dial(n.Addr)
+			f.must(err)
+			defer c.Close()
+			_, _ = c.Call("READONLY") // A failure shows in the next reply.
+			count, _ := c.Call(append([]any{"EXISTS"}, keys...)...)
+			return count == int64(len(keys))
+		})
+	}
+}
+
+// move hands the primary over under a writer, which must lose nothing.
+func (f twoSites) move(from, to site) {
+	f.t.Helper()
+	target := to.servers[0]
+	sentinel := to.sentinels[0]
+	steps := f.blocks("Move to the other site", target)
+	f.write(f.named(sentinel), "ready")
+	w, err := f.StartWriter(f.named(sentinel))
+	f.must(err)
+	f.must(f.send(steps[0], to.servers...))
+	f.await(target.Name+" is the primary", func() bool {
+		_ = f.send(steps[1], sentinel) // The page says to repeat it.
+		return f.named(sentinel) == target
+	})
+	f.awaitPrimary(target)
+	f.must(f.send(steps[2], from.servers...))
+	f.await("the former site has left the in-sync set", func() bool {
+		info, err := ha.Info(target, "replication")
+		return err == nil && strings.Count(info["sync_members"], ",") < len(to.servers)
+	})
+	moved := time.Now()
+	f.await("the writer has moved", func() bool { return w.Last().After(moved) })
+	w.Stop()
+	if lost, err := w.Lost(target); lost != 0 || err != nil {
+		f.t.Fatalf("the move to %s has lost %d of %d writes (%v)", target.Name, lost, len(w.Acked), err)
+	}
+}
+
+func (f twoSites) takeOver() (primary *ha.Node) {
+	f.t.Helper()
+	sentinel := f.second.sentinels[0]
+	steps := f.blocks("The first site is lost", f.second.servers[0])
+	f.must(f.send(steps[0], f.second.servers...))
+	f.await("the sentinel sees the loss and the priorities", func() bool {
+		return strings.Contains(f.ask(sentinel, "SENTINEL", "MASTER", ha.Name), "s_down") &&
+			!strings.Contains(f.ask(sentinel, "SENTINEL", "REPLICAS", ha.Name), "slave-priority 0")
+	})
+	f.must(f.send(steps[1], sentinel))
+	f.await("both sentinels name a server of the second site", func() bool {
+		primary = f.named(sentinel)
+		return slices.Contains(f.second.servers, primary) && f.named(f.second.sentinels[1]) == primary
+	})
+	return primary
+}
+
+func (f twoSites) bringBack(primary *ha.Node) {
+	f.t.Helper()
+	for _, n := range f.first.servers {
+		f.configure(n, f.blocks("The first site returns", primary)[0])
+	}
+	f.must(f.Start(f.first.servers...))
+	f.must(f.Start(f.first.sentinels...))
+	f.awaitPrimary(primary)
+}

@@ -1,0 +1,101 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+func TestStoppedPrimaryHandsOver(t *testing.T) {
+	t.Parallel()
+	for mode, strict := range map[string]bool{"asynchronous": false, "strict": true} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			f := startKept(t, strict, "shutdown-on-sigterm failover\n")
+			primary := healthy(t, f.Fleet)
+			worker := talk{testenv.Connect(t, primary.Addr), t}
+			worker.play("RPUSH jobs x => 1", "BRPOP jobs 0 => x", "BRPOP jobs 0")
+			f.tell([]story{
+				{lines("SUBSCRIBE news => subscribe"), lines("PING => pong")},
+				{lines("INCR n => 1; MULTI => OK"), lines("INCR n => QUEUED; EXEC => [2]")},
+			}, 1, func() {
+				leader, found := f.Leader()
+				if !found {
+					t.Fatal("the sentinels have no leader")
+				}
+				if err := f.Kill(syscall.SIGTERM, primary, leader); err != nil {
+					t.Fatal(err)
+				}
+			})
+			worker.play("=> CLOSED")
+		})
+	}
+}
+
+func TestStopRespectsAPause(t *testing.T) {
+	t.Parallel()
+	f := startKept(t, false, "")
+	primary := healthy(t, f.Fleet)
+	says(t, f.Sentinels[0], "OK", "SENTINEL", "PAUSE", ha.Name)
+	talk{testenv.Connect(t, primary.Addr), t}.play("SHUTDOWN FAILOVER => CLOSED")
+	if named, err := f.Primary(f.Sentinels[0], time.Minute); named != primary {
+		t.Errorf("the primary has moved to %v, %v", named, err)
+	}
+}
+
+func TestIsolatedSentinelSendsClientsOn(t *testing.T) {
+	t.Parallel()
+	bin := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
+	f := start(t, ha.Options{Servers: bin, Sentinels: bin, DownAfter: 2 * time.Second})
+	primary, lone := healthy(t, f), f.Sentinels[0]
+	says(t, lone, "OK", "SENTINEL", "CONFIG", "SET", "close-when-isolated", "yes")
+	if err := errors.Join(f.Kill(syscall.SIGTERM, lone), f.Start(lone)); err != nil { // The file keeps the setting.
+		t.Fatal(err)
+	}
+	if err := f.Kill(syscall.SIGKILL, f.Sentinels[1:]...); err != nil {
+		t.Fatal(err)
+	}
+	says(t, lone, "NOQUORUM 1 usable", "SENTINEL", "CKQUORUM", ha.Name)
+	says(t, lone, "127.0.0.1", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name)
+	library, operator := talk{testenv.Connect(t, lone.Addr), t}, talk{testenv.Connect(t, lone.Addr), t}
+	library.play("SUBSCRIBE +switch-master => subscribe")
+	operator.play("PSUBSCRIBE +switch-* => psubscribe")
+	if err := f.Kill(syscall.SIGKILL, primary); err != nil {
+		t.Fatal(err)
+	}
+	says(t, lone, "EOF", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", ha.Name)
+	says(t, lone, "EOF", "SENTINEL", "MASTERS")
+	library.play("=> CLOSED")
+	operator.play("PING => pong")
+	says(t, lone, "s_down", "SENTINEL", "LOCAL", "MASTERS")
+}
+
+func TestPlannedFailoverAvoidsAReplicaThatWouldEvict(t *testing.T) {
+	t.Parallel()
+	f := startKept(t, false, "")
+	healthy(t, f.Fleet)
+	says(t, f.front, "8000001", "SETRANGE", "large", 8_000_000, "x")
+	// Without the rule the lower run id would win.
+	small, fit := f.Servers[1], f.Servers[2]
+	runID := func(n *ha.Node) string {
+		_, id, _ := strings.Cut(fmt.Sprint(testenv.Connect(t, n.Addr).Do("INFO", "server")), "run_id:")
+		return id
+	}
+	if runID(fit) < runID(small) {
+		small, fit = fit, small
+	}
+	says(t, small, "OK", "CONFIG", "SET", "maxmemory", "4mb")
+	says(t, f.Sentinels[0], "cannot-load", "SENTINEL", "CKQUORUM", ha.Name)
+	if got := f.failOver(); got != fit {
+		t.Errorf("%s was promoted", got.Name)
+	}
+}
