@@ -93,7 +93,7 @@ linters:
         linters: [errcheck]
         source: (Close|Remove|RemoveAll|Fprint.*)\(
       # mains and tools of the Makefile talk to a person
-      - path: (^cmd/|^tools/(bench|benchha|fleet)/|^testenv/(chaos|mutants)/|/gen/)
+      - path: (^cmd/|^tools/(bench|benchha|fleet)/|^testenv/(chaos|crossings|mutants)/|/gen/)
         linters: [forbidigo]
       # what a program says to a person is said once: an error of that has no other place to go
       - path: (^cli/|^cmd/|^testenv/|^tools/)

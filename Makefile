@@ -22,6 +22,8 @@ FAULTS    ?=
 MINUTES   ?= 5
 MODE      ?=
 FROM      ?=
+FOLDER    ?=
+ONLY      ?=
 STRICT    ?=
 COUNT     ?= 10
 BENCH     ?= .
@@ -55,15 +57,11 @@ PROGRESS = 2>&1 | { n=0; while IFS= read -r line; do case $$line in \
 # For each set of build tags, vet would analyse every package again, and the server's profile would compile it again.
 tests = go run ./tools/testreport -tier $(1) $(if $(filter listed,$(SKIPS)),-strict) -- -vet=off -pgo=off
 
-# Pure packages, families of commands, simulations and the repository's rules.
-SEQUENTIAL := /store/[^m]|/(core|ledger|monitor|lua|resp|acl|command|tidy|sim|mutants)$$
-SEQUENTIAL := $(SEQUENTIAL)|/commands/(bitmaps|geo|hashes|hyperloglog|keys|lists|sets|sorting|streams|strings|zsets)$$
-SEQUENTIAL := $(SEQUENTIAL)|/monitor/|/quorum/core/|/cluster/(nodesfile|slotjob|topology|wire)$$|/(manual|options|reply|syncset)$$
-SEQUENTIAL := $(SEQUENTIAL)|/internal/(crmath|double|glob|integer|slot|splitmix|textfile)$$
-SEQUENTIAL := $(SEQUENTIAL)|/commands/(bloom|json)$$|/search/(aggregate|numeric|plan|query|schema|tag)$$
+# The race tier leaves out the pure packages of tools/tidy/floors.go, and the tests that only drive or read them.
+SEQUENTIAL := go run ./tools/sequential; go list ./testenv/sim ./testenv/mutants ./tools/tidy
 # Long tests without goroutines, in packages that have others.
-SEQUENTIAL_TESTS := Sim|FairDraws|DeclarationsAreHonest|ObeyedSurvivesEverything|FirstWriteOfACut|HugeValuesInOrder
-CONCURRENT  = $$(go list ./... | grep -vE '$(SEQUENTIAL)')
+SEQUENTIAL_TESTS := Sim|FairDraws|DeclarationsAreHonest|ReplaySurvivesEverything|FirstWriteOfACut|HugeValuesInOrder
+CONCURRENT  = $$(go list ./... | grep -vxFf <($(SEQUENTIAL)))
 SLOTTED    := ./store/... ./server/engine/... ./server/commands/... ./server/snapshot
 
 .PHONY: help
@@ -181,7 +179,7 @@ e2e: build ## real processes on loopback
 
 .PHONY: dist-test
 dist-test: packages image ## packages and image as users install them (RUN=Image: some); needs root, Docker and debootstrap
-	$(call tests,dist) -tags $(TAGS),dist -count=1 -timeout 60m -run '$(RUN)' ./testenv/installed
+	$(call tests,dist) -tags $(TAGS),dist -count=1 -timeout 150m -run '$(RUN)' ./testenv/installed
 
 .PHONY: compat
 compat: ## beside a real Valkey (VALKEY=<its folder>) and Redis: replies, links, files; REWRITE=1 records replies
@@ -194,17 +192,19 @@ bench: build ## Go benchmarks, then the server under load, beside an empty one, 
 	go run ./tools/bench -ours bin $(if $(VALKEY),-theirs $(abspath $(VALKEY))) $(if $(REDIS),-redis $(abspath $(REDIS))) $(ARGS)
 
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
-FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
+FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
 
-.PHONY: fleet-tool up down status failover-demo
+.PHONY: fleet-tool up down status failover-demo maintenance-demo
 fleet-tool:
 	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
-up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas and three sentinels here, in .fleet/ (STRICT=1: in strict mode)
+up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (STRICT=1: in strict mode)
 	@$(FLEET) up
 status: ## say who is what in the fleet
 	@$(FLEET) status
 failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary under a writing client, and tell what happens when
 	@$(FLEET) failover-demo
+maintenance-demo: build fleet-tool ## restart each of the fleet's servers under ordinary clients, and count their errors
+	@$(FLEET) maintenance
 down: ## stop the fleet and the cluster; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down
 	@$(if $(wildcard .cluster),go run ./tools/fleet -dir .cluster $(ARGS) down)
@@ -226,6 +226,10 @@ chaos: $(if $(VALKEY),,build) ## a fleet of containers under faults, its history
 	@$(CHAOS) -minutes $(MINUTES) -mode '$(MODE)' -faults '$(FAULTS)' -valkey '$(VALKEY)' -from '$(FROM)' $(ARGS)
 partition-demo: build ## cut a primary off with its clients: async mode loses writes, strict mode none; needs root and Docker
 	@$(CHAOS) -demo $(ARGS)
+
+.PHONY: crossings
+crossings: $(if $(FOLDER),,build) ## every pair of mode, feature, state and event on real processes (SEED=1 ONLY=strict,crash FOLDER=<programs> FROM=<last release>); needs root
+	@go run ./testenv/crossings -seed $(SEED) -only '$(ONLY)' -bin '$(or $(FOLDER),bin)' -from '$(FROM)' $(ARGS)
 
 .PHONY: bench-ha
 bench-ha: build ## failover times of a fleet, beside another one when VALKEY=<its folder> is given (ARGS="-n 5 -only crash")

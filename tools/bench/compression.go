@@ -34,7 +34,9 @@ func measureCompression(o options, s *side, rep int) error {
 	codecs, text := []string{"no", "lz4", "zstd"}, records()
 	loads := []load{{clients: 1, pipeline: 1}, {clients: o.clients, pipeline: 1}, {clients: o.clients, pipeline: 16}}
 	for _, l := range loads {
-		l.command, l.text, l.keys = set(textValueBytes), text, min(o.keys, strictKeysMax)
+		l.command = set(textValueBytes)
+		l.text = text
+		l.keys = min(o.keys, strictKeysMax)
 		writers := fmt.Sprintf("%d x %d in flight", l.clients, l.pipeline)
 		costs := map[string]linkCost{}
 		for i := range codecs {

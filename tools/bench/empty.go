@@ -43,7 +43,7 @@ func option(name string) (int, error) {
 func serveEmpty() error {
 	port, err1 := option("--port")
 	valueBytes, err2 := option(emptyFlag)
-	listener, err3 := unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0)
+	listener, err3 := listenOn(port)
 	epfd, err4 := unix.EpollCreate1(0)
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return err
@@ -53,8 +53,7 @@ func serveEmpty() error {
 		'2': []byte(bulkHeader(valueBytes) + strings.Repeat("x", valueBytes) + "\r\n"),
 		'3': []byte("+OK\r\n"),
 	}}
-	address := &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}
-	if err := errors.Join(unix.Bind(listener, address), unix.Listen(listener, 511), s.watch(listener)); err != nil {
+	if err := s.watch(listener); err != nil {
 		return err
 	}
 	var waiter sockets.Waiter
@@ -67,6 +66,18 @@ func serveEmpty() error {
 			}
 		}
 	}
+}
+
+// listenOn takes a port of loopback, also one that testenv has reserved by a connection in TIME_WAIT.
+func listenOn(port int) (fd int, err error) {
+	if fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0); err != nil {
+		return 0, err
+	}
+	return fd, errors.Join(
+		unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
+		unix.Bind(fd, &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}),
+		unix.Listen(fd, 511),
+	)
 }
 
 func (s *emptyServer) watch(fd int) error {

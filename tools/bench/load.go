@@ -161,8 +161,12 @@ func (c *client) send(l *load, next func() int) error {
 		c.fillValues(l)
 	}
 	c.left, c.sentAt = l.batchReply(), time.Now()
-	if n, err := syscall.Write(c.fd, c.request); n != len(c.request) {
-		return fmt.Errorf("wrote %d bytes of a batch of %d (%w)", n, len(c.request), err)
+	for rest := c.request; len(rest) > 0; { // A signal cuts a long write short.
+		n, err := syscall.Write(c.fd, rest)
+		if err != nil {
+			return fmt.Errorf("write a batch of %d bytes: %w", len(c.request), err)
+		}
+		rest = rest[n:]
 	}
 	return nil
 }
@@ -226,7 +230,10 @@ func (l *load) drive(more func(elapsed time.Duration, sent int) bool, next func(
 			return nil, err
 		}
 	}
-	res, start, sent, busy := &result{}, time.Now(), 0, 0
+	res := &result{}
+	start := time.Now()
+	sent := 0
+	busy := 0
 	again := func(c *client) error {
 		if !more(time.Since(start), sent) {
 			return nil

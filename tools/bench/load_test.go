@@ -58,7 +58,9 @@ func TestCSVRate(t *testing.T) {
 }
 
 func TestReport(t *testing.T) {
-	ours, valkey, redis := newSide("ours", "", ""), newSide("Valkey", "", ""), newSide("Redis", "", "")
+	ours := newSide("ours", "", "")
+	valkey := newSide("Valkey", "", "")
+	redis := newSide("Redis", "", "")
 	for _, v := range []float64{3, 1, 2} {
 		ours.add("GET", v)
 		valkey.add("GET", 2*v)

@@ -57,11 +57,12 @@ func main() {
 	flag.IntVar(&o.valueBytes, "value", 64, "bytes of a value")
 	flag.StringVar(&o.only, "only",
 		"speed,memory,users,tracking,scripts,tls,commands,slopes,snapshots,loading,strict,cluster,bloom,json,search,"+
-			"ranking,hotkeys,library,cores,compression,sweep,vectors",
+			"ranking,hotkeys,library,cores,compression,shapes,sweep,vectors",
 		"what to measure; compaction and collector are for our server alone")
 	flag.BoolVar(&o.shortVectors, "short-vectors", false, "a fifth of the vectors: one minute instead of five")
 	flag.BoolVar(&o.all, "all", false, "print every row of the sweep, not only the worst")
-	match := flag.String("match", "", "of scripts, commands, slopes, loading and sweep, the rows that an expression finds")
+	match := flag.String("match", "",
+		"of scripts, commands, slopes, loading, shapes and sweep, the rows that an expression finds")
 	flag.StringVar(&o.server, "server", "--io-threads 1", "arguments for both servers")
 	flag.Parse()
 	var err error
@@ -154,6 +155,7 @@ func measure(o options, s *side, rep int) error {
 			return withServer(o, s.path, func(srv *testenv.Server) error { return measureScripts(o, s, srv) })
 		}},
 		{"tls", func() error { return measureTLS(o, s) }},
+		{"shapes", func() error { return measureShapes(o, s) }},
 		{"commands", func() error { return measureCommands(o, s) }},
 		{"slopes", func() error { return measureSlopes(o, s) }},
 		{"loading", func() error { return measureLoading(o, s) }},

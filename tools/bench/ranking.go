@@ -161,7 +161,9 @@ func (q rankedQuery) scores(texts []string, idf func(odds float64) float64) map[
 		length float64
 	}
 	var having [2]float64
-	n, meanLength, matches := float64(len(texts)), 0.0, map[int]counts{}
+	n := float64(len(texts))
+	meanLength := 0.0
+	matches := map[int]counts{}
 	for doc, text := range texts {
 		var c counts
 		for word := range strings.SplitSeq(text, " ") {
@@ -171,7 +173,9 @@ func (q rankedQuery) scores(texts []string, idf func(odds float64) float64) map[
 			}
 		}
 		first, second := min(c.words[0], 1), min(c.words[1], 1)
-		having[0], having[1], meanLength = having[0]+first, having[1]+second, meanLength+c.length/n
+		having[0] += first
+		having[1] += second
+		meanLength += c.length / n
 		if int(first+second) >= q.wordsNeeded {
 			matches[doc] = c
 		}

@@ -71,7 +71,9 @@ func measureFleet(o options, addr string) (r fleetRates, err error) {
 	if r.set16, err = writers.rate(o); err != nil {
 		return r, err
 	}
-	writers.clients, writers.pipeline, writers.firstKey = besideWriters, 1, o.keys
+	writers.clients = besideWriters
+	writers.pipeline = 1
+	writers.firstKey = o.keys
 	written := make(chan error, 1)
 	go func() { // ends with its run
 		_, err := writers.rate(o)

@@ -149,3 +149,26 @@ func checkMachinePaths(t *tree) (out []finding) {
 	}
 	return out
 }
+
+// funcName is Type.Method or Func.
+func funcName(fn *ast.FuncDecl) string {
+	if fn.Recv == nil || len(fn.Recv.List) == 0 {
+		return fn.Name.Name
+	}
+	return typeName(fn.Recv.List[0].Type) + "." + fn.Name.Name
+}
+
+// typeName is the bare name of a receiver or field type: T of *T[K].
+func typeName(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.StarExpr:
+		return typeName(e.X)
+	case *ast.IndexExpr:
+		return typeName(e.X)
+	case *ast.IndexListExpr:
+		return typeName(e.X)
+	case *ast.Ident:
+		return e.Name
+	}
+	return ""
+}

@@ -27,7 +27,7 @@ type room struct {
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
-	"frontend/syncset",
+	"frontend/syncset", "frontend/outlook", "frontend/keep",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -59,8 +59,23 @@ var searchParts = []string{
 var engineParts = []string{
 	"configs", "frontend/command", "frontend/resp", "frontend/session", "store/...", "store/packed", "server/metrics",
 	"server/repl", "server/engine/gate", "server/engine/audit", "server/engine/observe", "server/engine/cmdstats",
-	"server/engine/replicating", "server/engine/effects", "server/engine/waiting", "server/engine/watching",
-	"server/engine/hotkeys", "server/engine/keyspace",
+	"server/engine/replicating", "server/engine/effects", "server/engine/waiting", "server/engine/change",
+	"server/engine/watching", "server/engine/hotkeys", "server/engine/keyspace", "server/engine/reclaim",
+}
+
+// enginePart is the room of one of them.
+func enginePart(path string) room { return layer(engineParts, path, 3) }
+
+// layer is a pure room that may import those before it in a list.
+func layer(list []string, path string, floor int) room {
+	return room{path: path, floor: floor, may: before(list, path), pure: true}
+}
+
+func before(list []string, path string) []string { return list[:slices.Index(list, path)] }
+
+// pureFamily is the room of a family of commands that needs nothing but the engine.
+func pureFamily(name string) room {
+	return room{path: "server/commands/" + name, floor: 5, never: controlPlane, pure: true}
 }
 
 // engineFeature is what a package that attaches to the engine may import, beside its own parts.
@@ -85,8 +100,10 @@ var rooms = []room{
 	{path: "internal/fastclock", floor: 0, may: []string{}},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
 
+	{path: "frontend/keep", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "frontend/command", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "configs", floor: 1, may: []string{"frontend/resp", "internal/vfs"}},
 	{path: "store/bits", floor: 0, may: []string{}, pure: true},
@@ -106,17 +123,19 @@ var rooms = []room{
 	})},
 	{path: "sentinel/ledger", floor: 1, may: []string{}, pure: true},
 	{path: "sentinel/warning", floor: 0, may: []string{}, pure: true},
-	{path: "sentinel/monitor/env", floor: 2, may: monitorStages[:2], pure: true},
-	{path: "sentinel/monitor/observe", floor: 2, may: monitorStages[:3], pure: true},
-	{path: "sentinel/monitor/classify", floor: 2, may: monitorStages[:4], pure: true},
-	{path: "sentinel/monitor/insync", floor: 2, may: monitorStages[:5], pure: true},
-	{path: "sentinel/monitor/candidate", floor: 2, may: monitorStages[:6], pure: true},
-	{path: "sentinel/monitor/outside", floor: 2, may: monitorStages[:5], pure: true},
-	{path: "sentinel/monitor/verdict", floor: 2, may: monitorStages[:8], pure: true},
-	{path: "sentinel/monitor/failover", floor: 2, may: monitorStages[:9], pure: true},
+	layer(monitorStages, "sentinel/monitor/env", 2),
+	layer(monitorStages, "sentinel/monitor/observe", 2),
+	layer(monitorStages, "sentinel/monitor/classify", 2),
+	layer(monitorStages, "sentinel/monitor/insync", 2),
+	layer(monitorStages, "sentinel/monitor/candidate", 2),
+	{path: "sentinel/monitor/outside", floor: 2, may: before(monitorStages, "sentinel/monitor/insync"), pure: true},
+	layer(monitorStages, "sentinel/monitor/verdict", 2),
+	layer(monitorStages, "sentinel/monitor/failover", 2),
 	{path: "sentinel/monitor", floor: 2, may: monitorStages, pure: true},
 	{path: "sentinel/link", floor: 3, may: []string{"frontend/resp", "internal/sockets"}},
-	{path: "sentinel/front", floor: 4, may: []string{"sentinel/link", "frontend/resp", "internal/sockets"}},
+	{path: "sentinel/front", floor: 6, may: []string{
+		"sentinel/link", "frontend/resp", "frontend/web", "internal/sockets",
+	}},
 	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 
@@ -145,10 +164,10 @@ var rooms = []room{
 	{path: "server/search/geo", floor: 2, pure: true, may: []string{
 		"store/...", "server/search/offheap", "server/search/numeric",
 	}},
-	{path: "server/search/query", floor: 3, may: searchParts[:7], pure: true},
-	{path: "server/search/plan", floor: 3, pure: true, may: slices.Concat(searchParts[:8], []string{
-		"server/search/offheap",
-	})},
+	layer(searchParts, "server/search/query", 3),
+	{path: "server/search/plan", floor: 3, pure: true, may: slices.Concat(
+		before(searchParts, "server/search/plan"), []string{"server/search/offheap"},
+	)},
 	{path: "server/search", floor: 4, may: slices.Concat(searchParts, engineFeature, []string{
 		"server/cluster/topology", "server/cluster/routing",
 	})},
@@ -159,24 +178,36 @@ var rooms = []room{
 
 	{path: "server/snapshot", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
 
-	{path: "server/engine/gate", floor: 3, may: engineParts[:8], pure: true},
-	{path: "server/engine/audit", floor: 3, may: engineParts[:9], pure: true},
-	{path: "server/engine/observe", floor: 3, may: engineParts[:10], pure: true},
-	{path: "server/engine/cmdstats", floor: 3, may: engineParts[:11], pure: true},
-	{path: "server/engine/replicating", floor: 3, may: engineParts[:12], pure: true},
-	{path: "server/engine/effects", floor: 3, may: engineParts[:13], pure: true},
-	{path: "server/engine/waiting", floor: 3, may: engineParts[:14], pure: true},
-	{path: "server/engine/watching", floor: 3, may: engineParts[:15], pure: true},
-	{path: "server/engine/hotkeys", floor: 3, may: engineParts[:8], pure: true},
-	{path: "server/engine/keyspace", floor: 3, may: engineParts[:17], pure: true},
-	{path: "server/engine/reclaim", floor: 3, may: engineParts[:18], pure: true},
+	enginePart("server/engine/gate"),
+	enginePart("server/engine/audit"),
+	enginePart("server/engine/observe"),
+	enginePart("server/engine/cmdstats"),
+	enginePart("server/engine/replicating"),
+	enginePart("server/engine/effects"),
+	enginePart("server/engine/waiting"),
+	enginePart("server/engine/change"),
+	enginePart("server/engine/watching"),
+	enginePart("server/engine/hotkeys"),
+	enginePart("server/engine/keyspace"),
+	enginePart("server/engine/reclaim"),
 	{path: "server/engine", floor: 4, never: controlPlane},
 	{path: "server/commands/args", floor: 4, may: []string{
 		"frontend/session", "frontend/resp", "internal/glob", "store/...",
 	}},
 	{path: "server/commands/...", floor: 5, never: controlPlane},
+	pureFamily("bitmaps"),
+	pureFamily("bloom"),
+	pureFamily("hashes"),
+	pureFamily("hyperloglog"),
+	pureFamily("keys"),
+	pureFamily("lists"),
+	pureFamily("sets"),
+	pureFamily("streams"),
+	pureFamily("strings"),
+	pureFamily("zsets"),
 	{path: "server/commands/families", floor: 6, never: controlPlane},
 	{path: "server/keytransfer", floor: 6, never: controlPlane},
+	{path: "server/sessions", floor: 6, never: controlPlane},
 	{path: "server/aclsync", floor: 6, never: controlPlane},
 	{path: "server/modhost", floor: 7, never: controlPlane},
 	{path: "server/persist/core", floor: 3, may: []string{"configs"}, pure: true},
@@ -186,8 +217,8 @@ var rooms = []room{
 	{path: "server/replica/core", floor: 3, may: []string{}, pure: true},
 	{path: "server/replica", floor: 7, never: controlPlane},
 	{path: "server/cluster/topology", floor: 0, may: []string{}, pure: true},
-	{path: "server/cluster/wire", floor: 1, may: clusterParts[:1], pure: true},
-	{path: "server/cluster/nodesfile", floor: 2, may: clusterParts[:2], pure: true},
+	layer(clusterParts, "server/cluster/wire", 1),
+	layer(clusterParts, "server/cluster/nodesfile", 2),
 	{path: "server/cluster/core", floor: 3, may: append([]string{"frontend/resp"}, clusterParts...), pure: true},
 	{path: "server/cluster/slotjob", floor: 1, may: []string{"frontend/resp", "server/cluster/topology"}, pure: true},
 	{path: "server/cluster/routing", floor: 4, pure: true, may: slices.Concat(engineFeature, []string{
@@ -328,7 +359,7 @@ var foreigners = []foreign{
 		in: []string{"server/search", "server/commands/search", "testenv", "tools"},
 	},
 	{path: "github.com/pierrec/lz4", in: []string{"store/envelope"}, reason: "the frames of LZ4"},
-	{path: "github.com/klauspost/compress", in: []string{"store/envelope"}, reason: "the frames of Zstandard"},
+	{path: "github.com/klauspost/compress", in: []string{"store/envelope", "cli/tasks"}, reason: "Zstandard"},
 	{path: "github.com/blevesearch/snowballstem", in: []string{"server/search/text"}, reason: "stems words"},
 	{path: "golang.org/x/text", in: []string{"server/search/text"}, reason: "Unicode's case folding"},
 	{path: "github.com/itchyny/timefmt-go", in: []string{"server/search/aggregate"}, reason: "strftime and strptime"},

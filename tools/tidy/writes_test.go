@@ -2,9 +2,9 @@ package tidy
 
 import "testing"
 
-func TestDoors(t *testing.T) {
+func TestWrites(t *testing.T) {
 	run(t, []breach{
-		{"reads, and what only looks like the store", checkDoors, `
+		{"reads, and what only looks like the store", checkWrites, `
 -- server/commands/keys/a.go --
 package keys
 func f(c *engine.Call) {
@@ -26,7 +26,7 @@ func f(c *Call) { c.DB.Unlink(nil, 0) }
 package enginetest
 func f() { s.Store.Flush() }
 `, nil},
-		{"mutators", checkDoors, `
+		{"mutators", checkWrites, `
 -- server/commands/keys/a.go --
 package keys
 func f(c *engine.Call) {
@@ -38,12 +38,12 @@ func f(c *engine.Call) {
 	}
 }
 `, []string{
-			"server/commands/keys/a.go:3: Unlink changes the store past the doors of the engine",
-			"server/commands/keys/a.go:4: Swap changes the store past the doors of the engine",
-			"server/commands/keys/a.go:5: SetExpire changes the store past the doors of the engine",
-			"server/commands/keys/a.go:7: Flush changes the store past the doors of the engine",
+			"server/commands/keys/a.go:3: Unlink changes the store bypassing engine.Write",
+			"server/commands/keys/a.go:4: Swap changes the store bypassing engine.Write",
+			"server/commands/keys/a.go:5: SetExpire changes the store bypassing engine.Write",
+			"server/commands/keys/a.go:7: Flush changes the store bypassing engine.Write",
 		}},
-		{"handed on", checkDoors, `
+		{"handed on", checkWrites, `
 -- server/commands/keys/a.go --
 package keys
 import "valkey/store"
@@ -53,9 +53,9 @@ func f(c *engine.Call) {
 	var h func(*store.DB)
 }
 `, []string{
-			"server/commands/keys/a.go:4: the store is handed on, past the doors of the engine",
-			"server/commands/keys/a.go:5: the store is handed on, past the doors of the engine",
-			"server/commands/keys/a.go:6: a *store.DB in a family goes past the doors of the engine",
+			"server/commands/keys/a.go:4: the store is handed on, bypassing engine.Write",
+			"server/commands/keys/a.go:5: the store is handed on, bypassing engine.Write",
+			"server/commands/keys/a.go:6: a *store.DB in a family goes bypassing engine.Write",
 		}},
 	})
 }

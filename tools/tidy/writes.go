@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// familiesFolder holds the command families, whose handlers reach the data only through the engine's doors.
+// familiesFolder holds the command families, whose handlers reach the data only through the engine's reads and writes.
 const familiesFolder = "server/commands/"
 
 // storeReads are the methods of the store that a handler may call: they change no data. Every other one is a mutator,
-// which only the doors of the engine call.
+// which only engine.Write calls.
 var storeReads = []string{
-	"OpaqueTypeNamed", "Tally",
+	"OpaqueTypeNamed", "FreeingOpaque", "Tally",
 	"All", "AverageTTL", "DB", "Databases", "Each", "Find", "Hash", "ID", "Kinds", "Len", "Memory", "MemoryUsage",
 	"Overhead", "Moves", "Pending", "Purge", "Random", "RandomVolatile", "Reclaimed", "Scan", "ScanSlot", "ScanVolatile",
 	"SlotLen", "StaleElementsPercent", "StalePercent", "Stats", "Timed", "Used", "Volatile",
 }
 
-// checkDoors keeps raw mutators of the store out of the families: what is called on a database or the store is a
+// checkWrites keeps raw mutators of the store out of the families: what is called on a database or the store is a
 // read, and neither is handed on, where this rule would lose sight of it.
-func checkDoors(t *tree) (out []finding) {
+func checkWrites(t *tree) (out []finding) {
 	for _, f := range t.files {
 		if f.test || !strings.HasPrefix(f.dir, familiesFolder) {
 			continue
@@ -32,7 +32,7 @@ func checkDoors(t *tree) (out []finding) {
 			case *ast.SelectorExpr:
 				called[n.X] = true
 				if (isStore(n.X) || isRanged(n.X, ranged)) && !slices.Contains(storeReads, n.Sel.Name) {
-					out = append(out, t.at(f, n.Pos(), "%s changes the store past the doors of the engine", n.Sel.Name))
+					out = append(out, t.at(f, n.Pos(), "%s changes the store bypassing engine.Write", n.Sel.Name))
 				}
 			case *ast.RangeStmt:
 				if sel, ok := n.X.(*ast.SelectorExpr); ok && sel.Sel.Name == "Each" && isStore(sel.X) {
@@ -42,7 +42,7 @@ func checkDoors(t *tree) (out []finding) {
 				}
 			}
 			if e, ok := n.(ast.Expr); ok && isStore(e) && !called[e] {
-				out = append(out, t.at(f, n.Pos(), "the store is handed on, past the doors of the engine"))
+				out = append(out, t.at(f, n.Pos(), "the store is handed on, bypassing engine.Write"))
 			}
 			return true
 		})
@@ -90,7 +90,7 @@ func namesStore(t *tree, f *file, name string) (out []finding) {
 		}
 		if sel, ok := star.X.(*ast.SelectorExpr); ok && sel.Sel.Name == name {
 			if id, ok := sel.X.(*ast.Ident); ok && id.Name == pkg {
-				out = append(out, t.at(f, star.Pos(), "a *%s.%s in a family goes past the doors of the engine", pkg, name))
+				out = append(out, t.at(f, star.Pos(), "a *%s.%s in a family goes bypassing engine.Write", pkg, name))
 			}
 		}
 		return true

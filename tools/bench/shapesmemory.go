@@ -1,0 +1,151 @@
+package main
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"valkey/testenv"
+)
+
+// This file has the shapes that measure memory, and what a full cache keeps in it.
+
+func (x *shape) usedMemory() (bytes int, err error) {
+	info, err := x.call("INFO", "memory")
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := strings.Cut(info, "used_memory:")
+	_, err = fmt.Sscan(rest, &bytes)
+	return bytes, err
+}
+
+// collections grows a value of each size, one element at a time. In a command, # stands for the element's number.
+func (x *shape) collections() error {
+	const least, most = 25, 500
+	for _, kind := range []struct{ name, command string }{
+		{"hashes", "HSET field:# value:#"}, {"hashes of numbers", "HSET # #"}, {"sets", "SADD member:#"},
+		{"sorted sets", "ZADD # member:#"},
+	} {
+		before, err := x.usedMemory()
+		elements := 0
+		for size := least; size <= most && err == nil; size++ {
+			var requests []byte
+			for i := range size {
+				words := strings.Fields(strings.ReplaceAll(kind.command, "#", strconv.Itoa(million+i)))
+				requests = appendWords(requests, append([]string{words[0], kind.name + strconv.Itoa(size)}, words[1:]...))
+			}
+			elements += size
+			err = ask(x.client, requests, size)
+		}
+		after, errAfter := x.usedMemory()
+		if err := errors.Join(err, errAfter); err != nil {
+			return err
+		}
+		x.add(kind.name+" of 25 to 500: bytes an element", float64(after-before)/float64(elements))
+	}
+	return nil
+}
+
+// newWorkingSet fills a cache, and then reads other keys that need four fifths of it. A miss writes its key.
+func (x *shape) newWorkingSet() error {
+	const held, wanted, passes, valueBytes = 30_000, 24_000, 4, 300
+	if err := fill(x.server.Addr, held, valueBytes); err != nil {
+		return err
+	}
+	<-time.After(time.Second)
+	used, err := x.usedMemory()
+	if err != nil {
+		return err
+	}
+	if _, err := x.call("CONFIG", "SET", "maxmemory", strconv.Itoa(used)); err != nil {
+		return err
+	}
+	value, r := strings.Repeat("x", valueBytes), rand.New(rand.NewPCG(seed, 0))
+	misses := 0
+	for range passes {
+		second := time.After(time.Second) // LRU's clock counts seconds.
+		for keys := range slices.Chunk(r.Perm(wanted), 20) {
+			missed, err := x.readThrough(keys, value)
+			if err != nil {
+				return err
+			}
+			misses += missed
+		}
+		<-second
+	}
+	x.add("new working set: % misses after the first pass", 100*float64(misses-wanted)/((passes-1)*wanted))
+	return nil
+}
+
+// readThrough reads some keys, writes those that are missing, and counts them.
+func (x *shape) readThrough(keys []int, value string) (missed int, err error) {
+	var requests []byte
+	for _, key := range keys {
+		requests = appendWords(requests, []string{"SET", fmt.Sprintf("new:%0*d", keyDigits, key), value, "NX", "GET"})
+	}
+	if err := x.client.Send(requests); err != nil {
+		return 0, err
+	}
+	for range keys {
+		switch reply, err := x.client.Read(); {
+		case err != nil:
+			return 0, err
+		case reply == testenv.Null("$-1"):
+			missed++
+		case reply != value:
+			return 0, fmt.Errorf("SET answers %v", reply)
+		}
+	}
+	return missed, nil
+}
+
+// idleSecure measures what TLS clients hold some time after each has sent and received 50 KB.
+func (x *shape) idleSecure() error {
+	const clients = 2000
+	dial, err := x.listenSecurely()
+	if err != nil {
+		return err
+	}
+	before, err := residentAfter(x.server, 0)
+	if err != nil {
+		return err
+	}
+	request := appendWords(nil, []string{"ECHO", strings.Repeat("x", 50_000)})
+	return withClients(clients, dial, func(all []*testenv.Client) error {
+		for _, c := range all {
+			if err := ask(c, request, 1); err != nil {
+				return err
+			}
+		}
+		after, err := residentAfter(x.server, 10*time.Second)
+		x.add("after 50 KB each way: resident KiB each", (after-before)/clients/1024)
+		return err
+	})
+}
+
+// listenSecurely gives the server a TLS port, and returns what connects to it.
+func (x *shape) listenSecurely() (dial func() (*testenv.Client, error), err error) {
+	a, err := testenv.NewAuthority(x.server.Dir)
+	if err != nil {
+		return nil, err
+	}
+	_, errIssue := a.Issue("server", testenv.Identity{})
+	port, errPort := testenv.FreePort()
+	root, errRoot := os.ReadFile(a.CAFile())
+	if err := errors.Join(errIssue, errPort, errRoot); err != nil {
+		return nil, err
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
+	config.RootCAs.AppendCertsFromPEM(root)
+	_, err = x.call("CONFIG", "SET", "tls-cert-file", a.CertFile("server"), "tls-key-file", a.KeyFile("server"),
+		"tls-auth-clients", "no", "tls-port", port)
+	return func() (*testenv.Client, error) { return testenv.DialTLS("127.0.0.1:"+port, config) }, err
+}

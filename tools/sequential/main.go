@@ -1,0 +1,21 @@
+// Command sequential prints the packages that the race tier leaves out, one on each line. It runs in the repository's
+// root.
+package main
+
+import (
+	"fmt"
+	"os"
+
+	"valkey/tools/tidy"
+)
+
+func main() {
+	folders, err := tidy.Sequential(os.DirFS("."))
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "sequential:", err)
+		os.Exit(1)
+	}
+	for _, folder := range folders {
+		fmt.Fprintln(os.Stdout, "valkey/"+folder)
+	}
+}
