@@ -130,10 +130,13 @@ func (w *watch) welcomes(p *observe.Peer) bool {
 func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	f, degraded := w.fleet, min(w.fleet.Timings.InfoPeriod, time.Second)
 	if s.IsPrimary() && !f.Deferred {
-		// Its history gets a new id with the first replica, which must be known before it dies. And while a replica calls
-		// itself a primary, an operator may point the primary at it at any moment, which must not be corrected.
+		// Its history gets a new id with the first replica, which must be known before it dies. An id that was heard
+		// before an entry named another is not proposed until it is heard again.
+		unrecorded := s.NoReplicas || w.survey.Excludes(s.Server)
+		// While a replica calls itself a primary, an operator may point the primary at it at any moment, which must not
+		// be corrected.
 		challenged := f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges)
-		if s.NoReplicas || w.owner.Active || challenged || s.UsersInDoubt() || s.SettingsInDoubt() {
+		if unrecorded || w.owner.Active || challenged || s.UsersInDoubt() || s.SettingsInDoubt() {
 			return degraded
 		}
 		return f.Timings.InfoPeriod
