@@ -3,6 +3,7 @@ package server
 import (
 	"valkey/server/engine/change"
 	"valkey/server/engine/observe"
+	"valkey/server/primary/core"
 )
 
 // before begins a batch of an event loop, engine lock held.
@@ -25,8 +26,9 @@ func (s *Server) after() (nextMs int64, more bool) {
 	s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat) // the target would never catch up
+	handingOver := s.failover.State() == core.WaitingForSync
 	for _, ms := range [...]int64{
-		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now), s.users.Step(now),
+		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now, handingOver), s.users.Step(now),
 		s.primary.Feed(now, quiet), s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
 	} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {

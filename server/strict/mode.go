@@ -194,7 +194,8 @@ func (m *Mode) strictReplicas() (n int) {
 var wireProbe = resp.AppendCommand(nil, "PING")
 
 // Step ends a batch, before the stream is sent. It returns when it has to run next, in Unix milliseconds, or 0.
-func (m *Mode) Step(nowMs int64) (nextMs int64) {
+// handingOver says that a FAILOVER waits for its target.
+func (m *Mode) Step(nowMs int64, handingOver bool) (nextMs int64) {
 	if m.unsynced > 0 {
 		m.sendSynced()
 	}
@@ -203,11 +204,7 @@ func (m *Mode) Step(nowMs int64) (nextMs int64) {
 	}
 	wait := m.lead()
 	if m.rules.State() == syncset.Leading {
-		if m.rules.NextProbe(m.now) == 0 {
-			m.history.Append(effects.AnyDB, wireProbe)
-			m.rules.Probed(m.history.Offset(), m.now)
-		}
-		wait = m.rules.NextProbe(m.now)
+		wait = m.probe(handingOver)
 	}
 	if m.verdict == core.Refuse {
 		m.barrier.GiveUp()
@@ -218,6 +215,20 @@ func (m *Mode) Step(nowMs int64) (nextMs int64) {
 		return 0
 	}
 	return nowMs + wait.Milliseconds() + 1
+}
+
+// probe adds a probe to the stream if one is due, and returns how long the next is off.
+func (m *Mode) probe(handingOver bool) (wait time.Duration) {
+	wait = m.rules.NextProbe(m.now)
+	if handingOver {
+		wait = m.rules.NextProbeInHandOver(m.now)
+	}
+	if wait > 0 {
+		return wait
+	}
+	m.history.Append(effects.AnyDB, wireProbe)
+	m.rules.Probed(m.history.Offset(), m.now)
+	return core.ProbePeriod
 }
 
 // keepUncommitted has the backlog keep what a member may lack. A new primary keeps what it did as a replica, until it

@@ -31,6 +31,17 @@ func TestStrictServesWhileAMemberIsSlow(t *testing.T) {
 	begins(t, next(t, held), "OK")
 }
 
+func TestStrictFailoverOutwaitsASlowMember(t *testing.T) {
+	a, b, c := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always", "--enable-debug-command", "yes")
+	begins(t, c.admin.Do("DEBUG", "AOF-FLUSH-SLEEP", 2*core.ProbePeriod.Microseconds()), "OK")
+	outlastLease(t, a) // Probes are on their way.
+	host, port, _ := strings.Cut(b.Addr, ":")
+	begins(t, a.admin.Do("FAILOVER", "TO", host, port), "OK")
+	testenv.Eventually(t, deadline, "the target takes over", func() bool {
+		return testenv.Info(t, b.admin, "role") == "master"
+	})
+}
+
 func TestStrictMemberWaitsOutTheBeatsThatItHasAnswered(t *testing.T) {
 	a, b, c := strictTrio(t)
 	begins(t, b.admin.Do("CLIENT", "PAUSE", 600_000, "WRITE"), "OK")

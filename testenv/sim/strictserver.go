@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/syncset"
+	primary "valkey/server/primary/core"
 	"valkey/server/repl"
 	strict "valkey/server/strict/core"
 )
@@ -200,7 +201,11 @@ func (s *server) serveStrictly(writable bool) {
 		s.sync()
 	}
 	s.lead()
-	if p.rules.State() == syncset.Leading && p.rules.NextProbe(s.clock()) == 0 {
+	nextProbe := p.rules.NextProbe
+	if s.failover.State() == primary.WaitingForSync {
+		nextProbe = p.rules.NextProbeInHandOver
+	}
+	if p.rules.State() == syncset.Leading && nextProbe(s.clock()) == 0 {
 		p.rules.Probed(s.emit(s.last.set, -1).end, s.clock())
 	}
 	if p.rules.State() == syncset.Idle && s.w.Now < s.straysTill && s.last != nil && s.history.Active() {

@@ -242,3 +242,15 @@ func TestBeatsRenewTheLeaseOfASlowMember(t *testing.T) {
 	want(t, "once it moves", beatFor(lease), Serve)
 	want(t, "without beats", s.Admit(now+lease), Wait)
 }
+
+func TestHandOverProbesOnlyForTheLease(t *testing.T) {
+	s, _ := leader(t)
+	now := t0 + 2*ProbePeriod
+	for _, run := range []string{"b", "c"} {
+		s.Acknowledged(run, 100)
+		s.Answered(run, now)
+	}
+	want(t, "the wait for an ordinary probe", s.NextProbe(now), 0)
+	want(t, "the wait while beats come", s.NextProbeInHandOver(now), trusted-ProbePeriod)
+	want(t, "the wait without beats", s.NextProbeInHandOver(now+trusted-ProbePeriod), 0)
+}

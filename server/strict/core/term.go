@@ -87,6 +87,12 @@ func (s *Server) NextProbe(now time.Duration) time.Duration {
 	return max(s.term.probes[len(s.term.probes)-1].sent+ProbePeriod-now, 0)
 }
 
+// NextProbeInHandOver is NextProbe while a FAILOVER waits for the members to have the whole stream. One that takes
+// longer than ProbePeriod to acknowledge never would, so a probe is left out while beats keep the lease.
+func (s *Server) NextProbeInHandOver(now time.Duration) time.Duration {
+	return max(s.NextProbe(now), s.LeaseLeft(now)-ProbePeriod)
+}
+
 // Probed notes that a server that leads has appended something, up to an offset, and sends it no earlier than now.
 func (s *Server) Probed(end int64, now time.Duration) {
 	t := s.term
