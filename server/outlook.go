@@ -36,6 +36,10 @@ func (f *forecaster) Outlook(asker *session.Client) outlook.Outlook {
 	if c.MinReplicasMaxLag > 0 {
 		o.MinReplicas = c.MinReplicasToWrite
 	}
+	if lower, upper, measured := f.s.storage.SyncDelays(); measured {
+		o.FsyncLowerMs, o.FsyncUpperMs = lower.Milliseconds(), upper.Milliseconds()+1
+	}
+	o.NoPsync = isRenamed(c, "PSYNC")
 	o.Denied = deniedForPromotion(front.Users, asker.User, o.Renamed)
 	if c.TlsAuthClientsUser != configs.TlsUserOff { // a certificate may stand for the password
 		return o
@@ -52,15 +56,19 @@ func (f *forecaster) Outlook(asker *session.Client) outlook.Outlook {
 func renamedForPromotion(c *configs.Config) string {
 	var names []string
 	for _, name := range outlook.PromotionCommands {
-		known := true
-		for _, r := range c.RenameCommand { // A later line may give the name back.
-			known = known && !strings.EqualFold(r.From, name) || strings.EqualFold(r.To, name)
-		}
-		if !known {
+		if isRenamed(c, name) {
 			names = append(names, name)
 		}
 	}
 	return strings.Join(names, "/")
+}
+
+func isRenamed(c *configs.Config, name string) bool {
+	known := true
+	for _, r := range c.RenameCommand { // A later line may give the name back.
+		known = known && !strings.EqualFold(r.From, name) || strings.EqualFold(r.To, name)
+	}
+	return !known
 }
 
 // promotionOrders has each of outlook.PromotionCommands as the sentinels send it.

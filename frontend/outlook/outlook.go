@@ -19,12 +19,18 @@ type Outlook struct {
 	MemoryBytes int64 // The system lets the process have this much; 0 if that is not known.
 	MinReplicas int64 // As a primary it refuses writes with fewer replicas, by min-replicas-to-write.
 
+	// These are the quartiles of its recent fsyncs under appendfsync always. The upper one is rounded up, so it is 0
+	// only if they are not known.
+	FsyncLowerMs, FsyncUpperMs int64
+
 	// NeedsPassword says that whoever asks has given no password, and would need one on a new connection.
 	NeedsPassword bool
 	// BadPrimaryauth says that a primary with the same users as this server would not let it replicate.
 	BadPrimaryauth bool
 	// Missed says that a replica shows priority 0 only because a command of its primary has failed on it.
 	Missed bool
+	// NoPsync says that it has renamed or removed PSYNC, so no strict replica could follow it.
+	NoPsync bool
 
 	Settings Settings
 	// Renamed has those of PromotionCommands that the server has renamed or removed, with slashes between them.
@@ -52,6 +58,12 @@ func (o Outlook) String() string {
 	}
 	if o.Missed {
 		text += ",missed=true"
+	}
+	if o.NoPsync {
+		text += ",no_psync=true"
+	}
+	if o.FsyncLowerMs != 0 || o.FsyncUpperMs != 0 {
+		text += fmt.Sprintf(",fsync_lower_ms=%d,fsync_upper_ms=%d", o.FsyncLowerMs, o.FsyncUpperMs)
 	}
 	if o.Renamed != "" {
 		text += ",renamed=" + o.Renamed
@@ -86,6 +98,12 @@ func Parse(text string) (o Outlook) {
 			o.BadPrimaryauth = on
 		case "missed":
 			o.Missed = on
+		case "no_psync":
+			o.NoPsync = on
+		case "fsync_lower_ms":
+			o.FsyncLowerMs = n
+		case "fsync_upper_ms":
+			o.FsyncUpperMs = n
 		case "renamed":
 			o.Renamed = value
 		case "denied":

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"valkey/frontend/syncset"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor/candidate"
 	"valkey/sentinel/monitor/env"
@@ -114,6 +116,9 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 	if w := cmp.Or(d.owner.Unready(), d.owner.Slow()); w.Found() {
 		list = append(list, w)
 	}
+	if w := d.slowPrimary(); w.Found() {
+		list = append(list, w)
+	}
 	if w := d.otherUsers(); w.Found() {
 		list = append(list, w)
 	}
@@ -126,6 +131,22 @@ func (d *diagnosis) mistakes() (list []warning.Warning) {
 }
 
 func (d *diagnosis) forecast() forecast { return forecast{d.fleet, d.owner} }
+
+// slowPrimary warns if the primary's disk holds all writes back, and a replica's would not.
+func (d *diagnosis) slowPrimary() (none warning.Warning) {
+	f := d.fleet
+	var faster []string
+	for _, s := range f.Replicas {
+		if present(s) && s.LinkUp && s.Priority != 0 && s.Profile.SyncsMuchFaster(&f.Primary.Profile) {
+			faster = append(faster, f.Shown(s.Addr).String())
+		}
+	}
+	if len(faster) == 0 || !present(f.Primary) || f.Failover() != nil {
+		return none
+	}
+	limit := strconv.FormatInt(syncset.SlowDelay.Milliseconds(), 10)
+	return warning.SlowPrimary.With(limit, warning.List(faster, ", ", strings.Clone))
+}
 
 // otherUsers warns if a failover would change who can log in, or what they may do.
 func (d *diagnosis) otherUsers() (none warning.Warning) {

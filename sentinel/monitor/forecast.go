@@ -72,7 +72,8 @@ func (c forecast) refusedOrders() (none warning.Warning) {
 // sentinels lose theirs with the promotion, and clients shun a primary that the sentinels find down.
 func (c forecast) noNewLinks() (none warning.Warning) {
 	var findings []string
-	able, needed := 0, 1+c.fleet.Primary.MinSync
+	able, onlyFollow := 0, 0 // The first could lead or follow.
+	needed := 1 + c.fleet.Primary.MinSync
 	for _, s := range c.fleet.Replicas {
 		switch {
 		case !present(s) || s.Priority == 0:
@@ -82,11 +83,14 @@ func (c forecast) noNewLinks() (none warning.Warning) {
 			findings = append(findings, c.name(s)+" refuses this sentinel's login")
 		case needed > 1 && s.CannotLogInAgain():
 			findings = append(findings, c.name(s)+" has a primaryauth that is refused")
+		case needed > 1 && s.Profile.NoPsync:
+			findings = append(findings, c.name(s)+" has no PSYNC")
+			onlyFollow++
 		default:
 			able++
 		}
 	}
-	if able >= needed {
+	if able > 0 && able+onlyFollow >= needed {
 		return none
 	}
 	return ifAny(warning.NoNewLinks, findings)

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -11,11 +12,15 @@ func TestForecast(t *testing.T) {
 		tells   = "failover_outlook:"
 		expired = tells + "cert_ends=60,cert_expired=true,no_links=true"
 		missed  = tells + "missed=true slave_priority:0 replica_first_failed_command:del"
+		noPsync = tells + "no_psync=true"
 		json    = "module:name=json"
 		users   = "acl_digest:k-1 "
 		east    = "availability_zone:east "
 		west    = "availability_zone:west "
 	)
+	fsyncs := func(lowerMs, upperMs int) string {
+		return fmt.Sprintf("%sfsync_lower_ms=%d,fsync_upper_ms=%d", tells, lowerMs, upperMs)
+	}
 	for name, c := range map[string]struct {
 		primary, first, second string // lines of INFO, with spaces between them
 		warning                string
@@ -47,6 +52,10 @@ func TestForecast(t *testing.T) {
 		"one denies":      {first: tells + "denied=CLIENT"},
 		"all refuse":      {first: tells + "denied=SLAVEOF", second: tells + "renamed=CONFIG", fails: true},
 		"all deny":        {first: tells + "denied=SLAVEOF", second: tells + "denied=CONFIG", fails: true},
+		"async, no PSYNC": {first: noPsync, second: noPsync},
+		"a slow disk":     {primary: fsyncs(200, 210), first: fsyncs(1, 2), warning: "of 10.0.0.2:6379; check its disk"},
+		"slow disks":      {primary: fsyncs(200, 210), first: fsyncs(1, 60), second: fsyncs(190, 200)},
+		"a few stalls":    {primary: fsyncs(1, 900), first: fsyncs(1, 2)},
 		"two zones":       {primary: east, first: east, second: west},
 		"one that leads":  {primary: east, first: east, second: west + "slave_priority:0", warning: `"east" has every`},
 	} {

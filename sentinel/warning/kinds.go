@@ -113,6 +113,10 @@ var (
 		"above 0")
 	SyncSlow = declare(warns, "sync-slow", "the acknowledgements of <servers> take over <n> ms",
 		"check its CPU, disk and network; while it is in the in-sync set, every write waits for it")
+	SlowPrimary = declare(warns, "primary-disk-slow", "every write waits for the primary's fsync, which takes over <n> "+
+		"ms and is much slower than that of <replicas>", "check its disk, or move the role by SENTINEL FAILOVER")
+	SlowPrimaryLeaves = declare(warns, "slow-primary-replaced", "hands over, since its fsyncs are much slower than "+
+		"those of the in-sync replicas", "check its disk")
 	PriorityRestored = declare(warns, "priority-restored", "hands over to <server>, which has the better priority and "+
 		"was behind at the failover", "give the replicas equal priorities to avoid the second switch")
 	SyncDoubt = declare(warns, "sync-doubt", "acknowledged writes to <name> may be lost: <cause>",
@@ -135,7 +139,7 @@ var (
 	FewReplicas = declare(warns, "few-replicas", "a promoted replica would refuse writes, by min-replicas-to-write: "+
 		"<replicas and numbers>", "start another replica, or lower the directive")
 	NoNewLinks = declare(blocks, "no-new-links", "a failover would restore no service, as it needs new connections: "+
-		"<replicas and causes>", "renew the certificates or correct the passwords")
+		"<replicas and causes>", "renew the certificates, correct the passwords, or give PSYNC its name back")
 	PromotionRenamed = declare(blocks, "promotion-renamed", "a promotion needs a command that is renamed or removed: "+
 		"<replicas and commands>", "give the sentinels its new name by sentinel rename-command, or use ACL rules instead")
 	PromotionDenied = declare(blocks, "promotion-denied", "a promotion needs a command that this sentinel's user may "+
@@ -213,7 +217,7 @@ func Kinds() []*Kind {
 		ProposalsRefused, FailoverAborted, DriverReplaced, NoSwitchover, AddressOverruled, NotSaved,
 		Paused, BudgetSpent, UnfitTarget, OlderMembers,
 		SyncWaits, SyncTooFew, SyncStalled, SyncUnfit, SyncOlderSentinel, SyncDiverged, SyncDoubt,
-		SyncDamaged, SyncNoSpare, SyncSlow, PriorityRestored,
+		SyncDamaged, SyncNoSpare, SyncSlow, SlowPrimary, SlowPrimaryLeaves, PriorityRestored,
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, NoNewLinks,
 		FewReplicas, PromotionRenamed, PromotionDenied,
 		StockFirst, GroupFirst, Overtaken,

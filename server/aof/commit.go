@@ -122,6 +122,9 @@ func (l *Log) writeBuffer(told *event) bool {
 
 	l.mu.Lock()
 	l.measure(duringSync, wrote.Sub(start), synced.Sub(wrote), sync)
+	if sync {
+		m.delays.add(pause + synced.Sub(start))
+	}
 	m.size += int64(n)
 	m.written += int64(n)
 	m.postponed = time.Time{}

@@ -88,6 +88,7 @@ type Log struct {
 
 		// writeTime sums the writes, and the syncs that replies have waited for.
 		writeTime time.Duration
+		delays    delays
 
 		writeErr, syncErr error
 		toldErr           time.Time

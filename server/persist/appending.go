@@ -219,6 +219,14 @@ func (s *Storage) CloseLog() {
 	}
 }
 
+// SyncDelays tells how long replies wait for the log's disk; see [aof.Log.SyncDelays].
+func (s *Storage) SyncDelays() (lower, upper time.Duration, measured bool) {
+	if !s.schedule.Log.On {
+		return 0, 0, false
+	}
+	return s.appending.log.SyncDelays()
+}
+
 // TendLog keeps the log and the engine informed of each other, and starts rewrites that are due. It returns when it has
 // to run next, 0 for no such time.
 func (s *Storage) TendLog(nowMs int64) (nextMs int64) {

@@ -3,8 +3,11 @@
 package ha_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -59,4 +62,22 @@ func TestEarlyWarnings(t *testing.T) {
 	op.fails("no failover is possible", "status", "--check")
 	setUser(">watch")
 	await("OK", "")
+}
+
+func TestStrictReplicasWithoutPsync(t *testing.T) {
+	t.Parallel()
+	op := newOperator(t, ha.Options{Strict: true}, nil)
+	primary := healthy(t, op.Fleet)
+	c := testenv.Connect(t, op.Sentinels[0].Addr)
+	for _, n := range op.Servers {
+		if n != primary {
+			conf := op.file(n, "node.conf")
+			op.check(os.WriteFile(conf, []byte(op.read(conf)+"rename-command PSYNC \"\"\n"), 0o600))
+			op.check(errors.Join(op.Kill(syscall.SIGTERM, n), op.Start(n)))
+		}
+	}
+	testenv.Eventually(t, time.Minute, "CKQUORUM fails for it", func() bool {
+		reply := fmt.Sprint(c.Do("SENTINEL", "CKQUORUM", ha.Name))
+		return strings.HasPrefix(reply, "NOQUORUM") && strings.Count(reply, "has no PSYNC") == 2
+	})
 }

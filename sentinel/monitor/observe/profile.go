@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"valkey/frontend/outlook"
+	"valkey/frontend/syncset"
 )
 
-// Profile is the part of Info that only warnings rest on.
+// Profile is the part of Info that no safety rests on, only warnings and preferences.
 type Profile struct {
 	outlook.Outlook
 	Zone      string
@@ -75,4 +77,11 @@ func (p *Profile) Shortfall(primary *Profile) string {
 		return "could not run the command " + p.Failed
 	}
 	return ""
+}
+
+// SyncsMuchFaster reports whether most fsyncs of another server are slow beside most of this one's. Disks that slow
+// down or recover together never differ so: the other's are slow only after this one's, and recover before them.
+func (p *Profile) SyncsMuchFaster(other *Profile) bool {
+	own, others := time.Duration(p.FsyncUpperMs)*time.Millisecond, time.Duration(other.FsyncLowerMs)*time.Millisecond
+	return own > 0 && others > syncset.SlowAbove(own)
 }

@@ -43,6 +43,7 @@ type Judge struct {
 
 	verdict, pause, lineage, synced Turn
 	stopping                        stopping
+	slowDisk                        slowDisk
 }
 
 // Turn staggers the proposals that every watcher could make. The leader goes first, and each of the others half a
@@ -131,6 +132,9 @@ func (j *Judge) Propose() {
 	f := j.Fleet
 	p := j.Fleet.Agreed
 	s := j.Fleet.Current()
+	if f.Failover() != nil {
+		j.slowDisk.restsUntil = f.Now + slowDiskRest
+	}
 	if p == nil || !j.Proposer.Ready() || !f.Same(s.Addr, p.Addr) {
 		return
 	}
@@ -153,7 +157,7 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 		j.Proposer.Offer(records...)
 		return
 	}
-	if j.handOverDue(s) {
+	if j.handOverDue(s) || j.leavesForSlowDisk(s) {
 		j.Proposer.Offer(j.Intent(ledger.Coordinated))
 		return
 	}

@@ -1,0 +1,46 @@
+package verdict
+
+import (
+	"time"
+
+	"valkey/sentinel/monitor/observe"
+	"valkey/sentinel/warning"
+)
+
+// slowDiskRest is how long a slow primary keeps its role after any failover, be it completed or not. Whichever server
+// leads may be the slow one, and the role must not circle then.
+const slowDiskRest = 5 * time.Minute
+
+// slowDisk is the hand-over by which a primary with a slow disk leaves the in-sync set, as a slow replica does.
+type slowDisk struct {
+	turn       Turn
+	restsUntil time.Duration
+}
+
+// leavesForSlowDisk reports whether this sentinel should begin that hand-over.
+func (j *Judge) leavesForSlowDisk(primary *observe.Server) bool {
+	f, slow := j.Fleet, &j.slowDisk
+	healthy := j.Owner.Promised() && j.Owner.Leased() && primary.Up() && !primary.Down()
+	permitted := f.Now >= slow.restsUntil && !j.Pauses.Hold() && !j.Outsiders.Rival().Found()
+	if !slow.turn.Come(f, healthy && permitted && j.fasterWithout(primary), 0) {
+		return false
+	}
+	f.Warn(warning.SlowPrimaryLeaves.With().About(primary.Label()))
+	return true
+}
+
+// fasterWithout reports whether every replica that could be promoted has a much faster disk than the primary, and
+// enough of them are in sync to serve without it.
+func (j *Judge) fasterWithout(primary *observe.Server) bool {
+	fast := 0
+	for _, r := range j.Fleet.Replicas {
+		switch {
+		case r.Down() || !r.LinkUp || j.Owner.Exclusion(r) != "":
+		case !r.Profile.SyncsMuchFaster(&primary.Profile):
+			return false
+		default:
+			fast++
+		}
+	}
+	return fast > primary.MinSync && j.Chooser.Choose(0, false).Best != nil
+}

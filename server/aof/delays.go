@@ -1,0 +1,33 @@
+package aof
+
+import (
+	"slices"
+	"time"
+)
+
+// delaySamples is over how many syncs the disk is judged. A few stalls among them move neither quartile.
+const delaySamples = 16
+
+// delays is a ring of how long the last syncs took that replies have waited for, each with its write.
+type delays struct {
+	samples [delaySamples]time.Duration
+	count   int
+}
+
+func (d *delays) add(took time.Duration) {
+	d.samples[d.count%delaySamples] = took
+	d.count++
+}
+
+// SyncDelays returns the lower and the upper quartile of the time that a reply waits for the disk. They are measured
+// only under Always, and once the ring is full.
+func (l *Log) SyncDelays() (lower, upper time.Duration, measured bool) {
+	l.mu.Lock()
+	d, waits := l.mu.delays, l.mu.policy == Always && l.mu.file != nil
+	l.mu.Unlock()
+	if !waits || d.count < delaySamples {
+		return 0, 0, false
+	}
+	slices.Sort(d.samples[:])
+	return d.samples[delaySamples/4], d.samples[delaySamples*3/4-1], true
+}
