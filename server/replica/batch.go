@@ -14,7 +14,7 @@ import (
 const (
 	// gatheredBytesMax is how much of the stream may gather before it is written to the AOF.
 	gatheredBytesMax = 256 << 10
-	// unseenWorkMax is how long a link may work, in all, before it wakes a loop. That also wakes the runtime's monitor
+	// unseenWorkMax is how long a link may work without a wait before it wakes a loop. That also wakes the runtime's monitor
 	// thread, without which a busy link would keep clients waiting; see package sockets.
 	unseenWorkMax = 2 * time.Millisecond
 )
@@ -22,7 +22,7 @@ const (
 // gathered is what a link's batches have left undone. It belongs to the link's goroutine, except for unwritten.
 type gathered struct {
 	offset    int64         // The link has committed the stream up to here.
-	work      time.Duration // The batches since the link last woke a loop have taken this long.
+	work      time.Duration // The batches since the link last waited or woke a loop have taken this long.
 	unwritten atomic.Bool   // The latest batch was allowed to leave its effects unwritten.
 }
 

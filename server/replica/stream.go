@@ -70,6 +70,9 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 		return f.caughtUp(l)
 	}
 	f.r.input.Add(int64(b.Received))
+	if b.Waited {
+		f.gathered.work = 0
+	}
 	for cmds, raw := b.Commands, b.Raw; ; {
 		n, size := beforeUsers(cmds)
 		part := link.Batch{Raw: raw[:size], Commands: cmds[:n], Pending: len(raw) - size + b.Pending}

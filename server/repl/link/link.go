@@ -246,6 +246,9 @@ func (l *Link) Next() (*Batch, error) {
 		l.live, l.main.in.from = true, l.main
 		return &Batch{}, nil
 	}
+	if s := l.main.socket; err == nil && s != nil && l.main.in.from == l.main {
+		b.Waited, s.waited = s.waited, false
+	}
 	return b, l.cause(err)
 }
 

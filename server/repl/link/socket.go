@@ -16,6 +16,7 @@ import (
 // its replicas, and asks one of them, would hear that the link is up for as long as its reader has no processor.
 type socket struct {
 	*net.TCPConn
+	quiet net.Conn // This is the same connection, for writes.
 	raw   syscall.RawConn
 	state atomic.Int32
 	taken atomic.Int64 // bytes that were read
@@ -23,6 +24,8 @@ type socket struct {
 
 	// gathering says that the reader has something to execute, and only adds what has come. It belongs to the reader.
 	gathering bool
+	// waited says that the reader has found the socket empty since Link.Next last looked. It belongs to the reader too.
+	waited bool
 }
 
 // The states of a socket's reader.
@@ -37,8 +40,11 @@ func newSocket(c *net.TCPConn) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &socket{TCPConn: c, raw: raw}, nil
+	return &socket{TCPConn: c, quiet: sockets.Quiet(c), raw: raw}, nil
 }
+
+// Write is that of a net.Conn. A strict replica acknowledges each batch, which must not wake the runtime's monitor.
+func (s *socket) Write(b []byte) (n int, err error) { return s.quiet.Write(b) }
 
 // Read is that of a net.Conn.
 func (s *socket) Read(b []byte) (n int, err error) {
@@ -58,6 +64,7 @@ func (s *socket) Read(b []byte) (n int, err error) {
 		switch {
 		case failed == unix.EAGAIN:
 			s.state.Store(readerWaits)
+			s.waited = true
 			return false
 		case failed != 0 || n == 0:
 			s.state.Store(readerEnded)

@@ -21,6 +21,8 @@ type Batch struct {
 	Commands []Command
 	Pending  int // bytes received behind them: the beginning of another command
 	Received int // bytes that came over the link for it: fewer than those of Raw if the link is compressed
+
+	Waited bool // The link has waited for it, which has let the process's other goroutines run.
 }
 
 // streamLimits: the primary's commands were taken by the primary, whatever this server's limits are.
