@@ -9,8 +9,8 @@ type dirtyKeys struct {
 	end   int64 // the offset after the last change of any key
 	floor int64 // the offset after the last change that concerns every key; at most end
 
-	young, old map[uint64]int64 // by hash: the offset after the key's last change
-	oldEnd     int64            // no offset in old is greater
+	young, old generation
+	oldEnd     int64 // no offset in old is greater
 
 	changed    []uint64 // keys whose effects are not in the stream yet
 	changedAll bool     // such an effect concerns every key
@@ -27,15 +27,15 @@ const (
 
 // mark is the offset of a key's last change, or something that is committed.
 func (d *dirtyKeys) mark(hash uint64) int64 {
-	if at, ok := d.young[hash]; ok {
+	if at := d.young.find(hash); at != 0 {
 		return max(at, d.floor)
 	}
-	return max(d.old[hash], d.floor)
+	return max(d.old.find(hash), d.floor)
 }
 
 // change notes a key whose effect is about to be added to the stream.
 func (d *dirtyKeys) change(hash uint64) {
-	if len(d.changed)+len(d.young) < dirtyKeysMax {
+	if len(d.changed)+d.young.keys < dirtyKeysMax {
 		d.changed = append(d.changed, hash)
 	} else {
 		d.changedAll = true
@@ -49,11 +49,9 @@ func (d *dirtyKeys) streamed(end int64) {
 		d.floor = end
 		d.changedAll = false
 	}
-	if d.young == nil {
-		d.young = make(map[uint64]int64, generationKeys)
-	}
 	for _, hash := range d.changed {
-		d.end, d.young[hash] = end, end
+		d.end = end
+		d.young.set(hash, end)
 	}
 	if d.changed = d.changed[:0]; cap(d.changed) > generationKept {
 		d.changed = nil
@@ -65,11 +63,11 @@ func (d *dirtyKeys) forget(committed int64) {
 	if committed < d.oldEnd {
 		return
 	}
-	if len(d.old) > generationKept {
-		d.old = nil
+	if d.old.keys > generationKept {
+		d.old = generation{}
 	}
-	if len(d.young) >= generationKeys {
-		clear(d.old)
+	if d.young.keys >= generationKeys {
+		d.old.empty()
 		d.young, d.old = d.old, d.young
 		d.oldEnd = d.end
 	}
