@@ -77,7 +77,7 @@ func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netlo
 			cl.Block = &session.Block{Kind: session.BlockPostponed}
 			return
 		}
-		s.conns.Lend(cl)
+		s.conns.Lend(cmd.Conn, cl)
 		s.execute(cl, e, known, verdict, cmd)
 	}
 	s.conns.After(cmd.Conn, cl)

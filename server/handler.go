@@ -125,7 +125,7 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 		cl.CloseASAP = true
 	case cmd.Err == nil && sessions.Concerns(cl) && h.s.sessions.Take(conns, cmd.Conn, cl, cmd.Args):
 	case cmd.Err == nil:
-		conns.Lend(cl)
+		conns.Lend(cmd.Conn, cl)
 		h.s.engine.Execute(p)
 	case errors.Is(cmd.Err, netloop.ErrNoMemory):
 		h.s.engine.RefuseUnread(cl)

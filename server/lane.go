@@ -80,7 +80,7 @@ func (l *lane) tryRead(r *netloop.Round, i int) (done bool) {
 	if !p.Parallel() || !r.Ready(i) {
 		return false
 	}
-	l.conns.Lend(p.Client)
+	l.conns.Lend(conn, p.Client)
 	if !l.reader.Execute(p) {
 		return false
 	}

@@ -130,6 +130,12 @@ func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	return l.recycled()
 }
 
+// Recycle leaves a reply buffer that the caller no longer needs to the connection's loop.
+func (c *Conn) Recycle(buf []byte) { c.loop.recycle(chunk{bytes: buf}) }
+
+// Recycled returns an empty reply buffer that the connection's loop has kept, or nil.
+func (c *Conn) Recycled() []byte { return c.loop.recycled() }
+
 // Discard ends the use of parts that will not be sent. Their Done is called on the loop, after Run.
 func (c *Conn) Discard(parts []resp.Shared) {
 	for _, p := range parts {

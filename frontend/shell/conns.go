@@ -94,9 +94,13 @@ func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
 var importLimits = resp.Limits{BulkMax: math.MaxInt32}
 
 // Lend gives a client a reply buffer that another has returned, if it has none.
-func (k *Conns) Lend(cl *session.Client) {
-	if cl.W.Buf == nil {
+func (k *Conns) Lend(c *netloop.Conn, cl *session.Client) {
+	switch {
+	case cl.W.Buf != nil:
+	case k.spare != nil:
 		cl.W.Buf, k.spare = k.spare, nil
+	default: // Clients whose replies are held keep their buffers beyond the round.
+		cl.W.Buf = c.Recycled()
 	}
 }
 
@@ -149,6 +153,9 @@ func (k *Conns) Flush(c *netloop.Conn) {
 		cl.W.Buf = nil
 	case cl.Subs.Count() > 0 && cl.MayKeepBuffer(sent): // one message may need a buffer for every subscriber at once
 	case cl.W.Buf != nil:
+		if k.spare != nil {
+			c.Recycle(k.spare)
+		}
 		k.spare, cl.W.Buf = cl.W.Buf, nil
 	}
 	k.front.AccountClient(cl)

@@ -33,7 +33,9 @@ func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 	}
 	k.front.Replied(cl, released.Len())
 	k.announce(c, cl, released.Len())
-	c.SendShared(released.Buf, released.Shared)
+	if empty := c.SendShared(released.Buf, released.Shared); empty != nil {
+		c.Recycle(empty)
+	}
 }
 
 // replaceFailed copies output with an error in place of each failed reply, and returns the shared parts of those
