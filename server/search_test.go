@@ -408,3 +408,22 @@ func TestDroppingIsDangerousUnderRedisName(t *testing.T) {
 		wantReply(t, c.Do(words("FT.DROPINDEX idx DD")...), want)
 	}
 }
+
+func TestAlterLeavesSkippedKeysOut(t *testing.T) {
+	_, c := startSearch(t)
+	for _, line := range []string{
+		"HSET old n 1 t x", "FT.CREATE idx SKIPINITIALSCAN SCHEMA n NUMERIC", "HSET gone n 2", "HSET new n 3 t x",
+		"DEL gone", "FT.ALTER idx SKIPINITIALSCAN SCHEMA ADD t TAG", "FT.ALTER idx SKIPINITIALSCAN SCHEMA ADD u TAG",
+	} {
+		c.Do(words(line)...)
+	}
+	wantReply(t, c.Do(words("FT.SEARCH idx @t:{x} NOCONTENT")...), "[1 new]")
+	c.Pipeline(words("MULTI"), words("FT.ALTER idx SKIPINITIALSCAN SCHEMA ADD v TAG"), words("FT.DROPINDEX idx DD"),
+		words("EXEC"))
+	wantReply(t, c.Do("KEYS", "*"), "[old]")
+
+	c.Do(words("FT.CREATE idx SKIPINITIALSCAN SCHEMA n NUMERIC")...)
+	c.Do(words("FT.ALTER idx SKIPINITIALSCAN SCHEMA ADD t TAG")...)
+	c.Do(words("FT.ALTER idx SCHEMA ADD u TAG")...)
+	wantReply(t, c.Do(words("FT.SEARCH idx * NOCONTENT")...), "[1 old]")
+}

@@ -55,6 +55,22 @@ func (c *catalog) join(ix *Index) {
 	ix.registry.schedule(ix)
 }
 
+// reread has an index filled from the documents that it has taken over, and from the slots that were yet to be walked.
+func (ix *Index) reread(slots []int) {
+	for number := range ix.docs.next {
+		if d := ix.docs.at(number); d != nil {
+			d.first = 0
+			d.last = 0
+			d.dirty = false
+			ix.backfill.found.push(number)
+		}
+	}
+	ix.backfill.keys = ix.backfill.found.len()
+	ix.registry.paused = false // until a step finds otherwise
+	ix.rescan(slots)
+	ix.registry.schedule(ix)
+}
+
 // advance moves the sweep one bucket further.
 func (c *catalog) advance(db *store.DB) {
 	c.sweep.cursor = db.Scan(c.sweep.cursor, c.swept)

@@ -30,6 +30,8 @@ type Index struct {
 	held     int
 	dirty    queue
 	backfill backfill
+	// skips is true if keys that are older than the index have been left out on request.
+	skips bool
 	// filling collects the changes read since the last batch was submitted. It is never nil.
 	filling *plan.Batch
 	// sinceMs is the Unix time at which the first change in filling was read.

@@ -12,7 +12,7 @@ const (
 	// documentCursor is followed by the next document id to visit.
 	documentCursor = 'd'
 	// keyspaceCursor is followed by the cursor of a scan of the database. It is used if a backfill is running when the
-	// walk begins, since the index then lacks documents.
+	// walk begins, since the index then lacks documents. It would also find keys that the index has skipped.
 	keyspaceCursor = 'k'
 )
 
@@ -24,7 +24,7 @@ func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
 	if cursor != "" {
 		kind = cursor[0]
 		at, _ = strconv.ParseUint(cursor[1:], 10, 64) // a malformed one begins again
-	} else if ix.backfill.active() {
+	} else if ix.backfill.active() && !ix.skips {
 		kind = keyspaceCursor
 	}
 	take := func(en store.Entry) {

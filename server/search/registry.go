@@ -109,13 +109,19 @@ func (r *Registry) Names(db int) []string {
 }
 
 // Create makes an index, in the place of one that has its name, whose aliases it takes over. With scan it also gets
-// the keys that exist.
+// the keys that exist, or only the other's if the schema has KeepsKeys.
 func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 	ix, err := newIndex(r, db, s)
 	if err != nil {
 		return err
 	}
-	if old := r.Named(db, s.Name); old != nil {
+	old := r.Named(db, s.Name)
+	inherits := scan && old != nil && old.skips && s.KeepsKeys
+	ix.skips = inherits || !scan && s.SkipInitialScan
+	if inherits {
+		ix.docs, old.docs = old.docs, ix.docs // The old index frees the empty ones.
+	}
+	if old != nil {
 		r.retire(old)
 	}
 	r.followTopology()
@@ -127,7 +133,9 @@ func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 	r.all = append(r.all, ix)
 	clear(r.digests)
 	r.server.Gates.Set(r.indexed, true)
-	if scan && ix.db.Len() > 0 {
+	if inherits {
+		ix.reread(old.backfill.slots)
+	} else if scan && ix.db.Len() > 0 {
 		r.dbs[db].join(ix)
 	}
 	if !ix.worker.alone {

@@ -1,6 +1,8 @@
 package search
 
 import (
+	"strings"
+
 	"valkey/frontend/command"
 	"valkey/server/engine"
 	"valkey/server/search"
@@ -26,7 +28,7 @@ var Alter = engine.Command{
 var alterIfMissing = quietForm(Alter, (*change).alter, "ft._alterifnx",
 	"Is FT.ALTER, unless the index has the first of the fields.", (*change).isAltered)
 
-// alter replaces the index by one with more fields. So elsewhere it is an FT.CREATE, and SKIPINITIALSCAN saves nothing.
+// alter replaces the index by one with more fields. So elsewhere it is an FT.CREATE.
 func (ch *change) alter() error {
 	ix, err := ch.writable(ch.args[0])
 	if err != nil {
@@ -36,7 +38,8 @@ func (ch *change) alter() error {
 	if err != nil {
 		return err
 	}
-	s, err := ix.Schema.Alter(fields, ch.m.limitsFor(ch.c))
+	scan := !strings.EqualFold(ch.args[1], "SKIPINITIALSCAN")
+	s, err := ix.Schema.Alter(fields, scan, ch.m.limitsFor(ch.c))
 	if err != nil {
 		return err
 	}

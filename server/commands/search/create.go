@@ -115,7 +115,8 @@ func (m *module) mayCreate(c *engine.Call, s *schema.Schema) error {
 	return nil
 }
 
-// define makes an index, with scan from the keys that exist. One that takes the place of another always gets those.
+// define makes an index, with scan from the keys that exist. One that takes the place of another always gets those,
+// or with KeepsKeys the other's.
 func (m *module) define(c *engine.Call, s *schema.Schema, scan bool) error {
 	switch {
 	case c.Client.Replays:

@@ -11,6 +11,10 @@ import (
 
 const defaultMinStemSize = 4
 
+// keepingWords follow the name in a definition with KeepsKeys. That way it reaches files, replicas and other shards,
+// and every release can read it.
+var keepingWords = []string{"SKIPINITIALSCAN", "SKIPINITIALSCAN"}
+
 // Parse reads the arguments of FT.CREATE, from the name of the index on.
 func Parse(words []string, limits Limits) (*Schema, error) {
 	p := parser{Args: Args{Words: words}, limits: limits, s: &Schema{
@@ -21,6 +25,7 @@ func Parse(words []string, limits Limits) (*Schema, error) {
 	if p.s.Name, err = p.Next(); err != nil {
 		return nil, err
 	}
+	p.s.KeepsKeys = slices.Equal(words[1:min(1+len(keepingWords), len(words))], keepingWords)
 	for !p.Take("SCHEMA") {
 		if err := p.option(); err != nil {
 			return nil, err
@@ -37,12 +42,19 @@ func Parse(words []string, limits Limits) (*Schema, error) {
 }
 
 // Alter returns the schema with further fields, which are written as behind SCHEMA. Its Words define all of it.
-func (s *Schema) Alter(fields []string, limits Limits) (*Schema, error) {
+// Without scan, keys that the index has skipped stay out of it.
+func (s *Schema) Alter(fields []string, scan bool, limits Limits) (*Schema, error) {
 	if len(fields) == 0 {
 		return nil, errNoField
 	}
 	p := parser{Args: Args{Words: fields}, limits: limits, s: new(*s)}
 	p.s.Words = slices.Clone(s.Words)
+	switch {
+	case scan && s.KeepsKeys:
+		p.s.Words = slices.Delete(p.s.Words, 1, 1+len(keepingWords))
+	case !scan && s.SkipInitialScan && !s.KeepsKeys:
+		p.s.Words = slices.Insert(p.s.Words, 1, keepingWords...)
+	}
 	p.s.Fields = slices.Clone(s.Fields)
 	p.s.byAlias = maps.Clone(s.byAlias)
 	if err := p.fields(); err != nil {

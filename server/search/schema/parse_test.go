@@ -47,7 +47,7 @@ func TestFieldsNamedLikeKeywords(t *testing.T) {
 
 func TestAlter(t *testing.T) {
 	old := parse(t, "i NOSTEM SCHEMA a TEXT")
-	s, err := old.Alter(strings.Fields("b TEXT WEIGHT 2 c GEO INDEXMISSING"), schema.Widest)
+	s, err := old.Alter(strings.Fields("b TEXT WEIGHT 2 c GEO INDEXMISSING"), true, schema.Widest)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestAlter(t *testing.T) {
 		t.Error("the old schema has changed")
 	}
 	for _, fields := range []string{"", "a TAG", "SORTABLE", "SORTABLE b TAG", "b"} {
-		if _, err := old.Alter(strings.Fields(fields), schema.Widest); err == nil {
+		if _, err := old.Alter(strings.Fields(fields), true, schema.Widest); err == nil {
 			t.Errorf("%q was added", fields)
 		}
 	}
@@ -74,7 +74,7 @@ func TestWholeTagsAreStored(t *testing.T) {
 	limits.WholeJSONTags = true
 	s, err := schema.Parse(strings.Fields("i ON JSON SCHEMA $.a AS a TAG SORTABLE $.b AS b TAG SEPARATOR ,"), limits)
 	if err == nil {
-		s, err = s.Alter(strings.Fields("$.c AS c TAG $.d AS d TAG"), limits)
+		s, err = s.Alter(strings.Fields("$.c AS c TAG $.d AS d TAG"), true, limits)
 	}
 	if err != nil {
 		t.Fatal(err)

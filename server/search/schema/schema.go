@@ -15,7 +15,9 @@ type Schema struct {
 	// Prefixes holds the prefixes of the keys that the index covers. It is never empty; the prefix "" covers every key.
 	Prefixes        []string
 	SkipInitialScan bool
-	Fields          []*Field
+	// KeepsKeys is true if the index is to have only the keys of the one that it replaces; see keepingWords.
+	KeepsKeys bool
+	Fields    []*Field
 
 	// Score multiplies the relevance of a document that has no number in ScoreField.
 	Score float64
