@@ -28,7 +28,7 @@ func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
 		kind = keyspaceCursor
 	}
 	take := func(en store.Entry) {
-		if en.Exists() && ix.Schema.Covers(en.Key()) && ix.holds(en, ix.registry.server.Store.Hash(en.Key())) {
+		if ix.lists(en) {
 			keys = append(keys, bytes.Clone(en.Key()))
 		}
 	}
@@ -48,4 +48,16 @@ func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
 		at++
 	}
 	return keys, string(kind) + strconv.FormatUint(at, 10)
+}
+
+// lists reports whether a query can find an entry. One that is left out for a malformed value has a document too.
+func (ix *Index) lists(en store.Entry) bool {
+	r := ix.registry
+	if !en.Exists() || !ix.Schema.Covers(en.Key()) || !ix.holds(en, r.server.Store.Hash(en.Key())) {
+		return false
+	}
+	return !ix.worker.fields.LeavesOut(func(field int) []byte {
+		value, _ := r.reader.value(ix, field, en, r.server.NowMs())
+		return value
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
@@ -191,4 +192,25 @@ func (x *Fields) setScore(doc uint32, value []byte) {
 		return
 	}
 	x.scores.Items[doc] = float32(score)
+}
+
+// LeavesOut reports whether Apply would drop a document for a malformed value. value gives that of a field, or nil. It
+// reads nothing that changes, so it may run beside Apply.
+func (x *Fields) LeavesOut(value func(field int) []byte) bool {
+	return x.DropsMalformed && slices.ContainsFunc(x.schema.Fields, func(f *schema.Field) bool {
+		fits := true
+		switch {
+		case f.Type == schema.Numeric:
+			_, fits = parseEach(nil, value(f.Number), x.schema.JSON, parseNumber)
+		case f.NoIndex:
+		case f.Type == schema.Geo:
+			_, fits = parseEach(nil, value(f.Number), x.schema.JSON, parsePoint)
+		case f.Type == schema.Vector:
+			_, fits = parseEach(nil, value(f.Number), x.schema.JSON, func(b []byte) (struct{}, bool) {
+				v, err := x.fields[f.Number].vectors.decode(nil, b)
+				return struct{}{}, errors.Is(err, vector.ErrNotFinite) || err == nil && len(v) == f.Vector.Dimensions
+			})
+		}
+		return !fits
+	})
 }
