@@ -409,6 +409,40 @@ func TestDroppingIsDangerousUnderRedisName(t *testing.T) {
 	}
 }
 
+func TestCategoriesAllowNoMoreThanInRedis(t *testing.T) {
+	const create = "FT.CREATE i SCHEMA t TAG"
+	c := testenv.Connect(t, start(t, "--loadmodule", "redisearch.so", "--loadmodule", "rejson.so",
+		"--loadmodule", "redisbloom.so"))
+	for _, tt := range []struct {
+		rules, call string
+		allowed     bool
+	}{
+		{"+@write", create, false},
+		{"+@write", "FT.ALIASUPDATE a i", false},
+		{"+@write", "FT._SHARD CREATE i SCHEMA t TAG", false},
+		{"+@write", "FT.DROPINDEX i", true},
+		{"+@write", "JSON.SET k $ 1", true},
+		{"+@read", "FT.INFO i", false},
+		{"+@read", "FT.SEARCH i *", true},
+		{"+@read", "FT.CURSOR READ i 1", true},
+		{"+@read", "FT.DROPINDEX i", false},
+		{"+@fast +@slow", create, false},
+		{"+@fast +@slow", "JSON.SET k $ 1", false},
+		{"+@fast +@slow", "BF.ADD k x", false},
+		{"+@fast", "BF.CARD k", true},
+		{"+@search", create, true},
+		{"+@search db=1", create, false},
+		{"+@all -@slow", "FT.DROPINDEX i", false},
+		{"+@all -@write", create, false},
+		{"+@all -@write +@write", create, true},
+	} {
+		wantReply(t, c.Do(words("ACL SETUSER app reset on ~* "+tt.rules)...), "OK")
+		if got := fmt.Sprint(c.Do(words("ACL DRYRUN app " + tt.call)...)); (got == "OK") != tt.allowed {
+			t.Errorf("%s, %s: %s", tt.rules, tt.call, got)
+		}
+	}
+}
+
 func TestAlterLeavesSkippedKeysOut(t *testing.T) {
 	_, c := startSearch(t)
 	for _, line := range []string{

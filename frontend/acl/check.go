@@ -183,6 +183,8 @@ func (c *checking) keys() []command.KeyRef {
 // dataCategories are those of commands that are bound to a database even if they name no key.
 const dataCategories = command.CategoryKeyspace | command.CategoryRead | command.CategoryWrite
 
+func isOnData(d *command.Decl) bool { return (d.Categories|d.Withheld)&dataCategories != 0 }
+
 // deniedDatabase returns the argument to blame, 0 for the command on the client's own database, -1 if none is.
 func (c *checking) deniedDatabase(s *selector) int {
 	if s.anyDB {
@@ -205,7 +207,7 @@ func (c *checking) deniedDatabase(s *selector) int {
 				return 0
 			}
 		}
-	case (d.Categories&dataCategories != 0 || d.HasKeys() && len(c.Argv) > 1) && !s.dbAllowed(c.DB, c.Databases):
+	case (isOnData(d) || d.HasKeys() && len(c.Argv) > 1) && !s.dbAllowed(c.DB, c.Databases):
 		return 0 // a plain EXEC names no key, so it runs in any database
 	}
 	return -1

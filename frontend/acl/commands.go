@@ -56,3 +56,13 @@ func (b bitset) fill(on bool) {
 		b[i] = word
 	}
 }
+
+// withholds reports whether a category is withheld from any command.
+func (c *Commands) withholds(category command.Category) bool {
+	for _, d := range c.byName {
+		if d.Withheld&category != 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -81,8 +81,12 @@ func (s *selector) applyCategory(all *Commands, rule string) error {
 		return ErrUnknown
 	}
 	on := rule[0] == '+'
+	lifts := on && slices.Contains(s.rules, "-"+strings.ToLower(rule[1:]))
 	s.note(rule[1:], on)
 	s.permitCategory(all, c, on)
+	if lifts && all.withholds(c) { // The former rule has forbidden more than this one allows.
+		s.reapply(all)
+	}
 	return nil
 }
 

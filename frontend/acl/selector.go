@@ -115,7 +115,7 @@ func (s *selector) permit(d *command.Decl, on bool) {
 // permitCategory allows or forbids all commands of a category.
 func (s *selector) permitCategory(all *Commands, c command.Category, on bool) {
 	for _, d := range all.byName {
-		if d.Categories&c != 0 {
+		if d.Categories&c != 0 || !on && d.Withheld&c != 0 {
 			s.permit(d, on)
 		}
 	}

@@ -72,7 +72,8 @@ func (d *Decl) HasKeys() bool {
 // complete derives what a Spec leaves out.
 func (d *Decl) complete(container bool) {
 	if !d.Library {
-		d.Categories = deriveCategories(&d.Spec, container)
+		all := deriveCategories(&d.Spec, container)
+		d.Categories, d.Withheld = all&^d.Withheld, all&d.Withheld
 	}
 	if d.Module != "" {
 		d.Flags |= OfModule

@@ -14,7 +14,10 @@ type Spec struct {
 	// Categories lists only what neither Group nor Flags imply. Naming a topic (CategoryList, say) here
 	// replaces the topic that Group would have implied.
 	Categories Category
-	Group      Group
+	// Withheld takes away categories that Flags imply. A rule that allows one of them passes the command over, but a rule
+	// that forbids it still holds.
+	Withheld Category
+	Group    Group
 	// Module is the name of the module that declares the command; it is empty for the core.
 	Module string
 

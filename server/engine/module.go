@@ -22,9 +22,9 @@ type Module struct {
 	RedisVersion int
 	// Category is the ACL category that each of its commands has.
 	Category command.Category
-	// RedisDangerous names the commands that are in @dangerous only where loadmodule names Redis's library. A
-	// subcommand is written as in an ACL rule.
-	RedisDangerous []string
+	// RedisCategories returns a command's further categories where loadmodule names Redis's library. @read and @write
+	// count only if its flags imply them. A subcommand is named as in an ACL rule.
+	RedisCategories func(name string) command.Category
 	// Commands leave Group and Module out; see Family.
 	Commands []Command
 	// Types are the rows of package kinds that belong to it.
@@ -41,18 +41,21 @@ func (m *Module) Family() []Command { return m.complete(m.Commands) }
 // AsRedis returns the module for a server that loads it by the name of Redis's library.
 func (m *Module) AsRedis() *Module {
 	named := *m
-	named.Commands = m.markDangerous("", m.Commands)
+	named.Commands = m.categorize("", m.Commands)
 	return &named
 }
 
-func (m *Module) markDangerous(prefix string, commands []Command) []Command {
+// categorize keeps a rule such as +@write from allowing more than it does in Redis, where flags imply no category of a
+// module's command.
+func (m *Module) categorize(prefix string, commands []Command) []Command {
+	const implied = command.CategoryRead | command.CategoryWrite | command.CategoryFast | command.CategorySlow
 	commands = slices.Clone(commands)
 	for i := range commands {
 		c := &commands[i]
-		c.Sub = m.markDangerous(c.Name+"|", c.Sub)
-		if slices.Contains(m.RedisDangerous, prefix+c.Name) {
-			c.Categories |= command.CategoryDangerous
-		}
+		c.Sub = m.categorize(c.Name+"|", c.Sub)
+		inRedis := m.RedisCategories(prefix + c.Name)
+		c.Categories |= inRedis &^ (command.CategoryRead | command.CategoryWrite)
+		c.Withheld = implied &^ inRedis
 	}
 	return commands
 }

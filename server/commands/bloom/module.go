@@ -15,9 +15,17 @@ import (
 // Module is the registration.
 var Module = engine.Module{
 	Module: &configs.BloomModule, Version: 10001, Category: command.CategoryBloom,
-	Commands: Commands,
-	Types:    []store.Type{store.Bloom},
-	Info:     sections,
+	RedisCategories: redisCategories,
+	Commands:        Commands,
+	Types:           []store.Type{store.Bloom},
+	Info:            sections,
+}
+
+func redisCategories(name string) command.Category {
+	if name == "bf.reserve" || name == "bf.info" || name == "bf.card" {
+		return command.CategoryRead | command.CategoryWrite | command.CategoryFast
+	}
+	return command.CategoryRead | command.CategoryWrite
 }
 
 // Commands are the commands of the module.

@@ -17,9 +17,10 @@ import (
 var Module = engine.Module{
 	Module: &configs.JSONModule, Version: 10002, Category: command.CategoryJSON,
 	RedisName: "ReJSON", RedisVersion: 80000,
-	Commands: Commands,
-	Types:    []store.Type{store.JSON},
-	Info:     sections,
+	RedisCategories: func(string) command.Category { return command.CategoryRead | command.CategoryWrite },
+	Commands:        Commands,
+	Types:           []store.Type{store.JSON},
+	Info:            sections,
 }
 
 // Commands are the commands of the module.

@@ -24,14 +24,28 @@ import (
 var Module = engine.Module{
 	Module: &configs.SearchModule, Version: 1<<16 | 2<<8 | 1, Category: command.CategorySearch,
 	RedisName: "search", RedisVersion: 80000,
-	// RediSearch's own, and what would do the same between shards.
-	RedisDangerous: []string{
-		"ft.drop", "ft.dropindex", "ft._dropifx", "ft._dropindexifx", "ft.tagvals",
-		"ft._shard|drop", "ft._shard|purge",
-	},
-	Commands: Commands,
-	Attach:   attach,
-	Info:     sections,
+	RedisCategories: redisCategories,
+	Commands:        Commands,
+	Attach:          attach,
+	Info:            sections,
+}
+
+// redisCategories are RediSearch's. What shards send each other is classed like the commands that it stands for.
+func redisCategories(name string) command.Category {
+	const byFlags = command.CategoryRead | command.CategoryWrite
+	switch name {
+	case "ft.drop", "ft.dropindex", "ft._dropifx", "ft._dropindexifx", "ft.tagvals", "ft._shard|drop", "ft._shard|purge":
+		return byFlags | command.CategorySlow | command.CategoryDangerous
+	case "ft._list":
+		return command.CategorySlow
+	case "ft.search", "ft.aggregate", "ft.hybrid", "ft.profile", "ft.cursor|read", "ft.cursor|del", "ft.get", "ft.mget",
+		"ft.del", "ft.sugadd", "ft.sugdel", "ft.sugget", "ft.suglen":
+		return byFlags
+	}
+	if strings.HasPrefix(name, "ft._shard|") {
+		return command.CategoryRead
+	}
+	return 0
 }
 
 // Commands are the commands of the module.
