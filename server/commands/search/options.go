@@ -159,6 +159,10 @@ func (o *options) takeMatching(option string, args *schema.Args) (taken bool, er
 		o.Language, err = args.Next()
 	case "SCORER":
 		o.Scorer, err = args.Next()
+	case "EXPANDER":
+		var name string
+		name, err = args.OneOf("DEFAULT", "SBSTEM", "SYNONYM")
+		o.NoSynonyms, o.NoStems = name == "SBSTEM", name == "SYNONYM"
 	case "INFIELDS":
 		o.InFields, err = takeList(args)
 	case "INKEYS":

@@ -97,8 +97,6 @@ func (l *listing) take(args *schema.Args) (taken bool, err error) {
 		err = l.marking.takeHighlight(args)
 	case "SUMMARIZE":
 		err = l.marking.takeSummarize(args)
-	case "EXPANDER": // stems and synonyms always match
-		_, err = args.OneOf("DEFAULT", "SBSTEM", "SYNONYM")
 	case "FORMAT":
 		_, err = args.OneOf("STRING")
 	case "RETURN":

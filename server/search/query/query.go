@@ -56,6 +56,8 @@ type Options struct {
 	Params map[string]string
 	// Verbatim turns off stemming and synonyms.
 	Verbatim bool
+	// NoStems and NoSynonyms turn off one of those.
+	NoStems, NoSynonyms bool
 	// Near is nil unless SLOP or INORDER was given.
 	Near *Near
 

@@ -246,8 +246,9 @@ func (p *parser) plainWord(word string, in scope) (*Node, error) {
 	if word == "" || isStopWord && !p.NoStopWords {
 		return nil, nil
 	}
-	n, err := p.inFields(&text.Query{Op: text.Term, Word: word, Exact: p.Verbatim || isStopWord, Language: p.language}, in)
-	if n == nil || err != nil || p.Verbatim || p.Synonyms == nil {
+	exact := p.Verbatim || p.NoStems || isStopWord
+	n, err := p.inFields(&text.Query{Op: text.Term, Word: word, Exact: exact, Language: p.language}, in)
+	if n == nil || err != nil || p.Verbatim || p.NoSynonyms || p.Synonyms == nil {
 		return n, err
 	}
 	either := above(Or, n)
