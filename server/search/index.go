@@ -49,8 +49,12 @@ type Index struct {
 }
 
 func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
+	asRedis, newLexer := r.server.Config.AsRedis(&configs.SearchModule), text.NewLexer
+	if asRedis {
+		newLexer = text.NewLowercaseLexer
+	}
 	ix := &Index{
-		Schema: s, Lexer: text.NewLexer(s.Punctuation, s.StopWords),
+		Schema: s, Lexer: newLexer(s.Punctuation, s.StopWords),
 		registry: r, subject: IndexSubject(s), db: r.server.Store.DB(db), filling: new(plan.Batch),
 	}
 	if r.server.Config.AsRedis(&configs.JSONModule) {
@@ -64,7 +68,7 @@ func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
 	if err != nil {
 		return nil, errNoMemory(err)
 	}
-	if r.server.Config.AsRedis(&configs.SearchModule) {
+	if asRedis {
 		fields.DropsMalformed = true
 		fields.LowercaseTags()
 	}

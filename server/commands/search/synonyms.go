@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/server/engine"
 	"valkey/server/search"
+	"valkey/server/search/text"
 )
 
 // The commands for an index's groups of synonyms. A query expands its words, so a change needs no backfill.
@@ -83,7 +84,7 @@ func (ch *change) updateSynonyms() error {
 		if word == "" || strings.Contains(word, "\x00") {
 			return errSynonym
 		}
-		entries = append(entries, strings.ToLower(word)+"\x00"+group)
+		entries = append(entries, text.Lower(word)+"\x00"+group)
 	}
 	slices.Sort(entries)
 	return ch.setList(search.SynonymsSubject(ix.Schema.Name), union(ch.m.synonyms(ix), slices.Compact(entries)), nil)

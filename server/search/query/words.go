@@ -52,7 +52,7 @@ func (p *parser) term(in scope) (*Node, error) {
 			if err != nil {
 				return nil, err
 			}
-			return p.inFields(&text.Query{Op: text.Wildcard, Word: text.Fold(pattern)}, in)
+			return p.inFields(&text.Query{Op: text.Wildcard, Word: p.lexer.Fold(pattern)}, in)
 		}
 	}
 	ahead := p.scanner
@@ -187,7 +187,7 @@ func (p *parser) letters(ends string) (string, error) {
 		}
 		b = append(b, c)
 	}
-	return text.Fold(string(b)), nil
+	return p.lexer.Fold(string(b)), nil
 }
 
 // spelling reads the letters of a word, or a parameter that has them.
@@ -198,7 +198,7 @@ func (p *parser) spelling() (word string, isParam bool, err error) {
 		p.at += len(word)
 	case isParam:
 		word, err = p.value(p.until(`()|@"%*~=,-{}[]:;` + blanks))
-		word = text.Fold(word)
+		word = p.lexer.Fold(word)
 	default:
 		word, err = p.letters(wordEnds)
 	}

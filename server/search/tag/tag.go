@@ -11,7 +11,6 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/RoaringBitmap/roaring/v2"
@@ -134,8 +133,7 @@ func (x *Index) fold(to, tag []byte) []byte {
 	}
 	if slices.ContainsFunc(tag, func(c byte) bool { return c >= utf8.RuneSelf }) && utf8.Valid(tag) {
 		if x.Lowercase {
-			// strings.ToLower alone would drop the dot, and make İ equal to I.
-			return append(to, strings.ToLower(strings.ReplaceAll(string(tag), "İ", "i\u0307"))...)
+			return append(to, text.Lower(string(tag))...)
 		}
 		return append(to, text.Fold(string(tag))...)
 	}

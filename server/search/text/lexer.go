@@ -24,17 +24,28 @@ type Lexer struct {
 	// listed is the punctuation as NewLexer was given it, including any characters beyond ASCII.
 	listed    string
 	stopWords map[string]bool
+	// lowercase is true if words are put into lower case instead of being folded.
+	lowercase bool
 }
 
 // NewLexer returns a lexer for which each character of punctuation separates words.
 func NewLexer(punctuation string, stopWords []string) *Lexer {
+	return newLexer(punctuation, stopWords, false)
+}
+
+// NewLowercaseLexer is NewLexer for words that are compared as in RediSearch; see Lower.
+func NewLowercaseLexer(punctuation string, stopWords []string) *Lexer {
+	return newLexer(punctuation, stopWords, true)
+}
+
+func newLexer(punctuation string, stopWords []string, lowercase bool) *Lexer {
 	const del = 0x7f
-	l := &Lexer{listed: punctuation, stopWords: make(map[string]bool, len(stopWords))}
+	l := &Lexer{listed: punctuation, stopWords: make(map[string]bool, len(stopWords)), lowercase: lowercase}
 	for c := range utf8.RuneSelf {
 		l.punctuation[c] = c <= ' ' || c == del || strings.IndexByte(punctuation, byte(c)) >= 0
 	}
 	for _, word := range stopWords {
-		l.stopWords[Fold(word)] = true
+		l.stopWords[l.Fold(word)] = true
 	}
 	return l
 }
@@ -58,7 +69,7 @@ func (l *Lexer) Words(text []byte) iter.Seq2[[]byte, Extent] {
 		for i := 0; i < len(text); {
 			var where Extent
 			word, where, i = l.nextWord(word[:0], text, i)
-			if word = fold(word); len(word) > 0 && !l.stopWords[string(word)] && !yield(word, where) {
+			if word = fold(word, l.lowercase); len(word) > 0 && !l.stopWords[string(word)] && !yield(word, where) {
 				return
 			}
 		}
@@ -96,13 +107,21 @@ func (l *Lexer) nextWord(word, text []byte, start int) (_ []byte, where Extent, 
 	return word, Extent{start, len(text)}, len(text)
 }
 
-// Fold returns a word in the case in which it is indexed: Unicode's full case folding.
-func Fold(word string) string { return string(fold([]byte(word))) }
+// Fold returns a word in the case in which it is indexed.
+func (l *Lexer) Fold(word string) string { return string(fold([]byte(word), l.lowercase)) }
+
+// Fold applies Unicode's full case folding, by which ß is ss.
+func Fold(word string) string { return string(fold([]byte(word), false)) }
+
+// Lower puts UTF-8 into lower case letter by letter, so ß is not ss. strings.ToLower alone would drop the dot of İ.
+func Lower(word string) string { return strings.ToLower(strings.ReplaceAll(word, "İ", "i\u0307")) }
 
 // fold may overwrite the word.
-func fold(word []byte) []byte {
+func fold(word []byte, lowercase bool) []byte {
 	for i, c := range word {
 		switch {
+		case c >= utf8.RuneSelf && lowercase && utf8.Valid(word):
+			return []byte(Lower(string(word)))
 		case c >= utf8.RuneSelf:
 			return cases.Fold().Bytes(word)
 		case 'A' <= c && c <= 'Z':

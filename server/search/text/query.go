@@ -44,7 +44,7 @@ const AnySlop = -1
 type Query struct {
 	Op Op
 
-	// Word must already be case-folded; see Fold.
+	// Word must already be case-folded; see Lexer.Fold.
 	Word string
 	// Fields has a bit set for each field to search.
 	Fields uint64
