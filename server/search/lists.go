@@ -1,5 +1,7 @@
 package search
 
+import "valkey/configs"
+
 // Lists of words are kept, stored and spread beside the definitions of a database. Their subjects have these scopes.
 const (
 	// synonymsScope marks the synonyms of the index that the subject names. They are dropped with that index.
@@ -34,6 +36,18 @@ func (r *Registry) SetList(db int, s Subject, words []string) bool {
 		r.lists[db][s] = words
 	}
 	return true
+}
+
+// flushDictionaries ends those of an emptied database, as RediSearch does. In a cluster the other shards keep them.
+func (r *Registry) flushDictionaries(db int) {
+	if c := r.server.Config; c.ClusterEnabled || !c.AsRedis(&configs.SearchModule) {
+		return
+	}
+	for s := range r.lists[db] {
+		if s.Scope == dictionaryScope {
+			r.SetList(db, s, nil)
+		}
+	}
 }
 
 // swapSynonyms exchanges those of two databases, as their indexes are. Dictionaries stay.
