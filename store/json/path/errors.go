@@ -41,7 +41,13 @@ var (
 	errDescents    error = &Error{
 		"LIMIT Total number of recursive descent tokens in the query string exceeds the limit", true,
 	}
-	errWork      error = &Error{"LIMIT The path visits the values of the document too often", true}
+	errWork    error = &Error{"LIMIT The path visits the values of the document too often", true}
+	errPattern error = &Error{
+		`SYNTAXERR Regular expressions with \<, \>, \b{...}, or with [, &&, -- or ~~ in brackets are not supported`, true,
+	}
+	errPatternClasses error = &Error{"LIMIT The regular expression has too many classes", true}
+	errBoundary       error = &Error{`ERR \b and \B are not supported for a string with letters beyond ASCII`, true}
+
 	errDots      error = &Error{"SYNTAXERR Invalid dot sequence", false}
 	errDollar    error = &Error{"SYNTAXERR Dollar sign cannot apply to non-root element", false}
 	errWildcard  error = &Error{"ERR Invalid use of wildcard", false}

@@ -9,6 +9,8 @@ const (
 	parenthesesMax = 65
 	// repeatsMax is how often the unions of a path may select one value: each [0,0] doubles that.
 	repeatsMax = 1024
+	// patternClassesMax is how many of \d, \s, \w and their opposites a regular expression has. Each takes up to 16 KB.
+	patternClassesMax = 256
 	// A search in RedisJSON's reading may take workFree steps and comparisons, or workPerByte for each byte of the
 	// document if that is more.
 	workFree    = 1 << 24

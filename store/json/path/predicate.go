@@ -1,10 +1,6 @@
 package path
 
-import (
-	"regexp"
-
-	"valkey/store/json"
-)
+import "valkey/store/json"
 
 // predicate is a node of a filter in RedisJSON's reading.
 type predicate struct {
@@ -15,7 +11,7 @@ type predicate struct {
 
 	left, right term
 	accepts     orders
-	pattern     *regexp.Regexp // It is nil unless the right term is a literal string.
+	pattern     *pattern // It is nil unless the right term is a literal string.
 }
 
 type predicateKind uint8
@@ -93,8 +89,8 @@ func (f *Finder) relationHolds(p *predicate, v json.Value) (bool, error) {
 			return false, errWork
 		}
 		for _, b := range right {
-			if p.relates(a, b) {
-				return true, nil
+			if ok, err := p.relates(a, b); ok || err != nil {
+				return ok, err
 			}
 		}
 	}
@@ -136,20 +132,26 @@ func (f *Finder) affords(work int) bool {
 	return f.work <= workFree || f.work <= workPerByte*f.document.Bytes()
 }
 
-func (p *predicate) relates(a, b json.Value) bool {
+func (p *predicate) relates(a, b json.Value) (bool, error) {
 	switch {
 	case p.kind == equals:
-		return sameValue(a, b)
+		return sameValue(a, b), nil
 	case p.kind == ordered:
 		order, ok := json.Compare(a, b)
-		return ok && p.accepts&(less<<(order+1)) != 0
+		return ok && p.accepts&(less<<(order+1)) != 0, nil
 	case a.Type() != json.String || b.Type() != json.String:
-		return false
+		return false, nil
 	case p.pattern != nil:
-		return p.pattern.Match(a.Text(new([]byte)))
+		return p.pattern.matches(a.Text(new([]byte)))
 	}
-	found, err := regexp.Match(string(b.Text(new([]byte))), a.Text(new([]byte)))
-	return err == nil && found
+	stored, err := compilePattern(string(b.Text(new([]byte))))
+	if IsFatal(err) {
+		return false, err
+	}
+	if stored == nil { // As in RedisJSON, a string that is no regular expression matches nothing.
+		return false, nil
+	}
+	return stored.matches(a.Text(new([]byte)))
 }
 
 // sameValue is json.Equal for two values that may both lie in a document.

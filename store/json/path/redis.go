@@ -3,7 +3,6 @@ package path
 import (
 	"bytes"
 	"errors"
-	"regexp"
 
 	"valkey/store/json"
 )
@@ -28,8 +27,10 @@ func (c *compiler) redisPath() error {
 		return nil
 	}
 	c.steps = c.steps[:0]
-	if errors.Is(err, errDescents) || errors.Is(err, errRepeats) || errors.Is(err, errParentheses) {
-		return err
+	for _, named := range []error{errDescents, errRepeats, errParentheses, errPattern, errPatternClasses} {
+		if errors.Is(err, named) {
+			return err
+		}
 	}
 	return errUnsupported(length - len(c.text))
 }
@@ -166,7 +167,7 @@ func (c *compiler) relation(depth int) (p predicate, err error) {
 	}
 	p.right, err = c.term(depth)
 	if err == nil && p.kind == matches && p.right.start == none && p.right.literal.Type() == json.String {
-		p.pattern, err = regexp.Compile(string(p.right.literal.Text(new([]byte))))
+		p.pattern, err = compilePattern(string(p.right.literal.Text(new([]byte))))
 	}
 	return p, err
 }

@@ -62,3 +62,35 @@ func TestRedisReadingBoundsItsWork(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestPatternsKnowEveryAlphabet(t *testing.T) {
+	for _, tt := range []struct {
+		pattern, text string
+		matches       bool
+		err           error
+	}{
+		{`^\w+$`, "Größe_1", true, nil},
+		{`\W`, "Größe", false, nil},
+		{`^[^\W\d]+$`, "Москва", true, nil},
+		{`^[^\W\d]+$`, "a٣", false, nil},
+		{`^\d\s\S\D$`, "٣\u00a0éx", true, nil},
+		{`^[\w.-]+$`, "é.a-b", true, nil},
+		{`^[]\w]+\\w$`, `]é\w`, true, nil},
+		{`^[[:alpha:]\d]+$`, "é", false, nil},
+		{`\bcat\b`, "a “cat”", true, nil},
+		{`\bcaf\b`, "café", false, errBoundary},
+		{`[a-z&&[^b]]`, "b", false, errPattern},
+		{`\<a`, "a", false, errPattern},
+		{strings.Repeat(`\d?`, patternClassesMax), "", true, nil},
+		{strings.Repeat(`\d?`, patternClassesMax+1), "", false, errPatternClasses},
+	} {
+		quoted := `"` + strings.ReplaceAll(tt.pattern, `\`, `\\`) + `"`
+		doc := parse(t, `{"p":`+quoted+`,"a":["`+strings.ReplaceAll(tt.text, `\`, `\\`)+`"]}`)
+		for _, right := range []string{quoted, "$.p"} {
+			hits, err := new(Finder).Find(Compile([]byte("$.a[?@=~"+right+"]"), AsRedis), doc)
+			if (len(hits) == 1) != tt.matches || !errors.Is(err, tt.err) {
+				t.Errorf("%.40s on %s: %d hits, %v", right, tt.text, len(hits), err)
+			}
+		}
+	}
+}
