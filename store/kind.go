@@ -164,6 +164,10 @@ type Form struct {
 	// Only a Piecewise kind has them.
 	Head func(w PartWriter, v Value)
 	Part func(w PartWriter, e *Element)
+	// Extra returns what a value has beyond the form, or nil. A snapshot keeps that where other programs pass over it, and
+	// a payload loses it. ReadExtra makes elements of it, which follow those of Read. Only streams have the two.
+	Extra     func(v Value) []byte
+	ReadExtra func(r PartReader, extra []byte, add func(Element) error) error
 }
 
 // PartWriter takes the parts of a value.

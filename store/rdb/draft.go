@@ -120,6 +120,9 @@ func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 func (d *Draft) Element(f store.Form, e *store.Element) { f.Part((*partWriter)(d), e) }
 
 func (d *Draft) key(e store.Entry, aging Aging) {
+	if e.Type() == store.Stream {
+		d.extra(e)
+	}
 	// Up to 17 raw bytes stand before the key: one part for all of them.
 	head := len(d.buf)
 	d.buf = append(d.buf, 0)
@@ -138,6 +141,15 @@ func (d *Draft) key(e store.Entry, aging Aging) {
 	d.buf = append(d.buf, byte(d.formOf(e)))
 	d.buf[head] = byte(tag(partRaw, uint64(len(d.buf)-head-1)))
 	d.text(e.Key())
+}
+
+// extra notes what the form of a value has no place for, in front of its key.
+func (d *Draft) extra(e store.Entry) {
+	if f := d.kindForm(e); f.Extra != nil {
+		if extra := f.Extra(e.Value()); extra != nil {
+			d.Aux(auxExtra, string(extra))
+		}
+	}
 }
 
 // tag is what a part begins with.

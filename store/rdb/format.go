@@ -142,3 +142,6 @@ const (
 // AuxIndexes names the field of a file's head that defines its search indexes, as the commands that create them, in
 // wire form. Valkey passes over fields that it does not know, with or without its own search module.
 const AuxIndexes = "search-indexes"
+
+// auxExtra names a field between keys, which has the store.Form.Extra of the next one.
+const auxExtra = "stream-producers"

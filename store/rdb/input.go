@@ -39,6 +39,9 @@ type input struct {
 
 	tape  []byte // while it is not nil, what is taken is copied to it
 	taped int    // in buf, up to where that has happened
+
+	// extra is the store.Form.Extra of the next value, or nil.
+	extra []byte
 }
 
 // offset returns how many bytes have been taken.

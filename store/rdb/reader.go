@@ -267,6 +267,7 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 		it.Value, err = r.in.value(t, r.o.Kinds, r)
 		it.Key, it.Begun = r.large.Key, r.large.Begun
 	}
+	r.in.extra = nil
 	if err == nil && r.lacking == "" {
 		return nil
 	}
@@ -301,6 +302,25 @@ func (r *Reader) stringValue(it *Item) error {
 	return err
 }
 
+// aux reads a field, and reports whether that makes an item.
+func (r *Reader) aux(it *Item) (done bool, err error) {
+	var text []byte
+	name, err := r.in.text()
+	if err == nil {
+		text, err = r.in.text()
+	}
+	switch string(name) {
+	case auxExtra:
+		r.in.extra = bytes.Clone(text) // it outlasts its block
+		return false, err
+	case AuxOpaqueTypes:
+		r.opaqueTypes = strings.Fields(string(text))
+	}
+	it.Kind = ItemAux
+	it.Name, it.Text = name, text
+	return true, err
+}
+
 // op reads what follows an opcode, and reports whether that makes an item.
 func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 	in := &r.in
@@ -317,14 +337,7 @@ func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 		}
 		return true, err
 	case opAux:
-		it.Kind = ItemAux
-		if it.Name, err = in.text(); err == nil {
-			it.Text, err = in.text()
-		}
-		if string(it.Name) == AuxOpaqueTypes {
-			r.opaqueTypes = strings.Fields(string(it.Text))
-		}
-		return true, err
+		return r.aux(it)
 	case opFunction:
 		it.Kind = ItemFunction
 		it.Text, err = in.text()

@@ -204,6 +204,9 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 	g.flat = form.Flat
 	g.lastEnd = 0
 	err = form.Read((*partReader)(in), g.add)
+	if err == nil && in.extra != nil && form.ReadExtra != nil {
+		err = form.ReadExtra((*partReader)(in), in.extra, g.add)
+	}
 	v := g.value
 	g.value = Value{}
 	if err == nil && t == TypeModule2 {

@@ -24,6 +24,10 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 				added = length
 			}
 			emit(words("XSETID", key, last, "ENTRIESADDED", int64(added), "MAXDELETEDID", deleted)...)
+		case tagWindow:
+			emit(WindowNote(key, windowOf(e))...)
+		case tagMessage:
+			emit(MessageNote(key, e.Key, e.Value[idBytes:], readID(e.Value))...)
 		}
 	}
 }

@@ -16,8 +16,8 @@ var (
 	WindowMax     = Window{Seconds: 86_400, Messages: 10_000}
 )
 
-// dedup is what a stream remembers of the messages of idempotent producers (XADD IDMP), in the arena. The files and
-// effects of Valkey 9.1 have no place for it, so it is read from those of Redis and never written.
+// dedup is what a stream remembers of the messages of idempotent producers (XADD IDMP), in the arena. note.go has
+// how it reaches files and replicas.
 type dedup struct {
 	window    Window
 	producers directory[producer]

@@ -1,8 +1,11 @@
 package streams
 
 import (
+	"errors"
 	"fmt"
 	"testing"
+
+	"valkey/store"
 )
 
 func TestMessagesAreRecalledWithinTheWindow(t *testing.T) {
@@ -33,5 +36,30 @@ func TestProducersThatHaveGoneAreForgotten(t *testing.T) {
 	}
 	if n := int64(s.dedup().producers.len(s.a)); n < DefaultWindow.Seconds || n > 4*DefaultWindow.Seconds {
 		t.Errorf("%d producers are remembered, of which %d are within the window", n, DefaultWindow.Seconds)
+	}
+}
+
+// noParts reads nothing, and only makes errors.
+type noParts struct{ store.PartReader }
+
+func (noParts) Corrupt(reason string) error { return errors.New(reason) }
+
+func TestExtraAsStored(t *testing.T) {
+	window := ID{60, 2}.appendBinary(nil)
+	stored := append(ID{7, 1}.appendBinary(window), "\x01p\x02id"...)
+	for end := range len(stored) + 1 {
+		var notes []string
+		err := readExtra(noParts{}, stored[:end], func(e store.Element) error {
+			Kind{}.Commands([]byte("s"), []store.Element{e}, func(argv ...[]byte) {
+				notes = append(notes, fmt.Sprintf("%s", argv))
+			})
+			return nil
+		})
+		if whole := end == len(window) || end == len(stored); whole != (err == nil) {
+			t.Errorf("%d bytes: %v", end, err)
+		}
+		if got := fmt.Sprint(notes); end == len(stored) && got != "[[XACK s #idmp-window 60-2] [XACK s #idmp:1:pid 7-1]]" {
+			t.Errorf("the notes are %s", got)
+		}
 	}
 }

@@ -26,8 +26,8 @@ const (
 	// tagRest is some of what follows the nodes in a file, for a cut that takes the stream in pieces: Value is the parts,
 	// as a recorder has noted them.
 	tagRest
-	// tagWindow is the Window, with Num seconds and Total messages. tagMessage is a message of the producer Key: Value is
-	// the ID of its entry, then its name. Both come from files of Redis alone.
+	// tagWindow is the Window: Value is its numbers as an ID. tagMessage is a message of the producer Key: Value is
+	// the ID of its entry, then its name. Both come from files and notes, and Walk leaves them out.
 	tagWindow
 	tagMessage
 )
@@ -201,7 +201,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		}
 		return nil
 	case tagWindow:
-		s.SetWindow(Window{e.Num, int64(e.Total)})
+		s.SetWindow(windowOf(&e))
 		return nil
 	case tagMessage:
 		s.Remember(e.Key, e.Value[idBytes:], readID(e.Value), ed.Value().Now)

@@ -19,7 +19,8 @@ const (
 )
 
 var forms = []store.Form{
-	{Code: form72, Write: write, Head: writeHead, Part: writePart, Read: reader(form72)},
+	{Code: form72, Write: write, Head: writeHead, Part: writePart, Read: reader(form72),
+		Extra: writeExtra, ReadExtra: readExtra},
 	{Code: form70, Read: reader(form70)},
 	{Code: form5, Read: reader(form5)},
 	{Code: form86, Redis: true, Read: reader(form86)},
@@ -154,11 +155,11 @@ func readDedup(r store.PartReader, add func(store.Element) error) error {
 	if err := readNumbers(r, numbers[:]); err != nil {
 		return err
 	}
-	w := Window{int64(numbers[0]), int64(numbers[1])}
-	if min(w.Seconds, w.Messages) < 1 || w.Seconds > WindowMax.Seconds || w.Messages > WindowMax.Messages {
+	window, ok := windowElement(numbers[0], numbers[1])
+	if !ok {
 		return r.Corrupt("a window for repeated messages that cannot be")
 	}
-	err := add(store.Element{Tag: tagWindow, Num: w.Seconds, Total: int32(w.Messages)})
+	err := add(window)
 	for n := numbers[2]; n > 0 && err == nil; n-- {
 		err = readProducer(r, add)
 	}
@@ -181,7 +182,7 @@ func readProducer(r store.PartReader, add func(store.Element) error) error {
 			err = readNumbers(r, id[:])
 		}
 		if err == nil {
-			err = add(store.Element{Tag: tagMessage, Key: name, Value: append(ID{id[0], id[1]}.appendBinary(nil), message...)})
+			err = add(messageElement(name, message, ID{id[0], id[1]}))
 		}
 	}
 	return err

@@ -148,7 +148,7 @@ var ownCommands = map[string]string{
 const (
 	ofRedis8   = "as in Redis 8; replicas and files get commands that Valkey knows"
 	ofValkey92 = "as in [Valkey 9.2](#valkey-92)"
-	idempotent = "the idempotent producers of Redis 8.6; what a stream remembers of them is not saved or replicated"
+	idempotent = "the idempotent producers of Redis 8.6; DUMP and MIGRATE lose what a stream remembers of them"
 )
 
 func ownCommandTable() string {

@@ -14,7 +14,8 @@ import (
 	"valkey/store/streams"
 )
 
-// The idempotent producers of Redis 8.6. What a stream remembers of them has no effect: Valkey 9.1 could not read one.
+// The idempotent producers of Redis 8.6. Replicas and files get what a stream remembers of them as notes, which
+// mean nothing to Valkey.
 
 var producerArg = command.OneOf("idmp",
 	command.Str("pid").Tok("IDMPAUTO"),
@@ -107,7 +108,7 @@ func setWindow(c *engine.Call) error {
 	s.SetWindow(streams.Window{
 		Seconds: cmp.Or(given.Seconds, old.Seconds), Messages: cmp.Or(given.Messages, old.Messages),
 	})
-	return notedHere(c, &w)
+	return noted(c, &w, streams.WindowNote(c.Argv[1], s.Window()))
 }
 
 // windowOption reads the number behind argument i.
@@ -160,7 +161,7 @@ func recordMessage(c *engine.Call) error {
 		return errRecordDiffers
 	}
 	streams.Open(w.Edit(streams.Kind{})).Remember(producer, message, id, c.NowMs())
-	return notedHere(c, &w)
+	return noted(c, &w, streams.MessageNote(c.Argv[1], producer, message, id))
 }
 
 // openExisting opens the stream at the first key, which must exist.
@@ -172,10 +173,22 @@ func openExisting(c *engine.Call) (engine.Write, error) {
 	return w, err
 }
 
-// notedHere ends a change that neither files nor replicas get.
-func notedHere(c *engine.Call, w *engine.Write) error {
-	c.NoEffect()
-	w.Noted(0)
+// noted ends a change that files and replicas get as a note.
+func noted(c *engine.Call, w *engine.Write, note [][]byte) error {
+	c.Effect(note...)
+	w.Noted(1)
 	c.Reply.OK()
 	return nil
+}
+
+// replayNote applies an XACK without a group, if it is a note from a primary or a file.
+func replayNote(c *engine.Call, w *engine.Write) {
+	if !c.Client.Replays || !w.Exists() {
+		return
+	}
+	id, err := exactID(c.Argv[3])
+	if e, ok := streams.ReadNote(c.Argv[2], id); ok && err == nil {
+		_ = streams.Kind{}.Add(w.Edit(streams.Kind{}), e) // These elements contradict no other.
+		w.Noted(1)
+	}
 }

@@ -30,6 +30,7 @@ func ack(c *engine.Call) error {
 	}
 	g, ok := groupAt(&w, c.Argv[2])
 	if !ok {
+		replayNote(c, &w)
 		c.Reply.Int(0)
 		return nil
 	}

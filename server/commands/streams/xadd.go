@@ -83,6 +83,9 @@ func add(c *engine.Call) error {
 	case o.refs != unstated || o.producer != nil:
 		if c.WantsEffects() {
 			c.Effect(append([][]byte{c.Argv[0], c.Argv[1], id.Append(nil)}, pairs...)...)
+			if o.producer != nil {
+				c.Effect(streams.MessageNote(c.Argv[1], o.producer, o.message, id)...)
+			}
 		}
 		o.finishTrim(c, s, trimmed, gone)
 	case c.WantsEffects():
