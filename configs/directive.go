@@ -1,6 +1,7 @@
 package configs
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -138,6 +139,11 @@ func Defaults() Server {
 		d.kind.reset(d.field(&s))
 	}
 	return s
+}
+
+// NoEffect is the warning for a directive of Server.Ineffective.
+func (d *Directive) NoEffect() string {
+	return "The directive " + d.Name + " is set but has no effect: " + cmp.Or(d.Inert, d.Pending+" is not supported")
 }
 
 // Ineffective gives the directives that were set to something, although setting them has no effect here: the server

@@ -47,8 +47,10 @@ var redisShortfalls = map[string]shortfall{
 	"search-bm25std-tanh-factor":   {same: "4", instead: "BM25STD.TANH divides by 4"},
 	"search-max-search-results":    {same: "-1", instead: "only LIMIT and memory bound the result of FT.SEARCH"},
 	"search-max-aggregate-results": {same: "-1", instead: "only LIMIT and memory bound the result of FT.AGGREGATE"},
+	"search-monitor-expiration":    {same: "yes", instead: "a query never finds a key or a field that has expired"},
+	"search-_numeric-compress":     {same: "no", instead: "numbers are indexed exactly, so a range may have other ends"},
 	"search-friso-ini":             {instead: "Chinese text is split into characters, without a dictionary"},
-	"search-ext-load":              {instead: "the extension's scorers are refused, and its expanders have no effect"},
+	"search-ext-load":              {instead: "the extension's scorers and expanders are refused"},
 }
 
 // isRedisOnly reports whether a lower-case name is a directive of Redis or of a module that ships with it. The query

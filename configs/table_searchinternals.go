@@ -47,6 +47,10 @@ func searchInternalsTopic() topic {
 		return Directive{Name: "search." + name, Flags: Hidden, kind: k, Doc: "Tunes valkey-search.",
 			Inert: "it tunes a part of valkey-search that this module does not have"}
 	}
+	changesAnswers := func(d Directive, instead string) Directive {
+		d.Inert = instead
+		return d
+	}
 	return topic{title: "Internals of valkey-search", module: &SearchModule, rows: []Directive{
 		row("async-fanout-threshold", number{30, 1, 10_000, plain}),
 		row("cluster-map-expiration-ms", number{250, 0, 3_600_000, plain}),
@@ -58,9 +62,12 @@ func searchInternalsTopic() topic {
 		row("high-priority-weight", number{100, 0, 100, plain}),
 		row("local-fanout-queue-wait-threshold", number{50, 0, 10_000, plain}),
 		row("max-mutation-queue-size-on-restore", number{10_000, 1, 1_000_000, plain}),
-		row("max-nonvector-search-results-fetched", number{100_000, 0, math.MaxUint32, plain}),
-		row("max-search-result-fields-count", number{500, 1, 1000, plain}),
-		row("max-search-result-record-size", number{5 << 20, 100, 10 << 20, plain}),
+		changesAnswers(row("max-nonvector-search-results-fetched", number{100_000, 0, math.MaxUint32, plain}),
+			"a query counts, sorts and pages through all of its matches"),
+		changesAnswers(row("max-search-result-fields-count", number{500, 1, 1000, plain}),
+			"a key with more fields is returned, and not left out of the result"),
+		changesAnswers(row("max-search-result-record-size", number{5 << 20, 100, 10 << 20, plain}),
+			"a larger key is returned, and not left out of the result"),
 		row("max-worker-suspension-secs", number{60, 0, 3600, plain}),
 		row("text-rax-target-mutex-pool-size", number{256, 1, 65_536, plain}),
 		row("thread-pool-wait-time-samples", number{100, 10, 10_000, plain}),
@@ -71,7 +78,8 @@ func searchInternalsTopic() topic {
 		row("hnsw-allow-replace-deleted", yesno{}),
 		row("hnsw-validation-enable", yesno{def: true}),
 		row("info-developer-visible", yesno{}),
-		row("proximity-inorder-compat-mode", yesno{}),
+		changesAnswers(row("proximity-inorder-compat-mode", yesno{}),
+			"with INORDER the parts of a query may not overlap, so it can find fewer keys"),
 		row("rdb-read-v2", yesno{def: true}),
 		row("rdb-validate-on-write", yesno{}),
 		row("rdb-write-v2", yesno{def: true}),

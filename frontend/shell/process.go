@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
@@ -57,8 +56,7 @@ func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
 	}
 	log.Info().Msg(fmt.Sprintf("Running mode=%s, port=%d. PID: %d", f.Mode, c.Port, f.PID))
 	for _, d := range c.Ineffective() {
-		why := cmp.Or(d.Inert, d.Pending+" is not supported")
-		log.Warn().Msg(fmt.Sprintf("The directive %s is set but has no effect: %s", d.Name, why))
+		log.Warn().Msg(d.NoEffect())
 	}
 	for _, text := range c.Warnings {
 		log.Warn().Msg(text)

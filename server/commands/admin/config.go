@@ -2,6 +2,7 @@ package admin
 
 import (
 	"errors"
+	"slices"
 
 	"valkey/configs"
 	"valkey/frontend/command"
@@ -140,10 +141,16 @@ func setConfig(c *engine.Call) error {
 	}
 	allowed := engine.ProtectedAllowed(c.Config.EnableProtectedConfigs, c.Client)
 	loading := c.Server.Gates.Any(gate.Loading | gate.AsyncLoading)
+	idle := c.Config.Ineffective()
 	err := c.Config.Set(settings, configs.Situation{Protected: allowed, Loading: loading})
 	var refused *configs.SetError
 	switch {
 	case err == nil:
+		for _, d := range c.Config.Ineffective() {
+			if !slices.Contains(idle, d) {
+				c.Front.Host.Log(session.LogWarning, d.NoEffect())
+			}
+		}
 		c.Server.Observers.Announce(observe.Announcement{Kind: observe.Configured, Directives: names})
 		c.Reply.OK()
 		return nil
