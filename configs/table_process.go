@@ -38,8 +38,7 @@ func processTopic() topic {
 				"{unixsocket}, {config-file}."},
 		{Name: "locale-collate", kind: text{check: checkLocale},
 			Doc: "Locale for SORT ALPHA. Strings are compared by bytes, so only C, POSIX and the empty string are " +
-				"accepted.",
-			Inert: "strings compare by bytes"},
+				"accepted. With the last, the server warns if its environment has another locale."},
 		{Name: "extended-redis-compatibility", kind: yesno{},
 			Doc: "Identify the server as Redis 7.2, for clients that check the name."},
 		{Name: "hide-user-data-from-log", kind: yesno{def: true},

@@ -203,6 +203,7 @@ func newTable(modules families.Modules, renames []configs.Rename) (*engine.Table
 // run listens and serves until ctx ends.
 func (s *Server) run(ctx context.Context) error {
 	shell.Greet(s.log.Logger, s.config, s.facts)
+	shell.WarnOfLocale(s.log.Logger, s.config)
 	s.facts.FileLimit = shell.RaiseFileLimit(s.log.Logger, s.config)
 	s.loops.SetConnsMax(int(s.config.Maxclients))
 	s.loops.SetReserve(s.engine.Front.Reserve())

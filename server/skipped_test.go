@@ -32,3 +32,17 @@ func TestASettingWithoutEffectNamesItsConsequence(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLocaleOfTheEnvironmentIsNamed(t *testing.T) {
+	t.Setenv("LC_ALL", "")
+	t.Setenv("LANG", "sv_SE.UTF-8")
+	for _, tt := range []struct {
+		collate, directive string
+		warns              bool
+	}{{"", "", true}, {"C.UTF-8", "", false}, {"de_DE", "C", false}} {
+		t.Setenv("LC_COLLATE", tt.collate)
+		if log := logOf(t, "PING", "--locale-collate", tt.directive); strings.Contains(log, "locale-collate") != tt.warns {
+			t.Errorf("%v:\n%s", tt, log)
+		}
+	}
+}
