@@ -29,7 +29,7 @@ func FuzzQuery(f *testing.F) {
 		"(*)=>[KNN 2 @v $v HYBRID_POLICY BATCHES]=>{$yield_distance_as: d}",
 	} {
 		custom := strings.Replace(definition, "SCHEMA", "PUNCTUATION , STOPWORDS 1 one SCORE_FIELD s SCHEMA", 1)
-		for options := range byte(8) {
+		for options := range byte(16) {
 			f.Add(definition, source, options)
 			f.Add(custom, source, options)
 		}
@@ -42,6 +42,7 @@ func FuzzQuery(f *testing.F) {
 		lexer := text.NewLexer(s.Punctuation, s.StopWords)
 		o := query.Options{Params: map[string]string{"p": "2", "v": "abcd"}, Scores: true}
 		o.Redis, o.Dialect = options&1 != 0, 1+int(options>>1&1)
+		o.RedisGrammar = o.Redis && options&8 != 0
 		if options&4 != 0 {
 			o.Near = &query.Near{Slop: 1, InOrder: len(source)%2 == 0}
 		}

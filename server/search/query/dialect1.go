@@ -39,12 +39,19 @@ func (p *parser) alternatives1(in scope) (*Node, error) { return p.or(p.run1, in
 func (p *parser) run1(in scope) (*Node, error) {
 	n := &Node{Op: And, Near: p.Near}
 	continues := func(words int) bool { return p.seesPlainWord() && !p.endsRun(words) }
+	read, isRedisRun := p.operand, p.RedisGrammar && continues(0)
+	if isRedisRun {
+		read = p.wordOfRun
+	}
 	for words, more := 0, !p.atGroupEnd(); more; words++ {
 		plain := continues(words)
-		if err := n.add(p.operand(in)); err != nil {
+		if err := n.add(read(in)); err != nil {
 			return nil, err
 		}
 		more = plain && continues(words+1)
+	}
+	if isRedisRun {
+		return p.withAttributes(p.join(n))
 	}
 	return p.join(n)
 }

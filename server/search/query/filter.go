@@ -250,7 +250,7 @@ func (p *parser) ofField(outer scope) (*Node, error) {
 			return nil, err
 		}
 	}
-	return p.prefixed(p.reach2, in)
+	return p.prefixed(p.reachOfField2, in)
 }
 
 // prefixed reads what a field, a minus or a tilde applies to. Those are no level of the limit on parentheses.

@@ -110,6 +110,7 @@ func Parse(source string, s *schema.Schema, lexer *text.Lexer, o Options, limits
 	q := &Query{Redis: o.Redis, Normalized: o.Redis && !o.Unranked}
 	p := parser{Options: o, schema: s, lexer: lexer, limits: limits, query: q, used: map[string]bool{}}
 	p.source = strings.TrimLeft(source, blanks)
+	p.source = p.blankStray()
 	if err := p.readOptions(); err != nil {
 		return nil, err
 	}

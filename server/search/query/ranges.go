@@ -90,7 +90,7 @@ func (p *parser) number(word string) (float64, error) {
 var comparisons = []string{"==", "!=", "<=", ">=", "<", ">"}
 
 // comparison reads the operator of a comparison, if one comes next.
-func (p *parser) comparison() string {
+func (p *scanner) comparison() string {
 	if i := slices.IndexFunc(comparisons, p.takeWord); i >= 0 {
 		return comparisons[i]
 	}

@@ -13,13 +13,19 @@ import (
 //	a*            is  nothing, if shorter than MINPREFIX
 //	@f:a | @g:b   is  @f:(a | @g:b) in dialect 1, where b is looked for in the fields that both name
 //	@t:{a} | b    is  @t:{a | b} in dialect 1
+//	a b=>{…}      is  (a b)=>{…} in dialect 1
+//	@f:, a        is  @f:a, as stray punctuation is a blank
 //	@f:the a      is  a in any field in dialect 1, as the field covers only the stop word
 //	a|b|c @t:{d}  is  (a|b|c) @t:{d} from dialect 2 on, though a|b @t:{d} is a|(b @t:{d})
 //	@f:a b* c     is  @f:(a b*) c from dialect 2 on, and likewise behind a minus or a tilde
 
 func (p *parser) isRedis1() bool { return p.RedisGrammar && p.Dialect == 1 }
 
-var negative = regexp.MustCompile(`^-\d+(\.\d+)?`)
+var (
+	negative = regexp.MustCompile(`^-\d+(\.\d+)?([eE]-?\d+)?`)
+	// numeral is a word that binds as a number does.
+	numeral = regexp.MustCompile(`^(\d+([eE]\d+)?|inf)$`)
+)
 
 // negativeNumber returns the number that comes next, after blanks, if its minus is a part of the word.
 func (p *parser) negativeNumber() string {
@@ -41,10 +47,17 @@ func (p *parser) endsRun(words int) bool {
 	ahead := *p
 	ahead.skipBlanks()
 	word, _ := ahead.letters(wordEnds)
-	return !p.NoStopWords && p.lexer.IsStopWord(word) || words >= 2 && (isDigits(word) || p.negativeNumber() != "")
+	isNumber := numeral.MatchString(word) || p.negativeNumber() != ""
+	return !p.NoStopWords && p.lexer.IsStopWord(word) || words >= 2 && isNumber
 }
 
-func isDigits(word string) bool { return word != "" && strings.Trim(word, "0123456789") == "" }
+// wordOfRun is operand for a plain word in dialect 1, where attributes belong to the whole run.
+func (p *parser) wordOfRun(in scope) (*Node, error) {
+	if p.takeConnective() {
+		return nil, nil
+	}
+	return p.words(in)
+}
 
 // isTooShort reports whether a word or tag with stars matches nothing for its length.
 func (p *parser) isTooShort(literal string, stars affix) bool {
@@ -67,10 +80,7 @@ func (p *parser) tagsBehindBrace(n *Node) error {
 		if !p.take('|') {
 			return nil
 		}
-		var words []string
-		for p.seesPlainWord() && !p.sees('-') {
-			words = append(words, p.untilUnescaped(operators+`~"%`+blanks))
-		}
+		words := p.runOfTag()
 		if words == nil {
 			p.skipBlanks()
 			words = append(words, p.untilUnescaped(operators+`~"%`+blanks))
@@ -83,6 +93,28 @@ func (p *parser) tagsBehindBrace(n *Node) error {
 			return err
 		}
 	}
+}
+
+// runOfTag reads the plain words that make one such tag. A stop word is a tag by itself, ends a tag of one word,
+// and is left out of a longer one.
+func (p *parser) runOfTag() (words []string) {
+	for more := p.seesPlainWord(); more; {
+		isStopWord := p.endsRun(0)
+		p.skipBlanks()
+		word := p.negativeNumber()
+		p.at += len(word)
+		if word == "" {
+			word = p.untilUnescaped(operators + `~"%=` + blanks)
+		}
+		if word == "" {
+			break
+		}
+		if !isStopWord || words == nil {
+			words = append(words, word)
+		}
+		more = p.seesPlainWord() && (len(words) > 1 || !isStopWord && !p.endsRun(0))
+	}
+	return words
 }
 
 // alternatives2 reads a group from dialect 2 on. Behind two alternatives of nothing but words, the next one ends at its
@@ -151,10 +183,30 @@ func (p *parser) joinAll(op Op, parts []*Node) (*Node, error) {
 	return p.join(n)
 }
 
-// reach2 reads what a field, a minus or a tilde applies to from dialect 2 on.
+// reach2 reads what a minus or a tilde applies to from dialect 2 on.
 func (p *parser) reach2(in scope) (*Node, error) {
+	first, err := p.operand(in)
+	if err != nil {
+		return nil, err
+	}
+	return p.withClinging(first, in)
+}
+
+// reachOfField2 is reach2 for a field, which also ends at attributes.
+func (p *parser) reachOfField2(in scope) (*Node, error) {
+	first, err := p.operand(in)
+	if err != nil || strings.HasSuffix(strings.TrimRight(p.source[:p.at], blanks), "}") {
+		return first, err
+	}
+	return p.withClinging(first, in)
+}
+
+func (p *parser) withClinging(first *Node, in scope) (*Node, error) {
 	n := &Node{Op: And, Near: p.Near}
-	for more := true; more; more = p.seesClingingWord() {
+	if first != nil {
+		n.Children = []*Node{first}
+	}
+	for p.seesClingingWord() {
 		if err := n.add(p.operand(in)); err != nil {
 			return nil, err
 		}
@@ -173,5 +225,5 @@ func (p *parser) seesClingingWord() bool {
 		return true
 	}
 	word := ahead.untilUnescaped(wordEnds + "-~'.,/=" + blanks)
-	return ahead.here() == "*" || isDigits(word)
+	return ahead.here() == "*" || numeral.MatchString(word)
 }

@@ -14,6 +14,8 @@ const (
 	// reserved lists the bytes that must be escaped outside a phrase.
 	reserved = "{}[]:;$"
 	wordEnds = `()|@"%*` + reserved
+	// parameterEnds end the name of a parameter.
+	parameterEnds = `()|@"%*~=,-{}[]:;` + blanks
 )
 
 // words reads the next phrase or word, and the punctuation in front of it. valkey-search skips stop words there too, so
@@ -197,7 +199,7 @@ func (p *parser) spelling() (word string, isParam bool, err error) {
 	case word != "" && p.here() == "-":
 		p.at += len(word)
 	case isParam:
-		word, err = p.value(p.until(`()|@"%*~=,-{}[]:;` + blanks))
+		word, err = p.value(p.until(parameterEnds))
 		word = p.lexer.Fold(word)
 	default:
 		word, err = p.letters(wordEnds)
