@@ -226,9 +226,12 @@ var (
 
 func (t types) has(v json.Value) bool { return t.first <= v.Type() && v.Type() <= t.last }
 
-// expect fails a legacy path that has found nothing of some types.
+// expect fails a legacy path that has found nothing of some types. It also refuses a value that RedisJSON would change
+// several times.
 func (c *call) expect(hits []json.Value, want types) error {
 	switch {
+	case c.redis && !c.Client.Replays && c.finder.SelectsTwice():
+		return errSelectedTwice
 	case !c.path.Legacy() || slices.ContainsFunc(hits, want.has):
 		return nil
 	case len(hits) == 0:

@@ -77,3 +77,5 @@ func parseError(err error) error {
 func isAbsence(err error) bool {
 	return errors.Is(err, errNoKey) || errors.Is(err, path.ErrMissing) || errors.Is(err, path.ErrSyntax)
 }
+
+var errSelectedTwice = engine.Errorf("a path that selects one value several times is not supported by this command")

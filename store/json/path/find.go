@@ -39,6 +39,7 @@ type Finder struct {
 	operands []operand
 	yielded  []json.Value // These are the values of the terms that are being compared, as a stack.
 	work     int          // See affords.
+	repeated bool         // The search has come to a value again, and passed over it.
 }
 
 // scope is the state that the path of a term has for itself.
@@ -102,6 +103,15 @@ func (f *Finder) Trails() []json.Trail { return f.trails }
 // Additions returns the trails of the members that a search ToSet has missed.
 func (f *Finder) Additions() []json.Trail { return f.additions }
 
+// SelectsTwice reports whether a search ToRead would have found a value several times that this one has found once.
+func (f *Finder) SelectsTwice() bool {
+	if !f.repeated {
+		return false
+	}
+	all, err := (&Finder{HasRoom: f.HasRoom}).Find(f.path, f.document)
+	return IsFatal(err) || len(all) > len(f.hits)
+}
+
 // Depth returns how many containers enclose the deepest value that the search has visited or would add.
 func (f *Finder) Depth() int { return f.deepest }
 
@@ -109,6 +119,7 @@ func (f *Finder) search(purpose Purpose, p *Path) error {
 	f.path = p
 	f.scope = scope{root: f.document, purpose: purpose}
 	f.work = 0
+	f.repeated = false
 	f.hits = f.hits[:0]
 	f.trails = f.trails[:0]
 	f.additions = f.additions[:0]
@@ -133,6 +144,7 @@ func (f *Finder) again(v json.Value, at int) bool {
 	}
 	n := len(f.seen)
 	f.seen[visit{v.ID(), at}] = struct{}{}
+	f.repeated = f.repeated || len(f.seen) == n
 	return len(f.seen) == n
 }
 
