@@ -68,7 +68,7 @@ func (l *Loop) flush(c *Conn) {
 		l.tally.writes++
 	}
 	c.publishUnsent()
-	if c.out.bytes == 0 && !l.flushSource(c, budget) {
+	if c.out.bytes == 0 && !l.flushSource(c, l.sourceShare()) {
 		return
 	}
 	if c.out.bytes == 0 && c.flags&closing != 0 {

@@ -61,7 +61,7 @@ const (
 	// queryUnauthMax is the query buffer limit of a client that has not shown a password.
 	queryUnauthMax = 1 << 20
 
-	// flushMax is how much is written to one socket in one round.
+	// flushMax is how much is written to one socket in one round; see also Loop.sourceShare.
 	flushMax = 1 << 20
 
 	// chunksPerWrite is the most chunks in one writev.

@@ -79,6 +79,8 @@ type Loop struct {
 
 	tally  tally
 	totals totals
+	// receivedBefore has tally.received from the beginnings of this turn and of the one before it.
+	receivedBefore [2]uint64
 }
 
 // tally counts in the loop's goroutine, totals is its copy for others.
@@ -132,6 +134,7 @@ func (l *Loop) serve() {
 func (l *Loop) turn(n int) {
 	woke := time.Since(l.started)
 	l.turnBegan.Store(int64(woke))
+	l.receivedBefore = [2]uint64{l.tally.received, l.receivedBefore[0]}
 	for _, c := range l.inbox.takeFresh() {
 		l.open(c)
 	}

@@ -248,7 +248,11 @@ func (l *Loop) flushSecure(c *Conn) {
 	if t.out == nil {
 		t.out, l.sealing = l.sealing, nil
 	}
-	for budget := flushMax; budget > 0; {
+	budget := flushMax
+	if c.source.Load() != nil {
+		budget = l.sourceShare()
+	}
+	for budget > 0 {
 		sealed, ok := l.seal(c)
 		if !ok {
 			l.drop(c)

@@ -53,6 +53,10 @@ func (l *Loop) flushPulled() {
 	}
 }
 
+// sourceShare is how much of a source the loop writes to one socket in a round. What the loop has just received may
+// all have entered the source, so with a fixed share a replica would fall behind large writes on any network.
+func (l *Loop) sourceShare() int { return flushMax + int(l.tally.received-l.receivedBefore[1]) }
+
 // flushSource writes what c's source has, up to a budget. It returns false if the connection is gone.
 func (l *Loop) flushSource(c *Conn, budget int) bool {
 	c.flags &^= sourceFull
@@ -61,7 +65,7 @@ func (l *Loop) flushSource(c *Conn, budget int) bool {
 		return true
 	}
 	for budget > 0 {
-		b := box.Next(budget)
+		b := box.Next(min(budget, flushMax))
 		if len(b) == 0 {
 			return true
 		}

@@ -75,6 +75,14 @@ func TestSourceBeforeReply(t *testing.T) {
 	}
 }
 
+func TestSourceShareCoversWhatTwoTurnsHaveReceived(t *testing.T) {
+	l := &Loop{receivedBefore: [2]uint64{7 * flushMax, 4 * flushMax}}
+	l.tally.received = 9 * flushMax
+	if got := l.sourceShare(); got != flushMax+5*flushMax {
+		t.Errorf("after %d bytes, the share is %d", 5*flushMax, got)
+	}
+}
+
 // served opens connections to h and gives their ends: the clients', and those of the server in the same order.
 func served(t *testing.T, h *echo, loops, count int) (clients []*client, conns []*Conn) {
 	t.Helper()

@@ -85,18 +85,18 @@ func (l *Loop) flushTaps() {
 	}
 	for _, t := range *all {
 		if t.conn.loop != l && t.served.Load() != t.pulls.Load() {
-			l.tally.writes += t.drain()
+			l.tally.writes += t.drain(l.sourceShare())
 		}
 	}
 }
 
 // drain writes the source's share of a round, and returns the number of system calls.
-func (t *tap) drain() (writes uint64) {
+func (t *tap) drain(budget int) (writes uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	pulls, source := t.pulls.Load(), t.conn.source.Load()
-	for budget := flushMax; t.open && source != nil && budget > 0; writes++ {
-		b := source.Next(budget)
+	for ; t.open && source != nil && budget > 0; writes++ {
+		b := source.Next(min(budget, flushMax))
 		if len(b) == 0 {
 			break
 		}
