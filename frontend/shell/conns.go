@@ -151,7 +151,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	case len(cl.W.Buf) > 0:
 	case cap(cl.W.Buf) > spareMax: // of a reply that was taken back
 		cl.W.Buf = nil
-	case cl.Subs.Count() > 0 && cl.MayKeepBuffer(sent): // one message may need a buffer for every subscriber at once
+	case (cl.Subs.Count() > 0 || cl.Block != nil) && cl.MayKeepBuffer(sent): // Another client's command will fill it.
 	case cl.W.Buf != nil:
 		if k.spare != nil {
 			c.Recycle(k.spare)
