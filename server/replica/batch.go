@@ -14,8 +14,8 @@ import (
 const (
 	// gatheredBytesMax is how much of the stream may gather before it is written to the AOF.
 	gatheredBytesMax = 256 << 10
-	// unseenWorkMax is how long a link may work without a wait before it wakes a loop. That also wakes the runtime's monitor
-	// thread, without which a busy link would keep clients waiting; see package sockets.
+	// unseenWorkMax is how long a link may work without a wait before it wakes a loop. That also wakes the runtime's
+	// monitor thread, without which a busy link would keep clients waiting; see package sockets.
 	unseenWorkMax = 2 * time.Millisecond
 )
 
