@@ -9,6 +9,7 @@ import (
 
 // ReplyPayload replies the value of a key in the form that RESTORE takes. A task builds the payload of a huge one.
 func (c *Call) ReplyPayload(k KeyName, en store.Entry) error {
+	c.Server.WarnOfPayload(en)
 	d, done := c.Deferred().(*dumping)
 	switch {
 	case done && d.payload != nil && d.payload.Err() != nil:

@@ -111,6 +111,7 @@ func (m *Migration) Pack() (parcels []Parcel, more bool) {
 		if at := en.ExpireAt(); at >= 0 {
 			p.TTL = max(at-s.NowMs(), 1)
 		}
+		s.WarnOfPayload(en)
 		if en.Huge() && !m.Inside {
 			if len(parcels) > 0 {
 				break

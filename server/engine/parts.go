@@ -82,6 +82,8 @@ type Parts struct {
 	features []any
 	// replicated is Replication.ReadBytes and SentBytes as of the last reset of the statistics.
 	replicated [2]uint64
+	// caveatsDueMs holds the Unix time from which each caveat may be logged again.
+	caveatsDueMs map[Caveat]int64
 }
 
 // Switches are the settings that DEBUG changes for tests.

@@ -117,6 +117,14 @@ func (d *Dumper) Payload(e store.Entry, compress bool) []byte {
 // DumpPayload returns the payload of an entry's value.
 func DumpPayload(e store.Entry, compress bool) []byte { return new(Dumper).Payload(e, compress) }
 
+// Extra returns what the payload of a stream leaves out, or nil; see store.Form.Extra.
+func Extra(e store.Entry) []byte {
+	if f := e.Kind().Form(e.Value(), int(V80)); f.Extra != nil {
+		return f.Extra(e.Value())
+	}
+	return nil
+}
+
 // SerializedLen returns the length of an entry's value in a file without compression.
 func SerializedLen(e store.Entry) int { return len(DumpPayload(e, false)) - 1 - footerBytes }
 

@@ -135,6 +135,7 @@ func restoreEffect(c *engine.Call, en store.Entry, at int64, relative bool) {
 	}
 	argv := slices.Clone(c.Argv)
 	if !native {
+		c.Server.WarnOfPayload(en)
 		argv[3] = rdb.DumpPayload(en, c.Config.Rdbcompression.On())
 	}
 	if relative {

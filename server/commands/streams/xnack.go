@@ -32,6 +32,13 @@ var XNack = engine.Command{
 	Run: giveBack,
 }
 
+const (
+	releasedHaveOwner engine.Caveat = "XNACK gives entries to a consumer with the empty name, whereas in Redis they " +
+		"have none. A program that deletes idle consumers must spare that one, or its entries are never delivered again"
+	deletedIsAcknowledged engine.Caveat = "XNACK has acknowledged an entry that was deleted from its stream. " +
+		"In Redis it stays pending, and the next XAUTOCLAIM lists it as deleted"
+)
+
 // releaseOptions are those of XNACK.
 type releaseOptions struct {
 	silent bool  // the last delivery does not count
@@ -124,8 +131,10 @@ func giveBack(c *engine.Call) error {
 		t.tellClaim(nil, p, holder)
 		if exists {
 			holder.Deliver(p)
+			c.Warn(releasedHaveOwner)
 		} else {
 			g.Ack(id) // as the claim does with a deleted entry wherever it runs, and as the next one would here
+			c.Warn(deletedIsAcknowledged)
 		}
 	}
 	w.Noted(released)

@@ -1,0 +1,41 @@
+package engine
+
+import (
+	"valkey/frontend/session"
+	"valkey/store"
+	"valkey/store/rdb"
+)
+
+// Caveat is a constant text that tells the operator how a command has just done otherwise than it does in Redis.
+type Caveat string
+
+// caveatPeriodMs is the least time between two lines with the same caveat.
+const caveatPeriodMs = 3_600_000
+
+const producersLost Caveat = "A stream was serialized for DUMP, MIGRATE or a replicated RESTORE without its ids of " +
+	"XADD IDMP and its XCFGSET, so the copy would add a repeated message again. CLUSTER MIGRATESLOTS, replication " +
+	"and snapshots keep them"
+
+// Warn logs a caveat, unless it has done so lately. It needs the exclusive lock.
+func (p *Parts) Warn(c Caveat) {
+	if !p.isDue(c) {
+		return
+	}
+	if p.caveatsDueMs == nil {
+		p.caveatsDueMs = map[Caveat]int64{}
+	}
+	p.caveatsDueMs[c] = p.NowMs() + caveatPeriodMs
+	p.Front.Host.Log(session.LogWarning, string(c))
+}
+
+// Warn is Parts.Warn for a handler.
+func (c *Call) Warn(caveat Caveat) { c.Server.Warn(caveat) }
+
+func (p *Parts) isDue(c Caveat) bool { return p.NowMs() >= p.caveatsDueMs[c] }
+
+// WarnOfPayload warns if the payload of an entry lacks something that the value has.
+func (p *Parts) WarnOfPayload(en store.Entry) {
+	if en.Type() == store.Stream && p.isDue(producersLost) && rdb.Extra(en) != nil {
+		p.Warn(producersLost)
+	}
+}
