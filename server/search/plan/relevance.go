@@ -91,7 +91,7 @@ func (e *evaluation) forText(n *query.Node) (q *text.Query, err error) {
 	case query.Or:
 		q = &text.Query{Op: text.Or}
 	case query.Weighted:
-		q = &text.Query{Op: text.Or, Weighted: true, Weight: n.Weight}
+		q = &text.Query{Op: text.Or, Weighted: n.Unweighted().Word == nil, Weight: n.Weight}
 	case query.Optional:
 		q = &text.Query{Op: text.Or, Children: []*text.Query{{Op: text.Docs, Docs: e.all}}}
 	}

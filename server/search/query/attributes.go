@@ -64,6 +64,10 @@ func (p *parser) withAttributes(n *Node, err error) (*Node, error) {
 		case a.name == "weight":
 			n = above(Weighted, n)
 			n.Weight, err = schema.Amount(a.value, schema.WeightMax)
+			if word := inner.Word; word != nil {
+				word.Weighted, word.Weight = true, n.Weight
+				word.SparesStem = true
+			}
 		case inner.Op == VectorRange:
 			known, err = p.setWithin(inner, a)
 		default:

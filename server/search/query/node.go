@@ -51,6 +51,9 @@ type Node struct {
 	Text *text.Query
 	// Near is nil except for an And whose words must stand close together or in order.
 	Near *Near
+	// Word is set only for RediSearch, in a node that stands for one word with its stem and synonyms. A weight around that
+	// node counts for the word alone, and so has been moved into Word.
+	Word *text.Query
 }
 
 // Near is what SLOP and INORDER ask of the words of an And.

@@ -250,10 +250,14 @@ func (p *parser) plainWord(word string, in scope) (*Node, error) {
 	}
 	exact := p.Verbatim || p.NoStems || isStopWord
 	n, err := p.inFields(&text.Query{Op: text.Term, Word: word, Exact: exact, Language: p.language}, in)
+	if n != nil && p.Redis && n.Op == Text && n.Text.Op == text.Term {
+		n.Word = n.Text
+	}
 	if n == nil || err != nil || p.Verbatim || p.NoSynonyms || p.Synonyms == nil {
 		return n, err
 	}
 	either := above(Or, n)
+	either.Word = n.Word
 	for _, synonym := range p.Synonyms(word) {
 		if err := either.add(p.inFields(&text.Query{Op: text.Term, Word: synonym, Exact: true}, in)); err != nil {
 			return nil, err

@@ -59,6 +59,8 @@ type Query struct {
 	// Weight multiplies the node's score, if Weighted.
 	Weighted bool
 	Weight   float64
+	// SparesStem limits the Weight of a Term to the word itself.
+	SparesStem bool
 
 	Children []*Query
 

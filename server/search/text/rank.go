@@ -200,14 +200,22 @@ func (r *ranker) nodeScore(n *node, matches bool) (score float64) {
 		n.matched = false
 		for _, i := range n.terms {
 			if t := &r.terms[i]; t.fields&n.fields != 0 {
-				score, n.matched = r.either(score, r.Scorer.term(t.idf, t.frequency, r.damping)), true
+				score, n.matched = r.either(score, r.termScore(n, t)), true
 			}
 		}
 	}
 	switch {
 	case !n.matched:
 		return 0
-	case n.Weighted:
+	case n.Weighted && !n.SparesStem:
+		return n.Weight * score
+	}
+	return score
+}
+
+func (r *ranker) termScore(n *node, t *term) float64 {
+	score := r.Scorer.term(t.idf, t.frequency, r.damping)
+	if n.SparesStem && t.isWord {
 		return n.Weight * score
 	}
 	return score

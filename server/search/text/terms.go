@@ -10,6 +10,8 @@ import (
 // document once a field that the query names has it. A word with an ending counts both as itself and for its stem.
 type term struct {
 	idf float64
+	// isWord is true for the word of a Term, and false for its stem.
+	isWord bool
 
 	// frequency is the weighted number of occurrences in the document that is being scored, and fields has a bit set for
 	// each of its fields that has one.
@@ -68,6 +70,9 @@ func (r *ranker) addTerm(n *node, idf float64) {
 func (r *ranker) addWordAndStem(n *node) {
 	ix := r.ix
 	r.addWords(n, []ref{ix.words.find([]byte(n.Word))}, math.MaxUint64, 1)
+	if len(n.terms) > 0 {
+		r.terms[n.terms[0]].isWord = true
+	}
 	if n.Exact || n.Fields&ix.stemmed == 0 {
 		return
 	}
