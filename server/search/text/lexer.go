@@ -33,9 +33,14 @@ func NewLexer(punctuation string, stopWords []string) *Lexer {
 	return newLexer(punctuation, stopWords, false)
 }
 
-// NewLowercaseLexer is NewLexer for words that are compared as in RediSearch; see Lower.
+// NewLowercaseLexer is NewLexer for words that are compared as in RediSearch; see Lower. There the default punctuation
+// has the backquote too.
 func NewLowercaseLexer(punctuation string, stopWords []string) *Lexer {
-	return newLexer(punctuation, stopWords, true)
+	l := newLexer(punctuation, stopWords, true)
+	if punctuation == DefaultPunctuation {
+		l.punctuation['`'] = true
+	}
+	return l
 }
 
 func newLexer(punctuation string, stopWords []string, lowercase bool) *Lexer {
