@@ -46,6 +46,8 @@ type Index struct {
 	dropped bool
 	// counted is the memory in bytes that the index took when it was last counted, which is its share of Registry.bytes.
 	counted int
+	// warned holds the caveats that were logged for this index and for those that it has replaced.
+	warned []string
 }
 
 func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
@@ -70,6 +72,7 @@ func newIndex(r *Registry, db int, s *schema.Schema) (*Index, error) {
 	}
 	if asRedis {
 		fields.DropsMalformed = true
+		fields.NotesSplits = true
 		fields.LowercaseTags()
 	}
 	partitions := 1

@@ -1,6 +1,11 @@
 package search
 
-import "valkey/configs"
+import (
+	"valkey/configs"
+	"valkey/server/cluster/routing"
+	"valkey/server/engine"
+	"valkey/server/engine/gate"
+)
 
 // Lists of words are kept, stored and spread beside the definitions of a database. Their subjects have these scopes.
 const (
@@ -38,14 +43,22 @@ func (r *Registry) SetList(db int, s Subject, words []string) bool {
 	return true
 }
 
+const dictionariesStay engine.Caveat = "A flush has left the dictionaries of FT.DICTADD, which RediSearch would end, " +
+	"because all shards share them. FT.SPELLCHECK goes on using their words until FT.DICTDEL removes those"
+
 // flushDictionaries ends those of an emptied database, as RediSearch does. In a cluster the other shards keep them.
 func (r *Registry) flushDictionaries(db int) {
-	if c := r.server.Config; c.ClusterEnabled || !c.AsRedis(&configs.SearchModule) {
+	if !r.server.Config.AsRedis(&configs.SearchModule) {
 		return
 	}
+	view := routing.View(r.server)
 	for s := range r.lists[db] {
-		if s.Scope == dictionaryScope {
+		switch {
+		case s.Scope != dictionaryScope:
+		case !r.server.Config.ClusterEnabled:
 			r.SetList(db, s, nil)
+		case !r.server.Gates.Any(gate.Loading) && view != nil && !view.Myself.Replica: // a full sync flushes too
+			r.server.Warn(dictionariesStay)
 		}
 	}
 }

@@ -123,8 +123,10 @@ func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 		ix.docs, old.docs = old.docs, ix.docs // The old index frees the empty ones.
 	}
 	if old != nil {
+		ix.warned = old.warned
 		r.retire(old)
 	}
+	ix.warnOfSchema()
 	r.followTopology()
 	r.writers.resize(r.Writers())
 	if r.dbs[db] == nil {

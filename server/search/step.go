@@ -55,7 +55,7 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 	return nextMs, more
 }
 
-// recountAll counts what the workers have changed, now and then.
+// recountAll counts what the workers have changed, and warns of what they have met, now and then.
 func (r *Registry) recountAll() {
 	now, before := r.server.NowMs(), r.bytes
 	if age := now - r.countedMs; age >= 0 && age < recountMs {
@@ -63,6 +63,9 @@ func (r *Registry) recountAll() {
 	}
 	r.countedMs = now
 	r.recount(r.all...)
+	for _, ix := range r.all {
+		ix.warnOfText()
+	}
 	if r.bytes > before { // no command may come that would make room
 		r.server.Evictor.Start()
 	}

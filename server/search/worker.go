@@ -9,6 +9,7 @@ import (
 
 	"valkey/internal/wake"
 	"valkey/server/search/plan"
+	"valkey/server/search/text"
 )
 
 // worker is the part of an index that lies outside the engine lock. Its goroutine owns the indexes of the fields: it
@@ -48,8 +49,11 @@ type delivery struct {
 	documents int
 }
 
-// usage is the size of the fields at one moment.
-type usage struct{ bytes, documents int }
+// usage is the size of the fields at one moment, and what they have met until then.
+type usage struct {
+	bytes, documents int
+	splits           text.Splits
+}
 
 // loan asks for the fields, once they have a batch that has been offered. It is granted with the last one they have.
 type loan struct {
@@ -161,7 +165,7 @@ func (w *worker) step() {
 	} else {
 		w.linking = w.fields.Link()
 	}
-	w.usage.Store(&usage{w.fields.Bytes(), w.documents})
+	w.usage.Store(&usage{w.fields.Bytes(), w.documents, w.fields.Splits()})
 }
 
 // catchUp does a step, and goes on linking for as long as queries have had the fields. Each of them scans all vectors

@@ -118,6 +118,9 @@ func (x *Fields) set(f *schema.Field, doc uint32, value []byte) fit {
 		if f.IndexEmpty {
 			mark(&index.empty, doc, value != nil && len(value) == 0)
 		}
+		if x.NotesSplits {
+			x.splits |= x.lexer.OwnSplits(value)
+		}
 		x.texts[f.TextNumber] = value
 		if len(value) == 0 {
 			x.texts[f.TextNumber] = nil

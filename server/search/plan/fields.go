@@ -26,6 +26,8 @@ const ArenaBytes = 32 << 30
 type Fields struct {
 	// DropsMalformed leaves out the whole document of a malformed value, as RediSearch does. It is set before any Apply.
 	DropsMalformed bool
+	// NotesSplits has Apply look for what Splits returns. It is set before any Apply.
+	NotesSplits bool
 
 	schema *schema.Schema
 	// arena holds the tags, numbers, points and sort keys. Text and vectors have memory of their own.
@@ -35,7 +37,9 @@ type Fields struct {
 	// fields is indexed by schema.Field.Number.
 	fields []field
 	// text is the one index that all TEXT fields share. It exists even if the schema has none.
-	text *text.Index
+	text   *text.Index
+	lexer  *text.Lexer
+	splits text.Splits
 	// scores maps a document id to the document's own score. It is empty unless the schema has a ScoreField.
 	scores   offheap.Array[float32]
 	failures int
@@ -81,6 +85,7 @@ func New(s *schema.Schema, lexer *text.Lexer, allowance func() int) (*Fields, er
 		}
 	}
 	x.texts = make([][]byte, len(texts))
+	x.lexer = lexer
 	x.text = text.New(text.Options{
 		Lexer: lexer, Fields: texts, Language: text.Language(s.Language), MinStemSize: s.MinStemSize,
 		NoOffsets: !s.Offsets, Allowance: allowance,
@@ -102,6 +107,9 @@ func (x *Fields) LowercaseTags() {
 		}
 	}
 }
+
+// Splits returns the ways in which any text so far was split otherwise than RediSearch would.
+func (x *Fields) Splits() text.Splits { return x.splits }
 
 // open makes the index of a field.
 func (x *Fields) open(f *schema.Field) (err error) {

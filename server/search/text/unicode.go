@@ -34,7 +34,7 @@ func (l *Lexer) classOf(r rune) class {
 		return letter
 	case unicode.IsSpace(r) || unicode.IsControl(r) || strings.ContainsRune(invisible, r):
 		return separator
-	case strings.ContainsRune(l.listed, r) || l.listed == DefaultPunctuation && unicode.IsPunct(r):
+	case l.isListed(r):
 		return separator
 	case unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.So):
 		return ideograph
@@ -42,6 +42,11 @@ func (l *Lexer) classOf(r rune) class {
 		return ideograph
 	}
 	return letter
+}
+
+// isListed reports whether the lexer's punctuation has a character beyond ASCII, or stands for it.
+func (l *Lexer) isListed(r rune) bool {
+	return strings.ContainsRune(l.listed, r) || l.listed == DefaultPunctuation && unicode.IsPunct(r)
 }
 
 func (l *Lexer) isIdeograph(word string) bool {
