@@ -3,6 +3,7 @@ package client_test
 import (
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -171,5 +172,39 @@ func TestRefusedConnectionsAreExplained(t *testing.T) {
 	}
 	if got := client.Explain(errors.New("anything")); got != "anything" {
 		t.Error(got)
+	}
+}
+
+// TestPatienceEndsAStalledDump has a server that begins a dump, and then neither goes on nor hangs up.
+func TestPatienceEndsAStalledDump(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	target := client.Local()
+	target.Host, target.Port = client.SplitAddress(listener.Addr().String())
+	conn, err := client.Dial(&target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	if _, err := io.WriteString(server, "\n$100\r\nREDIS"); err != nil {
+		t.Fatal(err)
+	}
+	snapshot, err := conn.AwaitSnapshot(func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn.SetPatience(50 * time.Millisecond)
+	if _, err := snapshot.CopyTo(io.Discard, conn.Raw()); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the copy ends with %v", err)
+	}
+	if _, err := conn.Do("PING"); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("the next command ends with %v", err)
 	}
 }

@@ -29,6 +29,9 @@ type Conn struct {
 	// OnPush gets the messages that come while Do waits for a reply. It may be nil.
 	OnPush func(resp.Value)
 
+	// patience, if not 0, is how long the server may be silent.
+	patience time.Duration
+
 	net.Conn
 	in  *resp.Reader
 	out resp.Writer
@@ -54,8 +57,38 @@ func Dial(t *Target) (*Conn, error) {
 			return nil, err
 		}
 	}
-	return &Conn{Conn: conn, in: resp.NewReaderSize(conn, readerBytes)}, nil
+	c := &Conn{Conn: conn}
+	c.in = resp.NewReaderSize(inflow{c}, readerBytes)
+	return c, nil
 }
+
+// SetPatience limits each wait for the server, or with 0 none. Keep-alives do not find a frozen process, as its kernel
+// answers them. A reply may take longer if it keeps coming. A wait that is given up closes the connection, because the
+// late reply would pass for that of the next command.
+func (c *Conn) SetPatience(limit time.Duration) {
+	c.patience = limit
+	_ = c.SetDeadline(time.Time{}) // A connection that cannot have one has ended.
+}
+
+// patiently does one read or write.
+func (c *Conn) patiently(transfer func([]byte) (int, error), b []byte) (int, error) {
+	if c.patience == 0 {
+		return transfer(b)
+	}
+	if err := c.SetDeadline(time.Now().Add(c.patience)); err != nil {
+		return 0, err
+	}
+	n, err := transfer(b)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		_ = c.Close() // It is given up.
+	}
+	return n, err
+}
+
+// inflow is the bytes that a connection receives.
+type inflow struct{ c *Conn }
+
+func (in inflow) Read(b []byte) (int, error) { return in.c.patiently(in.c.Conn.Read, b) }
 
 // secure does the TLS handshake, within the limit that connecting has.
 func secure(conn net.Conn, t *Target) (net.Conn, error) {
@@ -135,7 +168,7 @@ func (c *Conn) Queue(args ...string) {
 
 // Flush sends what was queued.
 func (c *Conn) Flush() error {
-	_, err := c.Write(c.out.Buf)
+	_, err := c.patiently(c.Write, c.out.Buf)
 	c.out.Buf = c.out.Buf[:0]
 	return err
 }

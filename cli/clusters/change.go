@@ -140,6 +140,7 @@ func (m *manager) call(args []string) error {
 		if m.onlyPrimaries && !n.isPrimary() || m.onlyReplicas && n.isPrimary() {
 			continue
 		}
+		n.conn.SetPatience(0) // The operator's command may take any time, as SAVE does.
 		v, err := n.conn.Do(args[1:]...)
 		if err != nil {
 			m.print("%s: Failed!\n", n.addr())
@@ -304,8 +305,16 @@ func (m *manager) save(n *node, folder string) error {
 	t := m.target
 	t.Socket = ""
 	t.Host, t.Port = n.host, n.port
-	file := fmt.Sprintf("valkey-node-%s-%d-%s.rdb", n.host, n.port, n.id)
-	return m.Save(t, filepath.Join(folder, file), !n.isPrimary())
+	file := filepath.Join(folder, fmt.Sprintf("valkey-node-%s-%d-%s.rdb", n.host, n.port, n.id))
+	draft := file + ".part" // A transfer that breaks off must not destroy an earlier backup's file.
+	err := m.Save(t, draft, !n.isPrimary())
+	if err == nil {
+		err = os.Rename(draft, file)
+	}
+	if err != nil {
+		_ = os.Remove(draft) // It may not have been made.
+	}
+	return err
 }
 
 // coversMore reports whether an earlier backup's nodes.json has more than so many slots.

@@ -32,6 +32,9 @@ func (m *manager) migrate(from, to *node, db string, keys []resp.Value, how tran
 	for _, k := range keys {
 		args = append(args, k.Str)
 	}
+	// The source is silent while it waits for the target, once for the connection and once for the replies.
+	from.conn.SetPatience(SilenceMax + 2*time.Duration(max(m.timeout, 0))*time.Millisecond)
+	defer from.conn.SetPatience(SilenceMax)
 	_, err := from.do(args...)
 	return err
 }

@@ -1,8 +1,10 @@
 package clusters
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +34,7 @@ type node struct {
 	importing map[int]string // slots that come, and from whom
 	view      string         // what it believes of all slots, to compare with others
 	assigned  slotSet        // slots that have an owner in its view
-	others    []string       // host:port of the nodes that it reaches
+	others    []*node        // the nodes that it reaches, without a connection
 	lost      []*node        // those that it knows and does not reach, without a connection
 }
 
@@ -85,7 +87,15 @@ func (m *manager) open(addr string, t client.Target) (*node, error) {
 	}
 	n := &node{conn: conn, notes: m.Out, host: t.Host, port: t.Port}
 	m.opened = append(m.opened, n)
-	if err := conn.Greet(&t); err != nil {
+	conn.SetPatience(t.Timeout)
+	defer conn.SetPatience(SilenceMax)
+	if err = conn.Greet(&t); err == nil {
+		_, err = conn.Do("PING") // The kernel accepts connections for a frozen process. A refusal is a sign of life, too.
+	}
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return nil, options.Sayf("Node %s does not answer within %v", n.addr(), t.Timeout)
+	case err != nil:
 		return nil, options.Sayf("%s", client.Explain(err))
 	}
 	return n, nil
@@ -188,6 +198,8 @@ func (n *node) read(text string) {
 			owned[f[0]] = slots
 		}
 		addr, bus, _ := strings.Cut(f[1], "@")
+		other := &node{id: f[0], primary: strings.TrimPrefix(f[3], "-"), slots: slots}
+		other.host, other.port = client.SplitAddress(addr)
 		switch {
 		case self:
 			n.id = f[0]
@@ -197,11 +209,9 @@ func (n *node) read(text string) {
 			n.flags = strings.TrimPrefix(f[2], "myself,")
 			n.primary = strings.TrimPrefix(f[3], "-")
 		case f[7] != "connected" || !reachable(f[2]):
-			gone := &node{id: f[0], primary: strings.TrimPrefix(f[3], "-"), slots: slots}
-			gone.host, gone.port = client.SplitAddress(addr)
-			n.lost = append(n.lost, gone)
+			n.lost = append(n.lost, other)
 		default:
-			n.others = append(n.others, addr)
+			n.others = append(n.others, other)
 		}
 	}
 	n.served = owned[n.primary]
@@ -242,9 +252,10 @@ func (m *manager) load(addr string) error {
 	}
 	m.nodes = []*node{first}
 	for _, other := range first.others {
-		n, err := m.dial(other)
+		n, err := m.dial(other.addr())
 		if err != nil {
 			fmt.Fprintln(m.Errs, err)
+			first.lost = append(first.lost, other) // Its slots are not free, although the cluster has yet to miss it.
 			continue
 		}
 		m.nodes = append(m.nodes, n)

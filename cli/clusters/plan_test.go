@@ -90,7 +90,8 @@ func TestNodeReadsItsView(t *testing.T) {
 		"dd 10.0.0.4:7000@17000 handshake - 0 0 0 connected\n")
 	if n.id != "aa" || n.flags != "master" || n.bus != "17000" || n.slots.String() != "[0-5],[7]" ||
 		n.migrating[9] != "bb" ||
-		n.importing[11] != "cc" || n.view != "aa:[0-5],[7]|bb:[8-9]" || !slices.Equal(n.others, []string{"10.0.0.2:7000"}) ||
+		n.importing[11] != "cc" || n.view != "aa:[0-5],[7]|bb:[8-9]" ||
+		len(n.others) != 1 || n.others[0].addr() != "10.0.0.2:7000" ||
 		len(n.lost) != 2 || n.lost[0].addr() != "10.0.0.3:7000" || !n.isPrimary() {
 		t.Errorf("%+v", n)
 	}

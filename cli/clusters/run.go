@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -19,6 +20,7 @@ type Shell struct {
 	Terminal bool      // Out is one, and may have colours
 	Target   client.Target
 	// Save copies a server's data to a file. With stale, that of a replica which has lost its primary will do.
+	// It gives up on a server that is silent for SilenceMax.
 	Save func(t client.Target, file string, stale bool) error
 	// AskPassword reads one that does not appear.
 	AskPassword func(question string) (string, error)
@@ -35,6 +37,10 @@ type manager struct {
 }
 
 const (
+	// contactMax is how long a node may take for the connection, and for each of its first answers, unless -t is given.
+	contactMax = 10 * time.Second
+	// SilenceMax is how long a node that has answered may then be silent.
+	SilenceMax = time.Minute
 	// waitMax is how long nodes may take to agree after a change.
 	waitMax = time.Minute
 	// syncMax is how long a node may take to load its data, or to copy it to a new replica.
@@ -81,6 +87,7 @@ var (
 // Run carries out a command: its name and arguments. An error without a text has been told.
 func Run(words []string, set Settings, shell Shell) error {
 	m := &manager{Shell: shell, Settings: set, target: shell.Target, in: bufio.NewReader(shell.In)}
+	m.target.Timeout = cmp.Or(m.target.Timeout, contactMax)
 	defer func() {
 		for _, n := range m.opened {
 			_ = n.conn.Close() // nothing is on the way

@@ -124,6 +124,7 @@ func manageCluster(set *settings, rest []string) error {
 		Save: func(t client.Target, file string, stale bool) error {
 			s := newSession(set)
 			s.target, set.file = t, file
+			s.patience = clusters.SilenceMax
 			if !s.connect(false) {
 				return errFailed
 			}

@@ -25,6 +25,8 @@ type session struct {
 	out    io.Writer
 	errs   io.Writer
 
+	patience time.Duration // If not 0, a server may be silent only for so long.
+
 	// locate says where the primary is, before each connection; nil unless sentinels are asked.
 	locate func() (host string, port int, err error)
 
@@ -68,6 +70,7 @@ func (s *session) connect(quiet bool) bool {
 		return false
 	}
 	conn.OnPush = s.showPush
+	conn.SetPatience(s.patience)
 	s.conn = conn
 	if err := conn.Greet(&s.target); err != nil {
 		s.complain(false, "%s\n", client.Explain(err))

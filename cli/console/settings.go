@@ -154,7 +154,7 @@ func connectionOptions() options.Table[settings] {
 		{Text: "Connection"},
 		{Names: "-n", Value: "<db>", Text: "Database number.",
 			Set: number(func(s *settings) *int { return &s.target.DB })},
-		{Names: "-t", Value: "<seconds>", Text: "Connection timeout; 0 uses the system default.",
+		{Names: "-t", Value: "<seconds>", Text: "Connection timeout; 0 uses the system default, or 10 with --cluster.",
 			Set: func(s *settings, value string) error {
 				if _, err := strconv.ParseFloat(value, 64); err != nil || strings.HasPrefix(value, "-") {
 					return errTimeout
