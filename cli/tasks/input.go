@@ -93,6 +93,10 @@ func (r *runner) unpack(ctx context.Context, name string, from io.Reader, folder
 	switch err := copyUnpacked(f, &meter{r: r, ctx: ctx, from: from, verb: "read"}); {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, fmt.Errorf("%s is damaged or cut off", name)
+	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
+		// The decoder would reserve twice such a window at once, and a machine that lacks it would end the program.
+		return nil, fmt.Errorf("%s is packed with a window of over 512 MiB: unpack it with zstd -dc --long=31, "+
+			"into a file or a pipe to restore -", name)
 	case err != nil:
 		return nil, fmt.Errorf("reading %s: %w", name, err)
 	}

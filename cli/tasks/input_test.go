@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -56,5 +57,19 @@ func TestPackedInputIsReadWholeOrRefused(t *testing.T) {
 	}
 	if left, _ := os.ReadDir(scratch); len(left) > 0 {
 		t.Errorf("%v is left", left)
+	}
+}
+
+// TestLongWindowIsRefusedWithAdvice has the frames that zstd --long makes of a pipe, whose length it does not know.
+func TestLongWindowIsRefusedWithAdvice(t *testing.T) {
+	const magic, windowLogMin = "\x28\xb5\x2f\xfd", 10
+	lastRawBlock := string([]byte{byte(len(oneKey)<<3 | 1), 0, 0}) + oneKey
+	for windowLog, accepted := range map[byte]bool{27: true, 30: false, 31: false} {
+		r := quietRunner(t)
+		r.In = strings.NewReader(magic + string([]byte{0, (windowLog - windowLogMin) << 3}) + lastRawBlock)
+		_, err := r.openInput(t.Context(), standardStream, t.TempDir())
+		if (err == nil) != accepted || err != nil && !strings.Contains(err.Error(), "zstd -dc --long=31") {
+			t.Errorf("--long=%d: %v", windowLog, err)
+		}
 	}
 }
