@@ -73,6 +73,10 @@ func (t *rotation) findFleets(ctx context.Context) error {
 	var listed []string
 	if err := each(t.sentinels, func(s *node) error {
 		id, err := s.repeatable("SENTINEL", "MYID")
+		if err != nil && s.suspect {
+			return fmt.Errorf("%w\nA machine that misses the new password would be locked out. Start it; if it is gone "+
+				"for good, run forget-retired, and leave it out of --sentinel", err)
+		}
 		listed = append(listed, id.Str)
 		return err
 	}); err != nil {

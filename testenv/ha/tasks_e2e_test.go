@@ -469,7 +469,10 @@ func TestRotatePassword(t *testing.T) {
 			}
 			op.fails("without --finish first", "rotate-password", "--finish")
 			printed := rotateUnder(op, old, "rotate-password")
-			op.restart(op.Servers[1], op.Sentinels[1])
+			op.check(op.Kill(syscall.SIGKILL, op.Servers[1], op.Sentinels[1]))
+			op.fails("would be locked out", "rotate-password", "--finish")
+			op.check(op.Start(op.Servers[1], op.Sentinels[1]))
+			op.settle()
 			for _, n := range op.Servers {
 				n.Password = next
 			}
