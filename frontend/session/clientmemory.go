@@ -26,6 +26,10 @@ func (m *clientMemory) drop(c *Client) {
 	c.Counted = false
 }
 
+// mustShrink reports whether a client has to be evicted. If those that may not be fill the limit by themselves, the
+// others still have clientLimitMin, or each new client would be closed at its first command and free next to nothing.
+func (m *clientMemory) mustShrink(limit int) bool { return m.all > limit && m.evictable > clientLimitMin }
+
 // ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits
 // but are the data set's: to evict keys for them would free nothing.
 func (f *Front) ClientMemory() int { return max(f.memory.all-f.memory.lent, 0) }
@@ -168,11 +172,11 @@ func (f *Front) clientLimit() int {
 // have shrunk, and then all.
 func (f *Front) EvictClients() {
 	limit := f.clientLimit()
-	if limit == 0 || f.memory.all <= limit || f.memory.evictable <= 0 {
+	if limit == 0 || !f.memory.mustShrink(limit) {
 		return
 	}
 	f.RecountSent()
-	if f.memory.all <= limit {
+	if !f.memory.mustShrink(limit) {
 		return
 	}
 	q := f.memory.queue[:0]
@@ -184,7 +188,7 @@ func (f *Front) EvictClients() {
 	}
 	slices.SortFunc(q, func(a, b *Client) int { return b.Memory - a.Memory })
 	for _, c := range q {
-		if f.memory.all <= limit {
+		if !f.memory.mustShrink(limit) {
 			break
 		}
 		f.Host.Log(LogNotice, "Evicting client: "+f.ClientForLog(c))

@@ -87,6 +87,19 @@ func TestLargestClientsAreEvictedFirst(t *testing.T) {
 	}
 }
 
+func TestSmallClientsStayBesideOneThatFillsTheLimit(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	withLinks(s, "kept", "large", "c1")
+	link(s, "kept").query = 5 << 20
+	link(s, "large").query = 200 << 10
+	s.Step("run", "kept: CLIENT NO-EVICT ON")
+	s.Step("config", "maxmemory-clients 4mb")
+	endRound(s, "kept", "large", "c1")
+	if got := alive(s); got != "kept c1" {
+		t.Errorf("%s are left", got)
+	}
+}
+
 // TestClientsAreNotEvictedForWhatTheyHaveRead: clients take turns, and each has read its reply before the next asks.
 func TestClientsAreNotEvictedForWhatTheyHaveRead(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
