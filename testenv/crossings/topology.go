@@ -21,6 +21,9 @@ const (
 	// downAfter is the silence after which a server is down, in trials that wait for that.
 	downAfter = 3 * time.Second
 	locateMax = time.Second
+	// locateOwnerMax is for a cluster's node, which may have a slow disk. A new connection is accepted in one round and
+	// answered in the next, and each round may wait for another thread's fsync before its own.
+	locateOwnerMax = locateMax + 6*fsyncDelayMicros*time.Microsecond
 )
 
 // topology is what differs between a fleet under sentinels and a cluster.
@@ -203,7 +206,7 @@ func (c *shardedCluster) members(s ha.Shard) []*machine {
 
 func (c *shardedCluster) locate() (*machine, error) {
 	for _, m := range c.t.machines {
-		if _, err := m.server.pipeline(locateMax, command{"EXISTS", journalKey}); err == nil {
+		if _, err := m.server.pipeline(locateOwnerMax, command{"EXISTS", journalKey}); err == nil {
 			return m, nil
 		}
 	}
