@@ -28,7 +28,9 @@ func (m *clientMemory) drop(c *Client) {
 
 // mustShrink reports whether a client has to be evicted. If those that may not be fill the limit by themselves, the
 // others still have clientLimitMin, or each new client would be closed at its first command and free next to nothing.
-func (m *clientMemory) mustShrink(limit int) bool { return m.all > limit && m.evictable > clientLimitMin }
+func (m *clientMemory) mustShrink(limit int) bool {
+	return m.all > limit && m.evictable > clientLimitMin
+}
 
 // ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits
 // but are the data set's: to evict keys for them would free nothing.
