@@ -175,11 +175,14 @@ func (h *echo) opened() int {
 }
 
 // start serves h on a free port until the test ends, and then proves that everything was closed.
-func start(t testing.TB, cfg Config, h echoHandler) *Server {
+func start(t testing.TB, cfg Config, h echoHandler, prepare ...func(*Server)) *Server {
 	t.Helper()
 	s, err := New(cfg, h)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, f := range prepare {
+		f(s)
 	}
 	if err := s.Listen([]string{"127.0.0.1"}, 0); err != nil {
 		t.Fatal(err)
@@ -197,6 +200,13 @@ func start(t testing.TB, cfg Config, h echoHandler) *Server {
 		}
 	})
 	return s
+}
+
+// neverMerge is for a test that blocks one loop and needs the others.
+func neverMerge(s *Server) {
+	for _, l := range s.Loops() {
+		l.keepsThread = true
+	}
 }
 
 // client is a plain connection with a deadline on everything.

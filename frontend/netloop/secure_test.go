@@ -79,9 +79,9 @@ type secured struct {
 	client    *tls.Config
 }
 
-func startSecured(t testing.TB, cfg Config, h echoHandler) *secured {
+func startSecured(t testing.TB, cfg Config, h echoHandler, prepare ...func(*Server)) *secured {
 	t.Helper()
-	s := &secured{Server: start(t, cfg, h), authority: newAuthority(t)}
+	s := &secured{Server: start(t, cfg, h, prepare...), authority: newAuthority(t)}
 	s.client = &tls.Config{RootCAs: s.authority.pool, ServerName: "server"}
 	s.SetTLS(&tls.Config{Certificates: []tls.Certificate{s.authority.sign(t, "server")}})
 	if err := s.ListenTLS([]string{"127.0.0.1"}, 0); err != nil {

@@ -478,7 +478,7 @@ func (h *ticker) Tick(now time.Time) time.Time {
 
 func TestLongestTurnIsThatOfAStuckLoop(t *testing.T) {
 	release := make(chan struct{})
-	s := start(t, Config{Loops: 2}, &echo{onGrow: func() { <-release }})
+	s := start(t, Config{Loops: 2}, &echo{onGrow: func() { <-release }}, neverMerge)
 	c := dial(t, s)
 	c.send("GROW\r\n")
 	eventually(t, "the turn grows long", func() bool { return s.LongestTurn() > 2*waitMax })

@@ -40,7 +40,7 @@ func TestSourceOfABusyLoopGoesBeforeTheReply(t *testing.T) {
 			var step atomic.Int64
 			opened, source := make(chan *Conn, len(conns)), newCounter()
 			h := &echo{onOpen: func(c *Conn) []byte { opened <- c; return nil }}
-			s := startSecured(t, Config{Loops: 2}, h)
+			s := startSecured(t, Config{Loops: 2}, h, neverMerge)
 			for i := range clients {
 				clients[i] = connect(t, s)
 				clients[i].send("PING\r\n")
@@ -62,6 +62,8 @@ func TestSourceOfABusyLoopGoesBeforeTheReply(t *testing.T) {
 				clients[1].expect("+OK")
 			}
 			conns[0].SetSource(source)
+			clients[0].send("PING\r\n") // Other loops write to a connection only after its own has seen the source.
+			clients[0].expect("+PONG")
 			resume := stall(conns[2])
 			defer resume()
 			grow(100)
