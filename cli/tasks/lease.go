@@ -110,7 +110,7 @@ func (l *lease) send(args ...string) (failure error) {
 	return failure
 }
 
-// weight orders failures by how much they tell of the lease. No answer tells the least.
+// weight ranks failures by how much they show about the lease. A missing answer shows the least.
 func weight(err error) int {
 	code, _, _ := strings.Cut(refusal(err), " ")
 	return slices.Index([]string{"ERR", "NOPERM", "NOQUORUM", "NOLEASE"}, code)

@@ -17,8 +17,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// clusterBackup is the dumps of a cluster's primaries. It cuts them anew for another layout of slots, and copies each
-// key's bytes as they are.
+// clusterBackup is the dumps of a cluster's primaries. It splits them again for another layout of slots, and copies
+// each key's bytes as they are.
 type clusterBackup struct {
 	*runner
 	scratch string // This folder takes the new files.

@@ -24,7 +24,7 @@ type rolling struct {
 	left   machines // that are not done
 	done   []string // hosts
 
-	unseen       []string // The servers of these primaries refuse the login, so only the sentinels tell of them.
+	unseen       []string // The servers of these primaries refuse the login, so only the sentinels report them.
 	commandEnded time.Time
 }
 

@@ -18,7 +18,7 @@ func FitProcs(loops int, pinned *netloop.Affinity) {
 	}
 	cpus := runtime.NumCPU()
 	if pinned == nil {
-		runtime.SetDefaultGOMAXPROCS() // which follows a container's limit, also when that changes
+		runtime.SetDefaultGOMAXPROCS() // This follows a container's limit, also when that changes.
 	} else {
 		cpus = fixProcs(pinned)
 	}

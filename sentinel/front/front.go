@@ -54,7 +54,7 @@ type port struct {
 	turn      atomic.Uint64 // picks the next relay
 	keeper    *keeper       // It is nil unless sessions are kept.
 	stats     *stats
-	lingering atomic.Int64 // that were turned away and are not closed yet
+	lingering atomic.Int64 // This many were turned away and are not closed yet.
 	refusals  zerolog.Logger
 	running   sync.WaitGroup
 }

@@ -52,7 +52,7 @@ type situation struct {
 	// trace names what a rule that lets the probe run has left behind, or is empty.
 	trace      func(*trial) string
 	options    engine.CallOptions // A module calls the probe with these, and always as a script.
-	impossible []engine.Origin    // that no command has in this state
+	impossible []engine.Origin    // No command has these origins in this state.
 }
 
 // trial is a server with every feature attached, on which one cell is tried.

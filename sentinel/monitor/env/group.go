@@ -40,7 +40,7 @@ type Standing struct {
 	Members         []string // voters and learners
 
 	Zone   string         // this sentinel's availability-zone
-	Expiry outlook.Expiry // of its certificates
+	Expiry outlook.Expiry // This describes its certificates.
 }
 
 // Has reports whether a sentinel is a member.

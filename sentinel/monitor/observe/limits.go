@@ -15,7 +15,7 @@ const (
 	secondsMax       = 1 << 32 // that INFO may report
 	excerptBytesMax  = 100     // kept of a malformed message or an unknown sentinel's reply
 	troubleBytesMax  = 300     // of an error's text that is shown
-	modulesMax       = 64      // of a server that are compared
+	modulesMax       = 64      // This many modules of a server are compared.
 	runIDBytes       = 40
 	contactFresh     = 2                      // PING periods since the last answer of an instance that is in contact
 	helloFresh       = 5                      // publish periods for which a hello counts
