@@ -33,7 +33,7 @@ func CreateCluster(dir string, o Options, nodes int) (f *Fleet, err error) {
 		return nil, err
 	}
 	for port := o.Port; len(f.Servers) < nodes; port++ {
-		if _, err := listenAll(port, port+busOffset); err != nil && port < o.Port+1000 {
+		if err := tryPorts(port, port+busOffset); err != nil && port < o.Port+1000 {
 			continue
 		} else if err != nil {
 			return nil, err

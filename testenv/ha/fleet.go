@@ -149,7 +149,7 @@ func Create(dir string, o Options) (*Fleet, error) {
 		}
 	}
 	if o.Shipped {
-		if err := f.addFront(ports); err != nil {
+		if err := f.addFront(ports[0]); err != nil {
 			return nil, err
 		}
 	}
@@ -277,30 +277,4 @@ func (f *Fleet) Kill(signal syscall.Signal, nodes ...*Node) error {
 		}
 	}
 	return nil
-}
-
-// ChoosePorts returns ports that are free now, the servers' and then the sentinels'. first is as Options.Port.
-func ChoosePorts(first int) ([]int, error) {
-	if first != 0 {
-		for base := first; base < first+1000; base += 10 {
-			if ports, err := listenAll(base, base+1, base+2, base+20000, base+20001, base+20002); err == nil {
-				return ports, nil
-			}
-		}
-		return nil, fmt.Errorf("ha: no free ports above %d", first)
-	}
-	return listenAll(make([]int, servers+sentinels)...)
-}
-
-// listenAll tries whether ports are free, all at once, and gives them; 0 is any.
-func listenAll(ports ...int) ([]int, error) {
-	for i, port := range ports {
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			return nil, fmt.Errorf("ha: %w", err)
-		}
-		defer func() { _ = l.Close() }()
-		ports[i] = l.Addr().(*net.TCPAddr).Port
-	}
-	return ports, nil
 }

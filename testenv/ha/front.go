@@ -10,19 +10,13 @@ import (
 // frontOffset lies between the first server's port and the front port, in a fleet with chosen ports.
 const frontOffset = servers
 
-// addFront gives the fleet a front port. taken are the other nodes' ports, which are still free.
-func (f *Fleet) addFront(taken []int) error {
-	port := 0
-	if f.Options.Port != 0 {
-		if near, err := listenAll(taken[0] + frontOffset); err == nil {
-			port = near[0]
-		}
-	}
-	all, err := listenAll(append(taken, port)...)
+// addFront gives the fleet a front port. first is the first server's port.
+func (f *Fleet) addFront(first int) error {
+	near, err := f.Options.portsNear(frontOffset, first)
 	if err != nil {
 		return err
 	}
-	f.Front = f.node("front", 0, all[len(taken)])
+	f.Front = f.node("front", 0, near[0])
 	return os.MkdirAll(filepath.Dir(f.Log(f.Front)), 0o755)
 }
 

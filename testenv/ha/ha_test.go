@@ -88,3 +88,22 @@ func TestGap(t *testing.T) {
 		t.Errorf("the longest gap is %v", got)
 	}
 }
+
+// The kernel draws from some 7,000 ports, so this many fleets would share one if theirs were not reserved.
+func TestFleetsShareNoPort(t *testing.T) {
+	bin, owners := programs(t), map[string]string{}
+	for range 30 {
+		f, err := ha.Create(t.TempDir(), ha.Options{Servers: bin, Sentinels: bin, HTTP: true, Shipped: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range f.All() {
+			for _, addr := range []string{n.Addr, n.HTTP} {
+				if owner, taken := owners[addr]; taken && addr != "" {
+					t.Fatalf("%s is given to %s and to %s", addr, owner, f.Log(n))
+				}
+				owners[addr] = f.Log(n)
+			}
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -205,10 +206,25 @@ func (f *Fleet) AwaitHealthy(ctx context.Context) (*Node, error) {
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("ha: the fleet did not become whole: %w (logs in %s)", why, f.Dir)
+			return nil, fmt.Errorf("ha: the fleet did not become whole: %w (logs in %s)%s", why, f.Dir, f.lastWords())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// lastWords returns a line for each node that was started and has ended, with the last line of its log. A test's logs
+// are gone by the time its failure is read.
+func (f *Fleet) lastWords() string {
+	var text strings.Builder
+	for _, n := range f.All() {
+		if n.PID == 0 || f.Alive(n) {
+			continue
+		}
+		data, _ := os.ReadFile(f.Log(n)) // A node may end before it has a log.
+		log := strings.TrimSpace(string(data))
+		fmt.Fprintf(&text, "\n%s has ended: %s", n.Name, log[strings.LastIndexByte(log, '\n')+1:])
+	}
+	return text.String()
 }
 
 // Leader gives the sentinel that leads the group, where it says so.

@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"slices"
 	"strconv"
 	"time"
 )
@@ -13,23 +12,14 @@ import (
 // httpOffset lies between a node's port and its http-port, in a fleet with chosen ports.
 const httpOffset = 2000
 
-// serveHTTP gives each node an http-port. ports are the nodes' own, which are still free.
+// serveHTTP gives each node an http-port. ports are the nodes' own.
 func (f *Fleet) serveHTTP(ports []int) error {
-	wanted := slices.Clone(ports)
-	for _, port := range ports {
-		wanted = append(wanted, port+httpOffset)
-	}
-	all, err := listenAll(slices.Concat(ports, make([]int, len(ports)))...)
-	if f.Options.Port != 0 {
-		if near, err := listenAll(wanted...); err == nil {
-			all = near
-		}
-	}
+	near, err := f.Options.portsNear(httpOffset, ports...)
 	if err != nil {
 		return err
 	}
 	for i, n := range f.All() {
-		port := strconv.Itoa(all[len(ports)+i])
+		port := strconv.Itoa(near[i])
 		n.HTTP = net.JoinHostPort("127.0.0.1", port)
 		text, err := os.ReadFile(f.config(n))
 		if err != nil {

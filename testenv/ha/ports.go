@@ -1,0 +1,61 @@
+package ha
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+
+	"valkey/testenv"
+)
+
+// ChoosePorts returns ports for the servers and then for the sentinels. first is as Options.Port.
+func ChoosePorts(first int) ([]int, error) {
+	if first == 0 {
+		return reserve(servers + sentinels)
+	}
+	for base := first; base < first+1000; base += 10 {
+		ports := []int{base, base + 1, base + 2, base + 20000, base + 20001, base + 20002}
+		if tryPorts(ports...) == nil {
+			return ports, nil
+		}
+	}
+	return nil, fmt.Errorf("ha: no free ports above %d", first)
+}
+
+// portsNear returns a port for each of the given ones: at the offset if the fleet's ports were chosen and all of those
+// are free, otherwise any.
+func (o Options) portsNear(offset int, ports ...int) ([]int, error) {
+	var near []int
+	for _, port := range ports {
+		near = append(near, port+offset)
+	}
+	if o.Port != 0 && tryPorts(near...) == nil {
+		return near, nil
+	}
+	return reserve(len(ports))
+}
+
+// reserve returns ports that the kernel gives to nobody else before the nodes have bound them.
+func reserve(count int) ([]int, error) {
+	ports := make([]int, count)
+	for i := range ports {
+		port, err := testenv.FreePort()
+		if err != nil {
+			return nil, fmt.Errorf("ha: %w", err)
+		}
+		ports[i], _ = strconv.Atoi(port) // FreePort has printed it.
+	}
+	return ports, nil
+}
+
+// tryPorts returns why one of the ports cannot be bound now.
+func tryPorts(ports ...int) error {
+	for _, port := range ports {
+		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+		if err != nil {
+			return fmt.Errorf("ha: %w", err)
+		}
+		_ = l.Close() // Nothing was sent on it.
+	}
+	return nil
+}
