@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,15 +23,8 @@ import (
 // and the lines are the same.
 func TestSentinelConf(t *testing.T) {
 	program := testenv.Valkey.Tool(t, "valkey-sentinel")
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	_, port, _ := net.SplitHostPort(addr)
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := strconv.Itoa(testenv.Port(t))
+	addr := net.JoinHostPort("127.0.0.1", port)
 	dir := t.TempDir()
 	name := filepath.Join(dir, "sentinel.conf")
 	id := strings.Repeat("0f", 20)
