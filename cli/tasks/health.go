@@ -110,31 +110,45 @@ func (r *runner) addUnlisted(f *fleet) error {
 	return nil
 }
 
-// checkStrict says why a strict primary does not serve, or not with all replicas that could be in its set.
+// checkStrict says why a strict primary does not serve, or does not commit within catchUpMax all that it had at its
+// last INFO. A slow replica may be out of its set for as long as there are writes, which stops no client.
 func (f *fleet) checkStrict() error {
 	p := f.primary
 	if p.info.Int("min_sync_replicas") == 0 {
 		return nil
 	}
 	written := p.info.Int("master_repl_offset")
-	if p.info.Int("sync_committed_offset") < written {
-		if err := p.refresh(); err != nil { // the replicas have been seen to catch up since
+	for end := time.Now().Add(catchUpMax); ; time.Sleep(catchUpMax / 100) {
+		switch {
+		case p.info.Int("sync_lease_ms") == 0:
+			return fmt.Errorf("%s has no lease of strict mode: %s", p, p.info["sync_obstacle"])
+		case p.info.Int("sync_committed_offset") >= written:
+			return nil
+		case time.Now().After(end):
+			return fmt.Errorf("%s waits for a member of its set", p)
+		}
+		if err := p.refresh(); err != nil {
 			return err
 		}
 	}
+}
+
+// checkSpare says why a healthy fleet could not go on without any one of its servers.
+func (f *fleet) checkSpare() error {
 	fit := 0
 	for _, n := range f.replicas {
 		if n.info.Int("min_sync_replicas") > 0 && n.info.Int("slave_priority") > 0 {
 			fit++
 		}
 	}
-	switch inSet := strings.Count(p.info["sync_members"], ","); {
-	case p.info.Int("sync_lease_ms") == 0:
-		return fmt.Errorf("%s has no lease of strict mode: %s", p, p.info["sync_obstacle"])
-	case inSet < fit:
+	p := f.primary.info
+	switch inSet := strings.Count(p["sync_members"], ","); {
+	case f.record["paused-by"] != "":
+		return f.errPaused()
+	case p.Int("min_sync_replicas") > 0 && inSet < fit:
 		return fmt.Errorf("%d of %d replicas are in strict mode's set", inSet, fit)
-	case p.info.Int("sync_committed_offset") < written:
-		return fmt.Errorf("%s waits for a member of its set", p)
+	case sentinels.Obstacle(f.record) != "":
+		return fmt.Errorf("%s could not fail over: %s", f.name, f.record["failover-obstacle"])
 	}
 	return nil
 }

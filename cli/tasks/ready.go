@@ -61,13 +61,11 @@ func (a *automation) waitHealthy(ctx context.Context) (string, error) {
 // lists. A sentinel that has just started or been reset finds nothing wrong with the little that it knows.
 func (a *automation) checkWhole() error {
 	f, err := a.survey(a.name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case f.record["paused-by"] != "":
-		return f.errPaused()
-	case sentinels.Obstacle(f.record) != "":
-		return fmt.Errorf("%s could not fail over: %s", f.name, f.record["failover-obstacle"])
+	}
+	if err := f.checkSpare(); err != nil {
+		return err
 	}
 	return each(a.sentinels, a.checkKnowsAll)
 }

@@ -214,14 +214,13 @@ func (t *rolling) healthy() error {
 		switch {
 		case err != nil:
 			return err
-		case f.record["paused-by"] != "":
-			return f.errPaused()
 		case len(f.replicas) < len(before.replicas):
 			return fmt.Errorf("%d of the %d replicas of %s are back", len(f.replicas), len(before.replicas), f.name)
 		case len(f.peerRows) < len(before.peerRows):
 			return fmt.Errorf("%s knows %d of the %d other sentinels", f.asked, len(f.peerRows), len(before.peerRows))
-		case sentinels.Obstacle(f.record) != "":
-			return fmt.Errorf("%s could not fail over: %s", f.name, f.record["failover-obstacle"])
+		}
+		if err := f.checkSpare(); err != nil {
+			return err
 		}
 		t.fleets[i] = f
 	}

@@ -4,6 +4,7 @@ package ha_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,4 +44,42 @@ func TestSlowPrimaryHandsOver(t *testing.T) {
 	})
 	moved := time.Now()
 	testenv.Eventually(t, time.Minute, "it takes writes", func() bool { return w.Last().After(moved) })
+}
+
+// TestTasksBesideSlowReplica keeps a replica out of the in-sync set. The tasks that stop no server are done anyway, and
+// the one that clears a machine for stopping refuses.
+func TestTasksBesideSlowReplica(t *testing.T) {
+	t.Parallel()
+	const (
+		lines      = "appendonly yes\nappendfsync always\nenable-debug-command yes\n"
+		slowMicros = 300_000
+	)
+	op := newOperator(t, ha.Options{Strict: true, Lines: lines, User: user, Password: password}, nil)
+	primary := healthy(t, op.Fleet)
+	slow := op.Servers[slices.IndexFunc(op.Servers, func(n *ha.Node) bool { return n != primary })]
+	w, err := op.StartWriter(primary)
+	op.check(err)
+	defer w.Stop()
+
+	op.ask(slow, "DEBUG", "AOF-FLUSH-SLEEP", slowMicros)
+	testenv.Eventually(t, time.Minute, "the slow replica leaves the set", func() bool {
+		info, err := ha.Info(primary, "replication")
+		return err == nil && !strings.Contains(info["sync_members"], slow.Addr)
+	})
+	var servers []string
+	for _, n := range op.Servers {
+		servers = append(servers, n.Addr)
+	}
+	op.fails("1 of 2 replicas are in strict mode's set", "wait-healthy", "--servers", strings.Join(servers, ","),
+		"--timeout", "5")
+
+	op.env = append(op.env, "VALKEYCLI_NEW_AUTH=second")
+	op.succeeds("rotate-password")
+	op.succeeds("config", "set", "slowlog-max-len", "4321")
+	for _, n := range op.Servers {
+		renewed := &ha.Node{Addr: n.Addr, User: user, Password: "second"}
+		if got := op.ask(renewed, "CONFIG", "GET", "slowlog-max-len"); !strings.Contains(got, "4321") {
+			t.Errorf("%s has %s", n.Name, got)
+		}
+	}
 }
