@@ -32,6 +32,13 @@ func (w *Write) CopyOf(from KeyName) bool {
 	return true
 }
 
+// A step of a copy walks through the source copyStepWalks times, or until it has copied copyStepBytes. One walk may
+// emit a single packed node, which is copied faster than the step finds the source and the copy.
+const (
+	copyStepWalks = 8
+	copyStepBytes = 64 << 10
+)
+
 // copying copies a value element by element. Commands that write to the source wait until the copy is stored: it must
 // equal the source at that time, as replicas execute the same COPY. If the source changes nevertheless, the copy is not
 // used. DESIGN.md says how that can happen.
@@ -71,8 +78,11 @@ func (t *copying) copySome(elements int) (more bool) {
 		return false
 	}
 	to, k := t.aside.DB(0), en.Kind()
-	if t.server.Gates.Any(gate.MemoryLimited) && to.Ensure(en.MemoryUsage()/max(en.Elements(), 1)*elements) != nil {
-		return false
+	if t.server.Gates.Any(gate.MemoryLimited) {
+		walkBytes := en.MemoryUsage() / max(en.Elements(), 1) * elements
+		if to.Ensure(copyStepBytes+walkBytes) != nil {
+			return false
+		}
 	}
 	ed := to.At(to.Find(t.from.Name, t.from.Hash))
 	if ed.Entry().Exists() {
@@ -81,11 +91,19 @@ func (t *copying) copySome(elements int) (more bool) {
 		ed = to.Make(t.from.Name, t.from.Hash, k, store.NoExpire)
 	}
 	var err error
-	t.at = en.WalkToCopy(t.at, elements, func(e store.Element) {
+	copied := 0
+	add := func(e store.Element) {
 		if err == nil {
 			err = k.Add(&ed, e)
+			copied += len(e.Key) + len(e.Value)
 		}
-	})
+	}
+	for range copyStepWalks {
+		t.at = en.WalkToCopy(t.at, elements, add)
+		if t.at == 0 || err != nil || copied >= copyStepBytes {
+			break
+		}
+	}
 	ed.End()
 	t.whole = t.at == 0 && err == nil
 	return t.at != 0 && err == nil

@@ -19,13 +19,21 @@ import (
 	"valkey/store/rdb"
 )
 
-// hugeFields is how many fields make a hash that no command should hold everybody up for.
-const hugeFields = 5000
+const (
+	// hugeFields is how many fields make a hash that no command should hold everybody up for.
+	hugeFields = 5000
+	// copiedFields keep a COPY busy for as many slices, since its steps are longer.
+	copiedFields = 8 * hugeFields
+)
 
 // fillHash has a client make a hash of fields that all have the same value.
 func fillHash(s *enginetest.Server, client, key, value string) {
+	fillFields(s, client, key, value, hugeFields)
+}
+
+func fillFields(s *enginetest.Server, client, key, value string, fields int) {
 	argv := [][]byte{[]byte("HSET"), []byte(key)}
-	for i := range hugeFields {
+	for i := range fields {
 		argv = append(argv, []byte("field:"+strconv.Itoa(i)), []byte(value))
 	}
 	s.Exec(s.Client(client), argv)
@@ -93,7 +101,7 @@ func TestDumpInSlices(t *testing.T) {
 // TestCopyInSlices: meanwhile the source can be read, and commands that write to it wait until the copy is there.
 func TestCopyInSlices(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
-	fillHash(s, "c1", "h", "old")
+	fillFields(s, "c1", "h", "old", copiedFields)
 	for _, step := range []struct{ input, want string }{
 		{"COPY h copy", ""},
 		{"w: HSET h field:1 new", ""},
@@ -163,7 +171,7 @@ func TestTaskWithoutClient(t *testing.T) {
 func TestTasksOfOtherClients(t *testing.T) {
 	for _, mode := range []string{"CLIENT TRACKING on", "CLIENT REPLY off"} {
 		s := enginetest.New(t, families.All()...)
-		fillHash(s, "c1", "h", "v")
+		fillFields(s, "c1", "h", "v", copiedFields)
 		s.Step("run", mode)
 		s.Exec(s.Client("c1"), bytes.Fields([]byte("COPY h copy")))
 		if s.Client("c1").Block == nil {
@@ -178,7 +186,7 @@ func TestTasksOfOtherClients(t *testing.T) {
 // TestTaskOfStream: the primary's stream steps its own task, and the task ends with the link.
 func TestTaskOfStream(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
-	fillHash(s, "c1", "h", "v")
+	fillFields(s, "c1", "h", "v", copiedFields)
 	primary := s.Client("primary")
 	primary.Replays, primary.Link = true, &fakeLink{}
 	restore(s, "primary", "restored", payloadOf(s, "h"))
@@ -344,7 +352,7 @@ func TestPackInSlices(t *testing.T) {
 // which it takes effect.
 func TestRoleChangesMeanwhile(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
-	fillHash(s, "c1", "h", "v")
+	fillFields(s, "c1", "h", "v", copiedFields)
 	s.Step("run", "c1: COPY h copy\nr: DUMP h")
 	restore(s, "c2", "back", payloadOf(s, "h"))
 	s.Engine.SetGate(gate.Replica, true)
@@ -361,7 +369,7 @@ func TestRoleChangesMeanwhile(t *testing.T) {
 // TestCopyKeepsItsName: COPY does not wait for its own hold on the name.
 func TestCopyKeepsItsName(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
-	fillHash(s, "c1", "h", "v")
+	fillFields(s, "c1", "h", "v", copiedFields)
 	s.Step("run", "COPY h h DB 1")
 	for range hugeFields {
 		s.Advance(0)
@@ -380,7 +388,7 @@ func TestCopyOfTablesStandsAlone(t *testing.T) {
 	}{{"SADD", "SREM", nil}, {"HSET", "HDEL", []string{"value"}}} {
 		s := enginetest.New(t, families.All()...)
 		element := func(i int) string { return strings.Repeat("x", i%7*100) + strconv.Itoa(i) }
-		for from := 0; from < hugeFields; from += 500 {
+		for from := 0; from < copiedFields; from += 500 {
 			words := []string{c.add, "a"}
 			for i := range 500 {
 				words = append(append(words, element(from+i)), c.value...)
