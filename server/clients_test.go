@@ -76,11 +76,7 @@ func TestUnreadCopiesCount(t *testing.T) {
 	asker.do(fmt.Sprintf(":%d", size), "SETRANGE", "k", fmt.Sprint(size-1), "x")
 	slow := asked(t, socket, slices.Repeat([]string{"GET k"}, replies)...)
 	testenv.Eventually(t, time.Minute, "the replies are counted", func() bool {
-		asker.send("INFO", "memory")
-		_, text, _ := strings.Cut(asker.reply(), "mem_clients_normal:")
-		var held int
-		_, err := fmt.Sscan(text, &held)
-		return err == nil && held > replies/2*size
+		return clientMemory(t, asker) > replies/2*size
 	})
 	for range replies {
 		if n := len(readBulk(t, slow)); n != size {
@@ -138,4 +134,59 @@ func TestTooManyClientsWanted(t *testing.T) {
 	if !regexp.MustCompile(`specified number of clients, try with \d+$`).MatchString(got) {
 		t.Error(got)
 	}
+}
+
+// clientMemory returns mem_clients_normal.
+func clientMemory(t *testing.T, asker *user) (bytes int) {
+	t.Helper()
+	asker.send("INFO", "memory")
+	_, text, _ := strings.Cut(asker.reply(), "mem_clients_normal:")
+	if _, err := fmt.Sscan(text, &bytes); err != nil {
+		t.Fatal(err)
+	}
+	return bytes
+}
+
+func (u *user) expectArray(items ...string) {
+	u.t.Helper()
+	u.expect(fmt.Sprintf("*%d", len(items)))
+	for _, item := range items {
+		u.expect(item)
+	}
+}
+
+// TestUnreadMessagesCountOnce: large messages are memory of clients until their last subscriber has read them or gone.
+func TestUnreadMessagesCountOnce(t *testing.T) {
+	socket := start(t, "--client-output-buffer-limit", "pubsub 0 0 0")
+	const size, messages, all = 1 << 20, 20, 20 << 20
+	asker, reader, leaver := newUser(t, socket), newUser(t, socket), newUser(t, socket)
+	for _, subscriber := range []*user{reader, leaver} {
+		subscriber.send("SUBSCRIBE", "news")
+		subscriber.expectArray("subscribe", "news", ":1")
+	}
+	message := strings.Repeat("m", size)
+	for range messages {
+		asker.do(":2", "PUBLISH", "news", message)
+	}
+	expectCounted := func(when string) {
+		if held := clientMemory(t, asker); held < all*3/4 || held > all*3/2 {
+			t.Errorf("%s, %d bytes of messages count as %d", when, all, held)
+		}
+	}
+	expectCounted("before any is read")
+	for range messages {
+		reader.expectArray("message", "news", message)
+	}
+	expectCounted("after one subscriber has read them")
+	asker.do(":2", "CLIENT", "KILL", "TYPE", "pubsub")
+	testenv.Eventually(t, time.Minute, "the messages no longer count", func() bool {
+		return clientMemory(t, asker) < size/2
+	})
+}
+
+// TestRequestCountsOnce: the arguments of a command lie in its query buffer, so a request that fits maxmemory-clients
+// is executed, as in Valkey.
+func TestRequestCountsOnce(t *testing.T) {
+	socket := start(t, "--maxmemory-clients", "8mb")
+	newUser(t, socket).do("+OK", "SET", "k", strings.Repeat("v", 7<<20))
 }

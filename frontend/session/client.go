@@ -175,19 +175,17 @@ func (c *Client) Push(message []byte) {
 // Messages come all the same.
 func (c *Client) Silenced() bool { return c.Reply == ReplyOff || c.Reply == ReplySkip }
 
-// PushShared is Push of a large message that is sent to others as well, and stays as it is.
-func (c *Client) PushShared(message []byte) {
-	c.pushPart(resp.Shared{Bytes: message, Message: true, Done: func() {}})
-}
-
-func (c *Client) pushPart(message resp.Shared) {
+// pushPart is Push of a message that others get as well. It reports whether the client refers to the message's bytes;
+// otherwise it has copied or dropped them.
+func (c *Client) pushPart(message resp.Shared) (refers bool) {
 	if c.CloseASAP || c.Executing || c.Link == nil {
 		c.Push(message.Bytes)
-		return
+		return false
 	}
 	message.At = len(c.W.Buf)
 	c.W.Share(message)
 	c.Link.Notify()
+	return true
 }
 
 // pendingKept is the largest buffer that a client keeps for the next messages that Push keeps back.

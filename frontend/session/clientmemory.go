@@ -2,6 +2,7 @@ package session
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"valkey/configs"
 	"valkey/frontend/resp"
@@ -10,9 +11,11 @@ import (
 // clientMemory is what all clients hold, and the part of it that maxmemory-clients may take back.
 type clientMemory struct {
 	all, evictable int
-	lent           int       // part of all that is no memory of clients: values that they are being sent
+	lent           int       // part of all that is no client's own: the values and shared messages that they are sent
 	queue          []*Client // of EvictClients, kept for reuse
 	sending        []*Client // accounted with output that may have been sent since
+	// messages is the bytes of the shared messages that some client has yet to be sent. Loops lower it without the lock.
+	messages atomic.Int64
 }
 
 func (m *clientMemory) drop(c *Client) {
@@ -33,8 +36,10 @@ func (m *clientMemory) mustShrink(limit int) bool {
 }
 
 // ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits
-// but are the data set's: to evict keys for them would free nothing.
-func (f *Front) ClientMemory() int { return max(f.memory.all-f.memory.lent, 0) }
+// but are the data set's: to evict keys for them would free nothing. A shared message counts once.
+func (f *Front) ClientMemory() int {
+	return max(f.memory.all-f.memory.lent+int(f.memory.messages.Load()), 0)
+}
 
 const (
 	// clientBaseBytes is what a connection costs beside its buffers: the client and its link, not the kernel's part.
@@ -84,19 +89,29 @@ func (f *Front) memoryOf(c *Client) int {
 	if c.SlotLink == SlotExport { // whose owner counts its queue
 		return clientBaseBytes
 	}
-	n := clientBaseBytes + c.ReplyCapacity + f.outputOf(c).beyond + c.waitingBytes() + f.argvBytesOf(c) + c.QueuedBytes +
-		c.WatchedBytes + subscriptionBytes*c.Subs.Count()
-	if f.current != nil && c == f.current.Client {
-		n += len(f.current.Argv) * resp.ArgumentBytes
-	}
+	n := clientBaseBytes + c.ReplyCapacity + f.outputOf(c).beyond + c.waitingBytes() + f.inputBytesOf(c) +
+		c.QueuedBytes + c.WatchedBytes + subscriptionBytes*c.Subs.Count()
 	if c.Tracking != nil {
 		n += c.Tracking.bytes
 	}
-	if c.Link != nil {
-		_, query := c.Link.QueryBuffer()
-		n += query
-	}
 	return n
+}
+
+// inputBytesOf is the memory of a client's query buffer and of its command's arguments.
+func (f *Front) inputBytesOf(c *Client) int {
+	query := 0
+	if c.Link != nil {
+		_, query = c.Link.QueryBuffer()
+	}
+	if f.current == nil || c != f.current.Client {
+		return query + c.ArgvBytes
+	}
+	argv := f.current.Argv
+	if f.current.Size == 0 { // A command that has waited is a copy.
+		return query + ArgvBytes(argv) + len(argv)*resp.ArgumentBytes
+	}
+	// The arguments lie where they were received: in the query buffer, or in the loop's.
+	return max(query, ArgvBytes(argv)) + len(argv)*resp.ArgumentBytes
 }
 
 func (f *Front) argvBytesOf(c *Client) int {

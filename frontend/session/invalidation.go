@@ -115,6 +115,8 @@ const InvalidationChannel = "__redis__:invalidate"
 type Invalidation struct {
 	keys    resp.Writer // in wire form
 	encoded [4][]byte   // the whole message, by protocol version; made when it is first needed
+	// shared has those of encoded that a client has been sent without a copy.
+	shared [4]*sharedMessage
 }
 
 // OfKey makes it the message about a key.
@@ -142,6 +144,7 @@ func (m *Invalidation) OfAll(proto int) {
 
 // reset forgets the message before. Clients may still refer to a large one.
 func (m *Invalidation) reset() {
+	clear(m.shared[:])
 	for _, b := range [...]*[]byte{&m.keys.Buf, &m.encoded[2], &m.encoded[3]} {
 		if *b = (*b)[:0]; cap(*b) >= resp.SharedMin {
 			*b = nil
@@ -183,7 +186,10 @@ func (f *Front) Invalidate(c *Client, m *Invalidation) {
 	case to == c && c.Executing:
 		c.pendingInvalid = append(c.pendingInvalid, message...)
 	case f.Shares(len(message)):
-		to.PushShared(message)
+		if m.shared[to.W.Proto] == nil {
+			m.shared[to.W.Proto] = f.newSharedMessage(message)
+		}
+		m.shared[to.W.Proto].pushTo(to)
 	default:
 		to.Push(message)
 	}

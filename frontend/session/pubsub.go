@@ -221,14 +221,18 @@ func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 		}
 		encoded[2], encoded[3] = Emptied(encoded[2]), Emptied(encoded[3])
 	}()
+	var large [len(encoded)]*sharedMessage
 	for _, c := range t.subscribers.list {
 		proto := c.W.Proto
 		if len(encoded[proto]) == 0 {
 			encoded[proto] = encodeMessage(encoded[proto], proto, k, t.name, channel, message)
+			if shared {
+				large[proto] = f.newSharedMessage(encoded[proto])
+			}
 		}
 		switch {
 		case shared:
-			c.PushShared(encoded[proto])
+			large[proto].pushTo(c)
 		case fansOut:
 			c.pushPart(resp.Shared{Bytes: encoded[proto], Own: true})
 		default:
