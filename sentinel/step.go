@@ -115,6 +115,9 @@ func (s *Sentinel) followLinks() {
 func (s *Sentinel) takeEvents(e link.Event) {
 	s.enter()
 	defer s.leave()
+	if s.ended { // From then on the links are closed, without the lock.
+		return
+	}
 	for range eventsPerHold {
 		if s.links.Take(e) {
 			s.takeEvent(e)
