@@ -106,11 +106,12 @@ func (r request) startFailover(ev StartFailover) {
 	default:
 		intent := r.judge.Intent(kind)
 		r.driver.Requested = true
+		r.driver.Begun = nil
 		if targeted {
 			intent.Target = choice.Best.Addr
 		}
 		f.Propose(func(err error) {
-			fo := r.driver.Driving()
+			fo := cmp.Or(r.driver.Driving(), r.driver.Begun)
 			r.driver.Requested = false
 			r.conclude(err, fo != nil && fo.Target == intent.Target, ErrInProgress) // another failover may have been faster
 		}, intent)

@@ -56,6 +56,9 @@ type Driver struct {
 	Judge     *verdict.Judge // and through it the earlier stages
 	Crashes   *Crashes
 	Requested bool // this sentinel is proposing the Intent of a planned failover
+	// Begun is the last failover that began with this sentinel as its driver. It may be over before the proposer hears
+	// the outcome of its Intent.
+	Begun *ledger.Failover
 
 	state         step
 	takeover      verdict.Turn
@@ -241,6 +244,7 @@ func (d *Driver) begun(fo *ledger.Failover) {
 	f.Primary.Event(env.Warning, "+try-failover", "")
 	f.Vote(fo.Driver, fo.Epoch)
 	d.state.volunteered = d.Requested
+	d.Begun = fo
 	if !f.Primary.Down() || f.FreshAfter == 0 {
 		f.FreshAfter = f.Now
 	}
