@@ -257,3 +257,18 @@ func TestHandOverNamesTheReplicaAsThePrimaryDoes(t *testing.T) {
 		e.expect("[FAILOVER TO " + c.announced + " 6379 ")
 	}
 }
+
+// TestFailoverEndsBeforeItsOutcome has the operator's own failover be over when the proposer hears that it was agreed.
+func TestFailoverEndsBeforeItsOutcome(t *testing.T) {
+	e, w := controlled(t)
+	e.lateOutcome = true
+	e.step(StartFailover{Req: e.next(), Name: "m"})
+	e.enter("S1", &ledger.Abort{Ref: w.fleet.Agreed.Ref, Fence: w.fleet.Failover().Fence, Why: "slave-timeout"})
+	e.step(Tick{})
+	if w.fleet.Failover() != nil {
+		t.Fatal("the failover goes on")
+	}
+	e.expect("+try-failover", "no answer")
+	e.step(e.held[0])
+	e.expect("answer: <nil>")
+}

@@ -58,6 +58,8 @@ type stage struct {
 	hold   bool    // confirmations are held back
 	held   []Event // those
 	req    uint64
+
+	lateOutcome bool // The outcome of the next proposal goes into held.
 }
 
 // entry is one that the group has agreed on.
@@ -233,6 +235,11 @@ func (e *stage) proposed(a Propose) {
 		return
 	}
 	e.enter("S1", records...)
+	if e.lateOutcome {
+		e.lateOutcome = false
+		e.held = append(e.held, Outcome{ID: a.ID})
+		return
+	}
 	e.queue = append(e.queue, Outcome{ID: a.ID})
 }
 
