@@ -91,16 +91,15 @@ func (t *copying) copySome(elements int) (more bool) {
 		ed = to.Make(t.from.Name, t.from.Hash, k, store.NoExpire)
 	}
 	var err error
-	copied := 0
 	add := func(e store.Element) {
 		if err == nil {
 			err = k.Add(&ed, e)
-			copied += len(e.Key) + len(e.Value)
 		}
 	}
+	enough := t.server.Store.Used() + copyStepBytes // A node's length leaves out the long elements that it refers to.
 	for range copyStepWalks {
 		t.at = en.WalkToCopy(t.at, elements, add)
-		if t.at == 0 || err != nil || copied >= copyStepBytes {
+		if t.at == 0 || err != nil || t.server.Store.Used() >= enough {
 			break
 		}
 	}

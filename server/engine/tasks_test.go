@@ -410,3 +410,15 @@ func TestCopyOfTablesStandsAlone(t *testing.T) {
 		}
 	}
 }
+
+// TestCopyStepCountsLongElements: a bucket only refers to its long elements, yet they must end a step.
+func TestCopyStepCountsLongElements(t *testing.T) {
+	s := enginetest.New(t, families.All()...)
+	fillFields(s, "c1", "h", strings.Repeat("v", 8<<10), 2000)
+	if got := s.Step("run", "COPY h copy"); strings.TrimSpace(got) != "" {
+		t.Fatalf("16 MB are copied in one slice: %s", got)
+	}
+	if got := finish(t, s, "c1"); got != ":1\r\n" || digest(s, "copy") != digest(s, "h") {
+		t.Errorf("COPY replies %q, or the copy differs", got)
+	}
+}
