@@ -143,8 +143,6 @@ func (f *fleet) checkSpare() error {
 	}
 	p := f.primary.info
 	switch inSet := strings.Count(p["sync_members"], ","); {
-	case f.record["paused-by"] != "":
-		return f.errPaused()
 	case p.Int("min_sync_replicas") > 0 && inSet < fit:
 		return fmt.Errorf("%d of %d replicas are in strict mode's set", inSet, fit)
 	case sentinels.Obstacle(f.record) != "":

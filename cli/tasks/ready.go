@@ -61,8 +61,11 @@ func (a *automation) waitHealthy(ctx context.Context) (string, error) {
 // lists. A sentinel that has just started or been reset finds nothing wrong with the little that it knows.
 func (a *automation) checkWhole() error {
 	f, err := a.survey(a.name)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case f.record["paused-by"] != "":
+		return f.errPaused()
 	}
 	if err := f.checkSpare(); err != nil {
 		return err

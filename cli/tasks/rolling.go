@@ -214,6 +214,8 @@ func (t *rolling) healthy() error {
 		switch {
 		case err != nil:
 			return err
+		case f.record["paused-by"] != "":
+			return f.errPaused()
 		case len(f.replicas) < len(before.replicas):
 			return fmt.Errorf("%d of the %d replicas of %s are back", len(f.replicas), len(before.replicas), f.name)
 		case len(f.peerRows) < len(before.peerRows):
