@@ -6,6 +6,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/sentinel/gate"
 )
 
@@ -42,7 +43,7 @@ func (h *loopHandler) Open(c *netloop.Conn) (reject []byte) {
 // Run executes everything that a loop has read from its connections.
 func (h *loopHandler) Run(r *netloop.Round) {
 	s := h.s
-	start := time.Now()
+	start := clock.Read()
 	s.front.Lock()
 	defer s.front.Unlock()
 	s.front.Begin(start)
@@ -59,7 +60,7 @@ func (h *loopHandler) Run(r *netloop.Round) {
 	}
 	s.gate.step()
 	s.conns.FlushAll(r.Notified, r.Grown, r.TakeNotified())
-	s.front.EndCycle(r.Loop.Index, time.Since(start), len(r.Commands))
+	s.front.EndCycle(r.Loop.Index, clock.Read().Sub(start), len(r.Commands))
 }
 
 // run executes a command, unless another client's of the same round has killed its client.
@@ -140,4 +141,4 @@ func (h *loopHandler) Closed(c *netloop.Conn) {
 }
 
 // Tick has nothing to do: see pulse.
-func (*loopHandler) Tick(now time.Time) time.Time { return now.Add(time.Hour) }
+func (*loopHandler) Tick() clock.Instant { return clock.Never }

@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 )
 
 // host is the process as commands about clients see it: session.Host.
@@ -45,8 +46,8 @@ func (o owner) Disconnect(cl *session.Client) {
 }
 
 // Pause holds clients' commands back until a time.
-func (o owner) Pause(untilMs int64, all bool) {
-	now, ms := o.s.now(), min(untilMs-o.s.front.NowMs(), pauseMax.Milliseconds())
+func (o owner) Pause(untilMs clock.Instant, all bool) {
+	now, ms := o.s.now(), min(untilMs.MsSince(o.s.front.Now()), pauseMax.Milliseconds())
 	o.s.gate.Pause(now, now+time.Duration(ms)*time.Millisecond, all)
 }
 

@@ -164,7 +164,7 @@ func (l *logins) logDenial(e acl.Entry) {
 	f := &l.s.front
 	e.Context = acl.TopLevel
 	f.Stats.Denied[e.Reason]++
-	f.ACLLog.Add(e, f.NowMs(), int(f.Config.AcllogMaxLen))
+	f.ACLLog.Add(e, f.Clocks(), int(f.Config.AcllogMaxLen))
 }
 
 // hashesOf returns the hashes of the passwords that a sentinel may prove to log in as a user. For a user that needs

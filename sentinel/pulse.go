@@ -58,7 +58,7 @@ func (p *pulse) beat() {
 	s.gate.step()
 	s.releaseListeners()
 	p.wakeAt(p.deadline)
-	s.front.SampleRates(s.front.NowMs())
+	s.front.SampleRates(s.front.Now())
 	p.beats++
 	if p.beats%int64(time.Second/quorum.TickEvery) == 0 {
 		s.front.ClientsCron(1)

@@ -16,6 +16,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/frontend/web"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/quorum"
 	"valkey/sentinel/ledger"
@@ -110,7 +111,7 @@ func New(o Options) (*Sentinel, error) {
 	s.table = newTable()
 	s.facts = shell.Identify(c, "sentinel", o.Version, o.Build)
 	s.front.Open(session.Options{Config: c, Commands: &s.table.Catalog, Host: host{s}, Owner: owner{s}})
-	s.front.Begin(time.Now())
+	s.front.Begin(clock.Read())
 	if err := shell.ConfigureUsers(&s.front); err != nil {
 		return nil, err
 	}

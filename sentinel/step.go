@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/quorum"
 	"valkey/sentinel/link"
 	"valkey/sentinel/monitor"
@@ -17,7 +18,7 @@ var ErrCrashed = errors.New("crashed, as SENTINEL SIMULATE-FAILURE asked for")
 // enter takes the lock, for anybody but a command; leave releases it.
 func (s *Sentinel) enter() {
 	s.front.Lock()
-	s.front.Begin(time.Now())
+	s.front.Begin(clock.Read())
 }
 
 func (s *Sentinel) leave() { s.front.Unlock() }

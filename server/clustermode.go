@@ -2,6 +2,7 @@ package server
 
 import (
 	"valkey/configs"
+	"valkey/internal/clock"
 	"valkey/server/cluster"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotmove"
@@ -43,7 +44,7 @@ func (s *Server) openCluster() error {
 // awaitsReplicas reports whether the server is a restarted primary of a cluster whose clients wait for a full sync.
 func (s *Server) awaitsReplicas() bool { return s.cluster != nil && s.cluster.AwaitsReplicas() }
 
-func (s *Server) stepMover(nowMs int64) (nextMs int64) {
+func (s *Server) stepMover(nowMs clock.Instant) (nextMs clock.Instant) {
 	if s.mover == nil || !s.loaded {
 		return 0
 	}
@@ -69,10 +70,12 @@ func (m clusterMember) Promote() {
 	m.s.engine.GraceReplicas()
 }
 
-func (m clusterMember) Acknowledge()                               { m.s.replica.Acknowledge() }
-func (m clusterMember) Contact() (up bool, heardMs int64, ok bool) { return m.s.replica.Contact() }
+func (m clusterMember) Acknowledge() { m.s.replica.Acknowledge() }
+func (m clusterMember) Contact() (up bool, heardMs clock.Instant, ok bool) {
+	return m.s.replica.Contact()
+}
 
-func (m clusterMember) CopyVerdict() (accepted bool, refusedMs int64) {
+func (m clusterMember) CopyVerdict() (accepted bool, refusedMs clock.Instant) {
 	return m.s.replica.CopyVerdict()
 }
 

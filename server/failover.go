@@ -3,6 +3,7 @@ package server
 import (
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/waiting"
 	"valkey/server/primary/core"
@@ -33,7 +34,7 @@ func (h host) Failover(o engine.FailoverOptions) error {
 	}
 	s.log.Notef("FAILOVER begins; its target is %s", f.Target())
 	if o.TimeoutMs > 0 {
-		f.EndMs = s.engine.NowMs() + o.TimeoutMs
+		f.EndMs = s.engine.Now().AddMs(o.TimeoutMs)
 	}
 	f.Begin()
 	s.failover = f
@@ -83,7 +84,7 @@ func (s *Server) endFailover() {
 }
 
 // stepFailover does what comes next of a failover. It returns when to look again at the latest.
-func (s *Server) stepFailover(nowMs int64) (nextMs int64) {
+func (s *Server) stepFailover(nowMs clock.Instant) (nextMs clock.Instant) {
 	f := &s.failover
 	if f.State() != core.WaitingForSync || !s.engine.Front.PipelinesFinished() {
 		return 0

@@ -3,12 +3,12 @@ package server
 import (
 	"errors"
 	"runtime/debug"
-	"time"
 
 	"valkey/configs"
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/sessions"
@@ -22,7 +22,7 @@ func (h *handler) Open(c *netloop.Conn) (reject []byte) {
 	s := h.s
 	s.engine.Lock()
 	defer s.engine.Unlock()
-	s.engine.Begin(time.Now())
+	s.engine.Begin(clock.Read())
 	cl, reject := s.conns.Connect(c)
 	if cl != nil {
 		s.certificates.LogIn(c, cl)
@@ -42,7 +42,7 @@ func (h *handler) Run(r *netloop.Round) {
 	}
 	reads := l.resolve(h.s.engine, r)
 	// Without reads, the shared lock only moves the prefetching out of the exclusive one, which is not worth a wait.
-	shared := l.parallel && len(r.Commands) > 0 && l.reader.Enter(reads, time.Now)
+	shared := l.parallel && len(r.Commands) > 0 && l.reader.Enter(reads, clock.Read)
 	afterDue := shared && h.share(r, l)
 	if !shared || afterDue || len(l.rest)+len(r.Notified)+len(r.Grown) > 0 {
 		l.lockExclusive(h.s.engine)
@@ -65,7 +65,7 @@ func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	e := h.s.engine
 	defer e.Unlock()
 	defer h.s.reportCrash()
-	start := time.Now()
+	start := clock.Read()
 	e.Begin(start)
 	h.s.before()
 	l.conns.AccountTo(&e.Front)
@@ -86,7 +86,7 @@ func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	l.conns.FlushAll(r.TakeNotified())
 	h.s.tickBy(next, more)
 	r.Synced = e.Config.Appendonly && e.Config.Appendfsync == configs.FsyncAlways
-	e.Front.EndCycle(r.Loop.Index, time.Since(start), commands)
+	e.Front.EndCycle(r.Loop.Index, clock.Read().Sub(start), commands)
 }
 
 // runAll executes a whole round, prefetching for one window of commands at a time.
@@ -150,35 +150,35 @@ func (h *handler) Closed(c *netloop.Conn) {
 }
 
 // Tick does the timed work of the first loop and says when it wants to be called next.
-func (h *handler) Tick(time.Time) time.Time {
+func (h *handler) Tick() clock.Instant {
 	next := h.tick()
 	h.s.storage.Commit()
 	return next
 }
 
-func (h *handler) tick() time.Time {
+func (h *handler) tick() clock.Instant {
 	e := h.s.engine
 	e.Lock()
 	defer e.Unlock()
-	now := time.Now() // other loops have seen a later one than the caller's if they held the lock
+	now := clock.Read() // under the lock, so that no other loop has seen a later time
 	e.Begin(now)
 	h.s.before()
-	if ms := e.NowMs(); ms >= h.s.nextCronMs {
+	if ms := e.Now(); ms >= h.s.nextCronMs {
 		h.s.nextCronMs = e.Cron()
 		h.s.pager.tend()
-		h.s.heap.tend(now)
+		h.s.heap.tend(ms)
 	}
-	step, again := h.s.storage.Jobs.Step(e.NowMs())
+	step, again := h.s.storage.Jobs.Step(e.Now())
 	next, more := h.s.after()
-	e.Front.EndCycle(0, time.Since(now), 0)
+	e.Front.EndCycle(0, clock.Read().Sub(now), 0)
 	if more || again {
-		return time.Time{} // at once: now lies behind the loop's look at the clock, and a wait for it takes a millisecond
+		return 0 // at once: now lies behind the loop's look at the clock, and a wait for it takes a millisecond
 	}
 	h.s.nextTickMs = h.s.nextCronMs
-	for _, ms := range []int64{next, step} {
+	for _, ms := range []clock.Instant{next, step} {
 		if ms > 0 {
 			h.s.nextTickMs = min(h.s.nextTickMs, ms)
 		}
 	}
-	return time.UnixMilli(h.s.nextTickMs)
+	return h.s.nextTickMs
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 )
 
 // The collector runs when the Go heap has grown, and commands allocate next to nothing on it. So what a big reply, a
@@ -67,12 +68,12 @@ type heapKeeper struct {
 	headroom shell.Headroom
 	trimming atomic.Bool // meanwhile the fields below are the trimming goroutine's
 	trimmer  trimmer
-	next     time.Time // of the next reading
+	next     clock.Instant // of the next reading
 }
 
 // tend runs under the engine lock.
-func (k *heapKeeper) tend(now time.Time) {
-	if k.trimming.Load() || now.Before(k.next) {
+func (k *heapKeeper) tend(now clock.Instant) {
+	if k.trimming.Load() || now < k.next {
 		return
 	}
 	k.next = now.Add(heapPeriod)
@@ -82,8 +83,9 @@ func (k *heapKeeper) tend(now time.Time) {
 	k.trimming.Store(true)
 	go func() { // ends by itself
 		defer k.trimming.Store(false)
+		began := time.Now()
 		debug.FreeOSMemory()
 		k.trimmer.done(readHeap())
-		k.next = time.Now().Add(max(heapPeriod, trimRest*time.Since(now)))
+		k.next = clock.Now().Add(max(heapPeriod, trimRest*time.Since(began)))
 	}()
 }

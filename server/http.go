@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/frontend/web"
+	"valkey/internal/clock"
 	"valkey/server/commands/info"
 )
 
@@ -37,7 +38,7 @@ func (s *Server) serveHTTP(ctx context.Context) error {
 func (s *Server) observe(read func()) {
 	s.engine.Lock()
 	defer s.engine.Unlock()
-	s.engine.Begin(time.Now())
+	s.engine.Begin(clock.Read())
 	read()
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/netloop"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 )
 
@@ -47,7 +48,7 @@ func TestSettingsKeepReadsParallel(t *testing.T) {
 			}
 			run("SET k v")
 			other := s.engine.NewReader(0, nil)
-			other.Enter(true, time.Now)
+			other.Enter(true, clock.Read)
 			replyBytes := make(chan int)
 			go func() { replyBytes <- run("GET k") }() // ends at the latest when the other reader leaves
 			select {

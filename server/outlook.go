@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/outlook"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 )
 
 // memoryLimitMs is for how long a reading of the system's limit is used.
@@ -18,13 +19,13 @@ const memoryLimitMs = 10_000
 type forecaster struct {
 	s           *Server
 	memoryBytes int
-	readAgainMs int64
+	readAgainMs clock.Instant
 }
 
 // Outlook is what a sentinel is told.
 func (f *forecaster) Outlook(asker *session.Client) outlook.Outlook {
 	c, front := f.s.config, &f.s.engine.Front
-	if now := f.s.engine.NowMs(); now >= f.readAgainMs {
+	if now := f.s.engine.Now(); now >= f.readAgainMs {
 		f.memoryBytes, f.readAgainMs = shell.MemoryLimit(), now+memoryLimitMs
 	}
 	o := outlook.Outlook{

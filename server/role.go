@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
@@ -69,7 +70,7 @@ const takeoverWait = 3 * time.Second
 type takeover struct {
 	client  *session.Client // the old primary
 	sync    engine.Sync
-	untilMs int64 // when the server takes over without the rest of the stream
+	untilMs clock.Instant // when the server takes over without the rest of the stream
 }
 
 // Synchronize is PSYNC and SYNC. A primary may ask this server to take over from it first.
@@ -100,7 +101,7 @@ func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool,
 		return false, errTakeoverHistory
 	case s.replica.Lacks(y.Offset):
 		s.dropTakeover()
-		s.takeover = &takeover{client: cl, sync: y, untilMs: s.engine.NowMs() + takeoverWait.Milliseconds()}
+		s.takeover = &takeover{client: cl, sync: y, untilMs: s.engine.Now().Add(takeoverWait)}
 		return true, nil
 	}
 	s.takeOver(cl, y)
@@ -124,7 +125,7 @@ func (s *Server) dropTakeover() {
 
 // stepTakeover takes over once the stream is complete, the link has ended or the time is over. It returns when it has
 // to run at the latest.
-func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
+func (s *Server) stepTakeover(nowMs clock.Instant) (nextMs clock.Instant) {
 	t := s.takeover
 	if t == nil {
 		return 0
@@ -135,7 +136,7 @@ func (s *Server) stepTakeover(nowMs int64) (nextMs int64) {
 		return 0
 	}
 	if s.engine.Waiting.StreamBusy() {
-		t.untilMs = nowMs + takeoverWait.Milliseconds()
+		t.untilMs = nowMs.Add(takeoverWait)
 	}
 	if missing := t.sync.Offset - 1 - s.history.Offset(); s.replica.On() && missing > 0 {
 		if nowMs < t.untilMs && s.replica.Lacks(t.sync.Offset) {

@@ -15,6 +15,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/fastclock"
 	"valkey/internal/vfs"
 	"valkey/server/aclsync"
@@ -62,8 +63,8 @@ type Server struct {
 	conns        shell.Conns
 	oomScore     shell.OOMScore // guarded by the engine lock
 	certificates shell.Certificates
-	nextCronMs   int64 // guarded by the engine lock
-	nextTickMs   int64 // when the first loop ticks next at the latest; guarded by the engine lock
+	nextCronMs   clock.Instant // guarded by the engine lock
+	nextTickMs   clock.Instant // when the first loop ticks next at the latest; guarded by the engine lock
 
 	migrator keytransfer.Migrator
 	workers  workers
@@ -185,7 +186,7 @@ func (s *Server) openEngine() error {
 		StringMax: int(shell.MachineBytes()), Monotonic: fastclock.New().Now,
 	})
 	s.workers.s, s.pager = s, pager{s.store, make(chan struct{}, 1)}
-	s.engine.Begin(time.Now())
+	s.engine.Begin(clock.Read())
 	return nil
 }
 

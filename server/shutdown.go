@@ -14,6 +14,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/waiting"
@@ -69,7 +70,7 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 		return true, nil
 	}
 	d.succession = core.Succession{} // A shutdown without FAILOVER overrides the wait.
-	step := d.Begin(s.ending(), timeoutMs, s.engine.NowMs())
+	step := d.Begin(s.ending(), timeoutMs, s.engine.Now())
 	if step == core.Serve {
 		return true, nil
 	}
@@ -85,7 +86,7 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 }
 
 // shutdownCron begins what a signal asked for, and ends a wait. It returns when that ends.
-func (s *Server) shutdownCron(nowMs int64) (nextMs int64) {
+func (s *Server) shutdownCron(nowMs clock.Instant) (nextMs clock.Instant) {
 	d := &s.shutdown
 	if d.succession.Waiting() {
 		s.stepSuccession(nowMs)

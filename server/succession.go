@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	"valkey/server/engine/waiting"
 	"valkey/server/primary/core"
 )
@@ -12,7 +13,7 @@ import (
 // askForSuccessor begins a shutdown with FAILOVER under sentinels, and reports whether that has to wait. INFO carries
 // the request. The message only makes the sentinels read INFO at once, so a client that forges it gains nothing.
 func (s *Server) askForSuccessor(timeoutMs int64) (waits bool) {
-	if s.cluster != nil || !s.shutdown.succession.Ask(s.prospects(), timeoutMs, s.engine.NowMs()) {
+	if s.cluster != nil || !s.shutdown.succession.Ask(s.prospects(), timeoutMs, s.engine.Now()) {
 		return false
 	}
 	s.log.Info().Msg("Shutdown: asking the sentinels to hand the primary's role over first")
@@ -32,7 +33,7 @@ func (s *Server) prospects() core.Prospects {
 }
 
 // stepSuccession continues the shutdown once its wait for a successor is over. A script that has yielded ends first.
-func (s *Server) stepSuccession(nowMs int64) {
+func (s *Server) stepSuccession(nowMs clock.Instant) {
 	d := &s.shutdown
 	if s.engine.Busy() {
 		s.stopScript()

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"valkey/internal/clock"
 	"valkey/server/engine/change"
 	"valkey/server/engine/observe"
 	"valkey/server/primary/core"
@@ -15,19 +16,19 @@ func (s *Server) before() {
 }
 
 // after ends a batch, engine lock held: everything that follows from what has changed. Each part returns when it has to
-// run next at the latest, in Unix milliseconds, 0 for no such time. more says that the engine has work left right now.
-func (s *Server) after() (nextMs int64, more bool) {
-	var busMs int64
+// run next at the latest, 0 for no such time. more says that the engine has work left right now.
+func (s *Server) after() (nextMs clock.Instant, more bool) {
+	var busMs clock.Instant
 	if s.cluster != nil { // first, as it may change the role or end a pause
-		busMs = s.cluster.Tend(s.engine.NowMs())
+		busMs = s.cluster.Tend(s.engine.Now())
 	}
 	nextMs, more = s.engine.After()
-	now := s.engine.NowMs()
+	now := s.engine.Now()
 	s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat) // the target would never catch up
 	handingOver := s.failover.State() == core.WaitingForSync
-	for _, ms := range [...]int64{
+	for _, ms := range [...]clock.Instant{
 		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now, handingOver), s.users.Step(now),
 		s.primary.Feed(now, quiet), s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
 	} {
@@ -39,7 +40,7 @@ func (s *Server) after() (nextMs int64, more bool) {
 }
 
 // tickBy wakes the first loop if its next tick would be too late for what after has returned.
-func (s *Server) tickBy(nextMs int64, more bool) {
+func (s *Server) tickBy(nextMs clock.Instant, more bool) {
 	if more || nextMs > 0 && nextMs < s.nextTickMs {
 		s.nextTickMs = nextMs
 		s.loops.Wake()

@@ -3,6 +3,7 @@ package store
 import (
 	"sync/atomic"
 
+	"valkey/internal/clock"
 	"valkey/internal/splitmix"
 	"valkey/store/mem"
 )
@@ -30,9 +31,10 @@ type Aging struct {
 // SetAging sets how entries age from now on.
 func (s *Store) SetAging(a Aging) { s.aging = a }
 
-// SetClock tells the time in milliseconds, once per batch: the ages of what the batch touches.
-func (s *Store) SetClock(now int64) {
-	s.env.Now = now
+// SetClock tells the time, once per batch. Deadlines go by the wall clock, and ages by the monotonic one.
+func (s *Store) SetClock(at clock.Reading) {
+	s.env.Now = at.Wall().Ms()
+	now := at.Instant()
 	s.seconds = uint32(now/msPerSecond) & ageMask
 	s.minutes = uint16(now / msPerMinute)
 }

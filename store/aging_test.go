@@ -1,6 +1,10 @@
 package store
 
-import "testing"
+import (
+	"testing"
+
+	"valkey/internal/clock"
+)
 
 const minute = msPerMinute
 
@@ -14,9 +18,9 @@ func find(s *Store, db int, key string) Entry {
 
 func TestIdle(t *testing.T) {
 	s := newStore(t, 1)
-	s.SetClock(1_000_000_000)
+	s.SetClock(clock.At(1_000_000_000, 0))
 	e := put(s, 0, "k", "v", NoExpire)
-	s.SetClock(1_000_000_000 + 12_999)
+	s.SetClock(clock.At(1_000_000_000+12_999, 0))
 	if e.Idle() != 12 {
 		t.Errorf("idle for %d s, want 12", e.Idle())
 	}
@@ -30,12 +34,12 @@ func TestIdle(t *testing.T) {
 		t.Errorf("idle for %d s after a touch", e.Idle())
 	}
 	e = s.DB(0).Move(e, s.Hash([]byte("k")), s.DB(0), []byte("other"), s.Hash([]byte("other")))
-	s.SetClock(1_000_000_000 + 20_000)
+	s.SetClock(clock.At(1_000_000_000+20_000, 0))
 	if e.Idle() != 8 {
 		t.Errorf("idle for %d s after a rename, want 8", e.Idle())
 	}
 	e.Touch()
-	s.SetClock(1_000_000_000 + 20_000 + (ageMask+4)*1000) // the clock wraps after 194 days
+	s.SetClock(clock.At(1_000_000_000+20_000+(ageMask+4)*1000, 0)) // the clock wraps after 194 days
 	if e.Idle() != 3 {
 		t.Errorf("idle for %d s after a wrap, want 3", e.Idle())
 	}
@@ -44,7 +48,7 @@ func TestIdle(t *testing.T) {
 func TestFreq(t *testing.T) {
 	s := newStore(t, 1)
 	s.SetAging(Aging{LFU: true, LogFactor: 10, DecayMinutes: 1})
-	s.SetClock(100 * minute)
+	s.SetClock(clock.At(100*minute, 0))
 	e := put(s, 0, "k", "v", NoExpire)
 	if e.Freq() != lfuFresh {
 		t.Errorf("a new key has %d", e.Freq())
@@ -66,7 +70,7 @@ func TestFreq(t *testing.T) {
 	if e.Freq() != lfuMax {
 		t.Errorf("after 500,000 uses, %d", e.Freq())
 	}
-	s.SetClock(110 * minute)
+	s.SetClock(clock.At(110*minute, 0))
 	if e.Freq() != lfuMax-10 {
 		t.Errorf("after 10 minutes without use, %d", e.Freq())
 	}
@@ -79,7 +83,7 @@ func TestFreq(t *testing.T) {
 		t.Errorf("without decay, %d", e.Freq())
 	}
 	s.SetAging(Aging{LFU: true, LogFactor: 0, DecayMinutes: 1})
-	s.SetClock((110 + 1000) * minute)
+	s.SetClock(clock.At((110+1000)*minute, 0))
 	if e.Freq() != 0 {
 		t.Errorf("after 1000 minutes, %d", e.Freq())
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 )
 
@@ -473,7 +474,7 @@ func TestCutAllocations(t *testing.T) {
 
 func TestAgesRestored(t *testing.T) {
 	s := newStore(t, 1)
-	s.SetClock(1_000_000_000)
+	s.SetClock(clock.At(1_000_000_000, 1_000_000_000))
 	e := put(s, 0, "k", "v", NoExpire)
 	e.SetIdle(77)
 	e.SetFreq(9)

@@ -3,6 +3,8 @@ package store
 import (
 	"strconv"
 	"testing"
+
+	"valkey/internal/clock"
 )
 
 // TestVictim fills a store so that the number of a key is its age and deadline, and looks which half the victims come
@@ -29,14 +31,14 @@ func TestVictim(t *testing.T) {
 			t.Errorf("policy %d: volatile %v", c.policy, c.policy.Volatile())
 		}
 		for i := range keys {
-			s.SetClock(int64(i) * msPerSecond)
+			s.SetClock(clock.At(clock.Instant(i)*msPerSecond, 0))
 			put(s, 1, "stays"+strconv.Itoa(i), "v", NoExpire)
 			e := put(s, 1+2*(i%2), strconv.Itoa(i), "v", int64(i))
 			for range i / 5 { // no use counts for LRU, whose clock stands
 				e.Touch()
 			}
 		}
-		s.SetClock(keys * msPerSecond)
+		s.SetClock(clock.At(keys*msPerSecond, 0))
 		low, evicted := 0, 0
 		for range keys / 4 {
 			db, e, ok := s.Victim(c.policy, 5)

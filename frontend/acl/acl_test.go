@@ -7,6 +7,7 @@ import (
 
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
+	"valkey/internal/clock"
 )
 
 type handler = func()
@@ -440,7 +441,8 @@ func TestDelete(t *testing.T) {
 func TestLog(t *testing.T) {
 	var l acl.Log
 	denied := func(object string, ms int64) {
-		l.Add(acl.Entry{Reason: acl.DeniedKey, Object: object, User: "u", Client: object}, ms, 3)
+		now := clock.At(clock.Start.AddMs(ms), clock.Wall(ms))
+		l.Add(acl.Entry{Reason: acl.DeniedKey, Object: object, User: "u", Client: object}, now, 3)
 	}
 	denied("a", 1)
 	denied("b", 2)
@@ -457,7 +459,7 @@ func TestLog(t *testing.T) {
 	if got := l.Latest(9); len(got) != 3 || got[0].Object != "c" || got[2].Object != "a" {
 		t.Errorf("%+v", got)
 	}
-	l.Add(acl.Entry{}, 1, 0)
+	l.Add(acl.Entry{}, clock.Reading{}, 0)
 	if len(l.Latest(9)) != 0 || len(l.Latest(-1)) != 0 {
 		t.Error("a log of length 0 keeps something")
 	}

@@ -1,6 +1,10 @@
 package acl
 
-import "slices"
+import (
+	"slices"
+
+	"valkey/internal/clock"
+)
 
 // Log is what ACL LOG shows: the latest denials, the last first.
 type Log struct {
@@ -46,8 +50,9 @@ type Entry struct {
 	Object    string // the command, key, channel or database
 	User      string
 	Client    string // the last client, as CLIENT LIST describes it
-	CreatedMs int64  // Unix time
-	UpdatedMs int64
+	CreatedMs clock.Wall
+	UpdatedMs clock.Wall
+	SeenMs    clock.Instant // of the latest denial, for its age
 }
 
 const (
@@ -56,7 +61,7 @@ const (
 )
 
 // Add records a denial at a time, with entry's Reason, Context, Object, User and Client. limit is acllog-max-len.
-func (l *Log) Add(e Entry, nowMs int64, limit int) {
+func (l *Log) Add(e Entry, now clock.Reading, limit int) {
 	if limit <= 0 {
 		l.Reset()
 		return
@@ -64,11 +69,12 @@ func (l *Log) Add(e Entry, nowMs int64, limit int) {
 	for i := range l.entries[:min(len(l.entries), groupedAmong)] {
 		o := &l.entries[i]
 		if o.Reason != e.Reason || o.Context != e.Context || o.Object != e.Object || o.User != e.User ||
-			nowMs-o.UpdatedMs > groupedMs || o.UpdatedMs-nowMs > groupedMs {
+			now.Instant().MsSince(o.SeenMs) > groupedMs {
 			continue
 		}
 		o.Count++
-		o.Client, o.UpdatedMs = e.Client, nowMs
+		o.Client = e.Client
+		o.UpdatedMs, o.SeenMs = now.Wall(), now.Instant()
 		first := *o
 		copy(l.entries[1:i+1], l.entries[:i])
 		l.entries[0] = first
@@ -76,8 +82,8 @@ func (l *Log) Add(e Entry, nowMs int64, limit int) {
 	}
 	e.ID = l.next
 	e.Count = 1
-	e.CreatedMs = nowMs
-	e.UpdatedMs = nowMs
+	e.CreatedMs = now.Wall()
+	e.UpdatedMs, e.SeenMs = now.Wall(), now.Instant()
 	l.next++
 	l.entries = slices.Insert(l.entries, 0, e)
 	if len(l.entries) > limit {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 	"valkey/internal/integer"
 	"valkey/testenv"
 )
@@ -67,7 +68,7 @@ func (h *echo) Closed(c *Conn) {
 	h.mu.written = c.loop.tally.written
 }
 
-func (h *echo) Tick(now time.Time) time.Time { return now.Add(time.Hour) }
+func (h *echo) Tick() clock.Instant { return clock.Never }
 
 func (h *echo) Run(r *Round) {
 	h.runs.Add(1)

@@ -2,8 +2,8 @@ package netloop
 
 import (
 	"errors"
-	"time"
 
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 )
 
@@ -21,9 +21,9 @@ type Handler interface {
 	// Closed is told, exactly once and on c's loop, that c is gone. What was not sent is lost.
 	Closed(c *Conn)
 
-	// Tick runs timers, on loop 0 only. It returns when it wants to be called again; that is no later than 100 ms
-	// ahead.
-	Tick(now time.Time) time.Time
+	// Tick runs timers, on loop 0 only. It returns when it wants to be called again, which happens within 100 ms in any
+	// case. 0 is at once.
+	Tick() clock.Instant
 }
 
 // ErrQueryBuffer is the Err of a Command whose connection has sent more than the query buffer limit allows without

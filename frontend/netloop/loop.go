@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/internal/sockets"
 )
@@ -154,9 +155,9 @@ func (l *Loop) turn(n int) {
 	l.spent.Add(int64(now - woke))
 	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
-		wall := time.Now()
-		l.now = wall.Sub(l.started)
-		l.nextTick = l.now + min(max(l.server.handler.Tick(wall).Sub(wall), 0), waitMax)
+		began := clock.Read() // before l.now, so that the wait does not end early
+		l.now = time.Since(l.started)
+		l.nextTick = l.now + began.Until(l.server.handler.Tick(), waitMax)
 	}
 	if now >= l.nextSweep {
 		l.sweep()

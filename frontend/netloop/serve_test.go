@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 )
 
 func TestPing(t *testing.T) {
@@ -468,12 +469,12 @@ type ticker struct {
 	ticks chan time.Time
 }
 
-func (h *ticker) Tick(now time.Time) time.Time {
+func (h *ticker) Tick() clock.Instant {
 	select {
-	case h.ticks <- now:
+	case h.ticks <- time.Now():
 	default: // nobody counts any more
 	}
-	return now.Add(time.Hour)
+	return clock.Never
 }
 
 func TestLongestTurnIsThatOfAStuckLoop(t *testing.T) {

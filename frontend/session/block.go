@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 )
 
 // BlockKind says what a client waits for.
@@ -28,8 +29,8 @@ const (
 // Block is a client that waits. It is made by engine.Call.Block and ended by the engine.
 type Block struct {
 	Kind     BlockKind
-	Argv     [][]byte // the command, copied; runs again when what it waits for has come
-	Deadline int64    // Unix time in milliseconds; 0 waits for ever
+	Argv     [][]byte      // the command, copied; runs again when what it waits for has come
+	Deadline clock.Instant // 0 waits for ever
 
 	Strict bool  // strict mode has postponed the command
 	Mark   int64 // in strict mode, the offset that has to be committed before the wait may end with a reply

@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/acl"
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 	"valkey/internal/hosts"
 )
 
@@ -74,8 +75,8 @@ type Client struct {
 	DB                int
 	LastCommand       string // full name; empty before the first one, and after one that does not exist
 
-	CreatedMs    int64 // when it connected, Unix time in milliseconds
-	ActiveMs     int64 // when bytes last came from it or went to it
+	CreatedMs    clock.Instant // when it connected
+	ActiveMs     clock.Instant // when bytes last came from it or went to it
 	BytesIn      uint64
 	BytesOut     uint64
 	Commands     uint64 // executed so far
@@ -100,9 +101,9 @@ type Client struct {
 
 	Block *Block // what it waits for; nil when it runs
 
-	Replica     *Replica // what it told with REPLCONF, and its state as a replica; nil for others
-	WriteOffset int64    // of the replication stream after its last command that added to it
-	WriteMs     int64    // when that command ran; 0 once its pipeline is known to have ended
+	Replica     *Replica      // what it told with REPLCONF, and its state as a replica; nil for others
+	WriteOffset int64         // of the replication stream after its last command that added to it
+	WriteMs     clock.Instant // when that command ran; 0 once its pipeline is known to have ended
 	Held        Held
 
 	Kept *Kept // It is nil unless a front port keeps the session.
@@ -125,13 +126,13 @@ type Client struct {
 	Replays       bool // This is a replay client: it applies the primary's stream or the append-only file.
 	Internal      bool // a loaded library runs commands on it, and reads their replies
 	Executing     bool // a command of it is on the stack: pushes wait until its reply is complete
-	SoftLimitMs   int64
-	waiting       int    // what of its output no limit counted when the cron last came by
-	stuck         int    // visits of the cron since that has become less
-	traffic       uint64 // of its link when the cron last came by, if a request or a reply was under way then
-	ReplyPeak     int    // largest reply buffer use since ReplyPeakMs
-	ReplyPeakMs   int64  // when the peak was last taken
-	ReplyCapacity int    // the adaptive size of the reply buffer, bytes
+	SoftLimitMs   clock.Instant
+	waiting       int           // what of its output no limit counted when the cron last came by
+	stuck         int           // visits of the cron since that has become less
+	traffic       uint64        // of its link when the cron last came by, if a request or a reply was under way then
+	ReplyPeak     int           // largest reply buffer use since ReplyPeakMs
+	ReplyPeakMs   clock.Instant // when the peak was last taken
+	ReplyCapacity int           // the adaptive size of the reply buffer, bytes
 
 	pendingPush, pendingInvalid []byte // kept back while Executing: news of its own cache comes last, as in Valkey
 

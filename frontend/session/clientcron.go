@@ -20,12 +20,12 @@ func (f *Front) ClientsCron(hz int64) {
 const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
-	now := f.NowMs()
+	now := f.Now()
 	if c.transfers() || c.Pending() > 0 { // a reply that ends a wait may not have reached the link yet
 		c.ActiveMs = now
 	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor &&
-		now-c.ActiveMs > t*1000 {
+		now.MsSince(c.ActiveMs) > t*1000 {
 		f.Host.Log(LogVerbose, "A client has been idle for longer than timeout, and is disconnected")
 		c.Kill()
 		return

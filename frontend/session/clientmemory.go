@@ -309,9 +309,9 @@ func (f *Front) overLimit(c *Client, used int64) bool {
 	case l.Soft == 0 || used < l.Soft:
 		c.SoftLimitMs = 0
 	case c.SoftLimitMs == 0:
-		c.SoftLimitMs = f.NowMs()
+		c.SoftLimitMs = f.Now()
 	default:
-		return f.NowMs()/1000-c.SoftLimitMs/1000 > l.SoftSeconds
+		return f.Now().SecondsSince(c.SoftLimitMs) > l.SoftSeconds
 	}
 	return false
 }
@@ -352,7 +352,7 @@ const (
 // Replied notes that n bytes of replies were handed to a client's link at once.
 func (f *Front) Replied(c *Client, n int) {
 	c.BytesOut += uint64(n)
-	c.ActiveMs = f.NowMs()
+	c.ActiveMs = f.Now()
 	c.ReplyPeak = min(max(c.ReplyPeak, n), c.ReplyCapacity)
 }
 
@@ -403,8 +403,8 @@ func (f *Front) resizeReply(c *Client) {
 		c.ReplyCapacity = min(2*capacity, replyBufferMax)
 		f.Stats.ReplyExpands++
 	}
-	if period := f.replyPeakPeriodMs(); period >= 0 && f.NowMs()-c.ReplyPeakMs >= period {
+	if period := f.replyPeakPeriodMs(); period >= 0 && f.Now().MsSince(c.ReplyPeakMs) >= period {
 		c.ReplyPeak = min(c.OutputBytes(), c.ReplyCapacity)
-		c.ReplyPeakMs = f.NowMs()
+		c.ReplyPeakMs = f.Now()
 	}
 }

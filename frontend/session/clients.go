@@ -47,13 +47,13 @@ func (f *Front) HasRoom(priority bool) bool {
 func (f *Front) Connect(c *Client) {
 	f.Clients.Add(c)
 	f.Stats.Connections++
-	c.CreatedMs, c.ActiveMs = f.NowMs(), f.NowMs()
+	c.CreatedMs, c.ActiveMs = f.Now(), f.Now()
 	c.W.Proto = int(f.Config.ClientDefaultResp)
 	if f.ReplySpace != nil {
 		c.W.Space = f.ReplySpace(c)
 	}
 	f.LogInDefault(c)
-	c.ReplyCapacity, c.ReplyPeakMs = replyBufferMax, f.NowMs()
+	c.ReplyCapacity, c.ReplyPeakMs = replyBufferMax, f.Now()
 	f.AccountMemory(c)
 }
 
@@ -106,10 +106,10 @@ func (f *Front) Forget(c *Client) {
 
 // AgeSeconds is how long ago a client connected, IdleSeconds how long ago it had traffic: differences of whole
 // seconds.
-func (f *Front) AgeSeconds(c *Client) int64 { return f.NowMs()/1000 - c.CreatedMs/1000 }
+func (f *Front) AgeSeconds(c *Client) int64 { return f.Now().SecondsSince(c.CreatedMs) }
 
 // IdleSeconds is how long ago a client last sent or was sent something; see AgeSeconds.
-func (f *Front) IdleSeconds(c *Client) int64 { return f.NowMs()/1000 - c.ActiveMs/1000 }
+func (f *Front) IdleSeconds(c *Client) int64 { return f.Now().SecondsSince(c.ActiveMs) }
 
 // AccountClient updates a client's memory usage and checks its output limits, after its share of a batch.
 func (f *Front) AccountClient(c *Client) {

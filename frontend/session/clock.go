@@ -1,45 +1,48 @@
 package session
 
-import "time"
+import (
+	"time"
 
-// Clock is a server's idea of the time. The wall clock is read once a batch; inside it time advances by the monotonic
-// clock, which is read once a command, at its end.
+	"valkey/internal/clock"
+)
+
+// Clock is a server's idea of the time. Both clocks are read once a batch; inside it time advances by a stopwatch,
+// which is read once a command, at its end.
 type Clock struct {
-	// LastNs is the last reading of the monotonic clock: where one command ends, the next one of the batch begins.
+	// LastNs is the last reading of the stopwatch: where one command ends, the next one of the batch begins.
 	LastNs int64
 	// BatchNs is its reading at which the batch began.
 	BatchNs int64
 
-	read   func() int64 // Options.Monotonic
-	base   time.Time    // of monotonic nanoseconds
-	wallUs int64        // wall clock at BatchNs
-	nowUs  int64        // of the current command, Unix microseconds: frozen while it runs, nested calls included
+	read  func() int64  // Options.Monotonic
+	base  time.Time     // of the stopwatch, without read
+	batch clock.Reading // at BatchNs
+	now   clock.Reading // of the current command: frozen while it runs, nested calls included
 }
 
 // Begin starts a batch at a time.
-func (k *Clock) Begin(now time.Time) {
-	if k.base.IsZero() {
-		k.base = now
+func (k *Clock) Begin(now clock.Reading) {
+	if k.read == nil && k.base.IsZero() {
+		k.base = time.Now()
 	}
-	k.wallUs = now.UnixMicro()
-	if k.read != nil {
-		k.BatchNs = k.read()
-	} else {
-		k.BatchNs = int64(now.Sub(k.base))
-	}
-	k.nowUs, k.LastNs = k.wallUs, k.BatchNs
+	k.batch, k.now = now, now
+	k.BatchNs = k.Monotonic()
+	k.LastNs = k.BatchNs
 }
 
-// Advance sets the current command's time from a monotonic reading.
-func (k *Clock) Advance(ns int64) { k.nowUs = k.wallUs + (ns-k.BatchNs)/1000 }
+// Advance sets the current command's time from a reading of the stopwatch.
+func (k *Clock) Advance(ns int64) { k.now = k.batch.Add(time.Duration(ns - k.BatchNs)) }
 
-// NowMs is the time of the current command, Unix milliseconds.
-func (k *Clock) NowMs() int64 { return k.nowUs / 1000 }
+// Now is the time of the current command, for intervals and deadlines.
+func (k *Clock) Now() clock.Instant { return k.now.Instant() }
 
-// NowUs is the time of the current command, Unix microseconds.
-func (k *Clock) NowUs() int64 { return k.nowUs }
+// Wall is the time of the current command, for expiry times and timestamps.
+func (k *Clock) Wall() clock.Wall { return k.now.Wall() }
 
-// Monotonic reads the monotonic clock, nanoseconds since the first batch.
+// Clocks is the time of the current command by both clocks.
+func (k *Clock) Clocks() clock.Reading { return k.now }
+
+// Monotonic reads the stopwatch, in nanoseconds. Unlike Now, it runs while a command does.
 func (k *Clock) Monotonic() int64 {
 	if k.read != nil {
 		return k.read()
@@ -47,5 +50,5 @@ func (k *Clock) Monotonic() int64 {
 	return int64(time.Since(k.base))
 }
 
-// Duration is the monotonic time that passed since a reading, for handlers that bound their own work.
+// Duration is the time that passed since a reading of the stopwatch, for handlers that bound their own work.
 func (k *Clock) Duration(sinceNs int64) time.Duration { return time.Duration(k.Monotonic() - sinceNs) }

@@ -7,7 +7,7 @@ func (f *Front) Enter(c *Call) {
 	cl := c.Client
 	c.StartNs = f.LastNs
 	f.Advance(c.StartNs)
-	cl.ActiveMs = f.NowMs()
+	cl.ActiveMs = f.Now()
 	cl.Executing = true
 	f.current = c
 }

@@ -1,6 +1,10 @@
 package session
 
-import "slices"
+import (
+	"slices"
+
+	"valkey/internal/clock"
+)
 
 // A client library that loses its connection in the middle of a pipeline repeats all of it, also the commands that were
 // executed. So before a failover pauses or disconnects a client, the server drains it: it executes what the client
@@ -24,9 +28,9 @@ const (
 // drain is the state of a client that is being drained; zero for all others.
 type drain struct {
 	goal    drainGoal
-	sinceMs int64
-	heardMs int64  // when the last request came
-	bytesIn uint64 // Client.BytesIn at that time
+	sinceMs clock.Instant
+	heardMs clock.Instant // when the last request came
+	bytesIn uint64        // Client.BytesIn at that time
 }
 
 type drainGoal uint8
@@ -55,7 +59,7 @@ func (f *Front) MidPipeline(c *Client) bool {
 	case c.Owed():
 		return true
 	default:
-		return c.WriteMs != 0 && (f.NowMs()-c.WriteMs < drainRecentMs || c.hasInput())
+		return c.WriteMs != 0 && (f.Now()-c.WriteMs < drainRecentMs || c.hasInput())
 	}
 }
 
@@ -91,34 +95,34 @@ func (f *Front) Dismiss(c *Client) { f.startDrain(c, drainToClose) }
 
 func (f *Front) startDrain(c *Client, goal drainGoal) {
 	if !c.Draining() {
-		c.Held.drain = drain{sinceMs: f.NowMs(), heardMs: f.NowMs(), bytesIn: c.BytesIn}
+		c.Held.drain = drain{sinceMs: f.Now(), heardMs: f.Now(), bytesIn: c.BytesIn}
 		f.draining = append(f.draining, c)
 	}
 	c.Held.drain.goal = goal
 }
 
-// EndDrains ends the drains that are over. It returns when to look again, in Unix milliseconds, or 0.
-func (f *Front) EndDrains() (nextMs int64) {
+// EndDrains ends the drains that are over. It returns when to look again, or 0.
+func (f *Front) EndDrains() (nextMs clock.Instant) {
 	if len(f.draining) == 0 {
 		return 0
 	}
-	now := f.NowMs()
+	now := f.Now()
 	f.draining = slices.DeleteFunc(f.draining, func(c *Client) bool { return c.endDrain(now) })
 	return now + drainQuietMs/2
 }
 
-func (c *Client) endDrain(nowMs int64) (ended bool) {
+func (c *Client) endDrain(nowMs clock.Instant) (ended bool) {
 	d := &c.Held.drain
 	if d.bytesIn != c.BytesIn {
 		d.bytesIn, d.heardMs = c.BytesIn, nowMs
 	}
-	age, limit := nowMs-d.sinceMs, int64(FinishPipelinesMs)
+	age, limit := nowMs.MsSince(d.sinceMs), int64(FinishPipelinesMs)
 	if d.goal == drainToClose {
 		limit = drainToCloseMs
 	}
 	quiet := nowMs-d.heardMs >= drainQuietMs
 	dry := !c.hasInput() && (quiet || age >= drainBusyMs)
-	overdue := age >= limit || age < 0 // the clock may have been set back
+	overdue := age >= limit
 	if !dry && !overdue && !c.CloseASAP && !c.CloseAfter {
 		return false
 	}

@@ -1,6 +1,10 @@
 package session
 
-import "time"
+import (
+	"time"
+
+	"valkey/internal/clock"
+)
 
 // RedisVersion is the Redis that this server is compatible with, told to clients that ask for no Valkey.
 const RedisVersion = "7.2.4"
@@ -18,10 +22,10 @@ type Facts struct {
 	Executable string
 	ConfigFile string
 	Supervisor string // who is told what becomes of the process; no for nobody
-	StartedMs  int64
+	StartedMs  clock.Instant
 	Loops      int
 	FileLimit  int
-	ShutdownMs int64 // when a shutdown stops waiting for replicas; 0: none is under way
+	ShutdownMs clock.Instant // when a shutdown stops waiting for replicas; 0: none is under way
 	Listeners  []Listener
 }
 

@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 )
 
 // Front is what a server knows of its clients, and what commands about clients, users and messages work on. It is a
@@ -55,7 +56,7 @@ type Owner interface {
 	// Disconnect forgets a client whose link is gone or going: what the owner itself knows of it, then Forget.
 	Disconnect(c *Client)
 	// Pause holds clients back until a time, Unpause ends that.
-	Pause(untilMs int64, all bool)
+	Pause(untilMs clock.Instant, all bool)
 	Unpause()
 	// Unblock ends a client's wait, as if its time were over or with an error. It returns false if the client does not
 	// wait in a way that can be ended so.

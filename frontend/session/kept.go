@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 )
 
 // Kept is the state of a client whose session a front port keeps from one primary to the next; see package keep.
@@ -20,9 +21,9 @@ type Kept struct {
 	Target bool   // Another client has redirected its invalidations to this one.
 	Unsure bool   // It has written to a former primary, and this server may lack those writes.
 
-	// DeadlineMs is the Unix time at which the command that came with the session stops waiting, or 0.
+	// DeadlineMs is the time at which the command that came with the session stops waiting, or 0.
 	// DeadlineUsed says that this command has begun.
-	DeadlineMs   int64
+	DeadlineMs   clock.Instant
 	DeadlineUsed bool
 
 	Farewell []byte // These frames hand the session over, in the phase KeptLeaving.

@@ -7,6 +7,7 @@ import (
 
 	"valkey/frontend/acl"
 	"valkey/frontend/command"
+	"valkey/internal/clock"
 )
 
 // Lane is the Front of one event loop while that holds the shared lock. It has its own clock, and collects counts and
@@ -66,7 +67,7 @@ func (l *Lane) spin(try func() bool) bool {
 }
 
 // Begin starts a batch at a time, with the server's present settings.
-func (l *Lane) Begin(now time.Time) {
+func (l *Lane) Begin(now clock.Reading) {
 	l.Users, l.replies = l.main.Users, l.main.replies
 	l.Clock.Begin(now)
 }

@@ -1,5 +1,7 @@
 package session
 
+import "valkey/internal/clock"
+
 // ReplicaState is how far a client has come that copies this server.
 type ReplicaState uint8
 
@@ -41,15 +43,15 @@ type Replica struct {
 	// TakesStale says that a snapshot of a replica without a link will do, if no stream is to follow it.
 	TakesStale bool
 
-	RDBOnly                  bool   // wants no stream after the snapshot
-	RDBChannel               bool   // is the second connection of a replica that gets its snapshot over it
-	NoData, NoFunctions      bool   // what it does not want in the snapshot
-	RDBClient                uint64 // the client over which its snapshot comes, 0 for none
-	OldSync                  bool   // came with SYNC and acknowledges nothing
-	AckOffset, AckFileOffset int64  // what it has executed, and what its append-only file holds for good
-	AckMs                    int64  // when it said so last
-	Run                      string // its run id, if it is in strict mode
-	SyncOffset               int64  // what it has acknowledged as a member of a set
+	RDBOnly                  bool          // wants no stream after the snapshot
+	RDBChannel               bool          // is the second connection of a replica that gets its snapshot over it
+	NoData, NoFunctions      bool          // what it does not want in the snapshot
+	RDBClient                uint64        // the client over which its snapshot comes, 0 for none
+	OldSync                  bool          // came with SYNC and acknowledges nothing
+	AckOffset, AckFileOffset int64         // what it has executed, and what its append-only file holds for good
+	AckMs                    clock.Instant // when it said so last
+	Run                      string        // its run id, if it is in strict mode
+	SyncOffset               int64         // what it has acknowledged as a member of a set
 
 	// Stream is its place in what it is sent, nil before that begins.
 	Stream Stream

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"valkey/frontend/acl"
+	"valkey/internal/clock"
 )
 
 // Stats are the server-wide counters behind INFO. They are plain fields: one writer, under the lock. INFO has one list
@@ -64,7 +65,7 @@ type Stats struct {
 // LoopStats are the counters of one event loop.
 type LoopStats struct {
 	BusyNs   int64
-	ActiveMs int64 // when it last had a command, Unix milliseconds
+	ActiveMs clock.Instant // when it last had a command
 }
 
 // ResetStats sets back what CONFIG RESETSTAT promises; refusals by access control are not among it.
@@ -95,7 +96,7 @@ func (f *Front) EndCycle(loop int, busy time.Duration, commands int) {
 	}
 	s.Loops[loop].BusyNs += int64(busy)
 	if commands > 0 {
-		s.Loops[loop].ActiveMs = f.NowMs()
+		s.Loops[loop].ActiveMs = f.Now()
 	}
 	s.EventLoopCycles++
 	s.EventLoopNs += int64(busy)
@@ -104,7 +105,7 @@ func (f *Front) EndCycle(loop int, busy time.Duration, commands int) {
 }
 
 // SampleRates reads the counters behind the instantaneous figures of INFO.
-func (f *Front) SampleRates(nowMs int64) {
+func (f *Front) SampleRates(nowMs clock.Instant) {
 	s, t := &f.Stats, f.Traffic()
 	s.OpsPerSecond.Sample(s.Commands, nowMs)
 	s.InputPerSecond.Sample(t.In, nowMs)
@@ -123,8 +124,8 @@ type Rate struct {
 
 const rateSamples = 16
 
-// Sample reads the counter at a time in milliseconds, for a rate per second.
-func (r *Rate) Sample(value uint64, nowMs int64) { r.SampleBy(value, nowMs, 1000) }
+// Sample reads the counter at a time, for a rate per second.
+func (r *Rate) Sample(value uint64, nowMs clock.Instant) { r.SampleBy(value, int64(nowMs), 1000) }
 
 // SampleBy reads the counter, and what its growth is to be divided by; the quotient is multiplied by a factor.
 func (r *Rate) SampleBy(value uint64, base int64, factor float64) {

@@ -34,7 +34,7 @@ func (f *Front) LogDenial(cl *Client, d acl.Entry) {
 	if f.Config.AcllogMaxLen > 0 {
 		d.Client = string(f.DescribeClient(nil, cl))
 	}
-	f.ACLLog.Add(d, f.NowMs(), int(f.Config.AcllogMaxLen))
+	f.ACLLog.Add(d, f.Clocks(), int(f.Config.AcllogMaxLen))
 }
 
 // Permission describes a denial as ACL DRYRUN does; argument is the one to blame.

@@ -10,13 +10,13 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
-	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 )
 
 // Identify gathers what a process can say about itself from the start on.
@@ -35,7 +35,7 @@ func Identify(c *configs.Config, mode, version, build string) session.Facts {
 	return session.Facts{
 		Mode: mode, Supervisor: supervised, RunID: RandomID(), OS: SystemName(), Version: version, Build: build,
 		PID: os.Getpid(), Executable: exe,
-		ConfigFile: c.File, StartedMs: time.Now().UnixMilli(), Loops: int(c.IoThreads), GoVersion: runtime.Version(),
+		ConfigFile: c.File, StartedMs: clock.Now(), Loops: int(c.IoThreads), GoVersion: runtime.Version(),
 	}
 }
 

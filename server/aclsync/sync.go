@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/server/commands/info"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
@@ -39,9 +40,9 @@ type Sync struct {
 	saveFailure string // as last logged
 	keeper      shell.UsersKeeper
 
-	wanted  string   // the users that the primary has sent last; empty for none
-	differs []string // why this server's are not those, as last logged
-	retryMs int64    // when to try again what differs or has failed
+	wanted  string        // the users that the primary has sent last; empty for none
+	differs []string      // why this server's are not those, as last logged
+	retryMs clock.Instant // when to try again what differs or has failed
 }
 
 // messages are what replicas are sent. Each is nil while it is out of date.
@@ -150,9 +151,9 @@ func (s *Sync) changed() {
 	barrier.Of(&e.Parts).AwaitCommit(call.Client)
 }
 
-// Step ends a batch, before its replies and its part of the stream are sent. It returns when it has to run next, in
-// Unix milliseconds, or 0.
-func (s *Sync) Step(nowMs int64) (nextMs int64) {
+// Step ends a batch, before its replies and its part of the stream are sent. It returns when it has to run next,
+// or 0.
+func (s *Sync) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if s.wanted != "" && !s.isReplica() {
 		s.wanted, s.differs = "", nil
 	}

@@ -16,6 +16,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
@@ -35,9 +36,9 @@ type Server interface {
 	Follow(primary configs.HostPort, moved bool)
 	Promote()
 	// Contact is how the server stands with its primary; ok is false on a primary.
-	Contact() (up bool, heardMs int64, ok bool)
+	Contact() (up bool, heardMs clock.Instant, ok bool)
 	// CopyVerdict is whether a replica has accepted its primary's full copy, or when it last refused one.
-	CopyVerdict() (accepted bool, refusedMs int64)
+	CopyVerdict() (accepted bool, refusedMs clock.Instant)
 	// Loading reports whether data is being loaded, and whether that is a copy that has arrived in full.
 	Loading() (loading, received bool)
 	// Acknowledge has a replica tell its primary its offset.
@@ -93,8 +94,8 @@ type Node struct {
 
 	awaitedSave uint64 // the latest that a client waits for; 0 for none
 
-	tickedMs int64 // 0 until the node has joined the bus
-	stirred  bool  // an action has changed the server, and not only the bus
+	tickedMs clock.Instant // 0 until the node has joined the bus
+	stirred  bool          // an action has changed the server, and not only the bus
 	running  sync.WaitGroup
 }
 
@@ -119,7 +120,7 @@ func (n *Node) Open(o Options) error {
 	engine.Register[routing.ModuleBus](o.Engine, n)
 	o.Engine.Observers.Add(observe.Observer{When: gate.Always, StatsReset: n.resetStats})
 	n.settings = n.readSettings()
-	n.rules = core.New(o.Engine.NowMs(), n.settings, stored, o.Seed)
+	n.rules = core.New(o.Engine.Now(), n.settings, stored, o.Seed)
 	n.step(core.Poll{})
 	if err := n.SaveNodes(); err != nil {
 		if stored == nil || o.Config.ClusterConfigSaveBehavior == configs.ClusterSaveSync {
@@ -161,7 +162,7 @@ func (n *Node) join() {
 	if ip := net.ParseIP(n.Report().View().Myself.IP); ip != nil && !n.listensOn(ip) {
 		n.step(core.Moved{})
 	}
-	n.tickedMs = n.Engine.NowMs() - core.TickMs
+	n.tickedMs = n.Engine.Now() - core.TickMs
 	n.running.Go(n.keepFile) // the Node's, see Close; ends with the context
 	for _, ln := range n.listeners {
 		n.running.Go(func() { n.accept(ln) }) // likewise; ends with the listener
@@ -219,13 +220,13 @@ const tickSlackMs = core.TickMs / 10
 
 // Tend runs at the end of each of the server's batches, and returns when it has to run next at the latest; 0 for no
 // such time. What the batch has published leaves here, together.
-func (n *Node) Tend(nowMs int64) (nextMs int64) {
+func (n *Node) Tend(nowMs clock.Instant) (nextMs clock.Instant) {
 	if !n.joined() || n.Context.Err() != nil {
 		return 0
 	}
 	n.noteWrites()
-	switch sinceMs := nowMs - n.tickedMs; {
-	case sinceMs >= core.TickMs-tickSlackMs || sinceMs < -core.TickMs: // or the clock was set back
+	switch {
+	case nowMs-n.tickedMs >= core.TickMs-tickSlackMs:
 		n.tickedMs = nowMs
 		n.Configure()
 		n.closeOverflowing()
@@ -247,7 +248,7 @@ func (n *Node) Tend(nowMs int64) (nextMs int64) {
 // changed the server does that end a batch, which would cost more than a ping does.
 func (n *Node) locked(f func()) {
 	n.Engine.Lock()
-	n.Engine.Begin(time.Now())
+	n.Engine.Begin(clock.Read())
 	n.stirred = false
 	if n.Context.Err() == nil {
 		f()

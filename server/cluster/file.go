@@ -9,6 +9,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/nodesfile"
@@ -96,7 +97,7 @@ func (f *nodesFile) write(save core.Save) (err error) {
 
 // keepFile writes saves outside the engine lock, so that no client waits for the disk.
 func (n *Node) keepFile() {
-	var complainedMs int64
+	var complainedMs clock.Instant
 	for {
 		select {
 		case <-n.Context.Done():
@@ -114,7 +115,7 @@ func (n *Node) keepFile() {
 					n.Server.Fail(fmt.Errorf("cannot write the cluster config file: %w", err))
 					return
 				}
-				if now := n.Engine.NowMs(); err != nil && now-complainedMs > complaintMs {
+				if now := n.Engine.Now(); err != nil && now-complainedMs > complaintMs {
 					complainedMs = now
 					// Matched by Valkey's test suite: "Cluster config updated even though writing the cluster config file to disk
 					// failed".

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/sockets"
 	"valkey/server/cluster/core"
 )
@@ -137,9 +138,9 @@ func (n *Node) closeOverflowing() {
 // complainOf logs what is wrong with a connection: as a warning now and then, since the other end will try again.
 func (n *Node) complainOf(conn net.Conn, what string, err error) {
 	level := session.LogVerbose
-	now := time.Now().UnixMilli()
+	now := clock.Now()
 	last := n.warnedMs.Load()
-	if now-last > complaintMs && n.warnedMs.CompareAndSwap(last, now) {
+	if now-clock.Instant(last) > complaintMs && n.warnedMs.CompareAndSwap(last, int64(now)) {
 		level = session.LogWarning
 	}
 	n.Log.Line(level, fmt.Sprintf("%s on the cluster bus with %s: %v", what, conn.RemoteAddr(), err))

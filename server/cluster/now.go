@@ -29,8 +29,9 @@ func (n *Node) now() core.Now {
 			seen.acks = append(seen.acks, core.Ack{ID: r.NodeID, Offset: r.AckOffset})
 		}
 	}
+	clocks := e.Clocks()
 	now := core.Now{
-		Ms: e.TimeUs() / 1000, Loading: !seen.loaded, Written: seen.written, Acks: seen.acks,
+		Ms: clocks.Instant(), Clocks: clocks, Loading: !seen.loaded, Written: seen.written, Acks: seen.acks,
 		Busy: e.Busy() || n.joined() && !seen.loaded, Grants: n.Mover.Jobs().Grants(),
 	}
 	up, heardMs, isReplica := n.Server.Contact()

@@ -169,7 +169,7 @@ var situations = map[string]situation{
 		impossible: []engine.Origin{engine.FromRetry, engine.FromExec, engine.FromScript, engine.FromModule},
 	},
 	"replica link": {arm: func(x *trial, _ *engine.Call) { x.client.IsMonitor = true }},
-	"pause":        {arm: func(x *trial, c *engine.Call) { x.Engine.Pause(c.NowMs()+1000, true) }},
+	"pause":        {arm: func(x *trial, c *engine.Call) { x.Engine.Pause(c.Now()+1000, true) }},
 	"promotion": {
 		call: "replicaof no one",
 		prepare: func(x *trial) {
@@ -188,7 +188,7 @@ var situations = map[string]situation{
 	"paused slot": {arm: func(x *trial, c *engine.Call) {
 		var slots slot.Set
 		slots.Add(slot.Of([]byte("k")))
-		x.Engine.Pauses.PauseSlots(slots, c.NowMs()+1000)
+		x.Engine.Pauses.PauseSlots(slots, c.Now()+1000)
 	}},
 	"former primary": {prepare: func(x *trial) { x.barrier.Named(true) }, arm: setGates(gate.Replica)},
 	"lease":          {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{HasSet: true}) }},

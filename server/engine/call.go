@@ -8,6 +8,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/waiting"
 	"valkey/store"
@@ -70,8 +71,11 @@ type frame struct {
 	ownEffects bool
 }
 
-// NowMs is the time of the command, in Unix milliseconds. It stands still while the command runs.
-func (c *Call) NowMs() int64 { return c.Front.NowMs() }
+// Now is the time of the command, for intervals and deadlines. It stands still while the command runs.
+func (c *Call) Now() clock.Instant { return c.Front.Now() }
+
+// Wall is that time by the wall clock, for expiry times and timestamps.
+func (c *Call) Wall() clock.Wall { return c.Front.Wall() }
 
 // Caller is the client that has sent the command, or the script that has called it.
 func (c *Call) Caller() *session.Client {

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -22,16 +23,16 @@ func (p *Parts) Warn(c Caveat) {
 		return
 	}
 	if p.caveatsDueMs == nil {
-		p.caveatsDueMs = map[Caveat]int64{}
+		p.caveatsDueMs = map[Caveat]clock.Instant{}
 	}
-	p.caveatsDueMs[c] = p.NowMs() + caveatPeriodMs
+	p.caveatsDueMs[c] = p.Now() + caveatPeriodMs
 	p.Front.Host.Log(session.LogWarning, string(c))
 }
 
 // Warn is Parts.Warn for a handler.
 func (c *Call) Warn(caveat Caveat) { c.Server.Warn(caveat) }
 
-func (p *Parts) isDue(c Caveat) bool { return p.NowMs() >= p.caveatsDueMs[c] }
+func (p *Parts) isDue(c Caveat) bool { return p.Now() >= p.caveatsDueMs[c] }
 
 // WarnOfPayload warns if the payload of an entry lacks something that the value has.
 func (p *Parts) WarnOfPayload(en store.Entry) {

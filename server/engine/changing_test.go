@@ -17,7 +17,7 @@ func TestChangeGateStopsEveryAuthor(t *testing.T) {
 		"open":    nil,
 		"no set":  func(e *engine.Engine) { e.Gates.Set(gate.StreamBlocked, true) },
 		"restore": func(e *engine.Engine) { e.Gates.Set(gate.Restoring, true) },
-		"pause":   func(e *engine.Engine) { e.Pause(e.NowMs()+time.Hour.Milliseconds(), false) },
+		"pause":   func(e *engine.Engine) { e.Pause(e.Now().Add(time.Hour), false) },
 		"replica": func(e *engine.Engine) { e.Gates.Set(gate.Replica, true) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -27,7 +27,7 @@ func TestChangeGateStopsEveryAuthor(t *testing.T) {
 			if closeGate != nil {
 				closeGate(e)
 			}
-			e.Begin(time.UnixMilli(e.NowMs() + 1000))
+			e.Begin(e.Front.Clocks().Add(time.Second))
 			e.Cron()
 			x.Config.Maxmemory, x.Config.MaxmemoryPolicy = 1, configs.PolicyAllkeysRandom
 			e.Evictor.MakeRoom()

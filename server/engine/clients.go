@@ -3,6 +3,7 @@ package engine
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/waiting"
 )
@@ -16,7 +17,7 @@ func (e *Engine) Role() string {
 }
 
 // Pause implements session.Owner.
-func (e *Engine) Pause(untilMs int64, all bool) { e.Pauses.PauseClients(untilMs, all) }
+func (e *Engine) Pause(untilMs clock.Instant, all bool) { e.Pauses.PauseClients(untilMs, all) }
 
 // Unpause implements session.Owner.
 func (e *Engine) Unpause() { e.Pauses.End(waiting.ByClient) }

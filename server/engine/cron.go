@@ -3,6 +3,7 @@ package engine
 import (
 	"time"
 
+	"valkey/internal/clock"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/reclaim"
 	"valkey/server/engine/waiting"
@@ -14,7 +15,7 @@ type Stepper struct {
 	When gate.Set
 	// Step does a bounded slice of work, and returns what After does. run is for the commands that the feature has kept
 	// in a waiting.Line.
-	Step func(run waiting.Run) (nextMs int64, more bool)
+	Step func(run waiting.Run) (nextMs clock.Instant, more bool)
 }
 
 // AddStepper attaches a stepper for the life of the engine. Steppers run in the order in which they were added.
@@ -23,13 +24,13 @@ func (e *Engine) AddStepper(s Stepper) { e.steppers = append(e.steppers, s) }
 // samplePeriodMs is the time between two samples of the rates in INFO.
 const samplePeriodMs = 100
 
-// Cron does the background work of a tick, hz times a second. It returns when to call it again, in Unix milliseconds.
-func (e *Engine) Cron() (nextMs int64) {
-	now := e.NowMs()
+// Cron does the background work of a tick, hz times a second. It returns when to call it again.
+func (e *Engine) Cron() (nextMs clock.Instant) {
+	now := e.Now()
 	hz := max(e.Config.Hz, 1)
 	tick := 1000 / hz
 	if e.Switches.CronPaused || e.Busy() {
-		return now + tick
+		return now.AddMs(tick)
 	}
 	start := e.Front.Monotonic()
 	e.Expirer.SlowCycle(time.Duration(tick) * time.Millisecond)
@@ -48,12 +49,12 @@ func (e *Engine) Cron() (nextMs int64) {
 		e.Stats.ReplicationOutPerSecond.Sample(sent, now)
 	}
 	e.Stats.CronNs += e.Front.Monotonic() - start
-	return now + tick
+	return now.AddMs(tick)
 }
 
 // After ends a batch: it continues background work, and serves the clients whose wait is over. It returns the next
-// deadline in Unix milliseconds, or 0, and whether more work is ready right now.
-func (e *Engine) After() (nextMs int64, more bool) {
+// deadline, or 0, and whether more work is ready right now.
+func (e *Engine) After() (nextMs clock.Instant, more bool) {
 	if e.Busy() {
 		if !e.suspended.listening {
 			e.resume()
@@ -75,7 +76,7 @@ func (e *Engine) After() (nextMs int64, more bool) {
 			nextMs, more = waiting.Earlier(nextMs, ms), more || again
 		}
 	}
-	for _, ms := range [...]int64{
+	for _, ms := range [...]clock.Instant{
 		e.Waiting.RingAlarms(e.retry), e.Waiting.TimeOut(), e.Waiting.Resume(e.run),
 		e.Compactor.Compact(), e.Compactor.Release(), e.Front.EndDrains(),
 	} {

@@ -155,7 +155,7 @@ func (e *Engine) finish(c *Call, mark int) {
 	if streamed {
 		cl.WriteOffset = e.History.Offset()
 		if c.Cmd != nil && !IsSentinelHello(c) {
-			cl.WriteMs = e.NowMs()
+			cl.WriteMs = e.Now()
 		}
 	}
 	if e.Observers.WantCommands() {

@@ -7,6 +7,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/reclaim"
@@ -43,8 +44,8 @@ type Engine struct {
 	replicaGraceNs int64
 	// stringMax is Options.StringMax or its default, in bytes. It is never 0.
 	stringMax int
-	// sampledMs is the Unix time at which the rates of INFO were last sampled.
-	sampledMs int64
+	// sampledMs is the time at which the rates of INFO were last sampled.
+	sampledMs clock.Instant
 	// run is the method value of rerun, made once so that passing it does not allocate.
 	run waiting.Run
 
@@ -52,10 +53,10 @@ type Engine struct {
 	replayRefusal error
 	// starved is the last client that Call.Starved has closed, or nil.
 	starved *session.Client
-	// starvedWarningMs is the Unix time from which the log may warn again that the system refuses memory.
-	starvedWarningMs int64
-	// diskWarningMs is the Unix time from which the log may warn again of a replica's failing disk.
-	diskWarningMs int64
+	// starvedWarningMs is the time from which the log may warn again that the system refuses memory.
+	starvedWarningMs clock.Instant
+	// diskWarningMs is the time from which the log may warn again of a replica's failing disk.
+	diskWarningMs clock.Instant
 
 	// openWrites counts the write handles that have changed the store and not yet ended the change. Only builds with the
 	// tag invariants count them.
@@ -134,11 +135,11 @@ func (e *Engine) Unlock() { e.Front.Unlock() }
 
 // Begin starts a batch at a time. After a gap in which the process stood still, as under SIGSTOP, the replicas may be
 // gone, so min-replicas-to-write is checked again before the first command runs.
-func (e *Engine) Begin(now time.Time) {
-	before := e.NowMs()
+func (e *Engine) Begin(now clock.Reading) {
+	before := e.Now()
 	e.Front.Begin(now)
-	e.Store.SetClock(e.NowMs())
-	if e.NowMs()-before >= gapMs {
+	e.Store.SetClock(e.Front.Clocks())
+	if e.Now()-before >= gapMs {
 		e.Repl.RefreshGoodReplicas()
 	}
 }

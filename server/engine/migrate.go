@@ -104,12 +104,12 @@ func (m *Migration) Pack() (parcels []Parcel, more bool) {
 	for bytes := 0; m.next < len(m.Keys) && len(parcels) < parcelsMax && bytes < parcelBytesMax; m.next++ {
 		name := m.Keys[m.next]
 		en := s.Store.DB(m.from).Find(name, s.Store.Hash(name))
-		if !en.Exists() || en.ExpiredAt(s.NowMs()) {
+		if !en.Exists() || en.ExpiredAt(s.Wall().Ms()) {
 			continue
 		}
 		p := Parcel{Key: name}
 		if at := en.ExpireAt(); at >= 0 {
-			p.TTL = max(at-s.NowMs(), 1)
+			p.TTL = max(at-s.Wall().Ms(), 1)
 		}
 		s.WarnOfPayload(en)
 		if en.Huge() && !m.Inside {

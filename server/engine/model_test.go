@@ -43,7 +43,7 @@ func TestModel(t *testing.T) {
 					d := time.Duration(r.IntN(modelAdvanceMs)) * time.Millisecond
 					primary.Advance(d)
 					replica.Advance(d)
-					m.nowMs = primary.Now().UnixMilli()
+					m.nowMs = primary.Now().Wall().Ms()
 				}
 				args := randomCommand(r)
 				want := m.run(args)

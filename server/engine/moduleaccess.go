@@ -186,7 +186,7 @@ func (m *ModuleAccess) Write(db int, k KeyName) Write {
 func (m *ModuleAccess) Reach(db int, k KeyName, write, expire bool) store.Entry {
 	c, x := m.Innermost(), m.e.Expirer
 	en := m.e.Store.DB(db).Find(k.Name, k.Hash)
-	if !en.Exists() || !en.ExpiredAt(m.e.NowMs()) || c != nil && c.SeesExpired() {
+	if !en.Exists() || !en.ExpiredAt(m.e.Wall().Ms()) || c != nil && c.SeesExpired() {
 		return en
 	}
 	if write && m.ChangeRefusal(false) == nil || expire && !x.Held() {

@@ -6,6 +6,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine/audit"
 	"valkey/server/engine/change"
 	"valkey/server/engine/cmdstats"
@@ -87,8 +88,8 @@ type Parts struct {
 	features []any
 	// replicated is Replication.ReadBytes and SentBytes as of the last reset of the statistics.
 	replicated [2]uint64
-	// caveatsDueMs holds the Unix time from which each caveat may be logged again.
-	caveatsDueMs map[Caveat]int64
+	// caveatsDueMs holds the time from which each caveat may be logged again.
+	caveatsDueMs map[Caveat]clock.Instant
 }
 
 // Switches are the settings that DEBUG changes for tests.
@@ -161,8 +162,11 @@ func (p *Parts) open(o Options) {
 	observers.Add(observe.Observer{When: gate.Always, Flushed: p.Expirer.Flushed})
 }
 
-// NowMs is the time of the current command or batch, in Unix milliseconds.
-func (p *Parts) NowMs() int64 { return p.Front.NowMs() }
+// Now is the time of the current command or batch, for intervals and deadlines.
+func (p *Parts) Now() clock.Instant { return p.Front.Now() }
+
+// Wall is that time by the wall clock, for expiry times and timestamps.
+func (p *Parts) Wall() clock.Wall { return p.Front.Wall() }
 
 // SetLimits tells the store up to which sizes values keep their small encodings, after the configuration has changed.
 func (p *Parts) SetLimits() {

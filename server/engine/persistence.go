@@ -10,6 +10,8 @@ type Persistence struct {
 	// AsyncLoading is true while new data is being loaded and clients are served the old data.
 	AsyncLoading bool
 	LoadStarted  int64
+	// LoadSeconds is how long the load has taken so far.
+	LoadSeconds int64
 	// LoadBytes is how much of the input has been loaded so far.
 	LoadBytes int64
 	// LoadTotal is the size of the input in bytes, or 0 if that is not known.

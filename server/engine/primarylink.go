@@ -1,7 +1,8 @@
 package engine
 
-// PrimaryLink is how a replica stands with its primary: the replica's part of ROLE and INFO. Times are Unix
-// milliseconds, 0 for never.
+import "valkey/internal/clock"
+
+// PrimaryLink is how a replica stands with its primary: the replica's part of ROLE and INFO. An instant of 0 is never.
 type PrimaryLink struct {
 	Host string
 	Port int64
@@ -15,9 +16,9 @@ type PrimaryLink struct {
 	Came, Executed int64
 
 	// LastIOMs is when the primary was last heard from. It is 0 unless Up is true.
-	LastIOMs int64
+	LastIOMs clock.Instant
 	// DownMs is when the link went down. It is 0 if the link has never been up.
-	DownMs int64
+	DownMs clock.Instant
 	// KeepsMs is how much longer the replica refuses the copies of a primary that has lost its data. It is a duration, and
 	// 0 unless they are refused.
 	KeepsMs int64
@@ -31,7 +32,7 @@ type PrimaryLink struct {
 	// SyncTotal is the size of that copy in bytes, or 0 if it is not known.
 	SyncTotal    int64
 	SyncRead     int64
-	SyncLastIOMs int64
+	SyncLastIOMs clock.Instant
 	// LastSyncMs is how long the latest copy took to be received and loaded, or -1 if there was none.
 	LastSyncMs int64
 

@@ -146,7 +146,7 @@ func (c *Call) ScanSlots(first, last int, cursor uint64, emit func(store.Entry))
 }
 
 // Hidden reports whether an entry has expired for this client.
-func (c *Call) Hidden(en store.Entry) bool { return en.ExpiredAt(c.NowMs()) && !c.SeesExpired() }
+func (c *Call) Hidden(en store.Entry) bool { return en.ExpiredAt(c.Wall().Ms()) && !c.SeesExpired() }
 
 // SeesExpired reports whether expired data still exists for this client. It does for the source of an import, and for a
 // replica's primary, which alone decides when a key is deleted, and for a module that reads in the middle of a change.
@@ -166,7 +166,7 @@ func (c *Call) expire(db int, k KeyName) {
 // an import and on a replica the key gets the deadline anyway, as its source will delete it.
 func (c *Call) Past(at int64) bool {
 	imports := c.Config.ImportMode || c.Client.SlotLink == session.SlotImport
-	return at <= c.NowMs() && !imports && !c.Server.Gates.Any(gate.Replica|gate.Loading)
+	return at <= c.Wall().Ms() && !imports && !c.Server.Gates.Any(gate.Replica|gate.Loading)
 }
 
 // ReplyString replies a string that exists. A large one is not copied: the connection sends it from the store, so

@@ -1,11 +1,10 @@
 package engine
 
 import (
-	"time"
-
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/server/engine/cmdstats"
 	"valkey/server/engine/gate"
@@ -58,7 +57,7 @@ func (r *Reader) Front() *session.Front { return &r.lane.Front }
 
 // Enter takes the shared lock. Unless wait is set, it fails rather than wait for a writer. now is called under the
 // lock, so that no read has an earlier time than a write that it sees.
-func (r *Reader) Enter(wait bool, now func() time.Time) bool {
+func (r *Reader) Enter(wait bool, now func() clock.Reading) bool {
 	if !r.lane.Lock(wait) {
 		return false
 	}
@@ -117,7 +116,7 @@ func (r *Reader) Execute(p *Prepared) (done bool) {
 	for _, en := range r.used {
 		en.TouchShared(&r.random)
 	}
-	cl.ActiveMs, cl.LastCommand = c.NowMs(), c.Cmd.FullName
+	cl.ActiveMs, cl.LastCommand = c.Now(), c.Cmd.FullName
 	cl.BytesIn += uint64(p.Size)
 	r.lane.LastNs = r.lane.Monotonic()
 	ns, replyBytes := r.lane.LastNs-c.StartNs, c.Reply.Len()-before

@@ -11,7 +11,7 @@ import (
 // NewReplayClient makes the client that applies the append-only file. It is not listed, and never waits.
 func (e *Engine) NewReplayClient() *session.Client {
 	cl := &session.Client{Replays: true, DenyBlocking: true, Authenticated: true}
-	cl.CreatedMs, cl.ActiveMs = e.NowMs(), e.NowMs()
+	cl.CreatedMs, cl.ActiveMs = e.Now(), e.Now()
 	return cl
 }
 

@@ -68,7 +68,7 @@ func onReplicaDiskError(c *Call) Verdict {
 	if !c.Config.ReplicaIgnoreDiskWriteErrors {
 		panic("this replica cannot write its primary's stream to disk, and replica-ignore-disk-write-errors is no")
 	}
-	if e, now := c.engine, c.NowMs(); now >= e.diskWarningMs {
+	if e, now := c.engine, c.Now(); now >= e.diskWarningMs {
 		e.diskWarningMs = now + diskWarningPeriodMs
 		c.Front.Host.Log(session.LogWarning, "The disk fails, so this replica keeps its primary's writes only in memory")
 	}

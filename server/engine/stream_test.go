@@ -285,7 +285,7 @@ func TestWokenPrimary(t *testing.T) {
 	s.Engine.Begin(s.Now())
 	s.Engine.Front.Connect(replica)
 	s.Engine.Repl.Add(replica, session.ReplicaOnline)
-	replica.Replica.AckMs = s.Engine.NowMs()
+	replica.Replica.AckMs = s.Engine.Now()
 	s.Engine.Repl.RefreshGoodReplicas()
 	s.Engine.Unlock()
 	if got := s.Do("SET", "k", "v"); got != "OK" {

@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/gate"
 )
@@ -104,14 +105,14 @@ func (c *Call) StopListening() { c.engine.suspended.listening = false }
 
 // TimeUs is the time that TIME replies, in Unix microseconds. As in Valkey, it stands still until the command has
 // yielded and then moves with the other clients' time. Otherwise a script that waits for a time would never end.
-func (c *Call) TimeUs() int64 { return c.engine.TimeUs() }
+func (c *Call) TimeUs() int64 { return c.engine.Clocks().WallUs() }
 
-// TimeUs is Call.TimeUs for the shell.
-func (e *Engine) TimeUs() int64 {
+// Clocks is the time of Call.TimeUs by both clocks, for the shell.
+func (e *Engine) Clocks() clock.Reading {
 	if s := &e.suspended; s.running && e.Busy() {
-		return s.saved.clock.NowUs()
+		return s.saved.clock.Clocks()
 	}
-	return e.Front.NowUs()
+	return e.Front.Clocks()
 }
 
 // passToSuspended gives a request to the command that listens for it, and reports whether there was one.
@@ -231,5 +232,5 @@ func (e *Engine) swapState(cl *session.Client) {
 	cl.W, s.reply = s.reply, cl.W
 	e.Front.Resume(s.current)
 	s.current = current
-	e.Store.SetClock(e.NowMs())
+	e.Store.SetClock(e.Front.Clocks())
 }

@@ -298,7 +298,7 @@ func TestHugeValuesInOrder(t *testing.T) {
 			if i%8 > 0 {
 				continue
 			}
-			m.s.Store.SetClock(s.Engine.NowMs()) // digests leave out fields whose time has passed
+			m.s.Store.SetClock(s.Engine.Front.Clocks()) // digests leave out fields whose time has passed
 			for _, k := range []string{"a", "b", "c"} {
 				if digest(s, k) != digest(m.s, k) {
 					t.Fatalf("seed %d: after %d commands, %s the last, %s differs", seed, i, line, k)

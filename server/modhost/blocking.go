@@ -10,6 +10,7 @@ import (
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/waiting"
 )
@@ -133,7 +134,7 @@ func (b *BlockedClient) block(ctx *Context, timeoutMs int64, wait waiting.For) (
 		cl.DB = ctx.db
 	}
 	if timeoutMs != 0 {
-		wait.Deadline = max(apiMilliseconds()+timeoutMs+deadlineSlackMs, 1)
+		wait.Deadline = max(clock.Now().AddMs(timeoutMs+deadlineSlackMs), 1)
 	}
 	if !b.onKeys {
 		b.task = host.changes.begin(c)

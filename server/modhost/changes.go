@@ -4,6 +4,7 @@ package modhost
 
 import (
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
@@ -26,8 +27,8 @@ type changes struct {
 	refusal error
 	// refusedTo is the module that has met refusal, or nil if that is not known.
 	refusedTo *Module
-	// warnMs is the Unix time from which the log may warn of a refusal again.
-	warnMs int64
+	// warnMs is the time from which the log may warn of a refusal again.
+	warnMs clock.Instant
 }
 
 type delayedWork struct {
@@ -145,7 +146,7 @@ func (ch *changes) refused(m *Module, err error) {
 	if host.entered > 0 {
 		ch.refusal, ch.refusedTo = err, m
 	}
-	if nowMs := host.engine.NowMs(); nowMs >= ch.warnMs {
+	if nowMs := host.engine.Now(); nowMs >= ch.warnMs {
 		ch.warnMs = nowMs + refusalWarningMs
 		logf(session.LogWarning, "A write of a module was refused: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
@@ -66,7 +67,7 @@ type events struct {
 	dropped    int
 	delivering bool
 
-	nextCronMs     int64
+	nextCronMs     clock.Instant
 	nextProgressNs int64
 	// asleep is true if the listeners have been told that a batch has ended, and not yet that the next has begun.
 	asleep bool

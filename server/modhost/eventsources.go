@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
 	"valkey/store"
@@ -282,8 +283,8 @@ func (v *events) moduleChanged(m *Module, subevent int) {
 	fireWith(event{id: eventModule, subevent: subevent, except: m}, moduleInfo{eventVersion, name, int32(m.version)})
 }
 
-// step fires what is due at the end of a batch, and returns when it has to run again, in Unix ms, or 0.
-func (v *events) step() (nextMs int64) {
+// step fires what is due at the end of a batch, and returns when it has to run again, or 0.
+func (v *events) step() (nextMs clock.Instant) {
 	if v.wanted(eventReplica) {
 		v.compareReplicas()
 	}
@@ -338,14 +339,14 @@ type cronInfo struct {
 }
 
 // cron fires hz times a second. Like a timer, it waits while the data may not change.
-func (v *events) cron() (nextMs int64) {
+func (v *events) cron() (nextMs clock.Instant) {
 	e := host.engine
 	if e.Switches.CronPaused || e.Gates.Any(gate.Loading) || !host.changes.mayStart(nil) {
 		return 0
 	}
-	nowMs, hz := e.NowMs(), max(e.Config.Hz, 1)
-	if periodMs := 1000 / hz; nowMs >= v.nextCronMs || v.nextCronMs > nowMs+periodMs { // the clock may have gone back
-		v.nextCronMs = nowMs + periodMs
+	nowMs, hz := e.Now(), max(e.Config.Hz, 1)
+	if nowMs >= v.nextCronMs {
+		v.nextCronMs = nowMs.AddMs(1000 / hz)
 		fireWith(event{id: eventCron}, cronInfo{eventVersion, int32(hz)})
 	}
 	return v.nextCronMs

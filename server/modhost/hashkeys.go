@@ -25,7 +25,7 @@ func fieldsNowMs() int64 {
 	if c := host.access.Innermost(); c != nil && c.SeesExpired() {
 		return math.MinInt64
 	}
-	return host.engine.NowMs()
+	return host.engine.Wall().Ms()
 }
 
 // findField looks in a hash, which may be missing.

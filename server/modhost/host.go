@@ -4,6 +4,7 @@ package modhost
 
 import (
 	"valkey/configs"
+	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/commands/info"
 	"valkey/server/engine"
@@ -90,7 +91,7 @@ func Attach(e *engine.Engine) engine.Libraries {
 }
 
 // step runs the callbacks that are due at the end of a batch.
-func (h *Host) step(waiting.Run) (nextMs int64, more bool) {
+func (h *Host) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	h.mailbox.start(h.engine.Workers)
 	saving := h.saver.running != nil
 	h.threads.admit()

@@ -249,7 +249,7 @@ func apiGetExpire(k *Key) int64 {
 	if at == noExpire {
 		return noExpire
 	}
-	return max(at-host.engine.NowMs(), 0)
+	return max(at-host.engine.Wall().Ms(), 0)
 }
 
 func apiSetAbsExpire(k *Key, atMs int64) error {
@@ -269,7 +269,7 @@ func apiSetAbsExpire(k *Key, atMs int64) error {
 
 func apiSetExpire(k *Key, ms int64) error {
 	if ms >= 0 {
-		ms += host.engine.NowMs()
+		ms += host.engine.Wall().Ms()
 	}
 	return apiSetAbsExpire(k, ms)
 }

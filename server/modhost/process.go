@@ -13,6 +13,7 @@ import (
 	"unsafe"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 )
 
 // The functions in this file need no lock, except where they read the engine's clock or statistics.
@@ -61,11 +62,11 @@ func api_Assert(condition, file string, line int) {
 	os.Exit(crashCode)
 }
 
-func apiMilliseconds() int64 { return time.Now().UnixMilli() }
+func apiMilliseconds() int64 { return clock.WallNow().Ms() }
 
-func apiMicroseconds() int64 { return time.Now().UnixMicro() }
+func apiMicroseconds() int64 { return clock.Read().WallUs() }
 
-func apiCachedMicroseconds() int64 { return host.engine.Front.NowUs() }
+func apiCachedMicroseconds() int64 { return host.engine.Front.Clocks().WallUs() }
 
 var processStart = time.Now()
 

@@ -53,7 +53,7 @@ func apiStreamAdd(k *Key, flags int, id *StreamID, fields **String, count int64)
 		last = streams.Of(en.Value()).LastID()
 	}
 	added, room := last.Next()
-	now := uint64(host.engine.NowMs())
+	now := uint64(host.engine.Wall().Ms())
 	if !automatic {
 		added = *id
 	} else if now > last.Ms {

@@ -8,13 +8,14 @@ import (
 	"time"
 	"unsafe"
 
+	"valkey/internal/clock"
 	"valkey/server/engine/gate"
 )
 
 type timer struct {
 	id uint64
-	// dueUs is the Unix time at which the timer fires.
-	dueUs int64
+	// due is when the timer fires. Only its monotonic time counts.
+	due clock.Reading
 	// place is the timer's index in the heap, or -1 while its callback runs.
 	place    int
 	module   *Module
@@ -36,7 +37,8 @@ type timerHeap []*timer
 func (h timerHeap) Len() int { return len(h) }
 
 func (h timerHeap) Less(i, j int) bool {
-	return h[i].dueUs < h[j].dueUs || h[i].dueUs == h[j].dueUs && h[i].id < h[j].id
+	later := h[j].due.Sub(h[i].due)
+	return later > 0 || later == 0 && h[i].id < h[j].id
 }
 
 func (h timerHeap) Swap(i, j int) {
@@ -78,14 +80,14 @@ func (all *timers) removeAll(m *Module) {
 	}
 }
 
-// fire runs the timers that are due, and returns when the next one is, in Unix ms, or 0. Timers may write, so they wait
+// fire runs the timers that are due, and returns when the next one is, or 0. Timers may write, so they wait
 // during a load, and while the data may not change.
-func (all *timers) fire() (nextMs int64) {
+func (all *timers) fire() (nextMs clock.Instant) {
 	if len(all.due) == 0 || host.engine.Gates.Any(gate.Loading) || !host.changes.mayStart(nil) {
 		return 0
 	}
-	nowUs := time.Now().UnixMicro()
-	for fired := 0; fired < timersPerStep && len(all.due) > 0 && all.due[0].dueUs <= nowUs; fired++ {
+	now := clock.Read()
+	for fired := 0; fired < timersPerStep && len(all.due) > 0 && now.Sub(all.due[0].due) >= 0; fired++ {
 		t := heap.Pop(&all.due).(*timer)
 		ctx := host.enter(t.module, nil)
 		ctx.db = t.db
@@ -96,11 +98,11 @@ func (all *timers) fire() (nextMs int64) {
 	if len(all.due) == 0 {
 		return 0
 	}
-	return (all.due[0].dueUs + 999) / 1000
+	return all.due[0].due.Instant() + 1
 }
 
-// timerMsMax keeps a deadline in microseconds from overflowing: it is some thousand years.
-const timerMsMax = 1 << 46
+// timerMsMax keeps a timer within a time.Duration: it is over a century.
+const timerMsMax = 1 << 42
 
 func apiCreateTimer(ctx *Context, ms int64, function callback, data unsafe.Pointer) uint64 {
 	all := &host.timers
@@ -109,7 +111,7 @@ func apiCreateTimer(ctx *Context, ms int64, function callback, data unsafe.Point
 	}
 	all.lastID++
 	t := &timer{
-		id: all.lastID, dueUs: time.Now().UnixMicro() + min(max(ms, 0), timerMsMax)*1000,
+		id: all.lastID, due: clock.Read().Add(time.Duration(min(max(ms, 0), timerMsMax)) * time.Millisecond),
 		module: ctx.module, db: ctx.db, function: function, data: data,
 	}
 	all.byID[t.id] = t
@@ -122,7 +124,7 @@ func apiGetTimerInfo(ctx *Context, id uint64, leftMs *uint64, data *unsafe.Point
 	if t == nil || t.module != ctx.module {
 		return errFailed
 	}
-	setOptional(leftMs, uint64(max(t.dueUs-time.Now().UnixMicro(), 0)/1000))
+	setOptional(leftMs, uint64(max(t.due.Sub(clock.Read()).Milliseconds(), 0)))
 	setOptional(data, t.data)
 	return nil
 }

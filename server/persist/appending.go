@@ -10,6 +10,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/wake"
 	"valkey/server/aof"
 	"valkey/server/engine"
@@ -30,14 +31,14 @@ type appending struct {
 
 	request   rewriteRequest
 	job       *snapshot.Job // of the rewrite; nil before it begins
-	startedAt int64         // Unix seconds
-	lastTook  int64         // seconds; -1: there was none
+	startedAt clock.Instant
+	lastTook  int64 // seconds; -1: there was none
 	lastOld   int64
 	rewrites  int64
 
-	nextCheckMs int64      // when to look for rewrites that are due
-	seen        aof.Status // at the latest of those times; its Err is why the log takes no writes, as of the last batch
-	endedBadly  bool       // it took none when it was turned off: INFO goes on to say so, as Valkey's does
+	nextCheckMs clock.Instant // when to look for rewrites that are due
+	seen        aof.Status    // at the latest of those times; its Err is why the log takes no writes, as of the last batch
+	endedBadly  bool          // it took none when it was turned off: INFO goes on to say so, as Valkey's does
 }
 
 // errLogOff ends a rewrite of a log that is turned off, or on anew.
@@ -229,7 +230,7 @@ func (s *Storage) SyncDelays() (lower, upper time.Duration, measured bool) {
 
 // TendLog keeps the log and the engine informed of each other, and starts rewrites that are due. It returns when it has
 // to run next, 0 for no such time.
-func (s *Storage) TendLog(nowMs int64) (nextMs int64) {
+func (s *Storage) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
 	a, l := &s.appending, &s.schedule.Log
 	if !l.On && !l.Scheduled {
 		return 0
@@ -321,7 +322,7 @@ func (s *Storage) aofState() engine.AOFState {
 		BufferMemory: int64(st.Memory), WriteNs: st.WriteTime.Nanoseconds(),
 	}
 	if l.Rewriting {
-		out.RewriteTime = max(s.engine.NowMs()/1000-a.startedAt, 0)
+		out.RewriteTime = max(s.engine.Now().SecondsSince(a.startedAt), 0)
 	}
 	return out
 }

@@ -4,16 +4,17 @@ import (
 	"errors"
 
 	"valkey/configs"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
 	"valkey/server/persist/core"
 )
 
 // step has the core decide about an event, and does what it says. It returns the answer, if there is one.
-func (s *Storage) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.NowMs()) }
+func (s *Storage) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.Front.Clocks()) }
 
-func (s *Storage) stepAt(ev core.Event, nowMs int64) (answer core.Answer) {
-	for _, a := range s.schedule.Step(ev, s.world(), nowMs) {
+func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) {
+	for _, a := range s.schedule.Step(ev, s.world(), now) {
 		switch a := a.(type) {
 		case core.Save:
 			answer, _ = s.startSave(a, s.FileCodec(), nil) // it has logged why not

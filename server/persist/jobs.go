@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"valkey/internal/clock"
 	"valkey/server/engine/observe"
 	"valkey/server/snapshot"
 )
@@ -105,7 +106,7 @@ func (j *Jobs) runs(kinds []Kind) bool {
 
 // Step walks: one slice for the job whose turn it is. It runs when replies have been sent, in the first loop's tick
 // alone. While clients have work of their own, slices keep apart.
-func (j *Jobs) Step(nowMs int64) (nextMs int64, more bool) {
+func (j *Jobs) Step(nowMs clock.Instant) (nextMs clock.Instant, more bool) {
 	if len(j.running) == 0 {
 		return 0, false
 	}

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
-	"time"
 
 	"valkey/configs"
+	"valkey/internal/clock"
 	"valkey/internal/upgrade"
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
@@ -39,9 +39,9 @@ type loader struct {
 // loading is how the load that runs, or the latest one, stands. Guarded by the engine lock.
 type loading struct {
 	on, async     bool
-	vetting       bool  // The data is still whole.
-	fromFile      bool  // A primary's copy has arrived in full.
-	started       int64 // Unix seconds
+	vetting       bool // The data is still whole.
+	fromFile      bool // A primary's copy has arrived in full.
+	started       clock.Reading
 	bytes, total  int64
 	keys, expired int64
 }
@@ -49,7 +49,7 @@ type loading struct {
 func (l *loader) report(p *engine.Persistence) {
 	p.Loading = l.on
 	p.AsyncLoading = l.async
-	p.LoadStarted = l.started
+	p.LoadStarted, p.LoadSeconds = l.started.Wall().Seconds(), clock.Now().SecondsSince(l.started.Instant())
 	p.LoadBytes = l.bytes
 	p.LoadTotal = l.total
 	p.LoadUsedMem = l.usedMem.Load()
@@ -58,7 +58,7 @@ func (l *loader) report(p *engine.Persistence) {
 
 // beginLoading refuses most commands, or, if data is loaded beside the old one, a few. The engine lock is held.
 func (l *loader) beginLoading(total int64, async bool) {
-	l.loading = loading{on: true, async: async, started: time.Now().Unix(), total: total}
+	l.loading = loading{on: true, async: async, started: clock.Read(), total: total}
 	if async {
 		l.engine.SetGate(gate.AsyncLoading, true)
 	} else {
@@ -108,7 +108,7 @@ const fieldsPerDeletion = 1024
 // loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known.
 func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
 	o := snapshot.LoadOptions{
-		R: r, Size: size, Store: l.store, Into: how.into, NowMs: time.Now().UnixMilli(),
+		R: r, Size: size, Store: l.store, Into: how.into, NowMs: clock.WallNow().Ms(),
 		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges, Seen: how.seen,
 		Read: l.readOptions(), KeepExpired: how.keepExpired || l.isReplica(),
 		KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),
@@ -178,7 +178,7 @@ func (l *loader) tellAux(name, value string) {
 		l.log.Info().Msg("Loading a snapshot of Redis " + value)
 	case "ctime":
 		t, _ := strconv.ParseInt(value, 10, 64)
-		l.log.Info().Msg(fmt.Sprintf("The snapshot is %d s old", max(time.Now().Unix()-t, 0)))
+		l.log.Info().Msg(fmt.Sprintf("The snapshot is %d s old", max(clock.WallNow().Seconds()-t, 0)))
 	case "used-mem":
 		n, _ := strconv.ParseInt(value, 10, 64)
 		l.log.Info().Msg(fmt.Sprintf("The server that saved the snapshot used %.2f MiB", float64(n)/(1<<20)))

@@ -54,7 +54,7 @@ func (j *Jobs) snapshotAux(aofBase bool) []snapshot.Aux {
 	aux := []snapshot.Aux{
 		{Name: "valkey-ver", Value: j.version},
 		{Name: "redis-bits", Value: strconv.Itoa(strconv.IntSize)},
-		{Name: "ctime", Value: strconv.FormatInt(j.engine.NowMs()/1000, 10)},
+		{Name: "ctime", Value: strconv.FormatInt(j.engine.Wall().Seconds(), 10)},
 		{Name: "used-mem", Value: strconv.FormatUint(j.engine.Memory.Used(), 10)},
 	}
 	aux = slices.Concat(aux, j.historyAux(), j.needsAux(), j.meaningAux())

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"time"
 
+	"valkey/internal/clock"
 	"valkey/server/aof"
 	"valkey/server/engine/observe"
 	"valkey/server/snapshot"
@@ -41,7 +41,7 @@ func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err erro
 			err = fmt.Errorf("%d commands of the append-only file have failed, so the dump would be wrong", failed)
 			return
 		}
-		got = s.count(time.Now().UnixMilli())
+		got = s.count(clock.WallNow())
 		f := &snapshot.File{FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", dump, os.Getpid()), Name: dump, Incremental: true}
 		s.announce(observe.SaveBegins, nil)
 		o := s.Jobs.Options(f, rdb.V80, false)
@@ -56,11 +56,11 @@ func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err erro
 	return got, err
 }
 
-func (s *Storage) count(nowMs int64) (got Recovered) {
+func (s *Storage) count(now clock.Wall) (got Recovered) {
 	for db := range s.store.Each {
 		for e := range db.All {
 			got.Keys++
-			if e.ExpiredAt(nowMs) {
+			if e.ExpiredAt(now.Ms()) {
 				got.Expired++
 			}
 		}

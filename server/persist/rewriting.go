@@ -5,8 +5,8 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"time"
 
+	"valkey/internal/clock"
 	"valkey/server/aof"
 	"valkey/server/engine/observe"
 	"valkey/server/persist/core"
@@ -26,7 +26,7 @@ func (s *Storage) startRewrite(first bool) {
 	a := &s.appending
 	a.request = rewriteRequest{format: s.baseFormat(), starts: first}
 	a.rewrites++
-	a.startedAt = s.engine.NowMs() / 1000
+	a.startedAt = s.engine.Now()
 	s.wakeKeeper()
 }
 
@@ -218,7 +218,7 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 	}
 	stamp := int64(0)
 	if s.config.AofTimestampEnabled {
-		stamp = time.Now().Unix()
+		stamp = clock.WallNow().Seconds()
 	}
 	o := s.Jobs.Options(translated{f, aof.NewTranslator(f, s.store.Kinds(), stamp)}, rdb.V80, true)
 	o.Compress = false
@@ -239,7 +239,7 @@ func (t translated) Finish(err error) error      { return t.File.Finish(t.throug
 // rewritten is the end of a rewrite.
 func (s *Storage) rewritten(r snapshot.Result, err error) {
 	a := &s.appending
-	a.lastTook = s.engine.NowMs()/1000 - a.startedAt
+	a.lastTook = s.engine.Now().SecondsSince(a.startedAt)
 	a.lastOld = r.OldBytes
 	if err == nil {
 		s.log.Info().Int("keys", r.Keys).Int64("bytes", r.Bytes).Int64("longest_stall_us", r.LongestStall.Microseconds()).

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/persist/core"
@@ -16,12 +17,12 @@ import (
 
 // saving is what INFO says of saves, and when to look for the next. Guarded by the engine lock.
 type saving struct {
-	startedAt   int64 // Unix seconds
+	startedAt   clock.Instant
 	lastTook    int64 // seconds; -1: there was none
 	saves       int64 // that were begun, for whatever reason
 	counted     int64 // for INFO: SAVE and those in the background, since the last reset
 	lastOld     int64
-	nextCheckMs int64
+	nextCheckMs clock.Instant
 }
 
 // foregroundFile is the path that SAVE writes to: only one can run at a time.
@@ -58,7 +59,7 @@ func (s *Storage) SaveNow() error {
 		return err
 	}
 	s.log.Info().Msg("Saved the RDB file")
-	s.stepAt(core.SavedNow{}, time.Now().UnixMilli()) // the batch began long ago
+	s.stepAt(core.SavedNow{}, clock.Read()) // the batch began long ago
 	return nil
 }
 
@@ -91,7 +92,7 @@ func (s *Storage) startSave(save core.Save, codec envelope.Codec, ended func(err
 	if err != nil {
 		s.log.Warn().Err(err).Msg("Can't save in background")
 	} else {
-		s.saving.startedAt = s.engine.NowMs() / 1000
+		s.saving.startedAt = s.engine.Now()
 		s.log.Info().Msg("Background saving started")
 	}
 	return s.step(core.SaveTried{Save: save, Failed: err != nil}), err
@@ -112,12 +113,12 @@ func (s *Storage) saved(r snapshot.Result) {
 	case core.Failed:
 		s.log.Warn().Err(r.Err).Msg("Background save failed")
 	}
-	v.lastTook = s.engine.NowMs()/1000 - v.startedAt
+	v.lastTook = s.engine.Now().SecondsSince(v.startedAt)
 	s.step(core.SaveEnded{Outcome: outcome})
 }
 
 // SaveIfDue starts a save that is due. It returns when it has to run next.
-func (s *Storage) SaveIfDue(nowMs int64) (nextMs int64) {
+func (s *Storage) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
 	v := &s.saving
 	if nowMs >= v.nextCheckMs {
 		v.nextCheckMs = nowMs + core.TickMs
@@ -179,13 +180,13 @@ func (s *Storage) Persistence() engine.Persistence {
 	j := &s.Jobs
 	f := &s.schedule.File
 	p := engine.Persistence{
-		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave, LastSaveOK: !f.Failed,
+		SaveRunning: s.Running(Save, Sync), Saves: v.counted, LastSave: f.LastSave.Seconds(), LastSaveOK: !f.Failed,
 		LastSaveTime: v.lastTook, SaveTime: -1, LastOldBytes: v.lastOld,
 		Snapshots: j.count, LatestStall: j.latestStall.Microseconds(), OldBytesPeak: j.oldBytesPeak,
 		AOF: s.aofState(),
 	}
 	if p.SaveRunning {
-		p.SaveTime = max(s.engine.NowMs()/1000-v.startedAt, 0)
+		p.SaveTime = max(s.engine.Now().SecondsSince(v.startedAt), 0)
 	}
 	for _, r := range j.running {
 		p.SaveKeys = r.job.Keys()

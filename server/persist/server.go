@@ -1,10 +1,9 @@
 package persist
 
 import (
-	"time"
-
 	"valkey/configs"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
@@ -34,7 +33,7 @@ type server struct {
 func (s *server) Hold(f func()) {
 	s.engine.LockIdle()
 	defer s.engine.Unlock()
-	s.engine.Begin(time.Now())
+	s.engine.Begin(clock.Read())
 	f()
 }
 

@@ -1,10 +1,9 @@
 package persist
 
 import (
-	"time"
-
 	"valkey/configs"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
@@ -42,7 +41,7 @@ func (s *Storage) Open(o Options) {
 		history: o.Engine.History, fs: o.FS, log: o.Log, version: o.Version, wake: o.Wake,
 	}
 	s.Jobs.server, s.loader.server = s.server, s.server
-	s.saving.lastTook, s.schedule = -1, core.New(time.Now().UnixMilli())
+	s.saving.lastTook, s.schedule = -1, core.New(clock.Read())
 	s.loader.beginLoading(0, false)
 	s.openLog()
 	s.watchConfig()
@@ -86,7 +85,7 @@ func (s *Storage) Lock(try bool) bool {
 		s.engine.Unlock()
 		return false
 	}
-	s.engine.Begin(time.Now())
+	s.engine.Begin(clock.Read())
 	return true
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/routing"
 	"valkey/server/commands/persistence"
@@ -59,7 +60,7 @@ type Uploads struct {
 // upload is one file on its way.
 type upload struct {
 	client  uint64
-	heardMs int64
+	heardMs clock.Instant
 	missing int64         // bytes that have yet to come
 	parts   chan []byte   // closed behind the last; when it is full, the client sends its part again
 	commit  chan struct{} // capacity 1
@@ -134,7 +135,7 @@ func (u *Uploads) start(cl *session.Client, size int64, run func(ctx context.Con
 		return persistence.ErrUploadSize
 	}
 	up := &upload{
-		client: cl.ID, heardMs: s.engine.NowMs(), missing: size, status: persistence.UploadStatus{State: "loading"},
+		client: cl.ID, heardMs: s.engine.Now(), missing: size, status: persistence.UploadStatus{State: "loading"},
 		parts: make(chan []byte, uploadPartsMax), commit: make(chan struct{}, 1), ended: make(chan struct{}),
 	}
 	u.current = up
@@ -241,7 +242,7 @@ func (u *Uploads) of(cl *session.Client) (*upload, error) {
 	case up.err != nil:
 		return nil, persistence.ErrUploadFailed(up.err)
 	}
-	up.heardMs = u.s.engine.NowMs()
+	up.heardMs = u.s.engine.Now()
 	return up, nil
 }
 
@@ -327,7 +328,7 @@ func (u *Uploads) check() {
 		u.end(up, ErrUnwanted)
 	case u.s.isReplica():
 		u.end(up, errUploadDemoted)
-	case e.NowMs()-up.heardMs > uploadSilenceMax.Milliseconds():
+	case e.Now().MsSince(up.heardMs) > uploadSilenceMax.Milliseconds():
 		u.end(up, errUploadSilent)
 	case up.aside != nil && up.status.State != "committed" && !e.Memory.CanStore(snapshot.SpareBytes/2):
 		u.end(up, errUploadNoRoom) // the present data has grown

@@ -9,6 +9,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
@@ -45,7 +46,7 @@ type Primary struct {
 	reservationTime time.Duration
 
 	sent         atomic.Uint64 // bytes, to replicas
-	nextSecondMs int64
+	nextSecondMs clock.Instant
 	quiet        bool  // see Feed
 	usersDue     bool  // see AnnounceUsers
 	progress     bool  // a replica, or the append-only file, has got further
@@ -64,7 +65,7 @@ func (p *Primary) Open(o Options) {
 
 // Feed ends a batch: what that has added to the stream goes out, and what is due is done. It returns when it has to run
 // next. quiet says that the stream must not grow without need.
-func (p *Primary) Feed(nowMs int64, quiet bool) (nextMs int64) {
+func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 	e, h := p.Engine, p.history
 	p.quiet = quiet
 	if nowMs >= p.nextSecondMs {
@@ -164,7 +165,7 @@ func (p *Primary) world() core.World {
 
 // step has the core decide, and does what it says.
 func (p *Primary) step(ev core.Event) {
-	for _, a := range p.core.Step(ev, p.world(), p.Engine.NowMs()) {
+	for _, a := range p.core.Step(ev, p.world(), p.Engine.Now()) {
 		p.do(a)
 	}
 	p.Engine.Repl.RefreshGoodReplicas()
@@ -280,7 +281,7 @@ func (p *Primary) Lagging() bool {
 
 // TellLagging logs what replicas lack when the server ends.
 func (p *Primary) TellLagging() {
-	lagging, nowMs := 0, p.Engine.NowMs()
+	lagging, nowMs := 0, p.Engine.Now()
 	for _, cl := range p.Engine.Repl.Replicas() {
 		r := cl.Replica
 		if r.AckOffset == p.history.Offset() {
@@ -289,7 +290,7 @@ func (p *Primary) TellLagging() {
 		lagging++
 		seconds := int64(0)
 		if r.State == session.ReplicaOnline {
-			seconds = nowMs/1000 - r.AckMs/1000
+			seconds = nowMs.SecondsSince(r.AckMs)
 		}
 		// Matched by Valkey's tests: "Lagging replica".
 		p.Log.Notef("Lagging replica %s: %d bytes behind, last ACK %d s ago, state %s", name(cl),

@@ -3,6 +3,8 @@ package primary
 import (
 	"fmt"
 	"time"
+
+	"valkey/internal/clock"
 )
 
 // A replica may take its snapshot over a connection of its own, and follow the stream over the other one meanwhile.
@@ -11,8 +13,8 @@ import (
 
 // reservation keeps that stream in the backlog for one replica.
 type reservation struct {
-	follower *follower // that gets the snapshot; its reader pins the backlog
-	untilMs  int64     // when the reservation ends; 0 while the connection is there
+	follower *follower     // that gets the snapshot; its reader pins the backlog
+	untilMs  clock.Instant // when the reservation ends; 0 while the connection is there
 }
 
 // reservationTime is how long a reservation outlives its connection.
@@ -48,7 +50,7 @@ func (p *Primary) joined(id uint64) bool {
 func (p *Primary) postpone(id uint64) bool {
 	r := p.reservations[id]
 	if r != nil && r.untilMs == 0 {
-		r.untilMs = p.Engine.NowMs() + p.reservationTime.Milliseconds()
+		r.untilMs = p.Engine.Now().Add(p.reservationTime)
 	}
 	return r != nil
 }
@@ -67,7 +69,7 @@ func (p *Primary) releaseReservation(id uint64) {
 // expireReservations releases the streams that no replica has asked for in time.
 func (p *Primary) expireReservations() {
 	for id, r := range p.reservations {
-		if r.untilMs > 0 && p.Engine.NowMs() > r.untilMs {
+		if r.untilMs > 0 && p.Engine.Now() > r.untilMs {
 			// Matched by Valkey's tests: from "Replica main channel" to "grace period".
 			p.Log.Notef("Dual channel sync: Replica main channel failed to establish PSYNC within the grace period "+
 				"of %d s; releasing the stream reserved for client %d", int(p.reservationTime.Seconds()), id)

@@ -12,6 +12,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
@@ -34,13 +35,13 @@ type primaryLink struct {
 	fingerprint uint64 // of the address
 
 	link      *link.Link
-	codecs    []string     // that it has offered
-	answer    link.Answer  // what the primary decided
-	copyBytes int64        // of the copy that is under way; 0 if nobody knows
-	copied    atomic.Int64 // bytes of it, counted as they come
-	discards  int64        // bytes of the history that it lacks
-	accepted  bool         // its head has been examined, and it will replace the data
-	leftMs    int64        // when the core last turned the primary down
+	codecs    []string      // that it has offered
+	answer    link.Answer   // what the primary decided
+	copyBytes int64         // of the copy that is under way; 0 if nobody knows
+	copied    atomic.Int64  // bytes of it, counted as they come
+	discards  int64         // bytes of the history that it lacks
+	accepted  bool          // its head has been examined, and it will replace the data
+	leftMs    clock.Instant // when the core last turned the primary down
 
 	client     *session.Client // executes the stream; nil unless that is followed
 	down       bool            // the latest stream has ended, at Replica.downMs
@@ -169,7 +170,7 @@ func (f *primaryLink) step(ev core.Event) (err error) {
 		case core.Retry:
 			f.retry = a.After
 		case core.Leave:
-			err, f.leftMs = errors.New(a.Why), f.r.Engine.NowMs()
+			err, f.leftMs = errors.New(a.Why), f.r.Engine.Now()
 		}
 	}
 	return err
@@ -286,7 +287,7 @@ func (f *primaryLink) leave() {
 // noteDown records when the stream has ended, the first time that it is told.
 func (f *primaryLink) noteDown() {
 	if !f.down {
-		f.down, f.r.downMs = true, f.r.Engine.NowMs()
+		f.down, f.r.downMs = true, f.r.Engine.Now()
 		f.r.Engine.Observers.Announce(observe.Announcement{Kind: observe.LinkDown})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/shell"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
@@ -65,12 +66,12 @@ type Replica struct {
 	// unloadable is why the latest copy could not be loaded; it is empty once one has been, or on a primary.
 	unloadable string
 
-	lastCommand string       // of the stream, for CLIENT LIST
-	downMs      int64        // since when there has been no stream; 0 while there is one, or never was
-	discarded   int64        // bytes of the history that copies have replaced; see discard
-	reservePeak int64        // of the links before
-	lastSyncMs  int64        // see engine.PrimaryLink; it begins again when a primary becomes a replica
-	input       atomic.Int64 // bytes from primaries
+	lastCommand string        // of the stream, for CLIENT LIST
+	downMs      clock.Instant // since when there has been no stream; 0 while there is one, or never was
+	discarded   int64         // bytes of the history that copies have replaced; see discard
+	reservePeak int64         // of the links before
+	lastSyncMs  int64         // see engine.PrimaryLink; it begins again when a primary becomes a replica
+	input       atomic.Int64  // bytes from primaries
 }
 
 // Open makes a zero Replica ready: the server is a primary.
@@ -208,8 +209,8 @@ func (r *Replica) Acknowledge() {
 }
 
 // CopyVerdict reports whether a full copy on the present connection has been accepted. While the data is kept from a
-// primary that has lost it, refusedMs is when a copy was last refused, in Unix milliseconds; otherwise it is 0.
-func (r *Replica) CopyVerdict() (accepted bool, refusedMs int64) {
+// primary that has lost it, refusedMs is when a copy was last refused; otherwise it is 0.
+func (r *Replica) CopyVerdict() (accepted bool, refusedMs clock.Instant) {
 	f := r.primary
 	switch {
 	case f == nil:
@@ -250,7 +251,7 @@ func (r *Replica) Link() *engine.PrimaryLink {
 	if state == core.Connected && f.client != nil && f.down { // its goroutine is about to say so
 		state = core.Connect
 	} else if state == core.Connected && f.link.HungUp() { // likewise
-		state, downMs = core.Connect, r.Engine.NowMs()
+		state, downMs = core.Connect, r.Engine.Now()
 	}
 	p := &engine.PrimaryLink{
 		Host: f.address.Host, Port: f.address.Port, State: string(state), Up: state == core.Connected,
@@ -279,9 +280,9 @@ func (r *Replica) Link() *engine.PrimaryLink {
 	return p
 }
 
-// Contact is a part of Link that costs no system call: whether the link is up, and when it last carried anything, in
-// Unix milliseconds. ok is false on a primary.
-func (r *Replica) Contact() (up bool, heardMs int64, ok bool) {
+// Contact is a part of Link that costs no system call: whether the link is up, and when it last carried anything.
+// ok is false on a primary.
+func (r *Replica) Contact() (up bool, heardMs clock.Instant, ok bool) {
 	f := r.primary
 	if f == nil || f.core.State() != core.Connected || f.client != nil && f.down {
 		return false, r.downMs, f != nil

@@ -59,7 +59,7 @@ func (f *primaryLink) noteApplied() {
 
 // noteSource says from whom the history is, up to its end.
 func (f *primaryLink) noteSource() {
-	f.r.history.SetSource(repl.Source{Primary: f.fingerprint, Heard: f.r.Engine.NowMs() / 1000, Idle: f.idle})
+	f.r.history.SetSource(repl.Source{Primary: f.fingerprint, Heard: f.r.Engine.Wall().Seconds(), Idle: f.idle})
 }
 
 // errLinkKilled means that somebody has closed the link with CLIENT KILL.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"unsafe"
 
+	"valkey/internal/clock"
 	"valkey/server/search/plan"
 	"valkey/store/index"
 	"valkey/store/mem"
@@ -148,12 +149,12 @@ func (t *documents) setDeadline(d *document, ms int64) {
 }
 
 // isDue reports whether a document's deadline lies before a time.
-func (t *documents) isDue(d *document, nowMs int64) bool {
+func (t *documents) isDue(d *document, nowMs clock.Wall) bool {
 	return d.deadline != 0 && tree.Score(t.arena, d.deadline) < float64(nowMs)
 }
 
 // due returns a document whose deadline lies before a time, or nil.
-func (t *documents) due(nowMs int64) *document {
+func (t *documents) due(nowMs clock.Wall) *document {
 	order := tree.At(t.arena, t.deadlines)
 	if order.Len() == 0 {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/search/plan"
 	"valkey/store"
 	"valkey/store/block"
@@ -39,7 +40,7 @@ func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 	if ix.dropped {
 		return at, ErrDropped
 	}
-	in, nowMs := &ix.registry.reader, ix.registry.server.NowMs()
+	in, nowMs := &ix.registry.reader, ix.registry.server.Wall()
 	size := 0
 	for end := min(at+fetchRows, len(rows)); at < end && size < fetchBytes; at++ {
 		row := &rows[at]
@@ -68,7 +69,7 @@ func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 
 // current returns the document that the search has found under a number, brought up to date, with its entry. It returns
 // nil if the key is gone, even if the number has gone to another.
-func (r *run) current(number uint32, nowMs int64) (*document, store.Entry) {
+func (r *run) current(number uint32, nowMs clock.Wall) (*document, store.Entry) {
 	ix := r.ix
 	d := ix.docs.at(number)
 	if d == nil || d.first == 0 || d.first > r.seen {
@@ -85,7 +86,7 @@ func (r *run) current(number uint32, nowMs int64) (*document, store.Entry) {
 }
 
 // fill reads the key and the values of a row, and returns their size.
-func (r *run) fill(row *Row, en store.Entry, nowMs int64) (size int) {
+func (r *run) fill(row *Row, en store.Entry, nowMs clock.Wall) (size int) {
 	in := &r.ix.registry.reader
 	row.Key = string(en.Key())
 	if r.LoadAll {

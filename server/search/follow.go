@@ -51,13 +51,13 @@ func (ix *Index) holds(en store.Entry, hash uint64) bool {
 		wanted = store.JSON
 	}
 	r := ix.registry
-	if !en.Exists() || en.Type() != wanted || en.ExpiredAt(r.server.NowMs()) || !r.serves(hash) {
+	if !en.Exists() || en.Type() != wanted || en.ExpiredAt(r.server.Wall().Ms()) || !r.serves(hash) {
 		return false
 	}
 	if ix.Schema.JSON {
 		return true
 	}
-	_, hasField := hashes.Of(en.Value()).Survivor(r.server.NowMs()) // a hash expires with its last field
+	_, hasField := hashes.Of(en.Value()).Survivor(r.server.Wall().Ms()) // a hash expires with its last field
 	return hasField
 }
 
@@ -69,7 +69,7 @@ func (ix *Index) entry(d *document) store.Entry { return ix.db.Find(ix.docs.key(
 func (ix *Index) refresh(d *document, en store.Entry) (exists bool) {
 	r := ix.registry
 	if ix.filling.Len() == 0 {
-		ix.sinceMs = r.server.NowMs()
+		ix.sinceMs = r.server.Now()
 	}
 	if !ix.holds(en, d.hash) {
 		if d.first != 0 {
@@ -79,7 +79,7 @@ func (ix *Index) refresh(d *document, en store.Entry) (exists bool) {
 		ix.docs.remove(d)
 		return false
 	}
-	values, deadline := r.reader.indexed(ix, en, r.server.NowMs())
+	values, deadline := r.reader.indexed(ix, en, r.server.Wall())
 	ix.docs.setDeadline(d, deadline)
 	d.dirty = false
 	if digest := maphash.Bytes(r.seed, values); d.first == 0 || digest != d.digest {
@@ -103,7 +103,7 @@ func (ix *Index) advance() (worked bool) {
 	}
 	// Expiry reaches the index as a deletion, but that may be late, and on a replica it is. Only queries mind.
 	if len(ix.turns) > 0 {
-		if d := ix.docs.due(ix.registry.server.NowMs()); d != nil {
+		if d := ix.docs.due(ix.registry.server.Wall()); d != nil {
 			ix.refresh(d, ix.entry(d))
 			worked = true
 		}
@@ -159,8 +159,7 @@ func (ix *Index) batchFull() bool {
 }
 
 func (ix *Index) batchOld() bool {
-	age := ix.registry.server.NowMs() - ix.sinceMs
-	return age >= batchAgeMs || age < 0
+	return ix.registry.server.Now()-ix.sinceMs >= batchAgeMs
 }
 
 // submitBatch gives the worker the batch, unless it is empty. It reports false if the worker has no room for it.

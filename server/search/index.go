@@ -2,6 +2,7 @@ package search
 
 import (
 	"valkey/configs"
+	"valkey/internal/clock"
 	"valkey/server/search/plan"
 	"valkey/server/search/schema"
 	"valkey/server/search/text"
@@ -34,8 +35,8 @@ type Index struct {
 	skips bool
 	// filling collects the changes read since the last batch was submitted. It is never nil.
 	filling *plan.Batch
-	// sinceMs is the Unix time at which the first change in filling was read.
-	sinceMs int64
+	// sinceMs is the time at which the first change in filling was read.
+	sinceMs clock.Instant
 	// submitted is the number of batches given to the worker. Batches are numbered from 1, so filling is submitted+1.
 	submitted uint64
 	// turns holds the turns that are not open yet because they wait for changes to be read.

@@ -57,7 +57,7 @@ func (ix *Index) lists(en store.Entry) bool {
 		return false
 	}
 	return !ix.worker.fields.LeavesOut(func(field int) []byte {
-		value, _ := r.reader.value(ix, field, en, r.server.NowMs())
+		value, _ := r.reader.value(ix, field, en, r.server.Wall())
 		return value
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"valkey/internal/clock"
 	"valkey/server/search/plan"
 	"valkey/server/search/schema"
 	"valkey/store"
@@ -69,13 +70,13 @@ type reader struct {
 
 // indexed returns the values of a schema's fields as a batch takes them, and the earliest time at which one of them or
 // the key may expire. Fields whose time has passed are left out.
-func (r *reader) indexed(ix *Index, en store.Entry, nowMs int64) (values []byte, deadline int64) {
+func (r *reader) indexed(ix *Index, en store.Entry, nowMs clock.Wall) (values []byte, deadline int64) {
 	if cap(r.values) > bufferKept {
 		*r = reader{}
 	}
 	r.values, deadline = r.values[:0], en.ExpireAt()
 	if !ix.Schema.JSON {
-		lastsUntil, _ := hashes.Of(en.Value()).Survivor(nowMs)
+		lastsUntil, _ := hashes.Of(en.Value()).Survivor(nowMs.Ms())
 		deadline = earlier(deadline, lastsUntil)
 	}
 	for i := range ix.selectors {
@@ -86,7 +87,7 @@ func (r *reader) indexed(ix *Index, en store.Entry, nowMs int64) (values []byte,
 }
 
 // value returns what one of an index's selectors finds, nil for nothing, and when that expires.
-func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs int64) (value []byte, deadline int64) {
+func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs clock.Wall) (value []byte, deadline int64) {
 	sel := &ix.selectors[selector]
 	if ix.Schema.JSON {
 		f := &scoreField
@@ -96,7 +97,7 @@ func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs int64) (va
 		return r.indexedJSON(f, r.find(en, sel)), hashes.NoDeadline
 	}
 	field, ok := hashes.Of(en.Value()).Find(sel.raw, &r.digits)
-	if !ok || field.Past(nowMs) {
+	if !ok || field.Past(nowMs.Ms()) {
 		return nil, hashes.NoDeadline
 	}
 	return orEmpty(field.Value), field.Deadline
@@ -113,7 +114,7 @@ func orEmpty(value []byte) []byte {
 }
 
 // sortKey returns the value of a field as the index has it. Of several numbers the first counts.
-func (r *reader) sortKey(ix *Index, f *schema.Field, en store.Entry, nowMs int64) (key string, ok bool) {
+func (r *reader) sortKey(ix *Index, f *schema.Field, en store.Entry, nowMs clock.Wall) (key string, ok bool) {
 	value, _ := r.value(ix, f.Number, en, nowMs)
 	if ix.Schema.JSON && f.Type == schema.Numeric {
 		value, _, _ = bytes.Cut(value, []byte{plan.Between})
@@ -185,10 +186,10 @@ func (r *reader) appendText(v json.Value) {
 
 // text returns a field of a document for the result of a request. Of several values that a path finds, valkey-search
 // gives all and RediSearch the first, unless it is asked for arrays.
-func (r *reader) text(req *Request, en store.Entry, sel *selector, nowMs int64) (text string, ok bool) {
+func (r *reader) text(req *Request, en store.Entry, sel *selector, nowMs clock.Wall) (text string, ok bool) {
 	if en.Type() == store.Hash {
 		field, ok := hashes.Of(en.Value()).Find(sel.raw, &r.digits)
-		if !ok || field.Past(nowMs) {
+		if !ok || field.Past(nowMs.Ms()) {
 			return "", false
 		}
 		return string(field.Value), true
@@ -220,12 +221,12 @@ func bracket(elements string, array bool) string {
 const wholeDocument = "$"
 
 // all appends every field of a hash, or a JSON document as one value.
-func (r *reader) all(values []Value, en store.Entry, nowMs int64, array bool) []Value {
+func (r *reader) all(values []Value, en store.Entry, nowMs clock.Wall, array bool) []Value {
 	if en.Type() != store.Hash {
 		return append(values, Value{wholeDocument, bracket(string(json.Of(en.Value()).AppendJSON(nil)), array)})
 	}
 	for e := range hashes.Of(en.Value()).Each {
-		if field := (hashes.Field{Value: e.Value, Deadline: e.Deadline}); !field.Past(nowMs) {
+		if field := (hashes.Field{Value: e.Value, Deadline: e.Deadline}); !field.Past(nowMs.Ms()) {
 			values = append(values, Value{string(e.Key), string(e.Value)})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"valkey/frontend/command"
+	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
@@ -45,8 +46,8 @@ type Registry struct {
 
 	// bytes is the memory that the indexes took when each was last counted.
 	bytes int
-	// countedMs is the Unix time at which all indexes were last counted.
-	countedMs int64
+	// countedMs is the time at which all indexes were last counted.
+	countedMs clock.Instant
 
 	// commandsNs holds the monotonic start times of the last two batches of commands, the later one last. It is updated
 	// only while an index has work.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/engine/gate"
 )
 
@@ -16,7 +17,7 @@ func (r *Registry) schedule(ix *Index) {
 }
 
 // Step does a slice of the work that changes have left. The indexes take turns, so its cost does not grow with them.
-func (r *Registry) Step() (nextMs int64, more bool) {
+func (r *Registry) Step() (nextMs clock.Instant, more bool) {
 	e := r.server
 	r.recountAll()
 	r.followTopology()
@@ -42,11 +43,11 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 			r.busy = append(r.busy, ix)
 		}
 		if state == waiting && (ix.filling.Len() > 0 || !r.paused) {
-			nextMs = e.NowMs() + 1
+			nextMs = e.Now() + 1
 		}
 	}
 	if state == working {
-		nextMs = e.NowMs() + 1
+		nextMs = e.Now() + 1
 		more = !crowded || slices.ContainsFunc(r.busy, func(ix *Index) bool { return !ix.onlyBackfills() })
 	}
 	if e.Gates.Any(r.lagging) {
@@ -57,8 +58,8 @@ func (r *Registry) Step() (nextMs int64, more bool) {
 
 // recountAll counts what the workers have changed, and warns of what they have met, now and then.
 func (r *Registry) recountAll() {
-	now, before := r.server.NowMs(), r.bytes
-	if age := now - r.countedMs; age >= 0 && age < recountMs {
+	now, before := r.server.Now(), r.bytes
+	if now-r.countedMs < recountMs {
 		return
 	}
 	r.countedMs = now

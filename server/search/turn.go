@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/search/plan"
 )
 
@@ -18,7 +19,7 @@ type Turn struct {
 	pool *pool
 
 	// nowMs is the Unix time at which the turn was taken. The turn waits until all that had expired by then is gone.
-	nowMs int64
+	nowMs clock.Wall
 	// pushed is Index.dirty.pushed as it was when the turn was taken. The turn waits until popped has reached it.
 	pushed uint64
 	// partial is true if the turn does not wait for a backfill.
@@ -48,7 +49,7 @@ func (ix *Index) Enter(a Access) *Turn {
 	r.recount(ix)
 	ix.readers.resize(cmp.Or(int(r.server.Config.SearchReaderThreads), r.procs))
 	t := &Turn{
-		ix: ix, hold: func(f func()) { f() }, nowMs: r.server.NowMs(), pushed: ix.dirty.pushed, partial: a.Partial,
+		ix: ix, hold: func(f func()) { f() }, nowMs: r.server.Wall(), pushed: ix.dirty.pushed, partial: a.Partial,
 		opened: make(chan struct{}),
 	}
 	if !a.Inline {

@@ -104,7 +104,7 @@ func (k *Keeper) resume(cl *session.Client, residue []byte) error {
 	}
 	kept.Unsure = r.Unsure || r.Wrote && !seamless && e.Config.MinSyncReplicas == 0
 	if r.WaitMs > 0 {
-		kept.DeadlineMs = e.NowMs() + r.WaitMs
+		kept.DeadlineMs = e.Now().AddMs(r.WaitMs)
 	}
 	k.invalidate(cl, r)
 	if cl.Subs.Count() > 0 {

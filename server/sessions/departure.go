@@ -5,6 +5,7 @@ import (
 	"valkey/frontend/keep"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
@@ -60,7 +61,7 @@ func (k *Keeper) HandOver() {
 		if !k.handOver(cl) && !cl.Draining() {
 			cl.CloseAfter = true
 		}
-		k.leftMs = k.engine.NowMs()
+		k.leftMs = k.engine.Now()
 		cl.Wake()
 	}
 }
@@ -72,7 +73,7 @@ func (k *Keeper) handOver(cl *session.Client) bool {
 	}
 	at := session.HandOver{History: e.History.ID(), Offset: e.History.Offset()}
 	if deadline := deadlineOf(cl); deadline != 0 {
-		at.WaitMs = max(deadline-e.NowMs(), 1)
+		at.WaitMs = max(deadline.MsSince(e.Now()), 1)
 	}
 	if cl.QueuedBytes > keep.CarriedMax || cl.ArgvBytes > keep.CarriedMax {
 		return false
@@ -103,9 +104,9 @@ func repeatable(b *session.Block) bool {
 	}
 }
 
-// deadlineOf is the Unix time at which a client's present command stops waiting, or 0. The command that came with the
+// deadlineOf is the time at which a client's present command stops waiting, or 0. The command that came with the
 // session may not have blocked on this server yet.
-func deadlineOf(cl *session.Client) int64 {
+func deadlineOf(cl *session.Client) clock.Instant {
 	switch kept := cl.Kept; {
 	case cl.Block != nil && cl.Block.Deadline != 0:
 		return cl.Block.Deadline
@@ -117,7 +118,7 @@ func deadlineOf(cl *session.Client) int64 {
 
 // Leaving reports whether a front port may have yet to read a hand-over, which the end of the process could destroy.
 func (k *Keeper) Leaving() bool {
-	if k.engine.NowMs()-k.leftMs >= farewellMs {
+	if k.engine.Now()-k.leftMs >= farewellMs {
 		return false
 	}
 	for cl := range k.engine.Front.Clients.All {

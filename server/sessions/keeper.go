@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
@@ -15,11 +16,11 @@ type Keeper struct {
 	process uint64 // This is session.Kept.Process.
 	used    bool   // A front port has brought a session at some time.
 
-	failingOver gate.Set // A FAILOVER is running.
-	leftMs      int64    // Sessions were last handed over at this Unix time.
+	failingOver gate.Set      // A FAILOVER is running.
+	leftMs      clock.Instant // Sessions were last handed over at this time.
 
-	expected     bool  // The primary has announced that it may hand sessions over.
-	journalEndMs int64 // The journal of messages ends at this Unix time.
+	expected     bool          // The primary has announced that it may hand sessions over.
+	journalEndMs clock.Instant // The journal of messages ends at this time.
 }
 
 // journalMs is how long a new primary keeps messages for the subscribers of its predecessor.
@@ -43,13 +44,13 @@ func (k *Keeper) Expect(scripts [][]byte) {
 // Promoted is told that the server has become a primary.
 func (k *Keeper) Promoted() {
 	if k.expected {
-		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.NowMs()+journalMs
+		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
 	}
 	k.expected = false
 }
 
 // Step ends a batch.
-func (k *Keeper) Step(nowMs int64) {
+func (k *Keeper) Step(nowMs clock.Instant) {
 	if subs := &k.engine.Front.PubSub; subs.Journal != nil && (nowMs >= k.journalEndMs || k.isReplica()) {
 		subs.Journal = nil
 	}

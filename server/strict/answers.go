@@ -18,7 +18,7 @@ type answers struct {
 	run  string
 	stop context.CancelFunc
 
-	granted   atomic.Int64 // The last beat that asked for a lease came at this time of clock, or never if 0.
+	granted   atomic.Int64 // The last beat that asked for a lease came at this time of sinceBoot, or never if 0.
 	committed atomic.Int64 // Every member has the stream up to this offset. It is 0 until a beat has said so.
 }
 
@@ -59,7 +59,7 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 // heard runs without the lock.
 func (a *answers) heard(news int64) {
 	if news != notLeading {
-		a.granted.Store(int64(clock()))
+		a.granted.Store(int64(sinceBoot()))
 		a.committed.Store(max(a.committed.Load(), news))
 	}
 }

@@ -31,7 +31,7 @@ const sendersMax = 128
 // sender sends the beats to one replica.
 type sender struct {
 	run      string
-	answered atomic.Int64 // The last beat that the replica has answered was sent at this time of clock, or never if 0.
+	answered atomic.Int64 // The last beat that the replica has answered was sent at this time of sinceBoot, or never if 0.
 	ended    atomic.Bool
 }
 
@@ -71,7 +71,7 @@ func (s *sender) send(ctx context.Context, conn link.BeatConn, news *atomic.Int6
 	period := time.NewTicker(core.ProbePeriod)
 	defer period.Stop()
 	for {
-		sent, n := clock(), news.Load()
+		sent, n := sinceBoot(), news.Load()
 		if conn.Beat(n) != nil {
 			return
 		}

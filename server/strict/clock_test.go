@@ -11,8 +11,8 @@ import (
 func TestClockRunsDuringASuspend(t *testing.T) {
 	const slept, inside = 10 * 365 * 24 * time.Hour, "VALKEY_TEST_SUSPENDED"
 	if os.Getenv(inside) != "" {
-		if clock() < slept {
-			t.Fatalf("the clock shows %v", clock())
+		if sinceBoot() < slept {
+			t.Fatalf("the clock shows %v", sinceBoot())
 		}
 		return
 	}

@@ -18,7 +18,7 @@ func (m *Mode) Grant(l *link.Link) (run string) {
 		m.history.Keep(repl.KeepNothing)
 		return ""
 	}
-	now, run := clock(), m.history.Holder().Run
+	now, run := sinceBoot(), m.history.Holder().Run
 	m.rules.Grant(now)
 	m.answerBeats(l, run)
 	m.history.Keep(m.answers.uncommitted(now))

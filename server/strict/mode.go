@@ -10,6 +10,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
@@ -63,7 +64,7 @@ func (m *Mode) Open(o Options) error {
 	if o.Config.Replicaof.Host != "" {
 		m.rules.Follow()
 		if o.Config.MinSyncReplicas > 0 {
-			m.naming.Start(clock())
+			m.naming.Start(sinceBoot())
 		}
 	}
 	engine.Register[replication.Beats](o.Engine, m)
@@ -97,8 +98,8 @@ func (m *Mode) configure() error {
 	return nil
 }
 
-// clock is the time since the machine started. Unlike Go's monotonic clock it runs during a suspend.
-func clock() time.Duration {
+// sinceBoot is the time since the machine started. Unlike Go's monotonic clock it runs during a suspend.
+func sinceBoot() time.Duration {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // configure has tried it
 	return time.Duration(t.Nano())
@@ -124,7 +125,7 @@ func (m *Mode) following() bool { return m.rules.State() == syncset.Following }
 func (m *Mode) Begin() {
 	switch {
 	case m.on:
-		m.now = clock()
+		m.now = sinceBoot()
 		m.beats.exchange(m.rules)
 		m.judge()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
@@ -193,9 +194,9 @@ func (m *Mode) strictReplicas() (n int) {
 
 var wireProbe = resp.AppendCommand(nil, "PING")
 
-// Step ends a batch, before the stream is sent. It returns when it has to run next, in Unix milliseconds, or 0.
+// Step ends a batch, before the stream is sent. It returns when it has to run next, or 0.
 // handingOver says that a FAILOVER waits for its target.
-func (m *Mode) Step(nowMs int64, handingOver bool) (nextMs int64) {
+func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant) {
 	if m.unsynced > 0 {
 		m.sendSynced()
 	}
@@ -214,7 +215,7 @@ func (m *Mode) Step(nowMs int64, handingOver bool) (nextMs int64) {
 	if wait == 0 {
 		return 0
 	}
-	return nowMs + wait.Milliseconds() + 1
+	return nowMs.Add(wait) + 1
 }
 
 // probe adds a probe to the stream if one is due, and returns how long the next is off.
@@ -290,7 +291,7 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	}
 	m.asked = true
 	if o.Verb == syncset.Named && m.on {
-		m.naming.Named(clock())
+		m.naming.Named(sinceBoot())
 	} else if o.Verb == syncset.Ask {
 		m.naming.Unnamed()
 	}
@@ -315,7 +316,7 @@ func (m *Mode) Following() {
 		m.ended = m.history.Record().Number
 	}
 	if m.on && !m.following() {
-		m.naming.Named(clock())
+		m.naming.Named(sinceBoot())
 	}
 	m.rules.Follow()
 	m.barrier.Demote()

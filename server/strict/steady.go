@@ -9,7 +9,7 @@ func (m *Mode) Steady() bool {
 	case !m.on:
 		return true
 	case m.following():
-		return !m.Storage.Loading() && !m.naming.Current(clock())
+		return !m.Storage.Loading() && !m.naming.Current(sinceBoot())
 	}
-	return m.verdict == core.Serve && m.barrier.Serving() && m.rules.LeaseLeft(clock()) > 0
+	return m.verdict == core.Serve && m.barrier.Serving() && m.rules.LeaseLeft(sinceBoot()) > 0
 }

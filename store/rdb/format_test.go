@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"valkey/internal/clock"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -25,7 +26,7 @@ func newStore(t testing.TB) *store.Store {
 
 // fill puts keys of every form that a string has into two databases.
 func fill(s *store.Store, r *rand.Rand, n int) {
-	s.SetClock(1_700_000_000_000)
+	s.SetClock(clock.At(1_700_000_000_000, 1_700_000_000_000))
 	for i := range n {
 		db := s.DB(r.IntN(2) * 5)
 		key := fmt.Appendf(nil, "%s:%d", strings.Repeat("k", r.IntN(70)), i)
@@ -164,8 +165,8 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		a.SetAging(store.Aging{LFU: seed&4 != 0, LogFactor: 10, DecayMinutes: 1})
 		b.SetAging(store.Aging{LFU: seed&4 != 0, LogFactor: 10, DecayMinutes: 1})
 		fill(a, r, 3000)
-		a.SetClock(1_700_000_600_000)
-		b.SetClock(1_700_000_600_000)
+		a.SetClock(clock.At(1_700_000_600_000, 1_700_000_600_000))
+		b.SetClock(clock.At(1_700_000_600_000, 1_700_000_600_000))
 		o := rdb.SealOptions{Version: rdb.V11, Compress: seed&1 != 0, Checksum: seed&2 != 0}
 		aging := rdb.AgingIdle
 		if seed&4 != 0 {

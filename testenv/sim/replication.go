@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	primary "valkey/server/primary/core"
 	"valkey/server/repl"
 	replica "valkey/server/replica/core"
@@ -101,7 +102,7 @@ func (s *server) feed(ev primary.Event) {
 	of := func(f *primary.Follower) *server {
 		return s.replicas[slices.IndexFunc(s.replicas, func(r *server) bool { return r.follower == f })]
 	}
-	for _, a := range s.feeds.Step(ev, w, s.w.Now.Milliseconds()) {
+	for _, a := range s.feeds.Step(ev, w, s.clocks().Instant()) {
 		switch a := a.(type) {
 		case primary.Start:
 			s.beginSnapshot(a.Copy)
@@ -217,7 +218,7 @@ func (s *server) keepUp() {
 		s.load(p)
 	case s.linkUp:
 		s.read()
-		s.follower.AckMs = s.w.Now.Milliseconds()
+		s.follower.AckMs = s.clocks().Instant()
 		s.check.same(s, p)
 	}
 }
@@ -275,7 +276,12 @@ func (s *server) noteSource() {
 }
 
 // unix is what its clock says, in seconds; never 0.
-func (s *server) unix() int64 { return 1 + int64(s.w.Now/time.Second) }
+func (s *server) unix() int64 { return s.clocks().Wall().Seconds() }
+
+// clocks reads the clocks of the server's machine.
+func (s *server) clocks() clock.Reading {
+	return clock.At(clock.Start.Add(s.w.Now), clock.Wall((time.Second + s.w.Now).Milliseconds()))
+}
 
 // read takes in some of what its primary has sent, and tells whether there was anything.
 func (s *server) read() bool {
@@ -342,7 +348,7 @@ func (s *server) handOver() {
 			all = append(all, primary.Candidate{Host: r.host, Port: r.port, Ack: r.history.Offset()})
 		}
 	}
-	switch f.Next(all, at, s.w.Now.Milliseconds()) {
+	switch f.Next(all, at, s.clocks().Instant()) {
 	case primary.Question:
 		f.Asked(at, at)
 	case primary.GiveUp:

@@ -54,7 +54,7 @@ func (s *server) save() {
 // decide has the rules of saving decide, and does what they say.
 func (s *server) decide(ev persist.Event) {
 	w := persist.World{Changes: s.changes, Busy: s.busy, Saving: s.busy, SavePoints: savePoints}
-	for _, a := range s.schedule.Step(ev, w, s.w.Now.Milliseconds()) {
+	for _, a := range s.schedule.Step(ev, w, s.clocks()) {
 		switch a := a.(type) {
 		case persist.Save:
 			s.beginSnapshot(nil)

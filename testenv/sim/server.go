@@ -153,7 +153,7 @@ func (s *server) start(how restart) {
 	s.replicas = nil
 	s.retryAt = 0
 	s.changedAt = s.w.Now
-	s.saving = saving{schedule: persist.New(s.w.Now.Milliseconds()), saved: found}
+	s.saving = saving{schedule: persist.New(s.clocks()), saved: found}
 	s.sizes = [2]uint64{}
 	s.data = found.data
 	s.loaded = found.size
@@ -300,7 +300,7 @@ func (s *server) beginFailover(cmd []string) string {
 		return "-ERR FAILOVER target HOST and PORT is not a replica."
 	}
 	s.failover = primary.Failover{
-		Host: cmd[2], Port: atoi(cmd[3]), EndMs: s.w.Now.Milliseconds() + int64(atoi(cmd[5])),
+		Host: cmd[2], Port: atoi(cmd[3]), EndMs: s.clocks().Instant().AddMs(int64(atoi(cmd[5]))),
 	}
 	s.failover.Begin()
 	return "OK"

@@ -30,7 +30,7 @@ type room struct {
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
-	"frontend/syncset", "frontend/outlook", "frontend/keep",
+	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -102,6 +102,7 @@ var rooms = []room{
 	{path: "internal/vfs", floor: 0, may: []string{}},
 	{path: "internal/memnet", floor: 0, may: []string{}},
 	{path: "internal/fastclock", floor: 0, may: []string{}},
+	{path: "internal/clock", floor: 0},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},

@@ -42,10 +42,10 @@ func pause(c *session.Call) error {
 		return session.ErrTimeoutInt
 	case ms < 0:
 		return session.ErrTimeoutNeg
-	case ms > math.MaxInt64-c.Front.NowMs():
+	case ms > math.MaxInt64-c.Front.Wall().Ms():
 		return session.ErrTimeoutRange
 	}
-	c.Front.Owner.Pause(c.Front.NowMs()+ms, all)
+	c.Front.Owner.Pause(c.Front.Now().AddMs(ms), all)
 	c.Reply.OK()
 	return nil
 }

@@ -35,23 +35,23 @@ var serverFields = []Field[*Reading]{
 	{"process_supervised", func(r *Reading) any { return r.facts.Supervisor }},
 	{"run_id", func(r *Reading) any { return r.facts.RunID }},
 	{"tcp_port", func(r *Reading) any { return r.facts.Port }},
-	{"server_time_usec", func(r *Reading) any { return r.NowUs() }},
+	{"server_time_usec", func(r *Reading) any { return r.Clocks().WallUs() }},
 	{"uptime_in_seconds", func(r *Reading) any { return uptime(r) }},
 	{"uptime_in_days", func(r *Reading) any { return uptime(r) / (24 * 3600) }},
 	{"hz", func(r *Reading) any { return r.Config.Hz }},
 	{"configured_hz", func(r *Reading) any { return r.Config.Hz }},
 	{"clients_hz", func(r *Reading) any { return r.Config.Hz }},
-	{"lru_clock", func(r *Reading) any { return r.NowMs() / 1000 & (1<<24 - 1) }},
+	{"lru_clock", func(r *Reading) any { return r.Wall().Seconds() & (1<<24 - 1) }},
 	{"executable", func(r *Reading) any { return r.facts.Executable }},
 	{"config_file", func(r *Reading) any { return r.facts.ConfigFile }},
 	{"io_threads_active", func(r *Reading) any { return activeLoops(r) > 1 }},
 	{"availability_zone", func(r *Reading) any { return r.Config.AvailabilityZone }},
 	{"shutdown_in_milliseconds", func(r *Reading) any {
-		return Unless(r.facts.ShutdownMs == 0, r.facts.ShutdownMs-r.NowMs())
+		return Unless(r.facts.ShutdownMs == 0, r.facts.ShutdownMs.MsSince(r.Now()))
 	}},
 }
 
-func uptime(r *Reading) int64 { return (r.NowMs() - r.facts.StartedMs) / 1000 }
+func uptime(r *Reading) int64 { return r.Now().MsSince(r.facts.StartedMs) / 1000 }
 
 // listeners has a line for each kind of socket that the server listens on.
 func listeners(r *Reading, b []byte) []byte {
@@ -105,7 +105,7 @@ func loopTime(r *Reading, i int) time.Duration {
 // activeLoops counts the event loops that have had a command lately. One that has none sleeps.
 func activeLoops(r *Reading) (n int) {
 	for i := range r.Stats.Loops {
-		if r.NowMs()-r.Stats.Loops[i].ActiveMs < latelyMs {
+		if r.Now()-r.Stats.Loops[i].ActiveMs < latelyMs {
 			n++
 		}
 	}

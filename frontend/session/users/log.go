@@ -67,9 +67,9 @@ func writeEntry(c *session.Call, e *acl.Entry) {
 	text("object", e.Object)
 	text("username", e.User)
 	w.BulkString("age-seconds")
-	w.Double(float64(c.Front.NowMs()-e.UpdatedMs) / 1000)
+	w.Double(float64(c.Front.Now().MsSince(e.SeenMs)) / 1000)
 	text("client-info", e.Client)
 	number("entry-id", e.ID)
-	number("timestamp-created", e.CreatedMs)
-	number("timestamp-last-updated", e.UpdatedMs)
+	number("timestamp-created", e.CreatedMs.Ms())
+	number("timestamp-last-updated", e.UpdatedMs.Ms())
 }

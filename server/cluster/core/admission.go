@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
 
@@ -12,7 +13,7 @@ import (
 // nothing from this node either.
 type admission struct {
 	n        *Node
-	warnedMs int64
+	warnedMs clock.Instant
 }
 
 const (
@@ -94,7 +95,7 @@ func (a *admission) tick() {
 		switch {
 		case m.heardMs > m.doubtedMs:
 			a.warnOfClone(m, m.rival)
-		case ageMs >= 0 && ageMs < probeStageMs:
+		case ageMs < probeStageMs:
 			continue
 		case m.out != nil && !redialed:
 			n.bus.close(m.out)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
 
@@ -14,7 +15,7 @@ type link struct {
 	member            *member // nil while an inbound link's sender is unknown
 	stranger          string  // the ID that such a sender has given
 	localIP, remoteIP string
-	createdMs         int64
+	createdMs         clock.Instant
 	up                bool
 	answered          bool // a pong has come, so the other end knows who sends light messages here
 	extensible        bool
@@ -72,11 +73,12 @@ func (b *bus) tick() {
 			b.redial(m)
 		case m.out.byName && m.in != nil:
 			b.close(m.out) // the member has told its address meanwhile
-		case !m.out.up && !m.out.byName && b.mayHaveMoved(m) && now-m.out.createdMs > min(timeout/4, addressWaitMs):
+		case !m.out.up && !m.out.byName && b.mayHaveMoved(m) && now.MsSince(m.out.createdMs) > min(timeout/4, addressWaitMs):
 			b.close(m.out) // so that its name is tried before it is suspected
-		case now-m.out.createdMs > timeout && m.pingSentMs != 0 && now-max(m.pingSentMs, m.heardMs) > timeout/2:
+		case now.MsSince(m.out.createdMs) > timeout && m.pingSentMs != 0 &&
+			now.MsSince(max(m.pingSentMs, m.heardMs)) > timeout/2:
 			b.close(m.out) // the fault may be the connection's alone
-		case m.out.up && m.pingSentMs == 0 && now-m.pongMs > interval:
+		case m.out.up && m.pingSentMs == 0 && now.MsSince(m.pongMs) > interval:
 			b.greet(m.out, wire.Ping)
 		}
 	}
@@ -105,7 +107,7 @@ func (b *bus) pingRandom() {
 func (b *bus) redial(m *member) {
 	justLost := b.n.now.Ms-m.inboundLostMs < justLostMs // a process that dies may still accept a dial, and reset it
 	urgent := justLost || m.in != nil || b.n.crashWatch.watches(m)
-	if urgent || b.n.now.Ms-m.dialedMs >= b.n.settings.NodeTimeoutMs/redialsPerTimeout {
+	if urgent || b.n.now.msSince(m.dialedMs) >= b.n.settings.NodeTimeoutMs/redialsPerTimeout {
 		b.dial(m)
 	}
 }
@@ -318,7 +320,8 @@ func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	for i, m := range chosen {
 		gossip[i] = wire.Gossip{
 			ID: m.id, Address: m.wireAddress(), Flags: m.flags,
-			PingSentSec: uint32(m.pingSentMs / 1000), PongReceivedSec: uint32(m.pongMs / 1000),
+			PingSentSec:     uint32(n.now.Clocks.WallOf(m.pingSentMs).Seconds()),
+			PongReceivedSec: uint32(n.now.Clocks.WallOf(m.pongMs).Seconds()),
 		}
 	}
 	return gossip

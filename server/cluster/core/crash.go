@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
 
@@ -15,10 +16,10 @@ type crashWatch struct {
 	n *Node
 
 	offsets [lagTicks]int64 // of this node at its last ticks, the oldest first
-	toldMs  int64           // when the voters were last told of a replica that lags
+	toldMs  clock.Instant   // when the voters were last told of a replica that lags
 
-	acknowledged int64 // the offset that this replica last acknowledged for this purpose
-	explainedMs  int64 // the primary's inboundLostMs in the last crash that was explained in the log
+	acknowledged int64         // the offset that this replica last acknowledged for this purpose
+	explainedMs  clock.Instant // the primary's inboundLostMs in the last crash that was explained in the log
 }
 
 const (
@@ -79,7 +80,7 @@ func (w *crashWatch) review(mayRise bool) {
 			n.bus.greet(l, wire.Pong)
 		}
 		// The replica may be cut off. The voters learn the offset, and refuse a candidate that is short of it.
-		if !inSync && n.now.Ms-w.toldMs > n.settings.NodeTimeoutMs/tellsPerTimeout {
+		if !inSync && n.now.msSince(w.toldMs) > n.settings.NodeTimeoutMs/tellsPerTimeout {
 			w.toldMs = n.now.Ms
 			n.bus.inform((*member).votes)
 		}

@@ -3,6 +3,7 @@ package core
 import (
 	"maps"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/wire"
 )
@@ -11,10 +12,10 @@ import (
 type detector struct {
 	n          *Node
 	ok         bool
-	trouble    string // why it is not, as last logged
-	startedMs  int64  // when the load at the start ended
-	minorityMs int64  // when this node last reached no majority
-	tickedMs   int64
+	trouble    string        // why it is not, as last logged
+	startedMs  clock.Instant // when the load at the start ended
+	minorityMs clock.Instant // when this node last reached no majority
+	tickedMs   clock.Instant
 }
 
 const (
@@ -28,7 +29,7 @@ const (
 func (d *detector) tick() {
 	n := d.n
 	// A node that was stopped itself has answers waiting that it has not read: it judges at the next tick.
-	stalled := d.tickedMs != 0 && n.now.Ms-d.tickedMs > max(n.settings.NodeTimeoutMs/2, 5*TickMs)
+	stalled := d.tickedMs != 0 && n.now.msSince(d.tickedMs) > max(n.settings.NodeTimeoutMs/2, 5*TickMs)
 	d.tickedMs = n.now.Ms
 	for _, m := range n.members {
 		d.expireReports(m)
@@ -44,7 +45,7 @@ func (d *detector) examine(m *member) {
 	if m.is(wire.Myself|wire.Handshake) || m.failing() {
 		return
 	}
-	silent := m.pingSentMs != 0 && n.now.Ms-max(m.pingSentMs, m.heardMs) > n.settings.NodeTimeoutMs
+	silent := m.pingSentMs != 0 && n.now.msSince(max(m.pingSentMs, m.heardMs)) > n.settings.NodeTimeoutMs
 	replaced := n.crashWatch.replaced(m)
 	if !silent && !replaced {
 		return
@@ -58,8 +59,8 @@ func (d *detector) examine(m *member) {
 }
 
 func (d *detector) expireReports(m *member) {
-	oldestMs := d.n.now.Ms - reportTimeouts*d.n.settings.NodeTimeoutMs
-	maps.DeleteFunc(m.reports, func(by *member, ms int64) bool { return ms < oldestMs || !by.votes() })
+	oldestMs := d.n.now.inMs(-reportTimeouts * d.n.settings.NodeTimeoutMs)
+	maps.DeleteFunc(m.reports, func(by *member, ms clock.Instant) bool { return ms < oldestMs || !by.votes() })
 }
 
 // reported records a member's report on whether another one is down.
@@ -69,7 +70,7 @@ func (d *detector) reported(by, about *member, down bool) {
 		return
 	}
 	if about.reports == nil {
-		about.reports = map[*member]int64{}
+		about.reports = map[*member]clock.Instant{}
 	}
 	if about.reports[by] == 0 {
 		// Matched by Valkey's test suite: "Node … reported node … as not reachable".
@@ -128,7 +129,7 @@ func (d *detector) answered(m *member) {
 		return
 	case !m.votes():
 		n.note(Notice, "Node %s, which owns no slots, answers again and no longer counts as failed", m)
-	case n.now.Ms-m.failedMs > undoTimeouts*n.settings.NodeTimeoutMs:
+	case n.now.msSince(m.failedMs) > undoTimeouts*n.settings.NodeTimeoutMs:
 		n.note(Notice, "Node %s answers again and has not been replaced, so it no longer counts as failed", m)
 	default:
 		return
@@ -168,7 +169,7 @@ func (d *detector) judge() {
 	}
 	// A primary that was cut off waits to hear whether it was replaced meanwhile.
 	rejoinMs := min(max(n.settings.NodeTimeoutMs, rejoinLeastMs), rejoinMostMs)
-	rejoining := n.myself.is(wire.Primary) && n.now.Ms-d.minorityMs < rejoinMs
+	rejoining := n.myself.is(wire.Primary) && n.now.msSince(d.minorityMs) < rejoinMs
 	switch {
 	case trouble == "" && !d.ok && !rejoining && !d.warmingUp() && !n.restart.waiting():
 		d.ok = true

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
 
@@ -12,15 +13,15 @@ import (
 type election struct {
 	n *Node
 
-	early             bool  // the primary has crashed, and is not flagged as failed; see crashWatch
-	startMs           int64 // when votes are asked for; 0 while there is no bid
+	early             bool          // the primary has crashed, and is not flagged as failed; see crashWatch
+	startMs           clock.Instant // when votes are asked for; 0 while there is no bid
 	rank, primaryRank int
 	epoch             uint64 // in which they were asked for; 0 before
 	quorum            int    // at that time
 	voters, deniers   []*member
 
-	defeats int   // bids in a row that were denied
-	retryMs int64 // before which none follows
+	defeats int           // bids in a row that were denied
+	retryMs clock.Instant // before which none follows
 
 	obstacle string // the last one that was logged
 }
@@ -59,13 +60,13 @@ func (e *election) step() {
 		return
 	}
 	attemptMs := e.attemptMs()
-	if e.startMs == 0 || n.now.Ms-e.startMs > 2*attemptMs {
+	if e.startMs == 0 || n.now.msSince(e.startMs) > 2*attemptMs {
 		e.schedule(manual)
 	}
 	switch {
 	case e.epoch == 0:
 		e.ask(manual)
-	case n.now.Ms-e.startMs > attemptMs:
+	case n.now.msSince(e.startMs) > attemptMs:
 		// Matched by Valkey's test suite: "Failover attempt expired".
 		e.blocked("Failover attempt expired.")
 	case len(e.voters) >= e.needed():
@@ -100,7 +101,7 @@ func (e *election) blocked(obstacle string) {
 // unfit says why this replica must not start an election by itself, or "".
 func (e *election) unfit() string {
 	n, s := e.n, &e.n.settings
-	ageMs := n.now.Ms - n.role.primaryHeardMs() - s.NodeTimeoutMs
+	ageMs := n.now.msSince(n.role.primaryHeardMs()) - s.NodeTimeoutMs
 	switch {
 	case s.ValidityFactor > 0 && ageMs > s.ReplPingMs+s.NodeTimeoutMs*s.ValidityFactor:
 		return "Its link has been down for longer than cluster-replica-validity-factor allows."
@@ -132,7 +133,7 @@ func (e *election) ranks() (rank, primaryRank int) {
 	}
 	abandonedMs := n.settings.NodeTimeoutMs * n.settings.ValidityFactor
 	for _, m := range n.members {
-		abandoned := abandonedMs > 0 && n.now.Ms-m.failedMs > abandonedMs
+		abandoned := abandonedMs > 0 && n.now.msSince(m.failedMs) > abandonedMs
 		awaitsElection := m.is(wire.Failed) && !abandoned || e.early && m.gone() && !m.is(wire.Failed)
 		if awaitsElection && m.votes() && len(m.replicas) > 0 && m.shard < me.shard {
 			primaryRank++
@@ -155,7 +156,7 @@ func (e *election) delayMs() int64 { return min(e.n.settings.NodeTimeoutMs/delay
 func (e *election) postpone() {
 	rank, primaryRank := e.ranks()
 	rank, primaryRank = max(rank, e.rank), max(primaryRank, e.primaryRank)
-	e.startMs += int64(2*(rank-e.rank)+primaryRank-e.primaryRank) * e.delayMs()
+	e.startMs = e.startMs.AddMs(int64(2*(rank-e.rank)+primaryRank-e.primaryRank) * e.delayMs())
 	e.rank, e.primaryRank = rank, primaryRank
 }
 
@@ -168,7 +169,7 @@ func (e *election) schedule(manual bool) {
 		// Matched by Valkey's test suite: "This is the best ranked replica and can initiate the election immediately".
 		n.note(Notice, "This is the best ranked replica and can initiate the election immediately.")
 	default:
-		e.startMs += e.delayMs() + n.below(e.delayMs())
+		e.startMs = e.startMs.AddMs(e.delayMs() + n.below(e.delayMs()))
 		if me.offset == 0 {
 			e.startMs += emptyDelayMs
 		}
@@ -237,7 +238,7 @@ func (e *election) denied(voter *member, d wire.Denial) {
 	if possible < e.needed() {
 		n.note(Notice, "Too many votes were denied in epoch %d; another election follows", e.epoch)
 		pauseMs := min(int64(2*TickMs)<<min(e.defeats, defeatsMax), e.attemptMs())
-		*e = election{n: n, early: e.early, defeats: e.defeats + 1, retryMs: n.now.Ms + 1 + n.below(pauseMs)}
+		*e = election{n: n, early: e.early, defeats: e.defeats + 1, retryMs: n.now.inMs(1 + n.below(pauseMs))}
 	}
 }
 

@@ -1,12 +1,15 @@
 package core
 
-import "valkey/server/cluster/wire"
+import (
+	"valkey/internal/clock"
+	"valkey/server/cluster/wire"
+)
 
 // handover is a manual failover, on either side. The primary holds its writers back and tells its final offset; the
 // replica reaches that, and then holds an election without delay.
 type handover struct {
 	n     *Node
-	endMs int64 // 0 while there is none
+	endMs clock.Instant // 0 while there is none
 
 	heir    *member // on the primary: the replica that asked
 	holding bool    // as the shell was last told
@@ -29,7 +32,7 @@ func (h *handover) reset() { *h = handover{n: h.n, holding: h.holding} }
 
 func (h *handover) begin() {
 	h.reset()
-	h.endMs = h.n.now.Ms + h.n.settings.ManualTimeoutMs
+	h.endMs = h.n.now.inMs(h.n.settings.ManualTimeoutMs)
 }
 
 // start begins a manual failover on a replica.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/core"
 	"valkey/server/cluster/nodesfile"
@@ -21,7 +22,8 @@ type machine struct {
 	w        *world
 	name, ip string
 	change   func(*core.Settings) // may be nil
-	skewMs   int64
+	skewMs   int64                // of its wall clock
+	gainedMs int64                // by its monotonic clock
 
 	node    *core.Node // nil while it is down
 	life    int
@@ -100,7 +102,7 @@ func (m *machine) start() {
 	m.written = false
 	source, guarded := m.primary, m.guarded
 	m.follow(nil, false)
-	m.node = core.New(w.ms+m.skewMs, m.settings(), file, w.rand.Uint64())
+	m.node = core.New(m.instant(), m.settings(), file, w.rand.Uint64())
 	m.step(core.Poll{})
 	m.guarded = guarded && m.primary == source // the data file names where the data came from
 	if ip := m.view.Myself.IP; ip != "" && ip != m.ip {
@@ -202,7 +204,8 @@ func (m *machine) stored() *nodesfile.File {
 
 func (m *machine) now() core.Now {
 	return core.Now{
-		Ms: m.w.ms + m.skewMs, Offset: m.offset, Following: m.following(), PrimaryHeardMs: m.heardMs,
+		Ms: m.instant(), Clocks: clock.At(m.instant(), clock.Wall(m.w.ms+m.skewMs)),
+		Offset: m.offset, Following: m.following(), PrimaryHeardMs: m.heardMs,
 		CopyRefusedMs: m.lastRefusalMs(), Loading: m.loading, Written: m.written, Busy: m.busy, Acks: m.acks(),
 		Copying: m.copying,
 	}
@@ -281,3 +284,6 @@ func (m *machine) perform(actions []core.Action, ordered bool) {
 		}
 	}
 }
+
+// instant reads the machine's monotonic clock.
+func (m *machine) instant() clock.Instant { return clock.Start.AddMs(m.w.ms + m.gainedMs) }

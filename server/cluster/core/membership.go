@@ -5,15 +5,16 @@ import (
 	"maps"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
 
 // membership is how nodes come to know each other, change their addresses, and are forgotten.
 type membership struct {
 	n    *Node
-	bans map[string]int64 // until when gossip cannot bring a forgotten node back
+	bans map[string]clock.Instant // until when gossip cannot bring a forgotten node back
 	// bannedUntilMs is the end of the others' ban on this node. Until then it sends no MEET that no operator asked for.
-	bannedUntilMs int64
+	bannedUntilMs clock.Instant
 }
 
 const (
@@ -26,14 +27,14 @@ func (s *membership) handshakeMs() int64 { return max(s.n.settings.NodeTimeoutMs
 func (s *membership) tick() {
 	n := s.n
 	now := n.now.Ms
-	maps.DeleteFunc(s.bans, func(_ string, untilMs int64) bool { return untilMs < now })
+	maps.DeleteFunc(s.bans, func(_ string, untilMs clock.Instant) bool { return untilMs < now })
 	for _, m := range slices.Backward(n.members) { // which a drop does not disturb
-		oneSided := m.out != nil && m.out.up && m.in == nil && now-max(m.inboundLostMs, m.metMs) > s.handshakeMs()
+		oneSided := m.out != nil && m.out.up && m.in == nil && now.MsSince(max(m.inboundLostMs, m.metMs)) > s.handshakeMs()
 		switch {
 		case m.is(wire.Handshake):
-			if now-m.createdMs > s.handshakeMs() {
+			if now.MsSince(m.createdMs) > s.handshakeMs() {
 				n.note(Warning, "No node has answered at %s:%d within %d ms, so the handshake ends. If a node runs there, its log "+
-					"may say why.", m.IP, m.BusPort, now-m.createdMs)
+					"may say why.", m.IP, m.BusPort, now.MsSince(m.createdMs))
 				s.drop(m)
 			}
 		case oneSided && m.is(wire.ReadsRepeatedMeet) && !m.failing() && now > s.bannedUntilMs:
@@ -52,13 +53,13 @@ func (s *membership) drop(m *member) {
 
 func (s *membership) ban(id string, forMs int64) {
 	if _, banned := s.bans[id]; banned || len(s.bans) < bansMax {
-		s.bans[id] = s.n.now.Ms + forMs
+		s.bans[id] = s.n.now.inMs(forMs)
 	}
 }
 
 func (s *membership) listBans() (bans []wire.Ban) {
 	for id, untilMs := range s.bans {
-		if left := (untilMs - s.n.now.Ms) / 1000; left > 0 {
+		if left := untilMs.MsSince(s.n.now.Ms) / 1000; left > 0 {
 			bans = append(bans, wire.Ban{ID: id, LeftSec: uint64(left)})
 		}
 	}
@@ -212,7 +213,7 @@ func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
 			}
 		}
 		s.readGossip(nil, m.Gossip)
-	case l.inbound() && sender.out != nil && n.now.Ms-sender.out.createdMs > s.handshakeMs():
+	case l.inbound() && sender.out != nil && n.now.msSince(sender.out.createdMs) > s.handshakeMs():
 		n.note(Notice, "Node %s asks to meet again, so the link to it is dialed again", sender)
 		n.bus.close(sender.out)
 	}
@@ -254,7 +255,7 @@ func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
 		if down || g.Flags.Has(wire.NoAddress) {
 			continue
 		}
-		pongMs := int64(g.PongReceivedSec) * 1000
+		pongMs := n.now.Clocks.InstantOf(clock.Wall(g.PongReceivedSec) * 1000)
 		if m.pingSentMs == 0 && len(m.reports) == 0 && pongMs <= n.now.Ms+clockSkewMs {
 			m.pongMs = max(m.pongMs, pongMs) // which saves most pings
 		}
@@ -284,7 +285,7 @@ func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
 		leftMs := int64(min(b.LeftSec, banSecMax)) * 1000
 		switch m := n.index[b.ID]; {
 		case m == n.myself:
-			s.bannedUntilMs = max(s.bannedUntilMs, n.now.Ms+leftMs+1000) // the seconds are rounded down
+			s.bannedUntilMs = max(s.bannedUntilMs, n.now.inMs(leftMs+1000)) // the seconds are rounded down
 		case m != nil && m != n.myself.primary && m != sender:
 			s.ban(b.ID, leftMs)
 			s.drop(m)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strconv"
 
+	"valkey/internal/clock"
 	"valkey/internal/splitmix"
 	"valkey/server/cluster/nodesfile"
 	"valkey/server/cluster/topology"
@@ -19,7 +20,7 @@ type Node struct {
 	random   uint64
 	actions  []Action
 
-	stalledMs int64 // when this process last resumed after a stall
+	stalledMs clock.Instant // when this process last resumed after a stall
 
 	bus        bus
 	membership membership
@@ -33,10 +34,10 @@ type Node struct {
 	role       role
 
 	view     *topology.View
-	serial   uint64 // of the latest Snapshot
-	saving   uint64 // of the latest Save that a step has asked for
-	savingMs int64  // when it asked
-	unsaved  bool   // the file has to be written again
+	serial   uint64        // of the latest Snapshot
+	saving   uint64        // of the latest Save that a step has asked for
+	savingMs clock.Instant // when it asked
+	unsaved  bool          // the file has to be written again
 }
 
 // stallMs is the longest pause between two steps that is not a stall.
@@ -47,13 +48,13 @@ const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsR
 
 // New makes a node from its file, or a new one if that is nil. IDs and delays are drawn from the seed. The
 // first Step tells the shell the node's role and topology.
-func New(nowMs int64, settings Settings, file *nodesfile.File, seed uint64) *Node {
+func New(nowMs clock.Instant, settings Settings, file *nodesfile.File, seed uint64) *Node {
 	n := &Node{settings: settings, now: Now{Ms: nowMs}, random: seed}
 	n.index = map[string]*member{}
 	n.migrating = map[int]*member{}
 	n.importing = map[int]*member{}
 	n.bus = bus{n: n, links: map[LinkID]*link{}}
-	n.membership = membership{n: n, bans: map[string]int64{}}
+	n.membership = membership{n: n, bans: map[string]clock.Instant{}}
 	n.admission.n = n
 	n.claims.n = n
 	n.election.n = n

@@ -10,8 +10,7 @@ const saveRestMs = 2 * TickMs
 
 // save asks for one Save at a time: in a large cluster, changes come faster than files can be formatted.
 func (n *Node) save() {
-	sinceMs := n.now.Ms - n.savingMs
-	due := n.bus.awaited > n.saving || sinceMs >= saveRestMs || sinceMs < 0
+	due := n.bus.awaited > n.saving || n.now.Ms-n.savingMs >= saveRestMs
 	if n.unsaved = n.unsaved || n.changed; n.unsaved && due && n.bus.saved >= n.saving {
 		save := n.Snapshot()
 		n.saving = save.Serial
@@ -36,8 +35,8 @@ func (n *Node) Snapshot() Save {
 func (n *Node) line(m *member) nodesfile.Node {
 	line := nodesfile.Node{
 		ID: m.id, ShardID: m.shard, Endpoint: m.Endpoint, Name: m.name, Flags: m.flags, Slots: m.slots,
-		PingSentMs: m.pingSentMs, PongReceivedMs: m.pongMs, Epoch: m.head().epoch,
-		Connected: m == n.myself || m.out != nil && m.out.up,
+		PingSentMs: n.now.Clocks.WallOf(m.pingSentMs), PongReceivedMs: n.now.Clocks.WallOf(m.pongMs),
+		Epoch: m.head().epoch, Connected: m == n.myself || m.out != nil && m.out.up,
 	}
 	if m.primary != nil {
 		line.Primary = m.primary.id

@@ -3,6 +3,7 @@ package core_test
 import (
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/core"
 )
 
@@ -43,13 +44,13 @@ type replication struct {
 	primary   *machine
 	dialsIP   string // where it was told that the primary is
 	dialsPort int
-	stream    *stream // nil while the link is down
-	heardMs   int64   // by the machine's clock
+	stream    *stream       // nil while the link is down
+	heardMs   clock.Instant // by the machine's clock
 	retryMs   int64
 
-	guarded   bool  // the data came from this primary
-	refusedMs int64 // since when its copies are refused; 0 if they are not
-	againMs   int64 // of the latest refusal, by the machine's clock
+	guarded   bool          // the data came from this primary
+	refusedMs int64         // since when its copies are refused; 0 if they are not
+	againMs   clock.Instant // of the latest refusal, by the machine's clock
 
 	syncless bool // the primary closes the link and refuses a new one, as after a change of password
 	lagging  bool // the link carries nothing, though its end gets through
@@ -113,7 +114,7 @@ func (m *machine) releaseWriters() {
 // receive moves the primary's stream to the replica, as far as the link and the replica's process allow.
 func (m *machine) receive() {
 	if m.reaches() && !m.lagging && m.stream.life == m.primary.life {
-		m.stream.arrived, m.heardMs = m.primary.data, m.w.ms+m.skewMs
+		m.stream.arrived, m.heardMs = m.primary.data, m.instant()
 	}
 	if m.runs() && !m.busy {
 		m.data = m.stream.arrived
@@ -158,12 +159,12 @@ func (m *machine) connect() {
 			m.record("REFUSES THE COPY")
 			m.refusedMs = w.ms
 		}
-		m.againMs = w.ms + m.skewMs
+		m.againMs = m.instant()
 		return
 	}
 	m.stream = &stream{life: p.life, arrived: p.data, acked: p.offset}
 	m.data = p.data
-	m.heardMs = w.ms + m.skewMs
+	m.heardMs = m.instant()
 	m.guarded = true
 	m.refusedMs = 0
 	m.retryMs = 0
@@ -171,7 +172,7 @@ func (m *machine) connect() {
 
 func (m *machine) refuses() bool { return m.refusedMs != 0 && m.w.ms-m.refusedMs < keepMs }
 
-func (m *machine) lastRefusalMs() int64 {
+func (m *machine) lastRefusalMs() clock.Instant {
 	if !m.refuses() {
 		return 0
 	}
@@ -184,7 +185,7 @@ func (m *machine) disconnect() {
 		return
 	}
 	p, life := m.primary, m.stream.life
-	m.stream, m.heardMs = nil, m.w.ms+m.skewMs
+	m.stream, m.heardMs = nil, m.instant()
 	if p.life == life && m.reaches() {
 		p.later(m.w.ms, func() { p.step(core.Poll{}) })
 	}

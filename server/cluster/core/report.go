@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
 )
@@ -88,7 +89,7 @@ func (r Report) Describe(id string, client topology.Client) string {
 type Link struct {
 	ID        LinkID
 	Node      string
-	CreatedMs int64
+	CreatedMs clock.Wall
 }
 
 // Links lists the connections with members.
@@ -96,7 +97,7 @@ func (r Report) Links() (links []Link) {
 	for _, m := range r.n.members {
 		for _, l := range []*link{m.out, m.in} {
 			if l != nil {
-				links = append(links, Link{l.id, m.id, l.createdMs})
+				links = append(links, Link{l.id, m.id, r.n.now.Clocks.WallOf(l.createdMs)})
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/wire"
 )
 
@@ -12,10 +13,10 @@ import (
 type restart struct {
 	n *Node
 
-	served    bool  // this node has served since its start
-	unsynced  bool  // as this replica last told its shard, with its final offset for the siblings to rank by
-	written   bool  // as this primary last told its shard
-	refusedMs int64 // since when this replica could take over; 0 while it cannot
+	served    bool          // this node has served since its start
+	unsynced  bool          // as this replica last told its shard, with its final offset for the siblings to rank by
+	written   bool          // as this primary last told its shard
+	refusedMs clock.Instant // since when this replica could take over; 0 while it cannot
 }
 
 const (
@@ -59,10 +60,10 @@ func (r *restart) step() {
 		r.refusedMs = n.now.Ms
 	}
 	switch h := &n.handover; {
-	case h.endMs == 0 && n.now.Ms-r.refusedMs >= r.rank()*siblingTurnMs:
+	case h.endMs == 0 && n.now.msSince(r.refusedMs) >= r.rank()*siblingTurnMs:
 		n.note(Warning, "Primary %s has restarted without data that this replica has. Taking over from it.", me.primary)
 		h.start(afterRestart)
-	case h.automatic && h.endMs-n.now.Ms < n.settings.ManualTimeoutMs/2:
+	case h.automatic && h.endMs.MsSince(n.now.Ms) < n.settings.ManualTimeoutMs/2:
 		h.start(afterRestart) // before the primary lets its writers go on
 	}
 }

@@ -200,7 +200,7 @@ func TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing(t *testing.T) {
 	})
 }
 
-// TestATakeoverEndsWithThePrimarysFirstWrite has a jump of the primary's clock end its pause during the election.
+// TestATakeoverEndsWithThePrimarysFirstWrite has a fast clock end the primary's pause during the election.
 func TestATakeoverEndsWithThePrimarysFirstWrite(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary := w.machines[0]
@@ -212,7 +212,7 @@ func TestATakeoverEndsWithThePrimarysFirstWrite(t *testing.T) {
 	primary.start()
 	w.await("the replica stands", 2*retryMs, func() bool { return w.logged(replica, "Asking for votes") })
 	w.run(core.TickMs)
-	primary.skewMs = 2 * compareMs
+	primary.gainedMs = 2 * compareMs
 	w.run(3 * core.TickMs)
 	each(voters, (*machine).resume)
 	w.run(3 * startMs)
@@ -273,7 +273,9 @@ func TestAWriteStopsATakeoverFromARestartedPrimary(t *testing.T) {
 // TestARefusalConcernsOneLifeOfThePrimary has the primary restart again, now with writes that the replica lacks.
 func TestARefusalConcernsOneLifeOfThePrimary(t *testing.T) {
 	w, primary, replica := missRestart(t)
-	w.await("the replica has just refused", 2*retryMs, func() bool { return w.ms-replica.againMs < 2*core.TickMs })
+	w.await("the replica has just refused", 2*retryMs, func() bool {
+		return replica.instant()-replica.againMs < 2*core.TickMs
+	})
 	written := primary.last
 	primary.exit()
 	primary.start()

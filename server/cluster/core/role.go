@@ -1,6 +1,7 @@
 package core
 
 import (
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/server/cluster/wire"
 )
@@ -13,7 +14,7 @@ type role struct {
 	followedID string
 	foreign    bool // the data is another shard's until the replication link has been up
 	flushing   bool
-	linkedMs   int64 // since when the replica has taken data over its present link; 0 without one
+	linkedMs   clock.Instant // since when the replica has taken data over its present link; 0 without one
 }
 
 // orphanedLeastMs is how long a primary lacks replicas before one migrates to it: after a failover they take a moment.
@@ -44,7 +45,7 @@ func (r *role) refusesCopy() bool {
 	return l != nil && l.answered && r.n.now.CopyRefusedMs >= l.createdMs
 }
 
-func (r *role) primaryHeardMs() int64 {
+func (r *role) primaryHeardMs() clock.Instant {
 	if r.foreign {
 		return 0
 	}

@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
 )
 
-// member is what this node knows about a node, itself included. Times are Unix milliseconds, 0 for never.
+// member is what this node knows about a node, itself included. An instant of 0 is never.
 type member struct {
 	id       string    // unique in the roster; a random placeholder during a handshake
 	shard    string    // equal to its primary's if it has one
@@ -33,27 +34,27 @@ type member struct {
 	out, in *link          // dialed by this node and by the member; each is nil or listed in bus.links
 	shown   *topology.Node // its entry in the latest view; nil during a handshake
 
-	createdMs     int64 // when it was added; a handshake expires from then on
-	dialedMs      int64 // of the latest dial; 0 again once its address changes
-	byName        bool  // that dial went to its hostname
-	metMs         int64 // when it was last sent a MEET
-	inboundLostMs int64 // when in last became nil; at first, createdMs
-	pingSentMs    int64 // of the oldest ping or dial that has no pong; 0 if there is none
-	pongMs        int64 // of the latest pong, received by this node or reported in gossip
-	heardMs       int64 // of the latest message that this node received from it
+	createdMs     clock.Instant // when it was added; a handshake expires from then on
+	dialedMs      clock.Instant // of the latest dial; 0 again once its address changes
+	byName        bool          // that dial went to its hostname
+	metMs         clock.Instant // when it was last sent a MEET
+	inboundLostMs clock.Instant // when in last became nil; at first, createdMs
+	pingSentMs    clock.Instant // of the oldest ping or dial that has no pong; 0 if there is none
+	pongMs        clock.Instant // of the latest pong, received by this node or reported in gossip
+	heardMs       clock.Instant // of the latest message that this node received from it
 
-	failedMs   int64             // when it was last flagged Failed; 0 if the flag came from the file
-	reports    map[*member]int64 // when each voter last said that it is down; empty while it is flagged Failed
-	orphanedMs int64             // since when it has owned slots without a healthy replica; 0 otherwise
+	failedMs   clock.Instant             // when it was last flagged Failed; 0 if the flag came from the file
+	reports    map[*member]clock.Instant // when each voter last said that it is down; empty while it is flagged Failed
+	orphanedMs clock.Instant             // since when it has owned slots without a healthy replica; 0 otherwise
 
-	refusals   int   // dials in a row that were refused; any message or other outcome resets the count
-	refusedMs  int64 // of the latest refusal
-	toldInSync bool  // what this node tells it; false unless it replicates this node
+	refusals   int           // dials in a row that were refused; any message or other outcome resets the count
+	refusedMs  clock.Instant // of the latest refusal
+	toldInSync bool          // what this node tells it; false unless it replicates this node
 
 	displaced bool // another member has answered at its address, and it has neither moved nor answered since
 
-	rival     wire.Address // a second address that has shown its ID; zero unless admission is probing the first
-	doubtedMs int64        // when that probe began
+	rival     wire.Address  // a second address that has shown its ID; zero unless admission is probing the first
+	doubtedMs clock.Instant // when that probe began
 }
 
 func (m *member) is(f wire.Flags) bool { return m.flags.Has(f) }

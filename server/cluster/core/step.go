@@ -5,6 +5,7 @@
 package core
 
 import (
+	"valkey/internal/clock"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
 )
@@ -44,16 +45,17 @@ type Settings struct {
 
 // Now is the time, and how replication stands at it.
 type Now struct {
-	Ms             int64 // Unix time
-	Offset         int64 // written by a primary, executed by a replica; 0 for a replica without data
-	Following      bool  // the replication link is up
-	PrimaryHeardMs int64 // when that link last carried anything; 0 for never
+	Ms             clock.Instant
+	Clocks         clock.Reading // converts the times that gossip and reports carry, which are the wall clock's
+	Offset         int64         // written by a primary, executed by a replica; 0 for a replica without data
+	Following      bool          // the replication link is up
+	PrimaryHeardMs clock.Instant // when that link last carried anything; 0 for never
 
 	Copying      bool // a replica is loading a full copy
 	CopyAccepted bool // a replica is receiving or loading a full copy that will replace its data
 	// CopyRefusedMs is when a replica last refused a full copy, because the primary had lost data that the replica has.
 	// It is 0 once the replica no longer keeps that data.
-	CopyRefusedMs int64
+	CopyRefusedMs clock.Instant
 
 	Loading bool // the load at the start has not ended
 	Written bool // the data has changed since then
@@ -64,6 +66,10 @@ type Now struct {
 	Acks   []Ack            // of the replicas that receive this primary's stream
 	Grants []topology.Grant // of this node's migrations
 }
+
+func (now *Now) msSince(t clock.Instant) int64 { return now.Ms.MsSince(t) }
+
+func (now *Now) inMs(ms int64) clock.Instant { return now.Ms.AddMs(ms) }
 
 // Ack is the offset up to which a replica has acknowledged the stream.
 type Ack struct {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"valkey/internal/clock"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
 )
@@ -21,7 +22,7 @@ type Node struct {
 	Flags   wire.Flags
 	Primary string // its ID; empty if there is none or it is unknown
 
-	PingSentMs, PongReceivedMs int64 // Unix time; 0 for none
+	PingSentMs, PongReceivedMs clock.Wall // 0 for none
 	Epoch                      uint64
 	Connected                  bool
 	Slots                      topology.Slots

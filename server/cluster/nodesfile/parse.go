@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/internal/textfile"
 	"valkey/server/cluster/topology"
@@ -188,8 +189,8 @@ func (p *parser) node(words []string) {
 	if !strings.HasPrefix(words[3], "-") {
 		n.Primary = p.id(words[3])
 	}
-	n.PingSentMs = int64(p.number(words[4], "time", math.MaxInt64))
-	n.PongReceivedMs = int64(p.number(words[5], "time", math.MaxInt64))
+	n.PingSentMs = clock.Wall(p.number(words[4], "time", math.MaxInt64))
+	n.PongReceivedMs = clock.Wall(p.number(words[5], "time", math.MaxInt64))
 	n.Epoch = p.number(words[6], "epoch", math.MaxUint64)
 	if n.isMyself() {
 		n.Flags &^= wire.Handshake

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"valkey/internal/clock"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 )
@@ -77,7 +78,7 @@ type Report interface {
 type Link struct {
 	Node        string
 	Inbound     bool
-	CreatedMs   int64 // Unix time
+	CreatedMs   clock.Wall
 	QueuedBytes int64
 }
 

@@ -238,7 +238,7 @@ func (r *Router) count(c *engine.Call, flags command.Flag) (found census) {
 				continue
 			}
 			en := c.Store.DB(db).Find(key, c.Store.Hash(key))
-			there := en.Exists() && !en.ExpiredAt(c.NowMs())
+			there := en.Exists() && !en.ExpiredAt(c.Wall().Ms())
 			found.present, found.missing = found.present || there, found.missing || !there
 		}
 	}

@@ -91,7 +91,7 @@ func (js *Jobs) tryPause(j *Job) {
 	if j.State != WaitingToPause || lags || js.now.PreventPause {
 		return
 	}
-	j.heldUntilMs = js.now.Ms + js.now.PauseMs
+	j.heldUntilMs = js.now.Ms.AddMs(js.now.PauseMs)
 	js.send(j, Paused)
 	// Matched by Valkey's tests: "Pausing writes (remaining_repl_size is 0) to allow slot migration".
 	js.note("Pausing writes (remaining_repl_size is %d) to allow slot migration %s to complete",

@@ -7,6 +7,7 @@ package slotjob
 import (
 	"fmt"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 )
 
@@ -80,12 +81,12 @@ type Job struct {
 	// Tracked says that the import runs on another node or ran before a restart, so that this node only hides its keys.
 	Tracked bool
 
-	CreatedMs, UpdatedMs, AckedMs int64 // Unix time
+	CreatedMs, UpdatedMs, AckedMs clock.Wall
 	BacklogBytes                  int64 // of an export's writes, by which its connection lags
 	OldBytes                      int64 // of values that writes had the snapshot save
 
-	heardMs, pingedMs int64 // when the other end last showed life, and was last sent an Ack
-	heldUntilMs       int64 // the writers of an export's slots; 0 while they run
+	heardMs, pingedMs clock.Instant // when the other end last showed life, and was last sent an Ack
+	heldUntilMs       clock.Instant // the writers of an export's slots; 0 while they run
 	cancelling        bool
 }
 

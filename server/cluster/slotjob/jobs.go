@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
 )
@@ -45,7 +46,7 @@ func (js *Jobs) Imports() []*Job {
 }
 
 // Held returns the slots whose writers have to wait, and until when at most.
-func (js *Jobs) Held() (slots slot.Set, untilMs int64) {
+func (js *Jobs) Held() (slots slot.Set, untilMs clock.Instant) {
 	for _, j := range js.running {
 		if j.heldUntilMs != 0 {
 			slots.Join(j.Slots)
@@ -101,7 +102,7 @@ func (js *Jobs) heard(j *Job, w Word) {
 	switch {
 	case w == Capabilities:
 	case w == Ack:
-		j.AckedMs, j.heardMs = js.now.Ms, js.now.Ms
+		j.AckedMs, j.heardMs = js.now.Wall, js.now.Ms
 		if j.State == WaitingForAck {
 			js.enter(j, ReceivingSnapshot)
 		}
@@ -133,7 +134,7 @@ func (js *Jobs) Tick(now Now) []Action {
 		case j.heldUntilMs != 0 && now.Ms >= j.heldUntilMs:
 			js.pauseEnded(j)
 		case j.granted():
-		case now.Ms-j.heardMs > now.TimeoutMs:
+		case now.Ms.MsSince(j.heardMs) > now.TimeoutMs:
 			js.fail(j, whySilent)
 		default:
 			js.ping(j)
@@ -197,11 +198,11 @@ func (js *Jobs) Flushed(now Now, n int) []Action {
 }
 
 func (js *Jobs) add(j *Job) {
-	ms := js.now.Ms
+	ms, wall := js.now.Ms, js.now.Wall
 	j.Slots = slot.SetOf(j.Ranges...)
-	j.CreatedMs = ms
-	j.UpdatedMs = ms
-	j.AckedMs = ms
+	j.CreatedMs = wall
+	j.UpdatedMs = wall
+	j.AckedMs = wall
 	j.heardMs = ms
 	j.pingedMs = ms
 	js.log = slices.DeleteFunc(js.log, func(old *Job) bool { return old.Name == j.Name && old.Ended() })
@@ -210,7 +211,7 @@ func (js *Jobs) add(j *Job) {
 
 func (js *Jobs) enter(j *Job, s State) {
 	js.note("Slot move %s passes from %s to %s", j, j.State, s)
-	j.State, j.UpdatedMs = s, js.now.Ms
+	j.State, j.UpdatedMs = s, js.now.Wall
 }
 
 // fail ends a job, unless it has granted the failover: the target may own the slots already, so that whatever else
@@ -226,7 +227,7 @@ func (js *Jobs) fail(j *Job, why string) {
 func (js *Jobs) end(j *Job, s State, why string) {
 	j.State = s
 	j.Message = why
-	j.UpdatedMs = js.now.Ms
+	j.UpdatedMs = js.now.Wall
 	j.heldUntilMs = 0
 	j.BacklogBytes = 0
 	js.running = slices.DeleteFunc(js.running, func(other *Job) bool { return other == j })

@@ -161,7 +161,7 @@ func TestOneWriterAtATime(t *testing.T) {
 func TestSilenceEndsBothEnds(t *testing.T) {
 	source, target := establish(t)
 	for _, e := range []*end{source, target} {
-		e.now.Ms += e.now.TimeoutMs + 1
+		e.now.Ms = e.now.Ms.AddMs(e.now.TimeoutMs + 1)
 		e.perform(e.rules.Tick(e.now))
 		if !strings.HasPrefix(e.job.Message, "Timed out") {
 			t.Errorf("the job is %s: %s", e.job.State, e.job.Message)

@@ -1,13 +1,17 @@
 package slotjob
 
-import "valkey/server/cluster/topology"
+import (
+	"valkey/internal/clock"
+	"valkey/server/cluster/topology"
+)
 
 // TickMs is how often the rules expect Tick while a job runs.
 const TickMs = 100
 
 // Now is the time, with all else that the rules have to know of the node.
 type Now struct {
-	Ms   int64 // Unix time
+	Ms   clock.Instant
+	Wall clock.Wall // for the times that a job shows
 	View *topology.View
 
 	TimeoutMs       int64 // for which the other end may be silent

@@ -73,7 +73,7 @@ func (x *export) close() {
 }
 
 func (x *export) send(wire []byte) {
-	x.queue.add(x.m.Engine.NowMs(), func(b []byte) []byte { return append(b, wire...) })
+	x.queue.add(x.m.Engine.Now(), func(b []byte) []byte { return append(b, wire...) })
 	wake.Up(x.wake)
 }
 
@@ -83,7 +83,7 @@ func (x *export) stream(db int, argv [][]byte) {
 	if x.client.CloseASAP {
 		return
 	}
-	x.queue.add(x.m.Engine.NowMs(), func(b []byte) []byte {
+	x.queue.add(x.m.Engine.Now(), func(b []byte) []byte {
 		if db != x.db {
 			b, x.db = resp.AppendCommand(b, "SELECT", strconv.Itoa(db)), db
 		}
@@ -94,7 +94,7 @@ func (x *export) stream(db int, argv [][]byte) {
 }
 
 func (x *export) reportLag() {
-	x.m.step(x.job, slotjob.Lagging{Bytes: int64(x.queue.lag(x.m.Engine.NowMs()))})
+	x.m.step(x.job, slotjob.Lagging{Bytes: int64(x.queue.lag(x.m.Engine.Now()))})
 }
 
 // beginSnapshot cuts the job's slots. What is written to them from now on queues up behind the snapshot.

@@ -111,7 +111,7 @@ func (l *link) hear() bool {
 		l.post(slotjob.Heard{})
 	default:
 		l.locked(func() {
-			l.client.LastCommand, l.client.ActiveMs = "cluster|syncslots", l.m.Engine.NowMs()
+			l.client.LastCommand, l.client.ActiveMs = "cluster|syncslots", l.m.Engine.Now()
 			l.reportLag()
 			l.m.step(l.job, slotjob.Heard{Word: slotjob.Word(strings.ToUpper(v.Elems[2].Str))})
 		})
@@ -134,7 +134,7 @@ func (l *link) write() {
 			} else {
 				chunks = l.queue.take()
 			}
-			lagged = l.job.BacklogBytes > 0 && l.queue.lag(l.m.Engine.NowMs()) == 0
+			lagged = l.job.BacklogBytes > 0 && l.queue.lag(l.m.Engine.Now()) == 0
 		})
 		if lagged {
 			l.locked(l.reportLag)
@@ -193,7 +193,7 @@ func (c clientLink) Notify() {
 }
 
 func (c clientLink) Unsent() resp.Unsent {
-	return resp.Unsent{Bytes: c.l.queue.lag(c.l.m.Engine.NowMs())}
+	return resp.Unsent{Bytes: c.l.queue.lag(c.l.m.Engine.Now())}
 }
 
 func (clientLink) QueryBuffer() (used, capacity int) { return 0, 0 }

@@ -13,6 +13,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotjob"
@@ -51,7 +52,7 @@ type Mover struct {
 	imports   []*imported
 	orders    []primaryOrder
 	announced []*slotjob.Job // that run, as far as the observers know
-	tickMs    int64          // when the rules are ticked next
+	tickMs    clock.Instant  // when the rules are ticked next
 	running   sync.WaitGroup
 
 	reviewDue bool // the topology has changed during a script or a load
@@ -84,21 +85,21 @@ const pauseTimeouts = 2
 func (m *Mover) now() slotjob.Now {
 	c := m.Config
 	return slotjob.Now{
-		Ms: m.Engine.NowMs(), View: m.Router.View(), Faults: m.faults,
+		Ms: m.Engine.Now(), Wall: m.Engine.Wall(), View: m.Router.View(), Faults: m.faults,
 		TimeoutMs: c.ReplTimeout * 1000, PauseMs: c.ClusterManualFailoverTimeout * pauseTimeouts,
 		BacklogBytesMax: c.SlotMigrationMaxFailoverReplBytes, LogMax: int(c.ClusterSlotMigrationLogMaxLen),
 	}
 }
 
 // Step does what is due at the end of a batch, and returns when it has to run next; 0 for no such time.
-func (m *Mover) Step(nowMs int64) (nextMs int64) {
+func (m *Mover) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if m.reviewDue {
 		m.Review()
 	}
 	if len(m.orders) == 0 && m.rules.Idle(int(m.Config.ClusterSlotMigrationLogMaxLen)) {
 		return 0
 	}
-	if nowMs < m.tickMs && m.tickMs-nowMs <= slotjob.TickMs {
+	if nowMs < m.tickMs {
 		return m.tickMs
 	}
 	m.tickMs = nowMs + slotjob.TickMs

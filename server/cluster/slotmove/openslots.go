@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
 )
@@ -15,13 +16,13 @@ import (
 // node that it names is unknown here, or still taken for a replica. Later orders wait behind it.
 type primaryOrder struct {
 	topology.Order
-	untilMs int64 // when it is given up
+	untilMs clock.Instant // when it is given up
 }
 
 // Follow applies a CLUSTER SETSLOT of the primary, as soon as this replica can.
 func (m *Mover) Follow(o topology.Order) {
 	o.FromPrimary = true
-	m.orders = append(m.orders, primaryOrder{o, m.Engine.NowMs() + m.Config.ClusterNodeTimeout})
+	m.orders = append(m.orders, primaryOrder{o, m.Engine.Now().AddMs(m.Config.ClusterNodeTimeout)})
 	m.applyOrders()
 }
 
@@ -29,7 +30,7 @@ func (m *Mover) applyOrders() {
 	for len(m.orders) > 0 {
 		o := m.orders[0]
 		o.HasKeys = m.Engine.Keyspace.SlotKeys(o.Slot) > 0
-		if err := m.Node.Order(o.Order); err != nil && m.Engine.NowMs() < o.untilMs {
+		if err := m.Node.Order(o.Order); err != nil && m.Engine.Now() < o.untilMs {
 			return
 		} else if err != nil {
 			m.Log.Warnf("The primary's CLUSTER SETSLOT for slot %d cannot be applied: %v", o.Slot, err)

@@ -1,5 +1,7 @@
 package slotmove
 
+import "valkey/internal/clock"
+
 const (
 	// chunkBytes is the size from which a queue begins a new chunk, so that none grows by copying much.
 	chunkBytes = 64 << 10
@@ -11,17 +13,17 @@ const (
 // queue is the commands that wait for an export's connection. The engine lock guards it.
 type queue struct {
 	chunks []chunk
-	bytes  int   // of the chunks, and of those that are being written
-	sentMs int64 // when the first of those that are being written was begun; 0 while there are none
+	bytes  int           // of the chunks, and of those that are being written
+	sentMs clock.Instant // when the first of those that are being written was begun; 0 while there are none
 }
 
 type chunk struct {
 	wire    []byte
-	begunMs int64
+	begunMs clock.Instant
 }
 
 // add appends what a function appends to a buffer.
-func (q *queue) add(nowMs int64, write func([]byte) []byte) {
+func (q *queue) add(nowMs clock.Instant, write func([]byte) []byte) {
 	if n := len(q.chunks); n == 0 || len(q.chunks[n-1].wire) >= chunkBytes {
 		q.chunks = append(q.chunks, chunk{begunMs: nowMs})
 	}
@@ -49,7 +51,7 @@ func (q *queue) take() (taken []chunk) {
 func (q *queue) written(bytes int) { q.bytes, q.sentMs = q.bytes-bytes, 0 }
 
 // lag is the bytes that wait, or 0 if none has waited for lagMs.
-func (q *queue) lag(nowMs int64) int {
+func (q *queue) lag(nowMs clock.Instant) int {
 	oldest := q.sentMs
 	if oldest == 0 && len(q.chunks) > 0 {
 		oldest = q.chunks[0].begunMs

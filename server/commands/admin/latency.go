@@ -115,7 +115,7 @@ var latencyGraph = engine.Command{
 		if s == nil {
 			return errNoSamples(event)
 		}
-		c.Reply.Verbatim("txt", drawLatency(event, s, c.NowMs()/1000))
+		c.Reply.Verbatim("txt", drawLatency(event, s, c.Wall().Seconds()))
 		return nil
 	},
 }

@@ -23,7 +23,7 @@ func examineLatency(e *engine.Parts) string {
 	b.WriteString("This server has seen latency spikes.\n\n")
 	for i, event := range events {
 		s := e.Metrics.Latency().Series(event)
-		sp := summarize(s.Samples, e.NowMs()/1000)
+		sp := summarize(s.Samples, e.Wall().Seconds())
 		fmt.Fprintf(&b, "%d. %s: %d latency spikes (average %dms, mean deviation %dms, period %.2f sec). "+
 			"Worst of all time: %dms.\n", i+1, event, len(s.Samples), sp.average, sp.deviation, sp.period, s.MaxMs)
 	}

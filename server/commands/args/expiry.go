@@ -106,10 +106,10 @@ func Deadline(c *session.Call, arg []byte, l Lifetime) (int64, error) {
 		n *= 1000
 	}
 	if l == InSeconds || l == InMillis {
-		if n > math.MaxInt64-c.Front.NowMs() {
+		if n > math.MaxInt64-c.Front.Wall().Ms() {
 			return 0, ErrExpireTime(c)
 		}
-		n += c.Front.NowMs()
+		n += c.Front.Wall().Ms()
 	}
 	return n, nil
 }

@@ -5,23 +5,24 @@ import (
 	"math/big"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/integer"
 )
 
-// Timeout reads the seconds, which may have a fraction, for which a command waits, and returns the Unix time in
-// milliseconds when they are over; 0 is never.
-func Timeout(c *session.Call, i int) (deadline int64, err error) {
+// Timeout reads the seconds, which may have a fraction, for which a command waits, and returns when they are over;
+// 0 is never.
+func Timeout(c *session.Call, i int) (deadline clock.Instant, err error) {
 	ms, ok := milliseconds(c.Argv[i])
 	if !ok {
 		return 0, errTimeout
 	}
-	switch now := c.Front.NowMs(); {
+	switch {
 	case ms < 0:
 		return 0, session.ErrTimeoutNeg
-	case ms > math.MaxInt64-now:
+	case ms > math.MaxInt64-c.Front.Wall().Ms():
 		return 0, session.ErrTimeoutRange
 	case ms > 0:
-		return now + ms, nil
+		return c.Front.Now().AddMs(ms), nil
 	}
 	return 0, nil
 }

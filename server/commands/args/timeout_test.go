@@ -3,16 +3,16 @@ package args
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 )
 
 func TestTimeout(t *testing.T) {
 	const now = 1000
 	front := &session.Front{}
-	front.Begin(time.UnixMilli(now))
-	for text, want := range map[string]int64{
+	front.Begin(clock.At(now, 1_700_000_000_000))
+	for text, want := range map[string]clock.Instant{
 		"0": 0, "-0": 0, "-0.0001": 0, "1": now + 1000, "0.001": now + 1, "0.0000001": now + 1, "1.1": now + 1100,
 	} {
 		c := session.Call{Front: front, Argv: [][]byte{[]byte(text)}}

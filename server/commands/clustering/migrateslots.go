@@ -57,9 +57,9 @@ func describeJob(w *resp.Writer, j *slotjob.Job) {
 		text("target_node", j.Target)
 		text("source_node", j.Source)
 	}
-	number("create_time", j.CreatedMs/1000)
-	number("last_update_time", j.UpdatedMs/1000)
-	number("last_ack_time", j.AckedMs/1000)
+	number("create_time", j.CreatedMs.Seconds())
+	number("last_update_time", j.UpdatedMs.Seconds())
+	number("last_ack_time", j.AckedMs.Seconds())
 	text("state", string(j.State))
 	text("message", j.Message)
 	number("cow_size", j.OldBytes)

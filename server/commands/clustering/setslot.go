@@ -1,12 +1,12 @@
 package clustering
 
 import (
-	"math"
 	"slices"
 	"strings"
 
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/integer"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
@@ -90,9 +90,9 @@ func takesSetSlot(cl *session.Client) bool {
 // awaitReplicas does not wait for a replica that leaves, as one does that follows its shard's last slot.
 func awaitReplicas(c *engine.Call, waitMs int64) {
 	e, cl := c.Server, c.Client
-	var deadline int64
+	var deadline clock.Instant
 	if waitMs > 0 {
-		deadline = c.NowMs() + min(waitMs, math.MaxInt64-c.NowMs())
+		deadline = c.Now().AddMs(waitMs)
 	}
 	behind := func(r *session.Client) bool { return takesSetSlot(r) && r.Replica.AckOffset < cl.WriteOffset }
 	c.Block(engine.BlockOptions{

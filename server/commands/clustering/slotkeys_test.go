@@ -90,7 +90,7 @@ func TestDroppedKeysSpoilWatchesAndCaches(t *testing.T) {
 func TestHeldSlotHoldsOnlyItsWriters(t *testing.T) {
 	s, held := fillSlot(t)
 	s.Do("EVAL", "return 1", "0") // which is known to be brief from then on
-	s.Engine.Pauses.PauseSlots(*held, s.Engine.NowMs()+1000)
+	s.Engine.Pauses.PauseSlots(*held, s.Engine.Now()+1000)
 	clients := 1
 	for command, waits := range map[string]bool{
 		"SET {a}1 x": true, "FLUSHALL": true, `EVAL "return 1" 1 {b}`: true,

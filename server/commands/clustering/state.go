@@ -46,7 +46,7 @@ func listLinks(c *engine.Call) error {
 		for _, word := range []string{"direction", direction, "node", l.Node, "create-time"} {
 			w.BulkString(word)
 		}
-		w.Int(l.CreatedMs)
+		w.Int(l.CreatedMs.Ms())
 		w.BulkString("events")
 		w.BulkString(events)
 		for _, name := range []string{"send-buffer-allocated", "send-buffer-used"} {

@@ -9,7 +9,7 @@ import (
 )
 
 func crashByPanic(c *engine.Call) error {
-	panic(fmt.Sprintf("crash requested by DEBUG PANIC (Unix time %d)", c.NowMs()/1000))
+	panic(fmt.Sprintf("crash requested by DEBUG PANIC (Unix time %d)", c.Wall().Seconds()))
 }
 
 func crashByAssertion(*engine.Call) error { panic("BUG: DEBUG ASSERT called") }

@@ -25,7 +25,7 @@ func object(c *engine.Call) error {
 	if !fast {
 		b = fmt.Appendf(b, " serializedlength:%d", serializedLen(en))
 	}
-	now := c.NowMs() / 1000
+	now := c.Wall().Seconds()
 	if usesLFU(c) {
 		b = fmt.Appendf(b, " lfu_freq:%d lfu_access_time_minutes:%d", en.Freq(), now/60&math.MaxUint16)
 	} else {

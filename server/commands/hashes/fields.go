@@ -24,7 +24,7 @@ func viewOf(c *engine.Call, en store.Entry) view {
 	if !en.Exists() {
 		return view{}
 	}
-	v := view{hash: hashes.Of(en.Value()), now: c.NowMs(), has: true}
+	v := view{hash: hashes.Of(en.Value()), now: c.Wall().Ms(), has: true}
 	if c.SeesExpired() {
 		v.now = math.MinInt64
 	}
@@ -68,7 +68,7 @@ type change struct {
 // set gives a field a value and a deadline, and reports whether it is a new one for clients.
 func (ch *change) set(c *engine.Call, name, value []byte, deadline int64) bool {
 	was := hashes.Set(ch.w.Edit(hashes.Kind{}), name, value, deadline)
-	if was >= 0 && was < c.NowMs() && c.Past(was) {
+	if was >= 0 && was < c.Wall().Ms() && c.Past(was) {
 		ch.expired++
 		return true
 	}

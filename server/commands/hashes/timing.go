@@ -80,7 +80,7 @@ func deadline(c *engine.Call, text []byte, l args.Lifetime) (int64, error) {
 	}
 	base := int64(0)
 	if l == args.InSeconds || l == args.InMillis {
-		base = c.NowMs()
+		base = c.Wall().Ms()
 	}
 	if n < 0 || n > math.MaxInt64-base {
 		return 0, args.ErrExpireTime(&c.Call)

@@ -11,9 +11,9 @@ import (
 // The commands that reply the deadlines of fields.
 var (
 	HTTL = ttlCommand("httl", "Returns how many seconds fields of a hash have to live.",
-		func(c *engine.Call, at int64) int64 { return toSeconds(max(at-c.NowMs(), 0)) })
+		func(c *engine.Call, at int64) int64 { return toSeconds(max(at-c.Wall().Ms(), 0)) })
 	HPTTL = ttlCommand("hpttl", "Returns how many milliseconds fields of a hash have to live.",
-		func(c *engine.Call, at int64) int64 { return max(at-c.NowMs(), 0) })
+		func(c *engine.Call, at int64) int64 { return max(at-c.Wall().Ms(), 0) })
 	HExpireTime = ttlCommand("hexpiretime", "Returns the Unix times in seconds at which fields of a hash expire.",
 		func(_ *engine.Call, at int64) int64 { return toSeconds(at) })
 	HPExpireTime = ttlCommand("hpexpiretime",

@@ -60,7 +60,7 @@ var persistenceFields = []field{
 		if !r.saving.Loading {
 			return nil
 		}
-		return loadSecondsLeft(&r.saving, r.NowMs()/1000)
+		return loadSecondsLeft(&r.saving)
 	}},
 }
 
@@ -118,7 +118,7 @@ func loadedPercent(p *engine.Persistence) float64 {
 	return 0
 }
 
-func loadSecondsLeft(p *engine.Persistence, now int64) int64 {
+func loadSecondsLeft(p *engine.Persistence) int64 {
 	left := int64(1)
 	switch {
 	case p.LoadTotal > 0:
@@ -126,7 +126,7 @@ func loadSecondsLeft(p *engine.Persistence, now int64) int64 {
 	case p.LoadUsedMem > 0:
 		left = max(p.LoadUsedMem-p.LoadBytes, 1)
 	}
-	elapsed := now - p.LoadStarted
+	elapsed := p.LoadSeconds
 	if elapsed == 0 {
 		return 1 // nothing to judge by yet
 	}

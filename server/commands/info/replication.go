@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/frontend/session/report"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/strict/barrier"
 )
@@ -100,11 +101,11 @@ var replicaFields = []field{
 	copying("replica_announced", func(r *reading) any { return r.Config.ReplicaAnnounced }),
 }
 
-func secondsSince(r *reading, ms int64) int64 {
+func secondsSince(r *reading, ms clock.Instant) int64 {
 	if ms == 0 {
 		return -1
 	}
-	return r.NowMs()/1000 - ms/1000
+	return r.Now().SecondsSince(ms)
 }
 
 var followerFields = []field{
@@ -207,7 +208,7 @@ func appendFollower(b []byte, e *engine.Parts, i int, c *session.Client) []byte 
 	rep := c.Replica
 	lag := int64(0)
 	if rep.State == session.ReplicaOnline {
-		lag = e.NowMs()/1000 - rep.AckMs/1000
+		lag = e.Now().SecondsSince(rep.AckMs)
 	}
 	kind := "replica"
 	switch {

@@ -29,7 +29,7 @@ func expiresIn(r *reading, c engine.Certificate) int64 {
 	if c.Serial == "" {
 		return 0
 	}
-	return (c.ExpiresMs - r.NowMs()) / 1000
+	return (c.ExpiresMs - r.Wall().Ms()) / 1000
 }
 
 var clusterFields = []field{{"cluster_enabled", func(r *reading) any { return r.Config.ClusterEnabled }}}

@@ -103,9 +103,9 @@ var PExpireAt = engine.Command{
 
 var wordPExpireAt = []byte("PEXPIREAT")
 
-func expire(c *engine.Call) error { return setDeadline(c, c.NowMs(), 1000) }
+func expire(c *engine.Call) error { return setDeadline(c, c.Wall().Ms(), 1000) }
 
-func pExpire(c *engine.Call) error { return setDeadline(c, c.NowMs(), 1) }
+func pExpire(c *engine.Call) error { return setDeadline(c, c.Wall().Ms(), 1) }
 
 func expireAt(c *engine.Call) error { return setDeadline(c, 0, 1000) }
 

@@ -107,7 +107,7 @@ func restore(c *engine.Call) error {
 	}
 	at := ttl
 	if ttl != 0 && !o.absolute {
-		at += c.NowMs()
+		at += c.Wall().Ms()
 	}
 	if ttl != 0 && c.Past(at) {
 		if w.Delete() {

@@ -85,9 +85,9 @@ var Persist = engine.Command{
 	Run: persist,
 }
 
-func ttl(c *engine.Call) error { return replyTime(c, c.NowMs(), 1000) }
+func ttl(c *engine.Call) error { return replyTime(c, c.Wall().Ms(), 1000) }
 
-func pTTL(c *engine.Call) error { return replyTime(c, c.NowMs(), 1) }
+func pTTL(c *engine.Call) error { return replyTime(c, c.Wall().Ms(), 1) }
 
 func expireTime(c *engine.Call) error { return replyTime(c, 0, 1000) }
 

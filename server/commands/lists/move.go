@@ -6,6 +6,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/commands/args"
 	"valkey/server/engine"
 	"valkey/store"
@@ -135,7 +136,7 @@ func brpoplpush(c *engine.Call) error {
 	return nil
 }
 
-func moveOrWait(c *engine.Call, from, to end, deadline int64) (moved bool, err error) {
+func moveOrWait(c *engine.Call, from, to end, deadline clock.Instant) (moved bool, err error) {
 	source, err := c.Write(c.Key(1), store.List)
 	if err != nil || source.Exists() || !c.MayBlock() {
 		if err != nil {

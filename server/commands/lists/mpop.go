@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/commands/args"
 	"valkey/server/engine"
 	"valkey/store"
@@ -155,7 +156,7 @@ func (p *popFrom) run(c *engine.Call) (done bool, err error) {
 	return false, nil
 }
 
-func (p *popFrom) orWait(c *engine.Call, deadline int64) error {
+func (p *popFrom) orWait(c *engine.Call, deadline clock.Instant) error {
 	done, err := p.run(c)
 	if err != nil || done {
 		return err

@@ -205,7 +205,7 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 			r.Run = string(c.Argv[i+3])
 		}
 	}
-	r.AckMs = c.NowMs()
+	r.AckMs = c.Now()
 	c.Server.Replicas.Acknowledged(c.Client)
 }
 

@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/integer"
 	"valkey/server/engine"
 )
@@ -105,10 +106,10 @@ func waitAOF(c *engine.Call) error {
 		return engine.ErrWaitAOFWithoutFile
 	}
 	e, offset := c.Server, c.Client.WriteOffset
-	var syncedBy int64
+	var syncedBy clock.Instant
 	if inFile(e, offset) == 0 && c.Config.Appendonly && c.Config.Appendfsync == configs.FsyncEverysec {
 		c.Server.Storage.HurryLog()
-		syncedBy = c.NowMs() + syncGraceMs
+		syncedBy = c.Now() + syncGraceMs
 	}
 	reply := func(w *resp.Writer) {
 		w.Array(2)
@@ -116,7 +117,7 @@ func waitAOF(c *engine.Call) error {
 		w.Int(e.Repl.AckedInFile(offset))
 	}
 	enough := func() bool { return inFile(e, offset) >= local && e.Repl.AckedInFile(offset) >= want }
-	ready := func() bool { return enough() && (inFile(e, offset) == 1 || e.NowMs() >= syncedBy) }
+	ready := func() bool { return enough() && (inFile(e, offset) == 1 || e.Now() >= syncedBy) }
 	if ready() || !c.MayBlock() {
 		reply(c.Reply)
 		return nil
@@ -153,17 +154,17 @@ func inFile(e *engine.Parts, offset int64) int64 {
 }
 
 // timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
-func timeout(c *engine.Call, i int) (deadline int64, err error) {
+func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	ms, ok := integer.Parse(c.Argv[i])
 	switch {
 	case !ok:
 		return 0, engine.ErrTimeoutInt
 	case ms < 0:
 		return 0, engine.ErrTimeoutNeg
-	case ms > math.MaxInt64-c.NowMs():
+	case ms > math.MaxInt64-c.Wall().Ms():
 		return 0, engine.ErrTimeoutRange
 	case ms == 0:
 		return 0, nil
 	}
-	return c.NowMs() + ms, nil
+	return c.Now().AddMs(ms), nil
 }

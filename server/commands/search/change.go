@@ -134,7 +134,7 @@ func recordChangeIn(c *engine.Call, db int, words ...string) {
 // stampNow stamps a subject that a client has just changed: later than before, whatever the clocks of the nodes say.
 func (m *module) stampNow(c *engine.Call, s search.Subject) {
 	v, _ := m.Version(c.Client.DB, s)
-	v.Ms = max(c.NowMs(), v.Ms+1)
+	v.Ms = max(c.Wall().Ms(), v.Ms+1)
 	m.stamp(c, v)
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/waiting"
@@ -32,7 +33,7 @@ type cursor struct {
 	rest table
 	// bytes is the memory that the rows in rest take.
 	bytes   int
-	untilMs int64
+	untilMs clock.Instant
 }
 
 // page is a part of a cursor's rows.
@@ -83,7 +84,7 @@ type cursors struct {
 	counts map[*search.Index]int
 	// bytes is the memory that the rows of all open cursors take. It is also counted in budget.
 	bytes   int
-	sweptMs int64
+	sweptMs clock.Instant
 }
 
 func attachCursors(e *engine.Engine, indexes *search.Registry, b *budget) *cursors {
@@ -124,7 +125,7 @@ func (cs *cursors) keep(k *cursor) error {
 }
 
 func (cs *cursors) add(k *cursor) {
-	k.untilMs = cs.server.NowMs() + int64(k.idleMs)
+	k.untilMs = cs.server.Now().AddMs(int64(k.idleMs))
 	cs.byID[k.id] = k
 	cs.counts[k.ix]++
 	cs.bytes += k.bytes
@@ -145,7 +146,7 @@ func (cs *cursors) remove(k *cursor) {
 
 // find returns an open cursor that the client's user has made on an index, or nil.
 func (cs *cursors) find(c *engine.Call, ix *search.Index, id int) *cursor {
-	if k := cs.byID[id]; k != nil && k.ix == ix && k.user == userOf(c) && cs.server.NowMs() < k.untilMs {
+	if k := cs.byID[id]; k != nil && k.ix == ix && k.user == userOf(c) && cs.server.Now() < k.untilMs {
 		return k
 	}
 	return nil
@@ -161,9 +162,9 @@ func (cs *cursors) read(k *cursor, count int) page {
 	return p
 }
 
-func (cs *cursors) sweep(waiting.Run) (nextMs int64, more bool) {
-	nowMs := cs.server.NowMs()
-	if age := nowMs - cs.sweptMs; 0 <= age && age < sweepMs {
+func (cs *cursors) sweep(waiting.Run) (nextMs clock.Instant, more bool) {
+	nowMs := cs.server.Now()
+	if nowMs-cs.sweptMs < sweepMs {
 		return 0, false
 	}
 	cs.sweptMs = nowMs

@@ -181,7 +181,7 @@ func (m *module) applyIndex(c *engine.Call, v search.Version) (changed bool, err
 		m.remove(c, old)
 		m.stamp(c, rival.Tombstone())
 	}
-	late := c.NowMs()-v.Ms > spreadTimeout.Milliseconds() // so keys have been written that it must not skip
+	late := c.Wall().Ms()-v.Ms > spreadTimeout.Milliseconds() // so keys have been written that it must not skip
 	if err := m.define(c, s, late || !s.SkipInitialScan); err != nil {
 		return false, err
 	}

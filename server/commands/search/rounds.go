@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine/gate"
@@ -21,15 +22,16 @@ import (
 // visits the other primaries in turn, and sends each the versions that it lacks.
 type rounds struct {
 	visiting bool
-	// lastMs is the Unix time at which step last looked for a node to visit.
-	lastMs int64
+	// lastMs is the time at which step last looked for a node to visit.
+	lastMs clock.Instant
 	// visits holds the outcome of the last visit to each node, keyed by node id.
 	visits map[string]visited
 }
 
 // visited is what the last visit of a node has left.
 type visited struct {
-	atMs, pauseMs int64
+	atMs    clock.Instant
+	pauseMs int64
 	// complaint is the text of the node's refusal, kept so that a repeat is not logged.
 	// It is empty if the node did not refuse.
 	complaint string
@@ -46,22 +48,17 @@ const (
 )
 
 // step steps the registry, and begins a visit if one is due.
-func (m *module) step(waiting.Run) (nextMs int64, more bool) {
-	r, now := &m.rounds, m.server.NowMs()
-	if m.server.Config.ClusterEnabled && !r.visiting && hasPassed(roundPauseMs, r.lastMs, now) {
+func (m *module) step(waiting.Run) (nextMs clock.Instant, more bool) {
+	r, now := &m.rounds, m.server.Now()
+	if m.server.Config.ClusterEnabled && !r.visiting && now-r.lastMs >= roundPauseMs {
 		r.lastMs = now
 		m.beginVisit(now)
 	}
 	return m.Registry.Step()
 }
 
-// hasPassed reports whether a pause is over, or the clock was set back.
-func hasPassed(pauseMs, sinceMs, nowMs int64) bool {
-	return nowMs-sinceMs >= pauseMs || nowMs < sinceMs
-}
-
 // beginVisit chooses the node that has waited longest. So a new one comes first.
-func (m *module) beginVisit(nowMs int64) {
+func (m *module) beginVisit(nowMs clock.Instant) {
 	v, r := routing.View(m.server), &m.rounds
 	if v == nil || m.server.Workers == nil || v.Myself.Slots.Empty() || m.server.Gates.Any(gate.Loading|gate.Replica) {
 		return
@@ -70,7 +67,7 @@ func (m *module) beginVisit(nowMs int64) {
 	var due *topology.Node
 	for _, n := range v.Nodes {
 		last := r.visits[n.ID]
-		wanted := m.otherPrimary(n) && !n.Failed && hasPassed(last.pauseMs, last.atMs, nowMs)
+		wanted := m.otherPrimary(n) && !n.Failed && nowMs.MsSince(last.atMs) >= last.pauseMs
 		if wanted && (due == nil || last.atMs < r.visits[due.ID].atMs) {
 			due = n
 		}
@@ -107,7 +104,7 @@ func (m *module) endVisit(t *target, err error, complaint string) {
 		if r.visits == nil {
 			r.visits = map[string]visited{}
 		}
-		outcome.atMs = m.server.NowMs()
+		outcome.atMs = m.server.Now()
 		r.visiting, r.visits[t.node.ID] = false, outcome
 	})
 }

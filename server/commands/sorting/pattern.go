@@ -48,7 +48,7 @@ func (p *pattern) lookup(c *engine.Call, element []byte, scratch *scratch) (text
 		return nil, false
 	}
 	f, ok := hashes.Of(en.Value()).Find(p.field, &scratch.digits)
-	if !ok || f.Past(c.NowMs()) && !c.SeesExpired() {
+	if !ok || f.Past(c.Wall().Ms()) && !c.SeesExpired() {
 		p.hid = p.hid || ok
 		return nil, false
 	}

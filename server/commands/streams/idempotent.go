@@ -153,14 +153,14 @@ func recordMessage(c *engine.Call) error {
 		return err
 	}
 	s := streams.Of(w.Entry().Value())
-	switch known, ok := s.Recall(producer, message, c.NowMs()); {
+	switch known, ok := s.Recall(producer, message, c.Wall().Ms()); {
 	case c.Client.Replays: // its entry may be deleted by now, and the window here need not be the primary's
 	case !s.Has(id):
 		return errRecordEntry
 	case ok && known != id:
 		return errRecordDiffers
 	}
-	streams.Open(w.Edit(streams.Kind{})).Remember(producer, message, id, c.NowMs())
+	streams.Open(w.Edit(streams.Kind{})).Remember(producer, message, id, c.Wall().Ms())
 	return noted(c, &w, streams.MessageNote(c.Argv[1], producer, message, id))
 }
 

@@ -66,7 +66,7 @@ func add(c *engine.Call) error {
 		writeID(c.Reply, id)
 		return nil
 	}
-	id, err := o.next(last, c.NowMs())
+	id, err := o.next(last, c.Wall().Ms())
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func add(c *engine.Call) error {
 	s := streams.Open(w.Edit(streams.Kind{}))
 	s.Add(id, pairs)
 	if o.producer != nil {
-		s.Remember(o.producer, o.message, id, c.NowMs())
+		s.Remember(o.producer, o.message, id, c.Wall().Ms())
 	}
 	trimmed, gone := o.run(s)
 	switch {
@@ -112,7 +112,7 @@ func (o *options) recall(c *engine.Call, w *engine.Write, pairs [][]byte) (id st
 	if c.Client.Replays || !w.Exists() {
 		return id, c.Client.Replays && o.given == noID
 	}
-	return streams.Of(w.Entry().Value()).Recall(o.producer, o.message, c.NowMs())
+	return streams.Of(w.Entry().Value()).Recall(o.producer, o.message, c.Wall().Ms())
 }
 
 // next returns the ID of a new entry.

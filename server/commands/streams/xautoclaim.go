@@ -111,8 +111,8 @@ func (o *autoClaimOptions) claim(t *teller, consumer streams.Consumer) (changes 
 			t.g.Ack(p.ID)
 			gone = append(gone, p.ID)
 			changes++
-		case o.idle <= 0 || c.NowMs()-p.At >= o.idle:
-			p.At = c.NowMs()
+		case o.idle <= 0 || c.Wall().Ms()-p.At >= o.idle:
+			p.At = c.Wall().Ms()
 			if !o.justID {
 				p.CountDelivery()
 			}

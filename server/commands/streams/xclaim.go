@@ -69,7 +69,7 @@ func (o *claimOptions) parse(c *engine.Call) (err error) {
 		case c.Is(i, "idle") && more:
 			i++
 			o.at, err = option(c, i, errIdleOption)
-			o.at = c.NowMs() - o.at
+			o.at = c.Wall().Ms() - o.at
 		case c.Is(i, "time") && more:
 			i++
 			o.at, err = option(c, i, errTimeOption)
@@ -83,8 +83,8 @@ func (o *claimOptions) parse(c *engine.Call) (err error) {
 			err = errClaimOption(c.Argv[i])
 		}
 	}
-	if o.at < 0 || o.at > c.NowMs() {
-		o.at = c.NowMs() // a client's clock may be ahead
+	if o.at < 0 || o.at > c.Wall().Ms() {
+		o.at = c.Wall().Ms() // a client's clock may be ahead
 	}
 	return err
 }
@@ -137,7 +137,7 @@ func claim(c *engine.Call) error {
 				changes++
 			}
 			continue
-		case !found && !o.force, found && o.idle > 0 && c.NowMs()-p.At < o.idle:
+		case !found && !o.force, found && o.idle > 0 && c.Wall().Ms()-p.At < o.idle:
 			continue
 		case !found:
 			p = streams.Pending{ID: id, Count: 1}
@@ -169,7 +169,7 @@ func claim(c *engine.Call) error {
 // claimed makes the entry that was found pending for a consumer, and writes it.
 func claimed(c *engine.Call, found *streams.Finder, p streams.Pending, consumer streams.Consumer, justID bool) {
 	consumer.Deliver(p)
-	consumer.SetActive(c.NowMs())
+	consumer.SetActive(c.Wall().Ms())
 	if justID {
 		writeID(c.Reply, p.ID)
 	} else {

@@ -245,7 +245,7 @@ func createConsumer(c *engine.Call) error {
 		c.Reply.Int(0)
 		return nil
 	}
-	g.In(w.Edit(streams.Kind{})).CreateConsumer(c.Argv[4], c.NowMs())
+	g.In(w.Edit(streams.Kind{})).CreateConsumer(c.Argv[4], c.Wall().Ms())
 	w.Noted(1)
 	w.Event(configs.NotifyStream, "xgroup-createconsumer")
 	c.Reply.Int(1)

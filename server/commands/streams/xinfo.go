@@ -118,13 +118,13 @@ func writeConsumers(c *engine.Call) error {
 	for consumer := range g.EachConsumer {
 		inactive := consumer.Active()
 		if inactive != streams.NeverActive {
-			inactive = c.NowMs() - inactive
+			inactive = c.Wall().Ms() - inactive
 		}
 		w.Map(4)
 		w.BulkString("name")
 		w.Bulk(consumer.Name())
 		number(w, "pending", int64(consumer.Pending()))
-		number(w, "idle", max(c.NowMs()-consumer.Seen(), 0))
+		number(w, "idle", max(c.Wall().Ms()-consumer.Seen(), 0))
 		number(w, "inactive", inactive)
 	}
 	return nil

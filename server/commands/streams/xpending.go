@@ -131,7 +131,7 @@ func writePendingSummary(c *engine.Call, g streams.Group) {
 }
 
 func (o *pendingOptions) list(c *engine.Call, g streams.Group, each func(streams.ID, func(streams.Pending) bool)) {
-	w, now := c.Reply, c.NowMs()
+	w, now := c.Reply, c.Wall().Ms()
 	mark, n := w.Later(), int64(0)
 	if o.count > 0 {
 		each(o.from, func(p streams.Pending) bool {

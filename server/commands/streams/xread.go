@@ -5,6 +5,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/integer"
 	"valkey/server/engine"
 	"valkey/store"
@@ -107,7 +108,7 @@ type readOptions struct {
 	idle     int64 // of CLAIM: ms for which an entry must have been pending
 	retryAt  int64 // when the next entry will have been, Unix ms; 0 without CLAIM
 	blocks   bool
-	deadline int64
+	deadline clock.Instant
 	count    int64
 	keys     int // the first key
 }
@@ -164,19 +165,19 @@ func (o *readOptions) check(c *engine.Call, keys int) error {
 }
 
 // timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
-func timeout(c *engine.Call, i int) (deadline int64, err error) {
+func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	ms, ok := integer.Parse(c.Argv[i])
 	switch {
 	case !ok:
 		return 0, engine.ErrTimeoutInt
 	case ms < 0:
 		return 0, engine.ErrTimeoutNeg
-	case ms > math.MaxInt64-c.NowMs():
+	case ms > math.MaxInt64-c.Wall().Ms():
 		return 0, engine.ErrTimeoutRange
 	case ms == 0:
 		return 0, nil
 	}
-	return c.NowMs() + ms, nil
+	return c.Now().AddMs(ms), nil
 }
 
 // parseIDs reads the ID of each stream, which with a group must all be there.
@@ -267,6 +268,6 @@ func (o *readOptions) wait(c *engine.Call, ids []streams.ID) {
 	}
 	c.Block(engine.BlockOptions{
 		Kind: session.BlockKeys, Keys: c.Argv[o.keys : o.keys+n], Type: store.Stream, Deadline: o.deadline, OnGone: o.group,
-		RetryAt: o.retryAt,
+		RetryAt: c.Front.Clocks().InstantOf(clock.Wall(o.retryAt)),
 	})
 }

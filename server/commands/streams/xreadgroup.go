@@ -93,9 +93,9 @@ const noEvent configs.NotifyFlags = 0
 func findConsumer(c *engine.Call, g streams.Group, name []byte) (consumer streams.Consumer, created bool) {
 	consumer, ok := g.Consumer(name)
 	if !ok {
-		consumer, created = g.CreateConsumer(name, c.NowMs())
+		consumer, created = g.CreateConsumer(name, c.Wall().Ms())
 	}
-	consumer.See(c.NowMs())
+	consumer.See(c.Wall().Ms())
 	return consumer, created
 }
 
@@ -116,9 +116,9 @@ func (o *readOptions) deliver(t *teller, consumer streams.Consumer, n int64) int
 		if o.noAck {
 			continue
 		}
-		p := streams.Pending{ID: r.ID, At: c.NowMs(), Count: 1}
+		p := streams.Pending{ID: r.ID, At: c.Wall().Ms(), Count: 1}
 		consumer.Deliver(p)
-		consumer.SetActive(c.NowMs())
+		consumer.SetActive(c.Wall().Ms())
 		t.tellClaim(nil, p, consumer)
 	}
 	if advanced {
@@ -141,7 +141,7 @@ func (o *readOptions) parseClaim(c *engine.Call, i int) (err error) {
 
 // findStale returns the entries that have been pending for long enough, and notes when the next one will have been.
 func (o *readOptions) findStale(c *engine.Call, g streams.Group) (stale []streams.Pending) {
-	now, entries := c.NowMs(), g.Stream().Finder()
+	now, entries := c.Wall().Ms(), g.Stream().Finder()
 	next := now // what is delivered from now on
 	for p := range g.Stalest {
 		if now-p.At < o.idle {
@@ -163,7 +163,7 @@ func (o *readOptions) findStale(c *engine.Call, g streams.Group) (stale []stream
 
 // claimStale writes those entries, and makes them pending for the consumer.
 func claimStale(t *teller, consumer streams.Consumer, stale []streams.Pending) {
-	now, entries := t.c.NowMs(), t.g.Stream().Finder()
+	now, entries := t.c.Wall().Ms(), t.g.Stream().Finder()
 	for _, p := range stale {
 		entries.Find(p.ID)
 		writeClaimed(t.c.Reply, &entries.Range, now-p.At, p.Count)
@@ -190,7 +190,7 @@ func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer str
 			return p
 		}
 		writeEntry(c.Reply, &entries.Range)
-		p.At = c.NowMs()
+		p.At = c.Wall().Ms()
 		p.CountDelivery()
 		return p
 	})

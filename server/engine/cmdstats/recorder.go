@@ -181,7 +181,7 @@ func (r *Recorder) Note(c *session.Call, caller *session.Client, ns int64, reque
 // LatencyEvent adds an event to the latency monitor if its duration has reached the threshold.
 func (r *Recorder) LatencyEvent(event string, d time.Duration) {
 	if t := r.front.Config.LatencyMonitorThreshold; t > 0 && d.Milliseconds() >= t {
-		r.latency.Add(event, d.Milliseconds(), r.front.NowMs()/1000)
+		r.latency.Add(event, d.Milliseconds(), r.front.Wall().Seconds())
 	}
 }
 
@@ -194,7 +194,7 @@ func (r *Recorder) log(kind LogKind, c *session.Call, caller *session.Client, va
 		peer = caller.Link.Remote()
 	}
 	r.logs[kind].Add(metrics.LogEntry{
-		UnixTime: r.front.NowMs() / 1000, Value: value, Argv: clipArgv(c), Peer: peer, Name: caller.Name,
+		UnixTime: r.front.Wall().Seconds(), Value: value, Argv: clipArgv(c), Peer: peer, Name: caller.Name,
 	}, int(capacity))
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"valkey/frontend/session"
 	"valkey/frontend/syncset"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 )
 
@@ -18,7 +19,7 @@ func (host) Shutdown(engine.ShutdownOptions, string) (bool, error) {
 func (host) CancelShutdown() bool { return false }
 func (host) Log(int, string)      {}
 func (host) Facts() session.Facts {
-	return session.Facts{Mode: "standalone", StartedMs: Start.UnixMilli()}
+	return session.Facts{Mode: "standalone", StartedMs: clock.Start}
 }
 func (host) SystemMemory() (_, _ uint64)       { return 0, 0 }
 func (host) Usage() session.Usage              { return session.Usage{} }

@@ -13,6 +13,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
@@ -37,6 +38,7 @@ type Server struct {
 	t testing.TB
 	// elapsed is the virtual time since Start.
 	elapsed time.Duration
+	stepped time.Duration // the sum of the wall clock's steps
 	// reader is nil until the first read that may run in parallel.
 	reader *engine.Reader
 	// names lists the keys of clients in the order in which they connected.
@@ -98,7 +100,7 @@ func NewModulesOver(t testing.TB, o store.Options, modules []*engine.Module, fam
 		Process: host{}, Storage: host{}, Topology: host{}, Replicas: host{}, Migrator: host{}, Debug: host{},
 		Monotonic: func() int64 { return int64(s.elapsed) }, Headroom: &s.Headroom,
 	})
-	s.Engine.Begin(Start)
+	s.Engine.Begin(s.Now())
 	t.Cleanup(func() {
 		s.endCut()
 		s.Engine.Close()
@@ -130,7 +132,12 @@ func (s *Server) Client(name string) *session.Client {
 }
 
 // Now is the virtual time.
-func (s *Server) Now() time.Time { return Start.Add(s.elapsed) }
+func (s *Server) Now() clock.Reading {
+	return clock.At(clock.Start, clock.Wall(Start.Add(s.stepped).UnixMilli())).Add(s.elapsed)
+}
+
+// StepClock sets the wall clock forward, or back. No time passes.
+func (s *Server) StepClock(by time.Duration) { s.stepped += by }
 
 // Do runs one command of the client c1 and gives its reply as text, "" for a client that is blocked.
 func (s *Server) Do(args ...string) string {

@@ -39,7 +39,7 @@ var Slow = engine.Command{
 		for range times {
 			c.Yield(errBusy)
 		}
-		set(3, strconv.FormatInt(c.NowMs(), 10))
+		set(3, strconv.FormatInt(c.Wall().Ms(), 10))
 		c.Reply.Int(times)
 		return nil
 	},

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/store"
 )
 
@@ -15,15 +16,15 @@ type Compactor struct {
 
 	// running is true while a round through all keys is under way.
 	running bool
-	// nextMs is the Unix time at which to continue the round, or to measure the waste again.
-	nextMs int64
-	// begunMs is the Unix time at which the current round began.
-	begunMs int64
+	// nextMs is the time at which to continue the round, or to measure the waste again.
+	nextMs clock.Instant
+	// begunMs is the time at which the current round began.
+	begunMs clock.Instant
 	// moved is the store's count of moves when the current round began.
 	moved uint64
 
-	// agedMs is the Unix time at which AgeFreed began its current period.
-	agedMs int64
+	// agedMs is the time at which AgeFreed began its current period.
+	agedMs clock.Instant
 	// releaseNs is the monotonic time from which the next slice of idle memory may be released.
 	releaseNs int64
 }
@@ -42,10 +43,10 @@ func NewCompactor(front *session.Front, st *store.Store) *Compactor {
 	return &Compactor{front: front, store: st}
 }
 
-// Compact moves data for active-defrag-cycle-us, and returns when to call it again, in Unix milliseconds, or 0. It
+// Compact moves data for active-defrag-cycle-us, and returns when to call it again, or 0. It
 // takes active-defrag-cycle-max percent of the time.
-func (c *Compactor) Compact() (nextMs int64) {
-	cfg, now := c.front.Config, c.front.NowMs()
+func (c *Compactor) Compact() (nextMs clock.Instant) {
+	cfg, now := c.front.Config, c.front.Now()
 	if !cfg.Activedefrag {
 		c.running = false
 		return 0
@@ -70,11 +71,11 @@ func (c *Compactor) Compact() (nextMs int64) {
 	took := c.front.Monotonic() - start
 	c.front.Stats.CompactNs += took
 	pause := took * (100 - cfg.ActiveDefragCycleMax) / cfg.ActiveDefragCycleMax
-	c.nextMs = now + max(1, time.Duration(pause).Milliseconds())
+	c.nextMs = now.Add(max(time.Millisecond, time.Duration(pause)))
 	if !more {
 		c.running = false
 		if c.store.Moves().Moved == c.moved {
-			c.nextMs = now + compactLookMs + compactRestTime*(now-c.begunMs)
+			c.nextMs = now.AddMs(compactLookMs + compactRestTime*now.MsSince(c.begunMs))
 		}
 	}
 	return c.nextMs
@@ -100,5 +101,5 @@ func (c *Compactor) RunningMs() int64 {
 	if !c.running {
 		return 0
 	}
-	return max(c.front.NowMs()-c.begunMs, 0)
+	return max(c.front.Now().MsSince(c.begunMs), 0)
 }

@@ -117,7 +117,7 @@ func (x *Expirer) cycle(fast bool, budget time.Duration) {
 		if fields {
 			c.Sweep = x.sweepFields
 		}
-		res := st.ActiveExpire(front.NowMs(), c)
+		res := st.ActiveExpire(front.Wall().Ms(), c)
 		sampled += res.Sampled
 		if res.Overtime {
 			front.Stats.ExpiredTimeCapped++
@@ -137,7 +137,7 @@ func (x *Expirer) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 	x.name = append(x.name[:0], en.Key()...)
 	x.fields, x.ends = x.fields[:0], x.ends[:0]
 	limit := store.ExpireRoundKeys(int(front.Config.ActiveExpireEffort)) * expireFieldsPerKey
-	en, more = db.SweepElements(en, front.NowMs(), limit, func(name []byte) {
+	en, more = db.SweepElements(en, front.Wall().Ms(), limit, func(name []byte) {
 		x.fields = append(x.fields, name...)
 		x.ends = append(x.ends, len(x.fields))
 	})

@@ -1,6 +1,10 @@
 package reclaim
 
-import "time"
+import (
+	"time"
+
+	"valkey/internal/clock"
+)
 
 const (
 	// freedPeriodMs is how long freed memory is kept for reuse at least; it is kept twice as long at most.
@@ -13,15 +17,15 @@ const (
 
 // AgeFreed marks freed memory as idle once it has not been reused for a whole period. Each tick calls it.
 func (c *Compactor) AgeFreed() {
-	if now := c.front.NowMs(); now-c.agedMs >= freedPeriodMs || now < c.agedMs {
+	if now := c.front.Now(); now-c.agedMs >= freedPeriodMs {
 		c.agedMs = now
 		c.store.AgeFreed()
 	}
 }
 
-// Release gives a slice of idle memory back to the system. It returns the time of the next slice in Unix milliseconds,
+// Release gives a slice of idle memory back to the system. It returns the time of the next slice,
 // or 0 if no memory is idle.
-func (c *Compactor) Release() (nextMs int64) {
+func (c *Compactor) Release() (nextMs clock.Instant) {
 	if c.store.Idle() == 0 {
 		return 0
 	}
@@ -30,5 +34,5 @@ func (c *Compactor) Release() (nextMs int64) {
 		c.store.Release(releaseSlice)
 		c.releaseNs = batchNs + int64(releasePause)
 	}
-	return c.front.NowMs() + time.Duration(c.releaseNs-batchNs).Milliseconds() + 1
+	return c.front.Now().Add(time.Duration(c.releaseNs-batchNs)) + 1
 }

@@ -89,7 +89,7 @@ func (x *Expirer) expireIn(key []byte, in uint64) (left uint64) {
 		}
 		switch en := st.DB(db).Find(key, hash); {
 		case !en.Exists() || en.ExpireAt() < 0:
-		case en.ExpiredAt(x.with.Front.NowMs()):
+		case en.ExpiredAt(x.with.Front.Wall().Ms()):
 			x.Delete(db, key, hash)
 		default:
 			left |= 1 << db

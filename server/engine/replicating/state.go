@@ -65,8 +65,8 @@ func (s *State) AckedInFile(offset int64) int64 {
 
 // GoodReplicas counts the replicas that have acknowledged within min-replicas-max-lag.
 func (s *State) GoodReplicas() int64 {
-	now, lagMax := s.front.NowMs()/1000, s.front.Config.MinReplicasMaxLag
-	return s.countOnline(func(r *session.Replica) bool { return now-r.AckMs/1000 <= lagMax })
+	now, lagMax := s.front.Now(), s.front.Config.MinReplicasMaxLag
+	return s.countOnline(func(r *session.Replica) bool { return now.SecondsSince(r.AckMs) <= lagMax })
 }
 
 func (s *State) countOnline(match func(*session.Replica) bool) (n int64) {

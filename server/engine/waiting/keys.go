@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/store"
 )
 
@@ -27,8 +28,8 @@ type keyQueues struct {
 	served string
 	// round counts the calls of serve.
 	round uint64
-	// alarm is the Unix time in milliseconds at which RingAlarms next has work, or 0 for never.
-	alarm int64
+	// alarm is the time at which RingAlarms next has work, or 0 for never.
+	alarm clock.Instant
 }
 
 // AnyType is the type of a wait for a value of any type but a string, which is how modules wait.
@@ -59,8 +60,8 @@ type waitQueue struct {
 	onGone int
 	// ready is true exactly while the queue is in keyQueues.ready.
 	ready bool
-	// alarm is the Unix time in milliseconds at which the queue is served even if its key has not changed, or 0 for never.
-	alarm int64
+	// alarm is the time at which the queue is served even if its key has not changed, or 0 for never.
+	alarm clock.Instant
 }
 
 // keyWait is a place in a queue.
@@ -206,7 +207,7 @@ func (t *Table) DatabaseChanged(db int) {
 func (t *Table) hasValue(q *waitQueue) bool {
 	name := []byte(q.name)
 	en := t.store.DB(q.db).Find(name, t.store.Hash(name))
-	return en.Exists() && (en.Type() == q.typ || q.typ == AnyType) && !en.ExpiredAt(t.front.NowMs())
+	return en.Exists() && (en.Type() == q.typ || q.typ == AnyType) && !en.ExpiredAt(t.front.Wall().Ms())
 }
 
 // Requeue sends a client whose retry has found nothing to the end of all its queues.
@@ -235,9 +236,9 @@ func (t *Table) SetAlarms(db int, o *For) {
 // Retry runs the command of a client that blocks for keys again. It ends with Remove or Requeue.
 type Retry func(cl *session.Client)
 
-// RingAlarms serves the queues whose alarm is due, and returns when to call it again, in Unix ms, or 0.
-func (t *Table) RingAlarms(retry Retry) (nextMs int64) {
-	k, now := &t.keys, t.front.NowMs()
+// RingAlarms serves the queues whose alarm is due, and returns when to call it again, or 0.
+func (t *Table) RingAlarms(retry Retry) (nextMs clock.Instant) {
+	k, now := &t.keys, t.front.Now()
 	if k.alarm == 0 || k.alarm > now {
 		return k.alarm
 	}

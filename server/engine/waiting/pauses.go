@@ -1,10 +1,9 @@
 package waiting
 
 import (
-	"math"
-
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/slot"
 	"valkey/server/engine/gate"
 )
@@ -57,17 +56,17 @@ type Pauses struct {
 type pause struct {
 	// actions is empty if there is no pause.
 	actions Actions
-	// until is the Unix time in milliseconds at which the pause ends.
-	until int64
+	// until is the time at which the pause ends.
+	until clock.Instant
 }
 
 // NewPauses returns the state without a pause.
-func NewPauses(clock *session.Clock, gates *gate.State) *Pauses {
-	return &Pauses{clock: clock, gates: gates}
+func NewPauses(now *session.Clock, gates *gate.State) *Pauses {
+	return &Pauses{clock: now, gates: gates}
 }
 
 // PauseClients is CLIENT PAUSE. It never shortens or weakens an earlier CLIENT PAUSE.
-func (p *Pauses) PauseClients(untilMs int64, all bool) {
+func (p *Pauses) PauseClients(untilMs clock.Instant, all bool) {
 	actions := Writes
 	if all || p.Holds(All) && p.by[ByClient].actions&All != 0 {
 		actions = All
@@ -76,10 +75,10 @@ func (p *Pauses) PauseClients(untilMs int64, all bool) {
 }
 
 // PauseWrites holds writes back until End.
-func (p *Pauses) PauseWrites(r Reason) { p.start(r, math.MaxInt64, Writes) }
+func (p *Pauses) PauseWrites(r Reason) { p.start(r, clock.Never, Writes) }
 
 // PauseSlots holds back the writers of some slots until a time. It replaces the previous set of slots.
-func (p *Pauses) PauseSlots(slots slot.Set, untilMs int64) {
+func (p *Pauses) PauseSlots(slots slot.Set, untilMs clock.Instant) {
 	if slots == p.slots && untilMs == p.by[forSlots].until {
 		return
 	}
@@ -90,7 +89,7 @@ func (p *Pauses) PauseSlots(slots slot.Set, untilMs int64) {
 	}
 }
 
-func (p *Pauses) start(r Reason, untilMs int64, actions Actions) {
+func (p *Pauses) start(r Reason, untilMs clock.Instant, actions Actions) {
 	p.by[r] = pause{actions, max(p.by[r].until, untilMs)}
 	p.actions |= actions
 	p.gates.Set(gate.Paused, true)
@@ -125,7 +124,7 @@ func (p *Pauses) Holds(a Actions) bool {
 		return false
 	}
 	for r, each := range p.by {
-		if each.actions != 0 && p.clock.NowMs() >= each.until {
+		if each.actions != 0 && p.clock.Now() >= each.until {
 			p.End(Reason(r))
 		}
 	}
@@ -157,18 +156,18 @@ func (p *Pauses) Info() (reason, actions string, leftMs int64) {
 	default:
 		return "none", "none", 0
 	}
-	until := int64(-1)
+	until := clock.Instant(-1)
 	for r, each := range p.by {
 		if each.actions&held != 0 && each.until > until {
 			until, reason = each.until, reasonNames[r]
 		}
 	}
-	return reason, actions, max(0, until-p.clock.NowMs())
+	return reason, actions, max(0, until.MsSince(p.clock.Now()))
 }
 
-// firstEnd is when the first pause ends, in Unix ms.
-func (p *Pauses) firstEnd() int64 {
-	until := int64(math.MaxInt64)
+// firstEnd is when the first pause ends.
+func (p *Pauses) firstEnd() clock.Instant {
+	until := clock.Never
 	for _, each := range p.by {
 		if each.actions != 0 {
 			until = min(until, each.until)

@@ -1,6 +1,9 @@
 package waiting
 
-import "valkey/frontend/session"
+import (
+	"valkey/frontend/session"
+	"valkey/internal/clock"
+)
 
 // Run executes a client's command from its beginning, admission included.
 type Run func(cl *session.Client, argv [][]byte)
@@ -58,8 +61,8 @@ func (t *Table) AwaitUnlock(c *session.Call) {
 }
 
 // Resume runs the postponed commands that may be admitted now. If a pause holds them, it returns the end of the first
-// pause in Unix ms, and otherwise 0.
-func (t *Table) Resume(run Run) (nextMs int64) {
+// pause, and otherwise 0.
+func (t *Table) Resume(run Run) (nextMs clock.Instant) {
 	if l := t.locks; l.unlocked {
 		list := l.waiting
 		l.waiting, l.unlocked = nil, false

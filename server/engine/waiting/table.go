@@ -7,6 +7,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/server/engine/audit"
 	"valkey/server/engine/cmdstats"
@@ -65,8 +66,8 @@ func NewTable(o Options) *Table {
 // For says what a client blocks for.
 type For struct {
 	Kind session.BlockKind
-	// Deadline is the Unix time in milliseconds at which the wait times out. With 0, it lasts forever.
-	Deadline int64
+	// Deadline is the time at which the wait times out. With 0, it lasts forever.
+	Deadline clock.Instant
 	// TimedOut writes the reply of a wait that ends without success. For BlockKeys, nil writes a null array.
 	TimedOut func(w *resp.Writer)
 	// Ready, for BlockReplicas, reports whether the wait is over, and then writes the reply.
@@ -76,8 +77,8 @@ type For struct {
 	Keys   [][]byte
 	Type   store.Type
 	OnGone bool
-	// RetryAt, unless 0, is a Unix time in ms from which the command may succeed although none of its keys has changed.
-	RetryAt int64
+	// RetryAt, unless 0, is a time from which the command may succeed although none of its keys has changed.
+	RetryAt clock.Instant
 }
 
 // Block blocks the client of a call.
@@ -242,11 +243,11 @@ func (t *Table) ServeReplicaWaits(run Run) {
 	}
 }
 
-// TimeOut answers the clients whose deadline has passed. It returns the next deadline in Unix ms, or 0.
-func (t *Table) TimeOut() (nextMs int64) {
+// TimeOut answers the clients whose deadline has passed. It returns the next deadline, or 0.
+func (t *Table) TimeOut() (nextMs clock.Instant) {
 	for len(t.deadlines) > 0 {
 		first := t.deadlines[0]
-		if first.block.Deadline > t.front.NowMs() {
+		if first.block.Deadline > t.front.Now() {
 			return first.block.Deadline
 		}
 		ended := t.Unblock(first.client, nil)
@@ -277,7 +278,7 @@ func (t *Table) Counts() Counts {
 }
 
 // Earlier returns the earlier of two times, of which 0 means never.
-func Earlier(a, b int64) int64 {
+func Earlier(a, b clock.Instant) clock.Instant {
 	if a == 0 || b != 0 && b < a {
 		return b
 	}

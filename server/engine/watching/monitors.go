@@ -41,7 +41,7 @@ func (m *Monitors) Remove(cl *session.Client) {
 
 // Feed shows a command to the monitors: time, database, address, and each argument quoted.
 func (m *Monitors) Feed(c *session.Call, inScript bool) {
-	nowUs := m.front.NowUs()
+	nowUs := m.front.Clocks().WallUs()
 	line := strconv.AppendInt([]byte{'+'}, nowUs/1e6, 10)
 	line = append(line, '.')
 	micros := strconv.Itoa(int(nowUs % 1e6))

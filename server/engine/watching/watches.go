@@ -203,5 +203,5 @@ func (t *Watches) exists(db int, key []byte) bool {
 
 func (t *Watches) expired(db int, key []byte) bool {
 	en := t.store.DB(db).Find(key, t.store.Hash(key))
-	return en.Exists() && en.ExpiredAt(t.clock.NowMs())
+	return en.Exists() && en.ExpiredAt(t.clock.Wall().Ms())
 }

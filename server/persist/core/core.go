@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"valkey/configs"
+	"valkey/internal/clock"
 )
 
 // TickMs is how often SaveTick and LogTick are to come.
@@ -32,21 +33,24 @@ type Schedule struct {
 	Log  Log
 
 	w   World // of the present step
-	now int64 // Unix seconds
+	now clock.Reading
 	out []Action
 }
 
 // New begins at a time, which counts as that of the last save.
-func New(nowMs int64) Schedule { return Schedule{File: File{LastSave: nowMs / 1000}} }
+func New(now clock.Reading) (s Schedule) {
+	s.File.savedAt(now)
+	return s
+}
 
 // Step takes in what happened at a time, and says what is to be done. A tick at which nothing is due allocates nothing.
-func (s *Schedule) Step(ev Event, w World, nowMs int64) []Action {
+func (s *Schedule) Step(ev Event, w World, now clock.Reading) []Action {
 	s.w = w
-	s.now = nowMs / 1000
+	s.now = now
 	s.out = nil
 	switch ev := ev.(type) {
 	case Loaded:
-		s.File.LastSave = s.now
+		s.File.savedAt(now)
 		s.do(DeductSaved{w.Changes})
 	case SaveTick:
 		s.saveIfDue()

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"valkey/configs"
+	"valkey/internal/clock"
 	"valkey/server/persist/core"
 )
 
@@ -26,7 +27,7 @@ import (
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			s := script{t: t, schedule: core.New(0)}
+			s := script{t: t, schedule: core.New(at(0))}
 			for line := range strings.Lines(d.Input) {
 				fmt.Fprintln(&s.out, strings.TrimSpace(line))
 				s.line(strings.Fields(line))
@@ -37,10 +38,13 @@ func TestScripts(t *testing.T) {
 }
 
 func TestIdleTicksAllocateNothing(t *testing.T) {
-	s := core.New(0)
+	s := core.New(at(0))
 	w := core.World{Changes: 1, SavePoints: []configs.SavePoint{{Seconds: 60, Changes: 1}}, Growth: 100}
-	s.Step(core.LogFound{}, w, 0)
-	if n := testing.AllocsPerRun(10, func() { s.Step(core.SaveTick{}, w, 1000); s.Step(core.LogTick{}, w, 1000) }); n > 0 {
+	s.Step(core.LogFound{}, w, at(0))
+	if n := testing.AllocsPerRun(10, func() {
+		s.Step(core.SaveTick{}, w, at(time.Second))
+		s.Step(core.LogTick{}, w, at(time.Second))
+	}); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
@@ -122,7 +126,7 @@ func (s *script) set(word string) {
 
 // step shows what is decided, and does to the world what the shell would.
 func (s *script) step(ev core.Event) {
-	for _, a := range s.schedule.Step(ev, s.world, s.now.Milliseconds()) {
+	for _, a := range s.schedule.Step(ev, s.world, at(s.now)) {
 		text := strings.TrimPrefix(fmt.Sprintf("%T%+v", a, a), "core.")
 		switch a := a.(type) {
 		case core.Note:
@@ -140,4 +144,9 @@ func (s *script) step(ev core.Event) {
 			s.step(core.SaveTried{Save: save, Failed: s.refuses})
 		}
 	}
+}
+
+// at is a moment of a test. Its wall clock runs backwards, which must not matter.
+func at(d time.Duration) clock.Reading {
+	return clock.At(clock.Start.Add(d), clock.Wall(1_700_000_000_000-d.Milliseconds()))
 }

@@ -1,5 +1,7 @@
 package core
 
+import "valkey/internal/clock"
+
 // Log is how the append-only file stands.
 type Log struct {
 	On        bool  // effects are logged, or will be
@@ -9,9 +11,9 @@ type Log struct {
 	Failed    bool  // the latest did not succeed
 	Failures  int64 // one after the other
 
-	first     bool  // the rewrite makes the base that is waited for
-	delayMin  int64 // minutes that rewrites wait after so many failures
-	resumesAt int64 // Unix seconds; 0: they do not wait
+	first     bool          // the rewrite makes the base that is waited for
+	delayMin  int64         // minutes that rewrites wait after so many failures
+	resumesAt clock.Instant // 0: they do not wait
 }
 
 const (
@@ -119,11 +121,11 @@ func (s *Schedule) limited() bool {
 		return false
 	case l.resumesAt == 0:
 		l.delayMin = min(max(l.delayMin*2, 1), rewriteDelayMax)
-		l.resumesAt = s.now + l.delayMin*60
+		l.resumesAt = s.now.Instant().AddMs(l.delayMin * 60_000)
 		// Matched by Valkey's tests: "triggered the limit".
 		s.warn("Failed AOF rewrites have triggered the limit on retries; the next one is in %d min", l.delayMin)
 		return true
-	case s.now < l.resumesAt:
+	case s.now.Instant() < l.resumesAt:
 		return true
 	}
 	l.resumesAt = 0

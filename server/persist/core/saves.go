@@ -1,26 +1,31 @@
 package core
 
+import "valkey/internal/clock"
+
 // File is how the data and its file stand to each other.
 type File struct {
-	LastSave int64 // Unix seconds: of the file, or of the start
-	Failed   bool  // a background save has, and no save has succeeded since
+	LastSave clock.Wall // of the file, or of the start
+	Failed   bool       // a background save has, and no save has succeeded since
 
-	lastTry   int64
+	savedMs   clock.Instant // of LastSave
+	lastTry   clock.Instant
 	scheduled bool  // BGSAVE waits for another snapshot to end
 	covered   int64 // changes that the running save has
 }
+
+func (f *File) savedAt(now clock.Reading) { f.LastSave, f.savedMs = now.Wall(), now.Instant() }
 
 // saveRetry is how many seconds saves that are due wait after one that failed.
 const saveRetry = 5
 
 // saveIfDue starts a save that a save point asks for, or one that was scheduled.
 func (s *Schedule) saveIfDue() {
-	f, w := &s.File, &s.w
-	if w.Held || w.Yielded || s.busy() || f.Failed && s.now-f.lastTry <= saveRetry {
+	f, w, now := &s.File, &s.w, s.now.Instant()
+	if w.Held || w.Yielded || s.busy() || f.Failed && now.SecondsSince(f.lastTry) <= saveRetry {
 		return
 	}
 	for _, p := range w.SavePoints {
-		if w.Changes >= p.Changes && s.now-f.LastSave > p.Seconds {
+		if w.Changes >= p.Changes && now.SecondsSince(f.savedMs) > p.Seconds {
 			s.note("Reached the save point of %d changes in %d s", p.Changes, p.Seconds)
 			s.do(Save{})
 			return
@@ -64,7 +69,7 @@ func (s *Schedule) cancelAsked() {
 // saveTried notes a try. A save that was scheduled stays so until it has begun.
 func (s *Schedule) saveTried(ev SaveTried) {
 	f := &s.File
-	f.lastTry, f.covered = s.now, s.w.Changes
+	f.lastTry, f.covered = s.now.Instant(), s.w.Changes
 	if ev.Failed {
 		s.saveEnded(Failed)
 		s.do(NotStarted)
@@ -80,7 +85,7 @@ func (s *Schedule) saveEnded(o Outcome) {
 	switch o {
 	case Succeeded:
 		s.do(DeductSaved{f.covered})
-		f.LastSave = s.now
+		f.savedAt(s.now)
 		f.Failed = false
 		f.covered = 0
 	case Failed:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/store/envelope"
 )
 
@@ -21,13 +22,13 @@ type Follower struct {
 	Received   uint64 // bytes that came from it; a replica that loads sends empty lines instead of acknowledgements
 
 	copy    *Copy // that it waits for, or is sent; nil before and after
-	askedMs int64
+	askedMs clock.Instant
 	refused bool
-	onAck   bool   // the stream begins with its next acknowledgement
-	movedMs int64  // when it last took something of its copy, as far as anybody has seen
-	movedAt int64  // and where it was then
-	heardMs int64  // when Received last grew, or its copy was last being sent beside
-	heard   uint64 // Received then
+	onAck   bool          // the stream begins with its next acknowledgement
+	movedMs clock.Instant // when it last took something of its copy, as far as anybody has seen
+	movedAt int64         // and where it was then
+	heardMs clock.Instant // when Received last grew, or its copy was last being sent beside
+	heard   uint64        // Received then
 }
 
 // Refused reports whether it has been told that there is no copy: it goes when it has heard that.
@@ -40,16 +41,16 @@ func (f *Follower) Copy() *Copy { return f.copy }
 type Primary struct {
 	followers []*Follower
 	seconds   int64
-	aloneMs   int64 // since when nobody follows
-	fileOurs  bool  // the data file was made for replicas only
+	aloneMs   clock.Instant // since when nobody follows
+	fileOurs  bool          // the data file was made for replicas only
 
 	w   World // of the present step
-	now int64
+	now clock.Instant
 	out []Action
 }
 
 // Step takes in what happened at time nowMs, and says what is to be done.
-func (p *Primary) Step(ev Event, w World, nowMs int64) []Action {
+func (p *Primary) Step(ev Event, w World, nowMs clock.Instant) []Action {
 	p.w = w
 	p.now = nowMs
 	p.out = nil
@@ -91,7 +92,7 @@ func (p *Primary) warn(format string, args ...any) {
 	p.do(Note{Warning: true, Text: fmt.Sprintf(format, args...)})
 }
 
-func (p *Primary) secondsSince(ms int64) int64 { return p.now/1000 - ms/1000 }
+func (p *Primary) secondsSince(ms clock.Instant) int64 { return p.now.SecondsSince(ms) }
 
 // sent: a replica has its copy. One that was sent bytes without a length finds their end by comparing the last ones it
 // has got with a mark, so nothing may follow before it has said that it did.

@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/primary/core"
 )
 
@@ -47,7 +48,7 @@ type script struct {
 	refuses  bool
 	replicas map[string]*core.Follower
 	copy     *core.Copy
-	nowMs    int64
+	nowMs    clock.Instant
 }
 
 // words are what stands behind the verb of a line.

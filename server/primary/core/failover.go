@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"valkey/internal/clock"
 )
 
 // FailoverState is how the handing over of a primary's role stands; the words are INFO's.
@@ -26,8 +28,8 @@ type Failover struct {
 
 	Host  string // of the target, "" while any replica will do
 	Port  int
-	Force bool  // hand over when the time is over
-	EndMs int64 // of the waiting, 0 for never
+	Force bool          // hand over when the time is over
+	EndMs clock.Instant // of the waiting, 0 for never
 
 	state    FailoverState
 	asked    bool  // the replicas have been asked how far they are
@@ -73,7 +75,7 @@ func (f *Failover) Asked(from, to int64) {
 }
 
 // NextMs is when to look again if nothing happens.
-func (f *Failover) NextMs(nowMs int64) int64 {
+func (f *Failover) NextMs(nowMs clock.Instant) clock.Instant {
 	if f.state != WaitingForSync {
 		return 0
 	}
@@ -81,7 +83,7 @@ func (f *Failover) NextMs(nowMs int64) int64 {
 }
 
 // Next decides, given all replicas and the end of the stream.
-func (f *Failover) Next(all []Candidate, offset, nowMs int64) Decision {
+func (f *Failover) Next(all []Candidate, offset int64, nowMs clock.Instant) Decision {
 	if f.state != WaitingForSync {
 		return Wait
 	}

@@ -3,6 +3,7 @@ package core_test
 import (
 	"testing"
 
+	"valkey/internal/clock"
 	"valkey/server/primary/core"
 )
 
@@ -15,7 +16,7 @@ func TestFailover(t *testing.T) {
 		name   string
 		f      core.Failover
 		all    []core.Candidate
-		nowMs  int64
+		nowMs  clock.Instant
 		want   core.Decision
 		target string
 	}{

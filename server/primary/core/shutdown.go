@@ -1,10 +1,12 @@
 package core
 
+import "valkey/internal/clock"
+
 // Shutdown is the end of a server on its way: it waits, while writes are held back, until the replicas have everything.
 // The zero value is a server that keeps running.
 type Shutdown struct {
-	UntilMs int64 // when the wait for replicas ends; 0 while there is none
-	Done    bool  // the data is safe: nothing may change it any more
+	UntilMs clock.Instant // when the wait for replicas ends; 0 while there is none
+	Done    bool          // the data is safe: nothing may change it any more
 }
 
 // Ending is how the server stands when its end is decided.
@@ -29,19 +31,19 @@ const (
 )
 
 // Begin decides when the end is asked for. With a timeout of 0 it does not wait.
-func (s *Shutdown) Begin(e Ending, timeoutMs, nowMs int64) ShutdownStep {
+func (s *Shutdown) Begin(e Ending, timeoutMs int64, nowMs clock.Instant) ShutdownStep {
 	switch {
 	case s.UntilMs != 0:
 		return Serve
 	case timeoutMs == 0 || !e.Lagging:
 		return Finish
 	}
-	s.UntilMs = nowMs + timeoutMs
+	s.UntilMs = nowMs.AddMs(timeoutMs)
 	return AwaitReplica
 }
 
 // Next decides at the end of a batch.
-func (s *Shutdown) Next(e Ending, nowMs int64) ShutdownStep {
+func (s *Shutdown) Next(e Ending, nowMs clock.Instant) ShutdownStep {
 	switch waits := s.UntilMs != 0; {
 	case s.Done, e.Paused:
 		return Serve

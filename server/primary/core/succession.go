@@ -1,11 +1,13 @@
 package core
 
+import "valkey/internal/clock"
+
 // Succession is the wait of a stopping primary for its sentinels to hand its role over. The server keeps serving
 // meanwhile. The zero value is a server that has not asked for one.
 type Succession struct {
 	asked, over bool
-	beginByMs   int64 // The hand-over has to have begun by this Unix time.
-	endByMs     int64 // The wait ends at this Unix time in any case.
+	beginByMs   clock.Instant // The hand-over has to have begun by this time.
+	endByMs     clock.Instant // The wait ends at this time in any case.
 }
 
 const (
@@ -24,11 +26,11 @@ type Prospects struct {
 }
 
 // Ask begins the wait, and reports false if there is no point in one or there has been one.
-func (s *Succession) Ask(p Prospects, timeoutMs, nowMs int64) bool {
+func (s *Succession) Ask(p Prospects, timeoutMs int64, nowMs clock.Instant) bool {
 	if s.asked || timeoutMs == 0 || !p.Possible && !p.FailingOver {
 		return false
 	}
-	*s = Succession{asked: true, beginByMs: nowMs + successionBeginMs, endByMs: nowMs + timeoutMs}
+	*s = Succession{asked: true, beginByMs: nowMs + successionBeginMs, endByMs: nowMs.AddMs(timeoutMs)}
 	return true
 }
 
@@ -36,7 +38,7 @@ func (s *Succession) Ask(p Prospects, timeoutMs, nowMs int64) bool {
 func (s *Succession) Waiting() bool { return s.asked && !s.over }
 
 // Step ends the wait if that is due.
-func (s *Succession) Step(p Prospects, nowMs int64) {
+func (s *Succession) Step(p Prospects, nowMs clock.Instant) {
 	switch {
 	case nowMs >= s.endByMs:
 		s.over = true

@@ -1,10 +1,14 @@
 package core
 
-import "testing"
+import (
+	"testing"
+
+	"valkey/internal/clock"
+)
 
 func TestSuccessionIsBounded(t *testing.T) {
 	const timeoutMs = 10_000
-	for p, wantMs := range map[Prospects]int64{
+	for p, wantMs := range map[Prospects]clock.Instant{
 		{}:                                  0,
 		{FailingOver: true}:                 0,
 		{Possible: true}:                    successionBeginMs,
@@ -14,7 +18,7 @@ func TestSuccessionIsBounded(t *testing.T) {
 	} {
 		var s Succession
 		s.Ask(Prospects{Possible: true}, timeoutMs, 0)
-		nowMs := int64(0)
+		nowMs := clock.Instant(0)
 		for s.Step(p, nowMs); s.Waiting(); s.Step(p, nowMs) {
 			nowMs += 100
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 	"valkey/internal/wake"
 )
 
@@ -64,7 +65,7 @@ type Link struct {
 
 	phase   atomic.Int32
 	applied atomic.Int64  // what is acknowledged; NoOffset for nothing
-	heardMs atomic.Int64  // when the primary was last heard of, Unix milliseconds
+	heardMs atomic.Int64  // when the primary was last heard of, a clock.Instant
 	marked  atomic.Bool   // the copy ended with a mark: the primary streams only after an acknowledgement
 	silent  atomic.Bool   // the connections were closed for it
 	urgent  chan struct{} // holds one request to acknowledge at once; another one while it waits is the same request
@@ -117,8 +118,8 @@ func (l *Link) HangUp() {
 // Conn is the connection that the stream comes over.
 func (l *Link) Conn() net.Conn { return l.main.conn }
 
-// HeardMs is when the primary was last heard of, Unix milliseconds.
-func (l *Link) HeardMs() int64 { return l.heardMs.Load() }
+// HeardMs is when the primary was last heard of.
+func (l *Link) HeardMs() clock.Instant { return clock.Instant(l.heardMs.Load()) }
 
 // SetApplied says how far the history has been executed: what is acknowledged from now on.
 func (l *Link) SetApplied(offset int64) { l.applied.Store(offset) }
@@ -174,7 +175,7 @@ func (l *Link) cause(err error) error {
 
 // connect makes a connection, which ends with the link.
 func (l *Link) connect() (*wire, error) {
-	l.heardMs.Store(time.Now().UnixMilli())
+	l.heardMs.Store(int64(clock.Now()))
 	timeout, stop := context.WithTimeout(l.ctx, l.timeout())
 	defer stop()
 	w := &wire{heardMs: &l.heardMs}
@@ -303,7 +304,7 @@ func (l *Link) keep() {
 			periodic = true
 			l.awaitReader()
 		}
-		now := time.Now()
+		now := clock.Now()
 		phase := l.phase.Load()
 		timeout := l.timeout()
 		if second := l.second.Load(); l.main.isSilent(now, timeout) || second != nil && second.isSilent(now, timeout) {
@@ -314,7 +315,7 @@ func (l *Link) keep() {
 			}
 			return
 		}
-		err := l.main.conn.SetWriteDeadline(now.Add(timeout))
+		err := l.main.conn.SetWriteDeadline(time.Now().Add(timeout))
 		switch {
 		case err != nil:
 		case phase == phaseStreaming:

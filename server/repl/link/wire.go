@@ -5,6 +5,8 @@ import (
 	"net"
 	"sync/atomic"
 	"time"
+
+	"valkey/internal/clock"
 )
 
 // wire is one connection to the primary. One goroutine at a time reads from it.
@@ -13,7 +15,7 @@ type wire struct {
 	socket  *socket // conn, or what is below its TLS; nil if that is not TCP
 	in      input
 	heardMs *atomic.Int64 // Link.heardMs
-	waitsMs atomic.Int64  // since when somebody waits for the primary, Unix milliseconds; 0 when nobody does
+	waitsMs atomic.Int64  // since when somebody waits for the primary, a clock.Instant; 0 when nobody does
 	forget  func() bool   // ends the watch over the end of a context
 }
 
@@ -36,7 +38,7 @@ func (w *wire) dial(ctx context.Context, o *Options) (err error) {
 
 // Read reads from the connection, with a note of when it was last heard of.
 func (w *wire) Read(b []byte) (int, error) {
-	w.waitsMs.Store(time.Now().UnixMilli())
+	w.waitsMs.Store(int64(clock.Now()))
 	n, err := w.conn.Read(b)
 	w.waitsMs.Store(0)
 	usesTLS := w.socket != nil && w.conn != net.Conn(w.socket)
@@ -44,7 +46,7 @@ func (w *wire) Read(b []byte) (int, error) {
 		n += w.gather(b[n:])
 	}
 	if n > 0 {
-		w.heardMs.Store(time.Now().UnixMilli())
+		w.heardMs.Store(int64(clock.Now()))
 	}
 	return n, err
 }
@@ -65,9 +67,9 @@ func (w *wire) gather(b []byte) (total int) {
 }
 
 // isSilent reports whether somebody has waited for longer than that.
-func (w *wire) isSilent(now time.Time, than time.Duration) bool {
-	waits := w.waitsMs.Load()
-	return waits > 0 && now.Sub(time.UnixMilli(waits)) > than
+func (w *wire) isSilent(now clock.Instant, than time.Duration) bool {
+	waits := clock.Instant(w.waitsMs.Load())
+	return waits > 0 && now > waits.Add(than)
 }
 
 // HungUp reports whether the primary has closed the connection and all that it sent has been executed: the goroutine

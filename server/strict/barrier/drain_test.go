@@ -51,7 +51,7 @@ func TestFailoverLetsPipelinesFinish(t *testing.T) {
 	idle, _ := s.linked("idle", "INCR idle")
 	s.Advance(time.Second)
 	busy, link := s.linked("busy", "INCR n")
-	s.Engine.Pause(s.Engine.NowMs()+60_000, false)
+	s.Engine.Pause(s.Engine.Now()+60_000, false)
 	s.Engine.Pauses.PauseWrites(waiting.ForFailover)
 	s.Engine.Front.FinishPipelines()
 

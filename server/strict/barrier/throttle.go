@@ -3,6 +3,7 @@ package barrier
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
+	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/gate"
 	"valkey/server/engine/waiting"
@@ -82,7 +83,7 @@ func requestBytes(c *engine.Call) int {
 }
 
 // pace ends a batch: it moves the window, and resumes as many writers as have room in it.
-func (b *Barrier) pace(run waiting.Run) (nextMs int64, more bool) {
+func (b *Barrier) pace(run waiting.Run) (nextMs clock.Instant, more bool) {
 	t := &b.throttle
 	t.window.update(b.server.Front.Monotonic(), b.dirty.end, b.committed)
 	for t.line.Len() > 0 && !b.full() && !b.server.Gates.Any(gate.Busy) {
