@@ -30,7 +30,7 @@ type room struct {
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
-	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep",
+	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep", "frontend/netloop/flow",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -109,6 +109,7 @@ var rooms = []room{
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
 
 	{path: "frontend/keep", floor: 1, may: []string{"frontend/resp"}, pure: true},
+	{path: "frontend/netloop/flow", floor: 1, may: []string{}, pure: true},
 	{path: "frontend/command", floor: 1, may: []string{"frontend/resp"}, pure: true},
 	{path: "configs", floor: 1, may: []string{"frontend/resp", "internal/vfs"}},
 	{path: "store/bits", floor: 0, may: []string{}, pure: true},

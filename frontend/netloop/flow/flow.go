@@ -1,0 +1,144 @@
+// Package flow decides what happens to a connection: whether it is read, whether its requests run, and when it closes.
+// A Flow records the events of one connection, and Next derives everything else from them, so no event has to remember
+// what an earlier one has switched off. The package is pure; package netloop carries its decisions out.
+//
+// Two invariants hold, and model_test.go checks them for every order of events:
+//
+//  1. A request that was received whole runs, unless Valkey would drop it too.
+//  2. A peer that sends everything before it reads anything finishes: reading stops only for reasons that end without
+//     the peer's help.
+//
+// As an example, a peer sends RESTORE and SET, and closes its side. The RESTORE is long, so the handler holds the
+// connection ForServer, and the round ends with the SET left over. The end of the input is read next, and closes
+// nothing. When the hold is released, Next asks for the SET to be parsed. It asks for the connection to be closed only
+// after that round, and once both replies are written.
+package flow
+
+// Hold is the reason for which a connection's requests wait. It decides what becomes of them if the input ends.
+type Hold uint8
+
+const (
+	// NotHeld lets requests run.
+	NotHeld Hold = iota
+	// ForServer is a wait that Valkey does not have, such as a sliced task or a commit in strict mode. It ends by itself,
+	// and the requests then run whatever has become of the peer. The peer is slowed down meanwhile.
+	ForServer
+	// ForPause is a wait that the peer has not asked for, and in which Valkey drops the requests of a peer that leaves.
+	// They run if the input was Complete. A peer that has given up may be repeating them, so then they are dropped.
+	ForPause
+	// ForClient is a wait that the peer has asked for, such as BLPOP's. It ends with the input, so that nothing is popped
+	// for a peer that has left.
+	ForClient
+)
+
+// End is how a connection's input has ended.
+type End uint8
+
+const (
+	notEnded End = iota
+	// Complete input has ended together with its last bytes: the peer has sent all that it had, and may await replies.
+	Complete
+	// GivenUp input has ended after a silence, as that of a client does whose timeout has run out.
+	GivenUp
+)
+
+// phase is how far a connection is on its way to being closed. It only grows.
+type phase uint8
+
+const (
+	open    phase = iota
+	closing       // No request runs any more, and the replies are still written.
+	killed        // Nothing is written either.
+	closed
+)
+
+// work is where the requests are that have been received and have not run.
+type work uint8
+
+const (
+	idle    work = iota // There is at most a part of a request.
+	queued              // The query buffer may have whole requests.
+	running             // Requests are in the loop's present round.
+	refused             // One of those was not executed, so none behind it may be.
+)
+
+// Flow is the state of one connection. The zero value is that of a new one.
+type Flow struct {
+	phase       phase
+	work        work
+	hold        Hold
+	end         End
+	withholding bool // The handler keeps replies back, and will send them or fail them by itself.
+	peerGone    bool // The socket has failed: nothing can be written, but what it has received can still be read.
+}
+
+// Received notes bytes that were added to the query buffer without being parsed.
+func (f *Flow) Received() { f.work = queued }
+
+// Dequeue notes that the query buffer is being worked off, as Plan.Parse has asked.
+func (f *Flow) Dequeue() { f.work = idle }
+
+// BeginRound notes that requests have joined the loop's round.
+func (f *Flow) BeginRound() { f.work = running }
+
+// Refuse notes that a request of the round was not executed. It comes again in a later round, with all behind it.
+func (f *Flow) Refuse() { f.work = refused }
+
+// EndRound notes the end of the round. With more, there may be whole requests that did not fit into it.
+func (f *Flow) EndRound(more bool) {
+	if more || f.work == refused {
+		f.work = queued
+	} else {
+		f.work = idle
+	}
+}
+
+// SetHold holds the requests for a reason, or releases them with NotHeld. It reports whether that is a change.
+func (f *Flow) SetHold(h Hold) (changed bool) {
+	changed = f.hold != h
+	f.hold = h
+	return changed
+}
+
+// SetWithholding says whether the handler keeps replies back. It reports whether that is a change.
+func (f *Flow) SetWithholding(on bool) (changed bool) {
+	changed = f.withholding != on
+	f.withholding = on
+	return changed
+}
+
+// EndInput notes that nothing more will be read.
+func (f *Flow) EndInput(how End) { f.end = how }
+
+// LosePeer notes that the socket has failed.
+func (f *Flow) LosePeer() { f.peerGone = true }
+
+// CloseAfterReplies runs no more requests, and closes the connection once its replies are written.
+func (f *Flow) CloseAfterReplies() { f.phase = max(f.phase, closing) }
+
+// Kill closes the connection without writing its replies.
+func (f *Flow) Kill() { f.phase = max(f.phase, killed) }
+
+// Close notes that the socket is closed.
+func (f *Flow) Close() { f.phase = closed }
+
+// Runs reports whether the connection's next request may be executed now.
+func (f *Flow) Runs() bool { return f.phase == open && f.hold == NotHeld && f.work != refused }
+
+// InRound reports whether the loop's present round has requests of the connection.
+func (f *Flow) InRound() bool { return f.work >= running }
+
+// Held reports whether requests wait for a release.
+func (f *Flow) Held() bool { return f.hold != NotHeld }
+
+// Writes reports whether output can still reach the peer.
+func (f *Flow) Writes() bool { return f.phase < killed && !f.peerGone }
+
+// Streams reports whether output that answers no request, such as a replica's stream, is still written.
+func (f *Flow) Streams() bool { return f.phase == open && !f.peerGone }
+
+// Killed reports whether the connection is about to be closed without its replies.
+func (f *Flow) Killed() bool { return f.phase == killed }
+
+// Closed reports whether the socket is closed.
+func (f *Flow) Closed() bool { return f.phase == closed }

@@ -1,0 +1,83 @@
+package flow
+
+// Buffers is what a decision needs to know of a connection's buffers.
+type Buffers struct {
+	// InputFull says that the query buffer has as much as is read ahead during a hold ForServer.
+	InputFull bool
+	// Unsent says that there is output which the socket has not taken.
+	Unsent bool
+}
+
+// Intake is what becomes of the bytes that a connection's socket has received.
+type Intake uint8
+
+const (
+	// Ignore leaves them in the socket, which is not watched for input.
+	Ignore Intake = iota
+	// Defer leaves them there until earlier requests have had their round. The socket stays watched.
+	Defer
+	// Execute reads them, and their requests join the round.
+	Execute
+	// Queue reads them into the query buffer, where they wait for the end of a hold.
+	Queue
+	// Discard reads them and throws them away, since a peer may not read its replies until it has sent everything.
+	Discard
+)
+
+// Plan is what the loop has to do with a connection.
+type Plan struct {
+	Intake Intake
+	// Parse asks for the query buffer to be parsed in the next round, without an event.
+	Parse bool
+	// Close asks for the socket to be closed now.
+	Close bool
+}
+
+// Next derives the plan. It has to be asked again after each event, and after each change of the buffers.
+func (f *Flow) Next(b Buffers) Plan {
+	return Plan{Intake: f.intake(b), Parse: f.work == queued && f.Runs(), Close: f.finished(b)}
+}
+
+func (f *Flow) intake(b Buffers) Intake {
+	switch {
+	case f.phase >= killed || f.end != notEnded:
+		return Ignore
+	case f.InRound():
+		return Defer
+	case f.phase == closing:
+		return Discard
+	case f.hold == ForServer && b.InputFull:
+		return Ignore
+	case f.hold != NotHeld: // The other holds can last for ever, so the end of the input must be noticed.
+		return Queue
+	case f.work == queued:
+		return Defer
+	}
+	return Execute
+}
+
+// finished reports whether the connection has nothing left to run or to write.
+func (f *Flow) finished(b Buffers) bool {
+	if f.phase == closed || f.InRound() { // The round refers to the connection.
+		return false
+	}
+	hasReplies := f.Writes() && (b.Unsent || f.withholding)
+	return !hasReplies && !f.mayRunMore()
+}
+
+// mayRunMore reports whether a request of the connection may still be executed, or finished.
+func (f *Flow) mayRunMore() bool {
+	if f.phase != open {
+		return false
+	}
+	switch f.hold {
+	case ForServer:
+		return true
+	case ForPause:
+		return f.end != GivenUp && !f.peerGone
+	case ForClient:
+		return f.end == notEnded && !f.peerGone
+	case NotHeld:
+	}
+	return f.end == notEnded || f.work == queued
+}
