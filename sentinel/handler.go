@@ -74,8 +74,8 @@ func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netlo
 		e, known := s.table.Lookup(cmd.Args)
 		verdict := s.gate.Admit(now, cl, s.gate.kind(cl, e, cmd.Args))
 		if verdict == gate.Hold {
-			r.Postpone(i)
-			cl.Block = &session.Block{Kind: session.BlockPostponed}
+			cl.Block = &session.Block{Kind: session.BlockPostponed, Droppable: s.gate.Paused(now)}
+			r.Postpone(i, cl.Awaits())
 			return
 		}
 		s.conns.Lend(cmd.Conn, cl)

@@ -6,6 +6,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/netloop"
+	"valkey/frontend/netloop/flow"
 	"valkey/frontend/session"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
@@ -106,7 +107,7 @@ func (h *handler) runAll(r *netloop.Round, l *lane) {
 func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
 	cmd := &r.Commands[i]
 	if l.requests[i].Client.HasLeft() {
-		cmd.Conn.Hold()
+		cmd.Conn.Hold(flow.ForClient)
 	}
 	if r.Take(i) {
 		h.run(&l.conns, cmd, &l.requests[i])

@@ -7,32 +7,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"valkey/frontend/netloop/flow"
 	"valkey/frontend/resp"
 	"valkey/internal/invariant"
-)
-
-type connFlags uint32
-
-const (
-	held       connFlags = 1 << iota // commands wait until Release
-	refused                          // a command of this round was not executed: none behind it may be
-	failed                           // a Command with Err was taken
-	closing                          // to be closed when everything is written
-	closeNow                         // to be closed without that
-	closed                           // gone: descriptor closed, handler told
-	inRound                          // has been read in this round
-	inBacklog                        // stands in Loop.backlog
-	inFlush                          // stands in Loop.flushes
-	inClosing                        // stands in Loop.closings
-	inGrown                          // stands in Loop.grown
-	isMapped                         // the query buffer is a mapping
-	hadBig                           // the query buffer has received a big argument
-	inReread                         // stands in Loop.rereads
-	sourceFull                       // the source has more than the socket, or the round, takes
-	skipping                         // the request under way is thrown away as it comes
-	owed                             // the handler keeps replies back; see Owe
-	inputEnded                       // the peer has closed its side while replies were owed
-	stalled                          // held and owed, with owedInputMax queued: it is not read
 )
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
@@ -43,7 +20,10 @@ type Conn struct {
 	loop   *Loop
 	fd     int32
 	events uint32 // what epoll watches for
-	flags  connFlags
+	flow   flow.Flow
+	lists  lists
+
+	sourceFull bool // The source has more than the socket, or the round, takes.
 
 	notified atomic.Bool
 	pulled   atomic.Bool
@@ -62,6 +42,7 @@ type Conn struct {
 	activeAt  uint32 // the loop's sweep number when the last bytes came
 	bufferPos int32  // place in Loop.buffered, -1 for none
 	servedIn  uint32 // the pacer's window in which it last had something to read
+	heardMs   uint32 // Loop.wokeMs when the last bytes came
 
 	out outQueue
 	tls *secure // nil without TLS
@@ -76,6 +57,11 @@ type Conn struct {
 	bytesReceived, bytesOut atomic.Uint64
 	unsentChunks            atomic.Int32
 
+	// These belong to the query buffer, and stand here to fill a gap.
+	mapped   bool // The query buffer is a mapping.
+	hadBig   bool // The query buffer has received a big argument.
+	skipping bool // The request under way is thrown away as it comes.
+
 	// Set once, before the handler sees the connection.
 	unix          bool
 	remote, local string
@@ -87,7 +73,7 @@ func (c *Conn) Send(buf []byte) (empty []byte) {
 	if len(buf) == 0 {
 		return buf
 	}
-	if c.flags&(closed|closeNow) != 0 {
+	if !c.flow.Writes() {
 		return buf[:0]
 	}
 	l := c.loop
@@ -105,7 +91,7 @@ func (c *Conn) Send(buf []byte) (empty []byte) {
 // SendShared is Send of a buffer that has parts elsewhere. Their Done is called on the loop, after Run.
 func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	l := c.loop
-	if c.flags&(closed|closeNow) != 0 {
+	if !c.flow.Writes() {
 		c.Discard(parts)
 		return buf[:0]
 	}
@@ -154,68 +140,30 @@ func (c *Conn) Notify() {
 }
 
 // CloseNow closes the connection after Run, or soon when called outside of it. Replies not written are lost.
-func (c *Conn) CloseNow() { c.close(closing | closeNow) }
+func (c *Conn) CloseNow() {
+	c.flow.Kill()
+	c.loop.queueChanged(c)
+}
 
-// CloseAfterFlush closes the connection when all replies are written. Nothing more is read from it.
-func (c *Conn) CloseAfterFlush() { c.close(closing) }
+// CloseAfterFlush closes the connection when all replies are written, withheld ones included. No more of its requests
+// are executed.
+func (c *Conn) CloseAfterFlush() {
+	c.flow.CloseAfterReplies()
+	c.loop.queueChanged(c)
+}
 
-func (c *Conn) close(how connFlags) {
-	if c.flags&closed != 0 {
-		return
-	}
-	c.flags |= how
-	if c.flags&inClosing == 0 {
-		c.flags |= inClosing
-		c.loop.closings = append(c.loop.closings, c)
+// Hold stops the execution of commands for a reason, which replaces an earlier one. With flow.NotHeld, the commands that
+// were kept back are executed from the next round on.
+func (c *Conn) Hold(why flow.Hold) {
+	if c.flow.SetHold(why) {
+		c.loop.queueChanged(c)
 	}
 }
 
-// Closing reports whether the connection is closed or will be without executing another command.
-func (c *Conn) Closing() bool { return c.flags&(closing|closed) != 0 }
-
-// Hold stops the execution of commands: the client is blocked or paused. Bytes that come are kept, up to the query
-// buffer limit, and a hang-up is noticed.
-func (c *Conn) Hold() { c.flags |= held }
-
-// Release ends Hold. Commands kept back are executed from the next round on.
-func (c *Conn) Release() {
-	was := c.flags & held
-	c.flags &^= held
-	c.readAgain()
-	if was != 0 && c.flags&(closed|inRound) == 0 && c.queued() > 0 {
-		c.loop.queueBacklog(c)
-	}
-}
-
-// readAgain ends a stall.
-func (c *Conn) readAgain() {
-	if c.flags&stalled == 0 {
-		return
-	}
-	c.flags &^= stalled
-	c.loop.queueFlush(c) // which has epoll watch for input
-	if c.tls != nil {
-		c.loop.queueReread(c)
-	}
-}
-
-// Owe says whether the handler keeps replies back. While it does, a peer that closes only its own side stays connected,
-// and one that is held is slowed down by TCP instead of running into the query buffer limit.
-func (c *Conn) Owe(replies bool) {
-	if !replies {
-		c.readAgain()
-	}
-	switch {
-	case replies:
-		c.flags |= owed
-	case c.flags&inputEnded != 0: // the end is read again, behind the commands that wait
-		c.flags &^= owed | inputEnded
-		c.loop.queueFlush(c)
-		if c.tls != nil {
-			c.loop.queueReread(c)
-		}
-	default:
-		c.flags &^= owed
+// Withhold says whether the handler keeps replies back. While it does, the connection stays open for them.
+func (c *Conn) Withhold(replies bool) {
+	if c.flow.SetWithholding(replies) {
+		c.loop.queueChanged(c)
 	}
 }
 
@@ -223,14 +171,11 @@ func (c *Conn) Owe(replies bool) {
 // is being thrown away.
 func (c *Conn) Taken() (n uint64, ok bool) {
 	n = c.passed
-	if c.flags&inRound != 0 {
+	if c.flow.InRound() {
 		n += uint64(c.taken)
 	}
-	return n, c.flags&skipping == 0 || c.flags&failed != 0
+	return n, !c.skipping
 }
-
-// Held reports whether the connection is held.
-func (c *Conn) Held() bool { return c.flags&held != 0 }
 
 // SetLimits changes what requests may look like, from the next one parsed. Any goroutine may call it; lim must not be
 // written to afterwards.

@@ -15,7 +15,7 @@ import (
 // handler's Run.
 func (c *Conn) Detach(heir func(net.Conn)) {
 	c.heir = heir
-	c.close(closing)
+	c.CloseAfterFlush()
 }
 
 // release gives a connection that the loop has forgotten to its heir.

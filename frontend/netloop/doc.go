@@ -8,10 +8,11 @@
 // Promises:
 //
 //   - The requests of a connection are executed in the order in which they came, each once; those behind a Hold wait.
+//     Package flow says which of them run if the peer leaves, and when a connection is read and closed.
 //   - Everything about a connection happens on its own loop, in that loop's goroutine, one thing at a time. The methods
 //     that others may call say so.
 //   - Closed is called exactly once for every connection that Open accepted, never while Run is running.
 //   - A peer cannot make a loop wait, allocate without bound, or starve others: the bounds stand in limits.go.
 //
-// Linux only. Start reading at Handler, then Loop.cycle.
+// Linux only. Start reading at Handler, then Loop.turn.
 package netloop

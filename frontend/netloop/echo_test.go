@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/frontend/netloop/flow"
 	"valkey/frontend/resp"
 	"valkey/internal/clock"
 	"valkey/internal/integer"
@@ -95,7 +96,7 @@ func (h *echo) Run(r *Round) {
 	for _, c := range append(r.Notified, r.TakeNotified()...) {
 		h.mu.notified++
 		c.Send([]byte("+notified\r\n"))
-		c.Release()
+		c.Hold(flow.NotHeld)
 	}
 }
 
@@ -126,16 +127,15 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 	case "HOLD": // until another client says RELEASE
 		w.OK()
 		h.mu.parked = c
-		c.Hold()
-	case "OWE": // as HOLD, with replies kept back
+		c.Hold(flow.ForClient)
+	case "WORK": // as HOLD, for the server's own reasons
 		w.OK()
 		h.mu.parked = c
-		c.Hold()
-		c.Owe(true)
+		c.Hold(flow.ForServer)
 	case "LATER": // once
 		if h.mu.parked != c {
 			h.mu.parked = c
-			r.Postpone(i)
+			r.Postpone(i, flow.ForServer)
 			return
 		}
 		w.Simple("late")

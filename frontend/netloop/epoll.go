@@ -45,23 +45,3 @@ func epollAdd(epfd, fd int, events uint32, kind eventKind) error {
 	ev := unix.EpollEvent{Events: events, Fd: int32(fd), Pad: int32(kind)}
 	return unix.EpollCtl(epfd, unix.EPOLL_CTL_ADD, fd, &ev)
 }
-
-// watch has epoll report what c waits for now: input while more may come, room while it has something to send.
-func (l *Loop) watch(c *Conn) {
-	var want uint32
-	if c.flags&(closing|inputEnded|stalled) == 0 {
-		want = unix.EPOLLIN
-	}
-	if !c.sentAll() || c.flags&sourceFull != 0 {
-		want |= unix.EPOLLOUT
-	}
-	if want == c.events || c.flags&closed != 0 {
-		return
-	}
-	ev := unix.EpollEvent{Events: want, Fd: c.fd, Pad: int32(connEvent)}
-	if err := unix.EpollCtl(l.epfd, unix.EPOLL_CTL_MOD, int(c.fd), &ev); err != nil {
-		l.drop(c)
-		return
-	}
-	c.events = want
-}

@@ -8,8 +8,7 @@ import (
 
 // queueFlush has c written to at the end of the round.
 func (l *Loop) queueFlush(c *Conn) {
-	if c.flags&inFlush == 0 {
-		c.flags |= inFlush
+	if c.lists.add(inFlush) {
 		l.flushes = append(l.flushes, c)
 	}
 }
@@ -18,7 +17,7 @@ func (l *Loop) queueFlush(c *Conn) {
 func (l *Loop) flushAll() {
 	for i, c := range l.flushes {
 		l.flushes[i] = nil
-		if c.flags&inFlush != 0 { // else it was written to already
+		if c.lists.has(inFlush) { // else it was written to already
 			l.flushNow(c)
 		}
 	}
@@ -27,8 +26,8 @@ func (l *Loop) flushAll() {
 
 // flushNow writes to c, unless its socket is known to be full: then epoll says when it no longer is.
 func (l *Loop) flushNow(c *Conn) {
-	c.flags &^= inFlush
-	if c.flags&closed == 0 && c.events&unix.EPOLLOUT == 0 {
+	c.lists.remove(inFlush)
+	if c.events&unix.EPOLLOUT == 0 {
 		l.flush(c)
 	}
 	if c.out.bytes > 0 {
@@ -38,7 +37,7 @@ func (l *Loop) flushNow(c *Conn) {
 
 // flush writes until queue and source are empty, the socket full, or the connection has had its share of the round.
 func (l *Loop) flush(c *Conn) {
-	if c.flags&closeNow != 0 {
+	if !c.flow.Writes() {
 		return
 	}
 	if t := c.hold(); t != nil {
@@ -58,7 +57,7 @@ func (l *Loop) flush(c *Conn) {
 			if errno == unix.EAGAIN {
 				break
 			}
-			l.drop(c)
+			l.losePeer(c)
 			return
 		}
 		budget -= n
@@ -71,11 +70,7 @@ func (l *Loop) flush(c *Conn) {
 	if c.out.bytes == 0 && !l.flushSource(c, l.sourceShare()) {
 		return
 	}
-	if c.out.bytes == 0 && c.flags&closing != 0 {
-		l.drop(c)
-		return
-	}
-	l.watch(c)
+	l.follow(c)
 }
 
 func (l *Loop) write(c *Conn) (n int, errno unix.Errno) {
@@ -122,31 +117,4 @@ func (l *Loop) recycled() []byte {
 	l.spares = l.spares[:last]
 	l.spareBytes -= cap(buf)
 	return buf
-}
-
-// dropKilled closes the connections that wait for no output. It runs before replies are written: once CLIENT KILL has
-// answered, a pool that checks the victim's socket must find it closed.
-func (l *Loop) dropKilled() {
-	for _, c := range l.closings {
-		if c.flags&closeNow != 0 {
-			l.drop(c)
-		}
-	}
-}
-
-// closeAll closes what the handler or an error has marked, as far as its replies are written.
-func (l *Loop) closeAll() {
-	for i := 0; i < len(l.closings); i++ { // Closed may mark others
-		c := l.closings[i]
-		l.closings[i] = nil
-		c.flags &^= inClosing
-		switch {
-		case c.flags&closed != 0:
-		case c.flags&closeNow != 0 || c.sentAll():
-			l.drop(c)
-		default:
-			l.watch(c)
-		}
-	}
-	l.closings = l.closings[:0]
 }

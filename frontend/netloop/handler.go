@@ -3,6 +3,7 @@ package netloop
 import (
 	"errors"
 
+	"valkey/frontend/netloop/flow"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
 )
@@ -40,8 +41,8 @@ type Command struct {
 	Size int // bytes on the wire
 
 	// Err is set when the stream cannot be read on: a *resp.ProtocolError, to be replied to, with what cannot be read as
-	// the only one of Args, or ErrQueryBuffer. The loop closes the connection once the replies are written,
-	// unless the handler owes some (see Conn.Owe). Or it is ErrNoMemory.
+	// the only one of Args, or ErrQueryBuffer. The loop closes the connection once the replies are written. Or it
+	// is ErrNoMemory.
 	Err error
 }
 
@@ -62,36 +63,39 @@ type Round struct {
 func (r *Round) Take(i int) bool {
 	cmd := &r.Commands[i]
 	c := cmd.Conn
-	outgrown := cmd.Err == ErrQueryBuffer //nolint:errorlint // never wrapped, and on the hot path
-	if c.flags&(held|closing|refused) != 0 && !(outgrown && c.flags&closing == 0) {
-		c.flags |= refused
+	// A held connection is the one that outgrows its query buffer, so that error does not wait for a release.
+	if !c.flow.Runs() && !errors.Is(cmd.Err, ErrQueryBuffer) {
+		c.flow.Refuse()
 		return false
 	}
 	c.taken += cmd.Size
-	if cmd.Err != nil {
-		c.flags |= failed
+	switch {
+	case cmd.Err == nil:
+	case errors.Is(cmd.Err, ErrNoMemory):
+		c.skipping = false
+	default:
+		c.CloseAfterFlush()
 	}
 	return true
 }
 
 // Ready reports whether Take would say yes to a command without an error. It counts nothing.
-func (r *Round) Ready(i int) bool { return r.Commands[i].Conn.flags&(held|closing|refused) == 0 }
+func (r *Round) Ready(i int) bool { return r.Commands[i].Conn.flow.Runs() }
 
 // Last reports whether command i is the last one of its connection, whose replies can then be sent.
 func (r *Round) Last(i int) bool {
 	return i+1 == len(r.Commands) || r.Commands[i+1].Conn != r.Commands[i].Conn
 }
 
-// Postpone gives back command i, the last one taken of its connection, and holds the connection: after Release it comes
-// again.
-func (r *Round) Postpone(i int) {
+// Postpone gives back command i, the last one taken of its connection, and holds the connection. The command comes again
+// when the hold ends.
+func (r *Round) Postpone(i int, why flow.Hold) {
 	cmd := &r.Commands[i]
 	c := cmd.Conn
 	c.taken -= cmd.Size
 	invariant.Check(c.taken >= 0, "netloop: a command is postponed that was not taken")
-	c.flags |= refused
-	c.flags &^= failed
-	c.Hold()
+	c.flow.Refuse()
+	c.Hold(why)
 }
 
 // TakeNotified returns the connections of this loop that were notified since the round began, so that Run can send

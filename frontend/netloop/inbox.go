@@ -94,7 +94,7 @@ func (b *inbox) takeNotified(dst []*Conn) []*Conn {
 	open := dst[:from]
 	for _, c := range dst[from:] {
 		c.notified.Store(false)
-		if c.flags&closed == 0 {
+		if !c.flow.Closed() {
 			open = append(open, c)
 		}
 	}

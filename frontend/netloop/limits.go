@@ -47,9 +47,13 @@ const (
 	// Those are rare, where clients that send one big argument send others.
 	queryLarge = 256 << 10
 
-	// owedInputMax is how much is read ahead from a held connection to which replies are owed. It is well below the
-	// smallest query buffer limit.
-	owedInputMax = 128 << 10
+	// readAheadMax is how much is read ahead from a connection that waits for the server. It is well below the smallest
+	// query buffer limit.
+	readAheadMax = 128 << 10
+
+	// silenceMsMax is the longest silence before the end of an input that counts as flow.Complete. It is longer than
+	// a sender takes between its last write and its shutdown, and shorter than clients' timeouts.
+	silenceMsMax = 50
 
 	// mappedMin is the smallest query buffer that is mapped instead of taken from the heap.
 	mappedMin = 1 << 20

@@ -47,7 +47,7 @@ func (l *Loop) takeBuffer(c *Conn) (free func()) {
 	c.in = nil
 	c.start = 0
 	c.loan = nil
-	c.flags &^= isMapped
+	c.mapped = false
 	l.resize(c, 0)
 	return free
 }

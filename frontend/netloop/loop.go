@@ -42,13 +42,14 @@ type Loop struct {
 	grown      []*Conn // have got one since
 
 	flushes   []*Conn // have something to write at the end of the round
-	closings  []*Conn // are to be closed
+	changed   []*Conn // have a plan that is yet to be followed
 	backlog   []*Conn // have unexecuted bytes that need no read
 	parsing   []*Conn // the backlog that is being worked off
 	rereads   []*Conn // may have something that no event tells of
 	rereading []*Conn // those that are being read
 	sealed    []byte  // TLS connections receive into it, each for the time of one read
 	sealing   []byte  // They borrow this empty buffer for the records that they send.
+	waste     []byte  // Connections that are closing read into it.
 	iov       []unix.Iovec
 
 	spares     [][]byte // reply buffers for reuse
@@ -62,6 +63,7 @@ type Loop struct {
 	nextSweep time.Duration
 	nextTick  time.Duration // loop 0
 	now       time.Duration // of the last look at the clock
+	wokeMs    uint32        // when the present turn began; it wraps around
 	pacer     pacer
 	turns     [2]int // that had something to do: since the last sweep, and between the two before
 	ready     int    // connections that the last turn had something to read from
@@ -134,6 +136,7 @@ func (l *Loop) serve() {
 // turn serves the first n of the loop's events: it collects, executes, and looks at the clock.
 func (l *Loop) turn(n int) {
 	woke := time.Since(l.started)
+	l.wokeMs = uint32(woke.Milliseconds())
 	l.turnBegan.Store(int64(woke))
 	l.receivedBefore = [2]uint64{l.tally.received, l.receivedBefore[0]}
 	for _, c := range l.inbox.takeFresh() {
@@ -192,7 +195,7 @@ func (l *Loop) countPoll() {
 
 // hasWork reports whether the last turn has left something for the next.
 func (l *Loop) hasWork() bool {
-	return len(l.backlog) > 0 || len(l.closings) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 || len(l.rereads) > 0
+	return len(l.backlog) > 0 || len(l.changed) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 || len(l.rereads) > 0
 }
 
 // maySleep reports whether an event will announce the loop's next work. It tells the inbox to send one.
@@ -230,21 +233,23 @@ func (l *Loop) dispatch(ev *unix.EpollEvent) {
 	case listenerEvent:
 		l.server.accept(l, int(ev.Fd))
 	case connEvent:
-		c := l.conns[ev.Fd]
-		if c == nil || c.flags&inRound != 0 {
-			return // closed earlier in this turn; or its commands wait to be run, and it must live until then
+		if c := l.conns[ev.Fd]; c != nil { // or else it was closed earlier in this turn
+			l.serveEvents(c, ev.Events)
 		}
-		if ev.Events&unix.EPOLLOUT != 0 {
-			l.flush(c)
-		}
-		l.pacer.serve(c)
-		switch {
-		case c.flags&closed != 0 || ev.Events&^unix.EPOLLOUT == 0:
-		case c.flags&(closing|inputEnded|stalled) == 0:
-			l.readable(c)
-		case ev.Events&(unix.EPOLLHUP|unix.EPOLLERR) != 0:
-			l.drop(c) // nothing is read from it any more, so no read will tell
-		}
+	}
+}
+
+// serveEvents writes to and reads from a connection, as far as epoll has found it ready.
+func (l *Loop) serveEvents(c *Conn, events uint32) {
+	if events&(unix.EPOLLHUP|unix.EPOLLERR) != 0 && c.flow.Writes() {
+		l.losePeer(c)
+	}
+	if events&unix.EPOLLOUT != 0 {
+		l.flush(c)
+	}
+	l.pacer.serve(c)
+	if events&unix.EPOLLIN != 0 {
+		l.readable(c)
 	}
 }
 
@@ -253,7 +258,7 @@ func (l *Loop) open(c *Conn) {
 	fd := int(c.fd)
 	if reject := l.server.handler.Open(c); reject != nil {
 		l.reject(c, reject)
-		c.flags |= closed
+		c.flow.Close()
 		_ = unix.Close(fd)
 		return
 	}
@@ -289,20 +294,21 @@ func (l *Loop) reject(c *Conn, why []byte) {
 
 // drop closes c's socket and tells the handler. Lists that c may stand in pass over closed connections.
 func (l *Loop) drop(c *Conn) {
-	if c.flags&closed != 0 {
+	if c.flow.Closed() {
 		return
 	}
-	invariant.Check(c.flags&inRound == 0, "netloop: a connection is closed while its commands wait to be run")
-	c.flags |= closed
+	invariant.Check(!c.flow.InRound(), "netloop: a connection is closed while its commands wait to be run")
+	writes, killed := c.flow.Writes(), c.flow.Killed()
+	c.flow.Close()
 	if t := c.hold(); t != nil {
 		t.letGo() // No other loop uses the descriptor from here on.
 	}
 	l.conns[c.fd] = nil
 	l.server.open.Add(-1)
 	switch {
-	case c.heir != nil && c.flags&closeNow == 0:
+	case c.heir != nil && writes:
 		l.release(c)
-	case c.tls != nil && c.flags&closing != 0:
+	case c.tls != nil && (writes || killed):
 		c.tls.bye(c.fd)
 		fallthrough
 	default:

@@ -26,7 +26,7 @@ func (o *Offline) Run(commands []Command) (replyBytes int) {
 	o.handler.Run(&l.round)
 	for _, c := range l.flushes {
 		replyBytes += c.out.bytes
-		c.flags &^= inFlush
+		c.lists.remove(inFlush)
 		c.out.drop(l.recycle)
 		c.publishUnsent()
 	}

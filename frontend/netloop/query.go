@@ -72,7 +72,7 @@ func (l *Loop) mayMap(c *Conn, size int) bool {
 	if size < mappedMin || l.server.allowance == nil {
 		return true
 	}
-	if c.flags&isMapped != 0 {
+	if c.mapped {
 		size -= cap(c.in)
 	}
 	return size <= l.server.allowance()
@@ -85,8 +85,7 @@ func (l *Loop) resize(c *Conn, size int) {
 		old = old[:copy(old, old[c.start:])]
 	}
 	c.in, c.start = l.moved(c, old, size), 0
-	if size > queryMin && c.flags&inGrown == 0 {
-		c.flags |= inGrown
+	if size > queryMin && c.lists.add(inGrown) {
 		l.grown = append(l.grown, c)
 	}
 	switch {
@@ -100,13 +99,13 @@ func (l *Loop) resize(c *Conn, size int) {
 		l.buffered[last] = nil
 		l.buffered = l.buffered[:last]
 		c.bufferPos = -1
-		c.flags &^= hadBig
+		c.hadBig = false
 	}
 	l.publishQuery(c)
 }
 
-// moved returns a buffer of the wanted size with the contents of old, which is used no more. The flag isMapped tells
-// which kind of memory c has.
+// moved returns a buffer of the wanted size with the contents of old, which is used no more. Conn.mapped tells which
+// kind of memory c has.
 func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 	if ln := c.loan; ln != nil {
 		if size > 0 && size <= len(ln.buf) {
@@ -115,7 +114,7 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 		c.loan = nil
 		defer ln.giveBack()
 	}
-	was := c.flags&isMapped != 0
+	was := c.mapped
 	if size >= mappedMin {
 		var b []byte
 		var err error
@@ -126,7 +125,7 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 			copy(b, old)
 		}
 		if err == nil {
-			c.flags |= isMapped
+			c.mapped = true
 			return b[:len(old)]
 		}
 		// No mappings left, perhaps: the heap will do.
@@ -137,7 +136,7 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 	}
 	if was {
 		unmap(old[:cap(old)])
-		c.flags &^= isMapped
+		c.mapped = false
 	}
 	return b
 }
@@ -147,7 +146,7 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 // cheaper. It belongs to the handler's Run.
 func (c *Conn) Retain(size int) (release func()) {
 	l := c.loop
-	if size < mappedMin || c.flags&isMapped == 0 && c.loan == nil {
+	if size < mappedMin || !c.mapped && c.loan == nil {
 		return nil
 	}
 	t := &l.touched[slices.IndexFunc(l.touched, func(t touch) bool { return t.conn == c })]

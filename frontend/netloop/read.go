@@ -3,20 +3,30 @@ package netloop
 import (
 	"golang.org/x/sys/unix"
 
+	"valkey/frontend/netloop/flow"
 	"valkey/internal/sockets"
 )
 
-// readable reads c's socket once. The requests it completes join the round.
+// readable reads c's socket once, if its flow allows. The requests that the bytes complete join the round.
 func (l *Loop) readable(c *Conn) {
+	switch c.plan().Intake {
+	case flow.Ignore, flow.Defer:
+	case flow.Discard:
+		l.readWaste(c)
+	case flow.Queue:
+		if l.readOnto(c) {
+			c.flow.Received()
+			l.follow(c)
+		}
+	case flow.Execute:
+		l.readRequests(c)
+	}
+}
+
+// readRequests reads in the way that suits the request under way.
+func (l *Loop) readRequests(c *Conn) {
 	switch {
-	case c.flags&(held|owed) == held|owed && c.queued() >= owedInputMax:
-		c.flags |= stalled
-		l.watch(c)
-	case c.flags&held != 0:
-		l.readOnto(c) // kept until Release
-	case c.flags&inBacklog != 0:
-		// First what it has sent before.
-	case c.flags&skipping != 0:
+	case c.skipping:
 		l.skip(c)
 	case c.queued() > carryMax || c.parser.Want() > readMax-carryMax:
 		l.readOwn(c)
@@ -25,15 +35,29 @@ func (l *Loop) readable(c *Conn) {
 	}
 }
 
+// readWaste reads what will never be executed. It keeps up with the writes, because closing a socket with unread input
+// resets it, and the peer then loses the last replies.
+func (l *Loop) readWaste(c *Conn) {
+	if l.waste == nil {
+		l.waste = make([]byte, readMax)
+	}
+	for range flushMax / readMax {
+		if l.read(c, l.waste) == 0 {
+			return
+		}
+		c.heir = nil // which would get a stream with a gap
+	}
+}
+
 // readShared reads into the loop's buffer, behind what is left of a torn request.
 func (l *Loop) readShared(c *Conn) {
 	most := readMax
-	if c.flags&hadBig != 0 { // its next big argument may then come whole, and is not copied
+	if c.hadBig { // its next big argument may then come whole, and is not copied
 		most = readBigMax
 	}
 	if len(l.shared)-l.sharedUsed < carryMax+most {
 		l.run()
-		if c.flags&(closed|closing|held|inBacklog) != 0 {
+		if c.plan().Intake != flow.Execute {
 			return
 		}
 	}
@@ -49,7 +73,7 @@ func (l *Loop) readShared(c *Conn) {
 	end := carried + n
 	l.sharedUsed += (end + 63) &^ 63 // whole cache lines
 	l.parse(c, space[:end:end], false)
-	if cap(c.in) >= queryLarge && c.queued() == 0 && c.parser.Want() == 0 && c.flags&(closed|hadBig) == 0 {
+	if cap(c.in) >= queryLarge && c.queued() == 0 && c.parser.Want() == 0 && !c.hadBig {
 		l.resize(c, 0)
 	}
 }
@@ -75,7 +99,7 @@ func (l *Loop) readOnto(c *Conn) bool {
 	if want > 0 {
 		// Not a byte more: the buffer is the argument's then, and what follows can be parsed where it arrives.
 		room = room[:min(want, len(room), readBigMax)]
-		c.flags |= hadBig
+		c.hadBig = true
 	} else {
 		room = room[:min(len(room), readMax)]
 	}
@@ -100,7 +124,7 @@ func (l *Loop) readOnto(c *Conn) bool {
 // report makes a Command with an Err the part of its connection in this round.
 func (l *Loop) report(cmd Command) {
 	c := cmd.Conn
-	c.flags |= inRound
+	c.flow.BeginRound()
 	c.taken = 0
 	l.commands = append(l.commands, cmd)
 	l.touched = append(l.touched, touch{conn: c, data: c.in[c.start:], own: true, again: c.queued() > 0})
@@ -108,11 +132,11 @@ func (l *Loop) report(cmd Command) {
 
 // starve gives up the request that c has no memory for. If others wait in front of it, the connection has to end.
 func (l *Loop) starve(c *Conn) {
-	if c.flags&held != 0 || !c.parser.InArray() {
+	if c.flow.Held() || !c.parser.InArray() {
 		l.report(Command{Conn: c, Err: ErrQueryBuffer})
 		return
 	}
-	c.flags |= skipping
+	c.skipping = true
 	l.discard(c)
 }
 
@@ -137,9 +161,9 @@ func (l *Loop) discard(c *Conn) {
 	}
 	switch {
 	case err != nil:
-		c.flags &^= skipping
+		c.skipping = false
 		l.report(Command{Conn: c, Err: err, Args: [][]byte{c.in[c.start:]}})
-	case done: // carryOver ends the skipping
+	case done: // Round.Take ends the skipping
 		l.report(Command{Conn: c, Err: ErrNoMemory})
 	}
 }
@@ -149,7 +173,7 @@ func (l *Loop) discard(c *Conn) {
 // its default: a request without an end is still bounded.
 func queryAllowance(limit, parsed int) int { return limit + min(parsed, max(0, queryBufferMax-limit)) }
 
-// read returns how many bytes came; 0 means none, or that the connection is gone.
+// read returns how many bytes came. With 0, the connection may have been closed.
 func (l *Loop) read(c *Conn, room []byte) int {
 	if c.tls != nil {
 		return l.readSecure(c, room)
@@ -158,30 +182,28 @@ func (l *Loop) read(c *Conn, room []byte) int {
 	if errno == unix.EAGAIN || errno == unix.EINTR {
 		return 0
 	}
+	if errno != 0 {
+		l.losePeer(c)
+	}
 	if errno != 0 || n == 0 {
-		l.endInput(c, errno == 0)
+		l.endInput(c)
 		return 0
 	}
-	c.activeAt = l.sweeps
-	c.bytesReceived.Add(uint64(n))
-	l.tally.received += uint64(n)
 	l.tally.reads++
+	l.countReceived(c, n)
 	return n
 }
 
-// endInput closes a connection from which nothing more comes, unless that was an orderly end and replies are owed.
-func (l *Loop) endInput(c *Conn, orderly bool) {
-	if !orderly || c.flags&owed == 0 {
-		l.drop(c)
-		return
-	}
-	c.flags |= inputEnded
-	l.watch(c)
+func (l *Loop) countReceived(c *Conn, n int) {
+	c.activeAt = l.sweeps
+	c.heardMs = l.wokeMs
+	c.bytesReceived.Add(uint64(n))
+	l.tally.received += uint64(n)
 }
 
 // parse takes the requests out of data, which is c's query buffer (own) or a part of the shared one.
 func (l *Loop) parse(c *Conn, data []byte, own bool) {
-	c.flags |= inRound
+	c.flow.BeginRound()
 	c.taken = 0
 	t := touch{conn: c, data: data, own: own}
 	lim := c.limits.Load()

@@ -21,8 +21,8 @@ func (l *Loop) run() {
 	l.notified = l.inbox.takeNotified(l.notified[:0])
 	l.growing, l.grown = l.grown, l.growing[:0]
 	l.growing = slices.DeleteFunc(l.growing, func(c *Conn) bool {
-		c.flags &^= inGrown
-		return c.flags&closed != 0
+		c.lists.remove(inGrown)
+		return c.flow.Closed()
 	})
 	if len(l.commands) > 0 || len(l.notified) > 0 || len(l.growing) > 0 {
 		l.round = Round{Loop: l, Commands: l.commands, Notified: l.notified, Grown: l.growing}
@@ -39,18 +39,15 @@ func (l *Loop) run() {
 	l.flushTaps()
 	l.dropKilled()
 	l.flushAll()
-	l.closeAll()
+	l.followChanged()
 	l.reset()
 }
 
 // carryOver keeps what a connection's part in the round has left: a torn request, and commands that were not executed.
 func (l *Loop) carryOver(t *touch) {
 	c := t.conn
-	waiting := c.flags&refused != 0 || t.again
-	c.flags &^= inRound | refused
-	if c.flags&closed != 0 {
-		return
-	}
+	c.flow.EndRound(t.again)
+	l.queueChanged(c)
 	consumed := t.seen
 	if c.taken != t.parsed {
 		invariant.Check(c.taken >= 0 && c.taken < t.parsed, "netloop: %d of %d bytes executed", c.taken, t.parsed)
@@ -63,15 +60,6 @@ func (l *Loop) carryOver(t *touch) {
 		l.consume(c, consumed)
 	case len(rest) > 0:
 		l.keep(c, rest)
-	}
-	if c.flags&failed != 0 {
-		if c.flags&(skipping|owed) == 0 { // a handler that owes replies closes it once they are sent
-			c.CloseAfterFlush()
-		}
-		c.flags &^= failed | skipping
-	}
-	if waiting && c.flags&held == 0 {
-		l.queueBacklog(c)
 	}
 }
 
@@ -100,8 +88,7 @@ func (l *Loop) reset() {
 
 // queueBacklog has c's query buffer parsed in the next round, without waiting for its socket.
 func (l *Loop) queueBacklog(c *Conn) {
-	if c.flags&inBacklog == 0 {
-		c.flags |= inBacklog
+	if c.lists.add(inBacklog) {
 		l.backlog = append(l.backlog, c)
 	}
 }
@@ -111,8 +98,15 @@ func (l *Loop) parseBacklog() {
 	l.backlog, l.parsing = l.parsing[:0], l.backlog
 	for i, c := range l.parsing {
 		l.parsing[i] = nil
-		c.flags &^= inBacklog
-		if c.flags&(closed|closing|held|inRound) == 0 && c.queued() > 0 {
+		c.lists.remove(inBacklog)
+		if !c.plan().Parse {
+			continue
+		}
+		c.flow.Dequeue()
+		if c.skipping {
+			l.discard(c)
+			l.queueChanged(c)
+		} else {
 			l.parse(c, c.in[c.start:], true)
 		}
 	}

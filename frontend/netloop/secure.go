@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"valkey/frontend/netloop/flow"
 	"valkey/internal/sockets"
 )
 
@@ -178,9 +179,12 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 		n, errno := sockets.Read(c.fd, l.sealed)
 		switch {
 		case errno == unix.EAGAIN || errno == unix.EINTR: // there may be more in records that came before
-		case errno != 0:
-			l.drop(c)
-			return 0
+		case errno != 0: // The records that came before are still decrypted.
+			t.ended = true
+			l.losePeer(c)
+			if c.flow.Closed() {
+				return 0
+			}
 		default:
 			t.in, t.ended = l.sealed[:n], n == 0
 			l.tally.reads++
@@ -195,7 +199,11 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 		}
 		if !errors.Is(err, errNoMore) {
 			if total == 0 {
-				l.endInput(c, errors.Is(err, io.EOF))
+				if !errors.Is(err, io.EOF) {
+					l.losePeer(c)
+				}
+				t.in = nil
+				l.endInput(c)
 				return 0
 			}
 			l.queueReread(c) // which tells the error again
@@ -211,17 +219,14 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 		l.queueFlush(c) // of the protocol's own
 	}
 	if total > 0 {
-		c.activeAt = l.sweeps
-		c.bytesReceived.Add(uint64(total))
-		l.tally.received += uint64(total)
+		l.countReceived(c, total)
 	}
 	return total
 }
 
 // queueReread has c read in the next turn without waiting for an event.
 func (l *Loop) queueReread(c *Conn) {
-	if c.flags&inReread == 0 {
-		c.flags |= inReread
+	if c.lists.add(inReread) {
 		l.rereads = append(l.rereads, c)
 	}
 }
@@ -231,12 +236,10 @@ func (l *Loop) reread() {
 	l.rereads, l.rereading = l.rereading[:0], l.rereads
 	for i, c := range l.rereading {
 		l.rereading[i] = nil
-		c.flags &^= inReread
-		switch {
-		case c.flags&(closed|closing) != 0:
-		case c.flags&(inRound|inBacklog) != 0:
+		c.lists.remove(inReread)
+		if c.plan().Intake == flow.Defer {
 			l.queueReread(c)
-		default:
+		} else {
 			l.readable(c)
 		}
 	}
@@ -255,7 +258,7 @@ func (l *Loop) flushSecure(c *Conn) {
 	for budget > 0 {
 		sealed, ok := l.seal(c)
 		if !ok {
-			l.drop(c)
+			l.losePeer(c)
 			return
 		}
 		budget -= sealed
@@ -270,7 +273,7 @@ func (l *Loop) flushSecure(c *Conn) {
 			break
 		}
 		if errno != 0 {
-			l.drop(c)
+			l.losePeer(c)
 			return
 		}
 		l.tally.writes++
@@ -287,17 +290,13 @@ func (l *Loop) flushSecure(c *Conn) {
 	}
 	l.countSecure(t, t.footprint())
 	c.publishUnsent()
-	if c.flags&closing != 0 && c.sentAll() {
-		l.drop(c)
-		return
-	}
-	l.watch(c)
+	l.follow(c)
 }
 
 // seal makes records of what c has to send, once the ones before are on their way. It returns the bytes that went in.
 func (l *Loop) seal(c *Conn) (n int, ok bool) {
 	t := c.tls
-	c.flags &^= sourceFull
+	c.sourceFull = false
 	if len(t.unsent()) > 0 {
 		return 0, true
 	}
@@ -314,7 +313,7 @@ func (l *Loop) seal(c *Conn) (n int, ok bool) {
 	c.bytesOut.Add(uint64(n))
 	l.tally.written += uint64(n)
 	box := c.source.Load()
-	if box == nil || n > 0 || c.flags&closing != 0 {
+	if box == nil || n > 0 || !c.flow.Streams() {
 		return n, true
 	}
 	b := box.Next(sealMax)
@@ -325,7 +324,7 @@ func (l *Loop) seal(c *Conn) (n int, ok bool) {
 		return 0, false
 	}
 	box.Sent(len(b))
-	c.flags |= sourceFull // it may have more; epoll brings it back at once
+	c.sourceFull = true // it may have more; epoll brings it back at once
 	return len(b), true
 }
 

@@ -246,12 +246,12 @@ func TestQueryBufferLimit(t *testing.T) {
 	eventually(t, "the connection is closed", func() bool { return h.opened() == 0 })
 }
 
-func TestOwedClientIsSlowedNotClosed(t *testing.T) {
+func TestClientThatWaitsForTheServerIsSlowedNotClosed(t *testing.T) {
 	const requests = 64
 	h := &echo{}
 	s := start(t, Config{QueryBufferMax: 1 << 20}, h)
 	c, other := dial(t, s), dial(t, s)
-	c.send("OWE\r\n")
+	c.send("WORK\r\n")
 	c.expect("+OK")
 	request := resp.AppendCommand(nil, []byte("LEN"), make([]byte, 64<<10))
 	sent := make(chan error, 1)
@@ -259,11 +259,7 @@ func TestOwedClientIsSlowedNotClosed(t *testing.T) {
 		_, err := c.Write(bytes.Repeat(request, requests))
 		sent <- err
 	}()
-	eventually(t, "the server has read ahead", func() bool {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		return h.mu.parked.NetIn() >= owedInputMax
-	})
+	awaitParked(t, h, "the server has read ahead", func(c *Conn) bool { return c.NetIn() >= readAheadMax })
 	for range 2 * requests { // rounds in which it could read on
 		other.send("PING\r\n")
 		other.expect("+PONG")

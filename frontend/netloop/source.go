@@ -57,11 +57,11 @@ func (l *Loop) flushPulled() {
 // all have entered the source, so with a fixed share a replica would fall behind large writes on any network.
 func (l *Loop) sourceShare() int { return flushMax + int(l.tally.received-l.receivedBefore[1]) }
 
-// flushSource writes what c's source has, up to a budget. It returns false if the connection is gone.
+// flushSource writes what c's source has, up to a budget. It returns false if the socket has failed.
 func (l *Loop) flushSource(c *Conn, budget int) bool {
-	c.flags &^= sourceFull
+	c.sourceFull = false
 	box := c.source.Load()
-	if box == nil || c.flags&(closing|closed) != 0 {
+	if box == nil || !c.flow.Streams() {
 		return true
 	}
 	for budget > 0 {
@@ -77,13 +77,13 @@ func (l *Loop) flushSource(c *Conn, budget int) bool {
 			l.tally.writes++
 		case unix.EINTR:
 		case unix.EAGAIN:
-			c.flags |= sourceFull
+			c.sourceFull = true
 			return true
 		default:
-			l.drop(c)
+			l.losePeer(c)
 			return false
 		}
 	}
-	c.flags |= sourceFull // it has had its share of the round; epoll brings it back at once
+	c.sourceFull = true // it has had its share of the round; epoll brings it back at once
 	return true
 }

@@ -49,7 +49,7 @@ func (t *tap) letGo() {
 		return
 	}
 	c := t.conn
-	alive := c.flags&(closing|closeNow|closed) == 0
+	alive := c.flow.Streams()
 	t.open, t.held = alive && c.sentAll(), false
 	t.mu.Unlock()
 	if alive != t.listed {

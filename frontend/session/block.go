@@ -35,6 +35,9 @@ type Block struct {
 	Strict bool  // strict mode has postponed the command
 	Mark   int64 // in strict mode, the offset that has to be committed before the wait may end with a reply
 
+	// Droppable says that Valkey has this wait too, and drops the command if its client leaves: see Client.Awaits.
+	Droppable bool
+
 	// Alone says that the command waits for keys and was sent by itself; see Call.WaitsAlone.
 	Alone bool
 

@@ -3,6 +3,7 @@ package session
 import (
 	"slices"
 
+	"valkey/frontend/netloop/flow"
 	"valkey/internal/clock"
 )
 
@@ -66,7 +67,7 @@ func (f *Front) MidPipeline(c *Client) bool {
 // hasInput reports whether the client has sent something that is about to be executed.
 func (c *Client) hasInput() bool {
 	if c.Block != nil || c.Link == nil {
-		return c.awaitsReplicas()
+		return c.Awaits() == flow.ForServer
 	}
 	unread, _ := c.Link.QueryBuffer()
 	return unread > 0

@@ -1,5 +1,7 @@
 package session
 
+import "valkey/frontend/netloop/flow"
+
 // Hold keeps a client's output from W.Buf[From] on in W, until the replication stream is committed up to Mark.
 type Hold struct {
 	From int
@@ -31,7 +33,23 @@ func (c *Client) HoldsTooMuch() bool { return c.Holding() && c.W.Len() > heldByt
 // Withholding reports whether any of the output cannot be sent as it is.
 func (c *Client) Withholding() bool { return c.Holding() || len(c.Held.Failed) > 0 || c.Draining() }
 
-// Owed reports whether the server has put off a reply or a command for reasons of its own, and will answer soon.
-func (c *Client) Owed() bool { return c.Withholding() || c.awaitsReplicas() }
+// Owed reports whether strict mode or a drain has put off a reply or a command, and will answer soon.
+func (c *Client) Owed() bool { return c.Withholding() || c.Block != nil && c.Block.Strict }
 
-func (c *Client) awaitsReplicas() bool { return c.Block != nil && c.Block.Strict }
+// Awaits returns the reason for which the client's further commands wait, or flow.NotHeld. A kind of wait that is not
+// listed here counts as the server's own, so that a new one loses no command.
+func (c *Client) Awaits() flow.Hold {
+	switch b := c.Block; {
+	case c.HasLeft():
+		return flow.ForClient
+	case b == nil && c.HoldsTooMuch():
+		return flow.ForServer
+	case b == nil:
+		return flow.NotHeld
+	case b.Kind == BlockKeys, b.Kind == BlockReplicas, b.Kind == BlockShutdown, b.Kind == BlockLibrary:
+		return flow.ForClient
+	case b.Droppable:
+		return flow.ForPause
+	}
+	return flow.ForServer
+}

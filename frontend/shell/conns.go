@@ -107,24 +107,16 @@ func (k *Conns) Lend(c *netloop.Conn, cl *session.Client) {
 // After looks at a client once its command is done, before its next one of the same round.
 func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 	switch {
-	case cl.CloseASAP:
-		c.CloseNow()
-		return
+	case cl.CloseASAP, cl.Block != nil && !cl.CloseAfter:
 	case cl.CloseAfter:
 		k.Send(c, cl)
-		closeAfterReplies(c, cl)
-		return
-	case cl.Block != nil:
-		c.Hold()
-		return
-	}
-	if cl.W.OwnLen() > replyChunk {
+	case cl.W.OwnLen() > replyChunk:
 		k.Send(c, cl)
 		k.front.CheckOutput(cl)
-		if cl.HoldsTooMuch() || cl.CloseAfter {
-			c.Hold()
-		}
+	default:
+		return
 	}
+	k.follow(c, cl)
 }
 
 // replyChunk is the size from which a reply is handed to the connection before the round ends, so that no buffer
@@ -145,7 +137,6 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	if cl.Kept != nil {
 		k.checkpoint(c, cl)
 	}
-	c.Owe(cl.Owed())
 	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
@@ -159,16 +150,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 		k.spare, cl.W.Buf = cl.W.Buf, nil
 	}
 	k.front.AccountClient(cl)
-	switch {
-	case cl.CloseASAP:
-		c.CloseNow()
-	case cl.CloseAfter:
-		closeAfterReplies(c, cl)
-	case cl.Block != nil, cl.HoldsTooMuch(), cl.HasLeft():
-		c.Hold()
-	default:
-		c.Release()
-	}
+	k.follow(c, cl)
 	k.Limit(c, cl)
 }
 

@@ -2,6 +2,7 @@ package shell
 
 import (
 	"valkey/frontend/netloop"
+	"valkey/frontend/netloop/flow"
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 )
@@ -92,11 +93,25 @@ func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 	cl.Held.Failed = nil
 }
 
-// closeAfterReplies closes a connection once its replies are sent. Held ones keep it open, but it executes no more.
-func closeAfterReplies(c *netloop.Conn, cl *session.Client) {
-	if cl.Withholding() {
-		c.Hold()
-	} else {
+// follow lets a connection's flow follow the state of its client.
+func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
+	c.Withhold(cl.Withholding())
+	switch {
+	case cl.CloseASAP:
+		c.CloseNow()
+	case cl.CloseAfter:
 		c.CloseAfterFlush()
+	default:
+		c.Hold(k.holdOf(cl))
 	}
+}
+
+// holdOf returns the reason for which a client's connection is held. Clients that send and leave would use up
+// maxclients during a long pause, and lock the operator out. So from half of it on, a pause keeps none of them.
+func (k *Conns) holdOf(cl *session.Client) flow.Hold {
+	why := cl.Awaits()
+	if why == flow.ForPause && int64(k.front.Clients.Len()) > k.front.Config.Maxclients/2 {
+		return flow.ForClient
+	}
+	return why
 }

@@ -64,7 +64,7 @@ type Effects[C comparable] struct {
 // Admit decides about a client's next command.
 func (g *Gate[C]) Admit(now time.Duration, client C, kind Kind) Verdict {
 	switch {
-	case now < g.pauseEnd && (g.pauseAll || kind == Write):
+	case g.Paused(now) && (g.pauseAll || kind == Write):
 		delete(g.waits, client) // the pause does not count against its limit
 		return g.hold(client, g.pauseEnd)
 	case kind == Address && g.confirmed < g.catchUp.question && now < g.catchUp.until:
@@ -77,6 +77,9 @@ func (g *Gate[C]) Admit(now time.Duration, client C, kind Kind) Verdict {
 	delete(g.waits, client)
 	return Pass
 }
+
+// Paused reports whether a CLIENT PAUSE is in force.
+func (g *Gate[C]) Paused(now time.Duration) bool { return now < g.pauseEnd }
 
 // admitConfirmed passes a read once the group has confirmed it. A lasting loss of contact is reported at once.
 func (g *Gate[C]) admitConfirmed(now time.Duration, client C) Verdict {

@@ -104,7 +104,7 @@ func isChange(cmd *command.Decl) bool {
 // admitChange has a change of users wait out a pause of writes, which may end with another primary.
 func admitChange(c *engine.Call) engine.Verdict {
 	if c.Server.Pauses.Holds(waiting.Writes) && !c.Queueing() && changesUsers(c) {
-		return engine.Wait()
+		return engine.Pause()
 	}
 	return refuseOnReplica(c)
 }

@@ -87,8 +87,8 @@ type Verdict struct {
 	action action
 	// kind classifies a refusal. It matters only if the action is refuse.
 	kind RefusalKind
-	// owed is true for a wait that the server imposes, as opposed to an operator's pause.
-	owed bool
+	// owed is true for a wait of strict mode, and droppable for a pause: see session.Block.
+	owed, droppable bool
 	// err is the reply. It is set exactly if the action is refuse or redirect.
 	err error
 	// line is where the command waits if the action is wait. With nil, the command is admitted again after each batch.
@@ -131,8 +131,12 @@ func Redirect(err error) Verdict {
 	return Verdict{action: redirect, err: err}
 }
 
-// Wait postpones the command, which is admitted again from the first row after each batch.
+// Wait postpones the command, which is admitted again from the first row after each batch. The wait must end
+// by itself, since it outlasts the client's connection.
 func Wait() Verdict { return Verdict{action: wait} }
+
+// Pause is Wait for a pause or a failover. As in Valkey, a client that gives up takes its command along.
+func Pause() Verdict { return Verdict{action: wait, droppable: true} }
 
 // WaitOwed is Wait for a command that the server will answer soon: see session.Client.Owed. With a line, the command
 // waits there until a Stepper resumes it.

@@ -209,7 +209,7 @@ func redirectToPrimary(c *Call) Verdict {
 	case !needsPrimary:
 		return Proceed()
 	case c.Server.Topology.Replication().Failover == failoverInProgress:
-		return Wait()
+		return Pause()
 	}
 	return Redirect(errRedirect(c.Server.Topology.Primary()))
 }
@@ -322,7 +322,12 @@ func replicaLink(c *Call) Verdict {
 	return refuseIf(c.Flags()&(command.Write|command.Readonly|command.MayReplicate) != 0, ErrReplicaKeys)
 }
 
-func paused(c *Call) Verdict { return waitIf(c.Server.Pauses.HoldsCommand(c.Flags())) }
+func paused(c *Call) Verdict {
+	if c.Server.Pauses.HoldsCommand(c.Flags()) {
+		return Pause()
+	}
+	return Proceed()
+}
 
 // pausedClient never holds a replica, whose acknowledgements a failover waits for. It also lets a pipeline finish ahead
 // of a failover. A sentinel begins one with CLIENT PAUSE WRITE, so that pause counts as a failover's.

@@ -183,7 +183,7 @@ func (e *Engine) turnAway(c *Call, v Verdict) {
 		e.reject(c, v)
 	case wait:
 		e.Waiting.Postpone(&c.Call, v.line)
-		c.Client.Block.Strict = v.owed
+		c.Client.Block.Strict, c.Client.Block.Droppable = v.owed, v.droppable
 	case waitForUnlock:
 		e.Waiting.AwaitUnlock(&c.Call)
 	case proceed, drop:

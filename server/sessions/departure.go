@@ -46,7 +46,7 @@ func awaitHandOver(c *engine.Call) engine.Verdict {
 		waits = waits || cmd.Group == command.GroupScripting
 	}
 	if waits {
-		return engine.Wait()
+		return engine.Pause()
 	}
 	return engine.Proceed()
 }

@@ -109,7 +109,7 @@ func pausedSlot(c *engine.Call) engine.Verdict {
 		held = pauses.HoldsSlot(route.Slot)
 	}
 	if held || RunsScript(c) {
-		return engine.Wait()
+		return engine.Pause()
 	}
 	return engine.Proceed()
 }

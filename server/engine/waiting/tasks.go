@@ -3,6 +3,7 @@ package waiting
 import (
 	"slices"
 
+	"valkey/frontend/command"
 	"valkey/frontend/session"
 )
 
@@ -93,6 +94,7 @@ func (t *Table) DeferOutside(c *session.Call, task Task) {
 		t.tasks.outside = map[*session.Client]clientTask{}
 	}
 	t.tasks.outside[c.Client] = blockFor(c, task)
+	c.Client.Block.Droppable = !c.Cmd.Flags.Has(command.Write) // An abandoned query need not keep its worker.
 }
 
 // FinishOutside runs the command of such a task. If the client has left, the task has been ended, and nothing happens.

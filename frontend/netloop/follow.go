@@ -1,0 +1,130 @@
+package netloop
+
+import (
+	"golang.org/x/sys/unix"
+
+	"valkey/frontend/netloop/flow"
+)
+
+// This file carries out what package flow decides. Everything that changes a connection's flow or its buffers ends in
+// follow, at once or through the loop's list of changed connections.
+
+// plan asks the flow what is to be done with c.
+func (c *Conn) plan() flow.Plan {
+	return c.flow.Next(flow.Buffers{InputFull: c.queued()+c.parser.Want() >= readAheadMax, Unsent: !c.sentAll()})
+}
+
+// queueChanged has c's plan followed at the end of the round, after its replies have been written.
+func (l *Loop) queueChanged(c *Conn) {
+	if c.lists.add(inChanged) {
+		l.changed = append(l.changed, c)
+	}
+}
+
+// followChanged follows the plans of all connections that have changed.
+func (l *Loop) followChanged() {
+	for i := 0; i < len(l.changed); i++ { // The handler's Closed may add others.
+		c := l.changed[i]
+		l.changed[i] = nil
+		c.lists.remove(inChanged)
+		l.follow(c)
+	}
+	l.changed = l.changed[:0]
+}
+
+// dropKilled closes the connections that wait for no output. It runs before replies are written: once CLIENT KILL has
+// answered, a pool that checks the victim's socket must find it closed.
+func (l *Loop) dropKilled() {
+	for _, c := range l.changed {
+		if c.flow.Killed() {
+			l.drop(c)
+		}
+	}
+}
+
+// follow closes c, or sees to it that the loop comes back to c for whatever it waits for.
+func (l *Loop) follow(c *Conn) {
+	if c.flow.Closed() {
+		return
+	}
+	plan := c.plan()
+	if plan.Close {
+		l.drop(c)
+		return
+	}
+	if plan.Parse {
+		l.queueBacklog(c)
+	}
+	var want uint32
+	if plan.Intake != flow.Ignore {
+		want = unix.EPOLLIN
+	}
+	if c.flow.Writes() && (!c.sentAll() || c.sourceFull) {
+		want |= unix.EPOLLOUT
+	}
+	if want != c.events {
+		l.watch(c, want)
+	}
+}
+
+// watch changes the events that epoll reports of c.
+func (l *Loop) watch(c *Conn, want uint32) {
+	if c.tls != nil && want&^c.events&unix.EPOLLIN != 0 {
+		l.queueReread(c) // No event tells of what TLS had buffered when reading stopped.
+	}
+	c.events = want
+	if want == 0 { // A hang-up is reported regardless. Level-triggered, it would keep the loop spinning.
+		want = unix.EPOLLET
+	}
+	ev := unix.EpollEvent{Events: want, Fd: c.fd, Pad: int32(connEvent)}
+	if err := unix.EpollCtl(l.epfd, unix.EPOLL_CTL_MOD, int(c.fd), &ev); err != nil {
+		c.CloseNow()
+	}
+}
+
+// endInput notes that nothing more comes from c. A blocked client is closed before this turn's commands can serve it.
+func (l *Loop) endInput(c *Conn) {
+	how := flow.Complete
+	if l.wokeMs-c.heardMs > silenceMsMax {
+		how = flow.GivenUp
+	}
+	c.flow.EndInput(how)
+	l.follow(c)
+}
+
+// losePeer gives up the output of a connection whose socket has failed. What it has received is still read.
+func (l *Loop) losePeer(c *Conn) {
+	if t := c.hold(); t != nil {
+		defer t.letGo()
+	}
+	c.flow.LosePeer()
+	_ = unix.Shutdown(int(c.fd), unix.SHUT_RDWR) // The peer of a Unix socket could otherwise go on sending.
+	c.out.drop(l.recycle)
+	if t := c.tls; t != nil {
+		t.out, t.sent = nil, 0
+	}
+	c.publishUnsent()
+	l.follow(c)
+}
+
+// lists is the set of a loop's lists that have a connection, each of which has it once at most.
+type lists uint8
+
+const (
+	inBacklog lists = 1 << iota // Loop.backlog
+	inFlush                     // Loop.flushes
+	inChanged                   // Loop.changed
+	inGrown                     // Loop.grown
+	inReread                    // Loop.rereads
+)
+
+// add reports whether the connection was not in the list yet.
+func (s *lists) add(list lists) bool {
+	was := *s
+	*s |= list
+	return was != *s
+}
+
+func (s *lists) remove(list lists) { *s &^= list }
+
+func (s *lists) has(list lists) bool { return *s&list != 0 }
