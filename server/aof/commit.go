@@ -275,7 +275,18 @@ func (l *Log) syncNow(told *event) {
 	if m.syncErr == nil {
 		told.add(true, fmt.Sprintf("Cannot sync the AOF: %s", reason(err)))
 	}
-	m.syncErr, m.doubtful = err, true
+	m.syncErr = err
+	l.doubt(file)
+}
+
+// doubt notes that a sync of an increment has failed. Linux reports that once and marks the pages clean, so a later sync
+// succeeds without writing them. Nothing more counts as synced until a rewrite has replaced the increment.
+func (l *Log) doubt(increment vfs.File) {
+	m := &l.mu
+	if m.doubted == nil {
+		m.markTrusted = m.markSynced
+	}
+	m.doubted = increment
 }
 
 func (l *Log) measure(duringSync bool, write, sync time.Duration, synced bool) {

@@ -94,7 +94,8 @@ type Log struct {
 
 		writeErr, syncErr error
 		toldErr           time.Time
-		doubtful          bool // a sync has failed: the kernel may have dropped what it held
+		doubted           vfs.File // It is the latest increment whose sync has failed, or nil: see doubt.
+		markTrusted       int64    // It stands in for markSynced while doubted is set.
 		slow              Slowness
 		pause             time.Duration // before each write, for tests
 	}
@@ -213,6 +214,8 @@ func (l *Log) Synced() int64 {
 		return -1
 	case m.waiting:
 		return 0
+	case m.doubted != nil:
+		return m.markTrusted
 	case m.synced >= m.effects && m.policy != Never:
 		return m.markAppended
 	}
@@ -230,7 +233,7 @@ type Status struct {
 	WriteTime  time.Duration // It sums the writes, and the syncs that replies have waited for.
 	Err        error         // why what is appended is not safe at present
 	Syncs      bool          // Err is a sync's
-	Doubtful   bool          // a sync has failed since the last rewrite
+	Doubtful   bool          // a sync has failed of an increment that no rewrite has replaced
 	Increments int
 }
 
@@ -241,7 +244,7 @@ func (l *Log) Status() Status {
 	m := &l.mu
 	s := Status{
 		Size: m.older + m.size, BaseSize: m.baseSize, Delayed: m.delayed, Err: m.writeErr,
-		Doubtful: m.doubtful, Increments: len(m.manifest.Increments), WriteTime: m.writeTime,
+		Doubtful: m.doubted != nil, Increments: len(m.manifest.Increments), WriteTime: m.writeTime,
 		Buffered: blocks(m.full).bytes() + len(m.buf), Memory: m.memory(),
 	}
 	if m.change != nil {

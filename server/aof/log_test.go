@@ -256,8 +256,8 @@ func TestSyncErrorIsToldAndHeals(t *testing.T) {
 	r.log.Commit()
 	g.end <- struct{}{}
 	<-r.synced
-	if s := r.log.Status(); s.Err != nil || !s.Doubtful || r.log.Synced() != 1 {
-		t.Errorf("then %+v", s)
+	if s := r.log.Status(); s.Err != nil || !s.Doubtful || r.log.Synced() != 0 {
+		t.Errorf("then %+v, with %d synced", s, r.log.Synced())
 	}
 	g.end <- struct{}{}
 	if err := r.log.Close(); err != nil {

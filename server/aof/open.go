@@ -303,7 +303,7 @@ func (l *Log) drain(told *event) error {
 	m.written, m.synced = m.appended, m.appended
 	m.writeErr = nil
 	m.syncErr = nil
-	m.doubtful = false
+	m.doubted = nil
 	m.postponed = time.Time{}
 	m.size, m.older = 0, 0
 	// What comes next may be of another stream.

@@ -160,8 +160,10 @@ func (l *Log) exchange(told *event) bool {
 	always := m.policy == Always
 	l.mu.Unlock()
 	n, err := write(file, c.tail, size)
+	syncFailed := false
 	if err == nil && !c.synced {
 		err = file.Sync()
+		syncFailed = err != nil
 	}
 	if err == nil {
 		c.synced = true
@@ -174,6 +176,9 @@ func (l *Log) exchange(told *event) bool {
 	m.written += int64(n)
 	m.size += int64(n)
 	c.tail = c.tail.skip(n)
+	if syncFailed {
+		l.doubt(file)
+	}
 	if err != nil {
 		l.writeFailed(err, told)
 		return false
@@ -237,11 +242,15 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	}
 	l.mu.Lock()
 	l.mu.manifest = m
-	l.mu.older, l.mu.doubtful = baseSize, false
+	l.mu.older = baseSize
 	l.mu.baseSize = baseSize + l.mu.size
 	l.mu.unnotedBase = baseSize
 	w.starts, l.mu.waiting = false, false
 	l.mu.markSynced = max(l.mu.markSynced, w.mark)
+	l.mu.markTrusted = max(l.mu.markTrusted, w.mark)
+	if l.mu.doubted != l.mu.file { // The new base replaces every increment but the present one.
+		l.mu.doubted = nil
+	}
 	l.mu.Unlock()
 	l.o.Synced()
 	if keepHistory {
