@@ -68,6 +68,13 @@ func (t *teller) tellLastID() {
 	}
 }
 
+// tellUnclaimed creates a new consumer that has no pending entry, which no XCLAIM of tellClaim has therefore named.
+func (t *teller) tellUnclaimed(consumer streams.Consumer) {
+	if consumer.Pending() == 0 {
+		t.tellConsumer(consumer.Name())
+	}
+}
+
 func (t *teller) tellConsumer(name []byte) {
 	if t.c.WantsEffects() {
 		t.c.Effect(wordXGroup, wordCreateConsumer, t.key, t.g.Name(), name)

@@ -86,8 +86,10 @@ func autoClaim(c *engine.Call) error {
 	c.NoEffect() // of itself: it is told entry by entry
 	g = g.In(w.Edit(streams.Kind{}))
 	consumer, created := findConsumer(c, g, c.Argv[3])
-	changes := o.claim(&teller{c, c.Argv[1], g}, consumer)
+	t := teller{c, c.Argv[1], g}
+	changes := o.claim(&t, consumer)
 	if created {
+		t.tellUnclaimed(consumer)
 		changes++
 	}
 	w.Noted(changes)

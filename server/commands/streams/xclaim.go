@@ -154,6 +154,9 @@ func claim(c *engine.Call) error {
 		changes++
 		n++
 	}
+	if created {
+		t.tellUnclaimed(consumer)
+	}
 	if tellLast {
 		t.tellLastID()
 		changes++

@@ -60,7 +60,7 @@ func (o *readOptions) readGroup(c *engine.Call, key int, above streams.ID) (serv
 		served = true
 		o.begin(c, key)
 		from, _ := above.Next()
-		delivered = o.listPending(c, s, consumer, from)
+		delivered = o.listPending(&t, consumer, from)
 	case fresh || len(stale) > 0:
 		served = true
 		o.begin(c, key)
@@ -68,6 +68,9 @@ func (o *readOptions) readGroup(c *engine.Call, key int, above streams.ID) (serv
 		claimStale(&t, consumer, stale)
 		delivered = o.deliver(&t, consumer, int64(len(stale)))
 		c.Reply.EndArray(mark, int(delivered))
+	}
+	if created && !o.noAck {
+		t.tellUnclaimed(consumer)
 	}
 	changes := 0
 	for _, change := range [...]bool{served, created} {
@@ -177,10 +180,11 @@ func claimStale(t *teller, consumer streams.Consumer, stale []streams.Pending) {
 
 // listPending writes what is pending for a consumer, each entry as delivered once more; one that is deleted has no
 // fields.
-func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer streams.Consumer, from streams.ID) int64 {
+func (o *readOptions) listPending(t *teller, consumer streams.Consumer, from streams.ID) int64 {
+	c := t.c
 	mark := c.Reply.Later()
 	n := int64(0)
-	entries := s.Finder()
+	entries := t.g.Stream().Finder()
 	consumer.Redeliver(from, cmp.Or(o.count, math.MaxInt64), func(p streams.Pending) streams.Pending {
 		n++
 		if !entries.Find(p.ID) {
@@ -192,6 +196,7 @@ func (o *readOptions) listPending(c *engine.Call, s streams.Stream, consumer str
 		writeEntry(c.Reply, &entries.Range)
 		p.At = c.Wall().Ms()
 		p.CountDelivery()
+		t.tellClaim(nil, p, consumer)
 		return p
 	})
 	c.Reply.EndArray(mark, int(n))
