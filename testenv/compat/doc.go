@@ -17,6 +17,8 @@
 // when the recording is stale; with -rewrite it records anew. Commit only differences that you understand. The scripts
 // in testdata/redis8 have the replies of Redis 8.6, whose folder is named by REDIS8.
 //
+// TestScriptsInEveryManner replays the scripts of the data families as impolite clients would send them.
+//
 // The reference tables in docs are generated here too (document.go), from the running servers, their declarations and
 // three lists: commands.txt has every command of Valkey 9.1.2, notes.txt the differences, and waiting.txt the tests of
 // Valkey's own suite that do not apply.

@@ -106,23 +106,28 @@ func (r *runner) client(name string) (*testenv.Client, error) {
 //	.fields COMMAND        the sorted names of `name:value` and `name=value` fields of a text
 //	.field NAME COMMAND    the line `NAME:value` of a text
 func (r *runner) run(command string) (string, error) {
-	name := "a"
-	if rest, ok := strings.CutPrefix(command, "["); ok {
-		name, command, _ = strings.Cut(rest, "] ")
+	name, words, err := splitCommand(command)
+	if err != nil {
+		return "", err
 	}
 	c, err := r.client(name)
 	if err != nil {
 		return "", err
 	}
-	words, err := splitWords(command)
-	if err != nil {
-		return "", err
+	if len(words) > 0 && slices.Contains(connectionVerbs, words[0]) {
+		return connectionVerb(c, words[0], words[1:])
 	}
-	if len(words) > 0 && strings.HasPrefix(words[0], ".") {
-		return verb(c, words[0], words[1:])
+	return show(words, func(words []string) (any, error) { return call(c, words) })
+}
+
+// splitCommand returns the client of a step, and its words.
+func splitCommand(command string) (client string, words []string, err error) {
+	client = "a"
+	if rest, ok := strings.CutPrefix(command, "["); ok {
+		client, command, _ = strings.Cut(rest, "] ")
 	}
-	v, err := call(c, words)
-	return format(v), err
+	words, err = splitWords(command)
+	return client, words, err
 }
 
 func call(c *testenv.Client, words []string) (any, error) {
@@ -140,7 +145,10 @@ func encode(words []string) []byte {
 	return testenv.AppendCommand(nil, args...)
 }
 
-func verb(c *testenv.Client, verb string, words []string) (string, error) {
+// connectionVerbs do something other than one request with one reply.
+var connectionVerbs = []string{".raw", ".send", ".read", ".quiet", ".closed", ".until"}
+
+func connectionVerb(c *testenv.Client, verb string, words []string) (string, error) {
 	switch verb {
 	case ".raw":
 		if err := c.Send([]byte(strings.Join(words, ""))); err != nil {
@@ -161,14 +169,27 @@ func verb(c *testenv.Client, verb string, words []string) (string, error) {
 	case ".closed":
 		b, err := c.ReadAll()
 		return fmt.Sprintf("(closed after %q)", b), err
-	case ".until":
-		return until(c, words)
-	case ".between":
-		return between(c, words)
-	case ".field":
-		return field(c, words)
 	}
-	v, err := call(c, words)
+	return until(c, words)
+}
+
+// asker returns the reply to a command.
+type asker func(words []string) (any, error)
+
+// show asks for the reply to a step's one command, and returns it in the form that the step's verb wants.
+func show(words []string, ask asker) (string, error) {
+	if len(words) == 0 || !strings.HasPrefix(words[0], ".") {
+		v, err := ask(words)
+		return format(v), err
+	}
+	verb, words := words[0], words[1:]
+	switch verb {
+	case ".between":
+		return between(ask, words)
+	case ".field":
+		return field(ask, words)
+	}
+	v, err := ask(words)
 	if err != nil {
 		return "", err
 	}
@@ -206,11 +227,11 @@ func until(c *testenv.Client, words []string) (string, error) {
 	}
 }
 
-func between(c *testenv.Client, words []string) (string, error) {
+func between(ask asker, words []string) (string, error) {
 	if len(words) < 3 {
 		return "", fmt.Errorf("compat: .between LO HI COMMAND")
 	}
-	v, err := call(c, words[2:])
+	v, err := ask(words[2:])
 	if err != nil {
 		return "", err
 	}
@@ -223,11 +244,11 @@ func between(c *testenv.Client, words []string) (string, error) {
 	return format(v), nil
 }
 
-func field(c *testenv.Client, words []string) (string, error) {
+func field(ask asker, words []string) (string, error) {
 	if len(words) < 2 {
 		return "", fmt.Errorf("compat: .field NAME COMMAND")
 	}
-	v, err := call(c, words[1:])
+	v, err := ask(words[1:])
 	for line := range strings.Lines(text(v)) {
 		if strings.HasPrefix(line, words[0]+":") {
 			return strings.TrimSpace(line), err

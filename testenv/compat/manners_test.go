@@ -1,0 +1,232 @@
+package compat
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"valkey/testenv"
+)
+
+// familyScripts are the scripts whose replies depend only on the data, and not on the server's configuration.
+var familyScripts = []string{
+	"bitmaps", "expiry", "geo", "groups", "hashes", "hyperloglog", "keys", "lists", "pubsub", "restore", "sets", "sort",
+	"streams", "strings", "transactions", "traps", "zset", "json/commands", "redis8/streams", "redis8/strings",
+}
+
+// TestScriptsInEveryManner replays each script in each manner and setting. The replies must be the recorded ones, and
+// the data must be what a polite client leaves.
+func TestScriptsInEveryManner(t *testing.T) {
+	for name, start := range settings {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := start(t)
+			directives := s.directives()
+			ballast, err := testenv.Ballast(s.admin, "ballast")
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, script := range familyScripts {
+				requests := readRequests(t, "testdata/"+script+".txt")
+				var politeData map[string]string
+				for _, manner := range testenv.Manners {
+					t.Run(script+"/"+string(manner), func(t *testing.T) {
+						s.reset(t, directives)
+						r := replay{t: t, setting: s, manner: manner, ballast: ballast, all: requests}
+						r.run()
+						if data := s.lastingData(requests); manner == testenv.Polite {
+							politeData = data
+						} else if politeData != nil && !maps.Equal(data, politeData) {
+							testenv.Mismatch(t, "the data", data, fmt.Sprint(politeData))
+						}
+					})
+				}
+			}
+		})
+	}
+}
+
+// request is a step of a script, taken apart.
+type request struct {
+	step
+	client string
+	words  []string
+	// command is the step's one command without its verb. It is nil for a step that cannot be a part of a batch.
+	command []string
+}
+
+func readRequests(t *testing.T, path string) (requests []request) {
+	t.Helper()
+	b, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps, _, err := parseScript(string(b))
+	if err != nil {
+		t.Fatal(path, err)
+	}
+	for _, s := range steps {
+		r := request{step: s}
+		if r.client, r.words, err = splitCommand(s.command); err != nil {
+			t.Fatal(path, err)
+		}
+		if !slices.Contains(connectionVerbs, r.words[0]) {
+			_, _ = show(r.words, func(command []string) (any, error) {
+				r.command = command
+				return nil, errors.New("only the command is wanted")
+			})
+		}
+		requests = append(requests, r)
+	}
+	return requests
+}
+
+// has reports whether one of the request's words is among those given, in any case.
+func (r request) has(words ...string) bool {
+	return slices.ContainsFunc(r.words, func(w string) bool { return slices.Contains(words, strings.ToUpper(w)) })
+}
+
+// mayBlock reports whether the end of the input could drop the request, as it does in Valkey.
+func (r request) mayBlock() bool {
+	return r.has("BLPOP", "BRPOP", "BLMOVE", "BLMPOP", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "BLOCK", "WAIT")
+}
+
+// changesSession reports whether later requests could miss something if they came over another connection.
+func (r request) changesSession() bool {
+	return r.has("SELECT", "HELLO", "MULTI", "WATCH", "CLIENT", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR")
+}
+
+// replay sends one script in one manner. A batch is a run of requests of one client.
+type replay struct {
+	t       *testing.T
+	setting *setting
+	manner  testenv.Manner
+	ballast [][]byte
+	all     []request
+	runner  runner
+}
+
+func (r *replay) run() {
+	r.runner.clients = map[string]*testenv.Client{}
+	defer r.runner.close()
+	for from := 0; from < len(r.all); {
+		first := r.all[from]
+		if r.runner.clients[first.client] == nil {
+			r.runner.clients[first.client] = r.setting.connect(r.t)
+		}
+		to := from
+		for to < len(r.all) && r.all[to].command != nil && r.all[to].client == first.client && !r.all[to].mayBlock() {
+			to++
+		}
+		if to > from {
+			r.sendBatch(from, to)
+		} else {
+			reply, err := r.runner.run(first.step.command)
+			r.check(first, reply, err)
+		}
+		from = max(to, from+1)
+	}
+}
+
+// sendBatch exchanges the requests from one index up to another.
+func (r *replay) sendBatch(from, to int) {
+	manner, batch, client := r.manner, r.all[from:to], r.all[from].client
+	var wire [][]byte
+	if manner == testenv.LargeValues && !slices.ContainsFunc(r.all[:from], request.changesSession) {
+		wire = slices.Clone(r.ballast)
+	}
+	for _, each := range batch {
+		wire = append(wire, encode(each.command))
+	}
+	needsSession := to < len(r.all) && slices.ContainsFunc(r.all[:to], request.changesSession)
+	if manner.EndsConnection() && needsSession {
+		manner = testenv.ReadLast
+	}
+	replies, err := manner.Exchange(r.runner.clients[client], testenv.Patience, wire...)
+	if err != nil {
+		r.t.Fatalf("the batch from line %d on: %v", batch[0].line, err)
+	}
+	if manner.EndsConnection() {
+		delete(r.runner.clients, client)
+	}
+	for i, reply := range replies[len(wire)-len(batch):] {
+		shown, err := show(batch[i].words, func([]string) (any, error) { return reply, nil })
+		r.check(batch[i], shown, err)
+	}
+}
+
+func (r *replay) check(each request, reply string, err error) {
+	if want := strings.Join(each.reply, "\n"); err != nil || reply != want {
+		r.t.Fatalf("line %d: > %s\n%s\nwith the error %v; recorded:\n%s", each.line, each.step.command, reply, err, want)
+	}
+}
+
+// lastingData returns the digests of the keys that neither expire nor depend on chance or on the time.
+func (s *setting) lastingData(script []request) map[string]string {
+	const listKeys = `local all = {}
+		for db = 0, 15 do
+			redis.call('SELECT', db)
+			for _, key in ipairs(redis.call('KEYS', '*')) do
+				if redis.call('PTTL', key) == -1 then all[#all+1] = {db, key} end
+			end
+		end
+		return all`
+	data := map[string]string{}
+	keys, _ := s.admin.Do("EVAL", listKeys, 0).([]any)
+	for _, pair := range keys {
+		db, key := pair.([]any)[0], text(pair.([]any)[1])
+		varies := func(r request) bool {
+			return slices.Contains(r.words, key) && (r.has("SPOP") || r.has("XADD") && r.has("*"))
+		}
+		if !slices.ContainsFunc(script, varies) {
+			replies := s.admin.Pipeline([]any{"SELECT", db}, []any{"DEBUG", "DIGEST-VALUE", key}, []any{"SELECT", 0})
+			data[fmt.Sprint(db, " ", key)] = fmt.Sprint(replies[1])
+		}
+	}
+	return data
+}
+
+// TestBulkOutlastsTheSockets sends more than the sockets hold, in both directions, with sliced work in between.
+func TestBulkOutlastsTheSockets(t *testing.T) {
+	const rounds, valueBytes, roundsPerBallast = 2000, 8000, 100
+	for name, start := range settings {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := start(t)
+			ballast, err := testenv.Ballast(s.admin, "ballast")
+			if err != nil {
+				t.Fatal(err)
+			}
+			ballastReplies, err := testenv.Polite.Exchange(s.admin, testenv.Patience, ballast...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, manner := range []testenv.Manner{testenv.ReadLast, testenv.HalfClose} {
+				var requests [][]byte
+				var want []any
+				for i := range rounds {
+					value := fmt.Sprintf("%0*d", valueBytes, i)
+					requests = append(requests, testenv.AppendCommand(nil, "SET", "value", value),
+						testenv.AppendCommand(nil, "GET", "value"), testenv.AppendCommand(nil, "INCR", string(manner)))
+					want = append(want, testenv.Simple("OK"), value, int64(i+1))
+					if i%roundsPerBallast == 0 { // The ballast's DUMP is left out, as its order of fields varies.
+						requests = append(requests, ballast[0], ballast[2])
+						want = append(want, ballastReplies[0], ballastReplies[2])
+					}
+				}
+				got, err := manner.Exchange(s.connect(t), testenv.Patience, requests...)
+				if !reflect.DeepEqual(got, want) {
+					testenv.Lost(t, "%s: %d replies of %d, or wrong ones: %v", manner, len(got), len(want), err)
+				}
+			}
+			if s.replica != nil {
+				testenv.InSync(t, "the bulk", s.admin, s.replica)
+			}
+		})
+	}
+}
