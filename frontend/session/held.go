@@ -46,6 +46,8 @@ func (c *Client) Awaits() flow.Hold {
 		return flow.ForServer
 	case b == nil:
 		return flow.NotHeld
+	case c.SlotLink == SlotImport: // The end of this link cancels the import, and a takeover must not follow late.
+		return flow.ForClient
 	case b.Kind == BlockKeys, b.Kind == BlockReplicas, b.Kind == BlockShutdown, b.Kind == BlockLibrary:
 		return flow.ForClient
 	case b.Droppable:
