@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"valkey/frontend/resp"
 	"valkey/sentinel/ledger"
@@ -152,8 +153,9 @@ func (s *Sentinel) decisions(name string) (list []ledger.Decision, known bool) {
 		return nil, false
 	}
 	list = slices.Concat(s.ledger.History(name), s.refounds)
+	began := time.Now().Add(-s.now()) // by the wall clock as it is set now
 	for _, r := range remarks {
-		d := ledger.Decision{At: s.began.Add(r.At), By: s.config.Sentinel.MyID, What: "remark", Detail: r.Text}
+		d := ledger.Decision{At: began.Add(r.At), By: s.config.Sentinel.MyID, What: "remark", Detail: r.Text}
 		if r.Times > 1 {
 			d.Detail += fmt.Sprintf(" (%d times)", r.Times)
 		}
