@@ -51,6 +51,11 @@ func checkPure(rooms []room) func(*tree) []finding {
 					out = append(out, t.at(f, sel.Pos(), "a pure floor calls time.%s: time is an argument", sel.Sel.Name))
 				}
 			})
+			f.uses(module+"/internal/clock", func(sel *ast.SelectorExpr) {
+				if slices.Contains([]string{"Now", "Read", "WallNow"}, sel.Sel.Name) {
+					out = append(out, t.at(f, sel.Pos(), "a pure floor calls clock.%s: time is an argument", sel.Sel.Name))
+				}
+			})
 			f.uses("math/rand/v2", func(sel *ast.SelectorExpr) {
 				if !slices.Contains(seededNames, sel.Sel.Name) {
 					out = append(out, t.at(f, sel.Pos(), "a pure floor calls rand.%s: a seeded source is an argument", sel.Sel.Name))

@@ -14,6 +14,7 @@ var rules = []struct {
 	check func(*tree) []finding
 }{
 	{"changegate", checkChangeGate},
+	{"clocks", checkClocks},
 	{"commands", checkCommands},
 	{"directives", checkDirectives},
 	{"discards", checkDiscards},
