@@ -11,6 +11,6 @@
 // panic or a data race in a process fails that test, and a failed test keeps all logs. Nothing here sleeps:
 // [Eventually] polls, and its limit only bounds a hang. Methods of one Client or Server belong to one goroutine.
 //
-// process.go starts processes, logs.go judges their output, poll.go waits, and topology.go forms clusters. Package ha
-// forms fleets. Start reading at server.go.
+// process.go starts processes, logs.go judges their output, poll.go waits, topology.go forms clusters, and
+// wallclock.go steps a process's clock. Package ha forms fleets. Start reading at server.go.
 package testenv
