@@ -49,7 +49,7 @@
 //	sentinel-stopped       and wakes up late                                     equal-ledgers, fresh-reads
 //	sentinel-disconnected  its connections to the others break                   one-answer
 //	late-order             it stops between fence and order, up to 12 s          one-address
-//	clock-jump             its wall clock jumps by up to an hour                 one-answer
+//	clock-jump             its wall clock and a server's jump by up to an hour   one-answer, saves-in-time
 //	slow-disk              a write takes up to 4 s                               equal-ledgers, one-answer
 //	script-hangs           notifications take all of their places                clients-told
 //	partition              places are cut off, one way or both                   one-authority, no-stall

@@ -76,7 +76,10 @@ type node struct {
 func (n *node) addr() string    { return n.at }
 func (n *node) running() bool   { return n.Up }
 func (n *node) stopped() bool   { return n.Stopped }
-func (n *node) wall() time.Time { return time.Unix(1_700_000_000, 0).Add(n.World.Now + n.skew) }
+func (n *node) wall() time.Time { return wallStart.Add(n.World.Now + n.skew) }
+
+// wallStart is what a correct wall clock shows at first.
+var wallStart = time.Unix(1_700_000_000, 0)
 
 // start begins the process from its file and its log.
 func (n *node) start() {

@@ -280,7 +280,7 @@ func (s *server) unix() int64 { return s.clocks().Wall().Seconds() }
 
 // clocks reads the clocks of the server's machine.
 func (s *server) clocks() clock.Reading {
-	return clock.At(clock.Start.Add(s.w.Now), clock.Wall((time.Second + s.w.Now).Milliseconds()))
+	return clock.At(clock.Start.Add(s.w.Now), clock.Wall(wallStart.Add(s.w.Now+s.skew).UnixMilli()))
 }
 
 // read takes in some of what its primary has sent, and tells whether there was anything.

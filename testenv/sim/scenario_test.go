@@ -316,12 +316,15 @@ func TestRebornPrimaryCostsNoData(t *testing.T) {
 	}
 }
 
-// TestClocksMayJump moves every sentinel's wall clock by hours: nothing happens.
+// TestClocksMayJump moves every wall clock by hours: nothing happens, and the servers go on saving.
 func TestClocksMayJump(t *testing.T) {
 	f := small(t, 5)
 	entries := f.check.entries
 	for i, n := range f.Nodes {
 		n.skew = time.Duration(i-1) * 5 * time.Hour
+	}
+	for i, s := range f.Servers {
+		s.skew = time.Duration(2*i-1) * 5 * time.Hour
 	}
 	f.Run(30 * time.Second)
 	if f.check.entries != entries {

@@ -45,8 +45,10 @@ func (f *Fleet) disconnectSentinel(t target) {
 }
 
 func (f *Fleet) jumpClock(t target) {
-	f.Logf("the clock of %s jumps", t.n.addr())
-	t.n.skew += f.Between(-time.Hour, time.Hour)
+	by := f.Between(-time.Hour, time.Hour)
+	f.Logf("the clock of %s jumps by %v, and that of %s the other way", t.n.addr(), by, t.s.addr())
+	t.n.skew += by
+	t.s.skew -= by
 }
 
 func (f *Fleet) slowDisk(t target) {

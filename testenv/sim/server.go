@@ -30,6 +30,7 @@ type server struct {
 	endedAt   time.Duration // its last process did
 	changedAt time.Duration // it last started, lost its connections, or got another role or priority
 	frozen    bool
+	skew      time.Duration // of its wall clock
 	runID     string
 
 	data

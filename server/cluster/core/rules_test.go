@@ -7,6 +7,7 @@ import (
 
 	"valkey/internal/slot"
 	"valkey/server/cluster/core"
+	"valkey/server/cluster/nodesfile"
 	"valkey/server/cluster/topology"
 	"valkey/server/cluster/wire"
 )
@@ -42,6 +43,34 @@ func TestACrashIsFailedOverBeforeTheTimeout(t *testing.T) {
 	w.awaitOwner(600, w.machines[3])
 	w.machines[0].start()
 	w.await("the old primary follows", timeoutMs, func() bool { return w.machines[0].primary == w.machines[3] })
+}
+
+func TestStepsOfTheWallClockChangeNothing(t *testing.T) {
+	w := newCluster(t, 3, func(s *core.Settings) { s.DetectCrashes = false })
+	for _, stepMs := range []int64{yearMs, -yearMs} {
+		for i, m := range w.machines {
+			m.skewMs = stepMs * int64(i%3-1)
+		}
+		for range 3 * timeoutMs / core.TickMs {
+			w.run(core.TickMs)
+			if !w.settled() || !w.routes(0, w.machines[0]) {
+				w.fail("a step of %d ms has disturbed the cluster", stepMs)
+			}
+		}
+	}
+	for _, m := range w.machines {
+		file, err := nodesfile.Parse(m.node.Snapshot().Text, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range file.Nodes {
+			if ageMs := w.ms + m.skewMs - n.PongReceivedMs.Ms(); n.ID != m.id() && max(ageMs, -ageMs) > timeoutMs {
+				w.fail("%s dates a pong %d ms before its wall clock", m.name, ageMs)
+			}
+		}
+	}
+	w.machines[0].crash()
+	w.awaitOwner(3*timeoutMs, w.machines[3])
 }
 
 // TestAReplicaTellsAtOnceThatItHasData crashes a primary long before the next ping of its replica is due.

@@ -54,6 +54,7 @@ const (
 	stormFaults  = 25
 	healTimeouts = 15
 	banTimeouts  = 4
+	yearMs       = 365 * 24 * 3_600_000
 )
 
 func (w *world) pick(machines []*machine) *machine { return machines[w.rand.IntN(len(machines))] }
@@ -80,6 +81,7 @@ func (w *world) storm(unvoted bool) {
 		restart(func(m *machine) { m.crash(); m.readdress() }),
 		func(m *machine) { m.setCut(true) },
 		func(m *machine) { m.skewMs = w.rand.Int64N(2*w.timeoutMs) - w.timeoutMs },
+		func(m *machine) { m.skewMs = w.rand.Int64N(2*yearMs) - yearMs },
 		restart(func(m *machine) { m.crash(); m.data = data{} }),
 		restart(func(m *machine) { m.exit(); m.data = m.loaded }),
 		(*machine).fallBehind,
