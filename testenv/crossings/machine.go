@@ -56,6 +56,8 @@ type process struct {
 	// tracing has the options of an strace that is attached at each start, and tracer is the one that runs.
 	tracing []string
 	tracer  *exec.Cmd
+	// clockShift is by how much its wall clock is ahead, also after each start.
+	clockShift time.Duration
 	// mayGiveUp says that its disk gives it a documented reason to exit with status 1.
 	mayGiveUp bool
 	// damaged says that its append-only file has to go if it does.
@@ -97,7 +99,18 @@ func (p *process) start() error {
 	}
 	p.wanted = true
 	p.starts++
-	return p.attachTracer()
+	return errors.Join(p.attachTracer(), p.shiftClock())
+}
+
+func (p *process) shiftClock() error {
+	if p.clockShift == 0 {
+		return nil
+	}
+	err := p.child.ShiftClock(p.clockShift)
+	if !p.running() { // It may have given up at its start.
+		return nil
+	}
+	return err
 }
 
 func (p *process) attachTracer() error {

@@ -28,6 +28,7 @@ const (
 	needsStrace  need = "strace"
 	needsCgroup  need = "a memory cgroup"
 	needsMounts  need = "a tmpfs"
+	needsClocks  need = "a wall clock that can be stepped"
 )
 
 // library is the compiled module.
@@ -53,6 +54,7 @@ func findMissing(o options) (map[need]error, error) {
 		needsStrace:  exec.Command("strace", "-o", os.DevNull, "true").Run(),
 		needsCgroup:  tryCgroup(),
 		needsMounts:  tryMount(o.dir),
+		needsClocks:  testenv.CanShiftClocks(),
 	}
 	if o.from == "" {
 		missing[needsRelease] = errors.New("FROM names no folder")

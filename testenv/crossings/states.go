@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -56,6 +57,8 @@ var states = []*state{
 		prepare: func(t *trial) error { return t.first.server.configure(t.oddSetting().config) },
 		enter:   useOddSetting, leave: spreadOddSetting,
 	},
+	{name: "clock-back", needs: needsClocks, enter: setClocksBack},
+	{name: "clock-ahead", needs: needsClocks, enter: func(t *trial) error { return t.stepClocks(time.Hour) }},
 	{name: "last-release", needs: needsRelease, anyVictim: true, prepare: downgrade},
 }
 
@@ -92,15 +95,20 @@ func beginLongLoad(t *trial) error {
 
 func endDelays(t *trial) error { return t.setEverywhere("rdb-key-save-delay", 0, "key-load-delay", 0) }
 
-// forceFullSync lets the victim fall out of the backlog, and waits until one of these fields of its INFO is 1.
-func forceFullSync(t *trial, fields ...string) error {
+// outrunVictim lets the victim fall out of the backlog.
+func outrunVictim(t *trial) error {
 	t.victim.server.child.Signal(syscall.SIGSTOP)
 	err := disconnectVictim(t)
 	for n := 0; n < 8 && err == nil; n++ {
 		err = t.write(command{"SET", tag + "scratch", value(n, backlogBytes)}, command{"DEL", tag + "scratch"})
 	}
 	t.victim.server.child.Signal(syscall.SIGCONT)
-	if err != nil {
+	return err
+}
+
+// forceFullSync outruns the victim, and waits until one of these fields of its INFO is 1.
+func forceFullSync(t *trial, fields ...string) error {
+	if err := outrunVictim(t); err != nil {
 		return err
 	}
 	return t.await(patience, func() error {
@@ -235,6 +243,41 @@ func spreadOddSetting(t *trial) error {
 		}
 	}
 	return nil
+}
+
+// setClocksBack then requires a delayed full sync, since nothing else in a healthy fleet has to wait for a timer.
+func setClocksBack(t *trial) error {
+	// A copy that costs nothing would not be delayed.
+	_, err := t.first.server.ask("CONFIG", "SET", "repl-diskless-sync-delay", 1, "rdb-key-save-delay", 1)
+	if err != nil {
+		return err
+	}
+	before, err := t.first.server.info()
+	if err := errors.Join(err, t.stepClocks(-time.Hour), outrunVictim(t)); err != nil {
+		return err
+	}
+	t.check(checkRecovery, t.await(patience, func() error {
+		if info, err := t.first.server.info(); err != nil || info["sync_full"] == before["sync_full"] {
+			return errors.Join(err, errors.New("the replica asks for no full sync"))
+		}
+		return t.whole()
+	}))
+	return nil
+}
+
+// stepClocks steps the wall clocks of all processes. The servers' steps are equal, because they have to agree on what
+// has expired. Each sentinel's is different.
+func (t *trial) stepClocks(step time.Duration) (err error) {
+	for i, m := range t.machines {
+		m.server.clockShift = step
+		if m.sentinel != nil {
+			m.sentinel.clockShift = step * time.Duration(i+1)
+		}
+	}
+	for _, p := range t.processes() {
+		err = errors.Join(err, p.shiftClock())
+	}
+	return err
 }
 
 func downgrade(t *trial) error {
