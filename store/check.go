@@ -42,7 +42,7 @@ func (s *Store) Check() error {
 		}
 		dataset += n
 	}
-	kept := 0
+	kept, copied := 0, 0
 	for _, g := range s.flushed {
 		if !g.detached {
 			return fmt.Errorf("store: a flushed table is not detached")
@@ -60,10 +60,16 @@ func (s *Store) Check() error {
 		}
 	}
 	for _, o := range s.opened {
+		if c, ok := o.cuts.(Copying); ok {
+			copied += c.Copied()
+		}
 		for _, ref := range o.kept() {
 			e := Entry{s, ref}
 			kept += e.allocated(e.header())
 		}
+	}
+	if copied != s.relief.copied {
+		return fmt.Errorf("store: cuts hold copies of %d bytes, %d are accounted for", copied, s.relief.copied)
 	}
 	dataset += s.garbage
 	if len(s.unlinked) == 0 && len(s.flushed) == 0 && s.garbage != 0 {

@@ -81,11 +81,8 @@ func (s *Store) payCompaction() {
 
 // Compact goes on through all keys, about n elements further, and moves what lies in slabs that can be emptied, so that
 // their pages serve other sizes or go back to the system. It reports whether the round goes on; the first call begins
-// one. While a cut runs nothing moves, and a pinned value never does: they are known by where they are.
+// one. A pinned value never moves. A cut does not notice: it knows keys by their hashes, and its marks move along.
 func (s *Store) Compact(n int) (more bool) {
-	if s.marks != 0 {
-		return false
-	}
 	c := &s.compacting
 	for ; n > 0; n-- {
 		if last := len(c.begun) - 1; last >= 0 {
@@ -153,6 +150,7 @@ func (db *DB) compact(e Entry) Entry {
 	if to, moved := s.arena.Move(e.ref, e.size(h)); moved {
 		old := e.ref
 		e.ref = to
+		s.reopen(old, to)
 		hash := s.Hash(e.Key())
 		db.keys.In(hash).Replace(hash, old, to)
 		if e.ExpireAt() != NoExpire {

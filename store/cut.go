@@ -37,8 +37,8 @@ type Cut struct {
 	mark header
 	save func(db int, e Entry)
 	// Pieces, if set before the first Step and the first write, takes large values in place of save: it is called once
-	// for each, may not abort the cut, and returns what gets the elements. They stand together: Step finishes one value
-	// before it begins the next. What writes have emitted of a value by then comes before its turn.
+	// for each, may not abort the cut, and returns what gets the elements. Step finishes one value before it begins the
+	// next. Writes emit elements of a value before its turn, and KeepPace may finish it.
 	Pieces func(db int, e Entry) Sink
 
 	databases []CutDB
@@ -46,7 +46,7 @@ type Cut struct {
 	tables    []cutTable // in the order of the walk; dropped when the cut is over
 	at        int        // which table the walk is in
 	group     []mem.Ref
-	values    []*opened // that go in pieces, in the order in which they are finished
+	values    []*opened // that go in pieces, in the order in which Step finishes them
 
 	keys, saved int
 	marks       int // at least as many as there are marks in entries
@@ -156,6 +156,7 @@ func (c *Cut) Abort() {
 			return true
 		}
 		o.cuts.Abort(c.slot)
+		o.recount()
 		return false
 	})
 	if c.marks == 0 && len(c.values) == 0 {
@@ -179,7 +180,7 @@ func (c *Cut) Databases() []CutDB { return c.databases }
 func (c *Cut) walk(entries int) {
 	for entries > 0 && (c.at < len(c.tables) || len(c.values) > 0) {
 		if len(c.values) > 0 {
-			c.stream(entries)
+			c.stream(c.values[0], entries)
 			return
 		}
 		t := &c.tables[c.at]

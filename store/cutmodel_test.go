@@ -37,7 +37,7 @@ func (h *held) same() bool {
 
 // cutting is for everything that concerns cuts.
 func (m *machine) cutting() {
-	switch op := m.next(12); {
+	switch op := m.next(14); {
 	case op < 2:
 		m.beginCut()
 	case op == 2 && len(m.cuts) > 0 && m.next(4) == 0:
@@ -50,6 +50,10 @@ func (m *machine) cutting() {
 		m.unpin(m.next(len(m.pins)))
 	case op < 8:
 		m.s.Reclaim(1 + m.next(200))
+	case op == 12:
+		m.s.KeepPace()
+	case op == 13:
+		m.s.Compact(m.next(500))
 	case len(m.cuts) > 0:
 		at := m.next(len(m.cuts))
 		if !m.cuts[at].cut.Step(m.next(m.keys / 4)) {

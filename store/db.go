@@ -216,16 +216,15 @@ func (db *DB) relink(e, fresh Entry, hash uint64, was, at int64) {
 	}
 }
 
-// unlink takes an entry out of the indexes.
-func (db *DB) unlink(e Entry, hash uint64) {
-	db.before(e)
-	ok := db.keys.Delete(hash, e.ref)
+// unlink takes an entry out of the indexes. The cuts must have had it.
+func (t *table) unlink(e Entry, hash uint64) {
+	ok := t.keys.Delete(hash, e.ref)
 	invariant.Check(ok, "store: an entry is not in its database")
 	if e.ExpireAt() != NoExpire {
-		db.volatile.Delete(hash, e.ref)
+		t.volatile.Delete(hash, e.ref)
 	}
-	if db.timed.Len() > 0 && e.Type() != String {
-		db.timed.Delete(hash, e.ref)
+	if t.timed.Len() > 0 && e.Type() != String {
+		t.timed.Delete(hash, e.ref)
 	}
 }
 
@@ -251,6 +250,7 @@ func (db *DB) remove(e Entry, hash uint64) {
 		db.unlinkOpaque(e, true)
 	}
 	used := db.s.allocated()
+	db.before(e)
 	db.unlink(e, hash)
 	db.s.drop(db.table, e, e.header())
 	db.account(used, hash)

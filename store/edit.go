@@ -102,7 +102,7 @@ func (ed *Edit) Drop(enc Encoding, body []byte) {
 	}
 	n := e.allocated(h)
 	ed.db.table.bytes -= n
-	s.kept += n
+	s.keep(n)
 	o.parts = append(o.parts, e.ref)
 }
 
@@ -117,6 +117,11 @@ func (ed *Edit) End() Entry {
 			ed.db.timed.Insert(hash, ed.e.ref)
 		} else {
 			ed.db.timed.Delete(hash, ed.e.ref)
+		}
+	}
+	if s := ed.db.s; len(s.opened) != 0 {
+		if o := s.opened[ed.e.ref]; o != nil {
+			o.recount()
 		}
 	}
 	ed.db.accountEntry(ed.used, ed.e)

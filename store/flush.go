@@ -5,7 +5,8 @@ import "valkey/store/mem"
 // flushedTable is what is left of a flushed database or slot.
 type flushedTable struct {
 	*table
-	kept bool // a cut wanted it when it was flushed: its bytes do not count as used
+	kept      bool   // a cut wanted it when it was flushed: its bytes do not count as used
+	evacuated uint64 // the cursor of evacuate
 }
 
 // Flush empties the database and returns how many keys it had. With lazy, their memory comes back through Reclaim. So
@@ -31,7 +32,7 @@ func (s *Store) detach(t *table, lazy bool) {
 	kept := s.wanted(t)
 	switch {
 	case kept:
-		s.kept += t.bytes
+		s.keep(t.bytes)
 		if s.HasOpaque() {
 			s.retireOpaque(t)
 		}
@@ -43,7 +44,7 @@ func (s *Store) detach(t *table, lazy bool) {
 	default:
 		s.addGarbage(t.bytes)
 	}
-	s.flushed = append(s.flushed, flushedTable{t, kept})
+	s.flushed = append(s.flushed, flushedTable{table: t, kept: kept})
 }
 
 // freeTable frees about n entries of a table and reports whether there are more.
@@ -53,11 +54,13 @@ func (s *Store) freeTable(t *table, n int, lazy bool) (more bool) {
 	if t.volatile.Drain(n, func(mem.Ref) {}) || t.timed.Drain(n, func(mem.Ref) {}) {
 		return true
 	}
-	return t.keys.Drain(n, func(r mem.Ref) {
-		e := Entry{s, r}
-		if lazy && e.Type() == Opaque {
-			s.env.opaque.freeFlushed(e.Value().Body)
-		}
-		s.drop(t, e, e.header())
-	})
+	return t.keys.Drain(n, func(r mem.Ref) { s.dropFlushed(t, Entry{s, r}, lazy) })
+}
+
+// dropFlushed frees an entry that has been taken out of a flushed table.
+func (s *Store) dropFlushed(t *table, e Entry, lazy bool) {
+	if lazy && e.Type() == Opaque {
+		s.env.opaque.freeFlushed(e.Value().Body)
+	}
+	s.drop(t, e, e.header())
 }

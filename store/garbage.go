@@ -26,11 +26,11 @@ func (s *Store) Reclaimed() uint64 { return s.reclaimed }
 // ResetReclaimed sets that count to zero.
 func (s *Store) ResetReclaimed() { s.reclaimed = 0 }
 
-// KeepPace frees garbage until no more is allocated than when the garbage began, and compacts for the slabs that were
-// made. Called after each write, it keeps memory from growing for garbage or holes, however fast the writes come. Like
-// a write, it invalidates entries.
+// KeepPace frees garbage until no more is allocated than when the garbage began, relieves the cuts of what they hold,
+// and compacts for the slabs that were made. Called after each write, it keeps memory from growing for any of those,
+// however fast the writes come. Like a write, it invalidates entries and may emit to cuts.
 func (s *Store) KeepPace() {
-	if s.garbage != 0 || s.owesCompaction() {
+	if s.garbage != 0 || s.owesCompaction() || s.holdsForCuts() {
 		s.keepPace()
 	}
 }
@@ -47,6 +47,10 @@ func (s *Store) keepPace() {
 	}
 	for s.allocated() > s.ceiling && s.freeGarbage(freeAtOnce) {
 		continue
+	}
+	if s.holdsForCuts() {
+		s.payRelief()
+		s.pace()
 	}
 	if s.owesCompaction() {
 		s.payCompaction()
@@ -111,10 +115,10 @@ func (s *Store) freeUnlinked(n int) {
 	s.garbage -= used - s.allocated()
 }
 
-func (s *Store) freeFlushed(i, n int) {
+func (s *Store) freeFlushed(i, n int) (more bool) {
 	g := s.flushed[i]
 	keys, bytes := g.keys.Len(), g.bytes
-	more := s.freeTable(g.table, n, true)
+	more = s.freeTable(g.table, n, true)
 	s.reclaimed += uint64(keys - g.keys.Len())
 	if g.kept {
 		s.kept -= bytes - g.bytes
@@ -124,6 +128,7 @@ func (s *Store) freeFlushed(i, n int) {
 	if !more {
 		s.flushed = slices.Delete(s.flushed, i, i+1)
 	}
+	return more
 }
 
 // drop frees an entry that is in no index any more, and its value. What takes long becomes garbage, which belongs to

@@ -42,7 +42,8 @@ type Kind interface {
 	// of a module is given all elements of a value in one batch.
 	Commands(key []byte, batch []Element, emit func(argv ...[]byte))
 	// Compact moves what the body refers to into fuller memory where that pays (mem.Arena.Move): from a place on, about n
-	// elements and what belongs to them. It returns the place that continues; 0 is the beginning and the end. No cut runs.
+	// elements and what belongs to them. It returns the place that continues; 0 is the beginning and the end. Cuts may
+	// be going through the value: what they know by its address has to stay.
 	Compact(v Value, at uint64, n int) (next uint64)
 	// Check verifies the value.
 	Check(v Value) error

@@ -55,7 +55,8 @@ type machine struct {
 
 func newMachine(t testing.TB, keys int, tags ...string) *machine {
 	t.Helper()
-	m := &machine{t: t, s: newStoreWith(t, Options{Databases: modelDatabases, Slots: tags != nil}), keys: keys, tags: tags}
+	o := Options{Databases: modelDatabases, Slots: tags != nil, WholeBytes: -1} // so that cuts have no slack
+	m := &machine{t: t, s: newStoreWith(t, o), keys: keys, tags: tags}
 	m.aside = m.s.Aside()
 	for i := range m.model {
 		m.model[i] = make(map[string]record)

@@ -11,6 +11,9 @@ import (
 // wholeBytes is how much memory a value refers to at most if a cut emits it whole: what is copied in some 20 µs.
 const wholeBytes = 64 << 10
 
+// streamBytes is about how much of a value is emitted at a time, however long its elements are.
+const streamBytes = 256 << 10
+
 // Piecewise is what a Kind may be, too: a cut takes its large values element by element, beside writes to them. Without
 // it a value is emitted whole, however long that takes.
 type Piecewise interface {
@@ -62,10 +65,13 @@ type opened struct {
 	using  uint8     // a bit for each cut that is not through with it
 	wrote  bool      // to the entry or its value, since it was opened
 	gone   bool      // no table has it any more: the last cut leaves it to Reclaim
+	copied int       // see Copying
+	listed bool      // in relief.values
 }
 
 func (o *opened) save(cut int, e *Element) {
 	o.s.saving = true
+	o.s.relief.emitted += elementWork + len(e.Key) + len(e.Value)
 	o.sinks[cut].Element(e)
 	o.s.saving = false
 }
@@ -100,6 +106,7 @@ func (c *Cut) open(db int, e Entry) bool {
 	c.s.saving = false
 	o.using |= 1 << c.slot
 	o.cuts.Begin(c.slot)
+	o.recount()
 	c.values = append(c.values, o)
 	return true
 }
@@ -131,22 +138,23 @@ func (s *Store) CutValue(e Entry, sink Sink) *Cut {
 // Holds reports whether an entry is the one that CutValue was given and has not been written to since. The cut must not
 // have been stepped.
 func (c *Cut) Holds(e Entry) bool {
-	o := c.values[0]
-	return o.ref == e.ref && !o.wrote
+	return len(c.values) > 0 && c.values[0].ref == e.ref && !c.values[0].wrote
 }
 
-// stream takes the value that was opened first further: one is finished before the next begins, and before the walk
-// goes on.
-func (c *Cut) stream(elements int) {
-	o := c.values[0]
-	if o.cuts.Running(c.slot) && o.cuts.Walk((Entry{c.s, o.ref}).Value(), c.slot, elements) {
+// stream takes one of the cut's open values further.
+func (c *Cut) stream(o *opened, elements int) {
+	e := Entry{c.s, o.ref}
+	elements = min(elements, 1+streamBytes*e.Elements()/e.MemoryUsage())
+	more := o.cuts.Running(c.slot) && o.cuts.Walk(e.Value(), c.slot, elements)
+	o.recount()
+	if more {
 		return
 	}
 	if c.state == cutRunning {
 		o.sinks[c.slot].End()
 	}
-	c.values[0] = nil
-	c.values = c.values[1:]
+	at := slices.Index(c.values, o)
+	c.values = slices.Delete(c.values, at, at+1)
 	o.sinks[c.slot] = nil
 	o.using &^= 1 << c.slot
 	if o.using == 0 {
@@ -165,6 +173,9 @@ func (o *opened) kept() []mem.Ref {
 // close lets go of a value that no cut needs any more.
 func (s *Store) close(o *opened) {
 	delete(s.opened, o.ref)
+	o.using = 0
+	s.relief.copied -= o.copied
+	s.relief.trimValues()
 	for _, ref := range o.kept() {
 		e := Entry{s, ref}
 		n := e.allocated(e.header())
@@ -182,16 +193,22 @@ func (s *Store) leave(t *table, e Entry, h header) bool {
 	o.gone = true
 	n := e.allocated(h)
 	t.bytes -= n
-	s.kept += n
+	s.keep(n)
+	o.recount()
 	return true
 }
 
 // moved frees an entry whose value another one has now.
 func (s *Store) moved(e Entry, h header, to Entry) {
-	if o := s.opened[e.ref]; o != nil {
-		delete(s.opened, e.ref)
-		o.ref = to.ref
-		s.opened[to.ref] = o
-	}
+	s.reopen(e.ref, to.ref)
 	s.freeEntry(e, h)
+}
+
+// reopen follows a value, if it is open, to the new place of its entry.
+func (s *Store) reopen(from, to mem.Ref) {
+	if o := s.opened[from]; o != nil {
+		delete(s.opened, from)
+		o.ref = to
+		s.opened[to] = o
+	}
 }

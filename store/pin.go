@@ -16,6 +16,8 @@ type Pinned struct {
 	ref      mem.Ref
 	text     []byte
 	changing Changing
+	orphaned func() // see WhenOrphaned
+	orphan   bool   // no entry has the value any more
 }
 
 // Changing hears that a write is about to change bytes from..to, counted from 0, of a value that was pinned with it.
@@ -24,6 +26,15 @@ type Changing func(p *Pinned, from, to int)
 
 // Bytes returns the value as it was when it was pinned, except for what Changing has heard of.
 func (p *Pinned) Bytes() []byte { return p.text }
+
+// WhenOrphaned has f called once no entry has the value, so that only pins keep it in memory: at once if that is so, or
+// else from within the write. f may not use the store.
+func (p *Pinned) WhenOrphaned(f func()) {
+	p.orphaned = f
+	if p.orphan {
+		f()
+	}
+}
 
 // pin is what the store knows of a pinned value.
 type pin struct {
@@ -105,6 +116,12 @@ func (s *Store) freeOuter(o outer) {
 		p.freed = true
 		s.pins[o.ref] = p
 		s.freedPins += o.cap
+		for _, holder := range p.holders {
+			holder.orphan = true
+			if holder.orphaned != nil {
+				holder.orphaned()
+			}
+		}
 		return
 	}
 	s.arena.Free(o.ref, o.cap)

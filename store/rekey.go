@@ -50,6 +50,7 @@ func (db *DB) Move(e Entry, hash uint64, to *DB, key []byte, newHash uint64) Ent
 	}
 	at := e.ExpireAt()
 	used := db.s.allocated()
+	db.before(e)
 	db.unlink(e, hash)
 	h := e.header()
 	db.bytes -= e.allocated(h)

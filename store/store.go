@@ -71,6 +71,7 @@ type Store struct {
 	leased      int // bytes of leases
 
 	compacting compaction
+	relief     relief
 
 	asides    []*Aside
 	flushed   []flushedTable

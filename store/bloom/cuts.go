@@ -21,7 +21,8 @@ type cut struct {
 	filters   int
 	lastItems int64
 
-	setSince map[int][]uint32 // bits of the last of those filters, by page
+	setSince  map[int][]uint32 // bits of the last of those filters, by page
+	bitsNoted int              // in setSince
 }
 
 // Follow implements store.Piecewise.
@@ -34,6 +35,14 @@ func (cs *cuts) Begin(i int) { cs.each[i] = cut{running: true} }
 
 // Running implements store.Cuts.
 func (cs *cuts) Running(i int) bool { return cs.each[i].running }
+
+// Copied implements store.Copying.
+func (cs *cuts) Copied() (n int) {
+	for i := range cs.each {
+		n += 4 * cs.each[i].bitsNoted
+	}
+	return n
+}
 
 // Abort implements store.Cuts.
 func (cs *cuts) Abort(i int) { cs.each[i] = cut{} }
@@ -61,6 +70,7 @@ func (cs *cuts) setting(filter int, bit uint64) {
 			c.setSince = map[int][]uint32{}
 		}
 		c.setSince[page] = append(c.setSince[page], uint32(bit%(pageBytes*8)))
+		c.bitsNoted++
 	}
 }
 
@@ -73,6 +83,7 @@ func (cs *cuts) Walk(v store.Value, i, n int) (more bool) {
 		isLast := p.filter == c.filters-1
 		if isLast {
 			d.items, bits = c.lastItems, cs.without(bits, c.setSince[p.page])
+			c.bitsNoted -= len(c.setSince[p.page])
 			delete(c.setSince, p.page)
 		}
 		e := d.element(cs.key, p.page, bits, isLast)

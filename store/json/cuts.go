@@ -19,8 +19,9 @@ type cuts struct {
 type cut struct {
 	root [handleBytes]byte
 	// kept has the nodes that have changed, and nil for those that were made since. It is nil unless the cut runs.
-	kept map[mem.Ref]*keptNode
-	at   int // the next element
+	kept   map[mem.Ref]*keptNode
+	at     int // the next element
+	copied int // bytes in kept
 	printer
 }
 
@@ -31,6 +32,9 @@ type keptNode struct {
 
 // valuesPerElement is how many values are printed in the time that other kinds take for an element.
 const valuesPerElement = 4
+
+// keptOverhead is about what an entry of cut.kept takes beside the items.
+const keptOverhead = 64
 
 // Follow follows a document that is a tree.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
@@ -45,6 +49,14 @@ func (c *cuts) Begin(i int) { c.each[i] = cut{root: c.root, kept: map[mem.Ref]*k
 
 // Running reports whether a cut has more to write.
 func (c *cuts) Running(i int) bool { return c.each[i].kept != nil }
+
+// Copied implements store.Copying.
+func (c *cuts) Copied() (n int) {
+	for i := range c.each {
+		n += c.each[i].copied
+	}
+	return n
+}
 
 // Abort ends a cut.
 func (c *cuts) Abort(i int) { c.each[i] = cut{} }
@@ -72,6 +84,7 @@ func (c *cuts) keep(r mem.Ref, n *node, items []byte) {
 				old = &keptNode{*n, bytes.Clone(items)}
 			}
 			c.each[i].kept[r] = old
+			c.each[i].copied += keptOverhead + len(items)
 		}
 	}
 }
@@ -81,6 +94,7 @@ func (c *cuts) made(r mem.Ref) {
 	for i := range c.each {
 		if _, known := c.each[i].kept[r]; c.Running(i) && !known {
 			c.each[i].kept[r] = nil
+			c.each[i].copied += keptOverhead
 		}
 	}
 }

@@ -163,8 +163,9 @@ func (t trees) copyNode(typ Type, r mem.Ref) mem.Ref {
 }
 
 // Compact moves nodes; indexes stay. The place is a number of bytes, in the order in which the nodes are reached.
+// Nothing moves under a cut, which knows nodes by their addresses.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
-	if !hasTree(v) {
+	if !hasTree(v) || v.Cuts != nil {
 		return 0
 	}
 	c := compacting{trees: trees{env: v.Env}, from: int(at), budget: max(n, 1)}

@@ -53,6 +53,7 @@ func (w *world) len() (n int) {
 // model runs random operations on keys beside cuts, each of which must emit what there was at its beginning:
 // whole, or in pieces where the kind can.
 func (s Subject) model(t *testing.T) {
+	moved := uint64(0) // while cuts ran
 	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		st := newStore(t, s.Kind)
@@ -61,6 +62,9 @@ func (s Subject) model(t *testing.T) {
 		var cuts []*cutting
 		for range steps {
 			s.step(t, st, &now, r)
+			if seed%2 == 1 { // the other seeds leave values open for longer
+				st.KeepPace()
+			}
 			switch n := r.IntN(16); {
 			case n == 0 && len(cuts) < 3:
 				if c := s.cut(t, st, to, now.clone()); c != nil {
@@ -75,6 +79,8 @@ func (s Subject) model(t *testing.T) {
 				}
 			case n < 12:
 				st.Reclaim(r.IntN(slice))
+			case n == 12 && len(cuts) > 0 && r.IntN(3) == 0:
+				moved += shuffle(st, r)
 			}
 			if r.IntN(checkEvery) != 0 {
 				continue
@@ -92,6 +98,36 @@ func (s Subject) model(t *testing.T) {
 			t.Fatalf("seed %d", seed)
 		}
 	}
+	if moved == 0 {
+		t.Error("nothing was moved during a cut")
+	}
+}
+
+// shuffle makes holes for small allocations and compacts into them. It returns how many have moved.
+func shuffle(st *store.Store, r *rand.Rand) uint64 {
+	const sizeMax, bytesOfSize, oneIn = 2 << 10, 24 << 10, 4
+	var all, staying []store.Lease
+	for size := 16; size <= sizeMax; size += max(8, size/8) {
+		for range bytesOfSize / size {
+			l, _ := st.Lease(size, func(int) bool { return true })
+			all = append(all, l)
+		}
+	}
+	for _, l := range all {
+		if r.IntN(oneIn) == 0 {
+			staying = append(staying, l)
+		} else {
+			l.End()
+		}
+	}
+	before := st.Moves().Moved
+	for st.Compact(slice) {
+		continue
+	}
+	for _, l := range staying {
+		l.End()
+	}
+	return st.Moves().Moved - before
 }
 
 // step is one operation on a key.

@@ -2,6 +2,7 @@ package lists
 
 import (
 	"bytes"
+	"math"
 
 	"valkey/store"
 	"valkey/store/spine"
@@ -17,12 +18,20 @@ type cuts struct {
 
 // order is how far a cut has come.
 type order struct {
-	next int                   // the number of the next node
-	kept map[int]store.Element // nodes by their numbers, from next on
+	next   int                   // the number of the next node
+	kept   map[int]store.Element // nodes by their numbers, from next on
+	copied int                   // bytes in kept
 }
 
 // walkNodes is how many elements a node counts for: copying it takes as long.
 const walkNodes = 32
+
+// A cut is finished in the middle of a change once its copies exceed one part in copiedParts of the list, and copiedMin
+// bytes.
+const (
+	copiedParts = 16
+	copiedMin   = 2 << 20
+)
 
 // Follow follows the spine of a long list.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
@@ -30,7 +39,7 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 		return nil
 	}
 	c := &cuts{save: save}
-	c.Save = c.take
+	c.Save, c.Between = c.take, c.catchUp
 	return c
 }
 
@@ -38,7 +47,9 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 func (c *cuts) take(cut int, p spine.Piece) {
 	o := &c.orders[cut]
 	if p.Number != o.next {
-		o.kept[p.Number] = nodeElement(bytes.Clone(p.Run), p.Count, p.Plain)
+		e := nodeElement(bytes.Clone(p.Run), p.Count, p.Plain)
+		o.kept[p.Number] = e
+		o.copied += len(e.Key) + len(e.Value)
 		return
 	}
 	c.hand(cut, nodeElement(p.Run, p.Count, p.Plain))
@@ -60,21 +71,44 @@ func (c *cuts) Running(cut int) bool { return c.Cuts.Running(cut) || len(c.order
 
 // Walk emits the next nodes.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
+	l := spineOf(v)
+	c.walk(&l.Spine, cut, max(n/walkNodes, 1))
+	return c.Running(cut)
+}
+
+// catchUp keeps a single LTRIM or LREM from copying the whole list.
+func (c *cuts) catchUp(s spine.Spine) {
+	for cut := range c.orders {
+		if n := c.orders[cut].copied; n > copiedMin && n > s.Bytes()/copiedParts {
+			c.walk(&s, cut, math.MaxInt)
+		}
+	}
+}
+
+func (c *cuts) walk(s *spine.Spine, cut, nodes int) {
 	o := &c.orders[cut]
-	for nodes := max(n/walkNodes, 1); nodes > 0 && c.Running(cut); nodes-- {
+	for ; nodes > 0 && c.Running(cut); nodes-- {
 		if e, ok := o.kept[o.next]; ok {
 			delete(o.kept, o.next)
+			o.copied -= len(e.Key) + len(e.Value)
 			c.hand(cut, e)
 			continue
 		}
-		l := spineOf(v)
-		l.Walk(cut, 1)
+		s.Walk(cut, 1)
 	}
-	return c.Running(cut)
 }
 
 // Abort stops the output.
 func (c *cuts) Abort(cut int) {
 	c.Cuts.Abort(cut)
 	clear(c.orders[cut].kept)
+	c.orders[cut].copied = 0
+}
+
+// Copied implements store.Copying.
+func (c *cuts) Copied() (n int) {
+	for i := range c.orders {
+		n += c.orders[i].copied
+	}
+	return n
 }

@@ -23,6 +23,7 @@ type Piece struct {
 	Run    []byte
 	Count  int
 	Plain  bool
+	Next   bool // the walk has passed all nodes before it
 	ID     [2]uint64
 }
 
@@ -32,6 +33,8 @@ type Cuts struct {
 	Save func(cut int, p Piece)
 	// Unnumbered spares the counting where the order of pieces does not matter. Their Number is 0.
 	Unnumbered bool
+	// Between, if set, is called between the nodes of a change that takes many. It may walk.
+	Between func(s Spine)
 
 	running uint8
 	aborted uint8 // of running: only clears marks
@@ -71,7 +74,7 @@ func (s *Spine) Walk(cut, nodes int) (more bool) {
 		if d := s.descriptor(n); d.place>>(markShift+cut)&1 != 0 {
 			d.place &^= 1 << (markShift + cut)
 		} else {
-			s.save(cut, n)
+			s.save(cut, n, true)
 		}
 		w.at++
 	}
@@ -93,12 +96,12 @@ func (w *walk) take(j int) int {
 	return number
 }
 
-func (s *Spine) save(cut int, n Node) {
+func (s *Spine) save(cut int, n Node, next bool) {
 	if s.Cuts.aborted>>cut&1 != 0 {
 		return
 	}
-	p := Piece{Run: s.Run(n), Count: s.Count(n), Plain: s.Plain(n)}
 	w := &s.Cuts.walks[cut]
+	p := Piece{Run: s.Run(n), Count: s.Count(n), Plain: s.Plain(n), Next: next}
 	if !s.Cuts.Unnumbered {
 		p.Number = w.take(s.unmarked(cut, w.at, n))
 	}
@@ -119,8 +122,15 @@ func (s *Spine) before(n Node) {
 		if number < s.Cuts.walks[cut].at {
 			continue
 		}
-		s.save(cut, n)
+		s.save(cut, n, number == s.Cuts.walks[cut].at)
 		d.place |= 1 << (markShift + cut)
+	}
+}
+
+// between lets the cuts catch up in the middle of a long change.
+func (s *Spine) between() {
+	if s.Cuts != nil && s.Cuts.Between != nil {
+		s.Cuts.Between(*s)
 	}
 }
 

@@ -257,6 +257,7 @@ func (l *List) Delete(i, n int) {
 	node, within := l.Locate(i)
 	defer l.recompress(l.changing(node))
 	for n > 0 {
+		l.between()
 		count := l.Count(node)
 		take := min(count-within, n)
 		n -= take
@@ -283,6 +284,7 @@ func (l *List) Delete(i, n int) {
 func (l *List) DeleteEqual(i int, want *packed.Want, n int, back bool) (removed int) {
 	first, _ := l.Locate(i)
 	for number := l.number(first); removed < n && number >= 0 && number < l.Nodes(); {
+		l.between()
 		node := l.Nth(number)
 		empty := false
 		if l.Plain(node) {

@@ -22,14 +22,14 @@ type cuts struct {
 	s      Stream
 	save   func(cut int, e *store.Element)
 	orders [store.CutsMax]order
+	copied [store.CutsMax]int // bytes in the cut's order and sections
 }
 
 // order holds the nodes that a cut has taken until their turn: a write takes its node ahead of the walk.
 type order struct {
-	kept    []store.Element // by ID
-	due     int             // how many of them no other node can precede any more
-	walking bool            // the node that comes is the walk's, and no write's
-	spare   []byte
+	kept  []store.Element // by ID
+	due   int             // how many of them no other node can precede any more
+	spare []byte
 }
 
 // section is a part of what follows the nodes in a file, up to the end of a queue.
@@ -41,6 +41,7 @@ type section struct {
 // queueCuts follow cuts through a queue.
 type queueCuts struct {
 	spine.Cuts
+	of *cuts
 	q  queue
 	to [store.CutsMax]*section
 }
@@ -58,25 +59,31 @@ func (c *cuts) saveNode(cut int, p spine.Piece) {
 	e := store.Element{Tag: tagNode, Key: b[:idBytes], Value: b[idBytes:]}
 	at, _ := slices.BinarySearchFunc(o.kept, e, func(a, b store.Element) int { return bytes.Compare(a.Key, b.Key) })
 	o.kept, o.spare = slices.Insert(o.kept, at, e), nil
-	if o.walking {
+	c.copied[cut] += len(b)
+	if p.Next {
 		o.due = at + 1
 	}
+	if p.Next && at == 0 { // so that trimming the head copies nothing
+		c.emitDue(cut)
+	}
+}
+
+// emitDue emits the first node that is kept.
+func (c *cuts) emitDue(cut int) {
+	o := &c.orders[cut]
+	c.save(cut, &o.kept[0])
+	c.copied[cut] -= idBytes + len(o.kept[0].Value)
+	o.spare, o.kept[0] = o.kept[0].Key[:0], store.Element{}
+	o.kept, o.due = o.kept[1:], o.due-1
 }
 
 // nextNode emits at most one node, and reports whether there are more.
 func (c *cuts) nextNode(sp *spine.Spine, cut int) (more bool) {
 	o := &c.orders[cut]
-	if o.due == 0 {
-		o.walking = true
-		if !sp.Walk(cut, 1) {
-			o.due = len(o.kept)
-		}
-		o.walking = false
-	}
 	if o.due > 0 {
-		c.save(cut, &o.kept[0])
-		o.spare, o.kept[0] = o.kept[0].Key[:0], store.Element{}
-		o.kept, o.due = o.kept[1:], o.due-1
+		c.emitDue(cut)
+	} else if !sp.Walk(cut, 1) {
+		o.due = len(o.kept)
 	}
 	return c.nodes.Running(cut) || len(o.kept) > 0
 }
@@ -85,6 +92,7 @@ func (c *queueCuts) saveRun(cut int, p spine.Piece) {
 	r := make(recorder, 0, p.Count*pendingBytes)
 	c.q.writeRun(&r, ID{p.ID[0], p.ID[1]}, p.Run)
 	c.to[cut].noted = append(c.to[cut].noted, r)
+	c.of.copied[cut] += len(r)
 }
 
 // Begin begins a cut.
@@ -94,16 +102,18 @@ func (c *cuts) Begin(cut int) {
 	c.s.writeRest(&r, func(q queue) {
 		qc := c.follow(q)
 		qc.Begin(cut)
+		c.copied[cut] += len(r)
 		qc.to[cut] = &section{noted: []recorder{r}, queue: qc}
 		c.rest[cut], r = append(c.rest[cut], qc.to[cut]), nil
 	})
 	c.rest[cut] = append(c.rest[cut], &section{noted: []recorder{r}})
+	c.copied[cut] += len(r)
 }
 
 func (c *cuts) follow(q queue) *queueCuts {
 	qc := c.queues[q.Ref()]
 	if qc == nil {
-		qc = &queueCuts{q: q}
+		qc = &queueCuts{of: c, q: q}
 		qc.Save = qc.saveRun
 		qc.Unnumbered = true
 		qc.q.Cuts = &qc.Cuts
@@ -127,6 +137,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 		switch s := c.rest[cut][0]; {
 		case len(s.noted) > 0:
 			c.save(cut, &store.Element{Tag: tagRest, Value: s.noted[0]})
+			c.copied[cut] -= len(s.noted[0])
 			s.noted[0], s.noted = nil, s.noted[1:]
 		case s.queue != nil && s.queue.Running(cut):
 			s.queue.q.Walk(cut, 1)
@@ -140,10 +151,18 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 // walkNodes is how many elements a node counts for: copying it takes as long.
 const walkNodes = 16
 
+// Copied implements store.Copying.
+func (c *cuts) Copied() (n int) {
+	for _, bytes := range c.copied {
+		n += bytes
+	}
+	return n
+}
+
 // Abort stops the output.
 func (c *cuts) Abort(cut int) {
 	c.nodes.Abort(cut)
-	c.orders[cut] = order{}
+	c.orders[cut], c.copied[cut] = order{}, 0
 	for _, s := range c.rest[cut] {
 		s.noted = nil
 		if s.queue != nil {
