@@ -22,6 +22,7 @@ func (j *Jobs) Options(out snapshot.Target, v rdb.Version, aofBase bool) snapsho
 		Version: v, Compress: c.Rdbcompression.On(), Checksum: c.Rdbchecksum, Aux: j.snapshotAux(aofBase),
 		Functions: j.scripts.Codes(), KeyDelay: j.keyDelay.Load,
 		Store: j.store, Out: out, FS: j.fs, Spill: j.tempFile("spill"), Wake: j.wake,
+		Room: j.engine.Memory.Headroom().Heap,
 	}
 	switch c.MaxmemoryPolicy {
 	case configs.PolicyAllkeysLRU, configs.PolicyVolatileLRU:

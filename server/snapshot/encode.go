@@ -61,7 +61,7 @@ func (j *Job) write() error {
 			continue
 		}
 		var err error
-		if c.draft == nil {
+		if c.resident == nil {
 			err = j.spiller.copyTo(j.enc, c)
 		} else if err = j.enc.Seal(c.draft); err == nil {
 			j.encoded.Add(int64(c.keys))

@@ -6,20 +6,13 @@ func (o *Options) SetLimits(draft, queue, spillFrom, memory, spill int64) {
 }
 
 // KeptBytes is how many bytes of pinned values are kept as they were.
-func (j *Job) KeptBytes() (n int) {
-	k := &j.queue.kept
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, pieces := range k.mu.pieces {
-		for _, piece := range pieces {
-			n += len(piece)
-		}
-	}
-	return n
-}
+func (j *Job) KeptBytes() int { return int(j.queue.kept.bytes.Load()) }
+
+// MemoryBytesMax is by how much memory may grow for a job on little data.
+const MemoryBytesMax = memoryBytesMin
 
 // BatchWeight is how many keys and elements are stored under one hold of the lock, with the last item.
 const BatchWeight = batchWeight
 
 // Waiting is how many bytes wait in memory to be written.
-func (j *Job) Waiting() int64 { return j.queue.bytes.Load() }
+func (j *Job) Waiting() int64 { return j.inMemory() }

@@ -20,6 +20,8 @@ var (
 	ErrAborted = errors.New("the snapshot was aborted")
 	// ErrBehind is the end of a job whose old values wait in memory beyond the limit.
 	ErrBehind = errors.New("old values come faster than they can be written")
+	// ErrNoRoom is the end of a job whose old values would take the last of the process's memory.
+	ErrNoRoom = errors.New("the process has no memory left for the old values of the snapshot")
 	// ErrSpillFull is the end of a job whose old values wait in a file beyond the limit.
 	ErrSpillFull = errors.New("the file of old values that wait is at its limit")
 	// ErrFieldDeadlines refuses a job in a version of the format that has no deadlines of fields. A replica would drop
@@ -79,9 +81,11 @@ type Options struct {
 	KeyDelay func() int64
 
 	// Spill is the file for old values that wait, in FS; it is gone from the folder as soon as it is open. Without one
-	// the job ends where it would begin to spill.
+	// they stay in memory.
 	FS    vfs.FS
 	Spill string
+	// Room reports whether the process may take n more bytes; nil is always.
+	Room func(n int) bool
 
 	// Wake has Step called soon; from the job's goroutine.
 	Wake func()
@@ -90,20 +94,22 @@ type Options struct {
 }
 
 type limits struct {
-	draft, queue, spillFrom, memory, spill int64
+	draft, queue, spillFrom, slowFrom, memory, spill int64
 }
 
-func (l *limits) fill() {
+// fill derives the limits from the bytes of the data.
+func (l *limits) fill(data int64) {
 	set := func(v *int64, def int64) {
 		if *v == 0 {
 			*v = def
 		}
 	}
 	set(&l.draft, DraftBytes)
-	set(&l.queue, QueueBytesMax)
-	set(&l.spillFrom, SpillFromBytes)
-	set(&l.memory, MemoryBytesMax)
-	set(&l.spill, SpillBytesMax)
+	set(&l.queue, min(max(data/queueParts, queueBytesMin), queueBytesMax))
+	set(&l.spillFrom, 2*l.queue)
+	set(&l.slowFrom, 2*l.spillFrom)
+	set(&l.memory, max(data/memoryParts, memoryBytesMin))
+	set(&l.spill, max(data, spillBytesMin))
 }
 
 // CompressWith has a codec, if any, compress the snapshot as a whole. Strings that are compressed already would leave
@@ -131,19 +137,21 @@ type Job struct {
 	cut   *store.Cut
 	total int
 
-	pieces    pieces
-	draft     *rdb.Draft // being filled
-	draftKeys int
-	tail      rdb.Draft // follows all keys; the goroutine's from the start
-	db        int       // that draft stands in; -1 before the first
-	announced []bool
-	sizes     []store.CutDB
-	walking   bool // Step is, rather than a write
-	walked    bool // the walk is over, or given up
-	draining  bool // Everybody waits for the job, so nothing is saved aside.
-	over      bool
-	result    Result
-	started   time.Time
+	pieces     pieces
+	pressure   pressure
+	draft      *rdb.Draft // being filled
+	draftKeys  int
+	entryBytes int       // the average of the last draft
+	tail       rdb.Draft // follows all keys; the goroutine's from the start
+	db         int       // that draft stands in; -1 before the first
+	announced  []bool
+	sizes      []store.CutDB
+	walking    bool // Step is, rather than a write
+	walked     bool // the walk is over, or given up
+	draining   bool // Everybody waits for the job, so nothing is saved aside.
+	over       bool
+	result     Result
+	started    time.Time
 
 	queue    queue
 	enc      *rdb.Sealer
@@ -167,7 +175,7 @@ func Start(o Options) (*Job, error) {
 	if o.Version == rdb.V11 && len(o.Imports) > 0 {
 		return nil, ErrImports
 	}
-	o.limits.fill()
+	o.limits.fill(int64(o.Store.Used()))
 	if o.KeyDelay == nil {
 		o.KeyDelay = func() int64 { return 0 }
 	}
@@ -183,6 +191,8 @@ func Start(o Options) (*Job, error) {
 		j.out = Plain{o.Out}
 	}
 	j.queue.version, j.queue.rewrites = o.Version, o.Rewrites
+	j.queue.changing, j.queue.kept.readFile = j.changing, j.spiller.read
+	j.queue.room = int(o.limits.draft) * draftRoom / DraftBytes
 	j.queue.worker = o.Store.OpaqueWorker()
 	j.draftEnds() // before the cut, as a library may use keys meanwhile
 	var err error
@@ -193,11 +203,14 @@ func Start(o Options) (*Job, error) {
 	j.total = j.cut.Keys()
 	j.sizes = j.cut.Databases()
 	j.announced = make([]bool, o.Store.Databases())
-	j.enc = j.newSealer(o.Out, o.Codec)
+	sealing := j.sealOptions()
+	sealing.Codec, sealing.Checksum = o.Codec, o.Checksum
+	j.enc = rdb.NewSealer(o.Out, sealing)
 	if j.draft.Len() > 0 {
 		j.hand() // or a value that comes in pieces could be written before the head, where Look would miss it
 	}
 	j.spiller.start(j)
+	o.Store.AddPacer(j)
 	go j.encode() // the job's own; it ends when everything is written, or at a failure or an abort
 	return j, nil
 }
@@ -222,17 +235,20 @@ func (j *Job) draftEnds() {
 	}
 }
 
-func (j *Job) newSealer(w io.Writer, codec envelope.Codec) *rdb.Sealer {
-	return rdb.NewSealer(w, rdb.SealOptions{
-		Version: j.o.Version, Compress: j.o.Compress, Codec: codec, Checksum: j.o.Checksum, Read: j.queue.kept.read,
-	})
+// sealOptions are what the snapshot and the spill file have in common.
+func (j *Job) sealOptions() rdb.SealOptions {
+	return rdb.SealOptions{Version: j.o.Version, Compress: j.o.Compress, Frugal: true, Read: j.queue.kept.read}
 }
 
 // unpin lets go of the values that nobody reads any more.
 func (j *Job) unpin() {
-	for _, p := range j.queue.takePins() {
-		j.o.Store.Unpin(p)
-		j.queue.kept.drop(p)
+	for _, r := range j.queue.takeReleased() {
+		if r.drop { // first, as the spiller may read a value in place until then
+			j.queue.kept.drop(r.pin)
+		}
+		if r.unpin {
+			j.o.Store.Unpin(r.pin)
+		}
 	}
 }
 
@@ -269,30 +285,9 @@ func (j *Job) save(db int, e store.Entry) {
 	if int64(after) < j.o.limits.draft {
 		return
 	}
+	added := j.draft.Copied() - j.draft.OpaqueLen()
 	j.hand()
-	j.press()
-}
-
-// press has old values moved to the file, or ends the job, when too much of them waits in memory.
-func (j *Job) press() {
-	if j.walking {
-		return
-	}
-	switch waiting := j.queue.bytes.Load(); {
-	case waiting-j.queue.opaque.Load() > j.o.limits.memory || j.queue.pinned.Load() > PinnedBytesMax:
-		j.fail(ErrBehind)
-	case waiting > j.o.limits.spillFrom || j.queue.pinned.Load() > PinnedBytesMax/2:
-		j.spillOver()
-	}
-}
-
-// spillOver has old values moved to the file.
-func (j *Job) spillOver() {
-	if j.o.Spill == "" {
-		j.fail(ErrBehind)
-		return
-	}
-	wake.Up(j.spiller.wake)
+	j.press(added)
 }
 
 func (j *Job) selectDB(d *rdb.Draft, db int) {
@@ -313,7 +308,8 @@ func (j *Job) hand() {
 	if err := j.draft.Err(); err != nil {
 		j.fail(err)
 	}
-	j.queue.push(j.draft, j.draftKeys, nil, false)
+	j.entryBytes = j.draft.Len() / max(j.draftKeys, 1)
+	j.pushKeys()
 	j.draft = j.queue.empty()
 	j.draftKeys = 0
 	j.db = -1
@@ -348,15 +344,11 @@ func (j *Job) Step(budget time.Duration) (more bool) {
 func (j *Job) walk(start time.Time, budget time.Duration) (more bool) {
 	j.walking = true
 	defer func() { j.walking = false }()
-	entries := stepEntries
-	if j.o.Store.HasOpaque() {
-		entries = opaqueStepEntries
-	}
 	for {
 		if j.full() || j.awaitsWorker() {
 			return false
 		}
-		if !j.stepCut(entries) && !j.awaitsWorker() {
+		if !j.stepCut(j.entries()) && !j.awaitsWorker() {
 			j.hand()
 			j.walked = true
 			j.queue.close()
@@ -369,25 +361,25 @@ func (j *Job) walk(start time.Time, budget time.Duration) (more bool) {
 	}
 }
 
-// full reports whether the walk has to wait. If so, the goroutine wakes it when there is room.
-func (j *Job) full() bool {
-	if j.queueFull() {
-		j.waiting.Store(true)
-		return j.queueFull() // the goroutine may have made room before it could see that anyone waits
+// entries returns how many the walk takes in a step.
+func (j *Job) entries() int {
+	if j.o.Store.HasOpaque() || j.entryBytes > queueBytesMin/2/stepEntries {
+		return bucketEntries
 	}
-	return false
+	return stepEntries
 }
 
-func (j *Job) queueFull() bool {
-	bytes, pinned := j.queue.ahead()
-	return bytes >= j.o.limits.queue || pinned >= PinnedBytesMax/4
+// full reports whether the walk has to wait. If so, the goroutine wakes it when there is room.
+func (j *Job) full() bool {
+	if j.queue.ahead() < j.o.limits.queue {
+		return false
+	}
+	j.waiting.Store(true)
+	return j.queue.ahead() >= j.o.limits.queue // the goroutine may have made room before it could see that anyone waits
 }
 
 // roomy reports whether there is room enough to wake the walk.
-func (j *Job) roomy() bool {
-	bytes, pinned := j.queue.ahead()
-	return bytes <= j.o.limits.queue/2 && pinned <= PinnedBytesMax/8
-}
+func (j *Job) roomy() bool { return j.queue.ahead() <= j.o.limits.queue/2 }
 
 // Abort ends the job with an error. It is over once the goroutine has ended: Out must let go of it.
 func (j *Job) Abort(err error) {
@@ -421,6 +413,7 @@ func (j *Job) fail(err error) {
 func (j *Job) end() {
 	j.queue.clear()
 	j.unpin()
+	j.o.Store.RemovePacer(j)
 	j.over = true
 	j.result.Keys = j.Encoded()
 	j.result.Took = time.Since(j.started)

@@ -166,6 +166,7 @@ func (w *writer) value() []byte {
 }
 
 func (w *writer) step() {
+	defer w.s.KeepPace()
 	db := w.s.DB(w.rng.IntN(databases))
 	key := fmt.Append(nil, "key:", w.rng.IntN(3000))
 	hash := w.s.Hash(key)
@@ -381,12 +382,11 @@ func TestLimits(t *testing.T) {
 		limit func(*snapshot.Options)
 		want  error
 	}{
-		{"memory", func(o *snapshot.Options) { o.SetLimits(1000, 2000, 1<<30, 20000, 0) }, snapshot.ErrBehind},
 		{"no spill file", func(o *snapshot.Options) {
 			o.Spill = ""
-			o.SetLimits(1000, 2000, 4000, 0, 0)
+			o.SetLimits(1000, 2000, 4000, 20000, 0)
 		}, snapshot.ErrBehind},
-		{"a disk without room to spill", func(o *snapshot.Options) {
+		{"a disk that the spill fills", func(o *snapshot.Options) {
 			o.FS = vfs.NewFaulty(o.FS, 4, syscall.ENOSPC)
 			o.SetLimits(1000, 2000, 4000, 1<<30, 0)
 		}, syscall.ENOSPC},

@@ -6,24 +6,33 @@ const (
 	// DraftBytes is the size at which a draft is handed to the encoding goroutine.
 	DraftBytes = 128 << 10
 
-	// looseDrafts is how many drafts' worth of old elements lie with their values before they are emitted.
+	// looseDrafts is how many drafts' worth of old elements lie with their values before they are emitted, or one draft
+	// for every looseValues open values if that is more: each chunk keeps a record in memory.
 	looseDrafts = 8
+	looseValues = 64
 
-	// QueueBytesMax is what waits for the encoding goroutine at most before the walk pauses.
-	QueueBytesMax = 4 << 20
+	// The walk pauses while one part in queueParts of the data waits for the encoding goroutine, but at least
+	// queueBytesMin and at most queueBytesMax. Old values are spilled from twice that on, and slow their writers from four
+	// times.
+	queueParts    = 256
+	queueBytesMin = 512 << 10
+	queueBytesMax = 4 << 20
 
-	// SpillFromBytes of waiting drafts start the spilling of old values to a file.
-	SpillFromBytes = 8 << 20
+	// A writer waits for the spiller at most waitPerByte for each byte that it has added, and waitMax at a time. So a disk
+	// that hangs slows writes to 20 MB/s, and only until the job ends.
+	waitPerByte = 50 * time.Nanosecond
+	waitMax     = time.Second
 
-	// MemoryBytesMax of waiting drafts, copies of values, end a job: spilling cannot keep up with the writes. The values
-	// of libraries do not count, as they come whole, however large they are.
-	MemoryBytesMax = 64 << 20
+	// A job ends once memory has grown for it by one part in memoryParts of the data, and by memoryBytesMin: spilling
+	// cannot keep up. The values of libraries do not count, as they come whole, however large they are.
+	memoryParts    = 8
+	memoryBytesMin = 64 << 20
 
-	// PinnedBytesMax of large values that wait as they are, uncopied, end a job for the same reason.
-	PinnedBytesMax = 1 << 30
+	// A job also ends once its spill file is larger than the data, and than spillBytesMin.
+	spillBytesMin = 4 << 30
 
-	// SpillBytesMax is how large the spill file may become before the job ends.
-	SpillBytesMax = 4 << 30
+	// spillWasteMax is how many bytes of live values are spilled at most to free one byte of a draft.
+	spillWasteMax = 64
 
 	// keptBytes is how much of a pinned value is kept or read under the lock of both, and thus the longest that a write
 	// and the goroutine wait for each other.
@@ -31,11 +40,17 @@ const (
 
 	// stepEntries are walked between two looks at the clock.
 	stepEntries = 64
-	// opaqueStepEntries are while libraries have values, each of which may take long: one bucket.
-	opaqueStepEntries = 7
+	// bucketEntries are if more would overfill the queue, or while libraries have values, each of which may take long.
+	bucketEntries = 7
 
-	// freeDraftsMax is how many empty drafts are kept for the next ones.
-	freeDraftsMax = 8
+	// Buffers are reused, as garbage would take more memory than they do. A draft begins with draftRoom bytes, since its
+	// last entry passes DraftBytes, and is not reused if it has grown beyond freeDraftBytesMax.
+	draftRoom         = DraftBytes + DraftBytes/8
+	freeDraftBytesMax = 2 * DraftBytes
+	// freeBytesMax bounds the drafts that wait to be reused, and likewise the pieces of pinned values.
+	freeBytesMax = 4 * queueBytesMax
+	// runBytes of one value's elements in a row show that it is being written out, and is worth a whole draft.
+	runBytes = 4 << 10
 
 	// syncBytes is after how many bytes an incremental sync begins.
 	syncBytes = 4 << 20

@@ -93,6 +93,7 @@ func compareLists(t *testing.T, what string, got, want map[cell][]string) {
 
 // change writes to a list at random, so many of 200 times to take something away.
 func change(s *store.Store, rng *rand.Rand, pops int) {
+	defer s.KeepPace()
 	db := rng.IntN(databases)
 	key := fmt.Sprint("list", rng.IntN(12))
 	switch n := rng.IntN(200); {
@@ -163,17 +164,17 @@ func TestPiecesStandTogether(t *testing.T) {
 // TestPiecesAtTheirLimits has writes to values that wait for their turn fill the memory, and the spill file.
 func TestPiecesAtTheirLimits(t *testing.T) {
 	for _, c := range []struct {
-		spill string
-		limit int64
-		want  error
-	}{{"", 1 << 30, snapshot.ErrBehind}, {"spill", 20_000, snapshot.ErrSpillFull}} {
+		spill         string
+		memory, limit int64
+		want          error
+	}{{"", 20_000, 1 << 30, snapshot.ErrBehind}, {"spill", 1 << 30, 20_000, snapshot.ErrSpillFull}} {
 		s := newToyStore(t, -1)
 		for i := range 200_000 {
 			push(s, 0, fmt.Sprint("list", i%20), fmt.Append(nil, "element ", i))
 		}
 		out := late{snapshot.Plain{Writer: io.Discard}, make(chan struct{})}
 		o := snapshot.Options{Store: s, Version: rdb.V80, Out: out, FS: vfs.NewMem(), Spill: c.spill}
-		o.SetLimits(1000, 4000, 8000, 1<<30, c.limit)
+		o.SetLimits(1000, 4000, 8000, c.memory, c.limit)
 		j, err := snapshot.Start(o)
 		if err != nil {
 			t.Fatal(err)

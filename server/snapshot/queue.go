@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"container/list"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,21 +16,33 @@ import (
 type queue struct {
 	mu struct {
 		sync.Mutex
-		keys    line    // whole keys
-		values  []*line // values in pieces, in the order in which the cut finishes them
-		inside  bool    // the first of values has been begun
-		free    []*rdb.Draft
-		pins    []*store.Pinned // of drafts that are done with: unpinned under the engine lock
-		closed  bool            // the walk is over: no more come
-		cleared bool            // The job is over. What the worker still saves is dropped.
+		keys      line    // whole keys
+		values    []*line // values in pieces, in the order in which the cut finishes them
+		inside    bool    // the first of values has been begun
+		free      []*rdb.Draft
+		spillable list.List // of *chunk: in memory and not taken, with the one that would wait longest last
+		current   *chunk    // that is being encoded, or nil
+		released  []release // left for the engine lock's side
+		closed    bool      // the walk is over: no more come
+		cleared   bool      // The job is over. What the worker still saves is dropped.
 	}
 	worker   store.OpaqueWorker // It may be nil.
 	version  rdb.Version
 	rewrites bool
+	room     int // of a new draft, in bytes
+	changing store.Changing
 	kept     kept
-	bytes    atomic.Int64 // copied bytes that wait or are being encoded
+	releases atomic.Bool  // there are some in mu.released
+	bytes    atomic.Int64 // of drafts and orphans that wait or are being encoded
 	opaque   atomic.Int64 // the part of them that libraries have written
-	pinned   atomic.Int64 // bytes of pinned values, likewise
+	pinned   atomic.Int64 // bytes of pinned values that their keys still have, likewise
+}
+
+// release is a pinned value that is done with in one respect, or in both.
+type release struct {
+	pin   *store.Pinned
+	unpin bool // it is no longer read in place
+	drop  bool // its kept pieces are not read either
 }
 
 // line is chunks that are taken one after the other, oldest first.
@@ -39,14 +52,22 @@ type line struct {
 	ended         bool  // of a value: no more come
 }
 
-// chunk is a filled draft, or where it lies in the spill file.
+// chunk is a filled draft, or where it lies in the spill file. A spilled one is small, as there may be millions.
 type chunk struct {
+	*resident       // nil once it was spilled or encoded
+	at, size  int64 // in the spill file
+}
+
+// resident is a chunk while it is in memory.
+type resident struct {
 	line          *line
-	draft         *rdb.Draft // nil once it was spilled
+	draft         *rdb.Draft
 	keys          int
 	bytes, pinned int64
-	spilling      bool  // the spiller has it
-	at, size      int64 // in the spill file
+	place         *list.Element   // in spillable, or nil
+	orphans       []*store.Pinned // its pinned values that no key has any more
+	moved         []*store.Pinned // former orphans, of which all pieces are kept
+	spilling      bool            // the spiller has it
 }
 
 // begin opens a line for a value that comes in pieces.
@@ -59,28 +80,97 @@ func (q *queue) begin() *line {
 }
 
 // push adds a draft of whole keys, or of a value's line, which may be the last one there.
-func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) {
-	c := &chunk{draft: d, keys: keys}
+func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) *chunk {
+	pinned := 0
 	for _, p := range d.Pins() {
-		c.pinned += int64(len(p.Bytes()))
+		pinned += len(p.Bytes())
 	}
-	c.bytes = int64(d.Len()) - c.pinned
 	q.countOpaque(int64(d.OpaqueLen()))
-	q.bytes.Add(c.bytes)
-	q.pinned.Add(c.pinned)
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if l == nil {
 		l = &q.mu.keys
 	}
-	c.line = l
+	c := &chunk{resident: &resident{line: l, draft: d, keys: keys}}
+	q.count(c, int64(max(d.Copied(), min(d.Cap(), q.room))), int64(pinned))
 	l.chunks = append(l.chunks, c)
-	l.bytes += c.bytes
-	l.pinned += c.pinned
 	l.ended = last
+	q.offer(c)
 	if q.mu.cleared {
 		q.recycle(c)
 	}
+	return c
+}
+
+// count adds to what a chunk has in memory.
+func (q *queue) count(c *chunk, bytes, pinned int64) {
+	c.bytes += bytes
+	c.line.bytes += bytes
+	q.bytes.Add(bytes)
+	c.pinned += pinned
+	c.line.pinned += pinned
+	q.pinned.Add(pinned)
+}
+
+// offer makes a chunk the next to be spilled, unless that would mostly copy values that their keys still have.
+func (q *queue) offer(c *chunk) {
+	q.withdraw(c)
+	if c != q.mu.current && !c.spilling && c.pinned <= c.bytes*spillWasteMax {
+		c.place = q.mu.spillable.PushBack(c)
+	}
+}
+
+func (q *queue) withdraw(c *chunk) {
+	if c.resident != nil && c.place != nil {
+		q.mu.spillable.Remove(c.place)
+		c.place = nil
+	}
+}
+
+// orphan notes that a pinned value of a chunk is in memory for that chunk alone.
+func (q *queue) orphan(c *chunk, p *store.Pinned) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if c.resident == nil {
+		return
+	}
+	size := int64(len(p.Bytes()))
+	q.count(c, size, -size)
+	c.orphans = append(c.orphans, p)
+	q.offer(c)
+}
+
+// currentOrphan returns an orphan of at least so many bytes from the chunk that is being encoded, or nil.
+func (q *queue) currentOrphan(bytesMin int64) (*chunk, *store.Pinned) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if c := q.mu.current; c != nil && c.resident != nil {
+		for _, p := range c.orphans {
+			if int64(len(p.Bytes())) >= bytesMin {
+				return c, p
+			}
+		}
+	}
+	return nil, nil
+}
+
+// orphanMoved has an orphan unpinned, as all its pieces are kept.
+func (q *queue) orphanMoved(c *chunk, p *store.Pinned) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if c.resident == nil {
+		return
+	}
+	if at := slices.Index(c.orphans, p); at >= 0 {
+		c.orphans, c.moved = slices.Delete(c.orphans, at, at+1), append(c.moved, p)
+		q.count(c, -int64(len(p.Bytes())), 0)
+		q.release(release{pin: p, unpin: true})
+	}
+}
+
+func (q *queue) release(r release) {
+	q.mu.released = append(q.mu.released, r)
+	q.releases.Store(true)
 }
 
 func (q *queue) countOpaque(bytes int64) {
@@ -108,9 +198,11 @@ func (q *queue) next() (c *chunk, over bool) {
 	if len(l.chunks) == 0 {
 		return nil, q.mu.closed
 	}
-	if c = l.chunks[0]; c.spilling {
+	if c = l.chunks[0]; c.resident != nil && c.spilling {
 		return nil, false
 	}
+	q.withdraw(c)
+	q.mu.current = c
 	l.chunks[0] = nil
 	l.chunks = l.chunks[1:]
 	if l == &q.mu.keys {
@@ -123,43 +215,40 @@ func (q *queue) next() (c *chunk, over bool) {
 	return c, false
 }
 
-// ahead is how much waits that next can give: what has to wait for a value's end must not keep the walk from that end.
-func (q *queue) ahead() (bytes, pinned int64) {
+// ahead is how many bytes the walk is ahead of the encoder. What has to wait for a value's end does not count, as it must
+// not keep the walk from that end.
+func (q *queue) ahead() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.mu.values) > 0 {
-		bytes, pinned = q.mu.values[0].bytes, q.mu.values[0].pinned
+	if len(q.mu.values) == 0 || q.mu.values[0].ended {
+		return q.bytes.Load() + q.pinned.Load()
 	}
+	bytes := q.mu.values[0].bytes + q.mu.values[0].pinned
 	if !q.mu.inside {
-		bytes, pinned = bytes+q.mu.keys.bytes, pinned+q.mu.keys.pinned
+		bytes += q.mu.keys.bytes + q.mu.keys.pinned
 	}
-	return bytes, pinned
+	return bytes
 }
 
-// newest gives the chunk in memory that would wait longest, to be spilled. It keeps its place.
+// newest gives the chunk in memory that would wait longest, to be spilled, or nil. It keeps its place in its line.
 func (q *queue) newest() *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	c := q.mu.keys.newest()
-	for i := len(q.mu.values) - 1; c == nil && i >= 0; i-- {
-		c = q.mu.values[i].newest()
+	last := q.mu.spillable.Back()
+	if last == nil {
+		return nil
 	}
-	if c != nil {
-		c.spilling = true
-	}
+	c, _ := last.Value.(*chunk)
+	q.withdraw(c)
+	c.spilling = true
 	return c
 }
 
-func (l *line) newest() *chunk {
-	if l.bytes == 0 && l.pinned == 0 {
-		return nil
-	}
-	for _, c := range slices.Backward(l.chunks) {
-		if c.draft != nil {
-			return c
-		}
-	}
-	return nil
+// unspilled takes back a chunk that stays in memory after all.
+func (q *queue) unspilled(c *chunk) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	c.spilling = false
 }
 
 // done takes back the draft of a chunk that was encoded, or never will be.
@@ -174,7 +263,6 @@ func (q *queue) spilled(c *chunk, at, size int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.recycle(c)
-	c.spilling = false
 	c.at = at
 	c.size = size
 }
@@ -194,23 +282,28 @@ func (q *queue) clear() {
 }
 
 func (q *queue) recycle(c *chunk) {
-	if c.draft == nil {
+	if c == q.mu.current {
+		q.mu.current = nil
+	}
+	if c.resident == nil {
 		return
 	}
-	q.mu.pins = append(q.mu.pins, c.draft.Pins()...)
-	opaque := int64(c.draft.OpaqueLen())
-	c.draft.Reset()
-	if len(q.mu.free) < freeDraftsMax && opaque < QueueBytesMax {
+	for _, p := range c.draft.Pins() {
+		q.release(release{pin: p, unpin: !slices.Contains(c.moved, p), drop: true})
+	}
+	q.countOpaque(-int64(c.draft.OpaqueLen()))
+	q.count(c, -c.bytes, -c.pinned)
+	q.withdraw(c)
+	if size := c.draft.Cap(); len(q.mu.free) < freeBytesMax/draftRoom && size >= draftRoom && size <= freeDraftBytesMax {
+		c.draft.Reset()
 		q.mu.free = append(q.mu.free, c.draft)
 	}
-	q.bytes.Add(-c.bytes)
-	q.countOpaque(-opaque)
-	q.pinned.Add(-c.pinned)
-	c.line.bytes -= c.bytes
-	c.line.pinned -= c.pinned
-	c.draft = nil
-	c.bytes = 0
-	c.pinned = 0
+	c.resident = nil
+}
+
+// fresh gives a draft without any memory, for what may stay short for a long time.
+func (q *queue) fresh() *rdb.Draft {
+	return &rdb.Draft{Version: q.version, Changing: q.changing, Rewrites: q.rewrites}
 }
 
 // empty gives a draft to fill.
@@ -219,18 +312,24 @@ func (q *queue) empty() *rdb.Draft {
 	defer q.mu.Unlock()
 	n := len(q.mu.free)
 	if n == 0 {
-		return &rdb.Draft{Version: q.version, Changing: q.kept.changing, Rewrites: q.rewrites}
+		d := q.fresh()
+		d.Grow(q.room)
+		return d
 	}
 	d := q.mu.free[n-1]
 	q.mu.free = q.mu.free[:n-1]
 	return d
 }
 
-// takePins takes the values that nobody reads any more.
-func (q *queue) takePins() []*store.Pinned {
+// takeReleased takes the values that are done with.
+func (q *queue) takeReleased() []release {
+	if !q.releases.Load() {
+		return nil
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	p := q.mu.pins
-	q.mu.pins = nil
-	return p
+	released := q.mu.released
+	q.mu.released = nil
+	q.releases.Store(false)
+	return released
 }

@@ -55,6 +55,12 @@ const (
 // Len returns about how many bytes the draft will be in the file, pinned values included.
 func (d *Draft) Len() int { return len(d.buf) + d.held }
 
+// Copied returns how many of those bytes are in the draft itself.
+func (d *Draft) Copied() int { return len(d.buf) }
+
+// Cap returns how many it has room for.
+func (d *Draft) Cap() int { return cap(d.buf) }
+
 // Pins returns the values that are not in the draft itself. Whoever seals or drops it has to unpin them.
 func (d *Draft) Pins() []*store.Pinned { return d.pins }
 

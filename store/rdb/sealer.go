@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"strconv"
 
@@ -17,6 +18,8 @@ type SealOptions struct {
 	Compress bool           // each string by itself
 	Codec    envelope.Codec // compresses the file as a whole
 	Checksum bool           // otherwise the file ends with a zero, which readers take for "none"
+	// Frugal compresses a long string twice, first only for its length, and so never has all of it in memory.
+	Frugal bool
 
 	// Read appends n bytes of a pinned value, from one on, as they were when it was pinned. Without it the value is read
 	// where it is: nobody may write to it.
@@ -45,7 +48,7 @@ type encoder struct {
 	compress bool
 	lzf      compressor
 	scratch  []byte
-	piece    []byte // of a pinned value, behind what a match may refer to
+	piece    []byte // of a long string, behind what a match may refer to
 }
 
 // NewSealer makes a Sealer that writes to w, in pieces of sealFlushBytes and more.
@@ -86,7 +89,9 @@ func (s *Sealer) draft(d *Draft, flush int) {
 			s.out = append(s.out, buf[:size]...)
 			buf = buf[size:]
 		case partText:
-			s.out = s.encoder.appendText(s.out, buf[:size])
+			if s.text(buf[:size], flush) != nil {
+				return
+			}
 			buf = buf[size:]
 		case partLen:
 			s.out = appendLength(s.out, tag>>2)
@@ -107,22 +112,67 @@ func (s *Sealer) draft(d *Draft, flush int) {
 	}
 }
 
-// pinned writes a pinned value piece by piece, so that a huge one takes little memory beside itself.
-func (s *Sealer) pinned(p *store.Pinned, flush int) error {
-	var ok bool
-	if s.out, ok = s.encoder.appendPinned(s.out, p, s.o.Read); ok {
+// reader appends n bytes of a long string, from one on.
+type reader func(dst []byte, from, n int) []byte
+
+func (s *Sealer) text(p []byte, flush int) error {
+	if !s.o.Frugal || len(p) <= pieceBytes {
+		s.out = s.encoder.appendText(s.out, p)
 		return nil
 	}
-	size := len(p.Bytes())
+	return s.long(len(p), func(dst []byte, from, n int) []byte { return append(dst, p[from:from+n]...) }, flush)
+}
+
+func (s *Sealer) pinned(p *store.Pinned, flush int) error {
+	return s.long(len(p.Bytes()), func(dst []byte, from, n int) []byte { return s.o.Read(dst, p, from, n) }, flush)
+}
+
+// long writes a string piece by piece, so that a huge one takes little memory beside itself.
+func (s *Sealer) long(size int, read reader, flush int) error {
+	if s.compressLong(size, read, flush) {
+		return s.err
+	}
 	s.out = appendLength(s.out, uint64(size))
 	for at := 0; at < size; at += pieceBytes {
-		s.out = s.o.Read(s.out, p, at, min(pieceBytes, size-at))
+		s.out = read(s.out, at, min(pieceBytes, size-at))
 		if len(s.out) >= flush && s.Flush() != nil {
 			return s.err
 		}
 	}
 	return nil
 }
+
+// compressLong writes a long string if it can be compressed.
+func (s *Sealer) compressLong(size int, read reader, flush int) bool {
+	whole := true
+	packed, length, ok := s.encoder.pack(size, read, func(packed []byte) (taken bool) {
+		whole = whole && (!s.o.Frugal || len(packed) <= sealBufferKept/2)
+		return !whole
+	})
+	if !ok {
+		return false
+	}
+	s.out = appendPackedHead(s.out, length, size)
+	if whole {
+		s.out = append(s.out, packed...)
+		return true
+	}
+	_, again, _ := s.encoder.pack(size, read, func(packed []byte) (taken bool) {
+		if s.err == nil {
+			s.out = append(s.out, packed...)
+		}
+		if len(s.out) >= flush {
+			_ = s.Flush() // which keeps its error
+		}
+		return true
+	})
+	if again != length && s.err == nil {
+		s.err = errUnsteady
+	}
+	return true
+}
+
+var errUnsteady = errors.New("a value has changed while it was written")
 
 // End writes the end and the checksum, and all that is still in the buffer.
 func (s *Sealer) End() error {
@@ -183,23 +233,24 @@ func (z *encoder) appendText(dst, p []byte) []byte {
 	return appendPlain(dst, p)
 }
 
-// appendPinned appends a pinned value if it can be compressed.
-func (z *encoder) appendPinned(dst []byte, p *store.Pinned, read func([]byte, *store.Pinned, int, int) []byte,
-) ([]byte, bool) {
-	size := len(p.Bytes())
+// pack compresses a long string, and returns the length that it then has. After each piece, take is offered the output
+// that it has not taken yet; rest is what it has left.
+func (z *encoder) pack(size int, read reader, take func(packed []byte) (taken bool)) (rest []byte, length int, ok bool) {
 	if !z.compress || !z.lzf.begin(size) {
-		return dst, false
+		return nil, 0, false
 	}
 	limit := min(size-compressGain, compressedMax)
 	packed := z.scratch[:0]
 	piece := z.piece[:0]
-	ok := true
+	ok = true
 	for at := 0; at < size && ok; at += pieceBytes {
 		seen := min(len(piece), lzfDistanceMax)
 		z.lzf.base += uint32(len(piece) - seen)
 		piece = append(piece[:0], piece[len(piece)-seen:]...)
-		piece = read(piece, p, at, min(pieceBytes, size-at))
-		packed, ok = z.lzf.more(packed, piece, seen, limit)
+		piece = read(piece, at, min(pieceBytes, size-at))
+		if packed, ok = z.lzf.more(packed, piece, seen, limit-length); ok && take(packed) {
+			packed, length = packed[:0], length+len(packed)
+		}
 	}
 	z.lzf.base += uint32(len(piece))
 	z.piece = piece[:0]
@@ -207,17 +258,17 @@ func (z *encoder) appendPinned(dst []byte, p *store.Pinned, read func([]byte, *s
 	if cap(packed) > sealBufferKept {
 		z.scratch = nil
 	}
-	if !ok {
-		return dst, false
-	}
-	return appendPacked(dst, packed, size), true
+	return packed, length + len(packed), ok
 }
 
 func appendPacked(dst, packed []byte, size int) []byte {
+	return append(appendPackedHead(dst, len(packed), size), packed...)
+}
+
+func appendPackedHead(dst []byte, packed, size int) []byte {
 	dst = append(dst, formCoded<<6|codeLZF)
-	dst = appendLength(dst, uint64(len(packed)))
-	dst = appendLength(dst, uint64(size))
-	return append(dst, packed...)
+	dst = appendLength(dst, uint64(packed))
+	return appendLength(dst, uint64(size))
 }
 
 func appendPlain(dst, p []byte) []byte {

@@ -1,0 +1,176 @@
+package snapshot_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"valkey/internal/vfs"
+	"valkey/server/snapshot"
+	"valkey/store"
+	"valkey/store/rdb"
+)
+
+// These tests run in virtual time, where a writer's wait ends only if the spiller is stuck.
+
+// stalled is a job whose reader has stopped, after the walk has gone as far ahead as it may.
+type stalled struct {
+	*snapshot.Job
+	s    *store.Store
+	out  *gate
+	peak int // bytes that were in memory only for the job
+}
+
+func stall(t *testing.T, s *store.Store, change func(*snapshot.Options)) *stalled {
+	t.Helper()
+	j := &stalled{s: s, out: newGate(true)}
+	o := snapshot.Options{Store: s, Version: rdb.V80, Compress: true, Out: j.out, FS: vfs.NewMem(), Spill: "spill"}
+	if change != nil {
+		change(&o)
+	}
+	var err error
+	if j.Job, err = snapshot.Start(o); err != nil {
+		t.Fatal(err)
+	}
+	for range 3 {
+		j.Step(time.Second)
+		synctest.Wait()
+	}
+	j.done()
+	return j
+}
+
+// done ends a command.
+func (j *stalled) done() {
+	j.s.KeepPace()
+	j.peak = max(j.peak, int(j.Waiting()), j.s.Memory().Kept)
+}
+
+func (j *stalled) finish() snapshot.Result {
+	close(j.out.open)
+	return j.Drain()
+}
+
+// noise returns bytes of which compression saves about half.
+func noise(seed, size int) []byte {
+	b, r := make([]byte, size), rand.NewChaCha8([32]byte{byte(seed)})
+	for at := 0; at < size; at += 1000 {
+		_, _ = r.Read(b[at:min(at+500, size)])
+	}
+	return b
+}
+
+func setAll(s *store.Store, seed, keys, size int, after func()) {
+	value := noise(seed, size)
+	for i := range keys {
+		key := fmt.Append(nil, "k", i)
+		s.DB(0).SetString(key, s.Hash(key), value, store.NoExpire)
+		after()
+	}
+}
+
+// TestOldValuesLeaveMemory changes all strings beside a stalled reader, whatever their size and however they change.
+func TestOldValuesLeaveMemory(t *testing.T) {
+	const total, allowed = 12 << 20, 5 << 20
+	inPlace := func(j *stalled, keys, size int) {
+		for i := range keys {
+			key := fmt.Append(nil, "k", i)
+			for at := 0; at < size; at += 20_000 {
+				_, b := j.s.DB(0).Mutable(j.s.DB(0).Find(key, j.s.Hash(key)), size, at, at+1)
+				b[0]++
+				j.done()
+			}
+		}
+	}
+	changes := map[string]func(j *stalled, keys, size int){
+		"overwrite": func(j *stalled, keys, size int) { setAll(j.s, 2, keys, size, j.done) },
+		"in place":  inPlace,
+		"flush": func(j *stalled, keys, size int) {
+			j.s.DB(0).Flush(false)
+			setAll(j.s, 2, keys, size, j.s.KeepPace)
+			j.done()
+		},
+	}
+	for name, change := range changes {
+		for _, size := range []int{8000, 100_000, total} {
+			t.Run(fmt.Sprint(name, " ", size), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					s := newStore(t, 1)
+					setAll(s, 1, total/size, size, func() {})
+					want := contents(s)
+					j := stall(t, s, nil)
+					change(j, total/size, size)
+					if r := j.finish(); r.Err != nil || j.peak > allowed {
+						t.Fatalf("%d bytes were in memory for the job: %+v", j.peak, r)
+					}
+					back, _, err := load(t, j.out.out.Bytes(), nil)
+					if err != nil {
+						t.Fatal(err)
+					}
+					compare(t, "loaded", contents(back), want)
+				})
+			})
+		}
+	}
+}
+
+// TestWalkPausesBetweenValues has many values that come in pieces, each shorter than the queue.
+func TestWalkPausesBetweenValues(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, element := newToyStore(t, 0), noise(1, 200)
+		for i := range 50_000 {
+			push(s, 0, fmt.Sprint("list", i%100), element)
+		}
+		j := stall(t, s, func(o *snapshot.Options) { o.Compress = false })
+		if r := j.finish(); r.Err != nil || j.peak > 3<<20 {
+			t.Errorf("%d bytes were in memory for the job: %+v", j.peak, r)
+		}
+	})
+}
+
+// TestWithoutSpilling has a disk that takes nothing. The job survives as many old values as it has the memory for.
+func TestWithoutSpilling(t *testing.T) {
+	readOnly := func(o *snapshot.Options) { o.FS = vfs.NewFaulty(o.FS, 1, syscall.EROFS).Last() }
+	for name, c := range map[string]struct {
+		change func(*snapshot.Options)
+		memory int64
+		room   bool
+		want   []error
+	}{
+		"read-only":           {readOnly, 0, true, nil},
+		"read-only, too much": {readOnly, 1 << 20, true, []error{snapshot.ErrBehind, syscall.EROFS}},
+		"read-only, no room":  {readOnly, 0, false, []error{snapshot.ErrNoRoom}},
+		"hung":                {nil, 1 << 20, true, []error{snapshot.ErrBehind}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, heals := newStore(t, 1), make(chan struct{})
+				setAll(s, 1, 80, 100_000, func() {})
+				j := stall(t, s, func(o *snapshot.Options) {
+					o.SetLimits(0, 0, 0, c.memory, 0)
+					o.Room = func(int) bool { return c.room }
+					if c.change != nil {
+						c.change(o)
+						return
+					}
+					o.FS = vfs.NewWatched(o.FS, func(string, string) error { <-heals; return nil })
+				})
+				setAll(s, 2, 80, 100_000, j.done)
+				close(heals)
+				r := j.finish()
+				for _, want := range c.want {
+					if !errors.Is(r.Err, want) {
+						t.Errorf("%v, want %v", r.Err, want)
+					}
+				}
+				if c.want == nil && r.Err != nil {
+					t.Error(r.Err)
+				}
+			})
+		})
+	}
+}
