@@ -52,6 +52,8 @@ type frame struct {
 	muted effects.Sinks
 	// replyShift is how many bytes the reply will move when a suspended call's output is joined to the client's.
 	replyShift int
+	// pastBytes is the size on the wire of a command that runs again for its task, whose Size is 0.
+	pastBytes int
 
 	// known is false if Cmd is nil, or is only the container of an unknown subcommand.
 	known  bool

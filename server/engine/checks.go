@@ -225,8 +225,10 @@ func evictClients(c *Call) Verdict {
 	return Proceed()
 }
 
+// evictOrRefuse does not go back on the admission of a command that has done its task. Commands whose tasks have waited
+// for each other are judged again, as they were all admitted on the same room.
 func evictOrRefuse(c *Call) Verdict {
-	if c.engine.Busy() {
+	if c.engine.Busy() || c.Deferred() != nil && !c.Server.Waiting.PastOf(c.Client).Queued {
 		return Proceed()
 	}
 	room := c.Server.Evictor.Admit()

@@ -4,32 +4,53 @@ import (
 	"bytes"
 
 	"valkey/server/engine/gate"
+	"valkey/server/engine/reclaim"
 	"valkey/store"
 )
 
 // CopyOf replaces the value by a copy of that of another key in the call's database, with its deadline. It returns
 // false if a task has to copy the value first: the handler then returns nil without a reply.
-func (w *Write) CopyOf(from KeyName) bool {
+func (w *Write) CopyOf(from KeyName) (ready bool, err error) {
 	c, to := w.c, w.edit.DB()
 	t, done := c.Deferred().(*copying)
 	en := c.DB.Find(from.Name, from.Hash)
 	if !done && en.Huge() && c.MayDefer() {
 		from.Name = bytes.Clone(from.Name)
 		c.Defer(&copying{server: c.Server, db: c.Client.DB, from: from})
-		return false
+		return false, nil
+	}
+	if done && t.starved {
+		if err := w.makeRoom(en.MemoryUsage()); err != nil {
+			return true, err
+		}
 	}
 	w.Delete()
 	en = c.DB.Find(from.Name, from.Hash)
 	if done && t.whole {
-		copied := t.aside.DB(0).Find(from.Name, from.Hash)
+		copied := t.hidden.Find(from.Name, from.Hash)
 		at := en.ExpireAt()
-		w.edit.Became(t.aside.DB(0).Move(copied, from.Hash, to, w.key.Name, w.key.Hash))
+		w.edit.Became(t.hidden.Move(copied, from.Hash, to, w.key.Name, w.key.Hash))
 		w.edit.Became(to.SetExpire(w.edit.Entry(), at))
 	} else {
 		w.edit.Became(c.DB.Copy(en, to, w.key.Name, w.key.Hash))
 	}
 	w.created()
-	return true
+	return true, nil
+}
+
+// makeRoom frees the old value for a copy that the process has no memory for beside it. If that would not be enough,
+// the old value stays. A replica has to obey in any case.
+func (w *Write) makeRoom(size int) error {
+	c, freed := w.c, 0
+	if w.Exists() && c.Store.Cuts() == 0 { // a cut may hold it
+		freed = w.edit.Entry().MemoryUsage()
+	}
+	if size > freed && !c.Server.Memory.CanStore(size-freed) && !c.Replayed() {
+		return ErrNoMemory
+	}
+	w.Delete()
+	c.Server.Memory.CanStore(size) // frees the garbage
+	return nil
 }
 
 // A step of a copy walks through the source copyStepWalks times, or until it has copied copyStepBytes. One walk may
@@ -48,11 +69,13 @@ type copying struct {
 	from   KeyName
 	// cut tells whether the source has changed. It is nil until the copy has begun.
 	cut *store.Cut
-	// aside holds the copy in its database 0, under the name of the source. It is set together with cut.
-	aside *store.Aside
+	// hidden holds the copy under the name of the source. It is set together with cut.
+	hidden *reclaim.Hidden
 	// at is the cursor of the walk through the source. It is 0 at the start and at the end.
 	at    uint64
 	whole bool
+	// starved is true if the process has had no memory for the copy, and the task has ended for that.
+	starved bool
 	// holds is true while the task has the source locked against writes.
 	holds bool
 }
@@ -77,12 +100,12 @@ func (t *copying) copySome(elements int) (more bool) {
 	if !en.Exists() || t.cut == nil && !t.begin(en) || !t.cut.Holds(en) {
 		return false
 	}
-	to, k := t.aside.DB(0), en.Kind()
-	if t.server.Gates.Any(gate.MemoryLimited) {
-		walkBytes := en.MemoryUsage() / max(en.Elements(), 1) * elements
-		if to.Ensure(copyStepBytes+walkBytes) != nil {
-			return false
-		}
+	to, k := t.hidden.DB, en.Kind()
+	demand := copyStepBytes + en.MemoryUsage()/max(en.Elements(), 1)*elements
+	if !t.server.Memory.CanStore(demand) || t.server.Gates.Any(gate.MemoryLimited) && to.Ensure(demand) != nil {
+		t.starved = true
+		t.End()
+		return false
 	}
 	ed := to.At(to.Find(t.from.Name, t.from.Hash))
 	if ed.Entry().Exists() {
@@ -115,19 +138,19 @@ func (t *copying) begin(en store.Entry) bool {
 	if t.cut = t.server.Store.CutValue(en, unread{}); t.cut == nil {
 		return false
 	}
-	t.aside = t.server.Store.Aside()
+	t.hidden = t.server.Memory.NewHidden()
 	t.server.locks.Lock(t.from.Name, true)
 	t.holds = true
 	return true
 }
 
-// End implements waiting.Task.
+// End implements waiting.Task. It may be called again.
 func (t *copying) End() {
 	if t.cut == nil {
 		return
 	}
 	t.cut.Abort()
-	t.aside.Drop(true)
+	t.hidden.Drop()
 	t.release()
 }
 

@@ -32,6 +32,11 @@ func (e *Engine) dispatch(p *Prepared) {
 	defer e.pop()
 	c.take(p)
 	e.Front.Enter(&c.Call)
+	if p.filtered { // the command has waited; after a task, all its runs count as one call
+		past := e.Waiting.PastOf(cl)
+		c.StartNs -= past.Ns
+		c.pastBytes = past.RequestBytes
+	}
 	c.mark = len(c.Reply.Buf)
 	cl.BytesIn += uint64(p.Size)
 	if c.known {
@@ -129,7 +134,8 @@ func (e *Engine) call(c *Call) {
 		return // the command is counted when it is answered
 	}
 	e.Front.LastNs = e.Front.Monotonic()
-	e.Metrics.Record(&c.Call, c.Caller(), e.Front.LastNs-c.StartNs, e.calls[0].Size, c.Reply.Len()-before)
+	requestBytes := e.calls[0].Size + e.calls[0].pastBytes
+	e.Metrics.Record(&c.Call, c.Caller(), e.Front.LastNs-c.StartNs, requestBytes, c.Reply.Len()-before)
 	if c.changed && !c.ownEffects && e.Effects.Wanted() {
 		c.recordItself(effects.ToAll)
 	}
@@ -138,9 +144,11 @@ func (e *Engine) call(c *Call) {
 	}
 }
 
-// monitored reports whether MONITOR shows the call after its run. A command that runs again has been shown before.
+// monitored reports whether MONITOR shows the call after its run. A command that has blocked was shown then. One with a
+// task is shown where it takes effect.
 func (c *Call) monitored() bool {
-	return !c.retry && !c.answers && c.Deferred() == nil && c.Cmd.Flags&(command.SkipMonitor|command.Admin) == 0
+	deferred := c.Client.Block != nil && c.Client.Block.Kind == session.BlockTask
+	return !c.retry && !c.answers && !deferred && c.Cmd.Flags&(command.SkipMonitor|command.Admin) == 0
 }
 
 // finish ends a client's command, whose reply begins at mark.

@@ -32,6 +32,8 @@ type Migration struct {
 
 	server *Parts
 	client *session.Client
+	// call is a copy of the call, for its statistics. It is set together with block.
+	call session.Call
 	// block is the client's wait. It is nil if Inside is true.
 	block *session.Block
 	// from is the database that holds Keys on this server.
@@ -78,7 +80,7 @@ func (c *Call) Migrate(m *Migration) error {
 		return m.err
 	}
 	c.Block(BlockOptions{Kind: session.BlockMigrate})
-	m.block = c.Client.Block
+	m.call, m.block = c.Call, c.Client.Block
 	for _, k := range m.Keys {
 		c.Server.locks.Lock(k, m.Copies)
 	}
@@ -171,6 +173,6 @@ func (m *Migration) End(err error) {
 	}
 	if m.client.Block == m.block {
 		m.block.Mark = m.server.History.Offset() // the reply shows that keys were deleted
-		m.server.Waiting.Complete(m.client, err)
+		m.server.Waiting.Complete(&m.call, err)
 	}
 }

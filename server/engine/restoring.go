@@ -19,13 +19,13 @@ const payloadLong = 16 << 10
 func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	p, kinds := c.Argv[i], c.Store.Kinds()
 	if t, done := c.Deferred().(*restoring); done {
-		if t.err == nil && t.aside != nil && !c.canRecord(p, t.aside.Bytes()) {
+		if t.err == nil && t.hidden != nil && !c.canRecord(p, t.hidden.Bytes()) {
 			t.err = store.ErrNoMemory
 		}
 		return t.value, true, cmp.Or(t.err, t.value.Loadable(c.Store))
 	}
 	if len(p) >= payloadLong && rdb.PayloadType(p) != rdb.TypeString && c.MayDefer() {
-		t := &restoring{store: c.Store, memory: c.engine.Memory}
+		t := &restoring{memory: c.engine.Memory}
 		c.Defer(t)
 		argv := c.Client.Block.Argv // which outlive the batch
 		t.key = KeyName{argv[key], c.Store.Hash(argv[key])}
@@ -65,12 +65,11 @@ func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
 
 // restoring reads a payload and builds its value where no client sees it, under the key that it will have.
 type restoring struct {
-	store  *store.Store
 	memory *reclaim.Memory
 	key    KeyName
 	next   func() (rdb.Value, error, bool)
 	stop   func()
-	aside  *store.Aside
+	hidden *reclaim.Hidden
 	value  rdb.Value
 	err    error
 }
@@ -85,14 +84,14 @@ func (t *restoring) Step(int) (more bool) {
 	switch {
 	case !t.memory.CanStore(v.Demand()):
 		t.err = store.ErrNoMemory
-	case len(v.Elements()) > 0 && t.aside == nil:
-		t.aside = t.store.Aside()
-		t.value = rdb.Built(v.Kind(), t.aside.DB(0))
-		_, t.err = v.Put(t.aside.DB(0), t.key.Name, t.key.Hash, store.NoExpire)
+	case len(v.Elements()) > 0 && t.hidden == nil:
+		t.hidden = t.memory.NewHidden()
+		t.value = rdb.Built(v.Kind(), t.hidden.DB)
+		_, t.err = v.Put(t.hidden.DB, t.key.Name, t.key.Hash, store.NoExpire)
 	case len(v.Elements()) > 0:
-		db := t.aside.DB(0)
+		db := t.hidden.DB
 		_, t.err = v.Extend(db, db.Find(t.key.Name, t.key.Hash))
-	case t.aside == nil:
+	case t.hidden == nil:
 		t.value = v // perhaps one that is empty
 	}
 	return t.err == nil
@@ -101,7 +100,7 @@ func (t *restoring) Step(int) (more bool) {
 // End implements waiting.Task.
 func (t *restoring) End() {
 	t.stop()
-	if t.aside != nil {
-		t.aside.Drop(true)
+	if t.hidden != nil {
+		t.hidden.Drop()
 	}
 }

@@ -66,8 +66,8 @@ func copyKey(c *engine.Call) error {
 		if err := w.CopyOfOpaque(from); err != nil {
 			return err
 		}
-	} else if !w.CopyOf(from) {
-		return nil
+	} else if ready, err := w.CopyOf(from); !ready || err != nil {
+		return err
 	}
 	w.Done(configs.NotifyGeneric, "copy_to")
 	c.Reply.Int(1)

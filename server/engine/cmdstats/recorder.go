@@ -109,9 +109,6 @@ func (r *Recorder) Reset() {
 // CountRejected counts a call that was refused.
 func (r *Recorder) CountRejected(cmd *command.Decl) { r.counters[cmd.ID].Rejected++ }
 
-// CountFailed counts a call that ended with an error after it had blocked.
-func (r *Recorder) CountFailed(cmd *command.Decl) { r.counters[cmd.ID].Failed++ }
-
 // CountWait counts a call that was answered after blocking for ns nanoseconds, without running again.
 func (r *Recorder) CountWait(cmd *command.Decl, ns int64) {
 	s := &r.counters[cmd.ID]

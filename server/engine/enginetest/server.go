@@ -30,6 +30,8 @@ const storeBytes = 1 << 30
 // Server is an engine with its store, clients that have no connection, and a clock that stands still between steps.
 type Server struct {
 	Headroom Headroom
+	// Reading is how much time passes whenever the engine reads the clock.
+	Reading time.Duration
 
 	Engine *engine.Engine
 	Store  *store.Store
@@ -98,7 +100,7 @@ func NewModulesOver(t testing.TB, o store.Options, modules []*engine.Module, fam
 	s.Engine = engine.New(engine.Options{
 		Config: config, Store: st, Commands: command.NewTable(families...), Modules: modules, Host: host{}, Seed: 1,
 		Process: host{}, Storage: host{}, Topology: host{}, Replicas: host{}, Migrator: host{}, Debug: host{},
-		Monotonic: func() int64 { return int64(s.elapsed) }, Headroom: &s.Headroom,
+		Monotonic: s.monotonic, Headroom: &s.Headroom,
 	})
 	s.Engine.Begin(s.Now())
 	t.Cleanup(func() {
@@ -188,6 +190,11 @@ func (s *Server) ReadInParallel(batch []engine.Prepared) (done bool) {
 	defer s.reader.Leave(0, 1)
 	s.reader.Prefetch(batch)
 	return s.reader.Execute(&batch[0])
+}
+
+func (s *Server) monotonic() int64 {
+	s.elapsed += s.Reading
+	return int64(s.elapsed)
 }
 
 // Sleep lets time pass in which the server does nothing.

@@ -19,6 +19,8 @@ type Memory struct {
 	scriptBytes int
 	// staged returns the bytes of a data set that may yet be refused. It is nil while there is none.
 	staged func() int
+	// hidden are the databases of tasks.
+	hidden []*Hidden
 	// tls returns the bytes that the connections' TLS layers take. It is nil until SetTLS.
 	tls func() uint64
 }
@@ -61,9 +63,9 @@ func (m *Memory) TLS() uint64 {
 // exempt is what does not count against maxmemory, apart from the features' streams.
 func (m *Memory) exempt() uint64 {
 	if m.staged == nil {
-		return m.beyondBacklog()
+		return m.beyondBacklog() + m.hiddenBytes()
 	}
-	return m.beyondBacklog() + uint64(m.staged())
+	return m.beyondBacklog() + m.hiddenBytes() + uint64(m.staged())
 }
 
 // Used is used_memory.

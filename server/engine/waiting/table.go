@@ -153,7 +153,8 @@ func (t *Table) Unblock(cl *session.Client, with error) bool {
 		b.OnTimeout()
 		return true
 	}
-	cmd := t.answer(cl, with, b.TimedOut)
+	cmd, ns, _ := t.answer(cl, with, b.TimedOut)
+	t.metrics.CountWait(cmd, ns)
 	if with != nil {
 		t.metrics.CountRejected(cmd)
 	}
@@ -169,16 +170,18 @@ func (t *Table) Abandon(cl *session.Client) {
 	cl.Wake()
 }
 
-// Complete answers a blocked client whose work was done elsewhere: with OK, or with the error of that work.
-func (t *Table) Complete(cl *session.Client, err error) {
-	cmd := t.answer(cl, err, (*resp.Writer).OK)
-	if err != nil {
-		t.metrics.CountFailed(cmd)
-	}
+// Complete answers a blocked client whose work was done elsewhere: with OK, or with the error of that work. The whole
+// wait counts as the time of c, which is a copy of the call that has blocked.
+func (t *Table) Complete(c *session.Call, err error) {
+	cl := c.Client
+	c.Argv, c.Failed = cl.Block.Argv, err != nil
+	_, ns, replyBytes := t.answer(cl, err, (*resp.Writer).OK)
+	t.metrics.Record(c, cl, ns, c.Size, replyBytes)
 }
 
 // answer ends a wait with an error, or if that is nil with a reply. It returns the command that waited.
-func (t *Table) answer(cl *session.Client, err error, reply func(w *resp.Writer)) *command.Decl {
+func (t *Table) answer(cl *session.Client, err error, reply func(w *resp.Writer),
+) (cmd *command.Decl, ns int64, replyBytes int) {
 	b := cl.Block
 	t.Remove(cl, b)
 	mark := len(cl.W.Buf)
@@ -187,15 +190,14 @@ func (t *Table) answer(cl *session.Client, err error, reply func(w *resp.Writer)
 	} else {
 		reply(&cl.W)
 	}
-	cmd, _ := t.front.Commands.Find(b.Argv) // a command that blocks is known
-	ns := t.front.Monotonic() - b.StartedNs
-	t.metrics.CountWait(cmd, ns)
+	cmd, _ = t.front.Commands.Find(b.Argv) // a command that blocks is known
+	ns, replyBytes = t.front.Monotonic()-b.StartedNs, len(cl.W.Buf)-mark
 	t.observers.Unblocked(&observe.Completion{
 		Client: cl, Cmd: cmd, Ns: ns, ReplyAt: mark, ReplyEnd: len(cl.W.Buf), ReplyBytes: observe.ReplyBytes(cl, mark),
 		Wait: b, Err: err,
 	})
 	deliver(cl, mark)
-	return cmd
+	return cmd, ns, replyBytes
 }
 
 func (t *Table) writeError(cl *session.Client, err error) {

@@ -9,8 +9,8 @@ import (
 
 // Task is the long part of a command on a huge value: what the command reads or builds before it takes effect. Slices
 // of the task run between batches. Its client waits, and other clients are served as if the command had not arrived.
-// When the task is done, the command runs again from its beginning and uses the result. Permissions, the server's role,
-// memory and keys are therefore checked at that time, and the command's effects and events are ordered there.
+// When the task is done, the command runs again from its beginning and uses the result. Permissions, the server's role
+// and keys are therefore checked at that time, and the command's effects and events are ordered there.
 type Task interface {
 	// Step processes about so many elements and reports whether there are more. Other tasks may have run before the first
 	// call, and commands between any two.
@@ -36,6 +36,17 @@ type clientTask struct {
 	client *session.Client
 	// release frees the command's arguments. It is nil if they are a copy.
 	release func()
+	Past
+}
+
+// Past is what a command that runs again for its task has behind it.
+type Past struct {
+	// Ns is the time of its earlier runs and of their tasks. What other clients have taken between slices is left out.
+	Ns int64
+	// RequestBytes is its size on the wire.
+	RequestBytes int
+	// Queued is true if it has waited for the tasks of others, whose results were not there when it was admitted.
+	Queued bool
 }
 
 func (t clientTask) end() {
@@ -71,21 +82,24 @@ func KeepArgv(c *session.Call, inPlace bool) (argv [][]byte, size int, release f
 	return argv, size, nil
 }
 
-func blockFor(c *session.Call, task Task) clientTask {
+func (t *Table) blockFor(c *session.Call, task Task) clientTask {
 	cl, b := c.Client, &session.Block{Kind: session.BlockTask, StartedNs: c.StartNs}
 	var release func()
 	b.Argv, cl.ArgvBytes, release = KeepArgv(c, true)
 	cl.Block = b
-	return clientTask{task, cl, release}
+	past := Past{Ns: t.front.Monotonic() - c.StartNs, RequestBytes: c.Size + t.PastOf(cl).RequestBytes}
+	return clientTask{task, cl, release, past}
 }
 
 // Defer blocks the client of a call until its task is done.
 func (t *Table) Defer(c *session.Call, task Task) {
 	if c.Client.Class() == session.ClassPrimary {
-		t.tasks.stream = blockFor(c, task)
+		t.tasks.stream = t.blockFor(c, task)
 		return
 	}
-	t.tasks.queue = append(t.tasks.queue, blockFor(c, task))
+	last := t.blockFor(c, task)
+	last.Queued = len(t.tasks.queue) > 0
+	t.tasks.queue = append(t.tasks.queue, last)
 }
 
 // DeferOutside is Defer for a task that a goroutine works on, and that is never stepped.
@@ -93,7 +107,7 @@ func (t *Table) DeferOutside(c *session.Call, task Task) {
 	if t.tasks.outside == nil {
 		t.tasks.outside = map[*session.Client]clientTask{}
 	}
-	t.tasks.outside[c.Client] = blockFor(c, task)
+	t.tasks.outside[c.Client] = t.blockFor(c, task)
 	c.Client.Block.Droppable = !c.Cmd.Flags.Has(command.Write) // An abandoned query need not keep its worker.
 }
 
@@ -101,6 +115,7 @@ func (t *Table) DeferOutside(c *session.Call, task Task) {
 func (t *Table) FinishOutside(cl *session.Client, task Task, run Run) {
 	if waiting := t.tasks.outside[cl]; waiting.Task == task {
 		delete(t.tasks.outside, cl)
+		waiting.Ns = t.front.Monotonic() - cl.Block.StartedNs
 		t.finishTask(waiting, run)
 	}
 }
@@ -113,15 +128,23 @@ func (t *Table) FinishedTask(cl *session.Client) Task {
 	return nil
 }
 
+// PastOf returns the past of a client's command that is running again for its task; zero for any other.
+func (t *Table) PastOf(cl *session.Client) Past {
+	if done := &t.tasks.done; done.client == cl {
+		return done.Past
+	}
+	return Past{}
+}
+
 // StepTasks runs a slice of the first task, and its command once the task is done. It reports whether tasks are left.
 func (t *Table) StepTasks(run Run) (more bool) {
 	if len(t.tasks.queue) == 0 {
 		return false
 	}
-	first := t.tasks.queue[0]
-	if t.stepTask(first) {
+	if t.stepTask(&t.tasks.queue[0]) {
 		return true
 	}
+	first := t.tasks.queue[0]
 	t.tasks.queue = slices.Delete(t.tasks.queue, 0, 1)
 	t.finishTask(first, run)
 	return len(t.tasks.queue) > 0
@@ -132,19 +155,19 @@ func (t *Table) StreamBusy() bool { return t.tasks.stream.Task != nil }
 
 // StepStream is StepTasks for the task of the primary's stream.
 func (t *Table) StepStream(run Run) (more bool) {
-	task := t.tasks.stream
-	if task.Task == nil {
+	if !t.StreamBusy() {
 		return false
 	}
-	if t.stepTask(task) {
+	if t.stepTask(&t.tasks.stream) {
 		return true
 	}
+	task := t.tasks.stream
 	t.tasks.stream = clientTask{}
 	t.finishTask(task, run)
 	return false
 }
 
-func (t *Table) stepTask(task clientTask) (more bool) {
+func (t *Table) stepTask(task *clientTask) (more bool) {
 	start := t.front.Monotonic()
 	for range taskSteps {
 		more = task.Step(taskElements)
@@ -152,13 +175,16 @@ func (t *Table) stepTask(task clientTask) (more bool) {
 			break
 		}
 	}
+	t.store.KeepPace()
 	t.audit.Accept()
+	task.Ns += t.front.Monotonic() - start
 	return more
 }
 
 // finishTask runs the command of a task that is done and has left its list.
 func (t *Table) finishTask(task clientTask, run Run) {
 	t.tasks.done = task
+	t.front.LastNs = t.front.Monotonic() // where the run begins
 	t.rerun([]*session.Client{task.client}, session.BlockTask, run)
 	t.tasks.done = clientTask{}
 	task.end()
