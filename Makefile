@@ -249,7 +249,7 @@ partition-demo: build ## cut a primary off with its clients: async mode loses wr
 	@$(CHAOS) -demo $(ARGS)
 
 .PHONY: crossings crossings-short
-crossings: $(if $(FOLDER),,build) ## every pair of mode, feature, state and event on real processes (SEED=1 ONLY=strict,crash FOLDER=<programs> FROM=<last release>); needs root
+crossings: $(if $(FOLDER),,build) ## every pair of mode, feature, state, event and manner on real processes (SEED=1 ONLY=strict,crash FOLDER=<programs> FROM=<last release>); needs root
 	@go run ./testenv/crossings -seed $(SEED) -only '$(ONLY)' -bin '$(or $(FOLDER),bin)' -from '$(FROM)' \
 		$(if $(LOGS),-dir '$(LOGS)/crossings') $(ARGS)
 crossings-short: $(if $(FOLDER),,build) ## the fixed list of crossings that CI runs; needs root

@@ -35,14 +35,25 @@ type clients struct {
 	lastNumber atomic.Int64
 	// trafficServed proves that the feature was in use.
 	trafficServed atomic.Bool
+	// ballast goes ahead of each batch. It does not change once the clients run.
+	ballast [][]byte
 
 	mu     sync.Mutex
 	writes []history.Write
 }
 
-func startClients(t *trial) *clients {
+func startClients(t *trial) (*clients, error) {
 	ctx, cancel := context.WithCancel(t.ctx)
 	c := &clients{t: t, cancel: cancel}
+	if err := t.await(patience, c.prepareManner); err != nil {
+		cancel()
+		return nil, err
+	}
+	c.running.Go(func() {
+		for ; ctx.Err() == nil; pause(ctx, batchPause) {
+			_ = c.sendBatch() // The journal has the outcome.
+		}
+	})
 	for range writerCount {
 		c.running.Go(func() { c.repeat(ctx, writePause, c.add) })
 	}
@@ -59,7 +70,7 @@ func startClients(t *trial) *clients {
 			})
 		})
 	}
-	return c
+	return c, nil
 }
 
 func (c *clients) stop() {
@@ -92,8 +103,19 @@ func (c *clients) repeat(ctx context.Context, every time.Duration, request func(
 
 // add makes one tracked write.
 func (c *clients) add(conn *testenv.Client) error {
-	w := history.Write{Number: c.lastNumber.Add(1), Span: history.Span{Call: c.t.now()}}
+	w := c.begin()
 	_, err := exchange(conn, askMax, command{cmp.Or(c.t.feature.add, "SADD"), journalKey, w.Number})
+	c.end(w, err)
+	return err
+}
+
+// begin numbers a tracked write.
+func (c *clients) begin() history.Write {
+	return history.Write{Number: c.lastNumber.Add(1), Span: history.Span{Call: c.t.now()}}
+}
+
+// end records a tracked write with the outcome that its error stands for.
+func (c *clients) end(w history.Write, err error) {
 	w.Return = c.t.now()
 	switch {
 	case err == nil:
@@ -106,7 +128,6 @@ func (c *clients) add(conn *testenv.Client) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writes = append(c.writes, w)
-	return err
 }
 
 // journal returns the writes that have ended so far.

@@ -80,7 +80,7 @@ func TestKnownFailureExcusesNothingElse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed := named(t, "async,tls,rdb,machine-down,restore")
+	listed := named(t, "async,tls,rdb,machine-down,restore,polite")
 	refusal := failure{checkTask, errors.New("the fleet is not healthy")}
 	for name, c := range map[string]struct {
 		crossing crossing
@@ -88,7 +88,7 @@ func TestKnownFailureExcusesNothingElse(t *testing.T) {
 		fails    bool
 	}{
 		"as listed":       {listed, []failure{refusal}, false},
-		"another state":   {named(t, "async,tls,rdb,healthy,restore"), []failure{refusal}, true},
+		"another state":   {named(t, "async,tls,rdb,healthy,restore,polite"), []failure{refusal}, true},
 		"another symptom": {listed, []failure{{checkTask, errors.New("timeout")}}, true},
 		"also a loss":     {listed, []failure{refusal, {checkLoss, refusal.err}}, true},
 	} {
@@ -120,10 +120,10 @@ func TestOnlyDoubtfulTrialsAreRepeated(t *testing.T) {
 		"diverges":               {first: beside(checkEquality), fails: true},
 		"panics":                 {first: beside(checkPanic), fails: true},
 	} {
-		trial := named(t, "async,tls,rdb,healthy,crash")
+		trial := named(t, "async,tls,rdb,healthy,crash,polite")
 		results := make(chan result, 2)
 		results <- result{crossing: trial, failures: c.first, folder: "first-folder"}
-		results <- result{crossing: named(t, "strict,tls,rdb,healthy,crash")}
+		results <- result{crossing: named(t, "strict,tls,rdb,healthy,crash,polite")}
 		close(results)
 		var out strings.Builder
 		r, repeats := report{out: &out, planned: 2}, 0
@@ -135,7 +135,7 @@ func TestOnlyDoubtfulTrialsAreRepeated(t *testing.T) {
 			return result{crossing: first.crossing, failures: c.second}, !c.interrupted
 		})
 		err := r.finish()
-		flaky := strings.Contains(out.String(), "!!! FLAKY async,tls,rdb,healthy,crash: service: no reply\n")
+		flaky := strings.Contains(out.String(), "!!! FLAKY async,tls,rdb,healthy,crash,polite: service: no reply\n")
 		namesLogs := strings.Contains(out.String(), "logs: first-folder")
 		if repeats != c.repeats || (err != nil) != c.fails || flaky != (repeats > 0 && !c.fails) ||
 			namesLogs != (c.first != nil) {
@@ -159,11 +159,11 @@ func TestListOfCI(t *testing.T) {
 }
 
 func TestListsAreValidated(t *testing.T) {
-	const valid = "async,tls,rdb,healthy,crash\n"
+	const valid = "async,tls,rdb,healthy,crash,polite\n"
 	for text, want := range map[string]string{
 		"# nothing\n":                     "no trial is listed",
 		valid + "async,crash":             "is no trial",
-		"async,tls,rdb,healthy,slot-move": "is no trial",
+		"async,tls,rdb,healthy,slot-move,polite": "is no trial",
 		valid + valid:                     "twice",
 	} {
 		if _, err := parseTrials(text); err == nil || !strings.Contains(err.Error(), want) {

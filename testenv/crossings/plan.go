@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"valkey/testenv"
 )
 
 type mode string
@@ -25,10 +27,11 @@ type crossing struct {
 	persistence persistence
 	state       *state
 	event       *event
+	manner      testenv.Manner
 }
 
 func (c crossing) values() []string {
-	return []string{string(c.mode), c.feature.name, string(c.persistence), c.state.name, c.event.name}
+	return []string{string(c.mode), c.feature.name, string(c.persistence), c.state.name, c.event.name, string(c.manner)}
 }
 
 func (c crossing) String() string { return strings.Join(c.values(), ",") }
@@ -62,13 +65,24 @@ func allCrossings() (all []crossing) {
 			for _, p := range persistences {
 				for _, s := range states {
 					for _, e := range events {
-						all = append(all, crossing{m, f, p, s, e})
+						all = append(all, crossing{mode: m, feature: f, persistence: p, state: s, event: e})
 					}
 				}
 			}
 		}
 	}
-	return slices.DeleteFunc(all, func(c crossing) bool { return c.event.fits != nil && !c.event.fits(c) })
+	return inEveryManner(slices.DeleteFunc(all, func(c crossing) bool { return c.event.fits != nil && !c.event.fits(c) }))
+}
+
+func inEveryManner(crossings []crossing) (all []crossing) {
+	for _, c := range crossings {
+		for _, c.manner = range testenv.Manners {
+			if c.mannerFits() {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
 }
 
 // selectCrossings returns those that have all values of a list with commas.
@@ -103,7 +117,7 @@ func parseTrials(text string) (listed []crossing, err error) {
 		}
 		c, exists := byName[line]
 		if !exists {
-			return nil, fmt.Errorf("%q is no trial; -list prints some, as mode,feature,persistence,state,event", line)
+			return nil, fmt.Errorf("%q is no trial; -list prints some, as mode,feature,persistence,state,event,manner", line)
 		}
 		if slices.Contains(listed, c) {
 			return nil, fmt.Errorf("%q is listed twice", line)

@@ -175,12 +175,15 @@ func (t *trial) secure(server *process, name string) error {
 }
 
 // cross lets the event happen in the state, repairs both, and judges the outcome.
-func (t *trial) cross() error {
-	t.clients = startClients(t)
+func (t *trial) cross() (err error) {
+	if t.clients, err = startClients(t); err != nil {
+		return err
+	}
 	defer t.clients.stop()
 	if err := t.await(patience, t.underLoad); err != nil {
 		return err
 	}
+	t.check(checkService, t.clients.sendBatch())
 	if t.state.fault {
 		if err := t.topology.setSilenceMax(downAfter); err != nil {
 			return err
@@ -214,6 +217,7 @@ func (t *trial) cross() error {
 	recovered := t.now()
 	t.say("recovered")
 	t.check(checkRecovery, t.await(patience, t.clients.tryService))
+	t.check(checkRecovery, t.clients.sendBatch())
 	t.clients.stop()
 	// The replies to the audit would otherwise evict keys.
 	if err := t.setEverywhere("maxmemory", 0); err != nil {

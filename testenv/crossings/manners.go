@@ -1,0 +1,65 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/chaos/history"
+)
+
+const (
+	// batchWrites is how many tracked writes the client with the trial's manner sends together, once in each batchPause.
+	batchWrites = 5
+	batchPause  = 250 * time.Millisecond
+)
+
+// mannerFits reports whether all servers of a trial are expected to cope with its manner. An earlier release may drop
+// what follows a large value.
+func (c crossing) mannerFits() bool {
+	return c.manner != testenv.LargeValues || c.state.needs != needsRelease
+}
+
+// prepareManner builds what the trial's manner sends beside the tracked writes.
+func (c *clients) prepareManner() error {
+	if c.t.manner != testenv.LargeValues {
+		return nil
+	}
+	conn, err := c.connect()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	c.ballast, err = testenv.Ballast(conn, tag+"ballast")
+	return err
+}
+
+// sendBatch makes several tracked writes in the trial's manner, over a new connection. It fails if a reply is missing,
+// and not if a reply is an error.
+func (c *clients) sendBatch() error {
+	conn, err := c.connect()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	requests, writes := slices.Clone(c.ballast), make([]history.Write, batchWrites)
+	for i := range writes {
+		writes[i] = c.begin()
+		requests = append(requests, testenv.AppendCommand(nil, "SADD", journalKey, writes[i].Number))
+	}
+	replies, err := c.t.manner.Exchange(conn, askMax, requests...)
+	for i, w := range writes {
+		if at := len(c.ballast) + i; at >= len(replies) {
+			c.end(w, err)
+		} else if text, refused := replies[at].(testenv.Error); refused {
+			c.end(w, replyError(text))
+		} else {
+			c.end(w, nil)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("a batch in the manner %s: %w", c.t.manner, err)
+	}
+	return nil
+}
