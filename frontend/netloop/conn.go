@@ -152,8 +152,8 @@ func (c *Conn) CloseAfterFlush() {
 	c.loop.queueChanged(c)
 }
 
-// Hold stops the execution of commands for a reason, which replaces an earlier one. With flow.NotHeld, the commands that
-// were kept back are executed from the next round on.
+// Hold stops the execution of commands for a reason, which replaces an earlier one. With flow.NotHeld, the commands
+// that were kept back are executed from the next round on.
 func (c *Conn) Hold(why flow.Hold) {
 	if c.flow.SetHold(why) {
 		c.loop.queueChanged(c)

@@ -87,8 +87,8 @@ func (r *Round) Last(i int) bool {
 	return i+1 == len(r.Commands) || r.Commands[i+1].Conn != r.Commands[i].Conn
 }
 
-// Postpone gives back command i, the last one taken of its connection, and holds the connection. The command comes again
-// when the hold ends.
+// Postpone gives back command i, the last one taken of its connection, and holds the connection. The command comes
+// again when the hold ends.
 func (r *Round) Postpone(i int, why flow.Hold) {
 	cmd := &r.Commands[i]
 	c := cmd.Conn

@@ -279,8 +279,8 @@ func (l *Log) syncNow(told *event) {
 	l.doubt(file)
 }
 
-// doubt notes that a sync of an increment has failed. Linux reports that once and marks the pages clean, so a later sync
-// succeeds without writing them. Nothing more counts as synced until a rewrite has replaced the increment.
+// doubt notes that a sync of an increment has failed. Linux reports that once and marks the pages clean, so a later
+// sync succeeds without writing them. Nothing more counts as synced until a rewrite has replaced the increment.
 func (l *Log) doubt(increment vfs.File) {
 	m := &l.mu
 	if m.doubted == nil {
