@@ -7,6 +7,7 @@ import (
 	"io"
 	"path"
 
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/store/rdb"
 	"valkey/store/rdb/rdbcheck"
@@ -17,7 +18,7 @@ type CheckOptions struct {
 	Fix     bool        // cut a bad end off the last part, if Confirm allows it
 	Until   int64       // Unix seconds: cut the last part off where it goes beyond; 0: do not
 	Confirm func() bool // asks the operator
-	NowMs   int64
+	NowMs   clock.Wall
 }
 
 // ErrUnsound is the end of a check that does not end well; why has been written.
@@ -217,7 +218,7 @@ func (c *checker) preamble(f vfs.File, file string, size int64) (int64, error) {
 	if err != nil || !isSnapshot(head) {
 		return 0, err
 	}
-	report := rdbcheck.Check(io.NewSectionReader(f, 0, size), rdbcheck.Options{Name: file, NowMs: c.o.NowMs}, c.out)
+	report := rdbcheck.Check(io.NewSectionReader(f, 0, size), rdbcheck.Options{Name: file, NowMs: c.o.NowMs.Ms()}, c.out)
 	if !report.Sound {
 		return 0, c.fail("RDB preamble of AOF file is not sane, aborting.")
 	}

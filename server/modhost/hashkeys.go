@@ -7,6 +7,7 @@ import (
 	"slices"
 	"syscall"
 
+	"valkey/internal/clock"
 	"valkey/store"
 	"valkey/store/block"
 	"valkey/store/hashes"
@@ -21,11 +22,11 @@ const (
 )
 
 // fieldsNowMs is the time before which a field's deadline hides it.
-func fieldsNowMs() int64 {
+func fieldsNowMs() clock.Wall {
 	if c := host.access.Innermost(); c != nil && c.SeesExpired() {
 		return math.MinInt64
 	}
-	return host.engine.Wall().Ms()
+	return host.engine.Wall()
 }
 
 // findField looks in a hash, which may be missing.
@@ -34,7 +35,7 @@ func findField(en store.Entry, name *String, room *block.Digits) (value []byte, 
 		return nil, false
 	}
 	f, exists := hashes.Of(en.Value()).Find(name.bytes(), room)
-	return f.Value, exists && !f.Past(fieldsNowMs())
+	return f.Value, exists && !f.Past(fieldsNowMs().Ms())
 }
 
 // forCHashSet takes fields and values in turn. A nil value deletes its field.

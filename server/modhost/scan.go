@@ -82,7 +82,7 @@ func apiScanKey(k *Key, c *ScanCursor, visit callback, data uintptr) (more bool,
 func scanElements(en store.Entry, at uint64, emit func(name, value []byte)) (next uint64) {
 	switch en.Type() {
 	case store.Hash:
-		now := fieldsNowMs()
+		now := fieldsNowMs().Ms()
 		return hashes.Of(en.Value()).Scan(at, func(b block.Block) {
 			for e := range b.Each {
 				if e.Deadline == hashes.NoDeadline || e.Deadline >= now {

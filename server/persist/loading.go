@@ -108,7 +108,7 @@ const fieldsPerDeletion = 1024
 // loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known.
 func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
 	o := snapshot.LoadOptions{
-		R: r, Size: size, Store: l.store, Into: how.into, NowMs: clock.WallNow().Ms(),
+		R: r, Size: size, Store: l.store, Into: how.into, NowMs: clock.WallNow(),
 		Locked: how.locked, Quit: how.quit, Begin: how.begin, Replace: how.merges, Seen: how.seen,
 		Read: l.readOptions(), KeepExpired: how.keepExpired || l.isReplica(),
 		KeyDelay: l.keyDelay.Load, Aux: l.tellAux, Empty: l.tellEmpty(),

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"valkey/internal/clock"
 	"valkey/store"
 	"valkey/store/envelope"
 	"valkey/store/rdb"
@@ -54,9 +55,9 @@ type LoadOptions struct {
 	// loaded. Without it, a snapshot with commands is refused.
 	Run func(db int, argv [][]byte, functions *[][]byte) error
 
-	KeepExpired bool  // as replicas do: their primary deletes
-	NowMs       int64 // what is due by then has expired
-	Replace     bool  // keys that exist, rather than fail
+	KeepExpired bool       // as replicas do: their primary deletes
+	NowMs       clock.Wall // what is due by then has expired
+	Replace     bool       // keys that exist, rather than fail
 	// KeyDelay slows the load down for tests, as Options.KeyDelay does; nil does not. It is asked again and again.
 	KeyDelay func() int64
 	// Quit, when closed, ends the load with ErrAborted.
@@ -356,7 +357,7 @@ func (l *loader) put(it *rdb.Item, hash uint64) error {
 		return l.extend(it, hash)
 	}
 	l.skip = false
-	if !l.o.KeepExpired && it.ExpireAt != store.NoExpire && it.ExpireAt < l.o.NowMs {
+	if !l.o.KeepExpired && it.ExpireAt != store.NoExpire && it.ExpireAt < l.o.NowMs.Ms() {
 		l.loaded.Expired++
 		l.skip = it.More
 		if l.o.Expired != nil {

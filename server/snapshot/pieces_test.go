@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"valkey/internal/clock"
 	"valkey/internal/vfs"
 	"valkey/server/snapshot"
 	"valkey/store"
@@ -217,7 +218,7 @@ func TestLoadInPieces(t *testing.T) {
 	}{{"all", 5000, 0, 2, 0}, {"expired", 5001, 0, 1, 1}, {"evicted", 5000, 20, 2, 0}} {
 		to := newToyStore(t, 0)
 		o := loadOptions(to, out.out.Bytes())
-		o.KeepExpired, o.NowMs = false, c.nowMs
+		o.KeepExpired, o.NowMs = false, clock.Wall(c.nowMs)
 		holds := 0
 		o.Locked = func(f func()) {
 			elements := func() int {

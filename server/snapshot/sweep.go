@@ -25,7 +25,7 @@ func (l *loader) sweep() {
 
 func (l *loader) sweepOne(db *store.DB, i int, e store.Entry) {
 	key, gone := bytes.Clone(e.Key()), [][]byte(nil)
-	e, _ = db.Sweep(e, l.o.NowMs, e.Elements(), func(name []byte) { gone = append(gone, bytes.Clone(name)) })
+	e, _ = db.Sweep(e, l.o.NowMs.Ms(), e.Elements(), func(name []byte) { gone = append(gone, bytes.Clone(name)) })
 	if !e.Exists() {
 		l.loaded.Keys--
 		l.loaded.Hollow++

@@ -9,10 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"valkey/cli/manual"
 	"valkey/cmd/internal/pages"
+	"valkey/internal/clock"
 	"valkey/internal/version"
 	"valkey/internal/vfs"
 	"valkey/server/aof"
@@ -48,7 +48,7 @@ func run(argv []string, in io.Reader, out io.Writer) int {
 		_, _ = fmt.Fprintf(out, "Usage: %s [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>\n", argv[0])
 		return 1
 	}
-	o := aof.CheckOptions{Fix: c.fix, Until: c.until, NowMs: time.Now().UnixMilli(), Confirm: func() bool {
+	o := aof.CheckOptions{Fix: c.fix, Until: c.until, NowMs: clock.WallNow(), Confirm: func() bool {
 		answer, _ := bufio.NewReader(in).ReadString('\n') // none is no
 		return strings.HasPrefix(strings.ToLower(answer), "y")
 	}}
