@@ -39,7 +39,8 @@ func TestScriptsInEveryManner(t *testing.T) {
 						s.reset(t, directives)
 						r := replay{t: t, setting: s, manner: manner, ballast: ballast, all: requests}
 						r.run()
-						if data := s.lastingData(requests); manner == testenv.Polite {
+						data := s.lastingData(requests)
+						if manner == testenv.Polite {
 							politeData = data
 						} else if politeData != nil && !maps.Equal(data, politeData) {
 							testenv.Mismatch(t, "the data", data, fmt.Sprint(politeData))

@@ -53,7 +53,8 @@ func TestEffectsRebuildAGroup(t *testing.T) {
 			if strings.Contains(template, "%") {
 				line = fmt.Sprintf(template, fmt.Sprint("worker", rng.IntN(4)), ids[rng.IntN(len(ids))])
 			}
-			if reply := primary.Do(strings.Fields(line)...); strings.HasPrefix(line, "XADD") {
+			reply := primary.Do(strings.Fields(line)...)
+			if strings.HasPrefix(line, "XADD") {
 				ids = append(ids, strings.Trim(reply, `"`))
 			}
 			if got, want := groupState(replica), groupState(primary); got != want {
