@@ -50,7 +50,7 @@ func TestAKindIsTranslated(t *testing.T) {
 	draft.SelectDB(0)
 	draft.Entry(ed.End(), rdb.AgingNone)
 	var out bytes.Buffer
-	tr := aof.NewTranslator(&out, s.Kinds(), 0)
+	tr := aof.NewTranslator(&out, s.Kinds(), 0, nil, "")
 	sealer := rdb.NewSealer(tr, rdb.SealOptions{Version: rdb.V80, Checksum: true})
 	for _, err := range []error{sealer.Begin(), sealer.Seal(&draft), sealer.End(), tr.Finish(nil)} {
 		if err != nil {
@@ -94,5 +94,36 @@ func TestALongStringIsRebuiltInPieces(t *testing.T) {
 	err := aof.Rebuild(bytes.NewReader(file[:len(file)/2]), io.Discard, nil, nil, "")
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("half of the snapshot: %v", err)
+	}
+}
+
+// TestTranslatorHoldsOnlyPieces wants commands of a big value before the snapshot has all of it.
+func TestTranslatorHoldsOnlyPieces(t *testing.T) {
+	toy := kindtest.Toy{}
+	s, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 28, Kinds: []store.Kind{toy}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = s.Close() }() // a test's own
+	key := []byte("k")
+	ed := s.DB(0).Make(key, s.Hash(key), toy, store.NoExpire)
+	for i := range 20_000 {
+		if err := toy.Add(&ed, store.Element{Key: fmt.Appendf(nil, "element %0100d", i)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var draft rdb.Draft
+	draft.SelectDB(0)
+	draft.Entry(ed.End(), rdb.AgingNone)
+	var file, out bytes.Buffer
+	sealer := rdb.NewSealer(&file, rdb.SealOptions{Version: rdb.V80})
+	if err := errors.Join(sealer.Begin(), sealer.Seal(&draft), sealer.End()); err != nil {
+		t.Fatal(err)
+	}
+	tr, half := aof.NewTranslator(&out, s.Kinds(), 0, nil, ""), file.Len()/2
+	_, err = tr.Write(file.Bytes()[:half])
+	_ = tr.Finish(io.ErrUnexpectedEOF) // which it returns
+	if err != nil || out.Len() < half/2 {
+		t.Errorf("%d bytes of commands for %d of the snapshot: %v", out.Len(), half, err)
 	}
 }

@@ -23,12 +23,13 @@ type Translator struct {
 // translateBytes is how many bytes of commands are passed on at once.
 const translateBytes = 64 << 10
 
-// NewTranslator makes a translator; stamp is the Unix time to begin with, 0 for none.
-func NewTranslator(out io.Writer, kinds *store.Kinds, stamp int64) *Translator {
+// NewTranslator makes a translator; stamp is the Unix time to begin with, 0 for none. Like Rebuild, it holds only a
+// piece of a big value at a time, unless that is a module's.
+func NewTranslator(out io.Writer, kinds *store.Kinds, stamp int64, fsys vfs.FS, tempFile string) *Translator {
 	r, w := io.Pipe()
 	t := &Translator{in: w, end: make(chan error, 1)}
 	go func() { // the translator's own; Finish ends it and waits
-		err := translate(r, out, kinds, stamp)
+		err := translate(r, out, kinds, stamp, spool{fs: fsys, name: tempFile})
 		_ = r.CloseWithError(err) // never fails
 		t.end <- err
 	}()
@@ -48,13 +49,16 @@ func (t *Translator) Finish(err error) error {
 	return err
 }
 
-func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64) error {
+func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64, waiting spool) error {
 	var sum checksum
-	t := translation{out: io.MultiWriter(out, &sum), db: -1}
+	t := translation{out: io.MultiWriter(out, &sum), db: -1, waiting: waiting}
+	defer t.waiting.reset()
 	if stamp > 0 {
 		t.b = append(strconv.AppendInt([]byte(stampPrefix), stamp, 10), '\r', '\n')
 	}
-	err := t.run(rdb.NewReader(in, rdb.ReadOptions{Kinds: kinds, Importing: t.importing, AnyOpaque: true}))
+	err := t.run(rdb.NewReader(in, rdb.ReadOptions{
+		Kinds: kinds, Pieces: t.item, LongString: t.beginString, WholeModules: true, Importing: t.importing, AnyOpaque: true,
+	}))
 	if err == nil && sum != 0 { // An empty base stays empty.
 		_, err = out.Write(sum.appendNote(nil))
 	}

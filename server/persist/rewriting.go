@@ -220,7 +220,8 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 	if s.config.AofTimestampEnabled {
 		stamp = clock.WallNow().Seconds()
 	}
-	o := s.Jobs.Options(translated{f, aof.NewTranslator(f, s.store.Kinds(), stamp)}, rdb.V80, true)
+	through := aof.NewTranslator(f, s.store.Kinds(), stamp, s.fs, s.Jobs.tempFile("spill"))
+	o := s.Jobs.Options(translated{f, through}, rdb.V80, true)
 	o.Compress = false
 	o.Checksum = false
 	o.Rewrites = true

@@ -224,7 +224,7 @@ func TestOpaqueValuesAsCommands(t *testing.T) {
 	}
 
 	var log, export bytes.Buffer
-	through := aof.NewTranslator(&log, l.s.Kinds(), 0)
+	through := aof.NewTranslator(&log, l.s.Kinds(), 0, nil, "")
 	err := through.Finish(l.start(t, snapshot.Options{Out: through, Rewrites: true}).Drain().Err)
 	want := "SELECT 0 TEXT.NEW a TEXT.SET a 12 PEXPIREAT a 5000 SELECT 1 " + restore(1, "b")
 	if got, _, summed := strings.Cut(words(&log), " #CK:"); err != nil || got != want || !summed {

@@ -35,6 +35,8 @@ type ReadOptions struct {
 	Importing func(SlotImport)
 	// Payloads has each value of a module come whole, and also as Item.Payload.
 	Payloads bool
+	// WholeModules has them come whole without that.
+	WholeModules bool
 	// Commands says that the caller takes an ItemCommand. Otherwise one is ErrCommands.
 	Commands bool
 	// Room, if any, bounds the memory of the reading.
@@ -261,6 +263,8 @@ func (r *Reader) key(it *Item, t Type) (err error) {
 		err = r.stringValue(it)
 	} else if t == TypeModule2 && r.o.Payloads {
 		it.Value, it.Payload, err = r.in.valueWithPayload(t, r.o.Kinds)
+	} else if t == TypeModule2 && r.o.WholeModules {
+		it.Value, err = r.in.value(t, r.o.Kinds, nil)
 	} else {
 		r.large = *it
 		r.large.DB, r.large.More = r.db, true
