@@ -223,19 +223,13 @@ func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte
 		w.Command([][]byte{[]byte("SELECT"), fmt.Append(nil, t.m.DB)})
 		opening++
 	}
-	restore := []byte("RESTORE")
-	if t.m.Asking {
-		restore = []byte("RESTORE-ASKING")
-	}
 	var payload []byte
 	for i := range parcels {
 		p := &parcels[i]
 		payload = p.Payload.Append(payload[:0], t.compress)
-		argv := [][]byte{restore, p.Key, fmt.Append(nil, p.TTL), payload}
-		if t.m.Replaces {
-			argv = append(argv, []byte("REPLACE"))
+		if t.restore(&w, p, payload) != nil {
+			return nil, errWriting
 		}
-		w.Command(argv)
 	}
 	if c.buf = w.Buf; cap(c.buf) > courierKept {
 		c.buf = nil
@@ -271,6 +265,36 @@ func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte
 		c.db = t.m.DB
 	}
 	return arrived, nil
+}
+
+// restore adds the command for a parcel to w. A long payload is sent at once, behind what w has, rather than copied.
+func (t *attempt) restore(w *resp.Writer, p *engine.Parcel, payload []byte) error {
+	name, args := "RESTORE", 4
+	if t.m.Asking {
+		name = "RESTORE-ASKING"
+	}
+	if t.m.Replaces {
+		args++
+	}
+	w.Buf = fmt.Appendf(w.Buf, "*%d\r\n", args)
+	for _, arg := range [][]byte{[]byte(name), p.Key, fmt.Append(nil, p.TTL)} {
+		w.Buf = fmt.Appendf(w.Buf, "$%d\r\n%s\r\n", len(arg), arg)
+	}
+	w.Buf = fmt.Appendf(w.Buf, "$%d\r\n", len(payload))
+	if len(payload) > courierKept {
+		if err := t.write(w.Buf); err != nil {
+			return err
+		}
+		if err := t.write(payload); err != nil {
+			return err
+		}
+		w.Buf, payload = w.Buf[:0], nil
+	}
+	w.Buf = append(append(w.Buf, payload...), "\r\n"...)
+	if t.m.Replaces {
+		w.Buf = append(w.Buf, "$7\r\nREPLACE\r\n"...)
+	}
+	return nil
 }
 
 // courierKept is the largest buffer that is kept between parcels.

@@ -60,6 +60,9 @@ func (p *Payload) Pins() []*store.Pinned { return p.draft.pins }
 // Append makes the payload of what was noted, behind dst.
 func (p *Payload) Append(dst []byte, compress bool) []byte {
 	start := len(dst)
+	if n := p.Len(); n > partBytes { // growing step by step would leave several times as much garbage
+		dst = append(make([]byte, 0, start+n+n/64), dst...)
+	}
 	s := Sealer{o: SealOptions{Read: readInPlace}, out: dst, encoder: encoder{compress: compress}}
 	for i := range p.full {
 		s.draft(&p.full[i], math.MaxInt)
