@@ -44,10 +44,10 @@ const (
 	bucketEntries = 7
 
 	// Buffers are reused, as garbage would take more memory than they do. A draft begins with draftRoom bytes, since its
-	// last entry passes DraftBytes, and is not reused if it has grown beyond freeDraftBytesMax.
+	// last entry passes DraftBytes, and grows for long elements. It is not reused beyond freeDraftBytesMax.
 	draftRoom         = DraftBytes + DraftBytes/8
-	freeDraftBytesMax = 2 * DraftBytes
-	// freeBytesMax bounds the drafts that wait to be reused, and likewise the pieces of pinned values.
+	freeDraftBytesMax = queueBytesMax
+	// freeBytesMax bounds the usual drafts that wait to be reused, and likewise the pieces of pinned values.
 	freeBytesMax = 4 * queueBytesMax
 	// runBytes of one value's elements in a row show that it is being written out, and is worth a whole draft.
 	runBytes = 4 << 10

@@ -92,7 +92,7 @@ func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) *chunk {
 		l = &q.mu.keys
 	}
 	c := &chunk{resident: &resident{line: l, draft: d, keys: keys}}
-	q.count(c, int64(max(d.Copied(), min(d.Cap(), q.room))), int64(pinned))
+	q.count(c, int64(max(d.Copied(), min(d.Cap(), freeDraftBytesMax))), int64(pinned))
 	l.chunks = append(l.chunks, c)
 	l.ended = last
 	q.offer(c)
@@ -294,11 +294,16 @@ func (q *queue) recycle(c *chunk) {
 	q.countOpaque(-int64(c.draft.OpaqueLen()))
 	q.count(c, -c.bytes, -c.pinned)
 	q.withdraw(c)
-	if size := c.draft.Cap(); len(q.mu.free) < freeBytesMax/draftRoom && size >= draftRoom && size <= freeDraftBytesMax {
+	if len(q.mu.free) < freeBytesMax/draftRoom && reusable(c.draft) {
 		c.draft.Reset()
 		q.mu.free = append(q.mu.free, c.draft)
 	}
 	c.resident = nil
+}
+
+// reusable reports whether a draft is worth keeping. One that has grown is, for as long as it is put to use.
+func reusable(d *rdb.Draft) bool {
+	return d.Cap() >= draftRoom && d.Cap() <= min(2*max(draftRoom, d.Copied()), freeDraftBytesMax)
 }
 
 // fresh gives a draft without any memory, for what may stay short for a long time.
