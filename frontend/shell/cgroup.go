@@ -12,19 +12,20 @@ import (
 
 // cgroupFiles are the names under which a version of cgroups reports memory.
 type cgroupFiles struct {
-	limit, usage string   // files
-	reclaimable  []string // rows of memory.stat: what the kernel frees before it kills
+	limits      []string // files: where the kernel kills, and where it begins to throttle
+	usage       string   // file
+	reclaimable []string // rows of memory.stat: what the kernel frees before it kills
 	// kernel is the file with all of the kernel's memory, where no row tells the reclaimable part of it.
 	kernel string
 }
 
 var (
 	cgroupV1 = cgroupFiles{
-		limit: "memory.limit_in_bytes", usage: "memory.usage_in_bytes", kernel: "memory.kmem.usage_in_bytes",
+		limits: []string{"memory.limit_in_bytes"}, usage: "memory.usage_in_bytes", kernel: "memory.kmem.usage_in_bytes",
 		reclaimable: []string{"total_inactive_file ", "total_active_file "},
 	}
 	cgroupV2 = cgroupFiles{
-		limit: "memory.max", usage: "memory.current",
+		limits: []string{"memory.max", "memory.high"}, usage: "memory.current",
 		reclaimable: []string{"inactive_file ", "active_file ", "slab_reclaimable "},
 	}
 )
@@ -102,8 +103,13 @@ func findMounts(mountinfo string) (mounts []cgroupMount) {
 
 // room reads a group's figures. Its statistics are slow to read, and are skipped if it has enough free without them.
 func (g memoryGroup) room(enough int) room {
-	limit, limited := g.number(g.files.limit) // "max" is no number
-	if !limited || limit >= unlimited.limit {
+	limit := unlimited.limit
+	for _, file := range g.files.limits {
+		if n, limited := g.number(file); limited { // "max" is no number
+			limit = min(limit, n)
+		}
+	}
+	if limit == unlimited.limit {
 		return unlimited
 	}
 	usage, _ := g.number(g.files.usage)
@@ -117,11 +123,12 @@ func (g memoryGroup) room(enough int) room {
 	return room{limit, limit - usage}
 }
 
-// The kernel cannot give up stacks, sockets and page tables. They are taken to be kernelFixed bytes, and one part in
-// kernelFixedParts of the limit.
+// The kernel cannot give up stacks, sockets and page tables. They are taken to be kernelFixed bytes, one part in
+// kernelFixedParts of the limit, and kernelPerDescriptor bytes for each slot in the table of descriptors.
 const (
-	kernelFixed      = 4 << 20
-	kernelFixedParts = 64
+	kernelFixed         = 4 << 20
+	kernelFixedParts    = 64
+	kernelPerDescriptor = 4 << 10
 )
 
 // kernelCaches estimates the bytes in the kernel's caches of names and inodes that memory.stat does not show.
@@ -130,7 +137,13 @@ func (g memoryGroup) kernelCaches(limit int) int {
 		return 0
 	}
 	all, _ := g.number(g.files.kernel)
-	return max(all-kernelFixed-limit/kernelFixedParts, 0)
+	return max(all-kernelFixed-limit/kernelFixedParts-descriptorSlots()*kernelPerDescriptor, 0)
+}
+
+// descriptorSlots returns the size of the process's table of descriptors, which is cheaper to learn than their number.
+func descriptorSlots() int {
+	status, _ := os.ReadFile("/proc/self/status") // without it there are none
+	return figure(status, "FDSize:")
 }
 
 func (g memoryGroup) number(file string) (n int, ok bool) {

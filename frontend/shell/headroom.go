@@ -9,12 +9,19 @@ import (
 )
 
 const (
-	// creditMax is the most bytes that a Headroom hands out between two readings of the system's figures.
-	creditMax = 8 << 20
+	// Between two readings of the system's figures a Headroom hands out creditUsual bytes, but at most a quarter of what
+	// is free. Where one part in creditParts of that is more, it hands that out, up to creditMax.
+	creditUsual = 8 << 20
+	creditParts = 32
+	creditMax   = 64 << 20
 	// One part in reserveParts of a limit is never handed out, but at least reserveMin and at most reserveMax bytes.
 	reserveParts = 64
 	reserveMin   = 3 << 20
 	reserveMax   = 64 << 20
+	// The heap may always grow by garbageMin bytes, and by one part in garbageParts, which the runtime keeps in hand. With
+	// less it would collect without a pause.
+	garbageMin   = 2 << 20
+	garbageParts = 32
 )
 
 // Headroom says whether the process can take more memory for the work of a request: a script, a query, a reply. The
@@ -23,15 +30,16 @@ const (
 type Headroom struct {
 	heapCredit, pageCredit atomic.Int64 // bytes that can be granted without a new reading
 	strained               atomic.Bool
+	confined               atomic.Bool // the collector has a limit of confine's
 }
 
 // Heap reports whether n more bytes may be allocated on the Go heap.
 func (h *Headroom) Heap(n int) bool {
-	return h.grant(&h.heapCredit, n, func() room { return residentRoom().within(heapRoom()) })
+	return h.grant(&h.heapCredit, n, func() room { return h.read().within(heapRoom()) })
 }
 
 // Pages reports whether n more bytes that are mapped already may become resident.
-func (h *Headroom) Pages(n int) bool { return h.grant(&h.pageCredit, n, residentRoom) }
+func (h *Headroom) Pages(n int) bool { return h.grant(&h.pageCredit, n, h.read) }
 
 // Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
 func (*Headroom) Mappable() int { return BufferAllowance() }
@@ -40,7 +48,33 @@ func (*Headroom) Mappable() int { return BufferAllowance() }
 // last call, so that garbage should not wait.
 func (h *Headroom) Age() (strained bool) {
 	h.limitCredit(0)
+	if h.confined.Load() {
+		h.read()
+	}
 	return h.strained.Swap(false)
+}
+
+func (h *Headroom) read() room {
+	r := residentRoom()
+	h.confine(r)
+	return r
+}
+
+// confine has the collector keep the heap's garbage within a room that has become tight, as nobody asks for garbage.
+// GOMEMLIMIT takes precedence.
+func (h *Headroom) confine(r room) {
+	tight := r.free < r.limit/4
+	if was := h.confined.Swap(tight); !was && !tight || os.Getenv("GOMEMLIMIT") != "" {
+		return
+	}
+	if !tight {
+		debug.SetMemoryLimit(math.MaxInt64)
+		return
+	}
+	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	metrics.Read(s)
+	held := int(s[0].Value.Uint64() - s[1].Value.Uint64())
+	debug.SetMemoryLimit(int64(held + max(r.free-r.reserve(), garbageMin+held/garbageParts)))
 }
 
 // limitCredit lowers both credits, which draw on the same memory.
@@ -71,7 +105,8 @@ func (h *Headroom) grant(credit *atomic.Int64, n int, read func() room) bool {
 			return false
 		}
 	}
-	next := int64(min((r.free-r.reserve()-n)/4, creditMax))
+	left := r.free - r.reserve() - n
+	next := int64(min(max(min(left/4, creditUsual), left/creditParts), creditMax))
 	h.limitCredit(next)
 	credit.Store(next)
 	return true

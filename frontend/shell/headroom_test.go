@@ -42,23 +42,28 @@ func TestRoomOfAGroup(t *testing.T) {
 	const stat = "anon 5\ninactive_file 100\nactive_file 20\nslab_reclaimable 3\n" +
 		"total_inactive_file 200\ntotal_active_file 40\n"
 	for _, test := range []struct {
-		files *cgroupFiles
-		limit string
-		want  room
+		files  *cgroupFiles
+		limits []string
+		want   room
 	}{
-		{&cgroupV2, "1000\n", room{1000, 223}},
-		{&cgroupV1, "1000\n", room{1000, 340}},
-		{&cgroupV2, "max\n", unlimited},
-		{&cgroupV1, "9223372036854771712\n", unlimited},
+		{&cgroupV2, []string{"1000\n", "max\n"}, room{1000, 223}},
+		{&cgroupV2, []string{"max\n", "1000\n"}, room{1000, 223}},
+		{&cgroupV2, []string{"2000\n", "700\n"}, room{700, -77}},
+		{&cgroupV2, []string{"1000\n", "2000\n"}, room{1000, 223}},
+		{&cgroupV1, []string{"1000\n", ""}, room{1000, 340}},
+		{&cgroupV2, []string{"max\n", "max\n"}, unlimited},
+		{&cgroupV1, []string{"9223372036854771712\n", ""}, unlimited},
 	} {
 		g := memoryGroup{t.TempDir(), test.files}
-		for name, text := range map[string]string{g.files.limit: test.limit, g.files.usage: "900\n", "memory.stat": stat} {
+		for name, text := range map[string]string{
+			g.files.limits[0]: test.limits[0], "memory.high": test.limits[1], g.files.usage: "900\n", "memory.stat": stat,
+		} {
 			if err := os.WriteFile(filepath.Join(g.dir, name), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if got := g.room(unlimited.free); got != test.want {
-			t.Errorf("%s of %q: %+v", g.files.limit, test.limit, got)
+			t.Errorf("%s of %q: %+v", g.files.limits, test.limits, got)
 		}
 	}
 }
@@ -82,12 +87,12 @@ func TestGrantsStayWithinTheRoom(t *testing.T) {
 
 func TestKernelCachesOfVersion1AreRoom(t *testing.T) {
 	g := memoryGroup{t.TempDir(), &cgroupV1}
-	for name, n := range map[string]int{g.files.limit: 64 << 20, g.files.usage: 64 << 20, g.files.kernel: 40 << 20} {
+	for name, n := range map[string]int{g.files.limits[0]: 64 << 20, g.files.usage: 64 << 20, g.files.kernel: 40 << 20} {
 		if err := os.WriteFile(filepath.Join(g.dir, name), []byte(strconv.Itoa(n)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got := g.room(unlimited.free).free; got != 35<<20 {
+	if got := g.room(unlimited.free).free; got != 35<<20-descriptorSlots()*kernelPerDescriptor || got == 35<<20 {
 		t.Errorf("%d bytes are free", got)
 	}
 }
