@@ -64,6 +64,9 @@ func (s *Store) Lease(n int, mayGrow func(n int) bool) (Lease, bool) {
 	return Lease{s, s.arena.Alloc(n), n}, true
 }
 
+// Leased returns the bytes of all leases.
+func (s *Store) Leased() int { return s.leased }
+
 // Bytes returns the memory, which any goroutine may use until End.
 func (l Lease) Bytes() []byte { return l.s.arena.Bytes(l.ref, l.bytes) }
 

@@ -42,6 +42,8 @@ type pin struct {
 	holders []*Pinned
 	freed   bool // no entry has it any more: the last Unpin frees it
 	lent    bool // no entry has had it yet: see Borrow
+	// abandoned says that it counts in Store.abandoned.
+	abandoned bool
 }
 
 // Pin keeps the bytes of a string value of PinMin or more where they are, whatever happens to the entry: the last Unpin
@@ -81,6 +83,9 @@ func (s *Store) Unpin(pinned *Pinned) {
 	}
 	delete(s.pins, pinned.ref)
 	s.pinnedBytes -= p.cap
+	if p.abandoned {
+		s.abandoned -= p.cap
+	}
 	if p.freed {
 		s.freedPins -= p.cap
 		s.arena.Free(pinned.ref, p.cap)
@@ -89,6 +94,10 @@ func (s *Store) Unpin(pinned *Pinned) {
 
 // PinnedBytes returns the bytes of all pinned values, each counted once.
 func (s *Store) PinnedBytes() int { return s.pinnedBytes }
+
+// Abandoned returns the bytes of the values that no entry has any more, and that were pinned without a Changing: for a
+// reply. Used leaves them out.
+func (s *Store) Abandoned() int { return s.abandoned }
 
 func (s *Store) pinned(o outer) bool { return len(s.pins) != 0 && len(s.pins[o.ref].holders) > 0 }
 
@@ -114,6 +123,10 @@ func (s *Store) freeOuter(o outer) {
 	if s.pinned(o) {
 		p := s.pins[o.ref]
 		p.freed = true
+		p.abandoned = slices.ContainsFunc(p.holders, func(h *Pinned) bool { return h.changing == nil })
+		if p.abandoned {
+			s.abandoned += o.cap
+		}
 		s.pins[o.ref] = p
 		s.freedPins += o.cap
 		for _, holder := range p.holders {

@@ -68,6 +68,7 @@ type Store struct {
 	pins        map[mem.Ref]pin
 	pinnedBytes int
 	freedPins   int // bytes of pinned values that no entry has, loans among them
+	abandoned   int // the part of freedPins that replies hold
 	leased      int // bytes of leases
 
 	compacting compaction

@@ -27,6 +27,17 @@ func (a *Arena) Idle() int { return int(max(a.idlePages-retainPages, 0)) << page
 // Release gives idle pages back to the system, about budget bytes at most.
 func (a *Arena) Release(budget int) { a.release(budget, retainPages) }
 
+// Freed returns the bytes of the freed pages that the system does not have back.
+func (a *Arena) Freed() int { return int(a.dirtyPages) << pageShift }
+
+// ReleaseFreed is Release of freed pages whether they are idle or not. It returns the bytes that it has given back.
+func (a *Arena) ReleaseFreed(budget int) int {
+	before := a.Freed()
+	a.idlePages = max(a.idlePages, min(int64(pagesOf(budget)), a.dirtyPages))
+	a.release(budget, 0)
+	return before - a.Freed()
+}
+
 // Purge gives all freed pages back to the system, however long it takes.
 func (a *Arena) Purge() {
 	a.FreeEmpty()
