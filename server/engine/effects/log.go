@@ -81,6 +81,8 @@ type Pending struct {
 	list []effect
 	// holds counts the calls of Hold that await their Release. At 0, an effect is propagated at once.
 	holds int
+	// spilled is the bytes that the sinks have got ahead of the rest, MULTI included. See Spill.
+	spilled int
 }
 
 type effect struct {
@@ -95,8 +97,12 @@ type effect struct {
 	longAt int
 }
 
-// wireKept is the largest buffer that is kept for the next effects, in bytes.
-const wireKept = 1 << 20
+const (
+	// wireKept is the largest buffer that is kept for the next effects, in bytes.
+	wireKept = 1 << 20
+	// spillMin is how many bytes of effects Spill lets gather.
+	spillMin = wireKept / 4
+)
 
 var wireMulti, wireExec = []byte("*1\r\n$5\r\nMULTI\r\n"), []byte("*1\r\n$4\r\nEXEC\r\n")
 
@@ -258,7 +264,7 @@ func (l *Log) Held() bool { return l.pending.holds > 0 }
 // Propagate gives the pending effects to their sinks, and returns their size on the wire. With atomic, several effects
 // form a transaction.
 func (l *Log) Propagate(atomic bool) (bytes int) {
-	if len(l.pending.list) == 0 {
+	if len(l.pending.list) == 0 && l.pending.spilled == 0 {
 		return 0
 	}
 	return l.propagate(atomic)
@@ -266,12 +272,44 @@ func (l *Log) Propagate(atomic bool) (bytes int) {
 
 func (l *Log) propagate(atomic bool) (bytes int) {
 	p := &l.pending
-	bytes = len(p.wire)
-	bracketed := atomic && len(p.list) > 1
+	bracketed := p.spilled > 0 || atomic && len(p.list) > 1
 	if bracketed {
-		bytes += len(wireMulti) + len(wireExec)
+		l.openTransaction()
+	}
+	bytes = p.spilled + l.sendPending()
+	p.spilled = 0
+	if bracketed {
+		bytes += len(wireExec)
+		l.send(ToAll, AnyDB, wireExec)
+	}
+	if l.observers.WantEffects() {
+		l.observers.Propagated(l.history.Offset())
+	}
+	return bytes
+}
+
+// Spill gives the sinks the effects that a transaction has had so far, if they are long, so that they are not held
+// beside the data. A reader applies none of them before the EXEC that Propagate adds. Until then the sinks must stay
+// the same, and get nothing else.
+func (l *Log) Spill() {
+	if p := &l.pending; len(p.wire) >= spillMin && (len(p.list) > 1 || p.spilled > 0) {
+		l.openTransaction()
+		p.spilled += l.sendPending()
+	}
+}
+
+// openTransaction sends MULTI, unless Spill has.
+func (l *Log) openTransaction() {
+	if l.pending.spilled == 0 {
+		l.pending.spilled = len(wireMulti)
 		l.send(ToAll, AnyDB, wireMulti)
 	}
+}
+
+// sendPending gives the pending effects to their sinks, forgets them, and returns their size on the wire.
+func (l *Log) sendPending() (bytes int) {
+	p := &l.pending
+	bytes = len(p.wire)
 	start := 0
 	for i := range p.list {
 		f := &p.list[i]
@@ -285,12 +323,6 @@ func (l *Log) propagate(atomic bool) (bytes int) {
 			f.long = nil
 		}
 		start = f.end
-	}
-	if bracketed {
-		l.send(ToAll, AnyDB, wireExec)
-	}
-	if l.observers.WantEffects() {
-		l.observers.Propagated(l.history.Offset())
 	}
 	p.list, p.wire = p.list[:0], p.wire[:0]
 	if cap(p.wire) > wireKept {
