@@ -95,6 +95,36 @@ func (w *Writer) Spill() bool {
 	return ok
 }
 
+// Stow moves all of Buf into parts, so that output which waits takes no more memory than its length. No offset into Buf
+// stays valid. It reports false, and changes nothing, if Space has no memory. Buf must not be empty.
+func (w *Writer) Stow() bool {
+	stowed, free := w.Space.Part(len(w.Buf))
+	if stowed == nil {
+		return false
+	}
+	copy(stowed, w.Buf)
+	others, from := w.Shared, 0
+	w.Buf, w.Shared = w.Buf[:0], make([]Shared, 0, 2*len(others)+1)
+	shareUpTo := func(end int) {
+		if end == from {
+			return
+		}
+		piece := Shared{Bytes: stowed[from:end], Own: true}
+		if end == len(stowed) {
+			piece.Done = free
+		}
+		w.Share(piece)
+		from = end
+	}
+	for _, s := range others {
+		shareUpTo(s.At)
+		s.At = 0
+		w.Share(s)
+	}
+	shareUpTo(len(stowed))
+	return true
+}
+
 // Long is Raw for a reply that may be long.
 func (w *Writer) Long(b []byte) {
 	if end := len(b) - 1; end >= partMin {
