@@ -103,6 +103,10 @@ func (l *Loop) readOnto(c *Conn) bool {
 	} else {
 		room = room[:min(len(room), readMax)]
 	}
+	if may := l.server.mayReceive; may != nil && c.queued() >= readMax && !may(len(room)) {
+		l.starve(c)
+		return false
+	}
 	n := l.read(c, room)
 	if n == 0 {
 		return false

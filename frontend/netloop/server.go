@@ -31,6 +31,9 @@ type Config struct {
 	Lend Lender
 	// Allowance, unless nil, says how many more bytes query buffers may map. A request beyond that becomes ErrNoMemory.
 	Allowance func() int
+	// MayReceive, unless nil, is asked before a read makes n more bytes of a long query buffer resident. A refusal has the
+	// same effect. It is not called during the handler's Run.
+	MayReceive func(n int) bool
 	// Park is for a server that is mostly idle: loops wait in the Go runtime's poller under any load, and Handler.Tick
 	// is called up to two seconds late.
 	Park bool
@@ -43,18 +46,19 @@ type Config struct {
 
 // Server owns the loops and what listens for them.
 type Server struct {
-	handler   Handler
-	warn      func(msg string, err error)
-	refused   func(remote string, err error)
-	limits    *resp.Limits
-	lend      Lender
-	allowance func() int
-	park      bool
-	threads   threads
-	merger    merger
-	started   time.Time // The times of all loops count from here.
-	stopping  atomic.Bool
-	tickNow   atomic.Bool
+	handler    Handler
+	warn       func(msg string, err error)
+	refused    func(remote string, err error)
+	limits     *resp.Limits
+	lend       Lender
+	allowance  func() int
+	mayReceive func(n int) bool
+	park       bool
+	threads    threads
+	merger     merger
+	started    time.Time // The times of all loops count from here.
+	stopping   atomic.Bool
+	tickNow    atomic.Bool
 
 	// Settings that may change while the loops run.
 	queryMax     atomic.Int64
@@ -112,7 +116,7 @@ type Stats struct {
 func New(cfg Config, h Handler) (*Server, error) {
 	s := &Server{
 		handler: h, warn: cfg.Warn, refused: cfg.Refused, limits: cfg.Limits, mptcp: cfg.MPTCP, mark: cfg.SocketMark,
-		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance, park: cfg.Park,
+		handshakeMax: handshakeMax, lend: cfg.Lend, allowance: cfg.Allowance, mayReceive: cfg.MayReceive, park: cfg.Park,
 		threads: newThreads(cfg.Affinity), merger: merger{arrivals: make(chan *Loop, arrivalsMax)}, started: time.Now(),
 	}
 	if cfg.HandshakeMax > 0 {
