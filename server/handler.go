@@ -70,6 +70,7 @@ func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	e.Begin(start)
 	h.s.before()
 	l.conns.AccountTo(&e.Front)
+	e.Front.RelieveShortage()
 	commands := len(l.rest)
 	for _, i := range l.rest {
 		h.runAt(r, l, i)
@@ -108,6 +109,8 @@ func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
 	cmd := &r.Commands[i]
 	if l.requests[i].Client.HasLeft() {
 		cmd.Conn.Hold(flow.ForClient)
+	} else if h.s.engine.Front.ShortOfMemory() && r.Ready(i) {
+		cmd.Conn.Hold(flow.ForServer) // until the Flush below
 	}
 	if r.Take(i) {
 		h.run(&l.conns, cmd, &l.requests[i])

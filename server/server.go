@@ -113,6 +113,7 @@ func New(o Options) (*Server, error) {
 	s.conns.Open(&s.engine.Front)
 	network := shell.Network(s.log.Logger, c, &s.conns)
 	network.Lend, network.Allowance = s.engine.Lend, shell.BufferAllowance
+	network.MayReceive = s.engine.MayReceive
 	if s.loops, err = netloop.New(network, &handler{s: s}); err != nil {
 		return nil, err
 	}

@@ -1,8 +1,6 @@
 package session
 
 import (
-	"container/list"
-
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
 	"valkey/internal/clock"
@@ -30,6 +28,7 @@ const (
 type Block struct {
 	Kind     BlockKind
 	Argv     [][]byte      // the command, copied; runs again when what it waits for has come
+	Release  func()        // frees the memory of Argv; nil on the heap, and for a task, which does that itself
 	Deadline clock.Instant // 0 waits for ever
 
 	Strict bool  // strict mode has postponed the command
@@ -44,12 +43,11 @@ type Block struct {
 	Uninterruptible bool  // CLIENT UNBLOCK does not end the wait
 	Muted           uint8 // the effects.Sinks that get none of the command's effects when it runs again
 
-	// Where the wait stands in the engine's tables: among the deadlines, among the waits for replicas, and in the queues
-	// of its keys; OnGone is BlockOptions.OnGone.
-	Place  int
-	Slot   int
-	Queued []*list.Element
-	OnGone bool
+	// Where the wait stands in the engine's tables: among the deadlines, and among the waits for replicas.
+	Place int
+	Slot  int
+	// KeyBytes is the memory that it has added to the queues of its keys.
+	KeyBytes int
 
 	// TimedOut writes the reply of a wait that ended without success (deadline, CLIENT UNBLOCK). Never nil where a
 	// deadline may be set.

@@ -89,6 +89,7 @@ type Client struct {
 	Memory  int
 	Counted bool
 	lent    int  // part of Memory: values of the data set that it is being sent
+	output  int  // part of Memory: replies beyond the reply buffer
 	sending bool // is in the list of RecountSent
 
 	Multi     *Transaction // nil outside MULTI

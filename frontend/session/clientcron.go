@@ -15,6 +15,7 @@ func (f *Front) ClientsCron(hz int64) {
 		f.next = f.Clients.After(c)
 		f.clientCron(c)
 	}
+	f.guardAtRest()
 }
 
 const clientsPerTickMin = 5

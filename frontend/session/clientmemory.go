@@ -6,6 +6,7 @@ import (
 
 	"valkey/configs"
 	"valkey/frontend/resp"
+	"valkey/internal/clock"
 )
 
 // clientMemory is what all clients hold, and the part of it that maxmemory-clients may take back.
@@ -16,16 +17,28 @@ type clientMemory struct {
 	sending        []*Client // accounted with output that may have been sent since
 	// messages is the bytes of the shared messages that some client has yet to be sent. Loops lower it without the lock.
 	messages atomic.Int64
+
+	output    int // part of all: the clients' own replies beyond their reply buffers
+	waits     int // beside all: see SetWaitBytes
+	unguarded int // in a lane: the replies that its batch has left on the heap
+
+	checked        clock.Instant // when the process's margin was last checked
+	grown          int           // what clients have taken since
+	shared         int           // what no single client held when hasGrown last looked
+	closed         []uint64      // the ids of the clients that were closed for memory; most have gone
+	short, refused bool          // see ShortOfMemory and NoteRefusal
 }
 
 func (m *clientMemory) drop(c *Client) {
 	m.all -= c.Memory
 	m.lent -= c.lent
+	m.output -= c.output
 	if c.Counted {
 		m.evictable -= c.Memory
 	}
 	c.Memory = 0
 	c.lent = 0
+	c.output = 0
 	c.Counted = false
 }
 
@@ -35,15 +48,21 @@ func (m *clientMemory) mustShrink(limit int) bool {
 	return m.all > limit && m.evictable > clientLimitMin
 }
 
-// ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits
-// but are the data set's: to evict keys for them would free nothing. A shared message counts once.
+// ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits,
+// but the store counts them for maxmemory. A shared message counts once.
 func (f *Front) ClientMemory() int {
-	return max(f.memory.all-f.memory.lent+int(f.memory.messages.Load()), 0)
+	return max(f.memory.all-f.memory.lent+f.memory.waits+int(f.memory.messages.Load()), 0)
 }
+
+// SetWaitBytes records the size of the tables in which clients wait for keys. As in Valkey, they count for maxmemory
+// and not for maxmemory-clients.
+func (f *Front) SetWaitBytes(n int) { f.memory.waits = n }
 
 const (
 	// clientBaseBytes is what a connection costs beside its buffers: the client and its link, not the kernel's part.
 	clientBaseBytes = 1 << 10
+	// sliceBytes is what a slice header costs.
+	sliceBytes = 24
 	// subscriptionBytes is what a subscription costs in the tables of both sides, beside its name.
 	subscriptionBytes = 160
 	// prefixBytes is what a prefix of CLIENT TRACKING counts, as in Valkey, and prefixFree how long it may be for that.
@@ -90,7 +109,10 @@ func (f *Front) memoryOf(c *Client) int {
 		return clientBaseBytes
 	}
 	n := clientBaseBytes + c.ReplyCapacity + f.outputOf(c).beyond + c.waitingBytes() + f.inputBytesOf(c) +
-		c.QueuedBytes + c.WatchedBytes + subscriptionBytes*c.Subs.Count()
+		c.WatchedBytes + subscriptionBytes*c.Subs.Count()
+	if c.Multi != nil {
+		n += max(c.QueuedBytes, c.Multi.Queue.bytes)
+	}
 	if c.Tracking != nil {
 		n += c.Tracking.bytes
 	}
@@ -132,6 +154,7 @@ func ArgvBytes(argv [][]byte) int {
 
 // AccountMemory brings a client's share up to date: after its commands, after it got messages, and once a second.
 func (f *Front) AccountMemory(c *Client) {
+	before := c.Memory - c.lent
 	f.memory.drop(c)
 	if c.CloseASAP {
 		return
@@ -140,8 +163,12 @@ func (f *Front) AccountMemory(c *Client) {
 	c.Counted = !c.NoEvict && !c.IsReplica() && !c.Replays
 	c.lent = c.waitingBytes()
 	if c.Link != nil {
-		c.lent += c.Link.Unsent().Offered
+		unsent := c.Link.Unsent()
+		c.lent += unsent.Offered
+		c.output = max(unsent.Bytes-c.ReplyCapacity, 0)
 	}
+	f.memory.output += c.output
+	f.memory.grown += max(c.Memory-c.lent-before, 0)
 	f.memory.all += c.Memory
 	f.memory.lent += c.lent
 	if c.Counted {

@@ -120,6 +120,7 @@ func (f *Front) AccountClient(c *Client) {
 	if !c.IsReplica() { // what it gets is looked at when the stream grows: it may have come for more than its limit
 		f.CheckOutput(c)
 	}
+	f.GuardMemory()
 }
 
 // WriteError sends an error to a client outside of any command, unless CLIENT REPLY holds it back, and counts it.

@@ -48,7 +48,7 @@ func (f *Front) describe(b []byte, c *Client, name, user string) []byte {
 	num("ssub=", int64(c.Subs.Shards.Len()))
 	queued := int64(-1)
 	if c.Multi != nil {
-		queued = int64(len(c.Multi.Queue))
+		queued = int64(c.Multi.Len)
 	} else if c.MultiUsed {
 		queued = 0
 	}

@@ -38,6 +38,8 @@ type Front struct {
 
 	// ReplySpace gives a client the memory for long replies; nil leaves that to the heap.
 	ReplySpace func(*Client) resp.Space
+	// Budget is nil where clients are never closed for the process's limit: in a sentinel, and in a lane.
+	Budget Budget
 
 	// Owner is the server that this is a part of.
 	Owner Owner

@@ -172,8 +172,8 @@ func (f *Front) KeptState(c *Client, at HandOver) []byte {
 	}
 	if c.Multi != nil {
 		request(true, "MULTI")
-		for _, q := range c.Multi.Queue {
-			w.Command(q.Argv)
+		for argv := range c.Multi.Queue.All {
+			w.Command(argv)
 		}
 	}
 	s.residue.HandOver = at

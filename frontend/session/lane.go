@@ -80,7 +80,7 @@ func (l *Lane) Serialize(f func()) {
 }
 
 // Unlock ends the batch as a cycle of a loop, and releases the shared lock. It reports whether the clients hold more
-// than maxmemory-clients.
+// than maxmemory-clients, or have grown enough for GuardMemory.
 func (l *Lane) Unlock(loop, commands int) (overLimit bool) {
 	busy := l.Duration(l.BatchNs)
 	l.Serialize(func() {
@@ -88,10 +88,16 @@ func (l *Lane) Unlock(loop, commands int) (overLimit bool) {
 		l.mergeMemory()
 		l.main.EndCycle(loop, busy, commands)
 		limit := l.clientLimit()
-		overLimit = limit != 0 && l.main.memory.all > limit
+		overLimit = limit != 0 && l.main.memory.all > limit || l.main.Budget != nil && l.main.hasGrown()
 	})
 	l.main.lock.RUnlock()
 	return overLimit
+}
+
+// Saturated reports whether a client, or the batch, has queued so many replies that more have to be stowed and checked
+// against the process's limit, which needs the exclusive lock.
+func (l *Lane) Saturated(c *Client) bool {
+	return c.output >= stowClientMin || l.memory.unguarded > guardMargin/2
 }
 
 // mergeStats moves every counter that reads and their replies can raise.
@@ -112,6 +118,9 @@ func (l *Lane) mergeMemory() {
 	move(&all.all, &own.all)
 	move(&all.evictable, &own.evictable)
 	move(&all.lent, &own.lent)
+	move(&all.output, &own.output)
+	move(&all.grown, &own.grown)
+	own.unguarded = 0
 	all.sending = append(all.sending, own.sending...)
 	if len(all.sending) > 2*l.Clients.Len() { // most of them have gone
 		all.sending = slices.DeleteFunc(all.sending, func(c *Client) bool { return l.Clients.ByID(c.ID) != c })

@@ -140,7 +140,8 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
-	case cap(cl.W.Buf) > spareMax: // of a reply that was taken back
+	case cap(cl.W.Buf) > spareMax: // of a reply that was stowed or taken back
+		c.Recycle(cl.W.Buf)
 		cl.W.Buf = nil
 	case (cl.Subs.Count() > 0 || cl.Block != nil) && cl.MayKeepBuffer(sent): // Another client's command will fill it.
 	case cl.W.Buf != nil:
@@ -173,6 +174,12 @@ func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	case cl.Withholding():
 		k.sendReleased(c, cl)
 		return
+	case k.front.Stow(cl):
+		k.announce(c, cl, n)
+		if empty := c.SendShared(nil, cl.W.Shared); empty != nil {
+			c.Recycle(empty)
+		}
+		cl.W.Shared = nil
 	case len(cl.W.Shared) > 0:
 		k.announce(c, cl, n)
 		cl.W.Buf, cl.W.Shared = c.SendShared(cl.W.Buf, cl.W.Shared), nil

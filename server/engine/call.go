@@ -127,8 +127,8 @@ func (c *Call) Commands(yield func(cmd *command.Decl, argv [][]byte) bool) {
 	if c.hasConditions() && !yield(c.Cmd, c.Argv) {
 		return
 	}
-	for _, q := range c.Client.Multi.Queue {
-		if cmd, known := c.Front.Commands.Find(q.Argv); known && !yield(cmd, q.Argv) {
+	for argv := range c.Client.Multi.Queue.All {
+		if cmd, known := c.Front.Commands.Find(argv); known && !yield(cmd, argv) {
 			return
 		}
 	}

@@ -84,6 +84,8 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 	}
 	e.Front.Broadcast()
 	e.Front.EvictClients()
+	e.Front.GuardMemory()
+	e.Waiting.FreeArguments()
 	return nextMs, more || e.Evictor.Running()
 }
 

@@ -161,15 +161,7 @@ func (c *Call) Afford(bytes int64) error {
 // allocation, but ends the process, and maxmemory is checked only before a command.
 func (w *Write) AffordPadding(n int) error {
 	c := w.c
-	if n < paddingMin || c.Replayed() {
-		return nil
-	}
-	headroom := c.engine.Memory.Headroom()
-	if headroom.Pages(n) {
-		return nil
-	}
-	c.Store.Purge()
-	if headroom.Pages(n) {
+	if n < paddingMin || c.Replayed() || c.engine.Memory.HasPages(n) {
 		return nil
 	}
 	return ErrNoMemory
@@ -192,6 +184,17 @@ func (e *Engine) warnStarved() {
 		e.starvedWarningMs = now + starvedWarningMs
 		e.Front.Host.Log(session.LogWarning, "Writes are refused: "+store.ErrNoMemory.Error())
 	}
+}
+
+// MayReceive reports whether the process has room for n more bytes of requests. It is for the goroutines that receive
+// them, and takes the lock only if memory is short.
+func (e *Engine) MayReceive(n int) bool {
+	if e.Memory.Headroom().Pages(n) {
+		return true
+	}
+	e.Lock()
+	defer e.Unlock()
+	return e.Memory.HasPages(n)
 }
 
 // Lend is Store.Borrow for the goroutines that receive requests. It takes the lock, and so does giveBack.

@@ -68,8 +68,8 @@ func abortTransactions(front *session.Front, changes func(*command.Decl) bool) {
 		if cl.Multi == nil || cl.Replays {
 			continue
 		}
-		for _, q := range cl.Multi.Queue {
-			if d, known := front.Commands.Find(q.Argv); !known || changes(d) {
+		for argv := range cl.Multi.Queue.All {
+			if d, known := front.Commands.Find(argv); !known || changes(d) {
 				cl.Multi.Dirty = true
 			}
 		}

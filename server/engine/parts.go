@@ -137,8 +137,12 @@ func (p *Parts) open(o Options) {
 	})
 	p.Pauses = waiting.NewPauses(&front.Clock, gates)
 	p.Changes = change.New(gates, p.Pauses)
+	headroom := cmp.Or[reclaim.Headroom](o.Headroom, reclaim.Boundless{})
+	p.Memory = reclaim.NewMemory(front, st, p.History, observers, headroom)
+	front.Budget = p.Memory
 	p.Waiting = waiting.NewTable(waiting.Options{
 		Front: front, Store: st, Pauses: p.Pauses, Locks: p.locks, Metrics: p.Metrics, Observers: observers, Audit: p.audit,
+		Take: p.Memory.TakeAnyway,
 	})
 	p.Watches = watching.NewWatches(&front.Clock, st)
 	p.Tracking = watching.NewTracking(front, st, gates, p.audit)
@@ -151,8 +155,6 @@ func (p *Parts) open(o Options) {
 		Front: front, Store: st, Audit: p.audit, Observers: observers, Effects: p.Effects, Waiting: p.Waiting,
 		Watches: p.Watches, Tracking: p.Tracking, Events: p.Events, HotKeys: p.HotKeys, Changes: p.Changes,
 	})
-	headroom := cmp.Or[reclaim.Headroom](o.Headroom, reclaim.Boundless{})
-	p.Memory = reclaim.NewMemory(front, st, p.History, observers, headroom)
 	reclaiming := reclaim.Options{
 		Front: front, Store: st, Gates: gates, Audit: p.audit, Changes: p.Changes, Keyspace: p.Keyspace,
 		Effects: p.Effects, Events: p.Events, Metrics: p.Metrics,

@@ -89,7 +89,7 @@ func (r *Reader) Prefetch(batch []Prepared) { r.prefetch.fetch(batch) }
 // Execute runs a command if it can run in parallel. Otherwise it changes nothing and reports false.
 func (r *Reader) Execute(p *Prepared) (done bool) {
 	cl, e := p.Client, r.engine
-	if !p.Parallel() || !cl.Plain() || e.Monitors.Any() || e.Gates.Any(gate.ModuleWatches) {
+	if !p.Parallel() || !cl.Plain() || r.lane.Saturated(cl) || e.Monitors.Any() || e.Gates.Any(gate.ModuleWatches) {
 		return false
 	}
 	c := &r.call

@@ -31,19 +31,17 @@ func isSent(cl *session.Client) bool {
 	return cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Replays
 }
 
-// Part takes the arena's memory if it can, as that is reused at once and then serves the data too.
+// Part is resp.Space's. A connection frees its parts without the engine lock.
 func (s replySpace) Part(n int) (part []byte, free func()) {
-	if lease, ok := s.Store.Lease(n, s.Memory.Headroom().Pages); ok {
-		return lease.Bytes(), func() {
-			s.Lock()
-			defer s.Unlock()
-			lease.End()
-		}
+	part, end := s.Memory.Take(n)
+	if end == nil {
+		return part, nil
 	}
-	if s.Memory.CanAllocate(n) {
-		return make([]byte, n), nil
+	return part, func() {
+		s.Lock()
+		defer s.Unlock()
+		end()
 	}
-	return nil, nil
 }
 
 // HasRoom is resp.Space's.

@@ -53,7 +53,7 @@ func (p *Parts) MemoryReport() MemoryReport {
 	m := p.Store.Memory()
 	r := MemoryReport{
 		Used: p.Memory.Used(), Startup: reclaim.BaseMemory, Index: uint64(m.Index),
-		Clients: uint64(p.Front.ClientMemory()) + p.Memory.TLS(),
+		Clients: uint64(p.Memory.Clients()) + p.Memory.TLS(),
 		Dataset: uint64(m.Dataset), AOF: uint64(p.Storage.Persistence().AOF.BufferMemory),
 	}
 	r.Resident, r.Machine = p.Process.SystemMemory()
@@ -68,7 +68,7 @@ func (p *Parts) MemoryReport() MemoryReport {
 		r.Reserve = uint64(link.BufferBytes)
 		r.Used += r.Reserve
 	}
-	r.Allocated = r.Used + uint64(m.Kept)
+	r.Allocated = r.Used + uint64(m.Kept-p.Store.Abandoned())
 	r.Active = r.Allocated + uint64(m.Active-m.Used-m.Kept)
 	r.Held = r.Active + uint64(m.Resident-m.Active)
 	p.Stats.PeakMemory = max(p.Stats.PeakMemory, r.Used)

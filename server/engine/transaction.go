@@ -7,8 +7,13 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// sliceBytes is what a slice header costs, for the accounting of client memory.
-const sliceBytes = 24
+const (
+	// queuedArgumentBytes is what a queued argument counts beside its bytes, as in Valkey.
+	queuedArgumentBytes = 8
+	// largeQueue is the size, in bytes, from which a queue stops counting as soon as it has run. The pipeline's next
+	// command would otherwise evict keys for the queue and for the data that it has become.
+	largeQueue = 64 << 10
+)
 
 // BeginMulti opens a transaction.
 func (c *Call) BeginMulti() {
@@ -35,12 +40,12 @@ func (c *Call) hasConditions() bool { return len(c.Argv) > 1 && c.runsQueue() }
 func (e *Engine) queue(c *Call) {
 	cl, tx := c.Client, c.Client.Multi
 	if !tx.Dirty && !cl.DirtyCAS {
-		argv, n, release := waiting.KeepArgv(&c.Call, !cl.Replays) // a primary's stream keeps a request only while it waits
-		tx.Queue = append(tx.Queue, session.Queued{Argv: argv})
-		if release != nil {
-			tx.Releases = append(tx.Releases, release)
+		if !e.enqueue(c) {
+			e.warnStarved()
+			e.reject(c, Refuse(ErrNoMemory))
+			return
 		}
-		cl.QueuedBytes += n + len(argv)*sliceBytes
+		cl.QueuedBytes += session.ArgvBytes(c.Argv) + len(c.Argv)*queuedArgumentBytes
 		tx.Add(uint64(c.flags))
 		if db, ok := selected(c); ok {
 			tx.DB = db
@@ -51,6 +56,19 @@ func (e *Engine) queue(c *Call) {
 		}
 	}
 	c.Reply.Simple("QUEUED")
+}
+
+// enqueue reports false if the process has no memory for the command. A replay client must not skip one.
+func (e *Engine) enqueue(c *Call) bool {
+	queue := &c.Client.Multi.Queue
+	if release := waiting.Retain(&c.Call); release != nil {
+		queue.PushInPlace(c.Argv, release)
+		return true
+	}
+	if c.Client.Replays {
+		return queue.Push(c.Argv, e.Memory.TakeAnyway)
+	}
+	return queue.Push(c.Argv, e.Memory.Take)
 }
 
 // selected is the database that a queued SELECT will change to.
@@ -107,18 +125,36 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 		c.Reply.NullArray()
 		return nil
 	}
-	tx := *cl.Multi // the client may be disconnected while a script has yielded
-	cl.Multi.Releases = nil
-	defer tx.Forget()
 	e.Watches.Unwatch(cl)
+	large := cl.QueuedBytes >= largeQueue
 	cl.DenyBlocking = true
+	c.runQueue()
+	cl.DenyBlocking = false
+	e.discard(cl)
+	if large {
+		e.Front.AccountMemory(cl)
+	}
+	c.NoEffect()
+	return nil
+}
+
+// runQueue runs the queued commands, and writes the array of their replies.
+func (c *Call) runQueue() {
+	e, cl := c.engine, c.Client
+	queue := cl.Multi.Queue // the client may be disconnected while a script has yielded
+	cl.Multi.Queue = session.Queue{}
+	// Nothing may come between the effects that leave early and the rest: no other client, and no change of the sinks.
+	uninterrupted := e.depth == 1 && e.moduleAccess == nil && !replaysAOF(cl) &&
+		command.Flag(cl.Multi.Flags)&(command.Admin|command.Yields) == 0
 	mark := len(c.Reply.Buf)
-	c.Reply.Array(len(tx.Queue))
-	for i := range tx.Queue {
-		e.execQueued(cl, tx.Queue[i].Argv)
+	c.Reply.Array(cl.Multi.Len)
+	for argv := range queue.Drain {
+		e.execQueued(cl, argv)
+		if uninterrupted {
+			e.Effects.Spill()
+		}
 		if !c.Reply.Spill() && !cl.CloseASAP { // the writes have to run, so only the connection can be given up
-			e.Front.Host.Log(session.LogWarning, "No memory for the replies of a transaction; closing "+e.Front.ClientForLog(cl))
-			cl.Kill()
+			e.Front.CloseForMemory(cl)
 		}
 		e.Front.OutputGrew(cl)
 		if cl.CloseASAP || cl.Replays {
@@ -128,10 +164,6 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 			break
 		}
 	}
-	cl.DenyBlocking = false
-	e.discard(cl)
-	c.NoEffect()
-	return nil
 }
 
 // execQueued runs one command of a transaction. All of them see the time at which EXEC began.

@@ -37,6 +37,43 @@ func (m *Memory) CanAllocate(n int) bool {
 	return m.headroom.Heap(n)
 }
 
+// HasPages is CanAllocate for memory outside the heap.
+func (m *Memory) HasPages(n int) bool {
+	if m.headroom.Pages(n) {
+		return true
+	}
+	m.store.Purge()
+	return m.headroom.Pages(n)
+}
+
+// leaseMin is the size from which memory for a client comes from the arena. Less is not worth its bookkeeping, and would
+// lie between the keys, where compaction cannot move it.
+const leaseMin = 4 << 10
+
+// Take returns n bytes for a client to keep, and what frees them under the engine lock; nil if the process has no
+// memory. It prefers the arena, whose memory is reused at once and then serves the data too. free is nil for the heap.
+func (m *Memory) Take(n int) (buf []byte, free func()) {
+	if n < leaseMin {
+		return make([]byte, n), nil
+	}
+	if lease, ok := m.store.Lease(n, m.headroom.Pages); ok {
+		return lease.Bytes(), lease.End
+	}
+	if m.CanAllocate(n) {
+		return make([]byte, n), nil
+	}
+	m.front.NoteRefusal()
+	return nil, nil
+}
+
+// TakeAnyway is Take for what cannot be refused.
+func (m *Memory) TakeAnyway(n int) (buf []byte, free func()) {
+	if buf, free = m.Take(n); buf == nil {
+		buf = make([]byte, n)
+	}
+	return buf, free
+}
+
 // CanStore reports whether the data may grow by n bytes. The store frees its garbage, and gives the pages back, before
 // the answer is no.
 func (m *Memory) CanStore(n int) bool {

@@ -83,9 +83,15 @@ func (m *Memory) limited() uint64 { return m.own() + m.observers.Memory().Datase
 
 // own is Used without the features.
 func (m *Memory) own() uint64 {
-	return uint64(m.store.Used()) + uint64(m.front.ClientMemory()) + uint64(m.history.Memory()) + uint64(m.scriptBytes) +
-		BaseMemory
+	return uint64(m.store.Used()+m.Clients()+m.history.Memory()+m.scriptBytes) + BaseMemory
 }
+
+// Abandoned is session.Budget's.
+func (m *Memory) Abandoned() int { return m.store.Abandoned() }
+
+// Clients is what clients make the server keep: their own memory, and the overwritten or deleted values that they are
+// still being sent.
+func (m *Memory) Clients() int { return m.front.ClientMemory() + m.store.Abandoned() }
 
 func (m *Memory) beyondBacklog() uint64 {
 	size := m.front.Config.ReplBacklogSize

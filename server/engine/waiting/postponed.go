@@ -43,7 +43,7 @@ func (l *Line) ResumeFirst(run Run) bool {
 // after each batch, or during a pause when the pause changes.
 func (t *Table) Postpone(c *session.Call, in *Line) {
 	cl, b := c.Client, &session.Block{Kind: session.BlockPostponed, StartedNs: c.StartNs, Alone: c.WaitsAlone()}
-	b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	t.keepArguments(c, b, nil)
 	cl.Block = b
 	if in != nil {
 		in.waiters = append(in.waiters, waiter{cl, b})
@@ -55,7 +55,7 @@ func (t *Table) Postpone(c *session.Call, in *Line) {
 // AwaitUnlock keeps a command that needs a locked key. Resume runs it again when any key has been unlocked.
 func (t *Table) AwaitUnlock(c *session.Call) {
 	b := &session.Block{Kind: session.BlockMoving, StartedNs: c.StartNs}
-	b.Argv, c.Client.ArgvBytes = session.CopyArgv(c.Argv)
+	t.keepArguments(c, b, nil)
 	c.Client.Block = b
 	t.locks.waiting = append(t.locks.waiting, c.Client)
 }
@@ -90,8 +90,7 @@ func (t *Table) resumePostponed(run Run) {
 func (t *Table) rerun(list []*session.Client, kind session.BlockKind, run Run) {
 	for _, cl := range list {
 		if b := cl.Block; b != nil && b.Kind == kind {
-			t.Remove(cl, b)
-			run(cl, b.Argv)
+			t.runAgain(cl, b, run)
 			cl.Wake()
 		}
 	}

@@ -24,6 +24,8 @@ type Options struct {
 	Metrics   *cmdstats.Recorder
 	Observers *observe.List
 	Audit     *audit.Writes
+	// Take gives the memory for the arguments of a command that waits. It never refuses.
+	Take session.Allocator
 }
 
 // Table holds every client whose Block is set, except one whose command has yielded.
@@ -35,6 +37,7 @@ type Table struct {
 	metrics   *cmdstats.Recorder
 	observers *observe.List
 	audit     *audit.Writes
+	take      session.Allocator
 
 	// blocked counts the clients that Block has added and that still wait, except internal ones.
 	blocked   int
@@ -47,6 +50,11 @@ type Table struct {
 	// lines are all that NewLine has made. Only Counts reads them.
 	lines []*Line
 	tasks tasks
+
+	// resumed is the ended wait whose command is running again, or nil.
+	resumed *session.Block
+	// spent frees the arguments of the waits that have ended. Whoever ends a wait may read them until the batch ends.
+	spent []func()
 }
 
 // waiter is a client with its wait. The wait is over once Client.Block differs from block.
@@ -59,7 +67,7 @@ type waiter struct {
 func NewTable(o Options) *Table {
 	return &Table{
 		front: o.Front, store: o.Store, pauses: o.Pauses, locks: o.Locks, metrics: o.Metrics, observers: o.Observers,
-		audit: o.Audit,
+		audit: o.Audit, take: o.Take,
 	}
 }
 
@@ -85,10 +93,12 @@ type For struct {
 func (t *Table) Block(c *session.Call, o *For) {
 	cl := c.Client
 	b := &session.Block{Kind: o.Kind, Deadline: o.Deadline, TimedOut: o.TimedOut, Ready: o.Ready, StartedNs: c.StartNs}
-	b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
 	b.Alone = c.WaitsAlone()
 	w := waiter{cl, b}
-	t.keys.join(w, o)
+	before := t.keys.bytes
+	t.keepArguments(c, b, t.keys.join(w, o))
+	b.KeyBytes = t.keys.bytes - before
+	t.front.SetWaitBytes(t.keys.bytes)
 	t.SetAlarms(cl.DB, o)
 	if o.Kind == session.BlockReplicas {
 		b.Slot = len(t.replicas)
@@ -103,6 +113,14 @@ func (t *Table) Block(c *session.Call, o *For) {
 
 // Remove ends a client's wait without a reply.
 func (t *Table) Remove(cl *session.Client, b *session.Block) {
+	t.remove(cl, b)
+	if b.Release != nil {
+		t.spent, b.Release = append(t.spent, b.Release), nil
+	}
+}
+
+// remove is Remove that leaves the arguments to the caller.
+func (t *Table) remove(cl *session.Client, b *session.Block) {
 	cl.Block, cl.ArgvBytes = nil, 0
 	if b.OnEnd != nil {
 		b.OnEnd()
@@ -140,6 +158,7 @@ func (t *Table) removeBlocked(b *session.Block) {
 		t.replicas = t.replicas[:last]
 	}
 	t.keys.leave(b)
+	t.front.SetWaitBytes(t.keys.bytes)
 }
 
 // Unblock ends a wait without success: with an error, or if that is nil with the reply of a timeout. It returns false
@@ -233,13 +252,15 @@ func (t *Table) ServeReplicaWaits(run Run) {
 		if cl.Block != w.block || !w.block.Ready(&cl.W) {
 			continue
 		}
-		t.Remove(cl, w.block)
 		if cl.Route.Replicated {
-			cl.Block = &session.Block{Kind: session.BlockPostponed, Argv: w.block.Argv, StartedNs: w.block.StartedNs}
+			b := w.block
+			t.remove(cl, b)
+			cl.Block = &session.Block{Kind: session.BlockPostponed, Argv: b.Argv, Release: b.Release, StartedNs: b.StartedNs}
 			t.postponed = append(t.postponed, cl)
 			t.resumePostponed(run)
 			continue
 		}
+		t.Remove(cl, w.block)
 		session.Suppress(cl, mark, false)
 		cl.Wake()
 	}

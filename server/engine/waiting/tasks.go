@@ -56,11 +56,6 @@ func (t clientTask) end() {
 	}
 }
 
-// retainer is a session.Link that can leave a huge request where it was received: see netloop.Conn.Retain.
-type retainer interface {
-	Retain(size int) (release func())
-}
-
 const (
 	// taskElements is how many elements a step gets, and taskSteps how many steps a slice has at most.
 	taskElements = 16
@@ -69,23 +64,14 @@ const (
 	taskSliceNs = 300_000
 )
 
-// KeepArgv returns arguments that outlive the batch, with their size. With inPlace, those of a huge request stay where
-// they were received until release is called. Otherwise they are a copy, and release is nil.
-func KeepArgv(c *session.Call, inPlace bool) (argv [][]byte, size int, release func()) {
-	// A command that has waited has no size, and is a copy already.
-	if r, ok := c.Client.Link.(retainer); ok && inPlace && c.Size > 0 {
-		if release = r.Retain(c.Size); release != nil {
-			return slices.Clone(c.Argv), c.Size, release
-		}
-	}
-	argv, size = session.CopyArgv(c.Argv)
-	return argv, size, nil
-}
-
 func (t *Table) blockFor(c *session.Call, task Task) clientTask {
 	cl, b := c.Client, &session.Block{Kind: session.BlockTask, StartedNs: c.StartNs}
-	var release func()
-	b.Argv, cl.ArgvBytes, release = KeepArgv(c, true)
+	release := retain(c)
+	if release != nil {
+		b.Argv, cl.ArgvBytes = slices.Clone(c.Argv), c.Size
+	} else {
+		b.Argv, cl.ArgvBytes = session.CopyArgv(c.Argv)
+	}
 	cl.Block = b
 	past := Past{Ns: t.front.Monotonic() - c.StartNs, RequestBytes: c.Size + t.PastOf(cl).RequestBytes}
 	return clientTask{task, cl, release, past}

@@ -1,0 +1,86 @@
+package waiting
+
+import (
+	"bytes"
+	"slices"
+
+	"valkey/frontend/session"
+)
+
+// retainer is a session.Link that can leave a huge request where it was received: see netloop.Conn.Retain.
+type retainer interface {
+	Retain(size int) (release func())
+}
+
+// Retain leaves a huge request where it was received, until release is called. It returns nil for any other, which
+// has to be copied. A primary's stream keeps a request only while it waits for a task.
+func Retain(c *session.Call) (release func()) {
+	if c.Client.Replays {
+		return nil
+	}
+	return retain(c)
+}
+
+// retain is Retain for any client.
+func retain(c *session.Call) (release func()) {
+	// A command that has waited has no size.
+	if r, ok := c.Client.Link.(retainer); ok && c.Size > 0 {
+		return r.Retain(c.Size)
+	}
+	return nil
+}
+
+// keepArguments gives a wait the arguments of its command, in memory that outlives the batch. places are those of
+// the wait.
+func (t *Table) keepArguments(c *session.Call, b *session.Block, places []place) {
+	c.Client.ArgvBytes = session.ArgvBytes(c.Argv)
+	if was := t.resumed; was != nil && was.Kind != session.BlockTask && &was.Argv[0] == &c.Argv[0] { // it waits again
+		b.Argv = c.Argv
+		b.Release, was.Release = was.Release, nil
+		return
+	}
+	b.Argv, b.Release = slices.Clone(c.Argv), Retain(c)
+	if b.Release != nil {
+		return
+	}
+	from, to := shareNames(b.Argv, places)
+	before, after := b.Argv[:from], b.Argv[to:]
+	var buf []byte
+	buf, b.Release = t.take(session.ArgvBytes(before) + session.ArgvBytes(after))
+	session.MoveArgv(session.MoveArgv(buf, before), after)
+}
+
+// shareNames replaces the run of arguments that name the queues of places by the queues' own copies, and returns where
+// that run is.
+func shareNames(argv [][]byte, places []place) (from, to int) {
+	names := func(i int) bool { return bytes.Equal(argv[i], places[i-from].queue.name) }
+	for len(places) > 0 && from < len(argv) && !names(from) {
+		from++
+	}
+	for to = from; to < min(len(argv), from+len(places)) && names(to); to++ {
+		argv[to] = places[to-from].queue.name
+	}
+	return from, to
+}
+
+// runAgain ends a wait and runs its command. The arguments are freed at once, as the next command's data can take
+// their place.
+func (t *Table) runAgain(cl *session.Client, b *session.Block, run Run) {
+	t.remove(cl, b)
+	outer := t.resumed
+	t.resumed = b
+	run(cl, b.Argv)
+	t.resumed = outer
+	if b.Release != nil {
+		b.Release()
+		b.Release = nil
+	}
+}
+
+// FreeArguments frees the arguments of the waits that have ended. No command may be running.
+func (t *Table) FreeArguments() {
+	for _, release := range t.spent {
+		release()
+	}
+	t.spent = nil
+}

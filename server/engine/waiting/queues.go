@@ -1,0 +1,167 @@
+package waiting
+
+import (
+	"bytes"
+	"hash/maphash"
+	"slices"
+
+	"valkey/internal/clock"
+	"valkey/store"
+)
+
+// waitQueue is the clients that wait for one type of value at one key, in the order of arrival. Thousands of clients
+// may each wait for dozens of keys, so queues and places are kept small.
+type waitQueue struct {
+	// name never changes: the arguments of the waiting commands share it.
+	name        []byte
+	first, last *place
+	// sibling is the next queue whose name has the same hash: mostly that of another type or database.
+	sibling *waitQueue
+	// alarm is the time at which the queue is served even if its key has not changed, or 0 for never.
+	alarm clock.Instant
+	db    int
+	// onGone counts the waits that the key's deletion also wakes.
+	onGone int32
+	typ    store.Type
+	// ready is true exactly while the queue is in keyQueues.ready.
+	ready bool
+}
+
+// keyWait is a client's wait for keys.
+type keyWait struct {
+	waiter
+	// places has one for each distinct key. It never grows, as the queues point into it.
+	places []place
+	// onGone is For.OnGone.
+	onGone bool
+	// round is keyQueues.round as of the client's last move to the end of its queues. It keeps serve from retrying a
+	// client twice.
+	round uint64
+}
+
+// place is where a wait stands in one queue.
+type place struct {
+	prev, next *place
+	queue      *waitQueue
+	wait       *keyWait
+}
+
+const (
+	// queueBytes is what a queue costs with its share of the map. Its name counts as its clients' argument.
+	queueBytes = 128
+	// placeBytes is what a place costs, with the slice of that argument.
+	placeBytes = 32 + 24
+)
+
+func (q *waitQueue) append(p *place) {
+	p.prev, p.next = q.last, nil
+	if q.last == nil {
+		q.first = p
+	} else {
+		q.last.next = p
+	}
+	q.last = p
+}
+
+func (q *waitQueue) unlink(p *place) {
+	if p.prev == nil {
+		q.first = p.next
+	} else {
+		p.prev.next = p.next
+	}
+	if p.next == nil {
+		q.last = p.prev
+	} else {
+		p.next.prev = p.prev
+	}
+}
+
+// queueIndex finds queues by their keys. It never holds an empty queue.
+type queueIndex struct {
+	seed maphash.Seed
+	// byHash has the first of each chain of siblings.
+	byHash map[uint64]*waitQueue
+	// names counts the distinct keys, whatever the type.
+	names int
+	// bytes is the memory of all queues and their places.
+	bytes int
+}
+
+// all yields the queues in no order.
+func (x *queueIndex) all(yield func(*waitQueue) bool) {
+	for _, q := range x.byHash {
+		for ; q != nil; q = q.sibling {
+			if !yield(q) {
+				return
+			}
+		}
+	}
+}
+
+// first returns a queue of a key, or nil. nextOfKey leads to those for other types.
+func (x *queueIndex) first(db int, name []byte) *waitQueue {
+	if len(x.byHash) == 0 {
+		return nil
+	}
+	return x.byHash[maphash.Bytes(x.seed, name)].seek(db, name)
+}
+
+func (q *waitQueue) nextOfKey() *waitQueue { return q.sibling.seek(q.db, q.name) }
+
+// seek returns the first queue of a key in the chain that begins with q, which may be nil.
+func (q *waitQueue) seek(db int, name []byte) *waitQueue {
+	for q != nil && (q.db != db || !bytes.Equal(q.name, name)) {
+		q = q.sibling
+	}
+	return q
+}
+
+// find returns the queue for a type at a key, or nil.
+func (x *queueIndex) find(db int, name []byte, typ store.Type) *waitQueue {
+	q := x.first(db, name)
+	for q != nil && q.typ != typ {
+		q = q.nextOfKey()
+	}
+	return q
+}
+
+// open finds or makes a queue. A new one must get a place at once.
+func (x *queueIndex) open(db int, name []byte, typ store.Type) *waitQueue {
+	if q := x.find(db, name, typ); q != nil {
+		return q
+	}
+	if x.byHash == nil {
+		x.seed, x.byHash = maphash.MakeSeed(), make(map[uint64]*waitQueue)
+	}
+	hash := maphash.Bytes(x.seed, name)
+	q := &waitQueue{name: slices.Clip(append([]byte{}, name...)), db: db, typ: typ, sibling: x.byHash[hash]}
+	if q.nextOfKey() == nil {
+		x.names++
+	}
+	x.byHash[hash] = q
+	x.bytes += queueBytes
+	return q
+}
+
+// drop forgets a queue that has become empty.
+func (x *queueIndex) drop(q *waitQueue) {
+	hash := maphash.Bytes(x.seed, q.name)
+	head := x.byHash[hash]
+	link := &head
+	for *link != q {
+		link = &(*link).sibling
+	}
+	*link = q.sibling
+	if head.seek(q.db, q.name) == nil {
+		x.names--
+	}
+	if head != nil {
+		x.byHash[hash] = head
+	} else {
+		delete(x.byHash, hash)
+	}
+	x.bytes -= queueBytes
+}
+
+// placesBytes is the memory of a wait's places.
+func (w *keyWait) placesBytes() int { return cap(w.places) * placeBytes }
