@@ -25,6 +25,12 @@ const (
 	repeatPeriods = 10
 	// A trim is followed by a rest of so many times its duration.
 	trimRest = 100
+
+	// Under maxmemory the data takes the place of what clients let go, so that cannot wait for a quiet heap. It is trimmed
+	// once it is leftMin bytes, and one part in leftParts of maxmemory. The rest is leftRest times the trim's duration.
+	leftMin   = 8 << 20
+	leftParts = 64
+	leftRest  = 4
 )
 
 // heapReading is the state of the Go heap, in bytes.
@@ -66,9 +72,12 @@ func (t *trimmer) done(r heapReading) { *t = trimmer{trimmed: r.held, allocated:
 // server's cost.
 type heapKeeper struct {
 	headroom shell.Headroom
-	trimming atomic.Bool // meanwhile the fields below are the trimming goroutine's
+	trimming atomic.Bool // meanwhile trimmer, next and rested are the trimming goroutine's
 	trimmer  trimmer
 	next     clock.Instant // of the next reading
+	rested   clock.Instant // from when follow may trim
+
+	clientsPeak int // the most bytes that clients have held outside the arena, less what follow has trimmed for
 }
 
 // tend runs under the engine lock.
@@ -80,12 +89,31 @@ func (k *heapKeeper) tend(now clock.Instant) {
 	if !k.headroom.Age() && !k.trimmer.due(readHeap()) {
 		return
 	}
+	k.trim()
+}
+
+// follow takes what clients hold outside the arena after a batch, and trims when they have let go of much. It runs
+// under the engine lock.
+func (k *heapKeeper) follow(now clock.Instant, clients, maxmemory int) {
+	k.clientsPeak = max(k.clientsPeak, clients)
+	left := k.clientsPeak - clients
+	if left < max(leftMin, maxmemory/leftParts) || k.trimming.Load() || now < k.rested {
+		return
+	}
+	k.clientsPeak -= left / 2 // Connections close after their clients have gone, so one trim may come too early.
+	if readHeap().held > trimLive {
+		k.trim()
+	}
+}
+
+func (k *heapKeeper) trim() {
 	k.trimming.Store(true)
 	go func() { // ends by itself
 		defer k.trimming.Store(false)
 		began := time.Now()
 		debug.FreeOSMemory()
 		k.trimmer.done(readHeap())
-		k.next = clock.Now().Add(max(heapPeriod, trimRest*time.Since(began)))
+		now, took := clock.Now(), time.Since(began)
+		k.next, k.rested = now.Add(max(heapPeriod, trimRest*took)), now.Add(leftRest*took)
 	}()
 }

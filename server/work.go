@@ -24,6 +24,9 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	}
 	nextMs, more = s.engine.After()
 	now := s.engine.Now()
+	if e := s.engine; e.Config.Maxmemory > 0 {
+		s.heap.follow(now, e.Front.ClientMemory()-e.Store.Leased(), int(e.Config.Maxmemory))
+	}
 	s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat) // the target would never catch up

@@ -86,6 +86,7 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 	e.Front.EvictClients()
 	e.Front.GuardMemory()
 	e.Waiting.FreeArguments()
+	more = e.Vacator.Step() || more
 	return nextMs, more || e.Evictor.Running()
 }
 

@@ -58,6 +58,7 @@ type Parts struct {
 	Expirer   *reclaim.Expirer
 	Evictor   *reclaim.Evictor
 	Compactor *reclaim.Compactor
+	Vacator   *reclaim.Vacator
 
 	// The interfaces from Process to Workers lead to the process around the engine.
 	Process  Process
@@ -161,6 +162,7 @@ func (p *Parts) open(o Options) {
 	}
 	p.Expirer, p.Evictor = reclaim.NewExpirer(reclaiming), reclaim.NewEvictor(reclaiming, p.Memory)
 	p.Compactor = reclaim.NewCompactor(front, st)
+	p.Vacator = reclaim.NewVacator(p.Evictor)
 	observers.Add(observe.Observer{When: gate.Always, Flushed: p.Expirer.Flushed})
 }
 
