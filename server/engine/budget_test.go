@@ -141,6 +141,23 @@ func TestTransactionWithoutMemoryIsRefused(t *testing.T) {
 	}
 }
 
+// TestTransactionWithoutRoomForItsEffectsIsRefused: only where they are kept.
+func TestTransactionWithoutRoomForItsEffectsIsRefused(t *testing.T) {
+	for _, logged := range []bool{false, true} {
+		s := enginetest.New(t, families.All()...)
+		if logged {
+			s.Engine.Effects.SetAOF(&leaseWatcher{s: s})
+		}
+		holders["a transaction"](s, "writer")
+		s.Headroom.Limit(holderBytes / 2)
+		do(s, "writer", "EXEC")
+		refused := bytes.Contains(s.Client("writer").W.Joined(0), []byte("-EXECABORT"))
+		if got := s.Do("DBSIZE"); refused != logged || strings.HasSuffix(got, "0") != logged {
+			t.Errorf("logged %v: refused %v, DBSIZE %s", logged, refused, got)
+		}
+	}
+}
+
 // leaseWatcher is a sink that notes how much is leased when the first effect arrives.
 type leaseWatcher struct {
 	s      *enginetest.Server

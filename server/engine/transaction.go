@@ -125,6 +125,11 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 		c.Reply.NullArray()
 		return nil
 	}
+	if !c.affordsEffects() {
+		e.discard(cl)
+		e.warnStarved()
+		return errExecRefused(ErrNoMemory)
+	}
 	e.Watches.Unwatch(cl)
 	large := cl.QueuedBytes >= largeQueue
 	cl.DenyBlocking = true
@@ -138,19 +143,43 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 	return nil
 }
 
+// spillsEffects reports whether the transaction's effects may leave while it runs. Nothing may come between them then:
+// no other client, and no change of the sinks.
+func (c *Call) spillsEffects() bool {
+	e, cl := c.engine, c.Client
+	return e.depth == 1 && e.moduleAccess == nil && !replaysAOF(cl) &&
+		command.Flag(cl.Multi.Flags)&(command.Admin|command.Yields) == 0
+}
+
+// affordsEffects reports whether the process has room for the effects of a large transaction, which cannot stop halfway.
+// They are taken to be as long as its queue, in each place where they wait.
+func (c *Call) affordsEffects() bool {
+	e, cl := c.engine, c.Client
+	if cl.QueuedBytes < largeQueue || cl.Replays || !command.Flag(cl.Multi.Flags).Has(command.Write) {
+		return true
+	}
+	n := 0
+	for _, waits := range [...]bool{
+		e.Effects.AOF() != nil, len(e.Repl.Replicas()) > 0, e.Effects.Wanted() && !c.spillsEffects(),
+	} {
+		if waits {
+			n += cl.QueuedBytes
+		}
+	}
+	return n == 0 || e.Memory.CanAllocate(n)
+}
+
 // runQueue runs the queued commands, and writes the array of their replies.
 func (c *Call) runQueue() {
 	e, cl := c.engine, c.Client
 	queue := cl.Multi.Queue // the client may be disconnected while a script has yielded
 	cl.Multi.Queue = session.Queue{}
-	// Nothing may come between the effects that leave early and the rest: no other client, and no change of the sinks.
-	uninterrupted := e.depth == 1 && e.moduleAccess == nil && !replaysAOF(cl) &&
-		command.Flag(cl.Multi.Flags)&(command.Admin|command.Yields) == 0
+	spills := c.spillsEffects()
 	mark := len(c.Reply.Buf)
 	c.Reply.Array(cl.Multi.Len)
 	for argv := range queue.Drain {
 		e.execQueued(cl, argv)
-		if uninterrupted {
+		if spills {
 			e.Effects.Spill()
 		}
 		if !c.Reply.Spill() && !cl.CloseASAP { // the writes have to run, so only the connection can be given up
