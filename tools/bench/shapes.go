@@ -25,6 +25,10 @@ var shapes = []struct {
 	{"LRU", "--maxmemory-policy allkeys-lru", (*shape).newWorkingSet},
 	{"LFU", "--maxmemory-policy allkeys-lfu", (*shape).newWorkingSet},
 	{"idle TLS clients", "", (*shape).idleSecure},
+	{"full cache and a transaction", cacheArguments, peak((*shape).largeTransaction)},
+	{"full cache and blocked clients", cacheArguments, peak((*shape).blockedClients)},
+	{"full cache and stalled readers", cacheArguments, peak((*shape).stalledReaders)},
+	{"full cache and bursts of HGETALL", cacheArguments, peak((*shape).hashBursts)},
 }
 
 const durableArguments = "--appendonly yes --auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0"
