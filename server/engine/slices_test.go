@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -25,8 +26,9 @@ func withTwoHashes(t *testing.T) (s *enginetest.Server, size uint64) {
 	t.Helper()
 	s = enginetest.New(t, families.All()...)
 	for _, key := range []string{"h", "copy"} {
-		fillHash(s, "c1", key, strings.Repeat("v", 1000))
+		fillHash(s, "filler", key, strings.Repeat("v", 1000))
 	}
+	s.Engine.Disconnect(s.Client("filler")) // or its last request would still count
 	return s, uint64(s.Store.Used() / 2)
 }
 
@@ -56,8 +58,7 @@ func TestAdmittedOnce(t *testing.T) {
 	s.Config.Maxmemory = s.Engine.Memory.Used() + size/2
 	s.Exec(s.Client("c1"), bytes.Fields([]byte("COPY h first")))
 	s.Exec(s.Client("c2"), bytes.Fields([]byte("COPY h second")))
-	fillHash(s, "c3", "other", strings.Repeat("v", 300))
-	s.Config.Maxmemory -= size / 2
+	s.Exec(s.Client("c3"), bytes.Fields(fmt.Append(nil, "SETRANGE other ", size*3/4, " v")))
 	if first, second := finish(t, s, "c1"), finish(t, s, "c2"); first != ":1\r\n" || !strings.HasPrefix(second, "-OOM") {
 		t.Errorf("the replies are %q and %q", first, second)
 	}

@@ -83,8 +83,7 @@ func (k *kept) recycle(piece keptPiece) {
 func (k *kept) newest(dst []byte) (pieceID, []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for last := len(k.mu.inMemory) - 1; last >= 0; last-- {
-		id := k.mu.inMemory[last]
+	for last, id := range slices.Backward(k.mu.inMemory) {
 		if b := k.mu.values[id.of][id.number].bytes; b != nil {
 			return id, append(dst, b...)
 		}

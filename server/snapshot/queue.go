@@ -215,8 +215,8 @@ func (q *queue) next() (c *chunk, over bool) {
 	return c, false
 }
 
-// ahead is how many bytes the walk is ahead of the encoder. What has to wait for a value's end does not count, as it must
-// not keep the walk from that end.
+// ahead is how many bytes the walk is ahead of the encoder. What has to wait for a value's end does not count, as it
+// must not keep the walk from that end.
 func (q *queue) ahead() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// spiller moves old values out of memory while Out takes too little. A draft keeps its place in the queue, and is copied
-// from the file when its turn comes.
+// spiller moves old values out of memory while Out takes too little. A draft keeps its place in the queue, and is
+// copied from the file when its turn comes.
 type spiller struct {
 	job      *Job
 	wake     chan struct{} // capacity 1: there is too much in memory

@@ -235,7 +235,7 @@ func (z *encoder) appendText(dst, p []byte) []byte {
 
 // pack compresses a long string, and returns the length that it then has. After each piece, take is offered the output
 // that it has not taken yet; rest is what it has left.
-func (z *encoder) pack(size int, read reader, take func(packed []byte) (taken bool)) (rest []byte, length int, ok bool) {
+func (z *encoder) pack(size int, read reader, take func(packed []byte) bool) (rest []byte, length int, ok bool) {
 	if !z.compress || !z.lzf.begin(size) {
 		return nil, 0, false
 	}
