@@ -77,6 +77,7 @@ func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds, fsys vfs.FS, tempF
 
 // translation turns the items of a snapshot into commands.
 type translation struct {
+	in  *rdb.Reader
 	out io.Writer
 	b   []byte // commands that are not written yet
 	db  int    // that they have selected
@@ -87,6 +88,7 @@ type translation struct {
 }
 
 func (t *translation) run(r *rdb.Reader) error {
+	t.in = r
 	for {
 		it, err := r.Next()
 		switch {
@@ -103,11 +105,20 @@ func (t *translation) run(r *rdb.Reader) error {
 }
 
 func (t *translation) item(it rdb.Item) error {
+	defer t.release(&it)
 	if kind, ok := it.Value.Kind().(store.Skeletal); ok {
 		return t.skeletal(kind, &it)
 	}
 	t.b = appendItem(t.b, &it, &t.db)
 	return t.flush()
+}
+
+// release lets the reader reuse the memory of an item, unless a skeleton still lies in what it has read.
+func (t *translation) release(it *rdb.Item) {
+	t.in.Reuse(&it.Value)
+	if len(t.skeleton) == 0 {
+		t.in.Release(it.End)
+	}
 }
 
 // skeletal takes a piece of a value whose skeleton has to be restored first, although a snapshot has it last.
