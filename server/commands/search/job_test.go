@@ -122,14 +122,14 @@ func TestTimeoutNamesTheBackfill(t *testing.T) {
 	}
 }
 
-// TestALongQueryHoldsNobodyUp: other clients are served while it runs, so its time is not logged as slow.
+// TestALongQueryHoldsNobodyUp: other clients are served while it runs, and its whole time is logged.
 func TestALongQueryHoldsNobodyUp(t *testing.T) {
 	s := newStage(t, "FT.CREATE idx SCHEMA n NUMERIC", "HSET a n 1")
 	s.pause = time.Second
 	if got := s.query("FT.SEARCH idx * NOCONTENT", "SET other 1"); got != "*2 :1 $1 a" {
 		t.Error(got)
 	}
-	if got := s.Do("GET", "other") + s.Do("SLOWLOG", "LEN"); got != `"1"(integer) 0` {
+	if got := s.Do("GET", "other") + s.Do("SLOWLOG", "LEN"); got != `"1"(integer) 1` {
 		t.Error(got)
 	}
 }
