@@ -38,7 +38,7 @@ func (s *Store) KeepPace() {
 // HoldPace keeps KeepPace from freeing or moving anything, for a command that runs while another holds entries.
 func (s *Store) HoldPace(held bool) { s.paceHeld = held }
 
-// keepPace is apart so that KeepPace is inlined.
+// keepPace is apart so that the usual case, in which there is nothing to do, stays short.
 //
 //go:noinline
 func (s *Store) keepPace() {
