@@ -359,7 +359,7 @@ func TestMigrateGoesOnWithoutItsClient(t *testing.T) {
 	g.accept()
 	g.expect("SELECT", "2")
 	g.expect("RESTORE", "k", "0", "*")
-	a.conn.Close()
+	b.do(":1", "CLIENT", "KILL", "TYPE", "normal")
 	b.blocked(0)
 	b.send("GET", "k")
 	g.answer("+OK", "+OK")
