@@ -7,8 +7,8 @@ import "slices"
 
 // Budget is what the server knows of the process's memory.
 type Budget interface {
-	// HasPages reports whether n more bytes may become resident.
-	HasPages(n int) bool
+	// HasMargin reports whether margin more bytes may become resident, after clients have taken some.
+	HasMargin(taken, margin int) bool
 	// Abandoned returns the bytes of the values that only replies still hold.
 	Abandoned() int
 }
@@ -54,9 +54,10 @@ func (f *Front) hasGrown() bool {
 }
 
 func (f *Front) checkMargin() {
+	taken := max(f.memory.grown, guardStep)
 	f.memory.grown, f.memory.checked = 0, f.Now()
 	switch {
-	case f.Budget.HasPages(guardMargin):
+	case f.Budget.HasMargin(taken, guardMargin):
 	case f.awaitsClosing():
 		f.memory.short = true
 	case !f.closeLargest(false):

@@ -13,7 +13,7 @@ const (
 	// is free. Where one part in creditParts of that is more, it hands that out, up to creditMax.
 	creditUsual = 8 << 20
 	creditParts = 32
-	creditMax   = 64 << 20
+	creditMax   = 256 << 20
 	// One part in reserveParts of a limit is never handed out, but at least reserveMin and at most reserveMax bytes.
 	reserveParts = 64
 	reserveMin   = 3 << 20
@@ -30,7 +30,7 @@ const (
 type Headroom struct {
 	heapCredit, pageCredit atomic.Int64 // bytes that can be granted without a new reading
 	strained               atomic.Bool
-	confined               atomic.Bool // the collector has a limit of confine's
+	tight                  atomic.Bool // see Tight; the collector then has a limit
 }
 
 // Heap reports whether n more bytes may be allocated on the Go heap.
@@ -41,6 +41,9 @@ func (h *Headroom) Heap(n int) bool {
 // Pages reports whether n more bytes that are mapped already may become resident.
 func (h *Headroom) Pages(n int) bool { return h.grant(&h.pageCredit, n, h.read) }
 
+// Tight reports whether less than a quarter of the limit was free at the last reading.
+func (h *Headroom) Tight() bool { return h.tight.Load() }
+
 // Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
 func (*Headroom) Mappable() int { return BufferAllowance() }
 
@@ -48,7 +51,7 @@ func (*Headroom) Mappable() int { return BufferAllowance() }
 // last call, so that garbage should not wait.
 func (h *Headroom) Age() (strained bool) {
 	h.limitCredit(0)
-	if h.confined.Load() {
+	if h.Tight() {
 		h.read()
 	}
 	return h.strained.Swap(false)
@@ -64,7 +67,7 @@ func (h *Headroom) read() room {
 // GOMEMLIMIT takes precedence.
 func (h *Headroom) confine(r room) {
 	tight := r.free < r.limit/4
-	if was := h.confined.Swap(tight); !was && !tight || os.Getenv("GOMEMLIMIT") != "" {
+	if was := h.tight.Swap(tight); !was && !tight || os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
 	if !tight {

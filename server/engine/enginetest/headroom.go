@@ -24,5 +24,8 @@ func (h *Headroom) Heap(n int) bool {
 	return true
 }
 
+// Tight implements reclaim.Headroom.
+func (h *Headroom) Tight() bool { return h.limited }
+
 // Pages implements reclaim.Headroom.
 func (h *Headroom) Pages(n int) bool { return h.Heap(n) }

@@ -8,6 +8,8 @@ type Headroom interface {
 	Heap(n int) bool
 	// Pages reports whether n more bytes of the arena may become resident.
 	Pages(n int) bool
+	// Tight reports whether the process was near its limit when Heap or Pages last looked.
+	Tight() bool
 	// Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
 	Mappable() int
 }
@@ -20,6 +22,9 @@ func (Boundless) Heap(int) bool { return true }
 
 // Pages is always true.
 func (Boundless) Pages(int) bool { return true }
+
+// Tight is always false.
+func (Boundless) Tight() bool { return false }
 
 // Mappable is math.MaxInt.
 func (Boundless) Mappable() int { return math.MaxInt }
@@ -44,6 +49,12 @@ func (m *Memory) HasPages(n int) bool {
 	}
 	m.store.Purge()
 	return m.headroom.Pages(n)
+}
+
+// HasMargin is session.Budget's. Far from the limit it asks only for what was taken, so that the system's figures are
+// read no more often than that requires.
+func (m *Memory) HasMargin(taken, margin int) bool {
+	return m.headroom.Pages(min(taken, margin)) && !m.headroom.Tight() || m.HasPages(margin)
 }
 
 // leaseMin is the size from which memory for a client comes from the arena. Less is not worth its bookkeeping, and would
