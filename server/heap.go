@@ -68,16 +68,34 @@ func (t *trimmer) due(r heapReading) bool {
 // done takes the reading after a trim.
 func (t *trimmer) done(r heapReading) { *t = trimmer{trimmed: r.held, allocated: r.allocated} }
 
+// leavers decides when the heap is trimmed for what clients have let go.
+type leavers struct {
+	// peak is the most bytes that they have held outside the arena, less half of what each trim was for. Connections close
+	// after their clients have gone, so one trim may come too early.
+	peak int
+	// rested is when the next trim may begin.
+	rested clock.Instant
+}
+
+// due takes what clients hold outside the arena.
+func (l *leavers) due(now clock.Instant, clients, maxmemory int) bool {
+	l.peak = max(l.peak, clients)
+	left := l.peak - clients
+	if left < max(leftMin, maxmemory/leftParts) || now < l.rested {
+		return false
+	}
+	l.peak -= left / 2
+	return true
+}
+
 // heapKeeper trims the heap when that is due. The server's tick asks it: a timer of its own would be much of an idle
 // server's cost.
 type heapKeeper struct {
 	headroom shell.Headroom
-	trimming atomic.Bool // meanwhile trimmer, next and rested are the trimming goroutine's
+	trimming atomic.Bool // meanwhile the fields below are the trimming goroutine's
 	trimmer  trimmer
 	next     clock.Instant // of the next reading
-	rested   clock.Instant // from when follow may trim
-
-	clientsPeak int // the most bytes that clients have held outside the arena, less what follow has trimmed for
+	leavers  leavers
 }
 
 // tend runs under the engine lock.
@@ -95,13 +113,7 @@ func (k *heapKeeper) tend(now clock.Instant) {
 // follow takes what clients hold outside the arena after a batch, and trims when they have let go of much. It runs
 // under the engine lock.
 func (k *heapKeeper) follow(now clock.Instant, clients, maxmemory int) {
-	k.clientsPeak = max(k.clientsPeak, clients)
-	left := k.clientsPeak - clients
-	if left < max(leftMin, maxmemory/leftParts) || k.trimming.Load() || now < k.rested {
-		return
-	}
-	k.clientsPeak -= left / 2 // Connections close after their clients have gone, so one trim may come too early.
-	if readHeap().held > trimLive {
+	if !k.trimming.Load() && k.leavers.due(now, clients, maxmemory) && readHeap().held > trimLive {
 		k.trim()
 	}
 }
@@ -114,6 +126,7 @@ func (k *heapKeeper) trim() {
 		debug.FreeOSMemory()
 		k.trimmer.done(readHeap())
 		now, took := clock.Now(), time.Since(began)
-		k.next, k.rested = now.Add(max(heapPeriod, trimRest*took)), now.Add(leftRest*took)
+		k.next = now.Add(max(heapPeriod, trimRest*took))
+		k.leavers.rested = now.Add(leftRest * took)
 	}()
 }

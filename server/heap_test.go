@@ -3,6 +3,8 @@ package server
 import (
 	"slices"
 	"testing"
+
+	"valkey/internal/clock"
 )
 
 func TestHeapIsTrimmedWhenQuiet(t *testing.T) {
@@ -29,6 +31,26 @@ func TestHeapIsTrimmedWhenQuiet(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: trims at %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestHeapIsTrimmedWhenClientsLetGo(t *testing.T) {
+	const maxmemory, much = 128 << 20, 20 << 20
+	for name, c := range map[string]struct{ held, want []int }{
+		"they stay":   {[]int{much, much, much}, nil},
+		"a few leave": {[]int{much, much - leftMin/2, much}, nil},
+		"all leave":   {[]int{much, 0, 0, 0, 0, 0}, []int{1, 3}},
+	} {
+		var l leavers
+		var got []int
+		for i, held := range c.held {
+			if now := clock.Start.AddMs(int64(i)); l.due(now, held, maxmemory) {
+				got, l.rested = append(got, i), now.AddMs(2)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: trims at %v, want %v", name, got, c.want)
 		}
 	}
 }
