@@ -35,7 +35,7 @@ func ofClient(cmd *command.Decl) bool {
 // messages.
 func Suppress(cl *Client, mark int, messages bool) {
 	if cl.Reply != ReplyOn && !messages {
-		cl.W.Buf = cl.W.Buf[:mark]
+		cl.W.Cut(mark)
 	}
 	switch cl.Reply {
 	case ReplySkipNext:

@@ -142,7 +142,7 @@ func (e *Engine) closeIfReplied(cl *session.Client, mark int) {
 	if !replied || cl.CloseASAP || cl.CloseAfter {
 		return
 	}
-	cl.W.Buf = cl.W.Buf[:mark]
+	cl.W.Cut(mark)
 	e.Front.Host.Log(session.LogWarning, "Replica generated a reply to command '"+
 		cmp.Or(cl.LastCommand, "<unknown>")+"', disconnecting it: "+e.Front.ClientForLog(cl))
 	cl.Kill()

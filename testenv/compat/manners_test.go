@@ -231,3 +231,32 @@ func TestBulkOutlastsTheSockets(t *testing.T) {
 		})
 	}
 }
+
+// TestSilencedRepliesLeaveNothing has a client without replies ask for every kind of reply that is sent in parts.
+func TestSilencedRepliesLeaveNothing(t *testing.T) {
+	const fill = `for i = 1, 10000 do redis.call('HSET', 'hash', i, redis.sha1hex(i)) end
+		return redis.call('SETRANGE', 'string', 1000000, 'x')`
+	long := [][]any{
+		{"DUMP", "hash"}, {"DUMP", "string"}, {"GET", "string"}, {"HGETALL", "hash"},
+		{"EVAL", "return redis.call('DUMP', 'hash')", 0}, {"MULTI"}, {"DUMP", "hash"}, {"GET", "string"}, {"EXEC"},
+	}
+	for name, start := range settings {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := start(t)
+			s.admin.Do("EVAL", fill, 0)
+			wire := testenv.AppendCommand(nil, "CLIENT", "REPLY", "OFF")
+			for _, command := range long {
+				wire = testenv.AppendCommand(testenv.AppendCommand(wire, "INCR", "n"), command...)
+			}
+			wire = testenv.AppendCommand(testenv.AppendCommand(wire, "CLIENT", "REPLY", "ON"), "GET", "n")
+			c := s.connect(t)
+			if err := errors.Join(c.Send(wire), c.CloseWrite()); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := c.ReadAll(); string(got) != fmt.Sprintf("+OK\r\n$1\r\n%d\r\n", len(long)) || err != nil {
+				t.Errorf("the client got %d bytes, %.40q, and %v", len(got), got, err)
+			}
+		})
+	}
+}

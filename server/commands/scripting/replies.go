@@ -39,7 +39,7 @@ func reply(c *engine.Call, v lua.Value, proto int) error {
 	w := writer{Writer: c.Reply, c: c, bools: proto == 3, root: v, start: len(c.Reply.Buf), checkAt: measureFrom}
 	w.value(v, 0)
 	if w.tooLarge {
-		w.Buf = w.Buf[:w.start]
+		w.Cut(w.start)
 		return engine.ErrScriptMemory
 	}
 	return nil
