@@ -84,12 +84,25 @@ func (l *Loop) watch(c *Conn, want uint32) {
 
 // endInput notes that nothing more comes from c. A blocked client is closed before this turn's commands can serve it.
 func (l *Loop) endInput(c *Conn) {
-	how := flow.Complete
-	if l.wokeMs-c.heardMs > silenceMsMax {
-		how = flow.GivenUp
+	how := flow.GivenUp
+	if c.flow.Held() && l.justHeard(c) { // Without a hold, nothing is left to run.
+		how = flow.Complete
 	}
 	c.flow.EndInput(how)
 	l.follow(c)
+}
+
+// justHeard reports whether c's last request has certainly arrived a moment ago. The loop's clock alone would miss the
+// time that the request lay in the socket during a stall. The kernel's alone would count the alert with which TLS ends.
+func (l *Loop) justHeard(c *Conn) bool {
+	if l.wokeMs-c.heardMs > silenceMsMax {
+		return false
+	}
+	info, err := unix.GetsockoptTCPInfo(int(c.fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil { // A Unix socket has none, but reports a peer that has closed both sides as gone.
+		return c.unix
+	}
+	return info.Last_data_recv <= silenceMsMax
 }
 
 // losePeer gives up the output of a connection whose socket has failed. What it has received is still read.

@@ -53,7 +53,7 @@ const (
 
 	// silenceMsMax is the longest silence before the end of an input that counts as flow.Complete. It is longer than
 	// a sender takes between its last write and its shutdown, and shorter than clients' timeouts.
-	silenceMsMax = 50
+	silenceMsMax = 20
 
 	// mappedMin is the smallest query buffer that is mapped instead of taken from the heap.
 	mappedMin = 1 << 20

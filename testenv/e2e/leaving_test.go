@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"valkey/testenv"
 )
@@ -93,6 +95,16 @@ func TestPauseDropsWhatValkeyDrops(t *testing.T) {
 		return strings.Contains(list, " idle=") && !strings.Contains(list, " idle=0 ")
 	})
 	timedOut.Close()
+	awaitCount(t, admin, "connected_clients", 1)
+
+	// The server of a client that has timed out may find the request and its end together, after a stall.
+	timedOut = s.Client(t)
+	awaitCount(t, admin, "connected_clients", 2)
+	s.Signal(syscall.SIGSTOP)
+	must(t, timedOut.Send([]byte("INCR n\r\n")))
+	must(t, testenv.Pause(t.Context(), 100*time.Millisecond)) // the client's timeout
+	timedOut.Close()
+	s.Signal(syscall.SIGCONT)
 	awaitCount(t, admin, "connected_clients", 1)
 
 	admin.Do("CONFIG", "SET", "maxclients", 3) // Clients that have left must not use these up.

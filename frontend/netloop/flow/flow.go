@@ -38,7 +38,7 @@ const (
 	notEnded End = iota
 	// Complete input has ended together with its last bytes: the peer has sent all that it had, and may await replies.
 	Complete
-	// GivenUp input has ended after a silence, as that of a client does whose timeout has run out.
+	// GivenUp input may have ended after a silence, as that of a client does whose timeout has run out.
 	GivenUp
 )
 
