@@ -91,6 +91,11 @@ const (
 	sweepMax   = 1024
 	idleSweeps = 20
 
+	// A smaller buffer leaves the old one as garbage, which nobody has asked the memory for. So a sweep ends once it has
+	// copied sweepBytesMax, and leaves a buffer alone of which less than one part in sweepGainParts is unused.
+	sweepBytesMax  = 1 << 20
+	sweepGainParts = 8
+
 	// sealedMax is how much a TLS connection receives in one round, sealMax how much becomes records at a time.
 	sealedMax = 64 << 10
 	sealMax   = 64 << 10

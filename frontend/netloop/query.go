@@ -192,7 +192,11 @@ func (l *Loop) sweep() {
 	if l.server.sweepPaused.Load() {
 		return
 	}
+	copied := 0
 	for range min(sweepMax, len(l.buffered)) {
+		if copied >= sweepBytesMax {
+			return
+		}
 		if l.sweepPos >= len(l.buffered) {
 			l.sweepPos = 0
 			if len(l.buffered) == 0 {
@@ -205,10 +209,12 @@ func (l *Loop) sweep() {
 		c.peak = c.queued()
 		switch {
 		case l.sweeps-c.activeAt > idleSweeps:
-			if c.queued() < cap(c.in) {
+			if c.queued() < cap(c.in)-cap(c.in)/sweepGainParts {
+				copied += c.queued()
 				l.resize(c, c.queued())
 			}
 		case cap(c.in) > 2*queryMin && peak < cap(c.in)/2:
+			copied += c.queued()
 			l.resize(c, max(peak, queryMin))
 		}
 		l.sweepPos++
