@@ -43,8 +43,8 @@ func (f *Front) guardAtRest() {
 	}
 }
 
-// hasGrown reports whether clients have taken a step more since the last check. What others have let go meanwhile is not
-// set against that, as it may still be resident.
+// hasGrown reports whether clients have taken a step more since the last check. What others have let go meanwhile is
+// not set against that, as it may still be resident.
 func (f *Front) hasGrown() bool {
 	m := &f.memory
 	shared := m.waits + int(m.messages.Load()) + f.Budget.Abandoned()
@@ -71,8 +71,8 @@ func (f *Front) awaitsClosing() bool {
 	return len(f.memory.closed) > 0
 }
 
-// NoteRefusal records that a client was refused memory. Another client may be the cause, so the next batch begins with a
-// check of the margin.
+// NoteRefusal records that a client was refused memory. Another client may be the cause, so the next batch begins with
+// a check of the margin.
 func (f *Front) NoteRefusal() { f.memory.short, f.memory.refused = true, true }
 
 // ShortOfMemory reports whether the batch should leave its other commands to the next one. What closed clients and

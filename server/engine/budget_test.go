@@ -201,7 +201,7 @@ func TestTransactionIsHeldOnce(t *testing.T) {
 	}
 }
 
-// TestPostponedArgumentsOutliveTheirWaits: a command may wait several times, and its arguments are freed once it has run.
+// TestPostponedArgumentsOutliveTheirWaits: a command may wait several times, and its arguments go once it has run.
 func TestPostponedArgumentsOutliveTheirWaits(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	value := strings.Repeat("v", holderBytes)

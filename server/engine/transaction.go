@@ -151,8 +151,8 @@ func (c *Call) spillsEffects() bool {
 		command.Flag(cl.Multi.Flags)&(command.Admin|command.Yields) == 0
 }
 
-// affordsEffects reports whether the process has room for the effects of a large transaction, which cannot stop halfway.
-// They are taken to be as long as its queue, in each place where they wait.
+// affordsEffects reports whether the process has room for the effects of a large transaction, which cannot stop
+// halfway. They are taken to be as long as its queue, in each place where they wait.
 func (c *Call) affordsEffects() bool {
 	e, cl := c.engine, c.Client
 	if cl.QueuedBytes < largeQueue || cl.Replays || !command.Flag(cl.Multi.Flags).Has(command.Write) {

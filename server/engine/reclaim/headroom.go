@@ -57,8 +57,8 @@ func (m *Memory) HasMargin(taken, margin int) bool {
 	return m.headroom.Pages(min(taken, margin)) && !m.headroom.Tight() || m.HasPages(margin)
 }
 
-// leaseMin is the size from which memory for a client comes from the arena. Less is not worth its bookkeeping, and would
-// lie between the keys, where compaction cannot move it.
+// leaseMin is the size from which memory for a client comes from the arena. Less is not worth its bookkeeping, and
+// would lie between the keys, where compaction cannot move it.
 const leaseMin = 4 << 10
 
 // Take returns n bytes for a client to keep, and what frees them under the engine lock; nil if the process has no
