@@ -207,8 +207,8 @@ func TestPostponedArgumentsOutliveTheirWaits(t *testing.T) {
 	value := strings.Repeat("v", holderBytes)
 	s.Do("CLIENT", "PAUSE", "1000", "WRITE")
 	do(s, "writer", "SET", "k", value)
-	s.Do("CLIENT", "PAUSE", "2000", "WRITE")
-	s.Advance(time.Second)
+	s.Engine.Pauses.Recheck() // The command is admitted again, and postponed again.
+	s.Advance(time.Millisecond)
 	if n := s.Store.Leased(); n != holderBytes+4<<10 {
 		t.Errorf("%d bytes are leased during the pause", n)
 	}
