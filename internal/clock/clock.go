@@ -75,6 +75,9 @@ func (r Reading) Sub(earlier Reading) time.Duration {
 	return time.Duration(r.instantUs-earlier.instantUs) * time.Microsecond
 }
 
+// After returns the first instant by which so many milliseconds have passed in full, so that no timeout ends early.
+func (r Reading) After(ms int64) Instant { return Instant((r.instantUs + 999) / 1000).AddMs(ms) }
+
 // Until returns how long to wait for an instant: 0 if it has come, and no more than a limit.
 func (r Reading) Until(t Instant, limit time.Duration) time.Duration {
 	t = min(max(t, r.Instant()), r.Instant().Add(limit)+1)

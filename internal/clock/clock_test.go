@@ -16,6 +16,14 @@ func TestDeadlinesDoNotOverflow(t *testing.T) {
 	}
 }
 
+func TestTimeoutNeverEndsEarly(t *testing.T) {
+	for into, want := range map[time.Duration]Instant{0: Start + 5, time.Microsecond: Start + 6} {
+		if got := At(Start, 1).Add(into).After(5); got != want {
+			t.Errorf("5 ms after %v end at %d, want %d", into, got, want)
+		}
+	}
+}
+
 func TestUntil(t *testing.T) {
 	now := At(Start, 1).Add(250 * time.Microsecond)
 	for deadline, want := range map[Instant]time.Duration{

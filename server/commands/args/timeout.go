@@ -22,7 +22,7 @@ func Timeout(c *session.Call, i int) (deadline clock.Instant, err error) {
 	case ms > math.MaxInt64-c.Front.Wall().Ms():
 		return 0, session.ErrTimeoutRange
 	case ms > 0:
-		return c.Front.Now().AddMs(ms), nil
+		return c.Front.Clocks().After(ms), nil
 	}
 	return 0, nil
 }

@@ -166,5 +166,5 @@ func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	case ms == 0:
 		return 0, nil
 	}
-	return c.Now().AddMs(ms), nil
+	return c.Front.Clocks().After(ms), nil
 }

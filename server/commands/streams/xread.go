@@ -177,7 +177,7 @@ func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	case ms == 0:
 		return 0, nil
 	}
-	return c.Now().AddMs(ms), nil
+	return c.Front.Clocks().After(ms), nil
 }
 
 // parseIDs reads the ID of each stream, which with a group must all be there.
