@@ -161,10 +161,10 @@ func TestListOfCI(t *testing.T) {
 func TestListsAreValidated(t *testing.T) {
 	const valid = "async,tls,rdb,healthy,crash,polite\n"
 	for text, want := range map[string]string{
-		"# nothing\n":                     "no trial is listed",
-		valid + "async,crash":             "is no trial",
+		"# nothing\n":                            "no trial is listed",
+		valid + "async,crash":                    "is no trial",
 		"async,tls,rdb,healthy,slot-move,polite": "is no trial",
-		valid + valid:                     "twice",
+		valid + valid:                            "twice",
 	} {
 		if _, err := parseTrials(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
