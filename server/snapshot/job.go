@@ -146,6 +146,7 @@ type Job struct {
 	db         int       // that draft stands in; -1 before the first
 	announced  []bool
 	sizes      []store.CutDB
+	paced      bool // The walk hands over key by key, to keep the pace of KeyDelay. Old values still share drafts.
 	walking    bool // Step is, rather than a write
 	walked     bool // the walk is over, or given up
 	draining   bool // Everybody waits for the job, so nothing is saved aside.
@@ -179,11 +180,12 @@ func Start(o Options) (*Job, error) {
 	if o.KeyDelay == nil {
 		o.KeyDelay = func() int64 { return 0 }
 	}
-	if o.KeyDelay() > 0 {
-		o.limits.draft, o.limits.queue = 1, 1 // so that the walk keeps the goroutine's pace
+	paced := o.KeyDelay() > 0
+	if paced {
+		o.limits.queue = 1
 	}
 	j := &Job{
-		o: o, db: -1, started: time.Now(),
+		o: o, db: -1, started: time.Now(), paced: paced,
 		wake: make(chan struct{}, 1), progress: make(chan struct{}, 1),
 		quit: make(chan struct{}), ended: make(chan struct{}),
 	}
@@ -192,7 +194,9 @@ func Start(o Options) (*Job, error) {
 	}
 	j.queue.version, j.queue.rewrites = o.Version, o.Rewrites
 	j.queue.changing, j.queue.kept.readFile = j.changing, j.spiller.read
-	j.queue.room = int(o.limits.draft) * draftRoom / DraftBytes
+	if !paced {
+		j.queue.room = int(o.limits.draft) * draftRoom / DraftBytes
+	}
 	j.queue.worker = o.Store.OpaqueWorker()
 	j.draftEnds() // before the cut, as a library may use keys meanwhile
 	var err error
@@ -282,7 +286,8 @@ func (j *Job) save(db int, e store.Entry) {
 		j.result.OldKeys++
 		j.result.OldBytes += int64(after - before)
 	}
-	if int64(after) < j.o.limits.draft {
+	handsEachKey := j.paced && j.walking
+	if int64(after) < j.o.limits.draft && !handsEachKey {
 		return
 	}
 	added := j.draft.Copied() - j.draft.OpaqueLen()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -173,4 +174,23 @@ func TestWithoutSpilling(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestOldValuesShareDraftsInADelayedJob counts allocations, as a chunk for each old value takes memory that no figure
+// of the job shows.
+func TestOldValuesShareDraftsInADelayedJob(t *testing.T) {
+	const keys = 10_000
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t, 1)
+		setAll(s, 1, keys, 10, func() {})
+		j := stall(t, s, func(o *snapshot.Options) { o.KeyDelay = func() int64 { return 1 } })
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		setAll(s, 2, keys, 10, j.done)
+		runtime.ReadMemStats(&after)
+		// setAll itself allocates twice for each key.
+		if r, n := j.finish(), after.Mallocs-before.Mallocs; r.Err != nil || r.OldKeys < keys/2 || n > 4*keys {
+			t.Errorf("%d allocations: %+v", n, r)
+		}
+	})
 }
