@@ -323,3 +323,7 @@ func (w *Write) Remove() {
 	w.Done(configs.NotifyGeneric, "del")
 	w.c.Effect(wordDel, w.key.Name)
 }
+
+// KeepPace frees garbage for what the command has stored so far, as the engine does between commands. It is for one
+// that stores far more than its request holds. No write may be open, and entries that were read become invalid.
+func (c *Call) KeepPace() { c.Store.KeepPace() }

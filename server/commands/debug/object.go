@@ -143,6 +143,7 @@ func populate(c *engine.Call) error {
 		}
 		w.SetString(text, store.NoExpire)
 		w.Also(0, "")
+		c.KeepPace()
 	}
 	c.NoEffect()
 	c.Reply.OK()
