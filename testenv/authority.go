@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// Authority signs certificates, good for CertificateLife from now, and keeps them as files.
+// Authority signs certificates, good for some time before and after now, and keeps them as files.
 type Authority struct {
 	Dir  string
 	Pool *x509.CertPool // the authority's own certificate alone
@@ -28,6 +28,7 @@ type Authority struct {
 	cert   *x509.Certificate
 	key    crypto.Signer
 	serial int64
+	life   time.Duration
 }
 
 // CertificateLife is how long an Authority's certificates are good for.
@@ -37,8 +38,11 @@ const CertificateLife = time.Hour
 const rsaBits = 2048
 
 // NewAuthority makes an authority that keeps its files in a folder that is there.
-func NewAuthority(dir string) (*Authority, error) {
-	a := &Authority{Dir: dir, Pool: x509.NewCertPool()}
+func NewAuthority(dir string) (*Authority, error) { return NewLastingAuthority(dir, CertificateLife) }
+
+// NewLastingAuthority is NewAuthority with another life than CertificateLife, for processes whose clocks are stepped.
+func NewLastingAuthority(dir string, life time.Duration) (*Authority, error) {
+	a := &Authority{Dir: dir, life: life, Pool: x509.NewCertPool()}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("testenv: authority: %w", err)
@@ -75,7 +79,7 @@ type Identity struct {
 	RSA        bool
 	Passphrase string    // of the key's file
 	Names      []string  // They are host names beside localhost.
-	NotAfter   time.Time // The zero time means CertificateLife from now.
+	NotAfter   time.Time // The zero time means the authority's life from now.
 }
 
 // Issue writes a certificate and its key, and returns both.
@@ -115,9 +119,9 @@ func (a *Authority) Issue(name string, id Identity) (tls.Certificate, error) {
 
 func (a *Authority) sign(template *x509.Certificate, key crypto.Signer) ([]byte, error) {
 	a.serial++
-	template.NotBefore = time.Now().Add(-CertificateLife) // or it would be due for renewal
+	template.NotBefore = time.Now().Add(-a.life) // or it would be due for renewal
 	template.SerialNumber = big.NewInt(a.serial)
-	template.NotAfter = cmp.Or(template.NotAfter, time.Now().Add(CertificateLife))
+	template.NotAfter = cmp.Or(template.NotAfter, time.Now().Add(a.life))
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
 	if err != nil {
 		return nil, fmt.Errorf("testenv: sign %s: %w", template.Subject, err)

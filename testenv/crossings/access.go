@@ -41,6 +41,9 @@ func errorCode(err error) string {
 	return code
 }
 
+// certificateLife outlasts the steps of the clocks, in both directions.
+const certificateLife = 24 * time.Hour
+
 // access is how the trial reaches its processes: from a host that no partition cuts off, and with TLS if that is on.
 type access struct {
 	// ctx ends with the run, after which no connection is made.
@@ -51,7 +54,7 @@ type access struct {
 }
 
 func (a *access) useTLS() (err error) {
-	if a.authority, err = testenv.NewAuthority(a.host.Dir); err != nil {
+	if a.authority, err = testenv.NewLastingAuthority(a.host.Dir, certificateLife); err != nil {
 		return err
 	}
 	pair, err := a.authority.Issue(certificate, testenv.Identity{})
