@@ -276,10 +276,10 @@ func (t *attempt) restore(w *resp.Writer, p *engine.Parcel, payload []byte) erro
 	if t.m.Replaces {
 		args++
 	}
-	w.Buf = fmt.Appendf(w.Buf, "*%d\r\n", args)
-	for _, arg := range [][]byte{[]byte(name), p.Key, fmt.Append(nil, p.TTL)} {
-		w.Buf = fmt.Appendf(w.Buf, "$%d\r\n%s\r\n", len(arg), arg)
-	}
+	w.Array(args)
+	w.BulkString(name)
+	w.Bulk(p.Key)
+	w.Bulk(fmt.Append(nil, p.TTL))
 	w.Buf = fmt.Appendf(w.Buf, "$%d\r\n", len(payload))
 	if len(payload) > courierKept {
 		if err := t.write(w.Buf); err != nil {
@@ -292,7 +292,7 @@ func (t *attempt) restore(w *resp.Writer, p *engine.Parcel, payload []byte) erro
 	}
 	w.Buf = append(append(w.Buf, payload...), "\r\n"...)
 	if t.m.Replaces {
-		w.Buf = append(w.Buf, "$7\r\nREPLACE\r\n"...)
+		w.BulkString("REPLACE")
 	}
 	return nil
 }
