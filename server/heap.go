@@ -110,8 +110,8 @@ func (k *heapKeeper) tend(now clock.Instant) {
 	k.trim()
 }
 
-// follow takes what clients hold outside the arena after a batch, and trims when they have let go of much. It runs
-// under the engine lock.
+// follow trims the heap once the clients' bytes outside the arena have fallen far below their peak. It runs after a
+// batch, under the engine lock.
 func (k *heapKeeper) follow(now clock.Instant, clients, maxmemory int) {
 	if !k.trimming.Load() && k.leavers.due(now, clients, maxmemory) && readHeap().held > trimLive {
 		k.trim()

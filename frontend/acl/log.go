@@ -52,7 +52,7 @@ type Entry struct {
 	Client    string // the last client, as CLIENT LIST describes it
 	CreatedMs clock.Wall
 	UpdatedMs clock.Wall
-	SeenMs    clock.Instant // of the latest denial, for its age
+	SeenMs    clock.Instant // The entry's age counts from this time, that of the latest denial.
 }
 
 const (

@@ -70,7 +70,7 @@ func (l *Loop) follow(c *Conn) {
 // watch changes the events that epoll reports of c.
 func (l *Loop) watch(c *Conn, want uint32) {
 	if c.tls != nil && want&^c.events&unix.EPOLLIN != 0 {
-		l.queueReread(c) // No event tells of what TLS had buffered when reading stopped.
+		l.queueReread(c) // epoll does not report the bytes that TLS has already buffered.
 	}
 	c.events = want
 	if want == 0 { // A hang-up is reported regardless. Level-triggered, it would keep the loop spinning.

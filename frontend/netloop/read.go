@@ -45,7 +45,7 @@ func (l *Loop) readWaste(c *Conn) {
 		if l.read(c, l.waste) == 0 {
 			return
 		}
-		c.heir = nil // which would get a stream with a gap
+		c.heir = nil // A detached connection would lack these bytes, so it is closed instead.
 	}
 }
 

@@ -103,7 +103,7 @@ type Client struct {
 	Block *Block // what it waits for; nil when it runs
 
 	Replica     *Replica      // what it told with REPLCONF, and its state as a replica; nil for others
-	WriteOffset int64         // of the replication stream after its last command that added to it
+	WriteOffset int64         // The replication stream ended here after the client's last write.
 	WriteMs     clock.Instant // when that command ran; 0 once its pipeline is known to have ended
 	Held        Held
 
@@ -130,7 +130,7 @@ type Client struct {
 	SoftLimitMs   clock.Instant
 	waiting       int           // what of its output no limit counted when the cron last came by
 	stuck         int           // visits of the cron since that has become less
-	traffic       uint64        // of its link when the cron last came by, if a request or a reply was under way then
+	traffic       uint64        // The link had moved this many bytes at the cron's last visit, or was idle if 0.
 	ReplyPeak     int           // largest reply buffer use since ReplyPeakMs
 	ReplyPeakMs   clock.Instant // when the peak was last taken
 	ReplyCapacity int           // the adaptive size of the reply buffer, bytes

@@ -15,9 +15,9 @@ type Clock struct {
 	BatchNs int64
 
 	read  func() int64  // Options.Monotonic
-	base  time.Time     // of the stopwatch, without read
-	batch clock.Reading // at BatchNs
-	now   clock.Reading // of the current command: frozen while it runs, nested calls included
+	base  time.Time     // The stopwatch counts from this time if read is nil.
+	batch clock.Reading // The batch began at this time, which matches BatchNs.
+	now   clock.Reading // The current command sees this time throughout, also in nested calls.
 }
 
 // Begin starts a batch at a time.

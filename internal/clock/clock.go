@@ -23,7 +23,7 @@ const (
 	Never Instant = math.MaxInt64
 )
 
-// AddMs returns the instant that lies so many milliseconds later, or Never if there is none.
+// AddMs returns t plus ms milliseconds, or Never if that overflows.
 func (t Instant) AddMs(ms int64) Instant {
 	if ms > int64(Never-max(t, 0)) {
 		return Never
@@ -75,7 +75,7 @@ func (r Reading) Sub(earlier Reading) time.Duration {
 	return time.Duration(r.instantUs-earlier.instantUs) * time.Microsecond
 }
 
-// After returns the first instant by which so many milliseconds have passed in full, so that no timeout ends early.
+// After returns the first instant by which ms milliseconds have passed in full, so that no timeout ends early.
 func (r Reading) After(ms int64) Instant { return Instant((r.instantUs + 999) / 1000).AddMs(ms) }
 
 // Until returns how long to wait for an instant: 0 if it has come, and no more than a limit.

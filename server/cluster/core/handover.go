@@ -9,7 +9,7 @@ import (
 // replica reaches that, and then holds an election without delay.
 type handover struct {
 	n     *Node
-	endMs clock.Instant // 0 while there is none
+	endMs clock.Instant // The hand-over times out then. It is 0 unless one is running.
 
 	heir    *member // on the primary: the replica that asked
 	holding bool    // as the shell was last told

@@ -39,7 +39,7 @@ type member struct {
 	byName        bool          // that dial went to its hostname
 	metMs         clock.Instant // when it was last sent a MEET
 	inboundLostMs clock.Instant // when in last became nil; at first, createdMs
-	pingSentMs    clock.Instant // of the oldest ping or dial that has no pong; 0 if there is none
+	pingSentMs    clock.Instant // The oldest unanswered ping or dial was sent then. It is 0 if all are answered.
 	pongMs        clock.Instant // of the latest pong, received by this node or reported in gossip
 	heardMs       clock.Instant // of the latest message that this node received from it
 

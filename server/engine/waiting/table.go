@@ -53,7 +53,7 @@ type Table struct {
 
 	// resumed is the ended wait whose command is running again, or nil.
 	resumed *session.Block
-	// spent frees the arguments of the waits that have ended. Whoever ends a wait may read them until the batch ends.
+	// spent frees the arguments of the waits that have ended. They stay readable until the end of the batch.
 	spent []func()
 }
 

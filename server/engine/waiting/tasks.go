@@ -41,7 +41,7 @@ type clientTask struct {
 
 // Past is what a command that runs again for its task has behind it.
 type Past struct {
-	// Ns is the time of its earlier runs and of their tasks. What other clients have taken between slices is left out.
+	// Ns is the time that the command and its tasks have used so far, without other clients' time between slices.
 	Ns int64
 	// RequestBytes is its size on the wire.
 	RequestBytes int
