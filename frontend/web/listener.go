@@ -17,8 +17,11 @@ import (
 	"time"
 )
 
+// Opener opens a listening socket, as net.Listen does.
+type Opener func(network, address string) (net.Listener, error)
+
 // listenAll opens a socket for each word of http-bind, which are written like those of bind: all, or none.
-func listenAll(binds []string, port int) (all []net.Listener, err error) {
+func listenAll(open Opener, binds []string, port int) (all []net.Listener, err error) {
 	for _, word := range binds {
 		host, optional := strings.CutPrefix(word, "-")
 		network := "tcp4"
@@ -28,7 +31,7 @@ func listenAll(binds []string, port int) (all []net.Listener, err error) {
 		if host == "*" || host == "::*" {
 			host = ""
 		}
-		l, err := net.Listen(network, net.JoinHostPort(host, strconv.Itoa(port)))
+		l, err := open(network, net.JoinHostPort(host, strconv.Itoa(port)))
 		absent := errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)
 		switch {
 		case err == nil:

@@ -25,6 +25,8 @@ type Options struct {
 	Locked func(func())
 	// LongestTurn comes from netloop.Server. A loop can be stuck without the lock, as in a write to a hung disk.
 	LongestTurn func() time.Duration
+	// Open, unless nil, takes the place of net.Listen.
+	Open Opener
 }
 
 // Server is the HTTP interface of a program. Routes are added between Listen and Serve.
@@ -40,7 +42,10 @@ type Server struct {
 // configuration.
 func Listen(o Options) (*Server, error) {
 	c := o.Config
-	listeners, err := listenAll(c.HttpBind, int(c.HttpPort))
+	if o.Open == nil {
+		o.Open = net.Listen
+	}
+	listeners, err := listenAll(o.Open, c.HttpBind, int(c.HttpPort))
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +83,7 @@ func (s *Server) Serve(ctx context.Context) {
 			l = tls.NewListener(l, &tls.Config{GetConfigForClient: s.tlsConfig})
 		}
 		accepting.Go(func() { // ends with Close below
-			if err := h.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+			if err := h.Serve(l); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 				s.options.Log.Error().Err(err).Msg("An HTTP listener has failed")
 			}
 		})
@@ -86,6 +91,13 @@ func (s *Server) Serve(ctx context.Context) {
 	<-ctx.Done()
 	_ = h.Close() // its error is that of a listener that is no longer needed
 	accepting.Wait()
+}
+
+// StopAccepting closes the listeners. Serve continues to answer on the connections that are open.
+func (s *Server) StopAccepting() {
+	for _, l := range s.listeners {
+		_ = l.Close() // Nothing is lost with a listener.
+	}
 }
 
 // tlsConfig is the program's present one, so that reloaded certificates apply to the next handshake. It asks for no

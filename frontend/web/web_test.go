@@ -251,14 +251,14 @@ func TestSlowStreamIsClosed(t *testing.T) {
 
 func TestListenAll(t *testing.T) {
 	const absent = "192.0.2.1" // reserved for documentation
-	all, err := listenAll([]string{"-" + absent, "127.0.0.1"}, 0)
+	all, err := listenAll(net.Listen, []string{"-" + absent, "127.0.0.1"}, 0)
 	if err != nil || len(all) != 1 {
 		t.Fatal(all, err)
 	}
 	defer all[0].Close()
 	taken := all[0].Addr().(*net.TCPAddr).Port
 	for _, binds := range [][]string{nil, {"-" + absent}, {absent}, {"-127.0.0.1"}} {
-		if _, err := listenAll(binds, taken); err == nil || !strings.Contains(err.Error(), "http-bind") {
+		if _, err := listenAll(net.Listen, binds, taken); err == nil || !strings.Contains(err.Error(), "http-bind") {
 			t.Errorf("%q: %v", binds, err)
 		}
 	}
