@@ -44,6 +44,12 @@ type Options struct {
 	KeepSessions bool
 	SessionTLS   *SessionTLS // It is nil if clients and servers use no TLS.
 	HTTP         *web.Server // It is nil without health checks and metrics.
+
+	// Standby, unless nil, is called once the sentinels have named a primary. No connection is accepted before it
+	// returns, and none at all if it reports false.
+	Standby   func() bool
+	Orders    <-chan Order  // It is nil if only the context ends the front port.
+	DrainOver time.Duration // A drain spreads the ends of the connections over this time.
 }
 
 // port is a running front port.
@@ -57,10 +63,14 @@ type port struct {
 	lingering atomic.Int64 // This many were turned away and are not closed yet.
 	refusals  zerolog.Logger
 	running   sync.WaitGroup
+	stopping  atomic.Bool // A drain has begun, and no other process has taken the listeners.
 }
 
-// Serve forwards the clients of the listeners until ctx ends. It closes the listeners and all connections.
+// Serve forwards the clients of the listeners until ctx ends, or until an Order has been carried out. It closes the
+// listeners and all connections.
 func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	f := &port{options: o, stats: new(stats), refusals: o.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: logEvery})}
 	f.fitFileLimit()
 	defer func() {
@@ -85,20 +95,14 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		f.keeper = newKeeper(f)
 		f.running.Go(func() { f.keeper.certificates.follow(ctx, &f.options) })
 	}
-	if o.HTTP != nil {
-		f.addRoutes(o.HTTP)
-		f.running.Go(func() { o.HTTP.Serve(ctx) })
-	}
 	for _, r := range f.relays {
 		f.running.Go(func() { r.run(ctx) })
 	}
-	for _, l := range listeners {
-		f.running.Go(func() { f.accept(ctx, l) })
+	if o.Standby == nil || f.awaitPrimary(ctx) && o.Standby() {
+		f.live(ctx, listeners)
 	}
-	<-ctx.Done()
-	for _, l := range listeners {
-		_ = l.Close() // nothing is lost with a listener
-	}
+	stop()
+	closeAll(listeners)
 	f.wakeRelays()
 	f.running.Wait()
 	return nil

@@ -20,6 +20,9 @@ type stats struct {
 func (f *port) addRoutes(w *web.Server) {
 	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
 	w.Check("/ready", func(web.Request) (v web.Verdict) {
+		if f.stopping.Load() {
+			return web.Failed("the front port is shutting down")
+		}
 		if r := f.follower.route.Load(); r.primary == "" {
 			v = web.Failed("no sentinel has named a primary")
 			v.Detail = r.why

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -31,6 +32,7 @@ type end struct {
 	unsent   []byte // read from the peer, which is not read again until this socket has taken it
 	ended    bool   // a client sends no more, or what it sends has nowhere to go
 	events   uint32 // that epoll watches; with 0 the socket is not registered, as a hang-up would be reported for ever
+	leaving
 }
 
 // relay is an event loop that copies bytes between pairs of sockets: one read and one write for each batch, through a
@@ -42,9 +44,11 @@ type relay struct {
 	epoll, bell int // bell is an eventfd: there are new pairs, or a route has ended
 	handed      chan *end
 	closed      func() // is called for each pair that ends
+	drain       atomic.Pointer[drain]
 
-	ends   map[int32]*end
-	buffer [chunkBytes]byte
+	ends    map[int32]*end
+	sweptAt time.Time
+	buffer  [chunkBytes]byte
 }
 
 func newRelay(closed func()) (*relay, error) {
@@ -112,7 +116,11 @@ func (r *relay) run(ctx context.Context) {
 	var events [eventsMax]unix.EpollEvent
 	var via *route // of all pairs
 	for {
-		ready := events[:waiter.Wait(r.epoll, events[:], time.Hour)]
+		patience := time.Hour
+		if d := r.drain.Load(); d != nil {
+			patience = r.sweep(d)
+		}
+		ready := events[:waiter.Wait(r.epoll, events[:], patience)]
 		// The bell comes first, so that nothing more is sent on a route that has ended.
 		if slices.ContainsFunc(ready, func(e unix.EpollEvent) bool { return e.Fd == int32(r.bell) }) {
 			via = r.review(via)
@@ -168,7 +176,9 @@ func (r *relay) serve(e *end) {
 		case n == 0:
 			e.ended = true
 			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // if the server has gone, reading from it shows that
-		default:
+		case !e.dismissed:
+			e.spoke = true
+			e.spokeLast, e.peer.spokeLast = true, false
 			open = r.send(e.peer, r.buffer[:n])
 		}
 	}
