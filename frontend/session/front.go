@@ -38,6 +38,8 @@ type Front struct {
 
 	// ReplySpace gives a client the memory for long replies; nil leaves that to the heap.
 	ReplySpace func(*Client) resp.Space
+	// Generation returns the number, below 2048, that tells a primary from those before it. It is nil in a sentinel.
+	Generation func() uint64
 	// Budget is nil where clients are never closed for the process's limit: in a sentinel, and in a lane.
 	Budget Budget
 

@@ -22,6 +22,7 @@ type Lane struct {
 func (f *Front) NewLane(monotonic func() int64) *Lane {
 	return &Lane{main: f, Front: Front{
 		Clock: Clock{read: monotonic}, Config: f.Config, Commands: f.Commands, Clients: f.Clients, Host: f.Host,
+		Generation: f.Generation,
 	}}
 }
 

@@ -109,6 +109,7 @@ func New(o Options) *Engine {
 		Config: o.Config, Commands: &o.Commands.Catalog, Host: o.Host, Owner: e, Monotonic: o.Monotonic,
 	})
 	e.Front.Listed = listModules(o.Modules, o.Config.Loadmodule)
+	e.Front.Generation = func() uint64 { return e.History.Generation() }
 	e.Front.ReplySpace = func(cl *session.Client) resp.Space { return replySpace{e, cl} }
 	e.open(o)
 	e.calls = e.newStack()

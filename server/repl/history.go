@@ -131,7 +131,7 @@ func (h *History) Stop() {
 
 // Renew makes this a new history without a past: what was told about it before is no longer true.
 func (h *History) Renew() {
-	h.id = NewID()
+	h.id = newIDOf(h.Generation())
 	h.id2 = NoID
 	h.second = -1
 	h.earlier = nil
@@ -140,7 +140,7 @@ func (h *History) Renew() {
 
 // Shift begins a new history at this point: a promoted replica's. Who has the old one up to here can follow.
 func (h *History) Shift() {
-	h.Follow(NewID())
+	h.Follow(successorID(h.id))
 	h.ForceSelect()
 	if h.Halted() {
 		h.id2, h.second = NoID, -1
@@ -187,6 +187,7 @@ func (h *History) Restore(id string, offset int64, db int, replica bool) {
 	for b := h.head; b != nil; b = b.next.Load() {
 		b.start += offset
 	}
+	h.id = successorID(id)
 	h.id2, h.second = id, offset+1
 	h.Activate()
 }

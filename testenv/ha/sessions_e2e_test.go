@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +92,9 @@ func (c talk) scanHalf(command ...any) (finish func() int) {
 		page := c.Do(append(command, cursor, "COUNT", 250)...).([]any)
 		for _, member := range page[1].([]any) {
 			seen[fmt.Sprint(member)] = true
+		}
+		if _, err := strconv.ParseInt(fmt.Sprint(page[0]), 10, 32); err != nil {
+			c.t.Errorf("a cursor needs more than 32 bits: %v", err)
 		}
 		return fmt.Sprint(page[0])
 	}

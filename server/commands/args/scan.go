@@ -138,39 +138,10 @@ const scanBuckets = 10
 // writes what is selected, and counts that in Sent. The reply of a zero Scan is that of a walk that has ended.
 func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (next uint64)) {
 	if o.tag != 0 {
-		cursor ^= o.tag << cursorBits
-		if cursor>>cursorBits != 0 {
-			cursor = 0
-		}
+		o.replyKept(w, cursor, visit)
+		return
 	}
-	o.ReplyAs(w, cursor, visit, func(cursor uint64) string {
-		if cursor != 0 {
-			cursor |= o.tag << cursorBits
-		}
-		return strconv.FormatUint(cursor, 10)
-	})
-}
-
-// A kept session may bring a cursor of another server, whose tables have another order. So its cursors carry a tag of
-// the process above the number of the bucket, and a scan with another tag starts over.
-const (
-	cursorBits = 32
-	cursorTags = 1<<(53-cursorBits) - 1 // A JavaScript number holds the cursor.
-	scriptTags = 1<<(46-cursorBits) - 1 // Lua prints the cursor as a number of at most 14 digits, without an exponent.
-)
-
-// cursorTag returns the tag for a call of a kept session or of its script, and 0 for any other.
-func cursorTag(c *session.Call) uint64 {
-	if k := c.Client.Kept; k != nil {
-		return 1 + k.Process%cursorTags
-	}
-	if c.Client.Link != nil {
-		return 0
-	}
-	if outer := c.Front.Current(); outer != nil && outer.Client.Kept != nil {
-		return 1 + outer.Client.Kept.Process%scriptTags
-	}
-	return 0
+	o.ReplyAs(w, cursor, visit, func(cursor uint64) string { return strconv.FormatUint(cursor, 10) })
 }
 
 // ReplyAs is Reply with a cursor that is not written as a number.
