@@ -63,6 +63,20 @@ func (c *Catalog) ByFullName(name []byte) *Decl {
 	return d
 }
 
+// NameOf returns the name by which clients call a command, given its declared name. It is empty if Rename has removed
+// the command.
+func (c *Catalog) NameOf(declared string) string {
+	if id := c.index.find([]byte(declared)); id >= 0 && c.decls[id].Name == declared {
+		return declared
+	}
+	for i, key := range c.index.keys {
+		if c.decls[key.id].Name == declared {
+			return c.index.names[i]
+		}
+	}
+	return ""
+}
+
 // Len is one more than the largest ID. It never shrinks.
 func (c *Catalog) Len() int { return len(c.decls) }
 

@@ -1,11 +1,7 @@
 package session
 
 import (
-	"encoding/json"
-	"strconv"
-
 	"valkey/frontend/keep"
-	"valkey/frontend/resp"
 	"valkey/internal/clock"
 )
 
@@ -15,11 +11,13 @@ type Kept struct {
 	Process uint64 // This random number names the server's process.
 	Start   uint64 // The handshake has taken so many bytes of the connection.
 
-	Login  *Login // It is nil unless the client has logged in with a password.
-	Pinned bool   // The session has state that cannot move.
-	Failed bool   // A command has failed. That matters only while the session resumes.
-	Target bool   // Another client has redirected its invalidations to this one.
-	Unsure bool   // It has written to a former primary, and this server may lack those writes.
+	Login      *Login // It is nil unless the client has logged in with a password.
+	KnowsHello bool   // The client has used HELLO, so its state may show that command's name.
+
+	Pinned bool // The session has state that cannot move.
+	Failed bool // A command has failed. That matters only while the session resumes.
+	Target bool // Another client has redirected its invalidations to this one.
+	Unsure bool // It has written to a former primary, and this server may lack those writes.
 
 	// DeadlineMs is the time at which the command that came with the session stops waiting, or 0.
 	// DeadlineUsed says that this command has begun.
@@ -41,9 +39,6 @@ const (
 	KeptLeaving // It is handed over, and the front port has yet to be told.
 	KeptLeft
 )
-
-// Login is what a client has logged in with.
-type Login struct{ User, Password string }
 
 // Residue is the part of a session that no command sets. It is the last request of the state, as JSON, so that releases
 // can add to it. Any client can forge one, so nothing in it may grant a right.
@@ -140,64 +135,4 @@ func (f *Front) AppendCheckpoint(b []byte, c *Client, taken uint64) []byte {
 		point.Flags |= keep.Idle
 	}
 	return point.Append(b)
-}
-
-// KeptState returns the requests that rebuild a kept session on another server.
-func (f *Front) KeptState(c *Client, at HandOver) []byte {
-	s := c.settings()
-	var w resp.Writer
-	request := func(wanted bool, words ...string) {
-		if wanted {
-			w.Buf = resp.AppendCommand(w.Buf, words...)
-		}
-	}
-	if s.login != nil {
-		request(true, "AUTH", s.login.User, s.login.Password)
-	}
-	request(!f.MustAuthenticate(c), "HELLO", strconv.Itoa(s.proto), "SETNAME", s.name)
-	request(s.db != 0, "SELECT", strconv.Itoa(s.db))
-	request(s.libName != "", "CLIENT", "SETINFO", "LIB-NAME", s.libName)
-	request(s.libVersion != "", "CLIENT", "SETINFO", "LIB-VER", s.libVersion)
-	request(s.noEvict, "CLIENT", "NO-EVICT", "ON")
-	request(s.noTouch, "CLIENT", "NO-TOUCH", "ON")
-	request(s.importSource, "CLIENT", "IMPORT-SOURCE", "ON")
-	request(s.redirect, "CLIENT", "CAPA", "redirect")
-	request(s.readOnly, "READONLY")
-	if s.tracking != nil {
-		request(true, s.tracking.request()...)
-	}
-	for _, kind := range []Kind{Channel, Pattern, Shard} {
-		list := names(c, kind).List()
-		request(len(list) > 0, append([]string{words[kind].subscribe}, list...)...)
-	}
-	if c.Multi != nil {
-		request(true, "MULTI")
-		for argv := range c.Multi.Queue.All {
-			w.Command(argv)
-		}
-	}
-	s.residue.HandOver = at
-	residue, _ := json.Marshal(s.residue) // Numbers and strings cannot fail.
-	request(true, keep.Command, string(residue))
-	return w.Buf
-}
-
-// request is the command that sets the tracking up, without its redirection: that client may arrive later.
-func (t *Tracking) request() []string {
-	words := []string{"CLIENT", "TRACKING", "ON"}
-	switch {
-	case t.Broadcast:
-		words = append(words, "BCAST")
-	case t.OptIn:
-		words = append(words, "OPTIN")
-	case t.OptOut:
-		words = append(words, "OPTOUT")
-	}
-	if t.NoLoop {
-		words = append(words, "NOLOOP")
-	}
-	for _, prefix := range t.Prefixes {
-		words = append(words, "PREFIX", prefix)
-	}
-	return words
 }

@@ -17,3 +17,6 @@ func Emptied(b []byte) []byte {
 	}
 	return b[:0]
 }
+
+// formerLoginsMax is how many logins as other users a kept session remembers beside its present one.
+const formerLoginsMax = 4

@@ -25,7 +25,7 @@ func (k *Keeper) Take(conns *shell.Conns, conn *netloop.Conn, cl *session.Client
 	case kept == nil:
 		return isOurs && len(argv) == 3 && string(argv[1]) == keep.Version && k.greet(conn, cl, string(argv[2]))
 	case kept.Phase == session.KeptLive:
-		return watch(cl, argv[0])
+		return k.watch(cl, argv)
 	case k.isReplica(), k.engine.Busy():
 		refuse(conn, cl, keep.ErrNotPrimary)
 	case kept.Failed:
@@ -38,9 +38,16 @@ func (k *Keeper) Take(conns *shell.Conns, conn *netloop.Conn, cl *session.Client
 			accept(conn, cl)
 		}
 	default:
-		return false
+		return k.isNeedlessHello(argv)
 	}
 	return true
+}
+
+// isNeedlessHello recognizes a HELLO that sets nothing, on a server that lacks the command. Release 0.5.0 puts one into
+// every state.
+func (k *Keeper) isNeedlessHello(argv [][]byte) bool {
+	return len(argv) == 4 && string(argv[0]) == "HELLO" && string(argv[1]) == "2" && len(argv[3]) == 0 &&
+		k.engine.Front.Commands.NameOf("hello") != "hello"
 }
 
 // greet answers the first request of a front port, or leaves it to be refused as an unknown command.
@@ -132,13 +139,16 @@ func (k *Keeper) invalidate(cl *session.Client, r session.Residue) {
 }
 
 // watch precedes each request of a live session. It closes one that asks for a promise about writes which may be lost.
-func watch(cl *session.Client, name []byte) (closed bool) {
+func (k *Keeper) watch(cl *session.Client, argv [][]byte) (closed bool) {
 	kept := cl.Kept
 	if kept.DeadlineUsed {
 		kept.DeadlineMs = 0
 	}
 	kept.DeadlineUsed = true
-	if kept.Unsure && (session.EqualFold(name, "wait") || session.EqualFold(name, "waitaof")) {
+	if !kept.Unsure {
+		return false
+	}
+	if cmd, _ := k.engine.Front.Commands.Find(argv); cmd != nil && (cmd.Name == "wait" || cmd.Name == "waitaof") {
 		cl.CloseAfter = true
 		return true
 	}

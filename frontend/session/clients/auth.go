@@ -51,7 +51,7 @@ func logInOK(c *session.Call, user, password []byte) error {
 func logIn(c *session.Call, user, password []byte) error {
 	err := checkLogin(c, user, password)
 	if k := c.Client.Kept; k != nil && err == nil && c.Client.Block == nil {
-		k.Login = &session.Login{User: string(user), Password: string(password)}
+		k.LogIn(session.Login{User: string(user), Password: string(password), ByHello: c.Cmd.Name == "hello"})
 	}
 	return err
 }

@@ -37,6 +37,9 @@ type helloOptions struct {
 }
 
 func hello(c *session.Call) error {
+	if k := c.Client.Kept; k != nil {
+		k.KnowsHello = true
+	}
 	o, err := parseHello(c)
 	if err != nil {
 		return err

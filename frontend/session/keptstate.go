@@ -1,0 +1,161 @@
+package session
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"valkey/frontend/acl"
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+)
+
+// KeptState returns the requests that rebuild a kept session on another server. That server admits them like any
+// others, so they take the client's own way: each command has the name that it has here, and follows a login that may
+// run it. Any client can read its state, so a renamed command appears only if the client has used it.
+func (f *Front) KeptState(c *Client, at HandOver) []byte {
+	s := c.settings()
+	state := f.newKeptScript(c)
+	greets := !f.MustAuthenticate(c) && (c.Kept.KnowsHello || f.Commands.NameOf("hello") == "hello")
+	state.addLabel(s.name != "" && !greets, "client", "SETNAME", s.name)
+	state.addLabel(s.libName != "", "client", "SETINFO", "LIB-NAME", s.libName)
+	state.addLabel(s.libVersion != "", "client", "SETINFO", "LIB-VER", s.libVersion)
+	state.add(s.db != 0, "select", strconv.Itoa(s.db))
+	state.add(s.noEvict, "client", "NO-EVICT", "ON")
+	state.add(s.noTouch, "client", "NO-TOUCH", "ON")
+	state.add(s.importSource, "client", "IMPORT-SOURCE", "ON")
+	state.add(s.redirect, "client", "CAPA", "redirect")
+	state.add(s.readOnly, "readonly")
+	if s.tracking != nil {
+		state.add(true, s.tracking.request()...)
+	}
+	for _, kind := range []Kind{Channel, Pattern, Shard} {
+		list := names(c, kind).List()
+		state.add(len(list) > 0, append([]string{words[kind].subscribe}, list...)...)
+	}
+	w := resp.Writer{Buf: state.join(greets)}
+	if c.Multi != nil {
+		w.Command(state.spell("multi"))
+		for argv := range c.Multi.Queue.All {
+			w.Command(argv)
+		}
+	}
+	s.residue.HandOver = at
+	residue, _ := json.Marshal(s.residue) // Numbers and strings cannot fail.
+	return resp.AppendCommand(w.Buf, keep.Command, string(residue))
+}
+
+// keptScript sorts the settings of a session by the logins that may make them.
+type keptScript struct {
+	front  *Front
+	client *Client
+	parts  []scriptPart // The first needs no login, and the last has the present one.
+}
+
+// scriptPart is the requests of one login.
+type scriptPart struct {
+	login    *Login    // It is nil for the default user of a new connection.
+	user     *acl.User // It is nil if the login no longer works.
+	requests resp.Writer
+}
+
+func (f *Front) newKeptScript(c *Client) *keptScript {
+	var first scriptPart
+	if u := f.Users.Default; u.NoPass() && u.Enabled() {
+		first.user = u
+	}
+	s := &keptScript{front: f, client: c, parts: []scriptPart{first}}
+	for _, login := range c.Kept.logins() {
+		part := scriptPart{login: &login}
+		if u := f.Users.Find([]byte(login.User)); u != nil && u.Authenticate([]byte(login.Password)) {
+			part.user = u
+		}
+		s.parts = append(s.parts, part)
+	}
+	return s
+}
+
+// add adds a setting. If no login may make it any longer, it goes to the present one, and the next server decides.
+func (s *keptScript) add(wanted bool, words ...string) {
+	if wanted && !s.addPermitted(words) {
+		s.parts[len(s.parts)-1].requests.Command(s.spell(words...))
+	}
+}
+
+// addLabel adds a setting that only describes the client, and so is not worth the session.
+func (s *keptScript) addLabel(wanted bool, words ...string) {
+	if wanted {
+		s.addPermitted(words)
+	}
+}
+
+// addPermitted gives a request to the latest login that may run it, and reports whether there is one.
+func (s *keptScript) addPermitted(words []string) bool {
+	r := acl.Request{Argv: s.spell(words...), DB: s.client.DB, Databases: int(s.front.Config.Databases)}
+	if r.Command, _ = s.front.Commands.Find(r.Argv); r.Command == nil {
+		return false
+	}
+	for i := len(s.parts) - 1; i >= 0; i-- {
+		part := &s.parts[i]
+		if part.user == nil {
+			continue
+		}
+		if allowed, _ := part.user.Allows(r, nil); allowed {
+			part.requests.Command(r.Argv)
+			return true
+		}
+	}
+	return false
+}
+
+// join returns the present login and those that have requests, each before its requests. HELLO follows the first.
+func (s *keptScript) join(greets bool) []byte {
+	var w resp.Writer
+	proto := strconv.Itoa(s.client.W.Proto)
+	for i, part := range s.parts {
+		if len(part.requests.Buf) == 0 && i < len(s.parts)-1 {
+			continue
+		}
+		switch login := part.login; {
+		case login == nil:
+		case login.ByHello:
+			w.Command(s.spell("hello", proto, "AUTH", login.User, login.Password))
+		default:
+			w.Command(s.spell("auth", login.User, login.Password))
+		}
+		if greets {
+			w.Command(s.spell("hello", proto, "SETNAME", s.client.Name))
+			greets = false
+		}
+		w.Buf = append(w.Buf, part.requests.Buf...)
+	}
+	return w.Buf
+}
+
+// spell turns a request with a command's declared name into one that this server understands.
+func (s *keptScript) spell(words ...string) [][]byte {
+	argv := [][]byte{[]byte(s.front.Commands.NameOf(words[0]))}
+	for _, word := range words[1:] {
+		argv = append(argv, []byte(word))
+	}
+	return argv
+}
+
+// request is the command that sets the tracking up, without its redirection: that client may arrive later.
+func (t *Tracking) request() []string {
+	words := []string{"client", "TRACKING", "ON"}
+	switch {
+	case t.Broadcast:
+		words = append(words, "BCAST")
+	case t.OptIn:
+		words = append(words, "OPTIN")
+	case t.OptOut:
+		words = append(words, "OPTOUT")
+	}
+	if t.NoLoop {
+		words = append(words, "NOLOOP")
+	}
+	for _, prefix := range t.Prefixes {
+		words = append(words, "PREFIX", prefix)
+	}
+	return words
+}
