@@ -27,6 +27,12 @@ func (h *History) Current() []Span {
 // first. No replica can resume them. They show a replica that it loses nothing by a full sync.
 func (h *History) Earlier() []Span { return h.earlier }
 
+// Includes reports whether the data includes a history up to an offset, or has replaced that much on purpose.
+func (h *History) Includes(id string, offset int64) bool {
+	covers := func(s Span) bool { return s.ID == id && s.End >= offset }
+	return slices.ContainsFunc(h.Current(), covers) || slices.ContainsFunc(h.earlier, covers)
+}
+
 // AddEarlier adds to those.
 func (h *History) AddEarlier(spans ...Span) {
 	all := slices.Concat(h.earlier, spans)

@@ -20,6 +20,9 @@ func TestEarlierHistories(t *testing.T) {
 	if got := h.Earlier(); !slices.Equal(got, []Span{{a, 5}}) {
 		t.Errorf("after two failovers: %v", got)
 	}
+	if !h.Includes(a, 5) || h.Includes(a, 6) || !h.Includes(b, 8) || h.Includes(b, 9) || h.Includes("", 0) {
+		t.Error("Includes does not end where the histories do")
+	}
 	last := h.ID()
 	h.Outgrow()
 	want := []Span{{a, 5}, {b, 8}, {last, 8}}

@@ -109,7 +109,7 @@ func (k *Keeper) resume(cl *session.Client, residue []byte) error {
 	if r.Wrote {
 		cl.WriteOffset = e.History.Offset()
 	}
-	kept.Unsure = r.Unsure || r.Wrote && !seamless && e.Config.MinSyncReplicas == 0
+	kept.Unsure = r.Unsure || r.Wrote && !e.History.Includes(r.History, r.Offset) && e.Config.MinSyncReplicas == 0
 	if r.WaitMs > 0 {
 		kept.DeadlineMs = e.Now().AddMs(r.WaitMs)
 	}

@@ -202,3 +202,17 @@ func TestRenamedWaitClosesASessionWhoseWritesMayBeLost(t *testing.T) {
 		t.Errorf("got %q, %v", replies, err)
 	}
 }
+
+// TestWaitOutlastsTwoFailovers has a session miss the reign of a primary.
+func TestWaitOutlastsTwoFailovers(t *testing.T) {
+	t.Parallel()
+	first, second := startPair(t)
+	k := openSession(t, first, nil)
+	k.do("SET k v")
+	failOverPair(t, first)
+	state := k.handedOver()
+	failOverPair(t, second)
+	if got := openSession(t, first, state).do("WAIT 1 0"); got != ":1\r\n" {
+		t.Errorf("WAIT gets %q", got)
+	}
+}
