@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"valkey/frontend/resp"
-	"valkey/server/repl"
 )
 
 // table is so many bits deep, and has one element in each bucket.
@@ -34,7 +33,7 @@ func (depth table) page(t *testing.T, tag, cursor uint64, count int64) (first, l
 	return first, last, next
 }
 
-const highestTag = keptMark | (repl.Generations-1)<<positionBits
+const highestTag = keptMark | (keptMark-1)&^positionMask
 
 func TestKeptScanVisitsEachBucketOnceWithSmallCursors(t *testing.T) {
 	for _, depth := range []table{1, 8, positionBits, positionBits + 2} {
