@@ -37,10 +37,9 @@ func (r *relay) sweep(d *drain) time.Duration {
 		if e.isServer || e.dismissed {
 			continue
 		}
-		if e.due == 0 {
+		if e.due == 0 { // A new client's first request gets until the next look.
 			e.due = 1 + rand.N(d.over+1)
-		}
-		if d.releases(e, r.sweptAt.Sub(d.began)) {
+		} else if d.releases(e, r.sweptAt.Sub(d.began)) {
 			r.dismiss(e)
 		}
 		e.spoke, e.peer.spoke = false, false

@@ -144,6 +144,7 @@ var rooms = []room{
 	{path: "sentinel/front", floor: 6, may: []string{
 		"sentinel/link", "frontend/resp", "frontend/web", "internal/sockets",
 	}},
+	{path: "sentinel/front/reload", floor: 7, may: []string{"sentinel/front"}},
 	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 

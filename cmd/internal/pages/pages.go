@@ -87,12 +87,16 @@ func Sentinel() manual.Page {
 	return manual.Page{
 		Name: "valkey-sentinel", Alias: "redis-sentinel", Summary: "watch primaries and replace those that fail",
 		Usage: []string{"/path/to/sentinel.conf [--DIRECTIVE VALUE...]...",
-			"front --sentinels HOST:PORT,... --name NAME --port PORT [OPTION...]"},
+			"front --sentinels HOST:PORT,... --name NAME --port PORT [OPTION...]",
+			"front reload --reload-socket PATH OPTION..."},
 		About: "Watches primaries and their replicas. When the sentinels agree that a primary is down, they promote a " +
 			"replica. Each sentinel keeps its state in its configuration file, which must be writable.\n\n" +
 			"With front it is no sentinel, but a fixed port for clients that know no Sentinel. It forwards their " +
 			"connections to the current primary, and closes them at a failover. It reads the sentinels' password from " +
-			FrontPassword + ".",
+			FrontPassword + ".\n\n" +
+			"SIGUSR2 reloads a front port: the program that is now on disk takes the new connections, and the former " +
+			"process serves its own until they end. The command front reload does the same with its own options and " +
+			"environment, and waits for the outcome. If it changes the options or the password, former processes drain.",
 		Options: []manual.Section{{Title: "Options", Terms: []manual.Term{help, version}}, frontOptions()},
 		Examples: []string{
 			"/etc/valkey/sentinel.conf",
@@ -119,6 +123,9 @@ func frontOptions() manual.Section {
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
 		option("--io-threads", "<n>", "Number of threads that forward (1)."),
 		option("--keep-sessions", "", "Carry the clients' sessions to the next primary, instead of closing them."),
+		option("--drain-milliseconds", "<ms>", "On SIGTERM or SIGINT, end each connection between two requests, "+
+			"spread over this time. A second signal stops at once."),
+		option("--reload-socket", "<path>", "The Unix socket by which front reload reaches the running front port."),
 		option("--http-port", "<port>", "Serve /health, /ready and /metrics on this port."),
 		option("--http-bind", "<list>", "Its IP addresses (127.0.0.1). Beyond loopback, /metrics needs the bearer token "+
 			"that is in "+FrontToken+"."),

@@ -9,10 +9,9 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -26,10 +25,12 @@ import (
 	"valkey/internal/hosts"
 	"valkey/internal/vfs"
 	"valkey/sentinel/front"
+	"valkey/sentinel/front/reload"
 )
 
 const (
 	frontWaitMax    = time.Hour
+	frontDrainMax   = time.Hour
 	frontThreadsMax = 128
 	frontClientsMax = 1 << 20
 	sentinelPort    = "26379"
@@ -47,11 +48,11 @@ func wantsFront(args []string) bool {
 // frontArgs are the options of the front port, as they are written. pages.Sentinel explains them.
 type frontArgs struct {
 	sentinels, name, bind, user string
-	port, waitMs                int
+	port, waitMs, drainMs       int
 	maxClients, threads         int
 	tls, keepSessions           bool
 	httpPort                    int
-	httpBind                    string
+	httpBind, reloadSocket      string
 	certs                       certs.Settings
 }
 
@@ -66,6 +67,8 @@ func (a *frontArgs) flags() []cli.Flag {
 		&cli.IntFlag{Name: "io-threads", Value: 1, Destination: &a.threads},
 		&cli.StringFlag{Name: "sentinel-user", Destination: &a.user},
 		&cli.BoolFlag{Name: "keep-sessions", Destination: &a.keepSessions},
+		&cli.IntFlag{Name: "drain-milliseconds", Destination: &a.drainMs},
+		&cli.StringFlag{Name: "reload-socket", Destination: &a.reloadSocket},
 		&cli.IntFlag{Name: "http-port", Destination: &a.httpPort},
 		&cli.StringFlag{Name: "http-bind", Value: "127.0.0.1", Destination: &a.httpBind},
 		&cli.BoolFlag{Name: "tls", Destination: &a.tls},
@@ -94,6 +97,7 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 	}
 	if err := errors.Join(inRange("port", a.port, 65535), inRange("io-threads", a.threads, frontThreadsMax),
 		inRange("wait-milliseconds", a.waitMs, int(frontWaitMax.Milliseconds())),
+		inRange("drain-milliseconds", cmp.Or(a.drainMs, 1), int(frontDrainMax.Milliseconds())),
 		inRange("maxclients", a.maxClients, frontClientsMax),
 		inRange("http-port", cmp.Or(a.httpPort, 1), 65535)); err != nil {
 		return o, err
@@ -104,6 +108,7 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 	o.Threads = a.threads
 	o.KeepSessions = a.keepSessions
 	o.Wait = time.Duration(a.waitMs) * time.Millisecond
+	o.DrainOver = time.Duration(a.drainMs) * time.Millisecond
 	if o.Sentinels, err = parseSentinels(a.sentinels); err != nil || !a.tls {
 		return o, err
 	}
@@ -157,17 +162,37 @@ func parseSentinels(list string) (all []front.Address, err error) {
 	return all, nil
 }
 
-// runFront runs the front port in the foreground, until SIGTERM or SIGINT.
+// runFront runs the front port in the foreground, or with the word "reload" has a running one take the options.
 func runFront(ctx context.Context, args []string, out io.Writer) error {
+	reloads := len(args) > 0 && args[0] == "reload"
+	if reloads {
+		args = args[1:]
+	}
 	var a frontArgs
 	o, err := a.parse(args)
-	if commandline.AsksForHelp(err) {
+	settings := reload.Settings{Args: slices.Concat([]string{"front"}, args), Env: os.Environ()}
+	switch {
+	case commandline.AsksForHelp(err):
 		page := pages.Sentinel()
 		page.WriteHelp(out, page.Name)
-		return nil
-	} else if err != nil {
+	case err != nil:
 		return fmt.Errorf("front: %w; see --help", err)
+	case reloads && a.reloadSocket == "":
+		return errors.New("front: reload needs --reload-socket; see --help")
+	case reloads:
+		if err := reload.Ask(a.reloadSocket, settings); err != nil {
+			return fmt.Errorf("front: the reload has failed: %w", err)
+		}
+	default:
+		if err := a.serve(ctx, o, settings); err != nil {
+			return fmt.Errorf("front: %w", err)
+		}
 	}
+	return nil
+}
+
+// serve opens the ports, and runs until SIGTERM or SIGINT.
+func (a *frontArgs) serve(ctx context.Context, o front.Options, settings reload.Settings) error {
 	config := configs.New()
 	config.Supervised = configs.SupervisedAuto
 	log, err := shell.OpenLog(&config.Server, 'X')
@@ -175,14 +200,15 @@ func runFront(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	o.Log = log.Logger
-	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
-	defer stop()
+	process, err := reload.Begin()
+	if err != nil {
+		return err
+	}
 	var listeners []net.Listener
 	for host := range strings.SplitSeq(a.bind, ",") {
-		l, err := listen(ctx, strings.TrimSpace(host), a.port)
+		l, err := listen(process, strings.TrimSpace(host), a.port)
 		if err != nil {
-			return fmt.Errorf("front: %w", err)
+			return err
 		}
 		listeners = append(listeners, l)
 		o.Log.Info().Stringer("address", l.Addr()).Str("name", o.Name).Msg("The front port is ready to accept connections")
@@ -190,24 +216,24 @@ func runFront(ctx context.Context, args []string, out io.Writer) error {
 	if a.httpPort != 0 {
 		config.HttpPort, config.HttpBind = int64(a.httpPort), strings.Split(a.httpBind, ",")
 		config.HttpToken = os.Getenv(pages.FrontToken)
-		if o.HTTP, err = web.Listen(web.Options{Config: config, Log: log}); err != nil {
-			return fmt.Errorf("front: %w", err)
+		if o.HTTP, err = web.Listen(web.Options{Config: config, Log: log, Open: process.Listen}); err != nil {
+			return err
 		}
 	}
 	shell.FitProcs(o.Threads, nil)
-	shell.TellReady(o.Log, config)
-	return front.Serve(ctx, o, listeners...)
+	return process.Run(ctx, reload.Options{
+		Settings: settings, PasswordVariable: pages.FrontPassword, Socket: a.reloadSocket,
+		Ready: func() { shell.TellReady(o.Log, config) },
+	}, o, listeners)
 }
 
 // listen opens a port on one address. 0.0.0.0 and :: each mean their own family, as in a server's bind.
-func listen(ctx context.Context, host string, port int) (net.Listener, error) {
+func listen(process *reload.Process, host string, port int) (net.Listener, error) {
 	network := "tcp4"
 	if !hosts.IsAddress(host) {
 		return nil, fmt.Errorf("--bind: %q is no IP address", host)
 	} else if strings.Contains(host, ":") {
 		network = "tcp6"
 	}
-	var c net.ListenConfig
-	c.SetMultipathTCP(false)
-	return c.Listen(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
+	return process.Listen(network, net.JoinHostPort(host, strconv.Itoa(port)))
 }

@@ -17,17 +17,18 @@ func TestFrontRefusesBadOptions(t *testing.T) {
 	t.Setenv(pages.FrontPassword, "")
 	const valid = "--sentinels a:1 --name m --port 1 "
 	for args, want := range map[string]string{
-		"--name m --port 1":             "are required",
-		valid + "extra":                 `"extra" is no option`,
-		valid + "--wait 1":              "not defined",
-		valid + "--port 65536":          "--port takes a number from 1 to 65535",
-		valid + "--io-threads 0":        "--io-threads takes",
-		valid + "--maxclients -1":       "--maxclients takes",
-		valid + "--sentinels a:1,,b":    `"" is no host:port`,
-		valid + "--sentinels a:x":       `"a:x" is no host:port`,
-		valid + "--sentinel-user u":     "needs a password",
-		valid + "--cacert ca.crt":       "need --tls",
-		valid + "--tls --cacert ca.crt": "ca.crt",
+		"--name m --port 1":               "are required",
+		valid + "extra":                   `"extra" is no option`,
+		valid + "--wait 1":                "not defined",
+		valid + "--port 65536":            "--port takes a number from 1 to 65535",
+		valid + "--io-threads 0":          "--io-threads takes",
+		valid + "--drain-milliseconds -1": "--drain-milliseconds takes",
+		valid + "--maxclients -1":         "--maxclients takes",
+		valid + "--sentinels a:1,,b":      `"" is no host:port`,
+		valid + "--sentinels a:x":         `"a:x" is no host:port`,
+		valid + "--sentinel-user u":       "needs a password",
+		valid + "--cacert ca.crt":         "need --tls",
+		valid + "--tls --cacert ca.crt":   "ca.crt",
 	} {
 		if _, err := new(frontArgs).parse(strings.Fields(args)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", args, err)

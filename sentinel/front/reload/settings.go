@@ -1,0 +1,42 @@
+package reload
+
+import (
+	"slices"
+	"strings"
+)
+
+// Settings are what a front port's process is started with.
+type Settings struct {
+	Args []string // They follow the program's name.
+	Env  []string
+}
+
+// equal compares the arguments and one variable. A supervisor sets other variables differently for each command.
+func (s Settings) equal(other Settings, variable string) bool {
+	return slices.Equal(s.Args, other.Args) && s.value(variable) == other.value(variable)
+}
+
+func (s Settings) value(variable string) string {
+	for _, entry := range s.Env {
+		if value, ok := strings.CutPrefix(entry, variable+"="); ok {
+			return value
+		}
+	}
+	return ""
+}
+
+// encode writes the environment, an empty word and the arguments, with NULs between them. No word can contain a NUL.
+func (s Settings) encode() string {
+	env := slices.DeleteFunc(slices.Clone(s.Env), func(entry string) bool { return entry == "" })
+	return strings.Join(slices.Concat(env, []string{""}, s.Args), "\x00")
+}
+
+// decodeSettings reports false for a text without arguments.
+func decodeSettings(text string) (Settings, bool) {
+	words := strings.Split(text, "\x00")
+	gap := slices.Index(words, "")
+	if gap < 0 || gap == len(words)-1 {
+		return Settings{}, false
+	}
+	return Settings{Env: words[:gap], Args: words[gap+1:]}, true
+}

@@ -1,0 +1,54 @@
+package reload
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// sockets are listening descriptors, by their network and address. The Go runtime does not know them: an os.File that
+// is passed to a process is made blocking, which would also block the listener that it was copied from.
+type sockets map[string]int
+
+// listen takes a socket out of the set, or opens it if it is not there.
+func (s sockets) listen(network, address string) (net.Listener, error) {
+	name := socketName(network, address)
+	fd, ok := s[name]
+	if !ok {
+		var c net.ListenConfig
+		c.SetMultipathTCP(false)
+		return c.Listen(context.Background(), network, address)
+	}
+	delete(s, name)
+	file := os.NewFile(uintptr(fd), name)
+	defer file.Close()
+	return net.FileListener(file)
+}
+
+// add puts a copy of a listener's descriptor into the set, which keeps the socket open after the listener.
+func (s sockets) add(network, address string, l net.Listener) error {
+	raw, err := l.(*net.TCPListener).SyscallConn()
+	if err != nil {
+		return err
+	}
+	var copied int
+	var failure error
+	err = raw.Control(func(fd uintptr) { copied, failure = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) })
+	if err := cmp.Or(err, failure); err != nil {
+		return err
+	}
+	s[socketName(network, address)] = copied
+	return nil
+}
+
+func (s sockets) close() {
+	for _, fd := range s {
+		_ = unix.Close(fd) // The descriptor is gone either way.
+	}
+	clear(s)
+}
+
+func socketName(network, address string) string { return network + " " + address }
