@@ -31,6 +31,7 @@ var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
 	"internal/clock", "frontend/syncset", "frontend/outlook", "frontend/keep", "frontend/netloop/flow",
+	"frontend/mux", "internal/bytequeue",
 }
 
 // controlPlane and dataPlane meet only in frontend, configs and testenv.
@@ -87,6 +88,7 @@ var engineFeature = append([]string{"server/engine"}, engineParts...)
 // rooms is the house, the most specific path of a package counting.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
+	{path: "internal/bytequeue", floor: 0, may: []string{}},
 	{path: "internal/crmath", floor: 0, may: []string{}, pure: true},
 	{path: "internal/double", floor: 0, may: []string{}, pure: true},
 	{path: "internal/glob", floor: 0, may: []string{}, pure: true},
@@ -105,6 +107,7 @@ var rooms = []room{
 	{path: "internal/clock", floor: 0},
 	{path: "internal/sockets", floor: 0, may: []string{}},
 	{path: "frontend/resp", floor: 0, may: []string{}, pure: true},
+	{path: "frontend/mux", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/outlook", floor: 0, may: []string{}, pure: true},
 	{path: "frontend/syncset", floor: 0, may: []string{}, pure: true},
 
