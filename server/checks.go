@@ -34,7 +34,7 @@ func (c *checks) health() web.Verdict {
 // load balancer that finds a server down may close the connections that it has.
 func (c *checks) ready() web.Verdict {
 	v := c.serving()
-	if !c.s.engine.Front.HasRoom(false) && v.Status == 0 {
+	if !c.s.engine.Front.HasRoom(false, c.s.loops.Loops()[0].EmptyLinks()) && v.Status == 0 {
 		return web.Failed("the server has reached maxclients")
 	}
 	return v

@@ -1,7 +1,6 @@
 package netloop
 
 import (
-	"net"
 	"slices"
 	"sync/atomic"
 
@@ -14,7 +13,7 @@ import (
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
 type Conn struct {
-	// State is the handler's.
+	// State is the handler's. For a link, which the handler does not know, it is the *link.
 	State any
 
 	loop   *Loop
@@ -47,7 +46,7 @@ type Conn struct {
 	out outQueue
 	tls *secure // nil without TLS
 
-	heir func(net.Conn) // see Detach
+	stream *stream // It is nil unless a link carries the connection. Its fd is then the link's.
 
 	// The same numbers for other goroutines.
 	queryUsed, queryCap     atomic.Int64
@@ -213,6 +212,9 @@ func (c *Conn) Traffic() uint64 { return c.NetIn() + c.NetOut() }
 
 // SetNoDelay has the kernel send small writes at once, or gather them. Any goroutine may call it.
 func (c *Conn) SetNoDelay(on bool) {
+	if c.stream != nil { // The socket is not its own.
+		return
+	}
 	value := 0
 	if on {
 		value = 1
@@ -221,7 +223,7 @@ func (c *Conn) SetNoDelay(on bool) {
 	_ = unix.SetsockoptInt(int(c.fd), unix.IPPROTO_TCP, unix.TCP_NODELAY, value)
 }
 
-// FD is the socket's descriptor. Any goroutine may call it.
+// FD is the socket's descriptor, which the streams of a link have in common. Any goroutine may call it.
 func (c *Conn) FD() int { return int(c.fd) }
 
 // Remote is the peer's address as Valkey shows it. Any goroutine may call it.

@@ -4,6 +4,7 @@
 // each, takes all requests out of what it read, hands them to the Handler in one call, and writes the replies. There is
 // no goroutine and no system call per request beyond that, and nothing is allocated per request. DESIGN.md says why.
 // TLS handshakes are computed beside the loops (handshaker.go); what follows them is a loop's (secure.go).
+// A link (link.go) is a socket that carries many connections, each as a stream (stream.go).
 //
 // Promises:
 //

@@ -156,6 +156,10 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 			c.loop.sweep()
 		}
 		w.OK()
+	case "SHARE":
+		w.OK()
+		number, _ := integer.Parse(args[len(args)-1])
+		c.Share(uint32(number))
 	case "QUIT":
 		w.OK()
 		c.CloseAfterFlush()

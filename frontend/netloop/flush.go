@@ -22,6 +22,7 @@ func (l *Loop) flushAll() {
 		}
 	}
 	l.flushes = l.flushes[:0]
+	l.flushLinks()
 }
 
 // flushNow writes to c, unless its socket is known to be full: then epoll says when it no longer is.
@@ -30,7 +31,7 @@ func (l *Loop) flushNow(c *Conn) {
 	if c.events&unix.EPOLLOUT == 0 {
 		l.flush(c)
 	}
-	if c.out.bytes > 0 {
+	if c.out.bytes > 0 && (c.stream == nil || c.stream.mustWait()) {
 		c.out.tighten(l.recycle)
 	}
 }
@@ -38,6 +39,10 @@ func (l *Loop) flushNow(c *Conn) {
 // flush writes until queue and source are empty, the socket full, or the connection has had its share of the round.
 func (l *Loop) flush(c *Conn) {
 	if !c.flow.Writes() {
+		return
+	}
+	if c.stream != nil {
+		l.flushStream(c.stream)
 		return
 	}
 	if t := c.hold(); t != nil {

@@ -11,7 +11,12 @@ import (
 
 // plan asks the flow what is to be done with c.
 func (c *Conn) plan() flow.Plan {
-	return c.flow.Next(flow.Buffers{InputFull: c.queued()+c.parser.Want() >= readAheadMax, Unsent: !c.sentAll()})
+	plan := c.flow.Next(flow.Buffers{InputFull: c.queued()+c.parser.Want() >= readAheadMax, Unsent: !c.sentAll()})
+	streamIsFull := c.stream != nil && plan.Intake == flow.Queue && c.stream.isFull()
+	if k := c.link(); streamIsFull || k != nil && k.isBehind() {
+		plan.Intake = flow.Ignore
+	}
+	return plan
 }
 
 // queueChanged has c's plan followed at the end of the round, after its replies have been written.
@@ -54,6 +59,12 @@ func (l *Loop) follow(c *Conn) {
 	}
 	if plan.Parse {
 		l.queueBacklog(c)
+	}
+	if c.stream != nil {
+		if plan.Intake != flow.Ignore && c.stream.hasInput() {
+			l.queueReread(c)
+		}
+		return
 	}
 	var want uint32
 	if plan.Intake != flow.Ignore {
@@ -111,7 +122,9 @@ func (l *Loop) losePeer(c *Conn) {
 		defer t.letGo()
 	}
 	c.flow.LosePeer()
-	_ = unix.Shutdown(int(c.fd), unix.SHUT_RDWR) // The peer of a Unix socket could otherwise go on sending.
+	if c.stream == nil {
+		_ = unix.Shutdown(int(c.fd), unix.SHUT_RDWR) // The peer of a Unix socket could otherwise go on sending.
+	}
 	c.out.drop(l.recycle)
 	if t := c.tls; t != nil {
 		t.out, t.sent = nil, 0

@@ -133,7 +133,7 @@ func (k *handshaker) step(h *handshake) {
 
 // begin makes the coroutine.
 func (h *handshake) begin() {
-	t := &secure{fd: h.conn.fd}
+	t := &secure{fd: h.conn.fd, config: h.cfg}
 	t.conn = tls.Server(t, h.cfg)
 	h.resume, h.cancel = iter.Pull(func(yield func(uint32) bool) {
 		t.await = yield

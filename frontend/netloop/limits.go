@@ -51,6 +51,16 @@ const (
 	// query buffer limit.
 	readAheadMax = 128 << 10
 
+	// streamAheadMax is how much is read ahead from a stream that waits for any other reason. It is well below what a
+	// session can take along to another server.
+	streamAheadMax = 16 << 20
+
+	// linkReadMax is how much a link reads in one round.
+	linkReadMax = 256 << 10
+
+	// linkBacklogMax is the unsent output from which a link is not read. Its streams' own bytes never add up to it.
+	linkBacklogMax = 1 << 20
+
 	// silenceMsMax is the longest silence before the end of an input that counts as flow.Complete. It is longer than
 	// a sender takes between its last write and its shutdown, and shorter than clients' timeouts.
 	silenceMsMax = 20

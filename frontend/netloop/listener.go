@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"os/user"
 	"slices"
@@ -148,6 +149,18 @@ func (s *Server) Addrs() []string {
 		addrs = append(addrs, ln.addr)
 	}
 	return addrs
+}
+
+// listensOn reports whether a new connection to a local TCP address would be accepted, with or without TLS.
+func (s *Server) listensOn(local string, secure bool) bool {
+	to, _ := netip.ParseAddrPort(local) // No listener has the zero value.
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.mu.listeners, func(ln listener) bool {
+		at, err := netip.ParseAddrPort(ln.addr)
+		onAll := at.Addr().IsUnspecified() && at.Addr().Is4() == to.Addr().Is4() && at.Port() == to.Port()
+		return err == nil && ln.secure == secure && (at == to || onAll)
+	})
 }
 
 // openAll opens a socket for each bind that none of have serves; all or none.

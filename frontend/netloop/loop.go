@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"valkey/internal/bytequeue"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/internal/sockets"
@@ -24,7 +25,8 @@ type Loop struct {
 	parker *parker // nil if the system has refused one
 	inbox  inbox
 	events []unix.EpollEvent
-	conns  []*Conn // by descriptor
+	conns  []*Conn          // by descriptor
+	heirs  map[*Conn]func() // See Conn.bequeath.
 
 	// The round that is being collected.
 	round      Round
@@ -51,6 +53,11 @@ type Loop struct {
 	sealing   []byte  // They borrow this empty buffer for the records that they send.
 	waste     []byte  // Connections that are closing read into it.
 	iov       []unix.Iovec
+
+	links     []*link // These are open, or still have streams.
+	dueLinks  []*link        // These have something to write at the end of the round.
+	linkInput []byte         // Links receive into it, each for the time of one read.
+	blocks    bytequeue.Pool // Streams keep the input in them that they cannot read yet.
 
 	spares     [][]byte // reply buffers for reuse
 	done       []func() // end the use of shared chunks that were sent
@@ -164,6 +171,7 @@ func (l *Loop) turn(n int) {
 	}
 	if now >= l.nextSweep {
 		l.sweep()
+		l.sweepLinks()
 		l.turns = [2]int{0, l.turns[0]}
 		l.server.retryAccept(l)
 		l.nextSweep = now + sweepEvery
@@ -195,7 +203,8 @@ func (l *Loop) countPoll() {
 
 // hasWork reports whether the last turn has left something for the next.
 func (l *Loop) hasWork() bool {
-	return len(l.backlog) > 0 || len(l.changed) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 || len(l.rereads) > 0
+	return len(l.backlog) > 0 || len(l.changed) > 0 || len(l.flushes) > 0 || len(l.grown) > 0 || len(l.rereads) > 0 ||
+		len(l.dueLinks) > 0
 }
 
 // maySleep reports whether an event will announce the loop's next work. It tells the inbox to send one.
@@ -256,7 +265,10 @@ func (l *Loop) serveEvents(c *Conn, events uint32) {
 // open begins to serve a connection that was accepted.
 func (l *Loop) open(c *Conn) {
 	fd := int(c.fd)
-	if reject := l.server.handler.Open(c); reject != nil {
+	if k := c.link(); k != nil {
+		k.emptySince = time.Since(l.started)
+		l.links = append(l.links, k)
+	} else if reject := l.server.handler.Open(c); reject != nil {
 		l.reject(c, reject)
 		c.flow.Close()
 		_ = unix.Close(fd)
@@ -303,11 +315,30 @@ func (l *Loop) drop(c *Conn) {
 	if t := c.hold(); t != nil {
 		t.letGo() // No other loop uses the descriptor from here on.
 	}
+	if c.stream != nil {
+		l.closeStream(c.stream)
+	} else {
+		l.closeSocket(c, writes, killed)
+	}
+	l.resize(c, 0)
+	c.out.drop(l.recycle)
+	c.publishUnsent()
+	if k := c.link(); k != nil {
+		l.endLink(k)
+	} else {
+		l.server.handler.Closed(c)
+	}
+}
+
+// closeSocket closes the socket of a connection that has just been dropped, or leaves it to its heir.
+func (l *Loop) closeSocket(c *Conn, writes, killed bool) {
 	l.conns[c.fd] = nil
 	l.server.open.Add(-1)
+	heir := l.heirs[c]
+	delete(l.heirs, c)
 	switch {
-	case c.heir != nil && writes:
-		l.release(c)
+	case heir != nil && writes:
+		heir()
 	case c.tls != nil && (writes || killed):
 		c.tls.bye(c.fd)
 		fallthrough
@@ -317,10 +348,6 @@ func (l *Loop) drop(c *Conn) {
 	if c.tls != nil {
 		l.countSecure(c.tls, 0)
 	}
-	l.resize(c, 0)
-	c.out.drop(l.recycle)
-	c.publishUnsent()
-	l.server.handler.Closed(c)
 }
 
 // publish lets other goroutines see the loop's counters.
@@ -340,6 +367,11 @@ func (l *Loop) end() {
 		if c != nil {
 			l.flush(c)
 			l.drop(c)
+		}
+	}
+	for _, k := range l.links { // A front port is told of the end of no single stream, so it keeps their sessions.
+		for _, s := range k.streams {
+			l.drop(s.conn)
 		}
 	}
 	l.inbox.closeFresh()

@@ -26,6 +26,8 @@ func (l *Loop) readable(c *Conn) {
 // readRequests reads in the way that suits the request under way.
 func (l *Loop) readRequests(c *Conn) {
 	switch {
+	case c.link() != nil:
+		l.readLink(c.link())
 	case c.skipping:
 		l.skip(c)
 	case c.queued() > carryMax || c.parser.Want() > readMax-carryMax:
@@ -45,7 +47,7 @@ func (l *Loop) readWaste(c *Conn) {
 		if l.read(c, l.waste) == 0 {
 			return
 		}
-		c.heir = nil // A detached connection would lack these bytes, so it is closed instead.
+		delete(l.heirs, c) // A detached connection would lack these bytes, so it is closed instead.
 	}
 }
 
@@ -179,6 +181,9 @@ func queryAllowance(limit, parsed int) int { return limit + min(parsed, max(0, q
 
 // read returns how many bytes came. With 0, the connection may have been closed.
 func (l *Loop) read(c *Conn, room []byte) int {
+	if c.stream != nil {
+		return l.readStream(c.stream, room)
+	}
 	if c.tls != nil {
 		return l.readSecure(c, room)
 	}
@@ -199,10 +204,14 @@ func (l *Loop) read(c *Conn, room []byte) int {
 }
 
 func (l *Loop) countReceived(c *Conn, n int) {
-	c.activeAt = l.sweeps
-	c.heardMs = l.wokeMs
-	c.bytesReceived.Add(uint64(n))
+	c.noteReceived(n)
 	l.tally.received += uint64(n)
+}
+
+func (c *Conn) noteReceived(n int) {
+	c.activeAt = c.loop.sweeps
+	c.heardMs = c.loop.wokeMs
+	c.bytesReceived.Add(uint64(n))
 }
 
 // parse takes the requests out of data, which is c's query buffer (own) or a part of the shared one.

@@ -24,14 +24,15 @@ import (
 // secure is the TLS layer of a connection, and below it what tls.Conn takes for its network connection. While the
 // handshake runs it belongs to a handshaker, afterwards to the connection's loop.
 type secure struct {
-	conn  *tls.Conn
-	fd    int32                    // for the handshake
-	await func(events uint32) bool // waits for the socket during the handshake, false if it is given up; nil afterwards
-	in    []byte                   // received, not yet taken by conn
-	ended bool                     // the peer has closed its side
-	heir  *os.File                 // what Detach has it read and write; nil before
-	out   []byte                   // records for the socket, from sent on
-	sent  int
+	conn   *tls.Conn
+	config *tls.Config              // The handshake was made with it.
+	fd     int32                    // for the handshake
+	await  func(events uint32) bool // waits for the socket during the handshake, false if it is given up; nil afterwards
+	in     []byte                   // received, not yet taken by conn
+	ended  bool                     // the peer has closed its side
+	heir   *os.File                 // what Detach has it read and write; nil before
+	out    []byte                   // records for the socket, from sent on
+	sent   int
 
 	divert *[]byte // While another loop writes through the tap, records go here instead of to out.
 
@@ -152,10 +153,11 @@ func (s *Server) refuse(c *Conn, err error) {
 	}
 }
 
-// Secure reports whether the connection speaks TLS. Any goroutine may call it.
-func (c *Conn) Secure() bool { return c.tls != nil }
+// Secure reports whether the connection, or the link that carries it, speaks TLS. Any goroutine may call it.
+func (c *Conn) Secure() bool { return c.tls != nil || c.stream != nil && c.stream.link.conn.tls != nil }
 
-// PeerCertificate is the certificate that the peer has shown and that was verified, or nil. Any goroutine may call it.
+// PeerCertificate is the certificate that the peer has shown and that was verified, or nil. That of a link is not its
+// streams'. Any goroutine may call it.
 func (c *Conn) PeerCertificate() *x509.Certificate {
 	if c.tls == nil {
 		return nil
@@ -231,7 +233,7 @@ func (l *Loop) queueReread(c *Conn) {
 	}
 }
 
-// reread reads the connections that may have something in their TLS layer.
+// reread reads the connections that may have something in their TLS layer or their stream.
 func (l *Loop) reread() {
 	l.rereads, l.rereading = l.rereading[:0], l.rereads
 	for i, c := range l.rereading {
@@ -270,6 +272,7 @@ func (l *Loop) flushSecure(c *Conn) {
 			continue
 		}
 		if errno == unix.EAGAIN {
+			c.noteFullSocket()
 			break
 		}
 		if errno != 0 {

@@ -69,6 +69,7 @@ type Server struct {
 	handshakes   atomic.Int64 // that run
 	secureBytes  atomic.Int64 // See SecureBytes.
 	open         atomic.Int64 // connections that loops serve
+	emptyLinks   atomic.Int64 // See Loop.EmptyLinks.
 	connsMax     atomic.Int64 // see SetConnsMax
 	reserve      atomic.Pointer[Reserve]
 	keepAlive    atomic.Int64
@@ -94,6 +95,7 @@ type Server struct {
 		sync.Mutex // guards what follows; never held while waiting
 		listeners  []listener
 		running    bool
+		ports      streamPorts
 	}
 
 	// loops is replaced, not changed, when it grows; nobody ever leaves it.

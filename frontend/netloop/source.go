@@ -78,6 +78,7 @@ func (l *Loop) flushSource(c *Conn, budget int) bool {
 		case unix.EINTR:
 		case unix.EAGAIN:
 			c.sourceFull = true
+			c.noteFullSocket()
 			return true
 		default:
 			l.losePeer(c)

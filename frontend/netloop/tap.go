@@ -49,7 +49,7 @@ func (t *tap) letGo() {
 		return
 	}
 	c := t.conn
-	alive := c.flow.Streams()
+	alive := c.flow.Streams() && c.stream == nil // Only its own loop can write to a link.
 	t.open, t.held = alive && c.sentAll(), false
 	t.mu.Unlock()
 	if alive != t.listed {

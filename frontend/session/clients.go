@@ -33,9 +33,9 @@ func (f *Front) Reserve() func(remote string) int64 {
 }
 
 // HasRoom reports whether another client may connect. Those with priority may use all of maxclients, and leave the
-// others their share for as long as there is any room.
-func (f *Front) HasRoom(priority bool) bool {
-	c, all := f.Config, int64(f.Clients.Len())
+// others their share for as long as there is any room. Each of some empty links takes the place of a client.
+func (f *Front) HasRoom(priority bool, emptyLinks int) bool {
+	c, all := f.Config, int64(f.Clients.Len()+emptyLinks)
 	if all >= c.Maxclients {
 		return false
 	}

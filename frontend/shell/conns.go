@@ -39,7 +39,7 @@ func (k *Conns) Connect(c *netloop.Conn) (cl *session.Client, reject []byte) {
 	f := k.front
 	priority := f.HasPriority(c)
 	switch {
-	case !f.HasRoom(priority):
+	case !f.HasRoom(priority, c.Loop().EmptyLinks()):
 		if priority {
 			f.Stats.RejectedPriority++
 		}

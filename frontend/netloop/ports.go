@@ -1,0 +1,68 @@
+package netloop
+
+import (
+	"math"
+	"net/netip"
+)
+
+// The streams of a link would all have the link's address, and CLIENT KILL of that would end them all. So each gets a
+// port that no other stream from its host has. The ports lie below those that Linux gives to outgoing connections, for
+// as long as there are any.
+const (
+	streamPortMin    = 1024
+	ephemeralPortMin = 32768
+)
+
+// noPortText turns a stream away if its host has used up all ports.
+const noPortText = "-ERR max number of clients reached\r\n"
+
+// streamPorts are the ports of all streams.
+type streamPorts struct {
+	used map[netip.Addr]map[uint16]struct{}
+	last int // Ports are given in rotation, so an address names one client for as long as possible.
+}
+
+// takePort returns a port for a new stream from a host.
+func (s *Server) takePort(host netip.Addr) (port uint16, found bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.mu.ports.take(host)
+}
+
+// givePort frees the port of a stream that has ended.
+func (s *Server) givePort(host netip.Addr, port uint16) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mu.ports.give(host, port)
+}
+
+func (p *streamPorts) take(host netip.Addr) (port uint16, found bool) {
+	if p.used == nil {
+		p.used = map[netip.Addr]map[uint16]struct{}{}
+	}
+	if p.used[host] == nil {
+		p.used[host] = map[uint16]struct{}{}
+	}
+	used, end := p.used[host], ephemeralPortMin
+	if len(used) >= end-streamPortMin {
+		end = math.MaxUint16 + 1
+	}
+	for len(used) < end-streamPortMin {
+		p.last++
+		if p.last < streamPortMin || p.last >= end {
+			p.last = streamPortMin
+		}
+		if _, taken := used[uint16(p.last)]; !taken {
+			used[uint16(p.last)] = struct{}{}
+			return uint16(p.last), true
+		}
+	}
+	return 0, false
+}
+
+func (p *streamPorts) give(host netip.Addr, port uint16) {
+	delete(p.used[host], port)
+	if len(p.used[host]) == 0 {
+		delete(p.used, host)
+	}
+}

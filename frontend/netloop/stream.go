@@ -1,0 +1,205 @@
+package netloop
+
+import (
+	"net/netip"
+	"time"
+
+	"valkey/frontend/mux"
+	"valkey/frontend/netloop/flow"
+	"valkey/internal/bytequeue"
+)
+
+// stream is what a connection on a link has in place of a socket.
+type stream struct {
+	account mux.Stream
+	conn    *Conn
+	link    *link
+
+	// The input that the connection has not read is waiting, and behind it arriving, which lies in the loop's linkInput.
+	// The window bounds it, as the kernel does a socket's.
+	waiting  bytequeue.Queue
+	arriving []byte
+	end      flow.End // This end follows the input. It is 0 until the front port has sent one.
+
+	port   uint16 // This is the port in the connection's address.
+	origin netip.AddrPort
+}
+
+// Origin is the address that a front port has given for its client. Nothing vouches for it. It is not valid for a
+// connection with a socket of its own. Any goroutine may call it.
+func (c *Conn) Origin() netip.AddrPort {
+	if c.stream == nil {
+		return netip.AddrPort{}
+	}
+	return c.stream.origin
+}
+
+// openStream offers the handler a new stream as a connection.
+func (l *Loop) openStream(k *link, f *mux.Frame) error {
+	if f.Stream <= k.lastID {
+		return mux.ErrFrame
+	}
+	k.lastID = f.Stream
+	l.queueLink(k)
+	if !k.admits() {
+		k.outbox.Refuse(f.Stream)
+		return nil
+	}
+	port, found := l.server.takePort(k.peer)
+	if !found {
+		k.outbox.Reject(f.Stream, []byte(noPortText))
+		return nil
+	}
+	c := &Conn{
+		loop: l, fd: k.conn.fd, bufferPos: -1, activeAt: l.sweeps,
+		remote: netip.AddrPortFrom(k.peer, port).String(), local: k.conn.local,
+	}
+	c.limits.Store(l.server.limits)
+	s := &stream{conn: c, link: k, port: port, origin: f.Origin()}
+	c.stream, s.account = s, mux.NewStream(f.Stream, s)
+	if len(k.streams) == 0 {
+		l.server.emptyLinks.Add(-1)
+	}
+	k.streams[f.Stream] = s
+	l.server.accepted.Add(1)
+	if reject := l.server.handler.Open(c); reject != nil {
+		c.flow.Close()
+		k.outbox.Reject(f.Stream, reject)
+		l.removeStream(s)
+	}
+	return nil
+}
+
+// closeStream is the closing of a socket, for a stream.
+func (l *Loop) closeStream(s *stream) {
+	if k := s.link; !k.conn.flow.Closed() {
+		k.outbox.Close(&s.account)
+		l.queueLink(k)
+	}
+	s.waiting.Clear(&l.blocks)
+	l.removeStream(s)
+}
+
+func (l *Loop) removeStream(s *stream) {
+	k := s.link
+	l.server.givePort(k.peer, s.port)
+	delete(k.streams, s.account.ID())
+	if len(k.streams) == 0 && !k.conn.flow.Closed() {
+		k.emptySince = time.Since(l.started)
+		l.server.emptyLinks.Add(1)
+	}
+}
+
+// receive takes bytes that a link has brought. Usually the connection reads them at once, and none have to wait.
+func (l *Loop) receive(s *stream, b []byte) error {
+	if s.end != 0 {
+		return mux.ErrFrame
+	}
+	if err := s.account.Receive(len(b)); err != nil {
+		return err
+	}
+	s.arriving = b
+	l.readable(s.conn)
+	if len(s.arriving) > 0 && !s.conn.flow.Closed() {
+		s.waiting.Push(&l.blocks, s.arriving)
+		l.queueReread(s.conn)
+	}
+	s.arriving = nil
+	return nil
+}
+
+// endStream notes that nothing follows the input that a stream has received.
+func (l *Loop) endStream(s *stream, how mux.Ending) {
+	if s.end != 0 {
+		return
+	}
+	s.end = flow.GivenUp
+	if how == mux.Complete {
+		s.end = flow.Complete
+	}
+	l.readable(s.conn) // A blocked client has to be closed before a command of this round can serve it.
+	l.queueReread(s.conn)
+}
+
+// loseStream is the failure of a socket, for a stream.
+func (l *Loop) loseStream(s *stream) {
+	if s.end == 0 {
+		s.end = flow.GivenUp
+	}
+	l.queueReread(s.conn)
+	l.losePeer(s.conn)
+}
+
+// readStream is Loop.read for a stream.
+func (l *Loop) readStream(s *stream, room []byte) int {
+	c := s.conn
+	n := len(s.waiting.AppendNext(room[:0], len(room)))
+	s.waiting.Retain(&l.blocks, 0)
+	fresh := copy(room[n:], s.arriving)
+	s.arriving, n = s.arriving[fresh:], n+fresh
+	if n == 0 {
+		if s.end != 0 {
+			c.flow.EndInput(s.end)
+			l.follow(c)
+		}
+		return 0
+	}
+	c.noteReceived(n)
+	window := s.link.window
+	if c.limits.Load().Unauthenticated {
+		window = mux.InitialWindow
+	}
+	if s.end == 0 && s.link.outbox.Replenish(&s.account, s.waiting.Unread()+len(s.arriving), window) {
+		l.queueLink(s.link)
+	}
+	if s.hasInput() {
+		l.queueReread(c)
+	}
+	return n
+}
+
+// hasInput reports whether a read would bring bytes that have waited, or the end.
+func (s *stream) hasInput() bool { return s.waiting.Unread() > 0 || s.end != 0 }
+
+// isFull reports whether a stream whose requests are held should push back. A socket has to be read on, because its
+// end comes behind its bytes. That of a stream is known at once.
+func (s *stream) isFull() bool { return s.conn.queued() >= streamAheadMax && s.end == 0 }
+
+// flushStream has the link ask for the stream's output.
+func (l *Loop) flushStream(s *stream) {
+	s.link.outbox.Schedule(&s.account)
+	l.queueLink(s.link)
+}
+
+// mustWait reports whether the stream's output will stay in its queue beyond this round.
+func (s *stream) mustWait() bool { return s.account.Stalled() || s.link.isBlocked() }
+
+// AppendNext implements mux.Source.
+func (s *stream) AppendNext(b []byte, limit int) []byte {
+	c, l := s.conn, s.conn.loop
+	start, end := len(b), len(b)+limit
+	for c.out.bytes > 0 && len(b) < end {
+		next := c.out.first.bytes[c.out.sent:]
+		n := min(len(next), end-len(b))
+		b = append(b, next[:n]...)
+		c.out.offer(1)
+		c.out.advance(n, l.recycle)
+	}
+	c.bytesOut.Add(uint64(len(b) - start))
+	l.tally.written += uint64(len(b) - start)
+	for box := c.source.Load(); box != nil && c.flow.Streams() && len(b) < end; {
+		next := box.Next(end - len(b))
+		if len(next) == 0 {
+			break
+		}
+		b = append(b, next...)
+		box.Sent(len(next))
+	}
+	return b
+}
+
+// Served implements mux.Source.
+func (s *stream) Served() {
+	s.conn.publishUnsent()
+	s.conn.loop.queueChanged(s.conn)
+}
