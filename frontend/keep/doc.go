@@ -7,4 +7,9 @@
 //
 // An error in place of an OK ends the connection. Behind the last OK the front port sends its client's bytes unchanged.
 // The server sends frames: a Kind, a big-endian length of 64 bits, and so many bytes.
+//
+// A connection may instead become a link (package mux), each of whose streams begins in one of these ways. The number
+// picks one of the server's event loops, and the answer says how many there are:
+//
+//	KEEPSESSION 1 LINK number    ──▶ +OK loops
 package keep

@@ -11,7 +11,9 @@ const (
 	Version = "1"
 	New     = "NEW"
 	Resume  = "RESUME"
+	Link    = "LINK"
 	OK      = "+OK\r\n"
+	LinkOK  = "+OK " // The number of loops and the end of the line follow.
 )
 
 // Kind is the first byte of a frame.
@@ -35,6 +37,7 @@ const (
 	Moved                      // The server has handed the session over, and takes nothing more.
 	LoggedIn                   // The client may send large requests.
 	Caches                     // The client relies on invalidations, so it must not stay without a server for long.
+	Listens                    // The session would be idle but for its subscriptions.
 )
 
 // Has reports whether any of some flags is set.
@@ -71,7 +74,7 @@ var ErrFrame = errors.New("the server has sent a malformed frame")
 
 // Decoder takes a server's output apart, in pieces of any size. Its exported fields are the last frames of their kinds.
 type Decoder struct {
-	Checkpoint Checkpoint // It loses Idle as soon as anything follows it.
+	Checkpoint Checkpoint // It loses Idle and Listens as soon as anything follows it.
 	State      []byte
 	Waiting    []byte
 	Raw        bool
@@ -81,11 +84,11 @@ type Decoder struct {
 	left uint64                              // So many bytes of the body have yet to come.
 }
 
-// Decode takes the next piece, and returns the client's bytes in it. They overwrite the start of the piece.
+// Decode takes the next piece, and returns the client's bytes in it. They are gathered in the piece itself.
 func (d *Decoder) Decode(piece []byte) (data []byte, err error) {
 	data = piece[:0]
 	for len(piece) > 0 && !d.Checkpoint.Flags.Has(Moved) {
-		d.Checkpoint.Flags &^= Idle
+		d.Checkpoint.Flags &^= Idle | Listens
 		if d.Raw {
 			return append(data, piece...), nil
 		}
@@ -129,7 +132,11 @@ func (d *Decoder) body(data, part []byte) []byte {
 	d.left -= uint64(len(part))
 	switch Kind(d.head[0]) {
 	case KindData:
-		data = append(data, part...)
+		if len(data) == 0 { // Most pieces have one such frame, which then stays where it is.
+			data = part
+		} else {
+			data = append(data, part...)
+		}
 	case KindState:
 		d.State = append(d.State, part...)
 	case KindWaiting:

@@ -1,6 +1,8 @@
 package session
 
 import (
+	"net/netip"
+
 	"valkey/frontend/keep"
 	"valkey/internal/clock"
 )
@@ -10,6 +12,10 @@ type Kept struct {
 	Phase   KeptPhase
 	Process uint64 // This random number names the server's process.
 	Start   uint64 // The handshake has taken so many bytes of the connection.
+
+	// Origin is the client's own address, if the session has come over a link. Any client can forge it, so it is only
+	// shown.
+	Origin netip.AddrPort
 
 	Login      *Login // It is nil unless the client has logged in with a password.
 	KnowsHello bool   // The client has used HELLO, so its state may show that command's name.
@@ -94,6 +100,14 @@ func (c *Client) settings() settings {
 	return s
 }
 
+// Origin is the address of a front port's client as text, or "" for any other client.
+func (c *Client) Origin() string {
+	if c.Kept == nil || !c.Kept.Origin.IsValid() {
+		return ""
+	}
+	return c.Kept.Origin.String()
+}
+
 // Pin notes that the client has state which no other server could continue.
 func (c *Client) Pin() {
 	if c.Kept != nil {
@@ -133,6 +147,8 @@ func (f *Front) AppendCheckpoint(b []byte, c *Client, taken uint64) []byte {
 			b = keep.AppendFrame(b, keep.KindState, f.KeptState(c, HandOver{}))
 		}
 		point.Flags |= keep.Idle
+	case c.Block == nil && c.Multi == nil:
+		point.Flags |= keep.Listens
 	}
 	return point.Append(b)
 }

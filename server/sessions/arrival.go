@@ -2,7 +2,9 @@ package sessions
 
 import (
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
+	"strconv"
 
 	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
@@ -23,7 +25,7 @@ func (k *Keeper) Take(conns *shell.Conns, conn *netloop.Conn, cl *session.Client
 	kept, isOurs := cl.Kept, string(argv[0]) == keep.Command
 	switch {
 	case kept == nil:
-		return isOurs && len(argv) == 3 && string(argv[1]) == keep.Version && k.greet(conn, cl, string(argv[2]))
+		return isOurs && k.greet(conn, cl, argv[1:])
 	case kept.Phase == session.KeptLive:
 		return k.watch(cl, argv)
 	case k.isReplica(), k.engine.Busy():
@@ -51,27 +53,50 @@ func (k *Keeper) isNeedlessHello(argv [][]byte) bool {
 }
 
 // greet answers the first request of a front port, or leaves it to be refused as an unknown command.
-func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, word string) bool {
-	front := &k.engine.Front
-	if k.engine.Config.ClusterEnabled || word != keep.New && word != keep.Resume {
+func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bool {
+	if k.engine.Config.ClusterEnabled || len(args) < 2 || string(args[0]) != keep.Version {
 		return false
 	}
-	cl.Kept = &session.Kept{Process: k.process}
+	switch word := string(args[1]); {
+	case len(args) == 2 && (word == keep.New || word == keep.Resume):
+		k.begin(conn, cl, word)
+		return true
+	case len(args) == 3 && word == keep.Link:
+		return share(conn, cl, args[2])
+	}
+	return false
+}
+
+// share makes a link of a connection. A replica does so too, as it refuses each session by itself.
+func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
+	number, err := strconv.ParseUint(string(word), 10, 32)
+	if err != nil || !conn.MayShare() {
+		return false
+	}
+	conn.Send(fmt.Appendf(nil, "%s%d\r\n", keep.LinkOK, conn.Loop().ActiveLoops()))
+	conn.Share(uint32(number))
+	cl.CloseAfter = true
+	return true
+}
+
+// begin answers the greeting of a session that is new, or about to resume.
+func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string) {
+	front := &k.engine.Front
+	cl.Kept = &session.Kept{Process: k.process, Origin: conn.Origin()}
 	front.LogInDefault(cl) // A login by the front port's certificate is not its clients'.
 	if unannounced := k.engine.Gates.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
 		refuse(conn, cl, keep.ErrNotPrimary)
-		return true
+		return
 	}
 	k.used = true
 	if word == keep.Resume {
 		conn.Send([]byte(keep.OK))
-		return true
+		return
 	}
 	for !front.Clients.Renumber(cl, idMin+rand.Uint64N(idEnd-idMin)) {
 		continue
 	}
 	accept(conn, cl)
-	return true
 }
 
 func accept(conn *netloop.Conn, cl *session.Client) {
