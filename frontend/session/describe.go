@@ -74,6 +74,9 @@ func (f *Front) describe(b []byte, c *Client, name, user string) []byte {
 	num("tot-net-in=", int64(c.BytesIn))
 	num("tot-net-out=", int64(bytesOut(c)))
 	num("tot-cmds=", int64(c.Commands))
+	if origin := c.Origin(); origin != "" {
+		text("origin=", origin)
+	}
 	return b
 }
 

@@ -13,6 +13,7 @@ type LogEntry struct {
 	Value    int64 // microseconds, or bytes of request or reply
 	Argv     []string
 	Peer     string
+	Origin   string // This is the own address of a front port's client, or "".
 	Name     string // the client's name
 }
 

@@ -27,19 +27,25 @@ var slowLogGet = engine.Command{
 		Summary:    "Lists the latest entries of the slow log.",
 		Arity:      -2,
 		Flags:      command.Admin | command.Loading | command.Stale,
-		Args:       []command.Arg{command.Int("count").Opt()},
+		Args:       []command.Arg{command.Int("count").Opt(), command.Token("withorigin", "WITHORIGIN").Opt()},
 		Tips:       []string{"request_policy:all_nodes", "nondeterministic_output"},
 		History: []command.Change{
 			{Version: "4.0.0", Text: "Shows the client's address and name."},
 		},
 	},
 	Run: func(c *engine.Call) error {
-		switch len(c.Argv) {
+		// Libraries fail on a seventh field that is no number, so the origin has to be asked for.
+		args := len(c.Argv)
+		withOrigin := args > 2 && c.Is(args-1, "withorigin")
+		if withOrigin {
+			args--
+		}
+		switch args {
 		case 2:
-			writeLog(c, cmdstats.LogSlow, slowLogDefault)
+			writeLog(c, cmdstats.LogSlow, slowLogDefault, withOrigin)
 			return nil
 		case 3:
-			return getLog(c, cmdstats.LogSlow)
+			return getLog(c, cmdstats.LogSlow, withOrigin)
 		}
 		return c.ErrSubcommandSyntax()
 	},
@@ -79,9 +85,10 @@ var slowLogHelp = engine.Command{
 	},
 	Run: func(c *engine.Call) error {
 		c.WriteHelp(
-			"GET [<count>]",
+			"GET [<count>] [WITHORIGIN]",
 			"    Show the latest <count> entries, 10 if not given, all if -1. An entry is",
 			"    its id, Unix time, microseconds, arguments, the client's address and name.",
+			"    WITHORIGIN adds the client's own address if it has come through a front port.",
 			"LEN",
 			"    Count the entries.",
 			"RESET",
@@ -120,7 +127,7 @@ var commandLogGet = engine.Command{
 		if err != nil {
 			return err
 		}
-		return getLog(c, kind)
+		return getLog(c, kind, false)
 	},
 }
 
@@ -208,24 +215,28 @@ func logCount(c *engine.Call) (int, error) {
 	return int(n), nil
 }
 
-func getLog(c *engine.Call, kind cmdstats.LogKind) error {
+func getLog(c *engine.Call, kind cmdstats.LogKind, withOrigin bool) error {
 	n, err := logCount(c)
 	if err != nil {
 		return err
 	}
-	writeLog(c, kind, n)
+	writeLog(c, kind, n, withOrigin)
 	return nil
 }
 
 // writeLog writes the newest n entries, or all for -1.
-func writeLog(c *engine.Call, kind cmdstats.LogKind, n int) {
+func writeLog(c *engine.Call, kind cmdstats.LogKind, n int, withOrigin bool) {
 	log, w := c.Server.Metrics.Log(kind), c.Reply
 	if n < 0 || n > log.Len() {
 		n = log.Len()
 	}
+	fields := 6
+	if withOrigin {
+		fields++
+	}
 	w.Array(n)
 	for entry := range log.Newest(n) {
-		w.Array(6)
+		w.Array(fields)
 		w.Int(entry.ID)
 		w.Int(entry.UnixTime)
 		w.Int(entry.Value)
@@ -235,6 +246,9 @@ func writeLog(c *engine.Call, kind cmdstats.LogKind, n int) {
 		}
 		w.BulkString(entry.Peer)
 		w.BulkString(entry.Name)
+		if withOrigin {
+			w.BulkString(entry.Origin)
+		}
 	}
 }
 

@@ -192,6 +192,7 @@ func (r *Recorder) log(kind LogKind, c *session.Call, caller *session.Client, va
 	}
 	r.logs[kind].Add(metrics.LogEntry{
 		UnixTime: r.front.Wall().Seconds(), Value: value, Argv: clipArgv(c), Peer: peer, Name: caller.Name,
+		Origin: caller.Origin(),
 	}, int(capacity))
 }
 
