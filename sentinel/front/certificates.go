@@ -49,11 +49,13 @@ func (c *certificates) renew(o *Options) {
 	}
 	serving, servingErr := o.SessionTLS.ToClients()
 	dialing, dialingErr := o.SessionTLS.ToServers()
-	anonymous := dialing.Clone()
-	anonymous.Certificates, anonymous.GetClientCertificate = nil, nil
 	c.serving.Store(serving)
-	c.certified.Store(dialing)
-	c.anonymous.Store(anonymous)
+	if dialing != c.certified.Load() { // A new configuration costs new links.
+		anonymous := dialing.Clone()
+		anonymous.Certificates, anonymous.GetClientCertificate = nil, nil
+		c.certified.Store(dialing)
+		c.anonymous.Store(anonymous)
+	}
 	c.trouble = reportTLS(o.Log, c.trouble, errors.Join(servingErr, dialingErr))
 }
 

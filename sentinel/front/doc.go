@@ -8,7 +8,11 @@
 // their own passwords, protocol version and TLS session, and the front needs no credentials for the servers.
 //
 // With Options.KeepSessions a client becomes a session instead (session.go), which moves to the next primary without
-// closing; docs/adr/0021-kept-sessions.md has the design.
+// closing. An event loop (loop.go) carries its sessions as the streams of a few links (sharedlink.go):
+//
+//	client ──▶ session ──▶ stream ──▶ link ──▶ primary
+//
+// docs/adr/0021-kept-sessions.md and 0023-shared-links.md have the design.
 //
 // It is a process of its own, because a sentinel that is slowed by traffic would enter TILT.
 //

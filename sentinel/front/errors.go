@@ -1,6 +1,7 @@
 package front
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -17,6 +18,14 @@ const (
 	errNoSessions = resp.Error("ERR The primary keeps no sessions any more; connect again")
 	errLocal      = resp.Error("DENIED The primary is on this front port's loopback interface and would take you for a " +
 		"local client; have the sentinels monitor it by another address")
+)
+
+// These end one try of a session, or its wait for a hand-over.
+var (
+	errNoLinks = errors.New("the server knows no links")
+	errRetired = errors.New("the server takes no new session on this link")
+	errSilent  = errors.New("the server does not answer")
+	errStuck   = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 
 // errNoPrimary has the code that clients know from a replica without its primary, and retry.

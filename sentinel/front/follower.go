@@ -21,7 +21,8 @@ type route struct {
 	ctx     context.Context // ends when another route takes its place
 	end     context.CancelFunc
 
-	support atomic.Pointer[support] // It is nil until a keeper has asked the primary.
+	support       atomic.Pointer[support]   // It is nil until a keeper has asked the primary.
+	refusedLinkAt atomic.Pointer[time.Time] // It is nil unless the primary has refused a link.
 }
 
 // The questions of one round, by their number on a link. A stock or older sentinel that drives a failover has the old
@@ -53,7 +54,7 @@ type source struct {
 type follower struct {
 	options *Options
 	log     zerolog.Logger
-	moved   func() // is called after a route to a primary has ended
+	moved   func(old *route) // is called after a route has been replaced
 	links   *link.Links
 	sources []source // the index is the number of the link
 	views   []view   // likewise
@@ -62,7 +63,7 @@ type follower struct {
 	tlsTrouble string // why the certificate files were unusable at the last dial
 }
 
-func newFollower(ctx context.Context, o *Options, moved func()) *follower {
+func newFollower(ctx context.Context, o *Options, moved func(old *route)) *follower {
 	f := &follower{options: o, log: o.Log, moved: moved, links: link.New(link.Dialer{})}
 	for _, a := range o.Sentinels {
 		f.sources, f.views = append(f.sources, source{Address: a}), append(f.views, view{trouble: unasked})
@@ -264,8 +265,8 @@ func (f *follower) publish(ctx context.Context) {
 	next.ctx, next.end = context.WithCancel(ctx)
 	old.end() // first, so that two routes are never alive
 	f.route.Store(next)
-	if old.primary != "" {
-		f.moved()
+	if old.ctx != nil {
+		f.moved(old)
 	}
 	if next.primary != "" {
 		f.log.Warn().Str("primary", next.primary).Msg("Forwarding to a new primary")

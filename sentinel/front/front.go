@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -85,16 +84,23 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		}
 		f.relays = append(f.relays, r)
 	}
-	f.follower = newFollower(ctx, &f.options, func() {
-		f.stats.switches.Add(1)
-		f.wakeRelays()
+	f.follower = newFollower(ctx, &f.options, func(old *route) {
+		if old.primary != "" {
+			f.stats.switches.Add(1)
+		}
+		f.wakeLoops()
 	})
+	if o.KeepSessions {
+		var err error
+		if f.keeper, err = newKeeper(ctx, f); err != nil {
+			f.follower.links.Close()
+			return err
+		}
+		defer f.keeper.close()
+		f.keeper.start()
+	}
 	// Each of these ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
-	if o.KeepSessions {
-		f.keeper = newKeeper(f)
-		f.running.Go(func() { f.keeper.certificates.follow(ctx, &f.options) })
-	}
 	for _, r := range f.relays {
 		f.running.Go(func() { r.run(ctx) })
 	}
@@ -103,7 +109,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	}
 	stop()
 	closeAll(listeners)
-	f.wakeRelays()
+	f.wakeLoops()
 	f.running.Wait()
 	return nil
 }
@@ -118,9 +124,12 @@ func (f *port) fitFileLimit() {
 	}
 }
 
-func (f *port) wakeRelays() {
+func (f *port) wakeLoops() {
 	for _, r := range f.relays {
 		r.wake()
+	}
+	if f.keeper != nil {
+		f.keeper.wake()
 	}
 }
 
@@ -145,14 +154,14 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 
 // admit hands a client to the keeper, or with its connection to the primary to a relay, or turns it away.
 func (f *port) admit(ctx context.Context, client net.Conn) {
-	if f.keeper != nil && f.keeper.admit(ctx, client) {
+	if f.keeper != nil && f.keeper.admit(client) {
 		return
 	}
 	var server net.Conn
 	var via *route
 	err := f.reach(ctx, func(r *route, limit time.Duration) (err error) {
 		via = r
-		server, err = dial(r, client, limit)
+		server, err = dial(r, entryOf(client), limit)
 		return err
 	})
 	if err == nil {
@@ -193,52 +202,28 @@ func (f *port) reach(ctx context.Context, connect func(r *route, limit time.Dura
 	}
 }
 
-// dial connects to a route's primary. A resp.Error says that no further try would help.
-//
-// A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as
-// "local". So a remote client's connection to a primary on loopback is made from the address that the client came to.
-func dial(r *route, client net.Conn, limit time.Duration) (net.Conn, error) {
-	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, _ syscall.RawConn) error {
-		if resolved == client.LocalAddr().String() {
-			return errLoop
-		}
-		return nil
-	}}
-	server, err := d.DialContext(r.ctx, "tcp", r.primary)
-	if err != nil {
-		return nil, err
-	}
-	if onLoopback(client.RemoteAddr()) || !onLoopback(server.LocalAddr()) {
-		return server, nil
-	}
-	_ = server.Close() // nothing was sent
-	source, to := client.LocalAddr().(*net.TCPAddr), server.RemoteAddr().(*net.TCPAddr)
-	if sameFamily := (source.IP.To4() == nil) == (to.IP.To4() == nil); !sameFamily || source.IP.IsLoopback() {
-		return nil, errLocal
-	}
-	d.LocalAddr = &net.TCPAddr{IP: source.IP, Zone: source.Zone}
-	return d.DialContext(r.ctx, "tcp", to.String())
-}
-
-func onLoopback(a net.Addr) bool { return a.(*net.TCPAddr).IP.IsLoopback() }
-
 // turnAway tells a client why it is not forwarded, and closes its connection. A socket that is closed with unread input
 // is reset, which may destroy the reply. So the input is discarded for a moment first.
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
+	_ = client.SetDeadline(time.Now().Add(lingerMax)) // it fails only if the client has gone
+	_, err := client.Write(f.refusal(client.RemoteAddr().String(), why))
+	defer f.lingering.Add(-1)
+	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {
+		_, _ = io.Copy(io.Discard, client) // any end will do
+	}
+}
+
+// refusal counts and logs a client that is turned away, and returns the reply that tells it why.
+func (f *port) refusal(client string, why error) []byte {
 	f.stats.refused.Add(1)
 	text, ok := errors.AsType[resp.Error](why)
 	if !ok {
 		text = errFailed(why)
 	}
-	f.refusals.Warn().Str("client", client.RemoteAddr().String()).Str("reply", string(text)).
+	f.refusals.Warn().Str("client", client).Str("reply", string(text)).
 		Msg("A client is turned away; further ones may not be logged")
 	var w resp.Writer
 	w.Error(string(text))
-	_ = client.SetDeadline(time.Now().Add(lingerMax)) // it fails only if the client has gone
-	_, err := client.Write(w.Buf)
-	defer f.lingering.Add(-1)
-	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {
-		_, _ = io.Copy(io.Discard, client) // any end will do
-	}
+	return w.Buf
 }

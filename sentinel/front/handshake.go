@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,64 +16,119 @@ import (
 	"valkey/frontend/resp"
 )
 
-// attach connects a session to the primary of a route. The state is nil for a new session. limit is for the dial.
-func (s *session) attach(r *route, state []byte, limit time.Duration) (*upstream, error) {
-	if r.primary == "" {
-		return nil, errors.New(r.why)
+// This file has what waits for a server, and so runs beside the loops.
+
+// connect runs a dial on a goroutine, and then gives its outcome to a loop. Every dial ends with its route.
+func (k *keeper) connect(l *loop, dial func() (*wire, error), done func(*wire, error)) {
+	if k.ctx.Err() != nil { // The loop is closing its sessions.
+		return
 	}
-	conn, err := dial(r, s.client, limit)
+	k.port.running.Go(func() {
+		w, err := dial()
+		if !l.post(k.ctx, func() { done(w, err) }) && err == nil {
+			w.drop()
+		}
+	})
+}
+
+// dialWire connects to a route's primary, and has greet talk to it unless that is nil. limit is for the dial itself.
+func (k *keeper) dialWire(
+	r *route, from entry, config *tls.Config, limit time.Duration, greet func(io.ReadWriter) error,
+) (*wire, error) {
+	plain, err := dial(r, from, limit)
 	if err != nil {
 		return nil, err
 	}
-	w, err := newWire(conn, &s.keeper.chunks)
+	defer plain.Close()
+	spare := context.AfterFunc(r.ctx, func() { _ = plain.Close() }) // That ends any wait.
+	conn, err := k.introduce(plain, config, greet)
+	switch {
+	case !spare():
+		return nil, r.ctx.Err()
+	case err != nil:
+		return nil, err
+	}
+	return newWire(conn)
+}
+
+func (k *keeper) introduce(conn net.Conn, config *tls.Config, greet func(io.ReadWriter) error) (net.Conn, error) {
+	err := conn.SetDeadline(time.Now().Add(k.port.options.Wait))
+	if err == nil && config != nil {
+		t := secured(conn, tls.Client, config)
+		conn, err = t, t.Handshake()
+	}
+	if err == nil && greet != nil {
+		err = greet(conn)
+	}
+	return conn, err
+}
+
+// dialLink makes a link. It returns errNoLinks for a server that knows none, and notes that in the route.
+func (k *keeper) dialLink(r *route, key linkKey, limit time.Duration) (*wire, error) {
+	return k.dialWire(r, key.entry, key.config, limit, func(server io.ReadWriter) error {
+		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(key.number)))
+		if err != nil {
+			return err
+		}
+		if text, accepted := strings.CutPrefix(answer, keep.LinkOK); accepted {
+			loops, _ := strconv.Atoi(strings.TrimSpace(text)) // Garbage counts as one loop.
+			k.serverLoops.Store(int32(min(max(loops, 1), linksMax)))
+			return nil
+		}
+		if err = refusalOf(answer); errors.Is(err, errNoSessions) {
+			r.refusedLinkAt.Store(new(time.Now()))
+			return errNoLinks
+		}
+		return err
+	})
+}
+
+// takesLinks reports whether a link to the route's primary is worth trying.
+func (r *route) takesLinks() bool {
+	at := r.refusedLinkAt.Load()
+	return at == nil || time.Since(*at) > probeEvery
+}
+
+// askForSessions returns nil if a route's primary keeps sessions, and errNoSessions if it keeps none.
+func (k *keeper) askForSessions(r *route, from entry, limit time.Duration) error {
+	config := k.certificates.toServer(true)
+	w, err := k.dialLink(r, linkKey{entry: from, config: config}, limit)
+	if errors.Is(err, errNoLinks) {
+		w, err = k.dialWire(r, from, config, limit, func(server io.ReadWriter) error {
+			answer, err := request(server, greetingFor(nil))
+			if err != nil || answer == keep.OK {
+				return err
+			}
+			return refusalOf(answer)
+		})
+	}
 	if err == nil {
-		err = s.introduce(w, r, state)
+		w.drop()
 	}
-	if err != nil {
-		_ = conn.Close() // No request of the client was sent.
-		return nil, err
-	}
-	return &upstream{wire: w, via: r, gone: make(chan struct{})}, nil
+	return err
 }
 
-func (s *session) introduce(w *wire, r *route, state []byte) error {
-	if config := s.keeper.certificates.toServer(s.certified); config != nil {
-		w.Conn = tls.Client(w.socket, config)
-	}
-	if err := w.SetDeadline(time.Now().Add(s.keeper.port.options.Wait)); err != nil {
-		return err
-	}
-	spare := context.AfterFunc(r.ctx, w.abort)
-	err := shakeHands(w, state)
-	if !spare() {
-		return r.ctx.Err()
-	}
-	if errors.Is(err, errNoSessions) {
-		r.support.Store(nil) // The server may have been replaced by an older one.
-	}
-	return errors.Join(err, w.SetDeadline(time.Time{}))
-}
-
-// shakeHands sends the state only to a server that has understood the greeting. Any other would run its commands.
-func shakeHands(server io.ReadWriter, state []byte) error {
+// greetingFor returns the first request of a session. The state is nil for a new one.
+func greetingFor(state []byte) []byte {
 	if state == nil {
-		return request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
+		return resp.AppendCommand(nil, keep.Command, keep.Version, keep.New)
 	}
-	if err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Resume)); err != nil {
-		return err
-	}
-	return request(server, state)
+	return resp.AppendCommand(nil, keep.Command, keep.Version, keep.Resume)
 }
 
-// request sends something that is answered with OK, and reads nothing beyond that.
-func request(server io.ReadWriter, b []byte) error {
+// request sends something, and returns the line that answers it. It may read beyond that line.
+func request(server io.ReadWriter, b []byte) (answer string, err error) {
 	_, _ = server.Write(b) // A server that has hung up may have said why.
-	answer := make([]byte, len(keep.OK))
-	if _, err := io.ReadFull(server, answer); err != nil || string(answer) == keep.OK {
-		return err
+	line, err := bufio.NewReaderSize(server, refusalBytesMax).ReadSlice('\n')
+	if len(line) >= len(keep.OK) { // A part of a refusal will do.
+		return string(line), nil
 	}
-	rest, _ := bufio.NewReaderSize(server, refusalBytesMax).ReadSlice('\n') // A part of the text will do.
-	text, isError := strings.CutPrefix(strings.TrimSpace(string(answer)+string(rest)), "-")
+	return string(line), err
+}
+
+// refusalOf returns the error that an answer other than OK stands for.
+func refusalOf(answer string) error {
+	text, isError := strings.CutPrefix(strings.TrimSpace(answer), "-")
 	switch {
 	case !isError:
 		return fmt.Errorf("the server answers %.32q, so it may need TLS", text)

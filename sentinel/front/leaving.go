@@ -1,6 +1,121 @@
 package front
 
-import "time"
+import (
+	"errors"
+	"math/rand/v2"
+	"time"
 
-// drain is called once, when a drain begins. Kept sessions run on until Serve closes them at its end.
-func (k *keeper) drain(time.Duration) {}
+	"valkey/frontend/keep"
+	"valkey/frontend/mux"
+)
+
+// isOver reports whether a session has nothing left to do for its client.
+func (s *session) isOver() bool {
+	switch {
+	case s.leavesAt != 0 && s.loop.now >= s.leavesAt && s.isAtRest(keep.Idle|keep.Listens):
+		return s.requests.Unread() == 0
+	case s.phase != live:
+		return s.client.failed || s.ended && s.requests.Unread() == 0
+	}
+	return s.client.failed && s.ended && s.requests.Unread() == 0
+}
+
+// isAtRest reports whether the last checkpoint covers all that was sent, and has one of some flags.
+func (s *session) isAtRest(flags keep.Flags) bool {
+	point := s.frames.Checkpoint
+	return point.Flags.Has(flags) && (s.phase != live || point.Taken == s.sent)
+}
+
+// abandon ends a session that has no way to go on. Only a new client can be told why: any other would take the error
+// for a reply.
+func (s *session) abandon(why error) {
+	port := s.loop.keeper.port
+	if !s.isCounted {
+		s.client.write(port.refusal(s.address.String(), why))
+	} else {
+		port.stats.closed.Add(1)
+		if !errors.Is(why, keep.ErrClosed) {
+			port.refusals.Warn().Stringer("client", s.address).Err(why).
+				Msg("A session cannot continue; further ones may not be logged")
+		}
+	}
+	s.finish()
+	s.settle()
+}
+
+// finish ends the session. Its client still gets the replies that have come.
+func (s *session) finish() {
+	if s.phase >= closing {
+		return
+	}
+	stats := s.loop.keeper.port.stats
+	s.endTry()
+	if s.isCounted {
+		stats.sessions.Add(-1)
+		if s.search != nil {
+			stats.detached.Add(-1)
+		}
+	}
+	s.requests.Clear(&s.loop.blocks)
+	s.phase, s.search, s.frames = closing, nil, keep.Decoder{}
+}
+
+// linger closes the connection of a finished session once the replies are sent. A socket that is closed with unread
+// input is reset, which may destroy them. So the input is discarded until the client has closed, for a moment at most.
+func (s *session) linger() {
+	switch c := s.client; {
+	case c.isBehind():
+	case c.failed || s.ended:
+		s.close()
+	default:
+		c.endOutput()
+		s.closeWithin(lingerMax)
+	}
+}
+
+func (s *session) closeWithin(d time.Duration) {
+	if s.closesAt == 0 {
+		s.closesAt = s.loop.now + d
+		s.loop.keepTime(s)
+	}
+}
+
+// close ends the session and its client's connection at once.
+func (s *session) close() {
+	s.finish()
+	if s.client.secure != nil {
+		s.client.endOutput()
+	}
+	s.client.drop()
+	s.phase = closed
+	s.loop.keeper.port.stats.clients.Add(-1)
+}
+
+// drainPlan is the time over which a loop ends its sessions.
+type drainPlan struct{ began, over time.Duration }
+
+// drain is called once, when a drain begins. Each session then ends between two requests, from a moment of its own on.
+func (k *keeper) drain(over time.Duration) {
+	for _, l := range k.loops {
+		l.post(k.ctx, func() {
+			l.drain = &drainPlan{began: l.now, over: over}
+			for s := range l.sessions() {
+				l.drain.schedule(s)
+			}
+		})
+	}
+}
+
+func (d *drainPlan) schedule(s *session) {
+	s.leavesAt = d.began + rand.N(d.over+1)
+	s.loop.keepTime(s)
+}
+
+// tickDrain ends the input of a session that has found no moment between two requests. The server then answers the
+// whole requests that it has got, and closes.
+func (s *session) tickDrain() {
+	l := s.loop
+	if l.now >= l.drain.began+l.drain.over+drainGrace && !s.ended {
+		s.ended, s.ending = true, mux.Complete
+	}
+}

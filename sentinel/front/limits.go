@@ -5,8 +5,8 @@ import "time"
 const (
 	// chunkBytes is one read. It is also all that is kept for a peer that does not read: the other side is then not read.
 	chunkBytes = 64 << 10
-	eventsMax  = 256 // of one round of a relay
-	handedMax  = 256 // connections on their way to a relay
+	eventsMax  = 256 // of one round of a relay or a loop
+	handedMax  = 256 // connections on their way to a relay or a loop
 
 	askPeriod   = 250 * time.Millisecond // between questions to a sentinel, beside those that its events cause
 	answerMax   = 2 * time.Second        // for a sentinel's answer, before its connections are made again
@@ -23,14 +23,24 @@ const (
 
 // Limits of kept sessions. keep.CarriedMax is another.
 const (
-	strangerMax      = 64 << 10  // So many untaken bytes are kept for a client that has not logged in.
-	untakenPooledMax = 256 << 10 // A larger buffer of untaken bytes is not reused.
-	refusalBytesMax  = 2 << 10   // So much of a server's refusal is read.
+	readMax         = 256 << 10 // A socket is read, or its backlog written, up to so many bytes in a turn.
+	aheadMax        = 64 << 10  // A client is not read while so many of its bytes have yet to be sent.
+	strangerMax     = 64 << 10  // This is readMax and keep.CarriedMax for a client that has not logged in.
+	refusalBytesMax = 2 << 10   // So much of a server's refusal is read.
+
+	linksMax    = 128 // Sessions are spread over so many of a server's loops at most.
+	resumingMax = 64  // A session that is not busy waits while so many of its loop resume over links.
+	dialingMax  = 8   // This takes its place if each needs a connection of its own.
+
+	// A former primary has farewellMax to hand a session over. That time starts again with each progressBytes that it
+	// sends, up to backlogMax in all.
+	farewellMax   = time.Second
+	progressBytes = 16 << 10
+	backlogMax    = time.Minute
 
 	handshakeMax = 10 * time.Second // A client's TLS handshake may take so long.
-	farewellMax  = time.Second      // A former primary has so long to hand a session over.
 	abandonAfter = time.Second / 2  // A client that has hung up after so long without a server has given up.
 	idlePauseMax = 5 * time.Second  // An idle session without a server tries again after this time at the latest.
-	probeEvery   = time.Minute      // A primary that keeps no sessions is asked again after this time.
+	probeEvery   = time.Minute      // A primary that knows no sessions, or no links, is asked again after this time.
 	renewEvery   = time.Second      // The certificate files are looked at so often.
 )

@@ -2,7 +2,6 @@ package front
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -41,10 +40,10 @@ type end struct {
 //
 // A client that closes its sending side still gets its replies. A server never does that, so its end closes the pair.
 type relay struct {
-	epoll, bell int // bell is an eventfd: there are new pairs, or a route has ended
-	handed      chan *end
-	closed      func() // is called for each pair that ends
-	drain       atomic.Pointer[drain]
+	poller // Its bell says that there are new pairs, or that a route has ended.
+	handed chan *end
+	closed func() // is called for each pair that ends
+	drain  atomic.Pointer[drain]
 
 	ends    map[int32]*end
 	sweptAt time.Time
@@ -52,19 +51,11 @@ type relay struct {
 }
 
 func newRelay(closed func()) (*relay, error) {
-	r := &relay{handed: make(chan *end, handedMax), closed: closed, ends: map[int32]*end{}}
-	var err error
-	if r.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
-		return nil, fmt.Errorf("epoll_create: %w", err)
-	}
-	if r.bell, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK); err == nil {
-		err = unix.EpollCtl(r.epoll, unix.EPOLL_CTL_ADD, r.bell, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(r.bell)})
-	}
+	p, err := newPoller()
 	if err != nil {
-		r.close()
-		return nil, fmt.Errorf("eventfd: %w", err)
+		return nil, err
 	}
-	return r, nil
+	return &relay{poller: p, handed: make(chan *end, handedMax), closed: closed, ends: map[int32]*end{}}, nil
 }
 
 // adopt takes the sockets of two connections over. It closes the server's in any case, and the client's unless it
@@ -72,12 +63,13 @@ func newRelay(closed func()) (*relay, error) {
 func (r *relay) adopt(client, server net.Conn, via *route) error {
 	s, c := &end{via: via, isServer: true}, &end{via: via}
 	s.peer, c.peer = c, s
-	err := s.duplicate(server)
+	var err error
+	s.fd, err = duplicate(server)
 	_ = server.Close()
 	if err != nil { // the duplicate keeps the socket open
 		return err
 	}
-	if err := c.duplicate(client); err != nil {
+	if c.fd, err = duplicate(client); err != nil {
 		_ = unix.Close(int(s.fd))
 		return err
 	}
@@ -89,25 +81,6 @@ func (r *relay) adopt(client, server net.Conn, via *route) error {
 		r.release(c)
 	}
 	return nil
-}
-
-// duplicate gives the end a descriptor that the Go runtime does not poll.
-func (e *end) duplicate(conn net.Conn) error {
-	raw, err := conn.(socket).SyscallConn()
-	if err != nil {
-		return err
-	}
-	fd, failure := 0, error(nil)
-	if err := raw.Control(func(s uintptr) { fd, failure = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
-		return err
-	}
-	e.fd = int32(fd)
-	return failure
-}
-
-// wake has the loop look for new pairs and ended routes. Any goroutine may call it.
-func (r *relay) wake() {
-	_, _ = unix.Write(r.bell, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // a full counter wakes it as well
 }
 
 // run copies bytes until ctx ends and wake is called.
@@ -122,7 +95,7 @@ func (r *relay) run(ctx context.Context) {
 		}
 		ready := events[:waiter.Wait(r.epoll, events[:], patience)]
 		// The bell comes first, so that nothing more is sent on a route that has ended.
-		if slices.ContainsFunc(ready, func(e unix.EpollEvent) bool { return e.Fd == int32(r.bell) }) {
+		if r.hasRung(ready) {
 			via = r.review(via)
 			if ctx.Err() != nil {
 				return
@@ -138,7 +111,6 @@ func (r *relay) run(ctx context.Context) {
 
 // review closes the pairs of a route that has ended, and takes new pairs in. It returns the route of the rest.
 func (r *relay) review(via *route) *route {
-	_, _ = unix.Read(r.bell, r.buffer[:8]) // only the wake-up counts
 	for {
 		var client *end
 		select {
@@ -262,5 +234,5 @@ func (r *relay) close() {
 	for r.dropAll(); len(r.handed) > 0; {
 		r.release(<-r.handed)
 	}
-	_, _ = unix.Close(r.epoll), unix.Close(r.bell)
+	r.closePoller()
 }

@@ -1,219 +1,248 @@
 package front
 
 import (
-	"context"
 	"errors"
 	"io"
-	"slices"
-	"sync"
-	"sync/atomic"
+	"net/netip"
 	"time"
 
 	"valkey/frontend/keep"
-	"valkey/internal/wake"
+	"valkey/frontend/mux"
+	"valkey/internal/bytequeue"
 )
 
-// session is a client whose connection outlasts those to its servers. One goroutine forwards its requests. Another
-// forwards the replies, and finds the next server when one has gone.
+// session is a client whose connection outlasts its servers. This file has its traffic, move.go its way from one server
+// to the next, and leaving.go its end.
+//
+// Every event changes the session's state and ends in settle, which derives what it sends and waits for.
 type session struct {
-	keeper    *keeper
-	client    *wire
-	certified bool // The client has shown a valid certificate.
-	ctx       context.Context
-	end       context.CancelFunc
-	untaken   untaken
+	loop    *loop
+	client  *wire
+	address netip.AddrPort // This is the client's.
+	entry   entry
+	carrier carrier      // It is nil unless the phase is greeting or live.
+	frames  keep.Decoder // These have come from the server on which the session was last live.
 
-	// sending is held for each write to the server, and all the time while there is none. It guards the next two fields.
-	sending    sync.Mutex
-	server     *upstream
-	inputEnded bool
+	// The unread requests have yet to be sent. The retained ones are the last of those that were sent and not taken.
+	requests bytequeue.Queue
+	sent     uint64 // The present server has been sent so many bytes since the handshake.
 
-	waits  atomic.Bool   // The client has sent something that waits for sending.
-	wanted chan struct{} // It holds one signal that waits was set.
+	phase     phase
+	search    *search // It is nil unless the session is looking for a server.
+	farewell  *farewell
+	heardAt   time.Duration // The client last sent something then.
+	closesAt  time.Duration // The client's socket is closed then at the latest. With 0 there is no such time.
+	leavesAt  time.Duration // A drain ends the session from then on. It is 0 without one.
+	ending    mux.Ending
+	ended     bool // The client's input has ended.
+	endIsSent bool
+	paused    bool // The client is not read, because its requests have nowhere to go.
+	loggedIn  bool
+	wasIdle   bool // The last checkpoint before any hand-over has said so.
+	isCounted bool // A server has accepted the session, so it counts in stats.sessions.
+	isTimed   bool // It is in loop.timed.
 }
 
-// upstream is a session's connection to one server.
-type upstream struct {
-	*wire
-	via    *route
-	frames keep.Decoder
-	stale  atomic.Bool   // The route has ended.
-	gone   chan struct{} // It is closed once the session has given the connection up.
+type phase uint8
+
+const (
+	resting  phase = iota // The session has no server, and tries again at a time.
+	queued                // It has no server, and waits for its turn.
+	greeting              // It has a carrier, and the handshake is under way.
+	live
+	closing // The client gets the replies that are left, and nothing more is forwarded.
+	closed
+)
+
+// carrier is a session's way to one server: a stream of a link, or a connection of its own. It reports to the session's
+// receive, serverClosed and serverLost.
+type carrier interface {
+	// settle sends what the session has, and takes more from the server if the client keeps up.
+	settle()
+	// leave ends the carrier, which reports nothing more.
+	leave()
+	// distrust keeps further sessions from taking the same way.
+	distrust()
+	// progress is the last time at which the server was seen to work off a backlog.
+	progress() time.Duration
+	// window is how many bytes of replies may wait for a client that has logged in.
+	window() int
 }
 
-// forwardRequests runs until the client's input ends. One that closes only its sending side still gets its replies.
-func (s *session) forwardRequests() {
-	for s.ctx.Err() == nil {
-		b, err := s.client.next()
-		if err != nil && !errors.Is(err, io.EOF) {
-			s.end()
-			return
-		}
-		s.lockServer()
-		if err != nil {
-			s.inputEnded = true
-			s.server.endOutput()
-			s.sending.Unlock()
-			return
-		}
-		s.send(b)
-		s.sending.Unlock()
+// serve implements wireOwner.
+func (s *session) serve(readable bool) {
+	if s.farewell != nil && !readable {
+		s.farewell.stuckSince = 0
 	}
-}
-
-// lockServer takes sending once the session has a server that the sentinels still name, or has ended.
-func (s *session) lockServer() {
-	for {
-		if !s.sending.TryLock() {
-			s.waits.Store(true)
-			wake.Up(s.wanted)
-			s.sending.Lock()
-			s.waits.Store(false)
-		}
-		server := s.server
-		if !server.stale.Load() || s.ctx.Err() != nil {
-			return
-		}
-		s.sending.Unlock()
-		<-server.gone
-	}
-}
-
-func (s *session) send(b []byte) {
-	s.untaken.add(b)
-	_, _ = s.server.Write(b) // The server's last frames say what has become of it.
-}
-
-// forwardReplies runs until the session ends.
-func (s *session) forwardReplies(server *upstream) {
-	for server != nil {
-		s.copyFrom(server)
-		server.abort()
-		s.sending.Lock()
-		close(server.gone)
-		var carried []byte
-		if server, carried = s.move(server); server == nil {
-			s.end()
-			s.sending.Unlock()
-			return
-		}
-		s.server = server
-		// The server may answer before it has read all of this, so the replies have to flow meanwhile.
-		s.keeper.port.running.Go(func() { // It ends with the connection at the latest.
-			defer s.sending.Unlock()
-			if len(carried) > 0 {
-				s.send(carried)
-			}
-			if s.inputEnded {
-				s.server.endOutput()
-			}
-		})
-	}
-}
-
-// copyFrom forwards a server's replies until it hands the session over, or fails. Once the sentinels name another
-// server, it fails when it has kept the session waiting for farewellMax in all.
-func (s *session) copyFrom(server *upstream) {
-	defer server.release()
-	defer context.AfterFunc(s.ctx, server.abort)()
-	defer context.AfterFunc(server.via.ctx, func() {
-		server.stale.Store(true)
-		_ = server.SetReadDeadline(time.Now().Add(farewellMax)) // It fails only if the connection is closed.
-	})()
-	for patience := farewellMax; !server.frames.Checkpoint.Flags.Has(keep.Moved); {
-		var deadline time.Time
-		if server.stale.Load() { // The time that a slow client takes does not count.
-			deadline = time.Now().Add(patience)
-			_ = server.SetReadDeadline(deadline)
-		}
-		b, err := server.next()
-		if err != nil {
-			return
-		}
-		if !deadline.IsZero() {
-			patience = time.Until(deadline)
-		}
-		if b, err = server.frames.Decode(b); err == nil {
-			s.untaken.advance(server.frames.Checkpoint)
-			if len(b) > 0 {
-				_, err = s.client.Write(b)
-			}
-		}
-		if err != nil {
-			s.end()
-			return
-		}
-	}
-}
-
-// move returns the next server and the requests that it has to get first, or nil if the session cannot continue.
-func (s *session) move(from *upstream) (to *upstream, carried []byte) {
-	last, stats := from.frames.Checkpoint, s.keeper.port.stats
-	rest, whole := s.untaken.rewind(last.Taken)
-	handedOver := last.Flags.Has(keep.Moved)
-	idle := last.Flags.Has(keep.Idle) && len(rest) == 0
 	switch {
-	case s.ctx.Err() != nil, s.inputEnded && !handedOver:
-		return nil, nil
-	case !whole || !handedOver && !idle:
-		stats.closed.Add(1)
-		return nil, nil
+	case !readable || s.ended:
+	case s.wantsInput():
+		s.readClient()
+	default:
+		s.paused = true
 	}
-	stats.detached.Add(1)
-	defer stats.detached.Add(-1)
-	began := time.Now()
-	to, err := s.reattach(from)
-	if err != nil {
-		stats.closed.Add(1)
-		if s.ctx.Err() == nil && !errors.Is(err, keep.ErrClosed) {
-			s.keeper.port.refusals.Warn().Stringer("client", s.client.RemoteAddr()).Err(err).
-				Msg("A session cannot continue; further ones may not be logged")
-		}
-		return nil, nil
-	}
-	if s.client.gaveUp(began) {
-		to.abort()
-		return nil, nil
-	}
-	stats.moved.Add(1)
-	return to, slices.Concat(from.frames.Waiting, rest)
+	s.settle()
 }
 
-// reattach resumes the session on the primary. An idle session waits for one for as long as its client does not mind:
-// Options.Wait counts from when that sends something.
-func (s *session) reattach(from *upstream) (*upstream, error) {
-	port, flags := s.keeper.port, from.frames.Checkpoint.Flags
-	var deadline time.Time
-	pause := dialPause
-	if flags.Has(keep.Moved) { // The sentinels are about to name the successor.
-		s.await(from.via, askPeriod, nil)
+// wantsInput reports whether the client may be read. A client that is not slows down, as it would for a busy server.
+func (s *session) wantsInput() bool {
+	return s.phase == closing || s.requests.Unread() < aheadMax || s.mustHoldRequests()
+}
+
+func (s *session) readClient() {
+	limit := strangerMax
+	if s.loggedIn {
+		limit = readMax
 	}
-	for {
-		if deadline.IsZero() && (flags.Has(keep.Moved|keep.Caches) || s.waits.Load()) {
-			deadline, pause = time.Now().Add(port.options.Wait), dialPause
+	b, err := s.client.read(limit)
+	switch {
+	case err != nil:
+		if !errors.Is(err, io.EOF) {
+			s.client.fail()
 		}
-		r := port.follower.route.Load()
-		to, err := s.attach(r, from.frames.State, dialMax)
-		if isFinal(err) || s.ctx.Err() != nil {
-			return to, err
-		}
-		if !deadline.IsZero() && time.Now().After(deadline) {
-			return nil, errNoPrimary(port.options.Name, port.options.Wait, err.Error())
-		}
-		s.await(r, pause, s.wanted)
-		pause = min(2*pause, idlePauseMax)
-		if !deadline.IsZero() {
-			pause = min(pause, askPeriod)
+		s.endInput()
+	case len(b) > 0 && s.phase != closing:
+		isFirst := s.requests.Unread() == 0
+		s.requests.Push(&s.loop.blocks, b)
+		s.heardAt = s.loop.now
+		if isFirst && s.search != nil && s.isCounted {
+			s.hurry()
 		}
 	}
 }
 
-// await waits for the end of a route, for at most a pause, or until a signal comes.
-func (s *session) await(r *route, pause time.Duration, signal <-chan struct{}) {
-	select {
-	case <-s.ctx.Done():
-	case <-r.ctx.Done():
-	case <-signal:
-	case <-time.After(pause):
+// endInput notes that the client sends no more. One that closes only its sending side still gets its replies.
+func (s *session) endInput() {
+	s.ended = true
+	if s.loop.now-s.heardAt >= abandonAfter {
+		s.ending = mux.GivenUp
 	}
+}
+
+// hasUnsent reports whether appendNext has something.
+func (s *session) hasUnsent() bool {
+	if s.phase == greeting {
+		return len(s.search.unsent) > 0
+	}
+	return s.requests.Unread() > 0 && s.farewell == nil
+}
+
+// appendNext appends up to limit bytes for the server, and counts them as sent.
+func (s *session) appendNext(b []byte, limit int) []byte {
+	switch {
+	case !s.hasUnsent():
+		return b
+	case s.phase == greeting:
+		return s.search.appendNext(b, limit)
+	}
+	before := len(b)
+	b = s.requests.AppendNext(b, limit)
+	s.sent += uint64(len(b) - before)
+	// The oldest bytes go, since they are the most likely to be taken: their checkpoint may wait behind unread replies.
+	s.requests.Retain(&s.loop.blocks, s.carriedMax())
+	return b
+}
+
+// carriedMax is how many bytes the session may hold for the sake of a move, in each direction.
+func (s *session) carriedMax() int {
+	switch {
+	case s.frames.Raw:
+		return 0
+	case s.loggedIn:
+		return keep.CarriedMax
+	}
+	return strangerMax
+}
+
+// takeEnd reports, once for each server, that the client's last request has been sent.
+func (s *session) takeEnd() bool {
+	due := s.ended && !s.endIsSent && s.phase == live && s.farewell == nil && s.requests.Unread() == 0
+	s.endIsSent = s.endIsSent || due
+	return due
+}
+
+// window is how many bytes of replies may wait for the client.
+func (s *session) window() int {
+	switch {
+	case !s.loggedIn:
+		return mux.InitialWindow
+	case s.mustHoldReplies():
+		return keep.CarriedMax
+	}
+	return s.carrier.window()
+}
+
+// isBackedUp reports whether the server may have to wait, because the client does not read.
+func (s *session) isBackedUp() bool { return s.client.unsent.Unread() > s.window()/2 }
+
+// receive takes bytes from the server, and may overwrite them.
+func (s *session) receive(b []byte) {
+	if s.phase == greeting {
+		b = s.takeAnswer(b)
+	}
+	if s.phase == live && len(b) > 0 {
+		s.forward(b)
+	}
+	s.settle()
+}
+
+// forward passes the replies in a piece of the server's frames on.
+func (s *session) forward(piece []byte) {
+	replies, err := s.frames.Decode(piece)
+	point := s.frames.Checkpoint
+	if len(replies) > 0 {
+		s.client.write(replies)
+	}
+	if err != nil || point.Taken > s.sent {
+		s.finish()
+		return
+	}
+	s.loggedIn = s.loggedIn || point.Flags.Has(keep.LoggedIn)
+	s.requests.Retain(&s.loop.blocks, int(s.sent-point.Taken))
+	if point.Flags.Has(keep.Moved) {
+		s.move()
+	} else {
+		s.wasIdle = point.Flags.Has(keep.Idle)
+	}
+}
+
+// settle has the session send what it can, and wait for what it needs.
+func (s *session) settle() {
+	if s.phase < closing && s.isOver() {
+		s.finish()
+	}
+	if s.carrier != nil {
+		s.carrier.settle()
+	}
+	if s.phase == closing {
+		s.linger()
+	}
+	if s.phase == closed {
+		return
+	}
+	if s.client.failed {
+		s.closeWithin(s.loop.keeper.port.options.Wait) // Its last requests may never be taken.
+	}
+	s.paused = s.paused && !s.wantsInput()
+	s.client.watch(!s.ended && !s.paused)
+}
+
+// tick lets the session look at the clock, and reports whether it has to again.
+func (s *session) tick() bool {
+	switch now := s.loop.now; {
+	case s.phase == closed:
+		return false
+	case s.closesAt != 0 && now >= s.closesAt:
+		s.close()
+		return false
+	case s.search != nil:
+		s.tickSearch()
+	case s.farewell != nil:
+		s.tickFarewell()
+	}
+	if s.leavesAt != 0 && s.phase < closing {
+		s.tickDrain()
+	}
+	s.settle()
+	return s.search != nil || s.farewell != nil || s.closesAt != 0 || s.leavesAt != 0
 }

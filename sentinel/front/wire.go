@@ -1,146 +1,206 @@
 package front
 
 import (
-	"io"
+	"crypto/tls"
+	"errors"
 	"net"
-	"sync"
-	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 
+	"valkey/internal/bytequeue"
 	"valkey/internal/sockets"
 )
 
-// chunk is the buffer of one read.
-type chunk [chunkBytes]byte
-
-// wire is a connection of a kept session. It holds no buffer while it waits, and allocates nothing for a read or a
-// write. One goroutine may read while another writes.
+// wire is a socket of a loop, with or without TLS. It never waits, and holds no buffer at rest.
 type wire struct {
-	net.Conn // This is socket, or TLS on top of it.
+	loop   *loop
+	owner  wireOwner
+	secure *secure // It is nil without TLS.
+	unsent bytequeue.Queue
+	fd     int32
+	events uint32 // epoll watches for these. They are 0 until the wire is registered.
 
-	socket *polled
-	chunks *sync.Pool
-
-	// These belong to the reader.
-	poll   func(fd uintptr) bool // This is tryRead, made once.
-	chunk  *chunk
-	filled int
-	err    error
+	failed  bool // Nothing can be written any more. What has been received can still be read.
+	ending  bool // The sending side is closed once everything is sent.
+	again   bool // The wire is in loop.rereads.
+	dropped bool
 }
 
-func newWire(conn net.Conn, chunks *sync.Pool) (*wire, error) {
-	raw, err := conn.(socket).SyscallConn()
-	if err != nil {
+// wireOwner is a session, for its client, or a link to a server.
+type wireOwner interface {
+	// serve is called when the wire may have input, or has sent what was waiting. A call without cause does no harm.
+	serve(readable bool)
+}
+
+// newWire takes the socket of a connection, which is plain or comes from secured. Unless it fails, it closes the
+// connection. Any goroutine may call it.
+func newWire(conn net.Conn) (*wire, error) {
+	w := new(wire)
+	if t, ok := conn.(*tls.Conn); ok {
+		w.secure = t.NetConn().(*secure)
+		conn = w.secure.Conn
+	}
+	var err error
+	if w.fd, err = duplicate(conn); err != nil {
 		return nil, err
 	}
-	p := &polled{Conn: conn, raw: raw, fd: -1}
-	w := &wire{Conn: p, socket: p, chunks: chunks}
-	w.poll, p.poll = w.tryRead, p.tryWrite
+	_ = conn.Close() // The duplicate keeps the socket open.
+	if w.secure != nil {
+		w.secure.Conn, w.secure.fd = nil, w.fd
+	}
 	return w, nil
 }
 
-// next waits for bytes. They are valid until the next call.
-func (w *wire) next() ([]byte, error) {
-	if err := w.socket.raw.Read(w.poll); err != nil {
-		return nil, err
+// read returns what has come, which is valid until the loop's next read. It may return neither bytes nor an error.
+func (w *wire) read(limit int) ([]byte, error) {
+	room := w.loop.input[:limit]
+	if w.secure == nil {
+		n, err := receive(w.fd, room)
+		return room[:n], err
 	}
-	if w.filled == 0 {
-		return nil, w.err
-	}
-	return w.chunk[:w.filled], nil
-}
-
-func (w *wire) tryRead(fd uintptr) (done bool) {
-	if w.chunk == nil {
-		w.chunk = w.chunks.Get().(*chunk)
-	}
-	w.socket.fd = int32(fd)
-	w.filled, w.err = w.Read(w.chunk[:])
-	w.socket.fd = -1
-	if w.filled > 0 {
-		return true
-	}
-	w.release()
-	return w.err != unix.EAGAIN //nolint:errorlint // Neither layer wraps it, and this is the hot path.
-}
-
-// release ends the use of what next has returned.
-func (w *wire) release() {
-	if w.chunk != nil {
-		w.chunks.Put(w.chunk)
-		w.chunk = nil
-	}
-}
-
-// abort closes the socket without TLS's farewell, which could block.
-func (w *wire) abort() { _ = w.socket.Close() }
-
-// endOutput tells the peer that nothing more will come.
-func (w *wire) endOutput() { _ = w.Conn.(halfCloser).CloseWrite() } // A read shows any failure.
-
-// gaveUp reports whether the peer has hung up during a long wait. Its requests must not run then: a client that has
-// timed out sends them again on another connection. After a short wait it more likely never wanted the replies.
-func (w *wire) gaveUp(waitedSince time.Time) bool {
-	if time.Since(waitedSince) < abandonAfter {
-		return false
-	}
-	polls := []unix.PollFd{{Events: unix.POLLRDHUP}}
-	err := w.socket.raw.Control(func(fd uintptr) {
-		polls[0].Fd = int32(fd)
-		_, _ = unix.Poll(polls, 0) // It is interrupted only if there is no event.
-	})
-	return err != nil || polls[0].Revents != 0
-}
-
-// polled is the socket below a wire. During tryRead it returns EAGAIN instead of waiting, which TLS knows to be
-// temporary. Otherwise, as in a handshake, it reads as usual.
-type polled struct {
-	net.Conn
-	raw syscall.RawConn
-	fd  int32 // It is -1 outside tryRead.
-
-	// These belong to the writer.
-	poll   func(fd uintptr) bool // This is tryWrite, made once.
-	unsent []byte
-	errno  unix.Errno
-}
-
-func (p *polled) Read(b []byte) (int, error) {
-	if p.fd < 0 {
-		return p.Conn.Read(b)
-	}
-	switch n, errno := sockets.Read(p.fd, b); {
-	case errno != 0:
-		return 0, errno
-	case n == 0:
-		return 0, io.EOF
-	default:
-		return n, nil
-	}
-}
-
-func (p *polled) Write(b []byte) (int, error) {
-	p.unsent, p.errno = b, 0
-	err := p.raw.Write(p.poll)
-	n := len(b) - len(p.unsent)
-	p.unsent = nil
-	if err == nil && p.errno != 0 {
-		err = p.errno
-	}
-	return n, err
-}
-
-func (p *polled) tryWrite(fd uintptr) (done bool) {
-	for len(p.unsent) > 0 {
+	w.secure.mayRead = true
+	var total int
+	var err error
+	for total < limit && err == nil {
 		var n int
-		if n, p.errno = sockets.Write(int32(fd), p.unsent[:min(len(p.unsent), sockets.StepMax)]); p.errno != 0 {
-			return p.errno != unix.EAGAIN
-		}
-		p.unsent = p.unsent[n:]
+		n, err = w.secure.tls.Read(room[total:])
+		total += n
 	}
-	return true
+	w.sendRecords() // TLS may have answered something itself.
+	switch {
+	case errors.Is(err, unix.EAGAIN):
+	case total == 0:
+		return nil, err
+	default: // No event announces what TLS has buffered, be it bytes or the error.
+		w.loop.reread(w)
+	}
+	return room[:total], nil
 }
 
-func (p *polled) CloseWrite() error { return p.Conn.(socket).CloseWrite() }
+// write sends bytes, and keeps what the socket does not take.
+func (w *wire) write(b []byte) {
+	if w.secure == nil {
+		w.send(b)
+		return
+	}
+	s, l := w.secure, w.loop
+	s.records = l.records
+	if _, err := s.tls.Write(b); err != nil {
+		w.fail()
+	}
+	l.records = s.records[:0]
+	w.sendRecords()
+}
+
+func (w *wire) sendRecords() {
+	w.send(w.secure.records)
+	w.secure.records = nil
+}
+
+func (w *wire) send(b []byte) {
+	if len(b) > 0 && !w.isBehind() {
+		b = b[w.offer(b):]
+	}
+	if !w.failed {
+		w.unsent.Push(&w.loop.blocks, b)
+	}
+}
+
+// offer returns how many bytes the socket has taken.
+func (w *wire) offer(b []byte) int {
+	if w.failed {
+		return 0
+	}
+	n, errno := sockets.Write(w.fd, b)
+	if errno == 0 {
+		return n
+	}
+	if errno != unix.EAGAIN && errno != unix.EINTR {
+		w.fail()
+	}
+	return 0
+}
+
+// flush sends what has waited, up to the wire's share of a turn.
+func (w *wire) flush() {
+	for sent := 0; w.isBehind() && sent < readMax; {
+		next := w.unsent.Peek()
+		n := w.offer(next)
+		w.unsent.Advance(n)
+		w.unsent.Retain(&w.loop.blocks, 0)
+		sent += n
+		if n < len(next) {
+			break
+		}
+	}
+	if w.ending && !w.isBehind() {
+		_ = unix.Shutdown(int(w.fd), unix.SHUT_WR) // A read shows any failure.
+	}
+}
+
+// isBehind reports whether bytes wait for the socket.
+func (w *wire) isBehind() bool { return w.unsent.Unread() > 0 }
+
+func (w *wire) fail() {
+	w.failed = true
+	w.unsent.Clear(&w.loop.blocks)
+}
+
+// endOutput tells the peer that nothing will follow what has been written.
+func (w *wire) endOutput() {
+	if w.ending {
+		return
+	}
+	w.ending = true
+	if w.secure != nil && w.secure.tls.CloseWrite() == nil {
+		w.sendRecords()
+	}
+	w.flush()
+}
+
+// watch has epoll report what the wire waits for. In a steady flow that never changes, and costs no system call.
+func (w *wire) watch(reads bool) {
+	var events uint32
+	if reads {
+		events |= unix.EPOLLIN
+	}
+	if w.isBehind() {
+		events |= unix.EPOLLOUT
+	}
+	if events == 0 { // A hang-up is reported regardless. Level-triggered, it would keep the loop spinning.
+		events = unix.EPOLLET
+	}
+	if events == w.events {
+		return
+	}
+	op := unix.EPOLL_CTL_MOD
+	if w.events == 0 {
+		op = unix.EPOLL_CTL_ADD
+	}
+	if w.secure != nil && events&^w.events&unix.EPOLLIN != 0 {
+		w.loop.reread(w)
+	}
+	w.events = events
+	if unix.EpollCtl(w.loop.epoll, op, int(w.fd), &unix.EpollEvent{Events: events, Fd: w.fd}) != nil {
+		w.fail()
+		_ = unix.Shutdown(int(w.fd), unix.SHUT_RDWR) // The owner then reads the end.
+		w.loop.reread(w)
+	}
+}
+
+// hasHungUp reports whether the peer's end has arrived, also behind bytes that are not read yet.
+func (w *wire) hasHungUp() bool {
+	polls := []unix.PollFd{{Fd: w.fd, Events: unix.POLLRDHUP}}
+	_, _ = unix.Poll(polls, 0) // It is interrupted only if there is no event.
+	return polls[0].Revents != 0
+}
+
+// drop closes the socket, which also takes it out of epoll. What has not been sent is lost.
+func (w *wire) drop() {
+	w.dropped = true
+	if w.loop != nil {
+		w.fail()
+		w.loop.wires[w.fd] = nil
+	}
+	_ = unix.Close(int(w.fd)) // The descriptor is gone either way.
+}

@@ -1,0 +1,67 @@
+package front
+
+import (
+	"time"
+
+	"valkey/frontend/keep"
+)
+
+// farewell is the time in which a live session waits for a former primary to hand it over. The session sends that
+// server nothing more. The hand-over comes behind all replies, which a slow network or a slow client may hold up.
+type farewell struct {
+	began      time.Duration // The wait for the server began then. The time that the client takes does not count.
+	stuckSince time.Duration // Since then the session can take neither requests nor replies. It is 0 while it can.
+}
+
+// A client that sends everything before it reads anything would wait for the session, and the session for it. So the
+// session holds replies until the hand-over is among them, and if those are too many, the requests.
+
+// mustHoldReplies reports whether the client waits to send, while the session waits for its hand-over.
+func (s *session) mustHoldReplies() bool { return s.farewell != nil && s.requests.Unread() >= aheadMax }
+
+// mustHoldRequests reports whether only reading the client can still bring the hand-over.
+func (s *session) mustHoldRequests() bool {
+	return s.farewell != nil && s.isBackedUp() && s.requests.Unread() < s.carriedMax()
+}
+
+// tickFarewell gives up a server that has kept the session waiting, and a session that cannot go on.
+func (s *session) tickFarewell() {
+	f, now := s.farewell, s.loop.now
+	if s.isBackedUp() {
+		f.began = now
+		s.tickStuck()
+		return
+	}
+	f.stuckSince = 0
+	quietSince := f.began
+	if !s.isAtRest(keep.Idle) { // An idle session has no backlog, and loses little without a hand-over.
+		quietSince = max(quietSince, s.carrier.progress())
+	}
+	if now-quietSince >= farewellMax || now-f.began >= backlogMax {
+		s.move()
+	}
+}
+
+func (s *session) tickStuck() {
+	switch f, now := s.farewell, s.loop.now; {
+	case s.wantsInput():
+		f.stuckSince = 0
+	case f.stuckSince == 0:
+		f.stuckSince = now
+	case now-f.stuckSince >= s.loop.keeper.port.options.Wait:
+		s.abandon(errStuck)
+	}
+}
+
+// progressMeter notes when a server has sent another progressBytes.
+type progressMeter struct {
+	bytes int
+	at    time.Duration
+}
+
+func (m *progressMeter) count(n int, now time.Duration) {
+	m.bytes += n
+	if m.bytes >= progressBytes {
+		m.bytes, m.at = 0, now
+	}
+}

@@ -1,0 +1,80 @@
+package front
+
+import (
+	"crypto/tls"
+	"time"
+)
+
+// ownLink is the carrier of a session on a server that knows no links: a connection of its own.
+type ownLink struct {
+	session *session // It is nil once the session has left.
+	wire    *wire    // It is nil until the connection is made.
+	meter   progressMeter
+}
+
+func newOwnLink(s *session, config *tls.Config) *ownLink {
+	o := &ownLink{session: s}
+	k, via, from := s.loop.keeper, s.loop.route, s.entry
+	k.connect(s.loop, func() (*wire, error) { return k.dialWire(via, from, config, dialMax, nil) }, o.connected)
+	return o
+}
+
+func (o *ownLink) connected(w *wire, err error) {
+	switch s := o.session; {
+	case s == nil && err == nil:
+		w.drop()
+	case s == nil:
+	case err != nil:
+		s.serverLost(err)
+	default:
+		o.wire = w
+		s.loop.add(w, o)
+		s.settle()
+	}
+}
+
+// serve implements wireOwner.
+func (o *ownLink) serve(readable bool) {
+	s := o.session
+	if !readable || !o.reads() {
+		s.settle()
+		return
+	}
+	switch b, err := o.wire.read(min(readMax, s.window())); {
+	case err != nil:
+		s.serverLost(err)
+	case len(b) == 0:
+		s.settle()
+	default:
+		o.meter.count(len(b), s.loop.now)
+		s.receive(b)
+	}
+}
+
+func (o *ownLink) reads() bool { return o.session.phase == greeting || !o.session.isBackedUp() }
+
+func (o *ownLink) settle() {
+	s, w := o.session, o.wire
+	if w == nil {
+		return
+	}
+	for l := s.loop; s.hasUnsent() && !w.isBehind(); {
+		l.outgoing = s.appendNext(l.outgoing[:0], readMax)
+		w.write(l.outgoing)
+	}
+	if s.takeEnd() {
+		w.endOutput()
+	}
+	w.watch(o.reads())
+}
+
+func (o *ownLink) leave() {
+	o.session = nil
+	if o.wire != nil {
+		o.wire.drop()
+	}
+}
+
+func (o *ownLink) distrust()               {}
+func (o *ownLink) progress() time.Duration { return o.meter.at }
+func (o *ownLink) window() int             { return readMax }

@@ -1,0 +1,56 @@
+package front
+
+import (
+	"fmt"
+	"net"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+// poller is an event loop's epoll, and a bell by which other goroutines end its wait.
+type poller struct{ epoll, bell int }
+
+func newPoller() (p poller, err error) {
+	if p.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
+		return p, fmt.Errorf("epoll_create: %w", err)
+	}
+	if p.bell, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK); err == nil {
+		err = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_ADD, p.bell, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(p.bell)})
+	}
+	if err != nil {
+		p.closePoller()
+		return p, fmt.Errorf("eventfd: %w", err)
+	}
+	return p, nil
+}
+
+// wake rings the bell. Any goroutine may call it.
+func (p poller) wake() {
+	_, _ = unix.Write(p.bell, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // A full counter wakes the loop as well.
+}
+
+// hasRung reports whether the bell is among some events, and silences it.
+func (p poller) hasRung(events []unix.EpollEvent) bool {
+	if !slices.ContainsFunc(events, func(e unix.EpollEvent) bool { return e.Fd == int32(p.bell) }) {
+		return false
+	}
+	var count [8]byte
+	_, _ = unix.Read(p.bell, count[:]) // Only the wake-up counts.
+	return true
+}
+
+func (p poller) closePoller() { _, _ = unix.Close(p.epoll), unix.Close(p.bell) }
+
+// duplicate returns a descriptor of a TCP connection that the Go runtime does not poll.
+func duplicate(conn net.Conn) (int32, error) {
+	raw, err := conn.(socket).SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	fd, failure := 0, error(nil)
+	if err := raw.Control(func(s uintptr) { fd, failure = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) }); err != nil {
+		return 0, err
+	}
+	return int32(fd), failure
+}
