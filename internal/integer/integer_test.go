@@ -2,6 +2,7 @@ package integer
 
 import (
 	"math"
+	"math/rand/v2"
 	"strconv"
 	"testing"
 )
@@ -24,5 +25,26 @@ func TestParse(t *testing.T) {
 		if n, ok := Parse([]byte(text)); ok {
 			t.Errorf("Parse(%q) = %d", text, n)
 		}
+	}
+}
+
+func TestFormat(t *testing.T) {
+	var room [TextMax]byte
+	check := func(n int64) {
+		if got, want := Format(n, &room), strconv.FormatInt(n, 10); string(got) != want {
+			t.Fatalf("Format(%s) = %q", want, got)
+		}
+	}
+	check(math.MinInt64)
+	check(math.MaxInt64)
+	for n, step := int64(1), 0; step < 19; n, step = n*10, step+1 {
+		for _, near := range []int64{n - 1, n, -n, 1 - n} {
+			check(near)
+		}
+	}
+	r := rand.New(rand.NewPCG(1, 2))
+	for fours := range int64(10_000) { // Every group of four digits appears in both halves of a word.
+		check(fours * 10_001)
+		check(int64(r.Uint64()) >> r.IntN(64))
 	}
 }

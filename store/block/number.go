@@ -3,8 +3,8 @@ package block
 import (
 	"encoding/binary"
 	"math/bits"
-	"strconv"
 
+	"valkey/internal/integer"
 	"valkey/store/packed"
 )
 
@@ -86,7 +86,7 @@ func keyText(tag, code byte, stored []byte, room *Digits) []byte {
 	if code < numberBit {
 		return stored
 	}
-	return strconv.AppendInt(room[:0], joinKey(tag, numberOf(code, stored)), 10)
+	return integer.Format(joinKey(tag, numberOf(code, stored)), room)
 }
 
 // valueText is keyText for a value.
@@ -94,5 +94,5 @@ func valueText(code byte, stored []byte, room *Digits) []byte {
 	if code < numberBit {
 		return stored
 	}
-	return strconv.AppendInt(room[:0], unzigzag(numberOf(code, stored)), 10)
+	return integer.Format(unzigzag(numberOf(code, stored)), room)
 }

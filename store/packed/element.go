@@ -41,7 +41,7 @@ func (e Element) Append(dst []byte) []byte {
 // Bytes returns the element as text; that of a number is written to room.
 func (e Element) Bytes(room *[IntTextMax]byte) []byte {
 	if e.IsNum {
-		return strconv.AppendInt(room[:0], e.Num, 10)
+		return integer.Format(e.Num, room)
 	}
 	return e.Text
 }
@@ -56,7 +56,7 @@ func (e Element) Equal(text []byte) bool {
 }
 
 // IntTextMax is the longest decimal form of a 64-bit number.
-const IntTextMax = 20
+const IntTextMax = integer.TextMax
 
 // Digits returns the length of a number's decimal form.
 func Digits(n int64) int {

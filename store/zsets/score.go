@@ -2,9 +2,9 @@ package zsets
 
 import (
 	"math"
-	"strconv"
 
 	"valkey/internal/double"
+	"valkey/internal/integer"
 	"valkey/store/packed"
 )
 
@@ -39,5 +39,5 @@ func firstText(run []byte, room *[packed.IntTextMax]byte) []byte {
 		return text
 	}
 	n, _ := packed.FirstInt(run)
-	return strconv.AppendInt(room[:0], n, 10)
+	return integer.Format(n, room)
 }
