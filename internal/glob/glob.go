@@ -12,14 +12,22 @@
 // tail retries from the latest star alone, since what an earlier star could offer is a subset of that.
 package glob
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // starsMax is how many stars a match may pass through; beyond it the answer is no. Valkey has the same limit, and
 // clients can see it.
 const starsMax = 1000
 
 // Match reports whether s matches pattern whole.
-func Match(pattern, s []byte) bool { return match(pattern, s, false) }
+func Match(pattern, s []byte) bool {
+	if len(pattern) > 0 && len(s) > 0 && pattern[0] != s[0] && !special[pattern[0]] { // Most names of a scan end here.
+		return false
+	}
+	return match(pattern, s, false)
+}
 
 // MatchFold is Match with ASCII letters of either case taken as equal.
 func MatchFold(pattern, s []byte) bool { return match(pattern, s, true) }
@@ -44,6 +52,9 @@ func match(pattern, s []byte, fold bool) bool {
 			stars++
 			if stars > starsMax {
 				return false
+			}
+			if !fold && literal(pattern) {
+				return bytes.HasSuffix(s, pattern)
 			}
 			retryPattern, retryText = pattern, s
 			continue
@@ -73,6 +84,16 @@ func match(pattern, s []byte, fold bool) bool {
 
 // special has the bytes that do not stand for themselves in a pattern.
 var special = [256]bool{'*': true, '?': true, '[': true, '\\': true}
+
+// literal reports whether every byte of a pattern stands for itself. It begins at the end, where most stars are.
+func literal(pattern []byte) bool {
+	for _, c := range slices.Backward(pattern) {
+		if special[c] {
+			return false
+		}
+	}
+	return true
+}
 
 func skipStars(pattern []byte) []byte {
 	for len(pattern) > 0 && pattern[0] == '*' {
