@@ -11,7 +11,6 @@ import (
 	"valkey/store"
 	"valkey/store/block"
 	"valkey/store/hashes"
-	"valkey/store/packed"
 	"valkey/store/sets"
 	"valkey/store/zsets"
 )
@@ -91,8 +90,7 @@ func scanElements(en store.Entry, at uint64, emit func(name, value []byte)) (nex
 			}
 		})
 	case store.Set:
-		var room [packed.IntTextMax]byte
-		return sets.Of(en).Scan(at, func(e packed.Element) { emit(e.Bytes(&room), nil) })
+		return sets.Of(en).Scan(at, func(member []byte) { emit(member, nil) })
 	default:
 		var c zsets.Cursor
 		return zsets.Of(en).Scan(at, &c, func() {

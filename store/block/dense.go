@@ -85,12 +85,6 @@ func (k *Block) ElementIn(i int, room *[2]Digits) (key, value []byte, deadline i
 	return key, value, NoDeadline
 }
 
-// Cursor is a place in a dense block. The zero value is that of the first element.
-type Cursor struct {
-	index  int
-	passed int // This counts the bytes of the elements before it.
-}
-
 // Next returns the pair of a dense block at a cursor, and advances the cursor. The texts of numbers are written to
 // room, which can lie on the caller's stack.
 func (k *Block) Next(c *Cursor, room *[2]Digits) (key, value []byte) {

@@ -26,6 +26,51 @@ func (k *Block) denseMember(i, at int) packed.Element {
 	return packed.Element{Num: joinKey(k.Tag(i), numberOf(code, k.b[at:end])), IsNum: true}
 }
 
+// NextMember is NextKey that returns a number as one.
+func (k *Block) NextMember(c *Cursor) packed.Element {
+	if !k.dense {
+		return packed.Element{Text: k.NextKey(c, nil)}
+	}
+	i, at := c.index, k.body()+c.passed
+	c.index++
+	c.passed += denseLen(k.keyLens()[i])
+	return k.denseMember(i, at)
+}
+
+// DeleteMembers removes the keys at some rising places in one pass, and returns the new size of the block. At least one
+// key must stay. The view is dead afterwards.
+func (k *Block) DeleteMembers(places []int) (size int) {
+	body := k.b[k.body():k.Size()]
+	used, from := 0, 0
+	var c Cursor
+	for _, i := range places {
+		k.Seek(&c, i)
+		used += copy(body[used:], body[from:c.passed])
+		if !k.dense && k.keyCode(i) == outerKey {
+			k.freeAt(k.body() + c.passed)
+		}
+		k.Seek(&c, i+1)
+		from = c.passed
+	}
+	used += copy(body[used:], body[from:])
+	count := k.count - len(places)
+	size = headOf(count, used)
+	for _, row := range [...][]byte{k.tags(), k.keyLens()} {
+		from = 0
+		for _, i := range places {
+			size += copy(k.b[size:], row[from:i])
+			from = i + 1
+		}
+		size += copy(k.b[size:], row[from:])
+	}
+	size += copy(k.b[size:], body[:used])
+	writeHead(k.b, count, used, k.special)
+	if k.dense {
+		markDense(k.b)
+	}
+	return size
+}
+
 // DenseMembers yields the keys of a dense block in their order.
 func (k *Block) DenseMembers(yield func(packed.Element) bool) {
 	at := k.body()

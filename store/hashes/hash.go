@@ -67,6 +67,15 @@ func (h Hash) Dense() (k block.Block, ok bool) {
 	return k, k.Dense()
 }
 
+// Lasting returns the block of a hash, if it is one and no field has a deadline.
+func (h Hash) Lasting() (k block.Block, ok bool) {
+	if len(h.Body) <= rootBytes {
+		return k, false
+	}
+	k = h.block()
+	return k, !k.Volatile()
+}
+
 // Len returns how many fields there are.
 func (h Hash) Len() int {
 	if t, ok := h.table(); ok {

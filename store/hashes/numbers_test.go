@@ -49,9 +49,15 @@ func checkFields(t *testing.T, v store.Value, want []store.Element) (run []byte)
 		t.Fatalf("%d fields, want %d: %v", h.Len(), len(want), err)
 	}
 	var room [2]block.Digits
+	k := block.At(v.Arena, v.Body, block.Pairs)
+	var index block.Index
+	k.Index(&index, int64(len(want)))
 	for e := range h.Each {
 		w := want[e.Index]
-		for _, got := range []block.Element{e, h.Random(uint64(e.Index), &room)} {
+		at := k.CursorAt(&index, e.Index)
+		sought := block.Element{Key: k.NextKey(&at, new(block.Digits))}
+		sought.Value, sought.Deadline = k.ValueBefore(at, new(block.Digits)), k.DeadlineBefore(at)
+		for _, got := range []block.Element{e, sought, h.Random(uint64(e.Index), &room)} {
 			if !bytes.Equal(got.Key, w.Key) || !bytes.Equal(got.Value, w.Value) || got.Deadline != deadlineOf(w) {
 				t.Fatalf("field %d is %q=%q, want %q=%q", e.Index, got.Key, got.Value, w.Key, w.Value)
 			}
@@ -61,7 +67,7 @@ func checkFields(t *testing.T, v store.Value, want []store.Element) (run []byte)
 		}
 		run = packed.Append(packed.Append(run, w.Key), w.Value)
 	}
-	if k := block.At(v.Arena, v.Body, block.Pairs); !bytes.Equal(k.AppendRun(nil), run) {
+	if !bytes.Equal(k.AppendRun(nil), run) {
 		t.Fatalf("the run is %q, want %q", k.AppendRun(nil), run)
 	}
 	return run

@@ -86,15 +86,10 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 
 // Walk emits members in the order of a scan.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
-	var room []byte
 	for total := int32(min(Set{v}.Len(), math.MaxInt32)); ; {
-		at = Set{v}.Scan(at, func(m packed.Element) {
+		at = Set{v}.Scan(at, func(member []byte) {
 			n--
-			if m.IsNum {
-				room = m.Append(room[:0])
-				m.Text = room
-			}
-			each(store.Element{Key: m.Text, Total: total})
+			each(store.Element{Key: member, Total: total})
 		})
 		if at == 0 || n <= 0 {
 			return at

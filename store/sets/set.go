@@ -142,18 +142,30 @@ func (s Set) blocks(yield func(ptable.Bucket, block.Block) bool) {
 }
 
 // Scan emits some members and returns the cursor for the next, 0 after the last; a scan begins with 0. A small set
-// comes whole, a table by buckets: who is a member from the first call to the last comes at least once.
-func (s Set) Scan(cursor uint64, each func(packed.Element)) (next uint64) {
-	if s.v.Encoding != store.Hashtable {
-		for m := range s.Each {
-			each(m)
+// comes whole, a table by buckets: who is a member from the first call to the last comes at least once. A member is
+// valid only until each returns.
+func (s Set) Scan(cursor uint64, each func(member []byte)) (next uint64) {
+	switch s.v.Encoding {
+	case store.Intset:
+		var room block.Digits
+		ints := s.ints()
+		for i := range ints.Len() {
+			each(integer.Format(ints.At(i), &room))
 		}
-		return 0
+	case store.Listpack:
+		var room block.Digits
+		var at block.Cursor
+		k := s.block()
+		for range k.Len() {
+			each(k.NextKey(&at, &room))
+		}
+	case store.Hashtable:
+		t := s.table()
+		return t.Scan(cursor, func(k block.Block) {
+			for key := range k.Keys {
+				each(key)
+			}
+		})
 	}
-	t := s.table()
-	return t.Scan(cursor, func(b block.Block) {
-		for key := range b.Keys {
-			each(packed.Element{Text: key})
-		}
-	})
+	return 0
 }

@@ -50,6 +50,14 @@ func change(t *testing.T) func(ed *store.Edit, want []store.Element, r *rand.Ran
 				t.Fatalf("%q was popped and is no member", popped)
 			}
 			without(at(popped))
+		case op == 2 && len(want) > 1 && ed.Value().Encoding == store.Listpack:
+			sets.PopPacked(ed, 1+r.IntN(len(want)-1), r, func(m packed.Element) {
+				i := at(string(m.Append(nil)))
+				if i < 0 {
+					t.Fatalf("%v was popped and is no member", m)
+				}
+				without(i)
+			})
 		case op < 4 && len(want) > 0:
 			text := string(want[r.IntN(len(want))].Key)
 			if op == 1 {
@@ -246,6 +254,11 @@ func TestRandomIsFair(t *testing.T) {
 			{"Random", func(count func(packed.Element)) {
 				for range perMember * c.n {
 					count(s.Random(r))
+				}
+			}},
+			{"Draws", func(count func(packed.Element)) {
+				for m := range s.Draws(int64(perMember*c.n), r) {
+					count(m)
 				}
 			}},
 			{"few of Sample", func(count func(packed.Element)) {

@@ -11,12 +11,15 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// prepared is a server with a small hash and a big one, and a function that runs one call.
+// prepared is a server with a small hash, one of numbers and a big one, and a function that runs one call.
 func prepared(t testing.TB, call []string) (run func()) {
 	t.Helper()
 	s := enginetest.New(t, hashes.Commands)
 	for i := range 10 {
 		s.Do("HSET", "small", fmt.Sprint("f", i), fmt.Sprintf("value%03d", i))
+	}
+	for i := range 500 {
+		s.Do("HSET", "numbers", fmt.Sprint(i), fmt.Sprint(i*1000003))
 	}
 	for i := range 1000 {
 		s.Do("HSET", "big", fmt.Sprint("f", i), strings.Repeat("v", 64))
@@ -41,6 +44,7 @@ var usual = [][]string{
 	{"HGET", "small", "f5"}, {"HGET", "big", "f5"}, {"HSET", "small", "f5", "value005"},
 	{"HSET", "big", "f5", strings.Repeat("x", 64)}, {"HGETALL", "small"}, {"HMGET", "small", "f5", "f6"},
 	{"HEXISTS", "big", "f5"}, {"HLEN", "big"},
+	{"HRANDFIELD", "numbers", "100", "WITHVALUES"}, {"HRANDFIELD", "numbers", "-100"},
 }
 
 // TestNoAllocations holds the commands that clients send most to allocate nothing.

@@ -6,6 +6,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/server/engine"
 	"valkey/store/block"
+	"valkey/store/sample"
 )
 
 // HRandField replies fields by chance.
@@ -65,8 +66,12 @@ func hRandField(c *engine.Call) error {
 	}
 	r := randomReply{c: c, withValues: withValues}
 	mark := c.Reply.Later()
-	switch {
+	switch k, lasting := v.hash.Lasting(); {
 	case !v.has || count == 0:
+	case lasting && count < 0:
+		r.repeatedOf(&k, -count)
+	case lasting:
+		r.distinctOf(&k, int(min(count, int64(k.Len()))))
 	case count < 0:
 		r.repeated(&v, -count)
 	default:
@@ -137,6 +142,37 @@ func (r *randomReply) add(e block.Element) {
 	r.n++
 }
 
+// addNext is add for the field after a cursor. It spells no value that the reply lacks.
+func (r *randomReply) addNext(k *block.Block, at *block.Cursor) {
+	var room block.Digits
+	if r.withValues && r.c.Reply.Proto > 2 {
+		r.c.Reply.Array(2)
+	}
+	r.c.Reply.Bulk(k.NextKey(at, &room))
+	if r.withValues {
+		r.c.Reply.Bulk(k.ValueBefore(*at, &room))
+	}
+	r.n++
+}
+
+// repeatedOf is repeated for a block without deadlines.
+func (r *randomReply) repeatedOf(k *block.Block, count int64) {
+	var index block.Index
+	for k.Index(&index, count); count > 0 && !r.c.Overflowing(); count-- {
+		at := k.CursorAt(&index, r.c.Rand.IntN(k.Len()))
+		r.addNext(k, &at)
+	}
+}
+
+// distinctOf is distinct for a block without deadlines, which has at least count fields.
+func (r *randomReply) distinctOf(k *block.Block, count int) {
+	var at block.Cursor
+	for i := range sample.Ranks(r.c.Rand, count, k.Len()) {
+		k.Seek(&at, i)
+		r.addNext(k, &at)
+	}
+}
+
 // repeated draws fields, the same one perhaps more than once.
 func (r *randomReply) repeated(v *view, count int64) {
 	p := picker{v: *v}
@@ -151,6 +187,12 @@ func (r *randomReply) repeated(v *view, count int64) {
 
 // distinct replies up to count different fields.
 func (r *randomReply) distinct(v *view, count int) {
+	if count == v.hash.Len() {
+		for e := range v.all {
+			r.add(e)
+		}
+		return
+	}
 	list := v.draw(r.c, count)
 	if len(list) < count && !v.hash.Volatile() {
 		left := v.hash.Len()
@@ -174,15 +216,16 @@ func (r *randomReply) distinct(v *view, count int) {
 	}
 }
 
-// draw returns n distinct fields, if they are a small share of all and soon found.
+// draw returns n distinct fields, if they are a small share of all and soon found. The hash must not be dense, since
+// the fields that it returns would share the room for their digits.
 func (v *view) draw(c *engine.Call, n int) []block.Element {
 	if n*drawShare > v.hash.Len() {
 		return nil
 	}
 	list, drawn := make([]block.Element, 0, n), make(map[string]struct{}, n)
-	rooms := make([][2]block.Digits, n)
+	var room [2]block.Digits
 	for range drawTries * n {
-		e := v.hash.Random(c.Rand.Uint64(), &rooms[len(list)])
+		e := v.hash.Random(c.Rand.Uint64(), &room)
 		if _, twice := drawn[string(e.Key)]; twice || v.past(e.Deadline) {
 			continue
 		}

@@ -47,14 +47,17 @@ func hScan(c *engine.Call) error {
 	}
 	emit := func(k block.Block) {
 		o.Seen += int64(k.Len())
-		for e := range k.Each {
-			if v.past(e.Deadline) || !o.Matches(e.Key) {
+		var at block.Cursor
+		var room block.Digits
+		for range k.Len() {
+			name := k.NextKey(&at, &room)
+			if !o.Matches(name) || v.past(k.DeadlineBefore(at)) {
 				continue
 			}
-			c.Reply.Bulk(e.Key)
+			c.Reply.Bulk(name)
 			o.Sent++
 			if !o.Bare {
-				c.Reply.Bulk(e.Value)
+				c.Reply.Bulk(k.ValueBefore(at, &room))
 				o.Sent++
 			}
 		}

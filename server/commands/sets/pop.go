@@ -7,6 +7,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
 	"valkey/store"
+	"valkey/store/packed"
 	"valkey/store/sets"
 )
 
@@ -88,10 +89,14 @@ func popMany(c *engine.Call) error {
 		gone := removals{c: c, key: k.Name}
 		c.Reply.Set(int(count))
 		ed := w.Edit(kind)
-		ed.Batch(int(count))
-		if count >= stay*popRest {
+		switch {
+		case count >= stay*popRest:
+			ed.Batch(int(count))
 			popMost(ed, int(stay), &gone)
-		} else {
+		case ed.Entry().Encoding() == store.Listpack:
+			sets.PopPacked(ed, int(count), c.Rand, func(m packed.Element) { gone.take(m.Append(gone.text)) })
+		default:
+			ed.Batch(int(count))
 			for range count {
 				gone.take(sets.Pop(ed, c.Rand, gone.text))
 			}

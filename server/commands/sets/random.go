@@ -59,7 +59,10 @@ func sRandMember(c *engine.Call) error {
 // exceeds its limit is closed, and gets no more.
 func repeated(c *engine.Call, s sets.Set, n int64) {
 	c.Reply.Array(int(n))
-	for ; n > 0 && !c.Overflowing(); n-- {
-		reply(c.Reply, s.Random(c.Rand))
+	for m := range s.Draws(n, c.Rand) {
+		if c.Overflowing() {
+			return
+		}
+		reply(c.Reply, m)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"valkey/frontend/command"
 	"valkey/server/commands/args"
 	"valkey/server/engine"
-	"valkey/store/packed"
 )
 
 // SScan lists the members of a set a few at a time.
@@ -44,15 +43,10 @@ func sScan(c *engine.Call) error {
 	if err := o.Parse(&c.Call, 3, args.OfSet); err != nil {
 		return err
 	}
-	var room [packed.IntTextMax]byte
-	emit := func(m packed.Element) {
+	emit := func(member []byte) {
 		o.Seen++
-		text := m.Text
-		if m.IsNum {
-			text = m.Append(room[:0])
-		}
-		if o.Matches(text) {
-			c.Reply.Bulk(text)
+		if o.Matches(member) {
+			c.Reply.Bulk(member)
 			o.Sent++
 		}
 	}

@@ -2,10 +2,10 @@ package zsets
 
 import (
 	"math"
-	"slices"
 
 	"valkey/frontend/command"
 	"valkey/server/engine"
+	"valkey/store/sample"
 	"valkey/store/zsets"
 )
 
@@ -90,18 +90,7 @@ func drawOnce(c *engine.Call, s zsets.Set, n int, withScores bool) {
 		}
 		return
 	}
-	ranks := make([]int, 0, n)
-	seen := make(map[int]bool, n)
-	for top := s.Len() - n; top < s.Len(); top++ { // Floyd's sample: n draws are enough
-		rank := c.Rand.IntN(top + 1)
-		if seen[rank] {
-			rank = top
-		}
-		seen[rank] = true
-		ranks = append(ranks, rank)
-	}
-	slices.Sort(ranks) // neighbours share their way through the tree
-	for _, rank := range ranks {
+	for rank := range sample.Ranks(c.Rand, n, s.Len()) { // Neighbours share their way through the tree.
 		cur.Seek(s, rank, false)
 		cur.Next()
 		replyOne(c, &cur, withScores)

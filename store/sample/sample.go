@@ -1,0 +1,72 @@
+// Package sample draws distinct ranks, for the commands that return random elements of a value.
+package sample
+
+import (
+	"iter"
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+)
+
+const (
+	// stackWords is how many words of a bitmap lie on the stack, which is enough for any small value by default.
+	stackWords = 8
+	// wordsPerRank is how many words of a bitmap cost as much as one rank costs in a map and a sort.
+	wordsPerRank = 16
+)
+
+// Ranks yields n different numbers below total in rising order, any n with the same probability. It needs at most n
+// draws, by Floyd's algorithm.
+func Ranks(r *rand.Rand, n, total int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		if total/64 > n*wordsPerRank {
+			fromMap(r, n, total, yield)
+		} else {
+			fromBitmap(r, n, total, yield)
+		}
+	}
+}
+
+// fromBitmap draws the ranks that are taken, or those that are left if they are fewer.
+func fromBitmap(r *rand.Rand, n, total int, yield func(int) bool) {
+	var room [stackWords]uint64
+	drawn := append(room[:0], make([]uint64, (total+63)/64)...)
+	var invert uint64
+	if n > total/2 {
+		n = total - n
+		invert = ^uint64(0)
+	}
+	for top := total - n; top < total; top++ {
+		rank := r.IntN(top + 1)
+		if drawn[rank/64]&(1<<(rank%64)) != 0 {
+			rank = top
+		}
+		drawn[rank/64] |= 1 << (rank % 64)
+	}
+	for i, word := range drawn {
+		for word ^= invert; word != 0; word &= word - 1 {
+			if rank := i*64 + bits.TrailingZeros64(word); rank >= total || !yield(rank) {
+				return
+			}
+		}
+	}
+}
+
+func fromMap(r *rand.Rand, n, total int, yield func(int) bool) {
+	ranks := make([]int, 0, n)
+	drawn := make(map[int]bool, n)
+	for top := total - n; top < total; top++ {
+		rank := r.IntN(top + 1)
+		if drawn[rank] {
+			rank = top
+		}
+		drawn[rank] = true
+		ranks = append(ranks, rank)
+	}
+	slices.Sort(ranks)
+	for _, rank := range ranks {
+		if !yield(rank) {
+			return
+		}
+	}
+}
