@@ -117,14 +117,17 @@ func TestParseShortAgreesWithStrconv(t *testing.T) {
 		"4503599627370496.5", "4503599627370497.5", "4503599627370496.51", "9999999999999999999", ".000000000000000001",
 		"0", "-0", "-0.0", ".5", "5.", "0.1", "-123.456", "9007199254740993", "9999999999999999", ".123456789012345",
 		"1234567.12345678", "1.2.3", "1..", ".", "-", "-.", "--1", "", "1234567:.5", "1234567/9", "0.1234567\xfa",
-		"e+1", "-e+1", ".e+1", "1.e+1", "1e+1", "1.5e+:", "1.5e+1e+1", "-0.0e+1",
+		"e+1", "-e+1", ".e+1", "1.e+1", "1e+1", "1.5e+:", "1.5e+1e+1", "-0.0e+1", "1e-", "1e+", "1e1", "1e11", "1e--1",
+		"1e+27", "1e+28", "1e-27", "1e-28", "9007199254740993e+1", "1e+23", "18446744073709551616", "0e-99",
+		"0.018446744073709551616", "0.0009999999999999999999", "00000000000000000000001", "0.0.000000000000000000001",
 	}
 	rng := rand.New(rand.NewPCG(5, 6))
 	for range 100_000 {
 		digits := strconv.FormatUint(rng.Uint64()>>rng.IntN(64), 10)
 		point := rng.IntN(len(digits))
 		text := digits[:point] + "." + digits[point:]
-		texts = append(texts, text, text+"e+"+strconv.Itoa(rng.IntN(11)))
+		exponent := strconv.Itoa(rng.IntN(50))
+		texts = append(texts, text, text+"e+"+exponent, text+"e-"+exponent, "0."+"000000000"[:point%10]+digits)
 	}
 	for _, text := range texts {
 		got, err := Parse([]byte(text))

@@ -43,44 +43,76 @@ func Parse(text []byte) (float64, error) {
 	return f, nil
 }
 
-// shortMax is the length of a short number without its sign: its digits fit into 64 bits.
-const shortMax = 19
+const (
+	// digitsMax is how many digits always fit into 64 bits.
+	digitsMax = 19
+	// powerMax is the greatest power of five that does.
+	powerMax = 27
+)
 
-// divisors has the powers of ten that the digits of a short number are divided by.
-var divisors = func() (powers [shortMax]uint64) {
-	for i, p := 0, uint64(1); i < shortMax; i, p = i+1, p*10 {
+// fives has the powers of five. The other factor of a power of ten only changes a double's exponent.
+var fives = func() (powers [powerMax + 1]uint64) {
+	for i, p := 0, uint64(1); i <= powerMax; i, p = i+1, p*5 {
 		powers[i] = p
 	}
 	return powers
 }()
 
-// parseShort reads the usual number: an optional minus, and digits with an optional point among them. An exponent of
-// one digit may move the point to the right, as Shortest writes numbers with many decimals.
+// parseShort reads the usual number: an optional minus, digits with an optional point among them, and perhaps an
+// exponent as Shortest writes it. It is exact, and leaves numbers with too many digits or too large a power to others.
 func parseShort(text []byte) (f float64, ok bool) {
-	sign, exponent := 1.0, 0
+	sign := 1.0
 	if len(text) > 0 && text[0] == '-' {
 		sign, text = -1, text[1:]
 	}
-	if e := len(text) - len("e+0"); e > 0 && text[e] == 'e' && text[e+1] == '+' && text[e+2]-'0' <= 9 {
-		text, exponent = text[:e], int(text[e+2]-'0')
-	}
-	if len(text) == 0 || len(text) > shortMax {
-		return 0, false
-	}
 	digits, rest := takeDigits(0, text)
-	decimals := 0
+	length, power := len(text)-len(rest), 0
 	if len(rest) > 1 && rest[0] == '.' {
-		decimals = len(rest) - 1
-		digits, rest = takeDigits(digits, rest[1:])
+		decimals := rest[1:]
+		digits, rest = takeDigits(digits, decimals)
+		power = len(rest) - len(decimals)
+		length -= power
 	}
-	decimals -= exponent
+	if len(rest) > 0 {
+		exponent, ok := parseExponent(rest)
+		if !ok {
+			return 0, false
+		}
+		power += exponent
+	}
 	switch {
-	case len(rest) > 0 || decimals < 0:
+	case length == 0 || length > digitsMax && length-leadingZeros(text) > digitsMax || max(power, -power) > powerMax:
 		return 0, false
-	case decimals == 0 || digits == 0:
+	case power == 0 || digits == 0:
 		return sign * float64(digits), true
+	case power > 0:
+		return sign * product(digits, power), true
 	}
-	return sign * quotient(digits, divisors[decimals]), true
+	return sign * quotient(digits, -power), true
+}
+
+// parseExponent reads an "e", a sign, and one or two digits.
+func parseExponent(text []byte) (exponent int, ok bool) {
+	if len(text) < len("e+0") || len(text) > len("e+00") || text[0] != 'e' {
+		return 0, false
+	}
+	n, rest := takeDigits(0, text[2:])
+	if text[1] == '-' {
+		return -int(n), len(rest) == 0
+	}
+	return int(n), len(rest) == 0 && text[1] == '+'
+}
+
+// leadingZeros counts the zeros that a number begins with, on both sides of its point.
+func leadingZeros(text []byte) (n int) {
+	for _, c := range text {
+		if c == '0' {
+			n++
+		} else if c != '.' {
+			break
+		}
+	}
+	return n
 }
 
 // takeDigits continues a number with the digits that a text begins with, eight at a time where it can: Daniel Lemire,
@@ -105,14 +137,25 @@ func takeDigits(n uint64, text []byte) (_ uint64, rest []byte) {
 	return n, nil
 }
 
-// quotient is a/b, rounded once: it takes at least 61 bits by integer division, with the last one set for a remainder.
-func quotient(a, b uint64) float64 {
+// quotient is a ÷ 10^power, rounded once: it takes at least 61 bits by integer division, with the last one set for a
+// remainder.
+func quotient(a uint64, power int) float64 {
+	b := fives[power]
 	shiftA, shiftB := bits.LeadingZeros64(a), bits.LeadingZeros64(b)
 	a, b = a<<shiftA, b<<shiftB
 	q, remainder := bits.Div64(a>>2, a<<62, b)
-	scale := math.Float64frombits(uint64(1023-62-shiftA+shiftB) << 52)
-	return float64(int64(q|min(remainder, 1))) * scale
+	return float64(int64(q|min(remainder, 1))) * powerOfTwo(shiftB-shiftA-62-power)
 }
+
+// product is a × 10^power, rounded once in the same way.
+func product(a uint64, power int) float64 {
+	b := fives[power]
+	shiftA, shiftB := bits.LeadingZeros64(a), bits.LeadingZeros64(b)
+	high, low := bits.Mul64(a<<shiftA, b<<shiftB)
+	return float64(int64(high>>1|min(high&1|low, 1))) * powerOfTwo(65-shiftA-shiftB+power)
+}
+
+func powerOfTwo(n int) float64 { return math.Float64frombits(uint64(1023+n) << 52) }
 
 // infinity reads "inf" or "infinity" in any case, with a sign or none.
 func infinity(text []byte) (float64, error) {
