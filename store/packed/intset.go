@@ -2,15 +2,18 @@ package packed
 
 import (
 	"encoding/binary"
+	"math/bits"
+	"slices"
 )
 
-// An intset is a set of numbers: their width (2, 4 or 8 bytes), their count, and the numbers in rising order.
+// An intset is a set of numbers: their width, their count, and the numbers in rising order. In a file the width is 2, 4
+// or 8 bytes. In memory it is any from 2 to 8, and the file has the next of its three.
 const intsetHead = 8
 
 // Intset is the bytes of one that a walk has accepted or that was made here. An empty slice is an empty set.
 type Intset []byte
 
-// WalkIntset follows an intset and emits its numbers. It returns what is wrong, or "".
+// WalkIntset follows an intset of a file and emits its numbers. It returns what is wrong, or "".
 func WalkIntset(b []byte, each func(Element)) (why string) {
 	if len(b) < intsetHead {
 		return "an intset without a head"
@@ -45,40 +48,70 @@ func (s Intset) Len() int {
 
 func (s Intset) width() int { return int(s[0]) }
 
-// widthOf returns the bytes that a number needs.
-func widthOf(n int64) int {
-	switch {
-	case int64(int16(n)) == n:
-		return 2
-	case int64(int32(n)) == n:
-		return 4
-	}
-	return 8
-}
+// widthOf returns the bytes that a number needs, with its sign.
+func widthOf(n int64) int { return max(bits.Len64(uint64(n^n>>63))/8+1, 2) }
+
+// fileWidth returns the width that a file has for numbers of a width.
+func fileWidth(width int) int { return 1 << bits.Len(uint(width-1)) }
 
 // At returns number i.
 func (s Intset) At(i int) int64 { return s.at(s.width(), i) }
 
+// word returns the eight bytes that end with number i. The head precedes the first number, so they always exist.
+func (s Intset) word(width, i int) []byte { return s[(i+1)*width:][:8] }
+
+// spareBits returns how many bits of a word lie before its number.
+func spareBits(width int) int { return (64 - 8*width) & 63 }
+
 func (s Intset) at(width, i int) int64 {
-	switch b := s[intsetHead+i*width:]; width {
-	case 2:
-		return int64(int16(binary.LittleEndian.Uint16(b)))
-	case 4:
-		return int64(int32(binary.LittleEndian.Uint32(b)))
-	default:
-		return int64(binary.LittleEndian.Uint64(b))
-	}
+	return int64(binary.LittleEndian.Uint64(s.word(width, i))) >> spareBits(width)
 }
 
 func (s Intset) put(width, i int, n int64) {
-	switch b := s[intsetHead+i*width:]; width {
-	case 2:
-		binary.LittleEndian.PutUint16(b, uint16(n))
-	case 4:
-		binary.LittleEndian.PutUint32(b, uint32(n))
-	default:
-		binary.LittleEndian.PutUint64(b, uint64(n))
+	word, spare := s.word(width, i), spareBits(width)
+	binary.LittleEndian.PutUint64(word, binary.LittleEndian.Uint64(word)&(1<<spare-1)|uint64(n)<<spare)
+}
+
+// putLast is put that may overwrite all that precedes the number. A set that is written from its end needs no more.
+func (s Intset) putLast(width, i int, n int64) {
+	binary.LittleEndian.PutUint64(s.word(width, i), uint64(n)<<spareBits(width))
+}
+
+func (s Intset) putHead(width, count int) {
+	binary.LittleEndian.PutUint32(s, uint32(width))
+	binary.LittleEndian.PutUint32(s[4:], uint32(count))
+}
+
+// ForFile returns the set as a file has it. If that differs, it is written to room, which grows as needed.
+func (s Intset) ForFile(room *[]byte) Intset {
+	if len(s) == 0 || s.width() == fileWidth(s.width()) {
+		return s
 	}
+	size := intsetHead + s.Len()*fileWidth(s.width())
+	*room = slices.Grow((*room)[:0], size)[:size]
+	s.CopyTo(*room)
+	return *room
+}
+
+// NarrowSize returns the least bytes that a file's set, which has numbers, needs in memory. The width stays above the
+// next smaller one of files, so that the set is saved as it was loaded.
+func (s Intset) NarrowSize() int {
+	count := s.Len()
+	return intsetHead + count*max(widthOf(s.At(0)), widthOf(s.At(count-1)), s.width()/2+1)
+}
+
+// CopyTo writes a set that has numbers to other memory, in the width that fills it.
+func (s Intset) CopyTo(to Intset) {
+	if len(to) == len(s) {
+		copy(to, s)
+		return
+	}
+	count, was := s.Len(), s.width()
+	width := (len(to) - intsetHead) / count
+	for i := count - 1; i >= 0; i-- {
+		to.putLast(width, i, s.at(was, i))
+	}
+	to.putHead(width, count)
 }
 
 // Find returns where a number is, or where it would have to be.
@@ -133,11 +166,10 @@ func WriteIntset(s Intset, numbers []int64) {
 		return
 	}
 	width := (len(s) - intsetHead) / len(numbers)
-	binary.LittleEndian.PutUint32(s, uint32(width))
-	binary.LittleEndian.PutUint32(s[4:], uint32(len(numbers)))
-	for i, n := range numbers {
-		s.put(width, i, n)
+	for i, n := range slices.Backward(numbers) {
+		s.putLast(width, i, n)
 	}
+	s.putHead(width, len(numbers))
 }
 
 // SizeWith returns the bytes of the set with one more number, which is n.
@@ -171,8 +203,7 @@ func (s Intset) Insert(at int, n int64) Intset {
 	from := intsetHead + at*width
 	copy(grown[from+width:], grown[from:intsetHead+count*width])
 	grown.put(width, at, n)
-	binary.LittleEndian.PutUint32(grown, uint32(width))
-	binary.LittleEndian.PutUint32(grown[4:], uint32(count+1))
+	grown.putHead(width, count+1)
 	return grown
 }
 

@@ -129,8 +129,16 @@ func TestIntsetModel(t *testing.T) {
 				continue
 			}
 			var got []int64
-			if why := WalkIntset(s, func(e Element) { got = append(got, e.Num) }); why != "" {
+			saved := s.ForFile(new([]byte))
+			if why := WalkIntset(saved, func(e Element) { got = append(got, e.Num) }); why != "" {
 				t.Fatalf("seed %d: %s", seed, why)
+			}
+			if len(want) > 0 {
+				loaded := make(Intset, saved.NarrowSize())
+				saved.CopyTo(loaded)
+				if again := loaded.ForFile(new([]byte)); len(loaded) > len(s) || !bytes.Equal(again, saved) {
+					t.Fatalf("seed %d: %x is loaded as %x, and saved as %x", seed, saved, loaded, again)
+				}
 			}
 			if !slices.Equal(got, want) || s.Len() != len(want) {
 				t.Fatalf("seed %d: %v, want %v", seed, got, want)
@@ -165,14 +173,20 @@ func TestIntsetSift(t *testing.T) {
 // TestIntsetWidths: the width follows the widest number that was ever there.
 func TestIntsetWidths(t *testing.T) {
 	var s Intset
-	for i, n := range []int64{1, math.MinInt16, math.MaxInt16 + 1, math.MinInt32, math.MaxInt32 + 1} {
-		at, _ := s.Find(n)
-		s = s.Insert(at, n)
-		if want := []int{2, 2, 4, 4, 8}[i]; s.width() != want {
-			t.Errorf("width %d with %d, want %d", s.width(), n, want)
+	for _, c := range []struct {
+		n              int64
+		memory, inFile int
+	}{
+		{1, 2, 2}, {math.MinInt16, 2, 2}, {math.MaxInt16 + 1, 3, 4}, {-1 << 23, 3, 4}, {1 << 23, 4, 4},
+		{math.MinInt32, 4, 4}, {math.MaxInt32 + 1, 5, 8}, {1 << 39, 6, 8}, {1 << 47, 7, 8}, {math.MinInt64, 8, 8},
+	} {
+		at, _ := s.Find(c.n)
+		s = s.Insert(at, c.n)
+		if inFile := s.ForFile(new([]byte)).width(); s.width() != c.memory || inFile != c.inFile {
+			t.Errorf("widths %d and %d with %d, want %d and %d", s.width(), inFile, c.n, c.memory, c.inFile)
 		}
 	}
-	at, _ := s.Find(math.MaxInt32 + 1)
+	at, _ := s.Find(math.MinInt64)
 	if s = s.Delete(at); s.width() != 8 {
 		t.Errorf("width %d after the widest went", s.width())
 	}
@@ -197,7 +211,7 @@ func wholeForms() map[string][]byte {
 	}
 	return map[string][]byte{
 		"listpack": AppendListpack(nil, run, len(texts)+1),
-		"intset":   s,
+		"intset":   s.ForFile(new([]byte)),
 		"ziplist":  []byte("\x14\x00\x00\x00\x10\x00\x00\x00\x03\x00\x00\x02hi\x04\xf3\x02\xfe\x07\xff"),
 		"zipmap":   []byte("\x02\x01a\x01\x00b\x02cc\x03\x02ddd..\xff"),
 	}

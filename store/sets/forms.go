@@ -12,7 +12,7 @@ import (
 // The forms in which files have sets: the codes are those of Valkey.
 const (
 	codeMembers  = 2  // members one by one
-	codeIntset   = 11 // the numbers as they lie in the body
+	codeIntset   = 11 // the numbers, in one of three widths
 	codeListpack = 20
 )
 
@@ -32,7 +32,7 @@ var errTwice = errors.New("a set has a member twice")
 
 var forms = []store.Form{
 	{Code: codeMembers, Write: writeMembers, Read: readMembers, Flat: true, Head: writeCount, Part: writeMember},
-	{Code: codeIntset, Write: func(w store.PartWriter, v store.Value) { w.Text(v.Body) }, Read: readIntset},
+	{Code: codeIntset, Write: writeIntset, Read: readIntset},
 	{Code: codeListpack, Write: writeListpack, Read: readListpack},
 }
 
@@ -60,6 +60,8 @@ func writeMembers(w store.PartWriter, v store.Value) {
 func writeCount(w store.PartWriter, v store.Value) { w.Count(Set{v}.Len()) }
 
 func writeMember(w store.PartWriter, e *store.Element) { w.Text(e.Key) }
+
+func writeIntset(w store.PartWriter, v store.Value) { w.Text(Set{v}.ints().ForFile(&v.Scratch)) }
 
 func writeListpack(w store.PartWriter, v store.Value) {
 	run := v.Scratch[:0]
@@ -186,7 +188,8 @@ func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error)
 func addWhole(ed *store.Edit, whole store.Element) error {
 	switch v, n := ed.Value(), int(whole.Total); {
 	case whole.Tag == wholeIntset && n <= intsLimit(v):
-		copy(ed.Resize(store.Intset, len(whole.Value)).Body, whole.Value)
+		ints := packed.Intset(whole.Value)
+		ints.CopyTo(ed.Resize(store.Intset, ints.NarrowSize()).Body)
 	case whole.Tag == wholeListpack && n <= v.Limits.Set.Entries:
 		v.Scratch = block.MembersFromRun(v.Scratch, &v.Hash, packed.Run(whole.Value), n)
 		copy(ed.Resize(store.Listpack, len(v.Scratch)).Body, v.Scratch)

@@ -98,7 +98,7 @@ func intset(n ...int64) string {
 		at, _ := s.Find(n)
 		s = s.Insert(at, n)
 	}
-	return string(s)
+	return string(s.ForFile(new([]byte)))
 }
 
 func listpack(members ...string) string {
