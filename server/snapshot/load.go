@@ -194,7 +194,8 @@ func (l *loader) send() error {
 	b := l.filling
 	b.read = l.r.Consumed()
 	ample := l.budget.ample(b.demand)
-	if _, beside := l.o.Into.(*store.Aside); ample && !beside { // else clients are served meanwhile
+	// Clients are served beside a load into an Aside. The last batch, which is all of a small file, needs no huge page.
+	if _, beside := l.o.Into.(*store.Aside); ample && !beside && b.err == nil {
 		l.o.Store.PrefaultForLoad()
 	}
 	if !ample && b.demand >= grantBytes { // large values must not pile up on the heap

@@ -3,6 +3,10 @@ package rdb
 const (
 	// sealFlushBytes is how much a Sealer gathers before it writes.
 	sealFlushBytes = 256 << 10
+	// A Sealer takes a buffer of sealRoom bytes in one step once it gets a draft of sealRoomFrom. Growing by append would
+	// touch five times as much fresh memory.
+	sealRoom     = sealFlushBytes + sealFlushBytes/8
+	sealRoomFrom = 16 << 10
 	// partBytes is the size of the parts of a PayloadParts: copying one and adding it to the checksum takes some 0.1 ms.
 	partBytes = 64 << 10
 	// sealBufferKept is the largest buffer that a Sealer keeps between writes.

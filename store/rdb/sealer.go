@@ -72,6 +72,9 @@ func (s *Sealer) Begin() error {
 
 // Seal writes a draft, which stays as it is.
 func (s *Sealer) Seal(d *Draft) error {
+	if len(d.buf) >= sealRoomFrom && cap(s.out) < sealRoom {
+		s.out = append(make([]byte, 0, sealRoom), s.out...)
+	}
 	s.draft(d, sealFlushBytes)
 	return s.err
 }
