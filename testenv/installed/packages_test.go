@@ -96,6 +96,37 @@ func TestUnitsAllowTheDirectives(t *testing.T) {
 	})
 }
 
+func TestPackagesReloadFrontPorts(t *testing.T) {
+	const (
+		reinstall = install + "--reinstall /packages/valkey-sentinel_*.deb"
+		configure = "echo 'OPTIONS=--sentinels 127.0.0.1 --port %s' >/etc/valkey/front-mymaster.env"
+		processes = "wc -l </sys/fs/cgroup$(systemctl show -P ControlGroup " + frontUnit + ")/cgroup.procs"
+	)
+	m := boot(t, "bookworm")
+	m.run(install + "/packages/valkey-{tools,server,sentinel}_*.deb")
+	m.run(fmt.Sprintf(configure, "6400 --keep-sessions") + "; systemctl start " + frontUnit)
+	first := m.property(frontUnit, "MainPID")
+	// The server would end the session, so only the sentinel's package is installed again.
+	m.want(`exec 5<>/dev/tcp/127.0.0.1/6400; ping() { echo PING >&5; read -r -t 60 reply <&5; }; ping; `+reinstall+
+		`; systemctl reload `+frontUnit+`; ping; echo $reply`, "+PONG")
+	m.want("journalctl --sync; journalctl -u "+frontUnit+" | grep -c 'reload is complete'", "2")
+
+	m.run(fmt.Sprintf(configure, "6379")) // The server has this port.
+	m.want("systemctl reload "+frontUnit+" || valkey-cli -p 6400 ping", "PONG")
+	m.run(fmt.Sprintf(configure, "6401"))
+	m.want("systemctl reload "+frontUnit+"; valkey-cli -p 6401 ping", "PONG")
+	await(t, time.Minute, "the parent and one child are left", func() bool { return m.run(processes) == "2" })
+	if m.property(frontUnit, "MainPID") != first {
+		t.Fatal("the front port has been restarted")
+	}
+
+	m.run("rm /run/valkey-front-mymaster/reload; " + reinstall) // Release 0.5.0 has no such socket.
+	if m.property(frontUnit, "MainPID") == first {
+		t.Error("a front port that cannot reload has not been restarted")
+	}
+	m.want("systemctl reload "+frontUnit+"; systemctl stop "+frontUnit+"; systemctl show -P Result "+frontUnit, "success")
+}
+
 // TestNeedrestartSparesFrontPorts has needrestart act unasked after apt, as it does on Ubuntu Server.
 func TestNeedrestartSparesFrontPorts(t *testing.T) {
 	m := boot(t, "bookworm")
