@@ -70,6 +70,14 @@ func TestRoleInstallsAFrontPort(t *testing.T) {
 		t.Errorf("after the primary's stop, the connection gets %d, %v", n, err)
 	}
 
+	before = otherFronts()
+	s.vars.FrontPort = 6401
+	s.apply("a run with another port", true)
+	wantTexts(t, s.askFront(s.hosts[1], "get", "n"), "2")
+	if after := otherFronts(); after != before {
+		t.Errorf("the front ports were restarted instead of reloaded: they were %s, and are %s", before, after)
+	}
+
 	s.vars.FrontPort = 0
 	s.apply("a run without a front port", true)
 	s.hosts[1].want("systemctl is-active valkey-sentinel-front@mymaster || true", "inactive")

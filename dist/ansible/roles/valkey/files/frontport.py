@@ -2,16 +2,22 @@
 
 import os
 import pathlib
+import re
 import time
 
 import conffile
 from system import Failure, run, succeeds
 
 
+def addresses(environment):
+    return re.findall(r"--(?:http-)?bind[ =]\S+", environment)
+
+
 class FrontPort:
     def __init__(self, name):
         self.unit = f"valkey-sentinel-front@{name}.service"
         self.path = f"/etc/valkey/front-{name}.env"
+        self.socket = f"/run/valkey-front-{name}/reload"
 
     def environment(self):
         """Returns the file that the unit reads, which is empty if there is none."""
@@ -27,13 +33,35 @@ class FrontPort:
         run("systemctl", "enable", self.unit)
         return succeeds("systemctl", "restart", self.unit)
 
+    def reloads(self):
+        """Tells whether a process runs that can be reloaded, under a unit that can. Release 0.5.0 has neither."""
+        unit_can = run("systemctl", "show", "--value", "--property", "CanReload", self.unit).strip() == "yes"
+        return unit_can and os.path.exists(self.socket)
+
+    def reload(self, environment):
+        """Tells whether a new process has taken over."""
+        conffile.replace(self.path, environment, "root")
+        run("systemctl", "enable", self.unit)
+        return succeeds("systemctl", "reload", self.unit)
+
+    def log(self, since):
+        run("journalctl", "--sync")
+        return run("journalctl", "--unit", self.unit, "--since", f"@{since:.6f}", "--output", "cat")
+
     def change(self, environment):
-        """Starts the front port with new settings. If it refuses them, it gets its former ones back."""
+        """Runs the installed program with new settings. If it refuses them, the front port keeps its former ones."""
         former, began = self.environment(), time.time()
+        if self.reloads():
+            if self.reload(environment):
+                return
+            # A new process cannot open 0.0.0.0 beside 127.0.0.1, or the reverse. Only a restart helps with that.
+            if addresses(environment) == addresses(former):
+                conffile.replace(self.path, former, "root")
+                raise Failure("the front port does not reload, so check valkey_front_port and valkey_front_options:\n"
+                              f"{self.log(began)}It runs with its former settings.")
         if self.start(environment):
             return
-        run("journalctl", "--sync")
-        log = run("journalctl", "--unit", self.unit, "--since", f"@{began:.6f}", "--output", "cat")
+        log = self.log(began)
         if not former:
             self.remove()
         elif self.start(former):

@@ -427,17 +427,20 @@ class Node:
         environment = self.front_environment()
         if not environment:
             return "front" in self.record
-        applied = self.record.get("front") == digest(environment) and FrontPort(self.name).environment() == environment
-        return not applied or not is_running(f"sentinel-front@{self.name}")
+        port = FrontPort(self.name)
+        applied = self.record.get("front") == digest(environment) and port.environment() == environment
+        outdated = self.record.get("front version") != self.wanted["version"] and port.reloads()
+        return not applied or outdated or not is_running(f"sentinel-front@{self.name}")
 
     def front(self):
-        """New packages alone restart no front port, because that would close its clients' connections."""
+        """The packages reload a front port too, but only warn if that fails. So a new version is reloaded here again."""
         if not self.front_differs():
             return {"changed": False}
         port, environment = FrontPort(self.name), self.front_environment()
         if not environment:
             port.remove()
             del self.record["front"]
+            self.record.pop("front version", None)
         elif "--keep-sessions" not in run("valkey-sentinel", "--help"):
             raise Failure("valkey_front_port needs packages newer than release 0.4.0")
         else:
@@ -445,6 +448,7 @@ class Node:
             self.save_record()
             port.change(environment)
             self.record["front"] = digest(environment)
+            self.record["front version"] = self.wanted["version"]
         self.save_record()
         return {"changed": True}
 
