@@ -64,6 +64,8 @@ sentinel:
 # The pods behind the service that follows the primary. Clients that ask the sentinels need none: set replicas to 0.
 front:
   replicas: 2
+  # A pod that stops ends each connection between two requests, spread over this time. With 0 it closes all at once.
+  drainSeconds: 10
   serviceType: ClusterIP
   serviceAnnotations: {}
 

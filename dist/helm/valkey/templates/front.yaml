@@ -46,10 +46,11 @@ spec:
       {{- include "valkey.podMetadata" $it | nindent 6 }}
     spec:
       {{- include "valkey.pod" $it | nindent 6 }}
-      terminationGracePeriodSeconds: 30
+      # This covers the stop hook, the drain, and the second that its last replies get.
+      terminationGracePeriodSeconds: {{ add (int .Values.front.drainSeconds) 20 }}
       containers:
         - {{ include "valkey.container" $it | indent 10 | trim }}
-          command: [sh, /config/front.sh]
+          command: [sh, /config/front.sh, {{ int .Values.front.drainSeconds | quote }}]
           ports:
             - {name: primary, containerPort: 6379}
             - {name: http, containerPort: 8379}
@@ -62,7 +63,8 @@ spec:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2
             timeoutSeconds: 3
-          # New connections still arrive until every node has dropped this pod from the service.
+          # New connections still arrive until every node has dropped this pod from the service. The drain begins
+          # after that, so that its clients reconnect to another pod.
           lifecycle:
             preStop:
               exec:
