@@ -211,27 +211,29 @@ func TestFrontPortEnds(t *testing.T) {
 		s.connect()
 		third.play("PING => PONG")
 	})
-	t.Run("a drain answers every command that has run", func(t *testing.T) {
-		s := startService(t, f, "--drain-milliseconds", "50")
-		var answered atomic.Int64
-		var counting sync.WaitGroup
-		for range 2 {
-			c := s.connect()
-			counting.Go(func() {
-				for _, err := c.Call("INCR", "drained"); err == nil; _, err = c.Call("INCR", "drained") {
-					answered.Add(1)
-				}
-			})
-			s.reload("")
-		}
-		if code := s.Stop(t); code != 0 {
-			t.Errorf("the service ends with %d", code)
-		}
-		counting.Wait()
-		if ran, err := ha.Ask(f.Settle(t), testenv.Patience, "GET", "drained"); ran != fmt.Sprint(answered.Load()) {
-			t.Errorf("%d commands were answered, and %v have run: %v", answered.Load(), ran, err)
-		}
-	})
+	for _, mode := range []string{"--keep-sessions=false", "--keep-sessions"} {
+		t.Run("a drain answers all that has run "+mode, func(t *testing.T) {
+			s := startService(t, f, "--drain-milliseconds", "50", mode)
+			var answered atomic.Int64
+			var counting sync.WaitGroup
+			for range 2 {
+				c := s.connect()
+				counting.Go(func() {
+					for _, err := c.Call("INCR", mode); err == nil; _, err = c.Call("INCR", mode) {
+						answered.Add(1)
+					}
+				})
+				s.reload("")
+			}
+			if code := s.Stop(t); code != 0 {
+				t.Errorf("the service ends with %d", code)
+			}
+			counting.Wait()
+			if ran, err := ha.Ask(f.Settle(t), testenv.Patience, "GET", mode); ran != fmt.Sprint(answered.Load()) {
+				t.Errorf("%d commands were answered, and %v have run: %v", answered.Load(), ran, err)
+			}
+		})
+	}
 	t.Run("a second signal cuts a drain short", func(t *testing.T) {
 		s := startService(t, f, "--drain-milliseconds", "3600000")
 		s.connect()
