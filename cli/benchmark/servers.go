@@ -145,11 +145,8 @@ func (s *server) askDirectives() error {
 	}
 	for name, field := range map[string]*string{"save": &s.save, "appendonly": &s.appendonly} {
 		v, err := conn.Do("CONFIG", "GET", name)
-		if err != nil {
-			return err
-		}
-		if len(v.Elems) < 2 {
-			return nil
+		if err != nil || len(v.Elems) < 2 {
+			return nil //nolint:nilerr // A proxy may hang up on CONFIG, and still serve the load.
 		}
 		*field = v.Elems[1].Str
 	}
