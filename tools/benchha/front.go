@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,16 +9,75 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"time"
+	"strings"
+)
 
-	"valkey/testenv"
+// frontRounds is the most rounds that a row of the front port takes.
+const frontRounds = 5
+
+// frontRow is a measurement of a front port that keeps sessions.
+type frontRow struct {
+	name    string
+	measure func(context.Context, *rig) error
+}
+
+// frontRows are what "front" stands for. Each can also be named alone.
+var frontRows = []frontRow{
+	{"front-50", comparison{unpipelined, []ratio{{serverCPU, direct}, {requestRate, plain}}}.measure},
+	{"front-500", comparison{manyClients, []ratio{{serverCPU, direct}}}.measure},
+	{"front-twemproxy", comparison{unpipelined, []ratio{{bothCPU, twemproxy}}}.measure},
+	{"front-pipeline", comparison{pipelined, []ratio{{bothCPU, haproxy}, {requestRate, plain}}}.measure},
+	{"front-one", comparison{oneClient, []ratio{{requestRate, haproxy}}}.measure},
+	{"front-large", comparison{largeValues, []ratio{{bothCPU, haproxy}}}.measure},
+	{"front-neighbours", neighbours},
+	{"front-memory", idleMemory},
+	{"front-pause", failoverPause},
+}
+
+// withFrontRows adds those rows to a table of measurements.
+func withFrontRows(table measurements) measurements {
+	for _, row := range frontRows {
+		table[row.name] = row.run
+	}
+	table["front"] = func(ctx context.Context, o options) error {
+		for _, row := range frontRows {
+			if err := row.run(ctx, o); err != nil {
+				return fmt.Errorf("%s: %w", row.name, err)
+			}
+		}
+		return nil
+	}
+	return table
+}
+
+// run measures a row on processes of its own.
+func (row frontRow) run(ctx context.Context, o options) error {
+	dir, err := os.MkdirTemp("", "valkey-ha-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // a temporary folder that stays does no harm
+	r := &rig{options: o, title: row.name, dir: dir}
+	r.rounds = min(r.rounds, frontRounds)
+	defer func() { kill(r.processes...) }()
+	err = row.measure(ctx, r)
+	if missing, ok := errors.AsType[*exec.Error](err); ok {
+		fmt.Printf("%-20s SKIPPED: %s is not installed\n", row.name, missing.Name)
+		return nil
+	}
+	return err
+}
+
+// The ways to reach a server.
+const (
+	kept      = "kept"  // This is the front port with --keep-sessions.
+	plain     = "plain" // This is the front port without it.
+	direct    = "direct"
+	haproxy   = "haproxy"
+	twemproxy = "twemproxy"
 )
 
 const (
-	frontRounds    = 7
-	frontPipelines = 60_000 // Each round sends so many pipelines of each command.
-
 	// HAProxy gets one thread, as the front port has by default.
 	haproxyConfig = `global
   nbthread 1
@@ -31,104 +91,127 @@ listen primary
   bind %s
   server one %s
 `
+	twemproxyConfig = `primary:
+  listen: %s
+  redis: true
+  servers:
+   - %s:1
+`
 )
 
-// frontPort sends commands from 50 clients to one server: through the front port, through HAProxy, and through a front
-// port that keeps sessions.
-func frontPort(ctx context.Context, o options) error {
-	haproxy, err := exec.LookPath("haproxy")
-	if err != nil {
-		return err
-	}
-	dir, err := os.MkdirTemp("", "valkey-ha-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir) //nolint:errcheck // a temporary folder that stays does no harm
-	server, sentinel := newProcess(o.port), newProcess(o.port+1)
-	proxies := []*process{newProcess(o.port + 2), newProcess(o.port + 3), newProcess(o.port + 4)}
-	config := filepath.Join(dir, "haproxy.cfg")
-	defer kill(server, sentinel, proxies[0], proxies[1], proxies[2])
+// rig is the processes of one row.
+type rig struct {
+	options
+	title, dir       string
+	processes        []*process
+	server, sentinel *process
+}
+
+// way is an entrance to the rig's server, with what was measured there. The direct one is the server itself.
+type way struct {
+	*side
+	*process
+}
+
+// newProcess returns a process on the rig's next port.
+func (r *rig) newProcess() *process {
+	p := newProcess(r.port + len(r.processes))
+	r.processes = append(r.processes, p)
+	return p
+}
+
+// open starts a server, its sentinel and some ways to it.
+func (r *rig) open(ctx context.Context, names ...string) (ways []way, err error) {
+	r.server, r.sentinel = r.newProcess(), r.newProcess()
 	if err := errors.Join(
-		server.startServer(dir, o.ours),
-		sentinel.startSentinel(dir, o, "sentinel monitor m 127.0.0.1 "+server.port+" 1\n"),
-		proxies[0].start(dir, filepath.Join(o.ours, "valkey-sentinel"),
-			"front", "--sentinels", sentinel.Addr, "--name", "m", "--port", proxies[0].port),
-		proxies[2].start(dir, filepath.Join(o.ours, "valkey-sentinel"),
-			"front", "--sentinels", sentinel.Addr, "--name", "m", "--port", proxies[2].port, "--keep-sessions"),
-		os.WriteFile(config, fmt.Appendf(nil, haproxyConfig, proxies[1].Addr, server.Addr), 0o644),
-		proxies[1].start(dir, haproxy, "-db", "-f", config),
-		await(ctx, watchMax, proxies[0].answers), await(ctx, watchMax, proxies[1].answers),
-		await(ctx, watchMax, proxies[2].answers),
+		r.server.startServer(r.dir, r.ours),
+		r.sentinel.startSentinel(r.dir, r.options, "sentinel monitor m 127.0.0.1 "+r.server.port+" 1\n"),
 	); err != nil {
-		return err
+		return nil, err
 	}
-	return errors.Join(idleMemory(proxies[2]), compareProxies(ctx, o, proxies, 1), compareProxies(ctx, o, proxies, 16))
+	if err := await(ctx, watchMax, r.server.answers); err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		p, err := r.startWay(name)
+		if err != nil {
+			return nil, err
+		}
+		if err := await(ctx, watchMax, p.answers); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		ways = append(ways, way{&side{name: name, figures: map[string][]float64{}}, p})
+	}
+	return ways, nil
 }
 
-// idleSessions fits the default limits on clients, and a limit of 20,000 open files.
-const idleSessions = 9800
+func (r *rig) startWay(name string) (*process, error) {
+	if name == direct {
+		return r.server, nil
+	}
+	p := r.newProcess()
+	switch name {
+	case kept:
+		return p, r.startFront(p, "--keep-sessions")
+	case plain:
+		return p, r.startFront(p)
+	case haproxy:
+		return p, r.startProxy(p, haproxyConfig, "haproxy", "-db", "-f")
+	default:
+		statistics := r.newProcess() // Only its port is needed.
+		return p, r.startProxy(p, twemproxyConfig, "nutcracker", "-a", "127.0.0.1", "-s", statistics.port, "-c")
+	}
+}
 
-// idleMemory prints what each session takes of a front port's resident memory, after one exchange.
-func idleMemory(front *process) error {
-	before, err := testenv.ResidentBytes(front.PID)
+func (r *rig) startFront(p *process, more ...string) error {
+	return p.start(r.dir, filepath.Join(r.ours, "valkey-sentinel"),
+		append([]string{"front", "--sentinels", r.sentinel.Addr, "--name", "m", "--port", p.port}, more...)...)
+}
+
+// startProxy runs a program whose last argument is its configuration file.
+func (r *rig) startProxy(p *process, config, program string, args ...string) error {
+	path, err := exec.LookPath(program)
 	if err != nil {
 		return err
 	}
-	for range idleSessions {
-		c, err := testenv.Dial(front.Addr)
-		if err != nil {
-			return err
-		}
-		defer c.Close()
-		if reply, err := c.Call("PING"); fmt.Sprint(reply) != "PONG" {
-			return errors.Join(fmt.Errorf("a session gets %v", reply), err)
-		}
+	file := filepath.Join(r.dir, program+".conf")
+	if err := os.WriteFile(file, fmt.Appendf(nil, config, p.Addr, r.server.Addr), 0o644); err != nil {
+		return err
 	}
-	after, err := testenv.ResidentBytes(front.PID)
-	fmt.Printf("%-20s %-36s  %.1f\n", "front", "KiB for an idle kept session", float64(after-before)/idleSessions/1024)
-	return err
+	return p.start(r.dir, path, append(args, file)...)
 }
 
-func compareProxies(ctx context.Context, o options, proxies []*process, depth int) error {
-	var sides []*side
-	for _, name := range []string{"ours", "haproxy", "keeping"} {
-		sides = append(sides, &side{name: name, figures: map[string][]float64{}})
-	}
-	for n := range len(sides) * min(o.rounds, frontRounds) {
-		i := (n + n/len(sides)) % len(sides) // Each goes first in turn.
-		if err := sides[i].load(ctx, o, proxies[i], depth); err != nil {
-			return err
+// generator is the path of valkey-benchmark: theirs if there is one.
+func (r *rig) generator() string { return filepath.Join(cmp.Or(r.theirs, r.ours), "valkey-benchmark") }
+
+// byTurns measures each way in each round, and prints the figures. Each way goes first in turn.
+func (r *rig) byTurns(ways []way, measure func(way) error) error {
+	for n := range len(ways) * r.rounds {
+		w := ways[(n+n/len(ways))%len(ways)]
+		if err := measure(w); err != nil {
+			return fmt.Errorf("%s: %w", w.name, err)
 		}
 	}
-	title := "front, pipeline " + strconv.Itoa(depth)
-	report(title, sides)
-	median := func(s *side) float64 {
-		v := slices.Sorted(slices.Values(s.figures[frontRate]))
-		return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
+	var sides []*side
+	for _, w := range ways {
+		sides = append(sides, w.side)
 	}
-	fmt.Printf("%-20s %-36s  %.2f\n", title, "3 throughput, ours to haproxy's", median(sides[0])/median(sides[1]))
-	fmt.Printf("%-20s %-36s  %.2f\n", title, "4 throughput, keeping to ours", median(sides[2])/median(sides[0]))
+	report(r.title, sides)
 	return nil
 }
 
-const frontRate = "1 requests/s"
+// ratio is a figure of the first way, divided by that of another.
+type ratio struct{ figure, against string }
 
-// load runs SET and GET through a proxy.
-func (s *side) load(ctx context.Context, o options, proxy *process, depth int) error {
-	requests := depth * frontPipelines
-	before, err := testenv.CPUTime(proxy.PID)
-	if err != nil {
-		return err
+func (r *rig) printRatios(ways []way, ratios ...ratio) {
+	for _, each := range ratios {
+		other := ways[slices.IndexFunc(ways, func(w way) bool { return w.name == each.against })]
+		_, figure, _ := strings.Cut(each.figure, " ")
+		figure, _, _ = strings.Cut(figure, ", ") // A ratio has no unit.
+		r.print(fmt.Sprintf("%s, %s ÷ %s", figure, ways[0].name, other.name),
+			median(ways[0].figures[each.figure])/median(other.figures[each.figure]))
 	}
-	began := time.Now()
-	out, err := exec.CommandContext(ctx, filepath.Join(o.ours, "valkey-benchmark"), "-p", proxy.port, "-q",
-		"-P", strconv.Itoa(depth), "-c", "50", "-t", "set,get", "-n", strconv.Itoa(requests)).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%s: %w: %s", s.name, err, out)
-	}
-	s.add(frontRate, float64(2*requests)/time.Since(began).Seconds())
-	after, err := testenv.CPUTime(proxy.PID)
-	s.add("2 the proxy's CPU, ns a request", float64(after-before)/float64(2*requests))
-	return err
 }
+
+// print shows a row's result.
+func (r *rig) print(what string, v float64) { fmt.Printf("%-20s => %-48s %.2f\n", r.title, what, v) }

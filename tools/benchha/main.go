@@ -62,15 +62,18 @@ type side struct {
 var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle", "http",
 	strictPrefix + "crash", strictPrefix + "replica", strictPrefix + "hung-replica", strictPrefix + "coordinated"}
 
+// measurements are ways to measure something, by name.
+type measurements map[string]func(context.Context, options) error
+
 // extras are measured only when -only names them. Each sets its processes up itself.
-var extras = map[string]func(context.Context, options) error{
-	"crash-after": crashAfter, "front": frontPort, "mass": mass,
+var extras = withFrontRows(measurements{
+	"crash-after": crashAfter, "mass": mass,
 	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
 	"cluster-crash-15": onCluster("cluster-crash-15", clusterNodes, "cluster-node-timeout 15000\n", clusterCrash),
 	"cluster-failover": onCluster("cluster-failover", clusterNodes, "", clusterFailover),
 	"migrate":          onCluster("migrate", clusterNodes, "save \"\"\n", clusterMigrate),
 	"cluster-idle":     onCluster("cluster-idle", idleClusterNodes, "", clusterIdle),
-}
+})
 
 // strictPrefix marks the kinds that run in strict mode, which only our programs have.
 const strictPrefix = "strict-"
@@ -192,10 +195,15 @@ func report(kind string, sides []*side) {
 		fmt.Printf("%-20s %-36s", kind, row)
 		for _, s := range sides {
 			v := slices.Sorted(slices.Values(s.figures[row]))
-			fmt.Printf("  %s %9.1f (worst %.1f, n=%d)", s.name, (v[(len(v)-1)/2]+v[len(v)/2])/2, worst(row, v), len(v))
+			fmt.Printf("  %s %9.1f (worst %.1f, n=%d)", s.name, median(v), worst(row, v), len(v))
 		}
 		fmt.Println()
 	}
+}
+
+func median(values []float64) float64 {
+	v := slices.Sorted(slices.Values(values))
+	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
 // worst is the largest of sorted values, or the smallest where more is better.

@@ -46,12 +46,12 @@ func (p *process) startServer(dir, bin string, args ...string) error {
 }
 
 // startSentinel runs one of our sentinels with these lines in its file.
-func (p *process) startSentinel(dir string, o options, lines string) error {
+func (p *process) startSentinel(dir string, o options, lines string, args ...string) error {
 	file := filepath.Join(dir, p.port+".conf")
 	if err := os.WriteFile(file, []byte("bind 127.0.0.1\nport "+p.port+"\n"+lines), 0o644); err != nil {
 		return err
 	}
-	return p.start(dir, filepath.Join(o.ours, "valkey-sentinel"), file)
+	return p.start(dir, filepath.Join(o.ours, "valkey-sentinel"), append([]string{file}, args...)...)
 }
 
 // kill sends SIGKILL to all at once, and then waits for them.

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strconv"
+	"time"
+
+	"valkey/testenv"
+)
+
+// The figures of a load. The numbers order the rows of a report.
+const (
+	requestRate = "1 requests/s"
+	serverCPU   = "2 the server's CPU, ns a request"
+	bothCPU     = "3 CPU of both, ns a request"
+)
+
+// load is a run of SET and then of GET.
+type load struct{ clients, pipeline, valueBytes, keys, requestsEach int }
+
+var (
+	unpipelined = load{clients: 50, pipeline: 1, valueBytes: 64, keys: 10_000, requestsEach: 35_000}
+	manyClients = load{clients: 500, pipeline: 1, valueBytes: 64, keys: 10_000, requestsEach: 100_000}
+	pipelined   = load{clients: 50, pipeline: 16, valueBytes: 64, keys: 10_000, requestsEach: 320_000}
+	oneClient   = load{clients: 1, pipeline: 1, valueBytes: 64, keys: 1000, requestsEach: 8000}
+	largeValues = load{clients: 50, pipeline: 1, valueBytes: 100_000, keys: 500, requestsEach: 4000}
+)
+
+// comparison sends one load through kept sessions, and through each way that its ratios name.
+type comparison struct {
+	load   load
+	ratios []ratio
+}
+
+func (c comparison) measure(ctx context.Context, r *rig) error {
+	names := []string{kept}
+	for _, each := range c.ratios {
+		names = append(names, each.against)
+	}
+	ways, err := r.open(ctx, names...)
+	if err != nil {
+		return err
+	}
+	// No round pays for new keys. Five draws for each key leave hardly any out.
+	fill := load{clients: 1, pipeline: 50, valueBytes: c.load.valueBytes, keys: c.load.keys, requestsEach: 5 * c.load.keys}
+	if err := fill.send(ctx, r, r.server); err != nil {
+		return err
+	}
+	if err := r.byTurns(ways, func(w way) error { return c.load.measure(ctx, r, w) }); err != nil {
+		return err
+	}
+	r.printRatios(ways, c.ratios...)
+	return nil
+}
+
+func (l load) measure(ctx context.Context, r *rig, w way) error {
+	serverBefore, bothBefore, err := r.cpu(w)
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := l.send(ctx, r, w.process); err != nil {
+		return err
+	}
+	requests := float64(2 * l.requestsEach)
+	w.add(requestRate, requests/time.Since(began).Seconds())
+	server, both, err := r.cpu(w)
+	w.add(serverCPU, float64(server-serverBefore)/requests)
+	w.add(bothCPU, float64(both-bothBefore)/requests)
+	return err
+}
+
+func (l load) send(ctx context.Context, r *rig, to *process) error {
+	out, err := exec.CommandContext(ctx, r.generator(), "-p", to.port, "-q", "-t", "set,get",
+		"-c", strconv.Itoa(l.clients), "-P", strconv.Itoa(l.pipeline), "-d", strconv.Itoa(l.valueBytes),
+		"-r", strconv.Itoa(l.keys), "-n", strconv.Itoa(l.requestsEach)).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	return nil
+}
+
+// cpu returns the time that the server has used, alone and together with a way's proxy.
+func (r *rig) cpu(w way) (server, both time.Duration, err error) {
+	server, err = testenv.CPUTime(r.server.PID)
+	if w.process == r.server {
+		return server, server, err
+	}
+	proxy, proxyErr := testenv.CPUTime(w.PID)
+	return server, server + proxy, errors.Join(err, proxyErr)
+}
