@@ -192,39 +192,65 @@ func (s *setting) lastingData(script []request) map[string]string {
 	return data
 }
 
-// TestBulkOutlastsTheSockets sends more than the sockets hold, in both directions, with sliced work in between.
+// bulkRounds is the size of a bulk that is more than the sockets hold, in both directions.
+const bulkRounds = 2000
+
+// bulk is a batch that writes, reads and counts in each round, with sliced work in between.
+type bulk struct {
+	requests [][]byte
+	want     []any
+}
+
+// newBulk returns a bulk whose keys begin with a name. It leaves no key behind, so it can be repeated.
+func newBulk(t *testing.T, s *setting, name string, rounds int) (b bulk) {
+	t.Helper()
+	const valueBytes, roundsPerBallast = 8000, 100
+	ballast, err := testenv.Ballast(s.admin, name+":ballast")
+	if err != nil {
+		t.Fatal(err)
+	}
+	add := func(reply any, command ...any) {
+		b.requests, b.want = append(b.requests, testenv.AppendCommand(nil, command...)), append(b.want, reply)
+	}
+	for i := range rounds {
+		value := fmt.Sprintf("%0*d", valueBytes, i)
+		add(testenv.Simple("OK"), "SET", name+":value", value)
+		add(value, "GET", name+":value")
+		add(int64(i+1), "INCR", name+":count")
+		if i%roundsPerBallast == 0 { // The ballast's DUMP is left out, as its order of fields varies.
+			b.requests = append(b.requests, ballast[0], ballast[2])
+			b.want = append(b.want, testenv.Simple("OK"), int64(1))
+		}
+	}
+	add(int64(2), "DEL", name+":value", name+":count")
+	return b
+}
+
+// send exchanges the bulk on a new connection, and reports whether the replies are right.
+func (b bulk) send(t *testing.T, s *setting, manner testenv.Manner) bool {
+	t.Helper()
+	c, err := s.dial()
+	if err != nil {
+		t.Error(err)
+		return false
+	}
+	defer c.Close()
+	got, err := manner.Exchange(c, testenv.Patience, b.requests...)
+	if !reflect.DeepEqual(got, b.want) {
+		testenv.Lost(t, "%s: %d replies of %d, or wrong ones: %v", manner, len(got), len(b.want), err)
+		return false
+	}
+	return true
+}
+
 func TestBulkOutlastsTheSockets(t *testing.T) {
-	const rounds, valueBytes, roundsPerBallast = 2000, 8000, 100
 	for name, start := range settings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := start(t)
-			ballast, err := testenv.Ballast(s.admin, "ballast")
-			if err != nil {
-				t.Fatal(err)
-			}
-			ballastReplies, err := testenv.Polite.Exchange(s.admin, testenv.Patience, ballast...)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, manner := range []testenv.Manner{testenv.ReadLast, testenv.HalfClose} {
-				var requests [][]byte
-				var want []any
-				for i := range rounds {
-					value := fmt.Sprintf("%0*d", valueBytes, i)
-					requests = append(requests, testenv.AppendCommand(nil, "SET", "value", value),
-						testenv.AppendCommand(nil, "GET", "value"), testenv.AppendCommand(nil, "INCR", string(manner)))
-					want = append(want, testenv.Simple("OK"), value, int64(i+1))
-					if i%roundsPerBallast == 0 { // The ballast's DUMP is left out, as its order of fields varies.
-						requests = append(requests, ballast[0], ballast[2])
-						want = append(want, ballastReplies[0], ballastReplies[2])
-					}
-				}
-				got, err := manner.Exchange(s.connect(t), testenv.Patience, requests...)
-				if !reflect.DeepEqual(got, want) {
-					testenv.Lost(t, "%s: %d replies of %d, or wrong ones: %v", manner, len(got), len(want), err)
-				}
-			}
+			b := newBulk(t, s, "bulk", bulkRounds)
+			b.send(t, s, testenv.ReadLast)
+			b.send(t, s, testenv.HalfClose)
 			if s.replica != nil {
 				testenv.InSync(t, "the bulk", s.admin, s.replica)
 			}

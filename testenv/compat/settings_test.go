@@ -4,10 +4,12 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"syscall"
 	"testing"
 
 	"valkey/frontend/syncset"
 	"valkey/testenv"
+	"valkey/testenv/ha"
 )
 
 // setting is a server in one of the configurations in which a connection takes a different path.
@@ -23,6 +25,7 @@ var settings = map[string]func(*testing.T) *setting{
 	"four loops": func(t *testing.T) *setting { t.Helper(); return startPlain(t, "--io-threads", "4") },
 	"tls":        startSecured,
 	"strict":     startStrict,
+	"front port": startFronted,
 }
 
 func startPlain(t *testing.T, args ...string) *setting {
@@ -72,6 +75,39 @@ func startStrict(t *testing.T) *setting {
 		return primary.order(t, syncset.Order{Verb: syncset.Ask}).Leased
 	})
 	return primary
+}
+
+// startWithFront starts two servers with their sentinels, and a front port that keeps sessions.
+func startWithFront(t *testing.T) *ha.Fleet {
+	t.Helper()
+	f := ha.Start(t, ha.Options{
+		Size: 2, Shipped: true, Lines: "loadmodule json\nenable-debug-command yes\n",
+		SentinelLines: "sentinel bootstrap-expect 2\n",
+	})
+	testenv.Eventually(t, testenv.Patience, "the front port answers", func() bool {
+		_, err := ha.Ask(f.Front, testenv.Patience, "PING")
+		return err == nil
+	})
+	return f
+}
+
+// startFronted ends the sentinels once the front port has the primary, because scripts would see their channel.
+func startFronted(t *testing.T) *setting {
+	t.Helper()
+	f := startWithFront(t)
+	if err := f.Kill(syscall.SIGKILL, f.Sentinels...); err != nil {
+		t.Fatal(err)
+	}
+	return behindFront(t, f)
+}
+
+// behindFront returns the setting in which every client of a fleet has a kept session.
+func behindFront(t *testing.T, f *ha.Fleet) *setting {
+	t.Helper()
+	return &setting{
+		admin: testenv.Connect(t, f.Front.Addr),
+		dial:  func() (*testenv.Client, error) { return testenv.Dial(f.Front.Addr) },
+	}
 }
 
 func (s *setting) address() string { return s.admin.Conn().RemoteAddr().String() }
