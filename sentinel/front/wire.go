@@ -195,10 +195,12 @@ func (w *wire) hasHungUp() bool {
 	return polls[0].Revents != 0
 }
 
-// drop closes the socket, which also takes it out of epoll. What has not been sent is lost.
+// drop closes the socket. What has not been sent is lost.
 func (w *wire) drop() {
 	w.dropped = true
 	if w.loop != nil {
+		// A reload's child has a copy of the descriptor until its exec, which would keep the socket in epoll.
+		_ = unix.EpollCtl(w.loop.epoll, unix.EPOLL_CTL_DEL, int(w.fd), nil)
 		w.fail()
 		w.loop.wires[w.fd] = nil
 	}
