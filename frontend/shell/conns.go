@@ -16,7 +16,7 @@ type Conns struct {
 	front  *session.Front
 	parser *parserLimits // shared with those of ForLoop
 	spare  []byte        // a reply buffer for the next client that needs one: one at rest has none
-	frames []byte        // This buffer for the frames of kept sessions is always empty.
+	frames []byte        // This buffer for the frames of kept sessions is empty between calls.
 }
 
 // parserLimits are what the parser accepts. Loops read what the fields point to.
@@ -133,9 +133,10 @@ func (k *Conns) Flush(c *netloop.Conn) {
 		return
 	}
 	sent := len(cl.W.Buf)
-	k.Send(c, cl)
 	if cl.Kept != nil {
-		k.checkpoint(c, cl)
+		k.sendKept(c, cl)
+	} else {
+		k.Send(c, cl)
 	}
 	cl.W.Late = false
 	switch {

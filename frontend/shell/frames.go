@@ -13,14 +13,25 @@ func (k *Conns) announce(c *netloop.Conn, cl *session.Client, n int) {
 	}
 }
 
-// checkpoint ends a kept session's part in a round.
-func (k *Conns) checkpoint(c *netloop.Conn, cl *session.Client) {
+// gatheredMax is the longest output of a kept session that is copied between its frames, to be queued with them at once.
+const gatheredMax = 1 << 10
+
+// sendKept is Send at the end of a kept session's part in a round. A checkpoint follows the replies.
+func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
+	n := cl.W.Len()
+	if n > 0 && n <= gatheredMax && len(cl.W.Shared) == 0 && cl.Kept.Phase != session.KeptResuming && !cl.Withholding() {
+		k.frames, cl.W.Buf = keep.AppendFrame(k.frames, keep.KindData, cl.W.Buf), cl.W.Buf[:0]
+		k.front.Replied(cl, n)
+	} else {
+		k.Send(c, cl)
+	}
 	switch taken, exact := c.Taken(); {
 	case cl.Replica != nil: // Its stream goes to the socket without passing here.
-		k.frames, cl.Kept = c.Send(keep.AppendHeader(k.frames, keep.KindRaw, 0)), nil
+		k.frames, cl.Kept = keep.AppendHeader(k.frames, keep.KindRaw, 0), nil
 	case exact:
-		k.frames = c.Send(k.front.AppendCheckpoint(k.frames, cl, taken))
+		k.frames = k.front.AppendCheckpoint(k.frames, cl, taken)
 	case cl.HasLeft():
 		cl.CloseAfter = true
 	}
+	k.frames = c.Send(k.frames)
 }
