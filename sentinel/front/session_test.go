@@ -1,0 +1,90 @@
+package front
+
+import (
+	"bytes"
+	"io"
+	"math/rand/v2"
+	"net"
+	"sync/atomic"
+	"testing"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+)
+
+// linkless is a server that keeps sessions and knows no links. It returns what it gets, and hands a session over when
+// it has taken a number of its bytes. Like a real one, it reads on while its replies wait.
+type linkless struct {
+	takes    uint64
+	handOver func() // It is called before each hand-over.
+	resumed  atomic.Int64
+}
+
+func (s *linkless) handle(c net.Conn) {
+	if !s.greet(c) {
+		return
+	}
+	frames, written := make(chan []byte, 1<<16), make(chan struct{})
+	go func() { // It ends with frames.
+		defer close(written)
+		for b := range frames {
+			_, _ = c.Write(b) // The client notices what is missing.
+		}
+	}()
+	defer func() { <-written }()
+	defer close(frames)
+	point := keep.Checkpoint{Flags: keep.LoggedIn}
+	for buf := make([]byte, 64<<10); point.Taken < s.takes; {
+		n, err := c.Read(buf[:min(uint64(len(buf)), s.takes-point.Taken)])
+		if err != nil {
+			return
+		}
+		point.Taken += uint64(n)
+		frames <- point.Append(keep.AppendFrame(nil, keep.KindData, buf[:n]))
+	}
+	s.handOver()
+	point.Flags |= keep.Moved
+	frames <- point.Append(keep.AppendFrame(nil, keep.KindState, resp.AppendCommand(nil, "state")))
+	_, _ = io.Copy(io.Discard, c)
+}
+
+func (s *linkless) greet(c net.Conn) bool {
+	in := resp.NewReader(c)
+	greeting, err := in.Read()
+	if err != nil || greeting.Elems[2].Str == keep.Link {
+		_, _ = io.WriteString(c, "-ERR unknown command\r\n")
+		return false
+	}
+	if greeting.Elems[2].Str == keep.Resume {
+		_, _ = io.WriteString(c, keep.OK)
+		if state, err := in.Read(); err != nil || state.Elems[0].Str != "state" {
+			return false
+		}
+		s.resumed.Add(1)
+	}
+	_, _ = io.WriteString(c, keep.OK)
+	return true
+}
+
+// The client sends far more than the sockets hold before it reads anything, so the hand-over lies behind unread replies.
+func TestSessionMovesBetweenServersWithoutLinks(t *testing.T) {
+	requests := make([]byte, 40<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(requests)
+	var watcher atomic.Pointer[sentinel]
+	second := &linkless{takes: uint64(len(requests))}
+	successor := serve(t, second.handle)
+	first := &linkless{takes: uint64(len(requests) / 2), handOver: func() { watcher.Load().name(successor) }}
+	l := listen(t)
+	watcher.Store(start(t, l, serve(t, first.handle), func(o *Options) { o.KeepSessions = true }))
+	c := connect(t, l)
+	if _, err := c.Write(requests); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.CloseWrite(); err != nil {
+		t.Fatal(err)
+	}
+	replies, err := io.ReadAll(c)
+	if err != nil || !bytes.Equal(replies, requests) || second.resumed.Load() != 1 {
+		t.Errorf("%d of %d bytes have come back, after %d moves: %v", len(replies), len(requests), second.resumed.Load(), err)
+	}
+}

@@ -1,0 +1,82 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+)
+
+// field returns a field of a session's row in CLIENT LIST.
+func (c talk) field(name string) string {
+	c.t.Helper()
+	row := fmt.Sprint(c.Do("CLIENT", "INFO"))
+	found := regexp.MustCompile(" " + name + `=(\S+)`).FindStringSubmatch(row)
+	if found == nil {
+		c.t.Fatalf("no %s in %s", name, row)
+	}
+	return found[1]
+}
+
+func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	f := startKept(t, false, "io-threads 2\nslowlog-log-slower-than 0\nslowlog-max-len 10000\n")
+	var all []talk
+	sockets := map[string]bool{}
+	for range 6 {
+		c := f.connect()
+		all = append(all, c)
+		sockets[c.field("fd")] = true
+	}
+	if len(sockets) != 2 {
+		t.Errorf("the sessions of a server with two loops use the sockets %v", sockets)
+	}
+	operator, victim, neighbor := all[0], all[1], all[3]
+
+	origin := neighbor.Conn().LocalAddr().String()
+	if got := neighbor.field("origin"); got != origin {
+		t.Errorf("the client at %s is shown as %s", origin, got)
+	}
+	neighbor.play("CLIENT SETNAME me => OK", "AUTH app wrong => WRONGPASS")
+	operator.play("ACL LOG => origin="+origin, "SLOWLOG GET -1 WITHORIGIN => me "+origin+"]", "SLOWLOG GET -1 => me]")
+
+	victim.play("AUTH app secret => OK", "SELECT 3 => OK")
+	neighbor.play("ACL WHOAMI => default", "CLIENT INFO => db=0")
+	operator.play("CONFIG RESETSTAT => OK", "CLIENT KILL ADDR "+victim.field("addr")+" => 1")
+	victim.play("=> CLOSED")
+	neighbor.play("PING => PONG")
+	if stats := fmt.Sprint(operator.Do("INFO", "commandstats")); strings.Contains(stats, "cmdstat_select") {
+		t.Error("the front port has tried to resume the session that was killed")
+	}
+
+	operator.play("CONFIG SET maxclients 4 => OK")
+	f.connect("PING => max number of clients")
+	operator.play("CONFIG SET maxclients 1000 => OK")
+
+	// The stream of a replica has no frames, and comes from another source than replies do.
+	replica := f.connect("SET before snapshot => OK", "PSYNC ? -1").Conn()
+	awaitBytes(t, replica, "snapshot")
+	operator.play("SET after streamed => OK")
+	awaitBytes(t, replica, "streamed")
+}
+
+// awaitBytes reads until a text has come.
+func awaitBytes(t *testing.T, c net.Conn, text string) {
+	t.Helper()
+	_ = c.SetReadDeadline(time.Now().Add(testenv.Patience)) // The read shows a failure.
+	var got []byte
+	for buf := make([]byte, 4096); !bytes.Contains(got, []byte(text)); {
+		n, err := c.Read(buf)
+		got = append(got, buf[:n]...)
+		if err != nil {
+			t.Fatalf("%q has not come in %q: %v", text, got, err)
+		}
+	}
+}
