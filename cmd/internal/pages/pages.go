@@ -121,7 +121,7 @@ func frontOptions() manual.Section {
 		option("--bind", "<list>", "The IP addresses to listen on, with commas between (127.0.0.1)."),
 		option("--wait-milliseconds", "<ms>", "How long a client waits for a primary before it gets an error (5000)."),
 		option("--maxclients", "<n>", "Maximum number of clients, waiting ones included (10000)."),
-		option("--io-threads", "<n>", "Number of threads that forward (1)."),
+		option("--io-threads", "<n>", "Number of threads that forward, also for kept sessions (1)."),
 		option("--keep-sessions", "", "Carry the clients' sessions to the next primary, instead of closing them."),
 		option("--drain-milliseconds", "<ms>", "On SIGTERM or SIGINT, end each connection between two requests, "+
 			"spread over this time. A second signal stops at once."),
