@@ -132,6 +132,7 @@ func (db *DB) compactBuckets(budget int) (n int) {
 	}
 	db.keys.Compact(c.cursor, compactBuckets)
 	c.refs, c.cursor = db.keys.Gather(c.cursor, compactBuckets, c.refs[:0])
+	s.arena.PrefetchMoves(c.refs)
 	for _, r := range c.refs {
 		before, _ := s.arena.Moves()
 		n += 1 + s.compactValue(c.db, db.compact(Entry{s, r}), 0, budget-n)

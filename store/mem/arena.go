@@ -72,6 +72,7 @@ type Arena struct {
 
 	moves, stays  uint64 // see Moves
 	slabBytesMade int
+	tails         int // bytes at the ends of all slabs
 }
 
 // New reserves an arena. It fails only when the system grants not even a small range of addresses.

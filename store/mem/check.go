@@ -7,6 +7,7 @@ import "fmt"
 func (a *Arena) Check() error {
 	var used, dirty, clean int64
 	last := spanNone
+	tails := 0
 	top := a.top.Load()
 	for page := uint32(1); page < top; {
 		id := a.owner[page]
@@ -30,6 +31,7 @@ func (a *Arena) Check() error {
 				return err
 			}
 			used += n
+			tails += sp.tail(a.classes[sp.class].size)
 		default:
 			return fmt.Errorf("mem: span %d %+v has pages but no use", id, *sp)
 		}
@@ -42,6 +44,9 @@ func (a *Arena) Check() error {
 	if used != a.used || dirty != a.dirtyPages || clean != a.cleanPages {
 		return fmt.Errorf("mem: counted %d used, %d dirty, %d clean; recorded %d, %d, %d",
 			used, dirty, clean, a.used, a.dirtyPages, a.cleanPages)
+	}
+	if tails != a.tails {
+		return fmt.Errorf("mem: counted %d bytes at the ends of slabs; recorded %d", tails, a.tails)
 	}
 	if a.idlePages > dirty || a.dirtyLow > dirty {
 		return fmt.Errorf("mem: of %d dirty pages %d are idle and %d unused", dirty, a.idlePages, a.dirtyLow)
@@ -127,12 +132,12 @@ func (a *Arena) checkClass(class int) error {
 			if sp.state != spanSlab || int(sp.class) != class || sp.prev != prev || sp.draining != (i == 1) {
 				return fmt.Errorf("mem: span %d %+v is in list %d of class %d after %d", id, *sp, i, class, prev)
 			}
-			holes += c.perSlab - int64(sp.used)
-			drained += int64(i)
+			holes += sp.objects(c.size) - int64(sp.used)
+			drained += int64(i) * sp.objects(c.size)
 		}
 	}
 	if holes != c.holes || drained != c.drained {
-		return fmt.Errorf("mem: class %d %+v has %d holes and %d draining slabs", class, *c, holes, drained)
+		return fmt.Errorf("mem: class %d %+v has %d holes and room for %d in draining slabs", class, *c, holes, drained)
 	}
 	return nil
 }

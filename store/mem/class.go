@@ -12,6 +12,9 @@ const (
 
 	slabPagesMin = 2  // below this, a slab's record would cost too much for each object
 	slabWaste    = 64 // at most one part in so many of a slab is too short for an object
+
+	// shortSlabWaste takes the place of slabWaste for a slab that is shortened to reuse dirty pages.
+	shortSlabWaste = 28
 )
 
 // classOf returns the slab class for n bytes and the size that it really gives; n is 1 to mediumMax.

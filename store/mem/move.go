@@ -1,5 +1,7 @@
 package mem
 
+import "unsafe"
+
 // Compaction empties slabs so that their pages can serve other sizes. Once the holes of a class add up to a slab, one
 // slab is drained: it takes no new objects, and Move carries each of its objects to a hole elsewhere. An object thus
 // moves only to free its slab, so there is at most one move for each hole.
@@ -17,11 +19,18 @@ func (a *Arena) Move(r Ref, n int) (to Ref, moved bool) {
 	return to, moved
 }
 
+// PrefetchMoves asks for the records of slabs that Move of some allocations will read.
+func (a *Arena) PrefetchMoves(refs []Ref) {
+	for _, r := range refs {
+		prefetch(unsafe.Pointer(&a.spans[a.owner[uint32(r/pageUnits)]]))
+	}
+}
+
 // Moves returns how often Move has moved something, and how often not.
 func (a *Arena) Moves() (moved, stayed uint64) { return a.moves, a.stays }
 
-// Holes returns the bytes of slabs that no object lies in.
-func (a *Arena) Holes() int { return a.Active() - a.Used() }
+// Holes returns the bytes of slabs in which objects could lie and do not.
+func (a *Arena) Holes() int { return a.Active() - a.Used() - a.tails }
 
 // SlabBytesMade returns the bytes of all slabs that were ever made.
 func (a *Arena) SlabBytesMade() int { return a.slabBytesMade }
@@ -37,7 +46,7 @@ func (a *Arena) move(r Ref, n int) (to Ref, moved bool) {
 	}
 	id := a.owner[uint32(r/pageUnits)]
 	if sp := &a.spans[id]; !sp.draining {
-		if sp.full(size) || c.holes < (c.drained+1)*c.perSlab {
+		if sp.full(size) || c.holes < c.drained+sp.objects(size) {
 			return r, false
 		}
 		a.setDraining(id, true)

@@ -119,6 +119,44 @@ func TestPagesThatDoNotFitAreIdleAtOnce(t *testing.T) {
 	}
 }
 
+// TestDriftingSizesReuseDirtyPages frees every other slab of two pages, and asks for a size whose slabs have five.
+func TestDriftingSizesReuseDirtyPages(t *testing.T) {
+	const was, is, slabs = 512, 424, 2000
+	const perSlab = slabPagesMin * pageBytes / was
+	a := newArena(t, Options{})
+	refs := make([]Ref, slabs*perSlab)
+	for i := range refs {
+		refs[i] = a.Alloc(was)
+	}
+	for i, r := range refs {
+		if i/perSlab%2 == 0 {
+			a.Free(r, was)
+		}
+	}
+	resident := a.Resident()
+	refs = refs[:0]
+	for range a.Freed() / 2 / is {
+		refs = append(refs, a.Alloc(is))
+	}
+	if a.Resident() != resident || a.Idle() != 0 || a.Holes() > 4*pageBytes {
+		t.Errorf("%d more bytes are resident, %d idle, %d in holes", a.Resident()-resident, a.Idle(), a.Holes())
+	}
+	for i := 0; i < len(refs); i += 2 {
+		a.Free(refs[i], is)
+	}
+	for moved := true; moved; {
+		check(t, a)
+		moved = false
+		for i := 1; i < len(refs); i += 2 {
+			to, ok := a.Move(refs[i], is)
+			refs[i], moved = to, moved || ok
+		}
+	}
+	if a.Holes() > 8*pageBytes {
+		t.Errorf("%d bytes of holes remain in the short slabs", a.Holes())
+	}
+}
+
 // TestSurvivorsPinLittle keeps one in 200 objects of each size.
 func TestSurvivorsPinLittle(t *testing.T) {
 	for _, n := range []int{232, 328, 520, 1100, 5000} {

@@ -11,8 +11,9 @@ type slabClass struct {
 	partial  uint32 // list of slabs that take new objects
 	draining uint32 // list of slabs that Move is emptying
 	holes    int64  // objects that its slabs have room for
-	drained  int64  // slabs in draining
-	perSlab  int64  // objects
+	drained  int64  // objects that the slabs in draining can hold
+	perSlab  int64  // objects that a slab of the usual length can hold
+	size     int    // bytes of an object
 }
 
 func (a *Arena) allocSlab(class, size int) Ref {
@@ -67,8 +68,10 @@ func (a *Arena) freeSlab(id uint32, r Ref, size int) {
 
 // dropSlab frees an empty slab.
 func (a *Arena) dropSlab(id uint32) {
-	c := &a.classes[a.spans[id].class]
-	c.holes -= c.perSlab
+	sp := &a.spans[id]
+	c := &a.classes[sp.class]
+	c.holes -= sp.objects(c.size)
+	a.tails -= sp.tail(c.size)
 	a.unlinkSlab(id)
 	a.givePages(id, spanDirty)
 }
@@ -80,7 +83,8 @@ func (a *Arena) addSlab(class, size int) {
 		a.setDraining(c.draining, false)
 		return
 	}
-	id := a.takePages(uint64(slabPages(size)))
+	usual := slabPages(size)
+	id := a.takePages(uint64(a.reusablePages(size, usual)))
 	sp := &a.spans[id]
 	sp.state = spanSlab
 	sp.class = uint8(class)
@@ -91,11 +95,32 @@ func (a *Arena) addSlab(class, size int) {
 	for page := sp.start; page < sp.start+sp.pages; page++ {
 		a.owner[page] = id
 	}
+	c.size = size
+	c.perSlab = int64(usual) << pageShift / int64(size)
 	a.linkSlab(id)
-	c.perSlab = int64(sp.pages) << pageShift / int64(size)
-	c.holes += c.perSlab
+	c.holes += sp.objects(size)
+	a.tails += sp.tail(size)
 	a.slabBytesMade += int(sp.pages) << pageShift
 }
+
+// reusablePages returns the length of a new slab: the usual one, or a shorter one if only that fits into dirty pages.
+// When the sizes of values drift, slabs of the old size are freed one by one. Giving those back and taking fresh pages
+// would cost a system call for each, and a fault for each page.
+func (a *Arena) reusablePages(size int, usual uint32) uint32 {
+	for pages := usual; pages > 0 && a.dirtyPages > retainPages; pages-- {
+		n := int(pages) << pageShift
+		if n%size <= n/shortSlabWaste && a.findFree(spanDirty, pages) != 0 {
+			return pages
+		}
+	}
+	return usual
+}
+
+// objects returns how many objects of its size a slab can hold.
+func (sp *span) objects(size int) int64 { return int64(sp.pages << pageShift / uint32(size)) }
+
+// tail returns the bytes at the end of a slab that are too few for an object.
+func (sp *span) tail(size int) int { return int(sp.pages << pageShift % uint32(size)) }
 
 // full reports whether a slab has room for no further object of its size.
 func (sp *span) full(size int) bool {
@@ -108,7 +133,7 @@ func (sp *span) ref(at uint32) Ref { return Ref(sp.start)*pageUnits + Ref(at) }
 func (a *Arena) listOf(sp *span, change int64) *uint32 {
 	c := &a.classes[sp.class]
 	if sp.draining {
-		c.drained += change
+		c.drained += change * sp.objects(c.size)
 		return &c.draining
 	}
 	return &c.partial
