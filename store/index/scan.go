@@ -11,6 +11,8 @@ const (
 	// randomSpan is the chain length up to which Random is exactly fair; randomTries bounds how long it looks.
 	randomSpan  = 32
 	randomTries = 1000
+	// randomAhead is for how many tries the buckets are fetched together. A draw takes about five.
+	randomAhead = 6
 
 	// sampleBucketsPerEntry bounds how many buckets Sample visits for each entry that it is asked for.
 	sampleBucketsPerEntry = 10
@@ -118,6 +120,11 @@ func (ix Index) Random(rng uint64) mem.Ref {
 func (ix Index) randomPlace(rng uint64) (at uint64, place int) {
 	// A random bucket's random entry would favour those in short chains. Instead a place within the longest usual chain is
 	// drawn, and drawn again when this bucket's chain does not reach that far.
+	ahead := rng
+	for range randomAhead {
+		ix.arena.Prefetch(ix.refOf(splitmix.Below(&ahead, ix.buckets)))
+		splitmix.Next(&ahead) // This is the draw of the place.
+	}
 	for range randomTries {
 		at = splitmix.Below(&rng, ix.buckets)
 		length := ix.length(ix.at(ix.refOf(at)))
