@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // The flags of sync_file_range.
@@ -20,6 +22,18 @@ func StartSync(f File, offset, n int64) error { return syncRange(f, offset, n, w
 // WaitSync waits until a range is written, as far as the disk says so.
 func WaitSync(f File, offset, n int64) error {
 	return syncRange(f, offset, n, waitBefore|writeRange|waitAfter)
+}
+
+// DropCache asks the system to free the memory that caches the first n bytes of a file, which have been synced. It is
+// advice, so it cannot fail.
+func DropCache(f File, n int64) {
+	file, ok := f.(*os.File)
+	if !ok || n == 0 { // To the system, a length of 0 means the whole file.
+		return
+	}
+	if conn, err := file.SyscallConn(); err == nil {
+		_ = conn.Control(func(fd uintptr) { _ = unix.Fadvise(int(fd), 0, n, unix.FADV_DONTNEED) })
+	}
 }
 
 func syncRange(f File, offset, n int64, flags int) error {

@@ -259,12 +259,15 @@ func (l *Log) syncNow(told *event) {
 	if m.file == nil {
 		return
 	}
-	file := m.file
+	file, size := m.file, m.size
 	position := m.written
 	mark := m.markWritten
 	m.syncing = true
 	l.mu.Unlock()
 	err := file.Sync()
+	if err == nil {
+		vfs.DropCache(file, size-size%uncachedBytes)
+	}
 	l.mu.Lock()
 	m.syncing = false
 	l.done.Broadcast()

@@ -13,6 +13,9 @@ const (
 	// blockBytes is the size of a block of the queue, of which blockSlack is left for annotations.
 	blockBytes = 1 << 20
 	blockSlack = 1 << 10
+	// uncachedBytes is the unit in which a synced increment leaves the page cache, whose pages then serve the next writes.
+	// The end of the file stays, or the next write would have to read it back.
+	uncachedBytes = 2 << 20
 	// spareAge is how long a spare block is kept unused, at least. It outlasts the time between two syncs.
 	spareAge = 2 * syncPeriod
 	// errorPeriod is how often a write error that lasts is told.
