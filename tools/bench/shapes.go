@@ -22,6 +22,11 @@ var shapes = []struct {
 	{"200 subscribers", "", (*shape).fanOut},
 	{"MIGRATE", "", (*shape).migration},
 	{"collections", "", (*shape).collections},
+	{"sampling", "", (*shape).sampling},
+	{"sets of 100 integers", "", (*shape).integerSets},
+	{"fractional scores", "--enable-debug-command yes", (*shape).fractionalScores},
+	{"drifting sizes in a cache", "--maxmemory 200mb --maxmemory-policy allkeys-lru", (*shape).driftingCache},
+	{"drifting sizes, overwritten", "", (*shape).driftingValues},
 	{"LRU", "--maxmemory-policy allkeys-lru", (*shape).newWorkingSet},
 	{"LFU", "--maxmemory-policy allkeys-lfu", (*shape).newWorkingSet},
 	{"idle TLS clients", "", (*shape).idleSecure},
@@ -101,7 +106,9 @@ func (x *shape) repeat(row string, c command, n, keys int) error {
 }
 
 func (x *shape) largeValues() error {
-	return errors.Join(x.repeat("SET of 1 MB", set(million), 2000, 200), x.repeat("GET of 1 MB", get(million), 2000, 200))
+	return errors.Join(
+		x.repeat("SET of 1 MB", set(million), 2000, 200), x.repeat("GET of 1 MB", get(million), 2000, 200),
+		x.repeat("SET of 100 KB", set(100_000), 20_000, 2000), x.repeat("GET of 100 KB", get(100_000), 20_000, 2000))
 }
 
 func (x *shape) replicated() error {

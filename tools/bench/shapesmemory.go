@@ -54,6 +54,40 @@ func (x *shape) collections() error {
 	return nil
 }
 
+// driftingCache writes 200 MB of new keys in each of five sizes.
+func (x *shape) driftingCache() error {
+	const keyBytes = 60 // This is about what a key takes beside its value.
+	writes := func(size int) int { return 200 * million / (size + keyBytes) }
+	return x.drift(1000*million, []int{100, 400, 1500, 6000, 200}, writes)
+}
+
+// driftingValues overwrites most of its keys in each of six sizes.
+func (x *shape) driftingValues() error {
+	return x.drift(300_000, []int{100, 250, 500, 900, 400, 150}, func(int) int { return 400_000 })
+}
+
+// drift writes keys that are drawn evenly, with values of one size after the other.
+func (x *shape) drift(keys int, sizes []int, writes func(size int) int) error {
+	total := 0
+	for _, size := range sizes {
+		total += writes(size)
+	}
+	r := rand.New(rand.NewPCG(seed, 0))
+	err := x.cpu("SET", total, func() error {
+		for _, size := range sizes {
+			l := load{addr: x.server.Addr, command: set(size), clients: 10, pipeline: 32, keys: keys}
+			more := func(_ time.Duration, sent int) bool { return sent < writes(size) }
+			if _, err := l.drive(more, func() int { return r.IntN(keys) }); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	resident, errResident := testenv.PeakResidentBytes(x.server.PID())
+	x.add("peak resident MiB", float64(resident>>20))
+	return errors.Join(err, errResident)
+}
+
 // newWorkingSet fills a cache, and then reads other keys that need four fifths of it. A miss writes its key.
 func (x *shape) newWorkingSet() error {
 	const held, wanted, passes, valueBytes = 30_000, 24_000, 4, 300
