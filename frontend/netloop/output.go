@@ -1,9 +1,13 @@
 package netloop
 
-import "golang.org/x/sys/unix"
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
 
 // outQueue holds what a socket has not taken, as chunks in order. The first one, nearly always the only one, has a
-// field of its own, so that a connection at rest has no list.
+// field of its own, so that most connections have no list.
 type outQueue struct {
 	first   chunk
 	sent    int // bytes of first that are written
@@ -118,13 +122,26 @@ func (q *outQueue) advance(n int, recycle func(chunk)) {
 			return
 		}
 		q.first = q.rest[0]
-		q.rest[0] = chunk{}
-		if q.rest = q.rest[1:]; len(q.rest) == 0 {
-			q.rest = nil
-		}
+		q.shift()
 	}
 	q.took(n)
 	q.sent += n
+}
+
+// shift takes the first chunk off rest. A list that just holds a reply with one large value stays for the next.
+func (q *outQueue) shift() {
+	const chunksKept = 2
+	if cap(q.rest) <= chunksKept {
+		q.rest = slices.Delete(q.rest, 0, 1)
+		return
+	}
+	q.rest[0] = chunk{}
+	q.rest = q.rest[1:]
+	if len(q.rest) == 0 {
+		q.rest = nil
+	} else if cap(q.rest) <= chunksKept { // The end of a long list would keep all of its memory.
+		q.rest = slices.Clone(q.rest)
+	}
 }
 
 // took counts n bytes of the first chunk as sent.

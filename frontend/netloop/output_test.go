@@ -103,3 +103,24 @@ func TestPartOfSharedValue(t *testing.T) {
 		}
 	}
 }
+
+// TestQueueKeepsOnlyShortLists sends replies with one large value, and then one with many.
+func TestQueueKeepsOnlyShortLists(t *testing.T) {
+	var q outQueue
+	piece := chunk{bytes: []byte("piece"), piece: true}
+	send := func(chunks int) {
+		for range chunks {
+			q.push(piece)
+		}
+		q.advance(q.bytes, func(chunk) {})
+	}
+	if n := testing.AllocsPerRun(10, func() { send(3) }); n != 0 {
+		t.Errorf("a reply with one large value allocates %v times", n)
+	}
+	for chunks := 4; chunks < 40; chunks++ {
+		send(chunks)
+		if cap(q.rest) > 2 || len(q.rest) > 0 {
+			t.Fatalf("after %d chunks a list stays with %d of %d", chunks, len(q.rest), cap(q.rest))
+		}
+	}
+}

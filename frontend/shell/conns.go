@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"valkey/frontend/netloop"
 	"valkey/frontend/resp"
@@ -183,7 +184,12 @@ func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 		cl.W.Shared = nil
 	case len(cl.W.Shared) > 0:
 		k.announce(c, cl, n)
-		cl.W.Buf, cl.W.Shared = c.SendShared(cl.W.Buf, cl.W.Shared), nil
+		cl.W.Buf = c.SendShared(cl.W.Buf, cl.W.Shared)
+		if cap(cl.W.Shared) == 1 { // A client that gets one large value at a time keeps the list.
+			cl.W.Shared = slices.Delete(cl.W.Shared, 0, 1)
+		} else {
+			cl.W.Shared = nil
+		}
 	case n > 0:
 		k.announce(c, cl, n)
 		cl.W.Buf = c.Send(cl.W.Buf)
