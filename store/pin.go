@@ -50,14 +50,24 @@ type pin struct {
 // frees what no entry has any more. A write that would change some of them in place tells changing first; without one
 // it copies the whole value instead. Pin reports whether the value is one that can be pinned.
 func (s *Store) Pin(e Entry, changing Changing) (*Pinned, bool) {
+	if !pinnable(e) {
+		return nil, false
+	}
+	pinned := new(Pinned)
+	return pinned, s.PinAs(pinned, e, changing)
+}
+
+func pinnable(e Entry) bool {
 	h := e.header()
-	if h.typ() != String || !h.has(flagOuter) {
-		return nil, false
+	return h.typ() == String && h.has(flagOuter) && e.outer(h).len >= PinMin
+}
+
+// PinAs is Pin with the caller's Pinned, which is new or has been unpinned.
+func (s *Store) PinAs(pinned *Pinned, e Entry, changing Changing) bool {
+	if !pinnable(e) {
+		return false
 	}
-	o := e.outer(h)
-	if o.len < PinMin {
-		return nil, false
-	}
+	o := e.outer(e.header())
 	if s.pins == nil {
 		s.pins = make(map[mem.Ref]pin)
 	}
@@ -66,10 +76,10 @@ func (s *Store) Pin(e Entry, changing Changing) (*Pinned, bool) {
 		p.cap = o.cap
 		s.pinnedBytes += o.cap
 	}
-	pinned := &Pinned{ref: o.ref, text: s.arena.Bytes(o.ref, o.len), changing: changing}
+	*pinned = Pinned{ref: o.ref, text: s.arena.Bytes(o.ref, o.len), changing: changing}
 	p.holders = append(p.holders, pinned)
 	s.pins[o.ref] = p
-	return pinned, true
+	return true
 }
 
 // Unpin ends a Pin; the bytes must not be read any more.

@@ -34,6 +34,7 @@ type Engine struct {
 	moduleAccess *ModuleAccess
 	prefetch     prefetcher
 	demand       estimator
+	spareLoans   []*loan
 
 	// fromPrimary has the full names of the commands that AcceptFromPrimary has allowed in the primary's stream.
 	fromPrimary []string

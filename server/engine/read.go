@@ -191,21 +191,3 @@ func (c *Call) ReplyRange(en store.Entry, from, to int) {
 		c.Reply.Bulk(b[from:to])
 	}
 }
-
-// lend has the client's connection send a value from the store.
-func (c *Call) lend(en store.Entry, from, to int) bool {
-	if c.Reply != &c.Client.W || !isSent(c.Client) {
-		return false
-	}
-	c.needsExclusive()
-	p, ok := en.Pin(nil)
-	if ok {
-		e := c.engine
-		c.Reply.BulkShared(p.Bytes()[from:to], func() {
-			e.Lock()
-			defer e.Unlock()
-			e.Store.Unpin(p)
-		})
-	}
-	return ok
-}
