@@ -177,8 +177,12 @@ func (l *Loop) publishQuery(c *Conn) {
 	if int64(used) != c.queryUsed.Load() {
 		c.queryUsed.Store(int64(used))
 	}
-	if int64(cap(c.in)) != c.queryCap.Load() {
-		c.queryCap.Store(int64(cap(c.in)))
+	capacity := int64(cap(c.in))
+	if c.stream != nil { // A socket's unread bytes are the kernel's, but these are ours.
+		capacity += int64(c.stream.waiting.Unread())
+	}
+	if capacity != c.queryCap.Load() {
+		c.queryCap.Store(capacity)
 	}
 }
 

@@ -102,6 +102,7 @@ func (l *Loop) receive(s *stream, b []byte) error {
 	l.readable(s.conn)
 	if len(s.arriving) > 0 && !s.conn.flow.Closed() {
 		s.waiting.Push(&l.blocks, s.arriving)
+		l.publishQuery(s.conn)
 		l.queueReread(s.conn)
 	}
 	s.arriving = nil
@@ -134,7 +135,10 @@ func (l *Loop) loseStream(s *stream) {
 func (l *Loop) readStream(s *stream, room []byte) int {
 	c := s.conn
 	n := len(s.waiting.AppendNext(room[:0], len(room)))
-	s.waiting.Retain(&l.blocks, 0)
+	if n > 0 {
+		s.waiting.Retain(&l.blocks, 0)
+		l.publishQuery(c)
+	}
 	fresh := copy(room[n:], s.arriving)
 	s.arriving, n = s.arriving[fresh:], n+fresh
 	if n == 0 {
