@@ -61,6 +61,9 @@ const (
 	// linkBacklogMax is the unsent output from which a link is not read. Its streams' own bytes never add up to it.
 	linkBacklogMax = 1 << 20
 
+	// linkWarningEvery is the shortest time between two warnings of a loop about broken links.
+	linkWarningEvery = 10 * time.Second
+
 	// silenceMsMax is the longest silence before the end of an input that counts as flow.Complete. It is longer than
 	// a sender takes between its last write and its shutdown, and shorter than clients' timeouts.
 	silenceMsMax = 20

@@ -91,11 +91,19 @@ func (l *Loop) readLink(k *link) {
 			err = l.takeFrame(k, frame)
 		}
 		if err != nil {
-			l.server.warn("a front port's link from "+k.conn.remote+" is closed", err)
-			l.drop(k.conn)
+			l.dropBrokenLink(k, err)
 		}
 		piece = rest
 	}
+}
+
+// dropBrokenLink closes a link whose peer has broken the protocol. Any client can do that, so it is logged rarely.
+func (l *Loop) dropBrokenLink(k *link, why error) {
+	if l.now >= l.nextLinkWarning {
+		l.nextLinkWarning = l.now + linkWarningEvery
+		l.server.warn("a link from "+k.conn.remote+" is closed; further ones may not be logged", why)
+	}
+	l.drop(k.conn)
 }
 
 func (l *Loop) takeFrame(k *link, f *mux.Frame) error {

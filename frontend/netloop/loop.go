@@ -54,10 +54,12 @@ type Loop struct {
 	waste     []byte  // Connections that are closing read into it.
 	iov       []unix.Iovec
 
-	links     []*link // These are open, or still have streams.
+	links     []*link        // These are open, or still have streams.
 	dueLinks  []*link        // These have something to write at the end of the round.
 	linkInput []byte         // Links receive into it, each for the time of one read.
 	blocks    bytequeue.Pool // Streams keep the input in them that they cannot read yet.
+
+	nextLinkWarning time.Duration
 
 	spares     [][]byte // reply buffers for reuse
 	done       []func() // end the use of shared chunks that were sent
