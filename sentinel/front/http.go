@@ -12,6 +12,7 @@ type stats struct {
 	clients  atomic.Int64 // These wait or are forwarded.
 	sessions atomic.Int64 // These of them are kept.
 	detached atomic.Int64 // These sessions have no server now.
+	links    atomic.Int64 // So many shared links are open.
 
 	refused, moved, closed, switches atomic.Int64
 }
@@ -46,6 +47,7 @@ func (f *port) metrics(web.Request) web.Reply {
 	m.Gauge("front_max_clients", "The limit on clients.", float64(f.options.MaxClients))
 	m.Gauge("front_sessions", "Clients whose sessions are kept.", value(&s.sessions))
 	m.Gauge("front_detached_sessions", "Kept sessions that wait for a primary.", value(&s.detached))
+	m.Gauge("front_links", "Connections to servers that kept sessions share.", value(&s.links))
 	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))
 	m.Counter("front_refused_clients_total", "New clients that were turned away.", value(&s.refused))
 	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", value(&s.moved))

@@ -43,6 +43,7 @@ func (k *sharedLink) connected(w *wire, err error) {
 		k.wire, k.window = w, mux.WindowFor(sockets.RoundTrip(w.fd))
 		sockets.LimitUnsent(w.fd, mux.UnsentMax)
 		k.loop.add(w, k)
+		k.loop.keeper.port.stats.links.Add(1)
 		k.loop.links.queue(k)
 	}
 }
@@ -144,6 +145,7 @@ func (k *sharedLink) fail(why error) {
 func (k *sharedLink) close() {
 	if !k.isClosed && k.wire != nil {
 		k.wire.drop()
+		k.loop.keeper.port.stats.links.Add(-1)
 	}
 	k.isClosed = true
 }
