@@ -6,18 +6,19 @@ import (
 	"time"
 
 	"valkey/frontend/keep"
-	"valkey/frontend/mux"
 )
 
 // isOver reports whether a session has nothing left to do for its client.
 func (s *session) isOver() bool {
+	hasSentAll := s.requests.Unread() == 0
+	isLeaving := s.ended || s.leavesAt != 0 && s.loop.now >= s.leavesAt
 	switch {
-	case s.leavesAt != 0 && s.loop.now >= s.leavesAt && s.isAtRest(keep.Idle|keep.Listens):
-		return s.requests.Unread() == 0
+	case isLeaving && hasSentAll && s.isAtRest(keep.Idle|keep.Listens):
+		return true
 	case s.phase != live:
-		return s.client.failed || s.ended && s.requests.Unread() == 0
+		return s.client.failed || s.ended && hasSentAll
 	}
-	return s.client.failed && s.ended && s.requests.Unread() == 0
+	return s.client.failed && s.ended && hasSentAll
 }
 
 // isAtRest reports whether the last checkpoint covers all that was sent, and has one of some flags.
@@ -58,6 +59,7 @@ func (s *session) finish() {
 	}
 	s.requests.Clear(&s.loop.blocks)
 	s.phase, s.search, s.frames = closing, nil, keep.Decoder{}
+	s.ended = s.ended && !s.isDismissed // The client may still be sending; see linger.
 }
 
 // linger closes the connection of a finished session once the replies are sent. A socket that is closed with unread
@@ -116,6 +118,6 @@ func (d *drainPlan) schedule(s *session) {
 func (s *session) tickDrain() {
 	l := s.loop
 	if l.now >= l.drain.began+l.drain.over+drainGrace && !s.ended {
-		s.ended, s.ending = true, mux.Complete
+		s.ended, s.isDismissed = true, true
 	}
 }

@@ -27,20 +27,21 @@ type session struct {
 	requests bytequeue.Queue
 	sent     uint64 // The present server has been sent so many bytes since the handshake.
 
-	phase     phase
-	search    *search // It is nil unless the session is looking for a server.
-	farewell  *farewell
-	heardAt   time.Duration // The client last sent something then.
-	closesAt  time.Duration // The client's socket is closed then at the latest. With 0 there is no such time.
-	leavesAt  time.Duration // A drain ends the session from then on. It is 0 without one.
-	ending    mux.Ending
-	ended     bool // The client's input has ended.
-	endIsSent bool
-	paused    bool // The client is not read, because its requests have nowhere to go.
-	loggedIn  bool
-	wasIdle   bool // The last checkpoint before any hand-over has said so.
-	isCounted bool // A server has accepted the session, so it counts in stats.sessions.
-	isTimed   bool // It is in loop.timed.
+	phase       phase
+	search      *search // It is nil unless the session is looking for a server.
+	farewell    *farewell
+	heardAt     time.Duration // The client last sent something then.
+	closesAt    time.Duration // The client's socket is closed then at the latest. With 0 there is no such time.
+	leavesAt    time.Duration // A drain ends the session from then on. It is 0 without one.
+	ending      mux.Ending
+	ended       bool // The client's input has ended.
+	isDismissed bool // A drain has ended it, and not the client.
+	endIsSent   bool
+	paused      bool // The client is not read, because its requests have nowhere to go.
+	loggedIn    bool
+	wasIdle     bool // The last checkpoint before any hand-over has said so.
+	isCounted   bool // A server has accepted the session, so it counts in stats.sessions.
+	isTimed     bool // It is in loop.timed.
 }
 
 type phase uint8

@@ -106,7 +106,7 @@ func (p *Process) runChild(ctx, stopping context.Context, port front.Options, li
 	}
 	w := serveHere(ctx, port, listeners)
 	defer p.parent.Close() //nolint:errcheck // The process is about to end.
-	go func() { // It ends with the channel.
+	go func() {            // It ends with the channel.
 		defer w.kill()
 		o, err := p.parent.nextOrder()
 		accepting <- err == nil && o == accept
