@@ -128,6 +128,9 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 		w.OK()
 		h.mu.parked = c
 		c.Hold(flow.ForClient)
+	case "PUSHBACK":
+		w.OK()
+		c.PushBack(true)
 	case "WORK": // as HOLD, for the server's own reasons
 		w.OK()
 		h.mu.parked = c

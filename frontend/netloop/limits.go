@@ -51,8 +51,8 @@ const (
 	// query buffer limit.
 	readAheadMax = 128 << 10
 
-	// streamAheadMax is how much is read ahead from a stream that waits for any other reason. It is well below what a
-	// session can take along to another server.
+	// streamAheadMax is how much is read ahead from a stream that may push back. It is well below what a session can
+	// take along to another server.
 	streamAheadMax = 16 << 20
 
 	// linkReadMax is how much a link reads in one round.

@@ -148,26 +148,25 @@ func TestStalledStreamDelaysNoOther(t *testing.T) {
 	p.ask(1, "", reply[mux.InitialWindow:])
 }
 
-func TestHeldStreamPushesBackAndStillNoticesItsEnd(t *testing.T) {
-	h := &echo{}
-	p := dialLink(t, start(t, Config{}, h), 0)
-	p.open(1, 2)
-	p.ask(1, "HOLD\r\n", "+OK\r\n")
-	pings, sent := strings.Repeat("PING\r\n", 100_000), 0
-	for n := 1; n > 0; sent += n {
-		n = p.offer(1, pings)
-		if sent > 2*streamAheadMax {
-			t.Fatal("the stream takes bytes without end")
+func TestHeldStreamPushesBackOnlyIfItMay(t *testing.T) {
+	for first, mayPushBack := range map[string]bool{"PUSHBACK\r\n": true, "AUTH\r\n": false} {
+		p := dialLink(t, start(t, Config{}, &echo{}), 0)
+		p.open(1, 2)
+		p.ask(1, first+"HOLD\r\n", "+OK\r\n+OK\r\n")
+		const plenty = streamAheadMax + 8<<20
+		pings, sent := strings.Repeat("PING\r\n", 100_000), 0
+		for n := 1; n > 0 && sent < plenty; sent += n {
+			n = p.offer(1, pings)
+			for range 10 { // Each is a turn of the loop, in which the other stream reads what has waited.
+				p.ask(2, "PING\r\n", "+PONG\r\n")
+			}
 		}
-		for range 10 { // Each is a turn of the loop, in which the other stream reads what has waited.
-			p.ask(2, "PING\r\n", "+PONG\r\n")
+		if sent < streamAheadMax || sent < plenty != mayPushBack {
+			t.Errorf("after %q the stream has taken %d bytes", first, sent)
 		}
+		p.send(frameOf(mux.KindEnd, 1, 0, ""))
+		p.awaitEnd(1, mux.KindClose)
 	}
-	if sent < streamAheadMax {
-		t.Errorf("the stream has taken only %d bytes", sent)
-	}
-	p.send(frameOf(mux.KindEnd, 1, 0, ""))
-	p.awaitEnd(1, mux.KindClose)
 }
 
 func TestLinkOfAnUnrulyPeerIsClosed(t *testing.T) {

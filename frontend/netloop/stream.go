@@ -21,6 +21,8 @@ type stream struct {
 	arriving []byte
 	end      flow.End // This end follows the input. It is 0 until the front port has sent one.
 
+	mayPushBack bool // See Conn.PushBack.
+
 	port   uint16 // This is the port in the connection's address.
 	origin netip.AddrPort
 }
@@ -165,9 +167,20 @@ func (l *Loop) readStream(s *stream, room []byte) int {
 // hasInput reports whether a read would bring bytes that have waited, or the end.
 func (s *stream) hasInput() bool { return s.waiting.Unread() > 0 || s.end != 0 }
 
-// isFull reports whether a stream whose requests are held should push back. A socket has to be read on, because its
-// end comes behind its bytes. That of a stream is known at once.
-func (s *stream) isFull() bool { return s.conn.queued() >= streamAheadMax && s.end == 0 }
+// PushBack says whether a connection whose requests are held may stop its peer from sending. That must not be so if the
+// hold could last for ever: the peer's end would never come through. Only a stream pushes back, since the session on it
+// has to stay small enough to move.
+func (c *Conn) PushBack(may bool) {
+	if s := c.stream; s != nil && s.mayPushBack != may {
+		s.mayPushBack = may
+		c.loop.queueChanged(c)
+	}
+}
+
+// isFull reports whether a stream whose requests are held should not be read on.
+func (s *stream) isFull() bool {
+	return s.mayPushBack && s.conn.queued() >= streamAheadMax && s.end == 0
+}
 
 // flushStream has the link ask for the stream's output.
 func (l *Loop) flushStream(s *stream) {

@@ -96,6 +96,9 @@ func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 // follow lets a connection's flow follow the state of its client.
 func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
 	c.Withhold(cl.Withholding())
+	if cl.Kept != nil {
+		c.PushBack(cl.HasLeft() || cl.Awaits() == flow.ForPause)
+	}
 	switch {
 	case cl.CloseASAP:
 		c.CloseNow()
