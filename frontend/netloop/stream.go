@@ -199,9 +199,9 @@ func (s *stream) AppendNext(b []byte, limit int) []byte {
 		next := c.out.first.bytes[c.out.sent:]
 		n := min(len(next), end-len(b))
 		b = append(b, next[:n]...)
-		c.out.offer(1)
 		c.out.advance(n, l.recycle)
 	}
+	c.out.offer(min(max(c.out.chunks(), 1), chunksPerWrite)) // Output limits count what one write would have offered.
 	c.bytesOut.Add(uint64(len(b) - start))
 	l.tally.written += uint64(len(b) - start)
 	for box := c.source.Load(); box != nil && c.flow.Streams() && len(b) < end; {

@@ -56,6 +56,11 @@ func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
 		t.Error("the front port has tried to resume the session that was killed")
 	}
 
+	stalled := all[2]
+	operator.play("SETRANGE large 1000000 x => 1000001", "CONFIG SET client-output-buffer-limit 'normal 8mb 0 0' => OK")
+	stalled.play(strings.Repeat("GET large\r\n", 100) + "PING")
+	says(t, f.front, "client_output_buffer_limit_disconnections:1\r", "INFO", "stats")
+
 	operator.play("CONFIG SET maxclients 4 => OK")
 	f.connect("PING => max number of clients")
 	operator.play("CONFIG SET maxclients 1000 => OK")
