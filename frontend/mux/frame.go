@@ -8,13 +8,14 @@ import (
 // Kind is the first byte of a frame.
 type Kind byte
 
-// The kinds of frames. Only a front port sends KindOpen and KindEnd, and only a server KindRefuse.
+// The kinds of frames. Only a front port sends KindOpen and KindEnd, and only a server KindAbort and KindRefuse.
 const (
 	KindOpen   Kind = 'O' // A stream begins. The bytes are the address of its client.
 	KindData   Kind = 'D' // These are the next bytes of the stream.
 	KindCredit Kind = 'C' // The other end may send so many more bytes.
 	KindEnd    Kind = 'E' // The client sends no more, and may await replies. The value is an Ending.
 	KindClose  Kind = 'X' // The sender has forgotten the stream.
+	KindAbort  Kind = 'A' // This is KindClose by a server that has dropped the client, which gets no more of its replies.
 	KindRefuse Kind = 'R' // The link takes no new stream any more, and has not taken this one.
 )
 
@@ -116,7 +117,7 @@ func (f *Frame) isValid() bool {
 		return f.Value > 0 && f.Value <= creditMax
 	case KindEnd:
 		return Ending(f.Value) <= GivenUp
-	case KindClose, KindRefuse:
+	case KindClose, KindAbort, KindRefuse:
 		return f.Value == 0
 	}
 	return false

@@ -39,7 +39,8 @@ func decode(input []byte, size int) (seen []string, err error) {
 const version1 = "O\x00\x00\x00\x07\x00\x00\x00\x12" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xc0\x00\x02\x01\x1f\x90" +
 	"C\x00\x00\x00\x07\x00\x03\x00\x00" + "E\x00\x00\x00\x07\x00\x00\x00\x01" + "X\x00\x00\x00\x07\x00\x00\x00\x00" +
-	"D\x00\x00\x00\x08\x00\x00\x00\x02no" + "X\x00\x00\x00\x08\x00\x00\x00\x00" + "R\x00\x00\x00\x09\x00\x00\x00\x00"
+	"D\x00\x00\x00\x08\x00\x00\x00\x02no" + "X\x00\x00\x00\x08\x00\x00\x00\x00" + "R\x00\x00\x00\x09\x00\x00\x00\x00" +
+	"A\x00\x00\x00\x07\x00\x00\x00\x00"
 
 func TestFramesInPiecesOfEverySize(t *testing.T) {
 	var o mux.Outbox
@@ -50,10 +51,11 @@ func TestFramesInPiecesOfEverySize(t *testing.T) {
 	o.Close(&s)
 	o.Reject(8, []byte("no"))
 	o.Refuse(9)
+	o.Abort(&s)
 	if got := o.Next(math.MaxInt32); string(got) != version1 {
 		t.Fatalf("the frames are written as %q", got)
 	}
-	want := []string{"O 7 192.0.2.1:8080", "C 7 196608", "E 7 1", "X 7 0", "D 8 n", "D 8 o", "X 8 0", "R 9 0"}
+	want := []string{"O 7 192.0.2.1:8080", "C 7 196608", "E 7 1", "X 7 0", "D 8 n", "D 8 o", "X 8 0", "R 9 0", "A 7 0"}
 	for size := range len(version1) {
 		if got, err := decode([]byte(version1), size+1); err != nil || !slices.Equal(got, want) {
 			t.Errorf("in pieces of %d: %q, %v", size+1, got, err)

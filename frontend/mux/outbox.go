@@ -29,6 +29,12 @@ func (o *Outbox) Close(s *Stream) {
 	o.buf = appendHeader(o.buf, KindClose, s.id, 0)
 }
 
+// Abort is Close for a client that need not get the bytes which have been sent.
+func (o *Outbox) Abort(s *Stream) {
+	s.Forget()
+	o.buf = appendHeader(o.buf, KindAbort, s.id, 0)
+}
+
 // Reject answers the opening of a stream with some last words, and closes it.
 func (o *Outbox) Reject(id uint32, words []byte) {
 	if words = words[:min(len(words), InitialWindow)]; len(words) > 0 {

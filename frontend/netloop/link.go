@@ -112,7 +112,7 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 	}
 	s := k.streams[f.Stream]
 	switch {
-	case f.Stream > k.lastID, f.Kind == mux.KindRefuse:
+	case f.Stream > k.lastID, f.Kind == mux.KindRefuse, f.Kind == mux.KindAbort:
 		return mux.ErrFrame
 	case s == nil:
 	case f.Kind == mux.KindData:

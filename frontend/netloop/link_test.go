@@ -129,7 +129,7 @@ func TestStreamsAreConnectionsOfTheirOwn(t *testing.T) {
 		t.Errorf("three streams have the addresses %v", addresses)
 	}
 	p.ask(3, "KILL\r\n", "+OK\r\n")
-	p.awaitEnd(2, mux.KindClose)
+	p.awaitEnd(2, mux.KindAbort)
 	p.send(dataFrame(2, "PING\r\n") + dataFrame(1, "PING\r\n") + frameOf(mux.KindEnd, 1, 0, ""))
 	p.ask(1, "", "+PONG\r\n")
 	p.awaitEnd(1, mux.KindClose)

@@ -318,7 +318,7 @@ func (l *Loop) drop(c *Conn) {
 		t.letGo() // No other loop uses the descriptor from here on.
 	}
 	if c.stream != nil {
-		l.closeStream(c.stream)
+		l.closeStream(c.stream, killed)
 	} else {
 		l.closeSocket(c, writes, killed)
 	}

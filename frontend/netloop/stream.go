@@ -73,11 +73,15 @@ func (l *Loop) openStream(k *link, f *mux.Frame) error {
 }
 
 // closeStream is the closing of a socket, for a stream.
-func (l *Loop) closeStream(s *stream) {
-	if k := s.link; !k.conn.flow.Closed() {
+func (l *Loop) closeStream(s *stream, killed bool) {
+	switch k := s.link; {
+	case k.conn.flow.Closed():
+	case killed:
+		k.outbox.Abort(&s.account)
+	default:
 		k.outbox.Close(&s.account)
-		l.queueLink(k)
 	}
+	l.queueLink(s.link)
 	s.waiting.Clear(&l.blocks)
 	l.removeStream(s)
 }

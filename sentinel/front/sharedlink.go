@@ -90,8 +90,11 @@ func (k *sharedLink) take(f *mux.Frame) error {
 		t.session.receive(f.Bytes)
 	case f.Kind == mux.KindCredit:
 		return k.outbox.Credit(&t.account, f.Value)
-	case f.Kind == mux.KindClose:
+	case f.Kind == mux.KindClose, f.Kind == mux.KindAbort:
 		t.forget()
+		if f.Kind == mux.KindAbort && t.session.phase == live {
+			t.session.closeWithin(lingerMax) // A client that does not read would keep its place for ever.
+		}
 		t.session.serverClosed()
 	case f.Kind == mux.KindRefuse:
 		t.forget()
