@@ -79,6 +79,11 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 	if step == core.Finish {
 		return false, s.finishShutdown()
 	}
+	// A former primary keeps applying its successor's stream, since a strict one waits for that.
+	if s.replica.On() && len(s.engine.Repl.Replicas()) == 0 && !s.movesSlots() {
+		s.log.Info().Msg("Shutdown: waiting for front ports to take their sessions")
+		return true, nil
+	}
 	s.primary.AskIfQuiet()
 	s.engine.Pauses.PauseWrites(waiting.ForShutdown)
 	s.log.Info().Msg("Shutdown: writes are paused until the replicas catch up")

@@ -40,6 +40,19 @@ func TestStoppedPrimaryHandsOver(t *testing.T) {
 	}
 }
 
+func TestFormerPrimaryReplicatesWhileItWaitsForASlowReader(t *testing.T) {
+	t.Parallel()
+	f := startKept(t, false, "")
+	old := f.Settle(t)
+	stalled := f.connect("SETRANGE large 1000000 x => 1000001", strings.Repeat("GET large\r\n", 100)+"SET asked 1")
+	says(t, old, "1", "GET", "asked")
+	successor := f.failOver()
+	talk{testenv.Connect(t, old.Addr), t}.play("SHUTDOWN NOSAVE")
+	says(t, old, "shutdown_in_milliseconds", "INFO", "server")
+	talk{testenv.Connect(t, successor.Addr), t}.play("SET k v => OK", "WAIT 2 5000 => 2")
+	stalled.Close()
+}
+
 func TestStopRespectsAPause(t *testing.T) {
 	t.Parallel()
 	f := startKept(t, false, "")
