@@ -11,8 +11,10 @@ const (
 	// randomSpan is the chain length up to which Random is exactly fair; randomTries bounds how long it looks.
 	randomSpan  = 32
 	randomTries = 1000
-	// randomAhead is for how many tries the buckets are fetched together. A draw takes about five.
-	randomAhead = 6
+	// randomAhead is for how many tries the buckets are fetched together. A draw takes about five. Up to cachedBuckets
+	// are in the processor's cache anyway.
+	randomAhead   = 6
+	cachedBuckets = 4096
 
 	// sampleBucketsPerEntry bounds how many buckets Sample visits for each entry that it is asked for.
 	sampleBucketsPerEntry = 10
@@ -120,10 +122,8 @@ func (ix Index) Random(rng uint64) mem.Ref {
 func (ix Index) randomPlace(rng uint64) (at uint64, place int) {
 	// A random bucket's random entry would favour those in short chains. Instead a place within the longest usual chain is
 	// drawn, and drawn again when this bucket's chain does not reach that far.
-	ahead := rng
-	for range randomAhead {
-		ix.arena.Prefetch(ix.refOf(splitmix.Below(&ahead, ix.buckets)))
-		splitmix.Next(&ahead) // This is the draw of the place.
+	if ix.buckets > cachedBuckets {
+		ix.prefetchTries(rng)
 	}
 	for range randomTries {
 		at = splitmix.Below(&rng, ix.buckets)
@@ -137,6 +137,14 @@ func (ix Index) randomPlace(rng uint64) (at uint64, place int) {
 		at = (at + 1) % ix.buckets
 	}
 	return at, 0
+}
+
+// prefetchTries asks for the buckets that randomPlace will try first.
+func (ix Index) prefetchTries(rng uint64) {
+	for range randomAhead {
+		ix.arena.Prefetch(ix.refOf(splitmix.Below(&rng, ix.buckets)))
+		splitmix.Next(&rng) // This is the draw of the place.
+	}
 }
 
 // emitFrom emits up to n references in the order of the buckets, from a place on. It returns how many were still wanted
