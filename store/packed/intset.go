@@ -15,6 +15,17 @@ type Intset []byte
 
 // WalkIntset follows an intset of a file and emits its numbers. It returns what is wrong, or "".
 func WalkIntset(b []byte, each func(Element)) (why string) {
+	if why := CheckIntset(b); why != "" {
+		return why
+	}
+	for i := range Intset(b).Len() {
+		each(Element{Num: Intset(b).At(i), IsNum: true})
+	}
+	return ""
+}
+
+// CheckIntset returns what is wrong with an intset of a file, or "".
+func CheckIntset(b []byte) (why string) {
 	if len(b) < intsetHead {
 		return "an intset without a head"
 	}
@@ -33,7 +44,6 @@ func WalkIntset(b []byte, each func(Element)) (why string) {
 			return "an intset out of order"
 		}
 		before = now
-		each(Element{Num: now, IsNum: true})
 	}
 	return ""
 }
@@ -108,8 +118,10 @@ func (s Intset) CopyTo(to Intset) {
 	}
 	count, was := s.Len(), s.width()
 	width := (len(to) - intsetHead) / count
-	for i := count - 1; i >= 0; i-- {
-		to.putLast(width, i, s.at(was, i))
+	down, up := spareBits(was), spareBits(width)
+	for from, at := count*was, count*width; from > 0; from, at = from-was, at-width { // This is putLast of each.
+		n := int64(binary.LittleEndian.Uint64(s[from:from+8:from+8])) >> down
+		binary.LittleEndian.PutUint64(to[at:at+8:at+8], uint64(n)<<up)
 	}
 	to.putHead(width, count)
 }

@@ -92,7 +92,7 @@ func readIntset(r store.PartReader, add func(store.Element) error) error {
 	if err != nil {
 		return err
 	}
-	if why := packed.WalkIntset(blob, func(packed.Element) {}); why != "" {
+	if why := packed.CheckIntset(blob); why != "" {
 		return r.Corrupt(why)
 	}
 	n := packed.Intset(blob).Len()

@@ -149,7 +149,7 @@ func (Kind) Check(v store.Value) error {
 		return t.Check()
 	case store.Intset:
 		if len(v.Body) > 0 {
-			if why := packed.WalkIntset(s.ints().ForFile(new([]byte)), func(packed.Element) {}); why != "" {
+			if why := packed.CheckIntset(s.ints().ForFile(new([]byte))); why != "" {
 				return errors.New("sets: " + why)
 			}
 		}
