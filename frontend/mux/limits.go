@@ -16,13 +16,14 @@ const (
 
 	// The share is how many bytes a stream sends in one turn, and from how many a batch takes no further turn. When the
 	// socket is full, it becomes what the network carries batchesPerSecond times a second. It grows by one part in
-	// shareGrowth with each batch.
-	shareMin         = 16 << 10
+	// shareGrowth with each batch that has used it up. A stream with more than shareMin to send counts as backlogged.
+	shareMin         = 4 << 10
 	shareMax         = 256 << 10
 	batchesPerSecond = 1000
-	shareGrowth      = 16
+	shareGrowth      = 4
 
-	// UnsentMax is the value of TCP_NOTSENT_LOWAT for a link: a small reply waits behind so many bytes in the kernel.
+	// UnsentMax is the largest TCP_NOTSENT_LOWAT of a link: a short reply waits behind so many bytes in the kernel. It is
+	// well below a window, or one stream could never fill the socket, and a network that has slowed would go unnoticed.
 	UnsentMax = 32 << 10
 
 	// bufferKept is the largest buffer that Outbox.Trim leaves.

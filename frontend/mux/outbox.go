@@ -8,13 +8,14 @@ import (
 // Outbox makes a link's output. It asks the streams for their bytes only when the batch before has been sent, so a
 // stream with little to say never waits behind more than a batch or two of the others. The zero value is ready for use.
 type Outbox struct {
-	buf     []byte
-	sent    int  // So many bytes of buf have been written.
-	hasData bool // Streams have had their turns for this batch.
-	extra   int  // The share is so much larger than shareMin.
+	buf       []byte
+	sent      int  // So many bytes of buf have been written.
+	hasData   bool // Streams have had their turns for this batch.
+	wasHeldUp bool // The socket was full during this batch.
+	extra     int  // The share is so much larger than shareMin.
 
-	fresh      turns // These streams had sent all that they had, or could.
-	backlogged turns // These have used up their last turn.
+	short      turns // These streams have little to send, and go first.
+	backlogged turns // These have more, or have used up their last turn.
 }
 
 // Open begins a stream for a client.
@@ -65,16 +66,20 @@ func (o *Outbox) Credit(s *Stream, n uint32) error {
 	}
 	stalled := s.Stalled()
 	s.credit += int32(n)
-	if stalled {
-		o.Schedule(s)
+	if stalled && !s.queued {
+		o.backlogged.push(s)
 	}
 	return nil
 }
 
-// Schedule gives a stream a turn, as its source may have more.
-func (o *Outbox) Schedule(s *Stream) {
-	if !s.queued {
-		o.fresh.push(s)
+// Schedule gives a stream a turn, as its source has about so many bytes.
+func (o *Outbox) Schedule(s *Stream, bytes int) {
+	switch {
+	case s.queued:
+	case bytes > shareMin:
+		o.backlogged.push(s)
+	default:
+		o.short.push(s)
 	}
 }
 
@@ -89,15 +94,21 @@ func (o *Outbox) Next(limit int) []byte {
 // Sent takes n bytes off what Next has returned.
 func (o *Outbox) Sent(n int) {
 	o.sent += n
-	if o.sent == len(o.buf) {
-		o.buf, o.sent, o.hasData = o.buf[:0], 0, false
+	if o.sent < len(o.buf) {
+		return
+	}
+	if o.sent >= o.share() && !o.wasHeldUp {
 		o.extra = min(o.extra+o.share()/shareGrowth, shareMax-shareMin)
 	}
+	o.buf, o.sent = o.buf[:0], 0
+	o.hasData, o.wasHeldUp = false, false
 }
 
-// Congested notes that the socket is full, and how many bytes it sends in a second.
-func (o *Outbox) Congested(rate uint64) {
-	o.extra = int(min(max(rate/batchesPerSecond, shareMin), shareMax)) - shareMin
+// Congested notes that the socket is full, and how many bytes it sends in a second. It returns the TCP_NOTSENT_LOWAT
+// that suits this rate.
+func (o *Outbox) Congested(rate uint64) (unsent int) {
+	o.extra, o.wasHeldUp = int(min(max(rate/batchesPerSecond, shareMin), shareMax))-shareMin, true
+	return min(o.share(), UnsentMax)
 }
 
 // Len is the length of the present batch. It grows with each frame of this end's own until all of it has been sent.
@@ -115,8 +126,8 @@ func (o *Outbox) share() int { return shareMin + o.extra }
 // fill makes a batch. One backlogged stream is always part of it, or the others could starve them all.
 func (o *Outbox) fill() {
 	full := len(o.buf) + o.share()
-	for o.fresh.first != nil && len(o.buf) < full {
-		o.serve(o.fresh.pop())
+	for o.short.first != nil && len(o.buf) < full {
+		o.serve(o.short.pop())
 	}
 	for served := false; o.backlogged.first != nil && (!served || len(o.buf) < full); {
 		served = o.serve(o.backlogged.pop()) || served

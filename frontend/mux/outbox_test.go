@@ -47,7 +47,7 @@ func newPair(t *testing.T, streams int) *pair {
 
 func (p *pair) produce(f *flow, n int) {
 	f.made += n
-	p.out.Schedule(&f.sender)
+	p.out.Schedule(&f.sender, f.made-f.sent)
 }
 
 const window = 256 << 10
@@ -125,21 +125,20 @@ func TestStreamsArriveWholeBesideOneThatIsNotRead(t *testing.T) {
 func TestShortMessageOvertakesBacklogs(t *testing.T) {
 	p := newPair(t, 21)
 	short, bulks := p.flows[0], p.flows[1:]
-	const slowNetwork = 1 << 20
+	for range 100 { // Short messages say nothing of the network's speed.
+		p.produce(short, 10)
+		p.carry(math.MaxInt32)
+	}
 	for _, f := range bulks {
 		p.produce(f, window)
-	}
-	for range bulks {
-		p.out.Congested(slowNetwork)
-		p.carry(math.MaxInt32)
 	}
 	p.carry(1)
 	p.produce(short, 10)
 	waited := 0
-	for short.received == 0 {
+	for short.received < short.made {
 		waited += p.carry(100)
 	}
-	if waited > 64<<10 {
+	if waited > 8<<10 {
 		t.Errorf("the message has waited behind %d bytes", waited)
 	}
 }
@@ -148,7 +147,7 @@ func TestBacklogAdvancesBesideEndlessShortMessages(t *testing.T) {
 	p := newPair(t, 100)
 	bulk := p.flows[0]
 	p.produce(bulk, mux.InitialWindow)
-	for range 10 {
+	for range 16 {
 		for _, f := range p.flows[1:] {
 			p.produce(f, 1000)
 		}

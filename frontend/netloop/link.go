@@ -150,7 +150,7 @@ func (l *Loop) flushLinks() {
 // noteFullSocket fits the batches of a link to the network that has held it up.
 func (c *Conn) noteFullSocket() {
 	if k := c.link(); k != nil {
-		k.outbox.Congested(sockets.SendRate(c.fd))
+		sockets.LimitUnsent(c.fd, k.outbox.Congested(sockets.SendRate(c.fd)))
 	}
 }
 

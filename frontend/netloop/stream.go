@@ -188,7 +188,7 @@ func (s *stream) isFull() bool {
 
 // flushStream has the link ask for the stream's output.
 func (l *Loop) flushStream(s *stream) {
-	s.link.outbox.Schedule(&s.account)
+	s.link.outbox.Schedule(&s.account, s.conn.out.bytes)
 	l.queueLink(s.link)
 }
 

@@ -115,7 +115,7 @@ func (k *sharedLink) flush() {
 		w.write(batch)
 		k.outbox.Sent(len(batch))
 		if w.isBehind() {
-			k.outbox.Congested(sockets.SendRate(w.fd))
+			sockets.LimitUnsent(w.fd, k.outbox.Congested(sockets.SendRate(w.fd)))
 		}
 	}
 	switch {
@@ -171,7 +171,7 @@ func (t *stream) settle() {
 	hasNews := k.outbox.Replenish(&t.account, s.client.unsent.Unread(), s.window())
 	switch {
 	case s.hasUnsent() && !t.account.Stalled():
-		k.outbox.Schedule(&t.account)
+		k.outbox.Schedule(&t.account, s.requests.Unread())
 	case s.takeEnd():
 		k.outbox.End(&t.account, s.ending)
 	case !hasNews:
