@@ -13,7 +13,7 @@ func (k *Conns) announce(c *netloop.Conn, cl *session.Client, n int) {
 	}
 }
 
-// gatheredMax is the longest output of a kept session that is copied between its frames, to be queued with them at once.
+// gatheredMax is the longest output of a kept session that is copied between its frames, and queued with them.
 const gatheredMax = 1 << 10
 
 // sendKept is Send at the end of a kept session's part in a round. A checkpoint follows the replies.
