@@ -27,7 +27,7 @@ var slowLogGet = engine.Command{
 		Summary:    "Lists the latest entries of the slow log.",
 		Arity:      -2,
 		Flags:      command.Admin | command.Loading | command.Stale,
-		Args:       []command.Arg{command.Int("count").Opt(), command.Token("withorigin", "WITHORIGIN").Opt()},
+		Args:       []command.Arg{command.Int("count").Opt()}, // COMMAND DOCS stays as in Valkey.
 		Tips:       []string{"request_policy:all_nodes", "nondeterministic_output"},
 		History: []command.Change{
 			{Version: "4.0.0", Text: "Shows the client's address and name."},
