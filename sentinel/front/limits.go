@@ -28,6 +28,7 @@ const (
 	strangerMax     = 64 << 10  // This is readMax and keep.CarriedMax for a client that has not logged in.
 	refusalBytesMax = 2 << 10   // So much of a server's refusal is read.
 
+	looksMax    = 4   // A turn asks so many more times what is ready, before it writes to the links.
 	linksMax    = 128 // Sessions are spread over so many of a server's loops at most.
 	resumingMax = 64  // A session that is not busy waits while so many of its loop resume over links.
 	dialingMax  = 8   // This takes its place if each needs a connection of its own.

@@ -70,16 +70,16 @@ func (l *loop) run(ctx context.Context) {
 	for {
 		ready := events[:waiter.Wait(l.epoll, events[:], l.patience())]
 		l.now = time.Since(l.started)
-		hasRung := l.hasRung(ready)
-		if hasRung && ctx.Err() != nil {
-			return
-		}
 		l.followRoute() // It comes first, so that nothing more is sent on a route that has ended.
 		l.serveRereads()
-		for _, event := range ready {
-			if int(event.Fd) < len(l.wires) && l.wires[event.Fd] != nil {
-				l.dispatch(l.wires[event.Fd], event.Events)
-			}
+		hasRung := l.dispatchAll(ready)
+		// Serving several sockets takes long enough for more requests to arrive. They join the batch, if they are there.
+		for looks, more := 0, len(ready) > 1; more && looks < looksMax; looks++ {
+			ready = events[:sockets.Poll(l.epoll, events[:])]
+			hasRung, more = l.dispatchAll(ready) || hasRung, len(ready) > 0
+		}
+		if hasRung && ctx.Err() != nil {
+			return
 		}
 		if hasRung { // Jobs come after the events, as they may reuse the descriptor of a wire that was just dropped.
 			l.runJobs()
@@ -99,6 +99,16 @@ func (l *loop) patience() time.Duration {
 		return max(0, l.sweepAt-l.now)
 	}
 	return time.Hour
+}
+
+// dispatchAll serves the wires of some events, and reports whether the bell is among those.
+func (l *loop) dispatchAll(ready []unix.EpollEvent) (hasRung bool) {
+	for _, event := range ready {
+		if int(event.Fd) < len(l.wires) && l.wires[event.Fd] != nil {
+			l.dispatch(l.wires[event.Fd], event.Events)
+		}
+	}
+	return l.hasRung(ready)
 }
 
 func (l *loop) dispatch(w *wire, events uint32) {
