@@ -13,13 +13,12 @@ type farewell struct {
 	stuckSince time.Duration // Since then the session can take neither requests nor replies. It is 0 while it can.
 }
 
-// A client that sends everything before it reads anything would wait for the session, and the session for it. So the
-// session holds replies until the hand-over is among them, and if those are too many, the requests.
-
-// mustHoldReplies reports whether the client waits to send, while the session waits for its hand-over.
+// mustHoldReplies reports whether the client waits to send, while the session waits for its hand-over. A client that
+// sends everything before it reads anything would wait for ever. So the session takes replies until the hand-over is
+// among them.
 func (s *session) mustHoldReplies() bool { return s.farewell != nil && s.requests.Unread() >= aheadMax }
 
-// mustHoldRequests reports whether only reading the client can still bring the hand-over.
+// mustHoldRequests reports whether those replies are too many, so that only reading the client can end the wait.
 func (s *session) mustHoldRequests() bool {
 	return s.farewell != nil && s.isBackedUp() && s.requests.Unread() < s.carriedMax()
 }

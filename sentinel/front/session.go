@@ -11,8 +11,8 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// session is a client whose connection outlasts its servers. This file has its traffic, move.go its way from one server
-// to the next, and leaving.go its end.
+// session is a client whose connection outlasts its servers. This file has its traffic, farewell.go and move.go its way
+// from a server, search.go its way to the next, and leaving.go its end.
 //
 // Every event changes the session's state and ends in settle, which derives what it sends and waits for.
 type session struct {

@@ -1,0 +1,184 @@
+package front
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"time"
+
+	"valkey/frontend/keep"
+)
+
+// search is the state of a session that is looking for a server: its first, or the next.
+type search struct {
+	// Options.Wait counts from waitsSince. It is 0 for an idle session, which waits for as long as its client does not
+	// mind.
+	waitsSince time.Duration
+	due        time.Duration // A resting session tries again then, and a handshake is given up.
+	pause      time.Duration // The next rest is so long.
+	trouble    error         // The last try has failed for this reason.
+	isListed   bool          // The session is in one of the mover's queues.
+
+	handshake
+}
+
+// handshake is a session's part of the handshake in package keep.
+type handshake struct {
+	unsent []byte
+	state  []byte // It is sent only once the server has understood the greeting. Any other would run its commands.
+	answer []byte // This much of the present answer has come.
+}
+
+func (h *handshake) appendNext(b []byte, limit int) []byte {
+	n := min(limit, len(h.unsent))
+	b, h.unsent = append(b, h.unsent[:n]...), h.unsent[n:]
+	return b
+}
+
+// begin has a new session look for its first server. Its client has waited for some time already.
+func (s *session) begin(waited time.Duration) {
+	s.loop.add(s.client, s)
+	s.heardAt = s.loop.now
+	s.search = &search{waitsSince: cmp.Or(s.loop.now-waited, 1), pause: dialPause}
+	if s.loop.drain != nil {
+		s.loop.drain.schedule(s)
+	}
+	s.try()
+	s.settle()
+}
+
+// isBusy reports whether the client of a session without a server waits for something.
+func (s *session) isBusy() bool { return s.requests.Unread() > 0 || !s.isCounted }
+
+// hurry follows the first request of a session that has no server.
+func (s *session) hurry() {
+	search := s.search
+	search.waitsSince, search.pause = s.loop.now, dialPause
+	if s.phase == queued || s.phase == resting && search.trouble != nil {
+		s.try()
+	}
+}
+
+// seek has a busy session try the route at once, and any other in its turn.
+func (s *session) seek() {
+	if s.isBusy() {
+		s.try()
+		return
+	}
+	s.phase = queued
+	s.loop.mover.enqueue(s)
+	s.loop.keepTime(s)
+}
+
+// try begins a handshake with the route's primary.
+func (s *session) try() {
+	l, search := s.loop, s.search
+	l.keepTime(s)
+	if l.route.primary == "" {
+		s.fail(errors.New(l.route.why))
+		return
+	}
+	s.phase, search.due = greeting, l.now+l.keeper.port.options.Wait
+	search.handshake = handshake{unsent: greetingFor(s.frames.State), state: s.frames.State}
+	if s.isCounted {
+		l.mover.resuming++
+	}
+	s.carrier = l.links.carry(s)
+}
+
+// endTry gives up the handshake that is under way, if there is one.
+func (s *session) endTry() {
+	if s.phase == greeting && s.isCounted {
+		s.loop.mover.resuming--
+	}
+	s.leaveServer()
+	s.phase = resting
+}
+
+// takeAnswer takes bytes of the handshake, and returns those that follow its end.
+func (s *session) takeAnswer(b []byte) (rest []byte) {
+	h := &s.search.handshake
+	line, rest, isWhole := bytes.Cut(b, []byte("\n"))
+	h.answer = append(h.answer, line[:min(len(line), refusalBytesMax-len(h.answer))]...)
+	if !isWhole && len(h.answer) < refusalBytesMax {
+		return nil
+	}
+	switch answer := string(h.answer) + "\n"; {
+	case answer != keep.OK:
+		s.fail(refusalOf(answer))
+	case h.state != nil:
+		*h = handshake{unsent: h.state}
+	default:
+		s.arrive()
+		return rest
+	}
+	return nil
+}
+
+// arrive makes a session live that its server has accepted.
+func (s *session) arrive() {
+	l, stats := s.loop, s.loop.keeper.port.stats
+	l.mover.trouble = nil
+	if s.hasGivenUp() {
+		s.finish()
+		return
+	}
+	if s.isCounted {
+		l.mover.resuming--
+		stats.detached.Add(-1)
+		stats.moved.Add(1)
+	} else {
+		s.isCounted = true
+		stats.sessions.Add(1)
+	}
+	s.phase, s.search, s.frames = live, nil, keep.Decoder{}
+}
+
+// hasGivenUp reports whether the client has hung up during a long wait. Its requests must not run then: a client that
+// has timed out sends them again on another connection. After a short wait it more likely never wanted the replies.
+func (s *session) hasGivenUp() bool {
+	since := s.search.waitsSince
+	return since != 0 && s.loop.now-since >= abandonAfter && (s.ended || s.client.hasHungUp())
+}
+
+// fail ends a try, and decides when the next one comes.
+func (s *session) fail(why error) {
+	l, search := s.loop, s.search
+	s.endTry()
+	if errors.Is(why, errNoSessions) {
+		l.route.support.Store(nil) // The server may have been replaced by an older one.
+	}
+	switch {
+	case errors.Is(why, errNoLinks), errors.Is(why, errRetired) && !errors.Is(search.trouble, errRetired):
+		search.trouble = why
+		s.seek() // It takes another way now.
+	case isFinal(why):
+		s.abandon(why)
+	default:
+		search.trouble, l.mover.trouble, search.due = why, why, l.now+search.pause
+		search.pause = min(2*search.pause, idlePauseMax)
+		if search.waitsSince != 0 {
+			search.pause = min(search.pause, askPeriod)
+		}
+	}
+}
+
+// tickSearch ends a handshake, a rest or the whole search when its time is over.
+func (s *session) tickSearch() {
+	l, search, o := s.loop, s.search, &s.loop.keeper.port.options
+	if s.phase == greeting {
+		if l.now < search.due {
+			return
+		}
+		s.carrier.distrust()
+		s.fail(errSilent)
+	}
+	trouble := cmp.Or(search.trouble, l.mover.trouble) // Waiting for its turn alone ends no session.
+	switch {
+	case s.search == nil:
+	case trouble != nil && search.waitsSince != 0 && l.now-search.waitsSince >= o.Wait:
+		s.abandon(errNoPrimary(o.Name, o.Wait, trouble.Error()))
+	case s.phase == resting && l.now >= search.due:
+		s.seek()
+	}
+}
