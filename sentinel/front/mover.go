@@ -1,8 +1,6 @@
 package front
 
-import (
-	"valkey/frontend/keep"
-)
+import "valkey/frontend/keep"
 
 // mover resumes the sessions whose clients wait for no reply, a few at a time, so that they never delay a busy one.
 type mover struct {

@@ -66,7 +66,7 @@ func (s *linkless) greet(c net.Conn) bool {
 	return true
 }
 
-// The client sends far more than the sockets hold before it reads anything, so the hand-over lies behind unread replies.
+// The client sends more than the sockets hold before it reads anything, so the hand-over lies behind unread replies.
 func TestSessionMovesBetweenServersWithoutLinks(t *testing.T) {
 	requests := make([]byte, 40<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(requests)
