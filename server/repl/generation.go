@@ -2,7 +2,6 @@ package repl
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 )
 
@@ -29,5 +28,6 @@ func newIDOf(generation uint64) string {
 // successorID makes the id of a history that continues another. Two steps never go full circle, so its generation
 // differs from the last two. The step is random, because two servers may continue the same history.
 func successorID(id string) string {
-	return newIDOf(generationOf(id) + 1 + rand.Uint64N(Generations/2-1))
+	step := 1 + generationOf(NewID())%(Generations/2-1) // The simulator seeds the source of ids, and no other.
+	return newIDOf(generationOf(id) + step)
 }
