@@ -39,9 +39,10 @@ const (
 	progressBytes = 16 << 10
 	backlogMax    = time.Minute
 
-	handshakeMax = 10 * time.Second // A client's TLS handshake may take so long.
-	abandonAfter = time.Second / 2  // A client that has hung up after so long without a server has given up.
-	idlePauseMax = 5 * time.Second  // An idle session without a server tries again after this time at the latest.
-	probeEvery   = time.Minute      // A primary that knows no sessions, or no links, is asked again after this time.
-	renewEvery   = time.Second      // The certificate files are looked at so often.
+	handshakeMax = 10 * time.Second      // A client's TLS handshake may take so long.
+	abandonAfter = time.Second / 2       // A client that has hung up after so long without a server has given up.
+	silenceMax   = 50 * time.Millisecond // So has one that hangs up so long after its last bytes, if a pause holds those.
+	idlePauseMax = 5 * time.Second       // An idle session without a server tries again after this time at the latest.
+	probeEvery   = time.Minute           // A primary that knows no sessions, or no links, is asked again after this time.
+	renewEvery   = time.Second           // The certificate files are looked at so often.
 )

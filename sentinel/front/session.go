@@ -115,7 +115,7 @@ func (s *session) readClient() {
 // endInput notes that the client sends no more. One that closes only its sending side still gets its replies.
 func (s *session) endInput() {
 	s.ended = true
-	if s.loop.now-s.heardAt >= abandonAfter {
+	if s.loop.now-s.heardAt > silenceMax {
 		s.ending = mux.GivenUp
 	}
 }

@@ -70,6 +70,17 @@ func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
 	f.connect("PING => max number of clients")
 	operator.play("CONFIG SET maxclients 1000 => OK")
 
+	// A client with a short timeout sends its command again, so the first one must not run.
+	operator.play("CLIENT PAUSE 60000 WRITE => OK")
+	impatient := f.connect("PING => PONG", "INCR abandoned")
+	says(t, f.front, "cmd=incr", "CLIENT", "LIST")
+	isPaused := func() bool { return strings.Contains(fmt.Sprint(operator.Do("CLIENT", "LIST")), "cmd=incr") }
+	timeout := time.Now().Add(100 * time.Millisecond)
+	testenv.Eventually(t, testenv.Patience, "the client times out", func() bool { return time.Now().After(timeout) })
+	impatient.Close()
+	testenv.Eventually(t, testenv.Patience, "the command is dropped", func() bool { return !isPaused() })
+	operator.play("CLIENT UNPAUSE => OK", "EXISTS abandoned => 0")
+
 	// The stream of a replica has no frames, and comes from another source than replies do.
 	replica := f.connect("SET before snapshot => OK", "PSYNC ? -1").Conn()
 	awaitBytes(t, replica, "snapshot")
