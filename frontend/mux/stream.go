@@ -56,7 +56,8 @@ func (t *turns) push(s *Stream) {
 
 func (t *turns) pop() *Stream {
 	s := t.first
-	t.first, s.next, s.queued = s.next, nil, false
+	t.first = s.next
+	s.next, s.queued = nil, false
 	if t.first == nil {
 		t.last = nil
 	}

@@ -64,7 +64,7 @@ func (l *Loop) convert(old *Conn, number uint32) {
 	c.source.Store(&sourceBox{&k.outbox})
 	sockets.LimitUnsent(c.fd, mux.UnsentMax)
 	s.emptyLinks.Add(1)
-	l.done = append(l.done, func() { c.loop.inbox.adopt(c) }) // By then this loop has let go of the TLS layer.
+	l.done = append(l.done, func() { c.loop.inbox.adopt(c) }) // By then this loop no longer uses the TLS layer.
 }
 
 // EmptyLinks is the number of links that carry no stream. Each holds a descriptor that no client accounts for. Any

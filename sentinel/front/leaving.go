@@ -58,7 +58,7 @@ func (s *session) finish() {
 		}
 	}
 	s.requests.Clear(&s.loop.blocks)
-	s.phase, s.search, s.frames = closing, nil, keep.Decoder{}
+	s.enter(closing)
 	s.ended = s.ended && !s.isDismissed // The client may still be sending; see linger.
 }
 

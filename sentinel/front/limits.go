@@ -5,8 +5,8 @@ import "time"
 const (
 	// chunkBytes is one read. It is also all that is kept for a peer that does not read: the other side is then not read.
 	chunkBytes = 64 << 10
-	eventsMax  = 256 // of one round of a relay or a loop
-	handedMax  = 256 // connections on their way to a relay or a loop
+	eventsMax  = 256 // A relay or a loop takes so many events in one round.
+	handedMax  = 256 // So many connections may be on their way to one.
 
 	askPeriod   = 250 * time.Millisecond // between questions to a sentinel, beside those that its events cause
 	answerMax   = 2 * time.Second        // for a sentinel's answer, before its connections are made again

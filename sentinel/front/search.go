@@ -131,7 +131,14 @@ func (s *session) arrive() {
 		s.isCounted = true
 		stats.sessions.Add(1)
 	}
-	s.phase, s.search, s.frames = live, nil, keep.Decoder{}
+	s.enter(live)
+}
+
+// enter begins a phase in which the session needs neither a search nor the frames of its last server.
+func (s *session) enter(next phase) {
+	s.phase = next
+	s.search = nil
+	s.frames = keep.Decoder{}
 }
 
 // hasGivenUp reports whether the client has hung up during a long wait. Its requests must not run then: a client that
@@ -155,7 +162,8 @@ func (s *session) fail(why error) {
 	case isFinal(why):
 		s.abandon(why)
 	default:
-		search.trouble, l.mover.trouble, search.due = why, why, l.now+search.pause
+		search.trouble, l.mover.trouble = why, why
+		search.due = l.now + search.pause
 		search.pause = min(2*search.pause, idlePauseMax)
 		if search.waitsSince != 0 {
 			search.pause = min(search.pause, askPeriod)

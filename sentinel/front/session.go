@@ -35,7 +35,7 @@ type session struct {
 	leavesAt    time.Duration // A drain ends the session from then on. It is 0 without one.
 	ending      mux.Ending
 	ended       bool // The client's input has ended.
-	isDismissed bool // A drain has ended it, and not the client.
+	isDismissed bool // A drain has ended the input, and not the client.
 	endIsSent   bool
 	paused      bool // The client is not read, because its requests have nowhere to go.
 	loggedIn    bool

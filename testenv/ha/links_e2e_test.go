@@ -61,7 +61,7 @@ func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
 	operator.play("SETRANGE large 1000000 x => 1000001", "CONFIG SET client-output-buffer-limit 'normal 8mb 0 0' => OK")
 	stalled.play(strings.Repeat("GET large\r\n", 100) + "PING")
 	says(t, f.front, "client_output_buffer_limit_disconnections:1\r", "INFO", "stats")
-	testenv.Eventually(t, testenv.Patience, "the front port has let go of the clients that were dropped", func() bool {
+	testenv.Eventually(t, testenv.Patience, "the front port has closed the clients that were dropped", func() bool {
 		_, metrics := ha.Get(f.front.URL("/metrics"))
 		return strings.Contains(metrics, "front_clients 4\n")
 	})
