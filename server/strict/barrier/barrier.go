@@ -27,9 +27,11 @@ type Barrier struct {
 	notServing gate.Set // it lacks a set or the lease; implies enabled
 	throttled  gate.Set // its members are behind its writers
 	marking    gate.Set // running is not empty
+	graced     gate.Set // it refuses, but new clients wait
 
 	access   Access // meaningful while enabled
 	former   former
+	grace    grace
 	throttle throttle
 
 	dirty      dirtyKeys
@@ -71,6 +73,7 @@ func Attach(e *engine.Engine) *Barrier {
 	b := &Barrier{
 		server: &e.Parts, reaches: make([]reach, e.Cmds.Len()),
 		enabled: e.Gates.New(), notServing: e.Gates.New(), throttled: e.Gates.New(), marking: e.Gates.New(),
+		graced: e.Gates.New(),
 	}
 	for id := range b.reaches {
 		b.reaches[id] = reachOf(e.Cmds.Decl(id))
@@ -93,6 +96,7 @@ func Attach(e *engine.Engine) *Barrier {
 	})
 	e.Observers.Add(observe.Observer{When: b.marking, Finished: b.holdReply})
 	e.AddStepper(engine.Stepper{When: b.enabled | b.throttled, Step: b.pace})
+	e.AddStepper(engine.Stepper{When: b.graced, Step: b.endGrace})
 	return b
 }
 
@@ -109,6 +113,7 @@ func (b *Barrier) Enable(a Access) {
 	if !b.on() || !b.access.HasSet {
 		b.throttle.window = newWindow(b.server.History.Offset())
 	}
+	b.followAccess(a)
 	b.server.Gates.Set(b.enabled, true)
 	b.allow(a)
 	if a.Refusal != nil {
@@ -163,7 +168,7 @@ func (b *Barrier) Demote() {
 }
 
 func (b *Barrier) reset() {
-	b.server.Gates.Set(b.enabled, false)
+	b.server.Gates.Set(b.enabled|b.graced, false)
 	b.dirty, b.committed = dirtyKeys{}, 0
 	b.allow(Access{HasSet: true, Serves: true})
 }

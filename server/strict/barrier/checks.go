@@ -89,6 +89,8 @@ func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
 // awaitLease delays or refuses commands on data while the primary does not serve.
 func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	switch {
+	case b.hasGrace(c.Client) && (subscribes(c) || publishes(c) || b.runsOnData(c)):
+		return engine.Pause() // A client that gives up may repeat the command, which must not run then.
 	case b.access.Fenced && subscribes(c):
 		c.Front.Dismiss(c.Client)
 		return engine.Proceed()
