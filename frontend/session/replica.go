@@ -1,6 +1,10 @@
 package session
 
-import "valkey/internal/clock"
+import (
+	"time"
+
+	"valkey/internal/clock"
+)
 
 // ReplicaState is how far a client has come that copies this server.
 type ReplicaState uint8
@@ -42,6 +46,8 @@ type Replica struct {
 	KnowsRoles              bool // it understands roles among the users
 	// TakesStale says that a snapshot of a replica without a link will do, if no stream is to follow it.
 	TakesStale bool
+	// ShortLeases says that it understands a beat that asks for a lease of some length.
+	ShortLeases bool
 
 	RDBOnly                  bool          // wants no stream after the snapshot
 	RDBChannel               bool          // is the second connection of a replica that gets its snapshot over it
@@ -52,6 +58,7 @@ type Replica struct {
 	AckMs                    clock.Instant // when it said so last
 	Run                      string        // its run id, if it is in strict mode
 	SyncOffset               int64         // what it has acknowledged as a member of a set
+	SyncLease                time.Duration // the lease that it has granted with that
 
 	// Stream is its place in what it is sent, nil before that begins.
 	Stream Stream

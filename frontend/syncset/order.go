@@ -1,6 +1,9 @@
 package syncset
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // Verb is what an order wants.
 type Verb string
@@ -30,12 +33,16 @@ type Order struct {
 	Run   string   // with Renew
 	Last  Number   // with Detach: the last set that was issued
 	Stake Position // with Yield: the stake that the server has reported
+
+	// Hint may come with Ask and Named, for a server whose report has TakesHints. It is how soon the sentinel can find
+	// a primary down, and so the lease that would not delay a successor. 0 is none.
+	Hint time.Duration
 }
 
 // Command is the order as a sentinel sends it.
 func (o Order) Command() []string { return []string{"SLAVEOF", "SYNC", o.String()} }
 
-// String is ask, named, claim:<number>, lead:<set>, renew:<run>, detach:<number> or yield:<position>.
+// String is ask[:<ms>], named[:<ms>], claim:<number>, lead:<set>, renew:<run>, detach:<number> or yield:<position>.
 func (o Order) String() string {
 	switch o.Verb {
 	case Claim:
@@ -49,6 +56,9 @@ func (o Order) String() string {
 	case Yield:
 		return string(Yield) + ":" + o.Stake.String()
 	default:
+		if o.Hint != 0 {
+			return string(o.Verb) + ":" + FormatLease(o.Hint)
+		}
 		return string(o.Verb)
 	}
 }
@@ -65,6 +75,8 @@ func ParseOrder(word string) (Order, error) {
 	var err error
 	switch {
 	case word == string(Ask), word == string(Named):
+	case (o.Verb == Ask || o.Verb == Named) && rest != "":
+		o.Hint, err = ParseLease(rest)
 	case o.Verb == Claim:
 		if o.Claim, err = ParseNumber(rest); err == nil && (o.Claim.Round == 0 || o.Claim.Count != 0) {
 			err = errClaim

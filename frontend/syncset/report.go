@@ -30,7 +30,7 @@ type Report struct {
 	Last   Set      // the last record in its data
 	Offset int64    // of the replication stream
 	Next   Number   // while Waiting: the set that it will lead
-	Leased bool     // while Leading: it holds the lease, and so serves
+	Leased bool     // while Leading: every member has renewed its grant within Lease, so it serves or is about to
 	Silent []string // while Leading: run ids of the members that have been silent for a lease, or have hung up
 
 	// HasAncestry is false for a release that reports neither of the following, and does not know [Renew].
@@ -52,6 +52,9 @@ type Report struct {
 
 	// Yields is set by a release that knows [Yield].
 	Yields bool
+
+	// TakesHints is set by a release that knows [Order.Hint].
+	TakesHints bool
 
 	// Delays are, while Leading, how long each of Last.Replicas has lately taken to acknowledge, in whole milliseconds.
 	// The list is empty until all are measured, and from servers of earlier releases.
@@ -95,6 +98,9 @@ func (r Report) String() string {
 	if r.Yields {
 		text += " yields=true"
 	}
+	if r.TakesHints {
+		text += " hints=true"
+	}
 	// A replica outside the set has named itself, and must not be able to spoil the report.
 	if slow := slices.DeleteFunc(slices.Clone(r.Slow), isNoToken); len(slow) > 0 {
 		text += " slow=" + strings.Join(slow, ",")
@@ -116,6 +122,7 @@ func ParseReport(text string) (Report, error) {
 	r := Report{
 		Run: f["run"], Data: f["data"], State: State(f["state"]),
 		Damaged: f["damaged"] == "true", Stopped: f["stopped"] == "true", Yields: f["yields"] == "true",
+		TakesHints: f["hints"] == "true",
 	}
 	var errs [11]error
 	r.Min, errs[0] = strconv.Atoi(f["min"])

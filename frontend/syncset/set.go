@@ -6,11 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
-
-// Lease is how long an acknowledgement binds the member that sent it. All servers of a fleet must agree on it.
-const Lease = time.Second
 
 // Number orders claims and sets. The zero Number is below all that a group issues.
 type Number struct {

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 )
 
 // These texts are on the wire and in files: they never change.
@@ -15,6 +16,7 @@ const (
 		" offset=77 next=0.0.0 leased=true silent=r2"
 	goldenAncestry = " ancestry=5.1.0;6.1.3@70;9.2.1@75 stake=1700000000000.ab.2@76"
 	goldenRecovery = " damaged=true noted=6.1.3@70 unprotected=77 stopped=true yields=true"
+	goldenHints    = " hints=true"
 )
 
 var (
@@ -24,6 +26,8 @@ var (
 	}}
 	goldenOrders = map[string]Order{
 		"ask":                       {Verb: Ask},
+		"ask:200":                   {Verb: Ask, Hint: 200 * time.Millisecond},
+		"named:1000":                {Verb: Named, Hint: Lease},
 		"claim:1700000000000.ab.0":  {Verb: Claim, Claim: claim},
 		"renew:r1":                  {Verb: Renew, Run: "r1"},
 		"lead:" + goldenSet:         {Verb: Lead, Set: sample},
@@ -66,6 +70,11 @@ func TestGoldenReport(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) || want.String() != goldenReport+goldenAncestry+goldenRecovery {
 		t.Errorf("read as %v (%v), written as %s", got, err, want)
 	}
+	want.TakesHints = true
+	text := goldenReport + goldenAncestry + goldenRecovery + goldenHints
+	if got, err = ParseReport(text); err != nil || !reflect.DeepEqual(got, want) || want.String() != text {
+		t.Errorf("read as %v (%v), written as %s", got, err, want)
+	}
 	if _, err := ParseReport(strings.Replace(goldenReport, "offset=77 ", "", 1)); err == nil {
 		t.Error("a report without an offset is accepted")
 	}
@@ -93,6 +102,7 @@ func TestBadOrders(t *testing.T) {
 	}
 	for word, want := range map[string]error{
 		"ask:": errOrder, "follow": errOrder, "claim:1.1": errNumber, "claim:01.1.0": errNumber,
+		"ask:0": errLease, "ask:1001": errLease, "ask:0200": errLease, "named:-1": errLease, "named:x": errLease,
 		"claim:1.1.1": errClaim, "lead:1.1.1": errLead, "lead:1.1.0;a,r,d,0.0.0": errLead,
 		"lead:1.1.1;a,r,d": errMember, "lead:1.1.1;a b,r,d,0.0.0": errMember,
 		"lead:1.1.1;a,r,d,0.0.0;b,r,d,0.0.0": errTwice, full: nil, full + ";a,x,d,0.0.0": errMembers,

@@ -40,8 +40,8 @@ type Options struct {
 // Strict is what a replica asks of strict mode.
 type Strict interface {
 	// Grant is told that the replica has taken something from its primary. It returns the run id under which that is
-	// acknowledged as a member of a set, or "" if it is not.
-	Grant(from *link.Link) (run string)
+	// acknowledged as a member of a set, or "" if it is not, and the lease that the acknowledgement grants.
+	Grant(from *link.Link) (run string, lease time.Duration)
 	// Unlinked is told that the replica takes nothing more from that link.
 	Unlinked()
 	// Examine says why a copy with a record, an ancestry and an offset must not replace the data, and for how long the

@@ -159,6 +159,7 @@ func (f *primaryLink) caughtUp(l *link.Link) error {
 type syncAck struct {
 	run    string // empty: nothing
 	offset int64
+	lease  time.Duration
 	synced bool // it counts only once the append-only file holds it
 }
 
@@ -166,7 +167,8 @@ func (f *primaryLink) syncAck() syncAck {
 	if f.core.Legacy() || f.awaitsUsers {
 		return syncAck{}
 	}
-	v := syncAck{run: f.r.Strict.Grant(f.link), offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+	v := syncAck{offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
+	v.run, v.lease = f.r.Strict.Grant(f.link)
 	if v.synced && f.r.Storage.Durable() < 0 { // the log waits for its first base
 		v.offset = 0
 	}
@@ -181,7 +183,7 @@ func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 	if v.synced && f.r.Storage.Synced() < v.offset {
 		v.offset = 0
 	}
-	return l.SendSyncAck(v.run, v.offset)
+	return l.SendSyncAck(v.run, v.offset, v.lease)
 }
 
 // holdMax is how long a batch keeps others from the data.

@@ -19,6 +19,8 @@ type answers struct {
 	stop context.CancelFunc
 
 	granted   atomic.Int64 // The last beat that asked for a lease came at this time of sinceBoot, or never if 0.
+	asked     atomic.Int64 // It asked for this length.
+	bound     atomic.Int64 // The last of the leases that the answers have granted ends at this time, or 0.
 	committed atomic.Int64 // Every member has the stream up to this offset. It is 0 until a beat has said so.
 }
 
@@ -57,11 +59,24 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 }
 
 // heard runs without the lock.
-func (a *answers) heard(news int64) {
-	if news != notLeading {
-		a.granted.Store(int64(sinceBoot()))
-		a.committed.Store(max(a.committed.Load(), news))
+func (a *answers) heard(b link.Beat) {
+	if b.News == notLeading {
+		return
 	}
+	now := sinceBoot()
+	a.bound.Store(max(a.bound.Load(), int64(now+b.Lease)))
+	a.asked.Store(int64(b.Lease))
+	a.granted.Store(int64(now))
+	a.committed.Store(max(a.committed.Load(), b.News))
+}
+
+// lease is what an acknowledgement grants. It is short only while beats ask for that: an older primary takes every
+// grant for a full one, and probes alone are too rare to renew a short one.
+func (a *answers) lease(now time.Duration) time.Duration {
+	if granted := time.Duration(a.granted.Load()); granted == 0 || now-granted > syncset.Lease {
+		return syncset.Lease
+	}
+	return time.Duration(a.asked.Load())
 }
 
 // uncommitted is the offset from which another member may lack the stream, as far as the beats tell.
@@ -73,7 +88,7 @@ func (a *answers) uncommitted(now time.Duration) int64 {
 }
 
 // Unlinked is told that the replica no longer follows its link's stream. That precedes every promotion. The answers
-// stop before the time of the last is read, so the rules know of every lease that was granted.
+// stop before the end of their leases is read, so the rules know of every lease that was granted.
 func (m *Mode) Unlinked() {
 	a := m.answers
 	if a == nil {
@@ -81,7 +96,7 @@ func (m *Mode) Unlinked() {
 	}
 	m.answers = nil
 	a.stop()
-	if granted := a.granted.Load(); granted != 0 {
-		m.rules.Grant(time.Duration(granted))
+	if bound := a.bound.Load(); bound != 0 {
+		m.rules.Grant(time.Duration(bound))
 	}
 }

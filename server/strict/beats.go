@@ -19,6 +19,7 @@ import (
 type beats struct {
 	// news is what a beat carries: the committed offset, or notLeading.
 	news    atomic.Int64
+	hint    atomic.Int64 // This is core.Server.Hint.
 	senders []*sender
 }
 
@@ -30,10 +31,14 @@ const sendersMax = 128
 
 // sender sends the beats to one replica.
 type sender struct {
-	run      string
-	answered atomic.Int64 // The last beat that the replica has answered was sent at this time of sinceBoot, or never if 0.
-	ended    atomic.Bool
+	run         string
+	takesLength bool                  // The replica understands a beat that asks for a length.
+	answered    atomic.Pointer[grant] // It is nil until the replica has granted a lease.
+	ended       atomic.Bool
 }
+
+// grant is an answered beat. It was sent at a time of sinceBoot.
+type grant struct{ sent, length time.Duration }
 
 // SendBeats implements replication.Beats.
 func (m *Mode) SendBeats(cl *session.Client, run string) bool {
@@ -41,15 +46,16 @@ func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 	if !ok {
 		return false
 	}
+	s := &sender{run: run, takesLength: cl.Replica != nil && cl.Replica.ShortLeases}
 	conn.Detach(func(conn net.Conn) {
 		m.Engine.Workers.Go(func(ctx context.Context) {
 			ctx, hangUp := context.WithCancel(ctx)
 			defer hangUp()
 			context.AfterFunc(ctx, func() { _ = conn.Close() }) // A beat that is lost only shortens the lease.
-			s, added := &sender{run: run}, false
+			added := false
 			m.Engine.Workers.Hold(func() { added = m.beats.add(s) })
 			if added {
-				s.send(ctx, link.NewBeatConn(conn), &m.beats.news)
+				s.send(ctx, link.NewBeatConn(conn), &m.beats)
 			}
 		})
 	})
@@ -66,36 +72,42 @@ func (b *beats) add(s *sender) bool {
 }
 
 // send runs without the lock, until the connection fails or ctx ends.
-func (s *sender) send(ctx context.Context, conn link.BeatConn, news *atomic.Int64) {
+func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	defer s.ended.Store(true)
-	period := time.NewTicker(core.ProbePeriod)
-	defer period.Stop()
+	var pace core.Pace
 	for {
-		sent, n := sinceBoot(), news.Load()
-		if conn.Beat(n) != nil {
+		sent := sinceBoot()
+		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
+		if s.takesLength {
+			beat.Lease = pace.Length(time.Duration(b.hint.Load()))
+		}
+		next := time.After(core.BeatPeriod(beat.Lease))
+		if conn.Beat(beat) != nil {
 			return
 		}
-		if n != notLeading {
-			s.answered.Store(int64(sent))
+		pace.Answered(sent, sinceBoot())
+		if beat.News != notLeading {
+			s.answered.Store(&grant{sent, beat.Lease})
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-period.C:
+		case <-next:
 		}
 	}
 }
 
 // exchange tells the rules which beats were answered, and the senders what to say next.
-func (b *beats) exchange(rules *core.Server) {
+func (b *beats) exchange(rules *core.Server, now time.Duration) {
+	b.hint.Store(int64(rules.Hint(now)))
 	if rules.State() != syncset.Leading {
 		b.news.Store(notLeading)
 		return
 	}
 	b.news.Store(rules.Committed())
 	for _, s := range b.senders {
-		if sent := s.answered.Load(); sent != 0 {
-			rules.Answered(s.run, time.Duration(sent))
+		if g := s.answered.Load(); g != nil {
+			rules.Answered(s.run, g.sent, g.length)
 		}
 	}
 }

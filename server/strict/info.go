@@ -17,6 +17,9 @@ func (m *Mode) Status() *engine.StrictStatus {
 		State: string(r.State), Set: r.Last.Number.String(), Members: members(r.Last),
 		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(),
 	}
+	if r.Leased { // Health checks take 0 for an outage, which a late renewal is not.
+		s.LeaseMs = max(s.LeaseMs, 1)
+	}
 	if !r.Leased && !m.following() {
 		why, _ := m.obstacle()
 		_, s.Obstacle, _ = strings.Cut(why.Error(), " ")

@@ -3,7 +3,7 @@ package strict
 // Unleased says why a primary in strict mode does not hold its lease at this moment; nil if it does, and in any other
 // role or mode. It reads the clock, as the process may have been stopped since the last batch, and changes nothing.
 func (m *Mode) Unleased() error {
-	if !m.on || m.following() || m.rules.LeaseLeft(sinceBoot()) > 0 {
+	if !m.on || m.following() || m.rules.Leased(sinceBoot()) {
 		return nil
 	}
 	why, _ := m.obstacle()

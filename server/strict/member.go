@@ -11,19 +11,20 @@ import (
 )
 
 // Grant is told that a replica has taken something from its primary's link. It returns the run id under which the
-// replica acknowledges that as a member, or "" if it must not.
-func (m *Mode) Grant(l *link.Link) (run string) {
+// replica acknowledges that as a member, or "" if it must not, and the lease that the acknowledgement grants.
+func (m *Mode) Grant(l *link.Link) (run string, lease time.Duration) {
 	if !m.on || m.history.Voided() {
 		m.Unlinked()
 		m.history.Keep(repl.KeepNothing)
-		return ""
+		return "", 0
 	}
 	now, run := sinceBoot(), m.history.Holder().Run
 	m.recorded()
-	m.rules.Grant(now)
 	m.answerBeats(l, run)
+	lease = m.answers.lease(now)
+	m.rules.Grant(now + lease)
 	m.history.Keep(m.answers.uncommitted(now))
-	return run
+	return run, lease
 }
 
 // Ended is the set that this server led until it became a replica, or zero.

@@ -84,7 +84,7 @@ func (m *Mode) configure() error {
 		return errNoClock
 	}
 	m.rules.SetMin(n)
-	m.beats.exchange(m.rules)
+	m.beats.exchange(m.rules, sinceBoot())
 	if m.on && n == 0 {
 		m.barrier.Disable()
 		m.Unlinked()
@@ -131,7 +131,7 @@ func (m *Mode) Begin() {
 	switch {
 	case m.on:
 		m.now = sinceBoot()
-		m.beats.exchange(m.rules)
+		m.beats.exchange(m.rules, m.now)
 		m.judge()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
 		m.record(syncset.Set{Number: m.history.Record().Number}) // what follows is under no promise
@@ -197,6 +197,9 @@ func (m *Mode) strictReplicas() (n int) {
 	return n
 }
 
+// renewalPoll is how often a primary whose short lease has lapsed looks for a late answer, since beats wake no loop.
+const renewalPoll = time.Millisecond
+
 var wireProbe = resp.AppendCommand(nil, "PING")
 
 // Step ends a batch, before the stream is sent. It returns when it has to run next, or 0.
@@ -211,6 +214,9 @@ func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant
 	wait := m.lead()
 	if m.rules.State() == syncset.Leading {
 		wait = m.probe(handingOver)
+	}
+	if m.verdict == core.Wait && m.rules.Leased(m.now) {
+		wait = min(wait, renewalPoll)
 	}
 	if m.verdict == core.Refuse {
 		m.barrier.GiveUp()
@@ -294,6 +300,7 @@ func (m *Mode) record(x syncset.Set) {
 func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	m.rename()
 	m.asked = true
+	m.rules.Hinted(o.Hint, sinceBoot())
 	if o.Verb == syncset.Named && m.on {
 		m.naming.Named(sinceBoot())
 	} else if o.Verb == syncset.Ask {
@@ -356,7 +363,7 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 	if !m.on || r.SyncOffset > m.history.Offset() {
 		return
 	}
-	m.rules.Acknowledged(r.Run, r.SyncOffset)
+	m.rules.Acknowledged(r.Run, r.SyncOffset, r.SyncLease)
 	m.rules.Measure(r.Run, r.SyncOffset, m.now)
 	m.barrier.Commit(m.rules.Committed())
 	if m.verdict != core.Serve {

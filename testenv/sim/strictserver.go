@@ -310,7 +310,7 @@ func (s *server) acknowledge(to *strictProcess) {
 		return
 	}
 	s.strict.rules.Recorded(s.last.place().Last)
-	s.strict.rules.Grant(s.clock())
+	s.strict.rules.Grant(s.clock() + syncset.Lease)
 	p := s.n.places[s.primary].(*server)
 	run := s.run()
 	offset := s.last.place().Offset
@@ -323,7 +323,7 @@ func (s *server) acknowledge(to *strictProcess) {
 	}
 	s.w.After(delay, func() {
 		if p.strict == to && p.up && !p.frozen {
-			to.rules.Acknowledged(run, offset)
+			to.rules.Acknowledged(run, offset, syncset.Lease)
 			to.rules.Measure(run, offset, p.clock())
 			p.release()
 		}
@@ -336,8 +336,8 @@ func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 		return
 	}
 	s.strict.beatAt = s.w.Now
-	s.strict.rules.Grant(s.clock())
-	to.rules.Answered(s.run(), sent)
+	s.strict.rules.Grant(s.clock() + syncset.Lease)
+	to.rules.Answered(s.run(), sent, syncset.Lease)
 }
 
 // inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the newest record on

@@ -3,10 +3,12 @@ package replication
 import (
 	"bytes"
 	"strings"
+	"time"
 
 	"valkey/frontend/command"
 	"valkey/frontend/outlook"
 	"valkey/frontend/session"
+	"valkey/frontend/syncset"
 	"valkey/internal/hosts"
 	"valkey/internal/integer"
 	"valkey/server/cluster/routing"
@@ -169,6 +171,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.Zstd = true
 	case "stale-dump":
 		r.TakesStale = true
+	case "short-leases":
+		r.ShortLeases = true
 	case "acl-roles":
 		r.KnowsRoles = true
 	case "skip-rdb-checksum":
@@ -203,13 +207,26 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 		r.AckFileOffset = max(r.AckFileOffset, offset)
 	}
 	if i+3 < len(c.Argv) && c.Is(i+2, "sync") && len(c.Argv[i+3]) <= addressMax {
-		r.SyncOffset = offset
+		r.SyncOffset, r.SyncLease = offset, grantedLease(c, i+4)
 		if r.Run != string(c.Argv[i+3]) {
 			r.Run = string(c.Argv[i+3])
 		}
 	}
 	r.AckMs = c.Now()
 	c.Server.Replicas.Acknowledged(c.Client)
+}
+
+// grantedLease reads the optional LEASE <ms> of an acknowledgement. One that cannot be read grants nothing.
+func grantedLease(c *engine.Call, i int) time.Duration {
+	if i+1 >= len(c.Argv) || !c.Is(i, "lease") {
+		return syncset.Lease
+	}
+	ms, ok := integer.Parse(c.Argv[i+1])
+	if !ok {
+		return 0
+	}
+	length, _ := syncset.LeaseOf(ms)
+	return length
 }
 
 func flag(value []byte) (bool, error) {

@@ -7,15 +7,51 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/syncset"
 	"valkey/internal/integer"
 )
 
 // A strict replica opens another connection with REPLCONF BEATS <run id> HISTORY <id>. The id proves that the address
 // still leads to the same primary. That then sends beats, each a RESP integer, and the replica answers each with +OK.
 // No data queues before them, and neither end takes the engine lock.
+//
+// The answer grants a lease of full length. A replica that has first said REPLCONF CAPA short-leases may also get a
+// simple string of the number and a length in milliseconds, and its answer then grants that.
+
+// Beat is what a primary sends.
+type Beat struct {
+	News  int64
+	Lease time.Duration // The answer grants so many whole milliseconds.
+}
+
+func (b Beat) wire() []byte {
+	var w resp.Writer
+	if b.Lease == syncset.Lease {
+		w.Int(b.News)
+	} else {
+		w.Simple(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease))
+	}
+	return w.Buf
+}
+
+// parseBeat reads a line that is not empty.
+func parseBeat(line []byte) (b Beat, ok bool) {
+	news, length, hasLength := bytes.Cut(bytes.TrimSpace(line[1:]), []byte(" "))
+	if b.News, ok = integer.Parse(news); !ok {
+		return Beat{}, false
+	}
+	if !hasLength {
+		b.Lease = syncset.Lease
+		return b, line[0] == ':'
+	}
+	var err error
+	b.Lease, err = syncset.ParseLease(string(length))
+	return b, err == nil && line[0] == '+'
+}
 
 // beatTimeout is how long either end waits for the other.
 const beatTimeout = 10 * time.Second
@@ -34,12 +70,8 @@ type BeatConn struct {
 // NewBeatConn wraps a connection, which the caller closes.
 func NewBeatConn(conn net.Conn) BeatConn { return BeatConn{conn, bufio.NewReader(conn)} }
 
-// Beat is the primary's half: it sends a number, and waits for the answer.
-func (c BeatConn) Beat(n int64) error {
-	var w resp.Writer
-	w.Int(n)
-	return c.request(w.Buf)
-}
+// Beat is the primary's half: it sends a beat, and waits for the answer.
+func (c BeatConn) Beat(b Beat) error { return c.request(b.wire()) }
 
 // request sends something that has to be answered with OK.
 func (c BeatConn) request(wire []byte) error {
@@ -62,7 +94,7 @@ func (c BeatConn) exchange(wire []byte) (line []byte, err error) {
 
 // AnswerBeats is the replica's half. It connects, and tells heard of each beat before it answers. No answer leaves
 // unless ctx was still alive after heard returned. Any goroutine may call it after Ask.
-func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(n int64)) error {
+func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(Beat)) error {
 	var w wire
 	dialing, dialed := context.WithTimeout(ctx, beatTimeout)
 	defer dialed()
@@ -78,6 +110,9 @@ func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(
 			return err
 		}
 	}
+	if err := c.request(command(nil, "REPLCONF", "CAPA", "short-leases")); err != nil {
+		return err
+	}
 	if err := c.request(command(nil, "REPLCONF", "BEATS", run, "HISTORY", history)); err != nil {
 		return err
 	}
@@ -86,11 +121,11 @@ func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(
 		if err != nil {
 			return err
 		}
-		n, ok := integer.Parse(bytes.TrimSpace(line[1:]))
-		if !ok || line[0] != ':' {
+		beat, ok := parseBeat(line)
+		if !ok {
 			return fmt.Errorf("%w: %q", ErrNoBeats, line)
 		}
-		heard(n)
+		heard(beat)
 	}
 	return ctx.Err()
 }

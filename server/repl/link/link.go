@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/internal/wake"
 )
@@ -130,13 +131,13 @@ func (l *Link) Acknowledge() {
 }
 
 // SendSyncAck acknowledges an offset as a member of a set: the process with a run id has the stream up to there, as
-// durably as it has promised. It is for the goroutine that goes through the link, and writes at once, which saves the
-// primary's clients the time that another goroutine takes to wake up.
-func (l *Link) SendSyncAck(run string, offset int64) error {
+// durably as it has promised, and grants a lease. It is for the goroutine that goes through the link, and writes at
+// once, which saves the primary's clients the time that another goroutine takes to wake up.
+func (l *Link) SendSyncAck(run string, offset int64, lease time.Duration) error {
 	if l.phase.Load() != phaseStreaming {
 		return nil
 	}
-	l.ackBuf = appendSyncAck(l.ackBuf[:0], run, offset)
+	l.ackBuf = appendSyncAck(l.ackBuf[:0], run, offset, lease)
 	if _, err := l.main.conn.Write(l.ackBuf); breaksLink(err) {
 		return l.cause(err)
 	}
@@ -150,12 +151,21 @@ func (l *Link) Introduce(run string) {
 	l.Acknowledge()
 }
 
-// appendSyncAck adds REPLCONF ACK <offset> SYNC <run>. A primary that knows no sets takes it for a plain ACK.
-func appendSyncAck(b []byte, run string, offset int64) []byte {
-	w := resp.Writer{Buf: append(b, "*5\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n"...)}
+// appendSyncAck adds REPLCONF ACK <offset> SYNC <run>, and LEASE <ms> unless that is of full length. A primary that
+// knows no sets takes it for a plain ACK.
+func appendSyncAck(b []byte, run string, offset int64, lease time.Duration) []byte {
+	head := "*5\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n"
+	if lease != syncset.Lease {
+		head = "*7\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n"
+	}
+	w := resp.Writer{Buf: append(b, head...)}
 	w.BulkInt(offset)
 	w.BulkString("SYNC")
 	w.BulkString(run)
+	if lease != syncset.Lease {
+		w.BulkString("LEASE")
+		w.BulkInt(lease.Milliseconds())
+	}
 	return w.Buf
 }
 
@@ -362,7 +372,7 @@ func (l *Link) acknowledge() error {
 	}
 	b := command(nil, words...)
 	if run := l.run.Swap(nil); run != nil {
-		b = appendSyncAck(b, *run, 0)
+		b = appendSyncAck(b, *run, 0, syncset.Lease)
 	}
 	_, err := l.main.conn.Write(b)
 	return err

@@ -60,12 +60,12 @@ func TestTakesOnlyNewSetsOfThisProcess(t *testing.T) {
 
 func TestCommitsWhatEveryMemberHas(t *testing.T) {
 	s, d := leader(t)
-	s.Acknowledged("b", 150)
-	s.Acknowledged("stranger", 150)
+	s.Acknowledged("b", 150, lease)
+	s.Acknowledged("stranger", 150, lease)
 	want(t, "one of two", s.Committed(), 0)
-	s.Acknowledged("c", 99)
+	s.Acknowledged("c", 99, lease)
 	want(t, "before the record", s.Committed(), 0)
-	s.Acknowledged("c", 120)
+	s.Acknowledged("c", 120, lease)
 	want(t, "both", s.Committed(), 120)
 	s.SetMin(3)
 	want(t, "too few members", s.Committed(), 0)
@@ -73,24 +73,24 @@ func TestCommitsWhatEveryMemberHas(t *testing.T) {
 	s.SetMin(1)
 	s.Take(set(5, 2, "a", "b"), d)
 	s.Lead(200, t0)
-	s.Acknowledged("b", 150)
+	s.Acknowledged("b", 150, lease)
 	want(t, "under the next set", s.Committed(), 0)
-	s.Acknowledged("b", 200)
+	s.Acknowledged("b", 200, lease)
 	want(t, "with its record", s.Committed(), 200)
 }
 
 func TestLeaseCountsFromTheSending(t *testing.T) {
 	s, d := leader(t)
-	s.Acknowledged("b", 100)
+	s.Acknowledged("b", 100, lease)
 	want(t, "one of two", s.Admit(t0), Wait)
 	want(t, "next probe", s.NextProbe(t0+lease/8), lease/8)
 	s.Probed(114, t0+lease/2)
-	s.Acknowledged("b", 114)
-	s.Acknowledged("c", 113)
+	s.Acknowledged("b", 114, lease)
+	s.Acknowledged("c", 113, lease)
 	want(t, "within the lease", s.Admit(t0+lease*97/100), Serve)
 	want(t, "within the margin", s.Admit(t0+lease*98/100), Wait)
 	want(t, "silent", slices.Equal(s.Report(d, t0+lease+1).Silent, []string{"c"}), true)
-	s.Acknowledged("c", 114)
+	s.Acknowledged("c", 114, lease)
 	want(t, "renewed", s.Admit(t0+lease), Serve)
 	s.HungUp("b")
 	want(t, "hung up", slices.Equal(s.Report(d, t0+lease).Silent, []string{"b"}), true)
@@ -108,7 +108,7 @@ func TestSilenceOutlastsASet(t *testing.T) {
 func TestWaitsOutItsGrant(t *testing.T) {
 	s, d := New(Identity{Run: "b"}, 1), Data{Last: set(5, 2, "a", "b"), Offset: 100}
 	s.Follow()
-	s.Grant(t0)
+	s.Grant(t0 + lease)
 	s.Obey(syncset.Order{Verb: syncset.Lead, Set: set(5, 3, "b", "c")}, d)
 	wait := func() time.Duration { _, w, _ := s.Due(t0 + lease/4); return w }
 	want(t, "state", s.State(), syncset.Waiting)
@@ -245,22 +245,22 @@ func TestBeatsRenewTheLeaseOfASlowMember(t *testing.T) {
 	beatFor := func(span time.Duration) (v Verdict) {
 		for end := now + span; now < end; {
 			now += ProbePeriod
-			s.Answered("b", now)
-			s.Answered("c", now)
+			s.Answered("b", now, lease)
+			s.Answered("c", now, lease)
 			v = s.Admit(now)
 		}
 		return v
 	}
 	want(t, "while the record is on its way", beatFor(2*Patience), Wait)
 	want(t, "silent members", len(s.Report(d, now).Silent), 0)
-	s.Acknowledged("b", 100)
-	s.Acknowledged("c", 100)
+	s.Acknowledged("b", 100, lease)
+	s.Acknowledged("c", 100, lease)
 	want(t, "with the record", beatFor(StallMax-lease), Serve)
 	want(t, "committed", s.Committed(), 100)
-	s.Acknowledged("b", 101)
+	s.Acknowledged("b", 101, lease)
 	want(t, "after too long a stall", beatFor(3*lease+Patience), Refuse)
 	want(t, "the stalled member", slices.Equal(s.Report(d, now).Silent, []string{"c"}), true)
-	s.Acknowledged("c", 101)
+	s.Acknowledged("c", 101, lease)
 	want(t, "once it moves", beatFor(lease), Serve)
 	want(t, "without beats", s.Admit(now+lease), Wait)
 }
@@ -269,10 +269,10 @@ func TestHandOverProbesOnlyForTheLease(t *testing.T) {
 	s, _ := leader(t)
 	now := t0 + 2*ProbePeriod
 	for _, run := range []string{"b", "c"} {
-		s.Acknowledged(run, 100)
-		s.Answered(run, now)
+		s.Acknowledged(run, 100, lease)
+		s.Answered(run, now, lease)
 	}
 	want(t, "the wait for an ordinary probe", s.NextProbe(now), 0)
-	want(t, "the wait while beats come", s.NextProbeInHandOver(now), trusted-ProbePeriod)
-	want(t, "the wait without beats", s.NextProbeInHandOver(now+trusted-ProbePeriod), 0)
+	want(t, "the wait while beats come", s.NextProbeInHandOver(now), trusted(lease)-ProbePeriod)
+	want(t, "the wait without beats", s.NextProbeInHandOver(now+trusted(lease)-ProbePeriod), 0)
 }

@@ -56,9 +56,10 @@ type Identity struct{ Run, Data string }
 //     ([syncset.Ancestry]). A set ends for good with the process or the role.
 //  2. A reply waits until every member has all that the command wrote or saw ([Server.Committed]), because any member
 //     may be promoted.
-//  3. The primary serves only while every member has acknowledged something that was sent less than a lease ago
-//     ([Server.Admit]). A member leads no sooner than a lease after it last took from the stream or answered a
-//     beat ([Server.Grant]). So a primary's reads end before its successor's writes begin.
+//  3. Each acknowledgement and each answer to a beat grants a lease of a stated length. The primary counts it from the
+//     sending of what was answered, and serves only while it has one from every member ([Server.Admit]). A member
+//     counts it from the arrival, and leads only when all its grants are over ([Server.Grant]). So a primary's reads
+//     end before its successor's writes begin.
 //  4. A position never goes back: a replica refuses a copy that is older than its data, or does not descend from it
 //     ([Server.Welcomes]). So whoever redirects servers can interrupt service, but destroys nothing. Only a claim that
 //     an operator has forced replaces data that it does not descend from, unless the group has the server yield it
@@ -72,11 +73,12 @@ type Server struct {
 	min       int // min-sync-replicas; 0 is asynchronous mode
 	following bool
 	pledge    syncset.Number
-	granted   time.Duration // when this server last took from a primary's stream
-	next      *syncset.Set  // to be led once that is a lease ago
+	bound     time.Duration // when the last of the leases that this server has granted ends
+	next      *syncset.Set  // to be led from then on
 	term      *term         // nil unless it leads
 	lapsed    time.Duration // since when it is known not to serve; never if that is not known
 	gauges    gauges
+	hint      hint
 
 	yielded syncset.Position // The group has given up this stake.
 	stopped bool             // The data id comes from the mark of an orderly stop.
@@ -84,7 +86,7 @@ type Server struct {
 
 // New is a process that has just started, as a primary without a set.
 func New(id Identity, minReplicas int) *Server {
-	return &Server{id: id, min: minReplicas, granted: never, lapsed: never}
+	return &Server{id: id, min: minReplicas, bound: never, lapsed: never}
 }
 
 // Identity is how sets name this process.
@@ -160,15 +162,15 @@ func (s *Server) Take(x syncset.Set, d Data) bool {
 	return true
 }
 
-// Grant notes that a replica has taken something from its primary, and is about to acknowledge it. The primary counts
-// its lease from the sending, which was earlier, so an acknowledgement that leaves late extends nothing.
-func (s *Server) Grant(now time.Duration) { s.granted = max(s.granted, now) }
+// Grant notes that a replica has taken something from its primary, and is about to answer with a lease that ends
+// at a time. The primary counts from the sending, which was earlier, so an answer that leaves late extends nothing.
+func (s *Server) Grant(until time.Duration) { s.bound = max(s.bound, until) }
 
 // Release is a primary's word that it has ended a set. If that is the set in this server's data, no lease is left to
 // wait for.
 func (s *Server) Release(ended syncset.Number, d Data) {
 	if ended == d.Last.Number {
-		s.granted = never
+		s.bound = never
 	}
 }
 
@@ -177,7 +179,7 @@ func (s *Server) Due(now time.Duration) (x syncset.Set, wait time.Duration, ok b
 	if s.next == nil {
 		return syncset.Set{}, 0, false
 	}
-	return *s.next, max(s.granted+syncset.Lease-now, 0), true
+	return *s.next, max(s.bound-now, 0), true
 }
 
 // Lead begins the set that is due. The caller has appended its record, which ends at an offset, and sends it no
@@ -259,8 +261,8 @@ func (s *Server) Detaches(o syncset.Order, d Data) bool {
 func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 	r := syncset.Report{
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,
-		Leased: s.LeaseLeft(now) > 0, HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
-		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true,
+		Leased: s.Leased(now), HasAncestry: true, Ancestry: d.Ancestry, Stake: s.stake(d), Damaged: d.Damaged,
+		Noted: d.Noted, Unprotected: d.unprotected(), Stopped: s.stopped, Yields: true, TakesHints: true,
 	}
 	if s.next != nil {
 		r.Next = s.next.Number

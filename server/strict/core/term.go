@@ -15,9 +15,10 @@ const (
 	Patience = 2 * syncset.Lease
 	// StallMax is how long beats renew the lease for a member that acknowledges nothing new.
 	StallMax = 30 * syncset.Lease
-	// trusted is the part of a lease that the primary uses: each of two clocks may be 1 % off.
-	trusted = syncset.Lease * 98 / 100
 )
+
+// trusted is the part of a lease that the primary uses: each of two clocks may be 1 % off.
+func trusted(length time.Duration) time.Duration { return length * 98 / 100 }
 
 // term is a primary's time under one set.
 type term struct {
@@ -31,11 +32,18 @@ type replica struct {
 	run    string
 	acked  int64         // 0 until it has the record
 	heard  time.Duration // when the newest probe or beat that it has answered was sent
+	until  time.Duration // The primary trusts its grants until then.
 	since  time.Duration // Its silence counts from then at the earliest.
 	hungUp bool
 
 	advanced bool          // acked has grown since the last beat.
 	active   time.Duration // The last beat that found it advanced was sent then.
+}
+
+// renew takes a grant of a length, in answer to something that was sent at a time.
+func (r *replica) renew(sent, length time.Duration) {
+	r.heard = max(r.heard, sent)
+	r.until = max(r.until, sent+trusted(length))
 }
 
 // probe says that the byte before an offset was not sent before a time.
@@ -48,7 +56,7 @@ type probe struct {
 func (s *Server) newTerm(x syncset.Set, recordEnd int64, now time.Duration) *term {
 	t := &term{recordEnd: recordEnd, probes: []probe{{recordEnd, now}}}
 	for _, m := range x.Replicas() {
-		r := replica{run: m.Run, heard: never, since: now, active: now}
+		r := replica{run: m.Run, heard: never, until: never, since: now, active: now}
 		if before := s.member(m.Run); before != nil {
 			r.since = max(before.since, before.heard)
 		}
@@ -90,7 +98,10 @@ func (s *Server) NextProbe(now time.Duration) time.Duration {
 // NextProbeInHandOver is NextProbe while a FAILOVER waits for the members to have the whole stream. One that takes
 // longer than ProbePeriod to acknowledge never would, so a probe is left out while beats keep the lease.
 func (s *Server) NextProbeInHandOver(now time.Duration) time.Duration {
-	return max(s.NextProbe(now), s.LeaseLeft(now)-ProbePeriod)
+	if !s.Leased(now) {
+		return s.NextProbe(now)
+	}
+	return max(s.NextProbe(now), s.contactLeft(now)-ProbePeriod)
 }
 
 // Probed notes that a server that leads has appended something, up to an offset, and sends it no earlier than now.
@@ -101,9 +112,9 @@ func (s *Server) Probed(end int64, now time.Duration) {
 	s.sample(probe{end, now})
 }
 
-// Acknowledged takes a process's word that it has this server's stream up to an offset. Only members count, and only
-// once they have the record of the present set.
-func (s *Server) Acknowledged(run string, offset int64) {
+// Acknowledged takes a process's word that it has this server's stream up to an offset, and grants a lease of a
+// length. Only members count, and only once they have the record of the present set.
+func (s *Server) Acknowledged(run string, offset int64, length time.Duration) {
 	r := s.member(run)
 	if r == nil || offset < s.term.recordEnd {
 		return
@@ -112,14 +123,14 @@ func (s *Server) Acknowledged(run string, offset int64) {
 	r.acked, r.hungUp = max(r.acked, offset), false
 	for _, p := range s.term.probes {
 		if p.end <= offset {
-			r.heard = max(r.heard, p.sent)
+			r.renew(p.sent, length)
 		}
 	}
 }
 
-// Answered notes that a process has answered a beat that was sent at a time. That renews the lease as a probe does,
-// however much data lies before the next probe.
-func (s *Server) Answered(run string, sent time.Duration) {
+// Answered notes that a process has answered a beat that was sent at a time, and asked for a length. That renews
+// the lease as a probe does, however much data lies before the next probe.
+func (s *Server) Answered(run string, sent, length time.Duration) {
 	r := s.member(run)
 	if r == nil {
 		return
@@ -128,7 +139,7 @@ func (s *Server) Answered(run string, sent time.Duration) {
 		r.active, r.advanced = max(r.active, r.heard, sent), false
 	}
 	if sent-r.active < StallMax {
-		r.heard = max(r.heard, sent)
+		r.renew(sent, length)
 	}
 }
 
@@ -158,11 +169,19 @@ func (s *Server) LeaseLeft(now time.Duration) time.Duration {
 	if s.Committed() == 0 {
 		return 0
 	}
-	return s.grantedFor(now)
+	end := now + syncset.Lease
+	for _, r := range s.term.replicas {
+		end = min(end, r.until)
+	}
+	return max(end-now, 0)
 }
 
-// grantedFor is for how long no other member can lead.
-func (s *Server) grantedFor(now time.Duration) time.Duration {
+// Leased reports whether the server has the lease, or would if every grant were of full length. A short lease that is
+// renewed late only delays commands for that moment, and is no news for sentinels and health checks.
+func (s *Server) Leased(now time.Duration) bool { return s.Committed() > 0 && s.contactLeft(now) > 0 }
+
+// contactLeft is for how long the members' last answers would last as grants of full length. It permits nothing.
+func (s *Server) contactLeft(now time.Duration) time.Duration {
 	if !s.complete() {
 		return 0
 	}
@@ -170,7 +189,7 @@ func (s *Server) grantedFor(now time.Duration) time.Duration {
 	for _, r := range s.term.replicas {
 		oldest = min(oldest, r.heard)
 	}
-	return max(oldest+trusted-now, 0)
+	return max(oldest+trusted(syncset.Lease)-now, 0)
 }
 
 // Verdict is what a primary does with commands on data.
@@ -190,7 +209,7 @@ func (s *Server) Admit(now time.Duration) Verdict {
 		s.lapsed = never
 		return Serve
 	}
-	if recordOnItsWay := s.grantedFor(now) > 0; recordOnItsWay || s.lapsed == never {
+	if membersAnswer := s.contactLeft(now) > 0; membersAnswer || s.lapsed == never {
 		s.lapsed = now
 	}
 	if now-s.lapsed < Patience {

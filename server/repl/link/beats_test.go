@@ -1,0 +1,33 @@
+package link
+
+import (
+	"testing"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+// These texts are on the wire. Older releases know only those of a full lease.
+func TestGoldenGrants(t *testing.T) {
+	const short = 200 * time.Millisecond
+	for text, want := range map[string]Beat{
+		":77\r\n": {77, syncset.Lease}, ":-1\r\n": {-1, syncset.Lease}, "+77 200\r\n": {77, short},
+	} {
+		if got, ok := parseBeat([]byte(text)); !ok || got != want || string(want.wire()) != text {
+			t.Errorf("%q is read as %v, and written as %q", text, got, want.wire())
+		}
+	}
+	for _, bad := range []string{"\n", "+77\r\n", ":77 200\r\n", "+77 0\r\n", "+77 1001\r\n", "+x 200\r\n", "-NO\r\n"} {
+		if got, ok := parseBeat([]byte(bad)); ok {
+			t.Errorf("%q is read as %v", bad, got)
+		}
+	}
+	for lease, want := range map[time.Duration][]byte{
+		syncset.Lease: command(nil, "REPLCONF", "ACK", "77", "SYNC", "r"),
+		short:         command(nil, "REPLCONF", "ACK", "77", "SYNC", "r", "LEASE", "200"),
+	} {
+		if got := appendSyncAck(nil, "r", 77, lease); string(got) != string(want) {
+			t.Errorf("an acknowledgement is written as %q, want %q", got, want)
+		}
+	}
+}

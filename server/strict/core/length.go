@@ -1,0 +1,67 @@
+package core
+
+import (
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+// A successor waits until the lease that it has granted is over, so the lease should be no longer than the sentinels
+// take to find a primary down. This file chooses the length that a primary asks for. Safety does not depend on it,
+// since every grant states its own length.
+
+// hintLasts outlasts several of a sentinel's questions.
+const hintLasts = 2 * syncset.Lease
+
+// hint is the shortest lease that a sentinel has lately suggested.
+type hint struct {
+	length time.Duration
+	until  time.Duration
+}
+
+// Hinted notes the lease that a sentinel's order suggests, or 0 for none.
+func (s *Server) Hinted(length, now time.Duration) {
+	if length > 0 && length <= s.Hint(now) {
+		s.hint = hint{max(length, syncset.LeaseMin), now + hintLasts}
+	}
+}
+
+// Hint is the lease that suits the sentinels.
+func (s *Server) Hint(now time.Duration) time.Duration {
+	if now < s.hint.until {
+		return s.hint.length
+	}
+	return syncset.Lease
+}
+
+const (
+	// beatsPerLease is how many beats are sent in the length that they ask for.
+	beatsPerLease = 4
+	// forgetting is how many times slower than the clock a lengthened lease shrinks again.
+	forgetting = 5
+)
+
+// BeatPeriod is the time from a beat that has asked for a length to the next one.
+func BeatPeriod(length time.Duration) time.Duration { return length / beatsPerLease }
+
+// Pace lengthens the lease for one replica whose answers come late, because it is far away or either end is busy.
+type Pace struct {
+	lastSent time.Duration // The last beat that was answered was sent then; 0 if there is none.
+	needed   time.Duration // A lease of this length would have covered the recent answers with room to spare.
+}
+
+// Answered notes that the beat that was sent at a time has been answered now. The lease of the beat before it had to
+// last until then.
+func (p *Pace) Answered(sent, now time.Duration) {
+	previous := p.lastSent
+	if previous == 0 {
+		previous = sent - (now - sent) // The next answer will take as long again.
+	}
+	p.needed = min(max((now-previous)*3/2, p.needed-(sent-previous)/forgetting), syncset.Lease)
+	p.lastSent = sent
+}
+
+// Length is what the next beat asks for, in whole milliseconds.
+func (p *Pace) Length(hint time.Duration) time.Duration {
+	return max(hint, p.needed).Truncate(time.Millisecond)
+}

@@ -1,0 +1,111 @@
+package core
+
+import (
+	"testing"
+	"time"
+
+	"valkey/frontend/syncset"
+)
+
+const short = syncset.LeaseMin
+
+func TestEachGrantHasItsOwnLength(t *testing.T) {
+	s, _ := leader(t)
+	s.Acknowledged("b", 100, lease)
+	s.Acknowledged("c", 100, short)
+	want(t, "after acknowledgements", s.LeaseLeft(t0), short*98/100)
+	s.Answered("c", t0+short, 2*short)
+	want(t, "after a beat", s.LeaseLeft(t0+short), 2*short*98/100)
+	s.Answered("b", t0+short, short)
+	want(t, "while a longer grant lasts", s.LeaseLeft(t0+short), 2*short*98/100)
+}
+
+func TestShortGrantDoesNotEndALongerOne(t *testing.T) {
+	s := New(Identity{Run: "b"}, 1)
+	s.Grant(t0 + lease)
+	s.Grant(t0 + short)
+	s.Take(set(5, 3, "b", "c"), Data{})
+	_, wait, _ := s.Due(t0)
+	want(t, "the wait", wait, lease)
+}
+
+func TestLateRenewalOnlyDelaysCommands(t *testing.T) {
+	s, d := leader(t)
+	s.Acknowledged("b", 100, short)
+	s.Acknowledged("c", 100, short)
+	want(t, "in time", s.Admit(t0), Serve)
+	want(t, "late", s.Admit(t0+short), Wait)
+	late := t0 + lease*9/10
+	r := s.Report(d, late)
+	want(t, "the report", r.Leased && len(r.Silent) == 0, true)
+	want(t, "still late", s.Admit(late), Wait)
+	want(t, "while patience lasts", s.Admit(late+Patience-1), Wait)
+	want(t, "afterwards", s.Admit(late+Patience), Refuse)
+	want(t, "the report then", s.Report(d, t0+lease).Leased, false)
+}
+
+func TestShortLeaseLeavesProbesOutInAHandOver(t *testing.T) {
+	s, _ := leader(t)
+	now := t0 + 2*ProbePeriod
+	for _, run := range []string{"b", "c"} {
+		s.Acknowledged(run, 100, short)
+		s.Answered(run, now, short)
+	}
+	want(t, "the wait", s.NextProbeInHandOver(now) > ProbePeriod, true)
+}
+
+func TestShortestRecentHintCounts(t *testing.T) {
+	s := New(Identity{Run: "a"}, 1)
+	s.Hinted(0, t0)
+	want(t, "without one", s.Hint(t0), lease)
+	s.Hinted(time.Millisecond, t0)
+	s.Hinted(lease/2, t0+lease)
+	want(t, "of two sentinels", s.Hint(t0+lease), short)
+	want(t, "when none repeats it", s.Hint(t0+hintLasts), lease)
+	s.Hinted(lease/2, t0+hintLasts)
+	want(t, "of the remaining sentinel", s.Hint(t0+hintLasts), lease/2)
+}
+
+// beater sends beats in virtual time.
+type beater struct {
+	Pace
+	now, until time.Duration
+}
+
+// beat sends beats whose answers take a round trip, and counts those that come after the lease has lapsed.
+func (b *beater) beat(count int, roundTrip time.Duration) (lapses int) {
+	for range count {
+		sent, length := b.now, b.Length(short)
+		b.Answered(sent, sent+roundTrip)
+		if sent+roundTrip >= b.until {
+			lapses++
+		}
+		b.until = max(b.until, sent+trusted(length))
+		b.now += max(BeatPeriod(length), roundTrip)
+	}
+	return lapses
+}
+
+func TestPaceSuitsTheRoundTrip(t *testing.T) {
+	for roundTrip := time.Duration(0); roundTrip < lease*48/100; roundTrip += time.Millisecond {
+		b := beater{now: t0}
+		b.beat(3, roundTrip)
+		if lapses := b.beat(100, roundTrip); lapses > 0 {
+			t.Fatalf("the lease lapses %d times with a round trip of %v", lapses, roundTrip)
+		}
+		if length := b.Length(short); length > max(short, 3*roundTrip) {
+			t.Fatalf("a round trip of %v gets a lease of %v", roundTrip, length)
+		}
+	}
+}
+
+func TestPaceRecoversFromAStall(t *testing.T) {
+	b := beater{now: t0}
+	b.beat(10, time.Millisecond)
+	b.beat(1, time.Minute)
+	want(t, "after the stall", b.Length(short), lease)
+	for end := b.now + 5*lease; b.now < end; {
+		b.beat(1, time.Millisecond)
+	}
+	want(t, "five seconds later", b.Length(short), short)
+}
