@@ -12,4 +12,12 @@
 // picks one of the server's event loops, and the answer says how many there are:
 //
 //	KEEPSESSION 1 LINK number    ──▶ +OK loops
+//
+// On a link, NEW and RESUME may be followed by Terms. The server may then cover the session with receipts
+// (docs/adr/0025-receipts.md), and the front port sends nothing before the first checkpoint. Terms with a Recovery
+// continue a session whose server was lost:
+//
+//	KEEPSESSION 1 RESUME terms                              ──▶ an Outcome, and the state that it announces
+//	that state, or else the last one and the Anchor's Replay
+//	KEEPSESSION                                             ──▶ +OK, and then frames
 package keep

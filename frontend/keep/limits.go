@@ -1,4 +1,5 @@
 package keep
 
-// CarriedMax is how many bytes a session's state may have, and so may the requests that it takes to another server.
+// CarriedMax is how many bytes a session's state may have, and so may the requests and the replies that it
+// takes to another server.
 const CarriedMax = 64 << 20
