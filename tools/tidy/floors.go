@@ -183,6 +183,7 @@ var rooms = []room{
 	{path: "server/search", floor: 4, may: slices.Concat(searchParts, engineFeature, []string{
 		"server/cluster/topology", "server/cluster/routing",
 	})},
+	{path: "server/sessions/receipts", floor: 2, may: []string{"frontend/resp"}, pure: true},
 	{path: "server/peer", floor: 4, may: []string{"frontend/resp", "frontend/shell", "internal/sockets"}},
 	{path: "server/metrics", floor: 3, may: []string{}, pure: true},
 	{path: "server/repl/link", floor: 3, may: []string{"frontend/resp", "internal/sockets", "store/..."}},

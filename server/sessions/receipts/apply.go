@@ -1,0 +1,92 @@
+package receipts
+
+import "bytes"
+
+// Apply takes a primary's next message at a time of the monotonic clock. A malformed one resets the table.
+func (t *Table) Apply(message []byte, nowMs int64) error {
+	a := applier{table: t, fields: fields{rest: message}, nowMs: nowMs}
+	for len(a.rest) > 0 {
+		a.entry()
+	}
+	if a.failed || !t.Active() {
+		*t = Table{}
+	}
+	if a.failed {
+		return ErrMessage
+	}
+	return nil
+}
+
+// applier reads one message into a table.
+type applier struct {
+	fields
+	table *Table
+	nowMs int64
+
+	key    Key
+	record *record // It is nil while the session has no receipt.
+	state  []byte  // The session's next receipt has this state, if hasState is set.
+
+	hasState bool
+}
+
+func (a *applier) entry() {
+	switch t := a.table; a.take(1)[0] {
+	case entryCopy:
+		a.beginCopy()
+	case entryEnd:
+		*t, a.record = Table{}, nil
+	case entryCommitted:
+		t.committed = max(t.committed, a.offset())
+	case entrySession:
+		copy(a.key[:], a.take(uint64(len(a.key))))
+		a.record, a.hasState = t.records[a.key], false
+	case entryState:
+		a.state, a.hasState = bytes.Clone(a.text()), true
+	case entryReceipt:
+		a.receipt()
+	case entryExpire:
+		if a.record != nil {
+			t.expired = max(t.expired, a.record.last().end+1)
+		}
+		fallthrough
+	case entryForget:
+		t.remove(a.key)
+		a.record = nil
+	default:
+		a.fail()
+	}
+}
+
+func (a *applier) beginCopy() {
+	t := a.table
+	*t, a.record = Table{expired: a.offset()}, nil
+	for n := a.number(); n > 0 && !a.failed; n-- {
+		t.tenures = append(t.tenures, tenure{id: a.number(), start: a.offset()})
+	}
+}
+
+func (a *applier) receipt() {
+	next := receipt{number: a.number(), end: a.offset(), taken: a.number(), output: a.number()}
+	confirmed, replies := a.number(), a.text()
+	if uint64(len(replies)) > next.output {
+		a.fail()
+		return
+	}
+	t, r := a.table, a.record
+	if r != nil {
+		t.bytes -= r.bytes()
+	} else {
+		r = new(record)
+		if t.records == nil {
+			t.records = map[Key]*record{}
+		}
+		t.records[a.key], a.record = r, r
+	}
+	if a.hasState {
+		r.state, a.hasState = a.state, false
+	}
+	r.touchedMs = a.nowMs
+	r.add(next, replies, confirmed, t.committed)
+	t.bytes += r.bytes()
+}
