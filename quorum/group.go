@@ -216,6 +216,14 @@ func (g *Group) SetExpect(e Expect) { g.tell(e) }
 // SetSecret says whether every linked peer has proved that it knows a secret. It never waits.
 func (g *Group) SetSecret(proved bool) { g.tell(core.Secret(proved)) }
 
+// Hurry says that a decision is urgent; see core.Hurry. It never waits, and is dropped if the loop is far behind.
+func (g *Group) Hurry() {
+	select {
+	case g.inbox <- core.Hurry{}:
+	default:
+	}
+}
+
 // tell leaves an input for the loop, in place of an earlier one of its kind.
 func (g *Group) tell(in core.Input) {
 	g.mu.Lock()

@@ -43,6 +43,9 @@ type consensus struct {
 	lead   *leadership // nil unless this member leads
 	reads  uint64      // the highest read position that a heartbeat of this leadership has carried
 
+	// lastLeader is the last leader that this member has known, and its term.
+	lastLeader struct{ id, term uint64 }
+
 	// progressAt is when entries were last applied, or began to wait for that, or the leader changed.
 	progressAt time.Duration
 	// doubtedSince is since when every heartbeat has counted on entries that this log lacks; 0 if the last one did not.
@@ -194,6 +197,7 @@ func (c *consensus) follow(leader uint64) {
 		c.out.event(EventNoLeader, c.group, "", "")
 		return
 	}
+	c.lastLeader.id, c.lastLeader.term = leader, c.rn.BasicStatus().GetTerm()
 	if leader == c.state.self {
 		c.lead = &leadership{planner: membership.NewPlanner(c.table, c.policy)}
 	}

@@ -128,6 +128,16 @@ func (in LinkDown) happen(n *Node) {
 	}
 }
 
+// Hurry says that a decision is urgent, so a silent leader is replaced without the wait for an election timeout. Its
+// sender repeats it, since the other members may find that out later.
+type Hurry struct{}
+
+func (Hurry) happen(n *Node) {
+	if n.life.Is(lifecycle.Member) && !n.paused() {
+		n.log.hurry()
+	}
+}
+
 // Unreachable says that a message to a peer was lost.
 type Unreachable struct{ ID string }
 

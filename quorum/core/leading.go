@@ -75,10 +75,29 @@ func (c *consensus) linkDown(id string) {
 	if c.lead != nil || !c.state.roster.Is(c.leader, id) || c.rn.ForgetLeader() != nil {
 		return
 	}
-	first := slices.IndexFunc(c.table.Members, func(m peers.Member) bool { return m.Voter && m.Raft != c.leader })
-	if first >= 0 && c.table.Members[first].Raft == c.state.self {
+	if c.succeeds(c.leader) {
 		c.campaigns, c.campaignAt = 3, c.table.Now // the others may notice later
 		c.campaign()
+	}
+}
+
+// succeeds reports whether this member is the lowest voter beside a leader.
+func (c *consensus) succeeds(leader uint64) bool {
+	first := slices.IndexFunc(c.table.Members, func(m peers.Member) bool { return m.Voter && m.Raft != leader })
+	return first >= 0 && c.table.Members[first].Raft == c.state.self
+}
+
+// hurry is linkDown for a leader that has been silent for hurryAfter. It does nothing once another term has begun, or
+// while this member's disk is slow, since it would then disturb an election that is under way.
+func (c *consensus) hurry() {
+	last := c.lastLeader
+	silent := func(m peers.Member) bool { return m.Raft == last.id && m.Silence >= hurryAfter }
+	undisturbed := c.rn.BasicStatus().GetTerm() == last.term && c.disk.age(c.table.Now) <= diskSlow
+	if !undisturbed || !slices.ContainsFunc(c.table.Members, silent) || c.rn.ForgetLeader() != nil {
+		return
+	}
+	if c.succeeds(last.id) {
+		_ = c.rn.Campaign() // raft ignores a member that may not lead
 	}
 }
 

@@ -16,6 +16,9 @@ const (
 
 	electionTicks  = 10
 	heartbeatTicks = 2
+
+	// hurryAfter is the silence after which a leader is given up when a decision is urgent: three heartbeats.
+	hurryAfter = 3 * heartbeatTicks * TickEvery
 )
 
 const (
