@@ -114,6 +114,19 @@ func (e *stage) promote(candidate, other string) {
 	e.advance(150 * time.Millisecond)
 }
 
+func TestCrashCountsFromADialThatWasReset(t *testing.T) {
+	e, _ := controlled(t, Option{Name: "crash-after-milliseconds", Value: "200"})
+	e.infos[second] += linkLost
+	e.infos[third] += linkLost
+	e.end(first, "connect: connection reset by peer")
+	e.advance(time.Millisecond)
+	e.infos["dial "+first] = portRefused
+	e.advance(198 * time.Millisecond)
+	e.expect("no +sdown")
+	e.advance(time.Millisecond)
+	e.expect("+sdown master")
+}
+
 func TestCrashedPrimaryDoesNotDelayTheEnd(t *testing.T) {
 	e, _ := controlled(t, Option{Name: "crash-after-milliseconds", Value: "200"})
 	e.infos[second] += linkLost

@@ -236,7 +236,7 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	}
 	next.RefusedSince = 0
 	next.RefusedAt = 0
-	next.redialled = true
+	next.brokeAt = 0
 	next.redial()
 	old.Review()
 	f.Timer.Touch()

@@ -70,7 +70,7 @@ type Link struct {
 	lastPing  time.Duration
 	lastHello time.Duration // any message on the hello channel
 	restUntil time.Duration // no dial is made before then
-	redialled bool          // a dial has failed since the command connection broke
+	brokeAt   time.Duration // the command connection broke, or a dial was reset; 0 once a dial has ended otherwise
 }
 
 // connection is one of a link's.
@@ -165,7 +165,7 @@ func (l *Link) Connected(c env.Conn, localIP string) {
 		l.Troubles = Troubles{Subscribing: l.Troubles[Subscribing]}
 		l.RefusedSince = 0
 		l.RefusedAt = 0
-		l.redialled = false
+		l.brokeAt = 0
 		l.ping()
 		l.to.connected()
 	} else {
@@ -205,12 +205,15 @@ func (l *Link) dialFailed(began time.Duration, why string) {
 	switch refused := strings.HasSuffix(why, "connection refused") && !strings.Contains(why, "lookup "); {
 	case !refused:
 		l.RefusedSince, l.RefusedAt = 0, 0
-	case !l.redialled && l.LostAt != 0:
-		l.RefusedSince, l.RefusedAt = l.LostAt, began
+	case l.brokeAt != 0:
+		l.RefusedSince, l.RefusedAt = l.brokeAt, began
 	default:
 		l.RefusedSince, l.RefusedAt = cmp.Or(l.RefusedSince, l.env.Now), began
 	}
-	l.redialled = true
+	l.brokeAt = 0
+	if strings.HasSuffix(why, "connection reset by peer") { // A dying process may close its listener last.
+		l.brokeAt = l.env.Now
+	}
 }
 
 // Replied takes in the answer to a Send.
@@ -331,6 +334,7 @@ func (l *Link) disconnect(c env.Conn) {
 func (l *Link) lose(c env.Conn) {
 	if c == env.Commands && l.Up() {
 		l.LostAt, l.PingSince = l.env.Now, cmp.Or(l.PingSince, l.env.Now)
+		l.brokeAt = l.env.Now
 		clear(l.pending)
 	}
 	l.conns[c] = connection{lastTry: l.conns[c].lastTry}
