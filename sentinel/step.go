@@ -66,6 +66,8 @@ func (s *Sentinel) perform(a monitor.Action) {
 		s.propose(a)
 	case monitor.Confirm:
 		s.confirm(a)
+	case monitor.Hurry:
+		s.group.Hurry()
 	case monitor.Emit:
 		s.emit(a)
 		s.gate.Emitted(s.now(), a)

@@ -24,6 +24,7 @@ type (
 	Disconnect     = env.Disconnect
 	Emit           = env.Emit
 	Global         = env.Global
+	Hurry          = env.Hurry
 	KnownSentinel  = env.KnownSentinel
 	Level          = env.Level
 	LinkID         = env.LinkID

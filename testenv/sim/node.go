@@ -468,6 +468,8 @@ func (n *node) act(a monitor.Action) {
 			func(err error) { n.step(monitor.Outcome{ID: a.ID, Err: err}) })
 	case monitor.Confirm:
 		n.confirm(func(err error) { n.step(monitor.Confirmed{ID: a.ID, Err: err}) })
+	case monitor.Hurry:
+		n.Arrive(n.World.Between(0, handing), core.Hurry{})
 	case monitor.Emit:
 		if a.Level != monitor.Debug {
 			n.World.Logf("%s %s %s", n.addr(), a.Name, a.Payload)

@@ -66,6 +66,9 @@ type Propose struct {
 // Confirm asks the group whether what is applied here is all that is agreed, before something is done in its name.
 type Confirm struct{ ID uint64 }
 
+// Hurry tells the group that a decision is urgent, so that it replaces a silent leader at once. It has no answer.
+type Hurry struct{}
+
 // Level is how loud an event is. All but Debug are published on the channel of their name.
 type Level uint8
 
@@ -128,6 +131,7 @@ func (Send) action()       {}
 func (Rehearse) action()   {}
 func (Propose) action()    {}
 func (Confirm) action()    {}
+func (Hurry) action()      {}
 func (Emit) action()       {}
 func (Note) action()       {}
 func (Script) action()     {}

@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,6 +20,8 @@ const (
 	stalledPeriod   = 20 * time.Millisecond // the same while a new set does not serve yet
 	candidatePeriod = 4 * time.Millisecond  // the same for the candidate of a switchover
 	stalledFor      = 2 * syncset.Lease     // after which a set that does not serve is watched like any other
+	hurryPeriod     = 10 * time.Millisecond // between words to the group that a decision is urgent
+	hurryFor        = time.Second           // after which any election timeout has passed
 	driverHeadStart = 200 * time.Millisecond
 	answerKept      = time.Minute // for which a silent sentinel is taken to give clients the address of its last hello
 )
@@ -34,6 +37,7 @@ type Keeper struct {
 	Corrector *Corrector
 
 	proposing, gathering verdict.Turn
+	hurriedAt            time.Duration
 }
 
 // Run does what is due. It does nothing for a fleet without strict servers.
@@ -44,6 +48,7 @@ func (k *Keeper) Run() {
 		return
 	}
 	f.Timer.At(env.Beat(f.Now, reportPeriod))
+	k.hurry()
 	acts := f.Agreed != nil && f.Standing.InContact
 	for n := range o.Servers {
 		s := &o.Servers[n]
@@ -66,6 +71,18 @@ func (k *Keeper) Run() {
 				k.Corrector.confirmed(s, k.gather)
 			}
 		}
+	}
+}
+
+// hurry has the group replace a leader that has fallen silent with the primary, as on the same machine. An election
+// timeout would outlast a short down-after.
+func (k *Keeper) hurry() {
+	f, primary := k.Judge.Fleet, k.Judge.Fleet.Current()
+	undecided := f.Agreed != nil && f.Agreed.Down == nil && !f.Tilted
+	if undecided && primary.Down() && f.Now < primary.DownSince+hurryFor && f.Timer.Due(k.hurriedAt+hurryPeriod) {
+		k.hurriedAt = f.Now
+		f.Do(env.Hurry{})
+		f.Timer.At(f.Now + hurryPeriod)
 	}
 }
 
@@ -99,9 +116,20 @@ func (k *Keeper) question(s *insync.Server) syncset.Order {
 	f := k.Judge.Fleet
 	namesIt := func(p *observe.Peer) bool { return f.Now-p.LastHello < answerKept && f.Same(p.Hello.Primary, s.Addr) }
 	if f.Same(f.Address(), s.Addr) || slices.ContainsFunc(f.Peers, namesIt) {
-		return syncset.Order{Verb: syncset.Named}
+		return syncset.Order{Verb: syncset.Named, Hint: k.hint(s)}
 	}
-	return syncset.Order{Verb: syncset.Ask}
+	return syncset.Order{Verb: syncset.Ask, Hint: k.hint(s)}
+}
+
+// hint is the lease that would be over when this sentinel finds a dead primary down. It is 0 if a full one would be,
+// and for a process that has not said that it takes hints.
+func (k *Keeper) hint(s *insync.Server) time.Duration {
+	config, server := &k.Judge.Fleet.Config, k.Judge.Owner.Observed(s)
+	soonest := min(config.DownAfter, cmp.Or(config.CrashAfter, config.DownAfter))
+	if soonest >= syncset.Lease || !server.Reported() || !server.Report.TakesHints {
+		return 0
+	}
+	return max(soonest, syncset.LeaseMin)
 }
 
 // period is how often a server is asked.

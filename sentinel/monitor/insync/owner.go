@@ -112,6 +112,7 @@ func (o *Owner) list() {
 		s.SeenSince = c.StateSince
 		s.AskedAt = c.ReportAsked
 		s.Loading = c.Informed() && c.Loading
+		s.Gone = c.Gone()
 		s.KeepsData = c.KeepsData
 		s.Copied, s.Keys = o.copied(c), c.Keys
 		s.Copying = c.Syncing || slices.ContainsFunc(meant.Unsynced, func(a ledger.Addr) bool { return f.Same(a, c.Addr) })

@@ -28,6 +28,7 @@ type Server struct {
 	// These rank data that has no set. Copied is how many bytes the server has of the primary's latest history.
 	Copied, Keys uint64
 
+	Gone      bool // It is silent or has crashed, which may be known while its last report is still recent.
 	AOF       bool // it has an append-only file
 	Loading   bool // it runs, and gives no report until it has loaded its data
 	Optional  bool // nothing shows that it is of this fleet, so no claim waits for it
@@ -263,7 +264,7 @@ func (v *Situation) fault(m syncset.Member) string {
 		return "may not be promoted"
 	case v.Leads() && slices.Contains(v.Primary.Report.Silent, m.Run):
 		return "does not acknowledge"
-	case !v.Leads() && (s == nil || !s.Answers):
+	case !v.Leads() && (s == nil || !s.Answers || s.Gone):
 		return "is gone"
 	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run: // It has followed no successor yet.
 		return "could not serve"

@@ -34,3 +34,9 @@ const (
 	EpochMax     = 1 << 62 // above every epoch that is taken from outside
 	EpochStepMax = 1 << 32 // by which another configuration may be ahead and still be followed
 )
+
+// A strict primary gets strictPings PINGs within down-after, but at most one in strictPingMin.
+const (
+	strictPings   = 100
+	strictPingMin = 20 * time.Millisecond
+)

@@ -36,6 +36,7 @@ type endpoint interface {
 // pace is what an endpoint asks of its link.
 type pace struct {
 	downAfter time.Duration // the shortest of the primaries that use it
+	pingEvery time.Duration // a shorter period for PINGs while all are answered; 0: none
 	urgent    bool          // redial at once and often
 	crashDue  time.Duration // a dial is due then, whatever the period; 0: none
 	deposedAt time.Duration // a silent connection from before then is given up however young it is
@@ -267,6 +268,9 @@ func (l *Link) run() {
 	}
 	if l.conns[env.PubSub].up {
 		l.expire(env.PubSub, max(l.conns[env.PubSub].since+t.MinLinkReconnectPeriod, l.lastHello+3*t.PublishPeriod))
+	}
+	if l.Up() && l.PingSince == 0 && pace.pingEvery != 0 && l.timer.Due(env.Beat(l.LastPong, pace.pingEvery)) {
+		l.ping()
 	}
 	period := min(pace.downAfter, t.PingPeriod)
 	if l.Up() && l.timer.Due(max(env.Beat(l.LastPong, period), l.lastPing+period/2)) {

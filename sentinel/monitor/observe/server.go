@@ -352,9 +352,15 @@ func (s *Server) authProblem() *warning.Kind {
 // pace is urgent where every write to a returning server would be lost: for a primary whose connection broke, until it
 // is found down, and for a deposed one. When a partition ends, a new connection reaches that at once, where TCP takes
 // seconds to try the old one again.
+//
+// Silence begins with a PING, so the period of those adds to every failover. In strict mode a failover loses nothing
+// and costs only time, so its primary gets PINGs often once an operator has lowered down-after.
 func (s *Server) pace() pace {
 	f := s.Fleet
 	p := pace{downAfter: f.Config.DownAfter, urgent: s.IsPrimary() && !s.Down() && s.InfoAt != 0, crashDue: s.CrashDue()}
+	if s.MinSync > 0 && s == f.Current() && p.downAfter < f.Timings.DefaultDownAfter {
+		p.pingEvery = max(p.downAfter/strictPings, strictPingMin)
+	}
 	if f.HasDeposed(s) {
 		p.deposedAt, p.urgent = f.MovedAt, p.urgent || f.Now < f.MovedAt+deposedUrgentFor
 	}
