@@ -70,13 +70,10 @@ func (a *answers) heard(b link.Beat) {
 	a.committed.Store(max(a.committed.Load(), b.News))
 }
 
-// lease is what an acknowledgement grants. It is short only while beats ask for that: an older primary takes every
-// grant for a full one, and probes alone are too rare to renew a short one.
+// lease is what an acknowledgement grants.
 func (a *answers) lease(now time.Duration) time.Duration {
-	if granted := time.Duration(a.granted.Load()); granted == 0 || now-granted > syncset.Lease {
-		return syncset.Lease
-	}
-	return time.Duration(a.asked.Load())
+	askedAt := time.Duration(a.granted.Load()) // heard stores this last, so the length is there.
+	return core.AckLease(time.Duration(a.asked.Load()), askedAt, now)
 }
 
 // uncommitted is the offset from which another member may lack the stream, as far as the beats tell.

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -52,6 +53,35 @@ func TestStrictMemberWaitsOutTheBeatsThatItHasAnswered(t *testing.T) {
 	if r := a.ask(); r.Leased {
 		testenv.Lost(t, "the old primary still has the lease: %v", r)
 		t.FailNow()
+	}
+}
+
+// hint has the primary ask for the shortest lease, and waits until no longer one is left.
+func (n *strictNode) hint() {
+	n.t.Helper()
+	testenv.Eventually(n.t, deadline, "the lease is short", func() bool {
+		n.order(syncset.Order{Verb: syncset.Ask, Hint: syncset.LeaseMin})
+		return n.leaseMs() <= syncset.LeaseMin.Milliseconds()
+	})
+}
+
+func (n *strictNode) leaseMs() int64 {
+	n.t.Helper()
+	ms, err := strconv.ParseInt(testenv.Info(n.t, n.admin, "sync_lease_ms"), 10, 64)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	return ms
+}
+
+func TestStrictShortLeaseEndsBeforeTheSuccessorLeads(t *testing.T) {
+	a, b, c := strictTrio(t)
+	a.hint()
+	begins(t, a.Client(t).Do("SET", "k", "v"), "OK") // Acknowledgements grant too.
+	b.lead(2, c)
+	testenv.Eventually(t, deadline, "the member leads", func() bool { return b.ask().State == syncset.Leading })
+	if ms := a.leaseMs(); ms > 1 {
+		testenv.Lost(t, "the old primary still has the lease for %d ms", ms)
 	}
 }
 

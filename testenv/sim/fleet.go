@@ -52,6 +52,9 @@ type Shape struct {
 	Faults     []string // three of four that happen are among these; none: as they are drawn
 	Spared     []string // These happen only if Faults asks for them.
 
+	// OlderServers has a third of the strict servers' processes know only leases of full length.
+	OlderServers bool
+
 	CrashAfter time.Duration // above 0 the fleet is controlled: see controlfaults.go
 	Budget     monitor.Budget
 }

@@ -74,6 +74,7 @@ func shapeOf(seed uint64) Shape {
 	if s.Operated || isStrict {
 		s.Primaries, s.Replicas = 1, 2+w.Rand.IntN(2)
 		s.MinSync = 1 + w.Rand.IntN(s.Replicas-1)
+		s.OlderServers = w.Chance(3)
 	}
 	return withControl(s)
 }

@@ -74,11 +74,19 @@ type strictProcess struct {
 
 	restored string // A restore has begun the history with this id.
 
-	beatAt   time.Duration // It last answered a beat then.
+	older bool // Its release knows only leases of full length.
+	beat  beat // This is the last one that it has answered.
+
 	recordAt time.Duration // when it got the last record in its data
 
 	silentUnder syncset.Number // the last set in which it was silent or slow, or led silent members
 	dismissed   syncset.Number // the last set that has left it out with a cause
+}
+
+// beat is a primary's request for a lease.
+type beat struct {
+	from       *strictProcess
+	at, length time.Duration // at is by the replica's clock.
 }
 
 // run is how sets name the process.
@@ -120,6 +128,7 @@ func (s *server) startStrict(how restart) {
 	s.strict = &strictProcess{
 		rules: strict.New(id, s.minSync), rate: 99 + 2*time.Duration(s.w.Rand.IntN(2)), last: s.last,
 		damaged: how == withDamage && s.size > 0 || stillDamaged, noted: noted,
+		older: s.check.f.Shape.OlderServers && s.w.Chance(3),
 	}
 	if mark := s.disk.mark; mark != nil && how != withNone {
 		s.strict.rules.Resume(*mark, s.last.place())
@@ -179,6 +188,10 @@ func (s *server) obey(word string) string {
 	if err != nil {
 		return "-ERR " + err.Error()
 	}
+	if o.Hint != 0 && s.strict.older {
+		s.check.fail(writesResume, "%s gets the order %s, which its release does not know", s.addr(), word)
+	}
+	s.strict.rules.Hinted(o.Hint, s.clock())
 	if o.Verb == syncset.Named {
 		s.strict.naming.Named(s.clock())
 	} else if o.Verb == syncset.Ask {
@@ -197,6 +210,7 @@ func (s *server) obey(word string) string {
 	}
 	s.sync()
 	r := s.strict.rules.Report(s.holdings(), s.clock())
+	r.TakesHints = r.TakesHints && !s.strict.older
 	for _, o := range s.check.f.Servers {
 		if slices.Contains(r.Silent, o.run()) || slices.Contains(r.Slow, o.run()) || o == s && len(r.Silent) > 0 {
 			o.strict.silentUnder = r.Last.Number
@@ -310,7 +324,15 @@ func (s *server) acknowledge(to *strictProcess) {
 		return
 	}
 	s.strict.rules.Recorded(s.last.place().Last)
-	s.strict.rules.Grant(s.clock() + syncset.Lease)
+	var asked beat
+	if s.strict.beat.from == to {
+		asked = s.strict.beat
+	}
+	lease := strict.AckLease(asked.length, asked.at, s.clock())
+	s.strict.rules.Grant(s.clock() + lease)
+	if to.older {
+		lease = syncset.Lease
+	}
 	p := s.n.places[s.primary].(*server)
 	run := s.run()
 	offset := s.last.place().Offset
@@ -323,7 +345,7 @@ func (s *server) acknowledge(to *strictProcess) {
 	}
 	s.w.After(delay, func() {
 		if p.strict == to && p.up && !p.frozen {
-			to.rules.Acknowledged(run, offset, syncset.Lease)
+			to.rules.Acknowledged(run, offset, lease)
 			to.rules.Measure(run, offset, p.clock())
 			p.release()
 		}
@@ -332,12 +354,20 @@ func (s *server) acknowledge(to *strictProcess) {
 
 // answerBeat renews a primary's lease beside the stream, however slow that is. sent is by the primary's clock.
 func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
-	if to.rules.State() != syncset.Leading || s.w.Now-s.strict.beatAt < strict.ProbePeriod {
+	last := s.strict.beat
+	if to.rules.State() != syncset.Leading || last.from == to && s.clock()-last.at < strict.BeatPeriod(last.length) {
 		return
 	}
-	s.strict.beatAt = s.w.Now
-	s.strict.rules.Grant(s.clock() + syncset.Lease)
-	to.rules.Answered(s.run(), sent, syncset.Lease)
+	length := to.rules.Hint(sent)
+	switch {
+	case to.older || s.strict.older:
+		length = syncset.Lease
+	case s.check.promises.storm && s.w.Chance(8): // Safety must hold for any length, whatever hints and delays suggest.
+		length = s.w.Between(syncset.LeaseMin, syncset.Lease)
+	}
+	s.strict.beat = beat{to, s.clock(), length}
+	s.strict.rules.Grant(s.clock() + length)
+	to.rules.Answered(s.run(), sent, length)
 }
 
 // inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the newest record on

@@ -65,3 +65,13 @@ func (p *Pace) Answered(sent, now time.Duration) {
 func (p *Pace) Length(hint time.Duration) time.Duration {
 	return max(hint, p.needed).Truncate(time.Millisecond)
 }
+
+// AckLease is what an acknowledgement grants if the last beat, which asked for a length, came at a time; that is 0 if
+// none has. It is short only while beats ask for that: an older primary takes every grant for a full one, and probes
+// alone are too rare to renew a short one.
+func AckLease(asked, askedAt, now time.Duration) time.Duration {
+	if askedAt == 0 || now-askedAt > syncset.Lease {
+		return syncset.Lease
+	}
+	return asked
+}

@@ -109,3 +109,9 @@ func TestPaceRecoversFromAStall(t *testing.T) {
 	}
 	want(t, "five seconds later", b.Length(short), short)
 }
+
+func TestAcknowledgementIsShortOnlyWhileBeatsAsk(t *testing.T) {
+	want(t, "before any beat", AckLease(0, 0, lease/2), lease)
+	want(t, "after one", AckLease(short, t0, t0+lease), short)
+	want(t, "when they have ceased", AckLease(short, t0, t0+lease+1), lease)
+}
