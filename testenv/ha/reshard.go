@@ -77,7 +77,7 @@ func (c Cluster) StartWriter(owner *Node) (*Writer, error) {
 		return nil, err
 	}
 	r := redirected{cluster: c, node: owner}
-	return writeFlatOut(r.append), nil
+	return WriteFlatOut(r.append), nil
 }
 
 // redirected is a connection to the node that was last said to own the key.

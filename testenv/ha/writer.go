@@ -49,7 +49,7 @@ func (f *Fleet) StartWriter(primary *Node) (*Writer, error) {
 	if f.test != nil {
 		return WriteWith(WriteKey, follow.append), nil
 	}
-	return writeFlatOut(follow.append), nil
+	return WriteFlatOut(follow.append), nil
 }
 
 // WriteWith begins for a test with a client of any kind, which appends a value to the key or says why it could not.
@@ -57,7 +57,8 @@ func WriteWith(key string, write func(key, value string) error) *Writer {
 	return (&Writer{Key: key, pace: testPace}).start(write)
 }
 
-func writeFlatOut(write func(key, value string) error) *Writer {
+// WriteFlatOut is WriteWith for a measurement: it appends to WriteKey as fast as it can.
+func WriteFlatOut(write func(key, value string) error) *Writer {
 	return (&Writer{Key: WriteKey, Acked: make([]Write, 0, acknowledged)}).start(write)
 }
 

@@ -12,6 +12,8 @@ import (
 
 const crashAfterRounds = 8 // of ours at most; theirs get one, which takes all of down-after
 
+const crashAfterLine = "sentinel crash-after-milliseconds " + ha.Name + " 200\n"
+
 // crashAfter kills primaries whose sentinels have the default down-after, and ours crash-after-milliseconds 200. No
 // time for detection is taken off its figures.
 func crashAfter(ctx context.Context, o options) error {
@@ -37,8 +39,7 @@ func crashAfter(ctx context.Context, o options) error {
 		}
 		return s, nil
 	}
-	ours, err := measure("ours", o.ours, "sentinel crash-after-milliseconds "+ha.Name+" 200\n",
-		min(o.rounds, crashAfterRounds))
+	ours, err := measure("ours", o.ours, crashAfterLine, min(o.rounds, crashAfterRounds))
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ type measurements map[string]func(context.Context, options) error
 
 // extras are measured only when -only names them. Each sets its processes up itself.
 var extras = withFrontRows(measurements{
-	"crash-after": crashAfter, "mass": mass,
+	"crash-after": crashAfter, "mass": mass, "pause": pauses,
 	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
 	"cluster-crash-15": onCluster("cluster-crash-15", clusterNodes, "cluster-node-timeout 15000\n", clusterCrash),
 	"cluster-failover": onCluster("cluster-failover", clusterNodes, "", clusterFailover),
