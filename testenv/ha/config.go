@@ -25,6 +25,12 @@ type Options struct {
 	HTTP           bool   // every node has an http-port, which only our programs know
 	// Shipped adds the directives that our packages switch on, and a front port that keeps sessions. It excludes User.
 	Shipped bool
+	// FrontArguments are further options of that front port.
+	FrontArguments []string `json:",omitempty"`
+	// CrashAfter is the sentinels' crash-after-milliseconds. Zero leaves that directive out.
+	CrashAfter time.Duration `json:",omitempty"`
+	// Place moves a new node to another network, by its Addr, Dial and Enter. Nil leaves all nodes on loopback.
+	Place func(*Node) `json:"-"`
 }
 
 // access has a node let the user in alone, and come to others as that user by what the directives say.
@@ -60,6 +66,9 @@ func (o Options) SentinelConfig(primary *Node) string {
 		o.access("sentinel sentinel-user", "sentinel sentinel-pass")
 	if o.Shipped {
 		text += "sentinel close-when-isolated yes\n"
+	}
+	if o.CrashAfter != 0 {
+		text += fmt.Sprintf("sentinel crash-after-milliseconds %s %d\n", Name, o.CrashAfter.Milliseconds())
 	}
 	text += o.SentinelLines
 	if o.User != "" {

@@ -59,6 +59,8 @@ type Node struct {
 
 	// Dial reaches a node that is not on this machine's network; nil for one that is.
 	Dial func(limit time.Duration) (*testenv.Client, error) `json:"-"`
+	// Enter starts such a node's program in its network.
+	Enter func(*exec.Cmd) error `json:"-"`
 
 	process *testenv.Process // It is nil unless this program has started the node.
 }
@@ -147,8 +149,12 @@ func (f *Fleet) save() error {
 }
 
 func (f *Fleet) node(kind string, i, port int) *Node {
-	return &Node{Name: fmt.Sprintf("%s-%d", kind, i+1), Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(port)),
+	n := &Node{Name: fmt.Sprintf("%s-%d", kind, i+1), Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(port)),
 		User: f.Options.User, Password: f.Options.Password}
+	if f.Options.Place != nil {
+		f.Options.Place(n)
+	}
+	return n
 }
 
 func (f *Fleet) configure(n *Node, port int, text string) error {
@@ -156,7 +162,8 @@ func (f *Fleet) configure(n *Node, port int, text string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	text = fmt.Sprintf("port %d\nbind 127.0.0.1\ndir %s\nlogfile %s\n%s", port, strconv.Quote(dir),
+	host, _, _ := net.SplitHostPort(n.Addr)
+	text = fmt.Sprintf("port %d\nbind %s\ndir %s\nlogfile %s\n%s", port, host, strconv.Quote(dir),
 		strconv.Quote(f.Log(n)), text)
 	return os.WriteFile(f.config(n), []byte(text), 0o644)
 }
@@ -205,7 +212,7 @@ func (f *Fleet) Start(nodes ...*Node) error {
 
 func (f *Fleet) start(n *Node) error {
 	if n.process == nil {
-		n.process = &testenv.Process{Name: n.Name, LogFile: f.Log(n), Detached: f.test == nil}
+		n.process = &testenv.Process{Name: n.Name, LogFile: f.Log(n), Detached: f.test == nil, Enter: n.Enter}
 		if f.test != nil {
 			n.process.Watch(f.test)
 		}

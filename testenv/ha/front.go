@@ -26,7 +26,7 @@ func (f *Fleet) arguments(n *Node) []string {
 		return []string{f.config(n)}
 	}
 	_, port, _ := net.SplitHostPort(n.Addr)
-	return []string{
+	return append([]string{
 		"front", "--keep-sessions", "--port", port, "--name", Name, "--sentinels", strings.Join(f.SentinelAddrs(), ","),
-	}
+	}, f.Options.FrontArguments...)
 }
