@@ -24,7 +24,7 @@ const (
 	KindCheckpoint Kind = 'C' // This is a Checkpoint.
 	KindRaw        Kind = 'R' // The client has become a replica, and gets all that follows without frames.
 	KindTicket     Kind = 'T' // This is the Ticket of the anchors that follow.
-	KindLost       Kind = 'L' // The server gives the session up. Only its successor knows what has followed the last anchor.
+	KindLost       Kind = 'L' // The server gives the session up. Only its successor knows what follows the anchor.
 )
 
 const headerBytes = 1 + 8

@@ -50,6 +50,7 @@ func TestASessionIsIdleOnlyAtItsCheckpoint(t *testing.T) {
 
 func FuzzDecoder(f *testing.F) {
 	f.Add([]byte(version1), uint8(3))
+	f.Add(keep.AppendHeader([]byte(anchored+version1+anchored), keep.KindLost, 0), uint8(4))
 	f.Add(append(keep.AppendHeader(nil, keep.KindRaw, 0), "raw"...), uint8(0))
 	f.Add(keep.AppendHeader(nil, keep.KindState, keep.CarriedMax+1), uint8(1))
 	f.Fuzz(func(t *testing.T, stream []byte, size uint8) {

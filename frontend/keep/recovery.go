@@ -70,5 +70,5 @@ func (o Outcome) Append(b []byte) []byte { return fmt.Appendf(b, outcomeFormat, 
 // ParseOutcome reads such a line, with its end.
 func ParseOutcome(line string) (o Outcome, ok bool) {
 	_, err := fmt.Sscanf(line, outcomeFormat, &o.Ran, &o.StateBytes)
-	return o, err == nil && o.StateBytes <= CarriedMax
+	return o, err == nil && o.StateBytes <= CarriedMax && string(o.Append(nil)) == line
 }
