@@ -27,7 +27,7 @@ type applier struct {
 	record *record // It is nil while the session has no receipt.
 	state  []byte  // The session's next receipt has this state, if hasState is set.
 
-	hasState bool
+	hasKey, hasState bool
 }
 
 func (a *applier) entry() {
@@ -40,7 +40,8 @@ func (a *applier) entry() {
 		t.committed = max(t.committed, a.offset())
 	case entrySession:
 		copy(a.key[:], a.take(uint64(len(a.key))))
-		a.record, a.hasState = t.records[a.key], false
+		a.record, a.hasKey = t.records[a.key], true
+		a.hasState = false
 	case entryState:
 		a.state, a.hasState = bytes.Clone(a.text()), true
 	case entryReceipt:
@@ -69,7 +70,7 @@ func (a *applier) beginCopy() {
 func (a *applier) receipt() {
 	next := receipt{number: a.number(), end: a.offset(), taken: a.number(), output: a.number()}
 	confirmed, replies := a.number(), a.text()
-	if uint64(len(replies)) > next.output {
+	if !a.hasKey || uint64(len(replies)) > next.output {
 		a.fail()
 		return
 	}

@@ -13,8 +13,8 @@ const (
 	receiptBytes = 256
 
 	// AgeMaxMs is how long a table keeps the receipts of a session that has ended without releasing them.
+	AgeMaxMs = 5 * 60_000
 	// AgeMaxFullMs takes its place in a table that is full.
-	AgeMaxMs     = 5 * 60_000
 	AgeMaxFullMs = 10_000
 
 	// tenuresMax is how many primaries a session's receipts outlast.

@@ -22,8 +22,9 @@ const (
 
 // Message is what one batch of a primary tells the tables. The zero value is empty.
 type Message struct {
-	bytes   []byte
-	session Key // The last entrySession has this key. It is zero without one.
+	bytes      []byte
+	session    Key // The last entrySession has this key, if hasSession is set.
+	hasSession bool
 }
 
 // Bytes is the message for Table.Apply.
@@ -31,7 +32,7 @@ func (m *Message) Bytes() []byte { return m.bytes }
 
 // Reset empties the message.
 func (m *Message) Reset() {
-	m.bytes, m.session = m.bytes[:0], Key{}
+	m.bytes, m.hasSession = m.bytes[:0], false
 	if cap(m.bytes) > bufferKept {
 		m.bytes = nil
 	}
@@ -55,8 +56,8 @@ func (m *Message) expire(key Key) {
 }
 
 func (m *Message) turnTo(key Key) {
-	if key != m.session {
-		m.session = key
+	if !m.hasSession || key != m.session {
+		m.session, m.hasSession = key, true
 		m.bytes = append(append(m.bytes, entrySession), key[:]...)
 	}
 }

@@ -27,12 +27,9 @@ func (r *record) add(next receipt, replies []byte, confirmed uint64, committed i
 	start := next.output - uint64(len(replies))
 	switch end := r.from + uint64(len(r.replies)); {
 	case start != end || confirmed >= end:
-		r.from, r.replies = start, r.replies[:0]
-		if cap(r.replies) > bufferKept {
-			r.replies = nil
-		}
+		r.keepReplies(start, nil)
 	case confirmed > r.from:
-		r.from, r.replies = confirmed, r.replies[confirmed-r.from:]
+		r.keepReplies(confirmed, r.replies[confirmed-r.from:])
 	}
 	r.replies = append(r.replies, replies...)
 
@@ -45,6 +42,20 @@ func (r *record) add(next receipt, replies []byte, confirmed uint64, committed i
 	}
 	next.state = r.state
 	r.receipts = append(r.receipts, next)
+}
+
+// keepReplies reduces the replies to their rest, which begins at a position. A short rest moves to the front of a short
+// buffer, so that the next replies fit behind it and a long buffer is freed.
+func (r *record) keepReplies(from uint64, rest []byte) {
+	r.from = from
+	switch {
+	case len(rest) > bufferKept:
+		r.replies = rest
+	case cap(r.replies) > bufferKept:
+		r.replies = slices.Clone(rest)
+	default:
+		r.replies = append(r.replies[:0], rest...)
+	}
 }
 
 // cutAt drops the receipts whose effects end beyond an offset.

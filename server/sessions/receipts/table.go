@@ -11,9 +11,10 @@ import (
 // Table has the receipts of the sessions of a line of primaries. The zero value is inactive: it proves nothing, and
 // takes only a message that begins with a copy of another table.
 //
-// An active table has a receipt for every effect of a covered session that is in the server's data, unless the session's
-// front port has an anchor behind it or the receipt has expired. The caller resets the table when the data gets an
-// effect in any other way than behind the messages of a primary.
+// An active table has a receipt for every effect of a covered session that is in the server's data, unless the
+// session's front port has an anchor behind it or the receipt has expired. The caller resets the table when the data
+// gets an effect in any other way than behind the messages of a primary. Before such a stream advances the offset
+// without an effect, the caller calls Lead, or else receipts that have come early would seem to hold.
 type Table struct {
 	tenures   []tenure // The last is that of the present primary.
 	committed int64    // The table is right for data that includes this offset.
@@ -120,7 +121,7 @@ func (t *Table) Expire(m *Message, nowMs int64, isLive func(Key) bool) {
 // Copy adds what makes another table equal to this one, which must be active.
 func (t *Table) Copy(m *Message) {
 	m.add(entryCopy, uint64(t.expired), uint64(len(t.tenures)))
-	m.session = Key{}
+	m.hasSession = false
 	for _, each := range t.tenures {
 		m.numbers(each.id, uint64(each.start))
 	}

@@ -1,0 +1,178 @@
+package receipts
+
+import (
+	"fmt"
+	"testing"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+)
+
+// Each request of these tests has requestBytes, and each effect has effectBytes.
+const requestBytes, effectBytes = 10, 100
+
+var plainState = &State{Sealed: []byte("state")}
+
+// primary is a server that makes receipts, with one replica that gets every message at once.
+type primary struct {
+	t              testing.TB
+	table, replica Table
+	message        Message
+
+	offset, committed, nowMs int64
+}
+
+// lead begins a tenure with a table, and commits its first effect.
+func lead(t testing.TB, table Table, id uint64, offset int64) *primary {
+	t.Helper()
+	p := &primary{t: t, table: table, offset: offset + effectBytes}
+	p.table.Lead(id, offset)
+	p.replica = copyOf(t, &p.table)
+	p.commit()
+	return p
+}
+
+func newPrimary(t testing.TB) *primary {
+	t.Helper()
+	return lead(t, Table{}, 1, 0)
+}
+
+func copyOf(t testing.TB, original *Table) (copied Table) {
+	t.Helper()
+	var m Message
+	original.Copy(&m)
+	if err := copied.Apply(m.Bytes(), 0); err != nil {
+		t.Fatal(err)
+	}
+	return copied
+}
+
+// publish ends a batch.
+func (p *primary) publish() {
+	p.message.Commit(p.committed)
+	for _, table := range []*Table{&p.table, &p.replica} {
+		if err := table.Apply(p.message.Bytes(), p.nowMs); err != nil {
+			p.t.Fatal(err)
+		}
+	}
+	p.message.Reset()
+}
+
+// commit ends a batch after the whole stream was committed.
+func (p *primary) commit() {
+	p.committed = p.offset
+	p.publish()
+}
+
+// session is a covered session, with the anchor that its front port has.
+type session struct {
+	p        *primary
+	key      Key
+	trail    Trail
+	unsent   resp.Writer
+	limit    uint64
+	taken    uint64
+	state    *State
+	recovery keep.Recovery
+}
+
+// open begins a session on its first anchor.
+func (p *primary) open(key byte) *session {
+	s := &session{p: p, key: Key{key}, trail: NewTrail(Key{key}, p.offset), limit: keep.CarriedMax, state: plainState}
+	s.settle()
+	return s
+}
+
+func (s *session) read(reply string) {
+	s.taken += requestBytes
+	s.unsent.Buf = append(s.unsent.Buf, reply...)
+}
+
+// write returns the offset at which its effect ends.
+func (s *session) write(reply string) int64 {
+	s.read(reply)
+	s.p.offset += effectBytes
+	s.trail.Write(&s.p.message, &s.p.table, &s.unsent, s.taken, s.p.offset, s.state)
+	return s.p.offset
+}
+
+func (s *session) send() {
+	s.trail.Send(&s.unsent, s.limit)
+	s.unsent = resp.Writer{Buf: s.unsent.Buf[:0]}
+}
+
+func (s *session) cut() { s.trail.Cut(Cut{Taken: s.taken, Offset: s.p.offset}, &s.unsent) }
+
+// anchor gives the front port the next anchor, if one is due.
+func (s *session) anchor() (c keep.Checkpoint, ok bool) {
+	point, _ := s.p.table.Point(s.p.committed)
+	if _, c, ok = s.trail.Anchor(point, s.p.nowMs); ok {
+		s.recovery = keep.Recovery{Point: c.Point, Receipts: c.Receipts, Taken: c.Taken, Output: c.Output}
+	}
+	return c, ok
+}
+
+func (s *session) confirm() { s.trail.Confirm(s.trail.Anchors()) }
+
+// settle brings the session to an anchor behind all that it has done, which the front port confirms.
+func (s *session) settle() {
+	s.cut()
+	s.p.commit()
+	s.send()
+	s.anchor()
+	s.confirm()
+}
+
+// answer is a finding in brief. The zero value is a refusal.
+type answer struct {
+	proven   bool
+	requests uint64
+	replies  string
+	state    string
+}
+
+var noEffect, unproven = answer{proven: true}, answer{}
+
+func ran(requests uint64, replies string) answer { return answer{true, requests, replies, "state"} }
+
+func (s *session) ask(table *Table, offset int64) answer {
+	found, proven := table.Find(s.key, &s.recovery, offset)
+	if !proven {
+		return unproven
+	}
+	return answer{true, found.Ran / requestBytes, string(found.Replies), string(found.State)}
+}
+
+// successor is the replica's table after a promotion at an offset, when its stream has grown past the former one.
+func (p *primary) successor(offset int64) *primary {
+	next := lead(p.t, copyOf(p.t, &p.replica), p.table.tenures[len(p.table.tenures)-1].id+1, offset)
+	next.offset = max(next.offset, p.offset)
+	return next
+}
+
+// wantFrom holds a primary to an answer.
+func (s *session) wantFrom(p *primary, want answer) {
+	p.t.Helper()
+	if got := s.ask(&p.table, p.offset); got != want {
+		p.t.Errorf("the answer is %.80s, want %.80s", fmt.Sprint(got), fmt.Sprint(want))
+	}
+}
+
+// wantAt holds a replica to an answer, if it is promoted at an offset after the present batch.
+func (s *session) wantAt(offset int64, want answer) {
+	s.p.t.Helper()
+	s.p.publish()
+	s.wantFrom(s.p.successor(offset), want)
+}
+
+// mustAddUp holds a table's count of bytes to its records.
+func mustAddUp(t testing.TB, table *Table) {
+	t.Helper()
+	sum := 0
+	for _, r := range table.records {
+		sum += receiptBytes + len(r.replies) + len(r.state)
+	}
+	if sum != table.Bytes() {
+		t.Fatalf("the table counts %d bytes, and has %d", table.Bytes(), sum)
+	}
+}

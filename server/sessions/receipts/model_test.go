@@ -1,0 +1,178 @@
+package receipts
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"valkey/frontend/resp"
+)
+
+// modelled is a session beside a plain account of all that it has done.
+type modelled struct {
+	*session
+	dice    *rand.Rand
+	output  []byte
+	writes  []modelledWrite
+	limited bool // Its trail may have dropped output.
+
+	connection []resp.Shared // The connection has yet to finish with these parts.
+	parts      int           // So many parts have not been freed.
+}
+
+type modelledWrite struct {
+	end           int64
+	taken, output uint64
+	state         string
+}
+
+func (m *modelled) text() []byte {
+	b := make([]byte, m.dice.IntN(6))
+	for i := range b {
+		b[i] = 'a' + byte(m.dice.IntN(26))
+	}
+	m.output = append(m.output, b...)
+	return b
+}
+
+// free returns a Done that overwrites bytes, so that a receipt shows if it has come early.
+func (m *modelled) free(b []byte) func() {
+	m.parts++
+	freed := false
+	return func() {
+		if freed {
+			m.p.t.Error("a part is freed twice")
+		}
+		freed = true
+		m.parts--
+		clear(b)
+	}
+}
+
+// produce adds output in any of a writer's forms.
+func (m *modelled) produce() {
+	w := &m.unsent
+	for range m.dice.IntN(4) {
+		switch b := m.text(); m.dice.IntN(5) {
+		case 0:
+			w.Share(resp.Shared{At: len(w.Buf), Bytes: b, Done: m.free(b)})
+		case 1:
+			w.Share(resp.Shared{At: len(w.Buf), Bytes: b})
+		case 2: // A later part, which may be empty, frees this one.
+			w.Share(resp.Shared{At: len(w.Buf), Bytes: b})
+			w.Share(resp.Shared{At: len(w.Buf), Bytes: m.text(), Done: m.free(b)})
+		default:
+			w.Raw(b)
+		}
+	}
+}
+
+func finish(parts []resp.Shared) {
+	for _, part := range parts {
+		if part.Done != nil {
+			part.Done()
+		}
+	}
+}
+
+func (m *modelled) step() {
+	switch m.dice.IntN(12) {
+	case 0, 1:
+		m.produce()
+		m.read("")
+	case 2, 3:
+		m.produce()
+		m.writes = append(m.writes, modelledWrite{m.write(""), m.taken, uint64(len(m.output)), string(m.state.Sealed)})
+	case 4, 5:
+		parts := m.unsent.Shared
+		m.send()
+		m.connection = append(m.connection, parts...)
+	case 6:
+		m.cut()
+	case 7:
+		m.anchor()
+	case 8:
+		m.trail.Confirm(m.trail.Anchors() - m.dice.Uint32N(3))
+		if m.trail.IsSettled() && m.dice.IntN(2) == 0 {
+			m.trail.Forget(&m.p.message)
+		}
+	case 9:
+		m.state = &State{Sealed: []byte{byte('A' + m.dice.IntN(3))}}
+		m.trail.Trim()
+	case 10:
+		finish(m.connection)
+		m.connection = nil
+	case 11:
+		finish(m.trail.TakeSpent())
+	}
+}
+
+// truth is what the session has done behind its anchor, in data that ends at an offset.
+func (m *modelled) truth(offset int64) answer {
+	q, found := m.recovery, noEffect
+	for _, w := range m.writes {
+		if w.end <= offset && w.taken > q.Taken {
+			found = answer{true, (w.taken - q.Taken) / requestBytes, string(m.output[q.Output:w.output]), w.state}
+		}
+	}
+	return found
+}
+
+// check holds the primary's table to the truth, and also the copy of a successor's at any offset.
+func (m *modelled) check() {
+	p := m.p
+	offset := p.committed + m.dice.Int64N(p.offset-p.committed+1)
+	next := p.successor(offset)
+	for _, c := range []struct {
+		table  *Table
+		offset int64
+	}{{&p.table, p.offset}, {&next.table, offset}, {&next.replica, offset}} {
+		mustAddUp(p.t, c.table)
+		if got, want := m.ask(c.table, c.offset), m.truth(c.offset); got != want && (got.proven || !m.limited) {
+			p.t.Fatalf("at %d of %d the answer is %+v, want %+v", c.offset, p.offset, got, want)
+		}
+	}
+}
+
+// TestAgainstAModel has sessions take random steps. Every answer must be true, and each part is freed exactly once.
+func TestAgainstAModel(t *testing.T) {
+	for seed := range uint64(100) {
+		dice, p := rand.New(rand.NewPCG(seed, 0)), newPrimary(t)
+		all := []*modelled{{session: p.open(1), dice: dice}, {session: p.open(2), dice: dice, limited: true}}
+		all[1].limit = dice.Uint64N(30)
+		for range 100 {
+			for range dice.IntN(12) {
+				all[dice.IntN(len(all))].step()
+			}
+			p.committed += dice.Int64N(p.offset - p.committed + 1)
+			p.publish()
+			all[dice.IntN(len(all))].check()
+		}
+		for _, m := range all {
+			m.trail.Close()
+			finish(m.trail.TakeSpent())
+			finish(m.connection)
+			finish(m.unsent.Shared)
+			if m.parts != 0 || m.trail.HasSpent() {
+				t.Fatalf("seed %d: %d parts are never freed", seed, m.parts)
+			}
+		}
+	}
+}
+
+// TestAPartOutlastsItsConnectionAndItsTrail, whichever finishes with it first.
+func TestAPartOutlastsItsConnectionAndItsTrail(t *testing.T) {
+	for first := range 2 {
+		s, freed := newPrimary(t).open(1), 0
+		s.unsent.BulkShared([]byte("value"), func() { freed++ })
+		parts := s.unsent.Shared
+		s.send()
+		s.settle()
+		users := [][]resp.Shared{parts, s.trail.TakeSpent()}
+		for i := range users {
+			finish(users[(first+i)%2])
+			if freed != i {
+				t.Errorf("it is freed %d times when %d have finished with it", freed, i+1)
+			}
+		}
+	}
+}
