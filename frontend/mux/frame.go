@@ -8,7 +8,8 @@ import (
 // Kind is the first byte of a frame.
 type Kind byte
 
-// The kinds of frames. Only a front port sends KindOpen and KindEnd, and only a server KindAbort and KindRefuse.
+// The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm and KindNote, and only a server KindAbort
+// and KindRefuse.
 const (
 	KindOpen   Kind = 'O' // A stream begins. The bytes are the address of its client.
 	KindData   Kind = 'D' // These are the next bytes of the stream.
@@ -17,6 +18,9 @@ const (
 	KindClose  Kind = 'X' // The sender has forgotten the stream.
 	KindAbort  Kind = 'A' // This is KindClose by a server that has dropped the client, which gets no more of its replies.
 	KindRefuse Kind = 'R' // The link takes no new stream any more, and has not taken this one.
+
+	KindConfirm Kind = 'K' // The value says how far the front port has come with the stream, in the terms of its session.
+	KindNote    Kind = 'N' // The bytes are for the server itself, and the stream is 0.
 )
 
 // Ending says how a client's input has ended.
@@ -31,6 +35,9 @@ const (
 const (
 	headerBytes = 1 + 4 + 4
 	originBytes = 16 + 2 // An IPv4 address is mapped.
+
+	// NoteBytes is the length of a note.
+	NoteBytes = 16
 )
 
 // Frame is a frame, or a part of one of KindData.
@@ -60,7 +67,7 @@ func appendOpen(b []byte, stream uint32, origin netip.AddrPort) []byte {
 // Decoder takes a link's input apart, in pieces of any size. It allocates nothing.
 type Decoder struct {
 	frame Frame
-	head  [headerBytes + originBytes]byte
+	head  [headerBytes + max(originBytes, NoteBytes)]byte
 	have  int // So many bytes of head are filled.
 	left  int // So many bytes of a frame of KindData have yet to come.
 }
@@ -78,11 +85,12 @@ func (d *Decoder) Next(piece []byte) (f *Frame, rest []byte, err error) {
 		if !d.frame.isValid() {
 			return nil, nil, ErrFrame
 		}
-		if d.frame.Kind == KindOpen {
-			if piece, whole = d.collect(piece, len(d.head)); !whole {
+		if d.frame.Kind == KindOpen || d.frame.Kind == KindNote {
+			end := headerBytes + int(d.frame.Value)
+			if piece, whole = d.collect(piece, end); !whole {
 				return nil, nil, nil
 			}
-			d.frame.Bytes = d.head[headerBytes:]
+			d.frame.Bytes = d.head[headerBytes:end]
 		}
 		d.have = 0
 		if d.frame.Kind != KindData {
@@ -113,6 +121,10 @@ func (f *Frame) isValid() bool {
 	switch f.Kind {
 	case KindOpen:
 		return f.Value == originBytes
+	case KindNote:
+		return f.Value == NoteBytes && f.Stream == 0
+	case KindConfirm:
+		return true
 	case KindData, KindCredit:
 		return f.Value > 0 && f.Value <= creditMax
 	case KindEnd:

@@ -24,6 +24,14 @@ func (o *Outbox) Open(s *Stream, origin netip.AddrPort) { o.buf = appendOpen(o.b
 // End tells the server that a stream's source has ended.
 func (o *Outbox) End(s *Stream, how Ending) { o.buf = appendHeader(o.buf, KindEnd, s.id, uint32(how)) }
 
+// Confirm tells the server how far a stream's session has come. It precedes the stream's next bytes.
+func (o *Outbox) Confirm(s *Stream, n uint32) { o.buf = appendHeader(o.buf, KindConfirm, s.id, n) }
+
+// Note sends the server something that concerns no stream.
+func (o *Outbox) Note(note [NoteBytes]byte) {
+	o.buf = append(appendHeader(o.buf, KindNote, 0, NoteBytes), note[:]...)
+}
+
 // Close ends a stream. What its source still has is not sent.
 func (o *Outbox) Close(s *Stream) {
 	s.Forget()

@@ -3,6 +3,7 @@ package netloop
 import (
 	"errors"
 
+	"valkey/frontend/mux"
 	"valkey/frontend/netloop/flow"
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
@@ -25,6 +26,11 @@ type Handler interface {
 	// Tick runs timers, on loop 0 only. It returns when it wants to be called again, which happens within 100 ms in any
 	// case. 0 is at once.
 	Tick() clock.Instant
+}
+
+// NoteHandler is a Handler that takes the notes of links. Any client can send one.
+type NoteHandler interface {
+	Note(note [mux.NoteBytes]byte)
 }
 
 // ErrQueryBuffer is the Err of a Command whose connection has sent more than the query buffer limit allows without

@@ -114,9 +114,15 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 	switch {
 	case f.Stream > k.lastID, f.Kind == mux.KindRefuse, f.Kind == mux.KindAbort:
 		return mux.ErrFrame
+	case f.Kind == mux.KindNote:
+		if h, ok := l.server.handler.(NoteHandler); ok {
+			h.Note([mux.NoteBytes]byte(f.Bytes))
+		}
 	case s == nil:
 	case f.Kind == mux.KindData:
 		return l.receive(s, f.Bytes)
+	case f.Kind == mux.KindConfirm:
+		s.confirmed.Store(f.Value)
 	case f.Kind == mux.KindCredit:
 		l.queueLink(k)
 		return k.outbox.Credit(&s.account, f.Value)

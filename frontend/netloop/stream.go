@@ -2,6 +2,7 @@ package netloop
 
 import (
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"valkey/frontend/mux"
@@ -21,7 +22,8 @@ type stream struct {
 	arriving []byte
 	end      flow.End // This end follows the input. It is 0 until the front port has sent one.
 
-	mayPushBack bool // See Conn.PushBack.
+	mayPushBack bool          // See Conn.PushBack.
+	confirmed   atomic.Uint32 // See Conn.Confirmed.
 
 	port   uint16 // This is the port in the connection's address.
 	origin netip.AddrPort
@@ -35,6 +37,12 @@ func (c *Conn) Origin() netip.AddrPort {
 	}
 	return c.stream.origin
 }
+
+// IsStream reports whether a link carries the connection. Any goroutine may call it.
+func (c *Conn) IsStream() bool { return c.stream != nil }
+
+// Confirmed is the value of a stream's last mux.KindConfirm, or 0. Any goroutine may call it.
+func (c *Conn) Confirmed() uint32 { return c.stream.confirmed.Load() }
 
 // openStream offers the handler a new stream as a connection.
 func (l *Loop) openStream(k *link, f *mux.Frame) error {
