@@ -31,9 +31,11 @@ type History struct {
 	second  int64  // the wire offset up to which id2 is good, -1 for none
 	earlier []Span // see Earlier
 	offset  int64
-	db      int  // that the stream has selected; AnyDB if none
-	selects bool // the next command that runs in a database selects it first
-	behind  bool // see SetBehind
+	db      int    // that the stream has selected; AnyDB if none
+	selects bool   // the next command that runs in a database selects it first
+	behind  bool   // see SetBehind
+	ahead   int64  // See SetAhead.
+	breaks  uint64 // See Breaks.
 	source  Source
 	missed  Missed
 	record  record
@@ -131,6 +133,7 @@ func (h *History) Stop() {
 
 // Renew makes this a new history without a past: what was told about it before is no longer true.
 func (h *History) Renew() {
+	h.breaks++
 	h.id = newIDOf(h.Generation())
 	h.id2 = NoID
 	h.second = -1
@@ -161,6 +164,7 @@ func (h *History) Follow(id string) {
 // data, or of our own after a restart. An empty backlog begins there; no reader may be left.
 func (h *History) Adopt(id string, offset int64, db int) {
 	h.Stop()
+	h.breaks++
 	h.id = id
 	h.id2 = NoID
 	h.second = -1
@@ -201,6 +205,16 @@ func (h *History) SetBehind(on bool) { h.behind = on }
 
 // Behind reports whether that is so.
 func (h *History) Behind() bool { return h.behind }
+
+// Breaks counts the times at which the data has stopped being what the stream before had made.
+func (h *History) Breaks() uint64 { return h.breaks }
+
+// SetAhead says how many bytes of the primary's stream precede the command that a replica is about to run, and are not
+// in the history yet.
+func (h *History) SetAhead(bytes int) { h.ahead = int64(bytes) }
+
+// Replaying is the offset at which that command begins.
+func (h *History) Replaying() int64 { return h.offset + h.ahead }
 
 // Append adds a command: effects.Sink. Without a backlog it only counts, as who waits for the append-only file
 // needs an offset that grows.

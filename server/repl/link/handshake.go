@@ -26,6 +26,7 @@ type Introduction struct {
 	Ended          string   // with Failover: the number of the set that this server has ended; empty for none
 	DualChannel    bool     // a copy may come over a second connection, beside the stream
 	Users          bool     // the primary may send its users between the commands of the stream
+	Receipts       bool     // So may the receipts of kept sessions.
 	Codecs         []string // in which it may send the copy and the stream
 }
 
@@ -190,6 +191,9 @@ func (h *Handshake) introduce() []byte {
 	}
 	if who.Users {
 		capabilities = append(capabilities, "capa", "acl-users", "capa", "acl-roles")
+	}
+	if who.Receipts {
+		capabilities = append(capabilities, "capa", "receipts")
 	}
 	b = h.ask(b, askCapabilities, append(capabilities, who.codecWords()...)...)
 	if who.NodeID != "" {
