@@ -18,6 +18,8 @@ type Scripts interface {
 	// Export returns at most so many bytes of the cached scripts, for Import on another server.
 	Export(bytesMax int) [][]byte
 	Import(words [][]byte)
+	// Watch has each change of the cache reported, as words for Import. With nil it ends that.
+	Watch(report func(words [][]byte, isLoad bool))
 }
 
 // ScriptUsage says what scripts and functions take, in bytes and in number.

@@ -61,6 +61,7 @@ func evalText(readOnly bool) engine.Handler {
 			if sc, err = s.compile(c.Argv[1], name, true); err != nil {
 				return err
 			}
+			s.report(wordEvaluated, c.Argv[1])
 		}
 		return s.runScript(c, sc, keys, readOnly)
 	}

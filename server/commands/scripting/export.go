@@ -3,7 +3,7 @@ package scripting
 import "slices"
 
 // The words before each script of Export, which say how it came into the cache.
-const wordLoaded, wordEvaluated = "LOADED", "EVALUATED"
+const wordLoaded, wordEvaluated, wordFlushed = "LOADED", "EVALUATED", "FLUSHED"
 
 // Export returns the cached scripts for another server, each as a word and its text. Those of SCRIPT LOAD come first,
 // and those that exceed a total of bytesMax are left out.
@@ -25,9 +25,13 @@ func (s *Scripts) Export(bytesMax int) (words [][]byte) {
 	return words
 }
 
-// Import adds what another server's Export has returned.
+// Import adds what another server's Export has returned, or its Watch has reported.
 func (s *Scripts) Import(words [][]byte) {
 	for pair := range slices.Chunk(words, 2) {
+		if string(pair[0]) == wordFlushed {
+			s.flushScripts()
+			continue
+		}
 		evictable, text := string(pair[0]) != wordLoaded, pair[len(pair)-1]
 		if sc, name := s.cache.findText(text); sc == nil {
 			_, _ = s.compile(text, name, evictable) // Its clients get NOSCRIPT, and then the error.
@@ -36,4 +40,14 @@ func (s *Scripts) Import(words [][]byte) {
 		}
 	}
 	s.trim()
+}
+
+// Watch implements engine.Scripts.
+func (s *Scripts) Watch(report func(words [][]byte, isLoad bool)) { s.watcher = report }
+
+// report shows the watcher a client's change to the cache.
+func (s *Scripts) report(how string, text []byte) {
+	if s.watcher != nil {
+		s.watcher([][]byte{[]byte(how), text}, how == wordLoaded)
+	}
 }

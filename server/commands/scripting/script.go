@@ -31,6 +31,7 @@ var scriptLoad = engine.Command{
 	Run: func(c *engine.Call) error {
 		s := of(c)
 		sc, name := s.cache.findText(c.Argv[2])
+		isNews := sc == nil || sc.place != nil
 		if sc == nil {
 			var err error
 			if sc, err = s.compile(c.Argv[2], name, false); err != nil {
@@ -38,6 +39,9 @@ var scriptLoad = engine.Command{
 			}
 		}
 		s.cache.keep(sc)
+		if isNews {
+			s.report(wordLoaded, c.Argv[2])
+		}
 		c.Reply.BulkString(sc.sha)
 		return nil
 	},
@@ -109,6 +113,7 @@ var scriptFlush = engine.Command{
 			return errFlushScripts
 		}
 		of(c).flushScripts()
+		of(c).report(wordFlushed, nil)
 		c.Reply.OK()
 		return nil
 	},

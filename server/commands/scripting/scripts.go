@@ -8,8 +8,9 @@ import (
 
 // Scripts is all that scripts and functions leave between two calls.
 type Scripts struct {
-	server *engine.Parts
-	random lua.Random // of both states
+	server  *engine.Parts
+	watcher func(words [][]byte, isLoad bool) // See Watch.
+	random  lua.Random                        // of both states
 
 	eval      *lua.State
 	keys      *lua.Table // KEYS of eval, made anew for each script
